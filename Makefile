@@ -294,7 +294,7 @@ $(fuzz): $(build)/%: $(build)/%.o $(build)/t/fuzz/driver.o $(build)/libcommon.a
 	$(link)
 endif
 
-$(build)/t/sim/sim: $(call objects,t/sim/*.c) $(build)/libnode.a $(build)/libcommon.a
+$(build)/t/sim/sim: $(call objects,t/sim/*.c) $(build)/libnode.a $(build)/libautoadmin.a $(build)/libmemds.a $(build)/libcommon.a
 	$(link)
 
 # Its checkers of histories are linked into unit tests as well.

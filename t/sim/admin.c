@@ -1,548 +1,377 @@
 /*
- * A small autoadmin without a catalogue.  It asks every node for its status, creates missing groups, replaces retired
- * incarnations by the machine's new one, moves replicas when told to, and has nodes leave the groups of which they are no members any more.
+ * One or two processes of ddb-autoadmin: its real core, on hosts of their own.  Their clocks run up to four times as fast as
+ * those of the nodes, so that more happens in a run.
  */
-#include <string.h>
+#include <stdlib.h>
 
-#include "item/item_build.h"
-#include "sim.h"
+#include "cmd/ddb-autoadmin/core.h"
+#include "control.h"
+#include "base/mem.h"
 
-#define TICK_US (60 * MS)
-#define LED_US (2 * SEC)                         /* after a leader's last report */
-#define AGAIN_US (250 * MS)
+#define TICK_US (20 * MS) /* at least; the core would take more ticks, and they cost time */
 
-enum asked { ASKED_STATUS, ASKED_CREATE, ASKED_CONFIG, ASKED_DROP, ASKED_LEAD, ASKED_TTL, ASKED_INDEXES, ASKED_BARRIER, ASKED_SPLIT,
-             ASKED_PROPOSAL };
+struct admin {
+	struct sim *s;
+	uint32_t index, life;
+	struct aa *core; /* NULL: it is down */
+	struct calls *calls;
+	struct cluster cluster;
+	uint64_t rate; /* of its clock, per mille */
+	uint64_t paused_until;
+	uint64_t messages_left; /* it dies after it has sent or received that many; SIM_NEVER */
+	bool dead;              /* nothing leaves it any more; it is buried when the step is over */
+};
 
-/* The first global index is there from the beginning or is created later, and it stays or is deleted. */
-enum life { LIFE_STAYS, LIFE_COMES, LIFE_GOES, LIFE_COMES_AND_GOES, LIVES };
-#define STEPS_COME 3000u
-#define STEPS_GO 7000u
+struct admins {
+	struct admin v[ADMINS_MAX];
+	uint32_t n;
+	uint64_t speed;
+	struct core_options options;
+};
 
-static uint64_t rid_of(enum asked what, unsigned group, uint32_t incarnation)
+uint64_t admin_us(const struct sim *s, uint64_t ms)
 {
-	return (uint64_t)what << 56 | (uint64_t)group << 32 | incarnation;
+	return ms * MS / s->admins->speed;
 }
 
-uint32_t admin_incarnation(struct sim *s, struct machine *m)
+bool admin_replaces(const struct sim *s)
 {
-	uint32_t i = s->nincarnations++;
-
-	if (i == SIM_INCARNATIONS_MAX)
-		world_fail(s, "more incarnations than the simulator has room for");
-	s->identity[i] = (struct identity){ .machine = m->index };
-	return i;
+	return s->admins->options.replace_ms > 0;
 }
 
-static void put_config(struct buf *b, const struct px_config *c)
+static uint64_t now_ms(const struct admin *a)
 {
-	struct entry_member m[PX_MEMBERS_MAX];
-
-	for (uint32_t i = 0; i < c->n; i++)
-		m[i] = (struct entry_member){ c->m[i].replica, c->m[i].role };
-	entry_put_config(b, 0, m, c->n);
+	return a->s->now * a->s->admins->speed * a->rate / 1000 / MS;
 }
 
-static void choose_members(struct sim *s, struct admin_group *g)
+static void wake_in(struct admin *a, uint64_t us)
 {
-	uint32_t start = (uint32_t)world_below(s, s->nmachines);
-
-	g->first.n = s->nmachines == 5 && world_chance(s, 700) ? 3 : s->nmachines;
-	for (uint32_t i = 0; i < g->first.n; i++) {
-		uint32_t incarnation = s->machine[(start + i) % s->nmachines].incarnation;
-
-		g->first.m[i] = (struct px_member){ incarnation, PX_STORAGE };
-	}
-	g->config = g->first;
-	g->leader = g->first.m[0].replica;
+	world_at(a->s, a->s->now + us, (struct sim_event){ .kind = SIM_ADMIN, .machine = a->index, .life = a->life });
 }
 
-static enum life life(const struct sim *s)
+/* Counts a message.  False: the process has died before it. */
+static bool lives_for_message(struct admin *a)
 {
-	return (enum life)(world_lot(s, 201) % LIVES);
+	if (a->messages_left != SIM_NEVER && a->messages_left-- == 0)
+		a->dead = true;
+	return !a->dead;
+}
+
+static void answer(struct sim *s, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+{
+	struct sim_event e = { .kind = SIM_ANSWER, .a = conn, .b = rid };
+
+	if (world_chance(s, s->k.client_loss_permille))
+		return;
+	e.packet = world_packet(type, body);
+	world_at(s, s->now + post_delay(s), e);
+}
+
+/* --- what the core gets ------------------------------------------------------------------------------------------- */
+
+static bool env_dial(void *ctx, uint32_t peer, enum core_peer_kind kind, char *const *addrs, size_t n)
+{
+	struct admin *a = ctx;
+
+	(void)n;
+	calls_dial(a->calls, peer, kind == CORE_NODE ? member_machine(bytes_str(addrs[0])) : ADMIN_MEMDS);
+	return true;
+}
+
+static void env_hangup(void *ctx, uint32_t peer)
+{
+	calls_hangup(((struct admin *)ctx)->calls, peer);
+}
+
+/* A group may get another leader when autoadmin has asked for that. */
+static void note_hand_over(struct sim *s, struct bytes body)
+{
+	struct msg_group_lead m;
+
+	if (msg_get_group_lead(body, &m, MSG_VERSION) && model_of(s, m.group) != NULL)
+		s->yielded_at[model_of(s, m.group)->index] = s->now;
+}
+
+static bool env_call(void *ctx, uint32_t peer, uint64_t call, unsigned type, struct bytes body, uint64_t deadline_ms)
+{
+	struct admin *a = ctx;
+
+	if (type == MSG_group_config || type == MSG_group_log || type == MSG_group_leave)
+		admin_doom(a->s);
+	if (type == MSG_group_lead)
+		note_hand_over(a->s, body);
+	return !lives_for_message(a) || calls_send(a->calls, peer, call, type, body, deadline_ms);
+}
+
+static void env_reply(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+{
+	struct admin *a = ctx;
+
+	if (!lives_for_message(a))
+		return;
+	world_show(a->s, a->index == 0 ? "autoadmin 0 answers:" : "autoadmin 1 answers:", type, body);
+	answer(a->s, conn, rid, type, body);
+}
+
+static uint64_t env_wall_us(void *ctx)
+{
+	const struct admin *a = ctx;
+
+	return SIM_WALL_S * SEC + a->s->now + world_lot(a->s, 600 + a->index) % SEC;
+}
+
+static uint64_t env_cpu_ms(void *ctx)
+{
+	(void)ctx;
+	return 0;
+}
+
+/* A process that starts has the cluster file that the operator keeps, so there is nothing to note. */
+static void env_nodes_discovered(void *ctx, struct bytes nodes)
+{
+	(void)ctx, (void)nodes;
+}
+
+/* --- birth and death ---------------------------------------------------------------------------------------------- */
+
+static void start(struct admin *a)
+{
+	struct core_env env = { a, env_dial, env_hangup, env_call, env_reply, env_wall_us, env_cpu_ms, env_nodes_discovered };
+	struct core_options options = a->s->admins->options;
+
+	world_say(a->s, "autoadmin %u: starts", a->index);
+	a->life++;
+	a->dead = false;
+	a->messages_left = SIM_NEVER;
+	a->calls = calls_new(a->s, a->index, a->life);
+	member_cluster(a->s, &a->cluster);
+	options.cluster = &a->cluster;
+	options.owner = a->index + 1;
+	a->core = core_new(&env, &options, now_ms(a));
+}
+
+static void release(struct admin *a)
+{
+	core_free(a->core);
+	calls_free(a->calls);
+	cluster_fini(&a->cluster);
+	a->core = NULL;
+	a->calls = NULL;
+}
+
+static uint64_t lease_us(const struct sim *s)
+{
+	return admin_us(s, s->admins->options.lease_ms);
+}
+
+/* Mostly it is back at once.  Otherwise the other one has the time to take over. */
+static void bury(struct admin *a)
+{
+	struct sim *s = a->s;
+
+	world_say(s, "autoadmin %u: its process ends", a->index);
+	s->count.admin_deaths++;
+	release(a);
+	a->life++;
+	a->paused_until = 0;
+	wake_in(a, world_below(s, s->admins->n > 1 && world_chance(s, 400) ? 2 * lease_us(s) : 100 * MS));
 }
 
 void admin_init(struct sim *s)
 {
-	s->admin.epoch = 1;
-	s->admin.patience_us = 100 * MS + world_lot(s, 8) % SEC;
-	for (uint32_t i = 0; i < s->ngroups; i++) {
-		struct admin_group *g = &s->admin.group[i];
-		struct model_group *model = &s->group[i];
+	struct admins *all = mem_new(sizeof *all);
 
-		model->nconfigs = 1;
-		model->born = i != s->late || s->late == 0;
-		if (!model->born) {                      /* it gets its members by the split */
-			model->ttl = s->group[i - 1].ttl;
-			s->believed[i] = s->believed[i - 1];
-			continue;
-		}
-		choose_members(s, g);
-		model->config[0] = g->first;
-		model->ttl = i < s->nbases && world_lot(s, 100 + i) % 3 == 0;
-		s->believed[i] = s->identity[g->leader].machine;
+	s->admins = all;
+	all->n = world_chance(s, 600) ? 2 : 1;
+	all->speed = 1 + world_below(s, 4);
+	core_options_default(&all->options);
+	all->options.home = "/";
+	all->options.lease_ms = all->speed * (700 + world_below(s, 1300));
+	all->options.replace_ms = world_chance(s, 500) ? 0 : 1000 + world_below(s, 4000);
+	all->options.stream_ms = world_chance(s, 200) ? 0 : world_below(s, 2000);
+	all->options.split_bytes = all->options.split_hot_ms = 0; /* the oracles must know where the main table is split */
+	for (uint32_t i = 0; i < all->n; i++) {
+		all->v[i] = (struct admin){ .s = s, .index = i, .rate = 950 + world_below(s, 101) };
+		wake_in(&all->v[i], world_below(s, 50 * MS));
 	}
-	s->admin.version = s->indexed;
-	s->admin.first = life(s) == LIFE_STAYS || life(s) == LIFE_GOES;
 }
 
-/* --- creation ----------------------------------------------------------------------------------------------------- */
-
-static void creation(const struct sim *s, unsigned i, uint32_t incarnation, const struct px_config *config,
-		     uint64_t ballot, struct buf *b)
+void admin_fini(struct sim *s)
 {
-	struct buf c = { 0 };
-	uint8_t letter[2] = { (uint8_t)('B' + i), (uint8_t)('C' + i) };
-	struct bytes low = { &letter[0], 1 }, high = { &letter[1], 1 };
-
-	/* Until autoadmin knows of the split.  Some replicas are made with this range, and get rows from behind the split. */
-	if (s->late != 0 && i + 1 == s->late && !s->admin.parted)
-		letter[1]++;
-	if (i >= s->nbases)
-		derive_range(s, i - s->nbases, &low, &high);
-	put_config(&c, config);
-	msg_put_group_create(b, &(struct msg_group_create){
-		.epoch = s->admin.epoch, .group = i + 1, .table = world_table(s, i), .schema = 1,
-		.low = low, .high = high,
-		.incarnation = incarnation, .config_slot = config->slot, .config = buf_view(&c), .ballot = ballot,
-	}, MSG_VERSION);
-	buf_fini(&c);
+	for (uint32_t i = 0; i < s->admins->n; i++)
+		if (s->admins->v[i].core != NULL)
+			release(&s->admins->v[i]);
+	free(s->admins);
 }
 
-static uint64_t first_ballot(const struct admin_group *g)
-{
-	return PX_BALLOT(1, g->first.m[0].replica);
-}
+/* --- events ------------------------------------------------------------------------------------------------------- */
 
-/* Group 1 is the catalogue's: nobody creates it but the nodes themselves. */
-void admin_bootstrap(struct machine *m)
+void admin_request(struct sim *s, uint32_t turn, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
-	struct sim *s = m->s;
-	const struct admin_group *g = &s->admin.group[0];
-	struct buf b = { 0 };
-	struct msg_group_create c;
+	const struct admin *a = &s->admins->v[turn % s->admins->n];
+	struct sim_event e = { .kind = SIM_ADMIN_REQUEST, .machine = a->index, .life = a->life, .a = conn, .b = rid };
 
-	if (!px_is_member(&g->first, m->incarnation) || s->identity[m->incarnation].created[0] ||
-	    turn_find(m->node, 1) != NULL)
+	world_show(s, a->index == 0 ? "autoadmin 0 is asked:" : "autoadmin 1 is asked:", type, body);
+	if (a->core == NULL) {
+		answer(s, conn, rid, 0, BYTES_NONE);
 		return;
-	creation(s, 0, m->incarnation, &g->first, first_ballot(g), &b);
-	if (!msg_get_group_create(buf_view(&b), &c, MSG_VERSION) || node_bootstrap(m->node, &c, machine_clock(m)) != 0)
-		world_fail(s, "the first group is refused");
-	buf_fini(&b);
+	}
+	e.packet = world_packet(type, body);
+	world_at(s, s->now + post_delay(s), e);
 }
 
-static void create(struct sim *s, unsigned i, uint32_t incarnation, unsigned type)
+void admin_answer(struct sim *s, unsigned target, uint64_t conn, uint64_t call, unsigned type, struct bytes body)
 {
-	const struct admin_group *g = &s->admin.group[i];
-	bool first = g->config.slot == 0 && !s->identity[incarnation].created[i] && px_is_member(&g->config, incarnation);
-	struct buf b = { 0 };
+	const struct admin *a = &s->admins->v[calls_admin(conn)];
+	struct msg_written written;
 
-	creation(s, i, incarnation, &g->config, first ? first_ballot(g) : 0, &b);
-	post_request(s, s->identity[incarnation].machine, ADMIN_CONN, rid_of(ASKED_CREATE, i, incarnation),
-		     type, buf_view(&b));
-	buf_fini(&b);
+	s->count.fenced += body.n >= 2 && load_u16(body.p) == RESULT_FENCED && (type == MSG_done || type == MSG_map_ack);
+	if (type == MSG_written && msg_get_written(body, &written, MSG_VERSION) && written.result == RESULT_OK)
+		audit_written(s, a->index, calls_life(conn), written.slot);
+	if (calls_life(conn) == a->life)
+		calls_answer(a->calls, target, conn, call, type, body);
 }
 
-static bool is_led(const struct sim *s, const struct admin_group *g)
+static void take_request(struct admin *a, const struct sim_event *e, struct bytes body)
 {
-	return s->now < g->led_at + LED_US;
+	struct core_client from = { .conn = e->a, .is_node = e->a >= MEMBER_CONN };
+	const char *why = core_request(a->core, &from, e->b, e->packet->type, body, now_ms(a));
+
+	if (why != NULL)
+		world_fail(a->s, "autoadmin %u: drops a connection: %s", a->index, why);
 }
 
-static void leave(struct sim *s, unsigned i, uint32_t incarnation)
+static void tick(struct admin *a)
 {
-	struct buf b = { 0 };
+	if (a->core == NULL)
+		start(a);
+	calls_poll(a->calls, a->core, now_ms(a));
+	core_tick(a->core, now_ms(a));
+	wake_in(a, TICK_US + world_below(a->s, TICK_US));
+}
 
-	if (!is_led(s, &s->admin.group[i]))
+void admin_event(struct sim *s, struct sim_event *e)
+{
+	struct admin *a = &s->admins->v[e->machine];
+	struct bytes body = e->packet != NULL ? (struct bytes){ e->packet->body, e->packet->n } : BYTES_NONE;
+
+	if (e->life != a->life)
 		return;
-	s->count.drops++;
-	msg_put_group_leave(&b, &(struct msg_group_leave){ s->admin.epoch, i + 1, incarnation }, MSG_VERSION);
-	post_request(s, s->identity[incarnation].machine, ADMIN_CONN, rid_of(ASKED_DROP, i, incarnation),
-		     MSG_group_leave, buf_view(&b));
-	buf_fini(&b);
-}
-
-/* A node forgets it when it stops, and is told again. */
-static void settle_ttl(struct sim *s, uint32_t incarnation, const struct msg_group_state *m)
-{
-	struct bytes ttl = s->group[m->group - 1].ttl ? BYTES_LIT("t") : BYTES_NONE;
-	struct buf b = { 0 };
-
-	if (bytes_eq(m->ttl, ttl))
+	if (s->now < a->paused_until) {
+		world_at(s, a->paused_until, *e);
+		e->packet = NULL;
 		return;
-	msg_put_group_ttl(&b, &(struct msg_group_ttl){ s->admin.epoch, m->group, incarnation, ttl }, MSG_VERSION);
-	post_request(s, s->identity[incarnation].machine, ADMIN_CONN, rid_of(ASKED_TTL, (unsigned)m->group - 1, incarnation),
-		     MSG_group_ttl, buf_view(&b));
-	buf_fini(&b);
+	}
+	if (e->kind == SIM_ADMIN)
+		tick(a);
+	else if (e->kind == SIM_ADMIN_REQUEST && lives_for_message(a))
+		take_request(a, e, body);
+	else if (e->kind == SIM_ADMIN_ANSWER && calls_arrived(a->calls, e->b) && lives_for_message(a))
+		core_answer(a->core, e->b, CORE_ANSWERED, e->packet->type, body, now_ms(a));
+	core_flush(a->core, now_ms(a));
+	if (a->dead)
+		bury(a);
 }
 
-/* --- indexes ------------------------------------------------------------------------------------------------------ */
+/* --- faults ------------------------------------------------------------------------------------------------------- */
 
-static void settle_indexes(struct sim *s, uint32_t incarnation, const struct msg_group_state *m)
+static bool is_active(const struct admin *a)
 {
-	struct admin_group *g = &s->admin.group[m->group - 1];
-	struct bytes ids = m->filled;
-	struct buf b = { 0 };
+	return a->core != NULL && core_epoch(a->core, now_ms(a)) != 0 && core_epoch(a->core, now_ms(a)) == audit_epoch(a->s);
+}
 
-	if (m->leading < 2 || m->group > s->nbases || !s->indexed)
+/* The active one if there is one, else any. */
+static struct admin *victim(struct sim *s)
+{
+	for (uint32_t i = 0; i < s->admins->n; i++)
+		if (is_active(&s->admins->v[i]))
+			return &s->admins->v[i];
+	return &s->admins->v[world_below(s, s->admins->n)];
+}
+
+void admin_doom(struct sim *s)
+{
+	struct admin *a;
+
+	if (!world_chance(s, s->k.doom_permille))
 		return;
-	g->indexes = m->indexes > g->indexes ? m->indexes : g->indexes;
-	for (; ids.n >= 4; ids.p += 4, ids.n -= 4)
-		if (load_u32(ids.p) == 2) {
-			derive_filled(s, (unsigned)m->group - 1);
-			g->filled |= m->indexes == s->admin.version;
-		}
-	if (m->indexes >= s->admin.version)
+	a = victim(s);
+	if (a->messages_left == SIM_NEVER)
+		a->messages_left = world_below(s, world_chance(s, 500) ? 6 : 40);
+}
+
+void admin_stall(struct sim *s, unsigned target, uint64_t until)
+{
+	for (uint32_t i = 0; i < s->admins->n; i++)
+		if (s->admins->v[i].calls != NULL)
+			calls_stall(s->admins->v[i].calls, target, until);
+}
+
+static void stall_some(struct admin *a, uint64_t until)
+{
+	unsigned permille = world_chance(a->s, 500) ? 1000 : 400;
+
+	a->s->count.stalls++;
+	for (unsigned target = 0; target <= ADMIN_MEMDS; target++)
+		if (world_chance(a->s, permille))
+			calls_stall(a->calls, target, until);
+}
+
+/* A pause or a stall may outlast the lease.  Then the autoadmin goes on as if it had not been deposed. */
+void admin_fault(struct sim *s)
+{
+	enum { KILL, STOP, MID_STEP, PAUSE, STALL, RESET, MEMDS, FAULTS };
+	uint64_t until = s->now + world_below(s, 2 * lease_us(s));
+	struct admin *a = victim(s);
+
+	if (a->core == NULL || s->now < a->paused_until)
 		return;
-	msg_put_group_indexes(&b, &(struct msg_group_indexes){ s->admin.epoch, m->group, s->admin.version,
-		derive_definition(s, s->admin.version, s->admin.first, s->admin.creating) }, MSG_VERSION);
-	post_request(s, s->identity[incarnation].machine, ADMIN_CONN, rid_of(ASKED_INDEXES, (unsigned)m->group - 1, incarnation),
-		     MSG_group_indexes, buf_view(&b));
-	buf_fini(&b);
+	switch (world_below(s, FAULTS)) {
+	case STOP:
+		core_stop(a->core, now_ms(a));
+		bury(a);
+		break;
+	case KILL:
+		bury(a);
+		break;
+	case MID_STEP:
+		a->messages_left = world_below(s, 40);
+		break;
+	case PAUSE:
+		world_say(s, "autoadmin %u: pauses for %llu ms", a->index, U((until - s->now) / MS));
+		s->count.admin_pauses++;
+		a->paused_until = until;
+		break;
+	case STALL:
+		stall_some(a, until);
+		break;
+	case RESET:
+		calls_reset(a->calls, (unsigned)world_below(s, ADMIN_MEMDS + 1));
+		break;
+	default:
+		routing_restart(s);
+	}
 }
 
-static void change_indexes(struct sim *s, bool first, bool creating)
+/* Pauses and stalls end by themselves. */
+void admin_heal(struct sim *s)
 {
-	s->admin.version++;
-	s->admin.first = first;
-	s->admin.creating = creating;
-	for (uint32_t i = 0; i < s->nbases; i++)
-		s->admin.group[i].filled = false;
-	world_say(s, "--- indexes %llu: %s", U(s->admin.version), !first ? "the first global one goes" : creating ? "a new one" : "it is filled");
+	for (uint32_t i = 0; i < s->admins->n; i++)
+		s->admins->v[i].messages_left = SIM_NEVER;
 }
 
-static bool all_have(const struct sim *s, uint64_t version)
+bool admin_settled(const struct sim *s, const char **why)
 {
-	for (uint32_t i = 0; i < s->nbases; i++)
-		if (s->admin.group[i].indexes < version)
+	bool active = false;
+
+	*why = "an autoadmin is still down, paused or cut off";
+	for (uint32_t i = 0; i < s->admins->n; i++) {
+		const struct admin *a = &s->admins->v[i];
+
+		if (a->core == NULL || s->now < a->paused_until || !calls_flow(a->calls))
 			return false;
-	return true;
-}
-
-static void review_indexes(struct sim *s)
-{
-	bool filled = s->admin.creating, come = s->steps > STEPS_COME + world_lot(s, 204) % STEPS_COME;
-	bool go = s->steps > (life(s) == LIFE_GOES ? STEPS_COME : STEPS_GO) + world_lot(s, 205) % STEPS_COME;
-
-	if (!s->indexed)
-		return;
-	s->serving |= all_have(s, 1);
-	for (uint32_t i = 0; i < s->nbases; i++)
-		filled &= s->admin.group[i].filled;
-	if (!s->serving)
-		return;
-	if (filled)
-		change_indexes(s, true, false);
-	else if (come && s->admin.version == 1 && (life(s) == LIFE_COMES || life(s) == LIFE_COMES_AND_GOES))
-		change_indexes(s, true, true);
-	else if (go && s->admin.first && (life(s) == LIFE_GOES || life(s) == LIFE_COMES_AND_GOES))
-		change_indexes(s, false, false);
-}
-
-bool admin_indexed(const struct sim *s)
-{
-	for (uint32_t i = 0; s->indexed && i < s->nbases; i++)
-		if (derive_version(s, i) < s->admin.version)
-			return false;
-	return !s->admin.creating;
-}
-
-/* --- membership --------------------------------------------------------------------------------------------------- */
-
-/* Is a replica to be moved?  The machine that is to have it gets a snapshot first, and is no member until then. */
-static bool moving(const struct sim *s, const struct admin_group *g)
-{
-	return g->move_from != 0 && px_is_member(&g->config, g->move_from) && !s->identity[g->move_to].retired &&
-	       !px_is_member(&g->config, g->move_to);
-}
-
-/* The configuration that the group should have; false if it has it. */
-static bool wanted(const struct sim *s, const struct admin_group *g, struct px_config *c)
-{
-	*c = g->config;
-	for (uint32_t i = 0; i < c->n; i++) {
-		uint32_t old = c->m[i].replica;
-
-		if (s->identity[old].retired) {
-			c->m[i].replica = s->machine[s->identity[old].machine].incarnation;
-			return true;
-		}
+		active |= is_active(a);
 	}
-	if (logs_at(c) < c->n || !moving(s, g))
-		return logs_wanted(s, g, c);
-	for (uint32_t i = 0; i < c->n; i++)
-		if (g->joined && c->m[i].replica == g->move_from) {
-			c->m[i].replica = g->move_to;
-			return true;
-		}
-	return false;
-}
-
-static void change(struct sim *s, unsigned i)
-{
-	struct admin_group *g = &s->admin.group[i];
-	struct px_config c;
-	struct buf b = { 0 }, config = { 0 };
-	uint32_t helper;
-
-	if (!wanted(s, g, &c)) {
-		if (!moving(s, g))
-			g->move_from = g->move_to = 0;
-		g->helper = 0;
-		return;
-	}
-	helper = logs_new(&g->config, &c);
-	if (s->now < g->asked + AGAIN_US || machine_of(s, helper != 0 ? helper : g->leader) == NULL)
-		return;
-	if (helper != g->helper) {
-		g->helper = helper;
-		g->helps = false;
-	}
-	if (helper != 0 && !g->helps) {
-		create(s, i, helper, MSG_group_log);
-		return;
-	}
-	g->asked = s->now;
-	put_config(&config, &c);
-	msg_put_group_config(&b, &(struct msg_group_config){ s->admin.epoch, i + 1, g->config.slot, buf_view(&config) },
-			     MSG_VERSION);
-	post_request(s, s->identity[g->leader].machine, ADMIN_CONN, rid_of(ASKED_CONFIG, i, g->leader),
-		     MSG_group_config, buf_view(&b));
-	buf_fini(&b);
-	buf_fini(&config);
-}
-
-void admin_move(struct sim *s, unsigned i)
-{
-	struct admin_group *g = &s->admin.group[i];
-	uint32_t from = g->config.n > 0 ? g->config.m[world_below(s, g->config.n)].replica : 0;
-	uint32_t to = s->machine[world_below(s, s->nmachines)].incarnation;
-	struct px_config c;
-
-	if (from == 0)
-		return;
-	if (wanted(s, g, &c) || g->move_from != 0 || px_is_member(&g->config, to))
-		return;
-	/* Never two replicas of a group on one machine. */
-	for (uint32_t k = 0; k < g->config.n; k++)
-		if (g->config.m[k].replica != from &&
-		    s->identity[g->config.m[k].replica].machine == s->identity[to].machine)
-			return;
-	g->move_from = from;
-	g->move_to = to;
-	g->joined = false;
-	s->count.moves++;
-}
-
-void admin_lead(struct sim *s, unsigned i)
-{
-	const struct admin_group *g = &s->admin.group[i];
-	struct buf b = { 0 };
-	uint32_t target;
-
-	if (g->config.n == 0 || machine_of(s, g->leader) == NULL)
-		return;
-	s->count.handoffs++;
-	target = g->config.m[world_below(s, g->config.n)].replica;
-	msg_put_group_lead(&b, &(struct msg_group_lead){ s->admin.epoch, i + 1, target }, MSG_VERSION);
-	post_request(s, s->identity[g->leader].machine, ADMIN_CONN, rid_of(ASKED_LEAD, i, g->leader), MSG_group_lead,
-		     buf_view(&b));
-	buf_fini(&b);
-}
-
-bool admin_settled(const struct sim *s)
-{
-	for (uint32_t i = 0; i < s->ngroups; i++) {
-		const struct admin_group *g = &s->admin.group[i];
-		struct px_config c;
-
-		if (!s->group[i].born)
-			continue;
-		if (wanted(s, g, &c) || logs_at(&g->config) < g->config.n || moving(s, g) ||
-		    g->config.slot != s->group[i].config[s->group[i].nconfigs - 1].slot)
-			return false;
-		for (uint32_t k = 0; k < g->config.n; k++)
-			if (!s->identity[g->config.m[k].replica].created[i])
-				return false;
-	}
-	return true;
-}
-
-/* --- the daily round ---------------------------------------------------------------------------------------------- */
-
-/* In one seed of four somebody compares the replicas, now and then. */
-static void ask_for_barrier(struct sim *s)
-{
-	unsigned i = s->admin.turn / 16 % s->ngroups;
-	struct buf b = { 0 };
-
-	if (!s->serving || s->admin.turn % 16 != 0 || world_lot(s, 5000) % 4 != 0)
-		return;
-	msg_put_barrier(&b, &(struct msg_barrier){ i + 1, world_table(s, i) }, MSG_VERSION);
-	post_request(s, s->believed[i], ADMIN_CONN, rid_of(ASKED_BARRIER, i, 0), MSG_barrier, buf_view(&b));
-	buf_fini(&b);
-}
-
-/* Again and again, also when it is done, until the answer has come. */
-static void split(struct sim *s)
-{
-	const struct admin_group *g = &s->admin.group[s->late - 1];
-	uint8_t letter = (uint8_t)('B' + s->late);
-	struct buf b = { 0 };
-
-	if (s->late == 0 || s->admin.parted || s->steps < 1500 + world_lot(s, 212) % 6000 || s->now < s->admin.split_asked + AGAIN_US ||
-	    machine_of(s, g->leader) == NULL)
-		return;
-	s->admin.split_asked = s->now;
-	msg_put_group_split(&b, &(struct msg_group_split){ s->admin.epoch, s->late, s->late + 1u, { &letter, 1 } }, MSG_VERSION);
-	post_request(s, s->identity[g->leader].machine, ADMIN_CONN, rid_of(ASKED_SPLIT, s->late, 0), MSG_group_split, buf_view(&b));
-	buf_fini(&b);
-}
-
-void admin_tick(struct sim *s)
-{
-	uint32_t i = s->admin.turn++ % s->nmachines;
-	struct buf b = { 0 };
-
-	logs_look(s);
-	s->admin.epoch += world_chance(s, 5);
-	msg_put_node_status(&b, &(struct msg_node_status){ s->admin.epoch }, MSG_VERSION);
-	post_request(s, i, ADMIN_CONN, rid_of(ASKED_STATUS, 0, s->machine[i].incarnation), MSG_node_status,
-		     buf_view(&b));
-	buf_fini(&b);
-	review_indexes(s);
-	ask_for_barrier(s);
-	split(s);
-	for (unsigned g = 0; g < s->ngroups; g++)
-		change(s, g);
-	world_at(s, s->now + TICK_US + world_below(s, TICK_US), (struct sim_event){ .kind = SIM_ADMIN });
-}
-
-static struct px_config config_of(uint64_t slot, struct bytes members)
-{
-	struct bytes rest = members, part;
-	struct msg_member member;
-	struct px_config c = { .slot = slot };
-
-	while (c.n < PX_MEMBERS_MAX && msg_list_next(&rest, &part) && msg_get_member(part, &member, MSG_VERSION))
-		c.m[c.n++] = (struct px_member){ member.replica, member.role };
-	return c;
-}
-
-/* The rule of ddb-autoadmin (moves.c). */
-static bool can_join(const struct admin_group *g, uint32_t incarnation, const struct msg_group_state *m)
-{
-	struct px_config c = config_of(m->config_slot, m->members);
-	bool knows_a_member = false;
-
-	for (uint32_t i = 0; i < g->config.n; i++)
-		knows_a_member |= px_is_member(&c, g->config.m[i].replica);
-	return m->role == PX_STORAGE && (m->applied > 0 || (knows_a_member && !px_is_member(&c, incarnation)));
-}
-
-static void learn(struct sim *s, struct admin_group *g, uint32_t incarnation, const struct msg_group_state *m)
-{
-	struct px_config c = config_of(m->config_slot, m->members);
-
-	if (c.slot > g->config.slot) {
-		struct px_config before = g->config;
-
-		g->config = c;
-		logs_changed(s, g, &before);
-	}
-	if (m->leading > 0 && m->ballot >= g->leader_ballot) {
-		g->leader = incarnation;
-		g->led_at = s->now;
-		g->leader_ballot = m->ballot;
-	}
-}
-
-/* An election needs the members of a proposed configuration, too (cmd/ddb-autoadmin/proposed.c). */
-static void ask_for_proposal(struct sim *s, uint32_t incarnation, const struct msg_group_state *m)
-{
-	struct buf b = { 0 };
-
-	if (is_led(s, &s->admin.group[m->group - 1]))
-		return;
-	msg_put_group_proposal(&b, &(struct msg_group_proposal){ m->group }, MSG_VERSION);
-	post_request(s, s->identity[incarnation].machine, ADMIN_CONN, rid_of(ASKED_PROPOSAL, (unsigned)m->group - 1, incarnation),
-		     MSG_group_proposal, buf_view(&b));
-	buf_fini(&b);
-}
-
-static void on_proposed(struct sim *s, const struct msg_group_proposed *m)
-{
-	const struct px_config *chosen = &s->admin.group[m->group - 1].config;
-	struct px_config c = config_of(m->slot, m->members);
-
-	for (uint32_t i = 0; i < c.n && c.slot > chosen->slot; i++)
-		if (!px_is_member(chosen, c.m[i].replica) && !s->identity[c.m[i].replica].retired)
-			create(s, (unsigned)m->group - 1, c.m[i].replica, c.m[i].role == PX_LOG ? MSG_group_log : MSG_group_create);
-}
-
-static void on_state(struct sim *s, const struct msg_node_state *m)
-{
-	struct bytes rest = m->groups, part;
-	bool present[SIM_GROUPS_MAX] = { 0 };
-	const struct machine *machine = machine_of(s, m->incarnation);
-
-	if (machine == NULL)
-		return;
-	while (msg_list_next(&rest, &part)) {
-		struct msg_group_state g;
-
-		if (!msg_get_group_state(part, &g, MSG_VERSION) || g.group == 0 || g.group > s->ngroups)
-			world_fail(s, "a status that cannot be read");
-		present[g.group - 1] = true;
-		s->identity[m->incarnation].created[g.group - 1] = true;
-		learn(s, &s->admin.group[g.group - 1], m->incarnation, &g);
-		ask_for_proposal(s, m->incarnation, &g);
-		if (moving(s, &s->admin.group[g.group - 1]) && m->incarnation == s->admin.group[g.group - 1].move_to &&
-		    can_join(&s->admin.group[g.group - 1], m->incarnation, &g))
-			s->admin.group[g.group - 1].joined |= g.applied > 0;
-		else if (m->incarnation == s->admin.group[g.group - 1].absent)
-			continue;                        /* it is to be a member again */
-		else if (m->incarnation == s->admin.group[g.group - 1].helper && g.role == PX_LOG)
-			s->admin.group[g.group - 1].helps = true;
-		else if (!px_is_member(&s->admin.group[g.group - 1].config, m->incarnation))
-			leave(s, (unsigned)g.group - 1, m->incarnation);
-		else
-			settle_ttl(s, m->incarnation, &g);
-		settle_indexes(s, m->incarnation, &g);
-	}
-	for (unsigned i = 0; i < s->ngroups; i++)
-		if (!present[i] && moving(s, &s->admin.group[i]) && m->incarnation == s->admin.group[i].move_to)
-			create(s, i, m->incarnation, MSG_group_create);
-		else if (!present[i] && px_is_member(&s->admin.group[i].config, m->incarnation) &&
-		    (i > 0 || s->admin.group[i].config.slot > 0 || s->identity[m->incarnation].created[i]))
-			create(s, i, m->incarnation, MSG_group_create);
-}
-
-void admin_answer(struct sim *s, uint64_t rid, unsigned type, struct bytes body)
-{
-	struct msg_group_proposed proposed;
-	struct msg_node_state state;
-	struct msg_done done;
-
-	if (type == MSG_node_state && msg_get_node_state(body, &state, MSG_VERSION)) {
-		on_state(s, &state);
-		return;
-	}
-	if (type == MSG_group_proposed && msg_get_group_proposed(body, &proposed, MSG_VERSION)) {
-		on_proposed(s, &proposed);
-		return;
-	}
-	if (type == MSG_barrier_done && rid >> 56 == ASKED_BARRIER) {
-		s->count.barriers++;
-		return;
-	}
-	if (type == MSG_group_parted) {
-		s->admin.parted |= body.n > 1 && load_u16(body.p) == RESULT_OK;
-		return;
-	}
-	if (type != MSG_done || !msg_get_done(body, &done, MSG_VERSION))
-		world_fail(s, "autoadmin cannot read an answer");
-	if (rid >> 56 == ASKED_CREATE && done.result == RESULT_OK)
-		s->identity[(uint32_t)rid].created[rid >> 32 & 0xff] = true;
-	if (done.result == RESULT_INTERNAL)
-		world_fail(s, "autoadmin is answered: internal error");
+	*why = "no autoadmin is active";
+	return active;
 }

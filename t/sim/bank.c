@@ -444,12 +444,12 @@ static void prepared(struct sim *s, struct teller *t, unsigned group, const stru
 			world_fail(s, "transaction %u: results that do not belong to it", t->tx);
 		if (r.result == RESULT_CONDITION_FAILED && !books_failed(s, &x->op[i], x->floor[group]))
 			world_fail(s, "transaction %u: the condition on key %u of group %u is said not to hold, and holds", t->tx,
-				   x->op[i].key, group + 1);
+				   x->op[i].key, (unsigned)s->group[group].id);
 		if ((r.result == RESULT_OK) < (m->result == RESULT_OK))
 			world_fail(s, "transaction %u: is prepared, and one part is not", t->tx);
 		if (m->result == RESULT_OK && x->state == 'P' && s->bank.key[group][x->op[i].key].holder != t->tx)
 			world_fail(s, "transaction %u: is told that it holds key %u of group %u, and does not", t->tx, x->op[i].key,
-				   group + 1);
+				   (unsigned)s->group[group].id);
 		if (r.time > t->time)
 			t->time = r.time;
 		s->count.tx_conflicts += r.result == RESULT_CONFLICT;
@@ -473,7 +473,7 @@ static void finished(struct sim *s, const struct teller *t, unsigned group)
 		if (op->group != group || !t->commit)
 			continue;
 		if (!op->done)
-			world_fail(s, "transaction %u: is told that key %u of group %u is done, and it is not", t->tx, op->key, group + 1);
+			world_fail(s, "transaction %u: is told that key %u of group %u is done, and it is not", t->tx, op->key, (unsigned)s->group[group].id);
 		for (size_t v = k->n; v > 0; v--)
 			if (k->v[v - 1].is.v == t->tx && k->v[v - 1].is.there)
 				known(s, group, k->v[v - 1].slot);
@@ -516,7 +516,7 @@ static void scanned(struct sim *s, const struct teller *t, unsigned group, const
 	}
 	for (unsigned k = 0; k < BANK_KEYS; k++)
 		if (!books_was(s, group, k, s->bank.tx[t->tx].floor[group], &is[k]))
-			world_fail(s, "reader %u, group %u, key %u: what was not there from slot %llu on", t->tx, group + 1, k,
+			world_fail(s, "reader %u, group %u, key %u: what was not there from slot %llu on", t->tx, (unsigned)s->group[group].id, k,
 				   U(s->bank.tx[t->tx].floor[group]));
 }
 

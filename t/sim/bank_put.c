@@ -33,19 +33,19 @@ void bank_programs_fini(struct programs *p)
 	program_fini(&p->cancel);
 }
 
-struct sim_key bank_put_key(unsigned group, unsigned key)
+struct sim_key bank_put_key(const struct sim *s, unsigned group, unsigned key)
 {
 	uint8_t text = (uint8_t)('0' + key);
 
-	return model_spell(group, 'T', (struct bytes){ &text, 1 });
+	return model_spell(&s->group[group], 'T', (struct bytes){ &text, 1 });
 }
 
-static struct bytes ledger_key(const struct bank_tx *x, uint32_t id, struct sim_key *out)
+static struct bytes ledger_key(const struct sim *s, const struct bank_tx *x, uint32_t id, struct sim_key *out)
 {
 	uint8_t text[SIM_ID_BYTES];
 
 	program_spell(id, text);
-	*out = model_spell(x->ledger, 'L', (struct bytes){ text, sizeof text });
+	*out = model_spell(&s->group[x->ledger], 'L', (struct bytes){ text, sizeof text });
 	return sim_key_view(out);
 }
 
@@ -118,7 +118,7 @@ static void put_op(struct sim *s, const struct bank_op *op, uint32_t id, bool pl
 {
 	static const uint8_t kind[] = { MSG_OP_UPDATE, MSG_OP_PUT, MSG_OP_DELETE, MSG_OP_CHECK };
 	struct buf test = { 0 }, update = { 0 };
-	struct sim_key key = bank_put_key(op->group, op->key);
+	struct sim_key key = bank_put_key(s, op->group, op->key);
 	struct msg_op m = { .kind = kind[op->kind], .key = sim_key_view(&key), .condition = test_of(s, op, &test) };
 
 	if (op->kind == BANK_PUT)
@@ -144,7 +144,7 @@ unsigned bank_put_prepare(struct sim *s, uint32_t id, unsigned group, struct buf
 			put_op(s, &x->op[i], id, false, &ops);
 	msg_put_tx_prepare(out, &(struct msg_tx_prepare){
 		.group = world_home(s, group), .table = world_table(s, group), .schema = 1, .txid = txid_of(id, txid), .timestamp = x->timestamp,
-		.ledger_group = world_home(s, x->ledger), .ledger_key = ledger_key(x, id, &key), .ops = buf_view(&ops) }, MSG_VERSION);
+		.ledger_group = world_home(s, x->ledger), .ledger_key = ledger_key(s, x, id, &key), .ops = buf_view(&ops) }, MSG_VERSION);
 	buf_fini(&ops);
 	return MSG_tx_prepare;
 }
@@ -158,7 +158,7 @@ unsigned bank_put_finish(struct sim *s, uint32_t id, unsigned group, bool commit
 
 	for (unsigned i = 0; i < x->nops; i++)
 		if (x->op[i].group == group) {
-			key = bank_put_key(group, x->op[i].key);
+			key = bank_put_key(s, group, x->op[i].key);
 			buf_lenbytes(&keys, sim_key_view(&key));
 		}
 	msg_put_tx_finish(out, &(struct msg_tx_finish){ .group = world_home(s, group), .table = world_table(s, group), .txid = txid_of(id, txid),
@@ -178,7 +178,7 @@ unsigned bank_put_begin(struct sim *s, uint32_t id, struct buf *out)
 	struct sim_key key;
 	uint8_t txid[16];
 	struct buf ops = { 0 }, test = { 0 };
-	struct msg_op op = { .kind = MSG_OP_PUT, .key = ledger_key(x, id, &key) };
+	struct msg_op op = { .kind = MSG_OP_PUT, .key = ledger_key(s, x, id, &key) };
 	struct item_build *b = begin_item(s, op.key);
 
 	item_build_name(b, BYTES_LIT(LEDGER_ID));
@@ -199,7 +199,7 @@ unsigned bank_put_decide(struct sim *s, uint32_t id, bool commit, struct buf *ou
 	const struct bank_tx *x = &s->bank.tx[id];
 	struct sim_key key;
 	struct buf ops = { 0 }, test = { 0 }, update = { 0 };
-	struct msg_op op = { .kind = MSG_OP_UPDATE, .key = ledger_key(x, id, &key) };
+	struct msg_op op = { .kind = MSG_OP_UPDATE, .key = ledger_key(s, x, id, &key) };
 
 	op.item = end_item(begin_item(s, op.key));
 	op.condition = program_fill(&s->programs->pending, id, &test);
@@ -218,7 +218,7 @@ unsigned bank_put_read(const struct sim *s, unsigned group, struct buf *out)
 	struct sim_key key;
 
 	for (unsigned k = 0; k < BANK_KEYS; k++) {
-		key = bank_put_key(group, k);
+		key = bank_put_key(s, group, k);
 		MSG_LIST_PUT(&gets, tx_key, (&(struct msg_tx_key){ sim_key_view(&key), BYTES_NONE }), MSG_VERSION);
 	}
 	msg_put_tx_get(out, &(struct msg_tx_get){ world_home(s, group), world_table(s, group), 1, buf_view(&gets), 0 }, MSG_VERSION);
@@ -228,7 +228,7 @@ unsigned bank_put_read(const struct sim *s, unsigned group, struct buf *out)
 
 unsigned bank_put_scan(const struct sim *s, unsigned group, bool reverse, struct buf *out)
 {
-	struct sim_key first = bank_put_key(group, 0), last = bank_put_key(group, BANK_KEYS);
+	struct sim_key first = bank_put_key(s, group, 0), last = bank_put_key(s, group, BANK_KEYS);
 	struct bytes low = sim_key_view(&first), high = sim_key_view(&last);
 
 	msg_put_scan(out, &(struct msg_scan){ .group = world_home(s, group), .table = world_table(s, group), .schema = 1, .consistent = 1, .reverse = reverse,
@@ -242,7 +242,7 @@ unsigned bank_put_ask(struct sim *s, uint32_t id, struct buf *out)
 	struct sim_key key;
 
 	msg_put_get(out, &(struct msg_get){ .group = world_home(s, x->ledger), .table = world_table(s, x->ledger), .schema = 1, .consistent = 1,
-					    .key = ledger_key(x, id, &key) }, MSG_VERSION);
+					    .key = ledger_key(s, x, id, &key) }, MSG_VERSION);
 	return MSG_get;
 }
 

@@ -184,7 +184,7 @@ static void ledger_row(struct sim *s, const struct model_group *g, uint64_t slot
 	t = tx_of(s, g, slot, id, false);
 	to = (char)v.body.p[0];
 	world_say(s, "transaction %u: %c", id, to);
-	if (t->ledger + 1u != g->id || !(t->state == 0 ? to == 'P' : t->state == 'P' && (to == 'C' || to == 'X')))
+	if (t->ledger != g->index || !(t->state == 0 ? to == 'P' : t->state == 'P' && (to == 'C' || to == 'X')))
 		wrong(s, g, slot, id, "its state in the ledger changes another way than it may");
 	if (to == 'C' && !holds_all(s, t, id))
 		wrong(s, g, slot, id, "is committed and does not hold all its keys");
@@ -204,7 +204,7 @@ static struct bank_op *op_on(struct bank_tx *t, unsigned group, unsigned key)
 static void prepare_row(struct sim *s, const struct model_group *g, uint64_t slot, unsigned key, const struct entry_row *row,
 			const struct bank_state *image)
 {
-	unsigned group = (unsigned)g->id - 1;
+	unsigned group = g->index;
 	struct bank_key *k = &s->bank.key[group][key];
 	const struct bank_state *old = books_newest(s, group, key);
 	struct bank_state next = nothing;
@@ -217,7 +217,7 @@ static void prepare_row(struct sim *s, const struct model_group *g, uint64_t slo
 		wrong(s, g, slot, 0, "a lock that nobody made");
 	t = tx_of(s, g, slot, id, false);
 	op = op_on(t, group, key);
-	if (op == NULL || t->state == 0 || (l.ledger_group != t->ledger + 1u && l.ledger_group != world_table(s, t->ledger)))
+	if (op == NULL || t->state == 0 || (l.ledger_group != s->group[t->ledger].id && l.ledger_group != s->group[t->ledger - (s->late != 0 && t->ledger == s->late)].id))
 		wrong(s, g, slot, id, "locks what it did not ask for");
 	if (k->holder != 0 && k->holder != id)
 		wrong(s, g, slot, id, "locks what another transaction holds");
@@ -241,7 +241,7 @@ static void prepare_row(struct sim *s, const struct model_group *g, uint64_t slo
 
 static void finish_row(struct sim *s, const struct model_group *g, uint64_t slot, unsigned key, const struct bank_state *image)
 {
-	unsigned group = (unsigned)g->id - 1;
+	unsigned group = g->index;
 	struct bank_key *k = &s->bank.key[group][key];
 	struct bank_tx *t = &s->bank.tx[k->holder];
 	struct bank_state old = *books_newest(s, group, key);
@@ -262,7 +262,7 @@ static void finish_row(struct sim *s, const struct model_group *g, uint64_t slot
 /* A write without a transaction: it sets a mark, or replaces an item that has no balance. */
 static void plain_row(struct sim *s, const struct model_group *g, uint64_t slot, unsigned key, const struct bank_state *image)
 {
-	unsigned group = (unsigned)g->id - 1;
+	unsigned group = g->index;
 	struct bank_state want = *books_newest(s, group, key);
 	struct bank_tx *t = tx_of(s, g, slot, image->w, true);
 
@@ -288,7 +288,7 @@ static void row_of(struct sim *s, struct model_group *g, uint64_t slot, const st
 	char collection = 0;
 	unsigned key;
 
-	if (!model_unspell((unsigned)g->id - 1, row->key, &collection, &sort) || (collection != 'T' && collection != 'L'))
+	if (!model_unspell(g, row->key, &collection, &sort) || (collection != 'T' && collection != 'L'))
 		wrong(s, g, slot, 0, "a key that nobody wrote");
 	if (collection == 'L') {
 		ledger_row(s, g, slot, row, sort);
@@ -299,7 +299,7 @@ static void row_of(struct sim *s, struct model_group *g, uint64_t slot, const st
 		wrong(s, g, slot, 0, "a key or an item that nobody wrote");
 	if (row->lock.n > 0)
 		prepare_row(s, g, slot, key, row, &image);
-	else if (s->bank.key[g->id - 1][key].holder != 0)
+	else if (s->bank.key[g->index][key].holder != 0)
 		finish_row(s, g, slot, key, &image);
 	else
 		plain_row(s, g, slot, key, &image);
@@ -319,16 +319,16 @@ void books_entry(struct sim *s, struct model_group *g, uint64_t slot, const stru
 void books_held(const struct machine *m, const struct group *g)
 {
 	const struct sim *s = m->s;
-	unsigned group = (unsigned)g->id - 1;
+	unsigned group = model_of(s, g->id)->index;
 
-	if (g->chosen != s->group[group].n || g->install.complete || g->rowless)
+	if (group >= s->nbases || g->chosen != s->group[group].n || g->install.complete || g->rowless)
 		return;
 	for (unsigned i = 0; i < BANK_KEYS; i++) {
 		struct sim_key key;
 
 		if (s->bank.key[group][i].holder == 0)
 			continue;
-		key = bank_put_key(group, i);
+		key = bank_put_key(s, group, i);
 		if (!lock_table_has(&g->locks, sim_key_view(&key)))
 			world_fail(s, "machine %u, group %llu: does not know that transaction %u holds key %u", m->index, U(g->id),
 				   s->bank.key[group][i].holder, i);
@@ -348,7 +348,7 @@ bool books_settled(const struct sim *s, const char **why)
 		for (unsigned k = 0; !t->plain && k < t->nops; k++)
 			if (t->op[k].done != (t->state == 'C'))
 				world_fail(s, "transaction %u: nothing is locked, and key %u of group %u is %s", (unsigned)i, t->op[k].key,
-					   t->op[k].group + 1u, t->op[k].done ? "done" : "not done");
+					   (unsigned)s->group[t->op[k].group].id, t->op[k].done ? "done" : "not done");
 	}
 	return true;
 }
@@ -389,7 +389,7 @@ static void check_whole(const struct sim *s, uint32_t reader, uint32_t tx, struc
 		at = newest_like(s, op->group, op->key, &seen[op->group][op->key].is);
 		if (at == SIZE_MAX || at < from)
 			world_fail(s, "reader %u sees one part of transaction %u, and not key %u of group %u", reader, tx, op->key,
-				   op->group + 1u);
+				   (unsigned)s->group[op->group].id);
 	}
 }
 
@@ -404,7 +404,7 @@ void books_totals(struct sim *s, uint32_t reader, struct bank_seen (*seen)[BANK_
 
 			total += is->there ? is->b : 0;
 			if (!books_was(s, g, k, r->floor[g], is))
-				world_fail(s, "reader %u, group %u, key %u: what was not there from slot %llu on", reader, g + 1, k,
+				world_fail(s, "reader %u, group %u, key %u: what was not there from slot %llu on", reader, (unsigned)s->group[g].id, k,
 					   U(r->floor[g]));
 			if (is->there && is->v != 0)
 				check_whole(s, reader, is->v, seen);

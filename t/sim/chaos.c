@@ -3,11 +3,11 @@
  * one may lose some only when the first has everything again.  In the second part there are no limits, and only safety is
  * checked.
  */
-#include "sim.h"
+#include "control.h"
 
 enum fault {
 	KILL, POWER, BLACKOUT, MID_STEP, STOP, PAUSE, PARTITION, PLOT, CLOG, DISK_ERROR, STORE_ERROR, SLOW_DISK, FLIP,
-	WIPE, HANDOFF, MOVE, CLOCK, SPOIL, FAULTS,
+	WIPE, HANDOFF, CLOCK, SPOIL, CONTROL, FAULTS,
 };
 
 static unsigned up_to(struct sim *s, unsigned most)
@@ -34,6 +34,9 @@ static void roll_faults(struct sim *s)
 	for (unsigned i = 0; i < FAULTS; i++)
 		k->weight[i] = world_chance(s, 400) ? 0 : 1 + up_to(s, 9);
 	k->weight[HANDOFF] = up_to(s, 3);
+	k->weight[CONTROL] *= 2;
+	k->reset_permille = world_chance(s, 600) ? 0 : up_to(s, 10);
+	k->doom_permille = world_chance(s, 300) ? 0 : up_to(s, 500);
 }
 
 void chaos_roll(struct sim *s)
@@ -81,14 +84,16 @@ void chaos_roll(struct sim *s)
 
 static bool may_damage(struct sim *s, const struct machine *victim)
 {
+	if (victim->incarnation == 0)
+		return false;
 	if (s->phase == PHASE_UNLIMITED)
 		return true;
-	if (s->phase != PHASE_REPAIRABLE || !admin_settled(s))
+	if (s->phase != PHASE_REPAIRABLE || !spread_whole(s))
 		return false;
 	for (uint32_t i = 0; i < s->nmachines; i++) {
 		const struct machine *m = &s->machine[i];
 
-		if (m->damaged || (m != victim && !m->up))
+		if (m->damaged || (m != victim && !m->up && m->number != 0))
 			return false;
 		for (struct group *g = m->up ? m->node->groups : NULL; g != NULL; g = g->hh.next)
 			if (!g->ready || g->px.nconfig == 2)
@@ -100,7 +105,7 @@ static bool may_damage(struct sim *s, const struct machine *victim)
 static void take_damage(struct machine *m)
 {
 	m->damaged = true;
-	for (uint32_t i = 0; i < m->s->ngroups; i++)
+	for (uint32_t i = 0; i < SIM_MODELS_MAX; i++)
 		m->damaged_chosen[i] = m->s->group[i].n;
 }
 
@@ -108,13 +113,13 @@ static bool repaired(const struct machine *m)
 {
 	const struct sim *s = m->s;
 
-	if (!m->up || m->rots || !admin_settled(s))
+	if ((m->number != 0 && (!m->up || m->rots)) || !spread_whole(s))
 		return false;
-	for (uint32_t i = 0; i < s->ngroups; i++) {
+	for (uint32_t i = 0; m->up && i < s->nmodels; i++) {
 		const struct model_group *model = &s->group[i];
 		const struct group *g = turn_find(m->node, model->id);
 
-		if (!px_is_member(&model->config[model->nconfigs - 1], m->incarnation))
+		if (!model_lives(model) || !px_is_member(model_config(model), m->incarnation))
 			continue;
 		/* A store may have the entries of damaged records, and lose them again in a power cut. */
 		if (g == NULL || !g->ready || g->rowless || g->chosen < m->damaged_chosen[i] || g->checkpointed + 1 < g->log.base ||
@@ -182,15 +187,18 @@ static void flip(struct sim *s, struct machine *m)
 		down(m, world_chance(s, 500) ? CRASH_KILL : CRASH_POWER, world_below(s, SEC));
 }
 
-static void wipe(struct sim *s, struct machine *m)
+bool chaos_destroy(struct machine *m)
 {
+	struct sim *s = m->s;
+
 	if (!may_damage(s, m))
-		return;
+		return false;
 	s->count.wipes++;
 	take_damage(m);
 	down(m, CRASH_POWER, world_below(s, 2 * SEC));
 	m->flipped = false;
 	machine_wipe(m);
+	return true;
 }
 
 /* All stores of a group are damaged, each in another part of the keys. */
@@ -209,7 +217,7 @@ static void spoil_everywhere(struct sim *s, uint64_t group)
 /* The rows of some groups are unreadable when the machine comes back. */
 static void spoil(struct sim *s, struct machine *m)
 {
-	unsigned one = up_to(s, s->ngroups - 1);
+	unsigned one = up_to(s, s->ngroups);     /* or the catalogue's */
 	bool all = world_chance(s, 300);
 
 	if (!may_damage(s, m))
@@ -220,7 +228,7 @@ static void spoil(struct sim *s, struct machine *m)
 	}
 	take_damage(m);
 	down(m, world_chance(s, 500) ? CRASH_KILL : CRASH_POWER, world_below(s, SEC));
-	for (unsigned i = 0; i < s->ngroups; i++)
+	for (unsigned i = 0; i < s->nmodels; i++)
 		if (all || i == one)
 			s->count.spoilt_stores += store_mem_damage(m->store, s->group[i].id, 0, 256);
 }
@@ -233,6 +241,8 @@ static void cut(struct sim *s, const struct machine *a)
 	unsigned how = up_to(s, 3);              /* 0: from a, 1: to a, else both; 2, 3: some links only */
 
 	s->count.partitions++;
+	if (world_chance(s, 500))
+		admin_stall(s, a->index, until);
 	for (uint32_t b = 0; b < s->nmachines; b++) {
 		if (how >= 2 && !world_chance(s, 400))
 			continue;
@@ -245,7 +255,7 @@ static void cut(struct sim *s, const struct machine *a)
 
 static struct machine *some_leader(struct sim *s)
 {
-	uint64_t id = 1 + world_below(s, s->ngroups);
+	uint64_t id = s->group[world_chance(s, 150) ? s->ngroups : world_below(s, s->ngroups)].id;
 
 	for (uint32_t i = 0; i < s->nmachines; i++) {
 		struct machine *m = &s->machine[i];
@@ -338,10 +348,10 @@ static void clog_links(struct sim *s, const struct machine *m)
 
 /* --- one fault ---------------------------------------------------------------------------------------------------- */
 
-/* With five machines one may be away for so long that its log replica has to delete old log, or to become a storage replica. */
+/* With a spare machine one may be away for so long that its log replica has to delete old log, or to become a storage replica. */
 static uint64_t downtime(struct sim *s)
 {
-	if (s->nmachines == 5 && world_lot(s, 10) % 2 == 0 && world_chance(s, 200))
+	if (s->nmachines > 3 && world_lot(s, 10) % 2 == 0 && world_chance(s, 200))
 		return 2 * SEC + world_below(s, 6 * SEC);
 	return world_below(s, world_chance(s, 300) ? 3 * SEC : 100 * MS);
 }
@@ -419,17 +429,16 @@ static void carry_out(struct sim *s, enum fault f, struct machine *m)
 		flip(s, m);
 		break;
 	case WIPE:
-		wipe(s, m);
+		chaos_destroy(m);
 		break;
 	case SPOIL:
 		spoil(s, m);
 		break;
 	case HANDOFF:
-		admin_lead(s, up_to(s, s->ngroups - 1));
+		nudge_lead(s, up_to(s, s->ngroups - 1));
 		break;
-	case MOVE:
-		if (s->nmachines > 3)
-			admin_move(s, up_to(s, s->ngroups - 1));
+	case CONTROL:
+		admin_fault(s);
 		break;
 	case CLOCK:
 		times_jump(m);
@@ -453,11 +462,11 @@ static void planned(struct sim *s, enum chaos what, struct machine *m)
 {
 	if (what == CHAOS_STRIKE)
 		strike(s);
-	else if (what == CHAOS_LULL)
+	else if (what == CHAOS_LULL && (s->k.calm < SIM_CALM_ENOUGH || s->phase == PHASE_UNLIMITED))
 		lull(s);
 	else if (what == CHAOS_PLOT)
 		plot(s, true);
-	else if (!leads(m))
+	else if (what == CHAOS_STOP && !leads(m))
 		stop(s, m);
 }
 
@@ -469,6 +478,8 @@ void chaos_fault(struct sim *s, enum chaos what, uint32_t machine)
 	if (what == CHAOS_ANY)
 		world_at(s, s->now + world_spread(s, s->k.fault_us), (struct sim_event){ .kind = SIM_FAULT });
 	if (s->phase != PHASE_REPAIRABLE && s->phase != PHASE_UNLIMITED)
+		return;
+	if (!s->serving && world_lot(s, 344) % 4 != 0)   /* mostly the table is created in peace */
 		return;
 	if (what != CHAOS_ANY) {
 		planned(s, what, &s->machine[machine]);
@@ -492,7 +503,9 @@ void chaos_heal(struct sim *s)
 {
 	s->lull_until = 0;
 	s->k.loss_permille = s->k.duplicate_permille = s->k.client_loss_permille = s->k.far_permille = 0;
+	s->k.reset_permille = s->k.doom_permille = 0;
 	s->k.sync_us = s->k.store_us = s->k.delay_us = MS;
+	admin_heal(s);
 	for (uint32_t i = 0; i < s->nmachines; i++) {
 		struct machine *m = &s->machine[i];
 
@@ -502,8 +515,7 @@ void chaos_heal(struct sim *s)
 		m->sends_left = SIM_NEVER;
 		machine_resume(m);
 		if (!m->up)
-			world_at(s, s->now + MS,
-				 (struct sim_event){ .kind = SIM_START, .machine = i, .life = m->life });
+			machine_start_in(m, MS);
 	}
 }
 

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control.h"
 #include "item/item_build.h"
 #include "base/mem.h"
-#include "sim.h"
 
 #define ATTEMPTS_MAX 8u
 struct programs *client_programs(void)
@@ -310,7 +310,8 @@ static void ask(struct sim *s, struct client *c)
 	bool anywhere = op->kind == OP_GET_EVENTUAL || op->kind == OP_SCAN_EVENTUAL || world_chance(s, 60);
 
 	/* What proves that all is healed is never refused. */
-	op->capped = s->units > 0 && op->kind < OP_WRITES && (s->phase == PHASE_REPAIRABLE || s->phase == PHASE_UNLIMITED);
+	op->capped = s->units > 0 && op->kind < OP_WRITES &&
+		     ((s->phase == PHASE_REPAIRABLE && s->k.calm < SIM_CALM_ENOUGH) || s->phase == PHASE_UNLIMITED);
 	type = encode(s, op, c->op, &b);
 	c->waits = false;
 	op->attempts++;
@@ -390,6 +391,7 @@ void client_timeout(struct sim *s, uint32_t client, uint32_t op, uint32_t attemp
 	if (c->op != op || s->op[op].attempts != attempt || s->op[op].state != OP_OPEN || c->waits)
 		return;
 	s->believed[s->op[op].group] = (uint32_t)world_below(s, s->nmachines);
+	routing_look_up(s);
 	finish(s, c, OP_MAYBE);
 }
 

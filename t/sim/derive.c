@@ -11,14 +11,12 @@
 #include <string.h>
 
 #include "cmd/ddb-node/store/system_row.h"
+#include "control.h"
 #include "data/index.h"
 #include "item/item.h"
 #include "base/mem.h"
-#include "sim.h"
 
 #define ITEMS (SIM_KEYS + BANK_KEYS)     /* of a group: all but its ledger, whose rows are in no index */
-#define LOCAL 1u                         /* ids */
-#define GLOBAL 2u                        /* and one behind, if there is a second */
 #define GLOBALS 2u
 #define ROW_KEY_MAX 80
 #define COLLECTION_N (KEY_HASH_N + 5u)   /* bytes before KEY_LOCAL */
@@ -72,137 +70,28 @@ static void wrong(const struct sim *s, const struct model_group *g, uint64_t slo
 
 /* --- definitions -------------------------------------------------------------------------------------------------- */
 
-static void add_s(struct item_build *b, const char *name, const char *value)
-{
-	item_build_name(b, bytes_str(name));
-	item_build_s(b, bytes_str(value));
-}
-
-static void add_schema(struct item_build *b, const char *hash, const char *sort)
-{
-	item_build_name(b, BYTES_LIT("KeySchema"));
-	item_build_open(b, ITEM_L);
-	for (int i = 0; i < (sort != NULL ? 2 : 1); i++) {
-		item_build_open(b, ITEM_M);
-		add_s(b, "AttributeName", i == 0 ? hash : sort);
-		add_s(b, "KeyType", i == 0 ? "HASH" : "RANGE");
-		item_build_close(b);
-	}
-	item_build_close(b);
-}
-
-static void add_projection(struct item_build *b, unsigned which)
-{
-	static const char *const names[] = { "ALL", "KEYS_ONLY", "INCLUDE" };
-
-	item_build_name(b, BYTES_LIT("Projection"));
-	item_build_open(b, ITEM_M);
-	add_s(b, "ProjectionType", names[which]);
-	if (which == 2) {
-		item_build_name(b, BYTES_LIT("NonKeyAttributes"));
-		item_build_open(b, ITEM_L);
-		item_build_s(b, BYTES_LIT("n"));
-		item_build_close(b);
-	}
-	item_build_close(b);
-}
-
 static unsigned which_of(const struct sim *s, uint32_t shelf)
 {
 	return shelf >= s->nfirst;
 }
 
-/* The key range of a group of a global index: all hashes, or half of them if the index has two groups. */
-void derive_range(const struct sim *s, uint32_t shelf, struct bytes *low, struct bytes *high)
-{
-	static const uint8_t middle = 0x80;
-	bool halves = which_of(s, shelf) == 0 && s->nfirst > 1;
-
-	*low = (struct bytes){ &middle, halves && shelf > 0 };
-	*high = (struct bytes){ &middle, halves && shelf == 0 };
-}
-
-static void add_global(const struct sim *s, struct item_build *b, unsigned which, bool creating)
-{
-	struct buf list = { 0 };
-
-	item_build_open(b, ITEM_M);
-	add_s(b, "IndexName", which == 0 ? "first" : "second");
-	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, GLOBAL + which);
-	add_schema(b, "g", which == 0 ? NULL : "v");
-	add_projection(b, (unsigned)(world_lot(s, 203 + 10 * which) % 3));
-	add_s(b, "IndexStatus", creating ? "CREATING" : "ACTIVE");
-	add_s(b, "Table", which == 0 ? "#1.2" : "#1.3");
-	for (uint32_t i = 0; i < s->nshelves; i++) {
-		struct msg_partition p = { .group = s->nbases + i + 1 };
-
-		derive_range(s, i, &p.low, &p.high);
-		if (which_of(s, i) == which)
-			MSG_LIST_PUT(&list, partition, &p, MSG_VERSION);
-	}
-	item_build_name(b, BYTES_LIT("Partitions")), item_build_b(b, buf_view(&list));
-	buf_fini(&list);
-	item_build_close(b);
-}
-
-/* The definition that groups get: the indexes of this version, with the first global one or without it. */
-struct bytes derive_definition(struct sim *s, uint64_t version, bool first, bool creating)
-{
-	static const char *const attributes[] = { "pk", "sk", "v", "g" };
-	struct item_build *b = s->build;
-
-	item_build_reset(b);
-	item_build_item(b);
-	add_schema(b, "pk", "sk");
-	item_build_name(b, BYTES_LIT("AttributeDefinitions"));
-	item_build_open(b, ITEM_L);
-	for (size_t i = 0; i < sizeof attributes / sizeof *attributes; i++) {
-		item_build_open(b, ITEM_M);
-		add_s(b, "AttributeName", attributes[i]);
-		add_s(b, "AttributeType", "S");
-		item_build_close(b);
-	}
-	item_build_close(b);
-	item_build_name(b, BYTES_LIT("IndexVersion")), item_build_u64(b, version);
-	item_build_name(b, BYTES_LIT("Stream")), item_build_u64(b, SIM_STREAM);
-	item_build_name(b, BYTES_LIT("LocalSecondaryIndexes"));
-	item_build_open(b, ITEM_L);
-	item_build_open(b, ITEM_M);
-	add_s(b, "IndexName", "local");
-	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, LOCAL);
-	add_schema(b, "pk", "v");
-	add_projection(b, (unsigned)(world_lot(s, 202) % 3));
-	item_build_close(b);
-	item_build_close(b);
-	item_build_name(b, BYTES_LIT("GlobalSecondaryIndexes"));
-	item_build_open(b, ITEM_L);
-	if (first)
-		add_global(s, b, 0, creating);
-	if (s->nshelves > s->nfirst)
-		add_global(s, b, 1, false);
-	item_build_close(b);
-	item_build_close(b);
-	if (!item_build_ok(b))
-		world_fail(s, "a definition cannot be made");
-	return item_build_view(b);
-}
-
 void derive_init(struct sim *s)
 {
+	struct schema all = schema_main(s, true);
 	struct derive *d;
 
 	if (!s->indexed)
 		return;
 	d = s->derive = mem_new(sizeof *d);
 	d->hasher = key_hasher_new();
-	if (!index_set_init(&d->set, derive_definition(s, 1, true, false)))
+	if (!index_set_init(&d->set, schema_table(s, &all)))
 		world_fail(s, "a definition cannot be read");
-	d->local = index_set_of(&d->set, LOCAL);
+	d->local = index_set_of(&d->set, SCHEMA_LOCAL);
 	for (unsigned i = 0; i < GLOBALS; i++)
-		d->global[i] = index_set_of(&d->set, GLOBAL + i);
+		d->global[i] = index_set_of(&d->set, schema_global(s, i).id);
 	for (unsigned i = 0; i < s->nbases; i++)
 		for (unsigned k = 0; k < ITEMS; k++)
-			d->keys[i][k] = k < SIM_KEYS ? model_key(&s->group[i], k) : bank_put_key(i, k - SIM_KEYS);
+			d->keys[i][k] = k < SIM_KEYS ? model_key(&s->group[i], k) : bank_put_key(s, i, k - SIM_KEYS);
 }
 
 void derive_fini(struct sim *s)
@@ -308,10 +197,10 @@ bool derive_is_item(struct bytes key)
 
 static void local_row(struct sim *s, struct model_group *g, uint64_t slot, const struct entry_row *row)
 {
-	unsigned group = (unsigned)g->id - 1, item = item_of_row(s, group, row->key, true);
+	unsigned group = g->index, item = item_of_row(s, group, row->key, true);
 	struct source *from = &s->derive->source[group];
 
-	if (key_local(row->key) != LOCAL || item == ITEMS)
+	if (key_local(row->key) != SCHEMA_LOCAL || item == ITEMS)
 		wrong(s, g, slot, "a row of a local index that no item has");
 	if (!s->derive->touched[item])
 		wrong(s, g, slot, "a row of a local index, whose item does not change");
@@ -331,13 +220,13 @@ static void note(struct sim *s, struct model_group *g, uint64_t slot, uint64_t t
 		 struct bytes image)
 {
 	struct derive *d = s->derive;
-	unsigned group = (unsigned)g->id - 1;
+	unsigned group = g->index;
 	struct bytes key = m->new_key.n > 0 ? m->new_key : m->old_key;
-	unsigned item = item_of_row(s, group, key, false), which = m->index - GLOBAL;
+	unsigned item = item_of_row(s, group, key, false), which = m->index != d->global[0]->id;
 	struct source *from = &d->source[group];
 	struct row *noted;
 
-	if (which >= GLOBALS || !from->there[which] || item == ITEMS)
+	if (!from->there[which] || m->index != d->global[which]->id || item == ITEMS)
 		wrong(s, g, slot, "notes something for an index that is not there, or a row that no item has");
 	if (from->nsteps == from->cap_steps) {
 		from->cap_steps = from->cap_steps > 0 ? 2 * from->cap_steps : 256;
@@ -361,7 +250,7 @@ static void note(struct sim *s, struct model_group *g, uint64_t slot, uint64_t t
 
 static void outbox_row(struct sim *s, struct model_group *g, uint64_t slot, uint64_t time, struct bytes rest)
 {
-	struct source *from = &s->derive->source[g->id - 1];
+	struct source *from = &s->derive->source[g->index];
 	struct msg_index_change c;
 	struct msg_index_move m;
 	struct bytes part, moves, move;
@@ -393,7 +282,7 @@ static bool knows(const struct sim *s, unsigned group, const struct step *p, uin
 /* An outbox row is deleted.  The index groups with the old row and with the new row of the item must have its changes. */
 static void forget(struct sim *s, struct model_group *g, uint64_t slot, uint64_t time)
 {
-	unsigned group = (unsigned)g->id - 1;
+	unsigned group = g->index;
 	struct source *from = &s->derive->source[group];
 	size_t i = 0;
 
@@ -419,23 +308,23 @@ static void forget(struct sim *s, struct model_group *g, uint64_t slot, uint64_t
 
 static void indexes_row(struct sim *s, struct model_group *g, uint64_t slot, struct bytes definition)
 {
-	struct source *from = &s->derive->source[g->id - 1];
+	struct source *from = &s->derive->source[g->index];
 	const struct index *x;
 	struct index_set set;
 
 	if (!index_set_init(&set, definition) || set.version <= from->version || set.locals != 1)
 		wrong(s, g, slot, "other indexes than autoadmin said");
 	from->version = set.version;
-	x = index_set_of(&set, GLOBAL);
+	x = index_set_of(&set, schema_global(s, 0).id);
 	from->there[0] = x != NULL;
-	from->there[1] = index_set_of(&set, GLOBAL + 1) != NULL;
+	from->there[1] = index_set_of(&set, schema_global(s, 1).id) != NULL;
 	from->creating = x != NULL && x->status == INDEX_CREATING;
 	index_set_fini(&set);
 }
 
 static void own_row(struct sim *s, struct model_group *g, uint64_t slot, const struct entry *e, const struct entry_row *row)
 {
-	struct source *from = &s->derive->source[g->id - 1];
+	struct source *from = &s->derive->source[g->index];
 	bool put = (row->flags & ENTRY_ROW_PUT) != 0;
 	uint64_t of;
 
@@ -464,7 +353,7 @@ static void own_row(struct sim *s, struct model_group *g, uint64_t slot, const s
 /* The outbox must have noted an item as it is now.  While the index is being filled, an item may also be missing there. */
 static void check_noted(struct sim *s, struct model_group *g, uint64_t slot, unsigned which, unsigned item)
 {
-	unsigned group = (unsigned)g->id - 1;
+	unsigned group = g->index;
 	struct source *from = &s->derive->source[group];
 	bool absent = which == 0 && from->creating && from->filled_at == 0 && !from->noted[which][item].there;
 	struct row want;
@@ -479,7 +368,7 @@ static void check_noted(struct sim *s, struct model_group *g, uint64_t slot, uns
 static void table_entry(struct sim *s, struct model_group *g, uint64_t slot, const struct entry *e)
 {
 	struct derive *d = s->derive;
-	unsigned group = (unsigned)g->id - 1, item;
+	unsigned group = g->index, item;
 	struct source *from = &d->source[group];
 	struct bytes rest = e->rows;
 	struct entry_row row;
@@ -536,9 +425,10 @@ static unsigned advance(struct sim *s, struct model_group *g, uint64_t slot, str
 	while (entry_row_next(&rest, &row)) {
 		if (!key_is_system(row.key))
 			continue;
-		if (group < SIM_BASES_MAX || system_row_kind(row.key, &of) != SYSTEM_ROW_SOURCE || of == 0 || of > s->nbases || row.image.n != 8)
+		if (group < SIM_BASES_MAX || system_row_kind(row.key, &of) != SYSTEM_ROW_SOURCE || model_of(s, of) == NULL ||
+		    model_of(s, of)->index >= s->nbases || row.image.n != 8)
 			wrong(s, g, slot, "a row of its own that it cannot have");
-		group = (unsigned)of - 1;
+		group = model_of(s, of)->index;
 		upto = load_u64(row.image.p);
 	}
 	if (group == SIM_BASES_MAX)
@@ -563,7 +453,7 @@ static unsigned advance(struct sim *s, struct model_group *g, uint64_t slot, str
 static void shelf_entry(struct sim *s, struct model_group *g, uint64_t slot, const struct entry *e)
 {
 	struct derive *d = s->derive;
-	struct shelf *to = &d->shelf[g->id - 1 - s->nbases];
+	struct shelf *to = &d->shelf[g->index - s->nbases];
 	unsigned group = advance(s, g, slot, to, e->rows), of = 0, item = 0;
 	struct entry_row row;
 	struct bytes rest;
@@ -593,7 +483,7 @@ void derive_entry(struct sim *s, struct model_group *g, uint64_t slot, const str
 {
 	if (s->derive == NULL)
 		return;
-	if (g->id <= s->nbases)
+	if (g->index < s->nbases)
 		table_entry(s, g, slot, e);
 	else
 		shelf_entry(s, g, slot, e);
@@ -609,16 +499,11 @@ void derive_filled(struct sim *s, unsigned group)
 	if (!from->there[0])
 		return;
 	if (from->creating && from->filled_at == 0)
-		world_fail(s, "group %u: its index is said to be filled, and it has not looked at all items", group + 1);
+		world_fail(s, "group %u: its index is said to be filled, and it has not looked at all items", (unsigned)s->group[group].id);
 	for (size_t i = 0; i < from->nsteps && from->creating; i++)
 		if (from->step[i].which == 0 && from->step[i].time <= from->filled_at &&
 		    !knows(s, group, &from->step[i], from->step[i].time))
-			world_fail(s, "group %u: its index is said to be filled, and does not know an item", group + 1);
-}
-
-uint64_t derive_version(const struct sim *s, unsigned group)
-{
-	return s->derive->source[group].version;
+			world_fail(s, "group %u: its index is said to be filled, and does not know an item", (unsigned)s->group[group].id);
 }
 
 uint64_t derive_fed(const struct sim *s)
@@ -636,7 +521,7 @@ static void check_stored(struct sim *s, const struct machine *m, unsigned shelf)
 {
 	struct store store = store_mem_store(m->store);
 	const struct shelf *to = &s->derive->shelf[shelf];
-	uint64_t id = s->nbases + shelf + 1;
+	uint64_t id = s->group[s->nbases + shelf].id;
 	struct store_cursor *c = store.ops->seek(store.ctx, id, BYTES_NONE, BYTES_NONE, false);
 	struct bytes key, row;
 	unsigned group, item, n = 0, want = 0;
@@ -673,21 +558,22 @@ bool derive_settled(struct sim *s, const char **why)
 			struct row local = expected(s, d->local, i, item);
 
 			if (!same(&local, &d->source[i].local[item]))
-				world_fail(s, "group %u, item %u: the local index is not what the items say", i + 1, item);
+				world_fail(s, "group %u, item %u: the local index is not what the items say", (unsigned)s->group[i].id, item);
 			for (uint32_t k = 0; k < s->nshelves; k++) {
 				unsigned which = which_of(s, k);
 				struct row want = expected(s, d->global[which], i, item);
 
 				want.there = want.there && shelf_of(s, which, &want) == k;
 				if (d->source[i].there[which] && !same(&want, &d->shelf[k].row[i][item]))
-					world_fail(s, "group %u, item %u: a global index is not what the items say", i + 1, item);
+					world_fail(s, "group %u, item %u: a global index is not what the items say", (unsigned)s->group[i].id, item);
 			}
 		}
 	for (uint32_t k = 0; d != NULL && k < s->nshelves; k++)
 		for (uint32_t i = 0; i < s->nmachines; i++) {
-			const struct group *g = s->machine[i].up ? turn_find(s->machine[i].node, s->nbases + k + 1) : NULL;
+			const struct model_group *model = &s->group[s->nbases + k];
+			const struct group *g = s->machine[i].up ? turn_find(s->machine[i].node, model->id) : NULL;
 
-			if (g != NULL && g->ready && g->meta.applied == s->group[g->id - 1].n)
+			if (g != NULL && g->ready && g->meta.applied == model->n)
 				check_stored(s, &s->machine[i], k);
 		}
 	return true;

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "data/capacity.h"
-#include "sim.h"
+#include "control.h"
 #include "data/digest.h"
 
 #define WRONG(m, g, fmt, ...)                                                                                          \
@@ -29,18 +29,21 @@ static void check_proposal(struct machine *m, const struct model_group *model, c
 
 void judge_sent(struct machine *m, unsigned type, struct bytes body)
 {
+	const struct model_group *model;
 	struct replica_word *w;
 	struct msg_px p;
 
 	if (type != MSG_px)
 		return;
-	if (!msg_get_px(body, &p, MSG_VERSION) || p.group == 0 || p.group > m->s->ngroups || p.from != m->incarnation)
+	if (!msg_get_px(body, &p, MSG_VERSION) || (model = model_of(m->s, p.group)) == NULL || p.from != m->incarnation)
 		world_fail(m->s, "machine %u: sends what nobody can read", m->index);
-	w = &identity(m)->word[p.group - 1];
+	if (model->dropped)
+		return;
+	w = &identity(m)->word[model->index];
 	if (p.type == PX_RELEASE && replica_clocks(m->node)->state == MSG_CLOCK_FAR)
-		m->s->yielded_at[p.group - 1] = m->s->now;
+		m->s->yielded_at[model->index] = m->s->now;
 	if (p.type == PX_ACCEPT)
-		check_proposal(m, &m->s->group[p.group - 1], &p);
+		check_proposal(m, model, &p);
 	if (p.type == PX_PREPARE || p.type == PX_ACCEPT ||
 	    ((p.type == PX_PROMISE || p.type == PX_ACCEPTED) && (p.flags & 1)))
 		if (p.ballot > w->promised)
@@ -55,6 +58,26 @@ void judge_sent(struct machine *m, unsigned type, struct bytes body)
 	}
 	if (p.match > w->acked)
 		w->acked = p.match;
+}
+
+void judge_reported(struct machine *m, struct bytes body)
+{
+	struct sim *s = m->s;
+	struct msg_node_state state;
+	struct msg_group_state g;
+	struct bytes part;
+
+	if (!msg_get_node_state(body, &state, MSG_VERSION))
+		world_fail(s, "machine %u: a status that cannot be read", m->index);
+	while (msg_list_next(&state.groups, &part) && msg_get_group_state(part, &g, MSG_VERSION)) {
+		const struct model_group *model = model_of(s, g.group);
+
+		if (model == NULL)
+			world_fail(s, "machine %u: has a group %llu, which the catalogue does not know", m->index, U(g.group));
+		for (size_t at = 0; model->index < s->nbases && at + 4 <= g.filled.n; at += 4)
+			if (load_u32(g.filled.p + at) == schema_global(s, 0).id)
+				derive_filled(s, model->index);
+	}
 }
 
 static bool same_as_chosen(const struct model_group *model, uint64_t slot, const struct glog_slot *at)
@@ -98,15 +121,17 @@ void judge_started(struct machine *m)
 {
 	struct sim *s = m->s;
 
-	for (uint32_t i = 0; i < s->ngroups; i++) {
-		struct group *g = turn_find(m->node, i + 1);
+	for (uint32_t i = 0; i < s->nmodels; i++) {
+		struct group *g = turn_find(m->node, s->group[i].id);
 		struct replica_word *w = &identity(m)->word[i];
 
+		if (s->group[i].dropped)
+			continue;
 		if (g != NULL && g->ready) {
 			check_word(m, g, &s->group[i], w);
 			check_log(m, g, &s->group[i]);
 		} else if (g == NULL && w->promised != 0 && !w->left)
-			world_fail(s, "machine %u, group %u: forgotten in a crash", m->index, i + 1);
+			world_fail(s, "machine %u, group %u: forgotten in a crash", m->index, (unsigned)s->group[i].id);
 	}
 	replica_check(m->node);
 }
@@ -120,10 +145,10 @@ static bool holds_durably(struct sim *s, uint32_t incarnation, const struct mode
 	const struct glog_slot *at;
 	struct store_meta meta;
 
-	if (s->identity[incarnation].word[model->id - 1].acked >= slot)
+	if (s->identity[incarnation].word[model->index].acked >= slot)
 		return true;
 	/* Of a machine that is down only its word is known; what it accepted in an earlier ballot is still on its disk. */
-	if (m != NULL && !m->up && s->identity[incarnation].word[model->id - 1].acked_before >= slot)
+	if (m != NULL && !m->up && s->identity[incarnation].word[model->index].acked_before >= slot)
 		return true;
 	if (g == NULL || !g->ready)
 		return false;
@@ -131,7 +156,7 @@ static bool holds_durably(struct sim *s, uint32_t incarnation, const struct mode
 	if (at != NULL && !at->damaged && at->position < wal_durable(m->node->wal))
 		return true;
 	/* It was, when it said so to a leader that hears of it now; what has damaged it since must be repaired from the others. */
-	if (at != NULL && at->damaged && s->identity[incarnation].word[model->id - 1].acked_before >= slot)
+	if (at != NULL && at->damaged && s->identity[incarnation].word[model->index].acked_before >= slot)
 		return true;
 	return store_mem_meta(m->store, model->id, true, &meta) && meta.applied >= slot;
 }
@@ -180,7 +205,7 @@ static void check_state(struct machine *m, const struct group *g, const struct m
  */
 void judge_paid(struct machine *m, const struct op *op, struct bytes body)
 {
-	const struct group *g = turn_find(m->node, op->group + 1u);
+	const struct group *g = turn_find(m->node, m->s->group[op->group].id);
 	struct sim *s = m->s;
 	struct paid *p = &s->paid[op->group];
 	uint64_t saved_us = PX_BALLOT_ROUND(p->ballot) == 1 ? 300 * (uint64_t)SEC : SEC;
@@ -208,7 +233,7 @@ static void check_leader(struct machine *m, const struct group *g, unsigned i)
 	if (g->px.ballot > s->leaders[i]) {
 		s->leaders[i] = g->px.ballot;
 		s->paid[i] = (struct paid){ .ballot = g->px.ballot, .since = s->now };
-		s->count.leaders++;
+		s->count.leaders += i < s->ngroups;
 	}
 	if (!px_may_serve(&g->px, machine_clock(m)))
 		return;
@@ -242,7 +267,7 @@ static void check_forgotten(struct machine *m, const struct group *g, const stru
 	for (uint32_t i = 0; i < c->n; i++) {
 		struct machine *o = c->m[i].role == PX_STORAGE ? machine_of(m->s, c->m[i].replica) : NULL;
 
-		if (o == NULL || o->damaged || o->flipped)
+		if (o == NULL || o == m || o->damaged || o->flipped)
 			continue;
 		if (!store_mem_meta(o->store, g->id, true, &meta) || meta.applied + 1 < g->log.base)
 			WRONG(m, g, "a log replica has deleted slots up to %llu, and a power cut would leave less in the store of machine %u",
@@ -260,6 +285,7 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 		WRONG(m, g, "promised %llx before it left the group, now %llx", U(w->promised), U(g->px.promised));
 	m->s->count.returns += w->left;
 	w->left = false;
+	w->there = true;
 
 	for (; m->seen_chosen[i] < g->chosen; m->seen_chosen[i]++)
 		chosen(m, g, model, m->seen_chosen[i] + 1);
@@ -313,15 +339,21 @@ void judge_step(struct machine *m)
 	stale_step(m);
 	if (service_metrics(m->node)->index_gaps.v > 0)
 		world_fail(s, "machine %u: an index is told what came after something that it does not know", m->index);
-	for (uint32_t i = 0; i < s->ngroups; i++) {
-		struct group *g = turn_find(m->node, i + 1);
+	for (uint32_t i = 0; i < s->nmodels; i++) {
+		struct group *g;
 
+		if (!model_lives(&s->group[i]))
+			continue;
+		g = turn_find(m->node, s->group[i].id);
 		if (g != NULL && g->ready) {
 			check_group(m, g, i);
 			if (g->barrier.rows != NULL && m->seen_held[i] != g->barrier.meta.applied)
 				check_held(m, g, i);
+		} else if (g == NULL && !identity(m)->word[i].there) {
+			identity(m)->word[i].left = identity(m)->word[i].promised != 0;  /* its last messages leave after it */
 		} else if (g == NULL) {
 			/* It has left the group.  If it comes back, its promises count. */
+			spread_left(m, &s->group[i]);
 			identity(m)->word[i] = (struct replica_word){ .promised = identity(m)->word[i].promised,
 									   .left = identity(m)->word[i].promised != 0 };
 			m->seen_chosen[i] = m->seen_submitted[i] = m->base[i] = 0;
@@ -332,11 +364,11 @@ void judge_step(struct machine *m)
 bool judge_served(const struct sim *s)
 {
 	for (uint32_t i = 0; i < s->ngroups; i++) {
-		bool served = false;
+		bool served = s->serving && i >= s->nbases && !model_lives(&s->group[i]);
 
 		for (uint32_t k = 0; k < s->nmachines && (i >= s->nbases || s->written_since[i]); k++) {
 			const struct machine *m = &s->machine[k];
-			const struct group *g = m->up ? turn_find(m->node, i + 1) : NULL;
+			const struct group *g = m->up ? turn_find(m->node, s->group[i].id) : NULL;
 
 			served |= g != NULL && g->ready && px_may_serve(&g->px, machine_clock(m));
 		}
@@ -362,12 +394,9 @@ static bool all_expired(struct sim *s, const struct model_group *model)
 static bool group_converged(struct sim *s, unsigned i, const char **why)
 {
 	const struct model_group *model = &s->group[i];
-	const struct px_config *c = &model->config[model->nconfigs - 1];
+	const struct px_config *c = model_config(model);
 	bool serving = false;
 
-	*why = "a group has not been split";
-	if (!model->born)
-		return false;
 	*why = "no write succeeded";
 	if (i < s->nbases && !s->written_since[i])
 		return false;
@@ -396,22 +425,22 @@ static bool group_converged(struct sim *s, unsigned i, const char **why)
 
 bool judge_converged(struct sim *s, const char **why)
 {
-	*why = "autoadmin wants something yet";
-	if (!admin_settled(s) || !admin_indexed(s) || !books_settled(s, why))
+	if (!admin_settled(s, why) || !spread_settled(s, why) || !audit_settled(s, why) || !operator_settled(s, why) ||
+	    !routing_settled(s, why) || !books_settled(s, why))
 		return false;
-	for (uint32_t i = 0; i < s->ngroups; i++)
-		if (!group_converged(s, i, why))
+	for (uint32_t i = 0; i < s->nmodels; i++)
+		if (model_lives(&s->group[i]) && !group_converged(s, i, why))
 			return false;
 	return derive_settled(s, why) && past_settled(s, why);
 }
 
 void judge_equal(struct sim *s)
 {
-	for (uint32_t i = 0; i < s->ngroups; i++)
-		for (uint32_t a = 0; a < s->nmachines; a++)
+	for (uint32_t i = 0; i <= s->ngroups; i++)
+		for (uint32_t a = 0; !s->group[i].dropped && a < s->nmachines; a++)
 			for (uint32_t b = 0; b < a; b++) {
 				struct store_meta x, y;
-				uint64_t id = i + 1;
+				uint64_t id = s->group[i].id;
 
 				if (!store_mem_meta(s->machine[a].store, id, false, &x) ||
 				    !store_mem_meta(s->machine[b].store, id, false, &y) ||

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control.h"
 #include "base/mem.h"
-#include "sim.h"
 
 #define TICK_US 10000u
 
@@ -78,7 +78,7 @@ struct machine *machine_of(struct sim *s, uint32_t incarnation)
 {
 	struct machine *m;
 
-	if (incarnation == 0 || incarnation >= s->nincarnations)
+	if (incarnation == 0 || incarnation >= SIM_INCARNATIONS_MAX)
 		return NULL;
 	m = &s->machine[s->identity[incarnation].machine];
 	return m->incarnation == incarnation ? m : NULL;
@@ -187,7 +187,7 @@ static struct node *boot_node(struct machine *m, bool *lost)
 	const struct sim *s = m->s;
 	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full };
 	struct wal_options wal = { .first_bytes = s->first_bytes, .segment_bytes = s->segment_bytes,
-				   .cluster = "simulated", .node = m->index + 1, .incarnation = m->incarnation,
+				   .cluster = "simulated", .node = m->number, .incarnation = m->incarnation,
 				   .random = env_random, .random_arg = m };
 	struct node_options options = s->options;
 	struct wal_io io = disk_io(&m->disk);
@@ -195,6 +195,11 @@ static struct node *boot_node(struct machine *m, bool *lost)
 
 	options.replica.boot_id = m->boot_id;
 	return node_new(&env, &options, &io, &wal, &store, machine_clock(m), lost);
+}
+
+void machine_start_in(struct machine *m, uint64_t us)
+{
+	later(m, us, SIM_START);
 }
 
 void machine_start(struct machine *m)
@@ -205,6 +210,10 @@ void machine_start(struct machine *m)
 
 	assert(!m->up && m->node == NULL);
 	m->life++;
+	if (m->incarnation == 0) {
+		member_join(m);
+		return;
+	}
 	m->dying = CRASH_NONE;
 	m->stopping = m->rots = false;
 	m->sends_left = SIM_NEVER;
@@ -233,7 +242,7 @@ void machine_start(struct machine *m)
 	stale_started(m, m->flipped);
 	chaos_recovered(m, false);
 	judge_started(m);
-	admin_bootstrap(m);
+	member_started(m);
 	later(m, 0, SIM_TICK);
 	if (m->dying != CRASH_NONE)
 		machine_bury(m);
@@ -277,22 +286,14 @@ void machine_bury(struct machine *m)
 		later(m, m->down_us, SIM_START);
 }
 
-void machine_retire(struct machine *m)
-{
-	struct sim *s = m->s;
-
-	s->identity[m->incarnation].retired = true;
-	m->incarnation = admin_incarnation(s, m);
-	world_say(s, "machine %u: is incarnation %u from now on", m->index, m->incarnation);
-}
-
 void machine_wipe(struct machine *m)
 {
 	assert(!m->up);
 	world_say(m->s, "machine %u: wiped", m->index);
 	disk_wipe(&m->disk);
 	store_mem_wipe(m->store);
-	machine_retire(m);
+	m->incarnation = 0;
+	m->attempt = 0;
 }
 
 /* --- events ------------------------------------------------------------------------------------------------------- */
@@ -329,6 +330,10 @@ static void dispatch(struct machine *m, struct sim_event *e)
 		break;
 	case SIM_REQUEST:
 		node_request(m->node, e->a, e->b, e->packet->type, body, machine_clock(m));
+		break;
+	case SIM_COMMAND:
+		if (!member_command(m, e->a, e->b, e->packet->type, body))
+			node_request(m->node, e->a, e->b, e->packet->type, body, machine_clock(m));
 		break;
 	case SIM_WRITTEN:
 		wal_written(replica_wal(m->node));
@@ -409,7 +414,7 @@ void machine_event(struct machine *m, struct sim_event *e)
 	struct sim *s = m->s;
 
 	if (e->kind == SIM_START) {
-		if (!m->up && e->life == m->life)
+		if (!m->up && e->life == m->life && m->number != 0 && !m->gone)
 			machine_start(m);
 		return;
 	}

@@ -247,7 +247,7 @@ int main(int argc, char **argv)
 		OPT_FLAG(0, "trace", "tell the story of the seed", &trace),
 		OPT_END
 	};
-	static const struct opt_usage usage = { "sim", "", "simulate clusters of ddb-node", opts, 0, 0, false };
+	static const struct opt_usage usage = { "sim", "", "simulate clusters of ddb-node and ddb-autoadmin", opts, 0, 0, false };
 
 	opt_parse(&usage, argc, argv);
 	keep_memory();

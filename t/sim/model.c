@@ -6,16 +6,37 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/ddb-node/store/system_row.h"
+#include "control.h"
+#include "data/attr.h"
 #include "item/item.h"
 #include "base/mem.h"
-#include "sim.h"
 
-void model_init(struct model_group *g, uint64_t id)
+struct model_group *model_add(struct sim *s)
 {
-	*g = (struct model_group){ .id = id };
-	g->cap = 256;
+	struct model_group *g = &s->group[s->nmodels];
+
+	if (s->nmodels == SIM_MODELS_MAX)
+		world_fail(s, "more groups than the operators have asked for");
+	*g = (struct model_group){ .index = s->nmodels++, .cap = 256, .nconfigs = 1 };
 	g->slot = mem_new(g->cap * sizeof *g->slot);
 	g->config = mem_new(sizeof *g->config);
+	return g;
+}
+
+struct model_group *model_of(const struct sim *s, uint64_t id)
+{
+	return id < SIM_IDS_MAX ? s->by_id[id] : NULL;
+}
+
+bool model_lives(const struct model_group *g)
+{
+	return g->born && !g->dropped;
+}
+
+const struct px_config *model_config(const struct model_group *g)
+{
+	return &g->config[g->nconfigs - 1];
 }
 
 void model_fini(struct model_group *g)
@@ -31,12 +52,12 @@ void model_fini(struct model_group *g)
 
 #define SORT_AT (KEY_HASH_N + 6u)                        /* behind S, two bytes, 00 01 and S */
 
-struct sim_key model_spell(unsigned group, char collection, struct bytes sort)
+struct sim_key model_spell(const struct model_group *g, char collection, struct bytes sort)
 {
 	struct sim_key k = { .n = SORT_AT + sort.n + 2 };
-	uint8_t letter = (uint8_t)('B' + group), *p = k.p;
+	uint8_t letter = (uint8_t)('B' + g->index), *p = k.p;
 
-	p[0] = letter;
+	p[0] = g->hash;
 	p[1] = (uint8_t)collection;
 	memcpy(p + KEY_HASH_N, (const uint8_t[]){ ITEM_S, letter, (uint8_t)collection, 0, 1, ITEM_S }, 6);
 	memcpy(p + SORT_AT, sort.p, sort.n);
@@ -44,7 +65,7 @@ struct sim_key model_spell(unsigned group, char collection, struct bytes sort)
 	return k;
 }
 
-bool model_unspell(unsigned group, struct bytes key, char *collection, struct bytes *sort)
+bool model_unspell(const struct model_group *g, struct bytes key, char *collection, struct bytes *sort)
 {
 	struct sim_key want;
 
@@ -52,7 +73,7 @@ bool model_unspell(unsigned group, struct bytes key, char *collection, struct by
 		return false;
 	*collection = (char)key.p[1];
 	*sort = (struct bytes){ key.p + SORT_AT, key.n - SORT_AT - 2 };
-	want = model_spell(group, *collection, *sort);
+	want = model_spell(g, *collection, *sort);
 	return bytes_eq(sim_key_view(&want), key);
 }
 
@@ -68,7 +89,7 @@ struct sim_key model_key(const struct model_group *g, unsigned key)
 {
 	uint8_t text[2] = { (uint8_t)('0' + key / 10), (uint8_t)('0' + key % 10) };
 
-	return model_spell((unsigned)g->id - 1, (char)('0' + key / SIM_COLLECTION), (struct bytes){ text, 2 });
+	return model_spell(g, (char)('0' + key / SIM_COLLECTION), (struct bytes){ text, 2 });
 }
 
 static unsigned key_of_text(const struct sim *s, const struct model_group *g, char collection, struct bytes sort)
@@ -85,7 +106,7 @@ static unsigned key_of(const struct sim *s, const struct model_group *g, struct 
 	struct bytes sort = BYTES_NONE;
 	char collection = 0;
 
-	if (!model_unspell((unsigned)g->id - 1, k, &collection, &sort))
+	if (!model_unspell(g, k, &collection, &sort))
 		world_fail(s, "group %llu: a key that nobody wrote", U(g->id));
 	return key_of_text(s, g, collection, sort);
 }
@@ -209,7 +230,7 @@ static struct op *op_of(struct sim *s, const struct model_group *g, uint64_t slo
 {
 	struct op *op = id < s->nops ? &s->op[id] : NULL;
 
-	if (id == 0 || op == NULL || op->kind >= OP_WRITES || op->group + 1u != g->id)
+	if (id == 0 || op == NULL || op->kind >= OP_WRITES || op->group != g->index)
 		world_fail(s, "group %llu, slot %llu: operation %u, which nobody asked for", U(g->id),
 			   U(slot), id);
 	if (op->slot != 0 && op->slot != slot)
@@ -303,6 +324,16 @@ static void expire_entry(struct sim *s, struct model_group *g, uint64_t slot, st
 	}
 }
 
+static void note_indexes(struct model_group *g, struct bytes rows)
+{
+	struct entry_row row;
+	uint64_t ignored;
+
+	while (entry_row_next(&rows, &row))
+		if (system_row_kind(row.key, &ignored) == SYSTEM_ROW_INDEXES)
+			attr_u64(row.image, "IndexVersion", UINT64_MAX, &g->indexes);
+}
+
 static void write_entry(struct sim *s, struct model_group *g, struct model_slot *at, uint64_t slot,
 			const struct entry *e)
 {
@@ -312,9 +343,14 @@ static void write_entry(struct sim *s, struct model_group *g, struct model_slot 
 	const struct op *op = NULL;
 	unsigned rows = 0, puts = 0, deletes = 0;
 
+	note_indexes(g, e->rows);
+	if (g->index == s->ngroups)
+		audit_entry(s, slot, e);
+	if (g->index >= s->ngroups)
+		return;
 	derive_entry(s, g, slot, e);
 	past_entry(s, g, e);
-	if (g->id > s->nbases || !model_row_next(&rest, &row))
+	if (g->index >= s->nbases || !model_row_next(&rest, &row))
 		return;
 	s->count.proposals++;
 	if (books_own(row.key)) {
@@ -396,7 +432,7 @@ static bool part_of(const struct model_group *g, const struct entry *e, struct b
 	uint32_t n = 0;
 
 	while (entry_row_next(&rest, &row))
-		if (row.key.p[0] == 'B' + g->id - 1) {
+		if (row.key.p[0] == g->hash) {
 			entry_put_row(&rows, &row);
 			n++;
 		}
@@ -422,20 +458,29 @@ static void write_for_two(struct sim *s, struct model_group *g, struct model_gro
 	buf_fini(&b);
 }
 
-static void split_entry(struct sim *s, struct model_group *g, struct model_group *late, uint64_t slot, const struct entry *e)
+/* The new group goes on behind the slots of the old one.  late has followed them all along; the others have no items. */
+static void split_entry(struct sim *s, struct model_group *g, const struct model_group *late, uint64_t slot, const struct entry *e)
 {
-	if (late == NULL || e->child != late->id || e->low.p[0] != 'B' + late->id - 1)
-		world_fail(s, "group %llu, slot %llu: a split that nobody asked for", U(g->id), U(slot));
-	late->born = true;
-	config_entry(late, slot, e);
-	late->config[0] = late->config[--late->nconfigs];
-	late->nconfigs = 1;
+	struct model_group *child = model_of(s, e->child);
+
+	if (child == NULL || child->parent != g->id || child->born || child->dropped || (child == late && e->low.p[0] != late->hash))
+		world_fail(s, "group %llu, slot %llu: a split that the catalogue does not ask for", U(g->id), U(slot));
+	if (child != late) {
+		free(child->slot);
+		child->slot = mem_copy(g->slot, g->cap * sizeof *g->slot);
+		child->n = g->n;
+		child->cap = g->cap;
+	}
+	child->born = true;
+	child->indexes = g->indexes;
+	child->nconfigs = 0;
+	config_entry(child, slot, e);
 	s->count.splits++;
 }
 
 void model_chosen(struct sim *s, struct model_group *g, uint64_t slot, struct bytes raw)
 {
-	struct model_group *late = s->late != 0 && g->id == s->late && !s->group[s->late].born ? &s->group[s->late] : NULL;
+	struct model_group *late = s->late != 0 && g->index + 1 == s->late && !s->group[s->late].born ? &s->group[s->late] : NULL;
 	struct model_slot *at;
 	struct entry e;
 
@@ -453,6 +498,8 @@ void model_chosen(struct sim *s, struct model_group *g, uint64_t slot, struct by
 		write_entry(s, g, at, slot, &e);
 	else if (e.type == ENTRY_CONFIG)
 		config_entry(g, slot, &e);
+	if (e.type == ENTRY_CONFIG)
+		spread_changed(s, g);
 	s->count.configurations += e.type == ENTRY_CONFIG;
 	world_say(s, "group %llu: slot %llu is chosen: %s, operation %u", U(g->id), U(slot),
 		  e.type == ENTRY_WRITE ? "write" : e.type == ENTRY_CONFIG ? "configuration" : e.type == ENTRY_SPLIT ? "split" : "no-op",

@@ -91,7 +91,7 @@ static void add(struct past_group *g, const struct change *c)
 
 void past_entry(struct sim *s, const struct model_group *of, const struct entry *e)
 {
-	struct past_group *g = s->past != NULL && of->id <= s->nbases ? &s->past->group[of->id - 1] : NULL;
+	struct past_group *g = s->past != NULL && of->index < s->nbases ? &s->past->group[of->index] : NULL;
 	struct bytes rest = e->rows;
 	struct entry_row row;
 	uint16_t place = 0;
@@ -123,7 +123,7 @@ static void wrong(const struct sim *s, const struct machine *m, const struct gro
 
 static void compare(struct sim *s, struct machine *m, struct group *g)
 {
-	const struct past_group *want = &s->past->group[g->id - 1];
+	const struct past_group *want = &s->past->group[model_of(s, g->id)->index];
 	struct change_log_query q = { .stream = want->stream, .limit = 7 };
 	struct change_log_page page = { .more = true };
 	size_t at = 0;
@@ -162,7 +162,7 @@ bool past_settled(struct sim *s, const char **why)
 		for (uint32_t i = 0; s->past != NULL && i < s->nmachines; i++)
 			for (unsigned k = 0; k < s->nbases; k++) {
 				struct machine *m = &s->machine[i];
-				struct group *g = m->up ? turn_find(m->node, k + 1) : NULL;
+				struct group *g = m->up ? turn_find(m->node, s->group[k].id) : NULL;
 
 				if (g == NULL || !g->ready || g->rowless || s->past->group[k].stream == 0 || g->meta.applied != s->group[k].n)
 					continue;

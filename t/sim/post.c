@@ -3,12 +3,19 @@
  */
 #include <stdio.h>
 
-#include "sim.h"
+#include "control.h"
 
 static uint64_t delay(struct sim *s, bool *far)
 {
 	*far = world_chance(s, s->k.far_permille);
 	return *far ? world_below(s, s->k.far_us) : 50 + world_below(s, s->k.delay_us);
+}
+
+uint64_t post_delay(struct sim *s)
+{
+	bool far;
+
+	return delay(s, &far);
 }
 
 /* Messages arrive in order, as on a connection, except for a few. */
@@ -42,7 +49,7 @@ void post_send(struct machine *from, uint32_t replica, unsigned type, struct byt
 		snprintf(who, sizeof who, "%u -> %u", from->incarnation, replica);
 		world_show(s, who, type, body);
 	}
-	if (to == NULL)
+	if (to == NULL || !(from->peers >> to->index & 1))
 		return;
 	if (s->now < s->cut_until[from->index][to->index]) {
 		s->count.cut_off++;
@@ -70,17 +77,15 @@ static bool broken(struct sim *s)
 
 static void deliver(struct sim *s, struct sim_event e, unsigned type, struct bytes body)
 {
-	bool far;
-
 	if (broken(s))
 		return;
 	e.packet = world_packet(type, body);
-	world_at(s, s->now + delay(s, &far), e);
+	world_at(s, s->now + post_delay(s), e);
 }
 
 static const char *asker(uint64_t conn)
 {
-	return conn == ADMIN_CONN ? "autoadmin" : conn == STALE_CONN ? "reader" : conn >= BANK_CONN ? "teller" : "client";
+	return conn >= CALLS_CONN ? "autoadmin" : conn == NUDGE_CONN ? "tool" : conn == STALE_CONN ? "reader" : conn >= BANK_CONN ? "teller" : "client";
 }
 
 void post_request(struct sim *s, uint32_t machine, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
@@ -103,6 +108,16 @@ void post_answer(struct machine *from, uint64_t conn, uint64_t rid, unsigned typ
 
 		snprintf(who, sizeof who, "%u answers %s %llu:", from->incarnation, asker(conn), U(conn));
 		world_show(s, who, type, body);
+	}
+	if (conn == NUDGE_CONN) {
+		s->count.barriers += type == MSG_barrier_done;
+		return;
+	}
+	if (conn >= CALLS_CONN) {
+		if (type == MSG_node_state)
+			judge_reported(from, body);
+		admin_answer(s, from->index, conn, rid, type, body);
+		return;
 	}
 	if (conn == STALE_CONN) {
 		stale_answered(from, rid, body);

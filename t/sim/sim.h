@@ -1,14 +1,15 @@
 /*
- * sim: machines, disks, a network, clocks, clients and an autoadmin, all simulated, around the real core of ddb-node.
+ * sim: machines, disks, a network, clocks and clients, all simulated, around the real cores of ddb-node and ddb-autoadmin.
  *
  *   main.c     options, many seeds on several processes     world.c    time, events, the course of one seed
  *   machine.c  a machine: clock, process, crash, restart    disk.c     the disk under its log (struct wal_io)
  *   post.c     messages between machines                    chaos.c    faults
- *   admin.c    a small autoadmin                            client.c   clients: requests and answers
+ *   times.c    wall clocks                                  client.c   clients: requests and answers
  *   judge.c    checks the nodes after every step            model.c    oracle: state of the items, and possible answers
  *   bank.c     transactions, whose coordinators may die     books.c    oracle for the transactions
  *   bank_put.c messages of the transactions                 derive.c   oracle for the indexes
  *   program.c  expressions                                  stale.c    bounds for eventually consistent reads
+ *   control.h  the files around autoadmin                   past.c     oracle for the stream
  *
  * Everything that happens follows from the seed: there is one queue of events and one stream of random numbers, and no
  * decision depends on a pointer or a real clock.  Times are microseconds of true time, except for those of a machine's clock.
@@ -30,15 +31,18 @@
 #define SIM_BASES_MAX 4              /* groups of the table */
 #define SIM_SHELVES_MAX 3            /* then groups of global indexes: one or two of the first index, one of the second */
 #define SIM_GROUPS_MAX (SIM_BASES_MAX + SIM_SHELVES_MAX)
+#define SIM_MODELS_MAX 32            /* then the catalogue's group, and those of scratch tables, which have no items */
+#define SIM_IDS_MAX 64               /* above the numbers of all groups */
 #define SIM_CLIENTS_MAX 64
 #define SIM_REGISTERS 12             /* keys of a group with a single value */
 #define SIM_LISTS 4                  /* keys of a group with a list */
 #define SIM_KEYS (SIM_REGISTERS + SIM_LISTS)
 #define SIM_COLLECTION 4              /* keys of one partition key */
 #define SIM_LIST_MAX 24              /* a list with about so many elements is deleted */
-#define SIM_INCARNATIONS_MAX 512
+#define SIM_INCARNATIONS_MAX 128
 #define SIM_ID_BYTES PROGRAM_ID_BYTES
 #define SIM_WALL_S 1700000000ull     /* the time of all wall clocks, roughly, when a run begins */
+#define SIM_CALM_ENOUGH 4u            /* from this degree of chaos_calm on, clients neither pause nor meet a cap */
 #define SIM_NEVER UINT64_MAX
 
 #define MS 1000u
@@ -65,12 +69,15 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(slots) X(leaders) X(serving_checks) X(configurations) X(snapshots) X(collections) X(drops)                   \
 	X(lulls) X(kills) X(power_cuts) X(blackouts) X(mid_step_crashes) X(clean_stops) X(pauses) X(partitions) X(clogs)        \
 	X(disk_errors) X(store_errors) X(slow_disks) X(torn_writes) X(lost_writes) X(undone_names) X(bit_flips)        \
-	X(damaged_logs) X(lost_logs) X(spoilt_stores) X(spoilt_everywhere) X(wipes) X(handoffs) X(moves) X(returns) \
+	X(damaged_logs) X(lost_logs) X(spoilt_stores) X(spoilt_everywhere) X(wipes) X(handoffs) X(returns) \
 	X(clock_jumps) X(beside_far_clock) X(restarts)                                                                 \
 	X(tx_begun) X(tx_prepares) X(tx_commits) X(tx_cancels) X(tx_conflicts) X(tx_late) X(tx_reads) X(tx_deaths)      \
 	X(tx_recovered) X(log_replicas) X(log_forgets) X(cut_links) X(touches) X(moved_keys) X(splits) X(feeds) X(fed_changes) \
 	X(passed_on) X(follower_reads) X(index_reads) X(last_resorts) X(remembered)                                    \
-	X(throttled) X(fills) X(local_scans) X(barriers) X(held) X(changes) X(histories) X(whole_histories) X(convergence_us)
+	X(throttled) X(fills) X(local_scans) X(barriers) X(held) X(changes) X(histories) X(whole_histories)     \
+	X(epochs) X(admin_deaths) X(admin_pauses) X(stalls) X(resets) X(fenced) X(memds_restarts) X(pushes) X(joins)   \
+	X(tables_created) X(tables_deleted) X(indexes_filled) X(indexes_deleted) X(streams_kept) X(moves)              \
+	X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost) X(convergence_us)
 
 struct sim_counts {
 #define X(name) uint64_t name;
@@ -82,8 +89,9 @@ struct sim_counts {
 
 enum sim_event_kind {
 	SIM_MESSAGE,                 /* to a node, from another */
-	SIM_REQUEST,                 /* to a node, from a client or autoadmin */
-	SIM_ANSWER,                  /* to a client or autoadmin */
+	SIM_REQUEST,                 /* to a node, from a client */
+	SIM_COMMAND,                 /* to a node, from autoadmin */
+	SIM_ANSWER,                  /* to a client */
 	SIM_DISK,                    /* a write and its sync are done */
 	SIM_WRITTEN,                 /* and the loop hears of it */
 	SIM_RESTED,                  /* the disk takes the next one */
@@ -95,7 +103,12 @@ enum sim_event_kind {
 	SIM_START,                   /* a machine comes up */
 	SIM_CLIENT,                  /* a client wakes */
 	SIM_TIMEOUT,                 /* a client gives up waiting */
-	SIM_ADMIN,
+	SIM_ADMIN,                   /* an autoadmin starts, or its timer fires */
+	SIM_ADMIN_REQUEST,           /* to an autoadmin, from an operator or a node that joins */
+	SIM_ADMIN_ANSWER,            /* to an autoadmin, from a node or memds */
+	SIM_MEMDS,                   /* to memds, from an autoadmin */
+	SIM_OPERATOR,                /* an operator wakes, or gives up waiting */
+	SIM_NUDGE,                   /* the scrubber of nudge.c wakes */
 	SIM_FAULT,
 	SIM_PHASE,                   /* look whether this part of the run is over */
 	SIM_BANK,                    /* a teller wakes, or looks whether its answers have come */
@@ -171,7 +184,11 @@ struct stale {
 
 struct machine {
 	struct sim *s;
-	uint32_t index, incarnation;
+	uint32_t index, incarnation;             /* incarnation 0: it has to ask autoadmin for one */
+	uint32_t number;             /* of its node; 0: it is not part of the cluster */
+	uint64_t attempt;            /* to join; 0: none is under way */
+	uint32_t peers;              /* a bit for each machine that its process has heard of */
+	bool gone;                   /* it is destroyed, and does not start any more */
 	bool up, stopping;
 	uint32_t life;
 	struct node *node;
@@ -193,16 +210,16 @@ struct machine {
 	uint64_t random;
 
 	bool damaged;                /* holds the damage token: see chaos.c */
-	uint64_t damaged_chosen[SIM_GROUPS_MAX];
+	uint64_t damaged_chosen[SIM_MODELS_MAX];
 	bool flipped;                /* not yet seen by a recovery */
 	bool rots;                   /* it goes on with a log that is damaged: others must be whole until it has come back */
 
 	struct stale stale;
 
 	/* judge: as of this life */
-	uint64_t seen_chosen[SIM_GROUPS_MAX], seen_submitted[SIM_GROUPS_MAX], led[SIM_GROUPS_MAX];
-	uint64_t base[SIM_GROUPS_MAX];           /* of the log when this life began */
-	uint64_t seen_held[SIM_GROUPS_MAX];      /* the last barrier at which it kept its rows */
+	uint64_t seen_chosen[SIM_MODELS_MAX], seen_submitted[SIM_MODELS_MAX], led[SIM_MODELS_MAX];
+	uint64_t base[SIM_MODELS_MAX];           /* of the log when this life began */
+	uint64_t seen_held[SIM_MODELS_MAX];      /* the last barrier at which it kept its rows */
 };
 
 /* What an incarnation has said, which no crash may undo. */
@@ -212,14 +229,16 @@ struct replica_word {
 	uint64_t acked_before;                   /* the highest slot in any earlier ballot */
 	uint64_t led;                            /* ballot, and in which life */
 	uint32_t led_life;
+	bool there;                              /* it has the group */
 	bool left;                               /* the group is not here any more */
 };
 
 struct identity {
 	uint32_t machine;
-	bool retired;
-	bool created[SIM_GROUPS_MAX];            /* autoadmin had a confirmation */
-	struct replica_word word[SIM_GROUPS_MAX];
+	uint32_t number;                         /* of its node; 0: the incarnation has not been given out */
+	bool used;                               /* a machine has had it */
+	bool retired;                            /* in the catalogue */
+	struct replica_word word[SIM_MODELS_MAX];
 };
 
 /* --- clients, and what they want ---------------------------------------------------------------------------------- */
@@ -285,7 +304,12 @@ struct model_slot {
 };
 
 struct model_group {
-	uint64_t id;
+	unsigned index;                          /* in sim.group */
+	uint64_t id, table;                      /* as the catalogue has given them out; 0: it has not yet */
+	uint64_t parent;                         /* the group that is split to make it; 0: none */
+	uint64_t indexes;                        /* IndexVersion, as chosen */
+	uint8_t hash;                            /* the first byte of its items' keys */
+	bool dropped;                            /* the catalogue has given it up: nothing is checked any more */
 	struct model_slot *slot;                 /* [0] is before the first */
 	size_t n, cap;
 	struct model_key key[SIM_KEYS];
@@ -293,7 +317,7 @@ struct model_group {
 	size_t nelements, cap_elements;
 	struct px_config *config;                /* as chosen */
 	size_t nconfigs;
-	bool born;                               /* false: its keys are another group's until a split */
+	bool born;                               /* it has members: the catalogue has placed it, or its parent is split */
 	bool ttl;                                /* attribute t is its items' time to live */
 	uint64_t floor;                          /* highest slot that somebody was told of */
 	uint32_t seen[SIM_KEYS];                 /* last value read or written, as far as clients know */
@@ -377,36 +401,6 @@ struct bank {
 	uint64_t served_at;              /* when some group was not served last, after healing */
 };
 
-/* --- autoadmin ---------------------------------------------------------------------------------------------------- */
-
-struct admin_group {
-	struct px_config config;                 /* as last heard */
-	struct px_config first;
-	uint32_t leader;                         /* incarnation */
-	uint64_t leader_ballot;
-	uint64_t led_at;                         /* when that leader last reported */
-	uint64_t asked;                          /* when a configuration was last proposed */
-	uint64_t indexes;                        /* version of the indexes that it was last said to have */
-	bool filled;                             /* the global one knows all of it, it was said */
-	uint32_t move_from, move_to;             /* incarnations; 0 = none wanted */
-	bool joined;                             /* move_to has a snapshot */
-	uint32_t absent;                         /* the incarnation for which a log replica stands; 0 = none */
-	uint32_t helper;                         /* the one that is to be a log replica; 0 = none */
-	bool helps;                              /* and has a replica for that */
-};
-
-struct admin {
-	uint64_t epoch;
-	struct admin_group group[SIM_GROUPS_MAX];
-	uint32_t turn;
-	bool parted;                             /* the split is known to be done */
-	uint64_t split_asked;
-	uint64_t version;                        /* of the indexes; 0: none */
-	bool first, creating;                    /* is there the first global one; is it to be filled */
-	uint64_t seen[SIM_MACHINES_MAX];         /* when each machine was up last */
-	uint64_t patience_us;                    /* then it is away */
-};
-
 /* --- the world ---------------------------------------------------------------------------------------------------- */
 
 enum phase { PHASE_REPAIRABLE, PHASE_HEAL, PHASE_VERIFY, PHASE_CUT, PHASE_UNLIMITED, PHASE_OVER };
@@ -418,7 +412,7 @@ struct knobs {                                   /* rolled for each seed */
 	unsigned turn_permille;                  /* a turn takes in more than one event */
 	uint64_t fault_us;                       /* between faults, on average */
 	unsigned calm;
-	unsigned weight[24];
+	unsigned weight[32];
 	unsigned leader_permille;                /* faults that look for a leader */
 	uint64_t think_us;
 	uint64_t burst_us;                       /* all clients ask at once, that often; 0 = they do not */
@@ -426,6 +420,8 @@ struct knobs {                                   /* rolled for each seed */
 	unsigned read_permille;
 	uint64_t timeout_us;
 	unsigned tellers, die_permille;
+	unsigned reset_permille;                 /* messages of autoadmin that break their connection */
+	unsigned doom_permille;                  /* changes in the course of which autoadmin dies */
 };
 
 struct paid {                                    /* for writes with a cap, in the newest leadership of a group */
@@ -453,22 +449,27 @@ struct sim {
 	uint64_t first_bytes, segment_bytes;
 	unsigned checkpoint_every;
 
-	uint32_t nmachines, ngroups, nclients, nincarnations;
+	uint32_t nmachines, nzones, ngroups, nmodels, nclients;
 	uint32_t nbases, nshelves, nfirst;       /* ngroups of the two kinds; shelves of the first global index */
 	bool indexed, serving;                   /* serving: clients may begin */
+	uint64_t serving_steps;                  /* since when */
 	struct derive *derive;                   /* NULL: not indexed */
 	struct past *past;                       /* the same */
 	struct machine machine[SIM_MACHINES_MAX];
 	struct identity identity[SIM_INCARNATIONS_MAX];
-	struct model_group group[SIM_GROUPS_MAX];
-	struct admin admin;
+	struct model_group group[SIM_MODELS_MAX];        /* [ngroups] is the catalogue's */
+	struct model_group *by_id[SIM_IDS_MAX];
+	struct admins *admins;
+	struct audit *audit;
+	struct routing *routing;
+	struct operators *operators;
 	struct client client[SIM_CLIENTS_MAX];
 	struct op *op;
 	size_t nops, cap_ops;
 	uint32_t believed[SIM_GROUPS_MAX];       /* the machine that leads, as far as clients know */
 	/* The group that comes of a split, of the one before it: an index, never 0; 0: none does.  Clients ask the old one until they hear of it. */
 	uint32_t late;
-	bool found;
+	uint64_t home[SIM_BASES_MAX];            /* the group that has these keys, as far as clients know */
 	const struct programs *programs;
 	struct item_build *build;
 	struct bank bank;
@@ -477,11 +478,11 @@ struct sim {
 	uint64_t cut_until[SIM_MACHINES_MAX][SIM_MACHINES_MAX], clog_until[SIM_MACHINES_MAX][SIM_MACHINES_MAX];
 	uint64_t arrival[SIM_MACHINES_MAX][SIM_MACHINES_MAX];    /* of the last message that was sent */
 	uint32_t units;                          /* write.cap of clients' writes; 0: none */
-	struct paid paid[SIM_GROUPS_MAX];
+	struct paid paid[SIM_MODELS_MAX];
 	bool written_since[SIM_GROUPS_MAX];      /* a write succeeded after healing */
-	uint64_t leaders[SIM_GROUPS_MAX];        /* highest ballot seen leading */
-	uint64_t led[SIM_GROUPS_MAX];            /* the same when one link was cut */
-	uint64_t yielded_at[SIM_GROUPS_MAX];     /* when a leader whose clock is wrong last handed over */
+	uint64_t leaders[SIM_MODELS_MAX];        /* highest ballot seen leading */
+	uint64_t led[SIM_MODELS_MAX];            /* the same when one link was cut */
+	uint64_t yielded_at[SIM_MODELS_MAX];     /* when a leader last handed over, for its wrong clock or for autoadmin */
 	uint64_t wall_max_s;                     /* the latest wall time that any node has read */
 	bool times_excused;                      /* a leader with a wrong clock knew no other one */
 	struct sim_counts count;
@@ -526,9 +527,9 @@ void machine_event(struct machine *m, struct sim_event *e);      /* one of those
 void machine_stop(struct machine *m);                            /* as by SIGTERM */
 void machine_die(struct machine *m, enum crash how, uint64_t down_us);   /* the process dies at the end of the step */
 void machine_bury(struct machine *m);                            /* remove a process that has died */
-void machine_wipe(struct machine *m);                            /* while down: wipe the disk, and give a new incarnation */
-void machine_retire(struct machine *m);
-struct machine *machine_of(struct sim *s, uint32_t incarnation); /* NULL: that incarnation is retired */
+void machine_wipe(struct machine *m);                            /* while down: wipe the disk; it must join anew */
+void machine_start_in(struct machine *m, uint64_t us);           /* unless it is up by then */
+struct machine *machine_of(struct sim *s, uint32_t incarnation); /* NULL: no machine has that incarnation */
 bool machine_paused(const struct machine *m);
 void machine_pause(struct machine *m, uint64_t us);
 void machine_resume(struct machine *m);
@@ -541,6 +542,7 @@ void times_chosen(struct sim *s, uint64_t group, uint64_t slot, uint64_t timesta
 uint64_t times_expired_s(const struct sim *s);   /* items that end later must not have expired */
 
 /* --- post.c */
+uint64_t post_delay(struct sim *s);                              /* of a message */
 void post_send(struct machine *from, uint32_t replica, unsigned type, struct bytes body);
 void post_request(struct sim *s, uint32_t machine, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 void post_answer(struct machine *from, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
@@ -556,27 +558,8 @@ void chaos_calm(struct sim *s, unsigned degree);
 void chaos_cut(struct sim *s, uint64_t until);                   /* one link, one way or both, between a leader and another machine */
 void chaos_unleash(struct sim *s);                               /* begin the part without limits */
 void chaos_recovered(struct machine *m, bool lost);              /* m has started; lost: it has given up its incarnation */
+bool chaos_destroy(struct machine *m);                           /* its disk is gone, if the others can repair that */
 void chaos_look(struct sim *s);                                  /* is the damage repaired? */
-
-/* --- admin.c */
-#define ADMIN_CONN 1000u
-void admin_init(struct sim *s);
-/* logs.c: log replicas */
-void logs_look(struct sim *s);                                   /* which machines are up */
-uint32_t logs_at(const struct px_config *c);                     /* the index of a log replica; c->n: there is none */
-/* c is another one than it should be: change it.  A new member of c with only a log must have its replica before c is proposed. */
-bool logs_wanted(const struct sim *s, const struct admin_group *g, struct px_config *c);
-uint32_t logs_new(const struct px_config *before, const struct px_config *c);    /* the log replica that is in c only; 0: none is */
-void logs_changed(struct sim *s, struct admin_group *g, const struct px_config *before);
-/* admin.c */
-void admin_tick(struct sim *s);
-void admin_answer(struct sim *s, uint64_t rid, unsigned type, struct bytes body);
-void admin_bootstrap(struct machine *m);
-bool admin_settled(const struct sim *s);                         /* no configuration names a retired incarnation */
-bool admin_indexed(const struct sim *s);                         /* every group maintains the indexes that it was told of */
-void admin_move(struct sim *s, unsigned group);                   /* move some replica to another machine */
-void admin_lead(struct sim *s, unsigned group);                   /* let another replica lead */
-uint32_t admin_incarnation(struct sim *s, struct machine *m);
 
 /* --- client.c */
 struct programs *client_programs(void);
@@ -590,7 +573,7 @@ void client_answer(struct sim *s, uint32_t client, uint64_t rid, unsigned type, 
 /* --- bank_put.c: the bank's messages; each returns its type */
 void bank_programs(struct programs *p);
 void bank_programs_fini(struct programs *p);
-struct sim_key bank_put_key(unsigned group, unsigned key);        /* of an account */
+struct sim_key bank_put_key(const struct sim *s, unsigned group, unsigned key);   /* of an account */
 unsigned bank_put_begin(struct sim *s, uint32_t tx, struct buf *out);
 unsigned bank_put_prepare(struct sim *s, uint32_t tx, unsigned group, struct buf *out);
 unsigned bank_put_decide(struct sim *s, uint32_t tx, bool commit, struct buf *out);
@@ -625,13 +608,10 @@ void books_totals(struct sim *s, uint32_t tx, struct bank_seen (*seen)[BANK_KEYS
 /* --- derive.c */
 void derive_init(struct sim *s);
 void derive_fini(struct sim *s);
-struct bytes derive_definition(struct sim *s, uint64_t version, bool first, bool creating);
-void derive_range(const struct sim *s, uint32_t shelf, struct bytes *low, struct bytes *high);
 bool derive_projects_all(const struct sim *s);                   /* does the local index project all attributes? */
 bool derive_is_item(struct bytes key);                           /* an item; not a row of an index, nor a system row */
 void derive_entry(struct sim *s, struct model_group *g, uint64_t slot, const struct entry *e);
 void derive_filled(struct sim *s, unsigned group);
-uint64_t derive_version(const struct sim *s, unsigned group);    /* of the group's indexes, as chosen */
 uint64_t derive_fed(const struct sim *s);                        /* since when some index lacks a change; SIM_NEVER: none does */
 bool derive_settled(struct sim *s, const char **why);            /* every index has exactly the rows that follow from the items */
 
@@ -655,13 +635,17 @@ void stale_started(struct machine *m, bool flipped);
 void judge_step(struct machine *m);
 void judge_sent(struct machine *m, unsigned type, struct bytes body);
 void judge_paid(struct machine *m, const struct op *op, struct bytes body);     /* m answers a write with a cap */
+void judge_reported(struct machine *m, struct bytes body);       /* m sends its status to autoadmin */
 void judge_started(struct machine *m);
 bool judge_converged(struct sim *s, const char **why);
 bool judge_served(const struct sim *s);                          /* every group has a leader that may serve, and wrote after healing */
 void judge_equal(struct sim *s);                                 /* replicas with the same applied slot have equal stores */
 
 /* --- model.c */
-void model_init(struct model_group *g, uint64_t id);
+struct model_group *model_add(struct sim *s);                     /* the next one of sim.group */
+struct model_group *model_of(const struct sim *s, uint64_t id);   /* NULL: the catalogue has not given that number out */
+bool model_lives(const struct model_group *g);                    /* born, and not dropped */
+const struct px_config *model_config(const struct model_group *g);       /* the newest that is chosen */
 void model_fini(struct model_group *g);
 bool model_row_next(struct bytes *rest, struct entry_row *row);   /* the next row that is an item's */
 void model_chosen(struct sim *s, struct model_group *g, uint64_t slot, struct bytes raw);
@@ -670,8 +654,8 @@ uint64_t model_entry_hash(struct bytes raw);
 bool model_ends(uint64_t ends, uint64_t now_s);                   /* an item with this attribute t has expired */
 bool model_leftover(const struct model_group *g, uint64_t now_s);        /* some item in g has expired */
 /* Keys of a group.  Only the first two bytes of the hash are not 0, so the keys have the order of their texts. */
-struct sim_key model_spell(unsigned group, char collection, struct bytes sort);
-bool model_unspell(unsigned group, struct bytes key, char *collection, struct bytes *sort);
+struct sim_key model_spell(const struct model_group *g, char collection, struct bytes sort);
+bool model_unspell(const struct model_group *g, struct bytes key, char *collection, struct bytes *sort);
 struct sim_key model_key(const struct model_group *g, unsigned key);
 void model_put_key(struct item_build *b, struct bytes key);      /* put the key's attributes into b */
 /* Check answers.  Each function ends the run if no order of events explains the answer. */

@@ -46,13 +46,13 @@ void stale_read(struct sim *s)
 	struct buf b = { 0 };
 
 	world_at(s, s->now + world_spread(s, READ_US), (struct sim_event){ .kind = SIM_READER });
-	if (!s->group[i].born)
+	if (!model_lives(&s->group[i]))
 		return;
 	if (get)
-		msg_put_get(&b, &(struct msg_get){ .group = i + 1, .table = world_table(s, i), .schema = 1, .consistent = how,
+		msg_put_get(&b, &(struct msg_get){ .group = s->group[i].id, .table = world_table(s, i), .schema = 1, .consistent = how,
 						   .key = sim_key_view(&key) }, MSG_VERSION);
 	else
-		msg_put_scan(&b, &(struct msg_scan){ .group = i + 1, .table = world_table(s, i), .schema = 1, .consistent = how, .limit = 1 },
+		msg_put_scan(&b, &(struct msg_scan){ .group = s->group[i].id, .table = world_table(s, i), .schema = 1, .consistent = how, .limit = 1 },
 			     MSG_VERSION);
 	post_request(s, (uint32_t)world_below(s, s->nmachines), STALE_CONN, s->now << RID_TIME_SHIFT | i << RID_GROUP_SHIFT | last_resort,
 		     get ? MSG_get : MSG_scan, buf_view(&b));
@@ -63,10 +63,12 @@ void stale_answered(struct machine *m, uint64_t rid, struct bytes body)
 {
 	struct sim *s = m->s;
 	unsigned i = (uint8_t)rid >> RID_GROUP_SHIFT;
-	const struct group *g = turn_find(m->node, i + 1);
+	const struct group *g = turn_find(m->node, m->s->group[i].id);
 	uint64_t floor = stale_floor(&s->group[i], rid >> RID_TIME_SHIFT);
 	struct cur c = cur_of(body);
 
+	if (s->group[i].dropped)
+		return;
 	if (cur_u16(&c) != RESULT_OK) {
 		s->count.passed_on += bytes_starts(cur_lenbytes(&c), BYTES_LIT(MSG_PASSED_ON));
 		return;
@@ -76,7 +78,7 @@ void stale_answered(struct machine *m, uint64_t rid, struct bytes body)
 	if (g->chosen >= floor)
 		return;
 	if (!(rid & RID_LAST_RESORT) || machine_clock(m) < m->stale.started + BOUND_US || g->chosen == 0)
-		world_fail(s, "machine %u, group %u: answers %s as of slot %llu; slot %llu was chosen a second before", m->index, i + 1,
+		world_fail(s, "machine %u, group %u: answers %s as of slot %llu; slot %llu was chosen a second before", m->index, (unsigned)g->id,
 			   i >= s->nbases ? "a read of an index" : "a read", U(g->chosen), U(floor));
 	s->count.last_resorts++;
 }
@@ -109,7 +111,7 @@ void stale_step(struct machine *m)
 		t->sample[0].at = now;
 	}
 	for (uint32_t i = 0; i < m->s->ngroups; i++) {
-		const struct group *g = turn_find(m->node, i + 1);
+		const struct group *g = turn_find(m->node, m->s->group[i].id);
 		bool has_rows = g != NULL && g->ready && !g->rowless;
 
 		if (has_rows && due)
@@ -138,13 +140,14 @@ void stale_started(struct machine *m, bool flipped)
 	struct sim *s = m->s;
 
 	for (uint32_t i = 0; i < s->ngroups && m->stale.incarnation == m->incarnation && !flipped; i++) {
-		const struct group *g = turn_find(m->node, i + 1);
+		const struct group *g = turn_find(m->node, m->s->group[i].id);
 
-		if (g == NULL || !g->ready || g->rowless || g->px.unknown_first <= g->px.unknown_last || m->stale.knew[i] == 0)
+		if (g == NULL || !g->ready || g->rowless || g->px.unknown_first <= g->px.unknown_last || m->stale.knew[i] == 0 ||
+		    s->group[i].dropped)
 			continue;
 		if (g->chosen < m->stale.knew[i])
 			world_fail(s, "machine %u, group %u: starts with slot %llu as chosen, and knew of slot %llu a second before it stopped",
-				   m->index, i + 1, U(g->chosen), U(m->stale.knew[i]));
+				   m->index, (unsigned)g->id, U(g->chosen), U(m->stale.knew[i]));
 		s->count.remembered++;
 	}
 	m->stale = (struct stale){ .started = machine_clock(m), .steady_since = s->now };

@@ -212,6 +212,21 @@ static void drop(void *ctx, uint64_t group)
 	submit(ctx, DROP, group);
 }
 
+static void empty(void *ctx, uint64_t group)
+{
+	struct group *g = find_or_add(ctx, group);
+	struct bytes nowhere = BYTES_LIT("\xff");
+	struct rowtree *all;
+
+	if (g->n == 0)
+		return;
+	all = store_mem_last(g)->root;
+	store_mem_last(g)->root = rowtree_cut(all, nowhere, nowhere, false);
+	rowtree_release(all);
+	rowtree_count(store_mem_last(g)->root, &store_mem_last(g)->meta);
+	store_counted(&g->reported, &store_mem_last(g)->meta);
+}
+
 /* --- carrying out ------------------------------------------------------------------------------------------------ */
 
 static void write_rows(struct state *s, const struct store_batch *b)
@@ -467,7 +482,12 @@ void store_mem_poll(struct store_mem *m)
 
 size_t store_mem_waiting(const struct store_mem *m)
 {
-	return m->queue.n;
+	const struct group *g;
+	size_t n = m->queue.n;
+
+	TAILQ_FOREACH(g, &m->wanted, wants)
+		n += g->snapshots == 0;          /* the checkpoint has waited for them */
+	return n;
 }
 
 size_t store_mem_unreported(const struct store_mem *m)
@@ -634,5 +654,6 @@ struct store store_mem_store(struct store_mem *m)
 	ops.install_end = install_end;
 	ops.install_abort = install_abort;
 	ops.drop = drop;
+	ops.empty = empty;
 	return (struct store){ &ops, m };
 }

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "control.h"
 #include "item/item_build.h"
 #include "base/mem.h"
-#include "sim.h"
 
 #define STEPS_REPAIRABLE 13500u
 #define STEPS_UNLIMITED 6000u
@@ -197,38 +197,40 @@ void world_fail(const struct sim *s, const char *fmt, ...)
 
 uint64_t world_table(const struct sim *s, unsigned group)
 {
-	return group + 1u - (s->late != 0 && group == s->late);
+	return s->group[group].table;
 }
 
 uint64_t world_home(const struct sim *s, unsigned group)
 {
-	return s->found ? group + 1u : world_table(s, group);
+	return s->home[group];
 }
 
 void world_hint(struct sim *s, unsigned group, uint64_t home)
 {
-	s->found |= s->late != 0 && group == s->late && home == group + 1u;
+	if (home == s->group[group].id)
+		s->home[group] = home;
 }
 
 /* --- the course of a seed ----------------------------------------------------------------------------------------- */
 
 static void init(struct sim *s)
 {
+	uint32_t founders = 0;
+
 	s->rng = world_hash(0x6a09e667f3bcc909u, &s->seed, sizeof s->seed) | 1;
 	for (int i = 0; i < 4; i++)
 		world_random(s);
 	s->build = mem_new(sizeof *s->build);
 	item_build_init(s->build);
 	s->now = SEC;
-	s->nmachines = world_chance(s, 350) ? 5 : 3;
+	s->nmachines = world_chance(s, 500) ? 3 : world_chance(s, 400) ? 4 : 5;
+	s->nzones = world_chance(s, 600) ? 3 : 3 + (uint32_t)world_below(s, s->nmachines - 2);
 	s->nbases = 1 + (uint32_t)world_below(s, SIM_BASES_MAX);
 	s->indexed = world_lot(s, 200) % 4 == 0;
 	s->nfirst = s->indexed ? 1 + (uint32_t)(world_lot(s, 206) % 2) : 0;
 	s->nshelves = s->nfirst + (s->indexed && world_lot(s, 207) % 2 == 0);
 	s->ngroups = s->nbases + s->nshelves;
-	s->serving = !s->indexed;
 	s->nclients = 4 + (uint32_t)world_below(s, 8);
-	s->nincarnations = 1;
 	chaos_roll(s);
 	if (s->k.burst_us > 0)
 		s->nclients = 16 + (uint32_t)world_below(s, SIM_CLIENTS_MAX - 16);
@@ -236,8 +238,9 @@ static void init(struct sim *s)
 		s->late = 1 + (uint32_t)(world_lot(s, 211) % (s->nbases - 1));
 	if (s->late == 0 && world_lot(s, 220) % 8 == 0)
 		s->units = 8 + (uint32_t)(world_lot(s, 221) % 16);
-	for (uint32_t i = 0; i < s->ngroups; i++)
-		model_init(&s->group[i], i + 1);
+	for (uint32_t i = 0; i <= s->ngroups; i++)
+		model_add(s);
+	schema_init(s);
 	for (uint32_t i = 0; i < s->nmachines; i++) {
 		struct machine *m = &s->machine[i];
 
@@ -246,20 +249,24 @@ static void init(struct sim *s)
 		m->disk.m = m;
 		m->store = store_mem_new();
 		m->random = world_random(s) | 1;
-		m->incarnation = admin_incarnation(s, m);
+		if (i < 3 || world_chance(s, 700))       /* else it is added later */
+			m->number = m->incarnation = ++founders;
 		machine_boot(m);
 		world_at(s, s->now + world_below(s, 20 * MS), (struct sim_event){ .kind = SIM_START, .machine = i });
 	}
 	derive_init(s);
 	past_init(s);
+	audit_init(s);
+	routing_init(s);
 	admin_init(s);
+	operator_init(s);
+	nudge_wake(s);
 	bank_init(s);
 	for (uint32_t i = 0; i < s->nclients; i++) {
 		s->client[i].index = i;
 		world_at(s, s->now + 50 * MS + world_spread(s, s->k.think_us),
 			 (struct sim_event){ .kind = SIM_CLIENT, .machine = i });
 	}
-	world_at(s, s->now + 100 * MS, (struct sim_event){ .kind = SIM_ADMIN });
 	world_at(s, s->now + 300 * MS + world_spread(s, s->k.fault_us), (struct sim_event){ .kind = SIM_FAULT });
 	world_at(s, s->now + 50 * MS, (struct sim_event){ .kind = SIM_PHASE });
 	world_at(s, s->now + 50 * MS, (struct sim_event){ .kind = SIM_READER });
@@ -294,9 +301,10 @@ static uint64_t cut_us(const struct sim *s)
 /* A leader that some replica cannot hear, or that cannot hear it, goes on leading: a quorum is all it needs, and a right clock. */
 static void check_leaders(const struct sim *s)
 {
-	for (uint32_t i = 0; i < s->ngroups; i++)
+	for (uint32_t i = 0; i < s->nmodels; i++)
 		if (s->leaders[i] != s->led[i] && s->yielded_at[i] + SEC < s->phase_at)
-			world_fail(s, "group %u: another leader, in ballot %llx, though only one link was cut", i + 1, U(s->leaders[i]));
+			world_fail(s, "group %llu: another leader, in ballot %llx, though only one link was cut", U(s->group[i].id),
+				   U(s->leaders[i]));
 }
 
 /* From time to time: is this part of the run over? */
@@ -307,6 +315,8 @@ static void look(struct sim *s)
 
 	world_at(s, s->now + 50 * MS, (struct sim_event){ .kind = SIM_PHASE });
 	chaos_look(s);
+	if (!s->serving)
+		routing_look_up(s);
 	switch (s->phase) {
 	case PHASE_REPAIRABLE:
 		chaos_calm(s, (unsigned)(steps / STEPS_REPAIRABLE));
@@ -361,11 +371,24 @@ static void look(struct sim *s)
 	}
 }
 
+static void answer(struct sim *s, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+{
+	if (conn >= BANK_CONN)
+		bank_answer(s, (uint32_t)(conn - BANK_CONN), rid, type, body);
+	else if (conn >= MEMBER_CONN)
+		member_joined(&s->machine[conn - MEMBER_CONN], rid, type, body);
+	else if (conn >= OPERATOR_CONN)
+		operator_answer(s, (uint32_t)(conn - OPERATOR_CONN), rid, type, body);
+	else
+		client_answer(s, (uint32_t)conn, rid, type, body);
+}
+
 static void one(struct sim *s, struct sim_event *e)
 {
 	switch (e->kind) {
 	case SIM_MESSAGE:
 	case SIM_REQUEST:
+	case SIM_COMMAND:
 	case SIM_DISK:
 	case SIM_WRITTEN:
 	case SIM_RESTED:
@@ -378,14 +401,7 @@ static void one(struct sim *s, struct sim_event *e)
 		machine_event(&s->machine[e->machine], e);
 		break;
 	case SIM_ANSWER:
-		if (e->a == ADMIN_CONN)
-			admin_answer(s, e->b, e->packet->type, (struct bytes){ e->packet->body, e->packet->n });
-		else if (e->a >= BANK_CONN)
-			bank_answer(s, (uint32_t)(e->a - BANK_CONN), e->b, e->packet->type,
-				    (struct bytes){ e->packet->body, e->packet->n });
-		else
-			client_answer(s, (uint32_t)e->a, e->b, e->packet->type,
-				      (struct bytes){ e->packet->body, e->packet->n });
+		answer(s, e->a, e->b, e->packet->type, (struct bytes){ e->packet->body, e->packet->n });
 		break;
 	case SIM_CLIENT:
 		client_wake(s, e->machine);
@@ -394,7 +410,18 @@ static void one(struct sim *s, struct sim_event *e)
 		client_timeout(s, e->machine, (uint32_t)e->a, (uint32_t)e->b);
 		break;
 	case SIM_ADMIN:
-		admin_tick(s);
+	case SIM_ADMIN_REQUEST:
+	case SIM_ADMIN_ANSWER:
+		admin_event(s, e);
+		break;
+	case SIM_MEMDS:
+		routing_event(s, e);
+		break;
+	case SIM_OPERATOR:
+		operator_wake(s, e->machine, e->a);
+		break;
+	case SIM_NUDGE:
+		nudge_wake(s);
 		break;
 	case SIM_FAULT:
 		chaos_fault(s, (enum chaos)e->a, e->machine);
@@ -444,8 +471,12 @@ void world_free(struct sim *s)
 		disk_wipe(&m->disk);
 		store_mem_free(m->store);
 	}
-	for (uint32_t i = 0; i < s->ngroups; i++)
+	for (uint32_t i = 0; i < s->nmodels; i++)
 		model_fini(&s->group[i]);
+	operator_fini(s);
+	admin_fini(s);
+	routing_fini(s);
+	audit_fini(s);
 	bank_fini(s);
 	derive_fini(s);
 	past_fini(s);
