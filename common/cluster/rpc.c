@@ -149,10 +149,10 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 
 	(void)type;
 	a->link->open--;
+	a->done(a->arg, outcome == NET_ANSWERED ? body : BYTES_NONE);
 	/* A request without an answer ends just before the loop polls, and that poll must not block. */
 	if (!a->link->closing)
 		uv_stop(&a->link->loop);
-	a->done(a->arg, outcome == NET_ANSWERED ? body : BYTES_NONE);
 	free(a);
 }
 
