@@ -252,6 +252,27 @@ TEST(it_becomes_a_storage_replica_when_nobody_comes_back)
 	stop();
 }
 
+/* It was created long ago and never used, when the group had a member 9 in place of today's leader. */
+TEST(an_empty_one_finds_a_leader_that_its_configuration_lacks)
+{
+	struct entry_member old[3] = { { 9, PX_STORAGE }, { 2, PX_STORAGE }, { AWAY, PX_STORAGE } };
+	struct buf b = { 0 }, config = { 0 };
+
+	start_with(4, 3);
+	put_number(0);
+	entry_put_config(&config, 0, old, 3);
+	msg_put_group_log(&b, &(struct msg_group_log){ .group = BASE, .table = TABLE, .schema = 1, .incarnation = HELPER,
+						       .config = buf_view(&config) }, MSG_VERSION);
+	command(HELPER, MSG_group_log, &b);
+	set_third(HELPER, PX_STORAGE);
+	for (unsigned i = 0; i < 10 && !group_has_rows(group_at(HELPER)); i++)
+		run(400 * STEP_US);
+	CHECK_INT(leader(BASE)->id, 1);
+	CHECK(group_has_rows(group_at(HELPER)));
+	buf_fini(&config);
+	stop();
+}
+
 static enum fate no_acknowledgements(const struct packet *p)
 {
 	struct msg_px m;
@@ -276,4 +297,5 @@ TEST(a_member_that_restarts_remembers_that_it_was_proposed)
 CHECK_MAIN(X(the_only_one_that_has_the_newest_entries_gives_them_to_the_next_leader) X(it_gets_only_what_is_new)
 	X(it_keeps_its_log_when_it_restarts) X(it_never_leads) X(a_member_that_restarts_remembers_that_it_was_proposed)
 	X(the_one_that_was_away_takes_its_place_again) X(it_becomes_a_storage_replica_when_nobody_comes_back)
+	X(an_empty_one_finds_a_leader_that_its_configuration_lacks)
 	X(a_partition_is_split_when_all_members_have_rows_again) X(one_that_sees_a_split_makes_no_replica_of_the_new_partition))

@@ -272,6 +272,31 @@ TEST(a_power_cut_loses_nothing)
 	}
 }
 
+/* After the power cut the child waits for its rows again, and its log already has a chosen split. */
+TEST(two_generations_of_splits_survive_a_power_cut)
+{
+	struct buf b = { 0 };
+
+	start(3);
+	fill();
+	for (uint32_t id = 1; id <= w.nodes; id++)
+		up(id)->n->trim_at = UINT64_MAX;         /* no checkpoints */
+	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
+	msg_put_group_split(&b, &(struct msg_group_split){ 1, CHILD, CHILD + 1, BYTES_NONE }, MSG_VERSION);
+	ask(leader(CHILD), MSG_group_split, &b);
+	check_equal(CHILD + 1);
+	all_down();
+	CHECK(turn_find(up(1)->n, CHILD)->split.unborn);
+	leader(CHILD + 1);
+	check_equal(BASE);
+	check_equal(CHILD);
+	check_equal(CHILD + 1);
+	CHECK_INT(turn_find(up(1)->n, BASE)->meta.rows + turn_find(up(1)->n, CHILD)->meta.rows +
+		  turn_find(up(1)->n, CHILD + 1)->meta.rows, ITEMS);
+	buf_fini(&b);
+	stop();
+}
+
 TEST(a_replica_that_was_away_gets_both)
 {
 	uint32_t first;
@@ -338,6 +363,35 @@ TEST(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
 	w.fate = NULL;
 	STAILQ_CONCAT(&w.way, &w.kept);
 	check_equal(CHILD);
+	check_equal(CHILD + 1);
+	buf_fini(&b);
+	stop();
+}
+
+TEST(a_parent_without_rows_may_leave_and_its_child_fetches_rows_elsewhere)
+{
+	struct buf b = { 0 };
+	struct msg_done m;
+
+	start(3);
+	fill();
+	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
+	check_equal(CHILD);
+	node_down(3);
+	CHECK(store_mem_damage(w.peer[2].store, CHILD, 0, 256));
+	w.fate = keep_snapshots;
+	boot(&w.peer[2]);
+	run(100 * STEP_US);
+	msg_put_group_split(&b, &(struct msg_group_split){ 1, CHILD, CHILD + 1, BYTES_NONE }, MSG_VERSION);
+	ask(leader(CHILD), MSG_group_split, &b);
+	run(20 * STEP_US);
+	CHECK(turn_find(up(3)->n, CHILD)->rowless && turn_find(up(3)->n, CHILD + 1)->split.unborn);
+	buf_clear(&b);
+	msg_put_group_drop(&b, &(struct msg_group_drop){ .epoch = 1, .group = CHILD, .incarnation = 3 }, MSG_VERSION);
+	ask(up(3), MSG_group_leave, &b);
+	CHECK(w.type == MSG_done && msg_get_done(buf_view(&w.answer), &m, MSG_VERSION) && m.result == RESULT_OK);
+	w.fate = NULL;
+	run(1000 * STEP_US);
 	check_equal(CHILD + 1);
 	buf_fini(&b);
 	stop();
@@ -550,4 +604,5 @@ CHECK_MAIN(X(global_indexes_follow_both_groups) X(global_indexes_hear_first_what
 	X(what_cannot_be_split_is_refused) X(a_power_cut_loses_nothing) X(a_replica_that_was_away_gets_both)
 	X(a_replica_that_was_away_makes_the_new_group_itself) X(a_new_group_without_a_store_fetches_its_rows_after_a_restart)
 	X(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
+	X(two_generations_of_splits_survive_a_power_cut) X(a_parent_without_rows_may_leave_and_its_child_fetches_rows_elsewhere)
 	X(a_replica_that_has_left_does_not_come_back) X(a_scan_that_goes_too_far_is_refused))
