@@ -76,7 +76,7 @@ process() {
 	run -$REFUSED repo --profile fails list
 	assert_output 'repo: credential_process of the profile fails: the command ended with code 7'
 	run -$REFUSED repo --profile old list
-	assert_output 'repo: credential_process of the profile old: the answer is no JSON object'
+	assert_output 'repo: credential_process of the profile old: the answer is not a JSON object'
 	AWS_WEB_IDENTITY_TOKEN_FILE='' run -$REFUSED repo --profile sso list
 	assert_output --partial 'credential_process = aws configure export-credentials --profile sso'
 }

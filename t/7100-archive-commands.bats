@@ -53,7 +53,7 @@ partition() {
 	run -0 ddb-archive list plain
 	assert_equal "${#lines[@]}" 2
 	run -1 ddb-archive list none
-	assert_output --partial 'table none: the archive has none of this name'
+	assert_output --partial 'table none: the archive has no table of this name'
 }
 
 @test "list: segments, snapshots and gaps" {
@@ -262,7 +262,7 @@ restored() { # TABLE
 	local before
 	before=$(objects)
 	run -0 ddb-archive prune --max-bytes 1
-	assert_output --regexp 'the archive has 0 MB, not 0: backups, and what the last hour needs, stay$'
+	assert_output --regexp 'the archive has 0 MB, not 0: backups and the last hour are always kept$'
 	assert_equal "$(objects)" "$before"
 	run -0 ddb-archive prune --max-bytes 1G
 	assert_output ''

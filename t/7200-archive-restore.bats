@@ -201,10 +201,10 @@ wipe() { # NODE
 	mv "$TEMP/copy" "$DDB_HOME"
 	cluster_start
 	run -1 ddb-archive push --repo "$archive" tab
-	assert_output --partial 'older copy of itself'
+	assert_output --partial 'reset to an older copy'
 	for n in 1 2 3 4 5 6 7 8 9; do ddb put tab - <<<"{\"pk\":\"other$n\"}"; done
 	run -1 ddb-archive push --repo "$archive" tab
-	assert_output --partial 'older copy of itself'
+	assert_output --partial 'reset to an older copy'
 	run -0 ddb-archive push --repo "${archive}2" tab
 }
 

@@ -224,7 +224,7 @@ unreadable() { # FILE
 	refute has_gap
 	unreadable "$(find "$DIR/def" -type f | sort | tail -n 1)"
 	run -1 ddb backup stuck
-	assert_output --partial 'more than expected'
+	assert_output --partial 'the object is too large'
 	assert_equal "$(state "$ARN")" AVAILABLE
 }
 
@@ -277,7 +277,7 @@ begins_after() { # TIME
 	mv "$DDB_HOME/archive" "$DDB_HOME/away"
 	wait_for has_event 'the archive has vanished'
 	run -1 ddb status -q
-	assert_output --regexp 'backups that it had are lost.*delete .*/vanished-'
+	assert_output --regexp 'its backups are lost.*delete .*/vanished-'
 	run -1 ddb-archive verify
 	run -1 ddb restore "$ARN" --as never
 	assert_output --partial 'Backup not found'

@@ -350,7 +350,7 @@ import() { # TABLE [OPTION...]
 	on dir
 	mkdir -p "$FILES"
 	run -5 archive import --repo "dir:$FILES/../$BUCKET/kept" --bucket "$BUCKET" --prefix kept/ --table "$(describe closed)"
-	assert_output --partial 'the cluster keeps its archive at this place'
+	assert_output --partial 'the cluster keeps its archive under this prefix'
 }
 
 # repo.link is hit once for each object that is written to the archive or the bucket.

@@ -97,14 +97,14 @@ sent() {
 	store backups/ddb/one-more beside
 	for prefix in ddb/one/ ddb/one/decoy /ddb//one/ x/../ddb/./one/ ../ddb/one/ ../backups/ddb/one/; do
 		run -5 import closed --bucket backups --prefix "$prefix"
-		assert_output --partial 'the cluster keeps its archive at this place'
+		assert_output --partial 'the cluster keeps its archive under this prefix'
 	done
 	run -5 ddb-archive export things --bucket backups --prefix ddb//one
 	run -5 ddb-archive export things --bucket other --prefix ../backups/ddb/one
 	run -0 exported '"S3Bucket":"backups","S3Prefix":"ddb/one"'
 	jq -e '.ExportStatus == "FAILED" and .FailureCode == "S3AccessDenied"' <<<"$output"
 	run -5 import closed --repo s3://whole --endpoint "http://127.0.0.1:$(<"$FAKE/port")" --bucket whole --prefix x
-	assert_output --partial 'the cluster keeps its archive at this place'
+	assert_output --partial 'the cluster keeps its archive under this prefix'
 	refute grep 'backups/.*AWSDynamoDB' "$FAKE/seen"
 	run -0 import around --bucket backups
 	assert_equal "$(ids around)" beside

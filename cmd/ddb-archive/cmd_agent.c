@@ -23,7 +23,7 @@ int cmd_agent(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive agent",
-		.what = "archive continuously, and serve backups, restores, exports and imports",
+		.what = "archive continuously, and serve the API's backups and restores",
 		.opts = opts,
 	};
 

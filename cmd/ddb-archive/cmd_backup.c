@@ -28,7 +28,7 @@ static int make_backup(struct archive *a, struct job_state *r)
 	lock = push_lock(a, name);
 	code = push_begin(a, name, &p);
 	if (code == 0 && p.location.table.id != object_u64(r->asked, "Table")) {
-		log_err("table %s was deleted, and made anew", name);
+		log_err("table %s was deleted and created again", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	if (code == 0)
@@ -78,15 +78,15 @@ int cmd_backup(int argc, char **argv)
 	const char *name = NULL, *wanted = NULL, *give_up = NULL;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "name", "NAME", "of the backup (the table's)", &name),
-		OPT_STR(0, "record", "ID", "go on with this backup", &wanted),
+		OPT_STR(0, "name", "NAME", "name of the backup (the table's name)", &name),
+		OPT_STR(0, "record", "ID", "resume this backup", &wanted),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive backup",
 		.operands = "TABLE",
-		.what = "keep a table as it is now, and print the backup's id",
+		.what = "create an on-demand backup of a table, and print its id",
 		.opts = opts,
 		.operands_max = 1,
 	};

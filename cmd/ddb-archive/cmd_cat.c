@@ -148,15 +148,15 @@ int cmd_cat(int argc, char **argv)
 	const char *from = NULL, *to = NULL;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "from-time", "TIME", "nothing that was written before", &from),
-		OPT_STR(0, "to-time", "TIME", "nothing that was written later", &to),
-		OPT_FLAG('j', "json", "whole entries of the log, one JSON object a line", &c.json),
+		OPT_STR(0, "from-time", "TIME", "omit writes before TIME", &from),
+		OPT_STR(0, "to-time", "TIME", "omit writes after TIME", &to),
+		OPT_FLAG('j', "json", "print whole log entries, one JSON object per line", &c.json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive cat",
 		.operands = "TABLE",
-		.what = "print what was written to a table",
+		.what = "print the archived writes of a table",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

@@ -107,14 +107,13 @@ int cmd_drill(int argc, char **argv)
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		CRON_OPTS(when),
-		OPT_U64(0, "seed", "N", "choose the table and the time as the run did that said this", &d.seed, 0,
-		        UINT64_MAX),
+		OPT_U64(0, "seed", "N", "repeat the choice of the run that printed this seed", &d.seed, 0, UINT64_MAX),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive drill",
 		.operands = "[TABLE...]",
-		.what = "restore a table to a random time, and compare",
+		.what = "test a restore of a random table to a random time",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -92,21 +92,21 @@ int cmd_export(int argc, char **argv)
 	const char *wanted = NULL, *give_up = NULL;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "bucket", "NAME",
-		        "where the files go: a bucket at the archive's endpoint, or HOME/buckets/NAME", &q.bucket),
-		OPT_STR(0, "prefix", "PREFIX", "in front of the files' names", &q.prefix),
-		OPT_STR(0, "to-time", "TIME", "as the table was then, as \"10 minutes ago\" (now)", &q.time),
-		OPT_STR(0, "incremental-from", "TIME", "only what has changed since then", &q.from),
-		OPT_CHOICE(0, "view", "VIEW", "of changes: NEW_AND_OLD_IMAGES or NEW_IMAGE", &q.view, views),
+		OPT_STR(0, "bucket", "NAME", "destination: a bucket at the archive's endpoint, or HOME/buckets/NAME",
+		        &q.bucket),
+		OPT_STR(0, "prefix", "PREFIX", "prefix of the files' names", &q.prefix),
+		OPT_STR(0, "to-time", "TIME", "export the table as of TIME, such as \"10 minutes ago\" (now)", &q.time),
+		OPT_STR(0, "incremental-from", "TIME", "export only the changes since TIME", &q.from),
+		OPT_CHOICE(0, "view", "VIEW", "for changes: NEW_AND_OLD_IMAGES or NEW_IMAGE", &q.view, views),
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON or ION", &q.format, formats),
-		OPT_STR(0, "record", "ID", "go on with this export, or give a new one this name", &wanted),
+		OPT_STR(0, "record", "ID", "resume this export, or give a new one this id", &wanted),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive export",
 		.operands = "[TABLE]",
-		.what = "write a table to a bucket, in the files that DynamoDB writes",
+		.what = "export a table to a bucket, in DynamoDB's format",
 		.opts = opts,
 		.operands_max = 1,
 	};
@@ -116,7 +116,8 @@ int cmd_export(int argc, char **argv)
 	struct job_state r = { .lock = -1 };
 
 	if (wanted != NULL && !job_state_is_id(wanted))
-		opt_fail(&usage, "--record %s: up to %d of 0-9, a-z and -", wanted, JOB_STATE_ID_MAX - 1);
+		opt_fail(&usage, "--record %s: an id has up to %d characters of 0-9, a-z and -", wanted,
+		         JOB_STATE_ID_MAX - 1);
 	if (wanted == NULL && (i == argc || q.bucket == NULL))
 		opt_fail(&usage, "a table and --bucket are needed");
 	if (q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix)))

@@ -107,25 +107,25 @@ int cmd_import(int argc, char **argv)
 	const char *wanted = NULL, *give_up = NULL;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "bucket", "NAME",
-		        "where the files are: a bucket at the archive's endpoint, or HOME/buckets/NAME", &q.bucket),
-		OPT_STR(0, "prefix", "PREFIX", "only files whose names begin so", &q.prefix),
+		OPT_STR(0, "bucket", "NAME", "source: a bucket at the archive's endpoint, or HOME/buckets/NAME",
+		        &q.bucket),
+		OPT_STR(0, "prefix", "PREFIX", "import only files with this prefix", &q.prefix),
 		OPT_STR(0, "table", "FILE",
 		        "the new table's description in JSON, as `aws dynamodb create-table` takes it", &q.definition),
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON, ION or CSV", &q.format, formats),
-		OPT_CHOICE(0, "compression", "NAME", "GZIP, ZSTD or NONE; the files tell it themselves", &q.compression,
-		           compressions),
-		OPT_STR(0, "delimiter", "CHAR", "between the cells of CSV (,)", &q.delimiter),
-		OPT_STR(0, "header", "NAMES", "of the columns of CSV, with commas; without it the first row has them",
-		        &q.headers),
-		OPT_STR(0, "encoding", "NAME", "what the text is in, as cp1252; UTF-8 and UTF-16 tell", &q.encoding),
-		OPT_STR(0, "record", "ID", "go on with this import, or give a new one this name", &wanted),
+		OPT_CHOICE(0, "compression", "NAME", "GZIP, ZSTD or NONE; ignored, because it is detected",
+		           &q.compression, compressions),
+		OPT_STR(0, "delimiter", "CHAR", "delimiter of CSV (,)", &q.delimiter),
+		OPT_STR(0, "header", "NAMES", "column names of CSV, separated by commas (the first row)", &q.headers),
+		OPT_STR(0, "encoding", "NAME", "character encoding, such as cp1252; UTF-8 and UTF-16 are detected",
+		        &q.encoding),
+		OPT_STR(0, "record", "ID", "resume this import, or give a new one this id", &wanted),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive import",
-		.what = "make a table from files in a bucket",
+		.what = "import files from a bucket into a new table",
 		.opts = opts,
 	};
 	bool whole;
@@ -137,7 +137,8 @@ int cmd_import(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	whole = q.bucket != NULL && q.definition != NULL;
 	if (wanted != NULL && !job_state_is_id(wanted))
-		opt_fail(&usage, "--record %s: up to %d of 0-9, a-z and -", wanted, JOB_STATE_ID_MAX - 1);
+		opt_fail(&usage, "--record %s: an id has up to %d characters of 0-9, a-z and -", wanted,
+		         JOB_STATE_ID_MAX - 1);
 	if (wanted == NULL && !whole)
 		opt_fail(&usage, "--bucket and --table are needed");
 	if ((q.prefix != NULL && !bytes_utf8(bytes_str(q.prefix))) ||
@@ -146,7 +147,7 @@ int cmd_import(int argc, char **argv)
 	if (q.delimiter != NULL && strcmp(q.delimiter, "tab") == 0)
 		q.delimiter = "\t";
 	if (q.delimiter != NULL && (strlen(q.delimiter) != 1 || strchr(DELIMITERS, q.delimiter[0]) == NULL))
-		opt_fail(&usage, "--delimiter %s: one of , ; : | a blank, or tab", q.delimiter);
+		opt_fail(&usage, "--delimiter %s: it must be one of , ; : | a blank, or tab", q.delimiter);
 	job_state_id(id);
 	if (wanted != NULL)
 		snprintf(id, sizeof id, "%s", wanted);

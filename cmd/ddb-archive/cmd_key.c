@@ -63,7 +63,7 @@ int cmd_key(int argc, char **argv)
 	const struct opt opts[] = { ARCHIVE_OPTS(o), OPT_END };
 	const struct opt_usage usage = {
 		.program = "ddb-archive key",
-		.what = "encrypt what is archived from now on, with a new key",
+		.what = "generate a key that encrypts all new objects",
 		.opts = opts,
 	};
 	char *path = NULL;

@@ -146,16 +146,16 @@ int cmd_list(int argc, char **argv)
 	bool json = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_FLAG(0, "segments", "pieces of the log", &l.segments),
-		OPT_FLAG(0, "snapshots", "copies of all items", &l.snapshots),
-		OPT_FLAG(0, "gaps", "times to which a partition cannot be restored", &l.gaps),
-		OPT_FLAG('j', "json", "one JSON object a line", &json),
+		OPT_FLAG(0, "segments", "list the segments of the log", &l.segments),
+		OPT_FLAG(0, "snapshots", "list the snapshots", &l.snapshots),
+		OPT_FLAG(0, "gaps", "list the times to which a partition cannot be restored", &l.gaps),
+		OPT_FLAG('j', "json", "print one JSON object per line", &json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive list",
 		.operands = "[TABLE...]",
-		.what = "show what the archive has",
+		.what = "list the archived tables and their restorable times",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -52,7 +52,7 @@ int cmd_mend(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-archive mend",
 		.operands = "[TABLE...]",
-		.what = "take a new snapshot where the archive is damaged",
+		.what = "repair a damaged archive by taking new snapshots",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -41,13 +41,13 @@ int cmd_probe(int argc, char **argv)
 	bool for_agent = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_FLAG(0, "for-agent", "only write an object, and tell the agent that has started this process",
+		OPT_FLAG(0, "for-agent", "only test a write, and report to the agent that started this process",
 		         &for_agent),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive probe",
-		.what = "try whether the repository can be used",
+		.what = "test whether the repository is usable",
 		.opts = opts,
 	};
 	struct buf about = { 0 };

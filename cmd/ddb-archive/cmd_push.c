@@ -74,13 +74,13 @@ int cmd_push(int argc, char **argv)
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		CRON_OPTS(when),
-		OPT_FLAG('f', "follow", "archive all tables with point-in-time recovery, until told to stop", &follow),
+		OPT_FLAG('f', "follow", "archive all tables with point-in-time recovery continuously", &follow),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive push",
 		.operands = "[TABLE...]",
-		.what = "bring the archive of tables up to date (of all with point-in-time recovery)",
+		.what = "bring the archive of tables up to date (default: all with point-in-time recovery)",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -137,14 +137,14 @@ static int read_followed(struct recover *r)
 			/* The watermarks are not rewritten when recovery is turned off for the last table. */
 			s->followed = watermark[i].followed && !s->dropped && (s->recovery || r->old.archives_all);
 		} else if (watermark[i].followed && r->names_n == 0) {
-			log_err("table %" PRIu64 " was archived all the time, but all its objects are missing",
+			log_err("table %" PRIu64 " was archived continuously, but all its objects are missing",
 			        watermark[i].table);
 			r->incomplete = true;
 		}
 	}
 	if (code == 0 && n == 0 && repo_first(r->old.repo, prefix, NULL, &there) == REPO_OK && there != NULL) {
-		log_err("%s is damaged: tables may come back as of earlier times than the archive has, and not as of "
-		        "one time",
+		log_err("%s is damaged: tables may be restored to earlier times than possible, and not to a common "
+		        "time",
 		        there);
 		r->incomplete = true;
 	}
@@ -239,8 +239,8 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 
 	if (options->time > common && !options->apart) {
 		timestamp_print(&end, common);
-		log_err("--to-time: the tables have no common time later than %.*s; --apart gives each as late as it "
-		        "can be had",
+		log_err("--to-time: the tables have no common time later than %.*s; --apart restores each to its own "
+		        "latest time",
 		        BYTES_ARG(end));
 		buf_fini(&end);
 		return DDB_EXIT_WINDOW;
@@ -261,7 +261,7 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 	report_sort(&report);
 	ended = report_end(&report);
 	if (code == 0 && later == r->tables) {
-		log_err("--to-time: all tables were made later");
+		log_err("--to-time: all tables were created later");
 		code = DDB_EXIT_WINDOW;
 	}
 	return code != 0 ? code : ended != 0 ? ended : r->incomplete ? DDB_EXIT_INCOMPLETE : 0;
@@ -276,21 +276,21 @@ int cmd_recover(int argc, char **argv)
 	bool json = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "cluster", "ID", "the lost cluster, 32 digits (the only other one in the repository)",
+		OPT_STR(0, "cluster", "ID", "id of the lost cluster, 32 digits (the only other one in the repository)",
 		        &cluster),
-		OPT_STR(0, "to-time", "TIME",
-		        "as the tables were then (the latest time that those with recovery have in common)", &when),
+		OPT_STR(0, "to-time", "TIME", "restore to TIME (the latest time common to the tables with recovery)",
+		        &when),
 		OPT_FLAG(0, "apart",
-		         "each table as late as its own archive goes; transactions across tables may be torn",
+		         "restore each table to its own latest time; transactions across tables may be torn",
 		         &options.apart),
-		OPT_FLAG('n', "dry-run", "only list what the archive has, and what would be made", &r.dry),
-		OPT_FLAG('j', "json", "one JSON object a line", &json),
+		OPT_FLAG('n', "dry-run", "only list the tables that would be restored", &r.dry),
+		OPT_FLAG('j', "json", "print one JSON object per line", &json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive recover",
 		.operands = "[TABLE...]",
-		.what = "make all tables of a lost cluster anew, in this one",
+		.what = "restore all tables of a lost cluster into this one",
 		.opts = opts,
 		.operands_max = -1,
 	};
@@ -300,7 +300,7 @@ int cmd_recover(int argc, char **argv)
 
 	if (cluster != NULL &&
 	    (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
-		opt_fail(&usage, "--cluster %s: it has 32 hexadecimal digits", cluster);
+		opt_fail(&usage, "--cluster %s: an id has 32 hexadecimal digits", cluster);
 	if (when != NULL)
 		options.time = cmd_time(&usage, "--to-time", when, clock_wall_us());
 	if (when != NULL && options.time == 0)

@@ -140,9 +140,9 @@ int cmd_restore(int argc, char **argv)
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_STR(0, "to-time", "TIME",
-		        "as the table was then, as \"10 minutes ago\" (as late as the archive goes)", &text),
-		OPT_STR(0, "as", "NAME", "the new table", &as),
-		OPT_FLAG(0, "print", "print the items, for ddb load; make no table", &print),
+		        "restore to TIME, such as \"10 minutes ago\" (the latest restorable time)", &text),
+		OPT_STR(0, "as", "NAME", "name of the new table", &as),
+		OPT_FLAG(0, "print", "print the items for ddb load, and create no table", &print),
 		OPT_FLAG(0, "fill", NULL, &fill),
 		OPT_FLAG(0, "offline", "use what is archived; do not ask the cluster for newer writes", &offline),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
@@ -151,7 +151,7 @@ int cmd_restore(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-archive restore",
 		.operands = "TABLE",
-		.what = "make a table as another one was at some time",
+		.what = "restore a table to a point in time",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

@@ -9,7 +9,7 @@ int cmd_snapshot(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-archive snapshot",
 		.operands = "TABLE",
-		.what = "copy all items of a table into the archive now",
+		.what = "take a snapshot of a table now",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

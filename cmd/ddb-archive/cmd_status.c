@@ -161,7 +161,7 @@ static int write_metrics(const struct status *s, const char *path)
 	int code;
 
 	put_table_metric(s, &out, "ddb_archive_lag_seconds",
-	                 "time since when writes are not archived, of tables with point-in-time recovery", LAG);
+	                 "age of the latest restorable time, for tables with point-in-time recovery", LAG);
 	put_table_metric(s, &out, "ddb_archive_oldest_seconds",
 	                 "earliest time to which the table can be restored, since 1970", OLDEST);
 	put_table_metric(s, &out, "ddb_archive_newest_seconds",
@@ -185,13 +185,13 @@ int cmd_status(int argc, char **argv)
 		ARCHIVE_OPTS(o),
 		OPT_MS(0, "max-lag", "TIME", "exit 1 if a table with point-in-time recovery lags by more",
 		       &s.max_lag_ms, 1, UINT64_MAX / 1000000),
-		OPT_STR(0, "metrics", "FILE", "write the figures there, as Prometheus text", &metrics),
-		OPT_FLAG('j', "json", "one JSON object a line", &json),
+		OPT_STR(0, "metrics", "FILE", "write metrics to FILE, in Prometheus's text format", &metrics),
+		OPT_FLAG('j', "json", "print one JSON object per line", &json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive status",
-		.what = "show how far the archive of each table is",
+		.what = "show how far the archive of each table lags",
 		.opts = opts,
 	};
 	int code;

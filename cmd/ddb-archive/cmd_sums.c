@@ -43,7 +43,7 @@ static int add_item(void *arg, struct bytes item)
 
 	buf_clear(&s->key);
 	if (key_of_item(&s->key, s->keys, &s->pitr.table.key, item, &part) != KEY_OK) {
-		log_err("an item without a key");
+		log_err("an archived item lacks the key of its table");
 		return DDB_EXIT_NEGATIVE;
 	}
 	number = digest_bucket_of(s->range, buf_view(&s->key));
@@ -74,7 +74,7 @@ static int push_up_to(struct archive *a, const char *table, uint64_t time)
 {
 	if (push_now(a, table) >= time)
 		return 0;
-	log_err("table %s: the archive does not get up to that time", table);
+	log_err("table %s: cannot archive it up to that time; see `ddb status`", table);
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -122,18 +122,18 @@ int cmd_sums(int argc, char **argv)
 	struct bytes from, until;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_U64(0, "partition", "N", "which partition", &partition, 1, UINT64_MAX),
-		OPT_STR(0, "low", "KEY", "where it begins, in hexadecimal", &low),
-		OPT_STR(0, "high", "KEY", "where it ends", &high),
-		OPT_U64(0, "time", "N", "as of then, in microseconds since 1970", &time, 1, UINT64_MAX),
-		OPT_U64(0, "bucket", "N", "print the keys and items of one bucket, in hexadecimal", &s->wanted, 0,
+		OPT_U64(0, "partition", "N", "the partition", &partition, 1, UINT64_MAX),
+		OPT_STR(0, "low", "KEY", "start of its key range, in hexadecimal", &low),
+		OPT_STR(0, "high", "KEY", "end of its key range", &high),
+		OPT_U64(0, "time", "N", "the time, in microseconds since 1970", &time, 1, UINT64_MAX),
+		OPT_U64(0, "bucket", "N", "print the keys and items of one hash bucket, in hexadecimal", &s->wanted, 0,
 		        DIGEST_BUCKETS - 1),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive sums",
 		.operands = "TABLE",
-		.what = "print what the items of a partition add up to",
+		.what = "print the digest of an archived partition",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,

@@ -32,7 +32,7 @@ static void load_state(struct state *s)
 	if (file_read(s->path, &text) == 0) {
 		buf_u8(&text, 0);
 		if (sscanf((const char *)text.p, "turn %" SCNu64 "\nfrom %1024s", &s->turn, s->from) < 1)
-			log_warn("%s makes no sense, so everything is verified", s->path);
+			log_warn("%s is malformed, so everything is verified", s->path);
 	}
 	buf_fini(&text);
 }
@@ -70,7 +70,7 @@ static int run_verify(struct verify *c, struct state *s, bool sums, char *const 
 	s->turn += code == 0 && c->how == VERIFY_SAMPLE;
 	snprintf(s->from, sizeof s->from, "%s", code == DDB_EXIT_INCOMPLETE ? c->at : "");
 	if (code == DDB_EXIT_INCOMPLETE)
-		log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB; the next run goes on with %s", c->objects,
+		log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB; the next run resumes at %s", c->objects,
 		         c->bytes >> 20, c->at);
 	else
 		log_info("verify: %" PRIu64 " objects, %" PRIu64 " MB", c->objects, c->bytes >> 20);
@@ -109,19 +109,19 @@ int cmd_verify(int argc, char **argv)
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		CRON_OPTS(when),
-		OPT_FLAG(0, "quick", "only names, definitions and ends of snapshots", &quick),
-		OPT_STR(0, "sample", "N/M", "also N of M objects, the next run others", &sample),
-		OPT_FLAG(0, "full", "every object; the default", &full),
-		OPT_FLAG(0, "checksums", "only whether objects have changed: no key is needed", &sums),
-		OPT_MS(0, "max-time", "TIME", "end then with 3; the next run goes on from there", &when.max_ms, 1,
+		OPT_FLAG(0, "quick", "read only names, definitions and the ends of snapshots", &quick),
+		OPT_STR(0, "sample", "N/M", "also read N of every M objects; the next run reads others", &sample),
+		OPT_FLAG(0, "full", "read every object; the default", &full),
+		OPT_FLAG(0, "checksums", "verify only the checksums, which needs no key", &sums),
+		OPT_MS(0, "max-time", "TIME", "stop after TIME with exit code 3; the next run resumes", &when.max_ms, 1,
 		       UINT64_MAX / 1000000),
-		OPT_STR(0, "state", "FILE", "where the next run reads that (HOME/archive-state/" STATE ")", &path),
+		OPT_STR(0, "state", "FILE", "file with the resume point (HOME/archive-state/" STATE ")", &path),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive verify",
 		.operands = "[TABLE...]",
-		.what = "check that the archive is as it was written",
+		.what = "check the archive for damaged or missing objects",
 		.opts = opts,
 		.operands_max = -1,
 	};
@@ -140,7 +140,7 @@ int cmd_verify(int argc, char **argv)
 	if (sums && i < argc)
 		opt_fail(&usage, "--checksums is for all tables");
 	if (sample != NULL && !read_sample(sample, &c))
-		opt_fail(&usage, "--sample: \"%s\" is not N/M, as 1/30", sample);
+		opt_fail(&usage, "--sample: \"%s\" is not N/M, such as 1/30", sample);
 	code = archive_open(&a, &o);
 	if (code == 0)
 		code = cron_begin(&cron, &a, "verify", CRON_VERIFY | CRON_READ, &when);

@@ -228,9 +228,8 @@ static bool find_source(const struct agent_caller *q, struct bytes body, struct 
 	}
 	if (code == DDB_EXIT_NEGATIVE)
 		agent_answer(q, backup.n > 0 ? RESULT_NO_BACKUP : RESULT_RESTORE_TIME,
-		             BYTES_LIT("The table's definition in the archive is damaged, "
-		                       "missing or not written yet. If the table is still there, ddb-archive push "
-		                       "TABLE writes it"),
+		             BYTES_LIT("The table's definition in the archive is damaged, missing or not written yet. "
+		                       "If the table is still there, ddb-archive push TABLE writes it"),
 		             BYTES_NONE, false);
 	else if (code != 0)
 		agent_fail(q, code);

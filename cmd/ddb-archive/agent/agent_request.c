@@ -39,10 +39,10 @@ void agent_answer_built(const struct agent_caller *q)
 void agent_fail(const struct agent_caller *q, int code)
 {
 	bool away = code == DDB_EXIT_UNAVAILABLE;
-	char *text = mem_fmt("The archive cannot be used: %s. %s; ddb-archive probe tries it", log_last_error(),
+	char *text = mem_fmt("The archive cannot be used: %s. %s; run ddb-archive probe for details", log_last_error(),
 	                     away ? "Its server does not answer"
-	                          : "Give ddb-archive the right and the room to write there, or name another archive "
-	                            "in the cluster file");
+	                          : "Give ddb-archive permission and space to write there, or name another archive in "
+	                            "the cluster file");
 
 	agent_answer(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS, bytes_str(text), BYTES_NONE, false);
 	free(text);
@@ -122,7 +122,7 @@ void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 	struct msg_admin m;
 
 	if (type != MSG_admin || !msg_get_admin(body, &m, MSG_VERSION))
-		net_conn_drop(c, "not a question for the archive");
+		net_conn_drop(c, "not a request for the archive's agent");
 	else if (bytes_is(m.verb, "window"))
 		agent_window(&q, &m);
 	else if (bytes_starts(m.verb, BYTES_LIT("backup-")))

@@ -74,8 +74,8 @@ static void report_trouble(struct health *h, uint64_t now)
 
 	if (n != NULL) {
 		source = trouble_source(h->a->home);
-		text = mem_fmt("the archive %s %s, so backups and point-in-time recovery fall behind: %.*s; "
-		               "`ddb-archive probe` tries it",
+		text = mem_fmt("the archive %s %s, so backups and point-in-time recovery fall behind: %.*s; run "
+		               "`ddb-archive probe` for details",
 		               h->unwritable ? "cannot be written from" : "fails for", source, (int)sizeof n->why,
 		               n->why);
 		free(source);

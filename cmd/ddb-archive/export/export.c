@@ -73,7 +73,7 @@ static int fix_times(struct export *e, const char *table)
 		e->time = e->pitr.watermark;
 	if (e->time > e->pitr.watermark || e->from > e->time)
 		return job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange",
-		                      "table %s: the archive does not reach the time that is asked for", table);
+		                      "table %s: the requested time is after the latest restorable time", table);
 	item_build_init(&b);
 	item_build_item(&b);
 	object_put_u64(&b, "From", e->from);
@@ -408,13 +408,13 @@ static int run_export(struct export *e, const struct archive_options *o, char *t
 	int code = find_source(e, table, &watermark);
 
 	if (code == DDB_EXIT_NEGATIVE)
-		return job_state_fail(e->r, code, "TableNotFound", "table %s: the archive has none of this name",
+		return job_state_fail(e->r, code, "TableNotFound", "table %s: the archive has no table of this name",
 		                      table);
 	if (watermark > 0)
 		e->pitr.watermark = watermark;
 	if (code == 0 && !read_filter(e))
 		code = job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter",
-		                      "table %s: the filter is of another version of ddb", table);
+		                      "table %s: the filter was compiled by another version of ddb", table);
 	if (code == 0)
 		code = fix_times(e, table);
 	if (code == 0)

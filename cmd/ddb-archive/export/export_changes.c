@@ -72,7 +72,7 @@ static int add_item(void *arg, struct bytes item)
 
 	buf_clear(&c->key);
 	if (key_of_item(&c->key, c->hasher, &c->p->table.key, item, &wrong) != KEY_OK) {
-		log_err("an item of the archive has no key of its table");
+		log_err("an archived item lacks the key of its table");
 		return DDB_EXIT_NEGATIVE;
 	}
 	time = last_version_of(c->changed, buf_view(&c->key));
@@ -95,7 +95,7 @@ static int load(struct part *p, struct buf *all)
 	buf_init(all, PART_BYTES_MAX);
 	room = buf_room(all, p->bytes + p->rest.n);
 	if (room == NULL) {
-		log_err("too many changes: export a shorter time");
+		log_err("too many changes: export a shorter period");
 		return DDB_EXIT_NEGATIVE;
 	}
 	while (left > 0) {

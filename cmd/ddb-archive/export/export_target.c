@@ -150,7 +150,7 @@ int export_target_open(struct job_state *r, const struct archive_options *o, con
 
 	*out = (struct export_target){ .repo = NULL };
 	if (name == NULL || !s3_endpoint_is_bucket_name(name)) {
-		code = job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%.100s: no bucket can have this name",
+		code = job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%.100s: invalid bucket name",
 		                      name != NULL ? name : "");
 	} else if (s3) {
 		out->path = mem_fmt("%s/", name);
@@ -160,7 +160,7 @@ int export_target_open(struct job_state *r, const struct archive_options *o, con
 	}
 	if (code == 0 && export_target_is_in_archive(out, prefix))
 		code = job_state_fail(r, DDB_EXIT_REFUSED, DENIED,
-		                      "the cluster keeps its archive at this place of the bucket %s; name another "
+		                      "the cluster keeps its archive under this prefix of the bucket %s; name another "
 		                      "prefix or another bucket",
 		                      name);
 	free(name);

@@ -60,7 +60,7 @@ int chain_snapshot(struct archive *a, const char *group, uint64_t time, uint64_t
 		if (r != REPO_OK && r != REPO_DAMAGED)
 			code = archive_failed(a, name, r);
 		else if (!object_open(buf_view(end), &head, NULL))
-			log_warn("%s is damaged: an earlier snapshot takes its place", name);
+			log_warn("%s is damaged; using an earlier snapshot", name);
 		else if (object_u64(head, "Time") <= time)
 			*slot = at;
 		free(name);
@@ -242,7 +242,7 @@ static int adopt_segment(struct archive *a, struct chain *c, const char *name, s
 	if (code == 0 && !*damaged) {
 		n = theirs.n < entries.n ? theirs.n : entries.n;
 		if (n > 0 && memcmp(theirs.p, entries.p, n) != 0) {
-			log_err("%s has other entries than the log of the partition", name);
+			log_err("%s differs from the partition's log: two replicas have diverged", name);
 			code = DDB_EXIT_NEGATIVE;
 		} else {
 			*damaged = !advance_past(c, buf_view(&raw));
@@ -272,7 +272,7 @@ static int put_segment(struct archive *a, struct chain *c, const struct segment 
 		}
 		code = r == REPO_EXISTS ? adopt_segment(a, c, name, s->entries, &again) : archive_failed(a, name, r);
 		if (code == 0 && again) {
-			log_warn("%s is damaged, and written again", name);
+			log_warn("%s is damaged; writing it again", name);
 			r = repo_discard(a->repo, name);
 			code = r == REPO_OK ? 0 : archive_failed(a, name, r);
 		}
@@ -288,8 +288,7 @@ int chain_append(struct archive *a, struct chain *c, struct bytes entries)
 	struct segment s = { .whole = c->whole, .quiet = c->quiet, .entries = entries };
 
 	if (!scan_entries(&s, c->next)) {
-		log_err("partition %" PRIu64 ", slot %" PRIu64 ": the node sent entries that make no sense", c->group,
-		        c->next);
+		log_err("partition %" PRIu64 ", slot %" PRIu64 ": the node sent malformed entries", c->group, c->next);
 		return DDB_EXIT_NEGATIVE;
 	}
 	return put_segment(a, c, &s);

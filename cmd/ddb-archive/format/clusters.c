@@ -59,8 +59,7 @@ int clusters_need_own(struct archive *a, const struct archive_options *o)
 		code = list_clusters(a, &c);
 	if (code == 0 && !c.own && c.others > 0) {
 		log_err("--repo %s has no archive of this cluster, only of %.*s; give that cluster's --home, or see "
-		        "what it has with "
-		        "ddb-archive recover --dry-run",
+		        "what it has with ddb-archive recover --dry-run",
 		        o->repo, BYTES_ARG(c.ids));
 		code = DDB_EXIT_NEGATIVE;
 	}
@@ -75,8 +74,8 @@ int clusters_find_other(struct archive *a, const struct archive_options *o, char
 
 	if (code == 0 && c.others == 0) {
 		if (o->repo != NULL)
-			log_err("--repo %s has no archive of another cluster; the right place has a folder whose name "
-			        "is 32 hexadecimal digits",
+			log_err("--repo %s has no archive of another cluster; a repository has a folder whose name is "
+			        "32 hexadecimal digits",
 			        o->repo);
 		else
 			log_err("the repository has no other cluster's archive: name the lost one's with --repo");

@@ -390,7 +390,7 @@ int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(
 	}
 	for (size_t k = 0; k < n && code == 0; k++)
 		if (!found[k]) {
-			log_err("table %s: the archive has none of this name", names[k]);
+			log_err("table %s: the archive has no table of this name", names[k]);
 			code = DDB_EXIT_NEGATIVE;
 		}
 	free(watermark);

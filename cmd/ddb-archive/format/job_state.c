@@ -226,7 +226,7 @@ static int lock(struct job_state *r, const char *kind, const char *id)
 	}
 	if (flock(r->lock, LOCK_EX | LOCK_NB) == 0)
 		return 0;
-	log_err("%s %s: another process does it", kind, id);
+	log_err("%s %s: another process is running it", kind, id);
 	close(r->lock);
 	r->lock = -1;
 	return DDB_EXIT_BUSY;

@@ -319,7 +319,7 @@ static void reject_item(struct import *m, const char *file, uint64_t line, const
 	if (m->errors++ < LOGGED_MAX)
 		log_err("%s, line %" PRIu64 ": %s", file, line, why);
 	if (m->errors == LOGGED_MAX + 1)
-		log_err("more items are refused");
+		log_err("further refused items are not shown");
 }
 
 static int add_item(struct import *m)
@@ -364,11 +364,9 @@ static int read_file(struct import *m, const struct source *s)
 		reject_item(m, s->name, f.line, f.message); /* counts for the rest of the file */
 	}
 	if (f.doubtful > 0)
-		log_warn(
-			"%s, line %" PRIu64
-			": a key like 1.200 is imported as 1.2, as the service does; if its point separates thousands, "
-			"use ddb load --decimal-comma",
-			s->name, f.doubtful);
+		log_warn("%s, line %" PRIu64 ": a key like 1.200 is imported as 1.2, as the service does; if its point "
+		         "separates thousands, use ddb load --decimal-comma",
+		         s->name, f.doubtful);
 	import_file_close(&f);
 	buf_fini(&d.part);
 	return code;
@@ -449,8 +447,8 @@ static int run_import(struct import *m, const struct archive_options *o)
 		return code;
 	if (!index_set_init(&m->indexes, m->to.table.definition) ||
 	    !item_get(m->to.table.definition, BYTES_LIT("AttributeDefinitions"), &types))
-		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "InternalError",
-		                      "table %s: its definition makes no sense", m->table);
+		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "InternalError", "table %s: its definition is malformed",
+		                      m->table);
 	m->format.types = types.body;
 	m->format.key = &m->to.table.key;
 	return read_all(m);

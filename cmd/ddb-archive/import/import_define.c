@@ -88,7 +88,7 @@ bool import_define(struct item_build *b, struct bytes json, struct buf *why)
 	json_read_next(&r);
 	fine = pjson_item(&r, &read, message) && json_read_finish(&r);
 	if (!fine)
-		buf_fmt(why, "no JSON: %s", message[0] != '\0' ? message : r.error);
+		buf_fmt(why, "invalid JSON: %s", message[0] != '\0' ? message : r.error);
 	asked = fine ? item_build_view(&read) : ITEM_EMPTY;
 	if (item_get(asked, BYTES_LIT("Table"), &v) && v.tag == ITEM_M)
 		asked = v.body; /* what describe-table prints */

@@ -245,8 +245,7 @@ static enum import_file_result check_header(struct import_file *f)
 		if (!has_column(f, key->part[i].name)) {
 			snprintf(f->message, sizeof f->message,
 			         "the header does not name the key %.*s; perhaps it has another delimiter, or there is "
-			         "no header; "
-			         "the name must stand alone, without blanks or a type",
+			         "no header; the name must stand alone, without blanks or a type",
 			         BYTES_ARG(key->part[i].name));
 			return IMPORT_FILE_FAILED;
 		}

@@ -35,8 +35,8 @@ struct checking {
 static int fail_mismatch(const struct checking *c, const char *name, const char *how)
 {
 	return job_state_fail(c->r, DDB_EXIT_NEGATIVE, "ManifestMismatch",
-	                      "%s %s; copy the export again, or delete %s" MANIFEST ".json to import the "
-	                      "files as they are",
+	                      "%s %s; copy the export again, or delete %s" MANIFEST
+	                      ".json to import the files as they are",
 	                      name, how, c->dir);
 }
 

@@ -64,7 +64,7 @@ static int read_definition(struct archive *a, const char *dir, const char *name,
 	} else if (last != NULL && (name == NULL || bytes_is(object_bytes(head, "TableName"), name))) {
 		*same = load_definition(out, head);
 		if (!*same)
-			log_warn("%s makes no sense", last);
+			log_warn("%s is malformed", last);
 	}
 	free(prefix);
 	free(last);

@@ -81,7 +81,7 @@ static int deliver_entries(struct replay *r, struct bytes entries, uint64_t firs
 		struct bytes raw = cur_lenbytes(&c), rest;
 
 		if (c.bad || !entry_get(raw, &e)) {
-			log_err("partition %" PRIu64 ", slot %" PRIu64 ": the archive has no such entry", r->group,
+			log_err("partition %" PRIu64 ", slot %" PRIu64 ": the archived entry is malformed", r->group,
 			        slot);
 			return DDB_EXIT_NEGATIVE;
 		}

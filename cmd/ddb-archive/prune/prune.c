@@ -155,7 +155,7 @@ static int delete_listed(struct prune *p)
 		code = delete_one(p, p->plan.name[n]);
 	}
 	if (code == DDB_EXIT_INCOMPLETE)
-		log_warn("prune: table %s: %zu of %zu objects are deleted; the next run goes on", p->plan.i->name, n,
+		log_warn("prune: table %s: %zu of %zu objects are deleted; the next run continues", p->plan.i->name, n,
 		         p->plan.names);
 	if (code != 0 && code != DDB_EXIT_INCOMPLETE)
 		return code;
@@ -223,8 +223,7 @@ static void warn_of_versions(const struct prune *p)
 
 	if (repo_kept(p->a->repo, &why) > 0)
 		log_warn("prune: the bucket keeps the versions of deleted objects (%s); allow the key "
-		         "s3:ListBucketVersions and "
-		         "s3:DeleteObjectVersion, or let a lifecycle rule expire them",
+		         "s3:ListBucketVersions and s3:DeleteObjectVersion, or let a lifecycle rule expire them",
 		         why);
 }
 
@@ -271,7 +270,7 @@ static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t m
 		         " MB",
 		         (double)within / 86400000, most >> 20);
 	else if (code == 0 && bytes > most)
-		log_warn("the archive has %" PRIu64 " MB, not %" PRIu64 ": backups, and what the last hour needs, stay",
+		log_warn("the archive has %" PRIu64 " MB, not %" PRIu64 ": backups and the last hour are always kept",
 		         bytes >> 20, most >> 20);
 	return code;
 }
@@ -289,9 +288,8 @@ static int find_present(struct prune *p)
 	free(all);
 	p->present = end > 0 && end + PRUNE_PLAN_DAY_US < p->now && control_plane_is_up(p->a) ? end : p->now;
 	if (p->present < p->now)
-		log_warn("prune: the archive ends %" PRIu64
-		         " days before this host's clock, so retention counts from its end; check the clock, "
-		         "and `ddb-archive status`",
+		log_warn("prune: the archive ends %" PRIu64 " days before this host's clock, so retention counts from "
+		         "its end; check the clock, and `ddb-archive status`",
 		         (p->now - end) / PRUNE_PLAN_DAY_US);
 	return code;
 }

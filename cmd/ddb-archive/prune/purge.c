@@ -49,7 +49,7 @@ static bool purge_one(void *arg, const char *name)
 	if (p->i != NULL ? !is_pruned(p, name + p->skip) : !archive_number(name, &time) || time >= p->newest)
 		return true;
 	if (*p->left == 0 || cron_must_stop(p->cron)) {
-		log_warn("prune: the bucket has more versions of deleted objects; the next run goes on");
+		log_warn("prune: the bucket has more versions of deleted objects; the next run continues");
 		p->code = DDB_EXIT_INCOMPLETE;
 		return false;
 	}

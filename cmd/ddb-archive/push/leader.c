@@ -49,7 +49,7 @@ const char *leader_why(enum result r)
 	case RESULT_UNAVAILABLE:
 		return "no node answers";
 	case RESULT_CONFLICT:
-		return "a transaction stays undecided; `ddb status` shows whether the table #ledger has leaders";
+		return "a transaction remains undecided; `ddb status` shows whether the table #ledger has leaders";
 	default:
 		return result_info(r)->name;
 	}

@@ -44,7 +44,7 @@ static bool discard_if_damaged(struct archive *a, const char *name)
 
 	buf_fini(&raw);
 	if (damaged)
-		log_warn("%s is damaged, and written again", name);
+		log_warn("%s is damaged; writing it again", name);
 	return damaged && repo_discard(a->repo, name) == REPO_OK;
 }
 
@@ -230,7 +230,7 @@ int push_begin(struct archive *a, const char *table, struct push *p)
 	p->version = p->watermark = p->confirmed = p->published = p->floor = 0;
 	if (r == RESULT_OK)
 		return load_state(a, p);
-	log_err("table %s: %s", table, r == RESULT_NO_TABLE ? "there is none" : "the cluster does not answer");
+	log_err("table %s: %s", table, r == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
 	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 }
 
@@ -337,8 +337,8 @@ int push_run(struct archive *a, struct push *p)
 			w = wait_begin(SPLIT_MS, WAIT_EVERY(AGAIN_MS_MAX));
 		version = p->version;
 		if (!rpc_retry(a->link, &w)) {
-			log_err("table %.*s: a partition is not where the routing map has it; `ddb status` shows "
-			        "whether autoadmin is active",
+			log_err("table %.*s: the routing map still lacks a split of one of its partitions; `ddb "
+			        "status` shows whether autoadmin is active",
 			        BYTES_ARG(p->location.table.name));
 			return DDB_EXIT_UNAVAILABLE;
 		}

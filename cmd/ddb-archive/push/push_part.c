@@ -150,9 +150,8 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 			break;
 		}
 		if (m.chosen + 1 < from) {
-			log_err("partition %" PRIu64 ": the archive has later writes than the cluster, which must be "
-			        "an older copy of itself; give "
-			        "it another --repo",
+			log_err("partition %" PRIu64 ": the archive has later writes than the cluster, so the cluster "
+			        "was reset to an older copy; give it another --repo",
 			        o->at->group);
 			code = DDB_EXIT_NEGATIVE;
 			break;
@@ -229,9 +228,8 @@ int push_part_check(const struct push_part *o)
 
 		if (!entry_get(cur_lenbytes(&list), &e) ||
 		    (at_snapshot ? e.timestamp > o->c->snapshot_time : e.timestamp != o->c->time)) {
-			log_err("partition %" PRIu64 ": the archive has other writes than the cluster, which must have "
-			        "been an older copy of itself; "
-			        "give it another --repo",
+			log_err("partition %" PRIu64 ": the archive has other writes than the cluster, so the cluster "
+			        "was reset to an older copy; give it another --repo",
 			        o->at->group);
 			code = DDB_EXIT_NEGATIVE;
 		}

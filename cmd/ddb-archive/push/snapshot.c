@@ -32,7 +32,7 @@ static int fail(const struct taking *t, enum result r)
 {
 	if (r == RESULT_NO_GROUP)
 		return SNAPSHOT_SPLIT;
-	log_err("table %.*s, partition %" PRIu64 ": a snapshot ends early: %s", BYTES_ARG(t->p->table.name),
+	log_err("table %.*s, partition %" PRIu64 ": the snapshot failed: %s", BYTES_ARG(t->p->table.name),
 	        t->part->group, leader_why(r));
 	return DDB_EXIT_UNAVAILABLE;
 }
@@ -199,8 +199,8 @@ int snapshot_take(struct archive *a, const struct location *p, struct location_p
 		c->snapshot_bytes = t.bytes;
 		c->snapshot_time = time;
 		c->bytes -= bytes;
-		log_info("table %.*s, partition %" PRIu64 ": a snapshot of %" PRIu64 " items", BYTES_ARG(p->table.name),
-		         part->group, t.count);
+		log_info("table %.*s, partition %" PRIu64 ": took a snapshot of %" PRIu64 " items",
+		         BYTES_ARG(p->table.name), part->group, t.count);
 	}
 	buf_fini(&t.items);
 	buf_fini(&t.last);

@@ -77,7 +77,7 @@ static bool is_private(const char *path, struct buf *why)
 	if (stat(path, &st) != 0)
 		buf_fmt(why, "%s: %s", path, strerror(errno));
 	else if ((st.st_mode & 077) != 0)
-		buf_fmt(why, "%s: others may read this key file; `chmod 600` it", path);
+		buf_fmt(why, "%s: others may read this key file; run `chmod 600` on it", path);
 	else
 		return true;
 	return false;
@@ -113,7 +113,7 @@ struct encrypt_keys *encrypt_open(const char *path, struct buf *why)
 	} else if (file_read_text(path, &text) != 0) {
 		buf_fmt(why, "%s: %s", path, strerror(errno));
 	} else if (!parse_keys(s, buf_view(&text))) {
-		buf_fmt(why, "%s: a key file has 64 hexadecimal digits a line, and nothing else", path);
+		buf_fmt(why, "%s: a key file must have 64 hexadecimal digits a line, and nothing else", path);
 	} else {
 		id_text(s->key[0].id, s->id);
 		ok = true;
@@ -146,11 +146,12 @@ int encrypt_add_key(const char *path, struct buf *why)
 	int r = -1;
 
 	if (getrandom(key, sizeof key, 0) != sizeof key) {
-		buf_fmt(why, "no random numbers: %s", strerror(errno));
+		buf_fmt(why, "cannot get random numbers: %s", strerror(errno));
 	} else if (access(path, F_OK) == 0 && (before = encrypt_open(path, why)) == NULL) {
 		;
 	} else if (before != NULL && before->n == KEYS_MAX) {
-		buf_fmt(why, "%s has %d keys, and no room for another one", path, KEYS_MAX);
+		buf_fmt(why, "%s has %d keys, which is the limit; remove keys that no object uses any more", path,
+		        KEYS_MAX);
 	} else if (before != NULL && file_read_text(path, &old) != 0) {
 		buf_fmt(why, "%s: %s", path, strerror(errno));
 	} else {

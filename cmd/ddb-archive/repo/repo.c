@@ -144,7 +144,7 @@ const char *repo_why(const struct repo *r)
 
 static enum repo_result bad_name(struct repo *r, const char *name)
 {
-	return repo_fail(r, REPO_FAILED, "%.100s: no object can have this name", name);
+	return repo_fail(r, REPO_FAILED, "%.100s: invalid object name", name);
 }
 
 static enum repo_result decryption_result(struct repo *r, const char *name, enum encrypt_result result,
@@ -209,7 +209,7 @@ static enum repo_result get(struct repo *r, const char *name, uint64_t from, siz
 				(struct bytes){ out->p + before, out->n - before });
 	}
 	if (result == REPO_OK && n > 0 && r->keys.encryption == NULL && out->n - before != n)
-		result = repo_fail(r, REPO_FAILED, "%s: %zu bytes came instead of %zu", name, out->n - before, n);
+		result = repo_fail(r, REPO_FAILED, "%s: received %zu bytes instead of %zu", name, out->n - before, n);
 	if (result != REPO_OK) {
 		out->n = before;
 		out->over = false;
@@ -273,7 +273,7 @@ static enum repo_result compare_existing(struct repo *r, const char *name, struc
 	buf_init(&there, REPO_OBJECT_BYTES_MAX);
 	result = repo_get(r, name, &there);
 	if (result == REPO_DAMAGED || (result == REPO_OK && !bytes_eq(buf_view(&there), data)))
-		result = repo_fail(r, REPO_EXISTS, "%s: there already, with other contents", name);
+		result = repo_fail(r, REPO_EXISTS, "%s: exists already, with other contents", name);
 	buf_fini(&there);
 	return result;
 }
@@ -292,7 +292,7 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 	if (result != REPO_OK)
 		return result;
 	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
-		return repo_fail(r, REPO_FAILED, "%s: %zu bytes are more than an object may have", name, data.n);
+		return repo_fail(r, REPO_FAILED, "%s: %zu bytes exceed the size limit of an object", name, data.n);
 	result = REPO_ABSENT;
 	if (r->keys.encryption != NULL) {
 		encrypt_object(r->keys.encryption, name, data, &encrypted);
@@ -306,7 +306,9 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 			result = compare_existing(r, name, data);
 	}
 	buf_fini(&encrypted);
-	return result == REPO_ABSENT ? repo_fail(r, REPO_FAILED, "%s: neither there nor free", name) : result;
+	return result == REPO_ABSENT
+	               ? repo_fail(r, REPO_FAILED, "%s: the name is taken, but the object cannot be found", name)
+	               : result;
 }
 
 enum repo_result repo_erase(struct repo *r, const char *name)
@@ -425,7 +427,7 @@ static enum repo_result probe_rules(struct repo *r, const char *name, const stru
 		return repo_fail(r, REPO_FAILED,
 		                 write_lock != NULL && write_lock_is_shared(write_lock)
 		                         ? "an object that exists can be overwritten: only writers with the same home, "
-		                           "who take turns, are safe from each other"
+		                           "which share a lock, are safe from each other"
 		                         : "an object that exists can be overwritten: two writers could destroy each "
 		                           "other's archive");
 	if (result != REPO_EXISTS)
@@ -449,7 +451,7 @@ enum repo_result repo_probe(struct repo *r)
 	char *name, why[REPO_WHY_BYTES_MAX];
 
 	if (getrandom(&random, sizeof random, 0) != sizeof random)
-		return repo_fail(r, REPO_FAILED, "no random numbers: %m");
+		return repo_fail(r, REPO_FAILED, "cannot get random numbers: %m");
 	name = mem_fmt("probe/%016llx", (unsigned long long)random);
 	r->write_lock = NULL; /* test the server itself, without our lock */
 	result = probe_rules(r, name, write_lock);

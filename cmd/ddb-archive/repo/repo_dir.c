@@ -262,14 +262,14 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 	int fd;
 
 	if ((open_root(d) != 0 || !d->wrote || faccessat(d->fd, TEMPORARY, F_OK, 0) != 0) && make_root(d) != 0)
-		return fail(d, "", "cannot be made ready");
+		return fail(d, "", "cannot create the repository");
 	fd = make_temporary(d, temporary);
 	if (fd < 0)
-		return fail(d, TEMPORARY, "no new file");
+		return fail(d, TEMPORARY, "cannot create a file");
 	if (file_write_all(fd, data) != 0 || inject_fault("repo.write") != 0 || fsync(fd) != 0)
 		result = fail(d, temporary, "write");
 	else if (make_dirs(d, name) != 0)
-		result = fail(d, name, "no directory for it");
+		result = fail(d, name, "cannot create its directory");
 	else if (link_final(d, temporary, name) != 0)
 		result = errno == EEXIST ? REPO_EXISTS : fail(d, name, "link");
 	/* An object that existed already may not be durable yet, so sync its directory too. */
@@ -296,14 +296,14 @@ static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from,
 	size_t left = 0;
 
 	if (fd < 0)
-		return is_missing(errno) ? repo_fail(r, REPO_ABSENT, "%s/%s: there is none", d->path, name)
+		return is_missing(errno) ? repo_fail(r, REPO_ABSENT, "%s/%s: no such object", d->path, name)
 		                         : fail(d, name, "open");
 	if (fstat(fd, &st) != 0)
 		result = fail(d, name, "stat");
 	else if (!S_ISREG(st.st_mode))
 		result = repo_fail(r, REPO_ABSENT, "%s/%s: not a file", d->path, name);
 	else if ((left = n > 0 ? n : (size_t)st.st_size) > REPO_OBJECT_BYTES_MAX || (buf_room(out, left), out->over))
-		result = repo_fail(r, REPO_FAILED, "%s/%s: %lld bytes are more than expected", d->path, name,
+		result = repo_fail(r, REPO_FAILED, "%s/%s: the object is too large (%lld bytes)", d->path, name,
 		                   (long long)st.st_size);
 	while (result == REPO_OK && left > 0) {
 		ssize_t got = inject_fault("repo.read") == 0 ? pread(fd, out->p + out->n, left, (off_t)from) : -1;

@@ -38,7 +38,7 @@ static struct repo *s3_open(const struct repo_options *o, const char *path, stru
 
 	s->prefix = mem_fmt("%s%s", prefix, prefix[0] != '\0' ? "/" : "");
 	if (rest_n > 0 && !repo_is_name(prefix))
-		buf_fmt(why, "s3://%.200s: no objects can have this prefix", path);
+		buf_fmt(why, "s3://%.200s: invalid prefix", path);
 	else
 		s->http = s3_http_new(o, bucket, why);
 	free(bucket);
@@ -228,11 +228,10 @@ static bool page_has(const struct page *p, const char *name)
 /* SeaweedFS lists the objects below "a/" before "a-b", because it sorts folders by their bare names. */
 static enum repo_result out_of_order(struct s3 *s, const char *prefix)
 {
-	return repo_fail(
-		&s->repo, REPO_FAILED,
-		"s3: the server does not list what begins with \"%s%s\" in the order of the names; a prefix that "
-		"names one folder, with the slash, may help",
-		s->prefix, prefix);
+	return repo_fail(&s->repo, REPO_FAILED,
+	                 "s3: the server does not list what begins with \"%s%s\" in the order of the names; a prefix "
+	                 "that names one folder, with the slash, may help",
+	                 s->prefix, prefix);
 }
 
 /* token: the continuation token of the previous page, or NULL for the first page. */
@@ -257,7 +256,7 @@ static enum repo_result read_page(struct s3 *s, const char *prefix, const char *
 	                      &answer);
 	if (result == REPO_OK &&
 	    (!s3_xml_read(buf_view(&answer), on_value, p) || !p->is_list || p->bad || (p->more && p->token == NULL)))
-		result = repo_fail(&s->repo, REPO_FAILED, "s3: the answer is no list of objects");
+		result = repo_fail(&s->repo, REPO_FAILED, "s3: the answer is not a list of objects");
 	else if (result == REPO_OK && p->disorder)
 		result = out_of_order(s, prefix);
 	buf_fini(&query);

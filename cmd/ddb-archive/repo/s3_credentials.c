@@ -69,8 +69,7 @@ static void explain_missing_key(struct s3_credentials *k)
 	if (profile_has(k, "web_identity_token_file") || profile_env("AWS_WEB_IDENTITY_TOKEN_FILE") != NULL)
 		snprintf(k->why, sizeof k->why,
 		         "the profile %.100s has no key; a web identity is used only if the archive line of the "
-		         "cluster file "
-		         "says: role web-identity",
+		         "cluster file says: role web-identity",
 		         name);
 	else if (profile_has(k, "role_arn") || profile_has(k, "sso_session") || profile_has(k, "sso_start_url"))
 		snprintf(k->why, sizeof k->why,

@@ -171,9 +171,9 @@ bool s3_endpoint_init(struct s3_endpoint *p, const struct repo_options *o, const
 		.path_style = o->path_style || setting_is(profile_get(o->profile, "s3.addressing_style"), "path"),
 	};
 	if (!s3_endpoint_is_bucket_name(bucket))
-		buf_fmt(why, "%.100s: no bucket can have this name", bucket);
+		buf_fmt(why, "%.100s: invalid bucket name", bucket);
 	else if (!is_region(p->region))
-		buf_fmt(why, "%.100s: no region can have this name", p->region);
+		buf_fmt(why, "%.100s: invalid region name", p->region);
 	else if (!find_server(p))
 		buf_fmt(why, "%.200s: an endpoint is https://HOST or https://HOST:PORT",
 		        p->endpoint != NULL ? p->endpoint : p->region);

@@ -67,7 +67,7 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 		goto bad;
 	}
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || (h->curl = curl_easy_init()) == NULL) {
-		buf_str(why, "libcurl does not start");
+		buf_str(why, "cannot initialize libcurl");
 		goto bad;
 	}
 	h->cacert = o->cacert != NULL ? mem_str(o->cacert) : profile_env_or("AWS_CA_BUNDLE", o->profile, "ca_bundle");
@@ -333,11 +333,12 @@ static enum next classify_status(struct s3_http *h, const struct s3_http_request
 	if (status == 404 && strcmp(e.code, "NoSuchBucket") == 0)
 		return fail(h, r, result, REPO_NO_BUCKET, why);
 	if (status == 404 && (strcmp(e.code, "NoSuchKey") == 0 || strcmp(e.code, "NoSuchVersion") == 0))
-		return fail(h, r, result, REPO_ABSENT, "there is none");
+		return fail(h, r, result, REPO_ABSENT, "no such object");
 	if (strcmp(e.code, "ExpiredToken") == 0 || strcmp(e.code, "InvalidToken") == 0 ||
 	    strcmp(e.code, "TokenRefreshRequired") == 0) {
-		snprintf(why, sizeof why, "%ld %s: the session is over; ddb-archive(8) says which keys can be renewed",
-		         status, e.code);
+		snprintf(why, sizeof why,
+		         "%ld %s: the credentials have expired; ddb-archive(8) says which keys can be renewed", status,
+		         e.code);
 		fail(h, r, result, REPO_REFUSED, why);
 		return AGAIN_WITH_A_NEW_KEY;
 	}

@@ -14,7 +14,10 @@ enum repo_result s3_process_run(const char *profile, const char *command, uint64
                                 char *error)
 {
 	const struct spawn_opts how = {
-		.args = SPAWN_SHELL(command), .in = SPAWN_NULL, .out = SPAWN_PIPE, .own_group = true
+		.args = SPAWN_SHELL(command),
+		.in = SPAWN_NULL,
+		.out = SPAWN_PIPE,
+		.own_group = true,
 	};
 	char *from = mem_fmt("credential_process of the profile %.100s", profile);
 	struct buf text = { .max = S3_GRANT_BYTES_MAX };
@@ -22,7 +25,7 @@ enum repo_result s3_process_run(const char *profile, const char *command, uint64
 	int status = 0, failure = spawn_run(&how, most_ms, &text, &status) == 0 ? 0 : errno;
 
 	if (failure == ETIMEDOUT) {
-		snprintf(error, CRED_ERROR_MAX, "%s: the command did not end in time", from);
+		snprintf(error, CRED_ERROR_MAX, "%s: the command timed out", from);
 		result = REPO_UNAVAILABLE;
 	} else if (failure == EFBIG) {
 		snprintf(error, CRED_ERROR_MAX, "%s: the command prints far more than a key", from);

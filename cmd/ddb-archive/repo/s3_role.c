@@ -306,7 +306,7 @@ enum repo_result s3_role_fetch(const struct repo_options *o, struct s3_grant *ou
 		      { "container", container, S3_GRANT_METADATA },
 		      { "instance", instance, S3_GRANT_METADATA } };
 	struct fetch a = { .o = o, .error = error, .token.max = S3_GRANT_BYTES_MAX, .answer.max = S3_GRANT_BYTES_MAX };
-	enum repo_result result = fail(&a, REPO_REFUSED, "there are only web-identity, container and instance");
+	enum repo_result result = fail(&a, REPO_REFUSED, "the role must be web-identity, container or instance");
 	char *from = mem_fmt("role %s", o->role);
 
 	for (size_t i = 0; i < ARRAY_LEN(roles); i++) {

@@ -110,7 +110,7 @@ static enum repo_result read_page(struct s3_http *h, const char *prefix, const c
 				    .method = "GET", .key = "", .query = (const char *)query.p, .optional = true },
 	                    &answer);
 	if (result == REPO_OK && !s3_versions_page_init(p, buf_view(&answer)))
-		result = s3_http_fail(h, "the answer is no list of versions");
+		result = s3_http_fail(h, "the answer is not a list of versions");
 	buf_fini(&query);
 	buf_fini(&answer);
 	return result;

@@ -71,7 +71,7 @@ static enum repo_result put_if_absent(struct repo *r, const char *name, struct b
 	enum repo_result result = r->kind->list(r, name, "", match_name, &l);
 
 	if (result == REPO_OK)
-		result = l.found ? repo_fail(r, REPO_EXISTS, "%s: there already", name) : r->kind->put(r, name, data);
+		result = l.found ? repo_fail(r, REPO_EXISTS, "%s: exists already", name) : r->kind->put(r, name, data);
 	return result;
 }
 
@@ -102,9 +102,9 @@ enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char
 	if (t->server == SERVER_REFUSES)
 		return r->kind->put(r, name, data);
 	if (!write_lock_is_shared(t))
-		return repo_fail(r, REPO_FAILED,
-		                 "the server lets objects be overwritten, and the cluster has several hosts, which "
-		                 "would destroy each "
-		                 "other's archive: keep it in another server, as ddb-archive(8) says");
+		return repo_fail(
+			r, REPO_FAILED,
+			"the server lets objects be overwritten, and the cluster has several hosts, which would "
+			"destroy each other's archive: use a server with conditional PUT (ddb-archive(8))");
 	return put_locked(t, r, name, data);
 }

@@ -81,10 +81,9 @@ static int send_again(struct bulk_load *f)
 		r = locate_ask(f->link, b->part, MSG_write, buf_view(&b->ops), &answer);
 		if (r != RESULT_OK) {
 			bool told = msg_get_written(buf_view(&answer), &m, MSG_VERSION) && m.text.n > 0;
-			const char *why =
-				r == RESULT_DISK_FULL
-					? "the disks are full; make room, as by dropping a table, and try again"
-					: result_info(r)->name;
+			const char *why = r == RESULT_DISK_FULL ? "the disks are full; free some space, for example by "
+			                                          "dropping a table, and try again"
+			                                        : result_info(r)->name;
 
 			log_err("partition %" PRIu64 ": items cannot be written: %.*s", b->part->group,
 			        (int)(told ? m.text.n : strlen(why)), told ? (const char *)m.text.p : why);
@@ -123,7 +122,7 @@ int bulk_load_item(struct bulk_load *f, struct bytes item)
 
 	buf_clear(&f->key);
 	if (key_of_item(&f->key, f->hasher, &f->to->table.key, item, &wrong) != KEY_OK) {
-		log_err("an item of the archive has no key of table %.*s", BYTES_ARG(f->to->table.name));
+		log_err("an archived item lacks the key of table %.*s", BYTES_ARG(f->to->table.name));
 		return DDB_EXIT_NEGATIVE;
 	}
 	part = locate_key(f->to, buf_view(&f->key));

@@ -90,7 +90,7 @@ static int lock_table(struct archive *a, const char *name, int *fd)
 {
 	*fd = archive_lock_file(a, "restore", name);
 	if (*fd < 0) {
-		log_err("table %s: its lock in %s/run cannot be made: %m", name, a->home);
+		log_err("table %s: cannot create its lock in %s/run: %m", name, a->home);
 		return DDB_EXIT_IO;
 	}
 	if (flock(*fd, LOCK_EX | LOCK_NB) == 0)
@@ -192,7 +192,7 @@ static int find_table(struct archive *a, const char *name, struct location *to)
 
 	if (found == RESULT_OK)
 		return 0;
-	log_err("table %s: %s", name, found == RESULT_NO_TABLE ? "there is none" : "the cluster does not answer");
+	log_err("table %s: %s", name, found == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
 	return found == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 }
 
@@ -231,7 +231,7 @@ int restore_table(struct archive *a, const struct pitr *p, uint64_t time, const 
 	int fd, code = lock_table(a, name, &fd);
 
 	if (code == DDB_EXIT_BUSY)
-		log_err("table %s: another process restores it", name);
+		log_err("table %s: another process is restoring it", name);
 	if (code != 0)
 		return code;
 	code = create_table(a, p, time, name, whole);

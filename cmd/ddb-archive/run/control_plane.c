@@ -40,7 +40,7 @@ int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const ch
 	int code = 0;
 
 	if (r != RESULT_OK) {
-		log_err("the cluster does not say which tables have point-in-time recovery: %s", result_info(r)->name);
+		log_err("cannot get the list of tables with point-in-time recovery: %s", result_info(r)->name);
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	for (struct cur c = cur_of(m.body); code == 0 && control_plane_next_listed(&c, &t);) {

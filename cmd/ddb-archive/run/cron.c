@@ -50,7 +50,7 @@ static int take_locks(struct cron *c, const char *path, unsigned use)
 		{ CRON_PUSH, 0, F_WRLCK, "another push" },
 		{ CRON_VERIFY, 1, F_WRLCK, "another verify" },
 		{ CRON_READ, 2, F_RDLCK, "prune" },
-		{ CRON_DELETE, 2, F_WRLCK, "another prune, or a command that needs all objects," },
+		{ CRON_DELETE, 2, F_WRLCK, "another prune, or a command that reads the archive," },
 	};
 
 	c->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);

@@ -24,9 +24,9 @@ struct cron_options {
 	uint64_t jitter_ms, max_ms; /* max_ms 0: no limit */
 };
 
-#define CRON_OPTS(o)                                                                                                \
-	OPT_MS(0, "jitter", "TIME", "begin later by up to this, always the same on one machine", &(o).jitter_ms, 0, \
-	       86400000)
+#define CRON_OPTS(o)                                                                                                 \
+	OPT_MS(0, "jitter", "TIME", "delay the start by up to TIME; the delay is fixed per machine", &(o).jitter_ms, \
+	       0, 86400000)
 
 /* The locks that a run takes.  Two runs conflict if one changes what the other uses. */
 enum cron_use {

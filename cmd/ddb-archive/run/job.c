@@ -132,7 +132,7 @@ static char *count_failure(struct job *job)
 		return NULL;
 	if (passing ? job->queue == JOB_RESTORE || ++job->tries < JOB_TRIES_MAX : ++job->deaths < JOB_CRASHES_MAX)
 		return NULL;
-	return mem_fmt("ddb-archive has given up after %u attempts (%s); log/archive.log in the home tells more",
+	return mem_fmt("ddb-archive has given up after %u attempts (%s); see log/archive.log in the home",
 	               job->deaths + job->tries, meaning != NULL ? meaning : "unknown exit code");
 }
 

@@ -37,10 +37,9 @@ char *sentinel_notice(const struct archive *a, uint64_t lost_at)
 	struct buf when = { 0 };
 
 	timestamp_print(&when, lost_at);
-	text = mem_fmt("the archive has vanished or was replaced, as seen at %.*s: the backups that it had are lost, "
-	               "and so are the earlier times of "
-	               "all tables; archiving goes on in its place; put the old one back or make new backups, and then "
-	               "delete %s",
+	text = mem_fmt("the archive has vanished or was replaced, as seen at %.*s: its backups are lost, and no table "
+	               "can be restored to an earlier time; a new archive has been started; put the old one back or "
+	               "make new backups, and then delete %s",
 	               BYTES_ARG(when), path);
 	buf_fini(&when);
 	free(path);

@@ -51,7 +51,7 @@ static void report_finding(struct verify *c, const char *fmt, ...)
 	if (++c->findings <= FINDINGS_MAX)
 		log_err("verify: %s", text);
 	else if (c->findings == FINDINGS_MAX + 1)
-		log_err("verify: there is more");
+		log_err("verify: further findings are not shown");
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -215,7 +215,7 @@ static int check_segment(struct group *g, size_t s, const char *name, struct lin
 			               "table %s: %s has the entries of partition %" PRIu64 " from slot %" PRIu64 " on",
 			               g->i->name, name, object_u64(head, "Group"), object_u64(head, "First"));
 		else if (!entries_match_head(head, buf_view(&entries)))
-			report_finding(g->c, "table %s: %s has other entries than it says", g->i->name, name);
+			report_finding(g->c, "table %s: %s has entries that do not match its head", g->i->name, name);
 		else {
 			link = (struct link){ .last = object_u64(head, "Last"),
 				              .known = !before->known || before->last < first };
@@ -454,7 +454,9 @@ static int check_definitions(struct verify *c, const struct inventory *i)
 			else if (k + 1 == i->versions && i->watermark > 0 && i->pruned == 0)
 				for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 					if (inventory_group(i, object_u64(one.body, "Group")) == NULL)
-						report_finding(c, "table %s, partition %" PRIu64 ": nothing is there",
+						report_finding(c,
+						               "table %s, partition %" PRIu64
+						               ": all its objects are missing",
 						               i->name, object_u64(one.body, "Group"));
 			table_fini(&t);
 		}
@@ -476,7 +478,7 @@ static int read_time(struct verify *c, const struct inventory *i, const char *wh
 	if (time > 0 && !read_object(c, i, name, raw, head, NULL, &code)) {
 		*head = BYTES_NONE;
 	} else if (time > 0 && object_u64(*head, "Time") != time && object_u64(*head, "Time") > 0) {
-		report_finding(c, "table %s: %s is of another time", i->name, name);
+		report_finding(c, "table %s: %s contains another time than its name", i->name, name);
 		*head = BYTES_NONE;
 	}
 	free(name);
@@ -509,8 +511,8 @@ static int read_times(struct verify *c, const struct inventory *i, struct expect
 	if (code == 0 && floor == 0 && watermark + FLOOR_RECENT_US > clock_wall_us())
 		code = await_floor(c, i, &floor);
 	if (code == 0 && (floor == 0) != (watermark == 0))
-		report_finding(c, "table %s: the archive does not say %s which time it goes", i->name,
-		               floor == 0 ? "from" : "up to");
+		report_finding(c, "table %s: the record of its %s restorable time is missing", i->name,
+		               floor == 0 ? "earliest" : "latest");
 	if (code == 0)
 		code = read_time(c, i, "floor", floor, &raw, &head);
 	if (code == 0)
@@ -593,7 +595,7 @@ int verify_table(struct verify *c, struct inventory *i)
 		code = 0;
 	}
 	for (size_t k = 0; k < i->unknowns; k++)
-		report_finding(c, "table %s: %s is no object of an archive", i->name, i->unknown[k]);
+		report_finding(c, "table %s: %s does not belong in an archive", i->name, i->unknown[k]);
 	if (code == 0)
 		code = check_definitions(c, i);
 	if (code == 0)

@@ -58,7 +58,7 @@ TEST(a_process_that_hangs_or_babbles_is_ended)
 	struct s3_grant g;
 
 	CHECK_INT(s3_process_run("p", "sleep 1000", 10, &g, error), REPO_UNAVAILABLE);
-	CHECK_STR(error, "credential_process of the profile p: the command did not end in time");
+	CHECK_STR(error, "credential_process of the profile p: the command timed out");
 	CHECK_INT(s3_process_run("p", "yes", 600000, &g, error), REPO_REFUSED);
 	CHECK_STR(error, "credential_process of the profile p: the command prints far more than a key");
 }

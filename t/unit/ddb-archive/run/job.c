@@ -108,7 +108,7 @@ TEST(a_job_that_keeps_dying_lets_others_pass_and_is_given_up)
 	enqueue(&f, JOB_EXPORT, "die");
 	enqueue(&f, JOB_EXPORT, "a");
 	said = run(&f);
-	CHECK_STR(said, "die +a -a die die die die [ddb-archive has given up after 5 attempts (Killed); log/archive.log in the home tells more] ");
+	CHECK_STR(said, "die +a -a die die die die [ddb-archive has given up after 5 attempts (Killed); see log/archive.log in the home] ");
 	end(&f);
 }
 
