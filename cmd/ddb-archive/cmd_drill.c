@@ -6,7 +6,6 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "base/prng.h"
 #include "base/timestamp.h"
 #include "cmd.h"
@@ -20,8 +19,8 @@ struct drill {
 	struct archive a;
 	struct cron cron;
 	uint64_t seed, prng;
-	uint64_t *table; /* that can be restored */
-	size_t tables;
+	uint64_t table;            /* the chosen one */
+	size_t tables;             /* restorable tables seen so far */
 	uint64_t floor, watermark; /* of the one that is chosen */
 	uint64_t time;
 	struct naive_restore_tally restored;
@@ -34,9 +33,7 @@ static int sample_table(void *arg, struct inventory *i)
 
 	if (i->floor == 0 || i->watermark < i->floor || prng_roll(&d->prng) % ++d->tables != 0)
 		return 0;
-	if (d->table == NULL)
-		d->table = mem_new(sizeof *d->table);
-	*d->table = i->table;
+	d->table = i->table;
 	d->floor = i->floor;
 	d->watermark = i->watermark;
 	return 0;
@@ -84,14 +81,14 @@ static int run_drill(struct drill *d, char *const *tables, size_t n)
 	struct pitr p = { .groups = 0 };
 	struct inventory i = { .table = 0 };
 
-	if (code != 0 || d->table == NULL)
+	if (code != 0 || d->tables == 0)
 		return code; /* nothing is archived, so nothing can be wrong */
 	d->time = d->floor + prng_roll(&d->prng) % (d->watermark - d->floor + 1);
-	code = inventory_read(&d->a, *d->table, &i);
+	code = inventory_read(&d->a, d->table, &i);
 	if (code == 0)
 		code = inventory_times(&d->a, &i);
 	if (code == 0)
-		code = pitr_table(&d->a, *d->table, &p);
+		code = pitr_table(&d->a, d->table, &p);
 	if (code == 0)
 		code = compare(d, &i, &p);
 	pitr_fini(&p);
@@ -131,7 +128,6 @@ int cmd_drill(int argc, char **argv)
 	if (code == 0)
 		code = run_drill(&d, argv + i, (size_t)(argc - i));
 	code = cron_end(&d.cron, code);
-	free(d.table);
 	archive_close(&d.a);
 	return code;
 }

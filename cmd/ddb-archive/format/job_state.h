@@ -37,8 +37,9 @@ int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, 
 
 int job_state_delete(struct archive *a, const char *kind, const char *id); /* keeps the steps and the job's output */
 
-/* A record that is locked by the process that runs its job. */
+/* --- running a job ------------------------------------------------------------------------------------------------ */
 
+/* A record that is locked by the process that runs its job. */
 struct job_state {
 	struct archive *a;
 	char *dir; /* CLUSTER/KIND/ID */

@@ -9,7 +9,7 @@
 #include "format/archive.h"
 
 struct retention_range {
-	/* the snapshot at `from`, and the slots from ..  next - 1; next 0: no end */
+	/* The snapshot at `from`, and the slots from .. next - 1.  next = 0: the range has no end. */
 	uint64_t group, from, next;
 };
 

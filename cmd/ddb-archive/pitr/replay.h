@@ -25,7 +25,7 @@ struct replay {
 	uint64_t time;
 	struct bytes low, high; /* deliver only rows in this key range; high.n = 0: no upper limit */
 	struct replay_split {
-		/* after `time`, continue in the log of `group` at slot `first` */
+		/* After `time`, continue in the log of `group` at slot `first`. */
 		uint64_t group, time, first;
 	} split[REPLAY_SPLITS_MAX]; /* newest first: the last one is the child of `group` */
 	size_t splits;

@@ -22,13 +22,14 @@ struct push { /* may be run repeatedly */
 
 /* Each function returns 0, or an exit code after logging why. */
 int push_begin(struct archive *a, const char *table, struct push *p);
-int push_run(struct archive *a, struct push *p);               /* archive all earlier writes, and take due snapshots */
-int push_publish_watermark(struct archive *a, struct push *p); /* if it has advanced */
-/* likewise */
+int push_run(struct archive *a, struct push *p); /* archive all earlier writes, and take due snapshots */
+/* Store the watermark, or the floor, if it has advanced. */
+int push_publish_watermark(struct archive *a, struct push *p);
 int push_publish_floor(struct archive *a, struct push *p, uint64_t time);
 void push_end(struct push *p);
 
 uint64_t push_newest(const struct push *p); /* no archived entry or snapshot is later */
+
 /*
  * Serialize the processes of one home that take snapshots of a table.  Otherwise a second initial snapshot could move a
  * floor that clients have seen, and two repairs could delete each other's objects.  Waits for the lock, and returns its

@@ -269,7 +269,7 @@ int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t rea
 	if (code == 0 && lost)
 		code = record_losses(&m, floor);
 	if (code == 0 && lost)
-		/* the table is repaired even if this fails */
+		/* The table is repaired even if this fails. */
 		repair_backups(a, p->location.table.id, false, &backups_lost);
 	for (size_t k = 0; k < m.damages; k++)
 		free(m.damage[k].why);

@@ -4,7 +4,7 @@
 
 #include "format/archive.h"
 
-/* waits up to a second for each autoadmin */
+/* Does any autoadmin answer?  Waits up to a second for each. */
 bool control_plane_is_up(struct archive *a);
 
 /*

@@ -19,7 +19,7 @@ static struct inventory_times read_head(struct counting *n, size_t segment)
 	return t;
 }
 
-/* The first segment s in begin ..  end - 1 whose number exceeds number + each * (s - begin); end if there is none. */
+/* The first segment s in begin .. end - 1 whose number exceeds number + each * (s - begin); end if there is none. */
 static size_t search_number(struct counting *n, size_t begin, size_t end, uint64_t number, uint64_t each)
 {
 	size_t low = begin, high = end;
