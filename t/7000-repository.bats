@@ -26,7 +26,7 @@ on() {
 	dir) REPO=("dir:$BATS_TEST_TMPDIR/repo") ;;
 	s3)
 		REPO=(--endpoint "http://127.0.0.1:$(<"$S3/port")" --path-style --retry 5 "s3://test/a.b/$BATS_TEST_NUMBER")
-		# It overwrites what exists.
+		# Garage has no conditional PUT.
 		[ "${S3_SERVER:-}" != garage ] || REPO=(--turns "$BATS_TEST_TMPDIR/turns" "${REPO[@]}")
 		;;
 	esac

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Archives in the S3 servers that t/tools/s3-server-of starts, over all that ddb-archive does with them.  Where one can neither be found nor
+# All of ddb-archive's operations against the S3 servers that t/tools/s3-server-of starts.  If a server can be neither found nor
 # installed, its test is skipped.  `make soak ONLY=s3` runs all other tests with a bucket over each of them, too.
 # prepare: t/tools/conda minio-server minio && t/tools/conda garage garage && t/tools/conda seaweedfs weed
 # bats file_tags=long
@@ -67,7 +67,7 @@ refusals() {
 	assert_output --partial 'NoSuchBucket'
 }
 
-# What the server had acknowledged is there when it comes back, and the push waits for it.
+# Objects that the server acknowledged survive its restart, and the push waits for it.
 server_dies() {
 	head -c 2M /dev/urandom | base64 -w 10000 | awk '{ printf "{\"id\":%d,\"v\":\"%s\"}\n", 10000 + NR, $0 }' | ddb load things
 	ddb-archive push things &
@@ -98,7 +98,7 @@ garage() {
 	"$("$DDB_ROOT/t/tools/conda" garage garage)" -c "$S3/garage.toml" "$@" >/dev/null 2>&1
 }
 
-# It overwrites objects: the agent and the commands take turns.
+# Garage has no conditional PUT, so the agent and the commands share a lock file.
 @test "archive: in Garage, for a cluster on one host" {
 	up_over garage
 	run -9 ddb-archive probe
@@ -118,7 +118,7 @@ garage() {
 	garage bucket allow --write test --key "$AWS_ACCESS_KEY_ID"
 	ddb-archive push things
 	quiet ddb-archive verify things
-	# With a node elsewhere.
+	# With a node on another host.
 	ddb down
 	sed -i '/^node .* c /s/addr [^ ]*/addr tcp:127.0.0.1:9/' "$DDB_HOME/cluster"
 	run -9 ddb-archive key

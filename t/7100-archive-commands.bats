@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb-archive's commands for operators.  Most tests use a copy of the archive that setup_file makes, in a home of their own without a
-# cluster: what is in it stays as it is, and one test's damage is not another's.
+# cluster.  So the archive does not change by itself, and the damage that one test does cannot affect another.
 load helpers
 load s3
 shared_cluster
@@ -15,7 +15,7 @@ setup_file() {
 	for i in 1 2 3 4 5 6; do
 		ddb put music "{\"artist\":\"Bach\",\"song\":\"$i\",\"year\":$((1720 + i))}"
 		[ "$i" = 5 ] && ddb-archive snapshot music || ddb-archive push music
-		# Between two pieces of log, behind both of which another follows.
+		# Take the snapshot between two segments, each of which has a successor.
 		[ "$i" != 2 ] || ddb-archive backup music --name second >"$TEMP/backup"
 		[ "$i" != 4 ] || date -u +%FT%T.%6NZ >"$TEMP/fourth"
 	done
@@ -244,7 +244,7 @@ restored() { # TABLE
 	run -1 ddb-archive prune --keep-within 1ms
 	assert_output --partial 'nothing is deleted, because'
 	assert_equal "$(objects)" "$before"
-	# One of which a part is missing does not count.
+	# A snapshot with a missing part does not count.
 	rm "$part"
 	run -0 ddb-archive prune --keep-within 1ms
 	assert_equal "$(objects)" "${before/$part$'\n'/}"
@@ -338,7 +338,7 @@ restored() { # TABLE
 		run -0 ddb-archive drill --seed $seed
 		assert_output ''
 	done
-	# The later snapshot gets the items of the first one, under a checksum that is right.
+	# Give the later snapshot the items of the first one, with a valid checksum.
 	part=$(partition)
 	cp "$(find "$part/snap" -name 00000000 | sort | head -n 1)" "$(find "$part/snap" -name 00000000 | sort | tail -n 1)"
 	for seed in {1..40}; do
@@ -353,7 +353,7 @@ restored() { # TABLE
 	[ "$found" -eq 1 ]
 }
 
-# The second one's snapshot is taken between two entries that the first one stores together, and it ends with that.
+# The second writer takes its snapshot between two entries that the first one stores in one segment, and then stops.
 @test "restore: two processes that began to archive a table at once lose nothing" {
 	local time
 	on_cluster ddb create both --key k:S --sort s:N
@@ -378,7 +378,7 @@ restored() { # TABLE
 	assert_output ''
 }
 
-# The second one ends when it has stored one entry more, and the one behind that is in a segment that began before its snapshot.
+# The second writer stops after one more entry.  The entry after that is in a segment that began before its snapshot.
 @test "drill: two processes that began to archive a table at once are no fault" {
 	local second="dir:$BATS_TEST_TMPDIR/second"
 	on_cluster ddb create twice --key k:S --sort s:N

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# An archive that is encrypted: with its keys all works as without, and nobody else can read it or spoil it.
+# An encrypted archive: with the keys everything works as usual; without them nobody can read it or write to it.
 load helpers
 
 archive() { # SONG: put it, and archive it
@@ -32,7 +32,7 @@ segments() {
 	archive 3
 	ddb-archive snapshot music
 	archive 4
-	# Objects of before stay as they are; those of each key can be read.
+	# Earlier objects stay as they are, and those of each key are readable.
 	for last in $(segments); do
 		[[ $before == *"$last"* ]] || grep -q '^ddb sealed 1$' "$last"
 	done
@@ -54,7 +54,7 @@ segments() {
 	assert_output --partial 'others may read this key file'
 	run -2 ddb-archive list --key-file "$TEMP/none"
 
-	# Without any.
+	# Without a key.
 	mv "$key" "$TEMP/key"
 	ddb create plain --key id:S
 	run -5 ddb-archive push plain

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# ddb-archive push and restore: a table as it was at any time, while it is written to and its nodes die.  t/tools/past.mjs notes each write.
+# ddb-archive push and restore: restores to any time, while clients write and nodes die.  t/tools/past.mjs records each write.
 load helpers
 load indexes
 
@@ -41,7 +41,7 @@ noted() { # NUMBER
 	[ "$now" -ge $((${NOTED:-0} + $1)) ] && NOTED=$now
 }
 
-# Two processes at once, as two machines may do.  They have nothing to say unless one fails, or the archive has a gap.
+# Two concurrent pushes, as from two machines.  They print nothing unless one fails or the archive has a gap.
 push() {
 	local other
 	ddb-archive push tab >"$TEMP/pushed" 2>&1 &

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Objects of the archive are damaged or missing, or the archive cannot be used: what is mended, and what whoever asks is told.
+# Objects are damaged or missing, or the archive is unusable: what is repaired, and what clients and operators are told.
 load helpers
 shared_cluster
 

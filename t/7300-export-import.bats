@@ -367,7 +367,7 @@ import() { # TABLE [OPTION...]
 	done
 }
 
-# Each item comes three times, and the third one counts.  The cluster's agent also goes on with what was killed.
+# Each key occurs three times, and the third item wins.  The cluster's agent also resumes the killed import.
 # bats test_tags=long
 @test "import: killed at any step and started again, it makes the same table" {
 	local fault

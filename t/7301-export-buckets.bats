@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Exports and imports of a cluster whose file says `archive s3://`, against a server that notes what it is asked (t/fakes/s3).
+# Exports and imports of a cluster whose file says `archive s3://`, against a server that records its requests (t/fakes/s3).
 load helpers
 load s3
 

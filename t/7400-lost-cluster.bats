@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# All disks of a cluster are lost, but for its archive.
+# All disks of a cluster are lost, and only its archive survives.
 load helpers
 
 setup() {
@@ -74,7 +74,7 @@ is_archived() { # TABLE TIME
 	ddb put people '{"id":"6","town":"t1"}'
 	run -1 ddb-archive recover --repo "dir:$TEMP/new/archive"
 
-	# What is left out is no success, and the rest comes back.
+	# If a table is left out, the command fails, and the other tables are still restored.
 	ddb recovery people off
 	ddb drop people --yes
 	ddb drop kept --yes
