@@ -47,7 +47,7 @@ static int run_backup(struct archive *a, const char *id, struct job_state *r)
 	int code = make_backup(a, r);
 
 	for (unsigned i = 1; i < REPAIR_TRIES && code == DDB_EXIT_IO; i++) {
-		rpc_rest(a->link, i * REPAIR_RETRY_MS);
+		repair_pause(a, i);
 		code = make_backup(a, r);
 	}
 	if (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO)

@@ -15,7 +15,6 @@
 #define SNAPSHOT_AFTER_BYTES (256u << 20) /* of segments, or half the last snapshot if that is more */
 #define SNAPSHOT_TRIES 5
 #define FOLLOWER_MS 20000 /* long enough for a killed node to restart */
-#define AGAIN_MS 100
 
 static int no_answer(const struct push_part *o, enum result r)
 {
@@ -79,7 +78,7 @@ static bool ask_followers(const struct push_part *o, uint64_t from, struct bytes
 static bool read_from_followers(const struct push_part *o, uint64_t from, struct buf *answer, struct msg_log_part *m,
                                 bool *lost)
 {
-	struct wait w = wait_begin(FOLLOWER_MS, WAIT_EVERY(AGAIN_MS));
+	struct wait w = wait_begin(FOLLOWER_MS, WAIT_CLUSTER);
 	struct buf q = { 0 };
 	bool found;
 

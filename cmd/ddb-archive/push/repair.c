@@ -15,7 +15,13 @@
 #include "pitr/pitr.h"
 
 #define SNAPSHOT_AGE_US 5000000u /* for so long after a snapshot, a restore prefers the previous one (pitr.c) */
-#define DAMAGE_READS 2           /* the second read does not need an object that prune has just deleted */
+#define RETRY_MS 300
+#define DAMAGE_READS 2 /* the second read does not need an object that prune has just deleted */
+
+void repair_pause(struct archive *a, unsigned failures)
+{
+	rpc_rest(a->link, failures * RETRY_MS);
+}
 
 /* --- reading as a restore does ------------------------------------------------------------------------------------ */
 
@@ -46,7 +52,7 @@ static int read_part(struct archive *a, const struct pitr *pitr, size_t i, uint6
 			return DDB_EXIT_IO;
 		if (is_damage(code) ? ++damaged == DAMAGE_READS : code != DDB_EXIT_IO || ++failed == REPAIR_TRIES)
 			return code;
-		rpc_rest(a->link, failed * REPAIR_RETRY_MS);
+		repair_pause(a, failed);
 	}
 }
 
@@ -57,7 +63,7 @@ static int read_table(struct archive *a, uint64_t table, uint64_t time)
 
 	for (unsigned i = 1; i < REPAIR_TRIES && (is_damage(code) || code == DDB_EXIT_IO); i++) {
 		pitr_fini(&pitr);
-		rpc_rest(a->link, i * REPAIR_RETRY_MS);
+		repair_pause(a, i);
 		code = pitr_table(a, table, &pitr);
 	}
 	if (code == DDB_EXIT_NEGATIVE)

@@ -13,8 +13,9 @@
 
 #include "push/push.h"
 
-#define REPAIR_TRIES 3      /* an I/O error counts as persistent after so many tries */
-#define REPAIR_RETRY_MS 300 /* before the second try; twice as long before the third */
+#define REPAIR_TRIES 3 /* an I/O error counts as persistent after so many tries */
+
+void repair_pause(struct archive *a, unsigned failures); /* before the next try, after so many failed ones */
 
 /* Each function returns 0, or an exit code after logging why. */
 

@@ -20,7 +20,6 @@
 #include "proto/entry.h"
 #include "verify/verify_count.h"
 
-#define FLOOR_POLL_MS 100
 #define FLOOR_WAIT_MS 3000
 #define FLOOR_RECENT_US 60000000u /* with an older watermark, no push is in progress */
 
@@ -489,7 +488,7 @@ static int read_time(struct verify *c, const struct inventory *i, const char *wh
 /* A push publishes the watermark first, and the floor right after it.  We may have listed the objects in between. */
 static int await_floor(struct verify *c, const struct inventory *i, uint64_t *floor)
 {
-	struct wait w = wait_begin(FLOOR_WAIT_MS, WAIT_EVERY(FLOOR_POLL_MS));
+	struct wait w = wait_begin(FLOOR_WAIT_MS, WAIT_CLUSTER);
 	int code = 0;
 
 	while (code == 0 && *floor == 0 && wait_more(&w))
