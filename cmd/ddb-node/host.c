@@ -190,7 +190,7 @@ static void push_to_memds(struct host *h, struct net_peer *p, const uint64_t *gr
 	struct buf *b;
 
 	for (size_t i = 0; i < n; i++) {
-		const struct group *g = turn_find(h->node, groups[i]);
+		const struct group *g = replica_find(h->node, groups[i]);
 
 		if (g == NULL || !group_is_ready(g) || !group_is_member(g, h->incarnation))
 			continue;

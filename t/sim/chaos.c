@@ -117,7 +117,7 @@ static bool repaired(const struct machine *m)
 		return false;
 	for (uint32_t i = 0; m->up && i < s->nmodels; i++) {
 		const struct model_group *model = &s->group[i];
-		const struct group *g = turn_find(m->node, model->id);
+		const struct group *g = replica_find(m->node, model->id);
 
 		if (!model_lives(model) || !px_is_member(model_config(model), m->incarnation))
 			continue;
@@ -259,7 +259,7 @@ static struct machine *some_leader(struct sim *s)
 
 	for (uint32_t i = 0; i < s->nmachines; i++) {
 		struct machine *m = &s->machine[i];
-		const struct group *g = m->up ? turn_find(m->node, id) : NULL;
+		const struct group *g = m->up ? replica_find(m->node, id) : NULL;
 
 		if (g != NULL && g->px.state == PX_LEADER)
 			return m;

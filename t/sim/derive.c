@@ -571,7 +571,7 @@ bool derive_settled(struct sim *s, const char **why)
 	for (uint32_t k = 0; d != NULL && k < s->nshelves; k++)
 		for (uint32_t i = 0; i < s->nmachines; i++) {
 			const struct model_group *model = &s->group[s->nbases + k];
-			const struct group *g = s->machine[i].up ? turn_find(s->machine[i].node, model->id) : NULL;
+			const struct group *g = s->machine[i].up ? replica_find(s->machine[i].node, model->id) : NULL;
 
 			if (g != NULL && g->ready && g->meta.applied == model->n)
 				check_stored(s, &s->machine[i], k);

@@ -122,7 +122,7 @@ void judge_started(struct machine *m)
 	struct sim *s = m->s;
 
 	for (uint32_t i = 0; i < s->nmodels; i++) {
-		struct group *g = turn_find(m->node, s->group[i].id);
+		struct group *g = replica_find(m->node, s->group[i].id);
 		struct replica_word *w = &identity(m)->word[i];
 
 		if (s->group[i].dropped)
@@ -141,7 +141,7 @@ void judge_started(struct machine *m)
 static bool holds_durably(struct sim *s, uint32_t incarnation, const struct model_group *model, uint64_t slot)
 {
 	const struct machine *m = machine_of(s, incarnation);
-	const struct group *g = m != NULL && m->up ? turn_find(m->node, model->id) : NULL;
+	const struct group *g = m != NULL && m->up ? replica_find(m->node, model->id) : NULL;
 	const struct glog_slot *at;
 	struct store_meta meta;
 
@@ -205,7 +205,7 @@ static void check_state(struct machine *m, const struct group *g, const struct m
  */
 void judge_paid(struct machine *m, const struct op *op, struct bytes body)
 {
-	const struct group *g = turn_find(m->node, m->s->group[op->group].id);
+	const struct group *g = replica_find(m->node, m->s->group[op->group].id);
 	struct sim *s = m->s;
 	struct paid *p = &s->paid[op->group];
 	uint64_t saved_us = PX_BALLOT_ROUND(p->ballot) == 1 ? 300 * (uint64_t)SEC : SEC;
@@ -243,7 +243,7 @@ static void check_leader(struct machine *m, const struct group *g, unsigned i)
 		      U(s->group[i].floor));
 	for (uint32_t k = 0; k < s->nmachines; k++) {
 		const struct machine *o = &s->machine[k];
-		const struct group *og = o != m && o->up ? turn_find(o->node, g->id) : NULL;
+		const struct group *og = o != m && o->up ? replica_find(o->node, g->id) : NULL;
 
 		if (og != NULL && og->ready && px_may_serve(&og->px, machine_clock(o)))
 			world_fail(s, "machines %u and %u, group %llu: both may serve, in ballots %llx and %llx",
@@ -344,7 +344,7 @@ void judge_step(struct machine *m)
 
 		if (!model_lives(&s->group[i]))
 			continue;
-		g = turn_find(m->node, s->group[i].id);
+		g = replica_find(m->node, s->group[i].id);
 		if (g != NULL && g->ready) {
 			check_group(m, g, i);
 			if (g->barrier.rows != NULL && m->seen_held[i] != g->barrier.meta.applied)
@@ -368,7 +368,7 @@ bool judge_served(const struct sim *s)
 
 		for (uint32_t k = 0; k < s->nmachines && (i >= s->nbases || s->written_since[i]); k++) {
 			const struct machine *m = &s->machine[k];
-			const struct group *g = m->up ? turn_find(m->node, s->group[i].id) : NULL;
+			const struct group *g = m->up ? replica_find(m->node, s->group[i].id) : NULL;
 
 			served |= g != NULL && g->ready && px_may_serve(&g->px, machine_clock(m));
 		}
@@ -403,7 +403,7 @@ static bool group_converged(struct sim *s, unsigned i, const char **why)
 	*why = "a replica is not there";
 	for (uint32_t k = 0; k < c->n; k++) {
 		const struct machine *m = machine_of(s, c->m[k].replica);
-		const struct group *g = m != NULL && m->up ? turn_find(m->node, model->id) : NULL;
+		const struct group *g = m != NULL && m->up ? replica_find(m->node, model->id) : NULL;
 
 		if (g == NULL || !g->ready)
 			return false;

@@ -162,7 +162,7 @@ bool past_settled(struct sim *s, const char **why)
 		for (uint32_t i = 0; s->past != NULL && i < s->nmachines; i++)
 			for (unsigned k = 0; k < s->nbases; k++) {
 				struct machine *m = &s->machine[i];
-				struct group *g = m->up ? turn_find(m->node, s->group[k].id) : NULL;
+				struct group *g = m->up ? replica_find(m->node, s->group[k].id) : NULL;
 
 				if (g == NULL || !g->ready || g->rowless || s->past->group[k].stream == 0 || g->meta.applied != s->group[k].n)
 					continue;

@@ -71,7 +71,7 @@ void spread_left(const struct machine *m, const struct model_group *g)
 /* Of a machine that is down nothing is known. */
 static bool has_rows(const struct machine *m, const struct model_group *model)
 {
-	const struct group *g = m->up ? turn_find(m->node, model->id) : NULL;
+	const struct group *g = m->up ? replica_find(m->node, model->id) : NULL;
 
 	if (!m->up)
 		return true;

@@ -63,7 +63,7 @@ void stale_answered(struct machine *m, uint64_t rid, struct bytes body)
 {
 	struct sim *s = m->s;
 	unsigned i = (uint8_t)rid >> RID_GROUP_SHIFT;
-	const struct group *g = turn_find(m->node, m->s->group[i].id);
+	const struct group *g = replica_find(m->node, m->s->group[i].id);
 	uint64_t floor = stale_floor(&s->group[i], rid >> RID_TIME_SHIFT);
 	struct cur c = cur_of(body);
 
@@ -111,7 +111,7 @@ void stale_step(struct machine *m)
 		t->sample[0].at = now;
 	}
 	for (uint32_t i = 0; i < m->s->ngroups; i++) {
-		const struct group *g = turn_find(m->node, m->s->group[i].id);
+		const struct group *g = replica_find(m->node, m->s->group[i].id);
 		bool has_rows = g != NULL && g->ready && !g->rowless;
 
 		if (has_rows && due)
@@ -140,7 +140,7 @@ void stale_started(struct machine *m, bool flipped)
 	struct sim *s = m->s;
 
 	for (uint32_t i = 0; i < s->ngroups && m->stale.incarnation == m->incarnation && !flipped; i++) {
-		const struct group *g = turn_find(m->node, m->s->group[i].id);
+		const struct group *g = replica_find(m->node, m->s->group[i].id);
 
 		if (g == NULL || !g->ready || g->rowless || g->px.unknown_first <= g->px.unknown_last || m->stale.knew[i] == 0 ||
 		    s->group[i].dropped)

@@ -77,7 +77,7 @@ static struct group *create(struct node *n, const struct msg_group_create *m, co
 
 static struct group *create_or_find(struct node *n, const struct msg_group_create *m, bool log_only, const char **why)
 {
-	struct group *g = turn_find(n, m->group);
+	struct group *g = replica_find(n, m->group);
 	struct px_config c;
 
 	*why = NULL;
@@ -110,8 +110,8 @@ void create_durable(struct node *n)
 		if (g->ready || wal_durable(n->wal) < g->last_end)
 			continue;
 		if (g->split.unborn) { /* its parent may apply the split now */
-			if (turn_find(n, g->split.parent) != NULL)
-				turn_changed(n, turn_find(n, g->split.parent));
+			if (replica_find(n, g->split.parent) != NULL)
+				turn_changed(n, replica_find(n, g->split.parent));
 			continue;
 		}
 		g->ready = true;

@@ -70,7 +70,7 @@ void fresh_on_ask(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || !g->ready || !px_may_serve(&g->px, n->now))
 		return;
 	msg_put_chosen_told(
@@ -89,7 +89,7 @@ void fresh_on_answer(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || m.life != n->list_life || m.asked > n->now || good_until(n, m.asked) <= g->fresh.then_until)
 		return;
 	g->fresh.until = fresh_until(g);

@@ -23,7 +23,7 @@ struct group *group_new(struct node *n, uint64_t id, uint64_t table, uint32_t sc
 	glog_init(&g->log, 1);
 	STAILQ_INIT(&g->writes);
 	STAILQ_INIT(&g->checks);
-	HASH_ADD_BYHASHVALUE(hh, n->groups, id, sizeof g->id, turn_hash(id), g);
+	HASH_ADD_BYHASHVALUE(hh, n->groups, id, sizeof g->id, replica_hash(id), g);
 	awake_add(n, g);
 	n->events.opened(n, g);
 	return g;

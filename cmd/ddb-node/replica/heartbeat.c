@@ -183,7 +183,7 @@ void heartbeat_flush(struct node *n)
 
 static void set_covers(struct node *n, const struct heartbeat_peer *p, uint64_t group, uint64_t upto, bool covers)
 {
-	struct group *g = turn_find(n, group);
+	struct group *g = replica_find(n, group);
 
 	if (g == NULL || g->listed_at > upto)
 		return;
@@ -261,7 +261,7 @@ static void claim(struct heartbeat_peer *p, uint64_t group, uint64_t ballot)
 
 static bool cover(struct node *n, const struct heartbeat_peer *p, uint64_t group, uint64_t ballot)
 {
-	struct group *g = turn_find(n, group);
+	struct group *g = replica_find(n, group);
 
 	if (g == NULL || !g->ready || !px_consents(&g->px, ballot))
 		return false;
@@ -291,7 +291,7 @@ static void forget_list(struct node *n, struct heartbeat_peer *p)
 
 static void apply_change(struct node *n, struct heartbeat_peer *p, const struct msg_cover *m)
 {
-	struct group *g = turn_find(n, m->group);
+	struct group *g = replica_find(n, m->group);
 	struct claim *c;
 
 	HASH_FIND(hh, p->claims, &m->group, sizeof m->group, c);

@@ -153,7 +153,7 @@ void log_replica_on_want(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = m.to == n->self ? turn_find(n, m.group) : NULL;
+	g = m.to == n->self ? replica_find(n, m.group) : NULL;
 	if (g == NULL || !g->ready)
 		return;
 	/*
@@ -268,7 +268,7 @@ void log_replica_on_told(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = m.to == n->self ? turn_find(n, m.group) : NULL;
+	g = m.to == n->self ? replica_find(n, m.group) : NULL;
 	if (g == NULL || !g->ready || !log_replica_is(n, g))
 		return;
 	set_stored(n, g, m.from, m.stored);

@@ -567,7 +567,7 @@ static void finish_recovery(struct recovery *r)
 	}
 	HASH_ITER(hh, r->applied, a, anext) {
 		uint64_t of = change_log_id_group(a->group);
-		struct group *g = turn_find(r->n, of > 0 ? of : a->group);
+		struct group *g = replica_find(r->n, of > 0 ? of : a->group);
 
 		if (g != NULL && of > 0)
 			change_log_found(r->n, g, a->group, &a->meta);

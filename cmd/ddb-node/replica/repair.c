@@ -209,7 +209,7 @@ void repair_on_want(struct node *n, struct bytes body)
 
 	if (!msg_get_rows_want(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g != NULL && g->ready && read_left(n, g, m.slot, m.key, &p)) {
 		msg_put_rows_left(&b,
 		                  &(struct msg_rows_left){ m.group, n->self, m.from, m.key, p.lost, buf_view(&p.next),
@@ -254,7 +254,7 @@ void repair_on_left(struct node *n, struct bytes body)
 
 	if (!msg_get_rows_left(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	a = g != NULL ? g->repair : NULL;
 	/* Ignore an answer that is not for the rows that we want now. */
 	if (a == NULL || a->transfer == 0 || g->install.complete || !bytes_eq(m.key, buf_view(&a->at)) ||

@@ -106,7 +106,7 @@ static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
 {
 	struct node *n = arg;
 	uint64_t of = change_log_id_group(group);
-	struct group *g = turn_find(n, of > 0 ? of : group);
+	struct group *g = replica_find(n, of > 0 ? of : group);
 
 	if (g != NULL && of > 0)
 		change_log_copy_applied(g, change_log_id_segment(group));
@@ -116,7 +116,7 @@ static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
 
 static void on_checkpointed(void *arg, uint64_t group, uint64_t slot)
 {
-	struct group *g = turn_find(arg, group);
+	struct group *g = replica_find(arg, group);
 
 	if (g == NULL)
 		return;
@@ -128,7 +128,7 @@ static void on_checkpointed(void *arg, uint64_t group, uint64_t slot)
 static void on_installed(void *arg, uint64_t group, const struct store_meta *meta)
 {
 	struct node *n = arg;
-	struct group *g = turn_find(n, group);
+	struct group *g = replica_find(n, group);
 
 	if (g != NULL)
 		snap_installed(n, g, meta);
@@ -164,7 +164,7 @@ static void on_px(struct node *n, struct bytes body)
 	if (!wire_get(body, &id, in)) {
 		replica_bad_message(n);
 	} else if (in->m.to == n->self) {
-		g = turn_find(n, id);
+		g = replica_find(n, id);
 		if (g != NULL && in->m.type == PX_ACCEPT)
 			fresh_heard(n, g, in->m.committed);
 		if (must_drop_accept(n, &in->m))
@@ -532,6 +532,19 @@ uint64_t replica_behind(const struct node *n)
 bool replica_log_full(const struct node *n)
 {
 	return wal_full(n->wal);
+}
+
+uint32_t replica_self(const struct node *n)
+{
+	return n->self;
+}
+
+struct group *replica_find(const struct node *n, uint64_t id)
+{
+	struct group *g;
+
+	HASH_FIND_BYHASHVALUE(hh, n->groups, &id, sizeof id, replica_hash(id), g);
+	return g;
 }
 
 struct group *replica_next(const struct node *n, const struct group *g)

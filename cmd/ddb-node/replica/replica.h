@@ -122,6 +122,8 @@ void replica_check(const struct node *n); /* asserts the invariants */
 
 /* --- the node as a whole ------------------------------------------------------------------------------------------ */
 
+uint32_t replica_self(const struct node *n); /* this node's incarnation, which identifies its replicas */
+
 /* OK: a leader may propose.  Else the node is stopping, or its log or its stores are too far behind. */
 enum result replica_room(const struct node *n);
 /*
@@ -140,7 +142,8 @@ size_t replica_thin(const struct node *n);                 /* for how many group
 uint64_t replica_log_bytes(const struct node *n);
 /* A counter that grows when the log shrinks after a drop.  The host should then delete its spare WAL segments. */
 uint64_t log_trim_shrinks(const struct node *n);
-bool replica_log_full(const struct node *n); /* nothing may be appended for now */
+bool replica_log_full(const struct node *n);                   /* nothing may be appended for now */
+struct group *replica_find(const struct node *n, uint64_t id); /* NULL: this node has no replica of that group */
 /* Iterates over all groups; g = NULL gives the first. */
 struct group *replica_next(const struct node *n, const struct group *g);
 size_t replica_count(const struct node *n);

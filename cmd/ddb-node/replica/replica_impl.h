@@ -315,17 +315,18 @@ struct node {
 /* --- replica.c */
 void replica_record(struct node *n, bool clean); /* append a NODE record; clean: it is the mark of a clean stop */
 
+static inline unsigned replica_hash(uint64_t group) /* cheap, because every message looks up its group */
+{
+	return (unsigned)(group * 0x9e3779b97f4a7c15u >> 32);
+}
+
 /* --- turn.c */
 void turn_init(struct node *n);
 void turn_fini(struct node *n);
 /* Call px_persisted with the token once the log is durable up to end. */
 void turn_expect(struct node *n, uint64_t group, uint64_t token, uint64_t end);
-void turn_durable(struct node *n);               /* more of the log is durable: make those calls */
-void turn_release(struct node *n);               /* send the messages and answers that waited for that */
-static inline unsigned turn_hash(uint64_t group) /* cheap, because every message looks up its group */
-{
-	return (unsigned)(group * 0x9e3779b97f4a7c15u >> 32);
-}
+void turn_durable(struct node *n); /* more of the log is durable: make those calls */
+void turn_release(struct node *n); /* send the messages and answers that waited for that */
 
 /* --- wire.c */
 bool wire_get(struct bytes body, uint64_t *group, struct inbound *in);

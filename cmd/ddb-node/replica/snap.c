@@ -155,7 +155,7 @@ void snap_on_want(struct node *n, struct bytes body)
 
 	if (!msg_get_snap_want(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g != NULL && g->ready && g->meta.applied > m.applied)
 		snap_start(n, g, m.from);
 }
@@ -311,7 +311,7 @@ void snap_on_rows(struct node *n, struct bytes body)
 
 	if (!msg_get_snap_rows(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || !g->ready || !admit_chunk(n, g, &m)) {
 		ack_chunk(n, &m, false);
 		return;

@@ -99,7 +99,7 @@ bool split_has_left(struct node *n, struct group *g, struct bytes key)
 void split_partition(struct node *n, struct group *g, struct bytes key, struct buf *out)
 {
 	const struct split_child *h = child_of(n, g, key);
-	struct group *child = h != NULL ? turn_find(n, h->group) : NULL;
+	struct group *child = h != NULL ? replica_find(n, h->group) : NULL;
 
 	if (h == NULL)
 		group_partition(g, out);
@@ -148,7 +148,7 @@ static bool descends_from(const struct group *g, uint64_t id)
 
 struct group *split_successor(struct node *n, uint64_t id, struct bytes key)
 {
-	struct group *g = turn_find(n, id);
+	struct group *g = replica_find(n, id);
 	unsigned looks = 0;
 
 	if (g != NULL && group_in_range(g, key))
@@ -191,7 +191,7 @@ enum result split_propose(struct node *n, struct group *g, uint64_t child, struc
 	 * the child starts with the parent's rows.
 	 */
 	if (g->px.nconfig != 1 || !px_is_member(&g->px.config[0], n->self) || g->split.next != 0 ||
-	    split_needs_checkpoint(n, g) || turn_find(n, child) != NULL || group_has_log_replica(g))
+	    split_needs_checkpoint(n, g) || replica_find(n, child) != NULL || group_has_log_replica(g))
 		return RESULT_NOT_READY;
 	entry_put_split(&entry, group_timestamp(n, g), child, key, g->high, m, members_of(&g->px.config[0], m));
 	r = group_propose(n, g, buf_view(&entry), slot);
@@ -278,7 +278,7 @@ static bool is_ours(const struct node *n, const struct entry *e)
 
 	for (uint32_t i = 0; i < e->nmembers; i++)
 		member |= e->member[i].replica == n->self;
-	return member && turn_find(n, e->child) == NULL && drop_left(n, e->child) == 0 &&
+	return member && replica_find(n, e->child) == NULL && drop_left(n, e->child) == 0 &&
 	       !drop_is_pending(n, e->child) && replica_count(n) < NODE_GROUPS_MAX;
 }
 
@@ -370,7 +370,7 @@ bool split_is_near(const struct group *g)
 
 static struct group *unborn_child(struct node *n, const struct group *parent, uint64_t id)
 {
-	struct group *c = turn_find(n, id);
+	struct group *c = replica_find(n, id);
 
 	return c != NULL && c->split.unborn && c->split.parent == parent->id ? c : NULL;
 }

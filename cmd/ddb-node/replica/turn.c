@@ -57,19 +57,6 @@ uint64_t turn_wall_us(const struct node *n)
 	return clocks_time(&n->clocks, n->now, n->env.wall_us(n->env.ctx));
 }
 
-uint32_t turn_self(const struct node *n)
-{
-	return n->self;
-}
-
-struct group *turn_find(const struct node *n, uint64_t id)
-{
-	struct group *g;
-
-	HASH_FIND_BYHASHVALUE(hh, n->groups, &id, sizeof id, turn_hash(id), g);
-	return g;
-}
-
 void turn_changed(struct node *n, struct group *g)
 {
 	awake_add(n, g);
@@ -215,7 +202,7 @@ void turn_durable(struct node *n)
 
 	while (n->sync_waits_n > 0 && n->sync_waits[n->sync_waits_head].end <= durable) {
 		struct sync_wait p = n->sync_waits[n->sync_waits_head];
-		struct group *g = turn_find(n, p.group);
+		struct group *g = replica_find(n, p.group);
 
 		n->sync_waits_head = (n->sync_waits_head + 1) & (n->sync_waits_cap - 1);
 		n->sync_waits_n--;

@@ -14,9 +14,7 @@ struct group;
 uint64_t turn_now(const struct node *n); /* monotonic; the time of the current event */
 /* The wall clock, or the majority's time if our clock is far from it (clocks.h).  It may jump. */
 uint64_t turn_wall_us(const struct node *n);
-uint32_t turn_self(const struct node *n); /* this node's incarnation, which identifies its replicas */
-struct group *turn_find(const struct node *n, uint64_t group); /* NULL: it is not here */
-void turn_changed(struct node *n, struct group *g);            /* wake the group, and flush it when the turn ends */
+void turn_changed(struct node *n, struct group *g); /* wake the group, and flush it when the turn ends */
 
 /* Send to another node, or to this one, once the log is durable up to end.  body is copied. */
 void turn_send(struct node *n, uint32_t replica, unsigned type, struct bytes body, uint64_t end);

@@ -38,7 +38,7 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 		reply_refuse(n, NULL, conn, rid, MSG_log_part, RESULT_INTERNAL, "malformed request");
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table) {
 		reply_refuse(n, NULL, conn, rid, MSG_log_part, RESULT_NO_GROUP, NULL);
 		return;
@@ -76,7 +76,7 @@ void archive_advance(struct node *n, uint64_t conn, uint64_t rid, struct bytes b
 		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, "malformed request");
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table) {
 		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_NO_GROUP, NULL);
 		return;

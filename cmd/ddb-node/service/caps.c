@@ -36,7 +36,8 @@ static void share_with_child(struct caps *from, struct caps *to)
 
 static void first_use(struct node *n, struct group *g)
 {
-	const struct group *parent = split_is_recent(n) && split_parent(g) != 0 ? turn_find(n, split_parent(g)) : NULL;
+	const struct group *parent = split_is_recent(n) && split_parent(g) != 0 ? replica_find(n, split_parent(g))
+	                                                                        : NULL;
 
 	service_group(g)->caps.begun = true;
 	if (parent != NULL)

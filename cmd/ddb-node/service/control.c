@@ -41,7 +41,7 @@ static bool admit(struct node *n, uint64_t conn, uint64_t rid, bool parsed, cons
 /* The group, if we lead it; else the command is refused here. */
 static struct group *group_if_leader(struct node *n, uint64_t conn, uint64_t rid, uint64_t group)
 {
-	struct group *g = turn_find(n, group);
+	struct group *g = replica_find(n, group);
 
 	if (g != NULL && group_is_leader(g))
 		return g;
@@ -56,7 +56,7 @@ static struct group *group_if_leader(struct node *n, uint64_t conn, uint64_t rid
  */
 static void answer_created(struct node *n, uint64_t conn, uint64_t rid, struct group *g, uint64_t first_ballot)
 {
-	bool first = first_ballot != 0 && PX_BALLOT_REPLICA(first_ballot) == turn_self(n);
+	bool first = first_ballot != 0 && PX_BALLOT_REPLICA(first_ballot) == replica_self(n);
 	struct buf b = { 0 };
 
 	if (!first || (group_is_ready(g) && !group_is_leader(g))) {
@@ -92,11 +92,11 @@ static void drop(struct node *n, uint64_t conn, uint64_t rid, struct bytes body,
 
 	if (!admit(n, conn, rid, msg_get_group_drop(body, &m, MSG_VERSION), &m.epoch))
 		return;
-	if (m.incarnation != turn_self(n)) {
+	if (m.incarnation != replica_self(n)) {
 		answer_done(n, conn, rid, NULL, RESULT_FENCED, NULL, 0);
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g != NULL && split_needs_checkpoint(n, g)) {
 		answer_done(n, conn, rid, g, RESULT_NOT_READY,
 		            "the group was just split, and has no checkpoint of that yet", 0);
@@ -148,8 +148,8 @@ static void set_ttl(struct node *n, uint64_t conn, uint64_t rid, struct bytes bo
 
 	if (!admit(n, conn, rid, msg_get_group_ttl(body, &m, MSG_VERSION) && m.attribute.n <= TABLE_TTL_MAX, &m.epoch))
 		return;
-	g = turn_find(n, m.group);
-	if (m.incarnation != turn_self(n) || g == NULL) {
+	g = replica_find(n, m.group);
+	if (m.incarnation != replica_self(n) || g == NULL) {
 		answer_done(n, conn, rid, NULL, g == NULL ? RESULT_NO_GROUP : RESULT_FENCED, NULL, 0);
 		return;
 	}
@@ -247,7 +247,7 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 		if (group_is_ready(g))
 			put_state(n, g, &groups);
 	msg_put_node_state(
-		&b, &(struct msg_node_state){ (uint16_t)r, turn_self(n), replica_log_bytes(n), buf_view(&groups) },
+		&b, &(struct msg_node_state){ (uint16_t)r, replica_self(n), replica_log_bytes(n), buf_view(&groups) },
 		MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_node_state, buf_view(&b), 0);
 	buf_fini(&b);
@@ -277,7 +277,7 @@ static void answer_proposal(struct node *n, uint64_t conn, uint64_t rid, struct 
 		answer_done(n, conn, rid, NULL, RESULT_INTERNAL, "malformed", 0);
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	slot = g != NULL ? group_proposed(g, &members) : 0;
 	msg_put_group_proposed(&b, &(struct msg_group_proposed){ m.group, slot, buf_view(&members) }, MSG_VERSION);
 	turn_answer(n, conn, rid, MSG_group_proposed, buf_view(&b), 0);

@@ -22,7 +22,7 @@ void scrub_barrier(struct node *n, uint64_t conn, uint64_t rid, struct bytes bod
 		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_INTERNAL, "malformed request");
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table || (group_leads(g) && indexes_deleted(n, g))) {
 		reply_refuse(n, NULL, conn, rid, MSG_barrier_done, RESULT_NO_GROUP, NULL);
 		return;
@@ -144,7 +144,7 @@ void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INVALID, "malformed request");
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table) {
 		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_NO_GROUP, NULL);
 		return;

@@ -121,7 +121,7 @@ const struct replica_events service_events = {
 struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
                             uint32_t schema)
 {
-	struct group *g = turn_find(n, id);
+	struct group *g = replica_find(n, id);
 
 	if (g == NULL || !group_is_ready(g) || group_table(g) != table) {
 		reply_refuse(n, NULL, conn, rid, type, RESULT_NO_GROUP, NULL);

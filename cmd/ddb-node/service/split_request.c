@@ -1,7 +1,7 @@
 /*
  * Handles autoadmin's request to split a group, and chooses the split point.
- * Source: cmd/ddb-node/replica/DESIGN, Splits.  Requests that arrive during the split are parked here for some milliseconds, so that routers need not retry
- * them.
+ * Source: cmd/ddb-node/replica/DESIGN, Splits.  Requests that arrive during the split are parked here for some
+ * milliseconds, so that routers need not retry them.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -40,15 +40,15 @@ static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
 	struct group *g;
 
 	if (type == MSG_group_split && msg_get_group_split(body, &m, MSG_VERSION)) {
-		const struct group *child = turn_find(n, m.child);
+		const struct group *child = replica_find(n, m.child);
 
-		g = turn_find(n, m.group);
+		g = replica_find(n, m.group);
 		return g != NULL && (waits_for_store(n, g) || split_is_proposed(g) ||
 		                     (child != NULL && split_is_waited_for(n, child, false)));
 	}
 	if (body.n < 8 || !(write || type == MSG_get || type == MSG_scan || type == MSG_tx_get))
 		return false;
-	g = turn_find(n, load_u64(body.p)); /* each of them begins with its group */
+	g = replica_find(n, load_u64(body.p)); /* each of them begins with its group */
 	return g != NULL && split_is_waited_for(n, g, write);
 }
 
@@ -303,7 +303,7 @@ void split_request_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 		refuse(n, conn, rid, RESULT_INTERNAL, "malformed");
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (replica_fenced(n, m.epoch))
 		refuse(n, conn, rid, RESULT_FENCED, "");
 	else if (g == NULL || !group_is_ready(g))

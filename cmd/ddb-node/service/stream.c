@@ -86,7 +86,7 @@ void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		reply_refuse(n, NULL, conn, rid, MSG_changes_page, RESULT_INTERNAL, "malformed request");
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || !group_is_ready(g) || group_table(g) != m.table)
 		reply_refuse(n, NULL, conn, rid, MSG_changes_page, RESULT_NO_GROUP, NULL);
 	else if (!group_has_rows(g))

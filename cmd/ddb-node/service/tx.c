@@ -97,7 +97,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		reply_refuse(n, NULL, conn, rid, MSG_tx_finished, RESULT_INTERNAL, malformed);
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	g = service_route(n, conn, rid, MSG_tx_finished, m.group, m.table, g != NULL ? group_schema(g) : 0);
 	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_finished))
 		return;

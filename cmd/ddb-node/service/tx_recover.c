@@ -16,7 +16,8 @@ static void query_ledger(struct node *n, const struct tx_lock *l)
 {
 	struct buf b = { 0 };
 
-	msg_put_tx_ask(&b, &(struct msg_tx_ask){ l->ledger_group, turn_self(n), l->ledger_key, l->txid }, MSG_VERSION);
+	msg_put_tx_ask(&b, &(struct msg_tx_ask){ l->ledger_group, replica_self(n), l->ledger_key, l->txid },
+	               MSG_VERSION);
 	turn_send_all(n, MSG_tx_ask, buf_view(&b));
 	buf_fini(&b);
 }

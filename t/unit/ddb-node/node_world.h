@@ -157,7 +157,7 @@ static void deliver(const struct packet *p)
 
 	if (to == NULL)
 		return;
-	if (p->type == MSG_index_batch && turn_find(to->n, (w.feed = (struct msg_index_batch){ 0 },
+	if (p->type == MSG_index_batch && replica_find(to->n, (w.feed = (struct msg_index_batch){ 0 },
 						     msg_get_index_batch(body, &w.feed, MSG_VERSION), w.feed.group)) != NULL) {
 		w.feeds++;
 		w.feed_bytes = w.feed.rows.n;
@@ -216,7 +216,7 @@ static struct peer *leader(uint64_t group)
 {
 	for (unsigned i = 0; i < 2000; i++) {
 		for (uint32_t id = 1; id <= w.nodes; id++) {
-			const struct group *g = up(id) != NULL ? turn_find(up(id)->n, group) : NULL;
+			const struct group *g = up(id) != NULL ? replica_find(up(id)->n, group) : NULL;
 
 			if (g != NULL && g->ready && px_may_serve(&g->px, w.now))
 				return up(id);

@@ -196,7 +196,7 @@ void change_log_copy_on_want(struct node *n, struct bytes body)
 
 	if (!msg_get_history_want(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || !change_log_is_ready(n, g) || g->meta.clock < m.before)
 		return; /* the other replica will ask again */
 	for (c = g->change_log.v; c < g->change_log.v + g->change_log.n && c->begin < m.chapter;)
@@ -276,7 +276,7 @@ void change_log_copy_on_part(struct node *n, struct bytes body)
 
 	if (!msg_get_history_part(body, &m, MSG_VERSION) || m.to != n->self)
 		return;
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	c = g != NULL ? g->change_log.copy : NULL;
 	if (c == NULL || c->asked == 0 || c->from != m.from || c->before != m.before || c->segment != m.chapter ||
 	    c->time != m.after_time || c->ordinal != m.after_n || !change_log_is_ready(n, g))

@@ -285,7 +285,7 @@ static void send_part(struct node *n, const struct group *g, const struct batch 
 	msg_put_index_batch(&out,
 	                    &(struct msg_index_batch){ .group = t->group,
 	                                               .source = group_id(g),
-	                                               .from = turn_self(n),
+	                                               .from = replica_self(n),
 	                                               .after = t->knows < before ? t->knows : before,
 	                                               .upto = b->time[b->n - 1],
 	                                               .rows = buf_view(&t->rows) },
@@ -437,7 +437,7 @@ void index_stream_on_batch_ack(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = turn_find(n, m.source);
+	g = replica_find(n, m.source);
 	f = g != NULL ? index_stream_leading(n, g) : NULL;
 	for (size_t i = 0; f != NULL && i < f->ntargets; i++) {
 		struct target *t = &f->target[i];
@@ -470,7 +470,7 @@ void index_stream_on_moved(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = turn_find(n, m.source);
+	g = replica_find(n, m.source);
 	f = g != NULL ? index_stream_leading(n, g) : NULL;
 	while (f != NULL && at < f->ntargets && f->target[at].group != m.group)
 		at++;

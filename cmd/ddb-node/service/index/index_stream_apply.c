@@ -32,7 +32,7 @@ static void send_ack(struct node *n, const struct group *g, uint32_t replica, ui
 {
 	struct buf out = { 0 };
 
-	msg_put_index_batch_ack(&out, &(struct msg_index_batch_ack){ group_id(g), source, turn_self(n), upto },
+	msg_put_index_batch_ack(&out, &(struct msg_index_batch_ack){ group_id(g), source, replica_self(n), upto },
 	                        MSG_VERSION);
 	turn_send(n, replica, MSG_index_batch_ack, buf_view(&out), 0);
 	buf_fini(&out);
@@ -186,7 +186,7 @@ void index_stream_on_batch(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	f = g != NULL ? index_stream_leading(n, g) : NULL;
 	if (f != NULL && group_may_serve(n, g) && replica_room(n) == RESULT_OK && !redirect(n, g, &m))
 		apply_batch(n, g, f, &m);

@@ -95,7 +95,7 @@ void index_stream_send_cost(struct node *n, const struct group *g, struct target
 	msg_put_index_cost(&out,
 	                   &(struct msg_index_cost){ .group = t->group,
 	                                             .source = group_id(g),
-	                                             .from = turn_self(n),
+	                                             .from = replica_self(n),
 	                                             .cap = t->cap,
 	                                             .halves = t->cost,
 	                                             .key = buf_view(&t->cost_key) },
@@ -119,7 +119,7 @@ void index_stream_on_spent(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = turn_find(n, m.source);
+	g = replica_find(n, m.source);
 	f = g != NULL ? index_stream_leading(n, g) : NULL;
 	until = turn_now(n) + (uint64_t)1000 * m.wait_ms;
 	for (size_t i = 0; f != NULL && i < f->ntargets; i++)
@@ -142,7 +142,7 @@ void index_stream_on_cost(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	if (g == NULL || !group_leads(g))
 		return;
 	caps_charge(n, g, CAPS_WRITE, m.cap, m.halves, m.key);

@@ -58,7 +58,8 @@ static void query_parent(struct node *n, struct group *g, const struct parent *e
 {
 	struct buf out = { 0 };
 
-	msg_put_index_sent(&out, &(struct msg_index_sent){ e->group, group_id(g), turn_self(n), e->time }, MSG_VERSION);
+	msg_put_index_sent(&out, &(struct msg_index_sent){ e->group, group_id(g), replica_self(n), e->time },
+	                   MSG_VERSION);
 	turn_send_all(n, MSG_index_sent, buf_view(&out));
 	buf_fini(&out);
 }
@@ -93,7 +94,7 @@ void index_stream_on_sent_ack(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = turn_find(n, m.heir);
+	g = replica_find(n, m.heir);
 	f = g != NULL ? index_stream_leading(n, g) : NULL;
 	for (size_t i = 0; f != NULL && i < f->nparents; i++) {
 		struct parent *e = &f->parents[i];

@@ -69,7 +69,7 @@ void index_stream_wait(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 		reply_refuse(n, NULL, conn, rid, MSG_done, RESULT_INTERNAL, "malformed request");
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	f = g != NULL && group_is_ready(g) ? index_stream_leading(n, g) : NULL;
 	if (f == NULL || f->nasking == INDEX_STREAM_ASKING_MAX) {
 		reply_refuse(n, g, conn, rid, MSG_done, f == NULL ? RESULT_NOT_LEADER : RESULT_OVERLOADED, NULL);
@@ -101,7 +101,7 @@ void index_stream_on_sent(struct node *n, struct bytes body)
 		replica_bad_message(n);
 		return;
 	}
-	g = turn_find(n, m.group);
+	g = replica_find(n, m.group);
 	f = g != NULL && group_is_ready(g) ? index_stream_leading(n, g) : NULL;
 	a = f != NULL ? find_child(f, m.heir) : NULL;
 	if (a != NULL)

@@ -92,7 +92,7 @@ TEST(one_that_is_cut_off_passes_reads_on_after_a_second)
 TEST(a_leader_that_is_cut_off_does_so_too)
 {
 	start(3);
-	group_hand_over(up(1)->n, turn_find(up(1)->n, BASE), LATE);
+	group_hand_over(up(1)->n, replica_find(up(1)->n, BASE), LATE);
 	run(SECOND);
 	CHECK_INT(leader(BASE)->id, LATE);
 	w.fate = cut_off;

@@ -15,7 +15,7 @@ static enum fate past_the_cut(const struct packet *p)
 
 static struct group *group_at(uint32_t id)
 {
-	return turn_find(up(id)->n, BASE);
+	return replica_find(up(id)->n, BASE);
 }
 
 /* Members 1, 2 and the third one, with only a log or with rows. */
@@ -54,7 +54,7 @@ static void set_third(uint32_t third, uint8_t role)
 	struct buf b = { 0 }, config = { 0 };
 
 	put_members(&config, third, role);
-	msg_put_group_config(&b, &(struct msg_group_config){ .group = BASE, .expect_slot = turn_find(p->n, BASE)->config.slot,
+	msg_put_group_config(&b, &(struct msg_group_config){ .group = BASE, .expect_slot = replica_find(p->n, BASE)->config.slot,
 							     .config = buf_view(&config) }, MSG_VERSION);
 	command(p->id, MSG_group_config, &b);
 	buf_fini(&config);
@@ -208,7 +208,7 @@ TEST(a_partition_is_split_when_all_members_have_rows_again)
 	CHECK_INT(split(), RESULT_OK);
 	run(400 * STEP_US);
 	for (uint32_t id = 1; id <= 3; id++)
-		CHECK(turn_find(up(id)->n, CHILD) != NULL);
+		CHECK(replica_find(up(id)->n, CHILD) != NULL);
 	stop();
 }
 
@@ -224,13 +224,13 @@ TEST(one_that_sees_a_split_makes_no_replica_of_the_new_partition)
 	CHECK_INT(split(), RESULT_OK);
 	make_log_replica();
 	set_third(HELPER, PX_LOG);
-	CHECK(group_at(HELPER)->high.n > 0 && turn_find(up(HELPER)->n, CHILD) == NULL);
+	CHECK(group_at(HELPER)->high.n > 0 && replica_find(up(HELPER)->n, CHILD) == NULL);
 	cut_off = 0;
 	node_down(AWAY);
 	node_down(HELPER);
 	boot(&w.peer[HELPER - 1]);
 	run(400 * STEP_US);
-	CHECK(turn_find(up(HELPER)->n, CHILD) == NULL && !group_has_rows(group_at(HELPER)));
+	CHECK(replica_find(up(HELPER)->n, CHILD) == NULL && !group_has_rows(group_at(HELPER)));
 	set_third(HELPER, PX_STORAGE);
 	for (unsigned i = 0; i < 10 && !group_has_rows(group_at(HELPER)); i++)
 		run(400 * STEP_US);

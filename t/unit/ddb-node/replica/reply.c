@@ -61,7 +61,7 @@ static struct group *start(void)
 	CHECK_INT(node_bootstrap(w.n, &m, SECOND), 0);
 	buf_fini(&config);
 	settle_alone(w.n, SECOND, &w.disk, w.store);
-	return turn_find(w.n, G);
+	return replica_find(w.n, G);
 }
 
 static void end(void)
@@ -128,7 +128,7 @@ static struct group *ask(uint32_t leader)
 	settle_alone(w.n, SECOND, &w.disk, w.store);
 	buf_fini(&config);
 	buf_fini(&body);
-	return turn_find(w.n, G);
+	return replica_find(w.n, G);
 }
 
 TEST(who_follows_says_that_a_group_is_created_once_that_is_durable)

@@ -320,12 +320,12 @@ static void choose(uint64_t n)
 		w.now += TICK_US;
 		node_tick(w.n, w.now);
 	}
-	CHECK_INT(turn_find(w.n, G)->meta.applied, n);
+	CHECK_INT(replica_find(w.n, G)->meta.applied, n);
 }
 
 static void rot(uint64_t slot)
 {
-	uint64_t at = WAL_SEGMENT_HEADER_BYTES + glog_at(&turn_find(w.n, G)->log, slot)->position + WAL_SEGMENT_RECORD_BYTES;
+	uint64_t at = WAL_SEGMENT_HEADER_BYTES + glog_at(&replica_find(w.n, G)->log, slot)->position + WAL_SEGMENT_RECORD_BYTES;
 
 	fake_find(&w.disk, 1)->p[at] ^= 1;
 }
@@ -354,7 +354,7 @@ TEST(a_follower_takes_nothing_while_its_stores_are_too_far_behind)
 	first_start();
 	w.n->behind = w.n->opt.overlay_bytes_max + 1;
 	accept_upto(3);
-	CHECK_INT(glog_top(&turn_find(w.n, G)->log), 0);
+	CHECK_INT(glog_top(&replica_find(w.n, G)->log), 0);
 	w.now += TICK_US;
 	node_tick(w.n, w.now);                   /* looks again */
 	choose(3);

@@ -8,7 +8,7 @@
 /* By how many seconds the newest entry of the group is ahead of the true time, rounded. */
 static int64_t ahead_s(uint32_t id, uint64_t group)
 {
-	int64_t us = (int64_t)(group_clock(turn_find(up(id)->n, group)) - WALL_US - w.now);
+	int64_t us = (int64_t)(group_clock(replica_find(up(id)->n, group)) - WALL_US - w.now);
 
 	return (us + (us < 0 ? -SEC : SEC) / 2) / SEC;
 }
@@ -42,7 +42,7 @@ TEST(a_far_leader_without_an_heir_goes_on)
 	w.peer[0].wall_off = HOUR;
 	run(10 * SEC);
 	CHECK_INT(replica_clocks(up(1)->n)->state, MSG_CLOCK_FAR);
-	CHECK_INT(group_ballot(turn_find(up(1)->n, BASE)), PX_BALLOT(1, 1));
+	CHECK_INT(group_ballot(replica_find(up(1)->n, BASE)), PX_BALLOT(1, 1));
 	CHECK_INT(put_ahead_s(), 0);
 	stop();
 }
@@ -61,8 +61,8 @@ TEST(a_far_leader_expires_no_items_until_its_clock_is_set)
 	send_ops(&ops);
 	CHECK_INT(answered(), RESULT_OK);
 	run(SEC / 2);
-	ttl_set(turn_find(up(1)->n, BASE), BYTES_LIT("ends"));
-	turn_changed(up(1)->n, turn_find(up(1)->n, BASE));
+	ttl_set(replica_find(up(1)->n, BASE), BYTES_LIT("ends"));
+	turn_changed(up(1)->n, replica_find(up(1)->n, BASE));
 	run(15 * SEC);
 	CHECK_INT(service_metrics(up(1)->n)->expired.v, 0);
 	w.peer[0].wall_off = 0;
@@ -80,7 +80,7 @@ TEST(two_nodes_that_disagree_keep_their_leader_and_the_earlier_time)
 	w.peer[0].wall_off = HOUR;
 	run(10 * SEC);
 	CHECK_INT(replica_clocks(up(1)->n)->state, MSG_CLOCK_NO_MAJORITY);
-	CHECK_INT(group_ballot(turn_find(up(1)->n, BASE)), PX_BALLOT(1, 1));
+	CHECK_INT(group_ballot(replica_find(up(1)->n, BASE)), PX_BALLOT(1, 1));
 	CHECK_INT(put_ahead_s(), 0);
 	stop();
 }
@@ -93,7 +93,7 @@ TEST(when_all_clocks_step_the_leader_stays)
 	run(SEC / 2);
 	CHECK_INT(put_ahead_s(), 3600);
 	run(5 * SEC);
-	CHECK_INT(group_ballot(turn_find(leader(BASE)->n, BASE)), PX_BALLOT(1, 1));
+	CHECK_INT(group_ballot(replica_find(leader(BASE)->n, BASE)), PX_BALLOT(1, 1));
 	stop();
 }
 
@@ -149,7 +149,7 @@ TEST(nobody_waits_for_peers_that_do_not_tell_the_time)
 	run(40 * SEC);
 	CHECK_INT(replica_clocks(up(2)->n)->n, 0);
 	began = w.now;
-	group_hand_over(up(1)->n, turn_find(up(1)->n, BASE), 2);
+	group_hand_over(up(1)->n, replica_find(up(1)->n, BASE), 2);
 	run(STEP_US);
 	CHECK_INT(leader(BASE)->id, 2);
 	CHECK(w.now - began < 100000);

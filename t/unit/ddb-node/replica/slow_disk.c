@@ -65,13 +65,13 @@ TEST(writes_are_chosen_while_more_come_during_every_sync)
 
 	start(3);
 	node_down(3);
-	before = turn_find(leader(BASE)->n, BASE)->chosen;
+	before = replica_find(leader(BASE)->n, BASE)->chosen;
 	leader(BASE)->sync_us = 3 * STEP_US;
 	for (unsigned i = 0; i < 40; i++) {
 		send_put("key", "value", NULL, 0);
 		run(STEP_US);
 	}
-	CHECK(turn_find(leader(BASE)->n, BASE)->chosen >= before + 30);
+	CHECK(replica_find(leader(BASE)->n, BASE)->chosen >= before + 30);
 	stop();
 }
 

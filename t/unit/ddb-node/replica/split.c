@@ -127,7 +127,7 @@ static void check_equal(uint64_t group)
 
 	run(200 * STEP_US);
 	for (uint32_t id = 1; id <= w.nodes; id++) {
-		g = turn_find(up(id)->n, group);
+		g = replica_find(up(id)->n, group);
 		CHECK(g != NULL && g->ready && !g->rowless);
 		if (g == NULL)
 			return;
@@ -163,9 +163,9 @@ TEST(a_new_group_gets_half_of_the_items)
 	check_items(first);
 	check_equal(BASE);
 	check_equal(CHILD);
-	rows = turn_find(w.peer[0].n, BASE)->meta.rows;
+	rows = replica_find(w.peer[0].n, BASE)->meta.rows;
 	CHECK(rows == ITEMS / 2);
-	CHECK_INT(turn_find(w.peer[0].n, CHILD)->meta.rows, ITEMS - rows);
+	CHECK_INT(replica_find(w.peer[0].n, CHILD)->meta.rows, ITEMS - rows);
 	stop();
 }
 
@@ -286,13 +286,13 @@ TEST(two_generations_of_splits_survive_a_power_cut)
 	ask(leader(CHILD), MSG_group_split, &b);
 	check_equal(CHILD + 1);
 	all_down();
-	CHECK(turn_find(up(1)->n, CHILD)->split.unborn);
+	CHECK(replica_find(up(1)->n, CHILD)->split.unborn);
 	leader(CHILD + 1);
 	check_equal(BASE);
 	check_equal(CHILD);
 	check_equal(CHILD + 1);
-	CHECK_INT(turn_find(up(1)->n, BASE)->meta.rows + turn_find(up(1)->n, CHILD)->meta.rows +
-		  turn_find(up(1)->n, CHILD + 1)->meta.rows, ITEMS);
+	CHECK_INT(replica_find(up(1)->n, BASE)->meta.rows + replica_find(up(1)->n, CHILD)->meta.rows +
+		  replica_find(up(1)->n, CHILD + 1)->meta.rows, ITEMS);
 	buf_fini(&b);
 	stop();
 }
@@ -331,7 +331,7 @@ TEST(a_new_group_without_a_store_fetches_its_rows_after_a_restart)
 	turn(up(3));
 	node_down(3);
 	boot(&w.peer[2]);
-	CHECK(turn_find(up(3)->n, CHILD)->rowless);
+	CHECK(replica_find(up(3)->n, CHILD)->rowless);
 	check_items(first);
 	check_equal(CHILD);
 	stop();
@@ -359,7 +359,7 @@ TEST(a_replica_without_rows_sees_a_split_and_then_gets_an_older_snapshot)
 	msg_put_group_split(&b, &(struct msg_group_split){ 1, CHILD, CHILD + 1, BYTES_NONE }, MSG_VERSION);
 	ask(leader(CHILD), MSG_group_split, &b);
 	run(20 * STEP_US);
-	CHECK(turn_find(up(3)->n, CHILD)->rowless && turn_find(up(3)->n, CHILD + 1) != NULL);
+	CHECK(replica_find(up(3)->n, CHILD)->rowless && replica_find(up(3)->n, CHILD + 1) != NULL);
 	w.fate = NULL;
 	STAILQ_CONCAT(&w.way, &w.kept);
 	check_equal(CHILD);
@@ -385,7 +385,7 @@ TEST(a_parent_without_rows_may_leave_and_its_child_fetches_rows_elsewhere)
 	msg_put_group_split(&b, &(struct msg_group_split){ 1, CHILD, CHILD + 1, BYTES_NONE }, MSG_VERSION);
 	ask(leader(CHILD), MSG_group_split, &b);
 	run(20 * STEP_US);
-	CHECK(turn_find(up(3)->n, CHILD)->rowless && turn_find(up(3)->n, CHILD + 1)->split.unborn);
+	CHECK(replica_find(up(3)->n, CHILD)->rowless && replica_find(up(3)->n, CHILD + 1)->split.unborn);
 	buf_clear(&b);
 	msg_put_group_drop(&b, &(struct msg_group_drop){ .epoch = 1, .group = CHILD, .incarnation = 3 }, MSG_VERSION);
 	ask(up(3), MSG_group_leave, &b);
@@ -425,10 +425,10 @@ TEST(a_replica_that_was_away_makes_the_new_group_itself)
 	node_down(3);
 	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
 	boot(&w.peer[2]);
-	CHECK_INT(create_child(&w.peer[2], turn_find(leader(CHILD)->n, CHILD)), RESULT_INVALID);
+	CHECK_INT(create_child(&w.peer[2], replica_find(leader(CHILD)->n, CHILD)), RESULT_INVALID);
 	check_items(first);
 	check_equal(CHILD);
-	CHECK_INT(split_parent(turn_find(w.peer[2].n, CHILD)), BASE);
+	CHECK_INT(split_parent(replica_find(w.peer[2].n, CHILD)), BASE);
 	stop();
 }
 
@@ -442,7 +442,7 @@ TEST(a_replica_that_has_left_does_not_come_back)
 	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
 	run(10 * STEP_US);
 	p = up(leader(CHILD)->id % 3 + 1);
-	drop_leave(p->n, turn_find(p->n, CHILD));
+	drop_leave(p->n, replica_find(p->n, CHILD));
 	turn(p);
 	run(10 * STEP_US);
 	node_free(p->n);
@@ -450,8 +450,8 @@ TEST(a_replica_that_has_left_does_not_come_back)
 	store_mem_crash(p->store, keep_none, NULL);
 	boot(p);
 	run(400 * STEP_US);
-	CHECK(turn_find(p->n, CHILD) == NULL);
-	CHECK(turn_find(p->n, BASE) != NULL);
+	CHECK(replica_find(p->n, CHILD) == NULL);
+	CHECK(replica_find(p->n, BASE) != NULL);
 	stop();
 }
 
@@ -506,7 +506,7 @@ static void check_index(const uint64_t *groups, size_t n)
 		for (size_t k = 0; k < have->n; k++) {
 			struct value v;
 
-			CHECK(group_in_range(turn_find(p->n, groups[i]), have->v[k].key));
+			CHECK(group_in_range(replica_find(p->n, groups[i]), have->v[k].key));
 			CHECK(item_get(have->v[k].row, BYTES_LIT("a"), &v) && strtoul((const char *)v.body.p, NULL, 10) > version - ITEMS);
 		}
 		drop_pairs(have);
@@ -535,7 +535,7 @@ TEST(global_indexes_follow_both_groups)
 	set_indexes(1, &by_a, 1);
 	fill();
 	CHECK_INT(split(CHILD, BYTES_NONE).result, RESULT_OK);
-	CHECK_INT(indexes_of(leader(CHILD)->n, turn_find(leader(CHILD)->n, CHILD))->n, 1);
+	CHECK_INT(indexes_of(leader(CHILD)->n, replica_find(leader(CHILD)->n, CHILD))->n, 1);
 	check_index(groups, 2);
 	change_all();
 	check_index(groups, 2);

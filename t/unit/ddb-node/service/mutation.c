@@ -196,7 +196,7 @@ static const char *moves(void)
 	uint64_t of;
 
 	*text = '\0';
-	row_iter_open(&merge, p->n, turn_find(p->n, G), BYTES_LIT("\0"), BYTES_NONE, false, OVERLAY_NEWEST);
+	row_iter_open(&merge, p->n, replica_find(p->n, G), BYTES_LIT("\0"), BYTES_NONE, false, OVERLAY_NEWEST);
 	while (row_iter_next(&merge))
 		if (system_row_kind(merge.key, &of) == SYSTEM_ROW_OUTBOX)
 			list = merge.item;
@@ -481,13 +481,13 @@ TEST(what_was_never_chosen_is_forgotten)
 	buf_fini(&b);
 	turn(old);
 	CHECK_INT(w.type, 0);                    /* not until it is chosen */
-	CHECK_INT(indexes_of(old->n, turn_find(old->n, G))->version, 2);
-	CHECK_INT(indexes_version(old->n, turn_find(old->n, G)), 1);
+	CHECK_INT(indexes_of(old->n, replica_find(old->n, G))->version, 2);
+	CHECK_INT(indexes_version(old->n, replica_find(old->n, G)), 1);
 	CHECK(leader() != old);
 	put("{'pk':'p','sk':'a','a':'x','n':1}");
 	w.alone = 0;
 	run(3000000);
-	CHECK_INT(indexes_of(old->n, turn_find(old->n, G))->version, 1);
+	CHECK_INT(indexes_of(old->n, replica_find(old->n, G))->version, 1);
 	CHECK_STR(rows_at(old, "ico"), "p.a 1:p.x.a");
 	stop();
 }
@@ -506,10 +506,10 @@ TEST(a_snapshot_carries_them)
 	snap_start(up(1)->n, lead(), 3);         /* what it would do for one that lags far behind: the log is too short here */
 	w.alone = 0;
 	run(100000);
-	for (unsigned i = 0; i < 100 && turn_find(late->n, G)->meta.rows == 0; i++)
+	for (unsigned i = 0; i < 100 && replica_find(late->n, G)->meta.rows == 0; i++)
 		run(STEP_US);
 	CHECK_STR(rows_at(late, "ico"), "p.a 1:p.x.a 2:p.1.a");
-	CHECK_INT(indexes_of(late->n, turn_find(late->n, G))->version, 1);
+	CHECK_INT(indexes_of(late->n, replica_find(late->n, G))->version, 1);
 	stop();
 }
 

@@ -352,7 +352,7 @@ TEST(a_groups_own_rows_are_never_shown)
 	start(1);
 	put("{'pk':'p','sk':'a'}");
 	p = leader();
-	mutation_begin(&c, p->n, turn_find(p->n, G));
+	mutation_begin(&c, p->n, replica_find(p->n, G));
 	for (size_t i = 1; i < sizeof own / sizeof *own; i++)
 		mutation_row(&c, system_row_view(&own[i]), BYTES_LIT("x"));
 	CHECK_INT(mutation_propose(&c, 0, &slot), PX_OK);

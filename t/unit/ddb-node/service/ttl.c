@@ -104,7 +104,7 @@ static void start(const struct node_options *o)
 	settle();
 	create();
 	tick(5);
-	CHECK(px_may_serve(&turn_find(w.n, G)->px, w.now));
+	CHECK(px_may_serve(&replica_find(w.n, G)->px, w.now));
 }
 
 /* Every pass is over within a tick, and the next one begins at the next. */
@@ -209,7 +209,7 @@ static uint64_t gone(void)
 /* The newest entry of the log. */
 static struct entry newest(void)
 {
-	struct group *g = turn_find(w.n, G);
+	struct group *g = replica_find(w.n, G);
 	struct entry e = { 0 };
 	struct bytes raw;
 
@@ -364,11 +364,11 @@ TEST(an_entry_has_25_at_most)
 	start(&o);
 	put_many(60, WALL_S - 1);
 	ttl("end", 1, G, 1);
-	top = glog_top(&turn_find(w.n, G)->log);
+	top = glog_top(&replica_find(w.n, G)->log);
 	tick(1);
 	CHECK_INT(gone(), 60);
 	CHECK_INT(newest().nrows, 10);
-	CHECK_INT(glog_top(&turn_find(w.n, G)->log), top + 3);
+	CHECK_INT(glog_top(&replica_find(w.n, G)->log), top + 3);
 	tick(3);
 	CHECK_INT(gone(), 60);
 	stop();

@@ -40,7 +40,7 @@ TEST(what_is_let_go_is_as_before)
 	run(&b, 200000);                                 /* the same from the store */
 	CHECK_STR(get(&b, "new"), "-");
 	CHECK_INT(scanned(&b), 1);
-	CHECK_INT(turn_find(b.n, 1)->meta.rows, 1);
+	CHECK_INT(replica_find(b.n, 1)->meta.rows, 1);
 	CHECK_INT(write_one(&b, MSG_OP_PUT, "new", "y", NULL), RESULT_CONFLICT);
 	CHECK_INT(FINISH(&b, TX1, false, "k", "new"), RESULT_OK);
 	CHECK_STR(get(&b, "k"), "old");
@@ -251,7 +251,7 @@ static void left_alone(struct bench *b, struct bytes ledger_id, const char *stat
 	CHECK(b->asked > 0);
 	CHECK_STR(get(b, "k"), want);
 	CHECK_INT(service_metrics(b->n)->tx_recovered.v, 1);
-	CHECK_INT(lock_table_count(&turn_find(b->n, 1)->locks), 0);
+	CHECK_INT(lock_table_count(&replica_find(b->n, 1)->locks), 0);
 	CHECK_INT(write_one(b, MSG_OP_PUT, "k", "x", NULL), RESULT_OK);
 }
 
@@ -302,9 +302,9 @@ TEST(many_left_alone_are_free_as_soon)
 		buf_fini(&out);
 	}
 	run(&b, 1900000);
-	CHECK_INT(lock_table_count(&turn_find(b.n, 1)->locks), TXS * KEYS);
+	CHECK_INT(lock_table_count(&replica_find(b.n, 1)->locks), TXS * KEYS);
 	run(&b, 600000);
-	CHECK_INT(lock_table_count(&turn_find(b.n, 1)->locks), 0);
+	CHECK_INT(lock_table_count(&replica_find(b.n, 1)->locks), 0);
 	stop(&b);
 }
 
@@ -394,20 +394,20 @@ TEST(locks_outlive_the_process)
 	prepare_one(&b, TX1, later(&b), MSG_OP_PUT, "k", "new");
 	prepare_one(&b, TX1, later(&b), MSG_OP_PUT, "l", "new");
 	run(&b, 200000);                                 /* applied: the log need not tell */
-	CHECK_INT(turn_find(b.n, 1)->meta.applied, chosen(&b));
+	CHECK_INT(replica_find(b.n, 1)->meta.applied, chosen(&b));
 	node_free(b.n);
 	fake_crash(&b.disk, 0);
 	store_mem_crash(b.m, NULL, NULL);
 	boot(&b);
-	CHECK_INT(lock_table_count(&turn_find(b.n, 1)->locks), 2);
-	while (!turn_find(b.n, 1)->px.ready)
+	CHECK_INT(lock_table_count(&replica_find(b.n, 1)->locks), 2);
+	while (!replica_find(b.n, 1)->px.ready)
 		run(&b, 5000);
 	CHECK_INT(write_one(&b, MSG_OP_PUT, "k", "x", NULL), RESULT_CONFLICT);
 	run(&b, 4000000);
 	CHECK_STR(get(&b, "k"), "new");
 	CHECK_STR(get(&b, "l"), "new");
 	restart(&b);
-	CHECK_INT(lock_table_count(&turn_find(b.n, 1)->locks), 0);
+	CHECK_INT(lock_table_count(&replica_find(b.n, 1)->locks), 0);
 	CHECK_STR(get(&b, "k"), "new");
 	stop(&b);
 }

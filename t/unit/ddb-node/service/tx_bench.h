@@ -102,7 +102,7 @@ static inline void start(struct bench *b)
 		.incarnation = SELF, .config = buf_view(&config), .ballot = PX_BALLOT(1, SELF) }, b->now) == 0);
 	buf_fini(&config);
 	run(b, 100000);
-	assert(turn_find(b->n, 1)->px.ready);
+	assert(replica_find(b->n, 1)->px.ready);
 }
 
 static inline void restart(struct bench *b)
@@ -112,7 +112,7 @@ static inline void restart(struct bench *b)
 	store_mem_crash(b->m, NULL, NULL);
 	boot(b);
 	run(b, 4000000);
-	assert(turn_find(b->n, 1)->px.ready);
+	assert(replica_find(b->n, 1)->px.ready);
 }
 
 static inline void stop(struct bench *b)
@@ -293,7 +293,7 @@ static inline uint64_t later(struct bench *b)
 
 static inline uint64_t chosen(const struct bench *b)
 {
-	return turn_find(b->n, 1)->chosen;
+	return replica_find(b->n, 1)->chosen;
 }
 
 static inline void put_ledger(struct bench *b, struct bytes txid, const char *state)

@@ -12,7 +12,7 @@ static struct entry last_entry(struct bench *b)
 	struct bytes bytes;
 	struct entry e;
 
-	assert(group_entry(b->n, turn_find(b->n, 1), chosen(b), &scratch, &bytes) && entry_get(bytes, &e));
+	assert(group_entry(b->n, replica_find(b->n, 1), chosen(b), &scratch, &bytes) && entry_get(bytes, &e));
 	buf_fini(&scratch);
 	return e;
 }

@@ -53,7 +53,7 @@ static void set_stream(uint64_t version, uint64_t label, bool ended)
 		item_build_name(b, BYTES_LIT("StreamEnded")), item_build_bool(b, true);
 	item_build_close(b);
 	assert(item_build_ok(b));
-	mutation_begin(&c, p->n, turn_find(p->n, BASE));
+	mutation_begin(&c, p->n, replica_find(p->n, BASE));
 	mutation_row(&c, system_row_view(&key), item_build_view(b));
 	assert(mutation_propose(&c, 0, &slot) == RESULT_OK);
 	mutation_fini(&c);
@@ -238,7 +238,7 @@ TEST(changes_before_a_split_have_the_item_before)
 	for (uint32_t id = 1; id <= 3; id++) {
 		const struct read *r = all(id, LABEL);
 
-		CHECK(turn_find(up(id)->n, 40) != NULL);
+		CHECK(replica_find(up(id)->n, 40) != NULL);
 		CHECK_INT(r->n, 10);
 		for (unsigned i = 5; i < r->n; i++) {
 			char old[16], new[16];
@@ -305,7 +305,7 @@ TEST(a_replica_that_was_healed_gets_the_whole_history)
 	CHECK(store_mem_damage(w.peer[2].store, BASE, 0, 256));
 	boot(&w.peer[2]);
 	put_numbers(60, 70);
-	for (unsigned i = 0; i < 1000 && (!group_has_rows(turn_find(up(3)->n, BASE)) || all(3, LABEL)->n < 50); i++)
+	for (unsigned i = 0; i < 1000 && (!group_has_rows(replica_find(up(3)->n, BASE)) || all(3, LABEL)->n < 50); i++)
 		run(STEP_US);
 	CHECK(replica_metrics(up(3)->n)->snapshots_got.v > 0);
 	run(1000000);
@@ -320,7 +320,7 @@ TEST(a_replica_that_was_healed_gets_the_whole_history)
 	buf_u64(&one, all(1, LABEL)->page.oldest_time);
 	CHECK_INT(load_u64(one.p), all(3, LABEL + 5)->page.oldest_time);
 	CHECK_INT(load_u64(one.p + 8), all(3, LABEL)->page.oldest_time);
-	CHECK(all(3, LABEL)->page.ended && !turn_find(up(3)->n, BASE)->change_log.v[0].is_short);
+	CHECK(all(3, LABEL)->page.ended && !replica_find(up(3)->n, BASE)->change_log.v[0].is_short);
 	buf_fini(&one);
 	stop();
 }

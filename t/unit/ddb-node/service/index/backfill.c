@@ -42,7 +42,7 @@ static bool is_filled(uint32_t index)
 	struct buf ids = { 0 };
 	bool found = false;
 
-	backfill_done(p->n, turn_find(p->n, BASE), &ids);
+	backfill_done(p->n, replica_find(p->n, BASE), &ids);
 	for (size_t i = 0; i + 4 <= ids.n; i += 4)
 		found |= load_u32(ids.p + i) == index;
 	buf_fini(&ids);
@@ -65,7 +65,7 @@ static struct bytes progress(uint32_t index, struct buf *out)
 	struct cur c;
 
 	buf_clear(out);
-	if (image_get(p->n, turn_find(p->n, BASE), system_row_view(&key), OVERLAY_NEWEST, &im) && im.found) {
+	if (image_get(p->n, replica_find(p->n, BASE), system_row_view(&key), OVERLAY_NEWEST, &im) && im.found) {
 		c = cur_of(im.item);
 		buf_bytes(out, cur_lenbytes(&c));
 		if (cur_u8(&c) != 0)

@@ -165,8 +165,8 @@ static inline struct peer *leader(void)
 {
 	for (unsigned i = 0; i < 2000; i++) {
 		for (uint32_t id = 1; id <= w.nodes; id++)
-			if (up(id) != NULL && id != w.alone && turn_find(up(id)->n, G) != NULL &&
-			    px_may_serve(&turn_find(up(id)->n, G)->px, w.now))
+			if (up(id) != NULL && id != w.alone && replica_find(up(id)->n, G) != NULL &&
+			    px_may_serve(&replica_find(up(id)->n, G)->px, w.now))
 				return up(id);
 		run(STEP_US);
 	}
@@ -175,7 +175,7 @@ static inline struct peer *leader(void)
 
 static inline struct group *lead(void)
 {
-	return turn_find(leader()->n, G);
+	return replica_find(leader()->n, G);
 }
 
 static inline void node_down(uint32_t id)
@@ -389,7 +389,7 @@ static inline void add_key(char *text, struct bytes key, unsigned global)
 static inline const char *rows_at(struct peer *p, const char *not)
 {
 	static char text[TEXT_MAX];
-	struct group *g = turn_find(p->n, G);
+	struct group *g = replica_find(p->n, G);
 	struct row_iter m;
 
 	*text = '\0';

@@ -178,7 +178,7 @@ TEST(transactions_pay_in_indexes)
 	begin();
 	for (unsigned i = 0; i < 3; i++)
 		CHECK_INT(write_one(1, "k", value_in(false, 0), 0), RESULT_OK);
-	g = turn_find(leader(21)->n, 21);
+	g = replica_find(leader(21)->n, 21);
 	CHECK_INT(service_group(g)->caps.bucket[CAPS_WRITE].level, 299000000);   /* rows that stay as they are cost nothing */
 	CHECK_INT(prepare(1, value_in(false, 0)), RESULT_OK);
 	CHECK_INT(write_one(1, "l", value_in(false, 0), 0), RESULT_OK);          /* the cost goes with the next batch */

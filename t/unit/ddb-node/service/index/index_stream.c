@@ -13,7 +13,7 @@ static void let_go(void)
 
 static struct group *lead(uint64_t group)
 {
-	return turn_find(leader(group)->n, group);
+	return replica_find(leader(group)->n, group);
 }
 
 static bool is_feed_to(const struct packet *p, uint64_t group)
@@ -477,7 +477,7 @@ TEST(a_router_that_waits_is_sent_to_the_next_leader)
 	put("key", "x", NULL);
 	p = leader(BASE);
 	ask_whether_known(p);
-	group_hand_over(p->n, turn_find(p->n, BASE), 0);
+	group_hand_over(p->n, replica_find(p->n, BASE), 0);
 	run(100000);
 	CHECK(is_told(RESULT_NOT_LEADER));
 	ask_whether_known(leader(BASE));
@@ -541,7 +541,7 @@ TEST(a_leader_that_leaves_leaves_the_rest_to_the_next)
 	node_stop(up(1)->n, w.now);
 	let_go();
 	run(100000);
-	CHECK(turn_find(up(1)->n, BASE)->px.draining);
+	CHECK(replica_find(up(1)->n, BASE)->px.draining);
 	w.fate = NULL;
 	run(1000000);
 	CHECK(leader(BASE)->id != 1);
@@ -708,7 +708,7 @@ TEST(what_is_kept_for_a_node_that_is_down_is_bounded)
 		for (unsigned i = 0; i < 3; i++)
 			write_much(60 + g, 4 * MB);
 	for (uint64_t g = 1; g <= GROUPS; g++)
-		cached += turn_find(up(1)->n, 60 + g)->log.cached;
+		cached += replica_find(up(1)->n, 60 + g)->log.cached;
 	CHECK(cached > 50 * MB && cached < 72 * MB);
 	stop();
 }

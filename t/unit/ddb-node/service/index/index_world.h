@@ -51,13 +51,13 @@ static void set_indexes(uint64_t version, const struct index_def *x, size_t n)
 		put_index(b, &x[i]);
 	item_build_close(b), item_build_close(b);
 	assert(item_build_ok(b));
-	mutation_begin(&c, p->n, turn_find(p->n, BASE));
+	mutation_begin(&c, p->n, replica_find(p->n, BASE));
 	mutation_row(&c, system_row_view(&key), item_build_view(b));
 	assert(mutation_propose(&c, 0, &slot) == RESULT_OK);
 	mutation_fini(&c);
 	turn(p);
 	run(2 * STEP_US);
-	assert(indexes_of(p->n, turn_find(p->n, BASE))->n == n);
+	assert(indexes_of(p->n, replica_find(p->n, BASE))->n == n);
 }
 
 /* --- what indexes hold ----------------------------------------------------------------------------------------------- */
@@ -85,7 +85,7 @@ static int by_key(const void *a, const void *b)
 static void wanted(const struct index *x, struct pairs *t)
 {
 	struct peer *p = leader(BASE);
-	struct group *g = turn_find(p->n, BASE);
+	struct group *g = replica_find(p->n, BASE);
 	struct buf key = { 0 }, row = { 0 };
 	struct row_iter m;
 
@@ -108,7 +108,7 @@ static void wanted(const struct index *x, struct pairs *t)
 static void held(uint64_t group, struct pairs *t)
 {
 	struct peer *p = leader(group);
-	struct group *g = turn_find(p->n, group);
+	struct group *g = replica_find(p->n, group);
 	struct row_iter m;
 
 	row_iter_open(&m, p->n, g, g->low, BYTES_NONE, false, g->chosen);
@@ -132,7 +132,7 @@ static inline bool is_same(const struct index_def *def, size_t *rows)
 {
 	struct pairs *want = mem_new(sizeof *want), *have = mem_new(sizeof *have);
 	struct peer *p = leader(BASE);
-	const struct index *x = index_set_of(indexes_of(p->n, turn_find(p->n, BASE)), def->id);
+	const struct index *x = index_set_of(indexes_of(p->n, replica_find(p->n, BASE)), def->id);
 	bool same;
 
 	wanted(x, want);
@@ -153,7 +153,7 @@ static inline bool is_same(const struct index_def *def, size_t *rows)
 static size_t own_rows(uint64_t group, enum system_row_kind kind, bool proposed)
 {
 	struct peer *p = leader(group);
-	struct group *g = turn_find(p->n, group);
+	struct group *g = replica_find(p->n, group);
 	struct row_iter m;
 	uint64_t of;
 	size_t n = 0;
@@ -169,7 +169,7 @@ static uint64_t lag(void)
 {
 	struct peer *p = leader(BASE);
 
-	return index_stream_lag_us(p->n, turn_find(p->n, BASE));
+	return index_stream_lag_us(p->n, replica_find(p->n, BASE));
 }
 
 /* Until every index knows everything. */
