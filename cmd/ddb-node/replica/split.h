@@ -36,7 +36,7 @@ struct group *split_successor(struct node *n, uint64_t id, struct bytes key);
 
 /*
  * Is g's last split not in a checkpoint yet?  Then g must not be dropped, because only its log can restore the child's
- * rows.  Asks the store for that checkpoint.
+ * rows.  Asks the store for that checkpoint.  False for a replica without rows, which could never make one.
  */
 bool split_needs_checkpoint(struct node *n, struct group *g);
 
