@@ -342,15 +342,14 @@ static void ask_leader(struct aa *a, struct aa_split *s)
 
 struct saving {
 	uint64_t child;
-	struct bytes about;          /* owned */
-	size_t at;                   /* the index of the parent in its table */
-	struct aa_partition *parted; /* from state_split_partitions */
-	struct table new, owner;     /* definitions; owner: of the table whose index this is */
+	struct bytes about;        /* owned */
+	size_t at;                 /* the index of the parent in its table */
+	struct aa_partition upper; /* the child; its keys are views of the leader's answer */
+	struct table new, owner;   /* definitions; owner: of the table whose index this is */
 };
 
 static void free_saving(struct saving *v)
 {
-	free(v->parted);
 	table_fini(&v->new);
 	table_fini(&v->owner);
 	free((void *)v->about.p);
@@ -408,13 +407,14 @@ static bool build_save(struct aa *a, void *arg, struct catalogue_write *w)
 	for (size_t i = 0; i < PX_MEMBERS_MAX; i++)
 		child.create_at[i] = a->now + HEAL_MS;
 	v->at = partition_index(t, s->group);
-	v->parted = state_split_partitions(t, v->at, &child);
+	v->upper = child;
 	a->changes->next.version++;
 	redefine_table(a, t, &(struct lineage){ s->child, s->group, s->time, s->slot, s->token }, &v->new);
 	after = *t;
-	after.part = v->parted;
+	after.part = state_split_partitions(t, v->at, &child);
 	after.nparts++;
 	state_put_definition(a, w, &after, v->new.definition);
+	free(after.part);
 	owner = owner_of(a, t);
 	if (owner != NULL) {
 		redefine_table(a, owner, NULL, &v->owner);
@@ -438,8 +438,7 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 	}
 	fault_hit("autoadmin.split.saved");
 	owner = owner_of(a, t);
-	state_split_table(t, v->at, v->parted);
-	v->parted = NULL;
+	state_split_table(t, v->at, &v->upper);
 	state_redefine_table(a, t, &v->new);
 	push_table(a, t, false);
 	if (owner != NULL) {

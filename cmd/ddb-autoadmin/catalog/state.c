@@ -208,14 +208,14 @@ struct aa_partition *state_split_partitions(const struct aa_table *t, size_t at,
 	return v;
 }
 
-void state_split_table(struct aa_table *t, size_t at, struct aa_partition *parts)
+void state_split_table(struct aa_table *t, size_t at, const struct aa_partition *child)
 {
-	struct aa_partition *child = &parts[at + 1];
+	struct aa_partition *parts = state_split_partitions(t, at, child);
 
 	free((void *)t->part[at].high.p);
 	parts[at].high = bytes_copy(child->low);
-	child->low = bytes_copy(child->low);
-	child->high = bytes_copy(child->high);
+	parts[at + 1].low = bytes_copy(child->low);
+	parts[at + 1].high = bytes_copy(child->high);
 	free(t->part);
 	t->part = parts;
 	t->nparts++;

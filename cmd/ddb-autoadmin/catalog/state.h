@@ -71,10 +71,11 @@ struct aa_table *state_take_due(struct aa *a); /* NULL: none is left */
 
 /*
  * A new array with the partitions of t, in which child follows t->part[at] and has its keys from child->low on.  The
- * keys are views of those of t and child.  state_split_table takes ownership of the array, and copies the new keys.
+ * keys are views of those of t and child.  The caller frees the array.
  */
 struct aa_partition *state_split_partitions(const struct aa_table *t, size_t at, const struct aa_partition *child);
-void state_split_table(struct aa_table *t, size_t at, struct aa_partition *parts);
+/* Make that change in t itself, with copies of the new keys. */
+void state_split_table(struct aa_table *t, size_t at, const struct aa_partition *child);
 
 /* Write the row of a table.  condition: as for catalogue_put. */
 void state_put_table(struct aa *a, struct catalogue_write *w, struct bytes name, struct bytes definition,

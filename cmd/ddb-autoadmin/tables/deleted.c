@@ -55,6 +55,14 @@ struct aa_table *deleted_add(struct aa *a, const struct aa_table *t, const struc
 	added = state_add_table(a, rest->definition, buf_view(&partitions));
 	buf_fini(&partitions);
 	assert(added != NULL);
+	/* The groups are the same, so what is remembered of the commands about them still holds. */
+	for (size_t i = 0; i < t->nparts; i++) {
+		struct aa_partition p = t->part[i];
+
+		p.low = added->part[i].low;
+		p.high = added->part[i].high;
+		added->part[i] = p;
+	}
 	added->checked = true;
 	state_set_serving(a, added, true);
 	split_rows_renamed(a, t, rest->name);

@@ -1,7 +1,11 @@
 /* The core of ddb-autoadmin as a whole, among nodes that answer as a test tells them.  t/sim has real nodes. */
 #include "cmd/ddb-autoadmin/core.h"
 
+#include "cmd/ddb-autoadmin/balance/splits.h"
 #include "cmd/ddb-autoadmin/catalog/state.h"
+#include "cmd/ddb-autoadmin/control/groups.h"
+#include "cmd/ddb-autoadmin/nodes/nodes.h"
+#include "cmd/ddb-autoadmin/tables/deleted.h"
 #include "data/catalogue.h"
 #include "fake_host.h"
 
@@ -173,6 +177,68 @@ TEST(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
 	CHECK_INT(placed_on_hung_node("AABC"), 4);
 }
 
+/* The only table of a new cluster.  The next status forgets its replicas, so no time must pass. */
+static struct aa_table *start_with_table(struct world *w)
+{
+	fake_start(&w->h, "ABC");
+	run_for(w, 100);
+	result_of(w, "ledger", "");
+	CHECK_INT(result_of(w, "ledger", ""), RESULT_OK);
+	return w->h.a->state->tables;
+}
+
+/* The leader has split the first partition of t. */
+static void answer_split(struct fake_host *h, const struct aa_table *t)
+{
+	const struct fake_call *c = fake_call_of(h, MSG_group_split);
+	struct buf members = { 0 }, child = { 0 };
+	struct msg_partition upper = { .low = BYTES_LIT("\x01"), .high = t->part[0].high };
+	struct msg_group_split m;
+
+	CHECK(c != NULL && msg_get_group_split(c->body, &m, MSG_VERSION));
+	MSG_LIST_PUT(&members, member, (&(struct msg_member){ 1, PX_STORAGE }), MSG_VERSION);
+	upper.group = m.child;
+	upper.members = buf_view(&members);
+	msg_put_partition(&child, &upper, MSG_VERSION);
+	FAKE_ANSWER(h, c, group_parted, .result = RESULT_OK, .partition = buf_view(&child));
+	buf_fini(&members);
+	buf_fini(&child);
+}
+
+/* Otherwise a replica that is about to leave could be proposed as a member. */
+TEST(a_command_to_leave_is_remembered_though_a_split_is_being_written)
+{
+	struct world w = { .hung = 0 };
+	struct aa_table *t = start_with_table(&w);
+
+	splits_begin(w.h.a, t->t.name, t->part[0].group, BYTES_NONE);
+	step(&w);
+	answer_split(&w.h, t);
+	CHECK(t->nparts == 4 && fake_call_of(&w.h, MSG_write) != NULL);
+	groups_leave(w.h.a, w.h.a->nodes->v[0], &t->part[0]);
+	groups_leave(w.h.a, w.h.a->nodes->v[0], &t->part[3]);
+	run_for(&w, 0);
+	CHECK_INT(t->nparts, 5);
+	CHECK_INT(t->part[0].leave_at, w.h.now);
+	CHECK_INT(t->part[4].leave_at, w.h.now);
+	fake_stop(&w.h);
+}
+
+TEST(a_command_to_leave_is_remembered_by_what_is_kept_of_a_deleted_table)
+{
+	struct world w = { .hung = 0 };
+	struct aa_table *t = start_with_table(&w);
+	struct catalogue_write write = { .n = 0 };
+	struct table rest;
+
+	groups_leave(w.h.a, w.h.a->nodes->v[0], &t->part[3]);
+	deleted_put(w.h.a, &write, t, &rest);
+	CHECK_INT(deleted_add(w.h.a, t, &rest)->part[3].leave_at, w.h.now);
+	table_fini(&rest);
+	buf_fini(&write.ops);
+	fake_stop(&w.h);
+}
+
 /* Under the sanitizers this finds whatever an outstanding call or a waiting change leaks. */
 TEST(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on)
 {
@@ -199,4 +265,6 @@ CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_
            X(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
            X(no_replica_moves_to_a_node_whose_disk_hangs)
            X(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
+           X(a_command_to_leave_is_remembered_though_a_split_is_being_written)
+           X(a_command_to_leave_is_remembered_by_what_is_kept_of_a_deleted_table)
            X(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on))
