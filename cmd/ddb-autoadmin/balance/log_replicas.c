@@ -197,14 +197,16 @@ static void check_group(struct aa *a, struct pass *pass, struct aa_partition *p,
 /* Passes go on while all nodes are up: a log replica may be chosen long after it was proposed. */
 void log_replicas_tick(struct aa *a)
 {
-	bool away = update_presence(a), news = away && !a->log_replicas->away;
+	bool away = update_presence(a);
 	uint64_t began = aa_cpu_ms(a), took;
 	struct pass pass = { 0 };
 
+	if (away && !a->log_replicas->away)
+		a->log_replicas->next_at = 0;
 	a->log_replicas->away = away;
 	if (lease_active(a) && a->nodes->n > CATALOGUE_REPLICAS)
 		level_may(a, FORMAT_LEVEL_LOG_REPLICAS); /* early: when a node is away, every moment counts */
-	if (!lease_active(a) || !nodes_all_known(a) || (a->now < a->log_replicas->next_at && !news))
+	if (!lease_active(a) || !nodes_all_known(a) || a->now < a->log_replicas->next_at)
 		return;
 	check_group(a, &pass, &a->state->catalogue, NULL);
 	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)

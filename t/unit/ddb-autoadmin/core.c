@@ -239,6 +239,25 @@ TEST(a_command_to_leave_is_remembered_by_what_is_kept_of_a_deleted_table)
 	fake_stop(&w.h);
 }
 
+TEST(a_log_replica_waits_only_for_the_status_of_a_node_that_has_just_connected)
+{
+	for (uint64_t phase = 0; phase < 1000; phase += 250) {
+		struct world w = { .hung = 0 };
+		uint64_t down_at;
+
+		fake_start(&w.h, "ABCA");
+		run_for(&w, 2000 + phase);
+		core_peer_down(w.h.a, 1, down_at = w.h.now);
+		run_for(&w, 1000 - CORE_TICK_MS); /* at the next tick node 1 counts as away */
+		core_peer_down(w.h.a, 3, w.h.now);
+		core_peer_up(w.h.a, 3, 3, MSG_VERSION, w.h.now);
+		while (fake_call_of(&w.h, MSG_group_log) == NULL && w.h.now < down_at + 5000)
+			step(&w);
+		CHECK_INT(w.h.now - down_at, 1000 + CORE_TICK_MS);
+		fake_stop(&w.h);
+	}
+}
+
 /* Under the sanitizers this finds whatever an outstanding call or a waiting change leaks. */
 TEST(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on)
 {
@@ -267,4 +286,5 @@ CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_
            X(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
            X(a_command_to_leave_is_remembered_though_a_split_is_being_written)
            X(a_command_to_leave_is_remembered_by_what_is_kept_of_a_deleted_table)
+           X(a_log_replica_waits_only_for_the_status_of_a_node_that_has_just_connected)
            X(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on))
