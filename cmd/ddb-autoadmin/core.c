@@ -60,7 +60,6 @@ struct core {
 };
 
 /* clang-format off */
-/* clang-format off */
 static const struct row_kind row_kinds[] = {
 	/* pk      load              clear               first */
 	{ "drop",  state_load_drop,  state_clear_drops,  NULL },
@@ -72,7 +71,6 @@ static const struct row_kind row_kinds[] = {
 	{ "table", state_load_table, state_clear_tables, NULL },
 	{ NULL,    NULL,             NULL,               NULL },
 };
-/* clang-format on */
 /* clang-format on */
 
 static struct core *core_of(struct aa *a)
@@ -248,8 +246,11 @@ void core_peer_down(struct aa *a, uint32_t peer, uint64_t now)
 	peer_changed(a, peer, false, 0, 0);
 }
 
+/* Only the active autoadmin renews these figures. */
 static bool awaits_reports(const struct aa *a)
 {
+	if (!lease_active(a))
+		return false;
 	return a->reconcile->indexes_changing || a->rebalance->under_way > 0 || a->log_replicas->changing > 0;
 }
 

@@ -258,6 +258,28 @@ TEST(a_log_replica_waits_only_for_the_status_of_a_node_that_has_just_connected)
 	}
 }
 
+static unsigned statuses_in(struct world *w, uint64_t ms)
+{
+	uint64_t before = w->h.a->nodes->v[0]->statuses;
+
+	run_for(w, ms);
+	return (unsigned)(w->h.a->nodes->v[0]->statuses - before);
+}
+
+TEST(who_loses_the_lease_during_a_move_stops_asking_the_nodes_so_often)
+{
+	struct world w = { .hung = 0 };
+
+	fake_start(&w.h, "ABCA");
+	run_for(&w, 200);
+	CHECK_INT(result_of(&w, "node-drain", "a"), RESULT_OK);
+	CHECK(statuses_in(&w, 2000) >= 15);
+	lease_lost(w.h.a);
+	w.h.a->lease->next_at = UINT64_MAX; /* another autoadmin keeps it */
+	CHECK_INT(statuses_in(&w, 2000), 2);
+	fake_stop(&w.h);
+}
+
 /* Under the sanitizers this finds whatever an outstanding call or a waiting change leaks. */
 TEST(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on)
 {
@@ -287,4 +309,5 @@ CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_
            X(a_command_to_leave_is_remembered_though_a_split_is_being_written)
            X(a_command_to_leave_is_remembered_by_what_is_kept_of_a_deleted_table)
            X(a_log_replica_waits_only_for_the_status_of_a_node_that_has_just_connected)
+           X(who_loses_the_lease_during_a_move_stops_asking_the_nodes_so_often)
            X(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on))
