@@ -16,7 +16,7 @@
 
 struct rebalance {
 	uint64_t next_at;
-	size_t under_way; /* moves and transfers of leadership, as of the last pass */
+	size_t under_way; /* moves, transfers of leadership and replicas about to leave, as of the last pass */
 	struct metrics_count begun;
 };
 

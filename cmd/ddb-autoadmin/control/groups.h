@@ -20,7 +20,7 @@ struct groups {
  */
 unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_table *t);
 bool groups_are_up(struct aa *a, const struct aa_partition *p); /* a quorum has replicas, and the leader serves */
-/* Tell nodes to drop the groups of d.  True once every node has reported that it has none of them. */
+/* Tell nodes to drop the groups of d.  True once every node has reported for 10 s that it has none of them. */
 bool groups_drop(struct aa *a, struct aa_drop *d, unsigned *sent);
 /* definition: what tables_index_for_groups makes of t. */
 bool groups_send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t,
