@@ -11,9 +11,10 @@
 #include "client/client.h"
 #include "client/client_find.h"
 
-#define INDEXES_MAX 20 /* the API's bound */
+#define INDEXES_MAX 20 /* DynamoDB's limit */
 
-static int go(struct client *c, const struct bench_opts *o, const char *table, const char *key_name, bool verify)
+static int run_dynamo(struct client *c, const struct bench_opts *o, const char *table, const char *key_name,
+                      bool verify)
 {
 	struct client_place place = { 0 };
 	struct sockaddr_storage addr;
@@ -86,7 +87,7 @@ int bench_run(int argc, char **argv)
 		code = bench_table_ready(client, table, o.indexes, c.timeout_ms, &key_name);
 	}
 	if (code == 0)
-		code = go(client, &o, table, key_name, verify);
+		code = run_dynamo(client, &o, table, key_name, verify);
 	free(key_name);
 	client_close(client);
 	return code;

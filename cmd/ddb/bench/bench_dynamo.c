@@ -23,7 +23,7 @@ struct bench_dynamo {
 	struct buf head[BENCH_PLAN_OPS], head_end;
 	struct bytes target[BENCH_PLAN_OPS];
 	size_t value_n;
-	int64_t date_s; /* what date says */
+	int64_t date_s; /* the time that date holds */
 	char date[SIGV4_DATE_BYTES];
 	char pool[BENCH_PLAN_POOL_BYTES];
 };
@@ -53,7 +53,7 @@ static void put_body(struct bench_dynamo *d, const struct bench_work *w)
 	buf_bytes(&d->body, buf_view(&d->end[w->op]));
 }
 
-static void sign(struct bench_dynamo *d, const struct bench_work *w)
+static void sign_request(struct bench_dynamo *d, const struct bench_work *w)
 {
 	char hash[SIGV4_HASH_BYTES];
 	struct httpmsg_header headers[HEADERS_MAX] = {
@@ -64,7 +64,7 @@ static void sign(struct bench_dynamo *d, const struct bench_work *w)
 	};
 	struct sigv4_req r = {
 		BYTES_LIT("POST"), bytes_str(d->o.path),          BYTES_NONE,
-		headers,           d->o.key->token.n > 0 ? 4 : 3, { (const uint8_t *)hash, sizeof hash - 1 }
+		headers,           d->o.key->token.n > 0 ? 4 : 3, { (const uint8_t *)hash, sizeof hash - 1 },
 	};
 
 	sigv4_hash(d->sigv4, buf_view(&d->body), hash);
@@ -83,7 +83,7 @@ static void put_number(struct buf *b, size_t n)
 	buf_put(b, p, (size_t)(digits + sizeof digits - p));
 }
 
-static void request(void *arg, const struct bench_work *w, struct buf *out)
+static void write_request(void *arg, const struct bench_work *w, struct buf *out)
 {
 	struct bench_dynamo *d = arg;
 	int64_t now_s = (int64_t)(clock_wall_us() / 1000000);
@@ -93,7 +93,7 @@ static void request(void *arg, const struct bench_work *w, struct buf *out)
 		sigv4_date(now_s, d->date);
 	}
 	put_body(d, w);
-	sign(d, w);
+	sign_request(d, w);
 	buf_bytes(out, buf_view(&d->head[w->op]));
 	buf_put(out, d->date, sizeof d->date - 1);
 	buf_bytes(out, buf_view(&d->head_end));
@@ -150,8 +150,8 @@ static struct bytes read_string(struct json_read *r)
 	return v;
 }
 
-/* Is this the answer to a read of key: the item with that key, and a value that was written for it? */
-static bool is_right(struct bench_dynamo *d, uint64_t key, struct bytes body)
+/* Does body have the item with this key, and a value that was written for it? */
+static bool is_expected_item(struct bench_dynamo *d, uint64_t key, struct bytes body)
 {
 	struct json_read *r = &d->json;
 	struct bytes got_key = BYTES_NONE, got_value = BYTES_NONE;
@@ -182,8 +182,8 @@ static bool is_right(struct bench_dynamo *d, uint64_t key, struct bytes body)
 	       bench_plan_belongs(d->pool, key, got_value);
 }
 
-static enum bench_verdict judge(void *arg, const struct bench_work *w, int status, struct bytes body,
-                                char type[BENCH_ENGINE_TYPE_MAX])
+static enum bench_verdict classify_answer(void *arg, const struct bench_work *w, int status, struct bytes body,
+                                          char type[BENCH_ENGINE_TYPE_MAX])
 {
 	struct bench_dynamo *d = arg;
 
@@ -195,7 +195,7 @@ static enum bench_verdict judge(void *arg, const struct bench_work *w, int statu
 		return BENCH_ENGINE_GOOD;
 	if (body.n == 2) /* {} */
 		return BENCH_ENGINE_MISSING;
-	if (d->o.verify && !is_right(d, w->key, body))
+	if (d->o.verify && !is_expected_item(d, w->key, body))
 		return BENCH_ENGINE_WRONG;
 	return BENCH_ENGINE_GOOD;
 }
@@ -256,7 +256,7 @@ struct bench_dynamo *bench_dynamo_new(const struct bench_dynamo_opts *o)
 	size_t names = strlen(o->key_name) + BENCH_PLAN_KEY_BYTES + 1 + o->indexes * (2 + BENCH_PLAN_KEY_BYTES);
 
 	d->o = *o;
-	d->dialect = (struct bench_dialect){ d, request, judge };
+	d->dialect = (struct bench_dialect){ d, write_request, classify_answer };
 	d->sigv4 = sigv4_new();
 	d->date_s = -1;
 	d->value_n = o->size > names + BENCH_PLAN_VALUE_BYTES_MIN ? o->size - names : BENCH_PLAN_VALUE_BYTES_MIN;

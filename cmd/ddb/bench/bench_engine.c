@@ -20,8 +20,8 @@
 
 #define READ_BYTES ((size_t)16 << 10)
 #define EVENTS_MAX 128
-#define AGAIN_US 10000 /* before connecting anew; doubled each time */
-#define AGAIN_US_MAX 1000000
+#define RECONNECT_US 10000 /* pause before reconnecting; doubled each time */
+#define RECONNECT_US_MAX 1000000
 #define SIGNAL_ID UINT64_MAX
 
 enum conn_state { DOWN, CONNECTING, IDLE, BUSY };
@@ -29,11 +29,11 @@ enum conn_state { DOWN, CONNECTING, IDLE, BUSY };
 struct conn {
 	int fd;
 	enum conn_state state;
-	unsigned fails;            /* in a row */
+	unsigned fails;            /* consecutive failures */
 	uint64_t again_us;         /* DOWN: when to connect */
 	struct bench_work work;    /* BUSY: */
-	uint64_t from_us, sent_us; /* when it was due, and when it went */
-	struct buf out;            /* what the socket did not take */
+	uint64_t from_us, sent_us; /* when the request was due, and when it was sent */
+	struct buf out;            /* the unsent rest of the request */
 	size_t out_at;
 	struct buf in;
 	struct bench_http http;
@@ -43,22 +43,22 @@ struct engine {
 	const struct bench_engine_opts *o;
 	struct bench_stats *s;
 	struct conn *conns;
-	unsigned *idle; /* a stack of those that are IDLE */
+	unsigned *idle; /* a stack of the IDLE connections */
 	size_t idle_n;
 	unsigned busy, down;
 	int ep, signal;
 	struct buf request;
 	uint64_t now_us, start_us, from_us, to_us; /* measured: from_us <= t < to_us */
 	uint64_t issued;                           /* open loop: requests sent or given up */
-	struct bench_work *again;                  /* load: what failed */
+	struct bench_work *again;                  /* load: failed requests, to be retried */
 	size_t again_n;
-	bool load, through;      /* through: the load has no new work */
-	uint64_t good_us;        /* when something worked last */
+	bool load, through;      /* through: the load has issued every item */
+	uint64_t good_us;        /* time of the last success */
 	uint64_t answers;        /* within the measured time, good or bad */
 	double cpu_from, cpu_to; /* seconds; < 0: not read yet */
 	uint64_t answers_to;
 	uint64_t tick_us;
-	bool broken; /* said why */
+	bool broken; /* a fatal error was logged */
 };
 
 /* --- counting ----------------------------------------------------------------------------------------------------- */
@@ -90,7 +90,7 @@ static void count_error(struct engine *e, const char *type, uint64_t n)
 }
 
 /* Count a request that failed. */
-static void bad(struct engine *e, struct conn *c, const char *type)
+static void count_failure(struct engine *e, struct conn *c, const char *type)
 {
 	if (measured(e, c->from_us)) {
 		e->s->requests++;
@@ -144,7 +144,7 @@ static void set_idle(struct engine *e, struct conn *c)
 	e->idle[e->idle_n++] = (unsigned)(c - e->conns);
 }
 
-static void hang_up(struct engine *e, struct conn *c, uint64_t pause_us)
+static void disconnect(struct engine *e, struct conn *c, uint64_t pause_us)
 {
 	if (c->fd >= 0)
 		close(c->fd);
@@ -163,21 +163,21 @@ static void hang_up(struct engine *e, struct conn *c, uint64_t pause_us)
 }
 
 /* This connection has failed or was closed.  If it had a request, count an error; connect again later. */
-static void lose(struct engine *e, struct conn *c, const char *type)
+static void fail_connection(struct engine *e, struct conn *c, const char *type)
 {
-	uint64_t pause_us = wait_backoff(AGAIN_US, AGAIN_US_MAX, c->fails);
+	uint64_t pause_us = wait_backoff(RECONNECT_US, RECONNECT_US_MAX, c->fails);
 
 	if (c->state == BUSY)
-		bad(e, c, type);
+		count_failure(e, c, type);
 	else if (c->state != IDLE && measured(e, e->now_us))
 		count_error(e, type, 1);
 	/* A server may close an idle connection; that is no failure. */
 	if (c->state != IDLE)
 		c->fails++;
-	hang_up(e, c, pause_us);
+	disconnect(e, c, pause_us);
 }
 
-static void dial(struct engine *e, struct conn *c)
+static void start_connect(struct engine *e, struct conn *c)
 {
 	int one = 1, rc;
 
@@ -194,7 +194,7 @@ static void dial(struct engine *e, struct conn *c)
 		rc = connect(c->fd, e->o->addr, e->o->addr_n);
 	while (rc != 0 && errno == EINTR);
 	if (rc != 0 && errno != EINPROGRESS) {
-		lose(e, c, errno == ECONNREFUSED ? "connection refused" : "cannot connect");
+		fail_connection(e, c, errno == ECONNREFUSED ? "connection refused" : "cannot connect");
 		return;
 	}
 	set_events(e, c, EPOLL_CTL_ADD, rc == 0 ? EPOLLIN : EPOLLIN | EPOLLOUT);
@@ -202,14 +202,14 @@ static void dial(struct engine *e, struct conn *c)
 		set_idle(e, c);
 }
 
-static void dialled(struct engine *e, struct conn *c)
+static void on_connected(struct engine *e, struct conn *c)
 {
 	int error = 0;
 	socklen_t n = sizeof error;
 
 	getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &n);
 	if (error != 0) {
-		lose(e, c, error == ECONNREFUSED ? "connection refused" : "cannot connect");
+		fail_connection(e, c, error == ECONNREFUSED ? "connection refused" : "cannot connect");
 		return;
 	}
 	set_events(e, c, EPOLL_CTL_MOD, EPOLLIN);
@@ -218,8 +218,8 @@ static void dialled(struct engine *e, struct conn *c)
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
 
-/* How much of v the socket took; -1: the connection is gone. */
-static ssize_t put(int fd, struct bytes v)
+/* Returns how many bytes of v were sent; -1: the connection is lost. */
+static ssize_t send_some(int fd, struct bytes v)
 {
 	ssize_t n;
 
@@ -229,7 +229,7 @@ static ssize_t put(int fd, struct bytes v)
 	return n < 0 && errno == EAGAIN ? 0 : n;
 }
 
-static void begin(struct engine *e, struct conn *c, uint64_t due_us)
+static void send_request(struct engine *e, struct conn *c, uint64_t due_us)
 {
 	struct bytes v;
 	ssize_t n;
@@ -244,21 +244,21 @@ static void begin(struct engine *e, struct conn *c, uint64_t due_us)
 	buf_clear(&c->in);
 	c->from_us = due_us;
 	c->sent_us = e->now_us;
-	n = put(c->fd, v);
+	n = send_some(c->fd, v);
 	if (n < 0) {
-		lose(e, c, "connection lost");
+		fail_connection(e, c, "connection lost");
 	} else if ((size_t)n < v.n) {
 		buf_put(&c->out, v.p + n, v.n - (size_t)n);
 		set_events(e, c, EPOLL_CTL_MOD, EPOLLIN | EPOLLOUT);
 	}
 }
 
-static void go_on(struct engine *e, struct conn *c)
+static void send_rest(struct engine *e, struct conn *c)
 {
-	ssize_t n = put(c->fd, (struct bytes){ c->out.p + c->out_at, c->out.n - c->out_at });
+	ssize_t n = send_some(c->fd, (struct bytes){ c->out.p + c->out_at, c->out.n - c->out_at });
 
 	if (n < 0) {
-		lose(e, c, "connection lost");
+		fail_connection(e, c, "connection lost");
 		return;
 	}
 	c->out_at += (size_t)n;
@@ -269,8 +269,8 @@ static void go_on(struct engine *e, struct conn *c)
 	set_events(e, c, EPOLL_CTL_MOD, EPOLLIN);
 }
 
-/* The answer is whole. */
-static void judge(struct engine *e, struct conn *c)
+/* Count a complete answer. */
+static void count_answer(struct engine *e, struct conn *c)
 {
 	struct bench_stats *s = e->s;
 	char type[BENCH_ENGINE_TYPE_MAX] = "";
@@ -282,7 +282,7 @@ static void judge(struct engine *e, struct conn *c)
 	if (v == BENCH_ENGINE_ERROR) {
 		if (type[0] == '\0')
 			snprintf(type, sizeof type, "HTTP %d", c->http.status);
-		bad(e, c, type);
+		count_failure(e, c, type);
 		return;
 	}
 	c->fails = 0;
@@ -297,7 +297,7 @@ static void judge(struct engine *e, struct conn *c)
 	bench_hist_add(&s->latency[c->work.op], e->now_us - c->from_us);
 }
 
-static void take(struct engine *e, struct conn *c)
+static void receive_answer(struct engine *e, struct conn *c)
 {
 	size_t room = READ_BYTES;
 	uint8_t *to;
@@ -307,7 +307,7 @@ static void take(struct engine *e, struct conn *c)
 		room = c->http.head_n + c->http.length - c->in.n + 1;
 	to = buf_room(&c->in, room);
 	if (to == NULL) {
-		lose(e, c, "malformed answer");
+		fail_connection(e, c, "malformed answer");
 		return;
 	}
 	do
@@ -316,7 +316,7 @@ static void take(struct engine *e, struct conn *c)
 	if (n < 0 && errno == EAGAIN)
 		return;
 	if (n <= 0 || c->state != BUSY) {
-		lose(e, c, "connection lost");
+		fail_connection(e, c, "connection lost");
 		return;
 	}
 	c->in.n += (size_t)n;
@@ -324,15 +324,15 @@ static void take(struct engine *e, struct conn *c)
 	case BENCH_HTTP_MORE:
 		return;
 	case BENCH_HTTP_BAD:
-		lose(e, c, "malformed answer");
+		fail_connection(e, c, "malformed answer");
 		return;
 	case BENCH_HTTP_DONE:
 		break;
 	}
-	judge(e, c);
+	count_answer(e, c);
 	/* The answer came before the whole request was sent, so the connection cannot be used again. */
 	if (!c->http.keep_alive || c->out.n > 0) {
-		hang_up(e, c, 0);
+		disconnect(e, c, 0);
 		return;
 	}
 	e->busy--;
@@ -346,8 +346,8 @@ static uint64_t due_at(const struct engine *e, uint64_t i)
 	return e->start_us + i * 1000000 / e->o->rate;
 }
 
-/* Open loop: how many are due by now. */
-static uint64_t due(const struct engine *e)
+/* Open loop: how many requests are due by now. */
+static uint64_t count_due(const struct engine *e)
 {
 	uint64_t until = e->now_us < e->to_us ? e->now_us : e->to_us - 1;
 
@@ -366,24 +366,24 @@ static bool next_work(struct engine *e, struct bench_work *w)
 	return !e->through;
 }
 
-static void give_up(struct engine *e, uint64_t until)
+static void drop_overruns(struct engine *e, uint64_t until)
 {
 	for (; e->issued < until; e->issued++)
 		e->s->overruns += measured(e, due_at(e, e->issued));
 }
 
-/* Send what is due, as far as connections are free. */
-static void pump(struct engine *e)
+/* Send the requests that are due, while there are idle connections. */
+static void send_due(struct engine *e)
 {
 	bool open = e->o->rate > 0;
-	uint64_t ready = open ? due(e) : 0;
+	uint64_t ready = open ? count_due(e) : 0;
 
 	if (!open && e->now_us >= e->to_us)
 		return;
 	if (open && e->now_us >= e->to_us + e->o->timeout_us)
-		give_up(e, ready);
+		drop_overruns(e, ready);
 	else if (open && ready - e->issued > BENCH_ENGINE_LATE_MAX)
-		give_up(e, ready - BENCH_ENGINE_LATE_MAX);
+		drop_overruns(e, ready - BENCH_ENGINE_LATE_MAX);
 	while (e->idle_n > 0 && (!open || e->issued < ready) && !e->broken) {
 		struct conn *c = &e->conns[e->idle[e->idle_n - 1]];
 
@@ -391,7 +391,7 @@ static void pump(struct engine *e)
 			break;
 		e->idle_n--;
 		e->now_us = clock_us();
-		begin(e, c, open ? due_at(e, e->issued++) : e->now_us);
+		send_request(e, c, open ? due_at(e, e->issued++) : e->now_us);
 	}
 	if (open && ready - e->issued > e->s->late_max)
 		e->s->late_max = ready - e->issued;
@@ -405,10 +405,10 @@ static bool finished(struct engine *e)
 		return e->through && e->again_n == 0 && e->busy == 0;
 	if (e->now_us < e->to_us || e->busy > 0)
 		return false;
-	return e->o->rate == 0 || e->issued >= due(e);
+	return e->o->rate == 0 || e->issued >= count_due(e);
 }
 
-/* Called at intervals: handles timeouts, connects again, shows progress. */
+/* Called at intervals: handles timeouts, reconnects, shows progress. */
 static void tick(struct engine *e)
 {
 	bool full = e->now_us >= e->tick_us;
@@ -424,9 +424,9 @@ static void tick(struct engine *e)
 		struct conn *c = &e->conns[i];
 
 		if (c->state == BUSY && e->now_us > c->sent_us && e->now_us - c->sent_us > e->o->timeout_us)
-			lose(e, c, "timeout");
+			fail_connection(e, c, "timeout");
 		if (c->state == DOWN && e->now_us >= c->again_us && e->now_us < e->to_us + e->o->timeout_us)
-			dial(e, c);
+			start_connect(e, c);
 	}
 }
 
@@ -436,8 +436,8 @@ static uint64_t pause_us(const struct engine *e)
 
 	if (e->now_us < e->to_us && e->to_us < next)
 		next = e->to_us;
-	if (e->down > 0 && e->now_us + AGAIN_US < next)
-		next = e->now_us + AGAIN_US;
+	if (e->down > 0 && e->now_us + RECONNECT_US < next)
+		next = e->now_us + RECONNECT_US;
 	if (e->o->rate > 0 && e->idle_n > 0) {
 		t = due_at(e, e->issued);
 		if (t < e->to_us && t < next)
@@ -458,16 +458,16 @@ static void on_event(struct engine *e, const struct epoll_event *ev)
 	}
 	c = &e->conns[ev->data.u64];
 	if (c->state == CONNECTING) {
-		dialled(e, c);
+		on_connected(e, c);
 		return;
 	}
 	if ((ev->events & EPOLLOUT) != 0 && c->out.n > 0)
-		go_on(e, c);
+		send_rest(e, c);
 	if ((ev->events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0 && c->fd >= 0)
-		take(e, c);
+		receive_answer(e, c);
 }
 
-/* --- the whole ---------------------------------------------------------------------------------------------------- */
+/* --- event loop --------------------------------------------------------------------------------------------------- */
 
 static void loop(struct engine *e)
 {
@@ -480,7 +480,7 @@ static void loop(struct engine *e)
 		e->now_us = clock_us();
 		read_cpu(e);
 		tick(e);
-		pump(e);
+		send_due(e);
 		if (finished(e))
 			break;
 		us = pause_us(e);
@@ -494,12 +494,12 @@ static void loop(struct engine *e)
 		read_cpu(e);
 		for (int i = 0; i < n; i++) {
 			on_event(e, &events[i]);
-			pump(e); /* answers wait in the kernel, not their connections here */
+			send_due(e); /* reuse the connection at once; the other answers can wait in the kernel */
 		}
 	}
 }
 
-/* Connections, and a few files. */
+/* Raise the limit on descriptors: one for each connection, and a few for files. */
 static void raise_limit(unsigned wanted)
 {
 	struct rlimit l;

@@ -27,19 +27,19 @@
 
 enum bench_verdict {
 	BENCH_ENGINE_GOOD,
-	BENCH_ENGINE_MISSING, /* good, but there is no such item */
+	BENCH_ENGINE_MISSING, /* success, but there is no such item */
 	BENCH_ENGINE_WRONG,   /* the answer has an item that was never written */
 	BENCH_ENGINE_ERROR,   /* type says which */
 };
 
-/* How requests are written and answers are judged: one protocol of one server. */
+/* One server's protocol: how to write requests and classify answers. */
 struct bench_dialect {
 	void *arg;
 	/* Append the whole request, head and body, to out, which is empty. */
 	void (*request)(void *arg, const struct bench_work *w, struct buf *out);
 	/*
-	 * body is valid until the call returns.  type is "" at first; if it is left so, the error is counted as "HTTP
-	 * 500".
+	 * body is valid until the call returns. type starts empty; if it stays so, the error is counted by its status,
+	 * as "HTTP 500".
 	 */
 	enum bench_verdict (*judge)(void *arg, const struct bench_work *w, int status, struct bytes body,
 	                            char type[BENCH_ENGINE_TYPE_MAX]);
@@ -60,8 +60,8 @@ struct bench_stats {
 	uint64_t requests;                         /* good and bad */
 	uint64_t missing, wrong, errors;
 	uint64_t overruns; /* open loop: never sent, too many were late */
-	uint64_t late_max; /* open loop: most that were due and not sent */
-	/* of errors; the last one counts all types that have no place */
+	uint64_t late_max; /* open loop: the largest backlog of unsent requests */
+	/* errors by type; the last entry counts all types that did not fit */
 	struct bench_type types[BENCH_ENGINE_TYPES_MAX];
 	size_t types_n;
 	double seconds; /* the measured time */
@@ -73,7 +73,7 @@ struct bench_engine_opts {
 	const struct sockaddr *addr;
 	socklen_t addr_n;
 	unsigned connections;            /* 1..BENCH_ENGINE_CONNECTIONS_MAX */
-	uint64_t rate;                   /* a second; 0: closed loop */
+	uint64_t rate;                   /* requests per second; 0: closed loop */
 	uint64_t warmup_us, duration_us; /* ignored by a load, which runs to its end */
 	uint64_t timeout_us;             /* of a request */
 	struct bench_plan *plan;
@@ -85,8 +85,8 @@ struct bench_engine_opts {
 #define BENCH_ENGINE_TICK_US 200000
 
 /*
- * Run it.  A load repeats what fails until it works, and gives up when nothing has worked for timeout_us.
- * Returns 0, or -1 after saying why: descriptors ran out, or a load gave up.
+ * Run the plan. A load retries failed requests, and gives up when nothing has succeeded for timeout_us. Returns 0, or
+ * -1 after logging why: descriptors ran out, or a load gave up.
  */
 int bench_engine_run(const struct bench_engine_opts *o, struct bench_stats *s);
 

@@ -34,10 +34,10 @@ int bench_go_find(const char *host, const char *port, struct sockaddr_storage *a
 
 struct progress {
 	const char *what;
-	uint64_t start_us, wanted; /* wanted: answers; 0: there is no telling */
+	uint64_t start_us, wanted; /* wanted: answers expected; 0: unknown */
 };
 
-static void show(void *arg, const struct bench_stats *s)
+static void show_progress(void *arg, const struct bench_stats *s)
 {
 	struct progress *p = arg;
 	double seconds = (double)(clock_us() - p->start_us) * 1e-6;
@@ -50,7 +50,7 @@ static void show(void *arg, const struct bench_stats *s)
 		             (unsigned long long)s->answered_in_time, (unsigned long long)s->errors);
 }
 
-static int run(const struct bench_opts *o, const struct bench_target *t, bool load, struct bench_stats *s)
+static int run_phase(const struct bench_opts *o, const struct bench_target *t, bool load, struct bench_stats *s)
 {
 	struct bench_plan plan;
 	struct progress p = { load ? "loading" : "measuring", clock_us(), load ? o->items : 0 };
@@ -68,7 +68,7 @@ static int run(const struct bench_opts *o, const struct bench_target *t, bool lo
 	int rc;
 
 	if (isatty(STDERR_FILENO))
-		e.tick = show;
+		e.tick = show_progress;
 	bench_plan_init(&plan, load ? BENCH_PLAN_LOAD : (enum bench_workload)o->workload, (enum bench_keys)o->keys,
 	                o->items, o->seed + load);
 	if (!load)
@@ -79,7 +79,7 @@ static int run(const struct bench_opts *o, const struct bench_target *t, bool lo
 	return rc;
 }
 
-static int verdict(const struct bench_target *t, const struct bench_stats *s)
+static int exit_code(const struct bench_target *t, const struct bench_stats *s)
 {
 	uint64_t good = 0;
 
@@ -96,7 +96,7 @@ static int verdict(const struct bench_target *t, const struct bench_stats *s)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-static int report(const struct bench_opts *o, const struct bench_target *t, const struct bench_stats *s)
+static int print_report(const struct bench_opts *o, const struct bench_target *t, const struct bench_stats *s)
 {
 	struct buf out = { 0 };
 	int code;
@@ -107,7 +107,7 @@ static int report(const struct bench_opts *o, const struct bench_target *t, cons
 		bench_report_text(o, t, s, &out);
 	code = out_write(buf_view(&out));
 	buf_fini(&out);
-	return code == DDB_EXIT_DONE ? verdict(t, s) : code;
+	return code == DDB_EXIT_DONE ? exit_code(t, s) : code;
 }
 
 int bench_go(const struct bench_opts *given, const struct bench_target *t)
@@ -120,7 +120,7 @@ int bench_go(const struct bench_opts *given, const struct bench_target *t)
 		if (getrandom(&o.seed, sizeof(uint32_t), 0) < 0)
 			o.seed = clock_us();
 	}
-	if (o.load && run(&o, t, true, s) != 0)
+	if (o.load && run_phase(&o, t, true, s) != 0)
 		code = DDB_EXIT_UNAVAILABLE;
 	else if (o.load && s->interrupted)
 		code = DDB_EXIT_INCOMPLETE;
@@ -128,7 +128,7 @@ int bench_go(const struct bench_opts *given, const struct bench_target *t)
 		fprintf(stderr, "loaded %llu items, %.0f/s\n", (unsigned long long)o.items,
 		        (double)s->answered_in_time / s->seconds);
 	if (code == DDB_EXIT_DONE && o.duration_ms > 0)
-		code = run(&o, t, false, s) != 0 ? DDB_EXIT_IO : report(&o, t, s);
+		code = run_phase(&o, t, false, s) != 0 ? DDB_EXIT_IO : print_report(&o, t, s);
 	free(s);
 	return code;
 }

@@ -12,11 +12,11 @@ struct bench_opts {
 	int workload, keys; /* enum bench_workload, enum bench_keys */
 	bool consistent, load, json;
 	enum bench_op write;
-	unsigned indexes;     /* how many global indexes have the items; for the report */
+	unsigned indexes;     /* number of global indexes, for the report */
 	uint64_t items, size; /* size: bytes of an item, names of attributes included */
 	uint64_t connections, rate;
 	uint64_t duration_ms, warmup_ms, timeout_ms;
-	uint64_t seed; /* 0: another one each time; the report has it */
+	uint64_t seed; /* 0: choose a random seed, which the report shows */
 };
 
 #define BENCH_OPTS_INIT                                                                                             \
@@ -54,13 +54,13 @@ struct bench_target {
 };
 
 /*
- * Run it.  The report goes to stdout; the progress goes to stderr, if that is a terminal.
- * Returns an exit code: DONE; NEGATIVE if an answer held what was never written; UNAVAILABLE if nothing worked;
- * INCOMPLETE if a signal ended it; IO.
+ * Load and measure. The report goes to stdout; the progress goes to stderr, if that is a terminal. Returns an exit
+ * code: DONE; NEGATIVE if an answer held what was never written; UNAVAILABLE if no request succeeded; INCOMPLETE after
+ * a signal; IO.
  */
 int bench_go(const struct bench_opts *o, const struct bench_target *t);
 
-/* Look host up, and fill addr.  0, or an exit code after saying why. */
+/* Resolve host into addr. Returns 0, or an exit code after logging why. */
 int bench_go_find(const char *host, const char *port, struct sockaddr_storage *addr, socklen_t *n);
 
 #endif

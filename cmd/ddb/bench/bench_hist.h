@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-#define BENCH_HIST_BITS 40 /* longer times, 12 days, count as the longest */
+#define BENCH_HIST_BITS 40 /* latencies above 12 days go into the last bucket */
 #define BENCH_HIST_BUCKETS ((BENCH_HIST_BITS - 6) * 128)
 
 struct bench_hist {
@@ -18,10 +18,7 @@ struct bench_hist {
 
 void bench_hist_add(struct bench_hist *h, uint64_t us);
 void bench_hist_merge(struct bench_hist *to, const struct bench_hist *from);
-/*
- * The latency that a share q (0..1) of all requests do not exceed, at most 1/128 too long and never above max; 0 if
- * there are none.
- */
+/* The q-quantile (q in 0..1) of the latencies, at most 1/128 too high and never above max; 0 if there are none. */
 uint64_t bench_hist_at(const struct bench_hist *h, double q);
 double bench_hist_mean(const struct bench_hist *h); /* 0 if there are none */
 

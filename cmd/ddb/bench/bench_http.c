@@ -37,8 +37,8 @@ static bool read_length(struct bytes v, size_t *out)
 	return n <= BENCH_HTTP_BODY_BYTES_MAX;
 }
 
-/* One header line, without its end.  False: it decides where the body ends, and cannot be understood. */
-static bool header(struct bench_http *h, struct bytes line)
+/* Parse one header line, without its CRLF. False: it is malformed, or makes the length of the body ambiguous. */
+static bool parse_header(struct bench_http *h, struct bytes line)
 {
 	const uint8_t *colon = memchr(line.p, ':', line.n);
 	struct bytes name, value;
@@ -66,7 +66,7 @@ static bool header(struct bench_http *h, struct bytes line)
 	return true;
 }
 
-static bool head(struct bench_http *h, struct bytes in)
+static bool parse_head(struct bench_http *h, struct bytes in)
 {
 	static const char version[] = "HTTP/1.1 ";
 	const uint8_t *p = in.p, *end = in.p + h->head_n, *stop;
@@ -80,7 +80,7 @@ static bool head(struct bench_http *h, struct bytes in)
 	h->keep_alive = true;
 	for (p = stop + 1; p < end - 2; p = stop + 1) {
 		stop = memchr(p, '\n', (size_t)(end - p));
-		if (stop == p || stop[-1] != '\r' || !header(h, (struct bytes){ p, (size_t)(stop - 1 - p) }))
+		if (stop == p || stop[-1] != '\r' || !parse_header(h, (struct bytes){ p, (size_t)(stop - 1 - p) }))
 			return false;
 	}
 	if (h->status == 204) {
@@ -91,7 +91,7 @@ static bool head(struct bench_http *h, struct bytes in)
 	return h->status >= 200 && h->status < 600 && h->status != 304 && (h->told || h->chunked);
 }
 
-/* The size at the start of a chunk's line; false if it cannot be one. */
+/* Parse the size at the start of a chunk's line; false if it is invalid. */
 static bool chunk_size(struct bytes line, size_t *out)
 {
 	size_t n = 0, i;
@@ -107,8 +107,8 @@ static bool chunk_size(struct bytes line, size_t *out)
 	return i > 0 && n <= BENCH_HTTP_BODY_BYTES_MAX;
 }
 
-/* Takes whole chunks only, and moves their bytes to where the body so far ends. */
-static enum bench_http_step chunks(struct bench_http *h, struct buf *in)
+/* Consume complete chunks, and append their bytes to the body in place. */
+static enum bench_http_step parse_chunks(struct bench_http *h, struct buf *in)
 {
 	for (;;) {
 		const uint8_t *line = in->p + h->at, *stop = memchr(line, '\n', in->n - h->at);
@@ -142,12 +142,12 @@ enum bench_http_step bench_http_read(struct bench_http *h, struct buf *in)
 		if (end == NULL)
 			return in->n > BENCH_HTTP_HEAD_BYTES_MAX ? BENCH_HTTP_BAD : BENCH_HTTP_MORE;
 		h->head_n = (size_t)(end - in->p) + 4;
-		if (h->head_n > BENCH_HTTP_HEAD_BYTES_MAX || !head(h, buf_view(in)))
+		if (h->head_n > BENCH_HTTP_HEAD_BYTES_MAX || !parse_head(h, buf_view(in)))
 			return BENCH_HTTP_BAD;
 		h->at = h->head_n;
 	}
 	if (h->chunked) {
-		step = chunks(h, in);
+		step = parse_chunks(h, in);
 		if (step != BENCH_HTTP_DONE)
 			return step;
 	} else if (in->n != h->head_n + h->length) {

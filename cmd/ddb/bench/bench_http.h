@@ -26,7 +26,7 @@ struct bench_http {
 	/* Private. */
 	size_t head_n, length; /* length: of the body, or of its chunks so far */
 	size_t at;             /* of the next chunk's line */
-	bool chunked, told;    /* told: length is the body's */
+	bool chunked, told;    /* told: the answer had a Content-Length */
 };
 
 /*

@@ -16,7 +16,7 @@ static uint64_t mix(uint64_t x)
 	return x ^ (x >> 31);
 }
 
-static uint64_t roll(uint64_t *dice)
+static uint64_t next_random(uint64_t *dice)
 {
 	*dice += 0x9e3779b97f4a7c15ull;
 	return mix(*dice);
@@ -27,7 +27,7 @@ static double fraction(uint64_t x)
 	return (double)(x >> 11) * 0x1p-53;
 }
 
-/* The sum of i^-theta for i = 1..n: the tail, past what is summed, by Euler and Maclaurin's formula. */
+/* The sum of i^-theta for i = 1..n. Terms past ZETA_EXACT are approximated by the Euler-Maclaurin formula. */
 static double zeta(uint64_t n)
 {
 	const double theta = BENCH_PLAN_ZIPF_THETA;
@@ -64,7 +64,11 @@ void bench_plan_init(struct bench_plan *p, enum bench_workload workload, enum be
 {
 	assert(items > 0 && items <= BENCH_PLAN_ITEMS_MAX);
 	*p = (struct bench_plan){
-		.workload = workload, .keys = keys, .write = BENCH_PLAN_PUT, .items = items, .dice = mix(seed)
+		.workload = workload,
+		.keys = keys,
+		.write = BENCH_PLAN_PUT,
+		.items = items,
+		.dice = mix(seed),
 	};
 	if (keys != BENCH_PLAN_ZIPF)
 		return;
@@ -91,7 +95,7 @@ static bool is_read(enum bench_workload w, uint64_t dice)
 
 bool bench_plan_next(struct bench_plan *p, struct bench_work *w)
 {
-	uint64_t dice = roll(&p->dice);
+	uint64_t dice = next_random(&p->dice);
 
 	w->op = is_read(p->workload, dice >> 32) ? BENCH_PLAN_GET : p->write;
 	w->version = dice;
@@ -100,10 +104,10 @@ bool bench_plan_next(struct bench_plan *p, struct bench_work *w)
 			return false;
 		w->key = p->at;
 	} else if (p->keys == BENCH_PLAN_UNIFORM) {
-		w->key = roll(&p->dice) % p->items;
+		w->key = next_random(&p->dice) % p->items;
 	} else {
 		/* Scramble the ranks, so that popular keys are spread over the key space. */
-		w->key = mix(bench_plan_zipf(p, fraction(roll(&p->dice))) + 1) % p->items;
+		w->key = mix(bench_plan_zipf(p, fraction(next_random(&p->dice))) + 1) % p->items;
 	}
 	p->at++;
 	return true;
@@ -117,7 +121,7 @@ void bench_plan_pool(char pool[BENCH_PLAN_POOL_BYTES])
 	uint64_t dice = POOL_SEED;
 
 	for (size_t i = 0; i < BENCH_PLAN_POOL_BYTES; i++)
-		pool[i] = letters[roll(&dice) % 64];
+		pool[i] = letters[next_random(&dice) % 64];
 }
 
 void bench_plan_key(uint64_t key, char out[BENCH_PLAN_KEY_BYTES])

@@ -13,7 +13,7 @@
 
 #include "base/bytes.h"
 
-/* _IF: only if the item is there. */
+/* _IF: only if the item exists. */
 enum bench_op {
 	BENCH_PLAN_GET,
 	BENCH_PLAN_PUT,
@@ -26,7 +26,7 @@ enum bench_op {
 struct bench_work {
 	enum bench_op op;
 	uint64_t key;     /* 0..items-1 */
-	uint64_t version; /* of what is written; no two writes of a plan have the same */
+	uint64_t version; /* of the value written; unique within a plan */
 };
 
 enum bench_workload {
@@ -47,7 +47,7 @@ struct bench_plan {
 	enum bench_keys keys;
 	enum bench_op write; /* the operation of writes; PUT after init */
 	uint64_t items;
-	uint64_t dice;      /* state */
+	uint64_t dice;      /* state of the random generator */
 	uint64_t at;        /* requests so far */
 	double zeta_n, eta; /* of the Zipf distribution */
 };
@@ -56,14 +56,14 @@ struct bench_plan {
 void bench_plan_init(struct bench_plan *p, enum bench_workload workload, enum bench_keys keys, uint64_t items,
                      uint64_t seed);
 bool bench_plan_next(struct bench_plan *p, struct bench_work *w); /* false: all keys were loaded */
-/* Turns u, evenly distributed in [0,1), into a rank with a Zipf distribution; rank 0 is the most frequent one. */
+/* Map u, uniform in [0,1), to a rank with a Zipf distribution; rank 0 is the most frequent. */
 uint64_t bench_plan_zipf(const struct bench_plan *p, double u);
 
 #define BENCH_PLAN_KEY_BYTES 16 /* "user000000000042" */
 #define BENCH_PLAN_VALUE_BYTES_MIN (BENCH_PLAN_KEY_BYTES + 18)
 #define BENCH_PLAN_POOL_BYTES ((size_t)64 << 10)
 
-/* Characters that do not compress and need no escapes, always the same ones. */
+/* Fill pool with fixed pseudo-random characters that need no JSON escapes. */
 void bench_plan_pool(char pool[BENCH_PLAN_POOL_BYTES]);
 
 void bench_plan_key(uint64_t key, char out[BENCH_PLAN_KEY_BYTES]);

@@ -10,7 +10,7 @@ static double throughput(const struct bench_stats *s)
 	return s->seconds > 0 ? (double)s->answered_in_time / s->seconds : 0;
 }
 
-static void all(const struct bench_stats *s, struct bench_hist *h)
+static void merge_latencies(const struct bench_stats *s, struct bench_hist *h)
 {
 	*h = s->latency[0];
 	for (int i = 1; i < BENCH_PLAN_OPS; i++)
@@ -44,7 +44,7 @@ void bench_report_text(const struct bench_opts *o, const struct bench_target *t,
 {
 	struct bench_hist h;
 
-	all(s, &h);
+	merge_latencies(s, &h);
 	buf_fmt(out, "%s %s: workload %s%s, %s keys, %llu items of %llu bytes, %llu connections", t->endpoint, t->table,
 	        bench_go_workloads[o->workload], o->consistent ? " with strong reads" : "", bench_go_keys[o->keys],
 	        (unsigned long long)o->items, (unsigned long long)o->size, (unsigned long long)o->connections);
@@ -137,7 +137,7 @@ void bench_report_json(const struct bench_opts *o, const struct bench_target *t,
 	struct json_write w = { .b = out };
 	struct bench_hist h;
 
-	all(s, &h);
+	merge_latencies(s, &h);
 	json_write_object(&w);
 	json_run(&w, o, t);
 	name_double(&w, "seconds", s->seconds, 3);

@@ -1,4 +1,4 @@
-/* bench_report: what a run measured, for people and for programs.  The members of the JSON are in ddb-bench(1). */
+/* bench_report: prints the results of a run as text or JSON. ddb-bench(1) describes the JSON. */
 #ifndef DDB_BENCH_BENCH_REPORT_H
 #define DDB_BENCH_BENCH_REPORT_H
 

@@ -12,7 +12,7 @@
 #define DEPTH_MAX 32
 #define POLL_MS 50
 
-/* What DescribeTable says. */
+/* The parts of DescribeTable's answer that we check. */
 struct table {
 	bool active;
 	bool hash_only;
@@ -27,7 +27,7 @@ static void table_fini(struct table *t)
 	free(t->key_type);
 }
 
-static char *text(struct bytes v)
+static char *copy_text(struct bytes v)
 {
 	return mem_copy(v.p, v.n);
 }
@@ -57,16 +57,16 @@ static void read_pairs(struct json_read *r, const char *second, struct table *t,
 	}
 }
 
-static void take_key(struct table *t, struct bytes name, struct bytes value)
+static void on_key_element(struct table *t, struct bytes name, struct bytes value)
 {
 	if (!bytes_is(value, "HASH"))
 		t->hash_only = false;
 	else if (t->key_name == NULL)
-		t->key_name = text(name);
+		t->key_name = copy_text(name);
 }
 
 /* The definitions may come before the key is known, so all of them are kept, "name=type" a line. */
-static void take_type(struct table *t, struct bytes name, struct bytes value)
+static void on_definition(struct table *t, struct bytes name, struct bytes value)
 {
 	char *all = mem_fmt("%s%.*s=%.*s\n", t->key_type != NULL ? t->key_type : "\n", BYTES_ARG(name),
 	                    BYTES_ARG(value));
@@ -119,9 +119,9 @@ static bool read_table(struct bytes body, struct table *t)
 			if (bytes_is(name, "TableStatus") && r.token == JSON_STRING)
 				t->active = bytes_is(r.str, "ACTIVE") || bytes_is(r.str, "UPDATING");
 			else if (bytes_is(name, "KeySchema"))
-				read_pairs(&r, "KeyType", t, take_key);
+				read_pairs(&r, "KeyType", t, on_key_element);
 			else if (bytes_is(name, "AttributeDefinitions"))
-				read_pairs(&r, "AttributeType", t, take_type);
+				read_pairs(&r, "AttributeType", t, on_definition);
 			else if (bytes_is(name, "GlobalSecondaryIndexes"))
 				t->indexes = count_elements(&r);
 			else
@@ -133,7 +133,7 @@ static bool read_table(struct bytes body, struct table *t)
 	return ok;
 }
 
-static int create(struct client *c, struct bytes name, unsigned indexes, struct client_answer *a)
+static int create_table(struct client *c, struct bytes name, unsigned indexes, struct client_answer *a)
 {
 	struct buf body = { 0 };
 	const char *comma = "";
@@ -158,9 +158,9 @@ static int create(struct client *c, struct bytes name, unsigned indexes, struct 
 	return a->status == 200 || strcmp(a->type, "ResourceInUseException") == 0 ? 0 : client_fail(c, a);
 }
 
-/* 0 and *active, or an exit code after saying why. */
-static int look(struct client *c, const char *table, struct bytes name, unsigned indexes, struct client_answer *a,
-                char **key_name, bool *active)
+/* Describe the table, and create it if it is missing. Returns 0 and sets *active, or an exit code after logging why. */
+static int check_table(struct client *c, const char *table, struct bytes name, unsigned indexes,
+                       struct client_answer *a, char **key_name, bool *active)
 {
 	struct buf body = { 0 };
 	struct table t;
@@ -173,7 +173,7 @@ static int look(struct client *c, const char *table, struct bytes name, unsigned
 	client_call(c, "DescribeTable", buf_view(&body), a);
 	buf_fini(&body);
 	if (a->status != 200 && strcmp(a->type, "ResourceNotFoundException") == 0)
-		return create(c, name, indexes, a);
+		return create_table(c, name, indexes, a);
 	if (a->status != 200)
 		return client_fail(c, a);
 	if (!read_table(buf_view(&a->body), &t)) {
@@ -205,7 +205,7 @@ int bench_table_ready(struct client *c, const char *table, unsigned indexes, uin
 	*key_name = NULL;
 	json_write_str(&w, table);
 	for (;;) {
-		code = look(c, table, buf_view(&name), indexes, &a, key_name, &active);
+		code = check_table(c, table, buf_view(&name), indexes, &a, key_name, &active);
 		if (code != 0 || active)
 			break;
 		if (!wait_more(&poll)) {

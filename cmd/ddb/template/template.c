@@ -44,7 +44,7 @@ void template_fini(struct template *t)
 	buf_fini(&t->notes);
 }
 
-/* --- what a document is */
+/* --- detecting the kind of document */
 
 static bool has_any(const struct template_node *map, const char *const *keys)
 {
@@ -90,10 +90,11 @@ static enum form form_of(const struct template_node *root)
 /* --- tables */
 
 /*
- * It is valid until the next one is added.  name and id may be NULL; a table without a name gets that of its resource.
+ * Add a table; the pointer is valid until the next one is added. name and id may be NULL; a table without a name gets
+ * that of its resource.
  */
-static struct template_table *add(struct reader *r, const struct template_node *at, const struct template_node *id,
-                                  const struct template_node *name)
+static struct template_table *add_table(struct reader *r, const struct template_node *at,
+                                        const struct template_node *id, const struct template_node *name)
 {
 	struct template *t = r->out;
 	struct template_table *table;
@@ -124,7 +125,7 @@ static struct template_table *add(struct reader *r, const struct template_node *
 
 static void read_description(struct reader *r, const struct template_node *description)
 {
-	struct template_table *table = add(r, description, NULL, template_node_get(description, "TableName"));
+	struct template_table *table = add_table(r, description, NULL, template_node_get(description, "TableName"));
 	const struct template_node *replicas = template_node_get(description, "Replicas");
 	const struct template_node *key = template_node_get(template_node_get(description, "SSEDescription"),
 	                                                    "KMSMasterKeyArn");
@@ -142,7 +143,7 @@ static void read_model(struct reader *r, const struct template_node *models)
 {
 	for (size_t i = 0; i < models->n && r->tree.error == NULL; i++) {
 		const struct template_node *model = models->v[i].value;
-		struct template_table *table = add(r, model, NULL, template_node_get(model, "TableName"));
+		struct template_table *table = add_table(r, model, NULL, template_node_get(model, "TableName"));
 
 		template_table_write(&r->tree, template_workbench_table(&r->tree, model, table), false, table);
 	}
@@ -150,7 +151,7 @@ static void read_model(struct reader *r, const struct template_node *models)
 
 /* --- CloudFormation */
 
-/* Is there the type of a table anywhere in node? */
+/* Does node contain the resource type of a table anywhere? */
 static bool mentions_table(struct reader *r, const struct template_node *node)
 {
 	bool found = template_resource_is_table(node);
@@ -163,7 +164,7 @@ static bool mentions_table(struct reader *r, const struct template_node *node)
 	return found;
 }
 
-/* With what Globals says of all resources of its type. */
+/* The resource's properties, merged with those of Globals, and resolved. */
 static const struct template_node *properties_of(struct template_fn *f, const struct template_node *resource,
                                                  const struct template_node *type)
 {
@@ -198,7 +199,7 @@ static char *construct_of(struct reader *r, const struct template_node *id, cons
 	return NULL;
 }
 
-/* A property that is indented too little stands among these. */
+/* A property that is indented too little ends up among the resource's attributes. */
 static void check_attributes(struct reader *r, const struct template_node *resource, struct buf *problems)
 {
 	static const char *const attributes[] = { "Condition",  "Connectors",  "CreationPolicy", "DeletionPolicy",
@@ -230,7 +231,7 @@ static void read_table(struct reader *r, struct template_fn *f, const struct tem
 		return;
 	}
 	p = properties_of(f, resource, type);
-	table = add(r, resource, id, template_node_get(p, "TableName"));
+	table = add_table(r, resource, id, template_node_get(p, "TableName"));
 	table->construct = construct_of(r, id, resource);
 	check_attributes(r, resource, &table->problems);
 	if (extension != NULL)
@@ -274,7 +275,7 @@ static void read_stack(struct reader *r, struct template_fn *f)
 	for (size_t i = 0; template_node_is(parameters, TEMPLATE_MAP) && i < parameters->n &&
 	                   template_node_enter(&r->tree, parameters->v[i].key);
 	     i++) {
-		/* One that no table needs may be given all the same. */
+		/* Mark the parameter as used: the user may give one that no table needs. */
 		template_given_find(r->given, &r->tree, parameters, template_node_text(parameters->v[i].key));
 		template_node_leave(&r->tree);
 	}
@@ -332,7 +333,7 @@ static const struct template_node *variable(struct template_sls *s, const char *
 	return template_sls_resolve(s, template_node_string(s->tree, s->root, text));
 }
 
-/* Also a template of CloudFormation may have variables, if it is a part that a serverless.yml includes. */
+/* A CloudFormation template may have variables too, if a serverless.yml includes it. */
 static void read_template(struct reader *r, const struct template_node *root, bool serverless)
 {
 	struct template_sls s = { .tree = &r->tree, .given = r->given, .root = root, .notes = &r->out->notes };
@@ -372,7 +373,8 @@ static void read_document(struct reader *r, const struct template_node *root)
 		read_description(r, table);
 		break;
 	case FORM_REQUEST:
-		template_table_write(&r->tree, table, true, add(r, table, NULL, template_node_get(table, "TableName")));
+		template_table_write(&r->tree, table, true,
+		                     add_table(r, table, NULL, template_node_get(table, "TableName")));
 		break;
 	case FORM_NONE:
 		template_node_fail(
@@ -406,9 +408,9 @@ bool template_read(struct template *t, const char *file, struct bytes text, stru
 	return ok;
 }
 
-/* --- telling them from items */
+/* --- distinguishing templates from items */
 
-/* An item has its key beside whatever else it has.  So a document that has nothing but these is none. */
+/* An item always has key attributes, so a document with only these members is not an item. */
 static bool has_only_sections(const struct template_node *root)
 {
 	static const char *const sections[] = { "AWSTemplateFormatVersion",
@@ -476,10 +478,7 @@ static bool is_section(struct bytes line)
 	return bytes_starts(line, BYTES_LIT("AWSTemplateFormatVersion: "));
 }
 
-/*
- * Is every line in front of the first section one of YAML?  Those of CSV are not, and a cell of CSV may hold a whole
- * template.
- */
+/* Are all lines before the first section YAML? CSV lines are not, and a CSV cell may hold a whole template. */
 static bool is_yaml_template(struct bytes text)
 {
 	while (text.n > 0 && !is_section(text)) {
@@ -503,8 +502,7 @@ static bool contains(struct bytes text, const char *part)
 }
 
 /*
- * Of JSON that is malformed or cut off.  If it begins as a template, the user is to hear what is wrong with that, not
- * with items.
+ * For malformed or truncated JSON: if it begins like a template, report the error as a template's and not as an item's.
  */
 static bool begins_as_template(struct bytes head)
 {

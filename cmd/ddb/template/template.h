@@ -17,16 +17,16 @@
 
 #include "template/template_given.h"
 
-#define TEMPLATE_TABLES_MAX 2500 /* in one file; as many as an account of AWS has by default */
+#define TEMPLATE_TABLES_MAX 2500 /* in one file; the default quota of an AWS account */
 
-/* problems, notes and the like are lines for the user, each with its place in the file. */
+/* problems, notes and the like are lines for the user, each with its position in the file. */
 struct template_table {
 	char *id;                 /* of its resource; NULL if it is none */
 	char *construct;          /* what the source of a CDK app calls it; may be NULL */
 	char *name;               /* NULL if it has none */
 	struct buf name_problems; /* why it has none */
 	struct buf name_notes;
-	struct buf problems; /* if there is any, schema is of no use */
+	struct buf problems; /* if there is any, schema is invalid */
 	struct buf notes;    /* what is left out */
 	bool described;      /* schema is a TableDescription */
 	/*
@@ -34,7 +34,7 @@ struct template_table {
 	 * it.
 	 */
 	struct buf schema;
-	struct buf items; /* typed JSON; each item is in the line in which the file has it */
+	struct buf items; /* typed JSON; each item keeps its line number from the file */
 };
 
 /* A zeroed one is empty. */

@@ -5,7 +5,7 @@
 #define BLANKS " \t"
 #define LINE_ENDS "\r\n"
 
-/* Returns what is behind the value at p. */
+/* Read the value at p, and return the position after it. */
 static const char *read_value(const char *p, struct bytes *value)
 {
 	const char *quote = *p != '\0' && strchr("'\"`", *p) != NULL ? strchr(p + 1, *p) : NULL;

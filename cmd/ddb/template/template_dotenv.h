@@ -1,6 +1,6 @@
 /*
  * template_dotenv: finds a variable in the text of a .env file.
- * A line is NAME=VALUE, perhaps behind `export`.  A value in quotes may span lines; any other ends at a #.
+ * A line is NAME=VALUE, perhaps after `export`.  A value in quotes may span lines; any other ends at a #.
  * Does not: expand $NAME, or escapes.
  */
 #ifndef DDB_TEMPLATE_TEMPLATE_DOTENV_H
@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 
-/* *value is a part of text, without its quotes; of several the last.  False: the name is not there. */
+/* value points into text, without its quotes; the last definition wins. False: the name is not there. */
 bool template_dotenv_find(const char *text, const char *name, struct bytes *value);
 
 #endif

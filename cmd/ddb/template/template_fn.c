@@ -18,8 +18,8 @@ static const struct template_node *section(const struct template_fn *f, const ch
 	return template_node_find(template_node_get(f->root, name), key);
 }
 
-/* What is unknown of node and of its elements; NULL: nothing. */
-static const struct template_node *doubts_in(struct template_fn *f, const struct template_node *node)
+/* The unknowns of node and of its elements, combined; NULL: there are none. */
+static const struct template_node *unknowns_in(struct template_fn *f, const struct template_node *node)
 {
 	const struct template_node *doubts = template_node_doubts(f->tree, node, NULL);
 
@@ -28,7 +28,7 @@ static const struct template_node *doubts_in(struct template_fn *f, const struct
 	return doubts;
 }
 
-/* Append a text to what is being put together.  False: it is none, or the budget is spent. */
+/* Append a text node to out. False: it is not text, or the budget is spent. */
 static bool append(struct template_fn *f, struct buf *out, const struct template_node *part)
 {
 	if (!template_node_is_text(part) || !template_node_spend(f->tree, part, 2 * part->length))
@@ -61,7 +61,7 @@ static const struct template_node *split(struct template_fn *f, const struct tem
 /* --- names */
 
 /* A text as Fn::Equals compares it: True is a boolean, and that is written true. */
-static struct bytes compared(const struct template_node *node)
+static struct bytes comparable_text(const struct template_node *node)
 {
 	if (node->kind == TEMPLATE_WORD && strcasecmp(node->text, "true") == 0)
 		return BYTES_LIT("true");
@@ -75,7 +75,7 @@ static bool is_allowed(struct template_fn *f, const struct template_node *declar
 
 	for (size_t i = 0; i < template_node_count(allowed) && template_node_spend(f->tree, value, 1 + value->length);
 	     i++)
-		if (bytes_eq(compared(allowed->v[i].value), compared(value)))
+		if (bytes_eq(comparable_text(allowed->v[i].value), comparable_text(value)))
 			return true;
 	return template_node_count(allowed) == 0;
 }
@@ -121,7 +121,8 @@ static const struct template_node *pseudo_parameter(struct template_fn *f, const
 	return bytes_is(name, "AWS::Region") ? f->region : bytes_is(name, "AWS::StackName") ? f->stack : NULL;
 }
 
-static const struct template_node *named(struct template_fn *f, const struct template_node *at, struct bytes name)
+static const struct template_node *resolve_name(struct template_fn *f, const struct template_node *at,
+                                                struct bytes name)
 {
 	const struct template_node *declared = section(f, "Parameters", name),
 				   *resource = section(f, "Resources", name), *value;
@@ -147,7 +148,7 @@ static const struct template_node *truth(struct template_fn *f, const struct tem
 	return template_node_scalar(f->tree, at, TEMPLATE_WORD, bytes_str(is ? "true" : "false"));
 }
 
-static const struct template_node *test(struct template_fn *f, const struct template_node *node)
+static const struct template_node *evaluate_condition(struct template_fn *f, const struct template_node *node)
 {
 	const struct template_node *name = node->n == 1 && node->kind == TEMPLATE_MAP
 	                                           ? template_node_get(node, "Condition")
@@ -157,8 +158,8 @@ static const struct template_node *test(struct template_fn *f, const struct temp
 
 	if (value->kind == TEMPLATE_UNKNOWN)
 		return value;
-	if (bytes_is(compared(value), "true") || bytes_is(compared(value), "false"))
-		return truth(f, node, bytes_is(compared(value), "true"));
+	if (bytes_is(comparable_text(value), "true") || bytes_is(comparable_text(value), "false"))
+		return truth(f, node, bytes_is(comparable_text(value), "true"));
 	return template_node_unknown(f->tree, node, "a condition that is neither true nor false");
 }
 
@@ -169,21 +170,21 @@ const struct template_node *template_fn_condition(struct template_fn *f, const s
 	if (!template_node_enter(f->tree, name))
 		return truth(f, name, false);
 	value = name->kind == TEMPLATE_UNKNOWN ? name : section(f, "Conditions", template_node_text(name));
-	value = value != NULL ? test(f, value)
+	value = value != NULL ? evaluate_condition(f, value)
 	                      : template_node_unknown(f->tree, name, "Conditions has no %.200s", name->text);
 	template_node_leave(f->tree);
 	return value;
 }
 
-/* One operand that is `decisive` is enough, even if others are unknown. */
-static const struct template_node *connect(struct template_fn *f, const struct template_node *args, bool decisive)
+/* Fn::And and Fn::Or. One operand that equals `decisive` is enough, even if others are unknown. */
+static const struct template_node *combine(struct template_fn *f, const struct template_node *args, bool decisive)
 {
 	const struct template_node *doubts = NULL;
 
 	if (template_node_count(args) == 0)
 		return malformed(f, args, decisive ? "Fn::Or" : "Fn::And", "a list of conditions");
 	for (size_t i = 0; i < args->n && f->tree->error == NULL; i++) {
-		const struct template_node *value = test(f, args->v[i].value);
+		const struct template_node *value = evaluate_condition(f, args->v[i].value);
 
 		if (template_node_says(value, decisive ? "true" : "false"))
 			return value;
@@ -194,18 +195,18 @@ static const struct template_node *connect(struct template_fn *f, const struct t
 
 static const struct template_node *fn_and(struct template_fn *f, const struct template_node *args)
 {
-	return connect(f, args, false);
+	return combine(f, args, false);
 }
 
 static const struct template_node *fn_or(struct template_fn *f, const struct template_node *args)
 {
-	return connect(f, args, true);
+	return combine(f, args, true);
 }
 
 static const struct template_node *fn_not(struct template_fn *f, const struct template_node *args)
 {
 	const struct template_node *value = template_node_count(args) == 1
-	                                            ? test(f, args->v[0].value)
+	                                            ? evaluate_condition(f, args->v[0].value)
 	                                            : malformed(f, args, "Fn::Not", "[condition]");
 
 	return value->kind == TEMPLATE_UNKNOWN ? value : truth(f, args, template_node_says(value, "false"));
@@ -215,7 +216,7 @@ static const struct template_node *fn_equals(struct template_fn *f, const struct
 {
 	if (template_node_count(args) != 2 || args->v[0].value->n + args->v[1].value->n > 0)
 		return malformed(f, args, "Fn::Equals", "[text, text]");
-	return truth(f, args, bytes_eq(compared(args->v[0].value), compared(args->v[1].value)));
+	return truth(f, args, bytes_eq(comparable_text(args->v[0].value), comparable_text(args->v[1].value)));
 }
 
 static const struct template_node *fn_if(struct template_fn *f, const struct template_node *args)
@@ -234,7 +235,7 @@ static const struct template_node *fn_if(struct template_fn *f, const struct tem
 
 static const struct template_node *fn_ref(struct template_fn *f, const struct template_node *name)
 {
-	return template_node_is_text(name) ? named(f, name, template_node_text(name))
+	return template_node_is_text(name) ? resolve_name(f, name, template_node_text(name))
 	                                   : malformed(f, name, "Ref", "a name");
 }
 
@@ -248,7 +249,7 @@ static const struct template_node *fn_import_value(struct template_fn *f, const 
 static const struct template_node *join(struct template_fn *f, const struct template_node *separator,
                                         const struct template_node *list)
 {
-	const struct template_node *value = doubts_in(f, list);
+	const struct template_node *value = unknowns_in(f, list);
 	struct buf out = { 0 };
 
 	for (size_t i = 0, n = 0; value == NULL && i < list->n; i++)
@@ -337,7 +338,7 @@ static const struct template_node *substitute(struct template_fn *f, const struc
 		value = dynamic ? template_given_need(f->given, f->tree, text, name, DEPLOYED)
 		                : template_node_find(own, name);
 		if (value == NULL)
-			value = named(f, text, name);
+			value = resolve_name(f, text, name);
 		if (!append(f, &out, value))
 			doubts = template_node_doubts(f->tree, doubts,
 			                              value->kind == TEMPLATE_UNKNOWN
@@ -366,7 +367,7 @@ static const struct template_node *fn_sub(struct template_fn *f, const struct te
 static const struct function {
 	const char *name;
 	const struct template_node *(*call)(struct template_fn *f, const struct template_node *args);
-	bool lazy; /* it resolves its arguments itself; the others get none that is unknown */
+	bool lazy; /* the function resolves its own arguments; the others are never called with an unknown */
 } functions[] = {
 	{ "Fn::And", fn_and, true },
 	{ "Fn::Equals", fn_equals, false },
@@ -383,8 +384,8 @@ static const struct function {
 	{ "Ref", fn_ref, false },
 };
 
-static const struct template_node *call(struct template_fn *f, const struct template_node *name,
-                                        const struct template_node *args)
+static const struct template_node *call_function(struct template_fn *f, const struct template_node *name,
+                                                 const struct template_node *args)
 {
 	for (size_t i = 0; i < ARRAY_LEN(functions); i++) {
 		const struct template_node *doubts;
@@ -392,7 +393,7 @@ static const struct template_node *call(struct template_fn *f, const struct temp
 		if (!template_node_says(name, functions[i].name))
 			continue;
 		args = functions[i].lazy ? args : template_fn_resolve(f, args);
-		doubts = functions[i].lazy ? template_node_doubts(f->tree, args, NULL) : doubts_in(f, args);
+		doubts = functions[i].lazy ? template_node_doubts(f->tree, args, NULL) : unknowns_in(f, args);
 		return doubts != NULL ? doubts : functions[i].call(f, args);
 	}
 	return template_node_unknown(f->tree, name, "%.200s is not supported; write its value in its place",
@@ -410,9 +411,9 @@ static const struct template_node *resolve(void *arg, const struct template_node
 	if (!template_node_enter(f->tree, node))
 		return node;
 	if (template_node_says(key, "Ref") || bytes_starts(template_node_text(key), BYTES_LIT("Fn::")))
-		value = call(f, key, node->v[0].value);
+		value = call_function(f, key, node->v[0].value);
 	else if (macro != NULL)
-		value = call(f, template_node_string(f->tree, macro, "Fn::Transform"), macro);
+		value = call_function(f, template_node_string(f->tree, macro, "Fn::Transform"), macro);
 	else if (node->kind == TEMPLATE_LIST || node->kind == TEMPLATE_MAP)
 		value = template_node_each(f->tree, node, resolve, f);
 	else if (template_node_is_text(node) && strstr(node->text, "{{resolve:") != NULL)

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 
 #define BLOCK_BYTES 65536
-#define VISIT_BYTES 32 /* what it costs to look at a node, beside its text */
+#define VISIT_BYTES 32 /* budget charged for visiting a node, besides its text */
 #define MESSAGE_MAX 600
 
 struct template_block {
@@ -31,7 +31,7 @@ void template_node_fini(struct template_tree *t)
 
 /* --- messages */
 
-/* One line, with its place and its newline; to be freed. */
+/* One line, with its position and its newline; to be freed. */
 __attribute__((format(printf, 2, 0))) static char *message(const struct template_node *at, const char *fmt, va_list ap)
 {
 	char text[MESSAGE_MAX];
@@ -106,8 +106,8 @@ void template_node_leave(struct template_tree *t)
 	t->depth--;
 }
 
-/* Zeroed.  It is given even if the budget is spent: the caller stops at its next node. */
-static void *take(struct template_tree *t, const struct template_node *at, size_t n)
+/* Allocate zeroed memory. This succeeds even if the budget is spent: the caller stops at its next node. */
+static void *allocate(struct template_tree *t, const struct template_node *at, size_t n)
 {
 	struct template_block *b = t->blocks;
 	bool large = n > BLOCK_BYTES / 8;
@@ -115,7 +115,7 @@ static void *take(struct template_tree *t, const struct template_node *at, size_
 	n = (n + alignof(void *) - 1) & ~(alignof(void *) - 1);
 	template_node_spend(t, at, n);
 	if (b == NULL || n > b->n - b->used) {
-		/* A large value gets a block of its own, behind the one that is being filled. */
+		/* A large value gets a block of its own, after the one that is being filled. */
 		struct template_block **link = large && b != NULL ? &b->next : &t->blocks;
 
 		b = mem_new(sizeof *b + (large ? n : BLOCK_BYTES));
@@ -131,7 +131,7 @@ static void *take(struct template_tree *t, const struct template_node *at, size_
 
 static struct template_node *new_node(struct template_tree *t, const struct template_node *at, enum template_kind kind)
 {
-	struct template_node *node = take(t, at, sizeof *node);
+	struct template_node *node = allocate(t, at, sizeof *node);
 
 	*node = (struct template_node){ .kind = kind, .line = at->line, .file = at->file, .text = "" };
 	return node;
@@ -143,7 +143,7 @@ const struct template_node *template_node_scalar(struct template_tree *t, const 
 	struct template_node *node = new_node(t, at, kind);
 
 	if (text.n > 0 && t->error == NULL) {
-		node->text = memcpy(take(t, at, text.n + 1), text.p, text.n);
+		node->text = memcpy(allocate(t, at, text.n + 1), text.p, text.n);
 		node->length = text.n;
 	}
 	return node;
@@ -210,7 +210,7 @@ const struct template_node *template_node_close(struct template_tree *t, const s
 	struct template_node *node = new_node(t, at, kind);
 
 	if (members->n > 0 && t->error == NULL) {
-		struct template_member *v = memcpy(take(t, at, members->n), members->p, members->n);
+		struct template_member *v = memcpy(allocate(t, at, members->n), members->p, members->n);
 
 		node->v = v;
 		node->n = members->n / sizeof *v;
@@ -225,7 +225,7 @@ const struct template_node *template_node_close(struct template_tree *t, const s
 	return node;
 }
 
-/* Keys are compared when their map is made, which takes the longer the longer they are. */
+/* Charge for the key too: sorting a map takes longer with long keys. */
 static bool add_again(struct template_tree *t, struct buf *members, const struct template_node *key,
                       const struct template_node *value)
 {

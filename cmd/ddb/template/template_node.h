@@ -23,7 +23,7 @@ enum template_kind {
 	TEMPLATE_WORD, /* without quotes: it may be a number or a boolean */
 	TEMPLATE_LIST,
 	TEMPLATE_MAP,
-	TEMPLATE_UNKNOWN, /* text says why, in lines that begin with the place */
+	TEMPLATE_UNKNOWN, /* text says why, in lines that begin with the position */
 };
 
 struct template_member {
@@ -35,7 +35,7 @@ struct template_node {
 	enum template_kind kind;
 	unsigned line;
 	const char *file;
-	const char *text; /* UTF-8, with a 0 behind it; "" if the node has none */
+	const char *text; /* UTF-8, NUL-terminated; "" if the node has none */
 	size_t length;
 	const struct template_member *v; /* those of a map are sorted by key */
 	size_t n;
@@ -58,11 +58,11 @@ void template_node_fail(struct template_tree *t, const struct template_node *at,
 	__attribute__((format(printf, 3, 4)));
 /* Charge n bytes.  False: there is an error, now or from before. */
 bool template_node_spend(struct template_tree *t, const struct template_node *at, size_t n);
-/* Whoever recurses does so between these two.  False: there is an error; do not go on, and do not leave. */
+/* Bracket every recursion with these two. False: there is an error; return without calling template_node_leave. */
 bool template_node_enter(struct template_tree *t, const struct template_node *node);
 void template_node_leave(struct template_tree *t);
 
-/* --- making nodes; they return NULL only where that is said */
+/* --- making nodes; they return NULL only where noted */
 
 const struct template_node *template_node_scalar(struct template_tree *t, const struct template_node *at,
                                                  enum template_kind kind, struct bytes text);
@@ -70,7 +70,7 @@ const struct template_node *template_node_string(struct template_tree *t, const 
                                                  const char *text);
 const struct template_node *template_node_unknown(struct template_tree *t, const struct template_node *at,
                                                   const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-/* The reasons of two nodes, of which each may be NULL or known.  NULL if neither is unknown. */
+/* Combine the unknowns among a and b, each of which may be NULL. NULL if neither is unknown. */
 const struct template_node *template_node_doubts(struct template_tree *t, const struct template_node *a,
                                                  const struct template_node *b);
 
@@ -107,9 +107,9 @@ const struct template_node *template_node_find(const struct template_node *map, 
 const struct template_node *template_node_get(const struct template_node *map, const char *key);
 size_t template_node_count(const struct template_node *list); /* 0 if it is no list */
 
-/* Append the lines of text to a list of messages, but for those that it has.  report->over: some did not fit. */
+/* Append the lines of text to a list of messages, skipping duplicates. report->over: some did not fit. */
 void template_node_report(struct buf *report, const char *text);
-/* Append one line, which begins with the place. */
+/* Append one line, which begins with the position. */
 void template_node_remark(struct buf *report, const struct template_node *at, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 

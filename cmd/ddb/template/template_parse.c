@@ -20,7 +20,7 @@ struct anchor {
 
 struct parse {
 	struct template_tree *tree;
-	struct template_node at; /* the place that is being read */
+	struct template_node at; /* the current position */
 	uint8_t *text;           /* a copy, in which what is ignored becomes blanks */
 	size_t n;
 	size_t counted; /* the byte that at.line is the line of */
@@ -40,7 +40,7 @@ static const struct template_node *locate(struct parse *p, size_t byte)
 
 /* --- what is ignored */
 
-static bool has(const struct parse *p, size_t i, const char *text)
+static bool has_text_at(const struct parse *p, size_t i, const char *text)
 {
 	return bytes_starts((struct bytes){ p->text + i, p->n - i }, bytes_str(text));
 }
@@ -62,9 +62,9 @@ static size_t comment_end(const struct parse *p, size_t i)
 {
 	const uint8_t *end;
 
-	if (has(p, i, "//") || p->text[i] == '#')
+	if (has_text_at(p, i, "//") || p->text[i] == '#')
 		return line_end(p, i);
-	end = has(p, i, "/*") ? memmem(p->text + i + 2, p->n - i - 2, "*/", 2) : NULL;
+	end = has_text_at(p, i, "/*") ? memmem(p->text + i + 2, p->n - i - 2, "*/", 2) : NULL;
 	return end != NULL ? (size_t)(end - p->text) + 2 : i;
 }
 
@@ -80,7 +80,7 @@ static size_t blank_fences(struct parse *p)
 	size_t directives = 0;
 
 	for (size_t i = 0; i < p->n; i = line_end(p, i) + 1) {
-		if (has(p, i, "```"))
+		if (has_text_at(p, i, "```"))
 			blank(p, i, line_end(p, i));
 		directives += p->text[i] == '%';
 	}
@@ -98,7 +98,7 @@ static bool is_json(const struct parse *p)
 
 static void blank_comments(struct parse *p)
 {
-	size_t last = 0; /* the last byte that counts */
+	size_t last = 0; /* the last significant byte */
 
 	for (size_t i = 0; i < p->n; i++) {
 		uint8_t c = p->text[i];
@@ -107,7 +107,7 @@ static void blank_comments(struct parse *p)
 			size_t end = comment_end(p, i);
 
 			if (end == i)
-				return; /* the reader of JSON says what is wrong */
+				return; /* the JSON reader reports the error */
 			blank(p, i, end);
 			i = end - 1;
 		} else if (!is_blank(c)) {
@@ -264,7 +264,7 @@ static const struct template_node *yaml_scalar(struct parse *p)
 	return template_node_scalar(p->tree, &p->at, TEMPLATE_WORD, text);
 }
 
-/* <<: MAP, or a list of maps.  What map has already wins. */
+/* <<: MAP, or a list of maps. Existing keys of map win. */
 static const struct template_node *merge(struct parse *p, const struct template_node *map,
                                          const struct template_node *from)
 {
@@ -331,7 +331,7 @@ static const struct template_node *yaml_value(struct parse *p)
 	name = scalar ? e->data.scalar.anchor : list ? e->data.sequence_start.anchor : e->data.mapping_start.anchor;
 	anchor = name != NULL ? mem_str((const char *)name) : NULL;
 	name = scalar ? e->data.scalar.tag : list ? e->data.sequence_start.tag : e->data.mapping_start.tag;
-	if (name != NULL) /* %TAG makes long ones of short ones */
+	if (name != NULL) /* %TAG can expand a short tag to a long one */
 		template_node_spend(p->tree, &p->at, strlen((const char *)name));
 	function = function_of((const char *)name);
 	if (scalar)

@@ -1,7 +1,7 @@
 /*
  * template_parse: reads JSON or YAML into a tree.
  *
- * A text that begins with { or [ is JSON, which may have comments, and a comma behind a last member.
+ * A text that begins with { or [ is JSON, which may have comments, and a comma after a last member.
  * YAML may have anchors, merge keys and CloudFormation's short tags: !Ref x becomes {"Ref": x}, !Sub x {"Fn::Sub": x}.
  * Several documents become a list.  Markdown's fences around a text are ignored.
  */

@@ -35,7 +35,7 @@ static const struct template_node *list_of(struct resource *r, const struct temp
 	return template_node_close(r->tree, one, TEMPLATE_LIST, &members);
 }
 
-/* The element of a list that has this text under key; an unknown if that cannot be told; or NULL. */
+/* The element of a list that has this text under key; an unknown if that cannot be decided; or NULL. */
 static const struct template_node *element(struct resource *r, const struct template_node *list, const char *key,
                                            const char *text)
 {
@@ -103,7 +103,7 @@ static const struct template_node *units(struct resource *r, const struct templa
 	return n != NULL ? n : template_node_get(scaling, "MinCapacity");
 }
 
-/* A table or an index, with what its replica says of it, and its throughput as CreateTable has it. */
+/* Merge a table or an index with its replica's settings, and convert its throughput to the form of CreateTable. */
 static const struct template_node *with_replica(struct resource *r, const struct template_node *p,
                                                 const struct template_node *replica)
 {
@@ -161,7 +161,8 @@ static const struct template_node *global_table(struct resource *r, const struct
 /* --- AWS::DynamoDB::Table */
 
 /*
- * CloudFormation tolerates units in a table on demand, which lets one template serve both modes.  CreateTable does not.
+ * CloudFormation tolerates capacity units in an on-demand table, which lets one template serve both modes. CreateTable
+ * does not.
  */
 static const struct template_node *without_units(void *arg, const struct template_node *p)
 {

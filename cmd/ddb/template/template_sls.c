@@ -14,7 +14,7 @@ static const struct template_node *expand(struct template_sls *s, const struct t
 
 /* --- syntax */
 
-static struct bytes from(struct bytes text, size_t i)
+static struct bytes tail_from(struct bytes text, size_t i)
 {
 	return (struct bytes){ text.p + i, text.n - i };
 }
@@ -22,7 +22,7 @@ static struct bytes from(struct bytes text, size_t i)
 static struct bytes trim(struct bytes text)
 {
 	while (text.n > 0 && text.p[0] <= ' ')
-		text = from(text, 1);
+		text = tail_from(text, 1);
 	while (text.n > 0 && text.p[text.n - 1] <= ' ')
 		text.n--;
 	return text;
@@ -32,7 +32,7 @@ static bool skip(struct bytes *text, const char *prefix)
 {
 	bool has = bytes_starts(*text, bytes_str(prefix));
 
-	*text = from(*text, has ? strlen(prefix) : 0);
+	*text = tail_from(*text, has ? strlen(prefix) : 0);
 	return has;
 }
 
@@ -45,7 +45,7 @@ static bool is_source(struct bytes text)
 
 	while (n < text.n && (isalnum(text.p[n]) || text.p[n] == '.' || text.p[n] == '-'))
 		n++;
-	text = from(text, n);
+	text = tail_from(text, n);
 	return n > 0 && !skip(&text, "::") && !skip(&text, ":-") && (skip(&text, ":") || skip(&text, "("));
 }
 
@@ -59,7 +59,7 @@ static bool is_variable(struct bytes text)
 }
 
 /* The index of the first `end` that is outside of quotes, braces and parentheses; text.n if there is none. */
-static size_t find(struct bytes text, uint8_t end)
+static size_t find_unquoted(struct bytes text, uint8_t end)
 {
 	size_t i, depth = 0;
 	uint8_t quote = 0;
@@ -96,7 +96,7 @@ static const struct template_node *shallow(struct template_sls *s, const struct 
 static const struct template_node *descend(struct template_sls *s, const struct template_node *node, struct bytes path)
 {
 	while (node != NULL && path.n > 0 && s->tree->error == NULL) {
-		struct bytes step = { path.p, find(path, '.') };
+		struct bytes step = { path.p, find_unquoted(path, '.') };
 		char *digits = mem_copy(step.p, step.n);
 		uint64_t i;
 
@@ -106,7 +106,7 @@ static const struct template_node *descend(struct template_sls *s, const struct 
 		else
 			node = template_node_find(node, step);
 		free(digits);
-		path = from(path, step.n + (step.n < path.n));
+		path = tail_from(path, step.n + (step.n < path.n));
 	}
 	return shallow(s, node);
 }
@@ -197,7 +197,7 @@ static const struct template_node *content(struct template_sls *s, const struct 
 	return root;
 }
 
-/* variable: env:NAME.  Version 4 of the framework reads these files unasked, version 3 only with useDotenv. */
+/* variable: env:NAME. Version 4 of the framework reads these files by default, version 3 only with useDotenv. */
 static const struct template_node *dotenv(struct template_sls *s, const struct template_node *variable,
                                           const char *name, const char *path)
 {
@@ -216,7 +216,9 @@ static const struct template_node *dotenv(struct template_sls *s, const struct t
 	return template_node_scalar(s->tree, variable, TEMPLATE_STRING, value);
 }
 
-/* The stage may come from a .env file.  So only one that needs no variable chooses the file, as in the framework. */
+/*
+ * The stage may itself come from a .env file. So only a stage without variables chooses the file, as in the framework.
+ */
 static const struct template_node *environment(struct template_sls *s, const struct template_node *variable,
                                                const char *name)
 {
@@ -233,13 +235,13 @@ static const struct template_node *environment(struct template_sls *s, const str
 	return value != NULL ? value : dotenv(s, variable, name, ".env");
 }
 
-/* The argument that text begins with, without its quotes; text is then what is behind the parenthesis and a colon. */
+/* The argument that text begins with, without its quotes. Advances text past the parenthesis and a colon. */
 static struct bytes argument(struct bytes *text)
 {
-	size_t n = find(*text, ')');
+	size_t n = find_unquoted(*text, ')');
 	struct bytes a = trim((struct bytes){ text->p, n });
 
-	*text = from(*text, n + (n < text->n));
+	*text = tail_from(*text, n + (n < text->n));
 	skip(text, ":");
 	return a.n >= 2 && (a.p[0] == '\'' || a.p[0] == '"') ? (struct bytes){ a.p + 1, a.n - 2 } : a;
 }
@@ -334,11 +336,11 @@ static const struct template_node *variable(struct template_sls *s, const struct
 	bool last = false;
 
 	while (value == NULL && !last && s->tree->error == NULL) {
-		size_t n = find(text, ',');
+		size_t n = find_unquoted(text, ',');
 
 		last = n == text.n;
 		value = alternative(s, at, trim((struct bytes){ text.p, n }), last, &missing);
-		text = from(text, n + !last);
+		text = tail_from(text, n + !last);
 	}
 	return value != NULL ? value : missing != NULL ? missing : at;
 }
@@ -356,11 +358,11 @@ static const struct template_node *expand(struct template_sls *s, const struct t
 		const struct template_node *value;
 		size_t n;
 
-		if (!is_variable(from(text, i))) {
+		if (!is_variable(tail_from(text, i))) {
 			buf_u8(&out, text.p[i]);
 			continue;
 		}
-		n = find(from(text, i + 2), '}');
+		n = find_unquoted(tail_from(text, i + 2), '}');
 		if (i + 2 + n == text.n) {
 			whole = template_node_unknown(s->tree, at, "a variable whose ${ has no }");
 			break;

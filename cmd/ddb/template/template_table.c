@@ -145,7 +145,7 @@ static int flag_of(const struct template_node *node)
 	return -1;
 }
 
-/* 5, or 5.0, as programs write it that know only one type of numbers.  5.000 may be 5000. */
+/* Accept 5, and 5.0 from programs that have only floats. Refuse 5.000, which may mean 5000. */
 static bool whole_number(const struct template_node *node, uint64_t *n)
 {
 	size_t length = strcspn(node->text, ".");
@@ -167,7 +167,7 @@ static bool is_absent(const struct template_node *node)
 	return node == NULL || node->kind == TEMPLATE_NULL || (node->kind == TEMPLATE_LIST && i == node->n);
 }
 
-static void put(struct writer *w, const struct template_node *node, const struct property *p);
+static void put_property(struct writer *w, const struct template_node *node, const struct property *p);
 
 static void put_map(struct writer *w, const struct template_node *map, const struct property *of)
 {
@@ -177,7 +177,7 @@ static void put_map(struct writer *w, const struct template_node *map, const str
 
 		if (!is_absent(value)) {
 			json_write_name(&w->w, p->name);
-			put(w, value, p);
+			put_property(w, value, p);
 		} else if (p->needed && !w->request) {
 			template_node_remark(&w->out->problems, map, "%s has no %s", of->name, p->name);
 		}
@@ -206,11 +206,11 @@ static void put_list(struct writer *w, const struct template_node *list, const s
 	json_write_array(&w->w);
 	for (size_t i = 0; i < list->n && template_node_spend(w->tree, list, sizeof *list->v); i++)
 		if (list->v[i].value->kind != TEMPLATE_NULL)
-			put(w, list->v[i].value, &element);
+			put_property(w, list->v[i].value, &element);
 	json_write_array_end(&w->w);
 }
 
-static void put(struct writer *w, const struct template_node *node, const struct property *p)
+static void put_property(struct writer *w, const struct template_node *node, const struct property *p)
 {
 	static const char *const wanted[] = { "a text", "a whole number", "true or false", "a map", "a list" };
 	uint64_t n;
@@ -246,7 +246,7 @@ void template_table_write(struct template_tree *t, const struct template_node *p
 	const struct property whole = { "the table", MAP, true, table };
 	struct writer w = { t, out, { .b = &out->schema }, request };
 
-	put(&w, template_node_without(t, properties, "TableName"), &whole);
+	put_property(&w, template_node_without(t, properties, "TableName"), &whole);
 	if (flag_of(template_node_get(expiry, "Enabled")) == 1 && template_node_get(expiry, "AttributeName") == NULL)
 		template_node_remark(&out->problems, expiry, "TimeToLiveSpecification has no AttributeName");
 	if (out->schema.over)

@@ -115,7 +115,7 @@ static void put_all_items(struct model *m, const struct template_node *model)
 const struct template_node *template_workbench_table(struct template_tree *t, const struct template_node *model,
                                                      struct template_table *out)
 {
-	/* These are for the designer, or are read here. */
+	/* These matter only to the designer, or are handled here. */
 	static const char *const others[] = { "NonKeyAttributes", "DataAccess", "SampleDataFormats",
 		                              "TableFacets",      "TableData",  "BillingMode" };
 	const struct template_node *indexes = template_node_get(model, "GlobalSecondaryIndexes"), *p;

@@ -1,6 +1,5 @@
 /*
- * ddb backup: keeps tables as they are now.  ddb recovery: has every write kept, so that any second of the last days
- * can be restored.
+ * ddb backup: creates, lists and deletes on-demand backups. ddb recovery: switches point-in-time recovery on and off.
  */
 #include "data/backup/data_backup.h"
 
@@ -17,7 +16,7 @@
 #include "cli/report.h"
 #include "data/backup/commands.h"
 
-#define POLL_MS 200 /* at a backup that is being made */
+#define POLL_MS 200 /* while a backup is CREATING */
 
 bool data_backup_is_arn(const char *text)
 {
@@ -32,8 +31,8 @@ void data_backup_put_time(struct buf *out, struct bytes seconds)
 	timestamp_print(out, (uint64_t)(strtod(text, NULL) * 1e6));
 }
 
-/* A member inside of members, as text; "" if it is not there.  To be freed. */
-static char *member(struct bytes object, const char *first, const char *second)
+/* The text of object.first, or of object.first.second; "" if it is missing. The caller frees it. */
+static char *member_text(struct bytes object, const char *first, const char *second)
 {
 	struct bytes raw;
 	char *text = NULL;
@@ -45,7 +44,7 @@ static char *member(struct bytes object, const char *first, const char *second)
 
 /* --- one backup --------------------------------------------------------------------------------------------------- */
 
-static int call_for(struct data *d, const char *op, const char *arn)
+static int call_with_arn(struct data *d, const char *op, const char *arn)
 {
 	const char *table = d->table;
 	int code;
@@ -59,7 +58,7 @@ static int call_for(struct data *d, const char *op, const char *arn)
 	return code;
 }
 
-static int wait_for(struct data *d, const char *arn)
+static int wait_for_backup(struct data *d, const char *arn)
 {
 	struct wait w = wait_begin(d->where.timeout_ms, WAIT_EVERY(POLL_MS));
 	bool made = false;
@@ -69,12 +68,12 @@ static int wait_for(struct data *d, const char *arn)
 		struct bytes description = BYTES_NONE;
 		char *status;
 
-		code = call_for(d, "DescribeBackup", arn);
+		code = call_with_arn(d, "DescribeBackup", arn);
 		data_member(buf_view(&d->answer.body), "BackupDescription", &description);
-		status = member(description, "BackupDetails", "BackupStatus");
+		status = member_text(description, "BackupDetails", "BackupStatus");
 		made = strcmp(status, "CREATING") != 0;
 		if (code == 0 && strcmp(status, "DELETED") == 0) {
-			char *why = member(description, "BackupDetails", "FailureMessage");
+			char *why = member_text(description, "BackupDetails", "FailureMessage");
 
 			log_err("table %s: the backup has failed: %s", d->table,
 			        why[0] != '\0' ? why : "it was deleted");
@@ -90,7 +89,7 @@ static int wait_for(struct data *d, const char *arn)
 	return code;
 }
 
-static int create(struct data *d, const char *name, bool wait)
+static int create_backup(struct data *d, const char *name, bool wait)
 {
 	char *arn;
 	int code;
@@ -101,35 +100,35 @@ static int create(struct data *d, const char *name, bool wait)
 	code = data_call(d, "CreateBackup");
 	if (code != 0)
 		return code;
-	arn = member(buf_view(&d->answer.body), "BackupDetails", "BackupArn");
+	arn = member_text(buf_view(&d->answer.body), "BackupDetails", "BackupArn");
 	if (wait)
-		code = wait_for(d, arn);
+		code = wait_for_backup(d, arn);
 	out_text(&d->out, bytes_str(arn));
 	buf_str(&d->out, "\n");
 	free(arn);
 	return code;
 }
 
-/* --- all of them -------------------------------------------------------------------------------------------------- */
+/* --- listing ------------------------------------------------------------------------------------------------------ */
 
 static void add_row(void *report, struct bytes summary)
 {
-	char *created = member(summary, "BackupCreationDateTime", NULL);
+	char *created = member_text(summary, "BackupCreationDateTime", NULL);
 	struct report *r = report;
 	struct buf time = { 0 };
 
 	data_backup_put_time(&time, bytes_str(created));
-	REPORT_ROW(r, { "table", .text = report_keep(r, member(summary, "TableName", NULL)) },
-	           { "name", .text = report_keep(r, member(summary, "BackupName", NULL)) },
+	REPORT_ROW(r, { "table", .text = report_keep(r, member_text(summary, "TableName", NULL)) },
+	           { "name", .text = report_keep(r, member_text(summary, "BackupName", NULL)) },
 	           { "created", .text = report_fmt(r, "%.19sZ", (const char *)time.p) },
-	           { "bytes", REPORT_DIGITS, .text = report_keep(r, member(summary, "BackupSizeBytes", NULL)) },
-	           { "status", .text = report_keep(r, member(summary, "BackupStatus", NULL)) },
-	           { "arn", .text = report_keep(r, member(summary, "BackupArn", NULL)) });
+	           { "bytes", REPORT_DIGITS, .text = report_keep(r, member_text(summary, "BackupSizeBytes", NULL)) },
+	           { "status", .text = report_keep(r, member_text(summary, "BackupStatus", NULL)) },
+	           { "arn", .text = report_keep(r, member_text(summary, "BackupArn", NULL)) });
 	buf_fini(&time);
 	free(created);
 }
 
-/* One page.  *last: the ARN behind which the next one begins, to be freed; NULL: there is none. */
+/* List one page. *last: the ARN after which the next page begins, to be freed; NULL: there is none. */
 static int list_page(struct data *d, const char *type, char **last, void (*each)(void *arg, struct bytes summary),
                      void *arg)
 {
@@ -161,7 +160,7 @@ static int list_page(struct data *d, const char *type, char **last, void (*each)
 	return 0;
 }
 
-/* type: NULL for those that users have made. */
+/* type: a BackupType; NULL for the backups of users. */
 static int list_all(struct data *d, const char *type, void (*each)(void *arg, struct bytes summary), void *arg)
 {
 	char *last = NULL;
@@ -175,13 +174,14 @@ static int list_all(struct data *d, const char *type, void (*each)(void *arg, st
 }
 
 struct newest {
-	char *arn;                     /* of those that are AVAILABLE */
-	double created, created_other; /* of that one, and of the newest that is not */
+	char *arn;                     /* the newest AVAILABLE backup */
+	double created, created_other; /* times of that backup, and of the newest that is not AVAILABLE */
 };
 
 static void keep_newest(void *arg, struct bytes summary)
 {
-	char *status = member(summary, "BackupStatus", NULL), *text = member(summary, "BackupCreationDateTime", NULL);
+	char *status = member_text(summary, "BackupStatus", NULL),
+	     *text = member_text(summary, "BackupCreationDateTime", NULL);
 	double created = strtod(text, NULL);
 	struct newest *n = arg;
 
@@ -189,7 +189,7 @@ static void keep_newest(void *arg, struct bytes summary)
 		n->created_other = created > n->created_other ? created : n->created_other;
 	} else if (created >= n->created) {
 		free(n->arn);
-		n->arn = member(summary, "BackupArn", NULL);
+		n->arn = member_text(summary, "BackupArn", NULL);
 		n->created = created;
 	}
 	free(status);
@@ -207,7 +207,7 @@ int data_backup_newest(struct data *d, char **arn)
 	return code;
 }
 
-static int list(struct data *d, bool system)
+static int list_backups(struct data *d, bool system)
 {
 	struct report r;
 	int code;
@@ -250,9 +250,9 @@ int data_backup_run(int argc, char **argv)
 		opt_fail(&usage, "--delete wants the ARN of a backup, which --list shows");
 	code = data_open(&d, delete ? NULL : what);
 	if (code == 0)
-		code = delete ? call_for(&d, "DeleteBackup", what)
-		       : show ? list(&d, system)
-		              : create(&d, name != NULL ? name : what, !no_wait);
+		code = delete ? call_with_arn(&d, "DeleteBackup", what)
+		       : show ? list_backups(&d, system)
+		              : create_backup(&d, name != NULL ? name : what, !no_wait);
 	return data_close(&d, code);
 }
 
@@ -273,7 +273,7 @@ static int switch_recovery(struct data *d, bool on, uint64_t days)
 	return data_call(d, "UpdateContinuousBackups");
 }
 
-/* on, from FIRST to LAST; or off */
+/* Prints "on FIRST LAST" or "off". */
 static int show_recovery(struct data *d)
 {
 	struct bytes description = BYTES_NONE, recovery = BYTES_NONE, first, last;
@@ -286,7 +286,7 @@ static int show_recovery(struct data *d)
 		return code;
 	data_member(buf_view(&d->answer.body), "ContinuousBackupsDescription", &description);
 	data_member(description, "PointInTimeRecoveryDescription", &recovery);
-	status = member(recovery, "PointInTimeRecoveryStatus", NULL);
+	status = member_text(recovery, "PointInTimeRecoveryStatus", NULL);
 	buf_str(&d->out, strcmp(status, "ENABLED") == 0 ? "on" : "off");
 	if (data_member(recovery, "EarliestRestorableDateTime", &first) &&
 	    data_member(recovery, "LatestRestorableDateTime", &last)) {

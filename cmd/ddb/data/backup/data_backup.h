@@ -5,9 +5,9 @@
 #include "data/core/data.h"
 
 bool data_backup_is_arn(const char *text);
-/* A time in seconds, as the API has it, appended as 2026-12-23T16:00:00Z. */
+/* Append a time of the API, in seconds, as 2026-12-23T16:00:00Z. */
 void data_backup_put_time(struct buf *out, struct bytes seconds);
-/* The newest AVAILABLE backup of d->table; to be freed.  NULL: there is none.  0, or an exit code after saying why. */
+/* The newest AVAILABLE backup of d->table; to be freed.  NULL: there is none.  0, or an exit code after logging why. */
 int data_backup_newest(struct data *d, char **arn);
 
 #endif

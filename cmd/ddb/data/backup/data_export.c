@@ -1,4 +1,4 @@
-/* ddb export: has the server write a table to a bucket. */
+/* ddb export: asks the server to export a table to a bucket. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -57,7 +57,7 @@ static void put_request(struct data *d, const struct export *e, const char *arn)
 	json_write_object_end(&d->w);
 }
 
-static int start(struct data *d, const struct export *e)
+static int start_export(struct data *d, const struct export *e)
 {
 	char *arn;
 	int code;
@@ -79,8 +79,8 @@ static int start(struct data *d, const struct export *e)
 	return code;
 }
 
-/* A cluster without an object store has its buckets in the home. */
-static void say_where(const struct data *d, const char *bucket, const char *manifest)
+/* A cluster without an object store keeps its buckets in the home directory. */
+static void log_local_bucket(const struct data *d, const char *bucket, const char *manifest)
 {
 	char *home = d->where.home != NULL || getenv("DDB_HOME") != NULL || getenv("HOME") != NULL
 	                     ? home_find(d->where.home)
@@ -93,7 +93,7 @@ static void say_where(const struct data *d, const char *bucket, const char *mani
 	free(home);
 }
 
-static void tell(struct data *d)
+static void print_result(struct data *d)
 {
 	struct bytes description = data_job_description(d, &exports);
 	char *bucket = data_schema_text(description, "S3Bucket"),
@@ -102,7 +102,7 @@ static void tell(struct data *d)
 	     *url = mem_fmt(DATA_JOB_S3 "%s/%s", bucket, manifest);
 
 	log_info("items exported: %s", items);
-	say_where(d, bucket, manifest);
+	log_local_bucket(d, bucket, manifest);
 	out_text(&d->out, bytes_str(url));
 	buf_str(&d->out, "\n");
 	free(bucket);
@@ -111,8 +111,8 @@ static void tell(struct data *d)
 	free(url);
 }
 
-/* A directory gets the file that `ddb dump --all` would write there. */
-static int dump(int argc, char **argv)
+/* Fall back on ddb dump. For a directory, write the file that `ddb dump --all` would write there. */
+static int dump_locally(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
 	const struct opt opts[] = { DATA_OPTS(d), OPT_END };
@@ -180,7 +180,7 @@ int data_export_run(int argc, char **argv)
 	int i, code;
 
 	if (!data_job_is_meant(argc, argv))
-		return dump(argc, argv);
+		return dump_locally(argc, argv);
 	i = opt_parse(&usage, argc, argv);
 	e = (struct export){ .table = argv[i],
 		             .format = read_format(&usage, format),
@@ -194,11 +194,11 @@ int data_export_run(int argc, char **argv)
 	if (code == 0 && list)
 		code = data_job_list(&d, &exports, e.table, json);
 	else if (code == 0)
-		code = e.to.bucket != NULL ? start(&d, &e) : data_job_describe(&d, &exports, argv[i]);
+		code = e.to.bucket != NULL ? start_export(&d, &e) : data_job_describe(&d, &exports, argv[i]);
 	if (code == 0 && !list)
 		code = data_job_follow(&d, &exports, !no_wait, json, &completed);
 	if (completed && !json)
-		tell(&d);
+		print_result(&d);
 	data_job_place_fini(&e.to);
 	return data_close(&d, code);
 }

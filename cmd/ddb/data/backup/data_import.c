@@ -1,4 +1,4 @@
-/* ddb import: has the server make a table from files in a bucket. */
+/* ddb import: asks the server to create a table from files in a bucket. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,8 +44,8 @@ static bool cut_suffix(struct bytes *name, const char *suffix)
 	return has;
 }
 
-/* What the options leave open is taken from the name.  The summary of an export stands for its data files. */
-static void guess(struct import *m)
+/* Infer the options that were not given from the prefix. The summary of an export stands for its data files. */
+static void infer_format(struct import *m)
 {
 	struct bytes name = bytes_str(m->from.prefix);
 	const char *compression = "NONE";
@@ -101,7 +101,7 @@ static void put_source(struct data *d, const struct import *m)
 
 /* --- the table ---------------------------------------------------------------------------------------------------- */
 
-/* The members of a CreateTable, into the open object. */
+/* Write the members of a CreateTable into the open object. */
 static int put_table(struct data *d, const struct import *m)
 {
 	char *units;
@@ -135,11 +135,11 @@ static int put_table(struct data *d, const struct import *m)
 	return ok ? 0 : DDB_EXIT_USAGE;
 }
 
-static int start(struct data *d, struct import *m)
+static int start_import(struct data *d, struct import *m)
 {
 	int code;
 
-	guess(m);
+	infer_format(m);
 	data_job_begin(d);
 	put_source(d, m);
 	json_write_name(&d->w, "TableCreationParameters");
@@ -183,8 +183,8 @@ static int create_and_load(struct data *d, const struct opt_usage *usage, const 
 
 /* --- the command -------------------------------------------------------------------------------------------------- */
 
-/* code: as data_job_follow has returned it. */
-static int tell(const struct data *d, int code, bool completed)
+/* Log the outcome, and return the exit code. code: the result of data_job_follow. */
+static int log_result(const struct data *d, int code, bool completed)
 {
 	struct bytes description = data_job_description(d, &imports);
 	char *items = data_schema_text(description, imports.items),
@@ -268,10 +268,10 @@ int data_import_run(int argc, char **argv)
 	if (code == 0 && list)
 		code = data_job_list(&d, &imports, m.table, json);
 	else if (code == 0)
-		code = m.from.bucket != NULL ? start(&d, &m) : data_job_describe(&d, &imports, argv[i]);
+		code = m.from.bucket != NULL ? start_import(&d, &m) : data_job_describe(&d, &imports, argv[i]);
 	if (code == 0 && !list) {
 		code = data_job_follow(&d, &imports, !no_wait, json, &completed);
-		code = tell(&d, code, completed);
+		code = log_result(&d, code, completed);
 	}
 	data_job_place_fini(&m.from);
 	return data_close(&d, code);

@@ -79,7 +79,7 @@ static bool is_arn(const struct data_job_kind *k, const char *text)
 	return strncmp(text, "arn:", 4) == 0 && rest != NULL && strncmp(rest + 1, k->name, strlen(k->name)) == 0;
 }
 
-static bool read_place(struct data_job_place *p, const char *url)
+static bool parse_location(struct data_job_place *p, const char *url)
 {
 	size_t n;
 
@@ -105,7 +105,7 @@ void data_job_operands(const struct opt_usage *usage, const struct data_job_kind
 	if (n < 2 || strncmp(operand[0], DATA_JOB_S3, strlen(DATA_JOB_S3)) == 0)
 		opt_fail(usage, "give a table and then s3://BUCKET/PREFIX, or the ARN of an %s; --list shows them",
 		         k->name);
-	if (!read_place(place, operand[1]))
+	if (!parse_location(place, operand[1]))
 		opt_fail(usage, "\"%s\" is not s3://BUCKET or s3://BUCKET/PREFIX", operand[1]);
 }
 
@@ -157,7 +157,7 @@ static bool has_status(const struct data *d, const struct data_job_kind *k, cons
 	return has;
 }
 
-static int wait_for(struct data *d, const struct data_job_kind *k, const char *arn)
+static int wait_for_job(struct data *d, const struct data_job_kind *k, const char *arn)
 {
 	struct wait w = wait_begin(WAIT_FOREVER, POLL_PACE);
 	uint64_t start_ms = clock_ms();
@@ -178,7 +178,7 @@ static int wait_for(struct data *d, const struct data_job_kind *k, const char *a
 	return code;
 }
 
-static int failed(const struct data_job_kind *k, struct bytes description)
+static int log_failure(const struct data_job_kind *k, struct bytes description)
 {
 	char *code = data_schema_text(description, "FailureCode"),
 	     *message = data_schema_text(description, "FailureMessage");
@@ -197,7 +197,7 @@ static int failed(const struct data_job_kind *k, struct bytes description)
 int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bool json, bool *completed)
 {
 	char *arn = data_schema_text(data_job_description(d, k), k->arn);
-	int code = wait ? wait_for(d, k, arn) : 0;
+	int code = wait ? wait_for_job(d, k, arn) : 0;
 	bool goes_on = code == 0 && has_status(d, k, "IN_PROGRESS");
 
 	*completed = code == 0 && has_status(d, k, "COMPLETED");
@@ -206,7 +206,7 @@ int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bo
 		buf_str(&d->out, "\n");
 	}
 	if (code == 0 && !goes_on && !*completed)
-		code = failed(k, data_job_description(d, k));
+		code = log_failure(k, data_job_description(d, k));
 	free(arn);
 	return code;
 }

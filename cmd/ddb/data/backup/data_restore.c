@@ -1,4 +1,4 @@
-/* ddb restore: makes a table as another one was, from a backup or as of some time. */
+/* ddb restore: restores a table from a backup, or to a point in time. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@
 
 #define POLL_MS 50
 #define POLL_MS_MAX 1600
-#define STALLED_MS 30000 /* a restore that adds no items for so long is worth a word */
+#define STALLED_MS 30000 /* warn when a restore adds no items for this long */
 
 static int from_backup(struct data *d, const char *arn, const char *as)
 {
@@ -25,7 +25,7 @@ static int from_backup(struct data *d, const char *arn, const char *as)
 	return data_call(d, "RestoreTableFromBackup");
 }
 
-/* Returns the status of HTTP. */
+/* Returns the HTTP status. */
 static int to_time(struct data *d, const char *source, const char *as, uint64_t us)
 {
 	d->table = NULL;
@@ -60,7 +60,7 @@ static int from_newest(struct data *d, const char *source, const char *as, const
 	return code;
 }
 
-/* To a time; without one, and without recovery, from the newest backup. */
+/* Restore to a point in time. With no time given and recovery off, use the newest backup. */
 static int from_table(struct data *d, const char *source, const char *as, uint64_t us)
 {
 	int code;
@@ -80,7 +80,7 @@ static int from_table(struct data *d, const char *source, const char *as, uint64
 	return code;
 }
 
-/* What the answer to a restore says of its source: "from the backup ARN, as of TIME". */
+/* Append the source that the answer names: "from the backup ARN, as of TIME". */
 static void put_source(struct buf *out, struct bytes answer, const char *source)
 {
 	struct bytes table = BYTES_NONE, summary = BYTES_NONE, raw;
@@ -98,8 +98,8 @@ static void put_source(struct buf *out, struct bytes answer, const char *source)
 	free(backup);
 }
 
-/* A table that cannot be filled is deleted; ddb's own message says why. */
-static int failed(const struct data *d)
+/* A failed restore deletes its table; a ddb server gives the reason in its message. */
+static int log_failure(const struct data *d)
 {
 	if (strcmp(d->answer.type, "ResourceNotFoundException") != 0)
 		return data_fail(d);
@@ -111,8 +111,8 @@ static int failed(const struct data *d)
 	return DDB_EXIT_NEGATIVE;
 }
 
-/* However long it takes: the table goes on being filled, whoever waits. */
-static int wait_until_filled(struct data *d)
+/* There is no time limit: the restore continues whether or not we wait. */
+static int wait_until_restored(struct data *d)
 {
 	uint64_t stalled_at = clock_ms() + STALLED_MS, before = BYTES_FNV;
 
@@ -123,7 +123,7 @@ static int wait_until_filled(struct data *d)
 		data_begin(d);
 		if (data_try(d, "DescribeTable") != 200) {
 			log_progress("%s", "");
-			return failed(d);
+			return log_failure(d);
 		}
 		active = data_member(buf_view(&d->answer.body), "Table", &table) &&
 		         data_schema_read(&d->schema, table) && data_schema_is(&d->schema, "ACTIVE");
@@ -181,7 +181,7 @@ int data_restore_run(int argc, char **argv)
 		         "--to-time \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"",
 		         when);
 	if (when != NULL && us == 0)
-		us = 1; /* 0 would be the latest */
+		us = 1; /* 0 would mean the latest time */
 	code = data_open(&d, NULL);
 	if (code == 0)
 		code = arn      ? from_backup(&d, argv[i], as)
@@ -191,7 +191,7 @@ int data_restore_run(int argc, char **argv)
 		put_source(&source, buf_view(&d.answer.body), argv[i]);
 	d.table = as;
 	if (code == 0 && !no_wait)
-		code = wait_until_filled(&d);
+		code = wait_until_restored(&d);
 	if (code == 0)
 		log_info("table %s is %s %.*s", as, no_wait ? "being restored" : "restored", BYTES_ARG(source));
 	buf_fini(&source);

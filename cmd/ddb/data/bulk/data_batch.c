@@ -28,8 +28,8 @@ bool data_batch_has(const struct data_batch *b, uint64_t key_hash)
 	return false;
 }
 
-static bool add(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line, struct bytes item_json,
-                bool gone)
+static bool add_line(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line,
+                     struct bytes item_json, bool gone)
 {
 	if (b->n == DATA_BATCH_LINES_MAX || (b->n > 0 && b->items.n + item_json.n > DATA_BATCH_BYTES_MAX))
 		return false;
@@ -43,13 +43,13 @@ static bool add(struct data_batch *b, uint64_t number, uint64_t key_hash, struct
 
 bool data_batch_add(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line, struct bytes item_json)
 {
-	return add(b, number, key_hash, line, item_json, false);
+	return add_line(b, number, key_hash, line, item_json, false);
 }
 
 bool data_batch_delete(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line,
                        struct bytes key_json)
 {
-	return add(b, number, key_hash, line, key_json, true);
+	return add_line(b, number, key_hash, line, key_json, true);
 }
 
 void data_batch_write(const struct data_batch *b, struct json_write *w, const char *table)
@@ -75,8 +75,8 @@ void data_batch_write(const struct data_batch *b, struct json_write *w, const ch
 	json_write_object_end(w);
 }
 
-/* The requests in {"table": [..]}. */
-static bool count(struct bytes unprocessed, size_t *n)
+/* Count the requests in {"table": [..]}. */
+static bool count_unprocessed(struct bytes unprocessed, size_t *n)
 {
 	struct json_read r;
 	bool ok;
@@ -97,7 +97,7 @@ static bool count(struct bytes unprocessed, size_t *n)
 	return ok;
 }
 
-static enum data_batch_result go_on(struct data_batch *b)
+static enum data_batch_result advance(struct data_batch *b)
 {
 	b->at += b->width;
 	b->left = 0;
@@ -115,12 +115,12 @@ enum data_batch_result data_batch_answered(struct data_batch *b, struct bytes an
 
 	*written = 0;
 	if (data_member(answer, "UnprocessedItems", &raw)) {
-		if (!count(raw, &n) || n > before)
+		if (!count_unprocessed(raw, &n) || n > before)
 			return DATA_BATCH_NONSENSE;
 	}
 	*written = before - n;
 	if (n == 0)
-		return go_on(b);
+		return advance(b);
 	b->tries = n < before ? 1 : b->tries + 1;
 	b->left = n;
 	buf_clear(&b->again);
@@ -148,7 +148,7 @@ enum data_batch_result data_batch_refused(struct data_batch *b, const struct dat
 		return DATA_BATCH_NEXT;
 	}
 	*refused = &b->lines[b->at];
-	return go_on(b);
+	return advance(b);
 }
 
 struct bytes data_batch_text(const struct data_batch *b, const struct data_batch_line *line)

@@ -3,7 +3,7 @@
  *
  * All lines go in one BatchWriteItem.  Items that the server leaves unprocessed are sent again, after a pause that
  * grows.  A batch that the server refuses is sent again line by line, so that one bad item does not stop the others.
- * Does not: send, read a clock, roll dice.
+ * Does not: send, read a clock, draw random numbers.
  */
 #ifndef DDB_DATA_BULK_DATA_BATCH_H
 #define DDB_DATA_BULK_DATA_BATCH_H
@@ -12,8 +12,8 @@
 #include "json/json.h"
 
 #define DATA_BATCH_LINES_MAX 25
-#define DATA_BATCH_BYTES_MAX ((size_t)15 << 20) /* of a request; the API's bound is 16 MB */
-#define DATA_BATCH_PAUSE_MS 50                  /* the first, at most; doubled each time */
+#define DATA_BATCH_BYTES_MAX ((size_t)15 << 20) /* of a request; DynamoDB's limit is 16 MB */
+#define DATA_BATCH_PAUSE_MS 50                  /* upper bound of the first pause; doubled each time */
 #define DATA_BATCH_PAUSE_MS_MAX 5000
 
 struct data_batch_line {
@@ -21,7 +21,7 @@ struct data_batch_line {
 	uint64_t key_hash;
 	size_t text_at, text_n; /* the line, in text */
 	size_t item_at, item_n; /* typed JSON, in items */
-	bool gone;              /* that is the key of an item to delete */
+	bool gone;              /* the JSON is the key of an item to delete */
 };
 
 struct data_batch {
@@ -31,14 +31,14 @@ struct data_batch {
 	struct buf text, items;
 	struct buf again; /* UnprocessedItems of the last answer, to be sent next; empty: send the lines */
 	size_t left;      /* how many items are in again */
-	unsigned tries;   /* grows while requests write nothing; gives the pause */
+	unsigned tries;   /* consecutive requests that wrote nothing; sets the backoff */
 };
 
 enum data_batch_result {
 	DATA_BATCH_DONE,     /* each line is written or refused */
 	DATA_BATCH_NEXT,     /* send the next request at once */
 	DATA_BATCH_PAUSE,    /* send the next request after a pause */
-	DATA_BATCH_NONSENSE, /* the answer cannot be read */
+	DATA_BATCH_NONSENSE, /* the answer is malformed */
 };
 
 void data_batch_fini(struct data_batch *b);
@@ -52,15 +52,15 @@ bool data_batch_add(struct data_batch *b, uint64_t number, uint64_t key_hash, st
 bool data_batch_delete(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line,
                        struct bytes key_json);
 
-/* The members of the request's body. */
+/* Write the members of the request's body. */
 void data_batch_write(const struct data_batch *b, struct json_write *w, const char *table);
 
 /* After an answer with status 200: *written gets how many lines it wrote. */
 enum data_batch_result data_batch_answered(struct data_batch *b, struct bytes answer, size_t *written);
-/* After an answer that nothing could be written for now. */
+/* After a throttled request. */
 enum data_batch_result data_batch_throttled(struct data_batch *b);
 /*
- * The server has refused the request.  If it had one line, *refused is that line, and the batch goes on behind it.
+ * The server has refused the request. If it had one line, *refused is that line, and the batch continues after it.
  * Otherwise *refused is NULL, and the lines are sent one by one.
  */
 enum data_batch_result data_batch_refused(struct data_batch *b, const struct data_batch_line **refused);

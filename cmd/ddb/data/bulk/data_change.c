@@ -5,7 +5,7 @@
 #include "data/core/data.h"
 #include "json/djson.h"
 
-static bool say(char *message, const char *why)
+static bool refuse(char *message, const char *why)
 {
 	snprintf(message, DATA_CHANGE_MESSAGE_MAX, "%s", why);
 	return false;
@@ -19,13 +19,14 @@ bool data_change_read(struct bytes record, struct item_build *b, bool *gone, cha
 
 	*gone = false;
 	if (!data_member(record, "eventName", &name) || !data_member(record, "dynamodb", &change))
-		return say(message, "no record of a stream, as `ddb tail` prints it without --plain");
+		return refuse(message, "no record of a stream, as `ddb tail` prints it without --plain");
 	*gone = bytes_is(name, "\"REMOVE\"");
 	if (!data_member(change, *gone ? "Keys" : "NewImage", &image))
-		return say(message, "no new image: the stream's view must be NEW_IMAGE or NEW_AND_OLD_IMAGES");
+		return refuse(message, "no new image: the stream's view must be NEW_IMAGE or NEW_AND_OLD_IMAGES");
 	json_read_init(&r, image, DATA_DEPTH_MAX);
 	json_read_next(&r);
 	e.result = djson_item(&r, b, &e);
 	json_read_fini(&r);
-	return e.result == DJSON_OK || say(message, e.message[0] != '\0' ? e.message : "an item that makes no sense");
+	return e.result == DJSON_OK ||
+	       refuse(message, e.message[0] != '\0' ? e.message : "an item that makes no sense");
 }

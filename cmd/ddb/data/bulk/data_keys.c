@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 
-#define HASHES ((size_t)1 << 20) /* 4 MB, of which a short input touches little */
+#define HASHES ((size_t)1 << 20) /* 4 MB; a short input touches few of its pages */
 
 void data_keys_fini(struct data_keys *k)
 {

@@ -1,7 +1,8 @@
 /*
- * data_keys: finds keys that come twice in an input.  It remembers hashes of up to a million keys, and newer ones
- * replace older ones.  So it misses some in a long input; and one time in four billion it takes two different keys for
- * the same.
+ * data_keys: detects duplicate keys in an input, approximately.
+ *
+ * It remembers the hashes of up to a million keys, and newer ones replace older ones. So it misses some duplicates in a
+ * long input, and once in four billion times it reports a false one.
  */
 #ifndef DDB_DATA_BULK_DATA_KEYS_H
 #define DDB_DATA_BULK_DATA_KEYS_H
@@ -14,6 +15,6 @@ struct data_keys {
 };
 
 void data_keys_fini(struct data_keys *k);
-bool data_keys_add(struct data_keys *k, uint64_t hash); /* was it there? */
+bool data_keys_add(struct data_keys *k, uint64_t hash); /* true: seen before */
 
 #endif

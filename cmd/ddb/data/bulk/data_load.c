@@ -1,4 +1,4 @@
-/* data_load: ddb load. */
+/* ddb load: writes the items of files, dumps and exports in parallel batches. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -29,18 +29,18 @@
 #include "data/table/data_create.h"
 #include "json/djson.h"
 
-#define SAID_MAX 20         /* how many refused lines are reported one by one */
-#define LULL_MS 100         /* without input, after which a part of a batch is sent */
+#define LOGGED_MAX 20       /* how many refused lines are reported one by one */
+#define IDLE_MS 100         /* send a partial batch after this long without input */
 #define STOP_MS_MAX 2000    /* how long to wait for answers after a signal */
-#define CHANGES_MS_MAX 5000 /* how long changes are taken after a signal, until their input ends */
-#define CHANGES_LOOK_MS 500 /* how often one looks for a signal meanwhile */
+#define CHANGES_MS_MAX 5000 /* after a signal, how long to keep reading changes */
+#define CHANGES_POLL_MS 500 /* how often to check for a signal while no changes come */
 
-/* A batch and who sends it. */
+/* One of the --parallel batches in progress. */
 struct lane {
 	struct data_batch batch;
 	bool active, sent;
 	uint64_t ready_ms; /* if active and not sent: when to send */
-	uint64_t begun_ms; /* when its batch was to be sent first */
+	uint64_t begun_ms; /* when the batch was first due */
 };
 
 struct load {
@@ -48,20 +48,21 @@ struct load {
 	struct data_input in;
 	struct data_input_opts form;
 	struct data_source_opts source;
-	const struct data_source_table *table; /* that the input has the items of; NULL: the input stands alone */
-	bool in_memory;                        /* the input is that table's text of items */
-	bool several;                          /* the command has other files than this input */
-	bool made;                             /* the table was missing */
-	bool continued;                        /* another file of that table follows */
+	/* the source table that the input belongs to; NULL: a standalone input */
+	const struct data_source_table *table;
+	bool in_memory; /* the input is that table's text of items */
+	bool several;   /* the command loads other files too */
+	bool made;      /* the table was missing */
+	bool continued; /* another file of that table follows */
 	struct signals stop;
 	struct data_pool *pool;
 	struct lane lanes[DATA_POOL_MAX];
 	struct data_batch next; /* being filled */
 	uint64_t parallel, rate, from;
-	uint64_t patience_ms; /* without one item written */
+	uint64_t patience_ms; /* give up after this long without an item written */
 	const char *rejects;
 	int rejects_fd;
-	bool rejects_begun;  /* they have the header */
+	bool rejects_begun;  /* the header is written */
 	struct bytes schema; /* the one that the input begins with; owned */
 	char *named;         /* the table that it names, if the user names none; owned */
 	struct buf line, json, key;
@@ -69,7 +70,7 @@ struct load {
 	uint64_t start_ms, progress_ms; /* when reading began; when an item was written last */
 	uint64_t begun, written, refused;
 	struct data_keys keys;
-	uint64_t replaced; /* items whose key an earlier one of the input has */
+	uint64_t replaced; /* items whose key occurred earlier in the input */
 	struct data_progress progress;
 	bool changes;     /* the lines are changes, as ddb tail prints them */
 	uint64_t stop_ms; /* when the signal came */
@@ -78,7 +79,7 @@ struct load {
 
 /* --- lines that are refused */
 
-static int keep(struct load *l, struct bytes text)
+static int write_reject(struct load *l, struct bytes text)
 {
 	if (l->rejects == NULL || text.n == 0)
 		return 0;
@@ -94,11 +95,11 @@ static int keep(struct load *l, struct bytes text)
 static int refuse(struct load *l, uint64_t number, struct bytes text, const char *why)
 {
 	l->refused++;
-	if (l->refused <= SAID_MAX)
+	if (l->refused <= LOGGED_MAX)
 		log_err("%s: %s: line %" PRIu64 ": %s", l->d.table, l->in.name, number, why);
-	if (l->refused == SAID_MAX)
+	if (l->refused == LOGGED_MAX)
 		log_err("further lines that are refused are counted only");
-	return keep(l, text);
+	return write_reject(l, text);
 }
 
 static int open_rejects(struct load *l)
@@ -116,7 +117,7 @@ static int open_rejects(struct load *l)
 
 /* --- sending */
 
-static uint64_t dice(uint64_t most)
+static uint64_t random_up_to(uint64_t most)
 {
 	uint64_t v = 0;
 
@@ -125,7 +126,7 @@ static uint64_t dice(uint64_t most)
 	return v % (most + 1);
 }
 
-/* The time from which --rate allows that so many items have been sent. */
+/* The earliest time at which --rate allows this many items to have been sent. */
 static uint64_t due_ms(const struct load *l, uint64_t items)
 {
 	return l->rate == 0 ? 0 : l->start_ms + items * 1000 / l->rate;
@@ -142,7 +143,7 @@ static int send_lane(struct load *l, unsigned i)
 	return data_pool_submit(l->pool, i, "BatchWriteItem", buf_view(&l->d.body)) == 0 ? 0 : DDB_EXIT_UNAVAILABLE;
 }
 
-/* Has nobody written anything for long, although this lane had something all the time? */
+/* Has this lane had work for longer than --patience, while no lane wrote anything? */
 static bool is_stuck(const struct load *l, const struct lane *lane, uint64_t now)
 {
 	uint64_t since = l->progress_ms > lane->begun_ms ? l->progress_ms : lane->begun_ms;
@@ -150,21 +151,21 @@ static bool is_stuck(const struct load *l, const struct lane *lane, uint64_t now
 	return now > since + l->patience_ms;
 }
 
-/* What a batch with something wrong in it is refused with, as opposed to a table or a key that is. */
-static bool is_of_items(const struct client_answer *a)
+/* Is the error about an item of the batch, and not about the table or the credentials? */
+static bool is_item_error(const struct client_answer *a)
 {
 	return strcmp(a->type, "ValidationException") == 0 || strcmp(a->type, "SerializationException") == 0 ||
 	       strcmp(a->type, "ItemCollectionSizeLimitExceededException") == 0 || a->status == 413;
 }
 
-/* What is not known to be written when all is given up, for whoever wants to try again. */
-static void keep_rest(struct load *l, const struct data_batch *b)
+/* When giving up, add the lines that may not be written to the rejects, for a later retry. */
+static void reject_unwritten(struct load *l, const struct data_batch *b)
 {
 	for (size_t i = b->at; i < b->n; i++)
-		keep(l, data_batch_text(b, &b->lines[i]));
+		write_reject(l, data_batch_text(b, &b->lines[i]));
 }
 
-static int take_answer(struct load *l, unsigned i)
+static int on_answer(struct load *l, unsigned i)
 {
 	struct lane *lane = &l->lanes[i];
 	struct client_answer *a = &l->d.answer;
@@ -179,7 +180,7 @@ static int take_answer(struct load *l, unsigned i)
 		r = data_batch_answered(&lane->batch, buf_view(&a->body), &written);
 	} else if (client_throttled(a)) {
 		r = data_batch_throttled(&lane->batch);
-	} else if (is_of_items(a)) {
+	} else if (is_item_error(a)) {
 		r = data_batch_refused(&lane->batch, &bad);
 		if (bad != NULL)
 			code = refuse(l, bad->number, data_batch_text(&lane->batch, bad), a->message);
@@ -198,15 +199,15 @@ static int take_answer(struct load *l, unsigned i)
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	lane->active = r != DATA_BATCH_DONE;
-	lane->ready_ms = now + (r == DATA_BATCH_PAUSE ? dice(data_batch_pause_ms(&lane->batch)) : 0);
+	lane->ready_ms = now + (r == DATA_BATCH_PAUSE ? random_up_to(data_batch_pause_ms(&lane->batch)) : 0);
 	return code;
 }
 
 /*
- * Is it time to stop?  The signal that ends this command also ends the `ddb tail` in front of it.  What that has
- * printed must be written, for it will not print it again.  So changes are taken until their input ends.
+ * Is it time to stop? The signal that ends this command also ends the `ddb tail` that feeds it. Tail will not print its
+ * records again, so changes are read until their input ends.
  */
-static bool stops(struct load *l)
+static bool should_stop(struct load *l)
 {
 	if (!signals_asked(&l->stop))
 		return false;
@@ -219,7 +220,7 @@ static bool stops(struct load *l)
 static int step(struct load *l)
 {
 	uint64_t now = clock_ms(), wake = now + 1000;
-	int i, code = stops(l) ? DDB_EXIT_INCOMPLETE : 0;
+	int i, code = should_stop(l) ? DDB_EXIT_INCOMPLETE : 0;
 
 	for (unsigned k = 0; code == 0 && k < l->parallel; k++) {
 		struct lane *lane = &l->lanes[k];
@@ -236,7 +237,7 @@ static int step(struct load *l)
 	data_progress_show(&l->progress, l->written);
 	i = data_pool_wait(l->pool, wake - now, &l->d.answer);
 	if (i >= 0)
-		return take_answer(l, (unsigned)i);
+		return on_answer(l, (unsigned)i);
 	if (i == -2)
 		return DDB_EXIT_UNAVAILABLE;
 	return 0;
@@ -274,7 +275,7 @@ static int dispatch(struct load *l)
 
 /* --- reading */
 
-static bool is_on_its_way(const struct load *l, uint64_t hash)
+static bool is_in_flight(const struct load *l, uint64_t hash)
 {
 	for (unsigned k = 0; k < l->parallel; k++)
 		if (l->lanes[k].active && data_batch_has(&l->lanes[k].batch, hash))
@@ -296,7 +297,7 @@ static const char *key_problem(enum key_result r)
 	}
 }
 
-/* gone: the item, of which the key is known, is to be deleted. */
+/* gone: delete the item; d.build has only its key. */
 static int add_item(struct load *l, struct bytes text, bool gone)
 {
 	bool (*add)(struct data_batch * b, uint64_t number, uint64_t key_hash, struct bytes line,
@@ -324,7 +325,7 @@ static int add_item(struct load *l, struct bytes text, bool gone)
 	/* If several lines have the same key, the last one must win. */
 	if (data_batch_has(&l->next, hash))
 		code = dispatch(l);
-	while (code == 0 && is_on_its_way(l, hash))
+	while (code == 0 && is_in_flight(l, hash))
 		code = step(l);
 	buf_clear(&l->json);
 	djson_write_item(&w, item);
@@ -347,8 +348,8 @@ static int add_change(struct load *l, struct bytes text)
 	                                                       : refuse(l, l->in.line, text, why);
 }
 
-/* The next item or change, or what stands in place of one. */
-static int take(struct load *l)
+/* Read the next item or change, and add it to a batch or refuse it. */
+static int load_next(struct load *l)
 {
 	enum data_input_result r = l->changes ? data_input_object(&l->in) : data_input_next(&l->in, &l->d.build);
 
@@ -370,7 +371,7 @@ static int take(struct load *l)
 	return l->changes ? add_change(l, l->in.text) : add_item(l, l->in.text, false);
 }
 
-/* Send all that was read, and see it written. */
+/* Send everything that was read, and wait until it is written. */
 static int drain(struct load *l)
 {
 	int code = dispatch(l);
@@ -388,25 +389,25 @@ static int drain(struct load *l)
 
 static int load_all(struct load *l)
 {
-	int code = 0, patience = LULL_MS;
+	int code = 0, patience = IDLE_MS;
 
 	while (code == 0 && !l->end) {
 		/* If input comes slowly, send a batch that is not full. */
 		if (!l->in_memory && !data_input_ready(&l->in, patience)) {
 			code = drain(l);
-			patience = l->changes ? CHANGES_LOOK_MS : -1;
-			if (code == 0 && l->changes && stops(l))
+			patience = l->changes ? CHANGES_POLL_MS : -1;
+			if (code == 0 && l->changes && should_stop(l))
 				code = DDB_EXIT_INCOMPLETE;
 			continue;
 		}
-		patience = LULL_MS;
-		code = take(l);
+		patience = IDLE_MS;
+		code = load_next(l);
 	}
 	return code == 0 ? drain(l) : code;
 }
 
-/* Make the table from the schema that the input begins with. */
-static int create(struct load *l)
+/* Create the table from the schema that the input begins with. */
+static int create_table(struct load *l)
 {
 	struct data_source s;
 	int code;
@@ -421,13 +422,16 @@ static int create(struct load *l)
 	return code;
 }
 
-/* A schema may come first, and says then what the items are.  It makes the table if there is none. */
-static int begin(struct load *l)
+/*
+ * Describe the table and start reading. If the input begins with a schema, that gives the format of the items, and a
+ * missing table is created from it.
+ */
+static int prepare_table(struct load *l)
 {
 	bool typed = false, schema;
 	int code;
 
-	if (l->changes) /* the first one may come much later */
+	if (l->changes) /* the first change may come much later */
 		return data_describe(&l->d);
 	schema = data_input_schema(&l->in, &l->schema, &typed);
 	if (l->d.table == NULL)
@@ -441,7 +445,7 @@ static int begin(struct load *l)
 		code = data_create_from(&l->d, l->table->schema);
 		l->made = true;
 	} else if (schema) {
-		code = create(l);
+		code = create_table(l);
 	} else {
 		log_err("%s: no such table here; create it first, or load a dump, which says what its table is like",
 		        l->d.table);
@@ -452,10 +456,10 @@ static int begin(struct load *l)
 	return code == 0 ? data_input_begin(&l->in, &l->d.schema, l->d.table, l->d.typed || typed) : code;
 }
 
-/* --- the end */
+/* --- finishing */
 
-/* Wait a little for the answers that are due, so that fewer lines have to be loaded again. */
-static void settle(struct load *l)
+/* Wait briefly for the requests in flight, so that fewer lines have to be loaded again. */
+static void await_in_flight(struct load *l)
 {
 	uint64_t end = clock_ms() + STOP_MS_MAX, now;
 	bool busy = true;
@@ -467,13 +471,13 @@ static void settle(struct load *l)
 		for (unsigned k = 0; k < l->parallel; k++)
 			busy |= l->lanes[k].active && l->lanes[k].sent;
 		i = busy ? data_pool_wait(l->pool, end - now, &l->d.answer) : -1;
-		if (i == -2 || (i >= 0 && take_answer(l, (unsigned)i) != 0))
+		if (i == -2 || (i >= 0 && on_answer(l, (unsigned)i) != 0))
 			return;
 	}
 }
 
 /* The first line that is neither written nor refused. */
-static uint64_t line_to_go_on(const struct load *l)
+static uint64_t resume_line(const struct load *l)
 {
 	uint64_t line = data_input_line_next(&l->in);
 
@@ -486,8 +490,8 @@ static uint64_t line_to_go_on(const struct load *l)
 	return line > l->from ? line : l->from;
 }
 
-/* Only a command for one file takes --from. */
-static void say_file(const struct load *l)
+/* Name the file that the line number refers to: --from works only with a single file. */
+static void log_file_name(const struct load *l)
 {
 	if (l->several)
 		log_err("%s: that line is of %s; the files behind it are not loaded", l->d.table, l->in.name);
@@ -499,24 +503,24 @@ static int finish(struct load *l, int code)
 	const char *table = l->d.table;
 
 	if (signals_asked(&l->stop) && !(l->changes && l->end && code == 0)) {
-		settle(l);
+		await_in_flight(l);
 		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines refused; --from %" PRIu64
 		        " goes on",
-		        table, l->written, l->refused, line_to_go_on(l));
-		say_file(l);
+		        table, l->written, l->refused, resume_line(l));
+		log_file_name(l);
 		return code;
 	}
 	if (code != 0) {
-		uint64_t line = line_to_go_on(l);
+		uint64_t line = resume_line(l);
 
 		for (unsigned k = 0; k < l->parallel; k++)
 			if (l->lanes[k].active)
-				keep_rest(l, &l->lanes[k].batch);
-		keep_rest(l, &l->next);
+				reject_unwritten(l, &l->lanes[k].batch);
+		reject_unwritten(l, &l->next);
 		log_err("%s: %" PRIu64 " items written, %" PRIu64 " lines refused, stopped near line %" PRIu64
 		        "; --from %" PRIu64 " goes on",
 		        table, l->written, l->refused, l->in.line, line);
-		say_file(l);
+		log_file_name(l);
 		return code;
 	}
 	if (!l->continued)
@@ -531,9 +535,9 @@ static int finish(struct load *l, int code)
 	return l->refused > 0 ? DDB_EXIT_LINES : 0;
 }
 
-static int run(struct load *l)
+static int load_input(struct load *l)
 {
-	int code = begin(l);
+	int code = prepare_table(l);
 
 	if (code == 0)
 		code = signals_open(&l->stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
@@ -552,8 +556,8 @@ static int run(struct load *l)
 	return finish(l, code);
 }
 
-/* Returns code, unless closing fails.  After a signal it does not return. */
-static int leave(struct load *l, int code)
+/* Free l. Returns code, unless closing fails. After a signal it does not return. */
+static int close_load(struct load *l, int code)
 {
 	data_pool_free(l->pool);
 	key_hasher_free(l->hasher);
@@ -575,7 +579,7 @@ static int leave(struct load *l, int code)
 
 /* --- inputs */
 
-/* File i of a table of a source, by the options of given; if the table has no files, its items in memory. */
+/* Load file i of a source's table, with the options of given. If the table has no files, load its items from memory. */
 static int load_part(const struct load *given, const struct data_source *s, const struct data_source_table *table,
                      size_t i)
 {
@@ -595,14 +599,14 @@ static int load_part(const struct load *given, const struct data_source *s, cons
 	if (code == 0)
 		code = data_open(&l.d, table->name);
 	if (code == 0)
-		code = run(&l);
+		code = load_input(&l);
 	if (code == 0 && l.in_memory && table->items.n == 0)
 		log_info("%s: %s; %s has no items for it", table->name, l.made ? "made" : "the table is there already",
 		         s->name);
-	return leave(&l, code);
+	return close_load(&l, code);
 }
 
-/* The tables of l's input, or of a directory.  After refused lines the next file is loaded all the same. */
+/* Load the tables of l's input, or of a directory. Refused lines do not stop the next file. */
 static int load_source(const struct load *given, struct load *l, const char *directory)
 {
 	struct data_source s;
@@ -637,7 +641,7 @@ static bool describes_tables(struct load *l)
 	return template_recognize(head);
 }
 
-/* table NULL: all that the input describes. */
+/* table NULL: load all tables that the input describes. */
 static int load_path(struct load *given, const char *table, const char *path)
 {
 	bool directory = strcmp(path, "-") != 0 && data_dir_is_directory(path);
@@ -655,9 +659,9 @@ static int load_path(struct load *given, const char *table, const char *path)
 		log_err("%s: --like, --parameter and --stage go with a template, a model or a directory", l.in.name);
 		code = DDB_EXIT_USAGE;
 	} else if (code == 0) {
-		code = run(&l);
+		code = load_input(&l);
 	}
-	return leave(&l, code);
+	return close_load(&l, code);
 }
 
 /* Append an operand, or the data files of the export that it stands for. */
@@ -679,7 +683,7 @@ static int add_operand(struct data_dir_files *files, const char *table, const ch
 	return code;
 }
 
-/* A mistyped name is told before anything is written.  After refused lines the next file is loaded all the same. */
+/* All names are checked before anything is written. Refused lines do not stop the next file. */
 static int load_paths(struct load *given, const char *table, const struct data_dir_files *files)
 {
 	int code = 0, worst = 0;

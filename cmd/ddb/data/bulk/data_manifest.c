@@ -15,7 +15,7 @@
 #define DATA "data"
 #define MANIFEST_BYTES_MAX ((size_t)64 << 20)
 
-static bool has(const char *directory, const char *name)
+static bool has_file(const char *directory, const char *name)
 {
 	char *path = mem_fmt("%s/%s", directory, name);
 	bool is = data_dir_is_file(path);
@@ -26,7 +26,7 @@ static bool has(const char *directory, const char *name)
 
 static bool is_export(const char *directory)
 {
-	return has(directory, SUMMARY) || has(directory, STARTED);
+	return has_file(directory, SUMMARY) || has_file(directory, STARTED);
 }
 
 char *data_manifest_find(const char *path)
@@ -80,7 +80,7 @@ static int check_summary(const char *directory, struct bytes summary)
 	return code;
 }
 
-/* The keys are those of the bucket, and the export may have been copied out of that. */
+/* The manifest has S3 keys, but the export may have been copied out of its bucket: use only the last component. */
 static int add_file(const char *directory, struct bytes line, struct data_dir_files *files)
 {
 	char *key = data_schema_text(line, "dataFileS3Key");

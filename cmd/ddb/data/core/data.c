@@ -48,8 +48,7 @@ void data_begin(struct data *d)
 }
 
 /*
- * Single writes put a count before their one mistake.  It tells people nothing, unless it heads a list of failed
- * constraints.
+ * Single writes prefix their error with "1 validation error detected". Drop that, unless a failed constraint follows.
  */
 static void drop_count(char *message)
 {
@@ -114,7 +113,7 @@ int data_describe(struct data *d)
 
 /* --- keys */
 
-static void say_part(const struct key_part *part, const char *text, const char *why)
+static void log_bad_key(const struct key_part *part, const char *text, const char *why)
 {
 	log_err("key %.*s (%s): \"%s\" %s", BYTES_ARG(part->name), item_type_name(part->tag), text, why);
 }
@@ -129,7 +128,7 @@ int data_key_value(struct data *d, const struct key_part *part, const char *text
 	item_build_reset(&d->build);
 	if (part->tag == ITEM_N) {
 		if (num_parse(&n, b) != NUM_OK) {
-			say_part(part, text, "is not a number");
+			log_bad_key(part, text, "is not a number");
 			return DDB_EXIT_USAGE;
 		}
 		item_build_n(&d->build, &n);
@@ -138,13 +137,13 @@ int data_key_value(struct data *d, const struct key_part *part, const char *text
 		room = mem_new(size);
 		if (!json_base64_decode(b, room, &size)) {
 			free(room);
-			say_part(part, text, "is not base64");
+			log_bad_key(part, text, "is not base64");
 			return DDB_EXIT_USAGE;
 		}
 		item_build_b(&d->build, (struct bytes){ room, size });
 		free(room);
 	} else if (!bytes_utf8(b)) {
-		say_part(part, text, "is not UTF-8");
+		log_bad_key(part, text, "is not UTF-8");
 		return DDB_EXIT_USAGE;
 	} else {
 		item_build_s(&d->build, b);

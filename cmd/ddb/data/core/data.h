@@ -11,7 +11,7 @@
  * out:
  *	return data_close(&d, code);
  *
- * Functions that return int return 0, or an exit code after saying why.
+ * Functions that return int return 0, or an exit code after logging why.
  * Does not: know expressions, pages or files of items.
  */
 #ifndef DDB_DATA_CORE_DATA_H
@@ -22,8 +22,8 @@
 #include "item/item_build.h"
 #include "json/json.h"
 
-#define DATA_BODY_BYTES_MAX ((size_t)16 << 20) /* the API's bound on a request */
-#define DATA_DEPTH_MAX 128                     /* of answers: 32 levels, typed, and what is around */
+#define DATA_BODY_BYTES_MAX ((size_t)16 << 20) /* DynamoDB's limit on a request */
+#define DATA_DEPTH_MAX 128                     /* of answers: 32 levels of typed JSON, and their envelope */
 
 struct data {
 	struct client_opts where;
@@ -57,27 +57,24 @@ int data_describe(struct data *d);
 
 /* Begin a request's body: "{", and TableName if d has a table. */
 void data_begin(struct data *d);
-/* End it and send it.  data_try returns the HTTP status instead and says nothing. */
+/* End the request and send it. data_try returns the HTTP status instead and logs nothing. */
 int data_call(struct data *d, const char *op);
 int data_try(struct data *d, const char *op);
-/* Says why the answer in d is none, and which table is meant where that is what is wrong; the code to exit with. */
+/* Log the error in d->answer, with the table's name if the error is about the table. Returns the exit code. */
 int data_fail(const struct data *d);
 
 /*
- * Write "Key" and the item's key from operands: text[0] of the partition key, text[1] of the sort key, n as the
- * table's schema wants it.
+ * Write "Key" and the item's key from operands: text[0] is the partition key, text[1] the sort key. n must match the
+ * table's schema.
  */
 int data_put_key(struct data *d, char **text, size_t n);
-/* One key attribute from text into d->build, as a value: text itself, a number, or base64. */
+/* Parse one key attribute into d->build: text is the string itself, a number, or base64. */
 int data_key_value(struct data *d, const struct key_part *part, const char *text, struct value *out);
 
 /* Append an item as JSON, plain or typed as the user wants it. */
 void data_put_item(const struct data *d, struct buf *out, struct bytes item); /* and a newline */
 
-/*
- * The attribute map that is member name of the answer, appended to d->out as a line.
- * *found: there is one.
- */
+/* Append the item in member name of the answer to d->out, as a line. *found: the member exists. */
 int data_show_member(struct data *d, const char *name, bool *found);
 
 int data_flush(struct data *d);                            /* writes d->out to standard output, with out.h */
@@ -85,6 +82,6 @@ int data_write(int fd, const char *name, struct buf *out); /* the same to any de
 
 /* The raw text of a member of a JSON object; false if object is not one, or has none of that name. */
 bool data_member(struct bytes object, const char *name, struct bytes *raw);
-char *data_text(struct bytes raw); /* of a JSON string, to be freed; NULL if it is none */
+char *data_text(struct bytes raw); /* decodes a JSON string, to be freed; NULL if raw is not one */
 
 #endif

@@ -27,7 +27,7 @@ static void free_columns(struct data_column *column, size_t n)
 	free(column);
 }
 
-static void forget(struct data_columns *c)
+static void clear_columns(struct data_columns *c)
 {
 	free_columns(c->column, c->n);
 	c->column = NULL;
@@ -36,7 +36,7 @@ static void forget(struct data_columns *c)
 
 void data_columns_fini(struct data_columns *c)
 {
-	forget(c);
+	clear_columns(c);
 	item_build_fini(&c->part);
 	buf_fini(&c->text);
 	json_read_fini(&c->json);
@@ -71,7 +71,7 @@ static bool same_letters(struct bytes a, struct bytes b)
 	return a.n == b.n && strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0;
 }
 
-/* The attributes that the keys of the table and its indexes have. */
+/* The key attributes of the table and its indexes. */
 struct attributes {
 	struct data_column *v;
 	size_t n;
@@ -97,7 +97,7 @@ static struct attributes read_attributes(const struct data_schema *schema)
 	return a;
 }
 
-/* The one that name means, in upper or lower case; NULL: none. */
+/* Find an attribute by name, ignoring case; NULL: none. */
 static const struct data_column *find_attribute(const struct attributes *a, struct bytes name)
 {
 	const struct data_column *found = NULL;
@@ -126,10 +126,7 @@ static bool is_ratio(struct bytes name)
 	return end[-1] == 'b' || memcmp(end - 3, "A:B", 3) == 0 || (name.n > 3 && end[-1] >= 'a');
 }
 
-/*
- * The type that is written behind name, as in "score:N" or else "score (N)"; name becomes shorter.  ITEM_NONE: there is
- * none.
- */
+/* Cut the type off the end of name, as in "score:N" or, with parentheses, "score (N)". ITEM_NONE: there is none. */
 static uint8_t cut_type(struct bytes *name, bool parentheses)
 {
 	const uint8_t *mark = name->n > 0 ? memrchr(name->p, parentheses ? '(' : ':', name->n) : NULL, *end;
@@ -147,10 +144,10 @@ static uint8_t cut_type(struct bytes *name, bool parentheses)
 }
 
 /*
- * "size (M)" may be a name.  It has a type only if the partition key has one in parentheses, too, and no column
- * without.
+ * Is this the header of a console export? "size (M)" may be a plain name, so the partition key must have a type in
+ * parentheses, and must not occur without one.
  */
-static bool is_of_console(const struct input_csv_row *row, struct bytes key)
+static bool is_console_header(const struct input_csv_row *row, struct bytes key)
 {
 	bool typed = false;
 
@@ -229,8 +226,8 @@ enum data_columns_result data_columns_header(struct data_columns *c, const struc
 	struct attributes all = read_attributes(schema);
 	bool ok = true;
 
-	forget(c);
-	c->console = schema->key.n > 0 && is_of_console(row, schema->key.part[0].name);
+	clear_columns(c);
+	c->console = schema->key.n > 0 && is_console_header(row, schema->key.part[0].name);
 	c->column = mem_new(row->n * sizeof *c->column);
 	for (; c->n < row->n; c->n++)
 		ok = read_name(c, &c->column[c->n], input_csv_cell(row, c->n), &all, &schema->key) && ok;
@@ -309,7 +306,7 @@ static bool add_bool(struct data_columns *c, struct bytes cell, struct item_buil
 	return refuse_cell(c, cell, "is neither true nor false");
 }
 
-static bool decode(struct data_columns *c, struct bytes cell, struct buf *out)
+static bool decode_base64(struct data_columns *c, struct bytes cell, struct buf *out)
 {
 	size_t n = json_base64_size(cell);
 	uint8_t *room = buf_room(out, n);
@@ -323,7 +320,7 @@ static bool decode(struct data_columns *c, struct bytes cell, struct buf *out)
 static bool add_binary(struct data_columns *c, struct bytes cell, struct item_build *b)
 {
 	struct buf bytes = { 0 };
-	bool ok = decode(c, cell, &bytes);
+	bool ok = decode_base64(c, cell, &bytes);
 
 	if (ok)
 		item_build_b(b, buf_view(&bytes));
@@ -377,7 +374,7 @@ static bool add_element(struct data_columns *c, uint8_t tag, struct item_build *
 		if (ok)
 			item_build_element(b, (struct bytes){ encoded, num_encode(encoded, &n) });
 	} else if (ok && tag == ITEM_BS) {
-		ok = decode(c, r->str, &bytes);
+		ok = decode_base64(c, r->str, &bytes);
 		if (ok)
 			item_build_element(b, buf_view(&bytes));
 		buf_fini(&bytes);
@@ -422,7 +419,7 @@ static size_t count_digits(struct bytes text)
 	return n;
 }
 
-static struct bytes behind(struct bytes text, size_t n)
+static struct bytes skip_bytes(struct bytes text, size_t n)
 {
 	return (struct bytes){ text.p + n, text.n - n };
 }
@@ -434,18 +431,18 @@ static bool is_rounded(struct bytes cell)
 
 	if (n != 1 || cell.n < 3 || (cell.p[1] != '.' && cell.p[1] != ','))
 		return false;
-	fraction = count_digits(behind(cell, 2));
-	cell = behind(cell, 2 + fraction);
+	fraction = count_digits(skip_bytes(cell, 2));
+	cell = skip_bytes(cell, 2 + fraction);
 	return fraction > 0 && bytes_starts(cell, BYTES_LIT("E+")) && cell.n > 2 &&
-	       count_digits(behind(cell, 2)) == cell.n - 2;
+	       count_digits(skip_bytes(cell, 2)) == cell.n - 2;
 }
 
 /* 12.0: how programs without integers write whole numbers. */
-static bool is_pointed(struct bytes cell)
+static bool ends_in_point_zero(struct bytes cell)
 {
 	size_t n = count_digits(cell);
 
-	return n > 0 && bytes_is(behind(cell, n), ".0");
+	return n > 0 && bytes_is(skip_bytes(cell, n), ".0");
 }
 
 /* Is this a row of totals, by its partition key and its few other cells? */
@@ -469,7 +466,7 @@ static bool check_key(struct data_columns *c, const struct data_column *column, 
 {
 	if (column->key && is_rounded(cell))
 		return refuse_cell(c, cell, "is a long number that a spreadsheet has rounded: save the column as text");
-	if (column->partition_key && column->tag == ITEM_S && is_pointed(cell))
+	if (column->partition_key && column->tag == ITEM_S && ends_in_point_zero(cell))
 		return refuse_cell(
 			c, cell,
 			"is perhaps a whole number that a program wrote with a point; --format csv takes it as it is");

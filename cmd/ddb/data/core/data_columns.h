@@ -20,7 +20,7 @@
 #define DATA_COLUMNS_ALL SIZE_MAX /* in place of a cell: the row as a whole */
 
 struct data_column {
-	struct bytes name;       /* owned; empty: a column without one, which must be empty */
+	struct bytes name;       /* owned; empty: an unnamed column, whose cells must be empty */
 	uint8_t tag;             /* enum item_tag; ITEM_TRUE is BOOL */
 	bool key, partition_key; /* of the table, unless its type is written into the header */
 };
@@ -29,12 +29,12 @@ struct data_columns {
 	struct data_column *column;
 	size_t n;
 	enum input_decimal decimal; /* POINT or COMMA; EITHER: as POINT, but 1.200 is refused */
-	bool grouped;               /* with a decimal point, too, thousands may be separated */
+	bool grouped;               /* allow thousands separators with a decimal point too */
 	bool console;               /* the header is the console's, and so are lists, maps and sets */
 	bool missing;               /* cells with NA were left out */
-	bool numbered;              /* numbers of rows were left out */
+	bool numbered;              /* row numbers were left out */
 	bool short_rows;            /* rows may have fewer cells than the header */
-	bool wary;                  /* refuse keys that a spreadsheet or a program may have made */
+	bool wary;                  /* refuse keys that a spreadsheet or a program has probably altered */
 	bool formulas;              /* drop the apostrophe that keeps a spreadsheet from seeing a formula */
 	struct item_build part;     /* a list or a map */
 	struct buf text;            /* the JSON of a cell, rewritten */
@@ -55,10 +55,10 @@ void data_columns_fini(struct data_columns *c);
 enum data_columns_result data_columns_header(struct data_columns *c, const struct input_csv_row *row,
                                              const struct data_schema *schema);
 
-/* The bits of input_decimal_of, of all cells of row that are to be numbers. */
+/* The union of input_decimal_of over the cells of row that are in number columns. */
 unsigned data_columns_decimals(const struct data_columns *c, const struct input_csv_row *row);
 
-/* The row's item, one that PutItem takes, into b.   False with a message, and the cell that it is about. */
+/* Build the row's item, valid for PutItem, in b. False with a message; *cell is then the offending cell. */
 bool data_columns_item(struct data_columns *c, const struct input_csv_row *row, struct item_build *b, size_t *cell);
 
 #endif

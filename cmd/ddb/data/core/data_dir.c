@@ -19,16 +19,16 @@
 #define PACKED ".jsonl.gz"
 #define SCHEMA "schema.json"
 #define PAGES "data"
-#define NAME_BYTES_MAX 230 /* of a table's, in a file's name of at most 255 */
+#define NAME_BYTES_MAX 230 /* of the table's part of a file name, which has at most 255 bytes */
 #define CUT_BYTES 200
 
-static int say(const char *path)
+static int log_errno(const char *path)
 {
 	log_err("%s: %m", path);
 	return DDB_EXIT_IO;
 }
 
-static bool ends(const char *s, const char *end)
+static bool ends_with(const char *s, const char *end)
 {
 	size_t n = strlen(s), k = strlen(end);
 
@@ -57,17 +57,17 @@ int data_dir_make(struct data_dir *d, const char *path)
 
 	*d = (struct data_dir){ .path = path, .made = mkdir(path, 0777) == 0, .fd = -1 };
 	if (!d->made && errno != EEXIST)
-		return say(path);
+		return log_errno(path);
 	d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (d->fd < 0)
-		return say(path);
+		return log_errno(path);
 	if (flock(d->fd, LOCK_EX | LOCK_NB) != 0) {
 		log_err("%s: another process writes it", path);
 		return DDB_EXIT_BUSY;
 	}
 	n = scandir(path, &v, is_file, alphasort);
 	if (n < 0)
-		return say(path);
+		return log_errno(path);
 	if (n > 0) {
 		log_err("%s: not empty, there is %s; name a new directory", path, v[0]->d_name);
 		code = DDB_EXIT_USAGE;
@@ -85,7 +85,7 @@ char *data_dir_file(const struct data_dir *d, const char *table, size_t i, bool 
 	return mem_fmt("%s/%.*s~%zu%s%s", d->path, CUT_BYTES, table, i + 1, end, UNFINISHED);
 }
 
-/* Each file that is not finished: renamed, or removed. */
+/* Rename every unfinished file if finish is true, or else remove it. */
 static int each_unfinished(const struct data_dir *d, bool finish)
 {
 	struct dirent **v;
@@ -94,16 +94,16 @@ static int each_unfinished(const struct data_dir *d, bool finish)
 	for (int i = 0; i < n && code == 0; i++) {
 		char *name = mem_str(v[i]->d_name);
 
-		if (ends(name, UNFINISHED)) {
+		if (ends_with(name, UNFINISHED)) {
 			name[strlen(name) - strlen(UNFINISHED)] = '\0';
 			if (finish ? renameat(d->fd, v[i]->d_name, d->fd, name) != 0
 			           : unlinkat(d->fd, v[i]->d_name, 0) != 0)
-				code = say(d->path);
+				code = log_errno(d->path);
 		}
 		free(name);
 	}
 	if (n < 0)
-		return say(d->path);
+		return log_errno(d->path);
 	free_entries(v, n);
 	return code;
 }
@@ -112,7 +112,7 @@ int data_dir_finish(const struct data_dir *d)
 {
 	int code = each_unfinished(d, true);
 
-	return code == 0 && fsync(d->fd) != 0 ? say(d->path) : code;
+	return code == 0 && fsync(d->fd) != 0 ? log_errno(d->path) : code;
 }
 
 void data_dir_clean(const struct data_dir *d)
@@ -140,7 +140,7 @@ bool data_dir_is_file(const char *path)
 
 bool data_dir_is_dump(const char *path)
 {
-	return ends(path, PLAIN) || ends(path, PACKED);
+	return ends_with(path, PLAIN) || ends_with(path, PACKED);
 }
 
 void data_dir_files_add(struct data_dir_files *files, char *path)
@@ -170,7 +170,7 @@ int data_dir_read(const char *path, struct data_dir_files *files)
 	for (int i = 0; i < n && code == 0; i++) {
 		const char *name = v[i]->d_name;
 
-		if (ends(name, PLAIN UNFINISHED) || ends(name, PACKED UNFINISHED)) {
+		if (ends_with(name, PLAIN UNFINISHED) || ends_with(name, PACKED UNFINISHED)) {
 			log_err("%s: the dump was not finished: there is %s", path, name);
 			code = DDB_EXIT_USAGE;
 		} else if (data_dir_is_dump(name)) {
@@ -210,9 +210,9 @@ int data_dir_items(const char *schema, struct data_dir_files *files)
 	}
 	pages = mem_fmt("%.*s%s", (int)(strlen(schema) - strlen(SCHEMA)), schema, PAGES);
 	n = scandir(pages, &v, is_visible, versionsort);
-	code = n >= 0 || errno == ENOENT ? 0 : say(pages); /* dynamodump --schemaOnly writes none */
+	code = n >= 0 || errno == ENOENT ? 0 : log_errno(pages); /* dynamodump --schemaOnly writes none */
 	for (int i = 0; i < n; i++) {
-		if (ends(v[i]->d_name, ".json") || ends(v[i]->d_name, ".json.gz"))
+		if (ends_with(v[i]->d_name, ".json") || ends_with(v[i]->d_name, ".json.gz"))
 			data_dir_files_add(files, mem_fmt("%s/%s", pages, v[i]->d_name));
 		else
 			log_warn("%s/%s is left out: its name does not end in .json", pages, v[i]->d_name);

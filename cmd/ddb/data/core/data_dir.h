@@ -5,7 +5,7 @@
  * Until all tables are written, the names of the files end in .new.  So a directory with such a file is not complete.
  * The directories of dynamodump are read, too: TABLE/schema.json, which DescribeTable answered, and
  * TABLE/data/0001.json and so on, which Scan answered.
- * Functions that return int return 0, or an exit code after saying why.
+ * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef DDB_DATA_CORE_DATA_DIR_H
 #define DDB_DATA_CORE_DATA_DIR_H
@@ -15,11 +15,11 @@
 
 struct data_dir {
 	const char *path;
-	bool made; /* it was not there before */
+	bool made; /* we created it */
 	int fd;    /* locked, so that no two processes write the directory; -1: not open */
 };
 
-/* Make a directory, or take one that is empty. */
+/* Create a directory, or use an empty one. */
 int data_dir_make(struct data_dir *d, const char *path);
 /* Where a table's file is written, to be freed; i: its number among all tables. */
 char *data_dir_file(const struct data_dir *d, const char *table, size_t i, bool gzip);
@@ -36,11 +36,11 @@ bool data_dir_is_file(const char *path); /* a regular one */
 bool data_dir_is_dump(const char *path); /* by its name */
 
 /*
- * For each table of a directory that is complete, the file that begins with its schema.  path may be one table's of
- * dynamodump.
+ * List the file that begins with the schema, for each table of a complete directory. path may also be dynamodump's
+ * directory of one table.
  */
 int data_dir_read(const char *path, struct data_dir_files *files);
-/* The files that have the items of one of these. */
+/* List the files with the items of the table whose schema file is given. */
 int data_dir_items(const char *schema, struct data_dir_files *files);
 void data_dir_files_add(struct data_dir_files *files, char *path); /* takes ownership of path */
 void data_dir_files_fini(struct data_dir_files *files);

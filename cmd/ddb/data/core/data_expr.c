@@ -57,7 +57,7 @@ void data_expr_value(struct data_expr *x, struct value v, struct buf *out)
 	buf_str(out, alias);
 }
 
-/* What is in the builder. */
+/* Append an alias for the value in the builder. */
 static void put_built(struct data_expr *x, struct buf *out)
 {
 	data_expr_value(x, item_value(item_build_view(&x->build)), out);
@@ -102,7 +102,7 @@ struct text {
 	struct buf *out;
 	const uint8_t *p, *end;
 	enum data_expr_kind kind;
-	bool due;    /* an operand is due */
+	bool due;    /* an operand must come next */
 	bool member; /* after a dot */
 	bool index;  /* inside [ ] of a path */
 	bool pairs;  /* in ADD or DELETE: a value stands beside its path */
@@ -113,12 +113,12 @@ static uint8_t peek(const struct text *t, size_t i)
 	return (size_t)(t->end - t->p) > i ? t->p[i] : 0;
 }
 
-static struct bytes rest(const struct text *t)
+static struct bytes remaining(const struct text *t)
 {
 	return (struct bytes){ t->p, (size_t)(t->end - t->p) };
 }
 
-/* A string in quotes that are doubled inside, into scratch; false if it does not end. */
+/* Read a quoted string, in which a quote is doubled, into scratch; false if it is unterminated. */
 static bool unquote(struct text *t, struct buf *scratch)
 {
 	const uint8_t *p = t->p;
@@ -135,10 +135,10 @@ static bool unquote(struct text *t, struct buf *scratch)
 	return false;
 }
 
-static bool take_quoted(struct text *t)
+static bool scan_quoted(struct text *t)
 {
 	struct buf scratch = { 0 };
-	struct bytes from = rest(t);
+	struct bytes from = remaining(t);
 	bool name = *t->p == '`', ok = unquote(t, &scratch);
 
 	if (!ok) {
@@ -157,7 +157,7 @@ static bool take_quoted(struct text *t)
 	return ok;
 }
 
-static bool take_number(struct text *t)
+static bool scan_number(struct text *t)
 {
 	const uint8_t *p = t->p;
 	struct bytes text;
@@ -186,7 +186,7 @@ static bool take_number(struct text *t)
 	return true;
 }
 
-/* Where the list or object that t stands on ends; NULL if it does not. */
+/* The end of the list or object at t; NULL if it is unterminated. */
 static const uint8_t *json_end(const struct text *t)
 {
 	size_t depth = 0;
@@ -233,12 +233,12 @@ static bool read_json(struct data_expr *x, struct bytes text, bool typed)
 	return ok || refuse(x, message, text);
 }
 
-static bool take_json(struct text *t)
+static bool scan_json(struct text *t)
 {
 	const uint8_t *end = json_end(t);
 
 	if (end == NULL)
-		return refuse(t->x, "JSON that does not end", rest(t));
+		return refuse(t->x, "JSON that does not end", remaining(t));
 	if (!read_json(t->x, (struct bytes){ t->p, (size_t)(end - t->p) }, false))
 		return false;
 	put_built(t->x, t->out);
@@ -249,7 +249,7 @@ static bool take_json(struct text *t)
 
 /* --- words */
 
-static bool is_part(const struct text *t, uint8_t c)
+static bool is_word_char(const struct text *t, uint8_t c)
 {
 	if (t->kind == DATA_EXPR_PATHS)
 		return c != '\0' && !is_space(c) && strchr(",.[]`#", c) == NULL;
@@ -278,8 +278,8 @@ static uint8_t after_space(const struct text *t)
 	return p < t->end ? *p : 0;
 }
 
-/* Does word, which t stands behind, rule here?  Then it is out already. */
-static bool take_keyword(struct text *t, struct bytes word, bool first)
+/* If word, which was just read, is a keyword in this position, copy it to the output and return true. */
+static bool scan_keyword(struct text *t, struct bytes word, bool first)
 {
 	static const char *const between[] = { "AND", "OR", "BETWEEN", "IN", NULL };
 	static const char *const sections[] = { "SET", "REMOVE", "ADD", "DELETE", NULL };
@@ -301,7 +301,7 @@ static bool take_keyword(struct text *t, struct bytes word, bool first)
 	return true;
 }
 
-static bool take_literal(struct text *t, struct bytes word)
+static bool scan_literal(struct text *t, struct bytes word)
 {
 	uint8_t next = after_space(t);
 
@@ -319,23 +319,23 @@ static bool take_literal(struct text *t, struct bytes word)
 	return true;
 }
 
-static bool take_word(struct text *t, bool first)
+static bool scan_word(struct text *t, bool first)
 {
 	struct bytes word = { t->p, 0 };
 
-	while (t->p < t->end && is_part(t, *t->p))
+	while (t->p < t->end && is_word_char(t, *t->p))
 		t->p++;
 	word.n = (size_t)(t->p - word.p);
 	if (!bytes_utf8(word))
 		return refuse(t->x, "not UTF-8", word);
 	if (t->kind != DATA_EXPR_PATHS && !t->member) {
-		if (take_keyword(t, word, first))
+		if (scan_keyword(t, word, first))
 			return true;
 		if (t->due && after_space(t) == '(') {
 			buf_bytes(t->out, word); /* a function */
 			return true;
 		}
-		if (take_literal(t, word))
+		if (scan_literal(t, word))
 			return true;
 	}
 	put_name(t->x, word, t->out);
@@ -343,7 +343,7 @@ static bool take_word(struct text *t, bool first)
 	return true;
 }
 
-static void take_alias(struct text *t)
+static void scan_alias(struct text *t)
 {
 	do
 		buf_u8(t->out, *t->p++);
@@ -351,7 +351,7 @@ static void take_alias(struct text *t)
 	t->due = t->member = false;
 }
 
-static void take_symbol(struct text *t)
+static void scan_symbol(struct text *t)
 {
 	uint8_t c = *t->p++, next = t->p < t->end ? *t->p : 0;
 
@@ -368,13 +368,13 @@ static void take_symbol(struct text *t)
 	t->due = c != ')' && c != ']' && c != '.' && c != '[';
 }
 
-static bool take(struct text *t, bool first)
+static bool scan_token(struct text *t, bool first)
 {
 	uint8_t c = *t->p, next = peek(t, 1);
 	bool literals = t->kind != DATA_EXPR_PATHS, due = t->due || t->pairs;
 
 	if (c == '`' || (literals && (c == '\'' || c == '"')))
-		return take_quoted(t);
+		return scan_quoted(t);
 	if (t->index && is_digit(c)) {
 		buf_u8(t->out, *t->p++);
 		return true;
@@ -382,16 +382,16 @@ static bool take(struct text *t, bool first)
 	if (literals && !t->member &&
 	    (is_digit(c) || (c == '.' && due && is_digit(next)) ||
 	     ((c == '-' || c == '+') && due && (is_digit(next) || next == '.'))))
-		return take_number(t);
+		return scan_number(t);
 	if (literals && t->due && (c == '[' || c == '{'))
-		return take_json(t);
+		return scan_json(t);
 	if (c == '#' || (c == ':' && literals)) {
-		take_alias(t);
+		scan_alias(t);
 		return true;
 	}
-	if (is_part(t, c))
-		return take_word(t, first);
-	take_symbol(t);
+	if (is_word_char(t, c))
+		return scan_word(t, first);
+	scan_symbol(t);
 	return true;
 }
 
@@ -408,7 +408,7 @@ bool data_expr_add(struct data_expr *x, enum data_expr_kind kind, struct bytes t
 	while (t.p < t.end) {
 		bool space = is_space(*t.p);
 
-		if (!take(&t, first))
+		if (!scan_token(&t, first))
 			return false;
 		first = first && space;
 	}
@@ -417,7 +417,7 @@ bool data_expr_add(struct data_expr *x, enum data_expr_kind kind, struct bytes t
 
 /* --- from the user */
 
-/* The alias in front of =; false with a message unless it is sign, then letters, digits and _, but not _ first. */
+/* Split text at =. False with a message unless the alias is sign, then letters, digits and _, but not _ first. */
 static bool split_alias(struct data_expr *x, struct bytes text, uint8_t sign, struct bytes *alias, struct bytes *value)
 {
 	const uint8_t *eq = memchr(text.p, '=', text.n);

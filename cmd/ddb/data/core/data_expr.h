@@ -4,9 +4,9 @@
  *	status = 'open' and size > 3       ->  #_0 = :_0 and #_1 > :_1
  *	SET tags = ["a"], `odd name` = 1   ->  SET tags = :_0, #_0 = :_1
  *
- * Reserved words, and names that the API's grammar has no room for (in backquotes; with _ $ @ or beyond ASCII without),
+ * Reserved words, and names that the API's grammar does not allow (in backquotes; with _ $ @ or beyond ASCII without),
  * become #_N.  'text', "text" (the quote is doubled to stand for itself), numbers, true, false, null, [JSON] and {JSON}
- * become :_N.  Everything else goes through as it is, :name and #name of the user's too, and the server judges it.
+ * become :_N.  Everything else goes through as it is, :name and #name of the user's too, and the server validates it.
  * == and != are = and <>.
  * Does not: parse.  Whether a word is a keyword or a name depends only on whether an operand must come next.
  */
@@ -17,7 +17,7 @@
 #include "json/json.h"
 
 #define DATA_EXPR_MESSAGE_MAX 320
-#define DATA_EXPR_BYTES_MAX ((size_t)1 << 20) /* of any expression; the API's bound is 4 KB */
+#define DATA_EXPR_BYTES_MAX ((size_t)1 << 20) /* of any expression; DynamoDB's limit is 4 KB */
 
 enum data_expr_kind {
 	DATA_EXPR_CONDITION,
@@ -56,7 +56,7 @@ bool data_expr_parameter(struct data_expr *x, struct bytes text, bool typed, str
  */
 bool data_expr_assign(struct data_expr *x, struct bytes text, bool typed, struct buf *out);
 
-/* ExpressionAttributeNames and ExpressionAttributeValues, those that are not empty. */
+/* Write ExpressionAttributeNames and ExpressionAttributeValues, unless they are empty. */
 void data_expr_write(const struct data_expr *x, struct json_write *w);
 
 #endif

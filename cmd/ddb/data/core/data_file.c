@@ -16,7 +16,7 @@
 #define GZIP_WINDOW (15 + 16) /* the largest, with gzip's header: see deflateInit2 in zlib.h */
 #define MEMORY_LEVEL 8        /* zlib's default */
 
-static int say(const char *name)
+static int log_errno(const char *name)
 {
 	log_err("%s: %m", name);
 	return DDB_EXIT_IO;
@@ -24,14 +24,14 @@ static int say(const char *name)
 
 /* --- names */
 
-static bool ends(const char *s, const char *end)
+static bool ends_with(const char *s, const char *end)
 {
 	size_t n = strlen(s), k = strlen(end);
 
 	return n > k && strcmp(s + n - k, end) == 0;
 }
 
-/* Compressed forms that ddb does not write. */
+/* Refuse the suffixes of compression formats that ddb does not write. */
 static int refuse_name(const char *path)
 {
 	static const char *const others[][2] = {
@@ -42,7 +42,7 @@ static int refuse_name(const char *path)
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-		if (ends(path, others[i][0])) {
+		if (ends_with(path, others[i][0])) {
 			log_err("%s: only .gz compresses; for this, write to standard output, and that to %s", path,
 			        others[i][1]);
 			return DDB_EXIT_USAGE;
@@ -67,13 +67,13 @@ int data_file_name(struct data_file *f, const char *path, bool gzip)
 	if (code != 0)
 		return code;
 	f->name = path;
-	f->gzip = gzip || ends(path, ".gz");
-	f->path = realpath(path, NULL); /* of a link, what it leads to */
+	f->gzip = gzip || ends_with(path, ".gz");
+	f->path = realpath(path, NULL); /* follow symbolic links */
 	if (f->path == NULL)
 		f->path = mem_str(path);
 	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
 		errno = EISDIR;
-		return say(path);
+		return log_errno(path);
 	}
 	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode))
 		return 0;
@@ -99,7 +99,7 @@ static int begin_temp(struct data_file *f)
 	if (rc == 0)
 		return 0;
 	if (errno != EWOULDBLOCK)
-		return say(f->beside);
+		return log_errno(f->beside);
 	log_err("%s: another process writes it", f->beside);
 	return DDB_EXIT_BUSY;
 }
@@ -123,7 +123,7 @@ int data_file_open(struct data_file *f)
 	} else {
 		f->fd = open(f->path, O_WRONLY | O_CLOEXEC | O_NOCTTY);
 		if (f->fd < 0)
-			code = say(f->name);
+			code = log_errno(f->name);
 	}
 	if (code == 0 && f->gzip) {
 		if (deflateInit2(&f->z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW, MEMORY_LEVEL,
@@ -134,7 +134,7 @@ int data_file_open(struct data_file *f)
 	return code;
 }
 
-static int pack(struct data_file *f, struct bytes text, int flush)
+static int write_compressed(struct data_file *f, struct bytes text, int flush)
 {
 	int code = 0;
 
@@ -156,7 +156,8 @@ static int pack(struct data_file *f, struct bytes text, int flush)
 
 int data_file_write(struct data_file *f, struct buf *text)
 {
-	int code = f->packing ? pack(f, buf_view(text), Z_NO_FLUSH) : out_to(f->fd, f->name, buf_view(text));
+	int code = f->packing ? write_compressed(f, buf_view(text), Z_NO_FLUSH)
+	                      : out_to(f->fd, f->name, buf_view(text));
 
 	buf_clear(text);
 	return code;
@@ -166,7 +167,7 @@ int data_file_close(struct data_file *f, int code)
 {
 	if (f->packing) {
 		if (code == 0)
-			code = pack(f, BYTES_NONE, Z_FINISH);
+			code = write_compressed(f, BYTES_NONE, Z_FINISH);
 		deflateEnd(&f->z);
 		f->packing = false;
 	}
@@ -175,7 +176,7 @@ int data_file_close(struct data_file *f, int code)
 	if (f->beside != NULL && code != 0)
 		file_abort(&f->writer);
 	else if ((f->beside != NULL ? file_commit(&f->writer) : close(f->fd)) != 0 && code == 0)
-		code = say(f->name);
+		code = log_errno(f->name);
 	f->fd = -1;
 	return code;
 }

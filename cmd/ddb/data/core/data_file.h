@@ -1,5 +1,5 @@
 /*
- * data_file: writes a file that is there whole or not at all.
+ * data_file: writes a file atomically.
  * The text goes to NAME.new, which is renamed to NAME when it is complete and synced.  If NAME existed, it is replaced,
  * and the new file gets its permissions.  Pipes and devices are written directly.
  * If the name ends in .gz, the text is compressed.
@@ -12,7 +12,7 @@
  *	code = data_file_close(&f, code);
  *	data_file_fini(&f);
  *
- * Functions return 0, or an exit code after saying why.
+ * Functions return 0, or an exit code after logging why.
  */
 #ifndef DDB_DATA_CORE_DATA_FILE_H
 #define DDB_DATA_CORE_DATA_FILE_H
@@ -33,7 +33,7 @@ struct data_file {
 	struct buf packed;
 };
 
-/* Say where to write; opens nothing yet.  path NULL or "-": standard output.  path must stay valid. */
+/* Choose the destination; opens nothing yet. path NULL or "-": standard output. path must stay valid. */
 int data_file_name(struct data_file *f, const char *path, bool gzip);
 int data_file_open(struct data_file *f);
 int data_file_write(struct data_file *f, struct buf *text); /* empties text */

@@ -11,7 +11,7 @@
 #include "base/log.h"
 
 /* Wait until the child has ended.  Returns its status. */
-static int wait_for(pid_t child, const sigset_t *signals)
+static int wait_for_child(pid_t child, const sigset_t *signals)
 {
 	int status = 0;
 
@@ -30,7 +30,7 @@ int data_guard(int (*work)(void *arg), void (*clean)(void *arg), void *arg)
 	pid_t parent = getpid(), child;
 	int status;
 
-	signal(SIGCHLD, SIG_DFL); /* ignored, it would not tell */
+	signal(SIGCHLD, SIG_DFL); /* if SIGCHLD is ignored, waitpid cannot report the child */
 	sigemptyset(&signals);
 	sigaddset(&signals, SIGINT);
 	sigaddset(&signals, SIGTERM);
@@ -50,7 +50,7 @@ int data_guard(int (*work)(void *arg), void (*clean)(void *arg), void *arg)
 		sigprocmask(SIG_SETMASK, &before, NULL);
 		return DDB_EXIT_IO;
 	}
-	status = wait_for(child, &signals);
+	status = wait_for_child(child, &signals);
 	if (WIFEXITED(status)) {
 		sigprocmask(SIG_SETMASK, &before, NULL);
 		return WEXITSTATUS(status);
@@ -61,5 +61,5 @@ int data_guard(int (*work)(void *arg), void (*clean)(void *arg), void *arg)
 	signal(WTERMSIG(status), SIG_DFL);
 	raise(WTERMSIG(status));
 	sigprocmask(SIG_UNBLOCK, &ended, NULL);
-	return 128 + WTERMSIG(status); /* what a shell calls it, if it was not fatal */
+	return 128 + WTERMSIG(status); /* the shell's convention, in case the signal was not fatal */
 }

@@ -13,15 +13,15 @@
 #include "base/log.h"
 #include "json/pjson.h"
 
-#define HEADER_LINES_MAX 20               /* the header is one of these */
-#define AHEAD_BYTES_MAX ((size_t)1 << 20) /* of rows that are looked at to find out how numbers are written */
+#define HEADER_LINES_MAX 20               /* the header must be within this many lines */
+#define AHEAD_BYTES_MAX ((size_t)1 << 20) /* how far to read ahead to detect the decimal mark */
 
 const char *const data_input_formats[] = { "auto", "json", "csv", "tsv", NULL };
 #define SEPARATORS ",;\t|"
 
 static const struct data_input_opts no_opts;
 
-static int begin(struct data_input *in, struct bytes text, const struct data_input_opts *opts)
+static int init_window(struct data_input *in, struct bytes text, const struct data_input_opts *opts)
 {
 	in->opts = opts;
 	in->separator = 0;
@@ -65,7 +65,7 @@ int data_input_open(struct data_input *in, const char *path, const struct data_i
 	if (code != 0)
 		log_err("%s: %m", path);
 	input_json_init(&in->json, &in->window);
-	if (begin(in, BYTES_NONE, opts != NULL ? opts : &no_opts) != 0)
+	if (init_window(in, BYTES_NONE, opts != NULL ? opts : &no_opts) != 0)
 		code = DDB_EXIT_USAGE;
 	if (in->opts->decimal_comma && in->opts->decimal_point) {
 		log_err("--decimal-comma or --decimal-point, not both");
@@ -78,7 +78,7 @@ void data_input_text(struct data_input *in, struct bytes text)
 {
 	*in = (struct data_input){ .fd = -1, .name = "the item" };
 	input_json_init(&in->json, &in->window);
-	begin(in, text, &no_opts);
+	init_window(in, text, &no_opts);
 }
 
 void data_input_close(struct data_input *in)
@@ -98,7 +98,7 @@ void data_input_stop_at(struct data_input *in, int fd)
 	in->window.source.stop_fd = fd;
 }
 
-static enum data_input_result ended(struct data_input *in)
+static enum data_input_result end_result(struct data_input *in)
 {
 	switch (in->window.state) {
 	case INPUT_DECODE_STOPPED:
@@ -119,7 +119,7 @@ static struct bytes without_end(struct bytes line)
 	return line;
 }
 
-/* --- what it is --------------------------------------------------------------------------------------------------- */
+/* --- detecting the format ----------------------------------------------------------------------------------------- */
 
 /* The rest from the first character that is not blank.  Whole blocks of blanks are skipped. */
 static struct bytes first_text(struct data_input *in)
@@ -220,7 +220,7 @@ static bool is_separator_line(struct data_input *in, struct bytes line)
 	return true;
 }
 
-/* Is the row at byte at the header, with any separator that may be?  If so reading goes on behind it. */
+/* Try each possible separator on the row at byte at. If that is the header, keep its separator and style. */
 static enum data_columns_result try_header(struct data_input *in, size_t at, const struct data_schema *schema)
 {
 	const char given[] = { (char)in->separator, '\0' };
@@ -230,7 +230,10 @@ static enum data_columns_result try_header(struct data_input *in, size_t at, con
 		enum input_csv_style style = style_of(in, (uint8_t)*s);
 		enum data_columns_result r;
 
-		/* No attribute has quotes around its name, so that a header tells whether they are a cell's. */
+		/*
+		 * Attribute names have no quotes around them, so quotes in the header show that the file quotes its
+		 * cells.
+		 */
 		if (input_csv_peek(&in->row, &in->window, at, (uint8_t)*s,
 		                   style == INPUT_CSV_EITHER ? INPUT_CSV_QUOTES : style) != INPUT_CSV_ROW)
 			continue;
@@ -250,7 +253,7 @@ static int no_header(struct data_input *in, const struct data_schema *schema, co
 	struct bytes text = input_window_rest(&in->window);
 	const char *guess = bytes_utf8(text) ? NULL : input_decode_guess(text);
 
-	if (ended(in) == DATA_INPUT_FAILED)
+	if (end_result(in) == DATA_INPUT_FAILED)
 		return DDB_EXIT_IO;
 	data_schema_key_text(&schema->key, &key);
 	log_err("%s: %s: line %" PRIu64
@@ -301,7 +304,7 @@ static int find_header(struct data_input *in, const struct data_schema *schema, 
 			break;
 		line.n = (size_t)(end - line.p) + 1;
 		if (is_json(line) && in->opts->format == DATA_INPUT_AUTO) {
-			in->rows = false; /* something that is none stands in front of it */
+			in->rows = false; /* JSON after a few lines of other text */
 			return 0;
 		}
 		if (is_separator_line(in, line) && at == 0)
@@ -328,7 +331,7 @@ int data_input_begin(struct data_input *in, const struct data_schema *schema, co
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-/* What is wrong with the row at hand, in the line and the column where that is. */
+/* Set the message for the current row, with the line and column of the error. */
 static enum data_input_result refuse_row(struct data_input *in, size_t cell)
 {
 	const struct input_csv_row *row = &in->row;
@@ -358,7 +361,7 @@ static enum data_input_result refuse_row(struct data_input *in, size_t cell)
 	return DATA_INPUT_REFUSED;
 }
 
-/* What ends a text that was copied from a chat or from Markdown. */
+/* The closing fence of a Markdown code block. */
 static bool is_fence(const struct input_csv_row *row)
 {
 	return row->n == 1 && bytes_is(input_csv_trim(input_csv_cell(row, 0)), "```");
@@ -375,7 +378,7 @@ static bool find_row(struct data_input *in)
 	return false;
 }
 
-/* Note how the rows behind the one at hand write numbers.  Unless patient, no pipe is waited for. */
+/* Note the decimal marks of the rows after the current one. Waits for a pipe only if patient. */
 static void look_ahead(struct data_input *in, bool patient)
 {
 	bool reads = patient || in->fd < 0 || lseek(in->fd, 0, SEEK_CUR) >= 0;
@@ -397,8 +400,8 @@ static void look_ahead(struct data_input *in, bool patient)
 }
 
 /*
- * Spreadsheets write semicolons where the comma is decimal.  Excel's "Unicode text", tabs in UTF-16, has the user's
- * marks, too.
+ * Spreadsheets write semicolons in locales with a decimal comma. Excel's "Unicode text" (tabs, UTF-16) is localized
+ * too.
  */
 static bool is_localized(const struct data_input *in)
 {
@@ -407,8 +410,8 @@ static bool is_localized(const struct data_input *in)
 }
 
 /*
- * In a localized file the other numbers must tell what 1.200 is.  Elsewhere it is 1.2, unless a decimal comma raises
- * doubt.
+ * In a localized file the other numbers decide what 1.200 means. Elsewhere it is 1.2, unless the file also has a
+ * decimal comma.
  */
 static void decide_decimal(struct data_input *in)
 {
@@ -436,7 +439,7 @@ static enum data_input_result next_row(struct data_input *in, struct item_build 
 	size_t cell = 0;
 
 	if (!find_row(in))
-		return ended(in);
+		return end_result(in);
 	if (!in->decided && in->row.error == NULL)
 		decide_decimal(in);
 	if (in->window.state == INPUT_DECODE_STOPPED)
@@ -446,15 +449,15 @@ static enum data_input_result next_row(struct data_input *in, struct item_build 
 	if (in->row.error != NULL || !bytes_utf8(in->text) || !data_columns_item(&in->columns, &in->row, b, &cell))
 		result = refuse_row(in, cell);
 	if (in->style == INPUT_CSV_EITHER && in->row.quotes)
-		in->style = INPUT_CSV_QUOTES; /* it is known now */
+		in->style = INPUT_CSV_QUOTES; /* this row has settled the style */
 	input_window_skip(&in->window, in->row.length);
 	return result;
 }
 
-static enum data_input_result give(struct data_input *in, enum input_json_result r)
+static enum data_input_result json_result(struct data_input *in, enum input_json_result r)
 {
 	if (r == INPUT_JSON_END)
-		return ended(in);
+		return end_result(in);
 	in->text = in->json.text;
 	in->line = in->json.line;
 	in->where = in->json.where;
@@ -466,12 +469,12 @@ static enum data_input_result give(struct data_input *in, enum input_json_result
 
 enum data_input_result data_input_next(struct data_input *in, struct item_build *b)
 {
-	return in->rows ? next_row(in, b) : give(in, input_json_next(&in->json, b));
+	return in->rows ? next_row(in, b) : json_result(in, input_json_next(&in->json, b));
 }
 
 enum data_input_result data_input_object(struct data_input *in)
 {
-	return give(in, input_json_object(&in->json));
+	return json_result(in, input_json_object(&in->json));
 }
 
 uint64_t data_input_line_next(const struct data_input *in)

@@ -3,13 +3,13 @@
  *
  *	struct data_input in;
  *	code = data_input_open(&in, path, &options);
- *	if (data_input_has_rows(&in)) code = data_describe(&d);  -- CSV, TSV: the table's key tells the header
+ *	if (data_input_has_rows(&in)) code = data_describe(&d);  -- CSV, TSV: the table's key identifies the header
  *	code = data_input_begin(&in, &d.schema, typed);
  *	while ((r = data_input_next(&in, &d.build)) == DATA_INPUT_ITEM || r == DATA_INPUT_REFUSED) ...
  *	data_input_close(&in);
  *
  * The forms are described in input_form.h, input_csv.h and input_decode.h, and for users in ddb-load(1).
- * Functions that return int return 0, or an exit code after saying why.
+ * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef DDB_DATA_CORE_DATA_INPUT_H
 #define DDB_DATA_CORE_DATA_INPUT_H
@@ -45,7 +45,7 @@ struct data_input {
 	uint64_t line;                        /* in which the last item begins */
 	uint64_t where;                       /* after REFUSED: the line that is wrong */
 	struct bytes text;                    /* of the last item, as it is in the input; valid until the next call */
-	struct bytes header;                  /* of CSV and TSV, owned; whoever keeps the text of a row needs it, too */
+	struct bytes header;                  /* of CSV and TSV, owned; needed to save a row in a loadable form */
 	char message[DATA_INPUT_MESSAGE_MAX]; /* after REFUSED */
 
 	/* private */
@@ -57,7 +57,7 @@ struct data_input {
 	uint8_t separator;
 	enum input_csv_style style;
 	unsigned decimals; /* the bits of input_decimal_of, of the cells seen so far */
-	bool looked;       /* at the rows ahead */
+	bool looked;       /* look_ahead has run */
 	bool assumed;      /* a number like 1.200 was read without an option that says how */
 	bool decided;      /* columns.decimal stays as it is */
 	int fd;
@@ -69,7 +69,7 @@ enum data_input_result {
 	DATA_INPUT_REFUSED,
 	DATA_INPUT_END,
 	DATA_INPUT_STOPPED, /* by data_input_stop_at's descriptor */
-	DATA_INPUT_FAILED,  /* after saying why */
+	DATA_INPUT_FAILED,  /* after logging why */
 };
 
 /* path NULL or "-": standard input.  Close in any case.  opts is borrowed. */
@@ -84,10 +84,7 @@ void data_input_stop_at(struct data_input *in, int fd);
 /* Does the input look like CSV or TSV, not like JSON?  Then data_input_begin needs the table's schema. */
 bool data_input_has_rows(struct data_input *in);
 
-/*
- * What the input begins with, without taking it: its first JSON object, or else what the first read brought.  Valid
- * until the next call.
- */
+/* Peek at the input: its first JSON object, or else the bytes of the first read. Valid until the next call. */
 struct bytes data_input_head(struct data_input *in);
 /* All that is left, at most INPUT_WINDOW_BYTES_MAX; it begins in line in->line.  Valid until the next call. */
 int data_input_rest(struct data_input *in, struct bytes *text);
@@ -96,8 +93,8 @@ int data_input_rest(struct data_input *in, struct bytes *text);
 bool data_input_schema(struct data_input *in, struct bytes *line, bool *typed);
 
 /*
- * For JSON, schema may be empty (key.n is 0).
- *   typed  all items have types; if false, each item is looked at
+ * Prepare to read items. For JSON, schema may be empty (key.n is 0). typed: all items have types; if false, that is
+ * detected for each item.
  */
 int data_input_begin(struct data_input *in, const struct data_schema *schema, const char *table, bool typed);
 

@@ -10,7 +10,7 @@
 #include "data/core/data_progress.h"
 #include "json/djson.h"
 
-#define LIMIT_MAX ((uint64_t)1 << 30) /* the API's is that of an int */
+#define LIMIT_MAX ((uint64_t)1 << 30) /* DynamoDB's Limit is an int */
 
 struct segment {
 	struct buf from; /* ExclusiveStartKey; empty at first */
@@ -22,20 +22,20 @@ struct run {
 	const struct data_page_job *job;
 	struct data_pool *pool;
 	struct segment *segments;
-	uint64_t shown, counted, columned; /* items; columned: whose attributes became columns */
+	uint64_t shown, counted, columned; /* numbers of items; columned: those whose attributes became columns */
 	struct data_progress progress;
 };
 
-static uint64_t left(const struct run *r)
+static uint64_t items_left(const struct run *r)
 {
 	return r->job->limit == 0 ? UINT64_MAX : r->job->limit - r->shown;
 }
 
-static int ask(struct run *r, unsigned i)
+static int request_page(struct run *r, unsigned i)
 {
 	struct json_write *w = &r->d->w;
 	struct segment *s = &r->segments[i];
-	uint64_t most = left(r);
+	uint64_t most = items_left(r);
 
 	data_begin(r->d);
 	if (r->job->fixed.n > 0)
@@ -60,7 +60,7 @@ static int ask(struct run *r, unsigned i)
 
 static void show_item(struct run *r, struct bytes item)
 {
-	if (left(r) == 0)
+	if (items_left(r) == 0)
 		return;
 	if (r->job->rows != NULL)
 		data_rows_put(r->job->rows, item, &r->d->out);
@@ -129,7 +129,7 @@ static bool show_items(struct run *r, struct json_read *j)
 	return each_item_of(r, array, show_item);
 }
 
-static bool take_page(struct run *r, struct segment *s, struct bytes answer)
+static bool read_page(struct run *r, struct segment *s, struct bytes answer)
 {
 	struct json_read j;
 	bool ok;
@@ -176,14 +176,14 @@ static int write_out(struct data *d, const struct data_page_job *job)
 	return job->to != NULL ? data_file_write(job->to, &d->out) : data_flush(d);
 }
 
-static int loop(struct run *r)
+static int read_all_pages(struct run *r)
 {
 	struct data *d = r->d;
 	unsigned open = r->job->segments;
 	int code = 0;
 
 	for (unsigned i = 0; i < r->job->segments && code == 0; i++)
-		code = ask(r, i);
+		code = request_page(r, i);
 	while (code == 0 && open > 0 && !is_enough(r)) {
 		int i = data_pool_wait(r->pool, UINT64_MAX, &d->answer);
 
@@ -193,7 +193,7 @@ static int loop(struct run *r)
 			return DDB_EXIT_UNAVAILABLE;
 		if (d->answer.status != 200)
 			return data_fail(d);
-		if (!take_page(r, &r->segments[i], buf_view(&d->answer.body))) {
+		if (!read_page(r, &r->segments[i], buf_view(&d->answer.body))) {
 			log_err("%s: an answer that makes no sense", r->job->op);
 			return DDB_EXIT_UNAVAILABLE;
 		}
@@ -201,7 +201,7 @@ static int loop(struct run *r)
 		data_progress_show(&r->progress, r->shown);
 		open -= r->segments[i].done;
 		if (code == 0 && !r->segments[i].done && !is_enough(r))
-			code = ask(r, (unsigned)i);
+			code = request_page(r, (unsigned)i);
 	}
 	return code;
 }
@@ -214,7 +214,7 @@ int data_page_run(struct data *d, const struct data_page_job *job)
 	r.segments = mem_new(job->segments * sizeof *r.segments);
 	r.pool = data_pool_new(d->client, &d->where, job->segments);
 	if (r.pool != NULL)
-		code = loop(&r);
+		code = read_all_pages(&r);
 	data_progress_end(&r.progress);
 	if (job->total != NULL)
 		*job->total += r.shown;

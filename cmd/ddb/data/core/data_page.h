@@ -1,6 +1,4 @@
-/*
- * data_page: runs a Query or a Scan to its end.  It writes each page before it asks for the next one.
- */
+/* data_page: runs a Query or a Scan through all its pages. It writes each page before it requests the next one. */
 #ifndef DDB_DATA_CORE_DATA_PAGE_H
 #define DDB_DATA_CORE_DATA_PAGE_H
 
@@ -13,17 +11,17 @@ struct data_page_job {
 	struct bytes fixed;     /* the members that all requests have, as JSON */
 	uint64_t limit;         /* items to show; 0: all */
 	bool filtered;          /* the server may leave items out of a page */
-	bool count;             /* only the number, at the end */
+	bool count;             /* print only the count, at the end */
 	struct data_rows *rows; /* the items as a table; NULL: as JSON */
 	bool more_columns;      /* add a column to rows for each attribute in the first page */
-	unsigned segments;      /* of a Scan, at the same time; 1 for a Query */
+	unsigned segments;      /* parallel segments of a Scan; 1 for a Query */
 	struct data_file *to;   /* NULL: standard output */
 	bool progress;          /* on stderr, if that is a terminal */
 	const char *what;       /* printed before the progress; may be NULL */
 	uint64_t *total;        /* the number of items shown is added to it; may be NULL */
 };
 
-/* 0, or an exit code after saying why.  The pages before a failure have been written. */
+/* 0, or an exit code after logging why.  The pages before a failure have been written. */
 int data_page_run(struct data *d, const struct data_page_job *job);
 
 #endif

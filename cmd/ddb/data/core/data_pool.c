@@ -17,14 +17,14 @@
 #define OP_MAX 32
 #define WAIT_MS_MAX 60000
 
-/* What goes over the socket pairs, between a program and its own children: memory as it is. */
+/* Parent and workers are the same binary, so these structs cross the socket pairs unencoded. */
 struct question {
 	char op[OP_MAX];
 	size_t body_n;
 };
 
 struct reply {
-	struct client_answer answer; /* its body's pointer means nothing here */
+	struct client_answer answer; /* the pointer of its body is invalid in the receiver */
 	size_t body_n;
 };
 
@@ -37,7 +37,7 @@ struct worker {
 struct data_pool {
 	struct client *client;
 	unsigned n;
-	char op[OP_MAX]; /* of size 1: what waits to be done */
+	char op[OP_MAX]; /* in a pool of size 1: the pending request */
 	struct buf body;
 	bool busy;
 	struct worker workers[DATA_POOL_MAX];
@@ -67,8 +67,8 @@ static bool write_all(int fd, const void *from, size_t n)
 	return true;
 }
 
-/* A worker's life: until its pipe closes. */
-static void work(int fd, const struct client_opts *o)
+/* The main loop of a worker; runs until its socket closes. */
+static void worker_main(int fd, const struct client_opts *o)
 {
 	struct client_answer a = { 0 };
 	struct client *c;
@@ -98,7 +98,7 @@ static void work(int fd, const struct client_opts *o)
 	_exit(0);
 }
 
-static int hire(struct data_pool *p, unsigned i, const struct client_opts *o)
+static int start_worker(struct data_pool *p, unsigned i, const struct client_opts *o)
 {
 	struct worker *w = &p->workers[i];
 	int fds[2];
@@ -113,7 +113,7 @@ static int hire(struct data_pool *p, unsigned i, const struct client_opts *o)
 		for (unsigned k = 0; k < i; k++)
 			close(p->workers[k].fd);
 		close(fds[0]);
-		work(fds[1], o);
+		worker_main(fds[1], o);
 	}
 	close(fds[1]);
 	w->fd = fds[0];
@@ -133,7 +133,7 @@ struct data_pool *data_pool_new(struct client *c, const struct client_opts *o, u
 	for (unsigned i = 0; i < DATA_POOL_MAX; i++)
 		p->workers[i] = (struct worker){ .pid = -1, .fd = -1 };
 	for (unsigned i = 0; p->n > 1 && i < p->n; i++) {
-		if (hire(p, i, o) != 0) {
+		if (start_worker(p, i, o) != 0) {
 			data_pool_free(p);
 			return NULL;
 		}
@@ -179,7 +179,7 @@ int data_pool_submit(struct data_pool *p, unsigned i, const char *op, struct byt
 	return -1;
 }
 
-static int take_reply(struct worker *w, struct client_answer *a)
+static int read_reply(struct worker *w, struct client_answer *a)
 {
 	struct buf keep = a->body;
 	struct reply reply;
@@ -222,6 +222,6 @@ int data_pool_wait(struct data_pool *p, uint64_t wait_ms, struct client_answer *
 		return -1;
 	for (unsigned i = 0; i < p->n; i++)
 		if (fds[i].revents != 0)
-			return take_reply(&p->workers[i], a) != 0 ? -2 : (int)i;
+			return read_reply(&p->workers[i], a) != 0 ? -2 : (int)i;
 	return -1;
 }

@@ -12,16 +12,16 @@
 
 struct data_pool;
 
-/* c is borrowed; o is what it was opened with.  NULL after saying why. */
+/* c is borrowed; o is what it was opened with.  NULL after logging why. */
 struct data_pool *data_pool_new(struct client *c, const struct client_opts *o, unsigned n);
-void data_pool_free(struct data_pool *p); /* ends the processes at once; NULL is harmless */
+void data_pool_free(struct data_pool *p); /* kills the workers; p may be NULL */
 
-/* Have process i, which must be idle, send a request; body is copied.  0, or -1 after saying why. */
+/* Send a request through worker i, which must be idle; body is copied. Returns 0, or -1 after logging why. */
 int data_pool_submit(struct data_pool *p, unsigned i, const char *op, struct bytes body);
 
 /*
  * Wait for an answer, at most wait_ms.  Returns the index of the process that has one, which is idle now, and the
- * answer in *a; -1 if there is none in time; -2 after saying why.  A pool of size 1 blocks for as long as the call
+ * answer in *a; -1 if there is none in time; -2 after logging why.  A pool of size 1 blocks for as long as the call
  * takes.
  */
 int data_pool_wait(struct data_pool *p, uint64_t wait_ms, struct client_answer *a);

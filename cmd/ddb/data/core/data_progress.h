@@ -1,6 +1,4 @@
-/*
- * data_progress: shows how far a long command is, on stderr, if that is a terminal.
- */
+/* data_progress: shows the progress of a long command on stderr, if that is a terminal. */
 #ifndef DDB_DATA_CORE_DATA_PROGRESS_H
 #define DDB_DATA_CORE_DATA_PROGRESS_H
 

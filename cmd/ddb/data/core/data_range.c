@@ -27,7 +27,7 @@ static const char *sign_of(const char *text)
 }
 
 /* "A and B", or "A B" without another blank. */
-static bool split(struct data_range *r, const char *text)
+static bool split_between(struct data_range *r, const char *text)
 {
 	const char *and = strstr(text, " and "), *blank = strchr(text, ' ');
 
@@ -57,7 +57,7 @@ static bool read_one(struct data_range *r, const char *text)
 	rest = text + strlen(r->op);
 	rest += *rest == ' ';
 	if (strcmp(r->op, "between") == 0)
-		return split(r, rest);
+		return split_between(r, rest);
 	r->value[0] = mem_str(rest);
 	return true;
 }
@@ -91,7 +91,7 @@ bool data_range_read(struct data_range *r, char **operands, size_t n)
 	if (n == 2) {
 		free(r->value[0]);
 		r->value[0] = NULL;
-		return split(r, operands[1]);
+		return split_between(r, operands[1]);
 	}
 	if (n == 4 && strcasecmp(operands[2], "and") != 0)
 		return false;

@@ -6,7 +6,7 @@
  * A condition may be one operand ('> 5', '>5') or several (begins_with X).  If an operator and its value are in one
  * operand, all that follows the operator is the value, with its blanks.  The two values of between, in one operand, are
  * split at " and ", or else at the only blank.
- * A value that itself looks like one of these is written behind an operator: '= <b>'.
+ * A value that itself looks like one of these is written after an operator: '= <b>'.
  * Does not: know types.
  */
 #ifndef DDB_DATA_CORE_DATA_RANGE_H
@@ -25,7 +25,7 @@ struct data_range {
  * condition, two for = X, else all.
  */
 size_t data_range_takes(char **operands, size_t n);
-/* False: the operands make no sense.  Free in either case. */
+/* False: the operands are no valid condition. Free r in either case. */
 bool data_range_read(struct data_range *r, char **operands, size_t n);
 void data_range_free(struct data_range *r);
 

@@ -5,7 +5,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 
-/* The columns that are known before any item is: those that were asked for, or else the key. */
+/* Add the columns that are known before any item is read: those of --select, or else the key. */
 static void begin_rows(struct data_read *r, const struct data *d)
 {
 	r->rows.form = r->csv ? DATA_ROWS_CSV : DATA_ROWS_TSV;

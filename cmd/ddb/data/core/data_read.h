@@ -44,11 +44,11 @@ struct data_read {
 		DATA_WORDS_OPTS((r).words)
 
 /*
- * If the options or want_key need the table's description, get it, and set r->key.  0, or an exit code after saying
+ * If the options or want_key need the table's description, get it, and set r->key.  0, or an exit code after logging
  * why.
  */
 int data_read_begin(struct data_read *r, struct data *d, bool want_key);
-/* Complete r->fixed, with the filter and the other options.  0, or an exit code after saying why. */
+/* Complete r->fixed, with the filter and the other options.  0, or an exit code after logging why. */
 int data_read_end(struct data_read *r);
 void data_read_fini(struct data_read *r);
 

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "json/item_json.h"
 
-#define NAMES_TOLD_MAX 200 /* bytes */
+#define LOST_NAMES_MAX 200 /* bytes */
 
 void data_rows_fini(struct data_rows *r)
 {
@@ -20,7 +20,7 @@ void data_rows_fini(struct data_rows *r)
 	buf_fini(&r->guarded);
 }
 
-static bool has(const struct data_rows *r, struct bytes name)
+static bool has_column(const struct data_rows *r, struct bytes name)
 {
 	for (size_t i = 0; i < r->n; i++)
 		if (bytes_eq(r->column[i], name))
@@ -30,7 +30,7 @@ static bool has(const struct data_rows *r, struct bytes name)
 
 void data_rows_column(struct data_rows *r, struct bytes name)
 {
-	if (r->fixed || r->n == DATA_ROWS_COLUMNS_MAX || has(r, name))
+	if (r->fixed || r->n == DATA_ROWS_COLUMNS_MAX || has_column(r, name))
 		return;
 	if (r->n == r->cap) {
 		r->cap = r->cap > 0 ? 2 * r->cap : 16;
@@ -41,7 +41,7 @@ void data_rows_column(struct data_rows *r, struct bytes name)
 
 /* --- paths -------------------------------------------------------------------------------------------------------- */
 
-/* The first name of the path at *p, up to its end; *p is then behind the path's comma, or at the end. */
+/* The first name of the path at *p. Advances *p past the path's comma, or to the end. */
 static struct bytes first_name(const char **p)
 {
 	const char *start = *p + strspn(*p, " \t"), *end;
@@ -58,7 +58,7 @@ static struct bytes first_name(const char **p)
 	return (struct bytes){ (const uint8_t *)start, (size_t)(end - start) };
 }
 
-static struct bytes meant(const struct opt_list *aliases, struct bytes name)
+static struct bytes resolve_alias(const struct opt_list *aliases, struct bytes name)
 {
 	for (size_t i = 0; i < aliases->n; i++) {
 		const char *equals = strchr(aliases->v[i], '=');
@@ -76,7 +76,7 @@ void data_rows_paths(struct data_rows *r, const char *paths, const struct opt_li
 		struct bytes name = first_name(&paths);
 
 		if (name.n > 0)
-			data_rows_column(r, meant(aliases, name));
+			data_rows_column(r, resolve_alias(aliases, name));
 	}
 }
 
@@ -95,7 +95,7 @@ static void put_tsv(struct bytes cell, struct buf *out)
 	}
 }
 
-/* alone: the only cell of its line, which must not look like no line at all. */
+/* alone: the only cell of its line; if empty it is quoted, so that the line is not blank. */
 static void put_csv(struct bytes cell, bool alone, struct buf *out)
 {
 	bool quoted = cell.n == 0 ? alone : cell.p[0] == ' ' || cell.p[cell.n - 1] == ' ';
@@ -144,8 +144,8 @@ static void put_cell(struct data_rows *r, size_t i, struct bytes cell, bool text
 		put_tsv(cell, out);
 }
 
-/* What stands in the place of v. */
-static struct bytes shown(struct data_rows *r, struct value v)
+/* The text of v in a cell. */
+static struct bytes cell_text(struct data_rows *r, struct value v)
 {
 	struct json_write w = { .b = &r->cell };
 	struct bytes text;
@@ -170,12 +170,12 @@ void data_rows_head(struct data_rows *r, struct buf *out)
 	r->fixed = true;
 }
 
-static void lose(struct data_rows *r, struct bytes name)
+static void count_lost(struct data_rows *r, struct bytes name)
 {
 	struct buf *told = &r->lost_names;
 
 	r->lost++;
-	if (told->n + name.n > NAMES_TOLD_MAX || (told->n > 0 && memmem(told->p, told->n, name.p, name.n) != NULL))
+	if (told->n + name.n > LOST_NAMES_MAX || (told->n > 0 && memmem(told->p, told->n, name.p, name.n) != NULL))
 		return;
 	buf_str(told, told->n > 0 ? ", " : "");
 	buf_bytes(told, name);
@@ -189,10 +189,10 @@ void data_rows_put(struct data_rows *r, struct bytes item, struct buf *out)
 
 	for (size_t i = 0; i < r->n; i++) {
 		item_get(item, r->column[i], &v);
-		put_cell(r, i, shown(r, v), v.tag == ITEM_S, out);
+		put_cell(r, i, cell_text(r, v), v.tag == ITEM_S, out);
 	}
 	buf_str(out, "\n");
 	while (item_next_pair(&it, &name, &v))
-		if (!has(r, name))
-			lose(r, name);
+		if (!has_column(r, name))
+			count_lost(r, name);
 }

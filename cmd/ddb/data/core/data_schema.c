@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "data/core/data.h"
 
-#define NEW_READS 12000 /* what a new table on demand is ready for, a second */
+#define NEW_READS 12000 /* warm throughput of a new on-demand table, per second */
 #define NEW_WRITES 4000
 
 /* --- reading */
@@ -73,7 +73,7 @@ static bool read_parts(struct key_schema *key, struct bytes schema, struct bytes
 	return ok;
 }
 
-/* The partition key comes first, whatever the order they come in. */
+/* Put the partition key first, whatever the order in the KeySchema. */
 static bool read_key(struct key_schema *key, struct bytes schema, struct bytes definitions)
 {
 	bool ok;
@@ -132,7 +132,7 @@ uint8_t data_schema_type(const struct data_schema *s, const char *attribute)
 	                                                                             : ITEM_NONE;
 }
 
-/* Element *i of a list; *i becomes how many are missing to it. */
+/* Element *i of a list. If the list is shorter, subtracts its length from *i. */
 static bool list_at(struct bytes list, size_t *i, struct bytes *element)
 {
 	struct json_read r;
@@ -191,7 +191,7 @@ bool data_schema_is(const struct data_schema *s, const char *status)
 
 /* --- writing */
 
-static void copy(struct json_write *w, struct bytes from, const char *name)
+static void copy_member(struct json_write *w, struct bytes from, const char *name)
 {
 	struct bytes raw;
 
@@ -201,7 +201,7 @@ static void copy(struct json_write *w, struct bytes from, const char *name)
 	json_write_raw(w, raw);
 }
 
-/* Of the object that from has under name, these two members; a description has more than a request may have. */
+/* Copy only two members of the object from.name: a description has members that a request may not have. */
 static void copy_pair(struct json_write *w, struct bytes from, const char *name, const char *first, const char *second)
 {
 	struct bytes raw;
@@ -210,8 +210,8 @@ static void copy_pair(struct json_write *w, struct bytes from, const char *name,
 		return;
 	json_write_name(w, name);
 	json_write_object(w);
-	copy(w, raw, first);
-	copy(w, raw, second);
+	copy_member(w, raw, first);
+	copy_member(w, raw, second);
 	json_write_object_end(w);
 }
 
@@ -224,7 +224,7 @@ static uint64_t number_of(struct bytes object, const char *name)
 	return n;
 }
 
-/* Is it ready for more than a new table, or index, of its kind? */
+/* Is its warm throughput above that of a new table or index of its kind? */
 static bool is_warmer(struct bytes from, bool provisioned)
 {
 	struct bytes warm, units = BYTES_LIT("{}");
@@ -263,9 +263,9 @@ static void copy_indexes(struct json_write *w, const struct data_schema *s, cons
 	if (json_read_next(&r) == JSON_ARRAY) {
 		while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &index)) {
 			json_write_object(w);
-			copy(w, index, "IndexName");
-			copy(w, index, "KeySchema");
-			copy(w, index, "Projection");
+			copy_member(w, index, "IndexName");
+			copy_member(w, index, "KeySchema");
+			copy_member(w, index, "Projection");
 			if (global)
 				copy_throughput(w, index, provisioned, s->warm);
 			json_write_object_end(w);
@@ -281,7 +281,7 @@ static void put_flag(struct json_write *w, const char *name)
 	json_write_bool(w, true);
 }
 
-/* Settings that a new table has only when it is told. */
+/* Copy the settings that are off by default. */
 static void copy_settings(struct json_write *w, struct bytes table)
 {
 	struct bytes part;
@@ -290,14 +290,14 @@ static void copy_settings(struct json_write *w, struct bytes table)
 	char *protected = data_schema_text(table, "DeletionProtectionEnabled");
 	char *encrypted = data_member(table, "SSEDescription", &part) ? data_schema_text(part, "Status") : mem_str("");
 
-	copy(w, table, "StreamSpecification");
+	copy_member(w, table, "StreamSpecification");
 	if (class[0] != '\0' && strcmp(class, "STANDARD") != 0) {
 		json_write_name(w, "TableClass");
 		json_write_str(w, class);
 	}
 	if (strcmp(protected, "true") == 0)
 		put_flag(w, "DeletionProtectionEnabled");
-	if (strcmp(encrypted, "ENABLED") == 0) { /* by the account's own key: that of another would be of no use */
+	if (strcmp(encrypted, "ENABLED") == 0) { /* without the KMS key, which another account could not use */
 		json_write_name(w, "SSESpecification");
 		json_write_object(w);
 		put_flag(w, "Enabled");
@@ -308,7 +308,7 @@ static void copy_settings(struct json_write *w, struct bytes table)
 	free(encrypted);
 }
 
-/* Tags whose keys begin with aws: are the service's, and refused in a request. */
+/* Tags whose keys begin with aws: are reserved, and a request with them is refused. */
 static void put_tags(struct json_write *w, struct bytes tags)
 {
 	struct json_read r;
@@ -354,7 +354,7 @@ void data_schema_line(const struct data_schema *s, bool typed, struct buf *out)
 	char *billing = data_member(table, "BillingModeSummary", &summary) ? data_schema_text(summary, "BillingMode")
 	                                                                   : mem_str("");
 	struct bytes units;
-	/* Some servers give no summary for a table on demand, only 0 units. */
+	/* Some servers give no BillingModeSummary for an on-demand table, only 0 capacity units. */
 	bool provisioned = strcmp(billing, "PAY_PER_REQUEST") != 0 &&
 	                   data_member(table, "ProvisionedThroughput", &units) &&
 	                   number_of(units, "ReadCapacityUnits") > 0;
@@ -364,9 +364,9 @@ void data_schema_line(const struct data_schema *s, bool typed, struct buf *out)
 	json_write_u64(&w, DATA_SCHEMA_DUMP_VERSION);
 	json_write_name(&w, "Items");
 	json_write_str(&w, typed ? "typed" : "plain");
-	copy(&w, table, "TableName");
-	copy(&w, table, "AttributeDefinitions");
-	copy(&w, table, "KeySchema");
+	copy_member(&w, table, "TableName");
+	copy_member(&w, table, "AttributeDefinitions");
+	copy_member(&w, table, "KeySchema");
 	json_write_name(&w, "BillingMode");
 	json_write_str(&w, provisioned ? "PROVISIONED" : "PAY_PER_REQUEST");
 	copy_throughput(&w, table, provisioned, s->warm);
@@ -424,7 +424,7 @@ static bool is_one_of(struct bytes name, const char *const *names)
 	return false;
 }
 
-/* A list of global indexes, of which those on demand become provisioned. */
+/* Write a list of global indexes; those without provisioned throughput get units. */
 static void put_provisioned(struct json_write *w, struct bytes list, const char *units)
 {
 	struct json_read r;
@@ -439,10 +439,10 @@ static void put_provisioned(struct json_write *w, struct bytes list, const char 
 			continue;
 		}
 		json_write_object(w);
-		copy(w, index, "IndexName");
-		copy(w, index, "KeySchema");
-		copy(w, index, "Projection");
-		copy(w, index, "WarmThroughput");
+		copy_member(w, index, "IndexName");
+		copy_member(w, index, "KeySchema");
+		copy_member(w, index, "Projection");
+		copy_member(w, index, "WarmThroughput");
 		json_write_raw(w, bytes_str(units));
 		json_write_object_end(w);
 	}

@@ -7,7 +7,7 @@
  *	 "TimeToLiveSpecification":{"AttributeName":"expires","Enabled":true}}
  * TimeToLiveSpecification has the form that UpdateTimeToLive takes.  A schema that was made of a template may also have
  * the PointInTimeRecoverySpecification of UpdateContinuousBackups.
- * Does not: talk to anybody.
+ * Does not: send requests.
  */
 #ifndef DDB_DATA_CORE_DATA_SCHEMA_H
 #define DDB_DATA_CORE_DATA_SCHEMA_H

@@ -6,7 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 
-/* The reason why the request in d failed. */
+/* Log why the request in d failed, and return the exit code. */
 static int fail(const struct data *d, const char *op)
 {
 	if (d->answer.status != 200)
@@ -94,7 +94,7 @@ static bool read_tags(const struct data *d, struct buf *tags)
 	return ok;
 }
 
-static bool ask_tags(struct data *d, const char *arn, struct buf *tags)
+static bool fetch_tags(struct data *d, const char *arn, struct buf *tags)
 {
 	struct bytes raw;
 	char *next = NULL;
@@ -119,13 +119,13 @@ static bool ask_tags(struct data *d, const char *arn, struct buf *tags)
 
 int data_settings_tags(struct data *d, const char *arn, struct buf *tags)
 {
-	return ask_tags(d, arn, tags) ? 0 : fail(d, "ListTagsOfResource");
+	return fetch_tags(d, arn, tags) ? 0 : fail(d, "ListTagsOfResource");
 }
 
 /* --- both */
 
 /* If the server refuses the request, leave the setting out.  If it does not answer, the command ends. */
-static int go_without(const struct data *d, const char *what)
+static int skip_setting(const struct data *d, const char *what)
 {
 	const struct client_answer *a = &d->answer;
 
@@ -147,13 +147,13 @@ int data_settings_describe(struct data *d)
 	int code = data_describe(d);
 
 	if (code == 0 && !data_settings_try_ttl(d, &d->schema.ttl))
-		code = go_without(d, "time to live");
+		code = skip_setting(d, "time to live");
 	if (code != 0)
 		return code;
 	arn = data_schema_text(buf_view(&d->schema.text), "TableArn");
-	if (arn[0] != '\0' && !ask_tags(d, arn, &d->schema.tags)) {
+	if (arn[0] != '\0' && !fetch_tags(d, arn, &d->schema.tags)) {
 		buf_clear(&d->schema.tags);
-		code = go_without(d, "tags");
+		code = skip_setting(d, "tags");
 	}
 	free(arn);
 	d->schema.warm = !data_settings_is_aws(d);

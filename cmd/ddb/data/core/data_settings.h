@@ -1,6 +1,6 @@
 /*
  * data_settings: the settings of a table that DescribeTable does not return: time to live and tags.
- * Functions return 0, or an exit code after saying why.
+ * Functions return 0, or an exit code after logging why.
  */
 #ifndef DDB_DATA_CORE_DATA_SETTINGS_H
 #define DDB_DATA_CORE_DATA_SETTINGS_H
@@ -9,18 +9,18 @@
 
 /* *attribute: the attribute of time to live, to be freed; NULL if time to live is off, or being turned off. */
 int data_settings_ttl(struct data *d, char **attribute);
-/* the same; false, without a word, if the server does not tell */
+/* the same, but returns false and logs nothing if the request fails */
 bool data_settings_try_ttl(struct data *d, char **attribute);
 int data_settings_set_ttl(struct data *d, const char *attribute, bool on);
 
-/* The table's ARN, which requests about tags need, to be freed.  NULL after saying why, with an exit code in *code. */
+/* The table's ARN, which requests about tags need, to be freed.  NULL after logging why, with an exit code in *code. */
 char *data_settings_arn(struct data *d, int *code);
 /* as data_begin, for requests that take an ARN instead of a name */
 void data_settings_begin(struct data *d, const char *arn);
 /* An array of {"Key":..,"Value":..}, appended to tags. */
 int data_settings_tags(struct data *d, const char *arn, struct buf *tags);
 
-bool data_settings_is_aws(const struct data *d); /* is the server the service itself? */
+bool data_settings_is_aws(const struct data *d); /* is the server DynamoDB itself? */
 
 /*
  * Read both into d->schema, for data_schema_line.  If the server refuses one, because the user may not read it or the

@@ -9,13 +9,16 @@
 #include "data/core/data_settings.h"
 #include "data/table.h"
 
-#define ACCOUNT "000000000000" /* of every cluster of ddb */
+#define ACCOUNT "000000000000" /* the account of every ddb cluster */
 #define LISTED_BYTES_MAX 1000  /* of the names of tables in a message */
 
 /* --- reading */
 
-/* A path in a serverless.yml begins in its directory.  Only regular files: a pipe or a device may never end. */
-static bool include(void *arg, const char *path, struct buf *text)
+/*
+ * Read an included file, relative to the directory of the serverless.yml. Only regular files: a pipe or a device may
+ * never end.
+ */
+static bool read_include(void *arg, const char *path, struct buf *text)
 {
 	const struct data_source *s = arg;
 	const char *slash = strrchr(s->name, '/');
@@ -44,7 +47,7 @@ void data_source_init(struct data_source *s, const struct data_source_opts *opts
 	s->opts.given.region_chosen = d->where.region != NULL;
 	s->opts.given.account = data_settings_is_aws(d) ? NULL : ACCOUNT;
 	s->opts.given.variable = getenv;
-	s->opts.given.include = include;
+	s->opts.given.include = read_include;
 	s->opts.given.arg = s;
 }
 
@@ -62,8 +65,8 @@ bool data_source_is_wanted(const struct data_source_opts *opts)
 	return opts->like != NULL || opts->given.stage != NULL || opts->given.parameters.n > 0;
 }
 
-/* Log each line of a report, behind the name of what it is about, if that has one.  Returns how many there are. */
-static size_t say(void (*log)(const char *fmt, ...), const char *subject, const struct buf *report)
+/* Log each line of report, prefixed with subject unless that is NULL. Returns the number of lines. */
+static size_t log_lines(void (*log)(const char *fmt, ...), const char *subject, const struct buf *report)
 {
 	struct bytes rest = buf_view(report);
 	size_t lines = 0;
@@ -76,7 +79,7 @@ static size_t say(void (*log)(const char *fmt, ...), const char *subject, const 
 		rest = (struct bytes){ end + 1, rest.n - n - 1 };
 	}
 	if (report->over)
-		log("there is more of that kind");
+		log("further messages are left out");
 	return lines;
 }
 
@@ -102,7 +105,7 @@ static int read_tables(struct data_source *s, const char *name, struct bytes tex
 
 	if (code != 0 || template_read(&s->template, name, text, &s->opts.given))
 		return code;
-	say(log_err, NULL, &s->template.error);
+	log_lines(log_err, NULL, &s->template.error);
 	return DDB_EXIT_USAGE;
 }
 
@@ -112,7 +115,10 @@ int data_source_text(struct data_source *s, const char *name, struct bytes text)
 	return read_tables(s, name, text);
 }
 
-/* The schemas that the input begins with: `ddb tables --json` prints several, and a dump has items behind one. */
+/*
+ * Read the schemas that the input begins with: `ddb tables --json` prints several, and a dump has one, followed by
+ * items.
+ */
 static void read_schemas(struct data_input *in, struct buf *text)
 {
 	struct bytes line, version;
@@ -138,7 +144,7 @@ static int read_input(struct data_source *s, struct data_input *in, bool dump)
 		log_err("%s: no dump: it does not begin with a table's schema", in->name);
 		code = DDB_EXIT_USAGE;
 	} else if (text.n == 0 && (code = data_input_rest(in, &rest)) == 0) {
-		/* Empty lines have been skipped, and messages are to name the lines of the file. */
+		/* Restore the empty lines that were skipped, so that messages have the right line numbers. */
 		for (uint64_t line = 1; line < in->line && !text.over; line++)
 			buf_u8(&text, '\n');
 		buf_bytes(&text, rest);
@@ -192,8 +198,8 @@ static const char *label(const struct template_table *t)
 	return t->id != NULL ? t->id : t->name;
 }
 
-/* A parameter that nothing asked for is probably mistyped, and a default was taken in its place. */
-static size_t say_unused(const struct data_source *s)
+/* An unused parameter is probably mistyped, and a default was used instead. */
+static size_t log_unused(const struct data_source *s)
 {
 	const struct template_given *g = &s->opts.given;
 	size_t n = 0;
@@ -208,18 +214,18 @@ static size_t say_unused(const struct data_source *s)
 	return n + (g->stage != NULL && !g->stage_used);
 }
 
-static void say_not_found(const struct data_source *s, const char *wanted)
+static void log_not_found(const struct data_source *s, const char *wanted)
 {
 	const struct template *t = &s->template;
 	struct buf names = { .max = LISTED_BYTES_MAX };
 
-	say(log_warn, NULL, &t->notes);
-	say(log_err, NULL, &t->gaps);
+	log_lines(log_warn, NULL, &t->notes);
+	log_lines(log_err, NULL, &t->gaps);
 	for (size_t i = 0; i < t->n; i++) {
 		const struct template_table *table = &t->v[i];
 		bool both = table->id != NULL && table->name != NULL && strcmp(table->id, table->name) != 0;
 
-		say(log_err, table->id, &table->name_problems);
+		log_lines(log_err, table->id, &table->name_problems);
 		if (label(table) != NULL)
 			buf_fmt(&names, "%s%.255s%s%.255s%s", names.n > 0 ? ", " : "", label(table), both ? " (" : "",
 			        both ? table->name : "", both ? ")" : "");
@@ -232,8 +238,8 @@ static void say_not_found(const struct data_source *s, const char *wanted)
 	buf_fini(&names);
 }
 
-/* Its index; t->n if there is none. */
-static size_t find(const struct template *t, const char *wanted, bool or_only)
+/* Find a table by its name, logical ID or construct. Returns its index; t->n if there is none. */
+static size_t find_table(const struct template *t, const char *wanted, bool or_only)
 {
 	size_t found = t->n, constructs = 0;
 
@@ -251,7 +257,7 @@ static size_t find(const struct template *t, const char *wanted, bool or_only)
 	return or_only && t->n == 1 && t->disabled == 0 && t->gaps.n == 0 ? 0 : t->n;
 }
 
-/* Turn a table's description into the request that makes it. */
+/* Turn a table's description into the request that creates it. */
 static bool make_request(struct template_table *table)
 {
 	struct data_schema schema = { .ttl = NULL };
@@ -264,11 +270,11 @@ static bool make_request(struct template_table *table)
 	return ok;
 }
 
-/* Under its own name, which need not be one that a server takes.  Returns the number of problems. */
+/* Check the table's own name, which a server may not accept. Returns the number of problems. */
 static size_t check_name(const struct data_source *s, const struct template_table *table)
 {
 	if (table->name == NULL)
-		return say(log_err, table->id, &table->name_problems);
+		return log_lines(log_err, table->id, &table->name_problems);
 	if (table_name_ok(bytes_str(table->name)))
 		return 0;
 	log_err("%s: \"%.255s\" cannot be the name of a table, which has %d to %d letters, digits, _, - and dots; "
@@ -279,11 +285,12 @@ static size_t check_name(const struct data_source *s, const struct template_tabl
 }
 
 /* Add table i to those that are chosen; name NULL: under its own.  Returns the number of its problems. */
-static size_t take(struct data_source *s, size_t i, const char *name)
+static size_t choose_table(struct data_source *s, size_t i, const char *name)
 {
 	static const struct data_dir_files none;
 	struct template_table *table = &s->template.v[i];
-	size_t problems = (name == NULL ? check_name(s, table) : 0) + say(log_err, label(table), &table->problems);
+	size_t problems = (name == NULL ? check_name(s, table) : 0) +
+	                  log_lines(log_err, label(table), &table->problems);
 
 	if (table->described && !make_request(table)) {
 		log_err("%s: a table's description without a valid KeySchema and AttributeDefinitions", s->name);
@@ -302,7 +309,7 @@ static size_t take(struct data_source *s, size_t i, const char *name)
 	return problems;
 }
 
-/* Is table i another part of that dump in a directory which table `first` is one of? */
+/* In a directory: is table i another part of the same dump as table `first`? */
 static bool is_part_of(const struct data_source *s, size_t i, size_t first)
 {
 	const char *a = s->template.v[i].name, *b = s->template.v[first].name;
@@ -314,14 +321,15 @@ int data_source_choose(struct data_source *s, const char *table)
 {
 	const struct template *t = &s->template;
 	const char *wanted = s->opts.like != NULL ? s->opts.like : table;
-	size_t from = wanted != NULL ? find(t, wanted, s->opts.like == NULL) : 0, to = wanted != NULL ? from + 1 : t->n;
-	size_t problems = say_unused(s);
+	size_t from = wanted != NULL ? find_table(t, wanted, s->opts.like == NULL) : 0,
+	       to = wanted != NULL ? from + 1 : t->n;
+	size_t problems = log_unused(s);
 
 	if (from == t->n) {
-		say_not_found(s, wanted);
+		log_not_found(s, wanted);
 		return DDB_EXIT_USAGE;
 	}
-	if (wanted == NULL && say(log_err, NULL, &t->gaps) > 0) {
+	if (wanted == NULL && log_lines(log_err, NULL, &t->gaps) > 0) {
 		log_err("%s: there may be tables in what cannot be read; the others can be made one by one, by their "
 		        "names",
 		        s->name);
@@ -330,14 +338,14 @@ int data_source_choose(struct data_source *s, const char *table)
 	s->v = mem_new((t->n - from) * sizeof *s->v);
 	for (size_t i = from; i < t->n; i++)
 		if (i < to || is_part_of(s, i, from))
-			problems += take(s, i, table);
+			problems += choose_table(s, i, table);
 	if (problems > 0)
 		return DDB_EXIT_USAGE;
-	say(log_warn, NULL, &t->notes);
+	log_lines(log_warn, NULL, &t->notes);
 	for (size_t i = from; i < to; i++) {
 		if (table == NULL)
-			say(log_warn, t->v[i].id, &t->v[i].name_notes);
-		say(log_warn, label(&t->v[i]), &t->v[i].notes);
+			log_lines(log_warn, t->v[i].id, &t->v[i].name_notes);
+		log_lines(log_warn, label(&t->v[i]), &t->v[i].notes);
 	}
 	return 0;
 }

@@ -8,7 +8,7 @@
  *	for each of s.v ...
  *	data_source_fini(&s);
  *
- * Functions that return int return 0, or an exit code after saying why.
+ * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef DDB_DATA_CORE_DATA_SOURCE_H
 #define DDB_DATA_CORE_DATA_SOURCE_H
@@ -32,7 +32,7 @@ struct data_source_opts {
 
 /* All is borrowed from the source. */
 struct data_source_table {
-	const char *name;                   /* of the table to make */
+	const char *name;                   /* of the table to create */
 	struct bytes schema;                /* as the first line of a dump */
 	struct bytes items;                 /* typed JSON, with the lines of the file */
 	const struct data_dir_files *files; /* that have its items */
@@ -51,7 +51,7 @@ struct data_source {
 	size_t files_n;
 };
 
-/* d is open, and tells the region.  form is borrowed. */
+/* d must be open; it supplies the region. form is borrowed. */
 void data_source_init(struct data_source *s, const struct data_source_opts *opts, const struct data_input_opts *form,
                       const struct data *d);
 void data_source_fini(struct data_source *s);

@@ -15,7 +15,7 @@ void data_spec_fini(struct data_spec *s)
 
 /* --- attributes */
 
-static bool add(struct data_spec *s, char *name, char type, const char **out)
+static bool add_attribute(struct data_spec *s, char *name, char type, const char **out)
 {
 	size_t i = 0;
 
@@ -52,14 +52,14 @@ bool data_spec_attribute(struct data_spec *s, struct bytes text, const char **na
 		type = (char)text.p[text.n - 1];
 		text.n -= 2;
 	}
-	/* "id:n" and "id:number" are mistakes, not names. */
+	/* "id:n" and "id:number" are typing errors, not names. */
 	if (type == 0 && text.n > 0 && memchr(text.p, ':', text.n) != NULL) {
 		snprintf(s->message, sizeof s->message, "%.*s: behind the colon stands S, N or B",
 		         (int)(text.n < 200 ? text.n : 200), (const char *)text.p);
 		return false;
 	}
 	if (text.n > 0)
-		return add(s, mem_copy(text.p, text.n), type, name);
+		return add_attribute(s, mem_copy(text.p, text.n), type, name);
 	snprintf(s->message, sizeof s->message, "a key without a name");
 	return false;
 }
@@ -100,8 +100,11 @@ void data_spec_definitions(const struct data_spec *s, struct json_write *w)
 
 /* --- an index */
 
-/* What is before the first c, and *rest what is behind it; all of it, and *rest without bytes, if there is no c. */
-static struct bytes before(struct bytes text, char c, struct bytes *rest)
+/*
+ * Split text at the first c: returns the part before it, and the part after it in *rest. Without a c: all of text, and
+ * *rest is BYTES_NONE.
+ */
+static struct bytes split_at(struct bytes text, char c, struct bytes *rest)
 {
 	const uint8_t *at = text.n > 0 ? memchr(text.p, c, text.n) : NULL;
 	size_t n = at != NULL ? (size_t)(at - text.p) : text.n;
@@ -116,7 +119,7 @@ static bool put_parts(struct data_spec *s, struct bytes list, const char *type, 
 	const char *name;
 
 	do {
-		struct bytes one = before(list, ',', &list);
+		struct bytes one = split_at(list, ',', &list);
 
 		if (!data_spec_attribute(s, one, &name))
 			return false;
@@ -137,7 +140,7 @@ static bool put_projection(struct data_spec *s, struct bytes text, struct json_w
 		json_write_name(w, "NonKeyAttributes");
 		json_write_array(w);
 		do {
-			struct bytes one = before(text, ',', &text);
+			struct bytes one = split_at(text, ',', &text);
 
 			if (one.n == 0) {
 				snprintf(s->message, sizeof s->message, "a projection without a name");
@@ -154,8 +157,8 @@ static bool put_projection(struct data_spec *s, struct bytes text, struct json_w
 bool data_spec_index(struct data_spec *s, const char *text, const char *hash, struct json_write *w)
 {
 	struct bytes rest, sort, projection;
-	struct bytes name = before(bytes_str(text), '=', &rest), keys = before(rest, '=', &projection);
-	struct bytes first = before(keys, '/', &sort);
+	struct bytes name = split_at(bytes_str(text), '=', &rest), keys = split_at(rest, '=', &projection);
+	struct bytes first = split_at(keys, '/', &sort);
 
 	if (name.n == 0 || first.n == 0 ||
 	    (hash != NULL && (sort.p != NULL || memchr(first.p, ',', first.n) != NULL))) {

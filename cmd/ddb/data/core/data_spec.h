@@ -22,7 +22,7 @@
 struct data_spec {
 	struct {
 		char *name; /* owned */
-		char type;  /* 'S', 'N' or 'B'; 0: nobody said yet */
+		char type;  /* 'S', 'N' or 'B'; 0: not given yet */
 	} attribute[DATA_SPEC_ATTRIBUTES_MAX];
 	size_t n;
 	const char *units;                   /* JSON: the throughput that each global index gets; NULL: none */

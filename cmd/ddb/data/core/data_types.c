@@ -8,14 +8,14 @@
 #include "base/log.h"
 #include "json/djson.h"
 
-#define ENOUGH 500 /* items with an attribute */
+#define ENOUGH 500 /* sample size for each attribute */
 
 static uint64_t seen(const struct data_types *t)
 {
 	return t->s + t->n + t->b + t->other;
 }
 
-static void count(struct data_types *t, struct value v)
+static void count_type(struct data_types *t, struct value v)
 {
 	if (v.tag == ITEM_S) {
 		t->s++;
@@ -29,8 +29,8 @@ static void count(struct data_types *t, struct value v)
 	}
 }
 
-/* One page, from where the last one ended; only items that have one of the attributes, and only these of them. */
-static int ask(struct data *d, const struct data_types *t, size_t n, struct bytes from)
+/* Scan the next page, filtered and projected to the attributes in t. */
+static int scan_page(struct data *d, const struct data_types *t, size_t n, struct bytes from)
 {
 	struct buf paths = { 0 }, filter = { 0 };
 	int code;
@@ -86,7 +86,7 @@ static bool count_items(struct data *d, struct data_types *t, size_t n, uint64_t
 		json_read_fini(&one);
 		for (size_t i = 0; ok && i < n; i++) {
 			if (item_get(item_build_view(&d->build), bytes_str(t[i].name), &v)) {
-				count(&t[i], v);
+				count_type(&t[i], v);
 				has++;
 			}
 		}
@@ -115,7 +115,7 @@ int data_types_look(struct data *d, struct data_types *t, size_t n, uint64_t *to
 
 	*together = 0;
 	while (code == 0 && more && !is_enough(t, n)) {
-		code = ask(d, t, n, buf_view(&from));
+		code = scan_page(d, t, n, buf_view(&from));
 		if (code == 0 && !count_items(d, t, n, together)) {
 			log_err("Scan: an answer that makes no sense");
 			code = DDB_EXIT_UNAVAILABLE;

@@ -1,6 +1,4 @@
-/*
- * data_types: which types attributes have in the items of a table, found by looking at items.
- */
+/* data_types: finds the types of attributes by sampling the items of a table. */
 #ifndef DDB_DATA_CORE_DATA_TYPES_H
 #define DDB_DATA_CORE_DATA_TYPES_H
 
@@ -10,8 +8,8 @@
 
 struct data_types {
 	const char *name;
-	uint64_t s, n, b;   /* items that have it as a type that a key may have */
-	uint64_t other;     /* and as one that no key may have */
+	uint64_t s, n, b;   /* items that have it with a valid key type */
+	uint64_t other;     /* items that have it with any other type */
 	char other_name[8]; /* such a type: "BOOL" */
 };
 
@@ -19,7 +17,7 @@ struct data_types {
  * Count until some hundred items with each attribute were seen, or all items of the table.
  *   t         name is set, the rest is 0
  *   together  how many of them have all n attributes
- * 0, or an exit code after saying why.
+ * 0, or an exit code after logging why.
  */
 int data_types_look(struct data *d, struct data_types *t, size_t n, uint64_t *together);
 

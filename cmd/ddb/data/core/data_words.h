@@ -8,7 +8,7 @@
  *	data_words_end(&words, &d.w);                    -- names and values, after all expressions
  *	data_words_fini(&words);
  *
- * Functions that return int return 0, or an exit code after saying why.
+ * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef DDB_DATA_CORE_DATA_WORDS_H
 #define DDB_DATA_CORE_DATA_WORDS_H

@@ -11,8 +11,8 @@ static void put_flag(struct data *d, const char *member, bool on)
 	json_write_bool(&d->w, on);
 }
 
-/* A request about the item that the operands name: a table and a key.  0, or an exit code. */
-static int begin(struct data *d, struct data_words *words, char **operand, size_t n)
+/* Begin a request for the item that the operands name: a table and a key. Returns 0, or an exit code. */
+static int begin_request(struct data *d, struct data_words *words, char **operand, size_t n)
 {
 	int code = data_open(d, operand[0]);
 
@@ -48,7 +48,7 @@ int data_get_run(int argc, char **argv)
 		.operands_max = 3,
 	};
 	int i = opt_parse(&usage, argc, argv);
-	int code = begin(&d, &words, argv + i, (size_t)(argc - i));
+	int code = begin_request(&d, &words, argv + i, (size_t)(argc - i));
 
 	if (code == 0)
 		code = data_words_put(&words, &d.w, "ProjectionExpression", DATA_EXPR_PATHS, select);
@@ -86,7 +86,7 @@ int data_del_run(int argc, char **argv)
 		.operands_max = 3,
 	};
 	int i = opt_parse(&usage, argc, argv);
-	int code = begin(&d, &words, argv + i, (size_t)(argc - i));
+	int code = begin_request(&d, &words, argv + i, (size_t)(argc - i));
 
 	if (code == 0)
 		code = data_words_put(&words, &d.w, "ConditionExpression", DATA_EXPR_CONDITION, condition);

@@ -62,7 +62,7 @@ static int put_hash(struct data_read *r, struct data *d, char **operands, size_t
 	return code;
 }
 
-/* Attributes of the sort key, in their order: any but the last one that is given must be equal to something. */
+/* Attributes of the sort key, in their order: all but the last one given must use =. */
 static int put_sort(struct data_read *r, struct data *d, char **operands, size_t n, struct buf *out)
 {
 	size_t i = r->key.hash_n, took;

@@ -14,18 +14,18 @@
 #include "data/item/commands.h"
 #include "json/djson.h"
 
-#define TEXT_MAX ((size_t)64 << 10) /* the server has a lower limit, and says so */
+#define TEXT_MAX ((size_t)64 << 10) /* the server enforces a lower limit */
 #define MALFORMED "Statement wasn't well formed"
 #define KEY_TYPE "Key attribute's data type should match"
 #define NOT_CONSISTENT "Strongly consistent read is not supported on Global Secondary Indexes"
-/* of routers that are not upgraded */
+/* the text of older routers */
 #define NOT_CONSISTENT_EARLIER "Consistent reads are not supported on global secondary indexes"
 
 struct sql {
 	struct data d;
 	struct buf text, parameters, token; /* parameters: a JSON array, or empty */
-	bool eventual, consistent;          /* as the user wants it */
-	bool strong;                        /* what is asked for */
+	bool eventual, consistent;          /* the options */
+	bool strong;                        /* the ConsistentRead that is sent */
 	uint64_t limit, shown;
 };
 
@@ -60,8 +60,8 @@ static int read_parameters(struct sql *s, char **text, size_t n)
 	return ok ? 0 : DDB_EXIT_USAGE;
 }
 
-/* Only these may be consistent, or not. */
-static bool reads(const struct sql *s)
+/* Is it a SELECT? Only that takes ConsistentRead. */
+static bool is_select(const struct sql *s)
 {
 	size_t i = 0;
 
@@ -70,7 +70,7 @@ static bool reads(const struct sql *s)
 	return s->text.n - i >= 6 && strncasecmp((const char *)s->text.p + i, "select", 6) == 0;
 }
 
-static int ask(struct sql *s)
+static int execute_statement(struct sql *s)
 {
 	struct json_write *w = &s->d.w;
 
@@ -93,7 +93,7 @@ static int ask(struct sql *s)
 }
 
 /* Print the items of the answer. */
-static bool show(struct sql *s)
+static bool print_items(struct sql *s)
 {
 	struct json_read r;
 	struct djson_error e;
@@ -114,7 +114,7 @@ static bool show(struct sql *s)
 	return ok;
 }
 
-/* Is there a hyphen in the name behind FROM, INTO or UPDATE, without quotes around it? */
+/* Is there a hyphen in the name after FROM, INTO or UPDATE, without quotes around it? */
 static bool has_bare_hyphen(const char *text)
 {
 	regex_t pattern;
@@ -128,7 +128,7 @@ static bool has_bare_hyphen(const char *text)
 	return found;
 }
 
-/* The service's words do not name the usual mistakes. */
+/* Log the error, and add a hint for common causes that DynamoDB's message does not name. */
 static int fail(struct sql *s)
 {
 	char *text = mem_copy(s->text.p, s->text.n);
@@ -147,23 +147,23 @@ static int fail(struct sql *s)
 	return code;
 }
 
-static int run(struct sql *s)
+static int read_all_pages(struct sql *s)
 {
 	struct bytes token;
 	int code;
 
 	do {
-		code = ask(s);
-		/* Without --consistent that is no mistake of the user's. */
+		code = execute_statement(s);
+		/* A global index refuses consistent reads. Unless the user asked for one, retry without. */
 		if (code != 200 && s->strong && !s->consistent &&
 		    (strcmp(s->d.answer.message, NOT_CONSISTENT) == 0 ||
 		     strcmp(s->d.answer.message, NOT_CONSISTENT_EARLIER) == 0)) {
 			s->strong = false;
-			code = ask(s);
+			code = execute_statement(s);
 		}
 		if (code != 200)
 			return fail(s);
-		if (!show(s)) {
+		if (!print_items(s)) {
 			log_err("ExecuteStatement: an answer that makes no sense");
 			return DDB_EXIT_UNAVAILABLE;
 		}
@@ -202,9 +202,9 @@ int data_sql_run(int argc, char **argv)
 		code = read_parameters(&s, argv + i + 1, (size_t)(argc - i - 1));
 	if (code == 0)
 		code = data_open(&s.d, NULL);
-	s.strong = reads(&s) && (s.consistent || !s.eventual);
+	s.strong = is_select(&s) && (s.consistent || !s.eventual);
 	if (code == 0)
-		code = run(&s);
+		code = read_all_pages(&s);
 	buf_fini(&s.text);
 	buf_fini(&s.parameters);
 	buf_fini(&s.token);

@@ -13,7 +13,7 @@
 #include "data/item/commands.h"
 #include "json/djson.h"
 
-#define ACTIONS_MAX 100 /* the API's bound */
+#define ACTIONS_MAX 100 /* DynamoDB's limit */
 #define TOKEN_BYTES 16
 
 enum verb { PUT, UPDATE, DELETE, CHECK, GET, VERBS };
@@ -26,7 +26,7 @@ static const struct {
 	[GET] = { "get", "Get" },
 };
 
-/* What one line says. */
+/* One line of the input. */
 struct action {
 	enum verb verb;                                /* VERBS: nothing yet */
 	char *table, *condition, *expression, *select; /* owned */
@@ -40,7 +40,7 @@ struct transact {
 	size_t n, gets;
 };
 
-static int bad(const struct transact *t, const char *what)
+static int refuse_line(const struct transact *t, const char *what)
 {
 	log_err("%s: line %" PRIu64 ": %s", t->in.name, t->in.line, what);
 	return DDB_EXIT_USAGE;
@@ -48,7 +48,7 @@ static int bad(const struct transact *t, const char *what)
 
 /* --- one line */
 
-static bool take_text(struct json_read *r, char **out)
+static bool read_text(struct json_read *r, char **out)
 {
 	if (r->token != JSON_STRING || *out != NULL)
 		return false;
@@ -56,12 +56,12 @@ static bool take_text(struct json_read *r, char **out)
 	return true;
 }
 
-static bool take_object(struct json_read *r, struct bytes *raw)
+static bool read_object(struct json_read *r, struct bytes *raw)
 {
 	return r->token == JSON_OBJECT && json_read_raw(r, raw);
 }
 
-static bool take_member(struct json_read *r, struct action *a)
+static bool read_member(struct json_read *r, struct action *a)
 {
 	struct {
 		const char *name;
@@ -78,20 +78,20 @@ static bool take_member(struct json_read *r, struct action *a)
 
 	for (enum verb v = PUT; v < VERBS; v++)
 		if (bytes_is(r->str, verbs[v].word)) {
-			a->verb = v; /* a second one finds a table there */
+			a->verb = v; /* a second verb fails, because table is already set */
 			json_read_next(r);
-			return take_text(r, &a->table);
+			return read_text(r, &a->table);
 		}
 	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		if (bytes_is(r->str, members[i].name)) {
 			json_read_next(r);
-			return members[i].text != NULL ? take_text(r, members[i].text)
-			                               : take_object(r, members[i].object);
+			return members[i].text != NULL ? read_text(r, members[i].text)
+			                               : read_object(r, members[i].object);
 		}
 	return false;
 }
 
-static const char *fault_of(const struct action *a)
+static const char *validate_action(const struct action *a)
 {
 	bool item = a->item.p != NULL, key = a->key.p != NULL;
 
@@ -118,15 +118,16 @@ static int read_action(struct transact *t, struct bytes text, struct action *a)
 	json_read_reset(r, text);
 	ok = json_read_next(r) == JSON_OBJECT;
 	while (ok && json_read_next(r) == JSON_KEY)
-		ok = take_member(r, a);
+		ok = read_member(r, a);
 	ok = ok && json_read_next(r) == JSON_END;
 	if (r->token == JSON_ERROR)
-		return bad(t, r->error);
+		return refuse_line(t, r->error);
 	if (!ok)
-		return bad(t, "not {\"put\", \"update\", \"delete\", \"check\" or \"get\": TABLE, \"item\" or \"key\": "
-		              "{...}, ...}");
-	fault = fault_of(a);
-	return fault != NULL ? bad(t, fault) : 0;
+		return refuse_line(
+			t, "not {\"put\", \"update\", \"delete\", \"check\" or \"get\": TABLE, \"item\" or \"key\": "
+			   "{...}, ...}");
+	fault = validate_action(a);
+	return fault != NULL ? refuse_line(t, fault) : 0;
 }
 
 /* {":t":{"SS":["a"]},..}, as --value of other commands has them one by one. */
@@ -149,7 +150,7 @@ static int put_values(struct transact *t, struct data_words *words, struct bytes
 		if (json_read_raw(&r, &raw))
 			buf_bytes(&text, raw);
 		if (!data_expr_user_value(&words->x, buf_view(&text), t->d.typed))
-			code = bad(t, words->x.message);
+			code = refuse_line(t, words->x.message);
 		buf_fini(&text);
 	}
 	json_read_fini(&r);
@@ -163,7 +164,7 @@ static int write_action(struct transact *t, const struct action *a)
 	int code;
 
 	if (!data_input_item(&t->in, a->verb == PUT ? a->item : a->key, t->d.typed, &t->d.build))
-		return bad(t, t->in.message);
+		return refuse_line(t, t->in.message);
 	json_write_object(w);
 	json_write_name(w, verbs[a->verb].action);
 	json_write_object(w);
@@ -193,10 +194,10 @@ static int add_line(struct transact *t, struct bytes text)
 	int code;
 
 	if (t->n == ACTIONS_MAX)
-		return bad(t, "more than 100 actions");
+		return refuse_line(t, "more than 100 actions");
 	code = read_action(t, text, &a);
 	if (code == 0 && t->n > 0 && (a.verb == GET) != (t->gets > 0))
-		code = bad(t, "a transaction reads or writes, not both");
+		code = refuse_line(t, "a transaction reads or writes, not both");
 	t->line[t->n] = t->in.line;
 	if (code == 0)
 		code = write_action(t, &a);
@@ -226,7 +227,7 @@ static int read_all(struct transact *t)
 		case DATA_INPUT_STOPPED:
 			return DDB_EXIT_IO;
 		case DATA_INPUT_REFUSED:
-			return bad(t, t->in.message);
+			return refuse_line(t, t->in.message);
 		case DATA_INPUT_ITEM:
 			code = add_line(t, t->in.text);
 		}
@@ -291,7 +292,7 @@ static int show_items(struct transact *t)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-static int finish(struct transact *t, const char *token)
+static int send_transaction(struct transact *t, const char *token)
 {
 	struct data *d = &t->d;
 	uint8_t dice[TOKEN_BYTES];
@@ -350,7 +351,7 @@ int data_transact_run(int argc, char **argv)
 	if (code == 0)
 		code = read_all(&t);
 	if (code == 0)
-		code = finish(&t, token);
+		code = send_transaction(&t, token);
 	data_input_close(&t.in);
 	return data_close(&t.d, code);
 }

@@ -10,8 +10,8 @@
 #include "base/mem.h"
 
 /*
- * The service ends a page at 1,000 records, or when the next one would make it larger than 1 MB.  Of one that has so
- * much there is probably more.  If the guess is wrong, the next changes come a little later.
+ * DynamoDB ends a page at 1,000 records, or when the next one would make it larger than 1 MB. After a page this large
+ * there is probably more. If the guess is wrong, the next changes come a little later.
  */
 #define PAGE_RECORDS 1000
 #define PAGE_BYTES ((size_t)512 << 10)
@@ -40,13 +40,13 @@ void data_shard_begin(struct data *d, const char *name, const char *value)
 	json_write_str(&d->w, value);
 }
 
-static int nonsense(const char *op)
+static int malformed_answer(const char *op)
 {
 	log_err("%s: an answer that makes no sense", op);
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-/* Changes are gone that nobody has seen. */
+/* Have unread records been trimmed from the stream? */
 static bool is_trimmed(const struct data *d)
 {
 	return strcmp(d->answer.type, "TrimmedDataAccessException") == 0 ||
@@ -71,7 +71,7 @@ static void begin_iterator(const struct data_stream_shard *x, struct data *d, co
 	json_write_str(&d->w, type);
 }
 
-static bool take_iterator(const struct data *d, char **out)
+static bool read_iterator(const struct data *d, char **out)
 {
 	struct bytes raw;
 
@@ -98,7 +98,7 @@ int data_shard_iterator(struct data_stream_shard *x, struct data *d, const char 
 	x->latest = false;
 	if (data_try(d, DATA_SHARD_OP("GetShardIterator")) != 200)
 		return fail(d);
-	return take_iterator(d, &x->iterator) ? 0 : nonsense("GetShardIterator");
+	return read_iterator(d, &x->iterator) ? 0 : malformed_answer("GetShardIterator");
 }
 
 static int get_records(struct data *d, const char *iterator, unsigned limit)
@@ -113,7 +113,7 @@ static int get_records(struct data *d, const char *iterator, unsigned limit)
 
 /* --- pages -------------------------------------------------------------------------------------------------------- */
 
-/* The part of a record that data_stream must know. */
+/* Read the members of a record that data_stream needs. */
 static bool read_change(struct json_read *r, struct data_shard_place *p)
 {
 	while (json_read_next(r) == JSON_KEY) {
@@ -163,8 +163,8 @@ static bool read_records(struct data_stream_shard *x, struct json_read *r)
 	return r->token == JSON_ARRAY_END;
 }
 
-/* Takes the answer of GetRecords away from d: it may be large, so it is read once, and not copied. */
-static bool take_page(struct data_stream_shard *x, struct data *d, char **next)
+/* Move the answer of GetRecords from d to x: it may be large, so it is parsed once, and not copied. */
+static bool read_page(struct data_stream_shard *x, struct data *d, char **next)
 {
 	struct buf page = d->answer.body;
 	struct json_read r;
@@ -199,7 +199,7 @@ int data_shard_read(struct data_stream_shard *x, struct data *d, const char *arn
 	bool ok;
 
 	if (code == 0 && get_records(d, x->iterator, 0) != 200) {
-		/* The computer may have slept. */
+		/* An iterator expires, for instance while the computer is suspended. */
 		if (strcmp(d->answer.type, "ExpiredIteratorException") != 0)
 			return fail(d);
 		code = data_shard_iterator(x, d, arn);
@@ -208,11 +208,11 @@ int data_shard_read(struct data_stream_shard *x, struct data *d, const char *arn
 	}
 	if (code != 0)
 		return code;
-	ok = take_page(x, d, &next);
+	ok = read_page(x, d, &next);
 	free(x->iterator);
 	x->iterator = next;
 	if (!ok)
-		return nonsense("GetRecords");
+		return malformed_answer("GetRecords");
 	x->ended = x->iterator == NULL;
 	x->done = x->ended && x->n == 0;
 	x->more = !x->ended && x->n > 0;
@@ -234,12 +234,12 @@ int data_shard_has(struct data_stream_shard *x, struct data *d, const char *arn,
 	if (data_try(d, DATA_SHARD_OP("GetShardIterator")) != 200)
 		/* a number of another shard */
 		return strcmp(d->answer.type, "ValidationException") == 0 || is_trimmed(d) ? 0 : data_fail(d);
-	if (!take_iterator(d, &iterator))
-		code = nonsense("GetShardIterator");
+	if (!read_iterator(d, &iterator))
+		code = malformed_answer("GetShardIterator");
 	else if (get_records(d, iterator, 1) != 200)
 		code = is_trimmed(d) ? 0 : data_fail(d);
-	else if (!take_page(x, d, &next))
-		code = nonsense("GetRecords");
+	else if (!read_page(x, d, &next))
+		code = malformed_answer("GetRecords");
 	else if (x->n > 0)
 		p = x->place[0];
 	x->n = 0;

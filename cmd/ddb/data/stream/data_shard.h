@@ -1,6 +1,6 @@
 /*
  * data_shard: one shard of a stream, for data_stream: its position, and the changes that were read and not passed on
- * yet.  Functions that return int return 0, or an exit code after saying why.
+ * yet.  Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef DDB_DATA_STREAM_DATA_SHARD_H
 #define DDB_DATA_STREAM_DATA_SHARD_H
@@ -18,14 +18,14 @@ struct data_shard_place { /* of a change in the page */
 struct data_stream_shard {
 	char *id, *parent;   /* owned, as are all pointers here; parent NULL: it has none */
 	char *last;          /* sequence number of the last change that was passed on; NULL: none was */
-	uint64_t from_ms;    /* without `last`: since when; 0: from the beginning */
+	uint64_t from_ms;    /* without `last`: the start time; 0: the beginning */
 	bool latest;         /* the first iterator is that of LATEST */
 	char *iterator;      /* NULL: there is none yet, or the shard is read to its end */
 	bool listed, closed; /* as DescribeStream says */
-	bool ended, done;    /* all of it was read; and passed on */
+	bool ended, done;    /* ended: all records were read; done: and passed on */
 	bool more;           /* the last page had changes, so there may be others */
-	bool full;           /* it was as large as pages are, so there are others */
-	uint64_t read_ms;    /* when that came */
+	bool full;           /* the last page was full, so there are others */
+	uint64_t read_ms;    /* when the last page came */
 	struct buf page;     /* the last answer of GetRecords */
 	struct data_shard_place *place;
 	size_t n, next;
@@ -34,7 +34,7 @@ struct data_stream_shard {
 void data_shard_free(struct data_stream_shard *x);
 /* Begin a request that has this member and no TableName. */
 void data_shard_begin(struct data *d, const char *name, const char *value);
-/* for the position where it is */
+/* gets an iterator for the current position */
 int data_shard_iterator(struct data_stream_shard *x, struct data *d, const char *arn);
 int data_shard_read(struct data_stream_shard *x, struct data *d, const char *arn); /* the next page */
 /* *has: the shard has the change with this number; then *time is its time. */

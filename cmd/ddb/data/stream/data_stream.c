@@ -11,16 +11,16 @@
 #include "base/mem.h"
 #include "data/stream/data_shard.h"
 
-#define LIST_MS 10000    /* how often new shards are looked for, beside those behind a closed one */
-#define EARLIER_MS 10000 /* by which other shards go back if one goes on behind a change */
+#define LIST_MS 10000    /* how often to list the shards; they are also listed when one ends */
+#define EARLIER_MS 10000 /* when starting after a sequence number, the other shards start this much earlier */
 
-static int nonsense(const char *op)
+static int malformed_answer(const char *op)
 {
 	log_err("%s: an answer that makes no sense", op);
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-static struct data_stream_shard *find(const struct data_stream *s, const char *id)
+static struct data_stream_shard *find_shard(const struct data_stream *s, const char *id)
 {
 	for (size_t i = 0; id != NULL && i < s->n; i++)
 		if (strcmp(s->v[i]->id, id) == 0)
@@ -28,7 +28,7 @@ static struct data_stream_shard *find(const struct data_stream *s, const char *i
 	return NULL;
 }
 
-static struct data_stream_shard *add(struct data_stream *s, char *id)
+static struct data_stream_shard *add_shard(struct data_stream *s, char *id)
 {
 	struct data_stream_shard *x = mem_new(sizeof *x);
 
@@ -37,9 +37,9 @@ static struct data_stream_shard *add(struct data_stream *s, char *id)
 	return x;
 }
 
-/* --- which shards there are --------------------------------------------------------------------------------------- */
+/* --- listing shards ----------------------------------------------------------------------------------------------- */
 
-static bool take_shard(struct data_stream *s, struct bytes text)
+static bool read_shard(struct data_stream *s, struct bytes text)
 {
 	struct bytes raw, range;
 	struct data_stream_shard *x;
@@ -47,9 +47,9 @@ static bool take_shard(struct data_stream *s, struct bytes text)
 
 	if (id == NULL)
 		return false;
-	x = find(s, id);
+	x = find_shard(s, id);
 	if (x == NULL)
-		x = add(s, id);
+		x = add_shard(s, id);
 	else
 		free(id);
 	x->listed = true;
@@ -60,8 +60,8 @@ static bool take_shard(struct data_stream *s, struct bytes text)
 	return true;
 }
 
-/* One page; *next: the shard with which the next one begins, or NULL. */
-static bool take_page(struct data_stream *s, struct bytes answer, char **next)
+/* Read one page; *next: the shard after which the next page begins, or NULL. */
+static bool read_page(struct data_stream *s, struct bytes answer, char **next)
 {
 	struct bytes stream, list, shard, raw;
 	struct json_read r;
@@ -76,7 +76,7 @@ static bool take_page(struct data_stream *s, struct bytes answer, char **next)
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	ok = json_read_next(&r) == JSON_ARRAY;
 	while (ok && json_read_next(&r) == JSON_OBJECT)
-		ok = json_read_raw(&r, &shard) && take_shard(s, shard);
+		ok = json_read_raw(&r, &shard) && read_shard(s, shard);
 	ok = ok && r.token == JSON_ARRAY_END;
 	json_read_fini(&r);
 	free(*next);
@@ -112,8 +112,8 @@ static int list_shards(struct data_stream *s)
 			json_write_str(&s->d->w, next);
 		}
 		code = data_call(s->d, DATA_SHARD_OP("DescribeStream"));
-		if (code == 0 && !take_page(s, buf_view(&s->d->answer.body), &next))
-			code = nonsense("DescribeStream");
+		if (code == 0 && !read_page(s, buf_view(&s->d->answer.body), &next))
+			code = malformed_answer("DescribeStream");
 	} while (code == 0 && next != NULL);
 	free(next);
 	if (code == 0)
@@ -125,7 +125,7 @@ static int list_shards(struct data_stream *s)
 /* --- where to begin ----------------------------------------------------------------------------------------------- */
 
 /* The newest stream of a table that was deleted; NULL: none is left. */
-static char *left_stream(struct data *d)
+static char *deleted_table_stream(struct data *d)
 {
 	struct bytes list, first, raw;
 	struct json_read r;
@@ -154,16 +154,16 @@ static int find_stream(struct data_stream *s, struct data *d)
 	if (code != 0 && strcmp(d->answer.type, "ResourceNotFoundException") != 0)
 		return data_fail(d);
 	if (code != 0) {
-		s->arn = left_stream(d);
+		s->arn = deleted_table_stream(d);
 		if (s->arn != NULL)
 			return 0;
 		data_begin(d);
-		code = data_call(d, "DescribeTable"); /* says what is missing */
+		code = data_call(d, "DescribeTable"); /* logs that the table is missing */
 	}
 	if (code != 0)
 		return code;
 	if (!data_member(buf_view(&d->answer.body), "Table", &table))
-		return nonsense("DescribeTable");
+		return malformed_answer("DescribeTable");
 	if (data_member(table, "StreamSpecification", &raw) && data_member(table, "LatestStreamArn", &raw))
 		s->arn = data_text(raw);
 	if (s->arn != NULL)
@@ -188,7 +188,7 @@ static int find_change(struct data_stream *s, const char *sequence, struct data_
 	return code;
 }
 
-static int begin_behind(struct data_stream *s, const char *sequence)
+static int begin_after(struct data_stream *s, const char *sequence)
 {
 	struct data_stream_shard *x;
 	double time = 0;
@@ -203,7 +203,7 @@ static int begin_behind(struct data_stream *s, const char *sequence)
 	for (size_t i = 0; i < s->n; i++)
 		s->v[i]->from_ms = (uint64_t)(time * 1000) - EARLIER_MS;
 	x->last = mem_str(sequence);
-	while ((x = find(s, x->parent)) != NULL)
+	while ((x = find_shard(s, x->parent)) != NULL)
 		x->done = true;
 	return 0;
 }
@@ -221,7 +221,7 @@ int data_stream_open(struct data_stream *s, struct data *d, enum data_stream_sta
 		if (!s->v[i]->done)
 			code = data_shard_iterator(s->v[i], d, s->arn);
 	}
-	return code == 0 && start == DATA_STREAM_BEHIND ? begin_behind(s, sequence) : code;
+	return code == 0 && start == DATA_STREAM_BEHIND ? begin_after(s, sequence) : code;
 }
 
 /* --- the state ---------------------------------------------------------------------------------------------------- */
@@ -242,7 +242,7 @@ void data_stream_state(const struct data_stream *s, struct buf *out)
 	buf_str(out, "\n");
 }
 
-static bool take_state(struct data_stream *s, struct bytes text)
+static bool read_state(struct data_stream *s, struct bytes text)
 {
 	struct bytes list, shard, raw;
 	struct json_read r;
@@ -257,7 +257,7 @@ static bool take_state(struct data_stream *s, struct bytes text)
 
 		ok = json_read_raw(&r, &shard) && data_member(shard, "ShardId", &raw);
 		id = ok ? data_text(raw) : NULL;
-		ok = id != NULL && data_shard_resume(add(s, id), shard);
+		ok = id != NULL && data_shard_resume(add_shard(s, id), shard);
 	}
 	ok = ok && r.token == JSON_ARRAY_END;
 	json_read_fini(&r);
@@ -273,7 +273,7 @@ int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text,
 	if (code != 0)
 		return code;
 	arn = data_member(text, "StreamArn", &raw) ? data_text(raw) : NULL;
-	if (arn == NULL || !take_state(s, text)) {
+	if (arn == NULL || !read_state(s, text)) {
 		log_err("%s: not a file that --state has written", name);
 		code = DDB_EXIT_USAGE;
 	} else if (strcmp(arn, s->arn) != 0) {
@@ -297,10 +297,10 @@ void data_stream_fini(struct data_stream *s)
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-/* May it be read now? */
-static bool is_open(const struct data_stream *s, const struct data_stream_shard *x)
+/* Can the shard be read now? Its parent must be done. */
+static bool is_readable(const struct data_stream *s, const struct data_stream_shard *x)
 {
-	const struct data_stream_shard *parent = find(s, x->parent);
+	const struct data_stream_shard *parent = find_shard(s, x->parent);
 
 	return !x->done && (parent == NULL || parent->done);
 }
@@ -314,14 +314,14 @@ int data_stream_fill(struct data_stream *s)
 		struct data_stream_shard *x = s->v[i];
 
 		/*
-		 * Small pages cost nearly as much as large ones, and a table that is always written to has always one
-		 * more.
+		 * Poll at intervals: a small page costs nearly as much as a large one, and a busy table always has
+		 * another record.
 		 */
-		if (!is_open(s, x) || data_shard_left(x) ||
+		if (!is_readable(s, x) || data_shard_left(x) ||
 		    (!x->full && x->read_ms > 0 && now < x->read_ms + DATA_STREAM_POLL_MS))
 			continue;
 		code = data_shard_read(x, s->d, s->arn);
-		if (x->iterator == NULL) /* closed and read: its children are due */
+		if (x->iterator == NULL) /* closed and read: list its children */
 			s->listed_ms = 0;
 	}
 	return code;
@@ -345,9 +345,9 @@ bool data_stream_next(struct data_stream *s, struct data_stream_record *out)
 	for (size_t i = 0; i < s->n; i++) {
 		struct data_stream_shard *x = s->v[i];
 
-		if (!is_open(s, x))
+		if (!is_readable(s, x))
 			continue;
-		/* Its next page may begin before what the others have. */
+		/* Its next page may have records older than those of the other shards. */
 		if (!data_shard_peek(x, &r) && x->more)
 			return false;
 		if (data_shard_left(x) && (first == NULL || is_before(&r, out))) {

@@ -11,7 +11,7 @@
  * A shard is read when its parent was read to the end, so the changes of an item come in their order.  Changes of
  * several shards come by their time, as far as they are known.  Expired iterators are replaced.
  * Source: the developer guide, "Change data capture for DynamoDB Streams".
- * Functions that return int return 0, or an exit code after saying why.
+ * Functions that return int return 0, or an exit code after logging why.
  * Does not: wait, write to standard output, keep state in a file.
  */
 #ifndef DDB_DATA_STREAM_DATA_STREAM_H
@@ -19,7 +19,7 @@
 
 #include "data/core/data.h"
 
-#define DATA_STREAM_POLL_MS 250 /* between two questions about one shard: the service allows five a second */
+#define DATA_STREAM_POLL_MS 250 /* between two reads of one shard: DynamoDB allows five a second */
 #define DATA_STREAM_SEQUENCE_MAX 40
 
 struct data_stream_record {
@@ -32,10 +32,10 @@ struct data_stream_shard;
 
 struct data_stream {
 	struct data *d;
-	char *arn; /* owned, as is: */
+	char *arn; /* owned, as is v */
 	struct data_stream_shard **v;
 	size_t n;
-	bool enabled;       /* as last heard */
+	bool enabled;       /* as of the last DescribeStream */
 	uint64_t listed_ms; /* when the shards were listed last; 0: they must be listed now */
 	uint64_t begun_ms;  /* wall clock */
 };
@@ -43,25 +43,23 @@ struct data_stream {
 enum data_stream_start { DATA_STREAM_NOW, DATA_STREAM_OLDEST, DATA_STREAM_BEHIND };
 
 /*
- * d has its table.  A table without a stream is reported, and *enabled false.
- *   sequence  with BEHIND: of a change; what came after it in its shard is wanted, and of the other shards what came at
- *             most 10 s earlier
+ * Open the stream of d->table. A table without a stream is an error. With DATA_STREAM_BEHIND, sequence names a change:
+ * its shard starts after it, and the other shards 10 s before its time.
  */
 int data_stream_open(struct data_stream *s, struct data *d, enum data_stream_start start, const char *sequence);
-/* Go on where data_stream_state was called; text is what it appended, JSON. */
+/* Resume from the JSON that data_stream_state appended. */
 int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text, const char *name);
-/* everything that data_stream_next gave is behind us */
+/* appends the position after the last record of data_stream_next */
 void data_stream_state(const struct data_stream *s, struct buf *out);
 void data_stream_fini(struct data_stream *s);
 
 /*
- * Ask about the shards from which nothing is left, each at most every DATA_STREAM_POLL_MS, unless it has more than a
- * page.
+ * Read the shards that have no records buffered, each at most every DATA_STREAM_POLL_MS unless its last page was full.
  */
 int data_stream_fill(struct data_stream *s);
 /* The next change; false: fill first. */
 bool data_stream_next(struct data_stream *s, struct data_stream_record *out);
 bool data_stream_ended(const struct data_stream *s); /* the stream was disabled, and all of it was read */
-bool data_stream_idle(const struct data_stream *s);  /* all that had happened when the stream was opened was read */
+bool data_stream_idle(const struct data_stream *s);  /* no shard has records left to read for now */
 
 #endif

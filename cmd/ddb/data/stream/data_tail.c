@@ -19,7 +19,7 @@
 
 #define STATE_MS 5000 /* how often the state is written */
 #define STATE_BYTES_MAX ((size_t)4 << 20)
-#define ONCE_MS 1000 /* a change can be read some time after its write was answered */
+#define ONCE_MS 1000 /* a record may appear in the stream some time after its write was acknowledged */
 #define FLUSH_BYTES ((size_t)64 << 10)
 
 struct tail {
@@ -28,14 +28,14 @@ struct tail {
 	struct signals stop;
 	const char *from, *state;
 	bool plain, once, quiet, enable;
-	struct buf held; /* the state some seconds ago: whoever reads the lines has had time for them */
+	struct buf held; /* the state of some seconds ago; our reader has had time to consume the lines before it */
 	uint64_t saved_ms;
 };
 
 /* --- where to begin ----------------------------------------------------------------------------------------------- */
 
-/* Gives the table a stream, if it has none, and waits until it is there. */
-static int enable(struct tail *t)
+/* Enable the table's stream if it has none, and wait until the table is ready. */
+static int enable_stream(struct tail *t)
 {
 	struct data *d = &t->d;
 	struct bytes table, raw;
@@ -57,7 +57,7 @@ static int enable(struct tail *t)
 	return code == 0 ? data_create_ready(d) : code;
 }
 
-/* *found: there is a state, and the stream goes on from there. */
+/* *found: the state file exists, and the stream resumes from it. */
 static int resume(struct tail *t, bool *found)
 {
 	struct buf text = { .max = STATE_BYTES_MAX };
@@ -74,11 +74,11 @@ static int resume(struct tail *t, bool *found)
 	return code;
 }
 
-static int begin(struct tail *t)
+static int open_stream(struct tail *t)
 {
 	bool now = t->from == NULL || strcmp(t->from, "now") == 0, oldest = !now && strcmp(t->from, "start") == 0,
 	     found = false;
-	int code = t->enable ? enable(t) : 0;
+	int code = t->enable ? enable_stream(t) : 0;
 
 	if (code == 0)
 		code = resume(t, &found);
@@ -140,7 +140,7 @@ static bool put_line(struct tail *t, const struct data_stream_record *record)
 	return ok;
 }
 
-static int print(struct tail *t, bool *some)
+static int print_records(struct tail *t, bool *some)
 {
 	struct data_stream_record record = { .time = 0 };
 	int code = 0;
@@ -159,8 +159,11 @@ static int print(struct tail *t, bool *some)
 
 /* --- state -------------------------------------------------------------------------------------------------------- */
 
-/* last: the command ends in order.  Until then the state lags, so that lines which nobody has read come again. */
-static int save(struct tail *t, bool last)
+/*
+ * last: the command ends normally. Until then the saved state lags, so that lines which nobody has read are printed
+ * again after a crash.
+ */
+static int save_state(struct tail *t, bool last)
 {
 	struct buf now = { 0 };
 	int code = 0;
@@ -180,8 +183,8 @@ static int save(struct tail *t, bool last)
 	return code;
 }
 
-/* Wait for a while, a signal, or the end of whoever reads the lines. */
-static void rest(struct tail *t)
+/* Wait for the poll interval, a signal, or the exit of our reader. */
+static void wait_for_changes(struct tail *t)
 {
 	struct pollfd fds[] = { { .fd = t->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO } };
 
@@ -195,16 +198,16 @@ static void rest(struct tail *t)
 static int follow(struct tail *t)
 {
 	uint64_t begun_ms = clock_ms();
-	int code = save(t, false); /* from now on the file says where to begin */
+	int code = save_state(t, false); /* from now on the file says where to begin */
 
 	while (code == 0 && !signals_asked(&t->stop)) {
 		bool some = false;
 
 		code = data_stream_fill(&t->stream);
 		if (code == 0)
-			code = print(t, &some);
+			code = print_records(t, &some);
 		if (code == 0)
-			code = save(t, false);
+			code = save_state(t, false);
 		if (code != 0 || some)
 			continue;
 		if (data_stream_ended(&t->stream)) {
@@ -214,9 +217,9 @@ static int follow(struct tail *t)
 		}
 		if (t->once && data_stream_idle(&t->stream) && clock_ms() >= begun_ms + ONCE_MS)
 			break;
-		rest(t);
+		wait_for_changes(t);
 	}
-	return code == 0 ? save(t, true) : code;
+	return code == 0 ? save_state(t, true) : code;
 }
 
 int data_tail_run(int argc, char **argv)
@@ -245,7 +248,7 @@ int data_tail_run(int argc, char **argv)
 	int code = data_open(&t.d, argv[i]);
 
 	if (code == 0)
-		code = begin(&t);
+		code = open_stream(&t);
 	if (code == 0)
 		code = signals_open(&t.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code == 0)

@@ -118,7 +118,7 @@ static void put_throughput(struct data *d, const struct create *o, bool has_own)
 		        o->warm_write);
 }
 
-/* The indexes of one kind, as a member; hash: of local ones. */
+/* Write the local indexes, if hash names the table's partition key, or else the global ones. */
 static bool put_indexes(struct json_write *w, struct data_spec *spec, const struct opt_list *texts, const char *hash)
 {
 	bool ok = true;
@@ -139,7 +139,7 @@ static int put_options(struct data *d, const struct create *o)
 	struct buf indexes = { 0 };
 	struct json_write w = { .b = &indexes };
 	const char *hash, *sort = NULL;
-	/* One attribute in both keys: the server says so. */
+	/* The server refuses an attribute that is in both keys. */
 	bool ok = data_spec_attribute(&spec, bytes_str(o->key), &hash) &&
 	          (o->sort == NULL || data_spec_attribute(&spec, bytes_str(o->sort), &sort)) &&
 	          put_indexes(&w, &spec, &o->locals, hash) && put_indexes(&w, &spec, &o->globals, NULL);
@@ -192,7 +192,7 @@ static int set_recovery(struct data *d, struct bytes specification)
 	}
 }
 
-/* What CreateTable cannot set needs a table that is ACTIVE. */
+/* Create the table. Time to live and recovery can be set only once it is ACTIVE. */
 static int from_schema(struct data *d, struct bytes line, const struct create *o)
 {
 	char message[DATA_SCHEMA_MESSAGE_MAX], *ttl;
@@ -247,8 +247,8 @@ static bool is_repeated(const struct data_source *s, size_t i)
 }
 
 /*
- * The table of d, or all if it has none.  A table that is there already, or gets no recovery, does not keep the others
- * from being made.
+ * Create d->table, or all tables if that is NULL. A table that exists already, or gets no recovery, does not stop the
+ * others.
  */
 static int from_file(struct data *d, const char *path, const struct create *o)
 {

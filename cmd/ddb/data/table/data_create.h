@@ -1,17 +1,18 @@
-/* data_create: makes a table, for create and for load, and waits until a table is ready or gone. */
+/* data_create: creates a table, for create and for load, and waits until a table is ready or gone. */
 #ifndef DDB_DATA_TABLE_DATA_CREATE_H
 #define DDB_DATA_TABLE_DATA_CREATE_H
 
 #include "data/core/data.h"
 
 /*
- * Make the table of a schema that data_source has read, with time to live and recovery, and wait until it can be used.
+ * Create the table of a schema that data_source has read, with time to live and recovery, and wait until it can be
+ * used.
  */
 int data_create_from(struct data *d, struct bytes line);
 
 /*
  * Make the member of a request from the argument of --provisioned, READS:WRITES.  *member is to be freed; NULL if text
- * is.  0, or an exit code after saying why.
+ * is.  0, or an exit code after logging why.
  */
 int data_create_units(const char *text, char **member);
 

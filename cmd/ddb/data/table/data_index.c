@@ -17,8 +17,8 @@
 #include "data/table/commands.h"
 #include "data/table/data_create.h"
 
-#define WAIT_MS_MAX 86400000 /* a large table takes long */
-#define BEGIN_MS_MAX 30000   /* some servers take such requests and do nothing */
+#define WAIT_MS_MAX 86400000 /* the backfill of a large table takes hours */
+#define BEGIN_MS_MAX 30000   /* some servers accept such requests and do nothing */
 #define POLL_PACE WAIT_PACE(50, 2000)
 
 /* --- the list */
@@ -59,8 +59,8 @@ static void add_row(struct report *r, const struct data_schema *s, struct bytes 
 	           { "bytes", REPORT_DIGITS, .text = report_keep(r, data_schema_text(index, "IndexSizeBytes")) });
 }
 
-/* As a table, or, if json, a line each. */
-static int list(struct data *d, bool json)
+/* Print the indexes as a table, or as JSON lines. */
+static int list_indexes(struct data *d, bool json)
 {
 	struct report r;
 	int code = data_describe(d);
@@ -108,8 +108,8 @@ static bool is_active(struct bytes index)
 	return is;
 }
 
-/* Until the index is ACTIVE, or, if gone, there is none of that name. */
-static int wait_for(struct data *d, const char *name, bool gone)
+/* Wait until the index is ACTIVE, or, if gone is true, until it no longer exists. */
+static int wait_for_index(struct data *d, const char *name, bool gone)
 {
 	struct wait w = wait_begin(WAIT_FOREVER, POLL_PACE);
 	uint64_t start = clock_ms();
@@ -147,7 +147,7 @@ static int wait_for(struct data *d, const char *name, bool gone)
 	return code;
 }
 
-/* The units of an index that is told none: its table's. */
+/* The table's capacity as "READS:WRITES", the default for a new index; NULL if it is on demand. */
 static char *units_of(const struct data_schema *s)
 {
 	struct bytes part;
@@ -185,7 +185,7 @@ static void put_counts(struct buf *out, const struct data_types *t)
 	}
 }
 
-/* The only type of a key that t has; 0 if it has none, or several. */
+/* The one key type that t was seen with; 0 if there is none, or several. */
 static char only_type(const struct data_types *t)
 {
 	if ((t->s > 0) + (t->n > 0) + (t->b > 0) != 1)
@@ -198,10 +198,8 @@ static uint64_t count_of(const struct data_types *t, char type)
 	return type == 'S' ? t->s : type == 'N' ? t->n : t->b;
 }
 
-/*
- * Give an attribute the type that items have it in, unless the user has said one; tell what will not be in the index.
- */
-static int judge(const struct data *d, const struct data_types *t, char *type)
+/* Infer an attribute's type from the items, unless the user gave one. Warn of items that the index will not hold. */
+static int choose_type(const struct data *d, const struct data_types *t, char *type)
 {
 	uint64_t all = t->s + t->n + t->b + t->other;
 	struct buf counts = { 0 };
@@ -227,8 +225,8 @@ static int judge(const struct data *d, const struct data_types *t, char *type)
 }
 
 /*
- * The types of all attributes in spec: an attribute that is in a key of the table already has one, and no item has it
- * in another; of the others the items tell.
+ * Find the types of all attributes in spec: from the table's definitions if they are there, or else from a sample of
+ * items.
  */
 static int find_types(struct data *d, struct data_spec *spec)
 {
@@ -251,7 +249,7 @@ static int find_types(struct data *d, struct data_spec *spec)
 	}
 	code = data_types_look(d, looked, n, &together);
 	for (size_t i = 0; code == 0 && i < n; i++) {
-		code = judge(d, &looked[i], type[i]);
+		code = choose_type(d, &looked[i], type[i]);
 		any |= looked[i].s + looked[i].n + looked[i].b > 0;
 	}
 	if (code == 0 && any && together == 0)
@@ -274,10 +272,10 @@ static int send_update(struct data *d, const char *name, bool gone, bool wait)
 {
 	int code = data_call(d, "UpdateTable");
 
-	return code == 0 && wait ? wait_for(d, name, gone) : code;
+	return code == 0 && wait ? wait_for_index(d, name, gone) : code;
 }
 
-static int add(struct data *d, const char *text, const char *provisioned, bool wait)
+static int add_index(struct data *d, const char *text, const char *provisioned, bool wait)
 {
 	struct data_spec spec = { .n = 0 };
 	struct buf index = { 0 };
@@ -312,7 +310,7 @@ static int add(struct data *d, const char *text, const char *provisioned, bool w
 	return code;
 }
 
-static int drop(struct data *d, const char *name, bool wait)
+static int drop_index(struct data *d, const char *name, bool wait)
 {
 	begin_update(d, "Delete");
 	json_write_object(&d->w);
@@ -354,8 +352,8 @@ int data_index_run(int argc, char **argv)
 		opt_fail(&usage, "--provisioned is for add");
 	code = data_open(&d, argv[i]);
 	if (code == 0 && n == 1)
-		code = list(&d, json);
+		code = list_indexes(&d, json);
 	else if (code == 0)
-		code = adds ? add(&d, argv[i + 2], provisioned, !no_wait) : drop(&d, argv[i + 2], !no_wait);
+		code = adds ? add_index(&d, argv[i + 2], provisioned, !no_wait) : drop_index(&d, argv[i + 2], !no_wait);
 	return data_close(&d, code);
 }

@@ -53,7 +53,7 @@ static char *billing_of(struct bytes table)
 
 /* --- desc */
 
-static void line(struct buf *out, const char *name, char *text)
+static void put_line(struct buf *out, const char *name, char *text)
 {
 	if (text[0] != '\0') {
 		buf_fmt(out, "%-9s", name);
@@ -77,9 +77,9 @@ static void show_indexes(struct data *d)
 		if (data_schema_index_key(&d->schema, index, &key)) {
 			keys = key_of(&key);
 			data_schema_projection_text(index, &has);
-			line(&d->out, "index",
-			     mem_fmt("%s: %s; %s, %.*s%s%s", name, keys, global ? "global" : "local", BYTES_ARG(has),
-			             status[0] == '\0' ? "" : "; ", status));
+			put_line(&d->out, "index",
+			         mem_fmt("%s: %s; %s, %.*s%s%s", name, keys, global ? "global" : "local",
+			                 BYTES_ARG(has), status[0] == '\0' ? "" : "; ", status));
 			free(keys);
 			data_schema_free_key(&key);
 		}
@@ -125,7 +125,9 @@ static char *deletion_of(struct bytes table)
 	                                                                                            : "allowed");
 }
 
-/* This and the next are "" if the server does not tell: it may lack the operation, or the user the permission. */
+/*
+ * ttl_of and recovery_of return "" if the request fails: the server may lack the operation, or the user the permission.
+ */
 static char *ttl_of(struct data *d)
 {
 	char *attribute, *text;
@@ -170,20 +172,20 @@ static void show_table(struct data *d)
 {
 	struct bytes table = buf_view(&d->schema.text);
 
-	line(&d->out, "table", data_schema_text(table, "TableName"));
-	line(&d->out, "status", data_schema_text(table, "TableStatus"));
-	line(&d->out, "key", key_of(&d->schema.key));
-	line(&d->out, "units", billing_of(table));
+	put_line(&d->out, "table", data_schema_text(table, "TableName"));
+	put_line(&d->out, "status", data_schema_text(table, "TableStatus"));
+	put_line(&d->out, "key", key_of(&d->schema.key));
+	put_line(&d->out, "units", billing_of(table));
 	show_indexes(d);
-	line(&d->out, "stream", stream_of(table));
+	put_line(&d->out, "stream", stream_of(table));
 	client_once(d->client);
-	line(&d->out, "ttl", ttl_of(d));
-	line(&d->out, "recovery", recovery_of(d));
-	line(&d->out, "deletion", deletion_of(table));
-	line(&d->out, "items", data_schema_text(table, "ItemCount"));
-	line(&d->out, "bytes", data_schema_text(table, "TableSizeBytes"));
-	line(&d->out, "created", time_of(table, "CreationDateTime"));
-	line(&d->out, "arn", data_schema_text(table, "TableArn"));
+	put_line(&d->out, "ttl", ttl_of(d));
+	put_line(&d->out, "recovery", recovery_of(d));
+	put_line(&d->out, "deletion", deletion_of(table));
+	put_line(&d->out, "items", data_schema_text(table, "ItemCount"));
+	put_line(&d->out, "bytes", data_schema_text(table, "TableSizeBytes"));
+	put_line(&d->out, "created", time_of(table, "CreationDateTime"));
+	put_line(&d->out, "arn", data_schema_text(table, "TableArn"));
 }
 
 int data_desc_run(int argc, char **argv)
@@ -288,7 +290,7 @@ static void add_row(struct report *r, const struct data *d)
 	           { "bytes", REPORT_DIGITS, .text = report_keep(r, data_schema_text(table, "TableSizeBytes")) });
 }
 
-/* Each table described: as a row of r, or, if r is NULL, as a line of JSON. */
+/* Describe each table: as a row of r, or, if r is NULL, as a line of JSON. */
 static int describe_all(struct data *d, const struct data_tables_names *names, struct report *r)
 {
 	for (size_t i = 0; i < names->n; i++) {
@@ -363,7 +365,7 @@ int data_tables_run(int argc, char **argv)
 
 /* --- drop */
 
-static bool is_sure(const char *table)
+static bool confirm_drop(const char *table)
 {
 	char answer[ANSWER_MAX] = "";
 	struct buf question = { 0 };
@@ -398,7 +400,7 @@ int data_drop_run(int argc, char **argv)
 
 	if (!yes && !isatty(STDIN_FILENO))
 		opt_fail(&usage, "nobody to ask: say --yes");
-	if (!yes && !is_sure(argv[i]))
+	if (!yes && !confirm_drop(argv[i]))
 		return DDB_EXIT_NEGATIVE;
 	code = data_open(&d, argv[i]);
 	data_begin(&d);

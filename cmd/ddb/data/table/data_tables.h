@@ -9,7 +9,7 @@ struct data_tables_names {
 	size_t n;
 };
 
-/* Append the names of all tables.  0, or an exit code after saying why. */
+/* Append the names of all tables.  0, or an exit code after logging why. */
 int data_tables_list(struct data *d, struct data_tables_names *names);
 void data_tables_list_fini(struct data_tables_names *names);
 
