@@ -136,7 +136,7 @@ fill() {
 	run -0 ddb query "$T" Bach --filter 'year between 1700 and 1732 and not status = "open"' --select song
 	assert_output '{"song":"Fugue"}'
 	run -2 ddb scan "$T" --filter "status = 'open"
-	assert_output "ddb: a quote that does not end: 'open"
+	assert_output "ddb: unterminated quote: 'open"
 	run -2 ddb scan "$T" --filter 'status ='
 	assert_output --partial "ValidationException"
 	run -2 ddb scan "$T" --filter 'a = :nobody'
@@ -159,7 +159,7 @@ fill() {
 	run -0 ddb get "$T" Holst Mars --select tags --typed
 	assert_output '{"tags":{"SS":["a"]}}'
 	run -2 ddb update "$T" Holst Mars
-	assert_output --partial "neither --set nor an expression"
+	assert_output --partial "nothing to change"
 	# With one key only, the second operand is the expression.
 	ddb create "$T-h" --key pk:S
 	ddb update "$T-h" a 'SET n = 1'
@@ -289,12 +289,12 @@ fill() {
 	run -2 ddb create "$T-3"
 	run -2 ddb create "$T-3" --key pk:S --provisioned 5
 	run -2 ddb create "$T-3" --key pk:s
-	assert_output "ddb: pk:s: behind the colon stands S, N or B"
+	assert_output "ddb: pk:s: the type after the colon must be S, N or B"
 	run -2 ddb create "$T-3" - <<<'{"a":'
 	run -2 ddb create "$T-3" - <<<'{"DumpVersion":2,"KeySchema":[]}'
 	assert_output --partial "later version"
 	run -2 ddb drop "$T" </dev/null
-	assert_output --partial "say --yes"
+	assert_output --partial "confirm with --yes"
 	ddb drop "$T" --yes
 	run -1 ddb desc "$T"
 	run -1 ddb drop "$T" --yes

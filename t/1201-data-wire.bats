@@ -85,7 +85,7 @@ is_seen() { # N
 	assert_equal "$(body 3 '[.ConsistentRead,.ExpressionAttributeValues[":_1"]]')" '[true,{"B":"AP8="}]'
 	answers "200 $TABLE"
 	run -2 ddb query t a --index none
-	assert_output 'ddb: t: no index of the name "none"'
+	assert_output 'ddb: t: no index named "none"'
 	run -2 ddb query t AP8= AP8= --index by-g
 	assert_output 'ddb: by-g has no sort key'
 	run -0 ddb desc t
@@ -211,7 +211,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	answers "200 $TABLE" "$NO_ITEMS" '200 {}' "200 $TABLE" "200 ${new/STATUS/CREATING}" "200 ${new/STATUS/ACTIVE}"
 	before=$(count)
 	run -0 ddb index t add new=g2/size=keys
-	assert_output 'ddb: t: no item has g2 yet: it is taken for a string; for a number say g2:N'
+	assert_output 'ddb: t: no item has g2 yet: assuming a string; for a number write g2:N'
 	assert_equal "$(count)" $((before + 6))
 	assert_equal "$(body $((before + 2)))" '{"TableName":"t","GlobalSecondaryIndexUpdates":[{"Create":{"IndexName":"new","KeySchema":[{"AttributeName":"g2","KeyType":"HASH"},{"AttributeName":"size","KeyType":"RANGE"}],"Projection":{"ProjectionType":"KEYS_ONLY"}}}],"AttributeDefinitions":[{"AttributeName":"g2","AttributeType":"S"},{"AttributeName":"size","AttributeType":"N"}]}'
 	answers "200 $TABLE" "$NO_ITEMS" '200 {}' "200 ${new/STATUS/CREATING}" "200 $TABLE"
@@ -491,7 +491,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	for answer in '[]' '{"Items":1}' '{"Items":[1]}' '{"Items":[{"a":{"S":1}}]}' '{"Items":[]' '{"Items":[]} x'; do
 		answers "200 $answer"
 		run -4 ddb scan t
-		assert_output --partial "makes no sense"
+		assert_output --partial "malformed"
 	done
 	answers "200 $TABLE" '200 {"Item":{"a":{"X":"y"}}}'
 	run -4 ddb get t a 1

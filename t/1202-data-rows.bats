@@ -91,7 +91,7 @@ for i in range(8):
 @test "rows: refusals" {
 	ddb create "$T" --key pk:S
 	run -2 ddb scan "$T" --csv --tsv
-	assert_output --partial 'one of them'
+	assert_output --partial 'give only one of'
 	run -2 ddb scan "$T" --csv --count
 	run -2 ddb query "$T" x --tsv --typed
 }

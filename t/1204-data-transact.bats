@@ -95,12 +95,12 @@ has() { # KEY N ITEM
 	key='"key":{"pk":"a","n":1}'
 	refused 'no actions' ''
 	refused 'line 2: none of put, update, delete, check and get' "$good" "{$key}"
-	refused 'line 2: put wants an "item", and no "key"' "$good" "{\"put\":\"$T\",$key}"
-	refused 'line 1: this wants a "key", and no "item"' "{\"delete\":\"$T\"}"
-	refused 'line 1: this wants a "key", and no "item"' "{\"check\":\"$T\",\"item\":{\"pk\":\"a\"},\"if\":\"a = 1\"}"
-	refused 'line 1: update wants an "expression"' "{\"update\":\"$T\",$key}"
+	refused 'line 2: put needs an "item", and no "key"' "$good" "{\"put\":\"$T\",$key}"
+	refused 'line 1: this action needs a "key", and no "item"' "{\"delete\":\"$T\"}"
+	refused 'line 1: this action needs a "key", and no "item"' "{\"check\":\"$T\",\"item\":{\"pk\":\"a\"},\"if\":\"a = 1\"}"
+	refused 'line 1: update needs an "expression"' "{\"update\":\"$T\",$key}"
 	refused 'line 1: only update has an "expression"' "{\"delete\":\"$T\",$key,\"expression\":\"SET a = 1\"}"
-	refused 'line 1: check wants an "if"' "{\"check\":\"$T\",$key}"
+	refused 'line 1: check needs an "if"' "{\"check\":\"$T\",$key}"
 	refused 'line 1: get has no "if"' "{\"get\":\"$T\",$key,\"if\":\"a = 1\"}"
 	refused 'line 1: only get has a "select"' "{\"delete\":\"$T\",$key,\"select\":\"a\"}"
 	refused 'line 2: a transaction reads or writes, not both' "$good" "{\"get\":\"$T\",$key}"
@@ -116,7 +116,7 @@ has() { # KEY N ITEM
 	run -2 ddb transact <<<"{\"delete\":\"$T\",$key,\"if\":\"a = :v\",\"values\":{\"v\":1}}"
 	assert_output --partial 'line 1: '
 	run -2 ddb transact --token t <<<"{\"get\":\"$T\",$key}"
-	assert_output 'ddb: --token is for what writes'
+	assert_output 'ddb: --token applies only to transactions that write'
 	run -2 ddb transact "$BATS_TEST_TMPDIR/none"
 	assert_output --partial 'No such file'
 	has good 1 ''

@@ -99,7 +99,7 @@ shows() { # LINES COMMAND...
 	assert_output --partial Exception
 	run -0 ddb index "$T" drop by-kind
 	run -2 ddb query "$T" k --index by-kind
-	assert_output --partial 'no index of the name "by-kind"'
+	assert_output --partial 'no index named "by-kind"'
 	run -1 ddb index "$T" drop by-kind
 	assert_output --partial ResourceNotFoundException
 	run -1 ddb index no-such-table

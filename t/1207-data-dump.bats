@@ -59,7 +59,7 @@ described() { # TABLE
 		run -2 ddb dump "$T" $name
 		assert_file_not_exists $name
 	done
-	assert_output "ddb: x.bz2: only .gz compresses; for this, write to standard output, and that to bzip2"
+	assert_output "ddb: x.bz2: only .gz compresses; write to standard output and pipe that into bzip2"
 }
 
 @test "dump: a file is replaced when the new one is whole, and keeps its permissions" {

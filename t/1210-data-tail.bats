@@ -125,7 +125,7 @@ ended_by() { # SIGNAL
 		'{"eventName":"INSERT","dynamodb":{"Keys":{"id":{"S":"d"}},"NewImage":{"id":{"S":"d"}}}}' \
 		'{"eventName":"REMOVE","dynamodb":{"Keys":{"id":{"S":"a"}}}}' >lines
 	run -10 ddb load "$T" lines --changes --rejects refused
-	assert_output --partial 'line 2: no record of a stream'
+	assert_output --partial 'line 2: not a stream record'
 	assert_output --partial 'line 3: no new image'
 	assert_equal "$(wc -l <refused)" 2
 	run -0 ddb scan "$T"

@@ -43,7 +43,7 @@ can_restore_after() { # TABLE TIME
 	run -2 ddb backup
 	assert_output --partial 'a table is missing'
 	run -2 ddb backup --delete missing
-	assert_output --partial 'wants the ARN of a backup'
+	assert_output --partial 'needs the ARN of a backup'
 }
 
 @test "recovery: while it is on, a table is restored to a time in the range that it prints" {

@@ -25,7 +25,7 @@ static int run_dynamo(struct client *c, const struct bench_opts *o, const char *
 	int code;
 
 	if (!client_find_url(client_endpoint(c), &place)) {
-		log_err("%s: cannot be taken apart", client_endpoint(c));
+		log_err("%s: not a valid URL", client_endpoint(c));
 		code = DDB_EXIT_USAGE;
 		goto out;
 	}
@@ -53,10 +53,10 @@ int bench_run(int argc, char **argv)
 	uint64_t indexes = 0;
 	struct client *client;
 	const struct opt opts[] = {
-		OPT_STR('t', "table", "TABLE", "table to use; made if there is none (bench)", &table),
+		OPT_STR('t', "table", "TABLE", "table to use; created if it is missing (bench)", &table),
 		BENCH_OPTS(o),
 		OPT_FLAG('u', "update", "write with UpdateItem instead of PutItem", &update),
-		OPT_FLAG(0, "condition", "write only if the item is there; --load puts them", &condition),
+		OPT_FLAG(0, "condition", "write only if the item exists; --load creates the items", &condition),
 		OPT_U64(0, "indexes", "N", "global indexes of the table (0)", &indexes, 0, INDEXES_MAX),
 		OPT_FLAG(0, "verify", "check that what is read was written under that key", &verify),
 		CLIENT_OPTS(c),

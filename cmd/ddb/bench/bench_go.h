@@ -28,22 +28,21 @@ struct bench_opts {
 /* Names, in the order of the two enums. */
 extern const char *const bench_go_workloads[], *const bench_go_keys[];
 
-#define BENCH_OPTS(o)                                                                                              \
-	OPT_CHOICE('w', "workload", "a|b|c|w", "reads: half (a), 95 % (b, if not given), all (c), none (w)",       \
-	           &(o).workload, bench_go_workloads),                                                             \
-		OPT_CHOICE('k', "keys", "uniform|zipf", "how keys are drawn (uniform)", &(o).keys, bench_go_keys), \
-		OPT_FLAG(0, "consistent", "strongly consistent reads", &(o).consistent),                           \
-		OPT_U64('n', "items", "N", "number of keys (10000)", &(o).items, 1, BENCH_PLAN_ITEMS_MAX),         \
-		OPT_SIZE('s', "size", "BYTES", "size of an item (1024)", &(o).size, 64, 400 * 1024),               \
-		OPT_FLAG('l', "load", "first write every item once", &(o).load),                                   \
-		OPT_U64('c', "connections", "N", "connections (64)", &(o).connections, 1,                          \
-	                BENCH_ENGINE_CONNECTIONS_MAX),                                                             \
-		OPT_U64('r', "rate", "N", "open loop: so many requests a second", &(o).rate, 1,                    \
-	                BENCH_ENGINE_RATE_MAX),                                                                    \
-		OPT_MS('d', "duration", "TIME", "how long to measure (10s); 0: do not", &(o).duration_ms, 0,       \
-	               86400000),                                                                                  \
-		OPT_MS(0, "warmup", "TIME", "how long to run before that (1s)", &(o).warmup_ms, 0, 3600000),       \
-		OPT_U64(0, "seed", "N", "draw the same requests again", &(o).seed, 1, UINT64_MAX),                 \
+#define BENCH_OPTS(o)                                                                                                  \
+	OPT_CHOICE('w', "workload", "a|b|c|w", "reads: half (a), 95 % (b, if not given), all (c), none (w)",           \
+	           &(o).workload, bench_go_workloads),                                                                 \
+		OPT_CHOICE('k', "keys", "uniform|zipf", "how keys are drawn (uniform)", &(o).keys, bench_go_keys),     \
+		OPT_FLAG(0, "consistent", "strongly consistent reads", &(o).consistent),                               \
+		OPT_U64('n', "items", "N", "number of keys (10000)", &(o).items, 1, BENCH_PLAN_ITEMS_MAX),             \
+		OPT_SIZE('s', "size", "BYTES", "size of an item (1024)", &(o).size, 64, 400 * 1024),                   \
+		OPT_FLAG('l', "load", "first write every item once", &(o).load),                                       \
+		OPT_U64('c', "connections", "N", "connections (64)", &(o).connections, 1,                              \
+	                BENCH_ENGINE_CONNECTIONS_MAX),                                                                 \
+		OPT_U64('r', "rate", "N", "open loop: send N requests a second", &(o).rate, 1, BENCH_ENGINE_RATE_MAX), \
+		OPT_MS('d', "duration", "TIME", "how long to measure (10s); 0: do not", &(o).duration_ms, 0,           \
+	               86400000),                                                                                      \
+		OPT_MS(0, "warmup", "TIME", "how long to run before measuring (1s)", &(o).warmup_ms, 0, 3600000),      \
+		OPT_U64(0, "seed", "N", "random seed, to repeat a run", &(o).seed, 1, UINT64_MAX),                     \
 		OPT_FLAG('j', "json", "report in JSON", &(o).json)
 
 struct bench_target {

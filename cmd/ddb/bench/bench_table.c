@@ -177,7 +177,7 @@ static int check_table(struct client *c, const char *table, struct bytes name, u
 	if (a->status != 200)
 		return client_fail(c, a);
 	if (!read_table(buf_view(&a->body), &t)) {
-		log_err("%s: its description cannot be understood", table);
+		log_err("%s: malformed response to DescribeTable", table);
 		code = DDB_EXIT_UNAVAILABLE;
 	} else if (!t.hash_only || !is_string(&t)) {
 		log_err("%s: the table's key must be one attribute, a string", table);

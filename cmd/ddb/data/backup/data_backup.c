@@ -224,18 +224,18 @@ int data_backup_run(int argc, char **argv)
 	const char *name = NULL;
 	bool show = false, system = false, delete = false, no_wait = false;
 	const struct opt opts[] = {
-		OPT_STR('n', "name", "NAME", "of the backup (the table's)", &name),
+		OPT_STR('n', "name", "NAME", "name of the backup (the table's name)", &name),
 		OPT_FLAG('l', "list", "show the backups, of one table or of all", &show),
-		OPT_FLAG('s', "system", "with --list: also the backups that dropped tables have left", &system),
+		OPT_FLAG('s', "system", "with --list: include the system backups of dropped tables", &system),
 		OPT_FLAG(0, "delete", "delete the backup with this ARN", &delete),
-		OPT_FLAG(0, "no-wait", "do not wait until it is there", &no_wait),
+		OPT_FLAG(0, "no-wait", "do not wait until the backup is AVAILABLE", &no_wait),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb backup",
 		.operands = "[TABLE | ARN]",
-		.what = "keep a table as it is now, for ddb restore",
+		.what = "create, list or delete on-demand backups",
 		.opts = opts,
 		.operands_max = 1,
 	};
@@ -243,11 +243,11 @@ int data_backup_run(int argc, char **argv)
 	const char *what = i < argc ? argv[i] : NULL;
 
 	if (system && !show)
-		opt_fail(&usage, "--system goes with --list");
+		opt_fail(&usage, "--system needs --list");
 	if (what == NULL && !show)
 		opt_fail(&usage, "a table is missing; --list shows all backups");
 	if (delete &&(show || !data_backup_is_arn(what)))
-		opt_fail(&usage, "--delete wants the ARN of a backup, which --list shows");
+		opt_fail(&usage, "--delete needs the ARN of a backup, which --list shows");
 	code = data_open(&d, delete ? NULL : what);
 	if (code == 0)
 		code = delete ? call_with_arn(&d, "DeleteBackup", what)
@@ -305,14 +305,14 @@ int data_recovery_run(int argc, char **argv)
 	struct data d = DATA_INIT;
 	uint64_t days = 0;
 	const struct opt opts[] = {
-		OPT_U64(0, "days", "N", "how far back a restore may go (35)", &days, 1, 35),
+		OPT_U64(0, "days", "N", "recovery period in days (35)", &days, 1, 35),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb recovery",
 		.operands = "TABLE [on | off]",
-		.what = "let a table be restored to any second of the last days, or say whether it can be",
+		.what = "turn point-in-time recovery on or off, or show its status",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
@@ -323,7 +323,7 @@ int data_recovery_run(int argc, char **argv)
 	if (wanted != NULL && strcmp(wanted, "on") != 0 && strcmp(wanted, "off") != 0)
 		opt_fail(&usage, "\"%s\" is neither on nor off", wanted);
 	if (days > 0 && (wanted == NULL || strcmp(wanted, "on") != 0))
-		opt_fail(&usage, "--days goes with `on`");
+		opt_fail(&usage, "--days needs `on`");
 	code = data_open(&d, argv[i]);
 	if (code == 0)
 		code = wanted != NULL ? switch_recovery(&d, strcmp(wanted, "on") == 0, days) : show_recovery(&d);

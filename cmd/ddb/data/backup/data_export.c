@@ -159,11 +159,10 @@ int data_export_run(int argc, char **argv)
 	bool new_image = false, list = false, no_wait = false, json = false, completed = false;
 	const struct opt opts[] = {
 		OPT_STR('f', "format", "FORMAT", "json or ion (json)", &format),
-		OPT_STR('t', "to-time", "TIME", "as the table was then: \"10 minutes ago\", 2026-12-23T16:00Z (now)",
-		        &to),
-		OPT_STR(0, "incremental-from", "TIME", "only what has changed since then: 15 minutes to 24 hours",
+		OPT_STR('t', "to-time", "TIME", "point in time: \"10 minutes ago\", 2026-12-23T16:00Z (now)", &to),
+		OPT_STR(0, "incremental-from", "TIME", "export only the changes since TIME: 15 minutes to 24 hours",
 		        &from),
-		OPT_FLAG(0, "new-image", "of changes: leave out how the items were before", &new_image),
+		OPT_FLAG(0, "new-image", "in an incremental export, leave out the old images", &new_image),
 		OPT_FLAG('l', "list", "show the exports, of one table or of all", &list),
 		OPT_FLAG(0, "no-wait", "print the export's ARN, and do not wait for its end", &no_wait),
 		OPT_FLAG('j', "json", "print the API's description", &json),
@@ -188,7 +187,7 @@ int data_export_run(int argc, char **argv)
 		             .from_us = read_time(&usage, "--incremental-from", from),
 		             .to_us = read_time(&usage, "--to-time", to) };
 	if (new_image && from == NULL)
-		opt_fail(&usage, "--new-image goes with --incremental-from");
+		opt_fail(&usage, "--new-image needs --incremental-from");
 	data_job_operands(&usage, &exports, list, argc - i, argv + i, &e.to);
 	code = data_open(&d, NULL);
 	if (code == 0 && list)

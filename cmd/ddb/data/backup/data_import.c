@@ -232,11 +232,11 @@ int data_import_run(int argc, char **argv)
 		OPT_STR('k', "key", "NAME:TYPE", "partition key; TYPE is S, N or B, S if it is left out", &m.key),
 		OPT_STR(0, "sort", "NAME:TYPE", "sort key; none by default", &m.sort),
 		OPT_LIST(0, "global", "NAME=KEY:TYPE/SORT:TYPE", "a global index, as for ddb create", &m.globals),
-		OPT_STR(0, "provisioned", "R:W", "units to provide for; on demand by default", &m.provisioned),
+		OPT_STR(0, "provisioned", "R:W", "provisioned capacity units; on demand by default", &m.provisioned),
 		OPT_STR('f', "format", "FORMAT", "json, ion or csv (by the end of PREFIX, or json)", &m.format),
 		OPT_STR(0, "compression", "NAME", "gzip, zstd or none (by the end of PREFIX)", &m.compression),
-		OPT_STR(0, "delimiter", "CHAR", "between the cells of CSV, or tab (,)", &m.delimiter),
-		OPT_STR(0, "header", "NAMES", "of the columns of CSV, with commas; without it the first row has them",
+		OPT_STR(0, "delimiter", "CHAR", "CSV delimiter, or the word tab (,)", &m.delimiter),
+		OPT_STR(0, "header", "NAMES", "CSV column names, separated by commas; by default the first row",
 		        &m.header),
 		OPT_FLAG('l', "list", "show the imports, of one table or of all", &list),
 		OPT_FLAG(0, "no-wait", "print the import's ARN, and do not wait for its end", &no_wait),
@@ -247,7 +247,7 @@ int data_import_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb import",
 		.operands = "TABLE s3://BUCKET[/PREFIX] | ARN",
-		.what = "make a table from files in a bucket; without s3:// this is ddb load",
+		.what = "create a table from files in a bucket; without s3:// this is ddb load",
 		.opts = opts,
 		.operands_max = 2,
 	};

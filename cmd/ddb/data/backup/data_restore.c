@@ -153,10 +153,10 @@ int data_restore_run(int argc, char **argv)
 	bool no_wait = false, backup = false, arn;
 	struct buf source = { 0 };
 	const struct opt opts[] = {
-		OPT_STR(0, "as", "NAME", "the new table", &as),
-		OPT_STR('t', "to-time", "TIME",
-		        "as the table was then: \"10 minutes ago\", 2026-12-23T16:00Z (the latest)", &when),
-		OPT_FLAG('b', "backup", "from the table's newest backup, although its recovery is on", &backup),
+		OPT_STR(0, "as", "NAME", "name of the new table", &as),
+		OPT_STR('t', "to-time", "TIME", "point in time: \"10 minutes ago\", 2026-12-23T16:00Z (the latest)",
+		        &when),
+		OPT_FLAG('b', "backup", "restore the newest backup, even if point-in-time recovery is on", &backup),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &no_wait),
 		DATA_OPTS(d),
 		OPT_END,
@@ -164,7 +164,7 @@ int data_restore_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb restore",
 		.operands = "TABLE | ARN",
-		.what = "make a table as another one was, or as a backup has it",
+		.what = "restore a table from a backup, or to a point in time",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
@@ -175,7 +175,7 @@ int data_restore_run(int argc, char **argv)
 	if (as == NULL)
 		opt_fail(&usage, "--as is missing: the new table needs a name");
 	if ((arn || backup) && when != NULL)
-		opt_fail(&usage, "a backup has only one time; --to-time goes with a table");
+		opt_fail(&usage, "a backup has only one time; --to-time needs a table");
 	if (when != NULL && !timestamp_parse(when, clock_wall_us(), &us))
 		opt_fail(&usage,
 		         "--to-time \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"",

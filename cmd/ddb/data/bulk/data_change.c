@@ -19,7 +19,7 @@ bool data_change_read(struct bytes record, struct item_build *b, bool *gone, cha
 
 	*gone = false;
 	if (!data_member(record, "eventName", &name) || !data_member(record, "dynamodb", &change))
-		return refuse(message, "no record of a stream, as `ddb tail` prints it without --plain");
+		return refuse(message, "not a stream record, as `ddb tail` prints it without --plain");
 	*gone = bytes_is(name, "\"REMOVE\"");
 	if (!data_member(change, *gone ? "Keys" : "NewImage", &image))
 		return refuse(message, "no new image: the stream's view must be NEW_IMAGE or NEW_AND_OLD_IMAGES");
@@ -27,6 +27,5 @@ bool data_change_read(struct bytes record, struct item_build *b, bool *gone, cha
 	json_read_next(&r);
 	e.result = djson_item(&r, b, &e);
 	json_read_fini(&r);
-	return e.result == DJSON_OK ||
-	       refuse(message, e.message[0] != '\0' ? e.message : "an item that makes no sense");
+	return e.result == DJSON_OK || refuse(message, e.message[0] != '\0' ? e.message : "malformed item");
 }

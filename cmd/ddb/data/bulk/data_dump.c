@@ -168,16 +168,16 @@ int data_dump_run(int argc, char **argv)
 		OPT_FLAG(0, "plain", "items as plain JSON: sets and binary lose their types", &plain),
 		OPT_FLAG(0, "typed", "items with their types (the default)", &o.d.typed),
 		OPT_FLAG(0, "no-schema", "items only", &o.no_schema),
-		OPT_U64(0, "segments", "N", "read so many parts of the table at once (1)", &o.segments, 1,
-		        DATA_POOL_MAX),
-		OPT_FLAG(0, "eventual", "half the price; may miss the latest writes", &o.eventual),
+		OPT_U64(0, "segments", "N", "scan N segments in parallel (1)", &o.segments, 1, DATA_POOL_MAX),
+		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",
+		         &o.eventual),
 		DATA_OPTS(o.d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb dump",
 		.operands = "TABLE [FILE | -] | --all DIRECTORY",
-		.what = "write a table, its definition first, or all, for ddb load",
+		.what = "write the schema and items of a table, or of all, for ddb load",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
@@ -187,8 +187,8 @@ int data_dump_run(int argc, char **argv)
 	if (plain && o.d.typed)
 		opt_fail(&usage, "--plain or --typed, not both");
 	if (all && (argc - i > 1 || o.no_schema))
-		opt_fail(&usage, o.no_schema ? "--all wants the definitions: no --no-schema"
-		                             : "--all wants a directory and nothing else");
+		opt_fail(&usage, o.no_schema ? "--all writes schemas, so it excludes --no-schema"
+		                             : "--all takes a directory and nothing else");
 	o.d.typed = !plain;
 	if (all)
 		return dump_all(&o, argv[i]);

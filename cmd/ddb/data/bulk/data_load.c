@@ -98,7 +98,7 @@ static int refuse(struct load *l, uint64_t number, struct bytes text, const char
 	if (l->refused <= LOGGED_MAX)
 		log_err("%s: %s: line %" PRIu64 ": %s", l->d.table, l->in.name, number, why);
 	if (l->refused == LOGGED_MAX)
-		log_err("further lines that are refused are counted only");
+		log_err("further refused lines are only counted");
 	return write_reject(l, text);
 }
 
@@ -188,7 +188,7 @@ static int on_answer(struct load *l, unsigned i)
 		return data_fail(&l->d);
 	}
 	if (r == DATA_BATCH_NONSENSE) {
-		log_err("BatchWriteItem: an answer that makes no sense");
+		log_err("BatchWriteItem: malformed response from the server");
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	l->written += written;
@@ -494,7 +494,7 @@ static uint64_t resume_line(const struct load *l)
 static void log_file_name(const struct load *l)
 {
 	if (l->several)
-		log_err("%s: that line is of %s; the files behind it are not loaded", l->d.table, l->in.name);
+		log_err("%s: that line is of %s; the files after it are not loaded", l->d.table, l->in.name);
 }
 
 /* Print the summary.  Returns the exit code. */
@@ -656,7 +656,7 @@ static int load_path(struct load *given, const char *table, const char *path)
 	if (code == 0 && (directory || describes_tables(&l))) {
 		code = load_source(given, &l, directory ? path : NULL);
 	} else if (code == 0 && data_source_is_wanted(&l.source)) {
-		log_err("%s: --like, --parameter and --stage go with a template, a model or a directory", l.in.name);
+		log_err("%s: --like, --parameter and --stage need a template, a model or a directory", l.in.name);
 		code = DDB_EXIT_USAGE;
 	} else if (code == 0) {
 		code = load_input(&l);
@@ -712,12 +712,12 @@ int data_load_run(int argc, char **argv)
 		OPT_FLAG(0, "changes",
 		         "the lines are changes, as ddb tail prints them: keep a copy of that table up to date",
 		         &l.changes),
-		OPT_U64(0, "rate", "N", "at most so many items a second", &l.rate, 1, 1000000),
-		OPT_U64(0, "parallel", "N", "so many requests at the same time (4)", &l.parallel, 1, DATA_POOL_MAX),
-		OPT_MS(0, "patience", "TIME", "give up when nothing was written for so long (5m)", &l.patience_ms, 1,
+		OPT_U64(0, "rate", "N", "write at most N items a second", &l.rate, 1, 1000000),
+		OPT_U64(0, "parallel", "N", "send N requests in parallel (4)", &l.parallel, 1, DATA_POOL_MAX),
+		OPT_MS(0, "patience", "TIME", "give up when no item was written for this long (5m)", &l.patience_ms, 1,
 		       7 * 86400000ull),
-		OPT_STR(0, "rejects", "FILE", "write lines that are refused here", &l.rejects),
-		OPT_U64(0, "from", "LINE", "go on at this line of the input", &l.from, 1, UINT64_MAX),
+		OPT_STR(0, "rejects", "FILE", "write refused lines to this file", &l.rejects),
+		OPT_U64(0, "from", "LINE", "resume at this line of the input", &l.from, 1, UINT64_MAX),
 		DATA_INPUT_OPTS(l.form),
 		DATA_TYPED(l.d),
 		DATA_OPTS(l.d),
@@ -736,7 +736,7 @@ int data_load_run(int argc, char **argv)
 	struct data_dir_files files = { NULL, 0 };
 
 	if (all && argc - i > 1)
-		opt_fail(&usage, "--all wants a directory or a file, and no table");
+		opt_fail(&usage, "--all takes a directory or a file, and no table");
 	l.several = argc - i > 1;
 	if (i == argc)
 		data_dir_files_add(&files, mem_str("-"));

@@ -107,7 +107,7 @@ int data_describe(struct data *d)
 		return code;
 	if (data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table))
 		return 0;
-	log_err("DescribeTable: an answer that makes no sense");
+	log_err("DescribeTable: malformed response from the server");
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -205,7 +205,7 @@ int data_show_member(struct data *d, const char *name, bool *found)
 	e.result = djson_stored(&r, &d->build, &e);
 	json_read_fini(&r);
 	if (e.result != DJSON_OK) {
-		log_err("%s of the answer makes no sense: %s", name, e.message);
+		log_err("malformed %s in the response: %s", name, e.message);
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	data_put_item(d, &d->out, item_build_view(&d->build));

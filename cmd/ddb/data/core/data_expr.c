@@ -142,7 +142,7 @@ static bool scan_quoted(struct text *t)
 	bool name = *t->p == '`', ok = unquote(t, &scratch);
 
 	if (!ok) {
-		refuse(t->x, "a quote that does not end", from);
+		refuse(t->x, "unterminated quote", from);
 	} else if (!bytes_utf8(buf_view(&scratch))) {
 		ok = refuse(t->x, "not UTF-8", from);
 	} else if (name) {
@@ -238,7 +238,7 @@ static bool scan_json(struct text *t)
 	const uint8_t *end = json_end(t);
 
 	if (end == NULL)
-		return refuse(t->x, "JSON that does not end", remaining(t));
+		return refuse(t->x, "unterminated JSON", remaining(t));
 	if (!read_json(t->x, (struct bytes){ t->p, (size_t)(end - t->p) }, false))
 		return false;
 	put_built(t->x, t->out);
@@ -402,7 +402,7 @@ bool data_expr_add(struct data_expr *x, enum data_expr_kind kind, struct bytes t
 
 	x->message[0] = '\0';
 	if (text.n > DATA_EXPR_BYTES_MAX)
-		return refuse(x, "an expression this long", text);
+		return refuse(x, "the expression is too long", text);
 	if (kind == DATA_EXPR_UPDATE)
 		x->set_at = 0;
 	while (t.p < t.end) {

@@ -43,7 +43,7 @@ static int refuse_name(const char *path)
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++) {
 		if (ends_with(path, others[i][0])) {
-			log_err("%s: only .gz compresses; for this, write to standard output, and that to %s", path,
+			log_err("%s: only .gz compresses; write to standard output and pipe that into %s", path,
 			        others[i][1]);
 			return DDB_EXIT_USAGE;
 		}
@@ -60,7 +60,7 @@ int data_file_name(struct data_file *f, const char *path, bool gzip)
 	if (path == NULL || strcmp(path, "-") == 0) {
 		if (!gzip || !isatty(STDOUT_FILENO))
 			return 0;
-		log_err("standard output is a terminal: it gets nothing compressed");
+		log_err("standard output is a terminal: redirect it, or leave out --gzip");
 		return DDB_EXIT_USAGE;
 	}
 	code = refuse_name(path);

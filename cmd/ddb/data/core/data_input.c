@@ -27,7 +27,7 @@ static int init_window(struct data_input *in, struct bytes text, const struct da
 	in->separator = 0;
 	data_columns_init(&in->columns);
 	if (!input_window_init(&in->window, in->fd, text, opts->encoding)) {
-		log_err("--encoding %s: iconv knows none of that name; `iconv -l` lists them",
+		log_err("--encoding %s: unknown encoding; `iconv -l` lists them",
 		        opts->encoding != NULL ? opts->encoding : "");
 		return DDB_EXIT_USAGE;
 	}
@@ -548,6 +548,6 @@ bool data_input_item(struct data_input *in, struct bytes text, bool typed, struc
 	}
 	if (json_read_next(r) == JSON_END)
 		return true;
-	snprintf(in->message, sizeof in->message, PJSON_WHERE "%zu: something behind the item", json_read_where(r));
+	snprintf(in->message, sizeof in->message, PJSON_WHERE "%zu: text after the item", json_read_where(r));
 	return false;
 }

@@ -30,14 +30,13 @@ struct data_input_opts {
 
 extern const char *const data_input_formats[];
 
-#define DATA_INPUT_OPTS(o)                                                                                            \
-	OPT_CHOICE(0, "format", "FORM", "json, csv or tsv; by default the input tells", &(o).format,                  \
-	           data_input_formats),                                                                               \
-		OPT_STR(0, "separator", "CHAR", "between the cells of a row; tab is a word for one", &(o).separator), \
-		OPT_STR(0, "encoding", "NAME", "what the text is in, as cp1252; UTF-8 and UTF-16 tell",               \
-	                &(o).encoding),                                                                               \
-		OPT_FLAG(0, "decimal-comma", "numbers in rows are written 1.234,5", &(o).decimal_comma),              \
-		OPT_FLAG(0, "decimal-point", "numbers in rows are written 1,234.5", &(o).decimal_point),              \
+#define DATA_INPUT_OPTS(o)                                                                                           \
+	OPT_CHOICE(0, "format", "FORM", "json, csv or tsv; detected by default", &(o).format, data_input_formats),   \
+		OPT_STR(0, "separator", "CHAR", "column separator: one character, or the word tab", &(o).separator), \
+		OPT_STR(0, "encoding", "NAME", "character encoding, such as cp1252; UTF-8 and UTF-16 are detected",  \
+	                &(o).encoding),                                                                              \
+		OPT_FLAG(0, "decimal-comma", "numbers in rows are written 1.234,5", &(o).decimal_comma),             \
+		OPT_FLAG(0, "decimal-point", "numbers in rows are written 1,234.5", &(o).decimal_point),             \
 		OPT_FLAG(0, "short-rows", "rows may lack cells at their end", &(o).short_rows)
 
 struct data_input {

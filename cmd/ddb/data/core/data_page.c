@@ -194,7 +194,7 @@ static int read_all_pages(struct run *r)
 		if (d->answer.status != 200)
 			return data_fail(d);
 		if (!read_page(r, &r->segments[i], buf_view(&d->answer.body))) {
-			log_err("%s: an answer that makes no sense", r->job->op);
+			log_err("%s: malformed response from the server", r->job->op);
 			return DDB_EXIT_UNAVAILABLE;
 		}
 		code = write_out(d, r->job);

@@ -175,7 +175,7 @@ int data_pool_submit(struct data_pool *p, unsigned i, const char *op, struct byt
 	p->workers[i].busy = true;
 	if (write_all(p->workers[i].fd, &q, sizeof q) && write_all(p->workers[i].fd, body.p, body.n))
 		return 0;
-	log_err("one of the processes that send has died");
+	log_err("a worker process has died");
 	return -1;
 }
 
@@ -197,7 +197,7 @@ static int read_reply(struct worker *w, struct client_answer *a)
 	w->busy = false;
 	return 0;
 dead:
-	log_err("one of the processes that send has died");
+	log_err("a worker process has died");
 	return -2;
 }
 

@@ -27,7 +27,7 @@ int data_read_begin(struct data_read *r, struct data *d, bool want_key)
 	rows = r->csv || r->tsv;
 	r->w = (struct json_write){ .b = &r->fixed };
 	if (code == 0 && r->csv + r->tsv + d->typed + r->count > 1) {
-		log_err("--csv, --tsv, --typed and --count: one of them");
+		log_err("give only one of --csv, --tsv, --typed and --count");
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0 && (want_key || rows || r->index != NULL))
@@ -41,7 +41,7 @@ int data_read_begin(struct data_read *r, struct data *d, bool want_key)
 		r->own_key = data_schema_find(&d->schema, r->index, &index, &global) &&
 		             data_schema_index_key(&d->schema, index, &r->key);
 		if (!r->own_key) {
-			log_err("%s: no index of the name \"%s\"", d->table, r->index);
+			log_err("%s: no index named \"%s\"", d->table, r->index);
 			return DDB_EXIT_USAGE;
 		}
 		json_write_name(&r->w, "IndexName");

@@ -27,20 +27,19 @@ struct data_read {
 		.filter = NULL \
 	}
 
-#define DATA_READ_OPTS(r)                                                                                             \
-	OPT_STR('f', "filter", "CONDITION", "only items of which this is true: \"n > 3 or a = 'b'\"", &(r).filter),   \
-		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &(r).select),              \
-		OPT_U64('n', "limit", "N", "print at most so many items", &(r).limit, 1, UINT64_MAX),                 \
-		OPT_FLAG('c', "count", "print how many there are instead of them", &(r).count),                       \
-		OPT_FLAG(0, "csv", "as a table: a line of names, then a line an item", &(r).csv),                     \
-		OPT_FLAG(0, "csv=raw", "the same; strings that a spreadsheet would run as formulas stay as they are", \
-	                 &(r).csv_raw),                                                                               \
-		OPT_FLAG(0, "tsv", "the same with tabs", &(r).tsv),                                                   \
-		OPT_STR('i', "index", "NAME", "of this index of the table", &(r).index),                              \
-		OPT_FLAG(0, "eventual", "half the price; may miss the latest writes", &(r).eventual),                 \
-		OPT_FLAG(0, "consistent",                                                                             \
-	                 "see every write that was acknowledged (the default, save on a global index)",               \
-	                 &(r).consistent),                                                                            \
+#define DATA_READ_OPTS(r)                                                                                           \
+	OPT_STR('f', "filter", "CONDITION", "only items that match: \"n > 3 or a = 'b'\"", &(r).filter),            \
+		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &(r).select),            \
+		OPT_U64('n', "limit", "N", "print at most N items", &(r).limit, 1, UINT64_MAX),                     \
+		OPT_FLAG('c', "count", "print only the number of items", &(r).count),                               \
+		OPT_FLAG(0, "csv", "print CSV: a header line, then one line for each item", &(r).csv),              \
+		OPT_FLAG(0, "csv=raw", "print CSV without escaping strings that look like formulas", &(r).csv_raw), \
+		OPT_FLAG(0, "tsv", "print tab-separated values", &(r).tsv),                                         \
+		OPT_STR('i', "index", "NAME", "read this index", &(r).index),                                       \
+		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",  \
+	                 &(r).eventual),                                                                            \
+		OPT_FLAG(0, "consistent", "strongly consistent reads (the default, except on a global index)",      \
+	                 &(r).consistent),                                                                          \
 		DATA_WORDS_OPTS((r).words)
 
 /*

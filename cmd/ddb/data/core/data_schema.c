@@ -475,7 +475,8 @@ bool data_schema_members(struct json_write *w, struct bytes line, const char *un
 		json_read_next(&r);
 		if (version && (r.token != JSON_NUMBER || !bytes_is(r.str, "1"))) {
 			ok = false;
-			snprintf(message, DATA_SCHEMA_MESSAGE_MAX, "a dump of a later version than this program knows");
+			snprintf(message, DATA_SCHEMA_MESSAGE_MAX,
+			         "the dump is from a later version of ddb; upgrade to read it");
 		} else if (json_read_raw(&r, &raw) && !skip) {
 			json_write_key(w, name);
 			if (units != NULL && bytes_is(name, "GlobalSecondaryIndexes"))

@@ -11,7 +11,7 @@ static int fail(const struct data *d, const char *op)
 {
 	if (d->answer.status != 200)
 		return data_fail(d);
-	log_err("%s: an answer that makes no sense", op);
+	log_err("%s: malformed response from the server", op);
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -132,7 +132,7 @@ static int skip_setting(const struct data *d, const char *what)
 	if (a->status == 0 || a->status >= 500)
 		return client_fail(d->client, a);
 	log_warn("%s: without its %s: %s%s%s", d->table, what, a->type, a->type[0] != '\0' ? ": " : "",
-	         a->status == 200 ? "an answer that makes no sense" : a->message);
+	         a->status == 200 ? "malformed response from the server" : a->message);
 	return 0;
 }
 

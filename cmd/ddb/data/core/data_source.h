@@ -23,11 +23,10 @@ struct data_source_opts {
 	const char *like;
 };
 
-#define DATA_SOURCE_OPTS(o)                                                                                      \
-	OPT_STR(0, "like", "NAME", "of several tables in the file, this one; by default the one called TABLE",   \
-	        &(o).like),                                                                                      \
-		OPT_LIST('p', "parameter", "NAME=VALUE",                                                         \
-	                 "a parameter of a template, or a variable of a serverless.yml", &(o).given.parameters), \
+#define DATA_SOURCE_OPTS(o)                                                                                       \
+	OPT_STR(0, "like", "NAME", "which table of the file to use; by default the one called TABLE", &(o).like), \
+		OPT_LIST('p', "parameter", "NAME=VALUE",                                                          \
+	                 "a parameter of a template, or a variable of a serverless.yml", &(o).given.parameters),  \
 		OPT_STR(0, "stage", "NAME", "the stage of a serverless.yml", &(o).given.stage)
 
 /* All is borrowed from the source. */

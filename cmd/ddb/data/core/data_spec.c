@@ -54,7 +54,7 @@ bool data_spec_attribute(struct data_spec *s, struct bytes text, const char **na
 	}
 	/* "id:n" and "id:number" are typing errors, not names. */
 	if (type == 0 && text.n > 0 && memchr(text.p, ':', text.n) != NULL) {
-		snprintf(s->message, sizeof s->message, "%.*s: behind the colon stands S, N or B",
+		snprintf(s->message, sizeof s->message, "%.*s: the type after the colon must be S, N or B",
 		         (int)(text.n < 200 ? text.n : 200), (const char *)text.p);
 		return false;
 	}

@@ -117,7 +117,7 @@ int data_types_look(struct data *d, struct data_types *t, size_t n, uint64_t *to
 	while (code == 0 && more && !is_enough(t, n)) {
 		code = scan_page(d, t, n, buf_view(&from));
 		if (code == 0 && !count_items(d, t, n, together)) {
-			log_err("Scan: an answer that makes no sense");
+			log_err("Scan: malformed response from the server");
 			code = DDB_EXIT_UNAVAILABLE;
 		}
 		more = code == 0 && data_member(buf_view(&d->answer.body), "LastEvaluatedKey", &last);

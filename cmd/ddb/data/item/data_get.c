@@ -32,8 +32,9 @@ int data_get_run(int argc, char **argv)
 	bool eventual = false, consistent = false, found = false;
 	const struct opt opts[] = {
 		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &select),
-		OPT_FLAG(0, "eventual", "half the price; may miss the latest writes", &eventual),
-		OPT_FLAG(0, "consistent", "see every write that was acknowledged (the default)", &consistent),
+		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",
+		         &eventual),
+		OPT_FLAG(0, "consistent", "strongly consistent read (the default)", &consistent),
 		OPT_LIST(0, "name", "#NAME=ATTR", "an attribute that --select has as #NAME", &words.names),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
@@ -70,7 +71,7 @@ int data_del_run(int argc, char **argv)
 	const char *condition = NULL;
 	bool want = false, found = true;
 	const struct opt opts[] = {
-		OPT_STR(0, "if", "CONDITION", "only if this is true of the item; exit 1 if not", &condition),
+		OPT_STR(0, "if", "CONDITION", "only if the item matches; exit 1 if not", &condition),
 		OPT_FLAG(0, "return", "print the item that was there; exit 1 if there was none", &want),
 		DATA_WORDS_OPTS(words),
 		DATA_TYPED(d),

@@ -76,7 +76,7 @@ int data_put_run(int argc, char **argv)
 	struct data_words words = { 0 };
 	const char *condition = NULL, *from;
 	const struct opt opts[] = {
-		OPT_STR(0, "if", "CONDITION", "only if this is true of the item there; exit 1 if not", &condition),
+		OPT_STR(0, "if", "CONDITION", "only if the existing item matches; exit 1 if not", &condition),
 		DATA_WORDS_OPTS(words),
 		DATA_INPUT_OPTS(p.form),
 		DATA_TYPED(p.d),

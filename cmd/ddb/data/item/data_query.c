@@ -111,7 +111,7 @@ int data_query_run(int argc, char **argv)
 	struct data_read r = DATA_READ_INIT;
 	bool reverse = false;
 	const struct opt opts[] = {
-		OPT_FLAG('r', "reverse", "from the greatest sort key down", &reverse),
+		OPT_FLAG('r', "reverse", "in descending order of the sort key", &reverse),
 		DATA_READ_OPTS(r),
 		DATA_TYPED(d),
 		DATA_OPTS(d),

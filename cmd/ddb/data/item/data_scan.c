@@ -9,7 +9,7 @@ int data_scan_run(int argc, char **argv)
 	struct data_read r = DATA_READ_INIT;
 	uint64_t segments = 1;
 	const struct opt opts[] = {
-		OPT_U64(0, "segments", "N", "read so many parts of the table at once (1)", &segments, 1, DATA_POOL_MAX),
+		OPT_U64(0, "segments", "N", "scan N segments in parallel (1)", &segments, 1, DATA_POOL_MAX),
 		DATA_READ_OPTS(r),
 		DATA_TYPED(d),
 		DATA_OPTS(d),

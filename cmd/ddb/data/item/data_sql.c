@@ -164,7 +164,7 @@ static int read_all_pages(struct sql *s)
 		if (code != 200)
 			return fail(s);
 		if (!print_items(s)) {
-			log_err("ExecuteStatement: an answer that makes no sense");
+			log_err("ExecuteStatement: malformed response from the server");
 			return DDB_EXIT_UNAVAILABLE;
 		}
 		buf_clear(&s->token);
@@ -179,9 +179,10 @@ int data_sql_run(int argc, char **argv)
 {
 	struct sql s = { .d = DATA_INIT, .text = { .max = TEXT_MAX } };
 	const struct opt opts[] = {
-		OPT_U64('n', "limit", "N", "print at most so many items", &s.limit, 1, UINT64_MAX),
-		OPT_FLAG(0, "eventual", "half the price; may miss the latest writes", &s.eventual),
-		OPT_FLAG(0, "consistent", "see every write that was acknowledged (the default, save on a global index)",
+		OPT_U64('n', "limit", "N", "print at most N items", &s.limit, 1, UINT64_MAX),
+		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",
+		         &s.eventual),
+		OPT_FLAG(0, "consistent", "strongly consistent reads (the default, except on a global index)",
 		         &s.consistent),
 		DATA_TYPED(s.d),
 		DATA_OPTS(s.d),
@@ -190,7 +191,7 @@ int data_sql_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb sql",
 		.operands = "STATEMENT | - [PARAMETER...]",
-		.what = "carry out a statement of PartiQL, and print its items",
+		.what = "run a PartiQL statement and print its items",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,

@@ -98,12 +98,12 @@ static const char *validate_action(const struct action *a)
 	if (a->verb == VERBS)
 		return "none of put, update, delete, check and get";
 	if (item != (a->verb == PUT) || key == item)
-		return a->verb == PUT ? "put wants an \"item\", and no \"key\""
-		                      : "this wants a \"key\", and no \"item\"";
+		return a->verb == PUT ? "put needs an \"item\", and no \"key\""
+		                      : "this action needs a \"key\", and no \"item\"";
 	if ((a->expression != NULL) != (a->verb == UPDATE))
-		return a->verb == UPDATE ? "update wants an \"expression\"" : "only update has an \"expression\"";
+		return a->verb == UPDATE ? "update needs an \"expression\"" : "only update has an \"expression\"";
 	if (a->verb == CHECK && a->condition == NULL)
-		return "check wants an \"if\"";
+		return "check needs an \"if\"";
 	if (a->verb == GET ? a->condition != NULL : a->select != NULL)
 		return a->verb == GET ? "get has no \"if\"" : "only get has a \"select\"";
 	return NULL;
@@ -288,7 +288,7 @@ static int show_items(struct transact *t)
 	json_read_fini(&r);
 	if (ok && n == t->n)
 		return 0;
-	log_err("TransactGetItems: an answer that makes no sense");
+	log_err("TransactGetItems: malformed response from the server");
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -302,7 +302,7 @@ static int send_transaction(struct transact *t, const char *token)
 	json_write_array_end(&d->w);
 	if (t->gets > 0) {
 		if (token != NULL) {
-			log_err("--token is for what writes");
+			log_err("--token applies only to transactions that write");
 			return DDB_EXIT_USAGE;
 		}
 		code = data_call(d, "TransactGetItems");
@@ -327,7 +327,7 @@ int data_transact_run(int argc, char **argv)
 	struct transact t = { .d = DATA_INIT };
 	const char *token = NULL;
 	const struct opt opts[] = {
-		OPT_STR(0, "token", "TEXT", "the same again, within ten minutes, is done once", &token),
+		OPT_STR(0, "token", "TEXT", "idempotency token; a repeat within ten minutes has no effect", &token),
 		DATA_TYPED(t.d),
 		DATA_OPTS(t.d),
 		OPT_END,
@@ -335,7 +335,7 @@ int data_transact_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb transact",
 		.operands = "[FILE | -]",
-		.what = "write, or read, up to 100 items at one moment, all or none: a line each, as "
+		.what = "write or read up to 100 items in one transaction; one action a line, as "
 			"{\"put\":\"t\",\"item\":{...}}",
 		.opts = opts,
 		.operands_max = 1,

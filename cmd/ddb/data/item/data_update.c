@@ -59,8 +59,8 @@ int data_update_run(int argc, char **argv)
 	bool want = false, found;
 	const struct opt opts[] = {
 		OPT_LIST(0, "set", "ATTR=VALUE", "set an attribute; VALUE is JSON, or else a string", &sets),
-		OPT_STR(0, "if", "CONDITION", "only if this is true of the item; exit 1 if not", &condition),
-		OPT_FLAG(0, "return", "print the item as it is then", &want),
+		OPT_STR(0, "if", "CONDITION", "only if the item matches; exit 1 if not", &condition),
+		OPT_FLAG(0, "return", "print the updated item", &want),
 		DATA_WORDS_OPTS(words),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
@@ -69,7 +69,7 @@ int data_update_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb update",
 		.operands = "TABLE KEY [SORT] [EXPRESSION]",
-		.what = "change one item, or make it",
+		.what = "update one item, or create it",
 		.opts = opts,
 		.operands_min = 2,
 		.operands_max = 4,
@@ -86,7 +86,7 @@ int data_update_run(int argc, char **argv)
 	if (code == 0 && operands == d.schema.key.n + 1)
 		text = argv[i + 1 + --operands];
 	if (code == 0 && text == NULL && sets.n == 0) {
-		log_err("neither --set nor an expression says what to change");
+		log_err("nothing to change: give --set or an expression");
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0)

@@ -42,7 +42,7 @@ void data_shard_begin(struct data *d, const char *name, const char *value)
 
 static int malformed_answer(const char *op)
 {
-	log_err("%s: an answer that makes no sense", op);
+	log_err("%s: malformed response from the server", op);
 	return DDB_EXIT_UNAVAILABLE;
 }
 
@@ -57,7 +57,7 @@ static int fail(const struct data *d)
 {
 	if (!is_trimmed(d))
 		return data_fail(d);
-	log_err("%s: the stream no longer has the changes from which to go on; begin anew, with a copy of the table",
+	log_err("%s: the stream no longer has the changes to resume from; start again with a new copy of the table",
 	        d->table);
 	return DDB_EXIT_WINDOW;
 }

@@ -16,7 +16,7 @@
 
 static int malformed_answer(const char *op)
 {
-	log_err("%s: an answer that makes no sense", op);
+	log_err("%s: malformed response from the server", op);
 	return DDB_EXIT_UNAVAILABLE;
 }
 

@@ -148,7 +148,7 @@ static int print_records(struct tail *t, bool *some)
 	while (code == 0 && data_stream_next(&t->stream, &record)) {
 		*some = true;
 		if (!put_line(t, &record)) {
-			log_err("GetRecords: an answer that makes no sense");
+			log_err("GetRecords: malformed response from the server");
 			code = DDB_EXIT_UNAVAILABLE;
 		} else if (t->d.out.n >= FLUSH_BYTES) {
 			code = data_flush(&t->d);
@@ -212,7 +212,7 @@ static int follow(struct tail *t)
 			continue;
 		if (data_stream_ended(&t->stream)) {
 			if (!t->quiet)
-				log_info("%s: the stream was disabled, and this was all of it", t->d.table);
+				log_info("%s: the stream was disabled, and all its changes are printed", t->d.table);
 			break;
 		}
 		if (t->once && data_stream_idle(&t->stream) && clock_ms() >= begun_ms + ONCE_MS)
@@ -226,13 +226,12 @@ int data_tail_run(int argc, char **argv)
 {
 	struct tail t = { .d = DATA_INIT, .stop.fd = -1 };
 	const struct opt opts[] = {
-		OPT_STR(0, "from", "WHERE", "now (the default), start, or behind the change with this SequenceNumber",
-		        &t.from),
-		OPT_STR(0, "state", "FILE", "note here how far it came, and go on from there the next time", &t.state),
-		OPT_FLAG(0, "once", "end when all changes so far were printed", &t.once),
+		OPT_STR(0, "from", "WHERE", "now (the default), start, or after this SequenceNumber", &t.from),
+		OPT_STR(0, "state", "FILE", "save the position in this file, and resume from it", &t.state),
+		OPT_FLAG(0, "once", "exit after printing the changes so far", &t.once),
 		OPT_FLAG(0, "plain", "items as plain JSON: sets and binary lose their types", &t.plain),
 		OPT_FLAG(0, "enable", "give the table a stream if it has none", &t.enable),
-		OPT_FLAG('q', "quiet", "say nothing but errors", &t.quiet),
+		OPT_FLAG('q', "quiet", "log only errors", &t.quiet),
 		DATA_OPTS(t.d),
 		OPT_END,
 	};

@@ -300,13 +300,13 @@ int data_create_run(int argc, char **argv)
 		OPT_LIST(0, "local", "NAME=SORT:TYPE", "a local index, by another sort key", &o.locals),
 		OPT_LIST(0, "global", "NAME=KEY:TYPE/SORT:TYPE", "a global index; see ddb-tables(1) for more",
 		         &o.globals),
-		OPT_FLAG('a', "all", "make all tables of the file, under their own names", &o.all),
+		OPT_FLAG('a', "all", "create all tables of the file, under their own names", &o.all),
 		DATA_SOURCE_OPTS(o.source),
-		OPT_STR(0, "encoding", "NAME", "what the file is in, as cp1252; UTF-8 and UTF-16 tell",
+		OPT_STR(0, "encoding", "NAME", "character encoding, such as cp1252; UTF-8 and UTF-16 are detected",
 		        &o.form.encoding),
-		OPT_STR(0, "provisioned", "R:W", "units to provide for; on demand by default", &o.provisioned),
-		OPT_U64(0, "warm-read", "N", "be ready for so many read units a second", &o.warm_read, 1, UNITS_MAX),
-		OPT_U64(0, "warm-write", "N", "be ready for so many write units a second", &o.warm_write, 1, UNITS_MAX),
+		OPT_STR(0, "provisioned", "R:W", "provisioned capacity units; on demand by default", &o.provisioned),
+		OPT_U64(0, "warm-read", "N", "warm throughput, in read units a second", &o.warm_read, 1, UNITS_MAX),
+		OPT_U64(0, "warm-write", "N", "warm throughput, in write units a second", &o.warm_write, 1, UNITS_MAX),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &o.no_wait),
 		DATA_OPTS(d),
 		OPT_END,
@@ -314,7 +314,7 @@ int data_create_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb create",
 		.operands = "TABLE [FILE | -] | [--all] FILE",
-		.what = "make a table of given keys, or the tables of a template, a model or a dump",
+		.what = "create a table with the given keys, or the tables of a template, a model or a dump",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
@@ -325,7 +325,7 @@ int data_create_run(int argc, char **argv)
 	const char *from = !alone ? argv[i + 1] : o.all || (o.key == NULL && path) ? argv[i] : NULL;
 
 	if (o.all && !alone)
-		opt_fail(&usage, "--all wants a file or a directory, and no table");
+		opt_fail(&usage, "--all takes a file or a directory, and no table");
 	if ((from == NULL) == (o.key == NULL))
 		opt_fail(&usage, "%s",
 		         from == NULL ? "--key is missing, or a file that describes the table"
@@ -333,7 +333,7 @@ int data_create_run(int argc, char **argv)
 	if (from != NULL && (o.sort != NULL || o.locals.n + o.globals.n > 0))
 		opt_fail(&usage, "a schema has its own %s", o.sort != NULL ? "--sort" : "indexes");
 	if (from == NULL && data_source_is_wanted(&o.source))
-		opt_fail(&usage, "--like, --parameter and --stage go with a file");
+		opt_fail(&usage, "--like, --parameter and --stage need a file");
 	code = data_open(&d, from != NULL && alone ? NULL : argv[i]);
 	if (code == 0)
 		code = data_create_units(o.provisioned, &o.units);

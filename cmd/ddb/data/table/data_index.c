@@ -207,7 +207,7 @@ static int choose_type(const struct data *d, const struct data_types *t, char *t
 
 	put_counts(&counts, t);
 	if (all == 0 && *type == 0) {
-		log_info("%s: no item has %s yet: it is taken for a string; for a number say %s:N", d->table, t->name,
+		log_info("%s: no item has %s yet: assuming a string; for a number write %s:N", d->table, t->name,
 		         t->name);
 	} else if (all > 0 && *type == 0) {
 		*type = only_type(t);
@@ -328,10 +328,9 @@ int data_index_run(int argc, char **argv)
 	const char *provisioned = NULL;
 	bool no_wait = false, json = false;
 	const struct opt opts[] = {
-		OPT_STR(0, "provisioned", "R:W", "units to provide for (the table's), if the table has such",
-		        &provisioned),
+		OPT_STR(0, "provisioned", "R:W", "provisioned capacity units (those of the table)", &provisioned),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used, or is gone", &no_wait),
-		OPT_FLAG(0, "json", "list them as the API has them, a line each", &json),
+		OPT_FLAG(0, "json", "print each index's description as a line of JSON", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};

@@ -193,8 +193,8 @@ int data_desc_run(int argc, char **argv)
 	struct data d = DATA_INIT;
 	bool json = false, schema = false;
 	const struct opt opts[] = {
-		OPT_FLAG(0, "json", "all of it, as the API has it", &json),
-		OPT_FLAG(0, "schema", "what `ddb create TABLE -` makes such a table of", &schema),
+		OPT_FLAG(0, "json", "print the whole description as JSON", &json),
+		OPT_FLAG(0, "schema", "print the schema, as input for `ddb create TABLE -`", &schema),
 		DATA_OPTS(d),
 		OPT_END,
 	};
@@ -257,7 +257,7 @@ int data_tables_list(struct data *d, struct data_tables_names *names)
 		}
 		code = data_call(d, "ListTables");
 		if (code == 0 && !read_page(d, names, &last)) {
-			log_err("ListTables: an answer that makes no sense");
+			log_err("ListTables: malformed response from the server");
 			code = DDB_EXIT_UNAVAILABLE;
 		}
 	} while (code == 0 && last != NULL);
@@ -336,7 +336,7 @@ int data_tables_run(int argc, char **argv)
 	bool wide = false, json = false;
 	const struct opt opts[] = {
 		OPT_FLAG('l', "long", "with state, keys and size", &wide),
-		OPT_FLAG(0, "json", "the description of each, a line of JSON", &json),
+		OPT_FLAG(0, "json", "print each table's description as a line of JSON", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
@@ -399,7 +399,7 @@ int data_drop_run(int argc, char **argv)
 	int i = opt_parse(&usage, argc, argv), code;
 
 	if (!yes && !isatty(STDIN_FILENO))
-		opt_fail(&usage, "nobody to ask: say --yes");
+		opt_fail(&usage, "standard input is not a terminal: confirm with --yes");
 	if (!yes && !confirm_drop(argv[i]))
 		return DDB_EXIT_NEGATIVE;
 	code = data_open(&d, argv[i]);

@@ -88,7 +88,7 @@ static int list_tags(struct data *d, const char *arn)
 
 	code = data_settings_tags(d, arn, &tags);
 	if (code == 0 && !show_tags(d, buf_view(&tags))) {
-		log_err("ListTagsOfResource: an answer that makes no sense");
+		log_err("ListTagsOfResource: malformed response from the server");
 		code = DDB_EXIT_UNAVAILABLE;
 	}
 	buf_fini(&tags);
@@ -100,7 +100,7 @@ int data_tag_run(int argc, char **argv)
 	struct data d = DATA_INIT;
 	struct opt_list removed = { 0 };
 	const struct opt opts[] = {
-		OPT_LIST('r', "remove", "KEY", "take this tag away", &removed),
+		OPT_LIST('r', "remove", "KEY", "remove this tag", &removed),
 		DATA_OPTS(d),
 		OPT_END,
 	};
@@ -133,14 +133,14 @@ int data_ttl_run(int argc, char **argv)
 	struct data d = DATA_INIT;
 	bool off = false;
 	const struct opt opts[] = {
-		OPT_FLAG(0, "off", "let nothing expire any more", &off),
+		OPT_FLAG(0, "off", "turn time to live off", &off),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb ttl",
 		.operands = "TABLE [ATTRIBUTE | --off]",
-		.what = "let items expire at the time, in seconds since 1970, that an attribute holds",
+		.what = "set or show the time to live attribute (seconds since 1970)",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
