@@ -85,7 +85,7 @@ struct bench_engine_opts {
 #define BENCH_ENGINE_TICK_US 200000
 
 /*
- * Run the plan. A load retries failed requests, and gives up when nothing has succeeded for timeout_us. Returns 0, or
+ * Run the plan.  A load retries failed requests, and gives up when nothing has succeeded for timeout_us.  Returns 0, or
  * -1 after logging why: descriptors ran out, or a load gave up.
  */
 int bench_engine_run(const struct bench_engine_opts *o, struct bench_stats *s);

@@ -53,13 +53,13 @@ struct bench_target {
 };
 
 /*
- * Load and measure. The report goes to stdout; the progress goes to stderr, if that is a terminal. Returns an exit
+ * Load and measure.  The report goes to stdout; the progress goes to stderr, if that is a terminal.  Returns an exit
  * code: DONE; NEGATIVE if an answer held what was never written; UNAVAILABLE if no request succeeded; INCOMPLETE after
  * a signal; IO.
  */
 int bench_go(const struct bench_opts *o, const struct bench_target *t);
 
-/* Resolve host into addr. Returns 0, or an exit code after logging why. */
+/* Resolve host into addr.  Returns 0, or an exit code after logging why. */
 int bench_go_find(const char *host, const char *port, struct sockaddr_storage *addr, socklen_t *n);
 
 #endif

@@ -37,7 +37,7 @@ static bool read_length(struct bytes v, size_t *out)
 	return n <= BENCH_HTTP_BODY_BYTES_MAX;
 }
 
-/* Parse one header line, without its CRLF. False: it is malformed, or makes the length of the body ambiguous. */
+/* Parse one header line, without its CRLF.  False: it is malformed, or makes the length of the body ambiguous. */
 static bool parse_header(struct bench_http *h, struct bytes line)
 {
 	const uint8_t *colon = memchr(line.p, ':', line.n);

@@ -27,7 +27,7 @@ static double fraction(uint64_t x)
 	return (double)(x >> 11) * 0x1p-53;
 }
 
-/* The sum of i^-theta for i = 1..n. Terms past ZETA_EXACT are approximated by the Euler-Maclaurin formula. */
+/* The sum of i^-theta for i = 1..n.  Terms past ZETA_EXACT are approximated by the Euler-Maclaurin formula. */
 static double zeta(uint64_t n)
 {
 	const double theta = BENCH_PLAN_ZIPF_THETA;

@@ -158,7 +158,9 @@ static int create_table(struct client *c, struct bytes name, unsigned indexes, s
 	return a->status == 200 || strcmp(a->type, "ResourceInUseException") == 0 ? 0 : client_fail(c, a);
 }
 
-/* Describe the table, and create it if it is missing. Returns 0 and sets *active, or an exit code after logging why. */
+/*
+ * Describe the table, and create it if it is missing.  Returns 0 and sets *active, or an exit code after logging why.
+ */
 static int check_table(struct client *c, const char *table, struct bytes name, unsigned indexes,
                        struct client_answer *a, char **key_name, bool *active)
 {

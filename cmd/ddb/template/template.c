@@ -478,7 +478,7 @@ static bool is_section(struct bytes line)
 	return bytes_starts(line, BYTES_LIT("AWSTemplateFormatVersion: "));
 }
 
-/* Are all lines before the first section YAML? CSV lines are not, and a CSV cell may hold a whole template. */
+/* Are all lines before the first section YAML?  CSV lines are not, and a CSV cell may hold a whole template. */
 static bool is_yaml_template(struct bytes text)
 {
 	while (text.n > 0 && !is_section(text)) {

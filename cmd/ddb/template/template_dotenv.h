@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 
-/* value points into text, without its quotes; the last definition wins. False: the name is not there. */
+/* value points into text, without its quotes; the last definition wins.  False: the name is not there. */
 bool template_dotenv_find(const char *text, const char *name, struct bytes *value);
 
 #endif

@@ -28,7 +28,7 @@ static const struct template_node *unknowns_in(struct template_fn *f, const stru
 	return doubts;
 }
 
-/* Append a text node to out. False: it is not text, or the budget is spent. */
+/* Append a text node to out.  False: it is not text, or the budget is spent. */
 static bool append(struct template_fn *f, struct buf *out, const struct template_node *part)
 {
 	if (!template_node_is_text(part) || !template_node_spend(f->tree, part, 2 * part->length))
@@ -176,7 +176,7 @@ const struct template_node *template_fn_condition(struct template_fn *f, const s
 	return value;
 }
 
-/* Fn::And and Fn::Or. One operand that equals `decisive` is enough, even if others are unknown. */
+/* Fn::And and Fn::Or.  One operand that equals `decisive` is enough, even if others are unknown. */
 static const struct template_node *combine(struct template_fn *f, const struct template_node *args, bool decisive)
 {
 	const struct template_node *doubts = NULL;

@@ -22,7 +22,7 @@ struct template_given {
 	bool used[OPT_LIST_MAX], stage_used;
 };
 
-/* The value of a parameter, as a string at the position of at; NULL if it is not given. The last one wins. */
+/* The value of a parameter, as a string at the position of at; NULL if it is not given.  The last one wins. */
 const struct template_node *template_given_find(struct template_given *g, struct template_tree *t,
                                                 const struct template_node *at, struct bytes name);
 /* The same, but if it is not given: an unknown, which says why it is needed, and how to give it. */

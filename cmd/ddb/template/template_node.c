@@ -106,7 +106,7 @@ void template_node_leave(struct template_tree *t)
 	t->depth--;
 }
 
-/* Allocate zeroed memory. This succeeds even if the budget is spent: the caller stops at its next node. */
+/* Allocate zeroed memory.  This succeeds even if the budget is spent: the caller stops at its next node. */
 static void *allocate(struct template_tree *t, const struct template_node *at, size_t n)
 {
 	struct template_block *b = t->blocks;

@@ -58,7 +58,7 @@ void template_node_fail(struct template_tree *t, const struct template_node *at,
 	__attribute__((format(printf, 3, 4)));
 /* Charge n bytes.  False: there is an error, now or from before. */
 bool template_node_spend(struct template_tree *t, const struct template_node *at, size_t n);
-/* Bracket every recursion with these two. False: there is an error; return without calling template_node_leave. */
+/* Bracket every recursion with these two.  False: there is an error; return without calling template_node_leave. */
 bool template_node_enter(struct template_tree *t, const struct template_node *node);
 void template_node_leave(struct template_tree *t);
 
@@ -70,7 +70,7 @@ const struct template_node *template_node_string(struct template_tree *t, const 
                                                  const char *text);
 const struct template_node *template_node_unknown(struct template_tree *t, const struct template_node *at,
                                                   const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-/* Combine the unknowns among a and b, each of which may be NULL. NULL if neither is unknown. */
+/* Combine the unknowns among a and b, each of which may be NULL.  NULL if neither is unknown. */
 const struct template_node *template_node_doubts(struct template_tree *t, const struct template_node *a,
                                                  const struct template_node *b);
 

@@ -264,7 +264,7 @@ static const struct template_node *yaml_scalar(struct parse *p)
 	return template_node_scalar(p->tree, &p->at, TEMPLATE_WORD, text);
 }
 
-/* <<: MAP, or a list of maps. Existing keys of map win. */
+/* <<: MAP, or a list of maps.  Existing keys of map win. */
 static const struct template_node *merge(struct parse *p, const struct template_node *map,
                                          const struct template_node *from)
 {

@@ -161,7 +161,7 @@ static const struct template_node *global_table(struct resource *r, const struct
 /* --- AWS::DynamoDB::Table */
 
 /*
- * CloudFormation tolerates capacity units in an on-demand table, which lets one template serve both modes. CreateTable
+ * CloudFormation tolerates capacity units in an on-demand table, which lets one template serve both modes.  CreateTable
  * does not.
  */
 static const struct template_node *without_units(void *arg, const struct template_node *p)

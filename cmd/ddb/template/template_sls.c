@@ -197,7 +197,7 @@ static const struct template_node *content(struct template_sls *s, const struct 
 	return root;
 }
 
-/* variable: env:NAME. Version 4 of the framework reads these files by default, version 3 only with useDotenv. */
+/* variable: env:NAME.  Version 4 of the framework reads these files by default, version 3 only with useDotenv. */
 static const struct template_node *dotenv(struct template_sls *s, const struct template_node *variable,
                                           const char *name, const char *path)
 {
@@ -217,7 +217,7 @@ static const struct template_node *dotenv(struct template_sls *s, const struct t
 }
 
 /*
- * The stage may itself come from a .env file. So only a stage without variables chooses the file, as in the framework.
+ * The stage may itself come from a .env file.  So only a stage without variables chooses the file, as in the framework.
  */
 static const struct template_node *environment(struct template_sls *s, const struct template_node *variable,
                                                const char *name)
@@ -235,7 +235,7 @@ static const struct template_node *environment(struct template_sls *s, const str
 	return value != NULL ? value : dotenv(s, variable, name, ".env");
 }
 
-/* The argument that text begins with, without its quotes. Advances text past the parenthesis and a colon. */
+/* The argument that text begins with, without its quotes.  Advances text past the parenthesis and a colon. */
 static struct bytes argument(struct bytes *text)
 {
 	size_t n = find_unquoted(*text, ')');

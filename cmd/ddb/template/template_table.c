@@ -145,7 +145,7 @@ static int flag_of(const struct template_node *node)
 	return -1;
 }
 
-/* Accept 5, and 5.0 from programs that have only floats. Refuse 5.000, which may mean 5000. */
+/* Accept 5, and 5.0 from programs that have only floats.  Refuse 5.000, which may mean 5000. */
 static bool whole_number(const struct template_node *node, uint64_t *n)
 {
 	size_t length = strcspn(node->text, ".");

@@ -10,7 +10,7 @@
 #include "template/template.h"
 
 /*
- * Fill out->schema, and add to its problems and notes. request: the properties are a CreateTable request, so unknown
+ * Fill out->schema, and add to its problems and notes.  request: the properties are a CreateTable request, so unknown
  * ones are passed on, and missing ones are left for the server to report.
  */
 void template_table_write(struct template_tree *t, const struct template_node *properties, bool request,

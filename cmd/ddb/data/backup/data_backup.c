@@ -31,7 +31,7 @@ void data_backup_put_time(struct buf *out, struct bytes seconds)
 	timestamp_print(out, (uint64_t)(strtod(text, NULL) * 1e6));
 }
 
-/* The text of object.first, or of object.first.second; "" if it is missing. The caller frees it. */
+/* The text of object.first, or of object.first.second; "" if it is missing.  The caller frees it. */
 static char *member_text(struct bytes object, const char *first, const char *second)
 {
 	struct bytes raw;
@@ -128,7 +128,7 @@ static void add_row(void *report, struct bytes summary)
 	free(created);
 }
 
-/* List one page. *last: the ARN after which the next page begins, to be freed; NULL: there is none. */
+/* List one page.  *last: the ARN after which the next page begins, to be freed; NULL: there is none. */
 static int list_page(struct data *d, const char *type, char **last, void (*each)(void *arg, struct bytes summary),
                      void *arg)
 {

@@ -111,7 +111,7 @@ static void print_result(struct data *d)
 	free(url);
 }
 
-/* Fall back on ddb dump. For a directory, write the file that `ddb dump --all` would write there. */
+/* Fall back on ddb dump.  For a directory, write the file that `ddb dump --all` would write there. */
 static int dump_locally(int argc, char **argv)
 {
 	struct data d = DATA_INIT;

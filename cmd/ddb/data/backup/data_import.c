@@ -44,7 +44,7 @@ static bool cut_suffix(struct bytes *name, const char *suffix)
 	return has;
 }
 
-/* Infer the options that were not given from the prefix. The summary of an export stands for its data files. */
+/* Infer the options that were not given from the prefix.  The summary of an export stands for its data files. */
 static void infer_format(struct import *m)
 {
 	struct bytes name = bytes_str(m->from.prefix);
@@ -183,7 +183,7 @@ static int create_and_load(struct data *d, const struct opt_usage *usage, const 
 
 /* --- the command -------------------------------------------------------------------------------------------------- */
 
-/* Log the outcome, and return the exit code. code: the result of data_job_follow. */
+/* Log the outcome, and return the exit code.  code: the result of data_job_follow. */
 static int log_result(const struct data *d, int code, bool completed)
 {
 	struct bytes description = data_job_description(d, &imports);

@@ -1,5 +1,5 @@
 /*
- * data_job: what ddb export and ddb import share. Both start a job on the server, wait for it, and list jobs.
+ * data_job: what ddb export and ddb import share.  Both start a job on the server, wait for it, and list jobs.
  *
  * Functions that return int return 0, or an exit code after logging why. d->table is NULL: these requests have no
  * TableName.
@@ -36,7 +36,7 @@ bool data_job_peek(const struct opt_usage *usage, int argc, char **argv, char *o
 /* Run ddb dump or ddb load with these operands, against d's server. */
 int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), const char *table, const char *path);
 
-/* The API's name of a format, given that name or json, ion or csv. NULL: unknown. */
+/* The API's name of a format, given that name or json, ion or csv.  NULL: unknown. */
 const char *data_job_format(const char *text);
 
 /*
@@ -49,7 +49,7 @@ void data_job_place_fini(struct data_job_place *p);
 
 /* Write a member into the open object; nothing if text is NULL or empty. */
 void data_job_put(struct data *d, const char *name, const char *text);
-/* Begin a request that starts a job. Its ClientToken makes retries idempotent. */
+/* Begin a request that starts a job.  Its ClientToken makes retries idempotent. */
 void data_job_begin(struct data *d);
 
 int data_job_describe(struct data *d, const struct data_job_kind *k, const char *arn);
@@ -57,13 +57,14 @@ int data_job_describe(struct data *d, const struct data_job_kind *k, const char 
 struct bytes data_job_description(const struct data *d, const struct data_job_kind *k);
 
 /*
- * Follow the job that the last answer describes. If wait is true, poll until it ends, without a time limit. Prints the
- * description if json is true, or else the ARN of a job in progress. Returns DDB_EXIT_NEGATIVE if the job has failed.
+ * Follow the job that the last answer describes.  If wait is true, poll until it ends, without a time limit.  Prints
+ * the description if json is true, or else the ARN of a job in progress.  Returns DDB_EXIT_NEGATIVE if the job has
+ * failed.
  * *completed: it has succeeded.
  */
 int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bool json, bool *completed);
 
-/* Print the jobs, newest first. table: only its jobs, even if it was dropped; NULL: all. */
+/* Print the jobs, newest first.  table: only its jobs, even if it was dropped; NULL: all. */
 int data_job_list(struct data *d, const struct data_job_kind *k, const char *table, bool json);
 
 #endif

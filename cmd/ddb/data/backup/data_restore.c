@@ -60,7 +60,7 @@ static int from_newest(struct data *d, const char *source, const char *as, const
 	return code;
 }
 
-/* Restore to a point in time. With no time given and recovery off, use the newest backup. */
+/* Restore to a point in time.  With no time given and recovery off, use the newest backup. */
 static int from_table(struct data *d, const char *source, const char *as, uint64_t us)
 {
 	int code;

@@ -60,7 +60,7 @@ enum data_batch_result data_batch_answered(struct data_batch *b, struct bytes an
 /* After a throttled request. */
 enum data_batch_result data_batch_throttled(struct data_batch *b);
 /*
- * The server has refused the request. If it had one line, *refused is that line, and the batch continues after it.
+ * The server has refused the request.  If it had one line, *refused is that line, and the batch continues after it.
  * Otherwise *refused is NULL, and the lines are sent one by one.
  */
 enum data_batch_result data_batch_refused(struct data_batch *b, const struct data_batch_line **refused);

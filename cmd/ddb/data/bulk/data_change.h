@@ -10,8 +10,8 @@
 #define DATA_CHANGE_MESSAGE_MAX 600
 
 /*
- * Read a record into b: the new item, or, if *gone, the key of a deleted item. False with a message: it is not a stream
- * record, or has no new image.
+ * Read a record into b: the new item, or, if *gone, the key of a deleted item.  False with a message: it is not a
+ * stream record, or has no new image.
  */
 bool data_change_read(struct bytes record, struct item_build *b, bool *gone, char message[DATA_CHANGE_MESSAGE_MAX]);
 

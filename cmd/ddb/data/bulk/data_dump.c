@@ -26,7 +26,7 @@ struct dump {
 	uint64_t items;
 };
 
-/* Dump the table of o->d to o->file. what: the label of the progress line; may be NULL. */
+/* Dump the table of o->d to o->file.  what: the label of the progress line; may be NULL. */
 static int dump_table(struct dump *o, const char *what)
 {
 	struct data *d = &o->d;

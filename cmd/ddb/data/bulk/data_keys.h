@@ -1,8 +1,8 @@
 /*
  * data_keys: detects duplicate keys in an input, approximately.
  *
- * It remembers the hashes of up to a million keys, and newer ones replace older ones. So it misses some duplicates in a
- * long input, and once in four billion times it reports a false one.
+ * It remembers the hashes of up to a million keys, and newer ones replace older ones.  So it misses some duplicates in
+ * a long input, and once in four billion times it reports a false one.
  */
 #ifndef DDB_DATA_BULK_DATA_KEYS_H
 #define DDB_DATA_BULK_DATA_KEYS_H

@@ -204,8 +204,8 @@ static int on_answer(struct load *l, unsigned i)
 }
 
 /*
- * Is it time to stop? The signal that ends this command also ends the `ddb tail` that feeds it. Tail will not print its
- * records again, so changes are read until their input ends.
+ * Is it time to stop?  The signal that ends this command also ends the `ddb tail` that feeds it.  Tail will not print
+ * its records again, so changes are read until their input ends.
  */
 static bool should_stop(struct load *l)
 {
@@ -423,7 +423,7 @@ static int create_table(struct load *l)
 }
 
 /*
- * Describe the table and start reading. If the input begins with a schema, that gives the format of the items, and a
+ * Describe the table and start reading.  If the input begins with a schema, that gives the format of the items, and a
  * missing table is created from it.
  */
 static int prepare_table(struct load *l)
@@ -556,7 +556,7 @@ static int load_input(struct load *l)
 	return finish(l, code);
 }
 
-/* Free l. Returns code, unless closing fails. After a signal it does not return. */
+/* Free l.  Returns code, unless closing fails.  After a signal it does not return. */
 static int close_load(struct load *l, int code)
 {
 	data_pool_free(l->pool);
@@ -579,7 +579,9 @@ static int close_load(struct load *l, int code)
 
 /* --- inputs */
 
-/* Load file i of a source's table, with the options of given. If the table has no files, load its items from memory. */
+/*
+ * Load file i of a source's table, with the options of given.  If the table has no files, load its items from memory.
+ */
 static int load_part(const struct load *given, const struct data_source *s, const struct data_source_table *table,
                      size_t i)
 {
@@ -606,7 +608,7 @@ static int load_part(const struct load *given, const struct data_source *s, cons
 	return close_load(&l, code);
 }
 
-/* Load the tables of l's input, or of a directory. Refused lines do not stop the next file. */
+/* Load the tables of l's input, or of a directory.  Refused lines do not stop the next file. */
 static int load_source(const struct load *given, struct load *l, const char *directory)
 {
 	struct data_source s;
@@ -683,7 +685,7 @@ static int add_operand(struct data_dir_files *files, const char *table, const ch
 	return code;
 }
 
-/* All names are checked before anything is written. Refused lines do not stop the next file. */
+/* All names are checked before anything is written.  Refused lines do not stop the next file. */
 static int load_paths(struct load *given, const char *table, const struct data_dir_files *files)
 {
 	int code = 0, worst = 0;

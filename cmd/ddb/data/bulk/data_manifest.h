@@ -17,7 +17,7 @@
 char *data_manifest_find(const char *path);
 
 /*
- * Append the files that the manifest lists. Returns 0, or an exit code after logging why: the export is incomplete,
+ * Append the files that the manifest lists.  Returns 0, or an exit code after logging why: the export is incomplete,
  * incremental or not JSON.
  */
 int data_manifest_files(const char *directory, struct data_dir_files *files);

@@ -48,7 +48,7 @@ void data_begin(struct data *d)
 }
 
 /*
- * Single writes prefix their error with "1 validation error detected". Drop that, unless a failed constraint follows.
+ * Single writes prefix their error with "1 validation error detected".  Drop that, unless a failed constraint follows.
  */
 static void drop_count(char *message)
 {

@@ -60,7 +60,7 @@ void data_begin(struct data *d);
 /* End the request and send it. data_try returns the HTTP status instead and logs nothing. */
 int data_call(struct data *d, const char *op);
 int data_try(struct data *d, const char *op);
-/* Log the error in d->answer, with the table's name if the error is about the table. Returns the exit code. */
+/* Log the error in d->answer, with the table's name if the error is about the table.  Returns the exit code. */
 int data_fail(const struct data *d);
 
 /*
@@ -74,7 +74,7 @@ int data_key_value(struct data *d, const struct key_part *part, const char *text
 /* Append an item as JSON, plain or typed as the user wants it. */
 void data_put_item(const struct data *d, struct buf *out, struct bytes item); /* and a newline */
 
-/* Append the item in member name of the answer to d->out, as a line. *found: the member exists. */
+/* Append the item in member name of the answer to d->out, as a line.  *found: the member exists. */
 int data_show_member(struct data *d, const char *name, bool *found);
 
 int data_flush(struct data *d);                            /* writes d->out to standard output, with out.h */

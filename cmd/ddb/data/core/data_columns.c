@@ -126,7 +126,7 @@ static bool is_ratio(struct bytes name)
 	return end[-1] == 'b' || memcmp(end - 3, "A:B", 3) == 0 || (name.n > 3 && end[-1] >= 'a');
 }
 
-/* Cut the type off the end of name, as in "score:N" or, with parentheses, "score (N)". ITEM_NONE: there is none. */
+/* Cut the type off the end of name, as in "score:N" or, with parentheses, "score (N)".  ITEM_NONE: there is none. */
 static uint8_t cut_type(struct bytes *name, bool parentheses)
 {
 	const uint8_t *mark = name->n > 0 ? memrchr(name->p, parentheses ? '(' : ':', name->n) : NULL, *end;
@@ -144,7 +144,7 @@ static uint8_t cut_type(struct bytes *name, bool parentheses)
 }
 
 /*
- * Is this the header of a console export? "size (M)" may be a plain name, so the partition key must have a type in
+ * Is this the header of a console export?  "size (M)" may be a plain name, so the partition key must have a type in
  * parentheses, and must not occur without one.
  */
 static bool is_console_header(const struct input_csv_row *row, struct bytes key)

@@ -58,7 +58,7 @@ enum data_columns_result data_columns_header(struct data_columns *c, const struc
 /* The union of input_decimal_of over the cells of row that are in number columns. */
 unsigned data_columns_decimals(const struct data_columns *c, const struct input_csv_row *row);
 
-/* Build the row's item, valid for PutItem, in b. False with a message; *cell is then the offending cell. */
+/* Build the row's item, valid for PutItem, in b.  False with a message; *cell is then the offending cell. */
 bool data_columns_item(struct data_columns *c, const struct input_csv_row *row, struct item_build *b, size_t *cell);
 
 #endif

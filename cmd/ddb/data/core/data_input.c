@@ -220,7 +220,7 @@ static bool is_separator_line(struct data_input *in, struct bytes line)
 	return true;
 }
 
-/* Try each possible separator on the row at byte at. If that is the header, keep its separator and style. */
+/* Try each possible separator on the row at byte at.  If that is the header, keep its separator and style. */
 static enum data_columns_result try_header(struct data_input *in, size_t at, const struct data_schema *schema)
 {
 	const char given[] = { (char)in->separator, '\0' };
@@ -378,7 +378,7 @@ static bool find_row(struct data_input *in)
 	return false;
 }
 
-/* Note the decimal marks of the rows after the current one. Waits for a pipe only if patient. */
+/* Note the decimal marks of the rows after the current one.  Waits for a pipe only if patient. */
 static void look_ahead(struct data_input *in, bool patient)
 {
 	bool reads = patient || in->fd < 0 || lseek(in->fd, 0, SEEK_CUR) >= 0;
@@ -400,7 +400,7 @@ static void look_ahead(struct data_input *in, bool patient)
 }
 
 /*
- * Spreadsheets write semicolons in locales with a decimal comma. Excel's "Unicode text" (tabs, UTF-16) is localized
+ * Spreadsheets write semicolons in locales with a decimal comma.  Excel's "Unicode text" (tabs, UTF-16) is localized
  * too.
  */
 static bool is_localized(const struct data_input *in)
@@ -410,7 +410,7 @@ static bool is_localized(const struct data_input *in)
 }
 
 /*
- * In a localized file the other numbers decide what 1.200 means. Elsewhere it is 1.2, unless the file also has a
+ * In a localized file the other numbers decide what 1.200 means.  Elsewhere it is 1.2, unless the file also has a
  * decimal comma.
  */
 static void decide_decimal(struct data_input *in)

@@ -83,7 +83,7 @@ void data_input_stop_at(struct data_input *in, int fd);
 /* Does the input look like CSV or TSV, not like JSON?  Then data_input_begin needs the table's schema. */
 bool data_input_has_rows(struct data_input *in);
 
-/* Peek at the input: its first JSON object, or else the bytes of the first read. Valid until the next call. */
+/* Peek at the input: its first JSON object, or else the bytes of the first read.  Valid until the next call. */
 struct bytes data_input_head(struct data_input *in);
 /* All that is left, at most INPUT_WINDOW_BYTES_MAX; it begins in line in->line.  Valid until the next call. */
 int data_input_rest(struct data_input *in, struct bytes *text);
@@ -92,7 +92,7 @@ int data_input_rest(struct data_input *in, struct bytes *text);
 bool data_input_schema(struct data_input *in, struct bytes *line, bool *typed);
 
 /*
- * Prepare to read items. For JSON, schema may be empty (key.n is 0). typed: all items have types; if false, that is
+ * Prepare to read items.  For JSON, schema may be empty (key.n is 0).  typed: all items have types; if false, that is
  * detected for each item.
  */
 int data_input_begin(struct data_input *in, const struct data_schema *schema, const char *table, bool typed);

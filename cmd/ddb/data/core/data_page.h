@@ -1,4 +1,4 @@
-/* data_page: runs a Query or a Scan through all its pages. It writes each page before it requests the next one. */
+/* data_page: runs a Query or a Scan through all its pages.  It writes each page before it requests the next one. */
 #ifndef DDB_DATA_CORE_DATA_PAGE_H
 #define DDB_DATA_CORE_DATA_PAGE_H
 

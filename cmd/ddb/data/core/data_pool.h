@@ -16,7 +16,7 @@ struct data_pool;
 struct data_pool *data_pool_new(struct client *c, const struct client_opts *o, unsigned n);
 void data_pool_free(struct data_pool *p); /* kills the workers; p may be NULL */
 
-/* Send a request through worker i, which must be idle; body is copied. Returns 0, or -1 after logging why. */
+/* Send a request through worker i, which must be idle; body is copied.  Returns 0, or -1 after logging why. */
 int data_pool_submit(struct data_pool *p, unsigned i, const char *op, struct bytes body);
 
 /*

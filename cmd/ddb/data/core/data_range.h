@@ -25,7 +25,7 @@ struct data_range {
  * condition, two for = X, else all.
  */
 size_t data_range_takes(char **operands, size_t n);
-/* False: the operands are no valid condition. Free r in either case. */
+/* False: the operands are no valid condition.  Free r in either case. */
 bool data_range_read(struct data_range *r, char **operands, size_t n);
 void data_range_free(struct data_range *r);
 

@@ -41,7 +41,7 @@ void data_rows_column(struct data_rows *r, struct bytes name)
 
 /* --- paths -------------------------------------------------------------------------------------------------------- */
 
-/* The first name of the path at *p. Advances *p past the path's comma, or to the end. */
+/* The first name of the path at *p.  Advances *p past the path's comma, or to the end. */
 static struct bytes first_name(const char **p)
 {
 	const char *start = *p + strspn(*p, " \t"), *end;

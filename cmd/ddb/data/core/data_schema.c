@@ -132,7 +132,7 @@ uint8_t data_schema_type(const struct data_schema *s, const char *attribute)
 	                                                                             : ITEM_NONE;
 }
 
-/* Element *i of a list. If the list is shorter, subtracts its length from *i. */
+/* Element *i of a list.  If the list is shorter, subtracts its length from *i. */
 static bool list_at(struct bytes list, size_t *i, struct bytes *element)
 {
 	struct json_read r;

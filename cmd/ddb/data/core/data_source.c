@@ -15,7 +15,7 @@
 /* --- reading */
 
 /*
- * Read an included file, relative to the directory of the serverless.yml. Only regular files: a pipe or a device may
+ * Read an included file, relative to the directory of the serverless.yml.  Only regular files: a pipe or a device may
  * never end.
  */
 static bool read_include(void *arg, const char *path, struct buf *text)
@@ -65,7 +65,7 @@ bool data_source_is_wanted(const struct data_source_opts *opts)
 	return opts->like != NULL || opts->given.stage != NULL || opts->given.parameters.n > 0;
 }
 
-/* Log each line of report, prefixed with subject unless that is NULL. Returns the number of lines. */
+/* Log each line of report, prefixed with subject unless that is NULL.  Returns the number of lines. */
 static size_t log_lines(void (*log)(const char *fmt, ...), const char *subject, const struct buf *report)
 {
 	struct bytes rest = buf_view(report);
@@ -238,7 +238,7 @@ static void log_not_found(const struct data_source *s, const char *wanted)
 	buf_fini(&names);
 }
 
-/* Find a table by its name, logical ID or construct. Returns its index; t->n if there is none. */
+/* Find a table by its name, logical ID or construct.  Returns its index; t->n if there is none. */
 static size_t find_table(const struct template *t, const char *wanted, bool or_only)
 {
 	size_t found = t->n, constructs = 0;
@@ -270,7 +270,7 @@ static bool make_request(struct template_table *table)
 	return ok;
 }
 
-/* Check the table's own name, which a server may not accept. Returns the number of problems. */
+/* Check the table's own name, which a server may not accept.  Returns the number of problems. */
 static size_t check_name(const struct data_source *s, const struct template_table *table)
 {
 	if (table->name == NULL)

@@ -101,7 +101,7 @@ void data_spec_definitions(const struct data_spec *s, struct json_write *w)
 /* --- an index */
 
 /*
- * Split text at the first c: returns the part before it, and the part after it in *rest. Without a c: all of text, and
+ * Split text at the first c: returns the part before it, and the part after it in *rest.  Without a c: all of text, and
  * *rest is BYTES_NONE.
  */
 static struct bytes split_at(struct bytes text, char c, struct bytes *rest)

@@ -11,7 +11,7 @@ static void put_flag(struct data *d, const char *member, bool on)
 	json_write_bool(&d->w, on);
 }
 
-/* Begin a request for the item that the operands name: a table and a key. Returns 0, or an exit code. */
+/* Begin a request for the item that the operands name: a table and a key.  Returns 0, or an exit code. */
 static int begin_request(struct data *d, struct data_words *words, char **operand, size_t n)
 {
 	int code = data_open(d, operand[0]);

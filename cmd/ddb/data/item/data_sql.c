@@ -60,7 +60,7 @@ static int read_parameters(struct sql *s, char **text, size_t n)
 	return ok ? 0 : DDB_EXIT_USAGE;
 }
 
-/* Is it a SELECT? Only that takes ConsistentRead. */
+/* Is it a SELECT?  Only that takes ConsistentRead. */
 static bool is_select(const struct sql *s)
 {
 	size_t i = 0;
@@ -154,7 +154,7 @@ static int read_all_pages(struct sql *s)
 
 	do {
 		code = execute_statement(s);
-		/* A global index refuses consistent reads. Unless the user asked for one, retry without. */
+		/* A global index refuses consistent reads.  Unless the user asked for one, retry without. */
 		if (code != 200 && s->strong && !s->consistent &&
 		    (strcmp(s->d.answer.message, NOT_CONSISTENT) == 0 ||
 		     strcmp(s->d.answer.message, NOT_CONSISTENT_EARLIER) == 0)) {

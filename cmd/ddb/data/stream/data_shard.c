@@ -10,8 +10,8 @@
 #include "base/mem.h"
 
 /*
- * DynamoDB ends a page at 1,000 records, or when the next one would make it larger than 1 MB. After a page this large
- * there is probably more. If the guess is wrong, the next changes come a little later.
+ * DynamoDB ends a page at 1,000 records, or when the next one would make it larger than 1 MB.  After a page this large
+ * there is probably more.  If the guess is wrong, the next changes come a little later.
  */
 #define PAGE_RECORDS 1000
 #define PAGE_BYTES ((size_t)512 << 10)

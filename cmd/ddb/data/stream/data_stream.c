@@ -297,7 +297,7 @@ void data_stream_fini(struct data_stream *s)
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-/* Can the shard be read now? Its parent must be done. */
+/* Can the shard be read now?  Its parent must be done. */
 static bool is_readable(const struct data_stream *s, const struct data_stream_shard *x)
 {
 	const struct data_stream_shard *parent = find_shard(s, x->parent);

@@ -43,8 +43,8 @@ struct data_stream {
 enum data_stream_start { DATA_STREAM_NOW, DATA_STREAM_OLDEST, DATA_STREAM_BEHIND };
 
 /*
- * Open the stream of d->table. A table without a stream is an error. With DATA_STREAM_BEHIND, sequence names a change:
- * its shard starts after it, and the other shards 10 s before its time.
+ * Open the stream of d->table.  A table without a stream is an error.  With DATA_STREAM_BEHIND, sequence names a
+ * change: its shard starts after it, and the other shards 10 s before its time.
  */
 int data_stream_open(struct data_stream *s, struct data *d, enum data_stream_start start, const char *sequence);
 /* Resume from the JSON that data_stream_state appended. */

@@ -160,7 +160,7 @@ static int print_records(struct tail *t, bool *some)
 /* --- state -------------------------------------------------------------------------------------------------------- */
 
 /*
- * last: the command ends normally. Until then the saved state lags, so that lines which nobody has read are printed
+ * last: the command ends normally.  Until then the saved state lags, so that lines which nobody has read are printed
  * again after a crash.
  */
 static int save_state(struct tail *t, bool last)

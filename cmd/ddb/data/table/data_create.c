@@ -192,7 +192,7 @@ static int set_recovery(struct data *d, struct bytes specification)
 	}
 }
 
-/* Create the table. Time to live and recovery can be set only once it is ACTIVE. */
+/* Create the table.  Time to live and recovery can be set only once it is ACTIVE. */
 static int from_schema(struct data *d, struct bytes line, const struct create *o)
 {
 	char message[DATA_SCHEMA_MESSAGE_MAX], *ttl;
@@ -247,7 +247,7 @@ static bool is_repeated(const struct data_source *s, size_t i)
 }
 
 /*
- * Create d->table, or all tables if that is NULL. A table that exists already, or gets no recovery, does not stop the
+ * Create d->table, or all tables if that is NULL.  A table that exists already, or gets no recovery, does not stop the
  * others.
  */
 static int from_file(struct data *d, const char *path, const struct create *o)

@@ -198,7 +198,7 @@ static uint64_t count_of(const struct data_types *t, char type)
 	return type == 'S' ? t->s : type == 'N' ? t->n : t->b;
 }
 
-/* Infer an attribute's type from the items, unless the user gave one. Warn of items that the index will not hold. */
+/* Infer an attribute's type from the items, unless the user gave one.  Warn of items that the index will not hold. */
 static int choose_type(const struct data *d, const struct data_types *t, char *type)
 {
 	uint64_t all = t->s + t->n + t->b + t->other;
