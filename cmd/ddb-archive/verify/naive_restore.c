@@ -49,12 +49,12 @@ static const char schema[] =
 enum { COMMIT, PUT, COMMIT_LATER, END, WAITS, STATEMENTS };
 
 static const char *const statements[STATEMENTS] = {
-	"INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND txid NOTNULL AND after IS ?2 AND "
-	"item IS NOT ?2",
-	"REPLACE INTO item VALUES (?1, ?2, ?3, ?4, ?3 NOTNULL)",
-	"INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND waits",
-	"UPDATE item SET waits = 0 WHERE key = ?1",
-	"SELECT 1 FROM item WHERE waits AND key >= ?1 LIMIT 1",
+	[COMMIT] = ("INSERT OR IGNORE INTO committed SELECT txid FROM item "
+	            "WHERE key = ?1 AND txid NOTNULL AND after IS ?2 AND item IS NOT ?2"),
+	[PUT] = "REPLACE INTO item VALUES (?1, ?2, ?3, ?4, ?3 NOTNULL)",
+	[COMMIT_LATER] = "INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND waits",
+	[END] = "UPDATE item SET waits = 0 WHERE key = ?1",
+	[WAITS] = "SELECT 1 FROM item WHERE waits AND key >= ?1 LIMIT 1",
 };
 
 static const char result[] = "SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE "
