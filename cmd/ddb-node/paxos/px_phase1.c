@@ -243,6 +243,9 @@ static void process_page(struct px *px, const struct px_msg *m, uint64_t now, st
 	p = px_peer(px, m->from); /* a configuration may have moved or removed peers */
 	if (p == NULL)
 		return;
+	/* A duplicate must not ask for the next page again: the requests would multiply with each page. */
+	if (m->last <= p->upto)
+		return;
 	if (upto > p->upto) {
 		p->upto = upto;
 		px->since = now;

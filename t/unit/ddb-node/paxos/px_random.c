@@ -366,10 +366,13 @@ static bool run(uint64_t seed, bool trace, struct total *t)
 	return ok;
 }
 
+/* With this seed the network duplicates many pages of a long PROMISE. */
+#define DUPLICATED_PAGES 1798289407121u
+
 int main(int argc, char **argv)
 {
 	bool trace = argc > 1 && strcmp(argv[1], "-t") == 0;
-	uint64_t first = argc > 1 + trace ? strtoull(argv[1 + trace], NULL, 0) : (uint64_t)time(NULL) * 1000;
+	uint64_t first = argc > 1 + trace ? strtoull(argv[1 + trace], NULL, 0) : (getenv("SEED") != NULL ? strtoull(getenv("SEED"), NULL, 0) : (uint64_t)time(NULL)) * 1000;
 	uint64_t n = argc > 2 + trace ? strtoull(argv[2 + trace], NULL, 0) : argc > 1 + trace ? 1 : SEEDS;
 	struct total t = { 0 };
 
@@ -377,6 +380,8 @@ int main(int argc, char **argv)
 	printf("# seeds %llu..%llu\n", (unsigned long long)first, (unsigned long long)(first + n - 1));
 	for (uint64_t i = 0; i < n; i++)
 		check_failures += !run(first + i, trace, &t);
+	if (argc == 1)
+		check_failures += !run(DUPLICATED_PAGES, trace, &t);
 	printf("# %llu slots chosen, %llu leaders, %llu checks of a serving one, %llu crashes, %llu snapshots, "
 	       "%llu configurations, %llu losses\n", t.slots, t.leads, t.serves, t.crashes, t.snapshots, t.configured, t.unknowns);
 	printf("%s %llu of %llu seeds\n", check_failures == 0 ? "ok" : "not ok", (unsigned long long)(n - (uint64_t)check_failures),
