@@ -117,7 +117,7 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "no autoadmin is active: no table is made, changed or healed"
+          summary: "no autoadmin is active: tables cannot be created or changed, and lost replicas are not replaced"
           action: "Most replicas of the catalogue must be up.  `ddb status`"
 
       - alert: DdbArchiveFails
