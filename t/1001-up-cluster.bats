@@ -183,7 +183,7 @@ led_without() { # NODE
 	assert_equal "$(jq -c '[.supervisor, .endpoint, .cluster]' <<<"$output")" '[null,null,null]'
 }
 
-@test "cluster: status begins with its verdict, which in a pipe goes to standard error" {
+@test "cluster: status begins with its verdict, which in a pipe moves no line" {
 	local verdict='healthy: all 7 processes answer, and no trouble is reported'
 	need script bsdutils
 	cluster_start
@@ -192,8 +192,8 @@ led_without() { # NODE
 	assert_line --index 0 "$verdict"$'\r'
 	run -0 --separate-stderr ddb status
 	# shellcheck disable=SC2154
-	assert_equal "$stderr" "$verdict"
-	assert_line --index 0 "http://127.0.0.1:$DDB_PORT, home $DDB_HOME"
+	assert_equal "$stderr" ''
+	assert_line --index 0 "$verdict; http://127.0.0.1:$DDB_PORT, home $DDB_HOME"
 	assert_line --index 1 --regexp '^PROCESS +STATE +CPU +MEMORY +AGE +VERSION'
 	assert_equal "$(ddb status -q 2>&1 && ddb status --json 2>&1 >/dev/null)" ''
 }

@@ -221,7 +221,7 @@ is_there() {
 }
 
 @test "any key: status, its JSON, the metrics and the log say that it is on" {
-	run -0 --separate-stderr ddb status
+	run -0 ddb status
 	assert_line --index 0 --partial "http://127.0.0.1:$DDB_PORT, any key and region (--any-key), "
 	run -0 --separate-stderr ddb status --json
 	assert_equal "$(jq .any_key <<<"$output")" true

@@ -165,19 +165,14 @@ static int exit_code(const struct status *s)
 	return status_verdict_is_healthy(s) ? DDB_EXIT_DONE : DDB_EXIT_NEGATIVE;
 }
 
-/* In a pipe the verdict goes to standard error, so that the lines that scripts read stay where they are. */
-static void print_verdict(const struct status *s, struct buf *out)
+/* In a pipe the verdict shares the first line with the endpoint, so that all lines stay where scripts expect them. */
+static void put_verdict(const struct status *s, struct buf *out)
 {
 	struct buf line = { 0 };
 
 	status_verdict(s, &line);
-	if (isatty(STDOUT_FILENO)) {
-		out_text(out, buf_view(&line));
-		buf_str(out, "\n");
-	} else {
-		buf_str(&line, "\n");
-		out_to(STDERR_FILENO, "standard error", buf_view(&line));
-	}
+	out_text(out, buf_view(&line));
+	buf_str(out, isatty(STDOUT_FILENO) ? "\n" : "; ");
 	buf_fini(&line);
 }
 
@@ -195,7 +190,7 @@ static int show(struct status *s, bool json)
 	} else if (s->up == 0 && s->supervisor == 0) {
 		home_say_away(s->home);
 	} else {
-		print_verdict(s, &out);
+		put_verdict(s, &out);
 		status_show_text(s, (double)clock_wall_us() / 1e6, &out);
 	}
 	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
