@@ -261,7 +261,7 @@ static void check_disk_space(struct host *h, uint64_t now)
 	if (now < h->room_at)
 		return;
 	h->room_at = now + ROOM_EVERY_US;
-	h->disk_full = reserve_check(&h->reserve, OWED * (replica_behind(h->node) + lsm_owed(h->stores)));
+	h->disk_full = reserve_check(&h->reserve, OWED * (replica_behind(h->node) + lsm_unflushed_bytes(h->stores)));
 	metrics_set(&h->metrics.disk_full, h->disk_full);
 	if (h->disk_full)
 		lsm_flush(h->stores); /* write the memtables while there is still room */
@@ -275,7 +275,7 @@ static void check_disk_space(struct host *h, uint64_t now)
 /* After a start the runs are yet to be searched for the rows of dropped groups. */
 static void update_merging_gauge(struct host *h)
 {
-	metrics_set(&h->metrics.merging, h->tidy_at == 0 || lsm_is_merging(h->stores));
+	metrics_set(&h->metrics.merging, h->tidy_at == 0 || lsm_is_compacting(h->stores));
 }
 
 /* Gives back the space of dropped groups. */
@@ -284,7 +284,7 @@ static void reclaim_space(struct host *h, uint64_t now)
 	if (now < h->tidy_at)
 		return;
 	h->tidy_at = now + TIDY_EVERY_US;
-	lsm_tidy(h->stores, h->disk_full);
+	lsm_reclaim(h->stores, h->disk_full);
 	update_merging_gauge(h);
 	if (h->shrinks != log_trim_shrinks(h->node))
 		wal_disk_shed(h->disk);
@@ -535,7 +535,7 @@ static bool open_storage(struct host *h, const char *dir, uint64_t stream_bytes)
 	reserve_open(&h->reserve, dir);
 	h->disk = wal_disk_open(wal, wake_wal, failed, h);
 	h->stores = lsm_open(&(struct lsm_options){ .dir = store,
-	                                            .past_bytes = stream_bytes,
+	                                            .change_log_bytes = stream_bytes,
 	                                            .open_max = runs_max(),
 	                                            .flush_bytes = flush_bytes(h->incarnation),
 	                                            .notify = wake_store,

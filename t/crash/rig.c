@@ -120,7 +120,7 @@ bool rig_open(struct rig *h, const char *dir)
 	if (!open_wal(h, dir) || !open_store(h, dir))
 		return false;
 	node_options_default(&o);
-	o.replica.collect_bytes = 200 << 10;
+	o.replica.trim_bytes = 200 << 10;
 	o.replica.archive_us = 0;                /* no archive: old log goes at once, after a start too */
 	o.replica.apply_delay_us = 5000;
 	o.replica.apply_rows = 64;

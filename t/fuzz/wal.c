@@ -90,7 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 			break;
 		case 6:
 			if (m.durable > 0) {
-				uint64_t first = wal_collect(w, m.at[m.durable]);
+				uint64_t first = wal_trim(w, m.at[m.durable]);
 
 				while (m.at[m.kept] < first)
 					m.kept++;

@@ -421,7 +421,7 @@ bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, s
 	return true;
 }
 
-uint64_t wal_collect(struct wal *w, uint64_t position)
+uint64_t wal_trim(struct wal *w, uint64_t position)
 {
 	size_t gone = 0;
 

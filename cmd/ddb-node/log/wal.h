@@ -110,7 +110,7 @@ bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, s
  * Records below position are not needed any more: whole segments below it are recycled.  Returns the first position
  * kept.
  */
-uint64_t wal_collect(struct wal *w, uint64_t position);
+uint64_t wal_trim(struct wal *w, uint64_t position);
 uint64_t wal_bytes(const struct wal *w); /* from the first kept position to the end */
 
 #endif

@@ -176,7 +176,7 @@ void px_step_down(struct px *px, uint32_t leader, uint64_t now, struct px_action
 		emit_follow(px, out);
 }
 
-void px_collected(struct px *px, uint64_t base)
+void px_trimmed(struct px *px, uint64_t base)
 {
 	assert(base <= px->committed + 1);
 	px->base = px_max(px->base, base);

@@ -317,7 +317,7 @@ void px_covered(struct px *px, uint64_t ballot, uint64_t now);
 void px_member_covers(struct px *px, uint32_t replica, bool covers);
 
 /* What happens to the log. */
-void px_collected(struct px *px, uint64_t base); /* entries below base are gone */
+void px_trimmed(struct px *px, uint64_t base); /* entries below base are gone */
 
 /* A snapshot of everything up to slot is durable; its log entries are gone. */
 void px_installed(struct px *px, uint64_t slot, const struct px_config *config, uint64_t now, struct px_actions *out);

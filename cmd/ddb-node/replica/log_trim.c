@@ -90,7 +90,7 @@ static uint64_t start_grace_us(const struct node *n)
  */
 static bool is_below_limit(const struct node *n)
 {
-	uint64_t most = n->opt.collect_bytes;
+	uint64_t most = n->opt.trim_bytes;
 
 	if (n->now < n->started + start_grace_us(n) && wal_bytes(n->wal) < n->opt.archive_bytes)
 		most += n->started_bytes;
@@ -165,7 +165,7 @@ void log_trim_durable(struct node *n)
 	if (n->trim_keep == 0 || wal_durable(n->wal) < n->trim_after)
 		return;
 	shrinking = is_shrinking(n);
-	kept = wal_collect(n->wal, n->trim_keep);
+	kept = wal_trim(n->wal, n->trim_keep);
 	n->shrinks += shrinking && wal_bytes(n->wal) < before;
 	n->trim_keep = 0;
 	metrics_add(&n->metrics.trimmed_bytes, before - wal_bytes(n->wal));
@@ -182,6 +182,6 @@ void log_trim_durable(struct node *n)
 		if (base == g->log.base)
 			continue;
 		glog_trim(&g->log, base);
-		px_collected(&g->px, base);
+		px_trimmed(&g->px, base);
 	}
 }

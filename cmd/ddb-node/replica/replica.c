@@ -25,7 +25,7 @@ void replica_options_default(struct replica_options *o)
 		.apply_rows = STORE_BATCH_ROWS,
 		.apply_bytes = STORE_BATCH_BYTES,
 		.overlay_bytes_max = 128u << 20,
-		.collect_bytes = 48u << 20,
+		.trim_bytes = 48u << 20,
 		.watermark_bytes = 256u << 20,
 		.archive_bytes = (uint64_t)1 << 30,
 		.archive_us = 3600000000,

@@ -57,7 +57,7 @@ struct replica_options {
 	uint32_t apply_rows, apply_bytes; /* what makes a batch full */
 	/* of all groups: above this, writes are refused as OVERLOADED; they slow down long before */
 	uint64_t overlay_bytes_max;
-	uint64_t collect_bytes;   /* the log is trimmed when it is longer than this */
+	uint64_t trim_bytes;      /* the log is trimmed when it is longer than this */
 	uint64_t watermark_bytes; /* a leader keeps entries for lagging members until the log is this long */
 	uint64_t archive_bytes;   /* entries that the archive has yet to read are kept until the log is this long, */
 	uint64_t archive_us;      /* and for this long after its last read; 1 h */

@@ -332,7 +332,7 @@ static void regain_rows(struct node *n, struct group *g)
 	g->rowless = false;
 	repair_free(g);
 	log_replica_free(n, g);
-	px_collected(&g->px, g->log.base);
+	px_trimmed(&g->px, g->log.base);
 	g->px.role = recover_role(g, n->self);
 	rows_load(n, g, g->meta.applied + 1, g->chosen);
 	split_chosen(n, g);

@@ -166,7 +166,7 @@ static void trim_unreadable(struct node *n, struct group *g, uint64_t slot)
 	log_err("group %llu: the log record of slot %llu is unreadable; a replica that lacks it gets a snapshot",
 	        (unsigned long long)g->id, (unsigned long long)slot);
 	glog_trim(&g->log, slot + 1);
-	px_collected(&g->px, slot + 1);
+	px_trimmed(&g->px, slot + 1);
 	awake_add(n, g); /* it may need a checkpoint (log_trim_is_ahead) */
 }
 

@@ -10,11 +10,11 @@
 
 #define CHANGE_LOG_ID ((uint64_t)1 << 62)
 #define CHANGE_LOG_GROUP_MAX (((uint64_t)1 << 40) - 1)
-#define CHANGE_LOG_CHAPTER_MAX (((uint32_t)1 << 22) - 1)
+#define CHANGE_LOG_SEGMENT_MAX (((uint32_t)1 << 22) - 1)
 
 static inline uint64_t change_log_id(uint64_t group, uint32_t segment)
 {
-	assert(group <= CHANGE_LOG_GROUP_MAX && segment <= CHANGE_LOG_CHAPTER_MAX);
+	assert(group <= CHANGE_LOG_GROUP_MAX && segment <= CHANGE_LOG_SEGMENT_MAX);
 	return CHANGE_LOG_ID | (uint64_t)segment << 40 | group;
 }
 
@@ -26,7 +26,7 @@ static inline uint64_t change_log_id_group(uint64_t id)
 
 static inline uint32_t change_log_id_segment(uint64_t id)
 {
-	return (uint32_t)(id >> 40) & CHANGE_LOG_CHAPTER_MAX;
+	return (uint32_t)(id >> 40) & CHANGE_LOG_SEGMENT_MAX;
 }
 
 #endif

@@ -584,8 +584,8 @@ static void set_defaults(struct lsm_options *o)
 {
 	if (o->flush_bytes == 0)
 		o->flush_bytes = 32u << 20;
-	if (o->past_bytes == 0)
-		o->past_bytes = (uint64_t)8 << 30;
+	if (o->change_log_bytes == 0)
+		o->change_log_bytes = (uint64_t)8 << 30;
 	if (o->wake_us == 0)
 		o->wake_us = 5000000;
 	if (o->open_max == 0)
@@ -663,7 +663,7 @@ void lsm_close(struct lsm *s)
 	free(s);
 }
 
-uint64_t lsm_owed(const struct lsm *s)
+uint64_t lsm_unflushed_bytes(const struct lsm *s)
 {
 	uint64_t n = memtable_bytes(s->active->rows) + memtable_bytes(s->change_log->rows);
 

@@ -16,10 +16,10 @@
 #define LSM_FILES 220 /* default for the files that loop and worker have open together */
 
 struct lsm_options {
-	const char *dir;      /* made if missing; its parent must be there */
-	uint64_t flush_bytes; /* size of a full memtable, and the unit of compaction; 0 = 32 MiB */
-	uint64_t past_bytes;  /* expected size of all change logs, at most; 0 = 8 GiB */
-	uint64_t wake_us;     /* delay of a requested checkpoint, at most; 0 = 5 s */
+	const char *dir;           /* made if missing; its parent must be there */
+	uint64_t flush_bytes;      /* size of a full memtable, and the unit of compaction; 0 = 32 MiB */
+	uint64_t change_log_bytes; /* expected size of all change logs, at most; 0 = 8 GiB */
+	uint64_t wake_us;          /* delay of a requested checkpoint, at most; 0 = 5 s */
 	/* read-only: the store must exist, and no file in the directory is renamed, removed or taken over */
 	bool look;
 	unsigned open_max; /* open runs of the loop, and as many of the worker; 0 = LSM_FILES / 2 */
@@ -44,13 +44,13 @@ void lsm_poll(struct lsm *s);                                 /* deliver events;
  * Flushes the memtables, ends the worker and closes the files.  Cursors must be closed.  No more events are reported.
  */
 void lsm_close(struct lsm *s);
-bool lsm_is_merging(const struct lsm *s);
-uint64_t lsm_owed(const struct lsm *s); /* bytes in memtables */
-void lsm_flush(struct lsm *s);          /* begin to flush the memtables */
+bool lsm_is_compacting(const struct lsm *s);
+uint64_t lsm_unflushed_bytes(const struct lsm *s); /* bytes in memtables */
+void lsm_flush(struct lsm *s);                     /* begin to flush the memtables */
 /*
  * Begins to purge the runs in which dropped groups have left many rows, as far as the disk has room for that.  Call it
  * about once a second; it is cheap if there are none.
  */
-void lsm_tidy(struct lsm *s, bool disk_full);
+void lsm_reclaim(struct lsm *s, bool disk_full);
 
 #endif

@@ -154,7 +154,7 @@ static void limit_change_log_runs(struct lsm *s)
 	for (size_t i = item_runs(&v); i < v.l0_n; i++)
 		bytes += v.l0[i]->info.bytes;
 	if (s->compacting || s->major_age != 0 ||
-	    bytes <= s->o.past_bytes + s->o.past_bytes / 4 + CHANGE_LOG_SLACK_UNITS * s->o.flush_bytes)
+	    bytes <= s->o.change_log_bytes + s->o.change_log_bytes / 4 + CHANGE_LOG_SLACK_UNITS * s->o.flush_bytes)
 		return;
 	v.l0 = mem_copy(v.l0, v.l0_n * sizeof *v.l0);
 	for (size_t i = 0; i < v.l0_n; i++)
@@ -308,7 +308,7 @@ void lsm_plan(struct lsm *s)
 		begin_compaction(s, &p, change_log);
 }
 
-void lsm_tidy(struct lsm *s, bool disk_full)
+void lsm_reclaim(struct lsm *s, bool disk_full)
 {
 	s->reclaiming = true;
 	s->disk_full = disk_full;
@@ -368,7 +368,7 @@ void lsm_compacted(struct lsm *s, struct lsm_job *job)
 	s->compacting = false;
 }
 
-bool lsm_is_merging(const struct lsm *s)
+bool lsm_is_compacting(const struct lsm *s)
 {
 	return s->compacting;
 }

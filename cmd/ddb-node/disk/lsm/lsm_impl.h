@@ -59,7 +59,7 @@ struct lsm {
 	bool dropped;               /* a group has left its space since the last search for dead runs */
 	bool emptied;               /* a group was emptied, and the flush that records it is not submitted yet */
 	uint64_t drops;             /* 1 + the number of spaces that groups of tables have left since the start */
-	bool reclaiming, disk_full; /* reclaiming: since lsm_tidy, there may be runs to measure or purge */
+	bool reclaiming, disk_full; /* reclaiming: since lsm_reclaim, there may be runs to measure or purge */
 	uint64_t major_age;         /* the major compaction includes the L0 runs up to this age; 0: none is under way */
 	struct buf major_from;      /* the key at which its next step begins */
 

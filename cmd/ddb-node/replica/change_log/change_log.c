@@ -137,7 +137,7 @@ static struct change_log_segment *open_segment(struct node *n, struct group *g, 
 
 	if (h->next < FIRST)
 		h->next = FIRST;
-	assert(h->next <= CHANGE_LOG_CHAPTER_MAX);
+	assert(h->next <= CHANGE_LOG_SEGMENT_MAX);
 	MEM_PUSH(h->v, h->n,
 	         (struct change_log_segment){ .number = h->next++, .stream = stream, .begin = begin, .newest = begin });
 	change_log_save(n, g, last(h));

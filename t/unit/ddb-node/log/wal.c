@@ -156,7 +156,7 @@ TEST(segments_roll_over_and_are_collected)
 		if (i % 3 == 0)
 			settle(&f, w);
 		if (i % 50 == 0)
-			CHECK(wal_collect(w, last) <= last);
+			CHECK(wal_trim(w, last) <= last);
 	}
 	settle(&f, w);
 	CHECK(f.recycles > 5);
@@ -240,7 +240,7 @@ static void crashes(uint64_t seed, int rounds)
 				durable_slot++;
 		}
 		if (fake_random(&f) % 4 == 0 && durable_slot > 0) {
-			uint64_t first = wal_collect(w, at[durable_slot]);
+			uint64_t first = wal_trim(w, at[durable_slot]);
 
 			while (at[kept_from] < first)
 				kept_from++;

@@ -371,7 +371,7 @@ TEST(who_is_behind_the_log_gets_a_snapshot)
 {
 	leave_behind(3, 50);
 	for (int i = 0; i < 2; i++) {
-		px_collected(&cl.r[i]->px, 40);
+		px_trimmed(&cl.r[i]->px, 40);
 		cl.r[i]->base = 40;
 		note_state(cl.r[i]);
 	}
@@ -385,7 +385,7 @@ TEST(who_is_behind_the_log_gets_a_snapshot)
 TEST(a_candidate_behind_the_log_asks_for_a_snapshot)
 {
 	leave_behind(3, 50);
-	px_collected(&cl.r[1]->px, 40);
+	px_trimmed(&cl.r[1]->px, 40);
 	cl.r[1]->base = 40;
 	cl.r[1]->px.role = PX_LOG;
 	crash(&cl, cl.r[0], 0);

@@ -224,7 +224,7 @@ static void faults(struct chaos *k)
 		if (r->up && r->durable == r->n && chance(c, k->collect_permille)) {
 			uint64_t base = r->px.base + below(c, r->chosen_upto + 2 - r->px.base);
 
-			px_collected(&r->px, base);
+			px_trimmed(&r->px, base);
 			r->base = base;
 			note_state(r);
 		}

@@ -85,7 +85,7 @@ TEST(the_log_is_kept_for_an_archive_that_comes_back)
 	uint64_t chosen;
 
 	start(1);
-	w.peer[0].n->opt.collect_bytes = 1;
+	w.peer[0].n->opt.trim_bytes = 1;
 	w.peer[0].n->opt.archive_us = 60000000;
 	chosen = ask(leader(), 1, 0, true).chosen;
 	fill(700);                               /* more than the first segment holds */
@@ -95,11 +95,11 @@ TEST(the_log_is_kept_for_an_archive_that_comes_back)
 	stop();
 }
 
-static void restart(uint64_t collect_bytes)
+static void restart(uint64_t trim_bytes)
 {
 	node_down(1);
 	boot(&w.peer[0]);
-	w.peer[0].n->opt.collect_bytes = collect_bytes;
+	w.peer[0].n->opt.trim_bytes = trim_bytes;
 	w.peer[0].n->opt.archive_us = 60000000;
 }
 

@@ -267,13 +267,13 @@ TEST(histories_become_runs_of_their_own)
 	start_with(&b, &(struct lsm_options){ .flush_bytes = 5000 });
 	apply_one(&b, G, 1, "a", "one");
 	WAIT(&b, b.applied == 1);
-	rest = lsm_owed(b.s);
-	while (lsm_owed(b.s) < rest + 2500) {
+	rest = lsm_unflushed_bytes(b.s);
+	while (lsm_unflushed_bytes(b.s) < rest + 2500) {
 		apply_change(&b, past, ++slot);
 		WAIT(&b, b.applied == slot);
 	}
 	WAIT(&b, b.checkpointed > 0);
-	CHECK_INT(lsm_owed(b.s), rest);
+	CHECK_INT(lsm_unflushed_bytes(b.s), rest);
 	CHECK_INT(survives(&b, past), slot);
 	CHECK_INT(survives(&b, G), 0);
 	CHECK_INT(changes(&b, past), slot - 1);
@@ -283,7 +283,7 @@ TEST(histories_become_runs_of_their_own)
 		apply_one(&b, G, next, "a", "two");
 		turn(&b);
 	}
-	WAIT(&b, lsm_owed(b.s) < 2500);
+	WAIT(&b, lsm_unflushed_bytes(b.s) < 2500);
 	CHECK_INT(survives(&b, past), 1000);
 	CHECK_INT(survives(&b, G), b.checkpointed_slot);
 	CHECK_INT(changes(&b, past), slot);
@@ -329,7 +329,7 @@ TEST(too_much_history_is_merged_like_items)
 
 	memset(large, 'a', sizeof large - 1);
 	large[sizeof large - 1] = '\0';
-	start_with(&b, &(struct lsm_options){ .flush_bytes = 600, .past_bytes = 1000, .wake_us = 1000, .open_max = 6 });
+	start_with(&b, &(struct lsm_options){ .flush_bytes = 600, .change_log_bytes = 1000, .wake_us = 1000, .open_max = 6 });
 	for (uint64_t slot = 1; slot <= 12; slot++) {
 		apply_large_change(&b, past, slot, large);
 		WAIT(&b, b.checkpointed == slot);

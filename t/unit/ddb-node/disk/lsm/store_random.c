@@ -193,7 +193,7 @@ TEST(a_store_has_what_was_applied_last)
 		case 1: drop(&r, g); break;
 		case 2: restart(&r); break;
 		case 3: case 4: case 5: hold(&r, g); break;
-		case 6: case 7: case 8: lsm_tidy(r.b.s, true); break;
+		case 6: case 7: case 8: lsm_reclaim(r.b.s, true); break;
 		default: change_some(&r, g);
 		}
 		check(&r, g);

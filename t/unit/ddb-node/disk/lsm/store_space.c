@@ -116,9 +116,9 @@ static void write_some(struct bench *b, uint64_t group, unsigned round, unsigned
 static void tidy(struct bench *b)
 {
 	lsm_flush(b->s);
-	WAIT(b, b->s->view->nfrozen == 0 && !lsm_is_merging(b->s));
-	lsm_tidy(b->s, false);
-	WAIT(b, !lsm_is_merging(b->s));
+	WAIT(b, b->s->view->nfrozen == 0 && !lsm_is_compacting(b->s));
+	lsm_reclaim(b->s, false);
+	WAIT(b, !lsm_is_compacting(b->s));
 }
 
 static unsigned rows_of(struct bench *b, uint64_t group)
@@ -185,8 +185,8 @@ TEST(a_few_dead_rows_are_not_worth_writing_a_run_anew)
 	b.store.ops->drop(b.store.ctx, H);
 	tidy(&b);
 	CHECK_INT(file_bytes(&b), before);
-	lsm_tidy(b.s, true);                      /* but on a full disk they are */
-	WAIT(&b, !lsm_is_merging(b.s));
+	lsm_reclaim(b.s, true);                      /* but on a full disk they are */
+	WAIT(&b, !lsm_is_compacting(b.s));
 	CHECK(file_bytes(&b) < before);
 	CHECK_INT(rows_of(&b, G), 20 * ROUNDS);
 	stop(&b);

@@ -208,8 +208,8 @@ static uint64_t run_bytes(struct bench *b)
 
 static void tidy(struct bench *b)
 {
-	lsm_tidy(b->s, true);
-	WAIT(b, b->s->view->nfrozen == 0 && !lsm_is_merging(b->s));
+	lsm_reclaim(b->s, true);
+	WAIT(b, b->s->view->nfrozen == 0 && !lsm_is_compacting(b->s));
 }
 
 /* The dead rows lie between live ones of the same space. */

@@ -136,7 +136,7 @@ TEST(written_comes_back_and_segments_are_recycled)
 		if (i % 200 == 0)
 			CHECK(settle(d, w));
 		if (i % 4000 == 0)
-			wal_collect(w, last);
+			wal_trim(w, last);
 	}
 	CHECK(settle(d, w));
 	CHECK(wal_durable(w) > last);
@@ -194,7 +194,7 @@ static bool fault_ends(const char *name, int nth)
 		if (i % 50 == 0)
 			good = settle(d, w);
 		if (i % 1000 == 0)
-			wal_collect(w, wal_durable(w));
+			wal_trim(w, wal_durable(w));
 	}
 	durable = wal_durable(w);
 	wal_flush(w);
@@ -325,7 +325,7 @@ static void speed(int per_batch)
 			last = wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, n, (struct bytes){ body, sizeof body });
 		settle(d, w);
 		if (n % (per_batch * 200) == 0)
-			wal_collect(w, last > (20 << 20) ? last - (20 << 20) : 0);
+			wal_trim(w, last > (20 << 20) ? last - (20 << 20) : 0);
 	}
 	printf("# batches of %d: %.0f appends/s, %.0f syncs/s, p50 %llu us, p99 %llu us, p99.9 %llu us, zeroed %llu MB of %llu\n",
 	       per_batch, (double)n * 1e6 / (double)(clock_us() - start),

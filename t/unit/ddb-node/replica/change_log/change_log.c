@@ -289,7 +289,7 @@ TEST(a_replica_that_was_healed_gets_the_whole_history)
 	struct read *r;
 
 	start(3);
-	w.opt.replica.collect_bytes = 0;
+	w.opt.replica.trim_bytes = 0;
 	w.opt.replica.snapshot_bytes = 300;
 	for (uint32_t id = 1; id <= 3; id++) {
 		node_down(id);
