@@ -71,10 +71,10 @@ static void on_timer(uv_timer_t *timer)
 	send_request(timer->data);
 }
 
-static void retry_later(struct pending *p)
+static void retry_or_finish(struct pending *p, enum result result)
 {
 	if (clock_ms() + ASYNC_RETRY_MS >= p->q.retry_until_ms) {
-		finish(p, RESULT_UNAVAILABLE, NULL);
+		finish(p, result, NULL);
 		return;
 	}
 	if (p->timer.data == NULL) {
@@ -92,12 +92,12 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	if (outcome == NET_LOST) {
 		finish(p, RESULT_UNKNOWN, NULL);
 	} else if (outcome == NET_UNSENT) {
-		retry_later(p);
+		retry_or_finish(p, RESULT_UNAVAILABLE);
 	} else if (type != MSG_admin_done || !rpc_admin_decode(p->q.verb, body, &m)) {
 		finish(p, RESULT_INTERNAL, NULL);
 	} else if (m.result == RESULT_NOT_READY) {
 		net_elsewhere(p->q.peer);
-		retry_later(p);
+		retry_or_finish(p, RESULT_NOT_READY);
 	} else {
 		finish(p, (enum result)m.result, &m);
 	}
@@ -109,7 +109,7 @@ static void send_request(struct pending *p)
 	struct buf *b = net_request(q->peer, MSG_admin, q->deadline_ms, on_answer, p);
 
 	if (b == NULL) {
-		retry_later(p);
+		retry_or_finish(p, RESULT_UNAVAILABLE);
 		return;
 	}
 	msg_put_admin(b, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, q->limit }, MSG_VERSION);

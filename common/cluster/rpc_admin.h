@@ -60,7 +60,8 @@ struct rpc_admin_async {
 /*
  * done is called exactly once; from inside this call if the peer is down and there is no time to retry.  m is the
  * answer of the active autoadmin, valid during the call.  If m is NULL, result says why:
- *	RESULT_UNAVAILABLE   no active autoadmin got the request
+ *	RESULT_UNAVAILABLE   the last attempt reached no autoadmin
+ *	RESULT_NOT_READY     the last attempt reached a standby, which did nothing
  *	RESULT_UNKNOWN       the answer was lost, so the request may have been carried out
  *	RESULT_INTERNAL      the answer is malformed
  * After the answer of a standby, the peer is dialled at its next address.

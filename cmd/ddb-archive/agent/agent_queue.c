@@ -112,7 +112,8 @@ struct creation {
 
 static void on_created(void *arg, enum result result, const struct msg_admin_done *m)
 {
-	static const struct msg_admin_done unanswered = { .result = RESULT_UNAVAILABLE };
+	/* RESULT_NOT_READY makes the router repeat the request, which hides a short failover from its client. */
+	const struct msg_admin_done unanswered = { .result = result == RESULT_NOT_READY ? result : RESULT_UNAVAILABLE };
 	struct creation *c = arg;
 	struct agent *g = c->q.g;
 

@@ -29,7 +29,7 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 	struct admin *x = arg;
 	struct msg_admin_done none = { .result = (uint16_t)result };
 
-	if (m == NULL && result == RESULT_UNAVAILABLE) {
+	if (m == NULL && (result == RESULT_UNAVAILABLE || result == RESULT_NOT_READY)) {
 		result = x->unreachable;
 		none = (struct msg_admin_done){ .result = (uint16_t)result, .text = bytes_str(x->text) };
 	}

@@ -182,7 +182,7 @@ TEST(async_without_retries_stops_at_a_standby)
 	w.fake[1].active = true;
 	send_and_wait(PATIENCE_MS, 0);
 	end();
-	CHECK(w.calls == 1 && w.result == RESULT_UNAVAILABLE && !w.answered && w.fake[1].requests == 0);
+	CHECK(w.calls == 1 && w.result == RESULT_NOT_READY && !w.answered && w.fake[1].requests == 0);
 }
 
 TEST(async_never_repeats_a_request_whose_answer_is_lost)
