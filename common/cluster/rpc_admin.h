@@ -24,8 +24,9 @@ struct rpc_admin {
 
 /*
  * Returns the result of the active autoadmin.  The request is repeated after a lost answer, so it may be carried out
- * twice.  When the patience is over, the result is that of the last answer (RESULT_NOT_READY from a standby), or
- * RESULT_UNAVAILABLE if none came.  *out is always set.  It points into *answer, which is replaced.
+ * twice.  When the patience is over, the result is that of the last answer, or RESULT_UNAVAILABLE if none came.  A
+ * standby's RESULT_NOT_READY does not replace an answer that gives a reason.
+ * *out is always set.  It points into *answer, which is replaced.
  */
 enum result rpc_admin_call(struct rpc *l, const struct cluster *c, const struct rpc_admin *q, struct buf *answer,
                            struct msg_admin_done *out);

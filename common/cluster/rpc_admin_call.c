@@ -4,6 +4,12 @@
 #include "cluster/rpc_admin.h"
 #include "cluster/rpc_impl.h"
 
+/* The active autoadmin may refuse for now and give a reason.  A standby's refusal has none, and must not replace it. */
+static bool hides_reason(const struct msg_admin_done *m, const struct msg_admin_done *earlier)
+{
+	return m->result == RESULT_NOT_READY && m->text.n == 0 && earlier->text.n > 0;
+}
+
 /* Try each autoadmin once, starting with the last active one.  Only an answer replaces *answer and *out. */
 static bool try_each(struct rpc *l, const struct cluster_addrs *all, const struct rpc_admin *q, struct bytes request,
                      struct buf *answer, struct msg_admin_done *out)
@@ -13,7 +19,7 @@ static bool try_each(struct rpc *l, const struct cluster_addrs *all, const struc
 		struct msg_admin_done m;
 
 		if (!rpc_ask(l, all->v[l->autoadmin % all->n], MSG_admin, request, &got) ||
-		    !rpc_admin_decode(q->verb, buf_view(&got), &m)) {
+		    !rpc_admin_decode(q->verb, buf_view(&got), &m) || hides_reason(&m, out)) {
 			buf_fini(&got);
 			continue;
 		}

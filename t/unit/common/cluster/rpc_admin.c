@@ -18,6 +18,7 @@ struct fake {
 	bool active, silent;
 	int active_after;     /* it becomes active after so many requests; 0: never */
 	int unavailable_left; /* so many requests get RESULT_UNAVAILABLE */
+	const char *refusal;  /* it answers RESULT_NOT_READY with this reason, as only an active one does */
 	int requests;
 };
 
@@ -47,6 +48,8 @@ static void serve(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 	}
 	if (f->unavailable_left-- > 0)
 		done.result = RESULT_UNAVAILABLE;
+	if (f->refusal != NULL)
+		done = (struct msg_admin_done){ .result = RESULT_NOT_READY, .text = bytes_str(f->refusal) };
 	f->active |= ++f->requests == f->active_after;
 	if (f->silent)
 		return;
@@ -124,6 +127,15 @@ TEST(patience_outlasts_a_failover)
 	end();
 }
 
+TEST(a_standby_does_not_hide_why_the_active_one_refuses)
+{
+	begin(2);
+	w.fake[0].refusal = "node b is not up";
+	CHECK_INT(call((struct rpc_admin){ .verb = "node-drain" }), RESULT_NOT_READY);
+	CHECK(w.fake[1].requests == 1 && bytes_is(w.m.text, "node b is not up"));
+	end();
+}
+
 TEST(unavailable_is_repeated_only_on_request)
 {
 	begin(1);
@@ -196,5 +208,6 @@ TEST(async_never_repeats_a_request_whose_answer_is_lost)
 
 CHECK_MAIN(X(a_cluster_file_without_autoadmin_is_unavailable) X(a_standby_is_passed_over_and_not_asked_again)
 	X(patience_outlasts_a_failover) X(unavailable_is_repeated_only_on_request) X(an_autoadmin_that_hangs_is_given_up)
+	X(a_standby_does_not_hide_why_the_active_one_refuses)
 	X(async_goes_on_to_the_active_one) X(async_without_retries_stops_at_a_standby)
 	X(async_never_repeats_a_request_whose_answer_is_lost))
