@@ -10,7 +10,7 @@
  * A share also has a rate, at which the router refills its own tokens while ddb-gac does not answer.  The rates of all
  * routers add up to the limit.  Nothing is stored on disk: an unknown limit counts as unused, until routers report
  * less.
- * Source: ATC'22 paper, section 4.3.
+ * Source: ATC'22 paper, section 4.2.
  * Does not: read a clock, do I/O.
  */
 #ifndef GAC_SHARES_H

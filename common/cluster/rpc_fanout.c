@@ -172,7 +172,7 @@ static struct contact *kept(const struct rpc_fanout_pool *a, const char *addr)
 	return NULL;
 }
 
-static struct contact *new (struct rpc_fanout_pool *a, const char *addr)
+static struct contact *contact_new(struct rpc_fanout_pool *a, const char *addr)
 {
 	struct contact *c = mem_new(sizeof *c);
 
@@ -194,7 +194,7 @@ static void start_requests(struct rpc_fanout_pool *a, size_t most)
 		struct contact *c = kept(a, ask->addr);
 
 		if (c == NULL)
-			c = new (a, ask->addr);
+			c = contact_new(a, ask->addr);
 		if (c == NULL)
 			continue;
 		c->ask = ask;

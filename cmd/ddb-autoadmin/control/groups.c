@@ -149,13 +149,13 @@ static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partiti
                         bool joins, unsigned type)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
-	bool new = !joins &&is_new(p, s);
-	struct command *c = new &&t != NULL ? command_new(n, p->group, t) : NULL;
+	bool first_time = !joins && is_new(p, s);
+	struct command *c = first_time && t != NULL ? command_new(n, p->group, t) : NULL;
 	struct buf config = { 0 };
 
 	if (c != NULL)
 		c->leads = PX_BALLOT_REPLICA(p->ballot) == n->incarnation;
-	if (new)
+	if (first_time)
 		put_config(&config, p->member, NULL, p->nmembers);
 	else
 		put_config(&config, s->member, s->roles, s->nmembers);
@@ -168,9 +168,9 @@ static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partiti
 				     .low = p->low,
 				     .high = p->high,
 				     .incarnation = n->incarnation,
-				     .config_slot = new ? 0 : s->config_slot,
+				     .config_slot = first_time ? 0 : s->config_slot,
 				     .config = buf_view(&config),
-				     .ballot = new ? p->ballot : 0,
+				     .ballot = first_time ? p->ballot : 0,
 			     },
 	                     MSG_VERSION);
 	buf_fini(&config);
@@ -292,7 +292,7 @@ static bool may_be_leaving(const struct aa_node *n, const struct aa_partition *p
 }
 
 void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
-                    struct aa_node *new, uint8_t role)
+                    struct aa_node *successor, uint8_t role)
 {
 	struct aa_node *leader = replicas_leader(a, p->group);
 	uint32_t member[PX_MEMBERS_MAX];
@@ -301,15 +301,15 @@ void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_r
 
 	if (leader == NULL || a->now < p->reconfigure_at + RECONFIGURE_EVERY_MS)
 		return;
-	if (may_be_leaving(new, p)) {
-		new->poll.done_at = 0;
+	if (may_be_leaving(successor, p)) {
+		successor->poll.done_at = 0;
 		return;
 	}
 	p->reconfigure_at = a->now;
 	p->reconfigurations++;
 	memcpy(member, s->member, sizeof member);
 	memcpy(roles, s->roles, sizeof roles);
-	member[at] = new->incarnation;
+	member[at] = successor->incarnation;
 	roles[at] = role;
 	put_config(&config, member, roles, s->nmembers);
 	msg_put_group_config(peer_scratch(leader->peer),
@@ -319,9 +319,9 @@ void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_r
 	if (!send_command(leader, MSG_group_config, on_configured, command_new(leader, p->group, NULL)))
 		return;
 	metrics_add(&a->groups->replaced, 1);
-	events_watch_replaced(a, p, s, at, new, role);
+	events_watch_replaced(a, p, s, at, successor, role);
 	log_info("group %llu: %s replica %u replaces %u", (unsigned long long)p->group,
-	         role == PX_LOG ? "log" : "storage", new->incarnation, s->member[at]);
+	         role == PX_LOG ? "log" : "storage", successor->incarnation, s->member[at]);
 }
 
 /* --- deciding ----------------------------------------------------------------------------------------------------- */
@@ -394,7 +394,7 @@ static bool may_create(const struct aa_partition *p, const struct aa_node *n)
 unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_table *t)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
-	bool new = is_new(p, s);
+	bool first_time = is_new(p, s);
 	const uint32_t *member = s != NULL ? s->member : p->member;
 	uint32_t n = s != NULL ? s->nmembers : p->nmembers;
 	unsigned sent = 0;
@@ -410,7 +410,7 @@ unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_
 		} else if (replicas_on(node, p->group) != NULL) {
 			sent += reconcile_ttl(a, node, p->group, t != NULL ? t->t.ttl : BYTES_NONE);
 		} else if (a->now >= p->create_at[i] + CREATE_EVERY_MS && node_is_up(node) && node->known &&
-		           (new ? may_be_new(a, p, t) && may_create(p, node) : s != NULL)) {
+		           (first_time ? may_be_new(a, p, t) && may_create(p, node) : s != NULL)) {
 			sent += send_create(a, node, p, t, false, MSG_group_create);
 			p->create_at[i] = a->now;
 		}

@@ -1,7 +1,7 @@
 /*
  * level: the cluster's format level, which says what formats may be written.  `ddb upgrade finish` raises it once every
  * node can read the new ones.  Each node stores it in its host's cluster file, so that older versions refuse to start.
- * A new cluster begins at level 1, too.  It has no older version to go back to, so autoadmin raises the level by itself
+ * A new cluster begins at level 1, too.  It has no upgrade to finish, so autoadmin raises the level by itself
  * when a feature needs that.
  */
 #ifndef AUTOADMIN_LEVEL_H

@@ -162,17 +162,17 @@ bool route_learn(struct router *r, struct route_table *t, struct bytes partition
 {
 	struct route_table *now = find_table(r, t->table.name);
 	struct msg_partition m;
-	bool new;
+	bool is_new;
 
 	if (partition.n == 0 || !msg_get_partition(partition, &m, MSG_VERSION))
 		return false;
-	new = !has_group(t, m.group);
-	if (new &&m.low.n == 0) /* a split never creates the first partition */
+	is_new = !has_group(t, m.group);
+	if (is_new && m.low.n == 0) /* a split never creates the first partition */
 		return false;
 	insert_partition(t, &m);
 	if (now != NULL && now != t && now->table.id == t->table.id)
 		insert_partition(now, &m);
-	return new;
+	return is_new;
 }
 
 static struct route_node *node_of(struct router *r, uint32_t incarnation)

@@ -7,7 +7,7 @@
  * QUOTA_TOKENS_MS, the router continues at its rate.  So without a ddb-gac requests are still served, and each router
  * alone still keeps the limit.  If its demand then grows a lot, it assumes that requests have moved from other routers,
  * and raises its rate.
- * Source: ATC'22 paper, section 4.3.
+ * Source: ATC'22 paper, section 4.2.
  * Does not: read a clock, send anything, know tables.
  */
 #ifndef ROUTER_THROTTLE_QUOTA_H

@@ -6,7 +6,8 @@
  *	template_parse       text -> tree
  *	template_sls         replaces the variables of serverless.yml; template_dotenv reads its .env files
  *	template_fn          evaluates the functions of CloudFormation
- *	template_resource    makes properties of AWS::DynamoDB::Table of other resources; template_workbench: of a model
+ *	template_resource    turns other resources into properties of AWS::DynamoDB::Table
+ *	template_workbench   does the same for a model
  *	template_table       properties -> JSON
  *
  * Each table has its own problems, so that one can be made although another cannot.

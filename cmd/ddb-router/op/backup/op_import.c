@@ -180,9 +180,14 @@ static void write_options(struct json_write *w, struct bytes import)
 static void write_creation(struct json_write *w, struct bytes d)
 {
 	static const struct op_job_member members[] = {
-		{ "TableName", "TableName", OP_JOB_VALUE }, { "AttributeDefinitions", "AttributeDefinitions", OP_JOB_VALUE },
+		{ "TableName", "TableName", OP_JOB_VALUE },
+		{ "AttributeDefinitions", "AttributeDefinitions", OP_JOB_VALUE },
 		{ "KeySchema", "KeySchema", OP_JOB_VALUE },
-	}, encryption[] = { { "SSEType", "SSEType", OP_JOB_VALUE }, { "KMSMasterKeyArn", "KMSMasterKeyId", OP_JOB_VALUE } };
+	};
+	static const struct op_job_member encryption[] = {
+		{ "SSEType", "SSEType", OP_JOB_VALUE },
+		{ "KMSMasterKeyArn", "KMSMasterKeyId", OP_JOB_VALUE },
+	};
 	struct value v;
 
 	json_write_name(w, "TableCreationParameters");
