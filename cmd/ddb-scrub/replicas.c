@@ -13,9 +13,9 @@
 #include "proto/msg.h"
 
 #define BARRIER_WAIT_MS 20000 /* how long a replica may take to reach the barrier */
-#define BARRIER_POLL_MS 20
-#define PAUSE_FACTOR 9     /* without --limit-rate, pause so many times as long as a request took, */
-#define PAUSE_US_MAX 20000 /* but no longer than this: a request may be slow for other reasons */
+#define BARRIER_POLL_MS 20    /* short, because a run may wait once for every key range that it checks */
+#define PAUSE_FACTOR 9        /* without --limit-rate, pause so many times as long as a request took, */
+#define PAUSE_US_MAX 20000    /* but no longer than this: a request may be slow for other reasons */
 
 /* The catalogue is not in the routing map, so the nodes of the cluster file are tried. */
 static void locate_catalogue(struct replicas *c)

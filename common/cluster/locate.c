@@ -7,7 +7,6 @@
 #include "base/mem.h"
 
 #define PATIENCE_MS 30000
-#define RETRY_PACE WAIT_EVERY(50)
 
 /* --- finding ------------------------------------------------------------------------------------------------------ */
 
@@ -87,7 +86,7 @@ bool locate_is_reached(struct rpc *l, const struct cluster *c)
 
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out)
 {
-	struct wait w = wait_begin(PATIENCE_MS, RETRY_PACE);
+	struct wait w = wait_begin(PATIENCE_MS, WAIT_CLUSTER);
 	enum result r = RESULT_UNAVAILABLE;
 
 	*out = (struct location){ .parts = 0 };
@@ -159,7 +158,7 @@ static void rotate_replicas(struct location_part *p)
 
 enum result locate_ask(struct rpc *l, struct location_part *p, unsigned type, struct bytes body, struct buf *answer)
 {
-	struct wait w = wait_begin(PATIENCE_MS, RETRY_PACE);
+	struct wait w = wait_begin(PATIENCE_MS, WAIT_CLUSTER);
 	enum result r = RESULT_UNAVAILABLE;
 
 	for (size_t asked = 1;; asked++) {

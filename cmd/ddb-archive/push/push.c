@@ -17,9 +17,9 @@
 #include "push/push_part.h"
 #include "push/snapshot.h"
 
-#define AGAIN_MS_MAX 200
-#define SPLIT_MS 30000   /* time for memds to learn of a split */
-#define LAG_US 10000000u /* how far a partition may lag until the next push_run */
+#define LOCK_PACE WAIT_PACE(1, 200) /* most transactions release their locks within milliseconds */
+#define SPLIT_MS 30000              /* time for memds to learn of a split */
+#define LAG_US 10000000u            /* how far a partition may lag until the next push_run */
 
 static void put_partitions(const struct location *p, struct item_build *b)
 {
@@ -334,7 +334,7 @@ int push_run(struct archive *a, struct push *p)
 
 	while ((code = run_once(a, p)) == SNAPSHOT_SPLIT) {
 		if (version != p->version)
-			w = wait_begin(SPLIT_MS, WAIT_EVERY(AGAIN_MS_MAX));
+			w = wait_begin(SPLIT_MS, WAIT_CLUSTER);
 		version = p->version;
 		if (!rpc_retry(a->link, &w)) {
 			log_err("table %.*s: the routing map still lacks a split of one of its partitions; `ddb "
@@ -402,7 +402,7 @@ static int run_until(struct archive *a, struct push *p, bool any)
 		if (code != 0 || (p->confirmed > 0 && (any || p->confirmed >= p->wanted)))
 			return code;
 		if (w.end_ms == 0) /* the first push may have taken snapshots, which is no waiting */
-			w = wait_begin(LEADER_LOCK_MS, WAIT_PACE(1, AGAIN_MS_MAX));
+			w = wait_begin(LEADER_LOCK_MS, LOCK_PACE);
 		if (!rpc_retry(a->link, &w)) {
 			log_err("table %.*s: %s", BYTES_ARG(p->location.table.name), leader_why(RESULT_CONFLICT));
 			return DDB_EXIT_UNAVAILABLE;

@@ -10,7 +10,6 @@
 #include "json/json.h"
 
 #define DEPTH_MAX 32
-#define POLL_MS 50
 
 /* The parts of DescribeTable's answer that we check. */
 struct table {
@@ -197,7 +196,7 @@ static int check_table(struct client *c, const char *table, struct bytes name, u
 
 int bench_table_ready(struct client *c, const char *table, unsigned indexes, uint64_t timeout_ms, char **key_name)
 {
-	struct wait poll = wait_begin(timeout_ms, WAIT_EVERY(POLL_MS));
+	struct wait poll = wait_begin(timeout_ms, WAIT_API);
 	struct client_answer a = { 0 };
 	struct buf name = { 0 };
 	struct json_write w = { .b = &name };

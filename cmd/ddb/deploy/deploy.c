@@ -29,7 +29,6 @@
 #include "status/events.h"
 
 #define PACKAGES "/usr/lib/ddb" /* where Debian's packages have a directory for each version */
-#define POLL_MS 100
 
 struct job {
 	char *home, *dir;
@@ -103,7 +102,7 @@ static bool can_run(const struct job *j)
 /* Wait until every partition has a quorum without the node. */
 static int wait_safe(struct job *j, const char *node)
 {
-	struct wait w = wait_begin(j->wait_ms, WAIT_EVERY(POLL_MS));
+	struct wait w = wait_begin(j->wait_ms, WAIT_CLUSTER);
 	struct cluster_state s = { 0 };
 	struct buf why = { 0 };
 	unsigned unsafe;
@@ -162,7 +161,7 @@ static pid_t pid_if_replaced(const struct job *j, const char *name)
 /* Its pid once it runs from the wanted directory and answers; 0 if the time is over first. */
 static pid_t wait_up(struct job *j, const char *name)
 {
-	struct wait w = wait_begin(j->wait_ms, WAIT_EVERY(POLL_MS));
+	struct wait w = wait_begin(j->wait_ms, WAIT_CLUSTER);
 	const char *addr = address_of(j, name);
 
 	do {

@@ -23,8 +23,7 @@
 #include "proto/msg.h"
 #include "proto/result.h"
 
-#define ASK_MS_MAX 10000 /* for an active autoadmin */
-#define POLL_MS 100
+#define ASK_MS_MAX 10000   /* for an active autoadmin */
 #define START_MS_MAX 30000 /* of a new process */
 #define STOP_MS_MAX 15000
 
@@ -188,7 +187,7 @@ static int check_safe(struct job *j)
 static int add_node(struct job *j)
 {
 	struct buf answer = { 0 };
-	struct wait w = wait_begin(START_MS_MAX, WAIT_EVERY(POLL_MS));
+	struct wait w = wait_begin(START_MS_MAX, WAIT_CLUSTER);
 	char *addr = j->addr == NULL ? mem_fmt("unix:run/node-%s.sock", j->name) : NULL;
 	struct item_build b;
 	bool up = false;
@@ -223,6 +222,7 @@ static int add_node(struct job *j)
 
 static int drain_node(struct job *j)
 {
+	struct wait w = wait_begin(WAIT_FOREVER, WAIT_CLUSTER);
 	bool terminal = isatty(STDERR_FILENO);
 	struct buf answer = { 0 };
 	uint64_t left;
@@ -235,7 +235,7 @@ static int drain_node(struct job *j)
 	while (code == 0 && !j->cancel && !j->no_wait && (code = poll_node(j, &up, &left)) == 0 && left > 0) {
 		if (terminal)
 			log_progress("%s: replicas left: %llu", j->name, (unsigned long long)left);
-		rpc_rest(j->rpc, POLL_MS);
+		rpc_retry(j->rpc, &w);
 	}
 	buf_fini(&answer);
 	return code;
@@ -255,7 +255,7 @@ static int remove_node(struct job *j)
 {
 	const struct cluster_node *n = cluster_node(&j->cluster, j->name);
 	char *addr = n != NULL ? mem_str(n->addr) : NULL;
-	struct wait w = wait_begin(STOP_MS_MAX, WAIT_EVERY(POLL_MS));
+	struct wait w = wait_begin(STOP_MS_MAX, WAIT_CLUSTER);
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
 	enum result r = call_autoadmin(j, j->lost ? "node-remove-lost" : "node-remove", BYTES_NONE, &answer, &done);

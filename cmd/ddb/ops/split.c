@@ -13,8 +13,6 @@
 #include "data/key.h"
 #include "ops/commands.h"
 
-#define POLL_MS 50
-
 struct job {
 	char *home;
 	struct cluster cluster;
@@ -119,6 +117,7 @@ static int request_split(struct job *j, uint64_t *group, struct bytes key, bool 
 
 static int run(struct job *j)
 {
+	struct wait w = wait_begin(WAIT_FOREVER, WAIT_CLUSTER);
 	struct buf key = { 0 };
 	uint64_t group = 0;
 	bool more = true;
@@ -126,7 +125,7 @@ static int run(struct job *j)
 
 	while (code == 0 && more && (group == 0 || !j->no_wait)) {
 		if (group != 0)
-			rpc_rest(j->rpc, POLL_MS);
+			rpc_retry(j->rpc, &w);
 		code = request_split(j, &group, buf_view(&key), &more);
 	}
 	log_progress("%s", "");

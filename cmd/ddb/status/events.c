@@ -14,6 +14,7 @@
 #include "base/out.h"
 #include "base/signals.h"
 #include "base/timestamp.h"
+#include "base/wait.h"
 #include "cluster/home.h"
 #include "cluster/rpc_admin.h"
 #include "json/json.h"
@@ -25,7 +26,6 @@
 #define RECORD_MS 1000
 #define HOST_MAX 256
 #define PATIENCE_MS 8000 /* until another autoadmin is active */
-#define RETRY_MS 200
 #define DEPTH_MAX 16
 
 /* --- lines -------------------------------------------------------------------------------------------------------- */
@@ -190,15 +190,14 @@ static void sleep_or_stop(struct job *j, int ms)
 
 static int run(struct job *j)
 {
-	uint64_t end_ms = clock_ms() + PATIENCE_MS;
+	struct wait w = wait_begin(PATIENCE_MS, WAIT_CLUSTER);
 	bool silent = false;
 	int code = 0;
 	enum result r = fetch_and_print(j, &code);
 
-	while (r == RESULT_UNAVAILABLE && clock_ms() < end_ms && !signals_asked(&j->stop)) {
-		sleep_or_stop(j, RETRY_MS);
+	w.signals = &j->stop;
+	while (r == RESULT_UNAVAILABLE && wait_more(&w))
 		r = fetch_and_print(j, &code);
-	}
 	if (signals_asked(&j->stop))
 		return code;
 	if (r == RESULT_NOT_SUPPORTED) {

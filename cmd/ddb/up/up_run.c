@@ -18,7 +18,6 @@
 #include "cluster/home.h"
 #include "up/up.h"
 
-#define PROBE_MS 5 /* between two readiness probes */
 #define PROBE_ANSWER_MS 2000
 #define PATIENCE_MS 10000 /* how often the wait for a slow start is explained */
 #define HEALTHY "healthy"
@@ -44,12 +43,13 @@ static void probe(const struct up *u)
 	char *at = endpoint_text(host, u->at.port), *url = mem_fmt("http://%s", at), *port = mem_fmt("%d", u->at.port);
 	struct client_opts o = { .home = u->home, .endpoint = url, .timeout_ms = PROBE_ANSWER_MS };
 	struct client_http *h = client_http_new(host, port);
+	struct wait w = wait_begin(WAIT_FOREVER, WAIT_LOCAL);
 	struct client_answer a = { 0 };
 	struct client *c;
 	int code;
 
 	while (!u->guard.like_local && !is_healthy(h)) /* DynamoDB Local has no such answer */
-		wait_sleep_ms(PROBE_MS);
+		wait_more(&w);
 	code = client_open(&o, &c);
 	if (code != 0)
 		_exit(code);
@@ -58,7 +58,7 @@ static void probe(const struct up *u)
 	while (client_call(c, "ListTables", BYTES_LIT("{\"Limit\":1}"), &a) != 200) {
 		if (client_exit(&a) != DDB_EXIT_UNAVAILABLE)
 			_exit(client_fail(c, &a));
-		wait_sleep_ms(PROBE_MS);
+		wait_more(&w);
 	}
 	_exit(0);
 }

@@ -16,8 +16,6 @@
 #include "cli/report.h"
 #include "data/backup/commands.h"
 
-#define POLL_MS 200 /* while a backup is CREATING */
-
 bool data_backup_is_arn(const char *text)
 {
 	return strncmp(text, "arn:", 4) == 0 && strstr(text, "/backup/") != NULL;
@@ -60,7 +58,7 @@ static int call_with_arn(struct data *d, const char *op, const char *arn)
 
 static int wait_for_backup(struct data *d, const char *arn)
 {
-	struct wait w = wait_begin(d->where.timeout_ms, WAIT_EVERY(POLL_MS));
+	struct wait w = wait_begin(d->where.timeout_ms, WAIT_API);
 	bool made = false;
 	int code = 0;
 

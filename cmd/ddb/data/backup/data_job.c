@@ -14,8 +14,6 @@
 #include "base/wait.h"
 #include "cli/report.h"
 
-#define POLL_PACE WAIT_PACE(50, 2000)
-
 bool data_job_is_meant(int argc, char **argv)
 {
 	static const char *const words[] = { "-l", "-lj", "-jl", "--list", "-h", "--help", "--version" };
@@ -159,7 +157,7 @@ static bool has_status(const struct data *d, const struct data_job_kind *k, cons
 
 static int wait_for_job(struct data *d, const struct data_job_kind *k, const char *arn)
 {
-	struct wait w = wait_begin(WAIT_FOREVER, POLL_PACE);
+	struct wait w = wait_begin(WAIT_FOREVER, WAIT_API);
 	uint64_t start_ms = clock_ms();
 	int code = 0;
 

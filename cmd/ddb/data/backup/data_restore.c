@@ -10,8 +10,6 @@
 #include "data/backup/commands.h"
 #include "data/backup/data_backup.h"
 
-#define POLL_MS 50
-#define POLL_MS_MAX 1600
 #define STALLED_MS 30000 /* warn when a restore adds no items for this long */
 
 static int from_backup(struct data *d, const char *arn, const char *as)
@@ -116,7 +114,7 @@ static int wait_until_restored(struct data *d)
 {
 	uint64_t stalled_at = clock_ms() + STALLED_MS, before = BYTES_FNV;
 
-	for (uint64_t polls = 0;; polls++) {
+	for (struct wait w = wait_begin(WAIT_FOREVER, WAIT_API);; wait_more(&w)) {
 		struct bytes table = BYTES_NONE, items = BYTES_NONE;
 		bool active;
 
@@ -141,7 +139,6 @@ static int wait_until_restored(struct data *d)
 			         d->table, STALLED_MS / 1000, d->table);
 			stalled_at = UINT64_MAX;
 		}
-		wait_sleep_ms(wait_backoff(POLL_MS, POLL_MS_MAX, polls));
 	}
 }
 

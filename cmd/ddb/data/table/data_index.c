@@ -19,7 +19,6 @@
 
 #define WAIT_MS_MAX 86400000 /* the backfill of a large table takes hours */
 #define BEGIN_MS_MAX 30000   /* some servers accept such requests and do nothing */
-#define POLL_PACE WAIT_PACE(50, 2000)
 
 /* --- the list */
 
@@ -111,7 +110,7 @@ static bool is_active(struct bytes index)
 /* Wait until the index is ACTIVE, or, if gone is true, until it no longer exists. */
 static int wait_for_index(struct data *d, const char *name, bool gone)
 {
-	struct wait w = wait_begin(WAIT_FOREVER, POLL_PACE);
+	struct wait w = wait_begin(WAIT_FOREVER, WAIT_API);
 	uint64_t start = clock_ms();
 	bool terminal = isatty(STDERR_FILENO), begun = false, global;
 	struct bytes index;
