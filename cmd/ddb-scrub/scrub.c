@@ -16,19 +16,10 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/spawn.h"
 #include "cluster/home.h"
 
 const char *const scrub_levels[] = { "sums", "disk", "reference", NULL };
-
-static char *find_bin(void)
-{
-	char *path = realpath("/proc/self/exe", NULL), *slash = path != NULL ? strrchr(path, '/') : NULL;
-
-	if (slash == NULL)
-		abort();
-	*slash = '\0';
-	return path;
-}
 
 static int load_state(struct scrub *s)
 {
@@ -50,12 +41,16 @@ static int load_state(struct scrub *s)
 int scrub_open(struct scrub *s, const struct scrub_options *o)
 {
 	*s = (struct scrub){ .home = home_find(o->home),
-		             .bin = find_bin(),
 		             .lock = -1,
 		             .stop = { .fd = -1 },
 		             .state_name = o->level == SCRUB_REFERENCE ? "state-reference" : "state" };
 	if (s->home == NULL)
 		return DDB_EXIT_USAGE;
+	s->bin = spawn_own_dir();
+	if (s->bin == NULL) {
+		log_err(SPAWN_SELF ": %m");
+		return DDB_EXIT_USAGE;
+	}
 	log_limit(o->quiet ? LOG_LEVEL_ERR : o->verbose ? LOG_LEVEL_INFO : LOG_LEVEL_WARN);
 	s->dir = mem_fmt("%s/scrub", s->home);
 	switch (cluster_load(s->home, &s->cluster)) {

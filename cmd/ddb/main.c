@@ -1,7 +1,6 @@
 /* ddb: runs and operates a cluster, and is a client for any DynamoDB.  See ddb(1).  main.c finds the command. */
 #include <assert.h>
 #include <errno.h>
-#include <libgen.h>
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
+#include "base/spawn.h"
 #include "bench/bench.h"
 #include "call.h"
 #include "data/backup/commands.h"
@@ -142,10 +142,10 @@ static void set_globals(void)
 /* Run ddb-NAME, from this program's directory or from PATH.  Returns only if there is none. */
 static void exec_external(char **argv)
 {
-	char *me = realpath("/proc/self/exe", NULL), *name = mem_fmt("ddb-%s", argv[0]), *beside;
+	char *dir = spawn_own_dir(), *name = mem_fmt("ddb-%s", argv[0]), *beside;
 
-	if (strchr(argv[0], '/') == NULL && me != NULL) {
-		beside = mem_fmt("%s/%s", dirname(me), name);
+	if (strchr(argv[0], '/') == NULL && dir != NULL) {
+		beside = mem_fmt("%s/%s", dir, name);
 		argv[0] = name;
 		execv(beside, argv);
 		if (errno == ENOENT)
@@ -157,7 +157,7 @@ static void exec_external(char **argv)
 		argv[0] = name + strlen("ddb-");
 		free(beside);
 	}
-	free(me);
+	free(dir);
 }
 
 static int print_and_free(struct buf *text)

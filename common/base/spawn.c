@@ -3,15 +3,19 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/mem.h"
 
 #define READ_BYTES 4096
 #define EXIT_PACE WAIT_PACE(1, 20) /* of looking whether the program has ended; the end of the pipe does not tell */
@@ -175,4 +179,11 @@ int spawn_run(const struct spawn_opts *o, uint64_t limit_ms, struct buf *output,
 	*status = p.status;
 	errno = error;
 	return error == 0 ? 0 : -1;
+}
+
+char *spawn_own_dir(void)
+{
+	char path[PATH_MAX];
+
+	return realpath(SPAWN_SELF, path) != NULL ? mem_str(dirname(path)) : NULL;
 }

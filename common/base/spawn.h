@@ -13,6 +13,7 @@
 #include "base/wait.h"
 
 #define SPAWN_SHELL(command) ((const char *const[]){ "/bin/sh", "-c", command, NULL }) /* for args */
+#define SPAWN_SELF "/proc/self/exe" /* this program, even if its file has been replaced */
 
 enum spawn_stream {
 	SPAWN_INHERIT,
@@ -47,5 +48,8 @@ void spawn_wait(struct spawn *p);                             /* close the pipe,
  * when it prints more than output may hold (EFBIG).  A child of it that keeps the pipe open is not waited for.
  */
 int spawn_run(const struct spawn_opts *o, uint64_t limit_ms, struct buf *output, int *status);
+
+/* The absolute directory of this program, where the others of its version are.  To be freed; NULL with errno. */
+char *spawn_own_dir(void);
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/spawn.h"
 #include "cluster/rpc_admin.h"
 #include "run/control_plane.h"
 
@@ -115,8 +116,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 	if (s == NULL || g->autoadmin == NULL)
 		return DDB_EXIT_USAGE;
 	archive_args(&g->a, o, g->options);
-	g->jobs = job_list_new(&g->d.loop,
-	                       &(struct job_options){ "/proc/self/exe", g->options, g->at_once, JOB_RETRY_MS });
+	g->jobs = job_list_new(&g->d.loop, &(struct job_options){ SPAWN_SELF, g->options, g->at_once, JOB_RETRY_MS });
 	uv_timer_init(&g->d.loop, &g->poll);
 	uv_timer_init(&g->d.loop, &g->prune);
 	uv_timer_init(&g->d.loop, &g->repair);

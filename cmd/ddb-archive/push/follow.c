@@ -169,7 +169,7 @@ static void start_snapshot(struct followed *f, char *const *options)
 		args[n++] = *options++;
 	args[n++] = "--";
 	args[n] = f->name;
-	if (spawn_start(&f->snapshot, &(struct spawn_opts){ .args = args, .program = "/proc/self/exe" }) != 0)
+	if (spawn_start(&f->snapshot, &(struct spawn_opts){ .args = args, .program = SPAWN_SELF }) != 0)
 		log_err("table %s: cannot start a process for its snapshot: %m", f->name);
 }
 

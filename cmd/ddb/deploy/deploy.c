@@ -3,7 +3,6 @@
  * The command can be killed and run again, because it keeps no state in memory alone: /proc shows which processes are
  * replaced, HOME/programs tells `ddb up` what to start, and deploy_note has the rest.
  */
-#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,25 +44,17 @@ struct job {
 
 /* --- before the first step */
 
-static char *own_dir(void)
-{
-	char *path = realpath("/proc/self/exe", NULL), *dir = path != NULL ? mem_str(dirname(path)) : NULL;
-
-	free(path);
-	return dir;
-}
-
 /* The absolute directory of the programs; wanted is a directory, a version, or NULL.  NULL after logging why. */
 static char *find_programs(const char *wanted)
 {
-	char *path = wanted == NULL                ? own_dir()
+	char *path = wanted == NULL                ? spawn_own_dir()
 	             : strchr(wanted, '/') != NULL ? mem_str(wanted)
 	                                           : mem_fmt(PACKAGES "/%s", wanted);
 	char *whole = path != NULL ? realpath(path, NULL) : NULL,
 	     *node = whole != NULL ? mem_fmt("%s/ddb-node", whole) : NULL;
 
 	if (whole == NULL || access(node, X_OK) != 0 || strchr(whole, '\n') != NULL) {
-		log_err("%s: no programs of ddb are there", path != NULL ? path : "/proc/self/exe");
+		log_err("%s: no programs of ddb are there", path != NULL ? path : SPAWN_SELF);
 		free(whole);
 		whole = NULL;
 	}
@@ -284,7 +275,7 @@ static char *find_old(const struct job *j)
 /* Log the command for a rollback, quoted so that it can be pasted. */
 static void log_rollback_command(const struct job *j, bool rolls_back)
 {
-	char *self = own_dir(), *option = home_option(j->home);
+	char *self = spawn_own_dir(), *option = home_option(j->home);
 	struct buf dir = { 0 };
 
 	quote_sh(&dir, j->note.from);

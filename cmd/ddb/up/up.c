@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +17,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
+#include "base/spawn.h"
 #include "client/client.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
@@ -134,19 +134,6 @@ void up_announce(struct up *u)
 }
 
 /* --- wiring */
-
-static char *bin_dir(void)
-{
-	char *path = realpath("/proc/self/exe", NULL), *dir;
-
-	if (path == NULL) {
-		log_err("/proc/self/exe: %m");
-		return NULL;
-	}
-	dir = mem_str(dirname(path));
-	free(path);
-	return dir;
-}
 
 struct up_child *up_add_node(struct up *u, const char *node)
 {
@@ -310,7 +297,9 @@ int up_start(struct up *u, const char *home)
 		u->wait_ms = DETACHED_WAIT_MS;
 	umask(077);
 	signal(SIGPIPE, SIG_IGN);
-	u->bin = bin_dir();
+	u->bin = spawn_own_dir();
+	if (u->bin == NULL)
+		log_err(SPAWN_SELF ": %m");
 	if (!u->ephemeral)
 		u->home = home_find(home);
 	if (u->bin == NULL || (u->home == NULL && !u->ephemeral))

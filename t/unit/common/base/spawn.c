@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "base/mem.h"
@@ -83,6 +84,17 @@ TEST(a_signal_that_is_blocked_here_reaches_the_program)
 	CHECK(spawn_has_ended(&p) && WIFSIGNALED(p.status) && WTERMSIG(p.status) == SIGTERM);
 }
 
+TEST(own_dir_holds_this_program)
+{
+	char *dir = spawn_own_dir(), *path = mem_fmt("%s/spawn", dir);
+	struct stat found, self;
+
+	CHECK(dir[0] == '/' && stat(path, &found) == 0 && stat(SPAWN_SELF, &self) == 0 && found.st_ino == self.st_ino);
+	free(path);
+	free(dir);
+}
+
 CHECK_MAIN(X(output_and_exit_code_come_back) X(input_larger_than_a_pipe_may_be_read_or_ignored)
 	X(a_missing_program_is_an_error) X(a_program_is_killed_at_either_limit)
-	X(a_grandchild_that_keeps_the_pipe_is_not_waited_for) X(a_signal_that_is_blocked_here_reaches_the_program))
+	X(a_grandchild_that_keeps_the_pipe_is_not_waited_for) X(a_signal_that_is_blocked_here_reaches_the_program)
+	X(own_dir_holds_this_program))
