@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/rpc_admin.h"
 #include "net/net.h"
 
 #define AT_ONCE 64 /* outstanding connections that are opened at a time */
@@ -136,6 +137,17 @@ void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc
 		init_request(&asks[i], home, mem_str(verb), c->autoadmin.v[i], MSG_admin);
 		msg_put_admin(&asks[i].body, &(struct msg_admin){ .verb = bytes_str(verb), .body = body }, MSG_VERSION);
 	}
+}
+
+enum result rpc_fanout_active(const struct rpc_fanout *asks, size_t n, const char *verb, struct msg_admin_done *out)
+{
+	enum result r = RESULT_UNAVAILABLE;
+
+	for (size_t i = 0; i < n && r != RESULT_OK; i++)
+		if (asks[i].answered && asks[i].answer_type == MSG_admin_done &&
+		    rpc_admin_decode(verb, buf_view(&asks[i].answer), out) && out->result != RESULT_NOT_READY)
+			r = (enum result)out->result;
+	return r;
 }
 
 void rpc_fanout_free(struct rpc_fanout *asks, size_t n)

@@ -8,6 +8,7 @@
 
 #include "cluster/cluster.h"
 #include "proto/msg.h"
+#include "proto/result.h"
 
 struct rpc_fanout {
 	char *name; /* of the process, such as "node-a"; owned */
@@ -29,11 +30,16 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n);
 struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, unsigned type, size_t *n);
 /*
- * Set asks to one request for each autoadmin, for a caller that polls all processes at once.  To reach only the active
- * autoadmin, use rpc_admin.h.
+ * Set asks to one request for each autoadmin, for a caller that polls all processes at once, or that cannot wait for
+ * dead hosts one after the other.  Other callers use rpc_admin.h.
  */
 void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb,
                            struct bytes body);
+/*
+ * The result of the active autoadmin among the answers to these requests, and its answer in *out, which points into
+ * asks.  RESULT_UNAVAILABLE if only standbys have answered, or nobody; *out is then undefined.
+ */
+enum result rpc_fanout_active(const struct rpc_fanout *asks, size_t n, const char *verb, struct msg_admin_done *out);
 void rpc_fanout_free(struct rpc_fanout *asks, size_t n);
 /* wait_ms: how long to wait for the rest after the latest answer */
 void rpc_fanout_all(const char *home, const struct cluster *c, struct rpc_fanout *asks, size_t n, unsigned wait_ms);

@@ -16,7 +16,6 @@
 #include "base/timestamp.h"
 #include "base/wait.h"
 #include "cluster/home.h"
-#include "cluster/rpc_admin.h"
 #include "json/json.h"
 #include "status/commands.h"
 
@@ -38,17 +37,6 @@ void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *as
 	buf_u64(&body, most);
 	rpc_fanout_autoadmins(home, c, asks, "events", buf_view(&body));
 	buf_fini(&body);
-}
-
-enum result events_answer(const struct rpc_fanout *asks, size_t n, struct msg_admin_done *m)
-{
-	enum result r = RESULT_UNAVAILABLE;
-
-	for (size_t i = 0; i < n && r != RESULT_OK; i++)
-		if (asks[i].answered && asks[i].answer_type == MSG_admin_done &&
-		    rpc_admin_decode("events", buf_view(&asks[i].answer), m) && m->result != RESULT_NOT_READY)
-			r = (enum result)m->result;
-	return r;
 }
 
 void events_record_deploy(const char *home, const struct cluster *c, const char *process, const char *dir)
@@ -165,7 +153,7 @@ static enum result fetch_and_print(struct job *j, int *code)
 
 		events_ask(j->home, &j->cluster, asks, j->after, j->most);
 		rpc_fanout_all(j->home, &j->cluster, asks, n, WAIT_MS);
-		r = events_answer(asks, n, &m);
+		r = rpc_fanout_active(asks, n, "events", &m);
 		if (r == RESULT_OK) {
 			put_new_events(j, m.body, &out);
 			*code = out_write(buf_view(&out));

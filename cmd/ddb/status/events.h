@@ -6,14 +6,12 @@
 #define DDB_STATUS_EVENTS_H
 
 #include "cluster/rpc_fanout.h"
-#include "proto/result.h"
 
 /*
  * Prepare one request for each autoadmin, for the newest `most` events (0: all) with a number above `after`.
- * events_answer finds the answer of the active one; *m points into asks.
+ * rpc_fanout_active finds the answer of the active one.
  */
 void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most);
-enum result events_answer(const struct rpc_fanout *asks, size_t n, struct msg_admin_done *m);
 
 /* Record the event that a process of this host restarts from dir.  It is lost if no autoadmin is active. */
 void events_record_deploy(const char *home, const struct cluster *c, const char *process, const char *dir);

@@ -197,7 +197,7 @@ static void ask_processes(struct scrape *k, unsigned wait_ms)
 			k->node->behind_ms = metrics_parse_times_at(&l->now[i].behind, &l->before[i].behind, 0.99);
 		}
 	}
-	if (events_answer(asks + n, admins, &events) == RESULT_OK)
+	if (rpc_fanout_active(asks + n, admins, "events", &events) == RESULT_OK)
 		buf_bytes(&t->events, events.body);
 	rpc_fanout_free(asks, n + admins);
 }

@@ -3,7 +3,6 @@
 #include "base/mem.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
-#include "cluster/rpc_admin.h"
 #include "cluster/rpc_fanout.h"
 #include "up/up.h"
 
@@ -41,19 +40,20 @@ int up_hosts_find(struct up *u)
 	return DDB_EXIT_USAGE;
 }
 
-/* Does the cluster serve, with the nodes of other hosts? */
+/*
+ * Does the cluster serve, with the nodes of other hosts?  Those hosts may not have started yet, and rpc_admin_call
+ * would wait for each in turn.
+ */
 static bool is_active(const struct up *u)
 {
 	size_t n = u->cluster.autoadmin.n;
 	struct rpc_fanout *asks = mem_new((n + 1) * sizeof *asks);
 	struct msg_admin_done m;
-	bool active = false;
+	bool active;
 
 	rpc_fanout_autoadmins(u->home, &u->cluster, asks, "status", BYTES_NONE);
 	rpc_fanout_all(u->home, &u->cluster, asks, n, ASK_MS);
-	for (size_t i = 0; i < n && !active; i++)
-		active = asks[i].answered && asks[i].answer_type == MSG_admin_done &&
-		         rpc_admin_decode("status", buf_view(&asks[i].answer), &m) && m.result == RESULT_OK;
+	active = rpc_fanout_active(asks, n, "status", &m) == RESULT_OK;
 	rpc_fanout_free(asks, n);
 	return active;
 }

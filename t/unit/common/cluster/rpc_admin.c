@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "check.h"
+#include "cluster/rpc_fanout.h"
 #include "cluster/rpc_impl.h"
 
 #define PATIENCE_MS 60000
@@ -156,6 +157,21 @@ TEST(an_autoadmin_that_hangs_is_given_up)
 	end();
 }
 
+TEST(a_fanout_finds_the_active_one_among_its_answers)
+{
+	static const char *const reports[] = { "{\"active\":false}", "{\"active\":true}", "{\"active\":false}" };
+	struct rpc_fanout *asks = mem_new(4 * sizeof *asks); /* the first has no answer */
+	struct msg_admin_done m;
+
+	for (size_t i = 1; i < 4; i++) {
+		asks[i] = (struct rpc_fanout){ .answered = true, .answer_type = MSG_admin_done };
+		msg_put_admin_done(&asks[i].answer, &(struct msg_admin_done){ .body = bytes_str(reports[i - 1]) }, MSG_VERSION);
+	}
+	CHECK_INT(rpc_fanout_active(asks, 2, "status", &m), RESULT_UNAVAILABLE);
+	CHECK(rpc_fanout_active(asks, 4, "status", &m) == RESULT_OK && bytes_is(m.body, reports[1]));
+	rpc_fanout_free(asks, 4);
+}
+
 static void on_done(void *arg, enum result result, const struct msg_admin_done *m)
 {
 	(void)arg;
@@ -208,6 +224,6 @@ TEST(async_never_repeats_a_request_whose_answer_is_lost)
 
 CHECK_MAIN(X(a_cluster_file_without_autoadmin_is_unavailable) X(a_standby_is_passed_over_and_not_asked_again)
 	X(patience_outlasts_a_failover) X(unavailable_is_repeated_only_on_request) X(an_autoadmin_that_hangs_is_given_up)
-	X(a_standby_does_not_hide_why_the_active_one_refuses)
+	X(a_standby_does_not_hide_why_the_active_one_refuses) X(a_fanout_finds_the_active_one_among_its_answers)
 	X(async_goes_on_to_the_active_one) X(async_without_retries_stops_at_a_standby)
 	X(async_never_repeats_a_request_whose_answer_is_lost))
