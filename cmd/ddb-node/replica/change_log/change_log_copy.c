@@ -186,6 +186,19 @@ static void send_page(struct node *n, const struct msg_history_want *m, struct m
 	buf_fini(&b);
 }
 
+/*
+ * The other replica has all of one segment and asks for the next, which is `next`.  A snapshot may have replaced our
+ * change log meanwhile.  Then it would skip changes.  Earlier versions do not say up to which time they have them.
+ */
+static bool would_leave_gap(const struct change_log *h, const struct change_log_segment *next,
+                            const struct msg_history_want *m)
+{
+	if (m->chapter == 0 || (next < h->v + h->n && next->begin == m->chapter))
+		return false;
+	return next == h->v || next[-1].begin + 1 != m->chapter ||
+	       (m->after_time > 0 && next[-1].newest > m->after_time);
+}
+
 void change_log_copy_on_want(struct node *n, struct bytes body)
 {
 	struct change_log_page page = { 0 };
@@ -201,6 +214,8 @@ void change_log_copy_on_want(struct node *n, struct bytes body)
 		return; /* the other replica will ask again */
 	for (c = g->change_log.v; c < g->change_log.v + g->change_log.n && c->begin < m.chapter;)
 		c++;
+	if (would_leave_gap(&g->change_log, c, &m))
+		return; /* it will begin anew, with another member */
 	if (c == g->change_log.v + g->change_log.n || c->begin >= m.before) {
 		send_page(n, &m, &(struct msg_history_part){ .nothing = 1 });
 		return;
@@ -291,7 +306,9 @@ void change_log_copy_on_part(struct node *n, struct bytes body)
 	} else if (m.whole) {
 		c->whole = true;
 		c->segment++;
-		c->time = 0;
-		c->ordinal = 0;
+		if (c->time < m.begin) { /* the segment was empty */
+			c->time = m.begin;
+			c->ordinal = 0;
+		}
 	}
 }
