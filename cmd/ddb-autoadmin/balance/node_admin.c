@@ -154,6 +154,10 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 			return refuse_drain(a, w, n);
 		w->like.wanted = NODE_DRAINING;
 		break;
+	case MARK:
+		if (n->wanted == NODE_DRAINING)
+			return refuse_change(a, w, RESULT_OK, NULL); /* the operator has asked for that meanwhile */
+		break;
 	default:
 		break;
 	}
