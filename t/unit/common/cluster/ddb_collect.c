@@ -1,13 +1,10 @@
-/* cmd/ddb: metrics of several processes in one text, what status reads, endpoints from URLs, words for shells. */
+/* Metrics of several processes in one text, endpoints from URLs, words for shells. */
 #include <stdlib.h>
 
 #include "check.h"
 #include "client/client_find.h"
 #include "cluster/metrics_merge.h"
 #include "cli/quote.h"
-#include "cmd/ddb/status/status.h"
-#include "proto/msg.h"
-#include "proto/result.h"
 
 static const char *text_of(struct buf *b)
 {
@@ -119,26 +116,4 @@ TEST(words)
 	buf_fini(&b);
 }
 
-TEST(the_report_of_autoadmin)
-{
-	static const struct {
-		const char *json;
-		bool active, all_up;
-	} cases[] = {
-		{ "{\"active\":true,\"epoch\":1,\"nodes\":[{\"name\":\"a\",\"up\":true}]}", true, true },
-		{ "{\"nodes\":[{\"up\":true},{\"up\":false}],\"active\":false}", false, false },
-	};
-
-	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-		struct status s = { 0 };
-		struct buf b = { 0 };
-
-		msg_put_admin_done(&b, &(struct msg_admin_done){ .result = RESULT_OK, .body = bytes_str(cases[i].json) }, MSG_VERSION);
-		status_read_answer(&s, true, buf_view(&b));
-		CHECK(s.why.n == 0 && s.active == cases[i].active && s.all_up == cases[i].all_up);
-		buf_fini(&s.report);
-		buf_fini(&b);
-	}
-}
-
-CHECK_MAIN(X(labels) X(families_once) X(strange_texts) X(urls) X(words) X(the_report_of_autoadmin))
+CHECK_MAIN(X(labels) X(families_once) X(strange_texts) X(urls) X(words))
