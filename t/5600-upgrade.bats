@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
 # From one version to the next and back, one process after the other, while clients go on.  The load and its judge are t/kill's.
-# prepare: t/tools/earlier 6ad2515
+# prepare: t/tools/earlier 6ad2515 && t/tools/earlier 8781f6b
 load helpers
 load load
 
 EARLIER=6ad2515                                  # the last version of level 1
+RELEASED=8781f6b                                 # 0.1.1027, of level 2
 
 setup_file() {
 	local rc=0
@@ -82,6 +83,40 @@ level() { # JQ-FILTER
 	wait_for level '.level == 1 and (.safe | not)'
 	run -1 "$new/ddb" upgrade finish
 	assert_output --partial 'node a supports only level 1'
+	load_end
+}
+
+# A table comes, splits and goes, and all replicas of a node move to a new one.
+administer() { # OLD-NODE NEW-NODE ZONE
+	local ddb=$DDB_ROOT/bin/ddb
+	"$ddb" create "on-$2" --key id:S
+	"$ddb" put "on-$2" '{"id":"kept"}'
+	"$ddb" split "on-$2" --at kept
+	"$ddb" node add "$2" --zone "$3"
+	"$ddb" node drain "$1"
+	"$ddb" node remove "$1"
+	assert_equal "$("$ddb" get "on-$2" kept --consistent | jq -r .id)" kept
+	"$ddb" drop "on-$2" --yes
+}
+
+# bats test_tags=long
+@test "upgrade: the autoadmin of 0.1.1027 and today's each administer the other's nodes, under load" {
+	local new=$DDB_ROOT/bin EARLIER=$RELEASED EARLIER_BIN
+	expect_faults
+	EARLIER_BIN=$("$DDB_ROOT/t/tools/earlier" $RELEASED) || [ $? -eq 3 ]
+	two_versions
+	cp "$new/ddb-gac" "$OLD"
+	install_from "$OLD" ddb ddb-{node,router,memds,autoadmin,archive,gac}
+	PATH=$TEMP/bin:$PATH THROTTLE=1 cluster_start
+	load_begin --indexes
+	replace "$new" ddb-autoadmin
+	administer a d zone-a
+	replace "$new" ddb-router
+	replace "$new" ddb-node b
+	replace "$new" ddb-node d
+	replace "$new" ddb-memds
+	replace "$OLD" ddb-autoadmin
+	administer c e zone-c
 	load_end
 }
 
