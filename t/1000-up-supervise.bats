@@ -141,7 +141,7 @@ arguments_of() { # NAME
 		assert_output --partial "--listen $bad: not of the form HOST:PORT"
 	done
 	run -2 ddb up --listen 127.0.0.1:0 --port 1
-	assert_output --partial "--port does not go with it"
+	assert_output --partial "it cannot be combined with --port"
 	run -2 ddb up --listen 192.0.2.1:0
 	assert_output --partial "192.0.2.1, port 0: Cannot assign requested address"
 }
@@ -212,7 +212,7 @@ arguments_of() { # NAME
 --any-key: 0 0
 : 1 0"
 	run -2 ddb up --throttle --any-key
-	assert_output --partial 'does not go with'
+	assert_output --partial 'cannot be combined with'
 }
 
 @test "down: stops the router first and memds last, and leaves no port" {

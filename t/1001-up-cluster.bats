@@ -171,7 +171,7 @@ led_without() { # NODE
 	run -1 ddb status
 	assert_line --regexp '^node-c +hangs'
 	assert_line "ddb: node-c does not answer; \`kill -9 $pid\` restarts it"
-	assert_line --index 0 --partial "unhealthy: node-c does not answer; \`kill -9 $pid\` restarts it"
+	assert_line --index 0 --partial "problem: node-c does not answer; \`kill -9 $pid\` restarts it"
 	# What it said of itself before does not count: others lead now.
 	wait_for led_without c
 	kill -CONT "$pid"
@@ -179,12 +179,16 @@ led_without() { # NODE
 	ddb down
 	run -4 ddb status
 	assert_output --partial "is not running"
+	for command in 'ddb events' 'ddb upgrade check' 'ddb-scrub run'; do
+		run -4 bash -c "$command"
+		assert_output --regexp '^ddb[a-z-]*: the cluster of .* is not running; [^;]* starts it$'
+	done
 	run -4 --separate-stderr ddb status --json
 	assert_equal "$(jq -c '[.supervisor, .endpoint, .cluster]' <<<"$output")" '[null,null,null]'
 }
 
 @test "cluster: status begins with its verdict, which in a pipe moves no line" {
-	local verdict='healthy: all 7 processes answer, and no trouble is reported'
+	local verdict='healthy: all 7 processes answer, no problems'
 	need script bsdutils
 	cluster_start
 	wait_for ddb status -q

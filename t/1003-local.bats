@@ -65,12 +65,12 @@ setup_file() {
 		run -2 ddb local "${arguments[@]}"
 		assert_output --partial "$message"
 	done <<-END
-		-inMemory -dbPath .|-dbPath does not go with it
+		-inMemory -dbPath .|it cannot be combined with -dbPath
 		-optimizeDbBeforeStartup|needs -dbPath
 		-dbPath=|-dbPath is empty
 		-dbPath|needs a value
 		-port 65536|port
-		-sharedDB|is --sharedDb meant
+		-sharedDB|did you mean --sharedDb
 		-jar DynamoDBLocal.jar sharedDb|unexpected "sharedDb"
 		-cors *.test|-cors *.test: not of the form
 		-cors /|-cors /: not of the form

@@ -130,7 +130,7 @@ in_shell() { # SHELL TEXT
 
 @test "ddb: what it does not know is exit 2, with a guess" {
 	run -2 ddb statsu
-	assert_output "ddb: unknown command \"statsu\"; did you mean status?; try ddb --help"
+	assert_output "ddb: unknown command \"statsu\" (did you mean status?); try ddb --help"
 	run -2 ddb ../x
 	run -2 ddb help nonsense
 	run -2 ddb

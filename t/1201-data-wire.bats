@@ -126,7 +126,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	run -2 ddb query t DE --index place
 	assert_output 'ddb: the key of place is country (S), city (S) / year (N), title (S): 2 values of the partition key expected'
 	run -2 ddb query t DE Köln '> 1999' A --index place
-	assert_output --partial 'of several attributes only the last one has other than X'
+	assert_output --partial 'all but the last must be given as X'
 	run -2 ddb query t DE Köln 1999 A B --index place
 	run -2 ddb query t DE Köln year --index place
 	assert_output 'ddb: key year (N): "year" is not a number'
@@ -192,7 +192,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	run -2 ddb create t --key id:N --global g=id:S
 	assert_output 'ddb: id is of type N and of type S'
 	run -2 ddb create t - --global g=a <<<'{}'
-	assert_output --partial 'a schema has its own indexes'
+	assert_output --partial 'an index cannot be combined with a file'
 	assert_equal "$(count)" 0
 }
 
@@ -255,7 +255,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	# Said by the user, it is made, and told.
 	answers "200 $TABLE" "$(items '{"N":"1"}')" '200 {}'
 	run -0 ddb index t add new=g2:S --no-wait
-	assert_output 'ddb: t: g2 is N in 1 item; the index holds those with S, which is none'
+	assert_output 'ddb: t: g2 is N in 1 item; the index holds those with S, and there are none'
 	answers "200 $TABLE" "$(items '{"N":"1"}' '{"NULL":true}')" '200 {}'
 	run -0 ddb index t add new=g2 --no-wait
 	assert_output 'ddb: t: g2 is N in 1 item, NULL in 1 item; the index holds those with N'
@@ -347,7 +347,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 		exec 7>&-
 		assert_equal "$code" $((128 + $(kill -l "$signal")))
 		run -0 cat "$TEMP/said"
-		assert_output --partial '1 items written, 0 lines refused; --from 2 goes on'
+		assert_output --partial '1 items written, 0 lines refused; --from 2 resumes the load'
 	done
 }
 

@@ -127,7 +127,7 @@ setup() {
 	run -0 ddb load --all dump
 	assert_output "ddb: $T-b: made; dump has no items for it"
 	run -0 ddb load --all dump/b
-	assert_output "ddb: $T-b: the table is there already; dump/b has no items for it"
+	assert_output "ddb: $T-b: the table already exists; dump/b has no items for it"
 	assert_equal "$(ddb scan "$T-a" --count)" 2
 	assert_equal "$(ddb desc "$T-b" --schema | sed "s/$T-b/$T/")" "$(ddb desc "$T" --schema)"
 	ddb load "$T" dump/a
@@ -217,7 +217,7 @@ setup() {
 	done
 	echo '{"outputFormat":"DYNAMODB_JSON"}' >e/manifest-summary.json
 	run -2 ddb load "$T" e/data/
-	assert_output 'ddb: e: the export is not whole: it has no data/empty.json.gz'
+	assert_output 'ddb: e: the export is incomplete: it has no data/empty.json.gz'
 	assert_equal "$(ddb scan "$T" --count)" 0
 	gzip </dev/null >e/data/empty.json.gz
 	run -2 ddb load --all e

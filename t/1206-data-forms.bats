@@ -83,7 +83,7 @@ is_seen() { # N
 	answers "200 $TABLE" '200 {}'
 	run -9 ddb load t cut.gz
 	assert_output --partial 'the gzip data is cut off'
-	assert_output --regexp 'stopped near line [0-9]+; --from [0-9]+ goes on'
+	assert_output --regexp 'stopped near line [0-9]+; --from [0-9]+ resumes the load'
 	zcat cut.gz 2>/dev/null | zstd | head -c 1500 >cut.zst
 	answers "200 $TABLE" '200 {}'
 	run -9 ddb load t cut.zst
@@ -145,7 +145,7 @@ is_seen() { # N
 	exec 7>&-
 	wait_for grep -q from err
 	run -0 cat err
-	assert_output 'ddb: t: interrupted: 30 items written, 0 lines refused; --from 32 goes on'
+	assert_output 'ddb: t: interrupted: 30 items written, 0 lines refused; --from 32 resumes the load'
 	answers "200 $TABLE" '200 {}'
 	{
 		echo id

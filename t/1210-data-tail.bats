@@ -64,6 +64,8 @@ ended_by() { # SIGNAL
 	run -0 changed rest
 	assert_output $'MODIFY a 3\nMODIFY a 4'
 	run -8 ddb tail "$T" --from 100000000000000000000001
+	run -8 ddb tail "$T" --from yesterday
+	assert_output --partial '--from takes now, start, or the SequenceNumber'
 	run -0 ddb tail "$T" --from start --once --plain
 	assert_line --regexp '^\{"eventName":"MODIFY","Keys":\{"id":"a"\},"NewImage":\{"id":"a","v":2\},"OldImage":\{"id":"a","v":1\},"SequenceNumber":"[0-9]+"\}$'
 }

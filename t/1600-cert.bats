@@ -110,6 +110,6 @@ serve() { # PROGRAM OPTION...
 	done
 	grep -q 'only nodes take part in replication' "$TEMP/log"
 	grep -q 'only autoadmin writes the catalogue' "$TEMP/log"
-	grep -q 'only autoadmin gives orders' "$TEMP/log"
+	grep -q 'only autoadmin may send commands' "$TEMP/log"
 	grep -q 'only nodes join' "$TEMP/log"
 }

@@ -109,7 +109,7 @@ PARTITIONS='[partition{group=10 high="m"} partition{group=11 low="m"}]'
 	exec 8<&-
 	kill "$holder"
 	wait "$MEMDS"
-	grep -q 'the parent has gone' "$TEMP/log"
+	grep -q 'the parent process has exited' "$TEMP/log"
 }
 
 @test "memds: after kill -9 the socket is taken over" {

@@ -192,7 +192,7 @@ stores_are_below() { # MB
 	ddb drop songs --yes
 	assert_equal "$(arns songs)" ''
 	ddb status --json | jq -e '.cluster.level == 1'
-	told() { ddb events | grep -F 'table songs: its stream went with it'; }
+	told() { ddb events | grep -F 'table songs: its stream was deleted with it'; }
 	wait_for told
 
 	ddb upgrade finish

@@ -108,7 +108,7 @@ opens() { # HOW IT WAS STOPPED
 	grep -F 'its stores get a new format now, which that version refuses' "$TEMP/up.log"
 	wait_for same_items letters
 	run -0 ddb upgrade check
-	assert_output --partial 'The cluster is at level 1.'
+	assert_output --partial 'The cluster is at format level 1.'
 	assert_output --partial 'there is no way back to version 0.1.0'
 	cluster_stop
 	sums() { cksum "$DDB_HOME"/node-a/wal/* "$DDB_HOME"/node-a/store/*.{db,run}; }

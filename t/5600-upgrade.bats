@@ -82,7 +82,7 @@ level() { # JQ-FILTER
 	replace "$OLD" ddb-memds
 	wait_for level '.level == 1 and (.safe | not)'
 	run -1 "$new/ddb" upgrade finish
-	assert_output --partial 'node a supports only level 1'
+	assert_output --partial 'node a supports only format level 1'
 	load_end
 }
 
@@ -139,7 +139,7 @@ administer() { # OLD-NODE NEW-NODE ZONE
 	ddb upgrade finish
 	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 4'
 	run -0 ddb upgrade check
-	assert_output --partial 'The cluster is at level 4'
+	assert_output --partial 'The cluster is at format level 4'
 	refute_output --partial 0.1.0
 	ddb down
 	run -2 "$OLD/ddb" up -d --port 0
@@ -205,6 +205,7 @@ commit_timestamps() {
 	kill -STOP "$PAUSED"
 	run -1 ddb upgrade check
 	assert_line --regexp '^node b +away$'
+	assert_line 'node b is down or does not answer, so it cannot be checked.'
 	assert_output --partial 'no way back to version 0.1.0'
 	run -1 ddb upgrade finish
 	assert_output --partial 'node b does not answer'

@@ -4,7 +4,7 @@ load helpers
 
 stream_goes_while_filling() {
 	fallocate -l $(($(df -B1 --output=avail "$DDB_HOME" | tail -1) - (30 << 20))) "$(mktemp "$DDB_HOME/filler.XXXXXX")" || :
-	ddb events | grep -q 'the streams of deleted tables go early: table doomed'
+	ddb events | grep -q 'the streams of deleted tables are removed early: table doomed'
 }
 
 # In a mount namespace of its own.  Two tables are written in turns, so that they share all runs.

@@ -107,7 +107,7 @@ items_are() { # KEYS
 	wait_for status 'all(.cluster.nodes[]; .clock == "disputed")'
 	put over -1
 	wait_for items_are lasting
-	wait_for has_event 'finds clocks 7[12][09][09]\.. s apart, and no majority'
+	wait_for has_event 'finds the clocks 7[12][09][09]\.. s apart, and no majority'
 	run -1 ddb status -q
 }
 

@@ -88,11 +88,11 @@ ended() { # NODE
 	touch "$TEMP/load.out"
 	cp "$DDB_HOME/cluster" "$TEMP/cluster"
 	run -4 ddb node drain a
-	assert_output --partial 'add a node first'
+	assert_output --partial 'a disk that hangs, repair it; otherwise add a node first'
 	run -1 ddb node remove a
 	assert_output --partial 'drain it first'
 	run -1 ddb node add a --zone zone-b
-	assert_output --partial 'there is a node of this name'
+	assert_output --partial 'a node of this name already exists'
 	run -1 ddb node drain nobody
 	run -2 ddb node add d
 	run -2 ddb node add 'd d' --zone zone-a
@@ -104,7 +104,7 @@ ended() { # NODE
 	ddb node drain a
 	wait_for whole
 	run -1 ddb node remove --lost d
-	assert_output --partial 'it is up'
+	assert_output --partial 'the node is up'
 	ddb node drain a --cancel
 	nodes 'all(.wanted == "active")'
 	# Its disk is gone for good; what it had is made anew on the node that is left for it.
@@ -112,7 +112,7 @@ ended() { # NODE
 	kill -STOP "$pid"
 	wait_for nodes 'any(.name == "d" and (.up | not))'
 	run -1 ddb node remove d
-	assert_output --partial 'say --lost'
+	assert_output --partial 'use --lost'
 	ddb node remove d --lost --no-wait
 	wait_for is_dead_or_gone "$pid"
 	wait_for whole

@@ -180,7 +180,7 @@ is_empty() { # TABLE
 	assert_output --partial "there is no such table"
 	ddb create tab --key id
 	run -1 ddb split tab
-	assert_output --partial "no two items with different partition keys; --at KEY splits"
+	assert_output --partial "fewer than two different partition keys; --at KEY splits"
 	ddb put tab '{"id":"a"}'
 	run -0 ddb split tab --at b
 	run -1 ddb split tab --at b

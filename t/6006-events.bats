@@ -27,7 +27,7 @@ noted() { # KIND TEXT
 
 	seq 500 | sed 's/.*/{"k":"&"}/' >"$TEMP/items"
 	timeout 10 ddb load music "$TEMP/items" 2>/dev/null || :
-	wait_for noted limit '^table music: writes beyond 1 unit a second are refused$'
+	wait_for noted limit '^table music: writes beyond 1 capacity unit a second are throttled$'
 	ddb split music
 	wait_for noted split '^table music: partition [0-9]+ was split; the new one is [0-9]+$'
 

@@ -139,6 +139,10 @@ count() { # TABLE
 	run -0 ddb-archive restore tab --print --to-time "$before"
 	assert_output '{"pk":{"S":"first"}}'
 	run -8 ddb-archive restore tab --print --to-time "$between"
+	run -8 ddb-archive restore tab --print --to-time 2001-01-01
+	assert_output --partial 'is before the earliest restorable time, 20'
+	run -8 ddb-archive restore tab --as early --to-time 2001-01-01
+	assert_output --partial 'is before the earliest restorable time, 20'
 	run -0 ddb-archive restore tab --as new
 	assert_equal "$(count new)" 20001
 }

@@ -69,7 +69,7 @@ can_restore_after() { # TABLE TIME
 	local arn
 	table_with_item tour
 	run -2 ddb restore tour --as none
-	assert_output --partial 'its recovery is off, and it has no backup'
+	assert_output --partial 'point-in-time recovery is off, and it has no backup'
 	ddb backup tour
 	ddb put tour '{"id":"1","v":"kept"}'
 	arn=$(ddb backup tour)

@@ -54,6 +54,8 @@ writes() {
 	temp_dir
 	cluster_start
 	fill 3000
+	run -0 ddb-scrub status --level reference
+	assert_line --partial 'the scrub has never run at this level; `ddb-scrub run --level reference'
 	ddb-archive push items
 	touch "$TEMP/busy"
 	writes 2>/dev/null 3>&- &
@@ -71,6 +73,8 @@ writes() {
 	assert_line 'ddb_scrub_last_exit_code 0'
 	assert_line 'ddb_scrub_verified_ratio 1'
 	assert_line 'ddb_scrub_open_findings 0'
+	run -0 ddb-scrub status
+	refute_output --partial 'never run'
 	run -0 ddb-scrub status --json
 	assert_equal "$(jq '.verified_parts == .parts and .parts > 10 and .findings == 0' <<<"$output")" true
 }

@@ -108,6 +108,7 @@ static int choose_time(struct restore *r, const char *text)
 {
 	struct buf end = { 0 };
 
+	r->pitr.any_time = r->time != 0;
 	if (r->time == 0)
 		r->time = r->pitr.watermark;
 	if (r->time <= r->pitr.watermark)

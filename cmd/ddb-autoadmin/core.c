@@ -300,9 +300,8 @@ void core_metrics(struct aa *a, struct buf *out, uint64_t now)
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_autoadmin_changes_total", NULL, "writes to the catalogue", &a->catalogue->writes),
 		METRICS_COUNT("ddb_autoadmin_heals_total", NULL, "members replaced", &a->groups->replaced),
-		METRICS_COUNT("ddb_autoadmin_moves_total", NULL, "replicas that other nodes begin to take over",
-		              &a->rebalance->begun),
-		METRICS_COUNT("ddb_autoadmin_splits_total", NULL, "partitions that became two", &a->splits->done),
+		METRICS_COUNT("ddb_autoadmin_moves_total", NULL, "replica moves started", &a->rebalance->begun),
+		METRICS_COUNT("ddb_autoadmin_splits_total", NULL, "partition splits completed", &a->splits->done),
 	};
 
 	a->now = now;

@@ -11,7 +11,8 @@ static const char *listen_addr;
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR('l', "listen", "ADDR", "listen here instead of at the address in the cluster file", &listen_addr),
-	OPT_MS(0, "lease", "TIME", "length of the lease, and so of a failover (6s)", &options.lease_ms, 300, 60000),
+	OPT_MS(0, "lease", "TIME", "length of the lease, which is how long a failover takes (6s)", &options.lease_ms,
+	       300, 60000),
 	OPT_MS(0, "table-wait", "TIME", "hold the answer to a table change this long, until the table is ready (1s)",
 	       &options.await_ms, 0, 8000),
 	OPT_MS(0, "replace-after", "TIME", "rebuild the replicas of a node elsewhere when it is down for this long",
@@ -29,7 +30,7 @@ static const struct opt opts[] = {
 };
 static const struct opt_usage usage = {
 	.program = "ddb-autoadmin",
-	.what = "create, place and heal tables",
+	.what = "control plane: create tables, place their replicas, and replace lost ones",
 	.opts = opts,
 };
 

@@ -35,7 +35,7 @@ static void put_subject(struct buf *out, const char *zone, enum tally_state stat
 	static const char *const said[] = {
 		[TALLY_FINE] = "requests are answered again",
 		[TALLY_UNAVAILABLE] = "requests fail; `ddb status` says what is down",
-		[TALLY_ERRONEOUS] = "answers are WRONG; `ddb-scrub findings` may know more",
+		[TALLY_ERRONEOUS] = "answers are WRONG; see `ddb-scrub findings`",
 	};
 
 	buf_fmt(out, "ddb %s: %s (%llu of %llu failed, %llu were wrong in 5 minutes)\n", zone, said[state],

@@ -101,7 +101,7 @@ static void probe_once(struct canary *c, enum tally_op op, struct client *client
 
 	took = clock_us() - begun;
 	if (v == TALLY_FAILED && (took > DEADLINE_MS * 1000u + LATE_US || !loopback_works()))
-		log_debug("%s: not counted: this machine stood still, or its network does not work", tally_names[op]);
+		log_debug("%s: not counted: this machine was suspended, or its network does not work", tally_names[op]);
 	else
 		record_result(c, op, v, took, buf_view(&why));
 	buf_fini(&why);

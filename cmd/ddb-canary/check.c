@@ -154,8 +154,8 @@ int check_run(int argc, char **argv)
 	struct check c = { 0 };
 	const char *zone = NULL;
 	const struct opt opts[] = {
-		OPT_STR('z', "zone", "NAME", "only what the canary of this zone noted (all)", &zone),
-		OPT_FLAG('j', "json", "an object for each item that is too old", &c.json),
+		OPT_STR('z', "zone", "NAME", "check only the writes of the canary of this zone (all zones)", &zone),
+		OPT_FLAG('j', "json", "print a JSON object for each item that lost a write", &c.json),
 		CLIENT_OPTS(o),
 		OPT_END,
 	};

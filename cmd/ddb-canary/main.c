@@ -24,7 +24,7 @@ static const char *listen_at = "127.0.0.1:8001", *objective;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
-	OPT_STR('z', "zone", "NAME", "where this canary is (zone)", &o.zone),
+	OPT_STR('z', "zone", "NAME", "name of the zone from which this canary measures (zone)", &o.zone),
 	OPT_LIST('e', "endpoint", "URL", "ask this router; several are used round-robin (that of the home)",
 	         &endpoints),
 	OPT_STR(0, "region", "NAME", "region to sign for", &o.region),
@@ -32,7 +32,7 @@ static const struct opt opts[] = {
 	OPT_STR('t', "table", "NAME", "table to use; made if there is none (ddb-canary)", &o.table),
 	OPT_STR('a', "alarm", "COMMAND", "run this when an alarm begins or ends", &o.alarm),
 	OPT_FLAG(0, "ledger", "record acknowledged writes on disk, for `ddb-canary check`", &o.ledger),
-	OPT_STR(0, "objective", "PERCENT", "of requests that should succeed (99.99)", &objective),
+	OPT_STR(0, "objective", "PERCENT", "percentage of requests that should succeed (99.99)", &objective),
 	OPT_STR('l', "listen", "HOST:PORT", "serve the status page there; \"\": nowhere (127.0.0.1:8001)", &listen_at),
 	OPT_END,
 };

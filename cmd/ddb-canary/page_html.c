@@ -96,7 +96,7 @@ static struct headline headline_of(const struct page_view *v)
 	if (v->seconds.failed > (v->state == TALLY_UNAVAILABLE ? 0 : 1))
 		return (struct headline){ "bad", "Requests fail", true };
 	if (v->seconds.sent == 0)
-		return (struct headline){ "none", "Nothing is known: this canary sends no requests", false };
+		return (struct headline){ "none", "No data: this canary sends no requests", false };
 	if (v->succeeded_at + PAGE_NOW_SECONDS <= v->now)
 		return (struct headline){ "bad", "No request succeeds", true };
 	if (v->state == TALLY_UNAVAILABLE)
@@ -261,7 +261,6 @@ void page_html(const struct page_view *v, struct buf *out)
 	put_row(out, "an hour", v->hour);
 	buf_fmt(out,
 	        "</table><p>Times are in UTC. The objective is %g %% of requests. One failure in five minutes is %.2f "
-	        "%%, so such an objective "
-	        "can only be told from a day.</p></body></html>\n",
+	        "%%, so only a whole day shows whether the objective is met.</p></body></html>\n",
 	        v->objective, 100.0 / (AVAILABILITY_SECONDS * TALLY_OPS));
 }

@@ -177,7 +177,7 @@ static enum tally_verdict condition(struct request *a, unsigned i)
 		return strcmp(a->answer.type, "ConditionalCheckFailedException") == 0 ? TALLY_OK : failure(a);
 	if (was.acked == 0)
 		return TALLY_OK;
-	buf_str(a->why, "a put for new items replaced one that was there");
+	buf_str(a->why, "a conditional put of a new item replaced an existing one");
 	return TALLY_WRONG;
 }
 

@@ -269,7 +269,7 @@ static void check_disk_space(struct host *h, uint64_t now)
 		log_warn("the disk is full, writes are refused: %llu MB are left",
 		         (unsigned long long)(h->reserve.room.free >> 20));
 	else if (was && !h->disk_full)
-		log_info("the disk has room again");
+		log_info("the disk has free space again");
 }
 
 /* After a start the runs are yet to be searched for the rows of dropped groups. */

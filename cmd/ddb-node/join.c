@@ -39,7 +39,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 		return;
 	if (m.result != 0 || m.incarnation == 0) {
 		if (m.result != j->said)
-			log_info("no new incarnation yet: %.*s", BYTES_ARG(m.text));
+			log_info("cannot join the cluster yet: %.*s", BYTES_ARG(m.text));
 		j->said = m.result;
 		return;
 	}

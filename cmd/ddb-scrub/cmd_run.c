@@ -8,6 +8,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cli/jitter.h"
+#include "cluster/home.h"
+#include "cluster/locate.h"
 #include "cmd.h"
 #include "finding.h"
 #include "partition.h"
@@ -134,6 +136,8 @@ static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 		return 0;
 	}
 	jitter_wait(&r->s.stop, r->s.home, "scrub", jitter_ms);
+	if (locate_is_stopped(r->s.link, &r->s.cluster, r->s.home))
+		return home_say_away(r->s.home);
 	r->s.end_ms = max_ms > 0 ? clock_ms() + max_ms : 0;
 	code = units_find(&r->s, r->level >= SCRUB_DISK, &r->units);
 	if (code != 0)
@@ -158,9 +162,10 @@ int cmd_run(int argc, char **argv)
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
 		OPT_CHOICE(0, "level", "LEVEL",
-		           "sums: replicas; disk: files, too (default); reference: and the archive", &o.level,
-		           scrub_levels),
-		OPT_MS(0, "target-interval", "TIME", "verify only what is due, to verify everything once in that time",
+		           "sums: compare the replicas; disk (default): also verify the files; reference: also compare "
+		           "with the archive",
+		           &o.level, scrub_levels),
+		OPT_MS(0, "target-interval", "TIME", "spread a pass over this time: each run verifies only what is due",
 		       &interval_ms, 1000, UINT64_MAX / 4),
 		OPT_MS(0, "max-time", "TIME", "stop after this time; the next run continues", &max_ms, 1,
 		       UINT64_MAX / 4),

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
+#include "cluster/home.h"
 #include "cmd.h"
 #include "json/json.h"
 #include "progress.h"
@@ -64,6 +65,16 @@ static void put_text(const struct progress *r, const struct scrub *s, uint64_t f
 	}
 }
 
+static void log_never_run(const struct scrub *s, bool reference)
+{
+	const char *level = reference ? " --level reference" : "";
+	char *option = home_option(s->home);
+
+	log_warn("the scrub has never run%s; `ddb-scrub run%s%s` starts it", reference ? " at this level" : "", level,
+	         option);
+	free(option);
+}
+
 int cmd_status(int argc, char **argv)
 {
 	uint64_t interval_ms = 0, now = clock_wall_us() / 1000, finish;
@@ -74,10 +85,12 @@ int cmd_status(int argc, char **argv)
 	bool json = false;
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
-		OPT_CHOICE(0, "level", "LEVEL", "as given to run; reference has its own passes", &o.level,
-		           scrub_levels),
-		OPT_MS(0, "target-interval", "TIME", "as given to run, to predict the end of the pass", &interval_ms,
-		       1000, UINT64_MAX / 4),
+		OPT_CHOICE(0, "level", "LEVEL",
+		           "the --level of the runs to show; passes of level reference are counted separately",
+		           &o.level, scrub_levels),
+		OPT_MS(0, "target-interval", "TIME",
+		       "the --target-interval of the runs, to predict the end of the pass", &interval_ms, 1000,
+		       UINT64_MAX / 4),
 		OPT_FLAG('j', "json", "as JSON", &json),
 		OPT_END,
 	};
@@ -98,6 +111,8 @@ int cmd_status(int argc, char **argv)
 		else
 			put_text(&r, &s, finish, &out);
 		code = out_write(buf_view(&out));
+		if (!json && s.state.began == 0)
+			log_never_run(&s, o.level == SCRUB_REFERENCE);
 	}
 	buf_fini(&out);
 	scrub_close(&s);

@@ -31,7 +31,7 @@ static int load_state(struct scrub *s)
 		log_err("%s: %m", path);
 		code = DDB_EXIT_IO;
 	} else if (!state_parse(&s->state, buf_view(&text))) {
-		log_warn("%s: the file is damaged; everything is verified anew", path);
+		log_warn("%s: the file is damaged; everything is verified again", path);
 	}
 	buf_fini(&text);
 	free(path);

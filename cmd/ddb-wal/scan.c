@@ -228,7 +228,7 @@ static bool step(struct scanner *s, const struct file *f, struct wal_segment_wal
 		s->known = false;
 		return v == WAL_SEGMENT_BAD_HEADER && wal_segment_walk_skip(w);
 	case WAL_SEGMENT_BAD_CHAIN:
-		add_finding(s, f, position, "the chain is broken: what stood before is gone", &r);
+		add_finding(s, f, position, "the checksum chain is broken: earlier records are missing", &r);
 		break;
 	case WAL_SEGMENT_BAD_BODY:
 		add_finding(s, f, position, "the body is damaged", &r);

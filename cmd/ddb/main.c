@@ -210,6 +210,6 @@ int main(int argc, char **argv)
 	exec_external(argv + i);
 	near = opt_command_near(commands, argv[i]);
 	if (near != NULL)
-		opt_fail(&usage, "unknown command \"%s\"; did you mean %s?", argv[i], near);
+		opt_fail(&usage, "unknown command \"%s\" (did you mean %s?)", argv[i], near);
 	opt_fail(&usage, "unknown command \"%s\"", argv[i]);
 }

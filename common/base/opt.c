@@ -157,7 +157,7 @@ static int fail_unknown(const struct opt_usage *u, const char *name, size_t n, s
 	find_near(u->opts, copy, &close, &d);
 	buf_fmt(say, "unknown option --%s", copy);
 	if (close != NULL)
-		buf_fmt(say, "; is --%s meant?", close);
+		buf_fmt(say, " (did you mean --%s?)", close);
 	free(copy);
 	return OPT_BAD;
 }
@@ -487,6 +487,6 @@ int opt_run(const char *program, const char *what, const struct opt_command *tab
 		return c->run(argc - i, argv + i);
 	near = opt_command_near(table, argv[i]);
 	if (near != NULL)
-		opt_fail(&usage, "unknown command \"%s\"; did you mean %s?", argv[i], near);
+		opt_fail(&usage, "unknown command \"%s\" (did you mean %s?)", argv[i], near);
 	opt_fail(&usage, "unknown command \"%s\"", argv[i]);
 }

@@ -175,7 +175,8 @@ static void read_error(struct bytes body, struct client_answer *a)
 	}
 	json_read_fini(&r);
 	if (a->type[0] == '\0' && a->message[0] == '\0')
-		snprintf(a->message, sizeof a->message, "the server says %d and nothing that can be read", a->status);
+		snprintf(a->message, sizeof a->message,
+		         "the server answered with HTTP status %d and an unreadable body", a->status);
 }
 
 /* Set *a from the outcome of one attempt. */
@@ -191,7 +192,7 @@ static void fill_answer(struct client *c, enum client_http_end end, bool tls, st
 	if (end == CLIENT_HTTP_ANSWERED && c->raw.has_crc && c->raw.crc != crc) {
 		a->status = 0;
 		a->unknown = true;
-		copy_text(a->message, sizeof a->message, BYTES_LIT("the answer was damaged on its way"));
+		copy_text(a->message, sizeof a->message, BYTES_LIT("the response was damaged in transit"));
 		return;
 	}
 	if (end != CLIENT_HTTP_ANSWERED) {

@@ -231,7 +231,7 @@ static int receive(struct client_http *h, uint64_t deadline_ms, struct client_ht
 			llhttp_finish(&h->parser); /* an answer without a length ends here */
 			if (h->done)
 				break;
-			snprintf(a->why, sizeof a->why, "the connection was closed before the answer was whole");
+			snprintf(a->why, sizeof a->why, "the connection was closed before the response was complete");
 			return -1;
 		}
 		e = llhttp_execute(&h->parser, (const char *)h->in, (size_t)n);

@@ -232,7 +232,7 @@ static const char *parse_node(struct parse *p)
 static const char *parse_addr(struct parse *p, struct cluster_addrs *a)
 {
 	if (p->words != 2 || !is_addr(p->word[1]))
-		return "one address is to follow: unix:PATH, tcp:HOST:PORT or tls:HOST:PORT";
+		return "expected one address: unix:PATH, tcp:HOST:PORT or tls:HOST:PORT";
 	if (a->n == CLUSTER_ADDRS_MAX)
 		return "too many addresses";
 	add_addr(a, text_of(p->word[1]));
@@ -266,7 +266,7 @@ static const char *parse_archive(struct parse *p)
 		while (k < ARRAY_LEN(options) && !bytes_is(w[i], options[k].name))
 			k++;
 		if (k == ARRAY_LEN(options) || i + 1 == p->words || *options[k].value != NULL)
-			return "behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, "
+			return "after its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, "
 			       "role KIND and path-style, once each";
 		*options[k].value = text_of(w[++i]);
 	}
@@ -283,7 +283,7 @@ static const char *parse_line(struct parse *p)
 	if (bytes_is(verb, "format"))
 		return parse_format(p);
 	if (!p->has_format)
-		return "the first line, but for comments, is to be \"format\" and a number";
+		return "the first line that is not a comment must be \"format\" and a number";
 	if (bytes_is(verb, "cluster"))
 		return parse_cluster(p);
 	if (bytes_is(verb, "region"))
@@ -374,7 +374,7 @@ bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why)
 			return true;
 		buf_str(why, p.has_format
 		                     ? "no line gives the cluster's identity: \"cluster\" and 32 hexadecimal digits"
-		                     : "the file is empty, but for comments");
+		                     : "the file is empty, or has only comments");
 	}
 	cluster_fini(c);
 	return false;

@@ -77,7 +77,7 @@ static void begin_drain(struct daemon *d, const char *why)
 		return;
 	}
 	d->draining = true;
-	log_info("leaving: %s", why);
+	log_info("shutting down: %s", why);
 	log_notify("STOPPING=1");
 	uv_timer_start(&d->patience, on_drain_timeout, DAEMON_DRAIN_MS_MAX, 0);
 	if (d->drain != NULL)
@@ -102,7 +102,7 @@ static void on_life(uv_poll_t *p, int status, int events)
 	if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
 		return;
 	uv_poll_stop(p);
-	begin_drain(d, "the parent has gone");
+	begin_drain(d, "the parent process has exited");
 }
 
 static int watch(struct daemon *d)

@@ -2,9 +2,11 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "cluster/home.h"
 
 #define PATIENCE_MS 30000
 
@@ -82,6 +84,35 @@ static bool is_whole(const struct location *p)
 bool locate_is_reached(struct rpc *l, const struct cluster *c)
 {
 	return rpc_reaches_any(l, &c->memds, "memds");
+}
+
+/* As rpc_reaches_any, but it does not wait for a Unix socket that does not exist. */
+static bool any_listens(struct rpc *l, const struct cluster_addrs *a, const char *home)
+{
+	bool listens = false;
+
+	for (size_t i = 0; i < a->n && !listens; i++) {
+		char *addr = cluster_addr(home, a->v[i]);
+		bool absent = strncmp(addr, "unix:", 5) == 0 && access(addr + 5, F_OK) != 0;
+
+		listens = !absent && rpc_reaches(l, a->v[i]);
+		free(addr);
+	}
+	return listens;
+}
+
+bool locate_is_stopped(struct rpc *l, const struct cluster *c, const char *home)
+{
+	pid_t pid;
+	int supervisor = home_running(home, &pid);
+
+	if (supervisor >= 0) {
+		close(supervisor);
+		return false;
+	}
+	/* A cluster file that lacks these lines is another error, which the caller's request reports. */
+	return c->memds.n > 0 && c->autoadmin.n > 0 && !any_listens(l, &c->memds, home) &&
+	       !any_listens(l, &c->autoadmin, home);
 }
 
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out)

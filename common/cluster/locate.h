@@ -26,6 +26,11 @@ struct location {
 
 /* Does any memds answer?  On several hosts one may be down. */
 bool locate_is_reached(struct rpc *l, const struct cluster *c);
+/*
+ * Is it useless to wait for the cluster?  That is so if no supervisor runs this home, and no memds or autoadmin answers
+ * on any host.  A cluster that is starting has a supervisor.
+ */
+bool locate_is_stopped(struct rpc *l, const struct cluster *c, const char *home);
 /* RESULT_OK, RESULT_NO_TABLE, or RESULT_UNAVAILABLE if no memds with a complete map answers. */
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out);
 void locate_fini(struct location *p);

@@ -202,7 +202,7 @@ static enum httpmsg_step head_done(struct httpmsg *m)
 		return HTTPMSG_BAD;
 	}
 	if (!peer_agrees_on_head(m))
-		return bad(m, 400, "the head can be read in more than one way");
+		return bad(m, 400, "the request's headers are ambiguous");
 	m->phase = m->chunked ? IN_SIZE : m->length > 0 ? IN_BODY : AT_END;
 	m->chunk_left = m->length;
 	return HTTPMSG_HEAD;
@@ -332,7 +332,7 @@ static const char *chunk_byte(struct httpmsg *m, uint8_t c)
 		return c == '\n' ? NULL : crlf;
 	case IN_LAST_CR:
 		m->phase = IN_LAST_LF;
-		return c == '\r' ? NULL : "trailers are not taken";
+		return c == '\r' ? NULL : "trailers are not supported";
 	default:
 		assert(m->phase == IN_LAST_LF);
 		m->phase = AT_END;
@@ -366,7 +366,7 @@ static enum httpmsg_step feed_chunks(struct httpmsg *m, struct bytes in, size_t 
 	*used = i;
 	if (!peer_feed(m->peer, (struct bytes){ in.p, i }) || m->peer->messages != (m->phase == AT_END) ||
 	    m->peer->body_n != m->store.n)
-		return bad(m, 400, "the chunks can be read in more than one way");
+		return bad(m, 400, "the chunked encoding is ambiguous");
 	return m->phase == AT_END ? HTTPMSG_DONE : HTTPMSG_MORE;
 }
 

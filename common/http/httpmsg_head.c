@@ -164,7 +164,7 @@ static bool parse_method(struct httpmsg *m)
 	for (size_t i = 0; i < m->method.n; i++)
 		if ((m->method.p[i] < 'A' || m->method.p[i] > 'Z') && m->method.p[i] != '-')
 			return refuse(m, 400, "the method is malformed");
-	return refuse(m, m->method.n > 0 && m->method.n <= 32 ? 501 : 400, "no such method here");
+	return refuse(m, m->method.n > 0 && m->method.n <= 32 ? 501 : 400, "the method is not supported");
 }
 
 /* "METHOD target HTTP/1.x", with exactly these two spaces. */
@@ -184,7 +184,7 @@ static bool parse_line(struct httpmsg *m, struct bytes line)
 	    version.p[6] != '.' || version.p[7] < '0' || version.p[7] > '9')
 		return refuse(m, 400, "the version is malformed");
 	if (version.p[5] != '1' || version.p[7] > '1')
-		return refuse(m, 505, "only HTTP/1.1 and HTTP/1.0 are spoken here");
+		return refuse(m, 505, "only HTTP/1.1 and HTTP/1.0 are supported");
 	m->minor = version.p[7] - '0';
 	return parse_method(m) && parse_target(m, (struct bytes){ first + 1, (size_t)(second - first - 1) });
 }
@@ -229,7 +229,7 @@ static bool parse_connection(struct head *h, struct bytes list)
 			h->keep = true;
 		for (int k = 0; k < KNOWN_N; k++)
 			if (httpmsg_name_is(e, known[k].name))
-				return refuse(h->m, 400, "Connection names a header that is not of the connection");
+				return refuse(h->m, 400, "Connection names a header that is not hop-by-hop");
 	}
 	return true;
 }
@@ -361,7 +361,7 @@ static bool settle_body(struct head *h)
 		return false;
 	}
 	if ((m->chunked || m->length > 0) && (bytes_is(m->method, "GET") || bytes_is(m->method, "HEAD")))
-		return refuse(m, 400, "a body makes no sense here");
+		return refuse(m, 400, "this request must not have a body");
 	if (h->once[ENCODING] != NULL) {
 		m->coding = coding_of(*h->once[ENCODING]);
 		if (m->coding == HTTPMSG_PLAIN && !httpmsg_name_is(*h->once[ENCODING], "identity"))
@@ -383,12 +383,12 @@ static bool settle(struct head *h)
 	struct httpmsg *m = h->m;
 
 	if (!is_host_good(h))
-		return refuse(m, 400, "there is no good Host header");
+		return refuse(m, 400, "the Host header is missing or invalid");
 	if (!settle_body(h))
 		return false;
 	if (h->once[EXPECT] != NULL) {
 		if (!httpmsg_name_is(*h->once[EXPECT], "100-continue"))
-			return refuse(m, 417, "the only expectation taken is 100-continue");
+			return refuse(m, 417, "Expect can only be 100-continue");
 		m->expect_continue = m->minor == 1 && (m->chunked || m->length > 0);
 	}
 	m->keep_alive = !h->close && (m->minor == 1 || h->keep);
@@ -402,7 +402,7 @@ bool httpmsg_head_parse(struct httpmsg *m)
 	const uint8_t *nl = memchr(at, '\n', (size_t)(end - at));
 
 	if (nl == NULL)
-		return refuse(m, 400, "an empty line stands before the request");
+		return refuse(m, 400, "an empty line precedes the request");
 	if (!parse_line(m, (struct bytes){ at, (size_t)(nl - at) - 1 }))
 		return false;
 	for (at = nl + 1; at < end; at = nl + 1) {

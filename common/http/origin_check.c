@@ -66,8 +66,7 @@ bool origin_check_is_origin(const char *origin)
 bool origin_check_validate(const struct origin_check *g, const struct endpoint *at, struct buf *why)
 {
 	if (!g->any_key && g->origins.n + g->names.n > 0) {
-		buf_fmt(why, "--%s says whom --any-key lets in, and that is not given",
-		        g->origins.n > 0 ? "origin" : "host-name");
+		buf_fmt(why, "--%s needs --any-key", g->origins.n > 0 ? "origin" : "host-name");
 		return false;
 	}
 	if (!g->any_key && (g->any_origin || g->like_local)) {

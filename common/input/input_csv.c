@@ -153,7 +153,7 @@ static bool read_quoted(struct reading *x, const uint8_t *from)
 	}
 	x->p = past_blanks(x, quote + 1);
 	if (x->p < x->end && *x->p != x->separator)
-		return bad(x, x->p, "text behind a closing quote");
+		return bad(x, x->p, "text after a closing quote");
 	for (size_t i = at; i < text->n && !needed && x->style == INPUT_CSV_EITHER; i++)
 		needed = text->p[i] == ',' || text->p[i] == x->separator || is_end_of_line(text->p[i]);
 	if (x->style == INPUT_CSV_EITHER && !needed)
@@ -179,8 +179,7 @@ static bool read_cell(struct reading *x)
 	cell = (struct bytes){ from, (size_t)(x->p - from) };
 	if (x->style == INPUT_CSV_EITHER && has_escape(cell))
 		return bad(x, from,
-		           "a backslash that may stand for a tab or the like: so it does with --format tsv, "
-		           "not with --format csv");
+		           "a backslash that may begin an escape: use --format tsv if it does, or else --format csv");
 	if (x->style == INPUT_CSV_ESCAPES)
 		unescape(&x->row->text, cell);
 	else

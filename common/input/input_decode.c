@@ -154,11 +154,11 @@ static enum input_decode_result begin(struct input_decode *d)
 	d->zipped = bytes_starts(head, BYTES_LIT("\x1f\x8b"));
 	if (d->zipped && inflateInit2(&d->zip, GZIP_WINDOW) != Z_OK) {
 		d->zipped = false;
-		return fail(d, "zlib cannot begin");
+		return fail(d, "cannot initialize zlib");
 	}
 	d->member = d->zipped;
 	if (is_zstd(head) && (d->zstd = ZSTD_createDStream()) == NULL)
-		return fail(d, "zstd cannot begin");
+		return fail(d, "cannot initialize zstd");
 	return INPUT_DECODE_MORE;
 }
 
@@ -172,7 +172,7 @@ static enum input_decode_result next_member(struct input_decode *d)
 	if (r != INPUT_DECODE_MORE)
 		return r;
 	if (!bytes_starts((struct bytes){ d->raw.p + d->raw_at, d->raw.n - d->raw_at }, BYTES_LIT("\x1f\x8b")))
-		return fail(d, "something that is not gzip behind the gzip data");
+		return fail(d, "other data follows the gzip data");
 	inflateReset(&d->zip);
 	d->member = true;
 	return INPUT_DECODE_MORE;
@@ -304,7 +304,7 @@ static enum input_decode_result choose(struct input_decode *d)
 		return INPUT_DECODE_MORE;
 	d->converter = iconv_open("UTF-8", encoding);
 	d->converts = d->converter != (iconv_t)-1;
-	return d->converts ? INPUT_DECODE_MORE : fail(d, "iconv knows no UTF-16 here");
+	return d->converts ? INPUT_DECODE_MORE : fail(d, "this system's iconv does not support UTF-16");
 }
 
 /* Convert all complete characters in plain. */
@@ -321,7 +321,7 @@ static enum input_decode_result convert(struct input_decode *d, struct buf *out)
 	buf_drop(&d->plain, d->plain.n - left);
 	if (rc == (size_t)-1 && errno == EILSEQ && out->n == before)
 		return fail(d, d->encoding != NULL ? "bytes that are not of the encoding that --encoding names"
-		                                   : "bytes that are not UTF-16, as its beginning says");
+		                                   : "invalid UTF-16 in a file that begins as UTF-16");
 	return INPUT_DECODE_MORE;
 }
 

@@ -339,7 +339,7 @@ static enum json_token read_value(struct json_read *r)
 static enum json_token read_key(struct json_read *r)
 {
 	if (*r->p != '"')
-		return fail(r, r->p, "a key was expected");
+		return fail(r, r->p, "invalid JSON: expected a quoted name");
 	if (!read_string(r))
 		return JSON_ERROR;
 	if (r->keys_n == r->keys_cap) {
@@ -365,7 +365,8 @@ static enum json_token read_next_in_level(struct json_read *r)
 	if (*r->p == (object ? '}' : ']'))
 		return close_level(r);
 	if (*r->p != ',')
-		return fail(r, r->p, object ? "a comma or } was expected" : "a comma or ] was expected");
+		return fail(r, r->p,
+		            object ? "invalid JSON: expected a comma or }" : "invalid JSON: expected a comma or ]");
 	r->p++;
 	skip_space(r);
 	if (r->p == r->end)
@@ -381,7 +382,7 @@ enum json_token json_read_next(struct json_read *r)
 	skip_space(r);
 	if (r->expect == EXPECT_COLON && r->p < r->end) {
 		if (*r->p != ':')
-			return fail(r, r->p, "a colon was expected");
+			return fail(r, r->p, "invalid JSON: expected a colon");
 		r->p++;
 		skip_space(r);
 		r->expect = EXPECT_VALUE;
@@ -389,7 +390,7 @@ enum json_token json_read_next(struct json_read *r)
 	r->str = BYTES_NONE;
 	if (r->expect == EXPECT_NOTHING) {
 		if (r->p < r->end)
-			return fail(r, r->p, "text behind the value");
+			return fail(r, r->p, "invalid JSON: text after the value");
 		return r->token = JSON_END;
 	}
 	if (r->p == r->end)

@@ -96,7 +96,7 @@ static bool read_value(struct reading *x)
 	case JSON_ERROR:
 		return malformed(x);
 	default:
-		return refuse(x, "a value was expected");
+		return refuse(x, "invalid JSON: expected a value");
 	}
 }
 

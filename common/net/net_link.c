@@ -114,7 +114,8 @@ bool net_link_end(struct net_conn *c)
 
 	if (!net_stream_end(&c->stream, c->frame_rid, c->frame_type)) {
 		n->oversized++;
-		log_warn("%s: a message %s outgrew the frame and was not sent", who(c), msg_name(c->frame_type));
+		log_warn("%s: a message %s exceeds the size limit of a frame, and was not sent", who(c),
+		         msg_name(c->frame_type));
 		return false;
 	}
 	if (n->trace) {

@@ -176,7 +176,7 @@ static bool fits(X509 *ca, EVP_PKEY *key, const uint8_t cluster[16], struct buf 
 	prefix(cluster, unit);
 	unit[PREFIX_BYTES - 1] = '\0';
 	if (ca == NULL || X509_check_ca(ca) != 1)
-		buf_str(why, "the authority's certificate is none");
+		buf_str(why, "the authority's certificate is not a valid CA certificate");
 	else if (key == NULL || X509_check_private_key(ca, key) != 1)
 		buf_str(why, "the authority's key does not belong to its certificate");
 	else if (X509_NAME_get_text_by_NID(X509_get_subject_name(ca), NID_organizationalUnitName, is, sizeof is) < 0 ||

@@ -343,7 +343,7 @@ static int read_file(struct import *m, const struct source *s)
 	int code = 0;
 
 	if (!import_file_open(&f, &m->format, download, &d))
-		code = job_state_fail(m->r, DDB_EXIT_USAGE, "ValidationError", "iconv knows no encoding %s",
+		code = job_state_fail(m->r, DDB_EXIT_USAGE, "ValidationError", "iconv does not support the encoding %s",
 		                      m->encoding);
 	while (code == 0 && ((r = import_file_next(&f, &m->item)) == IMPORT_FILE_ITEM || r == IMPORT_FILE_REFUSED)) {
 		if (seen++ < skip)

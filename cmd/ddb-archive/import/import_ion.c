@@ -120,7 +120,7 @@ static bool put_character(struct reading *r, uint32_t c)
 	struct buf *b = r->scratch;
 
 	if (c > 0x10ffff || (c >= 0xd800 && c < 0xe000))
-		return fail(r, r->p, "an escape that is no character");
+		return fail(r, r->p, "an escape that is not a valid character");
 	if (c < 0x80) {
 		buf_u8(b, (uint8_t)c);
 	} else if (c < 0x800) {
@@ -469,7 +469,7 @@ static bool read_set(struct reading *r, uint8_t tag)
 	uint8_t c = peek_char(r);
 
 	if (c != '[')
-		return c != 0 && fail(r, r->p, "a set is a list");
+		return c != 0 && fail(r, r->p, "a set must be a list");
 	item_build_open(r->b, tag);
 	r->p++;
 	for (c = peek_char(r); c != 0 && c != ']'; c = *r->p)
@@ -560,7 +560,7 @@ static bool read_item(struct reading *r)
 		return fail(r, r->p, "a colon is missing");
 	r->p++;
 	if (peek_char(r) != '{')
-		return fail(r, r->p, "an item is a struct");
+		return fail(r, r->p, "an item must be a struct");
 	item_build_reset(r->b);
 	if (!read_struct(r, ITEM_NONE))
 		return false;

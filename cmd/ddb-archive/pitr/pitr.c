@@ -439,6 +439,25 @@ static int read_items(struct items *i, struct replay *log, uint64_t slot, struct
 	return code;
 }
 
+static void log_not_restorable(struct archive *a, const struct pitr *p, uint64_t time)
+{
+	struct buf wanted = { 0 }, first = { 0 };
+	uint64_t earliest;
+
+	timestamp_print(&wanted, time);
+	if (p->any_time && pitr_earliest(a, p, &earliest) == 0 && time < earliest) {
+		timestamp_print(&first, earliest);
+		log_err("table %.*s: %.*s is before the earliest restorable time, %.*s", BYTES_ARG(p->table.name),
+		        BYTES_ARG(wanted), BYTES_ARG(first));
+	} else {
+		log_err("table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a "
+		        "segment; see ddb-archive verify",
+		        BYTES_ARG(p->table.name), BYTES_ARG(wanted));
+	}
+	buf_fini(&wanted);
+	buf_fini(&first);
+}
+
 int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t time,
                int (*each)(void *arg, struct bytes item), void *arg)
 {
@@ -450,19 +469,13 @@ int pitr_items(struct archive *a, const struct pitr *p, size_t group, uint64_t t
 		.arg = arg,
 		.hasher = key_hasher_new(),
 	};
-	struct buf text = { 0 };
 	int code;
 
 	i.log.arg = &i;
 	i.own = p->alone ? NULL : tx_outcome_new(false);
 	code = with_snapshot(&i, p, &i.log, read_items);
-	if (code == DDB_EXIT_WINDOW) {
-		timestamp_print(&text, time);
-		log_err("table %.*s: the archive does not have %.*s: it begins later, has a gap there, or lacks a "
-		        "segment; see ddb-archive verify",
-		        BYTES_ARG(p->table.name), BYTES_ARG(text));
-	}
-	buf_fini(&text);
+	if (code == DDB_EXIT_WINDOW)
+		log_not_restorable(a, p, time);
 	tx_outcome_free(i.own);
 	key_hasher_free(i.hasher);
 	return code;

@@ -150,6 +150,7 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 		        BYTES_ARG(to->table.name));
 	if (code == 0) {
 		fault_hit("restore.fill");
+		p.any_time = object_bytes(restore, "Backup").n == 0;
 		f.load = bulk_load_begin(a->link, to);
 		for (size_t i = 0; i < p.groups && code == 0; i++)
 			code = pitr_items(&from, &p, i, object_u64(restore, "Time"), load_item, &f);

@@ -67,12 +67,12 @@ static bool build_add(struct aa *a, struct node_change *w, struct catalogue_writ
 		return false;
 	}
 	if (old != NULL)
-		return refuse_change(a, w, RESULT_IN_USE, "there is a node of this name");
+		return refuse_change(a, w, RESULT_IN_USE, "a node of this name already exists");
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (strcmp(a->nodes->v[i]->addr, w->like.addr) == 0)
 			return refuse_change(a, w, RESULT_IN_USE, "another node has this address");
 	if (a->nodes->n == CLUSTER_NODES_MAX || a->changes->next.incarnation >= NODE_INCARNATION_MAX)
-		return refuse_change(a, w, RESULT_LIMIT, "the cluster takes no more nodes");
+		return refuse_change(a, w, RESULT_LIMIT, "the cluster has reached its limit of nodes");
 	w->like.attempt = NODE_NEVER_JOINED;
 	w->like.number = a->nodes->highest_number + 1;
 	w->like.incarnation = (uint32_t)++a->changes->next.incarnation;
@@ -98,11 +98,12 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
 	char *text;
 
 	if (w->verb == REMOVE_LOST && node_is_up(n))
-		return refuse_change(a, w, RESULT_IN_USE, "it is up: drain it");
+		return refuse_change(a, w, RESULT_IN_USE,
+		                     "the node is up, so --lost does not apply: drain it, then remove it");
 	if (w->verb == REMOVE && !never && (!node_is_up(n) || !n->known))
 		return refuse_change(
 			a, w, RESULT_IN_USE,
-			"it is down, and nobody knows whether it is empty; if its disk is gone for good, say --lost");
+			"the node is down, and may still have replicas; if its disk is permanently lost, use --lost");
 	if (w->verb == REMOVE && rebalance_count_replicas(a, n) > 0) {
 		text = mem_fmt("it has %zu replicas: drain it first", rebalance_count_replicas(a, n));
 		refuse_change(a, w, RESULT_IN_USE, text);
@@ -123,15 +124,15 @@ static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_no
 
 		if (o == n || o->wanted != NODE_ACTIVE || (node_is_up(o) && o->known))
 			continue;
-		text = mem_fmt("no other node of its zone has room, and node %s is not up", o->name);
+		text = mem_fmt("no other node of its zone can take its replicas, and node %s is not up", o->name);
 		refuse_change(a, w, RESULT_NOT_READY, text);
 		free(text);
 		return false;
 	}
 	return refuse_change(
 		a, w, RESULT_UNAVAILABLE,
-		"no other node of its zone has room, and another zone would have two replicas of a partition: "
-		"add a node first");
+		"no other node of its zone can take its replicas, and another zone would have two replicas of a "
+		"partition: if `ddb status` shows a disk that hangs, repair it; otherwise add a node first");
 }
 
 static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *write)
@@ -176,7 +177,8 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 	if (r == RESULT_OK && w->verb == ADD)
 		n = nodes_add(a, &w->like);
 	if (r != RESULT_OK || n == NULL || n->incarnation != w->like.incarnation) {
-		refuse_change(a, w, r != RESULT_OK ? r : RESULT_UNKNOWN, "the catalogue did not take it");
+		refuse_change(a, w, r != RESULT_OK ? r : RESULT_UNKNOWN,
+		              "the change could not be written to the catalogue; try again");
 		return;
 	}
 	n->marking = false;
@@ -196,7 +198,7 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 static void queue_node_change(struct aa *a, struct node_change *w)
 {
 	if (!changes_queue(a, &(struct change){ .build = build_node_change, .done = on_node_changed, .arg = w }))
-		refuse_change(a, w, RESULT_OVERLOADED, "too many changes wait");
+		refuse_change(a, w, RESULT_OVERLOADED, "too many changes are queued; try again");
 }
 
 static void mark_node(struct aa *a, struct aa_node *n, enum node_wanted wanted)

@@ -203,7 +203,7 @@ static void on_begun(struct aa *a, void *arg, enum result r)
 	struct aa_split *s = b->s;
 
 	if (r != RESULT_OK) {
-		refuse_split(a, b, r, "the catalogue did not take it");
+		refuse_split(a, b, r, "the change could not be written to the catalogue; try again");
 		return;
 	}
 	log_info("table %.*s: partition %llu is to be split; the new one is %llu", BYTES_ARG(s->name),
@@ -233,7 +233,7 @@ static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes 
 		                   .token = like->token,
 		                   .key = like->key.n > 0 ? bytes_copy(like->key) : BYTES_NONE };
 	if (!changes_queue(a, &(struct change){ .about = b->about, .build = build_begin, .done = on_begun, .arg = b }))
-		refuse_split(a, b, RESULT_OVERLOADED, "too many changes wait");
+		refuse_split(a, b, RESULT_OVERLOADED, "too many changes are queued; try again");
 }
 
 /* --- 2. the leader splits ----------------------------------------------------------------------------------------- */
@@ -307,7 +307,7 @@ static void on_leader_answer(void *arg, enum core_outcome outcome, unsigned type
 	if (m.result == RESULT_OK && !is_upper_part(a, s, m.partition)) {
 		log_err("group %llu: its leader reports a split, but the key range of the new group %llu is wrong",
 		        (unsigned long long)s->group, (unsigned long long)s->child);
-		set_result(s, RESULT_INTERNAL, BYTES_LIT("the leader's answer makes no sense"));
+		set_result(s, RESULT_INTERNAL, BYTES_LIT("its leader's answer is invalid"));
 	} else if (m.result == RESULT_OK && s->partition.n == 0) {
 		fault_hit("autoadmin.split.done");
 		s->partition = bytes_copy(m.partition);
@@ -594,8 +594,9 @@ static void answer_progress(struct aa *a, uint64_t conn, uint64_t rid, struct by
 	} else if (partition_index(t, child) < t->nparts) {
 		answer_child(a, conn, rid, child, NULL, false);
 	} else {
-		reply_admin(a, conn, rid, RESULT_CONFLICT, "it was not split; another autoadmin knows why", BYTES_NONE,
-		            false);
+		reply_admin(a, conn, rid, RESULT_CONFLICT,
+		            "it was not split; the reason is in the log of the autoadmin that was active before",
+		            BYTES_NONE, false);
 	}
 }
 

@@ -12,7 +12,7 @@ void lease_lost(struct aa *a)
 {
 	if (!a->lease->held)
 		return;
-	log_warn("no longer active: the lease or the view of the catalogue is in doubt");
+	log_warn("no longer active: the lease may have expired, or the copy of the catalogue may be stale");
 	a->lease->held = false;
 	a->lease->loaded = false;
 	a->lease->lost(a);

@@ -63,7 +63,8 @@ static bool build_raise(struct aa *a, void *arg, struct catalogue_write *w)
 	struct raising *r = arg;
 
 	if (r->level > FORMAT_LEVEL_LAST)
-		return answer_raise(a, r, RESULT_IN_USE, mem_fmt("autoadmin can do level %u only", FORMAT_LEVEL_LAST));
+		return answer_raise(a, r, RESULT_IN_USE,
+		                    mem_fmt("autoadmin supports only format level %u", FORMAT_LEVEL_LAST));
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		const struct aa_node *n = a->nodes->v[i];
 
@@ -71,7 +72,8 @@ static bool build_raise(struct aa *a, void *arg, struct catalogue_write *w)
 			return answer_raise(a, r, RESULT_IN_USE, mem_fmt("node %s does not answer", n->name));
 		if (peer_version(n->peer) < r->level)
 			return answer_raise(a, r, RESULT_IN_USE,
-			                    mem_fmt("node %s can do level %u only", n->name, peer_version(n->peer)));
+			                    mem_fmt("node %s supports only format level %u", n->name,
+			                            peer_version(n->peer)));
 	}
 	if (r->level <= a->level->current)
 		return answer_raise(a, r, RESULT_OK, NULL);
@@ -90,16 +92,19 @@ static void on_raised(struct aa *a, void *arg, enum result result)
 			if (node_is_up(a->nodes->v[i]))
 				level_tell(a, a->nodes->v[i]);
 		if (r->conn != 0)
-			events_say(a, "version", NULL, "an upgrade was finished: the cluster is at level %u",
+			events_say(a, "version", NULL, "an upgrade was finished: the cluster is at format level %u",
 			           a->level->current);
 		else
 			events_say(a, "version", NULL,
-			           "the cluster went to level %u by itself, because it needs formats of that level",
+			           "the format level was raised to %u automatically, because a feature in use needs "
+			           "it; there is no rollback to a version of a lower level",
 			           a->level->current);
 	}
 	if (r->conn == 0)
 		a->level->rising = false;
-	answer_raise(a, r, result, result == RESULT_OK ? NULL : mem_str("the catalogue did not take it"));
+	answer_raise(a, r, result,
+	             result == RESULT_OK ? NULL
+	                                 : mem_str("the change could not be written to the catalogue; try again"));
 }
 
 void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
@@ -114,7 +119,7 @@ void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 	}
 	r->level = level > UINT_MAX ? UINT_MAX : (unsigned)level;
 	if (!changes_queue(a, &(struct change){ .build = build_raise, .done = on_raised, .arg = r }))
-		answer_raise(a, r, RESULT_OVERLOADED, mem_str("too many changes wait"));
+		answer_raise(a, r, RESULT_OVERLOADED, mem_str("too many changes are queued; try again"));
 }
 
 static bool build_automatic_raise(struct aa *a, void *arg, struct catalogue_write *w)

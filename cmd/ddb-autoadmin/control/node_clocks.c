@@ -12,12 +12,13 @@ static void record_verdict(const struct aa_node *n, uint64_t spread_us)
 
 	if (n->clock.verdict == MSG_CLOCK_FAR)
 		events_say(n->a, "clock", n->name,
-		           "the clock of node %s is %.1f s %s the majority's: others lead its partitions", n->name,
-		           ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
+		           "the clock of node %s is %.1f s %s the majority's: other nodes take over as leaders of its "
+		           "partitions",
+		           n->name, ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
 	else if (n->clock.verdict == MSG_CLOCK_NO_MAJORITY)
 		events_say(n->a, "clock", n->name,
-		           "node %s finds clocks %.1f s apart, and no majority: it goes by the earliest one", n->name,
-		           (double)spread_us / 1e6);
+		           "node %s finds the clocks %.1f s apart, and no majority agrees: it uses the earliest one",
+		           n->name, (double)spread_us / 1e6);
 	else
 		events_say(n->a, "clock", n->name, "the clock of node %s agrees with the majority's again", n->name);
 }

@@ -39,7 +39,7 @@ static bool build_join(struct aa *a, void *arg, struct catalogue_write *w)
 		return false;
 	}
 	if ((old == NULL && a->nodes->n == CLUSTER_NODES_MAX) || a->changes->next.incarnation >= NODE_INCARNATION_MAX) {
-		reply_join(a, j->conn, j->rid, RESULT_LIMIT, "the cluster takes no more nodes", 0);
+		reply_join(a, j->conn, j->rid, RESULT_LIMIT, "the cluster has reached its limit of nodes", 0);
 		free_joining(j);
 		return false;
 	}
@@ -60,10 +60,12 @@ static void on_joined(struct aa *a, void *arg, enum result r)
 		nodes_add(a, &j->like);
 		push_nodes(a);
 		log_info("node %s has joined with an empty disk, as incarnation %u", j->like.name, j->like.incarnation);
-		events_say(a, "node", j->like.name, "node %s came with an empty disk, and lives on as incarnation %u",
+		events_say(a, "node", j->like.name,
+		           "node %s has restarted with an empty disk; it rejoins, with new replicas, as incarnation %u",
 		           j->like.name, j->like.incarnation);
 	}
-	reply_join(a, j->conn, j->rid, r, "the catalogue did not take it", r == RESULT_OK ? j->like.incarnation : 0);
+	reply_join(a, j->conn, j->rid, r, "the change could not be written to the catalogue; try again",
+	           r == RESULT_OK ? j->like.incarnation : 0);
 	free_joining(j);
 }
 
@@ -80,7 +82,7 @@ void node_join_request(struct aa *a, uint64_t conn, uint32_t number, uint64_t ri
 		return;
 	}
 	if (number != 0 && number != m.number) {
-		reply_join(a, conn, rid, RESULT_INVALID, "the certificate is another node's", 0);
+		reply_join(a, conn, rid, RESULT_INVALID, "the certificate belongs to another node", 0);
 		return;
 	}
 	if (!lease_active(a)) {
@@ -101,7 +103,7 @@ void node_join_request(struct aa *a, uint64_t conn, uint32_t number, uint64_t ri
 		                 .zone = mem_copy(m.zone.p, m.zone.n),
 		                 .addr = mem_copy(m.addr.p, m.addr.n) } };
 	if (!changes_queue(a, &(struct change){ .build = build_join, .done = on_joined, .arg = j })) {
-		reply_join(a, conn, rid, RESULT_OVERLOADED, "too many changes wait", 0);
+		reply_join(a, conn, rid, RESULT_OVERLOADED, "too many changes are queued; try again", 0);
 		free_joining(j);
 	}
 }

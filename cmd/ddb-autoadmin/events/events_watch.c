@@ -73,7 +73,8 @@ static void watch_presence(struct aa *a, struct aa_node *n)
 
 static void watch_disk(struct aa *a, struct aa_node *n)
 {
-	static const char *const says[] = { "works again", "is full", "is slow: others lead its partitions", "hangs" };
+	static const char *const says[] = { "works again", "is full",
+		                            "is slow: other nodes take over as leaders of its partitions", "hangs" };
 	int disk = n->sick ? 3 : n->slow ? 2 : n->full ? 1 : 0;
 
 	if (!node_is_up(n) || !n->known || disk == n->noted.disk)

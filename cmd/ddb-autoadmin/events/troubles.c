@@ -176,9 +176,9 @@ void troubles_metrics(const struct aa *a, struct buf *out)
 {
 	struct metrics_gauge n[TROUBLES_KINDS] = { 0 }, hung = { 0 }, active = { lease_active(a) };
 	struct metrics_row rows[TROUBLES_KINDS + 2] = {
-		METRICS_GAUGE("ddb_autoadmin_active", NULL, "1: this one has the lease", &active),
-		METRICS_GAUGE("ddb_autoadmin_troubles", "kind=\"disk\"",
-		              "what is wrong at present; `ddb status` says more", &hung),
+		METRICS_GAUGE("ddb_autoadmin_active", NULL, "1: this autoadmin holds the lease", &active),
+		METRICS_GAUGE("ddb_autoadmin_troubles", "kind=\"disk\"", "current problems, by kind; see `ddb status`",
+		              &hung),
 	};
 
 	for (const struct aa_trouble *t = a->troubles->list; t != NULL; t = t->next)

@@ -43,7 +43,7 @@ void ledger_table_request(struct aa *a, uint64_t conn, uint64_t rid, const struc
 	(void)m;
 	/* so that the first transaction has a commit timestamp, too */
 	if (!level_may(a, FORMAT_LEVEL_COMMIT_TIMES) && a->level->rising) {
-		reply_result(a, conn, rid, RESULT_IN_USE, "the level is being raised");
+		reply_result(a, conn, rid, RESULT_IN_USE, "the format level is being raised");
 		return;
 	}
 	item_build_init(&b);

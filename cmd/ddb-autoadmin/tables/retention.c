@@ -74,11 +74,11 @@ void retention_expire(struct aa *a)
 		if (is_retained(a, t) && tables_stream_until(a, t) <= ms)
 			expire_table(a, t);
 		else if (is_retained(a, t) && is_in_the_way(a, t))
-			expire_early(a, t, "disks are full, so the streams of deleted tables go early: ");
+			expire_early(a, t, "disks are full, so the streams of deleted tables are removed early: ");
 		else if (is_retained(a, t))
 			partitions += t->nparts;
 	while (partitions > PARTITIONS_MAX && (t = oldest_retained(a)) != NULL) {
 		partitions -= t->nparts < partitions ? t->nparts : partitions;
-		expire_early(a, t, "too many streams of deleted tables are kept, so the oldest go early: ");
+		expire_early(a, t, "too many streams of deleted tables are kept, so the oldest are removed early: ");
 	}
 }

@@ -93,7 +93,8 @@ static void on_deleted(struct aa *a, void *arg, enum result r)
 		rest = deleted_add(a, t, &d->rest);
 	else if (!t->deleted && a->options.stream_ms > 0 && tables_stream_until(a, t) > aa_wall_ms(a))
 		events_say(a, "table", NULL,
-		           "table %.*s: its stream went with it; after `ddb upgrade finish` streams stay for a day",
+		           "table %.*s: its stream was deleted with it; after `ddb upgrade finish` such streams are "
+		           "kept for a day",
 		           BYTES_ARG(d->name));
 	for (size_t i = 0; i < t->indexes.n; i++)
 		if (!t->indexes.v[i].local)

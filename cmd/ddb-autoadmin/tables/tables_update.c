@@ -141,7 +141,7 @@ static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
 {
 	struct updating *u = arg;
 	struct aa_table *t = state_table(a, u->name);
-	const char *why = "the table's definition cannot be changed like this";
+	const char *why = "this change of the table's definition is not allowed";
 	enum result r;
 	char *text, limit[256];
 
@@ -187,11 +187,11 @@ static void record_update_events(struct aa *a, const struct updating *u, const s
 		                               .before = "restored: " });
 	if (new->billing == TABLE_PROVISIONED && (old->billing != new->billing || old->read_units != new->read_units ||
 	                                          old->write_units != new->write_units))
-		events_say(a, "limit", NULL, "table %.*s: %llu units for reads and %llu for writes are provisioned",
+		events_say(a, "limit", NULL, "table %.*s: %llu read and %llu write capacity units are provisioned",
 		           BYTES_ARG(u->name), (unsigned long long)new->read_units,
 		           (unsigned long long)new->write_units);
 	else if (old->billing != new->billing)
-		events_say(a, "limit", NULL, "table %.*s: on demand", BYTES_ARG(u->name));
+		events_say(a, "limit", NULL, "table %.*s: capacity is on demand", BYTES_ARG(u->name));
 }
 
 static void on_updated(struct aa *a, void *arg, enum result r)

@@ -280,7 +280,7 @@ static void on_chosen(struct node *n, struct group *g, uint64_t last)
 
 static void on_follow(struct node *n, struct group *g, const struct px_action *a)
 {
-	log_debug("group %llu: follows %u in ballot %llx", (unsigned long long)g->id, a->replica,
+	log_debug("group %llu: this node now follows replica %u (ballot %llx)", (unsigned long long)g->id, a->replica,
 	          (unsigned long long)a->ballot);
 	rows_retract(n, g);
 	reply_fail_all(n, g);
@@ -330,7 +330,8 @@ static void run_action(struct node *n, struct group *g, const struct px_action *
 		on_follow(n, g, a);
 		break;
 	case PX_DO_LEAD:
-		log_info("group %llu: leads in ballot %llx", (unsigned long long)g->id, (unsigned long long)a->ballot);
+		log_info("group %llu: this node is now the leader (ballot %llx)", (unsigned long long)g->id,
+		         (unsigned long long)a->ballot);
 		metrics_add(&n->metrics.elections, 1);
 		/* Conditions must see inherited entries, too. */
 		rows_load(n, g, g->overlay_top + 1, a->last);

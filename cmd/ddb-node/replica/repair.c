@@ -240,7 +240,8 @@ static void on_rows_lost(const struct node *n, struct group *g, uint32_t from)
 	a->told = true;
 	buf_hex(&key, buf_view(&a->at));
 	buf_u8(&key, 0);
-	log_err("group %llu of table %llu: the rows from key %s on are damaged on every replica, so nobody can lead; "
+	log_err("group %llu of table %llu: the rows from key %s on are damaged on every replica, so no replica can "
+	        "become the leader; "
 	        "see DAMAGED EVERYWHERE in ddb-node(8)",
 	        (unsigned long long)g->id, (unsigned long long)g->table, (const char *)key.p);
 	buf_fini(&key);

@@ -206,7 +206,7 @@ static const char *choose_point(struct node *n, struct group *g, struct bytes wa
 	}
 	if (!find_hash(n, g, group_low(g), false, &first) || !find_hash(n, g, group_high(g), true, &last) ||
 	    bytes_eq(view(&first), view(&last)))
-		return "the partition has no two items with different partition keys";
+		return "the partition has fewer than two different partition keys";
 	behind = first;
 	next_hash(&behind); /* cannot overflow: last is greater than first */
 	if (behind.hash[0] == 0)
@@ -280,7 +280,7 @@ static void try_split(struct node *n, struct group *g, const struct msg_group_sp
 	if (why != NULL)
 		refuse(n, conn, rid, RESULT_INVALID, why);
 	else if (group_has_log_replica(g))
-		refuse(n, conn, rid, RESULT_NOT_READY, "a node with a replica of the partition is away");
+		refuse(n, conn, rid, RESULT_NOT_READY, "a node with a replica of the partition is down");
 	else if (is_backfilling(indexes_of(n, g)))
 		refuse(n, conn, rid, RESULT_NOT_READY, "an index is being backfilled");
 	else if (begin_store_wait(n, g))

@@ -72,15 +72,20 @@ static int show_text(const struct job *j)
 		           { "can_do_level", REPORT_NUMBER, .number = p->level,
 		             .shown = p->level > 0 ? NULL : "away" });
 	report_end_in(&r, &out);
+	for (const struct levels_process *p = j->levels.process; p < j->levels.process + j->levels.n; p++)
+		if (p->level == 0)
+			buf_fmt(&out, "%s is down or does not answer, so it cannot be checked.\n", p->name);
 	if (j->levels.cluster >= FORMAT_LEVEL_LAST)
-		buf_fmt(&out, "The cluster is at level %u, the highest that this ddb knows.\n", j->levels.cluster);
+		buf_fmt(&out, "The cluster is at format level %u, the highest that this version supports.\n",
+		        j->levels.cluster);
 	else if (levels_all_support(&j->levels, FORMAT_LEVEL_LAST))
 		buf_fmt(&out,
-		        "The cluster is at level %u.  `ddb upgrade finish` takes it to %u; then earlier versions "
-		        "refuse it.\n",
+		        "The cluster is at format level %u.  `ddb upgrade finish` raises it to %u; after that there is "
+		        "no rollback to a version of a lower level.\n",
 		        j->levels.cluster, FORMAT_LEVEL_LAST);
 	else
-		buf_fmt(&out, "The cluster is at level %u, and not every process supports level %u.\n",
+		buf_fmt(&out,
+		        "The cluster is at format level %u, and not every process is known to support level %u.\n",
 		        j->levels.cluster, FORMAT_LEVEL_LAST);
 	/*
 	 * Stores are converted whatever the level is (ddb-store(5)), so level 1 does not mean that 0.1.0 could return.
@@ -112,7 +117,8 @@ static int log_obstacles(const struct job *j)
 		if (p->level == 0)
 			log_err("%s does not answer: start it, or remove it from the cluster", p->name);
 		else if (p->level < FORMAT_LEVEL_LAST)
-			log_err("%s supports only level %u: deploy this version of ddb to it", p->name, p->level);
+			log_err("%s supports only format level %u: deploy this version of ddb to it", p->name,
+			        p->level);
 	}
 	return DDB_EXIT_NEGATIVE;
 }
@@ -161,7 +167,8 @@ static int run(struct job *j, bool finishes)
 	int code;
 
 	j->rpc = rpc_open(j->home, &j->cluster);
-	code = levels_ask(j->rpc, &j->cluster, &j->levels);
+	code = locate_is_stopped(j->rpc, &j->cluster, j->home) ? home_say_away(j->home)
+	                                                       : levels_ask(j->rpc, &j->cluster, &j->levels);
 	if (code == 0)
 		code = finishes ? finish(j) : check(j);
 	levels_fini(&j->levels);
@@ -190,9 +197,9 @@ int upgrade_run(int argc, char **argv)
 	bool finishes = strcmp(argv[i], "finish") == 0;
 
 	if (!finishes && strcmp(argv[i], "check") != 0)
-		opt_fail(&usage, "check or finish");
+		opt_fail(&usage, "the command must be check or finish");
 	if (finishes && j.json)
-		opt_fail(&usage, "--json is for check");
+		opt_fail(&usage, "--json applies only to check");
 	code = home_open(home, &j.home, &j.cluster);
 	if (code == 0)
 		code = run(&j, finishes);

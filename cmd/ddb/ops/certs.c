@@ -395,9 +395,9 @@ static void check_arguments(const struct opt_usage *usage, const struct certs *c
 	if (i == argc && (c->out != NULL || c->roles.n > 0))
 		opt_fail(usage, "--out and --role are for `ddb cert host NAME`");
 	if (i < argc && (strcmp(argv[i], "host") != 0 || i + 1 == argc))
-		opt_fail(usage, "to make a certificate, say: host NAME...");
+		opt_fail(usage, "to create a certificate, use `ddb cert host NAME...`");
 	if (i < argc && c->list)
-		opt_fail(usage, "--list stands alone");
+		opt_fail(usage, "--list takes no operands, and does not create certificates");
 	if (argc - i - 1 > NAMES_MAX)
 		opt_fail(usage, "a host has %d names at most", NAMES_MAX);
 	for (int k = i + 1; k < argc; k++)

@@ -298,7 +298,7 @@ int node_run(int argc, char **argv)
 		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
 		OPT_STR('z', "zone", "ZONE", "add: the zone of the new node", &j.zone),
 		OPT_STR(0, "addr", "ADDR", "add: where it listens (unix:run/node-NAME.sock)", &j.addr),
-		OPT_FLAG(0, "cancel", "drain: let it have replicas again", &j.cancel),
+		OPT_FLAG(0, "cancel", "drain: stop draining, so that the node takes replicas again", &j.cancel),
 		OPT_FLAG(0, "lost", "remove: its disk is permanently lost", &j.lost),
 		OPT_FLAG(0, "no-wait", "do not wait until it is up, empty, or gone", &j.no_wait),
 		OPT_FLAG('j', "json", "list: one JSON object a line", &j.json),
@@ -318,7 +318,7 @@ int node_run(int argc, char **argv)
 	bool asks = strcmp(what, "safe") == 0;
 
 	if (argc - i == 2 ? !adds && !drains && !removes && !asks : strcmp(what, "list") != 0)
-		opt_fail(&usage, "list, add NAME, drain NAME, remove NAME or safe NAME");
+		opt_fail(&usage, "the command must be list, add NAME, drain NAME, remove NAME or safe NAME");
 	if (argc - i == 2)
 		j.name = argv[i + 1];
 	if ((j.zone != NULL || j.addr != NULL) != adds || (adds && j.zone == NULL))

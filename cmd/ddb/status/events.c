@@ -16,6 +16,7 @@
 #include "base/timestamp.h"
 #include "base/wait.h"
 #include "cluster/home.h"
+#include "cluster/locate.h"
 #include "json/json.h"
 #include "status/commands.h"
 
@@ -176,6 +177,15 @@ static void sleep_or_stop(struct job *j, int ms)
 	}
 }
 
+static bool is_stopped(const struct job *j)
+{
+	struct rpc *rpc = rpc_open(j->home, &j->cluster);
+	bool stopped = locate_is_stopped(rpc, &j->cluster, j->home);
+
+	rpc_close(rpc);
+	return stopped;
+}
+
 static int run(struct job *j)
 {
 	struct wait w = wait_begin(PATIENCE_MS, WAIT_CLUSTER);
@@ -249,7 +259,7 @@ int events_run(int argc, char **argv)
 	if (code == 0)
 		code = signals_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code == 0)
-		code = run(&j);
+		code = is_stopped(&j) ? home_say_away(j.home) : run(&j);
 	signals_close(&j.stop);
 	cluster_fini(&j.cluster);
 	free(j.home);

@@ -220,7 +220,7 @@ int status_run(int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	if (json && quiet)
-		opt_fail(&usage, "--json and --quiet do not go together");
+		opt_fail(&usage, "--json cannot be combined with --quiet");
 	s.home = home_find(wanted);
 	if (s.home == NULL)
 		return DDB_EXIT_USAGE;

@@ -55,7 +55,7 @@ bool status_verdict_all_answer(const struct status *s); /* every process does, a
 bool status_verdict_is_healthy(const struct status *s); /* and there is no trouble */
 /* What is wrong with the process and what to do, to be freed; NULL if it is up. */
 char *status_verdict_of_process(const struct status *s, const struct status_process *p);
-/* Append "healthy: ..." or "unhealthy: ..." with the first problem, without a newline. */
+/* Append "healthy: ..." or "problem: ..." with the first problem, without a newline. */
 void status_verdict(const struct status *s, struct buf *out);
 
 void status_show_json(const struct status *s, struct buf *out);

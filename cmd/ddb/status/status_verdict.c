@@ -56,10 +56,10 @@ void status_verdict(const struct status *s, struct buf *out)
 	size_t problems = s->processes_n - s->up + s->troubles_n;
 
 	if (status_verdict_is_healthy(s)) {
-		buf_fmt(out, "healthy: all %zu processes answer, and no trouble is reported", s->processes_n);
+		buf_fmt(out, "healthy: all %zu processes answer, no problems", s->processes_n);
 		return;
 	}
-	buf_str(out, "unhealthy: ");
+	buf_str(out, "problem: ");
 	put_first_problem(s, out);
 	if (problems > 1)
 		buf_fmt(out, " (and %zu more, listed at the end)", problems - 1);

@@ -110,7 +110,7 @@ static struct template_table *add_table(struct reader *r, const struct template_
 	buf_init(&table->items, BUF_BYTES_MAX / 2);
 	if (name == NULL && id != NULL) {
 		template_node_remark(&table->name_notes, id,
-		                     "it has no TableName, so the table is called as its resource");
+		                     "it has no TableName, so the table is named after its resource");
 		name = id;
 	}
 	if (template_node_is_text(name) && name->length > 0 && strlen(name->text) == name->length)
@@ -209,9 +209,10 @@ static void check_attributes(struct reader *r, const struct template_node *resou
 
 	for (size_t i = 0; i < resource->n && template_node_spend(&r->tree, resource, sizeof *resource); i++)
 		if (!is_one_of(resource->v[i].key, attributes))
-			template_node_remark(problems, resource->v[i].key,
-			                     "%.200s is no attribute of a resource; does it belong under Properties?",
-			                     resource->v[i].key->text);
+			template_node_remark(
+				problems, resource->v[i].key,
+				"%.200s is not an attribute of a resource; does it belong under Properties?",
+				resource->v[i].key->text);
 }
 
 static void read_table(struct reader *r, struct template_fn *f, const struct template_node *id,
@@ -235,7 +236,7 @@ static void read_table(struct reader *r, struct template_fn *f, const struct tem
 	table->construct = construct_of(r, id, resource);
 	check_attributes(r, resource, &table->problems);
 	if (extension != NULL)
-		template_node_remark(&table->notes, extension, "what extensions adds to it is left out");
+		template_node_remark(&table->notes, extension, "its `extensions` are left out");
 	if (template_node_is(holds, TEMPLATE_UNKNOWN))
 		template_node_report(&table->problems, holds->text);
 	template_table_write(&r->tree, template_resource_table(&r->tree, type, p, f->region->text, table), false,
@@ -264,7 +265,7 @@ static void read_resource(struct reader *r, struct template_fn *f, const struct 
 	else if (type == NULL && template_node_get(resource, "Properties") == NULL &&
 	         !bytes_starts(template_node_text(id), BYTES_LIT("Fn::")))
 		template_node_remark(&r->out->notes, id,
-		                     "%.200s is left out: it stands among the resources, but has no Type", id->text);
+		                     "%.200s is left out: it is among the resources, but has no Type", id->text);
 }
 
 static void read_stack(struct reader *r, struct template_fn *f)

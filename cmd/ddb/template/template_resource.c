@@ -97,7 +97,7 @@ static const struct template_node *units(struct resource *r, const struct templa
 
 	if (n != NULL || scaling == NULL)
 		return n;
-	template_node_remark(&r->out->notes, scaling, "%s is left out; the units are those that it begins with",
+	template_node_remark(&r->out->notes, scaling, "%s is left out; the table gets its initial capacity units",
 	                     scaled);
 	n = template_node_get(scaling, "SeedCapacity");
 	return n != NULL ? n : template_node_get(scaling, "MinCapacity");
@@ -149,7 +149,7 @@ static const struct template_node *global_table(struct resource *r, const struct
 	for (size_t i = 0; r->replica == NULL && i < template_node_count(replicas); i++)
 		r->replica = replicas->v[i].value->kind != TEMPLATE_NULL ? replicas->v[i].value : NULL;
 	if (template_node_count(replicas) > 1 && template_node_is_text(template_node_get(r->replica, "Region")))
-		template_node_remark(&r->out->notes, replicas, "Replicas are left out, but for that of %.100s",
+		template_node_remark(&r->out->notes, replicas, "Replicas are left out, except that of %.100s",
 		                     template_node_get(r->replica, "Region")->text);
 	if (template_node_is(indexes, TEMPLATE_LIST))
 		p = template_node_with(r->tree, p, "GlobalSecondaryIndexes",

@@ -145,7 +145,7 @@ int env_run(int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	if (sh && fish)
-		opt_fail(&usage, "--sh or --fish");
+		opt_fail(&usage, "give either --sh or --fish");
 	shell = fish ? SHELL_FISH : SHELL_SH;
 	home = home_find(wanted);
 	if (unset)

@@ -398,9 +398,9 @@ int up_run(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	log_open("ddb"); /* from here on this is a daemon */
 	if (u.ephemeral && home != NULL)
-		opt_fail(&usage, "--ephemeral makes a home of its own; --home does not go with it");
+		opt_fail(&usage, "--ephemeral makes a home of its own; it cannot be combined with --home");
 	if (u.throttle && (u.no_throttle || u.guard.any_key))
-		opt_fail(&usage, "--throttle does not go with --no-throttle or --any-key");
+		opt_fail(&usage, "--throttle cannot be combined with --no-throttle or --any-key");
 	if (!up_listen_choose(&u, listen, port, &why))
 		opt_fail(&usage, "%.*s", BYTES_ARG(why));
 	if (level >= 0)

@@ -68,7 +68,7 @@ int up_hosts_first_life(struct up *u, bool new_cluster)
 	}
 	u->first_life = !served && (new_cluster || !u->hosts);
 	if (u->first_life && u->hosts && is_active(u)) {
-		log_info("the cluster serves already; what runs here joins it");
+		log_info("the cluster is already serving; the processes of this host join it");
 		u->first_life = false;
 	}
 	return 0;

@@ -18,7 +18,7 @@ bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct bu
 		strcpy(u->at.host, HOST_DEFAULT);
 		u->at.port = port != UP_UNSET ? (int)port : UP_PORT;
 	} else if (port != UP_UNSET) {
-		buf_str(why, "--listen names a port already; --port does not go with it");
+		buf_str(why, "--listen names a port already; it cannot be combined with --port");
 		return false;
 	} else if (!endpoint_parse(listen, &u->at) || endpoint_addr(&u->at, &a) == 0) {
 		buf_fmt(why, "--listen %s: not of the form HOST:PORT, with an address or localhost as HOST", listen);

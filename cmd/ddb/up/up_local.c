@@ -111,7 +111,7 @@ static void allow_origins(const struct opt_usage *usage, struct origin_check *g,
 static void check_options(const struct opt_usage *usage, const struct local *l)
 {
 	if (l->in_memory && l->db_path != NULL)
-		opt_fail(usage, "-inMemory keeps no data; -dbPath does not go with it");
+		opt_fail(usage, "-inMemory keeps no data; it cannot be combined with -dbPath");
 	if (l->optimize && l->db_path == NULL)
 		opt_fail(usage, "-optimizeDbBeforeStartup needs -dbPath");
 	if (l->db_path != NULL && l->db_path[0] == '\0')
@@ -201,7 +201,7 @@ int up_local_run(int argc, char **argv)
 		OPT_FLAG(0, "sharedDb", "no effect: all keys and regions always share the tables", &l.unused),
 		OPT_FLAG(0, "delayTransientStatuses", "no effect: an index is CREATING as long as that takes",
 		         &l.unused),
-		OPT_FLAG(0, "disableTelemetry", "no effect: there is none", &l.unused),
+		OPT_FLAG(0, "disableTelemetry", "no effect: ddb sends no telemetry", &l.unused),
 		OPT_FLAG(0, "optimizeDbBeforeStartup", "no effect; needs -dbPath", &l.optimize),
 		OPT_STR(0, "jar", "FILE", "no effect, like java's -D... and -X...", &l.jar),
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),

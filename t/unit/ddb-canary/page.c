@@ -77,7 +77,7 @@ TEST(all_is_not_well_without_a_success)
 	v->succeeded_at = NOW - PAGE_NOW_SECONDS;
 	CHECK(shows(v, "No request succeeds") && shows(v, TODAY_IS("bad")));
 	v->seconds.sent = 0;
-	CHECK(shows(v, "<h1 class=\"none\">Nothing is known"));
+	CHECK(shows(v, "<h1 class=\"none\">No data"));
 	free(v);
 }
 

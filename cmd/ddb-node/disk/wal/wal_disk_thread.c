@@ -47,7 +47,8 @@ static int rename_synced(struct wal_disk *d, const char *from, const char *to)
 static int postpone_next(struct wal_disk *d, const char *name)
 {
 	if (d->room_again == 0)
-		log_warn("%s: no room for the next segment; the log will stall when the current one is full", d->dir);
+		log_warn("%s: no disk space for the next segment; the log will stall when the current one is full",
+		         d->dir);
 	d->room_again = clock_us() + ROOM_AGAIN_US;
 	close(d->next.fd);
 	d->next.fd = -1;

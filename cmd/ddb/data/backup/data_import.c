@@ -196,7 +196,7 @@ static int log_result(const struct data *d, int code, bool completed)
 	} else if (completed) {
 		log_info("items imported: %s", items);
 	} else if (strcmp(failure, "ItemValidationError") == 0) {
-		log_err(none ? "the table is empty; drop it before you try again" : "the table has the other items");
+		log_err(none ? "the table is empty; drop it before you try again" : "the other items were imported");
 		code = DDB_EXIT_LINES;
 	}
 	free(items);

@@ -66,7 +66,7 @@ static int from_table(struct data *d, const char *source, const char *as, uint64
 	if (to_time(d, source, as, us) == 200)
 		return 0;
 	if (us == 0 && strcmp(d->answer.type, "PointInTimeRecoveryUnavailableException") == 0)
-		return from_newest(d, source, as, "its recovery is off, and ", client_exit(&d->answer));
+		return from_newest(d, source, as, "point-in-time recovery is off, and ", client_exit(&d->answer));
 	if (us == 0 && strcmp(d->answer.type, "TableNotFoundException") == 0)
 		return from_newest(d, source, as, "there is no such table, and ", client_exit(&d->answer));
 	code = data_fail(d);
@@ -104,7 +104,7 @@ static int log_failure(const struct data *d)
 	if (strstr(d->answer.message, "The restore of table ") == d->answer.message)
 		log_err("%s", d->answer.message);
 	else
-		log_err("table %s was dropped before it was full, or its restore has failed: ddb events says which",
+		log_err("table %s was dropped during its restore, or the restore has failed; see `ddb events`",
 		        d->table);
 	return DDB_EXIT_NEGATIVE;
 }
@@ -133,7 +133,8 @@ static int wait_until_restored(struct data *d)
 			before = bytes_fnv(BYTES_FNV, items);
 			stalled_at = clock_ms() + STALLED_MS;
 		} else if (clock_ms() >= stalled_at) {
-			log_warn("table %s has got no items for %d s, and the restore goes on.  It may wait for other "
+			log_warn("table %s has received no items for %d s; the restore continues.  It may wait for "
+			         "other "
 			         "restores; ddb status shows if "
 			         "something is wrong; ddb drop %s ends it",
 			         d->table, STALLED_MS / 1000, d->table);
@@ -172,7 +173,7 @@ int data_restore_run(int argc, char **argv)
 	if (as == NULL)
 		opt_fail(&usage, "--as is missing: the new table needs a name");
 	if ((arn || backup) && when != NULL)
-		opt_fail(&usage, "a backup has only one time; --to-time needs a table");
+		opt_fail(&usage, "--to-time cannot be combined with --backup or the ARN of a backup");
 	if (when != NULL && !timestamp_parse(when, clock_wall_us(), &us))
 		opt_fail(&usage,
 		         "--to-time \"%s\": write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"",

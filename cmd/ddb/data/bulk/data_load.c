@@ -505,7 +505,7 @@ static int finish(struct load *l, int code)
 	if (signals_asked(&l->stop) && !(l->changes && l->end && code == 0)) {
 		await_in_flight(l);
 		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines refused; --from %" PRIu64
-		        " goes on",
+		        " resumes the load",
 		        table, l->written, l->refused, resume_line(l));
 		log_file_name(l);
 		return code;
@@ -518,7 +518,7 @@ static int finish(struct load *l, int code)
 				reject_unwritten(l, &l->lanes[k].batch);
 		reject_unwritten(l, &l->next);
 		log_err("%s: %" PRIu64 " items written, %" PRIu64 " lines refused, stopped near line %" PRIu64
-		        "; --from %" PRIu64 " goes on",
+		        "; --from %" PRIu64 " resumes the load",
 		        table, l->written, l->refused, l->in.line, line);
 		log_file_name(l);
 		return code;
@@ -603,7 +603,7 @@ static int load_part(const struct load *given, const struct data_source *s, cons
 	if (code == 0)
 		code = load_input(&l);
 	if (code == 0 && l.in_memory && table->items.n == 0)
-		log_info("%s: %s; %s has no items for it", table->name, l.made ? "made" : "the table is there already",
+		log_info("%s: %s; %s has no items for it", table->name, l.made ? "made" : "the table already exists",
 		         s->name);
 	return close_load(&l, code);
 }

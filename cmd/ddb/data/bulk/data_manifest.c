@@ -55,7 +55,7 @@ static int read_manifest(const char *directory, const char *name, struct buf *te
 	int code = DDB_EXIT_USAGE;
 
 	if (!data_dir_is_file(path))
-		log_err("%s: the export is not finished, or not whole: it has no %s", directory, name);
+		log_err("%s: the export is unfinished or incomplete: it has no %s", directory, name);
 	else if (file_read(path, text) != 0)
 		log_err("%s: %m", path);
 	else
@@ -92,7 +92,7 @@ static int add_file(const char *directory, struct bytes line, struct data_dir_fi
 	if (slash == NULL)
 		log_err("%s/" FILES ": a line that names no data file", directory);
 	else if (!data_dir_is_file(files->v[files->n - 1]))
-		log_err("%s: the export is not whole: it has no " DATA "%s", directory, slash);
+		log_err("%s: the export is incomplete: it has no " DATA "%s", directory, slash);
 	else
 		code = 0;
 	free(key);

@@ -267,7 +267,7 @@ static bool read_number(struct data_columns *c, struct bytes cell, struct num *n
 
 	if (c->decimal == INPUT_DECIMAL_EITHER && input_decimal_of(cell) == INPUT_DECIMAL_EITHER)
 		return refuse_cell(c, cell,
-		                   "has a point that may separate thousands: so it does with --decimal-comma, not with "
+		                   "has a point that may separate thousands: use --decimal-comma if it does, or else "
 		                   "--decimal-point");
 	if (r == NUM_OK)
 		return true;
@@ -355,7 +355,7 @@ static bool add_document(struct data_columns *c, struct bytes cell, uint8_t tag,
 {
 	if (!((c->console && read_typed(c, cell, tag)) || read_plain(c, cell)) ||
 	    item_value(item_build_view(&c->part)).tag != tag)
-		return refuse_cell(c, cell, tag == ITEM_L ? "is no list in JSON" : "is no object in JSON");
+		return refuse_cell(c, cell, tag == ITEM_L ? "is not a JSON list" : "is not a JSON object");
 	item_build_raw(b, item_build_view(&c->part));
 	return true;
 }
@@ -407,7 +407,7 @@ static bool add_set(struct data_columns *c, struct bytes cell, uint8_t tag, stru
 	while (ok && json_read_next(r) != JSON_ARRAY_END)
 		ok = add_element(c, tag, b);
 	ok = ok && json_read_next(r) == JSON_END && item_build_close(b);
-	return ok || refuse_cell(c, cell, "is no set: a list in JSON, whose elements differ");
+	return ok || refuse_cell(c, cell, "is not a set, which is a JSON list without duplicates");
 }
 
 static size_t count_digits(struct bytes text)
@@ -528,7 +528,7 @@ bool data_columns_item(struct data_columns *c, const struct input_csv_row *row, 
 			continue;
 		}
 		if (!named)
-			return refuse_cell(c, text, "stands in a column without a name");
+			return refuse_cell(c, text, "is in a column without a name");
 		if (c->wary && !check_key(c, &c->column[*cell], row, input_csv_trim(text)))
 			return false;
 		if (!add_value(c, &c->column[*cell], text, b))

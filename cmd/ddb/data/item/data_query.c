@@ -81,7 +81,7 @@ static int put_sort(struct data_read *r, struct data *d, char **operands, size_t
 			log_err("the sort key's condition is one of: X, '> X' (and = < <= >=), begins_with X, between "
 			        "A B%s",
 			        r->key.n - r->key.hash_n > 1
-			                ? "; of several attributes only the last one has other than X"
+			                ? "; of several sort key attributes, all but the last must be given as X"
 			                : "");
 			code = DDB_EXIT_USAGE;
 		} else {

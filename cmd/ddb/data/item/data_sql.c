@@ -142,7 +142,7 @@ static int fail(struct sql *s)
 		log_err("a table's name with a hyphen needs double quotes, as in FROM \"dev-orders\"");
 	else if (s->parameters.n > 0 && !s->d.typed &&
 	         bytes_starts(bytes_str(s->d.answer.message), BYTES_LIT(KEY_TYPE)))
-		log_err("a parameter that looks like a number is one; write '\"1\"' for the string");
+		log_err("a parameter that looks like a number is sent as a number; write '\"1\"' for the string");
 	free(text);
 	return code;
 }

@@ -197,7 +197,9 @@ static int begin_after(struct data_stream *s, const char *sequence)
 	if (code != 0)
 		return code;
 	if (x == NULL) {
-		log_err("%s: the stream has no change %s, or no longer", s->d->table, sequence);
+		log_err("--from %s: the stream of %s has no record with this SequenceNumber; --from takes now, start, "
+		        "or the SequenceNumber of a record that has not expired",
+		        sequence, s->d->table);
 		return DDB_EXIT_WINDOW;
 	}
 	for (size_t i = 0; i < s->n; i++)
@@ -277,8 +279,8 @@ int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text,
 		log_err("%s: not a file that --state has written", name);
 		code = DDB_EXIT_USAGE;
 	} else if (strcmp(arn, s->arn) != 0) {
-		log_err("%s: that stream of %s has ended, and there is a new one; without the file the command begins "
-		        "anew",
+		log_err("%s: that stream of %s has ended, and there is a new one; delete the file to follow the new "
+		        "stream",
 		        name, d->table);
 		code = DDB_EXIT_WINDOW;
 	}

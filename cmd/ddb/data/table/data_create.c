@@ -329,9 +329,10 @@ int data_create_run(int argc, char **argv)
 	if ((from == NULL) == (o.key == NULL))
 		opt_fail(&usage, "%s",
 		         from == NULL ? "--key is missing, or a file that describes the table"
-		                      : "a schema has its own --key");
+		                      : "--key cannot be combined with a file that describes the table");
 	if (from != NULL && (o.sort != NULL || o.locals.n + o.globals.n > 0))
-		opt_fail(&usage, "a schema has its own %s", o.sort != NULL ? "--sort" : "indexes");
+		opt_fail(&usage, "%s cannot be combined with a file that describes the table",
+		         o.sort != NULL ? "--sort" : "an index");
 	if (from == NULL && data_source_is_wanted(&o.source))
 		opt_fail(&usage, "--like, --parameter and --stage need a file");
 	code = data_open(&d, from != NULL && alone ? NULL : argv[i]);

@@ -218,7 +218,7 @@ static int choose_type(const struct data *d, const struct data_types *t, char *t
 	}
 	if (code == 0 && all > 0 && count_of(t, *type) < all)
 		log_warn("%s: %.*s; the index holds those with %c%s", d->table, BYTES_ARG(counts), *type,
-		         count_of(t, *type) == 0 ? ", which is none" : "");
+		         count_of(t, *type) == 0 ? ", and there are none" : "");
 	buf_fini(&counts);
 	return code;
 }
@@ -345,9 +345,9 @@ int data_index_run(int argc, char **argv)
 	bool adds = n > 1 && strcmp(argv[i + 1], "add") == 0;
 
 	if (n == 2 || (n == 3 && !adds && strcmp(argv[i + 1], "drop") != 0))
-		opt_fail(&usage, "add NAME=KEY, drop NAME, or neither");
+		opt_fail(&usage, "after the table, give add NAME=KEY, drop NAME, or nothing");
 	if (provisioned != NULL && !adds)
-		opt_fail(&usage, "--provisioned is for add");
+		opt_fail(&usage, "--provisioned applies only to add");
 	code = data_open(&d, argv[i]);
 	if (code == 0 && n == 1)
 		code = list_indexes(&d, json);

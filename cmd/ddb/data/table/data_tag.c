@@ -149,7 +149,7 @@ int data_ttl_run(int argc, char **argv)
 	char *now = NULL;
 
 	if (off && argc - i > 1)
-		opt_fail(&usage, "ATTRIBUTE or --off, not both");
+		opt_fail(&usage, "give ATTRIBUTE or --off, not both");
 	code = data_open(&d, argv[i]);
 	if (code == 0 && argc - i > 1) {
 		code = data_settings_set_ttl(&d, argv[i + 1], true);

@@ -122,8 +122,8 @@ TEST(mistakes_are_named)
 		const char *words, *message;
 	} bad[] = {
 		{ "x --wrong", "unknown option --wrong" },
-		{ "x --breif", "unknown option --breif; is --brief meant?" },
-		{ "x --alll", "unknown option --alll; is --all meant?" },
+		{ "x --breif", "unknown option --breif (did you mean --brief?)" },
+		{ "x --alll", "unknown option --alll (did you mean --all?)" },
 		{ "x --secretx", "unknown option --secretx" },
 		{ "x -az", "unknown option -z" },
 		{ "x --home", "--home: needs a value, DIR" },

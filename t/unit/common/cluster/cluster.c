@@ -120,8 +120,8 @@ TEST(says_which_line_is_wrong)
 	static const struct {
 		const char *text, *why;
 	} bad[] = {
-		{ "", "the file is empty, but for comments" },
-		{ "cluster 000102030405060708090a0b0c0d0e0f\n", "line 1: the first line, but for comments, is to be \"format\" and a number" },
+		{ "", "the file is empty, or has only comments" },
+		{ "cluster 000102030405060708090a0b0c0d0e0f\n", "line 1: the first line that is not a comment must be \"format\" and a number" },
 		{ "format 1\n", "no line gives the cluster's identity: \"cluster\" and 32 hexadecimal digits" },
 		{ "format 99\nwhatever\n", "line 1: made by a newer version of ddb, whose format this one cannot read" },
 		{ "format 1\nformat 1\n", "line 2: a second format" },
@@ -133,9 +133,9 @@ TEST(says_which_line_is_wrong)
 		{ "format 1\narchive \"dir:a b\n", "line 2: a double quote is not closed" },
 		{ "format 1\narchive s3:bucket\n", "line 2: archive takes dir:PATH or s3://BUCKET[/PREFIX]" },
 		{ "format 1\narchive dir:x region a region b\n",
-		  "line 2: behind its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, role KIND and path-style, once each" },
+		  "line 2: after its URL, archive takes endpoint URL, region NAME, profile NAME, cacert FILE, role KIND and path-style, once each" },
 		{ "format 1\narchive s3://bucket role admin\n", "line 2: role takes web-identity, container or instance" },
-		{ "format 1\nmemds run/memds.sock\n", "line 2: one address is to follow: unix:PATH, tcp:HOST:PORT or tls:HOST:PORT" },
+		{ "format 1\nmemds run/memds.sock\n", "line 2: expected one address: unix:PATH, tcp:HOST:PORT or tls:HOST:PORT" },
 		{ "format 1\nnode 0 n zone z addr unix:x incarnation 1\n",
 		  "line 2: number and incarnation are numbers from 1 on" },
 		{ "format 1\nnode 4294967296 n zone z addr unix:x incarnation 1\n",

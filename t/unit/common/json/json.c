@@ -195,15 +195,15 @@ TEST(errors_say_where)
 		size_t at;
 	} cases[] = {
 		{ "[1,x]", "unexpected character", 3 },
-		{ "{\"a\" 1}", "a colon was expected", 5 },
-		{ "{\"a\":1 2}", "a comma or } was expected", 7 },
-		{ "[1 2]", "a comma or ] was expected", 3 },
+		{ "{\"a\" 1}", "invalid JSON: expected a colon", 5 },
+		{ "{\"a\":1 2}", "invalid JSON: expected a comma or }", 7 },
+		{ "[1 2]", "invalid JSON: expected a comma or ]", 3 },
 		{ "[1,2", "unexpected end", 4 },
-		{ "{1:2}", "a key was expected", 1 },
+		{ "{1:2}", "invalid JSON: expected a quoted name", 1 },
 		{ "\"a\\q\"", "bad escape in a string", 2 },
 		{ "\"a\nb\"", "control character in a string", 2 },
 		{ "{\"a\":1,\"a\":2}", "duplicate key in the object that ends here", 12 },
-		{ "{} {}", "text behind the value", 3 },
+		{ "{} {}", "invalid JSON: text after the value", 3 },
 		{ "[[[[", "nested too deeply", 3 },
 		{ "1.x", "bad number", 2 },
 	};

@@ -67,7 +67,7 @@ TEST(lines_of_a_cell_are_no_rows)
 	reads_long(IMPORT_CSV, "id,v\nb,\"", SIXTEEN("x"), MB / 16, "\nc,1\n\"\nz,\n", "!2 " ITEM_TOO_LARGE "\n" Z);
 	reads_long(IMPORT_CSV, "id,v\na,\nb,\"", SIXTEEN("x"), 3 * MB / 16, "\nc,1\n\"\nz,\n",
 	      A "!!3 a row of more than 2 MB; perhaps a quote is not closed\n");
-	reads(IMPORT_CSV, "id,v\nb,\"\nc,1\n\"!\nz,\n", "!4 text behind a closing quote (lines 2 to 4 are left out)\n" Z);
+	reads(IMPORT_CSV, "id,v\nb,\"\nc,1\n\"!\nz,\n", "!4 text after a closing quote (lines 2 to 4 are left out)\n" Z);
 	reads_long(IMPORT_CSV, "id,v\nb,\"", "\nc,1", 20000, "\n", "!2 a quote that is not closed (lines 2 to 20002 are left out)\n");
 	reads(IMPORT_CSV, "id,v\nb,\"\nc,1\ncut o", "!2 a quote that is not closed (lines 2 to 4 are left out)\n");
 }

@@ -83,7 +83,7 @@ TEST(conditions)
 		{ "a = 1.2.3", "! not a number: 1.2.3" },
 		{ "a = 1e999", "! Number overflow. Attempting to store a number with magnitude larger than supported range: 1e999" },
 		{ "a = [1, 2", "! unterminated JSON: [1, 2" },
-		{ "a = [1 2]", "! byte 3: a comma or ] was expected: [1 2]" },
+		{ "a = [1 2]", "! byte 3: invalid JSON: expected a comma or ]: [1 2]" },
 		{ "a = '\xff'", "! not UTF-8: '\xff'" },
 		{ "\xff = 1", "! not UTF-8: \xff" },
 	};

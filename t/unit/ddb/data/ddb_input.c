@@ -114,7 +114,7 @@ TEST(json_that_is_wrong_is_told_and_the_rest_is_read)
 		{ TWO "{\"id\":\n" TWO TWO, TWO "!2 byte 6: unexpected end\n" TWO TWO },
 		{ TWO "{\"id\":\"x\n" TWO, TWO "!2 byte 8: unterminated string\n" TWO },
 		{ "{\"id\":\"2\",\"n\":2,\n" TWO TWO, "!1 byte 16: unexpected end\n" TWO TWO },
-		{ "[{\n\"id\":\"x\",\n  \"n\":1 2}," TWO "]", "!3 byte 8: a comma or } was expected\n" TWO },
+		{ "[{\n\"id\":\"x\",\n  \"n\":1 2}," TWO "]", "!3 byte 8: invalid JSON: expected a comma or }\n" TWO },
 		{ "[" TWO ",3,\"x\"," TWO "]", TWO "!2 byte 1: an item is a JSON object\n!2 byte 3: an item is a JSON object\n" TWO },
 		{ "\n[" TWO "," TWO, TWO TWO "!2 what begins here has no end; the input may be cut off\n" },
 		{ "{\"Items\":[" TWO "," TWO "{\"id\":", TWO TWO "!3 byte 6: unexpected end\n"
@@ -173,9 +173,9 @@ TEST(rows_that_are_wrong_are_told)
 		{ "id,year\n1,x\n2,5\n", "!2 column year: \"x\" is not a number\n{\"id\":\"2\",\"year\":5}\n" },
 		{ "id|year\n1|12,5\n", "!2 column year: \"12,5\" is not a number; if its comma is a decimal one, --decimal-comma reads it\n" },
 		{ "id,a,b\n1,x\n", "!2 column 3: only 2 of 3 cells; if the others are empty, --short-rows reads such rows\n" },
-		{ "id,a\n1,x,y\n", "!2 column 3: \"y\" stands in a column without a name\n" },
+		{ "id,a\n1,x,y\n", "!2 column 3: \"y\" is in a column without a name\n" },
 		{ "id,a\n1,\"x\n2,y\n", "!2 byte 2: a quote that is not closed\n{\"a\":\"y\",\"id\":\"2\"}\n" },
-		{ "id,a\n1,\"x\"y\n", "!2 byte 5: text behind a closing quote\n" },
+		{ "id,a\n1,\"x\"y\n", "!2 byte 5: text after a closing quote\n" },
 		{ "id,a\n1.14514E+18,y\n", "!2 column id: \"1.14514E+18\" is a long number that a spreadsheet has rounded: save the column as text\n" },
 		{ "id,a\n1.0,y\n", "!2 column id: \"1.0\" is perhaps a whole number that a program wrote with a point; --format csv takes it as it is\n" },
 		{ "id:S,a\n1.0,y\nTotal,y\n", "{\"a\":\"y\",\"id\":\"1.0\"}\n{\"a\":\"y\",\"id\":\"Total\"}\n" },
@@ -183,7 +183,7 @@ TEST(rows_that_are_wrong_are_told)
 		                                       "{\"a\":\"x\",\"b\":\"y\",\"c\":\"z\",\"id\":\"Total\"}\n" },
 		{ "id,year\n1,\"1,200.5\"\n", "!2 column year: \"1,200.5\" has separators of thousands; --decimal-point reads it\n" },
 		{ "id,a:BOOL\n1,maybe\n", "!2 column a: \"maybe\" is neither true nor false\n" },
-		{ "id\ta\n1\tC:\\new\n", "!2 byte 2: a backslash that may stand for a tab or the like: so it does with --format tsv, not with --format csv\n" },
+		{ "id\ta\n1\tC:\\new\n", "!2 byte 2: a backslash that may begin an escape: use --format tsv if it does, or else --format csv\n" },
 		{ "id\ta\n1\t\"x\"\n2\t\"x,\"\n3\t\"x\"", "!2 byte 2: quotes that may belong to the text: --format csv takes them off, --format tsv keeps them\n"
 		                                          "{\"a\":\"x,\",\"id\":\"2\"}\n{\"a\":\"x\",\"id\":\"3\"}\n" },
 		{ "id,a\n1,Zo\xeb\n", "!2 byte 4: not UTF-8 but perhaps Windows-1252: --encoding cp1252 reads it\n" },
@@ -196,7 +196,7 @@ TEST(rows_that_are_wrong_are_told)
 	check_rows(rows, ROWS(rows), NULL, false);
 }
 
-#define DOUBT "has a point that may separate thousands: so it does with --decimal-comma, not with --decimal-point\n"
+#define DOUBT "has a point that may separate thousands: use --decimal-comma if it does, or else --decimal-point\n"
 #define COMMA "is not a number; if its comma is a decimal one, --decimal-comma reads it\n"
 #define POINT "is not a number with a decimal comma; --decimal-point reads it\n"
 #define YEAR(id, n) "{\"id\":\"" id "\",\"year\":" n "}\n"
@@ -239,7 +239,7 @@ TEST(headers_of_other_programs)
 	static const struct row rows[] = {
 		{ ",id,year\n0,a,1\n7,b,2\n", YEAR("a", "1") YEAR("b", "2") },
 		{ "\"\",\"id\",\"year\"\n\"1\",\"a\",1\n", YEAR("a", "1") },
-		{ ",id\nlabel,a\n", "!2 column 1: \"label\" stands in a column without a name\n" },
+		{ ",id\nlabel,a\n", "!2 column 1: \"label\" is in a column without a name\n" },
 		{ "id,mix a:b,x:b,A:B,odds m:n,x:n,plan B:N\na,1234,1234,1234,2,3,4\n",
 		  "{\"A:B\":\"1234\",\"id\":\"a\",\"mix a:b\":\"1234\",\"odds m:n\":\"2\",\"plan B\":4,\"x\":3,\"x:b\":\"1234\"}\n" },
 		{ "id,force (N)\na,5\n", "{\"force (N)\":\"5\",\"id\":\"a\"}\n" },

@@ -29,22 +29,22 @@ static void expect(size_t down, size_t troubles, const char *json, const char *l
 
 TEST(a_cluster_without_problems_is_healthy)
 {
-	expect(0, 0, NODE("true"), "healthy: all 2 processes answer, and no trouble is reported");
+	expect(0, 0, NODE("true"), "healthy: all 2 processes answer, no problems");
 }
 
 TEST(each_kind_of_problem_is_named)
 {
 	expect(1, 0, NODE("false"),
-	       "unhealthy: node-a is down; the reason is in /h/log, or on the terminal of `ddb up`");
-	expect(0, 1, NODE("true"), "unhealthy: a disk is full");
-	expect(0, 0, NODE("false"), "unhealthy: autoadmin does not hear from node a; see `ddb events`");
-	expect(0, 0, "", "unhealthy: no answer; see the log of ddb-autoadmin");
+	       "problem: node-a is down; the reason is in /h/log, or on the terminal of `ddb up`");
+	expect(0, 1, NODE("true"), "problem: a disk is full");
+	expect(0, 0, NODE("false"), "problem: autoadmin does not hear from node a; see `ddb events`");
+	expect(0, 0, "", "problem: no answer; see the log of ddb-autoadmin");
 }
 
 TEST(of_several_problems_a_process_comes_first)
 {
 	expect(2, 1, NODE("false"),
-	       "unhealthy: node-a is down; the reason is in /h/log, or on the terminal of `ddb up` "
+	       "problem: node-a is down; the reason is in /h/log, or on the terminal of `ddb up` "
 	       "(and 2 more, listed at the end)");
 }
 

@@ -146,7 +146,7 @@ TEST(a_global_table_is_its_replica_of_this_region)
 		return;
 	CHECK_STR(got.v[0].name, "users-aws${b}");
 	CHECK(has(&got.v[0].schema, "\"OnDemandThroughput\":{\"MaxReadRequestUnits\":-1}}],\"ProvisionedThroughput\":{\"ReadCapacityUnits\":4,\"WriteCapacityUnits\":2}}"));
-	CHECK(has(&got.v[0].notes, "line 8: Replicas are left out, but for that of us-east-1"));
+	CHECK(has(&got.v[0].notes, "line 8: Replicas are left out, except that of us-east-1"));
 	CHECK(has(&got.v[0].notes, "line 7: WriteCapacityAutoScalingSettings is left out"));
 }
 
@@ -197,7 +197,7 @@ TEST(parts_that_may_hide_tables_are_gaps)
 	CHECK_INT(got.n, 1);
 	CHECK(has(&got.gaps, "f: line 3: file(gone.yml) cannot be read"));
 	CHECK(parse(BYTES_LIT("service: s\nresources:\n  - ${file(more.yml)}\n  - extensions: {More: {}}\n"), NULL) && got.n == 1 &&
-	      has(&got.v[0].notes, "line 4: what extensions adds to it is left out"));
+	      has(&got.v[0].notes, "line 4: its `extensions` are left out"));
 	CHECK(parse(BYTES_LIT("Resources:\n  Fn::ForEach::A: [N, [a], {'T${N}': {Type: AWS::DynamoDB::Table}}]\n  Fn::ForEach::B: [N, [a], {}]\n"), NULL));
 	CHECK(has(&got.gaps, "line 2: Fn::ForEach::A is not supported") && strstr(shown, "ForEach::B") == NULL);
 }
@@ -310,8 +310,8 @@ TEST(variables_that_the_environment_lacks_come_from_dotenv_files)
 TEST(a_property_that_is_indented_too_little_is_named)
 {
 	CHECK_STR(name_of("", "a\n    DeletionPolicy: Retain\n    Tags: {a: b}\n  GlobalSecondaryIndexes: []", NULL), "a");
-	CHECK_STR(text(&got.v[0].problems), "f: line 7: Tags is no attribute of a resource; does it belong under Properties?\n");
-	CHECK_STR(text(&got.notes), "f: line 8: GlobalSecondaryIndexes is left out: it stands among the resources, but has no Type\n");
+	CHECK_STR(text(&got.v[0].problems), "f: line 7: Tags is not an attribute of a resource; does it belong under Properties?\n");
+	CHECK_STR(text(&got.notes), "f: line 8: GlobalSecondaryIndexes is left out: it is among the resources, but has no Type\n");
 }
 
 TEST(a_later_part_of_serverless_adds_to_a_resource)
