@@ -108,12 +108,12 @@ retried() { # TIMES
 	kill -STOP "$(<"$DDB_HOME/ddb.pid")"
 	kill -9 "${nodes[@]}"
 	asked=()
+	began=$(date +%s%N)
 	for i in $(seq 20); do
 		post GetItem '{"TableName":"kept","Key":{"pk":{"S":"k'"$i"'"}},"ConsistentRead":true}' >"$TEMP/answer.$i" &
 		asked+=($!)
 	done
 	# Each waits longer from try to try, up to 100 ms: 20 need more than a second for 300.
-	began=$(date +%s%N)
 	wait_for retried 300
 	took=$((($(date +%s%N) - began) / 1000000))
 	after=$(($(ticks "$router") + $(ticks "$admin")))
