@@ -1,6 +1,6 @@
 /*
- * One or two processes of ddb-autoadmin: its real core, on hosts of their own.  Their clocks run up to four times as fast as
- * those of the nodes, so that more happens in a run.
+ * One or two processes of ddb-autoadmin: its real core, on hosts of their own.  Their clocks run up to four times as
+ * fast as those of the nodes, so that more happens in a run.
  */
 #include <stdlib.h>
 
@@ -136,7 +136,8 @@ static void env_nodes_discovered(void *ctx, struct bytes nodes)
 
 static void start(struct admin *a)
 {
-	struct core_env env = { a, env_dial, env_hangup, env_call, env_reply, env_wall_us, env_cpu_ms, env_nodes_discovered };
+	struct core_env env = { a,         env_dial,    env_hangup, env_call,
+		                env_reply, env_wall_us, env_cpu_ms, env_nodes_discovered };
 	struct core_options options = a->s->admins->options;
 
 	world_say(a->s, "autoadmin %u: starts", a->index);
@@ -187,9 +188,10 @@ void admin_init(struct sim *s)
 	core_options_default(&all->options);
 	all->options.home = "/";
 	all->options.lease_ms = all->speed * (700 + world_below(s, 1300));
-	all->options.replace_ms = world_chance(s, 500) ? 0 : 1000 + world_below(s, 4000);
+	all->options.replace_ms = world_chance(s, 400) ? 0 : 1000 + world_below(s, 3000);
 	all->options.stream_ms = world_chance(s, 200) ? 0 : world_below(s, 2000);
-	all->options.split_bytes = all->options.split_hot_ms = 0; /* the oracles must know where the main table is split */
+	/* the oracles must know where the main table is split */
+	all->options.split_bytes = all->options.split_hot_ms = 0;
 	for (uint32_t i = 0; i < all->n; i++) {
 		all->v[i] = (struct admin){ .s = s, .index = i, .rate = 950 + world_below(s, 101) };
 		wake_in(&all->v[i], world_below(s, 50 * MS));
@@ -225,7 +227,8 @@ void admin_answer(struct sim *s, unsigned target, uint64_t conn, uint64_t call, 
 	const struct admin *a = &s->admins->v[calls_admin(conn)];
 	struct msg_written written;
 
-	s->count.fenced += body.n >= 2 && load_u16(body.p) == RESULT_FENCED && (type == MSG_done || type == MSG_map_ack);
+	s->count.fenced += body.n >= 2 && load_u16(body.p) == RESULT_FENCED &&
+	                   (type == MSG_done || type == MSG_map_ack);
 	if (type == MSG_written && msg_get_written(body, &written, MSG_VERSION) && written.result == RESULT_OK)
 		audit_written(s, a->index, calls_life(conn), written.slot);
 	if (calls_life(conn) == a->life)
@@ -277,7 +280,8 @@ void admin_event(struct sim *s, struct sim_event *e)
 
 static bool is_active(const struct admin *a)
 {
-	return a->core != NULL && core_epoch(a->core, now_ms(a)) != 0 && core_epoch(a->core, now_ms(a)) == audit_epoch(a->s);
+	return a->core != NULL && core_epoch(a->core, now_ms(a)) != 0 &&
+	       core_epoch(a->core, now_ms(a)) == audit_epoch(a->s);
 }
 
 /* The active one if there is one, else any. */
@@ -305,6 +309,13 @@ void admin_stall(struct sim *s, unsigned target, uint64_t until)
 	for (uint32_t i = 0; i < s->admins->n; i++)
 		if (s->admins->v[i].calls != NULL)
 			calls_stall(s->admins->v[i].calls, target, until);
+}
+
+void admin_pause(struct sim *s, uint64_t until)
+{
+	for (uint32_t i = 0; i < s->admins->n; i++)
+		if (s->admins->v[i].paused_until < until)
+			s->admins->v[i].paused_until = until;
 }
 
 static void stall_some(struct admin *a, uint64_t until)

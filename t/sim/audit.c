@@ -1,6 +1,6 @@
 /*
- * The oracle for the catalogue: follows the chosen entries of its group, and shares no code with autoadmin's own reader.  It
- * tells the other oracles which groups and incarnations there are, and checks every change:
+ * The oracle for the catalogue: follows the chosen entries of its group, and shares no code with autoadmin's own
+ * reader.  It tells the other oracles which groups and incarnations there are, and checks every change:
  *  - only the process that has taken the lease last writes
  *  - no number of a table, a group or an incarnation is given out twice, and the counters never fall
  *  - the partitions of a table cover all keys once, and change only by a split that is chosen in the group's log
@@ -197,7 +197,8 @@ static void check_cover(const struct sim *s, const struct audit_table *t)
 	size_t n = 0;
 
 	for (; next_partition(&list, &p); n++) {
-		gap |= !bytes_eq(p.low, end) || (n > 0 && end.n == 0) || (p.high.n > 0 && bytes_cmp(p.low, p.high) >= 0);
+		gap |= !bytes_eq(p.low, end) || (n > 0 && end.n == 0) ||
+		       (p.high.n > 0 && bytes_cmp(p.low, p.high) >= 0);
 		end = p.high;
 	}
 	if (gap || n == 0 || end.n > 0)
@@ -307,8 +308,12 @@ static void table_row(struct sim *s, struct bytes key, struct bytes item)
 {
 	struct audit *a = s->audit;
 	struct bytes name = bytes_in(item, "sk"), definition = bytes_in(item, "definition");
-	struct audit_table t = { mem_copy(name.p, name.n), number_in(definition, "Id"), number_in(definition, "Version"),
-		                 bytes_copy(definition), bytes_copy(bytes_in(item, "partitions")), true };
+	struct audit_table t = { mem_copy(name.p, name.n),
+		                 number_in(definition, "Id"),
+		                 number_in(definition, "Version"),
+		                 bytes_copy(definition),
+		                 bytes_copy(bytes_in(item, "partitions")),
+		                 true };
 	const struct audit_table *namesake = audit_table(s, name);
 	struct audit_table *old = row_with(a, t.id);
 
@@ -337,7 +342,8 @@ static void table_row(struct sim *s, struct bytes key, struct bytes item)
 static void lease_row(struct sim *s, uint64_t slot, struct bytes item)
 {
 	struct audit *a = s->audit;
-	struct lease l = { slot, number_in(item, "epoch"), number_in(item, "holder"), 0 }, *old = &a->lease[a->nleases - 1];
+	struct lease l = { slot, number_in(item, "epoch"), number_in(item, "holder"), 0 },
+		     *old = &a->lease[a->nleases - 1];
 
 	if (l.epoch == old->epoch && l.holder == old->holder)
 		return;
@@ -478,7 +484,8 @@ static void row_deleted(struct sim *s, struct bytes key)
 	if (note == NULL)
 		return;
 	for (struct model_group *g = s->group; g < s->group + s->nmodels; g++)
-		g->dropped |= note->split && !g->born && (note->groups >> g->id & 1); /* its parent has refused to split */
+		/* its parent has refused to split */
+		g->dropped |= note->split && !g->born && (note->groups >> g->id & 1);
 	free((void *)note->key.p);
 	*note = a->note[--a->nnotes];
 }
@@ -515,13 +522,17 @@ static void check_whole(const struct sim *s)
 		owned |= a->note[i].split ? a->note[i].groups : 0;
 	for (const struct model_group *g = s->group; g < s->group + s->nmodels; g++)
 		if (g->id != 0 && g->dropped == (owned >> g->id & 1))
-			WRONG(s, "group %llu %s", U(g->id), g->dropped ? "is in use, and to be dropped" : "is forgotten");
+			WRONG(s, "group %llu %s", U(g->id),
+			      g->dropped ? "is in use, and to be dropped" : "is forgotten");
 	for (unsigned i = 0; i < COUNTERS; i++)
 		if (a->given[i] > a->counter[i])
 			WRONG(s, "number %llu is in use, and its counter is lower", U(a->given[i]));
 }
 
-/* The rows of an entry count in this order: the others refer to nodes and to visible tables, and all to the old counters. */
+/*
+ * The rows of an entry count in this order: the others refer to nodes and to visible tables, and all to the old
+ * counters.
+ */
 enum kind { LEASE, NODE, TABLE, HIDDEN_TABLE, SPLIT, DROP, DELETED, META, OTHER };
 
 static enum kind kind_of(const struct entry_row *row)
@@ -599,7 +610,8 @@ void audit_init(struct sim *s)
 	for (const struct machine *m = s->machine; m < s->machine + s->nmachines; m++) {
 		if (m->number == 0)
 			continue;
-		s->identity[m->incarnation] = (struct identity){ .machine = m->index, .number = m->number, .used = true };
+		s->identity[m->incarnation] =
+			(struct identity){ .machine = m->index, .number = m->number, .used = true };
 		if (g->config->n < CATALOGUE_REPLICAS)
 			g->config->m[g->config->n++] = (struct px_member){ m->incarnation, PX_STORAGE };
 	}
@@ -624,7 +636,10 @@ void audit_fini(struct sim *s)
 	free(a);
 }
 
-/* NULL: nothing is left to do for the table.  A stream ends after its last split, by a node's clock that may be far ahead. */
+/*
+ * NULL: nothing is left to do for the table.  A stream ends after its last split, by a node's clock that may be far
+ * ahead.
+ */
 static const char *unfinished(const struct sim *s, const struct audit_table *t)
 {
 	const char *why = NULL;
@@ -637,7 +652,8 @@ static const char *unfinished(const struct sim *s, const struct audit_table *t)
 	index_set_init(&set, t->definition);
 	for (const struct index *x = set.v; x < set.v + set.n; x++)
 		if (x->status != INDEX_ACTIVE)
-			why = x->status == INDEX_CREATING ? "an index does not become ACTIVE" : "a deleted index does not go";
+			why = x->status == INDEX_CREATING ? "an index does not become ACTIVE"
+			                                  : "a deleted index does not go";
 	for (const struct model_group *g = s->group; g < s->group + s->nmodels; g++)
 		if (g->table == t->id && model_lives(g) && g->indexes < set.version)
 			why = "a group is not told of its indexes";
@@ -651,7 +667,8 @@ bool audit_settled(const struct sim *s, const char **why)
 
 	*why = NULL;
 	for (const struct note *note = a->note; note < a->note + a->nnotes; note++)
-		if (note->split || world_lot(s, 620) % 16 == 0) /* a drop row stays for long, so few runs wait for its end */
+		/* a drop row stays for long, so few runs wait for its end */
+		if (note->split || world_lot(s, 620) % 16 == 0)
 			*why = note->split ? "a split does not end" : "a list of groups to drop stays";
 	for (const struct audit_table *t = a->row; *why == NULL && t < a->row + a->nrows; t++)
 		if (t->current)

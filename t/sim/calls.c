@@ -1,6 +1,6 @@
 /*
- * The connections of one process of autoadmin.  As with TCP, messages keep their order, and a message is lost only together
- * with its connection.  What a process has sent arrives even after its death.
+ * The connections of one process of autoadmin.  As with TCP, messages keep their order, and a message is lost only
+ * together with its connection.  What a process has sent arrives even after its death.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,10 @@
 #define REDIAL_US (100 * MS)
 #define SILENCE_US (2 * SEC) /* after a power cut nobody closes the connection */
 
-/* The number of a connection: CALLS_CONN times the life of the process, a serial number, and the index of the autoadmin. */
+/*
+ * The number of a connection: CALLS_CONN times the life of the process, a serial number, and the index of the
+ * autoadmin.
+ */
 #define SERIAL_SHIFT 4
 
 struct peer {
@@ -30,7 +33,7 @@ struct call {
 	uint64_t id, conn, deadline_ms;
 };
 
-struct path { /* to a target and back */
+struct path {                   /* to a target and back */
 	uint64_t out_at, in_at; /* when the last message arrives */
 	uint64_t stalled_until;
 };
@@ -184,7 +187,8 @@ static void try_to_connect(struct calls *c, struct peer *p, struct aa *core, uin
 	const struct machine *m = machine_at(c, p);
 	struct sim *s = c->s;
 
-	if (s->now < p->dial_at || s->now < c->path[p->target].stalled_until || (m != NULL && (!m->up || machine_paused(m))))
+	if (s->now < p->dial_at || s->now < c->path[p->target].stalled_until ||
+	    (m != NULL && (!m->up || machine_paused(m))))
 		return;
 	p->up = true;
 	p->broken = false;

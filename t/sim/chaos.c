@@ -321,6 +321,8 @@ static void lull(struct sim *s)
 		world_at(s, at, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_STOP, .machine = i });
 	world_at(s, at + s->options.replica.lease_us, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_PLOT });
 	s->lull_until = at + 2 * s->options.replica.lease_us;
+	if (s->nmachines == 3)                   /* else autoadmin's lease is in their logs */
+		admin_pause(s, s->lull_until);
 	world_at(s, s->lull_until + 4 * SEC, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_LULL });
 }
 
@@ -458,6 +460,25 @@ static void strike(struct sim *s)
 		carry_out(s, faults[world_below(s, sizeof faults / sizeof *faults)], m);
 }
 
+/* A machine goes away for long just when it has a new, empty replica.  When it is back, that replica's configuration is old. */
+void chaos_created(struct machine *m, const struct group *g)
+{
+	struct sim *s = m->s;
+
+	if (s->nmachines > 3 && world_lot(s, 345) % 2 == 0 && g->chosen == 0 &&
+	    world_chance(s, px_is_member(&g->config, m->incarnation) ? 300 : 60))
+		world_at(s, s->now, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_AMBUSH, .machine = m->index });
+}
+
+static void ambush(struct sim *s, struct machine *m)
+{
+	for (uint32_t i = 0; i < s->nmachines; i++)
+		if (s->machine[i].number != 0 && !s->machine[i].up)
+			return;
+	s->count.ambushes++;
+	down(m, CRASH_KILL, SEC + world_below(s, 4 * SEC));
+}
+
 static void planned(struct sim *s, enum chaos what, struct machine *m)
 {
 	if (what == CHAOS_STRIKE)
@@ -466,6 +487,8 @@ static void planned(struct sim *s, enum chaos what, struct machine *m)
 		lull(s);
 	else if (what == CHAOS_PLOT)
 		plot(s, true);
+	else if (what == CHAOS_AMBUSH)
+		ambush(s, m);
 	else if (what == CHAOS_STOP && !leads(m))
 		stop(s, m);
 }
@@ -479,7 +502,7 @@ void chaos_fault(struct sim *s, enum chaos what, uint32_t machine)
 		world_at(s, s->now + world_spread(s, s->k.fault_us), (struct sim_event){ .kind = SIM_FAULT });
 	if (s->phase != PHASE_REPAIRABLE && s->phase != PHASE_UNLIMITED)
 		return;
-	if (!s->serving && world_lot(s, 344) % 4 != 0)   /* mostly the table is created in peace */
+	if (!s->serving && what != CHAOS_AMBUSH && world_lot(s, 344) % 4 != 0)   /* mostly the table is created in peace */
 		return;
 	if (what != CHAOS_ANY) {
 		planned(s, what, &s->machine[machine]);

@@ -9,7 +9,7 @@
  *   nudge.c            barriers and hand-overs, asked for by others
  *
  * The clients use the table "main".  Operators also work on scratch tables, which have no items.
- * A function named ..._settled says whether all is as it must be some time after healing; if not, *why says what is not.
+ * A function named ..._settled says whether all is as it must be after healing; if not, *why says what is wrong.
  */
 #ifndef SIM_CONTROL_H
 #define SIM_CONTROL_H
@@ -38,6 +38,7 @@ void admin_request(struct sim *s, uint32_t turn, uint64_t conn, uint64_t rid, un
 void admin_answer(struct sim *s, unsigned target, uint64_t conn, uint64_t call, unsigned type, struct bytes body);
 void admin_fault(struct sim *s);                                  /* of an autoadmin, its connections, or memds */
 void admin_stall(struct sim *s, unsigned target, uint64_t until); /* no autoadmin reaches the target until then */
+void admin_pause(struct sim *s, uint64_t until);                  /* all autoadmins stand still */
 void admin_doom(struct sim *s); /* a change begins: the active autoadmin may die after one of its next messages */
 void admin_heal(struct sim *s);
 bool admin_settled(const struct sim *s, const char **why);
@@ -53,8 +54,10 @@ void calls_dial(struct calls *c, uint32_t peer, unsigned target);
 void calls_hangup(struct calls *c, uint32_t peer);
 bool calls_send(struct calls *c, uint32_t peer, uint64_t call, unsigned type, struct bytes body, uint64_t deadline_ms);
 void calls_answer(struct calls *c, unsigned target, uint64_t conn, uint64_t call, unsigned type, struct bytes body);
-bool calls_arrived(struct calls *c, uint64_t call); /* an answer has; false: the call is over, or its connection broken */
-void calls_poll(struct calls *c, struct aa *core, uint64_t now_ms); /* connect, notice breaks, end calls that are late */
+/* An answer has arrived.  False: its call is over, or its connection is broken. */
+bool calls_arrived(struct calls *c, uint64_t call);
+/* Connect to peers, notice broken connections, and end the calls that are late. */
+void calls_poll(struct calls *c, struct aa *core, uint64_t now_ms);
 void calls_stall(struct calls *c, unsigned target, uint64_t until); /* messages wait, in both directions */
 void calls_reset(struct calls *c, unsigned target);                 /* the connection breaks */
 bool calls_flow(const struct calls *c);                             /* no message waits for the end of a stall */
@@ -83,7 +86,8 @@ void routing_fini(struct sim *s);
 uint32_t routing_life(const struct sim *s); /* of the process of memds */
 void routing_restart(struct sim *s);
 void routing_event(struct sim *s, const struct sim_event *e);
-void routing_look_up(struct sim *s); /* clients ask memds for the partitions of their table; they begin when it has any */
+/* Clients ask memds for the partitions of their table.  They begin to work when it has any. */
+void routing_look_up(struct sim *s);
 bool routing_settled(struct sim *s, const char **why);
 
 /* --- operator.c */
@@ -116,7 +120,7 @@ struct schema {
 void schema_init(struct sim *s); /* gives each group of the main table keys that lie in its partition */
 struct schema_index schema_global(const struct sim *s, unsigned which); /* of the main table; 0 is the first index */
 struct schema schema_main(const struct sim *s, bool first);             /* with the first global index, or without */
-/* These return an item in s->build: the body of a request to create a table, or to change the one that is `described`. */
+/* These return an item in s->build: the body of a request to create a table, or to change the `described` one. */
 struct bytes schema_table(struct sim *s, const struct schema *t);
 struct bytes schema_add_index(struct sim *s, struct bytes described, const struct schema_index *x);
 struct bytes schema_delete_index(struct sim *s, struct bytes described, const char *name);
@@ -147,9 +151,9 @@ bool audit_settled(const struct sim *s, const char **why);
 void spread_placed(struct sim *s, const struct model_group *g);  /* the catalogue has given g its first members */
 void spread_changed(struct sim *s, const struct model_group *g); /* a configuration is chosen */
 void spread_left(const struct machine *m, const struct model_group *g); /* m has deleted its replica */
-bool spread_whole(const struct sim *s);                          /* every group has three members, all with their rows */
-unsigned spread_load(const struct sim *s, unsigned machine);     /* groups that have a member there, alive or not */
-bool spread_may_spare(const struct machine *m);                  /* three zones have a node without it */
+bool spread_whole(const struct sim *s);                      /* every group has three members, all with their rows */
+unsigned spread_load(const struct sim *s, unsigned machine); /* groups that have a member there, alive or not */
+bool spread_may_spare(const struct machine *m);              /* three zones have a node without it */
 bool spread_settled(const struct sim *s, const char **why);
 
 /* --- nudge.c */

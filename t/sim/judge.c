@@ -267,7 +267,7 @@ static void check_forgotten(struct machine *m, const struct group *g, const stru
 	for (uint32_t i = 0; i < c->n; i++) {
 		struct machine *o = c->m[i].role == PX_STORAGE ? machine_of(m->s, c->m[i].replica) : NULL;
 
-		if (o == NULL || o == m || o->damaged || o->flipped)
+		if (o == NULL || o == m || o->damaged || o->flipped || !px_is_member(model_config(model), o->incarnation))
 			continue;
 		if (!store_mem_meta(o->store, g->id, true, &meta) || meta.applied + 1 < g->log.base)
 			WRONG(m, g, "a log replica has deleted slots up to %llu, and a power cut would leave less in the store of machine %u",
@@ -284,8 +284,11 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 	if (w->left && g->px.promised < w->promised)
 		WRONG(m, g, "promised %llx before it left the group, now %llx", U(w->promised), U(g->px.promised));
 	m->s->count.returns += w->left;
+	if (!w->there)
+		chaos_created(m, g);
 	w->left = false;
 	w->there = true;
+	identity(m)->founded |= i == m->s->ngroups;
 
 	for (; m->seen_chosen[i] < g->chosen; m->seen_chosen[i]++)
 		chosen(m, g, model, m->seen_chosen[i] + 1);

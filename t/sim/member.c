@@ -1,6 +1,6 @@
 /*
- * What ddb-node does outside its core (host.c and join.c there): it creates the catalogue's group, learns of other nodes,
- * and asks autoadmin for an incarnation when its disk is empty.
+ * What ddb-node does outside its core (host.c and join.c there): it creates the catalogue's group, learns of other
+ * nodes, and asks autoadmin for an incarnation when its disk is empty.
  */
 #include <stdio.h>
 
@@ -54,12 +54,13 @@ void member_cluster(const struct sim *s, struct cluster *c)
 static void bootstrap(struct machine *m)
 {
 	const struct model_group *g = model_of(m->s, CATALOGUE_GROUP);
-	const struct replica_word *word = &m->s->identity[m->incarnation].word[g->index];
 	struct entry_member member[CATALOGUE_REPLICAS];
-	struct msg_group_create create = { .group = CATALOGUE_GROUP, .table = CATALOGUE_TABLE, .schema = CATALOGUE_SCHEMA };
+	struct msg_group_create create = { .group = CATALOGUE_GROUP,
+		                           .table = CATALOGUE_TABLE,
+		                           .schema = CATALOGUE_SCHEMA };
 	struct buf config = { 0 };
 
-	if (!px_is_member(&g->config[0], m->incarnation) || word->there || word->left)
+	if (!px_is_member(&g->config[0], m->incarnation) || m->s->identity[m->incarnation].founded)
 		return;
 	for (uint32_t i = 0; i < CATALOGUE_REPLICAS; i++)
 		member[i] = (struct entry_member){ g->config[0].m[i].replica, PX_STORAGE };

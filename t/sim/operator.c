@@ -1,4 +1,7 @@
-/* Operators send autoadmin the requests of routers and of `ddb`.  What each of them wants is in operator_tables.c and operator_nodes.c. */
+/*
+ * Operators send autoadmin the requests of routers and of `ddb`.  What each of them wants is in operator_tables.c and
+ * operator_nodes.c.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,10 +10,12 @@
 
 #define PATIENCE_US (1500 * MS)
 #define RETRY_US (30 * MS)
+#define IDLE_US (50 * MS) /* a longer pause when there was nothing to do */
 
 static void wake_in(struct actor *o, uint64_t us)
 {
-	world_at(o->s, o->s->now + us, (struct sim_event){ .kind = SIM_OPERATOR, .machine = o->index, .a = ++o->serial });
+	world_at(o->s, o->s->now + us,
+	         (struct sim_event){ .kind = SIM_OPERATOR, .machine = o->index, .a = ++o->serial });
 }
 
 static void add(struct sim *s, const struct actor_role *role, uint64_t pause_us)
@@ -87,7 +92,7 @@ void operator_wake(struct sim *s, uint32_t index, uint64_t serial)
 	}
 	o->role->act(o);
 	if (o->verb == NULL)
-		wake_in(o, world_spread(s, o->pause_us));
+		wake_in(o, world_spread(s, o->pause_us + IDLE_US));
 }
 
 void operator_answer(struct sim *s, uint32_t index, uint64_t serial, unsigned type, struct bytes body)

@@ -26,9 +26,9 @@ struct actor {
 	const char *verb;     /* of the request that is under way; NULL: none is */
 
 	/* operator_tables.c */
-	unsigned table, groups;   /* that the request is about; that it may create */
-	unsigned goal;            /* the owner's next one */
-	uint64_t child;           /* of its split; 0: not known yet */
+	unsigned table, groups; /* that the request is about; that it may create */
+	unsigned goal;          /* the owner's next one */
+	uint64_t child;         /* of its split; 0: not known yet */
 
 	/* operator_nodes.c */
 	struct machine *machine;

@@ -47,10 +47,21 @@ static void go_to(struct actor *o, enum step step)
 	admin_doom(o->s);
 }
 
+/* Often one that has a log replica, since its group is in the middle of another change. */
+static struct machine *choose_machine(struct sim *s)
+{
+	const struct model_group *g = &s->group[world_below(s, s->ngroups + 1)];
+
+	for (uint32_t i = 0; model_lives(g) && i < model_config(g)->n; i++)
+		if (model_config(g)->m[i].role == PX_LOG)
+			return &s->machine[s->identity[model_config(g)->m[i].replica].machine];
+	return &s->machine[world_below(s, s->nmachines)];
+}
+
 static void begin(struct actor *o)
 {
 	struct sim *s = o->s;
-	struct machine *m = &s->machine[world_below(s, s->nmachines)];
+	struct machine *m = choose_machine(s);
 
 	if (!operator_may_begin(s) || !s->serving || s->now < o->until || world_lot(s, 610) % 4 == 0)
 		return;

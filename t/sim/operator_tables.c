@@ -1,6 +1,7 @@
 /*
- * Operators of tables.  The owner of the main table pursues its goals one after the other, whatever the answers are.  The
- * others do random things to two scratch tables, and get in each other's way.  Answers are held against the catalogue.
+ * Operators of tables.  The owner of the main table pursues its goals one after the other, whatever the answers are.
+ * The others do random things to two scratch tables, and get in each other's way.  Answers are held against the
+ * catalogue.
  */
 #include <string.h>
 
@@ -83,7 +84,8 @@ static void check_answer(struct actor *o, const struct msg_admin_done *m)
 	attr_u64(m->body, "Id", UINT64_MAX, &id);
 	attr_u64(m->body, "Version", UINT64_MAX, &version);
 	if (audit_version(o->s, bytes_str(names[o->table]), version) == NULL)
-		world_fail(o->s, "autoadmin answers %s with a table %s that the catalogue never had", o->verb, names[o->table]);
+		world_fail(o->s, "autoadmin answers %s with a table %s that the catalogue never had", o->verb,
+		           names[o->table]);
 	if (asked(o, "delete") && now != NULL && now->id == id)
 		world_fail(o->s, "autoadmin says that table %s is deleted, and the catalogue has it", now->name);
 }
@@ -120,7 +122,8 @@ static bool is_due(const struct actor *o)
 
 	if (o->goal == GOAL_CREATE || o->goal == GOALS)
 		return o->goal == GOAL_CREATE;
-	return s->serving && (s->phase != PHASE_REPAIRABLE || s->steps > s->serving_steps + after + world_lot(s, 204 + o->goal) % 5000);
+	return s->serving && (s->phase != PHASE_REPAIRABLE ||
+	                      s->steps > s->serving_steps + after + world_lot(s, 204 + o->goal) % 5000);
 }
 
 static void owner_act(struct actor *o)
@@ -172,7 +175,8 @@ static void owner_hear(struct actor *o, const struct msg_admin_done *m)
 {
 	check_answer(o, m);
 	if (m->result == RESULT_NO_TABLE || m->result == RESULT_INVALID)
-		world_fail(o->s, "autoadmin refuses to %s the main table: %.*s", o->verb, (int)m->text.n, (const char *)m->text.p);
+		world_fail(o->s, "autoadmin refuses to %s the main table: %.*s", o->verb, (int)m->text.n,
+		           (const char *)m->text.p);
 	if (o->goal == GOAL_CREATE && (m->result == RESULT_OK || m->result == RESULT_IN_USE))
 		next_goal(o);
 	else if (o->goal == GOAL_SPLIT)
@@ -228,7 +232,8 @@ static void change_scratch(struct actor *o, struct bytes described)
 	if (what == 0)
 		change(o, "delete", BYTES_NONE);
 	else if (what == 1 && reserve(o, 1))
-		change(o, "split", split_request(s, (uint8_t)(1 + world_below(s, 255)), 1 + world_below(s, UINT32_MAX), 0));
+		change(o, "split",
+		       split_request(s, (uint8_t)(1 + world_below(s, 255)), 1 + world_below(s, UINT32_MAX), 0));
 	else if (what == 2 && indexed)
 		change(o, "update", schema_delete_index(s, described, x.name));
 	else if (what == 2 && reserve(o, 1))
@@ -249,7 +254,8 @@ static void scratch_hear(struct actor *o, const struct msg_admin_done *m)
 		o->s->operators->groups_left += o->groups;
 	o->groups = 0;
 	if (m->result == RESULT_INVALID)
-		world_fail(o->s, "autoadmin refuses to %s a table: %.*s", o->verb, (int)m->text.n, (const char *)m->text.p);
+		world_fail(o->s, "autoadmin refuses to %s a table: %.*s", o->verb, (int)m->text.n,
+		           (const char *)m->text.p);
 	if (!asked(o, "describe") || !operator_may_begin(o->s))
 		return;
 	if (m->result == RESULT_NO_TABLE)

@@ -1,6 +1,6 @@
 /*
- * memds, with its real map, and what clients learn from it.  All that the map takes must have been chosen in the catalogue,
- * and no table goes back to an earlier version while the process lives.
+ * memds, with its real map, and what clients learn from it.  All that the map takes must have been chosen in the
+ * catalogue, and no table goes back to an earlier version while the process lives.
  */
 #include <stdlib.h>
 
@@ -61,7 +61,8 @@ static struct told *told_of(struct sim *s, struct bytes name)
 			r->told[r->ntold] = (struct told){ t->name, 0 };
 			return &r->told[r->ntold++];
 		}
-	world_fail(s, "memds: is told of a table %.*s, which the catalogue never had", (int)name.n, (const char *)name.p);
+	world_fail(s, "memds: is told of a table %.*s, which the catalogue never had", (int)name.n,
+	           (const char *)name.p);
 }
 
 static void check_table(struct sim *s, const struct msg_map_table *m)
@@ -70,13 +71,15 @@ static void check_table(struct sim *s, const struct msg_map_table *m)
 	struct told *told = told_of(s, m->name);
 
 	if (m->version < told->version)
-		world_fail(s, "memds: table %s goes back from version %llu to %llu", told->name, U(told->version), U(m->version));
+		world_fail(s, "memds: table %s goes back from version %llu to %llu", told->name, U(told->version),
+		           U(m->version));
 	told->version = m->version;
 	if (m->definition.n == 0 && now != NULL && now->version <= m->version)
 		world_fail(s, "memds: is told that table %s is deleted, and the catalogue has it", told->name);
 	if (m->definition.n > 0 &&
 	    (row == NULL || !bytes_eq(row->definition, m->definition) || !bytes_eq(row->partitions, m->partitions)))
-		world_fail(s, "memds: gets a version %llu of table %s that the catalogue never had", U(m->version), told->name);
+		world_fail(s, "memds: gets a version %llu of table %s that the catalogue never had", U(m->version),
+		           told->name);
 	s->count.pushes++;
 }
 
@@ -109,7 +112,9 @@ static void acknowledge(struct sim *s, enum map_result r, struct buf *out)
 	msg_put_map_ack(out, &ack, MSG_VERSION);
 }
 
-/* The map may refuse a table that a deposed autoadmin sends as malformed, since its groups are another table's by now. */
+/*
+ * The map may refuse a table that a deposed autoadmin sends as malformed, since its groups are another table's by now.
+ */
 static bool is_deposed(const struct sim *s, struct bytes body)
 {
 	return body.n >= 8 && load_u64(body.p) < map_state(s->routing->map).epoch;
@@ -143,7 +148,8 @@ void routing_event(struct sim *s, const struct sim_event *e)
 static void look_up(struct sim *s, const char *table, struct buf *b, struct msg_route *route)
 {
 	buf_clear(b);
-	map_route(s->routing->map, &(struct msg_lookup){ .table = bytes_str(table), .limit = SIM_MODELS_MAX }, MSG_VERSION, b);
+	map_route(s->routing->map, &(struct msg_lookup){ .table = bytes_str(table), .limit = SIM_MODELS_MAX },
+	          MSG_VERSION, b);
 	if (!msg_get_route(buf_view(b), route, MSG_VERSION))
 		world_fail(s, "memds: an answer that cannot be read");
 }

@@ -24,7 +24,8 @@ void schema_init(struct sim *s)
 	for (unsigned i = 0; i < s->nbases; i++) {
 		unsigned partition = i - (s->late != 0 && i >= s->late);
 
-		s->group[i].hash = (uint8_t)(partition * 256 / first_partitions(s) + 8 + (s->late != 0 && i == s->late));
+		s->group[i].hash = (uint8_t)(partition * 256 / first_partitions(s) + 8 +
+		                             (s->late != 0 && i == s->late));
 		s->group[i].ttl = has_ttl(s);
 	}
 }

@@ -77,7 +77,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(throttled) X(fills) X(local_scans) X(barriers) X(held) X(changes) X(histories) X(whole_histories)     \
 	X(epochs) X(admin_deaths) X(admin_pauses) X(stalls) X(resets) X(fenced) X(memds_restarts) X(pushes) X(joins)   \
 	X(tables_created) X(tables_deleted) X(indexes_filled) X(indexes_deleted) X(streams_kept) X(moves)              \
-	X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost) X(convergence_us)
+	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost) X(convergence_us)
 
 struct sim_counts {
 #define X(name) uint64_t name;
@@ -237,6 +237,7 @@ struct identity {
 	uint32_t machine;
 	uint32_t number;                         /* of its node; 0: the incarnation has not been given out */
 	bool used;                               /* a machine has had it */
+	bool founded;                            /* it has had a replica of the catalogue */
 	bool retired;                            /* in the catalogue */
 	struct replica_word word[SIM_MODELS_MAX];
 };
@@ -550,8 +551,9 @@ void post_answer(struct machine *from, uint64_t conn, uint64_t rid, unsigned typ
 /* --- chaos.c */
 void chaos_roll(struct sim *s);
 /* Kinds of SIM_FAULT.  CHAOS_ANY: any fault; it also plans the next one. */
-enum chaos { CHAOS_ANY, CHAOS_STRIKE, CHAOS_LULL, CHAOS_STOP, CHAOS_PLOT };
+enum chaos { CHAOS_ANY, CHAOS_STRIKE, CHAOS_LULL, CHAOS_STOP, CHAOS_PLOT, CHAOS_AMBUSH };
 void chaos_fault(struct sim *s, enum chaos what, uint32_t machine);
+void chaos_created(struct machine *m, const struct group *g);    /* m has a new replica, durably */
 void chaos_heal(struct sim *s);
 void chaos_depose(struct sim *s);                                /* kill some leader */
 void chaos_calm(struct sim *s, unsigned degree);

@@ -24,7 +24,8 @@ void spread_placed(struct sim *s, const struct model_group *g)
 		uint32_t replica = c->m[i].replica;
 
 		if (replica >= SIM_INCARNATIONS_MAX || s->identity[replica].number == 0)
-			world_fail(s, "group %llu: has a member %u, which the catalogue does not know", U(g->id), replica);
+			world_fail(s, "group %llu: has a member %u, which the catalogue does not know", U(g->id),
+			           replica);
 		logs += c->m[i].role == PX_LOG;
 		if (s->identity[replica].retired)
 			continue;
@@ -62,8 +63,8 @@ void spread_left(const struct machine *m, const struct model_group *g)
 
 	m->s->count.drops++;
 	if (px_is_member(c, m->incarnation) && (word->acked > c->slot || word->acked_before > c->slot))
-		world_fail(m->s, "machine %u, group %llu: deletes its replica, though it is a member and has voted", m->index,
-		           U(g->id));
+		world_fail(m->s, "machine %u, group %llu: deletes its replica, though it is a member and has voted",
+		           m->index, U(g->id));
 }
 
 /* --- when faults have ended --------------------------------------------------------------------------------------- */

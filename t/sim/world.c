@@ -14,7 +14,7 @@
 #define PROPOSALS_MIN 520u
 #define UNLIMITED_US (6 * SEC)
 #define HEAL_US (45 * SEC)
-#define VERIFY_US (10 * SEC)
+#define VERIFY_US (40 * SEC)             /* clients also ask machines that were removed, and wait for them */
 #define ORPHANED_US (3 * SEC)            /* a lock is gone lock_us and that after all groups are served */
 
 /* --- random numbers (xorshift64*) and hashes ---------------------------------------------------------------------- */
