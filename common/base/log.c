@@ -140,7 +140,7 @@ static size_t put_text(char *out, size_t cap, const char *text, size_t n)
 	return o;
 }
 
-static void log_line(enum log_level level, const char *fmt, va_list ap)
+__attribute__((format(printf, 2, 0))) static void log_line(enum log_level level, const char *fmt, va_list ap)
 {
 	char text[LOG_LINE_BYTES_MAX], line[LOG_LINE_BYTES_MAX + 200];
 	int keep = errno, n;

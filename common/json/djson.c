@@ -19,7 +19,8 @@ struct reading {
 
 /* --- errors ------------------------------------------------------------------------------------------------------- */
 
-static void vset_error(struct djson_error *e, enum djson_result result, const char *fmt, va_list ap)
+__attribute__((format(printf, 3, 0))) static void vset_error(struct djson_error *e, enum djson_result result,
+                                                             const char *fmt, va_list ap)
 {
 	int n = vsnprintf(e->message, sizeof e->message, fmt, ap);
 	size_t kept = strlen(e->message);
