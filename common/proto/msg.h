@@ -34,13 +34,17 @@ enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT };
 #define MSG_PASSED_ON "may be behind, at slot "
 
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
-enum msg_hot_advice {                   /* for a partition that is near its throughput limit */
-	              MSG_HOT_UNKNOWN,  /* too little is known of its keys */
-	              MSG_HOT_SPLIT,    /* a split would spread the load */
-	              MSG_HOT_ONE_ITEM, /* a split would not help: one item has most of the load */
-	              MSG_HOT_GROWING,  /* likewise: one partition key, which gets items with ever higher sort keys */
-	              MSG_HOT_ONE_KEY,  /* likewise: one partition key, with another pattern */
+/* For a hot partition. */
+enum msg_hot_advice {
+	MSG_HOT_UNKNOWN,  /* too little is known of its keys */
+	MSG_HOT_SPLIT,    /* a split would spread the load */
+	MSG_HOT_ONE_ITEM, /* a split would not help: one item has most of the load */
+	MSG_HOT_GROWING,  /* likewise: one partition key, which gets items with ever higher sort keys */
+	MSG_HOT_ONE_KEY,  /* likewise: one partition key, with another pattern */
+	MSG_HOT_MOVING,   /* likewise: the load moves through the keys in their order, as that of a scan does */
 };
+
+#define MSG_PRESSURE_FULL 1000000u /* the pressure of a saturated node */
 enum msg_clock_verdict {
 	MSG_CLOCK_GOOD, /* the node's wall clock agrees with the majority's, or it knows no other one */
 	MSG_CLOCK_FAR,  /* a majority agrees on another time */
