@@ -92,7 +92,7 @@ static void consider_split(struct aa *a, const struct msg_hot_group *m)
 	} else if (splits_may(a, t, m->group)) {
 		log_info("table %.*s: partition %llu is hot; the new one will get %u %% of its load",
 		         BYTES_ARG(t->t.name), (unsigned long long)m->group, m->share);
-		splits_begin(a, t->t.name, m->group, m->key);
+		splits_begin(a, t->t.name, m->group, m->key, SPLIT_CAP);
 		/* both parts have to be hot for as long before they are split again */
 		HASH_DEL(a->hot_splits->by_group, h);
 		free(h);

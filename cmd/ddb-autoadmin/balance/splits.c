@@ -24,6 +24,15 @@
 #define HEAL_MS 2000   /* a member that lacks the child gets this long to find the split in its log */
 #define REFUSED_MAX 16 /* refused splits that are remembered */
 
+static const char *const reasons[] = {
+	[SPLIT_UNKNOWN] = "",
+	[SPLIT_ASKED] = "",
+	[SPLIT_SIZE] = "; it had grown too large",
+	[SPLIT_CAP] = "; it used nearly all the throughput of a partition",
+	[SPLIT_HEAT] = "; it was too hot for one node",
+	[SPLIT_WARM] = "; the warm throughput needs more partitions",
+};
+
 void splits_clear(struct aa *a)
 {
 	while (a->split_rows->pending != NULL)
@@ -217,7 +226,7 @@ static void on_begun(struct aa *a, void *arg, enum result r)
 	splits_tick(a);
 }
 
-/* like: group, key and token of the split. */
+/* like: group, key, token and reason of the split. */
 static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, const struct aa_split *like)
 {
 	struct beginning *b = mem_new(sizeof *b);
@@ -231,6 +240,7 @@ static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes 
 	*b->s = (struct aa_split){ .name = bytes_copy(name),
 		                   .group = like->group,
 		                   .token = like->token,
+		                   .reason = like->reason,
 		                   .key = like->key.n > 0 ? bytes_copy(like->key) : BYTES_NONE };
 	if (!changes_queue(a, &(struct change){ .about = b->about, .build = build_begin, .done = on_begun, .arg = b }))
 		refuse_split(a, b, RESULT_OVERLOADED, "too many changes are queued; try again");
@@ -449,8 +459,8 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 	metrics_add(&a->splits->done, 1);
 	log_info("table %.*s: partition %llu is split; %llu has the upper part", BYTES_ARG(s->name),
 	         (unsigned long long)s->group, (unsigned long long)s->child);
-	events_say(a, "split", NULL, "table %.*s: partition %llu was split; the new one is %llu", BYTES_ARG(s->name),
-	           (unsigned long long)s->group, (unsigned long long)s->child);
+	events_say(a, "split", NULL, "table %.*s: partition %llu was split; the new one is %llu%s", BYTES_ARG(s->name),
+	           (unsigned long long)s->group, (unsigned long long)s->child, reasons[s->reason]);
 	split_rows_unlink(at);
 	free_saving(v);
 	node_poll_soon(a); /* for reports about the new group */
@@ -535,9 +545,9 @@ bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group)
 	       split_of(a, group) == NULL;
 }
 
-void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key)
+void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key, enum split_reason reason)
 {
-	begin_split(a, 0, 0, name, &(struct aa_split){ .group = group, .key = key });
+	begin_split(a, 0, 0, name, &(struct aa_split){ .group = group, .key = key, .reason = reason });
 }
 
 static void split_large_partitions(struct aa *a)
@@ -550,7 +560,7 @@ static void split_large_partitions(struct aa *a)
 			continue;
 		for (size_t i = 0; i < t->nparts && begun < CHANGES_SPLITS_MAX; i++)
 			if (is_too_large(a, t, &t->part[i])) {
-				begin_split(a, 0, 0, t->t.name, &(struct aa_split){ .group = t->part[i].group });
+				splits_begin(a, t->t.name, t->part[i].group, BYTES_NONE, SPLIT_SIZE);
 				begun++;
 			}
 	}
@@ -614,5 +624,7 @@ void splits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 	else
 		begin_split(a, conn, rid, m->name,
-		            &(struct aa_split){ .token = token, .key = key.tag == ITEM_B ? key.body : BYTES_NONE });
+		            &(struct aa_split){ .token = token,
+		                                .reason = SPLIT_ASKED,
+		                                .key = key.tag == ITEM_B ? key.body : BYTES_NONE });
 }

@@ -19,7 +19,8 @@ struct splits {
 void splits_tick(struct aa *a);
 void splits_clear(struct aa *a);
 bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group); /* may autoadmin split it unasked? */
-void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key);
+/* key: n = 0 lets the leader choose the middle. */
+void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key, enum split_reason reason);
 /*
  * The body is an item.  With Group N the answer says how far the split with that child is.  Otherwise a split begins,
  * at Key B or in the middle of the largest partition.  Token N is the same when the request is repeated.

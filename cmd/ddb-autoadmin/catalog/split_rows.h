@@ -4,12 +4,15 @@
 
 #include "catalog/state.h"
 
+enum split_reason { SPLIT_UNKNOWN, SPLIT_ASKED, SPLIT_SIZE, SPLIT_CAP, SPLIT_HEAT, SPLIT_WARM };
+
 struct aa_split {
 	struct aa_split *next;
 	/* As in the catalogue. */
 	uint64_t child, group, table, token; /* table: its id */
 	struct bytes name;                   /* owned: the table's */
 	struct bytes key;                    /* owned: where to split; n = 0: the leader chooses */
+	enum split_reason reason;            /* only in memory: UNKNOWN if another autoadmin has begun the split */
 	/* How far it is. */
 	bool asked, saving; /* an answer of the leader is due; a write of the catalogue is */
 	uint64_t ask_at;
