@@ -3,68 +3,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/members.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/rpc_admin.h"
-#include "json/json.h"
 
 #define PATIENCE_MS 10000
 
-/* --- members.  r->token is the first token of a value; a value of another type is ignored. */
-
-struct member { /* exactly one of the pointers is set */
-	const char *name;
-	char **text;
-	uint64_t *number;
-	bool *flag;
-};
-
-static void read_member(const struct json_read *r, const struct member *m)
+static void add_node(struct json_read *r, void *arg)
 {
-	if (m->text != NULL && r->token == JSON_STRING) {
-		*m->text = mem_copy(r->str.p, r->str.n); /* the reader refuses duplicate keys */
-	} else if (m->number != NULL && r->token == JSON_NUMBER) {
-		char *digits = mem_copy(r->str.p, r->str.n);
-
-		*m->number = strtoull(digits, NULL, 10);
-		free(digits);
-	} else if (m->flag != NULL) {
-		*m->flag = r->token == JSON_TRUE;
-	}
-}
-
-static void read_object(struct json_read *r, const struct member *m, size_t n)
-{
-	while (json_read_next(r) == JSON_KEY) {
-		struct bytes name = r->str;
-
-		json_read_next(r);
-		for (size_t i = 0; i < n; i++)
-			if (bytes_is(name, m[i].name))
-				read_member(r, &m[i]);
-		json_read_skip(r);
-	}
-	for (size_t i = 0; i < n; i++)
-		if (m[i].text != NULL && *m[i].text == NULL)
-			*m[i].text = mem_str("-");
-}
-
-/* Call add at each object of a list. */
-static void read_list(struct json_read *r, struct cluster_state *s,
-                      void (*add)(struct json_read *r, struct cluster_state *s))
-{
-	while (json_read_next(r) != JSON_ARRAY_END && r->token != JSON_ERROR)
-		if (r->token == JSON_OBJECT)
-			add(r, s);
-		else
-			json_read_skip(r);
-}
-
-/* --- the objects */
-
-static void add_node(struct json_read *r, struct cluster_state *s)
-{
+	struct cluster_state *s = arg;
 	struct cluster_state_node n = { 0 };
 	/* clang-format off */
 	const struct member m[] = {
@@ -75,45 +24,49 @@ static void add_node(struct json_read *r, struct cluster_state *s)
 	};
 	/* clang-format on */
 
-	read_object(r, m, ARRAY_LEN(m));
+	members_read_object(r, m, ARRAY_LEN(m));
 	MEM_PUSH(s->nodes, s->nodes_n, n);
 }
 
-static void add_trouble(struct json_read *r, struct cluster_state *s)
+static void add_trouble(struct json_read *r, void *arg)
 {
+	struct cluster_state *s = arg;
 	struct cluster_state_trouble t = { 0 };
 	const struct member m[] = { { "kind", .text = &t.kind },
 		                    { "source", .text = &t.source },
 		                    { "text", .text = &t.text } };
 
-	read_object(r, m, ARRAY_LEN(m));
+	members_read_object(r, m, ARRAY_LEN(m));
 	MEM_PUSH(s->troubles, s->troubles_n, t);
 }
 
-static void add_replica(struct json_read *r, struct cluster_state *s)
+static void add_replica(struct json_read *r, void *arg)
 {
+	struct cluster_state *s = arg;
 	struct cluster_state_partition *p = &s->partitions[s->partitions_n - 1];
 	struct cluster_state_replica x = { 0 };
 	const struct member m[] = { { "node", .text = &x.node },
 		                    { "up", .flag = &x.up },
 		                    { "committed", .number = &x.committed } };
 
-	read_object(r, m, ARRAY_LEN(m));
+	members_read_object(r, m, ARRAY_LEN(m));
 	MEM_PUSH(p->replicas, p->replicas_n, x);
 }
 
 /* Any object with a list of replicas is a partition, so none is missed when a later autoadmin nests them elsewhere. */
-static void find_partitions(struct json_read *r, struct cluster_state *s)
+static void find_partitions(struct json_read *r, void *arg)
 {
+	struct cluster_state *s = arg;
+
 	if (r->token == JSON_ARRAY) {
-		read_list(r, s, find_partitions);
+		members_read_list(r, find_partitions, s);
 	} else if (r->token == JSON_OBJECT) {
 		while (json_read_next(r) == JSON_KEY) {
 			bool replicas = bytes_is(r->str, "replicas");
 
 			if (json_read_next(r) == JSON_ARRAY && replicas) {
 				MEM_PUSH(s->partitions, s->partitions_n, (struct cluster_state_partition){ 0 });
-				read_list(r, s, add_replica);
+				members_read_list(r, add_replica, s);
 			} else {
 				find_partitions(r, s);
 			}
@@ -128,13 +81,13 @@ static void read_cluster(struct json_read *r, struct cluster_state *s)
 		bool list = json_read_next(r) == JSON_ARRAY;
 
 		if (bytes_is(name, "active"))
-			read_member(r, &(struct member){ .flag = &s->active });
+			members_read_value(r, &(struct member){ .flag = &s->active });
 		else if (bytes_is(name, "level"))
-			read_member(r, &(struct member){ .number = &s->level });
+			members_read_value(r, &(struct member){ .number = &s->level });
 		if (list && bytes_is(name, "nodes"))
-			read_list(r, s, add_node);
+			members_read_list(r, add_node, s);
 		else if (list && bytes_is(name, "troubles"))
-			read_list(r, s, add_trouble);
+			members_read_list(r, add_trouble, s);
 		else
 			find_partitions(r, s);
 	}
