@@ -211,4 +211,6 @@ in_shell() { # SHELL TEXT
 	assert_output down
 	run -0 complete_line ddb index music a
 	assert_output add
+	run -0 complete_line ddb node balance of
+	assert_output off
 }

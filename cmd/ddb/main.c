@@ -48,7 +48,7 @@ static const struct opt_command commands[] = {
 	{ "load", "bulk load items from a dump, JSON lines or CSV", data_load_run },
 	{ "local", "run in place of DynamoDB Local, with its arguments", up_local_run },
 	{ "metrics", "print the metrics of all processes in Prometheus' format", metrics_run },
-	{ "node", "list, add, drain or remove storage nodes", node_run },
+	{ "node", "list, add, drain, remove or balance storage nodes", node_run },
 	{ "put", "write items", data_put_run },
 	{ "query", "print the items of a partition key", data_query_run },
 	{ "recovery", "turn point-in-time recovery (PITR) on or off", data_recovery_run },

@@ -76,12 +76,15 @@ static void find_partitions(struct json_read *r, void *arg)
 
 static void read_cluster(struct json_read *r, struct cluster_state *s)
 {
+	s->balancing = true; /* earlier versions have no switch */
 	while (json_read_next(r) == JSON_KEY) {
 		struct bytes name = r->str;
 		bool list = json_read_next(r) == JSON_ARRAY;
 
 		if (bytes_is(name, "active"))
 			members_read_value(r, &(struct member){ .flag = &s->active });
+		else if (bytes_is(name, "balancing"))
+			members_read_value(r, &(struct member){ .flag = &s->balancing });
 		else if (bytes_is(name, "level"))
 			members_read_value(r, &(struct member){ .number = &s->level });
 		if (list && bytes_is(name, "nodes"))

@@ -37,6 +37,7 @@ struct cluster_state_trouble {
 struct cluster_state {   /* zeroed is empty; all strings and arrays are owned */
 	struct buf json; /* what was parsed */
 	bool active;     /* false: the answer is from a standby, which knows only its cluster file */
+	bool balancing;  /* false: it was switched off; true if autoadmin does not say */
 	uint64_t level;  /* the cluster's format level; 0: autoadmin is older than format levels */
 	struct cluster_state_node *nodes;
 	struct cluster_state_partition *partitions;

@@ -1,6 +1,6 @@
 /*
- * ddb node: lists, adds, drains and removes storage nodes.  autoadmin decides.  This command then edits the cluster
- * file, and `ddb up` starts or stops the node.
+ * ddb node: lists, adds, drains, removes and balances storage nodes.  autoadmin decides.  This command then edits the
+ * cluster file, and `ddb up` starts or stops the node.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,6 +19,7 @@
 #include "cluster/home.h"
 #include "cluster/rpc_admin.h"
 #include "item/item_build.h"
+#include "ops/balance.h"
 #include "ops/commands.h"
 #include "proto/msg.h"
 #include "proto/result.h"
@@ -32,7 +33,8 @@ struct job {
 	struct cluster cluster;
 	struct rpc *rpc;
 	const char *name, *zone, *addr; /* of the node */
-	bool cancel, lost, no_wait, json;
+	const char *state;              /* "on" or "off", for balance */
+	bool cancel, lost, no_wait, dry_run, json;
 };
 
 /* --- requests to autoadmin */
@@ -271,23 +273,60 @@ static int remove_node(struct job *j)
 	return code;
 }
 
-static int run(struct job *j, const char *what)
+static int balance(struct job *j)
 {
-	int code;
+	return balance_run(j->rpc, &j->cluster, j->state != NULL ? j->state : j->dry_run ? "plan" : "run", j->json);
+}
 
-	j->rpc = rpc_open(j->home, &j->cluster);
-	if (!rpc_admin_is_reached(j->rpc, &j->cluster))
-		code = home_say_away(j->home);
-	else if (strcmp(what, "list") == 0)
-		code = list(j);
-	else if (strcmp(what, "safe") == 0)
-		code = check_safe(j);
-	else if (strcmp(what, "add") == 0)
-		code = add_node(j);
+struct command {
+	const char *name;
+	int (*run)(struct job *j);
+	bool of_node; /* its operand is the name of a node */
+};
+
+/* clang-format off */
+static const struct command commands[] = {
+	{ "add", add_node, true }, { "balance", balance, false },   { "drain", drain_node, true },
+	{ "list", list, false },   { "remove", remove_node, true }, { "safe", check_safe, true },
+};
+/* clang-format on */
+
+/* Exits if the operands make no command. */
+static const struct command *read_command(struct job *j, const struct opt_usage *usage, int n, char **operands)
+{
+	const char *name = n > 0 ? operands[0] : "list", *operand = n > 1 ? operands[1] : NULL;
+	const struct command *c = NULL;
+
+	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
+		if (strcmp(name, commands[i].name) == 0)
+			c = &commands[i];
+	if (c == NULL || (c->run != balance && c->of_node != (operand != NULL)))
+		opt_fail(usage, "the command must be list, add NAME, drain NAME, remove NAME, safe NAME or balance");
+	if (c->of_node)
+		j->name = operand;
 	else
-		code = strcmp(what, "drain") == 0 ? drain_node(j) : remove_node(j);
-	rpc_close(j->rpc);
-	return code;
+		j->state = operand;
+	return c;
+}
+
+/* Exits if an option or the operand does not suit the command. */
+static void check_usage(const struct job *j, const struct opt_usage *usage, const struct command *c)
+{
+	bool adds = c->run == add_node;
+
+	if ((j->zone != NULL || j->addr != NULL) != adds || (adds && j->zone == NULL))
+		opt_fail(usage, adds ? "add needs --zone" : "--zone and --addr are for add");
+	if ((j->cancel && c->run != drain_node) || (j->lost && c->run != remove_node) || (j->json && c->of_node))
+		opt_fail(usage, "--cancel is for drain, --lost for remove, --json for list and balance");
+	if (j->state != NULL && strcmp(j->state, "on") != 0 && strcmp(j->state, "off") != 0)
+		opt_fail(usage, "\"%s\": balance takes on, off, or no operand", j->state);
+	if (j->dry_run && (c->run != balance || j->state != NULL))
+		opt_fail(usage, "--dry-run is for balance, without on or off");
+	if (j->name != NULL && !cluster_is_name(j->name))
+		opt_fail(usage, "\"%s\": a name has 1 to 64 letters, digits and . - _", j->name);
+	if (adds && (!cluster_is_name(j->zone) || (j->addr != NULL && !cluster_is_addr(j->addr))))
+		opt_fail(usage, "a zone is a name like that of a node, an address is unix:PATH, tcp:HOST:PORT or "
+		                "tls:HOST:PORT");
 }
 
 int node_run(int argc, char **argv)
@@ -301,38 +340,27 @@ int node_run(int argc, char **argv)
 		OPT_FLAG(0, "cancel", "drain: stop draining, so that the node takes replicas again", &j.cancel),
 		OPT_FLAG(0, "lost", "remove: its disk is permanently lost", &j.lost),
 		OPT_FLAG(0, "no-wait", "do not wait until it is up, empty, or gone", &j.no_wait),
-		OPT_FLAG('j', "json", "list: one JSON object a line", &j.json),
+		OPT_FLAG(0, "dry-run", "balance: only print the plan", &j.dry_run),
+		OPT_FLAG('j', "json", "list, balance: one JSON object a line", &j.json),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb node",
-		.operands = "[list | add NAME | drain NAME | remove NAME | safe NAME]",
-		.what = "list, add, drain or remove storage nodes",
+		.operands = "[list | add NAME | drain NAME | remove NAME | safe NAME | balance [on|off]]",
+		.what = "list, add, drain, remove or balance storage nodes",
 		.opts = opts,
 		.operands_max = 2,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
-	const char *what = i < argc ? argv[i] : "list";
-	bool adds = strcmp(what, "add") == 0, drains = strcmp(what, "drain") == 0,
-	     removes = strcmp(what, "remove") == 0;
-	bool asks = strcmp(what, "safe") == 0;
+	const struct command *c = read_command(&j, &usage, argc - i, argv + i);
 
-	if (argc - i == 2 ? !adds && !drains && !removes && !asks : strcmp(what, "list") != 0)
-		opt_fail(&usage, "the command must be list, add NAME, drain NAME, remove NAME or safe NAME");
-	if (argc - i == 2)
-		j.name = argv[i + 1];
-	if ((j.zone != NULL || j.addr != NULL) != adds || (adds && j.zone == NULL))
-		opt_fail(&usage, adds ? "add needs --zone" : "--zone and --addr are for add");
-	if ((j.cancel && !drains) || (j.lost && !removes) || (j.json && j.name != NULL))
-		opt_fail(&usage, "--cancel is for drain, --lost for remove, --json for list");
-	if (j.name != NULL && !cluster_is_name(j.name))
-		opt_fail(&usage, "\"%s\": a name has 1 to 64 letters, digits and . - _", j.name);
-	if (adds && (!cluster_is_name(j.zone) || (j.addr != NULL && !cluster_is_addr(j.addr))))
-		opt_fail(&usage, "a zone is a name like that of a node, an address is unix:PATH, tcp:HOST:PORT or "
-		                 "tls:HOST:PORT");
+	check_usage(&j, &usage, c);
 	code = home_open(home, &j.home, &j.cluster);
-	if (code == 0)
-		code = run(&j, what);
+	if (code == 0) {
+		j.rpc = rpc_open(j.home, &j.cluster);
+		code = rpc_admin_is_reached(j.rpc, &j.cluster) ? c->run(&j) : home_say_away(j.home);
+		rpc_close(j.rpc);
+	}
 	cluster_fini(&j.cluster);
 	free(j.home);
 	return code;

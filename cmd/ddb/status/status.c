@@ -194,6 +194,8 @@ static int show(struct status *s, bool json)
 		status_show_text(s, (double)clock_wall_us() / 1e6, &out);
 	}
 	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
+	if (!json && s->state.active && !s->state.balancing)
+		log_info("note: balancing is off; `ddb node balance on` switches it on");
 	if (!json && out.n > 0)
 		log_problems(s);
 	buf_fini(&out);

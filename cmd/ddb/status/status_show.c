@@ -260,10 +260,11 @@ static void show_list(struct json_read *r, const char *title, struct buf *out)
 	report_end_in(&table, out);
 }
 
-/* Members that are not shown.  If they mean trouble, a message says so. */
+/* Members that are not shown.  If they mean something unusual, a message says so. */
 static bool is_omitted(const char *name)
 {
-	return strcmp(name, "active") == 0 || strcmp(name, "epoch") == 0 || strcmp(name, "troubles") == 0;
+	return strcmp(name, "active") == 0 || strcmp(name, "epoch") == 0 || strcmp(name, "troubles") == 0 ||
+	       strcmp(name, "balancing") == 0;
 }
 
 /* r->token is the object. */

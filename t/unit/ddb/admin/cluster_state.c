@@ -32,6 +32,15 @@ TEST(nodes_partitions_and_troubles_are_read)
 	cluster_state_fini(&s);
 }
 
+TEST(balancing_is_on_unless_autoadmin_says_otherwise)
+{
+	struct cluster_state s = { 0 };
+
+	CHECK(cluster_state_parse(&s, bytes_str(whole)) && s.balancing);
+	CHECK(cluster_state_parse(&s, BYTES_LIT("{\"balancing\":false}")) && !s.balancing);
+	cluster_state_fini(&s);
+}
+
 TEST(json_that_is_cut_is_refused_and_leaves_nothing)
 {
 	struct cluster_state s = { 0 };
@@ -44,4 +53,5 @@ TEST(json_that_is_cut_is_refused_and_leaves_nothing)
 	CHECK(!cluster_state_parse(&s, BYTES_LIT("[]")));
 }
 
-CHECK_MAIN(X(nodes_partitions_and_troubles_are_read) X(json_that_is_cut_is_refused_and_leaves_nothing))
+CHECK_MAIN(X(nodes_partitions_and_troubles_are_read) X(balancing_is_on_unless_autoadmin_says_otherwise)
+           X(json_that_is_cut_is_refused_and_leaves_nothing))

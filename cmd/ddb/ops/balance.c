@@ -1,0 +1,179 @@
+#include "ops/balance.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cluster_state.h"
+#include "admin/members.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "cli/report.h"
+#include "cluster/rpc_admin.h"
+#include "item/item_build.h"
+
+#define PATIENCE_MS 10000 /* for an active autoadmin */
+#define UNKNOWN (-1.0)    /* the pressure of a node that does not report it */
+
+struct plan {
+	bool enabled;
+	double mean;
+	struct report nodes, steps;
+	size_t measured, steps_n;
+};
+
+/* --- the plan for people */
+
+static struct report_value percent(struct report *r, const char *name, double v)
+{
+	return (struct report_value){ name, REPORT_DIGITS, .text = report_fmt(r, "%.0f %%", v), .none = v < 0 };
+}
+
+static void add_node(struct json_read *r, void *arg)
+{
+	struct plan *p = arg;
+	struct report *t = &p->nodes;
+	char *node = NULL, *zone = NULL;
+	double pressure = UNKNOWN, planned = UNKNOWN;
+	uint64_t replicas = 0, leads = 0;
+	const struct member m[] = {
+		{ "node", .text = &node },       { "zone", .text = &zone },           { "pressure", .real = &pressure },
+		{ "planned", .real = &planned }, { "replicas", .number = &replicas }, { "leads", .number = &leads },
+	};
+
+	members_read_object(r, m, ARRAY_LEN(m));
+	REPORT_ROW(t, { "node", .text = report_keep(t, node) }, { "zone", .text = report_keep(t, zone) },
+	           percent(t, "pressure", pressure), percent(t, "planned", planned),
+	           { "replicas", REPORT_NUMBER, .number = replicas }, { "leads", REPORT_NUMBER, .number = leads });
+	p->measured += pressure >= 0;
+}
+
+static void add_step(struct json_read *r, void *arg)
+{
+	struct plan *p = arg;
+	struct report *t = &p->steps;
+	char *action = NULL, *table = NULL, *from = NULL, *to = NULL, *state = NULL, *why = NULL;
+	uint64_t partition = 0;
+	const struct member m[] = {
+		{ "action", .text = &action }, { "table", .text = &table }, { "partition", .number = &partition },
+		{ "from", .text = &from },     { "to", .text = &to },       { "state", .text = &state },
+		{ "why", .text = &why },
+	};
+
+	members_read_object(r, m, ARRAY_LEN(m));
+	REPORT_ROW(t, { "step", .text = report_keep(t, action) }, { "table", .text = report_keep(t, table) },
+	           { "partition", REPORT_NUMBER, .number = partition }, { "from", .text = report_keep(t, from) },
+	           { "to", .text = report_keep(t, to) }, { "state", .text = report_keep(t, state) },
+	           { "why", .text = report_keep(t, why) });
+	p->steps_n++;
+}
+
+static void read_plan(struct json_read *r, struct plan *p)
+{
+	while (json_read_next(r) == JSON_KEY) {
+		struct bytes name = r->str;
+		bool list = json_read_next(r) == JSON_ARRAY;
+
+		if (bytes_is(name, "enabled"))
+			members_read_value(r, &(struct member){ .flag = &p->enabled });
+		else if (bytes_is(name, "mean"))
+			members_read_value(r, &(struct member){ .real = &p->mean });
+		if (list && bytes_is(name, "nodes"))
+			members_read_list(r, add_node, p);
+		else if (list && bytes_is(name, "steps"))
+			members_read_list(r, add_step, p);
+		else
+			json_read_skip(r);
+	}
+}
+
+static void put_plan(struct plan *p, struct buf *out)
+{
+	report_end_in(&p->nodes, out);
+	buf_str(out, "\n");
+	report_end_in(&p->steps, out);
+	buf_str(out, p->steps_n > 0 ? "\n" : "There is nothing to do.\n");
+	if (p->measured > 0)
+		buf_fmt(out, "The mean pressure is %.0f %%.\n", p->mean);
+	if (!p->enabled)
+		buf_str(out, "Balancing is off; `ddb node balance on` switches it on.\n");
+}
+
+bool balance_show(struct bytes json, struct buf *out)
+{
+	struct plan p = { 0 };
+	struct json_read r;
+	bool good;
+
+	report_begin(&p.nodes, false);
+	report_begin(&p.steps, false);
+	json_read_init(&r, json, CLUSTER_STATE_DEPTH_MAX);
+	good = json_read_next(&r) == JSON_OBJECT;
+	if (good)
+		read_plan(&r, &p);
+	good = good && json_read_finish(&r);
+	if (good)
+		put_plan(&p, out);
+	json_read_fini(&r);
+	report_fini(&p.nodes);
+	report_fini(&p.steps);
+	return good;
+}
+
+/* --- the command */
+
+static int log_failure(const struct msg_admin_done *m)
+{
+	if (m->result == RESULT_NOT_SUPPORTED) {
+		log_err("the active ddb-autoadmin is of an earlier version, which has no `ddb node balance`; "
+		        "upgrade it with `ddb deploy`");
+		return DDB_EXIT_NEGATIVE;
+	}
+	if (m->text.n > 0)
+		log_err("cannot balance: %.*s", BYTES_ARG(m->text));
+	else
+		log_err("no active autoadmin answers (%s); see `ddb status`", result_info(m->result)->name);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+static int print_answer(struct bytes answer, const char *action, bool json)
+{
+	struct buf out = { 0 };
+	int code;
+
+	if (json) {
+		buf_bytes(&out, answer);
+		buf_str(&out, "\n");
+		code = out_write(buf_view(&out));
+	} else if (strcmp(action, "on") == 0 || strcmp(action, "off") == 0) {
+		code = 0;
+	} else if (balance_show(answer, &out)) {
+		code = out_coloured(buf_view(&out));
+	} else {
+		log_err("the answer of ddb-autoadmin is malformed; `ddb node balance --dry-run --json` shows it");
+		code = DDB_EXIT_UNAVAILABLE;
+	}
+	buf_fini(&out);
+	return code;
+}
+
+int balance_run(struct rpc *l, const struct cluster *c, const char *action, bool json)
+{
+	struct rpc_admin q = { .verb = "balance", .patience_ms = PATIENCE_MS, .retry_unavailable = true };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	struct item_build b;
+	int code;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("Action")), item_build_s(&b, bytes_str(action));
+	item_build_close(&b);
+	q.body = item_build_view(&b);
+	code = rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK ? print_answer(m.body, action, json)
+	                                                          : log_failure(&m);
+	item_build_fini(&b);
+	buf_fini(&answer);
+	return code;
+}
