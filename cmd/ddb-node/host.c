@@ -160,6 +160,12 @@ static uint64_t env_wall(void *ctx)
 	return clock_wall_us();
 }
 
+static uint64_t stopwatch(void *ctx)
+{
+	(void)ctx;
+	return clock_us();
+}
+
 static bool env_healthy(void *ctx)
 {
 	struct host *h = ctx;
@@ -306,6 +312,20 @@ static void check_idle_time(struct host *h, uint64_t now)
 	service_set_busy(h->node, busy);
 }
 
+static void measure_pressure(struct host *h, uint64_t now)
+{
+	const struct wal_disk_metrics *w = wal_disk_metrics(h->disk);
+
+	node_measure(h->node,
+	             &(struct pressure_totals){ .idle_us = uv_metrics_idle_time(&h->d->loop) / 1000,
+	                                        .sync_us = w->sync_us.sum,
+	                                        .syncs = w->syncs.v,
+	                                        .sync_bytes = w->bytes.v,
+	                                        .disk_bytes = h->reserve.room.size,
+	                                        .free_bytes = h->reserve.room.free },
+	             now);
+}
+
 static void on_tick(uv_timer_t *t)
 {
 	struct host *h = t->data;
@@ -313,6 +333,7 @@ static void on_tick(uv_timer_t *t)
 	check_disk_space(h, clock_us());
 	reclaim_space(h, clock_us());
 	check_idle_time(h, clock_us());
+	measure_pressure(h, clock_us());
 	node_tick(h->node, clock_us());
 	if (!h->stopping || !node_stopped(h->node))
 		return;
@@ -656,6 +677,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	}
 	if (h->node == NULL)
 		return DDB_EXIT_IO;
+	node_set_stopwatch(h->node, stopwatch, NULL);
 	if (first && id->incarnation == self->incarnation && first_group(h, self) < 0)
 		return DDB_EXIT_USAGE;
 	if (first)

@@ -33,10 +33,30 @@ struct store_events node_store_events(struct node *n)
 	return replica_store_events(n);
 }
 
+/* A message of px begins with its group.  Look that up afterwards, because the message may end the replica. */
+static void claim_px(struct node *n, struct bytes body)
+{
+	struct group *g = body.n >= 8 ? replica_find(n, load_u64(body.p)) : NULL;
+
+	if (g != NULL)
+		heat_claim(n, g, group_is_leader(g) ? HEAT_LEADING : HEAT_FOLLOWING);
+}
+
 static void dispatch(struct node *n, unsigned type, struct bytes body)
 {
 	if (!replica_is_over(n) && !replica_message(n, type, body) && !service_message(n, type, body))
 		replica_bad_message(n);
+	if (type == MSG_px)
+		claim_px(n, body);
+	if (heat_is_claimed(n))
+		heat_charge(n);
+}
+
+/* A message of the node to itself.  The part of the flush that came before it is not its work. */
+static void dispatch_own(struct node *n, unsigned type, struct bytes body)
+{
+	heat_charge(n);
+	dispatch(n, type, body);
 }
 
 void node_message(struct node *n, unsigned type, struct bytes body, uint64_t now)
@@ -94,13 +114,24 @@ void node_flush(struct node *n, uint64_t now)
 	turn_begin(n, now);
 	service_flush(n);
 	do {
-		turn_deliver(n, dispatch);
+		turn_deliver(n, dispatch_own);
 		while ((g = turn_next_changed(n)) != NULL) {
 			replica_flush_group(n, g);
 			service_flush_group(n, g);
 		}
 	} while (turn_has_messages(n));
 	replica_flush(n);
+}
+
+void node_set_stopwatch(struct node *n, uint64_t (*now)(void *ctx), void *ctx)
+{
+	heat_set_stopwatch(n, (struct heat_stopwatch){ now, ctx });
+}
+
+void node_measure(struct node *n, const struct pressure_totals *totals, uint64_t now)
+{
+	turn_begin(n, now);
+	heat_update(n, totals);
 }
 
 void node_stop(struct node *n, uint64_t now)

@@ -38,6 +38,14 @@ uint64_t node_tick_at(const struct node *n);     /* any event may make it earlie
 void node_flush(struct node *n, uint64_t now);   /* end of a turn */
 
 /*
+ * Pressure and heat (service/heat.h).  The core reads the stopwatch at the end of each request and of each message for
+ * a replica; a simulated one returns a time that is later by the cost.  The host passes its totals with each tick.
+ * Without these calls a node reports no pressure and no heat.
+ */
+void node_set_stopwatch(struct node *n, uint64_t (*now)(void *ctx), void *ctx);
+void node_measure(struct node *n, const struct pressure_totals *totals, uint64_t now);
+
+/*
  * On SIGTERM: transfer leaderships, release leases, write the clean mark.  node_free may follow once node_stopped is
  * true.
  */

@@ -4,6 +4,23 @@
 #include "disk/wal/wal_disk.h"
 #include "node.h"
 
+#define RATIO METRICS_CALL_TIME /* millionths are printed as a fraction, like microseconds as seconds */
+
+static int64_t pressure(void *arg)
+{
+	return pressure_millionths(pressure_of(heat_pressure(((struct node_metrics *)arg)->node)));
+}
+
+static int64_t loop_share(void *arg)
+{
+	return pressure_millionths(heat_pressure(((struct node_metrics *)arg)->node)->loop);
+}
+
+static int64_t sync_share(void *arg)
+{
+	return pressure_millionths(heat_pressure(((struct node_metrics *)arg)->node)->sync);
+}
+
 static int64_t log_bytes(void *arg)
 {
 	return (int64_t)wal_bytes(replica_wal(((struct node_metrics *)arg)->node));
@@ -119,6 +136,11 @@ void node_metrics_print(void *arg, struct buf *out)
 		              &m->disk_full),
 		METRICS_GAUGE("ddb_node_busy", NULL,
 		              "1: the node is saturated, so its partitions get no burst capacity", &m->busy),
+		RATIO("ddb_node_pressure_ratio", NULL, "how near the node is to saturation, from 0 to 1", pressure, m),
+		RATIO("ddb_node_loop_ratio", NULL, "share of the time in which the event loop is not idle", loop_share,
+		      m),
+		RATIO("ddb_node_sync_ratio", NULL, "share of the time in which the log is written and synced",
+		      sync_share, m),
 		METRICS_CALL("ddb_node_groups", NULL, "replication groups", group_count, m),
 		METRICS_CALL("ddb_node_groups_led", NULL, "replication groups that this node leads", groups_led, m),
 		METRICS_CALL("ddb_node_thin_groups", NULL,

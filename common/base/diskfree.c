@@ -8,12 +8,14 @@
 bool diskfree_of(const char *path, struct diskfree *out)
 {
 	struct statvfs fs;
-	uint64_t part;
+	uint64_t size, part;
 
 	if (statvfs(path, &fs) != 0)
 		return false;
-	part = (uint64_t)fs.f_blocks * fs.f_frsize / FLOOR_PART;
+	size = (uint64_t)fs.f_blocks * fs.f_frsize;
+	part = size / FLOOR_PART;
 	*out = (struct diskfree){ .free = (uint64_t)fs.f_bavail * fs.f_frsize,
-		                  .floor = part < FLOOR_BYTES ? part : FLOOR_BYTES };
+		                  .floor = part < FLOOR_BYTES ? part : FLOOR_BYTES,
+		                  .size = size };
 	return true;
 }

@@ -12,6 +12,7 @@
 struct diskfree {
 	uint64_t free;  /* bytes */
 	uint64_t floor; /* with less than this it is full: 256 MB, or an eighth of a smaller disk */
+	uint64_t size;  /* of the file system */
 };
 
 bool diskfree_of(const char *path, struct diskfree *out); /* false: errno says why */

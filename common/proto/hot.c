@@ -12,5 +12,8 @@ void hot_why(const struct msg_hot_group *m, struct buf *out)
 	case MSG_HOT_ONE_KEY:
 		buf_fmt(out, "one partition key has %u %% of its load", m->share);
 		break;
+	case MSG_HOT_MOVING:
+		buf_fmt(out, "%u %% of its load moves through the keys in their order, as a scan does", m->share);
+		break;
 	}
 }

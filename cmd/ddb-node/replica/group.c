@@ -72,6 +72,7 @@ uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ba
 	uint64_t position = wal_append(n->wal, kind, g->id, ballot, slot, body);
 
 	g->last_end = wal_end(n->wal);
+	g->logged_bytes += body.n;
 	return position;
 }
 

@@ -113,6 +113,11 @@ uint64_t group_clock(const struct group *g)
 	return g->clock;
 }
 
+uint64_t group_logged_bytes(const struct group *g)
+{
+	return g->logged_bytes;
+}
+
 uint64_t group_end(const struct group *g)
 {
 	return g->last_end;

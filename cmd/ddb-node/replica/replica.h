@@ -84,7 +84,9 @@ struct replica_events {
 	void (*row)(struct node *n, struct group *g, uint64_t slot, const struct entry_row *row);
 	void (*retracted)(struct node *n, struct group *g); /* entries that were proposed and not chosen may be lost */
 	void (*store_changed)(struct node *n, struct group *g); /* a snapshot has replaced all rows */
-	void (*closed)(struct node *n, struct group *g);        /* it is about to be freed */
+	/* parent has given some of its keys to child.  NULL: this node has no replica of the child. */
+	void (*split)(struct node *n, struct group *parent, struct group *child);
+	void (*closed)(struct node *n, struct group *g); /* it is about to be freed */
 };
 
 /* --- lifecycle and event loop; node.h gives the order of calls ---------------------------------------------------- */
@@ -192,10 +194,11 @@ bool group_is_leader(const struct group *g); /* it may still be recovering earli
 bool group_leads(const struct group *g);     /* it is the leader, and has recovered them */
 /* Does it lead, and hold a lease?  Check this AFTER reading (DESIGN, D4). */
 bool group_may_serve(const struct node *n, const struct group *g);
-uint64_t group_ballot(const struct group *g); /* of its leadership */
-uint64_t group_chosen(const struct group *g); /* slots up to here are chosen */
-uint64_t group_clock(const struct group *g);  /* the highest timestamp seen in its log */
-uint64_t group_end(const struct group *g);    /* the WAL position after the group's last record */
+uint64_t group_ballot(const struct group *g);       /* of its leadership */
+uint64_t group_chosen(const struct group *g);       /* slots up to here are chosen */
+uint64_t group_clock(const struct group *g);        /* the highest timestamp seen in its log */
+uint64_t group_end(const struct group *g);          /* the WAL position after the group's last record */
+uint64_t group_logged_bytes(const struct group *g); /* in its records, since the node started */
 /* Apply the chosen entries now, without waiting for a fuller batch. */
 void group_hurry(struct node *n, struct group *g);
 const struct store_meta *group_stored(const struct group *g); /* the store's applied slot and row counts */

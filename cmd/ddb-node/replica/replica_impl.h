@@ -132,6 +132,7 @@ struct group {
 	struct staged *staged;          /* PX_WINDOW of them, by slot % PX_WINDOW; NULL until needed */
 	uint64_t logged, logged_origin; /* the slot logged last, and its entry's origin */
 	uint64_t last_end;              /* end of the last record this group appended */
+	uint64_t logged_bytes;          /* group_logged_bytes */
 	uint64_t state_position;        /* WAL position of its newest description, which has its promise */
 
 	/* leases (heartbeat.c) */

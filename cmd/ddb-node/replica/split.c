@@ -229,7 +229,7 @@ void split_find_next(struct node *n, struct group *g, uint64_t from)
 }
 
 /* The child starts as if it had a snapshot of that slot.  So a replica that joins it later needs a snapshot. */
-static void make_child(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
+static struct group *make_child(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
 {
 	struct group *c = group_new(n, e->child, g->table, g->schema, e->low, e->high);
 	struct px_start *start = mem_new(sizeof *start);
@@ -266,6 +266,7 @@ static void make_child(struct node *n, struct group *g, uint64_t slot, const str
 	n->creating++;
 	log_info("group %llu: made by the split of group %llu at slot %llu", (unsigned long long)c->id,
 	         (unsigned long long)g->id, (unsigned long long)slot);
+	return c;
 }
 
 /*
@@ -329,9 +330,10 @@ static void execute_split(struct node *n, struct group *g, uint64_t slot, const 
 	if (g->split.end <= wal_durable(n->wal))
 		g->split.from = slot;
 	if (!is_narrow(g, e->low)) {
-		if (is_ours(n, e))
-			make_child(n, g, slot, e);
+		struct group *child = is_ours(n, e) ? make_child(n, g, slot, e) : NULL;
+
 		narrow(g, e->low);
+		n->events.split(n, g, child);
 		group_describe(g, &b);
 		g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
 		buf_fini(&b);

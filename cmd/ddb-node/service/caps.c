@@ -157,9 +157,9 @@ static void put_hot(const struct group *g, const struct load_summary *summary, s
 	struct msg_hot_group m = { .group = group_id(g),
 		                   .table = group_table(g),
 		                   .percent = summary->percent,
-		                   .advice = (uint8_t)summary->advice,
-		                   .share = (uint8_t)summary->share,
-		                   .key = { summary->key, sizeof summary->key } };
+		                   .advice = (uint8_t)summary->split.advice,
+		                   .share = (uint8_t)summary->split.share,
+		                   .key = { summary->split.key, sizeof summary->split.key } };
 
 	/* A follower learns late of a split, and may have samples of keys that have moved. */
 	if (m.advice == MSG_HOT_SPLIT && (!group_in_range(g, m.key) || bytes_cmp(m.key, group_low(g)) <= 0))

@@ -53,6 +53,8 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		reply_refuse(n, g, conn, rid, MSG_got, RESULT_THROTTLED, NULL);
 		return;
 	}
+	service_admit(n, g, m.consistent ? HEAT_LEADING : HEAT_READING);
+	heat_touch(n, m.key);
 	metrics_add(&service_of(n)->metrics.gets, 1);
 	if (!image_get(n, g, m.key, group_chosen(g), &im)) {
 		reply_refuse(n, g, conn, rid, MSG_got, RESULT_INTERNAL, "a stored row is malformed");
@@ -276,6 +278,9 @@ static bool decide(struct writing *w, struct bytes ops)
 			return refuse(w, i, RESULT_NO_GROUP, BYTES_NONE);
 		if (i == 0 && !caps_allow(w->n, w->g, CAPS_WRITE, w->cap))
 			return refuse(w, i, RESULT_THROTTLED, BYTES_NONE);
+		if (i == 0)
+			service_admit(w->n, w->g, HEAT_LEADING);
+		heat_touch(w->n, op.key);
 		for (uint32_t j = 0; j < i; j++)
 			if (bytes_eq(w->key[j], op.key))
 				return refuse(

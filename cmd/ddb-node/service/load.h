@@ -1,23 +1,16 @@
 /*
- * load: measures how much of its cap (caps.h) a partition uses, samples the keys, and finds the key that halves the
- * load.
+ * load: measures how much of its cap (caps.h) a partition uses, and where a split would halve that.
  *
  * A request's cost is measured as time: how long the cap takes to supply it.  On average one key is sampled for every
- * LOAD_STEP_US of that, and the last LOAD_KEYS samples are kept.  For a partition at its cap they span half a minute.
- * A partition with little load keeps none.
- * A split is useless if it leaves more than three quarters of the load on one side.  That happens with a hot partition
- * key, because its items stay together.
- * Source: ATC'22 paper, section 4.4.
+ * LOAD_STEP_US of that (sampler.h).  For a partition at its cap the samples span half a minute.  A partition with
+ * little load keeps none.
  * Does not: read a clock.
  */
 #ifndef NODE_SERVICE_LOAD_H
 #define NODE_SERVICE_LOAD_H
 
-#include "data/key.h"
-#include "proto/msg.h"
+#include "service/sampler.h"
 
-#define LOAD_KEYS 512
-#define LOAD_KEYS_MIN 32 /* samples needed for any advice */
 #define LOAD_STEP_US 62500
 #define LOAD_WINDOW_MS 5000
 #define LOAD_HOT 80 /* per cent of the cap */
@@ -26,9 +19,7 @@ enum load_kind { LOAD_READ, LOAD_WRITE };
 
 struct load_summary {
 	unsigned percent; /* recent use of the cap, by reads or by writes, whichever is more */
-	enum msg_hot_advice advice;
-	unsigned share; /* per cent of the load: above the split point, or on the hot key */
-	uint8_t key[KEY_HASH_N];
+	struct sampler_advice split;
 };
 
 struct load;

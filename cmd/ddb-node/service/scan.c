@@ -225,7 +225,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct scanning s = { .n = n, .page = { .result = RESULT_OK } };
 	struct msg_scan *m = &s.m;
-	struct bytes left;
+	struct bytes left, reached;
 
 	if (!SERVICE_GET(scan, body, m) || (m->filter.n > 0 && !expr_check(m->filter, EXPR_KIND_CONDITION)) ||
 	    (m->projection.n > 0 && !expr_check(m->projection, EXPR_KIND_PROJECTION)) || (m->fetch && m->index == 0)) {
@@ -245,15 +245,19 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		reply_refuse(n, s.g, conn, rid, MSG_page, RESULT_THROTTLED, NULL);
 		return;
 	}
+	service_admit(n, s.g, m->consistent ? HEAT_LEADING : HEAT_READING);
 	metrics_add(&service_of(n)->metrics.scans, 1);
 	s.set = indexes_of(n, s.g);
 	s.index = m->index > 0 ? index_set_of(s.set, m->index) : NULL;
 	if (m->index == 0 || (s.index != NULL && s.index->local))
 		scan_rows(&s);
+	reached = s.last.n > 0 ? buf_view(&s.last) : m->from;
+	if (group_in_range(s.g, reached))
+		heat_touch(n, reached);
 	caps_charge(n, s.g, CAPS_READ, m->cap,
 	            capacity_read_halves(s.page.read_bytes, m->consistent) +
 	                    s.page.fetched_units * (m->consistent ? 2 : 1),
-	            s.last.n > 0 ? buf_view(&s.last) : m->from);
+	            reached);
 	if (s.bad)
 		reply_refuse(n, s.g, conn, rid, MSG_page, RESULT_INTERNAL, "a stored row is malformed");
 	else

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/fault.h"
 #include "base/mem.h"
 #include "data/catalogue.h"
 #include "service/index/index_stream.h"
@@ -33,6 +34,7 @@ struct service *service_new(const struct service_options *o)
 	s->opt = *o;
 	s->hasher = key_hasher_new();
 	STAILQ_INIT(&s->parked);
+	heat_init(&s->meter);
 	return s;
 }
 
@@ -41,6 +43,7 @@ void service_free(struct service *s)
 	if (s == NULL)
 		return;
 	split_request_fini(s);
+	heat_fini(&s->meter);
 	key_hasher_free(s->hasher);
 	digest_hasher_free(s->sums);
 	free(s);
@@ -77,7 +80,7 @@ static void closed(struct node *n, struct group *g)
 {
 	struct service_group *s = service_group(g);
 
-	(void)n;
+	heat_forget(n, g);
 	index_set_fini(&s->indexes);
 	index_stream_free(s->stream);
 	ttl_fini(&s->ttl);
@@ -113,6 +116,7 @@ const struct replica_events service_events = {
 	.row = row,
 	.retracted = forget_indexes,
 	.store_changed = forget_indexes,
+	.split = heat_split,
 	.closed = closed,
 };
 
@@ -140,6 +144,13 @@ struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigne
 		return NULL;
 	}
 	return g;
+}
+
+void service_admit(struct node *n, struct group *g, enum heat_part part)
+{
+	heat_claim(n, g, part);
+	if (group_id(g) != CATALOGUE_GROUP)
+		(void)fault_hit("node.request"); /* for delays: there is no system call that could fail */
 }
 
 /* A prepared transaction may always finish, because other writes wait for its locks. */
@@ -177,7 +188,7 @@ bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t r
 	return false;
 }
 
-void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+static void handle_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
 	switch (type) {
 	case MSG_get:
@@ -210,6 +221,9 @@ void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type
 	case MSG_hot_ask:
 		caps_list_hot(n, conn, rid);
 		break;
+	case MSG_pressure_ask:
+		heat_tell(n, conn, rid);
+		break;
 	case MSG_tx_prepare:
 		tx_prepare(n, conn, rid, body);
 		break;
@@ -222,6 +236,12 @@ void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type
 	default:
 		control_request(n, conn, rid, type, body);
 	}
+}
+
+uint64_t service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+{
+	handle_request(n, conn, rid, type, body);
+	return heat_charge(n);
 }
 
 void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)

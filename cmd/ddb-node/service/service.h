@@ -9,6 +9,7 @@
 #include "base/metrics.h"
 #include "proto/format_level.h"
 #include "replica/replica.h"
+#include "service/heat.h"
 
 struct service_options {
 	uint32_t level;   /* the cluster's format level (proto/format_level.h) */

@@ -21,6 +21,7 @@ struct service { /* of a node */
 	size_t nparked;
 	struct caps_list loaded; /* the caps of groups with recent requests */
 	bool busy;               /* service_set_busy */
+	struct heat_meter meter;
 	struct service_options opt;
 	struct service_metrics metrics;
 	struct key_hasher *hasher;
@@ -36,6 +37,7 @@ struct service_group {            /* what the service keeps of a group */
 	struct backfill backfill;
 	struct ttl ttl;
 	struct caps caps;
+	struct heat *heat;         /* heat.c's; NULL: the replica has had no work lately */
 	uint64_t store_wait_until; /* a split waits for the store until then; 0: none does */
 };
 
@@ -58,11 +60,13 @@ static inline struct service_group *service_group(const struct group *g)
 #define SERVICE_GET(name, body, m) (msg_get_##name(body, m, MSG_VERSION) || msg_get_##name(body, m, MSG_VERSION_MIN))
 
 /* --- service.c */
-/* Carry out a request now, without waiting for a split. */
-void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
+/* Carry out a request now, without waiting for a split, and charge its time.  Returns that, in microseconds. */
+uint64_t service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 /* The group that a request is for.  NULL: it cannot serve the request, and this has refused it. */
 struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
                             uint32_t schema);
+/* g will serve the client's request that is being dispatched: its time is heat of g, in this part. */
+void service_admit(struct node *n, struct group *g, enum heat_part part);
 /* May the group take a write now?  If not, this refuses it. */
 bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type);
 /*

@@ -99,9 +99,10 @@ void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	                                                      at_most(m.bytes_max, BYTES_MAX) },
 	                          &page))
 		reply_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_READY, "the stream has not begun here");
-	else if (is_news(&m, &page) || is_fresh(n, g))
+	else if (is_news(&m, &page) || is_fresh(n, g)) {
+		heat_claim(n, g, HEAT_READING);
 		send_page(n, g, conn, rid, &page);
-	else
+	} else
 		reply_pass_on(n, g, conn, rid, MSG_changes_page);
 	buf_fini(&page.changes);
 }

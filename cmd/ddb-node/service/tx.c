@@ -76,6 +76,7 @@ static enum result finish_keys(struct tx_finishing *f, struct bytes keys, struct
 			return RESULT_INTERNAL;
 		if (!group_in_range(f->g, key))
 			return RESULT_NO_GROUP;
+		heat_touch(f->n, key);
 		if (!tx_finish_one(f, key))
 			return RESULT_INTERNAL;
 	}
@@ -101,6 +102,7 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	g = service_route(n, conn, rid, MSG_tx_finished, m.group, m.table, g != NULL ? group_schema(g) : 0);
 	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_finished))
 		return;
+	service_admit(n, g, HEAT_LEADING);
 	tx_finishing_init(&f, n, g, m.txid, m.commit != 0, m.time);
 	r = finish_keys(&f, m.keys, &elsewhere);
 	any = r == RESULT_OK && mutation_any(&f.mutation);
@@ -188,6 +190,7 @@ static enum result get_all(struct node *n, struct group *g, struct bytes gets, s
 		r = get_one(n, g, &k, &bytes, results);
 		if (r != RESULT_OK)
 			return r;
+		heat_touch(n, k.key);
 	}
 	return gets.n == 0 && count > 0 ? RESULT_OK : RESULT_INTERNAL;
 }
@@ -223,6 +226,7 @@ void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		reply_refuse(n, g, conn, rid, MSG_tx_got, RESULT_NOT_LEADER, NULL);
 		return;
 	}
+	service_admit(n, g, HEAT_LEADING);
 	metrics_add(&service_of(n)->metrics.gets, 1);
 	r = get_all(n, g, m.gets, &results, &elsewhere);
 	if (r == RESULT_OK && !caps_allow(n, g, CAPS_READ, m.cap))

@@ -266,9 +266,12 @@ static void run_prepare(struct preparing *p, uint64_t conn, uint64_t rid)
 		reply_refuse(p->n, p->g, conn, rid, MSG_tx_prepared, RESULT_THROTTLED, NULL);
 		return;
 	}
+	service_admit(p->n, p->g, HEAT_LEADING);
 	/* Each op gets a result, up to the one with which the items are too large together. */
-	for (uint32_t i = 0; good && i < p->nparts && p->bytes <= LEDGER_TX_WRITTEN_MAX; i++)
+	for (uint32_t i = 0; good && i < p->nparts && p->bytes <= LEDGER_TX_WRITTEN_MAX; i++) {
+		heat_touch(p->n, p->part[i].op.key);
 		prepare_one(p, &p->part[i]);
+	}
 	for (uint32_t i = 0; p->result == RESULT_OK && i < p->nparts; i++) {
 		const struct part *t = &p->part[i];
 

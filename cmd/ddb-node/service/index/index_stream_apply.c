@@ -117,10 +117,13 @@ static enum result propose_rows(struct node *n, struct group *g, const struct ms
 
 	if (nrows > 0)
 		qsort(v, nrows, sizeof *v, order);
+	heat_claim(n, g, HEAT_LEADING);
 	mutation_begin(&c, n, g);
-	for (size_t i = 0; i < nrows; i++)
+	for (size_t i = 0; i < nrows; i++) {
+		heat_touch(n, v[i].row.key);
 		if (v[i].row.time > upto && (i == 0 || !bytes_eq(v[i - 1].row.key, v[i].row.key)))
 			mutation_row(&c, v[i].row.key, v[i].row.item);
+	}
 	store_u64(le, m->upto);
 	mutation_row(&c, system_row_view(&key), (struct bytes){ le, sizeof le });
 	if (!mutation_too_large(&c))

@@ -102,9 +102,9 @@ TEST(a_split_halves_the_load_not_the_keys)
 
 	requests(l, CAP, 60, skewed);
 	CHECK(load_summarize(l, now_ms, &told));
-	CHECK_INT(told.advice, MSG_HOT_SPLIT);
-	CHECK(told.share >= 45 && told.share <= 55);
-	CHECK(told.key[0] >= 12 && told.key[0] <= 24);   /* of 1..200 */
+	CHECK_INT(told.split.advice, MSG_HOT_SPLIT);
+	CHECK(told.split.share >= 45 && told.split.share <= 55);
+	CHECK(told.split.key[0] >= 12 && told.split.key[0] <= 24);   /* of 1..200 */
 	load_free(l);
 }
 
@@ -122,9 +122,9 @@ TEST(one_item_one_key_and_keys_that_grow_cannot_be_split)
 
 		requests(l, CAP, 60, c[i].next);
 		CHECK(load_summarize(l, now_ms, &told));
-		CHECK_INT(told.advice, c[i].advice);
-		CHECK(told.share >= c[i].from && told.share <= c[i].to);
-		CHECK_INT(told.key[0], 78);
+		CHECK_INT(told.split.advice, c[i].advice);
+		CHECK(told.split.share >= c[i].from && told.split.share <= c[i].to);
+		CHECK_INT(told.split.key[0], 78);
 		load_free(l);
 	}
 }
@@ -135,12 +135,12 @@ TEST(nothing_is_said_of_keys_before_there_are_enough)
 	struct load_summary told;
 
 	requests(l, 5 * CAP, 1, growing);                /* a second is enough, if it is a hot one */
-	CHECK(load_summarize(l, now_ms, &told) && told.advice == MSG_HOT_GROWING);
+	CHECK(load_summarize(l, now_ms, &told) && told.split.advice == MSG_HOT_GROWING);
 	load_free(l);
 	l = begin();
 	for (unsigned i = 0; i < 10; i++)                /* scans of which no key is known */
 		load_add(l, LOAD_READ, BYTES_NONE, (uint64_t)2 * CAP, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms);
-	CHECK(load_summarize(l, now_ms, &told) && told.advice == MSG_HOT_UNKNOWN);
+	CHECK(load_summarize(l, now_ms, &told) && told.split.advice == MSG_HOT_UNKNOWN);
 	load_free(l);
 }
 
@@ -153,7 +153,7 @@ TEST(a_few_large_requests_do_not_hide_the_others)
 	for (unsigned i = 0; i < 3; i++)
 		load_add(l, LOAD_WRITE, key_of(77, 0), 2000 * CAP, CAP * TOKEN_BUCKET_RATE_UNIT, now_ms);
 	CHECK(load_summarize(l, now_ms, &told));
-	CHECK_INT(told.advice, MSG_HOT_SPLIT);
+	CHECK_INT(told.split.advice, MSG_HOT_SPLIT);
 	load_free(l);
 }
 
@@ -181,8 +181,8 @@ TEST(requests_that_take_turns_are_all_seen)
 
 	requests(l, CAP, 60, in_turns);
 	CHECK(load_summarize(l, now_ms, &told));
-	CHECK_INT(told.advice, MSG_HOT_SPLIT);
-	CHECK_INT(told.key[0], 191);
+	CHECK_INT(told.split.advice, MSG_HOT_SPLIT);
+	CHECK_INT(told.split.key[0], 191);
 	load_free(l);
 }
 

@@ -1,0 +1,45 @@
+/*
+ * pressure: how near a node is to saturation, from the totals that its host keeps.
+ * Source: cmd/ddb-node/service/DESIGN, Pressure and heat.
+ * Does not: read a clock, or know about replicas (heat.h).
+ */
+#ifndef NODE_SERVICE_PRESSURE_H
+#define NODE_SERVICE_PRESSURE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define PRESSURE_WINDOW_US 500000u  /* the least time between two updates of the averages */
+#define PRESSURE_SMOOTH_US 4000000u /* their time constant */
+
+struct pressure_totals {
+	/* Since any fixed moment; they never decrease. */
+	uint64_t idle_us;           /* the event loop waited for events */
+	uint64_t sync_us;           /* the log was being written and synced, */
+	uint64_t syncs, sync_bytes; /* so many times, with so many bytes in all */
+	/* At present. */
+	uint64_t disk_bytes, free_bytes; /* of the file system; 0: unknown */
+};
+
+struct pressure_window { /* the time between two updates */
+	uint64_t us;
+	uint64_t busy_us; /* the part of it in which the loop was not idle */
+};
+
+struct pressure { /* zeroed: nothing is measured yet */
+	bool begun;
+	uint64_t from;                 /* when the current window began */
+	struct pressure_totals totals; /* as of then */
+	/* Moving averages of shares of time. */
+	double loop, sync;
+	double disk; /* sync, weighted by the size of the batches */
+};
+
+/* True: a window has ended, the averages include it, and *ended describes it. */
+bool pressure_update(struct pressure *p, const struct pressure_totals *t, uint64_t now, struct pressure_window *ended);
+/* Move an average towards the value that it had in this window. */
+void pressure_smooth(double *average, double value, const struct pressure_window *w);
+double pressure_of(const struct pressure *p); /* that of the loop or of the disk, whichever is higher; 0..1 */
+uint32_t pressure_millionths(double share);   /* at most MSG_PRESSURE_FULL */
+
+#endif
