@@ -65,6 +65,25 @@ says() {
 	says '.wrong == 0'
 }
 
+@test "bench: --hot writes to one partition, and --audit lists each write that its item has counted" {
+	local audit=$BATS_TEST_TMPDIR/audit
+	run -0 ddb bench --table heated --items 200 --workload w --hot 25-50 --audit "$audit" --rate 500 --warmup 100ms --duration 200ms --json
+	says '.errors_total == 0 and .write == "update" and .hot.share == 100'
+	assert_equal "$(wc -l <"$audit")" 150
+	assert_equal "$(ddb scan heated | jq -r '"\(.n) \(.pk)"' | sort -k 2)" "$(sort "$audit" | uniq -c | sed 's/^ *//')"
+	# The second of four segments of a scan is the second quarter of the key space.
+	post Scan '{"TableName":"heated","Select":"COUNT","ConsistentRead":true,"Segment":1,"TotalSegments":4}' |
+		jq -e ".Count == $(sort -u "$audit" | wc -l)"
+
+	run -2 ddb bench --hot 50-25
+	assert_output --partial 'give FROM-TO or FROM-TO:SHARE'
+	run -2 ddb bench --hot 0-1 --items 1
+	assert_output --partial 'no key lies in this range'
+	run -9 ddb bench --table heated --audit "$audit/below"
+	run -9 ddb bench --table heated --audit /dev/full --workload w --rate 100 --warmup 0 --duration 50ms
+	assert_output --partial 'the file lacks some keys'
+}
+
 @test "bench: a table with a sort key is refused" {
 	post CreateTable '{"TableName":"sorted","BillingMode":"PAY_PER_REQUEST",
 		"KeySchema":[{"AttributeName":"a","KeyType":"HASH"},{"AttributeName":"b","KeyType":"RANGE"}],

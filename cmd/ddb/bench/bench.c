@@ -1,10 +1,11 @@
+#include "bench/bench.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "bench/bench.h"
 #include "bench/bench_dynamo.h"
 #include "bench/bench_go.h"
 #include "bench/bench_table.h"
@@ -13,14 +14,72 @@
 
 #define INDEXES_MAX 20 /* DynamoDB's limit */
 
-static int run_dynamo(struct client *c, const struct bench_opts *o, const char *table, const char *key_name,
-                      bool verify)
+struct job {
+	struct bench_opts run;
+	struct client_opts client;
+	const char *table, *audit_path;
+	bool verify;
+	FILE *audit;
+};
+
+static void read_options(struct job *j, int argc, char **argv)
+{
+	struct bench_opts *o = &j->run;
+	const char *hot = NULL;
+	bool update = false, condition = false;
+	uint64_t indexes = 0;
+	const struct opt opts[] = {
+		OPT_STR('t', "table", "TABLE", "table to use; created if it is missing (bench)", &j->table),
+		BENCH_OPTS(*o),
+		OPT_STR(0, "hot", "FROM-TO[:SHARE]", "send SHARE % (100) of the requests to FROM-TO % of the key space",
+		        &hot),
+		OPT_FLAG('u', "update", "write with UpdateItem instead of PutItem", &update),
+		OPT_FLAG(0, "condition", "write only if the item exists; --load creates the items", &condition),
+		OPT_U64(0, "indexes", "N", "global indexes of the table (0)", &indexes, 0, INDEXES_MAX),
+		OPT_FLAG(0, "verify", "check that what is read was written under that key", &j->verify),
+		OPT_STR(0, "audit", "FILE", "count writes in their items, and list the acknowledged ones in FILE",
+		        &j->audit_path),
+		CLIENT_OPTS(j->client),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb bench",
+		.what = "put load on a server and measure it",
+		.opts = opts,
+	};
+
+	opt_parse(&usage, argc, argv);
+	o->timeout_ms = j->client.timeout_ms;
+	o->indexes = (unsigned)indexes;
+	if (update || j->audit_path != NULL)
+		o->write = condition ? BENCH_PLAN_UPDATE_IF : BENCH_PLAN_UPDATE;
+	else if (condition)
+		o->write = BENCH_PLAN_PUT_IF;
+	if (hot == NULL)
+		return;
+	if (!bench_hot_parse(&o->hot, hot))
+		opt_fail(&usage, "--hot \"%s\": give FROM-TO or FROM-TO:SHARE in whole per cent, such as 0-25:90", hot);
+	bench_hot_find(&o->hot, o->items);
+	if (o->hot.n == 0)
+		opt_fail(&usage, "--hot %s: no key lies in this range; widen it, or give more --items", hot);
+}
+
+static int run_dynamo(const struct job *j, struct client *c, const char *key_name)
 {
 	struct client_place place = { 0 };
 	struct sockaddr_storage addr;
-	struct bench_target t = { client_endpoint(c), table, (const struct sockaddr *)&addr, 0, NULL };
-	struct bench_dynamo_opts d = { NULL,          client_region(c), table,      key_name, client_key(c),
-		                       o->consistent, verify,           o->indexes, o->size,  NULL };
+	struct bench_target t = { client_endpoint(c), j->table, (const struct sockaddr *)&addr, 0, NULL };
+	struct bench_dynamo_opts d = {
+		.region = client_region(c),
+		.table = j->table,
+		.key_name = key_name,
+		.key = client_key(c),
+		.consistent = j->run.consistent,
+		.verify = j->verify,
+		.indexes = j->run.indexes,
+		.size = j->run.size,
+		.audit = j->audit,
+	};
 	struct bench_dynamo *dynamo = NULL;
 	int code;
 
@@ -36,47 +95,19 @@ static int run_dynamo(struct client *c, const struct bench_opts *o, const char *
 	d.path = place.path;
 	dynamo = bench_dynamo_new(&d);
 	t.dialect = bench_dynamo_dialect(dynamo);
-	code = bench_go(o, &t);
+	code = bench_go(&j->run, &t);
 out:
 	bench_dynamo_free(dynamo);
 	client_find_fini(&place);
 	return code;
 }
 
-int bench_run(int argc, char **argv)
+static int run_job(const struct job *j)
 {
-	struct bench_opts o = BENCH_OPTS_INIT;
-	struct client_opts c = CLIENT_OPTS_INIT;
-	const char *table = "bench";
-	char *key_name = NULL;
-	bool verify = false, update = false, condition = false;
-	uint64_t indexes = 0;
 	struct client *client;
-	const struct opt opts[] = {
-		OPT_STR('t', "table", "TABLE", "table to use; created if it is missing (bench)", &table),
-		BENCH_OPTS(o),
-		OPT_FLAG('u', "update", "write with UpdateItem instead of PutItem", &update),
-		OPT_FLAG(0, "condition", "write only if the item exists; --load creates the items", &condition),
-		OPT_U64(0, "indexes", "N", "global indexes of the table (0)", &indexes, 0, INDEXES_MAX),
-		OPT_FLAG(0, "verify", "check that what is read was written under that key", &verify),
-		CLIENT_OPTS(c),
-		OPT_END,
-	};
-	const struct opt_usage usage = {
-		.program = "ddb bench",
-		.what = "put load on a server and measure it",
-		.opts = opts,
-	};
-	int code;
+	char *key_name = NULL;
+	int code = client_open(&j->client, &client);
 
-	opt_parse(&usage, argc, argv);
-	o.timeout_ms = c.timeout_ms;
-	o.indexes = (unsigned)indexes;
-	if (update)
-		o.write = condition ? BENCH_PLAN_UPDATE_IF : BENCH_PLAN_UPDATE;
-	else if (condition)
-		o.write = BENCH_PLAN_PUT_IF;
-	code = client_open(&c, &client);
 	if (code != 0)
 		return code;
 	if (strncmp(client_endpoint(client), "http://", 7) != 0) {
@@ -84,11 +115,40 @@ int bench_run(int argc, char **argv)
 		        client_endpoint(client));
 		code = DDB_EXIT_USAGE;
 	} else {
-		code = bench_table_ready(client, table, o.indexes, c.timeout_ms, &key_name);
+		code = bench_table_ready(client, j->table, j->run.indexes, j->client.timeout_ms, &key_name);
 	}
 	if (code == 0)
-		code = run_dynamo(client, &o, table, key_name, verify);
+		code = run_dynamo(j, client, key_name);
 	free(key_name);
 	client_close(client);
+	return code;
+}
+
+static int run_audited(struct job *j)
+{
+	int code;
+	bool failed;
+
+	j->audit = fopen(j->audit_path, "ae");
+	if (j->audit == NULL) {
+		log_err("--audit %s: %m", j->audit_path);
+		return DDB_EXIT_IO;
+	}
+	code = run_job(j);
+	failed = ferror(j->audit);
+	if (fclose(j->audit) == 0 && !failed)
+		return code;
+	log_err("--audit %s: a write failed, so the file lacks some keys; check the space on its disk", j->audit_path);
+	return DDB_EXIT_IO;
+}
+
+int bench_run(int argc, char **argv)
+{
+	struct job j = { .run = BENCH_OPTS_INIT, .client = CLIENT_OPTS_INIT, .table = "bench" };
+	int code;
+
+	read_options(&j, argc, argv);
+	code = j.audit_path != NULL ? run_audited(&j) : run_job(&j);
+	bench_hot_fini(&j.run.hot);
 	return code;
 }

@@ -35,6 +35,16 @@ static bool is_put(enum bench_op op)
 	return op == BENCH_PLAN_PUT || op == BENCH_PLAN_PUT_IF;
 }
 
+static bool is_update(enum bench_op op)
+{
+	return op == BENCH_PLAN_UPDATE || op == BENCH_PLAN_UPDATE_IF;
+}
+
+static bool is_audited(const struct bench_dynamo *d, enum bench_op op)
+{
+	return d->o.audit != NULL && is_update(op);
+}
+
 static void put_body(struct bench_dynamo *d, const struct bench_work *w)
 {
 	char key[BENCH_PLAN_KEY_BYTES];
@@ -182,6 +192,14 @@ static bool is_expected_item(struct bench_dynamo *d, uint64_t key, struct bytes 
 	       bench_plan_belongs(d->pool, key, got_value);
 }
 
+static void note_acknowledged(struct bench_dynamo *d, uint64_t key)
+{
+	char name[BENCH_PLAN_KEY_BYTES];
+
+	bench_plan_key(key, name);
+	fprintf(d->o.audit, "%.*s\n", (int)sizeof name, name);
+}
+
 static enum bench_verdict classify_answer(void *arg, const struct bench_work *w, int status, struct bytes body,
                                           char type[BENCH_ENGINE_TYPE_MAX])
 {
@@ -191,6 +209,8 @@ static enum bench_verdict classify_answer(void *arg, const struct bench_work *w,
 		read_type(d, body, type);
 		return BENCH_ENGINE_ERROR;
 	}
+	if (is_audited(d, w->op))
+		note_acknowledged(d, w->key);
 	if (w->op != BENCH_PLAN_GET)
 		return BENCH_ENGINE_GOOD;
 	if (body.n == 2) /* {} */
@@ -214,8 +234,9 @@ static void template_body(struct bench_dynamo *d)
 		bool only_if = op == BENCH_PLAN_PUT_IF || op == BENCH_PLAN_UPDATE_IF;
 
 		buf_fmt(&d->front[op], "{\"TableName\":%.*s,", BYTES_ARG(name));
-		if (op == BENCH_PLAN_UPDATE || op == BENCH_PLAN_UPDATE_IF)
-			buf_str(&d->front[op], "\"UpdateExpression\":\"SET v = :v\",");
+		if (is_update(op))
+			buf_fmt(&d->front[op], "\"UpdateExpression\":\"SET v = :v%s\",",
+			        is_audited(d, op) ? " ADD n :one" : "");
 		if (only_if)
 			buf_fmt(&d->front[op],
 			        "\"ConditionExpression\":\"attribute_exists(#k)\","
@@ -225,7 +246,7 @@ static void template_body(struct bench_dynamo *d)
 		if (op != BENCH_PLAN_GET) {
 			buf_str(&d->middle[op], is_put(op) ? "\"},\"v\":{\"S\":\""
 			                                   : "\"}},\"ExpressionAttributeValues\":{\":v\":{\"S\":\"");
-			buf_str(&d->end[op], "\"}}}");
+			buf_fmt(&d->end[op], "\"}%s}}", is_audited(d, op) ? ",\":one\":{\"N\":\"1\"}" : "");
 		} else {
 			buf_fmt(&d->end[op], "\"}}%s}", d->o.consistent ? ",\"ConsistentRead\":true" : "");
 		}

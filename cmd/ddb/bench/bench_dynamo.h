@@ -1,10 +1,13 @@
 /*
  * bench_dynamo: the requests and answers of DynamoDB, for bench_engine: GetItem, PutItem, UpdateItem, signed one by
  * one.  An item is {KEY: {"S": "user000000000042"}, "g1": {"S": "user000000000042"}, .., "v": {"S": "..."}}.  The keys
- * of indexes never change, so a write changes one row of each index.  Updates set v alone.
+ * of indexes never change, so a write changes one row of each index.  Updates set v, and with an audit
+ * they add 1 to n.
  */
 #ifndef DDB_BENCH_BENCH_DYNAMO_H
 #define DDB_BENCH_BENCH_DYNAMO_H
+
+#include <stdio.h>
 
 #include "aws/cred.h"
 #include "bench/bench_engine.h"
@@ -20,6 +23,7 @@ struct bench_dynamo_opts {
 	unsigned indexes; /* attributes g1, g2, .. */
 	size_t size;      /* the least size of an item, names of attributes included */
 	const char *path; /* of the endpoint's URL; "/" without one */
+	FILE *audit; /* gets the key of each acknowledged update, one a line; may be NULL.  The caller checks ferror */
 };
 
 /* Borrows what o points to until free. */

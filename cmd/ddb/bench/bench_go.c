@@ -71,8 +71,10 @@ static int run_phase(const struct bench_opts *o, const struct bench_target *t, b
 		e.tick = show_progress;
 	bench_plan_init(&plan, load ? BENCH_PLAN_LOAD : (enum bench_workload)o->workload, (enum bench_keys)o->keys,
 	                o->items, o->seed + load);
-	if (!load)
+	if (!load) {
 		plan.write = o->write;
+		plan.hot = o->hot;
+	}
 	rc = bench_engine_run(&e, s);
 	if (e.tick != NULL)
 		log_progress("%s", "");

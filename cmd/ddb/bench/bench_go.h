@@ -12,6 +12,7 @@ struct bench_opts {
 	int workload, keys; /* enum bench_workload, enum bench_keys */
 	bool consistent, load, json;
 	enum bench_op write;
+	struct bench_hot hot;
 	unsigned indexes;     /* number of global indexes, for the report */
 	uint64_t items, size; /* size: bytes of an item, names of attributes included */
 	uint64_t connections, rate;

@@ -103,6 +103,8 @@ bool bench_plan_next(struct bench_plan *p, struct bench_work *w)
 		if (p->at == p->items)
 			return false;
 		w->key = p->at;
+	} else if (p->hot.share > 0 && next_random(&p->dice) % 100 < p->hot.share) {
+		w->key = p->hot.keys[next_random(&p->dice) % p->hot.n];
 	} else if (p->keys == BENCH_PLAN_UNIFORM) {
 		w->key = next_random(&p->dice) % p->items;
 	} else {

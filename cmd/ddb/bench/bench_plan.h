@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "bench/bench_hot.h"
 
 /* _IF: only if the item exists. */
 enum bench_op {
@@ -45,7 +46,8 @@ enum bench_keys { BENCH_PLAN_UNIFORM, BENCH_PLAN_ZIPF };
 struct bench_plan {
 	enum bench_workload workload;
 	enum bench_keys keys;
-	enum bench_op write; /* the operation of writes; PUT after init */
+	enum bench_op write;  /* the operation of writes; PUT after init */
+	struct bench_hot hot; /* borrowed; none after init.  If it has a share, it has keys */
 	uint64_t items;
 	uint64_t dice;      /* state of the random generator */
 	uint64_t at;        /* requests so far */

@@ -50,6 +50,8 @@ void bench_report_text(const struct bench_opts *o, const struct bench_target *t,
 	        (unsigned long long)o->items, (unsigned long long)o->size, (unsigned long long)o->connections);
 	if (o->indexes > 0)
 		buf_fmt(out, ", %u global index%s", o->indexes, o->indexes > 1 ? "es" : "");
+	if (o->hot.share > 0)
+		buf_fmt(out, ", %u %% of the requests for %zu hot keys", o->hot.share, o->hot.n);
 	if (o->rate > 0)
 		buf_fmt(out, ", %llu requests a second", (unsigned long long)o->rate);
 	buf_fmt(out, ", seed %llu\n\n%.0f requests/s over %.1f s, %.1f us of CPU here for each\n\n",
@@ -129,6 +131,15 @@ static void json_run(struct json_write *w, const struct bench_opts *o, const str
 	else
 		json_write_null(w);
 	name_u64(w, "seed", o->seed);
+	if (o->hot.share == 0)
+		return;
+	json_write_name(w, "hot");
+	json_write_object(w);
+	name_u64(w, "from", o->hot.from);
+	name_u64(w, "to", o->hot.to);
+	name_u64(w, "share", o->hot.share);
+	name_u64(w, "keys", o->hot.n);
+	json_write_object_end(w);
 }
 
 void bench_report_json(const struct bench_opts *o, const struct bench_target *t, const struct bench_stats *s,
