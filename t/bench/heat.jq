@@ -11,19 +11,19 @@ def pad($width): tostring | (" " * ($width - length) // "") + .;
 # --- samples ----------------------------------------------------------------------------------------------------------
 
 # The inputs are lines of `ddb metrics`.
-def sample($phase; $us; $status):
-	[inputs | capture("^ddb_(?<name>\\w+)_total\\{instance=\"(node-)?(?<of>[^\"]+)\"(?<labels>.*)\\} (?<n>.+)") | .n |= tonumber] as $all
+def sample($phase; $us):
+	[inputs | capture("^(?<name>\\w+)\\{instance=\"(node-)?(?<of>[^\"]+)\"(?<labels>.*)\\} (?<n>.+)") | .n |= tonumber] as $all
 	| def by_process($name): reduce ($all[] | select(.name == $name)) as $m ({}; .[$m.of] += $m.n);
 	{
 		phase: $phase,
 		t: ($us / 1e6),
-		answered: total($all[] | select(.name == "requests" and (.labels | test("Item\",status=\"2xx"))).n),
-		served: by_process("node_requests"),
-		elections: total(by_process("node_elections")[]),
-		moves: total(by_process("autoadmin_moves")[]),
-		splits: total(by_process("autoadmin_splits")[]),
-		pressure: ([$status.cluster.nodes[]? | {(.name): .pressure}] | add),
-		started: ([$status.processes[]? | select(.started) | {(.name): (.started | floor)}] | add)
+		answered: total($all[] | select(.name == "ddb_requests_total" and (.labels | test("Item\",status=\"2xx"))).n),
+		served: by_process("ddb_node_requests_total"),
+		elections: total(by_process("ddb_node_elections_total")[]),
+		moves: total(by_process("ddb_autoadmin_moves_total")[]),
+		splits: total(by_process("ddb_autoadmin_splits_total")[]),
+		pressure: (by_process("ddb_node_pressure_ratio") | map_values(. * 100)),
+		started: by_process("process_start_time_seconds")
 	};
 
 # The input has {pk, acknowledged} for the keys that were updated, and {pk, n} for the items.
@@ -45,7 +45,9 @@ def rates($seconds): . as $all | [
 	.[1:][] as $to
 	| ([$all[] | select(.t <= $to.t - $seconds)] | last // $all[0]) as $from
 	| ($to.t - $from.t) as $dt
-	| ($to.served | with_entries(select($from.served[.key]) | .value = (.value - $from.served[.key]) / $dt)) as $served
+	# A node that is new, or did not answer, counts from its first sample in the window.
+	| def before($node): first($all[] | select(.t >= $from.t).served[$node] | values);
+	($to.served | with_entries(.value = (.value - before(.key)) / $dt)) as $served
 	| {
 		t: $to.t,
 		throughput: (($to.answered - $from.answered) / $dt),
@@ -95,7 +97,7 @@ def phase_targets: (map({(.phase): .}) | add) as $p
 	of("shift"; follows),
 	of("steady"; target("steady: splits, moves and new leaders"; .splits + .moves + .elections; "<="; 0));
 
-def restarts: [.[].started // {} | to_entries[]] | unique | length - (map(.key) | unique | length);
+def restarts: [.[].started | to_entries[]] | unique | length - (map(.key) | unique | length);
 
 def report($clients; $audit):
 	phases as $phases
