@@ -69,6 +69,7 @@ struct host {
 	char boot_id[CLOCK_BOOT_ID_MAX];
 	uv_async_t wal_done, store_done;
 	uv_prepare_t turn;
+	uv_idle_t awake; /* active while requests are queued, so that the loop polls without waiting */
 	uv_timer_t tick;
 	uint64_t tick_at; /* when that timer fires, if it is set */
 	bool stopping;
@@ -243,12 +244,27 @@ static void set_tick(struct host *h, uint64_t now)
 	uv_timer_start(&h->tick, on_tick, at > now ? (at - now) / 1000 + 1 : 0, 0);
 }
 
+static void on_awake(uv_idle_t *i)
+{
+	(void)i;
+}
+
 static void on_turn(uv_prepare_t *p)
 {
 	struct host *h = p->data;
-	uint64_t now = clock_us();
+	uint64_t now;
 
+	/* What this turn's events have caused, acknowledgements above all, does not wait for the queued requests. */
+	if (node_queued(h->node) > 0) {
+		node_flush_early(h->node, clock_us());
+		net_flush(h->d->net);
+	}
+	now = clock_us();
 	node_flush(h->node, now);
+	if (node_queued(h->node) > 0)
+		uv_idle_start(&h->awake, on_awake);
+	else
+		uv_idle_stop(&h->awake);
 	set_tick(h, now);
 	batching_turn_ends(&h->batching, now);
 	if (h->nchanged == 0)
@@ -478,6 +494,12 @@ static void on_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes b
 	net_answered(h->d->net, conn);
 }
 
+/* The writes of restores and imports, and the digests for ddb-scrub. */
+static bool is_background(const struct net_conn *c, unsigned type)
+{
+	return (type == MSG_write || type == MSG_sums_read) && net_conn_role(c) == NET_TOOL;
+}
+
 static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
 	const char *forbidden = permit_forbids(net_conn_role(c), type, body);
@@ -493,6 +515,8 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 		on_level(h, net_conn_id(c), rid, body);
 	else if (type >= 0x0200 && type < 0x0300)
 		node_message(h->node, type, body, clock_us());
+	else if (is_background(c, type))
+		node_background_request(h->node, net_conn_id(c), rid, type, body, clock_us());
 	else
 		node_request(h->node, net_conn_id(c), rid, type, body, clock_us());
 }
@@ -622,6 +646,7 @@ static void init_handles(struct host *h)
 	uv_async_init(loop, &h->wal_done, on_wal);
 	uv_async_init(loop, &h->store_done, on_store);
 	uv_prepare_init(loop, &h->turn);
+	uv_idle_init(loop, &h->awake);
 	uv_timer_init(loop, &h->tick);
 	h->wal_done.data = h->store_done.data = h->turn.data = h->tick.data = h;
 	h->env = (struct node_env){ h, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full };
@@ -747,5 +772,6 @@ void host_free(struct host *h)
 	uv_close((uv_handle_t *)&h->wal_done, NULL);
 	uv_close((uv_handle_t *)&h->store_done, NULL);
 	uv_close((uv_handle_t *)&h->turn, NULL);
+	uv_close((uv_handle_t *)&h->awake, NULL);
 	uv_close((uv_handle_t *)&h->tick, freed); /* the last of them to close */
 }

@@ -68,7 +68,19 @@ void node_message(struct node *n, unsigned type, struct bytes body, uint64_t now
 void node_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t now)
 {
 	turn_begin(n, now);
-	service_request(n, conn, rid, type, body);
+	service_request(n, conn, rid, type, body, false);
+}
+
+void node_background_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body,
+                             uint64_t now)
+{
+	turn_begin(n, now);
+	service_request(n, conn, rid, type, body, true);
+}
+
+size_t node_queued(const struct node *n)
+{
+	return service_queued(n);
 }
 
 void node_written(struct node *n, uint64_t now)
@@ -107,7 +119,7 @@ void node_tick(struct node *n, uint64_t now)
 		service_tick(n);
 }
 
-void node_flush(struct node *n, uint64_t now)
+void node_flush_early(struct node *n, uint64_t now)
 {
 	struct group *g;
 
@@ -121,6 +133,13 @@ void node_flush(struct node *n, uint64_t now)
 		}
 	} while (turn_has_messages(n));
 	replica_flush(n);
+}
+
+void node_flush(struct node *n, uint64_t now)
+{
+	turn_begin(n, now);
+	service_serve_queued(n);
+	node_flush_early(n, now);
 }
 
 void node_set_stopwatch(struct node *n, uint64_t (*now)(void *ctx), void *ctx)

@@ -38,6 +38,16 @@ uint64_t node_tick_at(const struct node *n);     /* any event may make it earlie
 void node_flush(struct node *n, uint64_t now);   /* end of a turn */
 
 /*
+ * Fair queueing (cmd/ddb-node/DESIGN).  Requests are queued when those of a turn have taken long by the stopwatch, and
+ * node_flush serves some of them.  While any are queued, the host begins the next turn without waiting for an event.
+ */
+size_t node_queued(const struct node *n);
+/* As node_request, for one that yields to the requests of clients.  It is queued even by an idle node. */
+void node_background_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body,
+                             uint64_t now);
+void node_flush_early(struct node *n, uint64_t now); /* as node_flush, but it serves nothing, and the turn goes on */
+
+/*
  * Pressure and heat (service/heat.h).  The core reads the stopwatch at the end of each request and of each message for
  * a replica; a simulated one returns a time that is later by the cost.  The host passes its totals with each tick.
  * Without these calls a node reports no pressure and no heat.

@@ -46,6 +46,11 @@ static int64_t thin_groups(void *arg)
 	return (int64_t)replica_thin(((struct node_metrics *)arg)->node);
 }
 
+static int64_t queued(void *arg)
+{
+	return (int64_t)node_queued(((struct node_metrics *)arg)->node);
+}
+
 static int64_t unapplied(void *arg)
 {
 	return (int64_t)replica_unapplied(((struct node_metrics *)arg)->node);
@@ -82,6 +87,14 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"write\"", "", &s->writes),
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"scan\"", "", &s->scans),
 		METRICS_COUNT("ddb_node_refused_total", NULL, "requests refused", &r->refused),
+		METRICS_COUNT("ddb_node_queued_total", "kind=\"client\"",
+		              "requests that were queued to wait for their turn", &s->queued[0]),
+		METRICS_COUNT("ddb_node_queued_total", "kind=\"background\"", NULL, &s->queued[1]),
+		METRICS_CALL("ddb_node_queued", NULL, "requests that wait for their turn", queued, m),
+		METRICS_COUNT("ddb_node_yielded_total", "work=\"backfill\"",
+		              "slices of background work that were put off because the node was saturated",
+		              &s->backfill_yielded),
+		METRICS_COUNT("ddb_node_yielded_total", "work=\"expiry\"", NULL, &s->expiry_yielded),
 		METRICS_COUNT("ddb_node_reads_passed_on_total", NULL,
 		              "eventually consistent reads passed on to a more up-to-date replica", &r->passed_on),
 		METRICS_COUNT("ddb_node_reads_last_resort_total", NULL,

@@ -34,6 +34,7 @@ struct service *service_new(const struct service_options *o)
 	s->opt = *o;
 	s->hasher = key_hasher_new();
 	STAILQ_INIT(&s->parked);
+	scheduler_init(&s->scheduler);
 	heat_init(&s->meter);
 	return s;
 }
@@ -43,6 +44,7 @@ void service_free(struct service *s)
 	if (s == NULL)
 		return;
 	split_request_fini(s);
+	scheduler_fini(&s->scheduler);
 	heat_fini(&s->meter);
 	key_hasher_free(s->hasher);
 	digest_hasher_free(s->sums);
@@ -244,10 +246,78 @@ uint64_t service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned 
 	return heat_charge(n);
 }
 
-void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+static void serve(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
-	if (!split_is_recent(n) || !split_request_parks(n, conn, rid, type, body))
-		service_dispatch(n, conn, rid, type, body);
+	bool parked = split_is_recent(n) && split_request_parks(n, conn, rid, type, body);
+
+	scheduler_charge(&service_of(n)->scheduler, parked ? 0 : service_dispatch(n, conn, rid, type, body));
+}
+
+static void serve_taken(struct node *n, struct scheduler_request *r)
+{
+	serve(n, r->conn, r->rid, r->type, r->body);
+	free(r);
+}
+
+/* A node that is about to end tells routers that it has read these requests, so it must answer them. */
+static void serve_overdue(struct node *n)
+{
+	struct scheduler *s = &service_of(n)->scheduler;
+
+	while (scheduler_is_full(s) || (replica_is_over(n) && scheduler_waiting(s) > 0))
+		serve_taken(n, scheduler_take(s));
+}
+
+/* Each of these requests begins with its group. */
+static bool takes_turns(unsigned type, struct bytes body)
+{
+	switch (type) {
+	case MSG_get:
+	case MSG_write:
+	case MSG_scan:
+	case MSG_changes:
+	case MSG_tx_prepare:
+	case MSG_tx_finish:
+	case MSG_tx_get:
+	case MSG_sums_read:
+		return body.n >= 8 && load_u64(body.p) != CATALOGUE_GROUP;
+	default:
+		return false;
+	}
+}
+
+/* Requests for unknown groups share one queue, so there are no more queues than this node has tables. */
+static void enqueue(struct node *n, bool background, const struct scheduler_request *r)
+{
+	const struct group *g = replica_find(n, load_u64(r->body.p));
+	struct service *s = service_of(n);
+
+	metrics_add(&s->metrics.queued[background], 1);
+	scheduler_add(&s->scheduler, g != NULL ? group_table(g) : 0, background, r);
+	serve_overdue(n);
+}
+
+void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, bool background)
+{
+	if (!takes_turns(type, body) || (!background && scheduler_admit(&service_of(n)->scheduler)))
+		serve(n, conn, rid, type, body);
+	else
+		enqueue(n, background,
+		        &(struct scheduler_request){ .conn = conn, .rid = rid, .type = type, .body = body });
+}
+
+void service_serve_queued(struct node *n)
+{
+	struct scheduler_request *r;
+
+	while ((r = scheduler_next(&service_of(n)->scheduler)) != NULL)
+		serve_taken(n, r);
+	serve_overdue(n);
+}
+
+size_t service_queued(const struct node *n)
+{
+	return scheduler_waiting(&service_of(n)->scheduler);
 }
 
 bool service_message(struct node *n, unsigned type, struct bytes body)
@@ -288,8 +358,11 @@ bool service_message(struct node *n, unsigned type, struct bytes body)
 
 void service_tick(struct node *n)
 {
-	ttl_tick(n);
-	backfill_tick(n);
+	struct service *s = service_of(n);
+	bool yields = scheduler_round_yields(&s->scheduler, s->busy);
+
+	ttl_tick(n, yields);
+	backfill_tick(n, yields);
 }
 
 void service_tick_group(struct node *n, struct group *g)

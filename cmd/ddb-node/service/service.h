@@ -32,8 +32,10 @@ void service_options_default(struct service_options *o);
 struct service_metrics {
 	struct metrics_count gets, writes, scans, expired, tx_prepared, tx_committed, tx_cancelled, tx_conflicts,
 		tx_recovered, index_changes, index_gaps;
-	struct metrics_count throttled[2];    /* reads, writes */
-	struct metrics_count index_throttled; /* writes refused at the cap of an index partition */
+	struct metrics_count throttled[2];                     /* reads, writes */
+	struct metrics_count index_throttled;                  /* writes refused at the cap of an index partition */
+	struct metrics_count queued[2];                        /* requests of clients, background requests */
+	struct metrics_count expiry_yielded, backfill_yielded; /* slices that were due, and were put off */
 	struct metrics_hist index_lag_us, split_pause_us;
 };
 
@@ -43,10 +45,15 @@ void service_free(struct service *s);
 extern const struct replica_events service_events;
 struct service_metrics *service_metrics(struct node *n);
 void service_raise_level(struct node *n, uint32_t level);
-/* While the event loop is saturated, partitions get no bursts beyond their caps (caps.h). */
+/*
+ * While the event loop is saturated, partitions get no bursts beyond their caps (caps.h), and background work yields.
+ */
 void service_set_busy(struct node *n, bool busy);
 
-void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
+/* Serve a request now, or queue it.  background: it yields to the requests of clients. */
+void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, bool background);
+void service_serve_queued(struct node *n); /* once a turn: as many requests as the turn has time for */
+size_t service_queued(const struct node *n);
 /* Handle a message from another node.  False: its type is not for service/. */
 bool service_message(struct node *n, unsigned type, struct bytes body);
 void service_tick(struct node *n); /* the node's part of a tick, once a round */

@@ -10,6 +10,7 @@
 #include "proto/msg.h"
 #include "service/caps.h"
 #include "service/index/backfill.h"
+#include "service/scheduler.h"
 #include "service/service.h"
 #include "service/ttl.h"
 
@@ -22,6 +23,7 @@ struct service { /* of a node */
 	struct caps_list loaded; /* the caps of groups with recent requests */
 	bool busy;               /* service_set_busy */
 	struct heat_meter meter;
+	struct scheduler scheduler;
 	struct service_options opt;
 	struct service_metrics metrics;
 	struct key_hasher *hasher;

@@ -133,6 +133,7 @@ static bool delete_slice(struct node *n, struct group *g)
 	if (t->from.n == 0)
 		t->began = turn_now(n);
 	t->at = turn_now(n);
+	t->slot = group_chosen(g);
 	scan_slice(n, g, &s);
 	if (s.n == 0 || expire(n, g, &s)) {
 		buf_clear(&t->from);
@@ -156,21 +157,36 @@ static bool may_delete(struct node *n, struct group *g)
 }
 
 /*
+ * Expiry does not yield in a group that clients fill as fast as a slice can empty it.  Otherwise such a table, the
+ * ledger for one, would grow for as long as the node is saturated.
+ */
+static bool is_being_filled(struct group *g)
+{
+	return group_chosen(g) >= service_group(g)->ttl.slot + ENTRY_KEYS_MAX;
+}
+
+/*
  * One slice a tick keeps the cost low and even.  But items may expire as fast as they are written, as the ledger's do.
  * So while many of the rows read have expired, several slices follow at once.
  */
-void ttl_tick(struct node *n)
+void ttl_tick(struct node *n, bool yields)
 {
 	struct group *due = NULL;
 	unsigned left = SLICES_MAX;
+	bool put_off = false;
 
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;) {
 		const struct ttl *t = &service_group(g)->ttl;
 
-		if (t->attribute.n > 0 && t->at <= turn_now(n) && (due == NULL || t->at < service_group(due)->ttl.at) &&
-		    may_delete(n, g))
+		if (t->attribute.n == 0 || t->at > turn_now(n) ||
+		    (due != NULL && t->at >= service_group(due)->ttl.at) || !may_delete(n, g))
+			continue;
+		if (yields && !is_being_filled(g))
+			put_off = true;
+		else
 			due = g;
 	}
+	metrics_add(&service_of(n)->metrics.expiry_yielded, put_off && due == NULL);
 	while (due != NULL && may_delete(n, due) && delete_slice(n, due) && --left > 0)
 		continue;
 }

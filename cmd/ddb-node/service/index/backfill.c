@@ -181,14 +181,16 @@ bool backfill_rests(struct node *n, struct group *g)
 	return b->over && b->ballot == group_ballot(g) && b->version == indexes_of(n, g)->version;
 }
 
-void backfill_tick(struct node *n)
+void backfill_tick(struct node *n, bool yields)
 {
 	struct group *due = NULL;
 
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;)
 		if (is_due(n, g) && (due == NULL || service_group(g)->backfill.at < service_group(due)->backfill.at))
 			due = g;
-	if (due != NULL)
+	if (due != NULL && yields)
+		metrics_add(&service_of(n)->metrics.backfill_yielded, 1);
+	else if (due != NULL)
 		backfill_group(n, due);
 }
 

@@ -525,7 +525,31 @@ TEST(only_the_present_autoadmin_is_heard_and_the_status_shows_it)
 	stop();
 }
 
-CHECK_MAIN(X(what_has_expired_goes_and_nothing_else)
+TEST(expiry_yields_on_a_saturated_node_unless_its_table_is_being_filled)
+{
+	struct node_options o = eager();
+	uint64_t before;
+
+	start(&o);
+	put_many(2000, WALL_S - 1);
+	CHECK_INT(ttl("end", 1, G, 1), RESULT_OK);
+	tick(1);
+	before = gone();
+	CHECK_INT(before, 100);
+	service_set_busy(w.n, true);
+	tick(2 * SCHEDULER_ROUNDS);
+	CHECK_INT(gone(), before + 200);
+	CHECK_INT(service_metrics(w.n)->expiry_yielded.v, 2 * (SCHEDULER_ROUNDS - 1));
+	put_many(25, WALL_S + 1);
+	CHECK_INT(gone(), before + 300);
+	service_set_busy(w.n, false);
+	tick(3);
+	CHECK_INT(gone(), before + 600);
+	stop();
+}
+
+CHECK_MAIN(X(expiry_yields_on_a_saturated_node_unless_its_table_is_being_filled)
+X(what_has_expired_goes_and_nothing_else)
 X(it_is_a_write_that_says_what_it_is)
 X(the_newest_proposed_image_decides) X(what_a_transaction_holds_stays)
 X(nothing_goes_unless_it_is_told_to)

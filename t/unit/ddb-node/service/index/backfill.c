@@ -423,7 +423,24 @@ TEST(an_index_that_is_dropped_meanwhile_is_not_filled)
 	stop();
 }
 
-CHECK_MAIN(X(a_new_index_gets_what_is_there)
+TEST(a_backfill_yields_on_a_saturated_node_and_still_ends)
+{
+	const struct service_metrics *m;
+
+	start_slow(1, 10);
+	m = service_metrics(leader(BASE)->n);
+	put_many(0, 100, "x");
+	service_set_busy(leader(BASE)->n, true);
+	set_indexes(1, &creating, 1);
+	wait_filled(1);
+	settle();
+	check_same(&creating, 100);
+	CHECK(m->backfill_yielded.v >= 10 * (SCHEDULER_ROUNDS - 2));
+	stop();
+}
+
+CHECK_MAIN(X(a_backfill_yields_on_a_saturated_node_and_still_ends)
+X(a_new_index_gets_what_is_there)
 X(an_empty_table_is_filled_at_once)
 X(an_active_index_needs_nothing)
 X(items_that_nobody_has_applied_count)
