@@ -24,7 +24,8 @@ load helpers
 }
 
 @test "lookups: once a request also through a restart of all routers, and through the death of another memds" {
-	run -0 "$DDB_ROOT/t/bench/memds" --tables 8 --rate 500 --seconds 2 3>&-
+	run "$DDB_ROOT/t/bench/memds" --tables 8 --rate 500 --seconds 2
+	assert_success
 	assert_line --regexp '^warm caches +1000 +5[0-9]{2} +5[0-9]{2} '
 	assert_line --regexp '^memds-2 dies +1000 +[0-9]+ +0 '
 }
