@@ -26,8 +26,9 @@ busy() { # TABLE OPTION...
 		(of("cluster") | length == 2 and all(.[]; .requests > 0 and .p99_ms > 0)) and
 		(of("table") | map(select(.table == "music")) | length == 2 and all(.[]; .requests > .refused and .refused > 0 and .failed == 0 and .mean_ms > 0)) and
 		(of("table") | all(.[]; .table != "idle")) and
-		(of("partition") | any(.[]; .table == "music" and .writes > 0)) and
-		(of("node") | length == 6 and all(.[]; .up and .free_bytes > 0) and any(.[]; .leads > 0 and .requests > 0))' <<<"$output"
+		(of("partition") | any(.[]; .table == "music" and .writes > 0 and .heat >= 0)) and
+		(of("node") | length == 6 and all(.[]; .up and .free_bytes > 0 and .pressure >= 0 and .loop >= 0 and .syncs >= 0) and
+			any(.[]; .leads > 0 and .requests > 0 and .pressure > 0))' <<<"$output"
 }
 
 @test "top: tables for people, one report after the other" {
@@ -36,8 +37,10 @@ busy() { # TABLE OPTION...
 	assert_equal "$(grep -cE '^[0-9T:-]+Z  [0-9.]+ requests/s, p99 [0-9.]+ ms, 0 throttled, 0 failed$' <<<"$output")" 2
 	assert_line --regexp '^TABLE +REQUESTS +MEAN +REFUSED +THROTTLED +FAILED$'
 	assert_line --regexp '^words +[0-9.]+ +[0-9.]+ ms +[0-9.]+ +0 +0$'
-	assert_line --regexp '^PARTITION OF +NUMBER +READS +WRITES$'
-	assert_line --regexp '^NODE +ZONE +LEADS +REQUESTS +REFUSED +SYNC +BEHIND +FREE +CPU$'
+	assert_line --regexp '^PARTITION OF +NUMBER +READS +WRITES +HEAT$'
+	assert_line --regexp '^NODE +ZONE +LEADS +REQUESTS +REFUSED +SYNC +BEHIND +FREE +CPU +PRESSURE$'
+	assert_line --regexp '^a +zone-a .* % +[0-9]+ %$'
+	assert [ "$(grep -E '^(NODE|[abc]) ' <<<"$output" | wc -L)" -le 80 ]
 	refute_output --partial $'\e'
 }
 

@@ -16,6 +16,8 @@ struct top_node {
 	double requests, refused;      /* a second */
 	double sync_ms, behind_ms;     /* p99 of a log sync, and of the lag from chosen to applied */
 	double leads, free_bytes, cpu; /* cpu: cores */
+	bool measured;                 /* it reports its pressure; earlier versions do not */
+	double pressure, loop, syncs;  /* per cent, as in the message pressure_told */
 };
 
 struct top_table {
@@ -28,6 +30,8 @@ struct top_part {
 	const char *table;
 	uint64_t group;
 	double reads, writes; /* a second */
+	bool measured;        /* some node reports heat */
+	double heat;          /* per cent of the node that it costs most */
 };
 
 struct top {                                    /* of one moment; each list begins with the busiest */

@@ -1,4 +1,4 @@
-/* Scrapes the metrics of all processes, and turns their counters into rates. */
+/* Scrapes the metrics of all processes, and turns their counters into rates.  Asks the nodes for their pressure. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -283,6 +283,72 @@ static void ask_parts(struct scrape *k, const struct top_table *x, unsigned wait
 	locate_fini(&location);
 }
 
+/* --- pressure and heat */
+
+static double percent_of(double millionths)
+{
+	return millionths * 100 / MSG_PRESSURE_FULL;
+}
+
+static int by_group(const void *a, const void *b)
+{
+	uint64_t x = ((const struct top_part *)a)->group, y = ((const struct top_part *)b)->group;
+
+	return (x > y) - (x < y);
+}
+
+/* t->part is sorted by group. */
+static void read_heat(struct top *t, struct bytes groups)
+{
+	struct msg_group_heat m;
+	struct bytes one;
+
+	while (t->parts > 0 && msg_list_next(&groups, &one) && msg_get_group_heat(one, &m, MSG_VERSION)) {
+		struct top_part key = { .group = m.group }, *p = bsearch(&key, t->part, t->parts, sizeof key, by_group);
+		double heat = percent_of((double)m.leading + m.following + m.reading);
+
+		if (p != NULL && heat > p->heat)
+			p->heat = heat;
+	}
+}
+
+/* Only nodes that have just answered are asked, so that one that hangs does not delay the screen twice. */
+static void ask_pressure(struct scrape *k, unsigned wait_ms)
+{
+	struct top *t = k->out;
+	size_t n, up = 0;
+	struct rpc_fanout *asks = rpc_fanout_nodes(k->l->home, k->l->cluster, MSG_pressure_ask, &n);
+	struct msg_pressure_told m;
+	bool measured = false;
+
+	for (size_t i = 0; i < n; i++) {
+		struct rpc_fanout ask = asks[i];
+
+		if (node_of(t, ask.name)->up) {
+			asks[i] = asks[up];
+			asks[up++] = ask;
+		}
+	}
+	rpc_fanout_again(k->l->pool, asks, up, wait_ms);
+	if (t->parts > 0)
+		qsort(t->part, t->parts, sizeof *t->part, by_group);
+	for (const struct rpc_fanout *a = asks; a < asks + up; a++) {
+		struct top_node *node = node_of(t, a->name);
+
+		if (!a->answered || a->answer_type != MSG_pressure_told ||
+		    !msg_get_pressure_told(buf_view(&a->answer), &m, MSG_VERSION))
+			continue;
+		measured = node->measured = true;
+		node->pressure = percent_of(m.pressure);
+		node->loop = percent_of(m.loop);
+		node->syncs = percent_of(m.sync);
+		read_heat(t, m.groups);
+	}
+	for (size_t i = 0; i < t->parts; i++)
+		t->part[i].measured = measured;
+	rpc_fanout_free(asks, n);
+}
+
 void top_scrape(struct top_scraper *l, unsigned wait_ms, struct top *out)
 {
 	struct scrape k = { .l = l, .out = out };
@@ -296,6 +362,7 @@ void top_scrape(struct top_scraper *l, unsigned wait_ms, struct top *out)
 			ask_parts(&k, &out->table[i], wait_ms);
 			asked++;
 		}
+	ask_pressure(&k, wait_ms);
 	if (out->parts > 0)
 		qsort(out->part, out->parts, sizeof *out->part, by_part_requests);
 }

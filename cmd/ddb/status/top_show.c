@@ -36,6 +36,21 @@ static struct report_value per_second(struct report *r, const char *name, double
 	return real(r, name, NULL, v, rate_text(v));
 }
 
+/* A figure that nodes of earlier versions do not report. */
+static struct report_value percent(struct report *r, const char *name, double v, bool measured)
+{
+	return (struct report_value){
+		name,          REPORT_REAL,         .real = v,
+		.decimals = 1, .absent = !measured, .shown = measured ? report_fmt(r, "%.0f %%", v) : "-"
+	};
+}
+
+static struct report_value json_only(struct report_value v)
+{
+	v.hidden = true;
+	return v;
+}
+
 /* Every JSON object begins with these two members. */
 #define TIME_AND_KIND(t, kind)                                      \
 	{ "time", REPORT_TIME, .number = (t)->us, .hidden = true }, \
@@ -71,7 +86,8 @@ static void put_parts(const struct top *t, size_t most, bool json, struct buf *o
 		REPORT_ROW(&r, TIME_AND_KIND(t, "partition"),
 		           { "table", .text = x->table, .title = "PARTITION OF", .cut = true },
 		           { "partition", REPORT_NUMBER, .number = x->group, .title = "NUMBER" },
-		           per_second(&r, "reads", x->reads), per_second(&r, "writes", x->writes));
+		           per_second(&r, "reads", x->reads), per_second(&r, "writes", x->writes),
+		           percent(&r, "heat", x->heat, x->measured));
 	}
 	report_end_in(&r, out);
 }
@@ -92,6 +108,9 @@ static void add_node(struct report *r, const struct top *t, const struct top_nod
 		{ "free_bytes", REPORT_NUMBER, .number = (uint64_t)x->free_bytes, .title = "FREE",
 		  .shown = report_keep(r, bytes(x->free_bytes)) },
 		real(r, "cpu", NULL, x->cpu, mem_fmt("%.0f %%", x->cpu * 100)),
+		percent(r, "pressure", x->pressure, x->measured),
+		json_only(percent(r, "loop", x->loop, x->measured)),
+		json_only(percent(r, "syncs", x->syncs, x->measured)),
 	};
 
 	for (size_t i = LEADS; !x->up && i < ARRAY_LEN(v); i++) {
