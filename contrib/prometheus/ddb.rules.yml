@@ -183,6 +183,15 @@ groups:
           summary: "{{ $labels.instance }} is seconds behind in applying writes"
           action: "Its disk or its cores are too slow for this load."
 
+      # Balancing takes a few minutes.  What lasts longer is beyond it.
+      - alert: DdbNodeSaturated
+        expr: avg_over_time(ddb_node_pressure_ratio[5m]) > 0.9
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} has been nearly saturated for 15 minutes"
+          action: "`ddb node balance --dry-run` shows whether balancing is off; `ddb hot` finds a hot key.  If all nodes are busy, add some."
+
       - alert: DdbElections
         expr: sum by (instance) (increase(ddb_node_elections_total[10m])) > 3 * max by (instance) (ddb_node_groups)
         labels: { severity: ticket }

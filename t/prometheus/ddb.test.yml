@@ -27,6 +27,7 @@ tests:
       - { series: 'ddb_node_groups{instance="node-a"}', values: '5x120' }
       - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="0.001023"}', values: '0+100x120' }
       - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="+Inf"}', values: '0+100x120' }
+      - { series: 'ddb_node_pressure_ratio{instance="node-a"}', values: '0.4x100 1x10 0.4x10' }
       - { series: 'ddb_router_overloaded_total{instance="router"}', values: '0x120' }
       - { series: 'ddb_table_requests_total{instance="router",table="music",status="2xx"}', values: '0+6000x120' }
       - { series: 'ddb_table_requests_total{instance="router",table="music",status="5xx"}', values: '0x120' }
@@ -48,6 +49,7 @@ tests:
       - { eval_time: 110m, alertname: DdbScrubFinding }
       - { eval_time: 110m, alertname: DdbProcessDown }
       - { eval_time: 110m, alertname: DdbClockFar }
+      - { eval_time: 110m, alertname: DdbNodeSaturated }
       - { eval_time: 110m, alertname: DdbClocksApart }
       - { eval_time: 110m, alertname: DdbThinGroups }
       - { eval_time: 110m, alertname: DdbSlowDisk }
@@ -88,6 +90,7 @@ tests:
       - { series: 'ddb_router_overloaded_total{instance="router"}', values: '0+10x120' }
       - { series: 'ddb_table_requests_total{instance="router",table="music",status="2xx"}', values: '0+6000x120' }
       - { series: 'ddb_table_requests_total{instance="router",table="music",status="5xx"}', values: '0+60x120' }
+      - { series: 'ddb_node_pressure_ratio{instance="node-a"}', values: '0.97x120' }
       - { series: 'ddb_table_requests_total{instance="router",table="books",status="2xx"}', values: '0+6000x120' }
       - { series: 'ddb_table_requests_total{instance="router",table="books",status="5xx"}', values: '0x120' }
     promql_expr_test:
@@ -114,5 +117,6 @@ tests:
           - { labels: '{alertname="DdbThinGroups"}', value: 1 }
           - { labels: '{alertname="DdbSlowDisk"}', value: 1 }
           - { labels: '{alertname="DdbApplyLag"}', value: 1 }
+          - { labels: '{alertname="DdbNodeSaturated"}', value: 1 }
           - { labels: '{alertname="DdbElections"}', value: 1 }
           - { labels: '{alertname="DdbOverloaded"}', value: 1 }
