@@ -47,14 +47,14 @@ size_t sampler_count(const struct sampler *s)
 	return s != NULL ? s->n : 0;
 }
 
-/* FNV-1a */
+/* FNV-1a, mixed once more: similar sort keys must not be neighbours in the order of this hash (percent_apart). */
 static uint32_t hash_of(struct bytes key)
 {
 	uint32_t h = 0x811c9dc5u;
 
 	for (size_t i = 0; i < key.n; i++)
 		h = (h ^ key.p[i]) * 0x01000193u;
-	return h;
+	return (h ^ h >> 15) * 0x85ebca6bu;
 }
 
 static void add_sample(struct sampler *s, struct bytes key, uint64_t times)
