@@ -1,5 +1,6 @@
 #include "admin.h"
 
+#include "balance/balance_admin.h"
 #include "balance/node_admin.h"
 #include "balance/splits.h"
 #include "catalog/lease.h"
@@ -32,6 +33,7 @@ struct verb {
 /* clang-format off */
 static const struct verb verbs[] = {
 	{ "archived",         tables_archived_request,      OF_TABLES },
+	{ "balance",          balance_admin_request,        0 },
 	{ "create",           tables_create_request,        OF_TABLES },
 	{ "delete",           tables_delete_request,        OF_TABLES },
 	{ "describe",         tables_describe_request,      OF_TABLES },

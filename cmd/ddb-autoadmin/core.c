@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "admin.h"
+#include "balance/balance_admin.h"
 #include "balance/hot_splits.h"
 #include "balance/log_replicas.h"
 #include "balance/node_admin.h"
@@ -54,6 +55,7 @@ struct core {
 	struct discovery discovery;
 	struct reconcile reconcile;
 	struct log_replicas log_replicas;
+	struct moves moves;
 	struct rebalance rebalance;
 	struct splits splits;
 	struct hot_splits hot_splits;
@@ -61,15 +63,16 @@ struct core {
 
 /* clang-format off */
 static const struct row_kind row_kinds[] = {
-	/* pk      load              clear               first */
-	{ "drop",  state_load_drop,  state_clear_drops,  NULL },
-	{ "event", events_load,      events_clear,       NULL },
-	{ "level", level_load,       level_clear,        level_first },
-	{ "meta",  changes_load,     changes_clear,      NULL },
-	{ "node",  node_rows_load,   NULL,               node_rows_first },
-	{ "split", split_rows_load,  splits_clear,       NULL },
-	{ "table", state_load_table, state_clear_tables, NULL },
-	{ NULL,    NULL,             NULL,               NULL },
+	/* pk        load                clear               first */
+	{ "balance", balance_admin_load, rebalance_clear,    NULL },
+	{ "drop",    state_load_drop,    state_clear_drops,  NULL },
+	{ "event",   events_load,        events_clear,       NULL },
+	{ "level",   level_load,         level_clear,        level_first },
+	{ "meta",    changes_load,       changes_clear,      NULL },
+	{ "node",    node_rows_load,     NULL,               node_rows_first },
+	{ "split",   split_rows_load,    splits_clear,       NULL },
+	{ "table",   state_load_table,   state_clear_tables, NULL },
+	{ NULL,      NULL,               NULL,               NULL },
 };
 /* clang-format on */
 
@@ -163,6 +166,7 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.discovery = &c->discovery,
 		.reconcile = &c->reconcile,
 		.log_replicas = &c->log_replicas,
+		.moves = &c->moves,
 		.rebalance = &c->rebalance,
 		.splits = &c->splits,
 		.hot_splits = &c->hot_splits,
@@ -301,6 +305,8 @@ void core_metrics(struct aa *a, struct buf *out, uint64_t now)
 		METRICS_COUNT("ddb_autoadmin_changes_total", NULL, "writes to the catalogue", &a->catalogue->writes),
 		METRICS_COUNT("ddb_autoadmin_heals_total", NULL, "members replaced", &a->groups->replaced),
 		METRICS_COUNT("ddb_autoadmin_moves_total", NULL, "replica moves started", &a->rebalance->begun),
+		METRICS_COUNT("ddb_autoadmin_transfers_total", NULL, "leadership transfers planned for balance",
+		              &a->rebalance->transfers),
 		METRICS_COUNT("ddb_autoadmin_splits_total", NULL, "partition splits completed", &a->splits->done),
 	};
 

@@ -1,5 +1,6 @@
 #include "report.h"
 
+#include "balance/rebalance.h"
 #include "catalog/lease.h"
 #include "catalog/split_rows.h"
 #include "catalog/state.h"
@@ -53,6 +54,10 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 		                                             : "disputed");
 		json_write_name(w, "seconds_ahead");
 		json_write_double(w, (double)(n->clock.ahead_us / 1000) / 1000, 3);
+	}
+	if (node_has_pressure(n)) {
+		json_write_name(w, "pressure");
+		json_write_double(w, 100.0 * n->pressure.now / MSG_PRESSURE_FULL, 1);
 	}
 	json_write_object_end(w);
 }
@@ -193,6 +198,8 @@ static void write_report(struct aa *a, struct buf *out)
 	if (a->split_rows->pending != NULL)
 		put_splits(a, &w);
 	troubles_write(a, &w);
+	json_write_name(&w, "balancing");
+	json_write_bool(&w, !a->rebalance->off);
 	json_write_object_end(&w);
 	buf_fini(&id);
 }

@@ -80,6 +80,14 @@ static void explain_no_split(struct aa *a, struct aa_hot *h, const struct aa_tab
 	buf_fini(&why);
 }
 
+void hot_splits_explain(struct aa *a, const struct aa_table *t, const struct msg_hot_group *m)
+{
+	struct aa_hot *h = a->options.split_hot_ms > 0 ? note_hot(a, m->group) : NULL;
+
+	if (h != NULL && h->seen >= h->since + a->options.split_hot_ms)
+		explain_no_split(a, h, t, m);
+}
+
 static void consider_split(struct aa *a, const struct msg_hot_group *m)
 {
 	const struct aa_table *t = table_of_group(a, m);

@@ -6,7 +6,7 @@
 #ifndef AUTOADMIN_HOT_SPLITS_H
 #define AUTOADMIN_HOT_SPLITS_H
 
-#include "env/aa.h"
+#include "catalog/state.h"
 
 struct hot_splits {
 	struct aa_hot *by_group; /* uthash */
@@ -14,6 +14,8 @@ struct hot_splits {
 };
 
 void hot_splits_tick(struct aa *a);
+/* The same explanation for a partition that is hot for its node, whatever its throughput.  Call it while that lasts. */
+void hot_splits_explain(struct aa *a, const struct aa_table *t, const struct msg_hot_group *m);
 void hot_splits_clear(struct aa *a);
 
 #endif

@@ -96,7 +96,7 @@ static void add_log_replica(struct aa *a, struct pass *pass, struct aa_partition
 		groups_replace(a, p, s, at, n, PX_LOG);
 		return;
 	}
-	n->load.replicas++; /* so that the next group chooses another node; rebalance.c counts anew */
+	n->load.replicas++; /* so that the next group chooses another node; mover.c counts anew */
 	if (a->now < p->log_at + ASK_MS || n->level.noted < FORMAT_LEVEL_LOG_REPLICAS)
 		return;
 	p->log_at = a->now;

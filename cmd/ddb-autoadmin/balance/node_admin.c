@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "balance/mover.h"
 #include "balance/rebalance.h"
 #include "base/log.h"
 #include "catalog/catalogue.h"
@@ -104,8 +105,8 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
 		return refuse_change(
 			a, w, RESULT_IN_USE,
 			"the node is down, and may still have replicas; if its disk is permanently lost, use --lost");
-	if (w->verb == REMOVE && rebalance_count_replicas(a, n) > 0) {
-		text = mem_fmt("it has %zu replicas: drain it first", rebalance_count_replicas(a, n));
+	if (w->verb == REMOVE && mover_count_replicas(a, n) > 0) {
+		text = mem_fmt("it has %zu replicas: drain it first", mover_count_replicas(a, n));
 		refuse_change(a, w, RESULT_IN_USE, text);
 		free(text);
 		return false;
@@ -151,7 +152,7 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 	case REMOVE_LOST:
 		return build_remove(a, w, write, n);
 	case DRAIN:
-		if (n->wanted != NODE_DRAINING && !rebalance_can_drain(a, n))
+		if (n->wanted != NODE_DRAINING && !mover_can_drain(a, n))
 			return refuse_drain(a, w, n);
 		w->like.wanted = NODE_DRAINING;
 		break;

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "balance/moves.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "catalog/catalogue.h"
@@ -41,22 +42,12 @@ void splits_clear(struct aa *a)
 		split_rows_unlink(&a->splits->refused);
 }
 
-/* The table that has an index with these rows; NULL: `rows` is no table of an index. */
-static struct aa_table *owner_of(struct aa *a, const struct aa_table *rows)
-{
-	for (struct aa_table *t = state_is_hidden(rows->t.name) ? a->state->tables : NULL; t != NULL; t = t->hh.next)
-		for (size_t i = 0; i < t->indexes.n; i++)
-			if (bytes_eq(t->indexes.v[i].table, rows->t.name))
-				return t;
-	return NULL;
-}
-
 /*
  * The split of an index changes its table's definition, too, so it must not share a write with a change of that table.
  */
 static struct bytes change_subject(struct aa *a, struct bytes name)
 {
-	const struct aa_table *t = state_table(a, name), *owner = t != NULL ? owner_of(a, t) : NULL;
+	const struct aa_table *t = state_table(a, name), *owner = t != NULL ? state_owner(a, t, NULL) : NULL;
 
 	return bytes_copy(owner != NULL ? owner->t.name : name);
 }
@@ -425,7 +416,7 @@ static bool build_save(struct aa *a, void *arg, struct catalogue_write *w)
 	after.nparts++;
 	state_put_definition(a, w, &after, v->new.definition);
 	free(after.part);
-	owner = owner_of(a, t);
+	owner = state_owner(a, t, NULL);
 	if (owner != NULL) {
 		redefine_table(a, owner, NULL, &v->owner);
 		state_put_definition(a, w, owner, v->owner.definition);
@@ -447,7 +438,7 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 		return;
 	}
 	fault_hit("autoadmin.split.saved");
-	owner = owner_of(a, t);
+	owner = state_owner(a, t, NULL);
 	state_split_table(t, v->at, &v->upper);
 	state_redefine_table(a, t, &v->new);
 	push_table(a, t, false);
@@ -456,6 +447,8 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 		push_table(a, owner, false);
 		state_mark_due(a, owner);
 	}
+	moves_note_split(a, s->group, s->child,
+	                 s->reason == SPLIT_CAP || s->reason == SPLIT_HEAT || s->reason == SPLIT_WARM);
 	metrics_add(&a->splits->done, 1);
 	log_info("table %.*s: partition %llu is split; %llu has the upper part", BYTES_ARG(s->name),
 	         (unsigned long long)s->group, (unsigned long long)s->child);
@@ -543,6 +536,11 @@ bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group)
 {
 	return may_split_unasked(t) && split_rows_count(a->split_rows->pending) < CHANGES_SPLITS_MAX &&
 	       split_of(a, group) == NULL;
+}
+
+bool splits_is_pending(const struct aa *a, uint64_t group)
+{
+	return split_of(a, group) != NULL;
 }
 
 void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key, enum split_reason reason)

@@ -41,6 +41,29 @@ struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const stru
 	return a->state->catalogue.group == group ? &a->state->catalogue : NULL;
 }
 
+struct aa_table *state_owner(const struct aa *a, const struct aa_table *rows, const struct index **index)
+{
+	for (struct aa_table *t = state_is_hidden(rows->t.name) ? a->state->tables : NULL; t != NULL; t = t->hh.next)
+		for (size_t i = 0; i < t->indexes.n; i++) {
+			if (!bytes_eq(t->indexes.v[i].table, rows->t.name))
+				continue;
+			if (index != NULL)
+				*index = &t->indexes.v[i];
+			return t;
+		}
+	return NULL;
+}
+
+void state_describe(const struct aa *a, const struct aa_table *t, struct buf *out)
+{
+	const struct index *index;
+	const struct aa_table *owner = state_owner(a, t, &index);
+
+	if (owner != NULL)
+		buf_fmt(out, "index %.*s of ", BYTES_ARG(index->name));
+	buf_fmt(out, "table %.*s", BYTES_ARG((owner != NULL ? owner : t)->t.name));
+}
+
 bool state_is_hidden(struct bytes name)
 {
 	return bytes_starts(name, BYTES_LIT("#"));

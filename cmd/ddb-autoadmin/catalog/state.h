@@ -54,6 +54,9 @@ void state_init(struct aa *a);
 struct aa_table *state_table(const struct aa *a, struct bytes name); /* NULL: there is none */
 /* Searches all tables.  *of is NULL for the catalogue's group.  NULL: there is none. */
 struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const struct aa_table **of);
+/* The table that has an index with these rows, and unless NULL that index.  NULL: `rows` is no table of an index. */
+struct aa_table *state_owner(const struct aa *a, const struct aa_table *rows, const struct index **index);
+void state_describe(const struct aa *a, const struct aa_table *t, struct buf *out); /* "index G of table T" */
 bool state_is_hidden(struct bytes name);                          /* requests cannot name such a table */
 struct bytes state_deleted_name(struct bytes definition);         /* the name that it had; n = 0: it is not deleted */
 bool state_indexes_changing(const struct aa_table *t);            /* an index is CREATING or DELETING */

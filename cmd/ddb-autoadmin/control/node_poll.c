@@ -5,6 +5,7 @@
 #include "catalog/state.h"
 #include "control/level.h"
 #include "control/node_clocks.h"
+#include "control/node_pressure.h"
 #include "control/push.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
@@ -103,6 +104,7 @@ void node_poll_tick(struct aa *a, bool busy)
 			if (n->poll.list_version != a->nodes->list_version)
 				send_node_list(a, n);
 			level_tell(a, n);
+			node_pressure_ask(n);
 		}
 		if (n->known)
 			node_clocks_ask(n);

@@ -37,6 +37,7 @@ struct aa {
 	struct discovery *discovery;
 	struct reconcile *reconcile;
 	struct log_replicas *log_replicas;
+	struct moves *moves;
 	struct rebalance *rebalance;
 	struct splits *splits;
 	struct hot_splits *hot_splits;

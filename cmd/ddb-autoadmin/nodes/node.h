@@ -12,6 +12,7 @@
 
 #define NODE_INCARNATION_MAX 0xffffffu /* a ballot has 24 bits for its replica */
 #define NODE_NEVER_JOINED 1            /* as attempt; real attempts are random numbers */
+#define NODE_PRESSURE_MS 10000         /* a report of a node's pressure counts for this long */
 
 /* What the operator wants.  The replicas of DRAINING and LOST nodes move elsewhere.  A node is LOST only while down. */
 enum node_wanted { NODE_ACTIVE, NODE_DRAINING, NODE_LOST };
@@ -61,6 +62,13 @@ struct aa_node {
 		int64_t ahead_us; /* of the time that the node goes by */
 	} clock;
 	struct {
+		bool asking;
+		uint64_t ask_at, answered_at;
+		uint64_t answers;
+		uint32_t now; /* as in msg_pressure_told */
+		uint64_t disk_bytes, free_bytes;
+	} pressure;
+	struct {
 		bool away, seen; /* seen: up at some time in the life of this process */
 		uint64_t away_at;
 		int disk;
@@ -69,12 +77,15 @@ struct aa_node {
 	} noted; /* what the last events said (events_watch.c) */
 	struct {
 		uint64_t replicas, leads; /* moves that are under way count as done */
-		uint64_t surplus;         /* replicas that are to move elsewhere */
-		struct aa_node *emptiest; /* the node of this zone with the fewest replicas; NULL: none takes any */
-	} load;                           /* as rebalance.c counted last */
-	uint64_t healthy_at;              /* when it was last up with a working disk (log_replicas.c) */
-	uint64_t up_at;                   /* when it was last up, as far as this epoch knows (node_admin.c) */
-	bool marking;                     /* autoadmin's own change of `wanted` is on its way to the catalogue */
+		/* of replicas to it or from it; of leaderships that it gives up in this pass */
+		unsigned moves, transfers;
+		uint64_t surplus; /* replicas that are to move elsewhere */
+		unsigned shunned; /* why new replicas should avoid it: enum planner_shuns */
+		uint16_t index;   /* among the planner's nodes */
+	} load;                   /* as of the last pass of balancing */
+	uint64_t healthy_at;      /* when it was last up with a working disk (log_replicas.c) */
+	uint64_t up_at;           /* when it was last up, as far as this epoch knows (node_admin.c) */
+	bool marking;             /* autoadmin's own change of `wanted` is on its way to the catalogue */
 };
 
 static inline bool node_is_connected(const struct aa_node *n)
@@ -92,6 +103,18 @@ static inline bool node_is_up(const struct aa_node *n)
 static inline bool node_can_take_replica(const struct aa_node *n)
 {
 	return node_is_up(n) && n->known && !n->sick && n->wanted == NODE_ACTIVE;
+}
+
+/* Such a node would give up any leadership at once. */
+static inline bool node_shuns_leading(const struct aa_node *n)
+{
+	return n->slow || n->clock.verdict == MSG_CLOCK_FAR;
+}
+
+/* Is its last report of its pressure recent? */
+static inline bool node_has_pressure(const struct aa_node *n)
+{
+	return n->pressure.answers > 0 && node_is_up(n) && n->a->now < n->pressure.answered_at + NODE_PRESSURE_MS;
 }
 
 #endif

@@ -69,7 +69,7 @@ static struct replica_report *add_report(struct aa_node *n, uint64_t group)
 	return s;
 }
 
-/* The node's report about the group, empty. */
+/* The node's report about the group, empty but for its heat. */
 static struct replica_report *reset_report(struct aa_node *n, uint64_t group)
 {
 	struct replica_report *s = find_report(n, group);
@@ -77,7 +77,9 @@ static struct replica_report *reset_report(struct aa_node *n, uint64_t group)
 	if (s == NULL)
 		s = add_report(n, group);
 	free_parts(s);
-	*s = (struct replica_report){ .node = n, .next = s->next, .of_node = s->of_node, .group = group };
+	*s = (struct replica_report){
+		.node = n, .next = s->next, .of_node = s->of_node, .group = group, .heat = s->heat
+	};
 	return s;
 }
 
@@ -157,6 +159,45 @@ void replicas_reported(struct aa_node *n, struct bytes groups)
 		if (s->status != n->statuses && s->told_at < n->poll.asked_at)
 			forget_report(s);
 	}
+}
+
+/* --- heat --------------------------------------------------------------------------------------------------------- */
+
+static uint32_t at_most_full(uint32_t heat)
+{
+	return heat < MSG_PRESSURE_FULL ? heat : MSG_PRESSURE_FULL;
+}
+
+static void store_heat(struct replica_report *s, const struct msg_group_heat *m)
+{
+	s->heat = (struct replica_heat){ .answer = s->node->pressure.answers,
+		                         .leading = at_most_full(m->leading),
+		                         .following = at_most_full(m->following),
+		                         .reading = at_most_full(m->reading),
+		                         .advice = m->advice,
+		                         .share = m->share };
+	if (m->key.n == sizeof s->heat.key)
+		memcpy(s->heat.key, m->key.p, m->key.n);
+	else if (m->advice == MSG_HOT_SPLIT)
+		s->heat.advice = MSG_HOT_UNKNOWN;
+}
+
+void replicas_heat_reported(struct aa_node *n, struct bytes groups)
+{
+	struct bytes part;
+
+	while (msg_list_next(&groups, &part)) {
+		struct msg_group_heat m;
+		struct replica_report *s = msg_get_group_heat(part, &m, MSG_VERSION) ? find_report(n, m.group) : NULL;
+
+		if (s != NULL)
+			store_heat(s, &m);
+	}
+}
+
+const struct replica_heat *replicas_heat(const struct replica_report *s)
+{
+	return s->heat.answer == s->node->pressure.answers && node_has_pressure(s->node) ? &s->heat : NULL;
 }
 
 /* --- what answers to commands say --------------------------------------------------------------------------------- */

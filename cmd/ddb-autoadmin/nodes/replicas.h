@@ -7,8 +7,17 @@
 
 #include <sys/queue.h>
 
+#include "data/key.h"
 #include "nodes/node.h"
 #include "nodes/partition.h"
+
+/* As in msg_group_heat. */
+struct replica_heat {
+	uint64_t answer; /* the number of the node's report of its pressure that had this */
+	uint32_t leading, following, reading;
+	uint8_t advice, share;
+	uint8_t key[KEY_HASH_N];
+};
 
 struct replica_report {
 	struct aa_node *node;
@@ -28,6 +37,7 @@ struct replica_report {
 	uint64_t told_at;              /* when the answer to a command made this report; 0: a status did */
 	uint64_t status;               /* the number of that status */
 	uint64_t asked_at, epoch;      /* of the request for that status */
+	struct replica_heat heat;      /* through replicas_heat */
 };
 
 struct replicas {
@@ -40,6 +50,7 @@ const struct replica_report *replicas_on(const struct aa_node *n, uint64_t group
 const struct replica_report *replicas_newest(const struct aa *a, uint64_t group);   /* by configuration */
 const struct replica_report *replicas_freshest(const struct aa *a, uint64_t group); /* by applied entries */
 struct aa_node *replicas_leader(const struct aa *a, uint64_t group);                /* among nodes that are up */
+const struct replica_heat *replicas_heat(const struct replica_report *s);           /* if it has any at present */
 
 bool replicas_exist(const struct aa *a, uint64_t group);
 bool replicas_has_member(const struct replica_report *s, uint32_t incarnation); /* in the configuration of s */
@@ -47,7 +58,8 @@ uint32_t replicas_log_member(const struct replica_report *s); /* the index of a 
 
 /* A status that was requested at n->poll.asked_at.  groups: list of group_state. */
 void replicas_reported(struct aa_node *n, struct bytes groups);
-void replicas_forget(struct aa_node *n); /* all that n has reported */
+void replicas_heat_reported(struct aa_node *n, struct bytes groups); /* list of group_heat */
+void replicas_forget(struct aa_node *n);                             /* all that n has reported */
 
 /* What the answer to a command implies.  It stands until a status arrives that was requested later. */
 void replicas_told_ttl(struct aa_node *n, uint64_t group, struct bytes ttl);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "nodes/partition.h"
+#include "plan/planner.h"
 
 #define ON_DEMAND_PARTITIONS 4u
 #define PARTITIONS_MANY 400u /* a hundred tables on demand */
@@ -65,6 +66,20 @@ size_t placement_zones(const struct placement_node *nodes, size_t n)
 	return zones;
 }
 
+static bool is_better_home(const struct placement_node *n, const struct placement_node *than)
+{
+	return n->shunned != than->shunned ? n->shunned < than->shunned : n->load < than->load;
+}
+
+/*
+ * A hot node counts as leading more groups than any other can, but fewer than one with a wrong clock (tables_make.c).
+ */
+static bool is_better_leader(const struct placement_node *n, const struct placement_node *than)
+{
+	return n->leads + (n->shunned & PLANNER_SHUNS_HOT ? NODE_GROUPS_MAX : 0) <
+	       than->leads + (than->shunned & PLANNER_SHUNS_HOT ? NODE_GROUPS_MAX : 0);
+}
+
 size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out)
 {
 	size_t chosen[PX_MEMBERS_MAX], got = 0, first;
@@ -74,19 +89,17 @@ size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size
 
 		for (size_t i = 0; i < n; i++)
 			if (!zone_taken(nodes, chosen, got, nodes[i].zone) &&
-			    (best == n || nodes[i].load < nodes[best].load))
+			    (best == n || is_better_home(&nodes[i], &nodes[best])))
 				best = i;
 		if (best == n)
 			break;
 		chosen[got++] = best;
 		nodes[best].load++;
 	}
-	/*
-	 * The first leader is the replica on the node that leads the fewest groups; among equal nodes they take turns.
-	 */
+	/* Equal nodes take turns as the first leader. */
 	first = got > 0 ? turn % got : 0;
 	for (size_t i = 1; i < got; i++)
-		if (nodes[chosen[(i + turn) % got]].leads < nodes[chosen[first]].leads)
+		if (is_better_leader(&nodes[chosen[(i + turn) % got]], &nodes[chosen[first]]))
 			first = (i + turn) % got;
 	for (size_t i = 0; i < got; i++)
 		out[i] = nodes[chosen[(i + first) % got]].incarnation;

@@ -9,6 +9,7 @@ struct placement_node {
 	uint32_t incarnation;
 	const char *zone;
 	uint64_t load, leads; /* replicas, and first leaders among them; placement_group adds what it places */
+	unsigned shunned;     /* enum planner_shuns */
 };
 
 /*
@@ -19,7 +20,10 @@ size_t placement_partitions(const struct table *t, const struct throughput_limit
 /* The bounds of partition i of n, which cut the hash space evenly.  The first low and the last high are empty. */
 void placement_range(size_t i, size_t n, struct buf *low, struct buf *high);
 size_t placement_zones(const struct placement_node *nodes, size_t n); /* how many there are */
-/* The least loaded node of each of at most `want` zones; out[0] is the first leader.  Returns how many. */
+/*
+ * A node of each of at most `want` zones: one that is neither full nor hot if there is one, and of those the least
+ * loaded.  out[0] is the first leader.  Returns how many.
+ */
 size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out);
 
 #endif

@@ -15,6 +15,11 @@
 
 #include "proto/paxos.h"
 
+#define PLANNER_MOVES_OF_NODE 2  /* replicas that move to or from one node at the same time */
+#define PLANNER_MEMORY_MS 300000 /* a partition keeps away from a node that it has left; then its memory is of no use */
+
+enum planner_shuns { PLANNER_SHUNS_HOT = 1, PLANNER_SHUNS_FULL = 2 };
+
 /*
  * What a plan has to know of earlier ones.  The caller keeps these, and passes them in again.  Zeroed is a valid
  * beginning.  Both parts of a split partition begin anew.
@@ -25,11 +30,11 @@ struct planner_memory {
 
 struct planner_node_memory {
 	uint64_t warm_since, hot_since; /* 0: the node is not */
-	uint64_t shed_at;               /* when a replica last left it for lack of space */
+	uint64_t shed_at;               /* when a replica was last moving while its disk was nearly full */
 };
 
 struct planner_partition_memory {
-	uint64_t moved_at; /* when it last moved for its heat; 0: never */
+	uint64_t moved_at; /* when it last moved, other than for PLANNER_COUNT; 0: never */
 	uint32_t left;     /* the id of the node that it left then */
 };
 
@@ -51,13 +56,15 @@ struct planner_node {
 
 /* A partition whose replica or leadership is moving is described as it will be afterwards. */
 struct planner_partition {
-	uint16_t member[PX_MEMBERS_MAX]; /* indexes of nodes */
+	uint16_t member[PX_MEMBERS_MAX]; /* indexes of nodes, each of another zone */
 	uint8_t nmembers;
-	uint8_t leader;                      /* index into member; nmembers: there is none */
-	bool settled;                        /* it has a leader and all its rows, and nothing of it is moving */
-	bool splittable;                     /* a split would halve its heat, and is allowed now */
-	bool to_part;                        /* it came from a split, and is to leave the leader of its parent */
-	uint32_t leader_heat, follower_heat; /* what it costs the node of its leader, and that of each follower */
+	uint8_t leader;  /* index into member; nmembers: there is none */
+	bool settled;    /* it has a leader, and nothing of it is moving */
+	bool degraded;   /* a member is away or has no rows, so only its leadership may move */
+	bool splittable; /* a split would halve its heat, and is allowed now */
+	bool to_part;    /* it came from a split, and is to leave the leader of its parent */
+	/* what it costs the node of its leader, and that of each follower: no more */
+	uint32_t leader_heat, follower_heat;
 	uint64_t bytes;
 	struct planner_partition_memory memory;
 };
@@ -67,10 +74,14 @@ struct planner_cluster {
 	size_t nnodes, nzones;
 	struct planner_partition *partition;
 	size_t npartitions;
-	uint32_t moves;    /* replicas that are moving */
-	uint32_t splits;   /* how many may begin */
-	uint64_t split_ms; /* a node is hot for this long before one of its partitions is split */
-	bool at_once;      /* an operator asks: wait for nothing, and plan beyond the budget of moves */
+	uint32_t moves;  /* replicas that are moving */
+	uint32_t splits; /* how many may begin */
+	/*
+	 * a node is hot for this long before one of its partitions is split; if that is short, it also sheds heat
+	 * sooner
+	 */
+	uint64_t split_ms;
+	bool at_once; /* an operator asks: wait for nothing, and plan beyond the budget of moves */
 	struct planner_memory memory;
 
 	uint32_t mean; /* set by the plan: the pressure of the usable nodes that are measured */
@@ -87,6 +98,7 @@ enum planner_reason {
 	PLANNER_PART,  /* the parts of a split are on the same node */
 	PLANNER_SPACE, /* the disk of `from` is nearly full */
 	PLANNER_COUNT, /* `from` has more replicas or leaderships than `to` */
+	PLANNER_DRAIN, /* `from` is draining or lost; such steps are not the planner's own */
 };
 
 struct planner_step {
@@ -105,9 +117,8 @@ struct planner_step {
  */
 size_t planner_plan(struct planner_cluster *c, uint64_t now, struct planner_step *steps, size_t max);
 
-/*
- * How much new replicas should avoid n, as of the last plan.  0: not at all; 1: it is hot; 2: its disk is nearly full.
- */
+uint32_t planner_moves_max(size_t nodes); /* replicas that move at the same time in a cluster of this size */
+/* How much new replicas should avoid n: a sum of enum planner_shuns, by its disk and n->pressure. */
 unsigned planner_shuns(const struct planner_node *n, uint32_t mean);
 
 #endif

@@ -99,7 +99,10 @@ static void add_load(struct placement_node *p, struct bytes partitions)
 static struct placement_node load_of(struct aa *a, const struct aa_node *n)
 {
 	/* A node with a wrong clock comes last as a first leader, because it would give up the leadership. */
-	struct placement_node p = { n->incarnation, n->zone, 0, n->clock.verdict == MSG_CLOCK_FAR ? UINT32_MAX : 0 };
+	struct placement_node p = { .incarnation = n->incarnation,
+		                    .zone = n->zone,
+		                    .leads = n->clock.verdict == MSG_CLOCK_FAR ? UINT32_MAX : 0,
+		                    .shunned = n->load.shunned };
 
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)

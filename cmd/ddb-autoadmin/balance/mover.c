@@ -1,0 +1,409 @@
+#include "balance/mover.h"
+
+#include <string.h>
+
+#include "balance/group_view.h"
+#include "balance/moves.h"
+#include "control/groups.h"
+#include "control/proposed.h"
+#include "nodes/nodes.h"
+
+#define TRANSFERS_MAX 4 /* away from one node in one pass */
+#define ASK_MS 300      /* between two requests about one group */
+
+static bool is_member(const struct group_view *g, const struct aa_node *n)
+{
+	return group_view_member(g, n) < g->n;
+}
+
+/* May the replica of member `from` move to n?  A zone never has two replicas of a group. */
+static bool may_move_to(const struct group_view *g, const struct aa_node *n, uint32_t from)
+{
+	uint32_t same = group_view_in_zone(g, n->zone);
+
+	return node_can_take_replica(n) && !is_member(g, n) && (same == from || same == g->n) &&
+	       n->load.replicas < NODE_GROUPS_MAX;
+}
+
+static bool may_ask(const struct aa *a, struct group_view *g)
+{
+	if (a->now < g->p->move_at + ASK_MS)
+		return false;
+	g->p->move_at = a->now;
+	return true;
+}
+
+/* --- the load of nodes -------------------------------------------------------------------------------------------- */
+
+static void count_load(struct aa *a, void *arg, struct group_view *g)
+{
+	(void)a;
+	(void)arg;
+	for (uint32_t i = 0; i < g->n; i++)
+		if (g->node[i] != NULL)
+			g->node[i]->load.replicas++;
+	if (g->leader != NULL)
+		g->leader->load.leads++;
+}
+
+static void recount_load(struct aa *a)
+{
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
+
+		n->load.replicas = n->load.leads = n->load.moves = n->load.transfers = 0;
+	}
+	group_view_each(a, count_load, NULL);
+}
+
+static void count_move(struct mover_pass *pass, struct aa_node *from, struct aa_node *to)
+{
+	pass->moves++;
+	from->load.replicas--;
+	from->load.moves++;
+	to->load.replicas++;
+	to->load.moves++;
+}
+
+static bool is_within_budget(const struct aa *a, const struct mover_pass *pass, const struct aa_node *n)
+{
+	return pass->moves < planner_moves_max(a->nodes->n) && n->load.moves < PLANNER_MOVES_OF_NODE;
+}
+
+/* --- leaderships -------------------------------------------------------------------------------------------------- */
+
+/* 0: n should not lead; 1: only if no other node can; 2: it is hot; 3: it can. */
+static int leader_fitness(const struct aa_node *n)
+{
+	if (!node_can_take_replica(n))
+		return 0;
+	return node_shuns_leading(n) ? 1 : n->load.shunned & PLANNER_SHUNS_HOT ? 2 : 3;
+}
+
+/*
+ * The member with rows that leads the fewest groups, other than member `but`.
+ *   any  as a last resort it may be on a draining node, for all members may be
+ */
+static struct aa_node *next_leader(const struct group_view *g, uint32_t but, bool any)
+{
+	struct aa_node *best = NULL;
+
+	for (uint32_t i = 0; i < g->n; i++) {
+		struct aa_node *n = g->node[i];
+
+		if (i != but && n != NULL && (node_can_take_replica(n) || (any && node_is_up(n))) &&
+		    group_view_is_current(g, n) &&
+		    (best == NULL || leader_fitness(n) > leader_fitness(best) ||
+		     (leader_fitness(n) == leader_fitness(best) && n->load.leads < best->load.leads)))
+			best = n;
+	}
+	return best;
+}
+
+/* False: nothing was sent. */
+static bool hand_over(struct aa *a, struct group_view *g, struct aa_node *to)
+{
+	if (to == NULL || g->leader->load.transfers >= TRANSFERS_MAX || !may_ask(a, g))
+		return false;
+	g->leader->load.transfers++;
+	g->leader->load.leads--;
+	to->load.leads++;
+	groups_hand_over(a, g->leader, g->p->group, to);
+	return true;
+}
+
+static void continue_transfer(struct aa *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
+{
+	struct aa_node *to = nodes_find(a, m->move.to);
+
+	if (!is_member(g, to) || g->leader == to || to->wanted != NODE_ACTIVE || node_shuns_leading(to)) {
+		moves_end(a, m);
+		return;
+	}
+	pass->transfers++;
+	if (g->leader != NULL && node_can_take_replica(to) && group_view_is_current(g, to))
+		hand_over(a, g, to);
+}
+
+/* --- replicas that are no members --------------------------------------------------------------------------------- */
+
+/* Does every member have its rows?  Until then a former member keeps its replica. */
+static bool is_complete(const struct group_view *g)
+{
+	for (uint32_t i = 0; i < g->n; i++) {
+		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
+
+		if (s == NULL || s->applied < g->s->config_slot)
+			return false;
+	}
+	return true;
+}
+
+/* A log replica that is no member stays while a member is away, because it may be about to replace that one. */
+static bool may_leave(const struct group_view *g, const struct replica_report *s)
+{
+	if (g->leader == NULL)
+		return false; /* the election may need this replica's vote (proposed.c) */
+	for (uint32_t i = 0; s->role == PX_LOG && i < g->n; i++)
+		if (g->node[i] == NULL || !node_is_up(g->node[i]) || g->node[i]->sick)
+			return false;
+	return (s->applied == 0 && s->role != PX_LOG) || is_complete(g);
+}
+
+/*
+ * An empty replica asks for a snapshot only if its own configuration does not name it, and it asks only the members of
+ * that configuration.  So a replica with an outdated configuration may wait for ever.  Such a replica leaves, and its
+ * node joins anew.
+ */
+static bool can_join(const struct group_view *g, const struct replica_report *s)
+{
+	bool knows_a_member = false;
+
+	for (uint32_t i = 0; i < g->n; i++)
+		knows_a_member |= replicas_has_member(s, g->s->member[i]);
+	return s->role != PX_LOG &&
+	       (s->applied > 0 || (knows_a_member && !replicas_has_member(s, s->node->incarnation)));
+}
+
+/* Tell all to leave but the joiner, which may be NULL. */
+static void dismiss_others(struct aa *a, struct mover_pass *pass, struct group_view *g, const struct aa_node *joiner)
+{
+	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next) {
+		struct aa_node *n = s->node;
+
+		if (is_member(g, n) || (n == joiner && can_join(g, s)))
+			continue;
+		if (node_is_up(n) && n->known && may_leave(g, s) && a->now >= g->p->leave_at + ASK_MS) {
+			if (proposed_is_none(a, g->p, g->leader))
+				groups_leave(a, n, g->p);
+			else
+				pass->leaving++;
+		}
+	}
+}
+
+/* --- one move ----------------------------------------------------------------------------------------------------- */
+
+/* A drain comes before the planner's moves, and ends when the operator takes it back. */
+static bool is_still_wanted(struct aa *a, const struct group_view *g, const struct move *move)
+{
+	const struct aa_node *from = nodes_find(a, move->from), *to = nodes_find(a, move->to);
+
+	if (!is_member(g, from) || to == NULL || to->wanted != NODE_ACTIVE)
+		return false;
+	if (move->reason == PLANNER_DRAIN)
+		return from->wanted != NODE_ACTIVE;
+	return from->wanted != NODE_ACTIVE || group_view_leaving(g) == g->n;
+}
+
+/*
+ * Steps 1 to 3.  The leadership stays until the snapshot has arrived, for it is only passing through the other member.
+ * Returns the node that joins, or NULL.
+ */
+static struct aa_node *continue_move(struct aa *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
+{
+	struct aa_node *from = nodes_find(a, m->move.from), *to = nodes_find(a, m->move.to);
+	const struct replica_report *s = replicas_on(to, g->p->group);
+	uint32_t at = group_view_member(g, from);
+
+	count_move(pass, from, to);
+	if (!g->whole || !may_move_to(g, to, at))
+		return NULL;
+	if (s == NULL && may_ask(a, g))
+		groups_join(a, to, g->p, g->t);
+	if (s == NULL || !can_join(g, s))
+		return to;
+	m->alive_at = a->now;
+	if (g->leader == from && g->n > 1 && (s->applied > 0 || from->wanted != NODE_ACTIVE))
+		hand_over(a, g, next_leader(g, at, true));
+	else if (g->leader != NULL && s->applied > 0)
+		groups_replace(a, g->p, g->s, at, to, PX_STORAGE);
+	return to;
+}
+
+/* Go to the next stage if the reports show that this one is over. */
+static void update_stage(struct aa *a, const struct group_view *g, struct moving *m)
+{
+	if (m->stage == MOVE_REPLICA && m->move.leads && is_member(g, nodes_find(a, m->move.to))) {
+		m->stage = MOVE_LEADERSHIP;
+		m->alive_at = a->now;
+	} else if (m->stage != MOVE_LEADERSHIP && !is_still_wanted(a, g, &m->move)) {
+		moves_end(a, m);
+	}
+}
+
+/* --- drains ------------------------------------------------------------------------------------------------------- */
+
+/* Of the same zone if there is one; then neither full nor hot; then with the fewest replicas. */
+static bool is_better_target(const struct aa_node *n, const struct aa_node *than, const char *zone)
+{
+	bool same = strcmp(n->zone, zone) == 0;
+
+	if (same != (strcmp(than->zone, zone) == 0))
+		return same;
+	if (n->load.shunned != than->load.shunned)
+		return n->load.shunned < than->load.shunned;
+	return n->load.replicas < than->load.replicas;
+}
+
+static struct aa_node *choose_target(struct aa *a, const struct group_view *g, uint32_t from)
+{
+	struct aa_node *best = NULL;
+
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		struct aa_node *n = a->nodes->v[i];
+
+		if (may_move_to(g, n, from) && (best == NULL || is_better_target(n, best, g->node[from]->zone)))
+			best = n;
+	}
+	return best;
+}
+
+static struct moving *want_drain(struct aa *a, const struct group_view *g, uint32_t from, const struct aa_node *to)
+{
+	return moves_want(a, g->p->group,
+	                  &(struct move){ .action = PLANNER_MOVE,
+	                                  .reason = PLANNER_DRAIN,
+	                                  .from = g->node[from]->incarnation,
+	                                  .to = to->incarnation,
+	                                  .relieved = g->node[from]->incarnation });
+}
+
+/* An earlier autoadmin may have begun to move this replica, and its snapshot is not to be wasted. */
+static struct moving *resume_drain(struct aa *a, const struct group_view *g, uint32_t from)
+{
+	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
+		if (may_move_to(g, s->node, from) && can_join(g, s)) {
+			struct moving *m = want_drain(a, g, from, s->node);
+
+			m->stage = MOVE_REPLICA;
+			return m;
+		}
+	return NULL;
+}
+
+static void begin_move(struct aa *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
+{
+	m->stage = MOVE_REPLICA;
+	pass->begun++;
+	moves_record_event(a, g->t, m);
+	continue_move(a, pass, g, m);
+}
+
+static void drain_group(struct aa *a, void *arg, struct group_view *g)
+{
+	uint32_t from = group_view_leaving(g);
+	struct aa_node *to;
+
+	if (from == g->n || !g->whole || !is_within_budget(a, arg, g->node[from]) ||
+	    moves_is_active(moves_of(a, g->p->group)))
+		return;
+	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
+		if (!is_member(g, s->node))
+			return;
+	to = choose_target(a, g, from);
+	if (to != NULL && is_within_budget(a, arg, to))
+		begin_move(a, arg, g, want_drain(a, g, from, to));
+}
+
+/* --- passes ------------------------------------------------------------------------------------------------------- */
+
+static void continue_group(struct aa *a, void *arg, struct group_view *g)
+{
+	struct mover_pass *pass = arg;
+	struct moving *m = moves_of(a, g->p->group);
+	uint32_t leaving = group_view_leaving(g);
+	const struct aa_node *joiner = NULL;
+
+	if (g->leader == NULL && a->nodes->n > g->n && may_ask(a, g))
+		proposed_ask(a, g->p->group);
+	if (moves_is_active(m))
+		update_stage(a, g, m);
+	if (!moves_is_active(m) && g->whole && leaving < g->n)
+		m = resume_drain(a, g, leaving);
+	switch (m != NULL ? m->stage : MOVE_NONE) {
+	case MOVE_WAITING:
+		pass->waiting++;
+		break;
+	case MOVE_REPLICA:
+		joiner = continue_move(a, pass, g, m);
+		break;
+	case MOVE_LEADERSHIP:
+		continue_transfer(a, pass, g, m);
+		break;
+	case MOVE_NONE:
+		break;
+	}
+	if (!g->whole)
+		return; /* it is healed first (groups.c, log_replicas.c) */
+	dismiss_others(a, pass, g, joiner);
+	if (joiner == NULL && leaving < g->n && g->leader == g->node[leaving])
+		pass->transfers += hand_over(a, g, next_leader(g, leaving, false));
+}
+
+/* The moves that are under way are continued first, so that their number is known when new ones may begin. */
+void mover_continue(struct aa *a, struct mover_pass *pass)
+{
+	moves_expire(a);
+	recount_load(a);
+	group_view_each(a, continue_group, pass);
+	group_view_each(a, drain_group, pass);
+}
+
+static void begin_group(struct aa *a, void *arg, struct group_view *g)
+{
+	struct mover_pass *pass = arg;
+	struct moving *m = moves_of(a, g->p->group);
+
+	if (m == NULL || m->stage != MOVE_WAITING)
+		return;
+	m->alive_at = a->now;
+	if (!is_still_wanted(a, g, &m->move)) {
+		moves_end(a, m);
+	} else if (m->move.action == PLANNER_LEAD) {
+		if (g->leader == NULL || g->leader->load.transfers >= TRANSFERS_MAX)
+			return;
+		m->stage = MOVE_LEADERSHIP;
+		moves_record_event(a, g->t, m);
+		continue_transfer(a, pass, g, m);
+	} else if (is_within_budget(a, pass, nodes_find(a, m->move.from)) &&
+	           is_within_budget(a, pass, nodes_find(a, m->move.to))) {
+		begin_move(a, pass, g, m);
+	}
+}
+
+void mover_begin(struct aa *a, struct mover_pass *pass)
+{
+	if (pass->waiting > 0)
+		group_view_each(a, begin_group, pass);
+}
+
+/* --- for node_admin.c --------------------------------------------------------------------------------------------- */
+
+struct drain_check {
+	const struct aa_node *of;
+	size_t stuck; /* its replicas that no other node can take */
+};
+
+static void count_stuck(struct aa *a, void *arg, struct group_view *g)
+{
+	struct drain_check *check = arg;
+	uint32_t from = group_view_member(g, check->of);
+
+	check->stuck += from < g->n && choose_target(a, g, from) == NULL;
+}
+
+bool mover_can_drain(struct aa *a, const struct aa_node *n)
+{
+	struct drain_check check = { .of = n };
+
+	recount_load(a);
+	group_view_each(a, count_stuck, &check);
+	return check.stuck == 0;
+}
+
+size_t mover_count_replicas(struct aa *a, const struct aa_node *n)
+{
+	recount_load(a);
+	return n->load.replicas > n->nreports ? n->load.replicas : n->nreports;
+}

@@ -1,0 +1,32 @@
+/*
+ * mover: carries out the moves that are wanted (moves.h), and wants those of drains.  A replica moves from A to B so:
+ *  1. B is told to join.  It gets a snapshot from a member, slowly, and has no vote.
+ *  2. If A leads, it transfers leadership to another member.
+ *  3. The leader proposes the configuration with B instead of A.
+ *  4. A is told to leave.  If the move says so, the leader transfers leadership to B.
+ * Each pass decides the next command from the nodes' reports.  A node that has a group without being a member joins if
+ * a move to it is wanted, and else leaves.  So a move that is given up or forgotten leaves nothing behind.
+ */
+#ifndef AUTOADMIN_MOVER_H
+#define AUTOADMIN_MOVER_H
+
+#include "nodes/node.h"
+
+/* What one pass has found. */
+struct mover_pass {
+	size_t moves;     /* of replicas, begun */
+	size_t waiting;   /* for their turn */
+	size_t transfers; /* of leaderships */
+	size_t leaving;   /* replicas that wait for their leader's word before they leave */
+	size_t begun;     /* moves of replicas that began in this pass */
+};
+
+/* Go on with the moves that have begun, and with drains. */
+void mover_continue(struct aa *a, struct mover_pass *pass);
+/* After that: begin the moves that wait, as far as the budget allows. */
+void mover_begin(struct aa *a, struct mover_pass *pass);
+
+bool mover_can_drain(struct aa *a, const struct aa_node *n);        /* each replica of n has a node to go to */
+size_t mover_count_replicas(struct aa *a, const struct aa_node *n); /* groups that n has or is a member of */
+
+#endif

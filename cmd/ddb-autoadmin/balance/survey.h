@@ -1,0 +1,37 @@
+/* survey: describes the cluster to the planner (plan/planner.h), from the nodes' reports and the moves under way. */
+#ifndef AUTOADMIN_SURVEY_H
+#define AUTOADMIN_SURVEY_H
+
+#include "balance/moves.h"
+#include "nodes/replicas.h"
+
+#define SURVEY_STEPS_MAX 1000 /* of one plan */
+
+/* What the planner remembers of the cluster and its nodes.  Zeroed is empty. */
+struct survey_memory {
+	struct planner_memory cluster;
+	struct planner_node *node; /* owned: those of the last plan */
+	size_t nnodes;
+};
+
+/* Valid until the end of the turn.  c.node[i] is a->nodes->v[i]. */
+struct survey {
+	struct planner_cluster c;
+	struct surveyed {
+		const struct aa_partition *p;
+		const struct aa_table *t;           /* NULL: the catalogue */
+		const struct replica_heat *hottest; /* of the replicas that have advice; NULL: none has */
+	} * of;                                     /* c.partition[i] is of[i] */
+	struct planner_step *steps;
+	size_t nsteps;
+};
+
+/* Describe the cluster, and have the planner make at most `max` steps.  at_once: as in planner_cluster. */
+void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *memory, size_t max, bool at_once);
+struct move survey_move(const struct survey *s, const struct planner_step *step);
+/* Carry the planner's memory over to the next plan.  A plan of which nothing is remembered has changed nothing. */
+void survey_remember(const struct survey *s, struct survey_memory *memory);
+void survey_fini(struct survey *s);
+void survey_forget(struct survey_memory *memory);
+
+#endif
