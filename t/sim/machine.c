@@ -239,6 +239,7 @@ void machine_start(struct machine *m)
 	store_mem_events(m->store, &events, store_failed, m);
 	store_mem_checkpoint_every(m->store, s->checkpoint_every);
 	m->up = true;
+	costs_started(m);
 	stale_started(m, m->flipped);
 	chaos_recovered(m, false);
 	judge_started(m);
@@ -273,6 +274,8 @@ void machine_bury(struct machine *m)
 	disk_crash(&m->disk, m->dying);
 	s->count.snapshots += replica_metrics(m->node)->snapshots_got.v;
 	s->count.tx_recovered += service_metrics(m->node)->tx_recovered.v;
+	s->count.queued += service_metrics(m->node)->queued[0].v;
+	s->count.background += service_metrics(m->node)->queued[1].v;
 	node_free(m->node);
 	m->node = NULL;
 	store_mem_crash(m->store, m->dying == CRASH_POWER ? survivors : NULL, s);
@@ -303,6 +306,7 @@ static void on_tick(struct machine *m)
 	struct sim *s = m->s;
 
 	later(m, TICK_US + world_below(s, TICK_US), SIM_TICK);
+	costs_measure(m);
 	node_tick(m->node, machine_clock(m));
 	if (m->stopping && node_stopped(m->node))
 		machine_die(m, CRASH_KILL, world_below(s, 500 * MS));
@@ -325,11 +329,17 @@ static void dispatch(struct machine *m, struct sim_event *e)
 
 	switch (e->kind) {
 	case SIM_MESSAGE:
-		if (e->a == m->incarnation)
-			node_message(m->node, e->packet->type, body, machine_clock(m));
+		if (e->a != m->incarnation)
+			break;
+		costs_arrive(m, e->packet->type, body);
+		node_message(m->node, e->packet->type, body, machine_clock(m));
 		break;
 	case SIM_REQUEST:
-		node_request(m->node, e->a, e->b, e->packet->type, body, machine_clock(m));
+		costs_arrive(m, e->packet->type, body);
+		if (e->a < SIM_CLIENTS_MAX && costs_in_background(m, e->packet->type))
+			node_background_request(m->node, e->a, e->b, e->packet->type, body, machine_clock(m));
+		else
+			node_request(m->node, e->a, e->b, e->packet->type, body, machine_clock(m));
 		break;
 	case SIM_COMMAND:
 		if (!member_command(m, e->a, e->b, e->packet->type, body))
@@ -364,12 +374,15 @@ static void end_turn(struct machine *m, bool due)
 		m->turn_due = false;
 	if (m->turn_due)
 		return;
-	if (!due && world_chance(s, s->k.turn_permille)) {
-		m->turn_due = true;
-		later(m, world_below(s, 400), SIM_TURN);
-		return;
+	if (due || !world_chance(s, s->k.turn_permille)) {
+		if (node_queued(m->node) > 0)
+			node_flush_early(m->node, machine_clock(m));
+		node_flush(m->node, machine_clock(m));
+		if (node_queued(m->node) == 0)
+			return;
 	}
-	node_flush(m->node, machine_clock(m));
+	m->turn_due = true;
+	later(m, world_below(s, 400), SIM_TURN);
 }
 
 static void schedule(struct machine *m)

@@ -114,9 +114,14 @@ void post_answer(struct machine *from, uint64_t conn, uint64_t rid, unsigned typ
 		return;
 	}
 	if (conn >= CALLS_CONN) {
+		struct buf b = { 0 };
+
 		if (type == MSG_node_state)
 			judge_reported(from, body);
+		if (type == MSG_pressure_told)
+			body = costs_censor(from, body, &b);
 		admin_answer(s, from->index, conn, rid, type, body);
+		buf_fini(&b);
 		return;
 	}
 	if (conn == STALE_CONN) {

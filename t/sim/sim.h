@@ -10,6 +10,7 @@
  *   bank_put.c messages of the transactions                 derive.c   oracle for the indexes
  *   program.c  expressions                                  stale.c    bounds for eventually consistent reads
  *   control.h  the files around autoadmin                   past.c     oracle for the stream
+ *   costs.c    what work costs a node
  *
  * Everything that happens follows from the seed: there is one queue of events and one stream of random numbers, and no
  * decision depends on a pointer or a real clock.  Times are microseconds of true time, except for those of a machine's clock.
@@ -77,7 +78,8 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(throttled) X(fills) X(local_scans) X(barriers) X(held) X(changes) X(histories) X(whole_histories)     \
 	X(epochs) X(admin_deaths) X(admin_pauses) X(stalls) X(resets) X(fenced) X(memds_restarts) X(pushes) X(joins)   \
 	X(tables_created) X(tables_deleted) X(indexes_filled) X(indexes_deleted) X(streams_kept) X(moves)              \
-	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost) X(convergence_us)
+	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost)                             \
+	X(queued) X(background) X(heat_reports) X(convergence_us)
 
 struct sim_counts {
 #define X(name) uint64_t name;
@@ -182,6 +184,14 @@ struct stale {
 	uint64_t knew[SIM_GROUPS_MAX];
 };
 
+/* The time of a node's process that its work has taken (costs.c). */
+struct meter {
+	uint64_t reading;            /* of its stopwatch */
+	uint64_t owed_us;            /* by the next work for a replica */
+	uint64_t measured_at, idle_us, busy_us;  /* busy_us: not yet passed to the node */
+	struct debt { uint64_t since, us; } debt[SIM_BASES_MAX];
+};
+
 struct machine {
 	struct sim *s;
 	uint32_t index, incarnation;             /* incarnation 0: it has to ask autoadmin for one */
@@ -215,6 +225,7 @@ struct machine {
 	bool rots;                   /* it goes on with a log that is damaged: others must be whole until it has come back */
 
 	struct stale stale;
+	struct meter meter;
 
 	/* judge: as of this life */
 	uint64_t seen_chosen[SIM_MODELS_MAX], seen_submitted[SIM_MODELS_MAX], led[SIM_MODELS_MAX];
@@ -486,6 +497,7 @@ struct sim {
 	uint64_t yielded_at[SIM_MODELS_MAX];     /* when a leader last handed over, for its wrong clock or for autoadmin */
 	uint64_t wall_max_s;                     /* the latest wall time that any node has read */
 	bool times_excused;                      /* a leader with a wrong clock knew no other one */
+	uint64_t season;                         /* of the heat (costs.c) */
 	struct sim_counts count;
 };
 
@@ -541,6 +553,15 @@ void times_jump(struct machine *m);              /* its wall clock does, or that
 void times_read(const struct machine *m);        /* its node reads the wall clock */
 void times_chosen(struct sim *s, uint64_t group, uint64_t slot, uint64_t timestamp);
 uint64_t times_expired_s(const struct sim *s);   /* items that end later must not have expired */
+
+/* --- costs.c */
+bool costs_are_hot(const struct sim *s);
+bool costs_force_split(const struct sim *s);                     /* autoadmin makes the late group unasked */
+void costs_started(struct machine *m);
+void costs_arrive(struct machine *m, unsigned type, struct bytes body);   /* before the node gets a request or a message */
+bool costs_in_background(struct machine *m, unsigned type);      /* is this request to yield to others? */
+void costs_measure(struct machine *m);                           /* with each tick */
+struct bytes costs_censor(struct machine *m, struct bytes report, struct buf *out);   /* pressure_told as autoadmin gets it */
 
 /* --- post.c */
 uint64_t post_delay(struct sim *s);                              /* of a message */
