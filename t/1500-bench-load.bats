@@ -181,6 +181,52 @@ says() {
 	jq -e '.interrupted' "$BATS_TEST_TMPDIR/out"
 }
 
+@test "bench: a sweep measures seven steps of the rate that it finds, and draws them" {
+	cd "$BATS_TEST_TMPDIR"
+	run -0 --separate-stderr ddb bench --table swept --load --items 100 --workload c --connections 2 --sweep --warmup 0 --duration 200ms --json
+	says '[.steps[].percent] == [10, 20, 30, 40, 50, 60, 70] and .interrupted == false'
+	says '.sustainable as $all | all(.steps[]; .rate == ($all * .percent / 100 | floor) and .requests + .overruns == (.rate / 5 | ceil))'
+	says '.p99_ratio - .steps[6].p99_us / .steps[0].p99_us | fabs < 0.01'
+	assert_equal "$stderr" "ddb: the chart is in ddb-sweep.svg"
+	grep -q "Latency from 10 % to 70 % of $(jq .sustainable <<<"$output") requests a second<" ddb-sweep.svg
+	rm ddb-sweep.svg
+	run -0 ddb bench --table swept --items 100 --sweep --rate 1000 --no-chart --warmup 0 --duration 20ms
+	assert_line --regexp '^70 % +700 '
+	assert_line --partial 'last step over first'
+	[ ! -e ddb-sweep.svg ]
+}
+
+@test "bench: a sweep that cannot be done is refused, and one that fails has no ratios" {
+	local options
+	cd "$BATS_TEST_TMPDIR"
+	for options in '--chart x' --no-chart '--sweep --duration 0' '--sweep --rate 9' '--sweep --chart x --no-chart' \
+		'--sweep --chart -' '--sweep --chart .'; do
+		# shellcheck disable=SC2086
+		run -2 ddb bench --table swept $options
+	done
+	run -9 ddb bench --table swept --sweep --duration 1h --chart missing/x.svg
+	assert_output --partial 'cannot write the chart missing/x.svg: No such file'
+	run -4 --separate-stderr ddb bench --table swept-none --workload w --condition --sweep --rate 100 --warmup 0 --duration 20ms --json
+	says '.steps == [] and .p50_ratio == null and .interrupted == false'
+	[ ! -e ddb-sweep.svg ] && [ ! -e ddb-sweep.svg.new ]
+}
+
+@test "bench: SIGINT ends a sweep with the steps that it has finished" {
+	local audit=$BATS_TEST_TMPDIR/audit pid rc=0
+	cd "$BATS_TEST_TMPDIR"
+	ddb bench --table swept-half --workload w --audit "$audit" --sweep --rate 1000 --warmup 0 --duration 1s --json >out 3>&- &
+	pid=$!
+	past_first_step() {
+		[ "$(wc -l <"$audit")" -gt 100 ]
+	}
+	wait_for past_first_step
+	kill -INT "$pid"
+	wait "$pid" || rc=$?
+	assert_equal "$rc" 3
+	jq -e '.interrupted and .p50_ratio == null and (.steps | length > 0 and all(.requests == .rate))' out
+	grep -q incomplete ddb-sweep.svg
+}
+
 @test "bench: nobody listens: exit 4; https: exit 2" {
 	run -4 ddb bench --endpoint "http://127.0.0.1:$(held_port)" --timeout 500ms
 	run -2 ddb bench --endpoint https://127.0.0.1:1

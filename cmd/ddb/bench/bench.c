@@ -8,11 +8,13 @@
 #include "base/log.h"
 #include "bench/bench_dynamo.h"
 #include "bench/bench_go.h"
+#include "bench/bench_sweep.h"
 #include "bench/bench_table.h"
 #include "client/client.h"
 #include "client/client_find.h"
 
 #define INDEXES_MAX 20 /* DynamoDB's limit */
+#define CHART_DEFAULT "ddb-sweep.svg"
 
 struct job {
 	struct bench_opts run;
@@ -22,15 +24,38 @@ struct job {
 	FILE *audit;
 };
 
+static void check_sweep(const struct opt_usage *usage, struct bench_opts *o, bool no_chart)
+{
+	if (!o->sweep && (o->chart != NULL || no_chart))
+		opt_fail(usage, "--chart and --no-chart need --sweep");
+	if (!o->sweep)
+		return;
+	if (o->duration_ms == 0)
+		opt_fail(usage, "--sweep with --duration 0 measures nothing; give the length of a step");
+	if (o->rate > 0 && o->rate < BENCH_SWEEP_RATE_MIN)
+		opt_fail(usage, "with --sweep, --rate is the sustainable rate, and must be at least %d",
+		         BENCH_SWEEP_RATE_MIN);
+	if (o->chart != NULL && no_chart)
+		opt_fail(usage, "give either --chart or --no-chart");
+	if (o->chart != NULL && (o->chart[0] == '\0' || strcmp(o->chart, "-") == 0))
+		opt_fail(usage, "--chart needs the name of a file; standard output has the report");
+	if (o->chart == NULL && !no_chart)
+		o->chart = CHART_DEFAULT;
+}
+
 static void read_options(struct job *j, int argc, char **argv)
 {
 	struct bench_opts *o = &j->run;
 	const char *hot = NULL;
-	bool update = false, condition = false;
+	bool update = false, condition = false, no_chart = false;
 	uint64_t indexes = 0;
 	const struct opt opts[] = {
 		OPT_STR('t', "table", "TABLE", "table to use; created if it is missing (bench)", &j->table),
 		BENCH_OPTS(*o),
+		OPT_FLAG(0, "sweep", "latency from 10 % to 70 % of the sustainable rate, which --rate may give",
+		         &o->sweep),
+		OPT_STR(0, "chart", "FILE", "where --sweep writes its chart (" CHART_DEFAULT ")", &o->chart),
+		OPT_FLAG(0, "no-chart", "--sweep writes no chart", &no_chart),
 		OPT_STR(0, "hot", "FROM-TO[:SHARE]", "send SHARE % (100) of the requests to FROM-TO % of the key space",
 		        &hot),
 		OPT_FLAG('u', "update", "write with UpdateItem instead of PutItem", &update),
@@ -49,6 +74,7 @@ static void read_options(struct job *j, int argc, char **argv)
 	};
 
 	opt_parse(&usage, argc, argv);
+	check_sweep(&usage, o, no_chart);
 	o->timeout_ms = j->client.timeout_ms;
 	o->indexes = (unsigned)indexes;
 	if (update || j->audit_path != NULL)

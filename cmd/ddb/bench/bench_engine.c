@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -62,6 +63,18 @@ struct engine {
 };
 
 /* --- counting ----------------------------------------------------------------------------------------------------- */
+
+double bench_engine_throughput(const struct bench_stats *s)
+{
+	return s->seconds > 0 ? (double)s->answered_in_time / s->seconds : 0;
+}
+
+void bench_engine_latency(const struct bench_stats *s, struct bench_hist *all)
+{
+	*all = s->latency[0];
+	for (int i = 1; i < BENCH_PLAN_OPS; i++)
+		bench_hist_merge(all, &s->latency[i]);
+}
 
 static bool measured(const struct engine *e, uint64_t t_us)
 {
@@ -244,6 +257,8 @@ static void send_request(struct engine *e, struct conn *c, uint64_t due_us)
 	buf_clear(&c->in);
 	c->from_us = due_us;
 	c->sent_us = e->now_us;
+	if (e->o->rate > 0 && measured(e, due_us))
+		bench_hist_add(&e->s->lag, c->sent_us > due_us ? c->sent_us - due_us : 0);
 	n = send_some(c->fd, v);
 	if (n < 0) {
 		fail_connection(e, c, "connection lost");
@@ -516,6 +531,8 @@ static int set_up(struct engine *e, sigset_t *before)
 	sigset_t set;
 
 	raise_limit(e->o->connections);
+	/* By default a timer may fire 50 us late, which an open loop would count as the server's latency. */
+	prctl(PR_SET_TIMERSLACK, 1UL);
 	sigemptyset(&set);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGTERM);

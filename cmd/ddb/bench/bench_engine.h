@@ -56,6 +56,7 @@ struct bench_type {
  */
 struct bench_stats {
 	struct bench_hist latency[BENCH_PLAN_OPS]; /* of good answers, missing items included */
+	struct bench_hist lag;                     /* open loop: from when a request was due until it was sent */
 	uint64_t answered_in_time;                 /* good answers within the measured time */
 	uint64_t requests;                         /* good and bad */
 	uint64_t missing, wrong, errors;
@@ -68,6 +69,9 @@ struct bench_stats {
 	double cpu_us;  /* of this process, per request, in the measured time */
 	bool interrupted;
 };
+
+double bench_engine_throughput(const struct bench_stats *s);                    /* good answers a second */
+void bench_engine_latency(const struct bench_stats *s, struct bench_hist *all); /* of all operations together */
 
 struct bench_engine_opts {
 	const struct sockaddr *addr;

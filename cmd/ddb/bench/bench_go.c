@@ -5,13 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/signals.h"
 #include "bench/bench_report.h"
 
 const char *const bench_go_workloads[] = { "a", "b", "c", "w", NULL };
@@ -50,35 +53,50 @@ static void show_progress(void *arg, const struct bench_stats *s)
 		             (unsigned long long)s->answered_in_time, (unsigned long long)s->errors);
 }
 
-static int run_phase(const struct bench_opts *o, const struct bench_target *t, bool load, struct bench_stats *s)
+/* Follow plan at rate; 0: in a closed loop.  Returns as bench_engine_run does. */
+static int run_plan(const struct bench_opts *o, const struct bench_target *t, struct bench_plan *plan, uint64_t rate,
+                    struct progress p, struct bench_stats *s)
 {
-	struct bench_plan plan;
-	struct progress p = { load ? "loading" : "measuring", clock_us(), load ? o->items : 0 };
-	struct bench_engine_opts e = { t->addr,
-		                       t->addr_n,
-		                       (unsigned)o->connections,
-		                       load ? 0 : o->rate,
-		                       o->warmup_ms * 1000,
-		                       o->duration_ms * 1000,
-		                       o->timeout_ms * 1000,
-		                       &plan,
-		                       t->dialect,
-		                       NULL,
-		                       &p };
-	int rc;
+	struct bench_engine_opts e = {
+		.addr = t->addr,
+		.addr_n = t->addr_n,
+		.connections = (unsigned)o->connections,
+		.rate = rate,
+		.warmup_us = o->warmup_ms * 1000,
+		.duration_us = o->duration_ms * 1000,
+		.timeout_us = o->timeout_ms * 1000,
+		.plan = plan,
+		.dialect = t->dialect,
+		.tick = isatty(STDERR_FILENO) ? show_progress : NULL,
+		.arg = &p,
+	};
+	int rc = bench_engine_run(&e, s);
 
-	if (isatty(STDERR_FILENO))
-		e.tick = show_progress;
-	bench_plan_init(&plan, load ? BENCH_PLAN_LOAD : (enum bench_workload)o->workload, (enum bench_keys)o->keys,
-	                o->items, o->seed + load);
-	if (!load) {
-		plan.write = o->write;
-		plan.hot = o->hot;
-	}
-	rc = bench_engine_run(&e, s);
 	if (e.tick != NULL)
 		log_progress("%s", "");
 	return rc;
+}
+
+static int load(const struct bench_opts *o, const struct bench_target *t, struct bench_stats *s)
+{
+	struct bench_plan plan;
+
+	bench_plan_init(&plan, BENCH_PLAN_LOAD, (enum bench_keys)o->keys, o->items, o->seed + 1);
+	if (run_plan(o, t, &plan, 0, (struct progress){ "loading", clock_us(), o->items }, s) != 0)
+		return DDB_EXIT_UNAVAILABLE;
+	if (s->interrupted)
+		return DDB_EXIT_INCOMPLETE;
+	if (isatty(STDERR_FILENO))
+		fprintf(stderr, "loaded %llu items, %.0f/s\n", (unsigned long long)o->items,
+		        bench_engine_throughput(s));
+	return DDB_EXIT_DONE;
+}
+
+static void plan_workload(const struct bench_opts *o, struct bench_plan *plan)
+{
+	bench_plan_init(plan, (enum bench_workload)o->workload, (enum bench_keys)o->keys, o->items, o->seed);
+	plan->write = o->write;
+	plan->hot = o->hot;
 }
 
 static int exit_code(const struct bench_target *t, const struct bench_stats *s)
@@ -98,11 +116,15 @@ static int exit_code(const struct bench_target *t, const struct bench_stats *s)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-static int print_report(const struct bench_opts *o, const struct bench_target *t, const struct bench_stats *s)
+static int measure(const struct bench_opts *o, const struct bench_target *t, struct bench_stats *s)
 {
+	struct bench_plan plan;
 	struct buf out = { 0 };
 	int code;
 
+	plan_workload(o, &plan);
+	if (run_plan(o, t, &plan, o->rate, (struct progress){ "measuring", clock_us(), 0 }, s) != 0)
+		return DDB_EXIT_IO;
 	if (o->json)
 		bench_report_json(o, t, s, &out);
 	else
@@ -111,6 +133,124 @@ static int print_report(const struct bench_opts *o, const struct bench_target *t
 	buf_fini(&out);
 	return code == DDB_EXIT_DONE ? exit_code(t, s) : code;
 }
+
+/* --- the sweep ---------------------------------------------------------------------------------------------------- */
+
+static int find_sustainable(const struct bench_opts *o, const struct bench_target *t, struct bench_plan *plan,
+                            struct bench_stats *s, struct bench_sweep *w)
+{
+	uint64_t rate;
+	int code;
+
+	if (run_plan(o, t, plan, 0, (struct progress){ "finding the sustainable rate", clock_us(), 0 }, s) != 0)
+		return DDB_EXIT_IO;
+	code = exit_code(t, s);
+	if (code == DDB_EXIT_NEGATIVE)
+		log_err("%s: %llu reads got a value that does not belong to their key", t->table,
+		        (unsigned long long)s->wrong);
+	if (code != DDB_EXIT_DONE)
+		return code;
+	rate = (uint64_t)bench_engine_throughput(s);
+	if (rate < BENCH_SWEEP_RATE_MIN) {
+		log_err("%s: %llu requests a second succeed, but a sweep needs %d; try a longer --duration, or more "
+		        "--connections",
+		        t->endpoint, (unsigned long long)rate, BENCH_SWEEP_RATE_MIN);
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	w->sustainable = rate < BENCH_ENGINE_RATE_MAX ? rate : BENCH_ENGINE_RATE_MAX;
+	return DDB_EXIT_DONE;
+}
+
+static int run_step(const struct bench_opts *o, const struct bench_target *t, struct bench_plan *plan,
+                    struct bench_stats *s, struct bench_sweep *w)
+{
+	uint64_t rate = bench_sweep_next_rate(w);
+	char what[64];
+	int code;
+
+	snprintf(what, sizeof what, "step %zu of %d, %llu requests/s", w->n + 1, BENCH_SWEEP_STEPS,
+	         (unsigned long long)rate);
+	if (run_plan(o, t, plan, rate, (struct progress){ what, clock_us(), 0 }, s) != 0)
+		return DDB_EXIT_IO;
+	code = exit_code(t, s);
+	if (!s->interrupted && code != DDB_EXIT_UNAVAILABLE)
+		bench_sweep_add(w, s);
+	return code;
+}
+
+static int print_sweep(const struct bench_opts *o, const struct bench_target *t, const struct bench_sweep *w)
+{
+	struct buf out = { 0 };
+	int code;
+
+	if (o->json)
+		bench_report_sweep_json(o, t, w, &out);
+	else
+		bench_report_sweep_text(o, t, w, &out);
+	code = out_write(buf_view(&out));
+	buf_fini(&out);
+	return code;
+}
+
+/* The chart replaces path by a rename, which would fail for a directory, and would destroy a device or a link. */
+static int check_chart(const char *path)
+{
+	struct file_writer file;
+	struct stat st;
+
+	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
+		log_err("--chart %s: not a regular file; name another one, or give --no-chart", path);
+		return DDB_EXIT_USAGE;
+	}
+	if (file_begin(&file, path, FILE_OUTPUT) != 0) {
+		log_err("cannot write the chart %s: %m; name another file with --chart, or give --no-chart", path);
+		return DDB_EXIT_IO;
+	}
+	file_abort(&file);
+	return DDB_EXIT_DONE;
+}
+
+static int write_chart(const struct bench_opts *o, const struct bench_sweep *w)
+{
+	struct buf subtitle = { 0 }, svg = { 0 };
+	int rc;
+
+	bench_report_workload(o, &subtitle);
+	buf_u8(&subtitle, '\0');
+	bench_sweep_chart(w, (const char *)subtitle.p, &svg);
+	rc = file_replace(o->chart, buf_view(&svg), FILE_OUTPUT);
+	if (rc == 0)
+		log_info("the chart is in %s", o->chart);
+	buf_fini(&subtitle);
+	buf_fini(&svg);
+	return rc == 0 ? DDB_EXIT_DONE : DDB_EXIT_IO;
+}
+
+static int sweep(const struct bench_opts *o, const struct bench_target *t, struct bench_stats *s)
+{
+	struct bench_sweep w = { .sustainable = o->rate };
+	struct bench_plan plan;
+	struct signals signals;
+	/* A signal between two steps stays pending, and ends the next one. */
+	int code = signals_open(&signals, (const int[]){ SIGINT, SIGTERM, 0 });
+
+	if (code != DDB_EXIT_DONE)
+		return code;
+	plan_workload(o, &plan);
+	if (w.sustainable == 0)
+		code = find_sustainable(o, t, &plan, s, &w);
+	while (code == DDB_EXIT_DONE && w.n < BENCH_SWEEP_STEPS)
+		code = run_step(o, t, &plan, s, &w);
+	w.interrupted = s->interrupted;
+	if (print_sweep(o, t, &w) != DDB_EXIT_DONE)
+		code = DDB_EXIT_IO;
+	if (o->chart != NULL && w.n > 0 && write_chart(o, &w) != DDB_EXIT_DONE)
+		code = DDB_EXIT_IO;
+	signals_close(&signals);
+	return code;
+}
+
+/* --- a whole run -------------------------------------------------------------------------------------------------- */
 
 int bench_go(const struct bench_opts *given, const struct bench_target *t)
 {
@@ -122,15 +262,12 @@ int bench_go(const struct bench_opts *given, const struct bench_target *t)
 		if (getrandom(&o.seed, sizeof(uint32_t), 0) < 0)
 			o.seed = clock_us();
 	}
-	if (o.load && run_phase(&o, t, true, s) != 0)
-		code = DDB_EXIT_UNAVAILABLE;
-	else if (o.load && s->interrupted)
-		code = DDB_EXIT_INCOMPLETE;
-	else if (o.load && isatty(STDERR_FILENO))
-		fprintf(stderr, "loaded %llu items, %.0f/s\n", (unsigned long long)o.items,
-		        (double)s->answered_in_time / s->seconds);
+	if (o.chart != NULL)
+		code = check_chart(o.chart);
+	if (code == DDB_EXIT_DONE && o.load)
+		code = load(&o, t, s);
 	if (code == DDB_EXIT_DONE && o.duration_ms > 0)
-		code = run_phase(&o, t, false, s) != 0 ? DDB_EXIT_IO : print_report(&o, t, s);
+		code = o.sweep ? sweep(&o, t, s) : measure(&o, t, s);
 	free(s);
 	return code;
 }

@@ -11,6 +11,8 @@
 struct bench_opts {
 	int workload, keys; /* enum bench_workload, enum bench_keys */
 	bool consistent, load, json;
+	bool sweep; /* then rate is the sustainable one, or 0 to find it, and each step takes warmup_ms + duration_ms */
+	const char *chart; /* the file for the chart of a sweep; NULL: none */
 	enum bench_op write;
 	struct bench_hot hot;
 	unsigned indexes;     /* number of global indexes, for the report */
@@ -55,8 +57,8 @@ struct bench_target {
 
 /*
  * Load and measure.  The report goes to stdout; the progress goes to stderr, if that is a terminal.  Returns an exit
- * code: DONE; NEGATIVE if an answer held what was never written; UNAVAILABLE if no request succeeded; INCOMPLETE after
- * a signal; IO.
+ * code: DONE; NEGATIVE if an answer held what was never written; UNAVAILABLE if no request of a run, or of a step of a
+ * sweep, succeeded; INCOMPLETE after a signal; IO.
  */
 int bench_go(const struct bench_opts *o, const struct bench_target *t);
 
