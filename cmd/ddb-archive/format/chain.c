@@ -175,6 +175,27 @@ int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t
 	return load(a, table, group, first, out);
 }
 
+int chain_begin(struct archive *a, struct chain *c, uint64_t slot, bool *joined)
+{
+	char *prefix = archive_group(a, c->table, c->group);
+	struct chain found;
+	int code = chain_load(a, c->table, c->group, &found);
+
+	/* A process that is taking the first snapshot, or was killed at it, may have stored segments. */
+	if (code == 0 && found.snapshot == 0)
+		code = load_last(a, prefix, 1, &found);
+	free(prefix);
+	if (code != 0)
+		return code;
+	*joined = found.next > 0;
+	if (!*joined)
+		found.next = found.whole = slot;
+	found.due = c->due;
+	found.broken = c->broken;
+	*c = found;
+	return 0;
+}
+
 /* --- a new segment ------------------------------------------------------------------------------------------------ */
 
 struct segment {

@@ -41,6 +41,12 @@ int chain_load(struct archive *a, uint64_t table, uint64_t group, struct chain *
  * `first`.
  */
 int chain_load_split(struct archive *a, uint64_t table, uint64_t group, uint64_t first, struct chain *out);
+/*
+ * Give a chain that was loaded empty its first slot.  If other processes have archived anything, c continues after that
+ * (*joined).  Otherwise it begins at `slot`, which the caller must have learned from the leader before this call.  A
+ * process that began at an earlier slot is then still to push its log, and so reaches this one.
+ */
+int chain_begin(struct archive *a, struct chain *c, uint64_t slot, bool *joined);
 
 /* Is the log of a child unbroken since the split?  Then its parent's archive serves as its first snapshot. */
 static inline bool chain_continues_parent(const struct chain *c)

@@ -99,7 +99,7 @@ static void ignore_answer(void *arg, struct bytes answer)
 	(void)arg, (void)answer;
 }
 
-/* Tell the other replicas to keep their logs too, because one of them may lead next. */
+/* Tell the replicas to keep their logs from the next slot on.  Any of them may lead next. */
 static void keep_logs(const struct push_part *o)
 {
 	struct buf q = { 0 };
@@ -108,7 +108,7 @@ static void keep_logs(const struct push_part *o)
 	                 &(struct msg_log_read){
 				 .group = o->at->group, .table = o->p->location.table.id, .from = o->c->next },
 	                 MSG_VERSION);
-	for (size_t i = 1; i < o->at->replicas; i++)
+	for (size_t i = 0; i < o->at->replicas; i++)
 		rpc_send(o->a->link, o->at->replica[i], MSG_log_read, buf_view(&q), ignore_answer, NULL);
 	rpc_wait(o->a->link, 0);
 	buf_fini(&q);
@@ -279,51 +279,59 @@ static int push_meanwhile(void *arg)
 	return code;
 }
 
-/* The first snapshot starts after all chosen entries, and a later one after the last segment. */
-static int take_snapshot(const struct push_part *o)
+/* A chain begins after all chosen entries, unless another process has begun it.  *fresh: none has. */
+static int begin_chain(const struct push_part *o, bool *fresh)
 {
-	struct push_part m = *o;
 	struct buf answer = { 0 };
 	struct msg_log_part now;
-	int code = 0;
+	enum result r = read_log(o, UINT64_MAX, 0, &answer, &now);
+	bool joined = false;
+	int code = r == RESULT_OK ? chain_begin(o->a, o->c, now.chosen + 1, &joined) : no_answer(o, r);
 
-	if (o->c->next == 0) {
-		enum result r = read_log(o, UINT64_MAX, 0, &answer, &now);
-
-		if (r == RESULT_OK)
-			o->c->next = o->c->whole = now.chosen + 1;
-		else
-			code = no_answer(o, r);
-	}
 	buf_fini(&answer);
-	/*
-	 * If another process takes a snapshot at the same slot and finds other items, the log has grown meanwhile.  Try
-	 * again from a later slot.
-	 */
-	for (unsigned i = 0; i < SNAPSHOT_TRIES && code == 0; i++) {
-		code = push_meanwhile(&m);
+	*fresh = !joined;
+	if (code != 0)
+		return code;
+	keep_logs(o);
+	return joined ? push_part_check(o) : 0;
+}
+
+/*
+ * A snapshot starts after the last segment.  That of a fresh chain comes before any segment, so that it marks where the
+ * log begins.  If another process takes one at the same slot and finds other items, the log has grown meanwhile; try
+ * again from a later slot.
+ */
+static int take_snapshot(const struct push_part *o, bool fresh)
+{
+	struct push_part m = *o;
+
+	for (unsigned i = 0; i < SNAPSHOT_TRIES; i++) {
+		int code = fresh && i == 0 ? 0 : push_meanwhile(&m);
+
 		if (code == 0)
 			code = snapshot_take(o->a, &o->p->location, o->at, o->c, push_meanwhile, &m);
 		if (code != SNAPSHOT_TAKEN)
 			return code;
-		code = 0;
 	}
-	return code;
+	return 0;
 }
 
 int push_part_run(const struct push_part *o, uint64_t *watermark)
 {
+	bool fresh = o->c->next == 0;
 	int code = 0;
 
 	*watermark = 0;
-	if (o->c->next > 0)
+	if (fresh && !o->p->log_only)
+		code = begin_chain(o, &fresh);
+	if (code == 0 && !fresh)
 		code = push_log(o, watermark);
-	if (code == 0 && o->c->next > 0 && is_behind(o, *watermark))
+	if (code == 0 && !fresh && is_behind(o, *watermark))
 		code = advance(o, watermark);
 	if (code == 0 && is_due(o, *watermark) && o->p->log_only) {
 		o->p->due = true;
 	} else if (code == 0 && is_due(o, *watermark)) {
-		code = take_snapshot(o);
+		code = take_snapshot(o, fresh);
 		if (code == 0)
 			code = push_log(o, watermark);
 	}

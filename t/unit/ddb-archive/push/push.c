@@ -1,6 +1,7 @@
 /* push, snapshot: which time the archive calls complete, over fake leaders whose clocks differ and whose items are locked. */
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "cmd/ddb-archive/push/push.h"
+#include "cmd/ddb-archive/format/inventory.h"
 
 #define NOW 1800000000000000u
 #define HOUR 3600000000u
@@ -18,6 +19,8 @@ struct leader_fake {
 static struct leader_fake fake[2];               /* partitions 7 and 8 */
 static bool earlier_version;
 static unsigned splits;                          /* so many scans meet a split */
+static unsigned failures;                        /* so many scans fail */
+static bool busy;                                /* a write is chosen after each read of the log */
 
 static uint64_t max_of(uint64_t a, uint64_t b)
 {
@@ -68,6 +71,11 @@ enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type,
 	buf_clear(answer);
 	if (type == MSG_log_read) {
 		read_log(l, body, answer);
+		if (busy)
+			append(l, 0);
+	} else if (type == MSG_scan && failures > 0) {
+		failures--;
+		return RESULT_UNAVAILABLE;
 	} else if (type == MSG_scan && splits > 0) {
 		splits--;
 		return RESULT_NO_GROUP;
@@ -106,18 +114,23 @@ bool locate_is_reached(struct rpc *l, const struct cluster *c)
 	return true;
 }
 
-/* Both partitions have one entry, and are archived. */
-static void start(struct push *p)
+/* Both partitions have one entry. */
+static void start_unarchived(struct push *p)
 {
 	bench_open();
 	bench.link = rpc_open(bench_dir, &bench.cluster);
-	earlier_version = false;
+	earlier_version = busy = false;
 	for (size_t i = 0; i < 2; i++) {
 		fake[i] = (struct leader_fake){ .wall = NOW };
 		append(&fake[i], 0);
 	}
 	*p = (struct push){ .watermark = 0 };
 	CHECK_INT(push_begin(&bench, "t", p), 0);
+}
+
+static void start(struct push *p)
+{
+	start_unarchived(p);
 	CHECK_INT(push_run(&bench, p), 0);
 	fake[0].wall = fake[1].wall = NOW + 1000;
 }
@@ -262,7 +275,84 @@ TEST(nodes_of_an_earlier_version_are_taken_at_their_word)
 	stop(&p);
 }
 
-CHECK_MAIN(X(an_idle_table_is_complete_until_now_without_an_entry) X(a_backup_is_as_late_as_the_latest_write_of_any_partition)
+/* From the first object of partition 7 on, each slot that was chosen before `end` is in a segment. */
+static void check_unbroken(uint64_t end)
+{
+	const struct inventory_group *g;
+	struct inventory i;
+	uint64_t next;
+
+	CHECK_INT(inventory_read(&bench, TABLE, &i), 0);
+	g = inventory_group(&i, 7);
+	next = g->snapshot[0].slot < g->segment[0].first ? g->snapshot[0].slot : g->segment[0].first;
+	for (size_t s = 0; s < g->segments; s++) {
+		struct inventory_times t;
+
+		CHECK_INT(inventory_segment_times(&bench, &i, g, s, &t), 0);
+		CHECK_INT(g->segment[s].first, next);
+		next = t.last + 1;
+	}
+	CHECK(next >= end);
+	inventory_fini(&i);
+}
+
+TEST(a_first_push_that_is_overtaken_continues_the_other_one)
+{
+	struct push fast, slow = { .watermark = 0 };
+	uint64_t end;
+
+	start_unarchived(&fast);
+	CHECK_INT(push_begin(&bench, "t", &slow), 0);
+	busy = true;
+	CHECK_INT(push_run(&bench, &fast), 0);
+	fake[0].wall = fake[1].wall = NOW + 1000;
+	append(&fake[0], 0);
+	end = fake[0].chosen + 1;
+	CHECK_INT(push_run(&bench, &slow), 0);
+	check_unbroken(end);
+	CHECK_INT(slow.chain[0].snapshot, fast.chain[0].snapshot);
+	CHECK_INT(slow.floor, fast.floor);
+	push_end(&slow);
+	stop(&fast);
+}
+
+TEST(a_push_continues_the_log_of_a_first_snapshot_that_failed)
+{
+	struct push p;
+	uint64_t end;
+
+	start_unarchived(&p);
+	busy = true;
+	failures = 1;
+	CHECK(push_run(&bench, &p) != 0);                /* at its first scan */
+	failures = 1;
+	CHECK(push_run(&bench, &p) != 0);                /* after it has stored segments */
+	push_end(&p);
+	append(&fake[0], 0);
+	end = fake[0].chosen + 1;
+	p = (struct push){ .watermark = 0 };
+	CHECK_INT(push_begin(&bench, "t", &p), 0);
+	CHECK_INT(push_run(&bench, &p), 0);
+	check_unbroken(end);
+	CHECK(p.chain[0].begins);
+	stop(&p);
+}
+
+TEST(a_first_snapshot_marks_where_the_log_begins)
+{
+	struct push p;
+
+	start_unarchived(&p);
+	busy = true;
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK_INT(p.chain[0].snapshot, 2);
+	check_unbroken(3);
+	stop(&p);
+}
+
+CHECK_MAIN(X(a_first_push_that_is_overtaken_continues_the_other_one) X(a_push_continues_the_log_of_a_first_snapshot_that_failed)
+	   X(a_first_snapshot_marks_where_the_log_begins)
+	   X(an_idle_table_is_complete_until_now_without_an_entry) X(a_backup_is_as_late_as_the_latest_write_of_any_partition)
 	   X(no_later_leader_can_write_before_a_final_time) X(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
 	   X(no_time_behind_a_lock_is_complete) X(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
 	   X(the_no_op_of_a_backup_causes_no_snapshot) X(a_snapshot_that_meets_a_split_is_taken_again)
