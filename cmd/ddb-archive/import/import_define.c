@@ -10,7 +10,8 @@
 static bool is_kept(struct bytes name)
 {
 	static const char *const kept[] = { "AttributeDefinitions",  "GlobalSecondaryIndexes", "KeySchema",
-		                            "LocalSecondaryIndexes", "OnDemandThroughput",     "TableClass" };
+		                            "LocalSecondaryIndexes", "OnDemandThroughput",     "TableClass",
+		                            "WarmThroughput" };
 
 	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
 		if (bytes_is(name, kept[i]))

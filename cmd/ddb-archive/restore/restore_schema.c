@@ -1,5 +1,6 @@
 #include "restore/restore_schema.h"
 
+#include "data/warm.h"
 #include "format/object.h"
 
 static bool is_one_of(struct bytes name, const char *const *names)
@@ -47,8 +48,8 @@ static void put_indexes(struct item_build *b, struct bytes list, bool global)
 
 void restore_schema_copy(struct item_build *b, struct bytes definition, struct bytes name, bool whole)
 {
-	static const char *const never[] = { "TableName", "NextIndex", "IndexVersion", "ItemCount", "TableSizeBytes",
-		                             "Restore",   NULL };
+	static const char *const never[] = { "TableName",      "NextIndex", "IndexVersion", "ItemCount",
+		                             "TableSizeBytes", "Restore",   WARM_ATTRIBUTE, NULL };
 	static const char *const settings[] = { "Tags",
 		                                "TimeToLive",
 		                                "StreamSpecification",

@@ -2,11 +2,12 @@
 
 #include <string.h>
 
-#include "nodes/partition.h"
 #include "plan/planner.h"
 
 #define ON_DEMAND_PARTITIONS 4u
-#define PARTITIONS_MANY 400u /* a hundred tables on demand */
+#define PARTITIONS_MANY 400u                /* a hundred tables on demand */
+#define HASHES ((unsigned __int128)1 << 64) /* the first 8 of the 16 bytes of a key's hash decide */
+#define CUT_MIN (HASHES / 256) /* nodes refuse to split below it, because their system rows begin with a zero byte */
 
 static uint64_t larger(uint64_t a, uint64_t b)
 {
@@ -18,31 +19,88 @@ static uint64_t partitions_for(uint64_t units, uint64_t of_partition)
 	return units / of_partition + (units % of_partition > 0);
 }
 
+static uint64_t partitions_for_both(struct warm w, const struct throughput_limits *f)
+{
+	return larger(partitions_for(w.write, throughput_limits_partition(f, true)),
+	              partitions_for(w.read, throughput_limits_partition(f, false)));
+}
+
 size_t placement_partitions(const struct table *t, const struct throughput_limits *f, size_t all)
 {
-	uint64_t n = larger(partitions_for(larger(t->write_units, t->warm_write), throughput_limits_partition(f, true)),
-	                    partitions_for(larger(t->read_units, t->warm_read), throughput_limits_partition(f, false)));
+	const struct warm provisioned = { t->read_units, t->write_units }, warm = { t->warm_read, t->warm_write };
+	uint64_t n = partitions_for_both(warm_higher(provisioned, warm), f);
 
 	n = larger(n, t->billing == TABLE_PAY_PER_REQUEST && all < PARTITIONS_MANY ? ON_DEMAND_PARTITIONS : 1);
 	return n < PARTITIONS_PER_TABLE_MAX ? (size_t)n : PARTITIONS_PER_TABLE_MAX;
 }
 
-/* The first 8 of the 16 bytes of a key's hash decide: i * 2^64 / n. */
-static void put_bound(size_t i, size_t n, struct buf *out)
+/* The bounds of the whole key space are empty. */
+static void put_bound(unsigned __int128 hash, struct buf *out)
 {
-	uint8_t b[16] = { 0 };
+	uint8_t b[KEY_HASH_N] = { 0 };
 
-	if (i == 0 || i == n)
+	if (hash == 0 || hash == HASHES)
 		return;
-	store_be64(b, (uint64_t)(((unsigned __int128)i << 64) / n));
+	store_be64(b, (uint64_t)hash);
 	buf_put(out, b, sizeof b);
 }
 
 void placement_range(size_t i, size_t n, struct buf *low, struct buf *high)
 {
-	put_bound(i, n, low);
-	put_bound(i + 1, n, high);
+	put_bound(HASHES * i / n, low);
+	put_bound(HASHES * (i + 1) / n, high);
 }
+
+/* --- more partitions for a table that exists ---------------------------------------------------------------------- */
+
+static unsigned __int128 hash_of(struct bytes bound, unsigned __int128 if_empty)
+{
+	uint8_t b[8] = { 0 };
+
+	if (bound.n == 0)
+		return if_empty;
+	memcpy(b, bound.p, bound.n < sizeof b ? bound.n : sizeof b);
+	return load_be64(b);
+}
+
+uint64_t placement_pieces(const struct aa_partition *p, uint64_t shares)
+{
+	unsigned __int128 low = hash_of(p->low, 0), high = hash_of(p->high, HASHES);
+
+	if (high <= CUT_MIN || high <= low || shares > PARTITIONS_PER_TABLE_MAX)
+		return 1;
+	return larger((uint64_t)(((high - low) * shares + HASHES - HASHES / 16 - 1) / HASHES), 1);
+}
+
+void placement_cut(const struct aa_partition *p, uint64_t shares, struct buf *key)
+{
+	unsigned __int128 low = hash_of(p->low, 0), high = hash_of(p->high, HASHES);
+	uint64_t pieces = placement_pieces(p, shares);
+	unsigned __int128 cut = low + (high - low) * (pieces / 2) / pieces;
+
+	put_bound(cut > CUT_MIN ? cut : CUT_MIN, key);
+}
+
+static uint64_t count_pieces(const struct aa_partition *part, size_t n, uint64_t shares)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < n; i++)
+		sum += placement_pieces(&part[i], shares);
+	return sum;
+}
+
+uint64_t placement_shares(struct warm w, const struct throughput_limits *f, const struct aa_partition *part, size_t n)
+{
+	uint64_t shares = partitions_for_both(w, f);
+
+	shares = shares < PARTITIONS_PER_TABLE_MAX ? shares : PARTITIONS_PER_TABLE_MAX;
+	while (shares > 0 && count_pieces(part, n, shares) > PARTITIONS_PER_TABLE_MAX)
+		shares--;
+	return count_pieces(part, n, shares) > n ? shares : 0;
+}
+
+/* --- nodes -------------------------------------------------------------------------------------------------------- */
 
 static bool zone_taken(const struct placement_node *nodes, const size_t *chosen, size_t n, const char *zone)
 {

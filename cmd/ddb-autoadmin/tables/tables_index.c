@@ -210,22 +210,27 @@ static void copy_attribute(struct item_build *b, struct bytes item, const char *
 	}
 }
 
-void tables_index_define(struct item_build *b, const struct table *t, const struct index *x)
+struct bytes tables_index_entry(struct bytes definition, uint32_t id)
 {
-	struct bytes list, map = BYTES_NONE;
+	struct bytes list, map = ITEM_EMPTY;
 	size_t n;
 
-	list_of(t->definition, GLOBAL, &list);
-	entry_of(list, x->id, &map, &n);
+	list_of(definition, GLOBAL, &list);
+	entry_of(list, id, &map, &n);
+	return map;
+}
+
+void tables_index_define(struct item_build *b, const struct table *t, const struct index *x)
+{
+	struct bytes map = tables_index_entry(t->definition, x->id);
+
 	item_build_item(b);
 	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, x->table);
 	put_schema(b, &x->key);
 	copy_attribute(b, t->definition, "AttributeDefinitions");
 	copy_attribute(b, t->definition, "BillingMode");
-	if (map.n > 0) {
-		copy_attribute(b, map, "ProvisionedThroughput");
-		copy_attribute(b, map, "WarmThroughput");
-	}
+	copy_attribute(b, map, "ProvisionedThroughput");
+	copy_attribute(b, map, "WarmThroughput");
 	item_build_close(b);
 }
 

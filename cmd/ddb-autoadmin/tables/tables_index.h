@@ -16,6 +16,8 @@
  * False: the change alters the key or projection of an index, or removes one that was not DELETING.
  */
 bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint64_t wall_ms);
+/* The map of a global index in its list; an empty map if there is none with this id. */
+struct bytes tables_index_entry(struct bytes definition, uint32_t id);
 /* The definition of the hidden table that has the rows of x. */
 void tables_index_define(struct item_build *b, const struct table *t, const struct index *x);
 /* What the groups of t must maintain: the stream, and all indexes that are not DELETING. */

@@ -45,18 +45,6 @@ static bool is_on_demand(struct bytes definition)
 	return item_get(definition, BYTES_LIT("BillingMode"), &v) && bytes_is(v.body, "PAY_PER_REQUEST");
 }
 
-static void warm_of(struct bytes d, bool on_demand, uint64_t *read, uint64_t *write)
-{
-	struct bytes warm = get_map(d, "WarmThroughput"), units = get_map(d, "ProvisionedThroughput");
-
-	*read = get_u64(warm, "ReadUnitsPerSecond");
-	*write = get_u64(warm, "WriteUnitsPerSecond");
-	if (*read == 0)
-		*read = on_demand ? OP_TABLE_WARM_READ : get_u64(units, "ReadCapacityUnits");
-	if (*write == 0)
-		*write = on_demand ? OP_TABLE_WARM_WRITE : get_u64(units, "WriteCapacityUnits");
-}
-
 static uint64_t decreases_of(struct bytes d, uint64_t now_ms)
 {
 	struct bytes units = get_map(d, "ProvisionedThroughput");
@@ -69,8 +57,12 @@ static uint64_t decreases_of(struct bytes d, uint64_t now_ms)
 static struct op_table_settings settings_of(struct bytes d, bool on_demand, uint64_t now_ms)
 {
 	struct bytes units = get_map(d, "ProvisionedThroughput");
-	struct op_table_settings t = {
+	struct warm warm = warm_of(d, on_demand);
+
+	return (struct op_table_settings){
 		.on_demand = on_demand,
+		.warm_read = warm.read,
+		.warm_write = warm.write,
 		.read = get_u64(units, "ReadCapacityUnits"),
 		.write = get_u64(units, "WriteCapacityUnits"),
 		.increased_ms = op_table_settings_time(units, "LastIncreaseDateTime"),
@@ -79,9 +71,6 @@ static struct op_table_settings settings_of(struct bytes d, bool on_demand, uint
 		.max_read = get_u64(get_map(d, "OnDemandThroughput"), "MaxReadRequestUnits"),
 		.max_write = get_u64(get_map(d, "OnDemandThroughput"), "MaxWriteRequestUnits"),
 	};
-
-	warm_of(d, on_demand, &t.warm_read, &t.warm_write);
-	return t;
 }
 
 struct op_table_settings op_table_settings_of(struct bytes d, uint64_t now_ms)

@@ -13,10 +13,8 @@
 #ifndef ROUTER_OP_TABLE_OP_TABLE_SETTINGS_H
 #define ROUTER_OP_TABLE_OP_TABLE_SETTINGS_H
 
+#include "data/warm.h"
 #include "op/table/op_table_spec.h"
-
-#define OP_TABLE_WARM_READ 12000 /* warm throughput of a new on-demand table */
-#define OP_TABLE_WARM_WRITE 4000
 
 struct op_table_settings {
 	bool on_demand;

@@ -60,8 +60,8 @@ void op_table_units_validate_warm(const struct op_table_throughput *t, struct by
                                   struct buf *err)
 {
 	const struct op_table_number *const n[] = { &t->warm_read, &t->warm_write };
-	const int64_t least[] = { on_demand ? OP_TABLE_WARM_READ : t->read.v,
-		                  on_demand ? OP_TABLE_WARM_WRITE : t->write.v };
+	const int64_t least[] = { on_demand ? WARM_READ_DEFAULT : t->read.v,
+		                  on_demand ? WARM_WRITE_DEFAULT : t->write.v };
 
 	for (size_t i = 0; i < 2 && err->n == 0; i++) {
 		if (!n[i]->given || (n[i]->v >= least[i] && n[i]->v <= OP_TABLE_UNITS_MAX))
@@ -99,6 +99,24 @@ static void warm_up(struct op_table_settings *now, uint64_t read, uint64_t write
 {
 	now->warm_read = read > now->warm_read ? read : now->warm_read;
 	now->warm_write = write > now->warm_write ? write : now->warm_write;
+}
+
+/* The warm throughput that a new table with this capacity has unasked. */
+static struct warm initial_warm(const struct op_table_settings *t)
+{
+	return t->on_demand ? (struct warm){ WARM_READ_DEFAULT, WARM_WRITE_DEFAULT }
+	                    : (struct warm){ t->read, t->write };
+}
+
+bool op_table_units_keep_warm(struct op_table_settings *new, const struct op_table_settings *source)
+{
+	struct warm kept = { source->warm_read, source->warm_write };
+
+	if (!warm_exceeds(kept, initial_warm(source)))
+		return false;
+	kept = warm_higher(kept, initial_warm(new));
+	warm_up(new, kept.read, kept.write);
+	return true;
 }
 
 static void print_time(struct buf *out, uint64_t ms)
@@ -155,7 +173,7 @@ void op_table_units_end(struct op_table_settings *now)
 {
 	now->on_demand = true;
 	now->read = now->write = 0;
-	warm_up(now, OP_TABLE_WARM_READ, OP_TABLE_WARM_WRITE);
+	warm_up(now, WARM_READ_DEFAULT, WARM_WRITE_DEFAULT);
 }
 
 enum result op_table_units_set(struct op_table_settings *now, const struct op_table_throughput *t, struct bytes index,

@@ -30,5 +30,7 @@ enum result op_table_units_limit(struct op_table_settings *now, const struct op_
                                  bool on_demand, struct buf *err);
 enum result op_table_units_warm(struct op_table_settings *now, const struct op_table_throughput *t, struct bytes index,
                                 struct buf *err);
+/* A restored table keeps a warm throughput that was raised above its source's capacity.  False: it was not raised. */
+bool op_table_units_keep_warm(struct op_table_settings *new, const struct op_table_settings *source);
 
 #endif

@@ -57,8 +57,12 @@ static void write_billing(struct json_write *w, struct bytes d, const struct op_
 	json_write_object_end(w);
 }
 
-static void write_warm(struct json_write *w, const struct op_table_settings *t, const struct op_table_settings *was)
+/* splitting: autoadmin is still splitting partitions for it. */
+static void write_warm(struct json_write *w, const struct op_table_settings *t, const struct op_table_settings *was,
+                       bool splitting)
 {
+	bool raised = t->warm_read != was->warm_read || t->warm_write != was->warm_write;
+
 	json_write_name(w, "WarmThroughput");
 	json_write_object(w);
 	json_write_name(w, "ReadUnitsPerSecond");
@@ -66,7 +70,7 @@ static void write_warm(struct json_write *w, const struct op_table_settings *t, 
 	json_write_name(w, "WriteUnitsPerSecond");
 	json_write_u64(w, t->warm_write);
 	json_write_name(w, "Status");
-	json_write_str(w, t->warm_read == was->warm_read && t->warm_write == was->warm_write ? "ACTIVE" : "UPDATING");
+	json_write_str(w, raised || splitting ? "UPDATING" : "ACTIVE");
 	json_write_object_end(w);
 }
 
@@ -189,6 +193,7 @@ static void write_global(struct json_write *w, struct bytes d, struct bytes inde
 	uint64_t now_ms = clock_wall_us() / 1000;
 	struct op_table_settings t = op_table_settings_of_index(d, index, now_ms), was = t;
 	struct value name;
+	uint64_t id;
 
 	if (view.old.n > 0 && item_get(index, BYTES_LIT("IndexName"), &name))
 		was = op_table_settings_of_index(view.old, op_index_in(view.old, name.body), now_ms);
@@ -196,7 +201,7 @@ static void write_global(struct json_write *w, struct bytes d, struct bytes inde
 	write_throughput(w, index, &t, &was);
 	write_local(w, d, index, view.region);
 	copy_member(w, index, "OnDemandThroughput");
-	write_warm(w, &t, &was);
+	write_warm(w, &t, &was, attr_u64(index, "Id", UINT32_MAX, &id) && warm_shares(d, (uint32_t)id) > 0);
 }
 
 static void write_indexes(struct json_write *w, struct bytes d, const char *name, bool global, bool creating,
@@ -317,7 +322,7 @@ void op_table_write(struct json_write *w, struct bytes d, struct op_table_view v
 	write_restore(w, d, view.region);
 	copy_member(w, d, "OnDemandThroughput");
 	write_protection(w, d);
-	write_warm(w, &t, &was);
+	write_warm(w, &t, &was, warm_shares(d, WARM_TABLE) > 0);
 	json_write_object_end(w);
 }
 

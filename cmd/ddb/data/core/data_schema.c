@@ -6,9 +6,7 @@
 
 #include "base/mem.h"
 #include "data/core/data.h"
-
-#define NEW_READS 12000 /* warm throughput of a new on-demand table, per second */
-#define NEW_WRITES 4000
+#include "data/warm.h"
 
 /* --- reading */
 
@@ -233,9 +231,9 @@ static bool is_warmer(struct bytes from, bool provisioned)
 		return false;
 	data_member(from, "ProvisionedThroughput", &units);
 	return number_of(warm, "ReadUnitsPerSecond") >
-	               (provisioned ? number_of(units, "ReadCapacityUnits") : NEW_READS) ||
+	               (provisioned ? number_of(units, "ReadCapacityUnits") : WARM_READ_DEFAULT) ||
 	       number_of(warm, "WriteUnitsPerSecond") >
-	               (provisioned ? number_of(units, "WriteCapacityUnits") : NEW_WRITES);
+	               (provisioned ? number_of(units, "WriteCapacityUnits") : WARM_WRITE_DEFAULT);
 }
 
 /* Of a table or of a global index. */

@@ -1,5 +1,7 @@
 /* cmd/ddb-autoadmin/plan/placement.c: ranges, zones, leaders. */
+#include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "check.h"
 #include "cmd/ddb-autoadmin/nodes/partition.h"
@@ -47,6 +49,103 @@ TEST(ranges_are_even)
 		}
 		CHECK(most - least <= 1);
 	}
+}
+
+struct key_space {
+	struct aa_partition part[PARTITIONS_PER_TABLE_MAX];
+	size_t n;
+};
+
+static void cut_evenly(struct key_space *s, size_t n)
+{
+	*s = (struct key_space){ .n = n };
+	for (size_t i = 0; i < n; i++) {
+		struct buf low = { 0 }, high = { 0 };
+
+		placement_range(i, n, &low, &high);
+		s->part[i].low = bytes_copy(buf_view(&low));
+		s->part[i].high = bytes_copy(buf_view(&high));
+		buf_fini(&low);
+		buf_fini(&high);
+	}
+}
+
+/* As a leader does it, which refuses a key outside the partition, or one that begins with a zero. */
+static void split_at(struct key_space *s, size_t i, struct bytes key)
+{
+	struct aa_partition *p = &s->part[i];
+
+	assert(s->n < PARTITIONS_PER_TABLE_MAX);
+	assert(key.p[0] > 0 && bytes_cmp(key, p->low) > 0 && (p->high.n == 0 || bytes_cmp(key, p->high) < 0));
+	memmove(p + 1, p, (s->n++ - i) * sizeof *p);
+	p[0].high = bytes_copy(key);
+	p[1].low = bytes_copy(key);
+}
+
+static double place_of(struct bytes bound, double if_empty)
+{
+	return bound.n > 0 ? (double)load_be64(bound.p) / 0x1p64 : if_empty;
+}
+
+/* Split s for so many write units, and free its keys.  Returns the largest part of the keys that a partition has. */
+static double warm_up(struct key_space *s, uint64_t write)
+{
+	const struct throughput_limits f = { 0 };
+	uint64_t shares = placement_shares((struct warm){ 1, write }, &f, s->part, s->n);
+	double widest = 0;
+
+	for (size_t i = 0; i < s->n; i++)
+		while (placement_pieces(&s->part[i], shares) > 1) {
+			struct buf key = { 0 };
+
+			placement_cut(&s->part[i], shares, &key);
+			split_at(s, i, buf_view(&key));
+			buf_fini(&key);
+		}
+	for (size_t i = 0; i < s->n; i++) {
+		double width = place_of(s->part[i].high, 1) - place_of(s->part[i].low, 0);
+
+		widest = width > widest && place_of(s->part[i].high, 1) > 1.0 / 256 ? width : widest;
+		free((void *)s->part[i].low.p);
+		free((void *)s->part[i].high.p);
+	}
+	return widest;
+}
+
+TEST(after_warming_no_partition_is_much_wider_than_in_a_new_table)
+{
+	static struct key_space s;
+
+	for (size_t before = 1; before <= 7; before++)
+		for (uint64_t shares = 1; shares <= 500; shares += 1 + shares / 8) {
+			cut_evenly(&s, before);
+			CHECK(warm_up(&s, shares * 1000) * (double)shares < 1.063);
+			CHECK(s.n < before + shares);
+			CHECK(shares % before != 0 || shares > 256 || s.n == shares);
+		}
+}
+
+TEST(enough_partitions_do_not_count_if_one_is_wide)
+{
+	static struct key_space s;
+	uint8_t key[KEY_HASH_N] = { 0 };
+
+	cut_evenly(&s, 1);
+	for (key[0] = 8; key[0] > 0; key[0]--)
+		split_at(&s, 0, (struct bytes){ key, sizeof key });
+	CHECK(warm_up(&s, 8000) <= 1.0 / 8);
+	CHECK_INT(s.n, 16);
+}
+
+TEST(warming_stays_even_at_the_limit_of_partitions)
+{
+	static struct key_space s;
+
+	cut_evenly(&s, 3);
+	CHECK(warm_up(&s, UINT64_MAX) < 1.0 / 500);
+	cut_evenly(&s, 300);
+	warm_up(&s, UINT64_MAX);
+	CHECK_INT(s.n, 300);
 }
 
 static size_t parts(bool on_demand, uint64_t write, uint64_t read, uint64_t warm_write, uint64_t warm_read)
@@ -168,5 +267,7 @@ TEST(an_empty_node_is_filled_first)
 	CHECK_INT(placement_group(nodes, 0, 3, 0, m), 0);
 }
 
-CHECK_MAIN(X(ranges_cover_everything_once) X(ranges_are_even) X(partitions_follow_throughput) X(among_many_tables_a_new_one_is_small) X(no_two_replicas_in_a_zone)
+CHECK_MAIN(X(after_warming_no_partition_is_much_wider_than_in_a_new_table) X(enough_partitions_do_not_count_if_one_is_wide)
+	   X(warming_stays_even_at_the_limit_of_partitions)
+	   X(ranges_cover_everything_once) X(ranges_are_even) X(partitions_follow_throughput) X(among_many_tables_a_new_one_is_small) X(no_two_replicas_in_a_zone)
 	   X(leaders_take_turns_and_loads_are_even) X(three_nodes_lead_a_third_each) X(an_empty_node_is_filled_first))
