@@ -168,9 +168,9 @@ CANCELLED='any(.CancellationReasons[]; .Code == "ProvisionedThroughputExceeded")
 	for _ in {1..10}; do
 		put_large free hot
 	done
-	post UpdateTable '{"TableName":"free","BillingMode":"PROVISIONED","ProvisionedThroughput":{"ReadCapacityUnits":40000,"WriteCapacityUnits":40000}}' >/dev/null
+	post UpdateTable '{"TableName":"free","BillingMode":"PROVISIONED","ProvisionedThroughput":{"ReadCapacityUnits":12000,"WriteCapacityUnits":4000}}' >/dev/null
 	wait_for active free
-	for _ in {1..10}; do                             # of 10,000 a second
+	for _ in {1..10}; do                             # of 1,000 a second; more than the warm throughput would split the table
 		put_large free hot
 	done
 }

@@ -209,7 +209,9 @@ const flows = [
       TableName, ...warm(12345, 4567), GlobalSecondaryIndexUpdates: [Update("abc", warm(12088, 4077))] });
     assert.equal(now.WarmThroughput.Status, "UPDATING");
     assert.equal(now.GlobalSecondaryIndexes[0].WarmThroughput.Status, "UPDATING");
-    const t = await settled(TableName);
+    let t;
+    do t = await settled(TableName);
+    while ([t, ...t.GlobalSecondaryIndexes].some((of) => of.WarmThroughput.Status === "UPDATING"));
     like({ ReadUnitsPerSecond: 12345, WriteUnitsPerSecond: 4567, Status: "ACTIVE" }, t.WarmThroughput);
     like({ ReadUnitsPerSecond: 12088, WriteUnitsPerSecond: 4077, Status: "ACTIVE" }, t.GlobalSecondaryIndexes[0].WarmThroughput);
   }),
