@@ -12,5 +12,6 @@ int data_index_run(int argc, char **argv);
 int data_tables_run(int argc, char **argv);
 int data_tag_run(int argc, char **argv);
 int data_ttl_run(int argc, char **argv);
+int data_warm_run(int argc, char **argv);
 
 #endif

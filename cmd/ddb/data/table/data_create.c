@@ -15,7 +15,6 @@
 
 #define WAIT_MS_MAX 600000 /* AWS takes seconds, and minutes with many indexes */
 #define RECOVERY_MS_MAX 60000
-#define UNITS_MAX ((uint64_t)1 << 40)
 
 static bool is_missing(const struct data *d)
 {
@@ -65,17 +64,16 @@ struct create {
 	struct data_source_opts source;
 };
 
-static void put_two(struct json_write *w, const char *member, const char *read_name, uint64_t read,
-                    const char *write_name, uint64_t write)
+void data_create_put_warm(struct json_write *w, uint64_t read, uint64_t write)
 {
-	json_write_name(w, member);
+	json_write_name(w, "WarmThroughput");
 	json_write_object(w);
 	if (read > 0) {
-		json_write_name(w, read_name);
+		json_write_name(w, "ReadUnitsPerSecond");
 		json_write_u64(w, read);
 	}
 	if (write > 0) {
-		json_write_name(w, write_name);
+		json_write_name(w, "WriteUnitsPerSecond");
 		json_write_u64(w, write);
 	}
 	json_write_object_end(w);
@@ -90,8 +88,8 @@ int data_create_units(const char *text, char **member)
 	*member = NULL;
 	if (colon != NULL) {
 		*colon = '\0';
-		ok = opt_u64(copy, &read) && opt_u64(colon + 1, &write) && read > 0 && write > 0 && read < UNITS_MAX &&
-		     write < UNITS_MAX;
+		ok = opt_u64(copy, &read) && opt_u64(colon + 1, &write) && read > 0 && write > 0 &&
+		     read < DATA_CREATE_UNITS_MAX && write < DATA_CREATE_UNITS_MAX;
 	}
 	free(copy);
 	if (!ok) {
@@ -114,8 +112,7 @@ static void put_throughput(struct data *d, const struct create *o, bool has_own)
 	if (o->units != NULL)
 		json_write_raw(&d->w, bytes_str(o->units));
 	if (o->warm_read > 0 || o->warm_write > 0)
-		put_two(&d->w, "WarmThroughput", "ReadUnitsPerSecond", o->warm_read, "WriteUnitsPerSecond",
-		        o->warm_write);
+		data_create_put_warm(&d->w, o->warm_read, o->warm_write);
 }
 
 /* Write the local indexes, if hash names the table's partition key, or else the global ones. */
@@ -305,8 +302,10 @@ int data_create_run(int argc, char **argv)
 		OPT_STR(0, "encoding", "NAME", "character encoding, such as cp1252; UTF-8 and UTF-16 are detected",
 		        &o.form.encoding),
 		OPT_STR(0, "provisioned", "R:W", "provisioned capacity units; on demand by default", &o.provisioned),
-		OPT_U64(0, "warm-read", "N", "warm throughput, in read units a second", &o.warm_read, 1, UNITS_MAX),
-		OPT_U64(0, "warm-write", "N", "warm throughput, in write units a second", &o.warm_write, 1, UNITS_MAX),
+		OPT_U64(0, "warm-read", "N", "warm throughput, in read units a second", &o.warm_read, 1,
+		        DATA_CREATE_UNITS_MAX),
+		OPT_U64(0, "warm-write", "N", "warm throughput, in write units a second", &o.warm_write, 1,
+		        DATA_CREATE_UNITS_MAX),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used", &o.no_wait),
 		DATA_OPTS(d),
 		OPT_END,

@@ -4,6 +4,8 @@
 
 #include "data/core/data.h"
 
+#define DATA_CREATE_UNITS_MAX ((uint64_t)1 << 40)
+
 /*
  * Create the table of a schema that data_source has read, with time to live and recovery, and wait until it can be
  * used.
@@ -15,6 +17,8 @@ int data_create_from(struct data *d, struct bytes line);
  * is.  0, or an exit code after logging why.
  */
 int data_create_units(const char *text, char **member);
+/* Write the member WarmThroughput.  A figure that is 0 is left out. */
+void data_create_put_warm(struct json_write *w, uint64_t read, uint64_t write);
 
 /* Wait until DescribeTable says ACTIVE or UPDATING; if gone is true, until it says that there is no such table. */
 int data_create_wait(struct data *d, bool gone);
