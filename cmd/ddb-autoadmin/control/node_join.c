@@ -15,6 +15,7 @@
 struct joining {
 	uint64_t conn, rid;
 	struct aa_node like; /* strings owned */
+	bool first;          /* the node has had no disk before */
 };
 
 static void free_joining(struct joining *j)
@@ -43,6 +44,7 @@ static bool build_join(struct aa *a, void *arg, struct catalogue_write *w)
 		free_joining(j);
 		return false;
 	}
+	j->first = old == NULL || old->attempt == NODE_NEVER_JOINED;
 	j->like.wanted = old != NULL && old->wanted == NODE_DRAINING ? NODE_DRAINING : NODE_ACTIVE;
 	j->like.incarnation = (uint32_t)++a->changes->next.incarnation;
 	a->changes->next.version++;
@@ -60,9 +62,14 @@ static void on_joined(struct aa *a, void *arg, enum result r)
 		nodes_add(a, &j->like);
 		push_nodes(a);
 		log_info("node %s has joined with an empty disk, as incarnation %u", j->like.name, j->like.incarnation);
-		events_say(a, "node", j->like.name,
-		           "node %s has restarted with an empty disk; it rejoins, with new replicas, as incarnation %u",
-		           j->like.name, j->like.incarnation);
+		if (j->first)
+			events_say(a, "node", j->like.name, "node %s has joined, as incarnation %u", j->like.name,
+			           j->like.incarnation);
+		else
+			events_say(a, "node", j->like.name,
+			           "node %s has restarted with an empty disk; it rejoins, with new replicas, as "
+			           "incarnation %u",
+			           j->like.name, j->like.incarnation);
 	}
 	reply_join(a, j->conn, j->rid, r, "the change could not be written to the catalogue; try again",
 	           r == RESULT_OK ? j->like.incarnation : 0);
@@ -95,13 +102,13 @@ void node_join_request(struct aa *a, uint64_t conn, uint32_t number, uint64_t ri
 		return;
 	}
 	j = mem_new(sizeof *j);
-	*j = (struct joining){ conn,
-		               rid,
-		               { .number = m.number,
-		                 .attempt = m.attempt,
-		                 .name = mem_copy(m.name.p, m.name.n),
-		                 .zone = mem_copy(m.zone.p, m.zone.n),
-		                 .addr = mem_copy(m.addr.p, m.addr.n) } };
+	*j = (struct joining){ .conn = conn,
+		               .rid = rid,
+		               .like = { .number = m.number,
+		                         .attempt = m.attempt,
+		                         .name = mem_copy(m.name.p, m.name.n),
+		                         .zone = mem_copy(m.zone.p, m.zone.n),
+		                         .addr = mem_copy(m.addr.p, m.addr.n) } };
 	if (!changes_queue(a, &(struct change){ .build = build_join, .done = on_joined, .arg = j })) {
 		reply_join(a, conn, rid, RESULT_OVERLOADED, "too many changes are queued; try again", 0);
 		free_joining(j);
