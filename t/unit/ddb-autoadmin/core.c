@@ -211,7 +211,7 @@ TEST(a_command_to_leave_is_remembered_though_a_split_is_being_written)
 	struct world w = { .hung = 0 };
 	struct aa_table *t = start_with_table(&w);
 
-	splits_begin(w.h.a, t->t.name, t->part[0].group, BYTES_NONE);
+	splits_begin(w.h.a, t->t.name, t->part[0].group, BYTES_NONE, SPLIT_SIZE);
 	step(&w);
 	answer_split(&w.h, t);
 	CHECK(t->nparts == 4 && fake_call_of(&w.h, MSG_write) != NULL);

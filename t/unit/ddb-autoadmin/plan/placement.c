@@ -3,9 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "check.h"
 #include "cmd/ddb-autoadmin/nodes/partition.h"
 #include "cmd/ddb-autoadmin/plan/placement.h"
+#include "cmd/ddb-autoadmin/plan/planner.h"
 
 TEST(ranges_cover_everything_once)
 {
@@ -203,7 +205,7 @@ TEST(no_two_replicas_in_a_zone)
 		n = 1 + x % 12;
 		for (size_t i = 0; i < n; i++) {
 			x ^= x << 13, x ^= x >> 7, x ^= x << 17;
-			nodes[i] = (struct placement_node){ (uint32_t)i + 1, zone_names[x % 5], x >> 8 & 7, 0 };
+			nodes[i] = (struct placement_node){ (uint32_t)i + 1, zone_names[x % 5], x >> 8 & 7, 0, 0 };
 		}
 		for (size_t z = 0; z < 5; z++) {
 			bool there = false;
@@ -228,7 +230,7 @@ TEST(leaders_take_turns_and_loads_are_even)
 	uint32_t m[PX_MEMBERS_MAX];
 
 	for (uint32_t i = 0; i < 9; i++)
-		nodes[i] = (struct placement_node){ i + 1, zone_names[i % 3], 0, 0 };
+		nodes[i] = (struct placement_node){ i + 1, zone_names[i % 3], 0, 0, 0 };
 	for (size_t turn = 0; turn < 900; turn++) {
 		CHECK_INT(placement_group(nodes, 9, 3, turn, m), 3);
 		led[m[0]]++;
@@ -241,7 +243,7 @@ TEST(leaders_take_turns_and_loads_are_even)
 
 TEST(three_nodes_lead_a_third_each)
 {
-	struct placement_node nodes[3] = { { 1, "a", 5, 0 }, { 2, "b", 5, 0 }, { 3, "c", 5, 0 } };
+	struct placement_node nodes[3] = { { 1, "a", 5, 0, 0 }, { 2, "b", 5, 0, 0 }, { 3, "c", 5, 0, 0 } };
 	unsigned led[4] = { 0 };
 	uint32_t m[PX_MEMBERS_MAX];
 
@@ -256,7 +258,7 @@ TEST(three_nodes_lead_a_third_each)
 
 TEST(an_empty_node_is_filled_first)
 {
-	struct placement_node nodes[4] = { { 1, "a", 9, 0 }, { 2, "a", 0, 0 }, { 3, "b", 9, 0 }, { 4, "c", 9, 0 } };
+	struct placement_node nodes[4] = { { 1, "a", 9, 0, 0 }, { 2, "a", 0, 0, 0 }, { 3, "b", 9, 0, 0 }, { 4, "c", 9, 0, 0 } };
 	uint32_t m[PX_MEMBERS_MAX];
 
 	for (size_t turn = 0; turn < 9; turn++) {
@@ -267,7 +269,26 @@ TEST(an_empty_node_is_filled_first)
 	CHECK_INT(placement_group(nodes, 0, 3, 0, m), 0);
 }
 
+TEST(new_partitions_avoid_hot_and_full_nodes)
+{
+	struct placement_node nodes[] = {
+		{ .incarnation = 1, .zone = "a", .shunned = PLANNER_SHUNS_HOT },
+		{ .incarnation = 2, .zone = "a", .load = 500, .leads = 200 },
+		{ .incarnation = 3, .zone = "b", .shunned = PLANNER_SHUNS_FULL },
+		{ .incarnation = 4, .zone = "b", .load = 500, .shunned = PLANNER_SHUNS_HOT },
+		{ .incarnation = 5, .zone = "c", .shunned = PLANNER_SHUNS_HOT },
+	};
+	uint32_t m[PX_MEMBERS_MAX];
+
+	for (size_t turn = 0; turn < 3; turn++) {
+		CHECK_INT(placement_group(nodes, ARRAY_LEN(nodes), 3, turn, m), 3);
+		CHECK_INT(m[0], 2);
+		CHECK_INT(m[1] * m[2], 4 * 5);
+	}
+}
+
 CHECK_MAIN(X(after_warming_no_partition_is_much_wider_than_in_a_new_table) X(enough_partitions_do_not_count_if_one_is_wide)
 	   X(warming_stays_even_at_the_limit_of_partitions)
 	   X(ranges_cover_everything_once) X(ranges_are_even) X(partitions_follow_throughput) X(among_many_tables_a_new_one_is_small) X(no_two_replicas_in_a_zone)
-	   X(leaders_take_turns_and_loads_are_even) X(three_nodes_lead_a_third_each) X(an_empty_node_is_filled_first))
+	   X(leaders_take_turns_and_loads_are_even) X(three_nodes_lead_a_third_each) X(an_empty_node_is_filled_first)
+	   X(new_partitions_avoid_hot_and_full_nodes))
