@@ -9,8 +9,9 @@
 
 /* Work that seems to take longer was interrupted: the process was stopped, or had no processor. */
 #define CHARGE_US_MAX 25000u
-/* What sockets, the flush and the apply may cost for each charge, beyond as much again as was charged. */
-#define OVERHEAD_US_MAX 100u
+/* What sockets, the flush and the apply may cost, beyond as much again as was charged. */
+#define OVERHEAD_US_MAX 100u   /* for each charge */
+#define OVERHEAD_KB_US_MAX 20u /* for each kilobyte that is logged */
 
 /* Shares of a node's time. */
 #define COLD 0.00001 /* a replica with less heat and no work is forgotten */
@@ -193,25 +194,30 @@ uint64_t heat_charge(struct node *n)
 
 /* --- the end of a window ------------------------------------------------------------------------------------------ */
 
+static uint64_t newly_logged(const struct heat *h)
+{
+	return group_logged_bytes(h->group) - h->logged;
+}
+
 /*
  * What a charged microsecond stands for, as a share of the window.  The loop's other time is shared in proportion, but
  * only as far as the charged work can have caused it.  The rest is no replica's: heartbeats, snapshots, stalls.
  */
 static double share_of_one_us(const struct heat_meter *m, const struct pressure_window *w)
 {
-	struct tally all = { 0 };
+	uint64_t charged_us = 0, caused_us = 0;
 	const struct heat *h;
-	uint64_t caused_us;
 
-	LIST_FOREACH(h, &m->warm, warm)
+	LIST_FOREACH(h, &m->warm, warm) {
 		for (size_t i = 0; i < HEAT_PARTS; i++) {
-			all.us += h->charged[i].us;
-			all.n += h->charged[i].n;
+			charged_us += h->charged[i].us;
+			caused_us += 2 * h->charged[i].us + h->charged[i].n * OVERHEAD_US_MAX;
 		}
-	if (all.us == 0)
+		caused_us += newly_logged(h) * OVERHEAD_KB_US_MAX / 1024;
+	}
+	if (charged_us == 0)
 		return 0;
-	caused_us = 2 * all.us + all.n * OVERHEAD_US_MAX;
-	return (double)(w->busy_us < caused_us ? w->busy_us : caused_us) / (double)all.us / (double)w->us;
+	return (double)(w->busy_us < caused_us ? w->busy_us : caused_us) / (double)charged_us / (double)w->us;
 }
 
 /* One window's heat is enough to begin, so that a new leader need not wait for its average to rise. */
@@ -234,7 +240,7 @@ static void adjust_sampling(struct heat *h, const struct pressure_window *w, dou
 static bool end_window(struct heat *h, const struct pressure_window *w, double one_us)
 {
 	enum heat_part role = group_is_leader(h->group) ? HEAT_LEADING : HEAT_FOLLOWING;
-	uint64_t logged = group_logged_bytes(h->group) - h->logged;
+	uint64_t logged = newly_logged(h);
 	bool worked = false;
 
 	for (size_t i = 0; i < HEAT_PARTS; i++) {

@@ -21,6 +21,8 @@ struct node;
 struct group;
 struct heat; /* of a warm replica */
 
+LIST_HEAD(heat_list, heat);
+
 struct heat_stopwatch {
 	uint64_t (*now)(void *ctx); /* the monotonic time, as in the calls of node.h; NULL: all work takes no time */
 	void *ctx;
@@ -30,7 +32,7 @@ struct heat_meter { /* of a node; zeroed: nothing is measured yet */
 	struct heat_stopwatch stopwatch;
 	uint64_t read_at; /* its last reading */
 	struct pressure pressure;
-	LIST_HEAD(, heat) warm;
+	struct heat_list warm;
 	uint64_t prng;
 	struct {
 		struct heat *heat; /* NULL: the work under way is no replica's */

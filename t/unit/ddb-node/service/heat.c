@@ -142,16 +142,21 @@ static void strong_reads(void)
 	get(leader(BASE), BASE, MSG_READ_STRONG, low_key());
 }
 
-static void writes(void)
+static void write_item(size_t bytes)
 {
 	struct buf ops = { 0 }, b = { 0 };
 	char name[16];
 
 	snprintf(name, sizeof name, "%u", (unsigned)prng_below(&dice, 1000));
-	add_item(&ops, name, "v", NULL, 0);
+	add_item(&ops, name, "v", NULL, bytes);
 	msg_put_write(&b, &(struct msg_write){ BASE, TABLE, 1, buf_view(&ops), 0 }, MSG_VERSION);
 	submit(leader(BASE), MSG_write, &b);
 	buf_fini(&ops);
+}
+
+static void writes(void)
+{
+	write_item(0);
 }
 
 /* --- heat ---------------------------------------------------------------------------------------------------------- */
@@ -211,6 +216,23 @@ TEST(the_time_between_requests_is_shared_in_proportion)
 	CHECK_ABOUT(report(1).pressure, 12);
 	CHECK_ABOUT(heat(1, BASE).leading, 9);
 	CHECK_ABOUT(heat(1, OTHER).leading, 3);
+	stop();
+}
+
+static void large_writes(void)
+{
+	if (w.now / STEP_US % 20 != 0)
+		return;
+	write_item(100u << 10);
+	host[1].busy_us += 38 * STEP_PERCENT;
+}
+
+TEST(copying_large_items_is_their_heat)
+{
+	begin();
+	pass(8 * SECOND, large_writes, 2);
+	CHECK(report(1).pressure > PER_CENT);
+	CHECK(heat(1, BASE).leading > report(1).pressure * 9 / 10);
 	stop();
 }
 
@@ -369,6 +391,7 @@ TEST(the_batches_for_an_index_are_heat_and_give_advice)
 
 CHECK_MAIN(X(each_kind_of_work_is_its_own_part_of_the_heat) X(a_request_that_is_sent_elsewhere_is_pressure_but_no_heat)
            X(the_time_between_requests_is_shared_in_proportion) X(neither_other_work_nor_a_stall_makes_a_quiet_partition_hot)
+           X(copying_large_items_is_their_heat)
            X(the_pressure_of_a_disk_is_the_heat_of_those_who_log) X(a_replica_without_work_is_forgotten)
            X(a_transfer_moves_the_heat_and_the_new_leader_soon_has_advice)
            X(a_split_halves_the_heat_at_once_and_the_samples_begin_anew) X(advice_needs_some_heat_and_follows_the_traffic)
