@@ -10,6 +10,15 @@
 #define WARM_MIN (20 * PERCENT)
 #define HOT_OF_MEAN 120 /* per cent */
 #define WARM_OF_MEAN 110
+#define COLD_OF_MEAN 75
+
+/*
+ * Among a thousand nodes, noise takes some across any limit all the time.  So the distance beyond a limit is summed
+ * over time, and the distance on the other side is subtracted (Page's CUSUM, 1954).  The sum must reach the mean
+ * pressure times this: a node at twice the mean is certainly hot after 6 s, one at 1.3 times after 50 s.
+ */
+#define CERTAIN_MS 5000
+#define GAP_MAX_MS 10000 /* between two plans; a longer one counts as this */
 
 #define ROUND_MS 60000
 #define REST_MS 30000 /* a partition stays where its heat has taken it */
@@ -50,13 +59,66 @@ bool planner_may_transfer(const struct plan *p, uint16_t from)
 	return p->c->at_once || p->transfers[from] < TRANSFERS_OF_NODE;
 }
 
+static bool remembers(const struct plan *p, const struct planner_partition_memory *m)
+{
+	return m->moved_at != 0 && p->now < m->moved_at + PLANNER_MEMORY_MS;
+}
+
+/* A step leaves up to two nodes.  A partition that could not remember them stays where it is. */
 bool planner_rests(const struct plan *p, const struct planner_partition *x, uint16_t to)
 {
-	if (x->memory.moved_at == 0)
+	const struct planner_partition_memory *m = &x->memory;
+
+	if (!remembers(p, m))
 		return false;
-	if (x->memory.left == p->c->node[to].id)
-		return p->now < x->memory.moved_at + PLANNER_MEMORY_MS;
-	return !p->c->at_once && p->now < x->memory.moved_at + REST_MS;
+	for (unsigned i = 0; i < m->nleft; i++)
+		if (m->left[i] == p->c->node[to].id)
+			return true;
+	return m->nleft + 2 > PLANNER_LEFT_MAX || (m->rests && !p->c->at_once && p->now < m->moved_at + REST_MS);
+}
+
+/* Even numbers alone lead nowhere in circles, so their steps are remembered only where heat could undo them. */
+static void remember(const struct plan *p, struct planner_partition *x, const struct planner_step *s)
+{
+	struct planner_partition_memory *m = &x->memory;
+
+	if (s->reason == PLANNER_COUNT && p->c->mean < QUIET)
+		return;
+	if (!remembers(p, m))
+		m->nleft = 0;
+	m->moved_at = p->now;
+	m->rests = s->reason != PLANNER_COUNT;
+	m->left[m->nleft++] = p->c->node[s->from].id;
+	if (s->relieved != s->from)
+		m->left[m->nleft++] = p->c->node[s->relieved].id;
+}
+
+static uint64_t certainty(const struct plan *p)
+{
+	return (uint64_t)p->c->mean * CERTAIN_MS;
+}
+
+bool planner_is_certain(const struct plan *p, uint64_t sum)
+{
+	return sum > 0 && (p->c->at_once || sum >= certainty(p));
+}
+
+/* A sum grows no further than is needed, so that it is soon gone when its cause is.  The first plan counts as 1 ms. */
+static void add_up(const struct plan *p, uint64_t *sum, int64_t beyond)
+{
+	uint64_t before = p->c->memory.planned_at, gap_ms = before != 0 && before < p->now ? p->now - before : 1;
+	int64_t total = (int64_t)*sum + beyond * (int64_t)(gap_ms < GAP_MAX_MS ? gap_ms : GAP_MAX_MS);
+
+	*sum = total < 0 ? 0 : (uint64_t)total < certainty(p) ? (uint64_t)total : certainty(p);
+}
+
+static void watch_nodes(const struct plan *p)
+{
+	for (struct planner_node *n = p->c->node; n < p->c->node + p->c->nnodes; n++) {
+		add_up(p, &n->memory.excess, (int64_t)n->pressure - p->hot);
+		add_up(p, &n->memory.lack, (int64_t)p->cold - n->pressure);
+	}
+	p->c->memory.planned_at = p->now;
 }
 
 bool planner_in_round(const struct plan *p)
@@ -85,25 +147,18 @@ uint32_t planner_heat_on(const struct planner_partition *x, uint16_t node)
 	return planner_position(x, node) == x->leader ? x->leader_heat : x->follower_heat;
 }
 
-static void add_partition(struct planner_cluster *c, const struct planner_partition *x)
+/* sign: 1 adds x to the figures of its nodes, -1 takes it away. */
+static inline void weigh_partition(struct planner_cluster *c, const struct planner_partition *x, int sign)
 {
-	for (unsigned i = 0; i < x->nmembers; i++) {
-		struct planner_node *n = &c->node[x->member[i]];
+	uint32_t one = (uint32_t)sign, following = one * x->follower_heat;
 
-		n->pressure += i == x->leader ? x->leader_heat : x->follower_heat;
-		n->replicas++;
-		n->leads += i == x->leader;
+	for (unsigned i = 0, n = x->nmembers; i < n; i++) {
+		c->node[x->member[i]].pressure += following;
+		c->node[x->member[i]].replicas += one;
 	}
-}
-
-static void remove_partition(struct planner_cluster *c, const struct planner_partition *x)
-{
-	for (unsigned i = 0; i < x->nmembers; i++) {
-		struct planner_node *n = &c->node[x->member[i]];
-
-		n->pressure -= i == x->leader ? x->leader_heat : x->follower_heat;
-		n->replicas--;
-		n->leads -= i == x->leader;
+	if (x->leader < x->nmembers) {
+		c->node[x->member[x->leader]].pressure += one * x->leader_heat - following;
+		c->node[x->member[x->leader]].leads += one;
 	}
 }
 
@@ -119,8 +174,9 @@ static void weigh_nodes(struct plan *p)
 	for (size_t i = 0; i < c->nnodes; i++)
 		c->node[i].pressure = c->node[i].replicas = c->node[i].leads = 0;
 	for (size_t i = 0; i < c->npartitions; i++) {
-		add_partition(c, &c->partition[i]);
+		weigh_partition(c, &c->partition[i], 1);
 		p->any_idle |= c->partition[i].leader_heat == 0;
+		p->any_to_part |= c->partition[i].to_part;
 	}
 	for (size_t i = 0; i < c->nnodes; i++) {
 		struct planner_node *n = &c->node[i];
@@ -134,6 +190,7 @@ static void weigh_nodes(struct plan *p)
 	c->mean = measured > 0 ? (uint32_t)(sum / measured) : 0;
 	p->hot = planner_limit(c->mean, HOT_OF_MEAN, HOT_MIN);
 	p->warm = planner_limit(c->mean, WARM_OF_MEAN, WARM_MIN);
+	p->cold = planner_limit(c->mean, COLD_OF_MEAN, QUIET);
 }
 
 static void list_partitions_by_node(struct plan *p)
@@ -189,7 +246,7 @@ void planner_take(struct plan *p, struct planner_step s)
 		c->splits--;
 		return;
 	}
-	remove_partition(c, x);
+	weigh_partition(c, x, -1);
 	if (s.action == PLANNER_MOVE) {
 		x->member[planner_position(x, s.from)] = s.to;
 		c->node[s.from].moves++;
@@ -200,9 +257,8 @@ void planner_take(struct plan *p, struct planner_step s)
 	}
 	if (s.leads)
 		x->leader = (uint8_t)planner_position(x, s.to);
-	add_partition(c, x);
-	if (s.reason != PLANNER_COUNT)
-		x->memory = (struct planner_partition_memory){ p->now, c->node[s.relieved].id };
+	weigh_partition(c, x, 1);
+	remember(p, x, &s);
 }
 
 size_t planner_plan(struct planner_cluster *c, uint64_t now, struct planner_step *steps, size_t max)
@@ -210,8 +266,10 @@ size_t planner_plan(struct planner_cluster *c, uint64_t now, struct planner_step
 	struct plan p = { .c = c, .now = now, .steps = steps, .max = max, .transfers = mem_new(c->nnodes + 1) };
 
 	weigh_nodes(&p);
+	watch_nodes(&p);
 	planner_space_free(&p);
-	planner_heat_part(&p);
+	if (p.any_to_part)
+		planner_heat_part(&p);
 	planner_heat_shed(&p);
 	/* With one node a zone replicas have no choice, and leaders move only for their heat. */
 	if (c->nnodes > c->nzones) {

@@ -15,6 +15,7 @@
 
 #include "proto/paxos.h"
 
+#define PLANNER_LEFT_MAX 5       /* nodes that a partition remembers having left */
 #define PLANNER_MOVES_OF_NODE 2  /* replicas that move to or from one node at the same time */
 #define PLANNER_MEMORY_MS 300000 /* a partition keeps away from a node that it has left; then its memory is of no use */
 
@@ -25,17 +26,21 @@ enum planner_shuns { PLANNER_SHUNS_HOT = 1, PLANNER_SHUNS_FULL = 2 };
  * beginning.  Both parts of a split partition begin anew.
  */
 struct planner_memory {
+	uint64_t planned_at;
 	uint64_t round_until; /* a round of balancing lasts until then */
 };
 
 struct planner_node_memory {
 	uint64_t warm_since, hot_since; /* 0: the node is not */
+	uint64_t excess, lack;          /* pressure above hot and below cold, summed over the recent milliseconds */
 	uint64_t shed_at;               /* when a replica was last moving while its disk was nearly full */
 };
 
 struct planner_partition_memory {
-	uint64_t moved_at; /* when it last moved, other than for PLANNER_COUNT; 0: never */
-	uint32_t left;     /* the id of the node that it left then */
+	uint64_t moved_at;               /* 0: never */
+	uint32_t left[PLANNER_LEFT_MAX]; /* ids of the nodes that it has left since it last stayed for long */
+	uint8_t nleft;
+	bool rests; /* its last step was not for PLANNER_COUNT */
 };
 
 struct planner_node {

@@ -8,19 +8,27 @@
 #include "base/mem.h"
 #include "plan/planner_impl.h"
 
-/* A node below the first limit begins a round, in which nodes are filled up to the second. */
-#define COLD_MIN (15 * PERCENT)
+/* In a round, a node with too few replicas or leaderships is filled up to this pressure. */
 #define COOL_MIN (20 * PERCENT)
-#define COLD_OF_MEAN 75 /* per cent */
-#define COOL_OF_MEAN 90
+#define COOL_OF_MEAN 90 /* per cent */
+/* Steps for heat make the numbers uneven all the time.  In a busy cluster only a node below this is worth filling. */
+#define FEW_OF_MEAN 85 /* per cent */
 
-/* The pressure up to which a node gets idle partitions, or those with heat. */
-static uint32_t fill_limit(const struct plan *p, bool idle)
+/* Replicas in a zone, or leaderships in the cluster. */
+struct tally {
+	uint64_t sum, nodes;
+};
+
+/* The pressure up to which n gets idle partitions, or those with heat.  It has `has` of `all`. */
+static uint32_t fill_limit(const struct plan *p, const struct planner_node *n, bool idle, uint32_t has,
+                           const struct tally *all)
 {
 	if (idle)
 		return p->hot;
-	return planner_in_round(p) ? planner_limit(p->c->mean, COOL_OF_MEAN, COOL_MIN)
-	                           : planner_limit(p->c->mean, COLD_OF_MEAN, COLD_MIN);
+	if (100 * has * all->nodes < FEW_OF_MEAN * all->sum &&
+	    (planner_in_round(p) || planner_is_certain(p, n->memory.lack)))
+		return planner_limit(p->c->mean, COOL_OF_MEAN, COOL_MIN);
+	return QUIET;
 }
 
 static bool is_candidate(const struct planner_partition *x, bool idle)
@@ -30,33 +38,49 @@ static bool is_candidate(const struct planner_partition *x, bool idle)
 
 static void take_step(struct plan *p, struct planner_step step, bool idle)
 {
-	if (!idle && p->c->node[step.to].pressure < planner_limit(p->c->mean, COLD_OF_MEAN, COLD_MIN))
+	if (!idle && planner_is_certain(p, p->c->node[step.to].memory.lack))
 		planner_prolong_round(p);
 	planner_take(p, step);
 }
 
 /* --- replicas ----------------------------------------------------------------------------------------------------- */
 
-/* Set emptiest[zone] to the node that is to get the next replica there.  False: no zone has a move to make. */
-static bool find_emptiest(const struct plan *p, uint32_t limit, uint16_t *emptiest)
+struct zone {
+	struct tally replicas;
+	uint16_t emptiest; /* the node that is to get the next replica */
+	uint32_t limit;    /* its fill_limit */
+};
+
+static bool is_emptier(const struct planner_node *a, const struct planner_node *b)
+{
+	if (planner_space_is_short(a) != planner_space_is_short(b))
+		return planner_space_is_short(b);
+	return a->replicas < b->replicas;
+}
+
+/* False: no zone has a move to make. */
+static bool find_emptiest(const struct plan *p, bool idle, struct zone *zones)
 {
 	const struct planner_node *node = p->c->node;
 
 	for (size_t i = 0; i < p->c->nzones; i++)
-		emptiest[i] = NOBODY;
+		zones[i].emptiest = NOBODY;
 	for (uint16_t i = 0; i < p->c->nnodes; i++) {
-		uint16_t *best = &emptiest[node[i].zone];
+		struct zone *z = &zones[node[i].zone];
+		uint32_t limit = fill_limit(p, &node[i], idle, node[i].replicas, &z->replicas);
 
 		if (node[i].usable && node[i].pressure < limit && planner_may_move(p, i) &&
-		    (*best == NOBODY || planner_space_is_short(&node[*best]) > planner_space_is_short(&node[i]) ||
-		     (planner_space_is_short(&node[*best]) == planner_space_is_short(&node[i]) &&
-		      node[i].replicas < node[*best].replicas)))
-			*best = i;
+		    (z->emptiest == NOBODY || is_emptier(&node[i], &node[z->emptiest]))) {
+			z->emptiest = i;
+			z->limit = limit;
+		}
 	}
-	for (uint16_t i = 0; i < p->c->nnodes; i++)
-		if (node[i].usable && emptiest[node[i].zone] != NOBODY &&
-		    node[i].replicas >= node[emptiest[node[i].zone]].replicas + 2)
+	for (uint16_t i = 0; i < p->c->nnodes; i++) {
+		uint16_t emptiest = zones[node[i].zone].emptiest;
+
+		if (node[i].usable && emptiest != NOBODY && node[i].replicas >= node[emptiest].replicas + 2)
 			return true;
+	}
 	return false;
 }
 
@@ -70,19 +94,20 @@ static bool may_even(const struct plan *p, const struct planner_step *step, uint
 	       planner_space_fits(from, to, x->bytes) && !planner_rests(p, x, step->to);
 }
 
-static bool move_a_replica(struct plan *p, uint32_t partition, const uint16_t *emptiest, uint32_t limit)
+static bool move_a_replica(struct plan *p, uint32_t partition, const struct zone *zones)
 {
 	const struct planner_partition *x = &p->c->partition[partition];
 	const struct planner_node *node = p->c->node;
 
 	for (unsigned i = 0; i < x->nmembers; i++) {
-		uint16_t from = x->member[i], to = emptiest[node[from].zone];
+		const struct zone *z = &zones[node[x->member[i]].zone];
+		uint16_t from = x->member[i], to = z->emptiest;
 		struct planner_step step;
 
 		if (to == NOBODY || node[from].replicas < node[to].replicas + 2)
 			continue;
 		step = planner_move_of(p, partition, from, to, PLANNER_COUNT);
-		if (may_even(p, &step, limit)) {
+		if (may_even(p, &step, z->limit)) {
 			take_step(p, step, x->leader_heat == 0);
 			return true;
 		}
@@ -92,14 +117,19 @@ static bool move_a_replica(struct plan *p, uint32_t partition, const uint16_t *e
 
 static void even_replicas(struct plan *p, bool idle)
 {
-	uint16_t *emptiest = mem_new(p->c->nzones * sizeof *emptiest);
-	uint32_t limit = fill_limit(p, idle);
-	bool uneven = find_emptiest(p, limit, emptiest);
+	struct zone *zones = mem_new(p->c->nzones * sizeof *zones);
+	bool uneven;
 
+	for (const struct planner_node *n = p->c->node; n < p->c->node + p->c->nnodes; n++)
+		if (n->usable) {
+			zones[n->zone].replicas.sum += n->replicas;
+			zones[n->zone].replicas.nodes++;
+		}
+	uneven = find_emptiest(p, idle, zones);
 	for (uint32_t i = 0; uneven && i < p->c->npartitions && p->n < p->max; i++)
-		if (is_candidate(&p->c->partition[i], idle) && move_a_replica(p, i, emptiest, limit))
-			uneven = find_emptiest(p, limit, emptiest);
-	free(emptiest);
+		if (is_candidate(&p->c->partition[i], idle) && move_a_replica(p, i, zones))
+			uneven = find_emptiest(p, idle, zones);
+	free(zones);
 }
 
 void planner_even_replicas(struct plan *p)
@@ -118,10 +148,9 @@ static bool is_still(const struct plan *p, const struct planner_node *n)
 }
 
 /* Give `to` leaderships from members that have at least two more. */
-static void fill_with_leaders(struct plan *p, uint16_t to, bool idle)
+static void fill_with_leaders(struct plan *p, uint16_t to, bool idle, uint32_t limit)
 {
 	const struct planner_node *node = p->c->node;
-	uint32_t limit = fill_limit(p, idle);
 	size_t n;
 	const uint32_t *on = planner_partitions_on(p, to, &n);
 
@@ -147,14 +176,21 @@ static void fill_with_leaders(struct plan *p, uint16_t to, bool idle)
 static void even_leaders(struct plan *p, bool idle)
 {
 	const struct planner_node *node = p->c->node;
-	uint32_t most = 0, limit = fill_limit(p, idle);
+	struct tally all = { 0 };
+	uint32_t most = 0;
 
-	for (uint16_t i = 0; i < p->c->nnodes; i++)
+	for (uint16_t i = 0; i < p->c->nnodes; i++) {
+		all.sum += node[i].leads;
+		all.nodes += node[i].usable;
 		if (node[i].leads > most)
 			most = node[i].leads;
-	for (uint16_t i = 0; i < p->c->nnodes; i++)
+	}
+	for (uint16_t i = 0; i < p->c->nnodes; i++) {
+		uint32_t limit = fill_limit(p, &node[i], idle, node[i].leads, &all);
+
 		if (node[i].leads + 2 <= most && is_still(p, &node[i]) && node[i].may_lead && node[i].pressure < limit)
-			fill_with_leaders(p, i, idle);
+			fill_with_leaders(p, i, idle, limit);
+	}
 }
 
 void planner_even_leaders(struct plan *p)

@@ -12,9 +12,14 @@
 #define GAIN 10
 #define TRANSFER_MIN (PERCENT / 100) /* less heat is not worth a leadership transfer */
 #define MOVE_MIN (PERCENT / 20)      /* or a move */
-/* A split cannot be undone, so it takes a node that is really busy, and a partition that is a good part of that. */
-#define SPLIT_PRESSURE_MIN (50 * PERCENT)
+/*
+ * A split cannot be undone, so it takes a partition with much heat, and a node that is really busy.  A node that is
+ * only much busier than the others waits SPLIT_LATE times as long.
+ */
 #define SPLIT_HEAT_MIN (10 * PERCENT)
+#define SPLIT_PRESSURE_MIN (50 * PERCENT)
+#define SPLIT_LATE_PRESSURE_MIN (35 * PERCENT)
+#define SPLIT_LATE 8
 #define OPTIONS_MAX (2 * PX_MEMBERS_MAX)
 
 /* One way to take heat off a node. */
@@ -175,7 +180,8 @@ static struct search search_new(struct plan *p)
 /* --- splits ------------------------------------------------------------------------------------------------------- */
 
 /*
- * A split helps if the whole partition would make any other node hot, but a half has somewhere to go.  Budgets and
+ * A split helps if the whole partition would make any other node hot, but some node has room for a part of it.  That
+ * may take a second split, if the others are nearly as busy.  Budgets and
  * rests do not count here: they only delay a move.  Returns the node for the half, or NOBODY.
  */
 static uint16_t taker_of_half(const struct search *s, uint32_t partition)
@@ -189,7 +195,7 @@ static uint16_t taker_of_half(const struct search *s, uint32_t partition)
 			continue;
 		if (gains(s, o->step.to, o->burden) && pressure_of(s->p, o->step.to) + o->burden <= s->p->hot)
 			return NOBODY;
-		if (gains(s, o->step.to, o->burden / 2) &&
+		if (gains(s, o->step.to, SPLIT_HEAT_MIN / 2) &&
 		    (taker == NOBODY || pressure_of(s->p, o->step.to) < pressure_of(s->p, taker)))
 			taker = o->step.to;
 	}
@@ -301,8 +307,10 @@ static bool shed_heat(struct search *s)
 
 static bool needs_split(const struct plan *p, const struct planner_node *n)
 {
-	return p->c->splits > 0 && n->pressure > p->hot && n->pressure >= SPLIT_PRESSURE_MIN &&
-	       has_lasted(p, n->memory.hot_since, p->c->split_ms);
+	uint64_t wait_ms = p->c->split_ms * (n->pressure >= SPLIT_PRESSURE_MIN ? 1 : SPLIT_LATE);
+
+	return p->c->splits > 0 && n->pressure > p->hot && n->pressure >= SPLIT_LATE_PRESSURE_MIN &&
+	       planner_is_certain(p, n->memory.excess) && has_lasted(p, n->memory.hot_since, wait_ms);
 }
 
 /* A node and its pressure as one number, so that a sort by that number is by pressure, the highest first. */
@@ -333,14 +341,14 @@ void planner_heat_shed(struct plan *p)
 		struct planner_node *n = &p->c->node[i];
 
 		note_since(&n->memory.warm_since, is_open(n) && n->pressure > p->warm, p->now);
-		note_since(&n->memory.hot_since, is_open(n) && n->pressure > p->hot, p->now);
+		note_since(&n->memory.hot_since, is_open(n) && n->memory.excess > 0, p->now);
 		if (n->memory.warm_since != 0)
 			order[nwarm++] = order_of(p, i);
 	}
 	qsort(order, nwarm, sizeof *order, by_order);
 	for (size_t i = 0; i < nwarm; i++) {
 		const struct planner_node *n = &p->c->node[(uint16_t)order[i]];
-		bool hot = has_lasted(p, n->memory.hot_since, patience);
+		bool hot = planner_is_certain(p, n->memory.excess) && has_lasted(p, n->memory.hot_since, patience);
 
 		s.node = (uint16_t)order[i];
 		if (hot && shed_heat(&s))

@@ -4,7 +4,8 @@
 
 #include "plan/planner.h"
 
-#define PERCENT 10000u /* of a saturated node */
+#define PERCENT 10000u       /* of a saturated node */
+#define QUIET (15 * PERCENT) /* below this pressure, heat is no reason for or against a step */
 #define NOBODY UINT16_MAX
 
 struct plan {
@@ -12,9 +13,11 @@ struct plan {
 	uint64_t now;
 	struct planner_step *steps;
 	size_t n, max;
-	uint32_t hot;       /* a node with more pressure begins a round */
-	uint32_t warm;      /* in a round, nodes shed heat until they have no more than this */
-	bool any_idle;      /* some partition has no heat */
+	uint32_t hot;     /* a node with more pressure begins a round */
+	uint32_t warm;    /* in a round, nodes shed heat until they have no more than this */
+	uint32_t cold;    /* a node with less pressure begins a round, if it also has too few replicas or leaderships */
+	bool any_to_part; /* some partition has to_part */
+	bool any_idle;    /* some partition has no heat */
 	uint8_t *transfers; /* by node: the leaderships that it gives up in this plan */
 	/* on[first[i]] up to on[first[i + 1]] are the partitions of node i; NULL: not needed yet */
 	uint32_t *first, *on;
@@ -40,6 +43,8 @@ struct planner_step planner_move_of(const struct plan *p, uint32_t partition, ui
 uint32_t planner_heat_on(const struct planner_partition *x, uint16_t node);
 
 uint32_t planner_limit(uint32_t mean, uint32_t percent, uint32_t least); /* so much of the mean, but at least `least` */
+/* Is n->memory.excess or n->memory.lack more than noise explains? */
+bool planner_is_certain(const struct plan *p, uint64_t sum);
 bool planner_in_round(const struct plan *p);
 void planner_prolong_round(struct plan *p);
 
