@@ -279,6 +279,9 @@ endif
 # Only tests print compiled expressions.
 $(patsubst %.c,$(build)/%,$(call naming,t/lib/expr_print\.h,$(tests))): $(build)/t/lib/expr_print.o
 
+# The simulated day is a benchmark, and in small a test.
+$(patsubst %.c,$(build)/%,$(call naming,t/lib/day_cluster\.h,$(tests))): $(call objects,t/lib/day_*.c)
+
 # Another reader of JSON, to compare ours with.
 $(build)/t/unit/common/json/json $(build)/t/fuzz/json: libs += -ljansson
 
