@@ -9,6 +9,7 @@
 #include "balance/node_admin.h"
 #include "balance/rebalance.h"
 #include "balance/splits.h"
+#include "balance/warm_splits.h"
 #include "base/log.h"
 #include "catalog/catalogue.h"
 #include "catalog/changes.h"
@@ -58,6 +59,7 @@ struct core {
 	struct moves moves;
 	struct rebalance rebalance;
 	struct splits splits;
+	struct warm_splits warm_splits;
 	struct hot_splits hot_splits;
 };
 
@@ -169,6 +171,7 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.moves = &c->moves,
 		.rebalance = &c->rebalance,
 		.splits = &c->splits,
+		.warm_splits = &c->warm_splits,
 		.hot_splits = &c->hot_splits,
 	};
 	c->tick_at = now;
@@ -272,6 +275,7 @@ void core_tick(struct aa *a, uint64_t now)
 	rebalance_tick(a);
 	splits_tick(a);
 	hot_splits_tick(a);
+	warm_splits_tick(a);
 	discovery_tick(a);
 	changes_run(a);
 	troubles_tick(a);

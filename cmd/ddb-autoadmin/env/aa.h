@@ -40,6 +40,7 @@ struct aa {
 	struct moves *moves;
 	struct rebalance *rebalance;
 	struct splits *splits;
+	struct warm_splits *warm_splits;
 	struct hot_splits *hot_splits;
 };
 

@@ -16,6 +16,7 @@
 #include "tables/tables_drop.h"
 #include "tables/tables_index.h"
 #include "tables/tables_make.h"
+#include "tables/tables_warm.h"
 
 struct updating {
 	uint64_t conn, rid;
@@ -162,6 +163,8 @@ static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
 	a->changes->making = &u->rows;
 	r = tables_update_apply(&a->build, t->t.definition, u->change, a->changes->next.version, &u->new);
 	if (r == RESULT_OK && !tables_index_number(&u->new, t->t.definition, level_reach(a), aa_wall_ms(a)))
+		r = RESULT_INVALID;
+	if (r == RESULT_OK && !tables_warm_begin(a, t, &u->new))
 		r = RESULT_INVALID;
 	if (r == RESULT_OK && !quotas_allow(a, &u->new, limit, sizeof limit)) {
 		r = RESULT_LIMIT;
