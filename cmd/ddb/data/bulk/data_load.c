@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,6 +13,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/signals.h"
+#include "base/wait.h"
 #include "data/bulk/commands.h"
 #include "data/bulk/data_batch.h"
 #include "data/bulk/data_change.h"
@@ -117,15 +117,6 @@ static int open_rejects(struct load *l)
 
 /* --- sending */
 
-static uint64_t random_up_to(uint64_t most)
-{
-	uint64_t v = 0;
-
-	if (getrandom(&v, sizeof v, 0) != (ssize_t)sizeof v)
-		v = clock_us();
-	return v % (most + 1);
-}
-
 /* The earliest time at which --rate allows this many items to have been sent. */
 static uint64_t due_ms(const struct load *l, uint64_t items)
 {
@@ -199,7 +190,7 @@ static int on_answer(struct load *l, unsigned i)
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	lane->active = r != DATA_BATCH_DONE;
-	lane->ready_ms = now + (r == DATA_BATCH_PAUSE ? random_up_to(data_batch_pause_ms(&lane->batch)) : 0);
+	lane->ready_ms = now + (r == DATA_BATCH_PAUSE ? wait_jitter(data_batch_pause_ms(&lane->batch)) : 0);
 	return code;
 }
 
