@@ -1,0 +1,65 @@
+/* data_loader: writes the items or changes of one input to one table, in parallel batches. */
+#ifndef DDB_DATA_BULK_DATA_LOADER_H
+#define DDB_DATA_BULK_DATA_LOADER_H
+
+#include "base/signals.h"
+#include "data/bulk/data_batch.h"
+#include "data/bulk/data_keys.h"
+#include "data/core/data.h"
+#include "data/core/data_input.h"
+#include "data/core/data_pool.h"
+#include "data/core/data_progress.h"
+#include "data/core/data_source.h"
+#include "data/key.h"
+
+/* One of the --parallel batches in progress. */
+struct data_loader_lane {
+	struct data_batch batch;
+	bool active, sent;
+	uint64_t ready_ms; /* if active and not sent: when to send */
+	uint64_t begun_ms; /* when the batch was first due */
+};
+
+struct data_loader {
+	struct data d;
+	struct data_input in;
+	struct data_input_opts form;
+	struct data_source_opts source;
+	/* the source table that the input belongs to; NULL: a standalone input */
+	const struct data_source_table *table;
+	bool in_memory; /* the input is that table's text of items */
+	bool several;   /* the command loads other files too */
+	bool made;      /* the table was missing */
+	bool continued; /* another file of that table follows */
+	struct signals stop;
+	struct data_pool *pool;
+	struct data_loader_lane lanes[DATA_POOL_MAX];
+	struct data_batch next; /* being filled */
+	uint64_t parallel, rate, from;
+	uint64_t patience_ms; /* give up after this long without an item written */
+	const char *rejects;
+	int rejects_fd;
+	bool rejects_begun;  /* the header is written */
+	struct bytes schema; /* the one that the input begins with; owned */
+	char *named;         /* the table that it names, if the user names none; owned */
+	struct buf line, json, key;
+	struct key_hasher *hasher;
+	uint64_t start_ms, progress_ms; /* when reading began; when an item was written last */
+	uint64_t begun, written, refused;
+	struct data_keys keys;
+	uint64_t replaced; /* items whose key occurred earlier in the input */
+	struct data_progress progress;
+	bool changes;     /* the lines are changes, as ddb tail prints them */
+	uint64_t stop_ms; /* when the signal came */
+	bool end;
+};
+
+/* Each returns 0, or an exit code after logging why. */
+
+int data_loader_open_rejects(struct data_loader *l); /* the file for refused lines, if l->rejects names one */
+/* Load the open input l->in into the table of l->d.  A missing table is created if the input describes it. */
+int data_loader_run(struct data_loader *l);
+/* Free what l owns.  Returns code, unless closing fails.  After a signal it does not return. */
+int data_loader_close(struct data_loader *l, int code);
+
+#endif
