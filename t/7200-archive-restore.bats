@@ -116,6 +116,38 @@ push() {
 	ddb-archive verify tab
 }
 
+# bats test_tags=long
+@test "push: the archive has no gap though all replicas of a partition move" {
+	local node from
+	expect_faults
+	cluster_start
+	indexes create tab local-all
+	node "$DDB_ROOT/t/tools/past.mjs" write tab "$TEMP/history" --seed "$SEED" >"$TEMP/written" 3>&- &
+	WRITER=$!
+	wait_for grep -qx writing "$TEMP/written"
+	ddb recovery tab on
+	push
+	from=$(date +%s%6N)
+	for node in a b c; do
+		ddb node add "new-$node" --zone "zone-$node" --no-wait
+	done
+	for node in a b c; do
+		ddb node drain "$node" --no-wait
+	done
+	for node in a b c; do
+		ddb node drain "$node"
+	done
+	wait_for noted 300
+	kill -TERM "$WRITER"
+	wait "$WRITER"
+	WRITER=
+	push
+	run -0 ddb-archive list tab --gaps
+	refute_output
+	past check --from "$from" --times 10
+	ddb-archive verify tab
+}
+
 count() { # TABLE
 	ddb scan "$1" | wc -l
 }

@@ -298,6 +298,9 @@ static void drain_group(struct aa *a, void *arg, struct group_view *g)
 	if (from == g->n || !g->whole || !is_within_budget(a, arg, g->node[from]) ||
 	    moves_is_active(moves_of(a, g->p->group)))
 		return;
+	/* Redundancy comes before the archive, and the only replica of a group gains nothing by waiting. */
+	if (g->node[from]->wanted != NODE_LOST && g->n > 1 && group_view_awaits_archive(a, g))
+		return;
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
 		if (!is_member(g, s->node))
 			return;

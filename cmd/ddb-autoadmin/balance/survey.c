@@ -55,10 +55,10 @@ static void describe_nodes(struct aa *a, struct planner_cluster *c, const struct
 /* --- partitions --------------------------------------------------------------------------------------------------- */
 
 /* Members without rows are left out. */
-static void describe_members(const struct group_view *g, struct planner_partition *x)
+static void describe_members(const struct aa *a, const struct group_view *g, struct planner_partition *x)
 {
 	x->leader = PX_MEMBERS_MAX;
-	x->degraded = !g->whole;
+	x->degraded = !g->whole || group_view_awaits_archive(a, g);
 	for (uint32_t i = 0; i < g->n; i++) {
 		if (g->node[i] == NULL || g->s->roles[i] == PX_LOG)
 			continue;
@@ -173,7 +173,7 @@ static void describe_partition(struct aa *a, void *arg, struct group_view *g)
 	struct moving *m = moves_of(a, g->p->group);
 	const struct replica_heat *hottest;
 
-	describe_members(g, x);
+	describe_members(a, g, x);
 	hottest = add_up_heat(a, g, x);
 	x->settled = is_settled(a, g, x);
 	x->splittable = hottest != NULL && hottest->advice == MSG_HOT_SPLIT && g->t != NULL &&

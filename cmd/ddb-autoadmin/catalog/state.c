@@ -84,6 +84,11 @@ bool state_indexes_changing(const struct aa_table *t)
 	return false;
 }
 
+bool state_is_archived(const struct aa_table *t, bool all)
+{
+	return t->t.recovery || (all && !state_is_hidden(t->t.name));
+}
+
 void state_partitions(const struct aa_table *t, struct buf *out)
 {
 	for (size_t i = 0; i < t->nparts; i++) {

@@ -46,7 +46,8 @@ struct state {
 	TAILQ_HEAD(, aa_table) due;    /* tables whose next step may have become possible */
 	size_t creating, deleted;      /* how many tables are not serving; are deleted */
 	uint64_t created_at;           /* when a table was last added, or began to serve */
-	struct aa_drop *drops;         /* newest first */
+	bool archives_all;     /* ddb-archive has said that it follows all tables, also those without recovery */
+	struct aa_drop *drops; /* newest first */
 };
 
 void state_init(struct aa *a);
@@ -60,6 +61,7 @@ void state_describe(const struct aa *a, const struct aa_table *t, struct buf *ou
 bool state_is_hidden(struct bytes name);                          /* requests cannot name such a table */
 struct bytes state_deleted_name(struct bytes definition);         /* the name that it had; n = 0: it is not deleted */
 bool state_indexes_changing(const struct aa_table *t);            /* an index is CREATING or DELETING */
+bool state_is_archived(const struct aa_table *t, bool all);       /* continuously; all: as archives_all */
 void state_partitions(const struct aa_table *t, struct buf *out); /* appends a list of partition, as created */
 /* The items of t and their bytes, as the freshest replicas have reported them. */
 void state_count(const struct aa *a, const struct aa_table *t, uint64_t *rows, uint64_t *bytes);

@@ -108,8 +108,9 @@ void tables_archived_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 	bool all = m->body.n > 0;
 	struct buf list = { 0 };
 
+	a->state->archives_all |= all;
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		if (((all && !state_is_hidden(t->t.name)) || t->t.recovery || t->t.restoring) && t->serving) {
+		if ((state_is_archived(t, all) || t->t.restoring) && t->serving) {
 			buf_u8(&list, t->t.restoring);
 			buf_u64(&list, t->t.id);
 			buf_lenbytes(&list, t->t.name);
