@@ -23,10 +23,11 @@ struct tally {
 static uint32_t fill_limit(const struct plan *p, const struct planner_node *n, bool idle, uint32_t has,
                            const struct tally *all)
 {
+	bool few = 100 * has * all->nodes < FEW_OF_MEAN * all->sum;
+
 	if (idle)
-		return p->hot;
-	if (100 * has * all->nodes < FEW_OF_MEAN * all->sum &&
-	    (planner_in_round(p) || planner_is_certain(p, n->memory.lack)))
+		return few || p->c->mean < QUIET ? p->hot : QUIET;
+	if (few && (planner_in_round(p) || planner_is_certain(p, n->memory.lack)))
 		return planner_limit(p->c->mean, COOL_OF_MEAN, COOL_MIN);
 	return QUIET;
 }

@@ -106,8 +106,44 @@ TEST(short_bursts_move_nothing)
 	for (int burst = 0; burst < 40; burst++) {
 		for (int i = 0; i < 3; i++)
 			w.part[i].leader_heat = burst % 2 ? PC : 30 * PC;
-		CHECK_INT(settle(&w, burst % 2 ? 1 : 9), 0);
+		CHECK_INT(settle(&w, 9), 0);
 	}
+}
+
+/* Ten partitions a node.  Those of A1 make it this many per cent of the mean. */
+static void one_node_at(struct world *w, uint32_t percent)
+{
+	begin(w, 3);
+	for (int i = 0; i < 10; i++) {
+		add(w, A1, B1, C1, 4 * PC * percent / 100, 0);
+		add(w, B1, C1, A1, 4 * PC * (300 - percent) / 200, 0);
+		add(w, C1, A1, B1, 4 * PC * (300 - percent) / 200, 0);
+	}
+}
+
+TEST(a_node_that_is_barely_hot_is_watched_for_longer)
+{
+	struct world w;
+
+	one_node_at(&w, 200);
+	CHECK_INT(await_steps(&w, 1000), 10);
+	one_node_at(&w, 130);
+	CHECK_INT(await_steps(&w, 1000), 50);
+	one_node_at(&w, 119);
+	CHECK_INT(await_steps(&w, 1000), 1000);
+}
+
+TEST(a_node_below_half_of_saturation_waits_longer_for_a_split)
+{
+	struct world w;
+
+	begin(&w, 3);
+	add(&w, A1, B1, C1, 40 * PC, 0);
+	CHECK_INT(await_steps(&w, 1000), 120);
+	CHECK_INT(count(&w, PLANNER_SPLIT, PLANNER_HEAT), 1);
+	begin(&w, 3);
+	add(&w, A1, B1, C1, 30 * PC, 0);
+	CHECK_INT(await_steps(&w, 1000), 1000);
 }
 
 TEST(a_node_with_room_keeps_everything)
@@ -345,7 +381,9 @@ TEST(nodes_that_share_a_crowded_disk_are_balanced_all_the_same)
 }
 
 CHECK_MAIN(X(leaderships_leave_a_node_that_stays_hot)
-           X(short_bursts_move_nothing)
+           X(short_bursts_move_nothing) X(a_node_that_is_barely_hot_is_watched_for_longer)
+           X(a_node_below_half_of_saturation_waits_longer_for_a_split)
+          
            X(a_node_with_room_keeps_everything)
            X(an_operator_waits_for_nothing)
            X(a_plan_without_room_for_steps_only_weighs_the_nodes)
