@@ -50,12 +50,13 @@ static struct op_table_throughput merge_throughput(const struct define *d, const
 	return t;
 }
 
-static void put_throughput(const struct define *d, const struct op_table_throughput *t)
+static void put_throughput(const struct define *d, const struct op_table_throughput *t,
+                           const struct op_table_settings *was)
 {
 	struct op_table_settings new = op_table_units_new(t, d->on_demand);
 
 	op_table_settings_put_throughput(d->b, &new);
-	if (t->warm_given)
+	if (t->warm_given || op_table_units_keep_warm(&new, was))
 		op_table_settings_put_warm(d->b, &new);
 	if (new.max_read > 0 || new.max_write > 0)
 		op_table_settings_put_limits(d->b, &new);
@@ -182,7 +183,7 @@ static void put_global(const struct define *d, struct bytes index, const struct 
 	if (d->err->n == 0)
 		op_index_validate_throughput(&x, d->on_demand, d->err);
 	item_build_name(d->b, BYTES_LIT("IndexStatus")), item_build_s(d->b, BYTES_LIT("ACTIVE"));
-	put_throughput(d, &x.t);
+	put_throughput(d, &x.t, &was);
 }
 
 /* asked: NULL if the index stays as it is. */
@@ -268,7 +269,7 @@ enum result op_restore_define(struct api_req *q, struct bytes source, struct ite
 	copy_attribute(b, source, "KeySchema");
 	item_build_name(b, BYTES_LIT("BillingMode")),
 		item_build_s(b, bytes_str(d.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
-	put_throughput(&d, &t);
+	put_throughput(&d, &t, &was);
 	put_indexes(&d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, &d.s->local, false);
 	put_indexes(&d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, &d.s->global, true);
 	put_encryption(&d);

@@ -71,6 +71,20 @@ TEST(a_backup_is_restored_with_the_settings_that_a_restore_keeps)
 	end(&f);
 }
 
+TEST(only_a_warm_throughput_that_was_raised_is_kept)
+{
+	struct fixture f;
+
+	begin(&f);
+	told(&f, "RestoreTableFromBackup", FROM(""), 200, NULL);
+	defines(false, "WarmThroughput");
+	alter("{\"WarmThroughput\":{\"ReadUnitsPerSecond\":5,\"WriteUnitsPerSecond\":9000}}");
+	agent_verb(BYTES_LIT("backup-get"))->definition = buf_view(&admin.definition);
+	told(&f, "RestoreTableFromBackup", FROM(",\"BillingModeOverride\":\"PAY_PER_REQUEST\""), 200, NULL);
+	defines(true, "\"WarmThroughput\":{\"ReadUnitsPerSecond\":12000,\"WriteUnitsPerSecond\":9000}");
+	end(&f);
+}
+
 TEST(a_table_is_restored_to_the_latest_time_or_to_one_of_its_window)
 {
 	uint64_t now = clock_wall_us() / 1000000;
@@ -297,7 +311,8 @@ TEST(a_table_tells_that_it_is_being_restored)
 	end(&f);
 }
 
-CHECK_MAIN(X(an_index_can_get_another_name_that_is_free)
+CHECK_MAIN(X(only_a_warm_throughput_that_was_raised_is_kept)
+	   X(an_index_can_get_another_name_that_is_free)
            X(a_backup_is_restored_with_the_settings_that_a_restore_keeps) X(a_table_is_restored_to_the_latest_time_or_to_one_of_its_window)
            X(unconfirmed_other_times_are_refused) X(throughput_and_encryption_can_be_others) X(indexes_can_be_left_out)
            X(unconfirmed_indexes_cannot_be_added_or_changed) X(unconfirmed_throughput_must_fit_the_billing_mode)
