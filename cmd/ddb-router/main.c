@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/api.h"
+#include "api/api_queue.h"
 #include "api_ops.h"
 #include "base/clock.h"
 #include "base/exit.h"
@@ -207,6 +208,7 @@ static struct net_peer *dial_gac(void)
 static void on_input_read(uv_check_t *h)
 {
 	(void)h;
+	api_queue_end_turn(router.queue);
 	net_flush(d.net);
 }
 
@@ -232,6 +234,7 @@ static int serve(void)
 	if (d.cluster.gac.n > 0 && !no_throttle && !router.origin_check.any_key)
 		throttle_open(&router, dial_gac());
 	net_on_metrics(d.net, print_metrics, NULL);
+	router.queue = api_queue_open(&d.loop);
 	uv_check_init(&d.loop, &input_read);
 	/* Start it after the server's check handle: libuv runs the most recently started handle first. */
 	uv_check_start(&input_read, on_input_read);
@@ -246,6 +249,8 @@ static int serve(void)
 	route_fetch(&router, BYTES_LIT("ready?"), BYTES_NONE, on_probe, NULL);
 	code = daemon_run(&d, drain, NULL);
 	uv_close((uv_handle_t *)&input_read, NULL);
+	api_queue_close(router.queue);
+	router.queue = NULL;
 	return code;
 }
 

@@ -6,6 +6,7 @@
 #include "api/api.h"
 #include "api/api_impl.h"
 #include "api/api_parse.h"
+#include "api/api_queue.h"
 #include "api/auth.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -105,7 +106,7 @@ void api_handle(struct http_req *http, void *arg)
 	q->start_us = start_us;
 	q->deadline_ms = start_us / 1000 + ROUTER_DEADLINE_MS;
 	if (api_parse(q, body))
-		op->run(q);
+		api_queue_run(a->r->queue, q);
 }
 
 /* --- lifetime ----------------------------------------------------------------------------------------------------- */
@@ -227,6 +228,8 @@ void api_metrics(struct api *a, struct buf *out)
 		METRICS_COUNT("ddb_router_misroutes_total", NULL, "routes that proved wrong or missing", &m->misroutes),
 		METRICS_COUNT("ddb_router_retries_total", NULL, "requests sent to a node again", &m->retries),
 		METRICS_COUNT("ddb_router_unknown_total", NULL, "writes whose outcome is unknown", &m->unknown),
+		METRICS_COUNT("ddb_router_queued_total", NULL, "requests that were queued to wait for their turn",
+		              &m->queued),
 		METRICS_COUNT("ddb_router_hung_total", NULL, "times that a node was found to hang", &m->hung),
 		METRICS_COUNT("ddb_router_transactions_total", "result=\"committed\"", "TransactWriteItems by outcome",
 		              &m->tx_committed),

@@ -3,6 +3,7 @@
 #define ROUTER_API_API_REQ_H
 
 #include "api/api_op.h"
+#include "base/fair_queue.h"
 #include "cluster/cluster.h"
 #include "data/capacity.h"
 #include "expr/expr.h"
@@ -38,6 +39,7 @@ struct api_throttled {
 };
 
 struct api_req {
+	struct fair_item queued; /* must be first (api_queue.h) */
 	struct api *api;
 	struct router *r;
 	struct http_req *http;

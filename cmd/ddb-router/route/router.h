@@ -20,6 +20,7 @@
 #define ROUTER_HELD_BYTES_MAX ((size_t)256 << 20)
 
 struct api;
+struct api_queue;
 struct hot_keys;
 struct op_stream_queue;
 struct op_stream_tails;
@@ -27,7 +28,7 @@ struct route_table;
 struct throttle;
 
 struct router_metrics {
-	struct metrics_count requests, lookups, lookups_missed, misroutes, retries, unknown, hung;
+	struct metrics_count requests, lookups, lookups_missed, misroutes, retries, unknown, hung, queued;
 	struct metrics_count tx_committed, tx_cancelled, tx_repeated;
 };
 
@@ -63,6 +64,7 @@ struct router {
 	struct hot_keys *hot_keys;       /* NULL: not counted */
 	struct op_stream_tails *tails;   /* cached records of streams; NULL: no cache */
 	struct op_stream_queue *readers; /* admission control for streams; NULL: no limit */
+	struct api_queue *queue;         /* fair queueing; NULL: requests begin as they arrive */
 	struct api *api;                 /* opaque outside api/ */
 };
 

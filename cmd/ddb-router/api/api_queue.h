@@ -1,0 +1,23 @@
+/*
+ * api_queue: keeps the router's turns short while tables compete, and lets the tables take turns.
+ * Source: cmd/ddb-router/DESIGN, Fair queueing.
+ * Queued requests count as in progress, so --inflight bounds the queue.
+ * Does not: refuse a request, read a clock.
+ */
+#ifndef ROUTER_API_API_QUEUE_H
+#define ROUTER_API_API_QUEUE_H
+
+#include "api/api_req.h"
+
+#define API_QUEUE_TURN_REQUESTS 32  /* that a turn begins while tables compete */
+#define API_QUEUE_SHARED_US 1000000 /* tables compete for so long after requests for two of them */
+
+struct api_queue;
+
+struct api_queue *api_queue_open(uv_loop_t *loop);
+void api_queue_close(struct api_queue *w); /* drops what waits; the loop must run once more to free the memory */
+/* Run a parsed request's operation, now or in a later turn.  w = NULL: now. */
+void api_queue_run(struct api_queue *w, struct api_req *q);
+void api_queue_end_turn(struct api_queue *w); /* when a turn has read its input: runs what it has room for */
+
+#endif
