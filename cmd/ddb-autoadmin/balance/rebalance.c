@@ -13,8 +13,8 @@
 #define PASS_MS 100
 #define PASS_REST 10 /* the pause after a pass, in multiples of its CPU time */
 #define IDLE_MS 1000
-#define IDLE_REST 100   /* the same after a pass that found nothing to do */
-#define EVENING_MS 5000 /* numbers that stay unequal for so long without a move will do so */
+#define IDLE_REST 100    /* the same after a pass that found nothing to do */
+#define EVENING_MS 20000 /* longer than any pause between the moves that even out the numbers of replicas */
 #define REMARKABLE_HEAT (MSG_PRESSURE_FULL / 5 * 2) /* an event says why such a partition is not split */
 
 /* --- what `ddb status` shows as to be moved ----------------------------------------------------------------------- */
