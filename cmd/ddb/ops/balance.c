@@ -53,16 +53,21 @@ static void add_step(struct json_read *r, void *arg)
 {
 	struct plan *p = arg;
 	struct report *t = &p->steps;
-	char *action = NULL, *table = NULL, *from = NULL, *to = NULL, *state = NULL, *why = NULL;
+	char *action = NULL, *table = NULL, *index = NULL, *from = NULL, *to = NULL, *state = NULL, *why = NULL;
 	uint64_t partition = 0;
+	bool leads = false;
+	/* clang-format off */
 	const struct member m[] = {
 		{ "action", .text = &action }, { "table", .text = &table }, { "partition", .number = &partition },
 		{ "from", .text = &from },     { "to", .text = &to },       { "state", .text = &state },
-		{ "why", .text = &why },
+		{ "why", .text = &why },       { "index", .text = &index }, { "leads", .flag = &leads },
 	};
+	/* clang-format on */
 
 	members_read_object(r, m, ARRAY_LEN(m));
-	REPORT_ROW(t, { "step", .text = report_keep(t, action) }, { "table", .text = report_keep(t, table) },
+	report_keep(t, action), report_keep(t, table), report_keep(t, index);
+	REPORT_ROW(t, { "step", .text = leads && strcmp(action, "move") == 0 ? "move+lead" : action },
+	           { "table", .text = strcmp(index, "-") == 0 ? table : report_fmt(t, "%s/%s", table, index) },
 	           { "partition", REPORT_NUMBER, .number = partition }, { "from", .text = report_keep(t, from) },
 	           { "to", .text = report_keep(t, to) }, { "state", .text = report_keep(t, state) },
 	           { "why", .text = report_keep(t, why) });
@@ -88,19 +93,21 @@ static void read_plan(struct json_read *r, struct plan *p)
 	}
 }
 
-static void put_plan(struct plan *p, struct buf *out)
+static void put_plan(struct plan *p, bool begun, struct buf *out)
 {
 	report_end_in(&p->nodes, out);
 	buf_str(out, "\n");
 	report_end_in(&p->steps, out);
 	buf_str(out, p->steps_n > 0 ? "\n" : "There is nothing to do.\n");
+	if (begun && p->steps_n > 0)
+		buf_str(out, "The planned steps begin now; `ddb events` shows their progress.\n");
 	if (p->measured > 0)
 		buf_fmt(out, "The mean pressure is %.0f %%.\n", p->mean);
 	if (!p->enabled)
 		buf_str(out, "Balancing is off; `ddb node balance on` switches it on.\n");
 }
 
-bool balance_show(struct bytes json, struct buf *out)
+bool balance_show(struct bytes json, bool begun, struct buf *out)
 {
 	struct plan p = { 0 };
 	struct json_read r;
@@ -114,7 +121,7 @@ bool balance_show(struct bytes json, struct buf *out)
 		read_plan(&r, &p);
 	good = good && json_read_finish(&r);
 	if (good)
-		put_plan(&p, out);
+		put_plan(&p, begun, out);
 	json_read_fini(&r);
 	report_fini(&p.nodes);
 	report_fini(&p.steps);
@@ -148,7 +155,7 @@ static int print_answer(struct bytes answer, const char *action, bool json)
 		code = out_write(buf_view(&out));
 	} else if (strcmp(action, "on") == 0 || strcmp(action, "off") == 0) {
 		code = 0;
-	} else if (balance_show(answer, &out)) {
+	} else if (balance_show(answer, strcmp(action, "run") == 0, &out)) {
 		code = out_coloured(buf_view(&out));
 	} else {
 		log_err("the answer of ddb-autoadmin is malformed; `ddb node balance --dry-run --json` shows it");

@@ -7,7 +7,10 @@
 /* action: "plan", "run", "on" or "off".  Prints the answer, and returns an exit code. */
 int balance_run(struct rpc *l, const struct cluster *c, const char *action, bool json);
 
-/* Append autoadmin's plan as tables for people.  False: it is not a JSON object, and nothing was appended. */
-bool balance_show(struct bytes json, struct buf *out);
+/*
+ * Append autoadmin's plan as tables for people.  begun: it is being carried out.
+ * False: it is not a JSON object, and nothing was appended.
+ */
+bool balance_show(struct bytes json, bool begun, struct buf *out);
 
 #endif

@@ -7,15 +7,17 @@ static const char busy[] =
 	"{\"enabled\":true,\"mean\":48.1,\"new\":[{\"nodes\":1}],\"nodes\":["
 	"{\"node\":\"a\",\"zone\":\"x\",\"pressure\":96.2,\"planned\":48.0,\"replicas\":12,\"leads\":3},"
 	"{\"node\":\"b\",\"zone\":\"y\",\"replicas\":12,\"leads\":0}],\"steps\":["
-	"{\"action\":\"lead\",\"table\":\"music\",\"partition\":5,\"from\":\"a\",\"to\":\"b\",\"reason\":\"heat\","
+	"{\"action\":\"lead\",\"table\":\"music\",\"index\":\"year\",\"leads\":true,"
+	"\"partition\":5,\"from\":\"a\",\"to\":\"b\",\"reason\":\"heat\","
 	"\"why\":\"a is hot\",\"state\":\"planned\"},"
-	"{\"action\":\"move\",\"partition\":1,\"from\":\"a\",\"to\":\"d\",\"why\":\"a drains\",\"state\":\"under way\"}]}";
+	"{\"action\":\"move\",\"leads\":true,"
+	"\"partition\":1,\"from\":\"a\",\"to\":\"d\",\"why\":\"a drains\",\"state\":\"under way\"}]}";
 
 static void check_shown(const char *json, const char *wanted)
 {
 	struct buf out = { 0 };
 
-	CHECK(balance_show(bytes_str(json), &out));
+	CHECK(balance_show(bytes_str(json), false, &out));
 	buf_put(&out, "", 1);
 	CHECK_STR((const char *)out.p, wanted);
 	buf_fini(&out);
@@ -27,9 +29,9 @@ TEST(a_plan_has_pressure_by_node_and_each_step_with_its_reason)
 	                  "a    x        96 %    48 %       12     3\n"
 	                  "b    y           -       -       12     0\n"
 	                  "\n"
-	                  "STEP TABLE PARTITION FROM TO STATE     WHY\n"
-	                  "lead music         5 a    b  planned   a is hot\n"
-	                  "move -             1 a    d  under way a drains\n"
+	                  "STEP      TABLE      PARTITION FROM TO STATE     WHY\n"
+	                  "lead      music/year         5 a    b  planned   a is hot\n"
+	                  "move+lead -                  1 a    d  under way a drains\n"
 	                  "\n"
 	                  "The mean pressure is 48 %.\n");
 }
@@ -49,7 +51,7 @@ TEST(json_that_is_cut_is_refused_and_shows_nothing)
 	struct buf out = { 0 };
 
 	for (size_t n = 0; busy[n] != '\0'; n++)
-		CHECK(!balance_show((struct bytes){ (const uint8_t *)busy, n }, &out) && out.n == 0);
+		CHECK(!balance_show((struct bytes){ (const uint8_t *)busy, n }, false, &out) && out.n == 0);
 }
 
 CHECK_MAIN(X(a_plan_has_pressure_by_node_and_each_step_with_its_reason)
