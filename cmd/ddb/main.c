@@ -66,6 +66,7 @@ static const struct opt_command commands[] = {
 	{ "up", "run a cluster of three zones on this machine", up_run },
 	{ "update", "update an item", data_update_run },
 	{ "upgrade", "check that all processes are upgraded, and finish the upgrade", upgrade_run },
+	{ "warm", "show or raise the warm throughput of a table", data_warm_run },
 	{ NULL, NULL, NULL },
 };
 
@@ -74,7 +75,7 @@ static const struct {
 	const char *title, *names[12];
 } groups[] = {
 	{ "Run a cluster", { "up", "down", "env", "local" } },
-	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag" } },
+	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag", "warm" } },
 	{ "Items", { "get", "put", "update", "del", "query", "scan", "transact", "sql", "tail", "call" } },
 	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import" } },
 	{ "Monitor a cluster", { "status", "top", "events", "limits", "hot", "availability", "metrics", "bench" } },
