@@ -6,7 +6,6 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cluster/trouble.h"
-#include "net/net_core.h"
 #include "host_nodes.h"
 
 struct host_peer {
