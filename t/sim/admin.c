@@ -9,6 +9,7 @@
 #include "base/mem.h"
 
 #define TICK_US (20 * MS) /* at least; the core would take more ticks, and they cost time */
+#define SPEED_MAX 4
 
 struct admin {
 	struct sim *s;
@@ -184,14 +185,15 @@ void admin_init(struct sim *s)
 
 	s->admins = all;
 	all->n = world_chance(s, 600) ? 2 : 1;
-	all->speed = 1 + world_below(s, 4);
+	all->speed = costs_are_hot(s) ? SPEED_MAX : 1 + world_below(s, SPEED_MAX);
 	core_options_default(&all->options);
 	all->options.home = "/";
 	all->options.lease_ms = all->speed * (700 + world_below(s, 1300));
 	all->options.replace_ms = world_chance(s, 400) ? 0 : 1000 + world_below(s, 3000);
 	all->options.stream_ms = world_chance(s, 200) ? 0 : world_below(s, 2000);
-	/* the oracles must know where the main table is split */
-	all->options.split_bytes = all->options.split_hot_ms = 0;
+	/* The oracles must know where the main table is split, and only costs.c sees to that. */
+	all->options.split_bytes = 0;
+	all->options.split_hot_ms = costs_are_hot(s) && s->units == 0 ? 4000 + world_below(s, 20000) : 0;
 	for (uint32_t i = 0; i < all->n; i++) {
 		all->v[i] = (struct admin){ .s = s, .index = i, .rate = 950 + world_below(s, 101) };
 		wake_in(&all->v[i], world_below(s, 50 * MS));
@@ -235,6 +237,12 @@ void admin_answer(struct sim *s, unsigned target, uint64_t conn, uint64_t call, 
 		calls_answer(a->calls, target, conn, call, type, body);
 }
 
+static bool is_active(const struct admin *a)
+{
+	return a->core != NULL && core_epoch(a->core, now_ms(a)) != 0 &&
+	       core_epoch(a->core, now_ms(a)) == audit_epoch(a->s);
+}
+
 static void take_request(struct admin *a, const struct sim_event *e, struct bytes body)
 {
 	struct core_client from = { .conn = e->a, .is_node = e->a >= MEMBER_CONN };
@@ -242,6 +250,8 @@ static void take_request(struct admin *a, const struct sim_event *e, struct byte
 
 	if (why != NULL)
 		world_fail(a->s, "autoadmin %u: drops a connection: %s", a->index, why);
+	if (is_active(a) && e->packet->type == MSG_admin)
+		balance_look(a->s, a->core, body);
 }
 
 static void tick(struct admin *a)
@@ -272,17 +282,13 @@ void admin_event(struct sim *s, struct sim_event *e)
 	else if (e->kind == SIM_ADMIN_ANSWER && calls_arrived(a->calls, e->b) && lives_for_message(a))
 		core_answer(a->core, e->b, CORE_ANSWERED, e->packet->type, body, now_ms(a));
 	core_flush(a->core, now_ms(a));
+	if (is_active(a))
+		balance_look(s, a->core, BYTES_NONE);
 	if (a->dead)
 		bury(a);
 }
 
 /* --- faults ------------------------------------------------------------------------------------------------------- */
-
-static bool is_active(const struct admin *a)
-{
-	return a->core != NULL && core_epoch(a->core, now_ms(a)) != 0 &&
-	       core_epoch(a->core, now_ms(a)) == audit_epoch(a->s);
-}
 
 /* The active one if there is one, else any. */
 static struct admin *victim(struct sim *s)

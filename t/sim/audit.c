@@ -533,11 +533,13 @@ static void check_whole(const struct sim *s)
  * The rows of an entry count in this order: the others refer to nodes and to visible tables, and all to the old
  * counters.
  */
-enum kind { LEASE, NODE, TABLE, HIDDEN_TABLE, SPLIT, DROP, DELETED, META, OTHER };
+enum kind { LEASE, NODE, TABLE, HIDDEN_TABLE, SPLIT, DROP, DELETED, META, BALANCE, OTHER };
 
 static enum kind kind_of(const struct entry_row *row)
 {
-	static const char *const names[OTHER] = { "lease", "node", "table", "", "split", "drop", "", "meta" };
+	static const char *const names[OTHER] = {
+		"lease", "node", "table", "", "split", "drop", "", "meta", "balance"
+	};
 	unsigned kind = LEASE;
 
 	if (row->flags & ENTRY_ROW_DELETE)
@@ -572,6 +574,9 @@ static void take_row(struct sim *s, uint64_t slot, enum kind kind, const struct 
 	case META:
 		counters_row(s, row->image);
 		break;
+	case BALANCE:
+		balance_switched(s, bytes_is(bytes_in(row->image, "state"), "off"));
+		break;
 	case OTHER:
 		break;
 	}
@@ -590,7 +595,7 @@ void audit_entry(struct sim *s, uint64_t slot, const struct entry *e)
 			if (kind_of(&row) == kind)
 				take_row(s, slot, kind, &row);
 	check_writers(s);
-	if (kinds & ~(1u << LEASE | 1u << META | 1u << OTHER))
+	if (kinds & ~(1u << LEASE | 1u << META | 1u << BALANCE | 1u << OTHER))
 		check_whole(s);
 }
 

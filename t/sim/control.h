@@ -6,6 +6,7 @@
  *   operator.c         requests as from routers and `ddb`           schema.c    definitions of tables
  *   operator_tables.c  creates, changes, splits and deletes tables  audit.c     oracle for the catalogue
  *   operator_nodes.c   adds, drains and removes nodes               spread.c    oracle for the places of replicas
+ *   operator_balance.c runs and switches balancing                  balance.c   oracle for balancing
  *   nudge.c            barriers and hand-overs, asked for by others
  *
  * The clients use the table "main".  Operators also work on scratch tables, which have no items.
@@ -155,6 +156,16 @@ bool spread_whole(const struct sim *s);                      /* every group has 
 unsigned spread_load(const struct sim *s, unsigned machine); /* groups that have a member there, alive or not */
 bool spread_may_spare(const struct machine *m);              /* three zones have a node without it */
 bool spread_settled(const struct sim *s, const char **why);
+
+/* --- balance.c */
+void balance_init(struct sim *s);
+void balance_fini(struct sim *s);
+void balance_switched(struct sim *s, bool off); /* in the catalogue */
+void balance_told_off(struct sim *s);           /* autoadmin has told an operator that balancing is off */
+bool balance_is_off(const struct sim *s);
+/* After each step of the active autoadmin.  request: the body of MSG_admin, if the step was to take that. */
+void balance_look(struct sim *s, const struct aa *core, struct bytes request);
+bool balance_settled(const struct sim *s, const char **why);
 
 /* --- nudge.c */
 void nudge_wake(struct sim *s);

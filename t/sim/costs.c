@@ -5,8 +5,10 @@
  *  - mild: some requests take longer than a turn may, but no node has much pressure
  *  - hot: each group takes a share of its leader's time and a part of that from each follower.  The shares are
  *    skewed, and shift every few seconds while there are faults
+ * Clients pause, and stop when faults end, so in a hot seed a reader of this file keeps the leaders at work.
  * In a hot seed with a group that comes late, its parent is too hot for any node, and autoadmin has to split it.
  */
+#include "base/mem.h"
 #include "cmd/ddb-node/service/service_impl.h"
 #include "control.h"
 
@@ -14,17 +16,17 @@
 #define PIECE_MAX_US (20 * MS) /* a node takes longer work for an interruption */
 #define DEBT_MAX_US (200 * MS)
 #define MILD_MAX_US 600u
+#define READ_US (15 * MS)
 #define CHEAP_US 10u
 #define DISK_BYTES 200000u
 
 enum climate { NONE, MILD, HOT };
 
-/* A burst leaves too few requests for the time between two of them. */
 static enum climate climate_of(const struct sim *s)
 {
-	enum climate c = (enum climate)(world_lot(s, 700) % 3);
+	static const enum climate climates[] = { NONE, NONE, MILD, HOT };
 
-	return c == HOT && s->k.burst_us > 0 ? MILD : c;
+	return climates[world_lot(s, 700) % ARRAY_LEN(climates)];
 }
 
 bool costs_are_hot(const struct sim *s)
@@ -58,7 +60,7 @@ static uint64_t leader_share(struct sim *s, unsigned group)
 	if (has_faults(s))
 		s->season = s->now / SHIFT_US;
 	lot = world_lot(s, 1000000 + s->season * SIM_MODELS_MAX + group) % 1000;
-	return 20 + lot * lot / 1500;
+	return 20 + lot * lot / 1200;
 }
 
 static uint64_t follower_share(struct sim *s, unsigned group)
@@ -78,6 +80,34 @@ static uint64_t pay(struct sim *s, struct debt *d, uint64_t share)
 	us = d->us < PIECE_MAX_US ? d->us : PIECE_MAX_US;
 	d->us -= us;
 	return us;
+}
+
+/* Nobody looks at the answers. */
+void costs_read(struct sim *s)
+{
+	unsigned of = (unsigned)world_below(s, s->nbases);
+	const struct machine *leader;
+	const struct model_group *g;
+	struct sim_key key;
+	struct buf b = { 0 };
+
+	if (!costs_are_hot(s))
+		return;
+	world_at(s, s->now + world_spread(s, READ_US), (struct sim_event){ .kind = SIM_HEATER });
+	if (awaits_split(s))
+		of = s->late - of % 2;
+	g = &s->group[of - (awaits_split(s) && of == s->late)];
+	leader = machine_of(s, PX_BALLOT_REPLICA(s->leaders[g->index]));
+	if (!s->serving || leader == NULL)
+		return;
+	key = model_key(&s->group[of], (unsigned)world_below(s, SIM_KEYS));
+	msg_put_get(
+		&b,
+		&(struct msg_get){
+			.group = g->id, .table = g->table, .schema = 1, .consistent = true, .key = sim_key_view(&key) },
+		MSG_VERSION);
+	post_request(s, leader->index, NUDGE_CONN, 1, MSG_get, buf_view(&b));
+	buf_fini(&b);
 }
 
 /* --- the stopwatch ------------------------------------------------------------------------------------------------ */

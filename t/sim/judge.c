@@ -429,7 +429,7 @@ static bool group_converged(struct sim *s, unsigned i, const char **why)
 bool judge_converged(struct sim *s, const char **why)
 {
 	if (!admin_settled(s, why) || !spread_settled(s, why) || !audit_settled(s, why) || !operator_settled(s, why) ||
-	    !routing_settled(s, why) || !books_settled(s, why))
+	    !routing_settled(s, why) || !books_settled(s, why) || !balance_settled(s, why))
 		return false;
 	for (uint32_t i = 0; i < s->nmodels; i++)
 		if (model_lives(&s->group[i]) && !group_converged(s, i, why))

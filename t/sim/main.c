@@ -19,6 +19,7 @@
 #define SEED_SECONDS_MAX 60              /* of CPU time: one that takes longer hangs */
 #define PROPOSALS_MIN 500u
 #define STEPS_MIN 20000u
+#define REACH_SEEDS 100u                 /* so many seeds must reach the paths that `unreached` names */
 #define INVALID_PERCENT_MAX 1u
 
 /* The result of a seed, from the process that ran it. */
@@ -137,6 +138,15 @@ static void print_counts(const struct sim_counts *c, uint64_t seeds)
 	       U(seeds > 0 ? c->convergence_us / seeds / 1000 : 0));
 }
 
+/* These depend on autoadmin's thresholds, so a change there could leave them out without any failure. */
+static const char *unreached(const struct sim_counts *c)
+{
+#define X(name) if (c->name == 0) return #name;
+	X(queued) X(background) X(heat_transfers) X(heat_moves) X(heat_splits) X(steps_run) X(switched_off)
+#undef X
+	return NULL;
+}
+
 static int start(struct job *j, unsigned i, uint64_t end_ms)
 {
 	int fd[2];
@@ -202,6 +212,10 @@ static int run_many(void)
 	       U(hash));
 	if (invalid * 100 > seeds * INVALID_PERCENT_MAX) {
 		printf("# too many runs are invalid\n");
+		failed = true;
+	}
+	if (!failed && seeds >= REACH_SEEDS && unreached(&sum) != NULL) {
+		printf("# no seed has any %s\n", unreached(&sum));
 		failed = true;
 	}
 	printf("%s sim # %llu seeds\n", failed || seeds == 0 ? "not ok" : "ok", U(seeds));

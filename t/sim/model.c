@@ -476,6 +476,7 @@ static void split_entry(struct sim *s, struct model_group *g, const struct model
 	child->nconfigs = 0;
 	config_entry(child, slot, e);
 	s->count.splits++;
+	s->count.heat_splits += child == late && costs_force_split(s);
 }
 
 void model_chosen(struct sim *s, struct model_group *g, uint64_t slot, struct bytes raw)

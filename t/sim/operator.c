@@ -1,6 +1,6 @@
 /*
- * Operators send autoadmin the requests of routers and of `ddb`.  What each of them wants is in operator_tables.c and
- * operator_nodes.c.
+ * Operators send autoadmin the requests of routers and of `ddb`.  What each of them wants is in operator_tables.c,
+ * operator_nodes.c and operator_balance.c.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +34,8 @@ void operator_init(struct sim *s)
 	s->operators->groups_left = SIM_MODELS_MAX - s->nmodels;
 	add(s, &operator_owner, 40 * MS);
 	add(s, &operator_nodes, 50 * MS + world_below(s, 100 * MS));
+	if (world_lot(s, 630) % 2 == 0)
+		add(s, &operator_balance, 300 * MS);
 	while (scratchers-- > 0)
 		add(s, &operator_scratch, 50 * MS + world_below(s, 500 * MS));
 }

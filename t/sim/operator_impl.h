@@ -5,7 +5,7 @@
 #include "control.h"
 #include "proto/result.h"
 
-#define OPERATORS_MAX 4
+#define OPERATORS_MAX 5
 #define OPERATOR_TABLES 3 /* the main table and two scratch tables */
 
 struct actor;
@@ -30,7 +30,7 @@ struct actor {
 	unsigned goal;          /* the owner's next one */
 	uint64_t child;         /* of its split; 0: not known yet */
 
-	/* operator_nodes.c */
+	/* operator_nodes.c; step also operator_balance.c */
 	struct machine *machine;
 	unsigned step;
 	uint64_t until;
@@ -43,7 +43,7 @@ struct operators {
 	unsigned groups_left;           /* that scratch tables may get */
 };
 
-extern const struct actor_role operator_owner, operator_scratch, operator_nodes;
+extern const struct actor_role operator_owner, operator_scratch, operator_nodes, operator_balance;
 
 void operator_send(struct actor *o, const char *verb, const char *name, struct bytes body);
 bool operator_may_begin(const struct sim *s); /* something new; while the cluster heals, what was begun is finished */

@@ -107,7 +107,8 @@ static bool index_goes(const struct sim *s)
 
 static void next_goal(struct actor *o)
 {
-	const bool wanted[GOALS] = { true, o->s->late != 0, index_comes(o->s), index_goes(o->s) };
+	const bool wanted[GOALS] = { true, o->s->late != 0 && !costs_force_split(o->s), index_comes(o->s),
+		                     index_goes(o->s) };
 
 	do
 		o->goal++;

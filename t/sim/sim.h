@@ -79,7 +79,8 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(epochs) X(admin_deaths) X(admin_pauses) X(stalls) X(resets) X(fenced) X(memds_restarts) X(pushes) X(joins)   \
 	X(tables_created) X(tables_deleted) X(indexes_filled) X(indexes_deleted) X(streams_kept) X(moves)              \
 	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost)                             \
-	X(queued) X(background) X(heat_reports) X(convergence_us)
+	X(queued) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
+	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_us)
 
 struct sim_counts {
 #define X(name) uint64_t name;
@@ -116,6 +117,7 @@ enum sim_event_kind {
 	SIM_BANK,                    /* a teller wakes, or looks whether its answers have come */
 	SIM_ECHO,                    /* a message of a transaction arrives once more */
 	SIM_READER,                  /* the reader of stale.c wakes */
+	SIM_HEATER,                  /* and that of costs.c */
 };
 
 struct sim_packet {
@@ -473,6 +475,7 @@ struct sim {
 	struct model_group *by_id[SIM_IDS_MAX];
 	struct admins *admins;
 	struct audit *audit;
+	struct balance *balance;
 	struct routing *routing;
 	struct operators *operators;
 	struct client client[SIM_CLIENTS_MAX];
@@ -557,6 +560,7 @@ uint64_t times_expired_s(const struct sim *s);   /* items that end later must no
 /* --- costs.c */
 bool costs_are_hot(const struct sim *s);
 bool costs_force_split(const struct sim *s);                     /* autoadmin makes the late group unasked */
+void costs_read(struct sim *s);                                  /* one read; plans the next one */
 void costs_started(struct machine *m);
 void costs_arrive(struct machine *m, unsigned type, struct bytes body);   /* before the node gets a request or a message */
 bool costs_in_background(struct machine *m, unsigned type);      /* is this request to yield to others? */

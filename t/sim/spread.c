@@ -142,10 +142,13 @@ static bool takes_replicas(const struct machine *m)
 	return m->number != 0 && !m->gone && !audit_draining(m->s, m);
 }
 
+/* Even numbers give way to heat. */
 static bool is_overloaded(const struct machine *m)
 {
 	const struct sim *s = m->s;
 
+	if (costs_are_hot(s))
+		return false;
 	for (uint32_t i = m->index % s->nzones; i < s->nmachines; i += s->nzones)
 		if (takes_replicas(&s->machine[i]) && spread_load(s, m->index) > spread_load(s, i) + 1)
 			return true;

@@ -12,6 +12,7 @@
 #define STEPS_MIN 20000u
 #define STEPS_MAX 150000u                /* of either: a run that gets no further is not worth more */
 #define PROPOSALS_MIN 520u
+#define HOT_US (8 * SEC)                 /* of repairable faults in a hot seed: heat takes time to show */
 #define UNLIMITED_US (6 * SEC)
 #define HEAL_US (45 * SEC)
 #define VERIFY_US (40 * SEC)             /* clients also ask machines that were removed, and wait for them */
@@ -226,6 +227,11 @@ static void init(struct sim *s)
 	s->nmachines = world_chance(s, 500) ? 3 : world_chance(s, 400) ? 4 : 5;
 	s->nzones = world_chance(s, 600) ? 3 : 3 + (uint32_t)world_below(s, s->nmachines - 2);
 	s->nbases = 1 + (uint32_t)world_below(s, SIM_BASES_MAX);
+	if (costs_are_hot(s) && world_chance(s, 600)) {          /* so that heat has somewhere to go */
+		s->nmachines = SIM_MACHINES_MAX;
+		s->nzones = 3;
+		s->nbases += s->nbases == 1;
+	}
 	s->indexed = world_lot(s, 200) % 4 == 0;
 	s->nfirst = s->indexed ? 1 + (uint32_t)(world_lot(s, 206) % 2) : 0;
 	s->nshelves = s->nfirst + (s->indexed && world_lot(s, 207) % 2 == 0);
@@ -257,10 +263,12 @@ static void init(struct sim *s)
 	derive_init(s);
 	past_init(s);
 	audit_init(s);
+	balance_init(s);
 	routing_init(s);
 	admin_init(s);
 	operator_init(s);
 	nudge_wake(s);
+	costs_read(s);
 	bank_init(s);
 	for (uint32_t i = 0; i < s->nclients; i++) {
 		s->client[i].index = i;
@@ -323,7 +331,7 @@ static void look(struct sim *s)
 		if (steps >= STEPS_REPAIRABLE && s->count.leaders <= s->ngroups)
 			chaos_depose(s);
 		if ((steps >= STEPS_REPAIRABLE && s->count.proposals >= PROPOSALS_MIN &&
-		     s->count.leaders > s->ngroups) || steps >= STEPS_MAX) {
+		     s->count.leaders > s->ngroups && (us > HOT_US || !costs_are_hot(s))) || steps >= STEPS_MAX) {
 			enter(s, PHASE_HEAL);
 			s->bank.served_at = s->now;
 			chaos_heal(s);
@@ -435,6 +443,9 @@ static void one(struct sim *s, struct sim_event *e)
 	case SIM_READER:
 		stale_read(s);
 		break;
+	case SIM_HEATER:
+		costs_read(s);
+		break;
 	case SIM_ECHO:
 		bank_echo(s, (uint32_t)e->a, (uint8_t)e->machine, e->b != 0);
 		break;
@@ -476,6 +487,7 @@ void world_free(struct sim *s)
 	operator_fini(s);
 	admin_fini(s);
 	routing_fini(s);
+	balance_fini(s);
 	audit_fini(s);
 	bank_fini(s);
 	derive_fini(s);
