@@ -102,3 +102,11 @@ void fair_queue_charge(struct fair_queue *q, uint64_t cost_us)
 	if (q->popped != NULL)
 		q->popped->credit_us -= (int64_t)(cost_us < FAIR_QUEUE_COST_US_MAX ? cost_us : FAIR_QUEUE_COST_US_MAX);
 }
+
+void fair_queue_note(struct fair_queue *q, uint64_t key, uint64_t now_us)
+{
+	if (key != q->last_key && q->last_key != 0)
+		q->contended_until_us = now_us + FAIR_QUEUE_CONTENDED_US;
+	q->last_key = key;
+	q->contended = now_us < q->contended_until_us;
+}

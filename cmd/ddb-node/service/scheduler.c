@@ -20,9 +20,19 @@ void scheduler_fini(struct scheduler *s)
 	fair_queue_fini(&s->background);
 }
 
+void scheduler_note(struct scheduler *s, uint64_t table, uint64_t now_us)
+{
+	fair_queue_note(&s->clients, table, now_us);
+}
+
+static bool turn_has_time(const struct scheduler *s)
+{
+	return s->turn_us < (s->clients.contended ? SCHEDULER_TURN_US : SCHEDULER_LONG_TURN_US);
+}
+
 bool scheduler_admit(struct scheduler *s)
 {
-	s->at_once = s->clients.n == 0 && s->turn_us < SCHEDULER_TURN_US;
+	s->at_once = s->clients.n == 0 && turn_has_time(s);
 	s->turn_had_clients |= s->at_once;
 	return s->at_once;
 }
@@ -72,9 +82,9 @@ struct scheduler_request *scheduler_take(struct scheduler *s)
  */
 struct scheduler_request *scheduler_next(struct scheduler *s)
 {
-	bool has_time = s->turn_us < SCHEDULER_TURN_US;
+	bool has_work = s->clients.n > 0 || (s->background.n > 0 && !s->turn_had_clients);
 
-	if (background_is_due(s) || (has_time && (s->clients.n > 0 || (s->background.n > 0 && !s->turn_had_clients))))
+	if (background_is_due(s) || (has_work && turn_has_time(s)))
 		return scheduler_take(s);
 	s->clients_waited |= s->clients.n > 0;
 	s->turn_us = 0;

@@ -12,7 +12,9 @@
 #include "base/bytes.h"
 #include "base/fair_queue.h"
 
-#define SCHEDULER_TURN_US 250u /* a turn begins no request after it has spent this much on requests */
+/* A turn begins no request after it has spent this much on requests: while tables compete, and otherwise. */
+#define SCHEDULER_TURN_US 250u
+#define SCHEDULER_LONG_TURN_US 4000u
 #define SCHEDULER_SHARE 10
 #define SCHEDULER_ROUNDS 8u /* a saturated node runs slices of background work in one of so many rounds of ticks */
 #define SCHEDULER_REQUESTS_MAX 16384u
@@ -40,6 +42,7 @@ struct scheduler {
 void scheduler_init(struct scheduler *s);
 void scheduler_fini(struct scheduler *s); /* drops what waits */
 
+void scheduler_note(struct scheduler *s, uint64_t table, uint64_t now_us); /* a request has arrived */
 /* May a client's request be served at once?  If not, the caller adds it. */
 bool scheduler_admit(struct scheduler *s);
 /* copies */

@@ -268,7 +268,7 @@ static void serve_overdue(struct node *n)
 		serve_taken(n, scheduler_take(s));
 }
 
-/* Each of these requests begins with its group. */
+/* Each of these requests begins with its group and its table. */
 static bool takes_turns(unsigned type, struct bytes body)
 {
 	switch (type) {
@@ -280,7 +280,7 @@ static bool takes_turns(unsigned type, struct bytes body)
 	case MSG_tx_finish:
 	case MSG_tx_get:
 	case MSG_sums_read:
-		return body.n >= 8 && load_u64(body.p) != CATALOGUE_GROUP;
+		return body.n >= 16 && load_u64(body.p) != CATALOGUE_GROUP;
 	default:
 		return false;
 	}
@@ -299,7 +299,12 @@ static void enqueue(struct node *n, bool background, const struct scheduler_requ
 
 void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, bool background)
 {
-	if (!takes_turns(type, body) || (!background && scheduler_admit(&service_of(n)->scheduler)))
+	struct scheduler *s = &service_of(n)->scheduler;
+	bool may_wait = takes_turns(type, body);
+
+	if (may_wait)
+		scheduler_note(s, load_u64(body.p + 8), turn_now(n));
+	if (!may_wait || (!background && scheduler_admit(s)))
 		serve(n, conn, rid, type, body);
 	else
 		enqueue(n, background,

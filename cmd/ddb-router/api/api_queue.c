@@ -10,10 +10,7 @@
 struct api_queue {
 	uv_idle_t awake; /* must be first; active while requests wait, so that the loop polls without waiting */
 	struct fair_queue waiting;
-	unsigned begun;           /* in this turn */
-	uint64_t last_flow;       /* of the last request */
-	uint64_t shared_until_us; /* tables compete until then */
-	bool shared;              /* they did at the last request */
+	unsigned begun; /* in this turn */
 };
 
 struct api_queue *api_queue_open(uv_loop_t *loop)
@@ -46,17 +43,9 @@ static uint64_t flow_of(const struct api_req *q)
 	return t != NULL ? t->table.id : UINT64_MAX - (uint64_t)(q->op - q->api->ops.op);
 }
 
-static void note_flow(struct api_queue *w, uint64_t flow, uint64_t now_us)
-{
-	if (flow != w->last_flow && w->last_flow != 0)
-		w->shared_until_us = now_us + API_QUEUE_SHARED_US;
-	w->last_flow = flow;
-	w->shared = now_us < w->shared_until_us;
-}
-
 static bool turn_has_room(const struct api_queue *w)
 {
-	return !w->shared || w->begun < API_QUEUE_TURN_REQUESTS;
+	return !w->waiting.contended || w->begun < API_QUEUE_TURN_REQUESTS;
 }
 
 static void on_awake(uv_idle_t *awake)
@@ -73,7 +62,7 @@ void api_queue_run(struct api_queue *w, struct api_req *q)
 		return;
 	}
 	flow = flow_of(q);
-	note_flow(w, flow, q->start_us);
+	fair_queue_note(&w->waiting, flow, q->start_us);
 	if (w->waiting.n > 0 || !turn_has_room(w)) {
 		metrics_add(&q->r->metrics.queued, 1);
 		fair_queue_push(&w->waiting, flow, &q->queued);

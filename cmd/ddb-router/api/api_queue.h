@@ -9,8 +9,7 @@
 
 #include "api/api_req.h"
 
-#define API_QUEUE_TURN_REQUESTS 32  /* that a turn begins while tables compete */
-#define API_QUEUE_SHARED_US 1000000 /* tables compete for so long after requests for two of them */
+#define API_QUEUE_TURN_REQUESTS 32 /* that a turn begins while tables compete */
 
 struct api_queue;
 

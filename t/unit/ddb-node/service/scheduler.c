@@ -14,10 +14,13 @@ static struct rig {
 	unsigned sent[TABLES], served[TABLES];
 } r;
 
+/* Tables compete. */
 static void start(uint64_t cost_us)
 {
 	r = (struct rig){ .cost_us = cost_us };
 	scheduler_init(&r.s);
+	scheduler_note(&r.s, 1, 0);
+	scheduler_note(&r.s, 2, 0);
 }
 
 /* conn stands for the table, and rid counts its requests. */
@@ -67,6 +70,19 @@ TEST(requests_wait_only_when_the_turn_has_spent_its_time)
 	CHECK_INT(end_turn(), 3);
 	arrive(FLOOD, 1);
 	CHECK_INT(r.served[FLOOD], 14);
+	scheduler_fini(&r.s);
+}
+
+TEST(a_single_table_has_long_turns)
+{
+	start(SCHEDULER_LONG_TURN_US / 10);
+	scheduler_note(&r.s, 2, FAIR_QUEUE_CONTENDED_US);
+	arrive(FLOOD, 30);
+	CHECK_INT(r.served[FLOOD], 10);
+	CHECK_INT(end_turn(), 0);
+	CHECK_INT(end_turn(), 10);
+	scheduler_note(&r.s, 1, FAIR_QUEUE_CONTENDED_US);
+	CHECK_INT(end_turn(), 1);
 	scheduler_fini(&r.s);
 }
 
@@ -196,6 +212,7 @@ TEST(slices_yield_while_the_node_is_saturated_but_never_starve)
 }
 
 CHECK_MAIN(X(requests_wait_only_when_the_turn_has_spent_its_time)
+           X(a_single_table_has_long_turns)
            X(what_is_no_request_of_a_table_takes_no_time_from_the_turn)
            X(a_quiet_table_is_served_in_the_next_turn)
            X(background_requests_get_their_share_while_clients_wait)

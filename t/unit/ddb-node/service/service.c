@@ -4,7 +4,7 @@
 
 #define QUIET 20u /* a group of another table */
 #define QUIET_TABLE 8u
-#define COST_US (2 * SCHEDULER_TURN_US)
+#define COST_US SCHEDULER_LONG_TURN_US
 
 static uint64_t read_at;
 

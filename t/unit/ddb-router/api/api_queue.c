@@ -110,7 +110,7 @@ TEST(tables_cease_to_compete_when_one_is_left)
 	for (size_t i = 0; i < MANY; i++) {
 		q[i] = (struct api_req){ .api = f.r.api, .r = &f.r, .op = &counted };
 		q[i].m[API_TABLE_NAME] = (struct api_value){ .given = true, .s = BYTES_LIT("second") };
-		q[i].start_us = i < MANY - 1 ? 1 : 1 + API_QUEUE_SHARED_US;
+		q[i].start_us = i < MANY - 1 ? 1 : 1 + FAIR_QUEUE_CONTENDED_US;
 		api_queue_run(f.r.queue, &q[i]);
 	}
 	CHECK_INT(runs, API_QUEUE_TURN_REQUESTS);
