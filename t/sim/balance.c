@@ -2,7 +2,7 @@
  * The oracle for balancing: looks at the moves that the active autoadmin wants, after each of its steps.
  *  - while balancing is off, only a drain or `run` begins one; `plan` never does
  *  - no more replicas move for balance than the budget allows
- *  - heat does not take a partition back to a node that it has just left for its heat
+ *  - no step takes a partition back to a node that it has just left for heat or space
  *  - when faults have ended and the heat stays as it is, moves end
  */
 #include <stdlib.h>
@@ -98,12 +98,11 @@ static void check_step(struct sim *s, struct watched *w, const struct moving *m,
 	if (s->balance->off_told && !run)
 		world_fail(s, "autoadmin: moves group %llu, and balancing is off", U(m->group));
 	count(s, move, run);
-	if (move->reason != PLANNER_HEAT)
-		return;
 	if (w->left_ms[move->to] != 0 && now_ms < w->left_ms[move->to] + NO_RETURN_MS)
 		world_fail(s, "autoadmin: takes group %llu back to incarnation %u after %llu ms", U(m->group), move->to,
 		           U(now_ms - w->left_ms[move->to]));
-	w->left_ms[move->relieved] = now_ms;
+	if (move->reason != PLANNER_COUNT)
+		w->left_ms[move->from] = w->left_ms[move->relieved] = now_ms;
 }
 
 static void watch(struct sim *s, const struct moving *m, struct bytes asked, uint64_t now_ms)

@@ -16,6 +16,7 @@
 #define PIECE_MAX_US (20 * MS) /* a node takes longer work for an interruption */
 #define DEBT_MAX_US (200 * MS)
 #define MILD_MAX_US 600u
+#define MILD_RARE_MAX_US 6000u /* a node with one table has longer turns */
 #define READ_US (15 * MS)
 #define CHEAP_US 10u
 #define DISK_BYTES 200000u
@@ -147,7 +148,7 @@ void costs_arrive(struct machine *m, unsigned type, struct bytes body)
 	if (g == NULL || g->index >= s->nbases)
 		return;
 	if (climate_of(s) == MILD && request && world_chance(s, 400))
-		m->meter.owed_us = world_below(s, MILD_MAX_US);
+		m->meter.owed_us = world_below(s, world_chance(s, 50) ? MILD_RARE_MAX_US : MILD_MAX_US);
 	else if (climate_of(s) == HOT && request == leads)
 		m->meter.owed_us += pay(s, &m->meter.debt[g->index],
 		                        leads ? leader_share(s, g->index) : follower_share(s, g->index));
