@@ -11,6 +11,9 @@
 #define HOT_OF_MEAN 120 /* per cent */
 #define WARM_OF_MEAN 110
 #define COLD_OF_MEAN 75
+/* What a saturated node has to turn away does not show in its pressure.  So it counts as much hotter than that. */
+#define SATURATED (95 * PERCENT)
+#define SATURATED_OF_MEAN 33 /* per cent beyond hot */
 
 /*
  * Among a thousand nodes, noise takes some across any limit all the time.  So the distance beyond a limit is summed
@@ -33,10 +36,28 @@ uint32_t planner_limit(uint32_t mean, uint32_t percent, uint32_t least)
 	return limit > least ? limit : least;
 }
 
+/* No pressure exceeds 100 %, so in a very busy cluster a limit is only a part of the way from the mean to that. */
+static uint32_t busy_limit(uint32_t limit, uint32_t mean, uint32_t parts)
+{
+	uint32_t most = mean < 100 * PERCENT ? mean + (100 * PERCENT - mean) / parts : limit;
+
+	return limit < most ? limit : most;
+}
+
+static uint32_t hot_limit(uint32_t mean)
+{
+	return busy_limit(planner_limit(mean, HOT_OF_MEAN, HOT_MIN), mean, 2);
+}
+
+static uint32_t warm_limit(uint32_t mean)
+{
+	return busy_limit(planner_limit(mean, WARM_OF_MEAN, WARM_MIN), mean, 4);
+}
+
 unsigned planner_shuns(const struct planner_node *n, uint32_t mean)
 {
 	return (planner_space_is_short(n) ? PLANNER_SHUNS_FULL : 0) |
-	       (n->pressure > planner_limit(mean, HOT_OF_MEAN, HOT_MIN) ? PLANNER_SHUNS_HOT : 0);
+	       (n->pressure > hot_limit(mean) ? PLANNER_SHUNS_HOT : 0);
 }
 
 /* --- budgets and hysteresis --------------------------------------------------------------------------------------- */
@@ -115,7 +136,11 @@ static void add_up(const struct plan *p, uint64_t *sum, int64_t beyond)
 static void watch_nodes(const struct plan *p)
 {
 	for (struct planner_node *n = p->c->node; n < p->c->node + p->c->nnodes; n++) {
-		add_up(p, &n->memory.excess, (int64_t)n->pressure - p->hot);
+		int64_t beyond = (int64_t)n->pressure - p->hot;
+
+		if (beyond > 0 && n->pressure >= SATURATED)
+			beyond += p->c->mean / 100 * SATURATED_OF_MEAN;
+		add_up(p, &n->memory.excess, beyond);
 		add_up(p, &n->memory.lack, (int64_t)p->cold - n->pressure);
 	}
 	p->c->memory.planned_at = p->now;
@@ -188,8 +213,8 @@ static void weigh_nodes(struct plan *p)
 		}
 	}
 	c->mean = measured > 0 ? (uint32_t)(sum / measured) : 0;
-	p->hot = planner_limit(c->mean, HOT_OF_MEAN, HOT_MIN);
-	p->warm = planner_limit(c->mean, WARM_OF_MEAN, WARM_MIN);
+	p->hot = hot_limit(c->mean);
+	p->warm = warm_limit(c->mean);
 	p->cold = planner_limit(c->mean, COLD_OF_MEAN, QUIET);
 }
 

@@ -277,6 +277,18 @@ TEST(a_partition_too_hot_for_any_node_is_split)
 	CHECK_INT(w.c.splits, 3);
 }
 
+TEST(a_saturated_node_is_hot_though_the_mean_is_near)
+{
+	struct world w;
+
+	begin(&w, 3);
+	add(&w, A1, B1, C1, 100 * PC, 0);
+	add(&w, B1, A1, C1, 90 * PC, 0);
+	add(&w, C1, A1, B1, 65 * PC, 0);
+	CHECK(await_steps(&w, 100) <= 20);
+	CHECK(w.nsteps == 1 && w.step[0].action == PLANNER_SPLIT && w.step[0].from == A1 && w.step[0].to == C1);
+}
+
 TEST(no_split_that_would_not_help)
 {
 	struct world w;
@@ -393,6 +405,7 @@ CHECK_MAIN(X(leaderships_leave_a_node_that_stays_hot)
            X(a_degraded_partition_keeps_its_replicas)
            X(a_partition_does_not_return_soon)
            X(a_partition_too_hot_for_any_node_is_split)
+           X(a_saturated_node_is_hot_though_the_mean_is_near)
            X(no_split_that_would_not_help)
            X(the_parts_of_a_split_get_different_leaders_at_once)
            X(new_nodes_get_equal_numbers)
