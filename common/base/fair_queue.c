@@ -6,10 +6,12 @@
 
 #include "base/mem.h"
 
+STAILQ_HEAD(fair_items, fair_item);
+
 struct fair_flow {
 	uint64_t key;
 	int64_t credit_us; /* left in this round; negative: a debt */
-	STAILQ_HEAD(, fair_item) items;
+	struct fair_items items;
 	STAILQ_ENTRY(fair_flow) next;
 	UT_hash_handle hh;
 };
