@@ -26,6 +26,8 @@
 #define ROUND_MS 60000
 #define REST_MS 30000 /* a partition stays where its heat has taken it */
 
+#define AHEAD 16 /* elements of an array that are prefetched */
+
 #define TRANSFERS_OF_NODE 4 /* in one plan */
 #define NODES_PER_MOVE 4    /* each move loads the disks of two nodes, so half of the nodes are left alone */
 
@@ -173,18 +175,45 @@ uint32_t planner_heat_on(const struct planner_partition *x, uint16_t node)
 }
 
 /* sign: 1 adds x to the figures of its nodes, -1 takes it away. */
-static inline void weigh_partition(struct planner_cluster *c, const struct planner_partition *x, int sign)
+static inline void weigh_partition(struct planner_node *node, const struct planner_partition *x, int sign)
 {
-	uint32_t one = (uint32_t)sign, following = one * x->follower_heat;
+	uint32_t one = (uint32_t)sign, following = one * x->follower_heat, leading = one * x->leader_heat;
+	unsigned nmembers = x->nmembers, leader = x->leader;
 
-	for (unsigned i = 0, n = x->nmembers; i < n; i++) {
-		c->node[x->member[i]].pressure += following;
-		c->node[x->member[i]].replicas += one;
+	for (unsigned i = 0; i < nmembers; i++) {
+		struct planner_node *n = &node[x->member[i]];
+
+		n->pressure += following;
+		n->replicas += one;
 	}
-	if (x->leader < x->nmembers) {
-		c->node[x->member[x->leader]].pressure += one * x->leader_heat - following;
-		c->node[x->member[x->leader]].leads += one;
+	if (leader < nmembers) {
+		struct planner_node *n = &node[x->member[leader]];
+
+		n->pressure += leading - following;
+		n->leads += one;
 	}
+}
+
+/* The partitions of a large cluster fit no cache.  Asking for them early halves the time of a pass. */
+static void fetch_ahead(const struct planner_partition *x, const struct planner_partition *end)
+{
+	__builtin_prefetch(end - x > AHEAD ? x + AHEAD : x);
+}
+
+static void weigh_partitions(struct plan *p)
+{
+	const struct planner_partition *end = p->c->partition + p->c->npartitions;
+	struct planner_node *node = p->c->node;
+	bool any_idle = false, any_to_part = false;
+
+	for (const struct planner_partition *x = p->c->partition; x < end; x++) {
+		fetch_ahead(x, end);
+		weigh_partition(node, x, 1);
+		any_idle |= x->leader_heat == 0;
+		any_to_part |= x->to_part;
+	}
+	p->any_idle = any_idle;
+	p->any_to_part = any_to_part;
 }
 
 /*
@@ -198,11 +227,7 @@ static void weigh_nodes(struct plan *p)
 
 	for (size_t i = 0; i < c->nnodes; i++)
 		c->node[i].pressure = c->node[i].replicas = c->node[i].leads = 0;
-	for (size_t i = 0; i < c->npartitions; i++) {
-		weigh_partition(c, &c->partition[i], 1);
-		p->any_idle |= c->partition[i].leader_heat == 0;
-		p->any_to_part |= c->partition[i].to_part;
-	}
+	weigh_partitions(p);
 	for (size_t i = 0; i < c->nnodes; i++) {
 		struct planner_node *n = &c->node[i];
 
@@ -221,18 +246,26 @@ static void weigh_nodes(struct plan *p)
 static void list_partitions_by_node(struct plan *p)
 {
 	const struct planner_cluster *c = p->c;
-	uint32_t all = 0;
+	const struct planner_partition *x = c->partition, *end = x + c->npartitions;
+	uint32_t *first = mem_new((c->nnodes + 1) * sizeof *first), *on, all = 0;
 
 	/* first[i + 1] is the next free place of node i, and so ends as the first one of node i + 1. */
-	p->first = mem_new((c->nnodes + 1) * sizeof *p->first);
 	for (size_t i = 0; i < c->nnodes; i++) {
-		p->first[i + 1] = all;
+		first[i + 1] = all;
 		all += c->node[i].replicas;
 	}
-	p->on = mem_resize(NULL, (all + 1) * sizeof *p->on);
-	for (uint32_t i = 0; i < c->npartitions; i++)
-		for (unsigned j = 0; j < c->partition[i].nmembers; j++)
-			p->on[p->first[c->partition[i].member[j] + 1]++] = i;
+	on = mem_resize(NULL, (all + AHEAD) * sizeof *on);
+	for (uint32_t i = 0; x < end; i++, x++) {
+		fetch_ahead(x, end);
+		for (unsigned j = 0, nmembers = x->nmembers; j < nmembers; j++) {
+			uint32_t *place = &on[first[x->member[j] + 1]++];
+
+			*place = i;
+			__builtin_prefetch(place + AHEAD, 1);
+		}
+	}
+	p->first = first;
+	p->on = on;
 }
 
 const uint32_t *planner_partitions_on(struct plan *p, uint16_t node, size_t *n)
@@ -271,7 +304,7 @@ void planner_take(struct plan *p, struct planner_step s)
 		c->splits--;
 		return;
 	}
-	weigh_partition(c, x, -1);
+	weigh_partition(c->node, x, -1);
 	if (s.action == PLANNER_MOVE) {
 		x->member[planner_position(x, s.from)] = s.to;
 		c->node[s.from].moves++;
@@ -282,7 +315,7 @@ void planner_take(struct plan *p, struct planner_step s)
 	}
 	if (s.leads)
 		x->leader = (uint8_t)planner_position(x, s.to);
-	weigh_partition(c, x, 1);
+	weigh_partition(c->node, x, 1);
 	remember(p, x, &s);
 }
 
