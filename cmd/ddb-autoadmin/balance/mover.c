@@ -11,6 +11,10 @@
 #define TRANSFERS_MAX 4 /* away from one node in one pass */
 #define ASK_MS 300      /* between two requests about one group */
 
+/* A move may take this long, and the time for its rows at a tenth of a snapshot's speed. */
+#define MOVE_MS 3600000
+#define MOVE_BYTES_PER_MS 300
+
 static bool is_member(const struct group_view *g, const struct aa_node *n)
 {
 	return group_view_member(g, n) < g->n;
@@ -196,6 +200,13 @@ static bool is_still_wanted(struct aa *a, const struct group_view *g, const stru
 	return from->wanted != NODE_ACTIVE || group_view_leaving(g) == g->n;
 }
 
+/* The reports do not show how far a snapshot is.  One that never arrives must not hold the budget for ever. */
+static bool is_overdue(const struct aa *a, const struct moving *m)
+{
+	return m->move.reason != PLANNER_DRAIN &&
+	       a->now > m->begun_at + MOVE_MS + replicas_freshest(a, m->group)->bytes / MOVE_BYTES_PER_MS;
+}
+
 /*
  * Steps 1 to 3.  The leadership stays until the snapshot has arrived, for it is only passing through the other member.
  * Returns the node that joins, or NULL.
@@ -213,7 +224,8 @@ static struct aa_node *continue_move(struct aa *a, struct mover_pass *pass, stru
 		groups_join(a, to, g->p, g->t);
 	if (s == NULL || !can_join(g, s))
 		return to;
-	m->alive_at = a->now;
+	if (!is_overdue(a, m))
+		m->alive_at = a->now;
 	if (g->leader == from && g->n > 1 && (s->applied > 0 || from->wanted != NODE_ACTIVE))
 		hand_over(a, g, next_leader(g, at, true));
 	else if (g->leader != NULL && s->applied > 0)
@@ -285,6 +297,7 @@ static struct moving *resume_drain(struct aa *a, const struct group_view *g, uin
 static void begin_move(struct aa *a, struct mover_pass *pass, struct group_view *g, struct moving *m)
 {
 	m->stage = MOVE_REPLICA;
+	m->begun_at = m->alive_at = a->now;
 	pass->begun++;
 	moves_record_event(a, g->t, m);
 	continue_move(a, pass, g, m);
@@ -320,8 +333,10 @@ static void continue_group(struct aa *a, void *arg, struct group_view *g)
 
 	if (g->leader == NULL && a->nodes->n > g->n && may_ask(a, g))
 		proposed_ask(a, g->p->group);
-	if (moves_is_active(m))
+	if (moves_is_active(m)) {
+		m->seen_at = a->now;
 		update_stage(a, g, m);
+	}
 	if (!moves_is_active(m) && g->whole && leaving < g->n)
 		m = resume_drain(a, g, leaving);
 	switch (m != NULL ? m->stage : MOVE_NONE) {
@@ -347,10 +362,22 @@ static void continue_group(struct aa *a, void *arg, struct group_view *g)
 /* The moves that are under way are continued first, so that their number is known when new ones may begin. */
 void mover_continue(struct aa *a, struct mover_pass *pass)
 {
-	moves_expire(a);
 	recount_load(a);
 	group_view_each(a, continue_group, pass);
+	moves_expire(a);
 	group_view_each(a, drain_group, pass);
+}
+
+/* The cluster may have changed since the plan. */
+static bool can_begin(struct aa *a, const struct group_view *g, const struct move *move)
+{
+	const struct aa_node *from = nodes_find(a, move->from), *to = nodes_find(a, move->to);
+
+	if (!is_still_wanted(a, g, move))
+		return false;
+	if (move->action == PLANNER_LEAD)
+		return g->leader == from && node_can_take_replica(to);
+	return g->whole && may_move_to(g, to, group_view_member(g, from));
 }
 
 static void begin_group(struct aa *a, void *arg, struct group_view *g)
@@ -360,13 +387,13 @@ static void begin_group(struct aa *a, void *arg, struct group_view *g)
 
 	if (m == NULL || m->stage != MOVE_WAITING)
 		return;
-	m->alive_at = a->now;
-	if (!is_still_wanted(a, g, &m->move)) {
+	if (!can_begin(a, g, &m->move)) {
 		moves_end(a, m);
 	} else if (m->move.action == PLANNER_LEAD) {
-		if (g->leader == NULL || g->leader->load.transfers >= TRANSFERS_MAX)
+		if (g->leader->load.transfers >= TRANSFERS_MAX)
 			return;
 		m->stage = MOVE_LEADERSHIP;
+		m->alive_at = a->now;
 		moves_record_event(a, g->t, m);
 		continue_transfer(a, pass, g, m);
 	} else if (is_within_budget(a, pass, nodes_find(a, m->move.from)) &&

@@ -35,7 +35,7 @@ struct moving *moves_want(struct aa *a, uint64_t group, const struct move *move)
 
 	m->move = *move;
 	m->stage = MOVE_WAITING;
-	m->alive_at = a->now;
+	m->begun_at = m->alive_at = m->seen_at = a->now;
 	m->leader_heat = m->follower_heat = 0;
 	return m;
 }
@@ -66,8 +66,63 @@ void moves_note_split(struct aa *a, uint64_t parent, uint64_t child, bool part)
 void moves_cancel_waiting(struct aa *a)
 {
 	for (struct moving *m = a->moves->by_group; m != NULL; m = m->hh.next)
-		if (m->stage == MOVE_WAITING && m->move.reason != PLANNER_DRAIN)
+		if (m->stage == MOVE_WAITING)
 			moves_end(a, m);
+}
+
+static const char *name_of(const struct aa *a, uint32_t incarnation)
+{
+	const struct aa_node *n = nodes_find(a, incarnation);
+
+	return n != NULL ? n->name : "(removed)";
+}
+
+static const char *what_moves(const struct move *m)
+{
+	return m->action == PLANNER_LEAD ? "the leadership" : m->leads ? "a replica and the leadership" : "a replica";
+}
+
+static void record_event(struct aa *a, const struct moving *m, const char *before, const char *behind)
+{
+	log_info("%spartition %llu%s", before, (unsigned long long)m->group, behind);
+	events_add(a, &(struct event){ .kind = "balance",
+	                               .node = name_of(a, m->move.to),
+	                               .of = EVENTS_OF_PARTITIONS,
+	                               .partition = m->group,
+	                               .before = before,
+	                               .behind = behind });
+}
+
+/* The more of a snapshot would be lost, the longer a move may stall.  A drain takes its joiner up again anyway. */
+static bool has_stalled(const struct aa *a, const struct moving *m)
+{
+	uint64_t spent = m->stage == MOVE_REPLICA && m->move.reason != PLANNER_DRAIN ? m->alive_at - m->begun_at : 0;
+	uint64_t stalled = a->now - m->alive_at;
+
+	return stalled > STUCK_MS && (stalled > spent || stalled > PLANNER_MEMORY_MS);
+}
+
+/* Otherwise the planner would make the same step again at once, and for ever. */
+static void avoid_target(const struct aa *a, struct moving *m)
+{
+	struct planner_partition_memory *memory = &m->memory;
+
+	if (a->now >= memory->moved_at + PLANNER_MEMORY_MS)
+		*memory = (struct planner_partition_memory){ 0 };
+	memory->moved_at = a->now;
+	if (memory->nleft < PLANNER_LEFT_MAX)
+		memory->left[memory->nleft++] = m->move.to;
+}
+
+static void give_up(struct aa *a, struct moving *m)
+{
+	char *before = mem_fmt("node %s does not get %s of ", name_of(a, m->move.to),
+	                       m->stage == MOVE_LEADERSHIP ? "the leadership" : what_moves(&m->move));
+
+	record_event(a, m, before, ", because the move has stalled");
+	free(before);
+	avoid_target(a, m);
+	moves_end(a, m);
 }
 
 static void forget(struct aa *a, struct moving *m)
@@ -81,13 +136,14 @@ void moves_expire(struct aa *a)
 	struct moving *m, *next;
 
 	HASH_ITER(hh, a->moves->by_group, m, next) {
-		if (moves_is_active(m) && a->now > m->alive_at + STUCK_MS) {
-			log_info("group %llu: its move has stalled, and is given up", (unsigned long long)m->group);
+		if (moves_is_active(m) && m->seen_at != a->now)
 			moves_end(a, m);
-		}
+		else if (m->stage != MOVE_NONE && m->stage != MOVE_WAITING && has_stalled(a, m))
+			give_up(a, m);
 		if (a->now > m->split_at + PART_MS)
 			m->parent = 0;
-		if (a->now > m->alive_at + PLANNER_MEMORY_MS && a->now > m->split_at + PLANNER_MEMORY_MS)
+		if (!moves_is_active(m) && a->now > m->alive_at + PLANNER_MEMORY_MS &&
+		    a->now > m->split_at + PLANNER_MEMORY_MS)
 			forget(a, m);
 	}
 }
@@ -101,13 +157,6 @@ void moves_clear(struct aa *a)
 }
 
 /* --- words -------------------------------------------------------------------------------------------------------- */
-
-static const char *name_of(const struct aa *a, uint32_t incarnation)
-{
-	const struct aa_node *n = nodes_find(a, incarnation);
-
-	return n != NULL ? n->name : "(removed)";
-}
 
 static unsigned percent_of(uint32_t pressure)
 {
@@ -144,11 +193,7 @@ void moves_why(const struct aa *a, const struct move *m, struct buf *out)
 void moves_record_event(struct aa *a, const struct aa_table *t, const struct moving *m)
 {
 	const struct move *move = &m->move;
-	const char *to = name_of(a, move->to);
-	const char *what = move->action == PLANNER_LEAD ? "the leadership"
-	                   : move->leads                ? "a replica and the leadership"
-	                                                : "a replica";
-	char *before = mem_fmt("node %s gets %s of ", to, what), *behind;
+	char *before = mem_fmt("node %s gets %s of ", name_of(a, move->to), what_moves(move)), *behind;
 	struct buf text = { 0 };
 
 	if (t != NULL && move->reason != PLANNER_COUNT && move->reason != PLANNER_DRAIN) {
@@ -158,13 +203,7 @@ void moves_record_event(struct aa *a, const struct aa_table *t, const struct mov
 	buf_fmt(&text, ", because ");
 	moves_why(a, move, &text);
 	behind = mem_copy(text.p, text.n);
-	log_info("%spartition %llu%s", before, (unsigned long long)m->group, behind);
-	events_add(a, &(struct event){ .kind = "balance",
-	                               .node = to,
-	                               .of = EVENTS_OF_PARTITIONS,
-	                               .partition = m->group,
-	                               .before = before,
-	                               .behind = behind });
+	record_event(a, m, before, behind);
 	free(before);
 	free(behind);
 	buf_fini(&text);

@@ -32,7 +32,9 @@ struct moving {
 	uint64_t group;
 	struct move move; /* the present one, or the last */
 	enum move_stage stage;
+	uint64_t begun_at; /* when the replica began to move */
 	uint64_t alive_at; /* when the move was last seen to be possible, or ended */
+	uint64_t seen_at;  /* when a pass last came by the group */
 	struct planner_partition_memory memory;
 	uint32_t leader_heat, follower_heat; /* while the replica was moving */
 	uint64_t split_at;                   /* when its split was planned or done; 0: never */
@@ -49,8 +51,12 @@ struct moving *moves_want(struct aa *a, uint64_t group, const struct move *move)
 void moves_end(struct aa *a, struct moving *m);
 /* A split is done.  part: the child is to get another leader. */
 void moves_note_split(struct aa *a, uint64_t parent, uint64_t child, bool part);
-void moves_cancel_waiting(struct aa *a); /* but for those of drains */
-void moves_expire(struct aa *a);         /* ends the moves that are stuck, and forgets what is old */
+void moves_cancel_waiting(struct aa *a);
+/*
+ * Call this after a pass has come by all groups.  It ends the moves that have stalled and those of groups that are
+ * gone, and forgets what is old.
+ */
+void moves_expire(struct aa *a);
 void moves_clear(struct aa *a);
 
 static inline bool moves_is_active(const struct moving *m)

@@ -1,0 +1,180 @@
+/* mover, moves: when a move is given up.  Nodes a, b and c have two groups, and d is empty and in the zone of a. */
+#include "cmd/ddb-autoadmin/balance/mover.h"
+
+#include "cmd/ddb-autoadmin/balance/moves.h"
+#include "cmd/ddb-autoadmin/balance/rebalance.h"
+#include "data/catalogue.h"
+#include "ddb-autoadmin/fake_host.h"
+
+#define TABLE_GROUP 1000
+#define D 4       /* the incarnation of d */
+#define RETIRED 9 /* an incarnation that no node has */
+#define MINUTE_MS 60000
+
+static struct fake_host host;
+static struct {
+	bool has_table, d_refuses;
+	uint32_t third_member;
+	bool on_d[2]; /* d has joined the catalogue's group; the table's.  No snapshot ever arrives */
+	unsigned leaves;
+} world;
+
+static void put_members(struct buf *out)
+{
+	for (uint32_t i = 1; i <= 3; i++)
+		MSG_LIST_PUT(out, member, (&(struct msg_member){ i < 3 ? i : world.third_member, PX_STORAGE }), MSG_VERSION);
+}
+
+static void put_group(struct buf *out, uint32_t node, uint64_t group, uint32_t leader)
+{
+	struct msg_group_state s = { .group = group, .role = PX_STORAGE, .leader = leader, .applied = node == D ? 0 : 5,
+		                     .leading = node == leader ? 2 : 0 };
+	struct buf members = { 0 };
+
+	put_members(&members);
+	s.members = buf_view(&members);
+	if (node != D || world.on_d[group == TABLE_GROUP])
+		MSG_LIST_PUT(out, group_state, &s, MSG_VERSION);
+	buf_fini(&members);
+}
+
+static void answer_status(const struct fake_call *c)
+{
+	struct buf groups = { 0 };
+
+	put_group(&groups, c->peer, CATALOGUE_GROUP, 1);
+	if (world.has_table)
+		put_group(&groups, c->peer, TABLE_GROUP, 2);
+	FAKE_ANSWER(&host, c, node_state, .incarnation = c->peer, .groups = buf_view(&groups));
+	buf_fini(&groups);
+}
+
+/* Leaders agree to every command, and carry out none. */
+static void answer(const struct fake_call *c)
+{
+	struct msg_group_create create;
+	struct msg_group_leave leave;
+	struct item_build lease;
+
+	item_build_init(&lease);
+	item_build_item(&lease);
+	item_build_name(&lease, BYTES_LIT("epoch")), item_build_u64(&lease, 1);
+	item_build_close(&lease);
+	if (c->type == MSG_group_create && c->peer == D && !world.d_refuses &&
+	    msg_get_group_create(c->body, &create, MSG_VERSION))
+		world.on_d[create.group == TABLE_GROUP] = true;
+	if (c->type == MSG_group_leave && c->peer == D && msg_get_group_leave(c->body, &leave, MSG_VERSION)) {
+		world.on_d[leave.group == TABLE_GROUP] = false;
+		world.leaves++;
+	}
+	if (c->type == MSG_write)
+		FAKE_ANSWER(&host, c, written, .attributes = item_build_view(&lease));
+	else if (c->type == MSG_scan)
+		FAKE_ANSWER(&host, c, page, .result = RESULT_OK);
+	else if (c->type == MSG_node_status)
+		answer_status(c);
+	else
+		FAKE_ANSWER(&host, c, done, .result = RESULT_OK);
+	item_build_fini(&lease);
+}
+
+static void run_for(uint64_t ms)
+{
+	for (uint64_t until = host.now + ms; host.now < until || host.ncalls > 0; core_flush(host.a, host.now))
+		if (host.ncalls > 0)
+			answer(host.calls);
+		else
+			core_tick(host.a, host.now = core_tick_at(host.a));
+}
+
+static void start(bool d_refuses)
+{
+	const struct table t = { .id = 5, .version = 1, .schema = 1, .name = BYTES_LIT("tab"), .arn = BYTES_LIT("arn"),
+		                 .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 },
+		                 .status = TABLE_ACTIVE, .billing = TABLE_PAY_PER_REQUEST };
+	struct buf members = { 0 }, partitions = { 0 };
+
+	memset(&world, 0, sizeof world);
+	world.third_member = 3;
+	world.d_refuses = d_refuses;
+	fake_start(&host, "ABCA");
+	run_for(200);
+	put_members(&members);
+	MSG_LIST_PUT(&partitions, partition, (&(struct msg_partition){ .group = TABLE_GROUP, .members = buf_view(&members) }),
+	             MSG_VERSION);
+	table_build(&host.a->build, &t);
+	state_add_table(host.a, item_build_view(&host.a->build), buf_view(&partitions));
+	world.has_table = true;
+	run_for(4000);
+	CHECK_INT(host.a->rebalance->begun.v, 1);
+	buf_fini(&members);
+	buf_fini(&partitions);
+}
+
+static void check_first_move_goes_on(void)
+{
+	run_for(5000);
+	CHECK(moves_is_of_replica(moves_of(host.a, CATALOGUE_GROUP)));
+	CHECK_INT(host.a->rebalance->begun.v, 1);
+	CHECK_INT(world.leaves, 0);
+}
+
+TEST(a_move_outlasts_a_time_without_passes)
+{
+	start(false);
+	host.a->rebalance->next_at = host.now + MINUTE_MS;
+	run_for(MINUTE_MS);
+	check_first_move_goes_on();
+	fake_stop(&host);
+}
+
+TEST(a_long_snapshot_outlasts_the_healing_of_its_group)
+{
+	start(false);
+	run_for(MINUTE_MS);
+	world.third_member = RETIRED;
+	run_for(MINUTE_MS / 2);
+	world.third_member = 3;
+	check_first_move_goes_on();
+	fake_stop(&host);
+}
+
+TEST(a_snapshot_that_never_arrives_is_given_up)
+{
+	start(false);
+	run_for(59 * MINUTE_MS);
+	check_first_move_goes_on();
+	run_for(7 * MINUTE_MS);
+	CHECK_INT(world.leaves, 1);
+	fake_stop(&host);
+}
+
+TEST(a_node_that_does_not_join_is_asked_once_for_each_group)
+{
+	start(true);
+	run_for(4 * MINUTE_MS);
+	CHECK_INT(host.a->rebalance->begun.v, 2);
+	CHECK_INT(host.a->rebalance->under_way, 0);
+	world.d_refuses = false;
+	run_for(2 * MINUTE_MS);
+	CHECK(world.on_d[0]);
+	fake_stop(&host);
+}
+
+TEST(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin)
+{
+	struct moving *m;
+
+	start(false);
+	core_peer_down(host.a, D, host.now);
+	m = moves_want(host.a, TABLE_GROUP,
+	               &(struct move){ .action = PLANNER_MOVE, .reason = PLANNER_COUNT, .from = 1, .to = D });
+	run_for(2000);
+	CHECK(!moves_is_active(m));
+	CHECK_INT(host.a->rebalance->begun.v, 1);
+	fake_stop(&host);
+}
+
+CHECK_MAIN(X(a_move_outlasts_a_time_without_passes) X(a_long_snapshot_outlasts_the_healing_of_its_group)
+           X(a_snapshot_that_never_arrives_is_given_up) X(a_node_that_does_not_join_is_asked_once_for_each_group)
+           X(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin))
