@@ -53,6 +53,7 @@ static struct moving *begin_anew(struct aa *a, uint64_t group)
 	m->memory = (struct planner_partition_memory){ 0 };
 	m->leader_heat = m->follower_heat = 0;
 	m->split_at = a->now;
+	m->split_planned = false;
 	m->parent = 0;
 	return m;
 }

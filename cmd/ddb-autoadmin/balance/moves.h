@@ -38,6 +38,7 @@ struct moving {
 	struct planner_partition_memory memory;
 	uint32_t leader_heat, follower_heat; /* while the replica was moving */
 	uint64_t split_at;                   /* when its split was planned or done; 0: never */
+	bool split_planned;                  /* and not done; it may have been refused */
 	uint64_t parent;                     /* it is yet to be parted from the leader of this group; 0: no */
 };
 

@@ -61,13 +61,15 @@ static void count_surplus(struct aa *a, const struct planner_cluster *c)
 
 static void begin_split(struct aa *a, const struct surveyed *of, const struct move *move)
 {
+	struct moving *m = moves_note(a, of->p->group);
 	struct buf table = { 0 }, why = { 0 };
 
 	state_describe(a, of->t, &table);
 	moves_why(a, move, &why);
 	events_say(a, "balance", NULL, "partition %llu of %.*s is split, because %.*s",
 	           (unsigned long long)of->p->group, BYTES_ARG(table), BYTES_ARG(why));
-	moves_note(a, of->p->group)->split_at = a->now;
+	m->split_at = a->now;
+	m->split_planned = true;
 	splits_begin(a, of->t->t.name, of->p->group, (struct bytes){ of->hottest->key, sizeof of->hottest->key },
 	             SPLIT_HEAT);
 	buf_fini(&table);

@@ -8,9 +8,10 @@
 #include "catalog/changes.h"
 #include "nodes/nodes.h"
 
-#define SPLIT_REST_MS 2000 /* after a split, the reports have the heat of both parts only so much later */
-#define HOLD_MS 8000       /* a node's moving average takes about this long to show a new replica */
-#define SPLIT_PATIENCE 4   /* a node is hot for this part of --split-hot, before it has a partition split */
+#define SPLIT_REST_MS 2000   /* after a split, the reports have the heat of both parts only so much later */
+#define SPLIT_RETRY_MS 60000 /* a split that was planned, but not done, is not planned again sooner */
+#define HOLD_MS 8000         /* a node's moving average takes about this long to show a new replica */
+#define SPLIT_PATIENCE 4     /* a node is hot for this part of --split-hot, before it has a partition split */
 
 /* --- nodes -------------------------------------------------------------------------------------------------------- */
 
@@ -161,6 +162,8 @@ static void describe_history(struct aa *a, struct planner_cluster *c, const stru
 	x->to_part = m->parent != 0 && g->leader == replicas_leader(a, m->parent);
 	if (moves_is_active(m) || (m->split_at != 0 && a->now < m->split_at + SPLIT_REST_MS))
 		x->settled = false;
+	if (m->split_planned && a->now < m->split_at + SPLIT_RETRY_MS)
+		x->splittable = false;
 	if (moves_is_active(m))
 		anticipate_move(a, c, m, x);
 	hold_heat(a, m, x);

@@ -1,4 +1,4 @@
-/* mover, moves: when a move is given up.  Nodes a, b and c have two groups, and d is empty and in the zone of a. */
+/* mover, moves: when a step is given up.  Nodes a, b and c have two groups, and d is empty and in the zone of a. */
 #include "cmd/ddb-autoadmin/balance/mover.h"
 
 #include "cmd/ddb-autoadmin/balance/moves.h"
@@ -13,10 +13,10 @@
 
 static struct fake_host host;
 static struct {
-	bool has_table, d_refuses;
+	bool has_table, d_refuses, is_hot;
 	uint32_t third_member;
 	bool on_d[2]; /* d has joined the catalogue's group; the table's.  No snapshot ever arrives */
-	unsigned leaves;
+	unsigned leaves, splits;
 } world;
 
 static void put_members(struct buf *out)
@@ -49,7 +49,21 @@ static void answer_status(const struct fake_call *c)
 	buf_fini(&groups);
 }
 
-/* Leaders agree to every command, and carry out none. */
+/* The table's leader is saturated, and a split would help. */
+static void answer_pressure(const struct fake_call *c)
+{
+	static const uint8_t key[KEY_HASH_N] = { 0x80 };
+	const struct msg_group_heat heat = { .group = TABLE_GROUP, .leading = MSG_PRESSURE_FULL, .advice = MSG_HOT_SPLIT,
+		                             .share = 50, .key = { key, sizeof key } };
+	struct buf groups = { 0 };
+
+	if (c->peer == 2)
+		MSG_LIST_PUT(&groups, group_heat, &heat, MSG_VERSION);
+	FAKE_ANSWER(&host, c, pressure_told, .groups = buf_view(&groups));
+	buf_fini(&groups);
+}
+
+/* Leaders refuse to split.  They agree to all other commands, and carry out none. */
 static void answer(const struct fake_call *c)
 {
 	struct msg_group_create create;
@@ -67,12 +81,17 @@ static void answer(const struct fake_call *c)
 		world.on_d[leave.group == TABLE_GROUP] = false;
 		world.leaves++;
 	}
+	world.splits += c->type == MSG_group_split;
 	if (c->type == MSG_write)
 		FAKE_ANSWER(&host, c, written, .attributes = item_build_view(&lease));
 	else if (c->type == MSG_scan)
 		FAKE_ANSWER(&host, c, page, .result = RESULT_OK);
 	else if (c->type == MSG_node_status)
 		answer_status(c);
+	else if (c->type == MSG_pressure_ask && world.is_hot)
+		answer_pressure(c);
+	else if (c->type == MSG_group_split)
+		FAKE_ANSWER(&host, c, done, .result = RESULT_LIMIT);
 	else
 		FAKE_ANSWER(&host, c, done, .result = RESULT_OK);
 	item_build_fini(&lease);
@@ -175,6 +194,17 @@ TEST(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin)
 	fake_stop(&host);
 }
 
+TEST(a_split_that_was_refused_is_tried_once_a_minute)
+{
+	start(false);
+	world.is_hot = true;
+	run_for(MINUTE_MS);
+	CHECK_INT(world.splits, 1);
+	run_for(MINUTE_MS);
+	CHECK_INT(world.splits, 2);
+	fake_stop(&host);
+}
+
 CHECK_MAIN(X(a_move_outlasts_a_time_without_passes) X(a_long_snapshot_outlasts_the_healing_of_its_group)
            X(a_snapshot_that_never_arrives_is_given_up) X(a_node_that_does_not_join_is_asked_once_for_each_group)
-           X(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin))
+           X(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin) X(a_split_that_was_refused_is_tried_once_a_minute))
