@@ -246,13 +246,15 @@ static void update_stage(struct aa *a, const struct group_view *g, struct moving
 
 /* --- drains ------------------------------------------------------------------------------------------------------- */
 
-/* Of the same zone if there is one; then neither full nor hot; then with the fewest replicas. */
-static bool is_better_target(const struct aa_node *n, const struct aa_node *than, const char *zone)
+/* Of the same zone if there is one; then not `avoid`; then neither full nor hot; then with the fewest replicas. */
+static bool is_better_target(const struct aa_node *n, const struct aa_node *than, const char *zone, uint32_t avoid)
 {
 	bool same = strcmp(n->zone, zone) == 0;
 
 	if (same != (strcmp(than->zone, zone) == 0))
 		return same;
+	if (n->incarnation == avoid || than->incarnation == avoid)
+		return than->incarnation == avoid;
 	if (n->load.shunned != than->load.shunned)
 		return n->load.shunned < than->load.shunned;
 	return n->load.replicas < than->load.replicas;
@@ -260,12 +262,14 @@ static bool is_better_target(const struct aa_node *n, const struct aa_node *than
 
 static struct aa_node *choose_target(struct aa *a, const struct group_view *g, uint32_t from)
 {
+	const struct moving *m = moves_of(a, g->p->group);
+	uint32_t avoid = m != NULL ? m->stalled_to : 0;
 	struct aa_node *best = NULL;
 
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		struct aa_node *n = a->nodes->v[i];
 
-		if (may_move_to(g, n, from) && (best == NULL || is_better_target(n, best, g->node[from]->zone)))
+		if (may_move_to(g, n, from) && (best == NULL || is_better_target(n, best, g->node[from]->zone, avoid)))
 			best = n;
 	}
 	return best;

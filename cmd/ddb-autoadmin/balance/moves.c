@@ -103,13 +103,14 @@ static bool has_stalled(const struct aa *a, const struct moving *m)
 	return stalled > STUCK_MS && (stalled > spent || stalled > PLANNER_MEMORY_MS);
 }
 
-/* Otherwise the planner would make the same step again at once, and for ever. */
+/* Otherwise the planner or the drain would make the same step again at once, and for ever. */
 static void avoid_target(const struct aa *a, struct moving *m)
 {
 	struct planner_partition_memory *memory = &m->memory;
 
 	if (a->now >= memory->moved_at + PLANNER_MEMORY_MS)
 		*memory = (struct planner_partition_memory){ 0 };
+	m->stalled_to = m->move.to;
 	memory->moved_at = a->now;
 	if (memory->nleft < PLANNER_LEFT_MAX)
 		memory->left[memory->nleft++] = m->move.to;

@@ -32,9 +32,10 @@ struct moving {
 	uint64_t group;
 	struct move move; /* the present one, or the last */
 	enum move_stage stage;
-	uint64_t begun_at; /* when the replica began to move */
-	uint64_t alive_at; /* when the move was last seen to be possible, or ended */
-	uint64_t seen_at;  /* when a pass last came by the group */
+	uint64_t begun_at;   /* when the replica began to move */
+	uint64_t alive_at;   /* when the move was last seen to be possible, or ended */
+	uint64_t seen_at;    /* when a pass last came by the group */
+	uint32_t stalled_to; /* the target of the last move that was given up; 0: none */
 	struct planner_partition_memory memory;
 	uint32_t leader_heat, follower_heat; /* while the replica was moving */
 	uint64_t split_at;                   /* when its split was planned or done; 0: never */

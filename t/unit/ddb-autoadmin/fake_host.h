@@ -11,7 +11,7 @@
 #include "cmd/ddb-autoadmin/catalog/lease.h"
 #include "cmd/ddb-autoadmin/core.h"
 
-#define FAKE_NODES_MAX 4
+#define FAKE_NODES_MAX 5
 #define FAKE_START_MS 1000
 
 struct fake_call {

@@ -3,11 +3,13 @@
 
 #include "cmd/ddb-autoadmin/balance/moves.h"
 #include "cmd/ddb-autoadmin/balance/rebalance.h"
+#include "cmd/ddb-autoadmin/nodes/nodes.h"
 #include "data/catalogue.h"
 #include "ddb-autoadmin/fake_host.h"
 
 #define TABLE_GROUP 1000
 #define D 4       /* the incarnation of d */
+#define E 5       /* of another empty node in that zone, which only one test has */
 #define RETIRED 9 /* an incarnation that no node has */
 #define MINUTE_MS 60000
 
@@ -33,7 +35,7 @@ static void put_group(struct buf *out, uint32_t node, uint64_t group, uint32_t l
 
 	put_members(&members);
 	s.members = buf_view(&members);
-	if (node != D || world.on_d[group == TABLE_GROUP])
+	if (node < D || (node == D && world.on_d[group == TABLE_GROUP]))
 		MSG_LIST_PUT(out, group_state, &s, MSG_VERSION);
 	buf_fini(&members);
 }
@@ -106,7 +108,7 @@ static void run_for(uint64_t ms)
 			core_tick(host.a, host.now = core_tick_at(host.a));
 }
 
-static void start(bool d_refuses)
+static void start_with(const char *zones, bool d_refuses)
 {
 	const struct table t = { .id = 5, .version = 1, .schema = 1, .name = BYTES_LIT("tab"), .arn = BYTES_LIT("arn"),
 		                 .key = { .part = { { BYTES_LIT("pk"), ITEM_S } }, .n = 1, .hash_n = 1 },
@@ -116,7 +118,7 @@ static void start(bool d_refuses)
 	memset(&world, 0, sizeof world);
 	world.third_member = 3;
 	world.d_refuses = d_refuses;
-	fake_start(&host, "ABCA");
+	fake_start(&host, zones);
 	run_for(200);
 	put_members(&members);
 	MSG_LIST_PUT(&partitions, partition, (&(struct msg_partition){ .group = TABLE_GROUP, .members = buf_view(&members) }),
@@ -128,6 +130,11 @@ static void start(bool d_refuses)
 	CHECK_INT(host.a->rebalance->begun.v, 1);
 	buf_fini(&members);
 	buf_fini(&partitions);
+}
+
+static void start(bool d_refuses)
+{
+	start_with("ABCA", d_refuses);
 }
 
 static void check_first_move_goes_on(void)
@@ -205,6 +212,23 @@ TEST(a_split_that_was_refused_is_tried_once_a_minute)
 	fake_stop(&host);
 }
 
+TEST(a_drain_tries_another_node_after_one_that_does_not_join)
+{
+	start_with("ABCAA", true);
+	host.a->rebalance->off = true;
+	run_for(MINUTE_MS * 6);
+	nodes_find(host.a, 1)->wanted = NODE_DRAINING;
+	nodes_find(host.a, E)->sick = true;
+	host.a->rebalance->next_at = 0;
+	rebalance_tick(host.a);
+	CHECK_INT(moves_of(host.a, TABLE_GROUP)->move.to, D);
+	run_for(12000);
+	CHECK_INT(moves_of(host.a, CATALOGUE_GROUP)->move.to, E);
+	CHECK_INT(moves_of(host.a, TABLE_GROUP)->move.to, E);
+	fake_stop(&host);
+}
+
 CHECK_MAIN(X(a_move_outlasts_a_time_without_passes) X(a_long_snapshot_outlasts_the_healing_of_its_group)
            X(a_snapshot_that_never_arrives_is_given_up) X(a_node_that_does_not_join_is_asked_once_for_each_group)
-           X(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin) X(a_split_that_was_refused_is_tried_once_a_minute))
+           X(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin) X(a_split_that_was_refused_is_tried_once_a_minute)
+           X(a_drain_tries_another_node_after_one_that_does_not_join))
