@@ -18,7 +18,7 @@
 struct aa_hot {
 	UT_hash_handle hh;
 	uint64_t group, since, seen;
-	uint8_t said; /* the advice that has been logged */
+	uint32_t said; /* a bit for each advice that has been logged */
 };
 
 void hot_splits_clear(struct aa *a)
@@ -67,11 +67,12 @@ static struct aa_table *table_of_group(struct aa *a, const struct msg_hot_group 
 
 static void explain_no_split(struct aa *a, struct aa_hot *h, const struct aa_table *t, const struct msg_hot_group *m)
 {
+	uint32_t bit = 1u << m->advice % 32;
 	struct buf why = { 0 };
 
-	if (h->said == m->advice)
+	if (h->said & bit)
 		return;
-	h->said = m->advice;
+	h->said |= bit;
 	hot_why(m, &why);
 	log_info("table %.*s: partition %llu is hot, but a split would not help: %.*s", BYTES_ARG(t->t.name),
 	         (unsigned long long)m->group, BYTES_ARG(why));
