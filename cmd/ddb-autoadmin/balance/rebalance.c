@@ -1,6 +1,6 @@
 #include "balance/rebalance.h"
 
-#include <string.h>
+#include <stdlib.h>
 
 #include "balance/hot_splits.h"
 #include "balance/log_replicas.h"
@@ -19,28 +19,40 @@
 
 /* --- what `ddb status` shows as to be moved ----------------------------------------------------------------------- */
 
-static uint64_t replicas_above_mean(const struct planner_cluster *c, const struct planner_node *of)
+/* Of the usable nodes of one zone. */
+struct zone_count {
+	uint64_t replicas, nodes;
+};
+
+static struct zone_count *count_zones(const struct planner_cluster *c)
 {
-	uint64_t sum = 0, nodes = 0, mean;
+	struct zone_count *zones = mem_new((c->nzones + 1) * sizeof *zones);
 
 	for (const struct planner_node *n = c->node; n < c->node + c->nnodes; n++)
-		if (n->zone == of->zone && n->usable) {
-			sum += n->replicas;
-			nodes++;
+		if (n->usable) {
+			zones[n->zone].replicas += n->replicas;
+			zones[n->zone].nodes++;
 		}
-	mean = nodes > 0 ? (sum + nodes - 1) / nodes : 0;
-	return of->usable && of->replicas > mean ? of->replicas - mean : 0;
+	return zones;
+}
+
+static uint64_t replicas_above_mean(const struct planner_node *n, const struct zone_count *zone)
+{
+	uint64_t mean = n->usable ? (zone->replicas + zone->nodes - 1) / zone->nodes : n->replicas;
+
+	return n->replicas > mean ? n->replicas - mean : 0;
 }
 
 /* Heat, disk space or the operator may keep the numbers of replicas unequal.  Then nobody should wait for moves. */
 static void count_surplus(struct aa *a, const struct planner_cluster *c)
 {
 	bool evening = c->moves > 0 || (!a->rebalance->off && a->now < a->rebalance->evening_at + EVENING_MS);
+	struct zone_count *zones = count_zones(c);
 	uint64_t all = 0;
 
 	for (size_t i = 0; i < c->nnodes; i++) {
 		struct aa_node *n = a->nodes->v[i];
-		uint64_t above = replicas_above_mean(c, &c->node[i]);
+		uint64_t above = replicas_above_mean(&c->node[i], &zones[c->node[i].zone]);
 
 		all += above;
 		n->load.surplus = n->wanted != NODE_ACTIVE ? n->load.replicas + n->load.moves : 0;
@@ -55,6 +67,7 @@ static void count_surplus(struct aa *a, const struct planner_cluster *c)
 	}
 	if (all == 0 || c->moves > 0)
 		a->rebalance->evening_at = a->now;
+	free(zones);
 }
 
 /* --- plans -------------------------------------------------------------------------------------------------------- */
