@@ -269,6 +269,8 @@ static void check_forgotten(struct machine *m, const struct group *g, const stru
 
 		if (o == NULL || o == m || o->damaged || o->flipped || !px_is_member(model_config(model), o->incarnation))
 			continue;
+		if (!px_is_member(model_governing(model, g->log.base), o->incarnation))
+			continue;        /* it has joined since; the slots may have been released before, and deleted only now */
 		if (!store_mem_meta(o->store, g->id, true, &meta) || meta.applied + 1 < g->log.base)
 			WRONG(m, g, "a log replica has deleted slots up to %llu, and a power cut would leave less in the store of machine %u",
 			      U(g->log.base - 1), o->index);
