@@ -55,13 +55,16 @@ static void recount_load(struct aa *a)
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		struct aa_node *n = a->nodes->v[i];
 
-		n->load.replicas = n->load.leads = n->load.moves = n->load.transfers = 0;
+		n->load.replicas = n->load.leads = n->load.moves = n->load.drains = n->load.transfers = 0;
 	}
 	group_view_each(a, count_load, NULL);
 }
 
-static void count_move(struct mover_pass *pass, struct aa_node *from, struct aa_node *to)
+static void count_move(struct mover_pass *pass, struct aa_node *from, struct aa_node *to, bool drains)
 {
+	pass->drains += drains;
+	from->load.drains += drains;
+	to->load.drains += drains;
 	pass->moves++;
 	from->load.replicas--;
 	from->load.moves++;
@@ -72,6 +75,14 @@ static void count_move(struct mover_pass *pass, struct aa_node *from, struct aa_
 static bool is_within_budget(const struct aa *a, const struct mover_pass *pass, const struct aa_node *n)
 {
 	return pass->moves < planner_moves_max(a->nodes->n) && n->load.moves < PLANNER_MOVES_OF_NODE;
+}
+
+/*
+ * A drain may be what restores redundancy, and the snapshot of another move may take an hour.  So those do not count.
+ */
+static bool is_within_drain_budget(const struct aa *a, const struct mover_pass *pass, const struct aa_node *n)
+{
+	return pass->drains < planner_moves_max(a->nodes->n) && n->load.drains < PLANNER_MOVES_OF_NODE;
 }
 
 /* --- leaderships -------------------------------------------------------------------------------------------------- */
@@ -217,7 +228,7 @@ static struct aa_node *continue_move(struct aa *a, struct mover_pass *pass, stru
 	const struct replica_report *s = replicas_on(to, g->p->group);
 	uint32_t at = group_view_member(g, from);
 
-	count_move(pass, from, to);
+	count_move(pass, from, to, m->move.reason == PLANNER_DRAIN);
 	if (!g->whole || !may_move_to(g, to, at))
 		return NULL;
 	if (s == NULL && may_ask(a, g))
@@ -312,7 +323,7 @@ static void drain_group(struct aa *a, void *arg, struct group_view *g)
 	uint32_t from = group_view_leaving(g);
 	struct aa_node *to;
 
-	if (from == g->n || !g->whole || !is_within_budget(a, arg, g->node[from]) ||
+	if (from == g->n || !g->whole || !is_within_drain_budget(a, arg, g->node[from]) ||
 	    moves_is_active(moves_of(a, g->p->group)))
 		return;
 	/* Redundancy comes before the archive, and the only replica of a group gains nothing by waiting. */
@@ -322,7 +333,7 @@ static void drain_group(struct aa *a, void *arg, struct group_view *g)
 		if (!is_member(g, s->node))
 			return;
 	to = choose_target(a, g, from);
-	if (to != NULL && is_within_budget(a, arg, to))
+	if (to != NULL && is_within_drain_budget(a, arg, to))
 		begin_move(a, arg, g, want_drain(a, g, from, to));
 }
 

@@ -77,15 +77,15 @@ struct aa_node {
 	} noted; /* what the last events said (events_watch.c) */
 	struct {
 		uint64_t replicas, leads; /* moves that are under way count as done */
-		/* of replicas to it or from it; of leaderships that it gives up in this pass */
-		unsigned moves, transfers;
-		uint64_t surplus; /* replicas that are to move elsewhere */
-		unsigned shunned; /* why new replicas should avoid it: enum planner_shuns */
-		uint16_t index;   /* among the planner's nodes */
-	} load;                   /* as of the last pass of balancing */
-	uint64_t healthy_at;      /* when it was last up with a working disk (log_replicas.c) */
-	uint64_t up_at;           /* when it was last up, as far as this epoch knows (node_admin.c) */
-	bool marking;             /* autoadmin's own change of `wanted` is on its way to the catalogue */
+		unsigned moves, drains;   /* of replicas to it or from it; those of them that drain a node */
+		unsigned transfers;       /* of leaderships that it gives up in this pass */
+		uint64_t surplus;         /* replicas that are to move elsewhere */
+		unsigned shunned;         /* why new replicas should avoid it: enum planner_shuns */
+		uint16_t index;           /* among the planner's nodes */
+	} load;                           /* as of the last pass of balancing */
+	uint64_t healthy_at;              /* when it was last up with a working disk (log_replicas.c) */
+	uint64_t up_at;                   /* when it was last up, as far as this epoch knows (node_admin.c) */
+	bool marking;                     /* autoadmin's own change of `wanted` is on its way to the catalogue */
 };
 
 static inline bool node_is_connected(const struct aa_node *n)
