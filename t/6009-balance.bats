@@ -136,6 +136,17 @@ outlast_patience() {
 }
 
 # bats test_tags=long
+@test "balance: the parts of a split that an operator's plan has made are parted, though balancing is off" {
+	slow_cluster
+	ddb node balance off
+	heat --hot 1-24
+	wait_for plan 'any(.steps[]; .action == "split")'
+	ddb node balance
+	wait_for partitions bench 'length == 5 and (.[:2] | all(.leader) and .[0].leader != .[1].leader)'
+	events balance 'any((.text | test("is split")) and (.partitions | length == 1))'
+}
+
+# bats test_tags=long
 @test "balance: one hot item is neither split nor moved about, and a new table avoids its node" {
 	local hot before
 	slow_cluster --split-hot 4s

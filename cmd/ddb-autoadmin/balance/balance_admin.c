@@ -49,7 +49,9 @@ static void put_step(struct aa *a, struct json_write *w, const struct surveyed *
                      const char *state)
 {
 	static const char *const actions[] = {
-		[PLANNER_LEAD] = "lead", [PLANNER_MOVE] = "move", [PLANNER_SPLIT] = "split"
+		[PLANNER_LEAD] = "lead",
+		[PLANNER_MOVE] = "move",
+		[PLANNER_SPLIT] = "split",
 	};
 	static const char *const reasons[] = { [PLANNER_HEAT] = "heat",
 		                               [PLANNER_PART] = "split",
@@ -115,7 +117,7 @@ static void answer_plan(struct aa *a, uint64_t conn, uint64_t rid, bool run)
 		reply_result(a, conn, rid, RESULT_NOT_READY, why);
 		return;
 	}
-	survey_plan(&s, a, &a->rebalance->memory, SURVEY_STEPS_MAX, true);
+	survey_plan(&s, a, &a->rebalance->memory, SURVEY_AT_ONCE);
 	write_plan(a, &s, &json);
 	if (run) {
 		rebalance_adopt(a, &s);

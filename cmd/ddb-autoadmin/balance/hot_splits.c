@@ -68,24 +68,32 @@ static struct aa_table *table_of_group(struct aa *a, const struct msg_hot_group 
 static void explain_no_split(struct aa *a, struct aa_hot *h, const struct aa_table *t, const struct msg_hot_group *m)
 {
 	uint32_t bit = 1u << m->advice % 32;
-	struct buf why = { 0 };
+	struct buf table = { 0 }, why = { 0 };
 
 	if (h->said & bit)
 		return;
 	h->said |= bit;
 	hot_why(m, &why);
-	log_info("table %.*s: partition %llu is hot, but a split would not help: %.*s", BYTES_ARG(t->t.name),
+	state_describe(a, t, &table);
+	log_info("%.*s: partition %llu is hot, but a split would not help: %.*s", BYTES_ARG(table),
 	         (unsigned long long)m->group, BYTES_ARG(why));
-	events_say(a, "hot", NULL, "table %.*s: partition %llu is hot, but a split would not help: %.*s",
-	           BYTES_ARG(t->t.name), (unsigned long long)m->group, BYTES_ARG(why));
+	events_say(a, "hot", NULL, "%.*s: partition %llu is hot, but a split would not help: %.*s", BYTES_ARG(table),
+	           (unsigned long long)m->group, BYTES_ARG(why));
+	buf_fini(&table);
 	buf_fini(&why);
+}
+
+/* A saturated node slows all of its tables, and may need several splits in a row. */
+uint64_t hot_splits_patience_ms(const struct aa *a)
+{
+	return a->options.split_hot_ms / 4;
 }
 
 void hot_splits_explain(struct aa *a, const struct aa_table *t, const struct msg_hot_group *m)
 {
 	struct aa_hot *h = a->options.split_hot_ms > 0 ? note_hot(a, m->group) : NULL;
 
-	if (h != NULL && h->seen >= h->since + a->options.split_hot_ms)
+	if (h != NULL && h->seen >= h->since + hot_splits_patience_ms(a))
 		explain_no_split(a, h, t, m);
 }
 

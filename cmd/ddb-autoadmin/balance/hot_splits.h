@@ -16,6 +16,7 @@ struct hot_splits {
 void hot_splits_tick(struct aa *a);
 /* The same explanation for a partition that is hot for its node, whatever its throughput.  Call it while that lasts. */
 void hot_splits_explain(struct aa *a, const struct aa_table *t, const struct msg_hot_group *m);
+uint64_t hot_splits_patience_ms(const struct aa *a); /* for so long a node is hot before it has a partition split */
 void hot_splits_clear(struct aa *a);
 
 #endif

@@ -58,10 +58,14 @@ static struct moving *begin_anew(struct aa *a, uint64_t group)
 	return m;
 }
 
-void moves_note_split(struct aa *a, uint64_t parent, uint64_t child, bool part)
+void moves_note_split(struct aa *a, const struct aa_split *s)
 {
-	begin_anew(a, parent);
-	begin_anew(a, child)->parent = part ? parent : 0;
+	struct moving *child = begin_anew(a, s->child);
+
+	begin_anew(a, s->group);
+	child->split_for_heat = s->reason == SPLIT_HEAT;
+	if (s->reason == SPLIT_HEAT || s->reason == SPLIT_CAP || s->reason == SPLIT_WARM)
+		child->parent = s->group;
 }
 
 void moves_cancel_waiting(struct aa *a)

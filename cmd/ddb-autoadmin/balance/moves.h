@@ -5,7 +5,7 @@
 #ifndef AUTOADMIN_MOVES_H
 #define AUTOADMIN_MOVES_H
 
-#include "catalog/state.h"
+#include "catalog/split_rows.h"
 #include "nodes/node.h"
 #include "plan/planner.h"
 
@@ -40,6 +40,7 @@ struct moving {
 	uint32_t leader_heat, follower_heat; /* while the replica was moving */
 	uint64_t split_at;                   /* when its split was planned or done; 0: never */
 	bool split_planned;                  /* and not done; it may have been refused */
+	bool split_for_heat;                 /* the planner has made that split */
 	uint64_t parent;                     /* it is yet to be parted from the leader of this group; 0: no */
 };
 
@@ -51,8 +52,8 @@ struct moving *moves_of(const struct aa *a, uint64_t group); /* NULL: there is n
 struct moving *moves_note(struct aa *a, uint64_t group);     /* makes one if there is none */
 struct moving *moves_want(struct aa *a, uint64_t group, const struct move *move);
 void moves_end(struct aa *a, struct moving *m);
-/* A split is done.  part: the child is to get another leader. */
-void moves_note_split(struct aa *a, uint64_t parent, uint64_t child, bool part);
+/* A split is done.  If it was for throughput, its child is to get another leader. */
+void moves_note_split(struct aa *a, const struct aa_split *s);
 void moves_cancel_waiting(struct aa *a);
 /*
  * Call this after a pass has come by all groups.  It ends the moves that have stalled and those of groups that are

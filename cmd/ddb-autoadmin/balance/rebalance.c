@@ -75,18 +75,25 @@ static void count_surplus(struct aa *a, const struct planner_cluster *c)
 static void begin_split(struct aa *a, const struct surveyed *of, const struct move *move)
 {
 	struct moving *m = moves_note(a, of->p->group);
-	struct buf table = { 0 }, why = { 0 };
+	struct buf text = { 0 };
+	char *behind;
 
-	state_describe(a, of->t, &table);
-	moves_why(a, move, &why);
-	events_say(a, "balance", NULL, "partition %llu of %.*s is split, because %.*s",
-	           (unsigned long long)of->p->group, BYTES_ARG(table), BYTES_ARG(why));
+	buf_fmt(&text, " of ");
+	state_describe(a, of->t, &text);
+	buf_fmt(&text, " is split, because ");
+	moves_why(a, move, &text);
+	behind = mem_copy(text.p, text.n);
+	events_add(a, &(struct event){ .kind = "balance",
+	                               .of = EVENTS_OF_PARTITIONS,
+	                               .partition = of->p->group,
+	                               .before = "",
+	                               .behind = behind });
 	m->split_at = a->now;
 	m->split_planned = true;
 	splits_begin(a, of->t->t.name, of->p->group, (struct bytes){ of->hottest->key, sizeof of->hottest->key },
 	             SPLIT_HEAT);
-	buf_fini(&table);
-	buf_fini(&why);
+	free(behind);
+	buf_fini(&text);
 }
 
 void rebalance_adopt(struct aa *a, const struct survey *s)
@@ -133,15 +140,21 @@ bool rebalance_may_plan(struct aa *a, const char **why)
 	return *why == NULL;
 }
 
-/* Without steps a plan still tells which nodes are hot, and for how long they have been. */
+static enum survey_scope scope_of(struct aa *a)
+{
+	const char *why;
+
+	if (!rebalance_may_plan(a, &why))
+		return SURVEY_NO_STEPS;
+	return a->rebalance->off ? SURVEY_OFF : SURVEY_ON;
+}
+
 static size_t make_plan(struct aa *a)
 {
 	struct survey s;
-	const char *why;
 	size_t steps;
 
-	survey_plan(&s, a, &a->rebalance->memory,
-	            !a->rebalance->off && rebalance_may_plan(a, &why) ? SURVEY_STEPS_MAX : 0, false);
+	survey_plan(&s, a, &a->rebalance->memory, scope_of(a));
 	rebalance_adopt(a, &s);
 	for (size_t i = 0; i < s.c.nnodes; i++)
 		a->nodes->v[i]->load.shunned = planner_shuns(&s.c.node[i], s.c.mean);

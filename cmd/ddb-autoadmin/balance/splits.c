@@ -425,6 +425,16 @@ static bool build_save(struct aa *a, void *arg, struct catalogue_write *w)
 	return true;
 }
 
+static void record_split(struct aa *a, const struct aa_table *t, const struct aa_split *s)
+{
+	struct buf table = { 0 };
+
+	state_describe(a, t, &table);
+	events_say(a, "split", NULL, "%.*s: partition %llu was split; the new one is %llu%s", BYTES_ARG(table),
+	           (unsigned long long)s->group, (unsigned long long)s->child, reasons[s->reason]);
+	buf_fini(&table);
+}
+
 static void on_saved(struct aa *a, void *arg, enum result r)
 {
 	struct saving *v = arg;
@@ -447,13 +457,11 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 		push_table(a, owner, false);
 		state_mark_due(a, owner);
 	}
-	moves_note_split(a, s->group, s->child,
-	                 s->reason == SPLIT_CAP || s->reason == SPLIT_HEAT || s->reason == SPLIT_WARM);
+	moves_note_split(a, s);
 	metrics_add(&a->splits->done, 1);
 	log_info("table %.*s: partition %llu is split; %llu has the upper part", BYTES_ARG(s->name),
 	         (unsigned long long)s->group, (unsigned long long)s->child);
-	events_say(a, "split", NULL, "table %.*s: partition %llu was split; the new one is %llu%s", BYTES_ARG(s->name),
-	           (unsigned long long)s->group, (unsigned long long)s->child, reasons[s->reason]);
+	record_split(a, t, s);
 	split_rows_unlink(at);
 	free_saving(v);
 	node_poll_soon(a); /* for reports about the new group */

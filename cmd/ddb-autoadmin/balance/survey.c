@@ -4,14 +4,15 @@
 #include <string.h>
 
 #include "balance/group_view.h"
+#include "balance/hot_splits.h"
 #include "balance/splits.h"
 #include "catalog/changes.h"
 #include "nodes/nodes.h"
 
 #define SPLIT_REST_MS 2000   /* after a split, the reports have the heat of both parts only so much later */
 #define SPLIT_RETRY_MS 60000 /* a split that was planned, but not done, is not planned again sooner */
+#define STEPS_MAX 1000       /* of one plan */
 #define HOLD_MS 8000         /* a node's moving average takes about this long to show a new replica */
-#define SPLIT_PATIENCE 4     /* a node is hot for this part of --split-hot, before it has a partition split */
 
 /* --- nodes -------------------------------------------------------------------------------------------------------- */
 
@@ -159,7 +160,8 @@ static void describe_history(struct aa *a, struct planner_cluster *c, const stru
                              struct planner_partition *x)
 {
 	x->memory = m->memory;
-	x->to_part = m->parent != 0 && g->leader == replicas_leader(a, m->parent);
+	x->to_part = m->parent != 0 && (!c->only_parts || m->split_for_heat) &&
+	             g->leader == replicas_leader(a, m->parent);
 	if (moves_is_active(m) || (m->split_at != 0 && a->now < m->split_at + SPLIT_REST_MS))
 		x->settled = false;
 	if (m->split_planned && a->now < m->split_at + SPLIT_RETRY_MS)
@@ -191,8 +193,9 @@ static void describe_partition(struct aa *a, void *arg, struct group_view *g)
 
 /* --- plans -------------------------------------------------------------------------------------------------------- */
 
-void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *memory, size_t max, bool at_once)
+void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *memory, enum survey_scope scope)
 {
+	size_t max = scope != SURVEY_NO_STEPS ? STEPS_MAX : 0;
 	size_t groups = 1, pending = split_rows_count(a->split_rows->pending);
 	bool may_split = a->options.split_hot_ms > 0 && pending < CHANGES_SPLITS_MAX;
 
@@ -201,8 +204,9 @@ void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *mem
 	*s = (struct survey){
 		.c = { .partition = mem_new(groups * sizeof *s->c.partition),
 		       .splits = may_split ? (uint32_t)(CHANGES_SPLITS_MAX - pending) : 0,
-		       .split_ms = a->options.split_hot_ms / SPLIT_PATIENCE,
-		       .at_once = at_once,
+		       .split_ms = hot_splits_patience_ms(a),
+		       .only_parts = scope == SURVEY_OFF,
+		       .at_once = scope == SURVEY_AT_ONCE,
 		       .memory = memory->cluster },
 		.of = mem_new(groups * sizeof *s->of),
 		.steps = mem_resize(NULL, (max + 1) * sizeof *s->steps),

@@ -5,8 +5,6 @@
 #include "balance/moves.h"
 #include "nodes/replicas.h"
 
-#define SURVEY_STEPS_MAX 1000 /* of one plan */
-
 /* What the planner remembers of the cluster and its nodes.  Zeroed is empty. */
 struct survey_memory {
 	struct planner_memory cluster;
@@ -26,8 +24,15 @@ struct survey {
 	size_t nsteps;
 };
 
-/* Describe the cluster, and have the planner make at most `max` steps.  at_once: as in planner_cluster. */
-void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *memory, size_t max, bool at_once);
+enum survey_scope {
+	SURVEY_NO_STEPS, /* the plan still tells which nodes are hot, and for how long they have been */
+	SURVEY_OFF,      /* balancing is off: only part the splits that an operator's plan has made */
+	SURVEY_ON,
+	SURVEY_AT_ONCE, /* an operator asks */
+};
+
+/* Describe the cluster, and have the planner make its steps. */
+void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *memory, enum survey_scope scope);
 struct move survey_move(const struct survey *s, const struct planner_step *step);
 /* Carry the planner's memory over to the next plan.  A plan of which nothing is remembered has changed nothing. */
 void survey_remember(const struct survey *s, struct survey_memory *memory);

@@ -9,7 +9,7 @@
 #include "events/troubles.h"
 #include "nodes/nodes.h"
 
-#define START_MS 3000 /* a node has this long to connect after the start of an epoch */
+#define START_MS 3000 /* a node has this long to connect after the start of an epoch, or of its incarnation */
 #define LEADERS_MS 1000
 #define LEADERS_REST 100 /* the pause after a pass over all partitions, in multiples of its CPU time */
 #define UNLED_MS 10000   /* no election takes this long */
@@ -63,8 +63,7 @@ static void watch_presence(struct aa *a, struct aa_node *n)
 		else if (n->noted.away)
 			events_say(a, "back", n->name, "node %s answers again", n->name);
 		n->noted.away = false;
-	} else if (!n->noted.away && n->attempt != NODE_NEVER_JOINED &&
-	           (n->noted.seen || now >= a->lease->loaded_at + START_MS)) {
+	} else if (!n->noted.away && n->attempt != NODE_NEVER_JOINED && (n->noted.seen || now >= n->up_at + START_MS)) {
 		events_say(a, "away", n->name, "node %s does not answer", n->name);
 		n->noted.away = true;
 		n->noted.away_at = now;

@@ -325,9 +325,11 @@ size_t planner_plan(struct planner_cluster *c, uint64_t now, struct planner_step
 
 	weigh_nodes(&p);
 	watch_nodes(&p);
-	planner_space_free(&p);
 	if (p.any_to_part)
 		planner_heat_part(&p);
+	if (c->only_parts)
+		p.max = p.n;
+	planner_space_free(&p);
 	planner_heat_shed(&p);
 	/* With one node a zone replicas have no choice, and leaders move only for their heat. */
 	if (c->nnodes > c->nzones) {

@@ -86,7 +86,8 @@ struct planner_cluster {
 	 * sooner
 	 */
 	uint64_t split_ms;
-	bool at_once; /* an operator asks: wait for nothing, and plan beyond the budget of moves */
+	bool only_parts; /* make no steps but those of PLANNER_PART */
+	bool at_once;    /* an operator asks: wait for nothing, and plan beyond the budget of moves */
 	struct planner_memory memory;
 
 	uint32_t mean; /* set by the plan: the pressure of the usable nodes that are measured */
