@@ -157,7 +157,13 @@ outlast_patience() {
 	wait_for events hot 'any(.text | test("a split would not help"))'
 	outlast_patience
 	assert_equal "$(partitions bench .)" "$before"
-	plan '.steps == []'
+	plan '.steps == [] and (.unsplit | length == 1 and all(.table == "bench" and .heat >= 40 and (.why | startswith("one item"))))'
+	run -0 ddb node balance --dry-run
+	assert_line --regexp '^Partition [0-9]+ of bench takes [0-9]+ % of a node.  A split would not help: one item has'
+	refute_output --partial 'nothing to do'
+	run -0 ddb hot bench
+	assert_line --regexp '^Partition [0-9]+ takes [0-9]+ % of a node.  A split would not help: one item has'
+	ddb hot bench --json | jq -es 'any(.no_split // "" | startswith("one item"))'
 
 	# With balancing off the new node stays empty, and the heat stays where it is.  So many partitions would need both nodes of the zone.
 	ddb node balance off

@@ -4,6 +4,8 @@
 
 #include "proto/msg.h"
 
+#define HOT_REMARKABLE_HEAT (MSG_PRESSURE_FULL / 5 * 2) /* users are told why such a partition is not split */
+
 /*
  * Append why a split would not help: "one item has 83 % of its load".  Appends nothing if it would help, or if that is
  * unknown.

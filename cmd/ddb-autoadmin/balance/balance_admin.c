@@ -8,6 +8,7 @@
 #include "events/events.h"
 #include "json/json.h"
 #include "nodes/nodes.h"
+#include "proto/hot.h"
 
 /* --- the plan ----------------------------------------------------------------------------------------------------- */
 
@@ -45,6 +46,18 @@ static void put_node(struct json_write *w, const struct aa_node *n, const struct
 	json_write_object_end(w);
 }
 
+static void put_partition(struct aa *a, struct json_write *w, const struct surveyed *of)
+{
+	const struct index *index = NULL;
+	const struct aa_table *owner = of->t != NULL ? state_owner(a, of->t, &index) : NULL;
+
+	if (of->t != NULL)
+		json_write_name(w, "table"), json_write_string(w, (owner != NULL ? owner : of->t)->t.name);
+	if (owner != NULL)
+		json_write_name(w, "index"), json_write_string(w, index->name);
+	json_write_name(w, "partition"), json_write_u64(w, of->p->group);
+}
+
 static void put_step(struct aa *a, struct json_write *w, const struct surveyed *of, const struct move *m,
                      const char *state)
 {
@@ -58,17 +71,11 @@ static void put_step(struct aa *a, struct json_write *w, const struct surveyed *
 		                               [PLANNER_SPACE] = "space",
 		                               [PLANNER_COUNT] = "count",
 		                               [PLANNER_DRAIN] = "drain" };
-	const struct index *index = NULL;
-	const struct aa_table *owner = of->t != NULL ? state_owner(a, of->t, &index) : NULL;
 	struct buf why = { 0 };
 
 	json_write_object(w);
 	put_str(w, "action", actions[m->action]);
-	if (of->t != NULL)
-		json_write_name(w, "table"), json_write_string(w, (owner != NULL ? owner : of->t)->t.name);
-	if (owner != NULL)
-		json_write_name(w, "index"), json_write_string(w, index->name);
-	json_write_name(w, "partition"), json_write_u64(w, of->p->group);
+	put_partition(a, w, of);
 	put_node_name(a, w, "from", m->from);
 	put_node_name(a, w, "to", m->to);
 	json_write_name(w, "leads"), json_write_bool(w, m->leads);
@@ -77,6 +84,27 @@ static void put_step(struct aa *a, struct json_write *w, const struct surveyed *
 	json_write_name(w, "why"), json_write_string(w, buf_view(&why));
 	put_str(w, "state", state);
 	json_write_object_end(w);
+	buf_fini(&why);
+}
+
+static void put_unsplit(struct aa *a, struct json_write *w, const struct survey *s)
+{
+	struct msg_hot_group m;
+	struct buf why = { 0 };
+
+	json_write_name(w, "unsplit"), json_write_array(w);
+	for (size_t i = 0; i < s->c.npartitions; i++) {
+		if (!survey_is_unsplit(s, i, &m))
+			continue;
+		buf_clear(&why);
+		hot_why(&m, &why);
+		json_write_object(w);
+		put_partition(a, w, &s->of[i]);
+		put_percent(w, "heat", s->c.partition[i].leader_heat);
+		json_write_name(w, "why"), json_write_string(w, buf_view(&why));
+		json_write_object_end(w);
+	}
+	json_write_array_end(w);
 	buf_fini(&why);
 }
 
@@ -104,6 +132,7 @@ static void write_plan(struct aa *a, const struct survey *s, struct buf *out)
 		put_step(a, &w, &s->of[s->steps[i].partition], &move, "planned");
 	}
 	json_write_array_end(&w);
+	put_unsplit(a, &w, s);
 	json_write_object_end(&w);
 }
 

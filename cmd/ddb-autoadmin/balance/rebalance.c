@@ -15,7 +15,6 @@
 #define IDLE_MS 1000
 #define IDLE_REST 100    /* the same after a pass that found nothing to do */
 #define EVENING_MS 20000 /* longer than any pause between the moves that even out the numbers of replicas */
-#define REMARKABLE_HEAT (MSG_PRESSURE_FULL / 5 * 2) /* an event says why such a partition is not split */
 
 /* --- what `ddb status` shows as to be moved ----------------------------------------------------------------------- */
 
@@ -118,16 +117,11 @@ void rebalance_adopt(struct aa *a, const struct survey *s)
 
 static void explain_heat(struct aa *a, const struct survey *s)
 {
-	for (size_t i = 0; i < s->c.npartitions; i++) {
-		const struct surveyed *of = &s->of[i];
+	struct msg_hot_group m;
 
-		if (s->c.partition[i].leader_heat >= REMARKABLE_HEAT && of->t != NULL && of->hottest != NULL &&
-		    of->hottest->advice != MSG_HOT_SPLIT)
-			hot_splits_explain(a, of->t,
-			                   &(struct msg_hot_group){ .group = of->p->group,
-			                                            .advice = of->hottest->advice,
-			                                            .share = of->hottest->share });
-	}
+	for (size_t i = 0; i < s->c.npartitions; i++)
+		if (survey_is_unsplit(s, i, &m))
+			hot_splits_explain(a, s->of[i].t, &m);
 }
 
 bool rebalance_may_plan(struct aa *a, const char **why)

@@ -8,6 +8,7 @@
 #include "balance/splits.h"
 #include "catalog/changes.h"
 #include "nodes/nodes.h"
+#include "proto/hot.h"
 
 #define SPLIT_REST_MS 2000   /* after a split, the reports have the heat of both parts only so much later */
 #define SPLIT_RETRY_MS 60000 /* a split that was planned, but not done, is not planned again sooner */
@@ -226,6 +227,19 @@ struct move survey_move(const struct survey *s, const struct planner_step *step)
 		              .relieved = s->c.node[step->relieved].id,
 		              .pressure = step->pressure,
 		              .mean = s->c.mean };
+}
+
+bool survey_is_unsplit(const struct survey *s, size_t i, struct msg_hot_group *why)
+{
+	const struct surveyed *of = &s->of[i];
+
+	if (s->c.partition[i].leader_heat < HOT_REMARKABLE_HEAT || of->t == NULL || of->hottest == NULL ||
+	    of->hottest->advice == MSG_HOT_SPLIT)
+		return false;
+	*why = (struct msg_hot_group){ .group = of->p->group,
+		                       .advice = of->hottest->advice,
+		                       .share = of->hottest->share };
+	return true;
 }
 
 void survey_remember(const struct survey *s, struct survey_memory *memory)

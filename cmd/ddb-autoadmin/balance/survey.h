@@ -34,6 +34,8 @@ enum survey_scope {
 /* Describe the cluster, and have the planner make its steps. */
 void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *memory, enum survey_scope scope);
 struct move survey_move(const struct survey *s, const struct planner_step *step);
+/* Is partition i very hot, though a split would not help?  Then *why is set, for hot_why (proto/hot.h). */
+bool survey_is_unsplit(const struct survey *s, size_t i, struct msg_hot_group *why);
 /* Carry the planner's memory over to the next plan.  A plan of which nothing is remembered has changed nothing. */
 void survey_remember(const struct survey *s, struct survey_memory *memory);
 void survey_fini(struct survey *s);

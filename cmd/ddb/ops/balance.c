@@ -15,12 +15,14 @@
 
 #define PATIENCE_MS 10000 /* for an active autoadmin */
 #define UNKNOWN (-1.0)    /* the pressure of a node that does not report it */
+#define BUSY 80.0         /* per cent; a node that stays at this pressure gets a remark */
 
 struct plan {
 	bool enabled;
 	double mean;
 	struct report nodes, steps;
 	size_t measured, steps_n;
+	struct buf remarks; /* lines about heat that the plan leaves as it is */
 };
 
 /* --- the plan for people */
@@ -43,10 +45,20 @@ static void add_node(struct json_read *r, void *arg)
 	};
 
 	members_read_object(r, m, ARRAY_LEN(m));
+	if (pressure >= BUSY && planned >= pressure)
+		buf_fmt(&p->remarks, "Node %s stays at %.0f %%: the plan has no move that relieves it.\n", node,
+		        planned);
 	REPORT_ROW(t, { "node", .text = report_keep(t, node) }, { "zone", .text = report_keep(t, zone) },
 	           percent(t, "pressure", pressure), percent(t, "planned", planned),
 	           { "replicas", REPORT_NUMBER, .number = replicas }, { "leads", REPORT_NUMBER, .number = leads });
 	p->measured += pressure >= 0;
+}
+
+/* TABLE or TABLE/INDEX.  r takes over both texts. */
+static const char *table_and_index(struct report *r, char *table, char *index)
+{
+	report_keep(r, table), report_keep(r, index);
+	return strcmp(index, "-") == 0 ? table : report_fmt(r, "%s/%s", table, index);
 }
 
 static void add_step(struct json_read *r, void *arg)
@@ -65,13 +77,30 @@ static void add_step(struct json_read *r, void *arg)
 	/* clang-format on */
 
 	members_read_object(r, m, ARRAY_LEN(m));
-	report_keep(t, action), report_keep(t, table), report_keep(t, index);
+	report_keep(t, action);
 	REPORT_ROW(t, { "step", .text = leads && strcmp(action, "move") == 0 ? "move+lead" : action },
-	           { "table", .text = strcmp(index, "-") == 0 ? table : report_fmt(t, "%s/%s", table, index) },
+	           { "table", .text = table_and_index(t, table, index) },
 	           { "partition", REPORT_NUMBER, .number = partition }, { "from", .text = report_keep(t, from) },
 	           { "to", .text = report_keep(t, to) }, { "state", .text = report_keep(t, state) },
 	           { "why", .text = report_keep(t, why) });
 	p->steps_n++;
+}
+
+static void add_unsplit(struct json_read *r, void *arg)
+{
+	struct plan *p = arg;
+	char *table = NULL, *index = NULL, *why = NULL;
+	uint64_t partition = 0;
+	double heat = 0;
+	const struct member m[] = {
+		{ "table", .text = &table }, { "index", .text = &index }, { "partition", .number = &partition },
+		{ "heat", .real = &heat },   { "why", .text = &why },
+	};
+
+	members_read_object(r, m, ARRAY_LEN(m));
+	buf_fmt(&p->remarks, "Partition %llu of %s takes %.0f %% of a node.  A split would not help: %s.\n",
+	        (unsigned long long)partition, table_and_index(&p->steps, table, index), heat, why);
+	free(why);
 }
 
 static void read_plan(struct json_read *r, struct plan *p)
@@ -88,6 +117,8 @@ static void read_plan(struct json_read *r, struct plan *p)
 			members_read_list(r, add_node, p);
 		else if (list && bytes_is(name, "steps"))
 			members_read_list(r, add_step, p);
+		else if (list && bytes_is(name, "unsplit"))
+			members_read_list(r, add_unsplit, p);
 		else
 			json_read_skip(r);
 	}
@@ -98,7 +129,11 @@ static void put_plan(struct plan *p, bool begun, struct buf *out)
 	report_end_in(&p->nodes, out);
 	buf_str(out, "\n");
 	report_end_in(&p->steps, out);
-	buf_str(out, p->steps_n > 0 ? "\n" : "There is nothing to do.\n");
+	if (p->steps_n > 0)
+		buf_str(out, "\n");
+	else if (p->remarks.n == 0)
+		buf_str(out, "There is nothing to do.\n");
+	buf_bytes(out, buf_view(&p->remarks));
 	if (begun && p->steps_n > 0)
 		buf_str(out, "The planned steps begin now; `ddb events` shows their progress.\n");
 	if (p->measured > 0)
@@ -125,6 +160,7 @@ bool balance_show(struct bytes json, bool begun, struct buf *out)
 	json_read_fini(&r);
 	report_fini(&p.nodes);
 	report_fini(&p.steps);
+	buf_fini(&p.remarks);
 	return good;
 }
 

@@ -1,6 +1,6 @@
 /*
  * ddb hot: the hot keys and hot partitions of a table.  Routers count the requests.  Nodes know which partitions are at
- * their throughput limit, and whether a split would help.
+ * their throughput limit or keep a node busy, and whether a split would help.
  */
 #include <stdlib.h>
 
@@ -28,19 +28,21 @@ struct job {
 	struct rpc_fanout_pool *pool;
 	struct location location;
 	struct hot_keys hot;
-	struct rpc_fanout *node;
-	size_t nodes;
+	struct rpc_fanout *node, *pressure; /* the answers to hot_ask and to pressure_ask */
+	size_t nodes, pressures;
 	uint64_t most; /* keys to show */
 	bool json;
 	struct buf out;
 };
 
-/* --- partitions at their throughput limit */
+/* --- would a split help? */
 
 static void ask_nodes(struct job *j)
 {
 	j->node = rpc_fanout_nodes(j->home, &j->cluster, MSG_hot_ask, &j->nodes);
 	rpc_fanout_again(j->pool, j->node, j->nodes, WAIT_MS);
+	j->pressure = rpc_fanout_nodes(j->home, &j->cluster, MSG_pressure_ask, &j->pressures);
+	rpc_fanout_again(j->pool, j->pressure, j->pressures, WAIT_MS);
 }
 
 /* Any replica may report a partition as hot; *out is the highest report.  False: there is none. */
@@ -62,25 +64,52 @@ static bool is_hot(const struct job *j, uint64_t group, struct msg_hot_group *ou
 	return out->percent > 0;
 }
 
-/* Append a line for each partition that is at its limit. */
-static void put_split_advice(struct job *j)
+/* The heat of the group's hottest replica that has advice, and that advice in *out.  0: none has. */
+static uint32_t heat_of(const struct job *j, uint64_t group, struct msg_hot_group *out)
+{
+	struct msg_pressure_told told;
+	struct msg_group_heat m;
+	struct bytes part;
+	uint32_t heat = 0;
+
+	for (const struct rpc_fanout *a = j->pressure; a < j->pressure + j->pressures; a++) {
+		if (!a->answered || a->answer_type != MSG_pressure_told ||
+		    !msg_get_pressure_told(buf_view(&a->answer), &told, MSG_VERSION))
+			continue;
+		while (msg_list_next(&told.groups, &part)) {
+			if (!msg_get_group_heat(part, &m, MSG_VERSION) || m.group != group ||
+			    m.advice == MSG_HOT_UNKNOWN || m.leading + m.following + m.reading <= heat)
+				continue;
+			heat = m.leading + m.following + m.reading;
+			*out = (struct msg_hot_group){ .group = group, .advice = m.advice, .share = m.share };
+		}
+	}
+	return heat;
+}
+
+/* Append a line if the partition is at its limit, or keeps a node busy. */
+static void put_split_advice(struct job *j, uint64_t group)
 {
 	struct msg_hot_group m;
+	bool capped = is_hot(j, group, &m);
+	uint32_t heat = capped ? 0 : heat_of(j, group, &m);
 
-	for (size_t i = 0; i < j->hot.groups; i++) {
-		if (!is_hot(j, j->hot.group[i].group, &m))
-			continue;
+	if (capped)
 		buf_fmt(&j->out, "\nPartition %llu uses %u %% of the throughput limit of a partition.",
-		        (unsigned long long)m.group, m.percent);
-		if (m.advice == MSG_HOT_SPLIT) {
-			buf_str(&j->out, "  If that continues, it will be split.");
-		} else if (m.advice != MSG_HOT_UNKNOWN) {
-			buf_str(&j->out, "  A split would not help: ");
-			hot_why(&m, &j->out);
-			buf_str(&j->out, ".");
-		}
-		buf_str(&j->out, "\n");
+		        (unsigned long long)group, m.percent);
+	else if (heat >= HOT_REMARKABLE_HEAT)
+		buf_fmt(&j->out, "\nPartition %llu takes %.0f %% of a node.", (unsigned long long)group,
+		        100.0 * heat / MSG_PRESSURE_FULL);
+	else
+		return;
+	if (m.advice == MSG_HOT_SPLIT) {
+		buf_str(&j->out, capped ? "  If that continues, it will be split." : "  A split would halve that.");
+	} else if (m.advice != MSG_HOT_UNKNOWN) {
+		buf_str(&j->out, "  A split would not help: ");
+		hot_why(&m, &j->out);
+		buf_str(&j->out, ".");
 	}
+	buf_str(&j->out, "\n");
 }
 
 /* --- rows */
@@ -112,7 +141,7 @@ static void add_row(const struct job *j, struct report *r, const struct hot_keys
 	bool key = s->key.n > 0, hot = !key && is_hot(j, s->group, &m);
 	struct buf why = { 0 };
 
-	if (hot)
+	if (hot || (!key && heat_of(j, s->group, &m) >= HOT_REMARKABLE_HEAT))
 		hot_why(&m, &why);
 	REPORT_ROW(r,
 	           { "key", REPORT_JSON, .text = key ? report_keep(r, key_json(j, s->key)) : NULL, .absent = !key,
@@ -167,7 +196,8 @@ static int run(struct job *j, const char *table)
 		log_info("%s: no recent requests", table);
 		return 0;
 	}
-	put_split_advice(j);
+	for (size_t i = 0; i < j->hot.groups; i++)
+		put_split_advice(j, j->hot.group[i].group);
 	return out_coloured(buf_view(&j->out));
 }
 
@@ -204,6 +234,7 @@ int hot_run(int argc, char **argv)
 	locate_fini(&j.location);
 	hot_keys_fini(&j.hot);
 	rpc_fanout_free(j.node, j.nodes);
+	rpc_fanout_free(j.pressure, j.pressures);
 	buf_fini(&j.out);
 	cluster_fini(&j.cluster);
 	free(j.home);

@@ -46,6 +46,19 @@ TEST(an_empty_plan_says_so_and_that_balancing_is_off)
 	            "Balancing is off; `ddb node balance on` switches it on.\n");
 }
 
+TEST(a_busy_node_without_a_step_is_named_with_the_reason)
+{
+	check_shown("{\"enabled\":true,\"mean\":50,\"nodes\":["
+	            "{\"node\":\"a\",\"zone\":\"x\",\"pressure\":100,\"planned\":100}],\"steps\":[],\"unsplit\":["
+	            "{\"table\":\"music\",\"index\":\"year\",\"partition\":5,\"heat\":97.2,\"why\":\"one item\"}]}",
+	            "NODE ZONE PRESSURE PLANNED REPLICAS LEADS\n"
+	            "a    x       100 %   100 %        0     0\n"
+	            "\n"
+	            "Node a stays at 100 %: the plan has no move that relieves it.\n"
+	            "Partition 5 of music/year takes 97 % of a node.  A split would not help: one item.\n"
+	            "The mean pressure is 50 %.\n");
+}
+
 TEST(json_that_is_cut_is_refused_and_shows_nothing)
 {
 	struct buf out = { 0 };
@@ -55,4 +68,5 @@ TEST(json_that_is_cut_is_refused_and_shows_nothing)
 }
 
 CHECK_MAIN(X(a_plan_has_pressure_by_node_and_each_step_with_its_reason)
+           X(a_busy_node_without_a_step_is_named_with_the_reason)
            X(an_empty_plan_says_so_and_that_balancing_is_off) X(json_that_is_cut_is_refused_and_shows_nothing))
