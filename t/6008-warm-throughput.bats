@@ -33,7 +33,10 @@ has_event() { # TEXT
 	ddb create tab --key id --global by-g=g
 	post UpdateTable '{"TableName":"tab","StreamSpecification":{"StreamEnabled":true,"StreamViewType":"KEYS_ONLY"}}'
 	seq 200 | jq -c '{id: "a\(.)", g: "\(.)"}' | ddb load tab
-	ddb warm tab --index by-g --read 24000 --no-wait
+	ddb warm tab --index by-g --read 23000 --no-wait
+	post UpdateTable '{"TableName":"tab","GlobalSecondaryIndexUpdates":[{"Update":{"IndexName":"by-g","WarmThroughput":{"ReadUnitsPerSecond":24000}}}]}' |
+		jq -e '.TableDescription.TableStatus == "UPDATING"'
+	is_warm tab
 	ddb warm tab --write 12000 --no-wait
 	seq 200 | jq -c '{id: "b\(.)", g: "\(.)"}' | ddb load tab --rate 200
 	ddb warm tab --write 12000
@@ -49,6 +52,9 @@ has_event() { # TEXT
 	run ! ddb warm tab --write 11999
 	assert_output --partial 'decreasing WarmThroughput is not supported'
 	run -1 ddb warm tab --index other
+	run -1 ddb warm tab --index other --write 9000
+	assert_output --partial 'it has no global index other'
+	ddb warm tab --json | jq -e '.WriteUnitsPerSecond == 12000 and .Status == "ACTIVE"'
 	ddb-archive push tab
 	ddb-archive restore tab --as copy
 	assert_equal "$(partitions copy)" 12
@@ -63,6 +69,24 @@ has_event() { # TEXT
 	post UpdateTable '{"TableName":"tab","BillingMode":"PAY_PER_REQUEST"}'
 	is_warm tab
 	assert_equal "$(partitions tab)" 3
+}
+
+catches_signals() { # PID
+	find "/proc/$1/fd" -lname '*signalfd*' | grep -q .
+}
+
+@test "warm: a signal ends the waiting, and the command says that the splitting goes on" {
+	local pid rc=0
+	cluster_start
+	ddb create tab --key id
+	ddb warm tab --write 200000 2>"$TEMP/err" 3>&- &
+	pid=$!
+	wait_for catches_signals "$pid"
+	kill -TERM "$pid"
+	wait "$pid" || rc=$?
+	assert_equal "$rc" 143
+	grep 'the splitting goes on' "$TEMP/err"
+	assert_equal "$(warm_status tab)" "ACTIVE UPDATING"
 }
 
 # bats test_tags=long
