@@ -77,6 +77,7 @@ says() {
 
 	run -2 ddb bench --hot 50-25
 	assert_output --partial 'give FROM-TO or FROM-TO:SHARE'
+	assert_output --partial 'FROM must be below TO'
 	run -2 ddb bench --hot 0-1 --items 1
 	assert_output --partial 'no key lies in this range'
 	run -9 ddb bench --table heated --audit "$audit/below"
@@ -200,10 +201,11 @@ says() {
 	local options
 	cd "$BATS_TEST_TMPDIR"
 	for options in '--chart x' --no-chart '--sweep --duration 0' '--sweep --rate 9' '--sweep --chart x --no-chart' \
-		'--sweep --chart -' '--sweep --chart .'; do
+		'--sweep --chart -' '--sweep --chart t.png'; do
 		# shellcheck disable=SC2086
 		run -2 ddb bench --table swept $options
 	done
+	run -9 ddb bench --table swept --sweep --duration 1h --chart .
 	run -9 ddb bench --table swept --sweep --duration 1h --chart missing/x.svg
 	assert_output --partial 'cannot write the chart missing/x.svg: No such file'
 	run -4 --separate-stderr ddb bench --table swept-none --workload w --condition --sweep --rate 100 --warmup 0 --duration 20ms --json
@@ -225,6 +227,16 @@ says() {
 	assert_equal "$rc" 3
 	jq -e '.interrupted and .p50_ratio == null and (.steps | length > 0 and all(.requests == .rate))' out
 	grep -q incomplete ddb-sweep.svg
+
+	echo earlier >ddb-sweep.svg
+	: >"$audit"
+	ddb bench --table swept-half --workload w --audit "$audit" --sweep --rate 1000 --warmup 0 --duration 1s >out 2>err 3>&- &
+	pid=$!
+	wait_for past_first_step
+	kill -INT "$pid"
+	wait "$pid" || :
+	assert_equal "$(cat ddb-sweep.svg)" earlier
+	grep 'the earlier chart in ddb-sweep.svg is kept' err
 }
 
 @test "bench: nobody listens: exit 4; https: exit 2" {

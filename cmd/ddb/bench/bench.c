@@ -6,6 +6,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "bench/bench_dynamo.h"
 #include "bench/bench_go.h"
 #include "bench/bench_sweep.h"
@@ -24,6 +25,17 @@ struct job {
 	FILE *audit;
 };
 
+static bool names_other_format(const char *path)
+{
+	static const char *const endings[] = { ".png", ".jpg", ".jpeg", ".gif", ".webp", ".pdf" };
+	const char *ending = strrchr(path, '.');
+
+	for (size_t i = 0; ending != NULL && i < ARRAY_LEN(endings); i++)
+		if (strcasecmp(ending, endings[i]) == 0)
+			return true;
+	return false;
+}
+
 static void check_sweep(const struct opt_usage *usage, struct bench_opts *o, bool no_chart)
 {
 	if (!o->sweep && (o->chart != NULL || no_chart))
@@ -39,6 +51,8 @@ static void check_sweep(const struct opt_usage *usage, struct bench_opts *o, boo
 		opt_fail(usage, "give either --chart or --no-chart");
 	if (o->chart != NULL && (o->chart[0] == '\0' || strcmp(o->chart, "-") == 0))
 		opt_fail(usage, "--chart needs the name of a file; standard output has the report");
+	if (o->chart != NULL && names_other_format(o->chart))
+		opt_fail(usage, "--chart %s: the chart is always SVG; give a name that ends in .svg", o->chart);
 	if (o->chart == NULL && !no_chart)
 		o->chart = CHART_DEFAULT;
 }
@@ -84,7 +98,10 @@ static void read_options(struct job *j, int argc, char **argv)
 	if (hot == NULL)
 		return;
 	if (!bench_hot_parse(&o->hot, hot))
-		opt_fail(&usage, "--hot \"%s\": give FROM-TO or FROM-TO:SHARE in whole per cent, such as 0-25:90", hot);
+		opt_fail(&usage,
+		         "--hot \"%s\": give FROM-TO or FROM-TO:SHARE in whole per cent, such as 0-25:90; "
+		         "FROM must be below TO, and SHARE above 0",
+		         hot);
 	bench_hot_find(&o->hot, o->items);
 	if (o->hot.n == 0)
 		opt_fail(&usage, "--hot %s: no key lies in this range; widen it, or give more --items", hot);

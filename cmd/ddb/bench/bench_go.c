@@ -200,7 +200,7 @@ static int check_chart(const char *path)
 
 	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
 		log_err("--chart %s: not a regular file; name another one, or give --no-chart", path);
-		return DDB_EXIT_USAGE;
+		return DDB_EXIT_IO;
 	}
 	if (file_begin(&file, path, FILE_OUTPUT) != 0) {
 		log_err("cannot write the chart %s: %m; name another file with --chart, or give --no-chart", path);
@@ -215,6 +215,10 @@ static int write_chart(const struct bench_opts *o, const struct bench_sweep *w)
 	struct buf subtitle = { 0 }, svg = { 0 };
 	int rc;
 
+	if (w->n < BENCH_SWEEP_STEPS && access(o->chart, F_OK) == 0) {
+		log_info("the sweep is incomplete, so the earlier chart in %s is kept", o->chart);
+		return DDB_EXIT_DONE;
+	}
 	bench_report_workload(o, &subtitle);
 	buf_u8(&subtitle, '\0');
 	bench_sweep_chart(w, (const char *)subtitle.p, &svg);

@@ -51,14 +51,15 @@ double bench_sweep_ratio(const struct bench_sweep *w, enum bench_quantile q)
 	return (double)w->steps[w->n - 1].latency_us[q] / fmax((double)w->steps[0].latency_us[q], 1);
 }
 
-/* Two panels, because the tail would press the median flat. */
+/* A line that has a target is alone in its panel, so that no other line seems to miss that target. */
 void bench_sweep_chart(const struct bench_sweep *w, const char *subtitle, struct buf *out)
 {
 	double rate[BENCH_SWEEP_STEPS] = { 0 }, ms[BENCH_SWEEP_QUANTILES][BENCH_SWEEP_STEPS] = { 0 };
 	struct chart_series lines[BENCH_SWEEP_QUANTILES];
 	struct chart_panel panels[] = {
-		{ "Latency, ms", &lines[BENCH_SWEEP_P50], 2, { "target for p50", 0 } },
-		{ "Tail latency, ms", &lines[BENCH_SWEEP_P99], 2, { "target for p99", 0 } },
+		{ "Median latency, ms", &lines[BENCH_SWEEP_P50], 1, { "target for p50", 0 } },
+		{ "Tail latency, ms", &lines[BENCH_SWEEP_P99], 1, { "target for p99", 0 } },
+		{ "All percentiles, ms", lines, ARRAY_LEN(lines), { NULL, 0 } },
 	};
 	char *title;
 

@@ -63,4 +63,21 @@ TEST(ratios_are_of_all_operations_and_need_all_steps)
 	CHECK(chart_has(&w, "from 10 % to 70 % of 1000 requests a second<"));
 }
 
-CHECK_MAIN(X(the_steps_are_tenths_of_the_sustainable_rate) X(ratios_are_of_all_operations_and_need_all_steps))
+TEST(a_target_shares_its_panel_with_its_own_line_only)
+{
+	struct bench_sweep w = { .sustainable = 1000 };
+	struct buf svg = { 0 };
+	const char *last_target;
+
+	add_step(&w, 10, 40);
+	bench_sweep_chart(&w, NULL, &svg);
+	buf_u8(&svg, '\0');
+	last_target = strstr((const char *)svg.p, ">target for p99<");
+	CHECK(last_target != NULL);
+	CHECK(strstr((const char *)svg.p, ">p90<") > last_target);
+	CHECK(strstr((const char *)svg.p, ">p99.9<") > last_target);
+	buf_fini(&svg);
+}
+
+CHECK_MAIN(X(the_steps_are_tenths_of_the_sustainable_rate) X(a_target_shares_its_panel_with_its_own_line_only)
+           X(ratios_are_of_all_operations_and_need_all_steps))
