@@ -30,6 +30,15 @@ version_of() { # DIR
 	"$1/ddb" --version | cut -d ' ' -f 2
 }
 
+# A virtual machine that has gone idle waits for its host to wake it, often for milliseconds, which would count as the
+# server's latency.  So each core gets a loop of the lowest priority, until this script ends.
+keep_awake() {
+	local i
+	for ((i = $(nproc); i > 0; i--)); do
+		(chrt --idle 0 sh -c "while kill -0 $$; do :; done" >/dev/null 2>&1 &)
+	done
+}
+
 now_us() {
 	echo "${EPOCHREALTIME/[.,]/}"
 }
