@@ -18,7 +18,9 @@
 
 #define LEAD_S 1.0
 #define MOVE_S 3.0 /* besides the copy */
-#define COPY_BYTES_A_S 50e6
+#define COPY_S 30.0 /* a node sends a snapshot in this time, within these limits (cmd/ddb-node/replica/snap.c) */
+#define COPY_BYTES_A_S_MIN 3.2e6
+#define COPY_BYTES_A_S_MAX 52e6
 #define COPY_HEAT 0.02f
 #define BYTES_MEDIAN 1e9
 #define BYTES_MAX 10e9
@@ -298,7 +300,7 @@ static void begin(struct day *d, const struct planner_step *s)
 	f->steady_steps += d->now_s >= DAY_STEADY_UNTIL_S - 3600 && d->now_s < DAY_STEADY_UNTIL_S;
 	note_return(d, s);
 	if (s->action == PLANNER_MOVE) {
-		takes_s = MOVE_S + (double)p->bytes / COPY_BYTES_A_S;
+		takes_s = MOVE_S + (double)p->bytes / fmin(fmax((double)p->bytes / COPY_S, COPY_BYTES_A_S_MIN), COPY_BYTES_A_S_MAX);
 		f->bytes_moved += p->bytes;
 	}
 	p->settled = false;

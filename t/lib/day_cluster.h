@@ -5,7 +5,7 @@
  *    At DAY_GROW_AT_S the cluster gets 5 % more nodes, which are empty.
  *  - The planner sees reports.  They are smoothed over 4 s, and have noise of 10 % for each partition and 3 % for each
  *    node.  A saturated node reports only the work that it gets done.
- *  - A leadership transfer takes a second.  A replica is copied at 50 MB/s, which costs both nodes 2 %.
+ *  - A leadership transfer takes a second.  A replica is copied as fast as nodes do it, which costs both 2 %.
  *  - A split takes 5 s and halves the heat.  At most four are under way.  A partition must have had heat for 10 s
  *    before its leader can say where to split it.
  * Does not: fail nodes, fill disks or lose messages.  t/sim does that, with the real autoadmin.

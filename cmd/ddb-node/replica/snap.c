@@ -11,6 +11,9 @@
 #define SNAP_WINDOW 4u  /* chunks sent and not acknowledged */
 #define SNAP_OUT_MAX 4u /* transfers at once */
 #define GENTLE 4u       /* a throttled transfer has chunks this many times smaller */
+/* It sends so many of them in a tick that it takes this many ticks, half a minute: from 3 to 50 MB a second. */
+#define GENTLE_TICKS 1500u
+#define GENTLE_CHUNKS_MAX 16u
 #define SNAP_PATIENCE_US 3000000u
 #define REPAIR_PARTS 4u /* parts that repairs read in one tick */
 
@@ -22,7 +25,8 @@ struct snap_out {
 	struct store_meta meta;
 	uint32_t sent, acked; /* chunks */
 	bool done;
-	bool gentle; /* throttled, for a replica that is no member yet: one small chunk a tick, 3 MB/s */
+	bool gentle;      /* throttled, for a replica that is no member yet: one small chunk at a time */
+	uint32_t allowed; /* if so: the chunks that it may still send in this tick */
 	uint64_t heard;
 };
 
@@ -72,6 +76,20 @@ static void send_window(struct node *n, struct snap_out *s)
 {
 	while (!s->gentle && !s->done && s->sent - s->acked < SNAP_WINDOW)
 		send_chunk(n, s);
+	if (s->allowed > 0 && !s->done && s->sent == s->acked) {
+		s->allowed--;
+		send_chunk(n, s);
+	}
+}
+
+/*
+ * A slow copy spares the requests beside it.  But a hot node waits for its relief, so a large one must not take hours.
+ */
+static uint32_t chunks_a_tick(const struct node *n, const struct snap_out *s)
+{
+	uint64_t chunks = 1 + s->meta.bytes / GENTLE_TICKS / (n->opt.snapshot_bytes / GENTLE);
+
+	return chunks < GENTLE_CHUNKS_MAX ? (uint32_t)chunks : GENTLE_CHUNKS_MAX;
 }
 
 static struct snap_out *find_out(struct node *n, uint64_t group, uint32_t replica)
@@ -421,10 +439,12 @@ void snap_tick(struct node *n)
 
 	for (s = LIST_FIRST(&n->snaps); s != NULL; s = next) {
 		next = LIST_NEXT(s, next);
-		if (n->now - s->heard > SNAP_PATIENCE_US)
+		if (n->now - s->heard > SNAP_PATIENCE_US) {
 			end_out(n, s);
-		else if (s->gentle && !s->done && s->sent == s->acked)
-			send_chunk(n, s);
+		} else if (s->gentle) {
+			s->allowed = chunks_a_tick(n, s);
+			send_window(n, s);
+		}
 	}
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;) {
 		if (g->install.transfer != 0 && !g->install.complete && n->now - g->install.heard > SNAP_PATIENCE_US)

@@ -1,0 +1,68 @@
+/* snap: how fast a replica that is no member yet gets its snapshot. */
+#include "t/unit/ddb-node/node_world.h"
+
+#define ITEMS 40
+#define JOINER 4
+
+static enum fate keep_snapshots(const struct packet *p)
+{
+	return p->type == MSG_snap_rows ? KEEP : DELIVER;
+}
+
+/* Acknowledge each chunk at once, with no time passing.  Returns their number. */
+static unsigned take_chunks(struct peer *from)
+{
+	unsigned chunks = 0;
+
+	for (; !STAILQ_EMPTY(&w.kept); chunks++) {
+		const struct packet *p = STAILQ_FIRST(&w.kept);
+		struct msg_snap_rows m;
+		struct buf b = { 0 };
+
+		CHECK(STAILQ_NEXT(p, next) == NULL);
+		CHECK(msg_get_snap_rows((struct bytes){ p->body, p->n }, &m, MSG_VERSION));
+		msg_put_snap_got(&b, &(struct msg_snap_got){ BASE, JOINER, from->id, m.transfer, m.seq, 1 }, MSG_VERSION);
+		drop_packets(&w.kept);
+		node_message(from->n, MSG_snap_got, buf_view(&b), w.now);
+		turn(from);
+		buf_fini(&b);
+	}
+	return chunks;
+}
+
+/* A chunk is to have 4 bytes, so it has one row; 1,500 ticks with one chunk each would carry 6,000 bytes. */
+static unsigned chunks_in_a_tick(size_t item_bytes)
+{
+	struct peer *from;
+	unsigned chunks;
+	char key[16];
+
+	start_with(4, 3);
+	for (unsigned i = 0; i < ITEMS; i++) {
+		snprintf(key, sizeof key, "k%u", i);
+		send_put(key, "a", NULL, item_bytes);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	from = leader(BASE);
+	from->n->opt.snapshot_bytes = 16;
+	w.fate = keep_snapshots;
+	snap_start(from->n, replica_find(from->n, BASE), JOINER);
+	for (unsigned i = 0; i < 100 && STAILQ_EMPTY(&w.kept); i++)
+		run(STEP_US);
+	chunks = take_chunks(from);
+	stop();
+	return chunks;
+}
+
+TEST(a_small_snapshot_gets_one_chunk_a_tick)
+{
+	CHECK_INT(chunks_in_a_tick(50), 1);
+}
+
+TEST(a_larger_one_gets_more_up_to_a_limit)
+{
+	CHECK_INT(chunks_in_a_tick(500), 4);
+	CHECK_INT(chunks_in_a_tick(10000), 16);
+}
+
+CHECK_MAIN(X(a_small_snapshot_gets_one_chunk_a_tick) X(a_larger_one_gets_more_up_to_a_limit))
