@@ -11,7 +11,7 @@
 #define TRANSFERS_MAX 4 /* away from one node in one pass */
 #define ASK_MS 300      /* between two requests about one group */
 
-/* A move may take this long, and the time for its rows at a tenth of a snapshot's speed. */
+/* A move may take this long, and the time for its rows at a tenth of a snapshot's lowest speed. */
 #define MOVE_MS 3600000
 #define MOVE_BYTES_PER_MS 300
 
@@ -78,7 +78,7 @@ static bool is_within_budget(const struct aa *a, const struct mover_pass *pass, 
 }
 
 /*
- * A drain may be what restores redundancy, and the snapshot of another move may take an hour.  So those do not count.
+ * A drain may be what restores redundancy, and the snapshot of another move may take minutes.  So those do not count.
  */
 static bool is_within_drain_budget(const struct aa *a, const struct mover_pass *pass, const struct aa_node *n)
 {
