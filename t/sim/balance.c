@@ -1,6 +1,6 @@
 /*
  * The oracle for balancing: looks at the moves that the active autoadmin wants, after each of its steps.
- *  - while balancing is off, only a drain or `run` begins one; `plan` never does
+ *  - while balancing is off, only a drain, `run` or a finished split for heat begins one; `plan` never does
  *  - no more replicas move for balance than the budget allows
  *  - no step takes a partition back to a node that it has just left for heat or space
  *  - when faults have ended and the heat stays as it is, moves end
@@ -95,7 +95,7 @@ static void check_step(struct sim *s, struct watched *w, const struct moving *m,
 	          move->to, move->action, move->reason);
 	if (bytes_is(asked, "plan"))
 		world_fail(s, "autoadmin: moves group %llu, and was only asked for its plan", U(m->group));
-	if (s->balance->off_told && !run)
+	if (s->balance->off_told && !run && !(move->reason == PLANNER_PART && m->split_for_heat))
 		world_fail(s, "autoadmin: moves group %llu, and balancing is off", U(m->group));
 	count(s, move, run);
 	if (w->left_ms[move->to] != 0 && now_ms < w->left_ms[move->to] + NO_RETURN_MS)

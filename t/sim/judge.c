@@ -355,7 +355,9 @@ void judge_step(struct machine *m)
 			if (g->barrier.rows != NULL && m->seen_held[i] != g->barrier.meta.applied)
 				check_held(m, g, i);
 		} else if (g == NULL && !identity(m)->word[i].there) {
-			identity(m)->word[i].left = identity(m)->word[i].promised != 0;  /* its last messages leave after it */
+			/* Its last messages leave after it.  What they acknowledge is not expected of a later replica. */
+			identity(m)->word[i].left = identity(m)->word[i].promised != 0;
+			identity(m)->word[i].acked = identity(m)->word[i].acked_before = 0;
 		} else if (g == NULL) {
 			/* It has left the group.  If it comes back, its promises count. */
 			spread_left(m, &s->group[i]);

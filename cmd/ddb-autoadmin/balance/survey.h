@@ -26,7 +26,7 @@ struct survey {
 
 enum survey_scope {
 	SURVEY_NO_STEPS, /* the plan still tells which nodes are hot, and for how long they have been */
-	SURVEY_OFF,      /* balancing is off: only part the splits that an operator's plan has made */
+	SURVEY_OFF,      /* balancing is off: only part the splits that the planner has made */
 	SURVEY_ON,
 	SURVEY_AT_ONCE, /* an operator asks */
 };
