@@ -63,9 +63,17 @@ are_parted() {
 	partitions bench "[.[$FIRST, $SECOND].leader] | all and .[0] != .[1]"
 }
 
-# Let autoadmin's timers run: with --split-hot 4s it acts on a hot node after a second.
+reads_served() {
+	ddb metrics | awk '/^ddb_node_requests_total.*kind="get"/ { n += $2 } END { print n + 0 }'
+}
+
+has_served() { # READS
+	[ "$(reads_served)" -ge "$1" ]
+}
+
+# One slowed node needs 8 s for so many reads.  With --split-hot 4s autoadmin acts on a hot node sooner.
 outlast_patience() {
-	sleep 8
+	wait_for has_served $(($(reads_served) + 4000))
 }
 
 @test "balance: --dry-run shows the plan and changes nothing; without it the plan is carried out, though balancing is off" {

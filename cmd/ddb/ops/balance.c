@@ -1,5 +1,6 @@
 #include "ops/balance.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,6 +78,7 @@ static void add_step(struct json_read *r, void *arg)
 	/* clang-format on */
 
 	members_read_object(r, m, ARRAY_LEN(m));
+	assert(action != NULL && index != NULL); /* a missing text is "-" */
 	report_keep(t, action);
 	REPORT_ROW(t, { "step", .text = leads && strcmp(action, "move") == 0 ? "move+lead" : action },
 	           { "table", .text = table_and_index(t, table, index) },
@@ -98,6 +100,7 @@ static void add_unsplit(struct json_read *r, void *arg)
 	};
 
 	members_read_object(r, m, ARRAY_LEN(m));
+	assert(index != NULL);
 	buf_fmt(&p->remarks, "Partition %llu of %s takes %.0f %% of a node.  A split would not help: %s.\n",
 	        (unsigned long long)partition, table_and_index(&p->steps, table, index), heat, why);
 	free(why);
