@@ -96,7 +96,7 @@ enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type,
 
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out)
 {
-	static struct location_part parts[] = { { .group = 7, .replicas = 1 }, { .group = 8, .replicas = 1 } };
+	static struct location_part parts[] = { { .group = 7 }, { .group = 8 } }; /* no replica: locate_ask answers for them */
 
 	(void)l, (void)c, (void)name;
 	*out = (struct location){ .table = { .id = TABLE, .version = 1, .name = BYTES_LIT("t"), .definition = ITEM_EMPTY }, .part = parts, .parts = 2 };
