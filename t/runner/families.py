@@ -150,7 +150,7 @@ FAMILIES = [
            "t/unit/*.c with AddressSanitizer and UndefinedBehaviorSanitizer, and SEED (1)"),
     Family("unit", Depth.ALL, partial(all_units, "unit", "rel"), "the same as released, with five times the random rounds",
            soak="another seed each time"),
-    Family("mutants", Depth.ALL, mutants, "bugs against backups and commit timestamps (t/unit/mutants), which unit tests must find"),
+    Family("mutants", Depth.ALL, mutants, "bugs of backups, commit timestamps and moves (t/unit/mutants), which unit tests must find"),
     Family("tsan", Depth.ALL, tsan, "the tests named in t/tsan, with ThreadSanitizer"),
     Family("fuzz", Depth.QUICK, fuzz, f"t/fuzz/*.c with sanitizers: {FUZZ_RUNS:,} inputs a target, seed FUZZ_SEED (1)",
            "FUZZ_SECONDS a target (2)", "libFuzzer, FUZZ_SECONDS a target (600)"),

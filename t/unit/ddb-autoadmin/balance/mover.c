@@ -17,6 +17,7 @@ static struct fake_host host;
 static struct {
 	bool has_table, d_refuses, is_hot;
 	uint32_t third_member;
+	bool d_is_stale; /* its replicas have an old configuration, which names d */
 	bool on_d[2]; /* d has joined the catalogue's group; the table's.  No snapshot ever arrives */
 	unsigned leaves, splits;
 } world;
@@ -34,6 +35,8 @@ static void put_group(struct buf *out, uint32_t node, uint64_t group, uint32_t l
 	struct buf members = { 0 };
 
 	put_members(&members);
+	if (node == D && world.d_is_stale)
+		MSG_LIST_PUT(&members, member, (&(struct msg_member){ D, PX_STORAGE }), MSG_VERSION);
 	s.members = buf_view(&members);
 	if (node < D || (node == D && world.on_d[group == TABLE_GROUP]))
 		MSG_LIST_PUT(out, group_state, &s, MSG_VERSION);
@@ -228,7 +231,19 @@ TEST(a_drain_tries_another_node_after_one_that_does_not_join)
 	fake_stop(&host);
 }
 
-CHECK_MAIN(X(a_move_outlasts_a_time_without_passes) X(a_long_snapshot_outlasts_the_healing_of_its_group)
+/* It would never ask for a snapshot. */
+TEST(an_empty_replica_that_takes_itself_for_a_member_has_to_leave)
+{
+	start(false);
+	CHECK_INT(world.leaves, 0);
+	world.d_is_stale = true;
+	run_for(5000);
+	CHECK(world.leaves > 0);
+	fake_stop(&host);
+}
+
+CHECK_MAIN(X(an_empty_replica_that_takes_itself_for_a_member_has_to_leave)
+           X(a_move_outlasts_a_time_without_passes) X(a_long_snapshot_outlasts_the_healing_of_its_group)
            X(a_snapshot_that_never_arrives_is_given_up) X(a_node_that_does_not_join_is_asked_once_for_each_group)
            X(a_waiting_move_to_a_node_that_has_gone_down_does_not_begin) X(a_split_that_was_refused_is_tried_once_a_minute)
            X(a_drain_tries_another_node_after_one_that_does_not_join))
