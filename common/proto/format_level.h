@@ -16,6 +16,8 @@
 #define FORMAT_LEVEL_DELETED_STREAMS 3u
 /* the shard ids of a new stream contain milliseconds; an earlier router would list other ids */
 #define FORMAT_LEVEL_SHARD_MS 4u
+/* items with versions, and tombstones, in entries, stores and change logs; the line `peer` of the cluster file */
+#define FORMAT_LEVEL_GLOBAL_TABLES 5u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 
-#define MSG_VERSION 4u         /* the highest protocol version we speak */
+#define MSG_VERSION 5u         /* the highest protocol version we speak */
 #define MSG_PARTITIONS_MAX 128 /* in one answer to a lookup */
 #define MSG_VERSION_MIN 1u
 
@@ -52,6 +52,37 @@ enum msg_clock_verdict {
 	MSG_CLOCK_UNSETTLED, /* only in clock_state: the verdict may be about to change */
 };
 enum msg_tx_state { MSG_TX_CANCELLED = 1, MSG_TX_COMMITTED = 2 };
+
+#define MSG_REGION_REQUESTS_MAX 128 /* in one region_call */
+#define MSG_RELAY_SAVES_MAX 64      /* in one relay_sync */
+#define MSG_RELAY_LEASE_MS 3000
+/* What became of one row of a global_write.  After the first two it is done; after the others it must be sent again. */
+enum msg_row_outcome {
+	MSG_ROW_APPLIED,
+	MSG_ROW_OBSOLETE,  /* the group has that version, or a later one */
+	MSG_ROW_LOCKED,    /* by a transaction */
+	MSG_ROW_AHEAD,     /* its time is too far ahead of the leader's wall clock */
+	MSG_ROW_ELSEWHERE, /* its key belongs to another group */
+};
+enum msg_link_state { MSG_LINK_FOLLOWING, MSG_LINK_FILLING, MSG_LINK_FAILING };
+/* For global_edit.  NO_TABLE: there is no table of that name, or for MERGE, it is no replica of that global table. */
+enum msg_global_action {
+	MSG_GLOBAL_DESCRIBE, /* changes nothing; works for plain tables, too */
+	MSG_GLOBAL_CHECK,    /* changes nothing: could a replica of the definition in `body` be created here? */
+	/*
+	 * Merge the members and shared settings of a peer's definition, which is `body`.  If that lists this region as
+	 * CREATING and there is no table of that name, create the replica.  TABLE_EXISTS, LIMIT, NOT_SUPPORTED: it
+	 * cannot be created.
+	 */
+	MSG_GLOBAL_MERGE,
+	MSG_GLOBAL_ADD,    /* ReplicaUpdates: Create.  `body` has the overrides, as the API names them */
+	MSG_GLOBAL_UPDATE, /* Update; `body` as for ADD */
+	MSG_GLOBAL_DELETE, /* Delete: the member becomes DELETING */
+	MSG_GLOBAL_DETACH, /* Disassociate: this region becomes DETACHING */
+	MSG_GLOBAL_LOST,   /* the member is GONE at once.  `body` may have Why, a sentence for the event */
+	MSG_GLOBAL_READY,  /* from the relay: this region's replica is filled, and becomes ACTIVE */
+	MSG_GLOBAL_LEFT, /* from the relay: the peers have this region's writes.  Delete the table, or make it plain */
+};
 
 /* Structs */
 #define MSG_TYPE_u8 uint8_t

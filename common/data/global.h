@@ -1,0 +1,66 @@
+/*
+ * global: the members of a global table: the regions that have a replica of it, or had one.
+ * Source: cmd/ddb-relay/DESIGN, Members.
+ *
+ * They are the attribute Global of the table's definition (table.h), which only autoadmin changes.  It is a map:
+ *   Id       N: identifies the global table in all its regions; not 0
+ *   Region   S: the region of this definition
+ *   Members  M: for each region, this one included, a map:
+ *            Joined  N: when the replica was added, in microseconds since 1970; higher each time that the region joins
+ *            State   S: CREATING, ACTIVE, DETACHING, DELETING or GONE
+ * Regions exchange their definitions.  Of two entries for a region, the one with the higher Joined wins, and then the
+ * one with the later state.  So all regions come to the same members, in whatever order they hear of changes.
+ * The attribute stays when the table has become plain, so that a region which was away learns that it is GONE.
+ *
+ * IndexVersion rises whenever global_digest changes.  Nodes compare it, so no relay acts on outdated members.
+ */
+#ifndef COMMON_DATA_GLOBAL_H
+#define COMMON_DATA_GLOBAL_H
+
+#include "item/item.h"
+#include "item/item_build.h"
+
+#define GLOBAL_MEMBERS_MAX 32 /* those that are GONE count */
+#define GLOBAL_REGION_MAX 64  /* bytes of a region's name */
+
+enum global_state {
+	GLOBAL_CREATING, /* it is being filled, and clients cannot use it */
+	GLOBAL_ACTIVE,
+	GLOBAL_DETACHING, /* it becomes a plain table when the others have its writes, and it has theirs */
+	GLOBAL_DELETING,  /* it is deleted when the others have its writes; clients cannot use it */
+	GLOBAL_GONE,
+};
+
+struct global_member {
+	struct bytes region; /* borrowed */
+	uint64_t joined;
+	enum global_state state;
+};
+
+struct global { /* zeroed: the table has never been global */
+	uint64_t id;
+	struct bytes region; /* borrowed */
+	size_t n;
+	struct global_member member[GLOBAL_MEMBERS_MAX]; /* ascending by region */
+};
+
+/* The views of *out point into definition.  False: Global is malformed, and *out is zeroed. */
+bool global_init(struct global *out, struct bytes definition);
+void global_put(struct item_build *b, const struct global *g); /* add the attribute to an open item */
+
+const struct global_member *global_member(const struct global *g, struct bytes region); /* NULL: not listed */
+const struct global_member *global_self(const struct global *g);                        /* NULL: g is zeroed */
+/* Is m a member of another region that is not GONE? */
+bool global_is_peer(const struct global *g, const struct global_member *m);
+bool global_is(const struct global *g);     /* this region and another one are not GONE; otherwise the table is plain */
+bool global_serves(const struct global *g); /* may clients use the items?  True for a plain table */
+/* Equal if two regions agree on who has joined when, and on who is GONE. */
+uint64_t global_digest(const struct global *g);
+
+/* Enter m, unless g has a higher entry for its region.  g borrows m->region.  False: g has no room. */
+bool global_enter(struct global *g, const struct global_member *m);
+
+uint32_t global_region_id(struct bytes region); /* for versions; never 0.  Peers must differ in it */
+const char *global_state_name(enum global_state state);
+
+#endif
