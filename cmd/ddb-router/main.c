@@ -221,6 +221,7 @@ static int serve(void)
 	router.loop = &d.loop;
 	router.net = d.net;
 	router.region = region != NULL ? region : d.cluster.region;
+	router.peers = &d.cluster;
 	router.ttl_change_ms = ttl_change_ms;
 	route_init(&router);
 	router.memds = listen_dial(&d, &d.cluster.memds, NET_MEMDS, "memds");

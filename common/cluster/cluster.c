@@ -3,18 +3,37 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/endpoint.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/opt.h"
 #include "base/text.h"
+#include "data/global.h"
 
 #define WORDS_MAX 16
+
+static void free_addrs(struct cluster_addrs *a)
+{
+	for (size_t i = 0; i < a->n; i++)
+		free(a->v[i]);
+	free(a->v);
+}
+
+static void free_peer(struct cluster_peer *peer)
+{
+	free(peer->region);
+	free_addrs(&peer->urls);
+	free(peer->profile);
+	free(peer->cacert);
+}
 
 void cluster_fini(struct cluster *c)
 {
@@ -26,11 +45,11 @@ void cluster_fini(struct cluster *c)
 		free(c->nodes[i].addr);
 	}
 	free(c->nodes);
-	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
-		for (size_t i = 0; i < lists[k]->n; i++)
-			free(lists[k]->v[i]);
-		free(lists[k]->v);
-	}
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++)
+		free_addrs(lists[k]);
+	for (size_t i = 0; i < c->peers_n; i++)
+		free_peer(&c->peers[i]);
+	free(c->peers);
 	free(c->region);
 	free(c->archive.url);
 	free(c->archive.endpoint);
@@ -155,6 +174,126 @@ const struct cluster_node *cluster_node(const struct cluster *c, const char *nam
 	return NULL;
 }
 
+/* --- peers */
+
+#define URL_FORM "the URL of a peer has the form https://HOST[:PORT], and commas separate several"
+
+static bool is_host(const char *host)
+{
+	return endpoint_is_address(host) ||
+	       host[strspn(host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._")] == '\0';
+}
+
+/* What is wrong with the URL of a peer, or NULL. */
+static const char *check_url(struct bytes url)
+{
+	bool plain = bytes_starts(url, BYTES_LIT("http://")), has_port;
+	size_t scheme = strlen(plain ? "http://" : "https://");
+	char text[ENDPOINT_HOST_BYTES];
+	struct endpoint e;
+
+	if ((!plain && !bytes_starts(url, BYTES_LIT("https://"))) || url.n >= sizeof text - sizeof ":1" ||
+	    memchr(url.p, '\0', url.n) != NULL)
+		return URL_FORM;
+	url = (struct bytes){ url.p + scheme, url.n - scheme };
+	if (url.n > 0 && url.p[url.n - 1] == '/')
+		url.n--;
+	has_port = memchr(url.p, ':', url.n) != NULL && url.p[url.n - 1] != ']';
+	snprintf(text, sizeof text, "tcp:%.*s%s", BYTES_ARG(url), has_port ? "" : ":1");
+	if (!endpoint_parse(text, &e) || e.port == 0 || !is_host(e.host) ||
+	    (strchr(e.host, ':') != NULL) != (url.p[0] == '['))
+		return URL_FORM;
+	if (plain && !endpoint_is_loopback(e.host))
+		return "http:// is only for a peer on this host, because items would travel unencrypted; use https://";
+	return NULL;
+}
+
+static const char *read_urls(struct bytes list, struct cluster_addrs *urls)
+{
+	for (size_t from = 0, end; from <= list.n; from = end + 1) {
+		struct bytes url;
+		const char *wrong;
+
+		for (end = from; end < list.n && list.p[end] != ',';)
+			end++;
+		url = (struct bytes){ list.p + from, end - from };
+		wrong = check_url(url);
+		if (wrong != NULL)
+			return wrong;
+		for (size_t i = 0; i < urls->n; i++)
+			if (bytes_is(url, urls->v[i]))
+				return "the peer has the same URL twice";
+		if (urls->n == CLUSTER_ADDRS_MAX)
+			return "a peer has at most 64 URLs";
+		add_addr(urls, text_of(url));
+	}
+	return NULL;
+}
+
+/* Versions of items name their region by a hash, and two regions must never make the same version. */
+static const char *check_regions(struct bytes a, const char *b, const char *if_equal)
+{
+	if (global_region_id(a) != global_region_id(bytes_str(b)))
+		return NULL;
+	return bytes_is(a, b) ? if_equal
+	                      : "the names of two regions have the same hash; give the new region another name";
+}
+
+static const char *check_not_own(struct bytes peer, const char *own)
+{
+	return check_regions(peer, own, "a peer has the name of this cluster's own region; each region needs its own");
+}
+
+static const char *add_peer(struct cluster *c, struct bytes region, struct bytes urls)
+{
+	struct cluster_peer peer = { 0 };
+	const char *wrong = NULL;
+
+	if (c->level < FORMAT_LEVEL_GLOBAL_TABLES)
+		return "peers need format level 5; run `ddb upgrade finish` first";
+	if (!is_name(region))
+		return "the name of a region has 1 to 64 letters, digits and . - _";
+	if (c->peers_n == CLUSTER_PEERS_MAX)
+		return "a cluster has at most 31 peers";
+	if (c->region != NULL)
+		wrong = check_not_own(region, c->region);
+	for (size_t i = 0; i < c->peers_n && wrong == NULL; i++)
+		wrong = check_regions(region, c->peers[i].region, "this region is a peer already");
+	if (wrong == NULL)
+		wrong = read_urls(urls, &peer.urls);
+	if (wrong != NULL) {
+		free_peer(&peer);
+		return wrong;
+	}
+	peer.region = text_of(region);
+	MEM_PUSH(c->peers, c->peers_n, peer);
+	return NULL;
+}
+
+#define NO_REGION "a cluster with peers needs the line \"region NAME\" in its file"
+
+struct cluster_peer *cluster_add_peer(struct cluster *c, const char *region, const char *urls, const char **why)
+{
+	*why = c->region == NULL ? NO_REGION : add_peer(c, bytes_str(region), bytes_str(urls));
+	return *why == NULL ? &c->peers[c->peers_n - 1] : NULL;
+}
+
+void cluster_remove_peer(struct cluster *c, const char *region)
+{
+	struct cluster_peer *peer = cluster_peer(c, region);
+
+	free_peer(peer);
+	memmove(peer, peer + 1, (size_t)(&c->peers[--c->peers_n] - peer) * sizeof *peer);
+}
+
+struct cluster_peer *cluster_peer(const struct cluster *c, const char *region)
+{
+	for (size_t i = 0; i < c->peers_n; i++)
+		if (strcmp(c->peers[i].region, region) == 0)
+			return &c->peers[i];
+	return NULL;
+}
+
 /* --- parsing */
 
 struct parse {
@@ -192,12 +331,16 @@ static const char *parse_cluster(struct parse *p)
 
 static const char *parse_region(struct parse *p)
 {
+	const char *wrong = NULL;
+
 	if (p->c->region != NULL)
 		return "a second region";
 	if (p->words != 2 || !is_name(p->word[1]))
 		return "region takes one name";
 	p->c->region = text_of(p->word[1]);
-	return NULL;
+	for (size_t i = 0; i < p->c->peers_n && wrong == NULL; i++)
+		wrong = check_not_own(bytes_str(p->c->peers[i].region), p->c->region);
+	return wrong;
 }
 
 static const char *parse_node(struct parse *p)
@@ -276,6 +419,46 @@ static const char *parse_archive(struct parse *p)
 	return NULL;
 }
 
+static bool get_delay(struct bytes v, uint64_t *ms)
+{
+	char *text = text_of(v);
+	bool ok = opt_ms(text, ms) && *ms <= CLUSTER_DELAY_MS_MAX;
+
+	free(text);
+	return ok;
+}
+
+static const char *parse_peer(struct parse *p)
+{
+	const struct bytes *w = p->word;
+	const char *wrong = p->words < 3 ? "peer takes a region and its URLs: peer REGION URL[,URL..]"
+	                                 : add_peer(p->c, w[1], w[2]);
+	struct cluster_peer *peer;
+	bool has_delay = false;
+
+	if (wrong != NULL)
+		return wrong;
+	peer = &p->c->peers[p->c->peers_n - 1];
+	for (size_t i = 3; i < p->words; i++) {
+		bool has_value = i + 1 < p->words && w[i + 1].n > 0;
+
+		if (bytes_is(w[i], "cut") && !peer->cut) {
+			peer->cut = true;
+		} else if (bytes_is(w[i], "profile") && has_value && peer->profile == NULL) {
+			peer->profile = text_of(w[++i]);
+		} else if (bytes_is(w[i], "cacert") && has_value && peer->cacert == NULL) {
+			peer->cacert = text_of(w[++i]);
+		} else if (bytes_is(w[i], "delay") && has_value && !has_delay) {
+			has_delay = true;
+			if (!get_delay(w[++i], &peer->delay_ms))
+				return "delay takes a time of at most 5s, such as 80ms";
+		} else {
+			return "after its URLs, peer takes profile NAME, cacert FILE, delay TIME and cut, once each";
+		}
+	}
+	return NULL;
+}
+
 static const char *parse_line(struct parse *p)
 {
 	struct bytes verb = p->word[0];
@@ -300,8 +483,16 @@ static const char *parse_line(struct parse *p)
 		return parse_addr(p, &p->c->gac);
 	if (bytes_is(verb, "archive"))
 		return parse_archive(p);
-	return "a line begins with format, cluster, region, node, memds, autoadmin, router, gac or archive, and then a "
-	       "blank";
+	if (bytes_is(verb, "peer"))
+		return parse_peer(p);
+	return "a line begins with format, cluster, region, node, memds, autoadmin, router, gac, archive or peer, and "
+	       "then a blank";
+}
+
+/* Such a line may have a path with blanks, in double quotes. */
+static bool takes_quotes(const struct parse *p)
+{
+	return p->words > 0 && (bytes_is(p->word[0], "archive") || bytes_is(p->word[0], "peer"));
 }
 
 static const char *split(struct parse *p, struct bytes line)
@@ -318,7 +509,7 @@ static const char *split(struct parse *p, struct bytes line)
 			break;
 		if (p->words == WORDS_MAX)
 			return "too many words";
-		if (line.p[i] == '"' && p->words > 0 && bytes_is(p->word[0], "archive")) { /* a path with blanks */
+		if (line.p[i] == '"' && takes_quotes(p)) {
 			const uint8_t *end = memchr(line.p + i + 1, '"', line.n - i - 1);
 
 			if (end == NULL)
@@ -370,11 +561,14 @@ bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why)
 	if (text.n > CLUSTER_FILE_BYTES_MAX) {
 		buf_str(why, "the file is too large");
 	} else if (parse_lines(&p, text, why)) {
-		if (p.has_cluster)
+		if (!p.has_format)
+			buf_str(why, "the file is empty, or has only comments");
+		else if (!p.has_cluster)
+			buf_str(why, "no line gives the cluster's identity: \"cluster\" and 32 hexadecimal digits");
+		else if (c->peers_n > 0 && c->region == NULL)
+			buf_str(why, NO_REGION);
+		else
 			return true;
-		buf_str(why, p.has_format
-		                     ? "no line gives the cluster's identity: \"cluster\" and 32 hexadecimal digits"
-		                     : "the file is empty, or has only comments");
 	}
 	cluster_fini(c);
 	return false;
@@ -385,21 +579,36 @@ static void print_word(const char *word, struct buf *out)
 	buf_fmt(out, word[0] == '\0' || word[0] == '#' || strpbrk(word, " \t") != NULL ? " \"%s\"" : " %s", word);
 }
 
+static void print_option(const char *name, const char *value, struct buf *out)
+{
+	if (value != NULL) {
+		print_word(name, out);
+		print_word(value, out);
+	}
+}
+
 static void print_archive(const struct cluster_archive *a, struct buf *out)
 {
-	const char *const options[][2] = {
-		{ "endpoint", a->endpoint }, { "region", a->region }, { "profile", a->profile },
-		{ "cacert", a->cacert },     { "role", a->role },
-	};
-
 	buf_str(out, "archive");
 	print_word(a->url, out);
-	for (size_t i = 0; i < ARRAY_LEN(options); i++)
-		if (options[i][1] != NULL) {
-			print_word(options[i][0], out);
-			print_word(options[i][1], out);
-		}
+	print_option("endpoint", a->endpoint, out);
+	print_option("region", a->region, out);
+	print_option("profile", a->profile, out);
+	print_option("cacert", a->cacert, out);
+	print_option("role", a->role, out);
 	buf_str(out, a->path_style ? " path-style\n" : "\n");
+}
+
+static void print_peer(const struct cluster_peer *peer, struct buf *out)
+{
+	buf_fmt(out, "peer %s", peer->region);
+	for (size_t i = 0; i < peer->urls.n; i++)
+		buf_fmt(out, "%c%s", i == 0 ? ' ' : ',', peer->urls.v[i]);
+	print_option("profile", peer->profile, out);
+	print_option("cacert", peer->cacert, out);
+	if (peer->delay_ms > 0)
+		buf_fmt(out, " delay %" PRIu64 "ms", peer->delay_ms);
+	buf_str(out, peer->cut ? " cut\n" : "\n");
 }
 
 void cluster_print(const struct cluster *c, struct buf *out)
@@ -427,6 +636,8 @@ void cluster_print(const struct cluster *c, struct buf *out)
 			buf_fmt(out, "%s %s\n", lists[k].verb, lists[k].a->v[i]);
 	if (c->archive.url != NULL)
 		print_archive(&c->archive, out);
+	for (size_t i = 0; i < c->peers_n; i++)
+		print_peer(&c->peers[i], out);
 }
 
 /* --- the file */

@@ -7,6 +7,7 @@
  *   node NUMBER NAME zone ZONE addr ADDR incarnation N
  *   memds ADDR          autoadmin ADDR          router ADDR          gac ADDR
  *   archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [role KIND] [path-style]
+ *   peer REGION URL[,URL..] [profile NAME] [cacert FILE] [delay TIME] [cut]        (from level 5 on)
  * The file has the first incarnation of each node, because the catalogue does not exist yet when the nodes first start.
  * The catalogue gives out the later ones.
  * Does not: keep comments, resolve or connect to addresses.
@@ -19,11 +20,14 @@
 
 #define CLUSTER_NODES_MAX 1000
 #define CLUSTER_ADDRS_MAX 64 /* of each kind */
-#define CLUSTER_NAME_MAX 64  /* of a node, a zone, a region: letters, digits, - _ . */
+#define CLUSTER_PEERS_MAX 31 /* a global table has at most 32 members */
+#define CLUSTER_DELAY_MS_MAX 5000
+#define CLUSTER_NAME_MAX 64 /* of a node, a zone, a region: letters, digits, - _ . */
 #define CLUSTER_ADDR_MAX 1024
 #define CLUSTER_FILE_BYTES_MAX ((size_t)4 << 20)
 #define CLUSTER_ARCHIVE "unix:run/archive.sock" /* where ddb-archive answers ddb-router, in every home */
 #define CLUSTER_ROUTER "DDB_ROUTER"             /* in ddb-archive's environment: the URL of its host's router */
+#define CLUSTER_RELAY "unix:run/relay.sock"     /* where ddb-relay answers ddb-router and tools, in every home */
 #define CLUSTER_GAC "unix:run/gac.sock"
 #define CLUSTER_THROTTLE "throttle" /* this empty file in the home is equivalent to the line "gac " CLUSTER_GAC */
 
@@ -45,6 +49,15 @@ struct cluster_archive { /* the repository of ddb-archive; cmd/ddb-archive/repo/
 	bool path_style;
 };
 
+struct cluster_peer { /* another region */
+	char *region;
+	struct cluster_addrs urls; /* of its routers: https://HOST[:PORT], or http:// if HOST is loopback */
+	char *profile;             /* the AWS profile whose key signs our calls; NULL: the first key of the home */
+	char *cacert;              /* a relative path begins at the home; NULL: the system's authorities */
+	uint64_t delay_ms;         /* for experiments: replication lags this much more */
+	bool cut;                  /* for experiments: the relays do not talk to each other */
+};
+
 struct cluster {        /* owns everything; zeroed is empty */
 	uint32_t level; /* 0 is printed as FORMAT_LEVEL_FIRST */
 	uint8_t id[16];
@@ -54,6 +67,8 @@ struct cluster {        /* owns everything; zeroed is empty */
 	struct cluster_addrs memds, autoadmin, router;
 	struct cluster_addrs gac; /* none: provisioned throughput is not enforced */
 	struct cluster_archive archive;
+	struct cluster_peer *peers; /* in the order of the file */
+	size_t peers_n;
 };
 
 void cluster_fini(struct cluster *c);
@@ -66,6 +81,12 @@ bool cluster_is_name(const char *name); /* of a node, a zone, a region */
 bool cluster_is_addr(const char *addr);
 void cluster_remove_node(struct cluster *c, const char *name); /* the node must exist */
 void cluster_add_addr(struct cluster_addrs *a, const char *addr);
+/*
+ * Add a peer.  urls: URL[,URL..].  Returns the entry, in which the caller may set the options (cluster_fini frees their
+ * strings); or NULL, with the reason in *why, a constant.  The entry moves when a peer is added or removed.
+ */
+struct cluster_peer *cluster_add_peer(struct cluster *c, const char *region, const char *urls, const char **why);
+void cluster_remove_peer(struct cluster *c, const char *region); /* the peer must exist */
 
 /* Strict.  False leaves *c empty and says in why, as "line 7: ...", what is wrong. */
 bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why);
@@ -94,6 +115,8 @@ bool cluster_lists(const struct cluster_addrs *a, const char *program);
 
 /* NULL if there is no such node. */
 const struct cluster_node *cluster_node(const struct cluster *c, const char *name);
+/* NULL if there is no such peer.  As with strchr, the result may be changed if c may. */
+struct cluster_peer *cluster_peer(const struct cluster *c, const char *region);
 
 /* An address of the file as net.h takes it: relative unix paths begin at home.  To be freed. */
 char *cluster_addr(const char *home, const char *addr);

@@ -43,6 +43,11 @@ struct router {
 	uv_loop_t *loop;
 	struct net *net;
 	struct net_peer *memds, *autoadmin, *archive;
+	struct net_peer *relay; /* this host's ddb-relay; NULL until the cluster has had a peer */
+	/*
+	 * the cluster file as it is now, for cluster_peer() and peers_n.  Its contents change between turns of the loop
+	 */
+	const struct cluster *peers;
 	bool no_archive;            /* the cluster has no archive, so `ddb up` starts no agent */
 	struct route_table *tables; /* the cache, by name */
 	struct route_node node[CLUSTER_NODES_MAX];
