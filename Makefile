@@ -297,7 +297,8 @@ $(fuzz): $(build)/%: $(build)/%.o $(build)/t/fuzz/driver.o $(build)/libcommon.a
 	$(link)
 endif
 
-$(build)/t/sim/sim: $(call objects,t/sim/*.c) $(build)/libnode.a $(build)/libautoadmin.a $(build)/libmemds.a $(build)/libcommon.a
+simulated := $(call objects,t/lib/store_mem*.c t/lib/rowtree.c)
+$(build)/t/sim/sim: $(call objects,t/sim/*.c) $(simulated) $(build)/libnode.a $(build)/libautoadmin.a $(build)/libmemds.a $(build)/libcommon.a
 	$(link)
 
 # Its checkers of histories are linked into unit tests as well.
@@ -307,7 +308,7 @@ $(build)/t/unit/kill/lin: $(call objects,t/kill/lin*.c t/kill/hist.c)
 $(build)/t/unit/kill/ser: $(call objects,t/kill/ser.c t/kill/lin*.c t/kill/hist.c)
 # Nodes without a disk.
 $(filter $(addprefix $(build)/t/unit/,sim/% ddb-node/replica/% ddb-node/service/%),$(units)): \
-	$(call objects,t/sim/store_mem.c t/sim/store_mem_read.c t/sim/rowtree.c)
+	$(call objects,t/lib/store_mem.c t/lib/store_mem_read.c t/lib/rowtree.c)
 
 # The node's system calls are watched.
 $(build)/t/crash/crash: LDFLAGS += $(foreach f,openat pwrite posix_fallocate renameat unlinkat mkdir fsync fdatasync,-Wl,--wrap=$(f))

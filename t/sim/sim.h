@@ -26,7 +26,7 @@
 #include "data/key.h"
 #include "proto/msg.h"
 #include "program.h"
-#include "store_mem.h"
+#include "t/lib/store_mem.h"
 
 #define SIM_MACHINES_MAX 5
 #define SIM_BASES_MAX 4              /* groups of the table */

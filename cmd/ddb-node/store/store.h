@@ -2,7 +2,7 @@
  * store: what the storage replicas of a node hold: for each group an ordered map of key -> row, and the last slot
  * applied.
  * Source: DESIGN, D6 and D13.  This interface has two implementations: the LSM tree (disk/lsm/lsm.h) and the
- * simulator's (t/sim/store_mem.c).
+ * simulator's (t/lib/store_mem.c).
  *
  * A row is an item header (item_head_put) and a binary item.  Calls come from the loop; what is submitted is carried
  * out in order, in the background, and reported on the loop by store_events.  Any I/O error ends the process: the

@@ -12,7 +12,7 @@
 #include "cmd/ddb-node/replica/replica_impl.h"
 #include "cmd/ddb-node/service/index/indexes.h"
 #include "cmd/ddb-node/service/service_impl.h"
-#include "t/sim/store_mem.h"
+#include "t/lib/store_mem.h"
 #include "t/unit/ddb-node/log/wal_fake.h"
 
 static inline void env_changed(void *ctx, uint64_t group)

@@ -1,5 +1,5 @@
 /* store_mem: what the simulator relies on, and that it does as store_runs does. */
-#include "t/sim/store_mem.h"
+#include "t/lib/store_mem.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "data/tx_lock.h"
 #include "base/mem.h"
 #include "cmd/ddb-node/disk/lsm/lsm.h"
-#include "t/sim/rowtree.h"
+#include "t/lib/rowtree.h"
 
 #define G 7
 

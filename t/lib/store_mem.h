@@ -12,8 +12,8 @@
  * Histories (change_log_id.h) and the group that they are of lose what came last, as if they were one.
  * Does not: read a clock, roll dice, call the simulator back but for events.
  */
-#ifndef SIM_STORE_MEM_H
-#define SIM_STORE_MEM_H
+#ifndef LIB_STORE_MEM_H
+#define LIB_STORE_MEM_H
 
 #include "cmd/ddb-node/store/store.h"
 

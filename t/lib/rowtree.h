@@ -3,8 +3,8 @@
  * A version is the root of a treap with counted references; NULL is the empty one.  A change copies the path to it,
  * unless nobody else holds that.  Priorities are hashes of keys, so the shape depends on the contents alone.
  */
-#ifndef SIM_ROWTREE_H
-#define SIM_ROWTREE_H
+#ifndef LIB_ROWTREE_H
+#define LIB_ROWTREE_H
 
 #include "base/bytes.h"
 #include "cmd/ddb-node/store/store.h"

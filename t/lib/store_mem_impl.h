@@ -1,6 +1,6 @@
 /* store_mem_impl: what the files of store_mem share: store_mem carries out jobs and crashes, store_mem_read reads. */
-#ifndef SIM_STORE_MEM_IMPL_H
-#define SIM_STORE_MEM_IMPL_H
+#ifndef LIB_STORE_MEM_IMPL_H
+#define LIB_STORE_MEM_IMPL_H
 
 #include "store_mem.h"
 
