@@ -297,7 +297,7 @@ $(fuzz): $(build)/%: $(build)/%.o $(build)/t/fuzz/driver.o $(build)/libcommon.a
 	$(link)
 endif
 
-simulated := $(call objects,t/lib/store_mem*.c t/lib/rowtree.c)
+simulated := $(call objects,$(addprefix t/lib/,agenda.c dice.c disk.c rowtree.c seeds.c store_mem*.c))
 $(build)/t/sim/sim: $(call objects,t/sim/*.c) $(simulated) $(build)/libnode.a $(build)/libautoadmin.a $(build)/libmemds.a $(build)/libcommon.a
 	$(link)
 

@@ -175,6 +175,7 @@ static void flip(struct sim *s, struct machine *m)
 
 	if (!m->up || !may_damage(s, m) || (hit = disk_flip(&m->disk, !m->flipped)) == DISK_FLIP_NONE)
 		return;
+	world_say(s, "machine %u: bits flip in its log", m->index);
 	for (s->count.bit_flips++; flips > 0 && hit == DISK_FLIP_RECORD; flips--) {
 		hit = disk_flip(&m->disk, false);
 		s->count.bit_flips += hit != DISK_FLIP_NONE;
@@ -425,7 +426,7 @@ static void carry_out(struct sim *s, enum fault f, struct machine *m)
 		break;
 	case SLOW_DISK:
 		s->count.slow_disks++;
-		m->disk.slow_until = s->now + world_below(s, 2 * SEC);
+		m->slow_until = s->now + world_below(s, 2 * SEC);
 		break;
 	case FLIP:
 		flip(s, m);
@@ -534,7 +535,7 @@ void chaos_heal(struct sim *s)
 
 		for (uint32_t k = 0; k < s->nmachines; k++)
 			s->cut_until[i][k] = s->clog_until[i][k] = 0;
-		m->disk.fail_in = m->disk.slow_until = 0;
+		m->disk.fail_in = m->slow_until = 0;
 		m->sends_left = SIM_NEVER;
 		machine_resume(m);
 		if (!m->up)

@@ -122,7 +122,7 @@ bool derive_projects_all(const struct sim *s)
 
 static uint64_t hash_of(struct bytes b)
 {
-	return world_hash(b.n, b.p, b.n);
+	return dice_hash(b.n, b.p, b.n);
 }
 
 static void set_row(struct row *r, struct bytes key, uint64_t image)

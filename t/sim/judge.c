@@ -328,7 +328,7 @@ static void check_held(struct machine *m, struct group *g, unsigned i)
 		digest_add_row(h, &sum, key, row, NULL);
 	barrier_end(m->node, c);
 	digest_hasher_free(h);
-	hash = world_hash(1, &sum, sizeof sum) | 1;
+	hash = dice_hash(1, &sum, sizeof sum) | 1;
 	m->s->count.held += at->held != 0;
 	if (at->held != 0 && at->held != hash)
 		WRONG(m, g, "keeps other rows since the barrier at slot %llu than another replica", U(g->barrier.meta.applied));

@@ -154,7 +154,9 @@ static uint64_t env_wall(void *ctx)
 
 static bool env_healthy(void *ctx)
 {
-	return disk_healthy(&((struct machine *)ctx)->disk);
+	const struct machine *m = ctx;
+
+	return !m->disk.job.there || m->s->now - m->submitted_at < m->s->options.replica.lease_us / 2;
 }
 
 /* With some seeds a machine's disk is full every now and then. */
@@ -165,6 +167,30 @@ static bool env_full(void *ctx)
 
 	return (s->phase == PHASE_REPAIRABLE || s->phase == PHASE_UNLIMITED) && world_lot(s, 350 + m->index) % 4 == 0 &&
 	       s->now / SEC % 4 == 3;
+}
+
+/* --- what the disk gets ------------------------------------------------------------------------------------------- */
+
+static void on_submitted(void *ctx)
+{
+	struct machine *m = ctx;
+	struct sim *s = m->s;
+
+	m->submitted_at = s->now;
+	later(m, s->now < m->slow_until ? 20 * MS + world_below(s, 600 * MS) : 50 + world_spread(s, s->k.sync_us), SIM_DISK);
+}
+
+static void on_disk_error(void *ctx)
+{
+	struct machine *m = ctx;
+
+	world_say(m->s, "machine %u: disk error", m->index);
+	machine_die(m, CRASH_KILL, world_below(m->s, 300 * MS));
+}
+
+struct disk_host machine_disk_host(struct machine *m)
+{
+	return (struct disk_host){ m, &m->s->dice, on_submitted, on_disk_error };
 }
 
 /* --- birth and death ---------------------------------------------------------------------------------------------- */
@@ -238,7 +264,7 @@ void machine_start(struct machine *m)
 	events.progress = no_matter;
 	store_mem_events(m->store, &events, store_failed, m);
 	store_mem_checkpoint_every(m->store, s->checkpoint_every);
-	m->up = true;
+	m->up = m->disk.recovered = true;
 	costs_started(m);
 	stale_started(m, m->flipped);
 	chaos_recovered(m, false);

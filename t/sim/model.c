@@ -113,7 +113,7 @@ static unsigned key_of(const struct sim *s, const struct model_group *g, struct 
 
 uint64_t model_entry_hash(struct bytes raw)
 {
-	return world_hash(raw.n, raw.p, raw.n);
+	return dice_hash(raw.n, raw.p, raw.n);
 }
 
 /* --- items -------------------------------------------------------------------------------------------------------- */

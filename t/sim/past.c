@@ -59,7 +59,7 @@ void past_fini(struct sim *s)
 
 static uint64_t hash_of(struct bytes image)
 {
-	return image.n > 0 ? world_hash(image.n, image.p, image.n) | 1 : 0;
+	return image.n > 0 ? dice_hash(image.n, image.p, image.n) | 1 : 0;
 }
 
 /* Returns what was there before. */

@@ -1,8 +1,8 @@
 /*
  * sim: machines, disks, a network, clocks and clients, all simulated, around the real cores of ddb-node and ddb-autoadmin.
  *
- *   main.c     options, many seeds on several processes     world.c    time, events, the course of one seed
- *   machine.c  a machine: clock, process, crash, restart    disk.c     the disk under its log (struct wal_io)
+ *   main.c     the counts, and when a seed is valid         world.c    time, events, the course of one seed
+ *   machine.c  a machine: clock, process, crash, restart    costs.c    what work costs a node
  *   post.c     messages between machines                    chaos.c    faults
  *   times.c    wall clocks                                  client.c   clients: requests and answers
  *   judge.c    checks the nodes after every step            model.c    oracle: state of the items, and possible answers
@@ -10,7 +10,7 @@
  *   bank_put.c messages of the transactions                 derive.c   oracle for the indexes
  *   program.c  expressions                                  stale.c    bounds for eventually consistent reads
  *   control.h  the files around autoadmin                   past.c     oracle for the stream
- *   costs.c    what work costs a node
+ * The disk, the store, the queue of events and the running of many seeds are in t/lib.
  *
  * Everything that happens follows from the seed: there is one queue of events and one stream of random numbers, and no
  * decision depends on a pointer or a real clock.  Times are microseconds of true time, except for those of a machine's clock.
@@ -26,6 +26,8 @@
 #include "data/key.h"
 #include "proto/msg.h"
 #include "program.h"
+#include "t/lib/agenda.h"
+#include "t/lib/disk.h"
 #include "t/lib/store_mem.h"
 
 #define SIM_MACHINES_MAX 5
@@ -80,7 +82,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(tables_created) X(tables_deleted) X(indexes_filled) X(indexes_deleted) X(streams_kept) X(moves)              \
 	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost)                             \
 	X(queued) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
-	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_us)
+	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms)
 
 struct sim_counts {
 #define X(name) uint64_t name;
@@ -135,43 +137,7 @@ struct sim_event {
 	struct sim_packet *packet;   /* owned */
 };
 
-/* An event's place in the queue, apart from it: what moves when others come and go is small. */
-struct sim_due {
-	uint64_t at, seq;
-	uint32_t event;
-};
-
-/* --- the log's disk ----------------------------------------------------------------------------------------------- */
-
-struct disk_file {
-	uint64_t seq;                /* 0: free */
-	uint8_t *p;
-	size_t n;
-	size_t used;                 /* bytes ever submitted to it, from the front */
-	bool fresh;                  /* prepared, never submitted to */
-	uint8_t *undo;               /* SEG_SECTOR: what the platter has where the page cache is newer */
-	uint64_t *undo_off;
-	size_t undo_n;
-};
-
-#define DISK_FILES 256
-#define DISK_SECTOR 512u
-
-struct disk {
-	struct machine *m;
-	struct disk_file file[DISK_FILES];
-	struct disk_file ghost;      /* recycled last: its removal may not have reached the platter */
-	uint8_t *spare;
-	size_t spare_n;
-	struct { bool there; uint64_t seq, off, since, rest_us; const uint8_t *p; size_t n; } job;
-	uint64_t tail_seq, tail_off; /* the newest batch that is synced: nothing proves that from itself */
-	uint64_t fail_in;            /* operations until one fails; 0: none will */
-	uint64_t slow_until;
-};
-
 /* --- machines ----------------------------------------------------------------------------------------------------- */
-
-enum crash { CRASH_NONE, CRASH_KILL, CRASH_POWER };
 
 #define STALE_SAMPLES 12
 
@@ -205,6 +171,7 @@ struct machine {
 	uint32_t life;
 	struct node *node;
 	struct disk disk;
+	uint64_t submitted_at, slow_until;       /* of the disk: its job; writes take long until then */
 	struct store_mem *store;
 
 	enum crash dying;            /* the process is dead: nothing leaves it any more; buried when the step is over */
@@ -448,15 +415,12 @@ struct programs {
 };
 
 struct sim {
-	uint64_t seed, now, steps, hash, rng;
+	uint64_t seed, now, steps, hash;
+	struct dice dice;
 	enum phase phase;
 	uint64_t phase_at, phase_steps;
 	bool trace;
-	struct sim_due *heap;                    /* [0] is next */
-	struct sim_event *event;                 /* theirs, and free ones */
-	uint32_t *vacant;                        /* places of the free ones: as many as cap - nheap */
-	size_t nheap, cap;
-	uint64_t seq;
+	struct agenda agenda;
 
 	struct knobs k;
 	struct node_options options;
@@ -513,28 +477,17 @@ uint64_t world_random(struct sim *s);
 uint64_t world_below(struct sim *s, uint64_t n);
 bool world_chance(struct sim *s, unsigned permille);
 uint64_t world_spread(struct sim *s, uint64_t mean);             /* roughly exponential */
-uint64_t world_hash(uint64_t h, const void *p, size_t n);
 uint64_t world_lot(const struct sim *s, uint64_t what);          /* a random number that depends only on the seed and `what` */
 void world_fail(const struct sim *s, const char *fmt, ...) __attribute__((format(printf, 2, 3), noreturn));
 void world_say(const struct sim *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void world_show(const struct sim *s, const char *who, unsigned type, struct bytes body);
-/* main.c: prints the command that repeats this run, and ends the process. */
-void main_failed(const struct sim *s) __attribute__((noreturn));
 
 uint64_t world_home(const struct sim *s, unsigned group);        /* whom clients ask for its keys */
 uint64_t world_table(const struct sim *s, unsigned group);
 void world_hint(struct sim *s, unsigned group, uint64_t home);   /* somebody heard that this group has them */
 
-/* --- disk.c */
-struct wal_io disk_io(struct disk *d);
-void disk_done(struct disk *d);                                  /* the job is on the platter */
-void disk_crash(struct disk *d, enum crash how);
-void disk_wipe(struct disk *d);
-enum disk_flip { DISK_FLIP_NONE, DISK_FLIP_HEADER, DISK_FLIP_RECORD };
-enum disk_flip disk_flip(struct disk *d, bool headers);          /* flips one bit in data that is known to be synced, if there is some */
-bool disk_healthy(const struct disk *d);
-
 /* --- machine.c */
+struct disk_host machine_disk_host(struct machine *m);
 uint64_t machine_clock(const struct machine *m);
 uint64_t machine_wall_us(const struct machine *m);
 void machine_boot(struct machine *m);                            /* a new clock */

@@ -1,11 +1,11 @@
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "control.h"
 #include "item/item_build.h"
 #include "base/mem.h"
+#include "t/lib/seeds.h"
 
 #define STEPS_REPAIRABLE 13500u
 #define STEPS_UNLIMITED 6000u
@@ -18,123 +18,39 @@
 #define VERIFY_US (40 * SEC)             /* clients also ask machines that were removed, and wait for them */
 #define ORPHANED_US (3 * SEC)            /* a lock is gone lock_us and that after all groups are served */
 
-/* --- random numbers (xorshift64*) and hashes ---------------------------------------------------------------------- */
+/* --- random numbers ----------------------------------------------------------------------------------------------- */
 
 uint64_t world_random(struct sim *s)
 {
-	s->rng ^= s->rng >> 12;
-	s->rng ^= s->rng << 25;
-	s->rng ^= s->rng >> 27;
-	return s->rng * 0x2545f4914f6cdd1du;
+	return dice_roll(&s->dice);
 }
 
 uint64_t world_below(struct sim *s, uint64_t n)
 {
-	return (world_random(s) >> 11) % n;
+	return dice_below(&s->dice, n);
 }
 
 bool world_chance(struct sim *s, unsigned permille)
 {
-	return permille > 0 && world_below(s, 1000) < permille;
+	return dice_chance(&s->dice, permille);
 }
 
-/* Mean about right, at most eight times as much, no floating point. */
 uint64_t world_spread(struct sim *s, uint64_t mean)
 {
-	uint64_t v = world_below(s, mean + 1);
-
-	while (v < 8 * mean && world_chance(s, 333))
-		v += world_below(s, 3 * mean / 2 + 1);
-	return v + 1;
-}
-
-uint64_t world_hash(uint64_t h, const void *p, size_t n)
-{
-	const uint8_t *b = p;
-
-	for (; n >= 8; n -= 8, b += 8) {
-		h = (h ^ load_u64(b)) * 0x9fb21c651e98df25u;
-		h ^= h >> 29;
-	}
-	for (; n > 0; n--, b++)
-		h = (h ^ *b) * 0x100000001b3u;
-	return h ^ h >> 32;
+	return dice_spread(&s->dice, mean);
 }
 
 uint64_t world_lot(const struct sim *s, uint64_t what)
 {
-	return world_hash(world_hash(s->seed, &what, sizeof what), &what, sizeof what) >> 8;
+	return dice_hash(dice_hash(s->seed, &what, sizeof what), &what, sizeof what) >> 8;
 }
 
 /* --- events ------------------------------------------------------------------------------------------------------- */
 
-#define FANOUT 4u                        /* a heap is shallow when four children share a node */
-
-static bool before(const struct sim_due *a, const struct sim_due *b)
-{
-	return a->at != b->at ? a->at < b->at : a->seq < b->seq;
-}
-
-static void sift_up(struct sim *s, size_t i, struct sim_due e)
-{
-	while (i > 0 && before(&e, &s->heap[(i - 1) / FANOUT])) {
-		s->heap[i] = s->heap[(i - 1) / FANOUT];
-		i = (i - 1) / FANOUT;
-	}
-	s->heap[i] = e;
-}
-
-static size_t first_child(const struct sim *s, size_t i)
-{
-	size_t child = FANOUT * i + 1, best = child;
-
-	for (size_t k = child + 1; k < child + FANOUT && k < s->nheap; k++)
-		if (before(&s->heap[k], &s->heap[best]))
-			best = k;
-	return best;
-}
-
-static struct sim_event take(struct sim *s)
-{
-	struct sim_due first = s->heap[0], e = s->heap[--s->nheap];
-	size_t i = 0, child;
-
-	while ((child = first_child(s, i)) < s->nheap && before(&s->heap[child], &e)) {
-		s->heap[i] = s->heap[child];
-		i = child;
-	}
-	s->heap[i] = e;
-	s->vacant[s->cap - s->nheap - 1] = first.event;
-	return s->event[first.event];
-}
-
-static void grow(struct sim *s)
-{
-	size_t cap = s->cap > 0 ? 2 * s->cap : 256;
-
-	s->heap = mem_resize(s->heap, cap * sizeof *s->heap);
-	s->event = mem_resize(s->event, cap * sizeof *s->event);
-	s->vacant = mem_resize(s->vacant, cap * sizeof *s->vacant);
-	for (size_t i = 0; i < cap - s->cap; i++)
-		s->vacant[i] = (uint32_t)(s->cap + i);
-	s->cap = cap;
-}
-
-static void put(struct sim *s, struct sim_event e)
-{
-	struct sim_due due = { e.at, s->seq++, 0 };
-
-	if (s->nheap == s->cap)
-		grow(s);
-	due.event = s->vacant[s->cap - s->nheap - 1];
-	s->event[due.event] = e;
-	sift_up(s, s->nheap++, due);
-}
-
 void world_at(struct sim *s, uint64_t at, struct sim_event e)
 {
 	e.at = at > s->now ? at : s->now;
-	put(s, e);
+	agenda_put(&s->agenda, e.at, &e);
 }
 
 struct sim_packet *world_packet(unsigned type, struct bytes body)
@@ -150,48 +66,30 @@ struct sim_packet *world_packet(unsigned type, struct bytes body)
 
 /* --- telling ------------------------------------------------------------------------------------------------------ */
 
-static void stamp(const struct sim *s)
-{
-	printf("%3llu.%06llu ", U(s->now / SEC), U(s->now % SEC));
-}
-
 void world_say(const struct sim *s, const char *fmt, ...)
 {
 	va_list ap;
 
 	if (!s->trace)
 		return;
-	stamp(s);
 	va_start(ap, fmt);
-	vprintf(fmt, ap);
+	seeds_say(fmt, ap);
 	va_end(ap);
-	putchar('\n');
 }
 
 void world_show(const struct sim *s, const char *who, unsigned type, struct bytes body)
 {
-	struct buf b = { 0 };
-
-	if (!s->trace)
-		return;
-	msg_print(type, body, MSG_VERSION, &b);
-	stamp(s);
-	printf("%s %.*s\n", who, (int)b.n, (const char *)b.p);
-	buf_fini(&b);
+	if (s->trace)
+		seeds_show(who, type, body);
 }
 
 void world_fail(const struct sim *s, const char *fmt, ...)
 {
 	va_list ap;
 
-	fflush(stdout);
-	printf("# seed %llu, step %llu, at %llu us: ", U(s->seed), U(s->steps),
-	       U(s->now));
+	(void)s;
 	va_start(ap, fmt);
-	vprintf(fmt, ap);
-	va_end(ap);
-	putchar('\n');
-	main_failed(s);
+	seeds_fail(fmt, ap);
 }
 
 /* --- a group that comes of a split -------------------------------------------------------------------------------- */
@@ -218,9 +116,8 @@ static void init(struct sim *s)
 {
 	uint32_t founders = 0;
 
-	s->rng = world_hash(0x6a09e667f3bcc909u, &s->seed, sizeof s->seed) | 1;
-	for (int i = 0; i < 4; i++)
-		world_random(s);
+	dice_init(&s->dice, s->seed);
+	s->agenda.event_bytes = sizeof(struct sim_event);
 	s->build = mem_new(sizeof *s->build);
 	item_build_init(s->build);
 	s->now = SEC;
@@ -252,7 +149,7 @@ static void init(struct sim *s)
 
 		m->s = s;
 		m->index = i;
-		m->disk.m = m;
+		m->disk.host = machine_disk_host(m);
 		m->store = store_mem_new();
 		m->random = world_random(s) | 1;
 		if (i < 3 || world_chance(s, 700))       /* else it is added later */
@@ -339,7 +236,7 @@ static void look(struct sim *s)
 		break;
 	case PHASE_HEAL:
 		if (judge_converged(s, &why)) {
-			s->count.convergence_us += us;
+			s->count.convergence_ms += us / MS;
 			judge_equal(s);
 			enter(s, PHASE_VERIFY);
 			for (uint32_t i = 0; i < s->nclients; i++)
@@ -454,21 +351,29 @@ static void one(struct sim *s, struct sim_event *e)
 
 void world_run(struct sim *s)
 {
+	struct sim_event e;
+
 	init(s);
-	while (s->phase != PHASE_OVER) {
-		struct sim_event e = take(s);
+	while (s->phase != PHASE_OVER && agenda_take(&s->agenda, &e)) {
 		uint64_t mark[4] = { e.at, e.kind, e.machine, e.packet != NULL ? e.packet->type : 0 };
 
 		s->now = e.at;
 		s->steps++;
-		s->hash = world_hash(s->hash, mark, sizeof mark);
+		s->hash = dice_hash(s->hash, mark, sizeof mark);
 		if (e.packet != NULL)
-			s->hash = world_hash(s->hash, e.packet->body, e.packet->n);
+			s->hash = dice_hash(s->hash, e.packet->body, e.packet->n);
 		one(s, &e);
 		free(e.packet);
 	}
 	judge_equal(s);
 	s->count.steps += s->steps;
+	for (const struct machine *m = s->machine; m < s->machine + s->nmachines; m++) {
+		s->count.disk_errors += m->disk.count.errors;
+		s->count.collections += m->disk.count.recycled;
+		s->count.lost_writes += m->disk.count.lost_writes;
+		s->count.torn_writes += m->disk.count.torn_writes;
+		s->count.undone_names += m->disk.count.undone_names;
+	}
 }
 
 void world_free(struct sim *s)
@@ -492,11 +397,9 @@ void world_free(struct sim *s)
 	bank_fini(s);
 	derive_fini(s);
 	past_fini(s);
-	for (size_t i = 0; i < s->nheap; i++)
-		free(s->event[s->heap[i].event].packet);
-	free(s->heap);
-	free(s->event);
-	free(s->vacant);
+	for (struct sim_event e; agenda_take(&s->agenda, &e);)
+		free(e.packet);
+	agenda_fini(&s->agenda);
 	free(s->op);
 	item_build_fini(s->build);
 	free(s->build);

@@ -1,10 +1,11 @@
 /* Simulates page cache and disk: a file's bytes are the page cache, which reads see; its undo list has what differs on the disk. */
+#include "t/lib/disk.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
-#include "sim.h"
 
 #define RECENT_BYTES ((size_t)24 << 10)
 
@@ -37,8 +38,7 @@ static bool fails(struct disk *d)
 {
 	if (d->fail_in == 0 || --d->fail_in > 0)
 		return false;
-	d->m->s->count.disk_errors++;
-	world_say(d->m->s, "machine %u: disk error", d->m->index);
+	d->count.errors++;
 	return true;
 }
 
@@ -71,7 +71,7 @@ static long read_at(void *ctx, uint64_t seq, uint64_t off, void *p, size_t n)
 	const struct disk_file *f = find(d, seq);
 
 	assert(f != NULL);
-	if (!d->m->up && fails(d))
+	if (!d->recovered && fails(d))
 		return -1;
 	if (off >= f->n)
 		return 0;
@@ -93,7 +93,7 @@ static int sync_file(void *ctx, uint64_t seq)
 
 static void use_spare(struct disk *d, struct disk_file *f, uint64_t bytes)
 {
-	if (d->spare == NULL && d->ghost.seq != 0 && world_chance(d->m->s, 500)) {
+	if (d->spare == NULL && d->ghost.seq != 0 && dice_chance(d->host.dice, 500)) {
 		d->spare = d->ghost.p;
 		d->spare_n = d->ghost.n;
 		d->ghost.p = NULL;
@@ -123,41 +123,29 @@ static void prepare(void *ctx, uint64_t seq, uint64_t bytes)
 		f->n = bytes;
 	}
 	if (fails(d))
-		machine_die(d->m, CRASH_KILL, world_below(d->m->s, 300 * MS));
-}
-
-static uint64_t latency(struct disk *d)
-{
-	struct sim *s = d->m->s;
-
-	if (s->now < d->slow_until)
-		return 20 * MS + world_below(s, 600 * MS);
-	return 50 + world_spread(s, s->k.sync_us);
+		d->host.failed(d->host.ctx);
 }
 
 static void submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n, uint64_t rest_us)
 {
 	struct disk *d = ctx;
-	struct machine *m = d->m;
 	struct disk_file *f = find(d, seq);
 
-	assert(!d->job.there && f != NULL && off + n <= f->n && off % WAL_SEGMENT_BLOCK == 0 && n % WAL_SEGMENT_BLOCK == 0);
+	assert(!d->job.there && f != NULL && off + n <= f->n && off % WAL_SEGMENT_BLOCK == 0 &&
+	       n % WAL_SEGMENT_BLOCK == 0);
 	d->job.there = true;
 	d->job.seq = seq;
 	d->job.off = off;
 	d->job.p = p;
 	d->job.n = n;
-	d->job.since = m->s->now;
 	d->job.rest_us = rest_us;
 	f->fresh = false;
 	if (f->used < off + n)
 		f->used = off + n;
-	if (fails(d)) {
-		machine_die(m, CRASH_KILL, world_below(m->s, 300 * MS));
-		return;
-	}
-	world_at(m->s, m->s->now + latency(d),
-		 (struct sim_event){ .kind = SIM_DISK, .machine = m->index, .life = m->life });
+	if (fails(d))
+		d->host.failed(d->host.ctx);
+	else
+		d->host.submitted(d->host.ctx);
 }
 
 /* The removal of the file that was recycled before is on the disk now. */
@@ -181,17 +169,12 @@ static void recycle(void *ctx, uint64_t seq)
 	lay_ghost(d);
 	d->ghost = *f;
 	*f = (struct disk_file){ 0 };
-	d->m->s->count.collections++;
+	d->count.recycled++;
 }
 
 struct wal_io disk_io(struct disk *d)
 {
 	return (struct wal_io){ d, list, read_at, sync_file, prepare, submit, recycle };
-}
-
-bool disk_healthy(const struct disk *d)
-{
-	return !d->job.there || d->m->s->now - d->job.since < d->m->s->options.replica.lease_us / 2;
 }
 
 /* --- what happens to it ------------------------------------------------------------------------------------------- */
@@ -227,58 +210,56 @@ static void half_written(struct disk *d, struct disk_file *f, size_t sectors)
 
 static void interrupt(struct disk *d, enum crash how)
 {
-	struct sim *s = d->m->s;
 	struct disk_file *f = find(d, d->job.seq);
 	size_t sectors = d->job.n / DISK_SECTOR, kept = 0;
-	unsigned permille = (unsigned)world_below(s, 4) * 333;
+	unsigned permille = (unsigned)dice_below(d->host.dice, 4) * 333;
 
 	if (how == CRASH_KILL) {
-		kept = world_chance(s, 300) ? 0 : world_chance(s, 600) ? sectors : world_below(s, sectors + 1);
+		kept = dice_chance(d->host.dice, 300)   ? 0
+		       : dice_chance(d->host.dice, 600) ? sectors
+		                                        : dice_below(d->host.dice, sectors + 1);
 		half_written(d, f, kept);
 	}
 	for (size_t i = 0; how == CRASH_POWER && i < sectors; i++)
-		if (permille == 999 || world_chance(s, permille)) {
+		if (permille == 999 || dice_chance(d->host.dice, permille)) {
 			memcpy(f->p + d->job.off + i * DISK_SECTOR, d->job.p + i * DISK_SECTOR, DISK_SECTOR);
 			kept++;
 		}
-	s->count.lost_writes += kept == 0;
-	s->count.torn_writes += kept > 0 && kept < sectors;
+	d->count.lost_writes += kept == 0;
+	d->count.torn_writes += kept > 0 && kept < sectors;
 	d->job.there = false;
 }
 
 static void power_cut(struct disk *d)
 {
-	struct sim *s = d->m->s;
-
 	for (int k = 0; k < DISK_FILES; k++) {
 		struct disk_file *f = &d->file[k];
 
 		for (size_t i = 0; i < f->undo_n; i++)
-			if (world_chance(s, 500))
+			if (dice_chance(d->host.dice, 500))
 				memcpy(f->p + f->undo_off[i], f->undo + i * DISK_SECTOR, DISK_SECTOR);
 		forget_undo(f);
 	}
-	if (d->ghost.seq != 0 && world_chance(s, 500)) {
+	if (d->ghost.seq != 0 && dice_chance(d->host.dice, 500)) {
 		struct disk_file *f = find(d, 0);
 
 		assert(f != NULL);
 		*f = d->ghost;
 		d->ghost = (struct disk_file){ 0 };
-		s->count.undone_names++;
+		d->count.undone_names++;
 	}
 	lay_ghost(d);
 }
 
 void disk_crash(struct disk *d, enum crash how)
 {
-	struct sim *s = d->m->s;
-
+	d->recovered = false;
 	if (d->job.there)
 		interrupt(d, how);
 	if (how == CRASH_POWER)
 		power_cut(d);
 	for (int i = 0; i < DISK_FILES; i++)
-		if (d->file[i].fresh && world_chance(s, 400))
+		if (d->file[i].fresh && dice_chance(d->host.dice, 400))
 			remove_file(&d->file[i]);
 }
 
@@ -317,7 +298,6 @@ static struct disk_file *next_file(struct disk *d, const struct disk_file *than)
  */
 enum disk_flip disk_flip(struct disk *d, bool headers)
 {
-	struct sim *s = d->m->s;
 	size_t total = 0, at;
 
 	for (int i = 0; i < DISK_FILES; i++)
@@ -325,13 +305,13 @@ enum disk_flip disk_flip(struct disk *d, bool headers)
 	if (total == 0)
 		return DISK_FLIP_NONE;
 	/* Mostly in the newest data, where damage has the most effect. */
-	at = total - 1 - world_below(s, world_chance(s, 300) || total < RECENT_BYTES ? total : RECENT_BYTES);
+	at = total - 1 -
+	     dice_below(d->host.dice, dice_chance(d->host.dice, 300) || total < RECENT_BYTES ? total : RECENT_BYTES);
 	for (struct disk_file *f = next_file(d, NULL); f != NULL; f = next_file(d, f)) {
 		if (at < proven(d, f)) {
 			if (at < WAL_SEGMENT_HEADER_BYTES && !headers)
 				return DISK_FLIP_NONE;
-			f->p[at] ^= (uint8_t)(1u << world_below(s, 8));
-			world_say(s, "machine %u: a bit flips in segment %llu at %zu", d->m->index, U(f->seq), at);
+			f->p[at] ^= (uint8_t)(1u << dice_below(d->host.dice, 8));
 			return at < WAL_SEGMENT_HEADER_BYTES ? DISK_FLIP_HEADER : DISK_FLIP_RECORD;
 		}
 		at -= proven(d, f);
