@@ -21,7 +21,7 @@ struct env_call {
 	uint32_t incarnation; /* NODE */
 	unsigned type;
 	struct bytes body;
-	uint64_t timeout_ms;
+	uint64_t timeout_ms; /* PEER: without any progress, so that a slow link can carry a large answer */
 };
 
 struct env {
@@ -32,7 +32,8 @@ struct env {
 	void (*answer)(void *ctx, uint64_t conn, uint64_t rid, struct bytes body);
 	/* Replicated writes have consumed capacity in this table.  The writes of a fill are not reported. */
 	void (*consumed)(void *ctx, const struct table *t, const struct msg_global_written *m);
-	uint64_t (*wall_us)(void *ctx); /* only for metrics */
+	bool (*is_peer)(void *ctx, struct bytes region); /* has the cluster file a line for it? */
+	uint64_t (*wall_us)(void *ctx);                  /* only for metrics */
 };
 
 #endif

@@ -1,0 +1,150 @@
+#include "core/exchange.h"
+
+#include "core/replica.h"
+#include "data/attr.h"
+
+#define STEADY_MS 1000
+#define CHANGING_MS 100 /* somebody waits for a replica to come or go */
+
+static void check_agreement(struct exchange *x)
+{
+	x->source->agrees = x->indexes != 0 && x->members == x->replica->members;
+	if (x->source->agrees)
+		x->source->indexes = x->indexes;
+}
+
+/* --- in this region ----------------------------------------------------------------------------------------------- */
+
+/* The new definition may end the link, and x with it. */
+static void on_edited(void *arg, const struct msg_global_told *told)
+{
+	struct exchange *x = arg;
+	struct replica *r = x->replica;
+
+	if (told->result == RESULT_OK) {
+		x->merged = x->merging;
+		retry_clear(&x->retry);
+	} else {
+		retry_refused(&x->retry, sink_now(&r->sink), "cannot take over the settings of", x->source->region,
+		              told);
+	}
+	replica_take_state(r, told);
+}
+
+/* why: for the event; empty if the member has left in the ordinary way. */
+static void give_up(struct exchange *x, struct bytes why)
+{
+	struct msg_global_edit edit = { MSG_GLOBAL_LOST, x->source->region, x->source->joined, BYTES_NONE };
+	struct item_build b;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	if (why.n > 0 && bytes_utf8(why))
+		item_build_name(&b, BYTES_LIT("Why")), item_build_s(&b, why);
+	item_build_close(&b);
+	edit.body = item_build_view(&b);
+	x->merging = 0;
+	replica_edit(x->replica, &x->here, &edit);
+	item_build_fini(&b);
+}
+
+/* --- the peer's answer -------------------------------------------------------------------------------------------- */
+
+static bool take_state(struct exchange *x, const struct msg_global_state *m)
+{
+	struct global g;
+
+	if (!item_check(m->definition) || !global_init(&g, m->definition) || g.id != x->replica->global.id ||
+	    !bytes_eq(g.region, x->source->region) || !attr_u64(m->definition, "Version", UINT64_MAX, &x->merging))
+		return false;
+	x->members = global_digest(&g);
+	if (!global_is(&g) || !attr_u64(m->definition, "IndexVersion", UINT64_MAX, &x->indexes))
+		x->indexes = 0;
+	check_agreement(x);
+	buf_clear(&x->progress);
+	buf_bytes(&x->progress, m->progress);
+	if (x->merging == x->merged && x->source->agrees)
+		retry_clear(&x->retry);
+	else
+		replica_edit(x->replica, &x->here,
+		             &(struct msg_global_edit){ .action = MSG_GLOBAL_MERGE, .body = m->definition });
+	return true;
+}
+
+/* A region that has lost its replica may be recovering it, so only an operator may give it up. */
+static void miss_replica(struct exchange *x, enum global_state state)
+{
+	const struct replica *r = x->replica;
+
+	if (state > GLOBAL_ACTIVE || global_self(&r->global)->state > GLOBAL_ACTIVE)
+		give_up(x, BYTES_NONE);
+	else
+		retry_fail(&x->retry, sink_now(&r->sink), "region %.*s no longer has its replica of the table",
+		           BYTES_ARG(x->source->region));
+}
+
+static bool is_for_good(enum result result)
+{
+	return result == RESULT_TABLE_EXISTS || result == RESULT_LIMIT || result == RESULT_NOT_SUPPORTED ||
+	       result == RESULT_INVALID;
+}
+
+static void on_answer(void *arg, const struct msg_global_told *told)
+{
+	struct exchange *x = arg;
+	struct replica *r = x->replica;
+	enum global_state state = global_member(&r->global, x->source->region)->state;
+	struct msg_global_state m;
+	bool ok = told->result == RESULT_OK && msg_get_global_state(told->body, &m, MSG_VERSION);
+
+	sink_wake(&r->sink);
+	if (told->result == RESULT_NO_TABLE || (ok && m.definition.n == 0))
+		miss_replica(x, state);
+	else if (state == GLOBAL_CREATING && is_for_good(told->result))
+		give_up(x, told->text);
+	else if (!ok || !take_state(x, &m))
+		retry_refused(&x->retry, sink_now(&r->sink), "cannot exchange the table's settings with",
+		              x->source->region, told);
+}
+
+/* --- the whole ---------------------------------------------------------------------------------------------------- */
+
+void exchange_init(struct exchange *x, struct replica *r, struct source *source)
+{
+	*x = (struct exchange){
+		.replica = r,
+		.source = source,
+		.there = { .done = on_answer, .arg = x },
+		.here = { .done = on_edited, .arg = x },
+	};
+}
+
+void exchange_fini(struct exchange *x)
+{
+	ask_cancel(&x->there);
+	ask_cancel(&x->here);
+	retry_clear(&x->retry);
+	buf_fini(&x->progress);
+}
+
+void exchange_redefined(struct exchange *x)
+{
+	check_agreement(x);
+	x->retry.at = 0;
+}
+
+void exchange_step(struct exchange *x)
+{
+	struct sink *sink = x->source->sink;
+	struct msg_global_edit edit = { .action = MSG_GLOBAL_MERGE, .body = sink->table.definition };
+	struct msg_region_request m = { .name = sink->table.name, .type = MSG_global_edit };
+	struct buf body = { 0 };
+
+	if (ask_is_open(&x->there) || ask_is_open(&x->here) || !sink_reached(sink, x->retry.at))
+		return;
+	x->retry.at = sink_next_beat(sink, replica_is_changing(x->replica) ? CHANGING_MS : STEADY_MS);
+	msg_put_global_edit(&body, &edit, MSG_VERSION);
+	m.body = buf_view(&body);
+	peers_ask(sink->shared->peers, &x->there, x->source->region, &m, 0);
+	buf_fini(&body);
+}

@@ -1,0 +1,31 @@
+/*
+ * membership: this region's own part as a member of a global table.  It makes a new replica ACTIVE, tells the groups
+ * the horizon, and ends a replica that is leaving.  Source: cmd/ddb-relay/DESIGN, Tombstones and Members.
+ */
+#ifndef RELAY_CORE_MEMBERSHIP_H
+#define RELAY_CORE_MEMBERSHIP_H
+
+#include "data/global.h"
+#include "links/round.h"
+
+struct replica;
+
+struct membership {
+	struct replica *replica;
+	enum global_state state; /* of this region; the fields below begin anew when it changes */
+	uint64_t since;
+	unsigned rounds; /* begun in this state */
+	struct round round;
+	uint64_t round_at; /* of the next one for the horizon */
+	struct ask ask;
+	struct retry retry;
+};
+
+void membership_init(struct membership *m, struct replica *r); /* m must not move afterwards */
+void membership_fini(struct membership *m);
+
+bool membership_may_fill(const struct membership *m);
+void membership_step(struct membership *m);
+const char *membership_trouble(const struct membership *m); /* as retry_trouble */
+
+#endif

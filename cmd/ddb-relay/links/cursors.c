@@ -1,0 +1,201 @@
+#include "links/cursors.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+
+/* A partition that had changes is asked so many times as often as an idle one, and for so many times as much. */
+#define BUSY_PACE 5
+#define BUSY_SIZE 8
+
+struct cursor {
+	TAILQ_ENTRY(cursor) link;
+	struct cursors *of;
+	struct bytes low; /* owned */
+	struct pipeline pipeline;
+	uint64_t asked_at;
+	bool busy; /* the last page had rows */
+};
+
+static void on_page(void *arg, const struct msg_global_told *told);
+
+static bool has_started(const struct cursor *c)
+{
+	return c->pipeline.next.time != 0;
+}
+
+/* before = NULL: it is the last. */
+static struct cursor *add_cursor(struct cursors *of, struct cursor *before, struct bytes low,
+                                 const struct pipeline_mark *at)
+{
+	struct cursor *c = mem_new(sizeof *c);
+
+	c->of = of;
+	c->low = bytes_copy(low);
+	pipeline_init(&c->pipeline, of->source, false, (struct ask){ .done = on_page, .arg = c });
+	pipeline_seek(&c->pipeline, at);
+	if (before != NULL)
+		TAILQ_INSERT_BEFORE(before, c, link);
+	else
+		TAILQ_INSERT_TAIL(&of->all, c, link);
+	return c;
+}
+
+void cursors_fini(struct cursors *c)
+{
+	for (struct cursor *one; (one = TAILQ_FIRST(&c->all)) != NULL;) {
+		TAILQ_REMOVE(&c->all, one, link);
+		pipeline_fini(&one->pipeline);
+		free((void *)one->low.p);
+		free(one);
+	}
+}
+
+void cursors_restart(struct cursors *c)
+{
+	cursors_fini(c);
+	c->trimmed = false;
+	add_cursor(c, NULL, BYTES_NONE, &(struct pipeline_mark){ .fresh_at = sink_now(c->source->sink) });
+}
+
+void cursors_init(struct cursors *c, const struct source *source, struct bytes saved)
+{
+	const struct cursor *last = NULL;
+	struct msg_relay_cursor m;
+	struct bytes raw;
+
+	*c = (struct cursors){ .source = source };
+	TAILQ_INIT(&c->all);
+	while (msg_list_next(&saved, &raw)) {
+		if (!msg_get_relay_cursor(raw, &m, MSG_VERSION) ||
+		    (last == NULL ? m.low.n > 0 : bytes_cmp(m.low, last->low) <= 0)) {
+			last = NULL;
+			break;
+		}
+		last = add_cursor(c, NULL, m.low,
+		                  &(struct pipeline_mark){
+					  .time = m.time, .n = m.n, .fresh_at = sink_now(source->sink) });
+	}
+	if (last == NULL || saved.n > 0)
+		cursors_restart(c);
+}
+
+void cursors_save(const struct cursors *c, struct buf *list)
+{
+	for (const struct cursor *one = TAILQ_FIRST(&c->all); one != NULL; one = TAILQ_NEXT(one, link)) {
+		struct msg_relay_cursor m = { one->low, one->pipeline.done.time, one->pipeline.done.n };
+
+		MSG_LIST_PUT(list, relay_cursor, &m, MSG_VERSION);
+	}
+}
+
+/* --- reading ------------------------------------------------------------------------------------------------------ */
+
+/*
+ * If the partition ends before the next cursor begins, it was split.  No earlier page has said so, so the cursor is
+ * still before the split, and the child's log has all that follows.  If the cursor had not started, the new one has
+ * not.
+ */
+static void follow_split(struct cursor *c, struct bytes high)
+{
+	struct cursor *next = TAILQ_NEXT(c, link);
+
+	if (bytes_cmp(high, c->low) > 0 && (next == NULL || bytes_cmp(high, next->low) < 0))
+		add_cursor(c->of, next, high, &c->pipeline.next);
+}
+
+static bool take_page(struct cursor *c, const struct msg_global_told *told)
+{
+	struct sink *sink = c->of->source->sink;
+	uint64_t poll_ms = sink->shared->poll_ms;
+	struct pipeline *p = &c->pipeline;
+	struct msg_partition partition;
+	struct pipeline_mark end;
+	struct msg_global_page m;
+
+	if (!msg_get_global_page(told->body, &m, MSG_VERSION) || m.next_time == 0 || m.next_time < p->next.time ||
+	    m.next_time == UINT64_MAX || !msg_get_partition(told->partition, &partition, MSG_VERSION))
+		return false;
+	end = (struct pipeline_mark){ m.next_time, m.next_n, BYTES_NONE, m.more,
+		                      m.more ? p->next.fresh_at : c->asked_at };
+	follow_split(c, partition.high);
+	if (!pipeline_add(p, m.rows, &end))
+		return false;
+	c->busy = m.rows.n > 0;
+	if (!m.more)
+		p->retry.at = sink_next_beat(sink, c->busy ? (poll_ms + BUSY_PACE - 1) / BUSY_PACE : poll_ms);
+	return true;
+}
+
+static void on_page(void *arg, const struct msg_global_told *told)
+{
+	struct cursor *c = arg;
+	const struct source *source = c->of->source;
+
+	sink_wake(source->sink);
+	if (told->result == RESULT_TRIMMED && has_started(c))
+		c->of->trimmed = true;
+	else if (told->result != RESULT_OK || !take_page(c, told))
+		retry_refused(&c->pipeline.retry, sink_now(source->sink), "cannot read the changes of", source->region,
+		              told);
+}
+
+static void ask_for_page(struct cursor *c)
+{
+	const struct source *source = c->of->source;
+	uint32_t page_bytes = source->sink->shared->page_bytes;
+	struct msg_global_changes m = {
+		.after_time = has_started(c) ? c->pipeline.next.time : UINT64_MAX,
+		.after_n = c->pipeline.next.n,
+		.bytes_max = c->busy || c->pipeline.next.more ? page_bytes : (page_bytes + BUSY_SIZE - 1) / BUSY_SIZE,
+	};
+	struct buf body = { 0 };
+
+	c->asked_at = sink_now(source->sink);
+	msg_put_global_changes(&body, &m, MSG_VERSION);
+	source_ask(source, &c->pipeline.ask, c->low, MSG_global_changes, buf_view(&body), m.bytes_max);
+	buf_fini(&body);
+}
+
+/* A cursor starts only in a group that knows of us: from then on that group takes no horizon which leaves us out. */
+void cursors_step(struct cursors *c)
+{
+	for (struct cursor *one = TAILQ_FIRST(&c->all); one != NULL; one = TAILQ_NEXT(one, link))
+		if (pipeline_step(&one->pipeline) && (has_started(one) || c->source->agrees))
+			ask_for_page(one);
+}
+
+/* --- state -------------------------------------------------------------------------------------------------------- */
+
+/* While a backlog is being read, only the wall clocks can say how old the next change is. */
+static uint64_t lag_of(const struct sink *sink, const struct pipeline_mark *done)
+{
+	const struct env *env = &sink->shared->calls->env;
+	uint64_t lag_ms = sink_now(sink) - done->fresh_at, wall_us;
+
+	if (!done->more)
+		return lag_ms;
+	wall_us = env->wall_us(env->ctx);
+	return wall_us > done->time ? (wall_us - done->time) / 1000 : lag_ms;
+}
+
+struct cursors_state cursors_state(const struct cursors *c)
+{
+	struct cursors_state s = { .started = true, .earliest = UINT64_MAX, .fresh_at = UINT64_MAX };
+	const struct sink *sink = c->source->sink;
+
+	for (const struct cursor *one = TAILQ_FIRST(&c->all); one != NULL; one = TAILQ_NEXT(one, link)) {
+		const struct pipeline_mark *done = &one->pipeline.done;
+		uint64_t whole = done->time == 0 || done->n == UINT16_MAX ? done->time : done->time - 1;
+		uint64_t lag_ms = lag_of(sink, done);
+
+		s.started &= done->time != 0;
+		s.earliest = whole < s.earliest ? whole : s.earliest;
+		s.latest = done->time > s.latest ? done->time : s.latest;
+		s.fresh_at = done->fresh_at < s.fresh_at ? done->fresh_at : s.fresh_at;
+		s.lag_ms = lag_ms > s.lag_ms ? lag_ms : s.lag_ms;
+		if (s.trouble == NULL)
+			s.trouble = retry_trouble(&one->pipeline.retry, sink_now(sink));
+	}
+	return s;
+}

@@ -1,0 +1,31 @@
+/* cursors: follow the change logs of a peer's partitions.  Source: cmd/ddb-relay/DESIGN, Following a peer. */
+#ifndef RELAY_LINKS_CURSORS_H
+#define RELAY_LINKS_CURSORS_H
+
+#include "links/pipeline.h"
+
+struct cursors {
+	const struct source *source;
+	TAILQ_HEAD(, cursor) all; /* ascending; together they cover all keys */
+	bool trimmed;             /* the peer no longer has changes that a cursor needs: call cursors_restart */
+};
+
+/* What all cursors have reached. */
+struct cursors_state {
+	bool started;              /* all have a position; the other times count only then */
+	uint64_t earliest, latest; /* all changes up to `earliest` are written, and none after `latest` */
+	uint64_t fresh_at;         /* all that the peer had applied by then is written */
+	uint64_t lag_ms;
+	const char *trouble; /* as retry_trouble; valid until the next step */
+};
+
+/* saved: a list of relay_cursor.  If it is empty or malformed, they have yet to start.  c must not move afterwards. */
+void cursors_init(struct cursors *c, const struct source *source, struct bytes saved);
+void cursors_fini(struct cursors *c);
+void cursors_restart(struct cursors *c); /* begin again at the peer's newest changes */
+
+void cursors_step(struct cursors *c);
+struct cursors_state cursors_state(const struct cursors *c);
+void cursors_save(const struct cursors *c, struct buf *list);
+
+#endif

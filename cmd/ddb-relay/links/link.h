@@ -1,0 +1,25 @@
+/* link: brings the writes of one peer into this region's replica of one table: cursors, and a fill when one is due. */
+#ifndef RELAY_LINKS_LINK_H
+#define RELAY_LINKS_LINK_H
+
+#include "links/cursors.h"
+#include "links/fill.h"
+
+struct link {
+	struct source source;
+	struct cursors cursors;
+	struct fill fill;
+};
+
+/* l must not move afterwards.  Without saved cursors it begins with a fill of what the peer has written. */
+void link_init(struct link *l, struct sink *sink, const struct msg_relay_link *saved);
+void link_fini(struct link *l);
+
+void link_step(struct link *l, bool may_fill);
+/* What this region may lack of the writes that the link was to bring.  Its `since` is the watermark. */
+struct fill_need link_need(const struct link *l);
+void link_save(const struct link *l, struct buf *list); /* appends a relay_link */
+/* trouble: one that the caller knows of, or NULL.  The texts are valid until the next step. */
+struct msg_relay_report link_report(const struct link *l, const char *trouble);
+
+#endif
