@@ -11,6 +11,7 @@
 #include "op/item/op_query.h"
 #include "op/partiql/op_partiql.h"
 #include "op/stream/op_stream.h"
+#include "op/table/op_global.h"
 #include "op/table/op_info.h"
 #include "op/table/op_table.h"
 #include "op/table/op_tag.h"
@@ -38,7 +39,7 @@ static const struct api_op rows[] = {
 	READS("BatchWriteItem", WRITES, batch_write, op_batch_read),
 	LATER("CancelBulkOperation"),
 	BUILT("CreateBackup", CONTROL, backup_create),
-	LATER("CreateGlobalTable"),
+	BUILT("CreateGlobalTable", CONTROL, global_create),
 	CHECKS("CreateTable", CONTROL, table_create, op_table_spec_read, op_table_spec_validate),
 	BUILT("DeleteBackup", CONTROL, backup_delete),
 	BUILT("DeleteItem", DELETE, item_delete),
@@ -50,14 +51,14 @@ static const struct api_op rows[] = {
 	BUILT("DescribeContributorInsights", CONTROL, info_insights),
 	BUILT("DescribeEndpoints", CONTROL, info_endpoints),
 	BUILT("DescribeExport", CONTROL, export_describe),
-	LATER("DescribeGlobalTable"),
-	LATER("DescribeGlobalTableSettings"),
+	BUILT("DescribeGlobalTable", CONTROL, global_missing),
+	BUILT("DescribeGlobalTableSettings", CONTROL, global_missing),
 	BUILT("DescribeImport", CONTROL, import_describe),
 	BUILT("DescribeKinesisStreamingDestination", CONTROL, info_kinesis),
 	BUILT("DescribeLimits", CONTROL, info_limits),
 	CHECKS("DescribeStream", STREAMS, stream_describe, op_stream_read, op_stream_validate),
 	BUILT("DescribeTable", CONTROL, table_describe),
-	LATER("DescribeTableReplicaAutoScaling"),
+	BUILT("DescribeTableReplicaAutoScaling", CONTROL, global_scaling),
 	BUILT("DescribeTimeToLive", CONTROL, ttl_describe),
 	LATER("DisableKinesisStreamingDestination"),
 	LATER("EnableKinesisStreamingDestination"),
@@ -92,12 +93,12 @@ static const struct api_op rows[] = {
 	READS("UntagResource", CONTROL, tag_remove, op_table_spec_read),
 	CHECKS("UpdateContinuousBackups", CONTROL, recovery_update, op_table_spec_read, op_recovery_validate),
 	LATER("UpdateContributorInsights"),
-	LATER("UpdateGlobalTable"),
-	LATER("UpdateGlobalTableSettings"),
+	BUILT("UpdateGlobalTable", CONTROL, global_missing),
+	BUILT("UpdateGlobalTableSettings", CONTROL, global_missing),
 	BUILT("UpdateItem", UPDATE, item_update),
 	LATER("UpdateKinesisStreamingDestination"),
 	CHECKS("UpdateTable", CONTROL, table_update, op_table_spec_read, op_table_spec_validate),
-	LATER("UpdateTableReplicaAutoScaling"),
+	BUILT("UpdateTableReplicaAutoScaling", CONTROL, global_scale),
 	CHECKS("UpdateTimeToLive", CONTROL, ttl_update, op_table_spec_read, op_ttl_validate),
 };
 

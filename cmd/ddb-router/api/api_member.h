@@ -56,6 +56,7 @@ enum api_kind {
 	M(GLOBAL_OVERRIDE, "GlobalSecondaryIndexOverride", OWN)                    \
 	M(GLOBAL_INDEX_UPDATES, "GlobalSecondaryIndexUpdates", OWN)                \
 	M(GLOBAL_INDEXES, "GlobalSecondaryIndexes", OWN)                           \
+	M(GLOBAL_TABLE_NAME, "GlobalTableName", STRING)                            \
 	M(GLOBAL_TABLE_SETTINGS, "GlobalTableSettingsReplicationMode", STRING)     \
 	M(GLOBAL_TABLE_SOURCE, "GlobalTableSourceArn", STRING)                     \
 	M(GLOBAL_TABLE_WITNESSES, "GlobalTableWitnessUpdates", OWN)                \

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "data/global.h"
 #include "route/pause.h"
 #include "route/route.h"
 
@@ -252,15 +253,17 @@ static struct route_table *learn_route(struct router *r, struct bytes name, cons
 		return NULL;
 	if (m->definition.n > 0 && (t == NULL || m->table_version > t->version)) {
 		struct route_table *fresh = mem_new(sizeof *fresh);
+		struct global members;
 
 		fresh->refs = 1;
 		fresh->version = m->table_version;
 		if (!table_init(&fresh->table, m->definition) || !bytes_eq(fresh->table.name, name) ||
-		    !index_set_init(&fresh->indexes, m->definition)) {
+		    !index_set_init(&fresh->indexes, m->definition) || !global_init(&members, m->definition)) {
 			log_err("memds sent a definition that cannot be read");
 			route_release(fresh);
 			return NULL;
 		}
+		fresh->closed = !global_serves(&members);
 		if (fresh->indexes.n == 0)
 			index_set_fini(&fresh->indexes); /* saves memory, because most tables have no indexes */
 		if (t != NULL)

@@ -25,6 +25,7 @@ struct route_table {
 	unsigned refs;
 	uint64_t version; /* of the map's entry */
 	struct table table;
+	bool closed;              /* it is a replica of a global table that is being filled or deleted */
 	struct index_set indexes; /* of the table; if it has none, only n = 0 is set */
 	struct route_part *part;  /* ascending; may have gaps, which must be fetched */
 	size_t nparts;
@@ -33,7 +34,8 @@ struct route_table {
 /* Can the table's items be read and written? */
 static inline bool route_serves(const struct route_table *t)
 {
-	return !t->table.restoring && (t->table.status == TABLE_ACTIVE || t->table.status == TABLE_UPDATING);
+	return !t->table.restoring && !t->closed &&
+	       (t->table.status == TABLE_ACTIVE || t->table.status == TABLE_UPDATING);
 }
 
 struct route_table *route_hold(struct route_table *t);

@@ -74,7 +74,8 @@ struct sent {
 #define NODES 3
 
 static struct {
-	struct net_peer memds, autoadmin, archive, *node[NODES];
+	struct net_peer memds, autoadmin, archive, relay, *node[NODES];
+	struct cluster file;                     /* the router reads only its peers */
 	struct sent sent[SENT_MAX];
 	size_t n;                                /* outstanding */
 	uint64_t table_id, table_version;        /* 0: no table */
@@ -366,7 +367,7 @@ static inline void setup(struct fixture *f, unsigned inflight_max)
 
 	memset(f, 0, sizeof *f);
 	memset(&cluster, 0, sizeof cluster);
-	cluster.memds.up = cluster.autoadmin.up = cluster.archive.up = true;
+	cluster.memds.up = cluster.autoadmin.up = cluster.archive.up = cluster.relay.up = true;
 	cluster.table_id = 7;
 	cluster.table_version = 1;
 	cluster.table_status = TABLE_ACTIVE;
@@ -386,6 +387,8 @@ static inline void setup(struct fixture *f, unsigned inflight_max)
 	f->r.memds = &cluster.memds;
 	f->r.autoadmin = &cluster.autoadmin;
 	f->r.archive = &cluster.archive;
+	f->r.relay = &cluster.relay;
+	f->r.peers = &cluster.file;
 	f->r.region = "us-east-1";
 	route_init(&f->r);
 	f->r.api = api_new(&f->r, &(struct api_options){ .ops = &api_ops, .credentials = f->path, .inflight_max = inflight_max });

@@ -122,7 +122,7 @@ enum djson_result op_index_spec_read_updates(struct json_read *r, struct op_inde
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
 
-static void check_index_name(struct api_req *q, const char *where, struct bytes name)
+void op_index_spec_validate_name(struct api_req *q, const char *where, struct bytes name)
 {
 	size_t length = api_words_length(name, API_LENGTH_CHARACTERS);
 	char path[OP_TABLE_WHERE_MAX];
@@ -181,7 +181,7 @@ static void check_index(struct api_req *q, const char *where, const struct op_in
 {
 	char path[OP_TABLE_WHERE_MAX];
 
-	check_index_name(q, where, x->name);
+	op_index_spec_validate_name(q, where, x->name);
 	snprintf(path, sizeof path, "%s.keySchema", where);
 	if (x->schema_given)
 		op_table_model_validate_schema(q, path, x->schema, x->schemas, OP_INDEX_SCHEMA_MAX, keys);
@@ -224,7 +224,7 @@ void op_index_spec_validate_updates(struct api_req *q, const struct op_index_lis
 			if (1u << a == OP_INDEX_CREATE)
 				check_index(q, path, x, OP_INDEX_SCHEMA_MAX);
 			else
-				check_index_name(q, path, x->name);
+				op_index_spec_validate_name(q, path, x->name);
 			if (1u << a != OP_INDEX_DELETE)
 				check_units(q, path, x);
 		}

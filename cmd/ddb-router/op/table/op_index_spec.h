@@ -44,6 +44,8 @@ void op_index_spec_free(struct op_index_list *list);
  */
 void op_index_spec_validate(struct api_req *q, const char *where, const struct op_index_list *list, size_t keys);
 void op_index_spec_validate_updates(struct api_req *q, const struct op_index_list *list);
+/* The member IndexName of the structure at `where`. */
+void op_index_spec_validate_name(struct api_req *q, const char *where, struct bytes name);
 
 /* How many elements of the KeySchema are kept, and how many of NonKeyAttributes. */
 size_t op_index_spec_keys(const struct op_index_spec *x);

@@ -97,7 +97,7 @@ static bool is_older(const struct route_table *t, struct bytes definition)
 static void on_table_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
-	bool serves = result != RESULT_NO_TABLE && (t == NULL || t->table.status != TABLE_CREATING);
+	bool serves = result != RESULT_NO_TABLE && (t == NULL || (t->table.status != TABLE_CREATING && !t->closed));
 	struct bytes definition = buf_view(q->own);
 	bool waits = serves && t != NULL && is_older(t, definition) && !op_index_all_known(definition, &t->indexes);
 

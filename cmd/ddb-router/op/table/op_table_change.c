@@ -61,8 +61,12 @@ static const char *find_conflict(const struct api_req *q)
 		return "DeletionProtection modification must be the only operation in the request";
 	if (given(q, API_WARM_THROUGHPUT) && has_others(q, API_WARM_THROUGHPUT, API_GLOBAL_INDEX_UPDATES))
 		return "WarmThroughput must be the only operation in the request";
-	if (given(q, API_REPLICA_UPDATES) && has_others(q, API_REPLICA_UPDATES, API_NO_MEMBER))
+	if (given(q, API_REPLICA_UPDATES) && has_others(q, API_REPLICA_UPDATES, API_MULTI_REGION))
 		return "Replica modification must be the only operation in the request";
+	if (given(q, API_MULTI_REGION) && !given(q, API_REPLICA_UPDATES))
+		return "MultiRegionConsistency can only be specified with ReplicaUpdates";
+	if (given(q, API_DISASSOCIATION_PROTECTION) && has_others(q, API_DISASSOCIATION_PROTECTION, API_NO_MEMBER))
+		return "DisassociationProtection modification must be the only operation in the request";
 	if (given(q, API_ON_DEMAND_THROUGHPUT) && (given(q, API_STREAM) || given(q, API_PROVISIONED_THROUGHPUT)))
 		return "OnDemandThroughput can only be combined with BillingMode in an UpdateTable request";
 	if (given(q, API_STREAM) &&
@@ -90,6 +94,14 @@ void op_table_change_validate(struct api_req *q, struct buf *err)
 		             "SSESpecification, ReplicaUpdates, MultiAccountReplicaReady, ReplicaTransitRoleArn, "
 		             "MultiRegionConsistency, "
 		             "DeletionProtectionEnabled, OnDemandThroughput, WarmThroughput or TableClass is required");
+	else if (api_is(q, API_MULTI_REGION, "STRONG"))
+		buf_str(err,
+		        "MultiRegionConsistency STRONG and witnesses are not supported. One cluster with its three "
+		        "zones at three sites gives the same promise: every write is at two sites before it is "
+		        "answered; see ddb-regions(7)");
+	else if (given(q, API_GLOBAL_TABLE_WITNESSES))
+		buf_str(err, "MultiRegionConsistency must be set as STRONG when GlobalTableWitnessUpdates parameter is "
+		             "present.");
 	else if (alone != NULL)
 		buf_fmt(err, DJSON_PREFIX "%s", alone);
 	else if (api_is(q, API_BILLING_MODE, "PROVISIONED") && !given(q, API_PROVISIONED_THROUGHPUT))
@@ -267,6 +279,17 @@ static void change_class(struct change *c)
 	op_table_settings_put_time(c->b, "TableClassDateTime", c->now_ms);
 }
 
+static enum result change_disassociation(struct change *c)
+{
+	struct value v;
+
+	if (!item_get(c->old, BYTES_LIT("Replicas"), &v))
+		return invalid(c, DJSON_PREFIX "DisassociationProtectionEnabled can only be set for a global table");
+	item_build_name(c->b, BYTES_LIT("DisassociationProtectionEnabled")),
+		item_build_bool(c->b, c->q->m[API_DISASSOCIATION_PROTECTION].i != 0);
+	return RESULT_OK;
+}
+
 static bool is_defined(struct bytes list, const struct op_table_pair *p)
 {
 	struct item_iter it = item_iter(list);
@@ -345,6 +368,8 @@ enum result op_table_change(struct api_req *q, struct bytes old, uint64_t now_ms
 		r = change_encryption(&c);
 	if (r == RESULT_OK && given(q, API_TABLE_CLASS))
 		change_class(&c);
+	if (r == RESULT_OK && given(q, API_DISASSOCIATION_PROTECTION))
+		r = change_disassociation(&c);
 	if (r == RESULT_OK && given(q, API_DELETION_PROTECTION))
 		item_build_name(b, BYTES_LIT("DeletionProtectionEnabled")),
 			item_build_bool(b, q->m[API_DELETION_PROTECTION].i != 0);

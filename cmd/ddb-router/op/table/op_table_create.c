@@ -150,7 +150,7 @@ void op_table_create(struct api_req *q)
 	else if (q->m[API_RESOURCE_POLICY].given)
 		api_refuse(q, RESULT_NOT_SUPPORTED, "Resource policies are not supported yet");
 	else if (q->m[API_GLOBAL_TABLE_SOURCE].given || q->m[API_GLOBAL_TABLE_SETTINGS].given)
-		api_refuse(q, RESULT_NOT_SUPPORTED, "Replicas are not supported yet");
+		api_refuse(q, RESULT_NOT_SUPPORTED, "Replicas in other accounts are not supported yet");
 	else if (q->m[API_VECTOR_INDEXES].given)
 		api_refuse(q, RESULT_NOT_SUPPORTED, "Vector indexes are not supported yet");
 	else

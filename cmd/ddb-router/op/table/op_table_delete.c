@@ -139,10 +139,8 @@ static void back_up(struct api_req *q, struct bytes definition)
 /* autoadmin refuses to delete a table that is protected, or being changed; then there is no backup. */
 static bool is_deletable(struct bytes definition)
 {
-	struct value v;
-
 	return bytes_is(api_admin_string(definition, "TableStatus"), "ACTIVE") &&
-	       !(item_get(definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE);
+	       !op_table_settings_protected(definition);
 }
 
 static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define KMS_KEY_MAX 2048 /* as KMS has it; the model has no bound, but a definition has */
+
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
 static enum djson_result read_field(struct json_read *r, struct op_table_field *f, struct djson_error *e)
@@ -133,6 +135,14 @@ void op_table_model_validate_word(struct api_req *q, const char *where, struct b
 	api_constraint(q, where, v, v.p == NULL ? "Member must not be null" : set);
 }
 
+void op_table_model_validate_kms_key(struct api_req *q, const char *where, struct bytes key)
+{
+	if (key.p != NULL && key.n == 0)
+		api_constraint(q, where, key, "Member must have length greater than or equal to 1");
+	else if (key.n > KMS_KEY_MAX)
+		api_constraint(q, where, key, "Member must have length less than or equal to 2048");
+}
+
 /* As DynamoDB prints a list. */
 static void print_schema(const struct op_table_pair *schema, size_t n, struct buf *out)
 {
@@ -178,7 +188,7 @@ void op_table_model_validate_schema(struct api_req *q, const char *where, const 
 	}
 }
 
-static void check_unit_count(struct api_req *q, const char *where, const char *name, struct op_table_number units)
+void op_table_model_validate_count(struct api_req *q, const char *where, const char *name, struct op_table_number units)
 {
 	char path[OP_TABLE_WHERE_MAX], text[32];
 
@@ -194,6 +204,6 @@ void op_table_model_validate_units(struct api_req *q, const char *where, const s
 {
 	if (!t->units_given)
 		return;
-	check_unit_count(q, where, "writeCapacityUnits", t->write);
-	check_unit_count(q, where, "readCapacityUnits", t->read);
+	op_table_model_validate_count(q, where, "writeCapacityUnits", t->write);
+	op_table_model_validate_count(q, where, "readCapacityUnits", t->read);
 }

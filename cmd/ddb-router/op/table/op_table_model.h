@@ -67,9 +67,14 @@ void op_table_model_validate_name(struct api_req *q, const char *where, struct b
 /* A required member of an enumeration; set: "Member must satisfy enum value set: [..]". */
 void op_table_model_validate_word(struct api_req *q, const char *where, struct bytes v, const char *const *words,
                                   const char *set);
+/* KMSMasterKeyId, if it is given. */
+void op_table_model_validate_kms_key(struct api_req *q, const char *where, struct bytes key);
 /* A KeySchema of n elements, of which `max` were kept.  More than `most` fail the constraint. */
 void op_table_model_validate_schema(struct api_req *q, const char *where, const struct op_table_pair *schema, size_t n,
                                     size_t max, size_t most);
+/* The required member `name` of the structure at `where`: a number of capacity units. */
+void op_table_model_validate_count(struct api_req *q, const char *where, const char *name,
+                                   struct op_table_number units);
 /* ProvisionedThroughput, if it is given. */
 void op_table_model_validate_units(struct api_req *q, const char *where, const struct op_table_throughput *t);
 

@@ -45,6 +45,13 @@ static bool is_on_demand(struct bytes definition)
 	return item_get(definition, BYTES_LIT("BillingMode"), &v) && bytes_is(v.body, "PAY_PER_REQUEST");
 }
 
+bool op_table_settings_protected(struct bytes definition)
+{
+	struct value v;
+
+	return item_get(definition, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE;
+}
+
 static uint64_t decreases_of(struct bytes d, uint64_t now_ms)
 {
 	struct bytes units = get_map(d, "ProvisionedThroughput");

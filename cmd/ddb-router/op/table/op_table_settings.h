@@ -32,6 +32,7 @@ struct op_table_pitr {
 };
 
 struct op_table_pitr op_table_settings_pitr(struct bytes definition);
+bool op_table_settings_protected(struct bytes definition); /* DeletionProtectionEnabled */
 struct op_table_settings op_table_settings_of(struct bytes definition, uint64_t now_ms);
 /* The settings of a global index.  map: its entry in the definition. */
 struct op_table_settings op_table_settings_of_index(struct bytes definition, struct bytes map, uint64_t now_ms);

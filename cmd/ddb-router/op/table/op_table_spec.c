@@ -8,8 +8,6 @@
 
 #include "base/mem.h"
 
-#define KMS_KEY_MAX 2048 /* as KMS has it; the model has no bound, but a definition has */
-
 static void free_spec(void *own)
 {
 	struct op_table_spec *s = own;
@@ -17,6 +15,7 @@ static void free_spec(void *own)
 	op_index_spec_free(&s->local);
 	op_index_spec_free(&s->global);
 	op_index_spec_free(&s->updates);
+	op_replica_spec_free(&s->replicas);
 	buf_fini(&s->old);
 	free(s);
 }
@@ -91,16 +90,13 @@ static enum djson_result read_recovery(struct json_read *r, struct op_table_spec
 	return result;
 }
 
-static enum djson_result read_count(struct json_read *r, size_t *n, struct djson_error *e)
+static enum djson_result skip_list(struct json_read *r, struct djson_error *e)
 {
-	*n = 0;
 	if (r->token != JSON_ARRAY)
 		return djson_mismatch(e, r->token, JSON_ARRAY);
-	while (json_read_next(r) != JSON_ARRAY_END) {
+	while (json_read_next(r) != JSON_ARRAY_END)
 		if (!json_read_skip(r))
 			return api_read_syntax_error(e);
-		++*n;
-	}
 	return DJSON_OK;
 }
 
@@ -145,9 +141,9 @@ enum djson_result op_table_spec_read(struct api_req *q, enum api_member m, struc
 	case API_GLOBAL_OVERRIDE:
 		return op_index_spec_read(r, &s->global, INDEX_GLOBAL_MAX, e);
 	case API_REPLICA_UPDATES:
-		return read_count(r, &s->replica_updates, e);
+		return op_replica_spec_read(r, &s->replicas, e);
 	default: /* lists of what is not supported yet */
-		return read_count(r, &(size_t){ 0 }, e);
+		return skip_list(r, e);
 	}
 }
 
@@ -164,10 +160,7 @@ void op_table_spec_validate_sse(struct api_req *q, const char *where)
 		op_table_model_validate_word(q, path, s->sse_type, types,
 		                             "Member must satisfy enum value set: [AES256, KMS]");
 	snprintf(path, sizeof path, "%s.kMSMasterKeyId", where);
-	if (s->sse_key.p != NULL && s->sse_key.n == 0)
-		api_constraint(q, path, s->sse_key, "Member must have length greater than or equal to 1");
-	else if (s->sse_key.n > KMS_KEY_MAX)
-		api_constraint(q, path, s->sse_key, "Member must have length less than or equal to 2048");
+	op_table_model_validate_kms_key(q, path, s->sse_key);
 }
 
 void op_table_spec_validate(struct api_req *q)
@@ -197,7 +190,5 @@ void op_table_spec_validate(struct api_req *q)
 			q, "streamSpecification.streamViewType", s->view, views,
 			"Member must satisfy enum value set: [OLD_IMAGE, KEYS_ONLY, NEW_AND_OLD_IMAGES, NEW_IMAGE]");
 	op_table_spec_validate_sse(q, "sSESpecification");
-	if (q->m[API_REPLICA_UPDATES].given && s->replica_updates == 0)
-		api_constraint(q, "replicaUpdates", BYTES_LIT("[]"),
-		               "Member must have length greater than or equal to 1");
+	op_replica_spec_validate(q, &s->replicas);
 }

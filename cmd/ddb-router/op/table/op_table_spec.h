@@ -7,6 +7,7 @@
 #define ROUTER_OP_TABLE_OP_TABLE_SPEC_H
 
 #include "op/table/op_index_spec.h"
+#include "op/table/op_replica_spec.h"
 
 #define OP_TABLE_DEFINITIONS_MAX (2 + INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX * OP_INDEX_SCHEMA_MAX)
 #define OP_TABLE_SCHEMA_MAX 8      /* read; more than 2 are refused */
@@ -29,9 +30,10 @@ struct op_table_spec {
 	bool recovery_given, recovery; /* PointInTimeRecoveryEnabled */
 	struct op_table_number recovery_days;
 	uint64_t wait_until_ms; /* for the first snapshot */
-	size_t replica_updates;
-	struct buf old;    /* a definition kept for a later step, such as the one that UpdateTable changes */
-	struct bytes name; /* this field and the following ones belong to op_table_edit */
+	struct op_replica_list replicas;
+	size_t members_asked; /* of the global table, before a replica is added */
+	struct buf old;       /* a definition kept for a later step, such as the one that UpdateTable changes */
+	struct bytes name;    /* this field and the following ones belong to op_table_edit */
 	enum result (*change)(struct api_req *q, struct bytes old);
 	void (*changed)(struct api_req *q, struct bytes definition);
 };

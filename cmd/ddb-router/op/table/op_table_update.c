@@ -1,9 +1,10 @@
 /*
- * UpdateTable.  When it answers, all changes except those of indexes are in effect.  The answer still says UPDATING, as
- * DynamoDB's does.
+ * UpdateTable.  When it answers, all changes except those of indexes and replicas are in effect.  The answer still says
+ * UPDATING, as DynamoDB's does.
  */
 #include "api/api_answer.h"
 #include "base/clock.h"
+#include "op/table/op_replica.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_change.h"
 
@@ -41,9 +42,8 @@ static void on_changed(struct api_req *q, struct bytes definition)
 
 static const char *unsupported(struct api_req *q)
 {
-	if (q->m[API_REPLICA_UPDATES].given || q->m[API_MULTI_REGION].given || q->m[API_GLOBAL_TABLE_WITNESSES].given ||
-	    q->m[API_GLOBAL_TABLE_SETTINGS].given || q->m[API_DISASSOCIATION_PROTECTION].given)
-		return "Replicas are not supported yet";
+	if (q->m[API_GLOBAL_TABLE_SETTINGS].given)
+		return "Replicas in other accounts are not supported yet";
 	return q->m[API_VECTOR_INDEX_UPDATES].given ? "Vector indexes are not supported yet" : NULL;
 }
 
@@ -54,6 +54,8 @@ void op_table_update(struct api_req *q)
 		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 	else if (unsupported(q) != NULL)
 		api_refuse(q, RESULT_NOT_SUPPORTED, "%s", unsupported(q));
+	else if (q->m[API_REPLICA_UPDATES].given)
+		op_replica_update(q);
 	else
 		op_table_edit(q, q->m[API_TABLE_NAME].s, change_definition, on_changed);
 }

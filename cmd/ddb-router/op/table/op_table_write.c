@@ -290,10 +290,21 @@ static void write_counts(struct json_write *w, struct bytes d, const struct op_t
 
 static void write_protection(struct json_write *w, struct bytes d)
 {
+	json_write_name(w, "DeletionProtectionEnabled");
+	json_write_bool(w, op_table_settings_protected(d));
+}
+
+/* autoadmin adds these members, in the API's form, while the table is global. */
+static void write_replicas(struct json_write *w, struct bytes d)
+{
 	struct value v;
 
-	json_write_name(w, "DeletionProtectionEnabled");
-	json_write_bool(w, item_get(d, BYTES_LIT("DeletionProtectionEnabled"), &v) && v.tag == ITEM_TRUE);
+	if (!item_get(d, BYTES_LIT("Replicas"), &v))
+		return;
+	copy_member(w, d, "GlobalTableVersion");
+	copy_member(w, d, "Replicas");
+	copy_member(w, d, "GlobalTableSettingsReplicationMode");
+	copy_member(w, d, "DisassociationProtectionEnabled");
 }
 
 void op_table_write(struct json_write *w, struct bytes d, struct op_table_view view)
@@ -318,6 +329,7 @@ void op_table_write(struct json_write *w, struct bytes d, struct op_table_view v
 	write_indexes(w, d, "GlobalSecondaryIndexes", true, creating, view);
 	write_class(w, d);
 	write_stream(w, d, view.region);
+	write_replicas(w, d);
 	write_sse(w, d, view.old);
 	write_restore(w, d, view.region);
 	copy_member(w, d, "OnDemandThroughput");

@@ -119,7 +119,8 @@ TEST(updates_are_refused)
 	        "At least one of ProvisionedThroughput, BillingMode, UpdateStreamEnabled, GlobalSecondaryIndexUpdates, SSESpecification, "
 	        "ReplicaUpdates, MultiAccountReplicaReady, ReplicaTransitRoleArn, MultiRegionConsistency, DeletionProtectionEnabled, "
 	        "OnDemandThroughput, WarmThroughput or TableClass is required");
-	refused(&f, "UpdateTable", "{\"TableName\":\"tab\",\"ReplicaUpdates\":[{}]}", "UnknownOperationException", "Replicas are not supported yet");
+	refused(&f, "UpdateTable", "{\"TableName\":\"tab\",\"ReplicaUpdates\":[{}]}", "ValidationException",
+	        OPV "One of Create, Update, Delete or Disassociate is required in ReplicaUpdates");
 	refused(&f, "UpdateTable", "{\"TableName\":\"tab\",\"ProvisionedThroughput\":{\"ReadCapacityUnits\":0,\"WriteCapacityUnits\":0}}",
 	        "ValidationException", "2 validation errors detected: Value '0' at 'provisionedThroughput.writeCapacityUnits' failed to satisfy "
 	        "constraint: Member must have value greater than or equal to 1; Value '0' at 'provisionedThroughput.readCapacityUnits' failed to "
