@@ -52,6 +52,7 @@ static const struct opt_command commands[] = {
 	{ "put", "write items", data_put_run },
 	{ "query", "print the items of a partition key", data_query_run },
 	{ "recovery", "turn point-in-time recovery (PITR) on or off", data_recovery_run },
+	{ "replica", "list, add or remove the replicas of a table in other regions", data_replica_run },
 	{ "restore", "restore a table from a backup, or to a point in time", data_restore_run },
 	{ "scan", "print all items of a table", data_scan_run },
 	{ "split", "split a partition in two", split_run },
@@ -75,7 +76,7 @@ static const struct {
 	const char *title, *names[12];
 } groups[] = {
 	{ "Run a cluster", { "up", "down", "env", "local" } },
-	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag", "warm" } },
+	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag", "warm", "replica" } },
 	{ "Items", { "get", "put", "update", "del", "query", "scan", "transact", "sql", "tail", "call" } },
 	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import" } },
 	{ "Monitor a cluster", { "status", "top", "events", "limits", "hot", "availability", "metrics", "bench" } },

@@ -134,7 +134,8 @@ static void read_description(struct reader *r, const struct template_node *descr
 	table->described = true;
 	template_table_json(&r->tree, description, &w);
 	if (template_node_count(replicas) > 0)
-		template_node_remark(&table->notes, replicas, "Replicas are left out");
+		template_node_remark(&table->notes, replicas,
+		                     "Replicas are left out; `ddb replica TABLE add REGION` adds one");
 	if (key != NULL)
 		template_node_remark(&table->notes, key, "KMSMasterKeyArn is left out");
 }

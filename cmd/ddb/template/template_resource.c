@@ -149,8 +149,10 @@ static const struct template_node *global_table(struct resource *r, const struct
 	for (size_t i = 0; r->replica == NULL && i < template_node_count(replicas); i++)
 		r->replica = replicas->v[i].value->kind != TEMPLATE_NULL ? replicas->v[i].value : NULL;
 	if (template_node_count(replicas) > 1 && template_node_is_text(template_node_get(r->replica, "Region")))
-		template_node_remark(&r->out->notes, replicas, "Replicas are left out, except that of %.100s",
-		                     template_node_get(r->replica, "Region")->text);
+		template_node_remark(
+			&r->out->notes, replicas,
+			"Replicas are left out, except that of %.100s; `ddb replica TABLE add REGION` adds one",
+			template_node_get(r->replica, "Region")->text);
 	if (template_node_is(indexes, TEMPLATE_LIST))
 		p = template_node_with(r->tree, p, "GlobalSecondaryIndexes",
 		                       template_node_each(r->tree, indexes, global_index, r));

@@ -122,6 +122,15 @@ char *data_schema_text(struct bytes object, const char *name)
 	return text != NULL ? text : mem_copy(raw.p, raw.n);
 }
 
+bool data_schema_says(struct bytes object, const char *name, const char *text)
+{
+	char *own = data_schema_text(object, name);
+	bool same = strcmp(own, text) == 0;
+
+	free(own);
+	return same;
+}
+
 uint8_t data_schema_type(const struct data_schema *s, const char *attribute)
 {
 	struct bytes definitions;
@@ -157,15 +166,17 @@ bool data_schema_index(const struct data_schema *s, size_t i, struct bytes *inde
 
 bool data_schema_find(const struct data_schema *s, const char *name, struct bytes *index, bool *global)
 {
-	bool found = false;
+	for (size_t i = 0; data_schema_index(s, i, index, global); i++)
+		if (data_schema_says(*index, "IndexName", name))
+			return true;
+	return false;
+}
 
-	for (size_t i = 0; !found && data_schema_index(s, i, index, global); i++) {
-		char *text = data_schema_text(*index, "IndexName");
+bool data_schema_replica(const struct data_schema *s, size_t i, struct bytes *replica)
+{
+	struct bytes list;
 
-		found = strcmp(text, name) == 0;
-		free(text);
-	}
-	return found;
+	return data_member(buf_view(&s->text), "Replicas", &list) && list_at(list, &i, replica);
 }
 
 bool data_schema_index_key(const struct data_schema *s, struct bytes index, struct key_schema *key)

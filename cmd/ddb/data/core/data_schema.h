@@ -35,6 +35,7 @@ void data_schema_fini(struct data_schema *s);
 bool data_schema_is(const struct data_schema *s, const char *status); /* TableStatus */
 /* The text of a member, without the quotes of a string; "" if there is no such member.  To be freed. */
 char *data_schema_text(struct bytes object, const char *name);
+bool data_schema_says(struct bytes object, const char *name, const char *text); /* is that the member's text? */
 /* The type of an attribute that is in the key of the table or an index: ITEM_S, ITEM_N, ITEM_B; else ITEM_NONE. */
 uint8_t data_schema_type(const struct data_schema *s, const char *attribute);
 
@@ -49,6 +50,9 @@ bool data_schema_find(const struct data_schema *s, const char *name, struct byte
  */
 bool data_schema_index_key(const struct data_schema *s, struct bytes index, struct key_schema *key);
 void data_schema_free_key(struct key_schema *key);
+
+/* The description of replica i of a global table, from 0; that of this region is not listed.  False: there is none. */
+bool data_schema_replica(const struct data_schema *s, size_t i, struct bytes *replica);
 
 /* Write the member TimeToLiveSpecification into an open object. */
 void data_schema_put_ttl(struct json_write *w, const char *attribute, bool on);

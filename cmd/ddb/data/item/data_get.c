@@ -1,9 +1,13 @@
 /* data_get: ddb get and ddb del, which both name one item. */
 #include "base/exit.h"
 #include "base/log.h"
+#include "base/wait.h"
 #include "data/core/data.h"
 #include "data/core/data_words.h"
 #include "data/item/commands.h"
+
+#define REPLICA_WAIT_MS 1000 /* a write in another region usually arrives sooner */
+#define WAIT_UNSET UINT64_MAX
 
 static void put_flag(struct data *d, const char *member, bool on)
 {
@@ -24,17 +28,36 @@ static int begin_request(struct data *d, struct data_words *words, char **operan
 	return code == 0 ? data_put_key(d, operand + 1, n - 1) : code;
 }
 
+/* Send the GetItem that d has, and send it again while the item is missing, for wait_ms. */
+static int get_item(struct data *d, uint64_t wait_ms, bool *found)
+{
+	struct bytes replica;
+	struct wait w;
+	int code = data_call(d, "GetItem");
+
+	if (wait_ms == WAIT_UNSET)
+		wait_ms = data_schema_replica(&d->schema, 0, &replica) ? REPLICA_WAIT_MS : 0;
+	w = wait_begin(wait_ms, WAIT_PACE(20, 200));
+	while (code == 0 && (code = data_show_member(d, "Item", found)) == 0 && !*found && wait_more(&w))
+		if (client_call(d->client, "GetItem", buf_view(&d->body), &d->answer) != 200)
+			code = data_fail(d);
+	return code;
+}
+
 int data_get_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
 	struct data_words words = { 0 };
 	const char *select = NULL;
+	uint64_t wait_ms = WAIT_UNSET;
 	bool eventual = false, consistent = false, found = false;
 	const struct opt opts[] = {
 		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &select),
 		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",
 		         &eventual),
 		OPT_FLAG(0, "consistent", "strongly consistent read (the default)", &consistent),
+		OPT_MS(0, "wait", "TIME", "look again for so long if the item is missing (0; in a global table 1s)",
+		       &wait_ms, 0, 86400000),
 		OPT_LIST(0, "name", "#NAME=ATTR", "an attribute that --select has as #NAME", &words.names),
 		DATA_TYPED(d),
 		DATA_OPTS(d),
@@ -56,10 +79,8 @@ int data_get_run(int argc, char **argv)
 	if (code == 0) {
 		data_words_end(&words, &d.w);
 		put_flag(&d, "ConsistentRead", consistent || !eventual);
-		code = data_call(&d, "GetItem");
+		code = get_item(&d, wait_ms, &found);
 	}
-	if (code == 0)
-		code = data_show_member(&d, "Item", &found);
 	data_words_fini(&words);
 	return data_close(&d, code == 0 && !found ? DDB_EXIT_NEGATIVE : code);
 }

@@ -100,11 +100,7 @@ static void show_progress(const char *name, struct bytes index)
 
 static bool is_active(struct bytes index)
 {
-	char *status = data_schema_text(index, "IndexStatus");
-	bool is = strcmp(status, "ACTIVE") == 0;
-
-	free(status);
-	return is;
+	return data_schema_says(index, "IndexStatus", "ACTIVE");
 }
 
 /* Wait until the index is ACTIVE, or, if gone is true, until it no longer exists. */

@@ -89,6 +89,20 @@ static void show_indexes(struct data *d)
 	}
 }
 
+static void show_replicas(struct data *d)
+{
+	struct bytes replica;
+
+	for (size_t i = 0; data_schema_replica(&d->schema, i, &replica); i++) {
+		char *region = data_schema_text(replica, "RegionName"),
+		     *status = data_schema_text(replica, "ReplicaStatus");
+
+		put_line(&d->out, "replica", mem_fmt("%s; %s", region, status));
+		free(region);
+		free(status);
+	}
+}
+
 static char *time_of(struct bytes object, const char *member)
 {
 	char *text = data_schema_text(object, member), shown[TIME_MAX] = "";
@@ -177,6 +191,7 @@ static void show_table(struct data *d)
 	put_line(&d->out, "key", key_of(&d->schema.key));
 	put_line(&d->out, "units", billing_of(table));
 	show_indexes(d);
+	show_replicas(d);
 	put_line(&d->out, "stream", stream_of(table));
 	client_once(d->client);
 	put_line(&d->out, "ttl", ttl_of(d));

@@ -146,7 +146,7 @@ TEST(a_global_table_is_its_replica_of_this_region)
 		return;
 	CHECK_STR(got.v[0].name, "users-aws${b}");
 	CHECK(has(&got.v[0].schema, "\"OnDemandThroughput\":{\"MaxReadRequestUnits\":-1}}],\"ProvisionedThroughput\":{\"ReadCapacityUnits\":4,\"WriteCapacityUnits\":2}}"));
-	CHECK(has(&got.v[0].notes, "line 8: Replicas are left out, except that of us-east-1"));
+	CHECK(has(&got.v[0].notes, "line 8: Replicas are left out, except that of us-east-1; `ddb replica TABLE add REGION` adds one"));
 	CHECK(has(&got.v[0].notes, "line 7: WriteCapacityAutoScalingSettings is left out"));
 }
 

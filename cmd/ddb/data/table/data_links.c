@@ -1,0 +1,125 @@
+#include "data/table/data_links.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/home.h"
+#include "cluster/rpc_admin.h"
+
+#define ANSWER_MS 2000 /* for what is only shown */
+#define EVENTS_MAX 100 /* the newest ones, among which the reason is looked for */
+
+static bool serves(const char *home, const struct data *d)
+{
+	char *endpoint = home_exists(home) ? home_endpoint(home) : NULL;
+	bool same = endpoint != NULL && strcmp(endpoint, client_endpoint(d->client)) == 0;
+
+	free(endpoint);
+	return same;
+}
+
+void data_links_open(struct data_links *l, const struct data *d, const char *region)
+{
+	char *first = home_find(d->where.home);
+
+	*l = (struct data_links){ .table = d->table };
+	if (first == NULL)
+		return;
+	l->home = mem_fmt("%s/regions/%s", first, region);
+	if (!home_exists(l->home)) {
+		free(l->home);
+		l->home = mem_str(first);
+	}
+	if ((d->where.home != NULL || serves(first, d) || serves(l->home, d)) &&
+	    cluster_load(l->home, &l->cluster) == 0 && strcmp(l->cluster.region, region) == 0)
+		l->rpc = rpc_open(l->home, &l->cluster);
+	free(first);
+}
+
+void data_links_close(struct data_links *l)
+{
+	if (l->rpc != NULL)
+		rpc_close(l->rpc);
+	cluster_fini(&l->cluster);
+	buf_fini(&l->answer);
+	free(l->home);
+}
+
+/* The body of the answer; empty if there is none. */
+static struct bytes ask_once(struct data_links *l, const char *verb, struct bytes body)
+{
+	struct rpc_admin q = { .verb = verb, .body = body, .answer_ms = ANSWER_MS };
+	struct msg_admin_done m;
+
+	l->list = BYTES_NONE;
+	return l->rpc != NULL && rpc_admin_call(l->rpc, &l->cluster, &q, &l->answer, &m) == RESULT_OK ? m.body
+	                                                                                              : BYTES_NONE;
+}
+
+void data_links_fetch(struct data_links *l)
+{
+	data_member(ask_once(l, "status", BYTES_NONE), "links", &l->list);
+}
+
+bool data_links_find(const struct data_links *l, const char *from, struct bytes *link)
+{
+	struct json_read r;
+	bool found = false;
+
+	json_read_init(&r, l->list, DATA_DEPTH_MAX);
+	if (json_read_next(&r) == JSON_ARRAY)
+		while (!found && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, link))
+			found = data_schema_says(*link, "table", l->table) && data_schema_says(*link, "from", from);
+	json_read_fini(&r);
+	return found;
+}
+
+char *data_links_event(struct data_links *l, const char *region)
+{
+	uint8_t range[16] = { 0 };
+	struct bytes rest;
+	char *newest = NULL;
+
+	store_u64(range + 8, EVENTS_MAX);
+	rest = ask_once(l, "events", (struct bytes){ range, sizeof range });
+	for (const uint8_t *end; rest.n > 0 && (end = memchr(rest.p, '\n', rest.n)) != NULL;) {
+		struct bytes event = { rest.p, (size_t)(end - rest.p) };
+		char *text = data_schema_text(event, "text");
+
+		if (data_schema_says(event, "kind", "region") && strstr(text, l->table) != NULL &&
+		    strstr(text, region) != NULL) {
+			free(newest);
+			newest = mem_str(text);
+		}
+		free(text);
+		rest = (struct bytes){ end + 1, rest.n - event.n - 1 };
+	}
+	return newest;
+}
+
+int data_links_lose(struct data_links *l, const char *region)
+{
+	struct buf edit = { 0 };
+	struct msg_admin_done m;
+	enum result r;
+
+	if (l->rpc == NULL) {
+		log_err("--lost needs the home of a region that stays: run it on one of that region's hosts, with "
+		        "--home");
+		return DDB_EXIT_USAGE;
+	}
+	msg_put_global_edit(&edit, &(struct msg_global_edit){ .action = MSG_GLOBAL_LOST, .region = bytes_str(region) },
+	                    MSG_VERSION);
+	l->list = BYTES_NONE;
+	r = rpc_admin_ask(l->rpc, &l->cluster, "global", bytes_str(l->table), buf_view(&edit), &l->answer, &m);
+	buf_fini(&edit);
+	if (r == RESULT_OK)
+		return 0;
+	if (m.text.n == 0)
+		return home_say_away(l->home);
+	log_err("%s: %.*s", l->table, BYTES_ARG(m.text));
+	return result_info(r)->http == 400 ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+}

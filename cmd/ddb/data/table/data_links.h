@@ -1,0 +1,36 @@
+/*
+ * data_links: what only a region's home can tell or do about a global table: the state of its links, why a replica has
+ * vanished, and giving up a lost region.  It asks autoadmin, and not the API.
+ */
+#ifndef DDB_DATA_TABLE_DATA_LINKS_H
+#define DDB_DATA_TABLE_DATA_LINKS_H
+
+#include "cluster/rpc.h"
+#include "data/core/data.h"
+
+struct data_links {
+	const char *table;
+	char *home;
+	struct cluster cluster;
+	struct rpc *rpc;   /* NULL: no home is at hand */
+	struct buf answer; /* autoadmin's last one */
+	struct bytes list; /* in it: the links of all tables, a JSON array */
+};
+
+/*
+ * Find the home of a region.  It is at hand if d's server is the router of a home on this machine, or --home names it.
+ * Otherwise l knows nothing, and that is no error.
+ */
+void data_links_open(struct data_links *l, const struct data *d, const char *region);
+void data_links_close(struct data_links *l);
+
+void data_links_fetch(struct data_links *l); /* asks once; without an answer there are no links */
+/* The link over which the writes of that region come, as autoadmin's status has it.  Valid until the next request. */
+bool data_links_find(const struct data_links *l, const char *from, struct bytes *link);
+
+/* The text of the newest event about the table's replica in that region, to be freed; NULL: none is known. */
+char *data_links_event(struct data_links *l, const char *region);
+/* Remove the replica without asking its region.  0, or an exit code after logging why. */
+int data_links_lose(struct data_links *l, const char *region);
+
+#endif

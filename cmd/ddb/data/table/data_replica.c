@@ -1,0 +1,320 @@
+/* data_replica: ddb replica. */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/wait.h"
+#include "cli/report.h"
+#include "data/table/commands.h"
+#include "data/table/data_links.h"
+
+#define WAIT_MS_MAX 86400000 /* a large table takes hours to fill */
+#define BEGIN_MS_MAX 60000   /* AWS lists a new replica after some seconds; other servers never do */
+#define PACE WAIT_PACE(20, 500)
+
+static int describe_again(struct data *d)
+{
+	data_schema_fini(&d->schema);
+	return data_describe(d);
+}
+
+static bool find_replica(const struct data_schema *s, const char *region, struct bytes *replica)
+{
+	for (size_t i = 0; data_schema_replica(s, i, replica); i++)
+		if (data_schema_says(*replica, "RegionName", region))
+			return true;
+	return false;
+}
+
+/* Connect to the table's replica in another region: the same server, or AWS's endpoint of that region. */
+static int open_region(struct data *there, const struct data *here, const char *region)
+{
+	*there = (struct data)DATA_INIT;
+	there->where = here->where;
+	there->where.region = region;
+	return data_open(there, here->table);
+}
+
+/* --- the list */
+
+/* Takes ownership of region and status.  link is empty if nothing is known about it. */
+static void add_row(struct report *r, char *region, char *status, bool local, struct bytes link)
+{
+	const char *state = report_keep(r, data_schema_text(link, "state")),
+		   *lag = report_keep(r, data_schema_text(link, "lag_ms")),
+		   *percent = report_keep(r, data_schema_text(link, "percent")),
+		   *error = report_keep(r, data_schema_text(link, "error"));
+	const char *shown = local                ? "this region"
+	                    : percent[0] != '\0' ? report_fmt(r, "%s, %s%%", state, percent)
+	                    : error[0] != '\0'   ? report_fmt(r, "%s: %s", state, error)
+	                                         : NULL;
+
+	REPORT_ROW(r, { "region", .text = report_keep(r, region) },
+	           { "status", .text = report_keep(r, status),
+	             .colour = error[0] != '\0'                ? "red"
+	                       : strcmp(status, "ACTIVE") != 0 ? "yellow"
+	                                                       : NULL },
+	           { "local", REPORT_BOOL, .number = local, .hidden = true },
+	           { "lag_ms", REPORT_DIGITS, .text = lag, .none = lag[0] == '\0', .title = "LAG",
+	             .shown = lag[0] != '\0' ? report_fmt(r, "%.1fs", strtod(lag, NULL) / 1000) : NULL },
+	           { "link", .text = state, .none = state[0] == '\0', .shown = shown },
+	           { "percent", REPORT_DIGITS, .text = percent, .absent = percent[0] == '\0', .hidden = true },
+	           { "error", .text = error, .absent = error[0] == '\0', .hidden = true });
+}
+
+static int list_replicas(struct data *d, bool json)
+{
+	const char *here = client_region(d->client);
+	struct bytes replica, link;
+	struct data_links links;
+	struct report r;
+	int code = data_describe(d);
+
+	if (code != 0)
+		return code;
+	data_links_open(&links, d, here);
+	data_links_fetch(&links);
+	report_begin(&r, json);
+	add_row(&r, mem_str(here), data_schema_text(buf_view(&d->schema.text), "TableStatus"), true, BYTES_NONE);
+	for (size_t i = 0; data_schema_replica(&d->schema, i, &replica); i++) {
+		char *region = data_schema_text(replica, "RegionName");
+
+		add_row(&r, region, data_schema_text(replica, "ReplicaStatus"), false,
+		        data_links_find(&links, region, &link) ? link : BYTES_NONE);
+	}
+	data_links_close(&links);
+	return report_end(&r);
+}
+
+/* --- waiting */
+
+/* links: those of the replica's region, which is the one that pulls. */
+static void show_progress(const struct data *d, const char *region, struct bytes replica, struct data_links *links)
+{
+	char *status = data_schema_text(replica, "ReplicaStatus"), *percent, *error;
+	struct bytes link;
+
+	data_links_fetch(links);
+	if (!data_links_find(links, client_region(d->client), &link))
+		link = BYTES_NONE;
+	percent = data_schema_text(link, "percent");
+	error = data_schema_text(link, "error");
+	log_progress("%s in %s: %s%s%s%s%s%s", d->table, region, status, percent[0] != '\0' ? ", " : "", percent,
+	             percent[0] != '\0' ? "%" : "", error[0] != '\0' ? "; " : "", error);
+	free(status);
+	free(percent);
+	free(error);
+}
+
+static int fail_vanished(const struct data *d, const char *region)
+{
+	struct data_links links;
+	char *why;
+
+	data_links_open(&links, d, client_region(d->client));
+	why = data_links_event(&links, region);
+	log_err("%s: the replica in %s was not created: %s", d->table, region,
+	        why != NULL ? why : "`ddb events` on a host of this region says why");
+	free(why);
+	data_links_close(&links);
+	return DDB_EXIT_NEGATIVE;
+}
+
+/*
+ * Wait until d's region lists the replica as ACTIVE, or, if gone is true, no longer lists it.
+ *   listed  the replica is known to have been listed
+ */
+static int wait_for_replica(struct data *d, const char *region, bool gone, bool listed)
+{
+	struct wait w = wait_begin(WAIT_FOREVER, PACE);
+	uint64_t start = clock_ms();
+	bool terminal = isatty(STDERR_FILENO);
+	struct data_links links;
+	struct bytes replica;
+	int code;
+
+	data_links_open(&links, d, region);
+	while ((code = describe_again(d)) == 0) {
+		bool there = find_replica(&d->schema, region, &replica);
+
+		if (gone ? !there : there && data_schema_says(replica, "ReplicaStatus", "ACTIVE"))
+			break;
+		if (there ? data_schema_says(replica, "ReplicaStatus", "CREATION_FAILED") && !gone : listed) {
+			code = fail_vanished(d, region);
+			break;
+		}
+		listed |= there;
+		if (clock_ms() - start >= (listed ? WAIT_MS_MAX : BEGIN_MS_MAX)) {
+			log_err("%s: the replica in %s is still not %s", d->table, region, gone ? "gone" : "active");
+			code = DDB_EXIT_UNAVAILABLE;
+			break;
+		}
+		if (terminal && there)
+			show_progress(d, region, replica, &links);
+		wait_more(&w);
+	}
+	if (terminal)
+		log_progress("%s", "");
+	data_links_close(&links);
+	return code;
+}
+
+static bool is_creating(struct data *d)
+{
+	struct bytes table;
+
+	data_begin(d);
+	return data_try(d, "DescribeTable") == 200 && data_member(buf_view(&d->answer.body), "Table", &table) &&
+	       data_schema_says(table, "TableStatus", "CREATING");
+}
+
+/* The new replica's routers may hear of it last.  A refusal ends the wait: our key need not be valid there. */
+static int wait_until_served(const struct data *d, const char *region)
+{
+	struct wait w = wait_begin(BEGIN_MS_MAX, PACE);
+	struct data there;
+	int code = open_region(&there, d, region);
+
+	while (code == 0 && is_creating(&there) && wait_more(&w))
+		;
+	return data_close(&there, code);
+}
+
+/* --- changes */
+
+static int update_replica(struct data *d, const char *action, const char *region)
+{
+	data_begin(d);
+	json_write_name(&d->w, "ReplicaUpdates");
+	json_write_array(&d->w);
+	json_write_object(&d->w);
+	json_write_name(&d->w, action);
+	json_write_object(&d->w);
+	json_write_name(&d->w, "RegionName");
+	json_write_str(&d->w, region);
+	if (strcmp(action, "Disassociate") == 0) {
+		json_write_name(&d->w, "DisassociationMode");
+		json_write_str(&d->w, "WAIT_FOR_REPLICATION");
+	}
+	json_write_object_end(&d->w);
+	json_write_object_end(&d->w);
+	json_write_array_end(&d->w);
+	return data_call(d, "UpdateTable");
+}
+
+static int add_replica(struct data *d, const char *region, bool wait)
+{
+	struct bytes table, replica;
+	int code = update_replica(d, "Create", region);
+	bool listed;
+
+	if (code != 0 || !wait)
+		return code;
+	listed = data_member(buf_view(&d->answer.body), "TableDescription", &table) &&
+	         data_schema_read(&d->schema, table) && find_replica(&d->schema, region, &replica);
+	code = wait_for_replica(d, region, false, listed);
+	return code == 0 ? wait_until_served(d, region) : code;
+}
+
+static int delete_replica(struct data *d, const char *region, bool wait)
+{
+	int code = update_replica(d, "Delete", region);
+
+	return code == 0 && wait ? wait_for_replica(d, region, true, true) : code;
+}
+
+/* d is connected to the replica's own region. */
+static int disassociate(struct data *d, const char *region, bool wait)
+{
+	struct bytes replica;
+	int code;
+
+	data_begin(d);
+	json_write_name(&d->w, "DisassociationProtectionEnabled");
+	json_write_bool(&d->w, false);
+	code = data_call(d, "UpdateTable");
+	if (code == 0)
+		code = update_replica(d, "Disassociate", region);
+	while (code == 0 && wait && (code = describe_again(d)) == 0 && data_schema_replica(&d->schema, 0, &replica)) {
+		char *other = data_schema_text(replica, "RegionName");
+
+		code = wait_for_replica(d, other, true, true);
+		free(other);
+	}
+	return code;
+}
+
+static int keep_replica(struct data *d, const char *region, bool wait)
+{
+	struct bytes replica;
+	struct data there;
+	int code;
+
+	if (strcmp(region, client_region(d->client)) == 0)
+		return disassociate(d, region, wait);
+	code = data_describe(d);
+	if (code != 0)
+		return code;
+	if (!find_replica(&d->schema, region, &replica)) { /* a table of that name there may be another one */
+		log_err("%s: there is no replica in %s", d->table, region);
+		return DDB_EXIT_NEGATIVE;
+	}
+	code = open_region(&there, d, region);
+	code = data_close(&there, code == 0 ? disassociate(&there, region, wait) : code);
+	return code == 0 && wait ? wait_for_replica(d, region, true, true) : code;
+}
+
+static int lose_replica(const struct data *d, const char *region)
+{
+	struct data_links links;
+	int code;
+
+	data_links_open(&links, d, client_region(d->client));
+	code = data_links_lose(&links, region);
+	data_links_close(&links);
+	return code;
+}
+
+int data_replica_run(int argc, char **argv)
+{
+	struct data d = DATA_INIT;
+	bool no_wait = false, json = false, lost = false, keep = false;
+	const struct opt opts[] = {
+		OPT_FLAG(0, "keep", "remove: leave the replica as a plain table, with its items", &keep),
+		OPT_FLAG(0, "lost", "remove: the region is lost for good, so do not wait for its last writes", &lost),
+		OPT_FLAG(0, "no-wait", "do not wait until it can be used, or is gone", &no_wait),
+		OPT_FLAG(0, "json", "list each replica as a line of JSON", &json),
+		DATA_OPTS(d),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb replica",
+		.operands = "TABLE [list | add REGION | remove REGION]",
+		.what = "list, add or remove the replicas of a table in other regions",
+		.opts = opts,
+		.operands_min = 1,
+		.operands_max = 3,
+	};
+	int i = opt_parse(&usage, argc, argv), n = argc - i, code;
+	const char *verb = n > 1 ? argv[i + 1] : "list", *region = n > 2 ? argv[i + 2] : NULL;
+	bool adds = strcmp(verb, "add") == 0, removes = strcmp(verb, "remove") == 0;
+
+	if (region != NULL ? !adds && !removes : strcmp(verb, "list") != 0)
+		opt_fail(&usage, "after the table, give list, add REGION, remove REGION, or nothing");
+	if ((keep || lost) && (!removes || keep == lost))
+		opt_fail(&usage, "--keep and --lost apply only to remove, and exclude each other");
+	code = data_open(&d, argv[i]);
+	if (code == 0 && adds)
+		code = add_replica(&d, region, !no_wait);
+	else if (code == 0 && lost)
+		code = lose_replica(&d, region);
+	else if (code == 0 && removes)
+		code = keep ? keep_replica(&d, region, !no_wait) : delete_replica(&d, region, !no_wait);
+	if (code == 0 && (region == NULL || json))
+		code = list_replicas(&d, json);
+	return data_close(&d, code);
+}
