@@ -67,7 +67,7 @@ static void put_rows(struct cat *c, const struct entry *e, uint64_t group, uint6
 	struct entry_row row;
 
 	while (e->type == ENTRY_WRITE && entry_row_next(&rest, &row))
-		if (!key_is_system(row.key) && key_local(row.key) == 0 && (row.flags & ENTRY_ROW_LOCK) == 0)
+		if (entry_row_is_item(&row) && (row.flags & ENTRY_ROW_LOCK) == 0)
 			put_row(c, e, group, slot, &row);
 }
 

@@ -104,6 +104,10 @@ static void put_row(void *arg, struct bytes key, struct bytes row)
 	if (item_head_get(&c, &head)) {
 		json_write_name(&t->w, "slot"), json_write_u64(&t->w, head.slot);
 		json_write_name(&t->w, "time_us"), json_write_u64(&t->w, head.time_us);
+		if (head.flags & ITEM_HEAD_VERSIONED) {
+			json_write_name(&t->w, "version_us"), json_write_u64(&t->w, head.version_us);
+			json_write_name(&t->w, "region"), json_write_u64(&t->w, head.region);
+		}
 	}
 	if (digest_item(key, row, &item) && item_check(item)) {
 		put_item(t, item);

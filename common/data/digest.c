@@ -116,12 +116,12 @@ static uint64_t mix(uint64_t h, uint64_t v)
 	return h ^ h >> 31;
 }
 
-/* Is the row an item that clients see?  A row may exist only to lock a key that has no item. */
+/* Is the row an item that clients see?  A row may be a tombstone, or only lock a key that has no item. */
 static bool is_item(struct bytes key, const struct item_head *head)
 {
 	struct tx_lock lock;
 
-	return !key_is_system(key) && key_local(key) == 0 &&
+	return !key_is_system(key) && key_local(key) == 0 && !(head->flags & ITEM_HEAD_TOMBSTONE) &&
 	       (head->lock.n == 0 || !tx_lock_get(head->lock, &lock) || lock.exists);
 }
 
@@ -153,6 +153,8 @@ void digest_add_row(struct digest_hasher *h, struct digest_bucket *b, struct byt
 		hash(h, key, head.lock, lock);
 		one = mix(one, load_u64(lock));
 	}
+	if (head.flags != 0)
+		one = mix(mix(mix(one, head.flags), head.version_us), head.region);
 	if (is_item(key, &head))
 		add_item(b, cur_rest(&c), digest);
 	b->rows++;

@@ -163,7 +163,9 @@ static bool read_all(struct index_set *s)
 {
 	struct bytes definitions;
 	size_t included = 0;
+	uint64_t region;
 
+	s->region = attr_u64(s->definition, "Region", UINT32_MAX, &region) ? (uint32_t)region : 0;
 	if (!attr_u64(s->definition, "IndexVersion", UINT64_MAX, &s->version) ||
 	    !attr_list(s->definition, "AttributeDefinitions", &definitions) ||
 	    !attr_key(s->definition, definitions, &s->base) ||

@@ -64,7 +64,8 @@ struct index {
 };
 
 struct index_set {
-	uint64_t version;       /* IndexVersion: the definition's Version at the last change of its indexes */
+	uint64_t version; /* IndexVersion: the definition's Version at the last change of its indexes */
+	uint32_t region;  /* Region, in a group's system row: global_region_id while the table is global; else 0 */
 	struct key_schema base; /* of the table */
 	struct index *v;        /* owned; by id ascending */
 	size_t n, locals;

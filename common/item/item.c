@@ -364,14 +364,27 @@ int item_value_cmp(struct value a, struct value b, bool *ok)
 
 /* --- header ------------------------------------------------------------------------------------------------------- */
 
+static bool head_is_valid(const struct item_head *h)
+{
+	if (h->flags == 0)
+		return h->lock.n <= ITEM_LOCK_MAX;
+	if (h->flags == ITEM_HEAD_VERSIONED)
+		return h->version_us > 0 && h->lock.n <= ITEM_LOCK_MAX;
+	return h->flags == (ITEM_HEAD_VERSIONED | ITEM_HEAD_TOMBSTONE) && h->version_us > 0 && h->lock.n == 0;
+}
+
 void item_head_put(struct buf *b, const struct item_head *h)
 {
-	assert(h->lock.n <= ITEM_LOCK_MAX && h->flags == 0);
+	assert(head_is_valid(h));
 	buf_u8(b, ITEM_HEAD_VERSION);
 	buf_u8(b, h->flags);
 	buf_u64(b, h->time_us);
 	buf_u64(b, h->slot);
 	buf_lenbytes(b, h->lock);
+	if (h->flags & ITEM_HEAD_VERSIONED) {
+		buf_u64(b, h->version_us);
+		buf_u32(b, h->region);
+	}
 }
 
 bool item_head_get(struct cur *c, struct item_head *out)
@@ -382,7 +395,9 @@ bool item_head_get(struct cur *c, struct item_head *out)
 	out->time_us = cur_u64(c);
 	out->slot = cur_u64(c);
 	out->lock = cur_lenbytes(c);
-	if (version != ITEM_HEAD_VERSION || out->flags != 0 || out->lock.n > ITEM_LOCK_MAX)
+	out->version_us = out->flags & ITEM_HEAD_VERSIONED ? cur_u64(c) : 0;
+	out->region = out->flags & ITEM_HEAD_VERSIONED ? cur_u32(c) : 0;
+	if (version != ITEM_HEAD_VERSION || !head_is_valid(out))
 		c->bad = true;
 	return !c->bad;
 }

@@ -113,13 +113,22 @@ int item_value_cmp(struct value a, struct value b, bool *ok);
 
 /*
  * What a store keeps in front of an item: version u8 = 1, flags u8, time u64, slot u64, lock (varint length, bytes).
+ * With ITEM_HEAD_VERSIONED follow version_us u64 and region u32.
  */
 struct item_head {
-	uint8_t flags;     /* 0 for now; unknown flags are refused */
-	uint64_t time_us;  /* hybrid timestamp, microseconds */
-	uint64_t slot;     /* log slot that wrote the item */
-	struct bytes lock; /* of a transaction (data/tx_lock.h); empty for none */
+	uint8_t flags;       /* unknown flags are refused */
+	uint64_t time_us;    /* hybrid timestamp, microseconds */
+	uint64_t slot;       /* log slot that wrote the item */
+	struct bytes lock;   /* of a transaction (data/tx_lock.h); empty for none */
+	uint64_t version_us; /* with region: the version of an item of a global table (data/item_version.h); 0: none */
+	uint32_t region;
 };
+
+/*
+ * Flags; they need FORMAT_LEVEL_GLOBAL_TABLES.  TOMBSTONE, with VERSIONED: the item is deleted, and ITEM_EMPTY follows.
+ * A locked row never has that flag, because its lock says whether there is an item.
+ */
+enum { ITEM_HEAD_VERSIONED = 1, ITEM_HEAD_TOMBSTONE = 2 };
 
 #define ITEM_HEAD_VERSION 1
 #define ITEM_LOCK_MAX (ITEM_ENCODED_MAX + ((size_t)16 << 10)) /* it holds the new image */

@@ -6,9 +6,19 @@
 #include <stdatomic.h>
 #include <string.h>
 
+#include "data/key.h"
 #include "item/item.h"
 
 enum { HEAD_TIMESTAMP = 2, HEAD_ORIGIN = 10, HEAD_END = 18 }; /* offsets */
+
+static bool flags_are_valid(unsigned flags)
+{
+	unsigned either = ENTRY_ROW_OLD | ENTRY_ROW_VERSIONED;
+
+	return (flags & ~(either | ENTRY_ROW_LOCK)) == ENTRY_ROW_PUT ||
+	       (flags & ~(either | ENTRY_ROW_EXPIRED)) == ENTRY_ROW_DELETE ||
+	       flags == (ENTRY_ROW_DELETE | ENTRY_ROW_SWEPT);
+}
 
 static bool get_row(struct cur *c, struct entry_row *row)
 {
@@ -17,11 +27,7 @@ static bool get_row(struct cur *c, struct entry_row *row)
 	memset(row, 0, sizeof *row);
 	row->flags = cur_u8(c);
 	what = row->flags & (ENTRY_ROW_PUT | ENTRY_ROW_DELETE);
-	if ((row->flags & ~(ENTRY_ROW_PUT | ENTRY_ROW_DELETE | ENTRY_ROW_OLD | ENTRY_ROW_EXPIRED | ENTRY_ROW_LOCK)) !=
-	            0 ||
-	    (what != ENTRY_ROW_PUT && what != ENTRY_ROW_DELETE) ||
-	    ((row->flags & ENTRY_ROW_EXPIRED) != 0 && what == ENTRY_ROW_PUT) ||
-	    ((row->flags & ENTRY_ROW_LOCK) != 0 && what != ENTRY_ROW_PUT))
+	if (!flags_are_valid(row->flags))
 		return false;
 	row->key = cur_lenbytes(c);
 	if (what == ENTRY_ROW_PUT)
@@ -30,6 +36,10 @@ static bool get_row(struct cur *c, struct entry_row *row)
 		row->old = cur_lenbytes(c);
 	if ((row->flags & ENTRY_ROW_LOCK) != 0)
 		row->lock = cur_lenbytes(c);
+	if ((row->flags & ENTRY_ROW_VERSIONED) != 0) {
+		row->version_us = cur_varint(c);
+		row->region = cur_u32(c);
+	}
 	return !c->bad && row->key.n >= 1 && row->key.n <= ENTRY_KEY_BYTES_MAX &&
 	       (what != ENTRY_ROW_PUT || row->image.n > 0) && ((row->flags & ENTRY_ROW_OLD) == 0 || row->old.n > 0) &&
 	       ((row->flags & ENTRY_ROW_LOCK) == 0 || (row->lock.n > 0 && row->lock.n <= ITEM_LOCK_MAX));
@@ -46,7 +56,8 @@ static bool get_write(struct cur *c, struct entry *out)
 	for (uint64_t i = 0; i < n; i++) {
 		struct entry_row row;
 
-		if (!get_row(c, &row))
+		/* An entry is later than the versions that its rows keep or bring. */
+		if (!get_row(c, &row) || ((row.flags & ENTRY_ROW_VERSIONED) != 0 && row.version_us >= out->timestamp))
 			return false;
 	}
 	return true;
@@ -119,6 +130,11 @@ bool entry_row_next(struct bytes *rest, struct entry_row *row)
 		return false;
 	*rest = cur_rest(&c);
 	return true;
+}
+
+bool entry_row_is_item(const struct entry_row *row)
+{
+	return !key_is_system(row->key) && key_local(row->key) == 0 && (row->flags & ENTRY_ROW_SWEPT) == 0;
 }
 
 static void put_head(struct buf *b, enum entry_type type, uint64_t timestamp)
@@ -200,10 +216,8 @@ void entry_put_row(struct buf *b, const struct entry_row *row)
 	bool put = (row->flags & ENTRY_ROW_PUT) != 0, old = (row->flags & ENTRY_ROW_OLD) != 0;
 	bool lock = (row->flags & ENTRY_ROW_LOCK) != 0;
 
-	assert(put != ((row->flags & ENTRY_ROW_DELETE) != 0) && (put == (row->image.n > 0)) &&
-	       (old == (row->old.n > 0)));
-	assert(row->key.n >= 1 && row->key.n <= ENTRY_KEY_BYTES_MAX && !(put && (row->flags & ENTRY_ROW_EXPIRED) != 0));
-	assert(lock == (row->lock.n > 0) && (put || !lock));
+	assert(flags_are_valid(row->flags) && row->key.n >= 1 && row->key.n <= ENTRY_KEY_BYTES_MAX);
+	assert(put == (row->image.n > 0) && old == (row->old.n > 0) && lock == (row->lock.n > 0));
 	buf_u8(b, row->flags);
 	buf_lenbytes(b, row->key);
 	if (put)
@@ -212,6 +226,10 @@ void entry_put_row(struct buf *b, const struct entry_row *row)
 		buf_lenbytes(b, row->old);
 	if (lock)
 		buf_lenbytes(b, row->lock);
+	if ((row->flags & ENTRY_ROW_VERSIONED) != 0) {
+		buf_varint(b, row->version_us);
+		buf_u32(b, row->region);
+	}
 }
 
 void entry_stamp(struct buf *b, uint64_t origin, uint64_t before)
@@ -246,6 +264,10 @@ static void json_rows(struct buf *out, struct bytes rows)
 			buf_str(out, ",\"expired\":true");
 		if ((row.flags & ENTRY_ROW_LOCK) != 0)
 			json_hex(out, "lock", row.lock);
+		if ((row.flags & ENTRY_ROW_VERSIONED) != 0)
+			buf_fmt(out, ",\"version_us\":%" PRIu64 ",\"region\":%" PRIu32, row.version_us, row.region);
+		if ((row.flags & ENTRY_ROW_SWEPT) != 0)
+			buf_str(out, ",\"swept\":true");
 		buf_str(out, "}");
 	}
 	buf_str(out, "]");

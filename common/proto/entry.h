@@ -11,8 +11,8 @@
  *        entry's
  * The rest depends on the type.  Keys, images and locks are a varint length and bytes.
  *   NOOP     u64 before: the origin of the entry in the previous slot
- *   WRITE    varint rows (1..ENTRY_ROWS_MAX), each: u8 flags, key, [new image], [old image], [lock].  The rows are
- *            those of items, each followed by its rows in local indexes, and system rows (ddb-stream(5))
+ *   WRITE    varint rows (1..ENTRY_ROWS_MAX), each: u8 flags, key, [new image], [old image], [lock], [version].
+ *            The rows are those of items, each followed by its rows in local indexes, and system rows (ddb-stream(5))
  *   CONFIG   varint members (1..7), each: u32 replica, u8 role
  *   BARRIER  nothing.  All replicas keep their state at this slot for a while, so that it can be compared
  *   SPLIT    u64 child, its first key, the first key after it (empty: no end), members as in CONFIG.  From here on the
@@ -28,6 +28,7 @@
 #define COMMON_PROTO_ENTRY_H
 
 #include "base/bytes.h"
+#include "data/item_version.h"
 #include "proto/paxos.h"
 
 #define ENTRY_VERSION 1
@@ -54,8 +55,18 @@ enum entry_type {
 /*
  * Row flags.  OLD: the old image follows.  EXPIRED, with DELETE: time to live deleted the item, and not a client.
  * LOCK, with PUT: the new lock of the row (data/tx_lock.h) follows.
+ * The last two need FORMAT_LEVEL_GLOBAL_TABLES.  VERSIONED: the item's version follows, as varint time and u32 region;
+ * with DELETE the row leaves a tombstone.  SWEPT, with DELETE alone: the row removes a tombstone, and no item.
  */
-enum { ENTRY_ROW_PUT = 1, ENTRY_ROW_DELETE = 2, ENTRY_ROW_OLD = 4, ENTRY_ROW_EXPIRED = 8, ENTRY_ROW_LOCK = 16 };
+enum {
+	ENTRY_ROW_PUT = 1,
+	ENTRY_ROW_DELETE = 2,
+	ENTRY_ROW_OLD = 4,
+	ENTRY_ROW_EXPIRED = 8,
+	ENTRY_ROW_LOCK = 16,
+	ENTRY_ROW_VERSIONED = 32,
+	ENTRY_ROW_SWEPT = 64,
+};
 
 #define ENTRY_WRITE_ROOM 28
 
@@ -63,6 +74,8 @@ struct entry_row {
 	uint8_t flags;
 	struct bytes key, image, old; /* image: a binary item (common/item/item.h), empty for a delete */
 	struct bytes lock;
+	uint64_t version_us; /* VERSIONED; 0: the entry's timestamp, for a client's write in this region */
+	uint32_t region;
 };
 
 struct entry_member {
@@ -87,6 +100,18 @@ struct entry {
 bool entry_get(struct bytes raw, struct entry *out);
 /* Takes the next of e->rows from *rest (start with e->rows).  False at the end. */
 bool entry_row_next(struct bytes *rest, struct entry_row *row);
+
+/* Is it a row of an item?  A system row is not, nor is a row of a local index, nor the removal of a tombstone. */
+bool entry_row_is_item(const struct entry_row *row);
+
+/* The version that a row of e gives its key; time 0: none.  `deleted` ignores a lock, which may be on a tombstone. */
+static inline struct item_version entry_row_version(const struct entry *e, const struct entry_row *row)
+{
+	if (!(row->flags & ENTRY_ROW_VERSIONED))
+		return (struct item_version){ 0 };
+	return (struct item_version){ row->version_us > 0 ? row->version_us : e->timestamp, row->region,
+		                      (row->flags & ENTRY_ROW_DELETE) != 0 };
+}
 
 /* The put functions leave origin and before 0. */
 void entry_put_noop(struct buf *b, uint64_t timestamp);

@@ -92,7 +92,7 @@ static int deliver_entries(struct replay *r, struct bytes entries, uint64_t firs
 		if (r->over || e.type != ENTRY_WRITE)
 			continue;
 		for (rest = e.rows; code == 0 && entry_row_next(&rest, &row);)
-			if (!key_is_system(row.key) && key_local(row.key) == 0 && replay_has(r, row.key))
+			if (entry_row_is_item(&row) && replay_has(r, row.key))
 				code = r->row(r->arg, &e, &row);
 	}
 	return code;

@@ -91,7 +91,7 @@ static void build_sample(struct item_build *b)
 
 TEST(golden)
 {
-	struct item_head h = { 0, 0x0102030405060708, 9, BYTES_NONE };
+	struct item_head h = { .time_us = 0x0102030405060708, .slot = 9 };
 	struct buf text = { .p = NULL }, head = { .p = NULL };
 	struct item_build b;
 	struct bytes name;
@@ -379,7 +379,7 @@ TEST(scalars_compare)
 
 TEST(head_round_trips_and_refuses)
 {
-	struct item_head h = { 0, 123456, 42, BYTES_LIT("owner") }, back;
+	struct item_head h = { .time_us = 123456, .slot = 42, .lock = BYTES_LIT("owner") }, back;
 	struct buf b = { .p = NULL };
 	struct cur c;
 

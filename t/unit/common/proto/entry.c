@@ -3,18 +3,16 @@
 #include "check.h"
 #include "golden.h"
 
-static const struct entry_row put = { ENTRY_ROW_PUT, { (const uint8_t *)"key-1", 5 }, { (const uint8_t *)"image", 5 }, { NULL, 0 },
-	{ NULL, 0 } };
-static const struct entry_row put_old = { ENTRY_ROW_PUT | ENTRY_ROW_OLD, { (const uint8_t *)"key-2", 5 },
-	{ (const uint8_t *)"new", 3 }, { (const uint8_t *)"old", 3 }, { NULL, 0 } };
-static const struct entry_row del = { ENTRY_ROW_DELETE, { (const uint8_t *)"key-3", 5 }, { NULL, 0 }, { NULL, 0 },
-	{ NULL, 0 } };
-static const struct entry_row del_old = { ENTRY_ROW_DELETE | ENTRY_ROW_OLD, { (const uint8_t *)"key-4", 5 }, { NULL, 0 },
-	{ (const uint8_t *)"was", 3 }, { NULL, 0 } };
-static const struct entry_row expired = { ENTRY_ROW_DELETE | ENTRY_ROW_EXPIRED, { (const uint8_t *)"key-5", 5 }, { NULL, 0 },
-	{ NULL, 0 }, { NULL, 0 } };
-static const struct entry_row locked = { ENTRY_ROW_PUT | ENTRY_ROW_LOCK, { (const uint8_t *)"key-5", 5 },
-	{ (const uint8_t *)"as it was", 9 }, { NULL, 0 }, { (const uint8_t *)"lock", 4 } };
+#define TEXT(s) { (const uint8_t *)(s), sizeof(s) - 1 }
+
+static const struct entry_row put = { .flags = ENTRY_ROW_PUT, .key = TEXT("key-1"), .image = TEXT("image") };
+static const struct entry_row put_old = { .flags = ENTRY_ROW_PUT | ENTRY_ROW_OLD, .key = TEXT("key-2"), .image = TEXT("new"),
+	.old = TEXT("old") };
+static const struct entry_row del = { .flags = ENTRY_ROW_DELETE, .key = TEXT("key-3") };
+static const struct entry_row del_old = { .flags = ENTRY_ROW_DELETE | ENTRY_ROW_OLD, .key = TEXT("key-4"), .old = TEXT("was") };
+static const struct entry_row expired = { .flags = ENTRY_ROW_DELETE | ENTRY_ROW_EXPIRED, .key = TEXT("key-5") };
+static const struct entry_row locked = { .flags = ENTRY_ROW_PUT | ENTRY_ROW_LOCK, .key = TEXT("key-5"), .image = TEXT("as it was"),
+	.lock = TEXT("lock") };
 static const struct entry_member members[] = { { 1, 1 }, { 2, 1 }, { 7, 2 } };
 
 #define STAMP 0x0005f00dcafe1234u
