@@ -11,7 +11,7 @@ static struct daemon d = DAEMON_INIT;
 static const char *name, *rows, *check;
 static bool first_life;
 static struct node_options node;
-static uint64_t lease_ms, heartbeat_ms, election_ms, ttl_pass_ms, lock_ms; /* the same as in node, in milliseconds */
+static uint64_t lease_ms, heartbeat_ms, election_ms, ttl_pass_ms, lock_ms, ahead_ms; /* as in node, in milliseconds */
 static uint64_t segment_bytes = 16u << 20, check_rate;
 
 static const struct opt opts[] = {
@@ -31,8 +31,10 @@ static const struct opt opts[] = {
 	         &node.replica.stream_bytes, 1u << 20, 1ull << 50),
 	OPT_MS(0, "lock", "TIME", "ask the ledger about transaction locks older than this", &lock_ms, 10, 600000),
 	OPT_SIZE(0, "segment", "BYTES", "size of a WAL segment", &segment_bytes, 8u << 20, WAL_SEGMENT_BYTES_MAX),
-	OPT_MS(0, "sweep", "TIME", "search a partition for expired items at most this often", &ttl_pass_ms, 10,
-	       86400000),
+	OPT_MS(0, "sweep", "TIME", "search a partition for expired items and tombstones at most this often",
+	       &ttl_pass_ms, 10, 86400000),
+	OPT_MS(0, "ahead", "TIME", "a write of another region waits while it is further ahead of the clock", &ahead_ms,
+	       10, 3600000),
 	OPT_SIZE(0, "collection-size", "BYTES", "size limit of an item collection in a table with local indexes",
 	         &node.service.collection_bytes, 1024, 1ull << 50),
 	OPT_STR(0, "rows", "PATH", "print the rows of a stopped node's store, or of one run, and exit", &rows),
@@ -55,6 +57,7 @@ static void set_defaults(void)
 	election_ms = node.replica.election_us / 1000;
 	ttl_pass_ms = node.service.ttl_pass_us / 1000;
 	lock_ms = node.service.lock_us / 1000;
+	ahead_ms = node.service.ahead_us_max / 1000;
 }
 
 static int serve(const struct cluster_node *self, struct identity *id)
@@ -68,6 +71,7 @@ static int serve(const struct cluster_node *self, struct identity *id)
 	o.node.replica.election_us = election_ms * 1000;
 	o.node.service.ttl_pass_us = ttl_pass_ms * 1000;
 	o.node.service.lock_us = lock_ms * 1000;
+	o.node.service.ahead_us_max = ahead_ms * 1000;
 	h = host_new(&d, self, id, &o, &code);
 	if (h == NULL)
 		return code;

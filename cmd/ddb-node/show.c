@@ -14,11 +14,28 @@
 #include "json/item_json.h"
 #include "store/system_row.h"
 
+static void put_content(struct buf *out, struct bytes key, const struct item_head *h, struct bytes content)
+{
+	struct json_write w = { .b = out };
+
+	if (system_row_is(key)) {
+		buf_str(out, "\"system\":\"");
+		buf_hex(out, content);
+		buf_u8(out, '"');
+	} else if (h->flags & ITEM_HEAD_TOMBSTONE) {
+		buf_str(out, "\"tombstone\":true");
+	} else {
+		buf_str(out, "\"item\":");
+		item_json_item(&w, content, true);
+	}
+	if (h->flags & ITEM_HEAD_VERSIONED)
+		buf_fmt(out, ",\"version_us\":%llu,\"region\":%u", (unsigned long long)h->version_us, h->region);
+}
+
 /* name: "group" in a store, "space" in a run.  Returns 0, or an exit code. */
 static int print(const char *name, uint64_t of, struct bytes key, struct bytes row)
 {
 	struct buf out = { 0 };
-	struct json_write w = { .b = &out };
 	struct cur c = cur_of(row);
 	struct item_head h;
 	int r;
@@ -32,15 +49,9 @@ static int print(const char *name, uint64_t of, struct bytes key, struct bytes r
 		buf_hex(&out, row);
 		buf_str(&out, "\"}\n");
 	} else {
-		buf_fmt(&out, "\",\"slot\":%llu,\"time_us\":%llu,\"%s\":", (unsigned long long)h.slot,
-		        (unsigned long long)h.time_us, system_row_is(key) ? "system" : "item");
-		if (system_row_is(key)) {
-			buf_u8(&out, '"');
-			buf_hex(&out, cur_rest(&c));
-			buf_u8(&out, '"');
-		} else {
-			item_json_item(&w, cur_rest(&c), true);
-		}
+		buf_fmt(&out, "\",\"slot\":%llu,\"time_us\":%llu,", (unsigned long long)h.slot,
+		        (unsigned long long)h.time_us);
+		put_content(&out, key, &h, cur_rest(&c));
 		buf_str(&out, "}\n");
 	}
 	r = fwrite(out.p, 1, out.n, stdout) == out.n ? 0 : DDB_EXIT_IO;

@@ -79,7 +79,7 @@ static void put(struct overlay *o, struct model *m, uint8_t key, uint64_t slot, 
 	memset(bytes, image, sizeof bytes);
 	entry = refbuf_new((struct bytes){ bytes, image });
 	overlay_put(o, key_bytes(key),
-	            &(struct overlay_version){ p.slot, timestamp, p.deleted, refbuf_view(entry), { entry->bytes, image / 2 }, entry });
+	            &(struct overlay_version){ p.slot, timestamp, p.deleted, refbuf_view(entry), { entry->bytes, image / 2 }, entry, { 0 } });
 	refbuf_drop(entry);
 }
 

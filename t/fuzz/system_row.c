@@ -6,6 +6,8 @@
 static struct system_key again(enum system_row_kind kind, uint64_t of)
 {
 	switch (kind) {
+	case SYSTEM_ROW_HORIZON:
+		return system_row_horizon();
 	case SYSTEM_ROW_OUTBOX:
 		return system_row_outbox(of);
 	case SYSTEM_ROW_BACKFILL:
@@ -24,7 +26,7 @@ static struct system_key again(enum system_row_kind kind, uint64_t of)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	static const uint8_t kinds[] = { SYSTEM_ROW_INDEXES, SYSTEM_ROW_OUTBOX, SYSTEM_ROW_BACKFILL, SYSTEM_ROW_SOURCE, SYSTEM_ROW_PARENT,
-		SYSTEM_ROW_SPLIT };
+		SYSTEM_ROW_SPLIT, SYSTEM_ROW_HORIZON };
 	uint8_t begun[2 + 32] = { 0 };
 	struct bytes keys[2] = { { data, n }, { begun, 0 } };
 

@@ -255,7 +255,8 @@ struct rowtree *rowtree_cut(struct rowtree *of, struct bytes low, struct bytes h
 	while (rowtree_next(&walk, &key, &row)) {
 		enum system_row_kind kind = system_row_kind(key, &number);
 
-		if (system_row_is(key) ? !inherited || kind == SYSTEM_ROW_INDEXES || kind == SYSTEM_ROW_SOURCE || kind == SYSTEM_ROW_PARENT :
+		if (system_row_is(key) ? !inherited || kind == SYSTEM_ROW_INDEXES || kind == SYSTEM_ROW_HORIZON ||
+		    kind == SYSTEM_ROW_SOURCE || kind == SYSTEM_ROW_PARENT :
 		    bytes_cmp(key, low) >= 0 && (high.n == 0 || bytes_cmp(key, high) < 0))
 			t = rowtree_put(t, key, row, &c);
 	}

@@ -130,6 +130,19 @@ bool group_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scr
 	return slot <= g->chosen && wire_entry(n, g, slot, scratch, raw);
 }
 
+uint64_t group_chosen_time(struct node *n, struct group *g)
+{
+	uint64_t time = g->meta.clock;
+	struct buf scratch = { 0 };
+	struct bytes raw;
+	struct entry e;
+
+	if (g->chosen > g->meta.applied && group_entry(n, g, g->chosen, &scratch, &raw) && entry_get(raw, &e))
+		time = e.timestamp;
+	buf_fini(&scratch);
+	return time;
+}
+
 uint64_t group_log_begins(const struct group *g)
 {
 	return g->log.base;

@@ -212,7 +212,8 @@ void group_state(const struct node *n, const struct group *g, struct msg_group_s
 
 /* A chosen entry; *raw lies in the node's memory or in scratch.  False: this replica's log does not have it. */
 bool group_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scratch, struct bytes *raw);
-uint64_t group_log_begins(const struct group *g); /* the first slot that its log has */
+uint64_t group_chosen_time(struct node *n, struct group *g); /* the timestamp of the newest chosen entry */
+uint64_t group_log_begins(const struct group *g);            /* the first slot that its log has */
 /*
  * For a leader: a time such that all entries that are not chosen yet will be later.  0: unknown for the moment, because
  * writes are in flight and the last chosen entry has been trimmed.

@@ -67,6 +67,11 @@ static void send_refusal(struct node *n, struct bytes where, uint64_t conn, uint
 		msg_put_tx_got(&b, &(struct msg_tx_got){ .result = (uint16_t)r, .text = why, .partition = where },
 		               MSG_VERSION);
 		break;
+	case MSG_global_told:
+		msg_put_global_told(&b,
+		                    &(struct msg_global_told){ .result = (uint16_t)r, .text = why, .partition = where },
+		                    MSG_VERSION);
+		break;
 	default:
 		msg_put_done(&b, &(struct msg_done){ .result = (uint16_t)r, .text = why, .partition = where },
 		             MSG_VERSION);

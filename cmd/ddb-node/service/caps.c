@@ -78,6 +78,7 @@ static struct token_bucket *bucket_of(struct node *n, struct group *g, enum caps
 	caps_lead(n, g);
 	if (!service_group(g)->caps.begun)
 		first_use(n, g);
+	service_group(g)->caps.named[kind] = cap;
 	if (b->rate == 0)
 		*b = initial_bucket(g, &service_group(g)->caps, rate, now_ms);
 	else if (b->rate != rate) {

@@ -34,6 +34,7 @@ struct caps {
 	uint64_t ballot, led_ms;       /* the leadership to which the token buckets belong, and when it began */
 	struct token_bucket bucket[2]; /* by caps_kind; rate 0: not used yet */
 	int64_t kept[2];               /* by caps_kind: tokens withheld while the node is busy */
+	uint32_t named[2];             /* by caps_kind: the cap of the latest request; 0: none has had one */
 	struct load *load;             /* owned; NULL: no recent requests */
 	LIST_ENTRY(caps) loaded;       /* in service.loaded, if load is set */
 	struct group *group;           /* if load is set */

@@ -219,7 +219,7 @@ static void put_state(struct node *n, struct group *g, struct buf *list)
 	if (group_is_leader(g)) {
 		put_locals(group_stored(g), &locals);
 		backfill_done(n, g, &filled);
-		m.indexes = indexes_version(n, g);
+		m.indexes = indexes_chosen(n, g).version;
 	}
 	m.ttl = service_group(g)->ttl.attribute;
 	m.filled = buf_view(&filled);

@@ -163,6 +163,9 @@ enum result exec_effect(const struct msg_op *op, const struct image *old, const 
 {
 	enum result r = compute_effect(op, old, e, text);
 
+	/* Also a write that changes nothing must win against an older one of another region. */
+	if (set->region != 0 && r == RESULT_OK && op->kind != MSG_OP_CHECK)
+		e->changes = true;
 	if (r != RESULT_OK || set->n == 0 || e->image.n == 0 ||
 	    (op->kind == MSG_OP_UPDATE ? index_check_updated : index_check)(set, e->image, &e->why))
 		return r;

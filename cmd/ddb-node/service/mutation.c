@@ -10,7 +10,7 @@
 
 /* the last item may exceed an entry's limit; it is then moved to the next entry */
 #define PART_BYTES_MAX (2 * (size_t)ENTRY_BYTES_MAX)
-#define ROW_BYTES 16    /* a row's flags and lengths */
+#define ROW_BYTES 24    /* a row's flags, lengths and version */
 #define OUTBOX_BYTES 64 /* the outbox row without its content, and the head of the entry */
 
 enum { OLD, NEW };
@@ -53,6 +53,13 @@ bool mutation_too_large(const struct mutation *c)
 	return c->over || c->part.rows.over || c->part.moves.over || mutation_bytes(c) > ENTRY_BYTES_MAX;
 }
 
+struct bytes mutation_last_moves(const struct mutation *c)
+{
+	const struct buf *all = &c->part.moves;
+
+	return all->n > c->last_moves ? (struct bytes){ all->p + c->last_moves, all->n - c->last_moves } : BYTES_NONE;
+}
+
 static void put_row(struct mutation_entry *p, const struct entry_row *row)
 {
 	if (p->rows.n == 0) {
@@ -70,6 +77,11 @@ void mutation_row(struct mutation *c, struct bytes key, struct bytes image)
 	put_row(&c->part, &(struct entry_row){ .flags = image.n > 0 ? ENTRY_ROW_PUT : ENTRY_ROW_DELETE,
 	                                       .key = key,
 	                                       .image = image });
+}
+
+void mutation_sweep(struct mutation *c, struct bytes key)
+{
+	put_row(&c->part, &(struct entry_row){ .flags = ENTRY_ROW_DELETE | ENTRY_ROW_SWEPT, .key = key });
 }
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
@@ -156,17 +168,34 @@ static void start_next_entry(struct mutation *c, size_t rows_n, size_t moves_n, 
 	p->moves.n = moves_n;
 	p->nrows = nrows;
 	c->part = next;
+	c->last_moves = 0;
+}
+
+static void set_version(struct entry_row *row, const struct item_version *v, uint32_t region)
+{
+	if (v != NULL && v->time == 0)
+		return;
+	row->flags |= ENTRY_ROW_VERSIONED;
+	row->version_us = v != NULL ? v->time : 0;
+	row->region = v != NULL ? v->region : region;
 }
 
 void mutation_item(struct mutation *c, const struct mutation_item *i)
 {
 	size_t rows_n = c->part.rows.n, moves_n = c->part.moves.n;
 	uint32_t nrows = c->part.nrows;
-	unsigned flags = i->new.n > 0 ? ENTRY_ROW_PUT : ENTRY_ROW_DELETE;
+	struct entry_row row = {
+		.flags = i->new.n > 0 ? ENTRY_ROW_PUT : ENTRY_ROW_DELETE,
+		.key = i->key,
+		.image = i->new,
+		.lock = i->lock,
+	};
 
-	flags |= (i->lock.n > 0 ? ENTRY_ROW_LOCK : 0) | (i->expired ? ENTRY_ROW_EXPIRED : 0);
-	put_row(&c->part,
-	        &(struct entry_row){ .flags = (uint8_t)flags, .key = i->key, .image = i->new, .lock = i->lock });
+	row.flags |= (i->lock.n > 0 ? ENTRY_ROW_LOCK : 0) | (i->expired ? ENTRY_ROW_EXPIRED : 0);
+	if (c->set->region != 0)
+		set_version(&row, i->version, c->set->region);
+	put_row(&c->part, &row);
+	c->last_moves = moves_n;
 	if (c->set->n > 0 && i->lock.n == 0)
 		move_all(c, i);
 	if (c->apart && nrows > 0 && mutation_too_large(c))

@@ -34,6 +34,7 @@ struct mutation {
 	struct mutation_entry part;  /* under construction */
 	struct mutation_entry *full; /* complete entries, to be proposed before part */
 	size_t nfull;
+	size_t last_moves;         /* where the changes of the last item begin in part.moves */
 	uint64_t timestamp;        /* of the last entry, once proposed */
 	struct buf key[2], row[2]; /* of an index, before and after the change: scratch memory */
 };
@@ -45,6 +46,11 @@ struct mutation_item {
 	/* the row's new lock (data/tx_lock.h).  Indexes then do not change: new is old, or ITEM_EMPTY */
 	struct bytes lock;
 	bool expired; /* the item is deleted because its time to live is over */
+	/*
+	 * Counts only in a global table.  NULL: a client's write, which gets a new version.  Otherwise the version that
+	 * the row keeps, or brings from a peer, and mutation_propose must make the entry later.  Time 0: it has none.
+	 */
+	const struct item_version *version;
 };
 
 void mutation_begin(struct mutation *c, struct node *n, struct group *g);
@@ -54,6 +60,7 @@ void mutation_fini(struct mutation *c);
 void mutation_item(struct mutation *c, const struct mutation_item *i);
 /* Add a system row, or a row of an index, as it is.  image.n = 0: the row is deleted. */
 void mutation_row(struct mutation *c, struct bytes key, struct bytes image);
+void mutation_sweep(struct mutation *c, struct bytes key); /* remove the tombstone that has this key */
 /*
  * Add an outbox change for the global index x alone, as if item had just been written.  False: the item has no row in
  * x.
@@ -63,6 +70,8 @@ bool mutation_move(struct mutation *c, const struct index *x, struct bytes key, 
 bool mutation_any(const struct mutation *c);       /* has anything been added? */
 size_t mutation_bytes(const struct mutation *c);   /* size of the entry under construction */
 bool mutation_too_large(const struct mutation *c); /* an entry is too large to be proposed */
+/* What the last mutation_item has added for global indexes: a list of index_change. */
+struct bytes mutation_last_moves(const struct mutation *c);
 
 /*
  * Propose the entries, each with an outbox row if global indexes change.  Their timestamps are later than `after`;

@@ -8,7 +8,7 @@
 
 #define SCAN_ITEMS_MAX 100000u    /* most rows that a page reads */
 #define SCAN_BYTES_MAX (1u << 20) /* most bytes of items, as the API counts */
-#define SCAN_PAUSE 4000u /* unwanted rows after which a page of an index ends early, because other requests wait */
+#define SCAN_PAUSE 4000u /* unwanted rows or tombstones after which a page ends early, because other requests wait */
 #define SCAN_STEPS 8u    /* unwanted rows that are skipped one by one; then a seek to their end is cheaper */
 #define UNIT_BYTES 4096u
 
@@ -62,14 +62,21 @@ static bool find_next(struct scanning *s, struct bytes key, struct buf *out)
 	return true;
 }
 
+/* Count a row that is passed over.  True: there were too many, and the page ends at this one. */
+static bool pauses(struct scanning *s, struct bytes key)
+{
+	if (++s->passed_all <= SCAN_PAUSE)
+		return false;
+	buf_bytes(&s->paused, key);
+	s->page.paused = buf_view(&s->paused);
+	return true;
+}
+
 /* Skip an unwanted row.  False: the page ends here, because no wanted row follows, or too many rows were skipped. */
 static bool skip_row(struct scanning *s, struct bytes key)
 {
-	if (++s->passed_all > SCAN_PAUSE && s->m.index > 0) {
-		buf_bytes(&s->paused, key);
-		s->page.paused = buf_view(&s->paused);
+	if (s->m.index > 0 && pauses(s, key))
 		return false;
-	}
 	if (system_row_is(key) || ++s->passed < SCAN_STEPS || key_partition_n(key) == 0)
 		return true;
 	s->passed = 0;
@@ -139,7 +146,7 @@ static bool is_full(const struct scanning *s)
 
 static void walk(struct scanning *s)
 {
-	while (row_iter_next(&s->iter)) {
+	while (row_iter_next_or_tombstone(&s->iter)) {
 		struct bytes k = s->iter.key;
 
 		if (past_end(&s->m, s->g, k))
@@ -150,6 +157,11 @@ static void walk(struct scanning *s)
 			continue;
 		}
 		s->passed = 0;
+		if (!s->iter.image.found) {
+			if (pauses(s, k))
+				break;
+			continue;
+		}
 		if (s->m.from_exclusive && bytes_eq(k, s->m.from))
 			continue;
 		if (is_full(s)) {

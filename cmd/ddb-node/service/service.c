@@ -5,6 +5,7 @@
 #include "base/fault.h"
 #include "base/mem.h"
 #include "data/catalogue.h"
+#include "service/global/global_ask.h"
 #include "service/index/index_stream.h"
 #include "service/index/indexes.h"
 #include "service/service_impl.h"
@@ -24,6 +25,7 @@ void service_options_default(struct service_options *o)
 		.collection_bytes = 10ull << 30,
 		.backfill_rows = 200,
 		.backfill_bytes = 256u << 10,
+		.ahead_us_max = 10000000,
 	};
 }
 
@@ -86,6 +88,7 @@ static void closed(struct node *n, struct group *g)
 	index_set_fini(&s->indexes);
 	index_stream_free(s->stream);
 	ttl_fini(&s->ttl);
+	sweep_fini(&s->sweep);
 	caps_fini(&s->caps);
 	free(s);
 }
@@ -98,6 +101,9 @@ static void row(struct node *n, struct group *g, uint64_t slot, const struct ent
 	case SYSTEM_ROW_INDEXES:
 		service_group(g)->indexes_known = false;
 		break;
+	case SYSTEM_ROW_HORIZON:
+		service_group(g)->horizon_known = false;
+		break;
 	case SYSTEM_ROW_OUTBOX:
 		if (!(row->flags & ENTRY_ROW_DELETE))
 			index_stream_row(n, g, slot, of);
@@ -107,17 +113,17 @@ static void row(struct node *n, struct group *g, uint64_t slot, const struct ent
 	}
 }
 
-static void forget_indexes(struct node *n, struct group *g)
+static void forget_system_rows(struct node *n, struct group *g)
 {
 	(void)n;
-	service_group(g)->indexes_known = false;
+	service_group(g)->indexes_known = service_group(g)->horizon_known = false;
 }
 
 const struct replica_events service_events = {
 	.opened = opened,
 	.row = row,
-	.retracted = forget_indexes,
-	.store_changed = forget_indexes,
+	.retracted = forget_system_rows,
+	.store_changed = forget_system_rows,
 	.split = heat_split,
 	.closed = closed,
 };
@@ -235,6 +241,9 @@ static void handle_request(struct node *n, uint64_t conn, uint64_t rid, unsigned
 	case MSG_tx_get:
 		tx_get(n, conn, rid, body);
 		break;
+	case MSG_global_ask:
+		global_ask_run(n, conn, rid, body);
+		break;
 	default:
 		control_request(n, conn, rid, type, body);
 	}
@@ -280,6 +289,7 @@ static bool takes_turns(unsigned type, struct bytes body)
 	case MSG_tx_finish:
 	case MSG_tx_get:
 	case MSG_sums_read:
+	case MSG_global_ask:
 		return body.n >= 16 && load_u64(body.p) != CATALOGUE_GROUP;
 	default:
 		return false;
@@ -302,6 +312,8 @@ void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 	struct scheduler *s = &service_of(n)->scheduler;
 	bool may_wait = takes_turns(type, body);
 
+	if (type == MSG_global_ask)
+		background = global_ask_is_background(body);
 	if (may_wait)
 		scheduler_note(s, load_u64(body.p + 8), turn_now(n));
 	if (!may_wait || (!background && scheduler_admit(s)))
@@ -368,6 +380,8 @@ void service_tick(struct node *n)
 
 	ttl_tick(n, yields);
 	backfill_tick(n, yields);
+	if (!yields)
+		sweep_tick(n);
 }
 
 void service_tick_group(struct node *n, struct group *g)
@@ -382,7 +396,7 @@ bool service_rests(struct node *n, struct group *g)
 	const struct service_group *s = service_group(g);
 
 	return !group_is_leader(g) || (lock_table_count(group_locks(g)) == 0 && s->ttl.attribute.n == 0 &&
-	                               index_stream_rests(g) && backfill_rests(n, g));
+	                               index_stream_rests(g) && backfill_rests(n, g) && sweep_rests(n, g));
 }
 
 bool service_waits(const struct node *n)

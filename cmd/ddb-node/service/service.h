@@ -1,6 +1,6 @@
 /*
- * service: the requests that a node serves: reads, writes, transactions, indexes, streams, time to live, and the
- * commands of ddb-autoadmin.  Source: cmd/ddb-node/service/DESIGN.
+ * service: the requests that a node serves: reads, writes, transactions, indexes, streams, time to live, global
+ * tables, and the commands of ddb-autoadmin.  Source: cmd/ddb-node/service/DESIGN.
  * Does not: replicate or store anything (replica/), do I/O, read a clock.
  */
 #ifndef NODE_SERVICE_SERVICE_H
@@ -14,7 +14,7 @@
 struct service_options {
 	uint32_t level;   /* the cluster's format level (proto/format_level.h) */
 	uint64_t lock_us; /* the ledger is queried about locks older than this; 2 s */
-	/* least interval between two passes over a group for expired items; 10 s */
+	/* least interval between two passes over a group for expired items, or for tombstones; 10 s */
 	uint64_t ttl_pass_us;
 	uint32_t ttl_rows;  /* rows read in one slice of a pass; 64 */
 	uint32_t ttl_bytes; /* bytes in a slice; the last row may exceed it; 256 KB */
@@ -26,6 +26,7 @@ struct service_options {
 	uint64_t collection_bytes;
 	uint32_t backfill_rows;  /* rows read in one slice of a backfill; 200 */
 	uint32_t backfill_bytes; /* bytes in a slice; the last row may exceed it; 256 KB */
+	uint64_t ahead_us_max;   /* a peer's write waits while it is further ahead of the wall clock; 10 s */
 };
 void service_options_default(struct service_options *o);
 
@@ -36,6 +37,7 @@ struct service_metrics {
 	struct metrics_count index_throttled;                  /* writes refused at the cap of an index partition */
 	struct metrics_count queued[2];                        /* requests of clients, background requests */
 	struct metrics_count expiry_yielded, backfill_yielded; /* slices that were due, and were put off */
+	struct metrics_count replicated, obsolete, swept;      /* rows of peers, applied and not; tombstones */
 	struct metrics_hist index_lag_us, split_pause_us;
 };
 

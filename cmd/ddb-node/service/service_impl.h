@@ -9,6 +9,8 @@
 #include "data/key.h"
 #include "proto/msg.h"
 #include "service/caps.h"
+#include "service/global/horizon.h"
+#include "service/global/sweep.h"
 #include "service/index/backfill.h"
 #include "service/scheduler.h"
 #include "service/service.h"
@@ -38,6 +40,9 @@ struct service_group {            /* what the service keeps of a group */
 	struct index_stream *stream; /* owned (index_stream.h) */
 	struct backfill backfill;
 	struct ttl ttl;
+	struct horizon horizon; /* as of the newest proposed state, if horizon_known (horizon_of) */
+	bool horizon_known;
+	struct sweep sweep;
 	struct caps caps;
 	struct heat *heat;         /* heat.c's; NULL: the replica has had no work lately */
 	uint64_t store_wait_until; /* a split waits for the store until then; 0: none does */
@@ -61,6 +66,12 @@ static inline struct service_group *service_group(const struct group *g)
 /* Decode a request of the current protocol version, or of an earlier one, which lacks the last fields. */
 #define SERVICE_GET(name, body, m) (msg_get_##name(body, m, MSG_VERSION) || msg_get_##name(body, m, MSG_VERSION_MIN))
 
+/* The limit that a request names, but at most max; 0 names none. */
+static inline uint32_t service_limit(uint32_t wanted, uint32_t max)
+{
+	return wanted > 0 && wanted < max ? wanted : max;
+}
+
 /* --- service.c */
 /* Carry out a request now, without waiting for a split, and charge its time.  Returns that, in microseconds. */
 uint64_t service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
@@ -78,8 +89,8 @@ bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t 
 bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type, uint8_t *consistent);
 
 /* --- exec.c */
-struct effect { /* the result of one op on one image */
-	bool changes;
+struct effect {               /* the result of one op on one image */
+	bool changes;         /* the row must be written */
 	struct bytes image;   /* n = 0: delete */
 	struct buf made, why; /* memory for an update's new image, and for an error text */
 };

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "service/global/global_ask.h"
 #include "service/index/indexes.h"
 #include "service/service_impl.h"
 #include "store/system_row.h"
@@ -35,7 +36,8 @@ static bool waits_for_store(struct node *n, struct group *g)
 
 static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
 {
-	bool write = type == MSG_write || type == MSG_tx_prepare || type == MSG_tx_finish;
+	bool write = type == MSG_write || type == MSG_tx_prepare || type == MSG_tx_finish ||
+	             (type == MSG_global_ask && global_ask_writes(body));
 	struct msg_group_split m;
 	struct group *g;
 
@@ -46,7 +48,8 @@ static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
 		return g != NULL && (waits_for_store(n, g) || split_is_proposed(g) ||
 		                     (child != NULL && split_is_waited_for(n, child, false)));
 	}
-	if (body.n < 8 || !(write || type == MSG_get || type == MSG_scan || type == MSG_tx_get))
+	if (body.n < 8 ||
+	    !(write || type == MSG_get || type == MSG_scan || type == MSG_tx_get || type == MSG_global_ask))
 		return false;
 	g = replica_find(n, load_u64(body.p)); /* each of them begins with its group */
 	return g != NULL && split_is_waited_for(n, g, write);

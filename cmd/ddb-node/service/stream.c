@@ -34,25 +34,19 @@ static void send_page(struct node *n, const struct group *g, uint64_t conn, uint
 static void send_newest(struct node *n, struct group *g, uint64_t conn, uint64_t rid)
 {
 	struct msg_changes_page page = { .result = RESULT_OK, .next_n = UINT16_MAX };
-	struct buf scratch = { 0 }, out = { 0 }, partition = { 0 };
-	struct bytes raw;
-	struct entry e;
+	struct buf out = { 0 }, partition = { 0 };
 
 	if (!group_leads(g)) {
 		reply_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_LEADER, NULL);
 		return;
 	}
 	group_hurry(n, g);
-	page.next_time = group_stored(g)->clock;
-	if (group_chosen(g) > group_stored(g)->applied && group_entry(n, g, group_chosen(g), &scratch, &raw) &&
-	    entry_get(raw, &e))
-		page.next_time = e.timestamp;
+	page.next_time = group_chosen_time(n, g);
 	group_partition(g, &partition);
 	page.partition = buf_view(&partition);
 	msg_put_changes_page(&out, &page, MSG_VERSION);
 	reply_when_leased(n, g, 0, conn, rid, MSG_changes_page, buf_view(&out));
 	buf_fini(&partition);
-	buf_fini(&scratch);
 	buf_fini(&out);
 }
 
@@ -69,11 +63,6 @@ static bool is_fresh(struct node *n, struct group *g)
 {
 	fresh_renew(n, g);
 	return fresh_is(n, g);
-}
-
-static uint32_t at_most(uint32_t wanted, uint32_t max)
-{
-	return wanted > 0 && wanted < max ? wanted : max;
 }
 
 void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
@@ -94,9 +83,9 @@ void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	else if (m.after_time == UINT64_MAX)
 		send_newest(n, g, conn, rid);
 	else if (!change_log_read(n, g,
-	                          &(struct change_log_query){ m.stream, m.after_time, m.after_n,
-	                                                      at_most(m.limit, CHANGES_MAX),
-	                                                      at_most(m.bytes_max, BYTES_MAX) },
+	                          &(struct change_log_query){
+					  m.stream, m.after_time, m.after_n, service_limit(m.limit, CHANGES_MAX),
+					  service_limit(m.bytes_max, BYTES_MAX), CHANGE_LOG_FOR_STREAM },
 	                          &page))
 		reply_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_READY, "the stream has not begun here");
 	else if (is_news(&m, &page) || is_fresh(n, g)) {

@@ -72,14 +72,14 @@ static void scan_slice(struct node *n, struct group *g, struct slice *s)
 
 	row_iter_open(&m, n, g, t->from.n > 0 ? buf_view(&t->from) : group_low(g), BYTES_NONE, false, upto);
 	while (s->n < ENTRY_KEYS_MAX && s->rows < o->ttl_rows && bytes < o->ttl_bytes) {
-		s->end = !row_iter_next(&m) || (high.n > 0 && bytes_cmp(m.key, high) >= 0);
+		s->end = !row_iter_next_or_tombstone(&m) || (high.n > 0 && bytes_cmp(m.key, high) >= 0);
 		if (s->end)
 			break;
 		s->rows++;
 		bytes += m.item.n;
 		buf_clear(&s->last);
 		buf_bytes(&s->last, m.key);
-		if (has_expired(g, m.key, m.item, now_s)) {
+		if (m.image.found && has_expired(g, m.key, m.item, now_s)) {
 			buf_lenbytes(&s->keys, m.key);
 			s->n++;
 		}
@@ -87,12 +87,12 @@ static void scan_slice(struct node *n, struct group *g, struct slice *s)
 	row_iter_close(&m);
 }
 
-/* The old image is needed only if there are indexes that must lose their rows. */
+/* The old image is needed only if there are indexes that must lose their rows, or for its version. */
 static bool add_delete(struct mutation *c, struct bytes key)
 {
-	struct mutation_item item = { .key = key, .expired = true };
 	struct image im = { 0 };
-	bool ok = c->set->n == 0 || image_get(c->n, c->g, key, OVERLAY_NEWEST, &im);
+	struct mutation_item item = { .key = key, .expired = true, .version = &im.item_version };
+	bool ok = (c->set->n == 0 && c->set->region == 0) || image_get(c->n, c->g, key, OVERLAY_NEWEST, &im);
 
 	if (ok && im.found)
 		item.old = im.item;

@@ -19,7 +19,6 @@ static const char malformed[] = "malformed request";
 bool tx_finish_one(struct tx_finishing *f, struct bytes key)
 {
 	struct image im = { 0 };
-	struct bytes old, image;
 	bool good = image_get(f->n, f->g, key, OVERLAY_NEWEST, &im), own;
 
 	f->keys++;
@@ -27,10 +26,12 @@ bool tx_finish_one(struct tx_finishing *f, struct bytes key)
 		f->depends = im.slot;
 	own = good && im.locked && bytes_eq(im.lock.txid, f->txid);
 	if (own) {
-		image = old = im.found ? im.item : BYTES_NONE;
-		if (f->commit && im.lock.kind != TX_LOCK_CHECK)
-			image = im.lock.image;
-		mutation_item(&f->mutation, &(struct mutation_item){ .key = key, .old = old, .new = image });
+		struct mutation_item item = { .key = key, .old = im.found ? im.item : BYTES_NONE };
+		bool writes = f->commit && im.lock.kind != TX_LOCK_CHECK;
+
+		item.new = writes ? im.lock.image : item.old;
+		item.version = writes ? NULL : &im.item_version;
+		mutation_item(&f->mutation, &item);
 	}
 	buf_fini(&im.row);
 	return good;

@@ -56,10 +56,11 @@ static void make_lock(struct preparing *p, struct part *t)
 		             .exists = t->old.found,
 		             .image = t->effect.image };
 
-	if (t->op.kind == MSG_OP_DELETE)
-		l.kind = TX_LOCK_DELETE;
-	else if (l.image.n > 0) /* an update of a missing item may leave it missing */
+	/* An update of a missing item may leave it missing.  That is a write only in a global table. */
+	if (l.image.n > 0)
 		l.kind = TX_LOCK_PUT;
+	else if (t->op.kind == MSG_OP_DELETE || t->effect.changes)
+		l.kind = TX_LOCK_DELETE;
 	tx_lock_put(&t->lock, &l);
 }
 
@@ -279,7 +280,8 @@ static void run_prepare(struct preparing *p, uint64_t conn, uint64_t rid)
 			mutation_item(&p->mutation,
 			              &(struct mutation_item){ .key = t->op.key,
 			                                       .new = t->old.found ? t->old.item : ITEM_EMPTY,
-			                                       .lock = buf_view(&t->lock) });
+			                                       .lock = buf_view(&t->lock),
+			                                       .version = &t->old.item_version });
 	}
 	if (good && p->m.cap > 0)
 		charge(p);

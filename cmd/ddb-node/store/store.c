@@ -20,7 +20,7 @@ struct store_worth store_row_worth(struct bytes key, struct bytes row)
 	w.bytes = row.n;
 	if (!item_head_get(&c, &head))
 		return w;
-	item = head.lock.n == 0 || !tx_lock_get(head.lock, &lock) || lock.exists;
+	item = head.lock.n == 0 ? !(head.flags & ITEM_HEAD_TOMBSTONE) : !tx_lock_get(head.lock, &lock) || lock.exists;
 	w.rows = item;
 	w.bytes = item ? item_size(cur_rest(&c)) : 0;
 	w.locked = head.lock.n > 0;

@@ -47,7 +47,7 @@ struct store_local {    /* rows of a local index */
 struct store_meta {
 	uint64_t applied;       /* slot; 0 = empty */
 	uint64_t clock;         /* the timestamp of the entry at that slot */
-	uint64_t deleted_clock; /* the highest timestamp of a delete */
+	uint64_t deleted_clock; /* the highest timestamp of a delete, whether it left a tombstone or not */
 	struct entry_hash hash; /* after that slot */
 	uint64_t rows, bytes;   /* of items (store_row_worth); these and `local` are for DescribeTable */
 	struct store_local local[STORE_LOCALS_MAX];
@@ -65,8 +65,8 @@ struct store_batch {
 	size_t n;
 	/*
 	 * If n > 0, the batch also splits the group at this key.  The rows from the key on go to `child`, with copies
-	 * of the system rows INDEXES, SOURCE and PARENT.  child = 0: this node has no replica of the child, and the
-	 * rows are dropped.
+	 * of the system rows INDEXES, HORIZON, SOURCE and PARENT.  child = 0: this node has no replica of the
+	 * child, and the rows are dropped.
 	 */
 	struct bytes split;
 	uint64_t child;
@@ -162,7 +162,7 @@ struct store {
 
 /*
  * What a row adds to store_meta: one item, or one row of a local index, and its size as the API counts it (if it is
- * malformed, its length).  System rows, rows that only lock a missing item, and row.n = 0 add nothing.
+ * malformed, its length).  System rows, tombstones, rows that only lock a missing item, and row.n = 0 add nothing.
  */
 struct store_worth {
 	uint64_t rows, bytes;

@@ -3,6 +3,7 @@
  * Source: cmd/ddb-node/service/DESIGN, Indexes.  What is in the rows: ddb-stream(5).
  *
  *   00 'i'              the indexes that the group maintains
+ *   00 'g'              in a global table: the horizon, and how far tombstones are swept
  *   00 'o' be64 time    outbox: what the entry with that timestamp changed for global indexes
  *   00 'f' be32 index   progress of the backfill of a global index
  *   00 'c' be64 group   in an index group: up to what time it has all changes of that group
@@ -19,6 +20,7 @@
 enum system_row_kind {
 	SYSTEM_ROW_NONE = 0,
 	SYSTEM_ROW_INDEXES = 'i',
+	SYSTEM_ROW_HORIZON = 'g',
 	SYSTEM_ROW_OUTBOX = 'o',
 	SYSTEM_ROW_BACKFILL = 'f',
 	SYSTEM_ROW_SOURCE = 'c',
@@ -34,6 +36,11 @@ struct system_key {
 static inline struct system_key system_row_indexes(void)
 {
 	return (struct system_key){ { 0, SYSTEM_ROW_INDEXES }, 2 };
+}
+
+static inline struct system_key system_row_horizon(void)
+{
+	return (struct system_key){ { 0, SYSTEM_ROW_HORIZON }, 2 };
 }
 
 static inline struct system_key system_row_outbox(uint64_t timestamp)
@@ -101,7 +108,8 @@ static inline enum system_row_kind system_row_kind(struct bytes key, uint64_t *o
 		*of = *of << 8 | key.p[i];
 	switch (key.p[1]) {
 	case SYSTEM_ROW_INDEXES:
-		return key.n == 2 ? SYSTEM_ROW_INDEXES : SYSTEM_ROW_NONE;
+	case SYSTEM_ROW_HORIZON:
+		return key.n == 2 ? (enum system_row_kind)key.p[1] : SYSTEM_ROW_NONE;
 	case SYSTEM_ROW_BACKFILL:
 		return key.n == 6 ? SYSTEM_ROW_BACKFILL : SYSTEM_ROW_NONE;
 	case SYSTEM_ROW_OUTBOX:

@@ -75,14 +75,15 @@ static void copy_kind(struct lsm *s, const struct lsm_group *k, struct system_ke
 }
 
 /*
- * Copies the system rows that the child needs from the start: its indexes, its parents and, in a global index, how far
- * it has applied the changes of each partition of the table.
+ * Copies the system rows that the child needs from the start: its indexes, its horizon, its parents and, in a global
+ * index, how far it has applied the changes of each partition of the table.
  */
 static void inherit(struct lsm *s, const struct lsm_group *k, uint32_t system_space)
 {
 	struct store_batch b = { .group = k->group };
 
 	copy_kind(s, k, system_row_source(0), &b);
+	copy_kind(s, k, system_row_horizon(), &b);
 	copy_kind(s, k, system_row_indexes(), &b);
 	copy_kind(s, k, system_row_parent(0), &b);
 	lsm_unshare_memtable(s, k->group);

@@ -13,11 +13,13 @@
 #include "store/change_log_id.h"
 #include "store/system_row.h"
 
-#define TRIM_US 10000000u  /* interval between searches for expired segments */
-#define ENDED_US 1000000u  /* the same after a stream has ended: its table may be deleted */
-#define SEGMENTS 12        /* a segment covers at most this fraction of the retention time, */
-#define SEGMENTS_OF_ALL 16 /* and of the space for all change logs */
-#define FIRST 4096         /* number of a group's first segment; copied ones get lower numbers */
+#define TRIM_US 10000000u            /* interval between searches for expired segments */
+#define ENDED_US 1000000u            /* the same after a stream has ended: its table may be deleted */
+#define SEGMENTS 12                  /* a segment covers at most this fraction of the retention time, */
+#define SEGMENTS_OF_ALL 16           /* and of the space for all change logs */
+#define FIRST 4096                   /* number of a group's first segment; copied ones get lower numbers */
+#define SKIPPED_BYTES_MAX (2u << 20) /* of records that are not for the reader: then the page ends, */
+#define SKIPPED_BYTES_MIN 512u       /* and each of them counts at least so much */
 #define FORMAT 1
 enum { SHORT = 1, COMING = 2 }; /* a segment's flags, as stored */
 
@@ -401,6 +403,15 @@ void change_log_tick(struct node *n)
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
+/* next: the size of the next record. */
+static bool page_is_full(const struct change_log_query *q, uint32_t count, const struct change_log_page *p, size_t next)
+{
+	size_t bytes = p->changes.n + (q->reader == CHANGE_LOG_FOR_PEER ? 1 : next);
+
+	return (q->limit > 0 && count == q->limit) || (q->bytes_max > 0 && count > 0 && bytes > q->bytes_max) ||
+	       p->skipped >= SKIPPED_BYTES_MAX;
+}
+
 bool change_log_read_segment(struct node *n, const struct group *g, const struct change_log_segment *c,
                              const struct change_log_query *q, uint32_t *count, struct change_log_page *out)
 {
@@ -416,17 +427,23 @@ bool change_log_read_segment(struct node *n, const struct group *g, const struct
 
 		if (bytes_eq(key, system_row_view(&from)) || !item_head_get(&in, &head))
 			continue; /* the reader has this one already */
-		if ((q->limit > 0 && *count == q->limit) ||
-		    (q->bytes_max > 0 && *count > 0 && out->changes.n + cur_rest(&in).n > q->bytes_max)) {
+		if (page_is_full(q, *count, out, cur_rest(&in).n)) {
 			more = false;
 			break;
 		}
-		buf_lenbytes(&out->changes, cur_rest(&in));
+		if (change_log_change_list(cur_rest(&in), q->reader, &out->changes))
+			++*count;
+		else
+			out->skipped += row.n > SKIPPED_BYTES_MIN ? row.n : SKIPPED_BYTES_MIN;
 		change_log_position(key, &out->next_time, &out->next_n);
-		++*count;
 	}
 	n->store.ops->close(rows);
 	return more;
+}
+
+uint64_t change_log_stream(struct node *n, struct group *g)
+{
+	return change_log_is_ready(n, g) ? g->change_log.on : 0;
 }
 
 bool change_log_read(struct node *n, struct group *g, const struct change_log_query *q, struct change_log_page *out)
@@ -441,8 +458,10 @@ bool change_log_read(struct node *n, struct group *g, const struct change_log_qu
 	for (size_t i = 0; i < h->n && !out->more; i++) {
 		if (h->v[i].stream != q->stream)
 			continue;
-		if (c == NULL)
+		if (c == NULL) {
 			out->oldest = h->v[i].begin;
+			out->copying = h->v[i].is_short;
+		}
 		c = &h->v[i];
 		if (c->newest >= out->next_time)
 			out->more = !change_log_read_segment(n, g, c, q, &count, out);

@@ -1,5 +1,5 @@
 /*
- * change_log: the changes of a group's items, kept for the readers of the table's stream.
+ * change_log: the changes of a group's items, kept for the readers of the table's stream, and for its peers.
  * Source: cmd/ddb-node/service/DESIGN, Streams.
  *
  * All storage replicas make the same change records when they apply the same entries.  They keep them in the store, in
@@ -18,21 +18,33 @@
 struct node;
 struct group;
 
+/* Who reads, and what a page lists for that reader. */
+enum change_log_reader {
+	CHANGE_LOG_FOR_STREAM, /* `change`: the writes that have changed an item */
+	CHANGE_LOG_FOR_PEER,   /* `global_row`: the writes of this region to a global table */
+	CHANGE_LOG_FOR_COPY,   /* all records as they are stored */
+};
+
 struct change_log_query {
 	uint64_t stream;     /* the stream's label */
 	uint64_t after_time; /* with after_n: return the changes after this position */
 	uint16_t after_n;
-	uint32_t limit, bytes_max; /* 0: no limit.  The first change may exceed bytes_max */
+	uint32_t limit, bytes_max; /* 0: no limit.  The first change may exceed bytes_max; for a peer, the last one */
+	enum change_log_reader reader;
 };
 
 struct change_log_page {
-	struct buf changes; /* list of change; the caller frees it */
+	struct buf changes; /* a list; the caller frees it */
 	uint64_t next_time;
 	uint16_t next_n;
-	uint64_t oldest; /* this replica has all changes after this time */
-	bool more, ended;
+	uint64_t oldest;  /* this replica has all changes after this time */
+	bool copying;     /* and may yet get older ones from other replicas */
+	bool more, ended; /* with more, the page may be empty, but its position has moved */
+	size_t skipped;   /* what the records that are not for this reader have cost, in bytes */
 };
 
+/* The label of the stream that is on, as of the entries that are being applied; 0: none is. */
+uint64_t change_log_stream(struct node *n, struct group *g);
 /* Read a page of changes.  False: the stream has not begun on this replica. */
 bool change_log_read(struct node *n, struct group *g, const struct change_log_query *q, struct change_log_page *out);
 

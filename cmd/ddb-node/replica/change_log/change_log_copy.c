@@ -201,6 +201,7 @@ static bool would_leave_gap(const struct change_log *h, const struct change_log_
 
 void change_log_copy_on_want(struct node *n, struct bytes body)
 {
+	struct change_log_query query = { .bytes_max = n->opt.snapshot_bytes, .reader = CHANGE_LOG_FOR_COPY };
 	struct change_log_page page = { 0 };
 	struct msg_history_want m;
 	const struct change_log_segment *c;
@@ -222,8 +223,7 @@ void change_log_copy_on_want(struct node *n, struct bytes body)
 	}
 	page.next_time = m.after_time;
 	page.next_n = m.after_n;
-	page.more = !change_log_read_segment(n, g, c, &(struct change_log_query){ .bytes_max = n->opt.snapshot_bytes },
-	                                     &count, &page);
+	page.more = !change_log_read_segment(n, g, c, &query, &count, &page);
 	send_page(n, &m,
 	          &(struct msg_history_part){ .begin = c->begin,
 	                                      .stream = c->stream,
@@ -261,16 +261,16 @@ static bool store_page(struct node *n, struct group *g, struct change_log_copy *
 	struct change_log_segment *to = &c->v[c->n - 1];
 	struct change_log_rows rows = { 0 };
 	struct bytes rest = m->changes, part;
-	struct msg_change change;
+	struct change_log_change change;
 	bool older = true;
 
-	while (older && msg_list_next(&rest, &part) && msg_get_change(part, &change, MSG_VERSION)) {
-		older = change.time <= c->before;
+	while (older && msg_list_next(&rest, &part) && change_log_change_get(part, &change)) {
+		older = change.m.time <= c->before;
 		if (!older)
 			break;
 		change_log_rows_add(&rows, &change);
-		c->time = change.time;
-		c->ordinal = change.n;
+		c->time = change.m.time;
+		c->ordinal = change.m.n;
 	}
 	if (m->ended > 0 && m->ended <= c->before)
 		to->ended = m->ended;

@@ -22,6 +22,14 @@ struct change_log_segment {
 
 struct change_log_copy; /* change_log_copy.c */
 
+/* A record's content (ddb-stream(5)): a `change`, and what a peer needs besides. */
+struct change_log_change {
+	struct msg_change m; /* kind 0: the write has changed nothing, so streams do not show it */
+	struct bytes key;    /* n = 0: it is not a write of this region to a global table, and has no version */
+	uint64_t version_us;
+	uint32_t region;
+};
+
 struct change_log_record { /* offsets into change_log_rows.memory: the key, then the row */
 	size_t at, key_n, row_n;
 };
@@ -65,7 +73,10 @@ struct change_log {
 /* --- change_log_record.c */
 struct system_key change_log_key(uint64_t time, uint16_t ordinal);
 void change_log_position(struct bytes key, uint64_t *time, uint16_t *ordinal);
-void change_log_rows_add(struct change_log_rows *r, const struct msg_change *m);
+bool change_log_change_get(struct bytes raw, struct change_log_change *out); /* false: it is malformed */
+/* Append to list what a page has of a record for this reader.  False: nothing. */
+bool change_log_change_list(struct bytes raw, enum change_log_reader reader, struct buf *list);
+void change_log_rows_add(struct change_log_rows *r, const struct change_log_change *c);
 void change_log_rows_clear(struct change_log_rows *r);
 /*
  * Record the changes of the next entry for the store: call the first function once, then the second for each row.  That

@@ -1,4 +1,4 @@
-/* Makes change records from the entries that are about to be applied. */
+/* Makes change records from the entries that are about to be applied, and decodes them. */
 #include "base/mem.h"
 #include "item/item.h"
 #include "replica/replica_impl.h"
@@ -22,8 +22,46 @@ void change_log_position(struct bytes key, uint64_t *time, uint16_t *ordinal)
 	*ordinal = (uint16_t)(key.p[10] << 8 | key.p[11]);
 }
 
-void change_log_rows_add(struct change_log_rows *r, const struct msg_change *m)
+/* The version follows the message only in some records, so msg_get_change cannot read them all. */
+bool change_log_change_get(struct bytes raw, struct change_log_change *out)
 {
+	struct cur c = cur_of(raw);
+
+	*out = (struct change_log_change){ .m.time = cur_u64(&c) };
+	out->m.n = cur_u16(&c);
+	out->m.kind = cur_u8(&c);
+	out->m.expired = cur_u8(&c);
+	out->m.old = cur_lenbytes(&c);
+	out->m.new = cur_lenbytes(&c);
+	if (cur_done(&c))
+		return out->m.kind != 0;
+	out->key = cur_lenbytes(&c);
+	out->version_us = cur_u64(&c);
+	out->region = cur_u32(&c);
+	return cur_done(&c) && out->key.n > 0;
+}
+
+bool change_log_change_list(struct bytes raw, enum change_log_reader reader, struct buf *list)
+{
+	struct change_log_change c;
+
+	if (!change_log_change_get(raw, &c) || (reader == CHANGE_LOG_FOR_STREAM && c.m.kind == 0) ||
+	    (reader == CHANGE_LOG_FOR_PEER && c.key.n == 0))
+		return false;
+	if (reader == CHANGE_LOG_FOR_PEER)
+		MSG_LIST_PUT(list, global_row,
+		             (&(struct msg_global_row){ c.key, c.m.new, c.version_us, c.region, c.m.time }),
+		             MSG_VERSION);
+	else if (reader == CHANGE_LOG_FOR_STREAM && c.key.n > 0)
+		MSG_LIST_PUT(list, change, &c.m, 1);
+	else
+		buf_lenbytes(list, raw);
+	return true;
+}
+
+void change_log_rows_add(struct change_log_rows *r, const struct change_log_change *c)
+{
+	const struct msg_change *m = &c->m;
 	struct system_key key = change_log_key(m->time, m->n);
 	struct item_head head = { .time_us = m->time };
 	struct change_log_record *at;
@@ -39,6 +77,11 @@ void change_log_rows_add(struct change_log_rows *r, const struct msg_change *m)
 	buf_bytes(&r->memory, system_row_view(&key));
 	item_head_put(&r->memory, &head);
 	msg_put_change(&r->memory, m, 1);
+	if (c->key.n > 0) {
+		buf_lenbytes(&r->memory, c->key);
+		buf_u64(&r->memory, c->version_us);
+		buf_u32(&r->memory, c->region);
+	}
 	at->row_n = r->memory.n - at->at - key.n;
 	r->newest = m->time;
 }
@@ -47,6 +90,12 @@ void change_log_rows_clear(struct change_log_rows *r)
 {
 	buf_clear(&r->memory);
 	r->n = 0;
+}
+
+/* Did a client or the time to live of this region write the row?  Other rows bring their version, or keep it. */
+static bool is_for_peers(const struct entry_row *row)
+{
+	return (row->flags & ENTRY_ROW_VERSIONED) && (row->version_us == 0 || (row->flags & ENTRY_ROW_EXPIRED));
 }
 
 /*
@@ -58,21 +107,29 @@ static struct store_was record_change(struct node *n, struct group *g, const str
 {
 	struct change_log *h = &g->change_log;
 	struct image im = { .row = h->row };
-	struct msg_change m = { .time = at->e->timestamp,
-		                .n = at->ordinal,
-		                .expired = (row->flags & ENTRY_ROW_EXPIRED) != 0 };
+	struct change_log_change c = { .m = { .time = at->e->timestamp,
+		                              .n = at->ordinal,
+		                              .expired = (row->flags & ENTRY_ROW_EXPIRED) != 0,
+		                              .new = row->image } };
+	struct msg_change *m = &c.m;
 	struct store_was was = { .known = image_before(n, g, row->key, at->slot, &im) };
 
 	if (was.known && im.found) {
-		m.old = im.item;
+		m->old = im.item;
 		was.item = true;
 		was.bytes = (uint32_t)item_size(im.item);
 	}
-	if (!(row->flags & ENTRY_ROW_DELETE))
-		m.new = row->image;
-	m.kind = m.old.n == 0 ? MSG_CHANGE_INSERT : m.new.n == 0 ? MSG_CHANGE_REMOVE : MSG_CHANGE_MODIFY;
-	if (!bytes_eq(m.old, m.new)) /* equal items have equal bytes */
-		change_log_rows_add(&h->rows, &m);
+	if (bytes_eq(m->old, m->new)) /* equal items have equal bytes */
+		m->old = BYTES_NONE;
+	else
+		m->kind = m->old.n == 0 ? MSG_CHANGE_INSERT : m->new.n == 0 ? MSG_CHANGE_REMOVE : MSG_CHANGE_MODIFY;
+	if (is_for_peers(row)) {
+		c.key = row->key;
+		c.version_us = entry_row_version(at->e, row).time;
+		c.region = row->region;
+	}
+	if (m->kind != 0 || c.key.n > 0)
+		change_log_rows_add(&h->rows, &c);
 	h->row = im.row;
 	return was;
 }
@@ -92,8 +149,7 @@ struct store_was change_log_record_row(struct node *n, struct group *g, struct c
 		return (struct store_was){ 0 };
 	if (system_row_kind(row->key, &of) == SYSTEM_ROW_INDEXES)
 		h->switches |= change_log_define(g, row->image, h->e->timestamp);
-	else if (g->change_log.on != 0 && !key_is_system(row->key) && key_local(row->key) == 0 && ++h->ordinal > 0 &&
-	         row->lock.n == 0)
+	else if (g->change_log.on != 0 && entry_row_is_item(row) && ++h->ordinal > 0 && row->lock.n == 0)
 		return record_change(n, g, h, row);
 	return (struct store_was){ 0 };
 }

@@ -35,6 +35,27 @@ struct batch {
 	size_t low, low_n;
 };
 
+static void put_stored_row(struct buf *out, uint64_t slot, const struct entry *e, const struct entry_row *row)
+{
+	struct item_version v = entry_row_version(e, row);
+	struct item_head h = { .flags = (v.time > 0 ? ITEM_HEAD_VERSIONED : 0) | (v.deleted ? ITEM_HEAD_TOMBSTONE : 0),
+		               .time_us = e->timestamp,
+		               .slot = slot,
+		               .lock = row->lock,
+		               .version_us = v.time,
+		               .region = v.region };
+
+	item_head_put(out, &h);
+	buf_bytes(out, v.deleted ? ITEM_EMPTY : row->image);
+}
+
+/* The delete that left a tombstone has counted already when the tombstone is swept. */
+static bool deletes_item(const struct entry_row *row)
+{
+	return (row->flags & (ENTRY_ROW_DELETE | ENTRY_ROW_SWEPT)) == ENTRY_ROW_DELETE && !system_row_is(row->key) &&
+	       key_local(row->key) == 0;
+}
+
 static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const struct entry_row *row,
                     struct store_was was)
 {
@@ -48,14 +69,10 @@ static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const
 	*p = (struct row_ref){ .key = t->b->memory.n, .key_n = row->key.n, .slot = slot, .was = was };
 	buf_bytes(&t->b->memory, row->key);
 	p->row = t->b->memory.n;
-	if (!(row->flags & ENTRY_ROW_DELETE)) {
-		struct item_head h = { .time_us = e->timestamp, .slot = slot, .lock = row->lock };
-
-		item_head_put(&t->b->memory, &h);
-		buf_bytes(&t->b->memory, row->image);
-	} else if (e->timestamp > t->b->meta.deleted_clock && !system_row_is(row->key) && key_local(row->key) == 0) {
+	if (row->flags & (ENTRY_ROW_PUT | ENTRY_ROW_VERSIONED))
+		put_stored_row(&t->b->memory, slot, e, row);
+	if (deletes_item(row) && e->timestamp > t->b->meta.deleted_clock)
 		t->b->meta.deleted_clock = e->timestamp;
-	}
 	p->row_n = t->b->memory.n - p->row;
 }
 

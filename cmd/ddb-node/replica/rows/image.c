@@ -2,6 +2,15 @@
 #include "replica/replica_impl.h"
 #include "store/system_row.h"
 
+/* Call it when im->found is known.  time 0: the row has no version. */
+static void set_item_version(struct image *im, uint64_t time, uint32_t region)
+{
+	if (time == 0)
+		im->item_version = (struct item_version){ .time = im->found ? ITEM_VERSION_OLDEST : 0 };
+	else
+		im->item_version = (struct item_version){ time, region, !im->found };
+}
+
 bool image_of_row(struct bytes row, struct image *im)
 {
 	struct cur c = cur_of(row);
@@ -9,20 +18,21 @@ bool image_of_row(struct bytes row, struct image *im)
 
 	if (!item_head_get(&c, &h))
 		return false;
-	im->found = true;
+	im->found = !(h.flags & ITEM_HEAD_TOMBSTONE);
 	im->locked = h.lock.n > 0;
-	im->version = h.slot;
+	im->version = im->found ? h.slot : h.time_us;
 	im->time = h.time_us;
 	im->item = cur_rest(&c);
-	if (!im->locked)
-		return true;
-	if (!tx_lock_get(h.lock, &im->lock))
-		return false;
-	im->found = im->lock.exists;
+	if (im->locked) {
+		if (!tx_lock_get(h.lock, &im->lock))
+			return false;
+		im->found = im->lock.exists;
+	}
+	set_item_version(im, h.version_us, h.region);
 	return true;
 }
 
-static bool of_version(const struct overlay_version *v, struct image *im)
+bool image_of_overlay(const struct overlay_version *v, struct image *im)
 {
 	im->found = !v->deleted;
 	im->locked = v->lock.n > 0;
@@ -30,6 +40,7 @@ static bool of_version(const struct overlay_version *v, struct image *im)
 	im->version = v->deleted ? v->timestamp : v->slot;
 	im->time = v->timestamp;
 	im->item = v->image;
+	set_item_version(im, v->item_version.time, v->item_version.region);
 	return !im->locked || tx_lock_get(v->lock, &im->lock);
 }
 
@@ -38,6 +49,7 @@ static void set_absent(const struct group *g, struct image *im)
 	im->found = im->locked = false;
 	im->slot = 0;
 	im->version = im->time = g->deleted_clock;
+	set_item_version(im, 0, 0);
 	buf_clear(&im->row);
 }
 
@@ -46,7 +58,7 @@ static bool read_image(struct node *n, struct group *g, struct bytes key, uint64
 	struct overlay_version v;
 
 	if (overlay_get(g->overlay, key, upto, &v))
-		return of_version(&v, im);
+		return image_of_overlay(&v, im);
 	set_absent(g, im);
 	return !n->store.ops->get(n->store.ctx, g->id, key, &im->row) || image_of_row(buf_view(&im->row), im);
 }

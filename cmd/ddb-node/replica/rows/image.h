@@ -2,10 +2,12 @@
 #ifndef NODE_REPLICA_ROWS_IMAGE_H
 #define NODE_REPLICA_ROWS_IMAGE_H
 
+#include "data/item_version.h"
 #include "data/tx_lock.h"
 
 struct node;
 struct group;
+struct overlay_version;
 
 struct image {
 	bool found;
@@ -14,6 +16,11 @@ struct image {
 	uint64_t version;  /* equal version and found in two reads: the key was not written in between */
 	uint64_t time;     /* of the entry that wrote or deleted it; for a missing key it may be later */
 	struct bytes item; /* points into the overlay or into row, as lock does */
+	/*
+	 * Of the item, which has ITEM_VERSION_OLDEST if its row has none, or of its tombstone.  Time 0: there is
+	 * neither.
+	 */
+	struct item_version item_version;
 	struct tx_lock lock;
 	struct buf row; /* the caller frees it */
 };
@@ -25,5 +32,6 @@ bool image_get(struct node *n, struct group *g, struct bytes key, uint64_t upto,
  */
 bool image_before(struct node *n, struct group *g, struct bytes key, uint64_t slot, struct image *im);
 bool image_of_row(struct bytes row, struct image *im); /* decode a stored row; sets all fields but slot */
+bool image_of_overlay(const struct overlay_version *v, struct image *im);
 
 #endif

@@ -8,6 +8,7 @@
 #ifndef NODE_REPLICA_ROWS_OVERLAY_H
 #define NODE_REPLICA_ROWS_OVERLAY_H
 
+#include "data/item_version.h"
 #include "replica/rows/refbuf.h"
 
 #define OVERLAY_NEWEST UINT64_MAX
@@ -20,6 +21,7 @@ struct overlay_version {
 	struct bytes image;    /* binary item; it and lock are valid until the version is dropped */
 	struct bytes lock;     /* a transaction's lock, also on a missing item (data/tx_lock.h); empty: none */
 	struct refbuf *within; /* what image and lock point into; NULL: they outlive the overlay */
+	struct item_version item_version; /* entry_row_version */
 };
 
 struct overlay *overlay_new(void);
@@ -39,7 +41,7 @@ size_t overlay_versions(const struct overlay *o);
 
 /*
  * In key order from the first key >= from (reverse: the last key <= from; from.n = 0: from the very end).  Keys without
- * a version <= upto are skipped; tombstones are shown.  The overlay must not change while a cursor is in use.
+ * a version <= upto are skipped; deletes are shown.  The overlay must not change while a cursor is in use.
  */
 struct overlay_cursor {
 	const struct overlay *o;

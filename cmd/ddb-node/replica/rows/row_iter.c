@@ -37,20 +37,28 @@ static void step(struct row_iter *m)
 	}
 }
 
-bool row_iter_next(struct row_iter *m)
+bool row_iter_next_or_tombstone(struct row_iter *m)
 {
-	for (step(m); m->use_recent || m->use_stored; step(m)) {
-		struct image im = { 0 };
+	struct image *im = &m->image;
 
-		if (!m->use_recent && !image_of_row(m->row, &im)) {
+	for (step(m); m->use_recent || m->use_stored; step(m)) {
+		if (!(m->use_recent ? image_of_overlay(&m->version, im) : image_of_row(m->row, im))) {
 			m->bad = true;
 			return false;
 		}
-		if (m->use_recent ? m->version.deleted : !im.found)
+		if (!im->found && !im->item_version.deleted)
 			continue;
 		m->key = m->use_recent ? m->recent_key : m->stored_key;
-		m->item = m->use_recent ? m->version.image : im.item;
+		m->item = im->found ? im->item : BYTES_NONE;
 		return true;
 	}
+	return false;
+}
+
+bool row_iter_next(struct row_iter *m)
+{
+	while (row_iter_next_or_tombstone(m))
+		if (m->image.found)
+			return true;
 	return false;
 }

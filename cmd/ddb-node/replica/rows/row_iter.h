@@ -7,12 +7,13 @@
  *           use(m.key, m.item);
  *   row_iter_close(&m);
  *
- * Rows without an item are skipped.  Neither overlay nor store may change while it is open.
+ * Neither overlay nor store may change while it is open.
  * Does not: stop at the end of the group's range, tell items from other rows.
  */
 #ifndef NODE_REPLICA_ROWS_ROW_ITER_H
 #define NODE_REPLICA_ROWS_ROW_ITER_H
 
+#include "replica/rows/image.h"
 #include "replica/rows/overlay.h"
 #include "store/store.h"
 
@@ -27,7 +28,8 @@ struct row_iter {
 	struct bytes recent_key, stored_key, row;
 	struct overlay_version version;
 	bool bad;               /* it stopped at a malformed row */
-	struct bytes key, item; /* valid until the next call */
+	struct bytes key, item; /* valid until the next call; item.n = 0: a tombstone */
+	struct image image;     /* all about that row; it has nothing to free */
 };
 
 /*
@@ -36,7 +38,9 @@ struct row_iter {
  */
 void row_iter_open(struct row_iter *m, struct node *n, struct group *g, struct bytes from, struct bytes until,
                    bool reverse, uint64_t upto);
-bool row_iter_next(struct row_iter *m);
+bool row_iter_next(struct row_iter *m); /* skips the rows without an item */
+/* The same, but it stops at tombstones, too.  A caller that must bound its work needs that: there may be millions. */
+bool row_iter_next_or_tombstone(struct row_iter *m);
 void row_iter_close(struct row_iter *m);
 
 #endif

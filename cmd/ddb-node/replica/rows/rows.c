@@ -22,7 +22,8 @@ void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struc
 
 	while (e->type == ENTRY_WRITE && entry_row_next(&rest, &row)) {
 		struct overlay_version v = {
-			slot, e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image, row.lock, raw,
+			slot,     e->timestamp, row.flags & ENTRY_ROW_DELETE, row.image,
+			row.lock, raw,          entry_row_version(e, &row),
 		};
 		struct tx_lock lock;
 

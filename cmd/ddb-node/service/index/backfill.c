@@ -61,7 +61,7 @@ static void delete_stale_progress(struct node *n, struct group *g, struct mutati
 	uint64_t id;
 
 	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, OVERLAY_NEWEST);
-	while (row_iter_next(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0)
+	while (row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0)
 		if (system_row_kind(m.key, &id) == SYSTEM_ROW_BACKFILL && !is_wanted(c->set, id))
 			mutation_row(c, m.key, BYTES_NONE);
 	row_iter_close(&m);
@@ -86,13 +86,13 @@ static void copy_slice(struct node *n, struct group *g, struct mutation *c, cons
 	buf_bytes(&last, p->last);
 	row_iter_open(&m, n, g, buf_view(&from), BYTES_NONE, false, upto);
 	while (!done && rows < service_of(n)->opt.backfill_rows && bytes < service_of(n)->opt.backfill_bytes) {
-		done = !row_iter_next(&m) || (group_high(g).n > 0 && bytes_cmp(m.key, group_high(g)) >= 0);
+		done = !row_iter_next_or_tombstone(&m) || (group_high(g).n > 0 && bytes_cmp(m.key, group_high(g)) >= 0);
 		if (done)
 			break;
 		rows++;
 		buf_clear(&last);
 		buf_bytes(&last, m.key);
-		if (key_is_system(m.key) || key_local(m.key) != 0)
+		if (!m.image.found || key_is_system(m.key) || key_local(m.key) != 0)
 			continue;
 		bytes += m.item.n;
 		buf_clear(&row);

@@ -262,7 +262,7 @@ static void read_outbox(struct node *n, struct group *g, struct index_stream *f,
 	struct row_iter m;
 
 	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, upto);
-	while (row_iter_next(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0) {
+	while (row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0) {
 		if (system_row_kind(m.key, &time) != SYSTEM_ROW_OUTBOX)
 			continue; /* not an outbox row */
 		b->full = !has_room(b, m.item.n);

@@ -27,7 +27,7 @@ static void load_parents(struct node *n, struct group *g, struct index_stream *f
 
 	f->parents_known = true;
 	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, group_chosen(g));
-	while (row_iter_next(&m) && system_row_kind(m.key, &id) == SYSTEM_ROW_PARENT) {
+	while (row_iter_next_or_tombstone(&m) && system_row_kind(m.key, &id) == SYSTEM_ROW_PARENT) {
 		uint64_t time = system_row_parent_time(m.item);
 
 		if (id == group_id(g) || time == 0)

@@ -1,6 +1,7 @@
 #include "service/index/indexes.h"
 
 #include "base/log.h"
+#include "data/attr.h"
 #include "item/item.h"
 #include "service/mutation.h"
 #include "service/service_impl.h"
@@ -47,21 +48,21 @@ uint64_t indexes_slot(struct node *n, struct group *g)
 	return load_indexes(n, g)->indexes_slot;
 }
 
-uint64_t indexes_version(struct node *n, struct group *g)
+struct indexes_state indexes_chosen(struct node *n, struct group *g)
 {
-	uint64_t version = indexes_of(n, g)->version;
+	const struct index_set *newest = indexes_of(n, g);
+	struct indexes_state state = { 0 };
 	struct image im = { 0 };
 	struct index_set chosen;
 
 	if (indexes_slot(n, g) <= group_chosen(g))
-		return version;
-	version = 0;
+		return (struct indexes_state){ newest->version, newest->region };
 	if (read_definition(n, g, group_chosen(g), &im) && index_set_init(&chosen, im.item)) {
-		version = chosen.version;
+		state = (struct indexes_state){ chosen.version, chosen.region };
 		index_set_fini(&chosen);
 	}
 	buf_fini(&im.row);
-	return version;
+	return state;
 }
 
 enum result indexes_set(struct node *n, struct group *g, struct bytes definition)
@@ -69,12 +70,17 @@ enum result indexes_set(struct node *n, struct group *g, struct bytes definition
 	struct system_key key = system_row_indexes();
 	enum result r = group_leads(g) ? replica_room(n) : RESULT_NOT_READY;
 	struct mutation c;
-	uint64_t slot;
+	uint64_t slot, region;
+	bool global = attr_u64(definition, "Region", UINT32_MAX, &region) && region != 0;
 
 	if (r != RESULT_OK)
 		return r;
+	if (global && service_of(n)->opt.level < FORMAT_LEVEL_GLOBAL_TABLES)
+		return RESULT_NOT_READY;
 	mutation_begin(&c, n, g);
 	mutation_row(&c, system_row_view(&key), definition);
+	if (global)
+		horizon_begin(&c);
 	r = mutation_propose(&c, 0, &slot);
 	mutation_fini(&c);
 	return r;

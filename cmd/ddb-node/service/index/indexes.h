@@ -17,10 +17,14 @@ const struct index_set *indexes_of(struct node *n, struct group *g);
 /* Is the table deleted?  Then the group exists only so that its stream can be read. */
 bool indexes_deleted(struct node *n, struct group *g);
 
-uint64_t indexes_version(struct node *n, struct group *g); /* of the newest chosen definition; 0: there is none */
-uint64_t indexes_slot(struct node *n, struct group *g);    /* of the newest definition; 0: it is already applied */
+struct indexes_state {
+	uint64_t version; /* 0: there is no definition */
+	uint32_t region;  /* as in struct index_set */
+};
+struct indexes_state indexes_chosen(struct node *n, struct group *g); /* by the newest chosen definition */
+uint64_t indexes_slot(struct node *n, struct group *g); /* of the newest definition; 0: it is already applied */
 
-/* Propose a new definition.  It holds for all later entries. */
+/* Propose a new definition.  It holds for all later entries.  NOT_READY: it needs a higher format level. */
 enum result indexes_set(struct node *n, struct group *g, struct bytes definition);
 
 #endif

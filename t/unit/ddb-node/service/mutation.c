@@ -482,7 +482,7 @@ TEST(what_was_never_chosen_is_forgotten)
 	turn(old);
 	CHECK_INT(w.type, 0);                    /* not until it is chosen */
 	CHECK_INT(indexes_of(old->n, replica_find(old->n, G))->version, 2);
-	CHECK_INT(indexes_version(old->n, replica_find(old->n, G)), 1);
+	CHECK_INT(indexes_chosen(old->n, replica_find(old->n, G)).version, 1);
 	CHECK(leader() != old);
 	put("{'pk':'p','sk':'a','a':'x','n':1}");
 	w.alone = 0;
