@@ -1,7 +1,5 @@
 #include "client/client_curl.h"
 
-#include <curl/curl.h>
-#include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,47 +8,14 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
-
-#define LIBRARY "libcurl.so.4"
+#include "client/client_libcurl.h"
 
 struct client_curl {
-	void *library;
+	struct client_libcurl curl;
 	CURL *easy;
 	char *url;
 	char error[CURL_ERROR_SIZE];
-	/* The types come from curl's own declarations, so that a change there is a compiler error here. */
-	__typeof__(&curl_global_init) global_init;
-	__typeof__(&curl_easy_init) init;
-	CURLcode (*setopt)(CURL *, CURLoption, ...);
-	__typeof__(&curl_easy_perform) perform;
-	CURLcode (*getinfo)(CURL *, CURLINFO, ...);
-	__typeof__(&curl_easy_cleanup) cleanup;
-	__typeof__(&curl_slist_append) append;
-	__typeof__(&curl_slist_free_all) free_all;
 };
-
-static bool load(struct client_curl *c)
-{
-	const struct {
-		const char *name;
-		void *to;
-	} names[] = { { "curl_global_init", &c->global_init }, { "curl_easy_init", &c->init },
-		      { "curl_easy_setopt", &c->setopt },      { "curl_easy_perform", &c->perform },
-		      { "curl_easy_getinfo", &c->getinfo },    { "curl_easy_cleanup", &c->cleanup },
-		      { "curl_slist_append", &c->append },     { "curl_slist_free_all", &c->free_all } };
-
-	c->library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
-	if (c->library == NULL)
-		return false;
-	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-		void *p = dlsym(c->library, names[i].name);
-
-		if (p == NULL)
-			return false;
-		memcpy(names[i].to, &p, sizeof p);
-	}
-	return true;
-}
 
 static size_t on_body(char *at, size_t one, size_t n, void *arg)
 {
@@ -82,23 +47,22 @@ struct client_curl *client_curl_new(const char *url)
 	const char *bundle = getenv("AWS_CA_BUNDLE");
 
 	c->url = mem_str(url);
-	if (!load(c)) {
-		log_err("https needs libcurl: %s", dlerror());
+	if (!client_libcurl_load(&c->curl))
 		goto bad;
-	}
-	if (c->global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || (c->easy = c->init()) == NULL) {
+	c->easy = c->curl.init();
+	if (c->easy == NULL) {
 		log_err("cannot initialize libcurl");
 		goto bad;
 	}
-	c->setopt(c->easy, CURLOPT_URL, c->url);
-	c->setopt(c->easy, CURLOPT_NOSIGNAL, 1L);
-	c->setopt(c->easy, CURLOPT_PROTOCOLS_STR, "https");
-	c->setopt(c->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-	c->setopt(c->easy, CURLOPT_ERRORBUFFER, c->error);
-	c->setopt(c->easy, CURLOPT_WRITEFUNCTION, on_body);
-	c->setopt(c->easy, CURLOPT_HEADERFUNCTION, on_header);
+	c->curl.setopt(c->easy, CURLOPT_URL, c->url);
+	c->curl.setopt(c->easy, CURLOPT_NOSIGNAL, 1L);
+	c->curl.setopt(c->easy, CURLOPT_PROTOCOLS_STR, "https");
+	c->curl.setopt(c->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	c->curl.setopt(c->easy, CURLOPT_ERRORBUFFER, c->error);
+	c->curl.setopt(c->easy, CURLOPT_WRITEFUNCTION, on_body);
+	c->curl.setopt(c->easy, CURLOPT_HEADERFUNCTION, on_header);
 	if (bundle != NULL && bundle[0] != '\0')
-		c->setopt(c->easy, CURLOPT_CAINFO, bundle);
+		c->curl.setopt(c->easy, CURLOPT_CAINFO, bundle);
 	return c;
 bad:
 	client_curl_free(c);
@@ -110,20 +74,19 @@ void client_curl_free(struct client_curl *c)
 	if (c == NULL)
 		return;
 	if (c->easy != NULL)
-		c->cleanup(c->easy);
-	/* The library stays loaded, because OpenSSL calls functions of it when the process ends. */
+		c->curl.cleanup(c->easy);
 	free(c->url);
 	free(c);
 }
 
 static struct curl_slist *headers_of(struct client_curl *c, const struct client_http_request *r)
 {
-	struct curl_slist *list = c->append(NULL, "Expect:");
+	struct curl_slist *list = c->curl.append(NULL, "Expect:");
 
 	for (size_t i = 0; i < r->headers_n; i++) {
 		char *line = mem_fmt("%.*s: %.*s", BYTES_ARG(r->headers[i].name), BYTES_ARG(r->headers[i].value));
 
-		list = c->append(list, line);
+		list = c->curl.append(list, line);
 		free(line);
 	}
 	return list;
@@ -132,8 +95,8 @@ static struct curl_slist *headers_of(struct client_curl *c, const struct client_
 static bool is_unsent(CURLcode code)
 {
 	return code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_COULDNT_RESOLVE_PROXY ||
-	       code == CURLE_COULDNT_CONNECT || code == CURLE_PEER_FAILED_VERIFICATION ||
-	       code == CURLE_SSL_CONNECT_ERROR || code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM;
+	       code == CURLE_COULDNT_CONNECT || code == CURLE_SSL_CONNECT_ERROR ||
+	       client_libcurl_blames_certificate(code);
 }
 
 enum client_http_end client_curl_do(struct client_curl *c, const struct client_http_request *r,
@@ -148,19 +111,18 @@ enum client_http_end client_curl_do(struct client_curl *c, const struct client_h
 	a->status = 0;
 	a->has_crc = a->refused = false;
 	a->why[0] = c->error[0] = '\0';
-	c->setopt(c->easy, CURLOPT_HTTPHEADER, headers);
-	c->setopt(c->easy, CURLOPT_POST, 1L);
-	c->setopt(c->easy, CURLOPT_POSTFIELDS, r->body.n > 0 ? (const char *)r->body.p : "");
-	c->setopt(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.n);
-	c->setopt(c->easy, CURLOPT_WRITEDATA, a);
-	c->setopt(c->easy, CURLOPT_HEADERDATA, a);
-	c->setopt(c->easy, CURLOPT_TIMEOUT_MS, r->deadline_ms > now ? (long)(r->deadline_ms - now) : 1L);
-	code = c->perform(c->easy);
-	c->getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status);
-	c->setopt(c->easy, CURLOPT_HTTPHEADER, NULL);
-	c->free_all(headers);
-	*tls = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
-	       code == CURLE_SSL_CERTPROBLEM;
+	c->curl.setopt(c->easy, CURLOPT_HTTPHEADER, headers);
+	c->curl.setopt(c->easy, CURLOPT_POST, 1L);
+	c->curl.setopt(c->easy, CURLOPT_POSTFIELDS, r->body.n > 0 ? (const char *)r->body.p : "");
+	c->curl.setopt(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.n);
+	c->curl.setopt(c->easy, CURLOPT_WRITEDATA, a);
+	c->curl.setopt(c->easy, CURLOPT_HEADERDATA, a);
+	c->curl.setopt(c->easy, CURLOPT_TIMEOUT_MS, r->deadline_ms > now ? (long)(r->deadline_ms - now) : 1L);
+	code = c->curl.perform(c->easy);
+	c->curl.getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status);
+	c->curl.setopt(c->easy, CURLOPT_HTTPHEADER, NULL);
+	c->curl.free_all(headers);
+	*tls = client_libcurl_blames_certificate(code);
 	if (code == CURLE_OK) {
 		a->status = (int)status;
 		return CLIENT_HTTP_ANSWERED;

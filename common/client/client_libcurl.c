@@ -1,0 +1,58 @@
+#include "client/client_libcurl.h"
+
+#include <dlfcn.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+
+#define LIBRARY "libcurl.so.4"
+
+static bool find_functions(struct client_libcurl *lib)
+{
+	const struct {
+		const char *name;
+		void *to;
+	} names[] = {
+		{ "curl_global_init", &lib->global_init },    { "curl_easy_init", &lib->init },
+		{ "curl_easy_setopt", &lib->setopt },         { "curl_easy_perform", &lib->perform },
+		{ "curl_easy_getinfo", &lib->getinfo },       { "curl_easy_header", &lib->header },
+		{ "curl_easy_strerror", &lib->strerror },     { "curl_easy_cleanup", &lib->cleanup },
+		{ "curl_slist_append", &lib->append },        { "curl_slist_free_all", &lib->free_all },
+		{ "curl_multi_init", &lib->multi_init },      { "curl_multi_setopt", &lib->multi_setopt },
+		{ "curl_multi_add_handle", &lib->multi_add }, { "curl_multi_remove_handle", &lib->multi_remove },
+		{ "curl_multi_assign", &lib->multi_assign },  { "curl_multi_socket_action", &lib->multi_act },
+		{ "curl_multi_info_read", &lib->multi_info }, { "curl_multi_cleanup", &lib->multi_cleanup },
+	};
+	void *library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
+
+	if (library == NULL)
+		return false;
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		void *p = dlsym(library, names[i].name);
+
+		if (p == NULL)
+			return false;
+		memcpy(names[i].to, &p, sizeof p);
+	}
+	return true;
+}
+
+bool client_libcurl_load(struct client_libcurl *lib)
+{
+	if (!find_functions(lib)) {
+		log_err("https needs libcurl: %s", dlerror());
+		return false;
+	}
+	if (lib->global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+		log_err("cannot initialize libcurl");
+		return false;
+	}
+	return true;
+}
+
+bool client_libcurl_blames_certificate(CURLcode code)
+{
+	return code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
+	       code == CURLE_SSL_CERTPROBLEM;
+}

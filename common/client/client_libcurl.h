@@ -1,0 +1,37 @@
+/*
+ * client_libcurl: the functions of libcurl, loaded at run time.  Loading it and its libraries takes longer than a
+ * request to a local router, and most processes never need it.
+ */
+#ifndef COMMON_CLIENT_CLIENT_LIBCURL_H
+#define COMMON_CLIENT_CLIENT_LIBCURL_H
+
+#include <curl/curl.h>
+#include <stdbool.h>
+
+/* The types come from curl's own declarations, so that a change there is a compiler error here. */
+struct client_libcurl {
+	__typeof__(&curl_global_init) global_init;
+	__typeof__(&curl_easy_init) init;
+	CURLcode (*setopt)(CURL *, CURLoption, ...);
+	__typeof__(&curl_easy_perform) perform;
+	CURLcode (*getinfo)(CURL *, CURLINFO, ...);
+	__typeof__(&curl_easy_header) header;
+	__typeof__(&curl_easy_strerror) strerror;
+	__typeof__(&curl_easy_cleanup) cleanup;
+	__typeof__(&curl_slist_append) append;
+	__typeof__(&curl_slist_free_all) free_all;
+	__typeof__(&curl_multi_init) multi_init;
+	CURLMcode (*multi_setopt)(CURLM *, CURLMoption, ...);
+	__typeof__(&curl_multi_add_handle) multi_add;
+	__typeof__(&curl_multi_remove_handle) multi_remove;
+	__typeof__(&curl_multi_assign) multi_assign;
+	__typeof__(&curl_multi_socket_action) multi_act;
+	__typeof__(&curl_multi_info_read) multi_info;
+	__typeof__(&curl_multi_cleanup) multi_cleanup;
+};
+
+/* False after logging why.  The library stays loaded, because OpenSSL calls functions of it when the process ends. */
+bool client_libcurl_load(struct client_libcurl *lib);
+bool client_libcurl_blames_certificate(CURLcode code);
+
+#endif
