@@ -15,17 +15,16 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "client/client_curl.h"
+#include "client/client_error.h"
 #include "client/client_find.h"
 #include "client/client_http.h"
 #include "cluster/home.h"
-#include "json/json.h"
 
 #define ATTEMPT_MS_MAX 15000 /* a router gives up after 10 s */
 #define REFUSED_MS_MAX 3000  /* how long to retry while the connection is refused */
 #define PAUSE_MS 50          /* the longest pause before the second attempt; doubled each time */
 #define PAUSE_MS_MAX 5000
 #define HEADERS 6
-#define ERROR_DEPTH_MAX 32
 #define TARGET_MAX 256
 
 struct client {
@@ -146,39 +145,6 @@ static void copy_text(char *to, size_t size, struct bytes from)
 	to[n] = '\0';
 }
 
-/* "com.amazonaws.dynamodb.v20120810#ResourceNotFoundException" */
-static struct bytes without_namespace(struct bytes type)
-{
-	for (size_t i = type.n; i > 0; i--)
-		if (type.p[i - 1] == '#')
-			return (struct bytes){ type.p + i, type.n - i };
-	return type;
-}
-
-static void read_error(struct bytes body, struct client_answer *a)
-{
-	struct json_read r;
-
-	json_read_init(&r, body, ERROR_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_OBJECT) {
-		while (json_read_next(&r) == JSON_KEY) {
-			bool type = bytes_is(r.str, "__type");
-			bool message = bytes_is(r.str, "message") || bytes_is(r.str, "Message");
-
-			if (json_read_next(&r) == JSON_STRING && type)
-				copy_text(a->type, sizeof a->type, without_namespace(r.str));
-			else if (r.token == JSON_STRING && message)
-				copy_text(a->message, sizeof a->message, r.str);
-			else
-				json_read_skip(&r);
-		}
-	}
-	json_read_fini(&r);
-	if (a->type[0] == '\0' && a->message[0] == '\0')
-		snprintf(a->message, sizeof a->message,
-		         "the server answered with HTTP status %d and an unreadable body", a->status);
-}
-
 /* Set *a from the outcome of one attempt. */
 static void fill_answer(struct client *c, enum client_http_end end, bool tls, struct client_answer *a)
 {
@@ -203,7 +169,7 @@ static void fill_answer(struct client *c, enum client_http_end end, bool tls, st
 	c->raw.body = keep;
 	c->raw.body.max = CLIENT_HTTP_ANSWER_MAX;
 	if (a->status != 200)
-		read_error(buf_view(&a->body), a);
+		client_error_read(a->status, buf_view(&a->body), a->type, a->message);
 	a->unknown = a->status >= 500 && strcmp(a->type, "ServiceUnavailable") != 0;
 }
 
