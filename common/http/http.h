@@ -83,4 +83,13 @@ void http_last(struct http_req *req);       /* only in the handler: the connecti
  */
 void http_answer(struct http_req *req, int status, const char *type, struct bytes body);
 
+struct http_passed { /* the answer of another server.  An empty header is left out */
+	int status;
+	struct bytes type, coding, crc, id; /* Content-Type, Content-Encoding, x-amz-crc32, x-amzn-RequestId */
+	struct bytes body;
+};
+
+/* As http_answer, but the body and these headers stay as they are.  The headers must be printable. */
+void http_answer_passed(struct http_req *req, const struct http_passed *a);
+
 #endif

@@ -173,7 +173,15 @@ static bool pack(struct http_server *s, enum httpmsg_coding coding, struct bytes
 	return true;
 }
 
-static void put_head(struct buf *b, struct http_req *req, int status, const char *type)
+static void put_header(struct buf *b, const char *start, struct bytes value)
+{
+	if (value.n > 0) {
+		buf_str(b, start);
+		buf_bytes(b, value);
+	}
+}
+
+static void put_head(struct buf *b, struct http_req *req, int status, struct bytes type, struct bytes id)
 {
 	struct httpmsg_header cors[CORS_HEADERS_MAX];
 	size_t n = cors_headers(&req->msg, req->server->guard, cors);
@@ -185,11 +193,8 @@ static void put_head(struct buf *b, struct http_req *req, int status, const char
 	buf_str(b, "\r\nDate: ");
 	buf_str(b, date(req->server));
 	buf_str(b, "\r\nx-amzn-RequestId: ");
-	buf_put(b, req->id, HTTP_CONN_ID_BYTES - 1);
-	if (type != NULL) {
-		buf_str(b, "\r\nContent-Type: ");
-		buf_str(b, type);
-	}
+	buf_bytes(b, id.n > 0 ? id : (struct bytes){ (const uint8_t *)req->id, HTTP_CONN_ID_BYTES - 1 });
+	put_header(b, "\r\nContent-Type: ", type);
 	for (size_t i = 0; i < n; i++) {
 		buf_str(b, "\r\n");
 		buf_bytes(b, cors[i].name);
@@ -202,29 +207,35 @@ static void put_head(struct buf *b, struct http_req *req, int status, const char
 		buf_str(b, "\r\nConnection: keep-alive");
 }
 
-static void put_answer(struct buf *b, struct http_req *req, int status, const char *type, struct bytes body)
+static void put_body(struct buf *b, const struct http_req *req, struct bytes body)
 {
-	enum httpmsg_coding coding = req->msg.accept;
-	bool packed = body.n > HTTP_PACK_BYTES_MIN && coding != HTTPMSG_PLAIN && pack(req->server, coding, &body);
-
-	put_head(b, req, status, type);
-	if (packed)
-		buf_str(b, coding == HTTPMSG_GZIP ? "\r\nContent-Encoding: gzip" : "\r\nContent-Encoding: deflate");
-	buf_str(b, "\r\nx-amz-crc32: ");
-	put_number(b, libdeflate_crc32(0, body.p, body.n));
 	buf_str(b, "\r\nContent-Length: ");
 	put_number(b, body.n);
 	buf_str(b, "\r\n\r\n");
 	if (!bytes_is(req->msg.method, "HEAD"))
 		buf_bytes(b, body);
+	assert(!b->over);
+}
+
+static void put_answer(struct buf *b, struct http_req *req, int status, const char *type, struct bytes body)
+{
+	enum httpmsg_coding coding = req->msg.accept;
+	bool packed = body.n > HTTP_PACK_BYTES_MIN && coding != HTTPMSG_PLAIN && pack(req->server, coding, &body);
+
+	put_head(b, req, status, type != NULL ? bytes_str(type) : BYTES_NONE, BYTES_NONE);
+	if (packed)
+		buf_str(b, coding == HTTPMSG_GZIP ? "\r\nContent-Encoding: gzip" : "\r\nContent-Encoding: deflate");
+	buf_str(b, "\r\nx-amz-crc32: ");
+	put_number(b, libdeflate_crc32(0, body.p, body.n));
+	put_body(b, req, body);
 	if (packed && req->server->packed.cap > HTTP_CONN_KEEP_BYTES)
 		buf_fini(&req->server->packed);
 }
 
-void http_answer(struct http_req *req, int status, const char *type, struct bytes body)
+/* The buffer for the answer.  NULL: the client has left, and req is freed. */
+static struct buf *begin_answer(struct http_req *req, int status, struct bytes body)
 {
 	struct http_conn *c = req->conn;
-	struct buf *b;
 
 	assert(req->handed && !req->answered && status >= 100 && status < 600 && body.n <= HTTP_ANSWER_BYTES_MAX);
 	req->answered = true;
@@ -234,11 +245,31 @@ void http_answer(struct http_req *req, int status, const char *type, struct byte
 
 		http_conn_req_free(req);
 		http_closed(s);
-		return;
+		return NULL;
 	}
 	req->closes = !req->msg.keep_alive || (req->server->draining && TAILQ_NEXT(req, link) == NULL);
-	b = TAILQ_FIRST(&c->reqs) == req ? &c->out : &req->reply;
+	return TAILQ_FIRST(&c->reqs) == req ? &c->out : &req->reply;
+}
+
+void http_answer(struct http_req *req, int status, const char *type, struct bytes body)
+{
+	struct buf *b = begin_answer(req, status, body);
+
+	if (b == NULL)
+		return;
 	put_answer(b, req, status, type, body);
-	assert(!b->over);
+	http_conn_answered(req);
+}
+
+void http_answer_passed(struct http_req *req, const struct http_passed *a)
+{
+	struct buf *b = begin_answer(req, a->status, a->body);
+
+	if (b == NULL)
+		return;
+	put_head(b, req, a->status, a->type, a->id);
+	put_header(b, "\r\nContent-Encoding: ", a->coding);
+	put_header(b, "\r\nx-amz-crc32: ", a->crc);
+	put_body(b, req, a->body);
 	http_conn_answered(req);
 }
