@@ -243,10 +243,10 @@ const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a)
 	return a->n > 0 ? a->v[own_index(d, a)] : NULL;
 }
 
-struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role)
+static struct net_peer *dial_from(const struct daemon *d, const struct cluster_addrs *a, size_t first,
+                                  enum net_role role)
 {
 	struct net_peer *p = NULL;
-	size_t first = own_index(d, a);
 
 	for (size_t i = 0; i < a->n; i++) {
 		char *addr = daemon_addr(d, a->v[(first + i) % a->n]);
@@ -259,6 +259,16 @@ struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs 
 	}
 	net_expect(p, role);
 	return p;
+}
+
+struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role)
+{
+	return dial_from(d, a, own_index(d, a), role);
+}
+
+struct net_peer *daemon_dial_gac(const struct daemon *d)
+{
+	return dial_from(d, &d->cluster.gac, 0, NET_GAC);
 }
 
 bool daemon_spans_hosts(const char *home, const struct cluster *c)

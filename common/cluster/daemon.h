@@ -102,5 +102,10 @@ const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a);
  * rotation.  NULL if there is no address, or after logging what is wrong with one.
  */
 struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role);
+/*
+ * Connect to the first reachable ddb-gac of the cluster file, not to the nearest: all processes must use the same one,
+ * or each ddb-gac would grant a table's whole throughput.  NULL as for daemon_dial.
+ */
+struct net_peer *daemon_dial_gac(const struct daemon *d);
 
 #endif
