@@ -251,8 +251,8 @@ static const char *add_peer(struct cluster *c, struct bytes region, struct bytes
 
 	if (c->level < FORMAT_LEVEL_GLOBAL_TABLES)
 		return "peers need format level 5; run `ddb upgrade finish` first";
-	if (!is_name(region))
-		return "the name of a region has 1 to 64 letters, digits and . - _";
+	if (!is_name(region) || memchr(region.p, '.', region.n) != NULL || memchr(region.p, '_', region.n) != NULL)
+		return "the name of a peer has 1 to 64 letters, digits and hyphens, as AWS's SDKs require of a region";
 	if (c->peers_n == CLUSTER_PEERS_MAX)
 		return "a cluster has at most 31 peers";
 	if (c->region != NULL)
