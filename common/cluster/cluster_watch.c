@@ -1,0 +1,78 @@
+#include "cluster/cluster_watch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+
+/* Has the file changed since the last call?  Call it before reading the file, so that no change is missed. */
+static bool has_changed(struct cluster_watch *w)
+{
+	char *path = mem_fmt("%s/cluster", w->home);
+	struct stat old = w->seen, *st = &w->seen;
+
+	if (stat(path, st) != 0)
+		*st = (struct stat){ 0 };
+	free(path);
+	return st->st_ino != old.st_ino || st->st_size != old.st_size || st->st_ctim.tv_sec != old.st_ctim.tv_sec ||
+	       st->st_ctim.tv_nsec != old.st_ctim.tv_nsec;
+}
+
+static bool load(const char *home, struct cluster *c)
+{
+	int rc = cluster_load(home, c);
+
+	if (rc > 0)
+		log_err("%s/cluster is missing", home);
+	return rc == 0;
+}
+
+static void check(struct cluster_watch *w)
+{
+	struct cluster fresh;
+
+	if (!has_changed(w))
+		return;
+	if (!load(w->home, &fresh)) {
+		log_warn("keeping the peers of the previous cluster file until the new one is corrected");
+		return;
+	}
+	cluster_fini(&w->now);
+	w->now = fresh;
+	w->changed(w->arg);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+	check(timer->data);
+}
+
+/* Other events come while a file is being written in place, when it may lack its last lines. */
+static void on_event(uv_fs_event_t *event, const char *name, int what, int status)
+{
+	if (status == 0 && what & UV_RENAME && name != NULL && strcmp(name, "cluster") == 0)
+		check(event->data);
+}
+
+bool cluster_watch_open(struct cluster_watch *w, uv_loop_t *loop, const char *home, void (*changed)(void *arg),
+                        void *arg)
+{
+	*w = (struct cluster_watch){ .home = home, .changed = changed, .arg = arg };
+	has_changed(w);
+	if (!load(home, &w->now))
+		return false;
+	uv_timer_init(loop, &w->timer);
+	uv_fs_event_init(loop, &w->event);
+	w->timer.data = w->event.data = w;
+	uv_timer_start(&w->timer, on_timer, CLUSTER_WATCH_MS, CLUSTER_WATCH_MS);
+	uv_fs_event_start(&w->event, on_event, home, 0); /* if the kernel has no watch left, the timer suffices */
+	return true;
+}
+
+void cluster_watch_close(struct cluster_watch *w)
+{
+	uv_close((uv_handle_t *)&w->timer, NULL);
+	uv_close((uv_handle_t *)&w->event, NULL);
+	cluster_fini(&w->now);
+}

@@ -1,0 +1,35 @@
+/*
+ * cluster_watch: the cluster file as it is now, for daemons that follow its peers without a restart.
+ * A file that is replaced, as cluster_save does it, is noticed at once; any other change within CLUSTER_WATCH_MS.  If
+ * the new file is wrong or missing, that is logged, and the old contents stay.
+ */
+#ifndef COMMON_CLUSTER_CLUSTER_WATCH_H
+#define COMMON_CLUSTER_CLUSTER_WATCH_H
+
+#include <sys/stat.h>
+#include <uv.h>
+
+#include "cluster/cluster.h"
+
+#define CLUSTER_WATCH_MS 500
+
+struct cluster_watch {
+	struct cluster now; /* its contents are replaced from the loop, so keep no pointer into them */
+	/* private */
+	const char *home;
+	struct stat seen;
+	uv_timer_t timer;
+	uv_fs_event_t event;
+	void (*changed)(void *arg);
+	void *arg;
+};
+
+/*
+ * Read the file, and watch it.  home is not copied.  changed is called from the loop whenever w->now is new.  False
+ * after logging why; w is then not open.
+ */
+bool cluster_watch_open(struct cluster_watch *w, uv_loop_t *loop, const char *home, void (*changed)(void *arg),
+                        void *arg);
+void cluster_watch_close(struct cluster_watch *w); /* empties w->now.  w must last until the loop has run once more */
+
+#endif
