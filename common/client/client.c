@@ -47,7 +47,7 @@ int client_open(const struct client_opts *o, struct client **out)
 		goto bad;
 	c->timeout_ms = o->timeout_ms;
 	if (c->place.https)
-		c->curl = client_curl_new(c->place.url);
+		c->curl = client_curl_new(c->place.url, o->cacert);
 	else
 		c->http = client_http_new(c->place.host, c->place.port);
 	if (c->place.https && c->curl == NULL) {
@@ -95,6 +95,11 @@ const struct cred_key *client_key(const struct client *c)
 void client_once(struct client *c)
 {
 	c->once = true;
+}
+
+void client_set_timeout(struct client *c, uint64_t ms)
+{
+	c->timeout_ms = ms;
 }
 
 void client_answer_fini(struct client_answer *a)

@@ -42,6 +42,7 @@
 
 struct client_opts {
 	const char *home, *endpoint, *region, *profile;
+	const char *cacert;  /* the authorities for https; NULL: AWS_CA_BUNDLE, or the system's */
 	uint64_t timeout_ms; /* of a call, retries included */
 };
 
@@ -69,7 +70,8 @@ const char *client_endpoint(const struct client *c); /* "http://127.0.0.1:8000" 
 const char *client_region(const struct client *c);
 const struct cred_key *client_key(const struct client *c);
 
-void client_once(struct client *c); /* disable retries */
+void client_once(struct client *c);                     /* disable retries */
+void client_set_timeout(struct client *c, uint64_t ms); /* of the next calls */
 
 /* Start with a zeroed answer.  It may be reused for many calls, which reuses its memory. */
 struct client_answer {

@@ -41,10 +41,10 @@ static size_t on_header(char *at, size_t one, size_t n, void *arg)
 	return n;
 }
 
-struct client_curl *client_curl_new(const char *url)
+struct client_curl *client_curl_new(const char *url, const char *cacert)
 {
 	struct client_curl *c = mem_new(sizeof *c);
-	const char *bundle = getenv("AWS_CA_BUNDLE");
+	const char *bundle = cacert != NULL ? cacert : getenv("AWS_CA_BUNDLE");
 
 	c->url = mem_str(url);
 	if (!client_libcurl_load(&c->curl))

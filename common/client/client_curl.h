@@ -9,7 +9,8 @@
 
 struct client_curl;
 
-struct client_curl *client_curl_new(const char *url); /* NULL after logging why */
+/* cacert: used in place of AWS_CA_BUNDLE, unless it is NULL.  Returns NULL after logging why. */
+struct client_curl *client_curl_new(const char *url, const char *cacert);
 void client_curl_free(struct client_curl *c);
 /* Ignores r->path.  *tls: the failure has to do with certificates. */
 enum client_http_end client_curl_do(struct client_curl *c, const struct client_http_request *r,
