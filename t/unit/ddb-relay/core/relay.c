@@ -1,0 +1,244 @@
+/* relay: links, fills, the horizon, joining and leaving, against the fake host. */
+#include "check.h"
+#include "ddb-relay/fake_host.h"
+
+static struct fake_peer *const eu = &fake.peer[0], *const ap = &fake.peer[1];
+
+static struct msg_relay_link saved_link(const char *region)
+{
+	struct msg_relay_progress m = { 0 };
+	struct msg_relay_link link;
+	struct bytes raw;
+
+	msg_get_relay_progress(buf_view(&fake.progress), &m, MSG_VERSION);
+	while (msg_list_next(&m.links, &raw))
+		if (msg_get_relay_link(raw, &link, MSG_VERSION) && bytes_is(link.region, region))
+			return link;
+	return (struct msg_relay_link){ 0 };
+}
+
+static struct msg_relay_report report(void)
+{
+	struct bytes rest = buf_view(&fake.reports), raw;
+	struct msg_relay_report m = { 0 };
+
+	CHECK(msg_list_next(&rest, &raw) && msg_get_relay_report(raw, &m, MSG_VERSION));
+	return m;
+}
+
+static bool reports_failure(const char *text)
+{
+	struct msg_relay_report m = report();
+
+	return m.state == MSG_LINK_FAILING && memmem(m.text.p, m.text.n, text, strlen(text)) != NULL;
+}
+
+static void begin_following(void)
+{
+	fake_begin(GLOBAL_ACTIVE);
+	fake_run(3000);
+	CHECK(eu->scans == 1 && eu->scan.origin == global_region_id(BYTES_LIT("eu")));
+	CHECK_INT(saved_link("eu").applied, 10);
+}
+
+TEST(writes_arrive_within_a_poll_and_the_next_relay_goes_on_from_the_saved_cursor)
+{
+	begin_following();
+	fake_write(eu, 'a', 20), fake_write(eu, 'b', 21), fake_write(eu, 'a', 22);
+	fake_run(300);
+	CHECK(fake.has['a'] == 22 && fake.has['b'] == 21);
+	CHECK_INT(fake.units, 2); /* a key is sent once */
+	fake_run(2000);
+	CHECK(report().state == MSG_LINK_FOLLOWING && report().lag_ms <= 300);
+	fake_restart();
+	fake_write(eu, 'c', 30);
+	fake_run(300);
+	CHECK(fake.has['c'] == 30 && fake.units == 3 && eu->scans == 1);
+	fake_end();
+}
+
+TEST(a_locked_item_holds_back_only_itself_and_the_saved_cursor)
+{
+	begin_following();
+	fake.outcome['a'] = MSG_ROW_LOCKED;
+	fake_write(eu, 'a', 20), fake_write(eu, 'b', 21);
+	fake_run(1000);
+	fake_write(eu, 'c', 22);
+	fake_run(2000);
+	CHECK(fake.has['a'] == 0 && fake.has['b'] == 21 && fake.has['c'] == 22);
+	CHECK(saved_link("eu").applied == 10 && report().lag_ms > 2000);
+	fake.outcome['a'] = MSG_ROW_APPLIED;
+	fake_run(2000);
+	CHECK(fake.has['a'] == 20 && saved_link("eu").applied == 22);
+	fake_end();
+}
+
+TEST(a_write_that_is_refused_or_far_ahead_is_reported_and_never_dropped)
+{
+	begin_following();
+	fake.refusal = RESULT_DISK_FULL;
+	fake_write(eu, 'a', 20);
+	fake_run(4000);
+	CHECK(reports_failure("cannot apply the writes of region eu: the disks are full"));
+	fake.refusal = RESULT_OK;
+	fake.outcome['a'] = MSG_ROW_AHEAD;
+	fake_run(2000);
+	CHECK(reports_failure("far ahead") && saved_link("eu").applied == 10);
+	fake.outcome['a'] = MSG_ROW_APPLIED;
+	fake_run(3000);
+	CHECK(fake.has['a'] == 20 && report().state == MSG_LINK_FOLLOWING);
+	fake_end();
+}
+
+TEST(a_split_during_a_cut_loses_no_change_of_parent_or_child)
+{
+	begin_following();
+	eu->cut = true;
+	fake_write(eu, 'x', 20);
+	eu->split_at = 25;
+	fake_write(eu, 'y', 30), fake_write(eu, 'a', 31);
+	fake_run(60000);
+	CHECK(reports_failure("the peer is unreachable") && report().lag_ms > 59000);
+	eu->cut = false;
+	fake_run(3000);
+	CHECK(fake.has['x'] == 20 && fake.has['y'] == 30 && fake.has['a'] == 31);
+	CHECK(saved_link("eu").applied == 31 && eu->scans == 1);
+	fake_end();
+}
+
+TEST(trimmed_changes_come_by_a_fill_which_survives_a_restart)
+{
+	begin_following();
+	fake.outcome['a'] = MSG_ROW_LOCKED;
+	fake_write(eu, 'a', 20);
+	eu->oldest = 20;
+	fake_run(3000);
+	CHECK(report().state == MSG_LINK_FILLING && saved_link("eu").applied == 10 && eu->scan.since == 10);
+	fake_restart();
+	fake.outcome['a'] = MSG_ROW_APPLIED;
+	fake_run(3000);
+	CHECK(fake.has['a'] == 20 && saved_link("eu").applied == 20 && !saved_link("eu").filling);
+	CHECK_INT(fake.units, 0);
+	fake_end();
+}
+
+TEST(the_writes_of_a_lost_region_are_sought_at_a_peer_once_that_knows_of_the_loss)
+{
+	begin_following();
+	fake_member("ap", GLOBAL_ACTIVE);
+	ap->clock = 15;
+	fake_write(eu, 'a', 40);
+	fake_run(3000);
+	CHECK(saved_link("ap").applied == 15 && eu->scans == 1);
+	eu->knows = fake.global;
+	fake_member("ap", GLOBAL_GONE);
+	fake_run(3000);
+	CHECK(saved_link("ap").joined == 0 && saved_link("eu").applied == 15 && eu->scans == 1);
+	eu->knows.n = 0;
+	fake_write(eu, 'b', 41);
+	fake_run(3000);
+	CHECK(eu->scans == 2 && eu->scan.origin == global_region_id(BYTES_LIT("ap")) && eu->scan.since == 15);
+	CHECK(saved_link("eu").applied == 41 && fake.written_under == fake.version);
+	fake_end();
+}
+
+TEST(the_horizon_is_the_earliest_watermark_of_regions_that_agree_on_the_members)
+{
+	begin_following();
+	fake_write(eu, 'a', 50);
+	fake_run(5000);
+	CHECK(fake.clock > 0 && fake.horizon == 0);
+	eu->watermark = 30;
+	fake_run(5000);
+	CHECK_INT(fake.horizon, 30);
+	eu->watermark = 90;
+	fake_run(5000);
+	CHECK_INT(fake.horizon, 50);
+	eu->knows = fake.global;
+	ap->watermark = 90;
+	fake_member("ap", GLOBAL_CREATING);
+	fake_run(5000);
+	CHECK_INT(fake.horizon, 0);
+	fake_end();
+}
+
+TEST(a_new_replica_fills_when_all_peers_know_it_and_is_ready_beyond_their_times)
+{
+	fake_begin(GLOBAL_CREATING);
+	fake_member("ap", GLOBAL_ACTIVE);
+	fake_write(eu, 'a', 20), fake_write(ap, 'b', 70);
+	ap->cut = true;
+	fake_run(5000);
+	CHECK_INT(eu->scans, 0);
+	ap->cut = false;
+	eu->watermark = 1;
+	fake_run(5000);
+	CHECK(fake.has['a'] == 20 && fake.has['b'] == 70 && eu->scan.origin == 0 && fake.edits[MSG_GLOBAL_READY] == 0);
+	ap->watermark = 1;
+	fake_run(500);
+	CHECK(fake.edits[MSG_GLOBAL_READY] == 1 && fake.clock > 70);
+	fake_end();
+}
+
+TEST(a_replica_leaves_when_its_peers_have_its_last_write)
+{
+	begin_following();
+	fake.clock = 500;
+	eu->watermark = 500;
+	fake_member("us", GLOBAL_DELETING);
+	fake_run(5000);
+	CHECK_INT(fake.edits[MSG_GLOBAL_LEFT], 0);
+	eu->watermark = fake.clock;
+	fake_run(500);
+	CHECK_INT(fake.edits[MSG_GLOBAL_LEFT], 1);
+	fake_end();
+}
+
+TEST(a_peer_is_given_up_only_if_it_was_leaving_or_cannot_be_created)
+{
+	begin_following();
+	eu->merge = RESULT_NO_TABLE;
+	fake_run(5000);
+	CHECK(fake.edits[MSG_GLOBAL_LOST] == 0 && reports_failure("no longer has its replica"));
+	ap->cut = true;
+	fake_member("ap", GLOBAL_CREATING);
+	fake_run(5000);
+	CHECK_INT(fake.edits[MSG_GLOBAL_LOST], 0);
+	ap->cut = false;
+	ap->merge = RESULT_TABLE_EXISTS;
+	fake_run(2000);
+	CHECK_INT(fake.edits[MSG_GLOBAL_LOST], 1);
+	fake_member("eu", GLOBAL_DELETING);
+	fake_run(2000);
+	CHECK(fake.edits[MSG_GLOBAL_LOST] == 2 && !global_is(&fake.global) && fake.reports.n == 0);
+	fake_end();
+}
+
+TEST(a_relay_that_stops_saves_and_releases_and_a_standby_pulls_nothing)
+{
+	begin_following();
+	fake_write(eu, 'a', 20);
+	fake_run(300);
+	relay_stop(fake.relay, fake.now);
+	CHECK(!relay_stopped(fake.relay));
+	fake_run(10);
+	CHECK(relay_stopped(fake.relay) && fake.released && saved_link("eu").applied == 20);
+	fake_restart();
+	fake.epoch = 0;
+	fake_write(eu, 'b', 21);
+	fake_run(3000);
+	CHECK(!relay_is_active(fake.relay) && fake.has['b'] == 0);
+	fake_end();
+}
+
+CHECK_MAIN(X(writes_arrive_within_a_poll_and_the_next_relay_goes_on_from_the_saved_cursor)
+           X(a_locked_item_holds_back_only_itself_and_the_saved_cursor)
+           X(a_write_that_is_refused_or_far_ahead_is_reported_and_never_dropped)
+           X(a_split_during_a_cut_loses_no_change_of_parent_or_child)
+           X(trimmed_changes_come_by_a_fill_which_survives_a_restart)
+           X(the_writes_of_a_lost_region_are_sought_at_a_peer_once_that_knows_of_the_loss)
+           X(the_horizon_is_the_earliest_watermark_of_regions_that_agree_on_the_members)
+           X(a_new_replica_fills_when_all_peers_know_it_and_is_ready_beyond_their_times)
+           X(a_replica_leaves_when_its_peers_have_its_last_write)
+           X(a_peer_is_given_up_only_if_it_was_leaving_or_cannot_be_created)
+           X(a_relay_that_stops_saves_and_releases_and_a_standby_pulls_nothing))
