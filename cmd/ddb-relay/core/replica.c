@@ -261,9 +261,14 @@ void replica_report(const struct replica *r, struct buf *list)
 
 	for (const struct replica_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		const char *trouble = retry_trouble(&p->exchange.retry, now);
-		struct msg_relay_report m;
+		struct msg_relay_report m = link_report(&p->link);
 
-		m = link_report(&p->link, trouble != NULL ? trouble : membership_trouble(&r->membership));
+		if (trouble == NULL && m.state != MSG_LINK_FAILING)
+			trouble = membership_trouble(&r->membership);
+		if (trouble != NULL) {
+			m.state = MSG_LINK_FAILING;
+			m.text = bytes_str(trouble);
+		}
 		MSG_LIST_PUT(list, relay_report, &m, MSG_VERSION);
 	}
 }

@@ -69,14 +69,13 @@ void link_save(const struct link *l, struct buf *list)
 	buf_fini(&cursors);
 }
 
-struct msg_relay_report link_report(const struct link *l, const char *trouble)
+struct msg_relay_report link_report(const struct link *l)
 {
 	const struct sink *sink = l->source.sink;
 	struct cursors_state s = cursors_state(&l->cursors);
 	struct msg_relay_report m = { .table = sink->table.id, .region = l->source.region, .lag_ms = s.lag_ms };
+	const char *trouble = s.trouble;
 
-	if (trouble == NULL)
-		trouble = s.trouble;
 	if (trouble == NULL && l->fill.due)
 		trouble = retry_trouble(&l->fill.pipeline.retry, sink_now(sink));
 	if (trouble != NULL) {

@@ -19,7 +19,6 @@ void link_step(struct link *l, bool may_fill);
 /* What this region may lack of the writes that the link was to bring.  Its `since` is the watermark. */
 struct fill_need link_need(const struct link *l);
 void link_save(const struct link *l, struct buf *list); /* appends a relay_link */
-/* trouble: one that the caller knows of, or NULL.  The texts are valid until the next step. */
-struct msg_relay_report link_report(const struct link *l, const char *trouble);
+struct msg_relay_report link_report(const struct link *l); /* its text is valid until the next step */
 
 #endif
