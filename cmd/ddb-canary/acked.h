@@ -6,6 +6,7 @@
  *
  * padded with blanks to ACKED_HEAD bytes.  Then each key has a line of ACKED_LINE bytes, which never crosses a sector:
  * its number, padded in the same way.  The keys are those of probe.h, and then the pair.
+ * A canary that fails over has a file for each region, as if ZONE@REGION were a zone.
  * Does not: lock; two threads may write the numbers of different keys at once.
  */
 #ifndef CANARY_ACKED_H

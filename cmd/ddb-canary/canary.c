@@ -13,13 +13,12 @@
 #include "base/condvar.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "beacon.h"
 #include "cluster/canaries.h"
-#include "cluster/home.h"
 
 #define BEAT_US 1000000u
 #define DEADLINE_MS 900 /* a later answer counts as a failure, so the next probe is on time */
 #define LATE_US 500000u /* a probe that starts so late was delayed by this machine */
-#define CLIENT_USES 60  /* then a new connection is made */
 #define KEPT_DAYS 400
 
 /* --- is it us? ---------------------------------------------------------------------------------------------------- */
@@ -41,31 +40,6 @@ static bool loopback_works(void)
 }
 
 /* --- a thread ----------------------------------------------------------------------------------------------------- */
-
-static int open_client(struct canary_thread *t, uint64_t sequence, struct client **out)
-{
-	const struct canary_options *c = &t->canary->o;
-	struct client_opts o = {
-		.home = c->home,
-		.region = c->region,
-		.profile = c->profile,
-		.timeout_ms = DEADLINE_MS,
-	};
-	char *found = c->nendpoints > 0 ? NULL : home_endpoint(c->home);
-	int code;
-
-	if (found != NULL) {
-		free(t->found);
-		t->found = found;
-	}
-	o.endpoint = c->nendpoints > 0 ? c->endpoint[sequence % c->nendpoints] : t->found;
-	if (o.endpoint == NULL)
-		return home_say_away(c->home);
-	code = client_open(&o, out);
-	if (code == 0)
-		client_once(*out);
-	return code;
-}
 
 bool canary_wait(struct canary *c, uint64_t due)
 {
@@ -93,99 +67,190 @@ static void record_result(struct canary *c, enum tally_op op, enum tally_verdict
 		log_debug("%s: %.*s", tally_names[op], BYTES_ARG(why));
 }
 
-static void probe_once(struct canary *c, enum tally_op op, struct client *client, uint64_t sequence)
+static void record_acked(struct canary *c, unsigned region, enum tally_op op, uint64_t sequence)
 {
-	uint64_t begun = clock_us(), took;
-	struct buf why = { 0 };
-	enum tally_verdict v = probe_send(&c->probe, client, op, sequence, &why);
+	unsigned key = op == TALLY_PUT ? (unsigned)(sequence % PROBE_KEYS) : ACKED_PAIR;
+	uint64_t n = probe_acked(&c->probe[region], key);
 
-	took = clock_us() - begun;
-	if (v == TALLY_FAILED && (took > DEADLINE_MS * 1000u + LATE_US || !loopback_works()))
+	if (c->acked[region] >= 0 && (op == TALLY_PUT || op == TALLY_TRANSACT) && n > 0)
+		acked_write(c->acked[region], key, n);
+}
+
+/* Appends to why what each region has said. */
+static enum tally_verdict ask_region(struct canary_thread *t, struct client *client, unsigned region, uint64_t sequence,
+                                     struct buf *why)
+{
+	struct canary *c = t->canary;
+
+	if (c->regions > 1)
+		buf_fmt(why, "%s%s: ", why->n > 0 ? "; " : "", c->o.regions->v[region].name);
+	if (client != NULL)
+		return probe_send(&c->probe[region], client, (enum tally_op)t->number, sequence, why);
+	buf_str(why, "there is no router to ask");
+	return TALLY_FAILED;
+}
+
+static void probe_once(struct canary_thread *t, uint64_t sequence)
+{
+	struct canary *c = t->canary;
+	enum tally_op op = (enum tally_op)t->number;
+	uint64_t begun = clock_us(), timeout_ms, took = 0;
+	struct failover_request q;
+	struct buf why = { 0 };
+	unsigned region = 0;
+
+	pthread_mutex_lock(&c->lock);
+	q = failover_begin(&c->failover, begun / 1000, begun / 1000 + DEADLINE_MS);
+	pthread_mutex_unlock(&c->lock);
+	while (failover_next(&q, (begun + took) / 1000, &region, &timeout_ms)) {
+		struct client *client;
+		enum tally_verdict v;
+		uint64_t sent;
+
+		/* The time to read the key and to load libcurl is the canary's own, and so is a failure of that. */
+		if (regions_client(&t->clients, region, timeout_ms, &client) != 0 && c->regions == 1)
+			return;
+		sent = clock_us();
+		v = ask_region(t, client, region, sequence, &why);
+		took += clock_us() - sent;
+		pthread_mutex_lock(&c->lock);
+		failover_result(&c->failover, &q, v);
+		pthread_mutex_unlock(&c->lock);
+	}
+	if (q.verdict == TALLY_FAILED && (took > DEADLINE_MS * 1000u + LATE_US || !loopback_works()))
 		log_debug("%s: not counted: this machine was suspended, or its network does not work", tally_names[op]);
 	else
-		record_result(c, op, v, took, buf_view(&why));
+		record_result(c, op, q.verdict, took, buf_view(&why));
 	buf_fini(&why);
 	/* After the result is recorded, so that this sync does not count as the cluster's latency. */
-	if (v == TALLY_OK && c->acked >= 0 && (op == TALLY_PUT || op == TALLY_TRANSACT)) {
-		unsigned key = op == TALLY_PUT ? (unsigned)(sequence % PROBE_KEYS) : ACKED_PAIR;
-		uint64_t n = probe_acked(&c->probe, key);
+	if (q.verdict == TALLY_OK)
+		record_acked(c, region, op, sequence);
+}
 
-		if (n > 0)
-			acked_write(c->acked, key, n);
-	}
+/* The first beat after this moment. */
+static uint64_t next_beat(uint64_t due)
+{
+	for (uint64_t now = clock_us(); due <= now;)
+		due += BEAT_US;
+	return due;
 }
 
 static void *probe_loop(void *arg)
 {
 	struct canary_thread *t = arg;
+	uint64_t due = t->canary->begun + t->number * (uint64_t)BEAT_US / TALLY_OPS;
+
+	for (uint64_t sequence = 0; canary_wait(t->canary, due); sequence++, due = next_beat(due))
+		if (clock_us() < due + LATE_US)
+			probe_once(t, sequence);
+	return NULL;
+}
+
+static void measure_lag(struct canary_thread *t, unsigned from)
+{
 	struct canary *c = t->canary;
-	struct client *client = NULL;
-	uint64_t due = c->begun + t->op * (uint64_t)BEAT_US / TALLY_OPS;
+	uint64_t written, now, age, own_age;
 
-	for (uint64_t sequence = 0; canary_wait(c, due); sequence++) {
-		uint64_t now = clock_us();
+	if (!beacon_read(&t->clients, &c->probe[from], t->number, DEADLINE_MS / 2, &written))
+		return;
+	now = clock_wall_us();
+	age = now > written ? now - written : 0;
+	own_age = clock_us() - c->begun;
+	pthread_mutex_lock(&c->lock);
+	c->lag_us[from][t->number] = age < own_age ? age : own_age;
+	pthread_mutex_unlock(&c->lock);
+}
 
-		if (client == NULL || c->o.nendpoints > 1 || sequence % CLIENT_USES == 0) {
-			client_close(client);
-			client = NULL;
-			if (open_client(t, sequence, &client) != 0)
-				client = NULL;
-		}
-		if (client != NULL && now < due + LATE_US)
-			probe_once(c, t->op, client, sequence);
-		for (now = clock_us(); due <= now;)
-			due += BEAT_US;
+/* All regions are written on the beat, and read half a beat later. */
+static void *beacon_loop(void *arg)
+{
+	struct canary_thread *t = arg;
+	struct canary *c = t->canary;
+
+	for (uint64_t due = c->begun; canary_wait(c, due); due = next_beat(due)) {
+		bool good = beacon_write(&t->clients, &c->probe[t->number], t->number, DEADLINE_MS / 2);
+
+		pthread_mutex_lock(&c->lock);
+		failover_checked(&c->failover, t->number, good);
+		pthread_mutex_unlock(&c->lock);
+		for (unsigned from = 0; good && from < c->regions && canary_wait(c, due + BEAT_US / 2); from++)
+			if (from != t->number)
+				measure_lag(t, from);
 	}
-	client_close(client);
-	free(t->found);
 	return NULL;
 }
 
 /* --- all of them -------------------------------------------------------------------------------------------------- */
 
-/* If the cluster is down, the canary must start all the same and report that.  It needs only an endpoint. */
-static int make_table(struct canary *c)
+/* If the cluster is down, the canary must start all the same and report that.  It needs only endpoints and keys. */
+static int prepare_region(struct canary *c, unsigned region)
 {
-	struct canary_thread t = { .canary = c };
-	struct client *client = NULL;
-	int code = open_client(&t, 0, &client);
+	struct regions_clients clients = { .regions = c->o.regions };
+	struct probe *p = &c->probe[region];
+	struct client *client;
+	int code = regions_client(&clients, region, DEADLINE_MS, &client);
 
-	if (code == 0 && probe_table(&c->probe, client) != 0)
+	if (code == 0 && c->regions == 1 && probe_table(p, client) != 0)
 		log_warn("cannot create the table %s yet; the probes will try again", c->o.table);
-	client_close(client);
-	free(t.found);
-	return code;
+	regions_clients_fini(&clients);
+	if (code != 0 || !c->o.ledger)
+		return code;
+	c->acked[region] = acked_open(c->o.home, c->o.table, p->zone);
+	return c->acked[region] >= 0 ? 0 : DDB_EXIT_IO;
+}
+
+static int start_threads(struct canary *c, void *(*loop)(void *), unsigned n)
+{
+	for (unsigned i = 0; i < n; i++, c->threads++) {
+		struct canary_thread *t = &c->thread[c->threads];
+
+		*t = (struct canary_thread){ .canary = c, .number = i, .clients = { .regions = c->o.regions } };
+		errno = pthread_create(&t->id, NULL, loop, t);
+		if (errno != 0) {
+			log_err("cannot start a thread: %m");
+			return DDB_EXIT_IO;
+		}
+	}
+	return 0;
 }
 
 int canary_start(struct canary *c, const struct canary_options *o)
 {
-	int code;
+	int code = 0;
 
 	*c = (struct canary){ .o = *o,
-		              .acked = -1,
+		              .regions = o->regions->n,
 		              .tally = { .zone = o->zone, .allowed = 1 - o->objective / 100 },
+		              .failover = { .n = o->regions->n },
 		              .alarm = { .command = o->alarm, .zone = o->zone } };
 	c->tally.begin = clock_wall_us() / 1000000 / AVAILABILITY_SECONDS * AVAILABILITY_SECONDS;
 	pthread_mutex_init(&c->lock, NULL);
 	condvar_init(&c->changed);
-	probe_init(&c->probe, o->table, o->zone);
-	code = make_table(c);
-	if (code == 0 && o->ledger) {
-		c->acked = acked_open(o->home, o->table, o->zone);
-		code = c->acked >= 0 ? 0 : DDB_EXIT_IO;
+	for (unsigned r = 0; r < c->regions; r++) {
+		probe_init(&c->probe[r], o->table, o->zone, c->regions > 1 ? o->regions->v[r].name : NULL);
+		c->acked[r] = -1;
+		if (code == 0)
+			code = prepare_region(c, r);
 	}
 	c->begun = clock_us();
-	for (enum tally_op op = 0; code == 0 && op < TALLY_OPS; op++) {
-		struct canary_thread *t = &c->thread[op];
-
-		*t = (struct canary_thread){ .canary = c, .op = op };
-		t->started = pthread_create(&t->id, NULL, probe_loop, t) == 0;
-		if (!t->started) {
-			log_err("cannot start a thread: %m");
-			code = DDB_EXIT_IO;
-		}
-	}
+	if (code == 0)
+		code = start_threads(c, probe_loop, TALLY_OPS);
+	if (code == 0 && c->regions > 1)
+		code = start_threads(c, beacon_loop, c->regions);
 	return code;
+}
+
+static void log_health(struct canary *c, const struct failover *f)
+{
+	for (unsigned r = 0; r < c->regions && c->regions > 1; r++) {
+		bool unhealthy = !failover_is_healthy(f, r);
+
+		if (unhealthy && !c->said_unhealthy[r])
+			log_warn("%s does not serve; requests go to the other regions first", c->o.regions->v[r].name);
+		if (!unhealthy && c->said_unhealthy[r])
+			log_info("%s serves again", c->o.regions->v[r].name);
+		c->said_unhealthy[r] = unhealthy;
+	}
 }
 
 static bool roll_tally(struct canary *c, uint64_t now)
@@ -226,6 +291,7 @@ bool canary_tick(struct canary *c)
 	struct buf why = { 0 };
 	uint64_t total[TALLY_VERDICTS] = { 0 };
 	struct tally_sum minutes;
+	struct failover failover;
 	enum tally_state state;
 
 	pthread_mutex_lock(&c->lock);
@@ -235,7 +301,9 @@ bool canary_tick(struct canary *c)
 	state = tally_state(&c->tally, now);
 	minutes = tally_last(&c->tally, now, AVAILABILITY_SECONDS);
 	buf_bytes(&why, buf_view(&c->why));
+	failover = c->failover;
 	pthread_mutex_unlock(&c->lock);
+	log_health(c, &failover);
 	alarm_update(&c->alarm, state, minutes, buf_view(&why));
 	publish_totals(c, now, total, buf_view(&why));
 	buf_fini(&why);
@@ -248,9 +316,10 @@ void canary_stop(struct canary *c)
 	c->stop = true;
 	pthread_cond_broadcast(&c->changed);
 	pthread_mutex_unlock(&c->lock);
-	for (enum tally_op op = 0; op < TALLY_OPS; op++)
-		if (c->thread[op].started)
-			pthread_join(c->thread[op].id, NULL);
+	for (struct canary_thread *t = c->thread; t < c->thread + c->threads; t++) {
+		pthread_join(t->id, NULL);
+		regions_clients_fini(&t->clients);
+	}
 	roll_tally(c, UINT64_MAX);
 	if (c->o.home != NULL) /* it was started */
 		canaries_leave(c->o.home, c->o.zone);
@@ -258,9 +327,11 @@ void canary_stop(struct canary *c)
 
 void canary_fini(struct canary *c)
 {
-	if (c->acked >= 0)
-		close(c->acked);
-	probe_fini(&c->probe);
+	for (unsigned r = 0; r < c->regions; r++) {
+		if (c->acked[r] >= 0)
+			close(c->acked[r]);
+		probe_fini(&c->probe[r]);
+	}
 	pthread_cond_destroy(&c->changed);
 	pthread_mutex_destroy(&c->lock);
 	buf_fini(&c->why);

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
+#include "base/wait.h"
 #include "client/client.h"
 #include "cluster/home.h"
 #include "json/json.h"
@@ -20,6 +21,7 @@ struct check {
 	struct client_answer answer;
 	struct buf out;
 	bool json;
+	struct wait lag;      /* how long writes of other regions may still arrive */
 	unsigned items, lost; /* of all zones */
 };
 
@@ -58,10 +60,9 @@ static void add_lost(struct check *c, unsigned key, char half, uint64_t found)
 }
 
 /* 0, or an exit code after saying why. */
-static int check_item(struct check *c, unsigned key, char half)
+static int read_item(struct check *c, unsigned key, char half, uint64_t *found)
 {
 	struct buf body = { 0 };
-	uint64_t found = 0;
 	size_t at = 0;
 	int status;
 
@@ -70,10 +71,29 @@ static int check_item(struct check *c, unsigned key, char half)
 	buf_str(&body, "\"}}}");
 	status = client_call(c->client, "GetItem", buf_view(&body), &c->answer);
 	buf_fini(&body);
-	if (status == 200)
-		found = probe_number(buf_view(&c->answer.body), &at);
-	else if (strcmp(c->answer.type, "ResourceNotFoundException") != 0) /* else the whole table is gone */
-		return client_fail(c->client, &c->answer);
+	*found = status == 200 ? probe_number(buf_view(&c->answer.body), &at) : 0;
+	if (status == 200 || strcmp(c->answer.type, "ResourceNotFoundException") == 0) /* the whole table is gone */
+		return 0;
+	return client_fail(c->client, &c->answer);
+}
+
+static bool is_of_other_region(const struct check *c)
+{
+	const char *at = strchr(c->acked.zone, '@');
+
+	return at != NULL && strcmp(at + 1, client_region(c->client)) != 0;
+}
+
+static int check_item(struct check *c, unsigned key, char half)
+{
+	uint64_t found;
+	int code;
+
+	do
+		code = read_item(c, key, half, &found);
+	while (code == 0 && found < c->acked.number[key] && is_of_other_region(c) && wait_more(&c->lag));
+	if (code != 0)
+		return code;
 	c->items++;
 	if (found < c->acked.number[key]) {
 		c->lost++;
@@ -82,10 +102,12 @@ static int check_item(struct check *c, unsigned key, char half)
 	return 0;
 }
 
-static int check_zone(struct check *c, const char *path)
+static int check_zone(struct check *c, const char *home, const char *zone)
 {
+	char *path = acked_path(home, zone);
 	int code = acked_read(path, &c->acked) == 0 ? 0 : DDB_EXIT_USAGE;
 
+	free(path);
 	for (unsigned key = 0; code == 0 && key < ACKED_KEYS; key++) {
 		if (c->acked.number[key] == 0)
 			continue;
@@ -109,30 +131,34 @@ static int is_zone(const struct dirent *d)
 	return d->d_name[0] != '.' && (n < 4 || strcmp(d->d_name + n - 4, ".new") != 0);
 }
 
+/* A canary that fails over has a file ZONE@REGION for each region. */
+static bool is_of_zone(const char *file, const char *zone)
+{
+	return zone == NULL || strcmp(file, zone) == 0 ||
+	       (strncmp(file, zone, strlen(zone)) == 0 && file[strlen(zone)] == '@');
+}
+
 static int check_zones(struct check *c, const char *home, const char *zone)
 {
-	char *dir = acked_path(home, NULL), *path;
+	char *dir = acked_path(home, NULL);
 	struct dirent **list = NULL;
-	int n = zone != NULL ? 0 : scandir(dir, &list, is_zone, by_name), code = 0;
+	int n = scandir(dir, &list, is_zone, by_name), files = 0, code = 0;
 
-	if (zone != NULL) {
-		path = acked_path(home, zone);
-		code = check_zone(c, path);
-		free(path);
-	} else if (n <= 0) {
-		log_err("%s: no canary has run with --ledger", home);
-		code = DDB_EXIT_USAGE;
-	}
 	for (int i = 0; i < n; i++) {
-		path = acked_path(home, list[i]->d_name);
-		if (code == 0)
-			code = check_zone(c, path);
-		free(path);
+		if (code == 0 && is_of_zone(list[i]->d_name, zone)) {
+			code = check_zone(c, home, list[i]->d_name);
+			files++;
+		}
 		free(list[i]);
 	}
 	free(list);
 	free(dir);
-	return code;
+	if (files > 0)
+		return code;
+	if (zone != NULL)
+		return check_zone(c, home, zone); /* it says why the file cannot be read */
+	log_err("%s: no canary has run with --ledger", home);
+	return DDB_EXIT_USAGE;
 }
 
 static int print_result(struct check *c, int code)
@@ -173,6 +199,7 @@ int check_run(int argc, char **argv)
 	home = home_find(o.home);
 	if (home == NULL)
 		return DDB_EXIT_USAGE;
+	c.lag = wait_begin(o.timeout_ms, WAIT_API);
 	code = client_open(&o, &c.client);
 	if (code == 0)
 		code = print_result(&c, check_zones(&c, home, zone));

@@ -12,23 +12,26 @@
 #include "page.h"
 
 static struct daemon d = DAEMON_INIT;
-static struct canary canary = { .acked = -1 };
+static struct regions regions;
+static struct canary canary;
 static struct scrape scrape;
 static struct page page = { .canary = &canary, .scrape = &scrape, .cluster = &d.cluster };
 static struct http_server *server;
 static uv_timer_t timer;
 
 static struct canary_options o = { .zone = "zone", .table = "ddb-canary", .objective = 99.99 };
-static struct opt_list endpoints;
+static struct regions_options where;
 static const char *listen_at = "127.0.0.1:8001", *objective;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR('z', "zone", "NAME", "name of the zone from which this canary measures (zone)", &o.zone),
 	OPT_LIST('e', "endpoint", "URL", "ask this router; several are used round-robin (that of the home)",
-	         &endpoints),
-	OPT_STR(0, "region", "NAME", "region to sign for", &o.region),
-	OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials to sign with", &o.profile),
+	         &where.endpoints),
+	OPT_STR(0, "region", "NAME", "region to sign for", &where.region),
+	OPT_LIST(0, "failover", "REGION[=URL]", "ask this region when those before it fail", &where.others),
+	OPT_FLAG(0, "peers", "fail over to all peers of the cluster", &where.peers),
+	OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials to sign with", &where.profile),
 	OPT_STR('t', "table", "NAME", "table to use; made if there is none (ddb-canary)", &o.table),
 	OPT_STR('a', "alarm", "COMMAND", "run this when an alarm begins or ends", &o.alarm),
 	OPT_FLAG(0, "ledger", "record acknowledged writes on disk, for `ddb-canary check`", &o.ledger),
@@ -86,8 +89,20 @@ static void read_options(int argc, char **argv)
 		o.objective = strtod(objective, &end);
 	if (objective != NULL && (end == objective || *end != '\0' || !(o.objective > 0 && o.objective < 100)))
 		opt_fail(&usage, "--objective: \"%s\" is not between 0 and 100", objective);
-	o.endpoint = endpoints.v;
-	o.nendpoints = endpoints.n;
+}
+
+static void read_regions(void)
+{
+	struct buf why = { 0 };
+
+	where.home = o.home = d.home;
+	o.regions = &regions;
+	if (!regions_init(&regions, &where, &d.cluster, &why))
+		opt_fail(&usage, "%.*s", BYTES_ARG(why));
+	for (unsigned i = 0; regions.n > 1 && i < regions.n; i++)
+		if (strlen(o.zone) + 1 + strlen(regions.v[i].name) >= AVAILABILITY_NAME_BYTES)
+			opt_fail(&usage, "--zone: \"%s@%s\" has more than 63 characters; choose a shorter name", o.zone,
+			         regions.v[i].name);
 }
 
 static int open_page(void)
@@ -111,7 +126,6 @@ static int serve(void)
 {
 	int code = open_page();
 
-	o.home = d.home;
 	if (code == 0)
 		code = canary_start(&canary, &o);
 	if (code != 0)
@@ -136,10 +150,12 @@ int main(int argc, char **argv)
 	read_options(argc, argv);
 	code = daemon_open(&d, "ddb-canary", NET_TOOL, NULL);
 	if (code == 0) {
+		read_regions();
 		code = serve();
 		canary_stop(&canary);
 		scrape_stop(&scrape);
 		canary_fini(&canary);
+		regions_fini(&regions);
 		http_free(server);
 	}
 	daemon_close(&d);

@@ -26,11 +26,13 @@ static struct page_view *view_new(const struct page *p)
 		snprintf(v->cluster + 2 * i, 3, "%02x", p->cluster->id[i]);
 	v->region = p->cluster->region;
 	v->zone = c->o.zone;
+	v->regions = c->o.regions;
 	v->objective = c->o.objective;
 	v->now = clock_wall_us() / 1000000;
 	v->summary = p->summary;
 	pthread_mutex_lock(&c->lock);
 	v->succeeded_at = c->tally.succeeded_at;
+	v->failover = c->failover;
 	v->state = tally_state(&c->tally, v->now);
 	v->seconds = tally_last(&c->tally, v->now, PAGE_NOW_SECONDS);
 	v->minutes = tally_last(&c->tally, v->now, AVAILABILITY_SECONDS);
@@ -79,6 +81,21 @@ static void put_days(struct json_write *w, const struct summary *p)
 	json_write_array_end(w);
 }
 
+static void put_regions(struct json_write *w, const struct page_view *v)
+{
+	json_write_name(w, "failovers"), json_write_u64(w, v->failover.failovers);
+	json_write_name(w, "regions");
+	json_write_array(w);
+	for (unsigned r = 0; r < v->failover.n; r++) {
+		json_write_object(w);
+		json_write_name(w, "region"), json_write_str(w, v->regions->v[r].name);
+		json_write_name(w, "healthy"), json_write_bool(w, failover_is_healthy(&v->failover, r));
+		json_write_name(w, "served"), json_write_u64(w, v->failover.region[r].served);
+		json_write_object_end(w);
+	}
+	json_write_array_end(w);
+}
+
 static void put_json(const struct page_view *v, struct buf *out)
 {
 	struct json_write w = { .b = out };
@@ -91,6 +108,8 @@ static void put_json(const struct page_view *v, struct buf *out)
 	put_sum(&w, "five_minutes", v->minutes);
 	put_sum(&w, "hour", v->hour);
 	put_days(&w, &v->summary);
+	if (v->failover.n > 1)
+		put_regions(&w, v);
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }

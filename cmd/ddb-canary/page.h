@@ -38,6 +38,8 @@ struct page_view {
 	struct tally_sum seconds, minutes, hour; /* the last PAGE_NOW_SECONDS, five minutes, and hour */
 	struct buf why;                          /* the last failure */
 	struct summary summary;
+	const struct regions *regions;
+	struct failover failover;
 };
 
 void page_html(const struct page_view *v, struct buf *out); /* page_html.c */

@@ -1,5 +1,6 @@
 #include "probe.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,9 +19,10 @@ struct request {
 	struct buf *why;
 };
 
-void probe_init(struct probe *p, const char *table, const char *zone)
+void probe_init(struct probe *p, const char *table, const char *zone, const char *region)
 {
-	*p = (struct probe){ .table = table, .zone = zone, .number = clock_wall_us() };
+	*p = (struct probe){ .table = table, .global = region != NULL, .number = clock_wall_us() };
+	snprintf(p->zone, sizeof p->zone, "%s%s%s", zone, region != NULL ? "@" : "", region != NULL ? region : "");
 	pthread_mutex_init(&p->lock, NULL);
 }
 
@@ -73,6 +75,15 @@ static void acknowledge(struct probe *p, struct probe_key *k, uint64_t n)
 		p->before = p->newest;
 		p->newest = (unsigned)(k - p->key);
 	}
+	pthread_mutex_unlock(&p->lock);
+}
+
+static void note_unknown(struct probe *p, struct probe_key *k, uint64_t n)
+{
+	pthread_mutex_lock(&p->lock);
+	if (k->unknown_last == 0 || k->unknown_last < k->acked)
+		k->unknown_first = n;
+	k->unknown_last = n;
 	pthread_mutex_unlock(&p->lock);
 }
 
@@ -131,12 +142,25 @@ static enum tally_verdict check_number(const struct request *a, const struct pro
 
 	if (was.acked == 0 || (n >= was.acked && n <= now.sent))
 		return TALLY_OK;
+	if (n > 0 && n >= now.unknown_first && n <= now.unknown_last)
+		return TALLY_OK;
 	buf_fmt(a->why, "the item has the number %llu, but %llu was acknowledged before", (unsigned long long)n,
 	        (unsigned long long)was.acked);
 	return TALLY_WRONG;
 }
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
+
+static enum tally_verdict send_write(struct request *a, const char *op, struct probe_key *k, uint64_t n)
+{
+	if (call(a, op) == 200) {
+		acknowledge(a->p, k, n);
+		return TALLY_OK;
+	}
+	if (a->answer.unknown)
+		note_unknown(a->p, k, n);
+	return failure(a);
+}
 
 static enum tally_verdict put(struct request *a, uint64_t sequence)
 {
@@ -145,10 +169,7 @@ static enum tally_verdict put(struct request *a, uint64_t sequence)
 
 	buf_fmt(&a->body, "{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/%u\"},\"n\":{\"N\":\"%llu\"}}}",
 	        a->p->table, a->p->zone, i, (unsigned long long)n);
-	if (call(a, "PutItem") != 200)
-		return failure(a);
-	acknowledge(a->p, &a->p->key[i], n);
-	return TALLY_OK;
+	return send_write(a, "PutItem", &a->p->key[i], n);
 }
 
 static enum tally_verdict get(struct request *a, unsigned i, bool consistent)
@@ -206,10 +227,7 @@ static enum tally_verdict write_pair(struct request *a)
 		        "%s{\"Put\":{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/%c\"},\"n\":{\"N\":\"%llu\"}}}}",
 		        half == 'a' ? "" : ",", a->p->table, a->p->zone, half, (unsigned long long)n);
 	buf_str(&a->body, "]}");
-	if (call(a, "TransactWriteItems") != 200)
-		return failure(a);
-	acknowledge(a->p, &a->p->pair, n);
-	return TALLY_OK;
+	return send_write(a, "TransactWriteItems", &a->p->pair, n);
 }
 
 static enum tally_verdict read_pair(struct request *a)
@@ -257,7 +275,7 @@ enum tally_verdict probe_send(struct probe *p, struct client *c, enum tally_op o
 	struct request a = { .p = p, .c = c, .why = why };
 	enum tally_verdict v = send_request(&a, op, sequence);
 
-	if (v == TALLY_REFUSED && strcmp(a.answer.type, "ResourceNotFoundException") == 0)
+	if (v == TALLY_REFUSED && !p->global && strcmp(a.answer.type, "ResourceNotFoundException") == 0)
 		probe_table(p, c);
 	buf_fini(&a.body);
 	client_answer_fini(&a.answer);

@@ -2,7 +2,8 @@
  * probe: sends one request of a kind, and checks its answer.
  * Writers put ever larger numbers under a few keys.  So an answer is right if its number is no less than the last one
  * that was acknowledged before the request began, and no more than the last one that was sent.
- * Six threads, one for each kind, share a struct probe.
+ * A write without an answer may be carried out at any later time, so its number stays right.
+ * Six threads, one for each kind, share a struct probe.  Each region has its own, with items of its own.
  * Does not: decide when to send, count results.
  */
 #ifndef CANARY_PROBE_H
@@ -17,19 +18,23 @@
 #define PROBE_KEYS 64 /* so that every partition of the table has some */
 
 struct probe_key {
-	uint64_t sent, acked; /* numbers; 0: none yet */
-	uint64_t acked_us;    /* when, by clock_us */
+	uint64_t sent, acked;                 /* numbers; 0: none yet */
+	uint64_t acked_us;                    /* when, by clock_us */
+	uint64_t unknown_first, unknown_last; /* the latest run of writes whose outcome is not known */
 };
 
 struct probe {
-	const char *table, *zone;
+	const char *table;
+	char zone[AVAILABILITY_NAME_BYTES]; /* begins the ids of the items: ZONE, or ZONE@REGION */
+	bool global;
 	pthread_mutex_t lock;
 	uint64_t number;                        /* the last one used; starts at the microseconds since 1970 */
 	struct probe_key key[PROBE_KEYS], pair; /* pair: two items that only transactions write */
 	unsigned newest, before;                /* keys whose writes were acknowledged last */
 };
 
-void probe_init(struct probe *p, const char *table, const char *zone);
+/* region: NULL if the canary asks only one.  Zone and region must fit probe.zone. */
+void probe_init(struct probe *p, const char *table, const char *zone, const char *region);
 void probe_fini(struct probe *p);
 
 /* Make the table, unless it is there.  0, or an exit code after saying why. */
@@ -40,7 +45,10 @@ uint64_t probe_number(struct bytes json, size_t *at);
 /* The last number of this key that was acknowledged; i = PROBE_KEYS: of the pair. */
 uint64_t probe_acked(struct probe *p, unsigned i);
 
-/* sequence: counts the requests of this kind.  why: gets a line that says what was wrong, if anything was. */
+/*
+ * sequence: counts the requests of this kind.  why: gets a line that says what was wrong, if anything was.
+ * A probe without a region makes the table if it is missing.
+ */
 enum tally_verdict probe_send(struct probe *p, struct client *c, enum tally_op op, uint64_t sequence, struct buf *why);
 
 #endif

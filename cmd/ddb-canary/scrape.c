@@ -1,6 +1,7 @@
 #include "scrape.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/metrics.h"
@@ -8,8 +9,70 @@
 
 #define EVERY_US 5000000u
 #define WAIT_MS 1000
+#define LABELS_BYTES (2 * CLUSTER_NAME_MAX + 16)
 
 static const char *const verdicts[TALLY_VERDICTS] = { "ok", "failed", "wrong", "refused" };
+
+static int64_t read_us(void *us)
+{
+	const uint64_t *value = us;
+
+	return (int64_t)*value;
+}
+
+static void put_lags(struct canary *c, struct buf *out)
+{
+	uint64_t us[FAILOVER_REGIONS_MAX][FAILOVER_REGIONS_MAX];
+	struct metrics_row row[FAILOVER_REGIONS_MAX * FAILOVER_REGIONS_MAX];
+	char labels[ARRAY_LEN(row)][LABELS_BYTES];
+	size_t rows = 0;
+
+	pthread_mutex_lock(&c->lock);
+	memcpy(us, c->lag_us, sizeof us);
+	pthread_mutex_unlock(&c->lock);
+	for (unsigned from = 0; from < c->regions; from++)
+		for (unsigned to = 0; to < c->regions; to++) {
+			if (from == to)
+				continue;
+			snprintf(labels[rows], sizeof labels[rows], "from=\"%s\",to=\"%s\"", c->o.regions->v[from].name,
+			         c->o.regions->v[to].name);
+			row[rows] = (struct metrics_row)METRICS_CALL_TIME("ddb_canary_replication_lag_seconds",
+			                                                  labels[rows],
+			                                                  "age of the newest beacon that has arrived",
+			                                                  read_us, &us[from][to]);
+			rows++;
+		}
+	metrics_print(row, rows, out);
+}
+
+static void put_regions(struct canary *c, struct buf *out)
+{
+	struct metrics_count served[FAILOVER_REGIONS_MAX] = { 0 }, failovers = { 0 };
+	struct metrics_gauge healthy[FAILOVER_REGIONS_MAX] = { 0 };
+	struct metrics_row row[2 * FAILOVER_REGIONS_MAX + 1];
+	char labels[FAILOVER_REGIONS_MAX][LABELS_BYTES];
+	struct failover f;
+
+	pthread_mutex_lock(&c->lock);
+	f = c->failover;
+	pthread_mutex_unlock(&c->lock);
+	for (unsigned r = 0; r < f.n; r++) {
+		snprintf(labels[r], sizeof labels[r], "region=\"%s\"", c->o.regions->v[r].name);
+		metrics_add(&served[r], f.region[r].served);
+		metrics_set(&healthy[r], failover_is_healthy(&f, r));
+		row[r] = (struct metrics_row)METRICS_COUNT("ddb_canary_served_total", labels[r],
+		                                           "requests that a region has served", &served[r]);
+		row[f.n + r] = (struct metrics_row)METRICS_GAUGE("ddb_canary_region_healthy", labels[r],
+		                                                 "1 if the region passes its health checks",
+		                                                 &healthy[r]);
+	}
+	metrics_add(&failovers, f.failovers);
+	row[2 * f.n] = (struct metrics_row)METRICS_COUNT("ddb_canary_failovers_total", NULL,
+	                                                 "requests that one region served after another had not",
+	                                                 &failovers);
+	metrics_print(row, 2 * f.n + 1, out);
+	put_lags(c, out);
+}
 
 static void put_own(struct canary *c, struct buf *out)
 {
@@ -37,6 +100,8 @@ static void put_own(struct canary *c, struct buf *out)
 	row[rows++] = (struct metrics_row)METRICS_GAUGE("ddb_canary_last_success_time_seconds", NULL,
 	                                                "when a request succeeded last", &succeeded);
 	metrics_print(row, rows, out);
+	if (c->regions > 1)
+		put_regions(c, out);
 	metrics_print_process(out);
 }
 
