@@ -181,6 +181,16 @@ cluster_start() {
 	eval "$(ddb env)"
 }
 
+# regions_start A,B,... [OPTION...]: as cluster_start, with these regions behind DDB_PORT.  DDB_HOME and AWS_REGION are those of A.
+# `ddb --region B COMMAND` and `AWS_REGION=B post ...` reach B.  `ddb down --region B` stops one region, and `ddb up --region B` starts it.
+regions_start() {
+	cluster_start --regions "$@"
+}
+
+region_home() { # REGION
+	if [ -d "$DDB_HOME/regions/$1" ]; then echo "$DDB_HOME/regions/$1"; else echo "$DDB_HOME"; fi
+}
+
 # own_cluster [OPTION...]: in a file with a shared cluster, this test goes on with one of its own.  The file's teardown ends it.
 own_cluster() {
 	PATH=${PATH#"$TEMP/with-options:"}
@@ -209,6 +219,7 @@ little_log() { # [NODE-OPTION...]
 cluster_logs() {
 	[ ! -f "${TEMP:-}/up.log" ] || sed 's/^/up: /' "$TEMP/up.log"
 	[ -z "${DDB_HOME:-}" ] || [ ! -d "$DDB_HOME/log" ] || tail -n 20 "$DDB_HOME"/log/* 2>/dev/null
+	[ -z "${DDB_HOME:-}" ] || [ ! -d "$DDB_HOME/regions" ] || tail -n 20 "$DDB_HOME"/regions/*/log/* 2>/dev/null
 }
 
 cluster_teardown() {

@@ -14,6 +14,7 @@
 #include "base/spawn.h"
 #include "bench/bench.h"
 #include "call.h"
+#include "cluster/home_region.h"
 #include "data/backup/commands.h"
 #include "data/bulk/commands.h"
 #include "data/item/commands.h"
@@ -88,7 +89,7 @@ static const char *home, *endpoint, *region, *profile;
 static const struct opt opts[] = {
 	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
 	OPT_STR(0, "endpoint", "URL", "talk to this server", &endpoint),
-	OPT_STR(0, "region", "NAME", "region to sign for", &region),
+	OPT_STR(0, "region", "NAME", "region to sign for; in a home with several regions, the one to use", &region),
 	OPT_STR(0, "profile", "NAME", "key of ~/.aws/credentials to sign with", &profile),
 	OPT_END,
 };
@@ -135,8 +136,12 @@ static void set_globals(void)
 		unsetenv(keys[i]);
 	if (endpoint != NULL)
 		setenv("AWS_ENDPOINT_URL_DYNAMODB", endpoint, 1);
-	if (region != NULL)
+	if (region != NULL) {
 		setenv("AWS_REGION", region, 1);
+		setenv(HOME_REGION_OPTION, region, 1);
+	}
+	if (region != NULL && endpoint != NULL)
+		unsetenv("AWS_ENDPOINT_URL"); /* with it, the endpoint would pass for one that `ddb env` has set */
 	if (profile != NULL)
 		setenv("AWS_PROFILE", profile, 1);
 }

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/cluster.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 
 static const char *env(const char *name)
 {
@@ -77,7 +77,7 @@ static int use_url(struct client_place *p, const char *url, const char *from)
 	return DDB_EXIT_USAGE;
 }
 
-/* Use the home's region, unless the user has named one. */
+/* Use the home's region, unless the user has named one.  A cluster without peers ignores `ddb --region`. */
 static int use_home_region(struct client_place *p, const char *home)
 {
 	struct cluster cluster;
@@ -85,7 +85,9 @@ static int use_home_region(struct client_place *p, const char *home)
 
 	if (rc < 0)
 		return DDB_EXIT_USAGE;
-	if (rc == 0 && cluster.region != NULL)
+	if (rc == 0 && cluster.peers_n > 0 && home_region_wanted(NULL) != NULL)
+		p->region = mem_str(home_region_wanted(NULL));
+	else if (rc == 0 && cluster.region != NULL)
 		p->region = mem_str(cluster.region);
 	if (rc == 0)
 		cluster_fini(&cluster);
@@ -103,6 +105,46 @@ static int use_home(struct client_place *p, char *home)
 	client_find_url(url, p);
 	free(url);
 	return use_home_region(p, home);
+}
+
+/* The home of the wanted region if it has one beside this one, else this one.  Takes ownership of home. */
+static char *region_home(const struct client_opts *o, char *home)
+{
+	const char *region = home_region_wanted(o->region);
+	char *its = region != NULL ? home_region_of(home, region) : NULL;
+
+	if (its == NULL)
+		return home;
+	free(home);
+	return its;
+}
+
+static bool has_peer_at(const char *home, const char *url)
+{
+	struct cluster c = { 0 };
+	bool has = false;
+
+	if (cluster_load(home, &c) == 0)
+		for (size_t i = 0; i < c.peers_n; i++)
+			has = has || strcmp(c.peers[i].urls.v[0], url) == 0;
+	cluster_fini(&c);
+	return has;
+}
+
+/*
+ * `ddb env` has pointed the environment at one region of a home.  If another one is wanted, its own router is used,
+ * because the first may be down.
+ */
+static int use_env_url(const struct client_opts *o, struct client_place *p, const char *url)
+{
+	const char *region = home_region_wanted(o->region), *general = env("AWS_ENDPOINT_URL");
+	bool from_ddb_env = env("DDB_HOME") != NULL && general != NULL && strcmp(general, url) == 0;
+	char *its = from_ddb_env && region != NULL ? home_region_of(env("DDB_HOME"), region) : NULL;
+
+	if (its != NULL && has_peer_at(its, url))
+		return use_home(p, its);
+	free(its);
+	return use_url(p, url, "AWS_ENDPOINT_URL_DYNAMODB");
 }
 
 /* Check the region's characters, because it goes into host names and headers. */
@@ -125,7 +167,7 @@ static int find_endpoint(const struct client_opts *o, struct client_place *p)
 	if (url != NULL)
 		return use_url(p, url, "--endpoint");
 	if (o->home == NULL && (url = env("AWS_ENDPOINT_URL_DYNAMODB")) != NULL)
-		return use_url(p, url, "AWS_ENDPOINT_URL_DYNAMODB");
+		return use_env_url(o, p, url);
 	if (o->home == NULL && (url = env("AWS_ENDPOINT_URL")) != NULL)
 		return use_url(p, url, "AWS_ENDPOINT_URL");
 	home = home_find(o->home);
@@ -133,7 +175,7 @@ static int find_endpoint(const struct client_opts *o, struct client_place *p)
 		return DDB_EXIT_USAGE;
 	/* A user who named a home does not want AWS, even if there is no cluster in the home. */
 	if (o->home != NULL || env("DDB_HOME") != NULL || home_exists(home))
-		return use_home(p, home);
+		return use_home(p, region_home(o, home));
 	free(home);
 	if (p->region == NULL)
 		p->region = cred_client_region(o->profile);

@@ -24,6 +24,7 @@
 #include "cli/quote.h"
 #include "cluster/daemon.h"
 
+#define PID_FILE "ddb.pid"
 #define OPEN_DIRS_MAX 16
 #define LOCK_MS 100
 #define ROOM_MB_MIN 64 /* enough for a WAL segment of each node, and a margin */
@@ -128,9 +129,33 @@ int home_make(const char *home)
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
 
-int home_lock(const char *home, int *code)
+static bool exists(const char *home, const char *name)
 {
-	char *path = mem_fmt("%s/ddb.pid", home), *option = home_option(home), text[32];
+	char *path = mem_fmt("%s/%s", home, name);
+	bool there = access(path, F_OK) == 0;
+
+	free(path);
+	return there;
+}
+
+bool home_exists(const char *home)
+{
+	return exists(home, "cluster");
+}
+
+bool home_has_regions(const char *home)
+{
+	return exists(home, HOME_REGIONS);
+}
+
+static const char *supervisor_file(const char *home)
+{
+	return home_has_regions(home) ? HOME_REGIONS "/first.pid" : PID_FILE;
+}
+
+static int lock_file(const char *home, const char *name, int *code)
+{
+	char *path = mem_fmt("%s/%s", home, name), *option = home_option(home), text[32];
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), n;
 	pid_t other;
 
@@ -169,6 +194,16 @@ out:
 	return fd;
 }
 
+int home_lock(const char *home, int *code)
+{
+	return lock_file(home, supervisor_file(home), code);
+}
+
+int home_lock_all(const char *home, int *code)
+{
+	return lock_file(home, PID_FILE, code);
+}
+
 void home_unlock(int fd)
 {
 	/* Do not remove the file: another process may have it open and wait for the lock. */
@@ -177,9 +212,9 @@ void home_unlock(int fd)
 	close(fd);
 }
 
-int home_running(const char *home, pid_t *pid)
+static int holder_of(const char *home, const char *name, pid_t *pid)
 {
-	char *path = mem_fmt("%s/ddb.pid", home);
+	char *path = mem_fmt("%s/%s", home, name);
 	int fd = open(path, O_RDONLY | O_CLOEXEC), pidfd = -1;
 
 	*pid = 0;
@@ -202,13 +237,14 @@ int home_running(const char *home, pid_t *pid)
 	return pidfd;
 }
 
-bool home_exists(const char *home)
+int home_running(const char *home, pid_t *pid)
 {
-	char *path = mem_fmt("%s/cluster", home);
-	bool there = access(path, F_OK) == 0;
+	return holder_of(home, supervisor_file(home), pid);
+}
 
-	free(path);
-	return there;
+int home_running_all(const char *home, pid_t *pid)
+{
+	return holder_of(home, PID_FILE, pid);
 }
 
 int home_say_away(const char *home)

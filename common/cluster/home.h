@@ -9,6 +9,8 @@
  *   programs    which programs to start for some processes (cmd/ddb/admin/programs.h)
  *   deploying   exists while `ddb deploy` runs (cmd/ddb/deploy/deploy_note.h)
  *   throttle    empty; exists if provisioned throughput is enforced (cluster.h)
+ *   regions/    the homes of further regions (home_region.h).  If it exists, ddb.pid belongs to the process that runs
+ *               all regions, and regions/first.pid to the supervisor of this one
  * Does not: write the cluster file, talk to daemons.
  */
 #ifndef COMMON_CLUSTER_HOME_H
@@ -19,6 +21,7 @@
 
 #include "cluster/cluster.h"
 
+#define HOME_REGIONS "regions"
 #define HOME_NEW "new" /* a file in node-NAME until the node has joined: the node is new, and has lost nothing */
 
 /* wanted (an option; may be NULL), else DDB_HOME, else ~/.ddb.  Absolute; to be freed.  NULL after logging why. */
@@ -48,7 +51,11 @@ void home_unlock(int fd); /* empties ddb.pid, then closes */
  * Returns -1, and 0 in *pid, if there is no supervisor or if that cannot be found out.
  */
 int home_running(const char *home, pid_t *pid);
-bool home_exists(const char *home); /* there is a cluster file */
+/* As home_lock and home_running, for the process that runs all regions of a home, or its only one. */
+int home_lock_all(const char *home, int *code);
+int home_running_all(const char *home, pid_t *pid);
+bool home_exists(const char *home);      /* there is a cluster file */
+bool home_has_regions(const char *home); /* it is the home of the first of several regions */
 /* is there such a file or directory?  true if that cannot be found out */
 bool home_has(const char *home, const char *name);
 

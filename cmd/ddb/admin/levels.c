@@ -1,9 +1,17 @@
 #include "admin/levels.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "admin/cluster_state.h"
+#include "base/exit.h"
+#include "base/log.h"
 #include "base/mem.h"
+#include "cluster/home.h"
+#include "cluster/rpc_admin.h"
+#include "item/item_build.h"
+
+#define NODES_MS 10000 /* in which autoadmin hears from all nodes of a cluster that has just started */
 
 static void add_process(struct levels *v, char *name, unsigned level)
 {
@@ -56,4 +64,79 @@ int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out)
 			add_process(out, mem_fmt("%s %s", others[k].kind, others[k].a->v[i]),
 			            rpc_level(l, others[k].a->v[i]));
 	return 0;
+}
+
+/* --- raising the level */
+
+/* Nodes write the level into the cluster files of their hosts, but this host may have no node. */
+static int save_level(const char *home, struct cluster *c, unsigned level)
+{
+	int lock = cluster_lock(home, c), code = 0;
+
+	if (lock < 0)
+		return DDB_EXIT_IO;
+	if (c->level < level) {
+		c->level = level;
+		code = cluster_save(home, c) == 0 ? 0 : DDB_EXIT_IO;
+	}
+	close(lock);
+	return code;
+}
+
+static int raise_level(struct rpc *l, const struct cluster *c, unsigned level, bool automatic)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m = { 0 };
+	struct item_build b;
+	enum result r;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	if (automatic)
+		item_build_name(&b, BYTES_LIT("Automatic")), item_build_u64(&b, 1);
+	item_build_name(&b, BYTES_LIT("Level")), item_build_u64(&b, level);
+	item_build_close(&b);
+	r = rpc_admin_ask(l, c, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
+	if (r != RESULT_OK)
+		log_err("%.*s", (int)m.text.n, m.text.n > 0 ? (const char *)m.text.p : "");
+	item_build_fini(&b);
+	buf_fini(&answer);
+	return r == RESULT_OK ? 0 : r == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+}
+
+int levels_finish(struct rpc *l, const char *home, struct cluster *c)
+{
+	int code = raise_level(l, c, FORMAT_LEVEL_LAST, false);
+
+	return code != 0 ? code : save_level(home, c, FORMAT_LEVEL_LAST);
+}
+
+static bool are_nodes_up(const struct cluster_state *s)
+{
+	for (size_t i = 0; i < s->nodes_n; i++)
+		if (!s->nodes[i].up)
+			return false;
+	return true;
+}
+
+int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c)
+{
+	struct wait w = wait_begin(NODES_MS, WAIT_CLUSTER);
+	struct cluster_state s = { 0 };
+	int code;
+
+	do
+		code = cluster_state_fetch(&s, l, c);
+	while (code == 0 && s.level < FORMAT_LEVEL_GLOBAL_TABLES && !are_nodes_up(&s) && rpc_retry(l, &w));
+	if (code == 0 && s.level < FORMAT_LEVEL_GLOBAL_TABLES)
+		code = raise_level(l, c, FORMAT_LEVEL_GLOBAL_TABLES, true);
+	if (code == DDB_EXIT_NEGATIVE) {
+		char *option = home_option(home);
+
+		log_err("several regions need format level %u: run `ddb upgrade finish%s` first",
+		        FORMAT_LEVEL_GLOBAL_TABLES, option);
+		free(option);
+	}
+	cluster_state_fini(&s);
+	return code != 0 ? code : save_level(home, c, FORMAT_LEVEL_GLOBAL_TABLES);
 }

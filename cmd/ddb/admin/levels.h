@@ -1,6 +1,5 @@
 /*
  * levels: the format level of a cluster, and the highest that each process supports (common/proto/format_level.h).
- * Does not: change anything.
  */
 #ifndef DDB_ADMIN_LEVELS_H
 #define DDB_ADMIN_LEVELS_H
@@ -23,5 +22,16 @@ struct levels {
 int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out);
 bool levels_all_support(const struct levels *v, unsigned level); /* does every process support it? */
 void levels_fini(struct levels *v);
+
+/*
+ * Raise the cluster to FORMAT_LEVEL_LAST, and note that in the cluster file of home, which is read into c again.
+ * Returns 0, or an exit code after logging why.
+ */
+int levels_finish(struct rpc *l, const char *home, struct cluster *c);
+/*
+ * The same for the level that peers need.  A cluster that an earlier version has made is not raised, because that would
+ * end its way back: the code is DDB_EXIT_NEGATIVE.
+ */
+int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c);
 
 #endif

@@ -20,7 +20,7 @@
 #include "base/spawn.h"
 #include "cli/quote.h"
 #include "cluster/daemon.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/rpc.h"
 #include "deploy/commands.h"
 #include "deploy/deploy_note.h"
@@ -360,7 +360,7 @@ static int run(struct job *j)
 int deploy_run(int argc, char **argv)
 {
 	struct job j = { .watch_ms = 60000, .wait_ms = 300000 };
-	const char *home = NULL;
+	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		OPT_MS(0, "watch", "TIME",
 		       "after each process, watch for failures and higher latency for this long (1m)", &j.watch_ms, 0,
@@ -369,7 +369,7 @@ int deploy_run(int argc, char **argv)
 		       &j.wait_ms, 1000, 86400000),
 		OPT_FLAG(0, "stay", "do not roll back when something goes wrong", &j.stay),
 		OPT_FLAG(0, "force", "skip the safety checks, for a cluster that does not work", &j.force),
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -383,7 +383,7 @@ int deploy_run(int argc, char **argv)
 
 	log_limit(LOG_LEVEL_WARN); /* processes are expected to be down for a moment */
 	j.dir = find_programs(i < argc ? argv[i] : NULL);
-	code = j.dir != NULL ? home_open(home, &j.home, &j.cluster) : DDB_EXIT_USAGE;
+	code = j.dir != NULL ? home_region_open(&where, &j.home, &j.cluster) : DDB_EXIT_USAGE;
 	if (code == 0)
 		code = run(&j);
 	cluster_fini(&j.cluster);

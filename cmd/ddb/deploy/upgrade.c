@@ -4,7 +4,6 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "admin/levels.h"
 #include "base/exit.h"
@@ -13,11 +12,9 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "cli/report.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/locate.h"
-#include "cluster/rpc_admin.h"
 #include "deploy/commands.h"
-#include "item/item_build.h"
 #include "json/json.h"
 
 struct job {
@@ -123,43 +120,11 @@ static int log_obstacles(const struct job *j)
 	return DDB_EXIT_NEGATIVE;
 }
 
-/* Nodes write the level into the cluster files of their hosts, but this host may have no node. */
-static int save_level(struct job *j)
-{
-	int lock = cluster_lock(j->home, &j->cluster), code = 0;
-
-	if (lock < 0)
-		return DDB_EXIT_IO;
-	if (j->cluster.level < FORMAT_LEVEL_LAST) {
-		j->cluster.level = FORMAT_LEVEL_LAST;
-		code = cluster_save(j->home, &j->cluster) == 0 ? 0 : DDB_EXIT_IO;
-	}
-	close(lock);
-	return code;
-}
-
 static int finish(struct job *j)
 {
-	struct buf answer = { 0 };
-	struct msg_admin_done m = { 0 };
-	struct item_build b;
-	enum result r;
-	int code = 0;
-
 	if (!levels_all_support(&j->levels, FORMAT_LEVEL_LAST))
 		return log_obstacles(j);
-	item_build_init(&b);
-	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT("Level")), item_build_u64(&b, FORMAT_LEVEL_LAST);
-	item_build_close(&b);
-	r = rpc_admin_ask(j->rpc, &j->cluster, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
-	if (r != RESULT_OK) {
-		log_err("%.*s", (int)m.text.n, m.text.n > 0 ? (const char *)m.text.p : "");
-		code = r == RESULT_IN_USE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
-	}
-	item_build_fini(&b);
-	buf_fini(&answer);
-	return code != 0 ? code : save_level(j);
+	return levels_finish(j->rpc, j->home, &j->cluster);
 }
 
 static int run(struct job *j, bool finishes)
@@ -179,9 +144,9 @@ static int run(struct job *j, bool finishes)
 int upgrade_run(int argc, char **argv)
 {
 	struct job j = { 0 };
-	const char *home = NULL;
+	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		HOME_OPTS(where),
 		OPT_FLAG('j', "json", "check: print one JSON object", &j.json),
 		OPT_END,
 	};
@@ -200,7 +165,7 @@ int upgrade_run(int argc, char **argv)
 		opt_fail(&usage, "the command must be check or finish");
 	if (finishes && j.json)
 		opt_fail(&usage, "--json applies only to check");
-	code = home_open(home, &j.home, &j.cluster);
+	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0)
 		code = run(&j, finishes);
 	cluster_fini(&j.cluster);

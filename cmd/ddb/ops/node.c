@@ -16,7 +16,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "cli/report.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/rpc_admin.h"
 #include "item/item_build.h"
 #include "ops/balance.h"
@@ -332,9 +332,9 @@ static void check_usage(const struct job *j, const struct opt_usage *usage, cons
 int node_run(int argc, char **argv)
 {
 	struct job j = { 0 };
-	const char *home = NULL;
+	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		HOME_OPTS(where),
 		OPT_STR('z', "zone", "ZONE", "add: the zone of the new node", &j.zone),
 		OPT_STR(0, "addr", "ADDR", "add: where it listens (unix:run/node-NAME.sock)", &j.addr),
 		OPT_FLAG(0, "cancel", "drain: stop draining, so that the node takes replicas again", &j.cancel),
@@ -355,7 +355,7 @@ int node_run(int argc, char **argv)
 	const struct command *c = read_command(&j, &usage, argc - i, argv + i);
 
 	check_usage(&j, &usage, c);
-	code = home_open(home, &j.home, &j.cluster);
+	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);
 		code = rpc_admin_is_reached(j.rpc, &j.cluster) ? c->run(&j) : home_say_away(j.home);

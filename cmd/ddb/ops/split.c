@@ -6,7 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/opt.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/locate.h"
 #include "cluster/rpc_admin.h"
 #include "data/core/data.h"
@@ -136,11 +136,11 @@ static int run(struct job *j)
 int split_run(int argc, char **argv)
 {
 	struct job j = { 0 };
-	const char *home = NULL;
+	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		OPT_STR(0, "at", "KEY", "split at this partition key (in the middle of the largest partition)", &j.at),
 		OPT_FLAG(0, "no-wait", "do not wait until it is done", &j.no_wait),
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -159,7 +159,7 @@ int split_run(int argc, char **argv)
 			abort();
 	if (!table_name_ok(bytes_str(j.table)))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", j.table);
-	code = home_open(home, &j.home, &j.cluster);
+	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);
 		code = locate_is_reached(j.rpc, &j.cluster) ? run(&j) : home_say_away(j.home);

@@ -11,7 +11,7 @@
 #include "base/timestamp.h"
 #include "cli/report.h"
 #include "cluster/availability.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "status/commands.h"
 
 struct sums {
@@ -106,7 +106,8 @@ static bool read_day(const char *text, uint64_t now, uint64_t *day)
 
 int availability_run(int argc, char **argv)
 {
-	const char *wanted = NULL, *last = "today", *below = NULL;
+	struct home_opts where = { 0 };
+	const char *last = "today", *below = NULL;
 	uint64_t days = 1, now = clock_wall_us() / 1000000, day, end;
 	bool json = false;
 	const struct opt opts[] = {
@@ -115,7 +116,7 @@ int availability_run(int argc, char **argv)
 		OPT_STR('b', "below", "PERCENT",
 		        "show only rows with a lower availability, and exit 1 if there are any", &below),
 		OPT_FLAG('j', "json", "one JSON object a line", &json),
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -135,7 +136,7 @@ int availability_run(int argc, char **argv)
 		limit = strtod(below, &stop);
 	if (below != NULL && (stop == below || *stop != '\0' || !(limit > 0 && limit <= 100)))
 		opt_fail(&usage, "--below: \"%s\" is not between 0 and 100", below);
-	home = home_find(wanted);
+	home = home_region_find(&where);
 	if (home == NULL)
 		return DDB_EXIT_USAGE;
 	for (uint64_t i = 0; code == 0 && i < days; i++)

@@ -15,7 +15,7 @@
 #include "base/signals.h"
 #include "base/timestamp.h"
 #include "base/wait.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/locate.h"
 #include "json/json.h"
 #include "status/commands.h"
@@ -234,13 +234,14 @@ static bool read_since(const char *text, uint64_t *us)
 int events_run(int argc, char **argv)
 {
 	struct job j = { .most = LAST_DEFAULT, .stop.fd = -1 };
-	const char *wanted = NULL, *since = NULL;
+	struct home_opts where = { 0 };
+	const char *since = NULL;
 	const struct opt opts[] = {
 		OPT_U64('n', "last", "N", "only the last N (40)", &j.most, 1, 10000),
 		OPT_STR('s', "since", "TIME", "all events since then: 2026-12-23T16:00:00Z, or 2h", &since),
 		OPT_FLAG('f', "follow", "keep printing new events", &j.follow),
 		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -255,7 +256,7 @@ int events_run(int argc, char **argv)
 		opt_fail(&usage, "--since %s: write 2026-12-23T16:00:00Z, or 2h", since);
 	if (since != NULL && j.most == LAST_DEFAULT)
 		j.most = 0;
-	code = home_open(wanted, &j.home, &j.cluster);
+	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0)
 		code = signals_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code == 0)

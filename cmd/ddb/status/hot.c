@@ -11,7 +11,7 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "cli/report.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/locate.h"
 #include "cluster/rpc_fanout.h"
 #include "json/json.h"
@@ -204,11 +204,11 @@ static int run(struct job *j, const char *table)
 int hot_run(int argc, char **argv)
 {
 	struct job j = { .most = 10 };
-	const char *home = NULL;
+	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		OPT_U64('n', "keys", "N", "show at most N keys (10)", &j.most, 0, 1000),
 		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -223,7 +223,7 @@ int hot_run(int argc, char **argv)
 
 	if (!table_name_ok(bytes_str(argv[i])))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
-	code = home_open(home, &j.home, &j.cluster);
+	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);
 		j.pool = rpc_fanout_open(j.home, &j.cluster, 0);

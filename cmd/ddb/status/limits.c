@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "cli/report.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/locate.h"
 #include "cluster/rpc_admin.h"
 #include "data/index.h"
@@ -167,11 +167,11 @@ static int run(struct job *j, const char *table, bool json)
 int limits_run(int argc, char **argv)
 {
 	struct job j = { 0 };
-	const char *home = NULL;
+	struct home_opts where = { 0 };
 	bool json = false;
 	const struct opt opts[] = {
 		OPT_FLAG('j', "json", "one JSON object a line", &json),
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -185,7 +185,7 @@ int limits_run(int argc, char **argv)
 
 	if (i < argc && !table_name_ok(bytes_str(argv[i])))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
-	code = home_open(home, &j.home, &j.cluster);
+	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);
 		code = locate_is_reached(j.rpc, &j.cluster) ? run(&j, i < argc ? argv[i] : NULL, json)

@@ -4,7 +4,7 @@
 #include "base/exit.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/metrics_merge.h"
 #include "status/commands.h"
 
@@ -28,9 +28,9 @@ static int print_all(const char *home, const struct cluster *cluster)
 
 int metrics_run(int argc, char **argv)
 {
-	const char *wanted = NULL;
+	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -43,7 +43,7 @@ int metrics_run(int argc, char **argv)
 	int code;
 
 	opt_parse(&usage, argc, argv);
-	code = home_open(wanted, &home, &cluster);
+	code = home_region_open(&where, &home, &cluster);
 	if (code == 0)
 		code = print_all(home, &cluster);
 	cluster_fini(&cluster);

@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/rpc_fanout.h"
 #include "net/net_addr.h"
 #include "proto/result.h"
@@ -204,10 +204,10 @@ static int show(struct status *s, bool json)
 
 int status_run(int argc, char **argv)
 {
-	const char *wanted = NULL;
+	struct home_opts where = { 0 };
 	bool json = false, quiet = false;
 	const struct opt opts[] = {
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		HOME_OPTS(where),
 		OPT_FLAG('j', "json", "one JSON object", &json),
 		OPT_FLAG('q', "quiet", "print no tables: the exit status says whether all is well", &quiet),
 		OPT_END,
@@ -223,7 +223,7 @@ int status_run(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	if (json && quiet)
 		opt_fail(&usage, "--json cannot be combined with --quiet");
-	s.home = home_find(wanted);
+	s.home = home_region_find(&where);
 	if (s.home == NULL)
 		return DDB_EXIT_USAGE;
 	code = cluster_load(s.home, &s.cluster);

@@ -16,7 +16,7 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "base/signals.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "status/commands.h"
 
 #define WAIT_MS 1000 /* for processes that hang */
@@ -193,13 +193,13 @@ static int run(struct job *j, const char *home)
 int top_run(int argc, char **argv)
 {
 	struct job j = { .interval_ms = 2000, .stop.fd = -1, .screen.resized = -1 };
-	const char *wanted = NULL;
+	struct home_opts where = { 0 };
 	const struct opt opts[] = {
 		OPT_MS(0, "interval", "TIME", "time between two updates (2s)", &j.interval_ms, 100, 3600000),
 		OPT_U64('n', "reports", "N", "exit after N updates, and leave them on the screen", &j.reports, 1,
 		        1000000000),
 		OPT_FLAG('j', "json", "one JSON object a line", &j.json),
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		HOME_OPTS(where),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -212,7 +212,7 @@ int top_run(int argc, char **argv)
 	int code;
 
 	opt_parse(&usage, argc, argv);
-	code = home_open(wanted, &home, &cluster);
+	code = home_region_open(&where, &home, &cluster);
 	if (code == 0)
 		code = signals_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
 	if (code == 0) {

@@ -9,7 +9,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/opt.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "up/commands.h"
 
 /* Wait until the process has ended.  0, or -1 if the time is over first. */
@@ -31,16 +31,16 @@ static int await_exit(int pidfd, uint64_t wait_ms)
 
 int down_run(int argc, char **argv)
 {
-	const char *wanted = NULL;
+	struct home_opts where = { 0 };
 	uint64_t wait_ms = 60000;
 	const struct opt opts[] = {
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		HOME_OPTS(where),
 		OPT_MS(0, "wait", "TIME", "how long to wait until it has stopped (60s)", &wait_ms, 0, 86400000),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb down",
-		.what = "stop the cluster of a home",
+		.what = "stop the cluster of a home: all its regions, or with --region one of them",
 		.opts = opts,
 	};
 	int pidfd, code = DDB_EXIT_DONE;
@@ -48,10 +48,10 @@ int down_run(int argc, char **argv)
 	pid_t pid;
 
 	opt_parse(&usage, argc, argv);
-	home = home_find(wanted);
+	home = home_region_find(&where);
 	if (home == NULL)
 		return DDB_EXIT_USAGE;
-	pidfd = home_running(home, &pid);
+	pidfd = home_region_wanted(where.region) != NULL ? home_running(home, &pid) : home_running_all(home, &pid);
 	if (pidfd < 0) {
 		if (!home_exists(home)) {
 			log_err("%s: no cluster here", home);

@@ -7,7 +7,7 @@
 #include "base/out.h"
 #include "cli/quote.h"
 #include "client/client.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "up/commands.h"
 
 /*
@@ -125,9 +125,9 @@ static int put_settings(struct buf *b, enum shell shell, const char *home)
 int env_run(int argc, char **argv)
 {
 	bool sh = false, fish = false, unset = false;
-	const char *wanted = NULL;
+	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		HOME_OPTS(where),
 		OPT_FLAG(0, "sh", "for sh, bash, zsh and similar shells (the default)", &sh),
 		OPT_FLAG(0, "fish", "for fish: ddb env --fish | source", &fish),
 		OPT_FLAG('u', "unset", "print commands that remove the settings", &unset),
@@ -147,7 +147,7 @@ int env_run(int argc, char **argv)
 	if (sh && fish)
 		opt_fail(&usage, "give either --sh or --fish");
 	shell = fish ? SHELL_FISH : SHELL_SH;
-	home = home_find(wanted);
+	home = home_region_find(&where);
 	if (unset)
 		put_unset(&b, shell);
 	else

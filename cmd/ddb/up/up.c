@@ -20,8 +20,9 @@
 #include "base/spawn.h"
 #include "client/client.h"
 #include "cluster/daemon.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "up/commands.h"
+#include "up/up_regions.h"
 
 #define DETACHED_WAIT_MS 60000
 
@@ -66,34 +67,41 @@ static int go_background(struct up *u)
 	return -1;
 }
 
-static void leave_terminal(struct up *u)
+void up_report(struct up *u, int code)
 {
-	int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	unsigned char code = 0;
+	unsigned char said = (unsigned char)code;
 
-	fflush(stdout);
-	dup2(null, STDIN_FILENO);
-	close(null);
-	up_child_log(u, "ddb");
-	log_open("ddb");
-	if (chdir("/") != 0)
-		log_warn("/: %m");
-	if (write(u->exit_pipe, &code, 1) != 1)
+	if (u->exit_pipe < 0)
+		return;
+	if (write(u->exit_pipe, &said, 1) != 1)
 		log_warn("the `ddb up` that started this supervisor has ended");
 	close(u->exit_pipe);
 	u->exit_pipe = -1;
 }
 
-static void describe_service(const struct up *u, struct buf *out)
+static void leave_terminal(struct up *u, const char *log)
+{
+	int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+	fflush(stdout);
+	dup2(null, STDIN_FILENO);
+	close(null);
+	up_child_log(u, log);
+	log_open("ddb");
+	if (chdir("/") != 0)
+		log_warn("/: %m");
+}
+
+/* --- readiness */
+
+/* home and at: of the region whose router clients are to use. */
+static void describe_service(const struct up *u, const char *home, const struct endpoint *at, const char *regions,
+                             struct buf *out)
 {
 	const char *me = program_invocation_name;
-	char *option = home_option(u->home), *endpoint = home_endpoint(u->home);
+	char *option = home_option(home), *endpoint = endpoint_text(endpoint_local(at->host), at->port);
 
-	buf_fmt(out, "DynamoDB at %s, ", endpoint);
-	if (u->guard.any_key)
-		buf_str(out, "any key and region");
-	else
-		buf_fmt(out, "region %s", u->cluster.region != NULL ? u->cluster.region : cred_region());
+	buf_fmt(out, "DynamoDB at http://%s, %s", endpoint, regions);
 	buf_fmt(out, ", %zu replica%s, ready in %.1f s.\n", up_home_replicas(&u->cluster),
 	        up_home_replicas(&u->cluster) == 1 ? "" : "s", (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
 	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");
@@ -103,20 +111,15 @@ static void describe_service(const struct up *u, struct buf *out)
 	free(option);
 }
 
-void up_announce(struct up *u)
+static void greet_user(const struct up *u, const char *home, const struct endpoint *at, const char *regions)
 {
+	char *option = home_option(u->home);
 	struct buf b = { 0 };
-	char *option;
 
-	if (u->router && home_set_port(u->home, u->at.port) != 0) {
-		up_run_give_up(u, DDB_EXIT_IO);
-		return;
-	}
-	option = home_option(u->home);
 	if (u->greet != NULL)
 		u->greet(u, u->greet_arg, &b);
 	if (u->router)
-		describe_service(u, &b);
+		describe_service(u, home, at, regions, &b);
 	else
 		buf_fmt(&b,
 		        "The cluster's processes on this host are ready; its routers are on others.\n  home     %s\n",
@@ -128,9 +131,38 @@ void up_announce(struct up *u)
 	out_write(buf_view(&b));
 	buf_fini(&b);
 	free(option);
+}
+
+static void report_ready(struct up *u, const char *log)
+{
 	log_ready(-1);
 	if (u->detach)
-		leave_terminal(u);
+		leave_terminal(u, log);
+	up_report(u, DDB_EXIT_DONE);
+}
+
+void up_announce(struct up *u)
+{
+	char *region;
+
+	if (u->router && home_set_port(u->home, u->at.port) != 0) {
+		up_run_give_up(u, DDB_EXIT_IO);
+		return;
+	}
+	region = mem_fmt("region %s", u->cluster.region != NULL ? u->cluster.region : cred_region());
+	if (u->role == UP_ALONE)
+		greet_user(u, u->home, &u->at, u->guard.any_key ? "any key and region" : region);
+	free(region);
+	report_ready(u, "ddb");
+}
+
+void up_announce_regions(struct up *u, const char *home, const struct endpoint *at, const char *names)
+{
+	char *regions = mem_fmt("%s%s", u->guard.any_key ? "any key, " : "", names);
+
+	greet_user(u, home, at, regions);
+	free(regions);
+	report_ready(u, "regions");
 }
 
 /* --- wiring */
@@ -188,6 +220,12 @@ static void add_router(struct up *u)
 
 	up_child_arg(c, "--listen");
 	up_child_arg(c, listen);
+	if (u->tls.listen != NULL) {
+		up_child_text(c, "--tls-listen", u->tls.listen);
+		up_child_text(c, "--tls-cert", u->tls.cert);
+		up_child_text(c, "--tls-key", u->tls.key);
+		up_child_text(c, "--tls-password", u->tls.password);
+	}
 	up_child_time(c, "--ttl-change", u->ttl_change_ms);
 	up_child_time(c, "--drain-wait", u->drain_wait_ms);
 	up_child_guard(c, &u->guard);
@@ -195,6 +233,20 @@ static void add_router(struct up *u)
 	if (u->no_throttle)
 		up_child_arg(c, "--no-throttle");
 	free(listen);
+}
+
+bool up_wants_relay(const struct up *u)
+{
+	return u->router && u->cluster.peers_n > 0;
+}
+
+struct up_child *up_add_relay(struct up *u)
+{
+	struct up_child *c = up_child_add(u, UP_RELAY, "relay", "ddb-relay");
+
+	up_child_arg(c, "--log-level");
+	up_child_arg(c, u->log_level);
+	return c;
 }
 
 static void add_children(struct up *u)
@@ -218,6 +270,8 @@ static void add_children(struct up *u)
 		up_child_arg(&u->children[i], "--log-level");
 		up_child_arg(&u->children[i], u->log_level);
 	}
+	if (up_wants_relay(u))
+		up_add_relay(u);
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
 		if (daemon_is_here(u->home, u->cluster.nodes[i].addr))
 			up_add_node(u, u->cluster.nodes[i].name);
@@ -240,31 +294,75 @@ static int run_children(struct up *u)
 	return code;
 }
 
-/* Prepare the home and run the cluster, in the process that stays. */
-static int serve(struct up *u)
+static int reserve_port(struct up *u)
+{
+	int code = up_listen_reserve(&u->at, &u->reserved);
+
+	return code == 0 && home_set_host(u->home, endpoint_local(u->at.host)) != 0 ? DDB_EXIT_IO : code;
+}
+
+int up_serve(struct up *u)
+{
+	int code = home_make(u->home);
+
+	if (code == 0)
+		u->lock = home_lock(u->home, &code);
+	if (u->lock < 0)
+		return code;
+	/* A supervisor that was killed may have left the port file. */
+	code = home_set_port(u->home, 0) == 0 ? 0 : DDB_EXIT_IO;
+	if (code == 0)
+		code = up_home_prepare(u);
+	if (code == 0 && programs_begin(u->home) != 0)
+		code = DDB_EXIT_IO;
+	if (code == 0 && u->router)
+		code = reserve_port(u);
+	if (code == 0)
+		code = run_children(u);
+	home_unlock(u->lock);
+	return code;
+}
+
+/* Run the home, in the process that stays. */
+static int run_home(struct up *u)
 {
 	int code = u->ephemeral ? up_home_ephemeral(u) : 0;
 
-	if (code == 0)
-		code = home_make(u->home);
-	if (code == 0)
-		u->lock = home_lock(u->home, &code);
-	if (u->lock >= 0) {
-		/* A supervisor that was killed may have left the port file. */
-		code = home_set_port(u->home, 0) == 0 ? 0 : DDB_EXIT_IO;
-		if (code == 0)
-			code = up_home_prepare(u);
-		if (code == 0 && programs_begin(u->home) != 0)
-			code = DDB_EXIT_IO;
-		if (code == 0 && u->router)
-			code = up_listen_reserve(u);
-		if (code == 0)
-			code = run_children(u);
-		if (u->ephemeral && home_remove(u->home) != 0 && code == 0)
-			code = DDB_EXIT_IO;
-		home_unlock(u->lock);
-	}
+	if (code != 0)
+		return code;
+	code = u->regions.n > 1 || home_has_regions(u->home) ? up_regions_serve(u) : up_serve(u);
+	if (u->ephemeral && home_remove(u->home) != 0 && code == 0)
+		code = DDB_EXIT_IO;
 	return code;
+}
+
+/*
+ * Set u->home to that of the first region.  In a home with regions, u->only becomes the one that --region or --home
+ * names; to be freed.  False after logging why.
+ */
+static bool find_home(struct up *u, const char *wanted, const char *region)
+{
+	char *named = home_find(wanted), *its = NULL;
+	bool found = named != NULL;
+
+	if (!found)
+		return false;
+	u->home = home_region_first(named);
+	if (region == NULL && strcmp(named, u->home) != 0) {
+		while (named[strlen(named) - 1] == '/')
+			named[strlen(named) - 1] = '\0';
+		region = strrchr(named, '/') + 1;
+	}
+	if (region != NULL && home_has_regions(u->home)) {
+		u->only = mem_str(region);
+		its = home_region_of(u->home, region);
+		found = its != NULL;
+	}
+	if (!found)
+		log_err("%s has no region %s; `ddb up --regions` adds regions", u->home, region);
+	free(its);
+	free(named);
+	return found;
 }
 
 void up_init(struct up *u)
@@ -274,6 +372,7 @@ void up_init(struct up *u)
 		          .exit_pipe = -1,
 		          .born_ms = uv_hrtime() / 1000000,
 		          .region = cred_region(),
+		          .region_delay_ms = UP_UNSET,
 		          .sweep_ms = UP_UNSET,
 		          .ttl_change_ms = UP_UNSET,
 		          .archive_bytes = UP_UNSET,
@@ -286,7 +385,7 @@ void up_init(struct up *u)
 		          .scrub_ms = 7 * 86400000u };
 }
 
-int up_start(struct up *u, const char *home)
+int up_start(struct up *u, const char *home, const char *region)
 {
 	int code;
 
@@ -300,34 +399,44 @@ int up_start(struct up *u, const char *home)
 	u->bin = spawn_own_dir();
 	if (u->bin == NULL)
 		log_err(SPAWN_SELF ": %m");
-	if (!u->ephemeral)
-		u->home = home_find(home);
-	if (u->bin == NULL || (u->home == NULL && !u->ephemeral))
+	if (u->bin == NULL || (!u->ephemeral && !find_home(u, home, region)))
 		return DDB_EXIT_USAGE;
-	if (u->detach) {
+	unsetenv(HOME_REGION_OPTION); /* our children are told their homes */
+	code = u->ephemeral ? -1 : up_regions_request(u);
+	if (code < 0 && u->detach) {
 		/* Close inherited descriptors, which would otherwise stay open as long as the cluster runs. */
 		close_range(STDERR_FILENO + 1, ~0u, 0);
 		code = go_background(u);
-		if (code >= 0)
-			return code;
 	}
-	code = serve(u);
-	if (u->exit_pipe >= 0) {
-		unsigned char said = (unsigned char)code;
-
-		if (write(u->exit_pipe, &said, 1) != 1)
-			log_warn("the `ddb up` that started this supervisor has ended");
+	if (code < 0) {
+		code = run_home(u);
+		up_report(u, code);
 	}
 	cluster_fini(&u->cluster);
+	free(u->only);
 	free(u->home);
 	free(u->bin);
 	return code;
 }
 
+/* --- options */
+
+static void choose_regions(const struct opt_usage *usage, struct up *u, const char *region, const char *list)
+{
+	struct buf why = { 0 };
+
+	if (region != NULL && list != NULL)
+		opt_fail(usage, "--regions names all regions; it cannot be combined with --region");
+	if (list != NULL && !up_regions_parse(u, list, &why))
+		opt_fail(usage, "%.*s", BYTES_ARG(why));
+	if (region != NULL || list != NULL)
+		u->region = region != NULL ? region : u->regions.v[0];
+}
+
 int up_run(int argc, char **argv)
 {
 	static const char *const replica_choices[] = { "1", "3", NULL };
-	const char *home = NULL, *listen = NULL;
+	const char *home = NULL, *listen = NULL, *region = NULL, *regions = NULL;
 	uint64_t port = UP_UNSET;
 	struct up u;
 	int replicas = -1, level = -1;
@@ -338,12 +447,20 @@ int up_run(int argc, char **argv)
 		        65535),
 		OPT_STR('l', "listen", "HOST:PORT", "listen there instead; HOST is an address, 0.0.0.0 for all",
 		        &listen),
+		OPT_STR(0, "tls-listen", "HOST:PORT", "also serve HTTPS there, for peers and clients of other machines",
+		        &u.tls.listen),
+		OPT_STR(0, "tls-cert", "FILE", "certificate chain of that port, PEM", &u.tls.cert),
+		OPT_STR(0, "tls-key", "FILE", "private key of the certificate, PEM", &u.tls.key),
+		OPT_STR(0, "tls-password", "FILE", "password of the private key, in the first line", &u.tls.password),
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
 		OPT_FLAG(0, "ephemeral", "use a temporary home, and remove it at the end", &u.ephemeral),
 		OPT_CHOICE(0, "replicas", "1|3", "replicas of each item, one in each zone (first start only; 3)",
 		           &replicas, replica_choices),
-		OPT_STR(0, "region", "NAME", "region of the cluster (first start only; AWS_REGION, us-east-1)",
-		        &u.region),
+		OPT_STR(0, "region", "NAME",
+		        "region of a new cluster (AWS_REGION, us-east-1); of several, start only this one", &region),
+		OPT_STR(0, "regions", "A,B,...", "run several regions behind one port, for global tables", &regions),
+		OPT_MS(0, "region-delay", "TIME", "delay replication between these regions by so much, from now on",
+		       &u.region_delay_ms, 0, CLUSTER_DELAY_MS_MAX),
 		OPT_STR(0, "credentials", "FILE",
 		        "access keys that clients sign with, in the format of ~/.aws/credentials", &u.credentials),
 		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served (first start only)",
@@ -400,11 +517,12 @@ int up_run(int argc, char **argv)
 		opt_fail(&usage, "--ephemeral makes a home of its own; it cannot be combined with --home");
 	if (u.throttle && (u.no_throttle || u.guard.any_key))
 		opt_fail(&usage, "--throttle cannot be combined with --no-throttle or --any-key");
-	if (!up_listen_choose(&u, listen, port, &why))
+	if (!up_listen_choose(&u, listen, port, &why) || !up_listen_check_tls(&u, &why))
 		opt_fail(&usage, "%.*s", BYTES_ARG(why));
+	choose_regions(&usage, &u, region, regions);
 	if (level >= 0)
 		u.log_level = daemon_log_levels[level];
 	if (replicas >= 0)
 		u.replicas = replicas == 0 ? 1 : 3;
-	return up_start(&u, home);
+	return up_start(&u, home, regions == NULL ? home_region_wanted(region) : NULL);
 }

@@ -12,7 +12,7 @@
 #include "proto/throughput_limits.h"
 
 #define UP_PORT 8000 /* by default */
-#define UP_CHILDREN_MAX (5 + CLUSTER_NODES_MAX)
+#define UP_CHILDREN_MAX (6 + CLUSTER_NODES_MAX)
 #define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
 #define UP_RESTART_MS_MAX 5000
 #define UP_LIVED_MS 10000           /* a child that has lived so long starts again with the first delay */
@@ -24,10 +24,16 @@
 struct up;
 
 /*
- * Children stop in this order, those of one phase together.  The router goes first, so that no new requests come; memds
- * goes last, because the others ask it.
+ * Children stop in this order, those of one phase together.  The router goes first, so that no new requests come.  The
+ * relay then saves its progress through autoadmin.  memds goes last, because the others ask it.
  */
-enum up_phase { UP_ROUTER, UP_AUTOADMIN, UP_NODE, UP_MEMDS, UP_PHASES };
+enum up_phase { UP_ROUTER, UP_RELAY, UP_AUTOADMIN, UP_NODE, UP_MEMDS, UP_PHASES };
+
+enum up_role {
+	UP_ALONE,
+	UP_REGION,     /* it supervises one of the regions of a home, and reports its start only to exit_pipe */
+	UP_LEVEL_ONLY, /* it raises the format level for peers, and stops */
+};
 
 struct up_child {
 	struct up *up;
@@ -51,11 +57,14 @@ struct up {
 	char *home; /* absolute */
 	char *bin;  /* directory of the programs */
 	bool detach, ephemeral, first_life;
-	uint64_t replicas;       /* 0: as the home has them, or 3 */
-	const char *region;      /* of a new cluster */
-	const char *credentials; /* a file to use, or NULL */
-	bool new_cluster;        /* see up_hosts_first_life */
-	bool one_partition;      /* new tables get only one partition */
+	uint64_t replicas;        /* 0: as the home has them, or 3 */
+	const char *region;       /* of a new cluster */
+	struct opt_list regions;  /* the names of --regions; never freed */
+	char *only;               /* of the regions of the home, start only this one; NULL: all */
+	uint64_t region_delay_ms; /* or UP_UNSET */
+	const char *credentials;  /* a file to use, or NULL */
+	bool new_cluster;         /* see up_hosts_first_life */
+	bool one_partition;       /* new tables get only one partition */
 	/* what is printed first when the cluster is ready; may be NULL */
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);
 	const void *greet_arg;
@@ -69,18 +78,22 @@ struct up {
 	uint64_t scrub_ms;         /* all data is verified once in this time; 0: never */
 	struct endpoint at;        /* where the router listens; the port is known once it is reserved */
 	struct origin_check guard; /* the router's */
+	struct {
+		const char *listen, *cert, *key, *password; /* listen is NULL: the router has no port for HTTPS */
+	} tls;
 	/* state */
+	enum up_role role;
 	int lock;      /* descriptor; -1: not locked */
 	int reserved;  /* a socket bound to the port, never listening */
 	int life[2];   /* a pipe.  Only we have its writing end, so daemons see when we die */
-	int exit_pipe; /* with --detach: a pipe that carries our exit code to the first process */
+	int exit_pipe; /* it carries the exit code of our start to the process that waits for it; -1: nobody waits */
 	struct cluster cluster;
 	bool hosts;  /* some processes of the cluster run on other hosts */
 	bool router; /* a router runs on this host */
 	uv_loop_t loop;
 	uv_signal_t signals[4];
 	uv_timer_t patience;
-	uv_fs_event_t changes; /* watches the cluster file, for nodes that are added or removed */
+	uv_fs_event_t changes; /* watches the cluster file, for nodes and peers that are added or removed */
 	struct up_child *children;
 	size_t children_n;
 	pid_t probe; /* of the process that asks whether the cluster answers */
@@ -101,6 +114,7 @@ struct up {
  * cluster, hosts, router and first_life.
  */
 int up_home_prepare(struct up *u);
+bool up_home_is_region(const char *name);         /* may a new cluster have this region? */
 size_t up_home_replicas(const struct cluster *c); /* the replicas of an item: one in each zone, at most three */
 int up_home_started(struct up *u); /* records that the cluster has served: from now on a node without files was wiped */
 int up_home_ephemeral(struct up *u);                           /* makes a temporary directory, and sets home */
@@ -126,8 +140,16 @@ int up_hosts_first_life(struct up *u, bool new_cluster);
  * line.
  */
 bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct buf *why);
-/* Keep the port for the router, now and when it is started again.  0, or an exit code after saying why. */
-int up_listen_reserve(struct up *u);
+/*
+ * Checks u->tls in the same way, and makes its paths absolute, because a router may be restarted in another directory.
+ */
+bool up_listen_check_tls(struct up *u, struct buf *why);
+/*
+ * Keep the port for the router, now and when it is started again.  Port 0 is replaced by a free one.  Returns the
+ * socket that keeps it, or -1 with errno.
+ */
+int up_listen_bind(struct endpoint *at);
+int up_listen_reserve(struct endpoint *at, int *fd); /* the same; 0, or an exit code after saying why */
 
 /* --- up_child.c */
 
@@ -136,8 +158,9 @@ struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *nam
 void up_child_command(struct up_child *c, const char *command);
 void up_child_arg(struct up_child *c, const char *arg); /* copied */
 void up_child_guard(struct up_child *c, const struct origin_check *g);
-void up_child_time(struct up_child *c, const char *option, uint64_t ms);     /* does nothing if ms is UP_UNSET */
-void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes); /* the same */
+void up_child_text(struct up_child *c, const char *option, const char *text); /* does nothing if text is NULL */
+void up_child_time(struct up_child *c, const char *option, uint64_t ms);      /* does nothing if ms is UP_UNSET */
+void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes);  /* the same */
 void up_child_limits(struct up_child *c, const struct throughput_limits *f);
 /*
  * fork(), for every process of the supervisor.  The new one dies with the supervisor, and has all signals at their
@@ -171,10 +194,17 @@ void up_init(struct up *u); /* as if no option was given */
 /*
  * Run the cluster that the options in u describe, at u->at.  Returns an exit code when it has ended or, with detach, is
  * ready.
- *   home  as home_find takes it; not used if the cluster is ephemeral
+ *   home    as home_find takes it; not used if the cluster is ephemeral
+ *   region  if the home has several, start only this one; may be NULL
  */
-int up_start(struct up *u, const char *home);
+int up_start(struct up *u, const char *home, const char *region);
+int up_serve(struct up *u); /* the part of it that locks, prepares and supervises the one cluster of u->home */
 struct up_child *up_add_node(struct up *u, const char *node);
-void up_announce(struct up *u); /* tells the user, the home and the first process that the cluster is ready */
+struct up_child *up_add_relay(struct up *u);
+bool up_wants_relay(const struct up *u);
+void up_report(struct up *u, int code); /* tells the process that waits for our start, if there is one */
+void up_announce(struct up *u);         /* tells the user, the home and the first process that the cluster is ready */
+/* The same for several regions.  home and at: of the first that runs.  names: "regions A, B". */
+void up_announce_regions(struct up *u, const char *home, const struct endpoint *at, const char *names);
 
 #endif

@@ -70,10 +70,8 @@ void up_child_command(struct up_child *c, const char *command)
 
 static void add_list(struct up_child *c, const char *option, const struct opt_list *list)
 {
-	for (size_t i = 0; i < list->n; i++) {
-		up_child_arg(c, option);
-		up_child_arg(c, list->v[i]);
-	}
+	for (size_t i = 0; i < list->n; i++)
+		up_child_text(c, option, list->v[i]);
 }
 
 void up_child_guard(struct up_child *c, const struct origin_check *g)
@@ -90,14 +88,19 @@ void up_child_guard(struct up_child *c, const struct origin_check *g)
 	add_list(c, "--host-name", &g->names);
 }
 
+void up_child_text(struct up_child *c, const char *option, const char *text)
+{
+	if (text != NULL) {
+		up_child_arg(c, option);
+		up_child_arg(c, text);
+	}
+}
+
 void up_child_time(struct up_child *c, const char *option, uint64_t ms)
 {
 	char *text = mem_fmt("%" PRIu64 "ms", ms);
 
-	if (ms != UP_UNSET) {
-		up_child_arg(c, option);
-		up_child_arg(c, text);
-	}
+	up_child_text(c, option, ms != UP_UNSET ? text : NULL);
 	free(text);
 }
 
@@ -105,10 +108,7 @@ void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes)
 {
 	char *text = mem_fmt("%" PRIu64, bytes);
 
-	if (bytes != UP_UNSET) {
-		up_child_arg(c, option);
-		up_child_arg(c, text);
-	}
+	up_child_text(c, option, bytes != UP_UNSET ? text : NULL);
 	free(text);
 }
 

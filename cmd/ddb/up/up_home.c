@@ -22,10 +22,15 @@
 
 static const char *const node_names[] = { "a", "b", "c" };
 
+bool up_home_is_region(const char *name)
+{
+	return name[0] != '\0' && strlen(name) <= CLUSTER_NAME_MAX &&
+	       strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-") == strlen(name);
+}
+
 static int make_cluster(struct up *u, size_t nodes, const char *region)
 {
-	if (strlen(region) == 0 || strlen(region) > CLUSTER_NAME_MAX ||
-	    strspn(region, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-") != strlen(region)) {
+	if (!up_home_is_region(region)) {
 		log_err("region \"%s\": letters, digits and - only", region);
 		return DDB_EXIT_USAGE;
 	}

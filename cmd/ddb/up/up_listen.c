@@ -1,11 +1,13 @@
 #include <arpa/inet.h>
 #include <errno.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "cluster/home.h"
+#include "base/mem.h"
 #include "up/up.h"
 
 #define HOST_DEFAULT "localhost"
@@ -27,30 +29,79 @@ bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct bu
 	return origin_check_validate(&u->guard, &u->at, why);
 }
 
-int up_listen_reserve(struct up *u)
+/* Links stay, because tools that renew certificates replace them.  The new path is never freed. */
+static bool make_absolute(const char **path, struct buf *why)
+{
+	char cwd[PATH_MAX];
+
+	if (*path == NULL)
+		return true;
+	if (access(*path, R_OK) != 0 || ((*path)[0] != '/' && getcwd(cwd, sizeof cwd) == NULL)) {
+		buf_fmt(why, "%s: %s", *path, strerror(errno));
+		return false;
+	}
+	if ((*path)[0] != '/')
+		*path = mem_fmt("%s/%s", cwd, *path);
+	return true;
+}
+
+bool up_listen_check_tls(struct up *u, struct buf *why)
 {
 	struct sockaddr_storage a;
-	socklen_t n = endpoint_addr(&u->at, &a);
-	int on = 1;
+	struct endpoint at;
+
+	if (u->tls.listen == NULL && u->tls.cert == NULL && u->tls.key == NULL && u->tls.password == NULL)
+		return true;
+	if (u->tls.listen == NULL || u->tls.cert == NULL || u->tls.key == NULL) {
+		buf_str(why, "HTTPS needs all of --tls-listen, --tls-cert and --tls-key");
+		return false;
+	}
+	if (!endpoint_parse(u->tls.listen, &at) || endpoint_addr(&at, &a) == 0 || at.port == 0) {
+		buf_fmt(why,
+		        "--tls-listen %s: not of the form HOST:PORT, with an address as HOST and a port other than 0",
+		        u->tls.listen);
+		return false;
+	}
+	return origin_check_validate(&u->guard, &at, why) && make_absolute(&u->tls.cert, why) &&
+	       make_absolute(&u->tls.key, why) && make_absolute(&u->tls.password, why);
+}
+
+int up_listen_bind(struct endpoint *at)
+{
+	struct sockaddr_storage a;
+	socklen_t n = endpoint_addr(at, &a);
+	int on = 1, fd;
 
 	/*
 	 * A socket that is bound and never listens keeps the port for us: the router, and its successors after a
 	 * restart, bind to it as well (SO_REUSEADDR allows that as long as nobody listens), and the system gives it to
 	 * nobody else.
 	 */
-	u->reserved = socket(a.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (u->reserved < 0 || setsockopt(u->reserved, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-	    bind(u->reserved, (struct sockaddr *)&a, n) != 0 ||
-	    getsockname(u->reserved, (struct sockaddr *)&a, &n) != 0) {
-		int code = errno == EADDRINUSE ? DDB_EXIT_BUSY : DDB_EXIT_USAGE;
+	fd = socket(a.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return -1;
+	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 || bind(fd, (struct sockaddr *)&a, n) != 0 ||
+	    getsockname(fd, (struct sockaddr *)&a, &n) != 0) {
+		int error = errno;
 
-		if (code == DDB_EXIT_BUSY)
-			log_err("port %d is in use by another program; port 0 finds a free one", u->at.port);
-		else
-			log_err("%s, port %d: %m", u->at.host, u->at.port);
-		return code;
+		close(fd);
+		errno = error;
+		return -1;
 	}
-	u->at.port = ntohs(a.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&a)->sin6_port
-	                                           : ((struct sockaddr_in *)&a)->sin_port);
-	return home_set_host(u->home, endpoint_local(u->at.host)) == 0 ? 0 : DDB_EXIT_IO;
+	at->port = ntohs(a.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&a)->sin6_port
+	                                         : ((struct sockaddr_in *)&a)->sin_port);
+	return fd;
+}
+
+int up_listen_reserve(struct endpoint *at, int *fd)
+{
+	*fd = up_listen_bind(at);
+	if (*fd >= 0)
+		return 0;
+	if (errno == EADDRINUSE) {
+		log_err("port %d is in use by another program; port 0 finds a free one", at->port);
+		return DDB_EXIT_BUSY;
+	}
+	log_err("%s, port %d: %m", at->host, at->port);
+	return DDB_EXIT_USAGE;
 }

@@ -182,7 +182,7 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 	if (!l->in_memory)
 		warn_of_local_db_files(dir);
 	home = l->db_path != NULL ? mem_fmt("%s/" HOME_NAME, dir) : mem_str(HOME_NAME);
-	code = up_start(u, home);
+	code = up_start(u, home, NULL);
 	free(home);
 	return code;
 }

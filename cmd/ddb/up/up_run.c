@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/levels.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -36,8 +37,17 @@ static bool is_healthy(struct client_http *h)
 	return ok;
 }
 
+static int allow_peers(struct up *u)
+{
+	struct rpc *l = rpc_open(u->home, &u->cluster);
+	int code = levels_allow_peers(l, u->home, &u->cluster);
+
+	rpc_close(l);
+	return code;
+}
+
 /* Runs in a child process, because it blocks, and because signing takes memory that the supervisor would keep. */
-static void probe(const struct up *u)
+static void probe(struct up *u)
 {
 	const char *host = endpoint_local(u->at.host);
 	char *at = endpoint_text(host, u->at.port), *url = mem_fmt("http://%s", at), *port = mem_fmt("%d", u->at.port);
@@ -60,7 +70,7 @@ static void probe(const struct up *u)
 			_exit(client_fail(c, &a));
 		wait_more(&w);
 	}
-	_exit(0);
+	_exit(u->role != UP_ALONE ? allow_peers(u) : 0);
 }
 
 static void start_probe(struct up *u)
@@ -96,7 +106,10 @@ static void on_serving(struct up *u)
 	}
 	u->ready = true;
 	uv_timer_stop(&u->patience);
-	up_announce(u);
+	if (u->role == UP_LEVEL_ONLY)
+		up_run_give_up(u, DDB_EXIT_DONE);
+	else
+		up_announce(u);
 }
 
 void up_run_child_ready(struct up_child *c)
@@ -195,26 +208,35 @@ void up_run_give_up(struct up *u, int code)
 
 /* --- following the cluster file */
 
+/* Run the child of this name again, if it was removed.  False: there has never been one. */
+static bool revive(struct up *u, const char *name)
+{
+	for (struct up_child *c = u->children; c < u->children + u->children_n; c++) {
+		if (strcmp(c->name, name) != 0)
+			continue;
+		if (c->removed && c->pid == 0)
+			up_child_start(c);
+		c->removed = false;
+		return true;
+	}
+	return false;
+}
+
 static void follow_node(struct up *u, const char *node)
 {
 	char *name = mem_fmt("node-%s", node);
-	size_t i = 0;
 
-	while (i < u->children_n && strcmp(u->children[i].name, name) != 0)
-		i++;
-	free(name);
-	if (i == u->children_n) {
+	if (!revive(u, name)) {
 		log_info("node %s is new", node);
 		up_child_start(up_add_node(u, node));
-	} else if (u->children[i].removed) {
-		u->children[i].removed = false;
-		if (u->children[i].pid == 0)
-			up_child_start(&u->children[i]);
 	}
+	free(name);
 }
 
 static bool is_gone(const struct up *u, const struct up_child *c)
 {
+	if (c->phase == UP_RELAY)
+		return !up_wants_relay(u);
 	return c->phase == UP_NODE && cluster_node(&u->cluster, c->name + strlen("node-")) == NULL;
 }
 
@@ -235,12 +257,19 @@ static void follow_cluster(struct up *u)
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
 		if (daemon_is_here(u->home, u->cluster.nodes[i].addr))
 			follow_node(u, u->cluster.nodes[i].name);
+	if (up_wants_relay(u) && !revive(u, "relay")) {
+		log_info("the cluster has a peer now, so the relay starts");
+		up_child_start(up_add_relay(u));
+	}
 	for (size_t i = 0; i < u->children_n; i++) {
 		struct up_child *c = &u->children[i];
 
 		if (c->removed || !is_gone(u, c))
 			continue;
-		log_info("%s is no longer in the cluster file", c->name);
+		if (c->phase == UP_RELAY)
+			log_info("the cluster has no peer any more, so the relay stops");
+		else
+			log_info("%s is no longer in the cluster file", c->name);
 		c->removed = true;
 		uv_timer_stop(&c->restart);
 		up_child_signal(c, SIGTERM);

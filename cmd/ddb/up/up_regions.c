@@ -1,0 +1,354 @@
+#include "up/up_regions.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "cluster/home_region.h"
+
+#define REPORT_FD 3 /* in a region's supervisor */
+#define REQUEST_S_MAX 1
+
+/* A socket, and the address at which the process that runs this home takes requests.  -1 with errno. */
+static int open_socket(const char *home, struct sockaddr_un *a)
+{
+	*a = (struct sockaddr_un){ .sun_family = AF_UNIX };
+	if ((size_t)snprintf(a->sun_path, sizeof a->sun_path, "%s/run/regions.sock", home) >= sizeof a->sun_path) {
+		errno = ENAMETOOLONG;
+		return -1;
+	}
+	return socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+}
+
+/* The exit code that a supervisor reports at the end of its start. */
+static int read_report(int fd)
+{
+	unsigned char code;
+
+	return read(fd, &code, 1) == 1 ? code : DDB_EXIT_UNAVAILABLE;
+}
+
+/* --- supervisors */
+
+/* In the new process; does not return. */
+static void supervise(const struct up_regions *r, const struct up_region *region, int report)
+{
+	struct up u = *r->up;
+	int code;
+
+	dup2(report, REPORT_FD);
+	close_range(REPORT_FD + 1, ~0u, 0);
+	signal(SIGPIPE, SIG_IGN);
+	unsetenv("NOTIFY_SOCKET"); /* systemd waits for all regions */
+	log_open(mem_fmt("ddb-%s", region->name));
+	u.role = UP_REGION;
+	u.ready = false;
+	u.home = region->home;
+	u.at = region->at;
+	u.exit_pipe = REPORT_FD;
+	u.cluster = (struct cluster){ 0 };
+	/* up_regions_prepare has dealt with these. */
+	u.credentials = NULL;
+	u.new_cluster = false;
+	u.replicas = 0;
+	if (region != r->v)
+		u.tls.listen = NULL;
+	code = up_serve(&u);
+	up_report(&u, code);
+	_exit(code);
+}
+
+static bool start_region(struct up_regions *r, struct up_region *region, int report)
+{
+	pid_t pid = up_child_fork();
+
+	if (pid == 0)
+		supervise(r, region, report);
+	if (pid < 0)
+		log_err("region %s: fork: %m", region->name);
+	else
+		region->pid = pid;
+	return pid > 0;
+}
+
+/* Each call is one more signal, so the second and the third have their usual meaning for the supervisors. */
+static void stop(struct up_regions *r)
+{
+	r->stopping = true;
+	for (size_t i = 0; i < r->n; i++)
+		if (r->v[i].pid > 0)
+			kill(r->v[i].pid, SIGTERM);
+}
+
+static void give_up(struct up_regions *r, int code)
+{
+	if (r->stopping)
+		return;
+	r->code = code;
+	stop(r);
+}
+
+/* A region is not restarted: whoever stops or kills its supervisor wants to see the others go on without it. */
+static void reap(struct up_regions *r)
+{
+	for (struct up_region *region = r->v; region < r->v + r->n; region++) {
+		char *option;
+
+		if (region->pid == 0 || waitpid(region->pid, NULL, WNOHANG) != region->pid)
+			continue;
+		region->pid = 0;
+		home_set_port(region->home, 0); /* a supervisor that was killed has left the file */
+		option = home_option(r->up->home);
+		if (r->up->ready && !r->stopping)
+			log_warn("region %s is down; `ddb up%s --region %s` starts it", region->name, option,
+			         region->name);
+		free(option);
+	}
+}
+
+static bool any_runs(const struct up_regions *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->v[i].pid > 0)
+			return true;
+	return false;
+}
+
+/* --- the start */
+
+static void start_all(struct up_regions *r)
+{
+	for (struct up_region *region = r->v; region < r->v + r->n && !r->stopping; region++) {
+		int fds[2];
+
+		if (r->up->only != NULL && strcmp(r->up->only, region->name) != 0)
+			continue;
+		if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0) {
+			log_err("socketpair: %m");
+			give_up(r, DDB_EXIT_IO);
+			return;
+		}
+		region->report = fds[0];
+		if (!start_region(r, region, fds[1]))
+			give_up(r, DDB_EXIT_IO);
+		close(fds[1]);
+	}
+}
+
+static void announce(struct up_regions *r)
+{
+	const struct up_region *shown = NULL;
+	struct buf names = { 0 };
+
+	for (const struct up_region *region = r->v; region < r->v + r->n; region++) {
+		if (region->pid == 0)
+			continue;
+		buf_fmt(&names, "%s %s",
+		        shown != NULL         ? ","
+		        : r->up->only != NULL ? "region"
+		                              : "regions",
+		        region->name);
+		if (shown == NULL)
+			shown = region;
+	}
+	buf_u8(&names, 0);
+	r->up->ready = true;
+	if (shown != NULL)
+		up_announce_regions(r->up, shown->home, &shown->at, (const char *)names.p);
+	else
+		give_up(r, DDB_EXIT_UNAVAILABLE);
+	buf_fini(&names);
+}
+
+/* A region whose first start has not ended yet, or NULL. */
+static struct up_region *starting(struct up_regions *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->v[i].report >= 0)
+			return &r->v[i];
+	return NULL;
+}
+
+static void on_report(struct up_regions *r, struct up_region *region)
+{
+	int code = read_report(region->report);
+
+	close(region->report);
+	region->report = -1;
+	if (r->stopping)
+		return;
+	if (code != 0) {
+		log_err("region %s has not started", region->name);
+		give_up(r, code);
+	} else if (starting(r) == NULL) {
+		announce(r);
+	}
+}
+
+/* --- events */
+
+/* A request is the name of a region.  The new supervisor gets the connection, and reports there. */
+static void on_request(struct up_regions *r)
+{
+	const struct timeval limit = { .tv_sec = REQUEST_S_MAX };
+	int fd = accept4(r->requests, NULL, NULL, SOCK_CLOEXEC);
+	char name[CLUSTER_NAME_MAX + 1] = "";
+	unsigned char code = DDB_EXIT_USAGE;
+
+	if (fd < 0)
+		return;
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+	recv(fd, name, sizeof name - 1, 0);
+	reap(r);
+	for (struct up_region *region = r->v; region < r->v + r->n; region++)
+		if (strcmp(region->name, name) == 0)
+			code = region->pid > 0 ? DDB_EXIT_BUSY : start_region(r, region, fd) ? 0 : DDB_EXIT_IO;
+	if (code != 0)
+		send(fd, &code, 1, 0);
+	close(fd);
+}
+
+static void on_signal(struct up_regions *r)
+{
+	struct signalfd_siginfo info;
+
+	if (read(r->signals, &info, sizeof info) != sizeof info)
+		return;
+	if (info.ssi_signo == SIGCHLD)
+		reap(r);
+	else
+		stop(r);
+}
+
+static void run_loop(struct up_regions *r)
+{
+	while (!r->stopping || any_runs(r)) {
+		struct up_region *awaited = starting(r);
+		struct pollfd p[] = {
+			{ .fd = r->signals, .events = POLLIN },
+			{ .fd = awaited != NULL ? awaited->report : -1, .events = POLLIN },
+			{ .fd = awaited == NULL && !r->stopping ? r->requests : -1, .events = POLLIN },
+		};
+
+		if (poll(p, ARRAY_LEN(p), -1) < 0)
+			continue;
+		if (p[0].revents != 0)
+			on_signal(r);
+		else if (awaited != NULL)
+			on_report(r, awaited);
+		else
+			on_request(r);
+	}
+}
+
+static int run_regions(struct up_regions *r)
+{
+	struct sockaddr_un a;
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGCHLD);
+	sigaddset(&set, SIGTERM);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGHUP);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	signal(SIGCHLD, SIG_DFL); /* if it is ignored, it is never sent */
+	r->signals = signalfd(-1, &set, SFD_CLOEXEC);
+	r->requests = r->signals >= 0 ? open_socket(r->up->home, &a) : -1;
+	if (r->requests < 0 || (unlink(a.sun_path) != 0 && errno != ENOENT) ||
+	    bind(r->requests, (struct sockaddr *)&a, sizeof a) != 0 || listen(r->requests, UP_REGIONS_MAX) != 0) {
+		log_err("%s/run/regions.sock: %m", r->up->home);
+		return DDB_EXIT_IO;
+	}
+	start_all(r);
+	run_loop(r);
+	unlink(a.sun_path);
+	return r->code;
+}
+
+int up_regions_serve(struct up *u)
+{
+	struct up_regions r = { .up = u };
+	int code = up_regions_admit(u), lock = -1;
+
+	if (code == 0)
+		code = home_make(u->home);
+	if (code == 0)
+		lock = home_lock_all(u->home, &code);
+	if (lock < 0)
+		return code;
+	code = up_regions_prepare(&r);
+	if (code == 0)
+		code = run_regions(&r);
+	for (size_t i = 0; i < r.n; i++) {
+		free(r.v[i].name);
+		free(r.v[i].home);
+	}
+	home_unlock(lock);
+	return code;
+}
+
+/* --- in a later `ddb up` */
+
+static bool runs(const char *home, int (*running)(const char *home, pid_t *pid))
+{
+	pid_t pid;
+	int fd = running(home, &pid);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
+static int request_region(const char *home, const struct home_region *region)
+{
+	struct sockaddr_un a;
+	int fd = open_socket(home, &a), code = DDB_EXIT_UNAVAILABLE;
+	char *endpoint = NULL, *line = NULL;
+
+	if (fd >= 0 && connect(fd, (struct sockaddr *)&a, sizeof a) == 0 &&
+	    send(fd, region->name, strlen(region->name), 0) > 0)
+		code = read_report(fd);
+	if (code == 0)
+		endpoint = home_endpoint(region->home);
+	if (endpoint != NULL) {
+		line = mem_fmt("Region %s is ready at %s, with the options of the `ddb up` that runs the home.\n",
+		               region->name, endpoint);
+		code = out_write(bytes_str(line));
+	} else {
+		log_err("region %s has not started; see %s/log/regions.log, or the output of the `ddb up` that runs "
+		        "the "
+		        "home",
+		        region->name, home);
+	}
+	if (fd >= 0)
+		close(fd);
+	free(line);
+	free(endpoint);
+	return code;
+}
+
+int up_regions_request(const struct up *u)
+{
+	struct home_regions all = { 0 };
+	int code = -1;
+
+	if (u->regions.n == 0 && runs(u->home, home_running_all))
+		home_region_list(u->home, &all);
+	for (size_t i = 0; i < all.n && code <= 0; i++)
+		if ((u->only == NULL || strcmp(u->only, all.v[i].name) == 0) && !runs(all.v[i].home, home_running))
+			code = request_region(u->home, &all.v[i]);
+	home_region_fini(&all);
+	return code;
+}

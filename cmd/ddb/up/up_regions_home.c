@@ -1,0 +1,263 @@
+/* Prepares the homes of several regions, and makes them each other's peers. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/daemon.h"
+#include "cluster/home_region.h"
+#include "up/up_regions.h"
+
+#define LOOPBACK "127.0.0.1"
+
+static bool is_named(const struct up *u, const char *region)
+{
+	for (size_t i = 0; i < u->regions.n; i++)
+		if (strcmp(u->regions.v[i], region) == 0)
+			return true;
+	return false;
+}
+
+bool up_regions_parse(struct up *u, const char *list, struct buf *why)
+{
+	char *copy = mem_str(list), *rest = copy;
+
+	for (const char *name; why->n == 0 && (name = strsep(&rest, ",")) != NULL;) {
+		if (!up_home_is_region(name))
+			buf_fmt(why, "--regions: \"%s\" is not a name of letters, digits and -", name);
+		else if (is_named(u, name))
+			buf_fmt(why, "--regions names %s twice", name);
+		else if (u->regions.n == UP_REGIONS_MAX)
+			buf_fmt(why, "--regions takes at most %d regions", UP_REGIONS_MAX);
+		else
+			u->regions.v[u->regions.n++] = mem_str(name);
+	}
+	free(copy);
+	return why->n == 0;
+}
+
+/* --- a home that has a cluster already */
+
+/*
+ * Only the running cluster knows whether it may raise its level.  So it runs for a moment, at a port that nobody knows.
+ */
+static int raise_level(const struct up *u)
+{
+	pid_t pid = up_child_fork();
+	int status;
+
+	if (pid == 0) {
+		struct up alone = *u;
+
+		alone.role = UP_LEVEL_ONLY;
+		alone.at = (struct endpoint){ .host = LOOPBACK };
+		alone.tls.listen = NULL;
+		_exit(up_serve(&alone));
+	}
+	if (pid < 0 || waitpid(pid, &status, 0) != pid) {
+		log_err("starting the cluster of %s: %m", u->home);
+		return DDB_EXIT_IO;
+	}
+	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE)
+		log_err("start the cluster without --regions for that, stop it, and then give --regions again");
+	return WIFEXITED(status) ? WEXITSTATUS(status) : DDB_EXIT_UNAVAILABLE;
+}
+
+int up_regions_admit(const struct up *u)
+{
+	const char *host = endpoint_local(u->at.host);
+	struct cluster c = { 0 };
+	int code = DDB_EXIT_USAGE, rc;
+
+	if (!endpoint_is_loopback(host)) {
+		log_err("--listen: the regions of a home reach each other over loopback, so give 0.0.0.0 instead of %s",
+		        host);
+		return code;
+	}
+	rc = cluster_load(u->home, &c);
+	if (rc != 0)
+		return rc > 0 ? 0 : code;
+	if (c.region == NULL)
+		log_err("%s/cluster needs the line \"region NAME\" for several regions", u->home);
+	else if (u->regions.n > 0 && strcmp(c.region, u->regions.v[0]) != 0)
+		log_err("--regions must begin with %s, which is the region of %s", c.region, u->home);
+	else if (daemon_spans_hosts(u->home, &c))
+		log_err("the cluster of %s spans several hosts; add its peers with `ddb region add`", u->home);
+	else
+		code = c.level < FORMAT_LEVEL_GLOBAL_TABLES && home_has(u->home, "started") ? raise_level(u) : 0;
+	cluster_fini(&c);
+	return code;
+}
+
+/* --- homes */
+
+static int make_directory(const char *home)
+{
+	char *dir = mem_fmt("%s/" HOME_REGIONS, home);
+	bool made = (mkdir(dir, 0700) == 0 || errno == EEXIST) && file_sync(home) == 0;
+
+	if (!made)
+		log_err("%s: %m", dir);
+	free(dir);
+	return made ? 0 : DDB_EXIT_IO;
+}
+
+/* The link is relative, so a home can be moved or copied. */
+static int share_credentials(const char *home)
+{
+	char *path = mem_fmt("%s/credentials", home);
+	bool linked = symlink("../../credentials", path) == 0 || errno == EEXIST;
+
+	if (!linked)
+		log_err("%s: %m", path);
+	free(path);
+	return linked ? 0 : DDB_EXIT_IO;
+}
+
+/* Create a further region with as many replicas as the first has, unless it is there. */
+static int make_region(const struct up *first, const char *name)
+{
+	struct up u = *first;
+	int code;
+
+	u.home = mem_fmt("%s/" HOME_REGIONS "/%s", first->home, name);
+	u.region = name;
+	u.replicas = up_home_replicas(&first->cluster);
+	u.credentials = NULL;
+	u.new_cluster = false;
+	u.cluster = (struct cluster){ 0 };
+	code = home_make(u.home);
+	if (code == 0)
+		code = share_credentials(u.home);
+	if (code == 0 && !home_exists(u.home))
+		code = up_home_prepare(&u);
+	cluster_fini(&u.cluster);
+	free(u.home);
+	return code;
+}
+
+static int list_regions(struct up_regions *r)
+{
+	struct home_regions all;
+	int code = 0;
+
+	home_region_list(r->up->home, &all);
+	if (all.n > UP_REGIONS_MAX) {
+		log_err("%s has more than %d regions", r->up->home, UP_REGIONS_MAX);
+		code = DDB_EXIT_USAGE;
+	}
+	for (size_t i = 0; code == 0 && i < all.n; i++)
+		r->v[r->n++] = (struct up_region){
+			.name = mem_str(all.v[i].name),
+			.home = mem_str(all.v[i].home),
+			.reserved = -1,
+			.report = -1,
+		};
+	home_region_fini(&all);
+	return code;
+}
+
+/* --- ports */
+
+/* The port that the region had in the last run, or 0. */
+static int last_port(const struct up_regions *r, const struct up_region *region)
+{
+	const struct cluster_peer *peer = cluster_peer(&r->up->cluster, region->name);
+	struct endpoint e;
+
+	if (peer == NULL || strncmp(peer->urls.v[0], "http://", strlen("http://")) != 0 ||
+	    !endpoint_parse(peer->urls.v[0] + strlen("http://"), &e))
+		return 0;
+	/* The system lets two reservations share a port. */
+	for (const struct up_region *other = r->v; other < region; other++)
+		if (other->at.port == e.port)
+			return 0;
+	return e.port;
+}
+
+/* A region keeps its port if that is still free, so that the settings of its clients stay valid. */
+static int reserve_ports(struct up_regions *r)
+{
+	int code = 0;
+
+	r->v[0].at = r->up->at;
+	for (struct up_region *region = r->v + 1; code == 0 && region < r->v + r->n; region++) {
+		region->at = (struct endpoint){ .host = LOOPBACK, .port = last_port(r, region) };
+		region->reserved = up_listen_bind(&region->at);
+		if (region->reserved < 0) {
+			region->at.port = 0;
+			code = up_listen_reserve(&region->at, &region->reserved);
+		}
+	}
+	return code;
+}
+
+/* --- peers */
+
+/* A peer that `ddb region remove` has taken out comes back only if --regions is given. */
+static bool enter_peer(const struct up *u, struct cluster *c, const struct up_region *other)
+{
+	char *at = endpoint_text(endpoint_local(other->at.host), other->at.port), *url = mem_fmt("http://%s", at);
+	struct cluster_peer *peer = cluster_peer(c, other->name);
+	const char *why = NULL;
+
+	if (peer != NULL) {
+		free(peer->urls.v[0]);
+		peer->urls.v[0] = mem_str(url);
+	} else if (u->regions.n > 0) {
+		peer = cluster_add_peer(c, other->name, url, &why);
+	}
+	if (peer != NULL && u->region_delay_ms != UP_UNSET)
+		peer->delay_ms = u->region_delay_ms;
+	if (why != NULL)
+		log_err("%s cannot be a peer of %s: %s", other->name, c->region, why);
+	free(url);
+	free(at);
+	return why == NULL;
+}
+
+static int enter_peers(const struct up_regions *r, const struct up_region *region)
+{
+	struct cluster c = { 0 };
+	int lock = cluster_lock(region->home, &c), code = 0;
+
+	if (lock < 0)
+		return DDB_EXIT_IO;
+	/* Only a cluster that has never served is still below that level.  Its supervisor raises the catalogue's. */
+	if (c.level < FORMAT_LEVEL_GLOBAL_TABLES)
+		c.level = FORMAT_LEVEL_GLOBAL_TABLES;
+	for (const struct up_region *other = r->v; code == 0 && other < r->v + r->n; other++)
+		if (other != region && !enter_peer(r->up, &c, other))
+			code = DDB_EXIT_USAGE;
+	if (code == 0 && cluster_save(region->home, &c) != 0)
+		code = DDB_EXIT_IO;
+	close(lock);
+	cluster_fini(&c);
+	return code;
+}
+
+int up_regions_prepare(struct up_regions *r)
+{
+	struct up *u = r->up;
+	int code = up_home_prepare(u);
+
+	if (code == 0)
+		code = up_listen_reserve(&u->at, &u->reserved);
+	if (code == 0)
+		code = make_directory(u->home);
+	for (size_t i = 1; code == 0 && i < u->regions.n; i++)
+		code = make_region(u, u->regions.v[i]);
+	if (code == 0)
+		code = list_regions(r);
+	if (code == 0)
+		code = reserve_ports(r);
+	for (size_t i = 0; code == 0 && i < r->n; i++)
+		code = enter_peers(r, &r->v[i]);
+	return code;
+}
