@@ -13,6 +13,7 @@ static const struct handler {
 } handlers[] = {
 	{ MSG_global_changes, ANY_READS, global_read_changes },
 	{ MSG_global_scan, LEADER_READS, global_read_scan },
+	{ MSG_global_sums, LEADER_READS, global_sums_read },
 	{ MSG_global_write, LEADER_WRITES, global_write_rows },
 	{ MSG_global_advance, LEADER_WRITES, global_write_advance },
 };

@@ -29,6 +29,9 @@ void global_ask_refuse(const struct global_request *q, enum result r, const char
 void global_read_changes(const struct global_request *q);
 void global_read_scan(const struct global_request *q);
 
+/* --- global_sums.c */
+void global_sums_read(const struct global_request *q);
+
 /* --- global_write.c */
 void global_write_rows(const struct global_request *q);
 void global_write_advance(const struct global_request *q);
