@@ -62,6 +62,10 @@ int cmd_findings(int argc, char **argv)
 
 /* --- explain ------------------------------------------------------------------------------------------------------ */
 
+#define REGION_CAUSES                                                                                                 \
+	"The cause is `ddb-relay push`, faulty hardware, or a bug in ddb.  Unless it was a push, keep this text and " \
+	"report it.\n"
+
 static const struct {
 	enum judge_verdict verdict;
 	const char *text;
@@ -82,6 +86,21 @@ static const struct {
 	                 "Then take a new snapshot with `ddb-archive snapshot TABLE`.\n" },
 	{ JUDGE_COUNT, "All items are right, but a replica has counted them wrongly.\n"
 	               "Only DescribeTable and `ddb status` show that.\n" },
+	{ JUDGE_MISSING,
+	  "One region lacks an item that another has, though it has applied all that the others have "
+	  "sent.\n" REGION_CAUSES "`ddb-scrub run --level regions --repair` copies the item.\n"
+	  "But if the item was deleted long ago, and its tombstone has gone, the other region has missed the delete.\n"
+	  "Then delete the item again, in the region that has it.\n" },
+	{ JUDGE_OLDER,
+	  "One region has missed a write, though it has applied all that the others have sent.\n" REGION_CAUSES
+	  "`ddb-scrub run --level regions --repair` sends the newer version again.\n" },
+	{ JUDGE_UNDELETED,
+	  "One region has missed a delete, though it has applied all that the others have sent.\n" REGION_CAUSES
+	  "`ddb-scrub run --level regions --repair` sends the delete again.\n" },
+	{ JUDGE_CONFLICT,
+	  "Regions have different items under the same version, so --repair cannot tell which is right.\n" REGION_CAUSES
+	  "Compare the values below with what you know, and put the right item in any region.  It replaces all of "
+	  "them.\n" },
 };
 
 static void explain_one(void *arg, struct bytes item, bool open)

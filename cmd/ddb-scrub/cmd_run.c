@@ -14,6 +14,7 @@
 #include "finding.h"
 #include "partition.h"
 #include "progress.h"
+#include "regions.h"
 #include "store_check.h"
 #include "units.h"
 
@@ -23,7 +24,7 @@ struct run {
 	struct scrub s;
 	struct units units;
 	struct pace pace;
-	enum scrub_level level;
+	bool repair;
 	uint64_t saved_ms;
 	size_t found;
 	int code; /* an error that did not stop the run */
@@ -36,7 +37,8 @@ static uint64_t now(void)
 
 static void begin_pass(struct run *r)
 {
-	r->pace.began = r->s.state.began;
+	/* A repair must also visit what the present pass has already found to differ. */
+	r->pace.began = r->repair && r->pace.interval == 0 ? 0 : r->s.state.began;
 	r->pace.ended = r->s.state.ended >= r->s.state.began;
 	r->pace.total = r->pace.done = 0;
 	for (size_t i = 0; i < r->units.n; i++) {
@@ -50,6 +52,17 @@ static void begin_pass(struct run *r)
 	r->s.state.began = r->pace.began;
 }
 
+/* If a region cannot be compared, one attempt and one message for a table are enough. */
+static int check_regions(struct run *r, const struct unit *u, size_t *found, uint64_t *bytes)
+{
+	bool blocked = false;
+	int code = u->skipped ? DDB_EXIT_UNAVAILABLE : regions_check(&r->s, u, r->repair, found, bytes, &blocked);
+
+	for (size_t i = 0; blocked && i < r->units.n; i++)
+		r->units.v[i].skipped |= r->units.v[i].is.table == u->is.table;
+	return code;
+}
+
 static int check(struct run *r, struct unit *u)
 {
 	uint64_t before = progress_weight(u->is.bytes), bytes = 0, began = now();
@@ -58,8 +71,11 @@ static int check(struct run *r, struct unit *u)
 
 	if (u->table == NULL)
 		code = store_check(&r->s, u->is.node, &found, &bytes);
+	else if (r->s.level == SCRUB_REGIONS)
+		code = check_regions(r, u, &found, &bytes);
 	else
-		code = partition_check(&r->s, u, r->level == SCRUB_REFERENCE, r->level >= SCRUB_DISK, &found, &bytes);
+		code = partition_check(&r->s, u, r->s.level == SCRUB_REFERENCE, r->s.level >= SCRUB_DISK, &found,
+		                       &bytes);
 	r->found += found;
 	/* A part that cannot be verified now must not block the others. */
 	r->pace.done += before;
@@ -102,12 +118,26 @@ static int check_all(struct run *r)
 	return code;
 }
 
+static bool has_table(const struct units *units, struct bytes name)
+{
+	for (size_t i = 0; i < units->n; i++)
+		if (units->v[i].table != NULL && bytes_is(name, units->v[i].table))
+			return true;
+	return false;
+}
+
 /* Does the cluster still have this partition or node?  The units lack the nodes if this run checks no files. */
 static bool scope_exists(void *arg, struct bytes scope)
 {
 	const struct run *r = arg;
+	struct bytes prefix = BYTES_LIT(REGIONS_SCOPE);
 	bool found = false;
 
+	if (bytes_starts(scope, prefix))
+		return r->s.cluster.peers_n > 0 &&
+		       has_table(&r->units, (struct bytes){ scope.p + prefix.n, scope.n - prefix.n });
+	if (r->s.level == SCRUB_REGIONS)
+		return true; /* its units are only the partitions of global tables */
 	for (size_t i = 0; i < r->s.cluster.nodes_n && !found; i++) {
 		char *one = mem_fmt("store/%s", r->s.cluster.nodes[i].name);
 
@@ -139,10 +169,12 @@ static int run(struct run *r, uint64_t jitter_ms, uint64_t max_ms)
 	if (locate_is_stopped(r->s.link, &r->s.cluster, r->s.home))
 		return home_say_away(r->s.home);
 	r->s.end_ms = max_ms > 0 ? clock_ms() + max_ms : 0;
-	code = units_find(&r->s, r->level >= SCRUB_DISK, &r->units);
+	code = units_find(&r->s, &r->units);
 	if (code != 0)
 		return code;
 	finding_forget(&r->s, scope_exists, r);
+	if (r->s.level == SCRUB_REGIONS && r->units.n == 0)
+		log_warn("there is no global table; `ddb replica TABLE add REGION` makes one");
 	begin_pass(r);
 	code = check_all(r);
 	log_progress("%s", "");
@@ -163,8 +195,10 @@ int cmd_run(int argc, char **argv)
 		SCRUB_OPTS(o),
 		OPT_CHOICE(0, "level", "LEVEL",
 		           "sums: compare the replicas; disk (default): also verify the files; reference: also compare "
-		           "with the archive",
+		           "with the archive; regions: compare global tables with their other regions",
 		           &o.level, scrub_levels),
+		OPT_FLAG(0, "repair", "with --level regions: send the newer version to a region that is behind",
+		         &r.repair),
 		OPT_MS(0, "target-interval", "TIME", "spread a pass over this time: each run verifies only what is due",
 		       &interval_ms, 1000, UINT64_MAX / 4),
 		OPT_MS(0, "max-time", "TIME", "stop after this time; the next run continues", &max_ms, 1,
@@ -183,7 +217,8 @@ int cmd_run(int argc, char **argv)
 	int code;
 
 	opt_parse(&usage, argc, argv);
-	r.level = (enum scrub_level)o.level;
+	if (r.repair && o.level != SCRUB_REGIONS)
+		opt_fail(&usage, "--repair works only with --level regions");
 	code = scrub_open(&r.s, &o);
 	r.s.bytes_per_s = rate;
 	r.pace.interval = interval_ms;

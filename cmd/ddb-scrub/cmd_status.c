@@ -65,13 +65,13 @@ static void put_text(const struct progress *r, const struct scrub *s, uint64_t f
 	}
 }
 
-static void log_never_run(const struct scrub *s, bool reference)
+static void log_never_run(const struct scrub *s)
 {
-	const char *level = reference ? " --level reference" : "";
+	bool own = s->level > SCRUB_DISK; /* the level has passes of its own */
 	char *option = home_option(s->home);
 
-	log_warn("the scrub has never run%s; `ddb-scrub run%s%s` starts it", reference ? " at this level" : "", level,
-	         option);
+	log_warn("the scrub has never run%s; `ddb-scrub run%s%s%s` starts it", own ? " at this level" : "",
+	         own ? " --level " : "", own ? scrub_levels[s->level] : "", option);
 	free(option);
 }
 
@@ -86,8 +86,8 @@ int cmd_status(int argc, char **argv)
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
 		OPT_CHOICE(0, "level", "LEVEL",
-		           "the --level of the runs to show; passes of level reference are counted separately",
-		           &o.level, scrub_levels),
+		           "the --level of the runs to show; reference and regions have passes of their own", &o.level,
+		           scrub_levels),
 		OPT_MS(0, "target-interval", "TIME",
 		       "the --target-interval of the runs, to predict the end of the pass", &interval_ms, 1000,
 		       UINT64_MAX / 4),
@@ -112,7 +112,7 @@ int cmd_status(int argc, char **argv)
 			put_text(&r, &s, finish, &out);
 		code = out_write(buf_view(&out));
 		if (!json && s.state.began == 0)
-			log_never_run(&s, o.level == SCRUB_REFERENCE);
+			log_never_run(&s);
 	}
 	buf_fini(&out);
 	scrub_close(&s);

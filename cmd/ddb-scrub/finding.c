@@ -149,6 +149,8 @@ static void make_id(const struct finding *f, char id[FINDING_ID_MAX])
 	hash_more(&h, f->key);
 	hash_more(&h, bytes_str(f->file != NULL ? f->file : ""));
 	hash_more(&h, (struct bytes){ from, sizeof from });
+	if (f->region != NULL)
+		hash_more(&h, bytes_str(f->region));
 	snprintf(id, FINDING_ID_MAX, "%08x", (uint32_t)(h ^ h >> 32));
 }
 
@@ -187,10 +189,11 @@ static void print(const struct finding *f, const char *id, uint64_t first, uint6
 	put_number(&w, "last_us", now);
 	put_text(&w, "node", f->node);
 	put_text(&w, "table", f->table);
-	if (f->table != NULL) {
+	put_text(&w, "region", f->region);
+	if (f->table != NULL)
 		put_number(&w, "partition", f->partition);
+	if (f->table != NULL && f->region == NULL)
 		put_number(&w, "slot", f->slot);
-	}
 	if (f->key.n > 0) {
 		buf_hex(&hex, f->key);
 		buf_u8(&hex, 0);
@@ -248,41 +251,74 @@ int finding_put(struct scrub *s, const struct finding *f)
 struct resolving {
 	struct scrub *s;
 	const char *scope; /* NULL: all scopes that no longer exist */
+	struct bytes low, high;
 	uint64_t since;
 	bool (*there)(void *arg, struct bytes scope);
 	void *arg;
 };
 
+static bool is_in_range(const struct resolving *r, struct bytes item)
+{
+	struct bytes hex = finding_text(item, "stored_key");
+	uint8_t *raw = mem_new(hex.n / 2);
+	struct bytes key = { raw, hex.n / 2 };
+	bool inside = bytes_hex(hex, raw, key.n) && bytes_cmp(key, r->low) >= 0 &&
+	              (r->high.n == 0 || bytes_cmp(key, r->high) < 0);
+
+	free(raw);
+	return inside;
+}
+
 static bool is_resolved(const struct resolving *r, struct bytes item)
 {
 	struct bytes scope = finding_text(item, "scope");
 
-	return r->scope != NULL ? bytes_is(scope, r->scope) && finding_number(item, "last_us") < r->since
-	                        : !r->there(r->arg, scope);
+	if (r->scope == NULL)
+		return !r->there(r->arg, scope);
+	return bytes_is(scope, r->scope) && finding_number(item, "last_us") < r->since && is_in_range(r, item);
+}
+
+static void move_to_resolved(const struct scrub *s, const char *id)
+{
+	char *from = path_of(s, true, id), *to = path_of(s, false, id);
+
+	if (rename(from, to) == 0)
+		log_info("finding %s is resolved", id);
+	else if (errno != ENOENT)
+		log_err("%s: %m", from);
+	free(from);
+	free(to);
 }
 
 static void resolve_one(void *arg, struct bytes item, bool open)
 {
 	struct resolving *r = arg;
 	struct bytes id = finding_text(item, "id");
-	char name[FINDING_ID_MAX], *from, *to;
+	char name[FINDING_ID_MAX];
 
 	if (!open || id.n >= sizeof name || !is_resolved(r, item))
 		return;
 	snprintf(name, sizeof name, "%.*s", BYTES_ARG(id));
-	from = path_of(r->s, true, name);
-	to = path_of(r->s, false, name);
-	if (rename(from, to) != 0)
-		log_err("%s: %m", from);
-	else
-		log_info("finding %s is resolved", name);
-	free(from);
-	free(to);
+	move_to_resolved(r->s, name);
+}
+
+void finding_close(struct scrub *s, const struct finding *f)
+{
+	char id[FINDING_ID_MAX];
+
+	make_id(f, id);
+	move_to_resolved(s, id);
+}
+
+void finding_resolve_range(struct scrub *s, const char *scope, struct bytes low, struct bytes high, uint64_t since)
+{
+	finding_each(s, false, NULL, resolve_one,
+	             &(struct resolving){ .s = s, .scope = scope, .low = low, .high = high, .since = since });
 }
 
 void finding_resolve(struct scrub *s, const char *scope, uint64_t since)
 {
-	finding_each(s, false, NULL, resolve_one, &(struct resolving){ .s = s, .scope = scope, .since = since });
+	finding_resolve_range(s, scope, BYTES_NONE, BYTES_NONE, since);
 }
 
 void finding_forget(struct scrub *s, bool (*there)(void *arg, struct bytes scope), void *arg)
@@ -297,9 +333,20 @@ static void put_name(struct buf *out, struct bytes item, const char *name)
 	buf_bytes(out, finding_text(item, name));
 }
 
+static const char *region_fault(struct bytes verdict)
+{
+	if (bytes_is(verdict, judge_name(JUDGE_MISSING)))
+		return "lacks the item";
+	if (bytes_is(verdict, judge_name(JUDGE_OLDER)))
+		return "has an older version of the item";
+	if (bytes_is(verdict, judge_name(JUDGE_UNDELETED)))
+		return "still has the item, which was deleted";
+	return "has another item under the same version";
+}
+
 void finding_line(struct buf *out, struct bytes item)
 {
-	struct bytes verdict = finding_text(item, "verdict");
+	struct bytes verdict = finding_text(item, "verdict"), region = finding_text(item, "region");
 	struct json_write w = { .b = out };
 	struct value key;
 
@@ -314,7 +361,8 @@ void finding_line(struct buf *out, struct bytes item)
 	}
 	buf_str(out, "table ");
 	put_name(out, item, "table");
-	buf_fmt(out, ", partition %" PRIu64, finding_number(item, "partition"));
+	if (region.n == 0)
+		buf_fmt(out, ", partition %" PRIu64, finding_number(item, "partition"));
 	if (item_get(item, BYTES_LIT("key"), &key)) {
 		buf_str(out, ", ");
 		pjson_write_value(&w, key);
@@ -324,7 +372,9 @@ void finding_line(struct buf *out, struct bytes item)
 		buf_str(out, "node ");
 		put_name(out, item, "node");
 	}
-	if (bytes_is(verdict, judge_name(JUDGE_DIVERGED)))
+	if (region.n > 0)
+		buf_fmt(out, "region %.*s %s", BYTES_ARG(region), region_fault(verdict));
+	else if (bytes_is(verdict, judge_name(JUDGE_DIVERGED)))
 		buf_str(out, " differs from the other replicas");
 	else if (bytes_is(verdict, judge_name(JUDGE_COUNT)))
 		buf_str(out, " has the right items, but a wrong count of them");

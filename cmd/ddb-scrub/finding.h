@@ -12,10 +12,11 @@
 
 struct finding {
 	enum judge_verdict verdict;
-	const char *scope; /* what was verified: "items/5" or "store/a" */
+	const char *scope; /* what was verified: "items/5", "store/a" or "regions:items" */
 	const char *table; /* NULL: the finding is about a file */
 	uint64_t partition, slot;
 	const char *node;    /* the node that is wrong; NULL: no single one is */
+	const char *region;  /* the region that is behind; NULL: the finding is within this one */
 	struct bytes key;    /* as the store has it; empty: not about one row */
 	struct bytes shown;  /* the key as JSON, for people; may be empty */
 	struct bytes values; /* a JSON list: what each copy has */
@@ -31,6 +32,9 @@ int finding_put(struct scrub *s, const struct finding *f);
  * recur.
  */
 void finding_resolve(struct scrub *s, const char *scope, uint64_t since);
+/* The same for the keys from low up to high; an empty high is the end. */
+void finding_resolve_range(struct scrub *s, const char *scope, struct bytes low, struct bytes high, uint64_t since);
+void finding_close(struct scrub *s, const struct finding *f); /* it is repaired: resolve it, if it was saved */
 /* Resolves the findings of every scope for which `there` returns false. */
 void finding_forget(struct scrub *s, bool (*there)(void *arg, struct bytes scope), void *arg);
 

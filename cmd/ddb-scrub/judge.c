@@ -1,6 +1,7 @@
 #include "judge.h"
 
-static const char *const names[] = { "media", "diverged", "unclear", "archive", "count" };
+static const char *const names[] = { "media",   "diverged", "unclear",   "archive", "count",
+	                             "missing", "older",    "undeleted", "conflict" };
 
 const char *judge_name(enum judge_verdict v)
 {

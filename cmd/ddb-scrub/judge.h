@@ -15,6 +15,11 @@ enum judge_verdict {
 	JUDGE_UNCLEAR,  /* replicas differ, and nothing says which is right */
 	JUDGE_ARCHIVE,  /* all replicas agree, and the archive has something else */
 	JUDGE_COUNT,    /* the rows are right, and a replica has counted them wrongly */
+	/* between the regions of a global table (region_judge.h): */
+	JUDGE_MISSING,   /* a region lacks an item */
+	JUDGE_OLDER,     /* it has an older version of the item */
+	JUDGE_UNDELETED, /* it has an item that was deleted */
+	JUDGE_CONFLICT,  /* it has another item under the same version */
 };
 const char *judge_name(enum judge_verdict v); /* "media" */
 

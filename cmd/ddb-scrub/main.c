@@ -2,6 +2,8 @@
  * ddb-scrub: verifies that all replicas have the same data, that disks still hold it, and that the archive has it, too.
  * See ddb-scrub(8). main: finds the sub-command.
  */
+#include <string.h>
+
 #include "base/log.h"
 #include "base/opt.h"
 #include "cmd.h"
@@ -16,8 +18,19 @@ static const struct opt_command commands[] = {
 	{ NULL, NULL, NULL },
 };
 
+/* `ddb-scrub --level LEVEL` is short for `ddb-scrub run --level LEVEL`. */
+static bool implies_run(int argc, char **argv)
+{
+	for (int i = 1; i < argc && argv[1][0] == '-'; i++)
+		if (strcmp(argv[i], "--level") == 0 || bytes_starts(bytes_str(argv[i]), BYTES_LIT("--level=")))
+			return true;
+	return false;
+}
+
 int main(int argc, char **argv)
 {
 	log_open_tool("ddb-scrub");
+	if (implies_run(argc, argv))
+		return cmd_run(argc, argv);
 	return opt_run("ddb-scrub", "verify the data of a cluster", commands, argc, argv);
 }

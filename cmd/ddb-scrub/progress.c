@@ -67,7 +67,7 @@ static void read_last(const char *path, uint64_t *success)
 int progress_end(struct scrub *s, uint64_t interval, const char *metrics, int code)
 {
 	uint64_t now = clock_wall_us() / 1000, success;
-	char *last = mem_fmt("%s/last", s->dir);
+	char *last = mem_fmt("%s/last%s", s->dir, s->level == SCRUB_REGIONS ? "-regions" : "");
 	struct buf text = { 0 };
 	struct progress r;
 	int ok;

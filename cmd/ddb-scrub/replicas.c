@@ -14,8 +14,6 @@
 
 #define BARRIER_WAIT_MS 20000 /* how long a replica may take to reach the barrier */
 #define BARRIER_POLL_MS 20    /* short, because a run may wait once for every key range that it checks */
-#define PAUSE_FACTOR 9        /* without --limit-rate, pause so many times as long as a request took, */
-#define PAUSE_US_MAX 20000    /* but no longer than this: a request may be slow for other reasons */
 
 /* The catalogue is not in the routing map, so the nodes of the cluster file are tried. */
 static void locate_catalogue(struct replicas *c)
@@ -224,21 +222,6 @@ static bool judge_answer(struct replicas *c, const struct read_call *a)
 	}
 }
 
-/* Leaves most of the nodes' time to clients. */
-static void throttle(struct replicas *c, uint64_t began_us, uint64_t bytes)
-{
-	uint64_t took = clock_us() - began_us,
-		 rest_us = took * PAUSE_FACTOR < PAUSE_US_MAX ? took * PAUSE_FACTOR : PAUSE_US_MAX;
-
-	if (c->s->bytes_per_s > 0) {
-		uint64_t due = bytes * 1000000 / c->s->bytes_per_s;
-
-		rest_us = due > took ? due - took : 0;
-	}
-	if (rest_us > 0)
-		rpc_rest(c->s->link, (rest_us + 999) / 1000);
-}
-
 int replicas_sum(struct replicas *c)
 {
 	struct wait poll = wait_begin(WAIT_FOREVER, WAIT_EVERY(BARRIER_POLL_MS)); /* each copy has its own deadline */
@@ -270,7 +253,7 @@ int replicas_sum(struct replicas *c)
 		if (more && wait)
 			rpc_retry(c->s->link, &poll);
 		else
-			throttle(c, began_us, bytes);
+			scrub_throttle(c->s, began_us, bytes);
 	}
 	for (size_t i = 0; i < c->n; i++)
 		c->sum[i].read = c->copy[i].done;

@@ -19,11 +19,21 @@
 #include "base/spawn.h"
 #include "cluster/home.h"
 
-const char *const scrub_levels[] = { "sums", "disk", "reference", NULL };
+#define PAUSE_FACTOR 9     /* without --limit-rate, pause so many times as long as a request took, */
+#define PAUSE_US_MAX 20000 /* but no longer than this: a request may be slow for other reasons */
+
+const char *const scrub_levels[] = { "sums", "disk", "reference", "regions", NULL };
+
+static char *state_path(const struct scrub *s)
+{
+	if (s->level <= SCRUB_DISK)
+		return mem_fmt("%s/state", s->dir);
+	return mem_fmt("%s/state-%s", s->dir, scrub_levels[s->level]);
+}
 
 static int load_state(struct scrub *s)
 {
-	char *path = mem_fmt("%s/%s", s->dir, s->state_name);
+	char *path = state_path(s);
 	struct buf text = { 0 };
 	int code = 0;
 
@@ -40,10 +50,12 @@ static int load_state(struct scrub *s)
 
 int scrub_open(struct scrub *s, const struct scrub_options *o)
 {
-	*s = (struct scrub){ .home = home_find(o->home),
-		             .lock = -1,
-		             .stop = { .fd = -1 },
-		             .state_name = o->level == SCRUB_REFERENCE ? "state-reference" : "state" };
+	*s = (struct scrub){
+		.home = home_find(o->home),
+		.lock = -1,
+		.stop = { .fd = -1 },
+		.level = (enum scrub_level)o->level,
+	};
 	if (s->home == NULL)
 		return DDB_EXIT_USAGE;
 	s->bin = spawn_own_dir();
@@ -105,9 +117,23 @@ bool scrub_must_stop(struct scrub *s)
 	return signals_asked(&s->stop) || (s->end_ms > 0 && clock_ms() >= s->end_ms);
 }
 
+void scrub_throttle(struct scrub *s, uint64_t began_us, uint64_t bytes)
+{
+	uint64_t took = clock_us() - began_us,
+		 rest_us = took * PAUSE_FACTOR < PAUSE_US_MAX ? took * PAUSE_FACTOR : PAUSE_US_MAX;
+
+	if (s->bytes_per_s > 0) {
+		uint64_t due = bytes * 1000000 / s->bytes_per_s;
+
+		rest_us = due > took ? due - took : 0;
+	}
+	if (rest_us > 0)
+		rpc_rest(s->link, (rest_us + 999) / 1000);
+}
+
 int scrub_save(const struct scrub *s)
 {
-	char *path = mem_fmt("%s/%s", s->dir, s->state_name);
+	char *path = state_path(s);
 	struct buf text = { 0 };
 	int code;
 

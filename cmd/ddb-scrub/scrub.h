@@ -14,7 +14,7 @@ struct scrub_options {
 	int level; /* enum scrub_level */
 };
 
-enum scrub_level { SCRUB_SUMS, SCRUB_DISK, SCRUB_REFERENCE };
+enum scrub_level { SCRUB_SUMS, SCRUB_DISK, SCRUB_REFERENCE, SCRUB_REGIONS };
 extern const char *const scrub_levels[]; /* for OPT_CHOICE */
 
 #define SCRUB_OPTS(o)                                                                        \
@@ -28,7 +28,7 @@ struct scrub {
 	struct cluster cluster;
 	struct rpc *link;
 	struct state state;
-	const char *state_name; /* of the state's file; --level reference has its own */
+	enum scrub_level level; /* those after SCRUB_DISK have state files of their own */
 	struct signals stop;
 	int lock;             /* -1: not taken */
 	uint64_t end_ms;      /* 0: no limit */
@@ -42,6 +42,8 @@ void scrub_close(struct scrub *s);
 /* Takes the lock for a run, and begins to watch for signals.  DDB_EXIT_BUSY: another run has the lock. */
 int scrub_lock(struct scrub *s);
 bool scrub_must_stop(struct scrub *s); /* a signal came, or --max-time has passed */
+/* Pauses after a request that has read so many bytes, to leave most of the nodes' time to clients. */
+void scrub_throttle(struct scrub *s, uint64_t began_us, uint64_t bytes);
 
 int scrub_save(const struct scrub *s); /* the state */
 /* Times are milliseconds since 1970.  *until = 0: until `ddb-scrub resume`. */

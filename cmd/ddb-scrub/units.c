@@ -9,6 +9,7 @@
 #include "cluster/locate.h"
 #include "cluster/rpc_admin.h"
 #include "data/catalogue.h"
+#include "data/global.h"
 #include "data/index.h"
 #include "data/ledger.h"
 #include "replicas.h"
@@ -47,11 +48,20 @@ static int add_indexes(struct scrub *s, struct units *u, struct bytes definition
 	return code;
 }
 
+static bool is_global(const struct table *t)
+{
+	struct global g;
+
+	return global_init(&g, t->definition) && global_is(&g);
+}
+
 /* A table that was dropped meanwhile is not an error. */
 static int add_table(struct scrub *s, struct units *u, const char *name)
 {
 	struct location p;
 	enum result r = locate_table(s->link, &s->cluster, name, &p);
+	bool regions = s->level == SCRUB_REGIONS;
+	size_t parts;
 	int code = 0;
 
 	if (r == RESULT_NO_TABLE)
@@ -60,12 +70,13 @@ static int add_table(struct scrub *s, struct units *u, const char *name)
 		log_err("table %s: the cluster does not answer", name);
 		return DDB_EXIT_UNAVAILABLE;
 	}
-	for (size_t i = 0; i < p.parts; i++)
+	parts = !regions || is_global(&p.table) ? p.parts : 0;
+	for (size_t i = 0; i < parts; i++)
 		add(u,
 		    (struct state_part){
 			    .table = p.table.id, .low = copy(p.part[i].low), .high = copy(p.part[i].high) },
 		    name, p.part[i].group);
-	if (name[0] != '#')
+	if (name[0] != '#' && !regions) /* each region derives its indexes by itself */
 		code = add_indexes(s, u, p.table.definition);
 	locate_fini(&p);
 	return code;
@@ -125,15 +136,18 @@ static void match(struct scrub *s, struct units *u)
 		qsort(u->v, u->n, sizeof *u->v, by_time);
 }
 
-int units_find(struct scrub *s, bool disks, struct units *out)
+int units_find(struct scrub *s, struct units *out)
 {
-	int code;
+	bool disks = s->level == SCRUB_DISK || s->level == SCRUB_REFERENCE;
+	int code = 0;
 
 	*out = (struct units){ .n = 0 };
 	for (size_t i = 0; disks && i < s->cluster.nodes_n; i++)
 		add(out, (struct state_part){ .node = mem_str(s->cluster.nodes[i].name) }, NULL, 0);
-	add(out, (struct state_part){ .table = CATALOGUE_TABLE }, REPLICAS_CATALOGUE, CATALOGUE_GROUP);
-	code = add_table(s, out, LEDGER_TABLE);
+	if (s->level != SCRUB_REGIONS) {
+		add(out, (struct state_part){ .table = CATALOGUE_TABLE }, REPLICAS_CATALOGUE, CATALOGUE_GROUP);
+		code = add_table(s, out, LEDGER_TABLE);
+	}
 	if (code == 0)
 		code = add_tables(s, out);
 	if (code == 0 && scrub_must_stop(s))

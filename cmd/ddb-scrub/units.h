@@ -8,6 +8,7 @@ struct unit {
 	struct state_part is; /* time: when it was last verified; its keys and node point into this list's memory */
 	char *table;          /* name; NULL: a node's files */
 	uint64_t group;
+	bool skipped; /* it is known that this run cannot verify it */
 };
 
 struct units {
@@ -15,8 +16,8 @@ struct units {
 	size_t n;
 };
 
-/* disks: the files of nodes, too.  0, or an exit code after saying why. */
-int units_find(struct scrub *s, bool disks, struct units *out);
+/* Those that s->level verifies.  0, or an exit code after saying why. */
+int units_find(struct scrub *s, struct units *out);
 void units_fini(struct units *u);
 
 #endif
