@@ -34,7 +34,7 @@ static void list_one(void *arg, struct bytes item, bool open)
 
 int cmd_findings(int argc, char **argv)
 {
-	struct scrub_options o = { .home = NULL };
+	struct scrub_options o = { .quiet = false };
 	struct listing l = { .json = false };
 	bool all = false;
 	const struct opt opts[] = {
@@ -131,7 +131,7 @@ static void explain_one(void *arg, struct bytes item, bool open)
 
 int cmd_explain(int argc, char **argv)
 {
-	struct scrub_options o = { .home = NULL };
+	struct scrub_options o = { .quiet = false };
 	const struct opt opts[] = { SCRUB_OPTS(o), OPT_END };
 	const struct opt_usage usage = {
 		.program = "ddb-scrub explain",

@@ -121,7 +121,7 @@ int cmd_status(int argc, char **argv)
 
 int cmd_pause(int argc, char **argv)
 {
-	struct scrub_options o = { .home = NULL };
+	struct scrub_options o = { .quiet = false };
 	uint64_t ms = 0;
 	const struct opt opts[] = {
 		SCRUB_OPTS(o),
@@ -153,7 +153,7 @@ int cmd_pause(int argc, char **argv)
 
 int cmd_resume(int argc, char **argv)
 {
-	struct scrub_options o = { .home = NULL };
+	struct scrub_options o = { .quiet = false };
 	const struct opt opts[] = { SCRUB_OPTS(o), OPT_END };
 	const struct opt_usage usage = {
 		.program = "ddb-scrub resume",

@@ -51,7 +51,7 @@ static int load_state(struct scrub *s)
 int scrub_open(struct scrub *s, const struct scrub_options *o)
 {
 	*s = (struct scrub){
-		.home = home_find(o->home),
+		.home = home_region_find(&o->where),
 		.lock = -1,
 		.stop = { .fd = -1 },
 		.level = (enum scrub_level)o->level,

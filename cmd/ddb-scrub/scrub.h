@@ -5,11 +5,12 @@
 #include "base/opt.h"
 #include "base/signals.h"
 #include "cluster/cluster.h"
+#include "cluster/home_region.h"
 #include "cluster/rpc.h"
 #include "state.h"
 
 struct scrub_options {
-	const char *home;
+	struct home_opts where;
 	bool quiet, verbose;
 	int level; /* enum scrub_level */
 };
@@ -17,9 +18,8 @@ struct scrub_options {
 enum scrub_level { SCRUB_SUMS, SCRUB_DISK, SCRUB_REFERENCE, SCRUB_REGIONS };
 extern const char *const scrub_levels[]; /* for OPT_CHOICE */
 
-#define SCRUB_OPTS(o)                                                                        \
-	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &(o).home), \
-		OPT_FLAG('q', "quiet", "only errors", &(o).quiet),                           \
+#define SCRUB_OPTS(o)                                                            \
+	HOME_OPTS((o).where), OPT_FLAG('q', "quiet", "only errors", &(o).quiet), \
 		OPT_FLAG('v', "verbose", "say what is done", &(o).verbose)
 
 struct scrub {
