@@ -1,5 +1,6 @@
 /* Any body for any operation: exactly one answer, of a known kind, and no memory misused.  The first byte chooses the operation. */
 #include "cmd/ddb-router/api/api.h"
+#include "cmd/ddb-router/sts.h"
 #include "t/unit/ddb-router/api_fixture.h"
 
 static const char *const ops[] = {
@@ -7,7 +8,7 @@ static const char *const ops[] = {
 	"ListTables", "DeleteTable", "DescribeLimits", "ListTagsOfResource", "TransactWriteItems", "TransactGetItems",
 	"UpdateTable", "TagResource", "UntagResource", "UpdateTimeToLive", "DescribeTimeToLive", "UpdateContinuousBackups",
 	"CreateBackup", "ListBackups", "RestoreTableFromBackup", "RestoreTableToPointInTime", "ExportTableToPointInTime", "ListExports",
-	"ImportTable",
+	"ImportTable", "DescribeGlobalTable", "DescribeTableReplicaAutoScaling", "sts",
 };
 
 /*
@@ -16,6 +17,7 @@ static const char *const ops[] = {
  */
 #define REST "{\"TableName\":{\"S\":\"tab\"},\"TableId\":{\"S\":\"0-1\"},\"TableStatus\":{\"S\":\"UPDATING\"},\"Version\":{\"N\":\"1\"}," \
 	"\"Recovery\":{\"M\":{\"Enabled\":{\"BOOL\":true},\"Days\":{\"N\":\"35\"},\"Since\":{\"N\":\"1\"}}}," \
+	"\"Replicas\":{\"L\":[{\"M\":{\"RegionName\":{\"S\":\"b\"},\"ReplicaStatus\":{\"S\":\"ACTIVE\"}}}]}," \
 	"\"Latest\":{\"N\":\"9000000000000000\"},\"BackupArn\":{\"S\":\"arn:aws:dynamodb:us-east-1:000000000000:table/tab/backup/1\"}}"
 
 /* Answer what is asked of autoadmin or ddb-archive; now and then all_answer refuses it instead. */
@@ -29,6 +31,8 @@ static void admin_answers(const struct bytes *item)
 		return;
 	if (memmem(m.verb.p, m.verb.n, "list", 4) != NULL)
 		buf_lenbytes(&body, bytes_is(m.verb, "list") ? BYTES_LIT("tab") : *item);
+	else if (bytes_is(m.verb, "global"))
+		msg_put_global_state(&body, &(struct msg_global_state){ .definition = *item }, MSG_VERSION);
 	else
 		buf_bytes(&body, *item);
 	msg_put_admin_done(&out, &(struct msg_admin_done){ .result = RESULT_OK, .more = 1, .body = buf_view(&body) }, MSG_VERSION);
@@ -74,15 +78,27 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	static struct fixture f;
 	static struct bytes item;
-	struct http_req req;
+	static char region[] = "eu-west-1";
+	static struct cluster_peer peer = { .region = region };
+	struct http_req req = { .status = 0 };
+	const char *op;
 
 	if (f.r.loop == NULL) {
 		setup(&f, 0);
 		item = make_item();
+		cluster.file.peers = &peer;
+		cluster.file.peers_n = 1;
 	}
 	if (n == 0)
 		return 0;
-	ask_as(&f, &req, ops[data[0] % (sizeof ops / sizeof ops[0])], (struct bytes){ data + 1, n - 1 }, "secret");
+	op = ops[data[0] % (sizeof ops / sizeof ops[0])];
+	if (strcmp(op, "sts") == 0) {
+		httpmsg_init(&req.m);
+		req.m.body = (struct bytes){ data + 1, n - 1 };
+		sts_answer(&req, SIGV4_OK, "");
+	} else {
+		ask_as(&f, &req, op, (struct bytes){ data + 1, n - 1 }, "secret");
+	}
 	for (unsigned turns = 0; req.answers == 0 && turns < 1000; turns++) {
 		if (n % 8 != 0)
 			admin_answers(&item);

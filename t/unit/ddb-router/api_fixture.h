@@ -345,6 +345,9 @@ static inline void all_answer(void)
 			msg_put_admin_done(&out, &(struct msg_admin_done){ .result = RESULT_INVALID, .text = BYTES_LIT("no") }, MSG_VERSION);
 			sent_end(s, NET_ANSWERED, MSG_admin_done, &out);
 			break;
+		case MSG_region_pass:
+			sent_end(s, NET_LOST, 0, NULL);
+			break;
 		default:
 			node_answers(RESULT_OK, "", false);
 		}

@@ -6,13 +6,15 @@ import { S } from "../../tables.mjs";
 
 // Lists of what cannot be made here are empty, whatever they are asked for.
 const EMPTY = new Set(["ListContributorInsights", "ListGlobalTables"]);
+// These are always refused, so they lose nothing.
+const REFUSED = new Set(["CreateGlobalTable", "UpdateGlobalTable", "UpdateGlobalTableSettings", "UpdateTableReplicaAutoScaling"]);
 
 // An operation's schema is [.., name, .., input, output]; that of a structure [.., [names of members], [their types]].
 const operations = Object.entries(sdk).filter(([name, v]) => name.endsWith("$") && Array.isArray(v) && v[0] === 9)
   .map(([, v]) => ({ op: v[2], input: typeof v[4] === "function" ? v[4]() : v[4] }));
 const isString = (type) => [type].flat()[0] === 0;
 
-const read = operations.filter(({ op }) => !EMPTY.has(op)).map(({ op, input }) => ({
+const read = operations.filter(({ op }) => !EMPTY.has(op) && !REFUSED.has(op)).map(({ op, input }) => ({
   name: `model: ${op} reads all of its members`, run: async () => {
     for (const [i, member] of input[4].entries()) {
       const { error } = await send({ op, raw: { [member]: isString(input[5][i]) ? 1 : "x" } });
@@ -30,7 +32,7 @@ const refused = [
   later("Vector indexes are", "UpdateTable", { TableName: "hash", VectorIndexUpdates: [{ Delete: { IndexName: "vec" } }] }),
   later("Vector indexes are", "RestoreTableToPointInTime", { TargetTableName: "later-$K", SourceTableName: "hash",
                                                             UseLatestRestorableTime: true, VectorIndexOverride: [] }),
-  later("Replicas are", "UpdateTable", { TableName: "hash", DisassociationProtectionEnabled: true }),
+  later("Replicas in other accounts are", "UpdateTable", { TableName: "hash", GlobalTableSettingsReplicationMode: "ENABLED" }),
   { name: "model: members that it lacks are ignored", op: "PutItem",
     raw: { TableName: "hash", Item: { pk: S("$K") }, Whatever: [1] }, out: {} },
 ];

@@ -18,6 +18,7 @@ static struct {
 	uint64_t version;
 	unsigned stale;                          /* so many updates find that somebody else was faster */
 	unsigned updates, describes;
+	bool (*others)(void);                    /* NULL, or answers one message that serve does not know; false: there is none */
 } admin;
 
 static inline void set(struct bytes change)
@@ -196,7 +197,7 @@ static inline void serve(void)
 		struct buf out = { 0 };
 		struct msg_admin m;
 
-		if (memds_answers())
+		if (memds_answers() || (admin.others != NULL && admin.others()))
 			continue;
 		s = sent_find(MSG_admin);
 		if (s != NULL && s->peer == &cluster.archive) {
