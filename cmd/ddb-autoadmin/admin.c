@@ -10,12 +10,13 @@
 #include "events/events.h"
 #include "events/failures.h"
 #include "events/troubles.h"
+#include "regions/edits.h"
+#include "regions/relays.h"
 #include "report.h"
 #include "tables/deleted.h"
 #include "tables/ledger_table.h"
 #include "tables/tables.h"
 #include "tables/tables_create.h"
-#include "tables/tables_delete.h"
 #include "tables/tables_stream.h"
 #include "tables/tables_update.h"
 
@@ -35,10 +36,11 @@ static const struct verb verbs[] = {
 	{ "archived",         tables_archived_request,      OF_TABLES },
 	{ "balance",          balance_admin_request,        0 },
 	{ "create",           tables_create_request,        OF_TABLES },
-	{ "delete",           tables_delete_request,        OF_TABLES },
+	{ "delete",           edits_delete_request,         OF_TABLES },
 	{ "describe",         tables_describe_request,      OF_TABLES },
 	{ "event",            events_record_request,        0 },
 	{ "events",           events_request,               0 },
+	{ "global",           edits_request,                OF_TABLES },
 	{ "ledger",           ledger_table_request,         OF_TABLES },
 	{ "level",            level_request,                0 },
 	{ "list",             tables_list_request,          OF_TABLES },
@@ -47,6 +49,7 @@ static const struct verb verbs[] = {
 	{ "node-drain",       node_admin_drain_request,     0 },
 	{ "node-remove",      node_admin_remove_request,    0 },
 	{ "node-remove-lost", node_admin_lost_request,      0 },
+	{ "relay",            relays_request,               0 },
 	{ "restore-event",    failures_request,             0 },
 	{ "restored-from",    tables_restored_from_request, 0 },
 	{ "split",            splits_request,               OF_TABLES },

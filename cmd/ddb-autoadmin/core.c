@@ -32,6 +32,10 @@
 #include "events/troubles.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
+#include "regions/follow.h"
+#include "regions/links.h"
+#include "regions/progress.h"
+#include "regions/relays.h"
 #include "tables/reconcile.h"
 
 /* One allocation has an autoadmin and the state of its modules. */
@@ -61,20 +65,25 @@ struct core {
 	struct splits splits;
 	struct warm_splits warm_splits;
 	struct hot_splits hot_splits;
+	struct progress progress;
+	struct links links;
+	struct relays relays;
 };
 
 /* clang-format off */
 static const struct row_kind row_kinds[] = {
-	/* pk        load                clear               first */
-	{ "balance", balance_admin_load, rebalance_clear,    NULL },
-	{ "drop",    state_load_drop,    state_clear_drops,  NULL },
-	{ "event",   events_load,        events_clear,       NULL },
-	{ "level",   level_load,         level_clear,        level_first },
-	{ "meta",    changes_load,       changes_clear,      NULL },
-	{ "node",    node_rows_load,     NULL,               node_rows_first },
-	{ "split",   split_rows_load,    splits_clear,       NULL },
-	{ "table",   state_load_table,   state_clear_tables, NULL },
-	{ NULL,      NULL,               NULL,               NULL },
+	/* pk         load                clear               first */
+	{ "balance",  balance_admin_load, rebalance_clear,    NULL },
+	{ "drop",     state_load_drop,    state_clear_drops,  NULL },
+	{ "event",    events_load,        events_clear,       NULL },
+	{ "level",    level_load,         level_clear,        level_first },
+	{ "meta",     changes_load,       changes_clear,      NULL },
+	{ "node",     node_rows_load,     NULL,               node_rows_first },
+	{ "progress", progress_load,      progress_clear,     NULL },
+	{ "relay",    relays_load,        relays_clear,       NULL },
+	{ "split",    split_rows_load,    splits_clear,       NULL },
+	{ "table",    state_load_table,   state_clear_tables, NULL },
+	{ NULL,       NULL,               NULL,               NULL },
 };
 /* clang-format on */
 
@@ -106,6 +115,7 @@ static void on_lease_lost(struct aa *a)
 	await_end(a);
 	loader_clear(a, row_kinds);
 	hot_splits_clear(a);
+	links_clear(a);
 	changes_abandon(a);
 }
 
@@ -173,6 +183,9 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.splits = &c->splits,
 		.warm_splits = &c->warm_splits,
 		.hot_splits = &c->hot_splits,
+		.progress = &c->progress,
+		.links = &c->links,
+		.relays = &c->relays,
 	};
 	c->tick_at = now;
 	c->lease = (struct lease){ .acquired = on_lease_acquired, .lost = on_lease_lost };
@@ -276,6 +289,8 @@ void core_tick(struct aa *a, uint64_t now)
 	splits_tick(a);
 	hot_splits_tick(a);
 	warm_splits_tick(a);
+	follow_tick(a);
+	links_tick(a, relays_active(a));
 	discovery_tick(a);
 	changes_run(a);
 	troubles_tick(a);
@@ -317,4 +332,5 @@ void core_metrics(struct aa *a, struct buf *out, uint64_t now)
 	a->now = now;
 	metrics_print(rows, ARRAY_LEN(rows), out);
 	troubles_metrics(a, out);
+	links_metrics(a, out, relays_active(a));
 }

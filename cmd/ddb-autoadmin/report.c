@@ -11,6 +11,8 @@
 #include "json/json.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
+#include "regions/links.h"
+#include "regions/relays.h"
 #include "tables/tables.h"
 
 static void put_u64(struct json_write *w, const char *name, uint64_t v)
@@ -200,6 +202,7 @@ static void write_report(struct aa *a, struct buf *out)
 	troubles_write(a, &w);
 	json_write_name(&w, "balancing");
 	json_write_bool(&w, !a->rebalance->off);
+	links_write(a, &w, relays_active(a));
 	json_write_object_end(&w);
 	buf_fini(&id);
 }

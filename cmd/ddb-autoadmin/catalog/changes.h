@@ -23,6 +23,7 @@ struct aa_counters {
 /* The tables that one change creates. */
 struct tables_new {
 	struct tables_new *next; /* of an earlier change in the same write */
+	size_t splits;           /* of a replica: how often its source was split.  It begins with as many partitions */
 	size_t n;
 	struct {
 		struct bytes definition, partitions; /* owned */

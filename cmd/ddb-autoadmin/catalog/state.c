@@ -29,6 +29,14 @@ struct aa_table *state_table(const struct aa *a, struct bytes name)
 	return t;
 }
 
+struct aa_table *state_global(const struct aa *a, uint64_t id)
+{
+	struct aa_table *t;
+
+	HASH_FIND(of_globals, a->state->globals, &id, sizeof id, t);
+	return t;
+}
+
 struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const struct aa_table **of)
 {
 	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
@@ -124,6 +132,29 @@ void state_count(const struct aa *a, const struct aa_table *t, uint64_t *rows, u
 
 /* --- changing tables in memory ------------------------------------------------------------------------------------ */
 
+static void forget_members(struct aa *a, struct aa_table *t)
+{
+	if (t->global != NULL)
+		HASH_DELETE(of_globals, a->state->globals, t);
+	free(t->global);
+	t->global = NULL;
+}
+
+/* After each change of the definition, into which the members point. */
+static void read_members(struct aa *a, struct aa_table *t)
+{
+	struct global g;
+
+	if (!global_init(&g, t->t.definition) || !global_is(&g)) {
+		forget_members(a, t);
+	} else if (t->global != NULL) {
+		*t->global = g;
+	} else {
+		t->global = mem_copy(&g, sizeof g);
+		HASH_ADD(of_globals, a->state->globals, t.id, sizeof t->t.id, t);
+	}
+}
+
 static void free_table(struct aa_table *t)
 {
 	for (size_t i = 0; i < t->nparts; i++) {
@@ -131,6 +162,7 @@ static void free_table(struct aa_table *t)
 		free((void *)t->part[i].high.p);
 	}
 	free(t->part);
+	free(t->follow.refusal);
 	table_fini(&t->t);
 	index_set_fini(&t->indexes);
 	free(t);
@@ -168,6 +200,7 @@ struct aa_table *state_add_table(struct aa *a, struct bytes definition, struct b
 		return NULL;
 	}
 	HASH_ADD_KEYPTR(hh, a->state->tables, t->t.name.p, t->t.name.n, t);
+	read_members(a, t);
 	t->deleted = state_is_hidden(t->t.name) && state_deleted_name(definition).n > 0;
 	a->state->deleted += t->deleted;
 	a->state->creating++;
@@ -194,6 +227,7 @@ void state_redefine_table(struct aa *a, struct aa_table *t, struct table *new)
 	t->t = *new;
 	*new = (struct table){ 0 };
 	HASH_ADD_KEYPTR(hh, a->state->tables, t->t.name.p, t->t.name.n, t);
+	read_members(a, t);
 }
 
 void state_remove_table(struct aa *a, struct aa_table *t)
@@ -203,6 +237,7 @@ void state_remove_table(struct aa *a, struct aa_table *t)
 		TAILQ_REMOVE(&a->state->due, t, of_due);
 	a->state->deleted -= t->deleted;
 	HASH_DEL(a->state->tables, t);
+	forget_members(a, t);
 	free_table(t);
 }
 

@@ -6,11 +6,14 @@
 #include <uthash.h>
 
 #include "catalog/catalogue.h"
+#include "data/global.h"
 #include "data/index.h"
 #include "data/table.h"
 #include "nodes/partition.h"
 
 #define STATE_TABLES_MAX NODE_GROUPS_MAX /* those of global indexes included */
+#define STATE_PROTECTED \
+	"Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first."
 
 struct aa_table {
 	UT_hash_handle hh;
@@ -25,9 +28,17 @@ struct aa_table {
 	bool told;    /* every group maintains the present indexes and stream */
 	bool due;     /* it is in state.due */
 	TAILQ_ENTRY(aa_table) of_due;
-	uint64_t pushed;     /* the number of the last push to memds about it */
-	uint64_t stepped_at; /* when autoadmin last tried to change it by itself */
-	uint64_t full_at;    /* if deleted: since when the disks of one of its partitions are full; 0: they are not */
+	uint64_t pushed;       /* the number of the last push to memds about it */
+	uint64_t stepped_at;   /* when autoadmin last tried to change it by itself */
+	uint64_t full_at;      /* if deleted: since when the disks of one of its partitions are full; 0: they are not */
+	struct global *global; /* of t, owned; NULL unless the table is global (global_is) */
+	UT_hash_handle of_globals;
+	struct {
+		uint64_t version; /* of the last definition that needed no change */
+		uint64_t at;      /* the earliest time of the next attempt */
+		char *refusal;    /* why the last change was refused; owned; NULL: it was not */
+		bool modestly;    /* the next attempt leaves out what needs room */
+	} follow;                 /* of the shared settings (regions/follow.h) */
 };
 
 /* Groups of a deleted table or index that nodes may still have. */
@@ -43,6 +54,7 @@ struct aa_drop {
 struct state {
 	struct aa_partition catalogue; /* the catalogue's own group, as the cluster file has it */
 	struct aa_table *tables;       /* uthash by name */
+	struct aa_table *globals;      /* uthash by id: those that are global */
 	TAILQ_HEAD(, aa_table) due;    /* tables whose next step may have become possible */
 	size_t creating, deleted;      /* how many tables are not serving; are deleted */
 	uint64_t created_at;           /* when a table was last added, or began to serve */
@@ -53,6 +65,7 @@ struct state {
 void state_init(struct aa *a);
 
 struct aa_table *state_table(const struct aa *a, struct bytes name); /* NULL: there is none */
+struct aa_table *state_global(const struct aa *a, uint64_t id);      /* NULL: no global table has this id */
 /* Searches all tables.  *of is NULL for the catalogue's group.  NULL: there is none. */
 struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const struct aa_table **of);
 /* The table that has an index with these rows, and unless NULL that index.  NULL: `rows` is no table of an index. */

@@ -42,6 +42,9 @@ struct aa {
 	struct splits *splits;
 	struct warm_splits *warm_splits;
 	struct hot_splits *hot_splits;
+	struct progress *progress;
+	struct links *links;
+	struct relays *relays;
 };
 
 static inline uint64_t aa_wall_ms(const struct aa *a)

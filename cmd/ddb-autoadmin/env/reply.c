@@ -22,6 +22,12 @@ void reply_result(struct aa *a, uint64_t conn, uint64_t rid, enum result r, cons
 	reply_admin(a, conn, rid, r, text, BYTES_NONE, false);
 }
 
+void reply_refusal(struct aa *a, uint64_t conn, uint64_t rid, enum result r, struct buf *why)
+{
+	buf_u8(why, '\0');
+	reply_result(a, conn, rid, r, (const char *)why->p);
+}
+
 void reply_ok(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	reply_admin(a, conn, rid, RESULT_OK, NULL, body, false);

@@ -9,6 +9,7 @@
 void reply_admin(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text, struct bytes body,
                  bool more);
 void reply_result(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text); /* without a body */
+void reply_refusal(struct aa *a, uint64_t conn, uint64_t rid, enum result r, struct buf *why); /* ends why with a 0 */
 void reply_ok(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body);
 
 /* Answer MSG_join. */

@@ -23,10 +23,12 @@ struct aa_trouble {
 static const struct {
 	const char *name, *label;
 	const char *over; /* the event at its end; the source follows */
+	const char *news; /* events of the kind that begin so are about no trouble; NULL: all are */
 } kinds[TROUBLES_KINDS] = {
 	[TROUBLES_ARCHIVE] = { "archive", "kind=\"archive\"", "the archive works again for " },
 	[TROUBLES_SCRUB] = { "scrub", "kind=\"scrub\"", "the scrub has no open finding any more in " },
 	[TROUBLES_QUORUM] = { "quorum", "kind=\"quorum\"", "every partition has a leader again" },
+	[TROUBLES_REGION] = { "region", "kind=\"region\"", "replication has recovered: ", "table " },
 };
 
 static void forget_trouble(struct aa_trouble **at)
@@ -48,7 +50,8 @@ static void forget_recalled(struct aa *a, enum troubles_kind kind)
 void troubles_recall(struct aa *a, struct bytes kind, struct bytes text)
 {
 	for (enum troubles_kind k = 0; k < TROUBLES_KINDS; k++) {
-		if (!bytes_is(kind, kinds[k].name))
+		if (!bytes_is(kind, kinds[k].name) ||
+		    (kinds[k].news != NULL && bytes_starts(text, bytes_str(kinds[k].news))))
 			continue;
 		forget_recalled(a, k);
 		if (!bytes_starts(text, bytes_str(kinds[k].over)) && !bytes_starts(text, BYTES_LIT(SILENT)))
@@ -65,6 +68,24 @@ void troubles_clear(struct aa *a)
 		forget_trouble(&a->troubles->list);
 }
 
+static void end_trouble(struct aa *a, struct aa_trouble **at)
+{
+	enum troubles_kind kind = (*at)->kind;
+
+	events_say(a, kinds[kind].name, NULL, "%s%s", kinds[kind].over, (*at)->source);
+	forget_recalled(a, kind);
+	forget_trouble(at);
+}
+
+void troubles_end_others(struct aa *a, enum troubles_kind kind)
+{
+	for (struct aa_trouble **at = &a->troubles->list; *at != NULL;)
+		if ((*at)->kind == kind && (*at)->until_ms < a->now + TROUBLE_KEPT_MS)
+			end_trouble(a, at);
+		else
+			at = &(*at)->next;
+}
+
 void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, struct bytes text)
 {
 	struct aa_trouble **at = &a->troubles->list, *t;
@@ -73,11 +94,8 @@ void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, st
 	for (; *at != NULL && ((*at)->kind != kind || !bytes_is(source, (*at)->source)); at = &(*at)->next)
 		before++;
 	t = *at;
-	if (text.n == 0 && t != NULL) {
-		events_say(a, kinds[kind].name, NULL, "%s%s", kinds[kind].over, t->source);
-		forget_recalled(a, kind);
-		forget_trouble(at);
-	}
+	if (text.n == 0 && t != NULL)
+		end_trouble(a, at);
 	if (text.n == 0 || before >= TROUBLES_MAX)
 		return;
 	if (t == NULL) {

@@ -10,7 +10,7 @@
 
 struct json_write;
 
-enum troubles_kind { TROUBLES_ARCHIVE, TROUBLES_SCRUB, TROUBLES_QUORUM, TROUBLES_KINDS };
+enum troubles_kind { TROUBLES_ARCHIVE, TROUBLES_SCRUB, TROUBLES_QUORUM, TROUBLES_REGION, TROUBLES_KINDS };
 
 struct troubles {
 	struct aa_trouble *list;
@@ -21,6 +21,7 @@ struct troubles {
 
 /* Kind and source name a trouble.  It begins, or lasts for another TROUBLE_KEPT_MS; with an empty text it is over. */
 void troubles_set(struct aa *a, enum troubles_kind kind, struct bytes source, struct bytes text);
+void troubles_end_others(struct aa *a, enum troubles_kind kind); /* those that were not set at this very time */
 void troubles_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /* An event from the catalogue, oldest first.  So a trouble begins once and ends once, whichever autoadmin is active. */
 void troubles_recall(struct aa *a, struct bytes kind, struct bytes text);

@@ -6,6 +6,7 @@
 
 #define ON_DEMAND_PARTITIONS 4u
 #define PARTITIONS_MANY 400u                /* a hundred tables on demand */
+#define COPIED_PARTITIONS_MAX 128u          /* a larger replica is split as it fills */
 #define HASHES ((unsigned __int128)1 << 64) /* the first 8 of the 16 bytes of a key's hash decide */
 #define CUT_MIN (HASHES / 256) /* nodes refuse to split below it, because their system rows begin with a zero byte */
 
@@ -32,6 +33,14 @@ size_t placement_partitions(const struct table *t, const struct throughput_limit
 
 	n = larger(n, t->billing == TABLE_PAY_PER_REQUEST && all < PARTITIONS_MANY ? ON_DEMAND_PARTITIONS : 1);
 	return n < PARTITIONS_PER_TABLE_MAX ? (size_t)n : PARTITIONS_PER_TABLE_MAX;
+}
+
+/* The splits may have been for the throughput that n stands for, so not all of n is added. */
+size_t placement_like_source(size_t n, size_t splits)
+{
+	size_t source = (n < ON_DEMAND_PARTITIONS ? n : ON_DEMAND_PARTITIONS) + splits;
+
+	return larger(n, source < COPIED_PARTITIONS_MAX ? source : COPIED_PARTITIONS_MAX);
 }
 
 /* The bounds of the whole key space are empty. */

@@ -19,6 +19,8 @@ struct placement_node {
  * partitions (`all`) already, because each costs memory and an election.
  */
 size_t placement_partitions(const struct table *t, const struct throughput_limits *f, size_t all);
+/* For a replica of a table that was split so often, if placement_partitions gives n. */
+size_t placement_like_source(size_t n, size_t splits);
 /* The bounds of partition i of n, which cut the hash space evenly.  The first low and the last high are empty. */
 void placement_range(size_t i, size_t n, struct buf *low, struct buf *high);
 

@@ -13,8 +13,10 @@
 
 bool deleted_is_kept(struct aa *a, const struct aa_table *t)
 {
-	return !t->deleted && !t->t.restoring && a->options.stream_ms > 0 &&
-	       tables_stream_until(a, t) > aa_wall_ms(a) && level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
+	bool unused = t->t.restoring || (t->global != NULL && global_self(t->global)->state == GLOBAL_CREATING);
+
+	return !t->deleted && !unused && a->options.stream_ms > 0 && tables_stream_until(a, t) > aa_wall_ms(a) &&
+	       level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
 }
 
 void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct table *rest)

@@ -4,6 +4,8 @@
 
 #include "env/reply.h"
 #include "events/failures.h"
+#include "global/overrides.h"
+#include "global/rules.h"
 #include "tables/tables_index.h"
 #include "tables/tables_stream.h"
 
@@ -37,14 +39,18 @@ void tables_describe(struct aa *a, const struct aa_table *t, enum table_status s
 	item_build_name(b, BYTES_LIT("TableSizeBytes")), item_build_u64(b, bytes);
 	tables_index_describe(a, t, b);
 	tables_stream_describe(t, b);
+	if (t->global != NULL)
+		overrides_describe(b, t->t.definition, t->global);
 	item_build_close(b);
 }
 
 enum table_status tables_status(const struct aa_table *t)
 {
-	return !t->serving || t->t.restoring ? TABLE_CREATING
-	       : state_indexes_changing(t)   ? TABLE_UPDATING
-	                                     : TABLE_ACTIVE;
+	enum table_status of_members = t->global != NULL ? rules_status(t->global) : TABLE_ACTIVE;
+
+	if (!t->serving || t->t.restoring)
+		return TABLE_CREATING;
+	return of_members == TABLE_ACTIVE && state_indexes_changing(t) ? TABLE_UPDATING : of_members;
 }
 
 void tables_not_found(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name)

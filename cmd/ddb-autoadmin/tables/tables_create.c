@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "catalog/attrs.h"
 #include "catalog/catalogue.h"
 #include "catalog/changes.h"
 #include "catalog/lease.h"
@@ -10,6 +11,7 @@
 #include "env/reply.h"
 #include "events/events.h"
 #include "events/failures.h"
+#include "global/rules.h"
 #include "plan/quotas.h"
 #include "tables/tables.h"
 #include "tables/tables_make.h"
@@ -34,63 +36,92 @@ static bool refuse_create(struct aa *a, struct creating *c, enum result r, const
 	return false;
 }
 
+enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct bytes asked, struct tables_new *new,
+                                struct buf *why)
+{
+	const char *text = NULL;
+	enum result r;
+	struct table t;
+	char limit[256];
+
+	if (HASH_COUNT(a->state->tables) - a->state->deleted >= STATE_TABLES_MAX) {
+		buf_str(why, "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
+		return RESULT_LIMIT;
+	}
+	a->changes->next.version++;
+	new->next = a->changes->making;
+	a->changes->making = new;
+	r = tables_make(a, w, asked, new, &t, &text);
+	if (r == RESULT_OK && !quotas_allow(a, &t, limit, sizeof limit)) {
+		r = RESULT_LIMIT;
+		text = limit;
+	}
+	if (r == RESULT_OK)
+		r = tables_make_indexes(a, w, &t, new, &text);
+	if (r != RESULT_OK)
+		buf_str(why, text);
+	table_fini(&t);
+	return r;
+}
+
+struct aa_table *tables_create_done(struct aa *a, struct bytes name, struct tables_new *new)
+{
+	tables_make_done(a, new);
+	failures_forget(a, name);
+	events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = name, .before = "created: " });
+	return state_table(a, name);
+}
+
 static bool build_create(struct aa *a, void *arg, struct catalogue_write *w)
 {
 	struct creating *c = arg;
-	const char *why = NULL;
-	enum result r;
+	struct buf why = { 0 };
+	enum result r = RESULT_IN_USE;
 	struct value v;
-	struct table t;
-	char *text, limit[256];
 
 	if (!item_get(c->asked, BYTES_LIT("TableName"), &v) || v.tag != ITEM_S)
 		return refuse_create(a, c, RESULT_INVALID, "TableName is missing");
-	if (state_table(a, v.body) != NULL) {
-		text = mem_fmt("Table already exists: %.*s", BYTES_ARG(v.body));
-		refuse_create(a, c, RESULT_IN_USE, text);
-		free(text);
-		return false;
+	if (state_table(a, v.body) != NULL)
+		buf_fmt(&why, "Table already exists: %.*s", BYTES_ARG(v.body));
+	else
+		r = tables_create_build(a, w, c->asked, &c->new, &why);
+	if (r != RESULT_OK) {
+		reply_refusal(a, c->conn, c->rid, r, &why);
+		free_creating(c);
 	}
-	if (HASH_COUNT(a->state->tables) - a->state->deleted >= STATE_TABLES_MAX)
-		return refuse_create(a, c, RESULT_LIMIT,
-		                     "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
-	a->changes->next.version++;
-	c->new.next = a->changes->making;
-	a->changes->making = &c->new;
-	r = tables_make(a, w, c->asked, &c->new, &t, &why);
-	if (r == RESULT_OK && !quotas_allow(a, &t, limit, sizeof limit)) {
-		r = RESULT_LIMIT;
-		why = limit;
-	}
-	if (r == RESULT_OK)
-		r = tables_make_indexes(a, w, &t, &c->new, &why);
-	table_fini(&t);
-	return r == RESULT_OK || refuse_create(a, c, r, why);
+	buf_fini(&why);
+	return r == RESULT_OK;
 }
 
 static void on_table_created(struct aa *a, void *arg, enum result r)
 {
 	struct creating *c = arg;
 	struct aa_table *t = NULL;
-	struct value name;
 
-	if (r == RESULT_OK && a->lease->loaded) {
-		tables_make_done(a, &c->new);
-		if (item_get(c->asked, BYTES_LIT("TableName"), &name))
-			t = state_table(a, name.body);
-	}
+	if (r == RESULT_OK && a->lease->loaded)
+		t = tables_create_done(a, attrs_body(c->asked, "TableName", ITEM_S), &c->new);
 	if (t == NULL) {
 		reply_result(a, c->conn, c->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
 	} else {
-		failures_forget(a, t->t.name);
-		events_add(a, &(struct event){ .kind = "table",
-		                               .of = EVENTS_OF_TABLES,
-		                               .table = t->t.name,
-		                               .before = "created: " });
 		tables_describe(a, t, TABLE_CREATING, &a->build);
 		await_table(a, c->conn, c->rid, item_build_view(&a->build), t);
 	}
 	free_creating(c);
+}
+
+/* The definition may be that of a global table, from a backup.  The new table is plain. */
+static struct bytes copy_as_plain(struct item_build *b, struct bytes definition)
+{
+	struct bytes name;
+	struct value v;
+
+	item_build_reset(b);
+	item_build_item(b);
+	for (struct item_iter it = item_iter(definition); item_next_pair(&it, &name, &v);)
+		if (!rules_owns(name) && !bytes_is(name, RULES_PROTECTION))
+			item_build_name(b, name), item_build_raw(b, v.raw);
+	item_build_close(b);
+	return bytes_copy(item_build_view(b));
 }
 
 void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
@@ -103,7 +134,7 @@ void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 		return;
 	}
 	c = mem_new(sizeof *c);
-	*c = (struct creating){ .conn = conn, .rid = rid, .asked = bytes_copy(m->body) };
+	*c = (struct creating){ .conn = conn, .rid = rid, .asked = copy_as_plain(&a->build, m->body) };
 	item_get(c->asked, BYTES_LIT("TableName"), &name);
 	if (!changes_queue(a, &(struct change){ .about = name.body,
 	                                        .places = true,

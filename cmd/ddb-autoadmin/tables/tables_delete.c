@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "catalog/attrs.h"
 #include "catalog/catalogue.h"
 #include "catalog/changes.h"
 #include "catalog/state.h"
@@ -10,6 +11,7 @@
 #include "env/reply.h"
 #include "events/events.h"
 #include "events/failures.h"
+#include "global/rules.h"
 #include "tables/deleted.h"
 #include "tables/tables.h"
 #include "tables/tables_drop.h"
@@ -17,41 +19,22 @@
 
 struct deleting {
 	uint64_t conn, rid;
-	struct bytes name;    /* owned */
-	struct aa_drop *drop; /* owned until done */
-	struct table rest;    /* what stays for its streams; id 0: nothing */
-	uint64_t failed;      /* the id of the table, if ddb-archive could not restore it; else 0 */
+	struct bytes name; /* owned */
+	uint64_t failed;   /* the id of the table, if ddb-archive could not restore it; else 0 */
+	struct tables_deleting built;
 };
 
-static void free_deleting(struct deleting *d)
+void tables_delete_fini(struct tables_deleting *d)
 {
 	state_free_drop(d->drop);
 	table_fini(&d->rest);
-	free((void *)d->name.p);
-	free(d);
 }
 
 /* One entry deletes the table and the tables of its indexes, and lists the groups that nodes must drop. */
-static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
+void tables_delete_build(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct tables_deleting *d)
 {
-	struct deleting *d = arg;
-	struct aa_table *t = state_table(a, d->name);
 	struct aa_table *rows;
-	struct value v;
 
-	if (t == NULL || (d->failed != 0 && d->failed != t->t.id)) {
-		tables_not_found(a, d->conn, d->rid, d->name);
-		free_deleting(d);
-		return false;
-	}
-	if (d->failed == 0 && item_get(t->t.definition, BYTES_LIT("DeletionProtectionEnabled"), &v) &&
-	    v.tag == ITEM_TRUE) {
-		reply_result(a, d->conn, d->rid, RESULT_INVALID,
-		             "Resource cannot be deleted as it is currently protected against deletion. "
-		             "Disable deletion protection first.");
-		free_deleting(d);
-		return false;
-	}
 	a->changes->next.version++;
 	d->drop = mem_new(sizeof *d->drop);
 	d->drop->table = t->t.id;
@@ -70,23 +53,16 @@ static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
 	}
 	if (d->drop->n > 0)
 		tables_drop_put(a, w, d->drop);
-	catalogue_delete(a, w, "table", d->name);
-	return true;
+	catalogue_delete(a, w, "table", t->t.name);
 }
 
-static void on_deleted(struct aa *a, void *arg, enum result r)
+void tables_delete_done(struct aa *a, struct aa_table *t, struct tables_deleting *d, uint64_t conn, uint64_t rid)
 {
-	struct deleting *d = arg;
-	struct aa_table *t = state_table(a, d->name), *rest = NULL;
+	struct aa_table *rest = NULL;
 	struct bytes answer;
 
-	if (r != RESULT_OK || t == NULL) {
-		reply_result(a, d->conn, d->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
-		free_deleting(d);
-		return;
-	}
-	events_add(a,
-	           &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = d->name, .before = "deleted: " });
+	events_add(a, &(struct event){
+			      .kind = "table", .of = EVENTS_OF_TABLES, .table = t->t.name, .before = "deleted: " });
 	tables_describe(a, t, TABLE_DELETING, &a->build);
 	answer = bytes_copy(item_build_view(&a->build));
 	if (d->rest.id != 0)
@@ -95,24 +71,63 @@ static void on_deleted(struct aa *a, void *arg, enum result r)
 		events_say(a, "table", NULL,
 		           "table %.*s: its stream was deleted with it; after `ddb upgrade finish` such streams are "
 		           "kept for a day",
-		           BYTES_ARG(d->name));
+		           BYTES_ARG(t->t.name));
 	for (size_t i = 0; i < t->indexes.n; i++)
 		if (!t->indexes.v[i].local)
 			tables_drop_forget(a, t->indexes.v[i].table);
-	tables_drop_forget(a, d->name);
+	tables_drop_forget(a, t->t.name);
 	if (rest != NULL) {
 		/* the answer waits until its groups refuse items, and memds lacks the old name */
 		rest->pushed = a->push->count;
-		await_table(a, d->conn, d->rid, answer, rest);
+		await_table(a, conn, rid, answer, rest);
 		state_mark_due(a, rest);
 	} else {
-		await_drop(a, d->conn, d->rid, answer, d->drop);
+		await_drop(a, conn, rid, answer, d->drop);
 	}
 	if (d->drop->n > 0) {
 		state_add_drop(a, d->drop);
 		d->drop = NULL;
 	}
 	free((void *)answer.p);
+}
+
+/* --- requests ----------------------------------------------------------------------------------------------------- */
+
+static void free_deleting(struct deleting *d)
+{
+	tables_delete_fini(&d->built);
+	free((void *)d->name.p);
+	free(d);
+}
+
+static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct deleting *d = arg;
+	struct aa_table *t = state_table(a, d->name);
+
+	if (t == NULL || (d->failed != 0 && d->failed != t->t.id)) {
+		tables_not_found(a, d->conn, d->rid, d->name);
+	} else if (t->global != NULL) { /* a replica was added meanwhile */
+		reply_result(a, d->conn, d->rid, RESULT_IN_USE, RULES_IN_USE);
+	} else if (d->failed == 0 && attrs_is(t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE)) {
+		reply_result(a, d->conn, d->rid, RESULT_INVALID, STATE_PROTECTED);
+	} else {
+		tables_delete_build(a, w, t, &d->built);
+		return true;
+	}
+	free_deleting(d);
+	return false;
+}
+
+static void on_deleted(struct aa *a, void *arg, enum result r)
+{
+	struct deleting *d = arg;
+	struct aa_table *t = state_table(a, d->name);
+
+	if (r != RESULT_OK || t == NULL)
+		reply_result(a, d->conn, d->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
+	else
+		tables_delete_done(a, t, &d->built, d->conn, d->rid);
 	free_deleting(d);
 }
 

@@ -2,10 +2,21 @@
 #ifndef AUTOADMIN_TABLES_DELETE_H
 #define AUTOADMIN_TABLES_DELETE_H
 
-#include "env/aa.h"
+#include "catalog/state.h"
+
+/* A deletion between its two steps.  Zeroed at first. */
+struct tables_deleting {
+	struct aa_drop *drop; /* owned until done */
+	struct table rest;    /* what stays for its streams; id 0: nothing */
+};
 
 /* The body is empty, or an item from ddb-archive, which could not restore the table: Version N, Failure B. */
 void tables_delete_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void tables_delete(struct aa *a, struct bytes name); /* by autoadmin itself */
+
+/* The two steps, for changes that other modules queue.  They check nothing.  The second frees t, and answers conn. */
+void tables_delete_build(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct tables_deleting *d);
+void tables_delete_done(struct aa *a, struct aa_table *t, struct tables_deleting *d, uint64_t conn, uint64_t rid);
+void tables_delete_fini(struct tables_deleting *d);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "catalog/catalogue.h"
+#include "catalog/attrs.h"
 #include "nodes/replicas.h"
 #include "tables/tables_stream.h"
 
@@ -22,13 +22,6 @@ static bool list_of(struct bytes definition, int which, struct bytes *body)
 	return true;
 }
 
-static uint64_t number_in(struct bytes map, const char *name)
-{
-	uint64_t u;
-
-	return catalogue_u64(map, name, &u) ? u : 0;
-}
-
 static bool same_in(struct bytes a, struct bytes b, const char *name)
 {
 	struct value x, y;
@@ -46,29 +39,11 @@ static bool entry_of(struct bytes list, uint64_t id, struct bytes *map, size_t *
 	struct value v;
 
 	for (*n = 0; item_next_value(&it, &v); ++*n)
-		if (v.tag == ITEM_M && number_in(v.body, "Id") == id && id > 0) {
+		if (v.tag == ITEM_M && attrs_number(v.body, "Id") == id && id > 0) {
 			*map = v.body;
 			found = true;
 		}
 	return found;
-}
-
-static void put_all_but(struct item_build *b, struct bytes map, const char *const *but, size_t n)
-{
-	struct item_iter it = item_iter(map);
-	struct bytes name;
-	struct value v;
-
-	while (item_next_pair(&it, &name, &v)) {
-		bool skip = false;
-
-		for (size_t i = 0; i < n; i++)
-			skip |= bytes_is(name, but[i]);
-		if (skip)
-			continue;
-		item_build_name(b, name);
-		item_build_raw(b, v.raw);
-	}
 }
 
 /* --- ids ---------------------------------------------------------------------------------------------------------- */
@@ -89,7 +64,7 @@ static void put_new_index(struct numbering *x, int which, struct bytes map)
 	struct value name;
 	char text[64];
 
-	put_all_but(x->b, map, given, ARRAY_LEN(given));
+	attrs_copy_all_but(x->b, map, given, ARRAY_LEN(given));
 	item_get(map, BYTES_LIT("IndexName"), &name);
 	buf_bytes(&arn, x->t->arn);
 	buf_str(&arn, "/index/");
@@ -122,7 +97,7 @@ static void put_list(struct numbering *x, int which)
 	item_build_name(x->b, bytes_str(lists[which]));
 	item_build_open(x->b, ITEM_L);
 	while (item_next_value(&it, &v)) {
-		uint64_t id = v.tag == ITEM_M ? number_in(v.body, "Id") : 0;
+		uint64_t id = v.tag == ITEM_M ? attrs_number(v.body, "Id") : 0;
 
 		item_build_open(x->b, ITEM_M);
 		if (v.tag != ITEM_M) {
@@ -132,7 +107,7 @@ static void put_list(struct numbering *x, int which)
 		} else if (!entry_of(before, id, &map, &n)) {
 			x->bad = true;
 		} else {
-			put_all_but(x->b, v.body, counted, ARRAY_LEN(counted));
+			attrs_copy_all_but(x->b, v.body, counted, ARRAY_LEN(counted));
 			x->changed |= !same_in(map, v.body, "IndexStatus");
 			x->bad |= !same_in(map, v.body, "KeySchema") || !same_in(map, v.body, "Projection") ||
 			          !same_in(map, v.body, "Table") || !same_in(map, v.body, "IndexName");
@@ -142,18 +117,27 @@ static void put_list(struct numbering *x, int which)
 	item_build_close(x->b);
 	/* Only an index that was DELETING may be missing. */
 	for (it = item_iter(before); item_next_value(&it, &v);)
-		if (v.tag == ITEM_M && !entry_of(list, number_in(v.body, "Id"), &map, &ignored)) {
+		if (v.tag == ITEM_M && !entry_of(list, attrs_number(v.body, "Id"), &map, &ignored)) {
 			item_get(v.body, BYTES_LIT("IndexStatus"), &v);
 			x->bad |= !bytes_is(v.body, "DELETING");
 			x->changed = true;
 		}
 }
 
+static bool members_differ(struct bytes definition, struct bytes old)
+{
+	struct global now, was;
+
+	global_init(&now, definition);
+	global_init(&was, old);
+	return global_digest(&now) != global_digest(&was);
+}
+
 bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint64_t wall_ms)
 {
 	static const char *const ours[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "NextIndex",
 		                            "IndexVersion", "Streams" };
-	struct numbering x = { .t = t, .old = old };
+	struct numbering x = { .t = t, .old = old, .changed = members_differ(t->definition, old) };
 	struct index_set set = { 0 };
 	struct item_build b;
 	struct table new;
@@ -165,15 +149,15 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint
 	item_build_init(&b);
 	item_build_item(&b);
 	x.b = &b;
-	x.next = old.n > 0 ? number_in(old, "NextIndex") : 0;
-	put_all_but(&b, t->definition, ours, ARRAY_LEN(ours));
+	x.next = old.n > 0 ? attrs_number(old, "NextIndex") : 0;
+	attrs_copy_all_but(&b, t->definition, ours, ARRAY_LEN(ours));
 	put_list(&x, LOCAL);
 	put_list(&x, GLOBAL);
 	if (tables_stream_any(t->definition) || tables_stream_any(old))
 		x.changed |= tables_stream_list(&b, t->definition, old, level, wall_ms);
 	item_build_name(&b, BYTES_LIT("NextIndex")), item_build_u64(&b, x.next);
 	item_build_name(&b, BYTES_LIT("IndexVersion")),
-		item_build_u64(&b, x.changed ? t->version : number_in(old, "IndexVersion"));
+		item_build_u64(&b, x.changed ? t->version : attrs_number(old, "IndexVersion"));
 	ok = !x.bad && item_build_close(&b) && item_build_ok(&b) && index_set_init(&set, item_build_view(&b));
 	ok = ok && table_init(&new, set.definition);
 	if (ok) {
@@ -186,29 +170,6 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint
 }
 
 /* --- the tables of global indexes --------------------------------------------------------------------------------- */
-
-static void put_schema(struct item_build *b, const struct key_schema *key)
-{
-	item_build_name(b, BYTES_LIT("KeySchema")), item_build_open(b, ITEM_L);
-	for (size_t i = 0; i < key->n; i++) {
-		item_build_open(b, ITEM_M);
-		item_build_name(b, BYTES_LIT("AttributeName")), item_build_s(b, key->part[i].name);
-		item_build_name(b, BYTES_LIT("KeyType")),
-			item_build_s(b, bytes_str(i < key->hash_n ? "HASH" : "RANGE"));
-		item_build_close(b);
-	}
-	item_build_close(b);
-}
-
-static void copy_attribute(struct item_build *b, struct bytes item, const char *name)
-{
-	struct value v;
-
-	if (item_get(item, bytes_str(name), &v)) {
-		item_build_name(b, bytes_str(name));
-		item_build_raw(b, v.raw);
-	}
-}
 
 struct bytes tables_index_entry(struct bytes definition, uint32_t id)
 {
@@ -226,11 +187,11 @@ void tables_index_define(struct item_build *b, const struct table *t, const stru
 
 	item_build_item(b);
 	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, x->table);
-	put_schema(b, &x->key);
-	copy_attribute(b, t->definition, "AttributeDefinitions");
-	copy_attribute(b, t->definition, "BillingMode");
-	copy_attribute(b, map, "ProvisionedThroughput");
-	copy_attribute(b, map, "WarmThroughput");
+	attrs_put_schema(b, &x->key);
+	attrs_copy(b, t->definition, "AttributeDefinitions");
+	attrs_copy(b, t->definition, "BillingMode");
+	attrs_copy(b, map, "ProvisionedThroughput");
+	attrs_copy(b, map, "WarmThroughput");
 	item_build_close(b);
 }
 
@@ -241,10 +202,12 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 	static const char *const of_groups[] = { "IndexName", "Id", "KeySchema", "Projection", "IndexStatus", "Table" };
 
 	item_build_item(b);
-	copy_attribute(b, t->t.definition, "KeySchema");
-	copy_attribute(b, t->t.definition, "AttributeDefinitions");
-	copy_attribute(b, t->t.definition, "IndexVersion");
+	attrs_copy(b, t->t.definition, "KeySchema");
+	attrs_copy(b, t->t.definition, "AttributeDefinitions");
+	attrs_copy(b, t->t.definition, "IndexVersion");
 	tables_stream_for_groups(t->t.definition, b);
+	if (t->global != NULL)
+		attrs_put_u64(b, "Region", global_region_id(t->global->region));
 	for (int which = LOCAL; which <= GLOBAL; which++) {
 		item_build_name(b, bytes_str(lists[which])), item_build_open(b, ITEM_L);
 		for (size_t i = 0; i < t->indexes.n; i++) {
@@ -259,7 +222,7 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 				continue;
 			item_build_open(b, ITEM_M);
 			for (size_t k = 0; k < ARRAY_LEN(of_groups); k++)
-				copy_attribute(b, map, of_groups[k]);
+				attrs_copy(b, map, of_groups[k]);
 			if (rows != NULL) {
 				state_partitions(rows, &partitions);
 				item_build_name(b, BYTES_LIT("Partitions")), item_build_b(b, buf_view(&partitions));
@@ -300,11 +263,11 @@ static void count_local(struct aa *a, const struct aa_table *t, uint32_t id, uin
 
 static void describe_one(struct aa *a, const struct aa_table *t, int which, struct bytes map, struct item_build *b)
 {
-	const struct index *x = index_set_of(&t->indexes, (uint32_t)number_in(map, "Id"));
+	const struct index *x = index_set_of(&t->indexes, (uint32_t)attrs_number(map, "Id"));
 	const struct aa_table *of = which == GLOBAL && x != NULL ? state_table(a, x->table) : NULL;
 	uint64_t rows = 0, bytes = 0;
 
-	put_all_but(b, map, counted, ARRAY_LEN(counted));
+	attrs_copy_all_but(b, map, counted, ARRAY_LEN(counted));
 	if (of != NULL)
 		state_count(a, of, &rows, &bytes);
 	else if (which == LOCAL && x != NULL)
@@ -357,16 +320,16 @@ void tables_index_step(const struct aa_table *t, const struct index *x, struct i
 	struct value v;
 
 	item_build_item(b);
-	copy_attribute(b, t->t.definition, "Version");
+	attrs_copy(b, t->t.definition, "Version");
 	list_of(t->t.definition, GLOBAL, &list);
 	item_build_name(b, bytes_str(lists[GLOBAL])), item_build_open(b, ITEM_L);
 	for (it = item_iter(list); item_next_value(&it, &v);) {
-		bool it_is = number_in(v.body, "Id") == x->id;
+		bool it_is = attrs_number(v.body, "Id") == x->id;
 
 		if (it_is && x->status == INDEX_DELETING)
 			continue;
 		item_build_open(b, ITEM_M);
-		put_all_but(b, v.body, but, it_is);
+		attrs_copy_all_but(b, v.body, but, it_is);
 		if (it_is)
 			item_build_name(b, BYTES_LIT("IndexStatus")), item_build_s(b, BYTES_LIT("ACTIVE"));
 		item_build_close(b);

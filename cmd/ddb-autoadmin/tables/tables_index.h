@@ -1,8 +1,8 @@
 /*
  * tables_index: secondary indexes in the definitions of tables: their ids, the hidden tables of global ones, their
  * sizes.  The lists are as in index.h.  A definition has two more attributes that only ddb has: NextIndex, the last id
- * given out, and IndexVersion, the Version in which the indexes or the stream changed last.  Groups are sent a
- * definition only if its IndexVersion is new.
+ * given out, and IndexVersion, the Version in which the indexes, the stream or the global_digest changed last.
+ * Groups are sent a definition only if its IndexVersion is new.
  */
 #ifndef AUTOADMIN_TABLES_INDEX_H
 #define AUTOADMIN_TABLES_INDEX_H
@@ -20,7 +20,7 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint
 struct bytes tables_index_entry(struct bytes definition, uint32_t id);
 /* The definition of the hidden table that has the rows of x. */
 void tables_index_define(struct item_build *b, const struct table *t, const struct index *x);
-/* What the groups of t must maintain: the stream, and all indexes that are not DELETING. */
+/* What the groups of t must maintain: the stream, all indexes that are not DELETING, and versions if it is global. */
 void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item_build *b);
 void tables_index_describe(struct aa *a, const struct aa_table *t, struct item_build *b); /* both lists, with sizes */
 bool tables_index_is_list(struct bytes name);

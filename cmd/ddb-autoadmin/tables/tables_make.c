@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalog/attrs.h"
 #include "catalog/state.h"
 #include "control/level.h"
 #include "nodes/nodes.h"
@@ -37,27 +38,13 @@ static bool complete_definition(struct aa *a, struct bytes asked, struct bytes n
 	static const char *const given[] = { "Id",       "Version", "Schema",           "TableStatus",
 		                             "TableArn", "TableId", "CreationDateTime", "Splits" };
 	struct item_build *b = &a->build;
-	struct item_iter it = item_iter(asked);
 	struct buf arn = { 0 };
-	struct num when;
 	char text[40];
-	struct bytes attribute;
-	struct value v;
-	uint64_t ms = aa_wall_ms(a);
 	bool ok;
 
 	item_build_reset(b);
 	item_build_item(b);
-	while (item_next_pair(&it, &attribute, &v)) {
-		bool ours = false;
-
-		for (size_t i = 0; i < ARRAY_LEN(given); i++)
-			ours |= bytes_is(attribute, given[i]);
-		if (ours)
-			continue;
-		item_build_name(b, attribute);
-		item_build_raw(b, v.raw);
-	}
+	attrs_copy_all_but(b, asked, given, ARRAY_LEN(given));
 	table_arn(&arn, a->options.cluster->region, "000000000000", name);
 	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, a->changes->next.table);
 	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, a->changes->next.version);
@@ -71,9 +58,7 @@ static bool complete_definition(struct aa *a, struct bytes asked, struct bytes n
 	item_build_name(b, BYTES_LIT("TableArn")), item_build_s(b, buf_view(&arn));
 	table_uuid(text, a->options.cluster->id, a->changes->next.table);
 	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, bytes_str(text));
-	snprintf(text, sizeof text, "%llu.%03u", (unsigned long long)(ms / 1000), (unsigned)(ms % 1000));
-	num_parse(&when, bytes_str(text));
-	item_build_name(b, BYTES_LIT("CreationDateTime")), item_build_n(b, &when);
+	attrs_put_time(b, "CreationDateTime", aa_wall_ms(a));
 	ok = item_build_close(b) && item_build_ok(b) && table_init(out, item_build_view(b));
 	buf_fini(&arn);
 	return ok;
@@ -199,14 +184,21 @@ static size_t count_partitions(const struct aa *a)
 	return n;
 }
 
+static size_t count_new_partitions(const struct aa *a, const struct table *t, size_t splits)
+{
+	if (a->options.one_partition)
+		return 1;
+	return placement_like_source(placement_partitions(t, &a->options.figures, count_partitions(a)), splits);
+}
+
 /*
  * A replica in each of three zones, or in all if there are fewer.  If a zone has no node that is up, the table is
  * refused, because it would begin without its redundancy.
  */
-static enum result place_table(struct aa *a, const struct table *t, struct bytes *out)
+static enum result place_table(struct aa *a, const struct table *t, size_t splits, struct bytes *out)
 {
 	struct candidates *c = mem_new(sizeof *c);
-	size_t parts = a->options.one_partition ? 1 : placement_partitions(t, &a->options.figures, count_partitions(a));
+	size_t parts = count_new_partitions(a, t, splits);
 	struct buf partitions = { 0 };
 	enum result r = RESULT_OK;
 	size_t n = 0, zones;
@@ -243,7 +235,7 @@ enum result tables_make(struct aa *a, struct catalogue_write *w, struct bytes as
 	    !tables_index_number(t, BYTES_NONE, level_reach(a), aa_wall_ms(a)))
 		return RESULT_INVALID;
 	assert(new->n < ARRAY_LEN(new->v));
-	r = place_table(a, t, &new->v[new->n].partitions);
+	r = place_table(a, t, new->n == 0 ? new->splits : 0, &new->v[new->n].partitions);
 	*text = r == RESULT_LIMIT ? "Subscriber limit exceeded: the nodes have no room for more partitions"
 	                          : "a zone has no node that is up";
 	if (r != RESULT_OK)

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "catalog/attrs.h"
 #include "catalog/catalogue.h"
 #include "catalog/changes.h"
 #include "catalog/state.h"
@@ -11,6 +12,7 @@
 #include "control/push.h"
 #include "env/reply.h"
 #include "events/events.h"
+#include "global/rules.h"
 #include "plan/quotas.h"
 #include "tables/tables.h"
 #include "tables/tables_drop.h"
@@ -18,21 +20,25 @@
 #include "tables/tables_make.h"
 #include "tables/tables_warm.h"
 
+#define NOT_ALLOWED "this change of the table's definition is not allowed"
+
 struct updating {
-	uint64_t conn, rid;
+	uint64_t conn, rid;        /* conn 0: autoadmin itself makes the change */
 	struct bytes name, change; /* owned */
-	struct table new;          /* once built */
-	struct tables_new rows;    /* the tables of new indexes */
-	struct aa_drop *drop;      /* owned: the groups of removed indexes */
-	struct bytes gone;         /* list of their tables' names; owned */
+	struct tables_updating built;
 };
 
-static void free_updating(struct updating *u)
+void tables_update_fini(struct tables_updating *u)
 {
 	table_fini(&u->new);
 	tables_make_fini(&u->rows);
 	state_free_drop(u->drop);
 	free((void *)u->gone.p);
+}
+
+static void free_updating(struct updating *u)
+{
+	tables_update_fini(&u->built);
 	free((void *)u->name.p);
 	free((void *)u->change.p);
 	free(u);
@@ -49,10 +55,7 @@ static bool is_fixed(struct bytes name)
 		                             "ItemCount", "TableSizeBytes", "NextIndex",        "IndexVersion",
 		                             "Splits",    "Streams" };
 
-	for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
-		if (bytes_is(name, fixed[i]))
-			return true;
-	return false;
+	return attrs_is_among(name, fixed, ARRAY_LEN(fixed));
 }
 
 static bool is_version(struct bytes old, struct value wanted)
@@ -95,15 +98,9 @@ enum result tables_update_apply(struct item_build *b, struct bytes old, struct b
 	                                                                                      : RESULT_INVALID;
 }
 
-static bool refuse_update(struct aa *a, struct updating *u, enum result r, const char *text)
-{
-	reply_result(a, u->conn, u->rid, r, text);
-	free_updating(u);
-	return false;
-}
-
 /* Deletes the tables of indexes that the new definition does not have, in the same entry. */
-static void drop_index_tables(struct aa *a, struct updating *u, const struct aa_table *t, struct catalogue_write *w)
+static void drop_index_tables(struct aa *a, struct tables_updating *u, const struct aa_table *t,
+                              struct catalogue_write *w)
 {
 	struct buf gone = { 0 };
 	struct index_set set;
@@ -130,83 +127,58 @@ static void drop_index_tables(struct aa *a, struct updating *u, const struct aa_
 	index_set_fini(&set);
 }
 
-/* Only ddb-archive changes a table that is being restored, and only to end the restore. */
-static bool ends_restore(struct bytes change)
+enum result tables_update_build(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct bytes change,
+                                struct tables_updating *u, struct buf *why)
 {
-	struct value v;
-
-	return item_get(change, BYTES_LIT("Restore"), &v) && v.tag == ITEM_NULL;
-}
-
-static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
-{
-	struct updating *u = arg;
-	struct aa_table *t = state_table(a, u->name);
-	const char *why = "this change of the table's definition is not allowed";
+	const char *text = NOT_ALLOWED;
 	enum result r;
-	char *text, limit[256];
+	char limit[256];
 
-	if (t == NULL) {
-		tables_not_found(a, u->conn, u->rid, u->name);
-		free_updating(u);
-		return false;
-	}
-	if (!t->serving || (t->t.restoring && !ends_restore(u->change))) {
-		text = mem_fmt("Attempt to change a resource which is still in use: Table is being created: %.*s",
-		               BYTES_ARG(u->name));
-		refuse_update(a, u, RESULT_IN_USE, text);
-		free(text);
-		return false;
-	}
 	a->changes->next.version++;
 	u->rows.next = a->changes->making;
 	a->changes->making = &u->rows;
-	r = tables_update_apply(&a->build, t->t.definition, u->change, a->changes->next.version, &u->new);
+	r = tables_update_apply(&a->build, t->t.definition, change, a->changes->next.version, &u->new);
 	if (r == RESULT_OK && !tables_index_number(&u->new, t->t.definition, level_reach(a), aa_wall_ms(a)))
 		r = RESULT_INVALID;
 	if (r == RESULT_OK && !tables_warm_begin(a, t, &u->new))
 		r = RESULT_INVALID;
 	if (r == RESULT_OK && !quotas_allow(a, &u->new, limit, sizeof limit)) {
 		r = RESULT_LIMIT;
-		why = limit;
+		text = limit;
 	}
 	if (r == RESULT_OK)
-		r = tables_make_indexes(a, w, &u->new, &u->rows, &why);
-	if (r != RESULT_OK)
-		return refuse_update(a, u, r, r == RESULT_STALE_SCHEMA ? NULL : why);
+		r = tables_make_indexes(a, w, &u->new, &u->rows, &text);
+	if (r != RESULT_OK) {
+		buf_str(why, r == RESULT_STALE_SCHEMA ? "" : text);
+		return r;
+	}
 	drop_index_tables(a, u, t, w);
 	state_put_definition(a, w, t, u->new.definition);
-	return true;
+	return RESULT_OK;
 }
 
-static void record_update_events(struct aa *a, const struct updating *u, const struct aa_table *t)
+static void record_update_events(struct aa *a, const struct tables_updating *u, const struct aa_table *t)
 {
 	const struct table *old = &t->t, *new = &u->new;
 
 	if (old->restoring && !new->restoring)
 		events_add(a, &(struct event){ .kind = "restore",
 		                               .of = EVENTS_OF_TABLES,
-		                               .table = u->name,
+		                               .table = old->name,
 		                               .before = "restored: " });
 	if (new->billing == TABLE_PROVISIONED && (old->billing != new->billing || old->read_units != new->read_units ||
 	                                          old->write_units != new->write_units))
 		events_say(a, "limit", NULL, "table %.*s: %llu read and %llu write capacity units are provisioned",
-		           BYTES_ARG(u->name), (unsigned long long)new->read_units,
+		           BYTES_ARG(old->name), (unsigned long long)new->read_units,
 		           (unsigned long long)new->write_units);
 	else if (old->billing != new->billing)
-		events_say(a, "limit", NULL, "table %.*s: capacity is on demand", BYTES_ARG(u->name));
+		events_say(a, "limit", NULL, "table %.*s: capacity is on demand", BYTES_ARG(old->name));
 }
 
-static void on_updated(struct aa *a, void *arg, enum result r)
+void tables_update_done(struct aa *a, struct aa_table *t, struct tables_updating *u)
 {
-	struct updating *u = arg;
-	struct aa_table *t = state_table(a, u->name);
 	struct bytes rest, name;
 
-	if (r != RESULT_OK || t == NULL) {
-		refuse_update(a, u, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
-		return;
-	}
 	assert(t->t.id == u->new.id);
 	for (rest = u->gone; msg_list_next(&rest, &name);)
 		tables_drop_forget(a, name);
@@ -216,10 +188,102 @@ static void on_updated(struct aa *a, void *arg, enum result r)
 	tables_make_done(a, &u->rows);
 	record_update_events(a, u, t);
 	state_redefine_table(a, t, &u->new);
-	push_table(a, t, false);
-	tables_describe(a, t, tables_status(t), &a->build);
-	await_table(a, u->conn, u->rid, item_build_view(&a->build), t);
+	if (t->serving)
+		push_table(a, t, false);
 	state_mark_due(a, t);
+}
+
+/* --- requests ----------------------------------------------------------------------------------------------------- */
+
+static bool sets_members(struct bytes change)
+{
+	struct bytes name;
+	struct value v;
+
+	for (struct item_iter it = item_iter(change); item_next_pair(&it, &name, &v);)
+		if (rules_owns(name))
+			return true;
+	return false;
+}
+
+/* A client's change of a global table may be refused, and gives the settings that it alters new versions. */
+static enum result stamp_change(struct aa *a, const struct aa_table *t, struct updating *u, struct buf *why)
+{
+	const struct rules_case c = { t->t.name, t, t->global->region, a->env.wall_us(a->env.ctx), 0 };
+	struct rules_verdict v;
+	struct table new = { 0 };
+	enum result r = tables_update_apply(&a->build, t->t.definition, u->change, t->t.version, &new);
+
+	if (r != RESULT_OK) {
+		buf_str(why, r == RESULT_STALE_SCHEMA ? "" : NOT_ALLOWED);
+		return r;
+	}
+	r = rules_update(&c, u->change, new.definition, &v);
+	buf_bytes(why, buf_view(&v.why));
+	if (r == RESULT_OK && v.effect == RULES_UPDATE) {
+		free((void *)u->change.p);
+		u->change = bytes_copy(item_build_view(&v.item));
+	}
+	rules_fini(&v);
+	table_fini(&new);
+	return r;
+}
+
+static enum result check_update(struct aa *a, const struct aa_table *t, struct updating *u, struct buf *why)
+{
+	/* Only ddb-archive changes a table that is being restored, and only to end the restore. */
+	if (!t->serving || (t->t.restoring && !attrs_is(u->change, "Restore", ITEM_NULL))) {
+		buf_fmt(why, "Attempt to change a resource which is still in use: Table is being created: %.*s",
+		        BYTES_ARG(u->name));
+		return RESULT_IN_USE;
+	}
+	if (sets_members(u->change)) {
+		buf_str(why, NOT_ALLOWED);
+		return RESULT_INVALID;
+	}
+	if (t->global == NULL && attrs_has(u->change, RULES_PROTECTION)) {
+		buf_str(why, "One or more parameter values were invalid: " RULES_PROTECTION
+		             " can only be specified for a replica of a global table");
+		return RESULT_INVALID;
+	}
+	return t->global != NULL && u->conn != 0 ? stamp_change(a, t, u, why) : RESULT_OK;
+}
+
+static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct updating *u = arg;
+	struct aa_table *t = state_table(a, u->name);
+	struct buf why = { 0 };
+	enum result r;
+
+	if (t == NULL) {
+		tables_not_found(a, u->conn, u->rid, u->name);
+		free_updating(u);
+		return false;
+	}
+	r = check_update(a, t, u, &why);
+	if (r == RESULT_OK)
+		r = tables_update_build(a, w, t, u->change, &u->built, &why);
+	if (r != RESULT_OK) {
+		reply_refusal(a, u->conn, u->rid, r, &why);
+		free_updating(u);
+	}
+	buf_fini(&why);
+	return r == RESULT_OK;
+}
+
+static void on_updated(struct aa *a, void *arg, enum result r)
+{
+	struct updating *u = arg;
+	struct aa_table *t = state_table(a, u->name);
+
+	if (r != RESULT_OK || t == NULL) {
+		reply_result(a, u->conn, u->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
+	} else {
+		tables_update_done(a, t, &u->built);
+		tables_describe(a, t, tables_status(t), &a->build);
+		await_table(a, u->conn, u->rid, item_build_view(&a->build), t);
+	}
 	free_updating(u);
 }
 
@@ -236,7 +300,7 @@ static void queue_update(struct aa *a, uint64_t conn, uint64_t rid, struct bytes
 	*u = (struct updating){ .conn = conn, .rid = rid, .name = bytes_copy(name), .change = bytes_copy(change) };
 	job = (struct change){ .about = u->name, .places = true, .build = build_update, .done = on_updated, .arg = u };
 	if (!changes_queue(a, &job))
-		refuse_update(a, u, RESULT_OVERLOADED, NULL);
+		on_updated(a, u, RESULT_OVERLOADED);
 }
 
 void tables_update_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)

@@ -1,0 +1,27 @@
+/* attrs: reads and writes attributes of definitions.  The writers add to an item or a map that is open. */
+#ifndef AUTOADMIN_ATTRS_H
+#define AUTOADMIN_ATTRS_H
+
+#include "data/key.h"
+#include "item/item_build.h"
+
+/* The body of an attribute with this tag, and a number.  Empty, or 0, if it is missing or has another type. */
+struct bytes attrs_body(struct bytes item, const char *name, uint8_t tag);
+uint64_t attrs_number(struct bytes item, const char *name);
+bool attrs_has(struct bytes item, const char *name);
+bool attrs_is(struct bytes item, const char *name, uint8_t tag); /* ITEM_TRUE: is it true? */
+bool attrs_is_among(struct bytes name, const char *const *names, size_t n);
+
+void attrs_put_s(struct item_build *b, const char *name, struct bytes s);
+void attrs_put_u64(struct item_build *b, const char *name, uint64_t v);
+void attrs_put_bool(struct item_build *b, const char *name, bool v);
+void attrs_put_null(struct item_build *b, const char *name);
+void attrs_put_time(struct item_build *b, const char *name, uint64_t ms);  /* as seconds, with three decimals */
+void attrs_open(struct item_build *b, const char *name, uint8_t tag);      /* item_build_close ends it */
+void attrs_put_schema(struct item_build *b, const struct key_schema *key); /* KeySchema */
+void attrs_put_types(struct item_build *b, const struct key_part *attributes, size_t n); /* AttributeDefinitions */
+
+void attrs_copy(struct item_build *b, struct bytes item, const char *name); /* if item has it */
+void attrs_copy_all_but(struct item_build *b, struct bytes item, const char *const *but, size_t n);
+
+#endif

@@ -1,0 +1,124 @@
+#include "global/members.h"
+
+#include <string.h>
+
+#include "data/table.h"
+#include "global/shared.h"
+
+bool members_is_name(struct bytes region)
+{
+	return table_name_like(region) && region.n <= GLOBAL_REGION_MAX;
+}
+
+const struct global_member *members_namesake(const struct global *g, struct bytes region)
+{
+	uint32_t id = global_region_id(region);
+
+	for (const struct global_member *m = g->member; m < g->member + g->n; m++)
+		if (global_region_id(m->region) == id && !bytes_eq(m->region, region))
+			return m;
+	return NULL;
+}
+
+bool members_are_valid(const struct global *g)
+{
+	for (const struct global_member *m = g->member; m < g->member + g->n; m++)
+		if (!members_is_name(m->region) || m->joined > SHARED_TIME_MAX ||
+		    members_namesake(g, m->region) != NULL)
+			return false;
+	return true;
+}
+
+bool members_eq(const struct global *a, const struct global *b)
+{
+	if (a->id != b->id || a->n != b->n)
+		return false;
+	for (size_t i = 0; i < a->n; i++)
+		if (!bytes_eq(a->member[i].region, b->member[i].region) || a->member[i].joined != b->member[i].joined ||
+		    a->member[i].state != b->member[i].state)
+			return false;
+	return true;
+}
+
+const struct global_member *members_creating(const struct global *g)
+{
+	for (const struct global_member *m = g->member; m < g->member + g->n; m++)
+		if (m->state == GLOBAL_CREATING)
+			return m;
+	return NULL;
+}
+
+/*
+ * A full list forgets the oldest member that is GONE, but only for one that has joined later.  So all regions forget
+ * the same ones, and a forgotten region cannot come back with its old entry.
+ */
+static bool enter_member(struct global *g, const struct global_member *new)
+{
+	struct global_member *oldest = NULL, *end = g->member + g->n;
+
+	if (global_enter(g, new))
+		return true;
+	for (struct global_member *m = g->member; m < end; m++)
+		if (m->state == GLOBAL_GONE && m != global_self(g) && (oldest == NULL || m->joined < oldest->joined))
+			oldest = m;
+	if (oldest == NULL || oldest->joined >= new->joined)
+		return false;
+	memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof *oldest);
+	g->n--;
+	return global_enter(g, new);
+}
+
+bool members_add(struct global *g, struct bytes region, uint64_t wall_us)
+{
+	struct global_member new = { region, wall_us, GLOBAL_CREATING };
+
+	for (size_t i = 0; i < g->n; i++)
+		if (g->member[i].joined >= new.joined)
+			new.joined = g->member[i].joined + 1;
+	return enter_member(g, &new);
+}
+
+void members_advance(struct global *g, struct bytes region, enum global_state state)
+{
+	struct global_member m = *global_member(g, region);
+
+	m.state = state;
+	global_enter(g, &m);
+}
+
+/* Only this region knows when its replica is filled, or is to be detached. */
+static void merge_self(struct global *g, const struct global *theirs)
+{
+	const struct global_member *said = global_member(theirs, g->region);
+	uint64_t joined = global_self(g)->joined;
+
+	if (said == NULL || said->joined < joined) {
+		/* The peer's table became plain before it heard of us.  It will never send what we lack. */
+		if (!global_is(theirs) && global_self(theirs)->state != GLOBAL_GONE)
+			members_advance(g, g->region, GLOBAL_GONE);
+	} else if (said->joined > joined) {
+		members_advance(g, g->region, GLOBAL_GONE);
+	} else if (said->state >= GLOBAL_DELETING) {
+		members_advance(g, g->region, said->state);
+	}
+}
+
+bool members_merge(struct global *g, const struct global *theirs)
+{
+	const struct global_member *sender = global_self(theirs), *known = global_member(g, sender->region);
+
+	if (bytes_eq(sender->region, g->region) || members_namesake(g, sender->region) != NULL)
+		return false;
+	/* If two regions have declared each other lost, a third one believes the first. */
+	if (known != NULL &&
+	    (known->joined > sender->joined || (known->joined == sender->joined && known->state == GLOBAL_GONE)))
+		return false;
+	if (!enter_member(g, sender))
+		return false;
+	for (const struct global_member *m = theirs->member; m < theirs->member + theirs->n; m++)
+		if (!bytes_eq(m->region, g->region) &&
+		    (global_member(g, m->region) != NULL || members_namesake(g, m->region) == NULL))
+			enter_member(g, m);
+	merge_self(g, theirs);
+	return true;
+}

@@ -1,0 +1,23 @@
+/* members: how one region's list of members (data/global.h) changes.  Source: cmd/ddb-relay/DESIGN, Members. */
+#ifndef AUTOADMIN_MEMBERS_H
+#define AUTOADMIN_MEMBERS_H
+
+#include "data/global.h"
+
+bool members_is_name(struct bytes region);
+/* A listed region with another name and the same global_region_id; NULL: there is none. */
+const struct global_member *members_namesake(const struct global *g, struct bytes region);
+bool members_are_valid(const struct global *g); /* names, region ids and times; for a peer's list */
+bool members_eq(const struct global *a, const struct global *b);
+const struct global_member *members_creating(const struct global *g); /* the first such; NULL: there is none */
+
+/* Enter the region as CREATING, later than all others.  False: no member is GONE, so there is no room. */
+bool members_add(struct global *g, struct bytes region, uint64_t wall_us);
+void members_advance(struct global *g, struct bytes region, enum global_state state); /* a listed one; never back */
+/*
+ * Merge a peer's list with the same Id into g, which is global.  g borrows its names.  False: the peer is no member,
+ * so nothing that it says counts.
+ */
+bool members_merge(struct global *g, const struct global *theirs);
+
+#endif

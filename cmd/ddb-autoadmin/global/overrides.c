@@ -1,0 +1,152 @@
+#include "global/overrides.h"
+
+#include "catalog/attrs.h"
+
+/* --- requests ----------------------------------------------------------------------------------------------------- */
+
+struct overriding {
+	struct shared *shared;
+	struct bytes region;
+	struct shared_version version;
+};
+
+bool overrides_any(struct bytes action)
+{
+	return attrs_has(action, "ProvisionedThroughputOverride") || attrs_has(action, "OnDemandThroughputOverride") ||
+	       attrs_has(action, "TableClassOverride") ||
+	       item_count(attrs_body(action, "GlobalSecondaryIndexes", ITEM_L)) > 0;
+}
+
+static void override(const struct overriding *o, enum shared_kind kind, struct bytes index, struct shared_value value)
+{
+	const struct shared_setting x = { { kind, index, o->region }, o->version, value };
+
+	if (!shared_value_eq(shared_value_of(o->shared, x.name), value))
+		shared_enter(o->shared, &x);
+}
+
+/* The part of an action that is about this index, or about the table. */
+static struct bytes part_of(struct bytes action, struct bytes index)
+{
+	struct item_iter it = item_iter(attrs_body(action, "GlobalSecondaryIndexes", ITEM_L));
+	struct value v;
+
+	while (index.n > 0 && item_next_value(&it, &v))
+		if (v.tag == ITEM_M && bytes_eq(attrs_body(v.body, "IndexName", ITEM_S), index))
+			return v.body;
+	return index.n > 0 ? BYTES_NONE : action;
+}
+
+static void override_reads(const struct overriding *o, struct bytes asked, const struct settings_part *p,
+                           bool on_demand)
+{
+	enum shared_kind kind = on_demand ? SHARED_MAX_READ : SHARED_READ;
+	const char *name = on_demand ? "MaxReadRequestUnits" : "ReadCapacityUnits";
+	struct bytes map = attrs_body(asked, on_demand ? "OnDemandThroughputOverride" : "ProvisionedThroughputOverride",
+	                              ITEM_M);
+	struct shared_value value = p->value[kind];
+
+	if (attrs_has(map, name))
+		value.number = attrs_number(map, name); /* -1, which ends a limit, gives 0 */
+	override(o, kind, p->index, value);
+}
+
+void overrides_enter(struct shared *shared, struct bytes action, struct bytes region, const struct settings *otherwise,
+                     struct shared_version version)
+{
+	const struct overriding o = { shared, region, version };
+	const struct shared_value *table = otherwise->part[0].value;
+	struct bytes class = attrs_body(action, "TableClassOverride", ITEM_S);
+	struct bytes key = attrs_body(action, "KMSMasterKeyId", ITEM_S);
+	struct buf arn = { 0 };
+
+	for (const struct settings_part *p = otherwise->part; p < otherwise->part + otherwise->n; p++)
+		override_reads(&o, part_of(action, p->index), p, table[SHARED_ON_DEMAND].number);
+	override(&o, SHARED_CLASS, BYTES_NONE,
+	         class.n > 0 ? (struct shared_value){ .text = class } : table[SHARED_CLASS]);
+	if (key.n > 0)
+		settings_key_arn(&arn, key, region);
+	override(&o, SHARED_KEY, BYTES_NONE,
+	         key.n > 0 ? (struct shared_value){ .text = buf_view(&arn) } : table[SHARED_KEY]);
+	buf_fini(&arn);
+}
+
+/* --- descriptions ------------------------------------------------------------------------------------------------- */
+
+static void describe_reads(struct item_build *b, const struct settings_part *theirs, const struct settings_part *ours)
+{
+	uint64_t units = theirs->value[SHARED_READ].number, limit = theirs->value[SHARED_MAX_READ].number;
+	struct num none;
+
+	if (units != ours->value[SHARED_READ].number) {
+		attrs_open(b, "ProvisionedThroughputOverride", ITEM_M);
+		attrs_put_u64(b, "ReadCapacityUnits", units);
+		item_build_close(b);
+	}
+	if (limit == ours->value[SHARED_MAX_READ].number)
+		return;
+	attrs_open(b, "OnDemandThroughputOverride", ITEM_M);
+	item_build_name(b, BYTES_LIT("MaxReadRequestUnits"));
+	if (limit > 0)
+		item_build_u64(b, limit);
+	else
+		num_parse(&none, BYTES_LIT("-1")), item_build_n(b, &none);
+	item_build_close(b);
+}
+
+static struct bytes class_of(const struct settings *s)
+{
+	struct bytes class = s->part[0].value[SHARED_CLASS].text;
+
+	return class.n > 0 ? class : BYTES_LIT("STANDARD");
+}
+
+/* Both have the same indexes, in the same order. */
+static void describe_settings(struct item_build *b, const struct settings *theirs, const struct settings *ours)
+{
+	describe_reads(b, &theirs->part[0], &ours->part[0]);
+	if (settings_has_own_key(theirs))
+		attrs_put_s(b, "KMSMasterKeyId", theirs->part[0].value[SHARED_KEY].text);
+	if (!bytes_eq(class_of(theirs), class_of(ours))) {
+		attrs_open(b, "ReplicaTableClassSummary", ITEM_M);
+		attrs_put_s(b, "TableClass", class_of(theirs));
+		item_build_close(b);
+	}
+	if (theirs->n == 1)
+		return;
+	attrs_open(b, "GlobalSecondaryIndexes", ITEM_L);
+	for (size_t i = 1; i < theirs->n; i++) {
+		item_build_open(b, ITEM_M);
+		attrs_put_s(b, "IndexName", theirs->part[i].index);
+		describe_reads(b, &theirs->part[i], &ours->part[i]);
+		item_build_close(b);
+	}
+	item_build_close(b);
+}
+
+void overrides_describe(struct item_build *b, struct bytes definition, const struct global *g)
+{
+	struct settings ours, theirs;
+	struct shared shared;
+
+	shared_init(&shared, definition);
+	settings_of_shared(&ours, &shared, definition, g->region);
+	attrs_put_s(b, "GlobalTableVersion", BYTES_LIT("2019.11.21"));
+	attrs_put_s(b, "GlobalTableSettingsReplicationMode", BYTES_LIT("ENABLED_WITH_OVERRIDES"));
+	if (!attrs_has(definition, "DisassociationProtectionEnabled"))
+		attrs_put_bool(b, "DisassociationProtectionEnabled", true);
+	attrs_open(b, "Replicas", ITEM_L);
+	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {
+		if (!global_is_peer(g, m))
+			continue;
+		item_build_open(b, ITEM_M);
+		attrs_put_s(b, "RegionName", m->region);
+		attrs_put_s(b, "ReplicaStatus",
+		            bytes_str(global_state_name(m->state == GLOBAL_DETACHING ? GLOBAL_DELETING : m->state)));
+		settings_of_shared(&theirs, &shared, definition, m->region);
+		describe_settings(b, &theirs, &ours);
+		item_build_close(b);
+	}
+	item_build_close(b);
+	shared_fini(&shared);
+}

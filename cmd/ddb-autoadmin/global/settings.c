@@ -1,0 +1,277 @@
+#include "global/settings.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "catalog/attrs.h"
+#include "data/warm.h"
+
+#define SERVICE_KEY "alias/aws/dynamodb"
+
+const struct settings_part *settings_part(const struct settings *s, struct bytes index)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (bytes_eq(s->part[i].index, index))
+			return &s->part[i];
+	return NULL;
+}
+
+bool settings_part_eq(const struct settings_part *a, const struct settings_part *b)
+{
+	for (enum shared_kind k = 0; k < SHARED_KINDS; k++)
+		if (!shared_value_eq(a->value[k], b->value[k]))
+			return false;
+	return shape_eq(&a->shape, &b->shape);
+}
+
+bool settings_eq(const struct settings *a, const struct settings *b)
+{
+	for (size_t i = 0; i < a->n; i++) {
+		const struct settings_part *other = settings_part(b, a->part[i].index);
+
+		if (other == NULL || !settings_part_eq(&a->part[i], other))
+			return false;
+	}
+	return a->n == b->n;
+}
+
+/* --- keys --------------------------------------------------------------------------------------------------------- */
+
+void settings_key_arn(struct buf *out, struct bytes key, struct bytes region)
+{
+	if (key.n == 0)
+		key = BYTES_LIT(SERVICE_KEY);
+	if (!bytes_starts(key, BYTES_LIT("arn:")))
+		buf_fmt(out, "arn:aws:kms:%.*s:000000000000:%s", BYTES_ARG(region),
+		        bytes_starts(key, BYTES_LIT("alias/")) ? "" : "key/");
+	buf_bytes(out, key);
+}
+
+bool settings_has_own_key(const struct settings *s)
+{
+	return s->part[0].value[SHARED_KEY].text.n > 0;
+}
+
+/* The service's key counts as none, because each region has it under another ARN. */
+static struct bytes own_key(struct bytes arn)
+{
+	struct bytes end = BYTES_LIT(":" SERVICE_KEY);
+
+	return arn.n >= end.n && memcmp(arn.p + arn.n - end.n, end.p, end.n) == 0 ? BYTES_NONE : arn;
+}
+
+/* --- of a definition ---------------------------------------------------------------------------------------------- */
+
+static void raise_to(struct shared_value *v, uint64_t least)
+{
+	if (v->number < least)
+		v->number = least;
+}
+
+/* Only the figures of the billing mode apply.  The warm throughput is never below what that gives unasked. */
+static void apply_billing(struct shared_value *v, bool on_demand)
+{
+	if (on_demand) {
+		v[SHARED_READ].number = v[SHARED_WRITE].number = 0;
+	} else {
+		v[SHARED_MAX_READ].number = v[SHARED_MAX_WRITE].number = 0;
+		raise_to(&v[SHARED_READ], 1);
+		raise_to(&v[SHARED_WRITE], 1);
+	}
+	raise_to(&v[SHARED_WARM_READ], on_demand ? WARM_READ_DEFAULT : v[SHARED_READ].number);
+	raise_to(&v[SHARED_WARM_WRITE], on_demand ? WARM_WRITE_DEFAULT : v[SHARED_WRITE].number);
+}
+
+static void read_capacity(struct shared_value *v, struct bytes map, bool on_demand)
+{
+	struct bytes units = attrs_body(map, "ProvisionedThroughput", ITEM_M);
+	struct bytes limits = attrs_body(map, "OnDemandThroughput", ITEM_M);
+	struct warm warm = warm_of(map, on_demand);
+
+	v[SHARED_READ].number = attrs_number(units, "ReadCapacityUnits");
+	v[SHARED_WRITE].number = attrs_number(units, "WriteCapacityUnits");
+	v[SHARED_MAX_READ].number = attrs_number(limits, "MaxReadRequestUnits");
+	v[SHARED_MAX_WRITE].number = attrs_number(limits, "MaxWriteRequestUnits");
+	v[SHARED_WARM_READ].number = warm.read;
+	v[SHARED_WARM_WRITE].number = warm.write;
+	apply_billing(v, on_demand);
+}
+
+void settings_of_definition(struct settings *s, struct bytes definition)
+{
+	struct item_iter it = item_iter(attrs_body(definition, "GlobalSecondaryIndexes", ITEM_L));
+	struct bytes ttl = attrs_body(definition, "TimeToLive", ITEM_M);
+	struct bytes sse = attrs_body(definition, "SSEDescription", ITEM_M);
+	bool on_demand = bytes_is(attrs_body(definition, "BillingMode", ITEM_S), "PAY_PER_REQUEST");
+	struct shared_value *v = s->part[0].value;
+	struct value entry;
+
+	*s = (struct settings){ .n = 1 };
+	read_capacity(v, definition, on_demand);
+	v[SHARED_ON_DEMAND].number = on_demand;
+	v[SHARED_TTL].text = attrs_is(ttl, "Enabled", ITEM_TRUE) ? attrs_body(ttl, "AttributeName", ITEM_S)
+	                                                         : BYTES_NONE;
+	v[SHARED_CLASS].text = attrs_body(definition, "TableClass", ITEM_S);
+	v[SHARED_ENCRYPTED].number = sse.n > 0;
+	v[SHARED_KEY].text = own_key(attrs_body(sse, "KMSMasterKeyArn", ITEM_S));
+	while (s->n < ARRAY_LEN(s->part) && item_next_value(&it, &entry)) {
+		struct settings_part *p = &s->part[s->n];
+
+		if (bytes_is(attrs_body(entry.body, "IndexStatus", ITEM_S), "DELETING"))
+			continue;
+		p->index = attrs_body(entry.body, "IndexName", ITEM_S);
+		shape_of_entry(&p->shape, entry.body, definition);
+		read_capacity(p->value, entry.body, on_demand);
+		s->n++;
+	}
+}
+
+/* --- of the versions ---------------------------------------------------------------------------------------------- */
+
+static int oldest_first(const void *pa, const void *pb)
+{
+	const struct shared_setting *a = pa, *b = pb;
+	int c = shared_version_cmp(a->version, b->version);
+
+	return c != 0 ? c : bytes_cmp(a->name.index, b->name.index);
+}
+
+/* The indexes that are not deleted, oldest first.  The caller frees the array. */
+static struct shared_setting *list_indexes(const struct shared *shared, size_t *n)
+{
+	struct shared_setting *v = mem_new(shared->n * sizeof *v);
+
+	*n = 0;
+	for (size_t i = 0; i < shared->n; i++)
+		if (shared->v[i].name.kind == SHARED_INDEX && shared->v[i].value.text.n > 0)
+			v[(*n)++] = shared->v[i];
+	qsort(v, *n, sizeof *v, oldest_first);
+	return v;
+}
+
+static bool is_local_index(struct bytes definition, struct bytes name)
+{
+	struct item_iter it = item_iter(attrs_body(definition, "LocalSecondaryIndexes", ITEM_L));
+	struct value v;
+
+	while (item_next_value(&it, &v))
+		if (bytes_eq(attrs_body(v.body, "IndexName", ITEM_S), name))
+			return true;
+	return false;
+}
+
+static void choose_indexes(struct settings *s, const struct shared *shared, struct bytes definition)
+{
+	struct shape_room room;
+	struct shape shape;
+	size_t n;
+	struct shared_setting *v = list_indexes(shared, &n);
+
+	shape_room_init(&room, definition);
+	for (size_t i = 0; i < n; i++)
+		if (shape_of_item(&shape, v[i].value.text) && !is_local_index(definition, v[i].name.index) &&
+		    shape_room_take(&room, &shape))
+			s->part[s->n++] = (struct settings_part){ .index = v[i].name.index, .shape = shape };
+	free(v);
+}
+
+void settings_of_shared(struct settings *s, const struct shared *shared, struct bytes definition, struct bytes region)
+{
+	struct shared_value *table = s->part[0].value;
+
+	*s = (struct settings){ .n = 1 };
+	choose_indexes(s, shared, definition);
+	for (struct settings_part *p = s->part; p < s->part + s->n; p++) {
+		for (enum shared_kind k = SHARED_INDEX + 1; k < SHARED_KINDS; k++)
+			p->value[k] = shared_value_of(shared, (struct shared_name){ k, p->index, region });
+		/* One region has created the index on demand, while another has provisioned the table. */
+		for (enum shared_kind k = SHARED_READ; k <= SHARED_WRITE; k++)
+			if (p->value[k].number == 0)
+				p->value[k] = table[k];
+		apply_billing(p->value, table[SHARED_ON_DEMAND].number);
+	}
+	table[SHARED_KEY].text = table[SHARED_ENCRYPTED].number ? own_key(table[SHARED_KEY].text) : BYTES_NONE;
+}
+
+void settings_drop_misfits(struct shared *shared, struct bytes definition, struct buf *lost)
+{
+	struct settings fitting = { .n = 1 };
+	size_t n;
+	struct shared_setting *v = list_indexes(shared, &n);
+
+	choose_indexes(&fitting, shared, definition);
+	for (size_t i = 0; i < n; i++) {
+		if (settings_part(&fitting, v[i].name.index) != NULL)
+			continue;
+		buf_fmt(lost, "%s%.*s", lost->n > 0 ? ", " : "", BYTES_ARG(v[i].name.index));
+		v[i].value.text = BYTES_NONE; /* it wins with the same version, and loses to any later change */
+		shared_enter(shared, &v[i]);
+	}
+	free(v);
+}
+
+/* --- a client's change -------------------------------------------------------------------------------------------- */
+
+struct stamping {
+	struct shared *shared;
+	struct bytes region;
+	struct shared_version version;
+	bool billing_changes;
+};
+
+static void stamp_index(const struct stamping *x, struct bytes index, const struct shape *shape)
+{
+	struct shared_setting setting = { .name = { SHARED_INDEX, index, BYTES_NONE }, .version = x->version };
+	struct item_build b;
+
+	item_build_init(&b);
+	if (shape != NULL) {
+		shape_build_item(&b, shape);
+		setting.value.text = item_build_view(&b);
+	}
+	shared_enter(x->shared, &setting);
+	item_build_fini(&b);
+}
+
+static void stamp_value(const struct stamping *x, const struct settings_part *p, enum shared_kind kind)
+{
+	struct shared_setting setting = { { kind, p->index, BYTES_NONE }, x->version, p->value[kind] };
+	const struct shared_setting *index;
+
+	if (kind <= SHARED_WRITE && setting.value.number == 0)
+		return; /* the units stay, in case that another region's later change makes the table provisioned */
+	if (kind == SHARED_WARM_READ || kind == SHARED_WARM_WRITE) {
+		index = shared_find(x->shared, (struct shared_name){ SHARED_INDEX, p->index, BYTES_NONE });
+		setting.version = index != NULL ? index->version : (struct shared_version){ 0 };
+	}
+	if (kind == SHARED_KEY)
+		setting.name.region = x->region;
+	shared_enter(x->shared, &setting);
+}
+
+static void stamp_part(const struct stamping *x, const struct settings_part *was, const struct settings_part *now)
+{
+	bool is_new = was == NULL || !shape_eq(&was->shape, &now->shape);
+	enum shared_kind end = now->index.n > 0 ? SHARED_ON_DEMAND : SHARED_KINDS;
+
+	if (is_new && now->index.n > 0)
+		stamp_index(x, now->index, &now->shape);
+	for (enum shared_kind k = SHARED_INDEX + 1; k < end; k++)
+		if (is_new || !shared_value_eq(was->value[k], now->value[k]) ||
+		    (x->billing_changes && k < SHARED_ON_DEMAND))
+			stamp_value(x, now, k);
+}
+
+void settings_stamp(struct shared *shared, const struct settings *was, const struct settings *now, struct bytes region,
+                    struct shared_version version)
+{
+	struct stamping x = { shared, region, version, false };
+
+	x.billing_changes = was->part[0].value[SHARED_ON_DEMAND].number != now->part[0].value[SHARED_ON_DEMAND].number;
+	for (size_t i = 0; i < now->n; i++)
+		stamp_part(&x, settings_part(was, now->part[i].index), &now->part[i]);
+	for (size_t i = 1; i < was->n; i++)
+		if (settings_part(now, was->part[i].index) == NULL)
+			stamp_index(&x, was->part[i].index, NULL);
+}

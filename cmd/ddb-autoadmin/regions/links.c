@@ -1,0 +1,297 @@
+#include "regions/links.h"
+
+#include <stdlib.h>
+
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "cluster/trouble.h"
+#include "events/troubles.h"
+#include "json/json.h"
+
+#define TEXT_MAX 400
+#define NO_RELAY "no relay is active"
+
+struct link {
+	uint64_t table;
+	struct bytes region, text; /* owned in struct links */
+	enum msg_link_state state;
+	uint64_t lag_ms;
+	unsigned percent;
+	uint64_t failing_since;
+};
+
+/* --- reports ------------------------------------------------------------------------------------------------------ */
+
+struct bytes links_text(struct bytes text)
+{
+	size_t n = 0, next;
+
+	while (n < text.n && n < TEXT_MAX && text.p[n] >= ' ' &&
+	       (next = bytes_char((struct bytes){ text.p + n, text.n - n })) > 0)
+		n += next;
+	return n > 0 ? (struct bytes){ text.p, n } : BYTES_LIT("");
+}
+
+static int compare_links(const void *pa, const void *pb)
+{
+	const struct link *x = pa, *y = pb;
+
+	return x->table != y->table ? (x->table > y->table) - (x->table < y->table) : bytes_cmp(x->region, y->region);
+}
+
+static const struct link *find_link(const struct links *l, uint64_t table, struct bytes region)
+{
+	const struct link key = { .table = table, .region = region };
+
+	return l->n > 0 ? bsearch(&key, l->v, l->n, sizeof *l->v, compare_links) : NULL;
+}
+
+static void free_links(struct links *l)
+{
+	for (size_t i = 0; i < l->n; i++) {
+		free((void *)l->v[i].region.p);
+		free((void *)l->v[i].text.p);
+	}
+	free(l->v);
+}
+
+void links_clear(struct aa *a)
+{
+	free_links(a->links);
+	*a->links = (struct links){ 0 };
+}
+
+void links_report(struct aa *a, struct bytes reports)
+{
+	struct links *l = a->links, old = *l;
+	struct msg_relay_report m;
+	struct bytes part;
+
+	l->v = NULL;
+	l->n = 0;
+	l->reported_at = a->now;
+	while (msg_list_next(&reports, &part)) {
+		const struct link *was;
+
+		if (!msg_get_relay_report(part, &m, MSG_VERSION) || m.state > MSG_LINK_FAILING ||
+		    state_global(a, m.table) == NULL)
+			continue;
+		was = find_link(&old, m.table, m.region);
+		MEM_PUSH(l->v, l->n,
+		         (struct link){ m.table, bytes_copy(m.region), bytes_copy(links_text(m.text)), m.state,
+		                        m.lag_ms, m.percent,
+		                        was != NULL && was->state == MSG_LINK_FAILING ? was->failing_since : a->now });
+	}
+	if (l->n > 0)
+		qsort(l->v, l->n, sizeof *l->v, compare_links);
+	free_links(&old);
+}
+
+/* Walks through the links of all global tables.  One that the active relay has not reported yet is left out. */
+struct walk {
+	const struct aa *a;
+	bool relayed;
+	const struct aa_table *t;
+	size_t member; /* the next one */
+	struct link link;
+};
+
+static struct walk begin_walk(const struct aa *a, bool relayed)
+{
+	return (struct walk){ .a = a, .relayed = relayed, .t = a->state->globals };
+}
+
+static bool look_at(struct walk *w, const struct global_member *m)
+{
+	const struct links *l = w->a->links;
+	const struct link *reported = find_link(l, w->t->t.id, m->region);
+
+	if (!global_is_peer(w->t->global, m) || (w->relayed && reported == NULL))
+		return false;
+	w->link = reported != NULL ? *reported : (struct link){ .region = m->region };
+	if (!w->relayed) {
+		w->link.state = MSG_LINK_FAILING;
+		w->link.text = BYTES_LIT(NO_RELAY);
+		w->link.lag_ms += w->a->now - (reported != NULL ? l->reported_at : l->relayed_at);
+	}
+	return true;
+}
+
+static bool next_link(struct walk *w)
+{
+	for (; w->t != NULL; w->t = w->t->of_globals.next, w->member = 0)
+		while (w->member < w->t->global->n)
+			if (look_at(w, &w->t->global->member[w->member++]))
+				return true;
+	return false;
+}
+
+/* --- troubles ----------------------------------------------------------------------------------------------------- */
+
+/* A region that is down fails the links of all tables, and that is one trouble. */
+struct troubled_peer {
+	struct link first;
+	struct bytes table; /* of first */
+	size_t tables;
+};
+
+static bool is_troubled(const struct aa *a, const struct link *l)
+{
+	if (l->state == MSG_LINK_FAILING)
+		return a->now >= l->failing_since + LINKS_PATIENCE_MS || l->lag_ms > LINKS_BEHIND_MS;
+	return l->state == MSG_LINK_FOLLOWING && l->lag_ms > LINKS_BEHIND_MS;
+}
+
+static void set_trouble(struct aa *a, struct buf *source, struct buf *text)
+{
+	troubles_set(a, TROUBLES_REGION, buf_view(source), buf_view(text));
+	buf_fini(source);
+	buf_fini(text);
+}
+
+static void report_peer(struct aa *a, const struct troubled_peer *p)
+{
+	struct bytes region = p->first.region;
+	struct buf source = { 0 }, text = { 0 };
+
+	buf_fmt(&source, "the links from %.*s", BYTES_ARG(region));
+	buf_fmt(&text, "replication from %.*s ", BYTES_ARG(region));
+	if (p->first.state == MSG_LINK_FAILING)
+		buf_str(&text, "fails");
+	else
+		buf_fmt(&text, "is more than %d s behind", LINKS_BEHIND_MS / 1000);
+	buf_fmt(&text, " for table %.*s", BYTES_ARG(p->table));
+	if (p->tables > 1)
+		buf_fmt(&text, " and %zu more", p->tables - 1);
+	if (p->first.state == MSG_LINK_FAILING)
+		buf_fmt(&text,
+		        ": %.*s; tombstones are kept meanwhile; if that region is lost for good, run `ddb replica %.*s "
+		        "remove %.*s --lost`",
+		        BYTES_ARG(p->first.text), BYTES_ARG(p->table), BYTES_ARG(region));
+	else
+		buf_str(&text,
+		        "; tombstones are kept meanwhile; see `ddb top` in both regions, and the log of ddb-relay");
+	set_trouble(a, &source, &text);
+}
+
+static void report_peers(struct aa *a)
+{
+	struct troubled_peer *peers = NULL;
+	size_t n = 0;
+
+	for (struct walk w = begin_walk(a, true); next_link(&w);) {
+		size_t i = 0;
+
+		if (!is_troubled(a, &w.link))
+			continue;
+		while (i < n && !bytes_eq(peers[i].first.region, w.link.region))
+			i++;
+		if (i == n)
+			MEM_PUSH(peers, n, (struct troubled_peer){ w.link, w.t->t.name, 0 });
+		peers[i].tables++;
+	}
+	for (size_t i = 0; i < n; i++)
+		report_peer(a, &peers[i]);
+	free(peers);
+}
+
+static void report_refusal(struct aa *a, const struct aa_table *t)
+{
+	struct buf source = { 0 }, text = { 0 };
+
+	buf_fmt(&source, "the settings of table %.*s", BYTES_ARG(t->t.name));
+	buf_fmt(&text,
+	        "this region cannot give table %.*s the settings of the other regions: %s; make room here, or undo the "
+	        "change there",
+	        BYTES_ARG(t->t.name), t->follow.refusal);
+	set_trouble(a, &source, &text);
+}
+
+void links_tick(struct aa *a, bool relayed)
+{
+	struct links *l = a->links;
+
+	if (!lease_active(a))
+		return;
+	if (relayed || a->state->globals == NULL || l->relayed_at == 0)
+		l->relayed_at = a->now;
+	if (a->now < l->judged_at + TROUBLE_TELL_MS)
+		return;
+	l->judged_at = a->now;
+	if (a->now >= l->relayed_at + LINKS_PATIENCE_MS)
+		troubles_set(a, TROUBLES_REGION, BYTES_LIT("the relays"),
+		             BYTES_LIT(NO_RELAY
+		                       ", so the writes of other regions do not arrive; see `ddb region list`, "
+		                       "and the log of ddb-relay on the hosts that have a router"));
+	report_peers(a); /* without a relay, its last reports stand */
+	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next)
+		if (t->follow.refusal != NULL)
+			report_refusal(a, t);
+	troubles_end_others(a, TROUBLES_REGION);
+}
+
+/* --- status and metrics ------------------------------------------------------------------------------------------- */
+
+void links_write(const struct aa *a, struct json_write *w, bool relayed)
+{
+	static const char *const states[] = { "following", "filling", "failing" };
+
+	if (a->state->globals == NULL)
+		return;
+	json_write_name(w, "relay"), json_write_bool(w, relayed);
+	json_write_name(w, "links"), json_write_array(w);
+	for (struct walk x = begin_walk(a, relayed); next_link(&x);) {
+		json_write_object(w);
+		json_write_name(w, "table"), json_write_string(w, x.t->t.name);
+		json_write_name(w, "from"), json_write_string(w, x.link.region);
+		json_write_name(w, "state"), json_write_str(w, states[x.link.state]);
+		json_write_name(w, "lag_ms"), json_write_u64(w, x.link.lag_ms);
+		if (x.link.state == MSG_LINK_FILLING)
+			json_write_name(w, "percent"), json_write_u64(w, x.link.percent);
+		if (x.link.state == MSG_LINK_FAILING)
+			json_write_name(w, "error"), json_write_string(w, x.link.text);
+		json_write_object_end(w);
+	}
+	json_write_array_end(w);
+}
+
+static int64_t lag_us(void *link)
+{
+	uint64_t ms = ((const struct link *)link)->lag_ms;
+
+	return ms < INT64_MAX / 1000 ? (int64_t)ms * 1000 : INT64_MAX;
+}
+
+static int64_t is_failing(void *link)
+{
+	return ((const struct link *)link)->state == MSG_LINK_FAILING;
+}
+
+void links_metrics(const struct aa *a, struct buf *out, bool relayed)
+{
+	struct labelled {
+		struct link link;
+		char *labels;
+	} *v = NULL;
+	struct metrics_row *rows;
+	size_t n = 0;
+
+	for (struct walk w = begin_walk(a, relayed); next_link(&w);)
+		MEM_PUSH(v, n,
+		         (struct labelled){ w.link, mem_fmt("table=\"%.*s\",from=\"%.*s\"", BYTES_ARG(w.t->t.name),
+		                                            BYTES_ARG(w.link.region)) });
+	rows = mem_new(2 * n * sizeof *rows);
+	for (size_t i = 0; i < n; i++) {
+		rows[i] = (struct metrics_row)METRICS_CALL_TIME(
+			"ddb_replication_lag_seconds", v[i].labels,
+			"this region has all that the peer had applied so long ago", lag_us, &v[i].link);
+		rows[n + i] = (struct metrics_row)METRICS_CALL("ddb_replication_failing", v[i].labels,
+		                                               "1: the link fails; see `ddb status`", is_failing,
+		                                               &v[i].link);
+	}
+	metrics_print(rows, 2 * n, out);
+	for (size_t i = 0; i < n; i++)
+		free(v[i].labels);
+	free(rows);
+	free(v);
+}

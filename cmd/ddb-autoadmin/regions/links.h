@@ -1,0 +1,29 @@
+/* links: what the active relay reports about its links, for the status, the metrics and the troubles. */
+#ifndef AUTOADMIN_LINKS_H
+#define AUTOADMIN_LINKS_H
+
+#include "env/aa.h"
+
+#define LINKS_PATIENCE_MS 10000 /* a link may fail, and the lease be free, for this long before that is a trouble */
+#define LINKS_BEHIND_MS 60000   /* a greater lag is a trouble */
+
+struct json_write;
+
+struct links {
+	struct link *v; /* ascending by table and region */
+	size_t n;
+	uint64_t reported_at;
+	uint64_t relayed_at; /* when a relay was last active, or none was needed */
+	uint64_t judged_at;
+};
+
+void links_report(struct aa *a, struct bytes reports); /* list of relay_report; it replaces the one before */
+/* relayed: a relay holds the lease. */
+void links_tick(struct aa *a, bool relayed);
+void links_write(const struct aa *a, struct json_write *w, bool relayed); /* the report's "relay" and "links" */
+void links_metrics(const struct aa *a, struct buf *out, bool relayed);
+void links_clear(struct aa *a);
+
+struct bytes links_text(struct bytes text); /* as much of a relay's text as is fit for an event */
+
+#endif

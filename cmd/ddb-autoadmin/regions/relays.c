@@ -1,0 +1,193 @@
+#include "regions/relays.h"
+
+#include <stdlib.h>
+
+#include "catalog/attrs.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "catalog/state.h"
+#include "env/reply.h"
+#include "regions/links.h"
+#include "regions/progress.h"
+
+#define SAVES_BYTES_MAX (3u << 20) /* of one request; they must fit into a log entry */
+
+/* A request that needs a write. */
+struct sync {
+	uint64_t conn, rid;
+	uint64_t holder, epoch;
+	bool release;
+	struct buf saves; /* list of relay_progress */
+};
+
+bool relays_load(struct aa *a, struct bytes row)
+{
+	return catalogue_u64(row, "epoch", &a->relays->epoch) && catalogue_u64(row, "holder", &a->relays->holder);
+}
+
+void relays_clear(struct aa *a)
+{
+	*a->relays = (struct relays){ 0 };
+}
+
+bool relays_active(const struct aa *a)
+{
+	const struct relays *l = a->relays;
+	uint64_t since = l->renewed_at > a->lease->loaded_at ? l->renewed_at : a->lease->loaded_at;
+
+	return l->epoch != 0 && !l->ended && a->now < since + MSG_RELAY_LEASE_MS;
+}
+
+/* A lease that has run out can be renewed as long as no other relay has asked for it. */
+static bool is_holder(const struct aa *a, const struct sync *s)
+{
+	return s->epoch != 0 && s->epoch == a->relays->epoch && s->holder == a->relays->holder && !a->relays->ended;
+}
+
+static bool may_acquire(const struct aa *a, const struct sync *s)
+{
+	return !s->release && (!relays_active(a) || s->holder == a->relays->holder);
+}
+
+static void finish_sync(struct aa *a, struct sync *s, enum result r)
+{
+	struct buf tables = { 0 }, body = { 0 };
+	bool holds = r == RESULT_OK && is_holder(a, s);
+
+	if (holds && s->release) {
+		a->relays->ended = true;
+		holds = false;
+	}
+	if (holds)
+		a->relays->renewed_at = a->now;
+	for (const struct aa_table *t = holds ? a->state->globals : NULL; t != NULL; t = t->of_globals.next)
+		MSG_LIST_PUT(&tables, relay_table, (&(struct msg_relay_table){ t->t.id, t->t.version, t->t.name }),
+		             MSG_VERSION);
+	if (r == RESULT_OK)
+		msg_put_relay_synced(&body, &(struct msg_relay_synced){ holds ? s->epoch : 0, buf_view(&tables) },
+		                     MSG_VERSION);
+	reply_admin(a, s->conn, s->rid, r, NULL, buf_view(&body), false);
+	buf_fini(&tables);
+	buf_fini(&body);
+	buf_fini(&s->saves);
+	free(s);
+}
+
+/* --- granting the lease ------------------------------------------------------------------------------------------- */
+
+static bool build_grant(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct sync *s = arg;
+	struct item_build *b;
+
+	if (!may_acquire(a, s)) {
+		finish_sync(a, s, RESULT_OK);
+		return false;
+	}
+	a->relays->ended = true;
+	s->epoch = a->relays->epoch + 1;
+	b = catalogue_row(a, "relay", BYTES_LIT("lease"));
+	attrs_put_u64(b, "epoch", s->epoch);
+	attrs_put_u64(b, "holder", s->holder);
+	catalogue_put(a, w, NULL);
+	return true;
+}
+
+static void on_granted(struct aa *a, void *arg, enum result r)
+{
+	struct sync *s = arg;
+
+	if (r == RESULT_OK)
+		*a->relays = (struct relays){ .epoch = s->epoch, .holder = s->holder };
+	finish_sync(a, s, r);
+}
+
+/* --- saving ------------------------------------------------------------------------------------------------------- */
+
+/* The next save of a global table that the catalogue does not have yet. */
+static bool next_save(const struct aa *a, struct bytes *rest, uint64_t *table, struct bytes *saved)
+{
+	struct msg_relay_progress m;
+
+	while (msg_list_next(rest, saved))
+		if (msg_get_relay_progress(*saved, &m, MSG_VERSION) && state_global(a, m.table) != NULL &&
+		    !bytes_eq(*saved, progress_of(a, m.table))) {
+			*table = m.table;
+			return true;
+		}
+	return false;
+}
+
+static bool build_saves(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct sync *s = arg;
+	struct bytes rest = buf_view(&s->saves), saved;
+	size_t before = w->n;
+	uint64_t table;
+
+	while (is_holder(a, s) && next_save(a, &rest, &table, &saved))
+		progress_put(a, w, table, saved);
+	if (w->n > before)
+		return true;
+	finish_sync(a, s, RESULT_OK);
+	return false;
+}
+
+static void on_saved(struct aa *a, void *arg, enum result r)
+{
+	struct sync *s = arg;
+	struct bytes rest = buf_view(&s->saves), saved;
+	uint64_t table;
+
+	while (r == RESULT_OK && next_save(a, &rest, &table, &saved))
+		progress_keep(a, table, saved);
+	finish_sync(a, s, r);
+}
+
+/* One write cannot change a row twice. */
+static bool are_valid_saves(struct bytes saves)
+{
+	uint64_t tables[MSG_RELAY_SAVES_MAX];
+	struct msg_relay_progress m;
+	struct bytes saved;
+
+	if (saves.n > SAVES_BYTES_MAX)
+		return false;
+	for (size_t n = 0; msg_list_next(&saves, &saved); tables[n++] = m.table) {
+		if (n == ARRAY_LEN(tables) || saved.n > PROGRESS_BYTES_MAX ||
+		    !msg_get_relay_progress(saved, &m, MSG_VERSION))
+			return false;
+		for (size_t i = 0; i < n; i++)
+			if (tables[i] == m.table)
+				return false;
+	}
+	return true;
+}
+
+/* Either change has a write of its own, so no table changes between its two steps. */
+void relays_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct change job = { 0 };
+	struct msg_relay_sync asked;
+	struct sync *s;
+
+	if (!msg_get_relay_sync(m->body, &asked, MSG_VERSION) || !are_valid_saves(asked.saves)) {
+		reply_result(a, conn, rid, RESULT_INVALID, "the progress of the relay is malformed, or too large");
+		return;
+	}
+	s = mem_new(sizeof *s);
+	*s = (struct sync){ conn, rid, asked.holder, asked.epoch, asked.release, { 0 } };
+	if (is_holder(a, s)) {
+		a->relays->renewed_at = a->now;
+		links_report(a, asked.reports);
+		buf_bytes(&s->saves, asked.saves);
+		if (asked.saves.n > 0)
+			job = (struct change){ .build = build_saves, .done = on_saved, .arg = s };
+	} else if (may_acquire(a, s)) {
+		job = (struct change){ .build = build_grant, .done = on_granted, .arg = s };
+	}
+	if (job.build == NULL)
+		finish_sync(a, s, RESULT_OK);
+	else if (!changes_queue(a, &job))
+		finish_sync(a, s, RESULT_OVERLOADED);
+}

@@ -1,0 +1,25 @@
+/*
+ * relays: elects the active relay of this region, and saves its progress.
+ * The epoch of the relays' lease is a row of the catalogue.  Renewals are only in memory, so they cost no write, and a
+ * new autoadmin gives the holder a whole lease.  Grants and saves go through the queue of changes, so no save follows
+ * the grant of a later epoch.
+ */
+#ifndef AUTOADMIN_RELAYS_H
+#define AUTOADMIN_RELAYS_H
+
+#include "env/aa.h"
+
+struct relays {
+	uint64_t epoch, holder;
+	uint64_t renewed_at;
+	bool ended; /* the holder has given the lease up, or it is being granted anew */
+};
+
+/* The body is a relay_sync, and that of the answer a relay_synced. */
+void relays_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+bool relays_active(const struct aa *a); /* one holds the lease */
+
+bool relays_load(struct aa *a, struct bytes row);
+void relays_clear(struct aa *a);
+
+#endif
