@@ -15,6 +15,7 @@
 #include "op/stream/op_stream_tail.h"
 #include "ready.h"
 #include "route/hot_keys.h"
+#include "sts.h"
 #include "throttle/throttle.h"
 
 #define RELOAD_MS 2000 /* interval for reloading the credentials and expiring idle stream tails */
@@ -160,7 +161,8 @@ static bool open_api(void)
 	struct api_options o = { .ops = &api_ops,
 		                 .credentials = in_home(credentials, "credentials"),
 		                 .inflight_max = (unsigned)inflight,
-		                 .ready = on_ready };
+		                 .ready = on_ready,
+		                 .sts = sts_answer };
 
 	ready = ready_new(&router);
 	router.api = api_new(&router, &o);

@@ -60,6 +60,10 @@ static bool admit_request(struct api *a, struct http_req *http)
 		api_answer_text(http, 200, BYTES_NONE);
 		return false;
 	}
+	if (a->sts != NULL && auth_is_for_sts(m)) {
+		auth_pass_to_sts(a, http);
+		return false;
+	}
 	if (a->inflight >= a->inflight_max) {
 		metrics_add(&a->overloaded, 1);
 		api_answer_error(a, http, 503, API_SPACE_DYNAMODB, result_info(RESULT_OVERLOADED)->api,
@@ -129,6 +133,7 @@ struct api *api_new(struct router *r, const struct api_options *o)
 	a->sigv4 = sigv4_new();
 	a->traffic = traffic_new();
 	a->ready = o->ready;
+	a->sts = o->sts;
 	a->inflight_max = o->inflight_max > 0 ? o->inflight_max : API_INFLIGHT_DEFAULT;
 	buf_init(&a->out, HTTP_ANSWER_BYTES_MAX);
 	a->op_metrics = mem_new(a->ops.n * sizeof *a->op_metrics);

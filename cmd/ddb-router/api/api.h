@@ -19,8 +19,10 @@ struct api;
 struct api_options {
 	const struct api_op_table *ops;                     /* not copied */
 	void (*ready)(struct http_req *http, bool leaving); /* answers GET /ready; NULL: that path is not served */
-	const char *credentials;                            /* path */
-	unsigned inflight_max;                              /* 0: API_INFLIGHT_DEFAULT */
+	/* answers requests that are signed for the service sts; NULL: they are refused */
+	void (*sts)(struct http_req *http, enum sigv4_result signature, const char *why);
+	const char *credentials; /* path */
+	unsigned inflight_max;   /* 0: API_INFLIGHT_DEFAULT */
 };
 
 struct api *api_new(struct router *r, const struct api_options *o); /* logs the reason and returns NULL on failure */

@@ -30,6 +30,7 @@ struct api {
 	struct api_op_metrics *op_metrics; /* one for each row of ops */
 	struct traffic *traffic;
 	void (*ready)(struct http_req *http, bool leaving);
+	void (*sts)(struct http_req *http, enum sigv4_result signature, const char *why);
 	bool leaving;         /* api_drain was called */
 	bool stranger_logged; /* a refusal by auth_check_origin has been logged */
 	/* requests refused early: not authentic, over --inflight, unknown operation */

@@ -1,5 +1,6 @@
 /* Checks who sent a request.  Every request passes these checks before any other code reads it. */
 #include <stdio.h>
+#include <string.h>
 
 #include "api/api_impl.h"
 #include "api/auth.h"
@@ -83,21 +84,26 @@ static bool is_meant_for_emulator(const struct api *a, enum sigv4_result result,
 	       (result == SIGV4_BAD_SCOPE && !bytes_is(sigv4_region(r), a->r->region));
 }
 
+static enum sigv4_result verify(struct api *a, struct http_req *http, struct sigv4_scope scope, struct sigv4_verdict *v)
+{
+	struct sigv4_req r = signed_parts(http_msg(http));
+	char hash[SIGV4_HASH_BYTES];
+
+	if (a->r->origin_check.any_key)
+		return SIGV4_OK;
+	sigv4_hash(a->sigv4, http_msg(http)->body, hash);
+	r.body_hash = bytes_str(hash);
+	return sigv4_verify(a->sigv4, &r, a->keys, scope, (int64_t)(clock_wall_us() / 1000000), v);
+}
+
 bool auth_check_signature(struct api *a, struct http_req *http)
 {
-	const struct httpmsg *m = http_msg(http);
-	char hash[SIGV4_HASH_BYTES], text[SIGV4_MESSAGE_MAX + 100];
-	struct sigv4_req r = signed_parts(m);
+	char text[SIGV4_MESSAGE_MAX + 100];
+	struct sigv4_req r = signed_parts(http_msg(http));
 	struct sigv4_verdict v;
 	enum sigv4_result result;
 
-	if (a->r->origin_check.any_key)
-		return true;
-	sigv4_hash(a->sigv4, m->body, hash);
-	r.body_hash = bytes_str(hash);
-	result = sigv4_verify(a->sigv4, &r, a->keys,
-	                      (struct sigv4_scope){ bytes_str(a->r->region), BYTES_LIT("dynamodb") },
-	                      (int64_t)(clock_wall_us() / 1000000), &v);
+	result = verify(a, http, (struct sigv4_scope){ bytes_str(a->r->region), BYTES_LIT("dynamodb") }, &v);
 	if (result == SIGV4_OK)
 		return true;
 	metrics_add(&a->refused, 1);
@@ -106,6 +112,26 @@ bool auth_check_signature(struct api *a, struct http_req *http)
 	                                              : "");
 	api_answer_error(a, http, 400, API_SPACE_SERVICE, sigv4_exception(result), text);
 	return false;
+}
+
+bool auth_is_for_sts(const struct httpmsg *m)
+{
+	static const char scope_end[] = "/sts/aws4_request";
+	struct bytes signature;
+
+	if (httpmsg_header(m, "x-amz-target", NULL).n > 0)
+		return false;
+	signature = httpmsg_header(m, "authorization", NULL);
+	return signature.n > 0 && memmem(signature.p, signature.n, scope_end, sizeof scope_end - 1) != NULL;
+}
+
+void auth_pass_to_sts(struct api *a, struct http_req *http)
+{
+	struct sigv4_verdict v = { .key = NULL };
+	enum sigv4_result result = verify(a, http, (struct sigv4_scope){ BYTES_NONE, BYTES_LIT("sts") }, &v);
+
+	metrics_add(&a->refused, result != SIGV4_OK);
+	a->sts(http, result, v.message);
 }
 
 void auth_region(struct api_req *q)

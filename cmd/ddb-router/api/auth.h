@@ -14,4 +14,8 @@ bool auth_check_origin(struct api *a, struct http_req *http);
 bool auth_check_signature(struct api *a, struct http_req *http);
 void auth_region(struct api_req *q); /* sets q->region */
 
+bool auth_is_for_sts(const struct httpmsg *m);
+/* Check the signature, for any region, and have a->sts answer. */
+void auth_pass_to_sts(struct api *a, struct http_req *http);
+
 #endif
