@@ -50,24 +50,88 @@ bool listen_origin_ok(const char *where, const struct origin_check *g, struct bu
 	return parse_address(where, &o, &e) && origin_check_validate(g, o.path != NULL ? NULL : &e, why);
 }
 
-struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o,
-                                void (*handler)(struct http_req *req, void *arg), void *arg)
+static bool add_server(struct listen *l, uv_loop_t *loop, const char *where, bool tls, const struct listen_options *o,
+                       void (*handler)(struct http_req *req, void *arg), void *arg)
 {
-	struct http_options h = { .tls_cert = o->tls_cert,
-		                  .tls_key = o->tls_key,
-		                  .tls_password = o->tls_password,
-		                  .connections_max = o->connections,
-		                  .guard = o->guard };
+	struct http_options h = { .connections_max = o->connections, .guard = o->guard };
 	struct http_server *s = NULL;
 	struct endpoint e;
 
-	if (parse_address(o->where, &h, &e))
-		s = http_listen(loop, &h, handler, arg);
-	if (s != NULL && h.path == NULL && !write_port(o->port_file, http_port(s))) {
-		http_free(s);
-		s = NULL;
+	if (tls) {
+		h.tls_cert = o->tls_cert;
+		h.tls_key = o->tls_key;
+		h.tls_password = o->tls_password;
 	}
-	return s;
+	if (parse_address(where, &h, &e))
+		s = http_listen(loop, &h, handler, arg);
+	if (s == NULL)
+		return false;
+	l->server[l->n++] = s;
+	if (tls)
+		l->tls = s;
+	return true;
+}
+
+bool listen_open(struct listen *l, uv_loop_t *loop, const struct listen_options *o,
+                 void (*handler)(struct http_req *req, void *arg), void *arg)
+{
+	bool ok = add_server(l, loop, o->where, o->tls_cert != NULL && o->tls_where == NULL, o, handler, arg);
+
+	if (ok && o->tls_where != NULL)
+		ok = add_server(l, loop, o->tls_where, true, o, handler, arg);
+	if (ok && http_port(l->server[0]) != 0)
+		ok = write_port(o->port_file, http_port(l->server[0]));
+	if (!ok)
+		listen_drain(l, NULL);
+	return ok;
+}
+
+const struct http_counts *listen_counts(struct listen *l)
+{
+	const struct http_counts *a = http_counts(l->server[0]), *b;
+
+	if (l->n == 1)
+		return a;
+	b = http_counts(l->server[1]);
+	l->sum = (struct http_counts){
+		.accepted = a->accepted + b->accepted,
+		.full = a->full + b->full,
+		.requests = a->requests + b->requests,
+		.refused = a->refused + b->refused,
+		.timeouts = a->timeouts + b->timeouts,
+		.bytes_in = a->bytes_in + b->bytes_in,
+		.bytes_out = a->bytes_out + b->bytes_out,
+		.unsent_bytes = a->unsent_bytes + b->unsent_bytes,
+		.connections = a->connections + b->connections,
+	};
+	return &l->sum;
+}
+
+void listen_reload(struct listen *l)
+{
+	if (l->tls != NULL)
+		http_reload_tls(l->tls);
+}
+
+static void on_drained(void *arg)
+{
+	struct listen *l = arg;
+
+	if (--l->draining > 0)
+		return;
+	while (l->n > 0)
+		http_free(l->server[--l->n]);
+	l->tls = NULL;
+	if (l->drained != NULL)
+		l->drained();
+}
+
+void listen_drain(struct listen *l, void (*drained)(void))
+{
+	l->drained = drained;
+	l->draining = l->n;
+	for (size_t i = 0; i < l->n; i++)
+		http_drain(l->server[i], on_drained, l);
 }
 
 struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs, enum net_role role, const char *what)
@@ -111,15 +175,15 @@ void listen_control(struct daemon *d, struct router *r)
 	free(addr);
 }
 
-void listen_metrics(const struct http_server *s, struct buf *out)
+void listen_metrics(struct listen *l, struct buf *out)
 {
 	struct metrics_count v[6];
 	const struct http_counts *c;
 	struct metrics_gauge connections = { 0 };
 
-	if (s == NULL)
+	if (l->n == 0)
 		return;
-	c = http_counts(s);
+	c = listen_counts(l);
 	const uint64_t values[] = { c->accepted, c->full, c->refused, c->timeouts, c->bytes_in, c->bytes_out };
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_http_accepted_total", NULL, "connections accepted", &v[0]),

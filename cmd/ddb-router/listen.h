@@ -10,15 +10,29 @@
 struct listen_options {
 	const char *where;     /* HOST:PORT, [HOST]:PORT or unix:PATH; the host numeric or localhost */
 	const char *port_file; /* the bound port is written there, atomically */
+	const char *tls_where; /* NULL, or a second address: only that one has TLS */
 	const char *tls_cert, *tls_key, *tls_password;
 	unsigned connections;
 	const struct origin_check *guard;
 };
 
-/* Logs the reason and returns NULL on failure. */
-struct http_server *listen_open(uv_loop_t *loop, const struct listen_options *o,
-                                void (*handler)(struct http_req *req, void *arg), void *arg);
-bool listen_ok(const char *where); /* can the router listen at this address? */
+struct listen { /* the router's HTTP servers */
+	struct http_server *server[2];
+	size_t n;                /* 0: not open, or drained */
+	struct http_server *tls; /* the one with the certificate, or NULL */
+	struct http_counts sum;  /* of two servers, as of the last listen_counts */
+	size_t draining;
+	void (*drained)(void);
+};
+
+/* l is zeroed.  Logs the reason and returns false on failure. */
+bool listen_open(struct listen *l, uv_loop_t *loop, const struct listen_options *o,
+                 void (*handler)(struct http_req *req, void *arg), void *arg);
+/* The address stays the same.  With two servers, each call brings the counts up to date. */
+const struct http_counts *listen_counts(struct listen *l);
+void listen_reload(struct listen *l);                       /* reads the certificate again, if there is one */
+void listen_drain(struct listen *l, void (*drained)(void)); /* as http_drain; the servers are freed before the call */
+bool listen_ok(const char *where);                          /* can the router listen at this address? */
 /* origin_check_validate for this address, which has passed listen_ok. */
 bool listen_origin_ok(const char *where, const struct origin_check *g, struct buf *why);
 /* daemon_dial; logs the reason and returns NULL on failure. */
@@ -28,6 +42,6 @@ struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs
  * another router of this home listens there already, only that one serves them.
  */
 void listen_control(struct daemon *d, struct router *r);
-void listen_metrics(const struct http_server *s, struct buf *out); /* prints nothing if s is NULL */
+void listen_metrics(struct listen *l, struct buf *out); /* prints nothing if s is NULL */
 
 #endif

@@ -9,20 +9,25 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/cluster_watch.h"
 #include "cluster/daemon.h"
+#include "forward.h"
 #include "listen.h"
 #include "op/stream/op_stream_queue.h"
 #include "op/stream/op_stream_tail.h"
 #include "ready.h"
+#include "relay_call.h"
 #include "route/hot_keys.h"
 #include "sts.h"
 #include "throttle/throttle.h"
 
 #define RELOAD_MS 2000 /* interval for reloading the credentials and expiring idle stream tails */
+#define FORWARD_DRAIN_MS (DAEMON_DRAIN_MS_MAX - 2000) /* how long a drain waits for peers */
 
 static struct daemon d = DAEMON_INIT;
 static struct router router;
-static const char *where = "127.0.0.1:8000", *port_file, *credentials, *region, *tls_cert, *tls_key, *tls_password;
+static const char *where = "127.0.0.1:8000", *port_file, *credentials, *region;
+static const char *tls_where, *tls_cert, *tls_key, *tls_password;
 static uint64_t connections = HTTP_CONNECTIONS_DEFAULT, inflight = API_INFLIGHT_DEFAULT, ttl_change_ms = 3600000,
 		drain_wait_ms;
 
@@ -38,6 +43,7 @@ static const struct opt opts[] = {
 	ORIGIN_CHECK_LOCAL_OPTS(router.origin_check),
 	OPT_FLAG(0, "no-throttle", "do not enforce the throughput limits of tables", &no_throttle),
 	THROUGHPUT_LIMITS_OPTS(router.limits),
+	OPT_STR(0, "tls-listen", "HOST:PORT", "serve HTTPS there, and plain HTTP at --listen", &tls_where),
 	OPT_STR(0, "tls-cert", "FILE", "certificate chain, PEM", &tls_cert),
 	OPT_STR(0, "tls-key", "FILE", "private key of the certificate, PEM", &tls_key),
 	OPT_STR(0, "tls-password", "FILE", "password of the private key, in the first line", &tls_password),
@@ -55,7 +61,9 @@ static const struct opt_usage usage = {
 	.opts = opts,
 };
 
-static struct http_server *server;
+static struct listen servers;
+static struct cluster_watch cluster_file;
+static struct forward *forward;
 static struct ready *ready;
 static uv_check_t input_read;
 static uv_signal_t hup;
@@ -78,15 +86,15 @@ static void on_hup(uv_signal_t *s, int signum)
 	(void)s;
 	(void)signum;
 	reload();
-	if (tls_cert != NULL)
-		http_reload_tls(server);
+	listen_reload(&servers);
 }
 
 static void print_metrics(void *arg, struct buf *out)
 {
 	(void)arg;
 	api_metrics(router.api, out);
-	listen_metrics(server, out);
+	listen_metrics(&servers, out);
+	forward_metrics(forward, out);
 	throttle_metrics(&router, out);
 }
 
@@ -114,23 +122,26 @@ static void on_tx_idle(struct router *r)
  * All requests are answered, so no transaction can begin.  Wait until the answered ones are marked as done in the
  * ledger.
  */
-static void on_drained(void *arg)
+static void on_drained(void)
 {
-	(void)arg;
-	http_free(server);
-	server = NULL;
 	router.tx_idle = on_tx_idle;
 	if (router.tx_behind == 0)
 		on_tx_idle(&router);
 }
 
+static void give_up_peers(uv_timer_t *t)
+{
+	(void)t;
+	forward_stop(forward);
+}
+
 static void stop_serving(uv_timer_t *t)
 {
-	uv_close((uv_handle_t *)t, NULL);
+	uv_timer_start(t, give_up_peers, FORWARD_DRAIN_MS, 0);
 	uv_close((uv_handle_t *)&hup, NULL);
 	uv_close((uv_handle_t *)&tick, NULL);
 	throttle_stop(router.throttle);
-	http_drain(server, on_drained, NULL);
+	listen_drain(&servers, on_drained);
 }
 
 /* Load balancers poll GET /ready every few seconds, and keep sending requests until they see the 503. */
@@ -142,7 +153,6 @@ static void drain(void *arg)
 		         (double)drain_wait_ms / 1000);
 	api_drain(router.api);
 	daemon_linger(&d, drain_wait_ms);
-	uv_timer_init(&d.loop, &linger);
 	uv_timer_start(&linger, stop_serving, drain_wait_ms, 0);
 }
 
@@ -156,13 +166,25 @@ static void on_ready(struct http_req *http, bool leaving)
 	ready_answer(ready, http, leaving);
 }
 
+static void on_forward(struct http_req *http, const struct auth *auth)
+{
+	forward_request(forward, http, auth);
+}
+
+static void on_relay_call(struct http_req *http, struct bytes body)
+{
+	relay_call_begin(&router, http, body);
+}
+
 static bool open_api(void)
 {
 	struct api_options o = { .ops = &api_ops,
 		                 .credentials = in_home(credentials, "credentials"),
 		                 .inflight_max = (unsigned)inflight,
 		                 .ready = on_ready,
-		                 .sts = sts_answer };
+		                 .sts = sts_answer,
+		                 .forward = on_forward,
+		                 .relay_call = on_relay_call };
 
 	ready = ready_new(&router);
 	router.api = api_new(&router, &o);
@@ -174,42 +196,37 @@ static bool open_server(void)
 {
 	struct listen_options o = { .where = where,
 		                    .port_file = in_home(port_file, "port"),
+		                    .tls_where = tls_where,
 		                    .tls_cert = tls_cert,
 		                    .tls_key = tls_key,
 		                    .tls_password = tls_password,
 		                    .connections = (unsigned)connections,
 		                    .guard = &router.origin_check };
+	bool ok = listen_open(&servers, &d.loop, &o, api_handle, router.api);
 
-	server = listen_open(&d.loop, &o, api_handle, router.api);
 	free((char *)o.port_file);
-	return server != NULL;
+	return ok;
 }
 
 /*
- * All routers must use the same ddb-gac, or each would be granted a table's whole throughput.  So a router uses the
- * first reachable one in the cluster file, not the nearest.
+ * The relay runs only while there are peers.  Its connection stays, because calls may be open when the last one goes.
  */
-static struct net_peer *dial_gac(void)
+static void follow_peers(void *arg)
 {
-	struct net_peer *p = NULL;
+	char addr[] = CLUSTER_RELAY;
 
-	for (size_t i = 0; i < d.cluster.gac.n; i++) {
-		char *addr = daemon_addr(&d, d.cluster.gac.v[i]);
-
-		if (p == NULL)
-			p = net_dial(d.net, addr, NULL, NULL);
-		else
-			net_also(p, addr);
-		free(addr);
-	}
-	net_expect(p, NET_GAC);
-	return p;
+	(void)arg;
+	if (router.relay == NULL && router.peers->peers_n > 0)
+		router.relay = daemon_dial(&d, &(struct cluster_addrs){ .v = (char *[]){ addr }, .n = 1 }, NET_TOOL);
+	forward_follow(forward);
 }
 
 /* Send new requests to the nodes before writing answers to clients, so that the nodes work meanwhile. */
 static void on_input_read(uv_check_t *h)
 {
 	(void)h;
+	if (servers.n > 1)
+		listen_counts(&servers); /* for router.readers */
 	api_queue_end_turn(router.queue);
 	net_flush(d.net);
 }
@@ -223,7 +240,7 @@ static int serve(void)
 	router.loop = &d.loop;
 	router.net = d.net;
 	router.region = region != NULL ? region : d.cluster.region;
-	router.peers = &d.cluster;
+	router.peers = &cluster_file.now;
 	router.ttl_change_ms = ttl_change_ms;
 	route_init(&router);
 	router.memds = listen_dial(&d, &d.cluster.memds, NET_MEMDS, "memds");
@@ -232,10 +249,12 @@ static int serve(void)
 	router.archive = listen_dial(&d, &archive, NET_TOOL, "archive");
 	if (router.memds == NULL || router.autoadmin == NULL || router.archive == NULL || !open_api())
 		return DDB_EXIT_USAGE;
-	if (!open_server())
+	if (!cluster_watch_open(&cluster_file, &d.loop, d.home, follow_peers, NULL) || !open_server())
 		return DDB_EXIT_IO;
+	forward = forward_new(&router, d.home);
+	follow_peers(NULL);
 	if (d.cluster.gac.n > 0 && !no_throttle && !router.origin_check.any_key)
-		throttle_open(&router, dial_gac());
+		throttle_open(&router, daemon_dial_gac(&d));
 	net_on_metrics(d.net, print_metrics, NULL);
 	router.queue = api_queue_open(&d.loop);
 	uv_check_init(&d.loop, &input_read);
@@ -243,23 +262,36 @@ static int serve(void)
 	uv_check_start(&input_read, on_input_read);
 	router.hot_keys = hot_keys_new();
 	router.tails = op_stream_tails_new();
-	router.readers = op_stream_queue_new(&d.loop, http_counts(server));
+	router.readers = op_stream_queue_new(&d.loop, listen_counts(&servers));
 	listen_control(&d, &router);
 	uv_signal_init(&d.loop, &hup);
 	uv_signal_start(&hup, on_hup, SIGHUP);
+	uv_timer_init(&d.loop, &linger);
 	uv_timer_init(&d.loop, &tick);
 	uv_timer_start(&tick, on_tick, RELOAD_MS, RELOAD_MS);
 	route_fetch(&router, BYTES_LIT("ready?"), BYTES_NONE, on_probe, NULL);
 	code = daemon_run(&d, drain, NULL);
+	forward_stop(forward);
+	cluster_watch_close(&cluster_file);
+	uv_close((uv_handle_t *)&linger, NULL);
 	uv_close((uv_handle_t *)&input_read, NULL);
 	api_queue_close(router.queue);
 	router.queue = NULL;
 	return code;
 }
 
-int main(int argc, char **argv)
+static void check_address(const char *option, const char *addr)
 {
 	struct buf why = { 0 };
+
+	if (!listen_ok(addr))
+		opt_fail(&usage, "%s %s: neither HOST:PORT nor unix:PATH", option, addr);
+	if (!listen_origin_ok(addr, &router.origin_check, &why))
+		opt_fail(&usage, "%.*s", BYTES_ARG(why));
+}
+
+int main(int argc, char **argv)
+{
 	int code;
 
 	mem_keep((size_t)32 << 20); /* keep freed memory for large answers */
@@ -269,16 +301,18 @@ int main(int argc, char **argv)
 		opt_fail(&usage, "--tls-cert and --tls-key must be given together");
 	if (tls_password != NULL && tls_key == NULL)
 		opt_fail(&usage, "--tls-password needs --tls-key");
-	if (!listen_ok(where))
-		opt_fail(&usage, "--listen %s: neither HOST:PORT nor unix:PATH", where);
-	if (!listen_origin_ok(where, &router.origin_check, &why))
-		opt_fail(&usage, "%.*s", BYTES_ARG(why));
+	if (tls_where != NULL && tls_cert == NULL)
+		opt_fail(&usage, "--tls-listen needs --tls-cert and --tls-key");
+	check_address("--listen", where);
+	if (tls_where != NULL)
+		check_address("--tls-listen", tls_where);
 	code = daemon_open(&d, "ddb-router", NET_ROUTER, NULL);
 	if (code == 0)
 		code = serve();
 	daemon_close(&d);
 	route_fini(&router);
 	api_free(router.api);
+	forward_free(forward);
 	ready_free(ready);
 	throttle_free(router.throttle);
 	hot_keys_free(router.hot_keys);

@@ -15,6 +15,7 @@
 
 #define TARGET "DynamoDB_20120810."
 #define TARGET_STREAMS "DynamoDBStreams_20120810."
+#define TARGET_REGIONS "ddb_Regions.Call"
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */
 
@@ -38,6 +39,15 @@ static void refuse_unknown_op(struct api *a, struct http_req *http, const struct
 	api_answer_error(a, http, status, API_SPACE_SERVICE, "UnknownOperationException", op != NULL ? text : NULL);
 }
 
+void api_turn_away(struct api *a, struct http_req *http, enum result result, const char *message)
+{
+	const struct result_info *info = result_info(result);
+
+	api_answer_error(a, http, info->http, result == RESULT_INVALID ? API_SPACE_VALIDATE : API_SPACE_DYNAMODB,
+	                 info->api, message);
+}
+
+/* Answer what needs no signature, and what must be refused before the signature is checked. */
 static bool admit_request(struct api *a, struct http_req *http)
 {
 	const struct httpmsg *m = http_msg(http);
@@ -66,11 +76,35 @@ static bool admit_request(struct api *a, struct http_req *http)
 	}
 	if (a->inflight >= a->inflight_max) {
 		metrics_add(&a->overloaded, 1);
-		api_answer_error(a, http, 503, API_SPACE_DYNAMODB, result_info(RESULT_OVERLOADED)->api,
-		                 result_info(RESULT_OVERLOADED)->message);
+		api_turn_away(a, http, RESULT_OVERLOADED, result_info(RESULT_OVERLOADED)->message);
 		return false;
 	}
-	return auth_check_signature(a, http);
+	return true;
+}
+
+static bool unpack_body(struct api *a, struct http_req *http, struct bytes *body)
+{
+	int bad = httpmsg_unpack(http_msg(http), body);
+
+	if (bad == 413)
+		api_answer_error(a, http, bad, API_SPACE_SERVICE, "RequestEntityTooLargeException",
+		                 "the decompressed body is larger than 16 MB");
+	else if (bad != 0)
+		api_answer_error(a, http, bad, API_SPACE_SERVICE, "SerializationException",
+		                 "the body is damaged, or not compressed as Content-Encoding says");
+	return bad == 0;
+}
+
+/* A request that is authentic, but for no operation that this router can run.  op may be NULL. */
+static void handle_other(struct api *a, struct http_req *http, struct bytes target, const struct api_op *op)
+{
+	bool is_post = bytes_is(http_msg(http)->method, "POST");
+	struct bytes body;
+
+	if (!is_post || !bytes_is(target, TARGET_REGIONS) || a->relay_call == NULL)
+		refuse_unknown_op(a, http, op, is_post ? 400 : 404);
+	else if (unpack_body(a, http, &body))
+		a->relay_call(http, body);
 }
 
 void api_handle(struct http_req *http, void *arg)
@@ -80,33 +114,34 @@ void api_handle(struct http_req *http, void *arg)
 	uint64_t start_us = clock_us();
 	struct api *a = arg;
 	struct api_req *q;
-	struct bytes body;
-	int bad;
+	struct bytes target, body;
+	struct auth auth;
+	bool is_post;
 
 	if (!admit_request(a, http))
 		return;
-	op = op_of_target(a, httpmsg_header(m, "x-amz-target", NULL));
+	target = httpmsg_header(m, "x-amz-target", NULL);
+	op = op_of_target(a, target);
+	is_post = bytes_is(m->method, "POST");
+	if (!auth_check_signature(a, http, op != NULL && is_post && a->forward != NULL, &auth))
+		return;
+	if (auth.peer != NULL) {
+		a->forward(http, &auth);
+		return;
+	}
 	/* The path is ignored: an endpoint's URL may have one for a proxy, or because another emulator needs it. */
-	if (op == NULL || op->run == NULL || !bytes_is(m->method, "POST")) {
-		refuse_unknown_op(a, http, op, bytes_is(m->method, "POST") ? 400 : 404);
+	if (op == NULL || op->run == NULL || !is_post) {
+		handle_other(a, http, target, op);
 		return;
 	}
-	bad = httpmsg_unpack(m, &body);
-	if (bad != 0) {
-		if (bad == 413)
-			api_answer_error(a, http, bad, API_SPACE_SERVICE, "RequestEntityTooLargeException",
-			                 "the decompressed body is larger than 16 MB");
-		else
-			api_answer_error(a, http, bad, API_SPACE_SERVICE, "SerializationException",
-			                 "the body is damaged, or not compressed as Content-Encoding says");
+	if (!unpack_body(a, http, &body))
 		return;
-	}
 	metrics_add(&a->r->metrics.requests, 1);
 	a->inflight++;
 	q = api_req_new(a);
 	q->http = http;
 	q->op = op;
-	auth_region(q);
+	auth_region(q, &auth);
 	q->start_us = start_us;
 	q->deadline_ms = start_us / 1000 + ROUTER_DEADLINE_MS;
 	if (api_parse(q, body))
@@ -134,6 +169,8 @@ struct api *api_new(struct router *r, const struct api_options *o)
 	a->traffic = traffic_new();
 	a->ready = o->ready;
 	a->sts = o->sts;
+	a->forward = o->forward;
+	a->relay_call = o->relay_call;
 	a->inflight_max = o->inflight_max > 0 ? o->inflight_max : API_INFLIGHT_DEFAULT;
 	buf_init(&a->out, HTTP_ANSWER_BYTES_MAX);
 	a->op_metrics = mem_new(a->ops.n * sizeof *a->op_metrics);

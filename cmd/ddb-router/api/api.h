@@ -10,6 +10,7 @@
 
 #include "api/api_impl.h"
 #include "api/api_op.h"
+#include "api/auth.h"
 #include "route/router.h"
 
 #define API_INFLIGHT_DEFAULT 8192
@@ -21,6 +22,10 @@ struct api_options {
 	void (*ready)(struct http_req *http, bool leaving); /* answers GET /ready; NULL: that path is not served */
 	/* answers requests that are signed for the service sts; NULL: they are refused */
 	void (*sts)(struct http_req *http, enum sigv4_result signature, const char *why);
+	/* answers a request that is signed for a peer's region; NULL: peers are ignored */
+	void (*forward)(struct http_req *http, const struct auth *auth);
+	/* answers ddb_Regions.Call, whose body is valid until then; NULL: the operation is unknown */
+	void (*relay_call)(struct http_req *http, struct bytes body);
 	const char *credentials; /* path */
 	unsigned inflight_max;   /* 0: API_INFLIGHT_DEFAULT */
 };
@@ -33,6 +38,8 @@ void api_reload(struct api *a);                   /* reads the credentials again
  * From now on GET / answers 503, so that load balancers stop sending requests.  Requests that still arrive are served.
  */
 void api_drain(struct api *a);
+/* Answer a request that no operation has got with the error for this result. */
+void api_turn_away(struct api *a, struct http_req *http, enum result result, const char *message);
 void api_metrics(struct api *a, struct buf *out);
 
 #endif

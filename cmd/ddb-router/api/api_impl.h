@@ -18,6 +18,8 @@ struct api_op_metrics {
 	char label[64], labels[API_CLASSES][64];
 };
 
+struct auth;
+
 struct api {
 	struct router *r;
 	struct cred *keys;
@@ -31,6 +33,8 @@ struct api {
 	struct traffic *traffic;
 	void (*ready)(struct http_req *http, bool leaving);
 	void (*sts)(struct http_req *http, enum sigv4_result signature, const char *why);
+	void (*forward)(struct http_req *http, const struct auth *auth);
+	void (*relay_call)(struct http_req *http, struct bytes body);
 	bool leaving;         /* api_drain was called */
 	bool stranger_logged; /* a refusal by auth_check_origin has been logged */
 	/* requests refused early: not authentic, over --inflight, unknown operation */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/api.h"
 #include "api/api_impl.h"
 #include "api/auth.h"
 #include "base/clock.h"
@@ -89,29 +90,108 @@ static enum sigv4_result verify(struct api *a, struct http_req *http, struct sig
 	struct sigv4_req r = signed_parts(http_msg(http));
 	char hash[SIGV4_HASH_BYTES];
 
-	if (a->r->origin_check.any_key)
-		return SIGV4_OK;
 	sigv4_hash(a->sigv4, http_msg(http)->body, hash);
 	r.body_hash = bytes_str(hash);
 	return sigv4_verify(a->sigv4, &r, a->keys, scope, (int64_t)(clock_wall_us() / 1000000), v);
 }
 
-bool auth_check_signature(struct api *a, struct http_req *http)
+static struct sigv4_scope scope_of(const char *region)
+{
+	return (struct sigv4_scope){ bytes_str(region), BYTES_LIT("dynamodb") };
+}
+
+static bool refuse_signature(struct api *a, struct http_req *http, enum sigv4_result result, const char *message,
+                             const char *hint)
 {
 	char text[SIGV4_MESSAGE_MAX + 100];
-	struct sigv4_req r = signed_parts(http_msg(http));
-	struct sigv4_verdict v;
-	enum sigv4_result result;
 
-	result = verify(a, http, (struct sigv4_scope){ bytes_str(a->r->region), BYTES_LIT("dynamodb") }, &v);
-	if (result == SIGV4_OK)
-		return true;
 	metrics_add(&a->refused, 1);
-	snprintf(text, sizeof text, "%s%s", v.message,
-	         is_meant_for_emulator(a, result, &r) ? " (`ddb up --any-key` takes any key and region, for tests)"
-	                                              : "");
+	snprintf(text, sizeof text, "%s%s", message, hint);
 	api_answer_error(a, http, 400, API_SPACE_SERVICE, sigv4_exception(result), text);
 	return false;
+}
+
+/* --- other regions ------------------------------------------------------------------------------------------------ */
+
+static const struct cluster_peer *peer_named(const struct api *a, struct bytes region)
+{
+	char name[CLUSTER_NAME_MAX + 1];
+
+	if (a->r->peers->peers_n == 0 || region.n == 0 || bytes_is(region, a->r->region))
+		return NULL;
+	snprintf(name, sizeof name, "%.*s", BYTES_ARG(region));
+	return cluster_peer(a->r->peers, name);
+}
+
+/* A request is passed on only once, so wrong URLs cannot make a loop, or put an item into the wrong region. */
+static bool refuse_misdirected(struct api *a, struct http_req *http, struct bytes region, struct bytes via)
+{
+	const uint8_t *end = memchr(via.p, ';', via.n);
+	size_t n = end != NULL ? (size_t)(end - via.p) : via.n;
+	char text[3 * CLUSTER_NAME_MAX + SHOWN_BYTES_MAX + 200];
+
+	snprintf(text, sizeof text,
+	         "Region %.*s has passed this request for region %.*s on to a router of region %s. Correct the URL of "
+	         "that "
+	         "peer in the cluster file of the first region",
+	         n < SHOWN_BYTES_MAX ? (int)n : SHOWN_BYTES_MAX, (const char *)via.p, BYTES_ARG(region), a->r->region);
+	metrics_add(&a->refused, 1);
+	api_turn_away(a, http, RESULT_INVALID, text);
+	return false;
+}
+
+static bool check_for_peer(struct api *a, struct http_req *http, struct auth *out)
+{
+	struct sigv4_verdict v;
+	enum sigv4_result result = verify(a, http, scope_of(out->peer->region), &v);
+
+	out->unverified = result == SIGV4_UNKNOWN_KEY; /* the peer may have keys of its own */
+	return result == SIGV4_OK || out->unverified || refuse_signature(a, http, result, v.message, "");
+}
+
+/* --- signatures --------------------------------------------------------------------------------------------------- */
+
+static bool check_strictly(struct api *a, struct http_req *http, bool may_forward, struct auth *out)
+{
+	struct sigv4_req r = signed_parts(http_msg(http));
+	struct sigv4_verdict v;
+	enum sigv4_result result = verify(a, http, scope_of(a->r->region), &v);
+
+	if (result == SIGV4_OK)
+		return true;
+	if (result == SIGV4_BAD_SCOPE && may_forward) {
+		struct bytes region = sigv4_region(&r), via = httpmsg_header(http_msg(http), AUTH_VIA, NULL);
+
+		if (via.n > 0 && !bytes_is(region, a->r->region))
+			return refuse_misdirected(a, http, region, via);
+		out->peer = peer_named(a, region);
+		if (out->peer != NULL)
+			return check_for_peer(a, http, out);
+	}
+	if (a->r->origin_check.any_key || !is_meant_for_emulator(a, result, &r))
+		return refuse_signature(a, http, result, v.message, "");
+	return refuse_signature(a, http, result, v.message,
+	                        " (`ddb up --any-key` takes any key and region, for tests)");
+}
+
+bool auth_check_signature(struct api *a, struct http_req *http, bool may_forward, struct auth *out)
+{
+	struct sigv4_req r;
+	struct bytes via;
+
+	*out = (struct auth){ .peer = NULL };
+	if (!a->r->origin_check.any_key)
+		return check_strictly(a, http, may_forward, out);
+	r = signed_parts(http_msg(http));
+	out->region = sigv4_region(&r);
+	via = httpmsg_header(http_msg(http), AUTH_VIA, NULL);
+	if (via.n == 0) {
+		out->peer = may_forward ? peer_named(a, out->region) : NULL;
+		return true;
+	}
+	if (!bytes_is(out->region, a->r->region))
+		return refuse_misdirected(a, http, out->region, via);
+	return memchr(via.p, ';', via.n) == NULL || check_strictly(a, http, false, out);
 }
 
 bool auth_is_for_sts(const struct httpmsg *m)
@@ -128,20 +208,19 @@ bool auth_is_for_sts(const struct httpmsg *m)
 void auth_pass_to_sts(struct api *a, struct http_req *http)
 {
 	struct sigv4_verdict v = { .key = NULL };
-	enum sigv4_result result = verify(a, http, (struct sigv4_scope){ BYTES_NONE, BYTES_LIT("sts") }, &v);
+	enum sigv4_result result = SIGV4_OK;
 
+	if (!a->r->origin_check.any_key)
+		result = verify(a, http, (struct sigv4_scope){ BYTES_NONE, BYTES_LIT("sts") }, &v);
 	metrics_add(&a->refused, result != SIGV4_OK);
 	a->sts(http, result, v.message);
 }
 
-void auth_region(struct api_req *q)
+void auth_region(struct api_req *q, const struct auth *auth)
 {
-	struct sigv4_req r = signed_parts(http_msg(q->http));
-	struct bytes named = q->r->origin_check.any_key ? sigv4_region(&r) : BYTES_NONE;
-
 	q->region = q->r->region;
-	if (named.n == 0)
+	if (auth->region.n == 0)
 		return;
 	q->region = q->named_region;
-	snprintf(q->named_region, sizeof q->named_region, "%.*s", BYTES_ARG(named));
+	snprintf(q->named_region, sizeof q->named_region, "%.*s", BYTES_ARG(auth->region));
 }

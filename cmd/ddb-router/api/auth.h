@@ -6,13 +6,30 @@
 #include "api/api_req.h"
 
 /*
+ * A router adds this header to a request that it passes on to a peer.  Its value is that router's region.  Then comes
+ * AUTH_VIA_UNVERIFIED if that router requires signatures, but does not know the key.  The peer then checks the
+ * signature even with --any-key, because the request may come from a network that the peer itself does not serve.
+ */
+#define AUTH_VIA "x-ddb-via"
+#define AUTH_VIA_UNVERIFIED "; unverified"
+
+struct auth {                /* what the signature says about a request that may proceed */
+	struct bytes region; /* with --any-key: the region that it names, or empty */
+	/* not NULL: it is for this peer, and no code of this router may read it.  Valid in this turn of the loop */
+	const struct cluster_peer *peer;
+	bool unverified; /* with peer: only the peer can check the signature */
+};
+
+/*
  * Both return true if the request may proceed, and have answered it otherwise.
  *   auth_check_origin     with --any-key: checks the headers Host and Origin (http/origin_check.h)
- *   auth_check_signature  without --any-key: checks the SigV4 signature.  Reads the clock
+ *   auth_check_signature  without --any-key: checks the SigV4 signature.  Reads the clock.  Of a request for a peer it
+ *                         checks the form, the time and the scope, and the signature if the key is known here
+ *   may_forward           the request is of a kind that may be passed on to a peer
  */
 bool auth_check_origin(struct api *a, struct http_req *http);
-bool auth_check_signature(struct api *a, struct http_req *http);
-void auth_region(struct api_req *q); /* sets q->region */
+bool auth_check_signature(struct api *a, struct http_req *http, bool may_forward, struct auth *out);
+void auth_region(struct api_req *q, const struct auth *auth); /* sets q->region */
 
 bool auth_is_for_sts(const struct httpmsg *m);
 /* Check the signature, for any region, and have a->sts answer. */
