@@ -93,7 +93,8 @@ static void on_limits_ask(struct gac *g, struct net_conn *c, uint64_t rid)
 
 void gac_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
-	if (type == MSG_shares_ask && net_conn_role(c) == NET_ROUTER)
+	/* ddb-relay has the role of a tool. */
+	if (type == MSG_shares_ask && (net_conn_role(c) == NET_ROUTER || net_conn_role(c) == NET_TOOL))
 		on_shares_ask(arg, c, rid, body);
 	else if (type == MSG_limits_ask && (net_conn_role(c) == NET_TOOL || net_conn_role(c) == NET_AUTOADMIN))
 		on_limits_ask(arg, c, rid);

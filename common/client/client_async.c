@@ -14,6 +14,7 @@
 #define IDLE_S 60L      /* less than HTTP_IDLE_MS_DEFAULT: a request is lost if the server closes first */
 #define KEEPALIVE_S 10L /* firewalls forget idle connections */
 #define CACERT_S 10L    /* how long the parsed file of authorities is used */
+#define TICK_MS 100     /* how exact the timeouts are */
 #define READ_BYTES (64L << 10)
 #define HEAD_BYTES_MAX ((size_t)64 << 10)
 #define SMALL_BYTES_MAX ((size_t)512 << 10) /* an answer with one item */
@@ -23,10 +24,12 @@ struct attempt {
 	CURL *easy;
 	struct curl_slist *headers;
 	char *url;
+	uint64_t start_ms;
 	bool sent;
 	size_t head_bytes;
+	uint64_t moved_bytes; /* in both directions, at the last tick */
 	struct buf answer;
-	const char *stopped; /* why a callback of ours has stopped the transfer, or NULL */
+	const char *stopped; /* why we have stopped the transfer, or NULL */
 	char error[CURL_ERROR_SIZE];
 };
 
@@ -34,8 +37,8 @@ struct request {
 	LIST_ENTRY(request) link;
 	struct client_async *c;
 	struct client_async_request r; /* owns target */
-	uint64_t deadline_ms;
-	size_t url, attempts; /* url: an index into c->urls, which may have changed since */
+	uint64_t moved_ms;             /* when it began, or was last seen to make progress */
+	size_t url, attempts;          /* url: an index into c->urls, which may have changed since */
 	struct attempt at;
 	bool sent, certificate; /* in any attempt */
 	char why[CLIENT_ASYNC_WHY_MAX];
@@ -51,7 +54,7 @@ struct watch { /* of one socket */
 struct client_async {
 	struct client_libcurl curl;
 	CURLM *multi;
-	uv_timer_t timer;
+	uv_timer_t timer, tick; /* timer: libcurl's.  tick: runs while there are requests */
 	struct cluster_addrs urls;
 	size_t current; /* the URL at which new requests begin */
 	char *cacert;
@@ -173,14 +176,13 @@ static void begin_attempt(struct request *q, size_t url)
 {
 	struct client_async *c = q->c;
 	const struct client_libcurl *curl = &c->curl;
-	uint64_t now_ms = clock_ms();
 	CURL *easy = curl->init();
 	CURLMcode added;
 
 	assert(easy != NULL);
 	q->url = url;
 	q->attempts++;
-	q->at = (struct attempt){ .easy = easy, .url = mem_str(c->urls.v[url]) };
+	q->at = (struct attempt){ .easy = easy, .url = mem_str(c->urls.v[url]), .start_ms = clock_ms() };
 	q->at.headers = list_headers(q);
 	set_connection(c, easy);
 	curl->setopt(easy, CURLOPT_URL, q->at.url);
@@ -188,9 +190,6 @@ static void begin_attempt(struct request *q, size_t url)
 	curl->setopt(easy, CURLOPT_HTTPHEADER, q->at.headers);
 	curl->setopt(easy, CURLOPT_POSTFIELDS, q->r.body.n > 0 ? (const char *)q->r.body.p : "");
 	curl->setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)q->r.body.n);
-	curl->setopt(easy, CURLOPT_TIMEOUT_MS, q->deadline_ms > now_ms ? (long)(q->deadline_ms - now_ms) : 1L);
-	if (q->attempts < c->urls.n)
-		curl->setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CLIENT_ASYNC_CONNECT_MS);
 	curl->setopt(easy, CURLOPT_PRIVATE, q);
 	curl->setopt(easy, CURLOPT_ERRORBUFFER, q->at.error);
 	curl->setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
@@ -275,7 +274,8 @@ static const char *reason_of(const struct request *q, CURLcode code)
 static void finish(struct request *q, const struct client_async_answer *a)
 {
 	LIST_REMOVE(q, link);
-	q->c->load.requests--;
+	if (--q->c->load.requests == 0)
+		uv_timer_stop(&q->c->tick);
 	q->c->load.bytes -= q->r.body.n;
 	q->r.done(q->r.arg, a);
 	end_attempt(q);
@@ -300,7 +300,7 @@ static void on_attempt_ended(struct request *q, CURLcode code)
 	/* All requests at a dead URL fail, some of them late.  Only the first moves the others on. */
 	if (c->current == q->url)
 		c->current = next;
-	if (q->attempts < c->urls.n && (!q->sent || q->r.repeatable) && clock_ms() < q->deadline_ms) {
+	if (q->attempts < c->urls.n && (!q->sent || q->r.repeatable) && clock_ms() < q->moved_ms + q->r.timeout_ms) {
 		if (code == CURLE_OK)
 			add_failure(q, "it answers, but is out of order");
 		end_attempt(q);
@@ -308,6 +308,37 @@ static void on_attempt_ended(struct request *q, CURLcode code)
 		return;
 	}
 	finish(q, &a);
+}
+
+/* libcurl's own timeout is for a whole transfer, and would never let a large answer pass a slow link. */
+static const char *check_progress(struct request *q, uint64_t now_ms)
+{
+	struct attempt *at = &q->at;
+	curl_off_t sent = 0;
+	uint64_t moved;
+
+	q->c->curl.getinfo(at->easy, CURLINFO_SIZE_UPLOAD_T, &sent);
+	moved = (uint64_t)sent + at->head_bytes + at->answer.n;
+	if (moved != at->moved_bytes) {
+		at->moved_bytes = moved;
+		q->moved_ms = now_ms;
+	}
+	if (now_ms >= q->moved_ms + q->r.timeout_ms || (!at->sent && now_ms >= at->start_ms + CLIENT_ASYNC_CONNECT_MS))
+		return at->sent ? "no answer in time" : "no connection in time";
+	return NULL;
+}
+
+static void on_tick(uv_timer_t *tick)
+{
+	struct client_async *c = tick->data;
+	uint64_t now_ms = clock_ms();
+
+	for (struct request *q = LIST_FIRST(&c->requests), *next; q != NULL; q = next) {
+		next = LIST_NEXT(q, link);
+		q->at.stopped = check_progress(q, now_ms);
+		if (q->at.stopped != NULL)
+			on_attempt_ended(q, CURLE_OPERATION_TIMEDOUT);
+	}
 }
 
 void client_async_post(struct client_async *c, const struct client_async_request *r)
@@ -318,9 +349,10 @@ void client_async_post(struct client_async *c, const struct client_async_request
 	q->c = c;
 	q->r = *r;
 	q->r.target = mem_str(r->target);
-	q->deadline_ms = clock_ms() + r->timeout_ms;
+	q->moved_ms = clock_ms();
 	LIST_INSERT_HEAD(&c->requests, q, link);
-	c->load.requests++;
+	if (c->load.requests++ == 0)
+		uv_timer_start(&c->tick, on_tick, TICK_MS, TICK_MS);
 	c->load.bytes += r->body.n;
 	begin_attempt(q, c->current);
 }
@@ -428,7 +460,8 @@ struct client_async *client_async_new(uv_loop_t *loop)
 	c->multi = c->curl.multi_init();
 	assert(c->multi != NULL);
 	uv_timer_init(loop, &c->timer);
-	c->timer.data = c;
+	uv_timer_init(loop, &c->tick);
+	c->timer.data = c->tick.data = c;
 	c->curl.multi_setopt(c->multi, CURLMOPT_MAXCONNECTS, IDLE_CONNECTIONS_MAX);
 	c->curl.multi_setopt(c->multi, CURLMOPT_SOCKETFUNCTION, set_watch);
 	c->curl.multi_setopt(c->multi, CURLMOPT_SOCKETDATA, c);
@@ -462,6 +495,13 @@ void client_async_aim(struct client_async *c, const struct cluster_addrs *urls, 
 	c->cacert = cacert != NULL ? mem_str(cacert) : NULL;
 }
 
+static void on_tick_closed(uv_handle_t *tick)
+{
+	struct client_async *c = tick->data;
+
+	uv_close((uv_handle_t *)&c->timer, on_closed);
+}
+
 void client_async_free(struct client_async *c)
 {
 	if (c == NULL)
@@ -476,5 +516,6 @@ void client_async_free(struct client_async *c)
 	while (!LIST_EMPTY(&c->watches))
 		unwatch(LIST_FIRST(&c->watches));
 	forget_aim(c);
-	uv_close((uv_handle_t *)&c->timer, on_closed);
+	uv_timer_stop(&c->timer);
+	uv_close((uv_handle_t *)&c->tick, on_tick_closed);
 }

@@ -15,7 +15,7 @@
 #include "cluster/cluster.h"
 
 #define CLIENT_ASYNC_HEADERS_MAX (HTTPMSG_HEADERS_MAX + 1)
-#define CLIENT_ASYNC_CONNECT_MS 2000 /* for TCP and TLS, if there is another URL to try */
+#define CLIENT_ASYNC_CONNECT_MS 3000 /* for the name, TCP and TLS of one URL */
 #define CLIENT_ASYNC_WHY_MAX 600
 /* Of the answers that are arriving.  Beyond it, large ones fail; the small answers of writes never do. */
 #define CLIENT_ASYNC_HELD_BYTES_MAX ((size_t)64 << 20)
@@ -36,9 +36,9 @@ struct client_async_answer { /* valid during the callback that gets it */
 };
 
 struct client_async_request {
-	const char *target; /* path and query, as they are to be sent; copied */
-	struct bytes body;  /* not copied: it must stay valid until `done` */
-	uint64_t timeout_ms;
+	const char *target;  /* path and query, as they are to be sent; copied */
+	struct bytes body;   /* not copied: it must stay valid until `done` */
+	uint64_t timeout_ms; /* it fails if no byte is sent or received for so long */
 	size_t answer_bytes_max;
 	bool repeatable; /* it does no harm if the request is carried out twice */
 	/*
@@ -58,7 +58,7 @@ struct client_async_load {      /* the requests in progress */
 };
 
 struct client_async *client_async_new(uv_loop_t *loop); /* NULL after logging why */
-/* Ends the requests in progress.  Not from a callback of c.  The loop must run once more to free the memory. */
+/* Ends the requests in progress.  Not from a callback of c.  The memory is freed from the loop. */
 void client_async_free(struct client_async *c);
 
 /*

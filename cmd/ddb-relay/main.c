@@ -1,0 +1,65 @@
+/* ddb-relay: replicates global tables between regions.  See ddb-relay(8), and DESIGN in this folder. */
+#include <stdlib.h>
+
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "cluster/daemon.h"
+#include "host.h"
+
+static const struct opt_command commands[] = {
+	{ NULL, NULL, NULL },
+};
+
+static struct daemon d = DAEMON_INIT;
+static struct relay_options options;
+static uint64_t page_bytes;
+
+static const struct opt opts[] = {
+	DAEMON_OPTS(d),
+	OPT_MS(0, "poll", "TIME", "how often an idle partition of a peer is asked for changes (250ms)",
+	       &options.poll_ms, 10, 60000),
+	OPT_MS(0, "horizon", "TIME", "how often the partitions learn which tombstones may go (5m)", &options.horizon_ms,
+	       100, 86400000),
+	OPT_SIZE(0, "page", "SIZE", "changes in one request to a peer (256K)", &page_bytes, 1024, 1 << 20),
+	OPT_END,
+};
+
+static const struct opt_usage usage = {
+	.program = "ddb-relay",
+	.what = "replicate global tables between regions",
+	.opts = opts,
+};
+
+static int serve(int argc, char **argv)
+{
+	struct host *h = NULL;
+	int code;
+
+	log_open("ddb-relay");
+	relay_options_default(&options);
+	page_bytes = options.page_bytes;
+	opt_parse(&usage, argc, argv);
+	options.page_bytes = (uint32_t)page_bytes;
+	code = daemon_open(&d, "ddb-relay", NET_TOOL, NULL);
+	if (code == 0 && (h = host_open(&d, &options)) == NULL)
+		code = DDB_EXIT_USAGE;
+	if (code == 0) {
+		daemon_ready(&d);
+		code = daemon_run(&d, host_drain, h);
+		host_close(h);
+	}
+	daemon_close(&d);
+	host_free(h);
+	return code;
+}
+
+int main(int argc, char **argv)
+{
+	if (argc < 2 || argv[1][0] == '-')
+		return serve(argc, argv);
+	log_open_tool("ddb-relay");
+	if (fault_arm(getenv("DDB_FAULT")) != 0)
+		return DDB_EXIT_USAGE;
+	return opt_run(usage.program, usage.what, commands, argc, argv);
+}
