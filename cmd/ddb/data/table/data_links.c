@@ -6,37 +6,48 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "cluster/rpc_admin.h"
 
 #define ANSWER_MS 2000 /* for what is only shown */
 #define EVENTS_MAX 100 /* the newest ones, among which the reason is looked for */
 
-static bool serves(const char *home, const struct data *d)
+static bool is_endpoint_of(const char *home, const char *url)
 {
 	char *endpoint = home_exists(home) ? home_endpoint(home) : NULL;
-	bool same = endpoint != NULL && strcmp(endpoint, client_endpoint(d->client)) == 0;
+	bool same = endpoint != NULL && strcmp(endpoint, url) == 0;
 
 	free(endpoint);
 	return same;
 }
 
+/* Is the server at url a router of this home, in any of its regions? */
+static bool serves(const char *home, const char *url)
+{
+	bool found = is_endpoint_of(home, url);
+	struct home_regions all;
+
+	home_region_list(home, &all);
+	for (size_t i = 0; i < all.n; i++)
+		found = found || is_endpoint_of(all.v[i].home, url);
+	home_region_fini(&all);
+	return found;
+}
+
 void data_links_open(struct data_links *l, const struct data *d, const char *region)
 {
-	char *first = home_find(d->where.home);
+	char *home = home_find(d->where.home);
 
 	*l = (struct data_links){ .table = d->table };
-	if (first == NULL)
-		return;
-	l->home = mem_fmt("%s/regions/%s", first, region);
-	if (!home_exists(l->home)) {
-		free(l->home);
-		l->home = mem_str(first);
+	if (home != NULL && (d->where.home != NULL || serves(home, client_endpoint(d->client)))) {
+		l->home = home_region_of(home, region);
+		if (l->home == NULL)
+			l->home = mem_str(home);
+		if (cluster_load(l->home, &l->cluster) == 0 && l->cluster.region != NULL &&
+		    strcmp(l->cluster.region, region) == 0)
+			l->rpc = rpc_open(l->home, &l->cluster);
 	}
-	if ((d->where.home != NULL || serves(first, d) || serves(l->home, d)) &&
-	    cluster_load(l->home, &l->cluster) == 0 && strcmp(l->cluster.region, region) == 0)
-		l->rpc = rpc_open(l->home, &l->cluster);
-	free(first);
+	free(home);
 }
 
 void data_links_close(struct data_links *l)
