@@ -98,7 +98,8 @@ struct up {
 	size_t children_n;
 	pid_t probe; /* of the process that asks whether the cluster answers */
 	uv_timer_t scrub_timer;
-	pid_t scrub; /* of ddb-scrub; 0: it does not run */
+	pid_t scrub;        /* of ddb-scrub; 0: it does not run */
+	bool scrub_regions; /* that run has --level regions */
 	/* when the command started; when the loop did; the limit of the start, or 0 */
 	uint64_t born_ms, start_ms, wait_ms;
 	bool ready, stopping;
