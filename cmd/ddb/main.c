@@ -53,6 +53,7 @@ static const struct opt_command commands[] = {
 	{ "put", "write items", data_put_run },
 	{ "query", "print the items of a partition key", data_query_run },
 	{ "recovery", "turn point-in-time recovery (PITR) on or off", data_recovery_run },
+	{ "region", "list, add or remove the other regions, the peers of this one", region_run },
 	{ "replica", "list, add or remove the replicas of a table in other regions", data_replica_run },
 	{ "restore", "restore a table from a backup, or to a point in time", data_restore_run },
 	{ "scan", "print all items of a table", data_scan_run },
@@ -81,7 +82,7 @@ static const struct {
 	{ "Items", { "get", "put", "update", "del", "query", "scan", "transact", "sql", "tail", "call" } },
 	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import" } },
 	{ "Monitor a cluster", { "status", "top", "events", "limits", "hot", "availability", "metrics", "bench" } },
-	{ "Change a cluster", { "node", "split", "deploy", "upgrade", "cert" } },
+	{ "Change a cluster", { "node", "split", "region", "deploy", "upgrade", "cert" } },
 };
 
 static const char *home, *endpoint, *region, *profile;

@@ -238,6 +238,14 @@ static size_t own_index(const struct daemon *d, const struct cluster_addrs *a)
 	return 0;
 }
 
+bool daemon_has_relay(const char *home, const struct cluster *c)
+{
+	for (size_t i = 0; c->peers_n > 0 && i < c->router.n; i++)
+		if (daemon_is_here(home, c->router.v[i]))
+			return true;
+	return false;
+}
+
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a)
 {
 	return a->n > 0 ? a->v[own_index(d, a)] : NULL;

@@ -95,6 +95,8 @@ char *daemon_addr(const struct daemon *d, const char *addr);
 bool daemon_is_here(const char *home, const char *addr);
 /* does the cluster have an address on another host? */
 bool daemon_spans_hosts(const char *home, const struct cluster *c);
+/* Does a relay belong on this host?  One runs beside each router of a cluster with peers. */
+bool daemon_has_relay(const char *home, const struct cluster *c);
 /* The first of these addresses at which this host can listen, else the first of all; NULL if there is none. */
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a);
 /*

@@ -107,7 +107,7 @@ static bool stands_for(const char *home, const char *region, bool global)
 		log_err("region %s is a peer, and has no home in %s; run this command on one of its hosts", region,
 		        home);
 	else if (!may)
-		log_err("%s has no region %s; `ddb region list` shows the regions", home, region);
+		log_err("%s has no region %s; `ddb region list` shows its peers", home, region);
 	cluster_fini(&c);
 	return may;
 }

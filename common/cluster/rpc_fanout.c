@@ -79,15 +79,6 @@ static bool has_archive(const char *home, const struct cluster *c)
 	return has;
 }
 
-/* A relay runs beside each router of a cluster with peers.  Only that of this host can be asked. */
-static bool has_relay(const char *home, const struct cluster *c)
-{
-	for (size_t i = 0; c->peers_n > 0 && i < c->router.n; i++)
-		if (daemon_is_here(home, c->router.v[i]))
-			return true;
-	return false;
-}
-
 /* ddb-gac does not run while provisioned throughput is not enforced (`ddb up --no-throttle`). */
 static bool has_gac(const char *home, const char *gac)
 {
@@ -115,7 +106,7 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 	for (size_t i = 0; i < c->gac.n; i++)
 		if (has_gac(home, c->gac.v[i]))
 			init_request(&asks[k++], home, numbered("gac", i, c->gac.n), c->gac.v[i], type);
-	if (has_relay(home, c))
+	if (daemon_has_relay(home, c)) /* those of other hosts cannot be asked */
 		init_request(&asks[k++], home, mem_str("relay"), CLUSTER_RELAY, type);
 	for (size_t i = 0; i < c->router.n; i++)
 		init_request(&asks[k++], home, numbered("router", i, c->router.n), c->router.v[i], type);

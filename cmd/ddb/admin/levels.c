@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/daemon.h"
 #include "cluster/home.h"
 #include "cluster/rpc_admin.h"
 #include "item/item_build.h"
@@ -34,7 +35,7 @@ bool levels_all_support(const struct levels *v, unsigned level)
 	return true;
 }
 
-int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out)
+int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct levels *out)
 {
 	/* ddb-gac is left out: it stores nothing, and not every cluster runs it. */
 	const struct {
@@ -63,6 +64,9 @@ int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out)
 		for (size_t i = 0; i < others[k].a->n; i++)
 			add_process(out, mem_fmt("%s %s", others[k].kind, others[k].a->v[i]),
 			            rpc_level(l, others[k].a->v[i]));
+	/* The relay of another host cannot be asked, and has the version of that host's router. */
+	if (daemon_has_relay(home, c))
+		add_process(out, mem_str("relay " CLUSTER_RELAY), rpc_level(l, CLUSTER_RELAY));
 	return 0;
 }
 

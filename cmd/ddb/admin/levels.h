@@ -19,7 +19,7 @@ struct levels {
 };
 
 /* 0, or an exit code after logging that no autoadmin is active.  Call levels_fini in either case. */
-int levels_ask(struct rpc *l, const struct cluster *c, struct levels *out);
+int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct levels *out);
 bool levels_all_support(const struct levels *v, unsigned level); /* does every process support it? */
 void levels_fini(struct levels *v);
 

@@ -132,6 +132,8 @@ static const char *address_of(const struct job *j, const char *name)
 		for (size_t i = 0; strcmp(name, kinds[k].name) == 0 && i < kinds[k].a->n; i++)
 			if (daemon_is_here(j->home, kinds[k].a->v[i]))
 				return kinds[k].a->v[i];
+	if (strcmp(name, "relay") == 0)
+		return CLUSTER_RELAY;
 	return n != NULL ? n->addr : strcmp(name, "archive") == 0 ? CLUSTER_ARCHIVE : NULL;
 }
 
@@ -239,7 +241,11 @@ static int replace_all(struct job *j)
 
 	children_list(j->supervisor, &all);
 	while (code == 0 && programs_other(j->home, j->dir, &all, &broken)) {
-		code = replace(j, &broken);
+		/* A relay whose last peer was removed is not broken.  It gets the programs for its next start. */
+		if (strcmp(broken.name, "relay") == 0 && j->cluster.peers_n == 0)
+			code = programs_set(j->home, broken.name, j->dir) == 0 ? 0 : DDB_EXIT_IO;
+		else
+			code = replace(j, &broken);
 		free(broken.name);
 		free(broken.dir);
 	}

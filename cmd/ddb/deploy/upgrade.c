@@ -133,7 +133,7 @@ static int run(struct job *j, bool finishes)
 
 	j->rpc = rpc_open(j->home, &j->cluster);
 	code = locate_is_stopped(j->rpc, &j->cluster, j->home) ? home_say_away(j->home)
-	                                                       : levels_ask(j->rpc, &j->cluster, &j->levels);
+	                                                       : levels_ask(j->rpc, j->home, &j->cluster, &j->levels);
 	if (code == 0)
 		code = finishes ? finish(j) : check(j);
 	levels_fini(&j->levels);

@@ -1,5 +1,5 @@
 /*
- * commands: the commands that change a cluster's nodes, partitions and certificates.
+ * commands: the commands that change a cluster's nodes, partitions, peers and certificates.
  * Each parses its own argv and returns an exit code.
  */
 #ifndef DDB_OPS_COMMANDS_H
@@ -7,6 +7,7 @@
 
 int certs_run(int argc, char **argv);
 int node_run(int argc, char **argv);
+int region_run(int argc, char **argv);
 int split_run(int argc, char **argv);
 
 #endif

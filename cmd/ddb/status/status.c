@@ -131,6 +131,41 @@ static void collect(struct status *s)
 	status_find_troubles(s);
 }
 
+/* Each region judges its own health, so here it only matters whether the others run. */
+static void list_regions(struct status *s)
+{
+	struct home_regions all;
+
+	home_region_list(s->home, &all);
+	for (const struct home_region *r = all.v; r < all.v + all.n; r++) {
+		pid_t pid;
+		int pidfd;
+		char *endpoint;
+
+		if (s->cluster.region != NULL && strcmp(r->name, s->cluster.region) == 0)
+			continue;
+		pidfd = home_running(r->home, &pid);
+		endpoint = pidfd >= 0 ? home_endpoint(r->home) : NULL;
+		MEM_PUSH(s->regions, s->regions_n,
+		         (struct status_region){ mem_str(r->name), mem_str(r->home),
+		                                 endpoint != NULL ? "up"
+		                                 : pidfd >= 0     ? "starting"
+		                                                  : "down",
+		                                 endpoint });
+		if (pidfd >= 0)
+			close(pidfd);
+	}
+	home_region_fini(&all);
+}
+
+static void say_away(const struct status *s)
+{
+	home_say_away(s->home);
+	for (const struct status_region *r = s->regions; r < s->regions + s->regions_n; r++)
+		if (r->endpoint != NULL)
+			log_info("note: region %s runs; `ddb status --region %s` shows it", r->name, r->name);
+}
+
 static void log_troubles(const struct status *s)
 {
 	for (size_t i = 0; i < s->troubles_n; i++)
@@ -185,10 +220,11 @@ static int show(struct status *s, bool json)
 		close(pidfd);
 	s->endpoint = home_endpoint(s->home);
 	collect(s);
+	list_regions(s);
 	if (json) {
 		status_show_json(s, &out);
 	} else if (s->up == 0 && s->supervisor == 0) {
-		home_say_away(s->home);
+		say_away(s);
 	} else {
 		put_verdict(s, &out);
 		status_show_text(s, (double)clock_wall_us() / 1e6, &out);
@@ -200,6 +236,28 @@ static int show(struct status *s, bool json)
 		log_problems(s);
 	buf_fini(&out);
 	return code != 0 ? code : exit_code(s);
+}
+
+static void free_status(struct status *s)
+{
+	for (size_t i = 0; i < s->processes_n; i++) {
+		free(s->processes[i].name);
+		free(s->processes[i].host);
+		free(s->processes[i].version);
+	}
+	for (size_t i = 0; i < s->regions_n; i++) {
+		free(s->regions[i].name);
+		free(s->regions[i].home);
+		free(s->regions[i].endpoint);
+	}
+	free(s->processes);
+	free(s->regions);
+	status_free_troubles(s);
+	free(s->endpoint);
+	cluster_state_fini(&s->state);
+	buf_fini(&s->why);
+	cluster_fini(&s->cluster);
+	free(s->home);
 }
 
 int status_run(int argc, char **argv)
@@ -239,17 +297,6 @@ int status_run(int argc, char **argv)
 	} else {
 		code = code == 1 ? home_say_away(s.home) : DDB_EXIT_USAGE;
 	}
-	for (size_t i = 0; i < s.processes_n; i++) {
-		free(s.processes[i].name);
-		free(s.processes[i].host);
-		free(s.processes[i].version);
-	}
-	free(s.processes);
-	status_free_troubles(&s);
-	free(s.endpoint);
-	cluster_state_fini(&s.state);
-	buf_fini(&s.why);
-	cluster_fini(&s.cluster);
-	free(s.home);
+	free_status(&s);
 	return code;
 }

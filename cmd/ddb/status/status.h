@@ -30,6 +30,12 @@ struct status_trouble {
 	char *kind, *text;
 };
 
+struct status_region { /* another region of the same home */
+	char *name, *home;
+	const char *state; /* "up", "starting" or "down" */
+	char *endpoint;    /* NULL unless it is up */
+};
+
 struct status {
 	char *home;
 	struct cluster cluster;
@@ -41,6 +47,8 @@ struct status {
 	struct buf why;                  /* why state is empty */
 	struct status_trouble *troubles; /* what is wrong, apart from processes that do not answer */
 	size_t troubles_n;
+	struct status_region *regions;
+	size_t regions_n;
 };
 
 /*

@@ -22,6 +22,22 @@ static bool takes_any_key(const struct status *s)
 
 /* --- for machines */
 
+static void write_regions(const struct status *s, struct json_write *w)
+{
+	json_write_name(w, "regions");
+	json_write_array(w);
+	for (const struct status_region *r = s->regions; r < s->regions + s->regions_n; r++) {
+		json_write_object(w);
+		json_write_name(w, "region"), json_write_str(w, r->name);
+		json_write_name(w, "state"), json_write_str(w, r->state);
+		if (r->endpoint != NULL)
+			json_write_name(w, "endpoint"), json_write_str(w, r->endpoint);
+		json_write_name(w, "home"), json_write_str(w, r->home);
+		json_write_object_end(w);
+	}
+	json_write_array_end(w);
+}
+
 void status_show_json(const struct status *s, struct buf *out)
 {
 	struct json_write w = { .b = out };
@@ -78,6 +94,8 @@ void status_show_json(const struct status *s, struct buf *out)
 		json_write_raw(&w, buf_view(&s->state.json));
 	else
 		json_write_null(&w);
+	if (s->regions_n > 0)
+		write_regions(s, &w);
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }
@@ -128,6 +146,20 @@ static void show_processes(const struct status *s, double now_s, struct buf *out
 		           { "version", .text = p->version, .absent = p->version == NULL });
 	}
 	report_end_in(&r, out);
+}
+
+static void show_regions(const struct status *s, struct buf *out)
+{
+	struct report table;
+
+	buf_str(out, "\nother regions of this home\n");
+	report_begin(&table, false);
+	for (const struct status_region *r = s->regions; r < s->regions + s->regions_n; r++)
+		REPORT_ROW(&table, { "region", .text = r->name, .colour = r->endpoint != NULL ? NULL : "red" },
+		           { "state", .text = r->state },
+		           { "endpoint", .text = r->endpoint, .none = r->endpoint == NULL },
+		           { "home", .text = r->home });
+	report_end_in(&table, out);
 }
 
 /* --- counting replicas */
@@ -317,4 +349,6 @@ void status_show_text(const struct status *s, double now_s, struct buf *out)
 	show_processes(s, now_s, out);
 	if (s->state.json.n > 0)
 		show_report(buf_view(&s->state.json), out);
+	if (s->regions_n > 0)
+		show_regions(s, out);
 }

@@ -34,13 +34,20 @@ struct top_part {
 	double heat;          /* per cent of the node that it costs most */
 };
 
+struct top_link { /* of a global table, from a peer to this region */
+	char *table, *from;
+	double lag_ms;
+	bool failing;
+};
+
 struct top {                                    /* of one moment; each list begins with the busiest */
 	uint64_t us;                            /* when, since 1970 */
 	double requests, throttled, failed, ms; /* of all routers; ms: the p99 latency */
 	struct top_node *node;
 	struct top_table *table; /* those with requests */
 	struct top_part *part;
-	size_t nodes, tables, parts;
+	struct top_link *link; /* begins with the one that lags most */
+	size_t nodes, tables, parts, links;
 	struct buf events; /* the last ones, lines as in events.h */
 	struct buf away;   /* names of processes that do not answer, with a blank before each */
 	size_t answers;

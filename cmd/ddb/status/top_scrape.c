@@ -94,6 +94,18 @@ static void read_table(struct scrape *k, const struct metrics_parse_sample *s, d
 	k->out->throttled += bytes_is(status, "throttled") ? gain : 0;
 }
 
+static struct top_link *link_of(struct top *t, const struct metrics_parse_sample *s)
+{
+	struct bytes table = metrics_parse_label(s, "table"), from = metrics_parse_label(s, "from");
+
+	for (size_t i = 0; i < t->links; i++)
+		if (bytes_is(table, t->link[i].table) && bytes_is(from, t->link[i].from))
+			return &t->link[i];
+	MEM_PUSH(t->link, t->links,
+	         (struct top_link){ .table = mem_copy(table.p, table.n), .from = mem_copy(from.p, from.n) });
+	return &t->link[t->links - 1];
+}
+
 static void read_node(struct scrape *k, const struct metrics_parse_sample *s, double gain)
 {
 	struct top_node *n = k->node;
@@ -131,6 +143,10 @@ static void read_process(struct scrape *k, struct bytes text)
 		} else if (bytes_is(s.name, "ddb_requests_total")) {
 			k->out->requests += gain;
 			k->out->failed += bytes_is(metrics_parse_label(&s, "status"), "5xx") ? gain : 0;
+		} else if (bytes_is(s.name, "ddb_replication_lag_seconds")) {
+			link_of(k->out, &s)->lag_ms = s.value * 1000;
+		} else if (bytes_is(s.name, "ddb_replication_failing")) {
+			link_of(k->out, &s)->failing = s.value != 0;
 		}
 	}
 }
@@ -234,6 +250,13 @@ static int by_part_requests(const void *a, const void *b)
 	const struct top_part *x = a, *y = b;
 
 	return (x->reads + x->writes < y->reads + y->writes) - (x->reads + x->writes > y->reads + y->writes);
+}
+
+static int by_lag(const void *a, const void *b)
+{
+	double x = ((const struct top_link *)a)->lag_ms, y = ((const struct top_link *)b)->lag_ms;
+
+	return (x < y) - (x > y);
 }
 
 static void counts_to_rates(struct scrape *k)
@@ -365,6 +388,8 @@ void top_scrape(struct top_scraper *l, unsigned wait_ms, struct top *out)
 	ask_pressure(&k, wait_ms);
 	if (out->parts > 0)
 		qsort(out->part, out->parts, sizeof *out->part, by_part_requests);
+	if (out->links > 0)
+		qsort(out->link, out->links, sizeof *out->link, by_lag);
 }
 
 void top_fini(struct top *t)
@@ -375,6 +400,11 @@ void top_fini(struct top *t)
 	}
 	for (size_t i = 0; i < t->tables; i++)
 		free(t->table[i].name);
+	for (size_t i = 0; i < t->links; i++) {
+		free(t->link[i].table);
+		free(t->link[i].from);
+	}
+	free(t->link);
 	free(t->node);
 	free(t->table);
 	free(t->part);

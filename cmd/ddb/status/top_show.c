@@ -19,6 +19,11 @@ static char *ms(double v)
 	return v == 0 ? mem_str("-") : mem_fmt(v < 9.95 ? "%.1f ms" : "%.0f ms", v);
 }
 
+static char *lag(double v)
+{
+	return v < 9999.5 ? mem_fmt("%.0f ms", v) : mem_fmt("%.0f s", v / 1000);
+}
+
 static char *bytes(double v)
 {
 	return v < 1e9 ? mem_fmt("%.0f MB", v / 1e6) : mem_fmt("%.0f GB", v / 1e9);
@@ -41,7 +46,7 @@ static struct report_value percent(struct report *r, const char *name, double v,
 {
 	return (struct report_value){
 		name,          REPORT_REAL,         .real = v,
-		.decimals = 1, .absent = !measured, .shown = measured ? report_fmt(r, "%.0f %%", v) : "-"
+		.decimals = 1, .absent = !measured, .shown = measured ? report_fmt(r, "%.0f %%", v) : "-",
 	};
 }
 
@@ -130,6 +135,23 @@ static void put_nodes(const struct top *t, size_t most, bool json, struct buf *o
 	report_end_in(&r, out);
 }
 
+static void put_links(const struct top *t, size_t most, bool json, struct buf *out)
+{
+	struct report r;
+
+	report_begin(&r, json);
+	for (size_t i = 0; i < t->links && i < most; i++) {
+		const struct top_link *x = &t->link[i];
+
+		REPORT_ROW(&r, TIME_AND_KIND(t, "link"),
+		           { "table", .text = x->table, .title = "LINK OF", .cut = true,
+		             .colour = x->failing ? "red" : NULL },
+		           { "from", .text = x->from }, real(&r, "lag_ms", "LAG", x->lag_ms, lag(x->lag_ms)),
+		           { "failing", REPORT_BOOL, .number = x->failing });
+	}
+	report_end_in(&r, out);
+}
+
 void top_show_json(const struct top *t, struct buf *out)
 {
 	struct report r;
@@ -142,6 +164,7 @@ void top_show_json(const struct top *t, struct buf *out)
 	put_tables(t, SIZE_MAX, true, out);
 	put_parts(t, SIZE_MAX, true, out);
 	put_nodes(t, SIZE_MAX, true, out);
+	put_links(t, SIZE_MAX, true, out);
 }
 
 /* --- the screen */
@@ -222,12 +245,13 @@ static void share_lines(size_t room, const size_t *wanted, size_t *given, size_t
 void top_show_text(const struct top *t, size_t lines, struct buf *out)
 {
 	size_t events = count_lines(buf_view(&t->events));
-	size_t wanted[] = { t->tables, t->parts, t->nodes, events },
-	       given[] = { t->tables, t->parts, t->nodes, events };
-	size_t taken = 1 + (t->away.n > 0) + 2 * ((t->tables > 0) + (t->parts > 0) + (t->nodes > 0)) + (events > 0);
+	size_t wanted[] = { t->tables, t->parts, t->nodes, t->links, events },
+	       given[] = { t->tables, t->parts, t->nodes, t->links, events };
+	size_t taken = 1 + (t->away.n > 0) + 2 * ((t->tables > 0) + (t->parts > 0) + (t->nodes > 0) + (t->links > 0)) +
+	               (events > 0);
 
 	if (lines > 0)
-		share_lines(lines > taken ? lines - taken : 0, wanted, given, 4);
+		share_lines(lines > taken ? lines - taken : 0, wanted, given, ARRAY_LEN(given));
 	put_head(t, out);
 	buf_str(out, given[0] > 0 ? "\n" : "");
 	put_tables(t, given[0], false, out);
@@ -236,5 +260,7 @@ void top_show_text(const struct top *t, size_t lines, struct buf *out)
 	buf_str(out, given[2] > 0 ? "\n" : "");
 	put_nodes(t, given[2], false, out);
 	buf_str(out, given[3] > 0 ? "\n" : "");
-	put_events(t, events - given[3], out);
+	put_links(t, given[3], false, out);
+	buf_str(out, given[4] > 0 ? "\n" : "");
+	put_events(t, events - given[4], out);
 }

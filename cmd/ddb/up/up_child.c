@@ -226,10 +226,18 @@ static void on_ready(uv_poll_t *p, int status, int events)
 	}
 }
 
+/* To be freed; NULL: beside the supervisor.  A relay that comes after a deployment gets the router's version. */
+static char *deployed_dir(const struct up_child *c)
+{
+	char *dir = programs_dir(c->up->home, c->name);
+
+	return dir == NULL && c->phase == UP_RELAY ? programs_dir(c->up->home, "router") : dir;
+}
+
 /* `ddb deploy` may have chosen another program meanwhile.  That one has not failed, so it starts without backoff. */
 static bool has_another_program(const struct up_child *c)
 {
-	char *dir = programs_dir(c->up->home, c->name);
+	char *dir = deployed_dir(c);
 	bool same = dir != NULL && c->dir != NULL ? strcmp(dir, c->dir) == 0 : dir == c->dir;
 
 	free(dir);
@@ -273,7 +281,7 @@ void up_child_start(struct up_child *c)
 		return;
 	}
 	free(c->dir);
-	c->dir = programs_dir(c->up->home, c->name);
+	c->dir = deployed_dir(c);
 	c->pid = up_child_fork();
 	if (c->pid == 0)
 		exec_child(c, fds[1]);

@@ -1,0 +1,426 @@
+/*
+ * ddb region: lists, adds and removes the peers of a cluster, and cuts and mends the links to them.  It edits the
+ * cluster file, which the router, the relay and `ddb up` follow.
+ */
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "admin/cluster_state.h"
+#include "admin/levels.h"
+#include "admin/peer_check.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cli/report.h"
+#include "cluster/daemon.h"
+#include "cluster/home_region.h"
+#include "cluster/locate.h"
+#include "json/json.h"
+#include "ops/commands.h"
+
+#define RELAY_START_MS 10000
+#define NOTICE_MS 2000 /* in which a relay follows the cluster file */
+
+struct job {
+	char *home;
+	struct cluster cluster;
+	struct rpc *rpc;
+	const char *peer, *urls;
+	const char *profile, *cacert;
+	uint64_t delay_ms;
+	bool json;
+};
+
+/* --- the cluster file */
+
+/* Change the cluster file of a home under its lock.  change returns false after logging why it cannot. */
+static int edit_file(const struct job *j, const char *home, bool (*change)(const struct job *j, struct cluster *c))
+{
+	struct cluster c = { 0 };
+	int lock = cluster_lock(home, &c), code = DDB_EXIT_IO;
+
+	if (lock < 0)
+		return code;
+	if (!change(j, &c))
+		code = DDB_EXIT_USAGE;
+	else if (cluster_save(home, &c) == 0)
+		code = DDB_EXIT_DONE;
+	close(lock);
+	cluster_fini(&c);
+	return code;
+}
+
+static void mention_other_hosts(const struct job *j)
+{
+	if (daemon_spans_hosts(j->home, &j->cluster))
+		log_info("note: this has changed only %s/cluster; run the same command on each other host of the "
+		         "cluster",
+		         j->home);
+}
+
+static bool is_stopped(const struct job *j)
+{
+	return locate_is_stopped(j->rpc, &j->cluster, j->home);
+}
+
+/* --- list */
+
+static char *urls_json(const struct cluster_addrs *urls)
+{
+	struct buf b = { 0 };
+	struct json_write w = { .b = &b };
+
+	json_write_array(&w);
+	for (size_t i = 0; i < urls->n; i++)
+		json_write_str(&w, urls->v[i]);
+	json_write_array_end(&w);
+	buf_u8(&b, 0);
+	return (char *)b.p;
+}
+
+static char *urls_text(const struct cluster_addrs *urls)
+{
+	struct buf b = { 0 };
+
+	for (size_t i = 0; i < urls->n; i++)
+		buf_fmt(&b, "%s%s", i > 0 ? "," : "", urls->v[i]);
+	buf_u8(&b, 0);
+	return (char *)b.p;
+}
+
+static void put_peer(struct report *r, const struct cluster_peer *p, const struct peer_check *check)
+{
+	bool fails = check->asked && check->why != NULL;
+
+	REPORT_ROW(r, { "region", .text = p->region, .colour = fails ? "red" : NULL },
+	           { "urls", REPORT_JSON, .text = report_keep(r, urls_json(&p->urls)),
+	             .shown = report_keep(r, urls_text(&p->urls)) },
+	           { "reachable", REPORT_BOOL, .number = !fails, .none = !check->asked },
+	           { "cut", REPORT_BOOL, .number = p->cut },
+	           { "delay_ms", REPORT_NUMBER, .number = p->delay_ms, .title = "DELAY",
+	             .shown = report_fmt(r, "%ums", (unsigned)p->delay_ms) },
+	           { "error", .text = check->why, .absent = !fails, .hidden = true });
+}
+
+static int list(struct job *j)
+{
+	const struct cluster *c = &j->cluster;
+	struct peer_check *checks = mem_new(c->peers_n * sizeof *checks);
+	struct report r;
+	int code;
+
+	if (c->peers_n > 0 && rpc_reaches(j->rpc, CLUSTER_RELAY))
+		for (size_t i = 0; i < c->peers_n; i++)
+			peer_check_start(j->rpc, c->peers[i].region, &checks[i]);
+	rpc_wait(j->rpc, 0);
+	report_begin(&r, j->json);
+	for (size_t i = 0; i < c->peers_n; i++)
+		put_peer(&r, &c->peers[i], &checks[i]);
+	code = report_end(&r);
+	if (!j->json && c->peers_n == 0)
+		log_info("this cluster has no peers; see ddb-regions(7)");
+	else if (!j->json && !checks[0].asked)
+		log_info("note: no relay runs on this host, so the peers were not tested");
+	for (size_t i = 0; i < c->peers_n; i++) {
+		if (!j->json && checks[i].why != NULL)
+			log_warn("%s", checks[i].why);
+		peer_check_fini(&checks[i]);
+	}
+	free(checks);
+	return code;
+}
+
+/* --- add */
+
+static bool enter_peer(const struct job *j, struct cluster *c)
+{
+	struct cluster_peer *peer = cluster_peer(c, j->peer);
+	bool cut = peer != NULL && peer->cut;
+	const char *why;
+
+	if (peer != NULL)
+		cluster_remove_peer(c, j->peer);
+	peer = cluster_add_peer(c, j->peer, j->urls, &why);
+	if (peer == NULL) {
+		log_err("%s: %s", j->peer, why);
+		return false;
+	}
+	peer->profile = j->profile != NULL ? mem_str(j->profile) : NULL;
+	peer->cacert = j->cacert != NULL ? mem_str(j->cacert) : NULL;
+	peer->delay_ms = j->delay_ms;
+	peer->cut = cut;
+	return true;
+}
+
+/* Raising the level cannot be undone, so the peer is first tried on a copy of the file. */
+static bool could_enter_peer(const struct job *j)
+{
+	struct cluster copy = { 0 };
+	bool could = cluster_load(j->home, &copy) == 0;
+
+	copy.level = FORMAT_LEVEL_LAST;
+	could = could && enter_peer(j, &copy);
+	cluster_fini(&copy);
+	return could;
+}
+
+static bool await_relay(const struct job *j)
+{
+	struct wait w = wait_begin(RELAY_START_MS, WAIT_CLUSTER);
+
+	while (!rpc_reaches(j->rpc, CLUSTER_RELAY))
+		if (!rpc_retry(j->rpc, &w))
+			return false;
+	return true;
+}
+
+static int test_peer(const struct job *j)
+{
+	struct wait w = wait_begin(NOTICE_MS, WAIT_CLUSTER);
+	struct peer_check check = { 0 };
+	int code = DDB_EXIT_DONE;
+
+	if (!await_relay(j)) {
+		log_err("the peer is entered, but no relay has started: start ddb-relay.service, or restart a `ddb up` "
+		        "of "
+		        "an earlier version");
+		return DDB_EXIT_INCOMPLETE;
+	}
+	do
+		peer_check_run(j->rpc, j->peer, &check);
+	while (check.why != NULL && !check.stranger && rpc_retry(j->rpc, &w));
+	if (check.stranger) {
+		log_info("region %s answers, but does not know this one yet; run `ddb region add %s URL` there",
+		         j->peer, j->cluster.region);
+	} else if (check.why != NULL) {
+		log_err("the peer is entered, but cannot be used yet: %s", check.why);
+		code = DDB_EXIT_INCOMPLETE;
+	}
+	peer_check_fini(&check);
+	return code;
+}
+
+static int add(struct job *j)
+{
+	bool stopped;
+	int code = 0;
+
+	if (!could_enter_peer(j))
+		return DDB_EXIT_USAGE;
+	stopped = is_stopped(j);
+	if (!stopped)
+		code = levels_allow_peers(j->rpc, j->home, &j->cluster);
+	else if (j->cluster.level < FORMAT_LEVEL_GLOBAL_TABLES)
+		code = home_say_away(j->home);
+	if (code == 0)
+		code = edit_file(j, j->home, enter_peer);
+	if (code != 0)
+		return code;
+	mention_other_hosts(j);
+	cluster_fini(&j->cluster);
+	if (cluster_load(j->home, &j->cluster) != 0)
+		return DDB_EXIT_IO;
+	if (!stopped && daemon_has_relay(j->home, &j->cluster))
+		return test_peer(j);
+	log_info("note: no relay runs on this host, so the peer was not tested");
+	return DDB_EXIT_DONE;
+}
+
+/* --- remove */
+
+static bool drop_peer(const struct job *j, struct cluster *c)
+{
+	if (cluster_peer(c, j->peer) != NULL)
+		cluster_remove_peer(c, j->peer);
+	return true;
+}
+
+/* Log each table that has a replica in the peer.  Returns an exit code. */
+static int refuse_replicas(const struct job *j)
+{
+	struct cluster_state s = { 0 };
+	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
+
+	for (const struct cluster_state_link *l = s.links; l < s.links + s.links_n; l++)
+		if (strcmp(l->from, j->peer) == 0) {
+			log_err("table %s has a replica in %s; run `ddb replica %s remove %s` first, with --lost if "
+			        "that "
+			        "region is gone",
+			        l->table, j->peer, l->table, j->peer);
+			code = DDB_EXIT_NEGATIVE;
+		}
+	cluster_state_fini(&s);
+	return code;
+}
+
+static int remove_peer(struct job *j)
+{
+	int code = is_stopped(j) ? home_say_away(j->home) : refuse_replicas(j);
+
+	if (code == 0)
+		code = edit_file(j, j->home, drop_peer);
+	if (code == 0)
+		mention_other_hosts(j);
+	return code;
+}
+
+/* --- cut and mend */
+
+/* c is the file of either end. */
+static void set_cut(const struct job *j, struct cluster *c, bool cut)
+{
+	struct cluster_peer *line = cluster_peer(c, j->peer);
+
+	if (line == NULL)
+		line = cluster_peer(c, j->cluster.region);
+	if (line != NULL)
+		line->cut = cut;
+}
+
+static bool mark_cut(const struct job *j, struct cluster *c)
+{
+	set_cut(j, c, true);
+	return true;
+}
+
+static bool mark_mended(const struct job *j, struct cluster *c)
+{
+	set_cut(j, c, false);
+	return true;
+}
+
+/*
+ * If the peer has its home here, too, its file gets the same change, so either region can mend what the other has cut.
+ */
+static int edit_both(const struct job *j, bool (*change)(const struct job *j, struct cluster *c))
+{
+	char *other = home_region_of(j->home, j->peer);
+	int code = edit_file(j, j->home, change);
+
+	if (code == 0 && other != NULL)
+		code = edit_file(j, other, change);
+	if (code == 0)
+		mention_other_hosts(j);
+	free(other);
+	return code;
+}
+
+/* Returns when the relay has noticed, so that a write which follows does not get across. */
+static int cut(struct job *j)
+{
+	struct wait w = wait_begin(NOTICE_MS, WAIT_CLUSTER);
+	struct peer_check check = { 0 };
+	int code = edit_both(j, mark_cut);
+
+	if (code != 0 || !rpc_reaches(j->rpc, CLUSTER_RELAY))
+		return code;
+	do
+		peer_check_run(j->rpc, j->peer, &check);
+	while (check.why == NULL && rpc_retry(j->rpc, &w));
+	peer_check_fini(&check);
+	return code;
+}
+
+static int mend(struct job *j)
+{
+	return edit_both(j, mark_mended);
+}
+
+/* --- the command line */
+
+static const struct command {
+	const char *name, *operands;
+	int n;
+	int (*run)(struct job *j);
+} commands[] = {
+	{ "list", "no operands", 0, list },     { "add", "REGION URL[,URL..]", 2, add },
+	{ "remove", "REGION", 1, remove_peer }, { "cut", "REGION", 1, cut },
+	{ "mend", "REGION", 1, mend },
+};
+
+static const struct command *read_command(struct job *j, const struct opt_usage *usage, int n, char **words)
+{
+	const struct command *c = commands;
+
+	if (n == 0)
+		return c;
+	while (strcmp(c->name, words[0]) != 0)
+		if (++c == commands + ARRAY_LEN(commands))
+			opt_fail(usage, "the command must be list, add, remove, cut or mend");
+	if (n - 1 != c->n)
+		opt_fail(usage, "%s takes %s", c->name, c->operands);
+	j->peer = n > 1 ? words[1] : NULL;
+	j->urls = n > 2 ? words[2] : NULL;
+	return c;
+}
+
+static bool fits_file(const char *word)
+{
+	for (const char *p = word; p != NULL && *p != '\0'; p++)
+		if (*p == '"' || (unsigned char)*p < ' ' || *p == 0x7f)
+			return false;
+	return word == NULL || word[0] != '\0';
+}
+
+/* In the cluster file a relative path begins at the home, so j->cacert becomes an absolute one, in path. */
+static void check_options(struct job *j, const struct opt_usage *usage, const struct command *c, char path[PATH_MAX])
+{
+	if (c->run != add && (j->profile != NULL || j->cacert != NULL || j->delay_ms != 0))
+		opt_fail(usage, "--profile, --cacert and --delay apply only to add");
+	if (c->run != list && j->json)
+		opt_fail(usage, "--json applies only to list");
+	if (j->cacert != NULL && (j->cacert = realpath(j->cacert, path)) == NULL)
+		opt_fail(usage, "--cacert: %m");
+	if (!fits_file(j->profile) || !fits_file(j->cacert))
+		opt_fail(usage, "--profile and --cacert take names without quotes and control characters");
+}
+
+static int run(struct job *j, const struct command *c)
+{
+	int code;
+
+	if (c->n == 1 && cluster_peer(&j->cluster, j->peer) == NULL) {
+		log_err("region %s is not a peer of this cluster; `ddb region list` shows the peers", j->peer);
+		return DDB_EXIT_NEGATIVE;
+	}
+	j->rpc = rpc_open(j->home, &j->cluster);
+	code = c->run(j);
+	rpc_close(j->rpc);
+	return code;
+}
+
+int region_run(int argc, char **argv)
+{
+	struct job j = { 0 };
+	struct home_opts where = { 0 };
+	const struct opt opts[] = {
+		HOME_OPTS(where),
+		OPT_STR(0, "profile", "NAME", "add: sign calls to the peer with the key of this AWS profile",
+		        &j.profile),
+		OPT_STR(0, "cacert", "FILE", "add: the authority of the peer's certificate, PEM", &j.cacert),
+		OPT_MS(0, "delay", "TIME", "add: delay replication by so much, for experiments", &j.delay_ms, 0,
+		       CLUSTER_DELAY_MS_MAX),
+		OPT_FLAG('j', "json", "list: one JSON object a line", &j.json),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb region",
+		.operands = "[list | add REGION URL[,URL..] | remove REGION | cut REGION | mend REGION]",
+		.what = "list, add or remove the peers of this region, or cut and mend the link to one",
+		.opts = opts,
+		.operands_max = 3,
+	};
+	int i = opt_parse(&usage, argc, argv), code;
+	const struct command *c = read_command(&j, &usage, argc - i, argv + i);
+	char cacert[PATH_MAX];
+
+	check_options(&j, &usage, c, cacert);
+	code = home_region_open(&where, &j.home, &j.cluster);
+	if (code == 0)
+		code = run(&j, c);
+	cluster_fini(&j.cluster);
+	free(j.home);
+	return code;
+}
