@@ -5,9 +5,12 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "cluster/daemon.h"
+#include "cmd.h"
 #include "host.h"
 
 static const struct opt_command commands[] = {
+	{ "pull", "print what a region has written to a global table", cmd_pull },
+	{ "push", "write such rows to this region", cmd_push },
 	{ NULL, NULL, NULL },
 };
 
