@@ -16,7 +16,7 @@
 #define INTERVAL_MS_MIN 1000 /* of ddb-scrub */
 
 /* In the new process; does not return. */
-static void exec_scrub(const struct up *u)
+static void exec_scrub(const struct up *u, bool regions)
 {
 	char *program = mem_fmt("%s/ddb-scrub", u->bin),
 	     *interval = mem_fmt("%llums",
@@ -28,6 +28,7 @@ static void exec_scrub(const struct up *u)
 		         u->home,
 		         (char *)"--target-interval",
 		         interval,
+		         regions ? (char *)"--level=regions" : NULL,
 		         NULL };
 
 	if (u->detach)
@@ -38,19 +39,33 @@ static void exec_scrub(const struct up *u)
 	_exit(DDB_EXIT_USAGE);
 }
 
-static void on_timer(uv_timer_t *t)
+static void start(struct up *u, bool regions)
 {
-	struct up *u = t->data;
-
 	if (u->scrub > 0 || !u->ready || u->stopping)
 		return;
+	u->scrub_regions = regions;
 	u->scrub = up_child_fork();
 	if (u->scrub == 0)
-		exec_scrub(u);
+		exec_scrub(u, regions);
 	if (u->scrub < 0) {
 		log_err("fork: %m");
 		u->scrub = 0;
 	}
+}
+
+static void on_timer(uv_timer_t *t)
+{
+	start(t->data, false);
+}
+
+/* Peers come and go while the supervisor runs, so the file is read anew. */
+static bool has_peers(const struct up *u)
+{
+	struct cluster c = { 0 };
+	bool has = cluster_load(u->home, &c) == 0 && c.peers_n > 0;
+
+	cluster_fini(&c);
+	return has;
 }
 
 void up_scrub_begin(struct up *u)
@@ -74,9 +89,12 @@ void up_scrub_reap(struct up *u)
 	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE) {
 		char *option = home_option(u->home);
 
-		log_err("some data is damaged, or differs between nodes: ddb-scrub findings%s", option);
+		log_err("some data %s: ddb-scrub findings%s",
+		        u->scrub_regions ? "differs between regions" : "is damaged, or differs between nodes", option);
 		free(option);
 	}
+	if (!u->scrub_regions && has_peers(u))
+		start(u, true); /* the levels share a lock, so they take turns */
 }
 
 /* ddb-scrub saves its progress, so it may be killed at any moment. */
