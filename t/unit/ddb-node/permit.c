@@ -39,6 +39,8 @@ TEST(anybody_writes_items_but_only_autoadmin_the_catalogue)
 	only(NET_AUTOADMIN, MSG_write, buf_view(&catalogue));
 	only(NET_AUTOADMIN, MSG_tx_prepare, buf_view(&catalogue));
 	only(NET_AUTOADMIN, MSG_tx_finish, buf_view(&catalogue));
+	only(NET_AUTOADMIN, MSG_global_ask, buf_view(&catalogue));
+	only(0, MSG_global_ask, buf_view(&items));
 	only(0, MSG_scan, buf_view(&catalogue));
 	only(0, MSG_write, BYTES_NONE);          /* refused as malformed */
 	buf_fini(&items);

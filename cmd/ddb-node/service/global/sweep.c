@@ -18,7 +18,7 @@ bool sweep_rests(struct node *n, struct group *g)
 {
 	struct horizon h = horizon_of(n, g);
 
-	if (!h.exists)
+	if (!h.exists || indexes_deleted(n, g))
 		return true;
 	return indexes_of(n, g)->region != 0 && (h.time <= h.swept || group_stored(g)->deleted_clock <= h.swept);
 }

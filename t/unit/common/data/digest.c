@@ -86,6 +86,25 @@ TEST(a_key_that_is_only_locked_has_no_item)
 	buf_fini(&lock);
 }
 
+/* The archive knows neither, so the sums of items must not. */
+TEST(versions_and_tombstones_count_only_between_replicas)
+{
+	struct item_head head = { .time_us = 5, .slot = 1 };
+	struct digest_bucket plain = row('a', ITEM("x", "1"), &head), one, other;
+
+	head.flags = ITEM_HEAD_VERSIONED, head.version_us = 4, head.region = 1;
+	one = row('a', ITEM("x", "1"), &head);
+	CHECK(digest_same_items(&one, &plain) && !digest_same(&one, &plain));
+	head.region = 2;
+	other = row('a', ITEM("x", "1"), &head);
+	CHECK(!digest_same(&one, &other));
+	head.flags |= ITEM_HEAD_TOMBSTONE;
+	one = row('a', ITEM_EMPTY, &head);
+	head.version_us = 3;
+	other = row('a', ITEM_EMPTY, &head);
+	CHECK(digest_same_items(&one, &(struct digest_bucket){ 0 }) && one.rows == 1 && !digest_same(&one, &other));
+}
+
 TEST(rows_of_indexes_and_system_rows_are_no_items)
 {
 	uint8_t local[] = { 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, ITEM_S, 'p', 0, 1, KEY_LOCAL | 1, ITEM_S, 'x', 0, 1 };
@@ -131,4 +150,4 @@ TEST(buckets_divide_the_range)
 }
 
 CHECK_MAIN(X(rows_add_up_in_any_order) X(key_item_and_header_count) X(a_key_that_is_only_locked_has_no_item)
-	X(rows_of_indexes_and_system_rows_are_no_items) X(buckets_divide_the_range))
+	X(versions_and_tombstones_count_only_between_replicas) X(rows_of_indexes_and_system_rows_are_no_items) X(buckets_divide_the_range))

@@ -402,6 +402,24 @@ TEST(head_round_trips_and_refuses)
 	buf_fini(&b);
 }
 
+TEST(head_has_a_version_and_may_be_of_a_tombstone)
+{
+	struct item_head h = { .flags = ITEM_HEAD_VERSIONED | ITEM_HEAD_TOMBSTONE, .time_us = 9, .version_us = 8, .region = 7 }, back;
+	struct buf b = { .p = NULL };
+	struct cur c;
+
+	item_head_put(&b, &h);
+	c = cur_of(buf_view(&b));
+	CHECK(item_head_get(&c, &back) && cur_done(&c) && back.flags == h.flags && back.version_us == 8 && back.region == 7);
+	b.p[1] = ITEM_HEAD_TOMBSTONE;
+	c = cur_of(buf_view(&b));
+	CHECK(!item_head_get(&c, &back));
+	b.p[1] = ITEM_HEAD_VERSIONED | 4;
+	c = cur_of(buf_view(&b));
+	CHECK(!item_head_get(&c, &back));
+	buf_fini(&b);
+}
+
 /* --- edits -------------------------------------------------------------------------------------------------------- */
 
 /* Steps from "a.b[3].c". */
@@ -638,5 +656,5 @@ TEST(the_api_refuses_more_than_the_format)
 CHECK_MAIN(X(golden) X(builder_sorts_and_readers_find) X(large_containers_keep_their_order)
            X(builder_refuses_duplicates_and_empty_sets) X(entries_in_hand_are_capped) X(depth_is_capped)
            X(check_refuses_malformed_items) X(check_survives_any_damage) X(size_is_the_documented_one)
-           X(scalars_compare) X(head_round_trips_and_refuses) X(edits_set_and_remove) X(edits_refuse_bad_paths)
+           X(scalars_compare) X(head_round_trips_and_refuses) X(head_has_a_version_and_may_be_of_a_tombstone) X(edits_set_and_remove) X(edits_refuse_bad_paths)
            X(edits_keep_the_depth) X(sets_unite_and_subtract) X(lists_join) X(the_api_refuses_more_than_the_format))

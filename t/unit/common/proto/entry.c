@@ -254,5 +254,48 @@ TEST(a_commit_timestamp_makes_version_2)
 	buf_fini(&json);
 }
 
+TEST(rows_of_global_tables_have_versions)
+{
+	const struct entry_row rows[] = {
+		{ .flags = ENTRY_ROW_PUT | ENTRY_ROW_VERSIONED, .key = TEXT("ours"), .image = TEXT("image"), .region = 7 },
+		{ .flags = ENTRY_ROW_DELETE | ENTRY_ROW_VERSIONED, .key = TEXT("theirs"), .version_us = STAMP - 1, .region = 8 },
+		{ .flags = ENTRY_ROW_DELETE | ENTRY_ROW_SWEPT, .key = TEXT("swept") },
+	};
+	const struct item_version versions[] = { { STAMP, 7, false }, { STAMP - 1, 8, true }, { 0, 0, false } };
+	struct buf b = { 0 }, text = { 0 }, json = { 0 };
+	struct entry_row row;
+	struct entry e;
+
+	entry_put_write(&b, STAMP, 3);
+	for (size_t i = 0; i < 3; i++)
+		entry_put_row(&b, &rows[i]);
+	golden_line(&text, "versions", buf_view(&b));
+	entry_json(buf_view(&b), &json);
+	buf_fmt(&text, "json %.*s\n", BYTES_ARG(json));
+	CHECK(golden_same("t/golden/entry-versions.txt", &text));
+	CHECK(entry_get(buf_view(&b), &e));
+	for (size_t i = 0; i < 3; i++)
+		CHECK(entry_row_next(&e.rows, &row) && item_version_cmp(entry_row_version(&e, &row), versions[i]) == 0);
+	store_u64(b.p + 2, STAMP - 1);
+	CHECK(!entry_get(buf_view(&b), &e));                                       /* not later than a version */
+	CHECK(refused(BYTES_LIT("\1\2"), BYTES_LIT("\1\x22\1k\0")));               /* no region */
+	CHECK(refused(BYTES_LIT("\1\2"), BYTES_LIT("\1\x41\1k\1i")));              /* a put that sweeps */
+	CHECK(refused(BYTES_LIT("\1\2"), BYTES_LIT("\1\x62\1k\0\1\0\0\0")));       /* a sweep with a version */
+	buf_fini(&b);
+	buf_fini(&text);
+	buf_fini(&json);
+}
+
+TEST(only_some_rows_are_of_items)
+{
+	struct entry_row row = { .flags = ENTRY_ROW_DELETE | ENTRY_ROW_VERSIONED, .key = TEXT("a hash, 16 bytes\1k\0\1") };
+
+	CHECK(entry_row_is_item(&row));
+	row.flags = ENTRY_ROW_DELETE | ENTRY_ROW_SWEPT;
+	CHECK(!entry_row_is_item(&row));
+	CHECK(!entry_row_is_item(&(struct entry_row){ .flags = ENTRY_ROW_DELETE, .key = TEXT("\0g") }));
+	CHECK(!entry_row_is_item(&(struct entry_row){ .flags = ENTRY_ROW_DELETE, .key = TEXT("a hash, 16 bytes\1k\0\1\x81") }));
+}
+
 CHECK_MAIN(X(a_commit_timestamp_makes_version_2) X(bytes_are_golden) X(what_was_put_is_got) X(rows_may_be_counted_when_they_are_there) X(shortened_or_lengthened_is_refused) X(malformed_is_refused)
-           X(hash_depends_on_slot_and_history))
+           X(hash_depends_on_slot_and_history) X(rows_of_global_tables_have_versions) X(only_some_rows_are_of_items))

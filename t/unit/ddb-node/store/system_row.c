@@ -19,6 +19,7 @@ static bool is(struct system_key k, enum system_row_kind kind, uint64_t of)
 TEST(keys_say_what_they_are)
 {
 	CHECK(is(system_row_indexes(), SYSTEM_ROW_INDEXES, 0));
+	CHECK(is(system_row_horizon(), SYSTEM_ROW_HORIZON, 0));
 	for (size_t i = 0; i < COUNT(numbers); i++) {
 		CHECK(is(system_row_outbox(numbers[i]), SYSTEM_ROW_OUTBOX, numbers[i]));
 		CHECK(is(system_row_source(numbers[i]), SYSTEM_ROW_SOURCE, numbers[i]));

@@ -83,6 +83,24 @@ TEST(both_groups_have_their_rows)
 	stop(&b);
 }
 
+TEST(both_groups_have_the_horizon)
+{
+	struct store_batch *t = batch(G, 2);
+	struct buf row = { 0 };
+	struct bench b;
+
+	start(&b);
+	fill(&b);
+	put_keyed(t, BYTES_LIT("\0g"), "horizon", BYTES_NONE);
+	apply(&b, t);
+	WAIT(&b, b.applied == 2);
+	split_at(&b, G, 3, BYTES_LIT("m"), H);
+	CHECK_STR(value_of(row_of(&b, G, BYTES_LIT("\0g"), &row)), "horizon");
+	CHECK_STR(value_of(row_of(&b, H, BYTES_LIT("\0g"), &row)), "horizon");
+	buf_fini(&row);
+	stop(&b);
+}
+
 TEST(system_rows_do_not_meet)
 {
 	struct bench b;
@@ -336,7 +354,8 @@ TEST(only_a_split_changes_the_format)
 	stop(&b);
 }
 
-CHECK_MAIN(X(both_groups_have_their_rows) X(system_rows_do_not_meet) X(they_stay_apart_over_restarts_and_merges)
+CHECK_MAIN(X(both_groups_have_their_rows) X(system_rows_do_not_meet) X(both_groups_have_the_horizon)
+	X(they_stay_apart_over_restarts_and_merges)
 	X(rows_are_counted_afterwards) X(rows_are_counted_after_a_restart) X(rows_that_nobody_has_go)
 	X(a_dropped_part_is_purged_from_the_run_that_all_share) X(an_emptied_group_keeps_its_system_rows_and_spares_its_sibling)
 	X(a_snapshot_replaces_only_one_of_them) X(a_part_can_be_split_again) X(only_a_split_changes_the_format))

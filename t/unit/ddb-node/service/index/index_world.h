@@ -32,7 +32,7 @@ static void put_index(struct item_build *b, const struct index_def *x)
 }
 
 /* From now on the base group maintains these. */
-static void set_indexes(uint64_t version, const struct index_def *x, size_t n)
+static inline void set_indexes(uint64_t version, const struct index_def *x, size_t n)
 {
 	struct system_key key = system_row_indexes();
 	struct item_build *b = &w.build;
@@ -173,7 +173,7 @@ static uint64_t lag(void)
 }
 
 /* Until every index knows everything. */
-static void settle(void)
+static inline void settle(void)
 {
 	run(STEP_US);
 	for (unsigned i = 0; i < 2000 && lag() > 0; i++)
@@ -184,7 +184,7 @@ static void settle(void)
 }
 
 /* Both groups of the index's. */
-static void create_index(const struct index_def *x, uint32_t low, uint32_t high)
+static inline void create_index(const struct index_def *x, uint32_t low, uint32_t high)
 {
 	create(x->group, TABLE + x->id, BYTES_NONE, HALF, low, low);
 	create(x->group + 1, TABLE + x->id, HALF, BYTES_NONE, high, high);
