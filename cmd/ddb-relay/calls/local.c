@@ -28,7 +28,7 @@ struct local_request {
 
 void local_init(struct local *l, struct call_table *calls)
 {
-	*l = (struct local){ .calls = calls, .map = { .calls = calls }, .due = UINT64_MAX };
+	*l = (struct local){ .calls = calls, .routes = { .calls = calls }, .due = UINT64_MAX };
 	TAILQ_INIT(&l->waiting);
 }
 
@@ -50,7 +50,7 @@ void local_fini(struct local *l)
 		TAILQ_REMOVE(&l->waiting, q, link);
 		refuse(q, RESULT_UNAVAILABLE, "");
 	}
-	map_fini(&l->map);
+	routes_fini(&l->routes);
 }
 
 static void wait_until(struct local_request *q, uint64_t at)
@@ -66,7 +66,7 @@ static void retry(struct local_request *q, const char *text)
 {
 	uint64_t now = q->local->calls->now;
 
-	map_refresh(map_table(&q->local->map, q->m.name), q->m.key);
+	routes_refresh(routes_table(&q->local->routes, q->m.name), q->m.key);
 	if (now >= q->deadline)
 		refuse(q, RESULT_UNAVAILABLE, text);
 	else
@@ -85,7 +85,7 @@ static void on_node(void *arg, const struct call_end *e)
 {
 	struct local_request *q = arg;
 	struct msg_global_told m;
-	struct map_part *p;
+	struct routes_part *p;
 
 	if (q->ask == NULL) {
 		refuse(q, RESULT_UNAVAILABLE, "");
@@ -93,18 +93,18 @@ static void on_node(void *arg, const struct call_end *e)
 	}
 	if (e->type != MSG_global_told || !msg_get_global_told(e->body, &m, MSG_VERSION))
 		m = (struct msg_global_told){ .result = RESULT_UNAVAILABLE };
-	p = map_part(map_table(&q->local->map, q->m.name), q->m.key);
+	p = routes_part(routes_table(&q->local->routes, q->m.name), q->m.key);
 	if (p != NULL && m.result != RESULT_OK)
-		map_pass_over(p, q->asked);
+		routes_pass_over(p, q->asked);
 	/* A replica that has just got a snapshot lacks old changes, which the others may have. */
 	if (m.result == RESULT_TRIMMED && (p == NULL || ++q->trimmed < p->nmembers)) {
 		wait_until(q, q->local->calls->now);
 		return;
 	}
 	if (p != NULL)
-		map_learn(p, m.partition);
+		routes_learn(p, m.partition);
 	if (m.result == RESULT_STALE_SCHEMA)
-		map_refresh(map_table(&q->local->map, q->m.name), q->m.key);
+		routes_refresh(routes_table(&q->local->routes, q->m.name), q->m.key);
 	if (!is_for_another_node(m.result))
 		finish(q, &m);
 	else if (q->trimmed > 0 && q->local->calls->now >= q->deadline)
@@ -120,7 +120,7 @@ static uint64_t timeout_of(const struct msg_region_request *m)
 	return m->type == MSG_global_changes ? READ_MS : WRITE_MS;
 }
 
-static void send_to_node(struct local_request *q, const struct map_table *t, const struct map_part *p,
+static void send_to_node(struct local_request *q, const struct routes_table *t, const struct routes_part *p,
                          struct bytes addr)
 {
 	struct msg_global_ask m = { p->group,        t->id,    q->m.indexes, p->born,
@@ -138,10 +138,10 @@ static void send_to_node(struct local_request *q, const struct map_table *t, con
 
 static void try_node(struct local_request *q)
 {
-	const struct map_table *t = map_table(&q->local->map, q->m.name);
+	const struct routes_table *t = routes_table(&q->local->routes, q->m.name);
 	bool is_meant = t->joined != 0 && t->joined == q->m.joined;
-	struct map_part *p = is_meant ? map_part(t, q->m.key) : NULL;
-	struct bytes addr = p != NULL ? map_addr(&q->local->map, p->leader) : BYTES_NONE;
+	struct routes_part *p = is_meant ? routes_part(t, q->m.key) : NULL;
+	struct bytes addr = p != NULL ? routes_addr(&q->local->routes, p->leader) : BYTES_NONE;
 
 	if (addr.n > 0) {
 		send_to_node(q, t, p, addr);
@@ -149,7 +149,7 @@ static void try_node(struct local_request *q)
 		refuse(q, RESULT_NO_TABLE, "the region has no such replica");
 	} else {
 		if (p != NULL)
-			map_pass_over(p, p->leader);
+			routes_pass_over(p, p->leader);
 		retry(q, "memds does not say where the partition is");
 	}
 }
@@ -169,7 +169,9 @@ void local_ask(struct local *l, struct ask *a, const struct msg_region_request *
 {
 	struct local_request *q = mem_new(sizeof *q);
 
-	*q = (struct local_request){ .local = l, .deadline = l->calls->now + PATIENCE_MS, .lookups = l->map.lookups };
+	*q = (struct local_request){ .local = l,
+		                     .deadline = l->calls->now + PATIENCE_MS,
+		                     .lookups = l->routes.lookups };
 	ask_hold(&q->ask, a);
 	msg_put_region_request(&q->raw, m, MSG_VERSION);
 	msg_get_region_request(buf_view(&q->raw), &q->m, MSG_VERSION);
@@ -190,7 +192,7 @@ void local_flush(struct local *l)
 {
 	TAILQ_HEAD(, local_request) all = TAILQ_HEAD_INITIALIZER(all);
 
-	map_evict(&l->map);
+	routes_evict(&l->routes);
 	if (l->calls->now < l->due)
 		return;
 	l->due = UINT64_MAX;

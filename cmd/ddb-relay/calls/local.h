@@ -8,11 +8,11 @@
 #include <sys/queue.h>
 
 #include "calls/ask.h"
-#include "calls/map.h"
+#include "calls/routes.h"
 
 struct local {
 	struct call_table *calls;
-	struct map map;
+	struct routes routes;
 	TAILQ_HEAD(, local_request) waiting; /* for their next attempt */
 	uint64_t due;                        /* of the next local_flush; UINT64_MAX: nothing waits */
 };

@@ -1,6 +1,6 @@
 #include "core/exchange.h"
 
-#include "core/replica.h"
+#include "core/replication.h"
 #include "data/attr.h"
 
 #define STEADY_MS 1000
@@ -8,7 +8,7 @@
 
 static void check_agreement(struct exchange *x)
 {
-	x->source->agrees = x->indexes != 0 && x->members == x->replica->members;
+	x->source->agrees = x->indexes != 0 && x->members == x->replication->members;
 	if (x->source->agrees)
 		x->source->indexes = x->indexes;
 }
@@ -19,7 +19,7 @@ static void check_agreement(struct exchange *x)
 static void on_edited(void *arg, const struct msg_global_told *told)
 {
 	struct exchange *x = arg;
-	struct replica *r = x->replica;
+	struct replication *r = x->replication;
 
 	if (told->result == RESULT_OK) {
 		x->merged = x->merging;
@@ -28,7 +28,7 @@ static void on_edited(void *arg, const struct msg_global_told *told)
 		retry_refused(&x->retry, sink_now(&r->sink), "cannot take over the settings of", x->source->region,
 		              told);
 	}
-	replica_take_state(r, told);
+	replication_take_state(r, told);
 }
 
 /* why: for the event; empty if the member has left in the ordinary way. */
@@ -44,7 +44,7 @@ static void give_up(struct exchange *x, struct bytes why)
 	item_build_close(&b);
 	edit.body = item_build_view(&b);
 	x->merging = 0;
-	replica_edit(x->replica, &x->here, &edit);
+	replication_edit(x->replication, &x->here, &edit);
 	item_build_fini(&b);
 }
 
@@ -54,7 +54,7 @@ static bool take_state(struct exchange *x, const struct msg_global_state *m)
 {
 	struct global g;
 
-	if (!item_check(m->definition) || !global_init(&g, m->definition) || g.id != x->replica->global.id ||
+	if (!item_check(m->definition) || !global_init(&g, m->definition) || g.id != x->replication->global.id ||
 	    !bytes_eq(g.region, x->source->region) || !attr_u64(m->definition, "Version", UINT64_MAX, &x->merging))
 		return false;
 	x->members = global_digest(&g);
@@ -66,15 +66,15 @@ static bool take_state(struct exchange *x, const struct msg_global_state *m)
 	if (x->merging == x->merged && x->source->agrees)
 		retry_clear(&x->retry);
 	else
-		replica_edit(x->replica, &x->here,
-		             &(struct msg_global_edit){ .action = MSG_GLOBAL_MERGE, .body = m->definition });
+		replication_edit(x->replication, &x->here,
+		                 &(struct msg_global_edit){ .action = MSG_GLOBAL_MERGE, .body = m->definition });
 	return true;
 }
 
 /* A region that has lost its replica may be recovering it, so only an operator may give it up. */
 static void miss_replica(struct exchange *x, enum global_state state)
 {
-	const struct replica *r = x->replica;
+	const struct replication *r = x->replication;
 
 	if (state > GLOBAL_ACTIVE || global_self(&r->global)->state > GLOBAL_ACTIVE)
 		give_up(x, BYTES_NONE);
@@ -92,7 +92,7 @@ static bool is_for_good(enum result result)
 static void on_answer(void *arg, const struct msg_global_told *told)
 {
 	struct exchange *x = arg;
-	struct replica *r = x->replica;
+	struct replication *r = x->replication;
 	enum global_state state = global_member(&r->global, x->source->region)->state;
 	struct msg_global_state m;
 	bool ok = told->result == RESULT_OK && msg_get_global_state(told->body, &m, MSG_VERSION);
@@ -109,10 +109,10 @@ static void on_answer(void *arg, const struct msg_global_told *told)
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
-void exchange_init(struct exchange *x, struct replica *r, struct source *source)
+void exchange_init(struct exchange *x, struct replication *r, struct source *source)
 {
 	*x = (struct exchange){
-		.replica = r,
+		.replication = r,
 		.source = source,
 		.there = { .done = on_answer, .arg = x },
 		.here = { .done = on_edited, .arg = x },
@@ -142,7 +142,7 @@ void exchange_step(struct exchange *x)
 
 	if (ask_is_open(&x->there) || ask_is_open(&x->here) || !sink_reached(sink, x->retry.at))
 		return;
-	x->retry.at = sink_next_beat(sink, replica_is_changing(x->replica) ? CHANGING_MS : STEADY_MS);
+	x->retry.at = sink_next_beat(sink, replication_is_changing(x->replication) ? CHANGING_MS : STEADY_MS);
 	msg_put_global_edit(&body, &edit, MSG_VERSION);
 	m.body = buf_view(&body);
 	peers_ask(sink->shared->peers, &x->there, x->source->region, &m, 0);

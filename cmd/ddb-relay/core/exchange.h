@@ -8,10 +8,10 @@
 #include "links/retry.h"
 #include "links/source.h"
 
-struct replica;
+struct replication;
 
 struct exchange {
-	struct replica *replica;
+	struct replication *replication;
 	struct source *source; /* whose `indexes` and `agrees` it sets */
 	struct ask there, here;
 	struct retry retry;
@@ -21,7 +21,7 @@ struct exchange {
 	uint64_t merged, merging; /* versions of its definition */
 };
 
-void exchange_init(struct exchange *x, struct replica *r, struct source *source); /* x must not move afterwards */
+void exchange_init(struct exchange *x, struct replication *r, struct source *source); /* x must not move afterwards */
 void exchange_fini(struct exchange *x);
 void exchange_redefined(struct exchange *x); /* our definition has changed */
 void exchange_step(struct exchange *x);

@@ -6,16 +6,16 @@
 #define CHANGING_MS 100            /* somebody waits for a replica to come or go */
 #define SAVES_BYTES_MAX (1u << 20) /* the one that reaches it is the last */
 
-static void remove_replica(struct lease *l, struct replica *r)
+static void remove_table(struct lease *l, struct replication *r)
 {
-	HASH_DEL(l->replicas, r);
-	replica_free(r);
+	HASH_DEL(l->tables, r);
+	replication_free(r);
 }
 
 void lease_drop(struct lease *l)
 {
-	while (l->replicas != NULL)
-		remove_replica(l, l->replicas);
+	while (l->tables != NULL)
+		remove_table(l, l->tables);
 	l->epoch = 0;
 }
 
@@ -24,23 +24,23 @@ void lease_drop(struct lease *l)
 static void take_tables(struct lease *l, struct bytes tables)
 {
 	struct msg_relay_table m;
-	struct replica *r, *next;
+	struct replication *r, *next;
 	struct bytes raw;
 
 	while (msg_list_next(&tables, &raw) && msg_get_relay_table(raw, &m, MSG_VERSION)) {
-		HASH_FIND(hh, l->replicas, &m.table, sizeof m.table, r);
+		HASH_FIND(hh, l->tables, &m.table, sizeof m.table, r);
 		if (r == NULL) {
-			r = replica_new(l->shared, m.table, m.name);
-			HASH_ADD(hh, l->replicas, id, sizeof r->id, r);
+			r = replication_new(l->shared, m.table, m.name);
+			HASH_ADD(hh, l->tables, id, sizeof r->id, r);
 		}
 		r->listed = true;
-		replica_want(r, m.version);
+		replication_want(r, m.version);
 	}
-	HASH_ITER(hh, l->replicas, r, next) {
+	HASH_ITER(hh, l->tables, r, next) {
 		if (r->listed)
 			r->listed = false;
 		else
-			remove_replica(l, r);
+			remove_table(l, r);
 	}
 }
 
@@ -64,8 +64,8 @@ static void on_synced(void *arg, const struct call_end *e)
 	bool ok = done.result == RESULT_OK && msg_get_relay_synced(done.body, &m, MSG_VERSION);
 
 	l->asking = false;
-	for (struct replica *r = l->replicas; r != NULL; r = r->hh.next)
-		replica_saved(r, ok && m.epoch == l->epoch);
+	for (struct replication *r = l->tables; r != NULL; r = r->hh.next)
+		replication_saved(r, ok && m.epoch == l->epoch);
 	if (l->stop == LEASE_RELEASING) {
 		l->stop = LEASE_RELEASED;
 	} else if (ok) {
@@ -79,16 +79,16 @@ static void on_synced(void *arg, const struct call_end *e)
 
 static void put_saves(struct lease *l, struct buf *saves)
 {
-	struct replica *saved[MSG_RELAY_SAVES_MAX];
+	struct replication *saved[MSG_RELAY_SAVES_MAX];
 	size_t n = 0;
 
-	for (struct replica *r = l->replicas; r != NULL && n < MSG_RELAY_SAVES_MAX && saves->n < SAVES_BYTES_MAX;
+	for (struct replication *r = l->tables; r != NULL && n < MSG_RELAY_SAVES_MAX && saves->n < SAVES_BYTES_MAX;
 	     r = r->hh.next)
-		if (replica_save(r, saves, l->stop != LEASE_RUNNING || replica_is_changing(r)))
+		if (replication_save(r, saves, l->stop != LEASE_RUNNING || replication_is_changing(r)))
 			saved[n++] = r;
 	for (size_t i = 0; i < n; i++) {
-		HASH_DEL(l->replicas, saved[i]);
-		HASH_ADD(hh, l->replicas, id, sizeof saved[i]->id, saved[i]);
+		HASH_DEL(l->tables, saved[i]);
+		HASH_ADD(hh, l->tables, id, sizeof saved[i]->id, saved[i]);
 	}
 }
 
@@ -99,9 +99,9 @@ static void renew(struct lease *l)
 	bool changing = false;
 
 	put_saves(l, &saves);
-	for (const struct replica *r = l->replicas; r != NULL; r = r->hh.next) {
-		replica_report(r, &reports);
-		changing |= replica_is_changing(r);
+	for (const struct replication *r = l->tables; r != NULL; r = r->hh.next) {
+		replication_report(r, &reports);
+		changing |= replication_is_changing(r);
 	}
 	m.saves = buf_view(&saves);
 	m.reports = buf_view(&reports);

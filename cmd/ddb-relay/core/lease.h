@@ -6,15 +6,15 @@
 #ifndef RELAY_CORE_LEASE_H
 #define RELAY_CORE_LEASE_H
 
-#include "core/replica.h"
+#include "core/replication.h"
 
 enum lease_stop { LEASE_RUNNING, LEASE_STOPPING, LEASE_RELEASING, LEASE_RELEASED };
 
 struct lease { /* zeroed but for `shared` and `holder`, it is a standby's */
 	struct sink_shared *shared;
 	uint64_t holder;
-	uint64_t epoch;           /* 0: a standby */
-	struct replica *replicas; /* by the table's id; those that were saved last are at the end */
+	uint64_t epoch;             /* 0: a standby */
+	struct replication *tables; /* by the table's id; those that were saved last are at the end */
 	bool asking;
 	uint64_t renew_at;
 	enum lease_stop stop; /* the owner may set LEASE_STOPPING */

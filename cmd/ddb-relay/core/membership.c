@@ -1,14 +1,14 @@
 #include "core/membership.h"
 
 #include "core/progress.h"
-#include "core/replica.h"
+#include "core/replication.h"
 
 /* The earliest saved watermark in all regions; 0 while one of them has other members. */
-static uint64_t horizon_of(const struct replica *r)
+static uint64_t horizon_of(const struct replication *r)
 {
 	uint64_t horizon = progress_watermark(buf_view(&r->saved), r->members);
 
-	for (const struct replica_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
+	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		uint64_t watermark = progress_watermark(buf_view(&p->exchange.progress), r->members);
 
 		if (watermark < horizon)
@@ -19,7 +19,7 @@ static uint64_t horizon_of(const struct replica *r)
 
 static void begin_round(struct membership *m, uint64_t time)
 {
-	const struct sink *sink = &m->replica->sink;
+	const struct sink *sink = &m->replication->sink;
 
 	m->rounds++;
 	m->round_at = sink_now(sink) + sink->shared->horizon_ms;
@@ -29,22 +29,22 @@ static void begin_round(struct membership *m, uint64_t time)
 static void on_moved(void *arg, const struct msg_global_told *told)
 {
 	struct membership *m = arg;
-	struct replica *r = m->replica;
+	struct replication *r = m->replication;
 
 	/* After a success the state changes, or the table goes, and nothing is repeated. */
 	retry_refused(&m->retry, sink_now(&r->sink), "cannot change the state of the replica in", r->global.region,
 	              told);
-	if (replica_take_state(r, told))
+	if (replication_take_state(r, told))
 		retry_clear(&m->retry);
 }
 
 static void move_on(struct membership *m, enum msg_global_action action)
 {
-	struct replica *r = m->replica;
+	struct replication *r = m->replication;
 
 	if (!ask_is_open(&m->ask) && sink_reached(&r->sink, m->retry.at))
-		replica_edit(r, &m->ask,
-		             &(struct msg_global_edit){ action, r->global.region, r->sink.joined, BYTES_NONE });
+		replication_edit(r, &m->ask,
+		                 &(struct msg_global_edit){ action, r->global.region, r->sink.joined, BYTES_NONE });
 }
 
 /* --- joining ------------------------------------------------------------------------------------------------------ */
@@ -55,9 +55,9 @@ static void move_on(struct membership *m, enum msg_global_action action)
  */
 bool membership_may_fill(const struct membership *m)
 {
-	if (global_self(&m->replica->global)->state != GLOBAL_CREATING)
+	if (global_self(&m->replication->global)->state != GLOBAL_CREATING)
 		return true;
-	for (const struct replica_peer *p = LIST_FIRST(&m->replica->peers); p != NULL; p = LIST_NEXT(p, next)) {
+	for (const struct replication_peer *p = LIST_FIRST(&m->replication->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		if (!cursors_state(&p->link.cursors).started)
 			return false;
 	}
@@ -68,9 +68,9 @@ bool membership_may_fill(const struct membership *m)
  * Are the fills done, and saved?  The peers' relays must have saved a link for us, too.  Otherwise this replica could
  * take writes and be lost before they notice it, and they would not ask each other for these writes.
  */
-static bool is_filled(const struct replica *r)
+static bool is_filled(const struct replication *r)
 {
-	for (const struct replica_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
+	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		if (p->link.fill.due || !progress_is_for(buf_view(&p->exchange.progress), r->members))
 			return false;
 	}
@@ -82,12 +82,13 @@ static void join(struct membership *m)
 {
 	uint64_t latest = 0;
 
-	if (!is_filled(m->replica)) {
+	if (!is_filled(m->replication)) {
 		m->rounds = 0;
 		return;
 	}
 	if (m->rounds == 0) {
-		for (const struct replica_peer *p = LIST_FIRST(&m->replica->peers); p != NULL; p = LIST_NEXT(p, next)) {
+		for (const struct replication_peer *p = LIST_FIRST(&m->replication->peers); p != NULL;
+		     p = LIST_NEXT(p, next)) {
 			struct cursors_state s = cursors_state(&p->link.cursors);
 
 			latest = s.latest > latest ? s.latest : latest;
@@ -100,9 +101,9 @@ static void join(struct membership *m)
 
 /* --- leaving ------------------------------------------------------------------------------------------------------ */
 
-static bool may_part_from(const struct membership *m, const struct replica_peer *p)
+static bool may_part_from(const struct membership *m, const struct replication_peer *p)
 {
-	const struct global *g = &m->replica->global;
+	const struct global *g = &m->replication->global;
 
 	if (global_member(g, p->link.source.region)->state != GLOBAL_DELETING &&
 	    progress_watermark_of(buf_view(&p->exchange.progress), global_self(g)) < m->round.time)
@@ -120,7 +121,7 @@ static void leave(struct membership *m)
 		begin_round(m, m->rounds == 0 ? 0 : m->round.latest);
 	if (m->round.running)
 		return;
-	for (const struct replica_peer *p = LIST_FIRST(&m->replica->peers); p != NULL; p = LIST_NEXT(p, next)) {
+	for (const struct replication_peer *p = LIST_FIRST(&m->replication->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		if (!may_part_from(m, p))
 			return;
 	}
@@ -129,9 +130,9 @@ static void leave(struct membership *m)
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
-void membership_init(struct membership *m, struct replica *r)
+void membership_init(struct membership *m, struct replication *r)
 {
-	*m = (struct membership){ .replica = r, .state = GLOBAL_GONE, .ask = { .done = on_moved, .arg = m } };
+	*m = (struct membership){ .replication = r, .state = GLOBAL_GONE, .ask = { .done = on_moved, .arg = m } };
 	round_init(&m->round, &r->sink);
 }
 
@@ -144,7 +145,7 @@ void membership_fini(struct membership *m)
 
 static void enter_state(struct membership *m, enum global_state state)
 {
-	const struct sink *sink = &m->replica->sink;
+	const struct sink *sink = &m->replication->sink;
 	uint64_t every = sink->shared->horizon_ms;
 
 	m->state = state;
@@ -157,7 +158,7 @@ static void enter_state(struct membership *m, enum global_state state)
 
 void membership_step(struct membership *m)
 {
-	struct replica *r = m->replica;
+	struct replication *r = m->replication;
 
 	if (global_self(&r->global)->state != m->state)
 		enter_state(m, global_self(&r->global)->state);
@@ -173,7 +174,7 @@ void membership_step(struct membership *m)
 
 const char *membership_trouble(const struct membership *m)
 {
-	uint64_t now = sink_now(&m->replica->sink);
+	uint64_t now = sink_now(&m->replication->sink);
 	const char *why = retry_trouble(&m->round.retry, now);
 
 	return why != NULL ? why : retry_trouble(&m->retry, now);

@@ -8,10 +8,10 @@
 #include "data/global.h"
 #include "links/round.h"
 
-struct replica;
+struct replication;
 
 struct membership {
-	struct replica *replica;
+	struct replication *replication;
 	enum global_state state; /* of this region; the fields below begin anew when it changes */
 	uint64_t since;
 	unsigned rounds; /* begun in this state */
@@ -21,7 +21,7 @@ struct membership {
 	struct retry retry;
 };
 
-void membership_init(struct membership *m, struct replica *r); /* m must not move afterwards */
+void membership_init(struct membership *m, struct replication *r); /* m must not move afterwards */
 void membership_fini(struct membership *m);
 
 bool membership_may_fill(const struct membership *m);

@@ -76,14 +76,14 @@ void relay_failed(struct relay *r, uint64_t now, uint64_t id, enum result result
 	call_end(&r->calls, id, &(struct call_end){ .result = result, .why = why });
 }
 
-static void step_replicas(struct relay *r)
+static void step_tables(struct relay *r)
 {
 	if (r->calls.now < r->shared.due)
 		return;
 	r->shared.due = UINT64_MAX;
-	for (struct replica *one = r->lease.replicas; one != NULL && !r->serve.closed; one = one->hh.next) {
+	for (struct replication *one = r->lease.tables; one != NULL && !r->serve.closed; one = one->hh.next) {
 		if (one->sink.due <= r->calls.now)
-			replica_step(one);
+			replication_step(one);
 		sink_wake_at(&one->sink, one->sink.due);
 	}
 }
@@ -91,7 +91,7 @@ static void step_replicas(struct relay *r)
 void relay_flush(struct relay *r, uint64_t now)
 {
 	r->calls.now = now;
-	step_replicas(r);
+	step_tables(r);
 	lease_step(&r->lease);
 	local_flush(&r->local);
 	peers_flush(&r->peers);
@@ -138,7 +138,7 @@ static int64_t is_active(void *r)
 
 static int64_t count_tables(void *r)
 {
-	return HASH_COUNT(((const struct relay *)r)->lease.replicas);
+	return HASH_COUNT(((const struct relay *)r)->lease.tables);
 }
 
 static int64_t count_held(void *r)

@@ -165,7 +165,7 @@ static void send_write(struct delivery *d, struct write *w)
 {
 	const struct sink *sink = d->source->sink;
 	struct bytes key = d->row[d->sent].m.key;
-	const struct map_part *p = map_part(map_table(&sink->shared->local->map, sink->table.name), key);
+	const struct routes_part *p = routes_part(routes_table(&sink->shared->local->routes, sink->table.name), key);
 	struct msg_region_request m = { sink->table.name, sink->joined, sink->indexes, d->of_fill, key,
 		                        MSG_global_write, BYTES_NONE };
 	struct buf rows = { 0 }, body = { 0 };

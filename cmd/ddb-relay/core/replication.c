@@ -1,4 +1,4 @@
-#include "core/replica.h"
+#include "core/replication.h"
 
 #include <stdlib.h>
 
@@ -10,9 +10,9 @@
 
 /* --- peers -------------------------------------------------------------------------------------------------------- */
 
-static struct replica_peer *add_peer(struct replica *r, const struct msg_relay_link *saved)
+static struct replication_peer *add_peer(struct replication *r, const struct msg_relay_link *saved)
 {
-	struct replica_peer *p = mem_new(sizeof *p);
+	struct replication_peer *p = mem_new(sizeof *p);
 
 	link_init(&p->link, &r->sink, saved);
 	exchange_init(&p->exchange, r, &p->link.source);
@@ -20,7 +20,7 @@ static struct replica_peer *add_peer(struct replica *r, const struct msg_relay_l
 	return p;
 }
 
-static void free_peer(struct replica_peer *p)
+static void free_peer(struct replication_peer *p)
 {
 	LIST_REMOVE(p, next);
 	exchange_fini(&p->exchange);
@@ -28,15 +28,15 @@ static void free_peer(struct replica_peer *p)
 	free(p);
 }
 
-static bool has_peer(const struct replica *r, struct bytes region)
+static bool has_peer(const struct replication *r, struct bytes region)
 {
-	for (const struct replica_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
+	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
 		if (bytes_eq(p->link.source.region, region))
 			return true;
 	return false;
 }
 
-static void load_peers(struct replica *r, struct bytes progress)
+static void load_peers(struct replication *r, struct bytes progress)
 {
 	struct msg_relay_progress m;
 	struct msg_relay_link link;
@@ -50,7 +50,7 @@ static void load_peers(struct replica *r, struct bytes progress)
 			add_peer(r, &link);
 }
 
-static bool is_member(const struct replica *r, const struct source *s)
+static bool is_member(const struct replication *r, const struct source *s)
 {
 	const struct global_member *m = global_member(&r->global, s->region);
 
@@ -58,11 +58,11 @@ static bool is_member(const struct replica *r, const struct source *s)
 }
 
 /* Close the links of former members.  False: there are none.  *need: what they have not brought. */
-static bool close_links(struct replica *r, struct fill_need *need)
+static bool close_links(struct replication *r, struct fill_need *need)
 {
 	bool any = false;
 
-	for (struct replica_peer *p = LIST_FIRST(&r->peers), *next; p != NULL; p = next) {
+	for (struct replication_peer *p = LIST_FIRST(&r->peers), *next; p != NULL; p = next) {
 		next = LIST_NEXT(p, next);
 		if (is_member(r, &p->link.source))
 			continue;
@@ -75,10 +75,10 @@ static bool close_links(struct replica *r, struct fill_need *need)
 	return any;
 }
 
-static void open_links(struct replica *r)
+static void open_links(struct replication *r)
 {
 	for (const struct global_member *m = r->global.member; m < r->global.member + r->global.n; m++) {
-		struct replica_peer *p;
+		struct replication_peer *p;
 
 		if (!global_is_peer(&r->global, m) || has_peer(r, m->region))
 			continue;
@@ -90,14 +90,14 @@ static void open_links(struct replica *r)
 }
 
 /* What a former member has not brought us, another peer may have got. */
-static void follow_members(struct replica *r)
+static void follow_members(struct replication *r)
 {
 	struct fill_need need;
 	bool closed = close_links(r, &need);
 
 	if (global_is(&r->global))
 		open_links(r);
-	for (struct replica_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
+	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		if (closed)
 			fill_begin(&p->link.fill, need, BYTES_NONE);
 		exchange_redefined(&p->exchange);
@@ -107,7 +107,7 @@ static void follow_members(struct replica *r)
 /* --- the definition ----------------------------------------------------------------------------------------------- */
 
 /* Links and IndexVersion change together, so no write of a former member goes out under the new version. */
-static void adopt(struct replica *r, const struct table *t)
+static void adopt(struct replication *r, const struct table *t)
 {
 	table_fini(&r->sink.table);
 	r->sink.table = *t;
@@ -118,7 +118,7 @@ static void adopt(struct replica *r, const struct table *t)
 	follow_members(r);
 }
 
-bool replica_take_state(struct replica *r, const struct msg_global_told *told)
+bool replication_take_state(struct replication *r, const struct msg_global_told *told)
 {
 	struct msg_global_state m;
 	struct table t;
@@ -138,7 +138,7 @@ bool replica_take_state(struct replica *r, const struct msg_global_told *told)
 	return true;
 }
 
-void replica_edit(struct replica *r, struct ask *a, const struct msg_global_edit *edit)
+void replication_edit(struct replication *r, struct ask *a, const struct msg_global_edit *edit)
 {
 	struct msg_region_request m = { .name = r->name, .type = MSG_global_edit };
 	struct buf body = { 0 };
@@ -151,15 +151,15 @@ void replica_edit(struct replica *r, struct ask *a, const struct msg_global_edit
 
 static void on_described(void *arg, const struct msg_global_told *told)
 {
-	struct replica *r = arg;
+	struct replication *r = arg;
 
-	if (replica_take_state(r, told) && r->sink.table.version >= r->wanted)
+	if (replication_take_state(r, told) && r->sink.table.version >= r->wanted)
 		retry_clear(&r->retry);
 	else
 		retry_fail(&r->retry, sink_now(&r->sink), "autoadmin does not describe the table");
 }
 
-void replica_want(struct replica *r, uint64_t version)
+void replication_want(struct replication *r, uint64_t version)
 {
 	r->wanted = version;
 	if (version > r->sink.table.version)
@@ -168,9 +168,9 @@ void replica_want(struct replica *r, uint64_t version)
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
-struct replica *replica_new(struct sink_shared *shared, uint64_t id, struct bytes name)
+struct replication *replication_new(struct sink_shared *shared, uint64_t id, struct bytes name)
 {
-	struct replica *r = mem_new(sizeof *r);
+	struct replication *r = mem_new(sizeof *r);
 
 	r->id = id;
 	r->name = bytes_copy(name);
@@ -180,7 +180,7 @@ struct replica *replica_new(struct sink_shared *shared, uint64_t id, struct byte
 	return r;
 }
 
-void replica_free(struct replica *r)
+void replication_free(struct replication *r)
 {
 	while (!LIST_EMPTY(&r->peers))
 		free_peer(LIST_FIRST(&r->peers));
@@ -194,26 +194,26 @@ void replica_free(struct replica *r)
 	free(r);
 }
 
-void replica_step(struct replica *r)
+void replication_step(struct replication *r)
 {
 	bool may_fill;
 
 	r->sink.due = UINT64_MAX;
 	if (r->wanted > r->sink.table.version && !ask_is_open(&r->describe) && sink_reached(&r->sink, r->retry.at))
-		replica_edit(r, &r->describe, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE });
+		replication_edit(r, &r->describe, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE });
 	if (!global_is(&r->global))
 		return;
 	may_fill = membership_may_fill(&r->membership);
-	for (struct replica_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
+	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		exchange_step(&p->exchange);
 		link_step(&p->link, may_fill);
 	}
 	membership_step(&r->membership);
 }
 
-bool replica_is_changing(const struct replica *r)
+bool replication_is_changing(const struct replication *r)
 {
-	for (const struct replica_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
+	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
 		if (retry_trouble(&p->exchange.retry, sink_now(&r->sink)) != NULL)
 			return false;
 	for (size_t i = 0; i < r->global.n; i++)
@@ -224,14 +224,14 @@ bool replica_is_changing(const struct replica *r)
 
 /* --- for autoadmin ------------------------------------------------------------------------------------------------ */
 
-bool replica_save(struct replica *r, struct buf *list, bool at_once)
+bool replication_save(struct replication *r, struct buf *list, bool at_once)
 {
 	struct buf links = { 0 };
 
 	buf_clear(&r->saving);
 	if (!global_is(&r->global) || (!at_once && sink_now(&r->sink) < r->save_at))
 		return false;
-	for (const struct replica_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
+	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
 		link_save(&p->link, &links);
 	msg_put_relay_progress(&r->saving, &(struct msg_relay_progress){ r->id, r->members, buf_view(&links) },
 	                       MSG_VERSION);
@@ -245,7 +245,7 @@ bool replica_save(struct replica *r, struct buf *list, bool at_once)
 	return true;
 }
 
-void replica_saved(struct replica *r, bool durable)
+void replication_saved(struct replication *r, bool durable)
 {
 	if (r->saving.n > 0 && durable) {
 		buf_clear(&r->saved);
@@ -255,11 +255,11 @@ void replica_saved(struct replica *r, bool durable)
 	buf_clear(&r->saving);
 }
 
-void replica_report(const struct replica *r, struct buf *list)
+void replication_report(const struct replication *r, struct buf *list)
 {
 	uint64_t now = sink_now(&r->sink);
 
-	for (const struct replica_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
+	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		const char *trouble = retry_trouble(&p->exchange.retry, now);
 		struct msg_relay_report m = link_report(&p->link);
 

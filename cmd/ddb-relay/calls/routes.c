@@ -1,4 +1,4 @@
-#include "calls/map.h"
+#include "calls/routes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #define LOOKUP_MS 1000
 #define UNUSED_MS 30000
 
-static void forget_parts(struct map_table *t)
+static void forget_parts(struct routes_table *t)
 {
 	for (size_t i = 0; i < t->nparts; i++) {
 		free((void *)t->part[i].low.p);
@@ -22,7 +22,7 @@ static void forget_parts(struct map_table *t)
 	t->nparts = 0;
 }
 
-static void free_table(struct map *m, struct map_table *t)
+static void free_table(struct routes *m, struct routes_table *t)
 {
 	HASH_DEL(m->tables, t);
 	forget_parts(t);
@@ -31,17 +31,17 @@ static void free_table(struct map *m, struct map_table *t)
 	free(t);
 }
 
-void map_fini(struct map *m)
+void routes_fini(struct routes *m)
 {
 	while (m->tables != NULL)
 		free_table(m, m->tables);
 	free((void *)m->nodes.p);
 }
 
-void map_evict(struct map *m)
+void routes_evict(struct routes *m)
 {
 	uint64_t now = m->calls->now;
-	struct map_table *t, *next;
+	struct routes_table *t, *next;
 
 	if (now < m->evict_at)
 		return;
@@ -52,14 +52,14 @@ void map_evict(struct map *m)
 	}
 }
 
-struct map_table *map_table(struct map *m, struct bytes name)
+struct routes_table *routes_table(struct routes *m, struct bytes name)
 {
-	struct map_table *t;
+	struct routes_table *t;
 
 	HASH_FIND(hh, m->tables, name.p, name.n, t);
 	if (t == NULL) {
 		t = mem_new(sizeof *t);
-		t->map = m;
+		t->routes = m;
 		t->name = bytes_copy(name);
 		HASH_ADD_KEYPTR(hh, m->tables, t->name.p, t->name.n, t);
 	}
@@ -68,7 +68,7 @@ struct map_table *map_table(struct map *m, struct bytes name)
 }
 
 /* How many partitions begin at this key or before it. */
-static size_t parts_upto(const struct map_table *t, struct bytes key)
+static size_t parts_upto(const struct routes_table *t, struct bytes key)
 {
 	size_t low = 0, high = t->nparts;
 
@@ -83,15 +83,15 @@ static size_t parts_upto(const struct map_table *t, struct bytes key)
 	return low;
 }
 
-struct map_part *map_part(const struct map_table *t, struct bytes key)
+struct routes_part *routes_part(const struct routes_table *t, struct bytes key)
 {
 	size_t n = parts_upto(t, key);
-	struct map_part *p = n > 0 ? &t->part[n - 1] : NULL;
+	struct routes_part *p = n > 0 ? &t->part[n - 1] : NULL;
 
 	return p != NULL && (p->high.n == 0 || bytes_cmp(key, p->high) < 0) ? p : NULL;
 }
 
-struct bytes map_addr(const struct map *m, uint32_t incarnation)
+struct bytes routes_addr(const struct routes *m, uint32_t incarnation)
 {
 	struct bytes rest = m->nodes, raw;
 	struct msg_node node;
@@ -104,7 +104,7 @@ struct bytes map_addr(const struct map *m, uint32_t incarnation)
 
 /* --- members ------------------------------------------------------------------------------------------------------ */
 
-static void set_members(struct map_part *p, const struct msg_partition *m)
+static void set_members(struct routes_part *p, const struct msg_partition *m)
 {
 	struct bytes rest = m->members, raw;
 	struct msg_member member;
@@ -117,7 +117,7 @@ static void set_members(struct map_part *p, const struct msg_partition *m)
 		p->nmembers = n;
 }
 
-void map_learn(struct map_part *p, struct bytes partition)
+void routes_learn(struct routes_part *p, struct bytes partition)
 {
 	struct msg_partition m;
 
@@ -125,7 +125,7 @@ void map_learn(struct map_part *p, struct bytes partition)
 		p->leader = m.leader;
 }
 
-void map_pass_over(struct map_part *p, uint32_t member)
+void routes_pass_over(struct routes_part *p, uint32_t member)
 {
 	size_t at = 0;
 
@@ -139,10 +139,10 @@ void map_pass_over(struct map_part *p, uint32_t member)
 /* --- lookups ------------------------------------------------------------------------------------------------------ */
 
 /* The partitions of one version of a table keep their bounds.  Nodes know the leader better than memds does. */
-static void enter_part(struct map_table *t, const struct msg_partition *m)
+static void enter_part(struct routes_table *t, const struct msg_partition *m)
 {
 	size_t at = parts_upto(t, m->low);
-	struct map_part p = { .group = m->group };
+	struct routes_part p = { .group = m->group };
 	struct lineage split;
 
 	if (at > 0 && t->part[at - 1].group == m->group) {
@@ -161,7 +161,7 @@ static void enter_part(struct map_table *t, const struct msg_partition *m)
 	t->part[at] = p;
 }
 
-static void set_definition(struct map_table *t, uint64_t version, struct bytes definition)
+static void set_definition(struct routes_table *t, uint64_t version, struct bytes definition)
 {
 	struct global g;
 
@@ -176,7 +176,7 @@ static void set_definition(struct map_table *t, uint64_t version, struct bytes d
 
 static void on_route(void *arg, const struct call_end *e)
 {
-	struct map_table *t = arg;
+	struct routes_table *t = arg;
 	uint64_t lookup = t->asking;
 	struct msg_partition part;
 	struct msg_route m;
@@ -186,10 +186,10 @@ static void on_route(void *arg, const struct call_end *e)
 	if (e->type != MSG_route || !msg_get_route(e->body, &m, MSG_VERSION) ||
 	    (m.result != RESULT_OK && m.result != RESULT_NO_TABLE))
 		return;
-	if (m.nodes.n > 0 && m.nodes_version > t->map->nodes_version) {
-		free((void *)t->map->nodes.p);
-		t->map->nodes = bytes_copy(m.nodes);
-		t->map->nodes_version = m.nodes_version;
+	if (m.nodes.n > 0 && m.nodes_version > t->routes->nodes_version) {
+		free((void *)t->routes->nodes.p);
+		t->routes->nodes = bytes_copy(m.nodes);
+		t->routes->nodes_version = m.nodes_version;
 	}
 	if (m.result == RESULT_NO_TABLE || m.table_version > t->version)
 		set_definition(t, m.table_version, m.definition);
@@ -201,17 +201,17 @@ static void on_route(void *arg, const struct call_end *e)
 			enter_part(t, &part);
 }
 
-void map_refresh(struct map_table *t, struct bytes key)
+void routes_refresh(struct routes_table *t, struct bytes key)
 {
-	struct msg_lookup m = { t->name, key, t->version, t->map->nodes_version, MSG_PARTITIONS_MAX };
+	struct msg_lookup m = { t->name, key, t->version, t->routes->nodes_version, MSG_PARTITIONS_MAX };
 	struct env_call c = { .target = ENV_MEMDS, .type = MSG_lookup, .timeout_ms = LOOKUP_MS };
 	struct buf out = { 0 };
 
 	if (t->asking != 0)
 		return;
-	t->asking = ++t->map->lookups;
+	t->asking = ++t->routes->lookups;
 	msg_put_lookup(&out, &m, MSG_VERSION);
 	c.body = buf_view(&out);
-	call_start(t->map->calls, &c, on_route, t);
+	call_start(t->routes->calls, &c, on_route, t);
 	buf_fini(&out);
 }
