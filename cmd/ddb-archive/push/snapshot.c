@@ -107,22 +107,24 @@ static enum result read_page(struct taking *t, struct msg_page *m)
 
 static int read_all(struct taking *t)
 {
-	struct msg_page m = { .more = 1 };
+	bool more = true;
 	int code = 0;
 
-	while (m.more && code == 0) {
+	while (more && code == 0) {
+		struct msg_page m;
 		enum result r = read_page(t, &m);
 
 		if (r != RESULT_OK)
 			return fail(t, r);
 		buf_bytes(&t->items, m.items);
 		t->count += m.count;
+		more = m.more || m.paused.n > 0; /* the node pauses at a tombstone, after many of them */
 		buf_clear(&t->last);
-		buf_bytes(&t->last, m.last_key);
-		if (t->items.n < OBJECT_DATA_BYTES && (m.more || t->items.n == 0))
+		buf_bytes(&t->last, m.paused.n > 0 ? m.paused : m.last_key);
+		if (t->items.n < OBJECT_DATA_BYTES && (more || t->items.n == 0))
 			continue;
 		code = put_items(t);
-		if (code == 0 && m.more)
+		if (code == 0 && more)
 			code = t->between(t->arg);
 	}
 	return code;

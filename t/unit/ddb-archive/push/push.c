@@ -20,6 +20,8 @@ static struct leader_fake fake[2];               /* partitions 7 and 8 */
 static bool earlier_version;
 static unsigned splits;                          /* so many scans meet a split */
 static unsigned failures;                        /* so many scans fail */
+static unsigned pauses;                          /* so many scans pause among tombstones, */
+static unsigned resumed;                         /* and so many have gone on from there */
 static bool busy;                                /* a write is chosen after each read of the log */
 
 static uint64_t max_of(uint64_t a, uint64_t b)
@@ -62,6 +64,20 @@ static void read_log(struct leader_fake *l, struct bytes body, struct buf *answe
 	buf_fini(&e);
 }
 
+static void scan(struct bytes body, struct buf *answer)
+{
+	struct msg_page page = { .result = RESULT_OK };
+	struct msg_scan m;
+
+	CHECK(msg_get_scan(body, &m, MSG_VERSION_MIN));
+	resumed += bytes_is(m.from, "tombstone");
+	if (pauses > 0) {
+		pauses--;
+		page.paused = BYTES_LIT("tombstone");
+	}
+	msg_put_page(answer, &page, MSG_VERSION);
+}
+
 enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type, struct bytes body, struct buf *answer)
 {
 	struct leader_fake *l = &fake[p->group - 7];
@@ -80,7 +96,7 @@ enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type,
 		splits--;
 		return RESULT_NO_GROUP;
 	} else if (type == MSG_scan) {
-		msg_put_page(answer, &(struct msg_page){ .result = RESULT_OK }, MSG_VERSION);
+		scan(body, answer);
 	} else if (earlier_version) {
 		return RESULT_NOT_SUPPORTED;
 	} else {
@@ -350,8 +366,18 @@ TEST(a_first_snapshot_marks_where_the_log_begins)
 	stop(&p);
 }
 
+TEST(a_snapshot_goes_on_where_a_scan_has_paused)
+{
+	struct push p;
+
+	pauses = 2;
+	start(&p);
+	CHECK_INT(resumed, 2);
+	stop(&p);
+}
+
 CHECK_MAIN(X(a_first_push_that_is_overtaken_continues_the_other_one) X(a_push_continues_the_log_of_a_first_snapshot_that_failed)
-	   X(a_first_snapshot_marks_where_the_log_begins)
+	   X(a_first_snapshot_marks_where_the_log_begins) X(a_snapshot_goes_on_where_a_scan_has_paused)
 	   X(an_idle_table_is_complete_until_now_without_an_entry) X(a_backup_is_as_late_as_the_latest_write_of_any_partition)
 	   X(no_later_leader_can_write_before_a_final_time) X(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
 	   X(no_time_behind_a_lock_is_complete) X(a_snapshot_is_later_than_the_end_of_the_locks_that_it_hides)
