@@ -232,7 +232,91 @@ TEST(relative_paths_begin_at_home)
 	}
 }
 
-CHECK_MAIN(X(reads_what_it_says)
+#define LEVEL_5 "format 5\ncluster 000102030405060708090a0b0c0d0e0f\n"
+#define WITH_REGION LEVEL_5 "region us-east-1\n"
+
+TEST(reads_and_prints_peers)
+{
+	static const char text[] = LEVEL_5
+		"peer eu-west-1 https://a.example:8443,https://10.0.0.2,https://[fd00::2]:443/ cacert \"/etc/my ca.pem\" profile eu\n"
+		"peer ap-south-1 http://127.0.0.1:8001,http://[::1],http://localhost:8002 cut delay 1500ms # for a test\n"
+		"region us-east-1\nmemds unix:run/memds.sock\n";
+	struct buf why = { 0 }, printed = { 0 };
+	const struct cluster_peer *eu, *ap;
+	struct cluster c;
+
+	CHECK(cluster_parse(bytes_str(text), &c, &why));
+	eu = cluster_peer(&c, "eu-west-1");
+	ap = cluster_peer(&c, "ap-south-1");
+	CHECK(c.peers_n == 2 && cluster_peer(&c, "us-east-1") == NULL);
+	CHECK(eu->urls.n == 3 && !eu->cut && eu->delay_ms == 0);
+	CHECK_STR(eu->urls.v[1], "https://10.0.0.2");
+	CHECK_STR(eu->profile, "eu");
+	CHECK_STR(eu->cacert, "/etc/my ca.pem");
+	CHECK(ap->cut && ap->delay_ms == 1500 && ap->profile == NULL && ap->cacert == NULL);
+	cluster_print(&c, &printed);
+	CHECK(golden_same("t/golden/cluster-v5.txt", &printed));
+	cluster_fini(&c);
+	buf_fini(&printed);
+}
+
+TEST(says_what_is_wrong_with_a_peer)
+{
+	static const char *const cases[][2] = {
+		{ "format 4\npeer a https://a\n", "line 2: peers need format level 5" },
+		{ LEVEL_5 "peer a https://a\n", "a cluster with peers needs the line \"region NAME\"" },
+		{ WITH_REGION "peer a\n", "line 4: peer takes a region and its URLs" },
+		{ WITH_REGION "peer a_b https://a\n", "line 4: the name of a peer has" },
+		{ WITH_REGION "peer us-east-1 https://a\n", "line 4: a peer has the name of this cluster's own region" },
+		{ LEVEL_5 "peer a https://a\nregion a\n", "line 4: a peer has the name of this cluster's own region" },
+		{ WITH_REGION "peer a https://a\npeer a https://b\n", "line 5: this region is a peer already" },
+		{ WITH_REGION "peer r-liyvhl https://a\npeer r-hbdocd https://b\n", "line 5: the names of two regions have the same hash" },
+		{ LEVEL_5 "region r-liyvhl\npeer r-hbdocd https://b\n", "line 4: the names of two regions have the same hash" },
+		{ WITH_REGION "peer a https://a,https://a\n", "line 4: the peer has the same URL twice" },
+		{ WITH_REGION "peer a http://10.0.0.2\n", "line 4: http:// is only for a peer on this host" },
+		{ WITH_REGION "peer a http://127.0.0.1.example\n", "line 4: http:// is only for a peer on this host" },
+		{ WITH_REGION "peer a https://a delay 6s\n", "line 4: delay takes a time of at most 5s" },
+		{ WITH_REGION "peer a https://a delay soon\n", "line 4: delay takes a time" },
+		{ WITH_REGION "peer a https://a cut cut\n", "line 4: after its URLs, peer takes" },
+		{ WITH_REGION "peer a https://a profile\n", "line 4: after its URLs, peer takes" },
+		{ WITH_REGION "peer a https://a https://b\n", "line 4: after its URLs, peer takes" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		struct buf why = { 0 };
+		struct cluster c;
+
+		CHECK(!cluster_parse(bytes_str(cases[i][0]), &c, &why));
+		if (!bytes_starts(buf_view(&why), bytes_str(cases[i][1])))
+			CHECK_STR(mem_copy(why.p, why.n), cases[i][1]);
+		buf_fini(&why);
+	}
+}
+
+TEST(adds_and_removes_peers)
+{
+	static const char *const malformed[] = {
+		"", "a.example", "ftp://a", "https://", "https:///", "https://a/path", "https://a:0", "https://a:65536", "https://a:",
+		"https://a,", "https://::1", "https://[a]:1", "https://u@a", "https://a?b", "http://a.example#.localhost", "https://a b",
+	};
+	struct buf why = { 0 };
+	const char *wrong;
+	struct cluster c;
+	char name[8];
+
+	CHECK(cluster_parse(BYTES_LIT(WITH_REGION), &c, &why));
+	for (size_t i = 0; i < ARRAY_LEN(malformed); i++)
+		CHECK(cluster_add_peer(&c, "a", malformed[i], &wrong) == NULL && strstr(wrong, "has the form") != NULL);
+	for (int i = 0; i <= CLUSTER_PEERS_MAX; i++) {
+		snprintf(name, sizeof name, "r%d", i);
+		CHECK_INT(cluster_add_peer(&c, name, "https://a", &wrong) != NULL, i < CLUSTER_PEERS_MAX);
+	}
+	cluster_remove_peer(&c, "r1");
+	CHECK(c.peers_n == CLUSTER_PEERS_MAX - 1 && cluster_peer(&c, "r1") == NULL && cluster_peer(&c, "r2") == &c.peers[1]);
+	cluster_fini(&c);
+}
+
+CHECK_MAIN(X(reads_what_it_says) X(reads_and_prints_peers) X(says_what_is_wrong_with_a_peer) X(adds_and_removes_peers)
 X(prints_what_it_reads)
 X(a_gac_is_optional) X(says_where_the_archive_is)
 X(paths_of_the_archive_may_have_blanks) X(says_which_line_is_wrong)
