@@ -39,6 +39,20 @@ static bool is_peer(const struct api_req *q, struct bytes region)
 	return false;
 }
 
+/* An autoadmin of an earlier version does not know the verb, and answers NOT_SUPPORTED, too. */
+static bool accepted_here(struct api_req *q, const struct op_replica_told *told)
+{
+	if (told->result == RESULT_NOT_SUPPORTED)
+		api_refuse(
+			q, RESULT_INVALID,
+			"Global tables need format level %u, and this cluster still writes the formats of an earlier "
+			"version. Run `ddb upgrade finish` in region %s; see ddb-upgrade(1)",
+			FORMAT_LEVEL_GLOBAL_TABLES, q->r->region);
+	else if (told->result != RESULT_OK)
+		api_fail(q, told->result, told->text);
+	return told->result == RESULT_OK;
+}
+
 /* --- the change --------------------------------------------------------------------------------------------------- */
 
 static void answer_table(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -162,10 +176,14 @@ static void on_candidate_asked(struct api_req *q, const struct op_replica_told *
 	}
 }
 
-static void refuse_unknown_region(struct api_req *q, struct bytes region)
+/* A cluster whose level is too low can have no peers, and must be told of the level first. */
+static void refuse_unknown_region(struct api_req *q, const struct op_replica_told *level)
 {
 	const struct cluster *c = q->r->peers;
+	struct bytes region = action_of(q)->region;
 
+	if (!accepted_here(q, level))
+		return;
 	buf_fmt(&q->failed,
 	        "Region %.*s is not supported. The latest version of global tables are only supported in the following "
 	        "regions: [%s",
@@ -196,7 +214,7 @@ static void create_replica(struct api_req *q)
 		api_refuse(q, RESULT_INVALID,
 		           "MultiRegionConsistency parameter is unsupported on existing global table");
 	else if (!is_peer(q, edit.region))
-		refuse_unknown_region(q, edit.region);
+		op_replica_ask_here(q, &(struct msg_global_edit){ .action = MSG_GLOBAL_CHECK }, refuse_unknown_region);
 	else if (find_replica(&g, edit.region) != NULL)
 		change(q); /* autoadmin refuses it */
 	else
@@ -236,26 +254,6 @@ static void delete_replica(struct api_req *q)
 
 /* --- all actions -------------------------------------------------------------------------------------------------- */
 
-/* An autoadmin of an earlier version does not know the verb, and answers NOT_SUPPORTED, too. */
-static bool accepted_here(struct api_req *q, const struct op_replica_told *told)
-{
-	if (told->result == RESULT_NOT_SUPPORTED)
-		api_refuse(
-			q, RESULT_INVALID,
-			"Global tables need format level %u, and this cluster still writes the formats of an earlier "
-			"version. Run `ddb upgrade finish` in region %s; see ddb-upgrade(1)",
-			FORMAT_LEVEL_GLOBAL_TABLES, q->r->region);
-	else if (told->result != RESULT_OK)
-		api_fail(q, told->result, told->text);
-	return told->result == RESULT_OK;
-}
-
-static void on_level_checked(struct api_req *q, const struct op_replica_told *told)
-{
-	if (accepted_here(q, told))
-		create_replica(q);
-}
-
 static void on_described(struct api_req *q, const struct op_replica_told *told)
 {
 	enum op_replica_action action = action_of(q)->action;
@@ -268,7 +266,7 @@ static void on_described(struct api_req *q, const struct op_replica_told *told)
 	}
 	buf_bytes(&op_table_spec_of(q)->old, told->definition);
 	if (action == OP_REPLICA_CREATE)
-		op_replica_ask_here(q, &(struct msg_global_edit){ .action = MSG_GLOBAL_CHECK }, on_level_checked);
+		create_replica(q);
 	else if (action == OP_REPLICA_DELETE)
 		delete_replica(q);
 	else

@@ -155,11 +155,11 @@ TEST(create_asks_the_new_region_and_all_members_before_it_changes_anything)
 
 	begin(&f);
 	told(&f, "UpdateTable", CREATE_EU, 200, "\"TableStatus\":\"UPDATING\"", NULL);
-	check_asked("here:DESCRIBE here:CHECK eu-west-1:CHECK(eu-west-1) here:ADD(eu-west-1) ");
+	check_asked("here:DESCRIBE eu-west-1:CHECK(eu-west-1) here:ADD(eu-west-1) ");
 	CHECK_STR(world.overrides, "{}");
 	replicate_to("ap-south-1");
 	told(&f, "UpdateTable", UPDATES(ACTION("Create", "eu-west-1") "," ACTION("Create", "eu-west-1")), 200, NULL);
-	check_asked("here:DESCRIBE here:CHECK eu-west-1:CHECK(eu-west-1) ap-south-1:DESCRIBE(eu-west-1) here:ADD(eu-west-1) ");
+	check_asked("here:DESCRIBE eu-west-1:CHECK(eu-west-1) ap-south-1:DESCRIBE(eu-west-1) here:ADD(eu-west-1) ");
 	finish(&f);
 }
 
@@ -201,7 +201,7 @@ TEST(a_peer_that_fails_is_named_and_nothing_is_added)
 		world.call = cases[i].call;
 		world.told = cases[i].told;
 		told(&f, "UpdateTable", CREATE_EU, 400, "#ValidationException", cases[i].message, NULL);
-		check_asked("here:DESCRIBE here:CHECK eu-west-1:CHECK(eu-west-1) ");
+		check_asked("here:DESCRIBE eu-west-1:CHECK(eu-west-1) ");
 	}
 	world.silent = true;
 	invalid(&f, CREATE_EU, CANNOT_CREATE "region eu-west-1 is unreachable (no answer came in time)");
@@ -218,7 +218,7 @@ TEST(a_member_that_is_away_prevents_a_new_replica)
 	world.call = RESULT_UNAVAILABLE;
 	invalid(&f, CREATE_EU, CANNOT_CREATE "region ap-south-1 is unreachable (the relay's text). If that region is lost for good, "
 	                       "run `ddb replica tab remove ap-south-1 --lost`");
-	check_asked("here:DESCRIBE here:CHECK eu-west-1:CHECK(eu-west-1) ap-south-1:DESCRIBE(eu-west-1) ");
+	check_asked("here:DESCRIBE eu-west-1:CHECK(eu-west-1) ap-south-1:DESCRIBE(eu-west-1) ");
 	finish(&f);
 }
 
@@ -290,7 +290,7 @@ TEST(what_the_members_rule_out_is_left_to_autoadmin)
 	replicate_to("eu-west-1");
 	world.change = RESULT_IN_USE;
 	refused(&f, "UpdateTable", CREATE_EU, "ResourceInUseException", "autoadmin says no");
-	check_asked("here:DESCRIBE here:CHECK here:ADD(eu-west-1) ");
+	check_asked("here:DESCRIBE here:ADD(eu-west-1) ");
 	world.change = RESULT_INVALID;
 	invalid(&f, UPDATES(ACTION("Delete", "ap-south-1")), "autoadmin says no");
 	check_asked("here:DESCRIBE here:DELETE(ap-south-1) ");
