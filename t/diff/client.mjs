@@ -50,15 +50,15 @@ export class Client {
     return headers;
   }
 
-  // Answers { status, body }, the body read as JSON.
-  send(operation, request) {
+  // Answers { status, body }, the body read as JSON.  `signal` may abort the request.
+  send(operation, request, signal) {
     const body = Buffer.from(JSON.stringify(request)),
       headers = this.signed(`DynamoDB_20120810.${operation}`, body);
     headers["content-length"] = body.length;
     return new Promise((resolve, reject) => {
       const fail = (e) => reject(new Unavailable(`${operation}: ${e.message}`));
       const r = http.request(
-        { agent: this.agent, host: this.url.hostname, port: this.url.port, method: "POST", path: "/", headers },
+        { agent: this.agent, host: this.url.hostname, port: this.url.port, method: "POST", path: "/", headers, signal },
         (answer) => {
           const parts = [];
           answer
