@@ -108,6 +108,36 @@ status_is() { # JQ-CONDITION
 	assert_output --partial 'no canary has run with --ledger'
 }
 
+metric_is() { # NAME-AND-LABELS AWK-CONDITION
+	curl -fsS "$PAGE/metrics" | sed 's/instance="canary-paris",\?//' | awk -v name="$1" "\$1 == name && \$2 $2 { n++ } END { exit !n }"
+}
+
+@test "canary: it fails over to a peer and returns, sees the lag, and finds no wrong answer in a region that lacks writes" {
+	local router before lag='ddb_canary_replication_lag_seconds{from="us-east-1",to="eu-west-1"}'
+	expect_faults
+	regions_start us-east-1,eu-west-1
+	canary_start --peers --ledger
+	wait_for ddb get ddb-canary paris@eu-west-1/beacon      # it has made the table, and its replica
+	wait_for status_is '.regions | all(.healthy) and .[0].served > 0'
+	ddb region cut eu-west-1
+	wait_for metric_is "$lag" '> 3'
+	run -1 ddb-canary check --region eu-west-1 --timeout 1s
+	assert_line --regexp '^paris@us-east-1/[0-9]+: [0-9]+ was acknowledged'
+
+	before=$(status_is '{failed: .hour.failed, served: .regions[1].served}')
+	router=$(pid_of ddb-router)
+	kill -STOP "$router"
+	wait_for status_is "(.regions[0].healthy | not) and .regions[1].served >= $before.served + 12 and .failovers > 0"
+	kill -CONT "$router"
+	assert status_is ".hour.failed < $before.failed + 6"    # on a slow machine a few take longer than the canary waits
+	wait_for grep -q 'us-east-1 does not serve' "$TEMP/canary.log"
+	ddb region mend eu-west-1
+	run -0 ddb-canary check --zone paris                    # it waits for what the peer has served
+	wait_for status_is ".regions[0].served > $(status_is '.regions[0].served') + 3"
+	wait_for metric_is "$lag" '< 3'
+	assert status_is '.hour.wrong == 0'
+}
+
 @test "canary: mistakes are named" {
 	temp_dir
 	run -2 ddb-canary --zone 'a b'
