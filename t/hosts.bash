@@ -69,6 +69,23 @@ host_dies() { # HOST
 	done
 }
 
+# What the hosts send to each other vanishes, without an error: it goes to a hardware address that nobody has.
+hosts_cut() { # HOST OTHER...
+	local other
+	for other in "${@:2}"; do
+		on "$1" ip neigh replace "10.77.0.${HOST_NUMBER[$other]}" lladdr 02:00:00:00:00:01 dev eth0 nud permanent
+		on "$other" ip neigh replace "10.77.0.${HOST_NUMBER[$1]}" lladdr 02:00:00:00:00:01 dev eth0 nud permanent
+	done
+}
+
+hosts_mend() { # HOST OTHER...
+	local other
+	for other in "${@:2}"; do
+		on "$1" ip neigh flush to "10.77.0.${HOST_NUMBER[$other]}" nud permanent
+		on "$other" ip neigh flush to "10.77.0.${HOST_NUMBER[$1]}" nud permanent
+	done
+}
+
 hosts_stop() {
 	local f
 	for f in "${TEMP:-/nowhere}"/pids/*; do
