@@ -92,6 +92,11 @@ bool state_indexes_changing(const struct aa_table *t)
 	return false;
 }
 
+bool state_is_filling(const struct aa_table *t)
+{
+	return t->global != NULL && global_self(t->global)->state == GLOBAL_CREATING;
+}
+
 bool state_is_archived(const struct aa_table *t, bool all)
 {
 	return t->t.recovery || (all && !state_is_hidden(t->t.name));

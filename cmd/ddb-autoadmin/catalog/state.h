@@ -71,10 +71,11 @@ struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const stru
 /* The table that has an index with these rows, and unless NULL that index.  NULL: `rows` is no table of an index. */
 struct aa_table *state_owner(const struct aa *a, const struct aa_table *rows, const struct index **index);
 void state_describe(const struct aa *a, const struct aa_table *t, struct buf *out); /* "index G of table T" */
-bool state_is_hidden(struct bytes name);                          /* requests cannot name such a table */
-struct bytes state_deleted_name(struct bytes definition);         /* the name that it had; n = 0: it is not deleted */
-bool state_indexes_changing(const struct aa_table *t);            /* an index is CREATING or DELETING */
-bool state_is_archived(const struct aa_table *t, bool all);       /* continuously; all: as archives_all */
+bool state_is_hidden(struct bytes name);                    /* requests cannot name such a table */
+struct bytes state_deleted_name(struct bytes definition);   /* the name that it had; n = 0: it is not deleted */
+bool state_indexes_changing(const struct aa_table *t);      /* an index is CREATING or DELETING */
+bool state_is_filling(const struct aa_table *t);            /* it is a new replica, and has only a part of the items */
+bool state_is_archived(const struct aa_table *t, bool all); /* continuously; all: as archives_all */
 void state_partitions(const struct aa_table *t, struct buf *out); /* appends a list of partition, as created */
 /* The items of t and their bytes, as the freshest replicas have reported them. */
 void state_count(const struct aa *a, const struct aa_table *t, uint64_t *rows, uint64_t *bytes);

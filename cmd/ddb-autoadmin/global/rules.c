@@ -394,8 +394,8 @@ enum result rules_edit(const struct rules_case *c, const struct msg_global_edit 
 	bool of_peer = e->action == MSG_GLOBAL_ADD || e->action == MSG_GLOBAL_DELETE || e->action == MSG_GLOBAL_LOST;
 
 	begin_verdict(c, v);
-	if (e->action == MSG_GLOBAL_CHECK)
-		return create_replica(c, e->body, v);
+	if (e->action == MSG_GLOBAL_CHECK) /* without a definition it asks only about the format level */
+		return e->body.n > 0 ? create_replica(c, e->body, v) : RESULT_OK;
 	if (e->action == MSG_GLOBAL_MERGE)
 		return merge(c, e, v);
 	if (c->t == NULL)

@@ -96,7 +96,7 @@ static void answer_edit(struct aa *a, const struct edit *e)
 
 /* --- events ------------------------------------------------------------------------------------------------------- */
 
-static const char *news_of(const struct edit *e, const struct global_member *was, const struct global_member *now)
+static const char *news_of(const struct global_member *was, const struct global_member *now)
 {
 	switch (now->state) {
 	case GLOBAL_CREATING:
@@ -110,7 +110,7 @@ static const char *news_of(const struct edit *e, const struct global_member *was
 	default:
 		if (was != NULL && was->state == GLOBAL_CREATING)
 			return "has failed";
-		return e->m.action == MSG_GLOBAL_LOST ? "was removed as lost" : "was removed";
+		return "was removed";
 	}
 }
 
@@ -129,7 +129,7 @@ static void record_events(struct aa *a, const struct edit *e, const struct globa
 		                : m->state == GLOBAL_GONE || (old == NULL && m->state != GLOBAL_CREATING))
 			continue;
 		events_say(a, "region", NULL, "table %.*s: the replica in %.*s %s%s%.*s", BYTES_ARG(e->name),
-		           BYTES_ARG(m->region), news_of(e, was, m), explained ? ": " : "",
+		           BYTES_ARG(m->region), news_of(was, m), explained ? ": " : "",
 		           BYTES_ARG(explained ? why : BYTES_LIT("")));
 	}
 	if (e->verdict.misfits.n > 0)
@@ -145,11 +145,11 @@ static void record_events(struct aa *a, const struct edit *e, const struct globa
 
 /* --- the change --------------------------------------------------------------------------------------------------- */
 
-static enum result check_level(struct aa *a, const struct edit *e, struct buf *why)
+static enum result check_level(struct aa *a, enum msg_global_action action, struct buf *why)
 {
 	bool reaches = level_reach(a) >= FORMAT_LEVEL_GLOBAL_TABLES;
 
-	if (e->m.action == MSG_GLOBAL_CHECK ? reaches : level_may(a, FORMAT_LEVEL_GLOBAL_TABLES))
+	if (action == MSG_GLOBAL_CHECK ? reaches : level_may(a, FORMAT_LEVEL_GLOBAL_TABLES))
 		return RESULT_OK;
 	if (reaches) {
 		buf_fmt(why, "Region %s is raising its format level for global tables. Try again in a moment",
@@ -160,7 +160,7 @@ static enum result check_level(struct aa *a, const struct edit *e, struct buf *w
 	        "Global tables need format level %u, and region %s is at level %u. Upgrade all of its hosts, and then "
 	        "run `ddb upgrade finish` there",
 	        FORMAT_LEVEL_GLOBAL_TABLES, a->options.cluster->region, a->level->current);
-	return e->m.action == MSG_GLOBAL_ADD ? RESULT_INVALID : RESULT_NOT_SUPPORTED;
+	return action == MSG_GLOBAL_ADD ? RESULT_INVALID : RESULT_NOT_SUPPORTED;
 }
 
 static enum result write_effect(struct aa *a, struct edit *e, const struct aa_table *t, struct catalogue_write *w)
@@ -192,7 +192,7 @@ static bool build_edit(struct aa *a, void *arg, struct catalogue_write *w)
 	else if (c.t != NULL && c.t->global != NULL)
 		r = rules_delete(&c, v);
 	if (r == RESULT_OK && (v->effect == RULES_CREATE || e->m.action == MSG_GLOBAL_ADD))
-		r = check_level(a, e, &v->why);
+		r = check_level(a, e->m.action, &v->why);
 	if (r == RESULT_OK && v->effect != RULES_NOTHING)
 		r = write_effect(a, e, c.t, w);
 	if (r == RESULT_OK && v->effect != RULES_NOTHING && e->m.action != MSG_GLOBAL_CHECK)
@@ -262,6 +262,8 @@ void edits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 	}
 	/* What changes nothing need not wait for the catalogue. */
 	r = rules_edit(&c, &edit, &v);
+	if (r == RESULT_OK && edit.action == MSG_GLOBAL_CHECK)
+		r = check_level(a, edit.action, &v.why);
 	if (r != RESULT_OK) {
 		reply_refusal(a, conn, rid, r, &v.why);
 	} else if (v.effect == RULES_NOTHING) {

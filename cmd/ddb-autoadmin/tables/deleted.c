@@ -13,10 +13,8 @@
 
 bool deleted_is_kept(struct aa *a, const struct aa_table *t)
 {
-	bool unused = t->t.restoring || (t->global != NULL && global_self(t->global)->state == GLOBAL_CREATING);
-
-	return !t->deleted && !unused && a->options.stream_ms > 0 && tables_stream_until(a, t) > aa_wall_ms(a) &&
-	       level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
+	return !t->deleted && !t->t.restoring && !state_is_filling(t) && a->options.stream_ms > 0 &&
+	       tables_stream_until(a, t) > aa_wall_ms(a) && level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
 }
 
 void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct table *rest)

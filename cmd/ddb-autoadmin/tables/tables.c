@@ -116,7 +116,7 @@ void tables_archived_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 
 	a->state->archives_all |= all;
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		if ((state_is_archived(t, all) || t->t.restoring) && t->serving) {
+		if ((state_is_archived(t, all) || t->t.restoring) && t->serving && !state_is_filling(t)) {
 			buf_u8(&list, t->t.restoring);
 			buf_u64(&list, t->t.id);
 			buf_lenbytes(&list, t->t.name);

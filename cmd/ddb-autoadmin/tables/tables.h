@@ -12,7 +12,10 @@ void tables_not_found(struct aa *a, uint64_t conn, uint64_t rid, struct bytes na
 void tables_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /* The names after m->name, in order. */
 void tables_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-/* For ddb-archive: the tables that are being restored or have point-in-time recovery; with a body, all others, too. */
+/*
+ * For ddb-archive: the tables that are being restored or have point-in-time recovery; with a body, all others, too.  A
+ * new replica of a global table is listed only when it is filled.
+ */
 void tables_archived_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /* The name of a table that is being restored from the backup whose ARN is the body; empty: there is none. */
 void tables_restored_from_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
