@@ -40,16 +40,6 @@ static void add_trouble(struct json_read *r, void *arg)
 	MEM_PUSH(s->troubles, s->troubles_n, t);
 }
 
-static void add_link(struct json_read *r, void *arg)
-{
-	struct cluster_state *s = arg;
-	struct cluster_state_link l = { 0 };
-	const struct member m[] = { { "table", .text = &l.table }, { "from", .text = &l.from } };
-
-	members_read_object(r, m, ARRAY_LEN(m));
-	MEM_PUSH(s->links, s->links_n, l);
-}
-
 static void add_replica(struct json_read *r, void *arg)
 {
 	struct cluster_state *s = arg;
@@ -84,6 +74,20 @@ static void find_partitions(struct json_read *r, void *arg)
 	}
 }
 
+static void add_table(struct json_read *r, void *arg)
+{
+	struct cluster_state *s = arg;
+
+	while (json_read_next(r) == JSON_KEY) {
+		bool name = bytes_is(r->str, "name");
+
+		if (json_read_next(r) == JSON_STRING && name)
+			MEM_PUSH(s->tables, s->tables_n, mem_copy(r->str.p, r->str.n));
+		else
+			find_partitions(r, s);
+	}
+}
+
 static void read_cluster(struct json_read *r, struct cluster_state *s)
 {
 	s->balancing = true; /* earlier versions have no switch */
@@ -101,8 +105,8 @@ static void read_cluster(struct json_read *r, struct cluster_state *s)
 			members_read_list(r, add_node, s);
 		else if (list && bytes_is(name, "troubles"))
 			members_read_list(r, add_trouble, s);
-		else if (list && bytes_is(name, "links"))
-			members_read_list(r, add_link, s);
+		else if (list && bytes_is(name, "tables"))
+			members_read_list(r, add_table, s);
 		else
 			find_partitions(r, s);
 	}
@@ -158,11 +162,9 @@ void cluster_state_fini(struct cluster_state *s)
 		free(s->troubles[i].source);
 		free(s->troubles[i].text);
 	}
-	for (size_t i = 0; i < s->links_n; i++) {
-		free(s->links[i].table);
-		free(s->links[i].from);
-	}
-	free(s->links);
+	for (size_t i = 0; i < s->tables_n; i++)
+		free(s->tables[i]);
+	free(s->tables);
 	free(s->nodes);
 	free(s->partitions);
 	free(s->troubles);

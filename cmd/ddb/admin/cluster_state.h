@@ -34,11 +34,6 @@ struct cluster_state_trouble {
 	char *kind, *source, *text; /* as in cluster/trouble.h */
 };
 
-/* One direction of a global table: what the peer `from` writes comes to this region. */
-struct cluster_state_link {
-	char *table, *from;
-};
-
 struct cluster_state {   /* zeroed is empty; all strings and arrays are owned */
 	struct buf json; /* what was parsed */
 	bool active;     /* false: the answer is from a standby, which knows only its cluster file */
@@ -47,8 +42,8 @@ struct cluster_state {   /* zeroed is empty; all strings and arrays are owned */
 	struct cluster_state_node *nodes;
 	struct cluster_state_partition *partitions;
 	struct cluster_state_trouble *troubles;
-	struct cluster_state_link *links;
-	size_t nodes_n, partitions_n, troubles_n, links_n;
+	char **tables; /* their names */
+	size_t nodes_n, partitions_n, troubles_n, tables_n;
 };
 
 /* Both replace *s, which must be empty or parsed, and leave it empty on failure. */

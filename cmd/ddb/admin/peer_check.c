@@ -7,8 +7,9 @@
 #include "proto/msg.h"
 #include "proto/result.h"
 
-#define ANY_TABLE "ddb-region-check"    /* whether it exists does not matter */
-#define NOT_A_PEER " is not a peer of " /* a refused key has the same result, so only the text tells them apart */
+/* The advice for a peer that does not know us.  A refused key has the same result, so only this tells them apart. */
+#define ADD_US "`ddb region add "
+#define ANY_TABLE "ddb-region-check" /* whether it exists does not matter */
 
 static void on_answer(void *arg, struct bytes answer)
 {
@@ -20,7 +21,7 @@ static void on_answer(void *arg, struct bytes answer)
 		c->why = mem_str("the relay of this host has not answered in time");
 	} else if (m.result != RESULT_OK) {
 		c->why = mem_copy(m.text.p, m.text.n);
-		c->stranger = m.result == RESULT_ACCESS_DENIED && strstr(c->why, NOT_A_PEER) != NULL;
+		c->stranger = m.result == RESULT_ACCESS_DENIED && strstr(c->why, ADD_US) != NULL;
 	}
 }
 

@@ -17,6 +17,8 @@
 #include "cluster/daemon.h"
 #include "cluster/home_region.h"
 #include "cluster/locate.h"
+#include "cluster/rpc_admin.h"
+#include "data/global.h"
 #include "json/json.h"
 #include "ops/commands.h"
 
@@ -237,20 +239,49 @@ static bool drop_peer(const struct job *j, struct cluster *c)
 	return true;
 }
 
-/* Log each table that has a replica in the peer.  Returns an exit code. */
+/* Returns an exit code, after logging why, unless the table is known to have no replica in the peer. */
+static int refuse_replica(const struct job *j, const char *table)
+{
+	struct buf edit = { 0 }, answer = { 0 };
+	const struct global_member *member;
+	struct msg_global_state state;
+	struct msg_admin_done m;
+	struct global g = { 0 };
+	enum result r;
+	int code = 0;
+
+	msg_put_global_edit(&edit, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE }, MSG_VERSION);
+	r = rpc_admin_ask(j->rpc, &j->cluster, "global", bytes_str(table), buf_view(&edit), &answer, &m);
+	if (r == RESULT_OK && msg_get_global_state(m.body, &state, MSG_VERSION)) {
+		global_init(&g, state.definition);
+	} else if (r != RESULT_NO_TABLE) {
+		log_err("table %s: autoadmin does not say where its replicas are (%s)", table, result_info(r)->name);
+		code = DDB_EXIT_UNAVAILABLE;
+	}
+	member = global_is(&g) ? global_member(&g, bytes_str(j->peer)) : NULL;
+	if (member != NULL && global_is_peer(&g, member)) {
+		log_err("table %s has a replica in %s; run `ddb replica %s remove %s` first, with --lost if that "
+		        "region is "
+		        "gone",
+		        table, j->peer, table, j->peer);
+		code = DDB_EXIT_NEGATIVE;
+	}
+	buf_fini(&edit);
+	buf_fini(&answer);
+	return code;
+}
+
+/* The links in autoadmin's status would not do: one that the relay has not reported yet is missing there. */
 static int refuse_replicas(const struct job *j)
 {
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 
-	for (const struct cluster_state_link *l = s.links; l < s.links + s.links_n; l++)
-		if (strcmp(l->from, j->peer) == 0) {
-			log_err("table %s has a replica in %s; run `ddb replica %s remove %s` first, with --lost if "
-			        "that "
-			        "region is gone",
-			        l->table, j->peer, l->table, j->peer);
-			code = DDB_EXIT_NEGATIVE;
-		}
+	for (size_t i = 0; i < s.tables_n && code != DDB_EXIT_UNAVAILABLE; i++) {
+		int its = table_name_ok(bytes_str(s.tables[i])) ? refuse_replica(j, s.tables[i]) : 0;
+
+		code = its != 0 ? its : code;
+	}
 	cluster_state_fini(&s);
 	return code;
 }
