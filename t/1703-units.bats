@@ -2,7 +2,7 @@
 # The units of contrib/systemd that run each process by itself.  systemd is not needed: their commands are typed here.
 load helpers
 
-units=("$DDB_ROOT"/contrib/systemd/ddb-{memds,autoadmin,gac,node@,router}.service)
+units=("$DDB_ROOT"/contrib/systemd/ddb-{memds,autoadmin,gac,node@,relay,router}.service)
 
 teardown() {
 	local pid
@@ -51,13 +51,13 @@ seconds_of() { # FILE MACRO
 }
 
 @test "systemd: ddb up alone is told to stop, and every unit has time for its slowest stop" {
-	local step drain unit phases=4 drain_wait=30
+	local step drain unit phases=5 drain_wait=30
 	step=$(seconds_of cmd/ddb/up/up.h UP_STOP_MS_MAX)
 	drain=$(seconds_of common/cluster/daemon.h DAEMON_DRAIN_MS_MAX)
 	assert_equal "$(setting_of ddb KillMode) $(setting_of ddb OOMPolicy)" 'mixed continue'
 	assert [ "$(setting_of ddb TimeoutStopSec)" -gt $((phases * step + drain_wait)) ]
 	assert [ "$(setting_of ddb-router TimeoutStopSec)" -gt $((drain + drain_wait)) ]
-	for unit in ddb-{memds,autoadmin,gac,node@,canary}; do
+	for unit in ddb-{memds,autoadmin,gac,node@,relay,canary}; do
 		assert [ "$(setting_of "$unit" TimeoutStopSec)" -gt "$drain" ]
 	done
 }
@@ -71,6 +71,7 @@ seconds_of() { # FILE MACRO
 	begin "$(command_of ddb-memds)"
 	begin "$(command_of ddb-autoadmin)"
 	begin "$(command_of ddb-gac)"
+	begin "$(command_of ddb-relay)"
 	for n in a b c; do
 		begin "$(command_of ddb-node@ $n)"
 	done

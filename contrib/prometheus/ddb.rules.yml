@@ -206,3 +206,39 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} turns requests away because too many are under way"
           action: "`ddb hot` shows what they are for.  More routers share the work."
+
+  # Each region shows the links that lead to it, so every region needs these rules.
+  - name: ddb-regions
+    rules:
+      # A new replica is behind while it is filled, so this alarm waits longer than most fills take.
+      - alert: DdbReplicationLag
+        expr: ddb_replication_lag_seconds > 30 and ddb_replication_failing == 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "table {{ $labels.table }} has been more than 30 s behind region {{ $labels.from }} for 15 minutes"
+          action: "Run `ddb top` in both regions.  `ddb replica TABLE` says whether the replica is still being filled."
+
+      - alert: DdbReplicationFails
+        expr: count by (from) (ddb_replication_failing > 0) and on () max(ddb_relay_active) > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "the writes of region {{ $labels.from }} do not arrive"
+          action: "`ddb status` and `ddb region list` say why.  If that region is lost, see ddb-regions(7)."
+
+      - alert: DdbNoRelay
+        expr: count(ddb_replication_failing > 0) unless on () max(ddb_relay_active) > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "no relay is active, so no write of another region arrives"
+          action: "Is ddb-relay running on the hosts that have a router?  It also needs an active autoadmin.  `ddb status`"
+
+      - alert: DdbRegionTrouble
+        expr: ddb_autoadmin_troubles{kind="region"} > 0
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: "a global table has had a problem for an hour; tombstones pile up, or the regions' settings differ"
+          action: "`ddb status` says which, and what to do."

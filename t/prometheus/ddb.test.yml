@@ -120,3 +120,57 @@ tests:
           - { labels: '{alertname="DdbNodeSaturated"}', value: 1 }
           - { labels: '{alertname="DdbElections"}', value: 1 }
           - { labels: '{alertname="DdbOverloaded"}', value: 1 }
+
+  - name: links that follow, a short fill, and a link that fails for a minute
+    interval: 1m
+    input_series:
+      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="notes",from="eu-west-1"}', values: '0.3x120' }
+      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="eu-west-1"}', values: '0x108 1 0x11' }
+      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="notes",from="ap-south-1"}', values: '0.3x100 60+60x19' }
+      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="ap-south-1"}', values: '0x120' }
+      - { series: 'ddb_relay_active{instance="relay"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin",kind="region"}', values: '0x108 1 0x11' }
+    promql_expr_test:
+      - expr: count by (alertname, from) (ALERTS{alertstate="firing",alertname=~"DdbRe.*|DdbNoRelay"})
+        eval_time: 110m
+        exp_samples: []
+
+  - name: one peer is behind, and another is down
+    interval: 1m
+    input_series:
+      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="notes",from="eu-west-1"}', values: '45x120' }
+      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="eu-west-1"}', values: '0x120' }
+      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="notes",from="ap-south-1"}', values: '0+60x120' }
+      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="ap-south-1"}', values: '1x120' }
+      - { series: 'ddb_replication_lag_seconds{instance="autoadmin",table="books",from="ap-south-1"}', values: '0+60x120' }
+      - { series: 'ddb_replication_failing{instance="autoadmin",table="books",from="ap-south-1"}', values: '1x120' }
+      - { series: 'ddb_relay_active{instance="relay"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin",kind="region"}', values: '1x120' }
+    promql_expr_test:
+      - expr: count by (alertname, from) (ALERTS{alertstate="firing",alertname=~"DdbRe.*|DdbNoRelay"})
+        eval_time: 110m
+        exp_samples:
+          - { labels: '{alertname="DdbReplicationLag",from="eu-west-1"}', value: 1 }
+          - { labels: '{alertname="DdbReplicationFails",from="ap-south-1"}', value: 1 }
+          - { labels: '{alertname="DdbRegionTrouble"}', value: 1 }
+
+  - name: the relay runs, but has no lease
+    interval: 1m
+    input_series:
+      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="eu-west-1"}', values: '1x120' }
+      - { series: 'ddb_relay_active{instance="relay"}', values: '0x120' }
+    promql_expr_test:
+      - expr: count by (alertname, from) (ALERTS{alertstate="firing",alertname=~"DdbRe.*|DdbNoRelay"})
+        eval_time: 110m
+        exp_samples:
+          - { labels: '{alertname="DdbNoRelay"}', value: 1 }
+
+  - name: no relay runs
+    interval: 1m
+    input_series:
+      - { series: 'ddb_replication_failing{instance="autoadmin",table="notes",from="eu-west-1"}', values: '1x120' }
+    promql_expr_test:
+      - expr: count by (alertname, from) (ALERTS{alertstate="firing",alertname=~"DdbRe.*|DdbNoRelay"})
+        eval_time: 110m
+        exp_samples:
+          - { labels: '{alertname="DdbNoRelay"}', value: 1 }
