@@ -1,0 +1,98 @@
+#!/usr/bin/env bats
+# What README.md and ddb-regions(7) tell their readers to type, word for word, on hosts that are network namespaces.
+load helpers
+load hosts
+
+setup() {
+	hosts_start a b
+	mkdir -p "$TEMP"/{bin,a,b}
+	# The hosts have no sshd, but all their files are here.
+	cat >"$TEMP/bin/scp" <<-'END'
+		#!/bin/bash -eu
+		# scp -p FILE 10.77.0.N:PATH
+		hosts=(- a b)
+		to=${3%%:*}
+		cp -p "$2" "$HOME/../${hosts[${to##*.}]}/${3#*:}"
+	END
+	chmod +x "$TEMP/bin/scp"
+	unset "${!AWS_@}"
+}
+
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 20 "${TEMP:-/nowhere}"/?/.ddb/log/*.log || true
+	for host in a b; do
+		typed "$host" 'ddb down' >/dev/null 2>&1 || true
+	done
+	hosts_stop
+	temp_remove
+}
+
+# In a shell on this host, in the user's directory.
+typed() { # HOST COMMAND
+	env -u DDB_HOME HOME="$TEMP/$1" PATH="$TEMP/bin:$PATH" \
+		nsenter -n -t "$(<"$TEMP/pids/$1")" bash -c 'cd ~ && eval "$1"' bash "$2" 3>&- </dev/null
+}
+
+# A reader takes longer to type a line than a write takes to reach the other region.
+typed_slowly() { # HOST COMMAND
+	[[ $2 != *' get '* ]] || wait_for typed "$@"
+	typed "$@"
+}
+
+follow() { # SECTION
+	local line n=0
+	while read -r line; do
+		n=$((n + 1))
+		echo "# $line"
+		typed_slowly "${line%%\$ *}" "${line#*\$ }" || return 1
+	done < <(awk -v s=".Ss $1" '/^\.S[sh]/ { on = $0 == s } on && /^[ab]\$ /' "$DDB_ROOT/man/ddb-regions.7")
+	[ "$n" -gt 0 ]
+}
+
+ids_at() { # HOST
+	typed "$1" 'ddb scan notes --consistent' | jq -r .id | sort | xargs
+}
+
+@test "README.md: the lines about global tables work" {
+	local line lines
+	mapfile -t lines < <(sed -n '/^## Global tables/,/^## /s/^    //p' "$DDB_ROOT/README.md")
+	assert_equal "${#lines[@]}" 5
+	for line in "${lines[@]}"; do
+		typed_slowly a "$line" >"$TEMP/out"
+	done
+	assert_equal "$(<"$TEMP/out")" '{"id":"1"}'
+}
+
+@test "regions: plain HTTP between them stays on loopback" {
+	run -2 typed a 'ddb up -d --regions us-east-1,eu-west-1 --listen 10.77.0.1:8000'
+	assert_output --partial 'give 0.0.0.0 instead of 10.77.0.1'
+	typed a 'ddb up -d --regions us-east-1,eu-west-1 --replicas 1 --listen 0.0.0.0:8000'
+	typed a 'ddb --region eu-west-1 region list --json' | jq -e '.reachable and .urls == ["http://127.0.0.1:8000"]'
+	run -2 typed a 'ddb region add ap-south-1 http://10.77.0.2:8000'
+	assert_output --partial 'use https://'
+}
+
+# bats test_tags=long
+@test "ddb-regions(7): two sites replicate over HTTPS; one has an outage, is given up, returns, and loses its disks" {
+	follow Certificates
+	follow Start
+	run -0 follow Peers
+	assert_output --partial 'does not know this one yet'
+	assert_line --regexp '^eu-west-1 +https://10.77.0.2:8443 +yes'
+	run -0 follow 'A replica'
+	assert_output --partial 'from b'
+	run -0 follow 'Watch the lag'
+	assert_line --regexp '^ddb_replication_lag_seconds\{.*table="notes",from="eu-west-1"'
+	follow Verify
+	follow 'A short outage'
+	assert_equal "$(ids_at b)" '1 2 3'
+	follow 'A site is given up'
+	typed a 'ddb replica notes --json' | jq -se 'length <= 1'
+	follow 'The site returns'
+	assert_equal "$(grep -c '"text"' "$TEMP/b/notes-of-b")" 3
+	assert_equal "$(ids_at b)" '1 2 3 4'
+	follow 'All disks of a site are lost'
+	assert_equal "$(ids_at b)" '1 2 3 4'
+	wait_for typed a 'ddb status'
+	wait_for typed b 'ddb status'
+}
