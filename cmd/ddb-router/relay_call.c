@@ -74,7 +74,8 @@ void relay_call_begin(struct router *r, struct http_req *http, struct bytes body
 	*c = (struct call){ .r = r, .http = http, .body = body, .start_ms = clock_ms() };
 	if (r->peers->peers_n == 0)
 		refuse(c, RESULT_ACCESS_DENIED,
-		       "has no peers; run `ddb region add REGION URL` there, for each other region");
+		       "has no peers; run `ddb region add REGION URL` there, for each other region, and before that "
+		       "`ddb upgrade finish` if an earlier version has made the cluster");
 	else
 		send_call(c);
 }
