@@ -33,6 +33,8 @@ struct fake_host {
 	size_t ncalls;
 	size_t sent;        /* calls and replies so far */
 	enum result result; /* of the last reply */
+	char why[512];      /* its text */
+	struct buf body;    /* its body */
 };
 
 static inline bool fake_dial(void *ctx, uint32_t peer, enum core_peer_kind kind, char *const *addrs, size_t n)
@@ -60,6 +62,9 @@ static inline void fake_keep_reply(void *ctx, uint64_t conn, uint64_t rid, unsig
 	(void)conn, (void)rid;
 	CHECK(type == MSG_admin_done && msg_get_admin_done(body, &m, MSG_VERSION));
 	h->result = m.result;
+	snprintf(h->why, sizeof h->why, "%.*s", BYTES_ARG(m.text));
+	buf_clear(&h->body);
+	buf_bytes(&h->body, m.body);
 	h->sent++;
 }
 
@@ -153,6 +158,7 @@ static inline void fake_stop(struct fake_host *h)
 	for (size_t i = 0; i < h->ncalls; i++)
 		free((void *)h->calls[i].body.p);
 	free(h->calls);
+	buf_fini(&h->body);
 }
 
 #endif
