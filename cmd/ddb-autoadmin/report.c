@@ -21,12 +21,6 @@ static void put_u64(struct json_write *w, const char *name, uint64_t v)
 	json_write_u64(w, v);
 }
 
-static void put_str(struct json_write *w, const char *name, const char *v)
-{
-	json_write_name(w, name);
-	json_write_str(w, v);
-}
-
 static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n)
 {
 	uint64_t leading = 0;
@@ -34,14 +28,14 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 	for (const struct replica_report *s = LIST_FIRST(&n->reports); s != NULL; s = LIST_NEXT(s, of_node))
 		leading += replicas_leader(a, s->group) == n;
 	json_write_object(w);
-	put_str(w, "name", n->name);
-	put_str(w, "zone", n->zone);
+	reply_put_str(w, "name", n->name);
+	reply_put_str(w, "zone", n->zone);
 	put_u64(w, "incarnation", n->incarnation);
 	json_write_name(w, "up");
 	json_write_bool(w, node_is_up(n));
 	put_u64(w, "groups", n->nreports);
 	put_u64(w, "leading", leading);
-	put_str(w, "wanted", nodes_wanted_name(n->wanted));
+	reply_put_str(w, "wanted", nodes_wanted_name(n->wanted));
 	/* A node that has not reported yet must not look empty. */
 	put_u64(w, "to_move",
 	        n->wanted == NODE_ACTIVE ? n->load.surplus
@@ -50,10 +44,10 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 	put_u64(w, "log_bytes", n->log_bytes);
 	put_u64(w, "level", node_is_up(n) ? peer_version(n->peer) : 0);
 	if (node_is_up(n) && n->clock.known) {
-		put_str(w, "clock",
-		        n->clock.verdict == MSG_CLOCK_FAR    ? "far"
-		        : n->clock.verdict == MSG_CLOCK_GOOD ? "good"
-		                                             : "disputed");
+		reply_put_str(w, "clock",
+		              n->clock.verdict == MSG_CLOCK_FAR    ? "far"
+		              : n->clock.verdict == MSG_CLOCK_GOOD ? "good"
+		                                                   : "disputed");
 		json_write_name(w, "seconds_ahead");
 		json_write_double(w, (double)(n->clock.ahead_us / 1000) / 1000, 3);
 	}
@@ -89,14 +83,14 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_pa
 	json_write_array(w);
 	for (const struct replica_report *s = replicas_of(a, p->group); s != NULL; s = s->next) {
 		json_write_object(w);
-		put_str(w, "node", s->node->name);
+		reply_put_str(w, "node", s->node->name);
 		put_u64(w, "incarnation", s->node->incarnation);
 		json_write_name(w, "up");
 		json_write_bool(w, node_is_up(s->node));
-		put_str(w, "role",
-		        s->node != leader ? role_name(newest, s->node->incarnation, s)
-		        : s->leading == 2 ? "leader"
-		                          : "elected");
+		reply_put_str(w, "role",
+		              s->node != leader ? role_name(newest, s->node->incarnation, s)
+		              : s->leading == 2 ? "leader"
+		                                : "elected");
 		put_u64(w, "committed", s->committed);
 		put_u64(w, "applied", s->applied);
 		put_u64(w, "config_slot", s->config_slot);
@@ -120,7 +114,7 @@ static void put_index(struct aa *a, struct json_write *w, const struct index *x)
 	json_write_object(w);
 	json_write_name(w, "name");
 	json_write_string(w, x->name);
-	put_str(w, "status", index_status_name(x->status));
+	reply_put_str(w, "status", index_status_name(x->status));
 	put_partitions(a, w, state_table(a, x->table));
 	json_write_object_end(w);
 }
@@ -130,7 +124,7 @@ static void put_table(struct aa *a, struct json_write *w, const struct aa_table 
 	json_write_object(w);
 	json_write_name(w, "name");
 	json_write_string(w, t->t.name);
-	put_str(w, "status", table_status_name(tables_status(t)));
+	reply_put_str(w, "status", table_status_name(tables_status(t)));
 	if (!state_is_hidden(t->t.name))
 		put_u64(w, "indexes", t->indexes.n);
 	put_partitions(a, w, t);
@@ -155,7 +149,7 @@ static void put_splits(const struct aa *a, struct json_write *w)
 		json_write_string(w, s->name);
 		put_u64(w, "partition", s->group);
 		put_u64(w, "new", s->child);
-		put_str(w, "state", s->result != RESULT_OK ? s->text : "splitting");
+		reply_put_str(w, "state", s->result != RESULT_OK ? s->text : "splitting");
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -179,7 +173,7 @@ static void write_report(struct aa *a, struct buf *out)
 	json_write_object(&w);
 	json_write_name(&w, "cluster");
 	json_write_string(&w, buf_view(&id));
-	put_str(&w, "region", a->options.cluster->region);
+	reply_put_str(&w, "region", a->options.cluster->region);
 	json_write_name(&w, "active");
 	json_write_bool(&w, lease_active(a));
 	put_u64(&w, "epoch", a->lease->epoch);

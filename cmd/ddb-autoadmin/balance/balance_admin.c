@@ -12,12 +12,6 @@
 
 /* --- the plan ----------------------------------------------------------------------------------------------------- */
 
-static void put_str(struct json_write *w, const char *name, const char *v)
-{
-	json_write_name(w, name);
-	json_write_str(w, v);
-}
-
 static void put_percent(struct json_write *w, const char *name, uint32_t pressure)
 {
 	json_write_name(w, name);
@@ -29,14 +23,14 @@ static void put_node_name(struct aa *a, struct json_write *w, const char *name, 
 	const struct aa_node *n = nodes_find(a, incarnation);
 
 	if (n != NULL)
-		put_str(w, name, n->name);
+		reply_put_str(w, name, n->name);
 }
 
 static void put_node(struct json_write *w, const struct aa_node *n, const struct planner_node *planned)
 {
 	json_write_object(w);
-	put_str(w, "node", n->name);
-	put_str(w, "zone", n->zone);
+	reply_put_str(w, "node", n->name);
+	reply_put_str(w, "zone", n->zone);
 	if (planned->measured) {
 		put_percent(w, "pressure", planned->pressure_before);
 		put_percent(w, "planned", planned->pressure);
@@ -74,15 +68,15 @@ static void put_step(struct aa *a, struct json_write *w, const struct surveyed *
 	struct buf why = { 0 };
 
 	json_write_object(w);
-	put_str(w, "action", actions[m->action]);
+	reply_put_str(w, "action", actions[m->action]);
 	put_partition(a, w, of);
 	put_node_name(a, w, "from", m->from);
 	put_node_name(a, w, "to", m->to);
 	json_write_name(w, "leads"), json_write_bool(w, m->leads);
-	put_str(w, "reason", reasons[m->reason]);
+	reply_put_str(w, "reason", reasons[m->reason]);
 	moves_why(a, m, &why);
 	json_write_name(w, "why"), json_write_string(w, buf_view(&why));
-	put_str(w, "state", state);
+	reply_put_str(w, "state", state);
 	json_write_object_end(w);
 	buf_fini(&why);
 }

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "balance/group_view.h"
 #include "balance/hot_splits.h"
@@ -94,11 +95,6 @@ static void anticipate_move(struct aa *a, struct planner_cluster *c, const struc
 	}
 }
 
-static uint32_t larger(uint32_t a, uint32_t b)
-{
-	return a > b ? a : b;
-}
-
 static uint32_t total_of(const struct replica_heat *h)
 {
 	return h->leading + h->following + h->reading;
@@ -125,9 +121,9 @@ static const struct replica_heat *add_up_heat(struct aa *a, const struct group_v
 		if (h->advice != MSG_HOT_UNKNOWN && (hottest == NULL || total_of(h) > total_of(hottest)))
 			hottest = h;
 	}
-	reading /= larger(x->nmembers, 1);
-	x->follower_heat = (uint32_t)(following / (larger(x->nmembers, 2) - 1) + reading);
-	x->leader_heat = larger((uint32_t)(leading + reading), x->follower_heat);
+	reading /= MAX(x->nmembers, 1);
+	x->follower_heat = (uint32_t)(following / (MAX(x->nmembers, 2) - 1) + reading);
+	x->leader_heat = MAX((uint32_t)(leading + reading), x->follower_heat);
 	return hottest;
 }
 
@@ -138,8 +134,8 @@ static void hold_heat(const struct aa *a, struct moving *m, struct planner_parti
 		m->leader_heat = x->leader_heat;
 		m->follower_heat = x->follower_heat;
 	} else if (a->now < m->alive_at + HOLD_MS) {
-		x->leader_heat = larger(x->leader_heat, m->leader_heat);
-		x->follower_heat = larger(x->follower_heat, m->follower_heat);
+		x->leader_heat = MAX(x->leader_heat, m->leader_heat);
+		x->follower_heat = MAX(x->follower_heat, m->follower_heat);
 	}
 }
 

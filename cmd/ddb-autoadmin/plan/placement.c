@@ -1,6 +1,7 @@
 #include "plan/placement.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "plan/planner.h"
 
@@ -10,11 +11,6 @@
 #define HASHES ((unsigned __int128)1 << 64) /* the first 8 of the 16 bytes of a key's hash decide */
 #define CUT_MIN (HASHES / 256) /* nodes refuse to split below it, because their system rows begin with a zero byte */
 
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 static uint64_t partitions_for(uint64_t units, uint64_t of_partition)
 {
 	return units / of_partition + (units % of_partition > 0);
@@ -22,8 +18,8 @@ static uint64_t partitions_for(uint64_t units, uint64_t of_partition)
 
 static uint64_t partitions_for_both(struct warm w, const struct throughput_limits *f)
 {
-	return larger(partitions_for(w.write, throughput_limits_partition(f, true)),
-	              partitions_for(w.read, throughput_limits_partition(f, false)));
+	return MAX(partitions_for(w.write, throughput_limits_partition(f, true)),
+	           partitions_for(w.read, throughput_limits_partition(f, false)));
 }
 
 size_t placement_partitions(const struct table *t, const struct throughput_limits *f, size_t all)
@@ -31,7 +27,7 @@ size_t placement_partitions(const struct table *t, const struct throughput_limit
 	const struct warm provisioned = { t->read_units, t->write_units }, warm = { t->warm_read, t->warm_write };
 	uint64_t n = partitions_for_both(warm_higher(provisioned, warm), f);
 
-	n = larger(n, t->billing == TABLE_PAY_PER_REQUEST && all < PARTITIONS_MANY ? ON_DEMAND_PARTITIONS : 1);
+	n = MAX(n, t->billing == TABLE_PAY_PER_REQUEST && all < PARTITIONS_MANY ? ON_DEMAND_PARTITIONS : 1);
 	return n < PARTITIONS_PER_TABLE_MAX ? (size_t)n : PARTITIONS_PER_TABLE_MAX;
 }
 
@@ -40,7 +36,7 @@ size_t placement_like_source(size_t n, size_t splits)
 {
 	size_t source = (n < ON_DEMAND_PARTITIONS ? n : ON_DEMAND_PARTITIONS) + splits;
 
-	return larger(n, source < COPIED_PARTITIONS_MAX ? source : COPIED_PARTITIONS_MAX);
+	return MAX(n, source < COPIED_PARTITIONS_MAX ? source : COPIED_PARTITIONS_MAX);
 }
 
 /* The bounds of the whole key space are empty. */
@@ -78,7 +74,7 @@ uint64_t placement_pieces(const struct aa_partition *p, uint64_t shares)
 
 	if (high <= CUT_MIN || high <= low || shares > PARTITIONS_PER_TABLE_MAX)
 		return 1;
-	return larger((uint64_t)(((high - low) * shares + HASHES - HASHES / 16 - 1) / HASHES), 1);
+	return MAX((uint64_t)(((high - low) * shares + HASHES - HASHES / 16 - 1) / HASHES), 1);
 }
 
 void placement_cut(const struct aa_partition *p, uint64_t shares, struct buf *key)
