@@ -42,7 +42,7 @@ static bool read_shared(struct offer *o)
 	struct settings none = { .n = 0 }, all;
 
 	if (global_is(&o->global))
-		return shared_init(&o->shared, o->t.definition) && o->shared.n > 0;
+		return shared_init(&o->shared, o->t.definition) && o->shared.n > 0 && shared_fits(&o->shared);
 	settings_of_definition(&all, o->t.definition);
 	settings_stamp(&o->shared, &none, &all, BYTES_LIT("source"), (struct shared_version){ 0 });
 	return shared_is_valid(&o->shared);

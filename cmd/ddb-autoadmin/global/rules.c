@@ -58,7 +58,7 @@ void rules_fini(struct rules_verdict *v)
 
 static enum result put_shared(struct rules_verdict *v)
 {
-	if (v->shared.n > SHARED_SETTINGS_MAX)
+	if (!shared_fits(&v->shared))
 		return refuse(v, RESULT_LIMIT,
 		              "Subscriber limit exceeded: the global table has too many overrides and names of deleted "
 		              "indexes. Use the name of a deleted index again");
@@ -348,7 +348,7 @@ static enum result create_replica(const struct rules_case *c, struct bytes defin
 static void merge_settings(const struct rules_case *c, struct rules_verdict *v)
 {
 	shared_init(&v->shared, c->t->t.definition);
-	if (shared_merge(&v->shared, &v->offer.shared) && v->shared.n <= SHARED_SETTINGS_MAX)
+	if (shared_merge(&v->shared, &v->offer.shared) && shared_fits(&v->shared))
 		settings_drop_misfits(&v->shared, c->t->t.definition, &v->misfits);
 	else
 		shared_fini(&v->shared);

@@ -10,6 +10,7 @@
 #include "global/shape.h"
 
 #define KEY_ARN_MAX 4096
+#define SETTING_BYTES 64 /* the most that an encoded setting takes beside its names and its text */
 
 enum owners { OF_TABLE = 1, OF_INDEX = 2, COMMON = 4, REGIONAL = 8 };
 
@@ -184,12 +185,21 @@ static bool is_valid_setting(const struct shared_setting *x)
 	return name->kind != SHARED_INDEX || text.n == 0 || shape_of_item(&shape, text);
 }
 
+bool shared_fits(const struct shared *s)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < s->n; i++)
+		bytes += SETTING_BYTES + s->v[i].name.index.n + s->v[i].name.region.n + s->v[i].value.text.n;
+	return bytes <= SHARED_BYTES_MAX;
+}
+
 bool shared_is_valid(const struct shared *s)
 {
 	for (size_t i = 0; i < s->n; i++)
 		if (!is_valid_setting(&s->v[i]))
 			return false;
-	return s->n <= SHARED_SETTINGS_MAX;
+	return true;
 }
 
 /* Cuts *text at the first `mark`, and returns what follows that. */
@@ -235,7 +245,7 @@ static bool read_setting(struct bytes name, struct value list, struct shared_set
 bool shared_init(struct shared *s, struct bytes definition)
 {
 	struct bytes map = attrs_body(definition, SHARED_ATTRIBUTE, ITEM_M), name;
-	bool ok = map.n > 0 ? item_count(map) <= SHARED_SETTINGS_MAX : !attrs_has(definition, SHARED_ATTRIBUTE);
+	bool ok = map.n > 0 ? map.n <= SHARED_BYTES_MAX : !attrs_has(definition, SHARED_ATTRIBUTE);
 	struct shared_setting x;
 	struct value v;
 

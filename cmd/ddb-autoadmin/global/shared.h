@@ -14,7 +14,7 @@
 #include "item/item_build.h"
 
 #define SHARED_ATTRIBUTE "Shared"
-#define SHARED_SETTINGS_MAX 2048        /* each name of a deleted index keeps one */
+#define SHARED_BYTES_MAX (128u << 10)   /* half of a definition; the name of a deleted index keeps its room */
 #define SHARED_UNITS_MAX 1000000000000u /* as in the API */
 #define SHARED_TIME_MAX ((uint64_t)1 << 62)
 
@@ -64,7 +64,8 @@ struct shared {                   /* zeroed is empty */
 bool shared_init(struct shared *s, struct bytes definition);
 void shared_fini(struct shared *s);
 void shared_put(struct item_build *b, const struct shared *s); /* add the attribute to an open item */
-bool shared_is_valid(const struct shared *s);                  /* would shared_init accept what shared_put writes? */
+bool shared_fits(const struct shared *s);                      /* into SHARED_BYTES_MAX */
+bool shared_is_valid(const struct shared *s);                  /* would shared_init accept each setting? */
 
 const struct shared_setting *shared_find(const struct shared *s, struct shared_name name); /* NULL: it is not set */
 /* The override for name.region, or else the common value; zeroed if there is neither. */
