@@ -30,7 +30,7 @@ static const struct opt opts[] = {
 
 static const struct opt_usage usage = {
 	.program = "ddb-relay",
-	.what = "replicate global tables between regions",
+	.what = "replicate global tables between regions; the commands pull and push have their own --help",
 	.opts = opts,
 };
 
