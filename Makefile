@@ -14,7 +14,7 @@
 #   t/unit/                a test for each file, with common/ linked in; the folders mirror common/ and cmd/
 #   t/fuzz/*.c             a fuzz target each, the same way, driver.c supplying main
 #   t/tools/*.c t/bench/*.c   a program each, the same way
-#   t/sim/*.c t/crash/*.c t/kill/*.c  one program each: build/.../t/sim/sim, build/.../t/crash/crash, build/.../t/kill/kill
+#   t/sim/ t/regions/ t/crash/ t/kill/   one program each, as build/.../t/sim/sim
 # A test that includes a header of a program, as "cmd/ddb-router/api/api.h", itself or by way of a header of the tests, has that
 # program, less main.c, linked in.
 
@@ -299,6 +299,11 @@ endif
 
 simulated := $(call objects,$(addprefix t/lib/,agenda.c dice.c disk.c rowtree.c seeds.c store_mem*.c))
 $(build)/t/sim/sim: $(call objects,t/sim/*.c) $(simulated) $(build)/libnode.a $(build)/libautoadmin.a $(build)/libmemds.a $(build)/libcommon.a
+	$(link)
+
+# It counts the memory of its relays.
+$(build)/t/regions/regions: LDFLAGS += $(foreach f,malloc calloc realloc free vasprintf,-Wl,--wrap=$(f))
+$(build)/t/regions/regions: $(call objects,t/regions/*.c) $(simulated) $(patsubst %,$(build)/lib%.a,relay node autoadmin memds common)
 	$(link)
 
 # Its checkers of histories are linked into unit tests as well.
