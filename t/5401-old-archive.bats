@@ -75,3 +75,22 @@ printed() { # [OPTION...]
 	has_with_indexes "$ARCHIVED" bank
 	assert_equal "$(ddb scan notes --consistent)" '{"id":"1","text":"kept"}'
 }
+
+# bats test_tags=long
+@test "a home of 8781f6b: it is told to finish the upgrade before a replica, and then gets one" {
+	expect_faults
+	cluster_start
+	run -2 ddb replica bank add eu-west-1
+	assert_output --partial "Run \`ddb upgrade finish\`"
+	wait_for ddb upgrade finish
+	run -2 ddb replica bank add eu-west-1
+	assert_output --partial 'Region eu-west-1 is not supported'
+	cluster_stop
+	regions_start us-east-1,eu-west-1
+	wait_for has "$AT_END" bank --consistent
+	ddb replica bank add eu-west-1
+	has "$AT_END" bank --consistent --region eu-west-1
+	wait_for has "$AT_END" bank --index by-town --region eu-west-1
+	ddb --region eu-west-1 del bank h account
+	wait_for has "${AT_END% h96}" bank --consistent
+}
