@@ -114,17 +114,29 @@ static bool next_link(struct bytes *links, struct msg_relay_link *link)
 	return msg_list_next(links, &part) && msg_get_relay_link(part, link, MSG_VERSION);
 }
 
-uint64_t region_judge_watermark(struct bytes progress, const struct global_member *m)
+struct msg_relay_link region_judge_link(struct bytes progress, const struct global_member *m)
 {
 	struct msg_relay_progress p;
 	struct msg_relay_link link;
+	bool saved = msg_get_relay_progress(progress, &p, MSG_VERSION);
 
-	if (!msg_get_relay_progress(progress, &p, MSG_VERSION))
-		return 0;
-	while (next_link(&p.links, &link))
+	while (saved && next_link(&p.links, &link))
 		if (bytes_eq(link.region, m->region) && link.joined == m->joined)
-			return link.applied;
-	return 0;
+			return link;
+	return (struct msg_relay_link){ .applied = 0 };
+}
+
+bool region_judge_next_behind(struct bytes *cursors, uint64_t time, struct bytes *low)
+{
+	struct msg_relay_cursor cursor;
+	struct bytes part;
+
+	while (msg_list_next(cursors, &part) && msg_get_relay_cursor(part, &cursor, MSG_VERSION))
+		if (cursor.time <= time) {
+			*low = cursor.low;
+			return true;
+		}
+	return false;
 }
 
 bool region_judge_follows(struct bytes progress, const struct global *g)

@@ -38,8 +38,10 @@ struct bytes region_judge_end(struct bytes a, struct bytes b);
  */
 bool region_judge_next(struct bytes *a, struct bytes *b, struct bytes end, struct bytes *key);
 
-/* The watermark of a region for its peer m, from that region's relay_progress.  0: unknown. */
-uint64_t region_judge_watermark(struct bytes progress, const struct global_member *m);
+/* A region's link from its peer m, out of that region's relay_progress.  Zeroed if there is none. */
+struct msg_relay_link region_judge_link(struct bytes progress, const struct global_member *m);
+/* Takes a link's cursors up to the next one that is not beyond the time, and gives its first key.  False: none is. */
+bool region_judge_next_behind(struct bytes *cursors, uint64_t time, struct bytes *low);
 /* Is that progress for the members of g, and without a fill?  Only then do its watermarks cover all writes. */
 bool region_judge_follows(struct bytes progress, const struct global *g);
 

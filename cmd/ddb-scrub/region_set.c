@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/mem.h"
 
@@ -11,6 +12,7 @@
 #define PATIENCE_MS 20000 /* later: long enough for a failover */
 #define CATCH_UP_MS 30000
 #define CATCH_UP_POLL_MS 250
+#define MOVE_AGAIN_MS 3000 /* the saved cursors may have lacked the child of a split */
 
 int region_set_fail(struct region_set *r, const char *fmt, ...)
 {
@@ -213,92 +215,105 @@ int region_set_read(struct region_set *r, size_t i, struct bytes key, struct rpc
 
 /* --- waiting for the links ---------------------------------------------------------------------------------------- */
 
-/* Append an entry that is later than `beyond` to the group with this key.  *time rises to the time of that entry. */
-static int advance_group(struct region_set *r, size_t i, struct bytes key, uint64_t beyond, uint64_t *time)
+static void put_advance(struct rpc_relay_request *q, struct bytes key, uint64_t beyond)
+{
+	rpc_relay_request_set(q, MSG_global_advance, key);
+	msg_put_global_advance(&q->body, &(struct msg_global_advance){ .time = beyond }, MSG_VERSION);
+}
+
+/* Finds a time that is later than all writes of region i to the keys: that of a new entry in each of their groups. */
+static int mark_time(struct region_set *r, size_t i, const struct bytes *key, size_t n, uint64_t *time)
 {
 	struct rpc_relay_request *q = &r->request[0];
 	struct msg_global_advanced m;
-	int code;
 
-	rpc_relay_request_set(q, MSG_global_advance, key);
-	msg_put_global_advance(&q->body, &(struct msg_global_advance){ .time = beyond }, MSG_VERSION);
-	code = region_set_ask(r, i, q, 1);
-	if (code != 0)
-		return code;
-	if (!msg_get_global_advanced(buf_view(&q->answer), &m, MSG_VERSION) ||
-	    (q->high.n > 0 && bytes_cmp(buf_view(&q->high), key) <= 0))
-		return malformed(r, i);
-	*time = m.time > *time ? m.time : *time;
+	*time = 0;
+	for (size_t k = 0; k < n; k++) {
+		int code;
+
+		if (k > 0 && (q->high.n == 0 || bytes_cmp(key[k], buf_view(&q->high)) < 0))
+			continue;
+		put_advance(q, key[k], 0);
+		code = region_set_ask(r, i, q, 1);
+		if (code != 0)
+			return code;
+		if (!msg_get_global_advanced(buf_view(&q->answer), &m, MSG_VERSION))
+			return malformed(r, i);
+		*time = m.time > *time ? m.time : *time;
+	}
 	return 0;
 }
 
 /*
- * Finds a time that is later than all writes to the keys in region i.  Then moves all its groups beyond that time,
- * because a watermark is that of the slowest group, and the time of an idle group stands still.
+ * A watermark is that of the slowest cursor, and the time of an idle group stands still.  So this moves the groups of
+ * region `from` beyond the time, if a peer's cursors for them are before it.
  */
-static int advance(struct region_set *r, size_t i, const struct bytes *key, size_t n, uint64_t *time)
+static int move_groups(struct region_set *r, size_t from, struct bytes cursors, uint64_t time)
 {
-	const struct buf *high = &r->request[0].high;
-	struct buf from = { 0 };
-	uint64_t ignored = 0;
-	int code = 0;
+	struct bytes low;
+	size_t n;
+	int code;
 
-	*time = 0;
-	for (size_t k = 0; k < n && code == 0; k++)
-		if (k == 0 || (high->n > 0 && bytes_cmp(key[k], buf_view(high)) >= 0))
-			code = advance_group(r, i, key[k], 0, time);
-	for (bool more = true; more && code == 0; more = from.n > 0) {
-		code = advance_group(r, i, buf_view(&from), *time, &ignored);
-		buf_clear(&from);
-		buf_bytes(&from, buf_view(high));
-	}
-	buf_fini(&from);
+	do {
+		for (n = 0; n < ARRAY_LEN(r->request) && region_judge_next_behind(&cursors, time, &low); n++)
+			put_advance(&r->request[n], low, time);
+		code = n > 0 ? region_set_ask(r, from, r->request, n) : 0;
+	} while (code == 0 && n > 0);
 	return code;
 }
 
-/* A region whose writes up to its time have not all reached region i; r->n if there is none. */
-static size_t first_awaited(const struct region_set *r, size_t i, const uint64_t *time)
+struct catching_up {
+	uint64_t time[GLOBAL_MEMBERS_MAX];     /* all regions must have the writes of this one up to then */
+	uint64_t moved_ms[GLOBAL_MEMBERS_MAX]; /* when its groups were moved */
+	bool done[GLOBAL_MEMBERS_MAX];         /* it has the writes of all others */
+	size_t from, to;                       /* a link that is still behind */
+};
+
+static int poll_replica(struct region_set *r, struct catching_up *c, size_t i)
 {
-	struct bytes progress = buf_view(&r->replica[i].progress);
-	size_t from = 0;
+	int code = region_set_code(r, i, rpc_relay_describe(&r->replica[i]));
 
-	while (from < r->n &&
-	       (from == i || region_judge_watermark(progress, global_self(&r->replica[from].global)) >= time[from]))
-		from++;
-	return from;
-}
+	if (code == 0)
+		code = check_replica(r, i);
+	c->done[i] = true;
+	for (size_t from = 0; from < r->n && code == 0; from++) {
+		struct msg_relay_link link = region_judge_link(buf_view(&r->replica[i].progress),
+		                                               global_self(&r->replica[from].global));
 
-static int await(struct region_set *r, size_t i, const uint64_t *time, struct wait *w)
-{
-	for (;;) {
-		int code = region_set_code(r, i, rpc_relay_describe(&r->replica[i]));
-		size_t from;
-
-		if (code == 0)
-			code = check_replica(r, i);
-		if (code != 0)
-			return code;
-		from = first_awaited(r, i, time);
-		if (from == r->n)
-			return 0;
-		if (scrub_must_stop(r->s))
-			return DDB_EXIT_INCOMPLETE;
-		if (!rpc_retry(r->s->link, w))
-			return region_set_fail(r, "the link from %s to %s is cut, or more than %d s behind",
-			                       r->name[from], r->name[i], CATCH_UP_MS / 1000);
+		if (from == i || link.applied >= c->time[from])
+			continue;
+		c->done[i] = false;
+		c->from = from;
+		c->to = i;
+		if (c->moved_ms[from] == 0 || clock_ms() >= c->moved_ms[from] + MOVE_AGAIN_MS) {
+			code = move_groups(r, from, link.cursors, c->time[from]);
+			c->moved_ms[from] = clock_ms();
+		}
 	}
+	return code;
 }
 
 int region_set_catch_up(struct region_set *r, const struct bytes *key, size_t n)
 {
-	uint64_t time[GLOBAL_MEMBERS_MAX] = { 0 };
+	struct catching_up c = { .from = 0 };
 	struct wait w;
+	bool done;
 	int code = 0;
 
 	for (size_t i = 0; i < r->n && code == 0; i++)
-		code = advance(r, i, key, n, &time[i]);
+		code = mark_time(r, i, key, n, &c.time[i]);
 	w = wait_begin(CATCH_UP_MS, WAIT_EVERY(CATCH_UP_POLL_MS));
-	for (size_t i = 0; i < r->n && code == 0; i++)
-		code = await(r, i, time, &w);
-	return code;
+	do {
+		done = true;
+		for (size_t i = 0; i < r->n && code == 0; i++) {
+			code = c.done[i] ? 0 : poll_replica(r, &c, i);
+			done &= c.done[i];
+		}
+		if (code != 0 || done)
+			return code;
+		if (scrub_must_stop(r->s))
+			return DDB_EXIT_INCOMPLETE;
+	} while (rpc_retry(r->s->link, &w));
+	return region_set_fail(r, "the link from %s to %s is cut, or more than %d s behind", r->name[c.from],
+	                       r->name[c.to], CATCH_UP_MS / 1000);
 }

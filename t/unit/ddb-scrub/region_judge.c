@@ -164,18 +164,33 @@ TEST(watermarks_count_only_for_the_present_members_and_without_a_fill)
 	g.member[0] = (struct global_member){ BYTES_LIT("a"), 10, GLOBAL_ACTIVE };
 	g.member[1] = (struct global_member){ BYTES_LIT("b"), 20, GLOBAL_ACTIVE };
 	CHECK(region_judge_follows(progress_of(&b, global_digest(&g), &link), &g));
-	CHECK_INT(region_judge_watermark(buf_view(&b), &g.member[1]), 77);
-	CHECK_INT(region_judge_watermark(buf_view(&b), &g.member[0]), 0);
+	CHECK_INT(region_judge_link(buf_view(&b), &g.member[1]).applied, 77);
+	CHECK_INT(region_judge_link(buf_view(&b), &g.member[0]).applied, 0);
 	g.member[1].joined++;
 	CHECK(!region_judge_follows(buf_view(&b), &g));
-	CHECK_INT(region_judge_watermark(buf_view(&b), &g.member[1]), 0);
+	CHECK_INT(region_judge_link(buf_view(&b), &g.member[1]).applied, 0);
 	link.filling = 1;
 	CHECK(!region_judge_follows(progress_of(&b, global_digest(&g), &link), &g));
 	CHECK(!region_judge_follows(BYTES_NONE, &g));
 	buf_fini(&b);
 }
 
+TEST(only_the_groups_that_hold_a_watermark_back_are_moved)
+{
+	const struct msg_relay_cursor cursors[] = { { BYTES_NONE, 9, 0 }, { BYTES_LIT("b"), 11, 0 }, { BYTES_LIT("c"), 10, 0 } };
+	struct buf list = { 0 };
+	struct bytes rest, low;
+
+	for (size_t i = 0; i < sizeof cursors / sizeof *cursors; i++)
+		MSG_LIST_PUT(&list, relay_cursor, &cursors[i], MSG_VERSION);
+	rest = buf_view(&list);
+	CHECK(region_judge_next_behind(&rest, 10, &low) && low.n == 0);
+	CHECK(region_judge_next_behind(&rest, 10, &low) && bytes_is(low, "c"));
+	CHECK(!region_judge_next_behind(&rest, 10, &low));
+	buf_fini(&list);
+}
+
 CHECK_MAIN(X(a_difference_that_stays_names_the_region_that_is_behind) X(a_write_that_arrives_is_no_finding)
 	X(a_hot_key_is_judged_by_the_first_look) X(an_expired_item_is_a_version_like_any_other) X(tombstones_may_go_at_any_time)
 	X(lists_are_compared_by_key_up_to_the_end_of_the_shorter_page) X(the_sums_of_a_range_do_not_depend_on_how_it_is_cut)
-	X(watermarks_count_only_for_the_present_members_and_without_a_fill))
+	X(watermarks_count_only_for_the_present_members_and_without_a_fill) X(only_the_groups_that_hold_a_watermark_back_are_moved))
