@@ -39,7 +39,7 @@ row() { # ID [TIME]
 	assert_equal "$(ids <<<"$output")" '1 2 before-'
 	assert_regex "$stderr" 'does not reach back so far'
 
-	ddb split notes
+	ddb split notes --at 2
 	run -0 ddb-relay push "$TEMP/rows"
 	assert_output '3 applied, 1 obsolete, 0 refused'
 	assert_equal "$(ddb get notes 1 | jq .v)" 2

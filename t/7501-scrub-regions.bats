@@ -1,0 +1,189 @@
+#!/usr/bin/env bats
+# ddb-scrub --level regions: what is planted in one region is found, explained and repaired, and nothing else is found.
+load helpers
+
+A=us-east-1 B=eu-west-1 C=ap-south-1
+
+global_notes() { # ITEMS REGION...
+	local region
+	ddb create notes --key id
+	seq "$1" | sed 's/.*/{"id":"&","v":"old"}/' | ddb load notes
+	for region in "${@:2}"; do
+		ddb replica notes add "$region"
+	done
+}
+
+# A push is not handed on, so only this region gets the row.
+plant() { # REGION ID VALUE|deleted [TIME]
+	jq -nc --arg region "$1" --arg id "$2" --arg v "$3" --arg time "${4:-$(date -u +%FT%T.%6NZ)}" '
+		{table: "notes", key: {id: {S: $id}}, version: {$time, $region}}
+		+ if $v == "deleted" then {deleted: true} else {item: {id: {S: $id}, v: {S: $v}}} end' |
+		ddb-relay push --region "$1" --json | jq -e '.applied == 1'
+}
+
+scrub() {
+	ddb-scrub --level regions --limit-rate 1G "$@"
+}
+
+findings() {
+	ddb-scrub findings --json | jq -r '"\(.key.id) \(.verdict) \(.region)"' | sort | paste -sd ,
+}
+
+rows() { # REGION
+	ddb-relay pull notes --all --from "$1" | grep '"item"' | sort
+}
+
+@test "scrub regions: a missing, an older and a deleted item are found, explained and repaired" {
+	local id
+	temp_dir
+	regions_start $A,$B
+	global_notes 2000 $B
+	ddb split notes --region $B
+	run -0 ddb-scrub run --level regions --limit-rate 1G
+	assert_output ''
+
+	plant $A new planted
+	plant $B 7 planted
+	plant $A 8 deleted
+	run -1 scrub --metrics "$TEMP/metrics"
+	assert_line --partial "table notes, {\"id\":\"new\"}: region $B lacks the item"
+	assert_equal "$(findings)" "7 older $A,8 undeleted $B,new missing $B"
+	grep -qx 'ddb_scrub_open_findings 3' "$TEMP/metrics"
+	id=$(ddb-scrub findings --json | jq -r 'select(.verdict == "older").id')
+	run -0 ddb-scrub explain "$id"
+	assert_line --partial 'One region has missed a write'
+	assert_line --regexp "\"v\":\\{\"S\":\"old\"\\}.*\"region\":\"$A\""
+	assert_line --regexp "\"v\":\\{\"S\":\"planted\"\\}.*\"region\":\"$B\""
+
+	# Neither another level nor a split makes a finding go away, or come twice.
+	ddb-scrub run --level sums --limit-rate 1G
+	ddb split notes
+	run -1 scrub
+	assert_equal "$(ddb-scrub findings --all | wc -l)" 3
+	assert_equal "$(findings)" "7 older $A,8 undeleted $B,new missing $B"
+
+	run -0 scrub --repair
+	assert_equal "$(findings)" ''
+	assert_equal "$(rows $A)" "$(rows $B)"
+	assert_equal "$(ddb get notes 7 | jq -r .v)" planted
+	run -1 ddb --region $B get notes 8
+	run -0 scrub
+	assert_output ''
+	ddb-scrub status --level regions --json | jq -e '.parts > 1 and .verified_parts == .parts and .findings == 0'
+}
+
+@test "scrub regions: two items under one version stay a finding until somebody writes the item" {
+	temp_dir
+	regions_start $A,$B
+	global_notes 1 $B
+	plant $A x one
+	ddb-relay pull notes | sed 's/"one"/"other"/' | ddb-relay push --region $B
+	run -1 scrub --repair
+	assert_line --partial 'cannot choose between two items with one version'
+	assert_equal "$(findings)" "x conflict $B"
+	ddb put notes '{"id": "x", "v": "right"}'
+	run -0 scrub
+	assert_equal "$(findings)" ''
+}
+
+# bats test_tags=long
+@test "scrub regions: of many differences the first are findings, and all are repaired" {
+	temp_dir
+	regions_start $A,$B --replicas 1
+	global_notes 1 $B
+	seq 2000 | jq -c --arg time "$(date -u +%FT%TZ)" '{table: "notes", item: {id: {S: "n\(.)"}}, version: {$time, region: 1}}' |
+		ddb-relay push --region $B
+	run -1 scrub
+	assert_line --partial 'only the first are findings'
+	assert_equal "$(ddb-scrub findings | wc -l)" "$(ddb-scrub status --level regions --json | jq '64 * .parts')"
+	run -0 scrub --repair
+	assert_line --partial 'differences are repaired'
+	assert_equal "$(findings)" ''
+	assert_equal "$(rows $A)" "$(rows $B)"
+}
+
+# bats test_tags=long
+@test "scrub regions: a cut link is no finding and no success, also between two other regions" {
+	temp_dir
+	regions_start $A,$B,$C --replicas 1
+	global_notes 10 $B $C
+	plant $C new planted
+	run -1 scrub
+	assert_equal "$(findings)" "new missing $B,new missing $A"
+
+	ddb region cut $B
+	run -4 scrub --repair
+	assert_line --regexp "table notes is not verified against its other regions: .*$B"
+	assert_equal "$(findings)" "new missing $B,new missing $A"
+	ddb region mend $B
+	wait_for scrub --repair
+
+	ddb --region $B region cut $C
+	wait_for refute ddb-relay pull notes --region $C --from $B --timeout 1ms
+	ddb --region $B put notes '{"id": "late"}'
+	run -4 scrub
+	assert_line --regexp "the link from ($B to $C|$C to $B) is cut"
+	assert_equal "$(findings)" ''
+	ddb --region $B region mend $C
+	run -0 scrub
+}
+
+# Until $TEMP/busy is gone: puts of items that expire at once, deletes and transactions, on few keys.
+writes() { # REGION
+	while [ -e "$TEMP/busy" ]; do
+		shuf -i 1-300 -n 100 | sed "s/.*/{\"id\":\"&\",\"v\":\"$RANDOM\",\"ttl\":$((EPOCHSECONDS + RANDOM % 3))}/" |
+			ddb load notes --region "$1"
+		ddb del notes $((RANDOM % 300)) --region "$1"
+		AWS_REGION=$1 post_once TransactWriteItems "{\"TransactItems\": [
+			{\"Put\": {\"TableName\": \"notes\", \"Item\": {\"id\": {\"S\": \"$((RANDOM % 5))\"}}}},
+			{\"Delete\": {\"TableName\": \"notes\", \"Key\": {\"id\": {\"S\": \"$((5 + RANDOM % 5))\"}}}}]}" >/dev/null
+		sleep 0.1
+	done
+}
+
+# bats test_tags=long
+@test "scrub regions: writes that are under way are no findings, whatever expires or splits" {
+	local writers=() region round waits=0
+	temp_dir
+	regions_start $A,$B,$C --replicas 1 --region-delay 50ms
+	global_notes 2000 $B $C
+	post UpdateTimeToLive '{"TableName": "notes", "TimeToLiveSpecification": {"Enabled": true, "AttributeName": "ttl"}}'
+	touch "$TEMP/busy"
+	for region in $A $B $C; do
+		writes "$region" 3>&- &
+		writers+=($!)
+	done
+	for region in $A $B $C; do
+		ddb split notes --region "$region" 3>&- &
+		round=$!
+		run -0 scrub --verbose --region "$region"
+		[[ $output != *'waiting for the writes under way'* ]] || waits=$((waits + 1))
+		wait "$round"
+		assert_equal "$(ddb-scrub findings --all --region "$region")" ''
+	done
+	rm "$TEMP/busy"
+	wait "${writers[@]}"
+	[ "$waits" -gt 0 ]
+}
+
+# bats test_tags=long
+@test "scrub regions: ddb up runs it, and a finding is a trouble" {
+	temp_dir
+	regions_start $A,$B --replicas 1 --scrub 1s
+	global_notes 10 $B
+	plant $B new planted
+	wait_for eval '[ -n "$(findings)" ]'
+	assert_equal "$(findings)" "new missing $A"
+	run ddb status
+	assert_output --partial 'the scrub has 1 open finding'
+}
+
+@test "scrub regions: without a global table there is nothing to verify, and other levels do not repair" {
+	temp_dir
+	cluster_start
+	ddb create notes --key id
+	run -0 ddb-scrub --level=regions
+	assert_output --partial 'there is no global table'
+	run -2 ddb-scrub run --repair
+	assert_line --partial '--repair works only with --level regions'
+}
