@@ -6,7 +6,7 @@ setup() {
 	temp_dir
 	mkdir "$TEMP/bin"
 	cp "$DDB_ROOT/bin/ddb" "$TEMP/bin"
-	for p in node memds autoadmin router archive gac; do
+	for p in node memds autoadmin router archive gac relay; do
 		cp "$DDB_ROOT/t/fakes/daemon" "$TEMP/bin/ddb-$p"
 	done
 	PATH=$TEMP/bin:$PATH
@@ -213,6 +213,16 @@ arguments_of() { # NAME
 : 1 0"
 	run -2 ddb up --throttle --any-key
 	assert_output --partial 'cannot be combined with'
+}
+
+@test "down: a relay, which starts with the first peer, stops between the router and autoadmin" {
+	up
+	sed "s/^format 1/format 5/; \$a peer eu-west-1 http://127.0.0.1:$(held_port)" "$DDB_HOME/cluster" >"$TEMP/cluster"
+	mv "$TEMP/cluster" "$DDB_HOME/cluster"
+	wait_for has_started relay 1
+	ddb down
+	assert_equal "$(head -2 "$DDB_HOME/stops" | xargs)" "router relay"
+	nobody_left
 }
 
 @test "down: stops the router first and memds last, and leaves no port" {

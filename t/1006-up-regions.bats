@@ -6,7 +6,6 @@ load helpers
 A=us-east-1 B=eu-west-1 C=ap-south-1
 
 setup() {
-	expect_faults
 	temp_dir
 	unset "${!AWS_@}"
 	export HOME=$TEMP DDB_HOME=$TEMP/home
@@ -50,6 +49,9 @@ all_peers_answer() { # REGION COUNT
 	assert_line --regexp '^relay .* 5$'
 	run -0 ddb metrics
 	assert_line 'ddb_up{instance="relay"} 1'
+	printf '#!/bin/sh\necho "$DDB_HOME"\n' >"$TEMP/ddb-external"
+	chmod +x "$TEMP/ddb-external"
+	assert_equal "$(PATH=$TEMP:$PATH ddb --region $B external)" "$DDB_HOME/regions/$B"
 	run -2 ddb status --region nowhere
 	assert_output --partial 'has no region nowhere'
 	ddb down
@@ -128,12 +130,28 @@ all_peers_answer() { # REGION COUNT
 	assert_equal "$(ddb status --json | jq .cluster.level)" 5
 }
 
+@test "regions: all take the keys of --credentials, and only the first has the port for HTTPS" {
+	local tls
+	tls=127.0.0.1:$(held_port)
+	cd "$TEMP"
+	(umask 077 && printf '[default]\naws_access_key_id = mine\naws_secret_access_key = secret\n' >keys)
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 \
+		-keyout key.pem -out cert.pem 2>/dev/null
+	up --regions $A,$B --credentials keys --tls-listen "$tls" --tls-cert cert.pem --tls-key key.pem
+	ddb --region $B create there --key id
+	ddb down --region $A
+	ddb up --region $A 3>&-
+	run -0 env AWS_CA_BUNDLE=cert.pem AWS_ACCESS_KEY_ID=mine AWS_SECRET_ACCESS_KEY=secret ddb tables --endpoint "https://$tls" --region $B
+	assert_output there
+}
+
 @test "regions: mistakes are refused before anything is made" {
 	run -2 up --regions $A,$A
 	assert_output --partial "names $A twice"
 	run -2 up --regions $A,,$B
 	run -2 up --regions $A,../x
 	run -2 up --regions $A,$B --region $A
+	run -2 up --region-delay 1s
 	run -2 up --tls-listen "127.0.0.1:$(held_port)"
 	assert_output --partial 'needs all of'
 	assert_not_exists "$DDB_HOME"

@@ -147,6 +147,18 @@ static void set_globals(void)
 		setenv("AWS_PROFILE", profile, 1);
 }
 
+/* An external program may know only DDB_HOME, and must not work on the first region when another one is named. */
+static void export_region_home(void)
+{
+	char *named = region != NULL && (getenv("DDB_HOME") != NULL || getenv("HOME") != NULL) ? home_find(NULL) : NULL;
+	char *its = named != NULL ? home_region_of(named, region) : NULL;
+
+	if (its != NULL)
+		setenv("DDB_HOME", its, 1);
+	free(its);
+	free(named);
+}
+
 /* Run ddb-NAME, from this program's directory or from PATH.  Returns only if there is none. */
 static void exec_external(char **argv)
 {
@@ -215,6 +227,7 @@ int main(int argc, char **argv)
 	c = opt_command(commands, argv[i]);
 	if (c != NULL)
 		return c->run(argc - i, argv + i);
+	export_region_home();
 	exec_external(argv + i);
 	near = opt_command_near(commands, argv[i]);
 	if (near != NULL)

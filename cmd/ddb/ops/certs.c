@@ -18,7 +18,7 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "cli/report.h"
-#include "cluster/home.h"
+#include "cluster/home_region.h"
 #include "json/json.h"
 #include "ops/commands.h"
 #include "tls/cert.h"
@@ -432,9 +432,9 @@ static int run(struct certs *c, char **names, size_t n)
 int certs_run(int argc, char **argv)
 {
 	struct certs c = { .days = 730 };
-	const char *wanted = NULL;
+	struct home_opts where = { 0 };
 	const struct opt opts[] = {
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &wanted),
+		HOME_OPTS(where),
 		OPT_STR('o', "out", "DIR", "write the host's files there, and not into this home", &c.out),
 		OPT_LIST(0, "role", "ROLE", "also allow this program on the host: memds, autoadmin, router or gac",
 		         &c.roles),
@@ -454,7 +454,7 @@ int certs_run(int argc, char **argv)
 	int i = opt_parse(&usage, argc, argv), code;
 
 	check_arguments(&usage, &c, argc, argv, i);
-	c.home = home_find(wanted);
+	c.home = home_region_find(&where);
 	if (c.home == NULL)
 		return DDB_EXIT_USAGE;
 	umask(077);

@@ -305,6 +305,7 @@ int up_serve(struct up *u)
 {
 	int code = home_make(u->home);
 
+	signal(SIGPIPE, SIG_IGN); /* up_child_fork may have reset it */
 	if (code == 0)
 		u->lock = home_lock(u->home, &code);
 	if (u->lock < 0)
@@ -330,7 +331,14 @@ static int run_home(struct up *u)
 
 	if (code != 0)
 		return code;
-	code = u->regions.n > 1 || home_has_regions(u->home) ? up_regions_serve(u) : up_serve(u);
+	if (u->regions.n > 1 || home_has_regions(u->home)) {
+		code = up_regions_serve(u);
+	} else if (u->region_delay_ms != UP_UNSET) {
+		log_err("--region-delay needs --regions; for other peers, `ddb region add` has --delay");
+		code = DDB_EXIT_USAGE;
+	} else {
+		code = up_serve(u);
+	}
 	if (u->ephemeral && home_remove(u->home) != 0 && code == 0)
 		code = DDB_EXIT_IO;
 	return code;

@@ -49,7 +49,6 @@ static void supervise(const struct up_regions *r, const struct up_region *region
 
 	dup2(report, REPORT_FD);
 	close_range(REPORT_FD + 1, ~0u, 0);
-	signal(SIGPIPE, SIG_IGN);
 	unsetenv("NOTIFY_SOCKET"); /* systemd waits for all regions */
 	log_open(mem_fmt("ddb-%s", region->name));
 	u.role = UP_REGION;

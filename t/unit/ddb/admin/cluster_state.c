@@ -8,8 +8,8 @@ static const char whole[] =
 	"\"nodes\":[{\"name\":\"a\",\"zone\":\"z\",\"up\":true,\"groups\":5,\"leading\":2,\"wanted\":\"draining\","
 	"\"to_move\":4,\"level\":4},7,{\"name\":\"b\",\"zone\":[1],\"up\":false}],"
 	"\"catalogue\":{\"replicas\":[{\"node\":\"a\",\"up\":true,\"committed\":9}]},"
-	"\"tables\":[{\"partitions\":[{\"replicas\":[]}],"
-	"\"global_indexes\":[{\"partitions\":[{\"replicas\":[{\"node\":\"a\"},{\"node\":\"b\"}]}]}]}],"
+	"\"tables\":[{\"name\":\"t\",\"partitions\":[{\"replicas\":[]}],"
+	"\"global_indexes\":[{\"name\":\"i\",\"partitions\":[{\"replicas\":[{\"node\":\"a\"},{\"node\":\"b\"}]}]}]}],"
 	"\"troubles\":[{\"kind\":\"disk\",\"source\":\"s\",\"text\":\"full\"}]}";
 
 TEST(nodes_partitions_and_troubles_are_read)
@@ -29,6 +29,8 @@ TEST(nodes_partitions_and_troubles_are_read)
 	CHECK(s.partitions[1].replicas_n == 0);
 	CHECK_STR(s.partitions[2].replicas[1].node, "b");
 	CHECK_STR(s.troubles[0].text, "full");
+	CHECK(s.tables_n == 1);
+	CHECK_STR(s.tables[0], "t");
 	cluster_state_fini(&s);
 }
 
