@@ -11,6 +11,7 @@
 #include "format/object.h"
 #include "push/push.h"
 #include "push/repair.h"
+#include "restore/rejoin.h"
 #include "run/sentinel.h"
 
 #define SYSTEM_READ_MS 10000 /* DeleteTable waits for a system backup, for 30 s at most */
@@ -62,7 +63,10 @@ static int request_backup(struct archive *a, const char *table, const char *name
 	enum result r = rpc_admin_ask(a->link, &a->cluster, "describe", bytes_str(table), BYTES_NONE, &answer, &m);
 	int code;
 
-	if (r == RESULT_OK) {
+	if (r == RESULT_OK && rejoin_was_filling(m.body)) {
+		log_err("table %s is a new replica that is still being filled; back it up when it is ACTIVE", table);
+		code = DDB_EXIT_BUSY;
+	} else if (r == RESULT_OK) {
 		code = backup_create(a, bytes_str(name), m.body, "USER", id);
 	} else {
 		log_err("table %s: %.*s", table, BYTES_ARG(m.text));

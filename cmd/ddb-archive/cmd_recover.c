@@ -17,6 +17,7 @@
 #include "format/retention.h"
 #include "format/watermark.h"
 #include "restore/recover_plan.h"
+#include "restore/rejoin.h"
 #include "restore/restore.h"
 #include "run/control_plane.h"
 #include "verify/verify.h"
@@ -77,7 +78,9 @@ static int add_table(void *arg, struct inventory *i)
 	                                .floor = i->floor,
 	                                .watermark = ended ? 0 : i->watermark,
 	                                .dropped = ended,
-	                                .recovery = recovery });
+	                                .recovery = recovery,
+	                                .global = rejoin_is_wanted(i->definition),
+	                                .partial = rejoin_was_filling(i->definition) });
 	return 0;
 }
 
@@ -182,6 +185,19 @@ static int restore_one(struct recover *r, const struct recover_plan *s)
 	return code;
 }
 
+static int rejoin_one(struct recover *r, const struct recover_plan *s)
+{
+	struct pitr p;
+	int code = pitr_table(&r->old, s->id, &p);
+
+	if (code == 0)
+		code = rejoin_check(&r->old, &p.table);
+	if (code == 0 && !r->dry)
+		code = rejoin_table(&r->old, &p.table);
+	pitr_fini(&p);
+	return code;
+}
+
 /* Returns the text for the column `result`.  If the archive is damaged, fall back to an earlier backup. */
 static const char *recover_table(struct recover *r, struct recover_plan *s)
 {
@@ -196,24 +212,32 @@ static const char *recover_table(struct recover *r, struct recover_plan *s)
 		                        : "the archive has no snapshot or backup of it that is early enough");
 	} else if (control_plane_table(&r->old, s->as, 0) == CONTROL_PLANE_PRESENT) {
 		log_err("table %s is left out: this cluster has one of that name", s->as);
+	} else if (s->how == RECOVER_PLAN_PEERS) {
+		if (rejoin_one(r, s) == 0)
+			return r->dry ? "planned" : "filling";
 	} else if (r->dry) {
 		return "planned";
 	} else {
 		while (((code = restore_one(r, s)) == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW) &&
 		       recover_plan_fall_back(s))
 			first = false;
-		r->incomplete |= !first;
+		if (code == 0 && s->partial)
+			log_err("table %s was a new replica that was still being filled, so it may lack items",
+			        s->name);
+		r->incomplete |= !first || s->partial;
 		if (code == 0)
-			return first ? "recovered" : "recovered in part";
+			return first && !s->partial ? "recovered" : "recovered in part";
 	}
 	r->incomplete = true;
+	s->how = RECOVER_PLAN_NONE;
 	s->time = 0;
 	return "left out";
 }
 
 static int show_table(struct report *report, const struct recover_plan *s, const char *result)
 {
-	const char *source = s->time == 0                         ? "-"
+	const char *source = s->how == RECOVER_PLAN_PEERS         ? "other regions"
+	                     : s->time == 0                       ? "-"
 	                     : s->how == RECOVER_PLAN_COMMON_TIME ? "common time"
 	                     : s->how == RECOVER_PLAN_OWN_TIME    ? "own time"
 	                                                          : "backup";
@@ -224,8 +248,9 @@ static int show_table(struct report *report, const struct recover_plan *s, const
 	                                                       : "not followed" },
 	           { "from", REPORT_TIME, .number = s->watermark > 0 ? s->floor : 0 },
 	           { "to", REPORT_TIME, .number = s->watermark }, { "backups", REPORT_NUMBER, .number = s->backups },
-	           { "as", .text = s->time > 0 ? s->as : "-" }, { "time", REPORT_TIME, .number = s->time },
-	           { "source", .text = source }, { "result", .text = result });
+	           { "as", .text = s->time > 0 || s->how == RECOVER_PLAN_PEERS ? s->as : "-" },
+	           { "time", REPORT_TIME, .number = s->time }, { "source", .text = source },
+	           { "result", .text = result });
 	return report_flush(report);
 }
 
@@ -283,6 +308,8 @@ int cmd_recover(int argc, char **argv)
 		OPT_FLAG(0, "apart",
 		         "restore each table to its own latest time; transactions across tables may be torn",
 		         &options.apart),
+		OPT_FLAG(0, "plain", "restore global tables as plain ones, instead of filling them from other regions",
+		         &options.plain),
 		OPT_FLAG('n', "dry-run", "only list the tables that would be restored", &r.dry),
 		OPT_FLAG('j', "json", "print one JSON object per line", &json),
 		OPT_END,

@@ -66,6 +66,12 @@ void recover_plan_make(struct recover_plan *v, size_t n, const struct recover_pl
 	for (size_t i = 0; i < n; i++)
 		choose_time(&v[i], most, !options->apart && (v[i].followed || options->time > 0) ? common : 0);
 	for (struct recover_plan *s = v; s < v + n; s++) {
+		if (s->global && !options->plain && !s->dropped && s->how != RECOVER_PLAN_CREATED_LATER &&
+		    !has_successor(s, v + n)) {
+			s->how = RECOVER_PLAN_PEERS;
+			s->time = 0;
+			s->as = mem_str(s->name);
+		}
 		if (s->time == 0)
 			continue;
 		s->earlier = has_successor(s, v + n);

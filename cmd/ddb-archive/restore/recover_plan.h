@@ -18,6 +18,7 @@ enum recover_plan_source {
 	RECOVER_PLAN_COMMON_TIME,   /* restore to the common time */
 	RECOVER_PLAN_OWN_TIME,      /* to a time of its own */
 	RECOVER_PLAN_BACKUP,        /* from one of its backups */
+	RECOVER_PLAN_PEERS,         /* not from the archive, but from the other regions (rejoin.h) */
 	RECOVER_PLAN_CREATED_LATER, /* it was created after the requested time */
 	RECOVER_PLAN_NONE,          /* it cannot be restored */
 };
@@ -32,6 +33,8 @@ struct recover_plan { /* for one table; times are microseconds since 1970 */
 	bool recovery; /* its newest definition has point-in-time recovery */
 	bool followed; /* it was archived continuously until the cluster was lost */
 	bool dropped;  /* it is known to have been dropped */
+	bool global;   /* its newest definition is that of a replica which other regions can fill */
+	bool partial;  /* that replica was still being filled */
 	/* Set by recover_plan_make: */
 	enum recover_plan_source how;
 	uint64_t time;
@@ -42,6 +45,7 @@ struct recover_plan { /* for one table; times are microseconds since 1970 */
 struct recover_plan_options {
 	uint64_t time; /* the latest time to restore to; 0: no limit */
 	bool apart;    /* no common time: restore each table to its own latest time */
+	bool plain;    /* restore global tables like all others */
 };
 
 /* The latest time to which all followed tables are restorable; UINT64_MAX if there are none. */

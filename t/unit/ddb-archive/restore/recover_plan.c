@@ -16,7 +16,7 @@ static struct recover_plan *planned(uint64_t time, bool apart)
 	v[KEPT] = (struct recover_plan){ 4, mem_str("kept"), 40, 70, 99, mem_copy((uint64_t[]){ 50, 99 }, 2 * sizeof(uint64_t)), 2, .followed = false };
 	v[NEW] = (struct recover_plan){ 5, mem_str("new"), 94, 95, 100, .followed = true };
 	v[NAMELESS] = (struct recover_plan){ 6, NULL, UINT64_MAX, 10, 20, .followed = false };
-	recover_plan_make(v, TABLES, &(struct recover_plan_options){ time, apart });
+	recover_plan_make(v, TABLES, &(struct recover_plan_options){ .time = time, .apart = apart });
 	return v;
 }
 
@@ -69,5 +69,22 @@ TEST(earlier_backups_are_tried_in_turn)
 	recover_plan_free(v, TABLES);
 }
 
+TEST(a_global_table_comes_from_its_peers_unless_it_was_dropped_or_is_to_be_plain)
+{
+	for (int plain = 0; plain < 2; plain++) {
+		struct recover_plan *v = mem_new(3 * sizeof *v);
+
+		v[0] = (struct recover_plan){ 1, mem_str("notes"), 5, 10, 30, .global = true };
+		v[1] = (struct recover_plan){ 2, mem_str("notes"), 40, 50, 90, .global = true };
+		v[2] = (struct recover_plan){ 3, mem_str("old"), 5, 10, 20, .global = true, .dropped = true };
+		recover_plan_make(v, 3, &(struct recover_plan_options){ .plain = plain });
+		IS(v[0], RECOVER_PLAN_OWN_TIME, 30);
+		IS(v[1], plain ? RECOVER_PLAN_OWN_TIME : RECOVER_PLAN_PEERS, plain ? 90 : 0);
+		IS(v[2], RECOVER_PLAN_OWN_TIME, 20);
+		CHECK_STR(v[1].as, "notes");
+		recover_plan_free(v, 3);
+	}
+}
+
 CHECK_MAIN(X(followed_tables_share_a_time_and_the_others_have_their_latest) X(no_table_is_later_than_the_time_that_is_asked_for)
-           X(earlier_backups_are_tried_in_turn))
+           X(earlier_backups_are_tried_in_turn) X(a_global_table_comes_from_its_peers_unless_it_was_dropped_or_is_to_be_plain))

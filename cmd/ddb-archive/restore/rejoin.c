@@ -1,0 +1,138 @@
+#include "restore/rejoin.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/wait.h"
+#include "cluster/rpc_admin.h"
+#include "data/global.h"
+
+#define OR_PLAIN "; if all regions are lost, --plain restores its items as a plain table"
+
+static enum global_state state_of(struct bytes definition)
+{
+	struct global g;
+
+	return global_init(&g, definition) && global_is(&g) ? global_self(&g)->state : GLOBAL_GONE;
+}
+
+bool rejoin_is_wanted(struct bytes definition)
+{
+	return state_of(definition) <= GLOBAL_ACTIVE;
+}
+
+bool rejoin_was_filling(struct bytes definition)
+{
+	return state_of(definition) == GLOBAL_CREATING;
+}
+
+int rejoin_check(const struct archive *a, const struct table *t)
+{
+	struct global g;
+	int code = 0;
+
+	global_init(&g, t->definition);
+	if (!bytes_is(g.region, a->cluster.region)) {
+		log_err("table %.*s is left out: it is the replica of a global table in region %.*s, and this cluster "
+		        "is "
+		        "region %s" OR_PLAIN,
+		        BYTES_ARG(t->name), BYTES_ARG(g.region), a->cluster.region);
+		return DDB_EXIT_NEGATIVE;
+	}
+	for (const struct global_member *m = g.member; m < g.member + g.n; m++) {
+		char *region = mem_copy(m->region.p, m->region.n);
+
+		if (global_is_peer(&g, m) && cluster_peer(&a->cluster, region) == NULL) {
+			log_err("table %.*s is left out: it is global, and this cluster does not know its region %s; "
+			        "run "
+			        "`ddb region add %s URL`, and then recover it again" OR_PLAIN,
+			        BYTES_ARG(t->name), region, region);
+			code = DDB_EXIT_NEGATIVE;
+		}
+		free(region);
+	}
+	return code;
+}
+
+/* The archived definition, as if a peer offered it to this region as a new member. */
+static void build_offer(struct item_build *b, struct bytes definition)
+{
+	uint64_t now_us = clock_wall_us(), joined;
+	struct global g;
+	struct bytes name;
+	struct value v;
+
+	global_init(&g, definition);
+	joined = global_self(&g)->joined;
+	global_enter(&g, &(struct global_member){ g.region, now_us > joined ? now_us : joined + 1, GLOBAL_CREATING });
+	item_build_item(b);
+	for (struct item_iter it = item_iter(definition); item_next_pair(&it, &name, &v);)
+		if (!bytes_is(name, "Global"))
+			item_build_name(b, name), item_build_raw(b, v.raw);
+	global_put(b, &g);
+	item_build_close(b);
+}
+
+static void build_regional(struct item_build *b, struct bytes definition)
+{
+	static const char *const regional[] = { "Tags", "Recovery", "DeletionProtectionEnabled",
+		                                "DisassociationProtectionEnabled" };
+	struct value v;
+
+	item_build_item(b);
+	for (size_t i = 0; i < ARRAY_LEN(regional); i++)
+		if (item_get(definition, bytes_str(regional[i]), &v))
+			item_build_name(b, bytes_str(regional[i])), item_build_raw(b, v.raw);
+	item_build_close(b);
+}
+
+/* A new table is in use until its partitions are up. */
+static int ask_admin(struct archive *a, const struct table *t, const char *verb, struct bytes body, const char *failure)
+{
+	struct wait w = wait_begin(RPC_ADMIN_PATIENCE_MS, WAIT_CLUSTER);
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	enum result r;
+
+	do
+		r = rpc_admin_ask(a->link, &a->cluster, verb, t->name, body, &answer, &m);
+	while (r == RESULT_IN_USE && wait_more(&w));
+	if (r == RESULT_NO_TABLE)
+		log_err("table %.*s: the other regions have removed this replica; in one of them, run `ddb replica "
+		        "%.*s "
+		        "add %s`",
+		        BYTES_ARG(t->name), BYTES_ARG(t->name), a->cluster.region);
+	else if (r != RESULT_OK)
+		log_err("table %.*s %s: %.*s", BYTES_ARG(t->name), failure,
+		        BYTES_ARG(m.text.n > 0 ? m.text : bytes_str(result_info(r)->name)));
+	buf_fini(&answer);
+	return r == RESULT_OK ? 0 : DDB_EXIT_NEGATIVE;
+}
+
+int rejoin_table(struct archive *a, const struct table *t)
+{
+	struct buf edit = { 0 };
+	struct item_build b;
+	int code;
+
+	item_build_init(&b);
+	build_offer(&b, t->definition);
+	msg_put_global_edit(&edit, &(struct msg_global_edit){ .action = MSG_GLOBAL_MERGE, .body = item_build_view(&b) },
+	                    MSG_VERSION);
+	code = ask_admin(a, t, "global", buf_view(&edit), "cannot be created");
+	item_build_reset(&b);
+	build_regional(&b, t->definition);
+	if (code == 0)
+		code = ask_admin(a, t, "update", item_build_view(&b), "lacks its tags, recovery and protection");
+	if (code == 0)
+		log_warn("table %.*s is global, so it was created empty, and is being filled from the other regions; "
+		         "see "
+		         "`ddb replica %.*s`",
+		         BYTES_ARG(t->name), BYTES_ARG(t->name));
+	item_build_fini(&b);
+	buf_fini(&edit);
+	return code;
+}
