@@ -48,6 +48,7 @@ void level_clear(struct aa *a)
 struct raising {
 	uint64_t conn, rid; /* who waits for an answer; 0: nobody */
 	unsigned level;
+	bool automatic; /* a feature needs it; nobody has asked to finish an upgrade */
 };
 
 static bool answer_raise(struct aa *a, struct raising *r, enum result result, char *text)
@@ -65,6 +66,10 @@ static bool build_raise(struct aa *a, void *arg, struct catalogue_write *w)
 	if (r->level > FORMAT_LEVEL_LAST)
 		return answer_raise(a, r, RESULT_IN_USE,
 		                    mem_fmt("autoadmin supports only format level %u", FORMAT_LEVEL_LAST));
+	if (r->automatic && r->level > a->level->current && r->level > a->level->born)
+		return answer_raise(a, r, RESULT_IN_USE,
+		                    mem_fmt("an earlier version has made this cluster, and it is at format level %u",
+		                            a->level->current));
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		const struct aa_node *n = a->nodes->v[i];
 
@@ -91,7 +96,7 @@ static void on_raised(struct aa *a, void *arg, enum result result)
 		for (size_t i = 0; i < a->nodes->n; i++)
 			if (node_is_up(a->nodes->v[i]))
 				level_tell(a, a->nodes->v[i]);
-		if (r->conn != 0)
+		if (!r->automatic)
 			events_say(a, "version", NULL, "an upgrade was finished: the cluster is at format level %u",
 			           a->level->current);
 		else
@@ -110,7 +115,7 @@ static void on_raised(struct aa *a, void *arg, enum result result)
 void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	struct raising *r = mem_new(sizeof *r);
-	uint64_t level;
+	uint64_t level, automatic;
 
 	*r = (struct raising){ .conn = conn, .rid = rid };
 	if (!item_check(m->body) || !catalogue_u64(m->body, "Level", &level)) {
@@ -118,6 +123,7 @@ void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 		return;
 	}
 	r->level = level > UINT_MAX ? UINT_MAX : (unsigned)level;
+	r->automatic = catalogue_u64(m->body, "Automatic", &automatic) && automatic != 0;
 	if (!changes_queue(a, &(struct change){ .build = build_raise, .done = on_raised, .arg = r }))
 		answer_raise(a, r, RESULT_OVERLOADED, mem_str("too many changes are queued; try again"));
 }
@@ -155,7 +161,7 @@ bool level_may(struct aa *a, unsigned level)
 	if (a->level->current >= level || a->level->born < level || a->level->rising)
 		return a->level->current >= level;
 	r = mem_new(sizeof *r);
-	*r = (struct raising){ .level = level };
+	*r = (struct raising){ .level = level, .automatic = true };
 	a->level->rising = true;
 	if (!changes_queue(a, &(struct change){ .build = build_automatic_raise, .done = on_raised, .arg = r })) {
 		a->level->rising = false;

@@ -27,7 +27,7 @@ void level_clear(struct aa *a);
 bool level_may(struct aa *a, unsigned level);
 unsigned level_reach(const struct aa *a);         /* the level, or the higher one to which level_may would raise it */
 void level_tell(struct aa *a, struct aa_node *n); /* unless n, which is up, has been told */
-/* The body is an item: Level N. */
+/* The body is an item: Level N; with Automatic 1, a cluster that an earlier version has made refuses. */
 void level_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif
