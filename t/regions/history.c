@@ -430,7 +430,7 @@ uint64_t history_global_since(const struct world *w, const struct region *r, uin
 {
 	const struct group_history *h = group_of(w, r, group);
 
-	return h->is_global ? h->indexes : 0;
+	return h->is_global && r->copy != NULL && global_is(&r->copy->global) ? h->indexes : 0;
 }
 
 void history_acknowledged(struct world *w, const struct copy *c, unsigned key, uint64_t time)

@@ -257,7 +257,7 @@ void operator_add(struct world *w);
 void history_init(struct world *w);
 void history_fini(struct world *w);
 void history_follow(struct process *node); /* the entries that it knows to be chosen */
-/* The IndexVersion of a group that is global; 0: it is plain. */
+/* The IndexVersion of a group that is global; 0: it is plain, or is about to be. */
 uint64_t history_global_since(const struct world *w, const struct region *r, uint64_t group);
 /* A group that was global all the while has acknowledged a client's write. */
 void history_acknowledged(struct world *w, const struct copy *c, unsigned key, uint64_t time);
