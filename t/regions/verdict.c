@@ -203,17 +203,12 @@ static char *find_tombstone(const struct world *w)
 }
 
 /* Writes of a clock that was far ahead must wait until the slowest clock is near them. */
-static uint64_t calm_since(const struct world *w)
+static bool waits_for_clocks(struct world *w)
 {
-	uint64_t since = w->changed_at > w->heal_at ? w->changed_at : w->heal_at;
-
-	for (const struct region *r = w->region; r < w->region + REGIONS; r++) {
-		int64_t near_at = (int64_t)(w->latest_time - WALL_US - AHEAD_US) - r->skew_us;
-
-		if (near_at > (int64_t)since)
-			since = (uint64_t)near_at;
-	}
-	return since;
+	for (struct region *r = w->region; r < w->region + REGIONS; r++)
+		if (w->latest_time > world_wall_us(w, r) + AHEAD_US)
+			return true;
+	return false;
 }
 
 static void count_lost_writes(struct world *w)
@@ -240,7 +235,9 @@ static void on_look(struct world *w, const struct event *e)
 		w->over = true;
 		return;
 	}
-	if (w->now > calm_since(w) + limit || w->now > w->heal_at + END_US)
+	if (waits_for_clocks(w))
+		w->changed_at = w->now;
+	if (w->now > (w->changed_at > w->heal_at ? w->changed_at : w->heal_at) + limit || w->now > w->heal_at + END_US)
 		world_fail("%s, %" PRIu64 " s after healing", why, (w->now - w->heal_at) / SEC);
 	world_say(w, "waiting: %s", why);
 	free(why);
