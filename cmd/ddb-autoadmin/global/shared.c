@@ -222,18 +222,24 @@ static bool read_number(struct value v, uint64_t *out)
 	return item_value_num(v, &n) && num_to_u64(&n, out);
 }
 
-static bool read_setting(struct bytes name, struct value list, struct shared_setting *x)
+/* False: the kind is one of a later version. */
+static bool read_name(struct bytes text, struct shared_name *name)
+{
+	*name = (struct shared_name){ .region = cut_at(&text, '@') };
+	name->index = cut_at(&text, '/');
+	while (name->kind < SHARED_KINDS && !bytes_is(text, kinds[name->kind].name))
+		name->kind++;
+	return name->kind < SHARED_KINDS;
+}
+
+static bool read_setting(struct value list, struct shared_setting *x)
 {
 	struct item_iter it = item_iter(list.body);
 	struct value time, region, value;
 	uint64_t id;
 
-	*x = (struct shared_setting){ .name.region = cut_at(&name, '@') };
-	x->name.index = cut_at(&name, '/');
-	while (x->name.kind < SHARED_KINDS && !bytes_is(name, kinds[x->name.kind].name))
-		x->name.kind++;
-	if (x->name.kind == SHARED_KINDS || list.tag != ITEM_L || it.left != 3 || !item_next_value(&it, &time) ||
-	    !item_next_value(&it, &region) || !item_next_value(&it, &value) || value.tag != kinds[x->name.kind].tag ||
+	if (list.tag != ITEM_L || it.left != 3 || !item_next_value(&it, &time) || !item_next_value(&it, &region) ||
+	    !item_next_value(&it, &value) || value.tag != kinds[x->name.kind].tag ||
 	    !read_number(time, &x->version.time) || !read_number(region, &id) || id > UINT32_MAX)
 		return false;
 	x->version.region = (uint32_t)id;
@@ -246,12 +252,15 @@ bool shared_init(struct shared *s, struct bytes definition)
 {
 	struct bytes map = attrs_body(definition, SHARED_ATTRIBUTE, ITEM_M), name;
 	bool ok = map.n > 0 ? map.n <= SHARED_BYTES_MAX : !attrs_has(definition, SHARED_ATTRIBUTE);
-	struct shared_setting x;
 	struct value v;
 
 	*s = (struct shared){ 0 };
 	for (struct item_iter it = item_iter(map); ok && item_next_pair(&it, &name, &v);) {
-		ok = read_setting(name, v, &x);
+		struct shared_setting x = { 0 };
+
+		if (!read_name(name, &x.name))
+			continue;
+		ok = read_setting(v, &x);
 		if (ok)
 			shared_enter(s, &x);
 	}

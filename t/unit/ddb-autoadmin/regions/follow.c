@@ -251,6 +251,24 @@ TEST(a_refused_setting_is_a_trouble_and_holds_up_nothing_else)
 	regions_stop(r, 2);
 }
 
+TEST(a_setting_of_a_later_version_is_skipped_and_a_malformed_one_is_not)
+{
+	static const char *const bad[] = { "'Read':[1,1,'5']", "'Read':[1,1]",       "'Write@b':[1,1,5]",
+		                           "'Ttl/by-x':[1,1,'t']", "'OnDemand':[1,1,2]", "'Read/x':[1,1,5]" };
+	struct shared shared;
+
+	for (size_t i = 0; i <= ARRAY_LEN(bad); i++) {
+		char *json = mem_fmt("{'Shared':{'Later':true,%s}}", i < ARRAY_LEN(bad) ? bad[i] : "'Read':[1,1,5]");
+		struct bytes definition = item_of(json);
+
+		CHECK_INT(shared_init(&shared, definition), i == ARRAY_LEN(bad));
+		CHECK_INT(shared.n, i == ARRAY_LEN(bad));
+		shared_fini(&shared);
+		free((void *)definition.p);
+		free(json);
+	}
+}
+
 /* --- at random ---------------------------------------------------------------------------------------------------- */
 
 static unsigned roll(uint64_t *dice, unsigned n)
@@ -306,7 +324,7 @@ static struct bytes shared_of(const struct region *r)
 	return attrs_body(region_table(r)->t.definition, SHARED_ATTRIBUTE, ITEM_M);
 }
 
-/* The merge of the regions that `order` lists, from the right.  Owned. */
+/* The merge of the regions that `order` lists.  Owned. */
 static struct bytes merge_in_order(const struct region *r, const char *order)
 {
 	struct shared all = { 0 }, next;
@@ -408,5 +426,6 @@ CHECK_MAIN(X(changes_of_different_settings_both_stay_and_of_one_the_later_wins)
            X(indexes_that_are_created_at_once_are_made_to_fit)
            X(the_oldest_twenty_indexes_stay)
            X(a_refused_setting_is_a_trouble_and_holds_up_nothing_else)
+           X(a_setting_of_a_later_version_is_skipped_and_a_malformed_one_is_not)
            X(all_regions_come_to_the_same_settings_in_any_order)
            X(the_format_of_members_and_settings_stays))
