@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Terraform with AWS's provider, both unmodified.  `make check-all` has them make tables, and lock a state.  With SOAK=1, or
-# `make soak ONLY=terraform`, they also change, import and destroy tables, and OpenTofu does the same.
+# `make soak ONLY=terraform`, they also change, import and destroy tables, make replicas, and OpenTofu does the same.
 # The programs come from conda-forge, 330 MB, and stay in build/conda/terraform, where they take 1.4 GB.
 # prepare: t/tools/packages terraform terraform=1.15 terraform-provider-aws=6.46
 # bats file_tags=long
@@ -40,21 +40,31 @@ setup() {
 		  }
 		}
 	END
-	sed -n '/^provider "aws" {/,/^}/p' "$DDB_ROOT/man/ddb-up.1" | sed "s/:8000/:$DDB_PORT/" >provider.tf
-	run -0 grep -c ":$DDB_PORT" provider.tf
-	assert_output 2
+	write_provider
 	export TF_CLI_CONFIG_FILE=$DIR/cli.conf CHECKPOINT_DISABLE=1 TF_INPUT=0 TF_IN_AUTOMATION=1
 	# The provider checks the schemas of all its 1,600 resources again and again, which makes much garbage.
 	export GOGC=400
 }
 
+write_provider() {
+	sed -n '/^provider "aws" {/,/^}/p' "$DDB_ROOT/man/ddb-up.1" | sed "s/:8000/:$DDB_PORT/" >provider.tf
+	run -0 grep -c ":$DDB_PORT" provider.tf
+	assert_output 3
+}
+
 teardown() {
 	[ -z "${S3_PID:-}" ] || kill "$S3_PID"
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	[ -z "${OWN_CLUSTER:-}" ] || cluster_teardown
 }
 
 tf() { # COMMAND [ARGUMENT...]
 	"${PROGRAM:-$PROGRAMS/bin/terraform}" "$@" -no-color
+}
+
+use_opentofu() {
+	PROGRAM=$("$DDB_ROOT/t/tools/packages" opentofu opentofu=1.11 3>&-) || skip "$PROGRAM"
+	PROGRAM+=/bin/tofu
 }
 
 soak_only() {
@@ -173,6 +183,59 @@ no_difference() { # ARGUMENT...
 	no_difference
 }
 
+# The provider also learns the account from STS here, which it otherwise skips.
+replicas_story() {
+	own_cluster --regions us-east-1,eu-west-1,ap-south-1
+	write_provider
+	sed -i '/skip_credentials_validation\|skip_requesting_account_id/d' provider.tf
+	cat >main.tf <<-'END'
+		resource "aws_dynamodb_table" "notes" {
+		  name             = "notes"
+		  billing_mode     = "PAY_PER_REQUEST"
+		  hash_key         = "id"
+		  stream_enabled   = true
+		  stream_view_type = "NEW_AND_OLD_IMAGES"
+		  attribute {
+		    name = "id"
+		    type = "S"
+		  }
+		  ttl {
+		    attribute_name = "expires"
+		    enabled        = true
+		  }
+		  replica { region_name = "eu-west-1" }
+		  replica {
+		    region_name            = "ap-south-1"
+		    point_in_time_recovery = true
+		    propagate_tags         = true
+		  }
+		  tags = { Team = "x" }
+		}
+		data "aws_caller_identity" "me" {}
+		output "seen" { value = join(" ", concat([data.aws_caller_identity.me.account_id], sort(aws_dynamodb_table.notes.replica[*].arn))) }
+	END
+	run -0 tf apply -auto-approve
+	assert_output --partial 'seen = "000000000000 arn:aws:dynamodb:ap-south-1:000000000000:table/notes arn:aws:dynamodb:eu-west-1:'
+	ddb --region eu-west-1 put notes '{"id":"1"}'
+	wait_for ddb --region ap-south-1 get notes 1
+	assert_equal "$(ddb --region ap-south-1 tag notes)" Team=x
+	no_difference
+	run -0 tf destroy -auto-approve
+	assert_output --partial '1 destroyed'
+	for region in us-east-1 eu-west-1 ap-south-1; do
+		wait_for has_no_tables $region
+	done
+}
+
+has_no_tables() { # REGION
+	[ "$(ddb --region "$1" call ListTables '{}' | jq -c .TableNames)" = '[]' ]
+}
+
+@test "terraform: a table with two replica blocks is made, has nothing to change, and is destroyed" {
+	soak_only                                        # the provider sleeps a minute for each replica
+	replicas_story
+}
+
 lock_id() {
 	ddb scan locks | jq -er '.Info // empty | fromjson.ID'
 }
@@ -252,9 +315,14 @@ whole_story() { # PREFIX
 
 @test "terraform: OpenTofu does the same" {
 	soak_only
-	PROGRAM=$("$DDB_ROOT/t/tools/packages" opentofu opentofu=1.11 3>&-) || skip "$PROGRAM"
-	PROGRAM+=/bin/tofu
+	use_opentofu
 	whole_story tofu
+}
+
+@test "terraform: OpenTofu makes and destroys replicas, too" {
+	soak_only
+	use_opentofu
+	replicas_story
 }
 
 @test "terraform: what ddb does not have is refused by name" {
@@ -278,21 +346,9 @@ whole_story() { # PREFIX
 		  resource_arn = aws_dynamodb_table.plain.arn
 		  policy       = jsonencode({ Version = "2012-10-17", Statement = [] })
 		}
-		resource "aws_dynamodb_table" "replicated" {
-		  name             = "replicated"
-		  billing_mode     = "PAY_PER_REQUEST"
-		  hash_key         = "pk"
-		  stream_enabled   = true
-		  stream_view_type = "NEW_AND_OLD_IMAGES"
-		  attribute {
-		    name = "pk"
-		    type = "S"
-		  }
-		  replica { region_name = "eu-west-1" }
-		}
 	END
 	run -1 tf apply -auto-approve
-	for what in UpdateContributorInsights EnableKinesisStreamingDestination PutResourcePolicy Replicas; do
+	for what in UpdateContributorInsights EnableKinesisStreamingDestination PutResourcePolicy; do
 		[[ ${output//$'\n'/ } == *"$what "*"not supported yet"* ]] || fail "$what: $output"
 	done
 }
