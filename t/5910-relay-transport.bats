@@ -126,7 +126,6 @@ https_start() {
 # bats test_tags=long
 @test "replication fails over from a router that dies, and from one that hangs" {
 	local first second urls
-	expect_faults
 	start
 	router_start $B
 	first=$EXTRA_PID urls=$ROUTER_URL

@@ -302,7 +302,7 @@ TEST(adds_and_removes_peers)
 	struct buf why = { 0 };
 	const char *wrong;
 	struct cluster c;
-	char name[8];
+	char name[16];
 
 	CHECK(cluster_parse(BYTES_LIT(WITH_REGION), &c, &why));
 	for (size_t i = 0; i < ARRAY_LEN(malformed); i++)
