@@ -7,10 +7,10 @@
 #include "archive_copy.h"
 #include "base/exit.h"
 #include "base/mem.h"
+#include "data/global_json.h"
 #include "finding.h"
 #include "item/item.h"
 #include "json/item_json.h"
-#include "json/pjson.h"
 
 struct row {
 	UT_hash_handle hh;
@@ -65,16 +65,8 @@ struct details {
 
 static void show_key(const struct replicas *c, struct bytes key, struct buf *out)
 {
-	struct json_write w = { .b = out };
-	struct item_build b;
-
-	if (key_is_system(key) || key_local(key) > 0 || c->location.table.key.n == 0)
-		return;
-	item_build_init(&b);
-	item_build_item(&b);
-	if (key_attributes(&b, &c->location.table.key, key) && item_build_close(&b) && item_build_ok(&b))
-		pjson_write_item(&w, item_build_view(&b));
-	item_build_fini(&b);
+	if (!key_is_system(key) && key_local(key) == 0 && c->location.table.key.n > 0)
+		global_json_key(&(struct json_write){ .b = out }, &c->location.table.key, key, false);
 }
 
 static void begin_value(struct details *t, const char *name, const char *of)
