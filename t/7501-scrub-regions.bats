@@ -128,6 +128,18 @@ rows() { # REGION
 	run -0 scrub
 }
 
+# bats test_tags=long
+@test "scrub regions: a replica that is not ACTIVE leaves the table unverified" {
+	temp_dir
+	regions_start $A,$B,$C --replicas 1
+	ddb --region $B region cut $C # so the fill cannot end
+	global_notes 10 $B
+	ddb replica notes add $C --no-wait
+	run -4 scrub
+	assert_output "ddb-scrub: table notes is not verified against its other regions: its replica in region $C is CREATING"
+	assert_equal "$(ddb-scrub status --level regions --json | jq '.verified_parts + .findings')" 0
+}
+
 # Until $TEMP/busy is gone: puts of items that expire at once, deletes and transactions, on few keys.
 writes() { # REGION
 	while [ -e "$TEMP/busy" ]; do
@@ -137,7 +149,6 @@ writes() { # REGION
 		AWS_REGION=$1 post_once TransactWriteItems "{\"TransactItems\": [
 			{\"Put\": {\"TableName\": \"notes\", \"Item\": {\"id\": {\"S\": \"$((RANDOM % 5))\"}}}},
 			{\"Delete\": {\"TableName\": \"notes\", \"Key\": {\"id\": {\"S\": \"$((5 + RANDOM % 5))\"}}}}]}" >/dev/null
-		sleep 0.1
 	done
 }
 
@@ -145,6 +156,7 @@ writes() { # REGION
 @test "scrub regions: writes that are under way are no findings, whatever expires or splits" {
 	local writers=() region round waits=0
 	temp_dir
+	daemon_options ddb-relay --horizon 200ms # tombstones go meanwhile
 	regions_start $A,$B,$C --replicas 1 --region-delay 50ms
 	global_notes 2000 $B $C
 	post UpdateTimeToLive '{"TableName": "notes", "TimeToLiveSpecification": {"Enabled": true, "AttributeName": "ttl"}}'

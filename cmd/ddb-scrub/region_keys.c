@@ -129,6 +129,8 @@ static int settle(struct region_keys *k, const struct difference *d)
 		        f.table);
 	if (done)
 		finding_close(k->set->s, &f);
+	else if (code == 0 && !records && k->open < JUDGE_FINDINGS_MAX)
+		code = record(k, d); /* repaired ones have used up the limit, but this one stays open */
 	k->repaired += done;
 	k->open += !done;
 	return code;

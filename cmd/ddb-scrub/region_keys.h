@@ -18,7 +18,7 @@ struct region_keys {
 	bool repair;
 
 	size_t open, repaired; /* differences: a key counts once for each region that is behind */
-	size_t recorded;       /* as findings: only the first JUDGE_FINDINGS_MAX are */
+	size_t recorded;       /* as findings: only the first ones are */
 
 	struct bytes key[REGION_KEYS_MAX]; /* not examined yet; owned */
 	size_t n;
