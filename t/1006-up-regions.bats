@@ -49,6 +49,8 @@ all_peers_answer() { # REGION COUNT
 	assert_line --regexp '^relay .* 5$'
 	run -0 ddb metrics
 	assert_line 'ddb_up{instance="relay"} 1'
+	ddb --region $B backup there
+	assert_equal "$(ddb --region $B backup --list | grep -c there) $(ddb backup --list | grep -c there)" '1 0'
 	printf '#!/bin/sh\necho "$DDB_HOME"\n' >"$TEMP/ddb-external"
 	chmod +x "$TEMP/ddb-external"
 	assert_equal "$(PATH=$TEMP:$PATH ddb --region $B external)" "$DDB_HOME/regions/$B"

@@ -24,6 +24,10 @@ no_relay() {
 	! pid_of ddb-relay
 }
 
+has_event() { # TEXT
+	ddb events | grep -F "$1"
+}
+
 link_is() { # STATE
 	ddb status --json | jq -e --arg s "$1" '.cluster.links == [.cluster.links[0]] and .cluster.links[0].state == $s'
 }
@@ -35,8 +39,7 @@ link_is() { # STATE
 	run -0 ddb region add $B "http://127.0.0.1:$(<"$TEMP/other/port")"
 	assert_output --partial "does not know this one yet; run \`ddb region add $A URL\` there"
 	pid_of ddb-relay
-	run -0 ddb events
-	assert_output --partial 'raised to 5 automatically'
+	wait_for has_event 'raised to 5 automatically'
 	run -0 other region add $A "http://127.0.0.1:$DDB_PORT"
 	assert_output ''
 	run -0 ddb region

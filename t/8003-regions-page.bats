@@ -95,4 +95,7 @@ ids_at() { # HOST
 	assert_equal "$(ids_at b)" '1 2 3 4'
 	wait_for typed a 'ddb status'
 	wait_for typed b 'ddb status'
+	wait_for typed a 'ddb-scrub --level regions'
+	typed b "ddb put notes '{\"id\": \"5\"}'"
+	wait_for typed a 'ddb get notes 5'
 }
