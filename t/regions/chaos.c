@@ -186,6 +186,11 @@ void chaos_init(struct world *w)
 	k->think_us = slowness * (150 * MS + world_below(w, 600 * MS));
 	k->fault_us = slowness * (400 * MS + world_below(w, 2 * SEC));
 	k->operate_us = slowness * (600 * MS + world_below(w, 2 * SEC));
+	k->removals = 4;
+	if (!is_long && world_chance(w, 300)) {
+		k->operate_us /= 5;
+		k->removals = 12;
+	}
 	k->horizon_ms = slowness * (300 + world_below(w, 1500));
 	k->poll_ms = world_chance(w, 500) ? 250 : 500;
 	/* A page of one row takes a round trip, so with such pages only near regions catch up in time. */

@@ -58,6 +58,16 @@ void history_fini(struct world *w)
 	free(w->history);
 }
 
+static struct item_version version_of(const struct write *x)
+{
+	return x != NULL ? x->version : (struct item_version){ 0 };
+}
+
+static bool is_above(struct item_version v, const struct write *x)
+{
+	return item_version_cmp(v, version_of(x)) > 0;
+}
+
 /* --- members ------------------------------------------------------------------------------------------------------ */
 
 static bool lists(const struct global *g, const struct copy *c)
@@ -94,6 +104,9 @@ static struct copy *add_copy(struct world *w, struct region *r)
 	w->copy[w->copies++] = c;
 	if (w->anchor == NULL)
 		w->anchor = c;
+	c->source = w->anchor;
+	for (unsigned key = 0; key < KEYS; key++)
+		c->due[key] = c->source->cell[key].top;
 	return c;
 }
 
@@ -108,11 +121,24 @@ static void note_gone(const struct world *w, struct copy *c)
 	}
 }
 
-static void count_state(struct world *w, const struct copy *c, enum global_state was, enum global_state is)
+static void check_filled(const struct copy *c)
+{
+	if (!lists(&c->global, c->source))
+		return;
+	for (unsigned key = 0; key < KEYS; key++)
+		if (history_item(c->due[key]).n > 0 && c->due[key] == c->source->cell[key].top &&
+		    is_above(c->due[key]->version, c->cell[key].top))
+			world_fail("fill: key %u in %s: the replica is ACTIVE without it", key, c->region->name);
+}
+
+static void change_state(struct world *w, const struct copy *c, enum global_state was, enum global_state is)
 {
 	if (was == is)
 		return;
-	w->count.added += was == GLOBAL_CREATING && is == GLOBAL_ACTIVE;
+	if (was == GLOBAL_CREATING && is == GLOBAL_ACTIVE) {
+		w->count.added++;
+		check_filled(c);
+	}
 	w->count.detached += was == GLOBAL_DETACHING && is == GLOBAL_GONE;
 	w->count.returned += c->lost && is == GLOBAL_GONE;
 	if (is == GLOBAL_GONE && c == w->anchor)
@@ -143,7 +169,7 @@ static void redefine(struct world *w, struct region *r, struct bytes definition)
 	for (const struct global_member *m = c->global.member; m < c->global.member + c->global.n; m++)
 		world_say(w, "%s: version %" PRIu64 " has %.*s as %s, joined %" PRIu64, r->name, t.version,
 		          BYTES_ARG(m->region), global_state_name(m->state), m->joined);
-	count_state(w, c, was, global_self(&c->global)->state);
+	change_state(w, c, was, global_self(&c->global)->state);
 	note_gone(w, c);
 }
 
@@ -172,16 +198,6 @@ static void follow_catalogue(struct world *w, struct region *r, const struct ent
 }
 
 /* --- items -------------------------------------------------------------------------------------------------------- */
-
-static struct item_version version_of(const struct write *x)
-{
-	return x != NULL ? x->version : (struct item_version){ 0 };
-}
-
-static bool is_above(struct item_version v, const struct write *x)
-{
-	return item_version_cmp(v, version_of(x)) > 0;
-}
 
 /* Plain tables give all writes one version, so a void write may look like one that counts. */
 static struct write *find_write(const struct place *at, struct item_version v)

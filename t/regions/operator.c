@@ -12,8 +12,7 @@
 #include "regions.h"
 
 #define TIMEOUT_US (5 * SEC)
-#define SPLITS_MAX 3 /* that are asked of one region */
-#define REMOVALS_MAX 4
+#define SPLITS_MAX 3  /* that are asked of one region */
 #define INDEXES_MAX 4 /* that are added */
 
 #define THROUGHPUT "{'ReadCapacityUnits': 5, 'WriteCapacityUnits': %" PRIu64 "}"
@@ -160,7 +159,7 @@ static void remove_one(struct host *o)
 	struct region *r = some_region(w);
 	struct copy *c = r->copy;
 
-	if (c == w->anchor || !history_is_member(w, c) || o->removals == REMOVALS_MAX || w->count.replicated == 0)
+	if (c == w->anchor || !history_is_member(w, c) || o->removals == w->k.removals || w->count.replicated == 0)
 		return;
 	o->removals++;
 	c->leaving = true;

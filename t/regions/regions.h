@@ -125,6 +125,8 @@ struct copy {
 	uint64_t gone_since[REPLICAS_MAX]; /* the IndexVersion from which on it knows that replica to be GONE; 0: not */
 	bool leaving, lost;                /* an operator has asked for that */
 	struct cell cell[KEYS];
+	const struct copy *source;     /* the anchor when it was created, */
+	const struct write *due[KEYS]; /* and what that had then */
 };
 
 /* --- the world ---------------------------------------------------------------------------------------------------- */
@@ -148,6 +150,7 @@ struct knobs {                 /* rolled for each seed */
 	uint64_t far_delay_us; /* between regions */
 	unsigned late_permille;
 	uint64_t think_us, fault_us, operate_us;
+	unsigned removals; /* of replicas, at most */
 	uint64_t horizon_ms, poll_ms;
 	uint32_t page_bytes, pad_bytes;
 	bool keys_only;

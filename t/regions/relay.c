@@ -7,8 +7,8 @@
  * A relay may hold so much, however long it cannot write or reach a peer.  The table has few partitions, and each of
  * them may have some pages under way.
  */
-#define HEAP_BYTES (96 << 10)
-#define HEAP_PAGES 48
+#define HEAP_BYTES (64 << 10)
+#define HEAP_PAGES 24
 
 struct host {
 	struct process p;
