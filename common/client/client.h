@@ -18,7 +18,8 @@
  * its home, it is the first key of HOME/credentials.  Otherwise it is the one that AWS's tools would use (cred_client),
  * or else, if there is none, that of DDB_HOME or ~/.ddb.
  * The region is --region; else the cluster's, if router or key were found through its home; else AWS_REGION,
- * AWS_DEFAULT_REGION or us-east-1.
+ * AWS_DEFAULT_REGION or us-east-1.  If --region names a region that has a home beside that one (home_region.h), its
+ * router takes the place of the home's, also of one that `ddb env` has put into the environment.
  *
  * A client sends one request at a time, on one persistent connection.  For https it loads libcurl at run time.  For
  * http it needs neither libcurl nor a TLS context (OpenSSL is always linked, and signs the requests), so it opens in
