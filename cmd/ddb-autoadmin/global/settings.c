@@ -107,7 +107,8 @@ void settings_of_definition(struct settings *s, struct bytes definition)
 	struct shared_value *v = s->part[0].value;
 	struct value entry;
 
-	*s = (struct settings){ .n = 1 };
+	memset(s, 0, sizeof *s);
+	s->n = 1;
 	read_capacity(v, definition, on_demand);
 	v[SHARED_ON_DEMAND].number = on_demand;
 	v[SHARED_TTL].text = attrs_is(ttl, "Enabled", ITEM_TRUE) ? attrs_body(ttl, "AttributeName", ITEM_S)
@@ -180,7 +181,8 @@ void settings_of_shared(struct settings *s, const struct shared *shared, struct 
 {
 	struct shared_value *table = s->part[0].value;
 
-	*s = (struct settings){ .n = 1 };
+	memset(s, 0, sizeof *s);
+	s->n = 1;
 	choose_indexes(s, shared, definition);
 	for (struct settings_part *p = s->part; p < s->part + s->n; p++) {
 		for (enum shared_kind k = SHARED_INDEX + 1; k < SHARED_KINDS; k++)
