@@ -42,9 +42,10 @@ char *trouble_of_scrub(const char *home)
 	if (n == 0)
 		return NULL;
 	source = trouble_source(home);
-	text = mem_fmt("the scrub has %zu open finding%s in %s: some data is damaged, or differs between nodes; see "
-	               "`ddb-scrub findings`",
-	               n, n == 1 ? "" : "s", source);
+	text = mem_fmt(
+		"the scrub has %zu open finding%s in %s: some data is damaged, or differs between nodes or regions; "
+		"see `ddb-scrub findings`",
+		n, n == 1 ? "" : "s", source);
 	free(source);
 	return text;
 }
