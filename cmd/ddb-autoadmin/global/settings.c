@@ -104,11 +104,11 @@ void settings_of_definition(struct settings *s, struct bytes definition)
 	struct bytes ttl = attrs_body(definition, "TimeToLive", ITEM_M);
 	struct bytes sse = attrs_body(definition, "SSEDescription", ITEM_M);
 	bool on_demand = bytes_is(attrs_body(definition, "BillingMode", ITEM_S), "PAY_PER_REQUEST");
-	struct shared_value *v = s->part[0].value;
+	struct shared_value *v;
 	struct value entry;
 
-	memset(s, 0, sizeof *s);
-	s->n = 1;
+	*s = (struct settings){ .n = 1 };
+	v = s->part[0].value;
 	read_capacity(v, definition, on_demand);
 	v[SHARED_ON_DEMAND].number = on_demand;
 	v[SHARED_TTL].text = attrs_is(ttl, "Enabled", ITEM_TRUE) ? attrs_body(ttl, "AttributeName", ITEM_S)
@@ -179,10 +179,10 @@ static void choose_indexes(struct settings *s, const struct shared *shared, stru
 
 void settings_of_shared(struct settings *s, const struct shared *shared, struct bytes definition, struct bytes region)
 {
-	struct shared_value *table = s->part[0].value;
+	struct shared_value *table;
 
-	memset(s, 0, sizeof *s);
-	s->n = 1;
+	*s = (struct settings){ .n = 1 };
+	table = s->part[0].value;
 	choose_indexes(s, shared, definition);
 	for (struct settings_part *p = s->part; p < s->part + s->n; p++) {
 		for (enum shared_kind k = SHARED_INDEX + 1; k < SHARED_KINDS; k++)
