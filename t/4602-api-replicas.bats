@@ -104,6 +104,7 @@ start_stranger() { # HOME [OPTION...]
 	assert_line "replica  $THERE; ACTIVE"
 }
 
+# bats test_tags=long
 @test "replicas: a Delete is refused while the replica is protected" {
 	global_table guarded
 	AWS_REGION=$THERE post UpdateTable '{"TableName":"guarded","DeletionProtectionEnabled":true}'
@@ -157,6 +158,7 @@ start_stranger() { # HOME [OPTION...]
 	assert_output '{"id":"1"}'
 }
 
+# bats test_tags=long
 @test "replicas: an unknown region, and one that has a table of that name, are refused" {
 	ddb create twice --key id
 	ddb --region $THERE create twice --key other
@@ -166,6 +168,7 @@ following regions: [$HERE, $THERE"
 	is_plain $THERE twice
 }
 
+# bats test_tags=long
 @test "replicas: an unreachable peer is refused" {
 	add_peer af-south-1 "$(held_port)"
 	create_is_refused for-af-south-1 af-south-1 'region af-south-1 is unreachable'
