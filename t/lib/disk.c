@@ -1,4 +1,4 @@
-/* Simulates page cache and disk: a file's bytes are the page cache, which reads see; its undo list has what differs on the disk. */
+/* A file's bytes are the page cache, which reads see.  Its undo list has what differs on the platter. */
 #include "t/lib/disk.h"
 
 #include <assert.h>
@@ -293,8 +293,8 @@ static struct disk_file *next_file(struct disk *d, const struct disk_file *than)
 }
 
 /*
- * If the header of the newest segment and the end of the segment before are both damaged, this looks like a torn tail.  So only
- * one of the two is damaged at a time.
+ * If the header of the newest segment and the end of the segment before are both damaged, this looks like a torn
+ * tail.  So only one of the two is damaged at a time.
  */
 enum disk_flip disk_flip(struct disk *d, bool headers)
 {

@@ -1,7 +1,8 @@
 /*
  * regions: the replicas of one item of a global table come to the same state, although tombstones are dropped.
  *
- * Describes: versions, watermarks, fills, the horizon and the loss of a region (cmd/ddb-relay/DESIGN).
+ * Describes: versions, watermarks, fills, the horizon and the loss of a region (cmd/ddb-relay/DESIGN); link.c and
+ * membership.c of ddb-relay, and service/global/ of ddb-node.
  * Shown: an item never goes back to a lower version, and never returns after its delete.  When every link has caught
  * up, each region has the write with the highest version, of those that any remaining region has got.
  * Left out: new replicas, locks and splits; the simulator has these (t/regions).  A fill reads and writes in one step.

@@ -493,8 +493,8 @@ void history_saved(struct world *w, const struct region *r, const struct msg_rel
 }
 
 /*
- * A write must survive if a member has got it.  So it must if its replica has left in good order.  If that was given up as
- * lost, the write may have gone with it.
+ * A write must survive if a member has got it, or if its replica has left in good order.  A replica that was given up
+ * as lost may have taken the write along.
  */
 const struct write *history_winner(const struct world *w, unsigned key)
 {

@@ -1,7 +1,7 @@
 /*
  * The operator creates the table in one region, lets clients fill it, and makes it global.  Then it adds and removes
- * replicas, splits partitions and changes shared settings, at random.  It does not wait for answers: the oracle learns from
- * the catalogues what has become of a request.  It never removes the anchor.
+ * replicas, splits partitions and changes shared settings, at random.  It does not wait for answers: the oracle learns
+ * from the catalogues what has become of a request.  It never removes the anchor.
  */
 #include <stdlib.h>
 

@@ -8,7 +8,8 @@
  *   client.c    writes and transactions                 operator.c  replicas, splits and settings
  *   history.c   oracle: checks each chosen entry        verdict.c   checks the regions after healing
  *
- * Everything that happens follows from the seed.  Times are microseconds since the run began, unless they are an entry's.
+ * Everything that happens follows from the seed.  Times are microseconds since the run began, but for those of
+ * entries and wall clocks.
  */
 #ifndef REGIONS_REGIONS_H
 #define REGIONS_REGIONS_H

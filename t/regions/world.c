@@ -78,6 +78,7 @@ void world_fail(const char *fmt, ...)
 
 	va_start(ap, fmt);
 	seeds_fail(fmt, ap);
+	va_end(ap);
 }
 
 void world_at(struct world *w, uint64_t at, struct event e)
