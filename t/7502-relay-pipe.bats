@@ -69,6 +69,19 @@ row() { # ID [TIME]
 	assert_equal "$(tail -1 "$TEMP/rows" | jq .rows)" 201
 }
 
+@test "pipe: push writes a row while its input stays open" {
+	local push
+	mkfifo "$TEMP/pipe"
+	ddb-relay push "$TEMP/pipe" >"$TEMP/counts" 3>&- &
+	push=$!
+	{
+		row 1
+		wait_for ddb get notes 1
+	} >"$TEMP/pipe"
+	wait "$push"
+	assert_equal "$(<"$TEMP/counts")" '1 applied, 0 obsolete, 0 refused'
+}
+
 @test "pipe: push names bad lines, writes the others, and takes no cut-off input for whole" {
 	{ row 1 && echo '{"table": "notes"' && echo && row 2 2100-01-01 && row 3 | sed 's/"S"/"N"/' && row 4; } >"$TEMP/rows"
 	run -10 ddb-relay push --timeout 300ms <"$TEMP/rows"
