@@ -83,6 +83,9 @@ link_is() { # STATE
 	assert_output --partial "table notes has a replica in $B"
 	wait_for active notes
 	wait_for link_is following
+	run -0 ddb status
+	assert_output --partial $'\n\nrelay: yes\n'
+	assert_line --regexp "^notes +$B +following +[0-9]+\$"
 	run -0 ddb top -n 1 --interval 200ms
 	assert_line --regexp "^notes +$B +[0-9]+ m?s +no\$"
 	ddb region cut $B

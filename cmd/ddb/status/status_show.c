@@ -302,6 +302,8 @@ static bool is_omitted(const char *name)
 /* r->token is the object. */
 static void show_object(struct json_read *r, const char *title, struct buf *out)
 {
+	bool after_table = false; /* a line that follows must not look like one of its rows */
+
 	while (json_read_next(r) == JSON_KEY) {
 		char *name = mem_fmt("%s%s%.*s", title, title[0] != '\0' ? " " : "", BYTES_ARG(r->str));
 
@@ -311,6 +313,7 @@ static void show_object(struct json_read *r, const char *title, struct buf *out)
 				json_read_skip(r);
 			else
 				show_list(r, name, out);
+			after_table = true;
 			break;
 		case JSON_OBJECT:
 			show_object(r, name, out);
@@ -318,8 +321,11 @@ static void show_object(struct json_read *r, const char *title, struct buf *out)
 		default: {
 			char *text = scalar_text(r);
 
-			if (title[0] == '\0' && !is_omitted(name))
+			if (title[0] == '\0' && !is_omitted(name)) {
+				buf_str(out, after_table ? "\n" : "");
 				put_line(out, "%s: %s", name, text);
+				after_table = false;
+			}
 			free(text);
 		}
 		}
