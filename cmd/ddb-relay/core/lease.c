@@ -99,7 +99,7 @@ static void renew(struct lease *l)
 	bool changing = false;
 
 	put_saves(l, &saves);
-	for (const struct replication *r = l->tables; r != NULL; r = r->hh.next) {
+	for (struct replication *r = l->tables; r != NULL; r = r->hh.next) {
 		replication_report(r, &reports);
 		changing |= replication_is_changing(r);
 	}

@@ -255,11 +255,22 @@ void replication_saved(struct replication *r, bool durable)
 	buf_clear(&r->saving);
 }
 
-void replication_report(const struct replication *r, struct buf *list)
+static void log_change(const struct replication *r, struct replication_peer *p, const struct msg_relay_report *m)
+{
+	bool failing = m->state == MSG_LINK_FAILING;
+
+	if (failing && !p->failing)
+		log_warn("table %.*s: %.*s", BYTES_ARG(r->name), BYTES_ARG(m->text));
+	else if (!failing && p->failing)
+		log_info("table %.*s: the link from region %.*s works again", BYTES_ARG(r->name), BYTES_ARG(m->region));
+	p->failing = failing;
+}
+
+void replication_report(struct replication *r, struct buf *list)
 {
 	uint64_t now = sink_now(&r->sink);
 
-	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
+	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		const char *trouble = retry_trouble(&p->exchange.retry, now);
 		struct msg_relay_report m = link_report(&p->link);
 
@@ -269,6 +280,7 @@ void replication_report(const struct replication *r, struct buf *list)
 			m.state = MSG_LINK_FAILING;
 			m.text = bytes_str(trouble);
 		}
+		log_change(r, p, &m);
 		MSG_LIST_PUT(list, relay_report, &m, MSG_VERSION);
 	}
 }

@@ -14,6 +14,7 @@ struct replication_peer {
 	LIST_ENTRY(replication_peer) next;
 	struct link link;
 	struct exchange exchange;
+	bool failing; /* as last reported */
 };
 
 struct replication {
@@ -51,6 +52,7 @@ bool replication_take_state(struct replication *r, const struct msg_global_told 
  */
 bool replication_save(struct replication *r, struct buf *list, bool at_once);
 void replication_saved(struct replication *r, bool durable);
-void replication_report(const struct replication *r, struct buf *list); /* appends a relay_report for each link */
+/* Append a relay_report for each link.  Logs when one has begun or ceased to fail. */
+void replication_report(struct replication *r, struct buf *list);
 
 #endif
