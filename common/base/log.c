@@ -25,6 +25,7 @@ static const char *log_program = "ddb";
 static enum { STYLE_PLAIN, STYLE_JOURNAL, STYLE_FILE } log_style;
 static _Atomic int log_most = LOG_LEVEL_INFO;
 static _Atomic bool log_passing; /* the terminal's last line is a progress line */
+static _Thread_local bool log_muted;
 static _Thread_local char log_error[LOG_LINE_BYTES_MAX];
 
 /* An inherited JOURNAL_STREAM does not apply if stderr has been redirected since. */
@@ -68,8 +69,15 @@ void log_limit(enum log_level most)
 	atomic_store_explicit(&log_most, (int)most, memory_order_relaxed);
 }
 
+void log_mute(bool muted)
+{
+	log_muted = muted;
+}
+
 bool log_wants(enum log_level level)
 {
+	if (log_muted)
+		return level == LOG_LEVEL_ERR;
 	return (int)level <= atomic_load_explicit(&log_most, memory_order_relaxed);
 }
 

@@ -20,6 +20,7 @@ enum log_level { LOG_LEVEL_ERR = 3, LOG_LEVEL_WARN = 4, LOG_LEVEL_INFO = 6, LOG_
 void log_open(const char *program);      /* first in main; program is kept, not copied */
 void log_open_tool(const char *program); /* the same for commands: they always print "program: text" */
 void log_limit(enum log_level most);     /* drop messages less severe than `most`; the default is INFO */
+void log_mute(bool muted);               /* meanwhile this thread logs only errors; others go on */
 bool log_wants(enum log_level level);
 
 void log_err(const char *fmt, ...) __attribute__((format(printf, 1, 2)));

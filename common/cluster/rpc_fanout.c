@@ -335,17 +335,13 @@ static void give_up(struct rpc_fanout_pool *a)
 
 void rpc_fanout_again(struct rpc_fanout_pool *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms)
 {
-	enum log_level most = log_wants(LOG_LEVEL_INFO)   ? LOG_LEVEL_INFO
-	                      : log_wants(LOG_LEVEL_WARN) ? LOG_LEVEL_WARN
-	                                                  : LOG_LEVEL_ERR;
-
 	a->asks = asks;
 	a->n = n;
 	a->next = a->open = 0;
 	a->quiet_ms = 0;
 	a->wait_ms = wait_ms;
 	a->over = false;
-	log_limit(LOG_LEVEL_ERR); /* the caller reports who did not answer */
+	log_mute(true); /* the caller reports who did not answer */
 	start_requests(a, AT_ONCE);
 	uv_update_time(&a->loop);
 	uv_timer_start(&a->timer, on_tick, TICK_MS, TICK_MS);
@@ -354,7 +350,7 @@ void rpc_fanout_again(struct rpc_fanout_pool *a, struct rpc_fanout *asks, size_t
 	uv_timer_stop(&a->timer);
 	a->next = n; /* so that late answers start no further request */
 	give_up(a);
-	log_limit(most);
+	log_mute(false);
 }
 
 void rpc_fanout_close(struct rpc_fanout_pool *a)

@@ -10,14 +10,11 @@
 
 bool control_plane_is_up(struct archive *a)
 {
-	enum log_level most = log_wants(LOG_LEVEL_INFO)   ? LOG_LEVEL_INFO
-	                      : log_wants(LOG_LEVEL_WARN) ? LOG_LEVEL_WARN
-	                                                  : LOG_LEVEL_ERR;
 	bool up;
 
-	log_limit(LOG_LEVEL_ERR); /* a stopped cluster is not an error here */
+	log_mute(true); /* a stopped cluster is not an error here */
 	up = rpc_admin_is_reached(a->link, &a->cluster);
-	log_limit(most);
+	log_mute(false);
 	return up;
 }
 

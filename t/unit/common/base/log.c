@@ -119,6 +119,31 @@ TEST(limit_is_obeyed)
 	CHECK_STR(told, "<7>more\n");
 }
 
+static void *warn_aside(void *arg)
+{
+	log_warn("aside");
+	return arg;
+}
+
+static void say_muted(void)
+{
+	pthread_t other;
+
+	log_mute(true);
+	log_warn("muted");
+	log_err("error");
+	CHECK_INT(pthread_create(&other, NULL, warn_aside, NULL), 0);
+	pthread_join(other, NULL);
+	log_mute(false);
+	log_info("again");
+}
+
+TEST(only_the_muted_thread_is_silent)
+{
+	capture(say_muted, true);
+	CHECK_STR(told, "<3>error\n<4>aside\n<6>again\n");
+}
+
 static void say_controls(void)
 {
 	log_info("a\nb\tc\x1b[2J\x7f caf\xc3\xa9");
@@ -270,7 +295,7 @@ TEST(clocks_go_forward)
 }
 
 CHECK_MAIN(X(a_closed_standard_stream_is_no_place_for_a_file) X(journal_lines_carry_their_priority)
-	   X(file_lines_carry_time_program_and_level) X(limit_is_obeyed)
+	   X(file_lines_carry_time_program_and_level) X(limit_is_obeyed) X(only_the_muted_thread_is_silent)
 	   X(control_characters_stay_on_one_line) X(long_texts_are_cut_at_a_character) X(errno_is_printed_and_kept)
 	   X(progress_is_replaced_by_what_comes_next)
 	   X(threads_do_not_mix_lines) X(ready_writes_a_newline_and_closes) X(ready_tells_systemd) X(clocks_go_forward))
