@@ -56,7 +56,7 @@ int probe_table(struct probe *p, struct client *c)
 
 /* --- numbers ------------------------------------------------------------------------------------------------------ */
 
-static uint64_t next_number(struct probe *p, struct probe_key *k)
+static uint64_t next_number(struct probe *p, struct written *k)
 {
 	uint64_t n;
 
@@ -66,7 +66,7 @@ static uint64_t next_number(struct probe *p, struct probe_key *k)
 	return n;
 }
 
-static void acknowledge(struct probe *p, struct probe_key *k, uint64_t n)
+static void acknowledge(struct probe *p, struct written *k, uint64_t n)
 {
 	pthread_mutex_lock(&p->lock);
 	k->acked = n;
@@ -78,18 +78,16 @@ static void acknowledge(struct probe *p, struct probe_key *k, uint64_t n)
 	pthread_mutex_unlock(&p->lock);
 }
 
-static void note_unknown(struct probe *p, struct probe_key *k, uint64_t n)
+static void note_unknown(struct probe *p, struct written *k, uint64_t n)
 {
 	pthread_mutex_lock(&p->lock);
-	if (k->unknown_last == 0 || k->unknown_last < k->acked)
-		k->unknown_first = n;
-	k->unknown_last = n;
+	written_unknown(k, n);
 	pthread_mutex_unlock(&p->lock);
 }
 
-static struct probe_key read_key(struct probe *p, const struct probe_key *k)
+static struct written read_key(struct probe *p, const struct written *k)
 {
-	struct probe_key now;
+	struct written now;
 
 	pthread_mutex_lock(&p->lock);
 	now = *k;
@@ -135,14 +133,11 @@ static enum tally_verdict failure(const struct request *a)
 }
 
 /* Is n a number that the key may have had since `was`? */
-static enum tally_verdict check_number(const struct request *a, const struct probe_key *k, struct probe_key was,
-                                       uint64_t n)
+static enum tally_verdict check_number(const struct request *a, const struct written *k, struct written was, uint64_t n)
 {
-	struct probe_key now = read_key(a->p, k);
+	struct written now = read_key(a->p, k);
 
-	if (was.acked == 0 || (n >= was.acked && n <= now.sent))
-		return TALLY_OK;
-	if (n > 0 && n >= now.unknown_first && n <= now.unknown_last)
+	if (written_allows(&now, was.acked, n))
 		return TALLY_OK;
 	buf_fmt(a->why, "the item has the number %llu, but %llu was acknowledged before", (unsigned long long)n,
 	        (unsigned long long)was.acked);
@@ -151,7 +146,7 @@ static enum tally_verdict check_number(const struct request *a, const struct pro
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
 
-static enum tally_verdict send_write(struct request *a, const char *op, struct probe_key *k, uint64_t n)
+static enum tally_verdict send_write(struct request *a, const char *op, struct written *k, uint64_t n)
 {
 	if (call(a, op) == 200) {
 		acknowledge(a->p, k, n);
@@ -174,7 +169,7 @@ static enum tally_verdict put(struct request *a, uint64_t sequence)
 
 static enum tally_verdict get(struct request *a, unsigned i, bool consistent)
 {
-	struct probe_key was = read_key(a->p, &a->p->key[i]);
+	struct written was = read_key(a->p, &a->p->key[i]);
 	size_t at = 0;
 
 	if (!consistent && clock_us() < was.acked_us + EVENTUAL_US)
@@ -188,7 +183,7 @@ static enum tally_verdict get(struct request *a, unsigned i, bool consistent)
 
 static enum tally_verdict condition(struct request *a, unsigned i)
 {
-	struct probe_key was = read_key(a->p, &a->p->key[i]);
+	struct written was = read_key(a->p, &a->p->key[i]);
 
 	buf_fmt(&a->body,
 	        "{\"TableName\":\"%s\",\"Item\":{\"id\":{\"S\":\"%s/"
@@ -204,7 +199,7 @@ static enum tally_verdict condition(struct request *a, unsigned i)
 
 static enum tally_verdict query(struct request *a, unsigned i)
 {
-	struct probe_key was = read_key(a->p, &a->p->key[i]);
+	struct written was = read_key(a->p, &a->p->key[i]);
 	size_t at = 0;
 
 	buf_fmt(&a->body,
@@ -232,7 +227,7 @@ static enum tally_verdict write_pair(struct request *a)
 
 static enum tally_verdict read_pair(struct request *a)
 {
-	struct probe_key was = read_key(a->p, &a->p->pair);
+	struct written was = read_key(a->p, &a->p->pair);
 	uint64_t first, second;
 	size_t at = 0;
 

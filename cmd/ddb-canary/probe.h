@@ -1,8 +1,6 @@
 /*
  * probe: sends one request of a kind, and checks its answer.
- * Writers put ever larger numbers under a few keys.  So an answer is right if its number is no less than the last one
- * that was acknowledged before the request began, and no more than the last one that was sent.
- * A write without an answer may be carried out at any later time, so its number stays right.
+ * Writers put ever larger numbers under a few keys, and written.h says which of them a read may show.
  * Six threads, one for each kind, share a struct probe.  Each region has its own, with items of its own.
  * Does not: decide when to send, count results.
  */
@@ -14,23 +12,18 @@
 
 #include "client/client.h"
 #include "tally.h"
+#include "written.h"
 
 #define PROBE_KEYS 64 /* so that every partition of the table has some */
-
-struct probe_key {
-	uint64_t sent, acked;                 /* numbers; 0: none yet */
-	uint64_t acked_us;                    /* when, by clock_us */
-	uint64_t unknown_first, unknown_last; /* the latest run of writes whose outcome is not known */
-};
 
 struct probe {
 	const char *table;
 	char zone[AVAILABILITY_NAME_BYTES]; /* begins the ids of the items: ZONE, or ZONE@REGION */
 	bool global;
 	pthread_mutex_t lock;
-	uint64_t number;                        /* the last one used; starts at the microseconds since 1970 */
-	struct probe_key key[PROBE_KEYS], pair; /* pair: two items that only transactions write */
-	unsigned newest, before;                /* keys whose writes were acknowledged last */
+	uint64_t number;                      /* the last one used; starts at the microseconds since 1970 */
+	struct written key[PROBE_KEYS], pair; /* pair: two items that only transactions write */
+	unsigned newest, before;              /* keys whose writes were acknowledged last */
 };
 
 /* region: NULL if the canary asks only one.  Zone and region must fit probe.zone. */
