@@ -33,9 +33,13 @@ both_are_back() {
 	wait_for canary_is '.regions[0].healthy'
 }
 
+sorted() { # JQ-FILTER FILE
+	jq -cS "$1" "$TEMP/$2" | sort
+}
+
 # bats test_tags=long,figure
 @test "regions: a client that fails over loses at most one request in 100,000 and no write, while a region dies and returns" {
-	local counts canary
+	local counts canary host
 	sites_start
 	global_table day --key id
 	run_on d ddb-canary --peers --endpoint http://10.77.0.1:8000 --ledger
@@ -70,9 +74,9 @@ both_are_back() {
 	canary_is ".hour.wrong == 0 and .regions[1].served > 0 ${JUDGE_FIGURES:+and .hour.failed == $(jq .failed <<<"$canary")}"
 
 	on d node "$DDB_ROOT/t/sites/equal.mjs" day >"$TEMP/items"
-	run -0 jq -c --slurpfile ledger "$TEMP/ledger" 'INDEX(.id.S) as $item | $ledger[0] |
-		{lost: [.present[] | select($item[.id.S] != .) | .id.S], undeleted: [.absent[] | select($item[.])], enough: all(.[]; length > 100)}' "$TEMP/items"
-	assert_output '{"lost":[],"undeleted":[],"enough":true}'
+	jq -e 'all(.present, .absent; length > 100)' "$TEMP/ledger"
+	assert_equal "$(comm -23 <(sorted '.present[]' ledger) <(sorted '.[]' items) | head)" ''
+	assert_equal "$(comm -12 <(sorted '.absent[]' ledger) <(sorted '.[].id.S' items) | head)" ''
 	for host in a b c; do
 		on d ddb-canary check --home "$TEMP/d" --region "${REGION[$host]}" --endpoint "http://10.77.0.${HOST_NUMBER[$host]}:8000"
 	done

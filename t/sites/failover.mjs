@@ -2,15 +2,15 @@
 // It ends after SIGTERM, but not before it has sent REQUESTS requests.
 //
 // A request goes to each region at most once, to the healthy ones first.  A region is unhealthy from a failure until it has passed three
-// checks in a row.  Requests are sent on time, also while earlier ones hang.
+// checks in a row.  Requests go on while earlier ones hang, but none waits for a connection: on a busy machine it would time out there.
 // Prints "uses REGION" whenever its first choice changes, a line for each request that no region served, and at last its counts as JSON.
 // The file LEDGER gets { present, absent }: the items that must exist because of what was acknowledged, and the ids that must not.
 import { writeFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { Dice } from "../diff/dice.mjs";
-import { attempt, paced, regions, terminated, textOf } from "./regions.mjs";
+import { attempt, CONNECTIONS, paced, regions, terminated, textOf } from "./regions.mjs";
 
-const ATTEMPT_MS = 1000, DEADLINE_MS = 10000, CHECK_MS = 300, CHECKS = 3, OPEN_MAX = 1000;
+const ATTEMPT_MS = 1000, DEADLINE_MS = 10000, CHECK_MS = 300, CHECKS = 3;
 
 const [TableName, file, requests, rate] = process.argv.slice(2);
 const dice = new Dice(1), checksDue = new Map(regions.map((region) => [region, 0]));
@@ -93,7 +93,7 @@ const kinds = {
 };
 
 const stopped = terminated(), checks = regions.map(check);
-await paced({ rate: Number(rate), open: OPEN_MAX }, (n) => stopped() && n >= Number(requests),
+await paced({ rate: Number(rate), open: CONNECTIONS - 1 }, (n) => stopped() && n >= Number(requests),
             (n) => kinds[acknowledged.length === 0 ? "put" : dice.weighted({ put: 30, transact: 2, delete: 3, get: 65 })](n));
 over = true;
 await Promise.all(checks);

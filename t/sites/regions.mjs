@@ -4,8 +4,10 @@ import { Client } from "../diff/client.mjs";
 
 const { env } = process;
 
+export const CONNECTIONS = 100;                  // to each region
+
 export const regions = env.SITES.split(" ").map((site) => site.split("=")).map(([region, endpoint]) =>
-  new Client({ endpoint, region, connections: 32, accessKeyId: env.AWS_ACCESS_KEY_ID, secretAccessKey: env.AWS_SECRET_ACCESS_KEY }));
+  new Client({ endpoint, region, connections: CONNECTIONS, accessKeyId: env.AWS_ACCESS_KEY_ID, secretAccessKey: env.AWS_SECRET_ACCESS_KEY }));
 
 // The machine's time in microseconds, as in versions.
 export const now = () => Math.round((performance.timeOrigin + performance.now()) * 1000);
