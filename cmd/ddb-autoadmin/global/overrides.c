@@ -10,13 +10,6 @@ struct overriding {
 	struct shared_version version;
 };
 
-bool overrides_any(struct bytes action)
-{
-	return attrs_has(action, "ProvisionedThroughputOverride") || attrs_has(action, "OnDemandThroughputOverride") ||
-	       attrs_has(action, "TableClassOverride") ||
-	       item_count(attrs_body(action, "GlobalSecondaryIndexes", ITEM_L)) > 0;
-}
-
 static void override(const struct overriding *o, enum shared_kind kind, struct bytes index, struct shared_value value)
 {
 	const struct shared_setting x = { { kind, index, o->region }, o->version, value };

@@ -5,10 +5,9 @@
 #include "data/global.h"
 #include "global/settings.h"
 
-bool overrides_any(struct bytes action); /* action: the members of a Create or Update of ReplicaUpdates, as an item */
 /*
- * Enter the overrides of an action for `region`.  Those that it lacks become as in `otherwise`.  Overrides of unknown
- * indexes, and of the other billing mode, are ignored.
+ * Enter the overrides for `region` of an action, which is a Create or Update of ReplicaUpdates, as an item.  Those that
+ * it lacks become as in `otherwise`.  Overrides of unknown indexes, and of the other billing mode, are ignored.
  */
 void overrides_enter(struct shared *shared, struct bytes action, struct bytes region, const struct settings *otherwise,
                      struct shared_version version);

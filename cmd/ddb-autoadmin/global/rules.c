@@ -191,13 +191,6 @@ static enum result update_replica(const struct rules_case *c, const struct msg_g
 		m = global_self(c->t->global);
 	if (m == NULL)
 		return refuse_stranger(e->region, v);
-	if (attrs_has(e->body, "KMSMasterKeyId"))
-		return refuse(v, RESULT_INVALID,
-		              INVALID "KMSMasterKeyId cannot be changed through ReplicaUpdates. Send UpdateTable with "
-		                      "SSESpecification to the region of the replica");
-	if (!overrides_any(e->body))
-		return refuse(v, RESULT_INVALID,
-		              "There are no actions specified in the Replica Update Action of the request.");
 	if (is_in_use(c->t) || m->state != GLOBAL_ACTIVE)
 		return refuse(v, RESULT_IN_USE, RULES_IN_USE);
 	shared_init(&before, c->t->t.definition);
@@ -219,13 +212,10 @@ static enum result delete_replica(const struct rules_case *c, const struct msg_g
 	return advance(c, v, e->region, GLOBAL_DELETING);
 }
 
-static enum result detach(const struct rules_case *c, const struct msg_global_edit *e, struct rules_verdict *v)
+static enum result detach(const struct rules_case *c, struct rules_verdict *v)
 {
-	if (!bytes_eq(e->region, c->region))
-		return refuse(v, RESULT_INVALID,
-		              INVALID "Only the local replica can be disassociated. Send the request to its region");
 	if (c->t->global == NULL)
-		return refuse_stranger(e->region, v);
+		return refuse_stranger(c->region, v);
 	if (is_in_use(c->t))
 		return refuse(v, RESULT_IN_USE, RULES_IN_USE);
 	if (!attrs_is(c->t->t.definition, RULES_PROTECTION, ITEM_FALSE))
@@ -347,8 +337,12 @@ static enum result create_replica(const struct rules_case *c, struct bytes defin
 /* Settings that would make the definition too large are left out, so that the members still merge. */
 static void merge_settings(const struct rules_case *c, struct rules_verdict *v)
 {
+	bool changed;
+
 	shared_init(&v->shared, c->t->t.definition);
-	if (shared_merge(&v->shared, &v->offer.shared) && shared_fits(&v->shared))
+	changed = shared_merge(&v->shared, &v->offer.shared);
+	v->overflows = !shared_fits(&v->shared);
+	if (changed && !v->overflows)
 		settings_drop_misfits(&v->shared, c->t->t.definition, &v->misfits);
 	else
 		shared_fini(&v->shared);
@@ -389,10 +383,16 @@ static enum result merge(const struct rules_case *c, const struct msg_global_edi
 	return refuse_missing(c, v);
 }
 
+/* Routers refuse such requests in the service's words.  Tools come here directly, and must not harm our own entry. */
+static bool is_misdirected(const struct rules_case *c, const struct msg_global_edit *e)
+{
+	if (bytes_eq(e->region, c->region))
+		return e->action == MSG_GLOBAL_ADD || e->action == MSG_GLOBAL_DELETE || e->action == MSG_GLOBAL_LOST;
+	return e->action == MSG_GLOBAL_DETACH;
+}
+
 enum result rules_edit(const struct rules_case *c, const struct msg_global_edit *e, struct rules_verdict *v)
 {
-	bool of_peer = e->action == MSG_GLOBAL_ADD || e->action == MSG_GLOBAL_DELETE || e->action == MSG_GLOBAL_LOST;
-
 	begin_verdict(c, v);
 	if (e->action == MSG_GLOBAL_CHECK) /* without a definition it asks only about the format level */
 		return e->body.n > 0 ? create_replica(c, e->body, v) : RESULT_OK;
@@ -402,10 +402,12 @@ enum result rules_edit(const struct rules_case *c, const struct msg_global_edit 
 		return refuse_missing(c, v);
 	if (e->action >= MSG_GLOBAL_ADD && e->action <= MSG_GLOBAL_LOST && !members_is_name(e->region))
 		return refuse(v, RESULT_INVALID, INVALID "RegionName is not the name of a region");
-	if (of_peer && bytes_eq(e->region, c->region))
-		return refuse(v, RESULT_INVALID,
-		              "Cannot add or delete the local region through ReplicaUpdates. Use CreateTable, "
-		              "DeleteTable, or UpdateTable as required.");
+	if (is_misdirected(c, e)) {
+		buf_fmt(&v->why,
+		        "region %.*s cannot do that to the replica in %.*s; send the request to another region",
+		        BYTES_ARG(c->region), BYTES_ARG(e->region));
+		return RESULT_INVALID;
+	}
 	switch (e->action) {
 	case MSG_GLOBAL_DESCRIBE:
 		return RESULT_OK;
@@ -416,7 +418,7 @@ enum result rules_edit(const struct rules_case *c, const struct msg_global_edit 
 	case MSG_GLOBAL_DELETE:
 		return delete_replica(c, e, v);
 	case MSG_GLOBAL_DETACH:
-		return detach(c, e, v);
+		return detach(c, v);
 	case MSG_GLOBAL_LOST:
 		return lose_replica(c, e, v);
 	case MSG_GLOBAL_READY:

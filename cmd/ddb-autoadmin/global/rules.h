@@ -32,6 +32,7 @@ struct rules_verdict {
 	struct buf why;       /* of a refusal */
 	struct global global; /* the members afterwards */
 	struct buf misfits;   /* names of indexes that are deleted, because they conflict with older ones */
+	bool overflows;       /* a peer's settings were left out, because ours would exceed SHARED_BYTES_MAX */
 	struct shared shared;
 	struct offer offer;
 };

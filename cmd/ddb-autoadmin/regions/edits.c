@@ -262,6 +262,8 @@ void edits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 	}
 	/* What changes nothing need not wait for the catalogue. */
 	r = rules_edit(&c, &edit, &v);
+	if (v.overflows)
+		state_table(a, m->name)->overflow_at = a->now;
 	if (r == RESULT_OK && edit.action == MSG_GLOBAL_CHECK)
 		r = check_level(a, edit.action, &v.why);
 	if (r != RESULT_OK) {

@@ -6,6 +6,7 @@
 #include "catalog/state.h"
 #include "cluster/trouble.h"
 #include "events/troubles.h"
+#include "global/shared.h"
 #include "json/json.h"
 
 #define TEXT_MAX 400
@@ -207,6 +208,18 @@ static void report_refusal(struct aa *a, const struct aa_table *t)
 	set_trouble(a, &source, &text);
 }
 
+static void report_overflow(struct aa *a, const struct aa_table *t)
+{
+	struct buf source = { 0 }, text = { 0 };
+
+	buf_fmt(&source, "the size of the settings of table %.*s", BYTES_ARG(t->t.name));
+	buf_fmt(&text,
+	        "this region ignores another region's settings of table %.*s, because together with its own they would "
+	        "exceed %u KB; delete indexes that are not needed, or else remove this replica and add it again",
+	        BYTES_ARG(t->t.name), SHARED_BYTES_MAX >> 10);
+	set_trouble(a, &source, &text);
+}
+
 void links_tick(struct aa *a, bool relayed)
 {
 	struct links *l = a->links;
@@ -224,9 +237,12 @@ void links_tick(struct aa *a, bool relayed)
 		                       ", so the writes of other regions do not arrive; see `ddb region list`, "
 		                       "and the log of ddb-relay on the hosts that have a router"));
 	report_peers(a); /* without a relay, its last reports stand */
-	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next)
+	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next) {
 		if (t->follow.refusal != NULL)
 			report_refusal(a, t);
+		if (t->overflow_at != 0 && a->now < t->overflow_at + LINKS_PATIENCE_MS) /* peers send every second */
+			report_overflow(a, t);
+	}
 	troubles_end_others(a, TROUBLES_REGION);
 }
 

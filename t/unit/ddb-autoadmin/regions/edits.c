@@ -135,10 +135,10 @@ TEST(requests_are_refused_by_the_state_of_the_table)
 	struct region r[2], *a = &r[0];
 
 	regions_start(r, 2, ON_DEMAND);
-	CHECK(region_edit(a, MSG_GLOBAL_ADD, "a", "{}") == RESULT_INVALID && region_said(a, "the local region"));
+	CHECK(region_edit(a, MSG_GLOBAL_ADD, "a", "{}") == RESULT_INVALID && region_said(a, "another region"));
+	CHECK(region_edit(a, MSG_GLOBAL_LOST, "a", "{}") == RESULT_INVALID && region_said(a, "another region"));
 	CHECK(region_edit(a, MSG_GLOBAL_ADD, "b", "{}") == RESULT_INVALID && region_said(a, "already existed"));
 	CHECK(region_edit(a, MSG_GLOBAL_DELETE, "c", "{}") == RESULT_INVALID && region_said(a, "replicas: [c]."));
-	CHECK(region_edit(a, MSG_GLOBAL_UPDATE, "b", "{}") == RESULT_INVALID && region_said(a, "no actions specified"));
 	CHECK(region_edit(a, MSG_GLOBAL_ADD, "c", "{'KMSMasterKeyId':'k'}") == RESULT_INVALID &&
 	      region_said(a, "All replica keys"));
 	CHECK(region_ask_json(a, "update", "{'StreamSpecification':null}") == RESULT_INVALID &&

@@ -251,6 +251,53 @@ TEST(a_refused_setting_is_a_trouble_and_holds_up_nothing_else)
 	regions_stop(r, 2);
 }
 
+/* As region_tell, if `from` had also deleted 300 indexes whose long names begin with `letter`. */
+static enum result tell_deleted_indexes(const struct region *from, struct region *to, char letter)
+{
+	static const char *const but[] = { SHARED_ATTRIBUTE };
+	struct bytes definition = region_table(from)->t.definition;
+	static char names[300][TABLE_NAME_MAX + 1];
+	struct shared shared;
+	struct item_build b;
+	enum result result;
+
+	shared_init(&shared, definition);
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		snprintf(names[i], sizeof names[i], "%c%0250zu", letter, i);
+		shared_enter(&shared, &(struct shared_setting){ .name = { SHARED_INDEX, bytes_str(names[i]), BYTES_NONE } });
+	}
+	item_build_init(&b);
+	item_build_item(&b);
+	attrs_copy_all_but(&b, definition, but, ARRAY_LEN(but));
+	shared_put(&b, &shared);
+	item_build_close(&b);
+	result = region_send(to, (struct msg_global_edit){ .action = MSG_GLOBAL_MERGE, .body = item_build_view(&b) });
+	item_build_fini(&b);
+	shared_fini(&shared);
+	return result;
+}
+
+TEST(settings_that_do_not_fit_together_are_a_trouble_and_the_members_still_merge)
+{
+	struct region r[2], *a = &r[0], *b = &r[1];
+
+	regions_start(r, 2, PROVISIONED);
+	CHECK_INT(tell_deleted_indexes(a, b, 'x'), RESULT_OK);
+	region_ask_json(a, "update", TTL("until"));
+	region_edit(a, MSG_GLOBAL_ADD, "c", "{}");
+	CHECK_INT(tell_deleted_indexes(a, b, 'y'), RESULT_OK);
+	region_run(b, 2000);
+	CHECK_STR(region_members(b), "a:ACTIVE b:ACTIVE c:CREATING");
+	CHECK_INT(region_table(b)->t.ttl.n, 0);
+	CHECK(region_reports(b, "settings of table notes, because together with its own they would exceed 128 KB; delete"));
+
+	CHECK_INT(region_tell(a, b), RESULT_OK);
+	region_run(b, 11000);
+	CHECK(bytes_is(region_table(b)->t.ttl, "until"));
+	CHECK(!region_reports(b, "would exceed"));
+	regions_stop(r, 2);
+}
+
 TEST(a_setting_of_a_later_version_is_skipped_and_a_malformed_one_is_not)
 {
 	static const char *const bad[] = { "'Read':[1,1,'5']", "'Read':[1,1]",       "'Write@b':[1,1,5]",
@@ -426,6 +473,7 @@ CHECK_MAIN(X(changes_of_different_settings_both_stay_and_of_one_the_later_wins)
            X(indexes_that_are_created_at_once_are_made_to_fit)
            X(the_oldest_twenty_indexes_stay)
            X(a_refused_setting_is_a_trouble_and_holds_up_nothing_else)
+           X(settings_that_do_not_fit_together_are_a_trouble_and_the_members_still_merge)
            X(a_setting_of_a_later_version_is_skipped_and_a_malformed_one_is_not)
            X(all_regions_come_to_the_same_settings_in_any_order)
            X(the_format_of_members_and_settings_stays))

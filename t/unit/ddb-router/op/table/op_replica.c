@@ -294,6 +294,11 @@ TEST(what_the_members_rule_out_is_left_to_autoadmin)
 	world.change = RESULT_INVALID;
 	invalid(&f, UPDATES(ACTION("Delete", "ap-south-1")), "autoadmin says no");
 	check_asked("here:DESCRIBE here:DELETE(ap-south-1) ");
+	invalid(&f, UPDATES(ACTION("Update", "eu-west-1")),
+	        "There are no actions specified in the Replica Update Action of the request.");
+	invalid(&f, UPDATES("{\"Update\":{\"RegionName\":\"eu-west-1\",\"KMSMasterKeyId\":\"k\"}}"),
+	        OPV "KMSMasterKeyId of a replica cannot be changed through ReplicaUpdates. Use SSESpecification in the "
+	            "replica's region");
 	finish(&f);
 }
 
