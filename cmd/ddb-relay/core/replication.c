@@ -7,6 +7,8 @@
 #include "data/attr.h"
 
 #define SAVE_MS 1000
+/* Progress is one row.  For a larger one autoadmin would refuse the whole request, with the saves of other tables. */
+#define SAVE_BYTES_MAX (ITEM_BYTES_MAX / 16 * 15)
 
 /* --- peers -------------------------------------------------------------------------------------------------------- */
 
@@ -236,7 +238,8 @@ bool replication_save(struct replication *r, struct buf *list, bool at_once)
 	msg_put_relay_progress(&r->saving, &(struct msg_relay_progress){ r->id, r->members, buf_view(&links) },
 	                       MSG_VERSION);
 	buf_fini(&links);
-	if (bytes_eq(buf_view(&r->saving), buf_view(&r->saved))) {
+	r->unsavable = r->saving.n > SAVE_BYTES_MAX;
+	if (r->unsavable || bytes_eq(buf_view(&r->saving), buf_view(&r->saved))) {
 		buf_clear(&r->saving);
 		return false;
 	}
@@ -276,6 +279,10 @@ void replication_report(struct replication *r, struct buf *list)
 
 		if (trouble == NULL && m.state != MSG_LINK_FAILING)
 			trouble = membership_trouble(&r->membership);
+		if (trouble == NULL && r->unsavable)
+			trouble = "the relay cannot save its progress, because the other replicas have too many "
+				  "partitions; "
+				  "remove one of them";
 		if (trouble != NULL) {
 			m.state = MSG_LINK_FAILING;
 			m.text = bytes_str(trouble);

@@ -33,6 +33,7 @@ struct replication {
 	struct membership membership;
 	struct buf saved, saving; /* the relay_progress that the catalogue has, and the one on its way there */
 	uint64_t save_at;
+	bool unsavable; /* its progress is too large */
 };
 
 struct replication *replication_new(struct sink_shared *shared, uint64_t id, struct bytes name);

@@ -7,6 +7,7 @@
 /* A partition that had changes is asked so many times as often as an idle one, and for so many times as much. */
 #define BUSY_PACE 5
 #define BUSY_SIZE 8
+#define CURSORS_MAX 2048 /* four times the partitions that a table can have; a peer cannot make us keep more */
 
 struct cursor {
 	TAILQ_ENTRY(cursor) link;
@@ -31,6 +32,7 @@ static struct cursor *add_cursor(struct cursors *of, struct cursor *before, stru
 	struct cursor *c = mem_new(sizeof *c);
 
 	c->of = of;
+	of->n++;
 	c->low = bytes_copy(low);
 	pipeline_init(&c->pipeline, of->source, false, (struct ask){ .done = on_page, .arg = c });
 	pipeline_seek(&c->pipeline, at);
@@ -45,6 +47,7 @@ void cursors_fini(struct cursors *c)
 {
 	for (struct cursor *one; (one = TAILQ_FIRST(&c->all)) != NULL;) {
 		TAILQ_REMOVE(&c->all, one, link);
+		c->n--;
 		pipeline_fini(&one->pipeline);
 		free((void *)one->low.p);
 		free(one);
@@ -94,14 +97,18 @@ void cursors_save(const struct cursors *c, struct buf *list)
 /*
  * If the partition ends before the next cursor begins, it was split.  No earlier page has said so, so the cursor is
  * still before the split, and the child's log has all that follows.  If the cursor had not started, the new one has
- * not.
+ * not.  False: no table has such a partition.
  */
-static void follow_split(struct cursor *c, struct bytes high)
+static bool follow_split(struct cursor *c, struct bytes high)
 {
 	struct cursor *next = TAILQ_NEXT(c, link);
 
-	if (bytes_cmp(high, c->low) > 0 && (next == NULL || bytes_cmp(high, next->low) < 0))
-		add_cursor(c->of, next, high, &c->pipeline.next);
+	if (bytes_cmp(high, c->low) <= 0 || (next != NULL && bytes_cmp(high, next->low) >= 0))
+		return true;
+	if (high.n > KEY_BYTES_MAX || c->of->n >= CURSORS_MAX)
+		return false;
+	add_cursor(c->of, next, high, &c->pipeline.next);
+	return true;
 }
 
 static bool take_page(struct cursor *c, const struct msg_global_told *told)
@@ -118,8 +125,7 @@ static bool take_page(struct cursor *c, const struct msg_global_told *told)
 		return false;
 	end = (struct pipeline_mark){ m.next_time, m.next_n, BYTES_NONE, m.more,
 		                      m.more ? p->next.fresh_at : c->asked_at };
-	follow_split(c, partition.high);
-	if (!pipeline_add(p, m.rows, &end))
+	if (!follow_split(c, partition.high) || !pipeline_add(p, m.rows, &end))
 		return false;
 	c->busy = m.rows.n > 0;
 	if (!m.more)

@@ -7,7 +7,8 @@
 struct cursors {
 	const struct source *source;
 	TAILQ_HEAD(, cursor) all; /* ascending; together they cover all keys */
-	bool trimmed;             /* the peer no longer has changes that a cursor needs: call cursors_restart */
+	size_t n;
+	bool trimmed; /* the peer no longer has changes that a cursor needs: call cursors_restart */
 };
 
 /* What all cursors have reached. */

@@ -30,6 +30,7 @@ struct fake_peer {
 	uint64_t watermark;  /* in its progress; 0: it has saved none */
 	uint64_t clock, oldest;
 	uint64_t split_at; /* from then on, keys from "m" on are in a second partition; 0: never */
+	size_t splinter;   /* not 0: every partition claims to end at once, at a key of so many bytes */
 	struct fake_change change[FAKE_CHANGES_MAX];
 	size_t nchanges;
 	unsigned scans;
@@ -253,6 +254,17 @@ static inline void fake_page(const struct fake_peer *p, bool second, uint64_t af
 	buf_fini(&rows);
 }
 
+/* The key of p->splinter bytes that follows `key`: its first two bytes count. */
+static inline struct bytes fake_splinter(const struct fake_peer *p, struct bytes key)
+{
+	static uint8_t high[KEY_BYTES_MAX + 1];
+	unsigned next = key.n >= 2 ? (unsigned)(key.p[0] << 8 | key.p[1]) + 1 : 1;
+
+	high[0] = (uint8_t)(next >> 8);
+	high[1] = (uint8_t)next;
+	return (struct bytes){ high, p->splinter };
+}
+
 static inline void fake_request(struct fake_peer *p, const struct msg_region_request *m, struct buf *out)
 {
 	enum result result = RESULT_OK;
@@ -274,7 +286,10 @@ static inline void fake_request(struct fake_peer *p, const struct msg_region_req
 	} else {
 		fake_page(p, second, changes.after_time, false, &body);
 	}
-	fake_told(out, result, p->split_at != 0 && !second ? BYTES_LIT("m") : BYTES_NONE, &body);
+	if (p->splinter > 0)
+		fake_told(out, result, fake_splinter(p, m->key), &body);
+	else
+		fake_told(out, result, p->split_at != 0 && !second ? BYTES_LIT("m") : BYTES_NONE, &body);
 }
 
 static inline unsigned fake_peer(const struct env_call *c, struct buf *out)

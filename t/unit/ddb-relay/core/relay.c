@@ -106,6 +106,24 @@ TEST(a_split_during_a_cut_loses_no_change_of_parent_or_child)
 	fake_end();
 }
 
+TEST(a_peer_that_names_ever_more_partitions_fails_its_link_and_is_not_followed_further)
+{
+	static const struct {
+		size_t key_bytes;
+		const char *failure;
+	} cases[] = { { 2, "malformed" }, { KEY_BYTES_MAX + 1, "malformed" }, { 1000, "cannot save its progress" } };
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		begin_following();
+		eu->splinter = cases[i].key_bytes;
+		for (unsigned seconds = 0; seconds < 100 && report().state != MSG_LINK_FAILING; seconds++)
+			fake_run(1000);
+		CHECK(reports_failure(cases[i].failure));
+		CHECK(fake.progress.n < ITEM_BYTES_MAX);
+		fake_end();
+	}
+}
+
 TEST(trimmed_changes_come_by_a_fill_which_survives_a_restart)
 {
 	begin_following();
@@ -235,6 +253,7 @@ CHECK_MAIN(X(writes_arrive_within_a_poll_and_the_next_relay_goes_on_from_the_sav
            X(a_locked_item_holds_back_only_itself_and_the_saved_cursor)
            X(a_write_that_is_refused_or_far_ahead_is_reported_and_never_dropped)
            X(a_split_during_a_cut_loses_no_change_of_parent_or_child)
+           X(a_peer_that_names_ever_more_partitions_fails_its_link_and_is_not_followed_further)
            X(trimmed_changes_come_by_a_fill_which_survives_a_restart)
            X(the_writes_of_a_lost_region_are_sought_at_a_peer_once_that_knows_of_the_loss)
            X(the_horizon_is_the_earliest_watermark_of_regions_that_agree_on_the_members)
