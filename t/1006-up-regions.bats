@@ -187,3 +187,13 @@ all_peers_answer() { # REGION COUNT
 	up --regions $A,$B
 	all_peers_answer $A 1
 }
+
+# bats test_tags=long
+@test "up: a relay reports to ddb-gac only where that runs" {
+	up --regions $A,$B --any-key
+	pgrep -f -- "ddb-relay --home $DDB_HOME .*--no-throttle"
+	ddb down
+	up
+	pgrep -f -- "ddb-relay --home $DDB_HOME "
+	run -1 pgrep -f -- "ddb-relay --home $DDB_HOME .*--no-throttle"
+}

@@ -324,11 +324,10 @@ static bool open_sockets(struct host *h, struct outcome_sink sink)
 	if (h->server == NULL)
 		return false;
 	h->conns = conns_new(h->d, sink);
-	h->gac = daemon_dial_gac(h->d);
 	return h->conns != NULL;
 }
 
-struct host *host_open(struct daemon *d, const struct relay_options *o)
+struct host *host_open(struct daemon *d, const struct relay_options *o, bool reports_usage)
 {
 	struct host *h = mem_new(sizeof *h);
 	struct outcome_sink sink = { on_outcome, h };
@@ -343,6 +342,7 @@ struct host *host_open(struct daemon *d, const struct relay_options *o)
 		host_free(h);
 		return NULL;
 	}
+	h->gac = reports_usage ? daemon_dial_gac(d) : NULL;
 	h->remote = remote_new(&d->loop, d->home, h->region, &h->file.now, sink);
 	uv_timer_init(&d->loop, &h->timer);
 	h->timer.data = h;

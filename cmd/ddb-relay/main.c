@@ -17,6 +17,7 @@ static const struct opt_command commands[] = {
 static struct daemon d = DAEMON_INIT;
 static struct relay_options options;
 static uint64_t page_bytes;
+static bool no_throttle;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
@@ -25,6 +26,7 @@ static const struct opt opts[] = {
 	OPT_MS(0, "horizon", "TIME", "how often the partitions learn which tombstones may go (5m)", &options.horizon_ms,
 	       100, 86400000),
 	OPT_SIZE(0, "page", "SIZE", "changes in one request to a peer (256K)", &page_bytes, 1024, 1 << 20),
+	OPT_FLAG(0, "no-throttle", "do not report the capacity of replicated writes to ddb-gac", &no_throttle),
 	OPT_END,
 };
 
@@ -45,7 +47,7 @@ static int serve(int argc, char **argv)
 	opt_parse(&usage, argc, argv);
 	options.page_bytes = (uint32_t)page_bytes;
 	code = daemon_open(&d, "ddb-relay", NET_TOOL, NULL);
-	if (code == 0 && (h = host_open(&d, &options)) == NULL)
+	if (code == 0 && (h = host_open(&d, &options, !no_throttle)) == NULL)
 		code = DDB_EXIT_USAGE;
 	if (code == 0) {
 		daemon_ready(&d);

@@ -246,6 +246,8 @@ struct up_child *up_add_relay(struct up *u)
 
 	up_child_arg(c, "--log-level");
 	up_child_arg(c, u->log_level);
+	if (!throttles(u))
+		up_child_arg(c, "--no-throttle");
 	return c;
 }
 
