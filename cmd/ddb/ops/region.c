@@ -186,8 +186,7 @@ static int test_peer(const struct job *j)
 
 	if (!await_relay(j)) {
 		log_err("the peer is entered, but no relay has started: start ddb-relay.service, or restart a `ddb up` "
-		        "of "
-		        "an earlier version");
+		        "of an earlier version");
 		return DDB_EXIT_INCOMPLETE;
 	}
 	do
@@ -198,6 +197,9 @@ static int test_peer(const struct job *j)
 		         j->peer, j->cluster.region);
 	} else if (check.why != NULL) {
 		log_err("the peer is entered, but cannot be used yet: %s", check.why);
+		log_info("note: it stays in the cluster file; `ddb region list` tests it again, `ddb region add` "
+		         "replaces it, and `ddb region remove %s` takes it out",
+		         j->peer);
 		code = DDB_EXIT_INCOMPLETE;
 	}
 	peer_check_fini(&check);
@@ -261,8 +263,7 @@ static int refuse_replica(const struct job *j, const char *table)
 	member = global_is(&g) ? global_member(&g, bytes_str(j->peer)) : NULL;
 	if (member != NULL && global_is_peer(&g, member)) {
 		log_err("table %s has a replica in %s; run `ddb replica %s remove %s` first, with --lost if that "
-		        "region is "
-		        "gone",
+		        "region is gone",
 		        table, j->peer, table, j->peer);
 		code = DDB_EXIT_NEGATIVE;
 	}
