@@ -32,6 +32,10 @@ ids() { # REGION TABLE
 	ddb --region "$1" scan "$2" --consistent | jq -r .id | sort | xargs
 }
 
+has_ids() { # REGION TABLE IDS
+	[ "$(ids "$1" "$2")" = "$3" ]
+}
+
 # The disks of region B are lost, and a new cluster takes its name.  Its archive is in $TEMP/archive.
 lose_b() {
 	ddb down
@@ -110,4 +114,29 @@ archived_replica() {
 	assert_equal "$(ddb --region $B tables)" ''
 	run -0 recover_b --plain
 	assert_equal "$(ids $B notes) $(shown $B notes .Replicas)" 'gone kept null'
+}
+
+# bats test_tags=long
+@test "global: the archive of a replica gives exports, and a restore after another region has deleted it" {
+	local from home=$DDB_HOME/regions/$B
+	archived_replica
+	ddb --region $B call UpdateContinuousBackups \
+		'{"TableName":"notes","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}'
+	wait_for ddb --region $B get notes late
+	ddb-archive push --home "$home" notes
+	from=$(date -u +%FT%T.%6NZ)
+	ddb del notes never-there
+	ddb del notes kept
+	ddb put notes '{"id":"last"}'
+	wait_for has_ids $B notes 'last late'
+	mkdir -p "$home/buckets/out"
+	ddb-archive push --home "$home" notes
+	ddb-archive export --home "$home" notes --bucket out --incremental-from "$from"
+	assert_equal "$(find "$home/buckets/out" -name '*.gz' -exec zcat {} + |
+		jq -r '"\(.Keys.id.S):\(has("OldImage")):\(has("NewImage"))"' | sort | xargs)" 'kept:true:false last:false:true'
+
+	ddb replica notes remove $B
+	assert_equal "$(ddb --region $B tables)" ''
+	ddb-archive restore --home "$home" notes --as copy
+	assert_equal "$(ids $B copy) $(shown $B copy .Replicas)" 'last late null'
 }
