@@ -91,8 +91,7 @@ static enum result diagnose_error(const char *self, const char *peer, const char
 	if (strcmp(type, "UnrecognizedClientException") == 0 || strcmp(type, "InvalidSignatureException") == 0) {
 		buf_fmt(why,
 		        "region %s refuses the access key %s of region %s; add that key to the file `credentials` of "
-		        "%s, "
-		        "or give that peer the option profile in the cluster file of %s",
+		        "%s, or give that peer the option profile in the cluster file of %s",
 		        peer, key_id, self, peer, self);
 		return RESULT_ACCESS_DENIED;
 	}

@@ -37,8 +37,7 @@ int rejoin_check(const struct archive *a, const struct table *t)
 	global_init(&g, t->definition);
 	if (!bytes_is(g.region, a->cluster.region)) {
 		log_err("table %.*s is left out: it is the replica of a global table in region %.*s, and this cluster "
-		        "is "
-		        "region %s" OR_PLAIN,
+		        "is region %s" OR_PLAIN,
 		        BYTES_ARG(t->name), BYTES_ARG(g.region), a->cluster.region);
 		return DDB_EXIT_NEGATIVE;
 	}
@@ -47,8 +46,7 @@ int rejoin_check(const struct archive *a, const struct table *t)
 
 		if (global_is_peer(&g, m) && cluster_peer(&a->cluster, region) == NULL) {
 			log_err("table %.*s is left out: it is global, and this cluster does not know its region %s; "
-			        "run "
-			        "`ddb region add %s URL`, and then recover it again" OR_PLAIN,
+			        "run `ddb region add %s URL`, and then recover it again" OR_PLAIN,
 			        BYTES_ARG(t->name), region, region);
 			code = DDB_EXIT_NEGATIVE;
 		}
@@ -101,9 +99,8 @@ static int ask_admin(struct archive *a, const struct table *t, const char *verb,
 		r = rpc_admin_ask(a->link, &a->cluster, verb, t->name, body, &answer, &m);
 	while (r == RESULT_IN_USE && wait_more(&w));
 	if (r == RESULT_NO_TABLE)
-		log_err("table %.*s: the other regions have removed this replica; in one of them, run `ddb replica "
-		        "%.*s "
-		        "add %s`",
+		log_err("table %.*s: the other regions have removed this replica; in one of them, run "
+		        "`ddb replica %.*s add %s`",
 		        BYTES_ARG(t->name), BYTES_ARG(t->name), a->cluster.region);
 	else if (r != RESULT_OK)
 		log_err("table %.*s %s: %.*s", BYTES_ARG(t->name), failure,
@@ -129,8 +126,7 @@ int rejoin_table(struct archive *a, const struct table *t)
 		code = ask_admin(a, t, "update", item_build_view(&b), "lacks its tags, recovery and protection");
 	if (code == 0)
 		log_warn("table %.*s is global, so it was created empty, and is being filled from the other regions; "
-		         "see "
-		         "`ddb replica %.*s`",
+		         "see `ddb replica %.*s`",
 		         BYTES_ARG(t->name), BYTES_ARG(t->name));
 	item_build_fini(&b);
 	buf_fini(&edit);

@@ -132,8 +132,7 @@ static bool refuse_misdirected(struct api *a, struct http_req *http, struct byte
 
 	snprintf(text, sizeof text,
 	         "Region %.*s has passed this request for region %.*s on to a router of region %s. Correct the URL of "
-	         "that "
-	         "peer in the cluster file of the first region",
+	         "that peer in the cluster file of the first region",
 	         n < SHOWN_BYTES_MAX ? (int)n : SHOWN_BYTES_MAX, (const char *)via.p, BYTES_ARG(region), a->r->region);
 	metrics_add(&a->refused, 1);
 	api_turn_away(a, http, RESULT_INVALID, text);

@@ -136,8 +136,7 @@ static void warn_of_local_db_files(const char *dir)
 		return; /* the directory is new, or creating the home in it will report the error */
 	for (int i = 0; i < n; i++) {
 		log_warn("%s/%s looks like a file of DynamoDB Local: ddb leaves it as it is, and does not serve its "
-		         "tables; "
-		         "ddb-local(1) says how to copy them",
+		         "tables; ddb-local(1) says how to copy them",
 		         dir, files[i]->d_name);
 		free(files[i]);
 	}

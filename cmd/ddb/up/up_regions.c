@@ -327,8 +327,7 @@ static int request_region(const char *home, const struct home_region *region)
 		code = out_write(bytes_str(line));
 	} else {
 		log_err("region %s has not started; see %s/log/regions.log, or the output of the `ddb up` that runs "
-		        "the "
-		        "home",
+		        "the home",
 		        region->name, home);
 	}
 	if (fd >= 0)
