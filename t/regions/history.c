@@ -123,7 +123,7 @@ static void note_gone(const struct world *w, struct copy *c)
 
 static void check_filled(const struct copy *c)
 {
-	if (!lists(&c->global, c->source))
+	if (!lists(&c->global, c->source) || !lists(&c->source->global, c))
 		return;
 	for (unsigned key = 0; key < KEYS; key++)
 		if (history_item(c->due[key]).n > 0 && c->due[key] == c->source->cell[key].top &&
@@ -485,7 +485,8 @@ void history_saved(struct world *w, const struct region *r, const struct msg_rel
 	for (struct bytes rest = m->links; msg_list_next(&rest, &raw) && msg_get_relay_link(raw, &link, MSG_VERSION);) {
 		const struct copy *peer = world_region(w, link.region)->copy;
 
-		if (peer != NULL && peer->joined == link.joined) {
+		/* A peer that has given this replica up keeps no tombstones for it. */
+		if (peer != NULL && peer->joined == link.joined && lists(&peer->global, here)) {
 			w->count.watermarks++;
 			check_watermark(here, peer, link.applied);
 		}
