@@ -9,6 +9,7 @@
 #define SAVE_MS 1000
 /* Progress is one row.  For a larger one autoadmin would refuse the whole request, with the saves of other tables. */
 #define SAVE_BYTES_MAX (ITEM_BYTES_MAX / 16 * 15)
+#define UNSAVABLE "the relay cannot save its progress, because the peers have too many partitions; remove a replica"
 
 /* --- peers -------------------------------------------------------------------------------------------------------- */
 
@@ -275,18 +276,19 @@ void replication_report(struct replication *r, struct buf *list)
 
 	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		const char *trouble = retry_trouble(&p->exchange.retry, now);
-		struct msg_relay_report m = link_report(&p->link);
+		struct msg_relay_report m;
+		bool is_known = link_report(&p->link, &m);
 
 		if (trouble == NULL && m.state != MSG_LINK_FAILING)
 			trouble = membership_trouble(&r->membership);
 		if (trouble == NULL && r->unsavable)
-			trouble = "the relay cannot save its progress, because the other replicas have too many "
-				  "partitions; "
-				  "remove one of them";
+			trouble = UNSAVABLE;
 		if (trouble != NULL) {
 			m.state = MSG_LINK_FAILING;
 			m.text = bytes_str(trouble);
 		}
+		if (!is_known && m.state != MSG_LINK_FAILING)
+			continue;
 		log_change(r, p, &m);
 		MSG_LIST_PUT(list, relay_report, &m, MSG_VERSION);
 	}

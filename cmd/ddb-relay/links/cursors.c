@@ -76,8 +76,10 @@ void cursors_init(struct cursors *c, const struct source *source, struct bytes s
 			break;
 		}
 		last = add_cursor(c, NULL, m.low,
-		                  &(struct pipeline_mark){
-					  .time = m.time, .n = m.n, .fresh_at = sink_now(source->sink) });
+		                  &(struct pipeline_mark){ .time = m.time,
+		                                           .n = m.n,
+		                                           .fresh_at = sink_now(source->sink),
+		                                           .inherited = m.time != 0 });
 	}
 	if (last == NULL || saved.n > 0)
 		cursors_restart(c);
@@ -123,8 +125,8 @@ static bool take_page(struct cursor *c, const struct msg_global_told *told)
 	if (!msg_get_global_page(told->body, &m, MSG_VERSION) || m.next_time == 0 || m.next_time < p->next.time ||
 	    m.next_time == UINT64_MAX || !msg_get_partition(told->partition, &partition, MSG_VERSION))
 		return false;
-	end = (struct pipeline_mark){ m.next_time, m.next_n, BYTES_NONE, m.more,
-		                      m.more ? p->next.fresh_at : c->asked_at };
+	end = (struct pipeline_mark){ .time = m.next_time, .n = m.next_n, .more = m.more };
+	end.fresh_at = m.more ? p->next.fresh_at : c->asked_at;
 	if (!follow_split(c, partition.high) || !pipeline_add(p, m.rows, &end))
 		return false;
 	c->busy = m.rows.n > 0;
@@ -173,13 +175,13 @@ void cursors_step(struct cursors *c)
 
 /* --- state -------------------------------------------------------------------------------------------------------- */
 
-/* While a backlog is being read, only the wall clocks can say how old the next change is. */
+/* While a backlog is being read, and after a restart, only the wall clocks can say how old the next change is. */
 static uint64_t lag_of(const struct sink *sink, const struct pipeline_mark *done)
 {
 	const struct env *env = &sink->shared->calls->env;
 	uint64_t lag_ms = sink_now(sink) - done->fresh_at, wall_us;
 
-	if (!done->more)
+	if (!done->more && !done->inherited)
 		return lag_ms;
 	wall_us = env->wall_us(env->ctx);
 	return wall_us > done->time ? (wall_us - done->time) / 1000 : lag_ms;
@@ -196,6 +198,7 @@ struct cursors_state cursors_state(const struct cursors *c)
 		uint64_t lag_ms = lag_of(sink, done);
 
 		s.started &= done->time != 0;
+		s.inherited |= done->inherited;
 		s.earliest = whole < s.earliest ? whole : s.earliest;
 		s.latest = done->time > s.latest ? done->time : s.latest;
 		s.fresh_at = done->fresh_at < s.fresh_at ? done->fresh_at : s.fresh_at;

@@ -69,7 +69,7 @@ void link_save(const struct link *l, struct buf *list)
 	buf_fini(&cursors);
 }
 
-struct msg_relay_report link_report(const struct link *l)
+bool link_report(const struct link *l, struct msg_relay_report *out)
 {
 	const struct sink *sink = l->source.sink;
 	struct cursors_state s = cursors_state(&l->cursors);
@@ -85,5 +85,6 @@ struct msg_relay_report link_report(const struct link *l)
 		m.state = MSG_LINK_FILLING;
 		m.percent = (uint8_t)fill_percent(&l->fill);
 	}
-	return m;
+	*out = m;
+	return !s.inherited;
 }

@@ -19,6 +19,7 @@ void link_step(struct link *l, bool may_fill);
 /* What this region may lack of the writes that the link was to bring.  Its `since` is the watermark. */
 struct fill_need link_need(const struct link *l);
 void link_save(const struct link *l, struct buf *list); /* appends a relay_link */
-struct msg_relay_report link_report(const struct link *l); /* its text is valid until the next step */
+/* False: its lag is not known yet, and *out has an upper bound.  The text is valid until the next step. */
+bool link_report(const struct link *l, struct msg_relay_report *out);
 
 #endif

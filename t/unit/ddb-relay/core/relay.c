@@ -57,6 +57,22 @@ TEST(writes_arrive_within_a_poll_and_the_next_relay_goes_on_from_the_saved_curso
 	fake_end();
 }
 
+TEST(a_new_relay_does_not_take_its_own_age_for_the_lag)
+{
+	begin_following();
+	eu->cut = true;
+	fake_run(60000);
+	fake_restart();
+	fake_run(1500);
+	CHECK_INT(fake.reports.n, 0);
+	fake_run(2000);
+	CHECK(reports_failure("unreachable") && report().lag_ms > 60000);
+	eu->cut = false;
+	fake_run(2000);
+	CHECK(report().state == MSG_LINK_FOLLOWING && report().lag_ms <= 300);
+	fake_end();
+}
+
 TEST(a_locked_item_holds_back_only_itself_and_the_saved_cursor)
 {
 	begin_following();
@@ -250,6 +266,7 @@ TEST(a_relay_that_stops_saves_and_releases_and_a_standby_pulls_nothing)
 }
 
 CHECK_MAIN(X(writes_arrive_within_a_poll_and_the_next_relay_goes_on_from_the_saved_cursor)
+           X(a_new_relay_does_not_take_its_own_age_for_the_lag)
            X(a_locked_item_holds_back_only_itself_and_the_saved_cursor)
            X(a_write_that_is_refused_or_far_ahead_is_reported_and_never_dropped)
            X(a_split_during_a_cut_loses_no_change_of_parent_or_child)
