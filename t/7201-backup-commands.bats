@@ -164,3 +164,19 @@ can_restore_after() { # TABLE TIME
 	assert_output --partial 'not found'
 	ddb get heir 1
 }
+
+@test "restore: items that do not fit the key of a later index come back, and stay out of it" {
+	ddb create misfits --key id
+	printf '%s\n' '{"id":"fits","q":"x"}' '{"id":"number","q":1}' '{"id":"empty","q":""}' \
+		"{\"id\":\"long\",\"q\":\"$(printf %3000s x)\"}" | ddb load misfits
+	ddb index misfits add by-q=q:S
+	ddb backup misfits
+	ddb restore misfits --backup --as misfits-again
+	assert_equal "$(ddb scan misfits-again --consistent | jq -r .id | sort | xargs)" 'empty fits long number'
+	wait_for sh -c 'ddb scan misfits-again --index by-q | grep -q fits'
+	assert_equal "$(ddb scan misfits-again --index by-q | jq -r .id)" fits
+	run ! ddb put misfits-again '{"id":"new","q":1}'
+	assert_output --partial 'Type mismatch for Index Key q'
+	run ! sh -c 'ddb dump misfits | ddb load misfits-loaded'
+	assert_output --partial 'load again, and add the index then'
+}

@@ -16,7 +16,11 @@
 #define MSG_PARTITIONS_MAX 128 /* in one answer to a lookup */
 #define MSG_VERSION_MIN 1u
 
-enum msg_op_kind { MSG_OP_PUT = 1, MSG_OP_DELETE = 2, MSG_OP_UPDATE = 3, MSG_OP_CHECK = 4 };
+/*
+ * RESTORE is a PUT of an item that may not fit the keys of the table's indexes, and is then left out of those.  Only
+ * `write` takes it, and only from protocol version 5 on.
+ */
+enum msg_op_kind { MSG_OP_PUT = 1, MSG_OP_DELETE = 2, MSG_OP_UPDATE = 3, MSG_OP_CHECK = 4, MSG_OP_RESTORE = 5 };
 enum msg_returns {
 	MSG_RETURN_NONE,
 	MSG_RETURN_ALL_OLD,

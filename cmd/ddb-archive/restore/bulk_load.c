@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/index.h"
 #include "data/key.h"
 
 #define OPS_MAX 100 /* the limit of one log entry */
@@ -18,6 +19,7 @@ struct batch {
 	struct location_part *part;
 	struct buf ops; /* a list of op; once sent, the whole request */
 	size_t n;
+	bool misfits;       /* it has an op MSG_OP_RESTORE */
 	struct batch *next; /* in the list of failed batches */
 };
 
@@ -27,7 +29,8 @@ struct bulk_load {
 	struct batch **open; /* one per partition; NULL: none */
 	struct batch *failed;
 	struct key_hasher *hasher;
-	struct buf key;
+	struct index_set indexes;
+	struct buf key, why;
 };
 
 struct bulk_load *bulk_load_begin(struct rpc *l, const struct location *to)
@@ -38,6 +41,7 @@ struct bulk_load *bulk_load_begin(struct rpc *l, const struct location *to)
 	f->to = to;
 	f->open = mem_new(to->parts * sizeof *f->open);
 	f->hasher = key_hasher_new();
+	index_set_init(&f->indexes, to->table.definition);
 	return f;
 }
 
@@ -87,6 +91,11 @@ static int send_again(struct bulk_load *f)
 
 			log_err("partition %" PRIu64 ": items cannot be written: %.*s", b->part->group,
 			        (int)(told ? m.text.n : strlen(why)), told ? (const char *)m.text.p : why);
+			if (r == RESULT_INTERNAL && b->misfits)
+				log_err("table %.*s has items that do not fit the key of an index, and nodes of "
+				        "earlier "
+				        "versions cannot restore those; upgrade all nodes, and restore it again",
+				        BYTES_ARG(f->to->table.name));
 			code = r == RESULT_DISK_FULL ? DDB_EXIT_IO
 			       : is_final(r)         ? DDB_EXIT_NEGATIVE
 			                             : DDB_EXIT_UNAVAILABLE;
@@ -114,8 +123,16 @@ static int send_batch(struct bulk_load *f, struct batch *b)
 	return f->failed != NULL ? send_again(f) : 0;
 }
 
+/* An item that is older than an index may not fit its key.  All others are plain puts, which older nodes know. */
+static uint8_t kind_for(struct bulk_load *f, struct bytes item)
+{
+	buf_clear(&f->why);
+	return index_check(&f->indexes, item, &f->why) ? MSG_OP_PUT : MSG_OP_RESTORE;
+}
+
 int bulk_load_item(struct bulk_load *f, struct bytes item)
 {
+	struct msg_op op = { .kind = kind_for(f, item), .item = item };
 	struct batch **at, *b;
 	struct location_part *part;
 	size_t wrong;
@@ -133,8 +150,9 @@ int bulk_load_item(struct bulk_load *f, struct bytes item)
 		(*at)->part = part;
 	}
 	b = *at;
-	MSG_LIST_PUT(&b->ops, op, (&(struct msg_op){ .kind = MSG_OP_PUT, .key = buf_view(&f->key), .item = item }),
-	             MSG_VERSION);
+	op.key = buf_view(&f->key);
+	MSG_LIST_PUT(&b->ops, op, &op, MSG_VERSION);
+	b->misfits |= op.kind == MSG_OP_RESTORE;
 	if (++b->n < OPS_MAX && b->ops.n < BATCH_BYTES)
 		return 0;
 	*at = NULL;
@@ -162,7 +180,9 @@ static int finish_load(struct bulk_load *f, int code)
 		free_batch(b);
 	}
 	key_hasher_free(f->hasher);
+	index_set_fini(&f->indexes);
 	buf_fini(&f->key);
+	buf_fini(&f->why);
 	free(f->open);
 	free(f);
 	return code;

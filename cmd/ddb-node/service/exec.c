@@ -230,7 +230,8 @@ static bool refuse_op(struct writing *w, uint32_t i, enum result r, struct bytes
 	return refuse(w, i, r, buf_view(&w->why));
 }
 
-static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op)
+/* restores: the item may be older than the indexes, so it need not fit their keys. */
+static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op, bool restores)
 {
 	struct effect e = { 0 };
 	struct image old = { 0 };
@@ -246,7 +247,7 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op)
 		w->depends = old.slot;
 	metrics_add(&service_of(w->n)->metrics.tx_conflicts, old.locked);
 	if (!old.locked)
-		r = exec_effect(op, &old, w->mutation.set, &e, &text);
+		r = restores ? compute_effect(op, &old, &e, &text) : exec_effect(op, &old, w->mutation.set, &e, &text);
 	if (r == RESULT_OK && exec_grows(&e, &old) && collection_is_full(w->n, w->g, w->mutation.set, op->key))
 		r = RESULT_COLLECTION_FULL;
 	ok = r == RESULT_OK || refuse_op(w, i, r, text);
@@ -273,8 +274,11 @@ static bool decide(struct writing *w, struct bytes ops)
 	while (msg_list_next(&ops, &part)) {
 		struct msg_op op;
 		uint32_t i = w->nops;
+		bool decoded = msg_get_op(part, &op, MSG_VERSION), restores = decoded && op.kind == MSG_OP_RESTORE;
 
-		if (i == w->nops_max || !msg_get_op(part, &op, MSG_VERSION) || !exec_check_op(&op, w->mutation.set))
+		if (restores)
+			op.kind = MSG_OP_PUT;
+		if (i == w->nops_max || !decoded || !exec_check_op(&op, w->mutation.set))
 			return refuse(w, i, RESULT_INTERNAL, bytes_str(malformed));
 		w->elsewhere = op.key;
 		if (!group_in_range(w->g, op.key))
@@ -291,7 +295,7 @@ static bool decide(struct writing *w, struct bytes ops)
 					bytes_str(
 						"Transaction request cannot include multiple operations on one item"));
 		w->key[w->nops++] = op.key;
-		if (!one_op(w, i, &op))
+		if (!one_op(w, i, &op, restores))
 			return false;
 	}
 	if (ops.n > 0 || w->nops == 0)

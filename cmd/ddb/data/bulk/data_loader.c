@@ -41,6 +41,7 @@ static int write_reject(struct data_loader *l, struct bytes text)
 static int refuse(struct data_loader *l, uint64_t number, struct bytes text, const char *why)
 {
 	l->refused++;
+	l->misfits |= strstr(why, " IndexName: ") != NULL;
 	if (l->refused <= LOGGED_MAX)
 		log_err("%s: %s: line %" PRIu64 ": %s", l->d.table, l->in.name, number, why);
 	if (l->refused == LOGGED_MAX)
@@ -383,6 +384,7 @@ static int prepare_table(struct data_loader *l)
 		l->made = true;
 	} else if (schema) {
 		code = create_table(l);
+		l->made = true;
 	} else {
 		log_err("%s: no such table here; create it first, or load a dump, which says what its table is like",
 		        l->d.table);
@@ -467,6 +469,10 @@ static int finish(struct data_loader *l, int code)
 	if (l->replaced > 0)
 		log_warn("%s: %" PRIu64 " items of %s replaced others of it: they have the same keys", table,
 		         l->replaced, l->in.name);
+	if (l->misfits && l->made)
+		log_info("%s: items that are older than an index may not fit its key, and the API refuses to write "
+		         "those; run `ddb index %s drop NAME`, load again, and add the index then",
+		         table, table);
 	if (l->refused > 0 || l->progress.on)
 		log_info("%s: %" PRIu64 " items written, %" PRIu64 " lines refused", table, l->written, l->refused);
 	return l->refused > 0 ? DDB_EXIT_LINES : 0;

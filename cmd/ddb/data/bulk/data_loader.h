@@ -30,6 +30,7 @@ struct data_loader {
 	bool in_memory; /* the input is that table's text of items */
 	bool several;   /* the command loads other files too */
 	bool made;      /* the table was missing */
+	bool misfits;   /* a refused item does not fit the key of an index */
 	bool continued; /* another file of that table follows */
 	struct signals stop;
 	struct data_pool *pool;
