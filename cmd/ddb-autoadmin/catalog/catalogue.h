@@ -13,7 +13,7 @@
  *   "drop"   TABLE-ID     groups B (u64 each): those of a deleted table that nodes have yet to drop
  *   "level"  "cluster"    level N, born N (level.h).  Missing: 1 and 1
  *   "balance" "cluster"   state S ("on", "off").  Missing: on
- *   "relay"  "lease"      epoch N, holder N: the last grant of the relays' lease (regions/relays.h)
+ *   "relay"  "lease"      epoch N, holder N: the relays' lease (regions/relays.h); holder 0: released
  *   "progress" TABLE-ID   progress B: the relay_progress of a global table
  *   "event"  POSITION     number N, event S (JSON)
  *   "split"  CHILD        a split that has begun: table S, id N (the table's), group N, token N (lineage.h), key B

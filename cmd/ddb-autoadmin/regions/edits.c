@@ -96,6 +96,11 @@ static void answer_edit(struct aa *a, const struct edit *e)
 
 /* --- events ------------------------------------------------------------------------------------------------------- */
 
+static bool has_failed(const struct global_member *was, const struct global_member *now)
+{
+	return was != NULL && was->state == GLOBAL_CREATING && now->state == GLOBAL_GONE;
+}
+
 static const char *news_of(const struct global_member *was, const struct global_member *now)
 {
 	switch (now->state) {
@@ -108,10 +113,20 @@ static const char *news_of(const struct global_member *was, const struct global_
 	case GLOBAL_DELETING:
 		return "is being deleted";
 	default:
-		if (was != NULL && was->state == GLOBAL_CREATING)
-			return "has failed";
-		return "was removed";
+		return has_failed(was, now) ? "has failed" : "was removed";
 	}
+}
+
+/* Why a replica has failed, if the request does not say. */
+static struct bytes cause_of(const struct edit *e, const struct global_member *m)
+{
+	if (e->m.action == MSG_GLOBAL_LOST)
+		return BYTES_LIT("it or its source was given up as lost");
+	if (e->m.action != MSG_GLOBAL_MERGE)
+		return BYTES_LIT("it was removed before it was filled");
+	if (m == global_self(&e->verdict.global))
+		return BYTES_LIT("the other regions have removed it, or their table is no longer global");
+	return BYTES_LIT("another region has given it up; see `ddb events` there");
 }
 
 /* old: the members before the edit; NULL: the table was not global. */
@@ -123,14 +138,15 @@ static void record_events(struct aa *a, const struct edit *e, const struct globa
 
 	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {
 		const struct global_member *was = old != NULL ? global_member(old, m->region) : NULL;
-		bool explained = why.n > 0 && bytes_eq(m->region, e->m.region);
+		struct bytes reason = why.n > 0 && bytes_eq(m->region, e->m.region) ? why : BYTES_LIT("");
 
 		if (was != NULL ? was->joined == m->joined && was->state == m->state
 		                : m->state == GLOBAL_GONE || (old == NULL && m->state != GLOBAL_CREATING))
 			continue;
+		if (reason.n == 0 && has_failed(was, m))
+			reason = cause_of(e, m);
 		events_say(a, "region", NULL, "table %.*s: the replica in %.*s %s%s%.*s", BYTES_ARG(e->name),
-		           BYTES_ARG(m->region), news_of(was, m), explained ? ": " : "",
-		           BYTES_ARG(explained ? why : BYTES_LIT("")));
+		           BYTES_ARG(m->region), news_of(was, m), reason.n > 0 ? ": " : "", BYTES_ARG(reason));
 	}
 	if (e->verdict.misfits.n > 0)
 		events_say(

@@ -1,8 +1,10 @@
 #include "regions/follow.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalog/lease.h"
+#include "events/events.h"
 #include "global/settings_change.h"
 #include "tables/tables_update.h"
 
@@ -12,17 +14,33 @@
 struct following {
 	struct bytes name; /* owned */
 	struct tables_updating updating;
+	struct buf replaced; /* names of indexes that give way to others of the same name; each ends with a NUL */
 };
 
 static void free_following(struct following *f)
 {
 	tables_update_fini(&f->updating);
+	buf_fini(&f->replaced);
 	free((void *)f->name.p);
 	free(f);
 }
 
+static void find_replaced(struct bytes definition, const struct settings *wanted, struct buf *names)
+{
+	struct settings have;
+
+	settings_of_definition(&have, definition);
+	for (const struct settings_part *p = have.part + 1; p < have.part + have.n; p++) {
+		const struct settings_part *same = settings_part(wanted, p->index);
+
+		if (same != NULL && !shape_eq(&p->shape, &same->shape))
+			buf_bytes(names, p->index), buf_u8(names, 0);
+	}
+}
+
 /* False: there is nothing to change now. */
-static bool next_change(const struct aa *a, const struct aa_table *t, bool may_grow, struct item_build *change)
+static bool next_change(const struct aa *a, const struct aa_table *t, bool may_grow, struct item_build *change,
+                        struct buf *replaced)
 {
 	struct settings wanted;
 	struct shared shared;
@@ -30,6 +48,7 @@ static bool next_change(const struct aa *a, const struct aa_table *t, bool may_g
 
 	shared_init(&shared, t->t.definition);
 	settings_of_shared(&wanted, &shared, t->t.definition, t->global->region);
+	find_replaced(t->t.definition, &wanted, replaced);
 	if (!may_grow)
 		settings_change_no_growth(&wanted, t->t.definition);
 	item_build_reset(change);
@@ -49,7 +68,7 @@ static bool write_change(struct aa *a, struct aa_table *t, struct following *f, 
 	struct buf why = { 0 };
 
 	item_build_init(&change);
-	changes = next_change(a, t, may_grow, &change);
+	changes = next_change(a, t, may_grow, &change, &f->replaced);
 	refused = changes && tables_update_build(a, w, t, item_build_view(&change), &f->updating, &why) != RESULT_OK;
 	if (may_grow) {
 		free(t->follow.refusal);
@@ -84,6 +103,10 @@ static void on_followed(struct aa *a, void *arg, enum result r)
 
 	if (r == RESULT_OK)
 		tables_update_done(a, state_table(a, f->name), &f->updating);
+	for (size_t at = 0; r == RESULT_OK && at < f->replaced.n; at += strlen((char *)f->replaced.p + at) + 1)
+		events_say(a, "region", NULL,
+		           "table %.*s: the index %s is replaced by a later one of that name from another region",
+		           BYTES_ARG(f->name), (char *)f->replaced.p + at);
 	free_following(f);
 }
 

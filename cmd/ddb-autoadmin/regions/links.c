@@ -88,10 +88,12 @@ void links_report(struct aa *a, struct bytes reports)
 	free_links(&old);
 }
 
-/* Walks through the links of all global tables.  One that the active relay has not reported yet is left out. */
+/* Walks through the links of all global tables. */
 struct walk {
 	const struct aa *a;
 	bool relayed;
+	bool all;      /* also those that the active relay has not reported yet */
+	bool reported; /* link was */
 	const struct aa_table *t;
 	size_t member; /* the next one */
 	struct link link;
@@ -107,8 +109,9 @@ static bool look_at(struct walk *w, const struct global_member *m)
 	const struct links *l = w->a->links;
 	const struct link *reported = find_link(l, w->t->t.id, m->region);
 
-	if (!global_is_peer(w->t->global, m) || (w->relayed && reported == NULL))
+	if (!global_is_peer(w->t->global, m) || (w->relayed && reported == NULL && !w->all))
 		return false;
+	w->reported = reported != NULL;
 	w->link = reported != NULL ? *reported : (struct link){ .region = m->region };
 	if (!w->relayed) {
 		w->link.state = MSG_LINK_FAILING;
@@ -251,17 +254,23 @@ void links_tick(struct aa *a, bool relayed)
 void links_write(const struct aa *a, struct json_write *w, bool relayed)
 {
 	static const char *const states[] = { "following", "filling", "failing" };
+	struct walk x = begin_walk(a, relayed);
 
 	if (a->state->globals == NULL)
 		return;
 	json_write_name(w, "relay"), json_write_bool(w, relayed);
 	json_write_name(w, "links"), json_write_array(w);
-	for (struct walk x = begin_walk(a, relayed); next_link(&x);) {
+	for (x.all = true; next_link(&x);) {
 		json_write_object(w);
 		json_write_name(w, "table"), json_write_string(w, x.t->t.name);
 		json_write_name(w, "from"), json_write_string(w, x.link.region);
-		json_write_name(w, "state"), json_write_str(w, states[x.link.state]);
-		json_write_name(w, "lag_ms"), json_write_u64(w, x.link.lag_ms);
+		json_write_name(w, "state"),
+			json_write_str(w, relayed && !x.reported ? "unknown" : states[x.link.state]);
+		json_write_name(w, "lag_ms");
+		if (x.reported)
+			json_write_u64(w, x.link.lag_ms);
+		else
+			json_write_null(w);
 		if (x.link.state == MSG_LINK_FILLING)
 			json_write_name(w, "percent"), json_write_u64(w, x.link.percent);
 		if (x.link.state == MSG_LINK_FAILING)

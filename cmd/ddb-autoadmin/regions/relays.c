@@ -10,6 +10,7 @@
 #include "regions/links.h"
 #include "regions/progress.h"
 
+#define NOBODY 0                   /* the stored holder of a lease that was released */
 #define SAVES_BYTES_MAX (3u << 20) /* of one request; they must fit into a log entry */
 
 /* A request that needs a write. */
@@ -22,7 +23,10 @@ struct sync {
 
 bool relays_load(struct aa *a, struct bytes row)
 {
-	return catalogue_u64(row, "epoch", &a->relays->epoch) && catalogue_u64(row, "holder", &a->relays->holder);
+	if (!catalogue_u64(row, "epoch", &a->relays->epoch) || !catalogue_u64(row, "holder", &a->relays->holder))
+		return false;
+	a->relays->ended = a->relays->holder == NOBODY;
+	return true;
 }
 
 void relays_clear(struct aa *a)
@@ -75,10 +79,18 @@ static void finish_sync(struct aa *a, struct sync *s, enum result r)
 
 /* --- granting the lease ------------------------------------------------------------------------------------------- */
 
+static void put_lease(struct aa *a, struct catalogue_write *w, uint64_t epoch, uint64_t holder)
+{
+	struct item_build *b = catalogue_row(a, "relay", BYTES_LIT("lease"));
+
+	attrs_put_u64(b, "epoch", epoch);
+	attrs_put_u64(b, "holder", holder);
+	catalogue_put(a, w, NULL);
+}
+
 static bool build_grant(struct aa *a, void *arg, struct catalogue_write *w)
 {
 	struct sync *s = arg;
-	struct item_build *b;
 
 	if (!may_acquire(a, s)) {
 		finish_sync(a, s, RESULT_OK);
@@ -86,10 +98,7 @@ static bool build_grant(struct aa *a, void *arg, struct catalogue_write *w)
 	}
 	a->relays->ended = true;
 	s->epoch = a->relays->epoch + 1;
-	b = catalogue_row(a, "relay", BYTES_LIT("lease"));
-	attrs_put_u64(b, "epoch", s->epoch);
-	attrs_put_u64(b, "holder", s->holder);
-	catalogue_put(a, w, NULL);
+	put_lease(a, w, s->epoch, s->holder);
 	return true;
 }
 
@@ -127,6 +136,8 @@ static bool build_saves(struct aa *a, void *arg, struct catalogue_write *w)
 
 	while (is_holder(a, s) && next_save(a, &rest, &table, &saved))
 		progress_put(a, w, table, saved);
+	if (is_holder(a, s) && s->release)
+		put_lease(a, w, s->epoch, NOBODY);
 	if (w->n > before)
 		return true;
 	finish_sync(a, s, RESULT_OK);
@@ -181,7 +192,7 @@ void relays_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_
 		a->relays->renewed_at = a->now;
 		links_report(a, asked.reports);
 		buf_bytes(&s->saves, asked.saves);
-		if (asked.saves.n > 0)
+		if (asked.saves.n > 0 || s->release)
 			job = (struct change){ .build = build_saves, .done = on_saved, .arg = s };
 	} else if (may_acquire(a, s)) {
 		job = (struct change){ .build = build_grant, .done = on_granted, .arg = s };

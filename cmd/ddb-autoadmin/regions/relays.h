@@ -1,8 +1,8 @@
 /*
  * relays: elects the active relay of this region, and saves its progress.
  * The epoch of the relays' lease is a row of the catalogue.  Renewals are only in memory, so they cost no write, and a
- * new autoadmin gives the holder a whole lease.  Grants and saves go through the queue of changes, so no save follows
- * the grant of a later epoch.
+ * new autoadmin gives the holder a whole lease, unless the row says that it was released.  Grants and saves go through
+ * the queue of changes, so no save follows the grant of a later epoch.
  */
 #ifndef AUTOADMIN_RELAYS_H
 #define AUTOADMIN_RELAYS_H

@@ -11,10 +11,15 @@
 #include "tables/tables.h"
 #include "tables/tables_stream.h"
 
-bool deleted_is_kept(struct aa *a, const struct aa_table *t)
+bool deleted_is_wanted(const struct aa *a, const struct aa_table *t)
 {
 	return !t->deleted && !t->t.restoring && !state_is_filling(t) && a->options.stream_ms > 0 &&
-	       tables_stream_until(a, t) > aa_wall_ms(a) && level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
+	       tables_stream_until(a, t) > aa_wall_ms(a);
+}
+
+bool deleted_is_kept(struct aa *a, const struct aa_table *t)
+{
+	return deleted_is_wanted(a, t) && level_may(a, FORMAT_LEVEL_DELETED_STREAMS);
 }
 
 void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct table *rest)

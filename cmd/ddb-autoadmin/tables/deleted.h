@@ -10,6 +10,7 @@
 
 /* Would t be kept if it were deleted now?  The first question may raise the format level. */
 bool deleted_is_kept(struct aa *a, const struct aa_table *t);
+bool deleted_is_wanted(const struct aa *a, const struct aa_table *t); /* the same, whatever the format level */
 /* Write the hidden table that replaces t.  *rest is its definition, which the caller frees. */
 void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct table *rest);
 /* The write has succeeded: add the hidden table to the state.  The caller removes t afterwards. */

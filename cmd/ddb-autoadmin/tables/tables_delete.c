@@ -15,7 +15,6 @@
 #include "tables/deleted.h"
 #include "tables/tables.h"
 #include "tables/tables_drop.h"
-#include "tables/tables_stream.h"
 
 struct deleting {
 	uint64_t conn, rid;
@@ -67,7 +66,7 @@ void tables_delete_done(struct aa *a, struct aa_table *t, struct tables_deleting
 	answer = bytes_copy(item_build_view(&a->build));
 	if (d->rest.id != 0)
 		rest = deleted_add(a, t, &d->rest);
-	else if (!t->deleted && a->options.stream_ms > 0 && tables_stream_until(a, t) > aa_wall_ms(a))
+	else if (deleted_is_wanted(a, t))
 		events_say(a, "table", NULL,
 		           "table %.*s: its stream was deleted with it; after `ddb upgrade finish` such streams are "
 		           "kept for a day",

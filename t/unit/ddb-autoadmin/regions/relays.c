@@ -94,6 +94,19 @@ TEST(a_new_autoadmin_has_the_saves_and_gives_the_holder_a_whole_lease)
 	regions_stop(r, 2);
 }
 
+TEST(a_released_lease_is_free_after_a_restart_and_the_lag_is_unknown)
+{
+	struct region r[2], *a = &r[0];
+
+	regions_start(r, 2, ON_DEMAND);
+	sync_with(a, (struct msg_relay_sync){ .holder = 11, .epoch = renew(a, 11, 0), .release = 1 });
+	region_restart(a);
+	CHECK(region_reports(a, "'state':'failing','lag_ms':null,'error':'no relay is active'"));
+	CHECK_INT(renew(a, 22, 0), 2);
+	CHECK(region_reports(a, "'from':'b','state':'unknown','lag_ms':null}"));
+	regions_stop(r, 2);
+}
+
 TEST(saves_go_when_the_table_is_deleted_or_becomes_plain)
 {
 	struct region r[2], *a = &r[0], *b = &r[1];
@@ -174,6 +187,17 @@ TEST(a_global_table_without_a_relay_is_a_trouble)
 	regions_stop(r, 2);
 }
 
+TEST(a_new_replica_that_was_given_up_says_why_it_has_failed)
+{
+	struct region r[2], *a = &r[0];
+
+	regions_start(r, 2, ON_DEMAND);
+	region_edit(a, MSG_GLOBAL_ADD, "c", "{}");
+	region_edit(a, MSG_GLOBAL_LOST, "c", "{}");
+	CHECK(region_recorded(a, "the replica in c has failed: it or its source was given up as lost"));
+	regions_stop(r, 2);
+}
+
 TEST(the_next_autoadmin_takes_no_news_of_members_for_a_trouble)
 {
 	struct region r[2], *a = &r[0];
@@ -189,7 +213,9 @@ TEST(the_next_autoadmin_takes_no_news_of_members_for_a_trouble)
 
 CHECK_MAIN(X(one_relay_holds_the_lease_until_it_stops_renewing_it)
            X(a_new_autoadmin_has_the_saves_and_gives_the_holder_a_whole_lease)
+           X(a_released_lease_is_free_after_a_restart_and_the_lag_is_unknown)
            X(saves_go_when_the_table_is_deleted_or_becomes_plain)
            X(a_link_that_keeps_failing_or_lags_is_a_trouble)
            X(a_global_table_without_a_relay_is_a_trouble)
+           X(a_new_replica_that_was_given_up_says_why_it_has_failed)
            X(the_next_autoadmin_takes_no_news_of_members_for_a_trouble))
