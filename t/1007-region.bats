@@ -44,6 +44,10 @@ link_is() { # STATE
 	assert_output ''
 	run -0 ddb region
 	assert_line --regexp "^$B +http://127.0.0.1:[0-9]+ +yes +no +0ms\$"
+	other region cut $A
+	run -0 ddb region mend $B
+	assert_output --partial "run \`ddb region mend $A\` there"
+	other region mend $A
 	other create there --key id
 	assert_equal "$(ddb --home "$DDB_HOME" --region $B tables)" there
 	run -2 ddb status --region $B
@@ -63,6 +67,8 @@ link_is() { # STATE
 	run -2 ddb region add $A "https://$nobody"
 	run -2 ddb region add $B "$nobody"
 	run -2 ddb region add $B "https://$nobody" --cacert "$TEMP/missing"
+	run -2 ddb region add $B "https://$nobody" --cacert "$DDB_HOME/cluster"
+	assert_output --partial 'has no certificate'
 	run -2 ddb region add $B
 	assert_equal "$(ddb status --json | jq .cluster.level)" 1
 	run -3 ddb region add $B "http://$nobody"

@@ -65,3 +65,17 @@ requests() {
 	run -1 ddb get notes 1 --wait 0
 	assert_equal "$(requests)" 4
 }
+
+@test "replica: removing that of the region which is asked points to ddb drop" {
+	run -2 ddb replica notes remove eu-west-1 --region eu-west-1
+	assert_output --partial 'ddb drop notes'
+	run -2 ddb replica notes remove eu-west-1 --region eu-west-1 --lost
+	assert_output --partial 'ddb drop notes'
+	assert_equal "$(requests)" 0
+}
+
+@test "replica: add says where a table of that name is in the way" {
+	answers '400 {"__type":"x#ValidationException","message":"one or more replicas already existed as tables."}' "$(table Table)"
+	run -2 ddb replica notes add eu-west-1
+	assert_output --partial 'ddb --region eu-west-1 drop notes'
+}

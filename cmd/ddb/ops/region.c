@@ -11,6 +11,7 @@
 #include "admin/levels.h"
 #include "admin/peer_check.h"
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cli/report.h"
@@ -272,7 +273,6 @@ static int refuse_replica(const struct job *j, const char *table)
 	return code;
 }
 
-/* The links in autoadmin's status would not do: one that the relay has not reported yet is missing there. */
 static int refuse_replicas(const struct job *j)
 {
 	struct cluster_state s = { 0 };
@@ -357,6 +357,12 @@ static int cut(struct job *j)
 
 static int mend(struct job *j)
 {
+	char *other = home_region_of(j->home, j->peer);
+
+	if (other == NULL && !cluster_peer(&j->cluster, j->peer)->cut)
+		log_info("note: this region has not cut the link; if %s has, run `ddb region mend %s` there", j->peer,
+		         j->cluster.region);
+	free(other);
 	return edit_both(j, mark_mended);
 }
 
@@ -396,6 +402,21 @@ static bool fits_file(const char *word)
 	return word == NULL || word[0] != '\0';
 }
 
+static void check_cacert(const struct opt_usage *usage, const char *path)
+{
+	static const char mark[] = "CERTIFICATE-----";
+	struct buf pem = { 0 };
+	bool found;
+
+	if (file_read(path, &pem) != 0)
+		opt_fail(usage, "--cacert: %s: %m", path);
+	found = pem.n > 0 && memmem(pem.p, pem.n, mark, strlen(mark)) != NULL;
+	buf_fini(&pem);
+	if (!found)
+		opt_fail(usage, "--cacert: %s has no certificate in PEM form; give the peer's certificate, not a key",
+		         path);
+}
+
 /* In the cluster file a relative path begins at the home, so j->cacert becomes an absolute one, in path. */
 static void check_options(struct job *j, const struct opt_usage *usage, const struct command *c, char path[PATH_MAX])
 {
@@ -407,6 +428,8 @@ static void check_options(struct job *j, const struct opt_usage *usage, const st
 		opt_fail(usage, "--cacert: %m");
 	if (!fits_file(j->profile) || !fits_file(j->cacert))
 		opt_fail(usage, "--profile and --cacert take names without quotes and control characters");
+	if (j->cacert != NULL)
+		check_cacert(usage, j->cacert);
 }
 
 static int run(struct job *j, const struct command *c)

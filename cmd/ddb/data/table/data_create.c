@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -12,6 +13,7 @@
 #include "data/core/data_source.h"
 #include "data/core/data_spec.h"
 #include "data/table/commands.h"
+#include "data/table/data_links.h"
 
 #define WAIT_MS_MAX 600000 /* AWS takes seconds, and minutes with many indexes */
 #define RECOVERY_MS_MAX 60000
@@ -21,18 +23,23 @@ static bool is_missing(const struct data *d)
 	return strcmp(d->answer.type, "ResourceNotFoundException") == 0;
 }
 
-/* Can the table be read and written?  It can also while an index is created or deleted. */
-static bool is_usable(struct data *d)
+static bool read_answer(struct data *d)
 {
 	struct bytes table;
 
-	return data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table) &&
-	       (data_schema_is(&d->schema, "ACTIVE") || data_schema_is(&d->schema, "UPDATING"));
+	return data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table);
+}
+
+/* Can the table be read and written?  It can also while an index is created or deleted. */
+static bool is_usable(struct data *d)
+{
+	return read_answer(d) && (data_schema_is(&d->schema, "ACTIVE") || data_schema_is(&d->schema, "UPDATING"));
 }
 
 int data_create_wait(struct data *d, bool gone)
 {
 	struct wait w = wait_begin(WAIT_MS_MAX, WAIT_API);
+	uint64_t explain_at = clock_ms() + DATA_LINKS_QUIET_MS;
 
 	for (;;) {
 		data_begin(d);
@@ -40,6 +47,10 @@ int data_create_wait(struct data *d, bool gone)
 			return gone && is_missing(d) ? 0 : data_fail(d);
 		if (!gone && is_usable(d))
 			return 0;
+		if (gone && clock_ms() >= explain_at && read_answer(d)) {
+			data_links_explain_wait(d);
+			explain_at = UINT64_MAX;
+		}
 		if (!wait_more(&w)) {
 			log_err("%s: still not %s after %d s", d->table, gone ? "gone" : "active", WAIT_MS_MAX / 1000);
 			return DDB_EXIT_UNAVAILABLE;

@@ -111,6 +111,43 @@ char *data_links_event(struct data_links *l, const char *region)
 	return newest;
 }
 
+/* False: no link is known to fail. */
+static bool explain_failing(const struct data *d)
+{
+	struct bytes replica, link;
+	struct data_links l;
+	bool any = false;
+
+	data_links_open(&l, d, client_region(d->client));
+	data_links_fetch(&l);
+	for (size_t i = 0; data_schema_replica(&d->schema, i, &replica); i++) {
+		char *region = data_schema_text(replica, "RegionName");
+
+		if (data_links_find(&l, region, &link) && data_schema_says(link, "state", "failing")) {
+			char *error = data_schema_text(link, "error");
+
+			log_info("%s: waiting for region %s: %s; if it is lost for good, run `ddb replica %s remove %s "
+			         "--lost`",
+			         d->table, region, error, d->table, region);
+			any = true;
+			free(error);
+		}
+		free(region);
+	}
+	data_links_close(&l);
+	return any;
+}
+
+void data_links_explain_wait(const struct data *d)
+{
+	struct bytes replica;
+
+	if (data_schema_replica(&d->schema, 0, &replica) && !explain_failing(d))
+		log_info("%s: waiting until all regions that stay have the replica's last writes; see `ddb status` in "
+		         "each; if one is lost for good, run `ddb replica %s remove REGION --lost`",
+		         d->table, d->table);
+}
+
 int data_links_lose(struct data_links *l, const char *region)
 {
 	struct buf edit = { 0 };

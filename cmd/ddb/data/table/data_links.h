@@ -8,6 +8,8 @@
 #include "cluster/rpc.h"
 #include "data/core/data.h"
 
+#define DATA_LINKS_QUIET_MS 4000 /* a longer wait for other regions is explained */
+
 struct data_links {
 	const char *table;
 	char *home;
@@ -30,6 +32,8 @@ bool data_links_find(const struct data_links *l, const char *from, struct bytes 
 
 /* The text of the newest event about the table's replica in that region, to be freed; NULL: none is known. */
 char *data_links_event(struct data_links *l, const char *region);
+/* Log what the removal of a replica may be waiting for.  d->schema has the table; a plain one logs nothing. */
+void data_links_explain_wait(const struct data *d);
 /* Remove the replica without asking its region.  0, or an exit code after logging why. */
 int data_links_lose(struct data_links *l, const char *region);
 

@@ -48,6 +48,7 @@ static void add_row(struct report *r, char *region, char *status, bool local, st
 		   *lag = report_keep(r, data_schema_text(link, "lag_ms")),
 		   *percent = report_keep(r, data_schema_text(link, "percent")),
 		   *error = report_keep(r, data_schema_text(link, "error"));
+	bool timed = lag[0] != '\0' && strcmp(lag, "null") != 0;
 	const char *shown = local                ? "this region"
 	                    : percent[0] != '\0' ? report_fmt(r, "%s, %s%%", state, percent)
 	                    : error[0] != '\0'   ? report_fmt(r, "%s: %s", state, error)
@@ -59,8 +60,8 @@ static void add_row(struct report *r, char *region, char *status, bool local, st
 	                       : strcmp(status, "ACTIVE") != 0 ? "yellow"
 	                                                       : NULL },
 	           { "local", REPORT_BOOL, .number = local, .hidden = true },
-	           { "lag_ms", REPORT_DIGITS, .text = lag, .none = lag[0] == '\0', .title = "LAG",
-	             .shown = lag[0] != '\0' ? report_fmt(r, "%.1fs", strtod(lag, NULL) / 1000) : NULL },
+	           { "lag_ms", REPORT_DIGITS, .text = lag, .none = !timed, .title = "LAG",
+	             .shown = timed ? report_fmt(r, "%.1fs", strtod(lag, NULL) / 1000) : NULL },
 	           { "link", .text = state, .none = state[0] == '\0', .shown = shown },
 	           { "percent", REPORT_DIGITS, .text = percent, .absent = percent[0] == '\0', .hidden = true },
 	           { "error", .text = error, .absent = error[0] == '\0', .hidden = true });
@@ -132,7 +133,7 @@ static int wait_for_replica(struct data *d, const char *region, bool gone, bool 
 {
 	struct wait w = wait_begin(WAIT_FOREVER, PACE);
 	uint64_t start = clock_ms();
-	bool terminal = isatty(STDERR_FILENO);
+	bool terminal = isatty(STDERR_FILENO), explained = false;
 	struct data_links links;
 	struct bytes replica;
 	int code;
@@ -152,6 +153,10 @@ static int wait_for_replica(struct data *d, const char *region, bool gone, bool 
 			log_err("%s: the replica in %s is still not %s", d->table, region, gone ? "gone" : "active");
 			code = DDB_EXIT_UNAVAILABLE;
 			break;
+		}
+		if (gone && !explained && clock_ms() - start >= DATA_LINKS_QUIET_MS) {
+			data_links_explain_wait(d);
+			explained = true;
 		}
 		if (terminal && there)
 			show_progress(d, region, replica, &links);
@@ -206,12 +211,33 @@ static int update_replica(struct data *d, const char *action, const char *region
 	return data_call(d, "UpdateTable");
 }
 
+/* The service's refusal names neither the region nor a remedy. */
+static void explain_existing(struct data *d, const char *region)
+{
+	struct bytes replica;
+
+	if (strstr(d->answer.message, "already existed as tables") == NULL ||
+	    strcmp(region, client_region(d->client)) == 0 || data_describe(d) != 0)
+		return;
+	if (find_replica(&d->schema, region, &replica))
+		log_info("%s: region %s is a member already; if it has lost the table, run `ddb replica %s remove %s "
+		         "--lost`, and add it again",
+		         d->table, region, d->table, region);
+	else
+		log_info(
+			"%s: region %s has a table of that name; save its items if you need them, run `ddb --region %s "
+			"drop %s`, and add the replica again",
+			d->table, region, region, d->table);
+}
+
 static int add_replica(struct data *d, const char *region, bool wait)
 {
 	struct bytes table, replica;
 	int code = update_replica(d, "Create", region);
 	bool listed;
 
+	if (code != 0)
+		explain_existing(d, region);
 	if (code != 0 || !wait)
 		return code;
 	listed = data_member(buf_view(&d->answer.body), "TableDescription", &table) &&
@@ -279,6 +305,13 @@ static int lose_replica(const struct data *d, const char *region)
 	return code;
 }
 
+static int refuse_own_region(const struct data *d, const char *region)
+{
+	log_err("%s: %s is the region that is asked; delete its replica with `ddb drop %s`, or ask another region",
+	        d->table, region, d->table);
+	return DDB_EXIT_USAGE;
+}
+
 int data_replica_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
@@ -308,6 +341,8 @@ int data_replica_run(int argc, char **argv)
 	if ((keep || lost) && (!removes || keep == lost))
 		opt_fail(&usage, "--keep and --lost apply only to remove, and exclude each other");
 	code = data_open(&d, argv[i]);
+	if (code == 0 && removes && !keep && strcmp(region, client_region(d.client)) == 0)
+		code = refuse_own_region(&d, region);
 	if (code == 0 && adds)
 		code = add_replica(&d, region, !no_wait);
 	else if (code == 0 && lost)
