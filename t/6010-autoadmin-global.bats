@@ -81,6 +81,7 @@ archived_replica() {
 		assert_equal "$(ddb --region "$region" query notes --index place y | jq -r .id)" 1
 		assert_equal "$(ddb --region "$region" query notes --index by-rank first | jq -r .id)" 1
 	done
+	ddb events | grep -F 'table notes: the index place is replaced'
 	run -0 ddb --region $B ttl notes
 	assert_output --partial until
 }
@@ -114,6 +115,32 @@ archived_replica() {
 	assert_equal "$(ddb --region $B tables)" ''
 	run -0 recover_b --plain
 	assert_equal "$(ids $B notes) $(shown $B notes .Replicas)" 'gone kept null'
+}
+
+# bats test_tags=long
+@test "global: a replica that was given up is left out of a recovery, and can be added again" {
+	archived_replica
+	lose_b
+	run -2 ddb replica notes add $B
+	assert_output --partial "if it has lost the table"
+	ddb replica notes remove $B --lost
+	run -3 recover_b
+	assert_output --partial "the other regions have removed this replica"
+	assert_equal "$(ddb --region $B tables)" ''
+	ddb replica notes add $B
+	assert_equal "$(ids $B notes)" 'kept late'
+}
+
+# bats test_tags=long
+@test "global: during a cut, removing a replica says what it waits for" {
+	ddb create notes --key id
+	ddb replica notes add $B
+	ddb region cut $B
+	ddb drop notes --yes 2>"$TEMP/drop" 3>&- &
+	wait_for grep -F "ddb replica notes remove $B --lost" "$TEMP/drop"
+	grep -F 'has cut its link' "$TEMP/drop"
+	ddb region mend $B
+	wait $!
 }
 
 # bats test_tags=long

@@ -8,8 +8,10 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "cluster/rpc_admin.h"
+#include "cluster/rpc_relay.h"
 #include "data/global.h"
 
+#define PEER_PATIENCE_MS 10000
 #define OR_PLAIN "; if all regions are lost, --plain restores its items as a plain table"
 
 static enum global_state state_of(struct bytes definition)
@@ -27,6 +29,75 @@ bool rejoin_is_wanted(struct bytes definition)
 bool rejoin_was_filling(struct bytes definition)
 {
 	return state_of(definition) == GLOBAL_CREATING;
+}
+
+/* What the other regions say of the archived replica. */
+struct poll {
+	bool member, removed;             /* one of them says so */
+	bool gone[GLOBAL_MEMBERS_MAX];    /* by archived member: another one has given it up */
+	char *silent[GLOBAL_MEMBERS_MAX]; /* by archived member: why it has not answered; owned */
+};
+
+static void count_answer(struct poll *p, const struct global *archived, const struct global *theirs)
+{
+	for (size_t i = 0; i < archived->n; i++) {
+		const struct global_member *m = &archived->member[i], *said = global_member(theirs, m->region);
+
+		if (said == NULL || said->joined < m->joined)
+			continue;
+		if (m != global_self(archived))
+			p->gone[i] |= said->state == GLOBAL_GONE;
+		else if (said->state <= GLOBAL_ACTIVE)
+			p->member = true;
+		else
+			p->removed = true;
+	}
+}
+
+static void ask_peer(const struct archive *a, const char *name, const struct global *g, size_t i, struct poll *p)
+{
+	char *region = mem_copy(g->member[i].region.p, g->member[i].region.n);
+	struct rpc_relay peer = { .link = a->link, .region = region, .name = name, .patience_ms = PEER_PATIENCE_MS };
+	enum result r = rpc_relay_describe(&peer);
+
+	if (r == RESULT_OK && peer.global.id == g->id)
+		count_answer(p, g, &peer.global);
+	else if (r != RESULT_OK && r != RESULT_NO_TABLE)
+		p->silent[i] = mem_str(peer.why);
+	rpc_relay_fini(&peer);
+	free(region);
+}
+
+/* Joining anew would undo a removal, and any peer may be the only one that knows of it.  So all must answer. */
+static int check_membership(const struct archive *a, const struct table *t, const struct global *g)
+{
+	char *name = mem_copy(t->name.p, t->name.n);
+	struct poll p = { .member = false };
+	const char *silent = NULL;
+	int code = DDB_EXIT_NEGATIVE;
+
+	for (size_t i = 0; i < g->n; i++)
+		if (global_is_peer(g, &g->member[i]) && !p.gone[i])
+			ask_peer(a, name, g, i, &p);
+	for (size_t i = 0; i < g->n; i++)
+		if (p.silent[i] != NULL && !p.gone[i])
+			silent = p.silent[i];
+	if (silent != NULL && !p.removed)
+		log_err("table %s is left out: it is global, and all its other regions must say that this one is still "
+		        "a member: %s; recover it again when that region answers, or is given up" OR_PLAIN,
+		        name, silent);
+	else if (p.removed || !p.member)
+		log_err("table %s is left out: the other regions have removed this replica, or have lost the table; "
+		        "run "
+		        "`ddb replica %s add %s` in a region that has it, or restore the archived items as a plain "
+		        "table with --plain",
+		        name, name, a->cluster.region);
+	else
+		code = 0;
+	for (size_t i = 0; i < g->n; i++)
+		free(p.silent[i]);
+	free(name);
+	return code;
 }
 
 int rejoin_check(const struct archive *a, const struct table *t)
@@ -52,7 +123,7 @@ int rejoin_check(const struct archive *a, const struct table *t)
 		}
 		free(region);
 	}
-	return code;
+	return code != 0 ? code : check_membership(a, t, &g);
 }
 
 /* The archived definition, as if a peer offered it to this region as a new member. */

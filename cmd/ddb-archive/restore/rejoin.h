@@ -13,7 +13,8 @@ bool rejoin_is_wanted(struct bytes definition);   /* it was global, and was not 
 bool rejoin_was_filling(struct bytes definition); /* then the archive has only a part of its items */
 
 /* t: the archived table.  Both return 0, or an exit code after logging why. */
-int rejoin_check(const struct archive *a, const struct table *t); /* is this cluster its region, with its peers? */
 int rejoin_table(struct archive *a, const struct table *t);
+/* Is this cluster the table's region, and do the other regions still count it as a member? */
+int rejoin_check(const struct archive *a, const struct table *t);
 
 #endif
