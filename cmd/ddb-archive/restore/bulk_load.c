@@ -93,8 +93,7 @@ static int send_again(struct bulk_load *f)
 			        (int)(told ? m.text.n : strlen(why)), told ? (const char *)m.text.p : why);
 			if (r == RESULT_INTERNAL && b->misfits)
 				log_err("table %.*s has items that do not fit the key of an index, and nodes of "
-				        "earlier "
-				        "versions cannot restore those; upgrade all nodes, and restore it again",
+				        "earlier versions cannot restore those; upgrade all nodes, and try again",
 				        BYTES_ARG(f->to->table.name));
 			code = r == RESULT_DISK_FULL ? DDB_EXIT_IO
 			       : is_final(r)         ? DDB_EXIT_NEGATIVE

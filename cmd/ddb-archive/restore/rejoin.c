@@ -88,9 +88,8 @@ static int check_membership(const struct archive *a, const struct table *t, cons
 		        name, silent);
 	else if (p.removed || !p.member)
 		log_err("table %s is left out: the other regions have removed this replica, or have lost the table; "
-		        "run "
-		        "`ddb replica %s add %s` in a region that has it, or restore the archived items as a plain "
-		        "table with --plain",
+		        "run `ddb replica %s add %s` in a region that has it, or restore the archived items as a "
+		        "plain table with --plain",
 		        name, name, a->cluster.region);
 	else
 		code = 0;
