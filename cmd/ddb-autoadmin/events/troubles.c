@@ -25,9 +25,9 @@ static const struct {
 	const char *over; /* the event at its end; the source follows */
 	const char *news; /* events of the kind that begin so are about no trouble; NULL: all are */
 } kinds[TROUBLES_KINDS] = {
-	[TROUBLES_ARCHIVE] = { "archive", "kind=\"archive\"", "the archive works again for " },
-	[TROUBLES_SCRUB] = { "scrub", "kind=\"scrub\"", "the scrub has no open finding any more in " },
-	[TROUBLES_QUORUM] = { "quorum", "kind=\"quorum\"", "every partition has a leader again" },
+	[TROUBLES_ARCHIVE] = { "archive", "kind=\"archive\"", "the archive works again for ", NULL },
+	[TROUBLES_SCRUB] = { "scrub", "kind=\"scrub\"", "the scrub has no open finding any more in ", NULL },
+	[TROUBLES_QUORUM] = { "quorum", "kind=\"quorum\"", "every partition has a leader again", NULL },
 	[TROUBLES_REGION] = { "region", "kind=\"region\"", "replication has recovered: ", "table " },
 };
 
