@@ -428,6 +428,15 @@ static bool get_delay(struct bytes v, uint64_t *ms)
 	return ok;
 }
 
+/* Could cluster_print write this word again? */
+static bool is_value(struct bytes word)
+{
+	for (size_t i = 0; i < word.n; i++)
+		if (word.p[i] < ' ' || word.p[i] == '"')
+			return false;
+	return word.n > 0;
+}
+
 static const char *parse_peer(struct parse *p)
 {
 	const struct bytes *w = p->word;
@@ -440,7 +449,7 @@ static const char *parse_peer(struct parse *p)
 		return wrong;
 	peer = &p->c->peers[p->c->peers_n - 1];
 	for (size_t i = 3; i < p->words; i++) {
-		bool has_value = i + 1 < p->words && w[i + 1].n > 0;
+		bool has_value = i + 1 < p->words && is_value(w[i + 1]);
 
 		if (bytes_is(w[i], "cut") && !peer->cut) {
 			peer->cut = true;

@@ -278,6 +278,8 @@ TEST(says_what_is_wrong_with_a_peer)
 		{ WITH_REGION "peer a https://a delay 6s\n", "line 4: delay takes a time of at most 5s" },
 		{ WITH_REGION "peer a https://a delay soon\n", "line 4: delay takes a time" },
 		{ WITH_REGION "peer a https://a cut cut\n", "line 4: after its URLs, peer takes" },
+		{ WITH_REGION "peer a https://a profile \1u\n", "line 4: after its URLs, peer takes" },
+		{ WITH_REGION "peer a https://a cacert a\"b\n", "line 4: after its URLs, peer takes" },
 		{ WITH_REGION "peer a https://a profile\n", "line 4: after its URLs, peer takes" },
 		{ WITH_REGION "peer a https://a https://b\n", "line 4: after its URLs, peer takes" },
 	};
