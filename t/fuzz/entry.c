@@ -32,10 +32,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		entry_put_config(&again, e.timestamp, e.member, e.nmembers);
 		break;
 	default:
-		entry_put_write(&again, e.timestamp, e.nrows);
+		buf_put(&again, (uint8_t[ENTRY_WRITE_ROOM]){ 0 }, ENTRY_WRITE_ROOM);
 		for (rest = e.rows; entry_row_next(&rest, &row); rows++)
 			entry_put_row(&again, &row);
 		assert(rows == e.nrows && rest.n == 0);
+		buf_drop(&again, (size_t)(entry_write_around(&again, e.timestamp, e.commit, rows).p - again.p));
 	}
 	entry_stamp(&again, e.origin, e.before);
 	assert(bytes_eq(raw, buf_view(&again)));
