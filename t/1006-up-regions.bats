@@ -173,7 +173,9 @@ all_peers_answer() { # REGION COUNT
 	local old rc=0
 	old=$("$DDB_ROOT/t/tools/earlier" 8781f6b) || rc=$?
 	[ $rc -ne 3 ] || skip 'the history of the repository is not here'
-	"$old/ddb" up -d --port 0 --replicas 1 3>&-
+	cp -r "$old" "$TEMP/old"
+	cp "$DDB_ROOT"/bin/ddb-{archive,gac} "$TEMP/old" # t/tools/earlier builds neither
+	"$TEMP/old/ddb" up -d --port 0 --replicas 1 3>&-
 	ddb down
 	run -1 up --regions $A,$B
 	assert_output --partial 'run `ddb upgrade finish'
