@@ -470,7 +470,7 @@ waits() { # PID: and ends in order if it gets SIGTERM
 		assert_output ''
 		n=$((n + 1))
 	done < <(sed -nE 's/ --jitter [0-9a-z]+//; s/^[^#].* ddb  (ddb-(archive|scrub) .*)/\1/p; s,^ExecStart=/usr/local/bin/,,p' "$DDB_ROOT"/contrib/{cron.d/*,systemd/ddb-{archive,scrub}*.service})
-	assert_equal "$n" 12
+	assert_equal "$n" 14
 }
 
 @test "the examples of ddb-archive(8) work" {
