@@ -60,6 +60,7 @@ all_peers_answer() { # REGION COUNT
 	no_daemon_is_left
 }
 
+# bats test_tags=long
 @test "regions: any one can be stopped or killed alone, and comes back with its port and its options" {
 	local ports
 	up --regions $A,$B --any-key

@@ -112,6 +112,7 @@ metric_is() { # NAME-AND-LABELS AWK-CONDITION
 	curl -fsS "$PAGE/metrics" | sed 's/instance="canary-paris",\?//' | awk -v name="$1" "\$1 == name && \$2 $2 { n++ } END { exit !n }"
 }
 
+# bats test_tags=long
 @test "canary: it fails over to a peer and returns, sees the lag, and finds no wrong answer in a region that lacks writes" {
 	local router before lag='ddb_canary_replication_lag_seconds{from="us-east-1",to="eu-west-1"}'
 	expect_faults
