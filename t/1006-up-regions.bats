@@ -86,6 +86,7 @@ all_peers_answer() { # REGION COUNT
 	assert_output "$B http://127.0.0.1:$(port_of $B)"$'\nthere\n'"$DDB_HOME"
 }
 
+# bats test_tags=long
 @test "regions: a later start has them all, after kill -9 too, and --regions adds one" {
 	local port
 	up --regions $A,$B --region-delay 20ms

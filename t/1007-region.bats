@@ -60,6 +60,7 @@ link_is() { # STATE
 	assert_equal "$(ddb region --json | jq -c '[.reachable, .delay_ms]')" '[true,10]'
 }
 
+# bats test_tags=long
 @test "region: a wrong peer changes nothing, and one that fails the test is entered with a reason" {
 	local nobody
 	cluster_start --replicas 1
@@ -82,6 +83,7 @@ link_is() { # STATE
 	assert_equal "$(ddb region --json | jq .reachable)" null
 }
 
+# bats test_tags=long
 @test "region: a cut holds writes back in both directions and shows, and a peer with a replica cannot be removed" {
 	regions_start $A,$B --replicas 1
 	ddb create notes --key id

@@ -7,6 +7,7 @@ commands() {
 	sed -n 's/^\$ //p' "$DDB_ROOT/man/ddb-operate.7" | sed 's/ --to-time "10 minutes ago"//; s/^ddb up -d$/ddb up -d --port 0/; s/^ddb drop .*/& --yes/'
 }
 
+# bats test_tags=long
 @test "ddb-operate(7): every command works" {
 	local line n=0 canary
 	expect_faults                                    # the page drains a node, and deploys

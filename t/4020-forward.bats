@@ -63,6 +63,7 @@ waiting() { # NUMBER
 	assert_output --partial "Credential should be scoped to a valid region, not 'ap-south-1'"
 }
 
+# bats test_tags=long
 @test "what can be checked here is refused here, and a key that only the peer knows is left to the peer" {
 	regions_start us-east-1,eu-west-1 --replicas 1
 	export AWS_REGION=eu-west-1

@@ -209,6 +209,7 @@ following regions: [$HERE, $THERE"
 	wait_for is_plain $THERE stranded
 }
 
+# bats test_tags=long
 @test "sts: GetCallerIdentity names the account; other actions and wrong keys are refused in XML" {
 	AWS_REGION=us-west-2 run -0 awscli sts get-caller-identity
 	jq -e '.Account == "000000000000" and .Arn == "arn:aws:iam::000000000000:root"' <<<"$output"

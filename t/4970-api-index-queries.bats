@@ -4,6 +4,7 @@ load helpers
 load indexes
 shared_cluster
 
+# bats test_tags=long
 @test "indexes: random queries of every index find what the items say, page by page" {
 	indexes create many
 	indexes write many --count 1500 --pks 5 --sks 60

@@ -62,6 +62,7 @@ https_start() {
 	HTTPS_URL=https://127.0.0.1:$port
 }
 
+# bats test_tags=long
 @test "over HTTPS, writes flow both ways, requests are passed on, and a router with two ports drains" {
 	start
 	certificate ours 127.0.0.1

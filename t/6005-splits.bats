@@ -102,6 +102,7 @@ is_empty() { # TABLE
 	[ -z "$(ddb scan "$1")" ]
 }
 
+# bats test_tags=long
 @test "splits: a table that grows is split by itself, and everything in it goes on" {
 	local i end=$(($(date +%s) - 100))
 	cluster_start --split-bytes 60K --sweep 50ms

@@ -10,6 +10,7 @@ noted() { # KIND TEXT
 	events "any(.[]; .kind == \"$1\" and (.text | test(\"$2\")))"
 }
 
+# bats test_tags=long
 @test "events: what happens to nodes, leaders and tables is noted, and survives a restart of everything" {
 	local leader
 	expect_faults

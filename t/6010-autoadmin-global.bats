@@ -59,6 +59,7 @@ archived_replica() {
 	ddb put notes '{"id":"late","town":"x"}'
 }
 
+# bats test_tags=long
 @test "global: settings that two regions change during a cut end up the same in both" {
 	local region settings='[.ProvisionedThroughput | .ReadCapacityUnits, .WriteCapacityUnits] +
 		([.GlobalSecondaryIndexes[] | "\(.IndexName):\(.KeySchema[0].AttributeName):\(.IndexStatus)"] | sort) | join(" ")'

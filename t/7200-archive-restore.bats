@@ -152,6 +152,7 @@ count() { # TABLE
 	ddb scan "$1" | wc -l
 }
 
+# bats test_tags=long
 @test "push: what no log has any more is a gap, which is never restored over, and a new snapshot follows" {
 	local before between
 	temp_dir

@@ -33,6 +33,7 @@ rows() { # REGION
 	ddb-relay pull notes --all --from "$1" | grep '"item"' | sort
 }
 
+# bats test_tags=long
 @test "scrub regions: a missing, an older and a deleted item are found, explained and repaired" {
 	local id
 	temp_dir
@@ -72,6 +73,7 @@ rows() { # REGION
 	ddb-scrub status --level regions --json | jq -e '.parts > 1 and .verified_parts == .parts and .findings == 0'
 }
 
+# bats test_tags=long
 @test "scrub regions: two items under one version stay a finding until somebody writes the item" {
 	temp_dir
 	regions_start $A,$B

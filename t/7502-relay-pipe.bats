@@ -20,6 +20,7 @@ row() { # ID [TIME]
 	printf '{"table":"notes","item":{"id":{"S":"%s"}},"version":{"time":"%s","region":"%s"}}\n' "$1" "${2:-$(date -u +%FT%TZ)}" $B
 }
 
+# bats test_tags=long
 @test "pipe: pull carries a region's writes over a cut link, and push counts them" {
 	local since
 	since=$(ddb-relay pull notes --region $B | jq -r 'select(.end).until')
@@ -82,6 +83,7 @@ row() { # ID [TIME]
 	assert_equal "$(<"$TEMP/counts")" '1 applied, 0 obsolete, 0 refused'
 }
 
+# bats test_tags=long
 @test "pipe: push names bad lines, writes the others, and takes no cut-off input for whole" {
 	{ row 1 && echo '{"table": "notes"' && echo && row 2 2100-01-01 && row 3 | sed 's/"S"/"N"/' && row 4; } >"$TEMP/rows"
 	run -10 ddb-relay push --timeout 300ms <"$TEMP/rows"

@@ -8,6 +8,7 @@ together() { # OPTION...
 	node "$DDB_ROOT/t/together/run.mjs" --seed "${SEED:-1}" ${BIN:+--bin "$BIN"} ${KEEP:+--keep} "$@" 3>&-
 }
 
+# bats test_tags=long
 @test "together: restores, backups, exports and a recovery have whole transactions, whatever clocks, splits and kills do" {
 	together
 }
