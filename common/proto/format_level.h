@@ -18,6 +18,9 @@
 #define FORMAT_LEVEL_SHARD_MS 4u
 /* items with versions, and tombstones, in entries, stores and change logs; the line `peer` of the cluster file */
 #define FORMAT_LEVEL_GLOBAL_TABLES 5u
+/* transactions in fewer rounds: prepares beside the ledger's first row, and one phase for one partition */
+#define FORMAT_LEVEL_SHORT_TRANSACTIONS 6u
+#define FORMAT_LEVEL_LARGE_ROWS 6u /* runs whose large rows are in files of their own */
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 
