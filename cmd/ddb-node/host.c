@@ -15,29 +15,20 @@
 #include "disk/reserve.h"
 #include "disk/wal/wal_disk.h"
 #include "item/item.h"
+#include "map_push.h"
 #include "node_metrics.h"
+#include "others.h"
 #include "paxos/px.h"
 #include "permit.h"
 
 #define ROOM_EVERY_US 250000u
 #define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
-#define REST_MIN 5                        /* per cent of the time; a loop that is idle for less is busy */
-#define OWED 3                            /* pending writes count thrice: all three replicas may share one disk */
-#define FILES_OURS 64                     /* descriptors for everything but stores */
-#define CHANGED_MAX (2 * NODE_GROUPS_MAX) /* a group may be in `changed` more than once */
+#define REST_MIN 5    /* per cent of the time; a loop that is idle for less is busy */
+#define OWED 3        /* pending writes count thrice: all three replicas may share one disk */
+#define FILES_OURS 64 /* descriptors for everything but stores */
 
 _Static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
-
-struct memds_link {
-	struct host *host;
-	struct net_peer *peer;
-};
-
-struct other {      /* another node */
-	char *addr; /* owned, absolute */
-	struct net_peer *peer;
-};
 
 struct host {
 	struct daemon *d;
@@ -55,13 +46,8 @@ struct host {
 	struct batching batching;
 	struct lsm *stores;
 	struct net_server *server;
-	char *addr; /* ours, absolute */
-	struct other other[CLUSTER_NODES_MAX];
-	size_t nothers;
-	struct memds_link memds[CLUSTER_ADDRS_MAX];
-	size_t nmemds;
-	uint64_t *changed; /* groups whose leader or members memds has yet to hear of */
-	size_t nchanged, changed_room;
+	struct others others;
+	struct map_push map_push;
 	uint32_t incarnation;
 	uint64_t overdue_us;
 	struct node_metrics metrics;
@@ -79,24 +65,7 @@ struct host {
 
 static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes body)
 {
-	struct host *h = ctx;
-
-	for (size_t i = 0; i < h->nothers; i++) {
-		struct net_peer *p = h->other[i].peer;
-		struct buf *b;
-
-		if (replica != 0 && net_peer_incarnation(p) != replica)
-			continue;
-		/* A node of protocol version 2 would count these messages as bad. */
-		b = (type != MSG_clock_ask && type != MSG_chosen_ask) || net_peer_version(p) >= 3 ? net_send(p, type)
-		                                                                                  : NULL;
-		if (b != NULL) {
-			buf_bytes(b, body);
-			net_sent(p);
-		}
-		if (replica != 0)
-			return;
-	}
+	others_send(&((struct host *)ctx)->others, replica, type, body);
 }
 
 static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
@@ -110,37 +79,9 @@ static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, st
 	net_answered(h->d->net, conn);
 }
 
-static int by_number(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
-static void dedup_changed(struct host *h)
-{
-	size_t n = 0;
-
-	qsort(h->changed, h->nchanged, sizeof *h->changed, by_number);
-	for (size_t i = 0; i < h->nchanged; i++)
-		if (n == 0 || h->changed[n - 1] != h->changed[i])
-			h->changed[n++] = h->changed[i];
-	h->nchanged = n;
-}
-
 static void env_changed(void *ctx, uint64_t group)
 {
-	struct host *h = ctx;
-
-	if (h->nchanged > 0 && h->changed[h->nchanged - 1] == group)
-		return;
-	if (h->nchanged == CHANGED_MAX)
-		dedup_changed(h);
-	if (h->nchanged == h->changed_room) {
-		h->changed_room = h->changed_room > 0 ? 2 * h->changed_room : 64;
-		h->changed = mem_resize(h->changed, h->changed_room * sizeof *h->changed);
-	}
-	h->changed[h->nchanged++] = group;
+	map_push_changed(&((struct host *)ctx)->map_push, group);
 }
 
 /* xorshift128+: jitter and nonces, nothing secret. */
@@ -189,47 +130,6 @@ static uint64_t wal_random(void *arg)
 	return v;
 }
 
-/* --- updates for memds -------------------------------------------------------------------------------------------- */
-
-static void push_to_memds(struct host *h, struct net_peer *p, const uint64_t *groups, size_t n)
-{
-	struct buf list = { 0 }, one = { 0 };
-	struct buf *b;
-
-	for (size_t i = 0; i < n; i++) {
-		const struct group *g = replica_find(h->node, groups[i]);
-
-		if (g == NULL || !group_is_ready(g) || !group_is_member(g, h->incarnation))
-			continue;
-		buf_clear(&one);
-		group_partition(g, &one);
-		buf_lenbytes(&list, buf_view(&one));
-	}
-	b = net_send(p, MSG_map_push);
-	if (b != NULL) {
-		msg_put_map_push(b, &(struct msg_map_push){ h->incarnation, buf_view(&list) }, MSG_VERSION);
-		net_sent(p);
-	}
-	buf_fini(&list);
-	buf_fini(&one);
-}
-
-static void on_memds(void *arg, bool up)
-{
-	struct memds_link *link = arg;
-	struct host *h = link->host;
-	uint64_t *all;
-	size_t n = 0;
-
-	if (!up || h->node == NULL)
-		return;
-	all = mem_new(replica_count(h->node) * sizeof *all);
-	for (const struct group *g = NULL; (g = replica_next(h->node, g)) != NULL;)
-		all[n++] = group_id(g);
-	push_to_memds(h, link->peer, all, n);
-	free(all);
-}
-
 /* --- the loop ----------------------------------------------------------------------------------------------------- */
 
 static void on_tick(uv_timer_t *t);
@@ -267,13 +167,7 @@ static void on_turn(uv_prepare_t *p)
 		uv_idle_stop(&h->awake);
 	set_tick(h, now);
 	batching_turn_ends(&h->batching, now);
-	if (h->nchanged == 0)
-		return;
-	dedup_changed(h);
-	for (size_t i = 0; i < h->nmemds; i++)
-		if (net_is_up(h->memds[i].peer))
-			push_to_memds(h, h->memds[i].peer, h->changed, h->nchanged);
-	h->nchanged = 0;
+	map_push_flush(&h->map_push);
 }
 
 static void check_disk_space(struct host *h, uint64_t now)
@@ -392,63 +286,26 @@ static void failed(void *arg)
 	_exit(DDB_EXIT_IO);
 }
 
-/* --- the other nodes ---------------------------------------------------------------------------------------------- */
+/* --- messages ----------------------------------------------------------------------------------------------------- */
 
-/* Takes ownership of addr. */
-static void add_node(struct host *h, char *addr)
+static void answer_done(struct host *h, uint64_t conn, uint64_t rid, enum result r)
 {
-	struct net_peer *p = NULL;
+	struct buf *b = net_answer(h->d->net, conn, rid, MSG_done);
 
-	for (size_t i = 0; i < h->nothers; i++)
-		if (strcmp(h->other[i].addr, addr) == 0) {
-			free(addr);
-			return;
-		}
-	if (strcmp(addr, h->addr) != 0 && h->nothers < CLUSTER_NODES_MAX)
-		p = net_dial(h->d->net, addr, NULL, NULL);
-	if (p == NULL) {
-		free(addr);
+	if (b == NULL)
 		return;
-	}
-	net_expect(p, NET_NODE);
-	h->other[h->nothers++] = (struct other){ addr, p };
-}
-
-static bool is_listed(struct bytes list, const char *addr)
-{
-	struct bytes part;
-	struct msg_node m;
-
-	while (msg_list_next(&list, &part))
-		if (msg_get_node(part, &m, MSG_VERSION) && bytes_is(m.addr, addr))
-			return true;
-	return false;
+	msg_put_done(b, &(struct msg_done){ .result = (uint16_t)r }, MSG_VERSION);
+	net_answered(h->d->net, conn);
 }
 
 /* autoadmin sends the current list of nodes, which may differ from the cluster file that we read at the start. */
 static void on_map_nodes(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_map_nodes m;
-	struct bytes part, rest;
-	struct msg_node one;
-	struct buf *b;
 	bool good = msg_get_map_nodes(body, &m, MSG_VERSION) && !replica_fenced(h->node, m.epoch) &&
-	            is_listed(m.nodes, h->addr);
+	            others_replace(&h->others, m.nodes);
 
-	for (size_t i = h->nothers; good && i > 0; i--)
-		if (!is_listed(m.nodes, h->other[i - 1].addr)) {
-			net_hangup(h->other[i - 1].peer);
-			free(h->other[i - 1].addr);
-			h->other[i - 1] = h->other[--h->nothers];
-		}
-	for (rest = good ? m.nodes : BYTES_NONE; msg_list_next(&rest, &part);)
-		if (msg_get_node(part, &one, MSG_VERSION))
-			add_node(h, mem_copy(one.addr.p, one.addr.n));
-	b = net_answer(h->d->net, conn, rid, MSG_done);
-	if (b == NULL)
-		return;
-	msg_put_done(b, &(struct msg_done){ .result = good ? RESULT_OK : RESULT_FENCED }, MSG_VERSION);
-	net_answered(h->d->net, conn);
+	answer_done(h, conn, rid, good ? RESULT_OK : RESULT_FENCED);
 }
 
 /*
@@ -481,17 +338,12 @@ static void on_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes b
 {
 	struct msg_level m;
 	enum result r = RESULT_INVALID;
-	struct buf *b;
 
 	if (msg_get_level(body, &m, MSG_VERSION) && m.level <= FORMAT_LEVEL_LAST)
 		r = replica_fenced(h->node, m.epoch) ? RESULT_FENCED : save_level(h, m.level);
 	if (r == RESULT_OK || r == RESULT_NOT_READY)
 		service_raise_level(h->node, m.level);
-	b = net_answer(h->d->net, conn, rid, MSG_done);
-	if (b == NULL)
-		return;
-	msg_put_done(b, &(struct msg_done){ .result = (uint16_t)r }, MSG_VERSION);
-	net_answered(h->d->net, conn);
+	answer_done(h, conn, rid, r);
 }
 
 /* The writes of restores and imports, and the digests for ddb-scrub. */
@@ -661,15 +513,12 @@ static void dial_peers(struct host *h, const struct cluster_node *self)
 
 	for (size_t i = 0; i < c->nodes_n; i++)
 		if (&c->nodes[i] != self)
-			add_node(h, daemon_addr(h->d, c->nodes[i].addr));
+			others_add(&h->others, daemon_addr(h->d, c->nodes[i].addr));
+	map_push_start(&h->map_push, h->node, h->incarnation);
 	for (size_t i = 0; i < c->memds.n; i++) {
 		char *addr = daemon_addr(h->d, c->memds.v[i]);
-		struct memds_link *link = &h->memds[h->nmemds];
 
-		link->host = h;
-		link->peer = net_dial(h->d->net, addr, on_memds, link);
-		net_expect(link->peer, NET_MEMDS);
-		h->nmemds += link->peer != NULL;
+		map_push_dial(&h->map_push, h->d->net, addr);
 		free(addr);
 	}
 }
@@ -715,8 +564,8 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	h->metrics.disk = h->disk;
 	h->metrics.reserve = &h->reserve;
 	net_on_metrics(h->d->net, node_metrics_print, &h->metrics);
-	h->addr = daemon_addr(h->d, self->addr);
-	h->server = net_listen(h->d->net, h->addr, on_message, h);
+	others_init(&h->others, h->d->net, daemon_addr(h->d, self->addr));
+	h->server = net_listen(h->d->net, h->others.self, on_message, h);
 	if (h->server == NULL)
 		return DDB_EXIT_USAGE;
 	dial_peers(h, self);
@@ -763,10 +612,8 @@ void host_free(struct host *h)
 		wal_disk_close(h->disk);
 	node_free(h->node);
 	h->node = NULL;
-	free(h->changed);
-	for (size_t i = 0; i < h->nothers; i++)
-		free(h->other[i].addr);
-	free(h->addr);
+	map_push_fini(&h->map_push);
+	others_fini(&h->others);
 	if (h->stores != NULL)
 		lsm_close(h->stores);
 	uv_close((uv_handle_t *)&h->wal_done, NULL);

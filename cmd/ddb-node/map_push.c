@@ -1,0 +1,110 @@
+#include "map_push.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+
+#define CHANGED_MAX (2 * NODE_GROUPS_MAX)
+
+static int by_number(const void *a, const void *b)
+{
+	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+static void dedup_changed(struct map_push *m)
+{
+	size_t n = 0;
+
+	qsort(m->changed, m->nchanged, sizeof *m->changed, by_number);
+	for (size_t i = 0; i < m->nchanged; i++)
+		if (n == 0 || m->changed[n - 1] != m->changed[i])
+			m->changed[n++] = m->changed[i];
+	m->nchanged = n;
+}
+
+void map_push_changed(struct map_push *m, uint64_t group)
+{
+	if (m->nchanged > 0 && m->changed[m->nchanged - 1] == group)
+		return;
+	if (m->nchanged == CHANGED_MAX)
+		dedup_changed(m);
+	if (m->nchanged == m->changed_room) {
+		m->changed_room = m->changed_room > 0 ? 2 * m->changed_room : 64;
+		m->changed = mem_resize(m->changed, m->changed_room * sizeof *m->changed);
+	}
+	m->changed[m->nchanged++] = group;
+}
+
+static void push(const struct map_push *m, struct net_peer *p, const uint64_t *groups, size_t n)
+{
+	struct buf list = { 0 }, one = { 0 };
+	struct buf *b;
+
+	for (size_t i = 0; i < n; i++) {
+		const struct group *g = replica_find(m->node, groups[i]);
+
+		if (g == NULL || !group_is_ready(g) || !group_is_member(g, m->incarnation))
+			continue;
+		buf_clear(&one);
+		group_partition(g, &one);
+		buf_lenbytes(&list, buf_view(&one));
+	}
+	b = net_send(p, MSG_map_push);
+	if (b != NULL) {
+		msg_put_map_push(b, &(struct msg_map_push){ m->incarnation, buf_view(&list) }, MSG_VERSION);
+		net_sent(p);
+	}
+	buf_fini(&list);
+	buf_fini(&one);
+}
+
+static void on_memds(void *arg, bool up)
+{
+	const struct map_push_link *link = arg;
+	const struct map_push *m = link->owner;
+	uint64_t *all;
+	size_t n = 0;
+
+	if (!up || m->node == NULL)
+		return;
+	all = mem_new(replica_count(m->node) * sizeof *all);
+	for (const struct group *g = NULL; (g = replica_next(m->node, g)) != NULL;)
+		all[n++] = group_id(g);
+	push(m, link->peer, all, n);
+	free(all);
+}
+
+void map_push_start(struct map_push *m, struct node *n, uint32_t incarnation)
+{
+	m->node = n;
+	m->incarnation = incarnation;
+}
+
+void map_push_dial(struct map_push *m, struct net *net, const char *addr)
+{
+	struct map_push_link *link = &m->memds[m->nmemds];
+
+	link->owner = m;
+	link->peer = net_dial(net, addr, on_memds, link);
+	net_expect(link->peer, NET_MEMDS);
+	m->nmemds += link->peer != NULL;
+}
+
+void map_push_flush(struct map_push *m)
+{
+	if (m->nchanged == 0)
+		return;
+	dedup_changed(m);
+	for (size_t i = 0; i < m->nmemds; i++)
+		if (net_is_up(m->memds[i].peer))
+			push(m, m->memds[i].peer, m->changed, m->nchanged);
+	m->nchanged = 0;
+}
+
+void map_push_fini(struct map_push *m)
+{
+	free(m->changed);
+	m->node = NULL;
+}

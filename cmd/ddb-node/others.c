@@ -1,0 +1,97 @@
+#include "others.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+
+void others_init(struct others *o, struct net *net, char *self)
+{
+	o->net = net;
+	o->self = self;
+	o->n = 0;
+}
+
+void others_fini(struct others *o)
+{
+	for (size_t i = 0; i < o->n; i++)
+		free(o->v[i].addr);
+	free(o->self);
+}
+
+static bool is_known(const struct others *o, const char *addr)
+{
+	for (size_t i = 0; i < o->n; i++)
+		if (strcmp(o->v[i].addr, addr) == 0)
+			return true;
+	return strcmp(addr, o->self) == 0;
+}
+
+void others_add(struct others *o, char *addr)
+{
+	struct net_peer *p = NULL;
+
+	if (!is_known(o, addr) && o->n < CLUSTER_NODES_MAX)
+		p = net_dial(o->net, addr, NULL, NULL);
+	if (p == NULL) {
+		free(addr);
+		return;
+	}
+	net_expect(p, NET_NODE);
+	o->v[o->n].addr = addr;
+	o->v[o->n++].peer = p;
+}
+
+static bool is_listed(struct bytes nodes, const char *addr)
+{
+	struct bytes part;
+	struct msg_node m;
+
+	while (msg_list_next(&nodes, &part))
+		if (msg_get_node(part, &m, MSG_VERSION) && bytes_is(m.addr, addr))
+			return true;
+	return false;
+}
+
+bool others_replace(struct others *o, struct bytes nodes)
+{
+	struct bytes part;
+	struct msg_node m;
+
+	if (!is_listed(nodes, o->self))
+		return false;
+	for (size_t i = o->n; i > 0; i--)
+		if (!is_listed(nodes, o->v[i - 1].addr)) {
+			net_hangup(o->v[i - 1].peer);
+			free(o->v[i - 1].addr);
+			o->v[i - 1] = o->v[--o->n];
+		}
+	while (msg_list_next(&nodes, &part))
+		if (msg_get_node(part, &m, MSG_VERSION))
+			others_add(o, mem_copy(m.addr.p, m.addr.n));
+	return true;
+}
+
+/* A node of protocol version 2 would count these messages as bad. */
+static bool understands(const struct net_peer *p, unsigned type)
+{
+	return (type != MSG_clock_ask && type != MSG_chosen_ask) || net_peer_version(p) >= 3;
+}
+
+void others_send(struct others *o, uint32_t incarnation, unsigned type, struct bytes body)
+{
+	for (size_t i = 0; i < o->n; i++) {
+		struct net_peer *p = o->v[i].peer;
+		struct buf *b;
+
+		if (incarnation != 0 && net_peer_incarnation(p) != incarnation)
+			continue;
+		b = understands(p, type) ? net_send(p, type) : NULL;
+		if (b != NULL) {
+			buf_bytes(b, body);
+			net_sent(p);
+		}
+		if (incarnation != 0)
+			return;
+	}
+}

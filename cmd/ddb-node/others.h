@@ -1,0 +1,32 @@
+/*
+ * others: this node's connections to the other nodes of the cluster, for messages that need no answer.
+ * Does not: retry.  A message to a node that is down, or whose queue is full, is dropped.
+ */
+#ifndef NODE_OTHERS_H
+#define NODE_OTHERS_H
+
+#include "cluster/cluster.h"
+#include "net/net.h"
+
+struct others {
+	struct net *net;
+	char *self; /* our address, absolute */
+	struct {
+		char *addr; /* absolute */
+		struct net_peer *peer;
+	} v[CLUSTER_NODES_MAX];
+	size_t n;
+};
+
+void others_init(struct others *o, struct net *net, char *self); /* takes ownership of self */
+void others_fini(struct others *o);                              /* harmless if o is zeroed */
+
+/* Dials addr, unless it is known or our own.  Takes ownership of addr. */
+void others_add(struct others *o, char *addr);
+/* nodes is a list of msg_node, which replaces ours.  False, and nothing changes, if this node is not in it. */
+bool others_replace(struct others *o, struct bytes nodes);
+
+/* To the node with this incarnation; 0: to all. */
+void others_send(struct others *o, uint32_t incarnation, unsigned type, struct bytes body);
+
+#endif
