@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "check.h"
+#include "cluster/home_memory.h"
 #include "host.h"
 #include "join.h"
 #include "show.h"
@@ -108,6 +109,8 @@ int main(int argc, char **argv)
 		log_err("the cluster file has no node %s", name);
 		code = DDB_EXIT_USAGE;
 	}
+	if (code == 0)
+		code = home_memory_enter(d.home);
 	if (code == 0)
 		code = identity_open(&id, d.home, name, d.cluster.id);
 	if (code == 0)

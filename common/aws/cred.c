@@ -316,7 +316,7 @@ static int write_fresh(int fd)
 	explicit_bzero(secret, sizeof secret);
 	explicit_bzero(text, n);
 	free(text);
-	return rc == 0 ? fsync(fd) : -1;
+	return rc == 0 ? file_sync_fd(fd) : -1;
 }
 
 int cred_create(const char *path, char *error)

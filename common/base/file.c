@@ -17,6 +17,8 @@
 #define PIECE_BYTES 4096
 #define TEMP_NAME "%s.new"
 
+static bool syncing = true; /* written by file_stop_syncing alone */
+
 static void close_keeping_errno(int fd)
 {
 	int error = errno;
@@ -68,13 +70,30 @@ int file_write_all(int fd, struct bytes data)
 	return 0;
 }
 
+/* --- syncing */
+
+void file_stop_syncing(void)
+{
+	syncing = false;
+}
+
+bool file_is_syncing(void)
+{
+	return syncing;
+}
+
+int file_sync_fd(int fd)
+{
+	return syncing ? fsync(fd) : 0;
+}
+
 int file_sync(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
 
 	if (fd < 0)
 		return -1;
-	rc = fsync(fd);
+	rc = file_sync_fd(fd);
 	close_keeping_errno(fd);
 	return rc;
 }
@@ -163,7 +182,7 @@ int file_commit(struct file_writer *w)
 	int rc;
 
 	/* Rename before close, because the descriptor holds the lock. */
-	if ((durable && fsync(w->fd) != 0) || rename(w->temp, w->path) != 0) {
+	if ((durable && file_sync_fd(w->fd) != 0) || rename(w->temp, w->path) != 0) {
 		file_abort(w);
 		return -1;
 	}

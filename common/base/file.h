@@ -15,7 +15,15 @@ int file_read_text(const char *path, struct buf *out); /* a file that people edi
 int file_write_all(int fd, struct bytes data); /* goes on after short writes and EINTR */
 
 int file_sync(const char *path);        /* fsync a file or a directory */
+int file_sync_fd(int fd);               /* the same, if it is open */
 int file_sync_parent(const char *path); /* fsync the directory that holds path, which makes the name durable */
+
+/*
+ * For a process whose files nobody opens after a crash of the machine: from now on no function here syncs.  Call it
+ * before threads start.
+ */
+void file_stop_syncing(void);
+bool file_is_syncing(void);
 
 enum file_flag {
 	/* Sync the file and its directory.  Without this flag a power cut may leave the file empty. */

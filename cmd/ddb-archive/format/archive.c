@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/home.h"
+#include "cluster/home_memory.h"
 #include "format/health_pipe.h"
 #include "format/object.h"
 
@@ -99,6 +100,9 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	default:
 		return DDB_EXIT_USAGE;
 	}
+	/* A repository elsewhere outlives a home in memory, so it is synced. */
+	if (archive_repo_options(a, o).url == NULL && home_memory_enter(a->home) != 0)
+		return DDB_EXIT_USAGE;
 	buf_hex(&hex, (struct bytes){ a->cluster.id, sizeof a->cluster.id });
 	memcpy(a->id, hex.p, sizeof a->id - 1);
 	buf_fini(&hex);

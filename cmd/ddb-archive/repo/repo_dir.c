@@ -227,7 +227,7 @@ static int sync_dirs(struct dir *d, const char *name)
 
 		free(dir);
 		if (rc == 0)
-			rc = fsync(fd);
+			rc = file_sync_fd(fd);
 		if (fd >= 0)
 			close(fd);
 		if (rc != 0)
@@ -266,7 +266,7 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 	fd = make_temporary(d, temporary);
 	if (fd < 0)
 		return fail(d, TEMPORARY, "cannot create a file");
-	if (file_write_all(fd, data) != 0 || inject_fault("repo.write") != 0 || fsync(fd) != 0)
+	if (file_write_all(fd, data) != 0 || inject_fault("repo.write") != 0 || file_sync_fd(fd) != 0)
 		result = fail(d, temporary, "write");
 	else if (make_dirs(d, name) != 0)
 		result = fail(d, name, "cannot create its directory");

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/log.h"
 
 static char path[PATH_MAX]; /* "": none was opened; static, because a signal handler may spend it */
@@ -48,7 +49,7 @@ bool reserve_check(struct reserve *r, uint64_t owed)
 
 void reserve_open(struct reserve *r, const char *dir)
 {
-	*r = (struct reserve){ .dir = dir };
+	*r = (struct reserve){ .dir = dir, .never = !file_is_syncing() };
 	if ((size_t)snprintf(path, sizeof path, "%s/reserve", dir) >= sizeof path) {
 		path[0] = '\0';
 		r->never = true;

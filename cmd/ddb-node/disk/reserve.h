@@ -2,7 +2,7 @@
  * reserve: a file that reserves some of the disk for this node.  If other programs fill the disk to its last byte, the
  * first write of the node that finds no room deletes the file and is retried.  So the node can still store what it has
  * accepted, trim its WAL and drop tables.  When there is room again, the file is allocated again.
- * A process has one reserve.
+ * A process has one reserve.  A node that does not sync has none, because there the file would take memory.
  * Does not: fail.  Without the file, the node has only the disk's free space.
  */
 #ifndef NODE_DISK_RESERVE_H
@@ -12,7 +12,7 @@
 
 struct reserve {
 	const char *dir; /* the caller's */
-	bool never;      /* this file system has no fallocate */
+	bool never;      /* the node does not sync, or this file system has no fallocate */
 	bool full;
 	struct diskfree room; /* at the last check */
 };

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
+#include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "cluster/rpc_fanout.h"
 #include "net/net_addr.h"
@@ -219,6 +220,7 @@ static int show(struct status *s, bool json)
 	if (pidfd >= 0)
 		close(pidfd);
 	s->endpoint = home_endpoint(s->home);
+	s->in_memory = home_memory_is(s->home);
 	collect(s);
 	list_regions(s);
 	if (json) {

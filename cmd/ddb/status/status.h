@@ -41,6 +41,7 @@ struct status {
 	struct cluster cluster;
 	pid_t supervisor; /* 0: none, or not on this machine */
 	char *endpoint;   /* "http://127.0.0.1:8000"; NULL: not ready */
+	bool in_memory;   /* `ddb up --in-memory` runs the home */
 	struct status_process *processes;
 	size_t processes_n, up;
 	struct cluster_state state;      /* from autoadmin; empty if none has answered */

@@ -52,6 +52,8 @@ void status_show_json(const struct status *s, struct buf *out)
 		json_write_null(&w);
 	json_write_name(&w, "any_key");
 	json_write_bool(&w, takes_any_key(s));
+	json_write_name(&w, "in_memory");
+	json_write_bool(&w, s->in_memory);
 	json_write_name(&w, "supervisor");
 	if (s->supervisor != 0)
 		json_write_u64(&w, (uint64_t)s->supervisor);
@@ -347,8 +349,9 @@ static void show_report(struct bytes report, struct buf *out)
 void status_show_text(const struct status *s, double now_s, struct buf *out)
 {
 	if (s->endpoint != NULL)
-		put_line(out, "%s, %shome %s", s->endpoint, takes_any_key(s) ? "any key and region (--any-key), " : "",
-		         s->home);
+		put_line(out, "%s, %s%shome %s", s->endpoint,
+		         takes_any_key(s) ? "any key and region (--any-key), " : "",
+		         s->in_memory ? "nothing is synced or kept (--in-memory), " : "", s->home);
 	else
 		put_line(out, "not ready, home %s", s->home);
 	buf_str(out, "\n");

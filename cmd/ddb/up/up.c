@@ -20,6 +20,7 @@
 #include "base/spawn.h"
 #include "client/client.h"
 #include "cluster/daemon.h"
+#include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "up/commands.h"
 #include "up/up_regions.h"
@@ -104,6 +105,8 @@ static void describe_service(const struct up *u, const char *home, const struct 
 	buf_fmt(out, "DynamoDB at http://%s, %s", endpoint, regions);
 	buf_fmt(out, ", %zu replica%s, ready in %.1f s.\n", up_home_replicas(&u->cluster),
 	        up_home_replicas(&u->cluster) == 1 ? "" : "s", (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
+	if (u->in_memory)
+		buf_str(out, "  data     in memory: nothing is synced, and all tables are lost at the end\n");
 	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");
 	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
 	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
@@ -329,7 +332,7 @@ int up_serve(struct up *u)
 /* Run the home, in the process that stays. */
 static int run_home(struct up *u)
 {
-	int code = u->ephemeral ? up_home_ephemeral(u) : 0;
+	int code = u->in_memory ? up_memory_begin(u) : u->ephemeral ? up_home_ephemeral(u) : 0;
 
 	if (code != 0)
 		return code;
@@ -343,6 +346,8 @@ static int run_home(struct up *u)
 	}
 	if (u->ephemeral && home_remove(u->home) != 0 && code == 0)
 		code = DDB_EXIT_IO;
+	if (u->in_memory)
+		up_memory_end(u);
 	return code;
 }
 
@@ -399,6 +404,10 @@ int up_start(struct up *u, const char *home, const char *region)
 {
 	int code;
 
+	if (u->in_memory) {
+		u->ephemeral = true;
+		u->replicas = 1;
+	}
 	/* A log file gets more detail than a terminal. */
 	if (u->log_level == NULL)
 		u->log_level = u->detach ? "info" : "warn";
@@ -413,6 +422,12 @@ int up_start(struct up *u, const char *home, const char *region)
 		return DDB_EXIT_USAGE;
 	unsetenv(HOME_REGION_OPTION); /* our children are told their homes */
 	code = u->ephemeral ? -1 : up_regions_request(u);
+	if (code < 0 && !u->ephemeral && home_memory_is(u->home)) {
+		log_err("%s belongs to a run of `ddb up --in-memory`, and cannot be started again; choose another home "
+		        "with --home or DDB_HOME",
+		        u->home);
+		code = DDB_EXIT_USAGE;
+	}
 	if (code < 0 && u->detach) {
 		/* Close inherited descriptors, which would otherwise stay open as long as the cluster runs. */
 		close_range(STDERR_FILENO + 1, ~0u, 0);
@@ -443,6 +458,19 @@ static void choose_regions(const struct opt_usage *usage, struct up *u, const ch
 		u->region = region != NULL ? region : u->regions.v[0];
 }
 
+static void check_options(const struct opt_usage *usage, const struct up *u, const char *home)
+{
+	if ((u->ephemeral || u->in_memory) && home != NULL)
+		opt_fail(usage, "%s makes a home of its own; it cannot be combined with --home",
+		         u->in_memory ? "--in-memory" : "--ephemeral");
+	if (u->in_memory && u->replicas > 1)
+		opt_fail(usage, "--in-memory has one replica; for three in a temporary home, use --ephemeral");
+	if (u->in_memory && u->new_cluster)
+		opt_fail(usage, "--in-memory runs on one host; it cannot be combined with --new-cluster");
+	if (u->throttle && (u->no_throttle || u->guard.any_key))
+		opt_fail(usage, "--throttle cannot be combined with --no-throttle or --any-key");
+}
+
 int up_run(int argc, char **argv)
 {
 	static const char *const replica_choices[] = { "1", "3", NULL };
@@ -464,6 +492,7 @@ int up_run(int argc, char **argv)
 		OPT_STR(0, "tls-password", "FILE", "password of the private key, in the first line", &u.tls.password),
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
 		OPT_FLAG(0, "ephemeral", "use a temporary home, and remove it at the end", &u.ephemeral),
+		OPT_FLAG(0, "in-memory", "for tests: the same with one replica, and nothing is synced", &u.in_memory),
 		OPT_CHOICE(0, "replicas", "1|3", "replicas of each item, one in each zone (first start only; 3)",
 		           &replicas, replica_choices),
 		OPT_STR(0, "region", "NAME",
@@ -523,16 +552,13 @@ int up_run(int argc, char **argv)
 	up_init(&u);
 	opt_parse(&usage, argc, argv);
 	log_open("ddb"); /* from here on this is a daemon */
-	if (u.ephemeral && home != NULL)
-		opt_fail(&usage, "--ephemeral makes a home of its own; it cannot be combined with --home");
-	if (u.throttle && (u.no_throttle || u.guard.any_key))
-		opt_fail(&usage, "--throttle cannot be combined with --no-throttle or --any-key");
+	if (replicas >= 0)
+		u.replicas = replicas == 0 ? 1 : 3;
+	check_options(&usage, &u, home);
 	if (!up_listen_choose(&u, listen, port, &why) || !up_listen_check_tls(&u, &why))
 		opt_fail(&usage, "%.*s", BYTES_ARG(why));
 	choose_regions(&usage, &u, region, regions);
 	if (level >= 0)
 		u.log_level = daemon_log_levels[level];
-	if (replicas >= 0)
-		u.replicas = replicas == 0 ? 1 : 3;
 	return up_start(&u, home, regions == NULL ? home_region_wanted(region) : NULL);
 }

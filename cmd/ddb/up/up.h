@@ -57,6 +57,7 @@ struct up {
 	char *home; /* absolute */
 	char *bin;  /* directory of the programs */
 	bool detach, ephemeral, first_life;
+	bool in_memory;           /* implies ephemeral, and one replica */
 	uint64_t replicas;        /* 0: as the home has them, or 3 */
 	const char *region;       /* of a new cluster */
 	struct opt_list regions;  /* the names of --regions; never freed */
@@ -83,10 +84,12 @@ struct up {
 	} tls;
 	/* state */
 	enum up_role role;
-	int lock;      /* descriptor; -1: not locked */
-	int reserved;  /* a socket bound to the port, never listening */
-	int life[2];   /* a pipe.  Only we have its writing end, so daemons see when we die */
-	int exit_pipe; /* it carries the exit code of our start to the process that waits for it; -1: nobody waits */
+	int lock;        /* descriptor; -1: not locked */
+	int reserved;    /* a socket bound to the port, never listening */
+	int life[2];     /* a pipe.  Only we have its writing end, so daemons see when we die */
+	int exit_pipe;   /* it carries the exit code of our start to the process that waits for it; -1: nobody waits */
+	int memory_lock; /* descriptor, with in_memory: the home lives as long as it is open */
+	pid_t janitor;   /* with in_memory */
 	struct cluster cluster;
 	bool hosts;  /* some processes of the cluster run on other hosts */
 	bool router; /* a router runs on this host */
@@ -120,6 +123,12 @@ size_t up_home_replicas(const struct cluster *c); /* the replicas of an item: on
 int up_home_started(struct up *u); /* records that the cluster has served: from now on a node without files was wiped */
 int up_home_ephemeral(struct up *u);                           /* makes a temporary directory, and sets home */
 void up_home_warn_wiped(const struct up *u, const char *node); /* warns if the disk of that node, "node-a", was wiped */
+
+/* --- up_memory.c */
+
+/* Remove what killed clusters have left, make a home in memory, and set home.  0, or an exit code after saying why. */
+int up_memory_begin(struct up *u);
+void up_memory_end(struct up *u); /* after the home was removed */
 
 /* --- up_hosts.c */
 

@@ -245,7 +245,7 @@ int up_home_started(struct up *u)
 	int code = 0;
 
 	/* From now on a wiped node must never be mistaken for a new one. */
-	if (fd < 0 || fsync(fd) != 0 || file_sync(u->home) != 0) {
+	if (fd < 0 || file_sync_fd(fd) != 0 || file_sync(u->home) != 0) {
 		log_err("%s: %m", path);
 		code = DDB_EXIT_IO;
 	}

@@ -164,7 +164,7 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 	int code;
 
 	u->guard.any_key = u->guard.like_local = true;
-	u->ephemeral = l->in_memory;
+	u->in_memory = l->in_memory;
 	u->greet = greet;
 	u->greet_arg = l;
 	u->replicas = 1;
@@ -194,7 +194,7 @@ int up_local_run(int argc, char **argv)
 		OPT_U64(0, "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &l.port, 0,
 		        65535),
 		OPT_STR(0, "dbPath", "DIR", "keep the data in DIR/" HOME_NAME " (the current directory)", &l.db_path),
-		OPT_FLAG(0, "inMemory", "use a temporary home, and remove it at the end", &l.in_memory),
+		OPT_FLAG(0, "inMemory", "sync nothing, and keep no data after the end", &l.in_memory),
 		OPT_STR(0, "cors", "LIST",
 		        "let web pages of these origins send requests, in addition to those of this machine", &l.cors),
 		OPT_FLAG(0, "sharedDb", "no effect: all keys and regions always share the tables", &l.unused),
