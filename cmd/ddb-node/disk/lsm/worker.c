@@ -10,6 +10,7 @@
 #include <uthash.h>
 
 #include "base/fault.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -63,10 +64,10 @@ static int publish(struct worker *w, const char *name)
 	char *from = mem_fmt("%s" SUFFIX_NEW, name);
 	int fd = openat(w->fd, from, O_RDONLY | O_CLOEXEC), r = -1;
 
-	if (fd < 0 || (errno = fault_hit("store.publish")) != 0 || fsync(fd) != 0 ||
+	if (fd < 0 || (errno = fault_hit("store.publish")) != 0 || file_sync_fd(fd) != 0 ||
 	    renameat(w->fd, from, w->fd, name) != 0)
 		fail(w, from, "publish");
-	else if ((errno = fault_hit("store.dirsync")) != 0 || fsync(w->fd) != 0)
+	else if ((errno = fault_hit("store.dirsync")) != 0 || file_sync_fd(w->fd) != 0)
 		fail(w, "", "fsync");
 	else
 		r = 0;

@@ -5,6 +5,7 @@
 #include <stdalign.h>
 #include <stddef.h>
 
+#include "base/file.h"
 #include "base/mem.h"
 #include "disk/reserve.h"
 
@@ -38,7 +39,7 @@ static size_t tail_at(const sqlite3_vfs *below)
 static int sync_file(sqlite3_file *f, int flags)
 {
 	tail_of(f)->unsynced = 0;
-	return tail_of(f)->base->xSync(f, flags);
+	return file_is_syncing() ? tail_of(f)->base->xSync(f, flags) : SQLITE_OK;
 }
 
 static int write_file(sqlite3_file *f, const void *p, int n, sqlite3_int64 off)
