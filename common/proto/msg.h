@@ -36,6 +36,7 @@ enum msg_returns {
 enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT };
 /* followed by a number: the text with which a possibly stale replica refuses an eventually consistent read */
 #define MSG_PASSED_ON "may be behind, at slot "
+#define MSG_INDEXED "indexed" /* the text of a write's OK if the global indexes lack nothing: index_wait is needless */
 
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
 /* For a hot partition. */

@@ -58,11 +58,20 @@ static void encode_wait(void *arg, const struct route_table *t, const struct rou
 	msg_put_index_wait(out, &(struct msg_index_wait){ .group = p->group }, version);
 }
 
+/* Every answer of a node begins with a result and a text. */
+static bool is_indexed(struct bytes answer)
+{
+	struct cur c = cur_of(answer);
+
+	cur_u16(&c);
+	return bytes_is(cur_lenbytes(&c), MSG_INDEXED);
+}
+
 static void on_written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct index_wait *s = arg;
 
-	if (result != RESULT_OK) {
+	if (result != RESULT_OK || is_indexed(body)) {
 		finish(s, result, t, body);
 		return;
 	}

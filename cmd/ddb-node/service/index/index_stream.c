@@ -412,6 +412,12 @@ static bool is_acknowledged(const struct index_stream *f)
 	return f->batch->waiting == 0;
 }
 
+/* A client that waits for the indexes sends nothing that could make the batch larger. */
+static bool is_batch_due(const struct node *n, const struct index_stream *f)
+{
+	return turn_now(n) >= f->due || f->nasking > 0;
+}
+
 static void send_outbox(struct node *n, struct group *g, struct index_stream *f)
 {
 	index_stream_set_targets(f, indexes_of(n, g));
@@ -419,7 +425,7 @@ static void send_outbox(struct node *n, struct group *g, struct index_stream *f)
 		send_parts(n, g, f);
 	if (f->batch != NULL && is_acknowledged(f))
 		end_batch(n, g, f);
-	while (f->batch == NULL && f->some && turn_now(n) >= f->due && group_chosen(g) > f->looked &&
+	while (f->batch == NULL && f->some && is_batch_due(n, f) && group_chosen(g) > f->looked &&
 	       index_stream_parents_done(n, g, f)) {
 		start_batch(n, g, f);
 		if (f->batch == NULL || !is_acknowledged(f) || !end_batch(n, g, f))

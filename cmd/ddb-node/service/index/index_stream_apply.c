@@ -79,21 +79,22 @@ static void read_source_progress(struct node *n, struct group *g, uint64_t sourc
 	buf_fini(&im.row);
 }
 
-/* Decode the rows of m into v, which has room for ENTRY_ROWS_MAX.  False: m is malformed. */
-static bool read_rows(const struct group *g, const struct msg_index_batch *m, struct taken *v, size_t *n)
+/* Decode the rows of m into *v, which the caller frees.  False: m is malformed. */
+static bool read_rows(const struct group *g, const struct msg_index_batch *m, struct taken **v, size_t *n)
 {
 	struct bytes rest = m->rows, raw;
 	uint64_t last = m->after + 1;
 
-	for (*n = 0; msg_list_next(&rest, &raw); ++*n) {
-		struct msg_index_row *r = &v[*n].row;
+	while (msg_list_next(&rest, &raw)) {
+		struct taken t = { .at = *n };
+		struct msg_index_row *r = &t.row;
 
 		if (*n == ENTRY_ROWS_MAX - 1 || !msg_get_index_row(raw, r, MSG_VERSION) || r->time < last ||
 		    r->time > m->upto || key_is_system(r->key) || r->key.n > ENTRY_KEY_BYTES_MAX ||
 		    !group_in_range(g, r->key) || (r->item.n > 0 && !item_check(r->item)))
 			return false;
 		last = r->time;
-		v[*n].at = *n;
+		MEM_PUSH(*v, *n, t);
 	}
 	return rest.n == 0;
 }
@@ -157,12 +158,12 @@ static bool redirect(struct node *n, struct group *g, const struct msg_index_bat
 
 static void apply_batch(struct node *n, struct group *g, struct index_stream *f, const struct msg_index_batch *m)
 {
-	struct taken *v = mem_new(ENTRY_ROWS_MAX * sizeof *v);
+	struct taken *v = NULL;
 	uint64_t upto, slot;
-	size_t nrows;
+	size_t nrows = 0;
 
 	read_source_progress(n, g, m->source, &upto, &slot);
-	if (!read_rows(g, m, v, &nrows)) {
+	if (!read_rows(g, m, &v, &nrows)) {
 		replica_bad_message(n);
 	} else if (m->upto <= upto) {
 		ack_when_chosen(n, g, f, slot, m);

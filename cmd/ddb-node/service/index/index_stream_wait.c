@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "service/index/index_stream_impl.h"
+#include "service/index/indexes.h"
 
 static void drop_first(struct index_stream *f)
 {
@@ -77,6 +78,17 @@ void index_stream_wait(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 	}
 	add_waiter(f, &(struct asking){ .conn = conn, .rid = rid, .time = f->newest });
 	index_stream_wait_answer(n, g, f);
+	if (f->nasking > 0)
+		turn_changed(n, g); /* the next batch is due now */
+}
+
+struct bytes index_stream_wait_text(struct node *n, struct group *g)
+{
+	const struct index_set *set = indexes_of(n, g);
+
+	if (set->n == set->locals || !index_stream_knows(n, g, service_group(g)->stream->newest))
+		return BYTES_NONE;
+	return BYTES_LIT(MSG_INDEXED);
 }
 
 static struct asking *find_child(struct index_stream *f, uint64_t child)

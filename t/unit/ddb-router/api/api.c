@@ -527,6 +527,13 @@ TEST(a_write_is_answered_when_its_global_indexes_have_it)
 		CHECK_INT(req.answers, 1);
 		done(&req);
 	}
+	/* The node knows that there is nothing to wait for. */
+	ask(&f, &req, "PutItem", put);
+	memds_answers();
+	node_answers(RESULT_OK, MSG_INDEXED, false);
+	CHECK_INT(req.status, 200);
+	CHECK(sent_find(MSG_index_wait) == NULL);
+	done(&req);
 	/* What was refused changed no index. */
 	ask(&f, &req, "PutItem", put);
 	memds_answers();
