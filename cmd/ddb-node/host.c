@@ -20,13 +20,15 @@
 #include "others.h"
 #include "paxos/px.h"
 #include "permit.h"
+#include "wakeup.h"
 
 #define ROOM_EVERY_US 250000u
 #define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
-#define REST_MIN 5    /* per cent of the time; a loop that is idle for less is busy */
-#define OWED 3        /* pending writes count thrice: all three replicas may share one disk */
-#define FILES_OURS 64 /* descriptors for everything but stores */
+#define REST_MIN 5     /* per cent of the time; a loop that is idle for less is busy */
+#define FEW_REQUESTS 4 /* in a turn; with more, the loop does not wait for a sync */
+#define OWED 3         /* pending writes count thrice: all three replicas may share one disk */
+#define FILES_OURS 64  /* descriptors for everything but stores */
 
 _Static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
 
@@ -53,9 +55,11 @@ struct host {
 	struct node_metrics metrics;
 	uint64_t seed[2];
 	char boot_id[CLOCK_BOOT_ID_MAX];
-	uv_async_t wal_done, store_done;
+	struct wakeup wal_done, store_done;
+	unsigned requests;  /* in this turn */
+	uint64_t synced_us; /* how long the loop has waited for its own syncs, in all */
 	uv_prepare_t turn;
-	uv_idle_t awake; /* active while requests are queued, so that the loop polls without waiting */
+	uv_idle_t awake; /* active while work is left, so that the loop polls without waiting */
 	uv_timer_t tick;
 	uint64_t tick_at; /* when that timer fires, if it is set */
 	bool stopping;
@@ -149,22 +153,35 @@ static void on_awake(uv_idle_t *i)
 	(void)i;
 }
 
+/* The messages leave first, so that the followers sync meanwhile. */
+static void write_log(struct host *h)
+{
+	net_flush(h->d->net);
+	h->synced_us += wal_disk_write(h->disk, replica_wal(h->node));
+	node_written(h->node, clock_us());
+	node_flush_early(h->node, clock_us());
+}
+
 static void on_turn(uv_prepare_t *p)
 {
 	struct host *h = p->data;
 	uint64_t now;
 
+	wal_disk_offer(h->disk, h->requests <= FEW_REQUESTS && node_queued(h->node) == 0);
+	h->requests = 0;
 	/* What this turn's events have caused, acknowledgements above all, does not wait for the queued requests. */
 	if (node_queued(h->node) > 0) {
 		node_flush_early(h->node, clock_us());
 		net_flush(h->d->net);
 	}
-	now = clock_us();
-	node_flush(h->node, now);
-	if (node_queued(h->node) > 0)
+	node_flush(h->node, clock_us());
+	if (wal_disk_is_left(h->disk))
+		write_log(h);
+	if (node_queued(h->node) > 0 || wal_disk_is_left(h->disk))
 		uv_idle_start(&h->awake, on_awake);
 	else
 		uv_idle_stop(&h->awake);
+	now = clock_us();
 	set_tick(h, now);
 	batching_turn_ends(&h->batching, now);
 	map_push_flush(&h->map_push);
@@ -207,6 +224,12 @@ static void reclaim_space(struct host *h, uint64_t now)
 	h->shrinks = log_trim_shrinks(h->node);
 }
 
+/* The loop syncs only while it has nothing else to do, so that time counts as idle. */
+static uint64_t idle_time_us(struct host *h)
+{
+	return uv_metrics_idle_time(&h->d->loop) / 1000 + h->synced_us;
+}
+
 static void check_idle_time(struct host *h, uint64_t now)
 {
 	uint64_t passed = now - h->rest.from, idle_us;
@@ -214,7 +237,7 @@ static void check_idle_time(struct host *h, uint64_t now)
 
 	if (passed < REST_EVERY_US)
 		return;
-	idle_us = uv_metrics_idle_time(&h->d->loop) / 1000;
+	idle_us = idle_time_us(h);
 	busy = h->rest.from != 0 && (idle_us - h->rest.idle_us) * 100 < passed * REST_MIN;
 	h->rest.idle_us = idle_us;
 	h->rest.from = now;
@@ -227,7 +250,7 @@ static void measure_pressure(struct host *h, uint64_t now)
 	const struct wal_disk_metrics *w = wal_disk_metrics(h->disk);
 
 	node_measure(h->node,
-	             &(struct pressure_totals){ .idle_us = uv_metrics_idle_time(&h->d->loop) / 1000,
+	             &(struct pressure_totals){ .idle_us = idle_time_us(h),
 	                                        .sync_us = w->sync_us.sum,
 	                                        .syncs = w->syncs.v,
 	                                        .sync_bytes = w->bytes.v,
@@ -251,29 +274,27 @@ static void on_tick(uv_timer_t *t)
 	daemon_end(h->d, DDB_EXIT_DONE);
 }
 
-static void on_wal(uv_async_t *a)
+static void on_wal(void *arg)
 {
-	struct host *h = a->data;
+	struct host *h = arg;
 
 	wal_disk_poll(h->disk, replica_wal(h->node));
 	node_written(h->node, clock_us());
 }
 
-static void on_store(uv_async_t *a)
+static void on_store(void *arg)
 {
-	struct host *h = a->data;
-
-	lsm_poll(h->stores);
+	lsm_poll(((struct host *)arg)->stores);
 }
 
 static void wake_wal(void *arg)
 {
-	uv_async_send(&((struct host *)arg)->wal_done);
+	wakeup_send(&((struct host *)arg)->wal_done);
 }
 
 static void wake_store(void *arg)
 {
-	uv_async_send(&((struct host *)arg)->store_done);
+	wakeup_send(&((struct host *)arg)->store_done);
 }
 
 /*
@@ -357,8 +378,10 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	const char *forbidden = permit_forbids(net_conn_role(c), type, body);
 	struct host *h = arg;
 
-	if (net_conn_role(c) == NET_ROUTER)
+	if (net_conn_role(c) == NET_ROUTER) {
 		batching_request(&h->batching);
+		h->requests++;
+	}
 	if (forbidden != NULL)
 		net_conn_drop(c, forbidden);
 	else if (type == MSG_map_nodes)
@@ -487,7 +510,10 @@ static int first_group(struct host *h, const struct cluster_node *self)
 static void await_disk(struct host *h)
 {
 	for (node_flush(h->node, clock_us()); !wal_idle(replica_wal(h->node)); node_flush(h->node, clock_us()))
-		uv_run(&h->d->loop, UV_RUN_ONCE);
+		if (wal_disk_is_left(h->disk))
+			write_log(h);
+		else
+			uv_run(&h->d->loop, UV_RUN_ONCE);
 }
 
 static void init_handles(struct host *h)
@@ -495,12 +521,10 @@ static void init_handles(struct host *h)
 	uv_loop_t *loop = &h->d->loop;
 
 	uv_loop_configure(loop, UV_METRICS_IDLE_TIME);
-	uv_async_init(loop, &h->wal_done, on_wal);
-	uv_async_init(loop, &h->store_done, on_store);
 	uv_prepare_init(loop, &h->turn);
 	uv_idle_init(loop, &h->awake);
 	uv_timer_init(loop, &h->tick);
-	h->wal_done.data = h->store_done.data = h->turn.data = h->tick.data = h;
+	h->turn.data = h->tick.data = h;
 	h->env = (struct node_env){ h, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full };
 	h->seed[0] = wal_random(NULL);
 	h->seed[1] = wal_random(NULL) | 1;
@@ -535,6 +559,9 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	struct store store;
 	bool lost = false, first = !id->used;
 
+	if (!wakeup_open(&h->wal_done, &h->d->loop, on_wal, h) ||
+	    !wakeup_open(&h->store_done, &h->d->loop, on_store, h))
+		return DDB_EXIT_IO;
 	if (!open_storage(h, id->dir, o->node.replica.stream_bytes))
 		return DDB_EXIT_IO;
 	memcpy(wal.cluster, h->d->cluster.id, 16);
@@ -616,8 +643,8 @@ void host_free(struct host *h)
 	others_fini(&h->others);
 	if (h->stores != NULL)
 		lsm_close(h->stores);
-	uv_close((uv_handle_t *)&h->wal_done, NULL);
-	uv_close((uv_handle_t *)&h->store_done, NULL);
+	wakeup_close(&h->wal_done);
+	wakeup_close(&h->store_done);
 	uv_close((uv_handle_t *)&h->turn, NULL);
 	uv_close((uv_handle_t *)&h->awake, NULL);
 	uv_close((uv_handle_t *)&h->tick, freed); /* the last of them to close */

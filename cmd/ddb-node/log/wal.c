@@ -18,7 +18,8 @@ struct batch {
 	TAILQ_ENTRY(batch) link;
 	uint64_t first;
 	struct buf bytes;
-	bool closed; /* padded: nothing can be added */
+	uint64_t records; /* without the padding */
+	bool closed;      /* padded: nothing can be added */
 };
 
 /* OVER: written, and the disk pauses before the next */
@@ -192,6 +193,7 @@ static struct batch *open_batch(struct wal *w, size_t need)
 		b = w->spare != NULL ? w->spare : mem_new(sizeof *b);
 		w->spare = NULL;
 		b->first = w->end;
+		b->records = 0;
 		b->closed = false;
 		buf_clear(&b->bytes);
 		buf_room(&b->bytes, w->batch_bytes);
@@ -211,6 +213,7 @@ uint64_t wal_append(struct wal *w, uint8_t kind, uint64_t group, uint64_t ballot
 	b = open_batch(w, need);
 	position = b->first + b->bytes.n;
 	put_record(b, kind, group, ballot, slot, body);
+	b->records++;
 	w->waiting += need;
 	w->end = b->first + b->bytes.n;
 	return position;
@@ -358,6 +361,11 @@ uint64_t wal_segment_begins(const struct wal *w)
 uint64_t wal_batch_begins(const struct wal *w)
 {
 	return wal_idle(w) ? w->end : TAILQ_LAST(&w->batches, batches)->first;
+}
+
+uint64_t wal_in_flight(const struct wal *w)
+{
+	return w->flight == FLIGHT_BATCH ? TAILQ_FIRST(&w->batches)->records : 0;
 }
 
 bool wal_idle(const struct wal *w)

@@ -101,6 +101,7 @@ uint64_t wal_durable(const struct wal *w);        /* every position below is syn
 uint64_t wal_end(const struct wal *w);            /* position of the next record, unless a flush pads first */
 uint64_t wal_segment_begins(const struct wal *w); /* the first position of the segment that is written to */
 uint64_t wal_batch_begins(const struct wal *w);   /* records from this position on share the sync of the newest one */
+uint64_t wal_in_flight(const struct wal *w);      /* how many records were submitted and are not yet written */
 bool wal_idle(const struct wal *w);               /* nothing appended that is not durable */
 
 /* Body of the record at position (for a peer that lags): into out; false if it is damaged or no longer there. */

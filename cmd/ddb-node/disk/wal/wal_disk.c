@@ -48,6 +48,8 @@ int wal_disk_fault(struct wal_disk *d, const char *fault, const char *name, cons
 
 int wal_disk_sync_dir(struct wal_disk *d)
 {
+	if (d->never_sync)
+		return 0;
 	if (wal_disk_fault(d, "wal.dirsync", "", "fsync") != 0)
 		return -1;
 	return fsync(d->dirfd) == 0 ? 0 : wal_disk_fail(d, "", "fsync");
@@ -55,6 +57,8 @@ int wal_disk_sync_dir(struct wal_disk *d)
 
 int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name)
 {
+	if (d->never_sync)
+		return 0;
 	if (wal_disk_fault(d, "wal.sync", name, "fdatasync") != 0)
 		return -1;
 	return fdatasync(fd) == 0 ? 0 : wal_disk_fail(d, name, "fdatasync");
@@ -183,6 +187,8 @@ static void disk_prepare(void *ctx, uint64_t seq, uint64_t bytes)
 {
 	struct wal_disk *d = ctx;
 
+	if (d->never_sync)
+		return;
 	pthread_mutex_lock(&d->lock);
 	d->prepare_seq = seq;
 	d->prepare_bytes = bytes;
@@ -190,14 +196,29 @@ static void disk_prepare(void *ctx, uint64_t seq, uint64_t bytes)
 	pthread_mutex_unlock(&d->lock);
 }
 
+/* Called with the lock held.  A batch must not overtake earlier orders, and only the thread can pause. */
+static bool suits_loop(const struct wal_disk *d, const struct wal_disk_job *j, uint64_t now_us)
+{
+	if (!d->asleep || d->recycles > 0 || j->seq != d->fd_seq || j->rest_us > 0 || j->shared)
+		return false;
+	return d->never_sync || (d->has_time && wal_pace_is_quick(&d->pace, j->n, now_us));
+}
+
 static void disk_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n, uint64_t rest_us)
 {
 	struct wal_disk *d = ctx;
+	struct wal_disk_job j = { seq, off, p, n, rest_us, !d->never_sync && wal_pace_is_shared(&d->pace) };
+	uint64_t now = clock_us();
 
-	atomic_store(&d->since_us, clock_us());
 	pthread_mutex_lock(&d->lock);
-	assert(!d->submitted && !d->done && !d->ready);
-	d->job = (struct wal_disk_job){ seq, off, p, n, rest_us };
+	assert(!d->submitted && !d->done && !d->ready && !wal_disk_is_left(d));
+	if (suits_loop(d, &j, now)) {
+		d->left = j;
+		pthread_mutex_unlock(&d->lock);
+		return;
+	}
+	atomic_store(&d->since_us, now);
+	d->job = j;
 	d->submitted = true;
 	pthread_mutex_unlock(&d->lock);
 	pthread_cond_signal(&d->wake); /* after the unlock, or the thread would wake only to wait for the lock */
@@ -241,19 +262,53 @@ void wal_disk_shed(struct wal_disk *d)
 	pthread_mutex_unlock(&d->lock);
 }
 
+static void written(struct wal_disk *d, struct wal *w, uint64_t took_us)
+{
+	wal_pace_note(&d->pace, wal_in_flight(w), took_us, clock_us());
+	wal_written(w);
+}
+
 void wal_disk_poll(struct wal_disk *d, struct wal *w)
 {
+	uint64_t took_us;
 	bool done, ready;
 
 	pthread_mutex_lock(&d->lock);
 	done = d->done;
 	ready = d->ready;
+	took_us = d->took_us;
 	d->done = d->ready = false;
 	pthread_mutex_unlock(&d->lock);
 	if (done)
-		wal_written(w);
+		written(d, w, took_us);
 	if (ready)
 		wal_ready(w);
+}
+
+void wal_disk_offer(struct wal_disk *d, bool has_time)
+{
+	d->has_time = has_time;
+}
+
+bool wal_disk_is_left(const struct wal_disk *d)
+{
+	return d->left.n > 0;
+}
+
+uint64_t wal_disk_write(struct wal_disk *d, struct wal *w)
+{
+	struct wal_disk_job j = d->left;
+	uint64_t took_us;
+
+	assert(wal_disk_is_left(d));
+	d->left.n = 0;
+	if (wal_disk_put(d, &j, &took_us) != 0) {
+		d->failed(d->arg); /* w never hears of this batch, so it submits no other */
+		return 0;
+	}
+	written(d, w, took_us);
+	wal_ready(w);
+	return d->never_sync ? 0 : took_us;
 }
 
 bool wal_disk_healthy(const struct wal_disk *d, uint64_t now_us, uint64_t most_us)
@@ -317,6 +372,7 @@ struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void 
 	d->notify = notify;
 	d->failed = failed;
 	d->arg = arg;
+	d->never_sync = !file_is_syncing();
 	d->dirfd = d->read_fd = d->fd = d->next.fd = -1;
 	pthread_mutex_init(&d->lock, NULL);
 	condvar_init(&d->wake);

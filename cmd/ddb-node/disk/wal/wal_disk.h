@@ -5,9 +5,12 @@
  * The thread's priorities are: recycle segments, write batches, fill the next segment with zeros.  It fills a slice
  * whenever no batch waits or the filling falls behind, so a batch waits for one slice at most.  If the disk has no room
  * for the next segment, the thread retries; the WAL stalls only when the current segment is full.
- * After a batch the thread pauses for as long as the batch took, at most WAL_DISK_REST_US_MAX.  Without this group
- * commit, a third of the full load would keep the disk busy with syncs, and leave no time for the store.
+ * After a batch that many writers share, the thread pauses for as long as the batch took, at most WAL_DISK_REST_US_MAX.
+ * Without this group commit, a third of the full load would keep the disk busy with syncs, and leave no time for the
+ * store.  The batches of a lone writer need no thread, if the loop offers to write them (wal_disk_offer).
  * Any other error is final: it is logged, failed() is called, and nothing more is written.
+ * In a process that does not sync (file_is_syncing), a segment grows as it is written, there are no spares, and batches
+ * are left to the loop without an offer.
  * Does not: lock the directory (the home is locked).
  */
 #ifndef NODE_DISK_WAL_WAL_DISK_H
@@ -34,12 +37,21 @@ struct wal_disk_metrics {
  * Open the directory, made if missing (its parent must be there), and start the thread.
  *   notify   called by the thread when a submit is done, and when it takes the next: wake the loop, which then calls
  *            wal_disk_poll
- *   failed   called by the thread after an error was logged: end the process
+ *   failed   called by the thread or the loop after an error was logged: end the process
  * NULL if it cannot be opened, after saying why.
  */
 struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void (*failed)(void *arg), void *arg);
-void wal_disk_close(struct wal_disk *d); /* waits for what was submitted */
+void wal_disk_close(struct wal_disk *d); /* waits for what was submitted to the thread */
 struct wal_io wal_disk_io(struct wal_disk *d);
+
+/*
+ * Says whether the loop has time to wait for a sync; at first it has not.  While it has, a submit may be left to the
+ * loop, which must then call wal_disk_write before it waits for events.
+ */
+void wal_disk_offer(struct wal_disk *d, bool has_time);
+bool wal_disk_is_left(const struct wal_disk *d); /* to the loop */
+/* Writes and syncs the batch that was left, and goes on as wal_disk_poll.  Returns how long the loop has waited. */
+uint64_t wal_disk_write(struct wal_disk *d, struct wal *w);
 
 /* Deletes the spare segments, including those whose recycling is still queued. */
 void wal_disk_shed(struct wal_disk *d);

@@ -10,6 +10,7 @@
 #include <stdatomic.h>
 
 #include "disk/wal/wal_disk.h"
+#include "disk/wal/wal_pace.h"
 
 #define WAL_DISK_RECYCLES_MAX 1024 /* queued segments; log trimming is slower than the thread */
 #define WAL_DISK_NAME_BYTES 64
@@ -20,6 +21,7 @@ struct wal_disk_job {
 	const void *p;
 	size_t n;
 	uint64_t rest_us;
+	bool shared; /* pause afterwards, even if rest_us is 0 */
 };
 
 struct wal_disk {
@@ -28,25 +30,31 @@ struct wal_disk {
 	void (*notify)(void *arg);
 	void (*failed)(void *arg);
 	void *arg;
+	bool never_sync;
 	struct wal_disk_metrics metrics;
 	_Atomic uint64_t since_us; /* when the pending batch was submitted; 0: there is none */
 
 	/* The loop's own. */
 	int read_fd;
 	uint64_t read_seq;
+	struct wal_pace pace;
+	bool has_time;
+	struct wal_disk_job left; /* to the loop; n 0: none */
 
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t wake;
 	/* Orders, under lock. */
 	bool stop, broken, submitted, done, ready;
+	bool asleep; /* the thread waits for orders */
 	struct wal_disk_job job;
+	uint64_t took_us;                    /* by the job that is done */
 	uint64_t prepare_seq, prepare_bytes; /* 0: no order */
 	uint64_t recycle[WAL_DISK_RECYCLES_MAX];
 	size_t recycles;
 	bool shed;
 
-	/* The thread's own. */
+	/* The thread's own.  Only a job changes fd and fd_seq, so between jobs the loop may use them. */
 	uint64_t rest_until; /* end of the pause after a batch; 0: no pause */
 	int fd;              /* of the segment written to */
 	uint64_t fd_seq;
@@ -69,6 +77,8 @@ int wal_disk_fail(struct wal_disk *d, const char *name, const char *what);
 int wal_disk_fault(struct wal_disk *d, const char *fault, const char *name, const char *what);
 int wal_disk_sync_dir(struct wal_disk *d);
 int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name);
+/* Writes and syncs j, whose segment must be open.  -1 after an error. */
+int wal_disk_put(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *took_us);
 
 /* The thread; arg is the struct wal_disk.  Ends once d->stop is set and no order is left, or after an error. */
 void *wal_disk_run(void *arg);

@@ -23,7 +23,7 @@ static int write_all(struct wal_disk *d, int fd, const char *name, const void *p
 	while (n > 0) {
 		ssize_t wrote = pwrite(fd, p, n, (off_t)off);
 
-		if (wrote < 0 && errno == EINTR)
+		if (wrote < 0 && (errno == EINTR || (errno == ENOSPC && reserve_spend())))
 			continue;
 		if (wrote <= 0)
 			return wal_disk_fail(d, name, "write");
@@ -148,32 +148,40 @@ static int next_fill(struct wal_disk *d, bool all)
 	return rename_synced(d, WAL_DISK_TEMPORARY, name);
 }
 
-static int do_job(struct wal_disk *d, const struct wal_disk_job *j)
+int wal_disk_put(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *took_us)
 {
 	char name[WAL_DISK_NAME_BYTES];
-	uint64_t start;
+	uint64_t start = clock_us();
+
+	wal_disk_segment_name(name, j->seq);
+	if (write_all(d, d->fd, name, j->p, j->n, j->off) != 0 || wal_disk_sync_file(d, d->fd, name) != 0)
+		return -1;
+	*took_us = clock_us() - start;
+	metrics_observe(&d->metrics.sync_us, *took_us);
+	metrics_add(&d->metrics.syncs, 1);
+	metrics_add(&d->metrics.bytes, j->n);
+	return 0;
+}
+
+static int do_job(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *took_us)
+{
+	char name[WAL_DISK_NAME_BYTES];
 
 	if (d->next.seq != 0 && d->next.seq <= j->seq && next_fill(d, true) != 0)
 		return -1;
-	wal_disk_segment_name(name, j->seq);
 	if (d->fd < 0 || d->fd_seq != j->seq) {
+		wal_disk_segment_name(name, j->seq);
 		if (d->fd >= 0)
 			close(d->fd);
 		d->fd_seq = j->seq;
-		d->fd = openat(d->dirfd, name, O_WRONLY | O_CLOEXEC);
+		d->fd = openat(d->dirfd, name, O_WRONLY | O_CLOEXEC | (d->never_sync ? O_CREAT : 0), 0600);
 		if (d->fd < 0)
 			return wal_disk_fail(d, name, "open");
 		metrics_add(&d->metrics.segments, 1);
 		d->owed = 0;
 	}
-	start = clock_us();
-	if (write_all(d, d->fd, name, j->p, j->n, j->off) != 0 || wal_disk_sync_file(d, d->fd, name) != 0)
-		return -1;
-	metrics_observe(&d->metrics.sync_us, clock_us() - start);
-	metrics_add(&d->metrics.syncs, 1);
-	metrics_add(&d->metrics.bytes, j->n);
 	d->owed += 2 * j->n;
-	return 0;
+	return wal_disk_put(d, j, took_us);
 }
 
 static int do_recycle(struct wal_disk *d, uint64_t seq)
@@ -181,7 +189,7 @@ static int do_recycle(struct wal_disk *d, uint64_t seq)
 	char name[WAL_DISK_NAME_BYTES], spare[WAL_DISK_NAME_BYTES];
 
 	wal_disk_segment_name(name, seq);
-	if (d->nspares == WAL_DISK_SPARES_MAX) {
+	if (d->nspares == WAL_DISK_SPARES_MAX || d->never_sync) {
 		if (unlinkat(d->dirfd, name, 0) != 0)
 			return wal_disk_fail(d, name, "unlink");
 		return wal_disk_sync_dir(d);
@@ -214,6 +222,27 @@ static bool may_write(const struct wal_disk *d)
 	return d->submitted && (d->prepare_seq == 0 || d->job.seq < d->prepare_seq);
 }
 
+/* Does j, tells the loop, and begins the pause if one is due. */
+static int run_job(struct wal_disk *d, const struct wal_disk_job *j)
+{
+	uint64_t took_us, rest_us = j->rest_us;
+
+	if (do_job(d, j, &took_us) != 0)
+		return -1;
+	atomic_store(&d->since_us, 0);
+	if (j->shared)
+		rest_us += took_us < WAL_DISK_REST_US_MAX ? took_us : WAL_DISK_REST_US_MAX;
+	d->rest_until = rest_us > 0 ? clock_us() + rest_us : 0;
+	pthread_mutex_lock(&d->lock);
+	d->submitted = false;
+	d->took_us = took_us;
+	d->done = true;
+	d->ready = rest_us == 0;
+	pthread_mutex_unlock(&d->lock);
+	d->notify(d->arg);
+	return 0;
+}
+
 /* One piece of work; called and returns with the lock held, working without it.  -1 after an error. */
 static int work(struct wal_disk *d)
 {
@@ -238,21 +267,9 @@ static int work(struct wal_disk *d)
 		r = do_shed(d);
 	} else if (may_write(d) && (d->next.seq == 0 || d->owed < WAL_DISK_SLICE_BYTES)) {
 		struct wal_disk_job j = d->job;
-		uint64_t start = clock_us(), end;
 
 		pthread_mutex_unlock(&d->lock);
-		r = do_job(d, &j);
-		if (r == 0)
-			atomic_store(&d->since_us, 0);
-		end = clock_us();
-		d->rest_until = end + j.rest_us +
-		                (end - start < WAL_DISK_REST_US_MAX ? end - start : WAL_DISK_REST_US_MAX);
-		pthread_mutex_lock(&d->lock);
-		d->submitted = false;
-		d->done = r == 0;
-		pthread_mutex_unlock(&d->lock);
-		if (r == 0)
-			d->notify(d->arg);
+		r = run_job(d, &j);
 	} else {
 		pthread_mutex_unlock(&d->lock);
 		d->owed -= d->owed < WAL_DISK_SLICE_BYTES ? d->owed : WAL_DISK_SLICE_BYTES;
@@ -301,7 +318,9 @@ void *wal_disk_run(void *arg)
 		if (!orders && d->stop)
 			break;
 		if (!orders && d->next.seq == 0) {
+			d->asleep = true;
 			wait_for_order(d);
+			d->asleep = false;
 			continue;
 		}
 		r = work(d);

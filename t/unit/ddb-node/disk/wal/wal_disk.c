@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <ftw.h>
 #include <poll.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,8 +14,10 @@
 #include "base/clock.h"
 #include "base/prng.h"
 #include "base/fault.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/wal/wal_disk_impl.h"
 
 static int wake[2];
 static char home[64], dir[80];
@@ -78,6 +81,10 @@ static bool settle(struct wal_disk *d, struct wal *w)
 {
 	wal_flush(w);
 	while (!wal_idle(w)) {
+		if (wal_disk_is_left(d)) {
+			wal_disk_write(d, w);
+			continue;
+		}
 		if (event() == 'f')
 			return false;
 		wal_disk_poll(d, w);
@@ -293,6 +300,169 @@ TEST(the_disk_rests_after_a_batch)
 	end(d, w);
 }
 
+static void append(struct wal *w, int records)
+{
+	for (int i = 0; i < records; i++)
+		wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, 1, BYTES_LIT("x"));
+}
+
+static void await_asleep(struct wal_disk *d)
+{
+	for (bool asleep = false; !asleep; sched_yield()) {
+		pthread_mutex_lock(&d->lock);
+		asleep = d->asleep && d->prepare_seq == 0;
+		pthread_mutex_unlock(&d->lock);
+	}
+}
+
+/* A log that has a first batch, an idle thread, and the history of a fast disk, whatever this disk is like. */
+static struct wal *begin_quick(struct wal_disk **d)
+{
+	enum wal_verdict v;
+	struct wal *w;
+
+	fresh();
+	w = begin(d, &v);
+	append(w, 1);
+	CHECK(settle(*d, w));
+	await_asleep(*d);
+	(*d)->pace = (struct wal_pace){ 0 };
+	wal_pace_note(&(*d)->pace, 1, 100, clock_us());
+	return w;
+}
+
+static bool next_is_left(struct wal_disk *d, struct wal *w)
+{
+	await_asleep(d);
+	append(w, 1);
+	wal_flush(w);
+	return wal_disk_is_left(d);
+}
+
+TEST(a_lone_writer_gets_no_pause_and_many_writers_get_one)
+{
+	struct wal_disk *d;
+	struct wal *w = begin_quick(&d);
+	uint64_t start;
+
+	for (int i = 0; i < 20; i++) {
+		append(w, 1);
+		wal_flush(w);
+		CHECK_INT(wal_in_flight(w), 1);
+		CHECK(settle(d, w));
+	}
+	append(w, 100);
+	CHECK(settle(d, w));
+	await_asleep(d);
+	fault_arm("wal.sync:delay=5ms:1");
+	start = clock_us();
+	for (int i = 0; i < 2; i++) {
+		append(w, 100);
+		CHECK(settle(d, w));
+	}
+	CHECK(clock_us() - start >= 5000 + WAL_DISK_REST_US_MAX);
+	end(d, w);
+	fault_arm(NULL);
+}
+
+TEST(the_loop_writes_a_batch_only_if_it_has_offered_to)
+{
+	struct wal_disk *d;
+	struct wal *w = begin_quick(&d);
+	uint64_t syncs = wal_disk_metrics(d)->syncs.v;
+	enum wal_verdict v;
+
+	wal_disk_offer(d, true);
+	CHECK(next_is_left(d, w) && !wal_idle(w));
+	wal_disk_write(d, w);
+	CHECK(wal_idle(w) && wal_disk_metrics(d)->syncs.v == syncs + 1);
+	wal_disk_offer(d, false);
+	CHECK(!next_is_left(d, w) && settle(d, w));
+	end(d, w);
+	w = begin(&d, &v);
+	CHECK(v == WAL_CLEAN && seen == 3);
+	end(d, w);
+}
+
+TEST(backpressure_holds_for_a_lone_writer)
+{
+	struct wal_disk *d;
+	struct wal *w = begin_quick(&d);
+
+	wal_disk_offer(d, true);
+	wal_ease(w, 1000);
+	CHECK(!next_is_left(d, w) && settle(d, w));
+	end(d, w);
+}
+
+TEST(a_disk_that_stalls_holds_up_the_loop_once)
+{
+	struct wal_disk *d;
+	struct wal *w = begin_quick(&d);
+
+	wal_disk_offer(d, true);
+	fault_arm("wal.sync:delay=50ms:1");
+	CHECK(next_is_left(d, w));
+	CHECK(wal_disk_write(d, w) >= 50000);
+	for (int i = 0; i < 3; i++)
+		CHECK(!next_is_left(d, w) && settle(d, w));
+	end(d, w);
+	fault_arm(NULL);
+}
+
+TEST(an_error_on_the_loop_is_final)
+{
+	static const char *const faults[] = { "wal.write:EIO:1", "wal.sync:EIO:1" };
+
+	for (size_t i = 0; i < ARRAY_LEN(faults); i++) {
+		struct wal_disk *d;
+		struct wal *w = begin_quick(&d);
+		uint64_t durable = wal_durable(w);
+
+		wal_disk_offer(d, true);
+		fault_arm(faults[i]);
+		CHECK(next_is_left(d, w));
+		wal_disk_write(d, w);
+		while (event() != 'f')
+			;
+		CHECK(!next_is_left(d, w));
+		CHECK_INT(wal_durable(w), durable);
+		end(d, w);
+		fault_arm(NULL);
+	}
+}
+
+/* It must run last: the process never syncs again. */
+TEST(a_log_that_is_never_synced_takes_only_the_space_of_its_batches)
+{
+	struct wal_disk *d;
+	enum wal_verdict v;
+	char path[128];
+	struct stat st;
+	struct wal *w;
+
+	file_stop_syncing();
+	fault_arm("wal.sync:EIO,wal.dirsync:EIO,wal.allocate:EIO");
+	w = begin_quick(&d);
+	CHECK(next_is_left(d, w) && settle(d, w));
+	snprintf(path, sizeof path, "%s/000000000001.seg", dir);
+	CHECK(stat(path, &st) == 0 && st.st_size == WAL_SEGMENT_HEADER_BYTES + 2 * WAL_SEGMENT_BLOCK);
+	for (int i = 0; i < 300; i++) {
+		append(w, 1);
+		CHECK(settle(d, w));
+	}
+	CHECK_INT(count(".seg"), 2);
+	end(d, w);
+	w = begin(&d, &v);
+	CHECK(v == WAL_CLEAN && seen == 302);
+	append(w, 1);
+	CHECK(settle(d, w));
+	wal_trim(w, wal_durable(w));
+	end(d, w);
+	CHECK(count(".seg") == 1 && count(".spare") == 0);
+	fault_arm(NULL);
+}
+
 TEST(an_unusable_directory_is_refused)
 {
 	char keep[sizeof dir];
@@ -358,7 +528,13 @@ int main(int argc, char **argv)
 		X(a_full_disk_is_waited_for)
 		X(a_slow_disk_is_not_healthy)
 		X(the_disk_rests_after_a_batch)
+		X(a_lone_writer_gets_no_pause_and_many_writers_get_one)
+		X(the_loop_writes_a_batch_only_if_it_has_offered_to)
+		X(backpressure_holds_for_a_lone_writer)
+		X(a_disk_that_stalls_holds_up_the_loop_once)
+		X(an_error_on_the_loop_is_final)
 		X(an_unusable_directory_is_refused)
+		X(a_log_that_is_never_synced_takes_only_the_space_of_its_batches)
 	}
 	fresh();
 	rmdir(home);

@@ -1,0 +1,31 @@
+/*
+ * wal_pace: decides whether the WAL pauses after a batch, and whether the event loop may sync a batch itself.
+ * Source: cmd/ddb-node/DESIGN, The write-ahead log.
+ * Does not: read a clock.
+ */
+#ifndef NODE_DISK_WAL_WAL_PACE_H
+#define NODE_DISK_WAL_WAL_PACE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define WAL_PACE_FEW_RECORDS 3u           /* in a batch, on average: one client's transaction has about as many */
+#define WAL_PACE_FAST_US 1000u            /* a sync, on average */
+#define WAL_PACE_STALL_US 20000u          /* one sync */
+#define WAL_PACE_DISTRUST_US 10000000u    /* after a stall */
+#define WAL_PACE_QUICK_BYTES (256u << 10) /* a batch */
+
+struct wal_pace {                  /* zeroed at first */
+	uint64_t records, sync_us; /* moving averages */
+	uint64_t trusted_at;       /* 0: no sync was timed yet */
+};
+
+/* A batch of so many records was written and synced. */
+void wal_pace_note(struct wal_pace *p, uint64_t records, uint64_t took_us, uint64_t now_us);
+/* Do many writers share the batches?  Only then does a pause gather more records. */
+bool wal_pace_is_shared(const struct wal_pace *p);
+/* Can a batch of this size be expected on the disk so soon that the loop may wait for it? */
+bool wal_pace_is_quick(const struct wal_pace *p, size_t bytes, uint64_t now_us);
+
+#endif

@@ -1,0 +1,71 @@
+#include "cmd/ddb-node/disk/wal/wal_pace.h"
+
+#include "check.h"
+
+#define NOW 1000000u
+
+static void note(struct wal_pace *p, int batches, uint64_t records, uint64_t took_us)
+{
+	for (int i = 0; i < batches; i++)
+		wal_pace_note(p, records, took_us, NOW);
+}
+
+TEST(batches_are_shared_only_while_they_have_many_records)
+{
+	struct wal_pace p = { 0 };
+
+	note(&p, 100, WAL_PACE_FEW_RECORDS, 100);
+	CHECK(!wal_pace_is_shared(&p));
+	note(&p, 100, 1, 100);
+	note(&p, 1, 25, 100); /* one BatchWriteItem */
+	CHECK(!wal_pace_is_shared(&p));
+	note(&p, 3, 32, 100);
+	CHECK(wal_pace_is_shared(&p));
+	note(&p, 30, 1, 100);
+	CHECK(!wal_pace_is_shared(&p));
+}
+
+TEST(a_disk_is_quick_only_once_it_has_been_so)
+{
+	struct wal_pace fast = { 0 }, slow = { 0 };
+
+	CHECK(!wal_pace_is_quick(&fast, 4096, NOW));
+	note(&fast, 1, 1, 100);
+	CHECK(wal_pace_is_quick(&fast, WAL_PACE_QUICK_BYTES, NOW));
+	CHECK(!wal_pace_is_quick(&fast, WAL_PACE_QUICK_BYTES + 1, NOW));
+	for (int i = 0; i < 100; i++) {
+		note(&slow, 1, 1, 2 * WAL_PACE_FAST_US);
+		CHECK(!wal_pace_is_quick(&slow, 4096, NOW));
+	}
+}
+
+TEST(one_late_sync_changes_nothing_but_many_do)
+{
+	struct wal_pace p = { 0 };
+
+	note(&p, 100, 1, 100);
+	note(&p, 1, 1, 5 * WAL_PACE_FAST_US);
+	CHECK(wal_pace_is_quick(&p, 4096, NOW));
+	note(&p, 30, 1, 5 * WAL_PACE_FAST_US);
+	CHECK(!wal_pace_is_quick(&p, 4096, NOW));
+}
+
+TEST(a_stall_is_remembered_however_fast_the_next_syncs_are)
+{
+	struct wal_pace p = { 0 };
+
+	note(&p, 100, 1, 100);
+	note(&p, 1, 1, WAL_PACE_STALL_US);
+	note(&p, 1000, 1, 100);
+	CHECK(!wal_pace_is_quick(&p, 4096, NOW + WAL_PACE_DISTRUST_US - 1));
+	CHECK(wal_pace_is_quick(&p, 4096, NOW + WAL_PACE_DISTRUST_US));
+}
+
+int main(int argc, char **argv)
+{
+	X(batches_are_shared_only_while_they_have_many_records)
+	X(a_disk_is_quick_only_once_it_has_been_so)
+	X(one_late_sync_changes_nothing_but_many_do)
+	X(a_stall_is_remembered_however_fast_the_next_syncs_are)
+	return check_failures > 0;
+}
