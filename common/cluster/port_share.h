@@ -1,0 +1,49 @@
+/*
+ * port_share: how the routers of one `ddb up` share its ports.  The supervisor listens, and passes each connection to a
+ * router over a channel, which is a socket pair.  A router may pass a connection back between two requests.  What is
+ * too frequent for messages is on the board, which is shared memory.  See cmd/ddb/DESIGN, Several routers.
+ * During a deployment the supervisor and its routers are of different versions, so both formats can only be extended.
+ * Does not: choose a router.
+ */
+#ifndef COMMON_CLUSTER_PORT_SHARE_H
+#define COMMON_CLUSTER_PORT_SHARE_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#define PORT_SHARE_ROUTERS_MAX 64
+#define PORT_SHARE_TABLE_SLOTS 16384
+
+struct port_share_router {                   /* written by that router; the supervisor clears it before each start */
+	_Alignas(64) _Atomic uint32_t turns; /* of its loop; the count stands still if it hangs */
+	_Atomic uint32_t closed;             /* connections that it has closed or passed back */
+};
+
+struct port_share_board {
+	struct port_share_router router[PORT_SHARE_ROUTERS_MAX];
+	_Atomic bool stopping; /* all routers are being stopped, not just one */
+	/* By a hash of a table's name: how often a router has learned that such a table has changed. */
+	_Atomic uint32_t table_changes[PORT_SHARE_TABLE_SLOTS];
+};
+
+enum port_share_type {
+	PORT_SHARE_BOARD = 1,  /* the first message to a router: fd is the board */
+	PORT_SHARE_CONNECTION, /* fd is a connection; value is its port: 0 for --listen, 1 for --tls-listen */
+	PORT_SHARE_SHED,       /* to a router: give up `value` connections, so that others get them */
+};
+
+struct port_share_msg {
+	uint32_t type, value;
+	int fd; /* -1: none */
+};
+
+int port_share_board_new(void);                          /* the descriptor of a zeroed board, or -1 with errno */
+struct port_share_board *port_share_board_open(int fd);  /* fd may be closed afterwards.  NULL with errno */
+void port_share_board_close(struct port_share_board *b); /* NULL is harmless */
+
+/* Neither function blocks.  False with errno: EAGAIN, or EPIPE if the other side takes or sends no more. */
+bool port_share_send(int channel, struct port_share_msg m); /* the caller still has to close m.fd */
+bool port_share_receive(int channel, struct port_share_msg *m);
+
+#endif
