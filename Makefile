@@ -90,7 +90,7 @@ LDFLAGS  ?=
 cflags    = -std=c11 -D_GNU_SOURCE -DDDB_VERSION='"$(release).0"' $(warnings) -fno-strict-aliasing \
             -fstack-protector-strong $(san) -I. -Icommon -I/usr/share/include/llhttp \
             $(CFLAGS)
-libs     := -Wl,--as-needed,-z,relro,-z,now -luv -lsqlite3 -lcurl -lz -lzstd -ldeflate -lssl -lcrypto -lexpat -lyaml -lsmartcols -lpthread -lm
+libs     := -Wl,--as-needed,-z,relro,-z,now -luv -lsqlite3 -lz -lzstd -ldeflate -lssl -lcrypto -lexpat -lyaml -lsmartcols -lpthread -lm
 
 # $(call stamp,FILE,TEXT): FILE holds TEXT, and is written only when that changes.  What depends on it follows.
 # A make that finds it unchanged writes nothing, so that several can run at once.

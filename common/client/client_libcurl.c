@@ -14,15 +14,31 @@ static bool find_functions(struct client_libcurl *lib)
 		const char *name;
 		void *to;
 	} names[] = {
-		{ "curl_global_init", &lib->global_init },    { "curl_easy_init", &lib->init },
-		{ "curl_easy_setopt", &lib->setopt },         { "curl_easy_perform", &lib->perform },
-		{ "curl_easy_getinfo", &lib->getinfo },       { "curl_easy_header", &lib->header },
-		{ "curl_easy_strerror", &lib->strerror },     { "curl_easy_cleanup", &lib->cleanup },
-		{ "curl_slist_append", &lib->append },        { "curl_slist_free_all", &lib->free_all },
-		{ "curl_multi_init", &lib->multi_init },      { "curl_multi_setopt", &lib->multi_setopt },
-		{ "curl_multi_add_handle", &lib->multi_add }, { "curl_multi_remove_handle", &lib->multi_remove },
-		{ "curl_multi_assign", &lib->multi_assign },  { "curl_multi_socket_action", &lib->multi_act },
-		{ "curl_multi_info_read", &lib->multi_info }, { "curl_multi_cleanup", &lib->multi_cleanup },
+		{ "curl_global_init", &lib->global_init },
+		{ "curl_easy_init", &lib->init },
+		{ "curl_easy_setopt", &lib->setopt },
+		{ "curl_easy_perform", &lib->perform },
+		{ "curl_easy_getinfo", &lib->getinfo },
+		{ "curl_easy_header", &lib->header },
+		{ "curl_easy_strerror", &lib->strerror },
+		{ "curl_easy_cleanup", &lib->cleanup },
+		{ "curl_slist_append", &lib->append },
+		{ "curl_slist_free_all", &lib->free_all },
+		{ "curl_multi_init", &lib->multi_init },
+		{ "curl_multi_setopt", &lib->multi_setopt },
+		{ "curl_multi_add_handle", &lib->multi_add },
+		{ "curl_multi_remove_handle", &lib->multi_remove },
+		{ "curl_multi_assign", &lib->multi_assign },
+		{ "curl_multi_socket_action", &lib->multi_act },
+		{ "curl_multi_info_read", &lib->multi_info },
+		{ "curl_multi_cleanup", &lib->multi_cleanup },
+		{ "curl_easy_reset", &lib->reset },
+		{ "curl_getdate", &lib->getdate },
+		{ "curl_url", &lib->url },
+		{ "curl_url_set", &lib->url_set },
+		{ "curl_url_get", &lib->url_get },
+		{ "curl_url_cleanup", &lib->url_cleanup },
+		{ "curl_free", &lib->free },
 	};
 	void *library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
 
@@ -41,7 +57,7 @@ static bool find_functions(struct client_libcurl *lib)
 bool client_libcurl_load(struct client_libcurl *lib)
 {
 	if (!find_functions(lib)) {
-		log_err("https needs libcurl: %s", dlerror());
+		log_err("https and S3 need libcurl: %s", dlerror());
 		return false;
 	}
 	if (lib->global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {

@@ -17,7 +17,14 @@ struct client_libcurl {
 	CURLcode (*getinfo)(CURL *, CURLINFO, ...);
 	__typeof__(&curl_easy_header) header;
 	__typeof__(&curl_easy_strerror) strerror;
+	__typeof__(&curl_easy_reset) reset;
 	__typeof__(&curl_easy_cleanup) cleanup;
+	__typeof__(&curl_getdate) getdate;
+	__typeof__(&curl_url) url;
+	__typeof__(&curl_url_set) url_set;
+	__typeof__(&curl_url_get) url_get;
+	__typeof__(&curl_url_cleanup) url_cleanup;
+	__typeof__(&curl_free) free;
 	__typeof__(&curl_slist_append) append;
 	__typeof__(&curl_slist_free_all) free_all;
 	__typeof__(&curl_multi_init) multi_init;
@@ -30,7 +37,10 @@ struct client_libcurl {
 	__typeof__(&curl_multi_cleanup) multi_cleanup;
 };
 
-/* False after logging why.  The library stays loaded, because OpenSSL calls functions of it when the process ends. */
+/*
+ * False after logging why.  The library stays loaded, because OpenSSL calls functions of it when the process ends.  So
+ * only the first call of a process is slow.
+ */
 bool client_libcurl_load(struct client_libcurl *lib);
 bool client_libcurl_blames_certificate(CURLcode code);
 

@@ -1,5 +1,4 @@
 /* repo_s3: a repository in an S3 bucket.  An object has the key PREFIX/NAME. */
-#include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -151,25 +150,38 @@ struct page {
 	bool is_list, more, bad, disorder;
 };
 
-/* Undo encoding-type=url.  Some servers write a space as %20 and others as +; all write a plus as %2B. */
-static char *url_decode(char *key, int *n)
+/*
+ * Undo encoding-type=url, in place.  Some servers write a space as %20 and others as +; all write a plus as %2B.
+ * False if the key has a zero byte.
+ */
+static bool url_decode(char *key)
 {
-	for (char *c = key; *c != '\0'; c++)
-		*c = *c == '+' ? ' ' : *c;
-	return curl_easy_unescape(NULL, key, 0, n);
+	uint8_t *to = (uint8_t *)key;
+
+	for (const uint8_t *from = to; *from != '\0'; from++, to++) {
+		uint8_t c = *from == '+' ? ' ' : *from, coded;
+
+		if (c == '%' && from[1] != '\0' && bytes_hex((struct bytes){ from + 1, 2 }, &coded, 1)) {
+			c = coded;
+			from += 2;
+		}
+		*to = c;
+		if (c == '\0')
+			return false;
+	}
+	*to = '\0';
+	return true;
 }
 
 /* A Contents element has ended.  Add its object if it belongs to the repository. */
 static void add_object(struct page *p)
 {
 	size_t n = strlen(p->s->prefix);
-	int key_n = 0;
-	char *key = p->key != NULL ? url_decode(p->key, &key_n) : NULL;
+	char *key = p->key;
 
 	if (key == NULL) {
 		p->bad = true;
-	} else if (strlen(key) == (size_t)key_n && strncmp(key, p->s->prefix, n) == 0 &&
-	           repo_accepts_name(&p->s->repo, key + n)) {
+	} else if (url_decode(key) && strncmp(key, p->s->prefix, n) == 0 && repo_accepts_name(&p->s->repo, key + n)) {
 		if (p->n == p->cap) {
 			p->cap = p->cap > 0 ? 2 * p->cap : 1024;
 			p->objects = mem_resize(p->objects, p->cap * sizeof *p->objects);
@@ -177,7 +189,6 @@ static void add_object(struct page *p)
 		p->objects[p->n++] = (struct object){ mem_str(key + n), p->bytes };
 		p->disorder |= p->n > 1 && strcmp(p->objects[p->n - 2].name, p->objects[p->n - 1].name) >= 0;
 	}
-	curl_free(key);
 	free(p->key);
 	p->key = NULL;
 }

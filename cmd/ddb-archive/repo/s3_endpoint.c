@@ -1,6 +1,5 @@
 #include "repo/s3_endpoint.h"
 
-#include <curl/curl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -9,6 +8,7 @@
 #include "aws/profile.h"
 #include "aws/sigv4.h"
 #include "base/mem.h"
+#include "client/client_libcurl.h"
 
 bool s3_endpoint_is_bucket_name(const char *s)
 {
@@ -30,37 +30,43 @@ static bool is_region(const char *s)
 
 struct endpoint {
 	char *scheme, *host, *port; /* port: NULL for the scheme's default */
+	struct client_libcurl lib;
 };
 
 /* Returns false if the URL has more than scheme, host and port.  Call endpoint_fini in either case. */
 static bool endpoint_init(struct endpoint *e, const char *url)
 {
-	CURLU *u = curl_url();
 	char *path = NULL, *user = NULL, *query = NULL;
+	CURLU *u;
 	bool fine;
 
 	*e = (struct endpoint){ .scheme = NULL };
-	fine = u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
-	       curl_url_get(u, CURLUPART_SCHEME, &e->scheme, 0) == CURLUE_OK &&
+	if (!client_libcurl_load(&e->lib))
+		return false;
+	u = e->lib.url();
+	fine = u != NULL && e->lib.url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
+	       e->lib.url_get(u, CURLUPART_SCHEME, &e->scheme, 0) == CURLUE_OK &&
 	       (strcmp(e->scheme, "http") == 0 || strcmp(e->scheme, "https") == 0) &&
-	       curl_url_get(u, CURLUPART_PATH, &path, 0) == CURLUE_OK && strcmp(path, "/") == 0 &&
-	       curl_url_get(u, CURLUPART_USER, &user, 0) == CURLUE_NO_USER &&
-	       curl_url_get(u, CURLUPART_QUERY, &query, 0) == CURLUE_NO_QUERY &&
-	       curl_url_get(u, CURLUPART_HOST, &e->host, 0) == CURLUE_OK;
+	       e->lib.url_get(u, CURLUPART_PATH, &path, 0) == CURLUE_OK && strcmp(path, "/") == 0 &&
+	       e->lib.url_get(u, CURLUPART_USER, &user, 0) == CURLUE_NO_USER &&
+	       e->lib.url_get(u, CURLUPART_QUERY, &query, 0) == CURLUE_NO_QUERY &&
+	       e->lib.url_get(u, CURLUPART_HOST, &e->host, 0) == CURLUE_OK;
 	if (fine)
-		curl_url_get(u, CURLUPART_PORT, &e->port, CURLU_NO_DEFAULT_PORT);
-	curl_free(path);
-	curl_free(user);
-	curl_free(query);
-	curl_url_cleanup(u);
+		e->lib.url_get(u, CURLUPART_PORT, &e->port, CURLU_NO_DEFAULT_PORT);
+	e->lib.free(path);
+	e->lib.free(user);
+	e->lib.free(query);
+	e->lib.url_cleanup(u);
 	return fine;
 }
 
 static void endpoint_fini(struct endpoint *e)
 {
-	curl_free(e->scheme);
-	curl_free(e->host);
-	curl_free(e->port);
+	if (e->scheme == NULL)
+		return;
+	e->lib.free(e->scheme);
+	e->lib.free(e->host);
+	e->lib.free(e->port);
 }
 
 static const char *host_of(const struct endpoint *e)

@@ -1,7 +1,6 @@
 #include "repo/s3_http.h"
 
 #include <assert.h>
-#include <curl/curl.h>
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "client/client_libcurl.h"
 #include "repo/s3_credentials.h"
 #include "repo/s3_endpoint.h"
 #include "repo/s3_xml.h"
@@ -27,6 +27,7 @@
 #define HEADERS_MAX 12
 
 struct s3_http {
+	struct client_libcurl lib;
 	CURL *curl;
 	struct sigv4 *sigv4;
 	struct s3_endpoint endpoint;
@@ -60,14 +61,15 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	struct s3_http *h = mem_new(sizeof *h);
 	struct repo_options found = *o;
 
+	if (!client_libcurl_load(&h->lib) || (h->curl = h->lib.init()) == NULL) {
+		buf_str(why, "cannot initialize libcurl");
+		free(h);
+		return NULL;
+	}
 	if (!s3_endpoint_init(&h->endpoint, o, bucket, why))
 		goto bad;
 	if (!is_header_value(o->owner) || !is_header_value(o->kms_key)) {
 		buf_str(why, "the bucket's owner and the id of the KMS key must be printable ASCII without blanks");
-		goto bad;
-	}
-	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || (h->curl = curl_easy_init()) == NULL) {
-		buf_str(why, "cannot initialize libcurl");
 		goto bad;
 	}
 	h->cacert = o->cacert != NULL ? mem_str(o->cacert) : profile_env_or("AWS_CA_BUNDLE", o->profile, "ca_bundle");
@@ -91,7 +93,7 @@ void s3_http_free(struct s3_http *h)
 {
 	if (h == NULL)
 		return;
-	curl_easy_cleanup(h->curl);
+	h->lib.cleanup(h->curl);
 	sigv4_free(h->sigv4);
 	s3_credentials_free(h->key);
 	buf_fini(&h->error);
@@ -186,11 +188,11 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 	for (size_t i = 0; i < n; i++) {
 		char *line = mem_fmt("%.*s: %.*s", BYTES_ARG(headers[i].name), BYTES_ARG(headers[i].value));
 
-		list = curl_slist_append(list, line);
+		list = h->lib.append(list, line);
 		free(line);
 	}
 	buf_fini(&auth);
-	return curl_slist_append(list, "Content-Type:");
+	return h->lib.append(list, "Content-Type:");
 }
 
 struct answer {
@@ -203,7 +205,7 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 	struct answer *a = arg;
 	long status = 0;
 
-	curl_easy_getinfo(a->h->curl, CURLINFO_RESPONSE_CODE, &status);
+	a->h->lib.getinfo(a->h->curl, CURLINFO_RESPONSE_CODE, &status);
 	if (status / 100 != 2) {
 		buf_put(&a->h->error, at, one * n); /* a longer body is truncated */
 		return one * n;
@@ -216,7 +218,7 @@ static const char *header(struct s3_http *h, const char *name)
 {
 	struct curl_header *found;
 
-	return curl_easy_header(h->curl, name, 0, CURLH_HEADER, -1, &found) == CURLHE_OK ? found->value : NULL;
+	return h->lib.header(h->curl, name, 0, CURLH_HEADER, -1, &found) == CURLHE_OK ? found->value : NULL;
 }
 
 bool s3_http_made_delete_marker(struct s3_http *h)
@@ -240,7 +242,7 @@ static enum next fail(struct s3_http *h, const struct s3_http_request *r, enum r
 static enum next classify_curl_error(struct s3_http *h, const struct s3_http_request *r, CURLcode code, bool over,
                                      enum repo_result *result)
 {
-	const char *why = h->curl_error[0] != '\0' ? h->curl_error : curl_easy_strerror(code);
+	const char *why = h->curl_error[0] != '\0' ? h->curl_error : h->lib.strerror(code);
 
 	switch (code) {
 	case CURLE_PEER_FAILED_VERIFICATION:
@@ -261,7 +263,7 @@ static enum next classify_curl_error(struct s3_http *h, const struct s3_http_req
 static int64_t clock_skew_s(struct s3_http *h)
 {
 	const char *date = header(h, "Date");
-	time_t t = date != NULL ? curl_getdate(date, NULL) : -1;
+	time_t t = date != NULL ? h->lib.getdate(date, NULL) : -1;
 
 	return t <= 0 ? 0 : (int64_t)t - (int64_t)(clock_wall_us() / 1000000) - h->ahead_s;
 }
@@ -369,36 +371,36 @@ static void configure_curl(struct s3_http *h, const struct s3_http_request *r, s
 	uint64_t silence_s = h->retry_ms / 1000 + 1;
 	CURL *c = h->curl;
 
-	curl_easy_reset(c);
-	curl_easy_setopt(c, CURLOPT_URL, url);
-	curl_easy_setopt(c, CURLOPT_PATH_AS_IS, 1L);
-	curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
-	curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-	curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
-	curl_easy_setopt(c, CURLOPT_HTTPHEADER, headers);
-	curl_easy_setopt(c, CURLOPT_ERRORBUFFER, h->curl_error);
-	curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_body);
-	curl_easy_setopt(c, CURLOPT_WRITEDATA, a);
-	curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT_MS,
-	                 (long)(h->retry_ms < CONNECT_MS_MAX ? h->retry_ms : CONNECT_MS_MAX));
-	curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
-	curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, (long)(silence_s < SILENCE_S_MAX ? silence_s : SILENCE_S_MAX));
+	h->lib.reset(c);
+	h->lib.setopt(c, CURLOPT_URL, url);
+	h->lib.setopt(c, CURLOPT_PATH_AS_IS, 1L);
+	h->lib.setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
+	h->lib.setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	h->lib.setopt(c, CURLOPT_NOSIGNAL, 1L);
+	h->lib.setopt(c, CURLOPT_HTTPHEADER, headers);
+	h->lib.setopt(c, CURLOPT_ERRORBUFFER, h->curl_error);
+	h->lib.setopt(c, CURLOPT_WRITEFUNCTION, on_body);
+	h->lib.setopt(c, CURLOPT_WRITEDATA, a);
+	h->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS,
+	              (long)(h->retry_ms < CONNECT_MS_MAX ? h->retry_ms : CONNECT_MS_MAX));
+	h->lib.setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
+	h->lib.setopt(c, CURLOPT_LOW_SPEED_TIME, (long)(silence_s < SILENCE_S_MAX ? silence_s : SILENCE_S_MAX));
 	if (h->cacert != NULL)
-		curl_easy_setopt(c, CURLOPT_CAINFO, h->cacert);
+		h->lib.setopt(c, CURLOPT_CAINFO, h->cacert);
 	if (h->bytes_per_s > 0) {
-		curl_easy_setopt(c, CURLOPT_MAX_SEND_SPEED_LARGE, (curl_off_t)h->bytes_per_s);
-		curl_easy_setopt(c, CURLOPT_MAX_RECV_SPEED_LARGE, (curl_off_t)h->bytes_per_s);
+		h->lib.setopt(c, CURLOPT_MAX_SEND_SPEED_LARGE, (curl_off_t)h->bytes_per_s);
+		h->lib.setopt(c, CURLOPT_MAX_RECV_SPEED_LARGE, (curl_off_t)h->bytes_per_s);
 	}
 	if (put) {
-		curl_easy_setopt(c, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.n);
-		curl_easy_setopt(c, CURLOPT_POSTFIELDS, r->body.n > 0 ? (const char *)r->body.p : "");
+		h->lib.setopt(c, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.n);
+		h->lib.setopt(c, CURLOPT_POSTFIELDS, r->body.n > 0 ? (const char *)r->body.p : "");
 		/*
 		 * libcurl silently resends a request if a reused connection closes without a response, although the
 		 * server may have stored the object.
 		 */
-		curl_easy_setopt(c, CURLOPT_FRESH_CONNECT, 1L);
+		h->lib.setopt(c, CURLOPT_FRESH_CONNECT, 1L);
 	}
-	curl_easy_setopt(c, CURLOPT_CUSTOMREQUEST, r->method);
+	h->lib.setopt(c, CURLOPT_CUSTOMREQUEST, r->method);
 }
 
 /* The percent-encoded path of the request. */
@@ -428,8 +430,8 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 	buf_clear(&h->error);
 	h->curl_error[0] = '\0';
 	configure_curl(h, r, &a, url, headers, put);
-	code = curl_easy_perform(h->curl);
-	curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
+	code = h->lib.perform(h->curl);
+	h->lib.getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
 	*result = REPO_OK;
 	if (code != CURLE_OK)
 		next = classify_curl_error(h, r, code, out->over, result);
@@ -438,8 +440,8 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 	else if (r->key[0] == '\0')
 		next = classify_listing(h, r, out->n > n ? (struct bytes){ out->p + n, out->n - n } : BYTES_NONE,
 		                        result);
-	curl_easy_setopt(h->curl, CURLOPT_HTTPHEADER, NULL);
-	curl_slist_free_all(headers);
+	h->lib.setopt(h->curl, CURLOPT_HTTPHEADER, NULL);
+	h->lib.free_all(headers);
 	free(path);
 	free(url);
 	return next;

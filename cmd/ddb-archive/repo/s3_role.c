@@ -1,7 +1,6 @@
 #include "repo/s3_role.h"
 
 #include <arpa/inet.h>
-#include <curl/curl.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -14,6 +13,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "client/client_libcurl.h"
 #include "repo/s3_endpoint.h"
 #include "repo/s3_xml.h"
 
@@ -25,6 +25,7 @@
 
 struct fetch {
 	const struct repo_options *o;
+	struct client_libcurl lib;
 	char *error;
 	struct buf token, answer; /* token: authenticates us; NUL-terminated */
 };
@@ -78,33 +79,33 @@ static enum repo_result classify_status(struct fetch *a, const char *url, long s
 static enum repo_result send_request(struct fetch *a, struct request r)
 {
 	char *line = r.value != NULL ? mem_fmt("%s: %s", r.header, r.value) : NULL;
-	struct curl_slist *headers = line != NULL ? curl_slist_append(NULL, line) : NULL;
-	CURL *c = curl_easy_init();
+	struct curl_slist *headers = line != NULL ? a->lib.append(NULL, line) : NULL;
+	CURL *c = a->lib.init();
 	CURLcode code = CURLE_FAILED_INIT;
 	long status = 0;
 
 	buf_clear(&a->answer);
 	if (c != NULL) {
-		curl_easy_setopt(c, CURLOPT_URL, r.url);
-		curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
-		curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
-		curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
-		curl_easy_setopt(c, CURLOPT_TIMEOUT_MS, (long)ANSWER_MS);
-		curl_easy_setopt(c, CURLOPT_HTTPHEADER, headers);
-		curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_body);
-		curl_easy_setopt(c, CURLOPT_WRITEDATA, &a->answer);
-		curl_easy_setopt(c, CURLOPT_CUSTOMREQUEST, r.method);
+		a->lib.setopt(c, CURLOPT_URL, r.url);
+		a->lib.setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
+		a->lib.setopt(c, CURLOPT_NOSIGNAL, 1L);
+		a->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
+		a->lib.setopt(c, CURLOPT_TIMEOUT_MS, (long)ANSWER_MS);
+		a->lib.setopt(c, CURLOPT_HTTPHEADER, headers);
+		a->lib.setopt(c, CURLOPT_WRITEFUNCTION, on_body);
+		a->lib.setopt(c, CURLOPT_WRITEDATA, &a->answer);
+		a->lib.setopt(c, CURLOPT_CUSTOMREQUEST, r.method);
 		if (a->o->cacert != NULL)
-			curl_easy_setopt(c, CURLOPT_CAINFO, a->o->cacert);
+			a->lib.setopt(c, CURLOPT_CAINFO, a->o->cacert);
 		if (strcmp(r.method, "GET") != 0)
-			curl_easy_setopt(c, CURLOPT_POSTFIELDS, r.form != NULL ? r.form : "");
+			a->lib.setopt(c, CURLOPT_POSTFIELDS, r.form != NULL ? r.form : "");
 		if (r.form == NULL)
-			curl_easy_setopt(c, CURLOPT_PROXY, "");
-		code = curl_easy_perform(c);
-		curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
+			a->lib.setopt(c, CURLOPT_PROXY, "");
+		code = a->lib.perform(c);
+		a->lib.getinfo(c, CURLINFO_RESPONSE_CODE, &status);
 	}
-	curl_easy_cleanup(c);
-	curl_slist_free_all(headers);
+	a->lib.cleanup(c);
+	a->lib.free_all(headers);
 	free(line);
 	if (code == CURLE_OK)
 		return classify_status(a, r.url, status);
@@ -113,7 +114,7 @@ static enum repo_result send_request(struct fetch *a, struct request r)
 	                            code == CURLE_UNSUPPORTED_PROTOCOL
 	                    ? REPO_REFUSED
 	                    : REPO_UNAVAILABLE,
-	            "%.150s: %s", r.url, curl_easy_strerror(code));
+	            "%.150s: %s", r.url, a->lib.strerror(code));
 }
 
 /* Strip trailing newlines and terminate the text.  Returns false unless it is one line that is valid in a header. */
@@ -183,22 +184,26 @@ static enum repo_result web_identity(struct fetch *a)
 bool s3_role_is_agent(const char *url)
 {
 	static const char *const hosts[] = { "localhost", "[::1]", ECS_AGENT, "169.254.170.23", "[fd00:ec2::23]" };
-	CURLU *u = curl_url();
 	char *scheme = NULL, *host = NULL;
 	struct in_addr v4;
+	struct client_libcurl lib;
 	bool is = false;
+	CURLU *u;
 
-	if (u != NULL && curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
-	    curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
-	    curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
+	if (!client_libcurl_load(&lib))
+		return false;
+	u = lib.url();
+	if (u != NULL && lib.url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
+	    lib.url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
+	    lib.url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
 		is = inet_pton(AF_INET, host, &v4) == 1 && ntohl(v4.s_addr) >> 24 == 127;
 		for (size_t i = 0; i < ARRAY_LEN(hosts); i++)
 			is |= strcasecmp(host, hosts[i]) == 0;
 		is = strcmp(scheme, "https") == 0 || (is && strcmp(scheme, "http") == 0);
 	}
-	curl_free(scheme);
-	curl_free(host);
-	curl_url_cleanup(u);
+	lib.free(scheme);
+	lib.free(host);
+	lib.url_cleanup(u);
 	return is;
 }
 
@@ -312,7 +317,8 @@ enum repo_result s3_role_fetch(const struct repo_options *o, struct s3_grant *ou
 	for (size_t i = 0; i < ARRAY_LEN(roles); i++) {
 		if (strcmp(o->role, roles[i].name) != 0)
 			continue;
-		result = roles[i].ask(&a);
+		result = client_libcurl_load(&a.lib) ? roles[i].ask(&a)
+		                                     : fail(&a, REPO_REFUSED, "cannot initialize libcurl");
 		if (result == REPO_OK && !s3_grant_read(buf_view(&a.answer), roles[i].form, from, out, error))
 			result = REPO_UNAVAILABLE;
 	}
