@@ -10,7 +10,7 @@
 
 #define CALL_MS 5000
 #define ATTEMPT_MS 2000
-#define PAUSE_MS 20
+#define PAUSE_MS_MAX 20
 
 static const struct key_schema schema = {
 	.part = { { { (const uint8_t *)"pk", 2 }, ITEM_S }, { { (const uint8_t *)"sk", 2 }, ITEM_S } },
@@ -44,12 +44,16 @@ static void finish_call(struct catalogue_call *c, enum result r, struct bytes bo
 	free(c);
 }
 
+/* The pause grows with the age of the call, because at a cluster's start the nodes are late by milliseconds. */
 static void retry_later(struct catalogue_call *c, enum result r, struct bytes body)
 {
-	if (c->a->stopping || c->a->now + PAUSE_MS >= c->deadline_ms)
+	uint64_t age_ms = c->a->now + CALL_MS - c->deadline_ms;
+	uint64_t pause_ms = age_ms / 8 < PAUSE_MS_MAX ? age_ms / 8 + 1 : PAUSE_MS_MAX;
+
+	if (c->a->stopping || c->a->now + pause_ms >= c->deadline_ms)
 		finish_call(c, r, body);
 	else
-		c->retry_at = c->a->now + PAUSE_MS;
+		c->retry_at = c->a->now + pause_ms;
 }
 
 static void note_leader_hint(struct aa *a, struct bytes partition)
