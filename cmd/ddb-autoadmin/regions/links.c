@@ -1,5 +1,6 @@
 #include "regions/links.h"
 
+#include <stdarg.h>
 #include <stdlib.h>
 
 #include "catalog/lease.h"
@@ -146,19 +147,26 @@ static bool is_troubled(const struct aa *a, const struct link *l)
 	return l->state == MSG_LINK_FOLLOWING && l->lag_ms > LINKS_BEHIND_MS;
 }
 
-static void set_trouble(struct aa *a, struct buf *source, struct buf *text)
+/* The trouble's source is `what`, followed by the name. */
+__attribute__((format(printf, 4, 5))) static void set_trouble(struct aa *a, const char *what, struct bytes name,
+                                                              const char *fmt, ...)
 {
-	troubles_set(a, TROUBLES_REGION, buf_view(source), buf_view(text));
-	buf_fini(source);
-	buf_fini(text);
+	char *source = mem_fmt("%s %.*s", what, BYTES_ARG(name)), *text;
+	va_list ap;
+
+	va_start(ap, fmt);
+	text = mem_vfmt(fmt, ap);
+	va_end(ap);
+	troubles_set(a, TROUBLES_REGION, bytes_str(source), bytes_str(text));
+	free(source);
+	free(text);
 }
 
 static void report_peer(struct aa *a, const struct troubled_peer *p)
 {
 	struct bytes region = p->first.region;
-	struct buf source = { 0 }, text = { 0 };
+	struct buf text = { 0 };
 
-	buf_fmt(&source, "the links from %.*s", BYTES_ARG(region));
 	buf_fmt(&text, "replication from %.*s ", BYTES_ARG(region));
 	if (p->first.state == MSG_LINK_FAILING)
 		buf_str(&text, "fails");
@@ -175,7 +183,8 @@ static void report_peer(struct aa *a, const struct troubled_peer *p)
 	else
 		buf_str(&text,
 		        "; tombstones are kept meanwhile; see `ddb top` in both regions, and the log of ddb-relay");
-	set_trouble(a, &source, &text);
+	set_trouble(a, "the links from", region, "%.*s", BYTES_ARG(buf_view(&text)));
+	buf_fini(&text);
 }
 
 static void report_peers(struct aa *a)
@@ -199,28 +208,19 @@ static void report_peers(struct aa *a)
 	free(peers);
 }
 
-static void report_refusal(struct aa *a, const struct aa_table *t)
+static void report_settings(struct aa *a, const struct aa_table *t)
 {
-	struct buf source = { 0 }, text = { 0 };
-
-	buf_fmt(&source, "the settings of table %.*s", BYTES_ARG(t->t.name));
-	buf_fmt(&text,
-	        "this region cannot give table %.*s the settings of the other regions: %s; make room here, or undo the "
-	        "change there",
-	        BYTES_ARG(t->t.name), t->follow.refusal);
-	set_trouble(a, &source, &text);
-}
-
-static void report_overflow(struct aa *a, const struct aa_table *t)
-{
-	struct buf source = { 0 }, text = { 0 };
-
-	buf_fmt(&source, "the size of the settings of table %.*s", BYTES_ARG(t->t.name));
-	buf_fmt(&text,
-	        "this region ignores another region's settings of table %.*s, because together with its own they would "
-	        "exceed %u KB; delete indexes that are not needed, or else remove this replica and add it again",
-	        BYTES_ARG(t->t.name), SHARED_BYTES_MAX >> 10);
-	set_trouble(a, &source, &text);
+	if (t->follow.refusal != NULL)
+		set_trouble(a, "the settings of table", t->t.name,
+		            "this region cannot give table %.*s the settings of the other regions: %s; make room here, "
+		            "or undo the change there",
+		            BYTES_ARG(t->t.name), t->follow.refusal);
+	if (t->overflow_at != 0 && a->now < t->overflow_at + LINKS_PATIENCE_MS) /* peers send every second */
+		set_trouble(a, "the size of the settings of table", t->t.name,
+		            "this region ignores another region's settings of table %.*s, because together with its "
+		            "own they would exceed %u KB; delete indexes that are not needed, or else remove this "
+		            "replica and add it again",
+		            BYTES_ARG(t->t.name), SHARED_BYTES_MAX >> 10);
 }
 
 void links_tick(struct aa *a, bool relayed)
@@ -240,12 +240,8 @@ void links_tick(struct aa *a, bool relayed)
 		                       ", so the writes of other regions do not arrive; see `ddb region list`, "
 		                       "and the log of ddb-relay on the hosts that have a router"));
 	report_peers(a); /* without a relay, its last reports stand */
-	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next) {
-		if (t->follow.refusal != NULL)
-			report_refusal(a, t);
-		if (t->overflow_at != 0 && a->now < t->overflow_at + LINKS_PATIENCE_MS) /* peers send every second */
-			report_overflow(a, t);
-	}
+	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next)
+		report_settings(a, t);
 	troubles_end_others(a, TROUBLES_REGION);
 }
 
