@@ -104,6 +104,15 @@ bool lsm_view_get_frozen(const struct lsm_view *v, uint32_t space, struct bytes 
 	return false;
 }
 
+/* The Bloom filters are seldom in the processor's cache.  A search would wait for each of them in turn. */
+static void prefetch_filters(const struct lsm_view *v, struct run_pool *p, size_t l1, uint64_t hash)
+{
+	for (size_t i = 0; i < v->l0_n - v->change_log_n; i++)
+		run_pool_prefetch(p, v->l0[i]->info.number, hash);
+	if (l1 < v->l1_n)
+		run_pool_prefetch(p, v->l1[l1]->info.number, hash);
+}
+
 /* Searches the runs that may have key, newest first, until one has it. */
 static int search_runs(const struct lsm_view *v, struct run_pool *p, struct bytes key, struct buf *row,
                        struct store_worth *worth)
@@ -112,6 +121,7 @@ static int search_runs(const struct lsm_view *v, struct run_pool *p, struct byte
 	uint64_t hash = run_hash(key);
 	int found = 0;
 
+	prefetch_filters(v, p, l1, hash);
 	for (size_t i = 0; i <= v->l0_n && found == 0; i++) {
 		const struct manifest_run *info = i < v->l0_n    ? &v->l0[i]->info
 		                                  : l1 < v->l1_n ? &v->l1[l1]->info

@@ -14,6 +14,7 @@
 #include "disk/run/old_store.h"
 #include "disk/run/run_fences.h"
 #include "disk/run/run_format.h"
+#include "disk/run/run_map.h"
 #include "disk/run/sql.h"
 #include "store/block.h"
 
@@ -40,6 +41,7 @@ struct run {
 	struct bytes collections;    /* owned; the Bloom filter of partition keys; n = 0: the run has none */
 	sqlite3_blob *worths;        /* opened on first use */
 	struct run_fences *fences;   /* opened on first use */
+	struct run_map *map;         /* NULL if read_only */
 };
 
 struct run_walk {
@@ -191,7 +193,10 @@ static int set_up(struct run *r)
 		return fail(r, "the header");
 	r->find = prepare(r, "SELECT number, data FROM block WHERE number = "
 	                     "(SELECT number FROM place WHERE first <= ?1 ORDER BY first DESC LIMIT 1)");
-	return r->find != NULL && load_summary(r) == 0 ? load_collections(r) : -1;
+	if (r->find == NULL || load_summary(r) != 0)
+		return -1;
+	r->map = r->read_only ? NULL : run_map_open(r->path, r->blocks);
+	return load_collections(r);
 }
 
 struct run *run_open(const char *path, uint64_t number, bool read_only)
@@ -231,6 +236,7 @@ void run_close(struct run *r)
 	sqlite3_finalize(r->find);
 	sqlite3_blob_close(r->worths);
 	run_fences_close(r->fences);
+	run_map_close(r->map);
 	sqlite3_close(r->db);
 	old_store_close(r->old);
 	free((void *)r->filter.p);
@@ -275,21 +281,36 @@ static int find_block(struct run *r, struct bytes key, uint64_t *number, struct 
 	return belongs(key, out, *number) ? 0 : damaged(r, "the index");
 }
 
-/* The same, but faster; out points into room.  False: use find_block. */
+static bool open_mapped(struct run *r, uint64_t number, struct block *out)
+{
+	return block_open(run_map_block(r->map, number), r->number, number, out);
+}
+
+/* As find_block, but faster; out may point into room.  False: use find_block. */
 static bool find_by_fences(struct run *r, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX], struct block *out)
 {
-	struct bytes raw;
 	uint64_t number;
 
 	if (r->fences == NULL)
 		r->fences = run_fences_open(r->db, r->blocks);
-	raw = run_fences_read(r->fences, key, room, &number);
-	return block_open(raw, r->number, number, out) && belongs(key, out, number);
+	number = run_fences_find(r->fences, key);
+	if (number == 0)
+		return false;
+	if (!open_mapped(r, number, out) &&
+	    !block_open(run_fences_read(r->fences, number, room), r->number, number, out))
+		return false;
+	return belongs(key, out, number);
 }
 
 uint64_t run_hash(struct bytes key)
 {
 	return run_filter_hash(key);
+}
+
+void run_prefetch(const struct run *r, uint64_t hash)
+{
+	if (r->old == NULL)
+		run_filter_prefetch(r->filter, hash);
 }
 
 int run_get(struct run *r, struct bytes key, uint64_t hash, struct buf *row)
@@ -457,10 +478,9 @@ static bool next_here(struct run_walk *w, struct bytes *key, struct bytes *row)
 	return true;
 }
 
-static int next_block(struct run_walk *w)
+static int select_block(struct run_walk *w, struct block *out)
 {
 	struct run *r = w->run;
-	struct block b;
 	int rc;
 
 	sqlite3_reset(w->read);
@@ -468,8 +488,16 @@ static int next_block(struct run_walk *w)
 	rc = sqlite3_step(w->read);
 	if (rc != SQLITE_ROW)
 		return rc == SQLITE_DONE ? damaged(r, "the table of blocks") : fail(r, "the table of blocks");
-	if (!block_open(sql_column(w->read, 0), r->number, w->next, &b))
-		return damaged(r, "a block");
+	return block_open(sql_column(w->read, 0), r->number, w->next, out) ? 0 : damaged(r, "a block");
+}
+
+static int next_block(struct run_walk *w)
+{
+	struct run *r = w->run;
+	struct block b;
+
+	if (!open_mapped(r, w->next, &b) && select_block(w, &b) != 0)
+		return -1;
 	w->rows = b.rows;
 	if (w->reverse)
 		reverse_block(w);

@@ -46,6 +46,8 @@ bool run_is_busy(const struct run *r); /* a walk is open */
 
 /* The hash that run_get and run_worth need.  It is the same for all runs, so a read computes it once. */
 uint64_t run_hash(struct bytes key);
+/* Makes a later run_get or run_worth with this hash faster, if there is other work to do in between. */
+void run_prefetch(const struct run *r, uint64_t hash);
 /* 1: found, and appended to row (a tombstone appends nothing).  0: not in this run. */
 int run_get(struct run *r, struct bytes key, uint64_t hash, struct buf *row);
 

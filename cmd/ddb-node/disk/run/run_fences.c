@@ -6,12 +6,29 @@
 #include "base/mem.h"
 #include "disk/run/run_format.h"
 
+/*
+ * The fences of a large store do not fit into the processor's cache.  So a search first finds a group of fences in a
+ * small array, and then reads the few cache lines of that group at once.
+ */
+#define GROUP 16
+
 struct run_fences {
 	sqlite3 *db;
 	sqlite3_blob *block; /* that was read last; NULL: none */
-	uint64_t *fence;     /* big-endian; fence[0] is that of block 1 */
-	size_t n;
+	uint64_t *fence;     /* fence[0] is that of block 1 */
+	uint64_t *first;     /* the first fence of each group */
+	size_t n, groups;
 };
+
+static void make_groups(struct run_fences *f)
+{
+	for (size_t i = 0; i < f->n; i++)
+		f->fence[i] = be64toh(f->fence[i]);
+	f->groups = (f->n + GROUP - 1) / GROUP;
+	f->first = mem_new(f->groups * sizeof *f->first);
+	for (size_t i = 0; i < f->groups; i++)
+		f->first[i] = f->fence[i * GROUP];
+}
 
 struct run_fences *run_fences_open(sqlite3 *db, uint64_t blocks)
 {
@@ -26,6 +43,7 @@ struct run_fences *run_fences_open(sqlite3 *db, uint64_t blocks)
 			f->n = (size_t)blocks;
 	}
 	sqlite3_blob_close(keys);
+	make_groups(f);
 	return f;
 }
 
@@ -35,6 +53,7 @@ void run_fences_close(struct run_fences *f)
 		return;
 	sqlite3_blob_close(f->block);
 	free(f->fence);
+	free(f->first);
 	free(f);
 }
 
@@ -42,20 +61,17 @@ void run_fences_close(struct run_fences *f)
  * The last block whose fence is not above key.  0: there is none, or several blocks begin like key, as those of a large
  * item collection do.
  */
-static uint64_t find_block(const struct run_fences *f, struct bytes key)
+uint64_t run_fences_find(const struct run_fences *f, struct bytes key)
 {
 	uint64_t head = bytes_head(key);
-	size_t low = 0, high = f->n;
+	size_t group = 0, passed;
 
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (be64toh(f->fence[mid]) <= head)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low > 1 && be64toh(f->fence[low - 2]) == head ? 0 : low;
+	for (size_t n = f->groups; n > 1; n -= n / 2)
+		group += f->first[group + n / 2] <= head ? n / 2 : 0;
+	passed = group * GROUP;
+	for (size_t i = group * GROUP; i < (group + 1) * GROUP && i < f->n; i++)
+		passed += f->fence[i] <= head;
+	return passed > 1 && f->fence[passed - 2] == head ? 0 : passed;
 }
 
 static bool move_to(struct run_fences *f, uint64_t number)
@@ -65,13 +81,11 @@ static bool move_to(struct run_fences *f, uint64_t number)
 	return sqlite3_blob_reopen(f->block, (int64_t)number) == SQLITE_OK;
 }
 
-struct bytes run_fences_read(struct run_fences *f, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX],
-                             uint64_t *number)
+struct bytes run_fences_read(struct run_fences *f, uint64_t number, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX])
 {
 	int n;
 
-	*number = find_block(f, key);
-	if (*number == 0 || !move_to(f, *number))
+	if (!move_to(f, number))
 		return BYTES_NONE;
 	n = sqlite3_blob_bytes(f->block);
 	if (n > RUN_FENCES_BLOCK_BYTES_MAX || sqlite3_blob_read(f->block, room, n, 0) != SQLITE_OK)

@@ -19,8 +19,9 @@ struct run_fences;
 struct run_fences *run_fences_open(sqlite3 *db, uint64_t blocks);
 void run_fences_close(struct run_fences *f); /* before db */
 
-/* Reads the block into room and sets *number.  Returns the block's bytes; n = 0: the fences cannot find it. */
-struct bytes run_fences_read(struct run_fences *f, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX],
-                             uint64_t *number);
+/* The number of the block; 0: the fences cannot find it. */
+uint64_t run_fences_find(const struct run_fences *f, struct bytes key);
+/* Reads a block into room, and returns its bytes; n = 0: it is too large, or cannot be read. */
+struct bytes run_fences_read(struct run_fences *f, uint64_t number, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX]);
 
 #endif

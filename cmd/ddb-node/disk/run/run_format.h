@@ -51,6 +51,15 @@ static inline bool run_filter_has(struct bytes filter, uint64_t h)
 	return all != 0;
 }
 
+/* Begins to fetch the bits of the first half of the probes. */
+static inline void run_filter_prefetch(struct bytes filter, uint64_t h)
+{
+	uint64_t bits = filter.n * 8, d = h >> 17 | 1;
+
+	for (int i = 0; i < RUN_FILTER_PROBES / 2; i++, h += d)
+		__builtin_prefetch(filter.p + h % bits / 8);
+}
+
 /*
  * The table `worth` has what each row adds to the counts of its group (store_row_worth), so that a write can subtract
  * that without reading the row.  It is a hash table with 8 bytes a slot.  The first 4 are a tag, 0 in an empty slot.

@@ -113,6 +113,14 @@ struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of)
 	return e->run;
 }
 
+void run_pool_prefetch(struct run_pool *p, uint64_t number, uint64_t hash)
+{
+	const struct pooled *e = *cache_slot(p, number);
+
+	if (e != NULL && e->number == number)
+		run_prefetch(e->run, hash);
+}
+
 void run_pool_close(struct run_pool *p, uint64_t number)
 {
 	struct pooled *e;

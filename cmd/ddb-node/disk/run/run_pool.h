@@ -12,6 +12,8 @@ void run_pool_free(struct run_pool *p);                                       /*
 
 /* NULL after logging why; the process must then end */
 struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of);
+/* run_prefetch, if the run is open and was used lately */
+void run_pool_prefetch(struct run_pool *p, uint64_t number, uint64_t hash);
 void run_pool_close(struct run_pool *p, uint64_t number); /* the run is about to be deleted; no walk may be open */
 
 #endif
