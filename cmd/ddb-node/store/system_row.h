@@ -9,6 +9,7 @@
  *   00 'c' be64 group   in an index group: up to what time it has all changes of that group
  *   00 'p' be64 group   a parent: that group had some of our keys before a split
  *   00 's' be64 slot    the child that the split in that slot made, as a `partition` message
+ *   00 't' be64 session the latest transaction that a router's session has sent in one phase
  *
  * Keys of items are longer (key.h), so no group has these keys in its range.
  */
@@ -26,6 +27,7 @@ enum system_row_kind {
 	SYSTEM_ROW_SOURCE = 'c',
 	SYSTEM_ROW_PARENT = 'p',
 	SYSTEM_ROW_SPLIT = 's',
+	SYSTEM_ROW_SESSION = 't',
 };
 
 struct system_key {
@@ -43,36 +45,37 @@ static inline struct system_key system_row_horizon(void)
 	return (struct system_key){ { 0, SYSTEM_ROW_HORIZON }, 2 };
 }
 
+static inline struct system_key system_row_numbered(enum system_row_kind kind, uint64_t number)
+{
+	struct system_key k = { { 0, (uint8_t)kind }, 10 };
+
+	store_be64(k.p + 2, number);
+	return k;
+}
+
 static inline struct system_key system_row_outbox(uint64_t timestamp)
 {
-	struct system_key k = { { 0, SYSTEM_ROW_OUTBOX }, 10 };
-
-	store_be64(k.p + 2, timestamp);
-	return k;
+	return system_row_numbered(SYSTEM_ROW_OUTBOX, timestamp);
 }
 
 static inline struct system_key system_row_source(uint64_t group)
 {
-	struct system_key k = { { 0, SYSTEM_ROW_SOURCE }, 10 };
-
-	store_be64(k.p + 2, group);
-	return k;
+	return system_row_numbered(SYSTEM_ROW_SOURCE, group);
 }
 
 static inline struct system_key system_row_split(uint64_t slot)
 {
-	struct system_key k = { { 0, SYSTEM_ROW_SPLIT }, 10 };
-
-	store_be64(k.p + 2, slot);
-	return k;
+	return system_row_numbered(SYSTEM_ROW_SPLIT, slot);
 }
 
 static inline struct system_key system_row_parent(uint64_t group)
 {
-	struct system_key k = { { 0, SYSTEM_ROW_PARENT }, 10 };
+	return system_row_numbered(SYSTEM_ROW_PARENT, group);
+}
 
-	store_be64(k.p + 2, group);
-	return k;
+static inline struct system_key system_row_session(uint64_t session)
+{
+	return system_row_numbered(SYSTEM_ROW_SESSION, session);
 }
 
 /*
@@ -98,7 +101,7 @@ static inline struct bytes system_row_view(const struct system_key *k)
 	return (struct bytes){ k->p, k->n };
 }
 
-/* The kind of a system row's key, SYSTEM_ROW_NONE for other keys; *of: its time, group or index. */
+/* The kind of a system row's key, SYSTEM_ROW_NONE for other keys; *of: the number in the key. */
 static inline enum system_row_kind system_row_kind(struct bytes key, uint64_t *of)
 {
 	*of = 0;
@@ -116,6 +119,7 @@ static inline enum system_row_kind system_row_kind(struct bytes key, uint64_t *o
 	case SYSTEM_ROW_SOURCE:
 	case SYSTEM_ROW_PARENT:
 	case SYSTEM_ROW_SPLIT:
+	case SYSTEM_ROW_SESSION:
 		return key.n == 10 ? (enum system_row_kind)key.p[1] : SYSTEM_ROW_NONE;
 	}
 	return SYSTEM_ROW_NONE;
