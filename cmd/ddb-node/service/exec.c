@@ -325,6 +325,8 @@ static void answer_write(struct writing *w, uint64_t conn, uint64_t rid, bool wr
 		return;
 	}
 	w->answer.result = (uint16_t)w->result;
+	if (w->result == RESULT_OK)
+		w->answer.text = index_stream_wait_text(w->n, w->g);
 	w->answer.attributes = buf_view(&w->attributes);
 	w->answer.indexes = buf_view(&w->units);
 	w->answer.group_bytes = exec_group_bytes(w->g, w->mutation.set);
