@@ -95,12 +95,13 @@ struct net *net_new(uv_loop_t *loop, const struct net_identity *id)
 	TAILQ_INIT(&n->dirty);
 	TAILQ_INIT(&n->ended);
 	uv_timer_init(loop, &n->timer);
-	n->timer.data = n;
+	uv_timer_init(loop, &n->eager);
+	n->timer.data = n->eager.data = n;
 	uv_prepare_init(loop, &n->prepare);
 	n->prepare.data = n;
 	uv_prepare_start(&n->prepare, on_prepare);
 	uv_unref((uv_handle_t *)&n->prepare);
-	n->handles = 2;
+	n->handles = 3;
 	return n;
 }
 
@@ -156,6 +157,7 @@ void net_free(struct net *n)
 		net_call_bury(LIST_FIRST(&n->dead));
 	n->freeing = true;
 	uv_close((uv_handle_t *)&n->timer, on_own_closed);
+	uv_close((uv_handle_t *)&n->eager, on_own_closed);
 	uv_close((uv_handle_t *)&n->prepare, on_own_closed);
 }
 

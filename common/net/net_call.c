@@ -192,6 +192,31 @@ static void dial(struct net_peer *p)
 		p->conn = net_link_new(p->net, fd, p, &p->addr);
 }
 
+/*
+ * The processes of a host start together, and each waits some milliseconds for the sockets of the others.  The wheel is
+ * too coarse for that.  These attempts come on top of the usual ones, and do not count for the backoff.
+ */
+static void on_eager(uv_timer_t *t)
+{
+	struct net *n = t->data;
+	bool waiting = false;
+
+	for (struct net_peer *p = LIST_FIRST(&n->peers); p != NULL; p = LIST_NEXT(p, link)) {
+		int fd;
+
+		if (p->conn != NULL || p->up_ms != 0 || p->addr.path == NULL || p->retry_ms > NET_EAGER_RETRY_MS_MAX)
+			continue;
+		fd = net_addr_connect(&p->addr);
+		waiting |= fd < 0;
+		if (fd >= 0) {
+			net_unset_timer(n, &p->retry);
+			p->conn = net_link_new(n, fd, p, &p->addr);
+		}
+	}
+	if (!waiting)
+		uv_timer_stop(t);
+}
+
 bool net_also(struct net_peer *p, const char *addr)
 {
 	struct net_addr a;
@@ -222,6 +247,8 @@ struct net_peer *net_call_new(struct net *n, const char *addr, void (*up)(void *
 	p->retry_ms = NET_RETRY_MS_MIN;
 	LIST_INSERT_HEAD(&n->peers, p, link);
 	dial(p);
+	if (p->conn == NULL)
+		uv_timer_start(&n->eager, on_eager, NET_EAGER_MS, NET_EAGER_MS);
 	return p;
 }
 

@@ -16,8 +16,10 @@
 #define NET_GREETING_BYTES_MAX 4096
 #define NET_RETRY_MS_MIN 10
 #define NET_RETRY_MS_MAX 1000
-#define NET_ELSEWHERE_MS 100 /* the longest wait before the next address is dialled */
-#define NET_ADDRS_MAX 64     /* addresses of a peer */
+#define NET_EAGER_MS 1            /* between attempts to reach a process that starts beside this one */
+#define NET_EAGER_RETRY_MS_MAX 80 /* until its retry_ms has passed this */
+#define NET_ELSEWHERE_MS 100      /* the longest wait before the next address is dialled */
+#define NET_ADDRS_MAX 64          /* addresses of a peer */
 
 #define NET_FROM_MAX 64 /* "[IPv6]:PORT" */
 
@@ -108,7 +110,8 @@ struct net {
 	uv_prepare_t prepare;
 	uv_timer_t timer;
 	bool ticking;
-	size_t handles; /* not closed yet */
+	uv_timer_t eager; /* see on_eager */
+	size_t handles;   /* not closed yet */
 	struct net_wheel wheel;
 	struct net_conn **conns; /* by the low bits of the connection id */
 	uint32_t *vacant;
