@@ -432,6 +432,9 @@ void net_requested(struct net_peer *p)
 
 void net_requested_lazily(struct net_peer *p)
 {
-	p->conn->frame_lazy = p->net->calls - p->calls_n >= NET_BUSY_REQUESTS;
+	uint64_t now = clock_ms();
+
+	p->conn->frame_lazy = now < p->gathers_until_ms;
+	p->gathers_until_ms = now + NET_GATHER_GAP_MS;
 	net_call_end(p);
 }

@@ -128,7 +128,7 @@ void net_redial(struct net_peer *p);
 struct buf *net_send(struct net_peer *p, unsigned type);
 void net_sent(struct net_peer *p);
 
-#define NET_BUSY_REQUESTS 8
+#define NET_GATHER_GAP_MS 10
 #define NET_GATHERED_MAX 128
 
 enum net_outcome {
@@ -147,9 +147,9 @@ struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
                         void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body), void *arg);
 void net_requested(struct net_peer *p);
 /*
- * Use this instead of net_requested if no client waits for the answer.  While NET_BUSY_REQUESTS requests to other peers
- * are outstanding, such requests are batched.  A batch leaves when it has NET_GATHERED_MAX requests, with the next
- * ordinary frame to p, or within 40 ms.
+ * Use this instead of net_requested if no client waits for the answer.  Such a request is batched if it comes within
+ * NET_GATHER_GAP_MS of the last one.  A batch leaves when it has NET_GATHERED_MAX requests, with the next ordinary
+ * frame to p, or within 40 ms.
  */
 void net_requested_lazily(struct net_peer *p);
 

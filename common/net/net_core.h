@@ -81,8 +81,9 @@ struct net_peer {
 	uint32_t *vacant;        /* indexes of calls, a stack */
 	size_t calls_n, calls_cap;
 	uint64_t serial;
-	uint64_t heard;       /* answers, late ones too */
-	uint64_t deadline_ms; /* of the request under construction */
+	uint64_t heard;            /* answers, late ones too */
+	uint64_t gathers_until_ms; /* lazy requests before then are batched */
+	uint64_t deadline_ms;      /* of the request under construction */
 	struct net_call *building;
 	LIST_ENTRY(net_peer) link;
 };

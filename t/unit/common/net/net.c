@@ -53,22 +53,22 @@ static uint64_t ask_lazily(struct world *w, struct net_peer *p, int i)
 	return w->here->totals.writes - writes;
 }
 
-TEST(lazy_requests_gather_only_while_the_process_is_busy)
+TEST(lazy_requests_gather_only_when_they_follow_each_other_closely)
 {
 	struct world *w = world_new();
-	struct net_peer *other;
+	uint64_t before = clock_ms();
 	int n = 0;
 
 	w->silent = true;
 	world_connect(w);
-	other = net_dial(w->here, w->addr, NULL, NULL);
-	WAIT(w, net_is_up(other));
-	CHECK_INT(ask_lazily(w, other, n++), 1);
-	for (int i = 0; i < NET_BUSY_REQUESTS; i++)
-		CHECK(ask(w, n++, 60000));
-	net_flush(w->here);
-	for (int i = 1; i <= NET_GATHERED_MAX + 1; i++)
-		CHECK_INT(ask_lazily(w, other, n++), i == NET_GATHERED_MAX);
+	CHECK_INT(ask_lazily(w, w->peer, n++), 1);
+	CHECK(w->peer->gathers_until_ms >= before + NET_GATHER_GAP_MS);
+	WAIT(w, clock_ms() >= w->peer->gathers_until_ms);
+	CHECK_INT(ask_lazily(w, w->peer, n++), 1);
+	for (int i = 1; i <= NET_GATHERED_MAX + 1; i++) {
+		w->peer->gathers_until_ms = UINT64_MAX;  /* however long this thread was off the processor */
+		CHECK_INT(ask_lazily(w, w->peer, n++), i == NET_GATHERED_MAX);
+	}
 	WAIT(w, (int)w->asked_n == n);                   /* the last one leaves by the timer */
 	world_free(w);
 }
@@ -453,7 +453,7 @@ OVER_TLS(frames_of_megabytes_pass_and_larger_ones_are_refused)
 OVER_TLS(any_process_answers_with_its_metrics)
 
 CHECK_MAIN(
-	X(lazy_requests_gather_only_while_the_process_is_busy)
+	X(lazy_requests_gather_only_when_they_follow_each_other_closely)
 	X(a_request_is_answered) X(requests_of_a_turn_leave_in_one_system_call) X(answers_may_come_in_any_order)
 	X(a_message_goes_one_way) X(a_deadline_ends_a_request_as_lost_and_its_answer_is_ignored)
 	X(a_broken_connection_tells_unsent_from_lost) X(who_leaves_tells_what_it_has_not_read)
