@@ -1,32 +1,32 @@
 #include "disk/wal/wal_pace.h"
 
-#define WEIGHT 16   /* the newest batch makes up one part in so many of a moving average */
-#define SCALE 1000u /* averages are kept in thousandths */
+#define WEIGHT 16 /* the newest batch makes up one part in so many of the average */
 
-static uint64_t moved(uint64_t average, uint64_t value)
-{
-	return (average * (WEIGHT - 1) + value * SCALE) / WEIGHT;
-}
-
+/*
+ * On a busy host most of a sync's time may be spent waiting for a processor, which is when the hand-overs to a thread
+ * cost most.  So the disk is judged by its fastest recent sync, not by the average.
+ */
 void wal_pace_note(struct wal_pace *p, uint64_t records, uint64_t took_us, uint64_t now_us)
 {
-	if (p->trusted_at == 0) {
-		p->sync_us = took_us * SCALE;
-		p->trusted_at = now_us;
-	}
-	p->records = moved(p->records, records);
-	p->sync_us = moved(p->sync_us, took_us);
-	if (took_us >= WAL_PACE_STALL_US)
-		p->trusted_at = now_us + WAL_PACE_DISTRUST_US;
+	uint64_t distrust_us = took_us * WAL_PACE_DISTRUST_TIMES;
+
+	p->records = (p->records * (WEIGHT - 1) + records * 1000) / WEIGHT;
+	if (took_us <= WAL_PACE_FAST_US)
+		p->credit = WAL_PACE_SLOW_SYNCS;
+	else if (p->credit > 0)
+		p->credit--;
+	if (distrust_us > WAL_PACE_DISTRUST_US_MAX)
+		distrust_us = WAL_PACE_DISTRUST_US_MAX;
+	if (took_us >= WAL_PACE_STALL_US && now_us + distrust_us > p->trusted_at)
+		p->trusted_at = now_us + distrust_us;
 }
 
 bool wal_pace_is_shared(const struct wal_pace *p)
 {
-	return p->records > WAL_PACE_FEW_RECORDS * SCALE;
+	return p->records > WAL_PACE_FEW_RECORDS * 1000;
 }
 
 bool wal_pace_is_quick(const struct wal_pace *p, size_t bytes, uint64_t now_us)
 {
-	return p->trusted_at != 0 && now_us >= p->trusted_at && p->sync_us <= WAL_PACE_FAST_US * SCALE &&
-	       bytes <= WAL_PACE_QUICK_BYTES;
+	return p->credit > 0 && now_us >= p->trusted_at && bytes <= WAL_PACE_QUICK_BYTES;
 }

@@ -10,15 +10,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define WAL_PACE_FEW_RECORDS 3u           /* in a batch, on average: one client's transaction has about as many */
-#define WAL_PACE_FAST_US 1000u            /* a sync, on average */
-#define WAL_PACE_STALL_US 20000u          /* one sync */
-#define WAL_PACE_DISTRUST_US 10000000u    /* after a stall */
+#define WAL_PACE_FEW_RECORDS 3u     /* in a batch, on average: one client's transaction has about as many */
+#define WAL_PACE_FAST_US 500u       /* a sync */
+#define WAL_PACE_SLOW_SYNCS 8u      /* in a row */
+#define WAL_PACE_STALL_US 20000u    /* a sync */
+#define WAL_PACE_DISTRUST_TIMES 50u /* after a stall, the loop does not sync for so many times its length */
+#define WAL_PACE_DISTRUST_US_MAX 60000000u
 #define WAL_PACE_QUICK_BYTES (256u << 10) /* a batch */
 
-struct wal_pace {                  /* zeroed at first */
-	uint64_t records, sync_us; /* moving averages */
-	uint64_t trusted_at;       /* 0: no sync was timed yet */
+struct wal_pace {         /* zeroed at first */
+	uint64_t records; /* moving average, in thousandths */
+	unsigned credit;  /* how many more slow syncs in a row make the disk count as slow */
+	uint64_t trusted_at;
 };
 
 /* A batch of so many records was written and synced. */

@@ -401,9 +401,9 @@ TEST(a_disk_that_stalls_holds_up_the_loop_once)
 	struct wal *w = begin_quick(&d);
 
 	wal_disk_offer(d, true);
-	fault_arm("wal.sync:delay=50ms:1");
+	fault_arm("wal.sync:delay=500ms:1");
 	CHECK(next_is_left(d, w));
-	CHECK(wal_disk_write(d, w) >= 50000);
+	CHECK(wal_disk_write(d, w) >= 500000);
 	for (int i = 0; i < 3; i++)
 		CHECK(!next_is_left(d, w) && settle(d, w));
 	end(d, w);

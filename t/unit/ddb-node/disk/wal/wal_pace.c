@@ -39,15 +39,17 @@ TEST(a_disk_is_quick_only_once_it_has_been_so)
 	}
 }
 
-TEST(one_late_sync_changes_nothing_but_many_do)
+TEST(a_disk_is_slow_when_several_syncs_in_a_row_are)
 {
 	struct wal_pace p = { 0 };
 
 	note(&p, 100, 1, 100);
-	note(&p, 1, 1, 5 * WAL_PACE_FAST_US);
+	note(&p, WAL_PACE_SLOW_SYNCS - 1, 1, 5 * WAL_PACE_FAST_US);
 	CHECK(wal_pace_is_quick(&p, 4096, NOW));
-	note(&p, 30, 1, 5 * WAL_PACE_FAST_US);
+	note(&p, 1, 1, 5 * WAL_PACE_FAST_US);
 	CHECK(!wal_pace_is_quick(&p, 4096, NOW));
+	note(&p, 1, 1, 100);
+	CHECK(wal_pace_is_quick(&p, 4096, NOW));
 }
 
 TEST(a_stall_is_remembered_however_fast_the_next_syncs_are)
@@ -57,15 +59,19 @@ TEST(a_stall_is_remembered_however_fast_the_next_syncs_are)
 	note(&p, 100, 1, 100);
 	note(&p, 1, 1, WAL_PACE_STALL_US);
 	note(&p, 1000, 1, 100);
-	CHECK(!wal_pace_is_quick(&p, 4096, NOW + WAL_PACE_DISTRUST_US - 1));
-	CHECK(wal_pace_is_quick(&p, 4096, NOW + WAL_PACE_DISTRUST_US));
+	CHECK(!wal_pace_is_quick(&p, 4096, NOW + WAL_PACE_DISTRUST_TIMES * WAL_PACE_STALL_US - 1));
+	CHECK(wal_pace_is_quick(&p, 4096, NOW + WAL_PACE_DISTRUST_TIMES * WAL_PACE_STALL_US));
+	note(&p, 1, 1, 3600000000u);
+	note(&p, 1, 1, WAL_PACE_STALL_US);
+	CHECK(!wal_pace_is_quick(&p, 4096, NOW + WAL_PACE_DISTRUST_US_MAX - 1));
+	CHECK(wal_pace_is_quick(&p, 4096, NOW + WAL_PACE_DISTRUST_US_MAX));
 }
 
 int main(int argc, char **argv)
 {
 	X(batches_are_shared_only_while_they_have_many_records)
 	X(a_disk_is_quick_only_once_it_has_been_so)
-	X(one_late_sync_changes_nothing_but_many_do)
+	X(a_disk_is_slow_when_several_syncs_in_a_row_are)
 	X(a_stall_is_remembered_however_fast_the_next_syncs_are)
 	return check_failures > 0;
 }
