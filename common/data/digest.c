@@ -1,10 +1,10 @@
 #include "data/digest.h"
 
 #include <assert.h>
-#include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "data/key.h"
 #include "data/tx_lock.h"
@@ -56,39 +56,29 @@ struct bytes digest_first_key(struct digest_range r, unsigned bucket, uint8_t ou
 /* --- hashes ------------------------------------------------------------------------------------------------------- */
 
 struct digest_hasher {
-	EVP_MD *sha256;
-	EVP_MD_CTX *ctx;
+	struct hash_sha256 sha256;
 };
 
 struct digest_hasher *digest_hasher_new(void)
 {
-	struct digest_hasher *h = mem_new(sizeof *h);
-
-	h->sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
-	h->ctx = EVP_MD_CTX_new();
-	assert(h->sha256 != NULL && h->ctx != NULL);
-	return h;
+	return mem_new(sizeof(struct digest_hasher));
 }
 
 void digest_hasher_free(struct digest_hasher *h)
 {
-	if (h == NULL)
-		return;
-	EVP_MD_CTX_free(h->ctx);
-	EVP_MD_free(h->sha256);
 	free(h);
 }
 
 static void hash(struct digest_hasher *h, struct bytes a, struct bytes b, uint8_t out[DIGEST_BYTES])
 {
 	uint8_t n[8];
-	bool good;
 
 	store_u64(n, a.n);
-	good = EVP_DigestInit_ex(h->ctx, h->sha256, NULL) == 1 && EVP_DigestUpdate(h->ctx, n, sizeof n) == 1 &&
-	       EVP_DigestUpdate(h->ctx, a.p, a.n) == 1 && EVP_DigestUpdate(h->ctx, b.p, b.n) == 1 &&
-	       EVP_DigestFinal_ex(h->ctx, out, NULL) == 1;
-	assert(good);
+	hash_sha256_init(&h->sha256);
+	hash_sha256_add(&h->sha256, (struct bytes){ n, sizeof n });
+	hash_sha256_add(&h->sha256, a);
+	hash_sha256_add(&h->sha256, b);
+	hash_sha256_end(&h->sha256, out);
 }
 
 static void add_item(struct digest_bucket *b, struct bytes item, const uint8_t digest[DIGEST_BYTES])

@@ -1,10 +1,10 @@
 #include "data/key.h"
 
 #include <assert.h>
-#include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/mem.h"
 
 /* The end of a component.  It sorts below any byte that can follow inside a component, even below an escaped 0. */
@@ -14,38 +14,25 @@
 #define HASH_PREFIX "Outliers"
 
 struct key_hasher {
-	EVP_MD *md5;
-	EVP_MD_CTX *ctx;
+	struct hash_md5 md5;
 };
 
 struct key_hasher *key_hasher_new(void)
 {
-	struct key_hasher *h = mem_new(sizeof *h);
-
-	h->md5 = EVP_MD_fetch(NULL, "MD5", NULL);
-	h->ctx = EVP_MD_CTX_new();
-	assert(h->md5 != NULL && h->ctx != NULL);
-	return h;
+	return mem_new(sizeof(struct key_hasher));
 }
 
 void key_hasher_free(struct key_hasher *h)
 {
-	if (h == NULL)
-		return;
-	EVP_MD_CTX_free(h->ctx);
-	EVP_MD_free(h->md5);
 	free(h);
 }
 
 static void hash_bytes(struct key_hasher *h, struct bytes v, uint8_t out[KEY_HASH_N])
 {
-	unsigned n = 0;
-	int ok = EVP_DigestInit_ex2(h->ctx, h->md5, NULL);
-
-	ok = ok && EVP_DigestUpdate(h->ctx, HASH_PREFIX, sizeof HASH_PREFIX - 1);
-	ok = ok && EVP_DigestUpdate(h->ctx, v.p, v.n);
-	ok = ok && EVP_DigestFinal_ex(h->ctx, out, &n);
-	assert(ok && n == KEY_HASH_N);
+	hash_md5_init(&h->md5);
+	hash_md5_add(&h->md5, BYTES_LIT(HASH_PREFIX));
+	hash_md5_add(&h->md5, v);
+	hash_md5_end(&h->md5, out);
 }
 
 static void put_escaped(struct buf *out, struct bytes v)

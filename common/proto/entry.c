@@ -2,10 +2,9 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <openssl/evp.h>
-#include <stdatomic.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "data/key.h"
 #include "item/item.h"
 
@@ -313,37 +312,16 @@ void entry_json(struct bytes raw, struct buf *out)
 	buf_str(out, "}");
 }
 
-/*
- * Fetching SHA-256 from OpenSSL costs more than hashing an entry.  So the first thread that needs it fetches it for
- * all.
- */
-static const EVP_MD *sha256(void)
-{
-	static _Atomic(EVP_MD *) known;
-	EVP_MD *md = atomic_load(&known), *none = NULL;
-
-	if (md != NULL)
-		return md;
-	md = EVP_MD_fetch(NULL, "SHA256", NULL);
-	assert(md != NULL);
-	if (atomic_compare_exchange_strong(&known, &none, md))
-		return md;
-	EVP_MD_free(md);
-	return none;
-}
-
 void entry_hash_next(struct entry_hash *h, uint64_t slot, struct bytes raw)
 {
-	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-	uint8_t head[sizeof h->b + 8], out[EVP_MAX_MD_SIZE];
-	bool good;
+	uint8_t head[sizeof h->b + 8], out[HASH_SHA256_BYTES];
+	struct hash_sha256 sha;
 
 	memcpy(head, h->b, sizeof h->b);
 	store_u64(head + sizeof h->b, slot);
-	assert(ctx != NULL);
-	good = EVP_DigestInit_ex(ctx, sha256(), NULL) == 1 && EVP_DigestUpdate(ctx, head, sizeof head) == 1 &&
-	       EVP_DigestUpdate(ctx, raw.p, raw.n) == 1 && EVP_DigestFinal_ex(ctx, out, NULL) == 1;
-	assert(good);
+	hash_sha256_init(&sha);
+	hash_sha256_add(&sha, (struct bytes){ head, sizeof head });
+	hash_sha256_add(&sha, raw);
+	hash_sha256_end(&sha, out);
 	memcpy(h->b, out, sizeof h->b);
-	EVP_MD_CTX_free(ctx);
 }

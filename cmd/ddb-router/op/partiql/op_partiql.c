@@ -8,8 +8,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include <openssl/evp.h>
-
+#include "base/hash.h"
 #include "base/mem.h"
 
 #define VERSION 1
@@ -26,14 +25,15 @@ const uint8_t op_partiql_members[] = {
 
 static void append_statement_hash(const struct op_partiql_given *g, struct buf *out)
 {
-	uint8_t digest[EVP_MAX_MD_SIZE], n[8];
-	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+	uint8_t digest[HASH_SHA256_BYTES], n[8];
+	struct hash_sha256 sha;
 
 	store_u64(n, g->text.n);
-	assert(ctx != NULL && EVP_DigestInit_ex(ctx, EVP_sha256(), NULL) == 1 &&
-	       EVP_DigestUpdate(ctx, n, sizeof n) == 1 && EVP_DigestUpdate(ctx, g->text.p, g->text.n) == 1 &&
-	       EVP_DigestUpdate(ctx, g->bytes.p, g->bytes.n) == 1 && EVP_DigestFinal_ex(ctx, digest, NULL) == 1);
-	EVP_MD_CTX_free(ctx);
+	hash_sha256_init(&sha);
+	hash_sha256_add(&sha, (struct bytes){ n, sizeof n });
+	hash_sha256_add(&sha, (struct bytes){ g->text.p, g->text.n });
+	hash_sha256_add(&sha, (struct bytes){ g->bytes.p, g->bytes.n });
+	hash_sha256_end(&sha, digest);
 	buf_put(out, digest, HASH_N);
 }
 
