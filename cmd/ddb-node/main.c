@@ -1,5 +1,6 @@
 /* ddb-node: storage and log replicas of many partitions.  See ddb-node(8). */
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "check.h"
@@ -8,12 +9,17 @@
 #include "join.h"
 #include "show.h"
 
+#define SEGMENT_BYTES_MIN (8u << 20)
+#define SEGMENT_BYTES (16u << 20)
+#define MEMORY_TRIM_BYTES (16u << 20)
+
 static struct daemon d = DAEMON_INIT;
 static const char *name, *rows, *check;
 static bool first_life;
 static struct node_options node;
 static uint64_t lease_ms, heartbeat_ms, election_ms, ttl_pass_ms, lock_ms, ahead_ms; /* as in node, in milliseconds */
-static uint64_t segment_bytes = 16u << 20, check_rate;
+static uint64_t trim_bytes, segment_bytes;                                           /* 0: not given */
+static uint64_t check_rate;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
@@ -22,8 +28,7 @@ static const struct opt opts[] = {
 	OPT_MS(0, "lease", "TIME", "length of a leader's lease", &lease_ms, 50, 60000),
 	OPT_MS(0, "heartbeat", "TIME", "how often leases are renewed", &heartbeat_ms, 10, 20000),
 	OPT_MS(0, "election", "TIME", "election timeout", &election_ms, 10, 60000),
-	OPT_SIZE(0, "collect", "BYTES", "trim the log when it is longer than this", &node.replica.trim_bytes, 1u << 20,
-	         1ull << 40),
+	OPT_SIZE(0, "collect", "BYTES", "trim the log when it is longer than this", &trim_bytes, 1u << 20, 1ull << 40),
 	OPT_SIZE(0, "watermark", "BYTES", "keep log for a lagging replica up to this size; then it gets a snapshot",
 	         &node.replica.watermark_bytes, 1u << 20, 1ull << 40),
 	OPT_SIZE(0, "keep-unarchived", "BYTES", "keep log for the archive up to this size; then it has a gap",
@@ -31,7 +36,8 @@ static const struct opt opts[] = {
 	OPT_SIZE(0, "stream-bytes", "BYTES", "space for the change logs of all streams on this node",
 	         &node.replica.stream_bytes, 1u << 20, 1ull << 50),
 	OPT_MS(0, "lock", "TIME", "ask the ledger about transaction locks older than this", &lock_ms, 10, 600000),
-	OPT_SIZE(0, "segment", "BYTES", "size of a WAL segment", &segment_bytes, 8u << 20, WAL_SEGMENT_BYTES_MAX),
+	OPT_SIZE(0, "segment", "BYTES", "size of a WAL segment", &segment_bytes, SEGMENT_BYTES_MIN,
+	         WAL_SEGMENT_BYTES_MAX),
 	OPT_MS(0, "sweep", "TIME", "search a partition for expired items and tombstones at most this often",
 	       &ttl_pass_ms, 10, 86400000),
 	OPT_MS(0, "ahead", "TIME", "a write of another region waits while it is further ahead of the clock", &ahead_ms,
@@ -61,12 +67,26 @@ static void set_defaults(void)
 	ahead_ms = node.service.ahead_us_max / 1000;
 }
 
+/* In memory the log competes with the tables for room. */
+static void choose_log_sizes(struct host_options *o)
+{
+	bool in_memory = !file_is_syncing();
+
+	o->first_segment_bytes = SEGMENT_BYTES_MIN;
+	o->segment_bytes = segment_bytes != 0 ? segment_bytes : in_memory ? SEGMENT_BYTES_MIN : SEGMENT_BYTES;
+	if (trim_bytes != 0)
+		o->node.replica.trim_bytes = trim_bytes;
+	else if (in_memory)
+		o->node.replica.trim_bytes = MEMORY_TRIM_BYTES;
+}
+
 static int serve(const struct cluster_node *self, struct identity *id)
 {
-	struct host_options o = { .node = node, .first_segment_bytes = 8u << 20, .segment_bytes = segment_bytes };
+	struct host_options o = { .node = node };
 	struct host *h;
 	int code;
 
+	choose_log_sizes(&o);
 	o.node.replica.lease_us = lease_ms * 1000;
 	o.node.replica.heartbeat_us = heartbeat_ms * 1000;
 	o.node.replica.election_us = election_ms * 1000;

@@ -23,6 +23,7 @@
 #include "base/wait.h"
 #include "cli/quote.h"
 #include "cluster/daemon.h"
+#include "cluster/home_memory.h"
 
 #define PID_FILE "ddb.pid"
 #define OPEN_DIRS_MAX 16
@@ -257,6 +258,9 @@ int home_say_away(const char *home)
 	if (fd >= 0) {
 		close(fd);
 		log_err("the cluster of %s is not ready yet", home);
+	} else if (home_memory_is(home) && !home_exists(home)) {
+		log_err("the cluster of %s was in memory, and has ended; `ddb up --in-memory` starts a new one", home);
+		code = DDB_EXIT_USAGE;
 	} else if (home_exists(home)) {
 		log_err("the cluster of %s is not running; `ddb up%s` starts it", home, option);
 	} else {
@@ -266,6 +270,8 @@ int home_say_away(const char *home)
 			log_err("%s: %m", home);
 		code = DDB_EXIT_USAGE;
 	}
+	if (fd < 0)
+		home_memory_mention(home);
 	free(option);
 	return code;
 }

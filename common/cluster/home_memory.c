@@ -241,3 +241,15 @@ char *home_memory_only(void)
 	free(r.first);
 	return NULL;
 }
+
+void home_memory_mention(const char *wrong)
+{
+	char *home = home_memory_only(), *option;
+
+	if (home != NULL && strncmp(wrong, home, strlen(home)) != 0) {
+		option = home_option(home);
+		log_info("note: a cluster runs in memory; for that one, give%s", option);
+		free(option);
+	}
+	free(home);
+}

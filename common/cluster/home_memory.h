@@ -31,5 +31,6 @@ void home_memory_outlive(const char *home);
 
 /* The home of this user that is not abandoned, to be freed; NULL if there is none, or more than one. */
 char *home_memory_only(void);
+void home_memory_mention(const char *wrong); /* after an error about the home `wrong`: log that one as a hint */
 
 #endif

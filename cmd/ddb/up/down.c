@@ -9,6 +9,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/opt.h"
+#include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "up/commands.h"
 
@@ -59,6 +60,7 @@ int down_run(int argc, char **argv)
 		} else {
 			log_info("the cluster of %s is not running", home);
 		}
+		home_memory_mention(home);
 	} else if (syscall(SYS_pidfd_send_signal, pidfd, SIGTERM, NULL, 0) != 0 && errno != ESRCH) {
 		log_err("process %d: %m", (int)pid);
 		code = DDB_EXIT_USAGE;

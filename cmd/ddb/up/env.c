@@ -7,6 +7,7 @@
 #include "base/out.h"
 #include "cli/quote.h"
 #include "client/client.h"
+#include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "up/commands.h"
 
@@ -122,6 +123,25 @@ static int put_settings(struct buf *b, enum shell shell, const char *home)
 	return 0;
 }
 
+/*
+ * A script does not know the home of its `ddb up --in-memory`.  That home stands in for the usual one if the user has
+ * no cluster there, and has named no other, except by the settings for an earlier cluster in memory.
+ */
+static char *find_home(struct home_opts where)
+{
+	const char *set = getenv("DDB_HOME");
+	char *usual = where.home == NULL ? home_find(NULL) : NULL, *in_memory = NULL, *home;
+
+	if (where.home == NULL && usual == NULL)
+		return NULL;
+	if (usual != NULL && !home_exists(usual) && (set == NULL || set[0] == '\0' || home_memory_is(usual)))
+		where.home = in_memory = home_memory_only();
+	home = home_region_find(&where);
+	free(in_memory);
+	free(usual);
+	return home;
+}
+
 int env_run(int argc, char **argv)
 {
 	bool sh = false, fish = false, unset = false;
@@ -147,7 +167,7 @@ int env_run(int argc, char **argv)
 	if (sh && fish)
 		opt_fail(&usage, "give either --sh or --fish");
 	shell = fish ? SHELL_FISH : SHELL_SH;
-	home = home_region_find(&where);
+	home = find_home(where);
 	if (unset)
 		put_unset(&b, shell);
 	else

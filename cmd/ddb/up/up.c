@@ -405,7 +405,7 @@ int up_start(struct up *u, const char *home, const char *region)
 	int code;
 
 	if (u->in_memory) {
-		u->ephemeral = true;
+		u->ephemeral = u->one_partition = true;
 		u->replicas = 1;
 	}
 	/* A log file gets more detail than a terminal. */

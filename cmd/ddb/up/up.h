@@ -57,7 +57,7 @@ struct up {
 	char *home; /* absolute */
 	char *bin;  /* directory of the programs */
 	bool detach, ephemeral, first_life;
-	bool in_memory;           /* implies ephemeral, and one replica */
+	bool in_memory;           /* implies ephemeral, one_partition, and one replica */
 	uint64_t replicas;        /* 0: as the home has them, or 3 */
 	const char *region;       /* of a new cluster */
 	struct opt_list regions;  /* the names of --regions; never freed */

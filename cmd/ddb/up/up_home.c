@@ -28,6 +28,12 @@ bool up_home_is_region(const char *name)
 	       strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-") == strlen(name);
 }
 
+/* DynamoDB Local never throttles, and a home in memory has no later run with other options. */
+static bool may_ever_throttle(const struct up *u)
+{
+	return !u->guard.like_local && !(u->in_memory && (u->guard.any_key || u->no_throttle));
+}
+
 static int make_cluster(struct up *u, size_t nodes, const char *region)
 {
 	if (!up_home_is_region(region)) {
@@ -49,7 +55,7 @@ static int make_cluster(struct up *u, size_t nodes, const char *region)
 	cluster_add_addr(&u->cluster.memds, "unix:run/memds.sock");
 	cluster_add_addr(&u->cluster.autoadmin, "unix:run/autoadmin.sock");
 	cluster_add_addr(&u->cluster.router, "unix:run/router.sock");
-	if (!u->guard.like_local) /* DynamoDB Local never throttles */
+	if (may_ever_throttle(u))
 		cluster_add_addr(&u->cluster.gac, CLUSTER_GAC);
 	return cluster_save(u->home, &u->cluster) == 0 ? 0 : DDB_EXIT_IO;
 }
