@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Partitions get another leader before the old one is missed: no request fails.
+# Partitions get another leader without waiting for the leases of the old one.
 load helpers
 load load
 
@@ -48,4 +48,29 @@ restarted() { # NODE PID
 	wait_for grep -q 'the disk is slow' "$DDB_HOME/log/node-a.log"
 	load_end
 	no_request_failed
+}
+
+# The leases outlast the wait, so only their release can bring new leaders.
+@test "leaders: a killed node releases its leases when it starts again, and what clients see is linearizable" {
+	expect_faults
+	daemon_options ddb-node --lease 60s
+	cluster_start
+	load_begin
+	wait_for leaders 'any(. == "a")'
+	kill -KILL "$(pid_of ddb-node a)"
+	wait_for -t 40 leaders 'all(. == "b" or . == "c")'
+	load_end
+}
+
+@test "leaders: the only replica, killed, serves again before a lease has passed" {
+	expect_faults
+	daemon_options ddb-node --lease 60s
+	cluster_start --replicas 1
+	ddb create kept --key pk
+	ddb put kept '{"pk":"k","v":1}'
+	local pid
+	pid=$(pid_of ddb-node a)
+	kill -KILL "$pid"
+	wait_for is_dead "$pid"
+	[ "$(ddb call GetItem '{"TableName":"kept","Key":{"pk":{"S":"k"}},"ConsistentRead":true}' --timeout 40s | jq -r .Item.v.N)" = 1 ]
 }

@@ -27,6 +27,18 @@ static void check_proposal(struct machine *m, const struct model_group *model, c
 			WRONG(m, model, "proposes another value for slot %llu, which is chosen", U(e.slot));
 }
 
+/* Only a replica that has stopped leading in a ballot may release it. */
+static void check_release(struct machine *m, const struct model_group *model, const struct msg_px *p)
+{
+	const struct group *g = replica_find(m->node, p->group);
+
+	if (PX_BALLOT_REPLICA(p->ballot) != m->incarnation)
+		WRONG(m, model, "releases ballot %llx, which is not its own", U(p->ballot));
+	if (g != NULL && g->px.state == PX_LEADER && g->px.ballot == p->ballot)
+		WRONG(m, model, "releases ballot %llx, and leads in it", U(p->ballot));
+	m->s->count.resignations += identity(m)->word[model->index].led == p->ballot && m->led[model->index] != p->ballot;
+}
+
 void judge_sent(struct machine *m, unsigned type, struct bytes body)
 {
 	const struct model_group *model;
@@ -42,6 +54,8 @@ void judge_sent(struct machine *m, unsigned type, struct bytes body)
 	w = &identity(m)->word[model->index];
 	if (p.type == PX_RELEASE && replica_clocks(m->node)->state == MSG_CLOCK_FAR)
 		m->s->yielded_at[model->index] = m->s->now;
+	if (p.type == PX_RELEASE)
+		check_release(m, model, &p);
 	if (p.type == PX_ACCEPT)
 		check_proposal(m, model, &p);
 	if (p.type == PX_PREPARE || p.type == PX_ACCEPT ||

@@ -73,7 +73,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(lulls) X(kills) X(power_cuts) X(blackouts) X(mid_step_crashes) X(clean_stops) X(pauses) X(partitions) X(clogs)        \
 	X(disk_errors) X(store_errors) X(slow_disks) X(torn_writes) X(lost_writes) X(undone_names) X(bit_flips)        \
 	X(damaged_logs) X(lost_logs) X(spoilt_stores) X(spoilt_everywhere) X(wipes) X(handoffs) X(returns) \
-	X(clock_jumps) X(beside_far_clock) X(restarts)                                                                 \
+	X(clock_jumps) X(beside_far_clock) X(restarts) X(resignations)                                                 \
 	X(tx_begun) X(tx_prepares) X(tx_commits) X(tx_cancels) X(tx_conflicts) X(tx_late) X(tx_reads) X(tx_deaths)      \
 	X(tx_recovered) X(log_replicas) X(log_forgets) X(cut_links) X(touches) X(moved_keys) X(splits) X(feeds) X(fed_changes) \
 	X(passed_on) X(follower_reads) X(index_reads) X(last_resorts) X(remembered)                                    \

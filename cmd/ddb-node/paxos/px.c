@@ -5,6 +5,7 @@
 
 #define TRIES_MAX 7u       /* after which the election timeout grows no longer */
 #define ASK_RETRIES_MAX 5u /* the longest interval between two questions, in retry_us */
+#define RESIGN_US 10000u   /* the first pause between the releases of a restarted leader */
 
 /* --- small things that all files share ---------------------------------------------------------------------------- */
 
@@ -124,6 +125,7 @@ void px_init(struct px *px, const struct px_options *options, const struct px_le
 	px->top = start->top;
 	set_unknown(px, start->unknown_first, start->unknown_last);
 	px->silent_until = start->silent_until;
+	px->crashed = start->crashed;
 	px->nconfig = start->nconfig;
 	memcpy(px->config, start->config, sizeof px->config);
 	px->random = now ^ (uint64_t)px->self << 32;
@@ -139,6 +141,9 @@ void px_init(struct px *px, const struct px_options *options, const struct px_le
 		px->match = px_max(px->match, px_min(px->config[1].slot + start->config_passed, lost) - 1);
 		px_commit(px, px->match, out);
 	}
+	/* Nobody else can have been elected without our durable promise, so we have granted no lease. */
+	if (px_alone(px) && PX_BALLOT_REPLICA(px->promised) == px->self)
+		px->silent_until = 0;
 	if (start->lead) {
 		assert(px->top == px->committed && PX_BALLOT_REPLICA(px->promised) == px->self);
 		px->ballot = px->promised;
@@ -276,6 +281,51 @@ static void announce_restart(struct px *px, uint64_t now, struct px_actions *out
 	m->base = px->life;
 }
 
+/* The others honour the leases of our former process for about as long as we are silent. */
+bool px_must_resign(const struct px *px, uint64_t now)
+{
+	return px->crashed && now < px->silent_until && PX_BALLOT_REPLICA(px->promised) == px->self;
+}
+
+/* The storage replica that px->successor selects among the others; 0: there is none. */
+static uint32_t successor(const struct px *px)
+{
+	const struct px_config *c = &px->config[0];
+	uint32_t others[PX_MEMBERS_MAX], n = 0;
+
+	for (uint32_t i = 0; i < c->n; i++)
+		if (c->m[i].replica != px->self && c->m[i].role == PX_STORAGE)
+			others[n++] = c->m[i].replica;
+	return n > 0 ? others[px->successor % n] : 0;
+}
+
+/*
+ * Release the ballot of our former process, in which nobody can lead again (t/model/lease_restart.pml).  The first
+ * copies may find no connection yet, so the release is repeated, until a successor's ballot reaches us.  If that takes
+ * long, the successor may be unable to lead, and we name the next one.
+ */
+static void resign(struct px *px, uint64_t now, struct px_actions *out)
+{
+	if (px->resign_us == 0)
+		px->successor = (uint32_t)(px->random >> 48); /* spreads the groups over the other nodes */
+	else if (now < px->asked + px->resign_us)
+		return;
+	px->successor += px->resign_us > px->options->retry_us / 2;
+	px->resign_us = px_max(RESIGN_US, 2 * px->resign_us);
+	px->asked = now;
+	px_peers(px);
+	for (uint32_t i = 0; i < px->npeers; i++) {
+		struct px_msg *m;
+
+		if (px->peer[i].replica == px->self)
+			continue;
+		m = px_send(px, PX_RELEASE, px->peer[i].replica, 0, out);
+		m->ballot = px->promised;
+		m->target = successor(px);
+		m->committed = 0; /* a snapshot may have brought us slots that were chosen in a later ballot */
+	}
+}
+
 static void follower_tick(struct px *px, uint64_t now, struct px_actions *out)
 {
 	const struct px_lease *l = px->covered != 0 ? px_lease_of(px, PX_BALLOT_REPLICA(px->covered)) : NULL;
@@ -284,6 +334,8 @@ static void follower_tick(struct px *px, uint64_t now, struct px_actions *out)
 
 	if (!px->greeted && px_ask_again(px, now))
 		announce_restart(px, now, out);
+	if (px_must_resign(px, now))
+		resign(px, now, out);
 	if (!px_can_campaign(px, now))
 		return;
 	if (px_alone(px)) {

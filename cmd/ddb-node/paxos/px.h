@@ -83,7 +83,7 @@ enum px_msg_type {
 	PX_PROMISE,
 	PX_ACCEPT, /* phase 2: entries first..last; none (last = first - 1) to tell committed */
 	PX_ACCEPTED,
-	PX_RELEASE, /* the leader gives up its lease; `target` may campaign at once */
+	PX_RELEASE, /* the ballot's leader serves no more, so its leases are void; `target` may campaign at once */
 };
 
 struct px_msg {
@@ -243,6 +243,9 @@ struct px {
 	bool ready, draining;
 	uint32_t handoff;
 	uint64_t quorum_seen; /* when this leadership began; it has lease_us to get its first lease */
+	bool crashed;         /* as in px_start */
+	uint64_t resign_us;   /* after a crash: the pause before the RELEASE is repeated; 0 = none was sent */
+	uint32_t successor;   /* selects the target of that RELEASE */
 	bool more;            /* a step stopped at PX_ACTIONS_MAX: go on in the next */
 	uint32_t npeers;      /* members of all configurations that matter, self included */
 	struct px_progress peer[2 * PX_MEMBERS_MAX];
@@ -260,6 +263,7 @@ struct px_start {
 	uint64_t promised, committed, base, top;
 	uint64_t unknown_first, unknown_last; /* first > last: none; base <= first, last <= top */
 	uint64_t silent_until;
+	bool crashed;     /* the former process ended without releasing its leases; if it led, px does that for it */
 	uint32_t nconfig; /* the last configuration in log or snapshot; if it is above committed it is config[1], and */
 	struct px_config config[2]; /* config[0] the one before it, even if that is above committed too */
 	/* an entry above config[1], of its ballot or a higher one, is in the log: so it is chosen */

@@ -24,6 +24,7 @@ uint32_t px_quorum(const struct px_config *c);
 const struct px_lease *px_lease_of(const struct px *px, uint32_t replica);
 void px_rewritten(struct px *px, uint64_t upto); /* slots up to there were accepted again: no longer unknown */
 void px_step_down(struct px *px, uint32_t leader, uint64_t now, struct px_actions *out); /* become a follower */
+bool px_must_resign(const struct px *px, uint64_t now); /* a follower that may have led until its restart */
 
 /* --- px_accept.c */
 bool px_lease_stands(const struct px *px, uint64_t now); /* this acceptor's grant to its leader has not run out */

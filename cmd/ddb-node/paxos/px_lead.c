@@ -493,7 +493,7 @@ void px_lead_tick(struct px *px, uint64_t now, struct px_actions *out)
 
 bool px_wants_tick(const struct px *px, uint64_t now)
 {
-	if (px->state == PX_FOLLOWER && !px->greeted)
+	if (px->state == PX_FOLLOWER && (!px->greeted || px_must_resign(px, now)))
 		return true;
 	if (px->state == PX_FOLLOWER)
 		return px->role == PX_STORAGE && !px_lease_stands(px, now) &&

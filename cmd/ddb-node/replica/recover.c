@@ -482,6 +482,7 @@ static void start_group(struct recovery *r, struct found *f)
 	find_unknown(f);
 	limit_committed(f);
 	find_configs(n, f, &start);
+	start.crashed = !r->clean;
 	start.promised = f->promised;
 	start.committed = f->committed;
 	start.base = g->log.base;

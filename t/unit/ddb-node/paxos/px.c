@@ -205,6 +205,95 @@ TEST(a_restarted_acceptor_is_silent)
 	CHECK(sent(PX_PROMISE, 1)->ok);
 }
 
+/* Replica 2 after a crash at the time 1,000,000.  It has slots 1 to 5, and knows that they are chosen. */
+static void restart_in(uint64_t promised, uint8_t role, const struct px_config *config)
+{
+	struct px_start s = { .self = 2, .role = role, .promised = promised, .committed = 5, .base = 1, .top = 5,
+		              .unknown_first = 1, .silent_until = 2000000, .crashed = true, .nconfig = 1, .config = { *config } };
+
+	px_init(&px, &options, &leases, &s, 1000000, &out);
+}
+
+static void tick(uint64_t now)
+{
+	out.n = 0;
+	if (px_wants_tick(&px, now))
+		px_tick(&px, now, now * 0x9e3779b97f4a7c15u, &out);
+	px_check(&px);
+}
+
+TEST(a_restarted_leader_releases_its_ballot_and_names_one_successor)
+{
+	for (uint8_t role = 0; role < 2; role++) {
+		const struct px_msg *m;
+
+		restart_in(B(4, 2), role == 0 ? PX_STORAGE : PX_LOG, &three);    /* PX_LOG: it has lost its rows */
+		tick(1000000);
+		m = sent(PX_RELEASE, 1);
+		CHECK(m != NULL && m->ballot == B(4, 2) && (m->target == 1 || m->target == 3));
+		CHECK(m != NULL && sent(PX_RELEASE, 3)->target == m->target && sent(PX_RELEASE, 2) == NULL);
+		CHECK(m != NULL && m->committed == 0);
+	}
+}
+
+TEST(a_restarted_leader_still_does_not_vote)
+{
+	restart_in(B(4, 2), PX_STORAGE, &three);
+	tick(1000000);
+	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(5, 3), .first = 1, .promised = B(4, 2) }, 1999999);
+	CHECK(!sent(PX_PROMISE, 3)->ok && px.promised == B(4, 2));
+}
+
+TEST(a_restarted_leader_repeats_its_release_ever_more_rarely_and_tries_each_successor)
+{
+	unsigned releases = 0, targets = 0;
+
+	restart_in(B(4, 2), PX_STORAGE, &three);
+	for (uint64_t now = 1000000; now < 3000000; now += 10000) {
+		tick(now);
+		if (sent(PX_RELEASE, 1) == NULL)
+			continue;
+		releases++;
+		targets |= 1u << sent(PX_RELEASE, 1)->target;
+	}
+	CHECK_INT(releases, 7);                  /* after 0, 10, 30, 70, 150, 310 and 630 ms */
+	CHECK_INT(targets, 1u << 1 | 1u << 3);
+}
+
+TEST(a_restarted_replica_releases_only_its_own_ballot)
+{
+	restart_in(B(4, 2), PX_STORAGE, &three);
+	hear_accept(B(5, 3), 6, 6, 5, 1000000);
+	tick(1000000);
+	CHECK(sent(PX_RELEASE, 1) == NULL);
+	restart_in(B(4, 3), PX_STORAGE, &three);
+	tick(1000000);
+	CHECK(sent(PX_RELEASE, 1) == NULL);
+}
+
+TEST(a_late_release_does_not_end_a_later_lease_of_its_sender)
+{
+	begin_at(B(3, 1), 0);
+	px_covered(&px, B(3, 1), 1000000);
+	lease[0].granted_until = 2000000;
+	hear((struct px_msg){ .type = PX_RELEASE, .ballot = B(1, 1), .target = 2 }, 1100000);
+	CHECK(px.state == PX_FOLLOWER && px_consents(&px, B(3, 1)));
+	hear((struct px_msg){ .type = PX_PREPARE, .ballot = B(4, 3), .first = 1, .promised = B(1, 1) }, 1100000);
+	CHECK(!sent(PX_PROMISE, 3)->ok);
+}
+
+TEST(the_only_replica_campaigns_right_after_its_restart)
+{
+	static const struct px_config one = { .n = 1, .m = { { 2, PX_STORAGE } } };
+
+	restart_in(B(4, 2), PX_STORAGE, &one);
+	tick(1000000);
+	CHECK(px.state == PX_PREPARING && px.ballot == B(5, 2));
+	restart_in(B(4, 3), PX_STORAGE, &one);   /* a former member may still have its lease */
+	tick(1000000);
+	CHECK_INT(px.state, PX_FOLLOWER);
+}
+
 TEST(a_release_ends_the_lease_for_good)
 {
 	begin_at(B(1, 1), 0);
@@ -422,6 +511,10 @@ CHECK_MAIN(
 	X(a_promise_leaves_after_its_record) X(a_lease_forbids_promises_to_others)
 	X(what_was_granted_stands_although_a_list_leaves_the_group_out)
 	X(a_lease_does_not_stand_in_the_way_of_its_holder) X(a_restarted_acceptor_is_silent)
+	X(a_restarted_leader_releases_its_ballot_and_names_one_successor) X(a_restarted_leader_still_does_not_vote)
+	X(a_restarted_leader_repeats_its_release_ever_more_rarely_and_tries_each_successor)
+	X(a_restarted_replica_releases_only_its_own_ballot) X(a_late_release_does_not_end_a_later_lease_of_its_sender)
+	X(the_only_replica_campaigns_right_after_its_restart)
 	X(a_release_ends_the_lease_for_good) X(a_candidate_may_carry_the_release_itself)
 	X(the_target_of_a_release_campaigns_at_once) X(prepare_waits_for_the_candidates_own_promise)
 	X(one_healthy_answer_calls_off_an_election) X(a_log_replica_never_campaigns)

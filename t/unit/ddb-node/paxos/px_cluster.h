@@ -655,6 +655,7 @@ static void start(struct cluster *c, struct replica *r, bool lead, bool silent)
 	if (s.promised < r->said)
 		fail(c, "a promise was forgotten");
 	s.silent_until = silent ? now + LEASE_US / 1000 * (1000 + DRIFT_PERMILLE) : 0;
+	s.crashed = silent;
 	r->leases.n = 0;
 	r->leases.v = r->lease;
 	r->up = true;
