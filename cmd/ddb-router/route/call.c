@@ -48,6 +48,7 @@ struct call {
 	uint32_t tried;        /* replica of the last attempt */
 	unsigned attempts;
 	bool lost;          /* the last attempt was never answered */
+	bool redirected;    /* it followed a refusal without a pause */
 	uint64_t ballot;    /* of the partition, at the last attempt */
 	uint64_t heard;     /* that replica's count of answers at the last check */
 	unsigned silent;    /* checks since its last answer */
@@ -65,6 +66,19 @@ static void finish(struct call *c, enum result result, struct bytes body)
 	free(c);
 }
 
+/*
+ * Is the next attempt worth making at once?  It is if the refusal has named a leader that is up.  Two replicas may name
+ * each other for a while, so a pause follows each such attempt.
+ */
+static bool is_redirected(const struct call *c, enum result result)
+{
+	const struct route_part *p = route_part(c->t, c->q.key);
+
+	if (result != RESULT_NOT_LEADER || c->redirected)
+		return false;
+	return c->attempts == 1 || (p != NULL && p->leader != c->tried && route_peer(c->r, p->leader) != NULL);
+}
+
 /* Try again after a pause, if there is time; otherwise finish with `result`. */
 static void retry_or_finish(struct call *c, enum result result, struct bytes body)
 {
@@ -75,7 +89,8 @@ static void retry_or_finish(struct call *c, enum result result, struct bytes bod
 		return;
 	}
 	metrics_add(&c->r->metrics.retries, 1);
-	pause_for(c->r->loop, c->attempts == 1 && result == RESULT_NOT_LEADER ? 0 : pause, next_attempt, c);
+	c->redirected = is_redirected(c, result);
+	pause_for(c->r->loop, c->redirected ? 0 : pause, next_attempt, c);
 }
 
 static void on_route_fetched(void *arg, enum result result, struct route_table *t)
