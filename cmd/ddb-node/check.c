@@ -11,6 +11,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/run/blob.h"
 #include "disk/run/run.h"
 #include "disk/run/run_sums.h"
 #include "json/json.h"
@@ -113,7 +114,9 @@ static int check_one(const char *path, uint64_t bytes_per_s)
 	r = run_sums_check(path, number, bytes_per_s, add_part, &c, &size);
 	if (r == RUN_SUMS_ERROR)
 		log_err("%s: %m", path);
-	if (r == RUN_SUMS_DAMAGED || r == RUN_SUMS_NONE)
+	if ((r == RUN_SUMS_DAMAGED || r == RUN_SUMS_NONE) && blob_number(name) != 0)
+		add_keys(&c, BYTES_NONE, BYTES_NONE); /* a blob file has no keys, and never lacks its checksums */
+	else if (r == RUN_SUMS_DAMAGED || r == RUN_SUMS_NONE)
 		find_keys(&c, number, old);
 	if (r == RUN_SUMS_NONE && c.keys.n > 1) {
 		add_part(&c, 0, size);
@@ -128,12 +131,12 @@ static int check_one(const char *path, uint64_t bytes_per_s)
 	return code == 0 && r == RUN_SUMS_DAMAGED ? DDB_EXIT_NEGATIVE : code;
 }
 
-/* A run, or the store of an earlier version; not the manifest, which changes, nor what is being written. */
+/* A run, a blob file or an old store; not the manifest, which changes, nor what is being written. */
 static int is_wanted(const struct dirent *e)
 {
 	size_t n = strlen(e->d_name);
 
-	return (n == 20 && strcmp(e->d_name + 16, ".run") == 0) ||
+	return (n == 20 && strcmp(e->d_name + 16, ".run") == 0) || blob_number(e->d_name) != 0 ||
 	       (n == 28 && strcmp(e->d_name + 25, ".db") == 0 && strncmp(e->d_name, "0000000000000000.", 17) != 0);
 }
 

@@ -355,6 +355,13 @@ static enum result save_level(struct host *h, uint32_t level)
 	return rc == 0 ? RESULT_OK : RESULT_INTERNAL;
 }
 
+/* level is in the cluster file, so no earlier version starts here. */
+static void allow_formats(struct host *h, uint32_t level)
+{
+	if (level >= FORMAT_LEVEL_LARGE_ROWS)
+		lsm_blob_allow(h->stores);
+}
+
 static void on_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct msg_level m;
@@ -362,6 +369,8 @@ static void on_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes b
 
 	if (msg_get_level(body, &m, MSG_VERSION) && m.level <= FORMAT_LEVEL_LAST)
 		r = replica_fenced(h->node, m.epoch) ? RESULT_FENCED : save_level(h, m.level);
+	if (r == RESULT_OK)
+		allow_formats(h, m.level);
 	if (r == RESULT_OK || r == RESULT_NOT_READY)
 		service_raise_level(h->node, m.level);
 	answer_done(h, conn, rid, r);
@@ -568,6 +577,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	update_merging_gauge(h);
 	options.replica.boot_id = h->boot_id;
 	options.service.level = h->d->cluster.level;
+	allow_formats(h, h->d->cluster.level);
 	h->overdue_us = options.replica.lease_us / 2;
 	io = wal_disk_io(h->disk);
 	store = lsm_store(h->stores);

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm.h"
+#include "disk/run/blob.h"
 #include "disk/run/run.h"
 #include "item/item.h"
 #include "json/item_json.h"
@@ -111,16 +112,22 @@ static int show_store(const char *dir)
 static int show_run(const char *path)
 {
 	const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+	char *dir = name > path ? mem_copy(path, (size_t)(name - path) - 1) : mem_str(".");
 	struct run *r = run_open(path, strtoull(name, NULL, 16), true);
 	struct run_walk *w = r != NULL ? run_seek(r, BYTES_NONE, false) : NULL;
+	struct buf large = { 0 };
 	struct bytes key, row;
 	int code = w != NULL ? 0 : DDB_EXIT_IO, more = 1;
 
 	while (code == 0 && (more = run_next(w, &key, &row)) > 0)
-		code = print("space", run_space(key),
-		             (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES }, row);
+		code = blob_resolve(dir, &row, true, &large) != 0
+		               ? DDB_EXIT_IO
+		               : print("space", run_space(key),
+		                       (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES }, row);
 	run_end(w);
 	run_close(r);
+	buf_fini(&large);
+	free(dir);
 	return more < 0 ? DDB_EXIT_IO : code;
 }
 

@@ -100,7 +100,11 @@ static bool open_store(struct rig *h, const char *dir)
 	/* Sometimes rows rest until old log is to be deleted. */
 	if (rig_random(h) % 3 == 0)
 		o.flush_bytes = 1 << 20;
+	/* Mostly half of the rows go to blob files.  Runs of both kinds get mixed over the rounds. */
+	o.large_bytes = 1000;
 	h->store = lsm_open(&o);
+	if (h->store != NULL && rig_random(h) % 4 > 0)
+		lsm_blob_allow(h->store);
 	free(path);
 	return h->store != NULL;
 }

@@ -9,6 +9,7 @@
 #include "control/push.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
+#include "proto/format_level.h"
 
 #define POLL_MS 1000
 #define POLL_FAST_MS 100 /* while an index is CREATING or DELETING, or a new table is late */
@@ -16,6 +17,9 @@
 /* The pause after a status, in multiples of the CPU time that it took: while something changes, and otherwise. */
 #define POLL_REST_FAST 10
 #define POLL_REST 1000
+/* A replica of at least this size, with items of at least this average size, needs blob files (ddb-store(5)). */
+#define LARGE_REPLICA_BYTES (8u << 20)
+#define LARGE_ITEM_BYTES (16u << 10)
 
 /* A process that is stopped, or whose disk hangs, keeps its connections.  Its last report may be outdated. */
 static void note_responsive(struct aa_node *n, bool answered)
@@ -26,6 +30,16 @@ static void note_responsive(struct aa_node *n, bool answered)
 	if (n->silent)
 		n->known = false;
 	log_info("node %s %s", n->name, answered ? "answers again" : "does not answer");
+}
+
+static bool has_large_items(const struct aa_node *n)
+{
+	const struct replica_report *s;
+
+	LIST_FOREACH(s, &n->reports, of_node)
+		if (s->bytes >= LARGE_REPLICA_BYTES && s->bytes / LARGE_ITEM_BYTES >= s->rows)
+			return true;
+	return false;
 }
 
 static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
@@ -46,6 +60,8 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	n->full = m.result == RESULT_DISK_FULL;
 	n->log_bytes = m.log_bytes;
 	replicas_reported(n, m.groups);
+	if (n->a->level->current < FORMAT_LEVEL_LARGE_ROWS && lease_active(n->a) && has_large_items(n))
+		level_may(n->a, FORMAT_LEVEL_LARGE_ROWS);
 	n->known = true;
 	if (n->poll.asked_clean)
 		n->poll.clean_at = n->poll.asked_at;

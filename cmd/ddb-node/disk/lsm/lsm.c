@@ -62,6 +62,7 @@ static void remove_file(void *arg, const struct manifest_run *run)
 	run_pool_close(s->scrub_pool, run->number);
 	job->run = (struct manifest_run){ .number = run->number, .file = mem_str(run->file) };
 	worker_thread_submit(s->thread, job);
+	lsm_blob_release(s, &run->blobs);
 }
 
 void lsm_release_view(struct lsm *s, struct lsm_view *v)
@@ -74,6 +75,7 @@ void lsm_set_view(struct lsm *s, const struct lsm_view *v)
 	struct lsm_view *before = s->view;
 
 	s->view = lsm_view_new(v);
+	lsm_blob_recount(s, before);
 	lsm_release_view(s, before);
 }
 
@@ -109,6 +111,8 @@ static void add_newest(struct lsm *s, struct lsm_memtable *frozen, struct lsm_ru
 
 void lsm_submit(struct lsm *s, struct lsm_job *job)
 {
+	job->large_bytes = s->blobs_allowed ? s->o.large_bytes : 0;
+	job->blob_file_bytes = s->o.flush_bytes + s->o.flush_bytes / 4; /* a memtable may exceed its size by a batch */
 	worker_thread_submit(s->thread, job);
 }
 
@@ -586,6 +590,8 @@ static void set_defaults(struct lsm_options *o)
 		o->flush_bytes = 32u << 20;
 	if (o->change_log_bytes == 0)
 		o->change_log_bytes = (uint64_t)8 << 30;
+	if (o->large_bytes == 0)
+		o->large_bytes = 16u << 10;
 	if (o->wake_us == 0)
 		o->wake_us = 5000000;
 	if (o->open_max == 0)
@@ -646,6 +652,7 @@ void lsm_close(struct lsm *s)
 		lsm_job_free(job);
 	}
 	lsm_salvage_close(s);
+	lsm_blob_close(s);
 	run_pool_free(s->pool);
 	run_pool_free(s->scrub_pool);
 	lsm_view_drop(s->view, NULL, NULL);

@@ -19,6 +19,7 @@ struct lsm_options {
 	const char *dir;           /* made if missing; its parent must be there */
 	uint64_t flush_bytes;      /* size of a full memtable, and the unit of compaction; 0 = 32 MiB */
 	uint64_t change_log_bytes; /* expected size of all change logs, at most; 0 = 8 GiB */
+	uint64_t large_bytes;      /* rows of this size go to blob files (lsm_blob_allow); 0 = 16 KiB */
 	uint64_t wake_us;          /* delay of a requested checkpoint, at most; 0 = 5 s */
 	/* read-only: the store must exist, and no file in the directory is renamed, removed or taken over */
 	bool look;
@@ -48,9 +49,18 @@ bool lsm_is_compacting(const struct lsm *s);
 uint64_t lsm_unflushed_bytes(const struct lsm *s); /* bytes in memtables */
 void lsm_flush(struct lsm *s);                     /* begin to flush the memtables */
 /*
- * Begins to purge the runs in which dropped groups have left many rows, as far as the disk has room for that.  Call it
- * about once a second; it is cheap if there are none.
+ * Begins to purge the runs in which dropped groups have left many rows, and to collect garbage in blob files, as far as
+ * the disk has room for that.  Call it about once a second; it is cheap if there are none.
  */
 void lsm_reclaim(struct lsm *s, bool disk_full);
+
+/* From now on large rows are written to blob files, which versions below FORMAT_LEVEL_LARGE_ROWS cannot read. */
+void lsm_blob_allow(struct lsm *s);
+
+struct lsm_blob_totals {
+	uint64_t bytes;   /* of the rows in all blob files */
+	uint64_t garbage; /* the part of them that no current run uses */
+};
+struct lsm_blob_totals lsm_blob_totals(const struct lsm *s);
 
 #endif

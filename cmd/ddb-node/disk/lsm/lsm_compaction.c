@@ -57,11 +57,14 @@ static void submit(struct lsm *s, struct lsm_job *job)
 
 /* --- runs without a live row are deleted whole -------------------------------------------------------------------- */
 
-static void add_dead(struct lsm_job *job, struct lsm_run *const *run, size_t n)
+static void add_dead(struct lsm *s, struct lsm_job *job, struct lsm_run *const *run, size_t n)
 {
-	for (size_t i = 0; i < n; i++)
-		if (!lsm_job_needs_run(job, &run[i]->info))
-			job->made[job->nmade++] = (struct manifest_run){ .number = run[i]->info.number };
+	for (size_t i = 0; i < n; i++) {
+		if (lsm_job_needs_run(job, &run[i]->info))
+			continue;
+		job->made[job->nmade++] = (struct manifest_run){ .number = run[i]->info.number };
+		lsm_blob_dropped(s, &run[i]->info.blobs, &(struct blob_uses){ 0 });
+	}
 }
 
 static bool forget_dead(struct lsm *s)
@@ -70,8 +73,8 @@ static bool forget_dead(struct lsm *s)
 
 	lsm_list_live(s, job);
 	job->made = mem_new((s->view->l0_n + s->view->l1_n) * sizeof *job->made);
-	add_dead(job, s->view->l0, s->view->l0_n);
-	add_dead(job, s->view->l1, s->view->l1_n);
+	add_dead(s, job, s->view->l0, s->view->l0_n);
+	add_dead(s, job, s->view->l1, s->view->l1_n);
 	if (job->nmade == 0) {
 		lsm_job_free(job);
 		return false;
@@ -218,6 +221,7 @@ static void prepare_major_step(struct lsm *s, struct lsm_job *job)
 	if (s->major_age == 0) {
 		s->major_age = v->l0[0]->info.age;
 		buf_clear(&s->major_from);
+		lsm_blob_choose_for_major(s);
 	}
 	job->level = MANIFEST_L1;
 	job->part_bytes = s->o.flush_bytes;
@@ -251,7 +255,15 @@ static bool has_room(const struct lsm *s, const struct lsm_job *job)
 		l0 += s->view->l0[i]->info.bytes;
 	if (job->l1_n > 0)
 		l0 = l0 * job->l1_n / s->view->l1_n;
-	return !diskfree_of(s->dir, &room) || room.free > room.floor / 2 + l1 + l0;
+	return !diskfree_of(s->dir, &room) || room.free > room.floor / 2 + l1 + l0 + job->victims.bytes;
+}
+
+static void list_victims(const struct lsm *s, struct lsm_job *job)
+{
+	for (size_t i = job->l0; i < job->l0 + job->l0_n; i++)
+		lsm_blob_list_victims(s, s->view->l0[i], true, &job->victims);
+	for (size_t i = job->l1; i < job->l1 + job->l1_n; i++)
+		lsm_blob_list_victims(s, s->view->l1[i], true, &job->victims);
 }
 
 static bool begin_compaction(struct lsm *s, const struct compaction_plan *p, bool change_log)
@@ -265,6 +277,7 @@ static bool begin_compaction(struct lsm *s, const struct compaction_plan *p, boo
 		prepare_minor(s->view, p, change_log, job);
 	else
 		prepare_major_step(s, job);
+	list_victims(s, job);
 	if (!has_room(s, job)) {
 		lsm_job_free(job);
 		return false;
@@ -345,6 +358,9 @@ void lsm_compacted(struct lsm *s, struct lsm_job *job)
 		at++;
 		assert(at < v.l0_n);
 	}
+	if (job->purge)
+		lsm_blob_dropped(s, &lsm_job_run(job)->info.blobs,
+		                 n > 0 ? &job->made->blobs : &(struct blob_uses){ 0 });
 	for (size_t i = 0; i < n; i++) {
 		made[i] = lsm_run_new(&job->made[i]);
 		made[i]->change_log = change_log;

@@ -4,6 +4,7 @@
  *   lsm_read.c        gets, cursors, snapshots
  *   lsm_compaction.c  starts and finishes compactions
  *   lsm_purge.c       reclaims the space of dropped groups
+ *   lsm_blob.c        collects the garbage of blob files
  *   lsm_split.c       splits or empties a group
  *   lsm_load.c        opens the store
  *   lsm_salvage.c     keeps and reads the remains of a damaged store
@@ -16,6 +17,9 @@
 
 #include "disk/lsm/lsm.h"
 #include "disk/lsm/worker_thread.h"
+
+#define LSM_DEAD_DIVISOR 16       /* a file is purged if this fraction of it is dead */
+#define LSM_DEAD_DIVISOR_FULL 256 /* on a full disk */
 
 /* What the loop knows of a group. */
 struct lsm_group {
@@ -62,6 +66,11 @@ struct lsm {
 	bool reclaiming, disk_full; /* reclaiming: since lsm_reclaim, there may be runs to measure or purge */
 	uint64_t major_age;         /* the major compaction includes the L0 runs up to this age; 0: none is under way */
 	struct buf major_from;      /* the key at which its next step begins */
+
+	struct lsm_blob *blobs; /* uthash: the blob files that the runs of any view use */
+	uint64_t views;         /* how often the current view has changed */
+	bool blobs_allowed;
+	bool collecting; /* blob files have had too much garbage, and purges reduce it to the target */
 
 	struct lsm_salvage *salvage; /* NULL: no group has lost its rows, or no remains were saved */
 
@@ -116,6 +125,18 @@ void lsm_forgotten(struct lsm *s, struct lsm_job *job);
 /* --- lsm_purge.c */
 /* the next job that measures or purges a run, without its view; NULL: none is due */
 struct lsm_job *lsm_purge(struct lsm *s);
+
+/* --- lsm_blob.c */
+void lsm_blob_recount(struct lsm *s, const struct lsm_view *before); /* the current view has replaced `before` */
+/* A run of the current view is about to lose its dead rows, and then uses `after`. */
+void lsm_blob_dropped(struct lsm *s, const struct blob_uses *before, const struct blob_uses *after);
+void lsm_blob_release(struct lsm *s, const struct blob_uses *u); /* their run is in no view any more */
+void lsm_blob_close(struct lsm *s);
+/* Each choice of victims replaces the last one. */
+void lsm_blob_choose_for_major(struct lsm *s);
+bool lsm_blob_choose_for_purges(struct lsm *s); /* false: none is needed, or the disk has no room */
+/* Adds to out what the run uses of victims, and if small_too, of very small files. */
+void lsm_blob_list_victims(const struct lsm *s, const struct lsm_run *f, bool small_too, struct blob_uses *out);
 
 /* --- lsm_salvage.c */
 /* Saves the store's files in left-N, before groups give up their rows.  run: all runs of the manifest. */

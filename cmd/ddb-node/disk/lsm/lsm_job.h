@@ -22,7 +22,7 @@ enum lsm_job_kind {
 	LSM_JOB_INSTALL_END,
 	LSM_JOB_INSTALL_ABORT,
 	LSM_JOB_DROP,   /* remove a group from the manifest */
-	LSM_JOB_REMOVE, /* delete the file of a run that is in no view any more */
+	LSM_JOB_REMOVE, /* delete a run or blob file that is in no view any more */
 	LSM_JOB_WAKE,   /* a timer: comes back after wake_us */
 	LSM_JOB_ECHO,   /* never reaches the worker: reports a checkpoint that exists already */
 	LSM_JOB_FAILED, /* from the worker only: it has logged an error and ended */
@@ -58,6 +58,9 @@ struct lsm_job {
 	uint32_t next_space;
 	struct share **share; /* the ranges that groups own in shared spaces, by space and key */
 	size_t nshares;
+	uint64_t large_bytes;      /* set by submit: rows of this size go to blob files; 0: none do */
+	uint64_t blob_file_bytes;  /* set by submit: a blob file ends at this size */
+	struct blob_uses victims;  /* COMPACT: the rows in these blob files are copied */
 	struct manifest_run run;   /* REMOVE: number and file */
 	struct manifest_run *made; /* out: the new runs.  FORGET: in, the runs to remove */
 	size_t nmade;

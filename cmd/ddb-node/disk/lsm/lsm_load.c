@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
+#include "disk/run/blob.h"
 #include "disk/run/old_store.h"
 #include "store/change_log_id.h"
 
@@ -211,7 +212,10 @@ static bool may_have_space(const struct manifest_run *run, uint32_t space)
 	return space >= run_space(run->low) && space <= run_space(run->high);
 }
 
-/* The run is missing, or run_damaged has renamed it.  Every group that may have had rows in it loses all its rows. */
+/*
+ * The run or one of its blob files is missing, or run_damaged has renamed it.  Every group that may have had rows in
+ * the run loses all its rows.
+ */
 static int give_up_run(struct load *l, const struct manifest_run *run)
 {
 	struct lsm_group *k, *next;
@@ -234,26 +238,50 @@ static int give_up_run(struct load *l, const struct manifest_run *run)
 	return manifest_remove_run(l->m, run->number);
 }
 
+static struct blob_uses missing_blobs(const struct load *l)
+{
+	struct blob_uses all = lsm_runs_blobs(l->run, l->n), missing = { 0 };
+
+	for (size_t i = 0; i < all.n; i++) {
+		char *path = blob_path(l->s->dir, all.v[i].file);
+
+		if (access(path, F_OK) != 0) {
+			log_warn("%s is damaged or missing", path);
+			blob_uses_add(&missing, all.v[i].file, all.v[i].bytes);
+		}
+		free(path);
+	}
+	blob_uses_fini(&all);
+	return missing;
+}
+
+static bool is_lost(const struct load *l, const struct manifest_run *run, const struct blob_uses *missing)
+{
+	char *path = mem_fmt("%s/%s", l->s->dir, run->file);
+	bool lost = access(path, F_OK) != 0;
+
+	for (size_t i = 0; i < missing->n && !lost; i++)
+		lost = blob_uses_of(&run->blobs, missing->v[i].file) > 0;
+	free(path);
+	return lost;
+}
+
+/* A read-only store keeps a run that lacks a blob file: its other rows can still be read. */
 static int find_lost(struct load *l)
 {
+	struct blob_uses missing = l->s->o.look ? (struct blob_uses){ 0 } : missing_blobs(l);
 	bool none = true;
 	size_t kept = 0;
 	int r = 0;
 
-	for (size_t i = 0; i < l->n && none && !l->s->o.look; i++) {
-		char *path = mem_fmt("%s/%s", l->s->dir, l->run[i]->info.file);
-
-		none = access(path, F_OK) == 0;
-		free(path);
-	}
+	for (size_t i = 0; i < l->n && none && !l->s->o.look; i++)
+		none = !is_lost(l, &l->run[i]->info, &missing);
 	if (!none)
 		lsm_salvage_keep(l->s, l->m, l->run, l->n);
 	for (size_t i = 0; i < l->n; i++) {
-		char *path = mem_fmt("%s/%s", l->s->dir, l->run[i]->info.file);
-
-		if (access(path, F_OK) != 0) {
+		if (is_lost(l, &l->run[i]->info, &missing)) {
 			if (l->s->o.look)
-				log_warn("%s is missing; its rows are left out", path);
+				log_warn("%s/%s is missing; its rows are left out", l->s->dir, l->run[i]->info.file);
 			else if (r == 0)
 				r = manifest_begin(l->m) == 0 && give_up_run(l, &l->run[i]->info) == 0
 				            ? manifest_commit(l->m)
@@ -263,8 +291,8 @@ static int find_lost(struct load *l)
 		} else {
 			l->run[kept++] = l->run[i];
 		}
-		free(path);
 	}
+	blob_uses_fini(&missing);
 	l->n = kept;
 	return r;
 }
@@ -276,18 +304,21 @@ static int by_file(const void *a, const void *b)
 	return strcmp((*(struct lsm_run *const *)a)->info.file, (*(struct lsm_run *const *)b)->info.file);
 }
 
-static bool is_named(const struct load *l, struct lsm_run *const *sorted, const char *name)
+static bool is_named(const struct load *l, struct lsm_run *const *sorted, const struct blob_uses *blobs,
+                     const char *name)
 {
 	struct lsm_run wanted = { .info.file = (char *)name }, *w = &wanted;
 
 	return strcmp(name, MANIFEST_FILE) == 0 || strcmp(name, MANIFEST_FILE "-wal") == 0 ||
+	       blob_uses_of(blobs, blob_number(name)) > 0 ||
 	       (l->n > 0 && bsearch(&w, sorted, l->n, sizeof *sorted, by_file) != NULL);
 }
 
-/* Deletes the files that the manifest does not name: uncommitted, half-written and damaged runs. */
+/* Deletes the files that the manifest does not name: uncommitted, half-written and damaged ones. */
 static int remove_orphans(const struct load *l)
 {
 	struct lsm_run **sorted = mem_copy(l->run, l->n * sizeof *sorted);
+	struct blob_uses blobs = lsm_runs_blobs(l->run, l->n);
 	DIR *d = opendir(l->s->dir);
 	struct dirent *e;
 	int r = d != NULL ? 0 : -1;
@@ -295,13 +326,14 @@ static int remove_orphans(const struct load *l)
 	if (l->n > 0)
 		qsort(sorted, l->n, sizeof *sorted, by_file);
 	while (r == 0 && (e = readdir(d)) != NULL)
-		if (is_ours(e->d_name) && !is_named(l, sorted, e->d_name) && unlinkat(dirfd(d), e->d_name, 0) != 0 &&
-		    errno != ENOENT)
+		if (is_ours(e->d_name) && !is_named(l, sorted, &blobs, e->d_name) &&
+		    unlinkat(dirfd(d), e->d_name, 0) != 0 && errno != ENOENT)
 			r = -1;
 	if (r != 0)
 		log_err("%s: %m", l->s->dir);
 	if (d != NULL)
 		closedir(d);
+	blob_uses_fini(&blobs);
 	free(sorted);
 	return r;
 }

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
 #include "disk/lsm/merge_iter.h"
+#include "disk/run/blob.h"
 
 struct store_cursor {
 	struct lsm *store;
@@ -10,6 +11,7 @@ struct store_cursor {
 	struct lsm_memtable *active;
 	struct merge_iter rows;
 	struct buf from, until;
+	struct buf large; /* the current row, if it is from a blob file */
 	uint32_t space;
 	struct share *share;
 	bool reverse;
@@ -22,6 +24,17 @@ bool lsm_get_memtable(struct lsm *s, uint64_t group, uint32_t space, struct byte
 {
 	return memtable_get((*lsm_active(s, group))->rows, space, key, row) ||
 	       lsm_view_get_frozen(s->view, space, key, row);
+}
+
+/* If the bytes of row from `at` on are a reference, its row replaces them. */
+static int resolve(const struct lsm *s, struct buf *row, size_t at)
+{
+	struct blob_ref ref;
+
+	if (row->n == at || !blob_ref_get((struct bytes){ row->p + at, row->n - at }, &ref))
+		return 0;
+	row->n = at;
+	return blob_read(s->dir, &ref, s->o.look, row);
 }
 
 int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
@@ -39,7 +52,7 @@ int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 		return in_memory.n > 0;
 	}
 	run_key(&s->key, space, key);
-	if (lsm_view_get(s->view, s->pool, buf_view(&s->key), row) < 0)
+	if (lsm_view_get(s->view, s->pool, buf_view(&s->key), row) < 0 || resolve(s, row, before) != 0)
 		lsm_failed(s);
 	return row->n > before;
 }
@@ -181,6 +194,8 @@ bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
 		else if (r <= 0 || row->n > 0)
 			break;
 	}
+	if (r > 0 && blob_resolve(c->store->dir, row, c->tolerant || c->store->o.look, &c->large) != 0)
+		r = -1;
 	if (r < 0 && !c->tolerant)
 		lsm_failed(c->store);
 	c->damaged |= r < 0;
@@ -200,6 +215,7 @@ void lsm_cursor_close(struct store_cursor *c)
 	share_drop(c->share);
 	buf_fini(&c->from);
 	buf_fini(&c->until);
+	buf_fini(&c->large);
 	free(c);
 }
 

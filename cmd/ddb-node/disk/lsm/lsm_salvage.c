@@ -3,9 +3,10 @@
  *
  * When a run is damaged, every replica that may have rows in it gives up its rows, and gets a snapshot from another
  * node.  But all replicas of a group may have lost different rows.  So the store is first saved in a directory left-N:
- * hard links to the runs, and a copy of the manifest.  When a repair asks for the remains, a thread checks these runs
- * and rewrites the damaged ones without their bad blocks.  The file `gaps` lists the key ranges that were lost.  The
- * directory can then be read like any other store.  It is deleted when no group lacks its rows any more.
+ * hard links to the runs and blob files, and a copy of the manifest.  When a repair asks for the remains, a thread
+ * checks these runs and rewrites the damaged ones without their bad blocks.  The file `gaps` lists the key ranges that
+ * were lost.  The directory can then be read like any other store.  It is deleted when no group lacks its rows any
+ * more.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -23,6 +24,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
+#include "disk/run/blob.h"
 #include "disk/run/run_salvage.h"
 #include "disk/run/run_sums.h"
 
@@ -77,8 +79,8 @@ static void remove_dir(const char *dir)
 
 /* --- saving ------------------------------------------------------------------------------------------------------- */
 
-/* run_damaged has renamed a damaged run; its link gets the original name. */
-static int link_run(const char *from, const char *to, const char *file)
+/* run_damaged has renamed a damaged file; its link gets the original name. */
+static int link_file(const char *from, const char *to, const char *file)
 {
 	char *name = mem_fmt("%s/%s", from, file), *aside = mem_fmt("%s.damaged", name),
 	     *link_name = mem_fmt("%s/%s", to, file);
@@ -89,6 +91,23 @@ static int link_run(const char *from, const char *to, const char *file)
 	free(name);
 	free(aside);
 	free(link_name);
+	return r;
+}
+
+static int link_files(const struct lsm *s, const char *to, struct lsm_run *const *run, size_t n)
+{
+	struct blob_uses blobs = lsm_runs_blobs(run, n);
+	int r = 0;
+
+	for (size_t i = 0; i < n && r == 0; i++)
+		r = link_file(s->dir, to, run[i]->info.file);
+	for (size_t i = 0; i < blobs.n && r == 0; i++) {
+		char *name = blob_name(blobs.v[i].file);
+
+		r = link_file(s->dir, to, name);
+		free(name);
+	}
+	blob_uses_fini(&blobs);
 	return r;
 }
 
@@ -110,9 +129,7 @@ void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *c
 	new = mem_fmt("%s-new", dir);
 	copy = mem_fmt("%s/" MANIFEST_FILE, new);
 	remove_dir(new);
-	r = mkdir(new, 0700);
-	for (size_t i = 0; i < n && r == 0; i++)
-		r = link_run(s->dir, new, run[i]->info.file);
+	r = mkdir(new, 0700) == 0 ? link_files(s, new, run, n) : -1;
 	if (r == 0 && (manifest_copy(m, copy) != 0 || file_sync(copy) != 0 || file_sync(new) != 0 ||
 	               rename(new, dir) != 0 || file_sync(s->dir) != 0))
 		r = -1;
@@ -175,7 +192,7 @@ static int rewrite_run(struct rewrite *m, const char *path)
 
 	log_warn("%s is damaged; keeping its sound blocks", path);
 	unlink(new);
-	r = run_salvage(path, new, m->run, add_gap, m);
+	r = run_salvage(m->saved->dir, path, new, m->run, add_gap, m);
 	if (r == 0)
 		r = file_sync(new);
 	/* The gaps are saved first, because the new run does not show that rows are missing. */
@@ -190,18 +207,25 @@ static int rewrite_run(struct rewrite *m, const char *path)
 	return r;
 }
 
+static bool is_damaged(const char *dir, const char *path, const struct manifest_run *run)
+{
+	uint64_t size;
+
+	return run_sums_check(path, run->number, 0, ignore, NULL, &size) != RUN_SUMS_OK ||
+	       (run->blobs.n > 0 && !run_salvage_has_blobs(dir, path, run->number));
+}
+
 static void check_run(void *arg, struct manifest_run *run)
 {
 	struct rewrite *m = arg;
 	char *path = mem_fmt("%s/%s", m->saved->dir, run->file);
-	uint64_t size;
 
 	m->run = run;
 	if (m->r != 0 || atomic_load(&m->salvage->stop))
 		m->r = -1;
 	else if (access(path, F_OK) != 0 || (run->old_format && !is_sound(path, run)))
 		add_gap(m, BYTES_NONE, BYTES_NONE);
-	else if (!run->old_format && run_sums_check(path, run->number, 0, ignore, NULL, &size) != RUN_SUMS_OK)
+	else if (!run->old_format && is_damaged(m->saved->dir, path, run))
 		m->r = rewrite_run(m, path);
 	free(path);
 	manifest_run_fini(run);

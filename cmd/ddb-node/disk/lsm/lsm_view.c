@@ -14,6 +14,16 @@ struct lsm_run *lsm_run_new(struct manifest_run *run)
 	return f;
 }
 
+struct blob_uses lsm_runs_blobs(struct lsm_run *const *run, size_t n)
+{
+	struct blob_uses all = { 0 };
+
+	for (size_t i = 0; i < n; i++)
+		for (size_t k = 0; k < run[i]->info.blobs.n; k++)
+			blob_uses_add(&all, run[i]->info.blobs.v[k].file, run[i]->info.blobs.v[k].bytes);
+	return all;
+}
+
 struct lsm_memtable *lsm_memtable_new(void)
 {
 	struct lsm_memtable *f = mem_new(sizeof *f);

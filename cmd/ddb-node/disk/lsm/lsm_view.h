@@ -18,6 +18,7 @@ struct lsm_dead { /* the rows of a run that no group owns any more */
 struct lsm_run {
 	struct manifest_run info; /* owned */
 	struct lsm_dead dead;     /* used only by the loop */
+	uint64_t last_view;       /* lsm.views when the current view last had it; 0: it never had */
 	unsigned refs;
 	bool change_log; /* it has only rows of change logs */
 };
@@ -42,13 +43,20 @@ struct lsm_view {
 /* Called with each run whose last reference is dropped, before it is freed. */
 typedef void lsm_run_gone(void *arg, const struct manifest_run *run);
 
-struct lsm_run *lsm_run_new(struct manifest_run *run); /* takes over what run points to; refs = 0 */
-struct lsm_memtable *lsm_memtable_new(void);           /* without rows; refs = 1 */
+struct lsm_run *lsm_run_new(struct manifest_run *run);                 /* takes over what run points to; refs = 0 */
+struct blob_uses lsm_runs_blobs(struct lsm_run *const *run, size_t n); /* what they use together; to be finished */
+struct lsm_memtable *lsm_memtable_new(void);                           /* without rows; refs = 1 */
 void lsm_memtable_drop(struct lsm_memtable *f);
 
 /* A copy of `of` and its arrays, with one reference. */
 struct lsm_view *lsm_view_new(const struct lsm_view *of);
 void lsm_view_drop(struct lsm_view *v, lsm_run_gone *gone, void *arg);
+
+/* The L0 runs, then the L1 runs. */
+static inline struct lsm_run *lsm_view_run(const struct lsm_view *v, size_t i)
+{
+	return i < v->l0_n ? v->l0[i] : v->l1[i - v->l0_n];
+}
 
 /* The index of the only L1 run that may have key; l1_n: there is none. */
 size_t lsm_view_l1_of(const struct lsm_view *v, struct bytes key);

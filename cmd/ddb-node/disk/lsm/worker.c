@@ -2,19 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include <uthash.h>
 
-#include "base/fault.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-
-#define SUFFIX_NEW "-new"
 
 struct worker_install { /* a snapshot of a group that is being received */
 	UT_hash_handle hh;
@@ -24,7 +18,7 @@ struct worker_install { /* a snapshot of a group that is being received */
 	struct store_meta meta; /* counts */
 };
 
-static int fail(const struct worker *w, const char *name, const char *what)
+int worker_fail(const struct worker *w, const char *name, const char *what)
 {
 	log_err("%s/%s: %s: %m", w->dir, name, what);
 	return -1;
@@ -33,84 +27,12 @@ static int fail(const struct worker *w, const char *name, const char *what)
 int worker_open(struct worker *w)
 {
 	w->fd = open(w->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	return w->fd >= 0 ? 0 : fail(w, "", "open");
+	return w->fd >= 0 ? 0 : worker_fail(w, "", "open");
 }
 
-/* --- a new run ---------------------------------------------------------------------------------------------------- */
-
-int worker_output_begin(struct worker *w, struct worker_output *r, uint64_t bytes, size_t row_bytes)
+int worker_unlink(const struct worker *w, const char *name)
 {
-	char *path;
-
-	r->info = (struct manifest_run){ .number = w->next.run++ };
-	r->info.file = mem_fmt("%016" PRIx64 ".run", r->info.number);
-	path = mem_fmt("%s/%s" SUFFIX_NEW, w->dir, r->info.file);
-	r->writer = run_create(path, r->info.number, bytes, row_bytes);
-	free(path);
-	return r->writer != NULL ? 0 : -1;
-}
-
-int worker_output_add(struct worker_output *r, struct bytes key, struct bytes row)
-{
-	if (r->info.low.n == 0)
-		r->info.low = bytes_copy(key);
-	buf_clear(&r->last);
-	buf_bytes(&r->last, key);
-	return run_add(r->writer, key, row);
-}
-
-static int publish(struct worker *w, const char *name)
-{
-	char *from = mem_fmt("%s" SUFFIX_NEW, name);
-	int fd = openat(w->fd, from, O_RDONLY | O_CLOEXEC), r = -1;
-
-	if (fd < 0 || (errno = fault_hit("store.publish")) != 0 || file_sync_fd(fd) != 0 ||
-	    renameat(w->fd, from, w->fd, name) != 0)
-		fail(w, from, "publish");
-	else if ((errno = fault_hit("store.dirsync")) != 0 || file_sync_fd(w->fd) != 0)
-		fail(w, "", "fsync");
-	else
-		r = 0;
-	if (fd >= 0)
-		close(fd);
-	free(from);
-	return r;
-}
-
-int worker_output_end(struct worker *w, struct worker_output *r, struct manifest_run *out)
-{
-	struct run_writer *writer = r->writer;
-	int rc;
-
-	r->writer = NULL;
-	r->info.bytes = run_written(writer);
-	r->info.locked = run_written_locked(writer);
-	r->info.high = bytes_copy(buf_view(&r->last));
-	rc = run_finish(writer) == 0 ? publish(w, r->info.file) : -1;
-	*out = r->info;
-	buf_fini(&r->last);
-	*r = (struct worker_output){ 0 };
-	return rc;
-}
-
-static int unlink_one(const struct worker *w, const char *name)
-{
-	return unlinkat(w->fd, name, 0) == 0 || errno == ENOENT ? 0 : fail(w, name, "unlink");
-}
-
-void worker_output_abort(struct worker *w, struct worker_output *r)
-{
-	char *name;
-
-	if (r->info.file == NULL)
-		return;
-	name = mem_fmt("%s" SUFFIX_NEW, r->info.file);
-	run_abort(r->writer);
-	unlink_one(w, name);
-	free(name);
-	manifest_run_fini(&r->info);
-	buf_fini(&r->last);
-	*r = (struct worker_output){ 0 };
+	return unlinkat(w->fd, name, 0) == 0 || errno == ENOENT ? 0 : worker_fail(w, name, "unlink");
 }
 
 /* --- lookups ------------------------------------------------------------------------------------------------------ */
@@ -168,13 +90,13 @@ static int install_rows(struct worker *w, struct lsm_job *job)
 	if (i == NULL || b->n == 0)
 		return 0;
 	if (i->run.writer == NULL)
-		r = worker_output_begin(w, &i->run, 16 * b->memory.n, b->memory.n / b->n);
+		r = worker_output_begin(w, &i->run, job, 16 * b->memory.n, b->memory.n / b->n);
 	for (size_t k = 0; k < b->n && r == 0; k++) {
 		struct store_worth worth = store_row_worth(b->rows[k].key, b->rows[k].row),
 				   none = { .local = worth.local };
 
 		run_key(&key, i->space, b->rows[k].key);
-		r = worker_output_add(&i->run, buf_view(&key), b->rows[k].row);
+		r = worker_output_add(w, &i->run, buf_view(&key), b->rows[k].row);
 		store_count(&i->meta, &worth, &none);
 	}
 	buf_fini(&key);
@@ -229,7 +151,7 @@ static int forget_runs(struct worker *w, const struct lsm_job *job)
 static int remove_run(struct worker *w, const struct lsm_job *job)
 {
 	run_pool_close(w->pool, job->run.number);
-	return unlink_one(w, job->run.file);
+	return worker_unlink(w, job->run.file);
 }
 
 static int run_short_job(struct worker *w, struct lsm_job *job)

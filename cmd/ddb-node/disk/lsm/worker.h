@@ -27,6 +27,8 @@ struct worker {
 
 int worker_open(struct worker *w);
 void worker_close(struct worker *w);
+int worker_fail(const struct worker *w, const char *name, const char *what); /* logs errno for that file; returns -1 */
+int worker_unlink(const struct worker *w, const char *name);                 /* a missing file is no error */
 /* takes ownership; FLUSH, COMPACT, COUNT and MEASURE only begin here */
 int worker_run_job(struct worker *w, struct lsm_job *job);
 
@@ -45,15 +47,27 @@ int worker_compact_piece(struct worker *w); /* of the one under way */
 bool worker_compact_is_reclaiming(const struct worker *w);
 void worker_compact_free(struct worker *w);
 
-/* --- a run that is being written: it gets its name when it is complete and synced */
+/*
+ * --- a run that is being written, and its new blob files (worker_output.c): each is named when it is complete and
+ * synced
+ */
 struct worker_output {
 	struct run_writer *writer;
 	struct manifest_run info;
-	struct buf last; /* its last key */
+	struct buf last;                       /* its last key */
+	uint64_t large_bytes, blob_file_bytes; /* as in the job */
+	struct blob_writer *blob;              /* of the last of `files`; NULL: that one is complete */
+	uint64_t *files;                       /* the numbers of the new blob files */
+	size_t nfiles;
+	struct buf ref; /* scratch */
 };
 
-int worker_output_begin(struct worker *w, struct worker_output *r, uint64_t bytes, size_t row_bytes);
-int worker_output_add(struct worker_output *r, struct bytes key, struct bytes row);
+/* bytes and row_bytes: as for run_create. */
+int worker_output_begin(struct worker *w, struct worker_output *r, const struct lsm_job *job, uint64_t bytes,
+                        size_t row_bytes);
+/* or a reference */
+int worker_output_add(struct worker *w, struct worker_output *r, struct bytes key, struct bytes row);
+uint64_t worker_output_weight(const struct worker_output *r); /* so far */
 int worker_output_end(struct worker *w, struct worker_output *r, struct manifest_run *out);
 void worker_output_abort(struct worker *w, struct worker_output *r);
 

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "disk/lsm/merge_iter.h"
 #include "disk/lsm/worker.h"
+#include "disk/run/blob.h"
 
 #define SEEK_BYTES (16u << 10) /* a seek takes as long as reading so much */
 
@@ -15,6 +16,7 @@ struct worker_compaction {
 	struct worker_output to;
 	uint64_t expected; /* bytes that are still to come, at most */
 	struct buf from;   /* MEASURE: the key of the last seek */
+	struct buf large;  /* a row that is copied out of a victim */
 };
 
 static int add_sources(struct worker_compaction *m)
@@ -51,6 +53,7 @@ static struct lsm_job *end_compaction(struct worker *w)
 	merge_iter_fini(&m->rows);
 	worker_output_abort(w, &m->to);
 	buf_fini(&m->from);
+	buf_fini(&m->large);
 	free(m);
 	w->compaction = NULL;
 	return job;
@@ -76,7 +79,7 @@ static int end_run(struct worker *w, struct worker_compaction *m)
 /* An L1 run ends at its full size, or earlier where a new space begins, so that dropping a table frees whole runs. */
 static bool is_full(const struct worker_compaction *m, struct bytes key)
 {
-	uint64_t bytes = run_written(m->to.writer);
+	uint64_t bytes = worker_output_weight(&m->to);
 
 	return m->job->level == MANIFEST_L1 &&
 	       (bytes >= m->job->part_bytes ||
@@ -86,14 +89,16 @@ static bool is_full(const struct worker_compaction *m, struct bytes key)
 static void count_row(struct lsm_job *job, struct bytes key, struct bytes row)
 {
 	struct bytes rest = { key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
-	struct store_worth worth = store_row_worth(rest, row), none = { .local = worth.local };
+	struct store_worth worth = blob_row_worth(rest, row), none = { .local = worth.local };
 
 	store_count(&job->meta, &worth, &none);
 }
 
-static int write_row(struct worker *w, struct worker_compaction *m, struct bytes key, struct bytes row)
+/* Adds the bytes that it copies out of a blob file to *bytes. */
+static int write_row(struct worker *w, struct worker_compaction *m, struct bytes key, struct bytes row, size_t *bytes)
 {
 	struct lsm_job *job = m->job;
+	struct blob_ref ref;
 
 	if (job->kind == LSM_JOB_COUNT) {
 		count_row(job, key, row);
@@ -102,11 +107,16 @@ static int write_row(struct worker *w, struct worker_compaction *m, struct bytes
 	/* In L1 a tombstone has no older row left to hide. */
 	if ((row.n == 0 && job->level == MANIFEST_L1) || !lsm_job_is_live(job, key))
 		return 0;
+	if (blob_ref_get(row, &ref) && blob_uses_of(&job->victims, ref.file) > 0) {
+		if (blob_resolve(w->dir, &row, false, &m->large) != 0)
+			return -1;
+		*bytes += row.n;
+	}
 	if (m->to.writer != NULL && is_full(m, key) && end_run(w, m) != 0)
 		return -1;
-	if (m->to.writer == NULL && worker_output_begin(w, &m->to, m->expected, row.n) != 0)
+	if (m->to.writer == NULL && worker_output_begin(w, &m->to, job, m->expected, row.n) != 0)
 		return -1;
-	return worker_output_add(&m->to, key, row);
+	return worker_output_add(w, &m->to, key, row);
 }
 
 /* The output in L0 keeps the weight of its input, because the rows that the input replaced are still in L1. */
@@ -127,7 +137,6 @@ static int commit(struct worker *w, struct lsm_job *job)
 	for (size_t i = 0; i < job->nmade && r == 0; i++) {
 		struct manifest_run *made = &job->made[i];
 
-		made->level = job->level;
 		made->age = job->level == MANIFEST_L0 ? v->l0[job->l0]->info.age : 0;
 		if (job->level == MANIFEST_L0)
 			made->bytes = replaced_bytes(job);
@@ -170,7 +179,7 @@ static int measure_piece(struct worker *w)
 		if (r <= 0)
 			return r < 0 ? -1 : measured(w, run);
 		if (!lsm_job_is_live(job, key)) {
-			job->dead.bytes += key.n + row.n;
+			job->dead.bytes += key.n + blob_row_bytes(row);
 			bytes += key.n + row.n;
 			continue;
 		}
@@ -217,7 +226,7 @@ int worker_compact_piece(struct worker *w)
 	}
 	while (bytes < WORKER_PIECE_BYTES && (r = merge_iter_next(&m->rows, &key, &row)) > 0) {
 		bytes += key.n + row.n;
-		if (write_row(w, m, key, row) != 0)
+		if (write_row(w, m, key, row, &bytes) != 0)
 			return -1;
 	}
 	m->expected -= m->expected < bytes ? m->expected : bytes;

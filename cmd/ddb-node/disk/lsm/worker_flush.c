@@ -57,7 +57,7 @@ int worker_flush_begin(struct worker *w, struct lsm_job *job)
 	f->job = job;
 	f->n = memtable_spaces(rows, &f->spaces);
 	begin_space(f);
-	return worker_output_begin(w, &f->to, memtable_bytes(rows), memtable_bytes(rows) / memtable_count(rows));
+	return worker_output_begin(w, &f->to, job, memtable_bytes(rows), memtable_bytes(rows) / memtable_count(rows));
 }
 
 static struct lsm_job *end_flush(struct worker *w)
@@ -110,7 +110,7 @@ int worker_flush_piece(struct worker *w)
 		}
 		bytes += key.n + row.n;
 		run_key(&f->key, f->spaces[f->at], key);
-		if (worker_output_add(&f->to, buf_view(&f->key), row) != 0)
+		if (worker_output_add(w, &f->to, buf_view(&f->key), row) != 0)
 			return -1;
 	}
 	return f->at < f->n ? 0 : publish(w);

@@ -16,11 +16,14 @@
 #define APPLICATION_ID 0x64646273 /* "ddbs", as of the stores of earlier formats */
 #define FORMAT 5
 #define FORMAT_SHARED 6 /* written only after the first split, so that other nodes can still be downgraded */
+#define FORMAT_BLOBS 7  /* written only with the first blob file; it has the tables of FORMAT_SHARED, too */
+#define BLOBS_COLUMN 10
 
 enum statement {
 	NEXT_PUT,
 	RUNS,
 	RUN_PUT,
+	RUN_PUT_BLOBS,
 	RUN_REMOVE,
 	GROUPS,
 	GROUP_PUT,
@@ -35,9 +38,9 @@ enum statement {
 
 static const char *const sql[STATEMENTS] = {
 	[NEXT_PUT] = "UPDATE next SET run = ?1, space = ?2",
-	[RUNS] = "SELECT number, age, bytes, locked, level, old_format, file, low, high, sum FROM run "
-		 "ORDER BY level, CASE level WHEN 0 THEN -age END, low",
+	[RUNS] = "SELECT * FROM run ORDER BY level, CASE level WHEN 0 THEN -age END, low",
 	[RUN_PUT] = "INSERT OR REPLACE INTO run VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)",
+	[RUN_PUT_BLOBS] = "INSERT OR REPLACE INTO run VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)",
 	[RUN_REMOVE] = "DELETE FROM run WHERE number = ?1",
 	[GROUPS] = "SELECT id, space, sum, applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, "
 		   "locals FROM replica",
@@ -54,7 +57,7 @@ struct manifest {
 	sqlite3 *db;
 	char *path;
 	bool read_only;
-	bool shares; /* the format is FORMAT_SHARED */
+	bool shares, blobs; /* the format is at least FORMAT_SHARED; FORMAT_BLOBS */
 	sqlite3_stmt *statement[STATEMENTS];
 };
 
@@ -134,14 +137,15 @@ static int set_up(struct manifest *m, bool *fresh)
 	*fresh = id == 0 && version == 0;
 	if (*fresh)
 		return create(m);
-	m->shares = version == FORMAT_SHARED;
+	m->blobs = version == FORMAT_BLOBS;
+	m->shares = version == FORMAT_SHARED || m->blobs;
 	if (id == APPLICATION_ID && (version == FORMAT || m->shares))
 		return 0;
 	if (id != APPLICATION_ID)
 		log_err("%s: not a store of ddb (application id %lld)", m->path, (long long)id);
 	else
 		log_err("%s: store format %lld, this program knows %d: it was written by a newer ddb", m->path,
-		        (long long)version, FORMAT_SHARED);
+		        (long long)version, FORMAT_BLOBS);
 	return -1;
 }
 
@@ -202,9 +206,10 @@ int manifest_next(struct manifest *m, struct manifest_next *out)
 	return 0;
 }
 
-static uint32_t run_sum(const struct manifest_run *run)
+static uint32_t run_sum(const struct manifest_run *run, struct bytes blobs)
 {
 	uint8_t fixed[48];
+	uint32_t sum;
 
 	store_u64(fixed, run->number);
 	store_u64(fixed + 8, run->age);
@@ -212,9 +217,8 @@ static uint32_t run_sum(const struct manifest_run *run)
 	store_u64(fixed + 24, run->locked);
 	store_u64(fixed + 32, (uint64_t)run->level << 1 | run->old_format);
 	store_u64(fixed + 40, run->low.n);
-	return crc_add(crc_add(crc_add(crc_add(0, (struct bytes){ fixed, sizeof fixed }), bytes_str(run->file)),
-	                       run->low),
-	               run->high);
+	sum = crc_add(crc_add(0, (struct bytes){ fixed, sizeof fixed }), bytes_str(run->file));
+	return crc_add(crc_add(crc_add(sum, run->low), run->high), blobs);
 }
 
 static uint32_t group_sum(const struct manifest_group *g)
@@ -279,8 +283,9 @@ int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_ru
 			                    .file = mem_fmt("%s", (const char *)sqlite3_column_text(s, 6)),
 			                    .low = bytes_copy(sql_column(s, 7)),
 			                    .high = bytes_copy(sql_column(s, 8)) };
+		struct bytes blobs = m->blobs ? sql_column(s, BLOBS_COLUMN) : BYTES_NONE;
 
-		if (run_sum(&run) == (uint32_t)sqlite3_column_int64(s, 9)) {
+		if (run_sum(&run, blobs) == (uint32_t)sqlite3_column_int64(s, 9) && blob_uses_get(blobs, &run.blobs)) {
 			each(arg, &run);
 		} else {
 			manifest_run_fini(&run);
@@ -336,12 +341,46 @@ int manifest_commit(struct manifest *m)
 	return s != NULL ? run_once(m, s) : -1;
 }
 
+/* From now on versions that do not know this format refuse the store. */
+static int change_format(struct manifest *m, int format, const char *change)
+{
+	char text[64];
+
+	sqlite3_snprintf(sizeof text, text, "PRAGMA user_version=%d", format);
+	return exec(m, change) == 0 ? exec(m, text) : -1;
+}
+
+/* Earlier versions would give all rows of a space to each of its groups. */
+static int begin_sharing(struct manifest *m)
+{
+	m->shares = true;
+	return change_format(
+		m, FORMAT_SHARED,
+		"CREATE TABLE share (id INTEGER PRIMARY KEY, own INTEGER NOT NULL, counted INTEGER NOT NULL,"
+		" low BLOB NOT NULL, high BLOB NOT NULL, sum INTEGER NOT NULL)");
+}
+
+/* Earlier versions would take references for rows, and delete the blob files. */
+static int begin_blobs(struct manifest *m)
+{
+	if (!m->shares && begin_sharing(m) != 0)
+		return -1;
+	m->blobs = true;
+	return change_format(m, FORMAT_BLOBS, "ALTER TABLE run ADD COLUMN blobs BLOB NOT NULL DEFAULT x''");
+}
+
 int manifest_put_run(struct manifest *m, const struct manifest_run *run)
 {
-	sqlite3_stmt *s = prepared(m, RUN_PUT);
+	struct buf blobs = { 0 };
+	sqlite3_stmt *s;
+	int r;
 
+	if (run->blobs.n > 0 && !m->blobs && begin_blobs(m) != 0)
+		return -1;
+	s = prepared(m, m->blobs ? RUN_PUT_BLOBS : RUN_PUT);
 	if (s == NULL)
 		return -1;
+	blob_uses_put(&blobs, &run->blobs);
 	sqlite3_bind_int64(s, 1, (int64_t)run->number);
 	sqlite3_bind_int64(s, 2, (int64_t)run->age);
 	sqlite3_bind_int64(s, 3, (int64_t)run->bytes);
@@ -351,8 +390,12 @@ int manifest_put_run(struct manifest *m, const struct manifest_run *run)
 	sqlite3_bind_text(s, 7, run->file, -1, SQLITE_STATIC);
 	sql_bind(s, 8, run->low);
 	sql_bind(s, 9, run->high);
-	sqlite3_bind_int64(s, 10, run_sum(run));
-	return run_once(m, s);
+	sqlite3_bind_int64(s, 10, run_sum(run, buf_view(&blobs)));
+	if (m->blobs)
+		sql_bind(s, BLOBS_COLUMN + 1, buf_view(&blobs));
+	r = run_once(m, s);
+	buf_fini(&blobs);
+	return r;
 }
 
 static int remove_one(struct manifest *m, enum statement which, uint64_t number)
@@ -378,21 +421,6 @@ static int remove_share(struct manifest *m, uint64_t group)
 int manifest_remove_group(struct manifest *m, uint64_t group)
 {
 	return remove_share(m, group) == 0 ? remove_one(m, GROUP_REMOVE, group) : -1;
-}
-
-/* From now on earlier versions refuse the store: they would give all rows of a space to each of its groups. */
-static int begin_sharing(struct manifest *m)
-{
-	char text[64];
-
-	sqlite3_snprintf(sizeof text, text, "PRAGMA user_version=%d", FORMAT_SHARED);
-	if (exec(m, "CREATE TABLE share (id INTEGER PRIMARY KEY, own INTEGER NOT NULL, counted INTEGER NOT NULL, low "
-	            "BLOB NOT NULL,"
-	            " high BLOB NOT NULL, sum INTEGER NOT NULL)") != 0 ||
-	    exec(m, text) != 0)
-		return -1;
-	m->shares = true;
-	return 0;
 }
 
 static int put_share(struct manifest *m, const struct manifest_group *g)
@@ -451,8 +479,14 @@ int manifest_copy(struct manifest *m, const char *path)
 	return rc == SQLITE_OK ? 0 : -1;
 }
 
+uint64_t manifest_run_blob_weight(const struct manifest_run *run)
+{
+	return run->blobs.bytes / (run->level == MANIFEST_L1 ? MANIFEST_BLOB_L1_DIVISOR : 1);
+}
+
 void manifest_run_fini(struct manifest_run *run)
 {
+	blob_uses_fini(&run->blobs);
 	free(run->file);
 	free((void *)run->low.p);
 	free((void *)run->high.p);

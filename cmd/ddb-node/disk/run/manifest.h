@@ -8,6 +8,7 @@
 #ifndef NODE_DISK_RUN_MANIFEST_H
 #define NODE_DISK_RUN_MANIFEST_H
 
+#include "disk/run/blob_uses.h"
 #include "disk/run/share.h"
 #include "store/store.h"
 
@@ -24,6 +25,12 @@ enum manifest_level {
 	MANIFEST_L1 = 1, /* disjoint, and older than all L0 runs */
 };
 
+/*
+ * In L1 a row in a blob file weighs only this fraction of its size.  Compaction does not copy such a row, so major
+ * compactions can be more frequent.  L0 then takes less space, which leaves room for garbage in blob files.
+ */
+#define MANIFEST_BLOB_L1_DIVISOR 3
+
 struct manifest_run {
 	uint64_t number, age, locked; /* locked: rows that transactions have locked */
 	uint64_t bytes; /* its weight: the size of its rows or of those that they replaced, whichever is more */
@@ -32,6 +39,7 @@ struct manifest_run {
 	char *file;      /* its name; owned */
 	/* owned; its lowest and highest key.  An L1 run covers all keys from low to the next run's low */
 	struct bytes low, high;
+	struct blob_uses blobs; /* owned; the blob files that have its large rows */
 };
 
 struct manifest_group {
@@ -67,6 +75,7 @@ int manifest_put_next(struct manifest *m, const struct manifest_next *next);
 int manifest_commit(struct manifest *m);
 int manifest_copy(struct manifest *m, const char *path); /* all of it, into a new file, which is not synced */
 
+uint64_t manifest_run_blob_weight(const struct manifest_run *run); /* what its rows in blob files add to run->bytes */
 void manifest_run_fini(struct manifest_run *run);
 
 #endif

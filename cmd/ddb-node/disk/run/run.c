@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/key.h"
+#include "disk/run/blob.h"
 #include "disk/run/old_store.h"
 #include "disk/run/run_fences.h"
 #include "disk/run/run_format.h"
@@ -344,7 +345,7 @@ static int read_worth(struct run *r, struct bytes key, uint64_t hash, struct sto
 	int found = run_get(r, key, hash, &row);
 
 	if (found > 0)
-		*out = store_row_worth(without_space(key), buf_view(&row));
+		*out = blob_row_worth(without_space(key), buf_view(&row));
 	buf_fini(&row);
 	return found;
 }

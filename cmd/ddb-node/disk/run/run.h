@@ -3,6 +3,7 @@
  * a Bloom filter of its keys.  Format: ddb-store(5).
  *
  * A key here begins with the number of its space, RUN_SPACE_BYTES, big-endian.  A row with n = 0 is a tombstone.
+ * A row may be a reference to a blob file (blob.h); readers get the reference.
  * Functions that return int return -1 after logging an error, with the file's name; the process must then end.  A run
  * that turns out to be damaged is renamed (run_damaged), so that the next start does without it.  A run that was opened
  * read_only keeps its name.  A reader belongs to one thread.

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/mem.h"
+#include "disk/run/blob.h"
 #include "disk/run/run.h"
 #include "disk/run/sql.h"
 #include "store/block.h"
@@ -50,7 +51,40 @@ static bool read_block(struct salvage *s, uint64_t number, struct block *out)
 	return sqlite3_step(s->read) == SQLITE_ROW && block_open(sql_column(s->read, 0), s->run, number, out);
 }
 
-int run_salvage(const char *from, const char *to, const struct manifest_run *run,
+static bool is_readable(const char *dir, struct bytes row)
+{
+	struct buf scratch = { 0 };
+	bool yes = blob_resolve(dir, &row, true, &scratch) == 0;
+
+	buf_fini(&scratch);
+	return yes;
+}
+
+bool run_salvage_has_blobs(const char *dir, const char *path, uint64_t number)
+{
+	struct run *r = run_open(path, number, true);
+	struct run_walk *w = r != NULL ? run_seek(r, BYTES_NONE, false) : NULL;
+	struct bytes key, row;
+	int more = -1;
+
+	while (w != NULL && (more = run_next(w, &key, &row)) > 0 && is_readable(dir, row))
+		;
+	run_end(w);
+	run_close(r);
+	return more == 0;
+}
+
+static void lose_key(struct bytes key, void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
+{
+	struct buf next = { 0 };
+
+	buf_bytes(&next, key);
+	buf_u8(&next, 0);
+	each(arg, key, buf_view(&next));
+	buf_fini(&next);
+}
+
+int run_salvage(const char *dir, const char *from, const char *to, const struct manifest_run *run,
                 void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
 {
 	struct run_writer *w = run_create(to, run->number, run->bytes, 0);
@@ -73,7 +107,10 @@ int run_salvage(const char *from, const char *to, const struct manifest_run *run
 			if (lost)
 				each(arg, buf_view(&until), key);
 			lost = false;
-			r = run_add(w, key, row);
+			if (is_readable(dir, row))
+				r = run_add(w, key, row);
+			else
+				lose_key(key, each, arg);
 		}
 		end = b.until.n == 0;
 		buf_clear(&until);

@@ -33,12 +33,48 @@ static uint32_t sum_of_end(uint64_t run, struct bytes sums, uint64_t length)
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
+void run_sums_add(struct run_sums_writer *w, struct bytes v)
+{
+	while (v.n > 0) {
+		size_t left = RUN_SUMS_PART_BYTES - w->length % RUN_SUMS_PART_BYTES, n = v.n < left ? v.n : left;
+
+		w->sum = crc_add(w->sum, (struct bytes){ v.p, n });
+		w->length += n;
+		v = (struct bytes){ v.p + n, v.n - n };
+		if (n == left) {
+			buf_u32(&w->out, w->sum);
+			w->sum = 0;
+		}
+	}
+}
+
+struct bytes run_sums_end(struct run_sums_writer *w, uint64_t run)
+{
+	uint32_t sum;
+
+	if (w->length % RUN_SUMS_PART_BYTES > 0)
+		buf_u32(&w->out, w->sum);
+	sum = sum_of_end(run, buf_view(&w->out), w->length);
+	buf_u64(&w->out, w->length);
+	buf_u32(&w->out, sum);
+	buf_bytes(&w->out, MAGIC);
+	return buf_view(&w->out);
+}
+
+uint64_t run_sums_covered(uint64_t size)
+{
+	uint64_t n = size > END_BYTES ? size - END_BYTES : 0,
+		 parts = (n + RUN_SUMS_PART_BYTES + 3) / (RUN_SUMS_PART_BYTES + 4);
+
+	return n > parts * 4 ? n - parts * 4 : 0;
+}
+
 int run_sums_put(sqlite3 *db, uint64_t run)
 {
 	uint8_t *part = mem_new(RUN_SUMS_PART_BYTES);
+	struct run_sums_writer w = { 0 };
 	sqlite3_file *f = NULL;
 	sqlite3_int64 length = 0;
-	struct buf out = { 0 };
 	int rc = sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &f);
 
 	if (rc == SQLITE_OK)
@@ -47,18 +83,15 @@ int run_sums_put(sqlite3 *db, uint64_t run)
 		size_t n = length - at < RUN_SUMS_PART_BYTES ? (size_t)(length - at) : RUN_SUMS_PART_BYTES;
 
 		rc = f->pMethods->xRead(f, part, (int)n, at);
-		buf_u32(&out, crc_add(0, (struct bytes){ part, n }));
+		run_sums_add(&w, (struct bytes){ part, n });
 	}
 	if (rc == SQLITE_OK) {
-		uint32_t sum = sum_of_end(run, buf_view(&out), (uint64_t)length);
+		struct bytes end = run_sums_end(&w, run);
 
-		buf_u64(&out, (uint64_t)length);
-		buf_u32(&out, sum);
-		buf_bytes(&out, MAGIC);
-		rc = f->pMethods->xWrite(f, out.p, (int)out.n, length);
+		rc = f->pMethods->xWrite(f, end.p, (int)end.n, length);
 	}
 	free(part);
-	buf_fini(&out);
+	buf_fini(&w.out);
 	return rc;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/run/blob.h"
 #include "disk/run/run.h"
 #include "disk/run/run_format.h"
 #include "disk/run/run_sums.h"
@@ -182,7 +183,7 @@ static size_t block_bytes(struct bytes short_key)
 int run_add(struct run_writer *w, struct bytes key, struct bytes row)
 {
 	struct bytes short_key = { key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
-	struct store_worth worth = store_row_worth(short_key, row);
+	struct store_worth worth = blob_row_worth(short_key, row);
 
 	if (w->rows > 0 && w->block.n + key.n + row.n > block_bytes(short_key)) {
 		if (end_block(w, key) != 0)

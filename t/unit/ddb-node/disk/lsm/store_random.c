@@ -174,7 +174,10 @@ static void restart(struct run *r)
 			compare(&r->b.store, &r->held[i].is, r->held[i].cursor, false);
 	memset(r->held, 0, sizeof r->held);
 	CHECK(reopen_with(&r->b, &(struct lsm_options){ .flush_bytes = 100u << roll(r, 6), .wake_us = 1000,
+	                                                       .large_bytes = 30 + roll(r, 30),
 	                                                       .open_max = 3 + (unsigned)roll(r, 20) }));
+	if (roll(r, 4) > 0)
+		lsm_blob_allow(r->b.s);
 }
 
 TEST(a_store_has_what_was_applied_last)

@@ -1,0 +1,231 @@
+/*
+ * Garbage collection of blob files.  Source: cmd/ddb-node/disk/DESIGN, Large rows.
+ *
+ * Each run says how many bytes it uses in each blob file.  What no run of the current view uses is garbage.  A file is
+ * deleted when no run of any view uses it.  To get there, the files with the most garbage are chosen as victims: a
+ * compaction or purge copies the rows that it meets in a victim to a new file.
+ */
+#include <stdlib.h>
+
+#include "base/diskfree.h"
+#include "base/mem.h"
+#include "disk/lsm/lsm_impl.h"
+#include "disk/run/blob.h"
+
+#define GARBAGE_DIVISOR 5     /* victims are chosen until the other files have this fraction of the rows as garbage */
+#define GARBAGE_SLACK_UNITS 8 /* purges begin at twice that garbage, plus so many units */
+#define SMALL_DIVISOR 32      /* files below this fraction of a unit are merged by every compaction */
+#define ROOM_DIVISOR 4        /* victims may need this fraction of the free space: three nodes may share the disk */
+
+struct lsm_blob {
+	UT_hash_handle hh;
+	uint64_t file;
+	uint64_t bytes;   /* of all its rows */
+	uint64_t used;    /* by the current view; during a major compaction a row may count in both levels */
+	uint64_t dropped; /* the part of its garbage that belonged to dropped groups, since the start */
+	unsigned runs;    /* that use it, in any view */
+	bool victim;
+};
+
+static struct lsm_blob *find(const struct lsm *s, uint64_t file)
+{
+	struct lsm_blob *b;
+
+	HASH_FIND(hh, s->blobs, &file, sizeof file, b);
+	return b;
+}
+
+static uint64_t garbage_of(const struct lsm_blob *b)
+{
+	return b->bytes > b->used ? b->bytes - b->used : 0;
+}
+
+/* --- counting ----------------------------------------------------------------------------------------------------- */
+
+static void add_uses(struct lsm *s, const struct blob_uses *u)
+{
+	for (size_t i = 0; i < u->n; i++) {
+		struct lsm_blob *b = find(s, u->v[i].file);
+
+		if (b == NULL) {
+			b = mem_new(sizeof *b);
+			b->file = u->v[i].file;
+			b->bytes = blob_bytes(s->dir, b->file);
+			HASH_ADD(hh, s->blobs, file, sizeof b->file, b);
+		}
+		b->runs++;
+		b->used += u->v[i].bytes;
+	}
+}
+
+static void subtract_uses(struct lsm *s, const struct blob_uses *u)
+{
+	for (size_t i = 0; i < u->n; i++)
+		find(s, u->v[i].file)->used -= u->v[i].bytes;
+}
+
+void lsm_blob_recount(struct lsm *s, const struct lsm_view *before)
+{
+	s->views++;
+	for (size_t i = 0; i < s->view->l0_n + s->view->l1_n; i++) {
+		struct lsm_run *f = lsm_view_run(s->view, i);
+
+		if (f->last_view == 0)
+			add_uses(s, &f->info.blobs);
+		f->last_view = s->views;
+	}
+	for (size_t i = 0; i < before->l0_n + before->l1_n; i++)
+		if (lsm_view_run(before, i)->last_view != s->views)
+			subtract_uses(s, &lsm_view_run(before, i)->info.blobs);
+}
+
+void lsm_blob_dropped(struct lsm *s, const struct blob_uses *before, const struct blob_uses *after)
+{
+	for (size_t i = 0; i < before->n; i++)
+		find(s, before->v[i].file)->dropped += before->v[i].bytes - blob_uses_of(after, before->v[i].file);
+}
+
+void lsm_blob_release(struct lsm *s, const struct blob_uses *u)
+{
+	for (size_t i = 0; i < u->n; i++) {
+		struct lsm_blob *b = find(s, u->v[i].file);
+		struct lsm_job *job;
+
+		if (--b->runs > 0)
+			continue;
+		job = lsm_job_new(LSM_JOB_REMOVE);
+		job->run = (struct manifest_run){ .number = b->file, .file = blob_name(b->file) };
+		lsm_submit(s, job);
+		HASH_DEL(s->blobs, b);
+		free(b);
+	}
+}
+
+void lsm_blob_close(struct lsm *s)
+{
+	struct lsm_blob *b, *next;
+
+	HASH_ITER(hh, s->blobs, b, next) {
+		HASH_DEL(s->blobs, b);
+		free(b);
+	}
+}
+
+struct lsm_blob_totals lsm_blob_totals(const struct lsm *s)
+{
+	struct lsm_blob_totals t = { 0 };
+
+	for (const struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next) {
+		t.bytes += b->bytes;
+		t.garbage += garbage_of(b);
+	}
+	return t;
+}
+
+void lsm_blob_allow(struct lsm *s)
+{
+	s->blobs_allowed = true;
+}
+
+/* --- choosing victims --------------------------------------------------------------------------------------------- */
+
+/* A file that only older views use is no candidate: it goes when their cursors are closed. */
+static struct lsm_blob_totals totals_in_use(const struct lsm *s)
+{
+	struct lsm_blob_totals t = lsm_blob_totals(s);
+
+	for (const struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next)
+		if (b->used == 0) {
+			t.bytes -= b->bytes;
+			t.garbage -= b->bytes;
+		}
+	return t;
+}
+
+static uint64_t garbage_target(const struct lsm_blob_totals *t)
+{
+	return (t->bytes - t->garbage) / GARBAGE_DIVISOR;
+}
+
+static int emptiest_first(const void *pa, const void *pb)
+{
+	const struct lsm_blob *a = *(struct lsm_blob *const *)pa, *b = *(struct lsm_blob *const *)pb;
+	double x = (double)a->used / (double)a->bytes, y = (double)b->used / (double)b->bytes;
+
+	return x < y ? -1 : x > y;
+}
+
+/* Does somebody wait for the file's garbage?  The limits are those for purging a run. */
+static bool is_awaited(const struct lsm *s, const struct lsm_blob *b)
+{
+	if (!s->disk_full)
+		return b->dropped > 0 && b->dropped >= b->bytes / LSM_DEAD_DIVISOR;
+	return garbage_of(b) >= b->bytes / LSM_DEAD_DIVISOR ||
+	       (b->dropped > 0 && b->dropped >= b->bytes / LSM_DEAD_DIVISOR_FULL);
+}
+
+/*
+ * Chooses the emptiest files that have `excess` bytes of garbage together, and those that are awaited.  A victim frees
+ * nothing until its last row is copied, so the disk must have room for the rows of all victims.  False: there is none.
+ */
+static bool choose(struct lsm *s, uint64_t excess)
+{
+	struct lsm_blob **v = mem_new(HASH_COUNT(s->blobs) * sizeof *v);
+	uint64_t freed = 0, copied = 0;
+	struct diskfree room;
+	size_t n = 0;
+
+	for (struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next) {
+		b->victim = false;
+		if (b->used > 0 && garbage_of(b) > 0 && (excess > 0 || is_awaited(s, b)))
+			v[n++] = b;
+	}
+	qsort(v, n, sizeof *v, emptiest_first);
+	if (n == 0 || !diskfree_of(s->dir, &room))
+		room.free = UINT64_MAX;
+	for (size_t i = 0; i < n; i++) {
+		uint64_t needed = copied == 0 ? v[i]->used : (copied + v[i]->used) * ROOM_DIVISOR;
+
+		v[i]->victim = (freed < excess || is_awaited(s, v[i])) && needed + LSM_PURGE_HEADROOM_BYTES < room.free;
+		freed += v[i]->victim ? garbage_of(v[i]) : 0;
+		copied += v[i]->victim ? v[i]->used : 0;
+	}
+	free(v);
+	return copied > 0;
+}
+
+static uint64_t excess_of(const struct lsm_blob_totals *t)
+{
+	return t->garbage > garbage_target(t) ? t->garbage - garbage_target(t) : 0;
+}
+
+void lsm_blob_choose_for_major(struct lsm *s)
+{
+	struct lsm_blob_totals t = totals_in_use(s);
+
+	s->collecting = false;
+	choose(s, excess_of(&t));
+}
+
+bool lsm_blob_choose_for_purges(struct lsm *s)
+{
+	struct lsm_blob_totals t = totals_in_use(s);
+
+	if (t.garbage > 2 * garbage_target(&t) + GARBAGE_SLACK_UNITS * s->o.flush_bytes)
+		s->collecting = true;
+	else if (excess_of(&t) == 0)
+		s->collecting = false;
+	return choose(s, s->collecting ? excess_of(&t) : 0);
+}
+
+void lsm_blob_list_victims(const struct lsm *s, const struct lsm_run *f, bool small_too, struct blob_uses *out)
+{
+	const struct blob_uses *u = &f->info.blobs;
+
+	for (size_t i = 0; i < u->n; i++) {
+		const struct lsm_blob *b = find(s, u->v[i].file);
+
+		if (b->victim || (small_too && b->bytes < s->o.flush_bytes / SMALL_DIVISOR))
+			blob_uses_add(out, b->file, u->v[i].bytes);
+	}
+}
