@@ -30,6 +30,14 @@ bool groups_are_up(struct aa *a, const struct aa_partition *p)
 	return up > p->nmembers / 2 && leader != NULL && replicas_on(leader, p->group)->leading == 2;
 }
 
+struct aa_node *groups_first_leader(struct aa *a, const struct aa_partition *p)
+{
+	for (uint32_t i = 0; i < p->nmembers; i++)
+		if (p->member[i] == PX_BALLOT_REPLICA(p->ballot) && p->create_at[i] != 0)
+			return nodes_find(a, p->member[i]);
+	return NULL;
+}
+
 /* role NULL: all members are storage replicas. */
 static void put_config(struct buf *b, const uint32_t *member, const uint8_t *role, uint32_t n)
 {
@@ -192,10 +200,13 @@ static void on_group_dropped(void *arg, enum core_outcome outcome, unsigned type
 	struct aa *a = c->n->a;
 
 	if (command_succeeded(c->n, outcome, type, body) && c->incarnation == c->n->incarnation) {
+		const struct aa_drop *d = a->state->drops;
+
 		replicas_told_dropped(c->n, c->group);
-		for (const struct aa_drop *d = a->state->drops; d != NULL; d = d->next)
-			if (d->table == c->table && are_dropped(a, d))
-				await_dropped(a, d->table);
+		while (d != NULL && d->table != c->table)
+			d = d->next;
+		if (d != NULL && are_dropped(a, d))
+			await_dropped(a, d->table);
 	}
 	command_free(c);
 }

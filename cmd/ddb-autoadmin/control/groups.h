@@ -20,6 +20,8 @@ struct groups {
  */
 unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_table *t);
 bool groups_are_up(struct aa *a, const struct aa_partition *p); /* a quorum has replicas, and the leader serves */
+/* The appointed leader of a new group, once it has been told to create its replica; else NULL. */
+struct aa_node *groups_first_leader(struct aa *a, const struct aa_partition *p);
 /* Tell nodes to drop the groups of d.  True once every node has reported for 10 s that it has none of them. */
 bool groups_drop(struct aa *a, struct aa_drop *d, unsigned *sent);
 /* definition: what tables_index_for_groups makes of t. */

@@ -22,6 +22,7 @@
 #include "tables/tables_update.h"
 
 #define TELL_EVERY_MS 200
+#define TELL_EARLY_VERSION 6 /* of the protocol: a node keeps group_indexes until it has created the group */
 #define STEP_EVERY_MS 1000
 #define ALL_REST 10 /* the pause after a pass over all tables, in multiples of its CPU time */
 
@@ -42,7 +43,7 @@ static void check_table(struct aa *a, struct aa_table *t)
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
 
-/* Are the groups of all indexes up?  Only then may the table's groups maintain the indexes. */
+/* Are the groups of all indexes up?  Only then may the table's groups send them changes. */
 static bool index_tables_up(struct aa *a, const struct aa_table *t)
 {
 	for (size_t i = 0; i < t->indexes.n; i++) {
@@ -58,16 +59,32 @@ static bool index_tables_up(struct aa *a, const struct aa_table *t)
 	return true;
 }
 
-static bool send_indexes(struct aa *a, struct aa_node *leader, const struct aa_partition *p, const struct aa_table *t)
+static bool send_indexes(struct aa *a, struct aa_node *leader, struct aa_partition *p, const struct aa_table *t)
 {
 	struct item_build definition;
 	bool sent;
 
+	p->indexes_version = t->indexes.version;
+	p->indexes_at = a->now;
 	item_build_init(&definition);
 	tables_index_for_groups(a, t, &definition);
 	sent = groups_send_indexes(a, leader, p, t, item_build_view(&definition));
 	item_build_fini(&definition);
 	return sent;
+}
+
+/*
+ * A new table takes no items until reconcile_indexes is content, so its groups need not wait for those of the indexes.
+ * The command follows the one that creates the leader's replica, and both entries share one round of the group.
+ */
+static bool send_first_indexes(struct aa *a, struct aa_partition *p, const struct aa_table *t)
+{
+	struct aa_node *n;
+
+	if (!t->made || t->serving || t->indexes.version == 0 || p->indexes_version != 0)
+		return false;
+	n = groups_first_leader(a, p);
+	return n != NULL && peer_version(n->peer) >= TELL_EARLY_VERSION && send_indexes(a, n, p, t);
 }
 
 /* True once every group maintains the indexes of t as they are now. */
@@ -90,8 +107,6 @@ static bool reconcile_indexes(struct aa *a, struct aa_table *t, unsigned *sent)
 		if (s == NULL || (p->indexes_version == t->indexes.version && a->now < p->indexes_at + TELL_EVERY_MS) ||
 		    *sent >= GROUPS_COMMANDS_MAX)
 			continue;
-		p->indexes_version = t->indexes.version;
-		p->indexes_at = a->now;
 		*sent += send_indexes(a, n, p, t);
 	}
 	t->told = all;
@@ -183,8 +198,10 @@ static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
 	if (a->level->current < FORMAT_LEVEL_SHARD_MS && tables_stream_level(t->t.definition) > a->level->current)
 		level_may(a, FORMAT_LEVEL_SHARD_MS); /* in a new cluster the level follows its first stream */
 	for (size_t i = 0; i < t->nparts; i++) {
-		if (*sent < GROUPS_COMMANDS_MAX)
+		if (*sent < GROUPS_COMMANDS_MAX) {
 			*sent += groups_reconcile(a, &t->part[i], t);
+			*sent += send_first_indexes(a, &t->part[i], t);
+		}
 		up = up && (t->serving || groups_are_up(a, &t->part[i]));
 	}
 	up = up && reconcile_indexes(a, t, sent);

@@ -93,8 +93,8 @@ static struct placement_node load_of(struct aa *a, const struct aa_node *n)
 		for (size_t i = 0; i < t->nparts; i++)
 			for (uint32_t j = 0; j < t->part[i].nmembers; j++)
 				if (t->part[i].member[j] == n->incarnation) {
-					p.load += replicas_on(n, t->part[i].group) == NULL &&
-					          (!t->serving || !n->known);
+					p.load += (!t->serving || !n->known) &&
+					          replicas_on(n, t->part[i].group) == NULL;
 					p.leads += j == 0;
 				}
 	p.load += n->nreports;

@@ -184,6 +184,8 @@ static void set_indexes(struct node *n, uint64_t conn, uint64_t rid, struct byte
 
 	if (!admit(n, conn, rid, msg_get_group_indexes(body, &m, MSG_VERSION) && has_indexes(&m), &m.epoch))
 		return;
+	if (split_request_parks(n, conn, rid, MSG_group_indexes, body))
+		return; /* the group is being created */
 	g = group_if_leader(n, conn, rid, m.group);
 	if (g == NULL)
 		return;
@@ -191,7 +193,8 @@ static void set_indexes(struct node *n, uint64_t conn, uint64_t rid, struct byte
 		r = indexes_set(n, g, m.definition);
 	if (r == RESULT_OK && indexes_slot(n, g) > group_chosen(g)) {
 		put_done(g, r, NULL, &b);
-		reply_when_chosen(n, g, indexes_slot(n, g), conn, rid, MSG_done, buf_view(&b));
+		/* with the lease, so that this answer does not overtake the one to the group's creation */
+		reply_when_leased(n, g, indexes_slot(n, g), conn, rid, MSG_done, buf_view(&b));
 		buf_fini(&b);
 	} else {
 		answer_done(n, conn, rid, g, r, NULL, 0);

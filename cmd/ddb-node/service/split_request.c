@@ -1,7 +1,7 @@
 /*
  * Handles autoadmin's request to split a group, and chooses the split point.
  * Source: cmd/ddb-node/replica/DESIGN, Splits.  Requests that arrive during the split are parked here for some
- * milliseconds, so that routers need not retry them.
+ * milliseconds, so that routers need not retry them.  So are the indexes of a group that is being created.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -39,8 +39,13 @@ static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
 	bool write = type == MSG_write || type == MSG_tx_prepare || type == MSG_tx_finish ||
 	             (type == MSG_global_ask && global_ask_writes(body));
 	struct msg_group_split m;
+	struct msg_group_indexes indexes;
 	struct group *g;
 
+	if (type == MSG_group_indexes && msg_get_group_indexes(body, &indexes, MSG_VERSION)) {
+		g = replica_find(n, indexes.group);
+		return g != NULL && !group_is_ready(g);
+	}
 	if (type == MSG_group_split && msg_get_group_split(body, &m, MSG_VERSION)) {
 		const struct group *child = replica_find(n, m.child);
 

@@ -8,6 +8,7 @@
 #include "cmd/ddb-autoadmin/tables/deleted.h"
 #include "data/catalogue.h"
 #include "fake_host.h"
+#include "json/pjson.h"
 
 #define EPOCH 7
 
@@ -75,15 +76,20 @@ static void run_for(struct world *w, uint64_t ms)
 		step(w);
 }
 
-static void ask(struct world *w, const char *verb, const char *name)
+static void ask_with(struct world *w, const char *verb, const char *name, struct bytes body)
 {
 	struct buf b = { 0 };
 
-	msg_put_admin(&b, &(struct msg_admin){ .verb = bytes_str(verb), .name = bytes_str(name) }, MSG_VERSION);
+	msg_put_admin(&b, &(struct msg_admin){ .verb = bytes_str(verb), .name = bytes_str(name), .body = body }, MSG_VERSION);
 	w->h.result = RESULT_COUNT;
 	CHECK(core_request(w->h.a, &(struct core_client){ .conn = 1 }, 1, MSG_admin, buf_view(&b), w->h.now) == NULL);
 	core_flush(w->h.a, w->h.now);
 	buf_fini(&b);
+}
+
+static void ask(struct world *w, const char *verb, const char *name)
+{
+	ask_with(w, verb, name, BYTES_NONE);
 }
 
 /* The result, once the request has been carried out. */
@@ -132,6 +138,74 @@ TEST(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
 	CHECK_INT(result_of(&w, "ledger", ""), RESULT_OK);
 	CHECK(w.created[1] == 4 && w.created[2] == 4 && w.created[3] == 4);
 	CHECK_INT(result_of(&w, "describe", "#ledger"), RESULT_NO_TABLE);
+	fake_stop(&w.h);
+}
+
+static void create_with_index(struct world *w)
+{
+	static const char json[] =
+		"{\"TableName\":\"tab\",\"BillingMode\":\"PAY_PER_REQUEST\","
+		"\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"}],"
+		"\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"}],"
+		"\"GlobalSecondaryIndexes\":[{\"IndexName\":\"index\",\"Projection\":{\"ProjectionType\":\"ALL\"},"
+		"\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"}]}]}";
+	char message[PJSON_MESSAGE_MAX];
+	struct item_build b;
+	struct json_read r;
+
+	item_build_init(&b);
+	json_read_init(&r, bytes_str(json), JSON_DEPTH_MAX);
+	json_read_next(&r);
+	CHECK(pjson_item(&r, &b, message));
+	ask_with(w, "create", "tab", item_build_view(&b));
+	json_read_fini(&r);
+	item_build_fini(&b);
+}
+
+/* How often autoadmin waits for nodes of this version until it answers CreateTable. */
+static unsigned round_trips_of_create(unsigned version)
+{
+	struct world w = { .hung = 0 };
+	unsigned trips = 0;
+
+	fake_start(&w.h, "ABC");
+	for (uint32_t i = 1; i <= 3; i++)
+		core_peer_up(w.h.a, i, i, version, w.h.now);
+	run_for(&w, 100);
+	for (create_with_index(&w); w.h.result == RESULT_COUNT && w.h.ncalls > 0; trips++)
+		for (size_t n = w.h.ncalls; n > 0; n--)
+			step(&w);
+	CHECK_INT(w.h.result, RESULT_OK);
+	fake_stop(&w.h);
+	return trips;
+}
+
+/* The catalogue, the followers, the leaders, and the catalogue again. */
+TEST(the_indexes_of_a_new_table_cost_a_round_trip_only_with_earlier_nodes)
+{
+	CHECK_INT(round_trips_of_create(MSG_VERSION), 4);
+	CHECK_INT(round_trips_of_create(5), 5);
+}
+
+TEST(a_table_takes_no_items_before_the_groups_of_its_index_are_up)
+{
+	struct world w = { .hung = 0 };
+	struct msg_group_create m;
+	struct aa_table *t;
+
+	fake_start(&w.h, "ABC");
+	run_for(&w, 100);
+	create_with_index(&w);
+	step(&w);
+	t = state_table(w.h.a, BYTES_LIT("tab"));
+	while (w.h.ncalls > 0)
+		if (w.h.calls->type == MSG_group_create && msg_get_group_create(w.h.calls->body, &m, MSG_VERSION) &&
+		    m.table != t->t.id)
+			fake_end_call(&w.h, w.h.calls, CORE_LOST, 0, BYTES_NONE);
+		else
+			step(&w);
+	CHECK(groups_are_up(w.h.a, &t->part[0]) && t->part[0].indexes_version == t->indexes.version);
+	CHECK(!t->serving && t->t.status == TABLE_CREATING && w.h.result == RESULT_COUNT);
 	fake_stop(&w.h);
 }
 
@@ -304,6 +378,8 @@ TEST(an_instance_can_be_freed_after_any_turn_and_another_one_goes_on)
 
 CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_it_is_renewed)
            X(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
+           X(the_indexes_of_a_new_table_cost_a_round_trip_only_with_earlier_nodes)
+           X(a_table_takes_no_items_before_the_groups_of_its_index_are_up)
            X(no_replica_moves_to_a_node_whose_disk_hangs)
            X(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
            X(a_command_to_leave_is_remembered_though_a_split_is_being_written)

@@ -68,7 +68,9 @@ struct indexes_state indexes_chosen(struct node *n, struct group *g)
 enum result indexes_set(struct node *n, struct group *g, struct bytes definition)
 {
 	struct system_key key = system_row_indexes();
-	enum result r = group_leads(g) ? replica_room(n) : RESULT_NOT_READY;
+	/* The leader of a new group need not wait for its first entry: the group has no rows that it could miss. */
+	bool may_propose = group_leads(g) || (group_is_leader(g) && group_chosen(g) == 0);
+	enum result r = may_propose ? replica_room(n) : RESULT_NOT_READY;
 	struct mutation c;
 	uint64_t slot, region;
 	bool global = attr_u64(definition, "Region", UINT32_MAX, &region) && region != 0;
