@@ -62,7 +62,7 @@ ddb_processes() { # HOME
 	ps -o comm=,pid= --ppid "$p" | sed 's/^ddb-//'
 }
 
-# Nothing waits to be applied, and no merge is under way.  Builds of before count only what the stores were given.
+# Nothing waits to be applied.  Builds of before count only what the stores were given.
 ddb_drained() { # HOME
 	bin/ddb metrics --home "$1" | awk '/^ddb_(node_unapplied_entries|store_queued_bytes)/ { n++; s += $2 } END { exit n == 0 || s > 0 }'
 }
@@ -87,8 +87,8 @@ machine() {
 	fs=$(findmnt -no FSTYPE -T "$dir")
 	note --arg cpu "$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -1)" --argjson cores "$(nproc)" \
 		--arg kernel "$(uname -sr)" --arg fs "$fs" --argjson memory "$(awk '/MemTotal/ { print $2 }' /proc/meminfo)" \
-		--argjson busy "$(busy)" --arg date "$(date -u +%Y-%m-%d)" \
+		--argjson busy "$(busy)" --arg date "$(date -u +%Y-%m-%d)" --arg time "$(date -u +%H:%M)" \
 		--arg version "$(version_of bin)" \
-		--argjson rounds "$rounds" --argjson connections "$connections" --arg seconds "${seconds:-10 s, with items of 1 KB 60}" \
+		--argjson rounds "$rounds" --argjson connections "$connections" --arg seconds "$seconds" \
 		'{machine: $ARGS.named}'
 }

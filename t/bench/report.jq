@@ -1,102 +1,175 @@
-# report.jq: RESULTS.md from the lines that t/bench/run keeps (jq -rs).
-# Ratios are of neighbours in one round, then the median over the rounds.
+# report.jq: RESULTS.md from the files PART.jsonl that t/bench/run keeps (jq -nr).
+# Ratios are of neighbours in one round, then the median over the rounds.  What was not measured is null, and prints as "-".
 
-def median: sort | if length == 0 then null elif length % 2 == 1 then .[length / 2 | floor]
-	else (.[length / 2 - 1] + .[length / 2]) / 2 end;
+# --- figures; the input is a list of lines ---
+
+def median: map(values) | sort | if length == 0 then null else (.[(length - 1) / 2 | floor] + .[length / 2 | floor]) / 2 end;
+def where($wanted): map(select(. as $line | all($wanted | to_entries[]; $line[.key] == .value)));
+def of($system; $op): where({$system, $op});
+def middle($system; $op; f): of($system; $op) | map(f) | median;
+def over($n): if . == null or $n == null then null else . / $n end;
+def figure($system; $op; $unit): middle($system; $op; .value) | over($unit);
+def ratio(above; below; f): [above[] as $a | below[] | select(.round == $a.round and f > 0) | f as $b | $a | f | over($b)] | median;
+def rates($a; $b; $op): ratio(of($a; $op); of($b; $op); .per_s);
+def times($a; $b; $op): ratio(of($a; $op); of($b; $op); .ms);
+def in_order(f): reduce (.[] | f | values) as $x ([]; if index([$x]) then . else . + [$x] end);
+
+# --- text ---
+
 def fixed($n): if . == null then "-" else
-	(. * pow(10; $n) | round / pow(10; $n) | tostring) as $s
-	| if $n == 0 then $s
-	  else ($s | split(".")) as $p | $p[0] + "." + (($p[1] // "") + "000")[0:$n] end end;
-def count: if . == null then "-" else round | tostring
-	| if length > 3 then .[0:length - 3] + " " + .[length - 3:] else . end end;
-def ms: if . == null then "-" else . / 1000 | fixed(if . < 10 then 2 else 1 end) end;
-def row: "| " + join(" | ") + " |";
+	(. * pow(10; $n) | round / pow(10; $n) | tostring | split(".")) as [$whole, $rest]
+	| if $n == 0 then $whole else "\($whole).\("\($rest // "")000"[0:$n])" end end;
+def short: fixed(if . < 10 then 2 elif . < 100 then 1 else 0 end);
+def count: fixed(0) | gsub("(?<=[0-9])(?<group>[0-9]{3})(?=([0-9]{3})*$)"; ",\(.group)");
+def ms: over(1000) | short;
 def size_name: if . >= 1024 then "\(. / 1024 | round) KB" else "\(.) B" end;
+def op_name: {put: "put", get: "strong get", eventual: "eventual get", "put+index": "put with an index", transaction: "transaction of two",
+	create: "CreateTable", "create+wait": "the same, until ACTIVE", delete: "DeleteTable", update: "conditional update",
+	query: "Query of 100 items", scan: "Scan of 2,000 items, filtered", "batch-get": "BatchGetItem of 100",
+	"batch-write": "BatchWriteItem of 25"}[.] // .;
+def row: "| " + join(" | ") + " |";
+def table($head; rows): "", ($head | row), "|---|" + ($head[1:] | map("--:|") | add), (rows | row);
+def section($title; body): if length == 0 then empty else "", "## \($title)", "", body end;
 
-def op_name: {"put": "puts", "get": "strong gets", "eventual": "eventual gets"}[.];
+def target($what; $wanted; $is; $met): [$what, $wanted] + if $is == null then ["not measured", "-"] else
+	[($is | short), if $met then "PASS" else "FAIL" end] end;
+def at_least($what; $wanted; $is): target($what; ">= \($wanted)"; $is; $is >= $wanted);
+def at_most($what; $wanted; $is): target($what; "<= \($wanted)"; $is; $is <= $wanted);
 
-. as $lines
-| ($lines | map(select(.machine)) | .[0].machine) as $m
-| ($lines | map(select(.system and .rate == null))) as $cells
-| ($lines | map(select(.system and .rate != null))) as $open
-| ["ddb", "model", "dynalite-memory", "dynalite-disk", "etcd"] as $all
-| ($cells | map(.system) | unique) as $there
-| ($all | map(select(. as $s | $there | index([$s])))) as $systems
-| ($systems - ["ddb"]) as $peers
-| ($cells | map(.size) | unique) as $sizes
+# --- targets; the input is an object with the lines of each part ---
 
-| def cell($s; $op; $size): $cells | map(select(.system == $s and .op == $op and .size == $size));
-  def middle($s; $op; $size; f): cell($s; $op; $size) | map(f) | median;
-  def ratio($s; $op; $size): [cell("ddb"; $op; $size)[] as $a | cell($s; $op; $size)[]
-	| select(.round == $a.round and .per_s > 0) | $a.per_s / .per_s] | median;
-  def ops: ["put", "get", "eventual"];
-  def target($what; $is; $wanted; $good; $unit): [$what, $wanted,
-	if $is == null then "not measured" else $is + $unit end,
-	if $is == null then "-" elif $good then "PASS" else "FAIL" end] | row;
-  (ratio("model"; "put"; 1024)) as $put_model
-| (ratio("dynalite-memory"; "put"; 1024)) as $put_dynalite
-| (ratio("model"; "get"; 1024)) as $get_model
-| (ratio("dynalite-memory"; "get"; 1024)) as $get_dynalite
-| ([cell("ddb"; "get"; 1024)[] as $a | cell("ddb"; "eventual"; 1024)[]
-	| select(.round == $a.round) | .per_s / $a.per_s] | median) as $eventual
-| def open($s): $open | map(select(.system == $s));
-  (open("ddb") | map(.p99_us) | median) as $p99
-| (open("model") | map(.p99_us) | median) as $p99_model
-| ($lines | map(select(.idle)) | .[0].idle) as $idle
-| ($lines | map(select(.get_us)) | .[0].get_us | if . == null then null else median end) as $get_us
+def beside_compaction: ratio(of("ddb-million"; "get beside compaction"); of("ddb"; "get"); .per_s);
 
+def main_targets:
+	(.lone | where({busy_loops: 0})
+		| (["get", 1.1], ["put", 1.2], ["put+index", 1.3], ["transaction", 1.6], ["create", 1.5]) as [$op, $wanted]
+		| at_most("lone client, `--in-memory`: \($op | op_name), time / Dynoxide in memory"; $wanted;
+			times("ddb-memory"; "dynoxide-memory"; $op))),
+	(.lone | where({busy_loops: 0})
+		| at_most("lone client, one replica: put, time / Dynoxide on a file"; 1; times("ddb-one"; "dynoxide-disk"; "put")),
+		  at_most("the same: transaction of two"; 1.6; times("ddb-one"; "dynoxide-disk"; "transaction")),
+		  at_most("lone client, three replicas: put, time / Dynoxide on a file"; 1.4; times("ddb"; "dynoxide-disk"; "put"))),
+	(.lone | where({busy_loops: 2}) | at_most("the same beside two busy loops"; 2.5; times("ddb"; "dynoxide-disk"; "put"))),
+	(.kinds | at_least("32 connections: transactions a second / Dynoxide in memory"; 2; rates("ddb"; "dynoxide-memory"; "transaction"))),
+	(.writes | where({size: 1024}) | at_least("sustained puts of 1 KB / model"; 0.55; rates("ddb"; "model"; "put"))),
+	(.reads | where({size: 1024}) | at_least("strong gets of 1 KB / model"; 0.55; rates("ddb"; "model"; "get"))),
+	(.writes | where({size: 102400})
+		| at_least("sustained puts of 100 KB / dynalite in memory"; 1.1; rates("ddb"; "dynalite-memory"; "put")),
+		  at_least("the same / model"; 0.45; rates("ddb"; "model"; "put"))),
+	(.million
+		| at_least("strong gets, a million items / ten thousand"; 0.9; rates("ddb-million"; "ddb"; "get")),
+		  at_least("the same beside compaction"; 0.75; beside_compaction)),
+	(.failover | at_most("leader killed and started again: longest time without a write, s"; 0.5; middle("ddb"; "failover"; .longest_ms) | over(1000))),
+	(.start
+		| at_most("`ddb up --in-memory` to the first put, ms"; 50; figure("ddb-memory"; "first put us"; 1000)),
+		  at_most("its memory when idle, all processes, MB"; 12; figure("ddb-memory"; "pss kb"; 1024)),
+		  at_most("its empty home, MB"; 10; figure("ddb-memory"; "home kb"; 1024)));
+
+def other_targets:
+	(.writes | where({size: 1024})
+		| at_least("sustained puts of 1 KB / dynalite in memory"; 1.2; rates("ddb"; "dynalite-memory"; "put")),
+		  at_most("p99 of puts at 70 % of their rate, ms"; 10; middle("ddb"; "put at 70 %"; .p99_us) | over(1000))),
+	(.reads | where({size: 1024})
+		| at_least("strong gets of 1 KB / dynalite in memory"; 1.8; rates("ddb"; "dynalite-memory"; "get")),
+		  at_least("eventual / strong gets"; 0.8; ratio(of("ddb"; "eventual"); of("ddb"; "get"); .per_s))),
+	(.start
+		| at_most("three replicas: memory when idle, MB"; 80; figure("ddb"; "pss kb"; 1024)),
+		  at_most("`ddb get`, fork to exit, ms"; 15; figure("ddb"; "ddb get us"; 1000))),
+	(.million | middle("ddb"; "put"; .per_s) as $few
+		| at_least("a million items: overwrites / puts with ten thousand"; 0.75; middle("ddb-million"; "put"; .per_s) | over($few)),
+		  at_most("bytes that a node writes for a byte of these"; 7; figure("ddb-million"; "write amplification"; 1)),
+		  at_most("largest store meanwhile, MB (1.6 times the 1,039 MB of rows, and 256 MB)"; 1918; figure("ddb-million"; "store mb"; 1)),
+		  at_most("p99 of puts at 70 % of their rate, ms"; 15; middle("ddb-million"; "put at 70 %"; .p99_us) | over(1000)),
+		  at_most("the longest of these, ms"; 1000; of("ddb-million"; "put at 70 %") | map(.max_us) | max | over(1000)),
+		  at_most("loading the million, s"; 110; figure("ddb-million"; "load s"; 1)),
+		  at_most("anonymous memory of all processes after compaction, MB"; 300; figure("ddb-million"; "anonymous kb"; 1024)),
+		  at_most("`ddb up` to the first strong get, s"; 1; figure("ddb-million"; "restart us"; 1e6))),
+	(.partitions
+		| at_most("2,000 idle partitions: % of a core, three nodes"; 2; figure("ddb"; "idle cpu %"; 1)),
+		  at_most("files that a node has open then"; 300; of("ddb"; "open files") | map(.value) | max));
+
+# --- sections; the input is the lines of a part ---
+
+def lone_table($head): in_order(.system) as $systems | in_order(.op) as $ops
+	| table([$head] + ($ops | map(op_name)); $systems[] as $s | [$s] + [$ops[] as $op | middle($s; $op; .ms) | short]);
+
+def lone:
+	"Milliseconds that Python's http.client waits for one request at a time (t/bench/lone). The disk synced a log in \(figure("disk"; "sync ms"; 1) | short) ms.",
+	(where({busy_loops: 0}) | lone_table("quiet")), (where({busy_loops: 2}) | lone_table("beside two busy loops"));
+
+def start:
+	"Each start has an empty home, and the time includes CreateTable. Memory is measured a second later; PSS counts shared pages once.",
+	table(["", "to the first put, ms", "PSS, MB", "resident, MB", "home, MB"]; in_order(.system)[] as $s
+		| [$s, (figure($s; "first put us"; 1000), figure($s; "pss kb", "rss kb", "home kb"; 1024) | short)]);
+
+def cpu_by_process: map(.cpu_us | values) as $all | [$all | add // {} | keys[] as $name | {$name, us: ($all | map(.[$name] // 0) | median)}]
+	| map(select(.us >= 0.5)) | sort_by(-.us) | map("\(.name) \(.us | short)") | join(", ");
+
+# A row for each measurement of each system.
+def rates_table: . as $lines | table(["", "system", "a second", "ddb / it", "p50 ms", "p99 ms", "CPU us", "of which", "client's CPU us"];
+	in_order(select(.per_s) | {op, size})[] as $cell | $lines | where($cell) | $cell.op as $op | in_order(.system)[] as $s
+	| ["\($op | op_name), \($cell.size | size_name)", $s, (middle($s; $op; .per_s) | count),
+	   if $s == "ddb" or middle($s; $op; .rate) != null then "" else rates("ddb"; $s; $op) | short end,
+	   (middle($s; $op; .p50_us), middle($s; $op; .p99_us) | ms), (middle($s; $op; .cpu_us // {} | add) | short),
+	   if $s | startswith("ddb") then of($s; $op) | cpu_by_process else "" end, (middle($s; $op; .client_cpu_us) | short)]);
+
+def turns($system): where({$system}) | map(.seconds | values) | max | fixed(0);
+
+def kinds:
+	"100,000 small items under 1,000 partition keys, 32 connections, turns of \(turns("ddb")) s (t/bench/kinds.c). Signatures are not checked.",
+	rates_table;
+
+def reads:
+	"Tables have 10,000 items, or 1,000 above 16 KB. Turns last \(turns("ddb")) s. ddb checks every signature.",
+	rates_table;
+
+def writes:
+	"ddb takes puts for \(turns("ddb")) s in each round. It owes nothing at the start, and its time counts until it owes nothing again:",
+	"`ddb_node_unapplied_entries`, `ddb_store_queued_bytes` and `ddb_store_merging` are 0 on all nodes, and still a second later.",
+	"That took \([in_order(.size)[] as $size | where({$size}) | "\(middle("ddb"; "put"; .settle_s) | fixed(1)) s with items of \($size | size_name)"] | join(", and ")).",
+	"All rounds use one store, so runs that are too few for a compaction are left to the next round.",
+	"The others have turns of \(map(select(.system != "ddb").seconds | values) | max | fixed(0)) s, which flatters those that compact. At 70 %, requests are sent on a schedule, and latency counts from when they were due.",
+	rates_table;
+
+def million:
+	"ddb-million has \(figure("ddb-million"; "items"; 1) | count) items, and ddb 10,000. The million are loaded once, and overwritten once for \(turns("ddb-million")) s without a pause.",
+	"Gets beside compaction follow at once; a turn counts if a node compacts before and after it. Then compaction ends, and the two clusters take turns with gets.",
+	"Both kinds of gets are compared with these turns of ddb.",
+	rates_table;
+
+def failover: of("ddb"; "failover")
+	| "t/bench/failover killed the leader \(length) times. The longest times without a write were \(map(.longest_ms | fixed(0)) | join(", ")) ms; \(map(.failed) | add) requests failed.";
+
+def errors: [to_entries[] | .key as $part | .value[]
+	| (select(.left_out) | "- \($part): \(.left_out) did not start, and is left out"),
+	  (select(.errors) | "- \($part), \(.system), \(.op | op_name), round \(.round): \(.errors | to_entries | map("\(.value) \(.key)") | join(", "))")]
+	| if length == 0 then "None." else unique[] end;
+
+def runs: table(["part", "began (UTC)", "version", "rounds", "minutes", "other work before, after", "cores kept by the host", "machine"];
+	to_entries[] | select(.value != []) | .value[0].machine as $m | .value[-1] as $last
+	| [.key, "\($m.date) \($m.time)", $m.version, ($m.rounds | tostring), ($last.took_s / 60 | fixed(1)),
+	   "\($m.busy) %, \($last.busy_after) %" + if [$m.busy, $last.busy_after] | max > 10 then ": **not quiet**" else "" end,
+	   (.value | map(.stolen) | median | if . then "\(.) %" else "" end),
+	   "\($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs)"]);
+
+reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: []};
+	.[input_filename | sub(".*/"; "") | rtrimstr(".jsonl")] += [$line])
 | "# How fast ddb is, beside others", "",
-  "Written by `make bench`, with version \($m.version), on \($m.date): \($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs).",
-  ([$m.busy, $lines[].busy_after // empty] | "Other work took \(map("\(.) %") | join(" and ")) of the cores before and after"
-	+ if max > 10 then ": **the machine was not quiet**." else "." end),
-  "\($m.connections) connections, the load generator on the same cores; \($m.rounds) round\(if $m.rounds == 1 then "" else "s" end) of \($m.seconds) s a measurement, systems taking turns.",
-  "Of ddb, time counts until everything acknowledged is applied too, and merges of the store have ended. Merges take a tenth of a core once writing has stopped, so short rounds of large items look slow.",
-  "While clients wrote, ddb answered these puts a second: \($sizes | map(. as $size | "\(middle("ddb"; "put"; $size; .throughput) | count) of \(size_name)") | join(", ")).",
-  "The model is the physical limit (t/bench/model.c); dynalite is one process, etcd three nodes behind their JSON gateway, asked at the leader.",
-  "Tables have 10,000 items, that for items of 100 KB has 1,000. LARGE.md has a million items, and stricter targets.",
-  "Ratios hold from machine to machine better than figures do.",
-  ($lines | map(select(.left_out).left_out) | if length > 0 then "", "Left out: \(join(", "))." else empty end),
-  "", "## Targets", "",
-  (["what (items of 1 KB)", "wanted", "is", ""] | row), "|---|---|---|---|",
-  target("puts / model"; $put_model | if . == null then null else fixed(3) end; ">= 0.17"; $put_model >= 0.17; ""),
-  target("puts / dynalite in memory"; $put_dynalite | if . == null then null else fixed(2) end; ">= 1.2"; $put_dynalite >= 1.2; ""),
-  target("strong gets / model"; $get_model | if . == null then null else fixed(3) end; ">= 0.16"; $get_model >= 0.16; ""),
-  target("strong gets / dynalite in memory"; $get_dynalite | if . == null then null else fixed(2) end; ">= 1.8"; $get_dynalite >= 1.8; ""),
-  target("eventual / strong gets"; $eventual | if . == null then null else fixed(2) end; ">= 0.8"; $eventual >= 0.8; ""),
-  target("p99 of puts at 70 % of their rate"; $p99 | if . == null then null else ms end; "<= 20 ms"; $p99 <= 20000;
-	" ms" + if $p99 > 20000 and $p99_model > 20000 then ", in no quiet run: the model itself has \($p99_model | ms) ms" else "" end),
-  target("idle memory of all processes (PSS)"; $idle | if . == null then null else .pss / 1024 | fixed(1) end; "<= 80 MB"; ($idle.pss // 0) <= 81920; " MB"),
-  target("`ddb get`, fork to exit"; $get_us | if . == null then null else ms end; "<= 15 ms"; $get_us <= 15000; " ms"),
-  "", "## Ratios: ddb / each", "",
-  (["", "item"] + $peers | row), (["---", "---"] + ($peers | map("--:")) | "|" + join("|") + "|"),
-  (ops[] as $op | $sizes[] as $size | [($op | op_name), ($size | size_name)] + ($peers | map(ratio(.; $op; $size) | fixed(2))) | row),
-  "", "## Requests a second", "",
-  (["", "item"] + $systems | row), (["---", "---"] + ($systems | map("--:")) | "|" + join("|") + "|"),
-  (ops[] as $op | $sizes[] as $size | [($op | op_name), ($size | size_name)] + ($systems | map(middle(.; $op; $size; .per_s) | count)) | row),
-  "", "## Latency, closed loop: p50 / p99 in ms", "",
-  (["", "item"] + $systems | row), (["---", "---"] + ($systems | map("--:")) | "|" + join("|") + "|"),
-  (ops[] as $op | $sizes[] as $size | [($op | op_name), ($size | size_name)]
-	+ ($systems | map(. as $s | "\(middle($s; $op; $size; .p50_us) | ms) / \(middle($s; $op; $size; .p99_us) | ms)")) | row),
-  "", "## Microseconds of CPU a request", "",
-  "The load generator's own: \($systems | map(. as $s | select(cell($s; "put"; 1024) | length > 0) | "\(middle($s; "put"; 1024; .cpu_us) | fixed(1)) (put), \(middle($s; "get"; 1024; .cpu_us) | fixed(1)) (get) against \($s)") | join("; ")); items of 1 KB.", "",
-  (["", "item"] + $systems + ["of ddb"] | row), (["---", "---"] + ($systems | map("--:")) + ["---"] | "|" + join("|") + "|"),
-  (ops[] as $op | $sizes[] as $size | [($op | op_name), ($size | size_name)]
-	+ ($systems | map(middle(.; $op; $size; .server_cpu_us | add) | fixed(1)))
-	+ [cell("ddb"; $op; $size) | map(.server_cpu_us) | if length == 0 then "-" else . as $c
-		| .[0] | keys | map(. as $k | {k: $k, v: ($c | map(.[$k]) | median)} | select(.v >= 0.05)) | sort_by(-.v)
-		| map("\(.k) \(.v | fixed(1))") | join(", ") end] | row),
-  "", "## Open loop: puts of 1 KB at 70 % of the rate above", "",
-  "The model at 70 % of its own rate shows what this machine adds to any system that writes to three logs.", "",
-  (["", "a second", "p50 ms", "p99", "p99.9", "longest", "never sent", "errors", "cores kept by the host"] | row),
-  "|---|--:|--:|--:|--:|--:|--:|--:|--:|",
-  ("ddb", "model" | . as $s | open($s) | select(length > 0)
-	| [$s, (.[0].rate | count), (map(.p50_us) | median | ms), (map(.p99_us) | median | ms), (map(.p999_us) | median | ms),
-	   (map(.max_us) | max | ms), (map(.overruns) | add | count), (map(.errors_total) | add | count),
-	   (map(.stolen) | median | fixed(1)) + " %"] | row),
-  "", "## Memory of an idle cluster", "",
-  (["process", "resident MB", "of which its own share"] | row), "|---|--:|--:|",
-  ($lines[] | select(.memory).memory | [.name, (.rss / 1024 | fixed(1)), (.pss / 1024 | fixed(1))] | row),
-  (if $idle then ["all", ($idle.rss / 1024 | fixed(1)), ($idle.pss / 1024 | fixed(1))] | row else empty end),
-  "", "## Errors", "",
-  ([$lines[] | select(.system and (.errors_total > 0 or .wrong > 0 or .missing > 0)) | "- \(.system), \(.op) of \(.size | size_name), round \(.round): \(.errors | to_entries | map("\(.value) \(.key)") | join(", ")) \(if .missing > 0 then "\(.missing) missing" else "" end)"]
-	| if length == 0 then "None." else .[] end)
+  "Written by `make bench`, from the latest run of each part (see [Runs](#runs)). The load generator shares the cores with the servers.",
+  "The systems take turns. A figure is the median over the rounds, and a ratio the median of the ratios within each round.",
+  "Ratios hold from machine to machine better than figures do.", "",
+  "- ddb has three replicas, ddb-one has one, and ddb-memory is `ddb up --in-memory`.",
+  "- The model is the physical limit of three synced replicas (t/bench/model.c).",
+  "- Dynoxide is one process around SQLite. On a file (dynoxide-disk) it calls fsync on SQLite's WAL before it answers a write, as strace shows of version 1.2.1.",
+  "- dynalite is one process of Node.js. etcd is three nodes behind their JSON gateway, asked at the leader.",
+  "", "## Targets", table(["", "wanted", "is", ""]; main_targets),
+  "", "## Further targets", table(["", "wanted", "is", ""]; other_targets),
+  (.lone | section("One client"; lone)),
+  (.start | section("Start, and an idle server"; start)),
+  (.kinds | section("Kinds of request"; kinds)),
+  (.reads | section("Reads, \(.[0].machine.connections) connections"; reads)),
+  (.writes | section("Sustained writes, \(.[0].machine.connections) connections"; writes)),
+  (.million | section("A million items, \(.[0].machine.connections) connections"; million)),
+  (.failover | section("Failover"; failover)),
+  "", "## Errors", "", errors,
+  "", "## Runs", runs

@@ -1,0 +1,214 @@
+# parts.bash: the parts of t/bench/run, except those of large.bash.  A part notes one line for each measurement:
+# {system, op, round, ...}.
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154  # what stands in single quotes is jq; the files share variables
+
+turn_s=${seconds:-2} sustained_s=${seconds:-60}
+round=1
+
+progress() {
+	say "$part, round $round of $rounds: $*"
+}
+
+figure() { # SYSTEM OP VALUE
+	note --arg system "$1" --arg op "$2" --argjson round "$round" --argjson value "$3" '$ARGS.named'
+}
+
+# Runs the load generator once, and prints its JSON.
+generate() { # SYSTEM OP SIZE SECONDS [OPTION...]
+	local system=$1 op=$2 size=$3 time=$4 items=10000 mix
+	shift 4
+	[ "$size" -le 16384 ] || items=1000
+	[ "$system" != ddb-million ] || items=$million
+	case $op in
+	put*) mix=(--workload w) ;;
+	get*) mix=(--workload c --consistent) ;;
+	eventual) mix=(--workload c) ;;
+	esac
+	set -- --json --connections "$connections" --duration "${time}s" --warmup 0 "$@"
+	if [ "$part" = kinds ]; then
+		build/rel/t/bench/kinds --kind "$op" "$@" 127.0.0.1 "${ports[$system]}"
+		return
+	fi
+	set -- --items "$items" --size "$size" "${mix[@]}" "$@"
+	case $system in
+	etcd) build/rel/t/bench/etcdload "$@" 127.0.0.1 "${ports[etcd]}" ;;
+	ddb*) bin/ddb bench --home "$(home_of "$system")" --table "bench$size" "$@" ;;
+	*) bin/ddb bench --endpoint "http://127.0.0.1:${ports[$system]}" --table "bench$size" "$@" ;;
+	esac
+}
+
+# Writes every item once.
+load() { # SIZE SYSTEM...
+	local system op=put
+	[ "$part" != kinds ] || op=batch-write
+	for system in "${@:2}"; do
+		say "$part: loading $system"
+		generate "$system" "$op" "$1" 0 --load >/dev/null
+		settle "$system" >/dev/null
+	done
+	sync -f "$dir"
+}
+
+# Of all cores since start: what the machine's host took for itself, and all, in ticks.
+stolen() {
+	awk '{ for (i = 2; i <= 9; i++) all += $i; print $9, all; exit }' /proc/stat
+}
+
+# One measurement.  With --settle, time and CPU count until the system owes nothing, as it must at the start.
+measure() { # [--settle] SYSTEM OP SIZE SECONDS [OPTION...]
+	local settles='' before steal result ended settled
+	[ "$1" != --settle ] || { settles=1 && shift; }
+	progress "$1: $2"
+	before=$(cpu_of "$1") steal=$(stolen)
+	result=$(generate "$@") || {
+		[[ $1 != ddb* ]]
+		note --arg system "$1" --arg op "$2" --argjson round "$round" '$ARGS.named + {errors: {"run that failed as a whole": 1}}'
+		return
+	}
+	ended=$(now_us) settled=$ended steal+=" $(stolen)"
+	[ -z "$settles" ] || [[ $1 != ddb* ]] || settled=$(settle "$1")
+	jq -c --arg system "$1" --arg op "$2" --argjson size "$3" --argjson round "$round" --argjson settle_us "$((settled - ended))" \
+		--argjson steal "[${steal// /,}]" --argjson before "$before" --argjson after "$(cpu_of "$1")" '
+		def tenths: . * 10 | round / 10;
+		([.throughput * .seconds, 1] | max) as $answered
+		| {$system, $op, $size, $round, seconds, rate, per_s: (.throughput * .seconds / (.seconds + $settle_us / 1e6) | tenths),
+		   settle_s: ($settle_us / 1e6 | tenths), p50_us, p99_us, max_us, client_cpu_us: .cpu_us,
+		   cpu_us: ($after | with_entries(.value = ((.value - ($before[.key] // 0)) / $answered | tenths) | select(.value > 0))),
+		   stolen: (100 * ($steal[2] - $steal[0]) / ($steal[3] - $steal[1]) | round),
+		   errors: (.errors + {missing, wrong, "never sent": .overruns} | with_entries(select(.value > 0)))}
+		| with_entries(select(.value | IN(null, {}) | not))' <<<"$result" >>"$dir/raw.jsonl"
+	[ -z "$settles" ] || sync -f "$dir"
+}
+
+# Puts of 1 KB at 70 % of the system's median rate.
+measure_open_loop() { # SYSTEM
+	local rate
+	rate=$(jq -s --arg system "$1" 'map(select(.system == $system and .op == "put" and .size == 1024).per_s) | sort
+		| (.[length / 2 | floor] // 0) * 0.7 | floor' "$dir/raw.jsonl")
+	[ "$rate" -eq 0 ] || measure "$1" 'put at 70 %' 1024 "$turn_s" --rate "$rate"
+}
+
+part_lone() {
+	local system loops servers=()
+	ddb_options=(--any-key)
+	start_all ddb ddb-one dynoxide-disk ddb-memory dynoxide-memory
+	for system in "${running[@]}"; do
+		servers+=("$system=${ports[$system]}")
+	done
+	for loops in 0 2; do
+		say "lone: beside $loops busy loops"
+		t/bench/lone --json --rounds "$rounds" --turns $((4 * turn_s)) --busy "$loops" "${servers[@]}" >>"$dir/raw.jsonl"
+	done
+	figure disk 'sync ms' "$(build/rel/t/bench/disk --writers 1 --time 1s "$data" | jq '.p50_us / 1000')"
+}
+
+# Sends a request, and succeeds if the status is 200.  It starts no process, which would take longer than the request.
+post() { # SYSTEM OPERATION BODY
+	local status='' request
+	printf -v request '%s\r\n' 'POST / HTTP/1.1' 'Host: 127.0.0.1' 'Content-Type: application/x-amz-json-1.0' \
+		"X-Amz-Target: DynamoDB_20120810.$2" 'X-Amz-Date: 20260101T000000Z' "Content-Length: ${#3}" \
+		'Authorization: AWS4-HMAC-SHA256 Credential=BENCH/20260101/us-east-1/dynamodb/aws4_request, SignedHeaders=host, Signature=0' ''
+	{ printf %s "$request$3" >&3 && read -r -t 30 _ status _ <&3; } 2>/dev/null 3<>"/dev/tcp/127.0.0.1/${ports[$1]}" || return 1
+	[ "$status" = 200 ]
+}
+
+# Tries every millisecond, for 30 s.  The descriptor $never is a pipe on which nothing comes.
+post_until_served() { # SYSTEM OPERATION BODY
+	local end=$((SECONDS + 30))
+	until post "$@"; do
+		[ "$SECONDS" -lt "$end" ] || { say "$1: $2 has failed for 30 s" && return 1; }
+		read -r -t 0.001 -u "$never" || :
+	done
+}
+
+# From an empty home: start, create a table, put an item, and stay idle for a second.
+measure_start() { # SYSTEM
+	local began
+	progress "$1"
+	began=${EPOCHREALTIME/[.,]/}
+	launch "$1"
+	post_until_served "$1" CreateTable '{"TableName": "first", "BillingMode": "PAY_PER_REQUEST",
+		"KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]}'
+	post_until_served "$1" PutItem '{"TableName": "first", "Item": {"id": {"S": "a"}}}'
+	figure "$1" 'first put us' $((${EPOCHREALTIME/[.,]/} - began))
+	sleep 1
+	figure "$1" 'pss kb' "$(proc_sum "$1" smaps_rollup Pss)"
+	figure "$1" 'rss kb' "$(proc_sum "$1" smaps_rollup Rss)"
+	figure "$1" 'home kb' "$(du -sk "$(home_of "$1")" | cut -f 1)"
+	began=${EPOCHREALTIME/[.,]/}
+	bin/ddb get --endpoint "http://127.0.0.1:${ports[$1]}" first a >/dev/null
+	figure "$1" 'ddb get us' $((${EPOCHREALTIME/[.,]/} - began))
+}
+
+part_start() {
+	local system never
+	ddb_options=(--any-key)
+	exec {never}<> <(:)
+	for ((round = 1; round <= rounds; round++)); do
+		for system in ddb-memory ddb-one ddb dynoxide-memory; do
+			if prepare "$system"; then
+				measure_start "$system"
+			else
+				leave_out "$system"
+			fi
+			stop_all
+			sync -f "$dir"
+		done
+	done
+}
+
+part_kinds() {
+	local system kind connections=32
+	ddb_options=(--any-key)
+	start_all ddb dynoxide-memory
+	for system in "${running[@]}"; do
+		bin/ddb create --endpoint "http://127.0.0.1:${ports[$system]}" kinds --key p:S --sort s:N >/dev/null
+	done
+	load 250 "${running[@]}"
+	for kind in get query scan batch-get put update transaction batch-write; do
+		for ((round = 1; round <= rounds; round++)); do
+			for system in "${running[@]}"; do
+				measure "$system" "$kind" 250 "$turn_s"
+			done
+		done
+	done
+}
+
+part_reads() {
+	local size op system
+	# shellcheck disable=SC2086  # a list of words
+	start_all $systems
+	for size in $sizes; do
+		load "$size" "${running[@]}"
+		for ((round = 1; round <= rounds; round++)); do
+			for op in get eventual; do
+				for system in "${running[@]}"; do
+					measure "$system" "$op" "$size" "${seconds:-1}"
+				done
+			done
+		done
+	done
+}
+
+# Only ddb has long turns.  The model and the peers in memory have no compaction to fall behind with.
+part_writes() {
+	local size system
+	# shellcheck disable=SC2086  # a list of words
+	start_all $systems
+	for size in $sizes; do
+		load "$size" "${running[@]}"
+		for ((round = 1; round <= rounds; round++)); do
+			for system in "${running[@]}"; do
+				measure --settle "$system" put "$size" "$([[ $system == ddb* ]] && echo "$sustained_s" || echo "$turn_s")"
+			done
+		done
+		for ((round = 1; size == 1024 && round <= rounds; round++)); do
+			measure_open_loop ddb
+			measure_open_loop model
+		done
+	done
+}
+
+part_failover() {
+	t/bench/failover --json --rounds "$rounds" | jq -c '{system: "ddb", op: "failover"} + .' >>"$dir/raw.jsonl"
+}
