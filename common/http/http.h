@@ -42,6 +42,12 @@ struct http_options {
 	const struct origin_check *guard; /* not copied; says which origins may read answers; NULL: all */
 	unsigned head_ms, body_ms;        /* 0 is 10 s, 30 s */
 	unsigned idle_ms;                 /* 0 is HTTP_IDLE_MS_DEFAULT */
+	/*
+	 * If set, the server does not listen, and gets its TCP connections by http_adopt.  It calls this function to
+	 * give one up (http_shed), and closes fd afterwards.  False: the server keeps the connection.
+	 */
+	bool (*pass)(void *arg, int fd);
+	void *pass_arg;
 };
 
 struct http_counts {
@@ -59,6 +65,15 @@ struct http_server *http_listen(uv_loop_t *loop, const struct http_options *o,
                                 void (*handler)(struct http_req *req, void *arg), void *arg);
 int http_port(const struct http_server *s); /* the bound port; 0 for a Unix socket */
 const struct http_counts *http_counts(const struct http_server *s);
+
+void http_adopt(struct http_server *s, int fd); /* serve a connection that was accepted elsewhere; takes ownership */
+/*
+ * Give up the next n connections that are used; n replaces that of earlier calls.  No request is lost.  A plain
+ * connection goes to the option `pass` between two requests.  TLS has state in this process, so there the client is
+ * told "Connection: close".  With HTTP_SHED_ALL idle plain connections go at once.
+ */
+void http_shed(struct http_server *s, unsigned n);
+#define HTTP_SHED_ALL (~0u)
 
 /* Read certificate and key again (SIGHUP).  0, or -1 after logging what is wrong: the old ones stay. */
 int http_reload_tls(struct http_server *s);

@@ -166,6 +166,10 @@ static void hand_over(struct http_conn *c)
 
 	c->reading = NULL;
 	c->again = true;
+	if (c->server->shed > 0 && c->tls != NULL && req->msg.keep_alive) {
+		c->server->shed--;
+		req->msg.keep_alive = false;
+	}
 	c->stop |= !req->msg.keep_alive;
 	c->server->counts.requests++;
 	req->handed = true;
@@ -424,6 +428,20 @@ static bool quiet(const struct http_conn *c)
 	return c->out.n == 0 && !c->writing && (c->tls == NULL || tls_out(c->tls)->n == 0);
 }
 
+/* Between two requests a plain connection has no state outside the kernel, so another process can take it over. */
+static bool pass_on(struct http_conn *c)
+{
+	struct http_server *s = c->server;
+	uv_os_fd_t fd;
+
+	if (c->tls != NULL || c->eof || wait_for(c) != HTTP_CONN_IDLE || c->rest.n > 0 || !quiet(c) ||
+	    uv_fileno(&c->h.handle, &fd) != 0 || !s->pass(s->pass_arg, fd))
+		return false;
+	s->shed--;
+	http_conn_close(c);
+	return true;
+}
+
 void http_conn_turn(struct http_conn *c)
 {
 	for (;;) {
@@ -448,6 +466,8 @@ void http_conn_turn(struct http_conn *c)
 		http_conn_close(c);
 		return;
 	}
+	if (c->server->shed > 0 && pass_on(c))
+		return;
 	pause_or_resume(c);
 	if (!c->closing)
 		wait_update(c);

@@ -101,6 +101,9 @@ struct http_server {
 	unsigned handles; /* how many of these five handles are open */
 	void (*handler)(struct http_req *req, void *arg);
 	void *arg;
+	bool (*pass)(void *arg, int fd);
+	void *pass_arg;
+	unsigned shed; /* connections that are still to be given up */
 	char *path;
 	int port;
 	unsigned connections_max, limit_ms[HTTP_CONN_WAITS];
