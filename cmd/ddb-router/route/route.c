@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "cluster/port_share.h"
 #include "data/global.h"
 #include "route/pause.h"
 #include "route/route.h"
@@ -58,9 +59,31 @@ static void evict_table(struct router *r, struct route_table *t)
 	route_release(t);
 }
 
+/*
+ * A client takes the routers of one port for one server: what one of them has told it about a table must hold at the
+ * others.  So each counts on the board when it learns of a change, and the others then ask memds before they go on.
+ */
+static _Atomic uint32_t *board_slot(const struct router *r, struct bytes name)
+{
+	return &r->board->table_changes[bytes_fnv(BYTES_FNV, name) % PORT_SHARE_TABLE_SLOTS];
+}
+
+static uint32_t changes_of(const struct router *r, struct bytes name)
+{
+	return r->board != NULL ? atomic_load(board_slot(r, name)) : 0;
+}
+
+static void count_change(const struct router *r, struct bytes name)
+{
+	if (r->board != NULL)
+		atomic_fetch_add(board_slot(r, name), 1);
+}
+
 struct route_table *route_cached(struct router *r, struct bytes name)
 {
-	return find_table(r, name);
+	struct route_table *t = find_table(r, name);
+
+	return t != NULL && t->changes != changes_of(r, name) && net_is_up(r->memds) ? NULL : t;
 }
 
 struct route_part *route_part(const struct route_table *t, struct bytes key)
@@ -245,6 +268,8 @@ static struct route_table *learn_route(struct router *r, struct bytes name, cons
 
 	if (m->nodes.n > 0)
 		learn_nodes(r, m->nodes_version, m->nodes);
+	if (m->result == RESULT_NO_TABLE)
+		count_change(r, name);
 	if (m->result == RESULT_NO_TABLE && t != NULL) {
 		evict_table(r, t);
 		t = NULL;
@@ -272,6 +297,7 @@ static struct route_table *learn_route(struct router *r, struct bytes name, cons
 			evict_table(r, r->tables); /* the oldest one in the cache */
 		t = fresh;
 		HASH_ADD_KEYPTR(hh, r->tables, t->table.name.p, t->table.name.n, t);
+		count_change(r, name);
 	}
 	if (t != NULL && m->table_version != t->version) /* the answer is about another version of the table */
 		return t;
@@ -290,6 +316,7 @@ struct lookup {
 	struct router *r;
 	struct bytes name, key; /* owned */
 	uint64_t deadline_ms, retries;
+	uint32_t changes;                                            /* as in struct route_table */
 	void (*done)(void *arg, enum result, struct route_table *t); /* may be NULL */
 	void *arg;
 };
@@ -326,12 +353,14 @@ static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct 
 		return;
 	}
 	t = learn_route(a->r, a->name, &m);
-	if (t != NULL)
+	if (t != NULL) {
+		t->changes = a->changes;
 		finish(a, RESULT_OK, t);
-	else if (m.result == RESULT_NO_TABLE)
+	} else if (m.result == RESULT_NO_TABLE) {
 		finish(a, RESULT_NO_TABLE, NULL);
-	else
+	} else {
 		retry_or_give_up(a);
+	}
 }
 
 /* State of a route_refresh.  The answer lacks the table's name, so this holds the cache entry. */
@@ -375,6 +404,7 @@ static void send_lookup(void *lookup)
 		retry_or_give_up(a);
 		return;
 	}
+	a->changes = changes_of(a->r, a->name);
 	put_lookup(a->r, b, a->name, a->key, t != NULL ? t->version : 0, ROUTER_PARTITIONS_ASKED);
 	net_requested(a->r->memds);
 }

@@ -24,6 +24,7 @@ struct route_table {
 	UT_hash_handle hh;
 	unsigned refs;
 	uint64_t version; /* of the map's entry */
+	uint32_t changes; /* the table's count on the board before memds was last asked */
 	struct table table;
 	bool closed;              /* it is a replica of a global table that is being filled or deleted */
 	struct index_set indexes; /* of the table; if it has none, only n = 0 is set */
@@ -41,7 +42,10 @@ static inline bool route_serves(const struct route_table *t)
 struct route_table *route_hold(struct route_table *t);
 void route_release(struct route_table *t); /* NULL is harmless */
 
-/* The cached table, or NULL.  After a hit, call route_refresh once, so that memds sees every request. */
+/*
+ * The cached table; NULL if there is none, or if another router of the port may have seen a newer one.  After a hit,
+ * call route_refresh once, so that memds sees every request.
+ */
 struct route_table *route_cached(struct router *r, struct bytes name);
 /*
  * Ask memds about the table and the partition that holds key.  The answer only updates the cache; no request waits for

@@ -24,6 +24,7 @@ struct api_queue;
 struct hot_keys;
 struct op_stream_queue;
 struct op_stream_tails;
+struct port_share_board;
 struct route_table;
 struct throttle;
 
@@ -48,8 +49,9 @@ struct router {
 	 * the cluster file as it is now, for cluster_peer() and peers_n.  Its contents change between turns of the loop
 	 */
 	const struct cluster *peers;
-	bool no_archive;            /* the cluster has no archive, so `ddb up` starts no agent */
-	struct route_table *tables; /* the cache, by name */
+	bool no_archive;                /* the cluster has no archive, so `ddb up` starts no agent */
+	struct route_table *tables;     /* the cache, by name */
+	struct port_share_board *board; /* shared with the other routers of the port; NULL: there are none */
 	struct route_node node[CLUSTER_NODES_MAX];
 	size_t nnodes;
 	uint64_t nodes_version;
