@@ -15,7 +15,7 @@
 #include "route/route.h"
 
 #define LOOKUP_MS 2000
-#define MISS_RETRY_MS_MIN 5 /* while memds is down or its map is not complete; twice as long each time */
+#define MISS_RETRY_MS_MIN 1 /* while memds is down or its map is not complete; doubled at every third retry */
 #define MISS_RETRY_MS_MAX 100
 
 struct route_table *route_hold(struct route_table *t)
@@ -338,7 +338,7 @@ static void retry_or_give_up(struct lookup *a)
 		finish(a, RESULT_UNAVAILABLE, NULL);
 		return;
 	}
-	pause_for(a->r->loop, wait_backoff(MISS_RETRY_MS_MIN, MISS_RETRY_MS_MAX, a->retries++), send_lookup, a);
+	pause_for(a->r->loop, wait_backoff(MISS_RETRY_MS_MIN, MISS_RETRY_MS_MAX, a->retries++ / 3), send_lookup, a);
 }
 
 static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
