@@ -86,6 +86,14 @@ struct route_table *route_cached(struct router *r, struct bytes name)
 	return t != NULL && t->changes != changes_of(r, name) && net_is_up(r->memds) ? NULL : t;
 }
 
+void route_forget(struct router *r, struct bytes name)
+{
+	struct route_table *t = find_table(r, name);
+
+	if (t != NULL)
+		evict_table(r, t);
+}
+
 struct route_part *route_part(const struct route_table *t, struct bytes key)
 {
 	size_t lo = 0, hi = t->nparts;

@@ -47,6 +47,7 @@ void route_release(struct route_table *t); /* NULL is harmless */
  * call route_refresh once, so that memds sees every request.
  */
 struct route_table *route_cached(struct router *r, struct bytes name);
+void route_forget(struct router *r, struct bytes name); /* remove the table from the cache, if it is there */
 /*
  * Ask memds about the table and the partition that holds key.  The answer only updates the cache; no request waits for
  * it.
