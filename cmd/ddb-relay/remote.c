@@ -86,7 +86,7 @@ static size_t sign(void *arg, struct bytes host, struct httpmsg_header out[CLIEN
 	size_t n = 0;
 
 	sigv4_date(now_s, q->date);
-	sigv4_hash(q->rem->sigv4, q->body, hash);
+	sigv4_hash(q->body, hash);
 	out[n++] = (struct httpmsg_header){ BYTES_LIT("Host"), host };
 	out[n++] = (struct httpmsg_header){ BYTES_LIT("Content-Type"), BYTES_LIT("application/octet-stream") };
 	out[n++] = (struct httpmsg_header){ BYTES_LIT("X-Amz-Date"), bytes_str(q->date) };

@@ -1,33 +1,27 @@
 #include "aws/sigv4.h"
 
 #include <assert.h>
-#include <openssl/core_names.h>
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/params.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "aws/sigv4_core.h"
+#include "base/hash.h"
 #include "base/mem.h"
 
 #define CACHE_SLOTS 64
 #define TAG_MAX (CRED_ID_BYTES_MAX + CRED_SECRET_BYTES_MAX + 2 * SIGV4_SCOPE_BYTES_MAX + 8 + 5)
 #define CANON_MAX ((size_t)128 << 10) /* twice the head and query of the largest request */
 
-/* The signing key of one (secret, date, region, service), in a MAC context that can be restarted. */
+/* The signing key of one (secret, date, region, service), prepared for use. */
 struct slot {
-	EVP_MAC_CTX *mac;
+	struct hash_hmac mac;
 	uint8_t tag[TAG_MAX];
 	size_t tag_n; /* 0: empty */
 };
 
 struct sigv4 {
-	EVP_MD *sha256;
-	EVP_MD_CTX *md;
-	EVP_MAC *hmac;
-	EVP_MAC_CTX *mac;
 	struct buf canon, text;
 	struct slot slots[CACHE_SLOTS];
 };
@@ -38,12 +32,6 @@ struct sigv4 *sigv4_new(void)
 {
 	struct sigv4 *s = mem_new(sizeof *s);
 
-	s->sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
-	s->hmac = EVP_MAC_fetch(NULL, "HMAC", NULL);
-	assert(s->sha256 != NULL && s->hmac != NULL);
-	s->md = EVP_MD_CTX_new();
-	s->mac = EVP_MAC_CTX_new(s->hmac);
-	assert(s->md != NULL && s->mac != NULL);
 	buf_init(&s->canon, CANON_MAX);
 	buf_init(&s->text, CANON_MAX);
 	return s;
@@ -53,46 +41,14 @@ void sigv4_free(struct sigv4 *s)
 {
 	if (s == NULL)
 		return;
-	for (size_t i = 0; i < CACHE_SLOTS; i++)
-		EVP_MAC_CTX_free(s->slots[i].mac);
-	EVP_MAC_CTX_free(s->mac);
-	EVP_MAC_free(s->hmac);
-	EVP_MD_CTX_free(s->md);
-	EVP_MD_free(s->sha256);
 	buf_fini(&s->canon);
 	buf_fini(&s->text);
 	OPENSSL_cleanse(s, sizeof *s);
 	free(s);
 }
 
-static void sha256(struct sigv4 *s, struct bytes v, uint8_t out[SIGV4_CORE_HASH_N])
-{
-	int ok = EVP_DigestInit_ex2(s->md, s->sha256, NULL) && EVP_DigestUpdate(s->md, v.p, v.n) &&
-	         EVP_DigestFinal_ex(s->md, out, NULL);
-
-	assert(ok);
-}
-
-static void mac_key(EVP_MAC_CTX *mac, const uint8_t *key, size_t n)
-{
-	char digest[] = "SHA256";
-	OSSL_PARAM params[] = { OSSL_PARAM_utf8_string(OSSL_MAC_PARAM_DIGEST, digest, sizeof digest - 1),
-		                OSSL_PARAM_END };
-	int ok = EVP_MAC_init(mac, key, n, params);
-
-	assert(ok);
-}
-
-static void mac_run(EVP_MAC_CTX *mac, struct bytes v, uint8_t out[SIGV4_CORE_HASH_N])
-{
-	size_t n = 0;
-	int ok = EVP_MAC_update(mac, v.p, v.n) && EVP_MAC_final(mac, out, &n, SIGV4_CORE_HASH_N);
-
-	assert(ok && n == SIGV4_CORE_HASH_N);
-}
-
 /* The four steps from the secret to the signing key, which ends up in slot->mac. */
-static void derive(struct sigv4 *s, struct slot *slot, struct bytes secret, struct bytes date, struct sigv4_scope scope)
+static void derive(struct slot *slot, struct bytes secret, struct bytes date, struct sigv4_scope scope)
 {
 	const struct bytes steps[] = { date, scope.region, scope.service, BYTES_LIT(SIGV4_CORE_TERMINATOR) };
 	uint8_t key[4 + CRED_SECRET_BYTES_MAX] = "AWS4";
@@ -100,14 +56,11 @@ static void derive(struct sigv4 *s, struct slot *slot, struct bytes secret, stru
 
 	memcpy(key + 4, secret.p, secret.n);
 	for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
-		mac_key(s->mac, key, n);
-		mac_run(s->mac, steps[i], key);
+		hash_hmac_init(&slot->mac, (struct bytes){ key, n });
+		hash_hmac(&slot->mac, steps[i], key);
 		n = SIGV4_CORE_HASH_N;
 	}
-	if (slot->mac == NULL)
-		slot->mac = EVP_MAC_CTX_new(s->hmac);
-	assert(slot->mac != NULL);
-	mac_key(slot->mac, key, n);
+	hash_hmac_init(&slot->mac, (struct bytes){ key, n });
 	OPENSSL_cleanse(key, sizeof key);
 }
 
@@ -120,14 +73,13 @@ static size_t tag_put(uint8_t *tag, size_t n, struct bytes v)
 }
 
 /* The secret is part of the tag, so a rotated key never meets its predecessor's entry. */
-static EVP_MAC_CTX *signing_key(struct sigv4 *s, struct bytes id, struct bytes secret, struct bytes date,
-                                struct sigv4_scope scope)
+static const struct hash_hmac *signing_key(struct sigv4 *s, struct bytes id, struct bytes secret, struct bytes date,
+                                           struct sigv4_scope scope)
 {
 	uint8_t tag[TAG_MAX];
 	size_t n = 0, secret_at;
 	uint32_t hash = 2166136261;
 	struct slot *slot;
-	int ok;
 
 	assert(id.n <= CRED_ID_BYTES_MAX && secret.n <= CRED_SECRET_BYTES_MAX && date.n == 8);
 	assert(scope.region.n <= SIGV4_SCOPE_BYTES_MAX && scope.service.n <= SIGV4_SCOPE_BYTES_MAX);
@@ -140,16 +92,13 @@ static EVP_MAC_CTX *signing_key(struct sigv4 *s, struct bytes id, struct bytes s
 	for (size_t i = 0; i < secret_at; i++)
 		hash = (hash ^ tag[i]) * 16777619;
 	slot = &s->slots[hash % CACHE_SLOTS];
-	if (slot->tag_n == n && memcmp(slot->tag, tag, n) == 0) {
-		ok = EVP_MAC_init(slot->mac, NULL, 0, NULL);
-		assert(ok);
-	} else {
-		derive(s, slot, secret, date, scope);
+	if (slot->tag_n != n || memcmp(slot->tag, tag, n) != 0) {
+		derive(slot, secret, date, scope);
 		memcpy(slot->tag, tag, n);
 		slot->tag_n = n;
 	}
 	OPENSSL_cleanse(tag, n);
-	return slot->mac;
+	return &slot->mac;
 }
 
 static void hex(const uint8_t *p, size_t n, char *out)
@@ -163,11 +112,11 @@ static void hex(const uint8_t *p, size_t n, char *out)
 	out[2 * n] = '\0';
 }
 
-void sigv4_hash(struct sigv4 *s, struct bytes body, char out[SIGV4_HASH_BYTES])
+void sigv4_hash(struct bytes body, char out[SIGV4_HASH_BYTES])
 {
 	uint8_t raw[SIGV4_CORE_HASH_N];
 
-	sha256(s, body, raw);
+	hash_sha256(body, raw);
 	hex(raw, SIGV4_CORE_HASH_N, out);
 }
 
@@ -351,14 +300,14 @@ static bool canonical(struct sigv4 *s, const struct sigv4_req *r, const struct s
 }
 
 /* The signature, as 64 digits, of what canonical made. */
-static void sign_canon(struct sigv4 *s, EVP_MAC_CTX *mac, struct bytes date, struct sigv4_scope scope,
+static void sign_canon(struct sigv4 *s, const struct hash_hmac *mac, struct bytes date, struct sigv4_scope scope,
                        char out[SIGV4_HASH_BYTES])
 {
 	char digest[SIGV4_HASH_BYTES];
 	uint8_t raw[SIGV4_CORE_HASH_N];
 	struct buf *b = &s->text;
 
-	sigv4_hash(s, buf_view(&s->canon), digest);
+	sigv4_hash(buf_view(&s->canon), digest);
 	buf_clear(b);
 	buf_str(b, SIGV4_CORE_ALGORITHM "\n");
 	buf_bytes(b, date);
@@ -371,7 +320,7 @@ static void sign_canon(struct sigv4 *s, EVP_MAC_CTX *mac, struct bytes date, str
 	buf_str(b, "/" SIGV4_CORE_TERMINATOR "\n");
 	buf_put(b, digest, SIGV4_HASH_BYTES - 1);
 	assert(!b->over);
-	mac_run(mac, buf_view(b), raw);
+	hash_hmac(mac, buf_view(b), raw);
 	hex(raw, SIGV4_CORE_HASH_N, out);
 }
 
@@ -379,7 +328,7 @@ bool sigv4_core_sign(struct sigv4 *s, const struct sigv4_req *r, const struct si
                      const struct cred_key *key, struct bytes when, struct sigv4_scope scope,
                      char out[SIGV4_HASH_BYTES])
 {
-	EVP_MAC_CTX *mac = signing_key(s, key->id, key->secret, (struct bytes){ when.p, 8 }, scope);
+	const struct hash_hmac *mac = signing_key(s, key->id, key->secret, (struct bytes){ when.p, 8 }, scope);
 
 	if (!canonical(s, r, lines, n, bytes_is(scope.service, "s3")))
 		return false;

@@ -47,7 +47,7 @@ struct sigv4_scope {
 
 /* Helpers for those who build a request. */
 void sigv4_date(int64_t now_s, char out[SIGV4_DATE_BYTES]); /* x-amz-date; years 1970 to 9999 */
-void sigv4_hash(struct sigv4 *s, struct bytes body, char out[SIGV4_HASH_BYTES]);
+void sigv4_hash(struct bytes body, char out[SIGV4_HASH_BYTES]);
 void sigv4_encode(struct buf *b, struct bytes v, bool keep_slash); /* percent-encode all but A-Za-z0-9-._~ */
 
 /*

@@ -127,7 +127,7 @@ static enum client_http_end attempt(struct client *c, const char *target, struct
 	struct sigv4_req sign = { BYTES_LIT("POST"), bytes_str(c->place.path), BYTES_NONE, headers, 0, BYTES_NONE };
 
 	sigv4_date(now_s, date);
-	sigv4_hash(c->sigv4, body, hash);
+	sigv4_hash(body, hash);
 	if (key->token.n > 0)
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("X-Amz-Security-Token"), key->token };
 	sign.headers_n = n;

@@ -54,7 +54,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		in.n -= used;
 	}
 	if (step == HTTPMSG_DONE) {
-		sigv4_hash(s, m.body, hash);
+		sigv4_hash(m.body, hash);
 		r = (struct sigv4_req){ m.method, m.path, m.query, m.headers, m.headers_n, bytes_str(hash) };
 		rc = sigv4_verify(s, &r, keys, scope, NOW, &v);
 		assert((rc == SIGV4_OK) == (v.key != NULL) && (rc == SIGV4_OK) == (v.message[0] == '\0'));

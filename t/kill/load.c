@@ -76,7 +76,7 @@ static void request(struct load *l, const char *name, struct buf *out)
 
 	headers[2].value.n = (size_t)snprintf(target, sizeof target, "DynamoDB_20120810.%s", name);
 	sigv4_date(now_s, date);
-	sigv4_hash(l->sigv4, buf_view(&l->body), hash);
+	sigv4_hash(buf_view(&l->body), hash);
 	buf_clear(&l->auth);
 	sigv4_sign(l->sigv4, &r, l->o.key, (struct sigv4_scope){ bytes_str(l->o.region), BYTES_LIT("dynamodb") }, now_s,
 	           &l->auth);

@@ -156,7 +156,7 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 	size_t n = 0;
 
 	sigv4_date(now_s, date);
-	sigv4_hash(h->sigv4, r->body, hash);
+	sigv4_hash(r->body, hash);
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Host"), bytes_str(h->endpoint.host) };
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-date"), bytes_str(date) };
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-content-sha256"), bytes_str(hash) };

@@ -90,7 +90,7 @@ static enum sigv4_result verify(struct api *a, struct http_req *http, struct sig
 	struct sigv4_req r = signed_parts(http_msg(http));
 	char hash[SIGV4_HASH_BYTES];
 
-	sigv4_hash(a->sigv4, http_msg(http)->body, hash);
+	sigv4_hash(http_msg(http)->body, hash);
 	r.body_hash = bytes_str(hash);
 	return sigv4_verify(a->sigv4, &r, a->keys, scope, (int64_t)(clock_wall_us() / 1000000), v);
 }

@@ -77,7 +77,7 @@ static void sign_request(struct bench_dynamo *d, const struct bench_work *w)
 		headers,           d->o.key->token.n > 0 ? 4 : 3, { (const uint8_t *)hash, sizeof hash - 1 },
 	};
 
-	sigv4_hash(d->sigv4, buf_view(&d->body), hash);
+	sigv4_hash(buf_view(&d->body), hash);
 	buf_clear(&d->auth);
 	sigv4_sign(d->sigv4, &r, d->o.key, (struct sigv4_scope){ bytes_str(d->o.region), BYTES_LIT("dynamodb") },
 	           d->date_s, &d->auth);

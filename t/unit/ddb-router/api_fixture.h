@@ -441,7 +441,7 @@ static inline void ask_as(struct fixture *f, struct http_req *req, const char *o
 	httpmsg_init(&req->m);
 	snprintf(target, sizeof target, "DynamoDB_20120810.%s", op);
 	sigv4_date(now, date);
-	sigv4_hash(f->sigv4, body, hash);
+	sigv4_hash(body, hash);
 	h[1].value = bytes_str(date);
 	h[2].value = bytes_str(target);
 	r.body_hash = bytes_str(hash);

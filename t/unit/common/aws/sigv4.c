@@ -69,7 +69,7 @@ TEST(s3_examples_of_aws)
 	            NULL);
 	CHECK_STR(s3(s, "GET", "/test.txt", "", h, n, EMPTY_HASH, &out),
 	          "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41");
-	sigv4_hash(s, B("Welcome to Amazon S3."), hash);
+	sigv4_hash(B("Welcome to Amazon S3."), hash);
 	n = headers(h, "Date", "Fri, 24 May 2013 00:00:00 GMT", "Host", host, "x-amz-content-sha256", hash,
 	            "x-amz-date", when, "x-amz-storage-class", "REDUCED_REDUNDANCY", NULL);
 	CHECK_STR(s3(s, "PUT", "/test%24file.text", "", h, n, hash, &out),
@@ -125,7 +125,7 @@ static const char *botocore(struct sigv4 *s, struct sigv4_req *r, const char *bo
 {
 	static char hash[SIGV4_HASH_BYTES];
 
-	sigv4_hash(s, B(body), hash);
+	sigv4_hash(B(body), hash);
 	r->body_hash = B(hash);
 	return signature(s, r, "AKIAABCDEFGHIJKLMNOP", "abcdEFGH1234/+abcdEFGH1234567890abcdEFGH", "eu-central-1",
 	                 "dynamodb", NOW, out);
@@ -230,7 +230,7 @@ static void setup(struct fixture *f)
 	f->r.path = B("/");
 	f->r.headers = f->h;
 	f->scope = (struct sigv4_scope){ B("us-east-1"), B("dynamodb") };
-	sigv4_hash(f->s, B(BODY), f->hash);
+	sigv4_hash(B(BODY), f->hash);
 	f->r.body_hash = B(f->hash);
 	resign(f, "AKIAEXAMPLE", "secret/one", NOW);
 }
@@ -773,7 +773,7 @@ static void speed(void)
 	printf("# verify %.2f us\n",
 	       ((double)(b.tv_sec - a.tv_sec) * 1e9 + (double)(b.tv_nsec - a.tv_nsec)) / 200000e3);
 	for (int i = 0; i < 200000; i++)
-		sigv4_hash(f.s, (struct bytes){ body, sizeof body }, hash);
+		sigv4_hash((struct bytes){ body, sizeof body }, hash);
 	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &a);
 	printf("# hash of 1400 bytes %.2f us\n",
 	       ((double)(a.tv_sec - b.tv_sec) * 1e9 + (double)(a.tv_nsec - b.tv_nsec)) / 200000e3);

@@ -77,7 +77,7 @@ static void handle_verify(struct fixture *f, struct http_req *req)
 	struct sigv4_verdict v;
 	enum sigv4_result rc;
 
-	sigv4_hash(f->sigv4, m->body, hash);
+	sigv4_hash(m->body, hash);
 	r.body_hash = bytes_str(hash);
 	rc = sigv4_verify(f->sigv4, &r, f->keys, scope, time(NULL), &v);
 	http_answer(req, rc == SIGV4_OK ? 200 : 400, "text/plain", rc == SIGV4_OK ? v.key->id : bytes_str(v.message));
