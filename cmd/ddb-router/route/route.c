@@ -90,6 +90,7 @@ void route_forget(struct router *r, struct bytes name)
 {
 	struct route_table *t = find_table(r, name);
 
+	count_change(r, name);
 	if (t != NULL)
 		evict_table(r, t);
 }
