@@ -84,6 +84,15 @@ row() { # ID [TIME]
 }
 
 # bats test_tags=long
+@test "pipe: the tombstone of an expired item is written later than in its region, whose clock may be ahead" {
+	local ahead written
+	ahead=$(date -u -d '+5 seconds' +%FT%T.000000Z)
+	row 1 | jq -c --arg at "$ahead" '{table, key: .item, deleted: true, version, written: $at}' | ddb-relay push
+	written=$(ddb-relay pull notes --all | jq -r 'select(.deleted).written')
+	assert [ "$written" \> "$ahead" ]
+}
+
+# bats test_tags=long
 @test "pipe: push names bad lines, writes the others, and takes no cut-off input for whole" {
 	{ row 1 && echo '{"table": "notes"' && echo && row 2 2100-01-01 && row 3 | sed 's/"S"/"N"/' && row 4; } >"$TEMP/rows"
 	run -10 ddb-relay push --timeout 300ms <"$TEMP/rows"

@@ -93,7 +93,7 @@ static int print_rows(struct pull *p, struct bytes rows, const struct msg_global
 		    (row.region != filter->origin || row.written <= filter->since))
 			continue;
 		if (!row_line_put_row(&p->out, &p->from.table, &p->from.global, row.key, row.item,
-		                      rpc_relay_version(&row)))
+		                      rpc_relay_version(&row), row.written))
 			return malformed(p);
 		p->rows++;
 	}

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/exit.h"
@@ -94,7 +95,7 @@ static int add_row(struct push *p, uint64_t number)
 		                                            .item = bytes_copy(l->item),
 		                                            .time = l->version.time,
 		                                            .region = l->version.region,
-		                                            .written = l->version.time },
+		                                            .written = MAX(l->written, l->version.time) },
 		                                   .tag = number };
 	return p->n == BATCH_ROWS_MAX ? write_batch(p) : 0;
 }

@@ -34,8 +34,17 @@ void row_line_put_begin(struct buf *out, const struct table *t, const struct glo
 	close_line(&w);
 }
 
+static void put_time(struct json_write *w, const char *member, uint64_t us)
+{
+	struct buf time = { 0 };
+
+	timestamp_print(&time, us);
+	json_write_name(w, member), json_write_string(w, buf_view(&time));
+	buf_fini(&time);
+}
+
 bool row_line_put_row(struct buf *out, const struct table *t, const struct global *g, struct bytes key,
-                      struct bytes item, struct item_version version)
+                      struct bytes item, struct item_version version, uint64_t written)
 {
 	size_t before = out->n;
 	struct json_write w = open_line(out, "table", t);
@@ -46,6 +55,8 @@ bool row_line_put_row(struct buf *out, const struct table *t, const struct globa
 		return false;
 	}
 	global_json_row(&w, g, item, version);
+	if (item.n == 0 && written > version.time)
+		put_time(&w, "written", written);
 	close_line(&w);
 	return true;
 }
@@ -53,13 +64,10 @@ bool row_line_put_row(struct buf *out, const struct table *t, const struct globa
 void row_line_put_end(struct buf *out, const struct table *t, uint64_t rows, uint64_t until)
 {
 	struct json_write w = open_line(out, "end", t);
-	struct buf time = { 0 };
 
-	timestamp_print(&time, until);
 	json_write_name(&w, "rows"), json_write_u64(&w, rows);
-	json_write_name(&w, "until"), json_write_string(&w, buf_view(&time));
+	put_time(&w, "until", until);
 	close_line(&w);
-	buf_fini(&time);
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -97,13 +105,13 @@ static bool get_scalar(const struct json_read *r, char out[SCALAR_MAX + 1])
 	return strlen(out) == r->str.n;
 }
 
-static bool read_time(struct row_line *l, const struct json_read *r)
+static bool read_time(struct row_line *l, const struct json_read *r, const char *what, uint64_t *us)
 {
 	char text[SCALAR_MAX + 1];
 
 	/* A line means the same whenever it is read, so there is no "now". */
-	if (!get_scalar(r, text) || !timestamp_parse(text, 0, &l->version.time) || l->version.time == 0)
-		return refuse(l, "the time of the version must be like \"2026-12-23T16:00:00.000000Z\"");
+	if (!get_scalar(r, text) || !timestamp_parse(text, 0, us) || *us == 0)
+		return refuse(l, "%s must be like \"2026-12-23T16:00:00.000000Z\"", what);
 	return true;
 }
 
@@ -130,7 +138,7 @@ static bool read_version(struct row_line *l, struct json_read *r)
 
 		json_read_next(r);
 		has_region |= bytes_is(name, "region");
-		ok = bytes_is(name, "time")     ? read_time(l, r)
+		ok = bytes_is(name, "time")     ? read_time(l, r, "the time of the version", &l->version.time)
 		     : bytes_is(name, "region") ? read_region(l, r)
 		                                : json_read_skip(r);
 	}
@@ -180,6 +188,8 @@ static bool read_member(struct row_line *l, struct json_read *r, struct bytes na
 		l->version.deleted = r->token == JSON_TRUE;
 		return l->version.deleted || r->token == JSON_FALSE || refuse(l, "\"deleted\" must be true or false");
 	}
+	if (bytes_is(name, "written"))
+		return read_time(l, r, "\"written\"", &l->written);
 	return bytes_is(name, "version") ? read_version(l, r) : json_read_skip(r);
 }
 
@@ -214,6 +224,7 @@ enum row_line_kind row_line_read(struct row_line *l, struct bytes text)
 		return ROW_LINE_BLANK;
 	l->item = BYTES_NONE;
 	l->version = (struct item_version){ .time = 0 };
+	l->written = 0;
 	l->has_key = false;
 	json_read_init(&r, text, INPUT_JSON_DEPTH_MAX);
 	ok = json_read_next(&r) == JSON_OBJECT || refuse(l, "a line must be a JSON object");

@@ -12,9 +12,12 @@
 /* --- printing.  Each function appends one line */
 
 void row_line_put_begin(struct buf *out, const struct table *t, const struct global *g);
-/* False: the key or the item is malformed, and out is unchanged.  item is empty for a tombstone. */
+/*
+ * False: the key or the item is malformed, and out is unchanged.  item is empty for a tombstone.  written is the time
+ * of the row's entry.  It is printed only for a tombstone, because that is kept until the horizon has passed its entry.
+ */
 bool row_line_put_row(struct buf *out, const struct table *t, const struct global *g, struct bytes key,
-                      struct bytes item, struct item_version version);
+                      struct bytes item, struct item_version version, uint64_t written);
 void row_line_put_end(struct buf *out, const struct table *t, uint64_t rows, uint64_t until);
 
 /* --- reading */
@@ -25,6 +28,7 @@ struct row_line {
 	char table[TABLE_NAME_MAX + 1];
 	struct bytes item; /* empty: a tombstone.  Valid until the next line is read */
 	struct item_version version;
+	uint64_t written;                     /* 0: the line does not say */
 	char message[INPUT_JSON_MESSAGE_MAX]; /* what is wrong */
 
 	/* private */

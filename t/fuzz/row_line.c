@@ -9,7 +9,7 @@ static void check_again(const struct row_line *l, const struct table *t, struct 
 	struct row_line again;
 
 	row_line_init(&again);
-	assert(row_line_put_row(&text, t, &(struct global){ .n = 0 }, key, l->item, l->version));
+	assert(row_line_put_row(&text, t, &(struct global){ .n = 0 }, key, l->item, l->version, l->written));
 	assert(row_line_read(&again, buf_view(&text)) == ROW_LINE_ROW && row_line_key(&again, &t->key, &key_again));
 	assert(bytes_eq(key, buf_view(&key_again)) && bytes_eq(l->item, again.item));
 	assert(item_version_cmp(l->version, again.version) == 0);

@@ -22,7 +22,7 @@ static const char *again(const char *line)
 	row_line_init(&l);
 	kind = row_line_read(&l, bytes_str(text));
 	if (kind == ROW_LINE_ROW && row_line_key(&l, &t.key, &key))
-		CHECK(row_line_put_row(&out, &t, &g, buf_view(&key), l.item, l.version) && out.p[--out.n] == '\n');
+		CHECK(row_line_put_row(&out, &t, &g, buf_view(&key), l.item, l.version, l.written) && out.p[--out.n] == '\n');
 	else
 		buf_str(&out, kind == ROW_LINE_BLANK ? "blank" : kind == ROW_LINE_BEGIN ? "begin" : kind == ROW_LINE_END ? "end" : l.message);
 	snprintf(text, sizeof text, "%.*s", BYTES_ARG(out));
@@ -39,6 +39,7 @@ TEST(rows_come_back_unchanged)
 	static const char *const lines[] = {
 		"{'table':'notes','key':{'id':{'S':'1'}},'item':{'b':{'BS':['AA==']},'id':{'S':'1'}}," VERSION "}",
 		"{'table':'notes','key':{'id':{'S':'1'}},'deleted':true," VERSION "}",
+		"{'table':'notes','key':{'id':{'S':'1'}},'deleted':true," VERSION ",'written':'2026-12-24T16:00:00.000000Z'}",
 		"{'table':'notes','key':{'id':{'S':'1'}},'item':{'id':{'S':'1'}},'version':{'time':'1970-01-01T00:00:00.000001Z','region':0}}",
 		"{'table':'notes','key':{'id':{'S':'1'}},'deleted':true,'version':{'time':'2026-01-01T00:00:00.000000Z','region':4294967295}}",
 	};
@@ -68,6 +69,7 @@ TEST(a_bad_line_is_told_what_is_wrong)
 		{ "{'table':'notes','item':{'id':{'S':'1'}}}", "'version' is missing" },
 		{ "{'table':'notes','version':7}", "'version' must have" },
 		{ "{'table':'notes','version':{'time':'now','region':'a'}}", "the time of the version" },
+		{ "{'table':'notes','written':'now'}", "'written' must be like" },
 		{ "{'table':'notes','version':{'region':4294967296}}", "the region of the version" },
 		{ "{'table':'notes','key':{'id':{'S':'1'}}," VERSION "}", "a row has either" },
 		{ "{'table':'notes','item':{'id':{'S':'1'}},'deleted':true," VERSION "}", "a row has either" },
