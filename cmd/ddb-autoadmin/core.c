@@ -103,6 +103,7 @@ static void on_catalogue_loaded(struct aa *a)
 	reconcile_all(a);
 	changes_run(a);
 	events_loaded(a, events_watch_recall);
+	core_of(a)->tick_at = a->now; /* the first CreateTable waits for the nodes' reports, which a tick asks for */
 }
 
 static void on_lease_acquired(struct aa *a)
