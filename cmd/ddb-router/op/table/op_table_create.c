@@ -137,6 +137,7 @@ static void on_created(struct api_req *q, enum result result, const struct msg_a
 
 	if (!op_table_definition_ok(q, result, m))
 		return;
+	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, NULL, NULL); /* for the client's next request */
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
 	op_table_write(w, m->body, (struct op_table_view){ .region = q->region });

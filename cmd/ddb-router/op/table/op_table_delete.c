@@ -21,15 +21,19 @@
 const uint8_t op_table_delete_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 
 struct deletion {
-	struct buf definition; /* of the deleted table */
-	struct buf backup;     /* ARN */
-	uint64_t deadline_ms;  /* the request's real deadline, while q has a shorter one */
+	unsigned asking;       /* of the two questions that come first, those without an answer */
+	bool pending;          /* ddb-archive's answer: a user's backup is unfinished */
+	enum result described; /* autoadmin's answer, with the next two */
+	struct buf text, definition;
+	struct buf backup;    /* ARN */
+	uint64_t deadline_ms; /* the request's real deadline, while q has a shorter one */
 };
 
 static void free_deletion(void *own)
 {
 	struct deletion *d = own;
 
+	buf_fini(&d->text);
 	buf_fini(&d->definition);
 	buf_fini(&d->backup);
 	free(d);
@@ -37,28 +41,17 @@ static void free_deletion(void *own)
 
 /* --- the table ---------------------------------------------------------------------------------------------------- */
 
-/* memds has answered, so the table is deleted from this router's cache, or will be soon. */
-static void on_cache_updated(void *arg, enum result result, struct route_table *t)
-{
-	struct api_req *q = arg;
-	struct deletion *d = q->own;
-	struct json_write *w = api_begin(q);
-
-	(void)result;
-	(void)t;
-	json_write_name(w, "TableDescription");
-	op_table_write_deleted(w, buf_view(&d->definition), q->region);
-	api_end(q);
-}
-
 static void on_deleted(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	struct deletion *d = q->own;
+	struct json_write *w;
 
 	if (!op_table_definition_ok(q, result, m))
 		return;
-	buf_bytes(&d->definition, m->body);
-	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, on_cache_updated, q);
+	route_forget(q->r, q->m[API_TABLE_NAME].s);
+	w = api_begin(q);
+	json_write_name(w, "TableDescription");
+	op_table_write_deleted(w, m->body, q->region);
+	api_end(q);
 }
 
 static void delete_table(struct api_req *q)
@@ -143,44 +136,69 @@ static bool is_deletable(struct bytes definition)
 	       !op_table_settings_protected(definition);
 }
 
-static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void back_up_or_delete(struct api_req *q)
 {
-	if (!op_table_definition_ok(q, result, m))
+	const struct deletion *d = q->own;
+	const struct msg_admin_done m = { .text = buf_view(&d->text), .body = buf_view(&d->definition) };
+
+	if (!op_table_definition_ok(q, d->described, &m))
 		return;
-	if (op_table_settings_pitr(m->body).enabled && is_deletable(m->body))
-		back_up(q, m->body);
+	if (op_table_settings_pitr(m.body).enabled && is_deletable(m.body))
+		back_up(q, m.body);
 	else
 		delete_table(q);
 }
 
-/* --- pending backups of users ------------------------------------------------------------------------------------- */
+/* --- the first questions: for the definition, and for pending backups of users ------------------------------------ */
 
-static void poll_pending_backups(void *arg);
+static void ask_both(void *arg);
 
-/* After any other answer, or none, the deletion proceeds: it must not depend on ddb-archive. */
-static void on_pending_backups(struct api_req *q, enum result result, const struct msg_admin_done *m)
+static void count_answer(struct api_req *q)
 {
-	struct bytes name = q->m[API_TABLE_NAME].s;
+	struct deletion *d = q->own;
 
-	(void)m;
-	q->deadline_ms = ((struct deletion *)q->own)->deadline_ms;
-	if (result != RESULT_BACKUP_IN_USE)
-		api_admin(q, "describe", name, BYTES_NONE, 0, on_table_described);
+	if (--d->asking > 0)
+		return;
+	q->deadline_ms = d->deadline_ms;
+	if (!d->pending)
+		back_up_or_delete(q);
 	else if (clock_ms() + PENDING_MS < q->deadline_ms)
-		pause_for(q->r->loop, POLL_MS, poll_pending_backups, q);
+		pause_for(q->r->loop, POLL_MS, ask_both, q);
 	else
 		api_refuse(q, RESULT_IN_USE,
 		           "Attempt to change a resource which is still in use: Table is being backed up: %.*s. Retry "
 		           "when the backup is AVAILABLE, or delete the backup",
-		           BYTES_ARG(name));
+		           BYTES_ARG(q->m[API_TABLE_NAME].s));
 }
 
-static void poll_pending_backups(void *arg)
+static void on_table_described(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct deletion *d = q->own;
+
+	d->described = result;
+	buf_clear(&d->text), buf_bytes(&d->text, m->text);
+	buf_clear(&d->definition), buf_bytes(&d->definition, m->body);
+	count_answer(q);
+}
+
+/* After any other answer, or none, the deletion proceeds: it must not depend on ddb-archive. */
+static void on_pending_backups(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct deletion *d = q->own;
+
+	(void)m;
+	d->pending = result == RESULT_BACKUP_IN_USE;
+	count_answer(q);
+}
+
+static void ask_both(void *arg)
 {
 	struct api_req *q = arg;
 	struct deletion *d = q->own;
 
+	d->asking = 2;
 	d->deadline_ms = q->deadline_ms;
+	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_described);
 	if (clock_ms() + ASK_MS < q->deadline_ms)
 		q->deadline_ms = clock_ms() + ASK_MS;
 	api_archive(q, "backup-pending", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_pending_backups);
@@ -190,5 +208,5 @@ void op_table_delete(struct api_req *q)
 {
 	q->own = mem_new(sizeof(struct deletion));
 	q->own_free = free_deletion;
-	poll_pending_backups(q);
+	ask_both(q);
 }

@@ -241,6 +241,7 @@ TEST(an_index_serves_when_the_map_knows_of_it)
 	struct fixture f;
 
 	make(&f, T(H("a"), A("a"), DEMAND "," GLOBAL(IX("glo", H("a"), ALL))));
+	route_forget(&f.r, BYTES_LIT("tab"));
 	cluster.table_version = 1;
 	told(&f, "DescribeTable", DESCRIBE, 200, "\"TableStatus\":\"UPDATING\"", "\"IndexStatus\":\"CREATING\"", NULL);
 	cluster.table_version = 1000;

@@ -45,6 +45,17 @@ TEST(a_table_without_recovery_just_goes)
 	end(&f);
 }
 
+TEST(a_table_is_in_the_cache_from_its_creation_to_its_deletion)
+{
+	struct fixture f;
+
+	begin(&f, false);
+	CHECK(route_cached(&f.r, BYTES_LIT("tab")) != NULL);
+	told(&f, "DeleteTable", TAB, 200, NULL);
+	CHECK(route_cached(&f.r, BYTES_LIT("tab")) == NULL);
+	end(&f);
+}
+
 TEST(a_table_stays_until_the_backups_of_users_are_made)
 {
 	struct fixture f;
@@ -119,6 +130,7 @@ TEST(a_backup_that_takes_too_long_is_given_up_and_the_table_stays)
 	end(&f);
 }
 
-CHECK_MAIN(X(a_table_stays_until_the_backups_of_users_are_made)
+CHECK_MAIN(X(a_table_is_in_the_cache_from_its_creation_to_its_deletion)
+           X(a_table_stays_until_the_backups_of_users_are_made)
            X(a_table_without_recovery_just_goes) X(a_table_with_recovery_goes_when_its_backup_is_complete)
            X(a_table_that_cannot_be_deleted_leaves_no_backup) X(a_backup_that_takes_too_long_is_given_up_and_the_table_stays))
