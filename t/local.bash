@@ -2,7 +2,7 @@
 
 # As cluster_start: local_start ARGUMENT...
 local_start() {
-	ddb local "$@" -port "$(held_port)" -d >"$TEMP/up.log" 2>&1 3>&-
+	TMPDIR=$TEMP ddb local "$@" -port "$(held_port)" -d >"$TEMP/up.log" 2>&1 3>&-
 	DDB_HOME=$(awk '$1 == "home" { print $2 }' "$TEMP/up.log")
 	DDB_PORT=$(<"$DDB_HOME/port")
 	export DDB_HOME DDB_PORT

@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "cluster/home.h"
+#include "cluster/home_memory.h"
 
 #define PAUSE_FACTOR 9     /* without --limit-rate, pause so many times as long as a request took, */
 #define PAUSE_US_MAX 20000 /* but no longer than this: a request may be slow for other reasons */
@@ -56,7 +57,7 @@ int scrub_open(struct scrub *s, const struct scrub_options *o)
 		.stop = { .fd = -1 },
 		.level = (enum scrub_level)o->level,
 	};
-	if (s->home == NULL)
+	if (s->home == NULL || home_memory_enter(s->home) != 0)
 		return DDB_EXIT_USAGE;
 	s->bin = spawn_own_dir();
 	if (s->bin == NULL) {
