@@ -1,6 +1,7 @@
 /*
  * Tellers move money between accounts of all groups by transactions, and are the coordinators of these.  A teller may die, or
- * pause, before or after any message.  Tellers also write marks to accounts without a transaction, and read all accounts at one
+ * pause, before or after any message.  Some transactions write their row in the ledger only after their prepares, and some have
+ * all keys in one group, and one phase.  Tellers also write marks to accounts without a transaction, and read all accounts at one
  * moment.
  */
 #include <stdlib.h>
@@ -15,7 +16,7 @@
 #define POKES_MAX 60u                    /* then a teller gives up, whatever it waits for */
 #define ROUNDS_MAX 4u                    /* a transaction with later timestamps, a read begun anew */
 
-enum stage { BEGIN, PREPARE, DECIDE, ASK, FINISH, READ_ONCE, READ_AGAIN, WRITE, SCAN };
+enum stage { BEGIN, PREPARE, DECIDE, ASK, FINISH, COMMIT, INQUIRE, READ_ONCE, READ_AGAIN, WRITE, SCAN };
 
 static void wake_in(struct sim *s, uint32_t teller, uint64_t us)
 {
@@ -60,7 +61,7 @@ static struct bank_op *add_op(struct sim *s, struct bank_tx *x, uint8_t kind, bo
 	struct bank_op op = { .kind = kind };
 
 	do {
-		op.group = (uint8_t)world_below(s, s->nbases);
+		op.group = x->session != 0 ? x->ledger : (uint8_t)world_below(s, s->nbases);
 		op.key = (uint8_t)(account ? world_below(s, BANK_ACCOUNTS) :
 				   BANK_ACCOUNTS + world_below(s, BANK_KEYS - BANK_ACCOUNTS));
 	} while (taken(x, &op));
@@ -159,6 +160,11 @@ static unsigned encode(struct sim *s, const struct teller *t, unsigned group, st
 		return bank_put_ask(s, t->tx, out);
 	case FINISH:
 		return bank_put_finish(s, t->tx, group, t->commit, out);
+	case COMMIT:
+		s->bank.tx[t->tx].home = world_home(s, group);
+		return bank_put_commit(s, t->tx, out);
+	case INQUIRE:
+		return bank_put_inquire(s, t->tx, t->part[group].attempts > 0 || world_chance(s, 500), out);
 	case WRITE:
 		return bank_put_plain(s, t->tx, out);
 	case SCAN:
@@ -206,6 +212,17 @@ static void send(struct sim *s, uint32_t teller, unsigned group)
 	p->again = false;
 	p->attempts++;
 	p->sent = s->now;
+	/* The commit is held up until the teller has lost patience; or another teller cancels it, early or late. */
+	if (t->stage == COMMIT && world_chance(s, 200)) {
+		bool held_up = world_chance(s, 600);
+
+		world_at(s, s->now + world_below(s, held_up ? s->k.timeout_us : 5 * MS),
+			 (struct sim_event){ .kind = SIM_ECHO, .machine = group, .a = t->tx, .b = !held_up });
+		if (held_up) {
+			buf_fini(&b);
+			return;
+		}
+	}
 	post_request(s, machine, BANK_CONN + teller, (uint64_t)t->tx << 24 | (uint64_t)t->serial << 16 | group << 8 | machine,
 		     type, buf_view(&b));
 	/* Send the same message once more, later, when the transaction may be finished. */
@@ -223,7 +240,10 @@ void bank_echo(struct sim *s, uint32_t tx, uint8_t group, bool finish)
 
 	if (proof(s))
 		return;                          /* it would be locked for longer than anybody wants to wait */
-	type = finish ? bank_put_finish(s, tx, group, x->state == 'C', &b) : bank_put_prepare(s, tx, group, &b);
+	if (x->session != 0)
+		type = finish ? bank_put_inquire(s, tx, true, &b) : bank_put_commit(s, tx, &b);
+	else
+		type = finish ? bank_put_finish(s, tx, group, x->state == 'C', &b) : bank_put_prepare(s, tx, group, &b);
 	post_request(s, s->believed[group], BANK_CONN, 0, type, buf_view(&b));
 	s->count.tx_late += !finish;
 	buf_fini(&b);
@@ -240,7 +260,7 @@ static void enter(struct sim *s, uint32_t teller, enum stage stage)
 	t->failed = false;
 	t->time = 0;
 	memset(t->part, 0, sizeof t->part);
-	if (stage == BEGIN || stage == DECIDE || stage == ASK)
+	if (stage == BEGIN || stage == DECIDE || stage == ASK || stage == COMMIT || stage == INQUIRE)
 		t->part[x->ledger].wanted = true;
 	for (unsigned i = 0; i < x->nops && (stage == PREPARE || stage == FINISH || stage == WRITE); i++)
 		t->part[x->op[i].group].wanted = true;
@@ -278,25 +298,31 @@ static void begin(struct sim *s, uint32_t teller)
 	} else if (what < 50) {
 		choose_plain(s, x);
 		enter(s, teller, WRITE);
+	} else if (what < 65) {
+		x->session = t->session != 0 ? t->session : t->tx * 0x9e3779b97f4a7c15u;
+		t->session = 0;
+		choose_transfer(s, x);
+		s->count.tx_begun++;
+		enter(s, teller, COMMIT);
 	} else {
+		x->beside = world_chance(s, 500);
 		choose_transfer(s, x);
 		x->timestamp = 1700000000ull * SEC + s->now + world_below(s, 2 * SEC) - SEC;
 		s->count.tx_begun++;
-		enter(s, teller, BEGIN);
+		enter(s, teller, x->beside ? PREPARE : BEGIN);
 	}
 }
 
-/* Before it decides, the teller pauses now and then, so that the nodes cancel the transaction meanwhile. */
-static void decide(struct sim *s, uint32_t teller, bool commit)
+/* Before it writes to the ledger, the teller pauses now and then, so that the nodes cancel the transaction meanwhile. */
+static void enter_slowly(struct sim *s, uint32_t teller, enum stage stage)
 {
 	struct teller *t = &s->bank.teller[teller];
 
-	t->commit = commit;
-	if (proof(s) || !world_chance(s, 60)) {
-		enter(s, teller, DECIDE);
+	if (proof(s) || !world_chance(s, stage == BEGIN ? 120 : 60)) {
+		enter(s, teller, stage);
 		return;
 	}
-	t->stage = DECIDE;
+	t->stage = (uint8_t)stage;
 	t->serial++;
 	t->pokes = 0;
 	t->failed = false;
@@ -331,29 +357,41 @@ static void read_over(struct sim *s, uint32_t teller)
 static void advance(struct sim *s, uint32_t teller)
 {
 	struct teller *t = &s->bank.teller[teller];
+	struct bank_tx *x = &s->bank.tx[t->tx];
 
 	switch ((enum stage)t->stage) {
 	case BEGIN:
-		enter(s, teller, PREPARE);
+		t->commit &= !t->failed;
+		if (!x->beside)
+			enter(s, teller, PREPARE);
+		else if (t->failed)
+			enter(s, teller, FINISH);
+		else
+			enter_slowly(s, teller, DECIDE);
+		break;
+	case COMMIT:
+	case INQUIRE:
+		t->session = x->session;
+		leave(s, teller);
 		break;
 	case PREPARE:
 		if (t->failed && t->time > 0 && ++t->rounds < ROUNDS_MAX) {
-			s->bank.tx[t->tx].timestamp = t->time + 1;
+			x->timestamp = t->time + 1;
 			enter(s, teller, PREPARE);
 		} else {
-			decide(s, teller, !t->failed);
+			t->commit = !t->failed;
+			enter_slowly(s, teller, x->beside ? BEGIN : DECIDE);
 		}
 		break;
 	case DECIDE:
 		enter(s, teller, t->failed ? ASK : FINISH);
 		break;
 	case ASK:
-		if (t->told == 'P') {
-			decide(s, teller, false);
-			break;
-		}
 		t->commit = t->told == 'C';
-		enter(s, teller, FINISH);
+		if (t->told == 'P')
+			enter_slowly(s, teller, DECIDE);
+		else
+			enter(s, teller, FINISH);
 		break;
 	case READ_ONCE:
 		enter(s, teller, READ_AGAIN);
@@ -378,6 +416,10 @@ static void unknown(struct sim *s, uint32_t teller, unsigned group)
 		break;
 	case DECIDE:
 		enter(s, teller, ASK);
+		break;
+	case COMMIT:
+		s->count.tx_inquiries++;
+		enter(s, teller, INQUIRE);
 		break;
 	default:
 		t->part[group].again = true;
@@ -447,7 +489,7 @@ static void prepared(struct sim *s, struct teller *t, unsigned group, const stru
 				   x->op[i].key, (unsigned)s->group[group].id);
 		if ((r.result == RESULT_OK) < (m->result == RESULT_OK))
 			world_fail(s, "transaction %u: is prepared, and one part is not", t->tx);
-		if (m->result == RESULT_OK && x->state == 'P' && s->bank.key[group][x->op[i].key].holder != t->tx)
+		if (m->result == RESULT_OK && x->session == 0 && (x->state == 'P' || x->state == 0) && s->bank.key[group][x->op[i].key].holder != t->tx)
 			world_fail(s, "transaction %u: is told that it holds key %u of group %u, and does not", t->tx, x->op[i].key,
 				   (unsigned)s->group[group].id);
 		if (r.time > t->time)
@@ -460,6 +502,18 @@ static void prepared(struct sim *s, struct teller *t, unsigned group, const stru
 	if (m->result != RESULT_CONFLICT || t->time == 0)
 		t->rounds = ROUNDS_MAX;
 	t->failed = true;
+}
+
+/* The answer to a commit in one phase, or to an inquiry. */
+static void settled(struct sim *s, struct teller *t, unsigned group, const struct msg_tx_prepared *m)
+{
+	struct bank_tx *x = &s->bank.tx[t->tx];
+
+	prepared(s, t, group, m);
+	if ((m->result == RESULT_OK) != (x->state == 'C'))
+		world_fail(s, "transaction %u: has the result %u, and is %scommitted", t->tx, m->result, x->state == 'C' ? "" : "not ");
+	x->refused = m->result != RESULT_OK;
+	t->commit = !x->refused;
 }
 
 static void finished(struct sim *s, const struct teller *t, unsigned group)
@@ -582,6 +636,11 @@ static void take(struct sim *s, struct teller *t, unsigned group, const struct r
 	case PREPARE:
 		prepared(s, t, group, &r->prepared);
 		break;
+	case COMMIT:
+	case INQUIRE:
+		settled(s, t, group, &r->prepared);
+		finished(s, t, group);
+		break;
 	case FINISH:
 		finished(s, t, group);
 		break;
@@ -602,6 +661,8 @@ static void take(struct sim *s, struct teller *t, unsigned group, const struct r
 			s->bank.tx[t->tx].refused = true;
 		else if (t->stage == DECIDE && s->bank.tx[t->tx].state == 'P')
 			world_fail(s, "transaction %u: is said not to be pending, and is", t->tx);
+		else if (t->stage == BEGIN && s->bank.tx[t->tx].state != 'X')
+			world_fail(s, "transaction %u: may not begin, and is not cancelled", t->tx);
 		t->failed |= r->result != RESULT_OK;
 	}
 }
@@ -643,10 +704,12 @@ void bank_answer(struct sim *s, uint32_t teller, uint64_t rid, unsigned type, st
 			follow_hint(s, group, rid & 0xff, r.partition);
 		t->part[group].again = true;
 		return;
+	case RESULT_IN_USE:
 	case RESULT_UNKNOWN:
 		unknown(s, teller, group);
 		return;
 	case RESULT_OK:
+	case RESULT_FENCED:
 	case RESULT_CONFLICT:
 	case RESULT_CONDITION_FAILED:
 		break;

@@ -18,6 +18,7 @@ void bank_programs(struct programs *p)
 	program_compile(&p->zero, "b = :zero", false);
 	program_compile(&p->touch, "SET w = :v", true);
 	program_compile(&p->pending, "#state = :P AND id = :id", false);
+	program_compile(&p->unfenced, "attribute_not_exists(#state)", false);
 	program_compile(&p->commit, "SET #state = :C", true);
 	program_compile(&p->cancel, "SET #state = :X", true);
 }
@@ -29,6 +30,7 @@ void bank_programs_fini(struct programs *p)
 	program_fini(&p->zero);
 	program_fini(&p->touch);
 	program_fini(&p->pending);
+	program_fini(&p->unfenced);
 	program_fini(&p->commit);
 	program_fini(&p->cancel);
 }
@@ -167,6 +169,36 @@ unsigned bank_put_finish(struct sim *s, uint32_t id, unsigned group, bool commit
 	return MSG_tx_finish;
 }
 
+unsigned bank_put_commit(struct sim *s, uint32_t id, struct buf *out)
+{
+	const struct bank_tx *x = &s->bank.tx[id];
+	struct buf ops = { 0 };
+
+	for (unsigned i = 0; i < x->nops; i++)
+		put_op(s, &x->op[i], id, false, &ops);
+	msg_put_tx_commit(out, &(struct msg_tx_commit){ .group = x->home, .table = world_table(s, x->ledger), .schema = 1,
+							.session = x->session, .attempt = id, .ops = buf_view(&ops) }, MSG_VERSION);
+	buf_fini(&ops);
+	return MSG_tx_commit;
+}
+
+/* A router has the group's first key from the map; here any replica tells it. */
+unsigned bank_put_inquire(const struct sim *s, uint32_t id, bool cancel, struct buf *out)
+{
+	const struct bank_tx *x = &s->bank.tx[id];
+	struct msg_tx_inquire m = { .group = x->home, .table = world_table(s, x->ledger), .session = x->session, .attempt = id,
+				    .cancel = cancel };
+
+	for (uint32_t i = 0; i < s->nmachines; i++) {
+		const struct group *g = s->machine[i].node != NULL ? replica_find(s->machine[i].node, x->home) : NULL;
+
+		if (g != NULL)
+			m.low = group_low(g);
+	}
+	msg_put_tx_inquire(out, &m, MSG_VERSION);
+	return MSG_tx_inquire;
+}
+
 static void put_ops(const struct sim *s, unsigned group, const struct buf *ops, struct buf *out)
 {
 	msg_put_write(out, &(struct msg_write){ world_home(s, group), world_table(s, group), 1, buf_view(ops), 0 }, MSG_VERSION);
@@ -177,7 +209,7 @@ unsigned bank_put_begin(struct sim *s, uint32_t id, struct buf *out)
 	const struct bank_tx *x = &s->bank.tx[id];
 	struct sim_key key;
 	uint8_t txid[16];
-	struct buf ops = { 0 }, test = { 0 };
+	struct buf ops = { 0 }, test = { 0 }, fence = { 0 }, unfenced = { 0 };
 	struct msg_op op = { .kind = MSG_OP_PUT, .key = ledger_key(s, x, id, &key) };
 	struct item_build *b = begin_item(s, op.key);
 
@@ -188,9 +220,15 @@ unsigned bank_put_begin(struct sim *s, uint32_t id, struct buf *out)
 	op.item = end_item(b);
 	op.condition = program_fill(&s->programs->absent, 0, &test);
 	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
+	ledger_fence_key(&fence, op.key, txid_of(id, txid));
+	op = (struct msg_op){ .kind = MSG_OP_CHECK, .key = buf_view(&fence), .condition = program_fill(&s->programs->unfenced, 0, &unfenced) };
+	if (x->beside)
+		MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
 	put_ops(s, x->ledger, &ops, out);
 	buf_fini(&ops);
 	buf_fini(&test);
+	buf_fini(&fence);
+	buf_fini(&unfenced);
 	return MSG_write;
 }
 

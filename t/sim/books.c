@@ -1,7 +1,7 @@
 /*
  * The oracle for the bank: follows the chosen entries in their order.  A transaction may commit only while it has locked all
  * its keys.  Then its keys get the values that it wanted.  Nothing else changes a locked key, and a finished transaction locks
- * nothing again.
+ * nothing again.  A transaction in one phase changes all its keys in one entry, once, and only if none is locked.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +9,7 @@
 #include "item/item.h"
 #include "data/ledger.h"
 #include "base/mem.h"
+#include "cmd/ddb-node/store/system_row.h"
 #include "sim.h"
 
 static const struct bank_state nothing;
@@ -193,6 +194,21 @@ static void ledger_row(struct sim *s, const struct model_group *g, uint64_t slot
 	s->count.tx_cancels += to == 'X';
 }
 
+/* The key of a fence ends in the transaction's id, and two bytes. */
+static void fence_row(struct sim *s, const struct model_group *g, uint64_t slot, struct bytes key)
+{
+	struct bank_tx *t;
+	uint32_t id;
+
+	if (!read_digits((struct bytes){ key.p + key.n - 2 - SIM_ID_BYTES, SIM_ID_BYTES }, &id))
+		wrong(s, g, slot, 0, "a fence that nobody wrote");
+	t = tx_of(s, g, slot, id, false);
+	if (t->ledger != g->index || t->state == 'P' || t->state == 'C')
+		wrong(s, g, slot, id, "gets a fence, and may be committed");
+	s->count.tx_fences += t->state == 0;
+	t->state = 'X';
+}
+
 static struct bank_op *op_on(struct bank_tx *t, unsigned group, unsigned key)
 {
 	for (unsigned i = 0; i < t->nops; i++)
@@ -217,7 +233,7 @@ static void prepare_row(struct sim *s, const struct model_group *g, uint64_t slo
 		wrong(s, g, slot, 0, "a lock that nobody made");
 	t = tx_of(s, g, slot, id, false);
 	op = op_on(t, group, key);
-	if (op == NULL || t->state == 0 || (l.ledger_group != s->group[t->ledger].id && l.ledger_group != s->group[t->ledger - (s->late != 0 && t->ledger == s->late)].id))
+	if (op == NULL || (t->state == 0 && !t->beside) || (l.ledger_group != s->group[t->ledger].id && l.ledger_group != s->group[t->ledger - (s->late != 0 && t->ledger == s->late)].id))
 		wrong(s, g, slot, id, "locks what it did not ask for");
 	if (k->holder != 0 && k->holder != id)
 		wrong(s, g, slot, id, "locks what another transaction holds");
@@ -247,7 +263,7 @@ static void finish_row(struct sim *s, const struct model_group *g, uint64_t slot
 	struct bank_state old = *books_newest(s, group, key);
 	uint32_t id = k->holder;
 
-	if (t->state == 'P')
+	if (t->state == 'P' || t->state == 0)
 		wrong(s, g, slot, id, "somebody else writes what it holds, or it lets go before that is decided");
 	if (!books_same(image, t->state == 'C' ? &k->next : &old))
 		wrong(s, g, slot, id, t->state == 'C' ? "is committed, and a key does not become what it wanted" :
@@ -288,6 +304,10 @@ static void row_of(struct sim *s, struct model_group *g, uint64_t slot, const st
 	char collection = 0;
 	unsigned key;
 
+	if (row->key.n > SIM_KEY_MAX) {
+		fence_row(s, g, slot, row->key);
+		return;
+	}
 	if (!model_unspell(g, row->key, &collection, &sort) || (collection != 'T' && collection != 'L'))
 		wrong(s, g, slot, 0, "a key that nobody wrote");
 	if (collection == 'L') {
@@ -305,11 +325,61 @@ static void row_of(struct sim *s, struct model_group *g, uint64_t slot, const st
 		plain_row(s, g, slot, key, &image);
 }
 
+/* What the entry makes of op's key.  False: it has no row for it. */
+static bool image_in(struct sim *s, struct bytes rows, const struct bank_op *op, struct bank_state *image)
+{
+	struct sim_key key = bank_put_key(s, op->group, op->key);
+	struct entry_row row;
+
+	while (model_row_next(&rows, &row))
+		if (bytes_eq(row.key, sim_key_view(&key))) {
+			*image = nothing;
+			return row.lock.n == 0 && ((row.flags & ENTRY_ROW_PUT) == 0 || books_read(row.image, image));
+		}
+	return false;
+}
+
+static void one_phase_entry(struct sim *s, struct model_group *g, uint64_t slot, const struct entry *e, uint32_t id)
+{
+	struct bank_tx *t = tx_of(s, g, slot, id, false);
+	struct bytes rest = e->rows;
+	struct entry_row row;
+	unsigned rows = 0;
+
+	if (t->session == 0 || t->ledger != g->index || t->state != 0 || t->refused)
+		wrong(s, g, slot, id, "is committed in one phase a second time, or after it was refused");
+	for (struct bank_op *op = t->op; op < t->op + t->nops; op++) {
+		struct bank_key *k = &s->bank.key[op->group][op->key];
+		struct bank_state image = *books_newest(s, op->group, op->key), want = outcome(op, id, &image);
+
+		if (k->holder != 0 || !books_holds(op, &image))
+			wrong(s, g, slot, id, "is committed, though a key is locked or a condition does not hold");
+		rows += image_in(s, e->rows, op, &image);
+		if (!books_same(&image, &want))
+			wrong(s, g, slot, id, "is committed, and a key does not become what it wanted");
+		op->done = true;
+		become(k, slot, &image);
+	}
+	while (model_row_next(&rest, &row))
+		if (rows-- == 0)
+			wrong(s, g, slot, id, "changes a key that it did not ask for");
+	t->state = 'C';
+	s->count.tx_one_phase++;
+}
+
 void books_entry(struct sim *s, struct model_group *g, uint64_t slot, const struct entry *e)
 {
 	struct bytes rest = e->rows;
+	struct msg_tx_attempt last;
 	struct entry_row row;
+	uint64_t session;
 
+	while (entry_row_next(&rest, &row))
+		if (system_row_kind(row.key, &session) == SYSTEM_ROW_SESSION && msg_get_tx_attempt(row.image, &last, MSG_VERSION)) {
+			one_phase_entry(s, g, slot, e, (uint32_t)last.attempt);
+			return;
+		}
+	rest = e->rows;
 	while (model_row_next(&rest, &row))
 		row_of(s, g, slot, &row);
 }

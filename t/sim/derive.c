@@ -345,6 +345,8 @@ static void own_row(struct sim *s, struct model_group *g, uint64_t slot, const s
 			from->filled_at = e->timestamp;
 		s->count.fills += put;
 		break;
+	case SYSTEM_ROW_SESSION:                 /* books.c */
+		break;
 	default:
 		wrong(s, g, slot, "a row of its own that it cannot have");
 	}

@@ -423,16 +423,17 @@ static struct model_slot *add_slot(struct sim *s, struct model_group *g, uint64_
 	return at;
 }
 
-/* The rows of e that belong to this group's keys, as an entry.  False: there are none. */
+/* The rows of e that belong to this group's keys, and that of a session, as an entry.  False: there are none. */
 static bool part_of(const struct model_group *g, const struct entry *e, struct buf *b, struct entry *out)
 {
 	struct buf rows = { 0 };
 	struct bytes rest = e->rows;
 	struct entry_row row;
+	uint64_t session;
 	uint32_t n = 0;
 
 	while (entry_row_next(&rest, &row))
-		if (row.key.p[0] == g->hash) {
+		if (row.key.p[0] == g->hash || system_row_kind(row.key, &session) == SYSTEM_ROW_SESSION) {
 			entry_put_row(&rows, &row);
 			n++;
 		}

@@ -75,6 +75,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(damaged_logs) X(lost_logs) X(spoilt_stores) X(spoilt_everywhere) X(wipes) X(handoffs) X(returns) \
 	X(clock_jumps) X(beside_far_clock) X(restarts) X(resignations)                                                 \
 	X(tx_begun) X(tx_prepares) X(tx_commits) X(tx_cancels) X(tx_conflicts) X(tx_late) X(tx_reads) X(tx_deaths)      \
+	X(tx_one_phase) X(tx_fences) X(tx_inquiries) \
 	X(tx_recovered) X(log_replicas) X(log_forgets) X(cut_links) X(touches) X(moved_keys) X(splits) X(feeds) X(fed_changes) \
 	X(passed_on) X(follower_reads) X(index_reads) X(last_resorts) X(remembered)                                    \
 	X(throttled) X(fills) X(local_scans) X(barriers) X(held) X(changes) X(histories) X(whole_histories)     \
@@ -343,8 +344,10 @@ struct bank_op {
 
 struct bank_tx {                         /* or a plain write: then op[0] alone */
 	bool plain, refused;             /* refused: said to be certainly not done */
-	uint8_t nops, ledger;            /* ledger: group */
-	char state;                      /* in the ledger, as chosen; 0 = not there */
+	bool beside;                     /* its prepares do not wait for its row in the ledger */
+	uint8_t nops, ledger;            /* ledger: group; in one phase, that of all keys */
+	char state;                      /* in the ledger, or in its session, as chosen; 0 = not there */
+	uint64_t session, home;          /* in one phase: its session, and the id of the group that got it; else 0 */
 	struct bank_op op[BANK_OPS_MAX];
 	uint64_t timestamp;
 	uint64_t floor[SIM_GROUPS_MAX];
@@ -370,6 +373,7 @@ struct teller {
 	struct bank_part part[SIM_GROUPS_MAX];
 	struct bank_seen seen[2][SIM_GROUPS_MAX][BANK_KEYS];
 	char told;                       /* by the ledger */
+	uint64_t session;                /* whose last transaction has a known outcome; 0: none */
 };
 
 struct bank {
@@ -411,7 +415,7 @@ struct paid {                                    /* for writes with a cap, in th
 
 struct programs {
 	struct program absent, exists, equal, append, add, add_bare;
-	struct program zero, amount[7], touch, pending, commit, cancel;
+	struct program zero, amount[7], touch, pending, unfenced, commit, cancel;
 };
 
 struct sim {
@@ -559,6 +563,8 @@ unsigned bank_put_prepare(struct sim *s, uint32_t tx, unsigned group, struct buf
 unsigned bank_put_decide(struct sim *s, uint32_t tx, bool commit, struct buf *out);
 unsigned bank_put_ask(struct sim *s, uint32_t tx, struct buf *out);
 unsigned bank_put_finish(struct sim *s, uint32_t tx, unsigned group, bool commit, struct buf *out);
+unsigned bank_put_commit(struct sim *s, uint32_t tx, struct buf *out);
+unsigned bank_put_inquire(const struct sim *s, uint32_t tx, bool cancel, struct buf *out);
 unsigned bank_put_read(const struct sim *s, unsigned group, struct buf *out);
 unsigned bank_put_scan(const struct sim *s, unsigned group, bool reverse, struct buf *out);  /* all accounts, strongly */
 unsigned bank_put_plain(struct sim *s, uint32_t tx, struct buf *out);

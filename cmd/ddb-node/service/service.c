@@ -238,6 +238,12 @@ static void handle_request(struct node *n, uint64_t conn, uint64_t rid, unsigned
 	case MSG_tx_finish:
 		tx_finish(n, conn, rid, body);
 		break;
+	case MSG_tx_commit:
+		tx_commit(n, conn, rid, body);
+		break;
+	case MSG_tx_inquire:
+		tx_inquire(n, conn, rid, body);
+		break;
 	case MSG_tx_get:
 		tx_get(n, conn, rid, body);
 		break;
@@ -287,6 +293,8 @@ static bool takes_turns(unsigned type, struct bytes body)
 	case MSG_changes:
 	case MSG_tx_prepare:
 	case MSG_tx_finish:
+	case MSG_tx_commit:
+	case MSG_tx_inquire:
 	case MSG_tx_get:
 	case MSG_sums_read:
 	case MSG_global_ask:

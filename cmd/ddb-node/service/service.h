@@ -32,7 +32,7 @@ void service_options_default(struct service_options *o);
 
 struct service_metrics {
 	struct metrics_count gets, writes, scans, expired, tx_prepared, tx_committed, tx_cancelled, tx_conflicts,
-		tx_recovered, index_changes, index_gaps;
+		tx_recovered, tx_one_phase, index_changes, index_gaps;
 	struct metrics_count throttled[2];                     /* reads, writes */
 	struct metrics_count index_throttled;                  /* writes refused at the cap of an index partition */
 	struct metrics_count queued[2];                        /* requests of clients, background requests */

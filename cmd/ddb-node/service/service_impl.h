@@ -15,6 +15,7 @@
 #include "service/scheduler.h"
 #include "service/service.h"
 #include "service/ttl.h"
+#include "service/tx_session.h"
 
 struct parked; /* a request that waits for a moment, because its group is being split */
 STAILQ_HEAD(parked_list, parked);
@@ -43,6 +44,7 @@ struct service_group {            /* what the service keeps of a group */
 	struct horizon horizon; /* as of the newest proposed state, if horizon_known (horizon_of) */
 	bool horizon_known;
 	struct sweep sweep;
+	struct tx_session_sweep sessions;
 	struct caps caps;
 	struct heat *heat;         /* heat.c's; NULL: the replica has had no work lately */
 	uint64_t store_wait_until; /* a split waits for the store until then; 0: none does */
@@ -124,9 +126,11 @@ void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 void scrub_barrier(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void scrub_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
-/* --- tx.c, tx_prepare.c, tx_recover.c */
+/* --- tx.c, tx_prepare.c, tx_commit.c, tx_recover.c */
 void tx_prepare(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
+void tx_commit(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
+void tx_inquire(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 uint64_t tx_oldest_lock(struct node *n, struct group *g); /* time of the oldest chosen lock; UINT64_MAX: none */
 void tx_ask(struct node *n, struct bytes body);

@@ -10,6 +10,7 @@
 #include "data/ledger.h"
 #include "expr/expr_eval.h"
 #include "item/item.h"
+#include "service/index/index_stream.h"
 #include "service/tx_impl.h"
 
 static const char malformed[] = "malformed request";
@@ -115,7 +116,9 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	} else if (v != RESULT_OK) {
 		reply_refuse(n, g, conn, rid, MSG_tx_finished, v, NULL);
 	} else {
-		msg_put_tx_finished(&out, &(struct msg_tx_finished){ .result = RESULT_OK }, MSG_VERSION);
+		struct bytes text = any ? index_stream_wait_text(n, g) : BYTES_NONE;
+
+		msg_put_tx_finished(&out, &(struct msg_tx_finished){ .result = RESULT_OK, .text = text }, MSG_VERSION);
 		(any ? reply_when_chosen : reply_when_leased)(n, g, f.depends, conn, rid, MSG_tx_finished,
 		                                              buf_view(&out));
 	}

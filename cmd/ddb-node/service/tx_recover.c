@@ -10,7 +10,8 @@
 #include "item/item_edit.h"
 #include "service/tx_impl.h"
 
-#define ASKS_MAX 64u /* transactions that a group asks about in one tick */
+#define ASKS_MAX 64u   /* transactions that a group asks about in one tick */
+#define FENCE_S 86400u /* how long a fence stays; a coordinator waits for its begin for seconds */
 
 static void query_ledger(struct node *n, const struct tx_lock *l)
 {
@@ -71,40 +72,66 @@ static bool attribute_is(struct bytes item, const char *name, uint8_t tag, struc
 	return item_get(item, bytes_str(name), &v) && v.tag == tag && bytes_eq(v.body, wanted);
 }
 
-/*
- * Cancel a pending transaction.  Either this write comes first, or the coordinator's, which has the condition that the
- * state is P.
- */
-static void cancel_pending(struct node *n, struct group *g, struct bytes key, struct bytes item)
+static bool has_state(const struct image *row, struct bytes txid, const char *state)
+{
+	return row->found && attribute_is(row->item, LEDGER_ID, ITEM_B, txid) &&
+	       attribute_is(row->item, LEDGER_STATE, ITEM_S, bytes_str(state));
+}
+
+/* Either this write comes first, or the coordinator's, which has the condition that the state is P. */
+static void add_cancelled(struct mutation *c, struct bytes key, struct bytes item)
 {
 	struct item_step step = { .name = BYTES_LIT(LEDGER_STATE) };
 	struct buf state = { 0 }, row = { 0 };
-	struct mutation c;
-	uint64_t slot;
 
 	buf_u8(&state, ITEM_S);
 	buf_lenbytes(&state, BYTES_LIT(LEDGER_CANCELLED));
-	if (item_edit(&row, item, &(struct item_edit){ &step, 1, buf_view(&state) }, 1) == ITEM_EDIT_OK) {
-		mutation_begin(&c, n, g);
-		mutation_item(&c, &(struct mutation_item){ .key = key, .old = item, .new = buf_view(&row) });
-		mutation_propose(&c, 0, &slot);
-		mutation_fini(&c);
-	}
+	if (item_edit(&row, item, &(struct item_edit){ &step, 1, buf_view(&state) }, 1) == ITEM_EDIT_OK)
+		mutation_item(c, &(struct mutation_item){ .key = key, .old = item, .new = buf_view(&row) });
 	buf_fini(&state);
 	buf_fini(&row);
 }
 
-/*
- * What the ledger's row decides; 0: nothing yet.  Without a row the transaction is cancelled, because a commit needs
- * the row.
- */
-static uint8_t outcome_of(const struct image *im, struct bytes txid)
+static void add_fence(struct mutation *c, struct bytes key)
 {
-	if (!im->found || !attribute_is(im->item, LEDGER_ID, ITEM_B, txid))
-		return MSG_TX_CANCELLED;
-	if (attribute_is(im->item, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED)))
-		return MSG_TX_COMMITTED;
-	return attribute_is(im->item, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_CANCELLED)) ? MSG_TX_CANCELLED : 0;
+	struct item_build b;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT(LEDGER_STATE)), item_build_s(&b, BYTES_LIT(LEDGER_CANCELLED));
+	item_build_name(&b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(&b, turn_wall_us(c->n) / 1000000 + FENCE_S);
+	item_build_close(&b);
+	mutation_item(c, &(struct mutation_item){ .key = key, .new = item_build_view(&b) });
+	item_build_fini(&b);
+}
+
+/*
+ * An attempt that is not committed counts as cancelled once it can never be: its row is not pending, and its fence
+ * keeps a late begin from writing one.  Proposes what that lacks.  True: it is so, and chosen.
+ */
+static bool cancel(struct node *n, struct group *g, const struct msg_tx_ask *m, const struct image *row)
+{
+	bool pending = has_state(row, m->txid, LEDGER_PENDING), cancelled = false;
+	struct image fence = { 0 };
+	struct buf key = { 0 };
+	struct mutation c;
+	uint64_t slot;
+
+	ledger_fence_key(&key, m->ledger_key, m->txid);
+	mutation_begin(&c, n, g);
+	if (image_get(n, g, buf_view(&key), OVERLAY_NEWEST, &fence)) {
+		cancelled = !pending && fence.found && fence.slot <= group_chosen(g);
+		if (pending)
+			add_cancelled(&c, m->ledger_key, row->item);
+		if (!fence.found)
+			add_fence(&c, buf_view(&key));
+	}
+	if (mutation_any(&c) && !row->locked && replica_room(n) == RESULT_OK)
+		mutation_propose(&c, 0, &slot);
+	mutation_fini(&c);
+	buf_fini(&fence.row);
+	buf_fini(&key);
+	return cancelled;
 }
 
 /* Below FORMAT_LEVEL_COMMIT_TIMES the other node may be of a version that knows no commit timestamps. */
@@ -125,29 +152,22 @@ static void send_outcome(struct node *n, const struct msg_tx_ask *m, uint8_t sta
 void tx_ask(struct node *n, struct bytes body)
 {
 	struct msg_tx_ask m;
-	struct image im = { 0 };
+	struct image row = { 0 };
 	struct group *g;
-	uint8_t state;
-	bool pending;
 
-	if (!msg_get_tx_ask(body, &m, MSG_VERSION) || m.txid.n != LEDGER_ID_N) {
+	if (!msg_get_tx_ask(body, &m, MSG_VERSION) || m.txid.n != LEDGER_ID_N ||
+	    m.ledger_key.n > TX_LOCK_LEDGER_KEY_MAX) {
 		replica_bad_message(n);
 		return;
 	}
 	g = split_successor(n, m.group, m.ledger_key);
-	if (g == NULL)
-		return;
-	if (image_get(n, g, m.ledger_key, OVERLAY_NEWEST, &im)) {
-		state = outcome_of(&im, m.txid);
-		pending = state == 0 && attribute_is(im.item, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_PENDING));
-		if (pending && !im.locked && replica_room(n) == RESULT_OK)
-			cancel_pending(n, g, m.ledger_key, im.item);
-		if (im.slot > group_chosen(g) || !group_may_serve(n, g))
-			state = 0;
-		if (state != 0)
-			send_outcome(n, &m, state, im.item);
+	if (g != NULL && image_get(n, g, m.ledger_key, OVERLAY_NEWEST, &row)) {
+		bool committed = has_state(&row, m.txid, LEDGER_COMMITTED);
+
+		if ((committed || cancel(n, g, &m, &row)) && row.slot <= group_chosen(g) && group_may_serve(n, g))
+			send_outcome(n, &m, committed ? MSG_TX_COMMITTED : MSG_TX_CANCELLED, row.item);
 	}
-	buf_fini(&im.row);
+	buf_fini(&row.row);
 }
 
 static void finish_in_group(struct node *n, struct group *g, const struct msg_tx_told *m)

@@ -14,7 +14,11 @@ TEST(what_is_prepared_stays_as_it_was_and_belongs_to_its_transaction)
 	CHECK_INT(write_one(&b, MSG_OP_PUT, "k", "other", "attribute_exists(pk)"), RESULT_CONFLICT);
 	CHECK_INT(write_one(&b, MSG_OP_DELETE, "k", NULL, NULL), RESULT_CONFLICT);
 	CHECK_INT(prepare_one(&b, TX2, later(&b), MSG_OP_PUT, "k", "other"), RESULT_CONFLICT);
+	CHECK(results == 1 && result[0].time > 0);       /* of two requests with one token, one gives way in a moment */
+	token = "another-row";
+	CHECK_INT(prepare_one(&b, TX2, later(&b), MSG_OP_PUT, "k", "other"), RESULT_CONFLICT);
 	CHECK(results == 1 && result[0].result == RESULT_CONFLICT && result[0].time == 0);
+	token = "ledger-row";
 	CHECK_INT(FINISH(&b, TX2, true, "k"), RESULT_OK);
 	CHECK_STR(get(&b, "k"), "old");
 	CHECK_INT(FINISH(&b, TX1, true, "k"), RESULT_OK);
@@ -325,14 +329,12 @@ TEST(only_what_is_chosen_is_told)
 	struct bench b;
 
 	start(&b);
-	CHECK_INT(asked_for(&b, TX1), MSG_TX_CANCELLED);         /* no row */
 	put_ledger(&b, TX1, "P");
 	CHECK_INT(asked_for(&b, TX1), 0);                /* now it proposes X */
 	CHECK_INT(asked_for(&b, TX1), 0);                /* which is not chosen yet */
 	run(&b, 50000);
 	CHECK_INT(asked_for(&b, TX1), MSG_TX_CANCELLED);
 	CHECK_STR(ledger_state(&b), "X");
-	CHECK_INT(asked_for(&b, TX2), MSG_TX_CANCELLED);         /* the row is another's */
 	put_ledger(&b, TX2, "C");
 	CHECK_INT(asked_for(&b, TX2), MSG_TX_COMMITTED);
 	CHECK_INT(asked_for(&b, BYTES_LIT("short")), 0);
@@ -340,6 +342,47 @@ TEST(only_what_is_chosen_is_told)
 	run(&b, 50000);
 	CHECK_INT(asked_for(&b, TX2), 0);
 	stop(&b);
+}
+
+static unsigned begin_beside(struct bench *b, struct bytes txid)
+{
+	struct buf ops = { 0 }, key = { 0 }, check = { 0 };
+	struct bytes rest, part;
+	struct msg_op op;
+
+	ledger_fence_key(&key, LEDGER, txid);
+	add_op(&check, MSG_OP_CHECK, "fence", NULL, "attribute_not_exists(#state)");
+	rest = buf_view(&check);
+	assert(msg_list_next(&rest, &part) && msg_get_op(part, &op, MSG_VERSION));
+	op.key = buf_view(&key);
+	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
+	buf_fini(&key);
+	buf_fini(&check);
+	return write_ops(b, &ops);
+}
+
+TEST(an_attempt_is_cancelled_only_behind_a_fence)
+{
+	static const char *const states[] = { NULL, "P", "X" };
+	struct bench b;
+
+	for (int own = 0; own < 2; own++)
+		for (size_t i = 0; i < 3; i++) {
+			start(&b);
+			if (states[i] != NULL)
+				put_ledger(&b, own ? TX1 : TX2, states[i]);
+			CHECK_INT(begin_beside(&b, TX1), RESULT_OK);
+			CHECK_INT(asked_for(&b, TX1), 0);
+			CHECK_INT(asked_for(&b, TX1), 0);
+			run(&b, 50000);
+			CHECK_INT(asked_for(&b, TX1), MSG_TX_CANCELLED);
+			if (!own && states[i] != NULL)
+				CHECK_STR(ledger_state(&b), states[i]);
+			CHECK_INT(write_one(&b, MSG_OP_DELETE, "ledger-row", NULL, NULL), RESULT_OK);
+			CHECK_INT(begin_beside(&b, TX1), RESULT_CONDITION_FAILED);
+			CHECK_INT(begin_beside(&b, TX2), RESULT_OK);
+			stop(&b);
+		}
 }
 
 TEST(nobody_is_believed_about_what_was_not_asked)
@@ -454,5 +497,6 @@ CHECK_MAIN(X(what_is_prepared_stays_as_it_was_and_belongs_to_its_transaction) X(
 	   X(a_prepare_may_be_repeated_until_all_is_over) X(an_item_from_the_future_takes_others_along)
 	   X(what_is_no_request_is_refused) X(a_reader_sees_what_is_locked_and_what_has_changed)
 	   X(the_ledger_is_asked_what_became_of_it) X(what_is_undecided_is_cancelled) X(many_left_alone_are_free_as_soon)
+	   X(an_attempt_is_cancelled_only_behind_a_fence)
 	   X(only_what_is_chosen_is_told) X(nobody_is_believed_about_what_was_not_asked) X(only_a_leader_answers)
 	   X(locks_outlive_the_process) X(large_items_fill_several_entries))

@@ -154,6 +154,8 @@ static inline void add_op(struct buf *ops, uint8_t kind, const char *key, const 
 	if (kind == MSG_OP_PUT)
 		op.item = item_in(&item, key, v);
 	if (condition != NULL) {
+		if (strstr(condition, "#state") != NULL)
+			expr_subst_name(&subst, BYTES_LIT("#state"), BYTES_LIT(LEDGER_STATE));
 		assert(expr_subst_seal(&subst, &err) && expr_compile_condition(bytes_str(condition), &subst, &program, &err));
 		op.condition = buf_view(&program);
 	}
@@ -197,20 +199,28 @@ static inline unsigned write_one(struct bench *b, uint8_t kind, const char *key,
 static struct msg_tx_result result[100];         /* of the last prepare */
 static size_t results;
 
-static inline unsigned prepare(struct bench *b, struct bytes txid, uint64_t timestamp, struct buf *ops)
+static inline unsigned prepared(struct bench *b)
 {
-	struct buf out = { 0 };
 	struct msg_tx_prepared a;
 	struct bytes rest, part;
 
-	msg_put_tx_prepare(&out, &(struct msg_tx_prepare){ .group = 1, .table = 1, .schema = 1, .txid = txid, .timestamp = timestamp,
-		.ledger_group = 1, .ledger_key = LEDGER, .ops = buf_view(ops) }, MSG_VERSION);
-	ask(b, MSG_tx_prepare, &out);
-	buf_fini(ops);
 	assert(b->type == MSG_tx_prepared && msg_get_tx_prepared(buf_view(&b->body), &a, MSG_VERSION));
 	for (results = 0, rest = a.results; msg_list_next(&rest, &part); results++)
 		assert(msg_get_tx_result(part, &result[results], MSG_VERSION));
 	return a.result;
+}
+
+static const char *token = "ledger-row";         /* the ledger's key in the next prepare */
+
+static inline unsigned prepare(struct bench *b, struct bytes txid, uint64_t timestamp, struct buf *ops)
+{
+	struct buf out = { 0 };
+
+	msg_put_tx_prepare(&out, &(struct msg_tx_prepare){ .group = 1, .table = 1, .schema = 1, .txid = txid, .timestamp = timestamp,
+		.ledger_group = 1, .ledger_key = bytes_str(token), .ops = buf_view(ops) }, MSG_VERSION);
+	ask(b, MSG_tx_prepare, &out);
+	buf_fini(ops);
+	return prepared(b);
 }
 
 static inline unsigned prepare_one(struct bench *b, struct bytes txid, uint64_t timestamp, uint8_t kind, const char *key, const char *v)

@@ -1,0 +1,69 @@
+#include "service/tx_session.h"
+
+#include "service/mutation.h"
+#include "store/system_row.h"
+
+#define SLICE_ROWS 64u
+
+bool tx_session_get(struct node *n, struct group *g, uint64_t session, struct tx_session *out)
+{
+	struct system_key key = system_row_session(session);
+
+	*out = (struct tx_session){ .last.attempt = 0 };
+	return image_get(n, g, system_row_view(&key), OVERLAY_NEWEST, &out->row) &&
+	       (!out->row.found || msg_get_tx_attempt(out->row.item, &out->last, MSG_VERSION));
+}
+
+void tx_session_fini(struct tx_session *s)
+{
+	buf_fini(&s->row.row);
+}
+
+void tx_session_put(struct mutation *c, uint64_t session, const struct msg_tx_attempt *last)
+{
+	struct system_key key = system_row_session(session);
+	struct buf row = { 0 };
+
+	msg_put_tx_attempt(&row, last, MSG_VERSION);
+	mutation_row(c, system_row_view(&key), buf_view(&row));
+	buf_fini(&row);
+}
+
+/* Sessions are random numbers, so the keys of items may lie among theirs.  False: the pass has reached its end. */
+static bool sweep_slice(struct mutation *c, struct tx_session_sweep *s)
+{
+	struct system_key from = system_row_session(s->from), last = system_row_session(UINT64_MAX);
+	struct row_iter m;
+	unsigned rows = 0;
+	bool more = false;
+
+	row_iter_open(&m, c->n, c->g, system_row_view(&from), BYTES_NONE, false, OVERLAY_NEWEST);
+	while (!more && row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&last)) <= 0) {
+		if (system_row_kind(m.key, &s->from) != SYSTEM_ROW_SESSION)
+			continue;
+		more = rows++ == SLICE_ROWS;
+		if (!more && m.image.version <= s->slot)
+			mutation_row(c, m.key, BYTES_NONE);
+	}
+	row_iter_close(&m);
+	return more;
+}
+
+/* Rows whose deletes could not be proposed stay until the next pass. */
+void tx_session_sweep(struct node *n, struct group *g)
+{
+	struct tx_session_sweep *s = &service_group(g)->sessions;
+	struct mutation c;
+	uint64_t slot;
+
+	if (s->at == 0)
+		*s = (struct tx_session_sweep){ .at = turn_now(n) + TX_SESSION_KEEP_US, .slot = group_chosen(g) };
+	if (turn_now(n) < s->at)
+		return;
+	mutation_begin(&c, n, g);
+	if (!sweep_slice(&c, s))
+		s->at = 0;
+	if (mutation_any(&c))
+		mutation_propose(&c, 0, &slot);
+	mutation_fini(&c);
+}
