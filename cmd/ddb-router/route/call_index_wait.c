@@ -88,7 +88,8 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 
 struct call_request call_index_wait(struct router *r, const struct route_table *t, const struct call_request *q)
 {
-	bool writes = q->type == MSG_write || q->type == MSG_tx_finish;
+	bool writes = q->type == MSG_write || q->type == MSG_tx_finish || q->type == MSG_tx_commit ||
+	              q->type == MSG_tx_inquire;
 	struct call_request out = *q;
 	struct index_wait *s;
 

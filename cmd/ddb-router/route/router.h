@@ -64,6 +64,7 @@ struct router {
 	size_t held_bytes;                 /* counts towards ROUTER_HELD_BYTES_MAX */
 	unsigned tx_behind;                /* answered transactions whose row in the ledger is not marked as done yet */
 	void (*tx_idle)(struct router *r); /* called when tx_behind becomes 0; may be NULL */
+	struct buf tx_sessions;            /* the last attempts' ids of the idle sessions (op_tx_one_phase.c) */
 	/* the timestamp of the ledger's last answer, and clock_us when it was asked; 0: none yet */
 	uint64_t ledger_us, ledger_at_us;
 	struct router_metrics metrics;

@@ -79,6 +79,8 @@ static void free_tx(struct op_tx *tx)
 	buf_fini(&tx->ledger.pk);
 	buf_fini(&tx->ledger.key);
 	buf_fini(&tx->ledger.reads);
+	buf_fini(&tx->low);
+	buf_fini(&tx->other.low);
 	free(tx);
 }
 
@@ -167,9 +169,9 @@ static bool is_in(const struct route_part *p, struct bytes key)
 	return bytes_cmp(key, p->low) >= 0 && (p->high.n == 0 || bytes_cmp(key, p->high) < 0);
 }
 
-static bool is_whole(void *arg, const struct route_part *p)
+bool op_tx_is_whole(void *participant, const struct route_part *p)
 {
-	const struct op_tx_participant *s = arg;
+	const struct op_tx_participant *s = participant;
 
 	for (const struct op_tx_item *i = s->first; i != NULL; i = i->next)
 		if (!is_in(p, op_tx_key(s->tx, i)))
@@ -238,7 +240,7 @@ static void send_to_participant(struct op_tx_participant *s)
 	                                   .key = op_tx_key(tx, s->first),
 	                                   .deadline_ms = tx->sending.deadline_ms,
 	                                   .encode = tx->sending.encode,
-	                                   .whole = is_whole,
+	                                   .whole = op_tx_is_whole,
 	                                   .done = on_answer,
 	                                   .arg = s });
 }

@@ -3,7 +3,7 @@
  * say what nodes do.  The steps are in cmd/ddb-router/DESIGN, Transactions.
  *
  * Whoever first changes the ledger row's state P decides the outcome: this router, or a node that has waited too long.
- * Every step is idempotent, so the router repeats a step whose outcome is unknown.
+ * The router repeats a step whose outcome is unknown; after a commit in one phase it asks for the outcome instead.
  * Source: Idziorek et al., "Distributed Transactions at Scale in Amazon DynamoDB", USENIX ATC 2023.
  * Does not: finish the transactions of a router that died; the nodes do that.
  */
@@ -126,22 +126,35 @@ struct op_tx {
 	void (*then)(struct op_tx *tx); /* called when the current step is complete */
 
 	/* Writes */
-	uint8_t id[LEDGER_ID_N], hash[OP_TX_HASH_N];
+	uint8_t id[LEDGER_ID_N], hash[OP_TX_HASH_N]; /* of the attempt, and of the request */
 	enum result failed;
 	uint64_t timestamp, later; /* microseconds; later: the timestamp that conflicts demand for a retry, or 0 */
 	uint64_t commit;           /* the commit timestamp, once all items are locked; 0: there is none */
+	bool needs_two_phases;     /* an attempt in one phase has come to nothing */
+	struct buf low;            /* of an attempt in one phase: the first key of its group */
+	unsigned beside;           /* how many of the two are under way: the begin, and the prepares beside it */
+	unsigned begun;            /* enum op_tx_fate of that begin */
 	struct {
 		struct route_table *route; /* held */
 		struct buf pk, key;
+		bool has_token; /* pk is the client's token, and not random */
 		uint64_t group; /* once the row is there */
 		unsigned step, attempts;
 		uint64_t asked_us; /* clock_us of the last attempt */
 		bool doubt;        /* an attempt of this step may have been executed */
-		struct buf reads;  /* from the row of an earlier request: its read units (ledger.h) */
-		bool finished;     /* from the row of an earlier request: all items have been changed */
+		struct buf reads;  /* the row's read units (ledger.h) */
+		bool replaces;     /* the next begin may replace a deferred row of the attempt `other.id` */
 		void (*then)(struct op_tx *tx, unsigned fate);
 		enum result failed; /* with OP_TX_FAILED */
 	} ledger;
+	struct { /* the attempt that the token's row names, if it is not this one */
+		uint8_t id[LEDGER_ID_N];
+		uint64_t commit;
+		bool finished; /* committed, and all items have been changed */
+		bool stale;    /* deferred for so long that its coordinator is taken for dead */
+		uint64_t table;
+		struct buf low;
+	} other;
 };
 
 /* --- op_tx.c ------------------------------------------------------------------------------------------------------ */
@@ -169,7 +182,8 @@ void op_tx_send(struct op_tx *tx, unsigned type, uint64_t deadline_ms,
                 void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                 void (*next)(struct op_tx *tx));
 void op_tx_participant_done(struct op_tx_participant *s, enum result result);
-void op_tx_due(struct op_tx *tx); /* mark every participant as due */
+void op_tx_due(struct op_tx *tx);                                   /* mark every participant as due */
+bool op_tx_is_whole(void *participant, const struct route_part *p); /* does p have all its items? */
 /* Keeps an item for the answer; false if there is no memory for it. */
 bool op_tx_keep(struct op_tx *tx, struct op_tx_item *i, struct bytes item);
 /* The first error of a participant that is not a cancellation reason; RESULT_OK if there is none. */
@@ -194,13 +208,25 @@ enum djson_result op_tx_read_items(struct op_tx *tx, struct json_read *r, struct
  */
 uint64_t op_tx_ledger_safe_time(const struct router *r);
 
-enum op_tx_step { OP_TX_BEGIN, OP_TX_COMMIT, OP_TX_CANCEL, OP_TX_DONE };
+/* May transactions take fewer rounds?  That is FORMAT_LEVEL_SHORT_TRANSACTIONS. */
+bool op_tx_ledger_allows_short(const struct op_tx *tx);
+
+enum op_tx_step {
+	OP_TX_BEGIN,        /* the row is written, with P */
+	OP_TX_BEGIN_BESIDE, /* the same while items are being locked, so it heeds a fence */
+	OP_TX_COMMIT,       /* from P to C */
+	OP_TX_DONE,         /* the row with C may go, or expire */
+	OP_TX_DEFER,        /* the row is written, with D */
+	OP_TX_SETTLE,       /* from D to C, and done */
+	OP_TX_CANCEL,       /* the row is deleted, unless it has C */
+};
 enum op_tx_fate {
 	OP_TX_WRITTEN,  /* the step is done */
-	OP_TX_REPEATED, /* BEGIN: the token's transaction is committed; tx->id is now its id */
+	OP_TX_REPEATED, /* the token's transaction is committed: tx->other */
+	OP_TX_DEFERRED, /* a group knows whether it is: tx->other */
 	OP_TX_RUNNING,
-	OP_TX_MISMATCH, /* BEGIN: another request has the token */
-	OP_TX_LOST,     /* COMMIT: the transaction has been cancelled */
+	OP_TX_MISMATCH, /* another request has the token */
+	OP_TX_LOST,     /* nodes have cancelled the attempt */
 	OP_TX_FAILED,   /* certainly not written; the error is in tx->ledger.failed */
 	OP_TX_DOUBT,    /* may have been written, or may still be */
 };
@@ -216,10 +242,9 @@ void op_tx_ledger_find(struct op_tx *tx, void (*next)(struct op_tx *tx));
  */
 void op_tx_ledger_write(struct op_tx *tx, enum op_tx_step step, uint64_t deadline_ms,
                         void (*then)(struct op_tx *tx, unsigned fate));
-/*
- * After OP_TX_REPEATED: put the capacity that this request consumes into table->units.  False if the row does not have
- * it.
- */
+/* Compute tx->ledger.reads from the sizes of the items, before OP_TX_COMMIT or OP_TX_SETTLE. */
+void op_tx_ledger_note_reads(struct op_tx *tx);
+/* For a repeated request: put the capacity that it consumes into table->units.  False if the row does not have it. */
 bool op_tx_ledger_reads(struct op_tx *tx);
 
 /* --- op_tx_get.c, op_tx_answer.c ---------------------------------------------------------------------------------- */

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "data/attr.h"
 #include "op/tx/op_tx.h"
+#include "proto/format_level.h"
 #include "route/call.h"
 #include "route/pause.h"
 
@@ -100,6 +101,14 @@ void op_tx_ledger_find(struct op_tx *tx, void (*next)(struct op_tx *tx))
 	next(tx);
 }
 
+bool op_tx_ledger_allows_short(const struct op_tx *tx)
+{
+	uint64_t level;
+
+	return attr_u64(tx->ledger.route->table.definition, LEDGER_LEVEL, UINT32_MAX, &level) &&
+	       level >= FORMAT_LEVEL_SHORT_TRANSACTIONS;
+}
+
 /* --- the ledger's clock ------------------------------------------------------------------------------------------- */
 
 /* The time on the ledger's leader, estimated from its last answer.  0: this router has had none. */
@@ -182,24 +191,28 @@ static struct bytes id_of(const struct op_tx *tx)
 	return (struct bytes){ tx->id, sizeof tx->id };
 }
 
-static void whole_row(const struct op_tx *tx, struct item_build *b)
+static void whole_row(const struct op_tx *tx, const char *state, struct item_build *b)
 {
 	item_build_reset(b);
 	item_build_item(b);
 	item_build_name(b, BYTES_LIT(LEDGER_PK)), item_build_s(b, buf_view(&tx->ledger.pk));
 	item_build_name(b, BYTES_LIT(LEDGER_ID)), item_build_b(b, id_of(tx));
-	item_build_name(b, BYTES_LIT(LEDGER_STATE)), item_build_s(b, BYTES_LIT(LEDGER_PENDING));
+	item_build_name(b, BYTES_LIT(LEDGER_STATE)), item_build_s(b, bytes_str(state));
 	item_build_name(b, BYTES_LIT(LEDGER_HASH)), item_build_b(b, (struct bytes){ tx->hash, sizeof tx->hash });
 	item_build_name(b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(b, row_expiry(tx));
 	item_build_name(b, BYTES_LIT(LEDGER_TIME)), item_build_u64(b, clock_wall_us());
+	if (tx->ledger.step == OP_TX_DEFER) {
+		item_build_name(b, BYTES_LIT(LEDGER_TABLE_ID)), item_build_u64(b, tx->table->route->table.id);
+		item_build_name(b, BYTES_LIT(LEDGER_LOW)), item_build_b(b, buf_view(&tx->low));
+	} else if (tx->ledger.step == OP_TX_SETTLE) {
+		item_build_name(b, BYTES_LIT(LEDGER_READS)), item_build_b(b, buf_view(&tx->ledger.reads));
+	}
 	item_build_close(b);
 }
 
-/* A row with a token stays for a while after its transaction, because the client may send the token again. */
-static bool has_token(const struct op_tx *tx)
-{
-	return tx->ledger.pk.n <= OP_TX_TOKEN_MAX;
-}
+#define ROW_IS_FREE                                                                                            \
+	"attribute_not_exists(#pk) OR #state = :x OR (#state = :p AND NOT #time BETWEEN :stale AND :soon) OR " \
+	"#until < :now"
 
 static void begin_condition(const struct op_tx *tx, struct bindings *w, struct buf *c)
 {
@@ -214,15 +227,18 @@ static void begin_condition(const struct op_tx *tx, struct bindings *w, struct b
 	bind_number(w, ":stale", now_us - OP_TX_STALE_US);
 	bind_number(w, ":soon", now_us + OP_TX_STALE_US); /* a later time means that clocks were set back */
 	bind_number(w, ":now", op_tx_ledger_safe_time(tx->r) / 1000000);
-	compile(w,
-	        "attribute_not_exists(#pk) OR #state = :x OR (#state = :p AND NOT #time BETWEEN :stale AND :soon) OR "
-	        "#until < :now",
-	        NULL, c, NULL);
+	if (tx->ledger.replaces) {
+		bind_name(w, "#id", LEDGER_ID);
+		bind_value(w, ":other", ITEM_B, (struct bytes){ tx->other.id, sizeof tx->other.id });
+		bind_value(w, ":d", ITEM_S, BYTES_LIT(LEDGER_DEFERRED));
+	}
+	compile(w, tx->ledger.replaces ? ROW_IS_FREE " OR (#id = :other AND #state = :d)" : ROW_IS_FREE, NULL, c, NULL);
 }
 
 /* A repeated request is charged for reading the larger image of each item, before or after the transaction. */
-static void put_reads(const struct op_tx *tx, struct buf *out)
+void op_tx_ledger_note_reads(struct op_tx *tx)
 {
+	buf_clear(&tx->ledger.reads);
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++) {
 		uint64_t halves = 0;
 
@@ -231,14 +247,12 @@ static void put_reads(const struct op_tx *tx, struct buf *out)
 				halves += 2 * capacity_read_halves(i->old_bytes > i->new_bytes ? i->old_bytes
 				                                                               : i->new_bytes,
 				                                   true);
-		buf_u32(out, (uint32_t)halves);
+		buf_u32(&tx->ledger.reads, (uint32_t)halves);
 	}
 }
 
 static void commit_programs(const struct op_tx *tx, struct bindings *w, struct buf *c, struct buf *u)
 {
-	struct buf reads = { 0 };
-
 	bind_name(w, "#id", LEDGER_ID);
 	bind_name(w, "#state", LEDGER_STATE);
 	bind_name(w, "#until", LEDGER_UNTIL);
@@ -247,16 +261,14 @@ static void commit_programs(const struct op_tx *tx, struct bindings *w, struct b
 	bind_value(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
 	bind_name(w, "#commit", LEDGER_COMMIT);
 	bind_number(w, ":commit", tx->commit);
-	if (has_token(tx)) {
-		put_reads(tx, &reads);
+	if (tx->ledger.has_token) {
 		bind_name(w, "#reads", LEDGER_READS);
-		bind_value(w, ":reads", ITEM_B, buf_view(&reads));
+		bind_value(w, ":reads", ITEM_B, buf_view(&tx->ledger.reads));
 	}
 	compile(w, "#id = :id AND #state = :p",
-	        has_token(tx) ? "SET #state = :c, #commit = :commit, #reads = :reads REMOVE #until"
-	                      : "SET #state = :c, #commit = :commit REMOVE #until",
+	        tx->ledger.has_token ? "SET #state = :c, #commit = :commit, #reads = :reads REMOVE #until"
+	                             : "SET #state = :c, #commit = :commit REMOVE #until",
 	        c, u);
-	buf_fini(&reads);
 }
 
 bool op_tx_ledger_reads(struct op_tx *tx)
@@ -275,8 +287,18 @@ static void put_op(const struct op_tx *tx, struct bindings *w, struct item_build
 {
 	switch (tx->ledger.step) {
 	case OP_TX_BEGIN:
+	case OP_TX_BEGIN_BESIDE:
+	case OP_TX_DEFER:
 		begin_condition(tx, w, c);
-		whole_row(tx, row);
+		whole_row(tx, tx->ledger.step == OP_TX_DEFER ? LEDGER_DEFERRED : LEDGER_PENDING, row);
+		op->kind = MSG_OP_PUT;
+		op->item = item_build_view(row);
+		break;
+	case OP_TX_SETTLE:
+		bind_name(w, "#id", LEDGER_ID);
+		bind_value(w, ":id", ITEM_B, id_of(tx));
+		compile(w, "#id = :id", NULL, c, NULL);
+		whole_row(tx, LEDGER_COMMITTED, row);
 		op->kind = MSG_OP_PUT;
 		op->item = item_build_view(row);
 		break;
@@ -284,15 +306,15 @@ static void put_op(const struct op_tx *tx, struct bindings *w, struct item_build
 		commit_programs(tx, w, c, u);
 		op->kind = MSG_OP_UPDATE;
 		break;
-	case OP_TX_DONE:
+	case OP_TX_DONE: /* a row with a token stays for a while, because the client may send the token again */
 		bind_name(w, "#id", LEDGER_ID);
 		bind_value(w, ":id", ITEM_B, id_of(tx));
-		if (has_token(tx)) {
+		if (tx->ledger.has_token) {
 			bind_name(w, "#until", LEDGER_UNTIL);
 			bind_number(w, ":until", row_expiry(tx));
 		}
-		compile(w, "#id = :id", has_token(tx) ? "SET #until = :until" : NULL, c, u);
-		op->kind = has_token(tx) ? MSG_OP_UPDATE : MSG_OP_DELETE;
+		compile(w, "#id = :id", tx->ledger.has_token ? "SET #until = :until" : NULL, c, u);
+		op->kind = tx->ledger.has_token ? MSG_OP_UPDATE : MSG_OP_DELETE;
 		break;
 	case OP_TX_CANCEL:
 		bind_name(w, "#id", LEDGER_ID);
@@ -311,6 +333,22 @@ static void key_item(const struct op_tx *tx, struct item_build *b)
 	item_build_item(b);
 	item_build_name(b, BYTES_LIT(LEDGER_PK)), item_build_s(b, buf_view(&tx->ledger.pk));
 	item_build_close(b);
+}
+
+static void put_fence_check(const struct op_tx *tx, struct buf *ops)
+{
+	struct bindings w = { .s = { 0 } };
+	struct buf key = { 0 }, c = { 0 };
+
+	ledger_fence_key(&key, buf_view(&tx->ledger.key), id_of(tx));
+	bind_name(&w, "#state", LEDGER_STATE);
+	compile(&w, "attribute_not_exists(#state)", NULL, &c, NULL);
+	MSG_LIST_PUT(ops, op,
+	             (&(struct msg_op){ .kind = MSG_OP_CHECK, .key = buf_view(&key), .condition = buf_view(&c) }),
+	             MSG_VERSION);
+	expr_subst_fini(&w.s);
+	buf_fini(&key);
+	buf_fini(&c);
 }
 
 static void encode_step(void *arg, const struct route_table *t, const struct route_part *p, unsigned version,
@@ -332,6 +370,8 @@ static void encode_step(void *arg, const struct route_table *t, const struct rou
 	op.condition = buf_view(&c);
 	op.update = buf_view(&u);
 	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
+	if (tx->ledger.step == OP_TX_BEGIN_BESIDE)
+		put_fence_check(tx, &ops);
 	msg_put_write(out,
 	              &(struct msg_write){ .group = p->group,
 	                                   .table = tx->ledger.route->table.id,
@@ -355,36 +395,65 @@ static bool row_is(struct bytes row, const char *name, uint8_t tag, struct bytes
 	return item_get(row, bytes_str(name), &found_v) && found_v.tag == tag && bytes_eq(found_v.body, v);
 }
 
-/* The step's condition has failed, perhaps because an earlier attempt succeeded.  The row shows which. */
-static enum op_tx_fate fate_from_row(struct op_tx *tx, struct bytes row)
+static struct bytes binary_of(struct bytes row, const char *name)
 {
-	bool ours = row_is(row, LEDGER_ID, ITEM_B, id_of(tx));
-	bool committed = row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
 	struct value v;
+
+	return item_get(row, bytes_str(name), &v) && v.tag == ITEM_B ? v.body : BYTES_NONE;
+}
+
+static uint64_t number_of(struct bytes row, const char *name)
+{
+	uint64_t n;
+
+	return attr_u64(row, name, UINT64_MAX, &n) ? n : 0;
+}
+
+/* The row is that of another attempt of the same request. */
+static enum op_tx_fate note_other(struct op_tx *tx, struct bytes row)
+{
+	bool committed = row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
+	uint64_t began_us = number_of(row, LEDGER_TIME), now_us = clock_wall_us();
+	struct bytes id = binary_of(row, LEDGER_ID);
+
+	if (!committed && !row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_DEFERRED)))
+		return OP_TX_RUNNING;
+	if (id.n != sizeof tx->other.id)
+		return OP_TX_MISMATCH;
+	memcpy(tx->other.id, id.p, id.n);
+	tx->other.commit = number_of(row, LEDGER_COMMIT);
+	tx->other.finished = committed && number_of(row, LEDGER_UNTIL) > 0;
+	tx->other.stale = began_us < now_us - OP_TX_STALE_US || began_us > now_us + OP_TX_STALE_US;
+	tx->other.table = number_of(row, LEDGER_TABLE_ID);
+	buf_clear(&tx->other.low);
+	buf_bytes(&tx->other.low, binary_of(row, LEDGER_LOW));
+	buf_clear(&tx->ledger.reads);
+	buf_bytes(&tx->ledger.reads, binary_of(row, LEDGER_READS));
+	tx->ledger.replaces = false;
+	return committed ? OP_TX_REPEATED : OP_TX_DEFERRED;
+}
+
+/* The step's condition has failed, perhaps because an earlier attempt succeeded.  The row shows which. */
+static enum op_tx_fate fate_of_refusal(struct op_tx *tx, const struct msg_written *m)
+{
+	struct bytes row = m->attributes;
+	bool ours = row_is(row, LEDGER_ID, ITEM_B, id_of(tx));
 
 	switch (tx->ledger.step) {
 	case OP_TX_COMMIT:
-		return ours && committed ? OP_TX_WRITTEN : OP_TX_LOST;
+		return ours && row_is(row, LEDGER_STATE, ITEM_S, BYTES_LIT(LEDGER_COMMITTED)) ? OP_TX_WRITTEN
+		                                                                              : OP_TX_LOST;
 	case OP_TX_CANCEL:
 	case OP_TX_DONE:
+	case OP_TX_SETTLE:
 		return OP_TX_WRITTEN; /* the row is gone */
 	}
+	if (m->failed > 0)
+		return OP_TX_LOST; /* there is a fence */
 	if (ours)
 		return OP_TX_WRITTEN;
-	if (!row_is(row, LEDGER_HASH, ITEM_B, (struct bytes){ tx->hash, sizeof tx->hash }))
-		return OP_TX_MISMATCH;
-	if (!committed)
-		return OP_TX_RUNNING;
-	if (!item_get(row, BYTES_LIT(LEDGER_ID), &v) || v.tag != ITEM_B || v.body.n != sizeof tx->id)
-		return OP_TX_MISMATCH;
-	memcpy(tx->id, v.body.p, sizeof tx->id);
-	if (!attr_u64(row, LEDGER_COMMIT, UINT64_MAX, &tx->commit))
-		tx->commit = 0;
-	tx->ledger.finished = item_get(row, BYTES_LIT(LEDGER_UNTIL), &v);
-	buf_clear(&tx->ledger.reads);
-	if (item_get(row, BYTES_LIT(LEDGER_READS), &v) && v.tag == ITEM_B)
-		buf_bytes(&tx->ledger.reads, v.body);
-	return OP_TX_REPEATED;
+	return row_is(row, LEDGER_HASH, ITEM_B, (struct bytes){ tx->hash, sizeof tx->hash }) ? note_other(tx, row)
+	                                                                                     : OP_TX_MISMATCH;
 }
 
 static void send_step(struct op_tx *tx);
@@ -411,7 +480,7 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 		tx->r->ledger_at_us = tx->ledger.asked_us;
 		tx->ledger.then(tx, OP_TX_WRITTEN);
 	} else if (result == RESULT_CONDITION_FAILED) {
-		tx->ledger.then(tx, fate_from_row(tx, m.attributes));
+		tx->ledger.then(tx, fate_of_refusal(tx, &m));
 	} else if ((result == RESULT_UNKNOWN || result == RESULT_UNAVAILABLE) && !tried_enough) {
 		send_step(tx);
 	} else {

@@ -55,6 +55,9 @@ static void tear_down(void)
 	clear_rows();
 	key_hasher_free(fake.router.hasher);
 	item_build_fini(&fake.build);
+	buf_fini(&fake.router.tx_sessions);
+	buf_fini(&fake.record_results);
+	free((void *)fake.ledger.table.definition.p);
 	buf_fini(&fake.out);
 	buf_fini(&fake.message);
 }
@@ -100,7 +103,7 @@ static void request(const char *op, const char *body, bool backwards)
 	json_read_init(&q->json, BYTES_NONE, JSON_DEPTH_MAX);
 	fake.ended = false;
 	fake.ncalls = fake.served = 0;
-	fake.n_ledger = fake.n_prepare = fake.n_finish = fake.n_commit = fake.n_get = 0;
+	fake.n_ledger = fake.n_prepare = fake.n_finish = fake.n_commit = fake.n_get = fake.n_one_phase = fake.n_inquire = 0;
 	fake.refused = RESULT_OK;
 	buf_clear(&fake.message);
 	buf_clear(&fake.out);
@@ -142,7 +145,7 @@ static void write_items(const char *items, const char *rest)
 	buf_fini(&b);
 }
 
-static void get_items(const char *items, const char *rest)
+static inline void get_items(const char *items, const char *rest)
 {
 	struct buf b = { 0 };
 
@@ -152,7 +155,7 @@ static void get_items(const char *items, const char *rest)
 	buf_fini(&b);
 }
 
-static struct bytes small_item(void)
+static inline struct bytes small_item(void)
 {
 	struct item_build *b = &fake.build;
 

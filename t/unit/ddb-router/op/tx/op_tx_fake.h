@@ -51,6 +51,16 @@ static struct {
 	bool big;
 	bool splits, split;                      /* from the first message to a node on, group 50 keeps the lower half of its keys; 70 has the others */
 
+	enum result commit_fails[8];             /* of tx_commit; UNKNOWN: it is carried out all the same, */
+	bool commit_drops;                       /* or not */
+	enum result inquiry_fails;
+	bool fenced;                             /* nodes have cancelled the attempt before its begin arrives */
+	uint64_t session;                        /* of the last tx_commit, or of a cancelled attempt; and its row */
+	struct msg_tx_attempt record;
+	struct buf record_results;
+	unsigned n_one_phase, n_inquire, n_applied;
+	size_t sent_before_begun;                /* calls that were started before the first was answered */
+
 	unsigned n_ledger, n_prepare, n_finish, n_commit, n_get, admins, fetches, refreshes;
 	uint8_t id[LEDGER_ID_N];                 /* of the last prepare */
 	uint64_t timestamp, begun_us;            /* begun_us: when the ledger took the row */
@@ -205,13 +215,17 @@ void route_fetch_by(struct router *r, struct bytes name, struct bytes key, uint6
 	route_fetch(r, name, key, done, arg);
 }
 
-static struct route_part parts[] = { { .group = 0 }, { .group = 1 }, { .group = 50 }, { .group = 51 }, { .group = 60 }, { .group = 61 } };
+static const uint8_t half[] = { 0x80 };
+static struct route_part parts[] = { { .group = 0 }, { .group = 1 }, { .group = 50, .high = { half, 1 } }, { .group = 51, .low = { half, 1 } },
+                                     { .group = 60, .high = { half, 1 } }, { .group = 61, .low = { half, 1 } } };
 
 struct route_part *route_part(const struct route_table *t, struct bytes key)
 {
 	static const uint8_t middle[] = { 0x40 }, end[] = { 0x80 };
 	static struct route_part halves[] = { { .group = 50, .high = { middle, 1 } }, { .group = 70, .low = { middle, 1 }, .high = { end, 1 } } };
 
+	if (key.n == 0)
+		key = BYTES_LIT("\0");
 	if (fake.split && t == &fake.table[0] && key.p[0] < 0x80)
 		return &halves[key.p[0] >= 0x40];
 	return &parts[(t == &fake.ledger ? 0 : t == &fake.table[0] ? 2 : 4) + (key.p[0] >> 7)];
@@ -280,7 +294,7 @@ static struct value attribute(struct bytes item, const char *name)
 /* The row with these attributes changed: what a node's recovery, or time, does. */
 static void change(struct row *r, const char *state, uint64_t time, uint64_t until)
 {
-	static const char *const kept[] = { LEDGER_PK, LEDGER_ID, LEDGER_HASH };
+	static const char *const kept[] = { LEDGER_PK, LEDGER_ID, LEDGER_HASH, LEDGER_TABLE_ID, LEDGER_LOW };
 	struct item_build *b = &fake.build;
 	struct value v;
 
@@ -301,25 +315,29 @@ static enum result serve_ledger(struct bytes request, struct buf *answer)
 	enum result fails = fake.n_ledger < 8 ? fake.ledger_fails[fake.n_ledger] : RESULT_OK, result = RESULT_OK;
 	bool drop = fake.n_ledger < 8 && fake.ledger_drops[fake.n_ledger];
 	struct bytes old = BYTES_NONE, rest, part;
+	bool fenced;
 	struct msg_write m;
 	struct msg_op op;
 
 	CHECK(msg_get_write(request, &m, MSG_VERSION));
 	rest = m.ops;
-	CHECK(msg_list_next(&rest, &part) && msg_get_op(part, &op, MSG_VERSION) && rest.n == 0);
+	CHECK(msg_list_next(&rest, &part) && msg_get_op(part, &op, MSG_VERSION));
+	fenced = fake.fenced && rest.n > 0;
 	CHECK(op.return_on_fail);
 	if (fake.ledger_cancels && op.kind == MSG_OP_UPDATE)
 		change(row_of(op.key), LEDGER_CANCELLED, 1, 1);
 	fake.n_ledger++;
 	fake.begun_us = 0;
 	old = row_of(op.key)->item.p != NULL ? bytes_copy(row_of(op.key)->item) : BYTES_NONE;
-	if (fails == RESULT_OK || (fails == RESULT_UNKNOWN && !drop))
+	if (fenced)
+		result = RESULT_CONDITION_FAILED;
+	else if (fails == RESULT_OK || (fails == RESULT_UNKNOWN && !drop))
 		result = apply(&op, row_of(op.key));
 	if (fails != RESULT_OK)
 		result = fails;
 	if (result == RESULT_OK)
 		fake.begun_us = clock_wall_us() + (uint64_t)fake.ledger_ahead_us;
-	msg_put_written(answer, &(struct msg_written){ .result = (uint16_t)result, .timestamp = fake.begun_us,
+	msg_put_written(answer, &(struct msg_written){ .result = (uint16_t)result, .timestamp = fake.begun_us, .failed = fenced,
 	                .attributes = result == RESULT_CONDITION_FAILED ? old : BYTES_NONE }, MSG_VERSION);
 	free((void *)old.p);
 	return result;
@@ -373,7 +391,7 @@ static enum result serve_prepare(struct bytes request, struct buf *answer)
 	CHECK(m.ledger_key.p[0] >> 7 == m.ledger_group);
 	memcpy(fake.id, m.txid.p, LEDGER_ID_N);
 	fake.timestamp = m.timestamp;
-	CHECK(m.timestamp >= fake.begun_us || fake.ledger_ahead_us > 0);
+	CHECK(m.timestamp >= fake.begun_us || fake.ledger_ahead_us > 0 || fake.ledger.table.definition.n > 0);
 	for (rest = m.ops; msg_list_next(&rest, &part);) {
 		struct msg_tx_result r = { .old_bytes = fake.big ? 300000 : 2000, .new_bytes = 10, .text = BYTES_LIT("why") };
 
@@ -400,6 +418,63 @@ static enum result serve_prepare(struct bytes request, struct buf *answer)
 	buf_fini(&results);
 	buf_fini(&units);
 	return first;
+}
+
+static enum result serve_commit(struct bytes request, struct buf *answer)
+{
+	enum result fails = fake.n_one_phase < 8 ? fake.commit_fails[fake.n_one_phase] : RESULT_OK, first = RESULT_OK;
+	struct bytes rest, part;
+	struct buf results = { 0 };
+	struct msg_tx_commit m;
+	struct msg_op op;
+
+	fake.n_one_phase++;
+	CHECK(msg_get_tx_commit(request, &m, MSG_VERSION));
+	CHECK(m.session != fake.session || m.attempt > fake.record.attempt);
+	for (rest = m.ops; msg_list_next(&rest, &part);) {
+		struct msg_tx_result r = { .old_bytes = 5000, .new_bytes = 10 };
+
+		CHECK(msg_get_op(part, &op, MSG_VERSION));
+		check_place(op.key, m.group);
+		r.result = (uint16_t)fake.refuse[number_of(op.key)];
+		first = first == RESULT_OK ? r.result : first;
+		MSG_LIST_PUT(&results, tx_result, &r, MSG_VERSION);
+	}
+	if (first == RESULT_OK && (fails == RESULT_OK || (fails == RESULT_UNKNOWN && !fake.commit_drops))) {
+		buf_clear(&fake.record_results);
+		buf_bytes(&fake.record_results, buf_view(&results));
+		fake.session = m.session;
+		fake.record = (struct msg_tx_attempt){ m.attempt, MSG_TX_COMMITTED, buf_view(&fake.record_results) };
+		fake.n_applied++;
+	}
+	first = fails != RESULT_OK ? fails : first;
+	msg_put_tx_prepared(answer, &(struct msg_tx_prepared){ .result = (uint16_t)first,
+	                    .results = fails == RESULT_OK ? buf_view(&results) : BYTES_NONE }, MSG_VERSION);
+	buf_fini(&results);
+	return first;
+}
+
+static enum result serve_inquire(struct bytes request, struct buf *answer)
+{
+	struct msg_tx_prepared a = { .result = RESULT_FENCED };
+	struct msg_tx_inquire m;
+
+	fake.n_inquire++;
+	CHECK(msg_get_tx_inquire(request, &m, MSG_VERSION));
+	CHECK_INT(m.low.n, m.group % 10);
+	if (fake.inquiry_fails != RESULT_OK) {
+		a.result = (uint16_t)fake.inquiry_fails;
+	} else if (m.session == fake.session && m.attempt <= fake.record.attempt) {
+		if (m.attempt == fake.record.attempt && fake.record.state == MSG_TX_COMMITTED)
+			a = (struct msg_tx_prepared){ .result = RESULT_OK, .results = fake.record.results };
+	} else if (m.cancel) {
+		fake.session = m.session;
+		fake.record = (struct msg_tx_attempt){ .attempt = m.attempt, .state = MSG_TX_CANCELLED };
+	} else {
+		a.result = RESULT_IN_USE;
+	}
+	msg_put_tx_prepared(answer, &a, MSG_VERSION);
+	return a.result;
 }
 
 static enum result serve_finish(struct bytes request, struct buf *answer)
@@ -459,7 +534,9 @@ static void serve_one(size_t i)
 	enum result result = RESULT_INTERNAL;
 	bool lost;
 
-	CHECK_INT(q->kind, q->type == MSG_write ? CALL_WRITE : CALL_READ_LEADER);
+	CHECK_INT(q->kind, q->type == MSG_write || q->type == MSG_tx_commit ? CALL_WRITE : CALL_READ_LEADER);
+	if (i == 0)
+		fake.sent_before_begun = fake.ncalls;
 	CHECK(q->deadline_ms <= clock_ms() + ROUTER_DEADLINE_MS);
 	fake.split |= fake.splits && q->type != MSG_write;
 	if (q->whole != NULL && !q->whole(q->arg, route_part(t, q->key))) {
@@ -475,6 +552,10 @@ static void serve_one(size_t i)
 		result = serve_prepare(buf_view(&request), &answer);
 	else if (q->type == MSG_tx_finish)
 		result = serve_finish(buf_view(&request), &answer);
+	else if (q->type == MSG_tx_commit)
+		result = serve_commit(buf_view(&request), &answer);
+	else if (q->type == MSG_tx_inquire)
+		result = serve_inquire(buf_view(&request), &answer);
 	else if (q->type == MSG_tx_get)
 		result = serve_get(buf_view(&request), &answer);
 	lost = result == RESULT_UNKNOWN || result == RESULT_UNAVAILABLE || result == RESULT_STALE_SCHEMA;
