@@ -30,6 +30,7 @@ struct conn {
 	enum state state;
 	int64_t again_ns, from_ns;
 	struct work_op op;
+	bool repeats;                                    /* op has a token and no outcome, and is to be sent again */
 	struct buf in, out;
 	struct bench_http http;
 };
@@ -164,11 +165,32 @@ static void note_good(struct load *l, const struct work_op *op, int64_t now_ns)
 	}
 }
 
+static bool is_overdue(const struct conn *c, int64_t now_ns)
+{
+	return now_ns - c->from_ns > (int64_t)LOAD_DEADLINE_MS * 1000000;
+}
+
+/* Only success and a cancellation tell what has become of all requests with a token. */
+static bool is_open(const struct conn *c, enum work_end end)
+{
+	static const char cancelled[] = "TransactionCanceledException";
+
+	return c->op.token && (end != WORK_ANSWERED ||
+	                       (c->http.status != 200 && memmem(c->http.body.p, c->http.body.n, cancelled, sizeof cancelled - 1) == NULL));
+}
+
 static void done(struct load *l, struct conn *c, enum work_end end)
 {
 	int64_t now_ns = load_now_ns();
 	bool good;
 
+	c->repeats = is_open(c, end) && !is_overdue(c, now_ns);
+	if (c->repeats) {
+		hang_up(c);
+		return;
+	}
+	if (is_open(c, end))
+		end = WORK_LOST;
 	pthread_mutex_lock(&l->lock);
 	good = work_done(l->o.work, &c->op, c->from_ns, now_ns, end, c->http.status, c->http.body);
 	l->view.good += good;
@@ -195,11 +217,25 @@ static void done(struct load *l, struct conn *c, enum work_end end)
 		hang_up(c);
 }
 
+static void send_request(struct load *l, struct conn *c)
+{
+	ssize_t n;
+
+	c->state = BUSY;
+	c->http = (struct bench_http){ 0 };
+	buf_clear(&c->in);
+	n = send(c->fd, c->out.p, c->out.n, MSG_NOSIGNAL);
+	/* Requests are small, and nothing else is under way on the connection. */
+	if (n < 0 && (errno == EPIPE || errno == ECONNRESET))
+		done(l, c, WORK_UNSENT);
+	else if (n < (ssize_t)c->out.n)
+		done(l, c, WORK_LOST);
+}
+
 /* False if nothing can be sent now. */
 static bool begin(struct load *l, struct conn *c)
 {
 	const char *name;
-	ssize_t n;
 
 	pthread_mutex_lock(&l->lock);
 	/* While it pays to leave the busy alone: at the end there are only reads, and they all have to be done. */
@@ -213,17 +249,9 @@ static bool begin(struct load *l, struct conn *c)
 		return false;
 	request(l, name, &c->out);
 	l->busy_all++;
-	c->state = BUSY;
-	c->http = (struct bench_http){ 0 };
-	buf_clear(&c->in);
 	c->from_ns = load_now_ns();
 	l->sent++;
-	n = send(c->fd, c->out.p, c->out.n, MSG_NOSIGNAL);
-	/* Requests are small, and nothing else is under way on the connection. */
-	if (n < 0 && (errno == EPIPE || errno == ECONNRESET))
-		done(l, c, WORK_UNSENT);
-	else if (n < (ssize_t)c->out.n)
-		done(l, c, WORK_LOST);
+	send_request(l, c);
 	return true;
 }
 
@@ -283,10 +311,12 @@ static void look_after(struct load *l, bool may_begin, bool paced)
 	for (unsigned i = 0; i < l->o.connections; i++) {
 		struct conn *c = &l->conns[i];
 
-		if (c->state == BUSY && now_ns - c->from_ns > (int64_t)LOAD_DEADLINE_MS * 1000000)
+		if ((c->state == BUSY || c->repeats) && is_overdue(c, now_ns))
 			done(l, c, WORK_LOST);
 		if (c->state == DOWN && now_ns >= c->again_ns)
 			dial(l, c);
+		if (c->state == IDLE && c->repeats)
+			send_request(l, c);
 		if (c->state == IDLE && may_begin && l->sent < due)
 			may_begin = begin(l, c);
 	}

@@ -193,6 +193,7 @@ static bool choose_tx(struct work *w, struct work_op *op, const unsigned *busy, 
 	if (op->kind != WORK_TX_APPEND)
 		return true;
 	op->value = ++w->values;
+	op->token = dice(w) % 2 == 0;
 	other = dice(w) % CHECK_EVERY == 0 ? pick(w, true, busy, max) : NULL;
 	if (other != NULL && !has(op, other->number)) {
 		op->checks = true;

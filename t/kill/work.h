@@ -67,6 +67,7 @@ struct work_op {
 	uint32_t list[WORK_TX_LISTS_MAX];
 	unsigned lists;
 	bool checks;                                     /* also that list `item` has `expect` elements */
+	bool token;                                      /* it has one, and is repeated until its outcome is known */
 	bool last;                                       /* of the reads at the end */
 	bool indexed;                                    /* what is written has the keys of indexes */
 };

@@ -118,7 +118,10 @@ static const char *transaction(const struct work_op *op, const char *table, unsi
 			buf_fmt(b, ",\"ConditionExpression\":\"size(l) = :n\",\"ExpressionAttributeValues\":{\":n\":{\"N\":\"%"
 			        PRIu64 "\"}}}}", op->expect);
 	}
-	buf_str(b, "]}");
+	buf_str(b, "]");
+	if (op->token)
+		buf_fmt(b, ",\"ClientRequestToken\":\"t%" PRIu64 "\"", op->tx);
+	buf_str(b, "}");
 	return read ? "TransactGetItems" : "TransactWriteItems";
 }
 
