@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
+#include "cluster/routers.h"
 #include "route/hot_keys.h"
 
 /* Sets o->path, or o->host and o->port, which point into where and *e. */
@@ -53,7 +54,12 @@ bool listen_origin_ok(const char *where, const struct origin_check *g, struct bu
 static bool add_server(struct listen *l, uv_loop_t *loop, const char *where, bool tls, const struct listen_options *o,
                        void (*handler)(struct http_req *req, void *arg), void *arg)
 {
-	struct http_options h = { .connections_max = o->connections, .guard = o->guard };
+	struct http_options h = {
+		.connections_max = o->connections,
+		.guard = o->guard,
+		.pass = o->pass,
+		.pass_arg = o->pass_arg,
+	};
 	struct http_server *s = NULL;
 	struct endpoint e;
 
@@ -105,6 +111,17 @@ const struct http_counts *listen_counts(struct listen *l)
 		.connections = a->connections + b->connections,
 	};
 	return &l->sum;
+}
+
+void listen_shed(struct listen *l, unsigned n)
+{
+	unsigned all = listen_counts(l)->connections;
+
+	for (size_t i = 0; i < l->n; i++) {
+		uint64_t its = http_counts(l->server[i])->connections;
+
+		http_shed(l->server[i], n == HTTP_SHED_ALL || all == 0 ? n : (unsigned)((n * its + all - 1) / all));
+	}
 }
 
 void listen_reload(struct listen *l)
@@ -163,16 +180,17 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 	buf_fini(&groups);
 }
 
-void listen_control(struct daemon *d, struct router *r)
+void listen_control(struct daemon *d, struct router *r, unsigned number)
 {
-	char *addr;
+	char *own = routers_addr(d->home, &d->cluster, number), *addr;
 
-	if (d->cluster.router.n == 0)
+	if (own == NULL)
 		return;
-	addr = daemon_addr(d, daemon_own(d, &d->cluster.router));
+	addr = daemon_addr(d, own);
 	if (net_listen(d->net, addr, on_message, r) == NULL)
 		log_warn("cannot listen at %s; continuing without metrics and hot keys for tools", addr);
 	free(addr);
+	free(own);
 }
 
 void listen_metrics(struct listen *l, struct buf *out)

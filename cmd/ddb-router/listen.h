@@ -14,6 +14,8 @@ struct listen_options {
 	const char *tls_cert, *tls_key, *tls_password;
 	unsigned connections;
 	const struct origin_check *guard;
+	bool (*pass)(void *arg, int fd); /* NULL, or as in struct http_options */
+	void *pass_arg;
 };
 
 struct listen { /* the router's HTTP servers */
@@ -30,7 +32,8 @@ bool listen_open(struct listen *l, uv_loop_t *loop, const struct listen_options 
                  void (*handler)(struct http_req *req, void *arg), void *arg);
 /* The address stays the same.  With two servers, each call brings the counts up to date. */
 const struct http_counts *listen_counts(struct listen *l);
-void listen_reload(struct listen *l);                       /* reads the certificate again, if there is one */
+void listen_shed(struct listen *l, unsigned n); /* as http_shed; two servers divide n by their connections */
+void listen_reload(struct listen *l);           /* reads the certificate again, if there is one */
 void listen_drain(struct listen *l, void (*drained)(void)); /* as http_drain; the servers are freed before the call */
 bool listen_ok(const char *where);                          /* can the router listen at this address? */
 /* origin_check_validate for this address, which has passed listen_ok. */
@@ -38,10 +41,10 @@ bool listen_origin_ok(const char *where, const struct origin_check *g, struct bu
 /* daemon_dial; logs the reason and returns NULL on failure. */
 struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs, enum net_role role, const char *what);
 /*
- * Serve metrics and hot keys to tools, at the router address that the cluster file has for this host, if any.  If
- * another router of this home listens there already, only that one serves them.
+ * Serve metrics and hot keys to tools, at the address of this host's router with that number (cluster/routers.h), if
+ * there is one.  If another router of this home listens there already, only that one serves them.
  */
-void listen_control(struct daemon *d, struct router *r);
+void listen_control(struct daemon *d, struct router *r, unsigned number);
 void listen_metrics(struct listen *l, struct buf *out); /* prints nothing if s is NULL */
 
 #endif

@@ -18,6 +18,7 @@
 #include "ready.h"
 #include "relay_call.h"
 #include "route/hot_keys.h"
+#include "share.h"
 #include "sts.h"
 #include "throttle/throttle.h"
 
@@ -30,6 +31,7 @@ static const char *where = "127.0.0.1:8000", *port_file, *credentials, *region;
 static const char *tls_where, *tls_cert, *tls_key, *tls_password;
 static uint64_t connections = HTTP_CONNECTIONS_DEFAULT, inflight = API_INFLIGHT_DEFAULT, ttl_change_ms = 3600000,
 		drain_wait_ms;
+static uint64_t number = 1, share_fd = DAEMON_FD_NONE;
 
 static bool no_throttle;
 
@@ -53,6 +55,9 @@ static const struct opt opts[] = {
 	       &drain_wait_ms, 0, 30000),
 	OPT_MS(0, "ttl-change", "TIME", "minimum time between changes of a table's time to live (1h)", &ttl_change_ms,
 	       0, 86400000),
+	OPT_U64(0, "number", "N", "which of this host's routers this is (1)", &number, 1, PORT_SHARE_ROUTERS_MAX),
+	OPT_U64(0, "share-fd", "FD", "do not listen; `ddb up` passes connections over this descriptor", &share_fd, 0,
+	        1 << 20),
 	OPT_END,
 };
 static const struct opt_usage usage = {
@@ -62,6 +67,7 @@ static const struct opt_usage usage = {
 };
 
 static struct listen servers;
+static struct share share;
 static struct cluster_watch cluster_file;
 static struct forward *forward;
 static struct ready *ready;
@@ -141,13 +147,28 @@ static void stop_serving(uv_timer_t *t)
 	uv_close((uv_handle_t *)&hup, NULL);
 	uv_close((uv_handle_t *)&tick, NULL);
 	throttle_stop(router.throttle);
+	share_stop(&share);
 	listen_drain(&servers, on_drained);
 }
 
-/* Load balancers poll GET /ready every few seconds, and keep sending requests until they see the 503. */
+static void on_all_passed(void)
+{
+	stop_serving(&linger);
+}
+
+/*
+ * Load balancers poll GET /ready every few seconds, and keep sending requests until they see the 503.  They must not
+ * see it if other routers go on at this port.
+ */
 static void drain(void *arg)
 {
 	(void)arg;
+	if (share.board != NULL && !atomic_load(&share.board->stopping)) {
+		share_leave(&share, on_all_passed);
+		daemon_linger(&d, SHARE_LEAVE_MS);
+		uv_timer_start(&linger, stop_serving, SHARE_LEAVE_MS, 0);
+		return;
+	}
 	if (drain_wait_ms > 0)
 		log_info("draining: serving for %.1f s more, while GET / and GET /ready answer 503",
 		         (double)drain_wait_ms / 1000);
@@ -201,7 +222,9 @@ static bool open_server(void)
 		                    .tls_key = tls_key,
 		                    .tls_password = tls_password,
 		                    .connections = (unsigned)connections,
-		                    .guard = &router.origin_check };
+		                    .guard = &router.origin_check,
+		                    .pass = share.board != NULL ? share_pass : NULL,
+		                    .pass_arg = &share };
 	bool ok = listen_open(&servers, &d.loop, &o, api_handle, router.api);
 
 	free((char *)o.port_file);
@@ -237,6 +260,9 @@ static int serve(void)
 	struct cluster_addrs archive = { .v = (char *[]){ addr }, .n = 1 };
 	int code;
 
+	if (share_fd != DAEMON_FD_NONE && !share_open(&share, (int)share_fd, (unsigned)number))
+		return DDB_EXIT_USAGE;
+	router.board = share.board;
 	router.loop = &d.loop;
 	router.net = d.net;
 	router.region = region != NULL ? region : d.cluster.region;
@@ -263,7 +289,9 @@ static int serve(void)
 	router.hot_keys = hot_keys_new();
 	router.tails = op_stream_tails_new();
 	router.readers = op_stream_queue_new(&d.loop, listen_counts(&servers));
-	listen_control(&d, &router);
+	listen_control(&d, &router, (unsigned)number);
+	if (share.board != NULL)
+		share_start(&share, &d.loop, &servers);
 	uv_signal_init(&d.loop, &hup);
 	uv_signal_start(&hup, on_hup, SIGHUP);
 	uv_timer_init(&d.loop, &linger);
@@ -311,6 +339,7 @@ int main(int argc, char **argv)
 		code = serve();
 	daemon_close(&d);
 	route_fini(&router);
+	share_close(&share);
 	api_free(router.api);
 	forward_free(forward);
 	ready_free(ready);

@@ -106,27 +106,8 @@ static void reject_connection(struct http_server *s, struct http_conn *c)
 	http_conn_close(c);
 }
 
-static void on_connection(uv_stream_t *listener, int status)
+static void serve_connection(struct http_server *s, struct http_conn *c)
 {
-	struct http_server *s = listener->data;
-	struct http_conn *c;
-	int rc;
-
-	/* Out of descriptors: libuv has accepted and closed the connection with the one it keeps in reserve. */
-	if (status < 0) {
-		s->counts.full++;
-		if (!s->full_logged)
-			log_warn("http: accept: %s", uv_strerror(status));
-		s->full_logged = true;
-		return;
-	}
-	c = http_conn_new(s);
-	rc = handle_init(s, &c->h);
-	assert(rc == 0);
-	if (uv_accept(listener, &c->h.stream) != 0) {
-		http_conn_close(c);
-		return;
-	}
 	s->counts.accepted++;
 	if (s->counts.connections > s->connections_max) {
 		reject_connection(s, c);
@@ -138,6 +119,59 @@ static void on_connection(uv_stream_t *listener, int status)
 		uv_tcp_nodelay(&c->h.tcp, 1);
 	tick_start(s);
 	http_conn_start(c);
+}
+
+static struct http_conn *connection_new(struct http_server *s)
+{
+	struct http_conn *c = http_conn_new(s);
+	int rc = handle_init(s, &c->h);
+
+	assert(rc == 0);
+	return c;
+}
+
+static void on_connection(uv_stream_t *listener, int status)
+{
+	struct http_server *s = listener->data;
+	struct http_conn *c;
+
+	/* Out of descriptors: libuv has accepted and closed the connection with the one it keeps in reserve. */
+	if (status < 0) {
+		s->counts.full++;
+		if (!s->full_logged)
+			log_warn("http: accept: %s", uv_strerror(status));
+		s->full_logged = true;
+		return;
+	}
+	c = connection_new(s);
+	if (uv_accept(listener, &c->h.stream) == 0)
+		serve_connection(s, c);
+	else
+		http_conn_close(c);
+}
+
+void http_adopt(struct http_server *s, int fd)
+{
+	struct http_conn *c = connection_new(s);
+
+	assert(s->pass != NULL && !s->draining);
+	if (uv_tcp_open(&c->h.tcp, fd) == 0) {
+		serve_connection(s, c);
+	} else {
+		close(fd);
+		http_conn_close(c);
+	}
+}
+
+void http_shed(struct http_server *s, unsigned n)
+{
+	struct http_conn *c;
+
+	assert(s->pass != NULL);
+	s->shed = n;
+	if (n == HTTP_SHED_ALL)
+		TAILQ_FOREACH(c, &s->waits[HTTP_CONN_IDLE], link)
+			http_conn_touch(c);
 }
 
 /* --- listening ---------------------------------------------------------------------------------------------------- */
@@ -264,6 +298,8 @@ static struct http_server *server_new(uv_loop_t *loop, const struct http_options
 	s->path = o->path != NULL ? mem_str(o->path) : NULL;
 	s->connections_max = connections_max(o->connections_max);
 	s->guard = o->guard;
+	s->pass = o->pass;
+	s->pass_arg = o->pass_arg;
 	s->limit_ms[HTTP_CONN_HEAD] = o->head_ms > 0 ? o->head_ms : 10000;
 	s->limit_ms[HTTP_CONN_BODY] = o->body_ms > 0 ? o->body_ms : 30000;
 	s->limit_ms[HTTP_CONN_WRITE] = s->limit_ms[HTTP_CONN_BODY];
@@ -308,7 +344,8 @@ struct http_server *http_listen(uv_loop_t *loop, const struct http_options *o,
 			s->tls = tls_ctx_new(o->tls_cert, o->tls_key, o->tls_password);
 		ok = s->tls != NULL;
 	}
-	ok = ok && (s->path != NULL ? bind_path(s) : bind_tcp(s, o, name)) == 0;
+	if (ok && s->pass == NULL)
+		ok = (s->path != NULL ? bind_path(s) : bind_tcp(s, o, name)) == 0;
 	free(name);
 	if (!ok) {
 		s->done = free_done;

@@ -1,0 +1,37 @@
+/*
+ * share: the router's side of a port that it shares with others (cluster/port_share.h).  It takes connections from the
+ * supervisor, and passes them back.
+ */
+#ifndef ROUTER_SHARE_H
+#define ROUTER_SHARE_H
+
+#include "cluster/port_share.h"
+#include "listen.h"
+
+#define SHARE_LEAVE_MS 3000 /* how long a router that restarts waits for connections that it cannot pass on */
+
+struct share {
+	struct port_share_board *board; /* NULL: the port is not shared */
+	/* private */
+	struct port_share_router *own;
+	struct listen *servers;
+	int channel;
+	uint32_t received; /* connections */
+	bool jammed;       /* the supervisor has not taken a connection in time */
+	uv_poll_t poll;
+	uv_prepare_t turn;
+	void (*empty)(void);
+};
+
+/* s is zeroed.  number: of this router, from 1 on.  False after logging why. */
+bool share_open(struct share *s, int channel, unsigned number);
+bool share_pass(void *share, int fd); /* for struct listen_options */
+void share_start(struct share *s, uv_loop_t *loop, struct listen *servers);
+/*
+ * Take no more connections, and give up the others.  empty is called from the loop if none is left before share_stop.
+ */
+void share_leave(struct share *s, void (*empty)(void));
+void share_stop(struct share *s);  /* before listen_drain; harmless if the port is not shared */
+void share_close(struct share *s); /* the same, after the loop has ended */
+
+#endif
