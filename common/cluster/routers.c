@@ -12,7 +12,6 @@
 #include "cluster/port_share.h"
 
 #define NOTE "%s/routers"
-#define NOTE_BYTES_MAX 64
 
 int routers_note(const char *home, unsigned n)
 {
@@ -34,10 +33,9 @@ unsigned routers_noted(const char *home)
 {
 	char *path = mem_fmt(NOTE, home);
 	unsigned long n = 1;
-	struct buf text;
+	struct buf text = { 0 };
 
-	buf_init(&text, NOTE_BYTES_MAX);
-	if (file_read(path, &text) == 0 && text.n < NOTE_BYTES_MAX) {
+	if (file_read(path, &text) == 0) {
 		buf_u8(&text, 0);
 		n = strtoul((const char *)text.p, NULL, 10);
 	}

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/daemon.h"
+#include "cluster/routers.h"
 #include "cluster/rpc_admin.h"
 #include "net/net.h"
 
@@ -91,9 +92,10 @@ static bool has_gac(const char *home, const char *gac)
 
 struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c, unsigned type, size_t *n)
 {
-	struct rpc_fanout *asks = mem_new((c->nodes_n + c->memds.n + c->autoadmin.n + 2 + c->router.n + c->gac.n) *
+	size_t routers, k = 0;
+	struct rpc_fanout *last = rpc_fanout_routers(home, c, type, &routers);
+	struct rpc_fanout *asks = mem_new((c->nodes_n + c->memds.n + c->autoadmin.n + 2 + routers + c->gac.n) *
 	                                  sizeof *asks);
-	size_t k = 0;
 
 	for (size_t i = 0; i < c->memds.n; i++)
 		init_request(&asks[k++], home, numbered("memds", i, c->memds.n), c->memds.v[i], type);
@@ -108,18 +110,23 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 			init_request(&asks[k++], home, numbered("gac", i, c->gac.n), c->gac.v[i], type);
 	if (daemon_has_relay(home, c)) /* those of other hosts cannot be asked */
 		init_request(&asks[k++], home, mem_str("relay"), CLUSTER_RELAY, type);
-	for (size_t i = 0; i < c->router.n; i++)
-		init_request(&asks[k++], home, numbered("router", i, c->router.n), c->router.v[i], type);
+	for (size_t i = 0; i < routers; i++)
+		asks[k++] = last[i];
+	free(last);
 	*n = k;
 	return asks;
 }
 
 struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n)
 {
-	struct rpc_fanout *asks = mem_new((c->router.n + 1) * sizeof *asks);
+	struct cluster_addrs all;
+	struct rpc_fanout *asks;
 
-	for (*n = 0; *n < c->router.n; ++*n)
-		init_request(&asks[*n], home, numbered("router", *n, c->router.n), c->router.v[*n], type);
+	routers_list(home, c, &all);
+	asks = mem_new((all.n + 1) * sizeof *asks);
+	for (*n = 0; *n < all.n; ++*n)
+		init_request(&asks[*n], home, numbered("router", *n, all.n), all.v[*n], type);
+	routers_fini(&all);
 	return asks;
 }
 

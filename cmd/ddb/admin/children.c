@@ -34,7 +34,7 @@ static int compare(const void *a, const void *b)
 	const struct children_entry *x = a, *y = b;
 	size_t i = rank_of(x->name), k = rank_of(y->name);
 
-	return i != k ? (i > k) - (i < k) : strcmp(x->name, y->name);
+	return i != k ? (i > k) - (i < k) : strverscmp(x->name, y->name);
 }
 
 static bool read_file(pid_t pid, const char *file, struct buf *out)
@@ -62,6 +62,17 @@ static pid_t parent_of(pid_t pid)
 	return parent;
 }
 
+/* The argument after this option, or NULL.  args ends with an extra NUL. */
+static const char *option_of(const struct buf *args, const char *option)
+{
+	const char *p = (const char *)args->p, *end = p + args->n - 1;
+
+	for (; p < end; p += strlen(p) + 1)
+		if (strcmp(p, option) == 0 && p + strlen(p) < end)
+			return p + strlen(p) + 1;
+	return NULL;
+}
+
 /* The name of the process, from its arguments; NULL if it is not one of the cluster's daemons. */
 static char *name_of(pid_t pid)
 {
@@ -71,13 +82,9 @@ static char *name_of(pid_t pid)
 	buf_init(&text, FILE_BYTES_MAX);
 	if (read_file(pid, "cmdline", &text) && strncmp((char *)text.p, "ddb-", 4) == 0) {
 		const char *program = (char *)text.p + 4;
+		const char *which = option_of(&text, strcmp(program, "node") == 0 ? "--node" : "--number");
 
-		for (size_t i = 0; strcmp(program, "node") == 0 && name == NULL && i + 1 < text.n;
-		     i += strlen((char *)text.p + i) + 1)
-			if (strcmp((char *)text.p + i, "--node") == 0)
-				name = mem_fmt("node-%s", (char *)text.p + i + strlen("--node") + 1);
-		if (name == NULL && strcmp(program, "node") != 0)
-			name = mem_str(program);
+		name = which != NULL ? mem_fmt("%s-%s", program, which) : mem_str(program);
 	}
 	buf_fini(&text);
 	if (name != NULL && rank_of(name) == ARRAY_LEN(order)) {

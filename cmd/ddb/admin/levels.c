@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
+#include "cluster/routers.h"
 #include "cluster/rpc_admin.h"
 #include "item/item_build.h"
 
@@ -37,6 +38,7 @@ bool levels_all_support(const struct levels *v, unsigned level)
 
 int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct levels *out)
 {
+	struct cluster_addrs routers;
 	/* ddb-gac is left out: it stores nothing, and not every cluster runs it. */
 	const struct {
 		const char *kind;
@@ -44,7 +46,7 @@ int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct 
 	} others[] = {
 		{ "autoadmin", &c->autoadmin },
 		{ "memds", &c->memds },
-		{ "router", &c->router },
+		{ "router", &routers },
 	};
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, l, c);
@@ -60,10 +62,12 @@ int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct 
 		            known != NULL ? rpc_level(l, known->addr) : (unsigned)s.nodes[i].level);
 	}
 	cluster_state_fini(&s);
+	routers_list(home, c, &routers);
 	for (size_t k = 0; k < ARRAY_LEN(others); k++)
 		for (size_t i = 0; i < others[k].a->n; i++)
 			add_process(out, mem_fmt("%s %s", others[k].kind, others[k].a->v[i]),
 			            rpc_level(l, others[k].a->v[i]));
+	routers_fini(&routers);
 	/* The relay of another host cannot be asked, and has the version of that host's router. */
 	if (daemon_has_relay(home, c))
 		add_process(out, mem_str("relay " CLUSTER_RELAY), rpc_level(l, CLUSTER_RELAY));

@@ -4,6 +4,7 @@
  * replaced, HOME/programs tells `ddb up` what to start, and deploy_note has the rest.
  */
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -21,6 +22,7 @@
 #include "cli/quote.h"
 #include "cluster/daemon.h"
 #include "cluster/home_region.h"
+#include "cluster/routers.h"
 #include "cluster/rpc.h"
 #include "deploy/commands.h"
 #include "deploy/deploy_note.h"
@@ -88,6 +90,26 @@ static bool can_run(const struct job *j)
 	return status != -1;
 }
 
+/* The routers of earlier versions listen by themselves, so only one of them can have the port. */
+static bool can_share_port(const struct job *j)
+{
+	char *program = mem_fmt("%s/ddb-router", j->dir);
+	const struct spawn_opts o = { .program = program,
+		                      .args = (const char *const[]){ "ddb-router", "--number", "1", "--version", NULL },
+		                      .out = SPAWN_NULL,
+		                      .err = SPAWN_NULL };
+	int status = 0;
+
+	if (routers_noted(j->home) > 1 && (spawn_run(&o, WAIT_FOREVER, NULL, &status) != 0 || status != 0)) {
+		log_err("%s cannot share a port with other routers, so nothing was changed; first start `ddb up` "
+		        "again without --routers",
+		        program);
+		status = -1;
+	}
+	free(program);
+	return status == 0;
+}
+
 /* --- one step */
 
 /* Wait until every partition has a quorum without the node. */
@@ -114,8 +136,8 @@ static int wait_safe(struct job *j, const char *node)
 	return code;
 }
 
-/* The address at which the process listens on this host, or NULL. */
-static const char *address_of(const struct job *j, const char *name)
+/* The address at which a process that is no router listens on this host, or NULL. */
+static const char *listed_address(const struct job *j, const char *name)
 {
 	const struct {
 		const char *name;
@@ -124,7 +146,6 @@ static const char *address_of(const struct job *j, const char *name)
 		{ "memds", &j->cluster.memds },
 		{ "autoadmin", &j->cluster.autoadmin },
 		{ "gac", &j->cluster.gac },
-		{ "router", &j->cluster.router },
 	};
 	const struct cluster_node *n = strncmp(name, "node-", 5) == 0 ? cluster_node(&j->cluster, name + 5) : NULL;
 
@@ -135,6 +156,17 @@ static const char *address_of(const struct job *j, const char *name)
 	if (strcmp(name, "relay") == 0)
 		return CLUSTER_RELAY;
 	return n != NULL ? n->addr : strcmp(name, "archive") == 0 ? CLUSTER_ARCHIVE : NULL;
+}
+
+/* The same for any process; to be freed. */
+static char *address_of(const struct job *j, const char *name)
+{
+	const char *addr = listed_address(j, name);
+	unsigned number = 1;
+
+	if (strcmp(name, "router") == 0 || sscanf(name, "router-%u", &number) == 1)
+		return routers_addr(j->home, &j->cluster, number);
+	return addr != NULL ? mem_str(addr) : NULL;
 }
 
 /* The pid of the process if it runs from the wanted directory, else 0. */
@@ -155,15 +187,16 @@ static pid_t pid_if_replaced(const struct job *j, const char *name)
 static pid_t wait_up(struct job *j, const char *name)
 {
 	struct wait w = wait_begin(j->wait_ms, WAIT_CLUSTER);
-	const char *addr = address_of(j, name);
+	char *addr = address_of(j, name);
+	pid_t pid;
 
 	do {
-		pid_t pid = pid_if_replaced(j, name);
-
-		if (pid != 0 && (addr == NULL || rpc_reaches(j->rpc, addr)))
-			return pid;
-	} while (rpc_retry(j->rpc, &w));
-	return 0;
+		pid = pid_if_replaced(j, name);
+		if (pid != 0 && addr != NULL && !rpc_reaches(j->rpc, addr))
+			pid = 0;
+	} while (pid == 0 && rpc_retry(j->rpc, &w));
+	free(addr);
+	return pid;
 }
 
 struct watched {
@@ -353,7 +386,7 @@ static int run(struct job *j)
 		        j->dir);
 		return DDB_EXIT_USAGE;
 	}
-	if (!can_run(j))
+	if (!can_run(j) || !can_share_port(j))
 		return DDB_EXIT_USAGE;
 	j->rpc = rpc_open(j->home, &j->cluster);
 	j->watch = deploy_watch_open(j->home, &j->cluster, j->rpc, j->watch_ms);
