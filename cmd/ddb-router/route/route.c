@@ -95,14 +95,6 @@ void route_forget(struct router *r, struct bytes name)
 		evict_table(r, t);
 }
 
-void route_forget(struct router *r, struct bytes name)
-{
-	struct route_table *t = find_table(r, name);
-
-	if (t != NULL)
-		evict_table(r, t);
-}
-
 struct route_part *route_part(const struct route_table *t, struct bytes key)
 {
 	size_t lo = 0, hi = t->nparts;
