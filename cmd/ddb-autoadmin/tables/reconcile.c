@@ -15,6 +15,7 @@
 #include "events/events.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
+#include "tables/ledger_table.h"
 #include "tables/retention.h"
 #include "tables/tables_create.h"
 #include "tables/tables_index.h"
@@ -211,6 +212,7 @@ static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
 			advance_indexes(a, t);
 		if (tables_stream_is_due(t->t.definition))
 			begin_stream(a, t);
+		ledger_table_follow_level(a, t);
 	}
 	if (up && t->t.status == TABLE_CREATING) {
 		if (a->now >= t->stepped_at + STEP_EVERY_MS) {
