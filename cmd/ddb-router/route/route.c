@@ -470,4 +470,5 @@ void route_fini(struct router *r)
 	for (size_t i = 0; i < r->nnodes; i++)
 		free(r->node[i].addr);
 	key_hasher_free(r->hasher);
+	buf_fini(&r->tx_sessions);
 }
