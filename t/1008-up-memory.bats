@@ -181,6 +181,7 @@ kill_all() {
 	up --sweep 10ms
 	eval "$(ddb env)"
 	DDB_PORT=$(<"$DDB_HOME/port")
+	export DDB_PORT
 	post CreateTable '{"TableName":"things","BillingMode":"PAY_PER_REQUEST","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
 		"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"},{"AttributeName":"n","AttributeType":"N"}],
 		"GlobalSecondaryIndexes":[{"IndexName":"by-n","KeySchema":[{"AttributeName":"n","KeyType":"HASH"}],"Projection":{"ProjectionType":"ALL"}}],
