@@ -58,6 +58,7 @@ void lsm_reclaim(struct lsm *s, bool disk_full);
 void lsm_blob_allow(struct lsm *s);
 
 struct lsm_blob_totals {
+	size_t files;
 	uint64_t bytes;   /* of the rows in all blob files */
 	uint64_t garbage; /* the part of them that no current run uses */
 };

@@ -113,7 +113,7 @@ void lsm_blob_close(struct lsm *s)
 
 struct lsm_blob_totals lsm_blob_totals(const struct lsm *s)
 {
-	struct lsm_blob_totals t = { 0 };
+	struct lsm_blob_totals t = { .files = HASH_COUNT(s->blobs) };
 
 	for (const struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next) {
 		t.bytes += b->bytes;
@@ -136,6 +136,7 @@ static struct lsm_blob_totals totals_in_use(const struct lsm *s)
 
 	for (const struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next)
 		if (b->used == 0) {
+			t.files--;
 			t.bytes -= b->bytes;
 			t.garbage -= b->bytes;
 		}
