@@ -1,16 +1,14 @@
 #include "store/compaction_plan.h"
 
-#include <stdbool.h>
+/* During a major compaction, a minor one makes no run of more than this fraction of L0's budget. */
+#define MINOR_DIVISOR 4
 
-/* no stall while a late major compaction can still end in time by compacting so many bytes per new byte */
-#define EASY_RATIO 4
-
-static uint64_t sum_of(const uint64_t *v, size_t n)
+static uint64_t sum_of(const struct compaction_plan_run *run, size_t n)
 {
 	uint64_t sum = 0;
 
 	for (size_t i = 0; i < n; i++)
-		sum += v[i];
+		sum += run[i].bytes;
 	return sum;
 }
 
@@ -26,70 +24,87 @@ uint64_t compaction_plan_l0_bytes_max(uint64_t l1_bytes, uint64_t unit)
 	return share > least ? share : least;
 }
 
-/* How many of the newest runs to compact.  The cost is their size, so an older run that outweighs them is left out. */
-static size_t minor_run_count(const uint64_t *l0, size_t n)
+/*
+ * How many of the newest runs a minor compaction may take.  Its output stays as long as the newest of them would.  So
+ * during a major compaction it leaves out the oldest runs, and the large ones that existed before that began.
+ */
+static size_t fresh_runs(const struct compaction_plan_tree *t)
 {
-	uint64_t sum = l0[0];
+	uint64_t most = compaction_plan_l0_bytes_max(t->l1_bytes, t->unit) / MINOR_DIVISOR, sum = 0;
+
+	for (size_t i = 0; t->in_major && i < t->n; i++) {
+		sum += t->l0[i].bytes;
+		if (sum > most || (i >= t->since_major && t->l0[i].bytes >= 2 * t->unit))
+			return i;
+	}
+	return t->n;
+}
+
+/* How many of the newest runs to compact.  The cost is their size, so an older run that outweighs them is left out. */
+static size_t minor_run_count(const struct compaction_plan_run *l0, size_t n)
+{
+	uint64_t sum = l0[0].bytes;
 	size_t i = 1;
 
-	while (i < n && (i < COMPACTION_PLAN_L0_MAX / 2 || l0[i] <= sum))
-		sum += l0[i++];
+	while (i < n && (i < COMPACTION_PLAN_L0_MAX / 2 || l0[i].bytes <= sum))
+		sum += l0[i++].bytes;
 	return i;
 }
 
-struct compaction_plan compaction_plan_next(const uint64_t *l0, size_t n, size_t in_major, uint64_t l1_bytes,
-                                            uint64_t unit)
+struct compaction_plan compaction_plan_next(const struct compaction_plan_tree *t)
 {
-	size_t fresh = n - in_major; /* runs that were flushed since the major compaction began */
+	size_t fresh = fresh_runs(t);
 	bool many = fresh > COMPACTION_PLAN_L0_MAX ||
-	            (n > 2 * COMPACTION_PLAN_L0_MAX && fresh > COMPACTION_PLAN_L0_MAX / 2);
-	size_t minor_n = many ? minor_run_count(l0, fresh) : 0;
-	uint64_t sum = sum_of(l0, n);
+	            (t->n > 2 * COMPACTION_PLAN_L0_MAX && fresh > COMPACTION_PLAN_L0_MAX / 2);
+	size_t minor_n = many ? minor_run_count(t->l0, fresh) : 0;
+	uint64_t sum = sum_of(t->l0, t->n);
 	/* During a minor compaction, its rows are on the disk twice. */
-	bool no_room = sum + sum_of(l0, minor_n) > compaction_plan_l0_bytes_max(l1_bytes, unit);
+	bool no_room = sum + sum_of(t->l0, minor_n) > compaction_plan_l0_bytes_max(t->l1_bytes, t->unit);
 
-	if (in_major == 0 && sum >= COMPACTION_PLAN_MAJOR_UNITS_MIN * unit && (sum >= l1_bytes / 10 * 3 || no_room))
+	if (!t->in_major && sum >= COMPACTION_PLAN_MAJOR_UNITS_MIN * t->unit &&
+	    (sum >= t->l1_bytes / 10 * 3 || no_room))
 		return (struct compaction_plan){ .kind = COMPACTION_PLAN_MAJOR };
 	/* A minor compaction goes first: each step of a major one reads all L0 runs, and so may a client's read. */
 	if (minor_n > 0)
 		return (struct compaction_plan){ .kind = COMPACTION_PLAN_MINOR, .n = minor_n };
-	return (struct compaction_plan){ .kind = in_major > 0 ? COMPACTION_PLAN_MAJOR : COMPACTION_PLAN_NONE };
+	return (struct compaction_plan){ .kind = t->in_major ? COMPACTION_PLAN_MAJOR : COMPACTION_PLAN_NONE };
 }
 
 /*
- * How many bytes may be flushed during a major compaction.  Its L0 input stays on the disk until it ends, so new runs
- * get the rest of L0's budget.  One unit of that is held back in case the compaction is late.
+ * The least ratio at which steps delete every run before L0 has more than `most` bytes.  Runs are deleted oldest first,
+ * so until a run is deleted, L0 has that run, the newer ones, and all that are flushed meanwhile.
  */
-static uint64_t room_for_new(uint64_t major_bytes, uint64_t l1_bytes, uint64_t unit)
+static double ratio_to_stay_within(const struct compaction_plan_tree *t, uint64_t most)
 {
-	uint64_t most = compaction_plan_l0_bytes_max(l1_bytes, unit) - unit,
-		 least = l1_bytes / COMPACTION_PLAN_STALL_RATIO + unit;
+	double input = (double)t->l1_bytes + (double)sum_of(t->l0, t->n), ratio = 0;
+	uint64_t kept = 0;
 
-	return most > major_bytes + least ? most - major_bytes : least;
+	for (size_t i = 0; i < t->n; i++) {
+		double needed;
+
+		kept += t->l0[i].bytes;
+		needed = input * t->l0[i].unmerged / (kept < most ? (double)(most - kept) : 1);
+		ratio = needed > ratio ? needed : ratio;
+	}
+	return ratio;
 }
 
-enum compaction_plan_pace compaction_plan_pace(const uint64_t *l0, size_t n, size_t in_major, uint64_t done,
-                                               uint64_t l1_bytes, uint64_t unit)
+struct compaction_plan_pace compaction_plan_pace(const struct compaction_plan_tree *t)
 {
-	size_t fresh = n - in_major;
-	uint64_t arrived = sum_of(l0, fresh), room, on_time;
-	enum compaction_plan_pace least = fresh > COMPACTION_PLAN_L0_MAX + COMPACTION_PLAN_L0_MAX / 4
-	                                          ? COMPACTION_PLAN_FULL_SPEED
-	                                          : COMPACTION_PLAN_THROTTLED;
+	const struct compaction_plan_pace fastest = { .ratio = COMPACTION_PLAN_STALL_RATIO };
+	uint64_t budget = compaction_plan_l0_bytes_max(t->l1_bytes, t->unit);
+	size_t fresh = fresh_runs(t);
+	double ratio;
 
-	if (fresh > 2 * COMPACTION_PLAN_L0_MAX)
-		return COMPACTION_PLAN_STALL;
-	if (in_major == 0)
-		return least;
-	/*
-	 * A major compaction is on time if its share of work done is at least the share of room that new runs have
-	 * used.
-	 */
-	room = room_for_new(sum_of(l0 + fresh, in_major), l1_bytes, unit);
-	on_time = done > 0 ? (uint64_t)((double)room * (double)done / (double)l1_bytes) : 0;
-	if (arrived > on_time + unit && arrived + (l1_bytes - done) / EASY_RATIO > room)
-		return COMPACTION_PLAN_STALL;
-	return arrived > 0 && arrived + unit > on_time ? COMPACTION_PLAN_FULL_SPEED : least;
+	if (fresh > 2 * COMPACTION_PLAN_L0_MAX || (t->in_major && ratio_to_stay_within(t, budget) > fastest.ratio))
+		return (struct compaction_plan_pace){ .ratio = fastest.ratio, .stall = true };
+	if (fresh > COMPACTION_PLAN_L0_MAX + COMPACTION_PLAN_L0_MAX / 4)
+		return fastest;
+	if (!t->in_major)
+		return (struct compaction_plan_pace){ 0 };
+	/* One unit is held back, so that a small delay does not stall writes. */
+	ratio = ratio_to_stay_within(t, budget - t->unit);
+	return ratio < fastest.ratio ? (struct compaction_plan_pace){ .ratio = ratio } : fastest;
 }
 
 size_t compaction_plan_step_runs(const uint64_t *l1, size_t n, uint64_t unit)

@@ -296,6 +296,7 @@ static void add_batch(struct lsm *s, struct lsm_group *k, struct lsm_job *job)
 	for (size_t i = 0; i < job->batch->n; i++)
 		store_count_row(&m, &job->batch->rows[i]);
 	if (job->batch->n > 0) {
+		worker_thread_wrote(s->thread, job->batch->memory.n);
 		lsm_unshare_memtable(s, k->group);
 		lsm_add(s, k, job->batch);
 	}

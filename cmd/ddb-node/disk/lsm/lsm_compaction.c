@@ -137,6 +137,13 @@ static size_t newer_than_major(const struct lsm *s)
 	return i;
 }
 
+static void set_joined(struct lsm_run *f, uint64_t major, struct bytes at)
+{
+	free((void *)f->joined_at.p);
+	f->joined_major = major;
+	f->joined_at = bytes_copy(at);
+}
+
 static int by_age(const void *a, const void *b)
 {
 	const struct lsm_run *x = *(struct lsm_run *const *)a, *y = *(struct lsm_run *const *)b;
@@ -147,7 +154,7 @@ static int by_age(const void *a, const void *b)
 /*
  * The change logs of a dropped table may share runs with others, and take space until those expire.  If they take too
  * much, all runs of change logs become ordinary L0 runs.  A major compaction that is under way has already passed some
- * of their keys, so it must end first.
+ * of their keys, so it must end first.  All runs then join anew, because no run may have joined before an older one.
  */
 static void limit_change_log_runs(struct lsm *s)
 {
@@ -160,44 +167,85 @@ static void limit_change_log_runs(struct lsm *s)
 	    bytes <= s->o.change_log_bytes + s->o.change_log_bytes / 4 + CHANGE_LOG_SLACK_UNITS * s->o.flush_bytes)
 		return;
 	v.l0 = mem_copy(v.l0, v.l0_n * sizeof *v.l0);
-	for (size_t i = 0; i < v.l0_n; i++)
+	for (size_t i = 0; i < v.l0_n; i++) {
 		v.l0[i]->change_log = false;
+		set_joined(v.l0[i], 0, BYTES_NONE);
+	}
 	qsort(v.l0, v.l0_n, sizeof *v.l0, by_age);
 	v.change_log_n = 0;
 	lsm_set_view(s, &v);
 	free(v.l0);
 }
 
+/* Of L1's bytes, those in the runs that begin before key.  ends: the sums of the first 1, 2, ... runs. */
+static uint64_t l1_bytes_before(const struct lsm_view *v, const uint64_t *ends, struct bytes key)
+{
+	size_t i = lsm_view_l1_of(v, key);
+
+	if (i == v->l1_n)
+		return 0;
+	return bytes_eq(v->l1[i]->info.low, key) ? ends[i] - v->l1[i]->info.bytes : ends[i];
+}
+
+/* The runs of items, as the plan needs them.  The result points to l0. */
+static struct compaction_plan_tree item_tree(const struct lsm *s, struct compaction_plan_run *l0)
+{
+	const struct lsm_view *v = s->view;
+	struct compaction_plan_tree t = { .l0 = l0,
+		                          .n = item_runs(v),
+		                          .unit = s->o.flush_bytes,
+		                          .in_major = s->major_age != 0,
+		                          .since_major = newer_than_major(s) };
+	uint64_t *ends = mem_new(v->l1_n * sizeof *ends), done;
+
+	for (size_t i = 0; i < v->l1_n; i++)
+		ends[i] = t.l1_bytes += v->l1[i]->info.bytes;
+	done = l1_bytes_before(v, ends, buf_view(&s->major_from));
+	for (size_t i = 0; i < t.n; i++) {
+		const struct lsm_run *f = v->l0[i];
+		uint64_t until;
+
+		l0[i] = (struct compaction_plan_run){ .bytes = f->info.bytes, .unmerged = 1 };
+		if (!t.in_major || f->joined_major == 0 || t.l1_bytes == 0)
+			continue;
+		until = l1_bytes_before(v, ends, f->joined_at) + (f->joined_major == s->majors ? t.l1_bytes : 0);
+		l0[i].unmerged = until > done ? (double)(until - done) / (double)t.l1_bytes : 0;
+	}
+	free(ends);
+	return t;
+}
+
+/* The small runs of change logs.  They get only minor compactions, as if L1 were endless. */
+static struct compaction_plan_tree change_log_tree(const struct lsm *s, struct compaction_plan_run *l0)
+{
+	struct lsm_run *const *run = s->view->l0 + item_runs(s->view);
+	struct compaction_plan_tree t = { .l0 = l0, .l1_bytes = UINT64_MAX, .unit = s->o.flush_bytes };
+
+	for (; t.n < s->view->change_log_n && run[t.n]->info.bytes < CHANGE_LOG_RUN_UNITS_MAX * t.unit; t.n++)
+		l0[t.n] = (struct compaction_plan_run){ .bytes = run[t.n]->info.bytes };
+	return t;
+}
+
 /*
  * Sets the worker's pace and, unless a compaction is under way, chooses the next one.  *change_log: the plan is for the
- * runs of change logs.  *urgent: compaction is not keeping up.
+ * runs of change logs.  *urgent: compaction is hardly keeping up.
  */
 static struct compaction_plan next_plan(const struct lsm *s, bool *change_log, bool *urgent)
 {
-	const struct lsm_view *v = s->view;
-	uint64_t *l0 = mem_new(v->l0_n * sizeof *l0), l1 = 0, done = 0;
-	size_t n = item_runs(v), in_major = n - newer_than_major(s), change_log_n = 0;
-	enum compaction_plan_pace pace, change_log_pace;
+	struct compaction_plan_run *l0 = mem_new(s->view->l0_n * sizeof *l0);
+	struct compaction_plan_tree items = item_tree(s, l0), logs = change_log_tree(s, l0 + items.n);
+	struct compaction_plan_pace pace = compaction_plan_pace(&items), logs_pace = compaction_plan_pace(&logs);
 	struct compaction_plan p = { .kind = COMPACTION_PLAN_NONE };
 
-	for (size_t i = 0; i < v->l0_n; i++)
-		l0[i] = v->l0[i]->info.bytes;
-	for (size_t i = 0; i < v->l1_n; i++) {
-		l1 += v->l1[i]->info.bytes;
-		if (bytes_cmp(v->l1[i]->info.low, buf_view(&s->major_from)) < 0)
-			done += v->l1[i]->info.bytes;
-	}
-	while (change_log_n < v->change_log_n && l0[n + change_log_n] < CHANGE_LOG_RUN_UNITS_MAX * s->o.flush_bytes)
-		change_log_n++;
-	pace = compaction_plan_pace(l0, n, in_major, done, l1, s->o.flush_bytes);
-	change_log_pace = compaction_plan_pace(l0 + n, change_log_n, 0, 0, UINT64_MAX, s->o.flush_bytes);
-	worker_thread_pace(s->thread, pace > change_log_pace ? pace : change_log_pace);
-	*urgent = pace != COMPACTION_PLAN_THROTTLED || change_log_pace != COMPACTION_PLAN_THROTTLED;
+	if (logs_pace.ratio > pace.ratio || logs_pace.stall)
+		pace = logs_pace;
+	worker_thread_pace(s->thread, pace);
+	*urgent = pace.ratio >= COMPACTION_PLAN_STALL_RATIO;
 	if (!s->compacting)
-		p = compaction_plan_next(l0, n, in_major, l1, s->o.flush_bytes);
-	*change_log = p.kind == COMPACTION_PLAN_NONE || change_log_n > 2 * COMPACTION_PLAN_L0_MAX;
+		p = compaction_plan_next(&items);
+	*change_log = p.kind == COMPACTION_PLAN_NONE || logs.n > 2 * COMPACTION_PLAN_L0_MAX;
 	if (!s->compacting && *change_log)
-		p = compaction_plan_next(l0 + n, change_log_n, 0, UINT64_MAX, s->o.flush_bytes);
+		p = compaction_plan_next(&logs);
 	free(l0);
 	return p;
 }
@@ -207,8 +255,31 @@ static void prepare_minor(const struct lsm_view *v, const struct compaction_plan
 {
 	job->level = MANIFEST_L0;
 	job->l0 = change_log ? item_runs(v) : 0;
-	job->l0_n = p->n;
-	job->last = true;
+	job->l0_n = job->l0_done = p->n;
+}
+
+/*
+ * Has a step that ends at `until` (n = 0: at the end) merged the last rows of the run into L1?  If the run has joined
+ * in the middle of a major compaction, its first keys are left to the next one.
+ */
+static bool is_merged_by(const struct lsm *s, const struct lsm_run *f, struct bytes until)
+{
+	if (f->joined_major == s->majors)
+		return until.n == 0 && f->joined_at.n == 0;
+	return until.n == 0 || bytes_cmp(until, f->joined_at) >= 0;
+}
+
+/* A step reads all L0 runs of items.  They leave L0 oldest first: an older run would hide the newer rows in L1. */
+static void add_l0_to_step(struct lsm *s, struct lsm_job *job)
+{
+	struct lsm_run *const *l0 = s->view->l0;
+
+	job->l0_n = item_runs(s->view);
+	for (size_t i = 0; i < job->l0_n; i++)
+		if (l0[i]->joined_major == 0)
+			set_joined(l0[i], s->majors, job->from);
+	while (job->l0_done < job->l0_n && is_merged_by(s, l0[job->l0_n - job->l0_done - 1], job->until))
+		job->l0_done++;
 }
 
 /* The next step of a major compaction: the next L1 runs, and the L0 rows in their key range. */
@@ -219,14 +290,13 @@ static void prepare_major_step(struct lsm *s, struct lsm_job *job)
 	size_t next;
 
 	if (s->major_age == 0) {
+		s->majors++;
 		s->major_age = v->l0[0]->info.age;
 		buf_clear(&s->major_from);
 		lsm_blob_choose_for_major(s);
 	}
 	job->level = MANIFEST_L1;
 	job->part_bytes = s->o.flush_bytes;
-	job->l0 = newer_than_major(s);
-	job->l0_n = item_runs(v) - job->l0;
 	job->from = bytes_copy(buf_view(&s->major_from));
 	while (job->l1 < v->l1_n && bytes_cmp(v->l1[job->l1]->info.low, job->from) < 0)
 		job->l1++;
@@ -234,9 +304,9 @@ static void prepare_major_step(struct lsm *s, struct lsm_job *job)
 		sizes[i - job->l1] = v->l1[i]->info.bytes;
 	job->l1_n = compaction_plan_step_runs(sizes, v->l1_n - job->l1, s->o.flush_bytes);
 	next = job->l1 + job->l1_n;
-	job->last = next == v->l1_n;
-	if (!job->last)
+	if (next < v->l1_n)
 		job->until = bytes_copy(v->l1[next]->info.low);
+	add_l0_to_step(s, job);
 	free(sizes);
 }
 
@@ -313,6 +383,8 @@ void lsm_plan(struct lsm *s)
 	}
 	if (!s->compacting && s->uncounted > 0 && lsm_count(s))
 		return;
+	if (!s->compacting && item_runs(s->view) == 0)
+		s->major_age = 0; /* a major compaction has nothing left to merge */
 	limit_change_log_runs(s);
 	p = next_plan(s, &change_log, &urgent);
 	if (s->compacting || (urgent && begin_compaction(s, &p, change_log)) || begin_purge(s))
@@ -350,7 +422,7 @@ static struct lsm_run **replace(struct lsm_run *const *run, size_t *count, size_
 void lsm_compacted(struct lsm *s, struct lsm_job *job)
 {
 	struct lsm_view v = *s->view;
-	struct lsm_run **made = mem_new(job->nmade * sizeof *made), **l0 = NULL, **l1 = NULL;
+	struct lsm_run **made = mem_new(job->nmade * sizeof *made), **l0, **l1 = NULL;
 	size_t at = 0, n = job->nmade;
 	bool into_l1 = job->level == MANIFEST_L1, change_log = job->l0_n > 0 && job->view->l0[job->l0]->change_log;
 
@@ -364,18 +436,19 @@ void lsm_compacted(struct lsm *s, struct lsm_job *job)
 	for (size_t i = 0; i < n; i++) {
 		made[i] = lsm_run_new(&job->made[i]);
 		made[i]->change_log = change_log;
+		if (!into_l1) /* the steps have merged at least as much of the older input runs */
+			set_joined(made[i], v.l0[at]->joined_major, v.l0[at]->joined_at);
 	}
 	if (change_log)
 		v.change_log_n += n - job->l0_n;
-	if (job->last)
-		v.l0 = l0 = replace(v.l0, &v.l0_n, at, job->l0_n, made, into_l1 ? 0 : n);
+	v.l0 = l0 = replace(v.l0, &v.l0_n, at + job->l0_n - job->l0_done, job->l0_done, made, into_l1 ? 0 : n);
 	if (into_l1)
 		v.l1 = l1 = replace(v.l1, &v.l1_n, job->l1, job->l1_n, made, n);
 	lsm_set_view(s, &v);
 	if (into_l1 && !job->purge) {
 		buf_clear(&s->major_from);
 		buf_bytes(&s->major_from, job->until);
-		if (job->last)
+		if (job->until.n == 0)
 			s->major_age = 0;
 	}
 	free(made);

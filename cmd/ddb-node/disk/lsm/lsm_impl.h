@@ -64,7 +64,8 @@ struct lsm {
 	bool emptied;               /* a group was emptied, and the flush that records it is not submitted yet */
 	uint64_t drops;             /* 1 + the number of spaces that groups of tables have left since the start */
 	bool reclaiming, disk_full; /* reclaiming: since lsm_reclaim, there may be runs to measure or purge */
-	uint64_t major_age;         /* the major compaction includes the L0 runs up to this age; 0: none is under way */
+	uint64_t majors;            /* major compactions that have begun since the start */
+	uint64_t major_age;         /* of the newest L0 run when the current one began; 0: none is under way */
 	struct buf major_from;      /* the key at which its next step begins */
 
 	struct lsm_blob *blobs; /* uthash: the blob files that the runs of any view use */

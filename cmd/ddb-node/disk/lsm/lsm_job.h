@@ -49,7 +49,7 @@ struct lsm_job {
 	struct bytes from, until; /* owned; keys in from <= key < until; n = 0: to the end */
 	enum manifest_level level;
 	uint64_t part_bytes;  /* an L1 run ends at this size */
-	bool last;            /* the L0 runs of the input are removed afterwards */
+	size_t l0_done;       /* so many L0 runs of the input, the oldest ones, are removed afterwards */
 	bool purge;           /* COMPACT: rewrites one run to reclaim space; not a step of a major compaction */
 	bool no_room;         /* out: a purge was aborted because the disk filled up; nothing has changed */
 	struct lsm_dead dead; /* MEASURE: out.  Of a purge: as measured */

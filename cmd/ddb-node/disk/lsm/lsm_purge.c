@@ -13,7 +13,7 @@ static void select_run(const struct lsm_view *v, size_t i, struct lsm_job *job)
 		job->level = MANIFEST_L0;
 		job->l0 = i;
 		job->l0_n = 1;
-		job->last = true;
+		job->l0_done = 1;
 	} else {
 		job->level = MANIFEST_L1;
 		job->l1 = i - v->l0_n;

@@ -45,6 +45,7 @@ int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 	size_t before = row->n;
 	struct bytes in_memory;
 
+	worker_thread_served(s->thread);
 	if (space == 0)
 		return 0;
 	if (lsm_get_memtable(s, group, space, key, &in_memory)) {
@@ -185,6 +186,7 @@ bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
 
 	if (c->view == NULL)
 		return false;
+	worker_thread_served(c->store->thread);
 	if (!c->begun)
 		begin(c, BYTES_NONE, BYTES_NONE, false);
 	while (!c->damaged) {

@@ -54,6 +54,7 @@ static void drop_run(struct lsm_run *f, lsm_run_gone *gone, void *arg)
 	if (gone != NULL)
 		gone(arg, &f->info);
 	manifest_run_fini(&f->info);
+	free((void *)f->joined_at.p);
 	free(f);
 }
 

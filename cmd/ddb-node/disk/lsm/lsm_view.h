@@ -19,6 +19,9 @@ struct lsm_run {
 	struct manifest_run info; /* owned */
 	struct lsm_dead dead;     /* used only by the loop */
 	uint64_t last_view;       /* lsm.views when the current view last had it; 0: it never had */
+	/* L0, used only by the loop: the first step that has read the run began at this key of this major compaction */
+	uint64_t joined_major;  /* 0: no step has */
+	struct bytes joined_at; /* owned */
 	unsigned refs;
 	bool change_log; /* it has only rows of change logs */
 };

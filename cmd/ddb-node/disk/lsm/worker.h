@@ -42,7 +42,7 @@ void worker_flush_free(struct worker *w);
 
 /* --- a compaction, count or measurement (worker_compact.c) */
 int worker_compact_begin(struct worker *w, struct lsm_job *job);
-int worker_compact_piece(struct worker *w); /* of the one under way */
+int worker_compact_piece(struct worker *w, size_t *bytes); /* of the one under way; *bytes: how much it has read */
 /* a purge or a measurement: somebody waits for space */
 bool worker_compact_is_reclaiming(const struct worker *w);
 void worker_compact_free(struct worker *w);

@@ -148,7 +148,7 @@ static int commit(struct worker *w, struct lsm_job *job)
 	}
 	for (size_t i = job->l1; i < job->l1 + job->l1_n && r == 0; i++)
 		r = manifest_remove_run(w->manifest, v->l1[i]->info.number);
-	for (size_t i = job->l0; job->last && i < job->l0 + job->l0_n && r == 0; i++)
+	for (size_t i = job->l0 + job->l0_n - job->l0_done; i < job->l0 + job->l0_n && r == 0; i++)
 		r = manifest_remove_run(w->manifest, v->l0[i]->info.number);
 	if (r == 0)
 		r = manifest_put_next(w->manifest, &w->next);
@@ -166,21 +166,21 @@ static int measured(struct worker *w, const struct manifest_run *run)
 }
 
 /* Seeks past live rows, so a measurement costs about as much as the dead rows, however large the run is. */
-static int measure_piece(struct worker *w)
+static int measure_piece(struct worker *w, size_t *bytes)
 {
 	struct worker_compaction *m = w->compaction;
 	struct lsm_job *job = m->job;
 	const struct manifest_run *run = &lsm_job_run(job)->info;
 	struct bytes key, row;
 
-	for (size_t bytes = 0; bytes < WORKER_PIECE_BYTES;) {
+	while (*bytes < WORKER_PIECE_BYTES) {
 		int r = merge_iter_next(&m->rows, &key, &row);
 
 		if (r <= 0)
 			return r < 0 ? -1 : measured(w, run);
 		if (!lsm_job_is_live(job, key)) {
 			job->dead.bytes += key.n + blob_row_bytes(row);
-			bytes += key.n + row.n;
+			*bytes += key.n + row.n;
 			continue;
 		}
 		if (!lsm_job_next_dead(job, key, run->high, &m->from))
@@ -189,7 +189,7 @@ static int measure_piece(struct worker *w)
 		merge_iter_init(&m->rows, w->pool, buf_view(&m->from), BYTES_NONE, false);
 		if (add_sources(m) != 0)
 			return -1;
-		bytes += SEEK_BYTES;
+		*bytes += SEEK_BYTES;
 	}
 	return 0;
 }
@@ -210,26 +210,26 @@ bool worker_compact_is_reclaiming(const struct worker *w)
 	return w->compaction->job->purge || w->compaction->job->kind == LSM_JOB_MEASURE;
 }
 
-int worker_compact_piece(struct worker *w)
+int worker_compact_piece(struct worker *w, size_t *bytes)
 {
 	struct worker_compaction *m = w->compaction;
 	struct bytes key, row;
-	size_t bytes = 0;
 	int r = 1;
 
+	*bytes = 0;
 	if (m->job->kind == LSM_JOB_MEASURE)
-		return measure_piece(w);
+		return measure_piece(w, bytes);
 	if (must_abort(w)) {
 		m->job->no_room = true;
 		w->deliver(w->arg, end_compaction(w));
 		return 0;
 	}
-	while (bytes < WORKER_PIECE_BYTES && (r = merge_iter_next(&m->rows, &key, &row)) > 0) {
-		bytes += key.n + row.n;
-		if (write_row(w, m, key, row, &bytes) != 0)
+	while (*bytes < WORKER_PIECE_BYTES && (r = merge_iter_next(&m->rows, &key, &row)) > 0) {
+		*bytes += key.n + row.n;
+		if (write_row(w, m, key, row, bytes) != 0)
 			return -1;
 	}
-	m->expected -= m->expected < bytes ? m->expected : bytes;
+	m->expected -= m->expected < *bytes ? m->expected : *bytes;
 	if (r != 0)
 		return r < 0 ? -1 : 0;
 	if (m->job->kind == LSM_JOB_COMPACT && (end_run(w, m) != 0 || commit(w, m->job) != 0))

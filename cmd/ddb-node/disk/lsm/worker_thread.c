@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -17,10 +18,15 @@
 
 #define NICE 10                 /* clients wait for the loop and the WAL, so those go first */
 #define THROTTLE_PAUSE_FACTOR 9 /* a throttled compaction pauses so many times as long as its last piece took */
+#define PAUSE_US_MAX 250000u    /* pieces that could not pause leave their pauses to later ones, up to this much */
+#define CREDIT_BYTES_MAX (64 << 20)
+/* The store is idle if it has taken longer than IDLE_US to serve IDLE_REQUESTS. */
+#define IDLE_US 500000u
+#define IDLE_REQUESTS 4
 /* intervals that predict the next flush; flushes of change logs come between those of items */
 #define FLUSH_INTERVALS 3
 #define KEEP_MEMORY_US 5000000u         /* after a flush, at least */
-#define FLUSH_INTERVAL_US_MAX 15000000u /* if flushes are rarer than this, throttled compaction keeps up */
+#define FLUSH_INTERVAL_US_MAX 15000000u /* memory is not kept for flushes that are rarer than this */
 
 struct list {
 	struct lsm_job *first, **end;
@@ -34,6 +40,9 @@ struct worker_thread {
 	uint64_t flushed;                   /* when the last flush began */
 	uint64_t interval[FLUSH_INTERVALS]; /* times between the last flushes, the newest first */
 	bool grown;                         /* there was a flush since memory was last returned to the system */
+	atomic_uint served;                 /* requests; only the loop writes it */
+	unsigned served_by_then;            /* at busy_at */
+	uint64_t busy_at;                   /* when IDLE_REQUESTS more were last seen */
 	uint64_t wake_us;
 	void (*notify)(void *arg);
 	void *arg;
@@ -45,7 +54,8 @@ struct worker_thread {
 	struct lsm_job *wake; /* comes back at wake_at */
 	uint64_t wake_at;
 	uint64_t queued;
-	enum compaction_plan_pace pace;
+	struct compaction_plan_pace pace;
+	int64_t credit; /* bytes that compaction may read without a pause; a piece may overdraw it */
 	bool stop, failed;
 };
 
@@ -130,21 +140,25 @@ static uint64_t memory_is_due(const struct worker_thread *t)
 	return at > soon ? at : soon;
 }
 
+static bool is_idle(struct worker_thread *t, uint64_t now)
+{
+	unsigned served = atomic_load_explicit(&t->served, memory_order_relaxed);
+
+	if (served - t->served_by_then >= IDLE_REQUESTS) {
+		t->served_by_then = served;
+		t->busy_at = now;
+	}
+	return now - t->busy_at > IDLE_US;
+}
+
 /* When the next piece of a flush or compaction is due.  A flush goes first, because it frees memory. */
-static uint64_t next_piece(const struct worker_thread *t)
+static uint64_t next_piece(struct worker_thread *t, uint64_t now)
 {
 	if (t->work.flush != NULL)
 		return t->flush_at;
 	if (t->work.compaction == NULL)
 		return UINT64_MAX;
-	/*
-	 * When the next flush is overdue, writing has stopped.  Compaction then need not hurry, and leaves the cores to
-	 * readers.
-	 */
-	if (t->pace == COMPACTION_PLAN_THROTTLED ||
-	    (t->pace == COMPACTION_PLAN_FULL_SPEED && clock_us() > next_flush(t)))
-		return t->compact_at;
-	return 0;
+	return is_idle(t, now) || t->credit > 0 ? 0 : t->compact_at;
 }
 
 static void record_flush(struct worker_thread *t)
@@ -179,7 +193,7 @@ static struct lsm_job *wait_for_work(struct worker_thread *t)
 			push(&t->queue, t->wake);
 			t->wake = NULL;
 		}
-		until = next_piece(t);
+		until = next_piece(t, now);
 		if (t->queue.first != NULL || now >= until)
 			break;
 		if (t->grown && now >= memory_is_due(t)) {
@@ -199,21 +213,41 @@ static struct lsm_job *wait_for_work(struct worker_thread *t)
 }
 
 /*
- * After a piece of a flush the thread pauses for as long as the piece took, and leaves the disk to the WAL, whose syncs
- * clients wait for.  A throttled compaction pauses longer, unless it reclaims the space of dropped groups.
+ * After a piece the thread pauses for as long as it took, and leaves the disk to the WAL, whose syncs clients wait for.
  */
-static int do_piece(struct worker_thread *t)
+static int flush_piece(struct worker_thread *t)
 {
 	uint64_t began = clock_us(), now;
-	bool flush = t->work.flush != NULL, reclaiming = !flush && worker_compact_is_reclaiming(&t->work);
-	int r = flush ? worker_flush_piece(&t->work) : worker_compact_piece(&t->work);
+	int r = worker_flush_piece(&t->work);
 
 	now = clock_us();
-	if (flush)
-		t->flush_at = now + (now - began);
-	else
-		t->compact_at = now + (reclaiming ? 1 : THROTTLE_PAUSE_FACTOR) * (now - began);
+	t->flush_at = now + (now - began);
 	return r;
+}
+
+/*
+ * A compaction pauses longer than a flush, unless it reclaims the space of dropped groups.  Pieces on credit count
+ * towards its share of the time, so that it does not get ahead of its pace: the later a step, the more it merges.
+ */
+static int compact_piece(struct worker_thread *t)
+{
+	uint64_t began = clock_us(), factor = worker_compact_is_reclaiming(&t->work) ? 1 : THROTTLE_PAUSE_FACTOR;
+	uint64_t skipped = t->compact_at > began ? t->compact_at - began : 0, now;
+	size_t bytes;
+	int r = worker_compact_piece(&t->work, &bytes);
+
+	now = clock_us();
+	t->compact_at = now + factor * (now - began) + (skipped < PAUSE_US_MAX ? skipped : PAUSE_US_MAX);
+	pthread_mutex_lock(&t->lock);
+	if (t->credit > 0)
+		t->credit -= (int64_t)bytes;
+	pthread_mutex_unlock(&t->lock);
+	return r;
+}
+
+static int do_piece(struct worker_thread *t)
+{
+	return t->work.flush != NULL ? flush_piece(t) : compact_piece(t);
 }
 
 /*
@@ -222,11 +256,12 @@ static int do_piece(struct worker_thread *t)
  */
 static int catch_up(struct worker_thread *t, uint64_t bytes)
 {
+	size_t piece;
 	int r = 0;
 
 	sql_vfs_hurry(true);
-	for (uint64_t done = 0; r == 0 && done < bytes && t->work.compaction != NULL; done += WORKER_PIECE_BYTES)
-		r = worker_compact_piece(&t->work);
+	for (uint64_t done = 0; r == 0 && done < bytes && t->work.compaction != NULL; done += piece)
+		r = worker_compact_piece(&t->work, &piece);
 	sql_vfs_hurry(false);
 	return r;
 }
@@ -256,7 +291,7 @@ static void *thread_main(void *arg)
 
 		pthread_mutex_lock(&t->lock);
 		job = wait_for_work(t);
-		stall = t->pace == COMPACTION_PLAN_STALL;
+		stall = t->pace.stall;
 		over = job == NULL && t->stop;
 		pthread_mutex_unlock(&t->lock);
 		if (over && worker_flush_finish(&t->work) == 0)
@@ -315,13 +350,32 @@ void worker_thread_submit(struct worker_thread *t, struct lsm_job *job)
 	pthread_mutex_unlock(&t->lock);
 }
 
-void worker_thread_pace(struct worker_thread *t, enum compaction_plan_pace pace)
+void worker_thread_pace(struct worker_thread *t, struct compaction_plan_pace pace)
 {
 	pthread_mutex_lock(&t->lock);
-	if (pace > t->pace)
-		pthread_cond_signal(&t->changed);
 	t->pace = pace;
+	if (pace.ratio == 0)
+		t->credit = 0;
 	pthread_mutex_unlock(&t->lock);
+}
+
+void worker_thread_wrote(struct worker_thread *t, uint64_t bytes)
+{
+	pthread_mutex_lock(&t->lock);
+	t->credit += (int64_t)(t->pace.ratio * (double)bytes);
+	if (t->credit > CREDIT_BYTES_MAX)
+		t->credit = CREDIT_BYTES_MAX;
+	if (t->credit > 0)
+		pthread_cond_signal(&t->changed);
+	pthread_mutex_unlock(&t->lock);
+	worker_thread_served(t);
+}
+
+void worker_thread_served(struct worker_thread *t)
+{
+	unsigned served = atomic_load_explicit(&t->served, memory_order_relaxed);
+
+	atomic_store_explicit(&t->served, served + 1, memory_order_relaxed);
 }
 
 struct lsm_job *worker_thread_done(struct worker_thread *t, uint64_t *queued)

@@ -14,7 +14,11 @@ struct worker_thread *worker_thread_new(const char *dir, struct manifest *manife
                                         unsigned open_max, uint64_t wake_us, void (*notify)(void *arg), void *arg);
 int worker_thread_start(struct worker_thread *t);
 /* sets the pace of compaction, also of the one under way */
-void worker_thread_pace(struct worker_thread *t, enum compaction_plan_pace pace);
+void worker_thread_pace(struct worker_thread *t, struct compaction_plan_pace pace);
+/* So many bytes were added to a memtable.  Compaction may do its pace's multiple of that without a pause. */
+void worker_thread_wrote(struct worker_thread *t, uint64_t bytes);
+/* The store has served a read or a write.  While it serves hardly any, compaction does not pause.  Takes no lock. */
+void worker_thread_served(struct worker_thread *t);
 void worker_thread_submit(struct worker_thread *t, struct lsm_job *job); /* takes ownership */
 /* the completed jobs, as a list; *queued: bytes of those still waiting */
 struct lsm_job *worker_thread_done(struct worker_thread *t, uint64_t *queued);

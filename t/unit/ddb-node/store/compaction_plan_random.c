@@ -24,29 +24,33 @@ struct run {
 	uint64_t has[WORDS], deleted[WORDS];
 	uint64_t rows;
 	uint64_t bytes;                          /* as the manifest has it: what was replaced counts, too */
+	uint64_t leaves;                         /* the value of store.passed from which it may be deleted; 0: no step has read it */
 };
 
 struct load {
 	unsigned keys;                           /* that clients write to */
 	unsigned deletes;                        /* percent */
 	unsigned small;                          /* percent of the flushes that come early, because of a checkpoint or a scan */
-	unsigned speed;                          /* rows that merges can write while one is put */
+	unsigned speed;                          /* rows that merges can read while one is put */
 };
 
 struct store {
 	uint64_t dice;
 	uint64_t live[WORDS];                    /* what reads must find */
 	struct run *young[RUNS_MAX];             /* newest first */
-	size_t nyoung, swept;                    /* a sweep that has begun merges the last `swept` */
+	size_t nyoung;
+	uint64_t passed;                         /* keys that steps have passed, in all major compactions together */
 	uint64_t old[WORDS];
 	unsigned low[RUNS_MAX + 1];              /* where each old run begins, and where the last one ends */
 	size_t nold;
+	bool in_major;
+	size_t fresh;                            /* young runs since it began */
 	/* The merge under way: */
 	struct compaction_plan plan;
 	struct run *made;
 	size_t part, nparts;                     /* the old runs that it replaces */
 	size_t came;                             /* young ones since it began */
-	uint64_t left;                           /* rows that it has yet to write */
+	uint64_t left;                           /* rows that it has yet to read */
 	/* Figures: */
 	uint64_t put, written;
 	size_t young_most;
@@ -112,36 +116,65 @@ static struct run *merge(struct run *const *young, size_t n, const uint64_t *old
 	return to;
 }
 
+static struct compaction_plan_tree tree_of(const struct store *s, struct compaction_plan_run *l0)
+{
+	uint64_t all = count(s->old, 0, KEYS);
+
+	for (size_t i = 0; i < s->nyoung; i++) {
+		const struct run *r = s->young[i];
+		unsigned at = s->passed % KEYS, until = r->leaves % KEYS;
+
+		l0[i] = (struct compaction_plan_run){ .bytes = r->bytes, .unmerged = 1 };
+		if (r->leaves != 0 && all > 0)
+			l0[i].unmerged = (double)(until > at ? count(s->old, at, until) : all - count(s->old, until, at)) / (double)all;
+	}
+	return (struct compaction_plan_tree){ l0, s->nyoung, all, UNIT, s->in_major, s->fresh };
+}
+
 static void begin_step(struct store *s)
 {
 	uint64_t sizes[RUNS_MAX];
+	unsigned from = s->low[s->part], until;
 
-	if (s->swept == 0) {
-		s->swept = s->nyoung;
-		s->part = 0;
-	}
+	if (!s->in_major)
+		s->fresh = 0;
+	s->in_major = true;
 	for (size_t i = s->part; i < s->nold; i++)
 		sizes[i - s->part] = count(s->old, s->low[i], s->low[i + 1]);
 	s->nparts = compaction_plan_step_runs(sizes, s->nold - s->part, UNIT);
-	s->made = merge(s->young + s->nyoung - s->swept, s->swept, s->old, s->low[s->part], s->low[s->part + s->nparts]);
+	until = s->low[s->part + s->nparts];
+	s->made = merge(s->young, s->nyoung, s->old, from, until);
+	s->left = count(s->old, from, until);
+	for (size_t i = 0; i < s->nyoung; i++) {
+		s->left += count(s->young[i]->has, from, until);
+		if (s->young[i]->leaves == 0)
+			s->young[i]->leaves = s->passed + KEYS;
+	}
+}
+
+static void begin_minor(struct store *s)
+{
+	s->made = merge(s->young, s->plan.n, NULL, 0, KEYS);
+	s->made->leaves = s->young[0]->leaves;
+	s->left = 0;
+	for (size_t i = 0; i < s->plan.n; i++)
+		s->left += s->young[i]->rows;
 }
 
 static void begin_merge(struct store *s)
 {
-	uint64_t young[RUNS_MAX];
+	struct compaction_plan_run l0[RUNS_MAX];
+	struct compaction_plan_tree tree = tree_of(s, l0);
 
-	for (size_t i = 0; i < s->nyoung; i++)
-		young[i] = s->young[i]->bytes;
-	s->plan = compaction_plan_next(young, s->nyoung, s->swept, count(s->old, 0, KEYS), UNIT);
+	s->plan = compaction_plan_next(&tree);
 	if (s->plan.kind == COMPACTION_PLAN_NONE)
 		return;
 	if (s->plan.kind == COMPACTION_PLAN_MAJOR)
 		begin_step(s);
 	else
-		s->made = merge(s->young, s->plan.n, NULL, 0, KEYS);
+		begin_minor(s);
 	s->came = 0;
-	s->left = s->made->rows;
-	s->written += s->left;
+	s->written += s->made->rows;
 }
 
 static void remove_young(struct store *s, size_t at, size_t n)
@@ -170,9 +203,13 @@ static void end_step(struct store *s)
 	memcpy(s->low + s->part, low, n * sizeof *low);
 	s->part += n;
 	s->nold = s->part + rest;
-	if (rest == 0) {
-		remove_young(s, s->nyoung - s->swept, s->swept);
-		s->swept = 0;
+	s->passed += until - from;
+	while (s->nyoung > 0 && s->young[s->nyoung - 1]->leaves != 0 && s->young[s->nyoung - 1]->leaves <= s->passed)
+		remove_young(s, s->nyoung - 1, 1);
+	if (rest == 0 || s->nyoung == 0) {
+		s->passed += KEYS - until;
+		s->part = 0;
+		s->in_major = false;
 	}
 	free(s->made);
 }
@@ -186,6 +223,7 @@ static void end_merge(struct store *s)
 		remove_young(s, s->came, s->plan.n - 1);
 		free(s->young[s->came]);
 		s->young[s->came] = s->made;
+		s->fresh -= s->in_major ? s->plan.n - 1 : 0;
 	}
 	s->made = NULL;
 }
@@ -226,22 +264,20 @@ static unsigned flush(struct store *s, const struct load *l)
 	memmove(s->young + 1, s->young, s->nyoung++ * sizeof *s->young);
 	s->young[0] = r;
 	s->came++;
+	s->fresh++;
 	measure(s, 0);
 	return n;
 }
 
-/* What merges can write while so many rows are put: a tenth if they are to be gentle, and at least COMPACTION_PLAN_STALL_RATIO if puts wait. */
+/* What merges read while so many rows are put: what the pace asks for, but a tenth of their speed at least.  Only a stall exceeds their speed. */
 static uint64_t work(const struct store *s, const struct load *l, unsigned rows)
 {
-	uint64_t young[RUNS_MAX], done = s->swept > 0 ? count(s->old, 0, s->low[s->part]) : 0;
-	enum compaction_plan_pace pace;
+	struct compaction_plan_run l0[RUNS_MAX];
+	struct compaction_plan_tree tree = tree_of(s, l0);
+	struct compaction_plan_pace pace = compaction_plan_pace(&tree);
+	uint64_t asked = (uint64_t)((pace.stall || pace.ratio < l->speed ? pace.ratio : l->speed) * rows), least = (uint64_t)l->speed * rows / 10;
 
-	for (size_t i = 0; i < s->nyoung; i++)
-		young[i] = s->young[i]->bytes;
-	pace = compaction_plan_pace(young, s->nyoung, s->swept, done, count(s->old, 0, KEYS), UNIT);
-	if (pace == COMPACTION_PLAN_STALL && l->speed < COMPACTION_PLAN_STALL_RATIO)
-		return (uint64_t)COMPACTION_PLAN_STALL_RATIO * rows;
-	return (uint64_t)l->speed * rows / (pace == COMPACTION_PLAN_THROTTLED ? 10 : 1);
+	return asked > least ? asked : least;
 }
 
 static void play(struct store *s, const struct load *l, unsigned flushes)
@@ -307,30 +343,30 @@ static void check(unsigned gb, const struct load *l, const struct bound *most)
 
 TEST(random_overwrites)
 {
-	check(1, &(struct load){ .keys = GB, .speed = 16 }, &(struct bound){ 1.3, 22, 4.3 });
-	check(10, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.55, 50, 5.2 });
+	check(1, &(struct load){ .keys = GB, .speed = 16 }, &(struct bound){ 1.3, 22, 3.7 });
+	check(10, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.55, 40, 4.7 });
 }
 
 TEST(random_overwrites_while_merges_are_slow)
 {
-	check(1, &(struct load){ .keys = GB, .speed = 4 }, &(struct bound){ 1.35, 30, 4.3 });
-	check(10, &(struct load){ .keys = 10 * GB, .speed = 4 }, &(struct bound){ 1.55, 50, 5.2 });
+	check(1, &(struct load){ .keys = GB, .speed = 4 }, &(struct bound){ 1.35, 22, 3.7 });
+	check(10, &(struct load){ .keys = 10 * GB, .speed = 4 }, &(struct bound){ 1.55, 40, 4.7 });
 }
 
 TEST(overwrites_in_small_runs)
 {
-	check(1, &(struct load){ .keys = GB, .small = 50, .speed = 16 }, &(struct bound){ 1.4, 35, 4.4 });
-	check(10, &(struct load){ .keys = 10 * GB, .small = 50, .speed = 16 }, &(struct bound){ 1.7, 55, 6 });
+	check(1, &(struct load){ .keys = GB, .small = 50, .speed = 16 }, &(struct bound){ 1.35, 35, 3.7 });
+	check(10, &(struct load){ .keys = 10 * GB, .small = 50, .speed = 16 }, &(struct bound){ 1.55, 45, 4.8 });
 }
 
 TEST(a_few_keys_are_written_again_and_again)
 {
-	check(10, &(struct load){ .keys = UNIT / 2, .speed = 16 }, &(struct bound){ 1.1, 50, 1.5 });
+	check(10, &(struct load){ .keys = UNIT / 2, .speed = 16 }, &(struct bound){ 1.1, 50, 1.55 });
 }
 
 TEST(a_store_grows)
 {
-	check(0, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.6, 50, 5.5 });
+	check(0, &(struct load){ .keys = 10 * GB, .speed = 16 }, &(struct bound){ 1.55, 50, 4.8 });
 }
 
 TEST(a_store_shrinks)

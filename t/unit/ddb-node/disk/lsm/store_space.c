@@ -77,6 +77,61 @@ TEST(young_runs_stay_within_their_space)
 	stop(&b);
 }
 
+/* value: for each key, the slot that wrote it last; 0: it is deleted. */
+static void change_rows(struct bench *b, uint64_t slot, uint64_t *dice, unsigned value[KEYS])
+{
+	struct store_batch *t = batch(G, slot);
+	char key[16], text[ROW_BYTES];
+
+	snprintf(text, sizeof text, "%-200u", (unsigned)slot);
+	for (unsigned i = (unsigned)prng_below(dice, 100); i < KEYS; i += 1 + (unsigned)prng_below(dice, 200)) {
+		value[i] = prng_below(dice, 8) > 0 ? (unsigned)slot : 0;
+		snprintf(key, sizeof key, "%06u", i);
+		put_row(t, key, value[i] != 0 ? text : NULL);
+	}
+	apply(b, t);
+	WAIT(b, b->slot == slot);
+}
+
+static unsigned wrong_rows(struct bench *b, const unsigned value[KEYS])
+{
+	unsigned wrong = 0;
+	char key[16];
+
+	for (unsigned i = 0; i < KEYS; i++) {
+		snprintf(key, sizeof key, "%06u", i);
+		wrong += strtoul(get(b, G, key), NULL, 10) != value[i];
+	}
+	return wrong;
+}
+
+/* The oldest L0 run has joined in the middle of an earlier major compaction. */
+static bool has_leftover(const struct lsm *s)
+{
+	const struct lsm_run *oldest = s->view->l0_n > 0 ? s->view->l0[s->view->l0_n - 1] : NULL;
+
+	return oldest != NULL && oldest->joined_at.n > 0 && oldest->joined_major < s->majors;
+}
+
+TEST(a_run_that_joins_a_major_compaction_late_stays_until_all_its_rows_are_merged)
+{
+	static unsigned value[KEYS];
+	uint64_t dice = prng_seed(1), slot = 0;
+	unsigned leftovers = 0;
+	struct bench b;
+
+	start_with(&b, &(struct lsm_options){ .flush_bytes = UNIT });
+	while (leftovers < 100 && slot < 2000) {
+		change_rows(&b, ++slot, &dice, value);
+		leftovers += has_leftover(b.s);
+	}
+	CHECK_INT(leftovers, 100);
+	CHECK_INT(wrong_rows(&b, value), 0);
+	CHECK(reopen(&b));
+	CHECK_INT(wrong_rows(&b, value), 0);
+	stop(&b);
+}
+
 /* --- dropped groups ----------------------------------------------------------------------------------------------- */
 
 #define ROUNDS 60u
@@ -193,4 +248,5 @@ TEST(a_few_dead_rows_are_not_worth_writing_a_run_anew)
 }
 
 CHECK_MAIN(X(young_runs_stay_within_their_space) X(an_idle_store_gives_back_the_space_of_a_dropped_group)
+X(a_run_that_joins_a_major_compaction_late_stays_until_all_its_rows_are_merged)
 X(a_few_dead_rows_are_not_worth_writing_a_run_anew))
