@@ -24,6 +24,8 @@
 
 #define BACKOFF_MS_MIN 2
 #define BACKOFF_MS_MAX 100
+#define HURRIED_MAX 2    /* attempts in a row without a pause; replicas may name each other for a while */
+#define REFETCH_PAUSES 8 /* memds is asked once in so many pauses */
 #define FETCH_MS 1000
 #define READ_ATTEMPT_MS 2000 /* after that a read is sent to another replica */
 #define HANG_CHECK_MS 250    /* how often a waiting call checks its node */
@@ -46,9 +48,9 @@ struct call {
 	struct route_table *t; /* held */
 	struct call_request q; /* key owned */
 	uint32_t tried;        /* replica of the last attempt */
-	unsigned attempts;
+	unsigned attempts, pauses;
+	unsigned hurried;   /* attempts without a pause since the last one */
 	bool lost;          /* the last attempt was never answered */
-	bool redirected;    /* it followed a refusal without a pause */
 	uint64_t ballot;    /* of the partition, at the last attempt */
 	uint64_t heard;     /* that replica's count of answers at the last check */
 	unsigned silent;    /* checks since its last answer */
@@ -67,30 +69,37 @@ static void finish(struct call *c, enum result result, struct bytes body)
 }
 
 /*
- * Is the next attempt worth making at once?  It is if the refusal has named a leader that is up.  Two replicas may name
- * each other for a while, so a pause follows each such attempt.
+ * Is the next attempt worth making at once?  It is if the leader that we know is up, because it or its successor will
+ * probably serve.  A former leader that has restarted sends us to a follower, and that one to the new leader.
  */
-static bool is_redirected(const struct call *c, enum result result)
+static bool may_hurry(const struct call *c, enum result result)
 {
 	const struct route_part *p = route_part(c->t, c->q.key);
 
-	if (result != RESULT_NOT_LEADER || c->redirected)
+	if (result != RESULT_NOT_LEADER || c->hurried == HURRIED_MAX)
 		return false;
-	return c->attempts == 1 || (p != NULL && p->leader != c->tried && route_peer(c->r, p->leader) != NULL);
+	return c->attempts == 1 || (!c->round.last_resort && p != NULL && route_peer(c->r, p->leader) != NULL);
 }
 
-/* Try again after a pause, if there is time; otherwise finish with `result`. */
+/* The route may be out of date in a way that no node can tell. */
+static bool is_refetch_due(const struct call *c, enum result result)
+{
+	return (c->pauses + 1) % REFETCH_PAUSES == 0 && !may_hurry(c, result);
+}
+
+/* Try again, as a rule after a pause, if there is time; otherwise finish with `result`. */
 static void retry_or_finish(struct call *c, enum result result, struct bytes body)
 {
-	uint64_t pause = wait_backoff(BACKOFF_MS_MIN, BACKOFF_MS_MAX, c->attempts);
+	bool hurry = may_hurry(c, result);
+	uint64_t pause = hurry ? 0 : wait_backoff(BACKOFF_MS_MIN, BACKOFF_MS_MAX, ++c->pauses);
 
 	if (clock_ms() + pause >= c->q.deadline_ms) {
 		finish(c, result, body);
 		return;
 	}
 	metrics_add(&c->r->metrics.retries, 1);
-	c->redirected = is_redirected(c, result);
-	pause_for(c->r->loop, c->redirected ? 0 : pause, next_attempt, c);
+	c->hurried = hurry ? c->hurried + 1 : 0;
+	pause_for(c->r->loop, pause, next_attempt, c);
 }
 
 static void on_route_fetched(void *arg, enum result result, struct route_table *t)
@@ -178,7 +187,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 		retry_or_finish(c, RESULT_NOT_LEADER, BYTES_NONE);
 	else if (!c->round.last_resort && note_passed_on(c, text))
 		send_to_one(c);
-	else if (result == RESULT_NO_GROUP || result == RESULT_STALE_SCHEMA || c->attempts % 8 == 0)
+	else if (result == RESULT_NO_GROUP || result == RESULT_STALE_SCHEMA || is_refetch_due(c, result))
 		refetch(c);
 	else
 		retry_or_finish(c, result, BYTES_NONE);
@@ -348,7 +357,7 @@ static void send_to_one(struct call *c)
 	peer = c->tried != 0 ? route_peer(c->r, c->tried) : NULL;
 	b = peer != NULL ? net_request(peer, c->q.type, by, on_answer, c) : NULL;
 	if (b == NULL) {
-		if (c->attempts % 8 == 0)
+		if (is_refetch_due(c, RESULT_UNAVAILABLE))
 			refetch(c);
 		else
 			retry_or_finish(c, RESULT_UNAVAILABLE, BYTES_NONE);

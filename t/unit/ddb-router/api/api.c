@@ -136,6 +136,35 @@ TEST(a_write_follows_the_leader)
 	teardown(&f);
 }
 
+/* Is the next attempt made without a pause?  The loop's clock stands still between runs, so only a timer of 0 ms is due. */
+static bool retries_at_once(struct fixture *f)
+{
+	bool at_once = uv_backend_timeout(&f->loop) == 0;
+
+	CHECK(run_until(f, node_asked));
+	return at_once;
+}
+
+TEST(a_write_pauses_after_three_refusals_or_while_the_leader_is_down)
+{
+	struct fixture f;
+	struct http_req req;
+
+	setup(&f, 0);
+	warm(&f);
+	ask(&f, &req, "PutItem", PUT);
+	for (unsigned refusals = 1; refusals <= 10; refusals++) {
+		cluster.node[0]->up = refusals <= 7;
+		uv_run(&f.loop, UV_RUN_NOWAIT);
+		node_answers(RESULT_NOT_LEADER, "", true);
+		CHECK_INT(retries_at_once(&f), refusals <= 7 && refusals % 3 != 0);
+	}
+	node_answers(RESULT_OK, "", false);
+	CHECK_INT(req.status, 200);
+	done(&req);
+	teardown(&f);
+}
+
 TEST(a_write_of_unknown_outcome_is_not_sent_again)
 {
 	struct fixture f;
@@ -715,6 +744,7 @@ TEST(a_request_remembers_nothing_of_the_one_before)
 
 CHECK_MAIN(X(a_miss_waits_for_memds_and_a_hit_does_not) X(a_refused_request_is_seen_by_memds_too)
            X(without_a_good_signature_nothing_happens) X(a_write_follows_the_leader)
+           X(a_write_pauses_after_three_refusals_or_while_the_leader_is_down)
            X(a_write_of_unknown_outcome_is_not_sent_again) X(a_leader_that_hangs_is_left_once_another_leads)
            X(a_leader_that_is_slow_is_waited_for) X(a_read_leaves_a_replica_that_hangs) X(what_was_not_carried_out_is_sent_again)
            X(a_read_that_is_passed_on_goes_to_the_leader_at_once) X(the_last_resort_is_the_replica_that_has_most_after_all_were_asked)
