@@ -107,6 +107,39 @@ bank_with() { # NUISANCE [TIMES]: clients work while it runs, again and again
 	done
 }
 
+alone() { # TOKEN [AMOUNT]: adds to one item
+	post TransactWriteItems "{\"ClientRequestToken\":\"$1\",\"TransactItems\":[{\"Update\":{\"TableName\":\"even\",
+		\"Key\":{\"pk\":{\"S\":\"k\"}},\"UpdateExpression\":\"ADD v :x\",\"ExpressionAttributeValues\":{\":x\":{\"N\":\"${2:-1}\"}}}}]}"
+}
+
+succeeds_alone() {
+	[ "$(alone "$1")" = '{}' ]
+}
+
+@test "transactions: one in a single partition happens once, wherever its coordinator dies, also through a split" {
+	local step
+	expect_faults
+	for step in begun committed; do
+		export DDB_FAULT=tx.$step:kill:3
+		cluster_start
+		table_make even
+		succeeds_alone first
+		succeeds_alone second
+		run alone token
+		refute_output '{}'
+		wait_for writable even k                     # by the next router; nothing is locked
+		assert_equal "$(value even k)" "$([ $step = begun ] && echo 2 || echo 3)"
+		run -0 alone token 2
+		assert_output --partial IdempotentParameterMismatchException
+		ddb split even --at k
+		wait_for succeeds_alone token
+		succeeds_alone token
+		assert_equal "$(value even k)" 3
+		assert_equal "$(ddb metrics | awk '/^ddb_node_transactions_one_phase_total/ { n += $NF } END { print n }')" 3
+		cluster_teardown
+	done
+}
+
 # bats test_tags=figure,long
 @test "transactions: locks outlive kill -9 of everything, and are decided as the ledger says" {
 	local step
