@@ -449,7 +449,7 @@ static void on_saved(struct aa *a, void *arg, enum result r)
 	}
 	fault_hit("autoadmin.split.saved");
 	owner = state_owner(a, t, NULL);
-	state_split_table(t, v->at, &v->upper);
+	state_split_table(a, t, v->at, &v->upper);
 	state_redefine_table(a, t, &v->new);
 	push_table(a, t, false);
 	if (owner != NULL) {

@@ -49,9 +49,17 @@ struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const stru
 	return a->state->catalogue.group == group ? &a->state->catalogue : NULL;
 }
 
+struct aa_table *state_newest(const struct aa *a)
+{
+	const struct aa_table *first = a->state->tables;
+
+	return first != NULL ? ELMT_FROM_HH(first->hh.tbl, first->hh.tbl->tail) : NULL;
+}
+
+/* The table of a new index is among the newest. */
 struct aa_table *state_owner(const struct aa *a, const struct aa_table *rows, const struct index **index)
 {
-	for (struct aa_table *t = state_is_hidden(rows->t.name) ? a->state->tables : NULL; t != NULL; t = t->hh.next)
+	for (struct aa_table *t = state_is_hidden(rows->t.name) ? state_newest(a) : NULL; t != NULL; t = t->hh.prev)
 		for (size_t i = 0; i < t->indexes.n; i++) {
 			if (!bytes_eq(t->indexes.v[i].table, rows->t.name))
 				continue;
@@ -173,6 +181,41 @@ static void free_table(struct aa_table *t)
 	free(t);
 }
 
+static struct aa_appointed *find_appointed(const struct state *s, uint32_t incarnation)
+{
+	for (size_t i = 0; i < s->nappointed; i++)
+		if (s->appointed[i].incarnation == incarnation)
+			return &s->appointed[i];
+	return NULL;
+}
+
+uint32_t state_appointed(const struct aa *a, uint32_t incarnation)
+{
+	const struct aa_appointed *x = find_appointed(a->state, incarnation);
+
+	return x != NULL ? x->partitions : 0;
+}
+
+static void count_partition(struct state *s, const struct aa_table *t, const struct aa_partition *p)
+{
+	struct aa_appointed *x = find_appointed(s, p->member[0]);
+
+	s->partitions += !t->deleted;
+	if (x != NULL)
+		x->partitions++;
+	else
+		MEM_PUSH(s->appointed, s->nappointed, (struct aa_appointed){ p->member[0], 1 });
+}
+
+static void uncount_partition(struct state *s, const struct aa_table *t, const struct aa_partition *p)
+{
+	struct aa_appointed *x = find_appointed(s, p->member[0]);
+
+	s->partitions -= !t->deleted;
+	if (--x->partitions == 0)
+		*x = s->appointed[--s->nappointed];
+}
+
 static bool add_partition(struct aa *a, struct aa_table *t, const struct msg_partition *m)
 {
 	struct aa_partition p;
@@ -208,6 +251,8 @@ struct aa_table *state_add_table(struct aa *a, struct bytes definition, struct b
 	read_members(a, t);
 	t->deleted = state_is_hidden(t->t.name) && state_deleted_name(definition).n > 0;
 	a->state->deleted += t->deleted;
+	for (size_t i = 0; i < t->nparts; i++)
+		count_partition(a->state, t, &t->part[i]);
 	a->state->creating++;
 	a->state->created_at = a->now;
 	return t;
@@ -241,6 +286,8 @@ void state_remove_table(struct aa *a, struct aa_table *t)
 	if (t->due)
 		TAILQ_REMOVE(&a->state->due, t, of_due);
 	a->state->deleted -= t->deleted;
+	for (size_t i = 0; i < t->nparts; i++)
+		uncount_partition(a->state, t, &t->part[i]);
 	HASH_DEL(a->state->tables, t);
 	forget_members(a, t);
 	free_table(t);
@@ -276,7 +323,7 @@ struct aa_partition *state_split_partitions(const struct aa_table *t, size_t at,
 	return v;
 }
 
-void state_split_table(struct aa_table *t, size_t at, const struct aa_partition *child)
+void state_split_table(struct aa *a, struct aa_table *t, size_t at, const struct aa_partition *child)
 {
 	struct aa_partition *parts = state_split_partitions(t, at, child);
 
@@ -287,6 +334,7 @@ void state_split_table(struct aa_table *t, size_t at, const struct aa_partition 
 	free(t->part);
 	t->part = parts;
 	t->nparts++;
+	count_partition(a->state, t, child);
 }
 
 /* --- rows of tables ----------------------------------------------------------------------------------------------- */
@@ -331,6 +379,8 @@ void state_clear_tables(struct aa *a)
 
 	HASH_ITER(hh, a->state->tables, t, next)
 		state_remove_table(a, t);
+	free(a->state->appointed);
+	a->state->appointed = NULL;
 }
 
 /* --- groups that wait to be dropped ------------------------------------------------------------------------------- */

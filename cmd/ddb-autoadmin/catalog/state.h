@@ -52,13 +52,20 @@ struct aa_drop {
 	size_t n;
 };
 
+struct aa_appointed { /* how many partitions were created with this incarnation as their first member */
+	uint32_t incarnation, partitions;
+};
+
 struct state {
-	struct aa_partition catalogue; /* the catalogue's own group, as the cluster file has it */
-	struct aa_table *tables;       /* uthash by name */
-	struct aa_table *globals;      /* uthash by id: those that are global */
-	TAILQ_HEAD(, aa_table) due;    /* tables whose next step may have become possible */
-	size_t creating, deleted;      /* how many tables are not serving; are deleted */
-	uint64_t created_at;           /* when a table was last added, or began to serve */
+	struct aa_partition catalogue;  /* the catalogue's own group, as the cluster file has it */
+	struct aa_table *tables;        /* uthash by name */
+	struct aa_table *globals;       /* uthash by id: those that are global */
+	TAILQ_HEAD(, aa_table) due;     /* tables whose next step may have become possible */
+	size_t creating, deleted;       /* how many tables are not serving; are deleted */
+	size_t partitions;              /* of the tables that are not deleted */
+	struct aa_appointed *appointed; /* owned */
+	size_t nappointed;
+	uint64_t created_at;   /* when a table was last added, or began to serve */
 	bool archives_all;     /* ddb-archive has said that it follows all tables, also those without recovery */
 	struct aa_drop *drops; /* newest first */
 };
@@ -67,6 +74,9 @@ void state_init(struct aa *a);
 
 struct aa_table *state_table(const struct aa *a, struct bytes name); /* NULL: there is none */
 struct aa_table *state_global(const struct aa *a, uint64_t id);      /* NULL: no global table has this id */
+/* The table that was added or redefined last; hh.prev leads to the others.  NULL: there is none. */
+struct aa_table *state_newest(const struct aa *a);
+uint32_t state_appointed(const struct aa *a, uint32_t incarnation); /* see struct aa_appointed */
 /* Searches all tables.  *of is NULL for the catalogue's group.  NULL: there is none. */
 struct aa_partition *state_partition_of(struct aa *a, uint64_t group, const struct aa_table **of);
 /* The table that has an index with these rows, and unless NULL that index.  NULL: `rows` is no table of an index. */
@@ -95,7 +105,7 @@ struct aa_table *state_take_due(struct aa *a); /* NULL: none is left */
  */
 struct aa_partition *state_split_partitions(const struct aa_table *t, size_t at, const struct aa_partition *child);
 /* Make that change in t itself, with copies of the new keys. */
-void state_split_table(struct aa_table *t, size_t at, const struct aa_partition *child);
+void state_split_table(struct aa *a, struct aa_table *t, size_t at, const struct aa_partition *child);
 
 /* Write the row of a table.  condition: as for catalogue_put. */
 void state_put_table(struct aa *a, struct catalogue_write *w, struct bytes name, struct bytes definition,

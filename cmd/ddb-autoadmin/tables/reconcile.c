@@ -184,10 +184,10 @@ static void begin_stream(struct aa *a, struct aa_table *t)
 /* The groups of an index are up.  The next step of the table that the index belongs to may have waited for that. */
 static void wake_owner(struct aa *a, const struct aa_table *rows)
 {
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		for (size_t i = 0; !t->told && i < t->indexes.n; i++)
-			if (bytes_eq(t->indexes.v[i].table, rows->t.name))
-				state_mark_due(a, t);
+	struct aa_table *t = state_owner(a, rows, NULL);
+
+	if (t != NULL)
+		state_mark_due(a, t);
 }
 
 static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
@@ -223,8 +223,7 @@ static void advance_table(struct aa *a, struct aa_table *t, unsigned *sent)
 		state_set_serving(a, t, true);
 		log_info("table %.*s: active", BYTES_ARG(t->t.name));
 		push_table(a, t, false);
-		if (state_is_hidden(t->t.name))
-			wake_owner(a, t);
+		wake_owner(a, t);
 	}
 }
 

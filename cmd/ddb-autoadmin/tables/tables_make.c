@@ -80,7 +80,24 @@ static void add_load(struct placement_node *p, struct bytes partitions)
 	}
 }
 
-/* How many replicas a node has or will have.  Its report does not have those that were placed there just now. */
+/* A node's report lacks only replicas of tables that do not serve yet, and these are among the newest. */
+static uint32_t count_unreported(const struct aa *a, const struct aa_node *n)
+{
+	size_t tables = n->known ? a->state->creating : HASH_COUNT(a->state->tables);
+	uint32_t replicas = 0;
+
+	for (const struct aa_table *t = state_newest(a); tables > 0; t = t->hh.prev) {
+		if (t->serving && n->known)
+			continue;
+		tables--;
+		for (const struct aa_partition *p = t->part; p < t->part + t->nparts; p++)
+			for (uint32_t i = 0; i < p->nmembers; i++)
+				replicas += p->member[i] == n->incarnation && replicas_on(n, p->group) == NULL;
+	}
+	return replicas;
+}
+
+/* How many replicas a node has or will have. */
 static struct placement_node load_of(struct aa *a, const struct aa_node *n)
 {
 	/* A node with a wrong clock comes last as a first leader, because it would give up the leadership. */
@@ -89,15 +106,8 @@ static struct placement_node load_of(struct aa *a, const struct aa_node *n)
 		                    .leads = n->clock.verdict == MSG_CLOCK_FAR ? UINT32_MAX : 0,
 		                    .shunned = n->load.shunned };
 
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		for (size_t i = 0; i < t->nparts; i++)
-			for (uint32_t j = 0; j < t->part[i].nmembers; j++)
-				if (t->part[i].member[j] == n->incarnation) {
-					p.load += (!t->serving || !n->known) &&
-					          replicas_on(n, t->part[i].group) == NULL;
-					p.leads += j == 0;
-				}
-	p.load += n->nreports;
+	p.leads += state_appointed(a, n->incarnation);
+	p.load = n->nreports + count_unreported(a, n);
 	for (const struct tables_new *new = a->changes->making; new != NULL; new = new->next)
 		for (size_t i = 0; i < new->n; i++)
 			add_load(&p, new->v[i].partitions);
@@ -175,20 +185,11 @@ static void place_partitions_on(struct placement_node *nodes, size_t n, size_t p
 	}
 }
 
-static size_t count_partitions(const struct aa *a)
-{
-	size_t n = 0;
-
-	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		n += t->deleted ? 0 : t->nparts;
-	return n;
-}
-
 static size_t count_new_partitions(const struct aa *a, const struct table *t, size_t splits)
 {
 	if (a->options.one_partition)
 		return 1;
-	return placement_like_source(placement_partitions(t, &a->options.figures, count_partitions(a)), splits);
+	return placement_like_source(placement_partitions(t, &a->options.figures, a->state->partitions), splits);
 }
 
 /*

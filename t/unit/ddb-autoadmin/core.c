@@ -298,6 +298,27 @@ TEST(a_command_to_leave_is_remembered_though_a_split_is_being_written)
 	fake_stop(&w.h);
 }
 
+static uint32_t all_appointed(const struct aa *a)
+{
+	return state_appointed(a, 1) + state_appointed(a, 2) + state_appointed(a, 3);
+}
+
+TEST(partitions_are_counted_as_they_come_and_go)
+{
+	struct world w = { .hung = 0 };
+	struct aa_table *t = start_with_table(&w);
+
+	CHECK(w.h.a->state->partitions == 4 && all_appointed(w.h.a) == 4 && state_appointed(w.h.a, 1) <= 2);
+	splits_begin(w.h.a, t->t.name, t->part[0].group, BYTES_NONE, SPLIT_SIZE);
+	step(&w);
+	answer_split(&w.h, t);
+	run_for(&w, 0);
+	CHECK(w.h.a->state->partitions == 5 && all_appointed(w.h.a) == 5);
+	state_remove_table(w.h.a, t);
+	CHECK(w.h.a->state->partitions == 0 && all_appointed(w.h.a) == 0);
+	fake_stop(&w.h);
+}
+
 TEST(a_command_to_leave_is_remembered_by_what_is_kept_of_a_deleted_table)
 {
 	struct world w = { .hung = 0 };
@@ -380,6 +401,7 @@ CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_
            X(the_groups_of_a_new_table_are_created_without_waiting_for_a_tick)
            X(the_indexes_of_a_new_table_cost_a_round_trip_only_with_earlier_nodes)
            X(a_table_takes_no_items_before_the_groups_of_its_index_are_up)
+           X(partitions_are_counted_as_they_come_and_go)
            X(no_replica_moves_to_a_node_whose_disk_hangs)
            X(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
            X(a_command_to_leave_is_remembered_though_a_split_is_being_written)
