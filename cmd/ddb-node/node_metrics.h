@@ -12,8 +12,9 @@ struct node_metrics {
 	struct node *node;
 	struct wal_disk *disk;
 	const struct reserve *reserve;
-	struct metrics_gauge store_queued;    /* bytes given to the stores and not yet applied */
-	struct metrics_gauge merging;         /* 1: a compaction is running */
+	struct metrics_gauge store_queued; /* bytes given to the stores and not yet applied */
+	struct metrics_gauge merging;      /* 1: a compaction is running */
+	struct metrics_gauge blob_bytes, blob_garbage;
 	struct metrics_gauge disk_full, busy; /* 1: yes */
 };
 

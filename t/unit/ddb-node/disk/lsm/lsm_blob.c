@@ -17,8 +17,10 @@
 
 static const struct lsm_options options = { .flush_bytes = UNIT, .large_bytes = 1000 };
 
+/* t/crash tests the syncs. */
 static void begin(struct bench *b)
 {
+	file_stop_syncing();
 	start_with(b, &options);
 	lsm_blob_allow(b->s);
 }
