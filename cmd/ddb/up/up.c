@@ -23,6 +23,7 @@
 #include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "up/commands.h"
+#include "up/up_cores.h"
 #include "up/up_regions.h"
 
 #define DETACHED_WAIT_MS 60000
@@ -110,6 +111,8 @@ static void describe_service(const struct up *u, const char *home, const struct 
 	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");
 	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
 	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
+	if (u->suggests)
+		up_cores_suggest(up_cores_count(""), up_home_replicas(&u->cluster), u->cluster.nodes_n, out);
 	free(endpoint);
 	free(option);
 }
@@ -216,10 +219,10 @@ static bool throttles(const struct up *u)
 	return u->cluster.gac.n > 0 && !u->no_throttle && !u->guard.any_key;
 }
 
-static void add_router(struct up *u)
+static void add_router(struct up *u, unsigned number)
 {
 	char *listen = endpoint_text(u->at.host, u->at.port);
-	struct up_child *c = up_child_add(u, UP_ROUTER, "router", "ddb-router");
+	struct up_child *c = up_routers_add(u, number);
 
 	up_child_arg(c, "--listen");
 	up_child_arg(c, listen);
@@ -269,8 +272,8 @@ static void add_children(struct up *u)
 		add_archive(u);
 	if (throttles(u) && up_hosts_here(u, &u->cluster.gac))
 		up_child_add(u, UP_AUTOADMIN, "gac", "ddb-gac");
-	if (u->router)
-		add_router(u);
+	for (unsigned number = 1; u->router && number <= u->routers; number++)
+		add_router(u, number);
 	for (size_t i = 0; i < u->children_n; i++) {
 		up_child_arg(&u->children[i], "--log-level");
 		up_child_arg(&u->children[i], u->log_level);
@@ -385,6 +388,7 @@ void up_init(struct up *u)
 	*u = (struct up){ .lock = -1,
 		          .reserved = -1,
 		          .exit_pipe = -1,
+		          .routers = 1,
 		          .born_ms = uv_hrtime() / 1000000,
 		          .region = cred_region(),
 		          .region_delay_ms = UP_UNSET,
@@ -475,7 +479,7 @@ int up_run(int argc, char **argv)
 {
 	static const char *const replica_choices[] = { "1", "3", NULL };
 	const char *home = NULL, *listen = NULL, *region = NULL, *regions = NULL;
-	uint64_t port = UP_UNSET;
+	uint64_t port = UP_UNSET, routers = 0;
 	struct up u;
 	int replicas = -1, level = -1;
 	struct buf why = { 0 };
@@ -495,6 +499,9 @@ int up_run(int argc, char **argv)
 		OPT_FLAG(0, "in-memory", "for tests: the same with one replica, and nothing is synced", &u.in_memory),
 		OPT_CHOICE(0, "replicas", "1|3", "replicas of each item, one in each zone (first start only; 3)",
 		           &replicas, replica_choices),
+		OPT_U64(0, "nodes", "N", "nodes in each zone (first start only; 1)", &u.nodes, 1, UP_CORES_NODES_MAX),
+		OPT_U64(0, "routers", "N", "routers that share the port; each can use one core (1)", &routers, 1,
+		        PORT_SHARE_ROUTERS_MAX),
 		OPT_STR(0, "region", "NAME",
 		        "region of a new cluster (AWS_REGION, us-east-1); of several, start only this one", &region),
 		OPT_STR(0, "regions", "A,B,...", "run several regions behind one port, for global tables", &regions),
@@ -554,6 +561,9 @@ int up_run(int argc, char **argv)
 	log_open("ddb"); /* from here on this is a daemon */
 	if (replicas >= 0)
 		u.replicas = replicas == 0 ? 1 : 3;
+	if (routers > 0)
+		u.routers = routers;
+	u.suggests = routers == 0 && !u.in_memory && !u.ephemeral;
 	check_options(&usage, &u, home);
 	if (!up_listen_choose(&u, listen, port, &why) || !up_listen_check_tls(&u, &why))
 		opt_fail(&usage, "%.*s", BYTES_ARG(why));

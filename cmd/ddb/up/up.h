@@ -8,11 +8,12 @@
 #include <uv.h>
 
 #include "cluster/cluster.h"
+#include "cluster/port_share.h"
 #include "http/origin_check.h"
 #include "proto/throughput_limits.h"
 
 #define UP_PORT 8000 /* by default */
-#define UP_CHILDREN_MAX (6 + CLUSTER_NODES_MAX)
+#define UP_CHILDREN_MAX (5 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
 #define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
 #define UP_RESTART_MS_MAX 5000
 #define UP_LIVED_MS 10000           /* a child that has lived so long starts again with the first delay */
@@ -22,6 +23,7 @@
 #define UP_UNSET UINT64_MAX
 
 struct up;
+struct up_accept;
 
 /*
  * Children stop in this order, those of one phase together.  The router goes first, so that no new requests come.  The
@@ -42,9 +44,10 @@ struct up_child {
 	char *program; /* path */
 	char **args;   /* owned; NULL ends */
 	size_t args_n;
-	pid_t pid;    /* 0: not running */
-	bool ready;   /* has reported that it is ready since its last start */
-	bool removed; /* it is no longer in the cluster file, and is not restarted */
+	unsigned number; /* of a router that shares the port, from 1 on; else 0 */
+	pid_t pid;       /* 0: not running */
+	bool ready;      /* has reported that it is ready since its last start */
+	bool removed;    /* it is no longer in the cluster file, and is not restarted */
 	uint64_t started_ms, restart_ms, restart_at;
 	char *dir;      /* owned: its directory in HOME/programs at the last start, or NULL */
 	uv_poll_t poll; /* of the readiness pipe */
@@ -59,6 +62,9 @@ struct up {
 	bool detach, ephemeral, first_life;
 	bool in_memory;           /* implies ephemeral, one_partition, and one replica */
 	uint64_t replicas;        /* 0: as the home has them, or 3 */
+	uint64_t nodes;           /* in each zone; 0: as the home has them, or 1 */
+	uint64_t routers;         /* on this host */
+	bool suggests;            /* the greeting may suggest more of both */
 	const char *region;       /* of a new cluster */
 	struct opt_list regions;  /* the names of --regions; never freed */
 	char *only;               /* of the regions of the home, start only this one; NULL: all */
@@ -91,8 +97,9 @@ struct up {
 	int memory_lock; /* descriptor, with in_memory: the home lives as long as it is open */
 	pid_t janitor;   /* with in_memory */
 	struct cluster cluster;
-	bool hosts;  /* some processes of the cluster run on other hosts */
-	bool router; /* a router runs on this host */
+	bool hosts;               /* some processes of the cluster run on other hosts */
+	bool router;              /* a router runs on this host */
+	struct up_accept *accept; /* NULL unless there are several */
 	uv_loop_t loop;
 	uv_signal_t signals[4];
 	uv_timer_t patience;
@@ -160,13 +167,32 @@ bool up_listen_check_tls(struct up *u, struct buf *why);
  */
 int up_listen_bind(struct endpoint *at);
 int up_listen_reserve(struct endpoint *at, int *fd); /* the same; 0, or an exit code after saying why */
+int up_listen_refuse(const struct endpoint *at); /* says why errno has kept us from this port; returns an exit code */
+
+/* --- up_routers.c */
+
+int up_routers_begin(struct up *u); /* before the children start; 0, or an exit code after saying why */
+void up_routers_end(struct up *u);  /* in either case, when they have ended */
+struct up_child *up_routers_add(struct up *u, unsigned number); /* the caller adds the options that all have */
+
+/* --- up_accept.c */
+
+int up_accept_open(struct up *u); /* listens, and sets u->accept; 0, or an exit code after saying why */
+/* The router is about to start.  Returns its end of a new channel, which stays ours; or -1 with errno. */
+int up_accept_attach(struct up_accept *a, const struct up_child *router);
+void up_accept_detach(struct up_accept *a, const struct up_child *router); /* it has ended, or did not start */
+/* NULL is harmless for these three. */
+void up_accept_stopping(struct up_accept *a); /* all routers are about to be stopped */
+void up_accept_end(struct up_accept *a);      /* they have ended: close the ports */
+void up_accept_free(struct up_accept *a);     /* when the loop runs no more */
 
 /* --- up_child.c */
 
 struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *name, const char *program);
 /* Insert a subcommand before all other arguments. */
 void up_child_command(struct up_child *c, const char *command);
-void up_child_arg(struct up_child *c, const char *arg); /* copied */
+void up_child_arg(struct up_child *c, const char *arg);   /* copied */
+void up_child_share(struct up_child *c, unsigned number); /* this router shares the port with others */
 void up_child_guard(struct up_child *c, const struct origin_check *g);
 void up_child_text(struct up_child *c, const char *option, const char *text); /* does nothing if text is NULL */
 void up_child_time(struct up_child *c, const char *option, uint64_t ms);      /* does nothing if ms is UP_UNSET */

@@ -22,11 +22,12 @@
 
 #define READY_FD 3
 #define LIFE_FD 4
+#define SHARE_FD 5
 #define SHOWN_BYTES_MAX 600
 #define TEXT_OF(x) #x
 #define TEXT(x) TEXT_OF(x)
 #define POLL_MS 100 /* how often a child that waits for its restart checks for a newly deployed program */
-#define ABOVE 16    /* descriptors are moved above this number first, then to 3 and 4 */
+#define ABOVE 16    /* descriptors are moved above this number first, then to 3, 4 and 5 */
 
 struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *name, const char *program)
 {
@@ -66,6 +67,13 @@ void up_child_command(struct up_child *c, const char *command)
 		c->args[i] = c->args[i - 1];
 		c->args[i - 1] = arg;
 	}
+}
+
+void up_child_share(struct up_child *c, unsigned number)
+{
+	c->number = number;
+	up_child_bytes(c, "--number", number);
+	up_child_text(c, "--share-fd", TEXT(SHARE_FD));
 }
 
 static void add_list(struct up_child *c, const char *option, const struct opt_list *list)
@@ -175,7 +183,7 @@ pid_t up_child_fork(void)
 }
 
 /* In the new process; does not return. */
-static void exec_child(struct up_child *c, int ready_fd)
+static void exec_child(struct up_child *c, int ready_fd, int share_fd)
 {
 	int ready, life, null;
 	char *program;
@@ -188,9 +196,11 @@ static void exec_child(struct up_child *c, int ready_fd)
 		dup2(STDERR_FILENO, STDOUT_FILENO);
 	ready = fcntl(ready_fd, F_DUPFD, ABOVE);
 	life = fcntl(c->up->life[0], F_DUPFD, ABOVE);
+	if (share_fd >= 0)
+		dup2(fcntl(share_fd, F_DUPFD, ABOVE), SHARE_FD);
 	dup2(ready, READY_FD);
 	dup2(life, LIFE_FD);
-	close_range(LIFE_FD + 1, ~0u, 0);
+	close_range(share_fd >= 0 ? SHARE_FD + 1 : LIFE_FD + 1, ~0u, 0);
 	if (c->phase == UP_NODE && c->up->first_life)
 		up_child_arg(c, "--first-life");
 	program = c->dir != NULL ? mem_fmt("%s%s", c->dir, strrchr(c->program, '/')) : c->program;
@@ -231,7 +241,9 @@ static char *deployed_dir(const struct up_child *c)
 {
 	char *dir = programs_dir(c->up->home, c->name);
 
-	return dir == NULL && c->phase == UP_RELAY ? programs_dir(c->up->home, "router") : dir;
+	if (dir == NULL && c->phase == UP_RELAY)
+		dir = programs_dir(c->up->home, c->up->routers > 1 ? "router-1" : "router");
+	return dir;
 }
 
 /* `ddb deploy` may have chosen another program meanwhile.  That one has not failed, so it starts without backoff. */
@@ -263,9 +275,23 @@ static void schedule_restart(struct up_child *c)
 	c->restart_ms = wait_backoff(c->restart_ms, UP_RESTART_MS_MAX, 1);
 }
 
+static void close_channel(const struct up_child *c)
+{
+	if (c->number > 0)
+		up_accept_detach(c->up->accept, c);
+}
+
+static void fail_start(struct up_child *c, const char *call)
+{
+	log_err("%s: %s: %m", c->name, call);
+	c->pid = 0;
+	close_channel(c);
+	schedule_restart(c);
+}
+
 void up_child_start(struct up_child *c)
 {
-	int fds[2];
+	int fds[2], share_fd = -1;
 
 	if (c->phase == UP_NODE && home_say_lost(c->up->home, &c->up->cluster)) {
 		if (!c->up->ready) {
@@ -275,22 +301,23 @@ void up_child_start(struct up_child *c)
 	} else if (c->phase == UP_NODE) {
 		up_home_warn_wiped(c->up, c->name);
 	}
+	if (c->number > 0 && (share_fd = up_accept_attach(c->up->accept, c)) < 0) {
+		fail_start(c, "socketpair");
+		return;
+	}
 	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) != 0) {
-		log_err("%s: pipe: %m", c->name);
-		schedule_restart(c);
+		fail_start(c, "pipe");
 		return;
 	}
 	free(c->dir);
 	c->dir = deployed_dir(c);
 	c->pid = up_child_fork();
 	if (c->pid == 0)
-		exec_child(c, fds[1]);
+		exec_child(c, fds[1], share_fd);
 	close(fds[1]);
 	if (c->pid < 0) {
-		log_err("%s: fork: %m", c->name);
-		c->pid = 0;
+		fail_start(c, "fork");
 		close(fds[0]);
-		schedule_restart(c);
 		return;
 	}
 	c->ready = false;
@@ -360,6 +387,7 @@ void up_child_ended(struct up_child *c, int status)
 	pid_t pid = c->pid;
 
 	close_ready(c);
+	close_channel(c);
 	c->pid = 0;
 	c->ready = false;
 	if (c->up->stopping || c->removed) {

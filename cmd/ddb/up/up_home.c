@@ -34,7 +34,20 @@ static bool may_ever_throttle(const struct up *u)
 	return !u->guard.like_local && !(u->in_memory && (u->guard.any_key || u->no_throttle));
 }
 
-static int make_cluster(struct up *u, size_t nodes, const char *region)
+/* The nodes of zone a are a, a2, a3 and so on. */
+static void add_node(struct cluster *c, const char *letter, unsigned place)
+{
+	char *name = place > 1 ? mem_fmt("%s%u", letter, place) : mem_str(letter);
+	char *zone = mem_fmt("zone-%s", letter), *addr = mem_fmt("unix:run/node-%s.sock", name);
+	uint32_t number = (uint32_t)c->nodes_n + 1;
+
+	cluster_add_node(c, number, name, zone, addr, number);
+	free(addr);
+	free(zone);
+	free(name);
+}
+
+static int make_cluster(struct up *u, size_t zones, const char *region)
 {
 	if (!up_home_is_region(region)) {
 		log_err("region \"%s\": letters, digits and - only", region);
@@ -45,13 +58,9 @@ static int make_cluster(struct up *u, size_t nodes, const char *region)
 		return DDB_EXIT_IO;
 	}
 	cluster_set_region(&u->cluster, region);
-	for (size_t i = 0; i < nodes; i++) {
-		char *zone = mem_fmt("zone-%s", node_names[i]), *addr = mem_fmt("unix:run/node-%s.sock", node_names[i]);
-
-		cluster_add_node(&u->cluster, (uint32_t)i + 1, node_names[i], zone, addr, (uint32_t)i + 1);
-		free(zone);
-		free(addr);
-	}
+	for (unsigned place = 1; place == 1 || place <= u->nodes; place++)
+		for (size_t i = 0; i < zones; i++)
+			add_node(&u->cluster, node_names[i], place);
 	cluster_add_addr(&u->cluster.memds, "unix:run/memds.sock");
 	cluster_add_addr(&u->cluster.autoadmin, "unix:run/autoadmin.sock");
 	cluster_add_addr(&u->cluster.router, "unix:run/router.sock");
@@ -181,6 +190,26 @@ size_t up_home_replicas(const struct cluster *c)
 	return zones < 3 ? zones : 3;
 }
 
+/* The smallest zone counts, so a start script with --nodes still works after one `ddb node add`. */
+static int check_nodes(const struct up *u)
+{
+	const struct cluster *c = &u->cluster;
+	size_t fewest = c->nodes_n;
+
+	for (size_t i = 0; u->nodes != 0 && i < c->nodes_n; i++) {
+		size_t in_zone = 0;
+
+		for (size_t k = 0; k < c->nodes_n; k++)
+			in_zone += strcmp(c->nodes[k].zone, c->nodes[i].zone) == 0;
+		fewest = in_zone < fewest ? in_zone : fewest;
+	}
+	if (u->nodes == 0 || u->nodes == fewest)
+		return 0;
+	log_err("--nodes %u: %s has %zu in a zone; start it without --nodes, and use `ddb node %s`", (unsigned)u->nodes,
+	        u->home, fewest, u->nodes > fewest ? "add" : "remove");
+	return DDB_EXIT_USAGE;
+}
+
 /*
  * Clusters of earlier versions have no ddb-gac, and their tables may have arbitrary provisioned capacity.  So they are
  * throttled only if the user asks for it.
@@ -233,6 +262,8 @@ int up_home_prepare(struct up *u)
 		        up_home_replicas(&u->cluster));
 		code = DDB_EXIT_USAGE;
 	}
+	if (code == 0)
+		code = check_nodes(u);
 	if (code == 0)
 		code = check_credentials(u, u->credentials);
 	if (code == 0)

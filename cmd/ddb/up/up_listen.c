@@ -96,8 +96,11 @@ int up_listen_bind(struct endpoint *at)
 int up_listen_reserve(struct endpoint *at, int *fd)
 {
 	*fd = up_listen_bind(at);
-	if (*fd >= 0)
-		return 0;
+	return *fd >= 0 ? 0 : up_listen_refuse(at);
+}
+
+int up_listen_refuse(const struct endpoint *at)
+{
 	if (errno == EADDRINUSE) {
 		log_err("port %d is in use by another program; port 0 finds a free one", at->port);
 		return DDB_EXIT_BUSY;

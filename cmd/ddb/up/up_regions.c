@@ -60,7 +60,7 @@ static void supervise(const struct up_regions *r, const struct up_region *region
 	/* up_regions_prepare has dealt with these. */
 	u.credentials = NULL;
 	u.new_cluster = false;
-	u.replicas = 0;
+	u.replicas = u.nodes = 0;
 	if (region != r->v)
 		u.tls.listen = NULL;
 	code = up_serve(&u);

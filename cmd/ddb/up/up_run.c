@@ -178,6 +178,8 @@ static void begin_phase(struct up *u, enum up_phase phase)
 static void continue_stopping(struct up *u)
 {
 	while (is_phase_over(u)) {
+		if (u->phase == UP_ROUTER)
+			up_accept_end(u->accept);
 		if (u->phase + 1 == UP_PHASES) {
 			uv_stop(&u->loop);
 			return;
@@ -194,6 +196,7 @@ static void begin_stopping(struct up *u)
 	if (u->probe > 0)
 		kill(u->probe, SIGKILL);
 	up_scrub_end(u);
+	up_accept_stopping(u->accept);
 	begin_phase(u, UP_ROUTER);
 	continue_stopping(u);
 }
@@ -369,7 +372,7 @@ static void start_watchers(struct up *u)
 	               u->wait_ms > 0 && u->wait_ms < PATIENCE_MS ? u->wait_ms : PATIENCE_MS, PATIENCE_MS);
 }
 
-int up_run_loop(struct up *u)
+static int supervise(struct up *u)
 {
 	u->start_ms = clock_ms();
 	start_watchers(u);
@@ -378,4 +381,14 @@ int up_run_loop(struct up *u)
 		up_child_start(&u->children[i]);
 	uv_run(&u->loop, UV_RUN_DEFAULT);
 	return u->code;
+}
+
+int up_run_loop(struct up *u)
+{
+	int code = up_routers_begin(u);
+
+	if (code == 0)
+		code = supervise(u);
+	up_routers_end(u);
+	return code;
 }

@@ -1,0 +1,250 @@
+#!/usr/bin/env bats
+# ddb up --routers and --nodes: several routers behind one port, and several nodes in a zone.
+load helpers
+load hosts
+
+setup() {
+	CLIENTS=()
+	temp_dir
+}
+
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	[ ${#CLIENTS[@]} -eq 0 ] || kill -KILL "${CLIENTS[@]}" 2>/dev/null || true
+	cluster_stop
+	hosts_stop
+	temp_remove
+}
+
+router() { # NUMBER: its pid
+	pgrep -f -- "ddb-router --home $DDB_HOME .*--number $1 "
+}
+
+# The values of a metric, one for each router that answers.
+of_routers() { # METRIC
+	ddb metrics 2>/dev/null | awk -v m="$1" 'index($1, m "{instance=\"router-") == 1 { print $2 }' | paste -sd ' '
+}
+
+connections_are() { # N...
+	[ "$(of_routers ddb_http_connections)" = "$*" ]
+}
+
+clients() { # PORT OPTION...
+	"$DDB_ROOT/t/tools/shared-port" load "$@" --name "c${#CLIENTS[@]}" 3>&- &
+	CLIENTS+=($!)
+}
+
+clients_lost_nothing() {
+	local pid
+	kill "${CLIENTS[@]}"
+	for pid in "${CLIENTS[@]}"; do
+		wait "$pid"
+	done
+	CLIENTS=()
+}
+
+has_served() { # NUMBER
+	ddb metrics | grep -q "^ddb_requests_total{instance=\"router-$1\",op=\"UpdateItem\""
+}
+
+restart() { # NUMBER...
+	local number pid pids=()
+	for number; do
+		pids+=("$(router "$number")")
+	done
+	kill "${pids[@]}"
+	for pid in "${pids[@]}"; do
+		wait_for is_dead "$pid"
+	done
+	for number; do
+		wait_for has_served "$number"
+	done
+}
+
+# Sets TLS, the options for a port with HTTPS, and TLS_PORT.
+tls_options() {
+	need openssl
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=ddb -addext subjectAltName=IP:127.0.0.1 \
+		-keyout "$TEMP/key.pem" -out "$TEMP/cert.pem" 2>/dev/null
+	TLS_PORT=$(held_port)
+	TLS=(--tls-listen "127.0.0.1:$TLS_PORT" --tls-cert "$TEMP/cert.pem" --tls-key "$TEMP/key.pem")
+}
+
+@test "routers: few connections are spread evenly, and all tools see all routers" {
+	cluster_start --routers 3 --any-key
+	ddb create counters --key id
+	wait_for connections_are 0 0 0
+	clients "$DDB_PORT" --connections 6
+	wait_for connections_are 2 2 2
+	wait_for has_served 3
+	clients_lost_nothing
+	run -0 ddb status
+	assert_line --regexp '^router-3\s'
+	run -0 ddb upgrade check
+	assert_output --partial 'router unix:run/router-3.sock'
+	# Each client has a key of its own, and has used only one router.
+	run -0 ddb hot counters
+	for i in {0..5}; do
+		assert_output --partial "c0-$i"
+	done
+}
+
+@test "routers: restarts lose no request, and the connections are spread again" {
+	tls_options
+	cluster_start --routers 2 --any-key --drain-wait 1s "${TLS[@]}"
+	ddb create counters --key id
+	clients "$DDB_PORT" --connections 4
+	clients "$TLS_PORT" --connections 2 --cacert "$TEMP/cert.pem"
+	wait_for connections_are 3 3
+	restart 1
+	wait_for connections_are 3 3
+	clients "$DDB_PORT" --connections 2 --reconnect
+	restart 2
+	restart 1 2
+	clients_lost_nothing
+}
+
+@test "routers: an idle connection outlives its router" {
+	local line pid
+	cluster_start --routers 2 --replicas 1
+	exec 7<>"/dev/tcp/127.0.0.1/$DDB_PORT"
+	for i in 1 2; do
+		pid=$(router $i)
+		kill "$pid"
+		wait_for is_dead "$pid"
+		wait_for ddb status
+	done
+	printf 'GET / HTTP/1.1\r\nHost: localhost\r\n\r\n' >&7
+	read -r -t "$WAIT_SECONDS" -u 7 line
+	assert_equal "$line" $'HTTP/1.1 200 OK\r'
+}
+
+@test "routers: the others take the connections of one that hangs or is killed" {
+	local pid
+	expect_faults
+	cluster_start --routers 2 --replicas 1
+	pid=$(router 1)
+	kill -STOP "$pid"
+	for i in 1 2 3; do
+		curl -fsS --max-time "$WAIT_SECONDS" "http://127.0.0.1:$DDB_PORT/"
+	done
+	kill -KILL "$pid"
+	for i in 1 2 3; do
+		curl -fsS --max-time "$WAIT_SECONDS" "http://127.0.0.1:$DDB_PORT/"
+	done
+	wait_for ddb status
+}
+
+@test "routers: a table that changes through one is known to the next request on another" {
+	cluster_start --routers 2 --replicas 1 --any-key
+	wait_for connections_are 0 0
+	"$DDB_ROOT/t/tools/shared-port" tables "$DDB_PORT"
+	assert_equal "$(ddb metrics | grep -cE '^ddb_requests_total.*op="(PutItem|CreateTable)"')" 2
+	assert_equal "$(ddb metrics | grep -E '^ddb_requests_total.*op="(PutItem|CreateTable)"' | cut -d , -f 1 | uniq | wc -l)" 2
+}
+
+@test "routers: a port in use is refused, also that of other routers" {
+	tls_options
+	cluster_start --routers 2 --replicas 1 "${TLS[@]}"
+	for routers in 1 2; do
+		run -6 ddb up -d --home "$TEMP/other" --replicas 1 --port "$DDB_PORT" --routers $routers 3>&-
+		assert_output --partial "port $DDB_PORT is in use"
+	done
+	run -6 ddb up -d --home "$TEMP/other" --port 0 --routers 2 "${TLS[@]}" 3>&-
+	assert_output --partial "port $TLS_PORT is in use"
+	run -2 ddb up --home "$TEMP/other" --routers 0
+	run -2 ddb up --home "$TEMP/other" --routers 65
+	run -2 ddb-router --share-fd 9
+	assert_output --partial 'not a channel'
+}
+
+# bats test_tags=long
+@test "routers: together they allow a table its provisioned capacity, and no more" {
+	local began=$SECONDS done
+	THROTTLE=1 cluster_start --routers 3 --replicas 1
+	ddb create bench --key pk:S --provisioned 5:5
+	ddb bench --workload w --size 500 --connections 6 --warmup 0 --duration 4s >/dev/null || true
+	done=$(ddb metrics | awk '/^ddb_requests_total.*op="PutItem",status="2xx"/ { s += $2; n++ } END { print n == 3 ? s : -1 }')
+	echo "$done puts"
+	# The burst is 300 s of 5 units.  A router may take one request more than it has units for.
+	[ "$done" -ge 1200 ]
+	[ "$done" -le $((1500 + 5 * (SECONDS - began + 1) + 3 * 6)) ]
+}
+
+@test "routers: in each region, and in memory" {
+	regions_start us-east-1,eu-west-1 --routers 2 --nodes 2 --replicas 1
+	ddb --region eu-west-1 create there --key id
+	AWS_REGION=eu-west-1 wait_for active there
+	run -0 ddb status --region eu-west-1
+	assert_line --regexp '^router-2\s'
+	assert_line --regexp '^node-a2\s'
+	cluster_stop
+	TMPDIR=$TEMP run -0 ddb up -d --in-memory --port 0 --routers 2 --nodes 2 3>&-
+	DDB_HOME=$(awk '$1 == "home" { print $2 }' <<<"$output")
+	eval "$(ddb env)"
+	ddb create here --key id
+	run -0 ddb status
+	assert_line --regexp '^router-2\s'
+}
+
+# bats test_tags=long
+@test "routers: ddb deploy replaces each, and refuses programs that cannot share a port" {
+	mkdir "$TEMP/new" "$TEMP/old"
+	cp "$DDB_ROOT"/bin/ddb* "$TEMP/new"
+	ln -s "$DDB_ROOT"/bin/ddb* "$TEMP/old"
+	rm "$TEMP/old/ddb-router"
+	printf '#!/bin/sh\nexit 2\n' >"$TEMP/old/ddb-router"
+	chmod +x "$TEMP/old/ddb-router"
+	expect_faults
+	cluster_start --routers 2
+	run -2 ddb deploy "$TEMP/old"
+	assert_output --partial 'cannot share a port'
+	run -0 ddb deploy --watch 0 "$TEMP/new"
+	for i in 1 2; do
+		assert_line "router-$i restarts with the programs in $TEMP/new"
+		assert_equal "$(readlink "/proc/$(router $i)/exe")" "$TEMP/new/ddb-router"
+	done
+}
+
+@test "routers: they leave no trace in the home, so earlier versions open it" {
+	cluster_start --replicas 1
+	cluster_stop
+	cp "$DDB_HOME/cluster" "$TEMP/before"
+	cluster_start --routers 2
+	cmp "$DDB_HOME/cluster" "$TEMP/before"
+	cluster_stop
+	assert_not_exists "$DDB_HOME/routers"
+}
+
+# bats test_tags=long
+@test "routers: on several hosts each needs a line, and other hosts see it" {
+	hosts_start a b
+	mkdir -m 700 "$TEMP/a"
+	printf '%s\n' 'format 1' 'cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604' 'region eu-central-1' \
+		'node 1 a zone a addr tls:10.77.0.1:7001 incarnation 1' 'memds tls:10.77.0.1:7002' 'autoadmin tls:10.77.0.1:7003' \
+		'router tls:10.77.0.1:7004' 'router tls:10.77.0.1:7005' >"$TEMP/a/cluster"
+	ddb cert host 10.77.0.1 --home "$TEMP/a"
+	ddb cert host 10.77.0.2 --home "$TEMP/a" --out "$TEMP/b"
+	DDB_HOME=$TEMP/a
+	run -2 on a ddb up -d --routers 3 3>&-
+	assert_output --partial 'too few routers on this host'
+	on a ddb up -d --routers 2 3>&-
+	run -0 on b ddb metrics
+	assert_line 'ddb_up{instance="router-1"} 1'
+	assert_line 'ddb_up{instance="router-2"} 1'
+}
+
+@test "nodes: each zone gets as many, all hold data, and another number is refused later" {
+	cluster_start --nodes 2
+	ddb create spread --key id --provisioned 1:8000
+	ddb put spread '{"id":"x"}'
+	ddb node --json | jq -se 'map(select(.up and .replicas > 0) | .zone + " " + .name) | sort ==
+		["zone-a a", "zone-a a2", "zone-b b", "zone-b b2", "zone-c c", "zone-c c2"]'
+	cluster_stop
+	run -2 ddb up -d --port 0 --nodes 3 3>&-
+	assert_output --partial 'has 2 in a zone; start it without --nodes, and use `ddb node add`'
+	run -2 ddb up -d --port 0 --nodes 1 3>&-
+	assert_output --partial 'ddb node remove'
+	cluster_start --nodes 2
+	run -0 ddb get spread x
+}
