@@ -15,6 +15,7 @@
 #include "disk/reserve.h"
 #include "disk/wal/wal_disk.h"
 #include "item/item.h"
+#include "leisure.h"
 #include "map_push.h"
 #include "node_metrics.h"
 #include "others.h"
@@ -25,10 +26,9 @@
 #define ROOM_EVERY_US 250000u
 #define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
-#define REST_MIN 5     /* per cent of the time; a loop that is idle for less is busy */
-#define FEW_REQUESTS 4 /* in a turn; with more, the loop does not wait for a sync */
-#define OWED 3         /* pending writes count thrice: all three replicas may share one disk */
-#define FILES_OURS 64  /* descriptors for everything but stores */
+#define REST_MIN 5    /* per cent of the time; a loop that is idle for less is busy */
+#define OWED 3        /* pending writes count thrice: all three replicas may share one disk */
+#define FILES_OURS 64 /* descriptors for everything but stores */
 
 _Static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
 
@@ -56,7 +56,7 @@ struct host {
 	uint64_t seed[2];
 	char boot_id[CLOCK_BOOT_ID_MAX];
 	struct wakeup wal_done, store_done;
-	unsigned requests;  /* in this turn */
+	struct leisure leisure;
 	uint64_t synced_us; /* how long the loop has waited for its own syncs, in all */
 	uv_prepare_t turn;
 	uv_idle_t awake; /* active while work is left, so that the loop polls without waiting */
@@ -167,8 +167,7 @@ static void on_turn(uv_prepare_t *p)
 	struct host *h = p->data;
 	uint64_t now;
 
-	wal_disk_offer(h->disk, h->requests <= FEW_REQUESTS && node_queued(h->node) == 0);
-	h->requests = 0;
+	wal_disk_offer(h->disk, leisure_turn_ends(&h->leisure, node_queued(h->node), clock_us()));
 	/* What this turn's events have caused, acknowledgements above all, does not wait for the queued requests. */
 	if (node_queued(h->node) > 0) {
 		node_flush_early(h->node, clock_us());
@@ -389,7 +388,7 @@ static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned typ
 
 	if (net_conn_role(c) == NET_ROUTER) {
 		batching_request(&h->batching);
-		h->requests++;
+		leisure_request(&h->leisure, type);
 	}
 	if (forbidden != NULL)
 		net_conn_drop(c, forbidden);

@@ -330,7 +330,7 @@ void wal_ready(struct wal *w)
 
 void wal_ease(struct wal *w, uint64_t rest_us)
 {
-	w->rest_us = rest_us;
+	w->rest_us = rest_us >= WAL_REST_US_MIN ? rest_us : 0;
 }
 
 bool wal_late(const struct wal *w)

@@ -18,6 +18,7 @@
 #define WAL_WAITING_BYTES_MAX (32u << 20) /* appended and not yet handed to it */
 #define WAL_SEGMENT_BYTES_MAX (64u << 20)
 #define WAL_SEGMENTS_MAX 65536
+#define WAL_REST_US_MIN 50u /* a shorter pause is not worth a timer */
 
 /*
  * What a disk does.  list, read and sync are synchronous: used at start, or for single reads.  The others return at
@@ -95,7 +96,7 @@ bool wal_full(const struct wal *w); /* WAL_WAITING_BYTES_MAX are waiting: refuse
 void wal_flush(struct wal *w); /* hand all that was appended to the disk, behind the batch in flight if there is one */
 void wal_written(struct wal *w); /* the submitted batch is on disk (called by the io) */
 void wal_ready(struct wal *w);   /* after that: the next one may come (called by the io) */
-/* Backpressure: from now on pause for this long between batches, which slows down all writers. */
+/* Backpressure: from now on pause for this long between batches, if it is at least WAL_REST_US_MIN. */
 void wal_ease(struct wal *w, uint64_t rest_us);
 uint64_t wal_durable(const struct wal *w);        /* every position below is synced */
 uint64_t wal_end(const struct wal *w);            /* position of the next record, unless a flush pads first */

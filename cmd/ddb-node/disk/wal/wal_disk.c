@@ -199,9 +199,11 @@ static void disk_prepare(void *ctx, uint64_t seq, uint64_t bytes)
 /* Called with the lock held.  A batch must not overtake earlier orders, and only the thread can pause. */
 static bool suits_loop(const struct wal_disk *d, const struct wal_disk_job *j, uint64_t now_us)
 {
-	if (!d->asleep || d->recycles > 0 || j->seq != d->fd_seq || j->rest_us > 0 || j->shared)
+	bool offered = d->offer == WAL_DISK_ANY_BATCH || (d->offer == WAL_DISK_UNSHARED_BATCH && !j->shared);
+
+	if (!d->asleep || d->recycles > 0 || j->seq != d->fd_seq || j->rest_us > 0)
 		return false;
-	return d->never_sync || (d->has_time && wal_pace_is_quick(&d->pace, j->n, now_us));
+	return d->never_sync || (offered && wal_pace_is_quick(&d->pace, j->n, now_us));
 }
 
 static void disk_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n, uint64_t rest_us)
@@ -285,9 +287,9 @@ void wal_disk_poll(struct wal_disk *d, struct wal *w)
 		wal_ready(w);
 }
 
-void wal_disk_offer(struct wal_disk *d, bool has_time)
+void wal_disk_offer(struct wal_disk *d, enum wal_disk_offer offer)
 {
-	d->has_time = has_time;
+	d->offer = offer;
 }
 
 bool wal_disk_is_left(const struct wal_disk *d)

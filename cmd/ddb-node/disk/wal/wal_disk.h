@@ -7,7 +7,7 @@
  * for the next segment, the thread retries; the WAL stalls only when the current segment is full.
  * After a batch that many writers share, the thread pauses for as long as the batch took, at most WAL_DISK_REST_US_MAX.
  * Without this group commit, a third of the full load would keep the disk busy with syncs, and leave no time for the
- * store.  The batches of a lone writer need no thread, if the loop offers to write them (wal_disk_offer).
+ * store.  A batch needs neither thread nor pause if the loop has time to write it (wal_disk_offer).
  * Any other error is final: it is logged, failed() is called, and nothing more is written.
  * In a process that does not sync (file_is_syncing), a segment grows as it is written, there are no spares, and batches
  * are left to the loop without an offer.
@@ -45,10 +45,11 @@ void wal_disk_close(struct wal_disk *d); /* waits for what was submitted to the 
 struct wal_io wal_disk_io(struct wal_disk *d);
 
 /*
- * Says whether the loop has time to wait for a sync; at first it has not.  While it has, a submit may be left to the
- * loop, which must then call wal_disk_write before it waits for events.
+ * Says which batches the loop has time to sync; at first none.  Such a batch is left to the loop if the disk is fast.
+ * The loop must then call wal_disk_write before it waits for events.
  */
-void wal_disk_offer(struct wal_disk *d, bool has_time);
+enum wal_disk_offer { WAL_DISK_NO_BATCH, WAL_DISK_UNSHARED_BATCH, WAL_DISK_ANY_BATCH };
+void wal_disk_offer(struct wal_disk *d, enum wal_disk_offer offer);
 bool wal_disk_is_left(const struct wal_disk *d); /* to the loop */
 /* Writes and syncs the batch that was left, and goes on as wal_disk_poll.  Returns how long the loop has waited. */
 uint64_t wal_disk_write(struct wal_disk *d, struct wal *w);

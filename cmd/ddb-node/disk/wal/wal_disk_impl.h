@@ -38,7 +38,7 @@ struct wal_disk {
 	int read_fd;
 	uint64_t read_seq;
 	struct wal_pace pace;
-	bool has_time;
+	enum wal_disk_offer offer;
 	struct wal_disk_job left; /* to the loop; n 0: none */
 
 	pthread_t thread;

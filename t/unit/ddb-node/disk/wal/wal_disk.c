@@ -372,15 +372,28 @@ TEST(the_loop_writes_a_batch_only_if_it_has_offered_to)
 	uint64_t syncs = wal_disk_metrics(d)->syncs.v;
 	enum wal_verdict v;
 
-	wal_disk_offer(d, true);
+	wal_disk_offer(d, WAL_DISK_UNSHARED_BATCH);
 	CHECK(next_is_left(d, w) && !wal_idle(w));
 	wal_disk_write(d, w);
 	CHECK(wal_idle(w) && wal_disk_metrics(d)->syncs.v == syncs + 1);
-	wal_disk_offer(d, false);
+	wal_disk_offer(d, WAL_DISK_NO_BATCH);
 	CHECK(!next_is_left(d, w) && settle(d, w));
 	end(d, w);
 	w = begin(&d, &v);
 	CHECK(v == WAL_CLEAN && seen == 3);
+	end(d, w);
+}
+
+TEST(a_shared_batch_needs_a_wider_offer)
+{
+	struct wal_disk *d;
+	struct wal *w = begin_quick(&d);
+
+	wal_pace_note(&d->pace, 1000, 100, clock_us());
+	wal_disk_offer(d, WAL_DISK_ANY_BATCH);
+	CHECK(next_is_left(d, w) && settle(d, w));
+	wal_disk_offer(d, WAL_DISK_UNSHARED_BATCH);
+	CHECK(!next_is_left(d, w) && settle(d, w));
 	end(d, w);
 }
 
@@ -389,7 +402,7 @@ TEST(backpressure_holds_for_a_lone_writer)
 	struct wal_disk *d;
 	struct wal *w = begin_quick(&d);
 
-	wal_disk_offer(d, true);
+	wal_disk_offer(d, WAL_DISK_UNSHARED_BATCH);
 	wal_ease(w, 1000);
 	CHECK(!next_is_left(d, w) && settle(d, w));
 	end(d, w);
@@ -400,7 +413,7 @@ TEST(a_disk_that_stalls_holds_up_the_loop_once)
 	struct wal_disk *d;
 	struct wal *w = begin_quick(&d);
 
-	wal_disk_offer(d, true);
+	wal_disk_offer(d, WAL_DISK_UNSHARED_BATCH);
 	fault_arm("wal.sync:delay=500ms:1");
 	CHECK(next_is_left(d, w));
 	CHECK(wal_disk_write(d, w) >= 500000);
@@ -419,7 +432,7 @@ TEST(an_error_on_the_loop_is_final)
 		struct wal *w = begin_quick(&d);
 		uint64_t durable = wal_durable(w);
 
-		wal_disk_offer(d, true);
+		wal_disk_offer(d, WAL_DISK_UNSHARED_BATCH);
 		fault_arm(faults[i]);
 		CHECK(next_is_left(d, w));
 		wal_disk_write(d, w);
@@ -530,6 +543,7 @@ int main(int argc, char **argv)
 		X(the_disk_rests_after_a_batch)
 		X(a_lone_writer_gets_no_pause_and_many_writers_get_one)
 		X(the_loop_writes_a_batch_only_if_it_has_offered_to)
+		X(a_shared_batch_needs_a_wider_offer)
 		X(backpressure_holds_for_a_lone_writer)
 		X(a_disk_that_stalls_holds_up_the_loop_once)
 		X(an_error_on_the_loop_is_final)
