@@ -210,6 +210,14 @@ static void update_merging_gauge(struct host *h)
 	metrics_set(&h->metrics.merging, h->tidy_at == 0 || lsm_is_compacting(h->stores));
 }
 
+static void update_blob_gauges(struct host *h)
+{
+	struct lsm_blob_totals t = lsm_blob_totals(h->stores);
+
+	metrics_set(&h->metrics.blob_bytes, (int64_t)t.bytes);
+	metrics_set(&h->metrics.blob_garbage, (int64_t)t.garbage);
+}
+
 /* Gives back the space of dropped groups. */
 static void reclaim_space(struct host *h, uint64_t now)
 {
@@ -217,6 +225,7 @@ static void reclaim_space(struct host *h, uint64_t now)
 		return;
 	h->tidy_at = now + TIDY_EVERY_US;
 	lsm_reclaim(h->stores, h->disk_full);
+	update_blob_gauges(h);
 	update_merging_gauge(h);
 	if (h->shrinks != log_trim_shrinks(h->node))
 		wal_disk_shed(h->disk);
