@@ -155,6 +155,11 @@ transact_and_restore() { # N
 	assert_equal "$("$DDB_ROOT/bin/ddb-archive" restore music --print | jq -r .n.N | uniq -c | xargs)" "8 $1"
 }
 
+takes_one_phase() {
+	post TransactWriteItems '{"TransactItems":[{"Put":{"TableName":"music","Item":{"id":{"S":"alone"}}}}]}'
+	"$DDB_ROOT/bin/ddb" metrics | grep -q '^ddb_node_transactions_one_phase_total.* [1-9]'
+}
+
 commit_timestamps() {
 	"$DDB_ROOT/bin/ddb-archive" cat music --json | jq -s 'map(.entry.commit // empty) | unique | length'
 }
@@ -181,9 +186,10 @@ commit_timestamps() {
 	wait_for "$new/ddb" upgrade finish
 	transact_and_restore 5
 	assert_equal "$(commit_timestamps)" 1
+	wait_for takes_one_phase
 }
 
-@test "upgrade: a new cluster goes to level 3 with its first transaction, although the cluster file is locked" {
+@test "upgrade: a new cluster goes to level 6 with its first transaction, although the cluster file is locked" {
 	local lock
 	cluster_start
 	ddb create music --key id:S
@@ -193,9 +199,9 @@ commit_timestamps() {
 	flock "$lock"
 	transact_and_restore 1
 	assert_equal "$(commit_timestamps)" 1
-	level '.level == 3'
+	level '.level == 6'
 	exec {lock}<&-
-	wait_for grep -qx 'format 3' "$DDB_HOME/cluster"
+	wait_for grep -qx 'format 6' "$DDB_HOME/cluster"
 }
 
 @test "upgrade: it is not finished while a process does not answer" {

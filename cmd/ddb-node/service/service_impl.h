@@ -139,7 +139,7 @@ void tx_tick(struct node *n, struct group *g); /* query the ledger about old loc
 
 /* --- split_request.c */
 void split_request_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body); /* MSG_group_split */
-/* Park the request if it should wait for a split.  True: split_request_flush will carry it out. */
+/* Park the request if it should wait for a split or a new group.  True: split_request_flush will carry it out. */
 bool split_request_parks(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 void split_request_flush(struct node *n);
 void split_request_fini(struct service *s);
