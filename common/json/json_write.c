@@ -60,48 +60,55 @@ static void put_escape(struct buf *b, uint8_t c)
 	}
 }
 
-/*
- * Write a comma if one is due, the quoted string, and what follows it.  A string without escapes is copied in one
- * piece.
- */
-static void put_string(struct json_write *w, struct bytes s, const char *after, size_t after_n)
+static void put_escaped(struct buf *b, struct bytes s)
 {
 	const uint8_t *start = s.p, *end = s.p + s.n, *p;
-	size_t front = w->comma ? 2 : 1;
-	uint8_t *q = buf_room(w->b, front + s.n + 1 + after_n);
 	uint64_t high = 0;
+
+	buf_u8(b, '"');
+	while ((p = json_scan(start, end, &high)) < end) {
+		buf_put(b, start, (size_t)(p - start));
+		put_escape(b, *p);
+		start = p + 1;
+	}
+	buf_put(b, start, (size_t)(end - start));
+	buf_u8(b, '"');
+}
+
+/* Most strings are short and need no escape, so the buffer is asked only once for their room. */
+static void put_plain(struct buf *b, struct bytes s)
+{
+	uint8_t *q = buf_room(b, s.n + 2);
 
 	if (q == NULL)
 		return;
-	memcpy(q, w->comma ? ",\"" : "\"", front);
-	w->b->n += front;
-	for (;;) {
-		p = json_scan(start, end, &high);
-		buf_put(w->b, start, (size_t)(p - start));
-		if (p == end)
-			break;
-		put_escape(w->b, *p);
-		start = p + 1;
-	}
-	buf_u8(w->b, '"');
-	buf_put(w->b, after, after_n);
+	b->n += s.n + 2;
+	q[0] = q[s.n + 1] = '"';
+	if (s.n > 0)
+		memcpy(q + 1, s.p, s.n);
+}
+
+void json_write_string(struct json_write *w, struct bytes s)
+{
+	uint64_t high = 0;
+
+	separate(w);
+	if (s.n == 0 || json_scan(s.p, s.p + s.n, &high) == s.p + s.n)
+		put_plain(w->b, s);
+	else
+		put_escaped(w->b, s);
 }
 
 void json_write_key(struct json_write *w, struct bytes key)
 {
-	put_string(w, key, ":", 1);
+	json_write_string(w, key);
+	buf_u8(w->b, ':');
 	w->comma = false;
 }
 
 void json_write_name(struct json_write *w, const char *key)
 {
 	json_write_key(w, bytes_str(key));
-}
-
-void json_write_string(struct json_write *w, struct bytes s)
-{
-	put_string(w, s, "", 0);
-	w->comma = true;
 }
 
 void json_write_str(struct json_write *w, const char *s)
