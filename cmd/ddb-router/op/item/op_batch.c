@@ -186,10 +186,11 @@ void op_batch_call(struct op_batch *b, unsigned type,
 
 /* --- tables and keys ---------------------------------------------------------------------------------------------- */
 
-bool op_batch_is_duplicate(const struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row))
+bool op_batch_is_duplicate(struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row))
 {
+	row->hash = bytes_fnv(BYTES_FNV, what(row));
 	for (const struct op_batch_row *other = row->batch->row; other < row; other++)
-		if (other->table == row->table && bytes_eq(what(other), what(row)))
+		if (other->hash == row->hash && other->table == row->table && bytes_eq(what(other), what(row)))
 			return true;
 	return false;
 }

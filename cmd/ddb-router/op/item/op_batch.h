@@ -52,6 +52,7 @@ struct op_batch_row {
 	bool put;               /* item is an Item; else a Key */
 	size_t item_at, item_n; /* in batch->items */
 	size_t key_at, key_n;   /* in batch->keys */
+	uint64_t hash;          /* of what op_batch_is_duplicate has compared */
 	enum result result;
 	struct bytes got; /* BatchGetItem: owned */
 	bool found;
@@ -78,8 +79,8 @@ struct bytes op_batch_item(const struct op_batch_row *row);
 struct bytes op_batch_key(const struct op_batch_row *row);
 
 #define OP_BATCH_TWICE "Provided list of item keys contains duplicates"
-/* Does an earlier row of the same table have the same `what`? */
-bool op_batch_is_duplicate(const struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row));
+/* Does an earlier row of the same table have the same `what`?  Ask this of every row, in order. */
+bool op_batch_is_duplicate(struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row));
 
 /*
  * Find the tables, asking memds once for each, make the keys, and go on with next.  Refuses unknown tables, wrong keys,

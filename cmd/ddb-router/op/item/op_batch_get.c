@@ -52,9 +52,9 @@ static bool compile_projection(struct op_batch_table *t, struct buf *err)
 }
 
 /* Equal keys can be found before the table is known, because equal items have equal bytes. */
-static bool check_distinct(const struct op_batch *b, struct buf *err)
+static bool check_distinct(struct op_batch *b, struct buf *err)
 {
-	for (const struct op_batch_row *row = b->row; row < b->row + b->nrows; row++)
+	for (struct op_batch_row *row = b->row; row < b->row + b->nrows; row++)
 		if (op_batch_is_duplicate(row, op_batch_item)) {
 			buf_str(err, OP_BATCH_TWICE);
 			return false;
