@@ -15,7 +15,7 @@
 #include "service/scheduler.h"
 #include "service/service.h"
 #include "service/ttl.h"
-#include "service/tx_session.h"
+#include "service/tx/tx_session.h"
 
 struct parked; /* a request that waits for a moment, because its group is being split */
 STAILQ_HEAD(parked_list, parked);

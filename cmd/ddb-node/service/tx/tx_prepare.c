@@ -1,6 +1,6 @@
 /* Locks the items of a transaction in one group: all of them, or none.  Source: as tx.c. */
 #include "item/item.h"
-#include "service/tx_ops.h"
+#include "service/tx/tx_ops.h"
 
 #define LOCKS_MAX 65536u /* in the lock table of a group */
 

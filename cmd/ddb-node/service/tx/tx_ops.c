@@ -1,4 +1,4 @@
-#include "service/tx_ops.h"
+#include "service/tx/tx_ops.h"
 
 #include <stdlib.h>
 

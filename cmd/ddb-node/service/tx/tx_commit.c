@@ -4,7 +4,7 @@
  */
 #include "service/index/index_stream.h"
 #include "service/index/indexes.h"
-#include "service/tx_ops.h"
+#include "service/tx/tx_ops.h"
 
 static const char malformed[] = "malformed request";
 static const char damaged[] = "a stored row is malformed";

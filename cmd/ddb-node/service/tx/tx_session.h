@@ -10,7 +10,7 @@
 #define NODE_SERVICE_TX_SESSION_H
 
 #include "proto/msg.h"
-#include "replica/rows/image.h"
+#include "replica/replica.h"
 
 #define TX_SESSION_KEEP_US 900000000u /* at least; a token counts for ten minutes */
 

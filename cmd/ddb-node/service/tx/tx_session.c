@@ -1,4 +1,4 @@
-#include "service/tx_session.h"
+#include "service/tx/tx_session.h"
 
 #include "service/mutation.h"
 #include "store/system_row.h"

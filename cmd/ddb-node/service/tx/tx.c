@@ -11,7 +11,7 @@
 #include "expr/expr_eval.h"
 #include "item/item.h"
 #include "service/index/index_stream.h"
-#include "service/tx_impl.h"
+#include "service/tx/tx_impl.h"
 
 static const char malformed[] = "malformed request";
 

@@ -8,7 +8,7 @@
 #include "data/ledger.h"
 #include "item/item.h"
 #include "item/item_edit.h"
-#include "service/tx_impl.h"
+#include "service/tx/tx_impl.h"
 
 #define ASKS_MAX 64u   /* transactions that a group asks about in one tick */
 #define FENCE_S 86400u /* how long a fence stays; a coordinator waits for its begin for seconds */
