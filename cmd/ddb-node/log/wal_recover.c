@@ -105,7 +105,8 @@ static bool read_headers(struct recovery *r)
 	return true;
 }
 
-static bool load_segment(struct recovery *r, uint64_t seq, struct bytes *image)
+/* Reads the file to its end, but at most `most` bytes. */
+static bool load_segment(struct recovery *r, uint64_t seq, uint64_t most, struct bytes *image)
 {
 	size_t n = 0;
 	long got;
@@ -115,13 +116,13 @@ static bool load_segment(struct recovery *r, uint64_t seq, struct bytes *image)
 			r->image_room = n == 0 ? CHUNK_BYTES : 2 * n;
 			r->image = mem_resize(r->image, r->image_room);
 		}
-		got = r->io->read(r->io->ctx, seq, n, r->image + n, r->image_room - n);
+		got = r->io->read(r->io->ctx, seq, n, r->image + n, (r->image_room < most ? r->image_room : most) - n);
 		if (got < 0) {
 			give_up(r, WAL_FAILED);
 			return false;
 		}
 		n += (size_t)got;
-	} while (n == r->image_room && n < WAL_SEGMENT_BYTES_MAX);
+	} while (n == r->image_room && n < most && n < WAL_SEGMENT_BYTES_MAX);
 	*image = (struct bytes){ r->image, n };
 	return true;
 }
@@ -160,7 +161,9 @@ static bool read_segment(struct recovery *r, size_t i)
 
 	if (i > 0 && (r->headers[i].chain != r->out->chain || r->headers[i].first_position != r->out->end))
 		return lost(r, seq, r->headers[i].first_position, "the segment does not follow the one before");
-	if (!load_segment(r, seq, &image))
+	/* Every start begins a new segment, so an older one may end long before its file does. */
+	if (!load_segment(r, seq, last ? UINT64_MAX : WAL_SEGMENT_HEADER_BYTES + bound - r->headers[i].first_position,
+	                  &image))
 		return false;
 	proven = last ? wal_segment_proven(image, &r->headers[i]) : bound;
 	wal_segment_walk_init(&w, image, &r->headers[i]);
@@ -194,7 +197,7 @@ static bool check_unborn(struct recovery *r)
 	uint64_t seq = r->seqs[r->born];
 	struct bytes image;
 
-	if (!load_segment(r, seq, &image))
+	if (!load_segment(r, seq, UINT64_MAX, &image))
 		return false;
 	if (wal_segment_any(image, r->born > 0 ? &r->out->end : NULL))
 		return lost(r, seq, r->out->end, "the segment's header is bad");
