@@ -1,0 +1,69 @@
+#!/usr/bin/env bats
+# Large items in blob files: the level that they need, the tools that read them, and their repair.
+load helpers
+
+items() { # COUNT: of 100 KB each
+	seq "$1" | awk -v text="$(printf '%01000d' 0)" '{ printf "{\"id\":%d,\"text\":\"mark%d-", $1, $1
+		for (i = 0; i < 100; i++) printf "%s", text; print "\"}" }'
+}
+
+level_is_noted() {
+	grep -qx 'format 6' "$DDB_HOME/cluster"
+}
+
+again() {
+	ddb up -d --port "$DDB_PORT" >/dev/null 2>&1 3>&-
+}
+
+has_all_items() { # COUNT
+	[ "$(ddb scan large | jq -r .text | sort | cksum)" = "$(items "$1" | jq -r .text | sort | cksum)" ]
+}
+
+blob_bytes_are_counted() {
+	[ "$(ddb metrics | awk '/^ddb_store_blob_bytes/ && $2 > 12000000' | wc -l)" -eq 3 ]
+}
+
+is_rebuilt() { # NODE
+	[ -n "$(find "$DDB_HOME/node-$1/store" -name '*.blob')" ] && [ ! -e "$DDB_HOME/node-$1/store/left-1" ] && applied
+}
+
+no_blob_files() {
+	[ -z "$(find "$DDB_HOME" -name '*.blob')" ]
+}
+
+# bats test_tags=long
+@test "large items: they raise the level, go to blob files, are repaired, and give their space back" {
+	local store file
+	expect_faults
+	cluster_start
+	store=$DDB_HOME/node-a/store
+	ddb create large --key id:N
+	items 400 | ddb load large
+	wait_for level_is_noted
+	items 400 | ddb load large
+	wait_for applied
+	ddb down
+
+	run -0 ddb-node --check "$store"
+	assert_output --partial '.blob","bytes":'
+	assert_equal "$(ddb-node --rows "$store" | grep -c '"mark')" 400
+	file=$(find "$store" -name '*.run' | sort | tail -1)
+	assert_equal "$(ddb-node --rows "$file" | grep -c '"row":')" 0
+	again
+	wait_for blob_bytes_are_counted
+	has_all_items 400
+	ddb down
+
+	file=$(find "$store" -name '*.blob' -size +1M | sort | tail -1)
+	printf X | dd of="$file" bs=1 seek=500000 conv=notrunc status=none
+	run -1 ddb-node --check "$file"
+	assert_equal "$(jq -c '[.damaged, .keys]' <<<"$output")" '[[[458752,524288]],[["",""]]]'
+	mv "$file" "$file.damaged"
+	again
+	wait_for is_rebuilt a
+	has_all_items 400
+	run -0 ddb-scrub run --limit-rate 1G
+
+	ddb drop large --yes
+	wait_for no_blob_files
+}
