@@ -42,8 +42,8 @@ static const char *const sql[STATEMENTS] = {
 	[RUN_PUT] = "INSERT OR REPLACE INTO run VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)",
 	[RUN_PUT_BLOBS] = "INSERT OR REPLACE INTO run VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)",
 	[RUN_REMOVE] = "DELETE FROM run WHERE number = ?1",
-	[GROUPS] = "SELECT id, space, sum, applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, "
-		   "locals FROM replica",
+	[GROUPS] = ("SELECT id, space, sum, applied, clock, deleted_clock, hash, rows, bytes, config_slot, config, "
+	            "locals FROM replica"),
 	[GROUP_PUT] = "INSERT OR REPLACE INTO replica VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)",
 	[GROUP_REMOVE] = "DELETE FROM replica WHERE id = ?1",
 	[SHARE] = "SELECT own, counted, low, high, sum FROM share WHERE id = ?1",
