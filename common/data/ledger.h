@@ -17,7 +17,7 @@
  * deleted at any time.  Deleting or replacing a row with P cancels its transaction.
  *
  * An attempt may lock items before its row is there.  So a node that cancels it also writes a fence: a row with X that
- * belongs to this attempt alone, under ledger_fence_key.  Such an attempt's row is written only if there is no fence.
+ * belongs to this attempt alone, under ledger_fence_key.  A row with P is written only if there is no fence.
  */
 #ifndef COMMON_DATA_LEDGER_H
 #define COMMON_DATA_LEDGER_H

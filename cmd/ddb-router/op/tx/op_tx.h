@@ -131,6 +131,8 @@ struct op_tx {
 	uint64_t timestamp, later; /* microseconds; later: the timestamp that conflicts demand for a retry, or 0 */
 	uint64_t commit;           /* the commit timestamp, once all items are locked; 0: there is none */
 	bool needs_two_phases;     /* an attempt in one phase has come to nothing */
+	bool needs_row_first;      /* a begin beside the prepares has come to nothing */
+	bool met_own_token;        /* the last prepares have met locks of another attempt with this token */
 	struct buf low;            /* of an attempt in one phase: the first key of its group */
 	unsigned beside;           /* how many of the two are under way: the begin, and the prepares beside it */
 	unsigned begun;            /* enum op_tx_fate of that begin */
@@ -143,7 +145,7 @@ struct op_tx {
 		uint64_t asked_us; /* clock_us of the last attempt */
 		bool doubt;        /* an attempt of this step may have been executed */
 		struct buf reads;  /* the row's read units (ledger.h) */
-		bool replaces;     /* the next begin may replace a deferred row of the attempt `other.id` */
+		bool replaces;     /* the next begin may replace the row of `other.id`, which will never commit */
 		void (*then)(struct op_tx *tx, unsigned fate);
 		enum result failed; /* with OP_TX_FAILED */
 	} ledger;
@@ -212,13 +214,12 @@ uint64_t op_tx_ledger_safe_time(const struct router *r);
 bool op_tx_ledger_allows_short(const struct op_tx *tx);
 
 enum op_tx_step {
-	OP_TX_BEGIN,        /* the row is written, with P */
-	OP_TX_BEGIN_BESIDE, /* the same while items are being locked, so it heeds a fence */
-	OP_TX_COMMIT,       /* from P to C */
-	OP_TX_DONE,         /* the row with C may go, or expire */
-	OP_TX_DEFER,        /* the row is written, with D */
-	OP_TX_SETTLE,       /* from D to C, and done */
-	OP_TX_CANCEL,       /* the row is deleted, unless it has C */
+	OP_TX_BEGIN,  /* the row is written, with P, unless the attempt has a fence */
+	OP_TX_COMMIT, /* from P to C */
+	OP_TX_DONE,   /* the row with C may go, or expire */
+	OP_TX_DEFER,  /* the row is written, with D */
+	OP_TX_SETTLE, /* from D to C, and done */
+	OP_TX_CANCEL, /* the row is deleted, unless it has C */
 };
 enum op_tx_fate {
 	OP_TX_WRITTEN,  /* the step is done */

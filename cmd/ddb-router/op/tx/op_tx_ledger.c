@@ -230,9 +230,10 @@ static void begin_condition(const struct op_tx *tx, struct bindings *w, struct b
 	if (tx->ledger.replaces) {
 		bind_name(w, "#id", LEDGER_ID);
 		bind_value(w, ":other", ITEM_B, (struct bytes){ tx->other.id, sizeof tx->other.id });
-		bind_value(w, ":d", ITEM_S, BYTES_LIT(LEDGER_DEFERRED));
+		bind_value(w, ":c", ITEM_S, BYTES_LIT(LEDGER_COMMITTED));
 	}
-	compile(w, tx->ledger.replaces ? ROW_IS_FREE " OR (#id = :other AND #state = :d)" : ROW_IS_FREE, NULL, c, NULL);
+	compile(w, tx->ledger.replaces ? ROW_IS_FREE " OR (#id = :other AND #state <> :c)" : ROW_IS_FREE, NULL, c,
+	        NULL);
 }
 
 /* A repeated request is charged for reading the larger image of each item, before or after the transaction. */
@@ -287,7 +288,6 @@ static void put_op(const struct op_tx *tx, struct bindings *w, struct item_build
 {
 	switch (tx->ledger.step) {
 	case OP_TX_BEGIN:
-	case OP_TX_BEGIN_BESIDE:
 	case OP_TX_DEFER:
 		begin_condition(tx, w, c);
 		whole_row(tx, tx->ledger.step == OP_TX_DEFER ? LEDGER_DEFERRED : LEDGER_PENDING, row);
@@ -370,7 +370,7 @@ static void encode_step(void *arg, const struct route_table *t, const struct rou
 	op.condition = buf_view(&c);
 	op.update = buf_view(&u);
 	MSG_LIST_PUT(&ops, op, &op, MSG_VERSION);
-	if (tx->ledger.step == OP_TX_BEGIN_BESIDE)
+	if (tx->ledger.step == OP_TX_BEGIN)
 		put_fence_check(tx, &ops);
 	msg_put_write(out,
 	              &(struct msg_write){ .group = p->group,

@@ -10,6 +10,7 @@
 #include "route/pause.h"
 
 #define FINISH_PAUSE_MS 20
+#define BESIDE_MS 1000 /* how long locked items wait for a begin */
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
 
@@ -301,6 +302,7 @@ static void prepare(struct op_tx *tx, void (*next)(struct op_tx *tx))
 		tx->timestamp = now_us;
 	tx->rounds++;
 	tx->later = 0;
+	tx->met_own_token = false;
 	op_tx_send(tx, MSG_tx_prepare, by < tx->q->deadline_ms ? by : tx->q->deadline_ms, encode_prepare, on_prepared,
 	           next);
 }
@@ -323,7 +325,14 @@ static void on_released_unbegun(struct op_tx *tx)
 		i->old_bytes = i->new_bytes = 0;
 		op_tx_keep(tx, i, BYTES_NONE);
 	}
-	op_tx_write_not_begun(tx, tx->begun);
+	if (tx->begun != OP_TX_LOST && tx->begun != OP_TX_FAILED && tx->begun != OP_TX_DOUBT) {
+		op_tx_write_not_begun(tx, tx->begun);
+		return;
+	}
+	/* The ledger is slow or away.  The next attempt waits for it without any locks. */
+	memcpy(tx->other.id, tx->id, sizeof tx->id);
+	tx->ledger.replaces = tx->needs_row_first = true;
+	op_tx_two_phases_begin(tx);
 }
 
 static void on_one_of_both(struct op_tx *tx)
@@ -353,12 +362,12 @@ void op_tx_two_phases_begin(struct op_tx *tx)
 	tx->timestamp = tx->later = tx->commit = 0;
 	tx->rounds = 0;
 	op_tx_due(tx);
-	if (p == NULL || op_tx_ledger_safe_time(tx->r) == 0 || !op_tx_ledger_allows_short(tx)) {
+	if (p == NULL || tx->needs_row_first || op_tx_ledger_safe_time(tx->r) == 0 || !op_tx_ledger_allows_short(tx)) {
 		op_tx_ledger_write(tx, OP_TX_BEGIN, tx->q->deadline_ms, on_begun);
 		return;
 	}
 	tx->ledger.group = p->group;
 	tx->beside = 2;
-	op_tx_ledger_write(tx, OP_TX_BEGIN_BESIDE, tx->q->deadline_ms, on_begun_beside);
+	op_tx_ledger_write(tx, OP_TX_BEGIN, clock_ms() + BESIDE_MS, on_begun_beside);
 	prepare(tx, on_one_of_both);
 }

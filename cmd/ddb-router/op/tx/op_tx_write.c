@@ -71,6 +71,7 @@ static void record_result(struct op_tx *tx, struct op_tx_item *i, const struct m
 		op_tx_keep(tx, i, m->attributes);
 	if (m->result == RESULT_CONFLICT && m->time > tx->later)
 		tx->later = m->time;
+	tx->met_own_token |= m->result == RESULT_CONFLICT && tx->timestamp > 0 && m->time == tx->timestamp + 1;
 }
 
 /* False if the answer does not have a result for each item. */
@@ -166,7 +167,9 @@ static void refuse_cancelled(struct op_tx *tx, enum result failed)
 void op_tx_write_cancelled(struct op_tx *tx)
 {
 	metrics_add(&tx->r->metrics.tx_cancelled, 1);
-	if (op_tx_has_reason(tx))
+	if (tx->met_own_token && tx->ledger.has_token)
+		op_tx_write_in_progress(tx);
+	else if (op_tx_has_reason(tx))
 		op_tx_cancelled(tx);
 	else if (tx->failed == RESULT_STALE_SCHEMA)
 		op_tx_write_restart(tx);

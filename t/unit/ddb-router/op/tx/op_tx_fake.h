@@ -54,6 +54,7 @@ static struct {
 	enum result commit_fails[8];             /* of tx_commit; UNKNOWN: it is carried out all the same, */
 	bool commit_drops;                       /* or not */
 	enum result inquiry_fails;
+	bool same_token;                         /* conflicts are with locks of this token */
 	bool fenced;                             /* nodes have cancelled the attempt before its begin arrives */
 	uint64_t session;                        /* of the last tx_commit, or of a cancelled attempt; and its row */
 	struct msg_tx_attempt record;
@@ -398,6 +399,8 @@ static enum result serve_prepare(struct bytes request, struct buf *answer)
 		CHECK(msg_get_op(part, &op, MSG_VERSION));
 		check_place(op.key, m.group);
 		r.result = (uint16_t)op_result(op.key, &r.time);
+		if (r.result == RESULT_CONFLICT && fake.same_token)
+			r.time = m.timestamp + 1;
 		if (r.result == RESULT_CONDITION_FAILED || r.result == RESULT_CONFLICT)
 			r.text = BYTES_NONE;
 		if (r.result == RESULT_CONDITION_FAILED && op.return_on_fail)

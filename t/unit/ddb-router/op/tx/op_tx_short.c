@@ -254,11 +254,37 @@ TEST(locks_are_removed_if_the_ledger_does_not_admit_the_attempt)
 	write_items(ALL, "");
 	refused(RESULT_UNAVAILABLE, "");
 	CHECK(fake.n_finish == fake.n_prepare && fake.n_commit == 0);
-	fake.fenced = false;
+	fake.router.ledger_us = 0;                       /* a begin that goes first heeds the fence, too */
+	write_items(ALL, "");
+	refused(RESULT_UNAVAILABLE, "");
+	CHECK_INT(fake.n_prepare, 0);
+	tear_down();
+}
+
+TEST(a_ledger_that_is_away_is_waited_for_without_locks)
+{
+	set_up_short();
+	write_items(ALL, "");
+	fake.ledger_fails[0] = RESULT_UNKNOWN;           /* the row is written */
+	fake.ledger_fails[1] = RESULT_OVERLOADED;
+	write_items(ALL, TOKEN);
+	answered("{}");
+	CHECK(fake.call[0].deadline_ms <= clock_ms() + 1000);
+	CHECK(fake.n_commit > 0 && fake.n_finish == 2 * fake.n_commit && fake.n_prepare == fake.n_finish);
 	fake.ledger_fails[0] = RESULT_OVERLOADED;
 	write_items(ALL, "");
 	refused(RESULT_OVERLOADED, "");
 	CHECK(fake.n_finish == fake.n_prepare && fake.n_commit == 0);
+	tear_down();
+}
+
+TEST(locks_of_a_dead_attempt_with_the_same_token_mean_in_progress)
+{
+	set_up_short();
+	fake.refuse[0] = RESULT_CONFLICT;
+	fake.same_token = true;
+	write_items(ALL, TOKEN);
+	CHECK(says("TransactionInProgressException") && rows() == 0 && fake.n_commit == 0);
 	tear_down();
 }
 
@@ -268,4 +294,5 @@ CHECK_MAIN(X(an_earlier_level_has_four_rounds) X(one_partition_without_a_token_t
 	   X(a_row_of_a_deleted_table_is_replaced_and_a_newer_table_is_not_guessed_at)
 	   X(a_session_goes_on_only_when_the_ledger_has_the_outcome) X(a_lost_answer_is_asked_for_and_the_transaction_happens_once)
 	   X(what_one_entry_cannot_do_takes_two_phases) X(prepares_go_beside_the_begin_once_the_ledgers_time_is_known)
+	   X(a_ledger_that_is_away_is_waited_for_without_locks) X(locks_of_a_dead_attempt_with_the_same_token_mean_in_progress)
 	   X(locks_are_removed_if_the_ledger_does_not_admit_the_attempt))
