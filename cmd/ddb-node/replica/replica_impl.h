@@ -12,7 +12,7 @@
 #include "replica/replica.h"
 #include "replica/rows/overlay.h"
 
-#define REPLICA_PEERS_MAX 64          /* other nodes a node holds leases with */
+#define REPLICA_PEERS_MAX 256         /* other nodes a node holds leases with */
 #define REPLICA_LEFT_MAX 4096         /* groups that the node has left whose promises are kept one by one */
 #define REPLICA_PAGE_SLOTS 1024       /* entries in one replication message */
 #define REPLICA_PAGE_BYTES (1u << 20) /* of entries in one replication message; the first entry may exceed it */

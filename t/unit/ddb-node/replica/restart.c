@@ -293,6 +293,19 @@ TEST(who_is_no_member_any_more_makes_room)
 	end();
 }
 
+/* Replicas are spread over all nodes of the other zones. */
+TEST(a_node_has_room_for_its_peers_among_300)
+{
+	uint32_t before;
+
+	first_start();
+	before = w.n->leases.n;
+	for (uint32_t replica = 100; replica < 300; replica++)
+		heartbeat_members(w.n, &(struct px_config){ .n = 2, .m = { { SELF, PX_STORAGE }, { replica, PX_STORAGE } } });
+	CHECK_INT(w.n->leases.n, before + 200);
+	end();
+}
+
 /* The leader has no-ops chosen in slots 1 to n, and says so. */
 static void accept_upto(uint64_t n)
 {
@@ -471,7 +484,7 @@ TEST(a_node_whose_groups_sleep_hardly_wakes)
 	X(a_clean_stop_remembers_leases_of_a_former_list)                                                              \
 	X(nobody_gets_a_longer_lease_than_is_granted_here)                                                             \
 	X(a_lease_outlives_an_option_that_shortens_it)                                                                 \
-	X(who_is_no_member_any_more_makes_room)                                                                        \
+	X(who_is_no_member_any_more_makes_room) X(a_node_has_room_for_its_peers_among_300)                                                                        \
 	X(a_promise_passes_over_nothing_that_cannot_be_read)                                                           \
 	X(a_follower_takes_nothing_while_its_stores_are_too_far_behind)                                                \
 	X(one_heartbeat_serves_all_groups_of_two_nodes)                                                                \
