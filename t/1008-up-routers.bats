@@ -77,6 +77,7 @@ tls_options() {
 	clients "$DDB_PORT" --connections 6
 	wait_for connections_are 2 2 2
 	wait_for has_served 3
+	ddb top --json --reports 1 --interval 200ms | jq -se 'any(.kind == "cluster" and .requests > 0)'
 	clients_lost_nothing
 	run -0 ddb status
 	assert_line --regexp '^router-3\s'
@@ -160,15 +161,15 @@ tls_options() {
 
 # bats test_tags=long
 @test "routers: together they allow a table its provisioned capacity, and no more" {
-	local began=$SECONDS done
+	local began=$SECONDS puts
 	THROTTLE=1 cluster_start --routers 3 --replicas 1
 	ddb create bench --key pk:S --provisioned 5:5
 	ddb bench --workload w --size 500 --connections 6 --warmup 0 --duration 4s >/dev/null || true
-	done=$(ddb metrics | awk '/^ddb_requests_total.*op="PutItem",status="2xx"/ { s += $2; n++ } END { print n == 3 ? s : -1 }')
-	echo "$done puts"
+	puts=$(ddb metrics | awk '/^ddb_requests_total.*op="PutItem",status="2xx"/ { s += $2; n++ } END { print n == 3 ? s : -1 }')
+	echo "$puts puts"
 	# The burst is 300 s of 5 units.  A router may take one request more than it has units for.
-	[ "$done" -ge 1200 ]
-	[ "$done" -le $((1500 + 5 * (SECONDS - began + 1) + 3 * 6)) ]
+	[ "$puts" -ge 1200 ]
+	[ "$puts" -le $((1500 + 5 * (SECONDS - began + 1) + 3 * 6)) ]
 }
 
 @test "routers: in each region, and in memory" {
