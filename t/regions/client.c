@@ -147,7 +147,7 @@ static void prepare(struct client *c, const struct target *to, unsigned key)
 		                    to->schema,
 		                    { c->tx.id, sizeof c->tx.id },
 		                    c->tx.time,
-		                    to->group,
+		                    0,
 		                    buf_view(&c->p.w->key[key]),
 		                    BYTES_NONE,
 		                    0 };

@@ -31,10 +31,27 @@ struct process *node_host_at(const struct region *r, struct bytes addr)
 
 /* --- what the core gets ------------------------------------------------------------------------------------------- */
 
+/* There is no ledger.  In its place the node is told that the transaction is cancelled. */
+static void play_ledger(struct process *p, struct bytes question)
+{
+	struct buf told = { 0 };
+	struct msg_tx_ask m;
+
+	if (!msg_get_tx_ask(question, &m, MSG_VERSION))
+		return;
+	msg_put_tx_told(&told, &(struct msg_tx_told){ m.txid, m.ledger_key, MSG_TX_CANCELLED, 0 }, MSG_VERSION);
+	net_send(p, p, MSG_tx_told, buf_view(&told));
+	buf_fini(&told);
+}
+
 static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes body)
 {
 	struct process *p = ctx;
 
+	if (type == MSG_tx_ask) {
+		play_ledger(p, body);
+		return;
+	}
 	for (unsigned i = 0; i < p->region->nodes; i++)
 		if (replica == 0 ? i != p->index : i + 1 == replica)
 			net_send(p, p->region->node[i], type, body);
