@@ -265,12 +265,12 @@ says() {
 }
 
 @test "make bench: a target is judged by the median of the ratios within rounds, and never passes unmeasured" {
-	local lines=$BATS_TEST_TMPDIR/reads.jsonl
+	local results=$BATS_TEST_TMPDIR/reads.jsonl
 	jq -nc '{machine: {version: "1", busy: 0, memory: 0}},
 		([1, 10, 100], [2, 60, 100], [3, 35, 50] | . as [$round, $ours, $theirs]
 			| {system: "ddb", per_s: $ours}, {system: "model", per_s: $theirs} | . + {$round, op: "get", size: 1024}),
-		{took_s: 1}' >"$lines"
-	run -0 jq -nr -f "$DDB_ROOT/t/bench/report.jq" "$lines"
+		{took_s: 1}' >"$results"
+	run -0 jq -nr -f "$DDB_ROOT/t/bench/report.jq" "$results"
 	assert_line '| strong gets of 1 KB / model | >= 0.55 | 0.60 | PASS |'
 	assert_line '| its empty home, MB | <= 10 | not measured | - |'
 }

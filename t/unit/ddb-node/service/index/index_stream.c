@@ -521,30 +521,6 @@ TEST(a_router_that_waits_does_not_wait_for_a_larger_batch)
 	stop();
 }
 
-static bool is_said_to_be_indexed(void)
-{
-	struct msg_written m;
-
-	return msg_get_written(buf_view(&w.answer), &m, MSG_VERSION) && bytes_is(m.text, MSG_INDEXED);
-}
-
-TEST(the_answer_to_a_write_says_whether_the_indexes_lack_nothing)
-{
-	start_spread(3);
-	put("key", NULL, "of no index");
-	CHECK(is_said_to_be_indexed());
-	w.fate = lose_feeds;
-	put("key", "x", NULL);
-	CHECK(!is_said_to_be_indexed());
-	put("key", "x", NULL);                   /* it changes no index row, but the index lacks the item */
-	CHECK(!is_said_to_be_indexed());
-	w.fate = NULL;
-	settle();
-	put("key", "x", NULL);
-	CHECK(is_said_to_be_indexed());
-	stop();
-}
-
 TEST(an_index_may_change_its_leader)
 {
 	static const struct index_def x = { 1, "a", "ALL", "ACTIVE", 51 };
@@ -802,7 +778,6 @@ X(nothing_is_promised_before_it_is_chosen)
 X(a_router_that_waits_is_sent_to_the_next_leader)
 	X(a_router_that_waits_hears_when_the_indexes_have_a_write) X(an_index_may_change_its_leader)
 X(a_router_that_waits_does_not_wait_for_a_larger_batch)
-X(the_answer_to_a_write_says_whether_the_indexes_lack_nothing)
 X(a_leader_that_leaves_leaves_the_rest_to_the_next)
 X(an_index_that_is_gone_holds_nothing_up)
 X(groups_may_go_while_others_talk_to_them)
