@@ -18,6 +18,8 @@ static struct system_key again(enum system_row_kind kind, uint64_t of)
 		return system_row_parent(of);
 	case SYSTEM_ROW_SPLIT:
 		return system_row_split(of);
+	case SYSTEM_ROW_SESSION:
+		return system_row_session(of);
 	default:
 		return system_row_indexes();
 	}
@@ -26,7 +28,7 @@ static struct system_key again(enum system_row_kind kind, uint64_t of)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	static const uint8_t kinds[] = { SYSTEM_ROW_INDEXES, SYSTEM_ROW_OUTBOX, SYSTEM_ROW_BACKFILL, SYSTEM_ROW_SOURCE, SYSTEM_ROW_PARENT,
-		SYSTEM_ROW_SPLIT, SYSTEM_ROW_HORIZON };
+		SYSTEM_ROW_SPLIT, SYSTEM_ROW_HORIZON, SYSTEM_ROW_SESSION };
 	uint8_t begun[2 + 32] = { 0 };
 	struct bytes keys[2] = { { data, n }, { begun, 0 } };
 
