@@ -407,18 +407,26 @@ TEST(nobody_is_believed_about_what_was_not_asked)
 	stop(&b);
 }
 
+/* The node leads again after its first tick and sync, so the next request comes before that. */
+static void depose(struct bench *b)
+{
+	node_free(b->n);
+	fake_crash(&b->disk, 0);
+	store_mem_crash(b->m, NULL, NULL);
+	boot(b);
+}
+
 TEST(only_a_leader_answers)
 {
 	struct bench b;
 	struct buf ops = { 0 };
 
 	start(&b);
-	node_free(b.n);
-	fake_crash(&b.disk, 0);
-	store_mem_crash(b.m, NULL, NULL);
-	boot(&b);                                        /* silent for a lease */
+	depose(&b);
 	CHECK_INT(prepare_one(&b, TX1, later(&b), MSG_OP_PUT, "k", "new"), RESULT_NOT_LEADER);
+	depose(&b);
 	CHECK_INT(FINISH(&b, TX1, true, "k"), RESULT_NOT_LEADER);
+	depose(&b);
 	add_op(&ops, MSG_OP_PUT, "k", "v", NULL);
 	CHECK_INT(raw(&b, TX1, later(&b), LEDGER, buf_view(&ops)), RESULT_NOT_LEADER);
 	buf_fini(&ops);
