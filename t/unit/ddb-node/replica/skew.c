@@ -104,8 +104,8 @@ static enum fate connect_late(const struct packet *p)
 
 	if (p->type == MSG_clock_ask)
 		return p->from != 1 || up(1)->n->clocks.ask_at == w.now + 100000 ? LOSE : DELIVER;
-	if (p->type == MSG_px && msg_get_px((struct bytes){ p->body, p->n }, &m, MSG_VERSION) && m.type == PX_INQUIRE)
-		return p->from != 1 ? LOSE : DELIVER;
+	if (p->type == MSG_px && msg_get_px((struct bytes){ p->body, p->n }, &m, MSG_VERSION))
+		return m.type == PX_RELEASE || (m.type == PX_INQUIRE && p->from != 1) ? LOSE : DELIVER;
 	return DELIVER;
 }
 
