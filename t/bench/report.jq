@@ -20,7 +20,7 @@ def fixed($n): if . == null then "-" else
 	(. * pow(10; $n) | round / pow(10; $n) | tostring | split(".")) as [$whole, $rest]
 	| if $n == 0 then $whole else "\($whole).\("\($rest // "")000"[0:$n])" end end;
 def short: fixed(if . < 10 then 2 elif . < 100 then 1 else 0 end);
-def count: fixed(0) | gsub("(?<=[0-9])(?<group>[0-9]{3})(?=([0-9]{3})*$)"; ",\(.group)");
+def count: fixed(0) | until(test("[0-9]{4}") | not; sub("(?<head>[0-9])(?<group>[0-9]{3})(?<tail>,|$)"; "\(.head),\(.group)\(.tail)"));
 def ms: over(1000) | short;
 def size_name: if . >= 1024 then "\(. / 1024 | round) KB" else "\(.) B" end;
 def op_name: {put: "put", get: "strong get", eventual: "eventual get", "put+index": "put with an index", transaction: "transaction of two",
