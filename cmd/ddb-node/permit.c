@@ -4,8 +4,7 @@
 
 const char *permit_forbids(enum net_role role, unsigned type, struct bytes body)
 {
-	bool writes = type == MSG_write || type == MSG_tx_prepare || type == MSG_tx_finish || type == MSG_tx_commit ||
-	              type == MSG_tx_inquire || type == MSG_global_ask;
+	bool writes = msg_is_write(type) || type == MSG_global_ask;
 
 	if (type >= 0x0200 && type < 0x0300)
 		return role == NET_NODE ? NULL : "only nodes take part in replication";

@@ -132,6 +132,12 @@ static inline uint8_t *put_bytes(uint8_t *p, struct bytes v)
 #undef F
 #undef END
 
+bool msg_is_write(unsigned type)
+{
+	return type == MSG_write || type == MSG_tx_prepare || type == MSG_tx_finish || type == MSG_tx_commit ||
+	       type == MSG_tx_inquire;
+}
+
 bool msg_list_next(struct bytes *rest, struct bytes *part)
 {
 	struct cur c = cur_of(*rest);

@@ -126,7 +126,11 @@ enum msg_type {
 #undef END
 
 const char *msg_name(unsigned type); /* "unknown" for a type not in the table */
-/* Prints any message for people: `beat{from=1 to=2 ...}`.  Bytes as text or hex, shortened; lists part by part. */
+bool msg_is_write(unsigned type);    /* a write, or a step of a transaction that may change its group */
+/*
+ * Prints any message for people: `beat{from=1 to=2 ...}`.  Bytes as text or hex, shortened; lists part by part.  The
+ * message may be of a lower version, because a sender may encode it before it knows the peer.
+ */
 void msg_print(unsigned type, struct bytes raw, unsigned version, struct buf *out);
 /* Takes the next part of a list field.  False at its end or when it is malformed (then *rest is not empty). */
 bool msg_list_next(struct bytes *rest, struct bytes *part);

@@ -99,9 +99,11 @@ static void print_malformed(struct bytes raw, struct buf *out)
 		struct msg_##name m;                                                  \
 		const char *gap = "";                                                 \
 		buf_str(out, #name "{");                                              \
-		if (!msg_get_##name(raw, &m, version)) {                              \
-			print_malformed(raw, out);                                    \
-			return;                                                       \
+		while (!msg_get_##name(raw, &m, version)) {                           \
+			if (version-- <= MSG_VERSION_MIN) {                           \
+				print_malformed(raw, out);                            \
+				return;                                               \
+			}                                                             \
 		}
 #define FIELD(since, name, printing)                        \
 	if (version >= since) {                             \

@@ -36,8 +36,7 @@ static bool waits_for_store(struct node *n, struct group *g)
 
 static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
 {
-	bool write = type == MSG_write || type == MSG_tx_prepare || type == MSG_tx_finish || type == MSG_tx_commit ||
-	             type == MSG_tx_inquire || (type == MSG_global_ask && global_ask_writes(body));
+	bool write = msg_is_write(type) || (type == MSG_global_ask && global_ask_writes(body));
 	struct msg_group_split m;
 	struct msg_group_indexes indexes;
 	struct group *g;

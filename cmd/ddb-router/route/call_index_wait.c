@@ -88,8 +88,7 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 
 struct call_request call_index_wait(struct router *r, const struct route_table *t, const struct call_request *q)
 {
-	bool writes = q->type == MSG_write || q->type == MSG_tx_finish || q->type == MSG_tx_commit ||
-	              q->type == MSG_tx_inquire;
+	bool writes = msg_is_write(q->type) && q->type != MSG_tx_prepare; /* a prepare changes no item */
 	struct call_request out = *q;
 	struct index_wait *s;
 

@@ -168,6 +168,10 @@ TEST(printing_shortens_and_survives_nonsense)
 	msg_print(0xffff, BYTES_LIT("\x00what"), V, &out);
 	buf_u8(&out, 0);
 	CHECK_STR((char *)out.p, "px{malformed \"short\"}unknown(65535){0077686174}");
+	buf_clear(&out), buf_clear(&raw);
+	msg_put_write(&raw, &(struct msg_write){ .group = 7 }, 1);
+	msg_print(MSG_write, buf_view(&raw), MSG_VERSION, &out);
+	CHECK(bytes_starts(buf_view(&out), BYTES_LIT("write{group=7 ")));
 	buf_fini(&out);
 	buf_fini(&list);
 	buf_fini(&raw);
