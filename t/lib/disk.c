@@ -172,9 +172,20 @@ static void recycle(void *ctx, uint64_t seq)
 	d->count.recycled++;
 }
 
+static void shorten(void *ctx, uint64_t seq, uint64_t bytes)
+{
+	struct disk_file *f = find(ctx, seq);
+
+	assert(f != NULL);
+	if (f->n > bytes)
+		f->n = bytes;
+	if (f->used > bytes)
+		f->used = bytes;
+}
+
 struct wal_io disk_io(struct disk *d)
 {
-	return (struct wal_io){ d, list, read_at, sync_file, prepare, submit, recycle };
+	return (struct wal_io){ d, list, read_at, sync_file, prepare, submit, recycle, shorten };
 }
 
 /* --- what happens to it ------------------------------------------------------------------------------------------- */

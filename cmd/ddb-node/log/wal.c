@@ -73,6 +73,20 @@ static void start_segment(struct wal *w, uint64_t seq, uint64_t bytes, uint64_t 
 	w->born = false;
 }
 
+/*
+ * Every start begins a new segment, and trimming counts only what is used of a file.  A segment ends for good where the
+ * durable header of the next one says.  Files that are mostly used keep their size, so that they can become spares.
+ */
+static void shorten_segments(struct wal *w)
+{
+	for (size_t i = 0; i + 1 < w->n; i++) {
+		uint64_t used = WAL_SEGMENT_HEADER_BYTES + w->segments[i + 1].first - w->segments[i].first;
+
+		if (used < w->options.segment_bytes / 2)
+			w->io.shorten(w->io.ctx, w->segments[i].seq, used);
+	}
+}
+
 struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
                      void (*visit)(void *arg, const struct wal_record *r), void *arg, enum wal_verdict *verdict)
 {
@@ -102,6 +116,7 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 	if (!w->lost) {
 		uint64_t bytes = found.next_there ? options->segment_bytes : options->first_bytes;
 
+		shorten_segments(w);
 		start_segment(w, found.next_seq, bytes, found.end);
 		w->io.prepare(w->io.ctx, found.next_seq, bytes);
 	}

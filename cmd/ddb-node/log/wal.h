@@ -21,8 +21,8 @@
 #define WAL_REST_US_MIN 50u /* a shorter pause is not worth a timer */
 
 /*
- * What a disk does.  list, read and sync are synchronous: used at start, or for single reads.  The others return at
- * once, and are carried out one after the other.
+ * What a disk does.  list, read, sync and shorten are synchronous: used at start, or for single reads.  The others
+ * return at once, and are carried out one after the other.
  * A function that returns -1 has logged the reason; the caller then ends the process, because a failed fsync cannot be
  * repeated.
  */
@@ -51,6 +51,8 @@ struct wal_io {
 	 * Segment seq is no longer needed: keep it as a spare, or remove it.  Segments must disappear durably in order.
 	 */
 	void (*recycle)(void *ctx, uint64_t seq);
+	/* At start: segment seq will never be read beyond `bytes`.  Give the rest of its space back, if that works. */
+	void (*shorten)(void *ctx, uint64_t seq, uint64_t bytes);
 };
 
 struct wal_options {

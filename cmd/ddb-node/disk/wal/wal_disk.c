@@ -243,6 +243,22 @@ static void disk_recycle(void *ctx, uint64_t seq)
 	pthread_mutex_unlock(&d->lock);
 }
 
+/* It needs no sync: the log is the same with either size. */
+static void disk_shorten(void *ctx, uint64_t seq, uint64_t bytes)
+{
+	struct wal_disk *d = ctx;
+	char name[WAL_DISK_NAME_BYTES];
+	struct stat st;
+	int fd;
+
+	wal_disk_segment_name(name, seq);
+	fd = openat(d->dirfd, name, O_WRONLY | O_CLOEXEC);
+	if (fd < 0 || fstat(fd, &st) != 0 || ((uint64_t)st.st_size > bytes && ftruncate(fd, (off_t)bytes) != 0))
+		log_warn("%s/%s: its unused space cannot be freed: %m", d->dir, name);
+	if (fd >= 0)
+		close(fd);
+}
+
 struct wal_io wal_disk_io(struct wal_disk *d)
 {
 	return (struct wal_io){
@@ -253,6 +269,7 @@ struct wal_io wal_disk_io(struct wal_disk *d)
 		.prepare = disk_prepare,
 		.submit = disk_submit,
 		.recycle = disk_recycle,
+		.shorten = disk_shorten,
 	};
 }
 

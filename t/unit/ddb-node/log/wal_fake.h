@@ -140,9 +140,18 @@ static void fake_recycle(void *ctx, uint64_t seq)
 	*file = (struct fake_file){ 0 };
 }
 
+static void fake_shorten(void *ctx, uint64_t seq, uint64_t bytes)
+{
+	struct fake_file *file = fake_find(ctx, seq);
+
+	assert(file != NULL);
+	if (file->n > bytes)
+		file->n = bytes;
+}
+
 static struct wal_io fake_io(struct fake *f)
 {
-	return (struct wal_io){ f, fake_list, fake_read, fake_sync, fake_prepare, fake_submit, fake_recycle };
+	return (struct wal_io){ f, fake_list, fake_read, fake_sync, fake_prepare, fake_submit, fake_recycle, fake_shorten };
 }
 
 /* Carry out the job that waits, if any. */

@@ -160,6 +160,36 @@ TEST(written_comes_back_and_segments_are_recycled)
 	end(d, w);
 }
 
+static uint64_t segment_bytes(uint64_t seq)
+{
+	char name[WAL_DISK_NAME_BYTES], path[160];
+	struct stat st;
+
+	wal_disk_segment_name(name, seq);
+	snprintf(path, sizeof path, "%s/%s", dir, name);
+	return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+}
+
+TEST(restarts_leave_no_unused_space_behind)
+{
+	const uint64_t starts = 6;
+	struct wal_disk *d;
+	enum wal_verdict v;
+
+	fresh();
+	for (uint64_t i = 0; i < starts; i++) {
+		struct wal *w = begin(&d, &v);
+
+		CHECK(v == WAL_CLEAN && seen == i);
+		wal_append(w, WAL_SEGMENT_NODE, 1, 1, i, BYTES_LIT("start"));
+		CHECK(settle(d, w));
+		end(d, w);
+	}
+	for (uint64_t seq = 1; seq <= starts - 2; seq++)
+		CHECK(segment_bytes(seq) == WAL_SEGMENT_HEADER_BYTES + WAL_SEGMENT_BLOCK);
+	CHECK(segment_bytes(starts - 1) >= options.first_bytes);
+}
+
 TEST(a_fresh_log_is_ready_at_once)
 {
 	struct wal_disk *d;
@@ -536,6 +566,7 @@ int main(int argc, char **argv)
 		speed(argc > 2 ? atoi(argv[2]) : 64);
 	else {
 		X(written_comes_back_and_segments_are_recycled)
+		X(restarts_leave_no_unused_space_behind)
 		X(a_fresh_log_is_ready_at_once)
 		X(every_disk_error_is_final)
 		X(a_full_disk_is_waited_for)
