@@ -70,6 +70,8 @@ static bool env_dial(void *ctx, uint32_t id, enum core_peer_kind kind, char *con
 		return false;
 	}
 	net_expect(p->net, roles[kind]);
+	if (kind == CORE_GAC)
+		net_optional(p->net); /* `ddb up --no-throttle` starts none */
 	HASH_ADD(hh, h->peers, id, sizeof p->id, p);
 	return true;
 }

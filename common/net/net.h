@@ -104,6 +104,7 @@ struct net_peer *net_dial(struct net *n, const char *addr, void (*up)(void *arg,
  * is harmless.
  */
 void net_expect(struct net_peer *p, enum net_role role);
+void net_optional(struct net_peer *p); /* it may never start: no warning unless it was up once */
 /*
  * Add another address of the same service, such as memds on several hosts.  When p is unreachable at one address, the
  * next is tried.  False after logging why (a bad address).

@@ -217,6 +217,11 @@ static void on_eager(uv_timer_t *t)
 		uv_timer_stop(t);
 }
 
+void net_optional(struct net_peer *p)
+{
+	p->said = true;
+}
+
 bool net_also(struct net_peer *p, const char *addr)
 {
 	struct net_addr a;
