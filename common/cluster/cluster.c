@@ -727,6 +727,20 @@ int cluster_try_lock(const char *home, struct cluster *c)
 	return lock(home, c, LOCK_EX | LOCK_NB);
 }
 
+size_t cluster_replicas(const struct cluster *c)
+{
+	size_t zones = 0;
+
+	for (size_t i = 0; i < c->nodes_n; i++) {
+		size_t j = 0;
+
+		while (strcmp(c->nodes[j].zone, c->nodes[i].zone) != 0)
+			j++;
+		zones += j == i;
+	}
+	return zones < 3 ? zones : 3;
+}
+
 char *cluster_addr(const char *home, const char *addr)
 {
 	if (strncmp(addr, "unix:", 5) == 0 && addr[5] != '/')

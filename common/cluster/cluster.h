@@ -117,6 +117,7 @@ bool cluster_lists(const struct cluster_addrs *a, const char *program);
 const struct cluster_node *cluster_node(const struct cluster *c, const char *name);
 /* NULL if there is no such peer.  As with strchr, the result may be changed if c may. */
 struct cluster_peer *cluster_peer(const struct cluster *c, const char *region);
+size_t cluster_replicas(const struct cluster *c); /* the replicas of an item: one in each zone, at most three */
 
 /* An address of the file as net.h takes it: relative unix paths begin at home.  To be freed. */
 char *cluster_addr(const char *home, const char *addr);

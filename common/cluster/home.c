@@ -288,8 +288,7 @@ int home_open(const char *wanted, char **home, struct cluster *c)
 	return code == 1 ? home_say_away(*home) : code != 0 ? DDB_EXIT_USAGE : 0;
 }
 
-/* The line in a file of the home, without its end; false if there is none. */
-static bool read_line(const char *home, const char *name, char *line, size_t size)
+bool home_read_line(const char *home, const char *name, char *line, size_t size)
 {
 	char *path = mem_fmt("%s/%s", home, name);
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -303,8 +302,7 @@ static bool read_line(const char *home, const char *name, char *line, size_t siz
 	return line[0] != '\0';
 }
 
-/* line NULL removes the file. */
-static int write_line(const char *home, const char *name, const char *line)
+int home_write_line(const char *home, const char *name, const char *line)
 {
 	char *path = mem_fmt("%s/%s", home, name), *text = line != NULL ? mem_fmt("%s\n", line) : NULL;
 	int rc = 0;
@@ -325,9 +323,10 @@ char *home_endpoint(const char *home)
 	char port[16], host[ENDPOINT_HOST_BYTES], *at, *url;
 	uint64_t number;
 
-	if (!read_line(home, "port", port, sizeof port) || !opt_u64(port, &number) || number == 0 || number > 65535)
+	if (!home_read_line(home, "port", port, sizeof port) || !opt_u64(port, &number) || number == 0 ||
+	    number > 65535)
 		return NULL;
-	at = endpoint_text(read_line(home, "host", host, sizeof host) ? host : "127.0.0.1", (int)number);
+	at = endpoint_text(home_read_line(home, "host", host, sizeof host) ? host : "127.0.0.1", (int)number);
 	url = mem_fmt("http://%s", at);
 	free(at);
 	return url;
@@ -338,12 +337,12 @@ int home_set_port(const char *home, int port)
 	char line[16];
 
 	snprintf(line, sizeof line, "%d", port);
-	return write_line(home, "port", port != 0 ? line : NULL);
+	return home_write_line(home, "port", port != 0 ? line : NULL);
 }
 
 int home_set_host(const char *home, const char *host)
 {
-	return write_line(home, "host", strcmp(host, "127.0.0.1") != 0 ? host : NULL);
+	return home_write_line(home, "host", strcmp(host, "127.0.0.1") != 0 ? host : NULL);
 }
 
 bool home_has(const char *home, const char *name)

@@ -68,6 +68,11 @@ int home_open(const char *wanted, char **home, struct cluster *c);
 /* Log why the cluster of this home does not answer, and what to do.  Returns the exit code for that. */
 int home_say_away(const char *home);
 
+/* The line in a file of the home, without its end; false if there is none. */
+bool home_read_line(const char *home, const char *name, char *line, size_t size);
+/* Replace such a file; line NULL removes it.  0, or -1 after logging why. */
+int home_write_line(const char *home, const char *name, const char *line);
+
 /*
  * "http://127.0.0.1:8000", where programs of this machine reach the router; to be freed.  NULL: the cluster is not
  * ready.

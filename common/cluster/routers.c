@@ -1,47 +1,33 @@
 #include "cluster/routers.h"
 
-#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/file.h"
-#include "base/log.h"
 #include "base/mem.h"
+#include "base/opt.h"
 #include "cluster/daemon.h"
+#include "cluster/home.h"
 #include "cluster/port_share.h"
 
-#define NOTE "%s/routers"
+#define NOTE "routers"
 
 int routers_note(const char *home, unsigned n)
 {
-	char *path = mem_fmt(NOTE, home), *text = mem_fmt("%u\n", n);
-	int rc = 0;
+	char line[16];
 
-	if (n > 1) {
-		rc = file_replace(path, bytes_str(text), 0);
-	} else if (unlink(path) != 0 && errno != ENOENT) {
-		log_err("%s: %m", path);
-		rc = -1;
-	}
-	free(text);
-	free(path);
-	return rc;
+	snprintf(line, sizeof line, "%u", n);
+	return home_write_line(home, NOTE, n > 1 ? line : NULL);
 }
 
 unsigned routers_noted(const char *home)
 {
-	char *path = mem_fmt(NOTE, home);
-	unsigned long n = 1;
-	struct buf text = { 0 };
+	char line[16];
+	uint64_t n;
 
-	if (file_read(path, &text) == 0) {
-		buf_u8(&text, 0);
-		n = strtoul((const char *)text.p, NULL, 10);
-	}
-	buf_fini(&text);
-	free(path);
-	return n <= PORT_SHARE_ROUTERS_MAX ? (unsigned)n : 1;
+	if (!home_read_line(home, NOTE, line, sizeof line) || !opt_u64(line, &n))
+		return 1;
+	return n >= 1 && n <= PORT_SHARE_ROUTERS_MAX ? (unsigned)n : 1;
 }
 
 static bool stands_for_all(const struct cluster *c)
