@@ -297,6 +297,32 @@ arguments_of() { # NAME
 	ddb down
 }
 
+@test "up: daemons hold a lock while they live, and a start waits for that of an earlier run" {
+	local holder
+	up
+	assert_equal "$(readlink "/proc/$(pid_of node-a)/fd/6")" "$DDB_HOME/run"
+	refute flock -n "$DDB_HOME/run" true
+	ddb down
+	exec 7<"$DDB_HOME/run"
+	flock -n 7
+	rm "$DDB_HOME/starts"
+	ddb up -d --port 0 3>&- 7<&- &
+	holder=$!
+	wait_for test -s "$DDB_HOME/ddb.pid"
+	assert_file_not_exists "$DDB_HOME/starts"
+	exec 7<&-
+	wait $holder
+}
+
+@test "up: a first start that is refused fixes no option" {
+	up
+	for regions in us-east-1 us-east-1,eu-west-1; do
+		run -6 ddb up --home "$TEMP/second" --nodes 2 --regions $regions --port "$(<"$DDB_HOME/port")"
+		run -2 ddb up --home "$TEMP/second" --nodes 2 --regions $regions --port 0 --credentials "$TEMP/none"
+		assert_file_not_exists "$TEMP/second/cluster"
+	done
+}
+
 @test "up: a child that dies is started again, and that is one line" {
 	up_in_front
 	kill -9 "$(pid_of memds)"
@@ -493,6 +519,12 @@ arguments_of() { # NAME
 	run -0 ddb env
 	assert_output --partial "AWS_REGION='eu-west-1'"
 	run -2 ddb up --home "$TEMP/x" --region 'a b'
+	ddb down
+	up --region eu-west-1
+	refute_output --partial ignored
+	ddb down
+	up --region ap-south-1
+	assert_output --partial "--region ap-south-1 is ignored: $DDB_HOME has the region eu-west-1"
 }
 
 @test "up: the default home is ~/.ddb" {

@@ -109,6 +109,20 @@ all_peers_answer() { # REGION COUNT
 	run -4 ddb tables
 }
 
+@test "regions: a start right after kill -9 waits for what is left, and keeps the ports" {
+	local first second pid
+	first=$(held_port)
+	ddb up -d --port "$first" --replicas 1 --regions $A,$B 3>&-
+	second=$(port_of $B)
+	for _ in 1 2 3; do
+		pid=$(<"$DDB_HOME/ddb.pid")
+		kill -9 "$pid"
+		flock "$DDB_HOME/ddb.pid" true
+		ddb up -d --port "$first" 3>&-
+		assert_equal "$(port_of $B)" "$second"
+	done
+}
+
 @test "regions: in the foreground a signal stops all, and an ephemeral home is removed" {
 	local pid home
 	TMPDIR=$TEMP ddb up --ephemeral --port 0 --replicas 1 --regions $A,$B >"$TEMP/out" 3>&- &

@@ -247,5 +247,6 @@ tls_options() {
 	run -2 ddb up -d --port 0 --nodes 1 3>&-
 	assert_output --partial 'ddb node remove'
 	cluster_start --nodes 2
+	ddb node --json | jq -se 'length == 6 and all(.up)'
 	run -0 ddb get spread x
 }

@@ -104,15 +104,15 @@ static void describe_service(const struct up *u, const char *home, const struct 
 	char *option = home_option(home), *endpoint = endpoint_text(endpoint_local(at->host), at->port);
 
 	buf_fmt(out, "DynamoDB at http://%s, %s", endpoint, regions);
-	buf_fmt(out, ", %zu replica%s, ready in %.1f s.\n", up_home_replicas(&u->cluster),
-	        up_home_replicas(&u->cluster) == 1 ? "" : "s", (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
+	buf_fmt(out, ", %zu replica%s, ready in %.1f s.\n", cluster_replicas(&u->cluster),
+	        cluster_replicas(&u->cluster) == 1 ? "" : "s", (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
 	if (u->in_memory)
 		buf_str(out, "  data     in memory: nothing is synced, and all tables are lost at the end\n");
 	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");
 	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
 	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
 	if (u->suggests)
-		up_cores_suggest(up_cores_count(""), up_home_replicas(&u->cluster), u->cluster.nodes_n, out);
+		up_cores_suggest(up_cores_count(""), cluster_replicas(&u->cluster), u->cluster.nodes_n, out);
 	free(endpoint);
 	free(option);
 }
@@ -294,7 +294,9 @@ static int run_children(struct up *u)
 		return DDB_EXIT_IO;
 	}
 	add_children(u);
+	u->run_lock = up_leftovers_lock(u->home);
 	code = up_run_loop(u);
+	up_leftovers_unlock(u->run_lock);
 	home_set_port(u->home, 0);
 	for (size_t i = 0; i < u->children_n; i++)
 		up_child_fini(&u->children[i]);
@@ -320,11 +322,15 @@ int up_serve(struct up *u)
 		return code;
 	/* A supervisor that was killed may have left the port file. */
 	code = home_set_port(u->home, 0) == 0 ? 0 : DDB_EXIT_IO;
+	up_leftovers_await(u->home);
+	/* A new home has a router.  If its port is refused, no cluster file shall fix the options of this start. */
+	if (code == 0 && !home_exists(u->home))
+		code = reserve_port(u);
 	if (code == 0)
 		code = up_home_prepare(u);
 	if (code == 0 && programs_begin(u->home) != 0)
 		code = DDB_EXIT_IO;
-	if (code == 0 && u->router)
+	if (code == 0 && u->router && u->reserved < 0)
 		code = reserve_port(u);
 	if (code == 0)
 		code = run_children(u);
@@ -458,6 +464,7 @@ static void choose_regions(const struct opt_usage *usage, struct up *u, const ch
 		opt_fail(usage, "--regions names all regions; it cannot be combined with --region");
 	if (list != NULL && !up_regions_parse(u, list, &why))
 		opt_fail(usage, "%.*s", BYTES_ARG(why));
+	u->region_given = region != NULL;
 	if (region != NULL || list != NULL)
 		u->region = region != NULL ? region : u->regions.v[0];
 }

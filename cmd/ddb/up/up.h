@@ -66,6 +66,7 @@ struct up {
 	uint64_t routers;         /* on this host */
 	bool suggests;            /* the greeting may suggest more of both */
 	const char *region;       /* of a new cluster */
+	bool region_given;        /* by --region */
 	struct opt_list regions;  /* the names of --regions; never freed */
 	char *only;               /* of the regions of the home, start only this one; NULL: all */
 	uint64_t region_delay_ms; /* or UP_UNSET */
@@ -91,6 +92,7 @@ struct up {
 	/* state */
 	enum up_role role;
 	int lock;        /* descriptor; -1: not locked */
+	int run_lock;    /* descriptor, from up_leftovers_lock */
 	int reserved;    /* a socket bound to the port, never listening */
 	int life[2];     /* a pipe.  Only we have its writing end, so daemons see when we die */
 	int exit_pipe;   /* it carries the exit code of our start to the process that waits for it; -1: nobody waits */
@@ -125,8 +127,7 @@ struct up {
  * cluster, hosts, router and first_life.
  */
 int up_home_prepare(struct up *u);
-bool up_home_is_region(const char *name);         /* may a new cluster have this region? */
-size_t up_home_replicas(const struct cluster *c); /* the replicas of an item: one in each zone, at most three */
+bool up_home_is_region(const char *name); /* may a new cluster have this region? */
 int up_home_started(struct up *u); /* records that the cluster has served: from now on a node without files was wiped */
 int up_home_ephemeral(struct up *u);                           /* makes a temporary directory, and sets home */
 void up_home_warn_wiped(const struct up *u, const char *node); /* warns if the disk of that node, "node-a", was wiped */
@@ -149,6 +150,13 @@ bool up_hosts_here(const struct up *u, const struct cluster_addrs *a);
  * must give --new-cluster.  Returns an exit code, after logging why, if that option cannot be true.
  */
 int up_hosts_first_life(struct up *u, bool new_cluster);
+
+/* --- up_leftovers.c */
+
+/* Wait until the daemons of a supervisor that was killed have ended.  The caller has locked the home. */
+void up_leftovers_await(const char *home);
+int up_leftovers_lock(const char *home); /* the descriptor that daemons inherit, or -1 */
+void up_leftovers_unlock(int fd);        /* when all of them have ended */
 
 /* --- up_listen.c */
 

@@ -23,11 +23,12 @@
 #define READY_FD 3
 #define LIFE_FD 4
 #define SHARE_FD 5
+#define RUN_LOCK_FD 6
 #define SHOWN_BYTES_MAX 600
 #define TEXT_OF(x) #x
 #define TEXT(x) TEXT_OF(x)
 #define POLL_MS 100 /* how often a child that waits for its restart checks for a newly deployed program */
-#define ABOVE 16    /* descriptors are moved above this number first, then to 3, 4 and 5 */
+#define ABOVE 16    /* descriptors are moved above this number first, then to their places */
 
 struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *name, const char *program)
 {
@@ -182,11 +183,29 @@ pid_t up_child_fork(void)
 	return pid;
 }
 
+/* from[i] becomes READY_FD + i, which is closed if from[i] is -1.  All higher descriptors are closed. */
+static void inherit(int *from, int n)
+{
+	for (int i = 0; i < n; i++)
+		from[i] = from[i] >= 0 ? fcntl(from[i], F_DUPFD, ABOVE) : -1;
+	for (int i = 0; i < n; i++) {
+		if (from[i] >= 0)
+			dup2(from[i], READY_FD + i);
+		else
+			close(READY_FD + i);
+	}
+	close_range((unsigned)(READY_FD + n), ~0u, 0);
+}
+
 /* In the new process; does not return. */
 static void exec_child(struct up_child *c, int ready_fd, int share_fd)
 {
-	int ready, life, null;
+	int fds[RUN_LOCK_FD + 1] = { [READY_FD] = ready_fd,
+		                     [LIFE_FD] = c->up->life[0],
+		                     [SHARE_FD] = share_fd,
+		                     [RUN_LOCK_FD] = c->up->run_lock };
 	char *program;
+	int null;
 
 	null = open("/dev/null", O_RDONLY);
 	dup2(null, STDIN_FILENO);
@@ -194,13 +213,7 @@ static void exec_child(struct up_child *c, int ready_fd, int share_fd)
 		up_child_log(c->up, c->name);
 	else
 		dup2(STDERR_FILENO, STDOUT_FILENO);
-	ready = fcntl(ready_fd, F_DUPFD, ABOVE);
-	life = fcntl(c->up->life[0], F_DUPFD, ABOVE);
-	if (share_fd >= 0)
-		dup2(fcntl(share_fd, F_DUPFD, ABOVE), SHARE_FD);
-	dup2(ready, READY_FD);
-	dup2(life, LIFE_FD);
-	close_range(share_fd >= 0 ? SHARE_FD + 1 : LIFE_FD + 1, ~0u, 0);
+	inherit(fds + READY_FD, RUN_LOCK_FD + 1 - READY_FD);
 	if (c->phase == UP_NODE && c->up->first_life)
 		up_child_arg(c, "--first-life");
 	program = c->dir != NULL ? mem_fmt("%s%s", c->dir, strrchr(c->program, '/')) : c->program;

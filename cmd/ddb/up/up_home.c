@@ -176,20 +176,6 @@ static void warn_of_conversion(const struct up *u)
 		         u->home);
 }
 
-size_t up_home_replicas(const struct cluster *c)
-{
-	size_t zones = 0;
-
-	for (size_t i = 0; i < c->nodes_n; i++) {
-		size_t j = 0;
-
-		while (strcmp(c->nodes[j].zone, c->nodes[i].zone) != 0)
-			j++;
-		zones += j == i;
-	}
-	return zones < 3 ? zones : 3;
-}
-
 /* The smallest zone counts, so a start script with --nodes still works after one `ddb node add`. */
 static int check_nodes(const struct up *u)
 {
@@ -234,8 +220,18 @@ static int add_gac(struct up *u)
 	return code;
 }
 
+/* Earlier versions ignored the option, so it is no error. */
+static void warn_of_region(const struct up *u)
+{
+	if (u->region_given && !home_has_regions(u->home) && u->role == UP_ALONE && u->cluster.region != NULL &&
+	    strcmp(u->region, u->cluster.region) != 0)
+		log_warn("--region %s is ignored: %s has the region %s, which is fixed at the first start", u->region,
+		         u->home, u->cluster.region);
+}
+
 int up_home_prepare(struct up *u)
 {
+	bool is_new = false;
 	int code = 0;
 
 	switch (cluster_load(u->home, &u->cluster)) {
@@ -248,7 +244,11 @@ int up_home_prepare(struct up *u)
 			        u->home);
 			return DDB_EXIT_USAGE;
 		}
-		code = make_cluster(u, u->replicas != 0 ? u->replicas : 3, u->region);
+		/* A key that is refused must leave no cluster file, which would fix the options of this start. */
+		is_new = true;
+		code = check_credentials(u, u->credentials);
+		if (code == 0)
+			code = make_cluster(u, u->replicas != 0 ? u->replicas : 3, u->region);
 		break;
 	default:
 		return DDB_EXIT_USAGE;
@@ -257,21 +257,23 @@ int up_home_prepare(struct up *u)
 		code = up_hosts_find(u);
 	if (code == 0)
 		code = add_gac(u);
-	if (code == 0 && u->replicas != 0 && up_home_replicas(&u->cluster) != u->replicas) {
+	if (code == 0 && u->replicas != 0 && cluster_replicas(&u->cluster) != u->replicas) {
 		log_err("--replicas %u: %s has %zu, which is fixed at the first start", (unsigned)u->replicas, u->home,
-		        up_home_replicas(&u->cluster));
+		        cluster_replicas(&u->cluster));
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0)
 		code = check_nodes(u);
-	if (code == 0)
+	if (code == 0 && !is_new)
 		code = check_credentials(u, u->credentials);
 	if (code == 0)
 		code = up_hosts_first_life(u, u->new_cluster);
 	if (code == 0 && home_say_lost(u->home, &u->cluster))
 		code = DDB_EXIT_UNAVAILABLE;
-	if (code == 0)
+	if (code == 0) {
 		warn_of_conversion(u);
+		warn_of_region(u);
+	}
 	return code;
 }
 

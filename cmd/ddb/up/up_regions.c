@@ -56,6 +56,7 @@ static void supervise(const struct up_regions *r, const struct up_region *region
 	u.home = region->home;
 	u.at = region->at;
 	u.exit_pipe = REPORT_FD;
+	u.reserved = -1;
 	u.cluster = (struct cluster){ 0 };
 	/* up_regions_prepare has dealt with these. */
 	u.credentials = NULL;

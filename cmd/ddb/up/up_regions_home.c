@@ -129,7 +129,7 @@ static int make_region(const struct up *first, const char *name)
 
 	u.home = mem_fmt("%s/" HOME_REGIONS "/%s", first->home, name);
 	u.region = name;
-	u.replicas = up_home_replicas(&first->cluster);
+	u.replicas = cluster_replicas(&first->cluster);
 	u.credentials = NULL;
 	u.new_cluster = false;
 	u.cluster = (struct cluster){ 0 };
@@ -243,13 +243,25 @@ static int enter_peers(const struct up_regions *r, const struct up_region *regio
 	return code;
 }
 
+static void await_leftovers(const char *home)
+{
+	struct home_regions all;
+
+	home_region_list(home, &all);
+	for (size_t i = 0; i < all.n; i++)
+		up_leftovers_await(all.v[i].home);
+	home_region_fini(&all);
+}
+
 int up_regions_prepare(struct up_regions *r)
 {
 	struct up *u = r->up;
-	int code = up_home_prepare(u);
+	int code;
 
+	await_leftovers(u->home);
+	code = up_listen_reserve(&u->at, &u->reserved);
 	if (code == 0)
-		code = up_listen_reserve(&u->at, &u->reserved);
+		code = up_home_prepare(u);
 	if (code == 0)
 		code = make_directory(u->home);
 	for (size_t i = 1; code == 0 && i < u->regions.n; i++)

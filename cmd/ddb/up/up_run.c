@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/cluster_state.h"
 #include "admin/levels.h"
 #include "base/clock.h"
 #include "base/exit.h"
@@ -17,10 +18,12 @@
 #include "client/client_http.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
+#include "cluster/rpc_admin.h"
 #include "up/up.h"
 
 #define PROBE_ANSWER_MS 2000
 #define PATIENCE_MS 10000 /* how often the wait for a slow start is explained */
+#define NODES_MS 3000     /* how long the start waits for autoadmin to hear all nodes */
 #define HEALTHY "healthy"
 
 /* --- readiness */
@@ -35,6 +38,38 @@ static bool is_healthy(struct client_http *h)
 
 	buf_fini(&a.body);
 	return ok;
+}
+
+/* False also if autoadmin does not say. */
+static bool is_node_missing(struct rpc *l, const struct cluster *c)
+{
+	const struct rpc_admin q = { .verb = "status", .answer_ms = NODES_MS };
+	struct cluster_state s = { 0 };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	bool missing = false;
+
+	if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK)
+		cluster_state_parse(&s, m.body);
+	for (size_t i = 0; i < s.nodes_n; i++)
+		missing |= !s.nodes[i].up && cluster_node(c, s.nodes[i].name) != NULL;
+	cluster_state_fini(&s);
+	buf_fini(&answer);
+	return missing;
+}
+
+/*
+ * The catalogue needs only a quorum of its own nodes, but a script that runs `ddb status` next expects all nodes.  The
+ * cluster serves without the others, so a node that is late does not fail the start.
+ */
+static void await_nodes(struct up *u)
+{
+	struct rpc *l = rpc_open(u->home, &u->cluster);
+	struct wait w = wait_begin(NODES_MS, WAIT_PACE(5, 100));
+
+	while (is_node_missing(l, &u->cluster) && rpc_retry(l, &w))
+		;
+	rpc_close(l);
 }
 
 static int allow_peers(struct up *u)
@@ -70,6 +105,8 @@ static void probe(struct up *u)
 			_exit(client_fail(c, &a));
 		wait_more(&w);
 	}
+	if (!u->hosts && u->cluster.nodes_n > 1 && home_has(u->home, "run/autoadmin.sock"))
+		await_nodes(u);
 	_exit(u->role != UP_ALONE ? allow_peers(u) : 0);
 }
 
