@@ -184,6 +184,21 @@ all_up() {
 	assert_equal "$(pid_of ddb-node a)" "$old"
 }
 
+@test "deploy: one replica is refused before anything changes, except with --force" {
+	local old
+	expect_faults
+	PATH=$TEMP/one:$PATH cluster_start --replicas 1
+	old=$(pid_of ddb-memds)
+	run -1 ddb node safe a
+	assert_output --partial 'there are too few other replicas'
+	run -1 ddb deploy "$TEMP/two"
+	assert_output --partial 'this cluster has one replica'
+	assert_equal "$(pid_of ddb-memds)" "$old"
+	run -0 ddb deploy --force "$TEMP/two"
+	assert_equal "$(readlink "/proc/$(pid_of ddb-node a)/exe")" "$TEMP/two/ddb-node"
+	run -0 ddb deploy "$TEMP/two"
+}
+
 @test "deploy: what cannot work is refused before anything changes" {
 	expect_faults
 	export DDB_HOME=$TEMP/home

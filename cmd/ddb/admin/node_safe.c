@@ -45,7 +45,9 @@ unsigned node_safe(const struct cluster_state *s, const char *node, struct buf *
 	}
 	if (awaited != NULL && !several)
 		buf_fmt(why, "%s is down or behind", awaited);
-	else if (unsafe > 0)
+	else if (several)
 		buf_str(why, "several nodes are down or behind");
+	else if (unsafe > 0)
+		buf_str(why, "there are too few other replicas");
 	return unsafe;
 }

@@ -110,6 +110,24 @@ static bool can_share_port(const struct job *j)
 	return status == 0;
 }
 
+/* Without this check the other processes would be replaced, and rolled back when the node's turn has timed out. */
+static bool may_stop_nodes(const struct job *j)
+{
+	struct children all;
+	bool stops_node = false;
+
+	if (j->force || cluster_replicas(&j->cluster) > 1)
+		return true;
+	children_list(j->supervisor, &all);
+	for (size_t i = 0; i < all.n; i++)
+		stops_node |= strncmp(all.v[i].name, "node-", 5) == 0 && strcmp(all.v[i].dir, j->dir) != 0;
+	children_fini(&all);
+	if (stops_node)
+		log_err("this cluster has one replica, so its tables do not serve while a node restarts; "
+		        "nothing was changed, and --force accepts that pause");
+	return !stops_node;
+}
+
 /* --- one step */
 
 /* Wait until every partition has a quorum without the node. */
@@ -388,6 +406,8 @@ static int run(struct job *j)
 	}
 	if (!can_run(j) || !can_share_port(j))
 		return DDB_EXIT_USAGE;
+	if (!may_stop_nodes(j))
+		return DDB_EXIT_NEGATIVE;
 	j->rpc = rpc_open(j->home, &j->cluster);
 	j->watch = deploy_watch_open(j->home, &j->cluster, j->rpc, j->watch_ms);
 	code = deploy(j);
