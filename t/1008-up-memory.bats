@@ -167,6 +167,12 @@ kill_all() {
 	assert_line "export DDB_HOME='$first'"
 }
 
+@test "memory: ddb limits says why nothing is throttled" {
+	up --any-key
+	run -0 ddb limits
+	assert_output --partial 'not enforced: this cluster was started with --any-key or --no-throttle'
+}
+
 @test "memory: options that contradict it are refused" {
 	run -2 ddb up --in-memory --home "$TEMP/home"
 	assert_output --partial 'cannot be combined with --home'

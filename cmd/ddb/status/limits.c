@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "cli/report.h"
+#include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "cluster/locate.h"
 #include "cluster/rpc_admin.h"
@@ -42,9 +43,12 @@ static void ask_gac(struct job *j)
 	else if (j->cluster.gac.n > 0)
 		log_warn("ddb-gac does not answer: each router enforces provisioned capacity on its own, or not at all "
 		         "(--no-throttle, --any-key)");
+	else if (home_memory_is(j->home))
+		log_warn("provisioned capacity is not enforced: this cluster was started with --any-key or "
+		         "--no-throttle");
 	else
-		log_warn("this home was made by an earlier version, and provisioned capacity is not enforced; "
-		         "`ddb up --throttle` changes that");
+		log_warn("provisioned capacity is not enforced: this home was made by `ddb local` or by an earlier "
+		         "version; `ddb up --throttle` changes that");
 }
 
 /* ddb-gac forgets a limit that was not used for minutes; such a limit has its whole burst capacity. */
