@@ -67,3 +67,42 @@ no_blob_files() {
 	ddb drop large --yes
 	wait_for no_blob_files
 }
+
+restart_cluster() { # a node that stops flushes its memtable, so all large items are then in blob files
+	ddb down
+	again
+}
+
+# bats test_tags=long
+@test "large items: blob files survive splits, a kill, a move, an index, a stream and a restore" {
+	local pid
+	expect_faults
+	cluster_start
+	ddb create large --key id:N
+	ddb tail large --enable --once
+	items 400 | ddb load large
+	wait_for level_is_noted
+	ddb-archive push large
+	items 400 | jq -c '.kind = "k\(.id % 3)"' | ddb load large
+	wait_for applied
+	restart_cluster
+	wait_for blob_bytes_are_counted
+
+	ddb split large
+	pid=$(pid_of ddb-node b)
+	ddb split large --no-wait
+	kill -KILL "$pid"
+	ddb index large add by-kind=kind/id:N
+	ddb node add d --zone zone-a
+	ddb node drain a
+	wait_for applied
+	restart_cluster
+
+	[ -n "$(find "$DDB_HOME/node-d/store" -name '*.blob')" ]
+	has_all_items 400
+	assert_equal "$(ddb scan large --index by-kind | sort | cksum)" "$(ddb scan large | sort | cksum)"
+	assert_equal "$(ddb tail large --from start --once | wc -l)" 800
+	ddb-archive push large
+	assert_equal "$(ddb-archive restore large --print | jq -r .text.S | sort | cksum)" "$(items 400 | jq -r .text | sort | cksum)"
+	run -0 ddb-scrub run --limit-rate 1G
+}
