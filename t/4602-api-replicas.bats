@@ -105,6 +105,22 @@ start_stranger() { # HOME [OPTION...]
 }
 
 # bats test_tags=long
+@test "replicas: transactions of one partition reach the other region once, with and without a token" {
+	local add='{"TableName":"sums","UpdateExpression":"ADD n :1","ExpressionAttributeValues":{":1":{"N":"1"}},"Key":{"id":{"S":"KEY"}}}'
+	local both="\"TransactItems\":[{\"Update\":${add/KEY/a}},{\"Update\":${add/KEY/b}}]"
+	sums_are() { # REGION TEXT
+		[ "$(ddb --region "$1" scan sums --consistent | jq -r .n | xargs)" = "$2" ]
+	}
+	global_table sums
+	for token in '' '' '"ClientRequestToken":"once",' '"ClientRequestToken":"once",'; do
+		assert_equal "$(post TransactWriteItems "{$token$both}")" '{}'
+	done
+	sums_are $HERE '3 3'
+	wait_for sums_are $THERE '3 3'
+	assert_equal "$(AWS_REGION=$THERE post TransactWriteItems "{$both}")" '{}'
+	wait_for sums_are $HERE '4 4'
+}
+
 @test "replicas: a Delete is refused while the replica is protected" {
 	global_table guarded
 	AWS_REGION=$THERE post UpdateTable '{"TableName":"guarded","DeletionProtectionEnabled":true}'
