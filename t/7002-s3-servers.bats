@@ -35,6 +35,10 @@ quiet() { # COMMAND...: succeeds without a word
 	assert_output ''
 }
 
+server_answers() {
+	ddb-archive probe || [ $? -ne 4 ]
+}
+
 archive_restore_export() {
 	local before at
 	ddb-archive push things
@@ -87,6 +91,8 @@ server_dies() {
 
 @test "archive: in SeaweedFS" {
 	up_over seaweedfs
+	# A probe gives the server 2 s, which one that has just started may need on a busy machine.
+	wait_for server_answers
 	run -0 ddb-archive probe
 	archive_restore_export
 	refusals
