@@ -109,18 +109,20 @@ all_peers_answer() { # REGION COUNT
 	run -4 ddb tables
 }
 
-@test "regions: a start right after kill -9 waits for what is left, and keeps the ports" {
-	local first second pid
-	first=$(held_port)
-	ddb up -d --port "$first" --replicas 1 --regions $A,$B 3>&-
-	second=$(port_of $B)
-	for _ in 1 2 3; do
-		pid=$(<"$DDB_HOME/ddb.pid")
-		kill -9 "$pid"
-		flock "$DDB_HOME/ddb.pid" true
-		ddb up -d --port "$first" 3>&-
-		assert_equal "$(port_of $B)" "$second"
-	done
+@test "regions: a start waits for a router of the last run that still has a region's port" {
+	local port starting
+	up --regions $A,$B
+	port=$(port_of $B)
+	ddb down
+	coproc flock -s "$(region_home $B)/run" python3 -c "import socket, sys
+s = socket.create_server(('127.0.0.1', $port)); print(flush=True); sys.stdin.readline()" 3>&-
+	read -r -u "${COPROC[0]}"
+	up &
+	starting=$!
+	wait_for test -s "$DDB_HOME/ddb.pid"
+	echo >&"${COPROC[1]}"
+	wait $starting
+	assert_equal "$(port_of $B)" "$port"
 }
 
 @test "regions: in the foreground a signal stops all, and an ephemeral home is removed" {
