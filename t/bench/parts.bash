@@ -88,6 +88,21 @@ measure_open_loop() { # SYSTEM
 	[ "$rate" -eq 0 ] || measure "$1" 'put at 70 %' 1024 "$turn_s" --rate "$rate"
 }
 
+# How often the threads of a system have gone to sleep so far.
+sleeps() { # SYSTEM
+	local pid
+	for pid in $(processes "$1" | cut -d ' ' -f 2); do
+		cat "/proc/$pid"/task/*/status
+	done | awk '$1 == "voluntary_ctxt_switches:" { n += $2 } END { print n }'
+}
+
+count_wakeups() { # SYSTEM
+	local connections=1 before result
+	before=$(sleeps "$1")
+	result=$(generate "$1" put 1024 1)
+	figure "$1" wake-ups "$(jq --argjson n $(($(sleeps "$1") - before)) '$n / (.throughput * .seconds)' <<<"$result")"
+}
+
 part_lone() {
 	local system loops servers=()
 	ddb_options=(--any-key)
@@ -98,6 +113,12 @@ part_lone() {
 	for loops in 0 2; do
 		say "lone: beside $loops busy loops"
 		t/bench/lone --json --rounds "$rounds" --turns $((4 * turn_s)) --busy "$loops" "${servers[@]}" >>"$dir/raw.jsonl"
+	done
+	load 1024 "${running[@]}"
+	for ((round = 1; round <= rounds; round++)); do
+		for system in "${running[@]}"; do
+			count_wakeups "$system"
+		done
 	done
 	figure disk 'sync ms' "$(build/rel/t/bench/disk --writers 1 --time 1s "$data" | jq '.p50_us / 1000')"
 }

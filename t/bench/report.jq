@@ -95,7 +95,9 @@ def lone_table($head): in_order(.system) as $systems | in_order(.op) as $ops
 
 def lone:
 	"Milliseconds that Python's http.client waits for one request at a time (t/bench/lone). The disk synced a log in \(figure("disk"; "sync ms"; 1) | short) ms.",
-	(where({busy_loops: 0}) | lone_table("quiet")), (where({busy_loops: 2}) | lone_table("beside two busy loops"));
+	(where({busy_loops: 0}) | lone_table("quiet")), (where({busy_loops: 2}) | lone_table("beside two busy loops")),
+	"", "Wake-ups are the voluntary context switches of all threads of the server, while one connection sends puts of 1 KB for a second.",
+	(where({op: "wake-ups"}) | table(["", "wake-ups for a put"]; in_order(.system)[] as $s | [$s, (figure($s; "wake-ups"; 1) | short)]));
 
 def start:
 	"Each start has an empty home, and the time includes CreateTable. Memory is measured a second later; PSS counts shared pages once.",
