@@ -28,7 +28,7 @@ row() { # ID [TIME]
 	wait_for refute ddb-relay pull notes --region $B --from $A --timeout 1ms
 	ddb --region $B put notes '{"id": "1", "v": 1}'
 	ddb --region $B put notes '{"id": "1", "v": 2}'
-	ddb split notes --region $B
+	wait_for ddb split notes --region $B # until the sizes are reported, an empty partition counts as the largest
 	ddb --region $B put notes '{"id": "2"}'
 	ddb --region $B del notes before
 	assert_equal "$(ddb-relay pull notes --region $B | ids)" '1 2 before-'
