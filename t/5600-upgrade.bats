@@ -137,9 +137,9 @@ administer() { # OLD-NODE NEW-NODE ZONE
 
 	cluster_start
 	ddb upgrade finish
-	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 6'
+	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 7'
 	run -0 ddb upgrade check
-	assert_output --partial 'The cluster is at format level 6'
+	assert_output --partial 'The cluster is at format level 7'
 	refute_output --partial 0.1.0
 	ddb down
 	run -2 "$OLD/ddb" up -d --port 0
@@ -201,7 +201,7 @@ commit_timestamps() {
 	assert_equal "$(commit_timestamps)" 1
 	level '.level == 6'
 	exec {lock}<&-
-	wait_for grep -qx 'format 6' "$DDB_HOME/cluster"
+	wait_for grep -qx 'format 7' "$DDB_HOME/cluster"
 }
 
 @test "upgrade: it is not finished while a process does not answer" {

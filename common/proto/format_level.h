@@ -21,6 +21,10 @@
 /* transactions in fewer rounds: prepares beside the ledger's first row, and one phase for one partition */
 #define FORMAT_LEVEL_SHORT_TRANSACTIONS 6u
 #define FORMAT_LEVEL_LARGE_ROWS 6u /* runs whose large rows are in files of their own */
+/* users, roles, keys and policies; an earlier router would ignore a Deny */
+#define FORMAT_LEVEL_ACCESS 7u
+/* hosts that join with a token; an earlier process would accept the certificate of a removed host */
+#define FORMAT_LEVEL_HOSTS 7u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 
