@@ -51,6 +51,7 @@ void cluster_fini(struct cluster *c)
 		free_peer(&c->peers[i]);
 	free(c->peers);
 	free(c->region);
+	free(c->account);
 	free(c->archive.url);
 	free(c->archive.endpoint);
 	free(c->archive.region);
@@ -122,6 +123,11 @@ static void add_node(struct cluster *c, struct cluster_node node)
 static void add_addr(struct cluster_addrs *a, char *addr)
 {
 	MEM_PUSH(a->v, a->n, addr);
+}
+
+bool cluster_is_account(const char *id)
+{
+	return strlen(id) == strlen(CLUSTER_ACCOUNT) && strspn(id, "0123456789") == strlen(id);
 }
 
 void cluster_set_region(struct cluster *c, const char *region)
@@ -329,6 +335,16 @@ static const char *parse_cluster(struct parse *p)
 	return NULL;
 }
 
+static const char *parse_account(struct parse *p)
+{
+	if (p->c->account != NULL)
+		return "a second account";
+	if (p->c->level < FORMAT_LEVEL_ACCESS)
+		return "the line account needs format 7";
+	p->c->account = text_of(p->words == 2 ? p->word[1] : BYTES_LIT(""));
+	return cluster_is_account(p->c->account) ? NULL : "account takes an id of 12 digits";
+}
+
 static const char *parse_region(struct parse *p)
 {
 	const char *wrong = NULL;
@@ -480,6 +496,8 @@ static const char *parse_line(struct parse *p)
 		return parse_cluster(p);
 	if (bytes_is(verb, "region"))
 		return parse_region(p);
+	if (bytes_is(verb, "account"))
+		return parse_account(p);
 	if (bytes_is(verb, "node"))
 		return parse_node(p);
 	if (bytes_is(verb, "memds"))
@@ -494,7 +512,8 @@ static const char *parse_line(struct parse *p)
 		return parse_archive(p);
 	if (bytes_is(verb, "peer"))
 		return parse_peer(p);
-	return "a line begins with format, cluster, region, node, memds, autoadmin, router, gac, archive or peer, and "
+	return "a line begins with format, cluster, region, account, node, memds, autoadmin, router, gac, archive or "
+	       "peer, and "
 	       "then a blank";
 }
 
@@ -637,6 +656,8 @@ void cluster_print(const struct cluster *c, struct buf *out)
 	buf_str(out, "\n");
 	if (c->region != NULL)
 		buf_fmt(out, "region %s\n", c->region);
+	if (c->account != NULL)
+		buf_fmt(out, "account %s\n", c->account);
 	for (size_t i = 0; i < c->nodes_n; i++)
 		buf_fmt(out, "node %u %s zone %s addr %s incarnation %u\n", c->nodes[i].number, c->nodes[i].name,
 		        c->nodes[i].zone, c->nodes[i].addr, c->nodes[i].incarnation);

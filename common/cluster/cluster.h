@@ -4,6 +4,7 @@
  *   format 1    the cluster's format level (proto/format_level.h), as far as this home knows
  *   cluster 32-hex-digits
  *   region us-east-1
+ *   account 12-digits                                                              (from level 7 on)
  *   node NUMBER NAME zone ZONE addr ADDR incarnation N
  *   memds ADDR          autoadmin ADDR          router ADDR          gac ADDR
  *   archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [role KIND] [path-style]
@@ -22,7 +23,8 @@
 #define CLUSTER_ADDRS_MAX 64 /* of each kind */
 #define CLUSTER_PEERS_MAX 31 /* a global table has at most 32 members */
 #define CLUSTER_DELAY_MS_MAX 5000
-#define CLUSTER_NAME_MAX 64 /* of a node, a zone, a region: letters, digits, - _ . */
+#define CLUSTER_NAME_MAX 64            /* of a node, a zone, a region: letters, digits, - _ . */
+#define CLUSTER_ACCOUNT "000000000000" /* of a cluster that sets none */
 #define CLUSTER_ADDR_MAX 1024
 #define CLUSTER_FILE_BYTES_MAX ((size_t)4 << 20)
 #define CLUSTER_ARCHIVE "unix:run/archive.sock" /* where ddb-archive answers ddb-router, in every home */
@@ -62,6 +64,7 @@ struct cluster {        /* owns everything; zeroed is empty */
 	uint32_t level; /* 0 is printed as FORMAT_LEVEL_FIRST */
 	uint8_t id[16];
 	char *region;
+	char *account;              /* NULL: none is set; see cluster_account */
 	struct cluster_node *nodes; /* in the order of the file */
 	size_t nodes_n;
 	struct cluster_addrs memds, autoadmin, router;
@@ -79,6 +82,7 @@ void cluster_add_node(struct cluster *c, uint32_t number, const char *name, cons
                       uint32_t incarnation);
 bool cluster_is_name(const char *name); /* of a node, a zone, a region */
 bool cluster_is_addr(const char *addr);
+bool cluster_is_account(const char *id);
 void cluster_remove_node(struct cluster *c, const char *name); /* the node must exist */
 void cluster_add_addr(struct cluster_addrs *a, const char *addr);
 /*
@@ -112,6 +116,12 @@ int cluster_try_lock(const char *home, struct cluster *c);
 
 /* Does a have an address?  If not, logs which line the cluster file lacks.  program: "memds" or "autoadmin". */
 bool cluster_lists(const struct cluster_addrs *a, const char *program);
+
+/* The account id in the cluster's ARNs. */
+static inline const char *cluster_account(const struct cluster *c)
+{
+	return c->account != NULL ? c->account : CLUSTER_ACCOUNT;
+}
 
 /* NULL if there is no such node. */
 const struct cluster_node *cluster_node(const struct cluster *c, const char *name);
