@@ -43,7 +43,7 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 	struct item_build b;
 	int code = 0;
 
-	table_arn(&arn, a->cluster.region, "000000000000", bytes_str(q->table));
+	table_arn(&arn, a->cluster.region, cluster_account(&a->cluster), bytes_str(q->table));
 	buf_fmt(&arn, "/" EXPORT_KIND "/%s", id);
 	item_build_init(&b);
 	item_build_item(&b);

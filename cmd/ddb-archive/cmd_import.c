@@ -75,7 +75,7 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 	if (!read_definition(q->definition, &definition)) {
 		code = DDB_EXIT_USAGE;
 	} else {
-		table_arn(&arn, a->cluster.region, "000000000000",
+		table_arn(&arn, a->cluster.region, cluster_account(&a->cluster),
 		          object_bytes(item_build_view(&definition), "TableName"));
 		buf_fmt(&arn, "/" IMPORT_KIND "/%s", id);
 		item_build_item(&b);

@@ -266,6 +266,7 @@ static int serve(void)
 	router.loop = &d.loop;
 	router.net = d.net;
 	router.region = region != NULL ? region : d.cluster.region;
+	router.account = cluster_account(&d.cluster);
 	router.peers = &cluster_file.now;
 	router.ttl_change_ms = ttl_change_ms;
 	route_init(&router);

@@ -58,8 +58,8 @@ void sts_answer(struct http_req *http, enum sigv4_result signature, const char *
 	else
 		http_answer(http, 200, "text/xml",
 		            BYTES_LIT("<GetCallerIdentityResponse" XMLNS "><GetCallerIdentityResult>"
-		                      "<Arn>arn:aws:iam::" API_ACCOUNT ":root</Arn>"
-		                      "<UserId>" API_ACCOUNT "</UserId>"
-		                      "<Account>" API_ACCOUNT "</Account>"
+		                      "<Arn>arn:aws:iam::" CLUSTER_ACCOUNT ":root</Arn>"
+		                      "<UserId>" CLUSTER_ACCOUNT "</UserId>"
+		                      "<Account>" CLUSTER_ACCOUNT "</Account>"
 		                      "</GetCallerIdentityResult></GetCallerIdentityResponse>\n"));
 }

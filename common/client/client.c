@@ -87,6 +87,11 @@ const char *client_region(const struct client *c)
 	return c->place.region;
 }
 
+const char *client_home(const struct client *c)
+{
+	return c->place.home;
+}
+
 const struct cred_key *client_key(const struct client *c)
 {
 	return cred_first(c->place.cred);

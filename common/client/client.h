@@ -69,6 +69,7 @@ void client_close(struct client *c); /* NULL is harmless */
 
 const char *client_endpoint(const struct client *c); /* "http://127.0.0.1:8000" */
 const char *client_region(const struct client *c);
+const char *client_home(const struct client *c); /* in which the router was found, or NULL */
 const struct cred_key *client_key(const struct client *c);
 
 void client_once(struct client *c);                     /* disable retries */

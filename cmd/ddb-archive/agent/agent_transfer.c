@@ -83,7 +83,7 @@ static int create_record(struct agent *g, const struct kind *k, struct bytes tab
 	int code;
 
 	job_state_id(id);
-	table_arn(&arn, g->a.cluster.region, "000000000000", table);
+	table_arn(&arn, g->a.cluster.region, cluster_account(&g->a.cluster), table);
 	buf_fmt(&arn, "/%s/%s", k->name, id);
 	item_build_init(&b);
 	item_build_item(&b);

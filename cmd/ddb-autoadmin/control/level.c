@@ -23,6 +23,9 @@ static void put_level_row(struct aa *a, struct catalogue_write *w, unsigned leve
 
 void level_first(struct aa *a, struct catalogue_write *w)
 {
+	/* A cluster file that was made with a higher level has lines that need it. */
+	if (a->options.cluster->level > a->level->current)
+		a->level->current = a->options.cluster->level;
 	a->level->born = FORMAT_LEVEL_LAST;
 	put_level_row(a, w, a->level->current, a->level->born);
 }

@@ -58,7 +58,7 @@ void overrides_enter(struct shared *shared, struct bytes action, struct bytes re
 	override(&o, SHARED_CLASS, BYTES_NONE,
 	         class.n > 0 ? (struct shared_value){ .text = class } : table[SHARED_CLASS]);
 	if (key.n > 0)
-		settings_key_arn(&arn, key, region);
+		settings_key_arn(otherwise, &arn, key, region);
 	override(&o, SHARED_KEY, BYTES_NONE,
 	         key.n > 0 ? (struct shared_value){ .text = buf_view(&arn) } : table[SHARED_KEY]);
 	buf_fini(&arn);

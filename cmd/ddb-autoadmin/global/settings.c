@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "catalog/attrs.h"
+#include "cluster/cluster.h"
 #include "data/warm.h"
 
 #define SERVICE_KEY "alias/aws/dynamodb"
@@ -38,12 +39,21 @@ bool settings_eq(const struct settings *a, const struct settings *b)
 
 /* --- keys --------------------------------------------------------------------------------------------------------- */
 
-void settings_key_arn(struct buf *out, struct bytes key, struct bytes region)
+/* A table's ARN is arn:aws:dynamodb:REGION:ACCOUNT:table/NAME. */
+static struct bytes account_of(struct bytes definition)
+{
+	const struct bytes none = BYTES_LIT(CLUSTER_ACCOUNT), arn = attrs_body(definition, "TableArn", ITEM_S);
+	const uint8_t *end = arn.n > none.n ? memmem(arn.p + none.n, arn.n - none.n, ":table/", 7) : NULL;
+
+	return end != NULL ? (struct bytes){ end - none.n, none.n } : none;
+}
+
+void settings_key_arn(const struct settings *s, struct buf *out, struct bytes key, struct bytes region)
 {
 	if (key.n == 0)
 		key = BYTES_LIT(SERVICE_KEY);
 	if (!bytes_starts(key, BYTES_LIT("arn:")))
-		buf_fmt(out, "arn:aws:kms:%.*s:000000000000:%s", BYTES_ARG(region),
+		buf_fmt(out, "arn:aws:kms:%.*s:%.*s:%s", BYTES_ARG(region), BYTES_ARG(s->account),
 		        bytes_starts(key, BYTES_LIT("alias/")) ? "" : "key/");
 	buf_bytes(out, key);
 }
@@ -181,7 +191,7 @@ void settings_of_shared(struct settings *s, const struct shared *shared, struct 
 {
 	struct shared_value *table;
 
-	*s = (struct settings){ .n = 1 };
+	*s = (struct settings){ .n = 1, .account = account_of(definition) };
 	table = s->part[0].value;
 	choose_indexes(s, shared, definition);
 	for (struct settings_part *p = s->part; p < s->part + s->n; p++) {

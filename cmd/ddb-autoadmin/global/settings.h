@@ -19,12 +19,13 @@ struct settings_part {                           /* the table, or a global index
 struct settings {
 	struct settings_part part[1 + INDEX_GLOBAL_MAX]; /* the table first */
 	size_t n;
+	struct bytes account; /* of the ARNs of keys; set by settings_of_shared */
 };
 
 void settings_of_definition(struct settings *s, struct bytes definition); /* without indexes that are DELETING */
 /*
- * For the replica in `region`.  Of the definition only the key and the local indexes count.  If the global indexes do
- * not all fit, the older ones are taken.
+ * For the replica in `region`.  Of the definition only the key, the local indexes and the account count.  If the global
+ * indexes do not all fit, the older ones are taken.
  */
 void settings_of_shared(struct settings *s, const struct shared *shared, struct bytes definition, struct bytes region);
 const struct settings_part *settings_part(const struct settings *s, struct bytes index); /* NULL: no such index */
@@ -38,7 +39,7 @@ void settings_stamp(struct shared *shared, const struct settings *was, const str
 void settings_drop_misfits(struct shared *shared, struct bytes definition, struct buf *lost);
 
 /* key: as KMSMasterKeyId; may be empty */
-void settings_key_arn(struct buf *out, struct bytes key, struct bytes region);
+void settings_key_arn(const struct settings *s, struct buf *out, struct bytes key, struct bytes region);
 bool settings_has_own_key(const struct settings *s); /* it is encrypted with another key than the service's */
 
 #endif

@@ -119,7 +119,7 @@ static void put_encryption(const struct changing *c, const struct shared_value *
 	if (v[SHARED_KEY].text.n > 0)
 		buf_bytes(&arn, v[SHARED_KEY].text);
 	else
-		settings_key_arn(&arn, BYTES_NONE, c->region);
+		settings_key_arn(c->wanted, &arn, BYTES_NONE, c->region);
 	attrs_open(c->b, "SSEDescription", ITEM_M);
 	attrs_put_s(c->b, "Status", BYTES_LIT("ENABLED"));
 	attrs_put_s(c->b, "SSEType", BYTES_LIT("KMS"));

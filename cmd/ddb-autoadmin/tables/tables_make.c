@@ -45,7 +45,7 @@ static bool complete_definition(struct aa *a, struct bytes asked, struct bytes n
 	item_build_reset(b);
 	item_build_item(b);
 	attrs_copy_all_but(b, asked, given, ARRAY_LEN(given));
-	table_arn(&arn, a->options.cluster->region, "000000000000", name);
+	table_arn(&arn, a->options.cluster->region, cluster_account(a->options.cluster), name);
 	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, a->changes->next.table);
 	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, a->changes->next.version);
 	item_build_name(b, BYTES_LIT("Schema")), item_build_u64(b, 1);

@@ -46,21 +46,26 @@ static enum result arn_error(struct buf *text, enum result r, const char *what, 
 	return r;
 }
 
-static enum result access_denied(struct buf *text, const char *op, struct bytes arn)
+static enum result access_denied(struct buf *text, const char *account, const char *op, struct bytes arn)
 {
-	buf_fmt(text,
-	        "User: arn:aws:iam::" API_ACCOUNT ":root is not authorized to perform: dynamodb:%s on resource: ", op);
+	buf_fmt(text, "User: arn:aws:iam::%s:root is not authorized to perform: dynamodb:%s on resource: ", account,
+	        op);
 	buf_bytes(text, arn);
 	buf_fmt(text, " because no resource-based policy allows the dynamodb:%s action", op);
 	return RESULT_ACCESS_DENIED;
 }
 
-const char *api_arn_region(const struct api_req *q)
+struct api_arn_scope api_arn_own(const struct api_req *q)
 {
-	return q->r->origin_check.any_key ? NULL : q->r->region;
+	return (struct api_arn_scope){ q->region, q->r->account };
 }
 
-enum result api_arn_table(struct bytes v, const char *op, const char *region, struct buf *text)
+struct api_arn_scope api_arn_accepted(const struct api_req *q)
+{
+	return (struct api_arn_scope){ q->r->origin_check.any_key ? NULL : q->r->region, q->r->account };
+}
+
+enum result api_arn_table(struct bytes v, const char *op, struct api_arn_scope scope, struct buf *text)
 {
 	struct arn a;
 
@@ -68,32 +73,33 @@ enum result api_arn_table(struct bytes v, const char *op, const char *region, st
 		return RESULT_OK; /* no ARN; whether it is a valid name is checked elsewhere */
 	if (!split_arn(v, &a) || !bytes_is(a.service, "dynamodb"))
 		return arn_error(text, RESULT_INVALID, "1 validation error detected: " FORMAT, BYTES_NONE, "");
-	if (region != NULL && !bytes_is(a.partition, "aws"))
+	if (scope.region != NULL && !bytes_is(a.partition, "aws"))
 		return arn_error(text, RESULT_INVALID, "1 validation error detected: Invalid AWS partition in '", v,
 		                 "'");
-	if (region != NULL && !bytes_is(a.region, region))
+	if (scope.region != NULL && !bytes_is(a.region, scope.region))
 		return arn_error(text, RESULT_INVALID, "1 validation error detected: Invalid AWS region in '", v, "'");
 	if (!bytes_starts(a.resource, BYTES_LIT("table/")))
 		return arn_error(text, RESULT_INVALID, "1 validation error detected: Invalid resource type in '", v,
 		                 "'");
 	if (!table_name_ok(table_name_in(&a)))
 		return arn_error(text, RESULT_INVALID, "1 validation error detected: " FORMAT, BYTES_NONE, "");
-	return region == NULL || bytes_is(a.account, API_ACCOUNT) ? RESULT_OK : access_denied(text, op, v);
+	return scope.region == NULL || bytes_is(a.account, scope.account) ? RESULT_OK
+	                                                                  : access_denied(text, scope.account, op, v);
 }
 
-enum result api_arn_resource(struct bytes v, const char *op, const char *region, struct buf *text)
+enum result api_arn_resource(struct bytes v, const char *op, struct api_arn_scope scope, struct buf *text)
 {
 	struct arn a;
 
 	if (!bytes_starts(v, BYTES_LIT("arn:")))
 		return arn_error(text, RESULT_INVALID, DJSON_PREFIX "ARNs must start with 'arn:': ", v, "");
 	if (!split_arn(v, &a) || !bytes_is(a.service, "dynamodb") ||
-	    (region != NULL && !bytes_is(a.account, API_ACCOUNT)))
-		return access_denied(text, op, v);
+	    (scope.region != NULL && !bytes_is(a.account, scope.account)))
+		return access_denied(text, scope.account, op, v);
 	if (!bytes_starts(a.resource, BYTES_LIT("table/")))
 		return arn_error(text, RESULT_INVALID, DJSON_PREFIX "Provided Arn is not a DynamoDB resource arn: ", v,
 		                 "");
-	if (region != NULL && (!bytes_is(a.region, region) || !bytes_is(a.partition, "aws")))
+	if (scope.region != NULL && (!bytes_is(a.region, scope.region) || !bytes_is(a.partition, "aws")))
 		return arn_error(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v,
 		                 "");
 	if (memchr(table_name_in(&a).p, '/', table_name_in(&a).n) != NULL)

@@ -4,16 +4,23 @@
 
 #include "api/api_req.h"
 
+/* The region and the account of ARNs. */
+struct api_arn_scope {
+	const char *region, *account;
+};
+
+struct api_arn_scope api_arn_own(const struct api_req *q);      /* of the ARNs in the answer */
+struct api_arn_scope api_arn_accepted(const struct api_req *q); /* with --any-key its region is NULL */
+
 /* The name inside an ARN (arn:aws:dynamodb:REGION:ACCOUNT:table/NAME), or the name itself. */
 struct bytes api_table_name(struct bytes name_or_arn);
 /*
  * Check that this is the ARN of a table in this cluster.  api_arn_table also accepts plain names.
- *   op      the operation's name, for messages
- *   region  NULL: accept any region and account (--any-key)
+ *   op     the operation's name, for messages
+ *   scope  if its region is NULL, any region and account is accepted
  * Returns RESULT_OK, or an error whose message is appended to text.
  */
-enum result api_arn_table(struct bytes name_or_arn, const char *op, const char *region, struct buf *text);
-enum result api_arn_resource(struct bytes arn, const char *op, const char *region, struct buf *text);
-const char *api_arn_region(const struct api_req *q); /* the `region` argument for this request */
+enum result api_arn_table(struct bytes name_or_arn, const char *op, struct api_arn_scope scope, struct buf *text);
+enum result api_arn_resource(struct bytes arn, const char *op, struct api_arn_scope scope, struct buf *text);
 
 #endif

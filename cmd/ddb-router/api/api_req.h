@@ -11,7 +11,6 @@
 #include "proto/msg.h"
 #include "route/route.h"
 
-#define API_ACCOUNT "000000000000"    /* the account id in all ARNs */
 #define API_NAMES_MAX 255             /* AttributesToGet of a request */
 #define API_TABLES_MAX 100            /* of a request: as many as items in a batch or a transaction */
 #define API_PAGE_BYTES_MAX (1u << 20) /* of a Query or Scan page, as the API counts */

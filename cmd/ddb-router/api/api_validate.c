@@ -179,7 +179,7 @@ static void replace_errors(struct api_req *q, enum result result, struct bytes t
 bool api_arn_ok(struct api_req *q, struct bytes name)
 {
 	struct buf text = { 0 };
-	enum result r = api_arn_table(name, q->op->name, api_arn_region(q), &text);
+	enum result r = api_arn_table(name, q->op->name, api_arn_accepted(q), &text);
 
 	if (r != RESULT_OK)
 		replace_errors(q, r, buf_view(&text));

@@ -57,7 +57,7 @@ struct router {
 	uint64_t nodes_version;
 	uint32_t round_robin; /* a counter for choosing replicas */
 	struct key_hasher *hasher;
-	const char *region;
+	const char *region, *account;
 	struct origin_check origin_check; /* --any-key, and its related options */
 	struct throughput_limits limits;
 	uint64_t ttl_change_ms;            /* the time to live of a table changes at most this often */

@@ -514,6 +514,8 @@ int up_run(int argc, char **argv)
 		OPT_STR(0, "regions", "A,B,...", "run several regions behind one port, for global tables", &regions),
 		OPT_MS(0, "region-delay", "TIME", "delay replication between these regions by so much, from now on",
 		       &u.region_delay_ms, 0, CLUSTER_DELAY_MS_MAX),
+		OPT_STR(0, "account", "ID", "account id in ARNs, 12 digits (first start only; " CLUSTER_ACCOUNT ")",
+		        &u.account),
 		OPT_STR(0, "credentials", "FILE",
 		        "access keys that clients sign with, in the format of ~/.aws/credentials", &u.credentials),
 		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served (first start only)",

@@ -66,6 +66,7 @@ struct up {
 	uint64_t routers;         /* on this host */
 	bool suggests;            /* the greeting may suggest more of both */
 	const char *region;       /* of a new cluster */
+	const char *account;      /* of --account; NULL: not given */
 	bool region_given;        /* by --region */
 	struct opt_list regions;  /* the names of --regions; never freed */
 	char *only;               /* of the regions of the home, start only this one; NULL: all */

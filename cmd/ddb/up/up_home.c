@@ -53,11 +53,19 @@ static int make_cluster(struct up *u, size_t zones, const char *region)
 		log_err("region \"%s\": letters, digits and - only", region);
 		return DDB_EXIT_USAGE;
 	}
+	if (u->account != NULL && !cluster_is_account(u->account)) {
+		log_err("--account %s: an account id has 12 digits", u->account);
+		return DDB_EXIT_USAGE;
+	}
 	if (getrandom(u->cluster.id, sizeof u->cluster.id, 0) != (ssize_t)sizeof u->cluster.id) {
 		log_err("getrandom: %m");
 		return DDB_EXIT_IO;
 	}
 	cluster_set_region(&u->cluster, region);
+	if (u->account != NULL && strcmp(u->account, CLUSTER_ACCOUNT) != 0) {
+		u->cluster.account = mem_str(u->account);
+		u->cluster.level = FORMAT_LEVEL_ACCESS;
+	}
 	for (unsigned place = 1; place == 1 || place <= u->nodes; place++)
 		for (size_t i = 0; i < zones; i++)
 			add_node(&u->cluster, node_names[i], place);
@@ -260,6 +268,11 @@ int up_home_prepare(struct up *u)
 	if (code == 0 && u->replicas != 0 && cluster_replicas(&u->cluster) != u->replicas) {
 		log_err("--replicas %u: %s has %zu, which is fixed at the first start", (unsigned)u->replicas, u->home,
 		        cluster_replicas(&u->cluster));
+		code = DDB_EXIT_USAGE;
+	}
+	if (code == 0 && u->account != NULL && strcmp(u->account, cluster_account(&u->cluster)) != 0) {
+		log_err("--account %s: %s has %s, which is fixed at the first start", u->account, u->home,
+		        cluster_account(&u->cluster));
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0)

@@ -129,6 +129,7 @@ static int make_region(const struct up *first, const char *name)
 
 	u.home = mem_fmt("%s/" HOME_REGIONS "/%s", first->home, name);
 	u.region = name;
+	u.account = first->cluster.account;
 	u.replicas = cluster_replicas(&first->cluster);
 	u.credentials = NULL;
 	u.new_cluster = false;

@@ -393,6 +393,7 @@ static inline void setup(struct fixture *f, unsigned inflight_max)
 	f->r.relay = &cluster.relay;
 	f->r.peers = &cluster.file;
 	f->r.region = "us-east-1";
+	f->r.account = CLUSTER_ACCOUNT;
 	route_init(&f->r);
 	f->r.api = api_new(&f->r, &(struct api_options){ .ops = &api_ops, .credentials = f->path, .inflight_max = inflight_max });
 	f->sigv4 = sigv4_new();

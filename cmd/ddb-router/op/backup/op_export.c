@@ -353,7 +353,7 @@ void op_export(struct api_req *q)
 	if (wrong != NULL)
 		buf_fmt(&q->failed, "Invalid Request: %s", wrong);
 	else
-		r = api_arn_resource(arn, q->op->name, api_arn_region(q), &q->failed);
+		r = api_arn_resource(arn, q->op->name, api_arn_accepted(q), &q->failed);
 	if (r != RESULT_OK) {
 		api_fail(q, r, buf_view(&q->failed));
 		return;

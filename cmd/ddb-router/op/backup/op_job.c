@@ -142,7 +142,7 @@ void op_job_list(struct api_req *q, const char *verb, enum api_member limit,
 		        BYTES_ARG(q->m[API_NEXT_TOKEN].s));
 		r = RESULT_INVALID;
 	} else if (q->m[API_TABLE_ARN].given) {
-		r = api_arn_resource(table, q->op->name, api_arn_region(q), &q->failed);
+		r = api_arn_resource(table, q->op->name, api_arn_accepted(q), &q->failed);
 	}
 	if (r != RESULT_OK) {
 		api_fail(q, r, buf_view(&q->failed));

@@ -65,7 +65,7 @@ static void on_restore_started(struct api_req *q, enum result result, const stru
 		return;
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
-	op_table_write(w, m->body, (struct op_table_view){ .region = q->region, .status = "CREATING" });
+	op_table_write(w, m->body, (struct op_table_view){ .scope = api_arn_own(q), .status = "CREATING" });
 	api_end(q);
 }
 
@@ -166,7 +166,7 @@ void op_restore_time(struct api_req *q)
 	if (wrong != NULL)
 		buf_fmt(&q->failed, DJSON_PREFIX "%s", wrong);
 	else if (arn.n > 0)
-		r = api_arn_resource(arn, q->op->name, api_arn_region(q), &q->failed);
+		r = api_arn_resource(arn, q->op->name, api_arn_accepted(q), &q->failed);
 	if (r != RESULT_OK) {
 		api_fail(q, r, buf_view(&q->failed));
 		return;

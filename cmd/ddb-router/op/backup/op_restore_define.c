@@ -247,7 +247,7 @@ static void put_encryption(const struct define *d)
 	if (!d->q->m[API_SSE_OVERRIDE].given)
 		copy_attribute(d->b, d->source, "SSEDescription");
 	else if (op_table_change_encrypts(d->s))
-		op_table_settings_put_sse(d->b, d->s, d->q->region);
+		op_table_settings_put_sse(d->b, d->s, api_arn_own(d->q));
 }
 
 enum result op_restore_define(struct api_req *q, struct bytes source, struct item_build *b, struct buf *err)

@@ -529,7 +529,7 @@ static void prepare(struct op_partiql_run *r)
 		end_statement(r, RESULT_INVALID, BYTES_NONE);
 		return;
 	}
-	result = api_arn_table(r->s.table, r->q->op->name, api_arn_region(r->q), &r->text);
+	result = api_arn_table(r->s.table, r->q->op->name, api_arn_accepted(r->q), &r->text);
 	if (result != RESULT_OK) {
 		end_statement(r, result, BYTES_NONE);
 		return;

@@ -161,7 +161,7 @@ static bool add_statement(struct op_tx *tx, const struct op_partiql_given *given
 
 	begin_error(tx, i, err);
 	ok = op_partiql_parse(&s, given, err) &&
-	     api_arn_table(s.table, tx->q->op->name, api_arn_region(tx->q), err) == RESULT_OK;
+	     api_arn_table(s.table, tx->q->op->name, api_arn_accepted(tx->q), err) == RESULT_OK;
 	if (ok && s.returns != NULL)
 		ok = refuse(err, "RETURNING is not supported in transactions"); /* unconfirmed */
 	if (ok) {

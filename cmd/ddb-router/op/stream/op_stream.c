@@ -52,7 +52,7 @@ static void answer_list(struct api_req *q, enum result result, const struct msg_
 		struct bytes table = cur_lenbytes(&c);
 
 		buf_clear(&arn);
-		op_stream_arn(&arn, q->region, table, ms);
+		op_stream_arn(&arn, api_arn_own(q), table, ms);
 		op_stream_label(&label, ms);
 		json_write_object(w);
 		json_write_name(w, "StreamArn");
@@ -80,7 +80,7 @@ void op_stream_list(struct api_req *q)
 		           LIST_MAX);
 		return;
 	}
-	if (start.n > 0 && !op_stream_arn_read(start, api_arn_region(q), &at)) {
+	if (start.n > 0 && !op_stream_arn_read(start, api_arn_accepted(q), &at)) {
 		api_refuse(q, RESULT_INVALID, "Invalid StreamArn");
 		return;
 	}
@@ -222,7 +222,7 @@ static void answer_description(struct api_req *q, enum result result, const stru
 	struct buf label = { 0 };
 	struct json_write *w;
 
-	op_stream_arn_read(arn, api_arn_region(q), &at);
+	op_stream_arn_read(arn, api_arn_accepted(q), &at);
 	if (result == RESULT_NO_TABLE) {
 		api_refuse(q, RESULT_NO_TABLE, "Requested resource not found: Stream: %.*s not found", BYTES_ARG(arn));
 		return;
@@ -256,7 +256,7 @@ void op_stream_describe(struct api_req *q)
 {
 	struct op_stream_arn at;
 
-	if (!op_stream_arn_read(q->m[API_STREAM_ARN].s, api_arn_region(q), &at))
+	if (!op_stream_arn_read(q->m[API_STREAM_ARN].s, api_arn_accepted(q), &at))
 		api_refuse(q, RESULT_INVALID, "Invalid StreamArn");
 	else if (limit_of(q) > LIST_MAX)
 		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "Limit cannot be greater than the maximum: %d", LIST_MAX);

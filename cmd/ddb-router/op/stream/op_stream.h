@@ -10,6 +10,7 @@
 #ifndef ROUTER_OP_STREAM_OP_STREAM_H
 #define ROUTER_OP_STREAM_OP_STREAM_H
 
+#include "api/api_arn.h"
 #include "api/api_req.h"
 
 #define OP_STREAM_KEPT_MS ((uint64_t)24 * 3600 * 1000) /* retention of changes */
@@ -74,10 +75,10 @@ struct op_stream_arn {
 	uint64_t label_ms;
 };
 
-/* region: see api_arn_region.  False if text is not the ARN of a stream in this cluster. */
-bool op_stream_arn_read(struct bytes text, const char *region, struct op_stream_arn *out);
+/* scope: see api_arn_accepted.  False if text is not the ARN of a stream in this cluster. */
+bool op_stream_arn_read(struct bytes text, struct api_arn_scope scope, struct op_stream_arn *out);
 void op_stream_label(struct buf *out, uint64_t ms); /* 2026-12-23T16:00:00.000 */
-void op_stream_arn(struct buf *out, const char *region, struct bytes table, uint64_t label_ms);
+void op_stream_arn(struct buf *out, struct api_arn_scope scope, struct bytes table, uint64_t label_ms);
 
 void op_stream_id(struct buf *out, const struct op_stream *s, uint64_t after, uint64_t group);
 bool op_stream_id_read(struct bytes id, const struct op_stream *s, uint64_t *after, uint64_t *group);

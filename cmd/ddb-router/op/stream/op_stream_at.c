@@ -73,7 +73,7 @@ static bool read_label(struct bytes label, uint64_t *ms)
 	return true;
 }
 
-bool op_stream_arn_read(struct bytes text, const char *region, struct op_stream_arn *out)
+bool op_stream_arn_read(struct bytes text, struct api_arn_scope scope, struct op_stream_arn *out)
 {
 	const size_t end = sizeof STREAM - 1 + LABEL_BYTES; /* a table may be named "stream", too */
 	struct buf why = { 0 };
@@ -84,7 +84,7 @@ bool op_stream_arn_read(struct bytes text, const char *region, struct op_stream_
 	    !bytes_starts(slice(text, text.n - end, end), BYTES_LIT(STREAM)))
 		return false;
 	table = slice(text, 0, text.n - end);
-	ok = api_arn_table(table, "DescribeStream", region, &why) == RESULT_OK;
+	ok = api_arn_table(table, "DescribeStream", scope, &why) == RESULT_OK;
 	buf_fini(&why);
 	out->table = api_table_name(table);
 	return ok && read_label(slice(text, text.n - LABEL_BYTES, LABEL_BYTES), &out->label_ms);
@@ -100,9 +100,9 @@ void op_stream_label(struct buf *out, uint64_t ms)
 	buf_fmt(out, "%s.%03u", text, (unsigned)(ms % 1000));
 }
 
-void op_stream_arn(struct buf *out, const char *region, struct bytes table, uint64_t label_ms)
+void op_stream_arn(struct buf *out, struct api_arn_scope scope, struct bytes table, uint64_t label_ms)
 {
-	table_arn(out, region, API_ACCOUNT, table);
+	table_arn(out, scope.region, scope.account, table);
 	buf_str(out, STREAM);
 	op_stream_label(out, label_ms);
 }

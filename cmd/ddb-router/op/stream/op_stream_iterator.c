@@ -317,7 +317,7 @@ void op_stream_iterator(struct api_req *q)
 	const char *why = find_conflict(q);
 	struct op_stream_arn at;
 
-	if (!op_stream_arn_read(q->m[API_STREAM_ARN].s, api_arn_region(q), &at))
+	if (!op_stream_arn_read(q->m[API_STREAM_ARN].s, api_arn_accepted(q), &at))
 		api_refuse(q, RESULT_INVALID, "Invalid StreamArn");
 	else if (why != NULL)
 		api_refuse(q, RESULT_INVALID, DJSON_PREFIX "%s", why);

@@ -385,7 +385,7 @@ static enum result check_iterator(const struct api_req *q, struct reading *x)
 	uint64_t now_ms = clock_wall_us() / 1000;
 
 	if (!op_stream_iterator_read(q->m[API_SHARD_ITERATOR].s, &x->i) ||
-	    !op_stream_arn_read(x->i.arn, api_arn_region(q), &x->arn))
+	    !op_stream_arn_read(x->i.arn, api_arn_accepted(q), &x->arn))
 		return RESULT_INVALID;
 	return x->i.issued_ms + ITERATOR_MS < now_ms ? RESULT_EXPIRED_ITERATOR : RESULT_OK;
 }

@@ -41,7 +41,7 @@ static void answer_table(struct api_req *q, struct bytes definition, struct op_t
 {
 	struct json_write *w = api_begin(q);
 
-	view.region = q->region;
+	view.scope = api_arn_own(q);
 	json_write_name(w, "Table");
 	op_table_write(w, definition, view);
 	api_end(q);
@@ -50,7 +50,7 @@ static void answer_table(struct api_req *q, struct bytes definition, struct op_t
 bool op_table_resource(struct api_req *q, struct bytes *name)
 {
 	struct bytes arn = q->m[API_RESOURCE_ARN].s;
-	enum result r = api_arn_resource(arn, q->op->name, api_arn_region(q), &q->failed);
+	enum result r = api_arn_resource(arn, q->op->name, api_arn_accepted(q), &q->failed);
 
 	*name = api_table_name(arn);
 	if (r == RESULT_OK)

@@ -2,6 +2,7 @@
 #ifndef ROUTER_OP_TABLE_OP_TABLE_H
 #define ROUTER_OP_TABLE_OP_TABLE_H
 
+#include "api/api_arn.h"
 #include "op/table/op_table_spec.h"
 
 /* The operations, for the table in api_ops.c; api_op.h has their contracts. */
@@ -15,7 +16,7 @@ extern const uint8_t op_table_create_members[], op_table_delete_members[], op_ta
 
 /* How a TableDescription is to differ from the definition.  NULL or empty fields change nothing. */
 struct op_table_view {
-	const char *region; /* of ARNs; never NULL */
+	struct api_arn_scope scope; /* required */
 	const char *status;
 	/* from an older routing map; global indexes that cannot be queried there are shown as CREATING */
 	const struct index_set *map;
@@ -26,7 +27,7 @@ struct op_table_view {
 /* Write a definition as the API's TableDescription. */
 void op_table_write(struct json_write *w, struct bytes definition, struct op_table_view view);
 /* Write the few members that the API shows for a table that is being deleted. */
-void op_table_write_deleted(struct json_write *w, struct bytes definition, const char *region);
+void op_table_write_deleted(struct json_write *w, struct bytes definition, struct api_arn_scope scope);
 
 /*
  * Build the definition of a new table in q->item, from members of CreateTable that meet their constraints.  On failure:

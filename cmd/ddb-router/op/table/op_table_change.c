@@ -257,7 +257,7 @@ static enum result change_encryption(struct change *c)
 				c, DJSON_PREFIX
 				"Table is already encrypted with given KMSMasterKeyId. Use KMSMasterKeyId parameter "
 				"if you want to change Master Key");
-		op_table_settings_put_sse(c->b, c->s, c->q->region);
+		op_table_settings_put_sse(c->b, c->s, api_arn_own(c->q));
 		return RESULT_OK;
 	}
 	if (!encrypted)

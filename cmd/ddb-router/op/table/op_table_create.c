@@ -99,7 +99,7 @@ static void build_definition(struct api_req *q, const struct op_table_spec *c)
 	if (c->stream)
 		op_table_settings_put_stream(b, c, clock_wall_us() / 1000);
 	if (op_table_change_encrypts(c))
-		op_table_settings_put_sse(b, c, q->region);
+		op_table_settings_put_sse(b, c, api_arn_own(q));
 	if (api_true(q, API_DELETION_PROTECTION, false))
 		item_build_name(b, BYTES_LIT("DeletionProtectionEnabled")), item_build_bool(b, true);
 	if (q->m[API_TABLE_CLASS].given)
@@ -140,7 +140,7 @@ static void on_created(struct api_req *q, enum result result, const struct msg_a
 	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, NULL, NULL); /* for the client's next request */
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
-	op_table_write(w, m->body, (struct op_table_view){ .region = q->region });
+	op_table_write(w, m->body, (struct op_table_view){ .scope = api_arn_own(q) });
 	api_end(q);
 }
 

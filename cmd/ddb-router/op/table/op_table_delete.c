@@ -50,7 +50,7 @@ static void on_deleted(struct api_req *q, enum result result, const struct msg_a
 	route_forget(q->r, q->m[API_TABLE_NAME].s);
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
-	op_table_write_deleted(w, m->body, q->region);
+	op_table_write_deleted(w, m->body, api_arn_own(q));
 	api_end(q);
 }
 

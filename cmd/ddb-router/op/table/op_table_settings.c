@@ -176,21 +176,21 @@ void op_table_settings_put_stream(struct item_build *b, const struct op_table_sp
 }
 
 /* The key's ARN, as far as it can be derived without KMS. */
-static void key_arn(const struct op_table_spec *s, const char *region, struct buf *out)
+static void key_arn(const struct op_table_spec *s, struct api_arn_scope scope, struct buf *out)
 {
 	struct bytes key = s->sse_key.n > 0 ? s->sse_key : BYTES_LIT("alias/aws/dynamodb");
 
 	if (!bytes_starts(key, BYTES_LIT("arn:")))
-		buf_fmt(out, "arn:aws:kms:%s:" API_ACCOUNT ":%s", region,
+		buf_fmt(out, "arn:aws:kms:%s:%s:%s", scope.region, scope.account,
 		        bytes_starts(key, BYTES_LIT("alias/")) ? "" : "key/");
 	buf_bytes(out, key);
 }
 
-void op_table_settings_put_sse(struct item_build *b, const struct op_table_spec *s, const char *region)
+void op_table_settings_put_sse(struct item_build *b, const struct op_table_spec *s, struct api_arn_scope scope)
 {
 	struct buf arn = { 0 };
 
-	key_arn(s, region, &arn);
+	key_arn(s, scope, &arn);
 	item_build_name(b, BYTES_LIT("SSEDescription"));
 	item_build_open(b, ITEM_M);
 	put_s(b, "Status", BYTES_LIT("ENABLED"));

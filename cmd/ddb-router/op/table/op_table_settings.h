@@ -13,6 +13,7 @@
 #ifndef ROUTER_OP_TABLE_OP_TABLE_SETTINGS_H
 #define ROUTER_OP_TABLE_OP_TABLE_SETTINGS_H
 
+#include "api/api_arn.h"
 #include "data/warm.h"
 #include "op/table/op_table_spec.h"
 
@@ -48,6 +49,6 @@ void op_table_settings_put_throughput(struct item_build *b, const struct op_tabl
 void op_table_settings_put_warm(struct item_build *b, const struct op_table_settings *t);
 void op_table_settings_put_limits(struct item_build *b, const struct op_table_settings *t);
 void op_table_settings_put_stream(struct item_build *b, const struct op_table_spec *s, uint64_t now_ms);
-void op_table_settings_put_sse(struct item_build *b, const struct op_table_spec *s, const char *region);
+void op_table_settings_put_sse(struct item_build *b, const struct op_table_spec *s, struct api_arn_scope scope);
 
 #endif

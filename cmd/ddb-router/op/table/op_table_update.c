@@ -34,7 +34,7 @@ static void on_changed(struct api_req *q, struct bytes definition)
 
 	json_write_name(w, "TableDescription");
 	op_table_write(w, definition,
-	               (struct op_table_view){ .region = q->region,
+	               (struct op_table_view){ .scope = api_arn_own(q),
 	                                       .status = slow ? "UPDATING" : NULL,
 	                                       .old = buf_view(&op_table_spec_of(q)->old) });
 	api_end(q);

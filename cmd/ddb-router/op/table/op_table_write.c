@@ -75,15 +75,15 @@ static void write_warm(struct json_write *w, const struct op_table_settings *t, 
 }
 
 /* Write the ARN of the table (kind ""), or of its stream or index (kind "/stream/" or "/index/"). */
-static void write_arn(struct json_write *w, const char *name, struct bytes d, const char *region, const char *kind,
-                      struct bytes which)
+static void write_arn(struct json_write *w, const char *name, struct bytes d, struct api_arn_scope scope,
+                      const char *kind, struct bytes which)
 {
 	struct buf arn = { 0 };
 	struct value table;
 
 	if (!item_get(d, BYTES_LIT("TableName"), &table))
 		return;
-	table_arn(&arn, region, API_ACCOUNT, table.body);
+	table_arn(&arn, scope.region, scope.account, table.body);
 	buf_str(&arn, kind);
 	buf_bytes(&arn, which);
 	json_write_name(w, name);
@@ -91,14 +91,14 @@ static void write_arn(struct json_write *w, const char *name, struct bytes d, co
 	buf_fini(&arn);
 }
 
-static void write_stream(struct json_write *w, struct bytes d, const char *region)
+static void write_stream(struct json_write *w, struct bytes d, struct api_arn_scope scope)
 {
 	struct value label;
 
 	copy_member(w, d, "StreamSpecification");
 	copy_member(w, d, "LatestStreamLabel");
 	if (item_get(d, BYTES_LIT("LatestStreamLabel"), &label))
-		write_arn(w, "LatestStreamArn", d, region, "/stream/", label.body);
+		write_arn(w, "LatestStreamArn", d, scope, "/stream/", label.body);
 }
 
 static void write_class(struct json_write *w, struct bytes d)
@@ -177,14 +177,14 @@ static void write_index_state(struct json_write *w, struct bytes index, bool cre
 		copy_member(w, index, "Backfilling");
 }
 
-static void write_local(struct json_write *w, struct bytes d, struct bytes index, const char *region)
+static void write_local(struct json_write *w, struct bytes d, struct bytes index, struct api_arn_scope scope)
 {
 	struct value name;
 
 	write_size(w, index, "IndexSizeBytes");
 	write_size(w, index, "ItemCount");
 	if (item_get(index, BYTES_LIT("IndexName"), &name))
-		write_arn(w, "IndexArn", d, region, "/index/", name.body);
+		write_arn(w, "IndexArn", d, scope, "/index/", name.body);
 }
 
 static void write_global(struct json_write *w, struct bytes d, struct bytes index, bool creating,
@@ -199,7 +199,7 @@ static void write_global(struct json_write *w, struct bytes d, struct bytes inde
 		was = op_table_settings_of_index(view.old, op_index_in(view.old, name.body), now_ms);
 	write_index_state(w, index, creating, was.read != t.read || was.write != t.write, view.map);
 	write_throughput(w, index, &t, &was);
-	write_local(w, d, index, view.region);
+	write_local(w, d, index, view.scope);
 	copy_member(w, index, "OnDemandThroughput");
 	write_warm(w, &t, &was, attr_u64(index, "Id", UINT32_MAX, &id) && warm_shares(d, (uint32_t)id) > 0);
 }
@@ -222,7 +222,7 @@ static void write_indexes(struct json_write *w, struct bytes d, const char *name
 		if (global)
 			write_global(w, d, v.body, creating, view);
 		else
-			write_local(w, d, v.body, view.region);
+			write_local(w, d, v.body, view.scope);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -249,7 +249,7 @@ static void write_status(struct json_write *w, struct bytes status)
 }
 
 /* While the table is being restored. */
-static void write_restore(struct json_write *w, struct bytes d, const char *region)
+static void write_restore(struct json_write *w, struct bytes d, struct api_arn_scope scope)
 {
 	struct buf arn = { 0 };
 	struct value v, from;
@@ -264,7 +264,7 @@ static void write_restore(struct json_write *w, struct bytes d, const char *regi
 		json_write_string(w, from.body);
 	}
 	if (item_get(v.body, BYTES_LIT("Source"), &from)) {
-		table_arn(&arn, region, API_ACCOUNT, from.body);
+		table_arn(&arn, scope.region, scope.account, from.body);
 		json_write_name(w, "SourceTableArn");
 		json_write_string(w, buf_view(&arn));
 		buf_fini(&arn);
@@ -278,12 +278,12 @@ static void write_restore(struct json_write *w, struct bytes d, const char *regi
 
 /* Throughput, sizes, ARN, id and billing of the table. */
 static void write_counts(struct json_write *w, struct bytes d, const struct op_table_settings *t,
-                         const struct op_table_settings *was, bool creating, const char *region)
+                         const struct op_table_settings *was, bool creating, struct api_arn_scope scope)
 {
 	write_throughput(w, d, t, was);
 	write_size(w, d, "TableSizeBytes");
 	write_size(w, d, "ItemCount");
-	write_arn(w, "TableArn", d, region, "", BYTES_NONE);
+	write_arn(w, "TableArn", d, scope, "", BYTES_NONE);
 	copy_member(w, d, "TableId");
 	write_billing(w, d, t, creating);
 }
@@ -324,28 +324,28 @@ void op_table_write(struct json_write *w, struct bytes d, struct op_table_view v
 	copy_member(w, d, "KeySchema");
 	write_status(w, status);
 	copy_member(w, d, "CreationDateTime");
-	write_counts(w, d, &t, &was, creating, view.region);
+	write_counts(w, d, &t, &was, creating, view.scope);
 	write_indexes(w, d, "LocalSecondaryIndexes", false, creating, view);
 	write_indexes(w, d, "GlobalSecondaryIndexes", true, creating, view);
 	write_class(w, d);
-	write_stream(w, d, view.region);
+	write_stream(w, d, view.scope);
 	write_replicas(w, d);
 	write_sse(w, d, view.old);
-	write_restore(w, d, view.region);
+	write_restore(w, d, view.scope);
 	copy_member(w, d, "OnDemandThroughput");
 	write_protection(w, d);
 	write_warm(w, &t, &was, warm_shares(d, WARM_TABLE) > 0);
 	json_write_object_end(w);
 }
 
-void op_table_write_deleted(struct json_write *w, struct bytes d, const char *region)
+void op_table_write_deleted(struct json_write *w, struct bytes d, struct api_arn_scope scope)
 {
 	struct op_table_settings t = op_table_settings_of(d, clock_wall_us() / 1000);
 
 	json_write_object(w);
 	copy_member(w, d, "TableName");
 	write_status(w, BYTES_LIT("DELETING"));
-	write_counts(w, d, &t, &t, false, region);
+	write_counts(w, d, &t, &t, false, scope);
 	write_protection(w, d);
 	json_write_object_end(w);
 }

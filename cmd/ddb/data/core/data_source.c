@@ -6,11 +6,11 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/cluster.h"
 #include "data/core/data_settings.h"
 #include "data/table.h"
 
-#define ACCOUNT "000000000000" /* the account of every ddb cluster */
-#define LISTED_BYTES_MAX 1000  /* of the names of tables in a message */
+#define LISTED_BYTES_MAX 1000 /* of the names of tables in a message */
 
 /* --- reading */
 
@@ -39,13 +39,30 @@ static bool read_include(void *arg, const char *path, struct buf *text)
 	return ok;
 }
 
+/* NULL: it is not known.  To be freed. */
+static char *find_account(const struct data *d)
+{
+	const char *home = client_home(d->client), *given = getenv("AWS_ACCOUNT_ID");
+	struct cluster c = { 0 };
+	char *account = NULL;
+
+	if (home != NULL && cluster_load(home, &c) == 0)
+		account = mem_str(cluster_account(&c));
+	else if (given != NULL && cluster_is_account(given))
+		account = mem_str(given);
+	else if (!data_settings_is_aws(d))
+		account = mem_str(CLUSTER_ACCOUNT);
+	cluster_fini(&c);
+	return account;
+}
+
 void data_source_init(struct data_source *s, const struct data_source_opts *opts, const struct data_input_opts *form,
                       const struct data *d)
 {
 	*s = (struct data_source){ .opts = *opts, .form = form };
 	s->opts.given.region = client_region(d->client);
 	s->opts.given.region_chosen = d->where.region != NULL;
-	s->opts.given.account = data_settings_is_aws(d) ? NULL : ACCOUNT;
+	s->opts.given.account = s->account = find_account(d);
 	s->opts.given.variable = getenv;
 	s->opts.given.include = read_include;
 	s->opts.given.arg = s;
@@ -53,6 +70,7 @@ void data_source_init(struct data_source *s, const struct data_source_opts *opts
 
 void data_source_fini(struct data_source *s)
 {
+	free(s->account);
 	for (size_t i = 0; i < s->files_n; i++)
 		data_dir_files_fini(&s->files[i]);
 	free(s->files);

@@ -46,6 +46,7 @@ struct data_source {
 	struct data_source_opts opts;
 	const struct data_input_opts *form;
 	struct template template;
+	char *account;
 	struct data_dir_files *files; /* of a directory: for each table of template */
 	size_t files_n;
 };

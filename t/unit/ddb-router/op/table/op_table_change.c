@@ -9,7 +9,7 @@
 #define HOUR_MS 3600000u
 #define NOW 1764000000000u                       /* 2025-11-24 16:00 UTC */
 
-static struct router router = { .region = "us-east-1" };
+static struct router router = { .region = "us-east-1", .account = CLUSTER_ACCOUNT };
 
 struct fixture {
 	struct api_req *q;

@@ -97,6 +97,7 @@ static void request(const char *op, const char *body, bool backwards)
 	q->op = &row;
 	q->r = &fake.router;
 	fake.router.region = "us-east-1";
+	fake.router.account = CLUSTER_ACCOUNT;
 	q->deadline_ms = clock_ms() + (fake.patience_ms > 0 ? fake.patience_ms : ROUTER_DEADLINE_MS);
 	item_build_init(&q->item);
 	item_build_init(&q->value);
