@@ -31,6 +31,8 @@ struct aa {
 	struct troubles *troubles;
 	struct failures *failures;
 	struct level *level;
+	struct records *records;
+	struct readers *readers;
 	struct push *push;
 	struct awaits *awaits;
 	struct groups *groups;

@@ -25,6 +25,7 @@ struct hot_keys;
 struct op_stream_queue;
 struct op_stream_tails;
 struct port_share_board;
+struct principals;
 struct route_table;
 struct throttle;
 
@@ -73,6 +74,7 @@ struct router {
 	struct op_stream_tails *tails;   /* cached records of streams; NULL: no cache */
 	struct op_stream_queue *readers; /* admission control for streams; NULL: no limit */
 	struct api_queue *queue;         /* fair queueing; NULL: requests begin as they arrive */
+	struct principals *principals;   /* the users, roles and keys of the catalogue */
 	struct api *api;                 /* opaque outside api/ */
 };
 
