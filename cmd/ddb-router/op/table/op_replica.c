@@ -63,7 +63,7 @@ static void answer_table(struct api_req *q, enum result result, const struct msg
 		return;
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
-	op_table_write(w, m->body, (struct op_table_view){ .region = q->region, .status = "UPDATING" });
+	op_table_write(w, m->body, (struct op_table_view){ .scope = api_arn_own(q), .status = "UPDATING" });
 	api_end(q);
 }
 
