@@ -106,11 +106,39 @@ static void reject_connection(struct http_server *s, struct http_conn *c)
 	http_conn_close(c);
 }
 
+/* False if the connection has been reset already. */
+static bool note_source(struct http_server *s, struct http_conn *c)
+{
+	union {
+		struct sockaddr any;
+		struct sockaddr_in v4;
+		struct sockaddr_in6 v6;
+	} peer;
+	int n = sizeof peer;
+
+	c->source = (struct http_source){ .tls = s->tls != NULL };
+	if (s->path != NULL)
+		return true;
+	if (uv_tcp_getpeername(&c->h.tcp, &peer.any, &n) != 0)
+		return false;
+	if (peer.any.sa_family == AF_INET6) {
+		c->source.ip = peer.v6.sin6_addr;
+	} else if (peer.any.sa_family == AF_INET) {
+		memset(&c->source.ip.s6_addr[10], 0xff, 2);
+		memcpy(&c->source.ip.s6_addr[12], &peer.v4.sin_addr, 4);
+	}
+	return true;
+}
+
 static void serve_connection(struct http_server *s, struct http_conn *c)
 {
 	s->counts.accepted++;
 	if (s->counts.connections > s->connections_max) {
 		reject_connection(s, c);
+		return;
+	}
+	if (!note_source(s, c)) {
+		http_conn_close(c);
 		return;
 	}
 	if (s->counts.connections < s->connections_max / 2)
@@ -385,6 +413,11 @@ void http_last(struct http_req *req)
 {
 	req->msg.keep_alive = false;
 	req->conn->stop = true;
+}
+
+const struct http_source *http_source(const struct http_req *req)
+{
+	return &req->source;
 }
 
 bool http_gone(const struct http_req *req)

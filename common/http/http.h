@@ -50,6 +50,11 @@ struct http_options {
 	void *pass_arg;
 };
 
+struct http_source {        /* the client's end of a connection */
+	struct in6_addr ip; /* IPv4 is mapped; all zero on a Unix socket */
+	bool tls;
+};
+
 struct http_counts {
 	uint64_t accepted, full, requests, refused, timeouts, bytes_in, bytes_out;
 	size_t unsent_bytes; /* of answers that are still in memory */
@@ -87,8 +92,9 @@ void http_free(struct http_server *s);
 
 /* The request, valid until it is answered.  Not const: httpmsg_unpack. */
 struct httpmsg *http_msg(struct http_req *req);
-bool http_gone(const struct http_req *req); /* the client left; an answer would be dropped */
-void http_last(struct http_req *req);       /* only in the handler: the connection closes after this request's answer */
+const struct http_source *http_source(const struct http_req *req); /* known also after the client has left */
+bool http_gone(const struct http_req *req);                        /* the client left; an answer would be dropped */
+void http_last(struct http_req *req); /* only in the handler: the connection closes after this request's answer */
 
 /*
  * Answer a request.  All arguments are copied; body.n <= HTTP_ANSWER_BYTES_MAX.  Adds Date, Content-Length, Connection,

@@ -23,6 +23,7 @@ static struct http_req *req_new(struct http_conn *c)
 		req->server = s;
 	}
 	req->conn = c;
+	req->source = c->source;
 	return req;
 }
 

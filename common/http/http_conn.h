@@ -43,6 +43,7 @@ struct http_req {
 	struct httpmsg msg;
 	struct http_server *server;
 	struct http_conn *conn; /* NULL: the client left */
+	struct http_source source;
 	TAILQ_ENTRY(http_req) link;
 	struct buf reply;              /* an answer that must wait for earlier ones */
 	bool handed, answered, closes; /* closes: the last of its connection */
@@ -62,6 +63,7 @@ struct http_conn {
 	} h;
 	struct http_server *server;
 	struct tls *tls;
+	struct http_source source;
 	struct http_conn_reqs reqs;
 	unsigned reqs_n;
 	struct http_req *reading; /* the request that is being read */

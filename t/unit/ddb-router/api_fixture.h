@@ -24,11 +24,17 @@ struct http_req {
 	int status;                              /* 0: not answered */
 	unsigned answers;
 	struct buf body;
+	struct http_source source;
 };
 
 struct httpmsg *http_msg(struct http_req *req)
 {
 	return &req->m;
+}
+
+const struct http_source *http_source(const struct http_req *req)
+{
+	return &req->source;
 }
 
 bool http_gone(const struct http_req *req)
