@@ -3,7 +3,7 @@
  * ResourcePolicies is missing if there is none.  Otherwise it is a list of maps:
  *   Stream    N: the label of the stream whose policy this is, in milliseconds since 1970.  Missing: it is the table's,
  *             and covers its indexes
- *   Policy    S: the document, as GetResourcePolicy returns it
+ *   Policy    S: the document, as it was given
  *   Revision  N: its RevisionId
  * Does not: parse the documents (common/iam).
  */
