@@ -141,7 +141,7 @@ void api_handle(struct http_req *http, void *arg)
 	q = api_req_new(a);
 	q->http = http;
 	q->op = op;
-	auth_region(q, &auth);
+	auth_begin(q, &auth);
 	q->start_us = start_us;
 	q->deadline_ms = start_us / 1000 + ROUTER_DEADLINE_MS;
 	if (api_parse(q, body))

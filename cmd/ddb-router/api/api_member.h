@@ -31,6 +31,7 @@ enum api_kind {
 	M(CLIENT_TOKEN, "ClientToken", STRING)                                     \
 	M(CONDITION_EXPRESSION, "ConditionExpression", STRING)                     \
 	M(CONDITIONAL_OPERATOR, "ConditionalOperator", STRING)                     \
+	M(CONFIRM_LOCKOUT, "ConfirmRemoveSelfResourceAccess", BOOL)                \
 	M(CONSISTENT_READ, "ConsistentRead", BOOL)                                 \
 	M(CSV, "Csv", OWN)                                                         \
 	M(DELETION_PROTECTION, "DeletionProtectionEnabled", BOOL)                  \
@@ -42,6 +43,7 @@ enum api_kind {
 	M(EXCLUSIVE_START_STREAM, "ExclusiveStartStreamArn", STRING)               \
 	M(EXCLUSIVE_START_TABLE_NAME, "ExclusiveStartTableName", STRING)           \
 	M(EXPECTED, "Expected", LEGACY)                                            \
+	M(EXPECTED_REVISION, "ExpectedRevisionId", STRING)                         \
 	M(EXPORT_ARN, "ExportArn", STRING)                                         \
 	M(EXPORT_FORMAT, "ExportFormat", STRING)                                   \
 	M(EXPORT_FROM, "ExportFromTime", TIME)                                     \
@@ -83,6 +85,7 @@ enum api_kind {
 	M(PAGE_SIZE, "PageSize", INT)                                              \
 	M(PARAMETERS, "Parameters", OWN)                                           \
 	M(POINT_IN_TIME, "PointInTimeRecoverySpecification", OWN)                  \
+	M(POLICY, "Policy", STRING)                                                \
 	M(PROJECTION_EXPRESSION, "ProjectionExpression", STRING)                   \
 	M(PROVISIONED_THROUGHPUT, "ProvisionedThroughput", OWN)                    \
 	M(UNITS_OVERRIDE, "ProvisionedThroughputOverride", OWN)                    \
@@ -151,6 +154,7 @@ enum api_member {
 };
 /* clang-format on */
 #define API_REQUIRED 0x80 /* flag in a list of members: "Member must not be null" */
+_Static_assert(API_MEMBERS_N <= API_REQUIRED, "a member and the flag must fit into a byte");
 
 struct api_value {
 	bool given; /* present and not null */

@@ -4,6 +4,7 @@
 
 #include "api/api_op.h"
 #include "base/fair_queue.h"
+#include "caller/caller.h"
 #include "cluster/cluster.h"
 #include "data/capacity.h"
 #include "expr/expr.h"
@@ -43,6 +44,8 @@ struct api_req {
 	struct router *r;
 	struct http_req *http;
 	const struct api_op *op;
+	const struct caller *caller; /* an inner request has that of its outer one */
+	struct caller own_caller;    /* belongs to api/ */
 	uint64_t start_us, deadline_ms;
 	const char *region; /* for ARNs: the cluster's region, or with --any-key the one that the request names */
 	char named_region[CLUSTER_NAME_MAX + 1];

@@ -178,7 +178,7 @@ bool auth_check_signature(struct api *a, struct http_req *http, bool may_forward
 	struct sigv4_req r;
 	struct bytes via;
 
-	*out = (struct auth){ .peer = NULL };
+	*out = (struct auth){ .caller.iam.type = IAM_CALLER_ROOT };
 	if (!a->r->origin_check.any_key)
 		return check_strictly(a, http, may_forward, out);
 	r = signed_parts(http_msg(http));
@@ -215,8 +215,22 @@ void auth_pass_to_sts(struct api *a, struct http_req *http)
 	a->sts(http, result, v.message);
 }
 
-void auth_region(struct api_req *q, const struct auth *auth)
+struct auth_source auth_source(const struct api_req *q)
 {
+	const struct http_source *from = http_source(q->http);
+	struct auth_source s = { .tls = from->tls };
+
+	if (IN6_IS_ADDR_V4MAPPED(&from->ip))
+		inet_ntop(AF_INET, &from->ip.s6_addr[12], s.ip, sizeof s.ip);
+	else if (!IN6_IS_ADDR_UNSPECIFIED(&from->ip))
+		inet_ntop(AF_INET6, &from->ip, s.ip, sizeof s.ip);
+	return s;
+}
+
+void auth_begin(struct api_req *q, const struct auth *auth)
+{
+	q->own_caller = auth->caller;
+	q->caller = &q->own_caller;
 	q->region = q->r->region;
 	if (auth->region.n == 0)
 		return;

@@ -17,7 +17,8 @@ struct auth {                /* what the signature says about a request that may
 	struct bytes region; /* with --any-key: the region that it names, or empty */
 	/* not NULL: it is for this peer, and no code of this router may read it.  Valid in this turn of the loop */
 	const struct cluster_peer *peer;
-	bool unverified; /* with peer: only the peer can check the signature */
+	struct caller caller; /* without peer */
+	bool unverified;      /* with peer: only the peer can check the signature */
 };
 
 /*
@@ -29,7 +30,15 @@ struct auth {                /* what the signature says about a request that may
  */
 bool auth_check_origin(struct api *a, struct http_req *http);
 bool auth_check_signature(struct api *a, struct http_req *http, bool may_forward, struct auth *out);
-void auth_region(struct api_req *q, const struct auth *auth); /* sets q->region */
+void auth_begin(struct api_req *q, const struct auth *auth); /* sets q->caller and q->region */
+
+struct auth_source {               /* where a request comes from */
+	char ip[INET6_ADDRSTRLEN]; /* aws:SourceIp; "" on a Unix socket */
+	bool tls;                  /* aws:SecureTransport */
+};
+
+/* The client's end of the connection.  If a peer has passed the request on, that of the client's connection to it. */
+struct auth_source auth_source(const struct api_req *q);
 
 bool auth_is_for_sts(const struct httpmsg *m);
 /* Check the signature, for any region, and have a->sts answer. */
