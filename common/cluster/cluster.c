@@ -1,17 +1,12 @@
 #include "cluster/cluster.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <unistd.h>
 
 #include "base/endpoint.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
@@ -50,6 +45,9 @@ void cluster_fini(struct cluster *c)
 	for (size_t i = 0; i < c->peers_n; i++)
 		free_peer(&c->peers[i]);
 	free(c->peers);
+	while (c->hosts_n > 0)
+		cluster_remove_host(c, c->hosts[c->hosts_n - 1].name);
+	free(c->hosts);
 	free(c->region);
 	free(c->account);
 	free(c->archive.url);
@@ -161,6 +159,12 @@ void cluster_add_addr(struct cluster_addrs *a, const char *addr)
 {
 	assert(a->n < CLUSTER_ADDRS_MAX && is_addr(bytes_str(addr)));
 	add_addr(a, mem_str(addr));
+}
+
+void cluster_clear_addrs(struct cluster_addrs *a)
+{
+	free_addrs(a);
+	*a = (struct cluster_addrs){ 0 };
 }
 
 bool cluster_lists(const struct cluster_addrs *a, const char *program)
@@ -388,6 +392,26 @@ static const char *parse_node(struct parse *p)
 	return NULL;
 }
 
+static const char *parse_host(struct parse *p)
+{
+	const struct bytes *w = p->word;
+	uint8_t key[CLUSTER_KEY_BYTES];
+	char *name, *addr;
+	const char *wrong;
+
+	if (p->words != 6 || !bytes_is(w[2], "addr") || !bytes_is(w[4], "key") || !is_name(w[1]) ||
+	    memchr(w[3].p, '\0', w[3].n) != NULL)
+		return "not of the form host NAME addr HOST key HEX";
+	if (!bytes_hex(w[5], key, sizeof key))
+		return "key takes 64 hexadecimal digits";
+	name = text_of(w[1]);
+	addr = text_of(w[3]);
+	wrong = cluster_add_host(p->c, name, addr, key);
+	free(name);
+	free(addr);
+	return wrong;
+}
+
 static const char *parse_addr(struct parse *p, struct cluster_addrs *a)
 {
 	if (p->words != 2 || !is_addr(p->word[1]))
@@ -498,6 +522,8 @@ static const char *parse_line(struct parse *p)
 		return parse_region(p);
 	if (bytes_is(verb, "account"))
 		return parse_account(p);
+	if (bytes_is(verb, "host"))
+		return parse_host(p);
 	if (bytes_is(verb, "node"))
 		return parse_node(p);
 	if (bytes_is(verb, "memds"))
@@ -512,9 +538,8 @@ static const char *parse_line(struct parse *p)
 		return parse_archive(p);
 	if (bytes_is(verb, "peer"))
 		return parse_peer(p);
-	return "a line begins with format, cluster, region, account, node, memds, autoadmin, router, gac, archive or "
-	       "peer, and "
-	       "then a blank";
+	return "a line begins with format, cluster, region, account, host, node, memds, autoadmin, router, gac, "
+	       "archive or peer, and then a blank";
 }
 
 /* Such a line may have a path with blanks, in double quotes. */
@@ -658,6 +683,11 @@ void cluster_print(const struct cluster *c, struct buf *out)
 		buf_fmt(out, "region %s\n", c->region);
 	if (c->account != NULL)
 		buf_fmt(out, "account %s\n", c->account);
+	for (size_t i = 0; i < c->hosts_n; i++) {
+		buf_fmt(out, "host %s addr %s key ", c->hosts[i].name, c->hosts[i].addr);
+		buf_hex(out, (struct bytes){ c->hosts[i].key, sizeof c->hosts[i].key });
+		buf_str(out, "\n");
+	}
 	for (size_t i = 0; i < c->nodes_n; i++)
 		buf_fmt(out, "node %u %s zone %s addr %s incarnation %u\n", c->nodes[i].number, c->nodes[i].name,
 		        c->nodes[i].zone, c->nodes[i].addr, c->nodes[i].incarnation);
@@ -670,82 +700,17 @@ void cluster_print(const struct cluster *c, struct buf *out)
 		print_peer(&c->peers[i], out);
 }
 
-/* --- the file */
-
-int cluster_load(const char *home, struct cluster *c)
+bool cluster_equal(const struct cluster *a, const struct cluster *b)
 {
-	char *path = mem_fmt("%s/cluster", home), *throttle = mem_fmt("%s/" CLUSTER_THROTTLE, home);
-	struct buf text, why = { 0 };
-	int rc = -1;
+	struct buf x = { 0 }, y = { 0 };
+	bool equal;
 
-	*c = (struct cluster){ 0 };
-	buf_init(&text, CLUSTER_FILE_BYTES_MAX + 4096);
-	if (file_read_text(path, &text) != 0) {
-		rc = errno == ENOENT ? 1 : -1;
-		if (rc < 0)
-			log_err("%s: %m", path);
-	} else if (cluster_parse(buf_view(&text), c, &why)) {
-		rc = 0;
-		if (c->gac.n == 0 && access(throttle, F_OK) == 0)
-			cluster_add_addr(&c->gac, CLUSTER_GAC);
-	} else {
-		log_err("%s: %.*s", path, BYTES_ARG(why));
-	}
-	buf_fini(&text);
-	buf_fini(&why);
-	free(path);
-	free(throttle);
-	return rc;
-}
-
-int cluster_save(const char *home, const struct cluster *c)
-{
-	char *path = mem_fmt("%s/cluster", home), *throttle = mem_fmt("%s/" CLUSTER_THROTTLE, home);
-	struct cluster as = *c; /* a shallow copy */
-	struct buf text = { 0 };
-	int rc = 0;
-
-	if (c->gac.n == 1 && strcmp(c->gac.v[0], CLUSTER_GAC) == 0) {
-		as.gac.n = 0;
-		rc = access(throttle, F_OK) == 0 ? 0 : file_replace(throttle, BYTES_NONE, FILE_DURABLE);
-	}
-	cluster_print(&as, &text);
-	if (rc == 0)
-		rc = file_replace(path, buf_view(&text), FILE_DURABLE);
-	buf_fini(&text);
-	free(path);
-	free(throttle);
-	return rc;
-}
-
-static int lock(const char *home, struct cluster *c, int how)
-{
-	int fd = open(home, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd < 0 || flock(fd, how) != 0) {
-		bool busy = errno == EWOULDBLOCK;
-
-		if (!busy)
-			log_err("%s: %m", home);
-		if (fd >= 0)
-			close(fd);
-		return busy ? CLUSTER_BUSY : -1;
-	}
-	cluster_fini(c);
-	if (cluster_load(home, c) == 0)
-		return fd;
-	close(fd);
-	return -1;
-}
-
-int cluster_lock(const char *home, struct cluster *c)
-{
-	return lock(home, c, LOCK_EX);
-}
-
-int cluster_try_lock(const char *home, struct cluster *c)
-{
-	return lock(home, c, LOCK_EX | LOCK_NB);
+	cluster_print(a, &x);
+	cluster_print(b, &y);
+	equal = bytes_eq(buf_view(&x), buf_view(&y));
+	buf_fini(&x);
+	buf_fini(&y);
+	return equal;
 }
 
 size_t cluster_replicas(const struct cluster *c)

@@ -5,6 +5,7 @@
  *   cluster 32-hex-digits
  *   region us-east-1
  *   account 12-digits                                                              (from level 7 on)
+ *   host NAME addr HOST key 64-hex-digits                                          (from level 7 on)
  *   node NUMBER NAME zone ZONE addr ADDR incarnation N
  *   memds ADDR          autoadmin ADDR          router ADDR          gac ADDR
  *   archive URL [endpoint URL] [region NAME] [profile NAME] [cacert FILE] [role KIND] [path-style]
@@ -20,6 +21,8 @@
 #include "proto/format_level.h"
 
 #define CLUSTER_NODES_MAX 1000
+#define CLUSTER_HOSTS_MAX 1000
+#define CLUSTER_KEY_BYTES 32 /* SHA-256 */
 #define CLUSTER_ADDRS_MAX 64 /* of each kind */
 #define CLUSTER_PEERS_MAX 31 /* a global table has at most 32 members */
 #define CLUSTER_DELAY_MS_MAX 5000
@@ -32,6 +35,12 @@
 #define CLUSTER_RELAY "unix:run/relay.sock"     /* where ddb-relay answers ddb-router and tools, in every home */
 #define CLUSTER_GAC "unix:run/gac.sock"
 #define CLUSTER_THROTTLE "throttle" /* this empty file in the home is equivalent to the line "gac " CLUSTER_GAC */
+
+struct cluster_host {
+	char *name;                     /* distinct, as are keys */
+	char *addr;                     /* the HOST of its addresses tls:HOST:PORT, without brackets */
+	uint8_t key[CLUSTER_KEY_BYTES]; /* the hash of its public key (tls/cert.h) */
+};
 
 struct cluster_node {
 	uint32_t number;      /* > 0, distinct, as are names and incarnations */
@@ -65,6 +74,8 @@ struct cluster {        /* owns everything; zeroed is empty */
 	uint8_t id[16];
 	char *region;
 	char *account;              /* NULL: none is set; see cluster_account */
+	struct cluster_host *hosts; /* in the order of the file.  If there are any, no other host is admitted */
+	size_t hosts_n;
 	struct cluster_node *nodes; /* in the order of the file */
 	size_t nodes_n;
 	struct cluster_addrs memds, autoadmin, router;
@@ -85,6 +96,11 @@ bool cluster_is_addr(const char *addr);
 bool cluster_is_account(const char *id);
 void cluster_remove_node(struct cluster *c, const char *name); /* the node must exist */
 void cluster_add_addr(struct cluster_addrs *a, const char *addr);
+void cluster_clear_addrs(struct cluster_addrs *a);
+/* Returns NULL, or a constant that says why the host was not added.  Entries move when a host is added or removed. */
+const char *cluster_add_host(struct cluster *c, const char *name, const char *addr,
+                             const uint8_t key[CLUSTER_KEY_BYTES]);
+void cluster_remove_host(struct cluster *c, const char *name); /* the host must exist; its other lines stay */
 /*
  * Add a peer.  urls: URL[,URL..].  Returns the entry, in which the caller may set the options (cluster_fini frees their
  * strings); or NULL, with the reason in *why, a constant.  The entry moves when a peer is added or removed.
@@ -95,6 +111,7 @@ void cluster_remove_peer(struct cluster *c, const char *region); /* the peer mus
 /* Strict.  False leaves *c empty and says in why, as "line 7: ...", what is wrong. */
 bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why);
 void cluster_print(const struct cluster *c, struct buf *out);
+bool cluster_equal(const struct cluster *a, const struct cluster *b); /* would they be printed alike? */
 
 /*
  * Read HOME/cluster.  Returns 0; 1, without logging, if there is no such file; or -1 after logging why.
@@ -122,6 +139,12 @@ static inline const char *cluster_account(const struct cluster *c)
 {
 	return c->account != NULL ? c->account : CLUSTER_ACCOUNT;
 }
+
+/* NULL if there is no such host. */
+const struct cluster_host *cluster_host(const struct cluster *c, const char *name);
+const struct cluster_host *cluster_host_with(const struct cluster *c, const uint8_t key[CLUSTER_KEY_BYTES]);
+/* Is addr of the form tls:HOST:PORT, with this HOST?  Names are compared, not resolved. */
+bool cluster_is_at(const char *addr, const char *host);
 
 /* NULL if there is no such node. */
 const struct cluster_node *cluster_node(const struct cluster *c, const char *name);

@@ -12,6 +12,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/hash.h"
+
 #define EARLY_S 86400 /* certificates are backdated by a day, because clocks differ */
 #define DAY_S 86400
 #define SERIAL_BYTES 16
@@ -100,20 +102,42 @@ static void put_key(EVP_PKEY *key, struct buf *out)
 	write_pem(b, out);
 }
 
-void cert_authority(const uint8_t cluster[16], unsigned days, struct buf *pem, struct buf *key)
+static X509 *begin_authority(EVP_PKEY *key, const uint8_t cluster[16], unsigned days)
 {
-	EVP_PKEY *k = EVP_EC_gen("P-256");
 	char unit[PREFIX_BYTES + 1];
 	X509 *x;
 
-	assert(k != NULL);
 	prefix(cluster, unit);
 	unit[PREFIX_BYTES - 1] = '\0';
-	x = begin(k, unit, "authority of a ddb cluster", days);
+	x = begin(key, unit, "authority of a ddb cluster", days);
 	assert(X509_set_issuer_name(x, X509_get_subject_name(x)) == 1);
 	extend(x, x, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
 	extend(x, x, NID_key_usage, "critical,keyCertSign");
 	extend(x, x, NID_subject_key_identifier, "hash");
+	return x;
+}
+
+static EVP_PKEY *new_key(void)
+{
+	EVP_PKEY *k = EVP_EC_gen("P-256");
+
+	assert(k != NULL);
+	return k;
+}
+
+void cert_key(struct buf *pem)
+{
+	EVP_PKEY *k = new_key();
+
+	put_key(k, pem);
+	EVP_PKEY_free(k);
+}
+
+void cert_authority(const uint8_t cluster[16], unsigned days, struct buf *pem, struct buf *key)
+{
+	EVP_PKEY *k = new_key();
+	X509 *x = begin_authority(k, cluster, days);
+
 	assert(X509_sign(x, k, EVP_sha256()) > 0);
 	put_cert(x, pem);
 	put_key(k, key);
@@ -182,10 +206,26 @@ static bool fits(X509 *ca, EVP_PKEY *key, const uint8_t cluster[16], struct buf 
 	else if (X509_NAME_get_text_by_NID(X509_get_subject_name(ca), NID_organizationalUnitName, is, sizeof is) < 0 ||
 	         strcmp(is, unit) != 0)
 		buf_str(why, "this is another cluster's authority");
-	else if (X509_cmp_current_time(X509_get0_notAfter(ca)) < 0)
-		buf_str(why, "the authority's certificate has expired");
 	ERR_clear_error();
 	return why->n == 0;
+}
+
+bool cert_prolong(struct bytes authority, struct bytes authority_key, const uint8_t cluster[16], unsigned days,
+                  struct buf *pem, struct buf *why)
+{
+	X509 *old = get_cert(authority), *x = NULL;
+	EVP_PKEY *key = get_key(authority_key);
+	bool ok = fits(old, key, cluster, why);
+
+	if (ok) {
+		x = begin_authority(key, cluster, days);
+		assert(ASN1_TIME_set(X509_getm_notBefore(x), 0) != NULL && X509_sign(x, key, EVP_sha256()) > 0);
+		put_cert(x, pem);
+	}
+	X509_free(x);
+	X509_free(old);
+	EVP_PKEY_free(key);
+	return ok;
 }
 
 /* A certificate must not outlive its authority's: no peer would accept it. */
@@ -204,13 +244,18 @@ bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_
 	bool ok;
 
 	assert(h->names_n > 0 && why->n == 0);
-	ok = fits(ca, ca_key, cluster, why);
+	key = h->key.n > 0 ? get_key(h->key) : new_key();
+	if (key == NULL)
+		buf_str(why, "the host's private key cannot be read");
+	else if (fits(ca, ca_key, cluster, why) && X509_cmp_current_time(X509_get0_notAfter(ca)) < 0)
+		buf_str(why, "the authority's certificate has expired");
+	ok = why->n == 0;
 	if (ok) {
-		key = EVP_EC_gen("P-256");
-		assert(key != NULL);
 		put_names(cluster, h, &names);
 		x = begin(key, "host of a ddb cluster", h->names[0], days);
 		cap_validity(x, ca);
+		if (h->key.n > 0)
+			assert(ASN1_TIME_set(X509_getm_notBefore(x), 0) != NULL);
 		assert(X509_set_issuer_name(x, X509_get_subject_name(ca)) == 1);
 		extend(x, ca, NID_basic_constraints, "critical,CA:FALSE");
 		extend(x, ca, NID_key_usage, "critical,digitalSignature");
@@ -230,6 +275,34 @@ bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
+
+static bool hash_key(const EVP_PKEY *key, uint8_t out[CERT_HASH_BYTES])
+{
+	unsigned char *der = NULL;
+	int n = key != NULL ? i2d_PUBKEY(key, &der) : 0;
+
+	if (n > 0)
+		hash_sha256((struct bytes){ der, (size_t)n }, out);
+	OPENSSL_free(der);
+	ERR_clear_error();
+	return n > 0;
+}
+
+bool cert_hash_of(const struct x509_st *x, uint8_t out[CERT_HASH_BYTES])
+{
+	return hash_key(X509_get0_pubkey(x), out);
+}
+
+bool cert_hash(struct bytes pem, uint8_t out[CERT_HASH_BYTES])
+{
+	X509 *x = pem.n > 0 ? get_cert(pem) : NULL;
+	EVP_PKEY *key = pem.n > 0 && x == NULL ? get_key(pem) : NULL;
+	bool ok = x != NULL ? cert_hash_of(x, out) : hash_key(key, out);
+
+	X509_free(x);
+	EVP_PKEY_free(key);
+	return ok;
+}
 
 static struct bytes text_of(const ASN1_STRING *s)
 {

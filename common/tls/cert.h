@@ -4,6 +4,7 @@
  * processes of which cluster may run there, as URIs:
  *   ddb:CLUSTER/node/NUMBER/NAME   ddb:CLUSTER/memds   ddb:CLUSTER/autoadmin
  *   ddb:CLUSTER/router             ddb:CLUSTER/gac     ddb:CLUSTER/tool
+ * The certificate of a host that the cluster file lists by its key has only ddb:CLUSTER/host: the file says the rest.
  * CLUSTER is the cluster's identity, 32 hexadecimal digits.  A certificate and its key are in one PEM text, so that one
  * rename replaces both.
  * Does not: read or write files, check signatures (tls.h does).
@@ -15,6 +16,8 @@
 
 #define CERT_ROLE_MAX 128 /* bytes of "node/NUMBER/NAME" */
 #define CERT_NAME_MAX 253 /* of a host */
+#define CERT_HASH_BYTES 32
+#define CERT_AUTHORITY_DAYS 7300
 
 struct x509_st; /* OpenSSL's X509 */
 
@@ -23,6 +26,11 @@ struct cert_host {
 	size_t names_n;           /* at least one; the first is what people call the host */
 	const char *const *roles; /* "node/2/b", "router" */
 	size_t roles_n;
+	/*
+	 * PEM with the host's private key; empty: a new key is made.  A certificate for an existing key is valid since
+	 * 1970: its holder renews it, and must not lock itself out if its clock is ahead.
+	 */
+	struct bytes key;
 };
 
 bool cert_name_ok(const char *name); /* an IP address, or a name made of letters, digits, dots and - */
@@ -31,7 +39,22 @@ bool cert_name_ok(const char *name); /* an IP address, or a name made of letters
 void cert_authority(const uint8_t cluster[16], unsigned days, struct buf *pem, struct buf *key);
 
 /*
- * Append the certificate of a host and its new key to pem.  False, with a reason in why, if the authority's certificate
+ * Append a new certificate of the same authority, valid since 1970.  Both verify what either has issued.  False, with a
+ * reason in why, as for cert_issue.
+ */
+bool cert_prolong(struct bytes authority, struct bytes authority_key, const uint8_t cluster[16], unsigned days,
+                  struct buf *pem, struct buf *why);
+
+void cert_key(struct buf *pem); /* append a new private key */
+/*
+ * The SHA-256 of a public key (DER of SubjectPublicKeyInfo, as in RFC 7469): that of the first certificate in pem, else
+ * that of its private key.  False if it has neither.
+ */
+bool cert_hash(struct bytes pem, uint8_t out[CERT_HASH_BYTES]);
+bool cert_hash_of(const struct x509_st *x, uint8_t out[CERT_HASH_BYTES]); /* false: the key cannot be read */
+
+/*
+ * Append the certificate of a host and its key to pem.  False, with a reason in why, if the authority's certificate
  * and key are not as cert_authority makes them, or belong to another cluster.
  */
 bool cert_issue(struct bytes authority, struct bytes authority_key, const uint8_t cluster[16],

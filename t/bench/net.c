@@ -212,7 +212,7 @@ static void put_certificates(const char *dir, bool there_now)
 	char path[64];
 
 	cert_authority(router.cluster, 100, &pem[0], &key);
-	assert(cert_issue(buf_view(&pem[0]), buf_view(&key), router.cluster, &(struct cert_host){ names, 1, roles, 2 }, 100, &pem[1], &why));
+	assert(cert_issue(buf_view(&pem[0]), buf_view(&key), router.cluster, &(struct cert_host){ names, 1, roles, 2, BYTES_NONE }, 100, &pem[1], &why));
 	for (int i = 0; i < 2; i++) {
 		snprintf(path, sizeof path, "%s/%s.pem", dir, i == 0 ? "ca" : "host");
 		assert((there_now ? file_replace(path, buf_view(&pem[i]), 0) : unlink(path)) == 0);

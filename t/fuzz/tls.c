@@ -31,7 +31,7 @@ static struct tls_ctx *make(void)
 
 	assert(mkdtemp(dir) != NULL);
 	cert_authority(cluster, 100, &ca, &key);
-	assert(cert_issue(buf_view(&ca), buf_view(&key), cluster, &(struct cert_host){ names, 1, roles, 1 }, 100, &host, &why));
+	assert(cert_issue(buf_view(&ca), buf_view(&key), cluster, &(struct cert_host){ names, 1, roles, 1, BYTES_NONE }, 100, &host, &why));
 	put(authority, dir, "ca.pem", buf_view(&ca));
 	put(own, dir, "host.pem", buf_view(&host));
 	c = tls_ctx_mutual(authority, own);

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -19,11 +18,11 @@
 #include "base/out.h"
 #include "cli/report.h"
 #include "cluster/home_region.h"
+#include "cluster/host_cert.h"
 #include "json/json.h"
 #include "ops/commands.h"
 #include "tls/cert.h"
 
-#define AUTHORITY_DAYS 7300
 #define NAMES_MAX 16
 #define ROLES_MAX (CLUSTER_NODES_MAX + 5)
 #define DATE_BYTES 32
@@ -78,24 +77,14 @@ static bool make_dir(const char *home, const char *name)
 
 static int make_authority(struct certs *c)
 {
-	struct buf pem = { 0 }, key = { 0 };
-	int code = DDB_EXIT_IO;
-
-	if (home_has(c->home, "tls/ca.pem"))
+	if (home_has(c->home, HOST_CERT_AUTHORITY))
 		return DDB_EXIT_DONE;
-	cert_authority(c->cluster.id, AUTHORITY_DAYS, &pem, &key);
-	/* Write the key first: a CA certificate without its key could not issue anything. */
-	if (make_dir(c->home, "tls") && write_home_file(c->home, "tls/ca-key.pem", buf_view(&key)) &&
-	    write_home_file(c->home, "tls/ca.pem", buf_view(&pem))) {
-		log_info("created this cluster's certificate authority; keep %s/tls/ca-key.pem secret: it can "
-		         "impersonate any process",
-		         c->home);
-		code = DDB_EXIT_DONE;
-	}
-	explicit_bzero(key.p, key.n);
-	buf_fini(&key);
-	buf_fini(&pem);
-	return code;
+	if (!host_cert_make_authority(c->home, c->cluster.id))
+		return DDB_EXIT_IO;
+	log_info("created this cluster's certificate authority; keep %s/" HOST_CERT_AUTHORITY_KEY " secret: it can "
+	         "impersonate any process",
+	         c->home);
+	return DDB_EXIT_DONE;
 }
 
 /* --- certificates of hosts ---------------------------------------------------------------------------------------- */
@@ -103,16 +92,8 @@ static int make_authority(struct certs *c)
 /* Is this the address tls:HOST:PORT of one of the names? */
 static bool is_at(const char *addr, char **names, size_t n)
 {
-	const char *host = addr + strlen("tls:"), *end = strrchr(addr, ':');
-
-	if (strncmp(addr, "tls:", 4) != 0 || end < host)
-		return false;
-	if (host[0] == '[' && end > host && end[-1] == ']') {
-		host++;
-		end--;
-	}
 	for (size_t i = 0; i < n; i++)
-		if (strlen(names[i]) == (size_t)(end - host) && strncasecmp(names[i], host, (size_t)(end - host)) == 0)
+		if (cluster_is_at(addr, names[i]))
 			return true;
 	return false;
 }
@@ -200,8 +181,10 @@ static int prepare_out_dir(const struct certs *c, struct bytes authority)
 static int issue(struct certs *c, struct bytes authority, struct bytes key, char **names, size_t n)
 {
 	char *roles[ROLES_MAX], *issued = mem_fmt("tls/issued/%s.pem", names[0]);
-	struct cert_host host = { (const char *const *)names, n, (const char *const *)roles,
-		                  find_roles(c, names, n, roles) };
+	struct cert_host host = { .names = (const char *const *)names,
+		                  .names_n = n,
+		                  .roles = (const char *const *)roles,
+		                  .roles_n = find_roles(c, names, n, roles) };
 	struct buf pem = { 0 }, why = { 0 };
 	const char *key_at;
 	int code = DDB_EXIT_DONE;
@@ -439,7 +422,7 @@ int certs_run(int argc, char **argv)
 		OPT_LIST(0, "role", "ROLE", "also allow this program on the host: memds, autoadmin, router or gac",
 		         &c.roles),
 		OPT_U64(0, "days", "N", "how long the certificate of a host is valid (730)", &c.days, 1,
-		        AUTHORITY_DAYS),
+		        CERT_AUTHORITY_DAYS),
 		OPT_FLAG('l', "list", "list the certificates, and create none", &c.list),
 		OPT_FLAG('j', "json", "show them as JSON", &c.json),
 		OPT_END,

@@ -128,7 +128,7 @@ TEST(says_which_line_is_wrong)
 		{ "format 01\n", "line 1: format takes one number" },
 		{ "format 1\ncluster 0001\n", "line 2: cluster takes 32 hexadecimal digits" },
 		{ "format 1\nregion a b\n", "line 2: region takes one name" },
-		{ "format 1\n\nwhat 1\n", "line 3: a line begins with format, cluster, region, account, node, memds, autoadmin, router, gac, archive or peer, and then a blank" },
+		{ "format 1\n\nwhat 1\n", "line 3: a line begins with format, cluster, region, account, host, node, memds, autoadmin, router, gac, archive or peer, and then a blank" },
 		{ "format 1\r\n\r\nregion a\xc2\xa0\r\n", "line 3: region takes one name; column 9 has the byte 0xc2, which is not printable ASCII" },
 		{ "format 1\narchive \"dir:a b\n", "line 2: a double quote is not closed" },
 		{ "format 1\narchive s3:bucket\n", "line 2: archive takes dir:PATH or s3://BUCKET[/PREFIX]" },
@@ -324,3 +324,52 @@ X(a_gac_is_optional) X(says_where_the_archive_is)
 X(paths_of_the_archive_may_have_blanks) X(says_which_line_is_wrong)
 X(loads_files_as_editors_save_them) X(saves_and_loads)
 X(relative_paths_begin_at_home))
+
+#define LEVEL_7 "format 7\ncluster 000102030405060708090a0b0c0d0e0f\n"
+#define KEY(x) x x x x x x x x x x x x x x x x x x x x x x x x x x x x x x x x
+
+TEST(reads_and_writes_hosts)
+{
+	struct buf why = { 0 }, printed = { 0 };
+	struct cluster c, again;
+	uint8_t key[CLUSTER_KEY_BYTES];
+
+	CHECK(cluster_parse(BYTES_LIT(LEVEL_7 "memds tls:[fd00::2]:7002\nhost a addr 10.77.0.1 key " KEY("0A") "\r\n"
+	                                      "node 1 a zone a addr tls:10.77.0.1:7001 incarnation 1\nregion us-east-1\n"
+	                                      "host b addr fd00::2 key " KEY("0b") " # the second\n"), &c, &why));
+	memset(key, 0x0c, sizeof key);
+	CHECK(cluster_host_with(&c, key) == NULL && cluster_add_host(&c, "c", "c.example", key) == NULL);
+	CHECK(cluster_host_with(&c, key) == cluster_host(&c, "c") && cluster_host(&c, "c") == &c.hosts[2]);
+	cluster_print(&c, &printed);
+	CHECK(golden_same("t/golden/cluster-v7-hosts.txt", &printed));
+	CHECK(cluster_parse(buf_view(&printed), &again, &why) && cluster_equal(&c, &again));
+	cluster_remove_host(&again, "a");
+	CHECK(!cluster_equal(&c, &again) && again.hosts_n == 2 && cluster_host(&again, "a") == NULL);
+	CHECK(cluster_is_at(c.memds.v[0], "FD00::2") && cluster_is_at(c.nodes[0].addr, "10.77.0.1"));
+	CHECK(!cluster_is_at("tls:10.77.0.11:1", "10.77.0.1") && !cluster_is_at("tcp:a:1", "a") && !cluster_is_at("tls:a", "a"));
+	cluster_fini(&c);
+	cluster_fini(&again);
+	buf_fini(&printed);
+}
+
+TEST(says_what_is_wrong_with_a_host)
+{
+	static const char *const cases[][2] = {
+		{ "format 6\nhost a addr a key " KEY("01"), "line 2: the line host needs format 7" },
+		{ LEVEL_7 "host a addr a", "line 3: not of the form host NAME addr HOST key HEX" },
+		{ LEVEL_7 "host a addr a key 01", "line 3: key takes 64 hexadecimal digits" },
+		{ LEVEL_7 "host a addr a:7000 key " KEY("01"), "line 3: the address of a host is an IP address or a DNS name" },
+		{ LEVEL_7 "host a addr a key " KEY("01") "\nhost a addr b key " KEY("02"), "line 4: another host has this name or key" },
+		{ LEVEL_7 "host a addr a key " KEY("01") "\nhost b addr b key " KEY("01"), "line 4: another host has this name or key" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		struct buf why = { 0 };
+		struct cluster c;
+
+		CHECK(!cluster_parse(bytes_str(cases[i][0]), &c, &why));
+		if (!bytes_starts(buf_view(&why), bytes_str(cases[i][1])))
+			CHECK_STR(mem_copy(why.p, why.n), cases[i][1]);
+		buf_fini(&why);
+	}
+}

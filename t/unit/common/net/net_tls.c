@@ -132,7 +132,7 @@ TEST(a_certificate_of_the_same_authority_for_another_cluster_is_refused)
 	const char *host = own_host();
 
 	cert_authority(here_id.cluster, 10, &ca, &key);
-	CHECK(!cert_issue(buf_view(&ca), buf_view(&key), other_cluster, &(struct cert_host){ &host, 1, both, 2 }, 5, &pem, &why));
+	CHECK(!cert_issue(buf_view(&ca), buf_view(&key), other_cluster, &(struct cert_host){ &host, 1, both, 2, BYTES_NONE }, 5, &pem, &why));
 	CHECK(bytes_is(buf_view(&why), "this is another cluster's authority") && pem.n == 0);
 	buf_fini(&why);
 	buf_fini(&ca);
@@ -145,7 +145,7 @@ static void put_expired(struct trust *t, const char *dir)
 	const char *host = own_host();
 	char path[100];
 
-	CHECK(cert_issue(buf_view(&t->ca), buf_view(&t->key), here_id.cluster, &(struct cert_host){ &host, 1, both, 2 }, 0, &pem, &why));
+	CHECK(cert_issue(buf_view(&t->ca), buf_view(&t->key), here_id.cluster, &(struct cert_host){ &host, 1, both, 2, BYTES_NONE }, 0, &pem, &why));
 	snprintf(path, sizeof path, "%s/host.pem", dir);
 	CHECK_INT(file_replace(path, buf_view(&pem), 0), 0);
 	buf_fini(&pem);

@@ -89,7 +89,7 @@ static inline void put_certificates(const char *dir, const uint8_t cluster[16], 
 
 	if (ca->n == 0)
 		cert_authority(cluster, 90, ca, ca_key);
-	CHECK(cert_issue(buf_view(ca), buf_view(ca_key), cluster, &(struct cert_host){ &host, 1, roles, roles_n }, 60, &pem, &why));
+	CHECK(cert_issue(buf_view(ca), buf_view(ca_key), cluster, &(struct cert_host){ &host, 1, roles, roles_n, BYTES_NONE }, 60, &pem, &why));
 	snprintf(path, sizeof path, "%s/ca.pem", dir);
 	assert(file_replace(path, buf_view(ca), 0) == 0);
 	snprintf(path, sizeof path, "%s/host.pem", dir);
