@@ -107,7 +107,7 @@ start_stranger() { # HOME [OPTION...]
 # bats test_tags=long
 @test "replicas: transactions of one partition reach the other region once, with and without a token" {
 	local add='{"TableName":"sums","UpdateExpression":"ADD n :1","ExpressionAttributeValues":{":1":{"N":"1"}},"Key":{"id":{"S":"KEY"}}}'
-	local both="\"TransactItems\":[{\"Update\":${add/KEY/a}},{\"Update\":${add/KEY/b}}]"
+	local both="\"TransactItems\":[{\"Update\":${add/KEY/before}},{\"Update\":${add/KEY/1}}]"
 	sums_are() { # REGION TEXT
 		[ "$(ddb --region "$1" scan sums --consistent | jq -r .n | xargs)" = "$2" ]
 	}
