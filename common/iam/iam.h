@@ -38,6 +38,11 @@ struct iam_caller {
 struct iam_values {
 	const struct bytes *v;
 	size_t n;
+	/*
+	 * The values cannot be known, for example without the table.  A condition or a Resource that depends on them
+	 * then matches in a Deny, and does not in an Allow.
+	 */
+	bool undetermined;
 };
 
 struct iam_request {

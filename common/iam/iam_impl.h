@@ -1,0 +1,45 @@
+/* iam_impl: a compiled policy, which iam_policy makes and iam reads. */
+#ifndef COMMON_IAM_IAM_IMPL_H
+#define COMMON_IAM_IAM_IMPL_H
+
+#include "iam/iam_condition.h"
+#include "iam/iam_pattern.h"
+#include "iam/iam_principal.h"
+
+#define IAM_ACTION_WORDS ((IAM_ACTIONS + 63) / 64)
+
+/*
+ * Most resources of a policy are not the request's, and differ from it in the table's name.  So the last field is
+ * compared first, and of that the last eight bytes before any wildcard or variable.
+ */
+struct iam_resource {
+	struct bytes prefix; /* of the last field */
+	uint64_t probe;      /* the end of the prefix, if it has that many bytes */
+	struct iam_pattern pattern;
+};
+
+struct iam_statement {
+	uint64_t actions[IAM_ACTION_WORDS]; /* a bit for each enum iam_action that it applies to */
+	bool deny;
+	bool not_resource;
+	bool any_resource; /* "*" is among them, or it is in a trust policy */
+	const struct iam_resource *resource, *resources_end;
+	const struct iam_condition *conditions;
+	struct iam_principals principals;
+	struct bytes sid;
+};
+
+struct iam_policy {
+	enum iam_policy_kind kind;
+	const struct iam_statement *statement, *end;
+	const struct iam_statement *denies_end; /* behind the last Deny */
+	uint32_t keys;
+	struct bytes canonical;
+	const char *warning;
+	/* what iam_policy_check refuses, or NULL */
+	const char *unbounded, *bad_action;
+	const char *bad_action_name; /* in quotes */
+	struct iam_pool pool;
+};
+
+#endif
