@@ -134,10 +134,8 @@ void core_options_default(struct core_options *o)
 }
 
 /* Until the catalogue is read, the nodes are those of the cluster file. */
-static void add_first_nodes(struct aa *a)
+static void add_first_nodes(struct aa *a, const struct cluster *c)
 {
-	const struct cluster *c = a->options.cluster;
-
 	for (size_t i = 0; i < c->nodes_n; i++) {
 		const struct cluster_node *n = &c->nodes[i];
 		const struct aa_node like = {
@@ -150,6 +148,15 @@ static void add_first_nodes(struct aa *a)
 
 		nodes_add(a, &like);
 	}
+}
+
+void core_follow(struct aa *a, const struct cluster *c, uint64_t now)
+{
+	a->now = now;
+	events_limits_follow(a, &c->gac);
+	if (!a->lease->held)
+		add_first_nodes(a, c);
+	push_follow(a, &c->memds);
 }
 
 struct aa *core_new(const struct core_env *env, const struct core_options *options, uint64_t now)
@@ -198,9 +205,7 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 	level_clear(a);
 	await_init(a);
 	events_open(a);
-	events_limits_open(a);
-	add_first_nodes(a);
-	push_open(a);
+	core_follow(a, options->cluster, now);
 	return a;
 }
 

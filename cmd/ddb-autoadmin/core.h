@@ -46,6 +46,8 @@ void core_answer(struct aa *a, uint64_t call, enum core_outcome outcome, unsigne
 /* incarnation: of a node, else 0.  version: of the protocol that the connection speaks. */
 void core_peer_up(struct aa *a, uint32_t peer, uint32_t incarnation, unsigned version, uint64_t now);
 void core_peer_down(struct aa *a, uint32_t peer, uint64_t now);
+/* The cluster file has changed: take its nodes, memds and gac.  c is not kept. */
+void core_follow(struct aa *a, const struct cluster *c, uint64_t now);
 
 void core_tick(struct aa *a, uint64_t now);  /* does nothing before core_tick_at */
 uint64_t core_tick_at(const struct aa *a);   /* at most CORE_TICK_MS away; any event may make it earlier */

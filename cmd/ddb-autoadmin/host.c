@@ -164,6 +164,13 @@ static void on_metrics(void *arg, struct buf *out)
 	core_metrics(h->core, out, clock_ms());
 }
 
+static void on_file_changed(void *arg)
+{
+	struct host *h = arg;
+
+	core_follow(h->core, daemon_cluster(h->d), clock_ms());
+}
+
 static void on_tick(uv_timer_t *t)
 {
 	struct host *h = t->data;
@@ -224,6 +231,7 @@ struct host *host_new(struct daemon *d, const char *addr, const struct core_opti
 	h->findings = (struct trouble){ .kind = "scrub", .home = d->home };
 	h->core = core_new(&env, options, clock_ms());
 	net_on_metrics(d->net, on_metrics, h);
+	daemon_follow(d, on_file_changed, h);
 	uv_timer_init(&d->loop, &h->tick);
 	uv_timer_init(&d->loop, &h->scrub);
 	uv_prepare_init(&d->loop, &h->turn);

@@ -110,9 +110,12 @@ static void scrape_all(struct scrape *g)
 	struct metrics_merge *all = metrics_merge_new();
 	struct buf own = { 0 }, text = { 0 }, old;
 	char name[AVAILABILITY_NAME_BYTES + 8];
+	struct cluster now = { 0 };
+	bool follows = g->cluster->hosts_n > 0 && cluster_load(g->canary->o.home, &now) == 0;
 	size_t n;
 
-	metrics_merge_ask(all, g->canary->o.home, g->cluster, WAIT_MS, &n);
+	metrics_merge_ask(all, g->canary->o.home, follows ? &now : g->cluster, WAIT_MS, &n);
+	cluster_fini(&now);
 	put_own(g->canary, &own);
 	snprintf(name, sizeof name, "canary-%s", g->canary->o.zone);
 	metrics_merge_add(all, name, buf_view(&own));

@@ -12,8 +12,10 @@
 
 struct anti_entropy {
 	struct memds *m;
-	struct net_peer **peer;
-	size_t n, next; /* next: the peer of the next comparison */
+	struct daemon *d;
+	char *own;
+	struct daemon_links others;
+	size_t turns; /* comparisons that were due; the peers take turns */
 	uv_timer_t timer;
 	struct net_peer *asked; /* the peer of the comparison under way; NULL: none */
 	struct map_diff *diff;  /* the differences found so far; NULL while we wait for map_top */
@@ -81,12 +83,12 @@ static void on_top(void *arg, enum net_outcome outcome, unsigned type, struct by
 static void on_tick(uv_timer_t *t)
 {
 	struct anti_entropy *a = t->data;
-	struct net_peer *p = a->peer[a->next];
+	struct net_peer *p;
 	struct buf *b;
 
-	if (a->asked != NULL || !map_state(a->m->map).complete)
+	if (a->others.n == 0 || a->asked != NULL || !map_state(a->m->map).complete)
 		return;
-	a->next = (a->next + 1) % a->n;
+	p = a->others.v[a->turns++ % a->others.n]->peer;
 	if (!net_is_up(p) || net_peer_version(p) < MAP_READ_VERSION)
 		return;
 	b = net_request(p, MSG_map_read, clock_ms() + ANSWER_MS, on_top, a);
@@ -97,25 +99,25 @@ static void on_tick(uv_timer_t *t)
 	a->asked = p;
 }
 
+/* A comparison with a peer that is hung up on ends as one without an answer. */
+static void follow(void *arg)
+{
+	struct anti_entropy *a = arg;
+
+	daemon_links_set(&a->others, a->d, &daemon_cluster(a->d)->memds, a->own);
+}
+
 struct anti_entropy *anti_entropy_start(struct daemon *d, struct memds *m, const char *own)
 {
 	struct anti_entropy *a = mem_new(sizeof *a);
 
-	a->m = m;
-	a->peer = mem_new((d->cluster.memds.n + 1) * sizeof *a->peer);
-	for (size_t i = 0; i < d->cluster.memds.n; i++) {
-		char *addr = daemon_addr(d, d->cluster.memds.v[i]);
-		struct net_peer *p = strcmp(addr, own) != 0 ? net_dial(d->net, addr, NULL, NULL) : NULL;
-
-		net_expect(p, NET_MEMDS);
-		if (p != NULL)
-			a->peer[a->n++] = p;
-		free(addr);
-	}
-	if (a->n == 0) {
+	*a = (struct anti_entropy){ .m = m, .d = d, .own = mem_str(own), .others.role = NET_MEMDS };
+	follow(a);
+	if (a->others.n == 0 && d->cluster.hosts_n == 0) {
 		anti_entropy_free(a);
 		return NULL;
 	}
+	daemon_follow(d, follow, a);
 	uv_timer_init(&d->loop, &a->timer);
 	a->timer.data = a;
 	uv_timer_start(&a->timer, on_tick, COMPARE_MS, COMPARE_MS);
@@ -124,8 +126,10 @@ struct anti_entropy *anti_entropy_start(struct daemon *d, struct memds *m, const
 
 void anti_entropy_stop(struct anti_entropy *a)
 {
-	if (a != NULL)
-		uv_close((uv_handle_t *)&a->timer, NULL);
+	if (a == NULL)
+		return;
+	daemon_links_close(&a->others);
+	uv_close((uv_handle_t *)&a->timer, NULL);
 }
 
 void anti_entropy_free(struct anti_entropy *a)
@@ -133,6 +137,6 @@ void anti_entropy_free(struct anti_entropy *a)
 	if (a == NULL)
 		return;
 	map_diff_free(a->diff);
-	free(a->peer);
+	free(a->own);
 	free(a);
 }

@@ -12,7 +12,7 @@
 
 struct anti_entropy;
 
-/* own: the address at which this process listens.  NULL if the cluster file names no other ddb-memds. */
+/* own: the address at which this process listens.  NULL if the cluster file can name no other ddb-memds. */
 struct anti_entropy *anti_entropy_start(struct daemon *d, struct memds *m, const char *own);
 void anti_entropy_stop(struct anti_entropy *a); /* call it before the loop ends; NULL is harmless */
 void anti_entropy_free(struct anti_entropy *a);

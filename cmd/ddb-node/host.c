@@ -548,20 +548,15 @@ static void init_handles(struct host *h)
 	clock_boot_id(h->boot_id);
 }
 
-static void dial_peers(struct host *h, const struct cluster_node *self)
+/* Only autoadmin's list takes nodes away (on_map_nodes).  The file adds them even while no autoadmin is active. */
+static void dial_peers(void *arg)
 {
-	const struct cluster *c = &h->d->cluster;
+	struct host *h = arg;
+	const struct cluster *c = daemon_cluster(h->d);
 
 	for (size_t i = 0; i < c->nodes_n; i++)
-		if (&c->nodes[i] != self)
-			others_add(&h->others, daemon_addr(h->d, c->nodes[i].addr));
-	map_push_start(&h->map_push, h->node, h->incarnation);
-	for (size_t i = 0; i < c->memds.n; i++) {
-		char *addr = daemon_addr(h->d, c->memds.v[i]);
-
-		map_push_dial(&h->map_push, h->d->net, addr);
-		free(addr);
-	}
+		others_add(&h->others, daemon_addr(h->d, c->nodes[i].addr));
+	map_push_dial(&h->map_push, h->d);
 }
 
 static int start(struct host *h, const struct cluster_node *self, struct identity *id, const struct host_options *o)
@@ -613,7 +608,9 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	h->server = net_listen(h->d->net, h->others.self, on_message, h);
 	if (h->server == NULL)
 		return DDB_EXIT_USAGE;
-	dial_peers(h, self);
+	map_push_start(&h->map_push, h->node, h->incarnation);
+	dial_peers(h);
+	daemon_follow(h->d, dial_peers, h);
 	/* libuv runs prepare handles in reverse order of their start: the core is flushed before the sockets are. */
 	uv_prepare_start(&h->turn, on_turn);
 	return 0;

@@ -15,8 +15,8 @@ struct joining {
 	struct daemon *d;
 	const struct cluster_node *self;
 	struct identity *id;
-	struct net_peer *peer[CLUSTER_ADDRS_MAX];
-	size_t npeers, next_peer;
+	struct daemon_links autoadmins;
+	size_t next_peer;
 	uint64_t attempt;
 	uv_timer_t again;
 	bool asked, done, closed;
@@ -55,9 +55,9 @@ static void on_again(uv_timer_t *t)
 	struct net_peer *p;
 	struct buf *b;
 
-	if (j->asked || j->done || j->npeers == 0)
+	if (j->asked || j->done || j->autoadmins.n == 0)
 		return;
-	p = j->peer[j->next_peer++ % j->npeers];
+	p = j->autoadmins.v[j->next_peer++ % j->autoadmins.n]->peer;
 	b = net_request(p, MSG_join, clock_ms() + ASK_MS, on_answer, j);
 	if (b == NULL)
 		return;
@@ -85,9 +85,16 @@ static void give_up(void *arg)
 	daemon_end(j->d, DDB_EXIT_DONE);
 }
 
+static void dial_autoadmins(void *arg)
+{
+	struct joining *j = arg;
+
+	daemon_links_set(&j->autoadmins, j->d, &daemon_cluster(j->d)->autoadmin, NULL);
+}
+
 int join_run(struct daemon *d, const struct cluster_node *self, struct identity *id)
 {
-	struct joining j = { .d = d, .self = self, .id = id };
+	struct joining j = { .d = d, .self = self, .id = id, .autoadmins.role = NET_AUTOADMIN };
 	int code;
 
 	if (!identity_is_new(id))
@@ -98,27 +105,21 @@ int join_run(struct daemon *d, const struct cluster_node *self, struct identity 
 		return code;
 	if (getrandom(&j.attempt, sizeof j.attempt, 0) != sizeof j.attempt)
 		abort();
-	for (size_t i = 0; i < d->cluster.autoadmin.n; i++) {
-		char *addr = daemon_addr(d, d->cluster.autoadmin.v[i]);
-
-		j.peer[j.npeers] = net_dial(d->net, addr, NULL, NULL);
-		net_expect(j.peer[j.npeers], NET_AUTOADMIN);
-		j.npeers += j.peer[j.npeers] != NULL;
-		free(addr);
-	}
-	if (j.npeers == 0) {
+	dial_autoadmins(&j);
+	if (j.autoadmins.n == 0) {
 		log_err("the cluster file names no autoadmin to join through");
 		return DDB_EXIT_USAGE;
 	}
 	uv_timer_init(&d->loop, &j.again);
 	j.again.data = &j;
 	uv_timer_start(&j.again, on_again, 0, ASK_EVERY_MS);
+	daemon_follow(d, dial_autoadmins, &j);
 	code = daemon_run(d, give_up, &j);
+	daemon_follow(d, NULL, NULL);
 	d->ended = d->draining; /* unless the process is to end, the node itself runs next */
 	uv_timer_stop(&j.again);
 	uv_close((uv_handle_t *)&j.again, closed);
-	for (size_t i = 0; i < j.npeers; i++)
-		net_hangup(j.peer[i]);
+	daemon_links_close(&j.autoadmins);
 	while (j.asked || !j.closed) /* they point to j */
 		uv_run(&d->loop, UV_RUN_ONCE);
 	return code;

@@ -62,8 +62,8 @@ static void push(const struct map_push *m, struct net_peer *p, const uint64_t *g
 
 static void on_memds(void *arg, bool up)
 {
-	const struct map_push_link *link = arg;
-	const struct map_push *m = link->owner;
+	const struct daemon_link *link = arg;
+	const struct map_push *m = link->all->arg;
 	uint64_t *all;
 	size_t n = 0;
 
@@ -80,16 +80,12 @@ void map_push_start(struct map_push *m, struct node *n, uint32_t incarnation)
 {
 	m->node = n;
 	m->incarnation = incarnation;
+	m->memds = (struct daemon_links){ .role = NET_MEMDS, .up = on_memds, .arg = m };
 }
 
-void map_push_dial(struct map_push *m, struct net *net, const char *addr)
+void map_push_dial(struct map_push *m, const struct daemon *d)
 {
-	struct map_push_link *link = &m->memds[m->nmemds];
-
-	link->owner = m;
-	link->peer = net_dial(net, addr, on_memds, link);
-	net_expect(link->peer, NET_MEMDS);
-	m->nmemds += link->peer != NULL;
+	daemon_links_set(&m->memds, d, &daemon_cluster(d)->memds, NULL);
 }
 
 void map_push_flush(struct map_push *m)
@@ -97,14 +93,15 @@ void map_push_flush(struct map_push *m)
 	if (m->nchanged == 0)
 		return;
 	dedup_changed(m);
-	for (size_t i = 0; i < m->nmemds; i++)
-		if (net_is_up(m->memds[i].peer))
-			push(m, m->memds[i].peer, m->changed, m->nchanged);
+	for (size_t i = 0; i < m->memds.n; i++)
+		if (net_is_up(m->memds.v[i]->peer))
+			push(m, m->memds.v[i]->peer, m->changed, m->nchanged);
 	m->nchanged = 0;
 }
 
 void map_push_fini(struct map_push *m)
 {
+	daemon_links_close(&m->memds);
 	free(m->changed);
 	m->node = NULL;
 }

@@ -5,26 +5,21 @@
 #ifndef NODE_MAP_PUSH_H
 #define NODE_MAP_PUSH_H
 
-#include "cluster/cluster.h"
-#include "net/net.h"
+#include "cluster/daemon.h"
 #include "node.h"
 
 struct map_push { /* zeroed at first */
 	struct node *node;
 	uint32_t incarnation;
-	struct map_push_link {
-		struct map_push *owner;
-		struct net_peer *peer;
-	} memds[CLUSTER_ADDRS_MAX];
-	size_t nmemds;
+	struct daemon_links memds;
 	uint64_t *changed; /* groups that memds has yet to hear of; one may be there more than once */
 	size_t nchanged, changed_room;
 };
 
 void map_push_changed(struct map_push *m, uint64_t group); /* may be called before map_push_start */
 void map_push_start(struct map_push *m, struct node *n, uint32_t incarnation);
-void map_push_dial(struct map_push *m, struct net *net, const char *addr); /* one more memds */
-void map_push_flush(struct map_push *m);                                   /* at the end of a turn */
+void map_push_dial(struct map_push *m, const struct daemon *d); /* each memds that the cluster file has now */
+void map_push_flush(struct map_push *m);                        /* at the end of a turn */
 void map_push_fini(struct map_push *m);
 
 #endif

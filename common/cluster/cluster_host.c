@@ -1,8 +1,10 @@
 /* The part of cluster.h that is about the lines `host`. */
+#include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/endpoint.h"
 #include "base/mem.h"
 #include "cluster/cluster.h"
 #include "tls/cert.h"
@@ -55,16 +57,19 @@ const struct cluster_host *cluster_host_with(const struct cluster *c, const uint
 	return NULL;
 }
 
+/* An IPv6 address has several spellings. */
+static bool is_same_host(const char *a, const char *b)
+{
+	struct in6_addr x, y;
+
+	if (inet_pton(AF_INET6, a, &x) == 1 && inet_pton(AF_INET6, b, &y) == 1)
+		return memcmp(&x, &y, sizeof x) == 0;
+	return strcasecmp(a, b) == 0;
+}
+
 bool cluster_is_at(const char *addr, const char *host)
 {
-	const char *from, *end = strrchr(addr, ':');
+	struct endpoint e;
 
-	if (strncmp(addr, "tls:", 4) != 0 || end < addr + 4)
-		return false;
-	from = addr + 4;
-	if (from[0] == '[' && end > from && end[-1] == ']') {
-		from++;
-		end--;
-	}
-	return strlen(host) == (size_t)(end - from) && strncasecmp(host, from, (size_t)(end - from)) == 0;
+	return strncmp(addr, "tls:", 4) == 0 && endpoint_parse(addr + 4, &e) && is_same_host(e.host, host);
 }

@@ -28,7 +28,7 @@ static bool load(const char *home, struct cluster *c)
 	return rc == 0;
 }
 
-static void check(struct cluster_watch *w)
+void cluster_watch_look(struct cluster_watch *w)
 {
 	struct cluster fresh;
 
@@ -45,14 +45,42 @@ static void check(struct cluster_watch *w)
 
 static void on_timer(uv_timer_t *timer)
 {
-	check(timer->data);
+	cluster_watch_look(timer->data);
 }
 
 /* Other events come while a file is being written in place, when it may lack its last lines. */
 static void on_event(uv_fs_event_t *event, const char *name, int what, int status)
 {
 	if (status == 0 && what & UV_RENAME && name != NULL && strcmp(name, "cluster") == 0)
-		check(event->data);
+		cluster_watch_look(event->data);
+}
+
+static void start_timer(struct cluster_watch *w, uv_loop_t *loop)
+{
+	uv_timer_init(loop, &w->timer);
+	uv_fs_event_init(loop, &w->event);
+	w->timer.data = w->event.data = w;
+	uv_timer_start(&w->timer, on_timer, CLUSTER_WATCH_MS, CLUSTER_WATCH_MS);
+}
+
+/* If c cannot be read back, to is empty until the file is read. */
+static void copy(const struct cluster *c, struct cluster *to)
+{
+	struct buf text = { 0 }, why = { 0 };
+
+	cluster_print(c, &text);
+	cluster_parse(buf_view(&text), to, &why);
+	buf_fini(&text);
+	buf_fini(&why);
+}
+
+void cluster_watch_poll(struct cluster_watch *w, uv_loop_t *loop, const char *home, const struct cluster *c,
+                        void (*changed)(void *arg), void *arg)
+{
+	*w = (struct cluster_watch){ .home = home, .changed = changed, .arg = arg };
+	copy(c, &w->now);
+	start_timer(w, loop);
+	uv_unref((uv_handle_t *)&w->timer);
 }
 
 bool cluster_watch_open(struct cluster_watch *w, uv_loop_t *loop, const char *home, void (*changed)(void *arg),
@@ -62,10 +90,7 @@ bool cluster_watch_open(struct cluster_watch *w, uv_loop_t *loop, const char *ho
 	has_changed(w);
 	if (!load(home, &w->now))
 		return false;
-	uv_timer_init(loop, &w->timer);
-	uv_fs_event_init(loop, &w->event);
-	w->timer.data = w->event.data = w;
-	uv_timer_start(&w->timer, on_timer, CLUSTER_WATCH_MS, CLUSTER_WATCH_MS);
+	start_timer(w, loop);
 	uv_fs_event_start(&w->event, on_event, home, 0); /* if the kernel has no watch left, the timer suffices */
 	return true;
 }

@@ -30,6 +30,13 @@ struct cluster_watch {
  */
 bool cluster_watch_open(struct cluster_watch *w, uv_loop_t *loop, const char *home, void (*changed)(void *arg),
                         void *arg);
+/*
+ * The same for a caller that has read the file into c, which is copied.  Only the timer watches, which is cheap enough
+ * for commands, and it does not keep the loop running.
+ */
+void cluster_watch_poll(struct cluster_watch *w, uv_loop_t *loop, const char *home, const struct cluster *c,
+                        void (*changed)(void *arg), void *arg);
+void cluster_watch_look(struct cluster_watch *w);  /* do not wait for the timer; may call changed */
 void cluster_watch_close(struct cluster_watch *w); /* empties w->now.  w must last until the loop has run once more */
 
 #endif

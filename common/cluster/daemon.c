@@ -15,9 +15,12 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/host_cert.h"
 #include "net/net_addr.h"
 
 #define CLOSING_TURNS_MAX 1000
+#define RENEWAL_MS 60000 /* between looks at the certificate; the wall clock may jump */
+#define RENEWAL_FAILED_MS 3600000
 
 const char *const daemon_log_levels[] = { "err", "warn", "info", "debug", NULL };
 
@@ -112,7 +115,8 @@ static int watch(struct daemon *d)
 	uv_signal_init(&d->loop, &d->term);
 	uv_signal_init(&d->loop, &d->intr);
 	uv_timer_init(&d->loop, &d->patience);
-	d->term.data = d->intr.data = d->patience.data = d->life.data = d;
+	uv_timer_init(&d->loop, &d->renewal);
+	d->renewal.data = d->term.data = d->intr.data = d->patience.data = d->life.data = d;
 	uv_signal_start(&d->term, on_signal, SIGTERM);
 	uv_signal_start(&d->intr, on_signal, SIGINT);
 	if (d->life_fd == DAEMON_FD_NONE)
@@ -127,6 +131,60 @@ static int watch(struct daemon *d)
 	uv_poll_start(&d->life, UV_READABLE | UV_DISCONNECT, on_life);
 	return 0;
 }
+
+/* --- a cluster that lists its hosts */
+
+const struct cluster *daemon_cluster(const struct daemon *d)
+{
+	return admission_is_open(&d->admission) ? &d->admission.file.now : &d->cluster;
+}
+
+void daemon_follow(struct daemon *d, void (*follow)(void *arg), void *arg)
+{
+	d->follow = follow;
+	d->follow_arg = arg;
+}
+
+static void readdress(struct daemon *d, const struct cluster_addrs *a, enum net_role role)
+{
+	char *addrs[CLUSTER_ADDRS_MAX];
+
+	for (size_t i = 0; i < a->n; i++)
+		addrs[i] = daemon_addr(d, a->v[i]);
+	net_readdress(d->net, role, addrs, a->n);
+	for (size_t i = 0; i < a->n; i++)
+		free(addrs[i]);
+}
+
+static void on_file_changed(void *arg)
+{
+	struct daemon *d = arg;
+	const struct cluster *c = daemon_cluster(d);
+
+	readdress(d, &c->memds, NET_MEMDS);
+	readdress(d, &c->autoadmin, NET_AUTOADMIN);
+	readdress(d, &c->gac, NET_GAC);
+	if (d->follow != NULL && !d->draining && !d->ended)
+		d->follow(d->follow_arg);
+}
+
+static void on_renewal(uv_timer_t *t)
+{
+	struct daemon *d = t->data;
+	bool ok = host_cert_renew(d->home, daemon_cluster(d), false);
+
+	uv_timer_start(t, on_renewal, ok ? RENEWAL_MS : RENEWAL_FAILED_MS, 0);
+}
+
+/* The host may have been down when its certificate ended, so that is renewed before the first connection. */
+static void follow_hosts(struct daemon *d)
+{
+	host_cert_renew(d->home, &d->cluster, true);
+	admission_open(&d->admission, &d->loop, d->net, d->home, &d->cluster, on_file_changed, d);
+	uv_timer_start(&d->renewal, on_renewal, RENEWAL_MS, 0);
+}
+
+/* --- start and end */
 
 int daemon_open(struct daemon *d, const char *program, enum net_role role, const char *name)
 {
@@ -160,6 +218,8 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 	id.tls = tls;
 	d->net = net_new(&d->loop, &id);
 	free(tls);
+	if (d->cluster.hosts_n > 0)
+		follow_hosts(d);
 	return 0;
 }
 
@@ -195,6 +255,8 @@ void daemon_close(struct daemon *d)
 {
 	if (d->open) {
 		net_free(d->net);
+		admission_close(&d->admission);
+		uv_close((uv_handle_t *)&d->renewal, NULL);
 		uv_close((uv_handle_t *)&d->term, NULL);
 		uv_close((uv_handle_t *)&d->intr, NULL);
 		uv_close((uv_handle_t *)&d->patience, NULL);
@@ -213,12 +275,14 @@ void daemon_close(struct daemon *d)
 	d->home = NULL;
 }
 
+/* --- addresses */
+
 char *daemon_addr(const struct daemon *d, const char *addr)
 {
 	return cluster_addr(d->home, addr);
 }
 
-bool daemon_is_here(const char *home, const char *addr)
+static bool can_listen(const char *home, const char *addr)
 {
 	char *whole = cluster_addr(home, addr);
 	struct net_addr a;
@@ -226,6 +290,15 @@ bool daemon_is_here(const char *home, const char *addr)
 
 	net_addr_fini(&a);
 	free(whole);
+	return here;
+}
+
+bool daemon_is_here(const char *home, const char *addr)
+{
+	char *own = strncmp(addr, "tls:", 4) == 0 ? host_cert_addr(home) : NULL;
+	bool here = own != NULL ? cluster_is_at(addr, own) : can_listen(home, addr);
+
+	free(own);
 	return here;
 }
 
@@ -271,12 +344,25 @@ static struct net_peer *dial_from(const struct daemon *d, const struct cluster_a
 
 struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role)
 {
-	return dial_from(d, a, own_index(d, a), role);
+	const struct cluster *c = daemon_cluster(d);
+	const struct cluster_addrs *now = a == &d->cluster.memds       ? &c->memds
+	                                  : a == &d->cluster.autoadmin ? &c->autoadmin
+	                                                               : NULL;
+	struct net_peer *p;
+
+	if (now == NULL)
+		return dial_from(d, a, own_index(d, a), role);
+	p = dial_from(d, now, own_index(d, now), role);
+	net_follow(p);
+	return p;
 }
 
 struct net_peer *daemon_dial_gac(const struct daemon *d)
 {
-	return dial_from(d, &d->cluster.gac, 0, NET_GAC);
+	struct net_peer *p = dial_from(d, &daemon_cluster(d)->gac, 0, NET_GAC);
+
+	net_follow(p);
+	return p;
 }
 
 bool daemon_spans_hosts(const char *home, const struct cluster *c)
@@ -291,4 +377,60 @@ bool daemon_spans_hosts(const char *home, const struct cluster *c)
 			if (!daemon_is_here(home, kinds[i]->v[k]))
 				return true;
 	return false;
+}
+
+/* --- links */
+
+static void add_link(struct daemon_links *l, struct net *net, const char *addr)
+{
+	struct daemon_link *link;
+
+	for (size_t i = 0; i < l->n; i++)
+		if (strcmp(l->v[i]->addr, addr) == 0)
+			return;
+	link = mem_new(sizeof *link);
+	link->peer = net_dial(net, addr, l->up, link);
+	if (link->peer == NULL) {
+		free(link);
+		return;
+	}
+	net_expect(link->peer, l->role);
+	link->all = l;
+	link->addr = mem_str(addr);
+	l->v[l->n++] = link;
+}
+
+static void remove_link(struct daemon_links *l, size_t i)
+{
+	net_hangup(l->v[i]->peer);
+	free(l->v[i]->addr);
+	free(l->v[i]);
+	l->v[i] = l->v[--l->n];
+}
+
+void daemon_links_set(struct daemon_links *l, const struct daemon *d, const struct cluster_addrs *a, const char *own)
+{
+	char *addrs[CLUSTER_ADDRS_MAX];
+
+	for (size_t k = 0; k < a->n; k++)
+		addrs[k] = daemon_addr(d, a->v[k]);
+	for (size_t i = l->n; i-- > 0;) {
+		size_t k = 0;
+
+		while (k < a->n && strcmp(addrs[k], l->v[i]->addr) != 0)
+			k++;
+		if (k == a->n)
+			remove_link(l, i);
+	}
+	for (size_t k = 0; k < a->n; k++) {
+		if (own == NULL || strcmp(addrs[k], own) != 0)
+			add_link(l, d->net, addrs[k]);
+		free(addrs[k]);
+	}
+}
+
+void daemon_links_close(struct daemon_links *l)
+{
+	while (l->n > 0)
+		remove_link(l, 0);
 }

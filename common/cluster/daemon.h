@@ -17,7 +17,8 @@
  * SIGTERM, SIGINT, and the closing of what --life-fd names (a pipe that the parent holds) call drain once, from the
  * loop.  The program then finishes what it has begun and calls daemon_end; after DAEMON_DRAIN_MS_MAX, or at a second
  * signal, it is ended anyway.  SIGPIPE and SIGHUP are ignored.  DDB_HOME stands in for --home.  DDB_FAULT is armed.
- * Does not: fork, change directory, write files, start threads.
+ * If the cluster file has lines `host`, the daemon follows it (admission.h), and renews the host's certificate.
+ * Does not: fork, change directory, write other files.
  */
 #ifndef COMMON_CLUSTER_DAEMON_H
 #define COMMON_CLUSTER_DAEMON_H
@@ -25,6 +26,7 @@
 #include <uv.h>
 
 #include "base/opt.h"
+#include "cluster/admission.h"
 #include "cluster/cluster.h"
 #include "net/net.h"
 
@@ -38,8 +40,8 @@ struct daemon {
 	uint64_t ready_fd, life_fd;
 	int log_level; /* index: err, warn, info, debug */
 	/* from daemon_open on */
-	char *home; /* absolute */
-	struct cluster cluster;
+	char *home;             /* absolute */
+	struct cluster cluster; /* as it was at the start; see daemon_cluster */
 	uv_loop_t loop;
 	struct net *net;
 	/* private */
@@ -50,7 +52,10 @@ struct daemon {
 	uv_signal_t term, intr;
 	uv_poll_t life;
 	bool has_life;
-	uv_timer_t patience;
+	uv_timer_t patience, renewal;
+	struct admission admission;
+	void (*follow)(void *arg);
+	void *follow_arg;
 };
 
 #define DAEMON_INIT                                                                   \
@@ -86,11 +91,16 @@ void daemon_end(struct daemon *d, int code); /* the first code counts; any time 
  */
 void daemon_close(struct daemon *d);
 
+/* The cluster file as it is now if it lists hosts, else d->cluster.  Keep no pointer into it. */
+const struct cluster *daemon_cluster(const struct daemon *d);
+/* Call follow from the loop when that has changed, until the shutdown begins.  It replaces the last one; NULL: none. */
+void daemon_follow(struct daemon *d, void (*follow)(void *arg), void *arg);
+
 /* An address of the cluster file, made absolute; to be freed. */
 char *daemon_addr(const struct daemon *d, const char *addr);
 /*
  * Can a process of this host listen at this address of the cluster file?  If its host name cannot be resolved, logs
- * that and returns false.
+ * that and returns false.  A host that is listed by its key looks nothing up: its certificate has its address.
  */
 bool daemon_is_here(const char *home, const char *addr);
 /* does the cluster have an address on another host? */
@@ -101,7 +111,8 @@ bool daemon_has_relay(const char *home, const struct cluster *c);
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a);
 /*
  * Connect to one of several equivalent processes: to this host's own, or, while that is unreachable, to the others in
- * rotation.  NULL if there is no address, or after logging what is wrong with one.
+ * rotation.  NULL if there is no address, or after logging what is wrong with one.  If a is d->cluster.memds
+ * or d->cluster.autoadmin, the connection follows later changes of those lines.
  */
 struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role);
 /*
@@ -109,5 +120,22 @@ struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs 
  * or each ddb-gac would grant a table's whole throughput.  NULL as for daemon_dial.
  */
 struct net_peer *daemon_dial_gac(const struct daemon *d);
+
+/* A connection to each of several processes.  Zeroed, with the first three members set, it has none. */
+struct daemon_links {
+	enum net_role role;
+	void (*up)(void *link, bool up); /* as for net_dial, with a struct daemon_link */
+	void *arg;
+	struct daemon_link {
+		struct daemon_links *all;
+		char *addr;
+		struct net_peer *peer;
+	} * v[CLUSTER_ADDRS_MAX];
+	size_t n;
+};
+
+/* Dial the new addresses of a, but not own (absolute, or NULL).  Hang up on those that it no longer has. */
+void daemon_links_set(struct daemon_links *l, const struct daemon *d, const struct cluster_addrs *a, const char *own);
+void daemon_links_close(struct daemon_links *l); /* hang up on all; before daemon_close */
 
 #endif

@@ -16,6 +16,7 @@
 #include "tls/cert.h"
 
 #define FILE_BYTES_MAX ((size_t)1 << 20)
+#define ROLE "host"
 #define DAY_S 86400
 
 /* --- files */
@@ -112,13 +113,28 @@ const struct cluster_host *host_cert_self(const char *home, const struct cluster
 
 /* --- certificates */
 
+char *host_cert_addr(const char *home)
+{
+	struct buf pem = { 0 };
+	char *addr = NULL;
+	struct cert x;
+
+	if (home_has(home, HOST_CERT_OWN) && get(home, HOST_CERT_OWN, &pem) && cert_read(buf_view(&pem), &x)) {
+		if (bytes_is(buf_view(&x.roles), ROLE))
+			addr = mem_copy(x.names.p, x.names.n);
+		cert_fini(&x);
+	}
+	wipe(&pem);
+	return addr;
+}
+
 /* Replace the certificate of the host at addr, or the authority's if addr is NULL. */
 static bool sign(const char *home, const uint8_t cluster[16], const char *addr)
 {
 	struct buf ca = { 0 }, ca_key = { 0 }, own = { 0 }, pem = { 0 }, why = { 0 };
 	bool ok = get(home, HOST_CERT_AUTHORITY, &ca) && get(home, HOST_CERT_AUTHORITY_KEY, &ca_key) &&
 	          (addr == NULL || get(home, HOST_CERT_OWN, &own));
-	const struct cert_host host = { &addr, 1, (const char *[]){ "host" }, 1, buf_view(&own) };
+	const struct cert_host host = { &addr, 1, (const char *[]){ ROLE }, 1, buf_view(&own) };
 
 	if (ok && addr != NULL)
 		ok = cert_issue(buf_view(&ca), buf_view(&ca_key), cluster, &host, HOST_CERT_DAYS, &pem, &why);
@@ -162,7 +178,7 @@ static bool any_is_due(const char *home)
 	return is_due(home, HOST_CERT_OWN) || is_due(home, HOST_CERT_AUTHORITY);
 }
 
-bool host_cert_renew(const char *home, const struct cluster *c)
+bool host_cert_renew(const char *home, const struct cluster *c, bool wait)
 {
 	const struct cluster_host *self = host_cert_self(home, c);
 	char *dir;
@@ -173,9 +189,11 @@ bool host_cert_renew(const char *home, const struct cluster *c)
 		return true;
 	dir = cluster_tls(home);
 	lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	ok = lock >= 0 && flock(lock, LOCK_EX) == 0;
+	ok = lock >= 0 && flock(lock, wait ? LOCK_EX : LOCK_EX | LOCK_NB) == 0;
 	if (!ok) {
-		log_err("%s: %m", dir);
+		ok = errno == EWOULDBLOCK;
+		if (!ok)
+			log_err("%s: %m", dir);
 	} else if (any_is_due(home)) {
 		ok = host_cert_issue(home, c->id, self->addr);
 		if (ok)

@@ -30,10 +30,13 @@ bool host_cert_hash(const char *home, const char *file, uint8_t hash[CLUSTER_KEY
 /* This host's line in c; NULL if it has none. */
 const struct cluster_host *host_cert_self(const char *home, const struct cluster *c);
 
+/* The address for which host_cert_issue has made this home's certificate, to be freed; NULL if it has not. */
+char *host_cert_addr(const char *home);
+
 /*
  * If c lists this host, renew its certificate and the authority's, where they end within HOST_CERT_RENEW_DAYS or have
- * ended.  Several processes may do so at once.
+ * ended.  If another process is doing so, wait for it, or else leave it to that one.
  */
-bool host_cert_renew(const char *home, const struct cluster *c);
+bool host_cert_renew(const char *home, const struct cluster *c, bool wait);
 
 #endif

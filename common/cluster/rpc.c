@@ -45,6 +45,7 @@ struct rpc *rpc_open(const char *home, const struct cluster *c)
 		abort();
 	uv_timer_init(&l->loop, &l->clock);
 	l->net = net_new(&l->loop, &id);
+	admission_open(&l->admission, &l->loop, l->net, home, c, NULL, NULL);
 	free(tls);
 	return l;
 }
@@ -57,6 +58,7 @@ void rpc_close(struct rpc *l)
 		return;
 	l->closing = true;
 	net_free(l->net);
+	admission_close(&l->admission);
 	uv_close((uv_handle_t *)&l->clock, NULL);
 	uv_run(&l->loop, UV_RUN_NOWAIT);
 	uv_loop_close(&l->loop);

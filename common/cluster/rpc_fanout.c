@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/admission.h"
 #include "cluster/daemon.h"
 #include "cluster/routers.h"
 #include "cluster/rpc_admin.h"
@@ -37,6 +38,7 @@ struct contact {
  */
 struct rpc_fanout_pool {
 	uv_loop_t loop;
+	struct admission admission;
 	struct net *net;
 	uv_timer_t timer;
 	LIST_HEAD(, contact) contacts;
@@ -314,6 +316,7 @@ struct rpc_fanout_pool *rpc_fanout_open(const char *home, const struct cluster *
 	if (uv_loop_init(&a->loop) != 0)
 		abort();
 	a->net = net_new(&a->loop, &id);
+	admission_open(&a->admission, &a->loop, a->net, home, c, NULL, NULL);
 	free(tls);
 	uv_timer_init(&a->loop, &a->timer);
 	a->timer.data = a;
@@ -367,6 +370,7 @@ void rpc_fanout_close(struct rpc_fanout_pool *a)
 	if (a == NULL)
 		return;
 	net_free(a->net);
+	admission_close(&a->admission);
 	uv_close((uv_handle_t *)&a->timer, NULL);
 	uv_run(&a->loop, UV_RUN_NOWAIT);
 	uv_loop_close(&a->loop);

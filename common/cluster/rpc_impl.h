@@ -4,12 +4,14 @@
 #ifndef COMMON_CLUSTER_RPC_IMPL_H
 #define COMMON_CLUSTER_RPC_IMPL_H
 
+#include "cluster/admission.h"
 #include "cluster/rpc.h"
 
 struct rpc {
 	char *home;
 	uv_loop_t loop;
 	uv_timer_t clock; /* wakes the loop during a pause */
+	struct admission admission;
 	struct net *net;
 	struct rpc_peer *peers;
 	size_t open;        /* requests without an answer */

@@ -123,6 +123,21 @@ bool net_can_use(struct net *n, const struct net_addr *a)
 	return n->tls != NULL;
 }
 
+bool net_is_news(struct net *n, struct bytes who, const char *why)
+{
+	uint64_t hash = bytes_fnv(bytes_fnv(BYTES_FNV, who), bytes_str(why)), now = clock_ms();
+	struct net_said *oldest = n->said;
+
+	for (struct net_said *s = n->said; s < n->said + NET_SAID_MAX; s++) {
+		if (s->hash == hash && now < s->until_ms)
+			return false;
+		if (s->until_ms < oldest->until_ms)
+			oldest = s;
+	}
+	*oldest = (struct net_said){ hash, now + NET_SAID_MS };
+	return true;
+}
+
 void net_handle_closed(struct net *n)
 {
 	assert(n->handles > 0);
@@ -132,6 +147,7 @@ void net_handle_closed(struct net *n)
 	free(n->vacant);
 	free((char *)n->id.tls);
 	tls_ctx_free(n->tls);
+	net_name_free(n->names);
 	free(n);
 }
 
@@ -166,12 +182,35 @@ void net_set_incarnation(struct net *n, uint32_t incarnation)
 	n->id.incarnation = incarnation;
 }
 
+void net_set_judge(struct net *n, const char *(*judge)(void *arg, const struct net_claim *claim, uint32_t *number),
+                   void *arg)
+{
+	n->judge = judge;
+	n->judge_arg = arg;
+}
+
+void net_judge_again(struct net *n)
+{
+	for (size_t i = 0; i < n->conns_cap; i++)
+		if (n->conns[i] != NULL && n->conns[i]->state == NET_OPEN)
+			net_link_judge(n->conns[i]);
+}
+
 /* --- metrics */
 
 void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg)
 {
 	n->metrics = print;
 	n->metrics_arg = arg;
+}
+
+/* The certificate may have been renewed since the last connection began. */
+static int64_t certificate_end(struct net *n)
+{
+	if (n->tls == NULL)
+		return 0;
+	tls_ctx_look(n->tls);
+	return tls_ctx_end(n->tls);
 }
 
 void net_metrics(struct net *n, struct buf *out)
@@ -182,7 +221,7 @@ void net_metrics(struct net *n, struct buf *out)
 	struct metrics_count bad = { n->bad }, refused = { n->refused }, oversized = { n->oversized };
 	struct metrics_count lost = { n->lost }, unsent = { n->unsent }, late = { n->late }, accepted = { n->accepted };
 	struct metrics_gauge conns = { (int64_t)n->conns_n }, calls = { (int64_t)n->calls };
-	struct metrics_gauge end = { n->tls != NULL ? tls_ctx_end(n->tls) : 0 };
+	struct metrics_gauge end = { certificate_end(n) };
 	const struct metrics_row end_row = METRICS_GAUGE("ddb_net_certificate_end_seconds", NULL,
 	                                                 "when this host's certificate expires, since 1970", &end);
 	const struct metrics_row rows[] = {
@@ -274,6 +313,8 @@ struct net_server *net_listen(struct net *n, const char *addr,
 		free(s);
 		return NULL;
 	}
+	if (s->addr.path == NULL && s->addr.host == NULL)
+		log_warn("%s: " NET_TCP_WARNING, addr);
 	s->net = n;
 	s->handler = handler;
 	s->arg = arg;
@@ -367,6 +408,19 @@ void net_expect(struct net_peer *p, enum net_role role)
 {
 	if (p != NULL)
 		p->expected = role;
+}
+
+void net_follow(struct net_peer *p)
+{
+	if (p != NULL)
+		p->follows = true;
+}
+
+void net_readdress(struct net *n, enum net_role role, char *const *addrs, size_t addrs_n)
+{
+	for (struct net_peer *p = LIST_FIRST(&n->peers); p != NULL; p = LIST_NEXT(p, link))
+		if (p->follows && p->expected == role)
+			net_call_readdress(p, addrs, addrs_n);
 }
 
 void net_elsewhere(struct net_peer *p)

@@ -1,15 +1,16 @@
 /*
  * net: framed connections between the processes of a cluster, on a libuv loop.  Format: ddb-protocol(5).
  * The first frames are hello, and welcome or refuse: cluster id and protocol version must match.
- * Host names are resolved once, at start.  The addresses are:
+ * The addresses are:
  *   unix:path       the peer's uid must be ours (SO_PEERCRED)
  *   tcp:host:port   only loopback
  *   tls:host:port   both sides show certificates (tls/cert.h), which must permit the roles that they claim.  A new
- *                   certificate in the directory is used from the next connection on
+ *                   certificate in the directory is used from the next connection on.  The name of a host is
+ *                   looked up again for new connections (net_name.h)
  * The writes of one turn of the loop leave in one system call, when the loop runs its prepare handles.  Prepare handles
  * started after net_new may still write; those started before must not.
  * If the environment's DDB_TRACE contains "net", every frame is printed to stderr.
- * Does not: retry a request, start threads.
+ * Does not: retry a request, start threads except to look up names.
  *
  * Bounds: NET_FRAME_BYTES_MAX; NET_QUEUE_BYTES_MAX of unsent bytes for each connection (beyond it net_answer, net_send
  * and net_request refuse); NET_REQUESTS_MAX outstanding requests for each peer; NET_CONNS_MAX.  A peer that violates
@@ -30,6 +31,7 @@
 #define NET_REQUESTS_MAX 65536
 #define NET_CONNS_MAX 16384
 #define NET_NAME_MAX 64
+#define NET_TCP_WARNING "a tcp: address lets every user of this host read and change all tables; use unix: or tls:"
 
 enum net_role { NET_NODE = 1, NET_ROUTER, NET_MEMDS, NET_AUTOADMIN, NET_TOOL, NET_GAC };
 
@@ -62,6 +64,24 @@ void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out), vo
 void net_metrics(struct net *n, struct buf *out);
 
 void net_flush(struct net *n); /* send now what would leave at the end of the turn; not from a callback of n */
+
+/* --- admitting hosts by their keys */
+
+struct net_claim {           /* of the other side of a tls: connection */
+	const uint8_t *key;  /* the hash of its public key (tls/cert.h), which it has proved to own */
+	const char *dialled; /* the address at which it answered; NULL: it has dialled us */
+	const char *node;    /* the name of the node that it says it is; NULL: it is no node */
+	uint32_t incarnation;
+};
+
+/*
+ * From now on judge decides about peers with a certificate of the cluster, and the roles in that do not count.  It
+ * returns NULL to admit the peer, and then sets *number for a node; or the reason, which both sides log.  It must not
+ * call into n.
+ */
+void net_set_judge(struct net *n, const char *(*judge)(void *arg, const struct net_claim *claim, uint32_t *number),
+                   void *arg);
+void net_judge_again(struct net *n); /* close the connections that are no longer admitted; not from a callback of n */
 
 /* --- serving */
 
@@ -110,6 +130,13 @@ void net_optional(struct net_peer *p); /* it may never start: no warning unless 
  * next is tried.  False after logging why (a bad address).
  */
 bool net_also(struct net_peer *p, const char *addr);
+/* net_readdress applies to p, which has a role (net_expect) and no function `up`.  NULL is harmless. */
+void net_follow(struct net_peer *p);
+/*
+ * The processes of a role are now at these addresses.  A peer keeps its connection if its address is among them, and
+ * else dials the first.  Bad addresses are logged and left out; if none is left, nothing changes.  Not from a callback.
+ */
+void net_readdress(struct net *n, enum net_role role, char *const *addrs, size_t addrs_n);
 /* p is reachable, but is a standby: dial the next address, unless there is none or a request is outstanding. */
 void net_elsewhere(struct net_peer *p);
 void net_hangup(struct net_peer *p);                     /* outstanding requests still end, from the loop */

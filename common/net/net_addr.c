@@ -12,6 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/endpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -33,25 +34,48 @@ static bool is_loopback(const struct net_addr *a)
 	return a->sock.ss_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&six->sin6_addr);
 }
 
-static int resolve(struct net_addr *a, const char *host, const char *port)
+int net_addr_look_up(const char *host, struct sockaddr_storage *sock, socklen_t *sock_n)
 {
-	struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV }, *list = NULL;
-	bool local = strcmp(host, "localhost") == 0;
-	int rc;
-
+	struct addrinfo hints = { .ai_socktype = SOCK_STREAM }, *list = NULL;
 	/* Numeric addresses and localhost need no look-up, and cannot point to another machine. */
-	rc = getaddrinfo(local ? "127.0.0.1" : host, port, &hints, &list);
+	int rc = getaddrinfo(strcmp(host, "localhost") == 0 ? "127.0.0.1" : host, NULL, &hints, &list);
+
+	if (rc != 0)
+		return rc;
+	memcpy(sock, list->ai_addr, list->ai_addrlen);
+	*sock_n = list->ai_addrlen;
+	freeaddrinfo(list);
+	return 0;
+}
+
+static void set_port(struct sockaddr_storage *sock, uint16_t port)
+{
+	if (sock->ss_family == AF_INET6)
+		((struct sockaddr_in6 *)sock)->sin6_port = htons(port);
+	else
+		((struct sockaddr_in *)sock)->sin_port = htons(port);
+}
+
+void net_addr_place(struct net_addr *a, const struct sockaddr_storage *sock, socklen_t sock_n)
+{
+	a->sock = *sock;
+	a->sock_n = sock_n;
+	set_port(&a->sock, a->port);
+}
+
+static int resolve(struct net_addr *a, const char *host)
+{
+	int rc = net_addr_look_up(host, &a->sock, &a->sock_n);
+
 	if (rc != 0)
 		return fail(a, gai_strerror(rc));
-	memcpy(&a->sock, list->ai_addr, list->ai_addrlen);
-	a->sock_n = list->ai_addrlen;
-	freeaddrinfo(list);
+	set_port(&a->sock, a->port);
 	if (a->host == NULL && !is_loopback(a))
 		return fail(a, "not a loopback address; other hosts need tls:HOST:PORT");
 	return 0;
 }
 
-static int init_host(struct net_addr *a, bool tls)
+static int init_host(struct net_addr *a, bool tls, bool lazily)
 {
 	char host[256];
 	const char *from = a->text + strlen("tcp:"), *colon = strrchr(from, ':');
@@ -67,10 +91,12 @@ static int init_host(struct net_addr *a, bool tls)
 	}
 	snprintf(host, sizeof host, "%.*s", (int)n, from);
 	a->host = tls ? mem_str(host) : NULL;
-	return resolve(a, host, colon + 1);
+	a->port = (uint16_t)port;
+	a->is_name = lazily && tls && n > 0 && !endpoint_is_address(host) && strcmp(host, "localhost") != 0;
+	return a->is_name ? 0 : resolve(a, host);
 }
 
-int net_addr_init(struct net_addr *a, const char *text)
+static int init(struct net_addr *a, const char *text, bool lazily)
 {
 	int rc = -1;
 
@@ -81,13 +107,23 @@ int net_addr_init(struct net_addr *a, const char *text)
 		a->path = a->text + strlen("unix:");
 		rc = 0;
 	} else if (strncmp(text, "tcp:", 4) == 0 || strncmp(text, "tls:", 4) == 0) {
-		rc = init_host(a, text[1] == 'l');
+		rc = init_host(a, text[1] == 'l', lazily);
 	} else {
 		fail(a, "not an address (unix:PATH, tcp:HOST:PORT or tls:HOST:PORT)");
 	}
 	if (rc != 0)
 		net_addr_fini(a);
 	return rc;
+}
+
+int net_addr_init(struct net_addr *a, const char *text)
+{
+	return init(a, text, false);
+}
+
+int net_addr_init_lazily(struct net_addr *a, const char *text)
+{
+	return init(a, text, true);
 }
 
 void net_addr_fini(struct net_addr *a)
@@ -263,10 +299,7 @@ bool net_addr_is_here(const struct net_addr *a)
 
 	if (a->path != NULL)
 		return true;
-	if (sock.ss_family == AF_INET6)
-		((struct sockaddr_in6 *)&sock)->sin6_port = 0;
-	else
-		((struct sockaddr_in *)&sock)->sin_port = 0;
+	set_port(&sock, 0);
 	fd = make(a);
 	here = fd >= 0 && bind(fd, (const struct sockaddr *)&sock, a->sock_n) == 0;
 	if (fd >= 0)

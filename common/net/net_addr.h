@@ -11,6 +11,7 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
@@ -23,11 +24,18 @@ struct net_addr {
 	char *host;                   /* tls: owned, as it was written, without brackets; else NULL */
 	struct sockaddr_storage sock; /* tcp, tls */
 	socklen_t sock_n;
+	uint16_t port;
+	bool is_name; /* from net_addr_init_lazily: sock is not set until net_addr_place */
 };
 
 /* 0, or -1 after logging why.  Resolves names, and blocks for that. */
 int net_addr_init(struct net_addr *a, const char *text);
+int net_addr_init_lazily(struct net_addr *a, const char *text); /* the same, but leaves the name of a tls: address */
 void net_addr_fini(struct net_addr *a);
+
+/* The first address of a host, without a port.  Blocks; any thread may call it.  0, or an error of getaddrinfo. */
+int net_addr_look_up(const char *host, struct sockaddr_storage *sock, socklen_t *sock_n);
+void net_addr_place(struct net_addr *a, const struct sockaddr_storage *sock, socklen_t sock_n); /* a keeps its port */
 
 /* A socket that is connecting to the address (poll it for writing), or -1 with errno; nothing is logged. */
 int net_addr_connect(const struct net_addr *a);

@@ -182,10 +182,35 @@ static void retry_later(struct net_peer *p, const char *why)
 	net_set_timer(p->net, &p->retry, clock_ms() + wait, on_retry);
 }
 
+static void on_look_up(struct net_timer *t)
+{
+	dial(NET_OF(t, struct net_peer, retry));
+}
+
+/* If not, the next attempt has been scheduled. */
+static bool is_resolved(struct net_peer *p)
+{
+	const char *why = NULL;
+
+	switch (net_name_find(&p->net->names, &p->addr, clock_ms(), &why)) {
+	case NET_NAME_KNOWN:
+		return true;
+	case NET_NAME_PENDING:
+		net_set_timer(p->net, &p->retry, clock_ms(), on_look_up);
+		break;
+	case NET_NAME_UNKNOWN:
+		retry_later(p, why);
+	}
+	return false;
+}
+
 static void dial(struct net_peer *p)
 {
-	int fd = net_addr_connect(&p->addr);
+	int fd;
 
+	if (p->addr.is_name && !is_resolved(p))
+		return;
+	fd = net_addr_connect(&p->addr);
 	if (fd < 0)
 		retry_later(p, strerror(errno));
 	else
@@ -227,7 +252,7 @@ bool net_also(struct net_peer *p, const char *addr)
 	struct net_addr a;
 
 	assert(p->addrs_n < NET_ADDRS_MAX);
-	if (net_addr_init(&a, addr) != 0)
+	if (net_addr_init_lazily(&a, addr) != 0)
 		return false;
 	if (!net_can_use(p->net, &a)) {
 		net_addr_fini(&a);
@@ -257,6 +282,36 @@ struct net_peer *net_call_new(struct net *n, const char *addr, void (*up)(void *
 	return p;
 }
 
+static void free_addrs(struct net_addr *v, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		net_addr_fini(&v[i]);
+	free(v);
+}
+
+void net_call_readdress(struct net_peer *p, char *const *addrs, size_t n)
+{
+	struct net_addr *old = p->addrs;
+	size_t old_n = p->addrs_n, at = 0;
+
+	p->addrs = NULL;
+	p->addrs_n = 0;
+	for (size_t i = 0; i < n; i++)
+		net_also(p, addrs[i]);
+	if (p->addrs_n == 0) {
+		p->addrs = old;
+		p->addrs_n = old_n;
+		return;
+	}
+	while (at < p->addrs_n && strcmp(p->addrs[at].text, p->addr.text) != 0)
+		at++;
+	if (at == p->addrs_n && p->conn != NULL)
+		net_link_break(p->conn, 0, NULL);
+	p->current = at < p->addrs_n ? at : p->addrs_n - 1; /* the next attempt is at the address after it */
+	p->addr = p->addrs[p->current];
+	free_addrs(old, old_n);
+}
+
 void net_call_welcomed(struct net_peer *p)
 {
 	p->is_up = true;
@@ -273,6 +328,9 @@ void net_call_broken(struct net_peer *p, const char *why)
 	bool was_up = p->is_up;
 
 	assert(p->building == NULL);
+	/* A refusal is worth a line even if the peer was logged as unreachable before. */
+	if (p->conn->state == NET_REFUSED && net_is_news(p->net, bytes_str(p->addr.text), why))
+		p->said = false;
 	end_calls(p, p->conn->stream.sent);
 	p->conn = NULL;
 	p->is_up = false;
@@ -300,9 +358,7 @@ void net_call_bury(struct net_peer *p)
 {
 	assert(p->conn == NULL && p->calls_n == 0);
 	LIST_REMOVE(p, link);
-	for (size_t i = 0; i < p->addrs_n; i++)
-		net_addr_fini(&p->addrs[i]);
-	free(p->addrs);
+	free_addrs(p->addrs, p->addrs_n);
 	free(p->calls);
 	free(p->vacant);
 	free(p);

@@ -9,6 +9,7 @@
 
 #include "net/net.h"
 #include "net/net_addr.h"
+#include "net/net_name.h"
 #include "net/net_stream.h"
 #include "net/net_timer.h"
 
@@ -21,7 +22,9 @@
 #define NET_ELSEWHERE_MS 100      /* the longest wait before the next address is dialled */
 #define NET_ADDRS_MAX 64          /* addresses of a peer */
 
-#define NET_FROM_MAX 64 /* "[IPv6]:PORT" */
+#define NET_SAID_MAX 64     /* refusals that are remembered, so that each is logged once */
+#define NET_SAID_MS 3600000 /* and again after this time */
+#define NET_FROM_MAX 64     /* "[IPv6]:PORT" */
 
 #define NET_OF(p, type, member) ((type *)((char *)(p)-offsetof(type, member)))
 
@@ -69,6 +72,7 @@ struct net_peer {
 	struct net_addr *addrs; /* owned */
 	size_t current, addrs_n;
 	enum net_role expected; /* 0: any */
+	bool follows;           /* see net_follow */
 	void (*up)(void *arg, bool up);
 	void *arg;
 	struct net_conn *conn; /* NULL: waiting to retry */
@@ -106,6 +110,12 @@ struct net {
 	struct net_identity id;
 	char name[NET_NAME_MAX + 1];
 	struct tls_ctx *tls; /* NULL until an address needs it */
+	const char *(*judge)(void *arg, const struct net_claim *claim, uint32_t *number);
+	void *judge_arg;
+	struct net_name *names;
+	struct net_said {
+		uint64_t hash, until_ms;
+	} said[NET_SAID_MAX];
 	bool trace, freeing;
 	uint64_t random;
 	uv_prepare_t prepare;
@@ -133,6 +143,8 @@ struct net {
 uint64_t net_random(struct net *n); /* for jitter alone */
 void net_handle_closed(struct net *n);
 
+/* Is this refusal to be logged?  A peer that is refused tries again every second. */
+bool net_is_news(struct net *n, struct bytes who, const char *why);
 bool net_can_use(struct net *n, const struct net_addr *a); /* false after logging which certificate is missing */
 
 /* net_link.c */
@@ -143,12 +155,14 @@ void net_link_break(struct net_conn *c, int error, const char *why);
 struct buf *net_link_begin(struct net_conn *c, uint64_t rid, unsigned type);
 bool net_link_end(struct net_conn *c);
 void net_link_flush(struct net_conn *c);
+void net_link_judge(struct net_conn *c); /* break an open connection if it is no longer admitted */
 void net_link_leave(struct net_conn *c); /* tell the client which requests were read, and read no more */
 
 /* net_call.c */
 struct net_peer *net_call_new(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg);
 void net_call_free(struct net_peer *p); /* frees it at the end of the turn */
 void net_call_bury(struct net_peer *p); /* frees it now */
+void net_call_readdress(struct net_peer *p, char *const *addrs, size_t n);
 void net_call_welcomed(struct net_peer *p);
 void net_call_broken(struct net_peer *p, const char *why);
 /* the peer is shutting down, and has read the requests up to this one */

@@ -18,6 +18,7 @@
 
 #define INDEX_BITS 16 /* of a connection id; the rest is a serial number */
 
+#define WHY_BYTES 256 /* of a refusal by the other side, in a log */
 #define WHO_BYTES (NET_NAME_MAX + NET_FROM_MAX + 8)
 
 static const char *who_in(const struct net_conn *c, char text[WHO_BYTES])
@@ -33,6 +34,15 @@ static const char *who_in(const struct net_conn *c, char text[WHO_BYTES])
 }
 
 #define who(c) who_in(c, (char[WHO_BYTES]){ 0 }) /* the text lives as long as the enclosing block */
+
+/* A client over tls: comes from another port each time. */
+static bool is_news(const struct net_conn *c, const char *why)
+{
+	const char *port = strrchr(c->from, ':');
+
+	return port == NULL ||
+	       net_is_news(c->net, (struct bytes){ (const uint8_t *)c->from, (size_t)(port - c->from) }, why);
+}
 
 static void trace(const struct net_conn *c, char way, uint64_t rid, unsigned type, struct bytes body)
 {
@@ -193,11 +203,22 @@ static void send_refuse(struct net_conn *c, const char *why)
 /* The connection closes when the refusal is sent, or when the time for the greeting is over. */
 static void refuse(struct net_conn *c, const char *why)
 {
-	log_warn("refused %s: %s", who(c), why);
+	if (is_news(c, why))
+		log_warn("refused %s: %s", who(c), why);
 	send_refuse(c, why);
 }
 
 /* --- certificates */
+
+static const char *ask_judge(struct net_conn *c, const struct x509_st *x, const char *node)
+{
+	uint8_t key[CERT_HASH_BYTES];
+	const struct net_claim claim = { key, c->peer != NULL ? c->peer->addr.text : NULL, node, c->incarnation };
+
+	if (!cert_hash_of(x, key))
+		return "the key in the certificate cannot be read";
+	return c->net->judge(c->net->judge_arg, &claim, &c->number);
+}
 
 /* NULL, or why the other side's certificate does not permit the role that it claims.  name is from its greeting. */
 static const char *forbids(struct net_conn *c, enum net_role role, struct bytes name)
@@ -226,9 +247,22 @@ static const char *forbids(struct net_conn *c, enum net_role role, struct bytes 
 		return "the certificate is of another cluster";
 	if (role == NET_NODE && bytes_starts(name, BYTES_LIT("node-")) && name.n <= NET_NAME_MAX)
 		snprintf(node, sizeof node, "%.*s", (int)(name.n - 5), (const char *)name.p + 5);
+	if (c->net->judge != NULL)
+		return ask_judge(c, x, role == NET_NODE ? node : NULL);
 	if (role != 0 && !cert_permits(x, cluster, roles[role], role == NET_NODE ? node : NULL, &c->number))
 		return why[role];
 	return NULL;
+}
+
+void net_link_judge(struct net_conn *c)
+{
+	const char *why = forbids(c, c->peer != NULL ? c->peer->expected : c->role, bytes_str(c->name));
+
+	if (why == NULL)
+		return;
+	c->net->refused++;
+	c->state = NET_REFUSED;
+	net_link_break(c, 0, why);
 }
 
 static void set_name(struct net_conn *c, struct bytes name)
@@ -258,6 +292,7 @@ static void on_hello(struct net_conn *c, const struct net_frame *f)
 		return;
 	}
 	set_name(c, m.name);
+	c->incarnation = m.incarnation;
 	if (!bytes_eq(m.cluster, (struct bytes){ id->cluster, sizeof id->cluster })) {
 		refuse(c, "this is another cluster");
 	} else if (m.version_min > MSG_VERSION || m.version_max < MSG_VERSION_MIN) {
@@ -269,7 +304,6 @@ static void on_hello(struct net_conn *c, const struct net_frame *f)
 	} else {
 		c->version = m.version_max < MSG_VERSION ? m.version_max : MSG_VERSION;
 		c->role = m.role;
-		c->incarnation = m.incarnation;
 		send_welcome(c);
 		opened(c);
 	}
@@ -282,10 +316,9 @@ static void on_welcome(struct net_conn *c, const struct net_frame *f)
 	const char *forbidden;
 
 	if (f->type == MSG_refuse && msg_get_refuse(f->body, &r, MSG_VERSION_MIN)) {
-		char why[128];
+		char why[WHY_BYTES];
 
-		snprintf(why, sizeof why, "refused: %.*s", r.text.n < 100 ? (int)r.text.n : 100,
-		         r.text.n > 0 ? (const char *)r.text.p : "");
+		snprintf(why, sizeof why, "refused: %.*s", BYTES_ARG(r.text));
 		c->peer->retry_ms = NET_RETRY_MS_MAX;
 		c->state = NET_REFUSED;
 		net_link_break(c, 0, why);
@@ -296,6 +329,7 @@ static void on_welcome(struct net_conn *c, const struct net_frame *f)
 		net_link_break(c, 0, "not a greeting");
 		return;
 	}
+	c->incarnation = w.incarnation;
 	forbidden = forbids(c, c->peer->expected, w.name);
 	if (forbidden != NULL) {
 		c->peer->retry_ms = NET_RETRY_MS_MAX;
@@ -306,7 +340,6 @@ static void on_welcome(struct net_conn *c, const struct net_frame *f)
 		return;
 	}
 	c->version = w.version;
-	c->incarnation = w.incarnation;
 	set_name(c, w.name);
 	opened(c);
 	net_call_welcomed(c->peer);
@@ -335,14 +368,13 @@ static void answer_metrics(struct net_conn *c, uint64_t rid)
 static void on_refused(struct net_conn *c, const struct net_frame *f)
 {
 	struct msg_refuse r;
-	char why[128];
+	char why[WHY_BYTES];
 
 	if (!msg_get_refuse(f->body, &r, MSG_VERSION_MIN)) {
 		net_link_break(c, 0, "malformed refusal");
 		return;
 	}
-	snprintf(why, sizeof why, "it refuses this process: %.*s", r.text.n < 90 ? (int)r.text.n : 90,
-	         r.text.n > 0 ? (const char *)r.text.p : "");
+	snprintf(why, sizeof why, "it refuses this process: %.*s", BYTES_ARG(r.text));
 	net_link_break(c, 0, why);
 }
 
@@ -474,7 +506,7 @@ void net_link_break(struct net_conn *c, int error, const char *why)
 	assert(!c->stream.closed);
 	if (why != NULL && c->state != NET_REFUSED)
 		n->bad++;
-	if (why != NULL && (p == NULL || c->state != NET_REFUSED))
+	if (why != NULL && (p == NULL || c->state != NET_REFUSED) && is_news(c, why))
 		log_warn("dropped %s: %s", who(c), why);
 	if (c->dirty)
 		TAILQ_REMOVE(&n->dirty, c, dirty_link);

@@ -1,6 +1,7 @@
 #include "control/push.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalog/changes.h"
 #include "catalog/lease.h"
@@ -10,6 +11,7 @@
 
 struct push_link {
 	struct aa *a;
+	char *addr;
 	struct peer *peer;
 	uint64_t heard;   /* number of the last push of a table that it has answered */
 	unsigned waiting; /* pushes that it has not answered yet; it answers in order */
@@ -47,7 +49,7 @@ static void on_table_ack(void *arg, enum core_outcome outcome, unsigned type, st
 bool push_heard(const struct aa *a, uint64_t pushed)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++)
-		if (a->push->links[i].waiting > 0 && a->push->links[i].heard < pushed)
+		if (a->push->links[i]->waiting > 0 && a->push->links[i]->heard < pushed)
 			return false;
 	return true;
 }
@@ -103,7 +105,8 @@ bool push_send_nodes(struct aa *a, struct peer *to, uint64_t timeout_ms,
 
 static void send_nodes(struct push_link *l)
 {
-	push_send_nodes(l->a, l->peer, PUSH_MS, on_map_ack, l);
+	if (l->peer != NULL)
+		push_send_nodes(l->a, l->peer, PUSH_MS, on_map_ack, l);
 }
 
 static void send_all(struct push_link *l)
@@ -130,30 +133,55 @@ static void on_memds_changed(void *arg, bool up)
 		send_all(arg);
 }
 
-void push_open(struct aa *a)
+static struct push_link *link_at(struct aa *a, const char *addr)
 {
-	const struct cluster_addrs *m = &a->options.cluster->memds;
+	struct push_link *l;
 
-	a->push->links = mem_new((m->n + 1) * sizeof *a->push->links);
-	for (size_t i = 0; i < m->n; i++) {
-		struct push_link *l = &a->push->links[a->push->nlinks];
+	for (size_t i = 0; i < a->push->nlinks; i++)
+		if (strcmp(a->push->links[i]->addr, addr) == 0)
+			return a->push->links[i];
+	l = mem_new(sizeof *l);
+	*l = (struct push_link){ .a = a, .addr = mem_str(addr) };
+	MEM_PUSH(a->push->links, a->push->nlinks, l);
+	return l;
+}
 
-		l->a = a;
-		l->peer = peer_dial(a, CORE_MEMDS, &m->v[i], 1, on_memds_changed, l);
-		a->push->nlinks += l->peer != NULL;
+/* A link outlives its peer, because the calls that are outstanding point to it. */
+void push_follow(struct aa *a, const struct cluster_addrs *memds)
+{
+	for (size_t i = 0; i < a->push->nlinks; i++) {
+		struct push_link *l = a->push->links[i];
+		size_t k = 0;
+
+		while (k < memds->n && strcmp(memds->v[k], l->addr) != 0)
+			k++;
+		if (k == memds->n) {
+			peer_hangup(l->peer);
+			l->peer = NULL;
+		}
+	}
+	for (size_t k = 0; k < memds->n; k++) {
+		struct push_link *l = link_at(a, memds->v[k]);
+
+		if (l->peer == NULL)
+			l->peer = peer_dial(a, CORE_MEMDS, &l->addr, 1, on_memds_changed, l);
 	}
 }
 
 void push_close(struct aa *a)
 {
+	for (size_t i = 0; i < a->push->nlinks; i++) {
+		free(a->push->links[i]->addr);
+		free(a->push->links[i]);
+	}
 	free(a->push->links);
 }
 
 struct peer *push_memds(const struct aa *a)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++)
-		if (peer_is_up(a->push->links[i].peer))
-			return a->push->links[i].peer;
+		if (peer_is_up(a->push->links[i]->peer))
+			return a->push->links[i]->peer;
 	return NULL;
 }
 
@@ -161,17 +189,17 @@ void push_table(struct aa *a, struct aa_table *t, bool gone)
 {
 	t->pushed = ++a->push->count;
 	for (size_t i = 0; i < a->push->nlinks; i++)
-		send_table(&a->push->links[i], t, gone);
+		send_table(a->push->links[i], t, gone);
 }
 
 void push_nodes(struct aa *a)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++)
-		send_nodes(&a->push->links[i]);
+		send_nodes(a->push->links[i]);
 }
 
 void push_all(struct aa *a)
 {
 	for (size_t i = 0; i < a->push->nlinks; i++)
-		send_all(&a->push->links[i]);
+		send_all(a->push->links[i]);
 }

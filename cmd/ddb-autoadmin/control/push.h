@@ -6,12 +6,13 @@
 #include "env/peer.h"
 
 struct push {
-	struct push_link *links; /* one for each memds */
+	struct push_link *
+		*links; /* one for each memds that the cluster file has had; the peer of a former one is NULL */
 	size_t nlinks;
 	uint64_t count; /* pushes of tables so far; they are numbered from 1 */
 };
 
-void push_open(struct aa *a);
+void push_follow(struct aa *a, const struct cluster_addrs *memds); /* at the start, and when the list has changed */
 void push_close(struct aa *a);
 
 void push_all(struct aa *a);

@@ -19,12 +19,10 @@ struct events_limit { /* one that has throttled requests */
 	bool there; /* it was in the last answer */
 };
 
-void events_limits_open(struct aa *a)
+void events_limits_follow(struct aa *a, const struct cluster_addrs *gac)
 {
-	const struct cluster_addrs *gac = &a->options.cluster->gac;
-
-	if (gac->n > 0)
-		a->events_limits->gac = peer_dial(a, CORE_GAC, gac->v, gac->n, NULL, NULL);
+	peer_hangup(a->events_limits->gac);
+	a->events_limits->gac = gac->n > 0 ? peer_dial(a, CORE_GAC, gac->v, gac->n, NULL, NULL) : NULL;
 }
 
 static void check_limit(struct aa *a, const struct msg_limit *m)

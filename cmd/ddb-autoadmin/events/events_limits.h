@@ -11,7 +11,7 @@ struct events_limits {
 	bool known; /* gac has answered once; what was throttled before that is not news */
 };
 
-void events_limits_open(struct aa *a);
+void events_limits_follow(struct aa *a, const struct cluster_addrs *gac); /* at the start, and after a change */
 void events_limits_tick(struct aa *a);
 void events_limits_free(struct aa *a);
 

@@ -318,13 +318,6 @@ TEST(adds_and_removes_peers)
 	cluster_fini(&c);
 }
 
-CHECK_MAIN(X(reads_what_it_says) X(reads_and_prints_peers) X(says_what_is_wrong_with_a_peer) X(adds_and_removes_peers)
-X(prints_what_it_reads)
-X(a_gac_is_optional) X(says_where_the_archive_is)
-X(paths_of_the_archive_may_have_blanks) X(says_which_line_is_wrong)
-X(loads_files_as_editors_save_them) X(saves_and_loads)
-X(relative_paths_begin_at_home))
-
 #define LEVEL_7 "format 7\ncluster 000102030405060708090a0b0c0d0e0f\n"
 #define KEY(x) x x x x x x x x x x x x x x x x x x x x x x x x x x x x x x x x
 
@@ -373,3 +366,11 @@ TEST(says_what_is_wrong_with_a_host)
 		buf_fini(&why);
 	}
 }
+
+CHECK_MAIN(X(reads_what_it_says) X(reads_and_prints_peers) X(says_what_is_wrong_with_a_peer) X(adds_and_removes_peers)
+X(prints_what_it_reads)
+X(a_gac_is_optional) X(says_where_the_archive_is)
+X(paths_of_the_archive_may_have_blanks) X(says_which_line_is_wrong)
+X(loads_files_as_editors_save_them) X(saves_and_loads)
+X(relative_paths_begin_at_home)
+	X(reads_and_writes_hosts) X(says_what_is_wrong_with_a_host))

@@ -238,6 +238,28 @@ TEST(a_service_at_several_addresses_is_found_at_any)
 	world_free(w);
 }
 
+TEST(a_peer_that_follows_takes_new_addresses)
+{
+	struct world *w = world_new();
+	char other[160];
+
+	snprintf(other, sizeof other, "unix:%s/other.sock", w->dir);
+	CHECK(net_listen(w->there, w->addr, on_request, w) != NULL && net_listen(w->there, other, on_request, w) != NULL);
+	w->peer = net_dial(w->here, w->addr, NULL, NULL);
+	net_expect(w->peer, NET_NODE);
+	net_follow(w->peer);
+	WAIT(w, net_is_up(w->peer));
+	net_readdress(w->here, NET_MEMDS, (char *[]){ other }, 1);
+	net_readdress(w->here, NET_NODE, NULL, 0);
+	net_readdress(w->here, NET_NODE, (char *[]){ other, w->addr }, 2);
+	CHECK(net_is_up(w->peer));
+	net_readdress(w->here, NET_NODE, (char *[]){ other }, 1);
+	CHECK(!net_is_up(w->peer));
+	WAIT(w, net_is_up(w->peer));
+	CHECK_STR(w->peer->addr.text, other);
+	world_free(w);
+}
+
 TEST(hanging_up_ends_what_is_outstanding)
 {
 	struct world *w = world_new();
@@ -471,4 +493,5 @@ CHECK_MAIN(
 	X(who_leaves_tells_what_it_has_not_read_over_tls)
 	X(a_peer_is_dialled_until_it_is_there_and_again_when_it_returns_over_tls)
 	X(hanging_up_ends_what_is_outstanding_over_tls) X(frames_of_megabytes_pass_and_larger_ones_are_refused_over_tls)
-	X(any_process_answers_with_its_metrics_over_tls))
+	X(any_process_answers_with_its_metrics_over_tls)
+	X(a_peer_that_follows_takes_new_addresses))
