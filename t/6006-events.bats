@@ -49,9 +49,9 @@ noted() { # KIND TEXT
 	pid=$!
 	wait_for test -s "$TEMP/out"
 	ddb create music --key k:S
-	wait_for grep -q ' table    created: table music$' "$TEMP/out"
+	wait_for grep -q " table    created: table music, by $AWS_ACCESS_KEY_ID (root)$" "$TEMP/out"
 	ddb drop music --yes
-	wait_for grep -q ' table    deleted: table music$' "$TEMP/out"
+	wait_for grep -q " table    deleted: table music, by $AWS_ACCESS_KEY_ID (root)$" "$TEMP/out"
 	kill -INT "$pid"
 	wait "$pid" || code=$?
 	assert_equal "$code" 130

@@ -74,7 +74,7 @@ void admin_dispatch(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body
 	const struct verb *v;
 	struct msg_admin m;
 
-	if (!msg_get_admin(body, &m, MSG_VERSION) || m.name.n > TABLE_NAME_MAX) {
+	if (!msg_read_admin(body, &m) || m.name.n > TABLE_NAME_MAX) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}

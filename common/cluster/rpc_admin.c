@@ -42,7 +42,7 @@ bool rpc_admin_decode(const char *verb, struct bytes body, struct msg_admin_done
 /* --- from an event loop ------------------------------------------------------------------------------------------- */
 
 struct pending {
-	struct rpc_admin_async q; /* owns name and body */
+	struct rpc_admin_async q; /* owns name, body and by */
 	void (*done)(void *arg, enum result result, const struct msg_admin_done *m);
 	void *arg;
 	uv_timer_t timer; /* initialized at the first retry; data is NULL until then */
@@ -60,6 +60,7 @@ static void finish(struct pending *p, enum result result, const struct msg_admin
 	p->done(p->arg, result, m);
 	free((void *)p->q.name.p);
 	free((void *)p->q.body.p);
+	free((void *)p->q.by.p);
 	if (p->timer.data != NULL)
 		uv_close((uv_handle_t *)&p->timer, on_timer_closed);
 	else
@@ -112,7 +113,8 @@ static void send_request(struct pending *p)
 		retry_or_finish(p, RESULT_UNAVAILABLE);
 		return;
 	}
-	msg_put_admin(b, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, q->limit }, MSG_VERSION);
+	msg_put_admin(b, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, q->limit, q->by },
+	              net_peer_version(q->peer));
 	net_requested(q->peer);
 }
 
@@ -124,6 +126,7 @@ void rpc_admin_send(const struct rpc_admin_async *q,
 	p->q = *q;
 	p->q.name = bytes_copy(q->name);
 	p->q.body = bytes_copy(q->body);
+	p->q.by = bytes_copy(q->by);
 	p->done = done;
 	p->arg = arg;
 	send_request(p);

@@ -49,6 +49,7 @@ struct rpc_admin_async {
 	struct net_peer *peer;   /* from daemon_dial, with the addresses of all autoadmins; or ddb-archive's agent */
 	const char *verb;        /* must outlive the request */
 	struct bytes name, body; /* copied */
+	struct bytes by;         /* copied; a peer of an earlier version does not get it */
 	uint32_t limit;
 	uint64_t deadline_ms; /* for the answer, as clock_ms() */
 	/*

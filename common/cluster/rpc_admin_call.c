@@ -39,7 +39,8 @@ enum result rpc_admin_call(struct rpc *l, const struct cluster *c, const struct 
 	struct buf request = { 0 };
 
 	/* The request is encoded first, because its name or body may point into *answer. */
-	msg_put_admin(&request, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, 0 }, MSG_VERSION);
+	msg_put_admin(&request, &(struct msg_admin){ .verb = bytes_str(q->verb), .name = q->name, .body = q->body },
+	              MSG_VERSION_MIN);
 	buf_clear(answer);
 	*out = (struct msg_admin_done){ .result = RESULT_UNAVAILABLE };
 	l->answer_ms = q->answer_ms > 0 ? q->answer_ms : RPC_MS;

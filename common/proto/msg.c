@@ -138,6 +138,11 @@ bool msg_is_write(unsigned type)
 	       type == MSG_tx_inquire;
 }
 
+bool msg_read_admin(struct bytes raw, struct msg_admin *m)
+{
+	return msg_get_admin(raw, m, MSG_VERSION) || msg_get_admin(raw, m, MSG_VERSION_MIN);
+}
+
 bool msg_list_next(struct bytes *rest, struct bytes *part)
 {
 	struct cur c = cur_of(*rest);

@@ -132,6 +132,8 @@ bool msg_is_write(unsigned type);    /* a write, or a step of a transaction that
  * message may be of a lower version, because a sender may encode it before it knows the peer.
  */
 void msg_print(unsigned type, struct bytes raw, unsigned version, struct buf *out);
+/* msg_get_admin for a request of any version.  Most senders encode it before they know the peer, with the lowest. */
+bool msg_read_admin(struct bytes raw, struct msg_admin *m);
 /* Takes the next part of a list field.  False at its end or when it is malformed (then *rest is not empty). */
 bool msg_list_next(struct bytes *rest, struct bytes *part);
 /* Appends one nested message to a list under construction:  MSG_LIST_PUT(&list, member, &m, version). */

@@ -41,7 +41,7 @@ static void send_to(struct process *p, const struct region *r, const char *verb,
 {
 	struct buf out = { 0 };
 
-	msg_put_admin(&out, &(struct msg_admin){ bytes_str(verb), BYTES_LIT(TABLE), body, 0 }, MSG_VERSION);
+	msg_put_admin(&out, &(struct msg_admin){ .verb = bytes_str(verb), .name = BYTES_LIT(TABLE), .body = body }, MSG_VERSION);
 	net_call(p, r->admin, &(struct net_call){ MSG_admin, buf_view(&out), TIMEOUT_US, on_done, 0, false });
 	buf_fini(&out);
 }

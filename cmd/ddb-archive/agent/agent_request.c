@@ -121,7 +121,7 @@ void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 	struct agent_caller q = { arg, net_conn_id(c), rid };
 	struct msg_admin m;
 
-	if (type != MSG_admin || !msg_get_admin(body, &m, MSG_VERSION))
+	if (type != MSG_admin || !msg_read_admin(body, &m))
 		net_conn_drop(c, "not a request for the archive's agent");
 	else if (bytes_is(m.verb, "window"))
 		agent_window(&q, &m);

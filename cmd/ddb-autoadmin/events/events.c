@@ -19,13 +19,14 @@
 #define NAMED_MAX 100    /* partitions or tables of one event, in JSON */
 #define SAID_MAX 5       /* and in its text */
 #define TOLD_MAX 4096    /* bytes of a text from a client */
+#define BY_MAX 512
 #define ANSWER_BYTES ((size_t)256 << 10)
 
 struct waiting {
 	struct waiting *next;
 	uint64_t us;
 	const char *kind;
-	char *node, *before, *behind; /* node may be NULL */
+	char *node, *before, *behind, *by; /* node and by may be NULL */
 	enum events_of of;
 	char *named[NAMED_MAX];
 	size_t n; /* partitions or tables; the first NAMED_MAX have their names here */
@@ -61,6 +62,7 @@ static void drop_first(struct events *v)
 	free(w->node);
 	free(w->before);
 	free(w->behind);
+	free(w->by);
 	free(w);
 }
 
@@ -98,7 +100,8 @@ static struct waiting *find_mergeable(struct events *v, const struct event *e)
 
 	for (struct waiting *w = v->first; w != NULL; w = w->next)
 		if (i++ >= v->writing && w->of == e->of && e->of != EVENTS_OF_NOTHING && same_text(w->kind, e->kind) &&
-		    same_text(w->node, e->node) && same_text(w->before, e->before) && same_text(w->behind, e->behind))
+		    same_text(w->node, e->node) && same_text(w->before, e->before) && same_text(w->behind, e->behind) &&
+		    same_text(w->by, e->by))
 			return w;
 	return NULL;
 }
@@ -124,6 +127,7 @@ void events_add(struct aa *a, const struct event *e)
 		*w = (struct waiting){ .us = a->env.wall_us(a->env.ctx),
 			               .kind = e->kind,
 			               .node = e->node != NULL ? mem_str(e->node) : NULL,
+			               .by = e->by != NULL ? mem_str(e->by) : NULL,
 			               .of = e->of,
 			               .before = mem_str(e->before),
 			               .behind = mem_str(e->behind != NULL ? e->behind : "") };
@@ -135,6 +139,21 @@ void events_add(struct aa *a, const struct event *e)
 	}
 	if (w != NULL && e->of != EVENTS_OF_NOTHING)
 		add_name(w, e);
+}
+
+char *events_by(const struct msg_admin *m)
+{
+	return m->by.n > 0 && m->by.n <= BY_MAX && bytes_utf8(m->by) ? mem_copy(m->by.p, m->by.n) : NULL;
+}
+
+void events_changed(struct aa *a, struct bytes table, const char *by)
+{
+	if (by != NULL)
+		events_add(a, &(struct event){ .kind = "table",
+		                               .of = EVENTS_OF_TABLES,
+		                               .table = table,
+		                               .before = "changed: ",
+		                               .by = by });
 }
 
 void events_say(struct aa *a, const char *kind, const char *node, const char *fmt, ...)
@@ -194,6 +213,8 @@ static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
 		json_write_array_end(&j);
 	}
 	json_write_name(&j, "text"), json_write_string(&j, buf_view(&text));
+	if (w->by != NULL)
+		json_write_name(&j, "by"), json_write_str(&j, w->by);
 	json_write_object_end(&j);
 	buf_fini(&text);
 	buf_fini(&when);

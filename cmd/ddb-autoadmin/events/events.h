@@ -19,11 +19,17 @@ struct event {
 	struct bytes table;
 	uint64_t partition;
 	const char *before, *behind; /* behind may be NULL */
+	const char *by;              /* from events_by, or NULL */
 };
 
 void events_open(struct aa *a);
 void events_free(struct aa *a);
 void events_tick(struct aa *a);
+
+/* Who has asked for a change, as text that the caller frees; NULL if the request does not say. */
+char *events_by(const struct msg_admin *m);
+/* "changed: table NAME", unless by is NULL. */
+void events_changed(struct aa *a, struct bytes table, const char *by);
 
 /* Nothing is recorded while another autoadmin is active, or for a hidden table. */
 void events_add(struct aa *a, const struct event *e);

@@ -22,6 +22,7 @@ struct edit {
 	struct bytes name, body;  /* owned */
 	struct msg_global_edit m; /* points into body */
 	bool is_delete_table;     /* then m is unused */
+	char *by;
 	struct rules_verdict verdict;
 	/* for the three effects */
 	struct tables_new creating;
@@ -31,6 +32,7 @@ struct edit {
 
 static void free_edit(struct edit *e)
 {
+	free(e->by);
 	rules_fini(&e->verdict);
 	tables_make_fini(&e->creating);
 	tables_update_fini(&e->updating);
@@ -233,17 +235,19 @@ static void on_edited(struct aa *a, void *arg, enum result r)
 		return;
 	}
 	if (v->effect == RULES_CREATE) {
-		t = tables_create_done(a, e->name, &e->creating);
+		t = tables_create_done(a, e->name, &e->creating, e->by);
 		v->global = *t->global;
 		record_events(a, e, NULL);
 	} else {
 		record_events(a, e, t->global); /* first, because the verdict points into the old definition */
 		if (!global_is(&v->global))
 			progress_forget(a, t->t.id);
-		if (v->effect == RULES_UPDATE)
+		if (v->effect == RULES_UPDATE) {
+			events_changed(a, e->name, e->by);
 			tables_update_done(a, t, &e->updating);
-		else
-			tables_delete_done(a, t, &e->deleting, 0, 0);
+		} else {
+			tables_delete_done(a, t, &e->deleting, 0, 0, e->by);
+		}
 	}
 	answer_edit(a, e);
 	free_edit(e);
@@ -255,6 +259,7 @@ static void queue_edit(struct aa *a, uint64_t conn, uint64_t rid, const struct m
 	struct change job = { .build = build_edit, .done = on_edited, .arg = e };
 
 	*e = (struct edit){ .conn = conn, .rid = rid, .name = bytes_copy(m->name), .body = bytes_copy(m->body) };
+	e->by = events_by(m);
 	e->is_delete_table = is_delete_table;
 	if (!is_delete_table)
 		msg_get_global_edit(e->body, &e->m, MSG_VERSION);

@@ -19,6 +19,7 @@
 struct creating {
 	uint64_t conn, rid;
 	struct bytes asked; /* owned */
+	char *by;
 	struct tables_new new;
 };
 
@@ -26,6 +27,7 @@ static void free_creating(struct creating *c)
 {
 	tables_make_fini(&c->new);
 	free((void *)c->asked.p);
+	free(c->by);
 	free(c);
 }
 
@@ -64,11 +66,13 @@ enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct 
 	return r;
 }
 
-struct aa_table *tables_create_done(struct aa *a, struct bytes name, struct tables_new *new)
+struct aa_table *tables_create_done(struct aa *a, struct bytes name, struct tables_new *new, const char *by)
 {
 	tables_make_done(a, new);
 	failures_forget(a, name);
-	events_add(a, &(struct event){ .kind = "table", .of = EVENTS_OF_TABLES, .table = name, .before = "created: " });
+	events_add(a,
+	           &(struct event){
+			   .kind = "table", .of = EVENTS_OF_TABLES, .table = name, .before = "created: ", .by = by });
 	return state_table(a, name);
 }
 
@@ -99,7 +103,7 @@ static void on_table_created(struct aa *a, void *arg, enum result r)
 	struct aa_table *t = NULL;
 
 	if (r == RESULT_OK && a->lease->loaded)
-		t = tables_create_done(a, attrs_body(c->asked, "TableName", ITEM_S), &c->new);
+		t = tables_create_done(a, attrs_body(c->asked, "TableName", ITEM_S), &c->new, c->by);
 	if (t == NULL) {
 		reply_result(a, c->conn, c->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
 	} else {
@@ -134,7 +138,9 @@ void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 		return;
 	}
 	c = mem_new(sizeof *c);
-	*c = (struct creating){ .conn = conn, .rid = rid, .asked = copy_as_plain(&a->build, m->body) };
+	*c = (struct creating){
+		.conn = conn, .rid = rid, .asked = copy_as_plain(&a->build, m->body), .by = events_by(m)
+	};
 	item_get(c->asked, BYTES_LIT("TableName"), &name);
 	if (!changes_queue(a, &(struct change){ .about = name.body,
 	                                        .places = true,

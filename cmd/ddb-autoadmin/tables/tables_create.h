@@ -10,7 +10,7 @@ void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 /* The two steps of a change that creates a table whose name is free.  A refusal appends its text to why. */
 enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct bytes asked, struct tables_new *new,
                                 struct buf *why);
-struct aa_table *tables_create_done(struct aa *a, struct bytes name, struct tables_new *new);
+struct aa_table *tables_create_done(struct aa *a, struct bytes name, struct tables_new *new, const char *by);
 /* The groups of t maintain its indexes, so it may take items: write ACTIVE into the catalogue. */
 void tables_create_activate(struct aa *a, const struct aa_table *t);
 

@@ -20,6 +20,7 @@ struct deleting {
 	uint64_t conn, rid;
 	struct bytes name; /* owned */
 	uint64_t failed;   /* the id of the table, if ddb-archive could not restore it; else 0 */
+	char *by;
 	struct tables_deleting built;
 };
 
@@ -55,13 +56,16 @@ void tables_delete_build(struct aa *a, struct catalogue_write *w, const struct a
 	catalogue_delete(a, w, "table", t->t.name);
 }
 
-void tables_delete_done(struct aa *a, struct aa_table *t, struct tables_deleting *d, uint64_t conn, uint64_t rid)
+void tables_delete_done(struct aa *a, struct aa_table *t, struct tables_deleting *d, uint64_t conn, uint64_t rid,
+                        const char *by)
 {
 	struct aa_table *rest = NULL;
 	struct bytes answer;
 
-	events_add(a, &(struct event){
-			      .kind = "table", .of = EVENTS_OF_TABLES, .table = t->t.name, .before = "deleted: " });
+	events_add(
+		a,
+		&(struct event){
+			.kind = "table", .of = EVENTS_OF_TABLES, .table = t->t.name, .before = "deleted: ", .by = by });
 	tables_describe(a, t, TABLE_DELETING, &a->build);
 	answer = bytes_copy(item_build_view(&a->build));
 	if (d->rest.id != 0)
@@ -96,6 +100,7 @@ static void free_deleting(struct deleting *d)
 {
 	tables_delete_fini(&d->built);
 	free((void *)d->name.p);
+	free(d->by);
 	free(d);
 }
 
@@ -126,7 +131,7 @@ static void on_deleted(struct aa *a, void *arg, enum result r)
 	if (r != RESULT_OK || t == NULL)
 		reply_result(a, d->conn, d->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
 	else
-		tables_delete_done(a, t, &d->built, d->conn, d->rid);
+		tables_delete_done(a, t, &d->built, d->conn, d->rid, d->by);
 	free_deleting(d);
 }
 
@@ -147,9 +152,10 @@ static bool is_failed_restore(const struct aa_table *t, struct bytes body)
 	       (!catalogue_u64(body, "Version", &version) || version == t->t.version);
 }
 
-/* Deleting a table ends its restore.  body: as for tables_delete_request. */
-static void delete_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes body)
+/* Deleting a table ends its restore. */
+void tables_delete_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
+	struct bytes name = m->name, body = m->body;
 	struct aa_table *t = state_table(a, name);
 	bool failed = body.n > 0;
 	struct deleting *d;
@@ -171,7 +177,9 @@ static void delete_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes
 	if (failed)
 		failures_add(a, name, body);
 	d = mem_new(sizeof *d);
-	*d = (struct deleting){ .conn = conn, .rid = rid, .name = bytes_copy(name), .failed = failed ? t->t.id : 0 };
+	*d = (struct deleting){
+		.conn = conn, .rid = rid, .name = bytes_copy(name), .failed = failed ? t->t.id : 0, .by = events_by(m)
+	};
 	if (!changes_queue(a,
 	                   &(struct change){ .about = d->name, .build = build_delete, .done = on_deleted, .arg = d })) {
 		reply_result(a, conn, rid, RESULT_OVERLOADED, NULL);
@@ -181,10 +189,5 @@ static void delete_table(struct aa *a, uint64_t conn, uint64_t rid, struct bytes
 
 void tables_delete(struct aa *a, struct bytes name)
 {
-	delete_table(a, 0, 0, name, BYTES_NONE);
-}
-
-void tables_delete_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	delete_table(a, conn, rid, m->name, m->body);
+	tables_delete_request(a, 0, 0, &(struct msg_admin){ .name = name });
 }

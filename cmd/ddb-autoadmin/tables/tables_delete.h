@@ -16,7 +16,8 @@ void tables_delete(struct aa *a, struct bytes name); /* by autoadmin itself */
 
 /* The two steps, for changes that other modules queue.  They check nothing.  The second frees t, and answers conn. */
 void tables_delete_build(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct tables_deleting *d);
-void tables_delete_done(struct aa *a, struct aa_table *t, struct tables_deleting *d, uint64_t conn, uint64_t rid);
+void tables_delete_done(struct aa *a, struct aa_table *t, struct tables_deleting *d, uint64_t conn, uint64_t rid,
+                        const char *by);
 void tables_delete_fini(struct tables_deleting *d);
 
 #endif

@@ -25,6 +25,7 @@
 struct updating {
 	uint64_t conn, rid;        /* conn 0: autoadmin itself makes the change */
 	struct bytes name, change; /* owned */
+	char *by;
 	struct tables_updating built;
 };
 
@@ -41,6 +42,7 @@ static void free_updating(struct updating *u)
 	tables_update_fini(&u->built);
 	free((void *)u->name.p);
 	free((void *)u->change.p);
+	free(u->by);
 	free(u);
 }
 
@@ -280,6 +282,7 @@ static void on_updated(struct aa *a, void *arg, enum result r)
 	if (r != RESULT_OK || t == NULL) {
 		reply_result(a, u->conn, u->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
 	} else {
+		events_changed(a, u->name, u->by);
 		tables_update_done(a, t, &u->built);
 		tables_describe(a, t, tables_status(t), &a->build);
 		await_table(a, u->conn, u->rid, item_build_view(&a->build), t);
@@ -287,8 +290,9 @@ static void on_updated(struct aa *a, void *arg, enum result r)
 	free_updating(u);
 }
 
-static void queue_update(struct aa *a, uint64_t conn, uint64_t rid, struct bytes name, struct bytes change)
+void tables_update_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
+	struct bytes name = m->name, change = m->body;
 	struct updating *u;
 	struct change job;
 
@@ -297,18 +301,15 @@ static void queue_update(struct aa *a, uint64_t conn, uint64_t rid, struct bytes
 		return;
 	}
 	u = mem_new(sizeof *u);
-	*u = (struct updating){ .conn = conn, .rid = rid, .name = bytes_copy(name), .change = bytes_copy(change) };
+	*u = (struct updating){
+		.conn = conn, .rid = rid, .name = bytes_copy(name), .change = bytes_copy(change), .by = events_by(m)
+	};
 	job = (struct change){ .about = u->name, .places = true, .build = build_update, .done = on_updated, .arg = u };
 	if (!changes_queue(a, &job))
 		on_updated(a, u, RESULT_OVERLOADED);
 }
 
-void tables_update_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
-{
-	queue_update(a, conn, rid, m->name, m->body);
-}
-
 void tables_update(struct aa *a, struct bytes name, struct bytes change)
 {
-	queue_update(a, 0, 0, name, change);
+	tables_update_request(a, 0, 0, &(struct msg_admin){ .name = name, .body = change });
 }

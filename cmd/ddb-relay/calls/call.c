@@ -50,7 +50,8 @@ void call_admin(struct call_table *t, const char *verb, struct bytes name, struc
 	struct env_call c = { .target = ENV_AUTOADMIN, .type = MSG_admin, .timeout_ms = ADMIN_MS };
 	struct buf out = { 0 };
 
-	msg_put_admin(&out, &(struct msg_admin){ .verb = bytes_str(verb), .name = name, .body = body }, MSG_VERSION);
+	msg_put_admin(&out, &(struct msg_admin){ .verb = bytes_str(verb), .name = name, .body = body },
+	              MSG_VERSION_MIN);
 	c.body = buf_view(&out);
 	call_start(t, &c, done, arg);
 	buf_fini(&out);

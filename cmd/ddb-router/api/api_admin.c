@@ -1,6 +1,7 @@
 #include "api/api_admin.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "api/api_answer.h"
 #include "base/clock.h"
@@ -8,6 +9,7 @@
 #include "cluster/rpc_admin.h"
 #include "data/attr.h"
 
+#define KEY_SHOWN_MAX 128
 #define ARCHIVE_MS 2000 /* time that ddb-archive may need to restart */
 #define ARCHIVE_DOWN                                                                                    \
 	"Backups, restores, exports and imports are unavailable, because ddb-archive does not answer. " \
@@ -46,6 +48,21 @@ static void send_request(struct rpc_admin_async *request, struct admin x)
 	rpc_admin_send(request, on_answer, mem_copy(&x, sizeof x));
 }
 
+/* With --any-key the key is any text, or none. */
+void api_admin_by(const struct api_req *q, struct buf *out)
+{
+	const struct caller *c = q->caller;
+	const uint8_t *colon = c->iam.arn.n > 0 ? memrchr(c->iam.arn.p, ':', c->iam.arn.n) : NULL;
+	struct bytes key = { c->key_id.p, c->key_id.n < KEY_SHOWN_MAX ? c->key_id.n : KEY_SHOWN_MAX };
+
+	for (size_t i = 0; i < key.n; i++)
+		buf_u8(out, key.p[i] > ' ' && key.p[i] <= '~' ? key.p[i] : '?');
+	if (key.n == 0)
+		buf_str(out, "no key");
+	if (colon != NULL)
+		buf_fmt(out, " (%.*s)", (int)(c->iam.arn.p + c->iam.arn.n - colon - 1), (const char *)colon + 1);
+}
+
 void api_admin(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
@@ -55,8 +72,12 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 		                           .body = body,
 		                           .limit = limit,
 		                           .retry_until_ms = q->deadline_ms };
+	struct buf by = { 0 };
 
+	api_admin_by(q, &by);
+	request.by = buf_view(&by);
 	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "" });
+	buf_fini(&by);
 }
 
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,

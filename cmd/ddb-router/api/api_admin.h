@@ -18,6 +18,8 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                  void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 
+void api_admin_by(const struct api_req *q, struct buf *out); /* appends the caller for events: "KEY (user/NAME)" */
+
 /* True if ddb-archive answered with a valid item.  Otherwise this function fails the request. */
 bool api_archive_ok(struct api_req *q, enum result result, const struct msg_admin_done *m);
 /* An attribute of an item that autoadmin or ddb-archive has sent; 0 or empty if it is missing or has another type. */

@@ -56,7 +56,7 @@ void events_record_deploy(const char *home, const struct cluster *c, const char 
 static void read_member(struct json_read *r, struct events_line *e)
 {
 	bool number = bytes_is(r->str, "number"), when = bytes_is(r->str, "time"), kind = bytes_is(r->str, "kind"),
-	     text = bytes_is(r->str, "text");
+	     text = bytes_is(r->str, "text"), by = bytes_is(r->str, "by");
 	char *value;
 
 	json_read_next(r);
@@ -73,6 +73,8 @@ static void read_member(struct json_read *r, struct events_line *e)
 		e->kind = mem_str(value);
 	if (text && e->text == NULL)
 		e->text = mem_str(value);
+	if (by && e->by == NULL)
+		e->by = mem_str(value);
 	free(value);
 }
 
@@ -101,6 +103,7 @@ void events_line_fini(struct events_line *e)
 {
 	free(e->kind);
 	free(e->text);
+	free(e->by);
 }
 
 void events_put(const struct events_line *e, struct buf *out)
@@ -110,6 +113,10 @@ void events_put(const struct events_line *e, struct buf *out)
 	timestamp_print(&when, e->us);
 	buf_fmt(out, "%.19sZ  %-8s ", (const char *)when.p, e->kind);
 	out_text(out, bytes_str(e->text));
+	if (e->by != NULL) {
+		buf_str(out, ", by ");
+		out_text(out, bytes_str(e->by));
+	}
 	buf_str(out, "\n");
 	buf_fini(&when);
 }

@@ -19,7 +19,7 @@ void events_record_deploy(const char *home, const struct cluster *c, const char 
 struct events_line {
 	struct bytes json;   /* a view */
 	uint64_t number, us; /* us: when, since 1970 */
-	char *kind, *text;
+	char *kind, *text, *by; /* by may be NULL */
 };
 
 /* Take a line off *lines.  False: there is none.  A malformed line has number 0. */

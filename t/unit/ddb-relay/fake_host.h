@@ -148,7 +148,7 @@ static inline unsigned fake_admin(const struct env_call *c, struct buf *out)
 	struct buf body = { 0 };
 	struct msg_admin m;
 
-	msg_get_admin(c->body, &m, MSG_VERSION);
+	msg_read_admin(c->body, &m);
 	(bytes_is(m.verb, "relay") ? fake_sync : fake_edit)(m.body, &body);
 	msg_put_admin_done(out, &(struct msg_admin_done){ .body = buf_view(&body) }, MSG_VERSION);
 	buf_fini(&body);

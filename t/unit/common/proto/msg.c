@@ -96,6 +96,28 @@ TEST(what_version_3_adds_matches_the_golden_file)
 	check_added(3, "t/golden/msg-v3.txt");
 }
 
+TEST(what_version_7_adds_matches_the_golden_file)
+{
+	check_added(7, "t/golden/msg-v7.txt");
+}
+
+TEST(an_admin_request_is_read_with_and_without_its_sender)
+{
+	const struct msg_admin sent = { .verb = BYTES_LIT("delete"), .by = BYTES_LIT("AKID") };
+	struct msg_admin m;
+
+	for (unsigned version = MSG_VERSION_MIN; version <= V; version++) {
+		struct buf b = { 0 };
+
+		msg_put_admin(&b, &sent, version);
+		CHECK(msg_read_admin(buf_view(&b), &m) && bytes_is(m.verb, "delete"));
+		CHECK(bytes_is(m.by, version >= 7 ? "AKID" : ""));
+		buf_u8(&b, 9);
+		CHECK(!msg_read_admin(buf_view(&b), &m));
+		buf_fini(&b);
+	}
+}
+
 TEST(types_are_distinct_and_have_names)
 {
 	for (size_t i = 0; i < FILL_COUNT; i++)
@@ -182,6 +204,8 @@ X(short_and_long_messages_are_refused)
 X(matches_the_golden_files)
 X(what_version_2_adds_matches_the_golden_file)
 X(what_version_3_adds_matches_the_golden_file)
+X(what_version_7_adds_matches_the_golden_file)
+X(an_admin_request_is_read_with_and_without_its_sender)
 X(types_are_distinct_and_have_names)
 X(lists_hold_parts_of_any_length)
 X(a_buffer_that_is_too_small_takes_nothing)

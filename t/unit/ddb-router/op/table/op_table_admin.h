@@ -157,7 +157,7 @@ static inline void agent_answers(struct sent *s)
 	struct agent_verb *a;
 	struct msg_admin m;
 
-	if (!msg_get_admin(buf_view(&s->body), &m, MSG_VERSION))
+	if (!msg_read_admin(buf_view(&s->body), &m))
 		abort();
 	a = agent_verb(m.verb);
 	if (a == agent + AGENT_VERBS_MAX || a->verb == NULL) {
@@ -204,7 +204,7 @@ static inline void serve(void)
 			agent_answers(s);
 			continue;
 		}
-		if (s == NULL || !msg_get_admin(buf_view(&s->body), &m, MSG_VERSION))
+		if (s == NULL || !msg_read_admin(buf_view(&s->body), &m))
 			abort();
 		if (!bytes_is(m.name, "tab") && !bytes_is(m.verb, "create")) {
 			done.result = RESULT_NO_TABLE;
