@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "api/api_admin.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cluster/rpc_admin.h"
