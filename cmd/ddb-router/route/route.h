@@ -19,6 +19,13 @@ struct route_part {
 	uint32_t member[PX_MEMBERS_MAX]; /* the storage replicas */
 };
 
+struct iam_policy;
+
+struct route_policy {
+	uint64_t stream;           /* as in data/table_policy.h */
+	struct iam_policy *policy; /* NULL: it cannot be compiled */
+};
+
 /* A table as memds described it.  References are counted, because the cache may replace a table at any time. */
 struct route_table {
 	UT_hash_handle hh;
@@ -30,6 +37,11 @@ struct route_table {
 	struct index_set indexes; /* of the table; if it has none, only n = 0 is set */
 	struct route_part *part;  /* ascending; may have gaps, which must be fetched */
 	size_t nparts;
+	uint64_t confirmed_ms;       /* when memds was last asked, if it has answered */
+	uint64_t unanswered_ms;      /* when route_confirm last gave up */
+	struct route_policy *policy; /* the resource policies, once `compiled` is set */
+	size_t npolicies;
+	bool compiled;
 };
 
 /* Can the table's items be read and written? */
@@ -39,8 +51,16 @@ static inline bool route_serves(const struct route_table *t)
 	       (t->table.status == TABLE_ACTIVE || t->table.status == TABLE_UPDATING);
 }
 
+/* A table that is not in the cache, with one reference and no partitions.  NULL if the definition is invalid. */
+struct route_table *route_table_new(struct bytes definition);
 struct route_table *route_hold(struct route_table *t);
 void route_release(struct route_table *t); /* NULL is harmless */
+
+/*
+ * The resource policy of the table or of one of its streams (data/table_policy.h), valid as long as t; NULL if there is
+ * none.  False: there is one that cannot be compiled.
+ */
+bool route_policy(struct route_table *t, uint64_t stream, const struct iam_policy **out);
 
 /*
  * The cached table; NULL if there is none, or if another router of the port may have seen a newer one.  After a hit,
@@ -63,6 +83,16 @@ void route_fetch(struct router *r, struct bytes name, struct bytes key,
 /* The same with a deadline instead of 2 seconds. */
 void route_fetch_by(struct router *r, struct bytes name, struct bytes key, uint64_t deadline_ms,
                     void (*done)(void *arg, enum result, struct route_table *t), void *arg);
+/*
+ * Tags and resource policies must be current even if no request has refreshed the table for long.
+ *   route_doubt       autoadmin says that those of this table have changed; an empty name: of any table
+ *   route_is_current  false if t may lack such a change, and memds has not been asked about it for a second
+ *   route_confirm     route_fetch for such a table.  If memds does not answer soon, done gets t as it is
+ */
+void route_doubt(void *router, struct bytes name, uint64_t version);
+bool route_is_current(const struct router *r, const struct route_table *t, uint64_t now_ms);
+void route_confirm(struct router *r, struct route_table *t, void (*done)(void *arg, enum result, struct route_table *t),
+                   void *arg);
 /* The partition that holds key; NULL if the cache does not know it. */
 struct route_part *route_part(const struct route_table *t, struct bytes key);
 /*
