@@ -47,6 +47,8 @@ bool expr_within(struct bytes prog, enum expr_kind kind, struct bytes name);
 
 /* Call visit with the attribute that each path of a condition begins with, from left to right: views into prog. */
 void expr_condition_attributes(struct bytes prog, void (*visit)(void *arg, struct bytes name), void *arg);
+/* The same for a program of any kind; an update has paths on both sides.  False if it is malformed. */
+bool expr_attributes(struct bytes prog, enum expr_kind kind, void (*visit)(void *arg, struct bytes name), void *arg);
 
 /*
  * Run an update.

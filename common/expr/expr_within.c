@@ -5,7 +5,7 @@
 
 /* What is looked for: paths of more than one step that begin with name, or with anything if it is empty. */
 struct search {
-	const struct expr_prog *p;
+	struct expr_prog p;
 	struct cur c;
 	struct bytes name;
 	bool found;
@@ -18,7 +18,7 @@ static void path(struct search *s)
 {
 	struct expr_path at;
 
-	expr_prog_path(s->p, &s->c, &at);
+	expr_prog_path(&s->p, &s->c, &at);
 	if (s->c.bad)
 		return;
 	if (s->visit != NULL)
@@ -89,7 +89,7 @@ static void update(struct search *s)
 {
 	struct cur targets;
 
-	s->c.bad |= !expr_prog_update(s->p, &s->c, &targets);
+	s->c.bad |= !expr_prog_update(&s->p, &s->c, &targets);
 	for (uint64_t n = cur_varint(&s->c); n > 0 && !s->found && !s->c.bad; n--) {
 		uint8_t kind = cur_u8(&s->c);
 
@@ -111,8 +111,10 @@ static void trie(struct search *s, bool wanted, unsigned depth)
 	for (; n > 0 && !s->found && !s->c.bad; n--) {
 		struct item_step step;
 
-		expr_prog_step(s->p, &s->c, &step);
-		trie(s, depth == 0 && (s->name.n == 0 || bytes_eq(step.name, s->name)), depth + 1);
+		expr_prog_step(&s->p, &s->c, &step);
+		if (s->visit != NULL && depth == 0 && !s->c.bad)
+			s->visit(s->arg, step.name);
+		trie(s, s->visit == NULL && depth == 0 && (s->name.n == 0 || bytes_eq(step.name, s->name)), depth + 1);
 	}
 }
 
@@ -121,25 +123,31 @@ static void projection(struct search *s)
 	trie(s, false, 0);
 }
 
+/* False if the program is malformed. */
+static bool walk(struct search *s, struct bytes prog, enum expr_kind kind)
+{
+	if (!expr_prog_open(&s->p, prog, kind))
+		return false;
+	s->c = cur_of(s->p.code);
+	(kind == EXPR_KIND_CONDITION ? condition : kind == EXPR_KIND_UPDATE ? update : projection)(s);
+	return !s->c.bad;
+}
+
 bool expr_within(struct bytes prog, enum expr_kind kind, struct bytes name)
 {
-	struct expr_prog p;
-	struct search s = { .p = &p, .name = name };
+	struct search s = { .name = name };
 
-	if (!expr_prog_open(&p, prog, kind))
-		return false;
-	s.c = cur_of(p.code);
-	(kind == EXPR_KIND_CONDITION ? condition : kind == EXPR_KIND_UPDATE ? update : projection)(&s);
-	return s.found && !s.c.bad;
+	return walk(&s, prog, kind) && s.found;
+}
+
+bool expr_attributes(struct bytes prog, enum expr_kind kind, void (*visit)(void *arg, struct bytes name), void *arg)
+{
+	struct search s = { .visit = visit, .arg = arg };
+
+	return walk(&s, prog, kind);
 }
 
 void expr_condition_attributes(struct bytes prog, void (*visit)(void *arg, struct bytes name), void *arg)
 {
-	struct expr_prog p;
-	struct search s = { .p = &p, .visit = visit, .arg = arg };
-
-	if (!expr_prog_open(&p, prog, EXPR_KIND_CONDITION))
-		return;
-	s.c = cur_of(p.code);
-	condition(&s);
+	expr_attributes(prog, EXPR_KIND_CONDITION, visit, arg);
 }
