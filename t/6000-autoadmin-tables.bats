@@ -77,21 +77,16 @@ all_active() { # N
 	wait_for only_catalogue c
 }
 
-@test "autoadmin: with a zone down CreateTable is refused, and works again afterwards" {
+@test "autoadmin: a table created while a zone is down serves, and gets its third replica afterwards" {
 	expect_faults
 	cluster_start
-	create before >/dev/null
-	wait_for is_active before
 	node_down b
-	run -0 create never -o /dev/null -w '%{http_code}'
-	assert_output 503
-	[ "$(status_of never)" = com.amazonaws.dynamodb.v20120810#ResourceNotFoundException ]
-	put before k
+	create meanwhile >/dev/null
+	wait_for is_active meanwhile
+	put meanwhile k
 	node_back
-	wait_for node_is b true
-	wait_for eval 'create never | grep -q CREATING'
-	wait_for is_active never
-	put never k
+	wait_for eval '[ "$(groups_on b | wc -l)" -eq 5 ]'
+	wait_for applied
 }
 
 is_read_again() {

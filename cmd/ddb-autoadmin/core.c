@@ -8,6 +8,7 @@
 #include "balance/log_replicas.h"
 #include "balance/node_admin.h"
 #include "balance/rebalance.h"
+#include "balance/redundancy.h"
 #include "balance/splits.h"
 #include "balance/warm_splits.h"
 #include "base/log.h"
@@ -292,6 +293,7 @@ void core_tick(struct aa *a, uint64_t now)
 	log_replicas_tick(a);
 	node_admin_tick(a);
 	rebalance_tick(a);
+	redundancy_tick(a);
 	splits_tick(a);
 	hot_splits_tick(a);
 	warm_splits_tick(a);

@@ -1,6 +1,8 @@
 #include "report.h"
 
+#include "balance/mover.h"
 #include "balance/rebalance.h"
+#include "balance/redundancy.h"
 #include "catalog/lease.h"
 #include "catalog/split_rows.h"
 #include "catalog/state.h"
@@ -79,6 +81,8 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_pa
 		put_u64(w, "parent", p->parent);
 	put_u64(w, "items", fresh != NULL ? fresh->rows : 0);
 	put_u64(w, "bytes", fresh != NULL ? fresh->bytes : 0);
+	if (newest != NULL)
+		put_u64(w, "members", newest->nmembers);
 	json_write_name(w, "replicas");
 	json_write_array(w);
 	for (const struct replica_report *s = replicas_of(a, p->group); s != NULL; s = s->next) {
@@ -94,6 +98,8 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_pa
 		put_u64(w, "committed", s->committed);
 		put_u64(w, "applied", s->applied);
 		put_u64(w, "config_slot", s->config_slot);
+		if (!replicas_has_member(newest, s->node->incarnation))
+			json_write_name(w, "voting"), json_write_bool(w, false);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -155,6 +161,44 @@ static void put_splits(const struct aa *a, struct json_write *w)
 	json_write_array_end(w);
 }
 
+/* Only those that do not get on. */
+static void put_drains(struct aa *a, struct json_write *w)
+{
+	size_t stalled = 0;
+
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		const struct aa_node *n = a->nodes->v[i];
+		const char *why = n->wanted == NODE_DRAINING ? mover_drain_obstacle(a, n) : NULL;
+
+		if (why == NULL)
+			continue;
+		if (stalled++ == 0) {
+			json_write_name(w, "stalled_drains");
+			json_write_array(w);
+		}
+		json_write_object(w);
+		reply_put_str(w, "node", n->name);
+		reply_put_str(w, "why", why);
+		json_write_object_end(w);
+	}
+	if (stalled > 0)
+		json_write_array_end(w);
+}
+
+static void put_lost(const struct aa *a, struct json_write *w)
+{
+	if (a->nodes->nlost == 0)
+		return;
+	json_write_name(w, "lost_nodes");
+	json_write_array(w);
+	for (size_t i = 0; i < a->nodes->nlost; i++) {
+		json_write_object(w);
+		reply_put_str(w, "addr", a->nodes->lost[i]);
+		json_write_object_end(w);
+	}
+	json_write_array_end(w);
+}
+
 /*
  * Hidden tables with the rows of global indexes, which are shown with their tables, or with the streams of deleted
  * tables.
@@ -193,6 +237,9 @@ static void write_report(struct aa *a, struct buf *out)
 	json_write_array_end(&w);
 	if (a->split_rows->pending != NULL)
 		put_splits(a, &w);
+	redundancy_write(a, &w);
+	put_drains(a, &w);
+	put_lost(a, &w);
 	troubles_write(a, &w);
 	json_write_name(&w, "balancing");
 	json_write_bool(&w, !a->rebalance->off);

@@ -52,6 +52,9 @@ struct rpc_fanout_pool {
 	 * not count
 	 */
 	unsigned quiet_ms, wait_ms;
+	bool (*enough)(void *arg); /* may be NULL */
+	void *arg;
+	unsigned enough_ms;
 };
 
 static void init_request(struct rpc_fanout *a, const char *home, char *name, const char *addr, unsigned type)
@@ -303,7 +306,16 @@ static void on_tick(uv_timer_t *t)
 		start_requests(a, AT_ONCE);
 	} else if (a->quiet_ms >= a->wait_ms) {
 		a->over = true;
+	} else if (a->enough != NULL && a->quiet_ms % a->enough_ms < TICK_MS) {
+		a->over = a->enough(a->arg);
 	}
+}
+
+void rpc_fanout_cut_short(struct rpc_fanout_pool *a, unsigned every_ms, bool (*enough)(void *arg), void *arg)
+{
+	a->enough_ms = every_ms;
+	a->enough = enough;
+	a->arg = arg;
 }
 
 struct rpc_fanout_pool *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep)

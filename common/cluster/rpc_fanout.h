@@ -54,6 +54,8 @@ struct rpc_fanout_pool;
 
 /* keep: how many connections stay open */
 struct rpc_fanout_pool *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep);
+/* Whenever no answer has come for another every_ms, the pool calls enough, and stops waiting if that is true. */
+void rpc_fanout_cut_short(struct rpc_fanout_pool *a, unsigned every_ms, bool (*enough)(void *arg), void *arg);
 /* as rpc_fanout_all */
 void rpc_fanout_again(struct rpc_fanout_pool *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms);
 void rpc_fanout_close(struct rpc_fanout_pool *a); /* NULL is harmless */

@@ -60,11 +60,10 @@ static void put_step(struct aa *a, struct json_write *w, const struct surveyed *
 		[PLANNER_MOVE] = "move",
 		[PLANNER_SPLIT] = "split",
 	};
-	static const char *const reasons[] = { [PLANNER_HEAT] = "heat",
-		                               [PLANNER_PART] = "split",
-		                               [PLANNER_SPACE] = "space",
-		                               [PLANNER_COUNT] = "count",
-		                               [PLANNER_DRAIN] = "drain" };
+	static const char *const reasons[] = {
+		[PLANNER_HEAT] = "heat",   [PLANNER_PART] = "split",  [PLANNER_SPACE] = "space",
+		[PLANNER_COUNT] = "count", [PLANNER_DRAIN] = "drain", [PLANNER_ZONE] = "zone"
+	};
 	struct buf why = { 0 };
 
 	json_write_object(w);

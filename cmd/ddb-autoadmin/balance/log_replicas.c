@@ -17,11 +17,10 @@
 #define IDLE_MS 1000
 #define PASS_REST 10  /* the pause after a pass, in multiples of its CPU time */
 #define IDLE_REST 100 /* the same while all nodes are up and there is no log replica */
-#define FILLING_MAX 2 /* log replicas that copy rows at the same time; each loads two disks */
 
 struct pass {
 	size_t logs, changing;    /* log replicas; changes that are under way */
-	size_t filling, promoted; /* members that have no rows yet; log replicas promoted in this pass */
+	size_t filling, promoted; /* by weight: members that have no rows yet; log replicas promoted in this pass */
 };
 
 static bool is_away(const struct aa_node *n)
@@ -159,8 +158,8 @@ static void reconcile_log_member(struct aa *a, struct pass *pass, struct aa_part
 	} else if (replicas_on(log, s->group) == NULL) {
 		pass->changing++; /* it is being created */
 	} else if (node_can_take_replica(log) && !is_awaited(a, s, at) &&
-	           a->log_replicas->filling + pass->promoted < FILLING_MAX) {
-		pass->promoted++;
+	           a->log_replicas->filling + pass->promoted < REPLICAS_COPY_BUDGET) {
+		pass->promoted += replicas_copy_weight(a, s->group);
 		pass->changing++;
 		groups_replace(a, p, s, at, log, PX_STORAGE);
 	}
@@ -172,7 +171,10 @@ static void count_filling(struct aa *a, struct pass *pass, const struct replica_
 		const struct aa_node *n = nodes_find(a, s->member[i]);
 		const struct replica_report *has = n != NULL ? replicas_on(n, s->group) : NULL;
 
-		pass->filling += has != NULL && has->role == PX_LOG;
+		if (has == NULL || has->role != PX_LOG || !node_is_up(n))
+			continue;
+		pass->filling += replicas_copy_weight(a, s->group);
+		pass->changing++;
 	}
 }
 

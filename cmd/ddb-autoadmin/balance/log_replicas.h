@@ -19,7 +19,7 @@ struct log_replicas {
 	/* As of the last pass over all groups. */
 	size_t count;    /* log replicas that are members */
 	size_t changing; /* changes under way */
-	size_t filling;  /* former log replicas that are getting their rows */
+	size_t filling;  /* former log replicas that are getting their rows, by replicas_copy_weight */
 };
 
 void log_replicas_tick(struct aa *a);

@@ -4,6 +4,7 @@
 
 #include "balance/group_view.h"
 #include "balance/moves.h"
+#include "control/discovery.h"
 #include "control/groups.h"
 #include "control/proposed.h"
 #include "nodes/nodes.h"
@@ -180,13 +181,13 @@ static bool can_join(const struct group_view *g, const struct replica_report *s)
 	       (s->applied > 0 || (knows_a_member && !replicas_has_member(s, s->node->incarnation)));
 }
 
-/* Tell all to leave but the joiner, which may be NULL. */
+/* Tell all to leave but the joiner of a move, which may be NULL, and those with which the group grows. */
 static void dismiss_others(struct aa *a, struct mover_pass *pass, struct group_view *g, const struct aa_node *joiner)
 {
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next) {
 		struct aa_node *n = s->node;
 
-		if (is_member(g, n) || (n == joiner && can_join(g, s)))
+		if (is_member(g, n) || ((n == joiner || growth_has_joiner(g, n)) && can_join(g, s)))
 			continue;
 		if (node_is_up(n) && n->known && may_leave(g, s) && a->now >= g->p->leave_at + ASK_MS) {
 			if (proposed_is_none(a, g->p, g->leader))
@@ -337,15 +338,41 @@ static void drain_group(struct aa *a, void *arg, struct group_view *g)
 		begin_move(a, arg, g, want_drain(a, g, from, to));
 }
 
+/* --- the catalogue ------------------------------------------------------------------------------------------------ */
+
+/* The catalogue begins on the first nodes of the cluster file, whatever their zones. */
+static void spread_catalogue(struct aa *a, const struct group_view *g)
+{
+	if (g->t != NULL || !g->whole || g->n < PARTITION_REPLICAS || moves_is_active(moves_of(a, g->p->group)) ||
+	    nodes_count_zones(a, node_can_take_replica, PARTITION_REPLICAS) < PARTITION_REPLICAS)
+		return;
+	for (uint32_t from = 1; from < g->n; from++) {
+		struct aa_node *to = group_view_in_zone(g, g->node[from]->zone) < from ? choose_target(a, g, from)
+		                                                                       : NULL;
+
+		if (to == NULL || !discovery_has_kept(to))
+			continue;
+		moves_want(a, g->p->group,
+		           &(struct move){ .action = PLANNER_MOVE,
+		                           .reason = PLANNER_ZONE,
+		                           .from = g->node[from]->incarnation,
+		                           .to = to->incarnation,
+		                           .relieved = g->node[from]->incarnation });
+		return;
+	}
+}
+
 /* --- passes ------------------------------------------------------------------------------------------------------- */
 
 static void continue_group(struct aa *a, void *arg, struct group_view *g)
 {
 	struct mover_pass *pass = arg;
-	struct moving *m = moves_of(a, g->p->group);
 	uint32_t leaving = group_view_leaving(g);
 	const struct aa_node *joiner = NULL;
+	struct moving *m;
 
+	spread_catalogue(a, g);
+	m = moves_of(a, g->p->group);
 	if (g->leader == NULL && a->nodes->n > g->n && may_ask(a, g))
 		proposed_ask(a, g->p->group);
 	if (moves_is_active(m)) {
@@ -367,11 +394,17 @@ static void continue_group(struct aa *a, void *arg, struct group_view *g)
 	case MOVE_NONE:
 		break;
 	}
+	growth_continue(a, &pass->growth, g);
 	if (!g->whole)
 		return; /* it is healed first (groups.c, log_replicas.c) */
 	dismiss_others(a, pass, g, joiner);
 	if (joiner == NULL && leaving < g->n && g->leader == g->node[leaving])
 		pass->transfers += hand_over(a, g, next_leader(g, leaving, false));
+}
+
+static void grow_group(struct aa *a, void *arg, struct group_view *g)
+{
+	growth_begin(a, arg, g);
 }
 
 /* The moves that are under way are continued first, so that their number is known when new ones may begin. */
@@ -381,6 +414,7 @@ void mover_continue(struct aa *a, struct mover_pass *pass)
 	group_view_each(a, continue_group, pass);
 	moves_expire(a);
 	group_view_each(a, drain_group, pass);
+	group_view_each(a, grow_group, &pass->growth);
 }
 
 /* The cluster may have changed since the plan. */
@@ -427,7 +461,9 @@ void mover_begin(struct aa *a, struct mover_pass *pass)
 
 struct drain_check {
 	const struct aa_node *of;
-	size_t stuck; /* its replicas that no other node can take */
+	size_t stuck;    /* its replicas that no other node can take */
+	size_t unled;    /* its replicas of groups without a leader */
+	size_t unhealed; /* the same of groups that lack a member, or wait for one that is down */
 };
 
 static void count_stuck(struct aa *a, void *arg, struct group_view *g)
@@ -435,7 +471,34 @@ static void count_stuck(struct aa *a, void *arg, struct group_view *g)
 	struct drain_check *check = arg;
 	uint32_t from = group_view_member(g, check->of);
 
+	if (from == g->n && replicas_on(check->of, g->p->group) == NULL)
+		return;
 	check->stuck += from < g->n && choose_target(a, g, from) == NULL;
+	check->unled += g->leader == NULL;
+	for (uint32_t i = 0; i < g->n; i++)
+		check->unhealed += g->node[i] == NULL || !node_is_up(g->node[i]);
+}
+
+const char *mover_drain_obstacle(struct aa *a, const struct aa_node *n)
+{
+	struct drain_check check = { .of = n };
+
+	if (!node_is_up(n))
+		return "it is down, so it cannot give up its replicas; start it, or if it will not come back, run "
+		       "`ddb node remove --lost` for it";
+	if (n->sick)
+		return "its disk hangs; repair that, or stop the node and run `ddb node remove --lost` for it";
+	group_view_each(a, count_stuck, &check);
+	if (check.stuck > 0)
+		return "no node that is up can take its replicas; start or add one in its zone, or stop the drain with "
+		       "--cancel";
+	if (check.unled > 0)
+		return "some of its partitions have no leader; see `ddb status`";
+	if (check.unhealed > 0)
+		return "some of its partitions have a replica on a node that is down or was removed; start that node, "
+		       "or "
+		       "replace it";
+	return NULL;
 }
 
 bool mover_can_drain(struct aa *a, const struct aa_node *n)

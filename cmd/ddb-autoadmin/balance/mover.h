@@ -10,7 +10,7 @@
 #ifndef AUTOADMIN_MOVER_H
 #define AUTOADMIN_MOVER_H
 
-#include "nodes/node.h"
+#include "balance/growth.h"
 
 /* What one pass has found. */
 struct mover_pass {
@@ -20,13 +20,16 @@ struct mover_pass {
 	size_t transfers; /* of leaderships */
 	size_t leaving;   /* replicas that wait for their leader's word before they leave */
 	size_t begun;     /* moves of replicas that began in this pass */
+	struct growth_pass growth;
 };
 
-/* Go on with the moves that have begun, and with drains. */
+/* Go on with the moves that have begun, with drains, and with the growth of groups. */
 void mover_continue(struct aa *a, struct mover_pass *pass);
 /* After that: begin the moves that wait, as far as the budget allows. */
 void mover_begin(struct aa *a, struct mover_pass *pass);
 
+/* Why the drain of n does not get on, and what to do, for people.  NULL: it gets on, or is done. */
+const char *mover_drain_obstacle(struct aa *a, const struct aa_node *n);
 bool mover_can_drain(struct aa *a, const struct aa_node *n);        /* each replica of n has a node to go to */
 size_t mover_count_replicas(struct aa *a, const struct aa_node *n); /* groups that n has or is a member of */
 

@@ -192,6 +192,9 @@ void moves_why(const struct aa *a, const struct move *m, struct buf *out)
 	case PLANNER_DRAIN:
 		buf_fmt(out, "node %s is %s", name, n != NULL && n->wanted == NODE_LOST ? "given up" : "being drained");
 		break;
+	case PLANNER_ZONE:
+		buf_fmt(out, "the zone of node %s has two of its replicas", name);
+		break;
 	}
 }
 

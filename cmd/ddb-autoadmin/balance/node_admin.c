@@ -111,7 +111,7 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
 		free(text);
 		return false;
 	}
-	return put_node_row(a, write, n, n->wanted, true);
+	return put_node_row(a, write, n, w->verb == REMOVE_LOST ? NODE_LOST : n->wanted, true);
 }
 
 /*
@@ -119,6 +119,11 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
  */
 static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_node *n)
 {
+	if (!node_is_up(n))
+		return refuse_change(
+			a, w, RESULT_UNAVAILABLE,
+			"it is down, and no other node can take its replicas; if it will not come back, add "
+			"a node and run `ddb node remove --lost` for this one");
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		const struct aa_node *o = a->nodes->v[i];
 		char *text;
@@ -184,6 +189,8 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 	}
 	n->marking = false;
 	n->wanted = w->like.wanted;
+	if (w->verb == REMOVE_LOST)
+		nodes_note_lost(a, n->addr);
 	if (removes)
 		nodes_remove(a, n);
 	log_info("node %s: %s", w->like.name, news);

@@ -170,7 +170,7 @@ void rebalance_tick(struct aa *a)
 	pass.waiting += make_plan(a);
 	mover_begin(a, &pass);
 	metrics_add(&a->rebalance->begun, pass.begun);
-	a->rebalance->under_way = pass.moves + pass.waiting + pass.transfers + pass.leaving;
+	a->rebalance->under_way = pass.moves + pass.waiting + pass.transfers + pass.leaving + pass.growth.groups;
 	took = aa_cpu_ms(a) - began;
 	if (a->rebalance->under_way > 0)
 		a->rebalance->next_at = a->now + PASS_MS + aa_rest_ms(took, PASS_REST);

@@ -11,6 +11,7 @@
 struct rebalance {
 	bool off; /* as in the catalogue: the planner makes no steps unless an operator asks */
 	uint64_t next_at;
+	uint64_t census_at;  /* when redundancy.h counts the replicas next */
 	size_t under_way;    /* moves, transfers of leadership and replicas about to leave, as of the last pass */
 	uint64_t evening_at; /* when the numbers of replicas were last equal, or on their way to that */
 	struct survey_memory memory;

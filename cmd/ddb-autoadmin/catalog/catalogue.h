@@ -6,7 +6,8 @@
  *   "lease"  "autoadmin"  holder N, epoch N, until_ms N (since 1970), length_ms N (earlier versions omit it)
  *   "meta"   "counters"   table N, group N, incarnation N, version N: the last numbers given out
  *   "node"   INCARNATION  number N, name S, zone S, addr S, retired BOOL, attempt N (1: added, never joined), wanted S
- *                         ("draining", "lost"; missing: active).  A node was removed if its newest row is retired
+ *                         ("draining", "lost"; missing: active).  A node was removed if its newest row is retired,
+ *                         and was removed as lost if that row also says "lost"
  *   "table"  NAME         definition B (an item), partitions B (list of partition, as created).  Hidden tables are
  *                         "#<table id>.<index id>" for a global index, "#<table id>.stream" for a deleted table's
  *                         streams

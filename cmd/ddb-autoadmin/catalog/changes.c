@@ -6,6 +6,7 @@
 #include "catalog/lease.h"
 #include "data/catalogue.h"
 #include "nodes/nodes.h"
+#include "nodes/replicas.h"
 
 #define WAIT_MS_MAX 8000          /* a change that has waited longer is refused: its client is about to give up */
 #define BYTES_ENOUGH (256u << 10) /* a write of this size takes no further change */
@@ -109,7 +110,10 @@ static bool zone_has_node_up(const struct aa *a, const char *zone)
 	return false;
 }
 
-/* This epoch has just begun, and no node of some zone has connected yet. */
+/*
+ * This epoch has just begun, and no node of some zone has connected yet.  Or there are two zones, and no report says yet
+ * whether the catalogue has a replica in both, as new tables then do.
+ */
 static bool nodes_are_arriving(const struct aa *a)
 {
 	if (a->now >= a->lease->loaded_at + ARRIVE_MS_MAX)
@@ -117,12 +121,12 @@ static bool nodes_are_arriving(const struct aa *a)
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (a->nodes->v[i]->attempt != NODE_NEVER_JOINED && !zone_has_node_up(a, a->nodes->v[i]->zone))
 			return true;
-	return false;
+	return !replicas_exist(a, CATALOGUE_GROUP) && nodes_count_zones(a, node_has_joined, PARTITION_REPLICAS) == 2;
 }
 
 /*
- * The first change that can be done now.  A new table would be refused while a zone seems to have no node, only because
- * none has connected yet; that node may itself wait for a change, to join.
+ * The first change that can be done now.  A new table would be placed badly while a zone seems to have no node, only
+ * because none has connected yet; that node may itself wait for a change, to join.
  */
 static struct change **next_change(struct aa *a)
 {

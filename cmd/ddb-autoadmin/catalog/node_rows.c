@@ -46,6 +46,8 @@ static void add_incarnation(struct aa *a, const struct aa_node *like, bool retir
 		}
 		return;
 	}
+	if (like->wanted == NODE_LOST)
+		nodes_note_lost(a, like->addr);
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (a->nodes->v[i]->number == like->number && a->nodes->v[i]->incarnation <= like->incarnation) {
 			nodes_remove(a, a->nodes->v[i]);

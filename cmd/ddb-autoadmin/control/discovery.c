@@ -37,6 +37,18 @@ static void dial_new_nodes(struct aa *a, struct bytes list)
 	}
 }
 
+static void note_kept(struct aa *a, struct bytes list)
+{
+	struct msg_node m;
+
+	while (next_node(&list, &m)) {
+		struct aa_node *n = nodes_find(a, m.incarnation);
+
+		if (n != NULL)
+			n->kept = true;
+	}
+}
+
 static void on_route(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa *a = arg;
@@ -56,6 +68,7 @@ static void on_route(void *arg, enum core_outcome outcome, unsigned type, struct
 	a->discovery->version = r.nodes_version;
 	dial_new_nodes(a, buf_view(&remote));
 	a->env.nodes_discovered(a->env.ctx, buf_view(&remote));
+	note_kept(a, buf_view(&remote));
 	buf_fini(&remote);
 }
 
@@ -65,6 +78,14 @@ static bool spans_hosts(const struct cluster *c)
 		if (strncmp(c->nodes[i].addr, "tls:", 4) == 0)
 			return true;
 	return false;
+}
+
+/* `ddb node add` writes the other nodes into the cluster file before they start. */
+bool discovery_has_kept(const struct aa_node *n)
+{
+	const struct cluster *c = n->a->options.cluster;
+
+	return n->kept || strncmp(n->addr, "tls:", 4) != 0 || !spans_hosts(c) || cluster_node(c, n->name) != NULL;
 }
 
 void discovery_tick(struct aa *a)

@@ -5,7 +5,7 @@
 #ifndef AUTOADMIN_DISCOVERY_H
 #define AUTOADMIN_DISCOVERY_H
 
-#include "env/aa.h"
+#include "nodes/node.h"
 
 struct discovery {
 	bool asking;
@@ -14,5 +14,6 @@ struct discovery {
 };
 
 void discovery_tick(struct aa *a);
+bool discovery_has_kept(const struct aa_node *n); /* will this host know of n after a restart? */
 
 #endif

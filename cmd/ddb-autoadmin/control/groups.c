@@ -302,32 +302,62 @@ static bool may_be_leaving(const struct aa_node *n, const struct aa_partition *p
 	return s != NULL && (s->epoch != n->a->lease->epoch || s->asked_at <= p->leave_at);
 }
 
+static bool may_get_vote(struct aa_node *n, const struct aa_partition *p)
+{
+	if (!may_be_leaving(n, p))
+		return true;
+	n->poll.done_at = 0;
+	return false;
+}
+
+static bool may_reconfigure(const struct aa *a, const struct aa_partition *p)
+{
+	return replicas_leader(a, p->group) != NULL && a->now >= p->reconfigure_at + RECONFIGURE_EVERY_MS;
+}
+
+/* Ask the leader for the members of `next`, which is a changed copy of the report with the present ones. */
+static bool send_config(struct aa *a, struct aa_partition *p, const struct replica_report *next)
+{
+	struct aa_node *leader = replicas_leader(a, p->group);
+	struct buf config = { 0 };
+
+	p->reconfigure_at = a->now;
+	p->reconfigurations++;
+	put_config(&config, next->member, next->roles, next->nmembers);
+	msg_put_group_config(peer_scratch(leader->peer),
+	                     &(struct msg_group_config){ a->lease->epoch, p->group, next->config_slot,
+	                                                 buf_view(&config) },
+	                     MSG_VERSION);
+	buf_fini(&config);
+	return send_command(leader, MSG_group_config, on_configured, command_new(leader, p->group, NULL));
+}
+
+void groups_extend(struct aa *a, struct aa_partition *p, const struct replica_report *s, struct aa_node *const *joiner,
+                   uint32_t n)
+{
+	struct replica_report next = *s;
+
+	if (!may_reconfigure(a, p))
+		return;
+	for (uint32_t i = 0; i < n; i++) {
+		if (!may_get_vote(joiner[i], p))
+			return;
+		next.member[next.nmembers] = joiner[i]->incarnation;
+		next.roles[next.nmembers++] = PX_STORAGE;
+	}
+	if (send_config(a, p, &next))
+		log_info("group %llu: grows from %u to %u members", (unsigned long long)p->group, s->nmembers,
+		         next.nmembers);
+}
+
 void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
                     struct aa_node *successor, uint8_t role)
 {
-	struct aa_node *leader = replicas_leader(a, p->group);
-	uint32_t member[PX_MEMBERS_MAX];
-	uint8_t roles[PX_MEMBERS_MAX];
-	struct buf config = { 0 };
+	struct replica_report next = *s;
 
-	if (leader == NULL || a->now < p->reconfigure_at + RECONFIGURE_EVERY_MS)
-		return;
-	if (may_be_leaving(successor, p)) {
-		successor->poll.done_at = 0;
-		return;
-	}
-	p->reconfigure_at = a->now;
-	p->reconfigurations++;
-	memcpy(member, s->member, sizeof member);
-	memcpy(roles, s->roles, sizeof roles);
-	member[at] = successor->incarnation;
-	roles[at] = role;
-	put_config(&config, member, roles, s->nmembers);
-	msg_put_group_config(peer_scratch(leader->peer),
-	                     &(struct msg_group_config){ a->lease->epoch, p->group, s->config_slot, buf_view(&config) },
-	                     MSG_VERSION);
-	buf_fini(&config);
-	if (!send_command(leader, MSG_group_config, on_configured, command_new(leader, p->group, NULL)))
+	next.member[at] = successor->incarnation;
+	next.roles[at] = role;
+	if (!may_reconfigure(a, p) || !may_get_vote(successor, p) || !send_config(a, p, &next))
 		return;
 	metrics_add(&a->groups->replaced, 1);
 	events_watch_replaced(a, p, s, at, successor, role);

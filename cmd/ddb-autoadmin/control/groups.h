@@ -37,5 +37,8 @@ void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, cons
 /* Ask the leader to replace member `at` of the configuration s by `successor` in that role; at most once a second. */
 void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
                     struct aa_node *successor, uint8_t role);
+/* The same to add n storage replicas to the configuration s. */
+void groups_extend(struct aa *a, struct aa_partition *p, const struct replica_report *s, struct aa_node *const *joiner,
+                   uint32_t n);
 
 #endif

@@ -29,6 +29,7 @@ static const struct {
 	[TROUBLES_SCRUB] = { "scrub", "kind=\"scrub\"", "the scrub has no open finding any more in ", NULL },
 	[TROUBLES_QUORUM] = { "quorum", "kind=\"quorum\"", "every partition has a leader again", NULL },
 	[TROUBLES_REGION] = { "region", "kind=\"region\"", "replication has recovered: ", "table " },
+	[TROUBLES_REPLICAS] = { "replicas", "kind=\"replicas\"", "no partition waits for a replica any more", NULL },
 };
 
 static void forget_trouble(struct aa_trouble **at)

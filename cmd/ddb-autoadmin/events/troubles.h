@@ -10,7 +10,14 @@
 
 struct json_write;
 
-enum troubles_kind { TROUBLES_ARCHIVE, TROUBLES_SCRUB, TROUBLES_QUORUM, TROUBLES_REGION, TROUBLES_KINDS };
+enum troubles_kind {
+	TROUBLES_ARCHIVE,
+	TROUBLES_SCRUB,
+	TROUBLES_QUORUM,
+	TROUBLES_REGION,
+	TROUBLES_REPLICAS,
+	TROUBLES_KINDS
+};
 
 struct troubles {
 	struct aa_trouble *list;

@@ -85,8 +85,14 @@ struct aa_node {
 	} load;                           /* as of the last pass of balancing */
 	uint64_t healthy_at;              /* when it was last up with a working disk (log_replicas.c) */
 	uint64_t up_at;                   /* when it was last up, as far as this epoch knows (node_admin.c) */
+	bool kept;                        /* the host was given it for the cluster file (discovery.c) */
 	bool marking;                     /* autoadmin's own change of `wanted` is on its way to the catalogue */
 };
+
+static inline bool node_has_joined(const struct aa_node *n)
+{
+	return n->attempt != NODE_NEVER_JOINED;
+}
 
 static inline bool node_is_connected(const struct aa_node *n)
 {

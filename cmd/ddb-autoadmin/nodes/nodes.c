@@ -1,6 +1,7 @@
 #include "nodes/nodes.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -36,6 +37,23 @@ bool nodes_all_known(const struct aa *a)
 		if (node_is_up(a->nodes->v[i]) && !a->nodes->v[i]->known)
 			return false;
 	return true;
+}
+
+size_t nodes_count_zones(const struct aa *a, bool (*counts)(const struct aa_node *n), size_t most)
+{
+	const char *zone[PX_MEMBERS_MAX];
+	size_t zones = 0;
+
+	for (size_t i = 0; i < a->nodes->n && zones < most; i++) {
+		const struct aa_node *n = a->nodes->v[i];
+		size_t k = 0;
+
+		while (k < zones && strcmp(zone[k], n->zone) != 0)
+			k++;
+		if (k == zones && counts(n))
+			zone[zones++] = n->zone;
+	}
+	return zones;
 }
 
 const char *nodes_wanted_name(enum node_wanted wanted)
@@ -119,6 +137,20 @@ void nodes_remove(struct aa *a, struct aa_node *n)
 	a->nodes->list_version++;
 }
 
+void nodes_note_lost(struct aa *a, const char *addr)
+{
+	struct nodes *all = a->nodes;
+
+	for (size_t i = 0; i < all->nlost; i++)
+		if (strcmp(all->lost[i], addr) == 0)
+			return;
+	if (all->nlost == CLUSTER_NODES_MAX) {
+		free(all->lost[0]);
+		memmove(all->lost, all->lost + 1, --all->nlost * sizeof *all->lost);
+	}
+	MEM_PUSH(all->lost, all->nlost, mem_str(addr));
+}
+
 static void free_node(struct aa_node *n)
 {
 	replicas_forget(n);
@@ -134,4 +166,7 @@ void nodes_fini(struct aa *a)
 	for (size_t i = 0; i < a->nodes->nremoved; i++)
 		free_node(a->nodes->removed[i]);
 	free(a->nodes->removed);
+	for (size_t i = 0; i < a->nodes->nlost; i++)
+		free(a->nodes->lost[i]);
+	free(a->nodes->lost);
 }

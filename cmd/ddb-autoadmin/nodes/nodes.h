@@ -13,6 +13,8 @@ struct nodes {
 	struct aa_node *by_incarnation; /* uthash of the same nodes */
 	struct aa_node **removed;       /* kept for the calls to them that have not ended */
 	size_t nremoved;
+	char **lost; /* the addresses of nodes that were removed as lost, oldest first */
+	size_t nlost;
 	uint32_t highest_number; /* that a node has or had */
 	uint64_t list_version;   /* grows with every change of v */
 	bool reported;           /* a status has arrived since the last reconciliation of all tables */
@@ -25,6 +27,7 @@ struct nodes {
  */
 struct aa_node *nodes_add(struct aa *a, const struct aa_node *like);
 void nodes_remove(struct aa *a, struct aa_node *n);
+void nodes_note_lost(struct aa *a, const char *addr);
 void nodes_fini(struct aa *a);
 void nodes_free_names(struct aa_node *n); /* name, zone and addr */
 
@@ -34,6 +37,8 @@ struct aa_node *nodes_by_number(const struct aa *a, uint32_t number);
 struct aa_node *nodes_by_name(const struct aa *a, struct bytes name);
 
 bool nodes_all_known(const struct aa *a); /* every node that is up has reported its groups */
+/* How many zones have a node that counts, up to `most`, which is at most PX_MEMBERS_MAX. */
+size_t nodes_count_zones(const struct aa *a, bool (*counts)(const struct aa_node *n), size_t most);
 const char *nodes_wanted_name(enum node_wanted wanted);
 
 #endif

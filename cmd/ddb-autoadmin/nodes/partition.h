@@ -6,6 +6,7 @@
 #include "proto/paxos.h"
 
 #define PARTITIONS_PER_TABLE_MAX 512
+#define PARTITION_REPLICAS 3 /* each in another zone */
 
 struct aa_partition {
 	/* As in the catalogue.  Later members are known only from the nodes' reports. */
@@ -38,6 +39,11 @@ struct aa_partition {
 		uint32_t new_member;  /* the last change of members that became an event ... */
 		uint64_t config_slot; /* ... and the configuration that it replaced */
 	} noted;                      /* by events_watch.c */
+
+	struct {
+		uint32_t joiner[PARTITION_REPLICAS], n; /* incarnations that are to become members */
+		bool spreads;                           /* afterwards it may get another leader */
+	} growth;                                       /* by growth.c */
 
 	uint64_t split_at;    /* when this autoadmin learned of the split from parent */
 	uint64_t stuck_bytes; /* its size when the leader said that it cannot be split */

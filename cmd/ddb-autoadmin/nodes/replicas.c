@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <uthash.h>
 
 #include "base/mem.h"
@@ -263,6 +264,13 @@ const struct replica_report *replicas_freshest(const struct aa *a, uint64_t grou
 		if (best == NULL || s->applied > best->applied)
 			best = s;
 	return best;
+}
+
+size_t replicas_copy_weight(const struct aa *a, uint64_t group)
+{
+	const struct replica_report *s = replicas_freshest(a, group);
+
+	return (size_t)MIN(1 + (s != NULL ? s->bytes >> 20 : 0), REPLICAS_COPY_BUDGET / 2);
 }
 
 bool replicas_exist(const struct aa *a, uint64_t group)

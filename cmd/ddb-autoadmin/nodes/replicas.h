@@ -52,6 +52,13 @@ const struct replica_report *replicas_freshest(const struct aa *a, uint64_t grou
 struct aa_node *replicas_leader(const struct aa *a, uint64_t group);                /* among nodes that are up */
 const struct replica_heat *replicas_heat(const struct replica_report *s);           /* if it has any at present */
 
+/*
+ * Many small replicas can be copied at a time, but only two large ones, because each of these loads two disks for long.
+ * So copies begin while the sum of their weights is below the budget.
+ */
+#define REPLICAS_COPY_BUDGET 32
+size_t replicas_copy_weight(const struct aa *a, uint64_t group);
+
 bool replicas_exist(const struct aa *a, uint64_t group);
 bool replicas_has_member(const struct replica_report *s, uint32_t incarnation); /* in the configuration of s */
 uint32_t replicas_log_member(const struct replica_report *s); /* the index of a log replica; s->nmembers: none */

@@ -131,6 +131,8 @@ size_t placement_zones(const struct placement_node *nodes, size_t n)
 
 static bool is_better_home(const struct placement_node *n, const struct placement_node *than)
 {
+	if (n->down != than->down)
+		return than->down;
 	return n->shunned != than->shunned ? n->shunned < than->shunned : n->load < than->load;
 }
 
@@ -139,6 +141,8 @@ static bool is_better_home(const struct placement_node *n, const struct placemen
  */
 static bool is_better_leader(const struct placement_node *n, const struct placement_node *than)
 {
+	if (n->down != than->down)
+		return than->down;
 	return n->leads + (n->shunned & PLANNER_SHUNS_HOT ? NODE_GROUPS_MAX : 0) <
 	       than->leads + (than->shunned & PLANNER_SHUNS_HOT ? NODE_GROUPS_MAX : 0);
 }

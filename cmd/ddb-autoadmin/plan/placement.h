@@ -12,6 +12,7 @@ struct placement_node {
 	const char *zone;
 	uint64_t load, leads; /* replicas, and first leaders among them; placement_group adds what it places */
 	unsigned shunned;     /* enum planner_shuns */
+	bool down;            /* it is a member only for want of zones, and gets its replica when it is back */
 };
 
 /*
@@ -36,7 +37,7 @@ void placement_cut(const struct aa_partition *p, uint64_t shares, struct buf *ke
 
 size_t placement_zones(const struct placement_node *nodes, size_t n); /* how many there are */
 /*
- * A node of each of at most `want` zones: one that is neither full nor hot if there is one, and of those the least
+ * A node of each of at most `want` zones: one that is up and neither full nor hot if there is one, and of those the least
  * loaded.  out[0] is the first leader.  Returns how many.
  */
 size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out);

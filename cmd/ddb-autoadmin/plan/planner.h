@@ -105,6 +105,7 @@ enum planner_reason {
 	PLANNER_SPACE, /* the disk of `from` is nearly full */
 	PLANNER_COUNT, /* `from` has more replicas or leaderships than `to` */
 	PLANNER_DRAIN, /* `from` is draining or lost; such steps are not the planner's own */
+	PLANNER_ZONE,  /* the group has another member in the zone of `from`; nor are these */
 };
 
 struct planner_step {

@@ -13,8 +13,6 @@
 #include "plan/placement.h"
 #include "tables/tables_index.h"
 
-#define REPLICAS 3
-
 void tables_make_fini(struct tables_new *new)
 {
 	for (size_t i = 0; i < new->n; i++) {
@@ -104,7 +102,8 @@ static struct placement_node load_of(struct aa *a, const struct aa_node *n)
 	struct placement_node p = { .incarnation = n->incarnation,
 		                    .zone = n->zone,
 		                    .leads = n->clock.verdict == MSG_CLOCK_FAR ? UINT32_MAX : 0,
-		                    .shunned = n->load.shunned };
+		                    .shunned = n->load.shunned,
+		                    .down = !node_is_up(n) };
 
 	p.leads += state_appointed(a, n->incarnation);
 	p.load = n->nreports + count_unreported(a, n);
@@ -131,29 +130,49 @@ static void add_candidate(struct aa *a, struct candidates *c, const struct aa_no
 		c->full = true;
 }
 
-/*
- * If too few zones have a node that can take a replica now, a node that is up will do in the others: it may report in a
- * moment, or its disk may recover, and the table serves on a quorum meanwhile.
- */
-static void find_candidates(struct aa *a, size_t parts, size_t zones, struct candidates *c)
+static bool is_active_and_up(const struct aa_node *n)
 {
-	size_t good;
+	return n->wanted == NODE_ACTIVE && node_is_up(n);
+}
 
-	for (size_t i = 0; i < a->nodes->n; i++)
-		if (node_can_take_replica(a->nodes->v[i]))
-			add_candidate(a, c, a->nodes->v[i], parts);
-	good = c->n;
-	if (placement_zones(c->v, good) >= zones)
-		return;
+static bool is_active_and_down(const struct aa_node *n)
+{
+	return n->wanted == NODE_ACTIVE && node_has_joined(n) && !node_is_up(n);
+}
+
+/* Add the nodes that are fit, of the zones that have no candidate yet.  only: of that zone alone, unless NULL. */
+static void add_zones(struct aa *a, struct candidates *c, bool (*is_fit)(const struct aa_node *n), const char *only,
+                      size_t parts)
+{
+	size_t before = c->n;
+
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		const struct aa_node *n = a->nodes->v[i];
-		bool covered = false;
+		bool wanted = is_fit(n) && (only == NULL || strcmp(n->zone, only) == 0);
 
-		for (size_t j = 0; j < good; j++)
-			covered |= strcmp(c->v[j].zone, n->zone) == 0;
-		if (!covered && node_is_up(n) && n->wanted == NODE_ACTIVE)
+		for (size_t j = 0; wanted && j < before; j++)
+			wanted = strcmp(c->v[j].zone, n->zone) != 0;
+		if (wanted)
 			add_candidate(a, c, n, parts);
 	}
+}
+
+/*
+ * If too few zones have a node that can take a replica now, a node that is up will do in the others: it may report in a
+ * moment, or its disk may recover.  Failing that, so does one that is down: it gets its replica when it is back, or is
+ * replaced like any member.  The table serves on a quorum meanwhile.  False: no quorum is up.
+ */
+static bool find_candidates(struct aa *a, size_t parts, size_t zones, const char *only, struct candidates *c)
+{
+	add_zones(a, c, node_can_take_replica, only, parts);
+	if (placement_zones(c->v, c->n) < zones)
+		add_zones(a, c, is_active_and_up, only, parts);
+	if (placement_zones(c->v, c->n) >= zones)
+		return true;
+	if (c->full || placement_zones(c->v, c->n) <= zones / 2)
+		return false;
+	add_zones(a, c, is_active_and_down, only, parts);
+	return true;
 }
 
 /*
@@ -166,7 +185,7 @@ static void place_partitions_on(struct placement_node *nodes, size_t n, size_t p
 	for (size_t i = 0; i < parts; i++) {
 		struct buf low = { 0 }, high = { 0 }, members = { 0 };
 		uint32_t m[PX_MEMBERS_MAX];
-		size_t got = placement_group(nodes, n, REPLICAS, c->group, m);
+		size_t got = placement_group(nodes, n, PARTITION_REPLICAS, c->group, m);
 
 		placement_range(i, parts, &low, &high);
 		for (size_t j = 0; j < got; j++)
@@ -193,24 +212,36 @@ static size_t count_new_partitions(const struct aa *a, const struct table *t, si
 }
 
 /*
- * A replica in each of three zones, or in all if there are fewer.  If a zone has no node that is up, the table is
- * refused, because it would begin without its redundancy.
+ * The zone of the catalogue's only replica, as long as the cluster cannot grow; else NULL.  A table in a second zone
+ * would be one more host whose death stops requests.
  */
+static const char *only_zone(const struct aa *a)
+{
+	const struct replica_report *s = replicas_newest(a, a->state->catalogue.group);
+	const struct aa_node *n = s != NULL && s->nmembers == 1 ? nodes_find(a, s->member[0]) : NULL;
+
+	if (n == NULL || n->wanted != NODE_ACTIVE ||
+	    nodes_count_zones(a, is_active_and_up, PARTITION_REPLICAS) == PARTITION_REPLICAS)
+		return NULL;
+	return n->zone;
+}
+
+static bool is_active(const struct aa_node *n)
+{
+	return is_active_and_up(n) || is_active_and_down(n);
+}
+
+/* A replica in each of three zones, or in all if there are fewer.  The others follow when there are (growth.h). */
 static enum result place_table(struct aa *a, const struct table *t, size_t splits, struct bytes *out)
 {
 	struct candidates *c = mem_new(sizeof *c);
+	const char *only = only_zone(a);
 	size_t parts = count_new_partitions(a, t, splits);
+	size_t zones = only != NULL ? 1 : nodes_count_zones(a, is_active, PARTITION_REPLICAS);
 	struct buf partitions = { 0 };
 	enum result r = RESULT_OK;
-	size_t n = 0, zones;
 
-	for (size_t i = 0; i < a->nodes->n; i++)
-		if (a->nodes->v[i]->attempt != NODE_NEVER_JOINED)
-			c->v[n++].zone = a->nodes->v[i]->zone;
-	zones = placement_zones(c->v, n);
-	zones = zones < REPLICAS ? zones : REPLICAS;
-	find_candidates(a, parts, zones, c);
-	if (placement_zones(c->v, c->n) < zones) {
+	if (zones == 0 || !find_candidates(a, parts, zones, only, c)) {
 		r = c->full ? RESULT_LIMIT : RESULT_UNAVAILABLE;
 	} else {
 		place_partitions_on(c->v, c->n, parts, &a->changes->next, &partitions);
@@ -238,7 +269,7 @@ enum result tables_make(struct aa *a, struct catalogue_write *w, struct bytes as
 	assert(new->n < ARRAY_LEN(new->v));
 	r = place_table(a, t, new->n == 0 ? new->splits : 0, &new->v[new->n].partitions);
 	*text = r == RESULT_LIMIT ? "Subscriber limit exceeded: the nodes have no room for more partitions"
-	                          : "a zone has no node that is up";
+	                          : "too few zones have a node that is up";
 	if (r != RESULT_OK)
 		return r;
 	new->v[new->n].definition = bytes_copy(t->definition);

@@ -326,6 +326,9 @@ void px_trimmed(struct px *px, uint64_t base); /* entries below base are gone */
 /* A snapshot of everything up to slot is durable; its log entries are gone. */
 void px_installed(struct px *px, uint64_t slot, const struct px_config *config, uint64_t now, struct px_actions *out);
 
+/* The snapshot that PX_DO_SNAPSHOT has asked for cannot begin yet: ask again at the next tick. */
+void px_snapshot_deferred(struct px *px, uint32_t replica);
+
 /* The slot of the configuration that governs `slot`, and that configuration (valid until the next step). */
 uint64_t px_governing(const struct px *px, uint64_t slot, const struct px_config **config);
 bool px_is_member(const struct px_config *c, uint32_t replica);

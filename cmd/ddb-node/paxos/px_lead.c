@@ -372,6 +372,14 @@ void px_retry(struct px *px, uint64_t now, struct px_actions *out)
 	}
 }
 
+void px_snapshot_deferred(struct px *px, uint32_t replica)
+{
+	struct px_progress *p = px_peer(px, replica);
+
+	if (p != NULL)
+		p->snapshot_at = 0;
+}
+
 /* --- holding a lease ---------------------------------------------------------------------------------------------- */
 
 static bool member_covers(const struct px *px, uint32_t replica)

@@ -51,6 +51,8 @@ static uint64_t first_needed(const struct node *n, const struct group *g, bool p
 		return 0;
 	if (peers && lagging < first)
 		first = lagging;
+	if (peers && g->config.n == 1 && n->now < g->joiner_until && g->joiner_from < first)
+		first = g->joiner_from;
 	if (n->now < g->archive_until && wal_bytes(n->wal) < n->opt.archive_bytes && g->archive_from < first)
 		first = g->archive_from;
 	for (uint64_t slot = first > g->log.base ? first : g->log.base; slot <= glog_top(&g->log); slot++) {

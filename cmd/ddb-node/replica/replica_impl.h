@@ -180,6 +180,7 @@ struct group {
 	bool checkpointing;
 	struct change_log change_log;
 	uint64_t archive_from, archive_until; /* the archive needs the log from that slot on, until that time */
+	uint64_t joiner_from, joiner_until;   /* so do future members (snap.c) */
 	struct install install;
 	struct repair *repair; /* owned; NULL: no repair is under way */
 	struct split split;

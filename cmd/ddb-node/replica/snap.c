@@ -15,7 +15,8 @@
 #define GENTLE_TICKS 1500u
 #define GENTLE_CHUNKS_MAX 16u
 #define SNAP_PATIENCE_US 3000000u
-#define REPAIR_PARTS 4u /* parts that repairs read in one tick */
+#define JOIN_US 60000000u /* after its snapshot, a future member is named in a configuration within this time */
+#define REPAIR_PARTS 4u   /* parts that repairs read in one tick */
 
 struct snap_out {
 	LIST_ENTRY(snap_out) next;
@@ -102,6 +103,21 @@ static struct snap_out *find_out(struct node *n, uint64_t group, uint32_t replic
 	return NULL;
 }
 
+/*
+ * The only replica of a group has no quorum of the next configuration before a future member has caught up, and writes
+ * wait for that.  So it keeps the log behind the snapshot: a second snapshot would take far longer.
+ */
+static void keep_log_for(struct node *n, const struct snap_out *s)
+{
+	struct group *g = replica_find(n, s->group);
+
+	if (g == NULL || g->config.n > 1)
+		return;
+	if (n->now >= g->joiner_until || s->meta.applied < g->joiner_from)
+		g->joiner_from = s->meta.applied + 1;
+	g->joiner_until = n->now + JOIN_US;
+}
+
 void snap_start(struct node *n, struct group *g, uint32_t replica)
 {
 	struct snap_out *s;
@@ -113,8 +129,12 @@ void snap_start(struct node *n, struct group *g, uint32_t replica)
 	}
 	LIST_FOREACH(s, &n->snaps, next)
 		busy++;
-	if (busy >= SNAP_OUT_MAX || find_out(n, g->id, replica) != NULL)
-		return; /* px asks again */
+	if (find_out(n, g->id, replica) != NULL)
+		return;
+	if (busy >= SNAP_OUT_MAX) {
+		px_snapshot_deferred(&g->px, replica);
+		return;
+	}
 	turn_changed(n, g);
 	s = mem_new(sizeof *s);
 	s->cursor = n->store.ops->snapshot(n->store.ctx, g->id, &s->meta);
@@ -130,6 +150,7 @@ void snap_start(struct node *n, struct group *g, uint32_t replica)
 	s->transfer = n->env.random(n->env.ctx) | 1;
 	s->heard = n->now;
 	LIST_INSERT_HEAD(&n->snaps, s, next);
+	keep_log_for(n, s);
 	metrics_add(&n->metrics.snapshots_sent, 1);
 	log_info("group %llu: sending replica %u a snapshot of slot %llu", (unsigned long long)g->id, replica,
 	         (unsigned long long)s->meta.applied);
@@ -442,6 +463,7 @@ void snap_tick(struct node *n)
 		if (n->now - s->heard > SNAP_PATIENCE_US) {
 			end_out(n, s);
 		} else if (s->gentle) {
+			keep_log_for(n, s);
 			s->allowed = chunks_a_tick(n, s);
 			send_window(n, s);
 		}

@@ -40,13 +40,42 @@ static void add_trouble(struct json_read *r, void *arg)
 	MEM_PUSH(s->troubles, s->troubles_n, t);
 }
 
+static void add_stalled(struct json_read *r, void *arg)
+{
+	struct cluster_state *s = arg;
+	struct cluster_state_drain d = { 0 };
+	const struct member m[] = { { "node", .text = &d.node }, { "why", .text = &d.why } };
+
+	members_read_object(r, m, ARRAY_LEN(m));
+	MEM_PUSH(s->stalled, s->stalled_n, d);
+}
+
+static void add_lost(struct json_read *r, void *arg)
+{
+	struct cluster_state *s = arg;
+	char *addr = NULL;
+
+	members_read_object(r, &(struct member){ "addr", .text = &addr }, 1);
+	MEM_PUSH(s->lost, s->lost_n, addr);
+}
+
+static void read_redundancy(struct json_read *r, struct cluster_state *s)
+{
+	members_read_object(r, &(struct member){ "remark", .text = &s->redundancy }, 1);
+	if (strcmp(s->redundancy, "-") == 0) {
+		free(s->redundancy);
+		s->redundancy = NULL;
+	}
+}
+
 static void add_replica(struct json_read *r, void *arg)
 {
 	struct cluster_state *s = arg;
 	struct cluster_state_partition *p = &s->partitions[s->partitions_n - 1];
-	struct cluster_state_replica x = { 0 };
+	struct cluster_state_replica x = { .voting = true };
 	const struct member m[] = { { "node", .text = &x.node },
 		                    { "up", .flag = &x.up },
+		                    { "voting", .flag = &x.voting },
 		                    { "committed", .number = &x.committed } };
 
 	members_read_object(r, m, ARRAY_LEN(m));
@@ -61,12 +90,17 @@ static void find_partitions(struct json_read *r, void *arg)
 	if (r->token == JSON_ARRAY) {
 		members_read_list(r, find_partitions, s);
 	} else if (r->token == JSON_OBJECT) {
+		uint64_t members = 0;
+
 		while (json_read_next(r) == JSON_KEY) {
-			bool replicas = bytes_is(r->str, "replicas");
+			bool replicas = bytes_is(r->str, "replicas"), counts = bytes_is(r->str, "members");
 
 			if (json_read_next(r) == JSON_ARRAY && replicas) {
-				MEM_PUSH(s->partitions, s->partitions_n, (struct cluster_state_partition){ 0 });
+				MEM_PUSH(s->partitions, s->partitions_n,
+				         (struct cluster_state_partition){ .members = members });
 				members_read_list(r, add_replica, s);
+			} else if (counts && r->token == JSON_NUMBER) {
+				members_read_value(r, &(struct member){ .number = &members });
 			} else {
 				find_partitions(r, s);
 			}
@@ -107,6 +141,12 @@ static void read_cluster(struct json_read *r, struct cluster_state *s)
 			members_read_list(r, add_trouble, s);
 		else if (list && bytes_is(name, "tables"))
 			members_read_list(r, add_table, s);
+		else if (list && bytes_is(name, "stalled_drains"))
+			members_read_list(r, add_stalled, s);
+		else if (list && bytes_is(name, "lost_nodes"))
+			members_read_list(r, add_lost, s);
+		else if (r->token == JSON_OBJECT && bytes_is(name, "redundancy"))
+			read_redundancy(r, s);
 		else
 			find_partitions(r, s);
 	}
@@ -164,12 +204,29 @@ void cluster_state_fini(struct cluster_state *s)
 	}
 	for (size_t i = 0; i < s->tables_n; i++)
 		free(s->tables[i]);
+	for (size_t i = 0; i < s->stalled_n; i++) {
+		free(s->stalled[i].node);
+		free(s->stalled[i].why);
+	}
+	for (size_t i = 0; i < s->lost_n; i++)
+		free(s->lost[i]);
+	free(s->stalled);
+	free(s->lost);
+	free(s->redundancy);
 	free(s->tables);
 	free(s->nodes);
 	free(s->partitions);
 	free(s->troubles);
 	buf_fini(&s->json);
 	*s = (struct cluster_state){ 0 };
+}
+
+const char *cluster_state_stalled(const struct cluster_state *s, const char *node)
+{
+	for (size_t i = 0; i < s->stalled_n; i++)
+		if (strcmp(s->stalled[i].node, node) == 0)
+			return s->stalled[i].why;
+	return NULL;
 }
 
 const struct cluster_state_node *cluster_state_node(const struct cluster_state *s, const char *name)

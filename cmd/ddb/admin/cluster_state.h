@@ -21,6 +21,7 @@ struct cluster_state_node {
 struct cluster_state_replica {
 	char *node;
 	bool up;
+	bool voting;        /* false: it is joining, or about to leave */
 	uint64_t committed; /* the last slot that it knows to be chosen */
 };
 
@@ -28,6 +29,11 @@ struct cluster_state_replica {
 struct cluster_state_partition {
 	struct cluster_state_replica *replicas;
 	size_t replicas_n;
+	uint64_t members; /* also those that have reported no replica; 0: autoadmin does not say */
+};
+
+struct cluster_state_drain { /* one that does not get on */
+	char *node, *why;
 };
 
 struct cluster_state_trouble {
@@ -43,7 +49,10 @@ struct cluster_state {   /* zeroed is empty; all strings and arrays are owned */
 	struct cluster_state_partition *partitions;
 	struct cluster_state_trouble *troubles;
 	char **tables; /* their names */
-	size_t nodes_n, partitions_n, troubles_n, tables_n;
+	struct cluster_state_drain *stalled;
+	char **lost; /* the addresses of nodes that were removed as lost */
+	size_t nodes_n, partitions_n, troubles_n, tables_n, stalled_n, lost_n;
+	char *redundancy; /* why data has fewer than three replicas, if that is no trouble; else NULL */
 };
 
 /* Both replace *s, which must be empty or parsed, and leave it empty on failure. */
@@ -54,5 +63,6 @@ int cluster_state_fetch(struct cluster_state *s, struct rpc *l, const struct clu
 void cluster_state_fini(struct cluster_state *s); /* leaves *s empty */
 
 const struct cluster_state_node *cluster_state_node(const struct cluster_state *s, const char *name); /* or NULL */
+const char *cluster_state_stalled(const struct cluster_state *s, const char *node); /* why its drain is; or NULL */
 
 #endif

@@ -19,10 +19,10 @@ static bool needs_node(const struct cluster_state_partition *p, const char *node
 
 	for (size_t i = 0; i < p->replicas_n; i++)
 		if (strcmp(p->replicas[i].node, node) == 0)
-			member = true;
+			member = p->replicas[i].voting;
 		else
-			others += keeps_up(p, &p->replicas[i]);
-	return member && others <= p->replicas_n / 2;
+			others += p->replicas[i].voting && keeps_up(p, &p->replicas[i]);
+	return member && others <= (p->members > 0 ? p->members : p->replicas_n) / 2;
 }
 
 unsigned node_safe(const struct cluster_state *s, const char *node, struct buf *why)

@@ -116,15 +116,16 @@ static bool may_stop_nodes(const struct job *j)
 	struct children all;
 	bool stops_node = false;
 
-	if (j->force || cluster_replicas(&j->cluster) > 1)
+	if (j->force || cluster_replicas(&j->cluster) > 2)
 		return true;
 	children_list(j->supervisor, &all);
 	for (size_t i = 0; i < all.n; i++)
 		stops_node |= strncmp(all.v[i].name, "node-", 5) == 0 && strcmp(all.v[i].dir, j->dir) != 0;
 	children_fini(&all);
 	if (stops_node)
-		log_err("this cluster has one replica, so its tables do not serve while a node restarts; "
-		        "nothing was changed, and --force accepts that pause");
+		log_err("this cluster has %s, so its tables do not serve while a node restarts; "
+		        "nothing was changed, and --force accepts that pause",
+		        cluster_replicas(&j->cluster) == 1 ? "one replica" : "only two zones");
 	return !stops_node;
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "admin/node_safe.h"
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -27,6 +28,8 @@
 #define ASK_MS_MAX 10000   /* for an active autoadmin */
 #define START_MS_MAX 30000 /* of a new process */
 #define STOP_MS_MAX 15000
+#define STALL_MS 2000     /* an election or a restart holds a drain up for less */
+#define DOWN_MS_MAX 15000 /* a drain waits this long for its node to come back */
 
 struct job {
 	char *home;
@@ -80,15 +83,14 @@ static int check_answer(const struct job *j, const struct msg_admin_done *m)
 	return code_of((enum result)m->result);
 }
 
-/* *left: replicas that must still leave the node.  A node that autoadmin does not know is down and has none. */
-static int poll_node(struct job *j, bool *up, uint64_t *left)
+/* A node that autoadmin does not know is down. */
+static int poll_node(struct job *j, bool *up)
 {
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 	const struct cluster_state_node *n = cluster_state_node(&s, j->name);
 
 	*up = n != NULL && n->up;
-	*left = n != NULL ? n->to_move : 0;
 	cluster_state_fini(&s);
 	return code;
 }
@@ -193,7 +195,6 @@ static int add_node(struct job *j)
 	char *addr = j->addr == NULL ? mem_fmt("unix:run/node-%s.sock", j->name) : NULL;
 	struct item_build b;
 	bool up = false;
-	uint64_t left;
 	struct msg_admin_done done;
 	struct msg_node m;
 	int code;
@@ -209,7 +210,7 @@ static int add_node(struct job *j)
 	code = check_answer(j, &done);
 	if (code == 0)
 		code = msg_get_node(done.body, &m, MSG_VERSION) ? add_to_cluster_file(j, &m) : DDB_EXIT_UNAVAILABLE;
-	while (code == 0 && !j->no_wait && (code = poll_node(j, &up, &left)) == 0 && !up) {
+	while (code == 0 && !j->no_wait && (code = poll_node(j, &up)) == 0 && !up) {
 		if (!rpc_retry(j->rpc, &w)) {
 			log_err("%s: not up after %d s; its log is %s/log/node-%s.log", j->name, START_MS_MAX / 1000,
 			        j->home, j->name);
@@ -222,25 +223,69 @@ static int add_node(struct job *j)
 	return code;
 }
 
-static int drain_node(struct job *j)
+/* What `ddb node drain` waits for. */
+struct drain {
+	uint64_t left;   /* replicas that must still leave the node */
+	uint64_t up_at;  /* when the node was last seen up */
+	char *why;       /* the drain does not get on; NULL: it does */
+	uint64_t why_at; /* since when; UINT64_MAX: the user has been told */
+};
+
+/* A node that autoadmin does not know has no replicas. */
+static int poll_drain(struct job *j, struct drain *d)
+{
+	struct cluster_state s = { 0 };
+	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
+	const struct cluster_state_node *n = cluster_state_node(&s, j->name);
+	const char *why = cluster_state_stalled(&s, j->name);
+
+	d->left = n != NULL ? n->to_move : 0;
+	if (n != NULL && n->up)
+		d->up_at = clock_ms();
+	if (why == NULL || d->why == NULL || strcmp(why, d->why) != 0) {
+		free(d->why);
+		d->why = why != NULL ? mem_str(why) : NULL;
+		d->why_at = clock_ms();
+	}
+	cluster_state_fini(&s);
+	return code;
+}
+
+static int await_drain(struct job *j)
 {
 	struct wait w = wait_begin(WAIT_FOREVER, WAIT_CLUSTER);
-	bool terminal = isatty(STDERR_FILENO);
+	struct drain d = { .up_at = clock_ms() };
+	int code;
+
+	while ((code = poll_drain(j, &d)) == 0 && d.left > 0) {
+		if (d.why != NULL && clock_ms() - STALL_MS >= d.why_at) {
+			log_warn("%s: the drain waits: %s", j->name, d.why);
+			d.why_at = UINT64_MAX;
+		}
+		if (clock_ms() >= d.up_at + DOWN_MS_MAX) {
+			log_err("%s: still down after %d s; the drain goes on without this command", j->name,
+			        DOWN_MS_MAX / 1000);
+			code = DDB_EXIT_INCOMPLETE;
+			break;
+		}
+		if (isatty(STDERR_FILENO))
+			log_progress("%s: replicas left: %llu", j->name, (unsigned long long)d.left);
+		rpc_retry(j->rpc, &w);
+	}
+	free(d.why);
+	return code;
+}
+
+static int drain_node(struct job *j)
+{
 	struct buf answer = { 0 };
-	uint64_t left;
-	bool up;
 	struct msg_admin_done done;
 	int code;
 
 	call_autoadmin(j, j->cancel ? "node-activate" : "node-drain", BYTES_NONE, &answer, &done);
 	code = check_answer(j, &done);
-	while (code == 0 && !j->cancel && !j->no_wait && (code = poll_node(j, &up, &left)) == 0 && left > 0) {
-		if (terminal)
-			log_progress("%s: replicas left: %llu", j->name, (unsigned long long)left);
-		rpc_retry(j->rpc, &w);
-	}
 	buf_fini(&answer);
-	return code;
+	return code != 0 || j->cancel || j->no_wait ? code : await_drain(j);
 }
 
 /* Does its socket still exist?  False for a network address, which cannot be checked from here. */

@@ -21,6 +21,7 @@
 #include "status/commands.h"
 
 #define WAIT_MS 3000
+#define DEAD_WAIT_MS 300 /* for the processes of a host that autoadmin does not reach either */
 
 static char *version_of(struct bytes metrics)
 {
@@ -99,10 +100,28 @@ static void read_autoadmins(struct status *s, const struct rpc_fanout *asks, siz
 	}
 }
 
+struct asking {
+	struct status *s;
+	const struct rpc_fanout *asks; /* n processes, then the autoadmins */
+	size_t n, admins;
+};
+
+static bool are_only_dead_left(void *arg)
+{
+	const struct asking *a = arg;
+
+	read_autoadmins(a->s, a->asks + a->n, a->admins);
+	for (size_t i = 0; i < a->n + a->admins; i++)
+		if (!a->asks[i].answered && !status_hosts_is_dead(a->s, a->asks[i].addr))
+			return false;
+	return true;
+}
+
 static void collect(struct status *s)
 {
 	size_t admins = s->cluster.autoadmin.n, n;
 	struct rpc_fanout *asks = rpc_fanout_everyone(s->home, &s->cluster, MSG_metrics, &n);
+	struct rpc_fanout_pool *pool;
 
 	s->processes = mem_new(n * sizeof *s->processes);
 	s->processes_n = n;
@@ -112,7 +131,10 @@ static void collect(struct status *s)
 	 */
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
 	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, "status", BYTES_NONE);
-	rpc_fanout_all(s->home, &s->cluster, asks, n + admins, WAIT_MS);
+	pool = rpc_fanout_open(s->home, &s->cluster, 0);
+	rpc_fanout_cut_short(pool, DEAD_WAIT_MS, are_only_dead_left, &(struct asking){ s, asks, n, admins });
+	rpc_fanout_again(pool, asks, n + admins, WAIT_MS);
+	rpc_fanout_close(pool);
 	for (size_t i = 0; i < n; i++) {
 		struct msg_metrics_text m;
 
@@ -129,6 +151,7 @@ static void collect(struct status *s)
 	}
 	read_autoadmins(s, asks + n, admins);
 	rpc_fanout_free(asks, n + admins);
+	status_hosts_forget_removed(s);
 	status_find_troubles(s);
 }
 
@@ -194,6 +217,20 @@ static void log_problems(const struct status *s)
 		log_warn("%.*s", BYTES_ARG(s->why));
 }
 
+/* What is worth knowing, and no problem. */
+static void log_notes(const struct status *s)
+{
+	if (s->state.active && !s->state.balancing)
+		log_info("note: balancing is off; `ddb node balance on` switches it on");
+	if (s->state.redundancy != NULL)
+		log_info("note: %s", s->state.redundancy);
+	for (size_t i = 0; i < s->state.stalled_n; i++)
+		log_info("note: the drain of node %s waits: %s", s->state.stalled[i].node, s->state.stalled[i].why);
+	for (size_t i = 0; i < s->gone_n; i++)
+		log_info("note: %s was removed from the cluster; its line in %s/cluster can be deleted", s->gone[i],
+		         s->home);
+}
+
 static int exit_code(const struct status *s)
 {
 	if (s->up == 0)
@@ -232,8 +269,8 @@ static int show(struct status *s, bool json)
 		status_show_text(s, (double)clock_wall_us() / 1e6, &out);
 	}
 	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
-	if (!json && s->state.active && !s->state.balancing)
-		log_info("note: balancing is off; `ddb node balance on` switches it on");
+	if (!json)
+		log_notes(s);
 	if (!json && out.n > 0)
 		log_problems(s);
 	buf_fini(&out);
@@ -252,6 +289,9 @@ static void free_status(struct status *s)
 		free(s->regions[i].home);
 		free(s->regions[i].endpoint);
 	}
+	for (size_t i = 0; i < s->gone_n; i++)
+		free(s->gone[i]);
+	free(s->gone);
 	free(s->processes);
 	free(s->regions);
 	status_free_troubles(s);

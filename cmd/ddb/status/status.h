@@ -1,6 +1,6 @@
 /*
  * status: the state of `ddb status`.  status.c collects it, status_trouble.c finds what is wrong, status_verdict.c sums
- * that up, and status_show.c prints it.
+ * that up, and status_show.c prints it.  status_hosts.c knows which hosts are dead.
  */
 #ifndef DDB_STATUS_STATUS_H
 #define DDB_STATUS_STATUS_H
@@ -44,6 +44,8 @@ struct status {
 	bool in_memory;   /* `ddb up --in-memory` runs the home */
 	struct status_process *processes;
 	size_t processes_n, up;
+	char **gone; /* addresses in the cluster file that were removed from the cluster; they are no processes */
+	size_t gone_n;
 	struct cluster_state state;      /* from autoadmin; empty if none has answered */
 	struct buf why;                  /* why state is empty */
 	struct status_trouble *troubles; /* what is wrong, apart from processes that do not answer */
@@ -59,6 +61,11 @@ struct status {
 void status_trouble(struct status *s, const char *kind, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 void status_find_troubles(struct status *s); /* from the metrics, autoadmin's state and the home's files */
 void status_free_troubles(struct status *s);
+
+/* By the active autoadmin's report: is addr on another host, whose nodes are all down or were removed as lost? */
+bool status_hosts_is_dead(const struct status *s, const char *addr);
+/* Move the processes that were removed with a node or its host from s->processes to s->gone. */
+void status_hosts_forget_removed(struct status *s);
 
 bool status_verdict_all_answer(const struct status *s); /* every process does, and autoadmin hears every node */
 bool status_verdict_is_healthy(const struct status *s); /* and there is no trouble */

@@ -1,0 +1,160 @@
+#include "balance/redundancy.h"
+
+#include <sys/param.h>
+
+#include "balance/group_view.h"
+#include "balance/rebalance.h"
+#include "catalog/lease.h"
+#include "events/troubles.h"
+#include "json/json.h"
+#include "nodes/nodes.h"
+
+#define COUNT_MS 1000
+#define COUNT_REST 100 /* the pause after a count, in multiples of its CPU time */
+#define SPLIT_MS 3000  /* all members have reported the child of a split within this time */
+#define NEW_SLOTS 16   /* a group that has applied no more is still coming up, and its reports lag */
+
+struct census {
+	size_t partitions;
+	size_t lacking;  /* those of them that lack a member, or a member its rows */
+	size_t lost;     /* those of the lacking that have lost a member */
+	size_t away;     /* those of the others that have a replica on a node that is down */
+	uint32_t fewest; /* replicas that are up and have their rows, of any partition */
+	size_t zones;    /* that have a node which is meant to take replicas */
+	size_t zones_up; /* that have one which can */
+	bool all_up;     /* nodes */
+};
+
+static bool is_young(const struct aa *a, const struct group_view *g)
+{
+	if (g->p->parent != 0)
+		return g->p->split_at != 0 && a->now < g->p->split_at + SPLIT_MS;
+	return g->s->config_slot == 0 && replicas_freshest(a, g->p->group)->applied <= NEW_SLOTS;
+}
+
+static bool has_rows(const struct aa *a, const struct group_view *g, const struct aa_node *n)
+{
+	const struct replica_report *s = replicas_on(n, g->p->group);
+
+	return !n->known || is_young(a, g) || (s != NULL && s->role != PX_LOG && s->applied > 0);
+}
+
+/* A log replica stands in for a node that is down, if there is one. */
+static void count_group(struct aa *a, void *arg, struct group_view *g)
+{
+	struct census *c = arg;
+	uint32_t sound = 0, away = 0, retired = 0;
+
+	for (uint32_t i = 0; i < g->n; i++)
+		if (g->node[i] == NULL)
+			retired++;
+		else if (g->s->roles[i] == PX_LOG)
+			away += !c->all_up;
+		else if (!node_is_up(g->node[i]))
+			away++;
+		else
+			sound += has_rows(a, g, g->node[i]);
+	c->partitions++;
+	c->lacking += sound + away < PARTITION_REPLICAS;
+	c->lost += retired > 0;
+	c->away += sound + away >= PARTITION_REPLICAS && away > 0;
+	c->fewest = MIN(c->fewest, sound);
+}
+
+static bool is_active(const struct aa_node *n)
+{
+	return node_has_joined(n) && n->wanted == NODE_ACTIVE;
+}
+
+static bool is_available(const struct aa_node *n)
+{
+	return is_active(n) && node_is_up(n) && !n->sick;
+}
+
+static struct census take_census(struct aa *a)
+{
+	struct census c = { .fewest = PARTITION_REPLICAS,
+		            .zones = nodes_count_zones(a, is_active, PARTITION_REPLICAS),
+		            .zones_up = nodes_count_zones(a, is_available, PARTITION_REPLICAS),
+		            .all_up = true };
+
+	for (size_t i = 0; i < a->nodes->n; i++)
+		c.all_up &= node_is_up(a->nodes->v[i]) || !node_has_joined(a->nodes->v[i]);
+	group_view_each(a, count_group, &c);
+	return c;
+}
+
+static bool is_trouble(const struct census *c)
+{
+	return c->lacking > 0 && (c->lost > 0 || c->zones == PARTITION_REPLICAS);
+}
+
+static void explain_trouble(const struct census *c, struct buf *out)
+{
+	buf_fmt(out, "%zu of %zu partitions have fewer than three replicas", c->lacking, c->partitions);
+	if (c->zones < PARTITION_REPLICAS)
+		buf_str(out, ", because a node was removed: add a node in a zone that has none");
+	else if (c->zones_up < PARTITION_REPLICAS)
+		buf_str(out, "; they get the others when each of three zones has a node that is up");
+	else
+		buf_str(out, "; the others are being copied, and nothing needs to be done");
+}
+
+static void explain_remark(const struct aa *a, const struct census *c, struct buf *out)
+{
+	if (c->lacking > 0 && c->zones == 1 && a->nodes->n == 1)
+		buf_str(out, "the data has one replica; it gets three when three zones have a node");
+	else if (c->lacking > 0)
+		buf_fmt(out,
+		        "the data has fewer than three replicas, because the nodes are in %s and a partition has one "
+		        "replica in a zone; it gets three when three zones have a node",
+		        c->zones > 1 ? "two zones" : "one zone");
+	else if (c->away > 0)
+		buf_fmt(out,
+		        "%zu of %zu partitions have a replica on a node that is down; if that node will not come back, "
+		        "add another and run `ddb node remove --lost NAME`",
+		        c->away, c->partitions);
+}
+
+static struct census update_trouble(struct aa *a)
+{
+	struct census c = take_census(a);
+	struct buf text = { 0 };
+
+	if (is_trouble(&c))
+		explain_trouble(&c, &text);
+	troubles_set(a, TROUBLES_REPLICAS, BYTES_LIT(""), buf_view(&text));
+	buf_fini(&text);
+	return c;
+}
+
+void redundancy_tick(struct aa *a)
+{
+	uint64_t began = aa_cpu_ms(a);
+
+	if (!lease_active(a) || a->now < a->rebalance->census_at)
+		return;
+	update_trouble(a);
+	a->rebalance->census_at = a->now + COUNT_MS + aa_rest_ms(aa_cpu_ms(a) - began, COUNT_REST);
+}
+
+void redundancy_write(struct aa *a, struct json_write *w)
+{
+	struct buf remark = { 0 };
+	struct census c;
+
+	if (!lease_active(a) || !replicas_exist(a, a->state->catalogue.group))
+		return;
+	c = update_trouble(a);
+	if (!is_trouble(&c))
+		explain_remark(a, &c, &remark);
+	json_write_name(w, "redundancy");
+	json_write_object(w);
+	json_write_name(w, "replicas"), json_write_u64(w, c.fewest);
+	json_write_name(w, "partitions"), json_write_u64(w, c.partitions);
+	json_write_name(w, "short"), json_write_u64(w, c.lacking + c.away);
+	if (remark.n > 0)
+		json_write_name(w, "remark"), json_write_string(w, buf_view(&remark));
+	json_write_object_end(w);
+	buf_fini(&remark);
+}
