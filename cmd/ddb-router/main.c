@@ -5,6 +5,7 @@
 #include "api/api.h"
 #include "api/api_queue.h"
 #include "api_ops.h"
+#include "audit/audit.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -44,6 +45,7 @@ static const struct opt opts[] = {
 	ORIGIN_CHECK_OPTS(router.origin_check),
 	ORIGIN_CHECK_LOCAL_OPTS(router.origin_check),
 	OPT_FLAG(0, "no-throttle", "do not enforce the throughput limits of tables", &no_throttle),
+	OPT_FLAG(0, "audit-all", "put every request into the audit log, also those for items", &router.audit_all),
 	THROUGHPUT_LIMITS_OPTS(router.limits),
 	OPT_STR(0, "tls-listen", "HOST:PORT", "serve HTTPS there, and plain HTTP at --listen", &tls_where),
 	OPT_STR(0, "tls-cert", "FILE", "certificate chain, PEM", &tls_cert),
@@ -84,6 +86,7 @@ static void on_tick(uv_timer_t *t)
 {
 	(void)t;
 	reload();
+	audit_tick(router.audit);
 	op_stream_tails_tick(router.tails, clock_ms());
 }
 
@@ -100,6 +103,7 @@ static void print_metrics(void *arg, struct buf *out)
 	(void)arg;
 	api_metrics(router.api, out);
 	listen_metrics(&servers, out);
+	audit_metrics(router.audit, out);
 	forward_metrics(forward, out);
 	throttle_metrics(&router, out);
 }
@@ -269,6 +273,7 @@ static int serve(void)
 	router.account = cluster_account(&d.cluster);
 	router.peers = &cluster_file.now;
 	router.ttl_change_ms = ttl_change_ms;
+	router.audit = audit_open(d.home);
 	route_init(&router);
 	router.memds = listen_dial(&d, &d.cluster.memds, NET_MEMDS, "memds");
 	router.autoadmin = listen_dial(&d, &d.cluster.autoadmin, NET_AUTOADMIN, "autoadmin");
@@ -342,6 +347,7 @@ int main(int argc, char **argv)
 	route_fini(&router);
 	share_close(&share);
 	api_free(router.api);
+	audit_close(router.audit);
 	forward_free(forward);
 	ready_free(ready);
 	throttle_free(router.throttle);

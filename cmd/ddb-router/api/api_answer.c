@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/api_answer.h"
+#include "api/api_audit.h"
 #include "api/api_impl.h"
 
 #define MESSAGE_MAX ((size_t)EXPR_MESSAGE_BYTES_MAX + 4096)
@@ -48,6 +49,7 @@ static void write_error(struct api *a, const char *space, const char *type, cons
 	struct json_write *w = begin_object(a);
 	char whole[160];
 
+	a->error = type;
 	snprintf(whole, sizeof whole, "%s%s", space, type);
 	json_write_name(w, "__type");
 	json_write_str(w, whole);
@@ -77,6 +79,14 @@ struct json_write *api_begin(struct api_req *q)
 	return begin_object(q->api);
 }
 
+static void answer_and_end(struct api_req *q, int status, struct bytes body)
+{
+	if (q->r->audit != NULL)
+		api_audit_end(q, status, q->api->error);
+	send_json(q->http, status, body);
+	api_ended(q, status);
+}
+
 static void send_and_end(struct api_req *q, int status)
 {
 	struct api *a = q->api;
@@ -87,8 +97,7 @@ static void send_and_end(struct api_req *q, int status)
 		json_write_object_end(&a->w);
 		status = 500;
 	}
-	send_json(q->http, status, buf_view(&a->out));
-	api_ended(q, status);
+	answer_and_end(q, status, buf_view(&a->out));
 }
 
 void api_end(struct api_req *q)
@@ -98,8 +107,7 @@ void api_end(struct api_req *q)
 
 void api_answer_json(struct api_req *q, struct bytes body)
 {
-	send_json(q->http, 200, body);
-	api_ended(q, 200);
+	answer_and_end(q, 200, body);
 }
 
 void api_answer_nothing(struct api_req *q)

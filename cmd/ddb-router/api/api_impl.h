@@ -28,6 +28,7 @@ struct api {
 	unsigned pooled, inflight, inflight_max;
 	struct buf out, scratch; /* out: the answer; scratch: see api_scratch */
 	struct json_write w;
+	const char *error; /* the type of the error in out */
 	struct api_op_table ops;
 	struct api_op_metrics *op_metrics; /* one for each row of ops */
 	struct traffic *traffic;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/api_audit.h"
 #include "api/api_impl.h"
 #include "api/legacy.h"
 #include "base/clock.h"
@@ -37,6 +38,7 @@ void api_req_free(struct api_req *q)
 	buf_fini(&q->values);
 	buf_fini(&q->failed);
 	buf_fini(&q->invalid);
+	buf_fini(&q->audited);
 	buf_fini(&q->throttled.resource);
 	for (size_t i = 0; i < API_PROGS; i++)
 		buf_fini(&q->progs[i]);
@@ -63,6 +65,8 @@ static void return_to_pool(struct api *a, struct api_req *q)
 	memset(q->prog, 0, sizeof q->prog);
 	q->names_n = 0;
 	q->for_tables = 0;
+	q->audited.n = 0;
+	q->denial_audited = false;
 	q->subst.names_n = q->subst.values_n = q->subst.bytes = 0;
 	q->subst.program = 0;
 	q->subst.sealed = false;
@@ -99,6 +103,8 @@ void api_count_table(struct api_req *q, const struct route_table *t)
 {
 	uint16_t of = (uint16_t)traffic_of(q->api->traffic, t->table.name, q->start_us / 1000);
 
+	if (q->r->audit_all)
+		api_audit_table(q, t->table.name);
 	for (unsigned i = 0; i < q->for_tables; i++)
 		if (q->for_table[i] == of)
 			return;

@@ -73,6 +73,8 @@ struct api_req {
 
 	uint16_t for_table[API_TABLES_MAX]; /* the tables whose metrics count this request (traffic.h) */
 	unsigned for_tables;
+	struct buf audited;  /* its resources, for the audit log (api_audit.h) */
+	bool denial_audited; /* that has a line on why it is refused */
 
 	/* An inner request (api_inner) sends no answer.  This function gets its outcome. */
 	void (*on_outcome)(void *arg, const struct api_outcome *o);

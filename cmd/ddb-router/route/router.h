@@ -22,6 +22,7 @@
 
 struct api;
 struct api_queue;
+struct audit;
 struct hot_keys;
 struct op_stream_queue;
 struct op_stream_tails;
@@ -71,6 +72,8 @@ struct router {
 	/* the timestamp of the ledger's last answer, and clock_us when it was asked; 0: none yet */
 	uint64_t ledger_us, ledger_at_us;
 	struct router_metrics metrics;
+	struct audit *audit;             /* NULL: there is no audit log */
+	bool audit_all;                  /* it gets every request */
 	struct throttle *throttle;       /* NULL: no throttling */
 	struct hot_keys *hot_keys;       /* NULL: not counted */
 	struct op_stream_tails *tails;   /* cached records of streams; NULL: no cache */

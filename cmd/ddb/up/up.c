@@ -233,6 +233,8 @@ static void add_router(struct up *u, unsigned number)
 		up_child_text(c, "--tls-password", u->tls.password);
 	}
 	up_child_time(c, "--ttl-change", u->ttl_change_ms);
+	if (u->audit_all)
+		up_child_arg(c, "--audit-all");
 	up_child_time(c, "--drain-wait", u->drain_wait_ms);
 	up_child_guard(c, &u->guard);
 	up_child_limits(c, &u->limits);
@@ -535,6 +537,7 @@ int up_run(int argc, char **argv)
 		OPT_MS(0, "drain-wait", "TIME",
 		       "at shutdown, fail health checks for this long before refusing requests (0)", &u.drain_wait_ms,
 		       0, 30000),
+		OPT_FLAG(0, "audit-all", "put every request into the audit log, also those for items", &u.audit_all),
 		OPT_MS(0, "ttl-change", "TIME", "least time between two changes of a table's time to live (1h)",
 		       &u.ttl_change_ms, 0, 86400000),
 		OPT_MS(0, "scrub", "TIME", "verify all data once in this time, in small steps; 0: never (7d)",

@@ -78,7 +78,8 @@ struct up {
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);
 	const void *greet_arg;
 	struct throughput_limits limits; /* 0: not given */
-	bool throttle, no_throttle;      /* throttle: in this and all later runs; no_throttle: in this run */
+	bool audit_all;
+	bool throttle, no_throttle; /* throttle: in this and all later runs; no_throttle: in this run */
 	const char *log_level;
 	uint64_t collection_bytes;                                       /* or UP_UNSET */
 	uint64_t drain_wait_ms;                                          /* of the router */

@@ -1,0 +1,100 @@
+#include "audit/audit_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+
+static void close_quietly(int fd)
+{
+	int saved = errno;
+
+	if (fd >= 0)
+		close(fd);
+	errno = saved;
+}
+
+/* A command that root runs must not leave a file to which the cluster's own user cannot append. */
+static int open_file(int dir, const char *name, struct stat *st)
+{
+	const int flags = O_RDWR | O_APPEND | O_CLOEXEC | O_NOFOLLOW;
+	int fd = openat(dir, name, flags | O_CREAT | O_EXCL, 0600);
+	bool gives_away = fd >= 0 && geteuid() == 0 && fstat(dir, st) == 0 && st->st_uid != 0;
+
+	if (fd < 0 && errno == EEXIST)
+		fd = openat(dir, name, flags | O_CREAT, 0600);
+	if (fd >= 0 && (!gives_away || fchown(fd, st->st_uid, st->st_gid) == 0) && fstat(fd, st) == 0)
+		return fd;
+	close_quietly(fd);
+	return -1;
+}
+
+/* Whoever gets the lock, and finds the file still under its name, rotates it.  The others go on appending to it. */
+static void rotate(int dir, const char *name, int fd, const struct stat *st)
+{
+	char older[NAME_MAX + 1], newer[NAME_MAX + 1];
+	struct stat named;
+
+	if (flock(fd, LOCK_EX | LOCK_NB) != 0 || fstatat(dir, name, &named, 0) != 0 || named.st_ino != st->st_ino)
+		return;
+	for (int i = AUDIT_FILE_KEPT; i > 0; i--) {
+		snprintf(older, sizeof older, "%s.%d", name, i);
+		snprintf(newer, sizeof newer, "%s.%d", name, i - 1);
+		renameat(dir, i > 1 ? newer : name, dir, older);
+	}
+}
+
+/* A crash may have torn the last line.  If another process is in the middle of its write, an empty line results. */
+static bool is_torn(int fd, off_t size)
+{
+	char last;
+
+	return size > 0 && pread(fd, &last, 1, size - 1) == 1 && last != '\n';
+}
+
+/* One system call, so that the lines of two processes never mix.  On a full disk a part is taken back. */
+static int append(int fd, off_t size, struct bytes lines)
+{
+	char newline = '\n';
+	struct iovec parts[] = { { &newline, is_torn(fd, size) }, { (void *)lines.p, lines.n } };
+	ssize_t n = writev(fd, parts, ARRAY_LEN(parts));
+	struct stat st;
+
+	if (n < 0)
+		return -1;
+	if ((size_t)n == parts[0].iov_len + lines.n)
+		return 0;
+	if (fstat(fd, &st) == 0 && st.st_size == lseek(fd, 0, SEEK_CUR) && ftruncate(fd, st.st_size - n) != 0)
+		return -1;
+	errno = ENOSPC;
+	return -1;
+}
+
+int audit_file_append(const char *home, const char *name, struct bytes lines)
+{
+	char *path = mem_fmt("%s/log", home);
+	int dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC), fd, rc = -1;
+	struct stat st;
+
+	if (dir < 0 && errno == ENOENT && (mkdir(path, 0700) == 0 || errno == EEXIST))
+		dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	fd = dir >= 0 ? open_file(dir, name, &st) : -1;
+	if (fd >= 0 && st.st_size >= AUDIT_FILE_BYTES_MAX) {
+		rotate(dir, name, fd, &st);
+		close(fd);
+		fd = open_file(dir, name, &st);
+	}
+	if (fd >= 0)
+		rc = append(fd, st.st_size, lines);
+	close_quietly(fd);
+	close_quietly(dir);
+	free(path);
+	return rc;
+}
