@@ -3,7 +3,7 @@
 #define ROUTER_API_API_IMPL_H
 
 #include "api/api_req.h"
-#include "api/traffic.h"
+#include "route/traffic.h"
 #include "aws/cred.h"
 #include "aws/sigv4.h"
 

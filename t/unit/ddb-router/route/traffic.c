@@ -1,5 +1,5 @@
-/* cmd/ddb-router/api/traffic.c: counters for some tables, and what becomes of the others. */
-#include "cmd/ddb-router/api/traffic.h"
+/* cmd/ddb-router/route/traffic.c: counters for some tables, and what becomes of the others. */
+#include "cmd/ddb-router/route/traffic.h"
 
 #include "check.h"
 

@@ -1,4 +1,4 @@
-#include "api/traffic.h"
+#include "route/traffic.h"
 
 #include <stdlib.h>
 #include <uthash.h>

@@ -6,8 +6,8 @@
  * many tables there are.
  * Does not: read a clock, know whether a table exists.
  */
-#ifndef ROUTER_API_TRAFFIC_H
-#define ROUTER_API_TRAFFIC_H
+#ifndef ROUTER_ROUTE_TRAFFIC_H
+#define ROUTER_ROUTE_TRAFFIC_H
 
 #include "base/bytes.h"
 
