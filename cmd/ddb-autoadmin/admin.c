@@ -1,5 +1,7 @@
 #include "admin.h"
 
+#include "access/readers.h"
+#include "access/records_change.h"
 #include "balance/balance_admin.h"
 #include "balance/node_admin.h"
 #include "balance/splits.h"
@@ -33,6 +35,8 @@ struct verb {
 
 /* clang-format off */
 static const struct verb verbs[] = {
+	{ "access-change",    records_change_request,       0 },
+	{ "access-read",      readers_request,              0 },
 	{ "archived",         tables_archived_request,      OF_TABLES },
 	{ "balance",          balance_admin_request,        0 },
 	{ "create",           tables_create_request,        OF_TABLES },

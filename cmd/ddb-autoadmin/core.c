@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "access/readers.h"
+#include "access/records.h"
 #include "admin.h"
 #include "balance/balance_admin.h"
 #include "balance/hot_splits.h"
@@ -55,6 +57,8 @@ struct core {
 	struct troubles troubles;
 	struct failures failures;
 	struct level level;
+	struct records records;
+	struct readers readers;
 	struct push push;
 	struct awaits awaits;
 	struct groups groups;
@@ -74,6 +78,7 @@ struct core {
 /* clang-format off */
 static const struct row_kind row_kinds[] = {
 	/* pk         load                clear               first */
+	{ "access",   records_load,       records_clear,      NULL },
 	{ "balance",  balance_admin_load, rebalance_clear,    NULL },
 	{ "drop",     state_load_drop,    state_clear_drops,  NULL },
 	{ "event",    events_load,        events_clear,       NULL },
@@ -115,6 +120,7 @@ static void on_lease_acquired(struct aa *a)
 static void on_lease_lost(struct aa *a)
 {
 	await_end(a);
+	readers_end(a);
 	loader_clear(a, row_kinds);
 	hot_splits_clear(a);
 	links_clear(a);
@@ -181,6 +187,8 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.troubles = &c->troubles,
 		.failures = &c->failures,
 		.level = &c->level,
+		.records = &c->records,
+		.readers = &c->readers,
 		.push = &c->push,
 		.awaits = &c->awaits,
 		.groups = &c->groups,
@@ -198,6 +206,7 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 	};
 	c->tick_at = now;
 	c->lease = (struct lease){ .acquired = on_lease_acquired, .lost = on_lease_lost };
+	c->push.pushed = readers_note_table;
 	item_build_init(&a->build);
 	peer_open(a);
 	catalogue_init(a);
@@ -301,6 +310,7 @@ void core_tick(struct aa *a, uint64_t now)
 	links_tick(a, relays_active(a));
 	discovery_tick(a);
 	changes_run(a);
+	readers_tick(a);
 	troubles_tick(a);
 	events_watch_tick(a);
 	events_limits_tick(a);
@@ -319,6 +329,7 @@ void core_flush(struct aa *a, uint64_t now)
 	a->now = now;
 	reconcile_flush(a);
 	await_flush(a);
+	readers_flush(a);
 }
 
 uint64_t core_epoch(const struct aa *a, uint64_t now)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "access/principals_feed.h"
 #include "api/api.h"
 #include "api/api_queue.h"
 #include "api_ops.h"
@@ -32,7 +33,7 @@ static const char *where = "127.0.0.1:8000", *port_file, *credentials, *region;
 static const char *tls_where, *tls_cert, *tls_key, *tls_password;
 static uint64_t connections = HTTP_CONNECTIONS_DEFAULT, inflight = API_INFLIGHT_DEFAULT, ttl_change_ms = 3600000,
 		drain_wait_ms;
-static uint64_t number = 1, share_fd = DAEMON_FD_NONE;
+static uint64_t number = 1, share_fd = DAEMON_FD_NONE, access_stale_ms = PRINCIPALS_FEED_STALE_MS;
 
 static bool no_throttle;
 
@@ -57,6 +58,8 @@ static const struct opt opts[] = {
 	       &drain_wait_ms, 0, 30000),
 	OPT_MS(0, "ttl-change", "TIME", "minimum time between changes of a table's time to live (1h)", &ttl_change_ms,
 	       0, 86400000),
+	OPT_MS(0, "access-stale", "TIME", "how long users' keys still work while no autoadmin answers (1h)",
+	       &access_stale_ms, PRINCIPALS_FEED_STALE_MS_MIN, (uint64_t)365 * 86400000),
 	OPT_U64(0, "number", "N", "which of this host's routers this is (1)", &number, 1, PORT_SHARE_ROUTERS_MAX),
 	OPT_U64(0, "share-fd", "FD", "do not listen; `ddb up` passes connections over this descriptor", &share_fd, 0,
 	        1 << 20),
@@ -73,6 +76,7 @@ static struct share share;
 static struct cluster_watch cluster_file;
 static struct forward *forward;
 static struct ready *ready;
+static struct principals_feed *feed;
 static uv_check_t input_read;
 static uv_signal_t hup;
 static uv_timer_t tick, linger;
@@ -87,6 +91,7 @@ static void on_tick(uv_timer_t *t)
 	(void)t;
 	reload();
 	audit_tick(router.audit);
+	principals_feed_tick(feed);
 	op_stream_tails_tick(router.tails, clock_ms());
 }
 
@@ -106,6 +111,15 @@ static void print_metrics(void *arg, struct buf *out)
 	audit_metrics(router.audit, out);
 	forward_metrics(forward, out);
 	throttle_metrics(&router, out);
+	principals_feed_metrics(feed, out);
+}
+
+static void on_started(void)
+{
+	ready_started(ready);
+	daemon_ready(&d);
+	log_info("serving at %s%s", where,
+	         router.origin_check.any_key ? "; signatures are not checked (--any-key)" : "");
 }
 
 /* When memds answers from a complete map, requests can be routed.  "No such table" is such an answer, too. */
@@ -117,9 +131,7 @@ static void on_probe(void *arg, enum result result, struct route_table *t)
 		route_fetch(&router, BYTES_LIT("ready?"), BYTES_NONE, on_probe, arg);
 		return;
 	}
-	daemon_ready(&d);
-	log_info("serving at %s%s", where,
-	         router.origin_check.any_key ? "; signatures are not checked (--any-key)" : "");
+	principals_feed_await(feed, on_started);
 }
 
 static void on_tx_idle(struct router *r)
@@ -275,6 +287,7 @@ static int serve(void)
 	router.ttl_change_ms = ttl_change_ms;
 	router.audit = audit_open(d.home);
 	route_init(&router);
+	router.principals = principals_new(router.account);
 	router.memds = listen_dial(&d, &d.cluster.memds, NET_MEMDS, "memds");
 	router.autoadmin = listen_dial(&d, &d.cluster.autoadmin, NET_AUTOADMIN, "autoadmin");
 	router.no_archive = d.cluster.archive.url == NULL && daemon_spans_hosts(d.home, &d.cluster);
@@ -283,6 +296,8 @@ static int serve(void)
 		return DDB_EXIT_USAGE;
 	if (!cluster_watch_open(&cluster_file, &d.loop, d.home, follow_peers, NULL) || !open_server())
 		return DDB_EXIT_IO;
+	feed = principals_feed_open(&(struct principals_feed_options){
+		.router = &router, .daemon = &d, .stale_ms = access_stale_ms, .reports = number == 1 });
 	forward = forward_new(&router, d.home);
 	follow_peers(NULL);
 	if (d.cluster.gac.n > 0 && !no_throttle && !router.origin_check.any_key)
@@ -306,6 +321,7 @@ static int serve(void)
 	route_fetch(&router, BYTES_LIT("ready?"), BYTES_NONE, on_probe, NULL);
 	code = daemon_run(&d, drain, NULL);
 	forward_stop(forward);
+	principals_feed_close(feed);
 	cluster_watch_close(&cluster_file);
 	uv_close((uv_handle_t *)&linger, NULL);
 	uv_close((uv_handle_t *)&input_read, NULL);
@@ -350,6 +366,8 @@ int main(int argc, char **argv)
 	audit_close(router.audit);
 	forward_free(forward);
 	ready_free(ready);
+	principals_feed_free(feed);
+	principals_free(router.principals);
 	throttle_free(router.throttle);
 	hot_keys_free(router.hot_keys);
 	op_stream_tails_free(router.tails);

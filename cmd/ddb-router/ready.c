@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "access/principals.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -29,7 +30,7 @@ struct ready {
 	struct router *r;
 	struct http_req **waiting; /* for the check under way; the server limits their number */
 	size_t nwaiting;
-	bool leaving;
+	bool started, leaving;
 	char *why; /* the last verdict; NULL: ready */
 	uint64_t kept_until_ms;
 };
@@ -51,9 +52,23 @@ void ready_free(struct ready *y)
 	free(y);
 }
 
+void ready_started(struct ready *y)
+{
+	y->started = true;
+}
+
+static const char *why_not(const struct ready *y)
+{
+	if (y->leaving)
+		return "this router is leaving";
+	if (y->why == NULL && !y->started && principals_state(y->r->principals) == PRINCIPALS_UNLOADED)
+		return "users, roles and keys are being read";
+	return y->why;
+}
+
 static void answer(const struct ready *y, struct http_req *http)
 {
-	const char *why = y->leaving ? "this router is leaving" : y->why;
+	const char *why = why_not(y);
 	char *text = why != NULL ? mem_fmt("not ready: %s\n", why) : mem_str("ready\n");
 
 	http_answer(http, why != NULL ? 503 : 200, "text/plain", bytes_str(text));

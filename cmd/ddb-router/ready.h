@@ -14,7 +14,8 @@
 #define READY_KEPT_MS 500
 
 struct ready *ready_new(struct router *r);
-void ready_free(struct ready *y); /* after net_free; NULL is harmless */
+void ready_free(struct ready *y);    /* after net_free; NULL is harmless */
+void ready_started(struct ready *y); /* from now on it is ready even without the users and keys */
 
 /* Answers 200 or 503 with a line that says why: at once, or within READY_WAIT_MS.  leaving: the router drains. */
 void ready_answer(struct ready *y, struct http_req *http, bool leaving);

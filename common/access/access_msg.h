@@ -3,7 +3,8 @@
  * Below, `bytes` is a varint length and the bytes, and a list goes on to the end of the bytes that hold it.
  *
  * "access-read"    cursor (three u64), wait u8
- *   its answer     cursor, whole u8, fingerprint bytes, notes bytes (a list of note), records bytes (a list of bytes)
+ *   its answer     cursor, whole u8, version u64, fingerprint bytes, notes bytes (a list of note), records bytes (a
+ *                  list of bytes)
  *   note           kind u8, name bytes, version u64
  * "access-change"  token u64, flags u8, by bytes, fingerprint bytes, then a list of edit
  *   edit           kind u8, name bytes, expect u64, record bytes
@@ -40,7 +41,8 @@ struct access_read {
 
 struct access_page {
 	struct access_cursor next;
-	bool whole; /* the set begins anew with this page: forget all records; any table may have changed */
+	bool whole;               /* the set begins anew with this page: forget all records */
+	uint64_t version;         /* of the last change, whichever autoadmin made it; 0: there was none */
 	struct bytes fingerprint; /* of access.key; empty: the catalogue has none yet */
 	struct bytes notes;       /* for access_msg_next_note */
 	struct bytes records;     /* new and changed ones, for cur_lenbytes.  They are not checked */
@@ -48,7 +50,10 @@ struct access_page {
 
 #define ACCESS_NOTE_TABLE 0
 
-/* A record was deleted; or, with ACCESS_NOTE_TABLE, this Version of a table has another policy or other tags. */
+/*
+ * A record was deleted.  Or, with ACCESS_NOTE_TABLE, a table has this new Version, and perhaps another policy or other
+ * tags.  Before the first change of records there are no such notes, for then policies concern nobody.
+ */
 struct access_note {
 	uint8_t kind; /* enum access_kind */
 	struct bytes name;

@@ -30,7 +30,8 @@ struct access_seal {
 int access_seal_create(const char *home, char why[ACCESS_WHY_MAX]);
 /* 1 read; 0: there is no such file; -1: it is malformed, or others can read it.  Both of those set why. */
 int access_seal_read(const char *home, struct access_seal *out, char why[ACCESS_WHY_MAX]);
-/* The same, but also -1 if the file lacks the catalogue's fingerprint, unless that is empty.  why says what to do. */
+int access_seal_read_file(const char *path, struct access_seal *out, char why[ACCESS_WHY_MAX]); /* under any name */
+/* As access_seal_read, but also -1 if the file lacks the catalogue's fingerprint, unless that is empty. */
 int access_seal_read_for(const char *home, struct bytes fingerprint, struct access_seal *out, char why[ACCESS_WHY_MAX]);
 void access_seal_wipe(struct access_seal *s);
 

@@ -37,7 +37,7 @@ struct access_cursor access_set_cursor(const struct access_set *s); /* for the n
 bool access_set_take(struct access_set *s, struct bytes page, bool more);
 
 struct bytes access_set_fingerprint(const struct access_set *s); /* empty: the catalogue has none */
-uint64_t access_set_changes(const struct access_set *s); /* grows whenever a record or the fingerprint changes */
+uint64_t access_set_version(const struct access_set *s);         /* as in struct access_page */
 size_t access_set_count(const struct access_set *s);
 struct access_entry *access_set_find(const struct access_set *s, enum access_kind kind,
                                      struct bytes name); /* or NULL */

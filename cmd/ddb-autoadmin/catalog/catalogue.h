@@ -14,6 +14,8 @@
  *   "drop"   TABLE-ID     groups B (u64 each): those of a deleted table that nodes have yet to drop
  *   "level"  "cluster"    level N, born N (level.h).  Missing: 1 and 1
  *   "balance" "cluster"   state S ("on", "off").  Missing: on
+ *   "access" KIND/NAME    record B: a user, role, key or setting (access/access_record.h)
+ *   "access" "state"      version N and tokens B (u64 each) of the latest changes of records, fingerprint S
  *   "relay"  "lease"      epoch N, holder N: the relays' lease (regions/relays.h); holder 0: released
  *   "progress" TABLE-ID   progress B: the relay_progress of a global table
  *   "event"  POSITION     number N, event S (JSON)

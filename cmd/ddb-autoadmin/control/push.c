@@ -190,6 +190,7 @@ void push_table(struct aa *a, struct aa_table *t, bool gone)
 	t->pushed = ++a->push->count;
 	for (size_t i = 0; i < a->push->nlinks; i++)
 		send_table(a->push->links[i], t, gone);
+	a->push->pushed(a, t->t.name, t->t.version + gone);
 }
 
 void push_nodes(struct aa *a)

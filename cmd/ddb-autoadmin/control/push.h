@@ -6,6 +6,7 @@
 #include "env/peer.h"
 
 struct push {
+	void (*pushed)(struct aa *a, struct bytes table, uint64_t version); /* called by push_table */
 	struct push_link *
 		*links; /* one for each memds that the cluster file has had; the peer of a former one is NULL */
 	size_t nlinks;

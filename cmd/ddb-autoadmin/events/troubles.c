@@ -10,7 +10,7 @@
 #include "json/json.h"
 #include "nodes/nodes.h"
 
-#define TROUBLES_MAX (2 * CLUSTER_NODES_MAX) /* one for each host of each reported kind */
+#define TROUBLES_MAX (3 * CLUSTER_NODES_MAX) /* one for each host of each reported kind */
 #define SILENT "no longer reported: "
 
 struct aa_trouble {
@@ -30,6 +30,7 @@ static const struct {
 	[TROUBLES_QUORUM] = { "quorum", "kind=\"quorum\"", "every partition has a leader again", NULL },
 	[TROUBLES_REGION] = { "region", "kind=\"region\"", "replication has recovered: ", "table " },
 	[TROUBLES_REPLICAS] = { "replicas", "kind=\"replicas\"", "no partition waits for a replica any more", NULL },
+	[TROUBLES_ACCESS] = { "keys", "kind=\"keys\"", "all users, roles and keys can be used again in ", NULL },
 };
 
 static void forget_trouble(struct aa_trouble **at)

@@ -10,8 +10,8 @@
 #include "access/access_seal.h"
 #include "access/access_set.h"
 #include "aws/cred.h"
+#include "iam/iam.h"
 
-struct iam_policy;
 struct principals; /* r->principals; never NULL */
 
 /* A user or a role.  It never changes.  A pointer is valid in this turn of the loop, or while it is held. */
@@ -19,7 +19,7 @@ struct principal {
 	enum access_kind kind;
 	struct bytes name, id;
 	struct bytes arn; /* arn:aws:iam::ACCOUNT:user/NAME, or role/NAME */
-	const struct access_pair *tags;
+	const struct iam_tag *tags;
 	size_t ntags;
 	const struct iam_policy *const *policies;
 	const struct bytes *policy_names; /* of each of those */
@@ -62,10 +62,11 @@ void principals_release(const struct principal *who);
 
 /* --- for principals_feed and tests */
 
-/* account is copied.  table: as in access_set_hooks, or NULL.  The new set is empty, and PRINCIPALS_FRESH. */
-struct principals *principals_new(const char *account, void (*table)(void *arg, struct bytes name, uint64_t version),
-                                  void *arg);
+struct principals *principals_new(const char *account); /* account is copied.  The set is empty, and FRESH */
 void principals_free(struct principals *p);
+/* changed: as access_set_hooks.table. */
+void principals_on_table(struct principals *p, void (*changed)(void *arg, struct bytes name, uint64_t version),
+                         void *arg);
 struct access_set *principals_set(struct principals *p); /* give it the pages */
 void principals_set_state(struct principals *p, enum principals_state state);
 void principals_set_seal(struct principals *p, const struct access_seal *file); /* unseals all keys anew; or NULL */

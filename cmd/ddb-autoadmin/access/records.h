@@ -1,0 +1,50 @@
+/* records: the active autoadmin's copy of the users, roles, keys and settings, and their rows (catalog/catalogue.h). */
+#ifndef AUTOADMIN_RECORDS_H
+#define AUTOADMIN_RECORDS_H
+
+#include <uthash.h>
+
+#include "access/access_seal.h"
+#include "access/news.h"
+#include "catalog/catalogue.h"
+
+#define RECORDS_TOKENS_MAX 256
+
+struct aa_record {
+	UT_hash_handle hh;
+	enum access_kind kind;
+	struct bytes name, item;
+	struct bytes user; /* of a key */
+	uint64_t version;
+	uint64_t number; /* news.h */
+	char key[];      /* "KIND/NAME", and behind its 0 the item */
+};
+
+/* What the catalogue notes beside the records. */
+struct records_state {
+	uint64_t version;                               /* of the last change */
+	char fingerprint[ACCESS_FINGERPRINT_BYTES + 1]; /* of access.key; empty: none yet */
+	uint64_t tokens[RECORDS_TOKENS_MAX];            /* of the latest changes, newest first; 0: none */
+};
+
+struct records {
+	struct aa_record *all; /* uthash by key, in the order of their numbers */
+	size_t bytes;          /* of their items */
+	struct records_state state;
+	struct news news;
+};
+
+const struct aa_record *records_find(const struct aa *a, enum access_kind kind, struct bytes name); /* or NULL */
+/* The first record with a higher number; hh.next leads to the others.  NULL: there is none. */
+const struct aa_record *records_after(const struct aa *a, uint64_t number);
+
+/* An empty item deletes the record.  records_write adds to a write, and records_apply then changes the copy. */
+void records_write(struct aa *a, struct catalogue_write *w, enum access_kind kind, struct bytes name,
+                   struct bytes item);
+void records_apply(struct aa *a, enum access_kind kind, struct bytes name, struct bytes item);
+void records_write_state(struct aa *a, struct catalogue_write *w, const struct records_state *state);
+
+bool records_load(struct aa *a, struct bytes row);
+void records_clear(struct aa *a);
+
+#endif

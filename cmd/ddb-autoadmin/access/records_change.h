@@ -1,0 +1,9 @@
+/* records_change: the verb "access-change" (access/access_msg.h): checks a change, writes it, and records who made it. */
+#ifndef AUTOADMIN_RECORDS_CHANGE_H
+#define AUTOADMIN_RECORDS_CHANGE_H
+
+#include "env/aa.h"
+
+void records_change_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif

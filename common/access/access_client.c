@@ -1,0 +1,87 @@
+#include "access/access_client.h"
+
+#include <assert.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#define PAGES_MAX 1000 /* of one reading; ACCESS_BYTES_MAX needs far fewer */
+#define CHANGE_TRIES_MAX 5
+
+static enum result explain(const struct msg_admin_done *m, char *why)
+{
+	if (m->result == RESULT_NOT_SUPPORTED && bytes_is(m->text, "unknown verb"))
+		snprintf(why, ACCESS_WHY_MAX,
+		         "the cluster runs an earlier version, which has no users, roles or keys; see ddb-upgrade(1)");
+	else if (m->text.n > 0)
+		snprintf(why, ACCESS_WHY_MAX, "%.*s", BYTES_ARG(m->text));
+	else
+		snprintf(why, ACCESS_WHY_MAX, "no autoadmin is active; see `ddb status`");
+	return (enum result)m->result;
+}
+
+enum result access_client_read(struct rpc *l, const struct cluster *c, uint64_t patience_ms, struct access_set *set,
+                               char why[ACCESS_WHY_MAX])
+{
+	struct rpc_admin q = { .verb = ACCESS_VERB_READ, .patience_ms = patience_ms, .retry_unavailable = true };
+	struct msg_admin_done m = { .result = RESULT_OK, .more = true };
+	struct buf body = { 0 }, answer = { 0 };
+	enum result r;
+
+	for (unsigned pages = 1; m.result == RESULT_OK && m.more; pages++) {
+		buf_clear(&body);
+		access_msg_put_read(&body, &(struct access_read){ .after = access_set_cursor(set) });
+		q.body = buf_view(&body);
+		if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK &&
+		    (pages > PAGES_MAX || !access_set_take(set, m.body, m.more)))
+			m = (struct msg_admin_done){ .result = RESULT_INTERNAL,
+				                     .text = BYTES_LIT(
+							     "autoadmin's list of users and keys is malformed") };
+	}
+	r = m.result == RESULT_OK || m.result == RESULT_NOT_SUPPORTED ? RESULT_OK : explain(&m, why);
+	buf_fini(&body);
+	buf_fini(&answer);
+	return r;
+}
+
+static struct bytes own_name(char out[ACCESS_BY_MAX + 1])
+{
+	const struct passwd *user = getpwuid(getuid());
+	char host[HOST_NAME_MAX + 1] = "";
+
+	gethostname(host, sizeof host - 1);
+	if (user != NULL)
+		snprintf(out, ACCESS_BY_MAX + 1, "%s@%s", user->pw_name, host);
+	else
+		snprintf(out, ACCESS_BY_MAX + 1, "%u@%s", getuid(), host);
+	for (char *p = out; *p != '\0'; p++)
+		if (*p < ' ' || *p > '~')
+			*p = '?';
+	return bytes_str(out);
+}
+
+enum result access_client_change(struct rpc *l, const struct cluster *c, const struct access_change *change,
+                                 char why[ACCESS_WHY_MAX])
+{
+	struct access_change signed_change = *change;
+	struct buf body = { 0 }, answer = { 0 };
+	struct msg_admin_done m;
+	char by[ACCESS_BY_MAX + 1];
+	enum result r = RESULT_UNKNOWN;
+
+	assert(getrandom(&signed_change.token, sizeof change->token, 0) == (ssize_t)sizeof change->token);
+	signed_change.token |= 1;
+	if (change->by.n == 0)
+		signed_change.by = own_name(by);
+	access_msg_put_change(&body, &signed_change);
+	/* The token makes it safe to repeat a change whose outcome autoadmin does not know. */
+	for (unsigned tries = 0; tries < CHANGE_TRIES_MAX && (r == RESULT_UNKNOWN || r == RESULT_OVERLOADED); tries++)
+		r = rpc_admin_ask(l, c, ACCESS_VERB_CHANGE, BYTES_NONE, buf_view(&body), &answer, &m);
+	if (r != RESULT_OK)
+		explain(&m, why);
+	buf_fini(&body);
+	buf_fini(&answer);
+	return r;
+}
