@@ -67,6 +67,8 @@ in_shell() { # SHELL TEXT
 		assert_output "${e}--region|x|--output=json|--debug|dynamodb|list-tables|"
 		run -7 in_shell "$s" 'aws dynamodbstreams list-streams'
 		assert_output "${e}dynamodbstreams|list-streams|"
+		run -7 in_shell "$s" 'aws sts get-caller-identity'
+		assert_output "${e}sts|get-caller-identity|"
 		run -7 in_shell "$s" 'aws s3 ls dynamodb'
 		assert_output "s3|ls|dynamodb|"
 		run -7 in_shell "$s" 'aws --profile dynamodb s3 ls'
