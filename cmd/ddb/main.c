@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "access/commands.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -45,17 +46,20 @@ static const struct opt_command commands[] = {
 	{ "hot", "show the hot keys and hot partitions of a table", hot_run },
 	{ "import", "create a table from files in an S3 bucket", data_import_run },
 	{ "index", "list, add or drop secondary indexes", data_index_run },
+	{ "key", "create, list, rotate, revoke, export or import access keys", keys_run },
 	{ "limits", "show the provisioned capacity units of tables, and how many are consumed", limits_run },
 	{ "load", "bulk load items from a dump, JSON lines or CSV", data_load_run },
 	{ "local", "run in place of DynamoDB Local, with its arguments", up_local_run },
 	{ "metrics", "print the metrics of all processes in Prometheus' format", metrics_run },
 	{ "node", "list, add, drain, remove or balance storage nodes", node_run },
+	{ "policy", "manage IAM policies, or check whether they allow a request", policy_run },
 	{ "put", "write items", data_put_run },
 	{ "query", "print the items of a partition key", data_query_run },
 	{ "recovery", "turn point-in-time recovery (PITR) on or off", data_recovery_run },
 	{ "region", "list, add or remove the other regions, the peers of this one", region_run },
 	{ "replica", "list, add or remove the replicas of a table in other regions", data_replica_run },
 	{ "restore", "restore a table from a backup, or to a point in time", data_restore_run },
+	{ "role", "manage the roles, which users assume for temporary keys", holder_role_run },
 	{ "scan", "print all items of a table", data_scan_run },
 	{ "split", "split a partition in two", split_run },
 	{ "sql", "run a PartiQL statement", data_sql_run },
@@ -69,6 +73,7 @@ static const struct opt_command commands[] = {
 	{ "up", "run a cluster of three zones on this machine", up_run },
 	{ "update", "update an item", data_update_run },
 	{ "upgrade", "check that all processes are upgraded, and finish the upgrade", upgrade_run },
+	{ "user", "manage the users, to whom access keys belong", holder_user_run },
 	{ "warm", "show or raise the warm throughput of a table", data_warm_run },
 	{ NULL, NULL, NULL },
 };
@@ -81,6 +86,7 @@ static const struct {
 	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag", "warm", "replica" } },
 	{ "Items", { "get", "put", "update", "del", "query", "scan", "transact", "sql", "tail", "call" } },
 	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import" } },
+	{ "Access control", { "key", "user", "role", "policy" } },
 	{ "Monitor a cluster", { "status", "top", "events", "limits", "hot", "availability", "metrics", "bench" } },
 	{ "Change a cluster", { "node", "split", "region", "deploy", "upgrade", "cert" } },
 };

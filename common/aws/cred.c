@@ -282,6 +282,11 @@ size_t cred_count(const struct cred *c)
 	return c->n;
 }
 
+const struct cred_key *cred_at(const struct cred *c, size_t i)
+{
+	return &c->keys[i];
+}
+
 /* --- creating ----------------------------------------------------------------------------------------------------- */
 
 /* n characters of the alphabet, each equally likely. */
@@ -301,19 +306,29 @@ static int random_text(char *out, size_t n, const char *alphabet)
 	return 0;
 }
 
+int cred_make(struct cred_fresh *out)
+{
+	char *random_id = stpcpy(out->id, "AKIA");
+
+	if (random_text(random_id, sizeof out->id - sizeof "AKIA", "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != 0)
+		return -1;
+	return random_text(out->secret, sizeof out->secret - 1,
+	                   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789");
+}
+
 static int write_fresh(int fd)
 {
-	char id[17], secret[41], *text;
+	struct cred_fresh key;
+	char *text;
 	size_t n;
 	int rc;
 
-	if (random_text(id, 16, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != 0 ||
-	    random_text(secret, 40, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789") != 0)
+	if (cred_make(&key) != 0)
 		return -1;
-	text = mem_fmt("[default]\naws_access_key_id = AKIA%s\naws_secret_access_key = %s\n", id, secret);
+	text = mem_fmt("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", key.id, key.secret);
 	n = strlen(text);
 	rc = file_write_all(fd, bytes_str(text));
-	explicit_bzero(secret, sizeof secret);
+	explicit_bzero(&key, sizeof key);
 	explicit_bzero(text, n);
 	free(text);
 	return rc == 0 ? file_sync_fd(fd) : -1;

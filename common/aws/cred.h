@@ -47,6 +47,12 @@ struct cred *cred_open(const char *path, bool own, char *error);
  */
 int cred_create(const char *path, char *error);
 
+struct cred_fresh { /* as text */
+	char id[21], secret[41];
+};
+
+int cred_make(struct cred_fresh *out); /* a random key in AWS's form.  0, or -1 with errno set */
+
 /* Read the file again if it changed.  1 new keys, 0 unchanged, -1 with error set: the old keys stay. */
 int cred_reload(struct cred *c, char *error);
 
@@ -77,5 +83,6 @@ const struct cred_key *cred_first(const struct cred *c);
 const struct cred_key *cred_find(const struct cred *c, struct bytes id);        /* NULL if unknown */
 const struct cred_key *cred_profile(const struct cred *c, const char *profile); /* NULL if unknown */
 size_t cred_count(const struct cred *c);
+const struct cred_key *cred_at(const struct cred *c, size_t i); /* i < cred_count */
 
 #endif

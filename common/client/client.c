@@ -300,6 +300,7 @@ int client_exit(const struct client_answer *a)
 		{ "InvalidSignatureException", DDB_EXIT_REFUSED },
 		{ "LimitExceededException", DDB_EXIT_UNAVAILABLE },
 		{ "MissingAuthenticationTokenException", DDB_EXIT_REFUSED },
+		{ "PolicyNotFoundException", DDB_EXIT_NEGATIVE },
 		{ "ResourceInUseException", DDB_EXIT_NEGATIVE },
 		{ "ResourceNotFoundException", DDB_EXIT_NEGATIVE },
 		{ "SignatureDoesNotMatch", DDB_EXIT_REFUSED },

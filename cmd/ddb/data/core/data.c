@@ -103,6 +103,8 @@ int data_describe(struct data *d)
 		return 0;
 	data_begin(d);
 	code = data_call(d, "DescribeTable");
+	if (code != 0 && strcmp(d->answer.type, "AccessDeniedException") == 0)
+		log_info("note: this command needs dynamodb:DescribeTable; `ddb sql` and `ddb call` do not");
 	if (code != 0)
 		return code;
 	if (data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table))

@@ -1,0 +1,158 @@
+#include "access/document.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/text.h"
+
+#define INDENT 2
+#define POLICY_FILE_BYTES_MAX ((size_t)1 << 20) /* iam_policy has the exact limit */
+
+/* --- reading */
+
+const char *document_name(const char *path)
+{
+	return strcmp(path, "-") == 0 ? "standard input" : path;
+}
+
+/* The buffer gets its whole size at once, because a buffer that grows leaves copies of a secret behind. */
+static int read_all(int fd, size_t bytes_max, struct buf *out)
+{
+	ssize_t n;
+
+	buf_init(out, 2 * (bytes_max + 1)); /* UTF-16 may grow when it is decoded */
+	buf_room(out, bytes_max + 1);
+	do {
+		n = read(fd, out->p + out->n, bytes_max + 1 - out->n);
+		if (n > 0)
+			out->n += (size_t)n;
+	} while (n > 0 || (n < 0 && errno == EINTR));
+	return n < 0 ? -1 : 0;
+}
+
+int document_read_text(const char *path, size_t bytes_max, struct buf *out)
+{
+	int fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
+	int code = DDB_EXIT_USAGE;
+
+	if (fd < 0 || read_all(fd, bytes_max, out) != 0) {
+		log_err("%s: %m", document_name(path));
+	} else if (out->n > bytes_max) {
+		log_err("%s has more than %zu MB; is it the right file?", document_name(path), bytes_max >> 20);
+	} else {
+		text_decode(out);
+		code = 0;
+	}
+	if (fd >= 0)
+		close(fd);
+	return code;
+}
+
+int document_read(const char *path, enum iam_policy_kind kind, struct buf *out)
+{
+	struct iam_policy_error error;
+	struct iam_policy *p;
+	int code;
+
+	if (path[0] == '{') {
+		log_err("a policy is given as the name of a file, or as - for standard input");
+		return DDB_EXIT_USAGE;
+	}
+	code = document_read_text(path, POLICY_FILE_BYTES_MAX, out);
+	if (code != 0)
+		return code;
+	p = iam_policy_new(kind, buf_view(out), &error);
+	if (p == NULL || !iam_policy_check(p, NULL, NULL, &error)) {
+		log_err("%s: %s", document_name(path), error.message);
+		code = DDB_EXIT_USAGE;
+	} else if (iam_policy_warning(p) != NULL) {
+		log_warn("%s: %s", document_name(path), iam_policy_warning(p));
+	}
+	iam_policy_free(p);
+	return code;
+}
+
+bool document_equal(enum iam_policy_kind kind, struct bytes a, struct bytes b)
+{
+	struct iam_policy_error error;
+	struct iam_policy *p = iam_policy_new(kind, a, &error), *q = iam_policy_new(kind, b, &error);
+	bool equal = p != NULL && q != NULL && bytes_eq(iam_policy_canonical(p), iam_policy_canonical(q));
+
+	iam_policy_free(p);
+	iam_policy_free(q);
+	return equal;
+}
+
+/* --- printing */
+
+/* lines: one member or element a line, after `margin` blanks; else no blanks at all. */
+static void reformat(struct buf *out, struct bytes json, bool lines, unsigned margin)
+{
+	enum json_token last = JSON_END, token;
+	struct json_read r;
+
+	json_read_init(&r, json, DOCUMENT_DEPTH_MAX);
+	for (; (token = json_read_next(&r)) != JSON_END && token != JSON_ERROR; last = token) {
+		bool opens = token == JSON_OBJECT || token == JSON_ARRAY;
+		bool closes = token == JSON_OBJECT_END || token == JSON_ARRAY_END;
+		bool is_first = last == JSON_END || last == JSON_OBJECT || last == JSON_ARRAY;
+
+		if (last == JSON_KEY) {
+			buf_str(out, lines ? ": " : ":");
+		} else {
+			if (!is_first && !closes)
+				buf_str(out, ",");
+			if (lines && !(is_first && closes))
+				buf_fmt(out, "%s%*s", last == JSON_END ? "" : "\n",
+				        (int)(margin + INDENT * (r.depth - opens)), "");
+		}
+		if (token == JSON_KEY || token == JSON_STRING)
+			json_write_string(&(struct json_write){ .b = out }, r.str);
+		else
+			buf_bytes(out, json_read_text(&r, json_read_where(&r)));
+	}
+	json_read_fini(&r);
+}
+
+void document_compact(struct buf *out, struct bytes json)
+{
+	reformat(out, json, false, 0);
+}
+
+void document_indent(struct buf *out, struct bytes json, unsigned margin)
+{
+	reformat(out, json, true, margin);
+	buf_str(out, "\n");
+}
+
+void document_tags(struct buf *out, const struct access_record *holder)
+{
+	struct json_write w = { .b = out };
+
+	json_write_object(&w);
+	for (size_t i = 0; i < holder->ntags; i++) {
+		json_write_key(&w, holder->tags[i].name);
+		json_write_string(&w, holder->tags[i].value);
+	}
+	json_write_object_end(&w);
+}
+
+void document_policies(struct buf *out, const struct access_record *holder)
+{
+	struct json_write w = { .b = out };
+	struct buf compact = { 0 };
+
+	json_write_object(&w);
+	for (size_t i = 0; i < holder->npolicies; i++) {
+		buf_clear(&compact);
+		document_compact(&compact, holder->policies[i].value);
+		json_write_key(&w, holder->policies[i].name);
+		json_write_raw(&w, buf_view(&compact));
+	}
+	json_write_object_end(&w);
+	buf_fini(&compact);
+}

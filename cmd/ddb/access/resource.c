@@ -1,0 +1,82 @@
+#include "access/resource.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "data/core/data_settings.h"
+
+int resource_open(struct data *d, const char *home)
+{
+	d->where.home = home;
+	return data_open(d, NULL);
+}
+
+static char *text_of(struct bytes object, const char *name)
+{
+	struct bytes raw;
+
+	return data_member(object, name, &raw) ? data_text(raw) : NULL;
+}
+
+int resource_get_policy(struct data *d, const char *arn, struct buf *out, bool *exists)
+{
+	bool is_missing;
+	char *policy;
+
+	data_settings_begin(d, arn);
+	is_missing = data_try(d, "GetResourcePolicy") != 200 &&
+	             strcmp(d->answer.type, "ResourceNotFoundException") == 0;
+	if (exists != NULL)
+		*exists = !is_missing;
+	if (d->answer.status != 200)
+		return (is_missing && exists != NULL) || strcmp(d->answer.type, "PolicyNotFoundException") == 0
+		               ? 0
+		               : data_fail(d);
+	policy = text_of(buf_view(&d->answer.body), "Policy");
+	if (policy == NULL) {
+		log_err("GetResourcePolicy: malformed response from the server");
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	buf_str(out, policy);
+	free(policy);
+	return 0;
+}
+
+int resource_put_policy(struct data *d, const char *arn, struct bytes policy)
+{
+	data_settings_begin(d, arn);
+	json_write_name(&d->w, "Policy");
+	json_write_string(&d->w, policy);
+	return data_call(d, "PutResourcePolicy");
+}
+
+int resource_delete_policy(struct data *d, const char *arn)
+{
+	data_settings_begin(d, arn);
+	return data_call(d, "DeleteResourcePolicy");
+}
+
+int resource_tags(struct data *d, const char *arn, void (*each)(void *arg, const char *key, const char *value),
+                  void *arg)
+{
+	struct buf tags = { 0 };
+	struct json_read r;
+	struct bytes tag;
+	int code = data_settings_tags(d, arn, &tags);
+
+	json_read_init(&r, buf_view(&tags), DATA_DEPTH_MAX);
+	json_read_next(&r);
+	while (code == 0 && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &tag)) {
+		char *key = text_of(tag, "Key"), *value = text_of(tag, "Value");
+
+		if (key != NULL && value != NULL)
+			each(arg, key, value);
+		free(key);
+		free(value);
+	}
+	json_read_fini(&r);
+	buf_fini(&tags);
+	return code;
+}

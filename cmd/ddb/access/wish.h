@@ -1,0 +1,41 @@
+/*
+ * wish: what the options of a command say that a user or role shall have.
+ * Functions that return int return 0, or an exit code after logging why.
+ */
+#ifndef DDB_ACCESS_WISH_H
+#define DDB_ACCESS_WISH_H
+
+#include "access/records.h"
+#include "access/rights.h"
+#include "access/verb.h"
+
+struct wish {
+	struct rights rights;
+	struct opt_list tags, untags, trusted;
+	const char *trust_file;
+	uint64_t session_ms; /* or VERB_UNSET */
+
+	struct buf policy, trust; /* empty: not given */
+};
+
+#define WISH_INIT                        \
+	{                                \
+		.session_ms = VERB_UNSET \
+	}
+#define WISH_TAG_OPT(w) OPT_LIST(0, "tag", "KEY=VALUE", "a tag, which policies see as aws:PrincipalTag/KEY", &(w).tags)
+
+int wish_check_name(enum access_kind kind, struct bytes name);
+/* Split "user/NAME" or "role/NAME"; any other word is the name of a user. */
+enum access_kind wish_holder(const char *word, struct bytes *name);
+
+int wish_read(struct wish *w); /* checks the options, and reads their files; call it first */
+void wish_fini(struct wish *w);
+
+/* For plans (records.h).  Queue a new user or role; one that exists must have what w names. */
+int wish_create(struct wish *w, struct records *r, enum access_kind kind, struct bytes name);
+int wish_update(struct wish *w, struct records *r, enum access_kind kind, struct bytes name);
+
+/* In what two users or two roles differ: "other policies", "other tags", ...; NULL if in nothing. */
+const char *wish_difference(const struct access_record *a, const struct access_record *b);
+
+#endif
