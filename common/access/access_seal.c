@@ -20,7 +20,7 @@
 #define FORMAT 1
 #define NONCE_BYTES 12
 #define TAG_BYTES 16
-#define FILE_BYTES_MAX 1024
+#define FILE_BYTES_MAX 8192 /* file_read needs room for a further piece of 4 KB */
 
 _Static_assert(ACCESS_SEAL_OVERHEAD == 1 + NONCE_BYTES + TAG_BYTES, "the format of what is sealed");
 
