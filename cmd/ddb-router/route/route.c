@@ -19,9 +19,6 @@
 #define LOOKUP_MS 2000
 #define MISS_RETRY_MS_MIN 1 /* while memds is down or its map is not complete; doubled at every third retry */
 #define MISS_RETRY_MS_MAX 100
-#define MEMDS_LAG_MS 500 /* memds may learn of a change so much later than the router */
-#define DOUBTED_MS 1000  /* a doubted definition is used for so long after memds was asked */
-#define CONFIRM_MS 500
 
 struct route_table *route_table_new(struct bytes definition)
 {
@@ -373,7 +370,7 @@ static struct route_table *learn_route(struct router *r, struct bytes name, cons
 struct lookup {
 	struct router *r;
 	struct bytes name, key; /* owned */
-	uint64_t asked_ms, deadline_ms, retries;
+	uint64_t deadline_ms, retries;
 	uint32_t changes;                                            /* as in struct route_table */
 	void (*done)(void *arg, enum result, struct route_table *t); /* may be NULL */
 	void *arg;
@@ -413,7 +410,6 @@ static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct 
 	t = learn_route(a->r, a->name, &m);
 	if (t != NULL) {
 		t->changes = a->changes;
-		t->confirmed_ms = a->asked_ms;
 		finish(a, RESULT_OK, t);
 	} else if (m.result == RESULT_NO_TABLE) {
 		finish(a, RESULT_NO_TABLE, NULL);
@@ -426,20 +422,16 @@ static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct 
 struct refresh {
 	struct router *r;
 	struct route_table *t;
-	uint64_t asked_ms;
 };
 
 static void on_refreshed(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct refresh *f = arg;
-	struct route_table *t = NULL;
 	struct msg_route m;
 
 	if (outcome == NET_ANSWERED && type == MSG_route && msg_get_route(body, &m, MSG_VERSION) &&
 	    m.result != RESULT_NOT_READY)
-		t = learn_route(f->r, f->t->table.name, &m);
-	if (t != NULL && t->confirmed_ms < f->asked_ms)
-		t->confirmed_ms = f->asked_ms;
+		learn_route(f->r, f->t->table.name, &m);
 	route_release(f->t);
 	free(f);
 }
@@ -468,7 +460,6 @@ static void send_lookup(void *lookup)
 		return;
 	}
 	a->changes = changes_of(a->r, a->name);
-	a->asked_ms = clock_ms();
 	put_lookup(a->r, b, a->name, a->key, t != NULL ? t->version : 0, ROUTER_PARTITIONS_ASKED);
 	net_requested(a->r->memds);
 }
@@ -500,8 +491,8 @@ void route_refresh(struct router *r, struct route_table *t, struct bytes key)
 	struct buf *b;
 
 	f = mem_new(sizeof *f);
-	*f = (struct refresh){ r, route_hold(t), clock_ms() };
-	b = net_request(r->memds, MSG_lookup, f->asked_ms + LOOKUP_MS, on_refreshed, f);
+	*f = (struct refresh){ r, route_hold(t) };
+	b = net_request(r->memds, MSG_lookup, clock_ms() + LOOKUP_MS, on_refreshed, f);
 	if (b == NULL) { /* memds is down: keep the cache as it is */
 		route_release(t);
 		free(f);
@@ -510,63 +501,6 @@ void route_refresh(struct router *r, struct route_table *t, struct bytes key)
 	put_lookup(r, b, t->table.name, key, t->version, 1);
 	net_requested_lazily(r->memds);
 }
-
-/* --- changes of tags and policies --------------------------------------------------------------------------------- */
-
-static size_t doubt_slot(struct bytes name)
-{
-	return bytes_fnv(BYTES_FNV, name) % ROUTER_DOUBT_SLOTS;
-}
-
-/* Also for a table that is not cached: it may be fetched before memds has the change. */
-void route_doubt(void *router, struct bytes name, uint64_t version)
-{
-	struct router *r = router;
-	uint64_t now_ms = clock_ms();
-	struct route_table *t = name.n > 0 ? find_table(r, name) : NULL;
-
-	for (size_t i = 0; name.n == 0 && i < ROUTER_DOUBT_SLOTS; i++)
-		r->doubted_ms[i] = now_ms;
-	r->doubted_ms[doubt_slot(name)] = now_ms;
-	if (t != NULL && t->table.version != version)
-		route_refresh(r, t, BYTES_NONE);
-}
-
-bool route_is_current(const struct router *r, const struct route_table *t, uint64_t now_ms)
-{
-	return now_ms < t->confirmed_ms + DOUBTED_MS || now_ms < t->unanswered_ms + DOUBTED_MS ||
-	       t->confirmed_ms >= r->doubted_ms[doubt_slot(t->table.name)] + MEMDS_LAG_MS || !net_is_up(r->memds);
-}
-
-struct confirming {
-	struct route_table *t; /* held */
-	void (*done)(void *arg, enum result, struct route_table *t);
-	void *arg;
-};
-
-static void on_confirmed(void *arg, enum result result, struct route_table *t)
-{
-	struct confirming *c = arg;
-
-	if (result == RESULT_UNAVAILABLE) {
-		c->t->unanswered_ms = clock_ms();
-		c->done(c->arg, RESULT_OK, c->t);
-	} else {
-		c->done(c->arg, result, t);
-	}
-	route_release(c->t);
-	free(c);
-}
-
-void route_confirm(struct router *r, struct route_table *t, void (*done)(void *arg, enum result, struct route_table *t),
-                   void *arg)
-{
-	struct confirming c = { route_hold(t), done, arg };
-
-	route_fetch_by(r, t->table.name, BYTES_NONE, clock_ms() + CONFIRM_MS, on_confirmed, mem_copy(&c, sizeof c));
-}
-
-/* --- lifetime ----------------------------------------------------------------------------------------------------- */
 
 void route_init(struct router *r)
 {

@@ -37,8 +37,6 @@ struct route_table {
 	struct index_set indexes; /* of the table; if it has none, only n = 0 is set */
 	struct route_part *part;  /* ascending; may have gaps, which must be fetched */
 	size_t nparts;
-	uint64_t confirmed_ms;       /* when memds was last asked, if it has answered */
-	uint64_t unanswered_ms;      /* when route_confirm last gave up */
 	struct route_policy *policy; /* the resource policies, once `compiled` is set */
 	size_t npolicies;
 	bool compiled;
@@ -83,16 +81,6 @@ void route_fetch(struct router *r, struct bytes name, struct bytes key,
 /* The same with a deadline instead of 2 seconds. */
 void route_fetch_by(struct router *r, struct bytes name, struct bytes key, uint64_t deadline_ms,
                     void (*done)(void *arg, enum result, struct route_table *t), void *arg);
-/*
- * Tags and resource policies must be current even if no request has refreshed the table for long.
- *   route_doubt       autoadmin says that those of this table have changed; an empty name: of any table
- *   route_is_current  false if t may lack such a change, and memds has not been asked about it for a second
- *   route_confirm     route_fetch for such a table.  If memds does not answer soon, done gets t as it is
- */
-void route_doubt(void *router, struct bytes name, uint64_t version);
-bool route_is_current(const struct router *r, const struct route_table *t, uint64_t now_ms);
-void route_confirm(struct router *r, struct route_table *t, void (*done)(void *arg, enum result, struct route_table *t),
-                   void *arg);
 /* The partition that holds key; NULL if the cache does not know it. */
 struct route_part *route_part(const struct route_table *t, struct bytes key);
 /*

@@ -16,7 +16,6 @@
 #define ROUTER_TABLES_MAX 65536     /* in the cache: as many as a cluster may have */
 #define ROUTER_PARTITIONS_ASKED 128 /* partitions fetched with a table that is not cached */
 #define ROUTER_DEADLINE_MS 10000    /* of a user's request, retries included */
-#define ROUTER_DOUBT_SLOTS 1024
 /* memory of all items that wait for the rest of their answer */
 #define ROUTER_HELD_BYTES_MAX ((size_t)256 << 20)
 
@@ -52,10 +51,9 @@ struct router {
 	 * the cluster file as it is now, for cluster_peer() and peers_n.  Its contents change between turns of the loop
 	 */
 	const struct cluster *peers;
-	bool no_archive;                         /* the cluster has no archive, so `ddb up` starts no agent */
-	struct route_table *tables;              /* the cache, by name */
-	struct port_share_board *board;          /* shared with the other routers of the port; NULL: there are none */
-	uint64_t doubted_ms[ROUTER_DOUBT_SLOTS]; /* the last route_doubt, by a hash of the table's name */
+	bool no_archive;                /* the cluster has no archive, so `ddb up` starts no agent */
+	struct route_table *tables;     /* the cache, by name */
+	struct port_share_board *board; /* shared with the other routers of the port; NULL: there are none */
 	struct route_node node[CLUSTER_NODES_MAX];
 	size_t nnodes;
 	uint64_t nodes_version;
