@@ -183,6 +183,7 @@ void op_partiql_tx(struct api_req *q)
 	struct op_partiql *all = q->own;
 	struct op_tx *tx;
 	size_t reads = 0;
+	bool hidden = false; /* a name that no user's table can have, such as "#ledger" */
 
 	q->own_free = NULL; /* the transaction frees it */
 	tx = op_tx_new(q);
@@ -200,12 +201,15 @@ void op_partiql_tx(struct api_req *q)
 			return;
 		}
 		reads += tx->item[i].kind == OP_TX_GET;
+		hidden |= !table_name_like(tx->item[i].table_name);
 	}
 	if (reads > 0 && reads < tx->nitems) /* unconfirmed */
 		api_refuse(q, RESULT_INVALID,
 		           "A transaction must consist of either read statements or write statements");
 	else if (tx->bytes > LEDGER_TX_BYTES_MAX)
 		api_refuse(q, RESULT_INVALID, TOO_LARGE, LEDGER_TX_BYTES_MAX);
+	else if (hidden)
+		api_refuse(q, RESULT_NO_TABLE, NULL);
 	else if (reads > 0)
 		op_tx_get(q);
 	else
