@@ -1,6 +1,7 @@
 #include "api_ops.h"
 
 #include "base/mem.h"
+#include "needs/needs.h"
 #include "op/backup/op_backup.h"
 #include "op/backup/op_export.h"
 #include "op/backup/op_import.h"
@@ -19,6 +20,7 @@
 #include "op/tx/op_tx.h"
 
 /*
+ * The column after the name says which actions and resources policies must allow: a function of needs/needs.h.
  * BUILT   has a function op_OP, and a list op_OP_members
  * READS   also reads members of kind OWN
  * CHECKS  also validates them
@@ -26,80 +28,82 @@
  * LATER   is not implemented: UnknownOperationException says so
  */
 /* clang-format off */
-#define CHECKS(name, kind, op, read, validate) { name, API_OP_##kind, op_##op, op_##op##_members, read, validate, NULL }
-#define READS(name, kind, op, read)            CHECKS(name, kind, op, read, NULL)
-#define BUILT(name, kind, op)                  CHECKS(name, kind, op, NULL, NULL)
-#define NONE(name, list) { name, API_OP_CONTROL, op_info_none, op_info_none_members, NULL, NULL, list }
-#define LATER(name)      { name, API_OP_CONTROL, NULL, NULL, NULL, NULL, NULL }
+#define CHECKS(name, needs, kind, op, read, validate) \
+	{ name, API_OP_##kind, op_##op, needs_##needs, op_##op##_members, read, validate, NULL }
+#define READS(name, needs, kind, op, read) CHECKS(name, needs, kind, op, read, NULL)
+#define BUILT(name, needs, kind, op)       CHECKS(name, needs, kind, op, NULL, NULL)
+#define NONE(name, needs, list) \
+	{ name, API_OP_CONTROL, op_info_none, needs_##needs, op_info_none_members, NULL, NULL, list }
+#define LATER(name) { name, API_OP_CONTROL, NULL, NULL, NULL, NULL, NULL, NULL }
 /* clang-format on */
 
 static const struct api_op rows[] = {
-	CHECKS("BatchExecuteStatement", CONTROL, partiql_batch, op_partiql_read, op_partiql_validate),
-	READS("BatchGetItem", GETS, batch_get, op_batch_read),
-	READS("BatchWriteItem", WRITES, batch_write, op_batch_read),
+	CHECKS("BatchExecuteStatement", partiql, CONTROL, partiql_batch, op_partiql_read, op_partiql_validate),
+	READS("BatchGetItem", batch, GETS, batch_get, op_batch_read),
+	READS("BatchWriteItem", batch, WRITES, batch_write, op_batch_read),
 	LATER("CancelBulkOperation"),
-	BUILT("CreateBackup", CONTROL, backup_create),
-	BUILT("CreateGlobalTable", CONTROL, global_create),
-	CHECKS("CreateTable", CONTROL, table_create, op_table_spec_read, op_table_spec_validate),
-	BUILT("DeleteBackup", CONTROL, backup_delete),
-	BUILT("DeleteItem", DELETE, item_delete),
+	BUILT("CreateBackup", table, CONTROL, backup_create),
+	BUILT("CreateGlobalTable", global, CONTROL, global_create),
+	CHECKS("CreateTable", create, CONTROL, table_create, op_table_spec_read, op_table_spec_validate),
+	BUILT("DeleteBackup", job, CONTROL, backup_delete),
+	BUILT("DeleteItem", item, DELETE, item_delete),
 	LATER("DeleteResourcePolicy"),
-	BUILT("DeleteTable", CONTROL, table_delete),
-	BUILT("DescribeBackup", CONTROL, backup_describe),
+	BUILT("DeleteTable", table, CONTROL, table_delete),
+	BUILT("DescribeBackup", job, CONTROL, backup_describe),
 	LATER("DescribeBulkOperation"),
-	BUILT("DescribeContinuousBackups", CONTROL, recovery_describe),
-	BUILT("DescribeContributorInsights", CONTROL, info_insights),
-	BUILT("DescribeEndpoints", CONTROL, info_endpoints),
-	BUILT("DescribeExport", CONTROL, export_describe),
-	BUILT("DescribeGlobalTable", CONTROL, global_missing),
-	BUILT("DescribeGlobalTableSettings", CONTROL, global_missing),
-	BUILT("DescribeImport", CONTROL, import_describe),
-	BUILT("DescribeKinesisStreamingDestination", CONTROL, info_kinesis),
-	BUILT("DescribeLimits", CONTROL, info_limits),
-	CHECKS("DescribeStream", STREAMS, stream_describe, op_stream_read, op_stream_validate),
-	BUILT("DescribeTable", CONTROL, table_describe),
-	BUILT("DescribeTableReplicaAutoScaling", CONTROL, global_scaling),
-	BUILT("DescribeTimeToLive", CONTROL, ttl_describe),
+	BUILT("DescribeContinuousBackups", table, CONTROL, recovery_describe),
+	BUILT("DescribeContributorInsights", table, CONTROL, info_insights),
+	BUILT("DescribeEndpoints", nothing, CONTROL, info_endpoints),
+	BUILT("DescribeExport", job, CONTROL, export_describe),
+	BUILT("DescribeGlobalTable", global, CONTROL, global_missing),
+	BUILT("DescribeGlobalTableSettings", global, CONTROL, global_missing),
+	BUILT("DescribeImport", job, CONTROL, import_describe),
+	BUILT("DescribeKinesisStreamingDestination", table, CONTROL, info_kinesis),
+	BUILT("DescribeLimits", account, CONTROL, info_limits),
+	CHECKS("DescribeStream", stream, STREAMS, stream_describe, op_stream_read, op_stream_validate),
+	BUILT("DescribeTable", table, CONTROL, table_describe),
+	BUILT("DescribeTableReplicaAutoScaling", table, CONTROL, global_scaling),
+	BUILT("DescribeTimeToLive", table, CONTROL, ttl_describe),
 	LATER("DisableKinesisStreamingDestination"),
 	LATER("EnableKinesisStreamingDestination"),
-	CHECKS("ExecuteStatement", CONTROL, partiql, op_partiql_read, op_partiql_validate),
-	CHECKS("ExecuteTransaction", CONTROL, partiql_tx, op_partiql_read, op_partiql_validate),
-	CHECKS("ExportTableToPointInTime", CONTROL, export, op_export_read, op_export_validate),
-	BUILT("GetItem", GET, item_get),
-	BUILT("GetRecords", STREAMS, stream_records),
-	BUILT("GetResourcePolicy", CONTROL, info_policy),
-	BUILT("GetShardIterator", STREAMS, stream_iterator),
-	CHECKS("ImportTable", CONTROL, import, op_import_read, op_import_validate),
-	CHECKS("ListBackups", LIST, backup_list, NULL, op_backup_list_validate),
+	CHECKS("ExecuteStatement", partiql, CONTROL, partiql, op_partiql_read, op_partiql_validate),
+	CHECKS("ExecuteTransaction", partiql, CONTROL, partiql_tx, op_partiql_read, op_partiql_validate),
+	CHECKS("ExportTableToPointInTime", source, CONTROL, export, op_export_read, op_export_validate),
+	BUILT("GetItem", item, GET, item_get),
+	BUILT("GetRecords", stream, STREAMS, stream_records),
+	BUILT("GetResourcePolicy", arn, CONTROL, info_policy),
+	BUILT("GetShardIterator", stream, STREAMS, stream_iterator),
+	CHECKS("ImportTable", create, CONTROL, import, op_import_read, op_import_validate),
+	CHECKS("ListBackups", backups, LIST, backup_list, NULL, op_backup_list_validate),
 	LATER("ListBulkOperations"),
-	NONE("ListContributorInsights", "ContributorInsightsSummaries"),
-	BUILT("ListExports", CONTROL, export_list),
-	NONE("ListGlobalTables", "GlobalTables"),
-	BUILT("ListImports", CONTROL, import_list),
-	BUILT("ListStreams", STREAMS, stream_list),
-	BUILT("ListTables", CONTROL, table_list),
-	BUILT("ListTagsOfResource", CONTROL, tag_list),
-	BUILT("PutItem", PUT, item_put),
+	NONE("ListContributorInsights", tables, "ContributorInsightsSummaries"),
+	BUILT("ListExports", source, CONTROL, export_list),
+	NONE("ListGlobalTables", account, "GlobalTables"),
+	BUILT("ListImports", source, CONTROL, import_list),
+	BUILT("ListStreams", streams, STREAMS, stream_list),
+	BUILT("ListTables", tables, CONTROL, table_list),
+	BUILT("ListTagsOfResource", arn, CONTROL, tag_list),
+	BUILT("PutItem", item, PUT, item_put),
 	LATER("PutResourcePolicy"),
-	BUILT("Query", QUERY, query),
-	CHECKS("RestoreTableFromBackup", CONTROL, restore_backup, op_table_spec_read, op_restore_validate),
-	CHECKS("RestoreTableToPointInTime", CONTROL, restore_time, op_table_spec_read, op_restore_validate),
-	BUILT("Scan", SCAN, query_scan),
+	BUILT("Query", item, QUERY, query),
+	CHECKS("RestoreTableFromBackup", restore, CONTROL, restore_backup, op_table_spec_read, op_restore_validate),
+	CHECKS("RestoreTableToPointInTime", restore, CONTROL, restore_time, op_table_spec_read, op_restore_validate),
+	BUILT("Scan", item, SCAN, query_scan),
 	LATER("SearchVectors"),
 	LATER("StartBulkPutItems"),
-	READS("TagResource", CONTROL, tag, op_table_spec_read),
-	READS("TransactGetItems", GETS, tx_get, op_tx_read),
-	READS("TransactWriteItems", WRITES, tx_write, op_tx_read),
-	READS("UntagResource", CONTROL, tag_remove, op_table_spec_read),
-	CHECKS("UpdateContinuousBackups", CONTROL, recovery_update, op_table_spec_read, op_recovery_validate),
+	READS("TagResource", arn, CONTROL, tag, op_table_spec_read),
+	READS("TransactGetItems", tx, GETS, tx_get, op_tx_read),
+	READS("TransactWriteItems", tx, WRITES, tx_write, op_tx_read),
+	READS("UntagResource", arn, CONTROL, tag_remove, op_table_spec_read),
+	CHECKS("UpdateContinuousBackups", table, CONTROL, recovery_update, op_table_spec_read, op_recovery_validate),
 	LATER("UpdateContributorInsights"),
-	BUILT("UpdateGlobalTable", CONTROL, global_missing),
-	BUILT("UpdateGlobalTableSettings", CONTROL, global_missing),
-	BUILT("UpdateItem", UPDATE, item_update),
+	BUILT("UpdateGlobalTable", global, CONTROL, global_missing),
+	BUILT("UpdateGlobalTableSettings", global, CONTROL, global_missing),
+	BUILT("UpdateItem", item, UPDATE, item_update),
 	LATER("UpdateKinesisStreamingDestination"),
-	CHECKS("UpdateTable", CONTROL, table_update, op_table_spec_read, op_table_spec_validate),
-	BUILT("UpdateTableReplicaAutoScaling", CONTROL, global_scale),
-	CHECKS("UpdateTimeToLive", CONTROL, ttl_update, op_table_spec_read, op_ttl_validate),
+	CHECKS("UpdateTable", update, CONTROL, table_update, op_table_spec_read, op_table_spec_validate),
+	BUILT("UpdateTableReplicaAutoScaling", table, CONTROL, global_scale),
+	CHECKS("UpdateTimeToLive", table, CONTROL, ttl_update, op_table_spec_read, op_ttl_validate),
 };
 
 const struct api_op_table api_ops = { rows, ARRAY_LEN(rows) };

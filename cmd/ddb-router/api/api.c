@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "gate/gate_values.h"
 #include "http/cors.h"
 
 #define TARGET "DynamoDB_20120810."
@@ -174,7 +175,10 @@ struct api *api_new(struct router *r, const struct api_options *o)
 	a->inflight_max = o->inflight_max > 0 ? o->inflight_max : API_INFLIGHT_DEFAULT;
 	buf_init(&a->out, HTTP_ANSWER_BYTES_MAX);
 	a->op_metrics = mem_new(a->ops.n * sizeof *a->op_metrics);
+	a->actions = mem_new(a->ops.n * sizeof *a->actions);
+	a->values = mem_new(sizeof *a->values);
 	for (size_t i = 0; i < a->ops.n; i++) {
+		a->actions[i] = iam_action_find(bytes_str(a->ops.op[i].name));
 		snprintf(a->op_metrics[i].label, sizeof a->op_metrics[i].label, "op=\"%s\"", a->ops.op[i].name);
 		for (size_t c = 0; c < API_CLASSES; c++)
 			snprintf(a->op_metrics[i].labels[c], sizeof a->op_metrics[i].labels[c],
@@ -198,6 +202,9 @@ void api_free(struct api *a)
 	traffic_free(a->traffic);
 	buf_fini(&a->out);
 	buf_fini(&a->scratch);
+	gate_values_fini(a->values);
+	free(a->values);
+	free(a->actions);
 	free(a->op_metrics);
 	free(a);
 }
@@ -280,6 +287,9 @@ void api_metrics(struct api *a, struct buf *out)
 		METRICS_CALL("ddb_router_transactions_behind", NULL,
 		             "transactions answered, but not yet marked as done in the ledger", read_tx_behind, a),
 		METRICS_COUNT("ddb_router_refused_total", NULL, "requests that failed authentication", &a->refused),
+		METRICS_COUNT("ddb_router_denied_total", "mode=\"enforce\"", "actions that policies did not allow",
+		              &a->denied),
+		METRICS_COUNT("ddb_router_denied_total", "mode=\"log\"", NULL, &a->denied_logged),
 		METRICS_COUNT("ddb_router_overloaded_total", NULL, "requests beyond --inflight", &a->overloaded),
 		METRICS_COUNT("ddb_router_unknown_operations_total", NULL,
 		              "requests for unknown or unsupported operations", &a->unknown),

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "cluster/rpc_admin.h"
 #include "data/attr.h"
+#include "gate/gate.h"
 
 #define KEY_SHOWN_MAX 128
 #define ARCHIVE_MS 2000 /* time that ddb-archive may need to restart */
@@ -24,6 +25,7 @@ struct admin {
 	void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m);
 	enum result unreachable; /* the result if the peer never gets the request */
 	const char *text;        /* its message; empty: the one from result.def */
+	bool describes;          /* the answer is a table's definition */
 };
 
 static void on_answer(void *arg, enum result result, const struct msg_admin_done *m)
@@ -34,6 +36,10 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 	if (m == NULL && (result == RESULT_UNAVAILABLE || result == RESULT_NOT_READY)) {
 		result = x->unreachable;
 		none = (struct msg_admin_done){ .result = (uint16_t)result, .text = bytes_str(x->text) };
+	}
+	if (result == RESULT_OK && x->describes && gate_use_described(x->q, m->body) != RESULT_OK) {
+		none.result = result = RESULT_ACCESS_DENIED;
+		m = NULL;
 	}
 	x->done(x->q, result, m != NULL ? m : &none);
 	free(x);
@@ -76,7 +82,7 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 
 	api_admin_by(q, &by);
 	request.by = buf_view(&by);
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "" });
+	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", strcmp(verb, "describe") == 0 });
 	buf_fini(&by);
 }
 
@@ -92,11 +98,11 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
 	};
 
 	if (q->r->no_archive) { /* one attempt: somebody may have started an agent by hand */
-		send_request(&request, (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE });
+		send_request(&request, (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE, false });
 		return;
 	}
 	request.retry_until_ms = clock_ms() + ARCHIVE_MS;
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN });
+	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, false });
 }
 
 uint64_t api_admin_u64(struct bytes item, const char *name)

@@ -6,6 +6,7 @@
 #include "api/api_answer.h"
 #include "api/api_audit.h"
 #include "api/api_impl.h"
+#include "gate/gate.h"
 
 #define MESSAGE_MAX ((size_t)EXPR_MESSAGE_BYTES_MAX + 4096)
 
@@ -214,6 +215,8 @@ void api_fail(struct api_req *q, enum result result, struct bytes text)
 		                                     .throttled = result == RESULT_THROTTLED ? &q->throttled : NULL });
 		return;
 	}
+	if (result == RESULT_ACCESS_DENIED && text.n == 0)
+		text = gate_refusal(q);
 	buf_clear(b);
 	buf_put(b, text.p, text.n < MESSAGE_MAX ? text.n : MESSAGE_MAX);
 	buf_u8(b, 0);

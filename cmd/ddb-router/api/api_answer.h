@@ -15,7 +15,7 @@ void api_answer_time(struct json_write *w, const char *name, uint64_t us);
 
 /* End the request with an error.  fmt NULL: use the message from result.def. */
 void api_refuse(struct api_req *q, enum result result, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-/* The same with a ready text, as from a node or autoadmin.  An empty text selects the message from result.def. */
+/* The same with a ready text, as from a node.  An empty one selects the gate's message, or that of result.def. */
 void api_fail(struct api_req *q, enum result result, struct bytes text);
 /* The same with a member "Item", for ReturnValuesOnConditionCheckFailure. */
 void api_fail_item(struct api_req *q, enum result result, struct bytes item);

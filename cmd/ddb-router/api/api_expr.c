@@ -171,6 +171,15 @@ static bool compile_all(struct api_req *q, const struct key_schema *schema, stru
 	       (!q->m[API_ATTRIBUTES_TO_GET].given || compile_names(q, err));
 }
 
+bool api_expr_try(struct api_req *q, const struct key_schema *schema)
+{
+	struct buf err = { 0 };
+	bool ok = compile_all(q, schema, &err);
+
+	buf_fini(&err);
+	return ok;
+}
+
 /*
  * As in DynamoDB, errors are reported in this order: those that can be found without the table, a malformed Key, and
  * what the table's key schema forbids.

@@ -14,5 +14,7 @@ bool api_expr_unmixed(struct api_req *q);
  * refusing.
  */
 bool api_compile(struct api_req *q, const struct key_schema *schema);
+/* The same, but it only returns false. */
+bool api_expr_try(struct api_req *q, const struct key_schema *schema);
 
 #endif

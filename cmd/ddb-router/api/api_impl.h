@@ -19,6 +19,7 @@ struct api_op_metrics {
 };
 
 struct auth;
+struct gate_values;
 
 struct api {
 	struct router *r;
@@ -31,6 +32,8 @@ struct api {
 	const char *error; /* the type of the error in out */
 	struct api_op_table ops;
 	struct api_op_metrics *op_metrics; /* one for each row of ops */
+	enum iam_action *actions;          /* likewise */
+	struct gate_values *values;
 	struct traffic *traffic;
 	void (*ready)(struct http_req *http, bool leaving);
 	void (*sts)(struct http_req *http, enum sigv4_result signature, const char *why);
@@ -40,6 +43,7 @@ struct api {
 	bool stranger_logged; /* a refusal by auth_check_origin has been logged */
 	/* requests refused early: not authentic, over --inflight, unknown operation */
 	struct metrics_count refused, overloaded, unknown;
+	struct metrics_count denied, denied_logged; /* needs that policies do not allow; in the mode "log" */
 };
 
 /* Answer before a struct api_req exists. */

@@ -4,6 +4,7 @@
 
 #include "api/api_impl.h"
 #include "base/mem.h"
+#include "gate/gate.h"
 
 #define REQUEST_US (FAIR_QUEUE_QUANTUM_US / 2) /* all count alike: most of the cost comes later, with the answer */
 
@@ -58,7 +59,7 @@ void api_queue_run(struct api_queue *w, struct api_req *q)
 	uint64_t flow;
 
 	if (w == NULL) {
-		q->op->run(q);
+		gate_enter(q);
 		return;
 	}
 	flow = flow_of(q);
@@ -70,7 +71,7 @@ void api_queue_run(struct api_queue *w, struct api_req *q)
 		return;
 	}
 	w->begun++;
-	q->op->run(q);
+	gate_enter(q);
 }
 
 void api_queue_end_turn(struct api_queue *w)
@@ -79,7 +80,7 @@ void api_queue_end_turn(struct api_queue *w)
 		struct api_req *q = (struct api_req *)fair_queue_pop(&w->waiting);
 
 		fair_queue_charge(&w->waiting, REQUEST_US);
-		q->op->run(q);
+		gate_enter(q);
 	}
 	w->begun = 0;
 	if (w->waiting.n == 0)

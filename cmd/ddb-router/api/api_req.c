@@ -8,6 +8,7 @@
 #include "api/legacy.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "gate/gate.h"
 
 struct api_req *api_req_new(struct api *a)
 {
@@ -34,6 +35,7 @@ void api_req_free(struct api_req *q)
 	item_build_fini(&q->value);
 	expr_subst_fini(&q->subst);
 	free(q->names);
+	gate_free(q->gate);
 	buf_fini(&q->key);
 	buf_fini(&q->values);
 	buf_fini(&q->failed);
@@ -87,6 +89,8 @@ static void release_request(struct api_req *q)
 		route_refresh(q->r, q->table, BYTES_NONE);
 	route_release(q->table);
 	q->table = NULL;
+	if (q->gated)
+		gate_end(q);
 	if (q->own_free != NULL)
 		q->own_free(q->own);
 	q->own = NULL;
@@ -97,6 +101,11 @@ static void release_request(struct api_req *q)
 	buf_clear(&q->throttled.resource);
 	q->page_bytes = 0;
 	return_to_pool(q->api, q);
+}
+
+enum iam_action api_action(const struct api_req *q)
+{
+	return q->api->actions[q->op - q->api->ops.op];
 }
 
 void api_count_table(struct api_req *q, const struct route_table *t)

@@ -18,6 +18,7 @@
 
 struct api;
 struct api_units;
+struct gate;
 struct legacy;
 
 enum api_prog { API_PROG_CONDITION, API_PROG_FILTER, API_PROG_PROJECTION, API_PROG_UPDATE, API_PROGS };
@@ -93,8 +94,10 @@ struct api_req {
 	struct buf failed, invalid;
 	/* the result for `invalid`, if that takes precedence over all other errors; else RESULT_OK */
 	enum result invalid_as;
+	struct gate *gate;    /* or NULL; belongs to gate/ */
 	struct api_req *next; /* in the pool */
 	bool refresh_due;
+	bool gated; /* `gate` is in use */
 };
 
 /* Does the request have the member m, with this value? */
@@ -109,6 +112,7 @@ static inline bool api_true(const struct api_req *q, enum api_member m, bool oth
 	return q->m[m].given ? q->m[m].i != 0 : otherwise;
 }
 
+enum iam_action api_action(const struct api_req *q); /* that has the operation's name, or IAM_NO_ACTION */
 /* Count the request in this table's metrics.  A second call for the same table has no effect. */
 void api_count_table(struct api_req *q, const struct route_table *t);
 /* A buffer for building a part of a message.  All requests share it, so its content is gone when the caller returns. */

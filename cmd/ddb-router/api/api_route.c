@@ -4,6 +4,7 @@
 #include "api/api_route.h"
 #include "api/api_scalars.h"
 #include "base/clock.h"
+#include "gate/gate.h"
 
 /*
  * Key conditions and filters are checked against the key of the table or index that is read.  An unknown index is
@@ -37,21 +38,26 @@ static bool compile_for_table(struct api_req *q, const struct route_table *t)
 	return false;
 }
 
+static void use_table(struct api_req *q, struct route_table *t)
+{
+	q->table = route_hold(t);
+	api_count_table(q, t);
+	if (gate_use(q, t) != RESULT_OK)
+		api_refuse(q, RESULT_ACCESS_DENIED, NULL);
+	else if (compile_for_table(q, t)) /* perhaps again, now with the checks that need the key schema */
+		q->routed(q);
+}
+
 static void on_table_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct api_req *q = arg;
 
 	if (result == RESULT_OK && !route_serves(t))
 		result = RESULT_NO_TABLE;
-	if (result != RESULT_OK) {
+	if (result == RESULT_OK)
+		use_table(q, t);
+	else
 		api_refuse(q, result, NULL);
-		return;
-	}
-	q->table = route_hold(t);
-	api_count_table(q, t);
-	/* Compile again, now with the checks that need the key schema. */
-	if (compile_for_table(q, t))
-		q->routed(q);
 }
 
 void api_table(struct api_req *q, void (*next)(struct api_req *q))
@@ -67,11 +73,8 @@ void api_table(struct api_req *q, void (*next)(struct api_req *q))
 	}
 	t = route_cached(q->r, q->table_name);
 	if (t != NULL && route_serves(t)) {
-		q->table = route_hold(t);
-		api_count_table(q, t);
 		q->refresh_due = true;
-		if (compile_for_table(q, t))
-			next(q);
+		use_table(q, t);
 		return;
 	}
 	if (api_compile(q, NULL))

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "gate/gate.h"
 #include "op/item/op_batch_read.h"
 #include "proto/msg.h"
 #include "throttle/throttle.h"
@@ -267,6 +268,7 @@ static void on_table_fetched(void *arg, enum result result, struct route_table *
 	if (t->result == RESULT_OK) {
 		t->table = route_hold(found);
 		api_count_table(t->batch->q, found);
+		t->result = gate_use(t->batch->q, found);
 	}
 	count_down(t->batch);
 }
@@ -284,6 +286,7 @@ void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
 		if (cached != NULL && route_serves(cached)) {
 			t->table = route_hold(cached);
 			api_count_table(b->q, cached);
+			t->result = gate_use(b->q, cached);
 			t->refresh_due = true;
 			continue;
 		}

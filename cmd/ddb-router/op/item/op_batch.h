@@ -78,6 +78,9 @@ struct op_batch {
 struct bytes op_batch_item(const struct op_batch_row *row);
 struct bytes op_batch_key(const struct op_batch_row *row);
 
+/* Compile t's projection, if it has one, into t->program.  On failure: false, with the message in err. */
+bool op_batch_get_compile(struct op_batch_table *t, struct buf *err);
+
 #define OP_BATCH_TWICE "Provided list of item keys contains duplicates"
 /* Does an earlier row of the same table have the same `what`?  Ask this of every row, in order. */
 bool op_batch_is_duplicate(struct op_batch_row *row, struct bytes (*what)(const struct op_batch_row *row));

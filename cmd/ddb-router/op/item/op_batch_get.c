@@ -34,10 +34,11 @@ static bool check_unmixed(const struct op_batch *b, struct buf *err)
 	return !(old && new);
 }
 
-static bool compile_projection(struct op_batch_table *t, struct buf *err)
+bool op_batch_get_compile(struct op_batch_table *t, struct buf *err)
 {
 	const char *limit;
 
+	buf_clear(&t->program);
 	if (t->names_given && !t->projection_given) {
 		buf_str(err, "ExpressionAttributeNames can only be specified when using expressions");
 		return false;
@@ -47,7 +48,7 @@ static bool compile_projection(struct op_batch_table *t, struct buf *err)
 		return false;
 	}
 	return !t->projection_given ||
-	       ((!t->names_given || expr_subst_seal(&t->names, err)) &&
+	       ((!t->names_given || t->names.sealed || expr_subst_seal(&t->names, err)) &&
 	        expr_compile_projection(t->projection, &t->names, &t->program, err) && expr_unused(&t->names, err));
 }
 
@@ -226,7 +227,7 @@ void op_batch_get(struct api_req *q)
 	bool ok = check_unmixed(b, &b->why);
 
 	for (size_t i = 0; ok && i < b->ntables; i++)
-		ok = compile_projection(&b->table[i], &b->why);
+		ok = op_batch_get_compile(&b->table[i], &b->why);
 	if (ok && check_distinct(b, &b->why))
 		op_batch_route(b, read_all);
 	else

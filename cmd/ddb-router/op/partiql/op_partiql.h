@@ -39,6 +39,7 @@ struct op_partiql_given {
 	struct bytes *value;         /* at most PARTIQL_TEXT_MAX of them */
 	size_t values_n, values_cap; /* values_n: in the request; may be more than were kept */
 	struct buf invalid;          /* what is wrong with the first bad parameter; empty: all are good */
+	struct buf refusal;          /* in a batch: why the gate has refused this statement; empty: it has not */
 };
 
 struct op_partiql;

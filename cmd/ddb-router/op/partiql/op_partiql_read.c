@@ -17,6 +17,7 @@ void op_partiql_free(void *own)
 	for (size_t i = 0; i < all->n && i < KEPT_MAX; i++) {
 		buf_fini(&all->given[i].bytes);
 		buf_fini(&all->given[i].invalid);
+		buf_fini(&all->given[i].refusal);
 		free(all->given[i].value);
 	}
 	free(all->given);

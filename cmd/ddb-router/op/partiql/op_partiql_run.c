@@ -11,6 +11,7 @@
 #include "expr/expr_code.h"
 #include "expr/expr_compile.h"
 #include "expr/expr_lex.h"
+#include "gate/gate.h"
 #include "op/item/op_query_index.h"
 #include "op/partiql/op_partiql.h"
 #include "throttle/throttle.h"
@@ -486,19 +487,28 @@ static void plan_statement(struct op_partiql_run *r)
 		end_statement(r, ok ? RESULT_OK : RESULT_INVALID, BYTES_NONE);
 }
 
+static void use_table(struct op_partiql_run *r, struct route_table *t)
+{
+	if (gate_use(r->q, t) != RESULT_OK || r->given->refusal.n > 0) {
+		r->refresh_due = false;
+		end_statement(r, RESULT_ACCESS_DENIED, buf_view(&r->given->refusal));
+		return;
+	}
+	r->table = route_hold(t);
+	api_count_table(r->q, t);
+	plan_statement(r);
+}
+
 static void on_table_fetched(void *arg, enum result result, struct route_table *t)
 {
 	struct op_partiql_run *r = arg;
 
 	if (result == RESULT_OK && !route_serves(t))
 		result = RESULT_NO_TABLE;
-	if (result != RESULT_OK) {
+	if (result == RESULT_OK)
+		use_table(r, t);
+	else
 		end_statement(r, result, BYTES_NONE);
-		return;
-	}
-	r->table = route_hold(t);
-	api_count_table(r->q, t);
-	plan_statement(r);
 }
 
 /* Fetch the table from memds, and discard the plan for the old definition. */
@@ -525,6 +535,10 @@ static void prepare(struct op_partiql_run *r)
 	struct route_table *t;
 	enum result result;
 
+	if (r->given->refusal.n > 0) {
+		end_statement(r, RESULT_ACCESS_DENIED, buf_view(&r->given->refusal));
+		return;
+	}
 	if (!op_partiql_parse(&r->s, r->given, &r->text)) {
 		end_statement(r, RESULT_INVALID, BYTES_NONE);
 		return;
@@ -541,10 +555,8 @@ static void prepare(struct op_partiql_run *r)
 	} else if (t == NULL || !route_serves(t)) {
 		route_fetch(r->q->r, r->table_name, BYTES_NONE, on_table_fetched, r);
 	} else {
-		r->table = route_hold(t);
-		api_count_table(r->q, t);
 		r->refresh_due = true;
-		plan_statement(r);
+		use_table(r, t);
 	}
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "gate/gate.h"
 #include "route/hot_keys.h"
 
 #define LOCATE_MAX 3 /* times that memds is asked for the partitions */
@@ -569,6 +570,7 @@ static void on_table_fetched(void *arg, enum result result, struct route_table *
 	if (t->result == RESULT_OK) {
 		t->route = route_hold(found);
 		api_count_table(t->tx->q, found);
+		t->result = gate_use(t->tx->q, found);
 	}
 	count_down(t->tx);
 }
@@ -602,6 +604,7 @@ static void find_tables(struct op_tx *tx)
 		if (cached != NULL && route_serves(cached)) {
 			t->route = route_hold(cached);
 			api_count_table(tx->q, cached);
+			t->result = gate_use(tx->q, cached);
 			t->refresh_due = true;
 			continue;
 		}
