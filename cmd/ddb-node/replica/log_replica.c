@@ -276,7 +276,8 @@ void log_replica_on_told(struct node *n, struct bytes body)
 	if (g == NULL || !g->ready || !log_replica_is(n, g))
 		return;
 	set_stored(n, g, m.from, m.stored);
-	if (!m.begin || g->log_only->end > 0)
+	/* A log that began now would not continue the snapshot that the store is taking. */
+	if (!m.begin || g->log_only->end > 0 || g->install.complete)
 		return;
 	if (m.slot > g->chosen)
 		log_begin_slot(n, g, m.slot, &c);

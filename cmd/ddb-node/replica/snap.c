@@ -332,6 +332,8 @@ static bool finish_transfer(struct node *n, struct group *g, const struct msg_sn
 		                   .config_bytes = (uint32_t)m->config.n };
 	struct px_config c;
 
+	if (g->log_only != NULL && g->log_only->end > 0)
+		return false; /* its log is about to begin later, maybe behind this snapshot */
 	/* A replica without rows takes any snapshot that its log continues. */
 	if (m->hash.n != sizeof meta.hash.b || m->config.n > sizeof meta.config ||
 	    (g->rowless ? m->slot + 1 < g->log.base : m->slot <= g->chosen) ||
