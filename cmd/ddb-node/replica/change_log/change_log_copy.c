@@ -140,6 +140,7 @@ static void adopt_copy(struct node *n, struct group *g, struct change_log_copy *
 
 static void continue_copy(struct node *n, struct group *g)
 {
+	uint32_t others = g->config.n - px_is_member(&g->config, n->self); /* a future member copies, too */
 	struct change_log *h = &g->change_log;
 
 	if (h->copy == NULL) {
@@ -150,7 +151,7 @@ static void continue_copy(struct node *n, struct group *g)
 		return;
 	if (h->copy->ended)
 		adopt_copy(n, g, h->copy);
-	if (h->copy->fruitless + 1 >= g->config.n || h->v[0].number <= SEGMENTS_MAX)
+	if (h->copy->fruitless >= others || h->v[0].number <= SEGMENTS_MAX)
 		mark_complete(n, g);
 	else
 		request_page(n, g, h->copy);
