@@ -129,3 +129,29 @@ all_are_up() {
 	wait_for grep -q "tls:10.77.0.1:7002: cannot connect: it refuses this side's certificate, which is of another cluster" \
 		"$TEMP/b/log/ddb-node"
 }
+
+# bats test_tags=long,figure
+@test "hosts: one dies for good; a new node and --lost make the cluster healthy, and no file is edited" {
+	local began
+	cluster_on_hosts
+	on c ddb create before --key id
+	wait_for all_are_up
+	host_dies b
+	wait_for eval 'on c ddb status --json | jq -e ".cluster.active and any(.cluster.nodes[]; .up | not)"'
+	began=$(now_ms)
+	run -1 on c ddb status
+	figure 'status with a dead host' 1500 $(($(now_ms) - began))
+	assert_output --partial 'partitions have a replica on a node that is down'
+	on c ddb create meanwhile --key id
+	on c ddb put meanwhile '{"id":"1"}'
+	on a ddb node add d --zone d --addr tls:10.77.0.4:7001 --no-wait
+	ddb cert host 10.77.0.4 --home "$TEMP/a" --out "$TEMP/d"
+	run_on d ddb-node --node d
+	wait_for eval 'on a ddb node --json | jq -se "any(.name == \"d\" and .up)"'
+	on a ddb node remove b --lost
+	wait_for on a ddb status -q
+	wait_for on c ddb status -q
+	run -0 on c ddb status
+	assert_output --partial 'note: tls:10.77.0.2:7002 was removed from the cluster'
+	on c ddb status --json | jq -e '.cluster.redundancy | .replicas == 3 and .short == 0'
+}

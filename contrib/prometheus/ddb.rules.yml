@@ -159,6 +159,14 @@ groups:
           summary: "the clocks of the nodes are more than half a second apart"
           action: "The time of a restore is off by as much.  Does NTP run on all hosts?"
 
+      - alert: DdbFewReplicas
+        expr: ddb_autoadmin_troubles{kind="replicas"} > 0
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: "partitions have waited an hour for their third replica"
+          action: "`ddb status` says whether it is being copied, or a node has to be added."
+
       - alert: DdbThinGroups
         expr: ddb_node_thin_groups > 0
         for: 15m

@@ -15,6 +15,7 @@ tests:
       - { series: 'ddb_node_disk_full{instance="node-a"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="disk"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '0x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '1x120' }
@@ -68,6 +69,7 @@ tests:
       - { series: 'ddb_node_disk_full{instance="node-a"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="disk"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="quorum"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '1x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '0x120' }
@@ -114,6 +116,7 @@ tests:
           - { labels: '{alertname="DdbProcessDown"}', value: 1 }
           - { labels: '{alertname="DdbClockFar"}', value: 1 }
           - { labels: '{alertname="DdbClocksApart"}', value: 1 }
+          - { labels: '{alertname="DdbFewReplicas"}', value: 1 }
           - { labels: '{alertname="DdbThinGroups"}', value: 1 }
           - { labels: '{alertname="DdbSlowDisk"}', value: 1 }
           - { labels: '{alertname="DdbApplyLag"}', value: 1 }

@@ -62,9 +62,9 @@ static void bootstrap(struct machine *m)
 
 	if (!px_is_member(&g->config[0], m->incarnation) || m->s->identity[m->incarnation].founded)
 		return;
-	for (uint32_t i = 0; i < CATALOGUE_REPLICAS; i++)
+	for (uint32_t i = 0; i < g->config[0].n; i++)
 		member[i] = (struct entry_member){ g->config[0].m[i].replica, PX_STORAGE };
-	entry_put_config(&config, 0, member, CATALOGUE_REPLICAS);
+	entry_put_config(&config, 0, member, g->config[0].n);
 	create.incarnation = m->incarnation;
 	create.config = buf_view(&config);
 	create.ballot = PX_BALLOT(1, member[0].replica);

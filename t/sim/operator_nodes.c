@@ -1,5 +1,6 @@
 /*
  * The operator of nodes, who works on one machine at a time, as with `ddb node`:
+ *  - a cluster that began with one node gets its second and third zone before anything else
  *  - a machine that is not part of the cluster is added
  *  - a node is drained, and made active again after a while, empty or not
  *  - a node is drained and removed; its machine is wiped, and added later
@@ -58,18 +59,33 @@ static struct machine *choose_machine(struct sim *s)
 	return &s->machine[world_below(s, s->nmachines)];
 }
 
+/* NULL: there are three zones. */
+static struct machine *missing_zone(struct sim *s)
+{
+	for (uint32_t i = 1; s->grows && s->count.nodes_added < 2; i++)
+		if (s->machine[i].number == 0)
+			return &s->machine[i];
+	return NULL;
+}
+
 static void begin(struct actor *o)
 {
 	struct sim *s = o->s;
 	struct machine *m = choose_machine(s);
 
+	if (missing_zone(s) != NULL) {
+		o->machine = missing_zone(s);
+		if (s->serving && (s->now >= o->until || !operator_may_begin(s)))
+			go_to(o, ADD);
+		return;
+	}
 	if (!operator_may_begin(s) || !s->serving || s->now < o->until || world_lot(s, 610) % 4 == 0)
 		return;
 	o->machine = m;
 	if (m->number == 0) {
 		go_to(o, ADD);
 	} else if (!spread_may_spare(m)) {
-		return; /* with two zones autoadmin would give new tables two replicas */
+		return; /* with two zones no group could become whole */
 	} else if (world_chance(s, 800)) {
 		go_to(o, DRAIN);
 	} else if (chaos_destroy(m)) {

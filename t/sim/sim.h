@@ -81,7 +81,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(throttled) X(fills) X(local_scans) X(barriers) X(held) X(changes) X(histories) X(whole_histories)     \
 	X(epochs) X(admin_deaths) X(admin_pauses) X(stalls) X(resets) X(fenced) X(memds_restarts) X(pushes) X(joins)   \
 	X(tables_created) X(tables_deleted) X(indexes_filled) X(indexes_deleted) X(streams_kept) X(moves)              \
-	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost)                             \
+	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost) X(grown) X(placed_on_dead) \
 	X(queued) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
 	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms)
 
@@ -432,6 +432,7 @@ struct sim {
 	unsigned checkpoint_every;
 
 	uint32_t nmachines, nzones, ngroups, nmodels, nclients;
+	bool grows;                              /* the cluster begins with one node */
 	uint32_t nbases, nshelves, nfirst;       /* ngroups of the two kinds; shelves of the first global index */
 	bool indexed, serving;                   /* serving: clients may begin */
 	uint64_t serving_steps;                  /* since when */

@@ -18,7 +18,7 @@ void spread_placed(struct sim *s, const struct model_group *g)
 	const struct px_config *c = model_config(g);
 	unsigned zones = 0, logs = 0;
 
-	if (c->n != MEMBERS)
+	if (c->n > MEMBERS || (c->n == 1 && !s->grows))
 		world_fail(s, "group %llu: has %u members", U(g->id), c->n);
 	for (uint32_t i = 0; i < c->n; i++) {
 		uint32_t replica = c->m[i].replica;
@@ -27,6 +27,7 @@ void spread_placed(struct sim *s, const struct model_group *g)
 			world_fail(s, "group %llu: has a member %u, which the catalogue does not know", U(g->id),
 			           replica);
 		logs += c->m[i].role == PX_LOG;
+		s->count.placed_on_dead += c->slot == 0 && !s->machine[s->identity[replica].machine].up;
 		if (s->identity[replica].retired)
 			continue;
 		if (zones >> member_zone(s, replica) & 1)
@@ -43,7 +44,10 @@ void spread_changed(struct sim *s, const struct model_group *g)
 	unsigned changed = 0;
 
 	spread_placed(s, g);
-	for (uint32_t i = 0; i < c->n; i++) {
+	if (c->n != before->n && c->n != MEMBERS)
+		world_fail(s, "group %llu, slot %llu: goes from %u to %u members", U(g->id), U(c->slot), before->n, c->n);
+	s->count.grown += c->n > before->n;
+	for (uint32_t i = 0; i < before->n; i++) {
 		if (c->m[i].replica == before->m[i].replica && c->m[i].role == before->m[i].role)
 			continue;
 		changed++;
@@ -51,7 +55,7 @@ void spread_changed(struct sim *s, const struct model_group *g)
 		s->count.moves += c->m[i].role == PX_STORAGE && before->m[i].role == PX_STORAGE &&
 		                  machine_with(s, before->m[i].replica) != NULL;
 	}
-	if (changed > 1)
+	if (changed > (c->n == before->n))
 		world_fail(s, "group %llu, slot %llu: replaces %u members at once", U(g->id), U(c->slot), changed);
 }
 
@@ -88,6 +92,8 @@ static const char *lack(const struct sim *s)
 			const struct px_member *member = &model_config(g)->m[i];
 			const struct machine *m = machine_with(s, member->replica);
 
+			if (i == model_config(g)->n)
+				return "a group does not grow to three members";
 			if (m == NULL)
 				return "a member whose disk is gone is not replaced";
 			if (member->role == PX_LOG)
@@ -108,7 +114,7 @@ unsigned spread_load(const struct sim *s, unsigned machine)
 	unsigned n = 0;
 
 	for (const struct model_group *g = s->group; g < s->group + s->nmodels; g++)
-		for (uint32_t i = 0; model_lives(g) && i < MEMBERS; i++)
+		for (uint32_t i = 0; model_lives(g) && i < model_config(g)->n; i++)
 			n += s->identity[model_config(g)->m[i].replica].machine == machine;
 	return n;
 }

@@ -9,7 +9,7 @@
 
 static bool only_one_jumps(const struct sim *s)
 {
-	return s->nmachines >= 3 && world_lot(s, LOT) % 2 == 0;
+	return !s->grows && world_lot(s, LOT) % 2 == 0;
 }
 
 static struct machine *the_one(struct sim *s)

@@ -123,6 +123,7 @@ static void init(struct sim *s)
 	s->now = SEC;
 	s->nmachines = world_chance(s, 500) ? 3 : world_chance(s, 400) ? 4 : 5;
 	s->nzones = world_chance(s, 600) ? 3 : 3 + (uint32_t)world_below(s, s->nmachines - 2);
+	s->grows = world_lot(s, 900) % 4 == 0;
 	s->nbases = 1 + (uint32_t)world_below(s, SIM_BASES_MAX);
 	if (costs_are_hot(s) && world_chance(s, 600)) {          /* so that heat has somewhere to go */
 		s->nmachines = SIM_MACHINES_MAX;
@@ -152,7 +153,7 @@ static void init(struct sim *s)
 		m->disk.host = machine_disk_host(m);
 		m->store = store_mem_new();
 		m->random = world_random(s) | 1;
-		if (i < 3 || world_chance(s, 700))       /* else it is added later */
+		if (s->grows ? i == 0 : i < 3 || world_chance(s, 700))   /* else it is added later */
 			m->number = m->incarnation = ++founders;
 		machine_boot(m);
 		world_at(s, s->now + world_below(s, 20 * MS), (struct sim_event){ .kind = SIM_START, .machine = i });

@@ -222,7 +222,7 @@ static void log_notes(const struct status *s)
 {
 	if (s->state.active && !s->state.balancing)
 		log_info("note: balancing is off; `ddb node balance on` switches it on");
-	if (s->state.redundancy != NULL)
+	if (s->state.redundancy != NULL && !s->in_memory)
 		log_info("note: %s", s->state.redundancy);
 	for (size_t i = 0; i < s->state.stalled_n; i++)
 		log_info("note: the drain of node %s waits: %s", s->state.stalled[i].node, s->state.stalled[i].why);

@@ -97,6 +97,12 @@ static void leave_terminal(struct up *u, const char *log)
 /* --- readiness */
 
 /* home and at: of the region whose router clients are to use. */
+/* Two zones have two replicas only if the cluster began with both, and the file does not say that. */
+static const char *describe_replicas(const struct cluster *c)
+{
+	return cluster_replicas(c) == 1 ? "1 replica" : cluster_replicas(c) == 2 ? "2 zones" : "3 replicas";
+}
+
 static void describe_service(const struct up *u, const char *home, const struct endpoint *at, const char *regions,
                              struct buf *out)
 {
@@ -104,8 +110,8 @@ static void describe_service(const struct up *u, const char *home, const struct 
 	char *option = home_option(home), *endpoint = endpoint_text(endpoint_local(at->host), at->port);
 
 	buf_fmt(out, "DynamoDB at http://%s, %s", endpoint, regions);
-	buf_fmt(out, ", %zu replica%s, ready in %.1f s.\n", cluster_replicas(&u->cluster),
-	        cluster_replicas(&u->cluster) == 1 ? "" : "s", (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
+	buf_fmt(out, ", %s, ready in %.1f s.\n", describe_replicas(&u->cluster),
+	        (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
 	if (u->in_memory)
 		buf_str(out, "  data     in memory: nothing is synced, and all tables are lost at the end\n");
 	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");

@@ -265,9 +265,10 @@ int up_home_prepare(struct up *u)
 		code = up_hosts_find(u);
 	if (code == 0)
 		code = add_gac(u);
-	if (code == 0 && u->replicas != 0 && cluster_replicas(&u->cluster) != u->replicas) {
-		log_err("--replicas %u: %s has %zu, which is fixed at the first start", (unsigned)u->replicas, u->home,
-		        cluster_replicas(&u->cluster));
+	if (code == 0 && u->replicas != 0 && (cluster_replicas(&u->cluster) == 3) != (u->replicas == 3)) {
+		log_err("--replicas %u: %s has %d, which is fixed at the first start; it grows to 3 when `ddb node "
+		        "add` has given three zones a node",
+		        (unsigned)u->replicas, u->home, u->replicas == 3 ? 1 : 3);
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0 && u->account != NULL && strcmp(u->account, cluster_account(&u->cluster)) != 0) {

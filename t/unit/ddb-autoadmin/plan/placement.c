@@ -205,7 +205,7 @@ TEST(no_two_replicas_in_a_zone)
 		n = 1 + x % 12;
 		for (size_t i = 0; i < n; i++) {
 			x ^= x << 13, x ^= x >> 7, x ^= x << 17;
-			nodes[i] = (struct placement_node){ (uint32_t)i + 1, zone_names[x % 5], x >> 8 & 7, 0, 0 };
+			nodes[i] = (struct placement_node){ (uint32_t)i + 1, zone_names[x % 5], x >> 8 & 7, 0, 0, false };
 		}
 		for (size_t z = 0; z < 5; z++) {
 			bool there = false;
@@ -230,7 +230,7 @@ TEST(leaders_take_turns_and_loads_are_even)
 	uint32_t m[PX_MEMBERS_MAX];
 
 	for (uint32_t i = 0; i < 9; i++)
-		nodes[i] = (struct placement_node){ i + 1, zone_names[i % 3], 0, 0, 0 };
+		nodes[i] = (struct placement_node){ i + 1, zone_names[i % 3], 0, 0, 0, false };
 	for (size_t turn = 0; turn < 900; turn++) {
 		CHECK_INT(placement_group(nodes, 9, 3, turn, m), 3);
 		led[m[0]]++;
@@ -243,7 +243,7 @@ TEST(leaders_take_turns_and_loads_are_even)
 
 TEST(three_nodes_lead_a_third_each)
 {
-	struct placement_node nodes[3] = { { 1, "a", 5, 0, 0 }, { 2, "b", 5, 0, 0 }, { 3, "c", 5, 0, 0 } };
+	struct placement_node nodes[3] = { { 1, "a", 5, 0, 0, false }, { 2, "b", 5, 0, 0, false }, { 3, "c", 5, 0, 0, false } };
 	unsigned led[4] = { 0 };
 	uint32_t m[PX_MEMBERS_MAX];
 
@@ -258,7 +258,7 @@ TEST(three_nodes_lead_a_third_each)
 
 TEST(an_empty_node_is_filled_first)
 {
-	struct placement_node nodes[4] = { { 1, "a", 9, 0, 0 }, { 2, "a", 0, 0, 0 }, { 3, "b", 9, 0, 0 }, { 4, "c", 9, 0, 0 } };
+	struct placement_node nodes[4] = { { 1, "a", 9, 0, 0, false }, { 2, "a", 0, 0, 0, false }, { 3, "b", 9, 0, 0, false }, { 4, "c", 9, 0, 0, false } };
 	uint32_t m[PX_MEMBERS_MAX];
 
 	for (size_t turn = 0; turn < 9; turn++) {

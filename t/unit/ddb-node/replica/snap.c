@@ -1,4 +1,4 @@
-/* snap: how fast a replica that is no member yet gets its snapshot. */
+/* snap: how fast a replica that is no member yet gets its snapshot, and the log that is kept for it. */
 #include "t/unit/ddb-node/node_world.h"
 
 #define ITEMS 40
@@ -65,4 +65,29 @@ TEST(a_larger_one_gets_more_up_to_a_limit)
 	CHECK_INT(chunks_in_a_tick(10000), 16);
 }
 
-CHECK_MAIN(X(a_small_snapshot_gets_one_chunk_a_tick) X(a_larger_one_gets_more_up_to_a_limit))
+TEST(the_only_replica_keeps_the_log_behind_a_snapshot_for_a_while)
+{
+	struct group *g;
+	uint64_t slot;
+
+	start_with(4, 1);
+	send_put("k", "a", NULL, 50);
+	CHECK_INT(answered(), RESULT_OK);
+	run(STEP_US);
+	leader(BASE)->n->opt.trim_bytes = 1;
+	g = replica_find(leader(BASE)->n, BASE);
+	slot = g->meta.applied;
+	snap_start(leader(BASE)->n, g, JOINER);
+	for (unsigned i = 0; i < 4 * ITEMS; i++) {
+		send_put("k", "a", NULL, 20000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	run(50000000);
+	CHECK(g->log.base <= slot + 1);
+	run(20000000);
+	CHECK(g->log.base > slot + 1);
+	stop();
+}
+
+CHECK_MAIN(X(the_only_replica_keeps_the_log_behind_a_snapshot_for_a_while)
+           X(a_small_snapshot_gets_one_chunk_a_tick) X(a_larger_one_gets_more_up_to_a_limit))

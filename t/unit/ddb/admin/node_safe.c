@@ -36,4 +36,14 @@ TEST(a_node_may_stop_while_the_others_are_a_quorum)
 	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1")), "a"), "1 there are too few other replicas");
 }
 
-CHECK_MAIN(X(a_node_may_stop_while_the_others_are_a_quorum))
+#define JOINER(node) "{\"node\":\"" node "\",\"up\":true,\"committed\":1,\"voting\":false}"
+
+TEST(a_replica_that_is_no_member_yet_does_not_count)
+{
+	const char *growing = "{\"catalogue\":{\"members\":1,\"replicas\":[" REPLICA("a", "true", "1") "," JOINER("b") "," JOINER("c") "]}}";
+
+	CHECK_STR(ask(growing, "a"), "1 there are too few other replicas");
+	CHECK_STR(ask(growing, "b"), "0 ");
+}
+
+CHECK_MAIN(X(a_node_may_stop_while_the_others_are_a_quorum) X(a_replica_that_is_no_member_yet_does_not_count))
