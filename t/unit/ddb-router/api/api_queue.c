@@ -10,6 +10,7 @@
 
 static struct fixture f;
 static struct http_req flood[MANY];
+static const struct caller root = { .iam.type = IAM_CALLER_ROOT };
 
 static void ask_and_answer(const char *op, const char *body)
 {
@@ -108,7 +109,7 @@ TEST(tables_cease_to_compete_when_one_is_left)
 	CHECK_INT(ended(), MANY);
 	api_queue_end_turn(f.r.queue);
 	for (size_t i = 0; i < MANY; i++) {
-		q[i] = (struct api_req){ .api = f.r.api, .r = &f.r, .op = &counted };
+		q[i] = (struct api_req){ .api = f.r.api, .r = &f.r, .op = &counted, .caller = &root };
 		q[i].m[API_TABLE_NAME] = (struct api_value){ .given = true, .s = BYTES_LIT("second") };
 		q[i].start_us = i < MANY - 1 ? 1 : 1 + FAIR_QUEUE_CONTENDED_US;
 		api_queue_run(f.r.queue, &q[i]);
