@@ -32,6 +32,15 @@ processes() { # FILE
 	assert_equal "$(find "$TEMP/b" -name 'ca-key*')" ''
 }
 
+@test "cert: a host gets access.key if there is one" {
+	ddb cert host b.example --out "$TEMP/b"
+	assert_file_not_exist "$TEMP/b/access.key"
+	openssl rand -hex 32 >"$DDB_HOME/access.key"
+	ddb cert host b.example --out "$TEMP/b"
+	cmp "$DDB_HOME/access.key" "$TEMP/b/access.key"
+	assert_equal "$(stat -c %a "$TEMP/b/access.key")" 600
+}
+
 @test "cert: the authority is made once, and renewing a host changes only its certificate" {
 	run -0 ddb cert
 	assert_output --regexp 'tls/ca.pem +20[0-9-]+, in 7300 days'

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "access/access_seal.h"
 #include "aws/cred.h"
 #include "base/exit.h"
 #include "base/file.h"
@@ -138,22 +139,28 @@ static size_t find_roles(const struct certs *c, char **names, size_t n, char *ro
 	return k;
 }
 
-/* A router needs the clients' access keys, and all routers need the same ones. */
+static bool copy_secret(const struct certs *c, const char *name)
+{
+	struct buf text;
+	bool ok = read_home_file(c->home, name, &text) && write_home_file(c->out, name, buf_view(&text));
+
+	if (text.n > 0)
+		explicit_bzero(text.p, text.n);
+	buf_fini(&text);
+	return ok;
+}
+
+/* All routers need the same access keys of the root, and the same key to unseal those of users. */
 static bool copy_credentials(const struct certs *c)
 {
 	char *path = mem_fmt("%s/credentials", c->home), error[CRED_ERROR_MAX];
-	struct buf text = { 0 };
 	bool ok = cred_create(path, error) >= 0;
 
 	if (!ok)
 		log_err("%s", error);
-	ok = ok && read_home_file(c->home, "credentials", &text) &&
-	     write_home_file(c->out, "credentials", buf_view(&text));
-	if (text.n > 0)
-		explicit_bzero(text.p, text.n);
-	buf_fini(&text);
 	free(path);
-	return ok;
+	return ok && copy_secret(c, "credentials") &&
+	       (!home_has(c->home, ACCESS_SEAL_FILE) || copy_secret(c, ACCESS_SEAL_FILE));
 }
 
 /* Make --out a home of this cluster, unless it is one already. */
@@ -402,10 +409,15 @@ static int run(struct certs *c, char **names, size_t n)
 
 	if (code != 0)
 		return code == 1 ? home_say_away(c->home) : DDB_EXIT_USAGE;
-	if (n > 0)
+	if (n > 0 && c->cluster.hosts_n > 0) {
+		log_err("the hosts of this cluster issue and renew their own certificates, and accept no others; add a "
+		        "host with `ddb token` and `ddb join`");
+		code = DDB_EXIT_USAGE;
+	} else if (n > 0) {
 		code = make_host(c, names, n);
-	else if (!c->list && !home_has(c->home, "tls/ca.pem"))
+	} else if (!c->list && c->cluster.hosts_n == 0) {
 		code = make_authority(c);
+	}
 	if (code == 0 && n == 0)
 		code = list(c->home, c->json);
 	cluster_fini(&c->cluster);

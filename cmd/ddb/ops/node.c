@@ -201,6 +201,8 @@ static int add_node(struct job *j)
 
 	if (addr != NULL)
 		j->addr = addr;
+	if (strncmp(j->addr, "tcp:", 4) == 0)
+		log_warn("%s: " NET_TCP_WARNING, j->addr);
 	item_build_init(&b);
 	item_build_item(&b);
 	item_build_name(&b, BYTES_LIT("zone")), item_build_s(&b, bytes_str(j->zone));
