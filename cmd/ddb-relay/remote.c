@@ -12,19 +12,13 @@
 #include "diagnose.h"
 #include "net/net.h"
 
-struct key {               /* with which the calls to one peer are signed */
-	struct cred *cred; /* NULL: error says why */
-	char error[CRED_ERROR_MAX];
-	uint64_t read_ms; /* 0: never */
-};
-
 struct remote {
 	uv_loop_t *loop;
 	const char *home, *region;
 	const struct cluster *file;
 	struct outcome_sink sink;
 	struct client_peers clients;
-	struct key keys[CLUSTER_PEERS_MAX]; /* in the order of the file's peers */
+	struct client_peers_key keys[CLUSTER_PEERS_MAX]; /* in the order of the file's peers */
 	struct sigv4 *sigv4;
 };
 
@@ -48,32 +42,10 @@ const struct cluster_peer *remote_line(const struct remote *rem, struct bytes re
 
 /* --- keys --------------------------------------------------------------------------------------------------------- */
 
-/* The old key stays while its file is unreadable, as it does in the peer's router. */
-static const struct key *key_of(struct remote *rem, const struct cluster_peer *line, uint64_t now_ms)
-{
-	struct key *k = &rem->keys[line - rem->file->peers];
-	struct cred *fresh;
-	char *path;
-
-	if (k->read_ms != 0 && now_ms < k->read_ms + REMOTE_KEY_MS)
-		return k;
-	k->read_ms = now_ms;
-	path = mem_fmt("%s/credentials", rem->home);
-	fresh = line->profile != NULL ? cred_client(line->profile, k->error) : cred_open(path, true, k->error);
-	free(path);
-	if (fresh != NULL) {
-		cred_free(k->cred);
-		k->cred = fresh;
-	}
-	return k;
-}
-
 static void forget_keys(struct remote *rem)
 {
-	for (size_t i = 0; i < ARRAY_LEN(rem->keys); i++) {
-		cred_free(rem->keys[i].cred);
-		rem->keys[i] = (struct key){ 0 };
-	}
+	for (size_t i = 0; i < ARRAY_LEN(rem->keys); i++)
+		client_peers_key_forget(&rem->keys[i]);
 }
 
 static size_t sign(void *arg, struct bytes host, struct httpmsg_header out[CLIENT_ASYNC_HEADERS_MAX])
@@ -150,9 +122,10 @@ static enum result post(struct remote *rem, const struct cluster_peer *line, con
                         uint64_t now_ms, struct buf *why)
 {
 	struct client_async *client = client_peers_find(&rem->clients, line->region);
-	const struct key *key = key_of(rem, line, now_ms);
+	struct client_peers_key *key = &rem->keys[line - rem->file->peers];
 	struct call *q;
 
+	client_peers_key_refresh(key, rem->home, line, now_ms);
 	if (client == NULL) {
 		buf_fmt(why, "region %s cannot call region %s without libcurl; install it, and restart ddb",
 		        rem->region, line->region);

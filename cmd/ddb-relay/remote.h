@@ -11,8 +11,6 @@
 #include "cluster/cluster.h"
 #include "outcome.h"
 
-#define REMOTE_KEY_MS 1000 /* after this time the file of a key is read again */
-
 struct remote;
 
 /* home, region and file are not copied.  file: the cluster file as it is now. */

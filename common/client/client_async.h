@@ -14,7 +14,7 @@
 #include "client/client_http.h"
 #include "cluster/cluster.h"
 
-#define CLIENT_ASYNC_HEADERS_MAX (HTTPMSG_HEADERS_MAX + 1)
+#define CLIENT_ASYNC_HEADERS_MAX (HTTPMSG_HEADERS_MAX + 2)
 #define CLIENT_ASYNC_CONNECT_MS 3000 /* for the name, TCP and TLS of one URL */
 #define CLIENT_ASYNC_WHY_MAX 600
 /* Of the answers that are arriving.  Beyond it, large ones fail; the small answers of writes never do. */

@@ -67,3 +67,27 @@ struct client_async_load client_peers_load(const struct client_peers *p)
 	}
 	return all;
 }
+
+void client_peers_key_refresh(struct client_peers_key *k, const char *home, const struct cluster_peer *peer,
+                              uint64_t now_ms)
+{
+	struct cred *fresh;
+	char *path;
+
+	if (k->read_ms != 0 && now_ms < k->read_ms + CLIENT_PEERS_KEY_MS)
+		return;
+	k->read_ms = now_ms;
+	path = mem_fmt("%s/credentials", home);
+	fresh = peer->profile != NULL ? cred_client(peer->profile, k->error) : cred_open(path, true, k->error);
+	free(path);
+	if (fresh != NULL) {
+		cred_free(k->cred);
+		k->cred = fresh;
+	}
+}
+
+void client_peers_key_forget(struct client_peers_key *k)
+{
+	cred_free(k->cred);
+	*k = (struct client_peers_key){ .cred = NULL };
+}
