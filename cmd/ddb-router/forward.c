@@ -7,12 +7,14 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "caller/vouch.h"
 #include "client/client_peers.h"
 
 struct forward {
 	struct router *r;
 	const char *home;
 	struct client_peers clients;
+	struct client_peers_key keys[CLUSTER_PEERS_MAX]; /* as the peers in r->peers */
 	struct metrics_count answered, unreachable, lost, overloaded;
 	struct metrics_hist us;
 };
@@ -23,6 +25,7 @@ struct request {
 	uint64_t start_us;
 	char region[CLUSTER_NAME_MAX + 1];
 	char via[CLUSTER_NAME_MAX + sizeof AUTH_VIA_UNVERIFIED];
+	struct buf source; /* the value of VOUCH_HEADER; empty: there is no key to sign it */
 };
 
 /* --- headers ------------------------------------------------------------------------------------------------------ */
@@ -65,10 +68,25 @@ static size_t copy_headers(void *arg, struct bytes host, struct httpmsg_header o
 
 	(void)host; /* the client has signed the name by which it knows this router */
 	for (size_t i = 0; i < m->headers_n; i++)
-		if (!is_for_this_hop(m, m->headers[i].name) && !is_checked_here(q->f->r, &m->headers[i]))
+		if (!is_for_this_hop(m, m->headers[i].name) && !is_checked_here(q->f->r, &m->headers[i]) &&
+		    !httpmsg_name_is(m->headers[i].name, VOUCH_HEADER) &&
+		    !httpmsg_name_is(m->headers[i].name, AUTH_VIA))
 			out[n++] = m->headers[i];
 	out[n++] = (struct httpmsg_header){ BYTES_LIT(AUTH_VIA), bytes_str(q->via) };
+	if (q->source.n > 0)
+		out[n++] = (struct httpmsg_header){ BYTES_LIT(VOUCH_HEADER), buf_view(&q->source) };
 	return n;
+}
+
+static void vouch_for(struct request *q, const struct cluster_peer *peer)
+{
+	struct forward *f = q->f;
+	struct client_peers_key *k = &f->keys[peer - f->r->peers->peers];
+
+	client_peers_key_refresh(k, f->home, peer, q->start_us / 1000);
+	if (k->cred != NULL)
+		vouch_put(&q->source, http_source(q->http), httpmsg_header(http_msg(q->http), "authorization", NULL),
+		          cred_first(k->cred));
 }
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
@@ -114,6 +132,7 @@ static void on_answer(void *arg, const struct client_async_answer *a)
 		     "Region %s has not answered, and may have carried out the request (%s)", q->region,
 		     a->why != NULL ? a->why : "its HTTP status is invalid");
 	}
+	buf_fini(&q->source);
 	free(q);
 }
 
@@ -170,6 +189,7 @@ void forward_request(struct forward *f, struct http_req *http, const struct auth
 	*q = (struct request){ .f = f, .http = http, .start_us = clock_us() };
 	snprintf(q->region, sizeof q->region, "%s", region);
 	snprintf(q->via, sizeof q->via, "%s%s", f->r->region, auth->unverified ? AUTH_VIA_UNVERIFIED : "");
+	vouch_for(q, auth->peer);
 	post(client, q);
 }
 
@@ -184,8 +204,15 @@ struct forward *forward_new(struct router *r, const char *home)
 	return f;
 }
 
+static void forget_keys(struct forward *f)
+{
+	for (size_t i = 0; i < ARRAY_LEN(f->keys); i++)
+		client_peers_key_forget(&f->keys[i]);
+}
+
 void forward_follow(struct forward *f)
 {
+	forget_keys(f);
 	client_peers_follow(&f->clients, f->r->loop, f->home, f->r->peers);
 }
 
@@ -196,6 +223,8 @@ void forward_stop(struct forward *f)
 
 void forward_free(struct forward *f)
 {
+	if (f != NULL)
+		forget_keys(f);
 	free(f);
 }
 

@@ -21,7 +21,7 @@
 #include "relay_call.h"
 #include "route/hot_keys.h"
 #include "share.h"
-#include "sts.h"
+#include "sts/sts.h"
 #include "throttle/throttle.h"
 
 #define RELOAD_MS 2000 /* interval for reloading the credentials and expiring idle stream tails */

@@ -5,25 +5,26 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <uthash.h>
 
 #include "aws/sigv4_core.h"
 #include "base/hash.h"
 #include "base/mem.h"
 
-#define CACHE_SLOTS 64
-#define TAG_MAX (CRED_ID_BYTES_MAX + CRED_SECRET_BYTES_MAX + 2 * SIGV4_SCOPE_BYTES_MAX + 8 + 5)
+#define NAME_BYTES_MAX (CRED_ID_BYTES_MAX + 8 + 2 * SIGV4_SCOPE_BYTES_MAX + 4)
 #define CANON_MAX ((size_t)128 << 10) /* twice the head and query of the largest request */
 
-/* The signing key of one (secret, date, region, service), prepared for use. */
+/* The signing key of one (key id, date, region, service), prepared for use. */
 struct slot {
+	UT_hash_handle hh;
 	struct hash_hmac mac;
-	uint8_t tag[TAG_MAX];
-	size_t tag_n; /* 0: empty */
+	struct bytes name, secret; /* in text; the name has those four parts */
+	uint8_t text[];
 };
 
 struct sigv4 {
 	struct buf canon, text;
-	struct slot slots[CACHE_SLOTS];
+	struct slot *slots; /* by name; the oldest first */
 };
 
 /* --- digests ------------------------------------------------------------------------------------------------------ */
@@ -37,13 +38,21 @@ struct sigv4 *sigv4_new(void)
 	return s;
 }
 
+static void drop_slot(struct sigv4 *s, struct slot *slot)
+{
+	HASH_DEL(s->slots, slot);
+	OPENSSL_cleanse(slot, sizeof *slot + slot->name.n + slot->secret.n);
+	free(slot);
+}
+
 void sigv4_free(struct sigv4 *s)
 {
 	if (s == NULL)
 		return;
 	buf_fini(&s->canon);
 	buf_fini(&s->text);
-	OPENSSL_cleanse(s, sizeof *s);
+	while (s->slots != NULL)
+		drop_slot(s, s->slots);
 	free(s);
 }
 
@@ -64,40 +73,47 @@ static void derive(struct slot *slot, struct bytes secret, struct bytes date, st
 	OPENSSL_cleanse(key, sizeof key);
 }
 
-static size_t tag_put(uint8_t *tag, size_t n, struct bytes v)
+static struct slot *add_slot(struct sigv4 *s, struct bytes name, struct bytes secret)
+{
+	struct slot *slot = mem_new(sizeof *slot + name.n + secret.n);
+
+	if (HASH_COUNT(s->slots) == SIGV4_SIGNING_KEYS_MAX)
+		drop_slot(s, s->slots);
+	slot->name = (struct bytes){ memcpy(slot->text, name.p, name.n), name.n };
+	slot->secret = (struct bytes){ memcpy(slot->text + name.n, secret.p, secret.n), secret.n };
+	HASH_ADD_KEYPTR(hh, s->slots, slot->name.p, name.n, slot);
+	return slot;
+}
+
+static size_t name_put(uint8_t *name, size_t n, struct bytes v)
 {
 	if (v.n > 0)
-		memcpy(tag + n, v.p, v.n);
-	tag[n + v.n] = 0; /* no part contains a 0 */
+		memcpy(name + n, v.p, v.n);
+	name[n + v.n] = 0; /* no part contains a 0 */
 	return n + v.n + 1;
 }
 
-/* The secret is part of the tag, so a rotated key never meets its predecessor's entry. */
+/* A slot is used only with the secret that it was made from, because a key's id may come back with another one. */
 static const struct hash_hmac *signing_key(struct sigv4 *s, struct bytes id, struct bytes secret, struct bytes date,
                                            struct sigv4_scope scope)
 {
-	uint8_t tag[TAG_MAX];
-	size_t n = 0, secret_at;
-	uint32_t hash = 2166136261;
+	uint8_t name[NAME_BYTES_MAX];
 	struct slot *slot;
+	size_t n = 0;
 
 	assert(id.n <= CRED_ID_BYTES_MAX && secret.n <= CRED_SECRET_BYTES_MAX && date.n == 8);
 	assert(scope.region.n <= SIGV4_SCOPE_BYTES_MAX && scope.service.n <= SIGV4_SCOPE_BYTES_MAX);
-	n = tag_put(tag, n, id);
-	n = tag_put(tag, n, date);
-	n = tag_put(tag, n, scope.region);
-	n = tag_put(tag, n, scope.service);
-	secret_at = n;
-	n = tag_put(tag, n, secret);
-	for (size_t i = 0; i < secret_at; i++)
-		hash = (hash ^ tag[i]) * 16777619;
-	slot = &s->slots[hash % CACHE_SLOTS];
-	if (slot->tag_n != n || memcmp(slot->tag, tag, n) != 0) {
-		derive(slot, secret, date, scope);
-		memcpy(slot->tag, tag, n);
-		slot->tag_n = n;
-	}
-	OPENSSL_cleanse(tag, n);
+	n = name_put(name, n, id);
+	n = name_put(name, n, date);
+	n = name_put(name, n, scope.region);
+	n = name_put(name, n, scope.service);
+	HASH_FIND(hh, s->slots, name, n, slot);
+	if (slot != NULL && bytes_eq(slot->secret, secret))
+		return &slot->mac;
+	if (slot != NULL)
+		drop_slot(s, slot);
+	slot = add_slot(s, (struct bytes){ name, n }, secret);
+	derive(slot, secret, date, scope);
 	return &slot->mac;
 }
 

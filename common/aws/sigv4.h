@@ -25,6 +25,7 @@
 #define SIGV4_DATE_BYTES 17       /* "20130524T000000Z" with its 0 */
 #define SIGV4_HASH_BYTES 65       /* 64 hexadecimal digits with their 0 */
 #define SIGV4_MESSAGE_MAX 512
+#define SIGV4_SIGNING_KEYS_MAX 32768 /* that are cached, at some 400 bytes each */
 
 /* Digest contexts, made once, scratch space, and the signing keys of recent (key, date, region, service). */
 struct sigv4;
@@ -73,6 +74,13 @@ enum sigv4_result {
 	SIGV4_MISMATCH,
 };
 
+/* The keys that a server accepts. */
+struct sigv4_keys {
+	/* NULL if the id is unknown.  token: x-amz-security-token, or empty.  Called at most once for a request. */
+	const struct cred_key *(*find)(void *arg, struct bytes id, struct bytes token);
+	void *arg;
+};
+
 struct sigv4_verdict {
 	const struct cred_key *key;      /* on SIGV4_OK: who signed */
 	char message[SIGV4_MESSAGE_MAX]; /* else: the API's text; printable ASCII */
@@ -86,14 +94,19 @@ struct sigv4_verdict {
  * An unknown key id costs the same work as a known one.  x-amz-security-token must be the key's, if it has one, and
  * else not be there.
  */
-enum sigv4_result sigv4_verify(struct sigv4 *s, const struct sigv4_req *r, const struct cred *keys,
+enum sigv4_result sigv4_verify(struct sigv4 *s, const struct sigv4_req *r, struct sigv4_keys keys,
                                struct sigv4_scope scope, int64_t now_s, struct sigv4_verdict *v);
 
+struct sigv4_credential {    /* views of the request */
+	struct bytes id;     /* empty if there is none that could be a key's id */
+	struct bytes region; /* likewise */
+};
+
 /*
- * The region that r was signed for, as far as it can be told: by the Authorization header, or by X-Amz-Credential in
- * the query of a presigned request.  Nothing is checked.  Empty if there is none that could be a region.
+ * The key and the region that r names, as far as it can be told: by the Authorization header, or by X-Amz-Credential in
+ * the query of a presigned request.  Nothing is checked.
  */
-struct bytes sigv4_region(const struct sigv4_req *r);
+struct sigv4_credential sigv4_credential(const struct sigv4_req *r);
 
 /* The API's exception, without namespace (com.amazon.coral.service#): "InvalidSignatureException"...  NULL for OK. */
 const char *sigv4_exception(enum sigv4_result r);

@@ -361,14 +361,6 @@ static enum sigv4_result parse_claim(const struct sigv4_req *r, struct claim *c,
 	return rc;
 }
 
-static bool has_token(const struct sigv4_req *r, const struct cred_key *key)
-{
-	struct bytes token = BYTES_NONE;
-
-	the_header(r, BYTES_LIT("x-amz-security-token"), &token);
-	return bytes_eq_const(token, key->token);
-}
-
 /*
  * The path as many SDKs sign it, whatever they send: without empty parts, "." and "..".  False if it is the same.
  *   out  as long as path, at least
@@ -422,7 +414,7 @@ static bool is_signed_by(struct sigv4 *s, const struct sigv4_req *r, const struc
 	return same;
 }
 
-enum sigv4_result sigv4_verify(struct sigv4 *s, const struct sigv4_req *r, const struct cred *keys,
+enum sigv4_result sigv4_verify(struct sigv4 *s, const struct sigv4_req *r, struct sigv4_keys keys,
                                struct sigv4_scope scope, int64_t now_s, struct sigv4_verdict *v)
 {
 	/*
@@ -432,6 +424,7 @@ enum sigv4_result sigv4_verify(struct sigv4 *s, const struct sigv4_req *r, const
 	static const struct cred_key nobody = { .secret = { (const uint8_t *)"nobody", 6 } };
 	struct claim c;
 	const struct cred_key *key;
+	struct bytes token = BYTES_NONE;
 	enum sigv4_result rc;
 	bool same;
 
@@ -442,13 +435,14 @@ enum sigv4_result sigv4_verify(struct sigv4 *s, const struct sigv4_req *r, const
 	if ((rc = parse_claim(r, &c, v)) != SIGV4_OK || (rc = check_required(&c, scope, v)) != SIGV4_OK ||
 	    (rc = check_time(&c, now_s, v)) != SIGV4_OK || (rc = check_scope(&c, scope, v)) != SIGV4_OK)
 		return rc;
-	key = cred_find(keys, c.id);
+	the_header(r, BYTES_LIT("x-amz-security-token"), &token);
+	key = keys.find(keys.arg, c.id, token);
 	same = is_signed_by(s, r, &c, key != NULL ? key : &nobody);
 	if (key != NULL && !same) {
 		add_reason(v, MISMATCH_TEXT);
 		return SIGV4_MISMATCH;
 	}
-	if (key == NULL || !has_token(r, key)) {
+	if (key == NULL || !bytes_eq(token, key->token)) {
 		add_reason(v, "The security token included in the request is invalid.");
 		return SIGV4_UNKNOWN_KEY;
 	}
@@ -456,47 +450,53 @@ enum sigv4_result sigv4_verify(struct sigv4 *s, const struct sigv4_req *r, const
 	return SIGV4_OK;
 }
 
-/* The third slash-separated part of v.  In a query the slashes are percent-encoded. */
-static struct bytes third_part(struct bytes v)
+/* Take what precedes the next slash from *v; in a query that is percent-encoded.  Without a slash both become empty. */
+static struct bytes take_part(struct bytes *v)
 {
-	struct bytes part = { v.p, 0 };
-	unsigned slashes = 0;
+	for (size_t i = 0; i < v->n; i++) {
+		bool encoded = v->p[i] == '%' && i + 3 <= v->n && strncasecmp((const char *)v->p + i, "%2F", 3) == 0;
 
-	for (size_t i = 0; i < v.n; i++) {
-		size_t n = v.p[i] == '/'                                                       ? 1
-		           : i + 3 <= v.n && strncasecmp((const char *)v.p + i, "%2F", 3) == 0 ? 3
-		                                                                               : 0;
+		if (encoded || v->p[i] == '/') {
+			struct bytes part = { v->p, i };
+			size_t used = i + (encoded ? 3 : 1);
 
-		if (n > 0 && ++slashes == 3)
+			*v = (struct bytes){ v->p + used, v->n - used };
 			return part;
-		if (n > 0)
-			part = (struct bytes){ v.p + i + n, 0 };
-		else
-			part.n++;
-		i += n > 0 ? n - 1 : 0;
+		}
 	}
+	*v = BYTES_NONE;
 	return BYTES_NONE;
 }
 
-struct bytes sigv4_region(const struct sigv4_req *r)
+/* What follows `name` in v; empty if it is not there. */
+static struct bytes after(struct bytes v, struct bytes name)
 {
-	struct bytes auth = BYTES_NONE, region;
-	const uint8_t *at;
+	const uint8_t *at = v.n > 0 ? memmem(v.p, v.n, name.p, name.n) : NULL;
+
+	return at != NULL ? (struct bytes){ at + name.n, (size_t)(v.p + v.n - at) - name.n } : BYTES_NONE;
+}
+
+static bool is_region(struct bytes v)
+{
+	for (size_t i = 0; i < v.n; i++)
+		if (!isalnum(v.p[i]) && v.p[i] != '-')
+			return false;
+	return v.n <= SIGV4_SCOPE_BYTES_MAX;
+}
+
+struct sigv4_credential sigv4_credential(const struct sigv4_req *r)
+{
+	struct bytes auth = BYTES_NONE, rest, id, region;
 
 	the_header(r, BYTES_LIT("authorization"), &auth);
-	at = auth.n > 0 ? memmem(auth.p, auth.n, "Credential=", 11) : NULL;
-	if (at != NULL) {
-		region = third_part((struct bytes){ at + 11, (size_t)(auth.p + auth.n - at) - 11 });
-	} else {
-		at = r->query.n > 0 ? memmem(r->query.p, r->query.n, "X-Amz-Credential=", 17) : NULL;
-		if (at == NULL)
-			return BYTES_NONE;
-		region = third_part((struct bytes){ at + 17, (size_t)(r->query.p + r->query.n - at) - 17 });
-	}
-	for (size_t i = 0; i < region.n; i++)
-		if (!isalnum(region.p[i]) && region.p[i] != '-')
-			return BYTES_NONE;
-	return region.n <= SIGV4_SCOPE_BYTES_MAX ? region : BYTES_NONE;
+	rest = after(auth, BYTES_LIT("Credential="));
+	if (rest.n == 0)
+		rest = after(r->query, BYTES_LIT("X-Amz-Credential="));
+	id = take_part(&rest);
+	take_part(&rest); /* the date */
+	region = take_part(&rest);
+	return (struct sigv4_credential){ is_scope_word(id, CRED_ID_BYTES_MAX) ? id : BYTES_NONE,
+		                          is_region(region) ? region : BYTES_NONE };
 }
 
 const char *sigv4_exception(enum sigv4_result r)

@@ -1,6 +1,5 @@
 /* Any body for any operation: exactly one answer, of a known kind, and no memory misused.  The first byte chooses the operation. */
 #include "cmd/ddb-router/api/api.h"
-#include "cmd/ddb-router/sts.h"
 #include "t/unit/ddb-router/api_fixture.h"
 
 static const char *const ops[] = {
@@ -8,7 +7,7 @@ static const char *const ops[] = {
 	"ListTables", "DeleteTable", "DescribeLimits", "ListTagsOfResource", "TransactWriteItems", "TransactGetItems",
 	"UpdateTable", "TagResource", "UntagResource", "UpdateTimeToLive", "DescribeTimeToLive", "UpdateContinuousBackups",
 	"CreateBackup", "ListBackups", "RestoreTableFromBackup", "RestoreTableToPointInTime", "ExportTableToPointInTime", "ListExports",
-	"ImportTable", "DescribeGlobalTable", "DescribeTableReplicaAutoScaling", "sts",
+	"ImportTable", "DescribeGlobalTable", "DescribeTableReplicaAutoScaling", "PutResourcePolicy", "GetResourcePolicy", "DeleteResourcePolicy",
 };
 
 /*
@@ -92,13 +91,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	if (n == 0)
 		return 0;
 	op = ops[data[0] % (sizeof ops / sizeof ops[0])];
-	if (strcmp(op, "sts") == 0) {
-		httpmsg_init(&req.m);
-		req.m.body = (struct bytes){ data + 1, n - 1 };
-		sts_answer(&req, SIGV4_OK, "");
-	} else {
-		ask_as(&f, &req, op, (struct bytes){ data + 1, n - 1 }, "secret");
-	}
+	ask_as(&f, &req, op, (struct bytes){ data + 1, n - 1 }, "secret");
 	for (unsigned turns = 0; req.answers == 0 && turns < 1000; turns++) {
 		if (n % 8 != 0)
 			admin_answers(&item);

@@ -29,6 +29,12 @@ static struct cred *keys_open(void)
 	return c;
 }
 
+static const struct cred_key *find_key(void *keys, struct bytes id, struct bytes token)
+{
+	(void)token;
+	return cred_find(keys, id);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	static struct sigv4 *s;
@@ -56,7 +62,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	if (step == HTTPMSG_DONE) {
 		sigv4_hash(m.body, hash);
 		r = (struct sigv4_req){ m.method, m.path, m.query, m.headers, m.headers_n, bytes_str(hash) };
-		rc = sigv4_verify(s, &r, keys, scope, NOW, &v);
+		rc = sigv4_verify(s, &r, (struct sigv4_keys){ find_key, keys }, scope, NOW, &v);
+		assert(rc != SIGV4_OK || bytes_eq(sigv4_credential(&r).id, v.key->id));
 		assert((rc == SIGV4_OK) == (v.key != NULL) && (rc == SIGV4_OK) == (v.message[0] == '\0'));
 		assert((rc == SIGV4_OK) == (sigv4_exception(rc) == NULL) && strlen(v.message) < SIGV4_MESSAGE_MAX);
 		for (const char *p = v.message; *p != '\0'; p++)

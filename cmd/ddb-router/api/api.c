@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "gate/gate_values.h"
+#include "caller/callers.h"
 #include "http/cors.h"
 
 #define TARGET "DynamoDB_20120810."
@@ -97,14 +98,15 @@ static bool unpack_body(struct api *a, struct http_req *http, struct bytes *body
 }
 
 /* A request that is authentic, but for no operation that this router can run.  op may be NULL. */
-static void handle_other(struct api *a, struct http_req *http, struct bytes target, const struct api_op *op)
+static void handle_other(struct api *a, struct http_req *http, const struct auth *auth, struct bytes target,
+                         const struct api_op *op)
 {
 	bool is_post = bytes_is(http_msg(http)->method, "POST");
 	struct bytes body;
 
 	if (!is_post || !bytes_is(target, TARGET_REGIONS) || a->relay_call == NULL)
 		refuse_unknown_op(a, http, op, is_post ? 400 : 404);
-	else if (unpack_body(a, http, &body))
+	else if (auth_check_root(a, http, auth, TARGET_REGIONS) && unpack_body(a, http, &body))
 		a->relay_call(http, body);
 }
 
@@ -132,7 +134,7 @@ void api_handle(struct http_req *http, void *arg)
 	}
 	/* The path is ignored: an endpoint's URL may have one for a proxy, or because another emulator needs it. */
 	if (op == NULL || op->run == NULL || !is_post) {
-		handle_other(a, http, target, op);
+		handle_other(a, http, &auth, target, op);
 		return;
 	}
 	if (!unpack_body(a, http, &body))
@@ -166,6 +168,7 @@ struct api *api_new(struct router *r, const struct api_options *o)
 	a->r = r;
 	a->ops = *o->ops;
 	a->keys = keys;
+	a->callers = callers_new(r, keys);
 	a->sigv4 = sigv4_new();
 	a->traffic = traffic_new();
 	a->ready = o->ready;
@@ -197,6 +200,7 @@ void api_free(struct api *a)
 		a->pool = q->next;
 		api_req_free(q);
 	}
+	callers_free(a->callers);
 	cred_free(a->keys);
 	sigv4_free(a->sigv4);
 	traffic_free(a->traffic);

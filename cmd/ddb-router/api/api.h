@@ -20,8 +20,8 @@ struct api;
 struct api_options {
 	const struct api_op_table *ops;                     /* not copied */
 	void (*ready)(struct http_req *http, bool leaving); /* answers GET /ready; NULL: that path is not served */
-	/* answers requests that are signed for the service sts; NULL: they are refused */
-	void (*sts)(struct http_req *http, enum sigv4_result signature, const char *why);
+	/* answers requests that are signed for the service sts, as sts_answer does; NULL: they are refused */
+	bool (*sts)(struct api *a, struct http_req *http, const struct auth *auth, const struct auth_refusal *refusal);
 	/* answers a request that is signed for a peer's region; NULL: peers are ignored */
 	void (*forward)(struct http_req *http, const struct auth *auth);
 	/* answers ddb_Regions.Call, whose body is valid until then; NULL: the operation is unknown */

@@ -20,10 +20,13 @@ struct api_op_metrics {
 
 struct auth;
 struct gate_values;
+struct auth_refusal;
+struct callers;
 
 struct api {
 	struct router *r;
-	struct cred *keys;
+	struct cred *keys; /* root's */
+	struct callers *callers;
 	struct sigv4 *sigv4;
 	struct api_req *pool;
 	unsigned pooled, inflight, inflight_max;
@@ -36,7 +39,7 @@ struct api {
 	struct gate_values *values;
 	struct traffic *traffic;
 	void (*ready)(struct http_req *http, bool leaving);
-	void (*sts)(struct http_req *http, enum sigv4_result signature, const char *why);
+	bool (*sts)(struct api *a, struct http_req *http, const struct auth *auth, const struct auth_refusal *refusal);
 	void (*forward)(struct http_req *http, const struct auth *auth);
 	void (*relay_call)(struct http_req *http, struct bytes body);
 	bool leaving;         /* api_drain was called */

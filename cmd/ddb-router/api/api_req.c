@@ -97,6 +97,7 @@ static void release_request(struct api_req *q)
 	q->own_free = NULL;
 	legacy_free(q->legacy);
 	q->legacy = NULL;
+	caller_release(&q->own_caller);
 	q->on_outcome = NULL;
 	buf_clear(&q->throttled.resource);
 	q->page_bytes = 0;

@@ -1,12 +1,16 @@
 /* Checks who sent a request.  Every request passes these checks before any other code reads it. */
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "api/api.h"
+#include "api/api_audit.h"
 #include "api/api_impl.h"
 #include "api/auth.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "caller/callers.h"
+#include "caller/vouch.h"
 
 #define SHOWN_BYTES_MAX 200 /* of a name that a client gave */
 
@@ -18,6 +22,8 @@ static struct sigv4_req signed_parts(const struct httpmsg *m)
 		                   .headers = m->headers,
 		                   .headers_n = m->headers_n };
 }
+
+/* --- names and origins, with --any-key ---------------------------------------------------------------------------- */
 
 /* Browsers hide why a page's request has failed, so the first refusal is also logged. */
 static bool refuse_stranger(struct api *a, struct http_req *http, const char *before, struct bytes given,
@@ -78,37 +84,189 @@ bool auth_check_origin(struct api *a, struct http_req *http)
 	return !g->like_local || passes_like_local(a, http);
 }
 
-/* True if the request has an access key or a region that only --any-key accepts. */
-static bool is_meant_for_emulator(const struct api *a, enum sigv4_result result, const struct sigv4_req *r)
+/* --- where a request comes from ----------------------------------------------------------------------------------- */
+
+/* False if the request says that a peer has passed it on, but no peer vouches for it.  *out is the connection's then. */
+static bool find_source(const struct api *a, struct http_req *http, struct http_source *out)
 {
-	return result == SIGV4_MISSING || result == SIGV4_UNKNOWN_KEY ||
-	       (result == SIGV4_BAD_SCOPE && !bytes_is(sigv4_region(r), a->r->region));
+	const struct httpmsg *m = http_msg(http);
+
+	*out = *http_source(http);
+	return httpmsg_header(m, AUTH_VIA, NULL).n == 0 ||
+	       vouch_get(httpmsg_header(m, VOUCH_HEADER, NULL), httpmsg_header(m, "authorization", NULL),
+	                 a->r->origin_check.any_key ? NULL : a->keys, out);
 }
 
-static enum sigv4_result verify(struct api *a, struct http_req *http, struct sigv4_scope scope, struct sigv4_verdict *v)
+static struct auth_source source_text(const struct http_source *from)
 {
-	struct sigv4_req r = signed_parts(http_msg(http));
+	struct auth_source s = { .tls = from->tls };
+
+	if (IN6_IS_ADDR_V4MAPPED(&from->ip))
+		inet_ntop(AF_INET, &from->ip.s6_addr[12], s.ip, sizeof s.ip);
+	else if (!IN6_IS_ADDR_UNSPECIFIED(&from->ip))
+		inet_ntop(AF_INET6, &from->ip, s.ip, sizeof s.ip);
+	return s;
+}
+
+/* No policy is about root, so its source is found only for those who ask. */
+struct auth_source auth_source_of(const struct api *a, struct http_req *http, const struct caller *who)
+{
+	struct http_source from = who->source;
+
+	if (caller_is_root(who))
+		find_source(a, http, &from);
+	return source_text(&from);
+}
+
+struct auth_source auth_source(const struct api_req *q)
+{
+	return auth_source_of(q->api, q->http, q->caller);
+}
+
+/* --- refusals ----------------------------------------------------------------------------------------------------- */
+
+/* The examination of one request. */
+struct check {
+	struct api *a;
+	struct http_req *http;
+	struct sigv4_req r;
+	struct bytes service;
+	uint64_t wall_ms;
+	enum callers_found found; /* the key; CALLERS_UNKNOWN until it has been looked for */
+	struct auth *auth;
+	struct auth_refusal *refusal;
+};
+
+static struct bytes header(const struct check *c, const char *name)
+{
+	return httpmsg_header(http_msg(c->http), name, NULL);
+}
+
+static void audit_stranger(const struct check *c, const struct auth_error *error)
+{
+	struct bytes target = header(c, "x-amz-target");
+	const uint8_t *dot = target.n > 0 ? memchr(target.p, '.', target.n) : NULL;
+	struct http_source from;
+
+	if (dot != NULL && bytes_starts(target, BYTES_LIT("DynamoDB")))
+		target = (struct bytes){ dot + 1, (size_t)(target.p + target.n - dot) - 1 };
+	find_source(c->a, c->http, &from);
+	api_audit_stranger(c->a->r, sigv4_credential(&c->r).id, source_text(&from).ip, target,
+	                   bytes_is(c->service, "sts") ? error->sts_code : error->type);
+}
+
+static bool refuse(struct check *c, struct auth_error error, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+
+static bool refuse(struct check *c, struct auth_error error, const char *fmt, ...)
+{
+	va_list ap;
+
+	c->refusal->error = error;
+	va_start(ap, fmt);
+	vsnprintf(c->refusal->message, sizeof c->refusal->message, fmt, ap);
+	va_end(ap);
+	for (char *p = c->refusal->message; *p != '\0'; p++)
+		if (*p < ' ' || *p > '~')
+			*p = '?';
+	metrics_add(&c->a->refused, 1);
+	if (error.status < 500)
+		audit_stranger(c, &error);
+	return false;
+}
+
+static struct auth_error error_of(enum sigv4_result result)
+{
+	struct auth_error e = { 400, sigv4_exception(result), 403, "SignatureDoesNotMatch" };
+
+	if (result == SIGV4_UNKNOWN_KEY)
+		e.sts_code = "InvalidClientTokenId";
+	if (result == SIGV4_INCOMPLETE || result == SIGV4_MISSING) {
+		e.sts_status = 400;
+		e.sts_code = "IncompleteSignature";
+	}
+	return e;
+}
+
+static const char *hint_for(const struct check *c, enum sigv4_result result)
+{
+	bool is_unknown = result == SIGV4_UNKNOWN_KEY;
+
+	if (is_unknown && header(c, AUTH_VIA).n > 0)
+		return " (each region has its own users, roles and keys; see ddb-regions(7))";
+	if (is_unknown && c->found == CALLERS_INVALID)
+		return " (its role or the key that assumed it may be gone)";
+	if (c->a->r->origin_check.any_key || !bytes_is(c->service, "dynamodb"))
+		return "";
+	if (result == SIGV4_MISSING || is_unknown ||
+	    (result == SIGV4_BAD_SCOPE && !bytes_is(sigv4_credential(&c->r).region, c->a->r->region)))
+		return " (`ddb up --any-key` takes any key and region, for tests)";
+	return "";
+}
+
+static bool refuse_signature(struct check *c, enum sigv4_result result, const char *message)
+{
+	return refuse(c, error_of(result), "%s%s", message, hint_for(c, result));
+}
+
+/* For any c->found but CALLERS_FOUND. */
+static bool refuse_key(struct check *c)
+{
+	const struct auth_error expired = { 400, "ExpiredTokenException", 403, "ExpiredToken" },
+				unavailable = { 503, "ServiceUnavailable", 503, "ServiceUnavailable" };
+
+	if (c->found == CALLERS_EXPIRED)
+		return refuse(c, expired, "The security token included in the request is expired");
+	if (c->found == CALLERS_NOT_FRESH || c->found == CALLERS_BROKEN)
+		return refuse(c, unavailable, "%s", c->found == CALLERS_BROKEN ? AUTH_BROKEN : AUTH_NOT_FRESH);
+	return refuse_signature(c, SIGV4_UNKNOWN_KEY, "The security token included in the request is invalid.");
+}
+
+/* --- callers and signatures --------------------------------------------------------------------------------------- */
+
+static const struct cred_key *find_key(void *arg, struct bytes id, struct bytes token)
+{
+	struct check *c = arg;
+	const struct cred_key *key;
+
+	c->found = callers_find(c->a->callers, id, token, c->wall_ms, &c->auth->caller, &key);
+	return key;
+}
+
+/* region: empty for any. */
+static enum sigv4_result verify(struct check *c, struct bytes region, struct sigv4_verdict *v)
+{
+	struct sigv4_req r = c->r;
 	char hash[SIGV4_HASH_BYTES];
 
-	sigv4_hash(http_msg(http)->body, hash);
-	r.body_hash = bytes_str(hash);
-	return sigv4_verify(a->sigv4, &r, a->keys, scope, (int64_t)(clock_wall_us() / 1000000), v);
+	sigv4_hash(http_msg(c->http)->body, hash);
+	r.body_hash = (struct bytes){ (const uint8_t *)hash, sizeof hash - 1 };
+	return sigv4_verify(c->a->sigv4, &r, (struct sigv4_keys){ find_key, c },
+	                    (struct sigv4_scope){ region, c->service }, (int64_t)(c->wall_ms / 1000), v);
 }
 
-static struct sigv4_scope scope_of(const char *region)
+/* The address of the peer's router must not pass for the client's: a policy may trust the one and not the other. */
+static bool admit_caller(struct check *c)
 {
-	return (struct sigv4_scope){ bytes_str(region), BYTES_LIT("dynamodb") };
+	const struct auth_error denied = { 400, "AccessDeniedException", 403, "AccessDenied" };
+	struct caller *who = &c->auth->caller;
+
+	if (c->found != CALLERS_FOUND)
+		return refuse_key(c);
+	return caller_is_root(who) || find_source(c->a, c->http, &who->source) ||
+	       refuse(c, denied,
+	              "Another region has passed this request on, but region %s does not accept the key with which "
+	              "that "
+	              "region calls it, or that region runs an earlier version. Use the endpoint of %s, or see "
+	              "ddb-regions(7)",
+	              c->a->r->region, c->a->r->region);
 }
 
-static bool refuse_signature(struct api *a, struct http_req *http, enum sigv4_result result, const char *message,
-                             const char *hint)
+static bool judge(struct check *c, enum sigv4_result result, const struct sigv4_verdict *v)
 {
-	char text[SIGV4_MESSAGE_MAX + 100];
-
-	metrics_add(&a->refused, 1);
-	snprintf(text, sizeof text, "%s%s", message, hint);
-	api_answer_error(a, http, 400, API_SPACE_SERVICE, sigv4_exception(result), text);
-	return false;
+	if (result == SIGV4_OK || (result == SIGV4_UNKNOWN_KEY && c->found != CALLERS_FOUND))
+		return admit_caller(c);
+	return refuse_signature(c, result, v->message);
 }
 
 /* --- other regions ------------------------------------------------------------------------------------------------ */
@@ -124,73 +282,129 @@ static const struct cluster_peer *peer_named(const struct api *a, struct bytes r
 }
 
 /* A request is passed on only once, so wrong URLs cannot make a loop, or put an item into the wrong region. */
-static bool refuse_misdirected(struct api *a, struct http_req *http, struct bytes region, struct bytes via)
+static bool check_route(struct check *c, struct bytes region, struct bytes via, bool may_forward)
 {
-	const uint8_t *end = memchr(via.p, ';', via.n);
-	size_t n = end != NULL ? (size_t)(end - via.p) : via.n;
-	char text[3 * CLUSTER_NAME_MAX + SHOWN_BYTES_MAX + 200];
+	const struct auth_error invalid = { 400, "ValidationException", 400, "ValidationError" };
+	const uint8_t *end;
+	size_t n;
 
-	snprintf(text, sizeof text,
-	         "Region %.*s has passed this request for region %.*s on to a router of region %s. Correct the URL of "
-	         "that peer in the cluster file of the first region",
-	         n < SHOWN_BYTES_MAX ? (int)n : SHOWN_BYTES_MAX, (const char *)via.p, BYTES_ARG(region), a->r->region);
-	metrics_add(&a->refused, 1);
-	api_turn_away(a, http, RESULT_INVALID, text);
-	return false;
-}
-
-static bool check_for_peer(struct api *a, struct http_req *http, struct auth *out)
-{
-	struct sigv4_verdict v;
-	enum sigv4_result result = verify(a, http, scope_of(out->peer->region), &v);
-
-	out->unverified = result == SIGV4_UNKNOWN_KEY; /* the peer may have keys of its own */
-	return result == SIGV4_OK || out->unverified || refuse_signature(a, http, result, v.message, "");
-}
-
-/* --- signatures --------------------------------------------------------------------------------------------------- */
-
-static bool check_strictly(struct api *a, struct http_req *http, bool may_forward, struct auth *out)
-{
-	struct sigv4_req r = signed_parts(http_msg(http));
-	struct sigv4_verdict v;
-	enum sigv4_result result = verify(a, http, scope_of(a->r->region), &v);
-
-	if (result == SIGV4_OK)
+	if (via.n == 0)
+		c->auth->peer = may_forward ? peer_named(c->a, region) : NULL;
+	if (via.n == 0 || bytes_is(region, c->a->r->region))
 		return true;
-	if (result == SIGV4_BAD_SCOPE && may_forward) {
-		struct bytes region = sigv4_region(&r), via = httpmsg_header(http_msg(http), AUTH_VIA, NULL);
+	end = memchr(via.p, ';', via.n);
+	n = end != NULL ? (size_t)(end - via.p) : via.n;
+	return refuse(
+		c, invalid,
+		"Region %.*s has passed this request for region %.*s on to a router of region %s. Correct the URL "
+		"of that peer in the cluster file of the first region",
+		n < SHOWN_BYTES_MAX ? (int)n : SHOWN_BYTES_MAX, (const char *)via.p, BYTES_ARG(region),
+		c->a->r->region);
+}
 
-		if (via.n > 0 && !bytes_is(region, a->r->region))
-			return refuse_misdirected(a, http, region, via);
-		out->peer = peer_named(a, region);
-		if (out->peer != NULL)
-			return check_for_peer(a, http, out);
-	}
-	if (a->r->origin_check.any_key || !is_meant_for_emulator(a, result, &r))
-		return refuse_signature(a, http, result, v.message, "");
-	return refuse_signature(a, http, result, v.message,
-	                        " (`ddb up --any-key` takes any key and region, for tests)");
+static bool has_root_key(const struct check *c)
+{
+	return c->found == CALLERS_FOUND && caller_is_root(&c->auth->caller);
+}
+
+/* Of any key but root's the peer has records of its own, so what this region knows of it does not count. */
+static bool check_for_peer(struct check *c)
+{
+	struct sigv4_verdict v;
+	enum sigv4_result result = verify(c, bytes_str(c->auth->peer->region), &v);
+	bool key_decides = result == SIGV4_OK || result == SIGV4_UNKNOWN_KEY || result == SIGV4_MISMATCH;
+
+	c->auth->has_root_key = has_root_key(c) && result != SIGV4_UNKNOWN_KEY;
+	c->auth->unverified = key_decides && !c->auth->has_root_key;
+	return result == SIGV4_OK || c->auth->unverified || refuse_signature(c, result, v.message);
+}
+
+/* --- requests ----------------------------------------------------------------------------------------------------- */
+
+/* The region is looked at only after the check has failed, so that requests for this one pay nothing for peers. */
+static bool check_strictly(struct check *c, bool may_forward)
+{
+	struct sigv4_verdict v;
+	enum sigv4_result result = verify(c, bytes_str(c->a->r->region), &v);
+
+	if (result != SIGV4_BAD_SCOPE)
+		return judge(c, result, &v);
+	if (may_forward && !check_route(c, sigv4_credential(&c->r).region, header(c, AUTH_VIA), true))
+		return false;
+	if (c->auth->peer != NULL)
+		return check_for_peer(c);
+	if (bytes_is(c->service, "sts")) /* clients may sign for the region of its global endpoint */
+		result = verify(c, BYTES_NONE, &v);
+	return judge(c, result, &v);
+}
+
+/* With --any-key the caller is who the request says, and root if nobody has that key. */
+static bool check_leniently(struct check *c, bool may_forward)
+{
+	struct sigv4_credential claim = sigv4_credential(&c->r);
+	struct bytes via = header(c, AUTH_VIA);
+
+	c->auth->region = claim.region;
+	if (!check_route(c, claim.region, via, may_forward))
+		return false;
+	if (via.n > 0 && memchr(via.p, ';', via.n) != NULL)
+		return check_strictly(c, false);
+	find_key(c, claim.id, header(c, "x-amz-security-token"));
+	if (c->auth->peer == NULL || c->found == CALLERS_NOT_FRESH)
+		return c->found == CALLERS_UNKNOWN || admit_caller(c);
+	c->auth->has_root_key = has_root_key(c);
+	c->auth->unverified = c->found != CALLERS_UNKNOWN && !c->auth->has_root_key;
+	return true;
+}
+
+static bool check_request(struct api *a, struct http_req *http, struct bytes service, bool may_forward,
+                          struct auth *auth, struct auth_refusal *refusal)
+{
+	struct check c = { .a = a,
+		           .http = http,
+		           .r = signed_parts(http_msg(http)),
+		           .service = service,
+		           .wall_ms = clock_wall_us() / 1000,
+		           .found = CALLERS_UNKNOWN,
+		           .auth = auth,
+		           .refusal = refusal };
+
+	*auth = (struct auth){ .peer = NULL };
+	return a->r->origin_check.any_key ? check_leniently(&c, may_forward) : check_strictly(&c, may_forward);
+}
+
+static const char *space_of(const struct auth_error *e)
+{
+	if (strcmp(e->type, "ValidationException") == 0)
+		return API_SPACE_VALIDATE;
+	return e->status < 500 ? API_SPACE_SERVICE : API_SPACE_DYNAMODB;
 }
 
 bool auth_check_signature(struct api *a, struct http_req *http, bool may_forward, struct auth *out)
 {
-	struct sigv4_req r;
-	struct bytes via;
+	struct auth_refusal r;
 
-	*out = (struct auth){ .caller.iam.type = IAM_CALLER_ROOT };
-	if (!a->r->origin_check.any_key)
-		return check_strictly(a, http, may_forward, out);
-	r = signed_parts(http_msg(http));
-	out->region = sigv4_region(&r);
-	via = httpmsg_header(http_msg(http), AUTH_VIA, NULL);
-	if (via.n == 0) {
-		out->peer = may_forward ? peer_named(a, out->region) : NULL;
+	if (check_request(a, http, BYTES_LIT("dynamodb"), may_forward, out, &r))
 		return true;
-	}
-	if (!bytes_is(out->region, a->r->region))
-		return refuse_misdirected(a, http, out->region, via);
-	return memchr(via.p, ';', via.n) == NULL || check_strictly(a, http, false, out);
+	api_answer_error(a, http, r.error.status, space_of(&r.error), r.error.type, r.message);
+	return false;
+}
+
+bool auth_check_root(struct api *a, struct http_req *http, const struct auth *auth, const char *what)
+{
+	char text[400];
+
+	if (caller_is_root(&auth->caller))
+		return true;
+	snprintf(text, sizeof text,
+	         "User: %.*s is not authorized to perform: %s, which needs a key of the account's root",
+	         BYTES_ARG(auth->caller.iam.arn), what);
+	api_audit_log(a->r, &auth->caller, auth_source_of(a, http, &auth->caller).ip,
+	              (struct audit_line){ .kind = AUDIT_REFUSAL,
+	                                   .operation = bytes_str(what),
+	                                   .outcome = BYTES_LIT(API_AUDIT_DENIED) });
+	api_answer_error(a, http, 400, API_SPACE_SERVICE, API_AUDIT_DENIED, text);
+	return false;
 }
 
 bool auth_is_for_sts(const struct httpmsg *m)
@@ -206,31 +420,20 @@ bool auth_is_for_sts(const struct httpmsg *m)
 
 void auth_pass_to_sts(struct api *a, struct http_req *http)
 {
-	struct sigv4_verdict v = { .key = NULL };
-	enum sigv4_result result = SIGV4_OK;
+	bool may_forward = a->forward != NULL && bytes_is(http_msg(http)->method, "POST");
+	struct auth_refusal refusal;
+	struct auth auth;
+	bool ok = check_request(a, http, BYTES_LIT("sts"), may_forward, &auth, &refusal);
 
-	if (!a->r->origin_check.any_key)
-		result = verify(a, http, (struct sigv4_scope){ BYTES_NONE, BYTES_LIT("sts") }, &v);
-	metrics_add(&a->refused, result != SIGV4_OK);
-	a->sts(http, result, v.message);
-}
-
-struct auth_source auth_source(const struct api_req *q)
-{
-	const struct http_source *from = http_source(q->http);
-	struct auth_source s = { .tls = from->tls };
-
-	if (IN6_IS_ADDR_V4MAPPED(&from->ip))
-		inet_ntop(AF_INET, &from->ip.s6_addr[12], s.ip, sizeof s.ip);
-	else if (!IN6_IS_ADDR_UNSPECIFIED(&from->ip))
-		inet_ntop(AF_INET6, &from->ip, s.ip, sizeof s.ip);
-	return s;
+	if (!a->sts(a, http, &auth, ok ? NULL : &refusal))
+		a->forward(http, &auth);
 }
 
 void auth_begin(struct api_req *q, const struct auth *auth)
 {
 	q->own_caller = auth->caller;
 	q->caller = &q->own_caller;
+	caller_hold(q->caller);
 	q->region = q->r->region;
 	if (auth->region.n == 0)
 		return;

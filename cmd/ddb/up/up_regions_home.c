@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "access/access_seal.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -109,16 +110,28 @@ static int make_directory(const char *home)
 	return made ? 0 : DDB_EXIT_IO;
 }
 
-/* The link is relative, so a home can be moved or copied. */
-static int share_credentials(const char *home)
+/* The link is relative, so a home can be moved or copied.  A region that has a file of its own keeps it. */
+static int share_file(const char *home, const char *name)
 {
-	char *path = mem_fmt("%s/credentials", home);
-	bool linked = symlink("../../credentials", path) == 0 || errno == EEXIST;
+	char *path = mem_fmt("%s/%s", home, name), *first = mem_fmt("../../%s", name);
+	bool linked = symlink(first, path) == 0 || errno == EEXIST;
 
 	if (!linked)
 		log_err("%s: %m", path);
+	free(first);
 	free(path);
 	return linked ? 0 : DDB_EXIT_IO;
+}
+
+/* With one access.key, a session holds in every region that has its role. */
+static int share_access_key(const char *first_home, const char *home)
+{
+	char why[ACCESS_WHY_MAX];
+
+	if (access_seal_create(first_home, why) >= 0)
+		return share_file(home, ACCESS_SEAL_FILE);
+	log_err("%s", why);
+	return DDB_EXIT_IO;
 }
 
 /* Create a further region with as many replicas as the first has, unless it is there. */
@@ -136,7 +149,9 @@ static int make_region(const struct up *first, const char *name)
 	u.cluster = (struct cluster){ 0 };
 	code = home_make(u.home);
 	if (code == 0)
-		code = share_credentials(u.home);
+		code = share_file(u.home, "credentials");
+	if (code == 0 && !home_exists(u.home))
+		code = share_access_key(first->home, u.home);
 	if (code == 0 && !home_exists(u.home))
 		code = up_home_prepare(&u);
 	cluster_fini(&u.cluster);

@@ -178,6 +178,12 @@ TEST(dates)
 
 /* --- verifying ---------------------------------------------------------------------------------------------------- */
 
+static const struct cred_key *find_key(void *keys, struct bytes id, struct bytes token)
+{
+	(void)token;
+	return cred_find(keys, id);
+}
+
 static struct cred *keys_of(const char *text)
 {
 	char path[] = "/tmp/ddb-sigv4-XXXXXX", error[CRED_ERROR_MAX] = "";
@@ -244,7 +250,7 @@ static void teardown(struct fixture *f)
 
 static enum sigv4_result verify(struct fixture *f, int64_t now_s)
 {
-	return sigv4_verify(f->s, &f->r, f->keys, f->scope, now_s, &f->v);
+	return sigv4_verify(f->s, &f->r, (struct sigv4_keys){ find_key, f->keys }, f->scope, now_s, &f->v);
 }
 
 static enum sigv4_result verify_auth(struct fixture *f, const char *auth)
@@ -705,7 +711,6 @@ TEST(no_mutant_passes)
 	teardown(&f);
 }
 
-/* The cache of signing keys has fewer places than this. */
 TEST(the_region_of_unchecked_requests)
 {
 	static const struct {
@@ -723,11 +728,63 @@ TEST(the_region_of_unchecked_requests)
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		struct httpmsg_header h = { B("Authorization"), B(cases[i].auth) };
 		struct sigv4_req r = { .query = B(cases[i].query), .headers = &h, .headers_n = h.value.n > 0 };
-		struct bytes region = sigv4_region(&r);
+		struct bytes region = sigv4_credential(&r).region;
 
 		if (!bytes_is(region, cases[i].region))
 			CHECK_STR(cases[i].auth, cases[i].region);
 	}
+}
+
+TEST(the_key_of_unchecked_requests)
+{
+	static const struct {
+		const char *auth, *query, *id;
+	} cases[] = {
+		{ "AWS4-HMAC-SHA256 Credential=AKIA1/20010101/eu-west-1/dynamodb/aws4_request, Signature=00", "", "AKIA1" },
+		{ "", "X-Amz-Credential=a.b%2F20010101%2Fus-east-2%2Fdynamodb%2Faws4_request", "a.b" },
+		{ "Credential=a", "", "" }, { "Credential=/b/c/d", "", "" }, { "Credential=a\"b/c/d/e", "", "" }, { "", "", "" },
+	};
+
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		struct httpmsg_header h = { B("Authorization"), B(cases[i].auth) };
+		struct sigv4_req r = { .query = B(cases[i].query), .headers = &h, .headers_n = h.value.n > 0 };
+
+		CHECK(bytes_is(sigv4_credential(&r).id, cases[i].id));
+	}
+}
+
+TEST(a_key_that_comes_back_with_another_secret)
+{
+	struct fixture f;
+
+	setup(&f);
+	for (int round = 0; round < 4; round++) {
+		cred_free(f.keys);
+		f.keys = cred_of((struct cred_key){ .id = B("AKIA1"), .secret = B(round % 2 ? "odd" : "even") });
+		resign(&f, "AKIA1", round % 2 ? "even" : "odd", NOW);
+		CHECK_INT(verify(&f, NOW), SIGV4_MISMATCH);
+		resign(&f, "AKIA1", round % 2 ? "odd" : "even", NOW);
+		CHECK_INT(verify(&f, NOW), SIGV4_OK);
+	}
+	teardown(&f);
+}
+
+TEST(more_signing_keys_than_the_cache_holds)
+{
+	struct fixture f;
+
+	setup(&f);
+	cred_free(f.keys);
+	f.keys = cred_of((struct cred_key){ .id = B("AKIA1"), .secret = B("secret") });
+	for (int i = 0; i < SIGV4_SIGNING_KEYS_MAX + 20; i++) {
+		char region[16];
+
+		snprintf(region, sizeof region, "r-%d", i % (SIGV4_SIGNING_KEYS_MAX + 10));
+		f.scope.region = B(region);
+		resign(&f, "AKIA1", "secret", NOW);
+		CHECK_INT(verify(&f, NOW), SIGV4_OK);
+	}
+	teardown(&f);
 }
 
 TEST(many_keys_and_regions)
@@ -793,6 +850,7 @@ int main(int argc, char **argv)
 	X(a_session_token_belongs_to_its_key) X(scope_must_be_ours) X(malformed_headers_are_refused)
 	X(scope_text_is_checked_part_by_part)
 	X(signed_headers_are_strict) X(dates_are_strict) X(long_headers_are_refused) X(messages_are_printable)
-	X(no_mutant_passes) X(many_keys_and_regions) X(the_region_of_unchecked_requests)
+	X(no_mutant_passes) X(many_keys_and_regions) X(the_region_of_unchecked_requests) X(the_key_of_unchecked_requests) \
+	X(a_key_that_comes_back_with_another_secret) X(more_signing_keys_than_the_cache_holds)
 	return check_failures > 0;
 }

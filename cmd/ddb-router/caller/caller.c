@@ -1,0 +1,22 @@
+#include "caller/caller.h"
+
+#include "access/principals.h"
+#include "caller/session.h"
+
+void caller_hold(const struct caller *c)
+{
+	if (c->user != NULL)
+		principals_hold(c->user);
+	if (c->session != NULL)
+		session_hold(c->session);
+}
+
+void caller_release(struct caller *c)
+{
+	if (c->user != NULL)
+		principals_release(c->user);
+	if (c->session != NULL)
+		session_release(c->session);
+	c->user = NULL;
+	c->session = NULL;
+}
