@@ -106,7 +106,7 @@ OPV='One or more parameter values were invalid:'
 
 @test "tables: what is not there yet is refused, not passed over" {
 	run -0 create policy pk:S "$on_demand"',"ResourcePolicy":"{}"'
-	refused UnknownOperationException 'Resource policies are not supported yet'
+	assert_output --regexp '#ValidationException.*Invalid policy document: '
 	run -0 create stream pk:S "$on_demand"',"StreamSpecification":{"StreamEnabled":true}'
 	refused ValidationException "$OPV Table is being created with a stream enabled, UpdateViewType is required"
 	run -0 create nostream pk:S "$on_demand"',"StreamSpecification":{"StreamEnabled":false}'

@@ -342,13 +342,9 @@ whole_story() { # PREFIX
 		  table_name = aws_dynamodb_table.plain.name
 		  stream_arn = "arn:aws:kinesis:us-east-1:000000000000:stream/x"
 		}
-		resource "aws_dynamodb_resource_policy" "x" {
-		  resource_arn = aws_dynamodb_table.plain.arn
-		  policy       = jsonencode({ Version = "2012-10-17", Statement = [] })
-		}
 	END
 	run -1 tf apply -auto-approve
-	for what in UpdateContributorInsights EnableKinesisStreamingDestination PutResourcePolicy; do
+	for what in UpdateContributorInsights EnableKinesisStreamingDestination; do
 		[[ ${output//$'\n'/ } == *"$what "*"not supported yet"* ]] || fail "$what: $output"
 	done
 }

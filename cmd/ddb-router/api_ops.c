@@ -11,6 +11,7 @@
 #include "op/item/op_item.h"
 #include "op/item/op_query.h"
 #include "op/partiql/op_partiql.h"
+#include "op/policy/op_policy.h"
 #include "op/stream/op_stream.h"
 #include "op/table/op_global.h"
 #include "op/table/op_info.h"
@@ -47,7 +48,7 @@ static const struct api_op rows[] = {
 	CHECKS("CreateTable", create, CONTROL, table_create, op_table_spec_read, op_table_spec_validate),
 	BUILT("DeleteBackup", job, CONTROL, backup_delete),
 	BUILT("DeleteItem", item, DELETE, item_delete),
-	LATER("DeleteResourcePolicy"),
+	BUILT("DeleteResourcePolicy", arn, CONTROL, policy_delete),
 	BUILT("DeleteTable", table, CONTROL, table_delete),
 	BUILT("DescribeBackup", job, CONTROL, backup_describe),
 	LATER("DescribeBulkOperation"),
@@ -71,7 +72,7 @@ static const struct api_op rows[] = {
 	CHECKS("ExportTableToPointInTime", source, CONTROL, export, op_export_read, op_export_validate),
 	BUILT("GetItem", item, GET, item_get),
 	BUILT("GetRecords", stream, STREAMS, stream_records),
-	BUILT("GetResourcePolicy", arn, CONTROL, info_policy),
+	BUILT("GetResourcePolicy", arn, CONTROL, policy_get),
 	BUILT("GetShardIterator", stream, STREAMS, stream_iterator),
 	CHECKS("ImportTable", create, CONTROL, import, op_import_read, op_import_validate),
 	CHECKS("ListBackups", backups, LIST, backup_list, NULL, op_backup_list_validate),
@@ -84,7 +85,7 @@ static const struct api_op rows[] = {
 	BUILT("ListTables", tables, CONTROL, table_list),
 	BUILT("ListTagsOfResource", arn, CONTROL, tag_list),
 	BUILT("PutItem", item, PUT, item_put),
-	LATER("PutResourcePolicy"),
+	BUILT("PutResourcePolicy", arn, CONTROL, policy_put),
 	BUILT("Query", item, QUERY, query),
 	CHECKS("RestoreTableFromBackup", restore, CONTROL, restore_backup, op_table_spec_read, op_restore_validate),
 	CHECKS("RestoreTableToPointInTime", restore, CONTROL, restore_time, op_table_spec_read, op_restore_validate),

@@ -10,6 +10,7 @@
 #include "cluster/rpc_admin.h"
 #include "cluster/rpc_relay.h"
 #include "data/global.h"
+#include "data/table_policy.h"
 
 #define PEER_PATIENCE_MS 10000
 #define OR_PLAIN "; if all regions are lost, --plain restores its items as a plain table"
@@ -146,7 +147,7 @@ static void build_offer(struct item_build *b, struct bytes definition)
 
 static void build_regional(struct item_build *b, struct bytes definition)
 {
-	static const char *const regional[] = { "Tags", "Recovery", "DeletionProtectionEnabled",
+	static const char *const regional[] = { "Tags", TABLE_POLICY_ATTRIBUTE, "Recovery", "DeletionProtectionEnabled",
 		                                "DisassociationProtectionEnabled" };
 	struct value v;
 
@@ -193,7 +194,8 @@ int rejoin_table(struct archive *a, const struct table *t)
 	item_build_reset(&b);
 	build_regional(&b, t->definition);
 	if (code == 0)
-		code = ask_admin(a, t, "update", item_build_view(&b), "lacks its tags, recovery and protection");
+		code = ask_admin(a, t, "update", item_build_view(&b),
+		                 "lacks its tags, resource policy, recovery and protection");
 	if (code == 0)
 		log_warn("table %.*s is global, so it was created empty, and is being filled from the other regions; "
 		         "see `ddb replica %.*s`",

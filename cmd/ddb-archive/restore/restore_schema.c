@@ -1,5 +1,6 @@
 #include "restore/restore_schema.h"
 
+#include "data/table_policy.h"
 #include "data/warm.h"
 #include "format/object.h"
 
@@ -50,13 +51,10 @@ void restore_schema_copy(struct item_build *b, struct bytes definition, struct b
 {
 	static const char *const never[] = { "TableName",      "NextIndex", "IndexVersion", "ItemCount",
 		                             "TableSizeBytes", "Restore",   WARM_ATTRIBUTE, NULL };
-	static const char *const settings[] = { "Tags",
-		                                "TimeToLive",
-		                                "StreamSpecification",
-		                                "LatestStreamLabel",
-		                                "Recovery",
-		                                "DeletionProtectionEnabled",
-		                                NULL };
+	static const char *const settings[] = {
+		"Tags",     TABLE_POLICY_ATTRIBUTE,      "TimeToLive", "StreamSpecification", "LatestStreamLabel",
+		"Recovery", "DeletionProtectionEnabled", NULL
+	};
 	struct item_iter it = item_iter(definition);
 	struct bytes attribute;
 	struct value v;

@@ -7,6 +7,7 @@
 #include "catalog/split_rows.h"
 #include "control/level.h"
 #include "control/push.h"
+#include "data/table_policy.h"
 #include "env/reply.h"
 #include "tables/tables.h"
 #include "tables/tables_stream.h"
@@ -24,8 +25,16 @@ bool deleted_is_kept(struct aa *a, const struct aa_table *t)
 
 void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table *t, struct table *rest)
 {
-	static const char *const kept[] = { "Id",          "Schema",    "TableStatus",          "TableArn",
-		                            "BillingMode", "KeySchema", "AttributeDefinitions", "Splits" };
+	static const char *const kept[] = { "Id",
+		                            "Schema",
+		                            "TableStatus",
+		                            "TableArn",
+		                            "BillingMode",
+		                            "KeySchema",
+		                            "AttributeDefinitions",
+		                            "Splits",
+		                            "Tags",
+		                            TABLE_POLICY_ATTRIBUTE };
 	struct item_build *b = &a->build;
 	struct buf partitions = { 0 };
 	struct value v;

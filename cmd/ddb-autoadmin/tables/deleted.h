@@ -1,6 +1,7 @@
 /*
  * deleted: keeps the streams of a deleted table readable.  Its groups stay as the hidden table "#<id>.stream", which is
  * healed and moved like any other.  That has the same Id, keys, Splits and Streams, and the old name as DeletedTable.
+ * It keeps the tags and the resource policies, because a Deny must hold for as long as the streams can be read.
  * The groups learn of it with their indexes.  Then they refuse all but readers of streams, and discard their items.
  */
 #ifndef AUTOADMIN_DELETED_H

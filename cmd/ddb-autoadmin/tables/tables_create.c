@@ -15,6 +15,7 @@
 #include "plan/quotas.h"
 #include "tables/tables.h"
 #include "tables/tables_make.h"
+#include "tables/tables_policy.h"
 
 struct creating {
 	uint64_t conn, rid;
@@ -50,6 +51,9 @@ enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct 
 		buf_str(why, "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
 		return RESULT_LIMIT;
 	}
+	r = tables_policy_check(a, asked, why);
+	if (r != RESULT_OK)
+		return r;
 	a->changes->next.version++;
 	new->next = a->changes->making;
 	a->changes->making = new;
@@ -142,6 +146,7 @@ void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 		.conn = conn, .rid = rid, .asked = copy_as_plain(&a->build, m->body), .by = events_by(m)
 	};
 	item_get(c->asked, BYTES_LIT("TableName"), &name);
+	tables_policy_prepare(a, c->asked);
 	if (!changes_queue(a, &(struct change){ .about = name.body,
 	                                        .places = true,
 	                                        .build = build_create,

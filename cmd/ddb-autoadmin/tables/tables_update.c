@@ -18,6 +18,7 @@
 #include "tables/tables_drop.h"
 #include "tables/tables_index.h"
 #include "tables/tables_make.h"
+#include "tables/tables_policy.h"
 #include "tables/tables_warm.h"
 
 #define NOT_ALLOWED "this change of the table's definition is not allowed"
@@ -265,6 +266,8 @@ static bool build_update(struct aa *a, void *arg, struct catalogue_write *w)
 	}
 	r = check_update(a, t, u, &why);
 	if (r == RESULT_OK)
+		r = tables_policy_check(a, u->change, &why);
+	if (r == RESULT_OK)
 		r = tables_update_build(a, w, t, u->change, &u->built, &why);
 	if (r != RESULT_OK) {
 		reply_refusal(a, u->conn, u->rid, r, &why);
@@ -300,6 +303,7 @@ void tables_update_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed change");
 		return;
 	}
+	tables_policy_prepare(a, change);
 	u = mem_new(sizeof *u);
 	*u = (struct updating){
 		.conn = conn, .rid = rid, .name = bytes_copy(name), .change = bytes_copy(change), .by = events_by(m)

@@ -33,6 +33,7 @@ static const struct rule rules[] = {
 	{ API_DELIMITER, 1, 1, false, NULL },
 	{ API_EXCLUSIVE_START_BACKUP, 37, 1024, false, NULL },
 	{ API_EXCLUSIVE_START_TABLE_NAME, 3, 255, true, NULL },
+	{ API_EXPECTED_REVISION, 1, 255, false, NULL },
 	{ API_EXPORT_ARN, 37, 1024, false, NULL },
 	{ API_EXPORT_FORMAT, 0, 0, false, "[ION, DYNAMODB_JSON]" },
 	{ API_EXPORT_TYPE, 0, 0, false, "[FULL_EXPORT, INCREMENTAL_EXPORT]" },

@@ -10,7 +10,6 @@ const uint8_t op_info_limits_members[] = { API_NO_MEMBER };
 const uint8_t op_info_none_members[] = { API_NO_MEMBER };
 const uint8_t op_info_insights_members[] = { API_TABLE_NAME, API_INDEX_NAME, API_NO_MEMBER };
 const uint8_t op_info_kinesis_members[] = { API_TABLE_NAME, API_NO_MEMBER };
-const uint8_t op_info_policy_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_NO_MEMBER };
 
 void op_info_endpoints(struct api_req *q)
 {
@@ -108,21 +107,4 @@ static void answer_kinesis(struct api_req *q, enum result result, const struct m
 void op_info_kinesis(struct api_req *q)
 {
 	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, answer_kinesis);
-}
-
-static void answer_policy(struct api_req *q, enum result result, const struct msg_admin_done *m)
-{
-	struct bytes arn = q->m[API_RESOURCE_ARN].s;
-
-	if (op_table_definition_ok(q, result, m))
-		api_refuse(q, RESULT_NO_POLICY, "Resource-based policy not found for the provided ResourceArn: %.*s",
-		           BYTES_ARG(arn));
-}
-
-void op_info_policy(struct api_req *q)
-{
-	struct bytes name;
-
-	if (op_table_resource(q, &name))
-		api_admin(q, "describe", name, BYTES_NONE, 0, answer_policy);
 }

@@ -5,9 +5,11 @@
 #include "api/api_admin.h"
 #include "api/api_answer.h"
 #include "base/clock.h"
+#include "data/table_policy.h"
 #include "op/table/op_index.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_change.h"
+#include "op/table/op_table_policy.h"
 #include "op/table/op_tag.h"
 
 const uint8_t op_table_create_members[] = {
@@ -77,6 +79,13 @@ static void check_keys(const struct op_table_spec *c, struct buf *err)
 
 /* --- the definition ----------------------------------------------------------------------------------------------- */
 
+static void put_policy(struct item_build *b, struct bytes text)
+{
+	item_build_name(b, BYTES_LIT(TABLE_POLICY_ATTRIBUTE)), item_build_open(b, ITEM_L);
+	table_policy_put(b, &(struct table_policy){ TABLE_POLICY_OF_TABLE, text, clock_wall_us() / 1000 });
+	item_build_close(b);
+}
+
 static void build_definition(struct api_req *q, const struct op_table_spec *c)
 {
 	struct item_build *b = &q->item;
@@ -106,6 +115,8 @@ static void build_definition(struct api_req *q, const struct op_table_spec *c)
 		item_build_name(b, BYTES_LIT("TableClass")), item_build_s(b, q->m[API_TABLE_CLASS].s);
 	if (c->tags > 0)
 		op_index_put_pairs(b, "Tags", c->tag, c->tags, "Key", "Value");
+	if (q->m[API_RESOURCE_POLICY].given)
+		put_policy(b, q->m[API_RESOURCE_POLICY].s);
 	item_build_close(b);
 }
 
@@ -146,10 +157,12 @@ static void on_created(struct api_req *q, enum result result, const struct msg_a
 
 void op_table_create(struct api_req *q)
 {
-	if (!op_table_create_define(q))
-		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
-	else if (q->m[API_RESOURCE_POLICY].given)
-		api_refuse(q, RESULT_NOT_SUPPORTED, "Resource policies are not supported yet");
+	enum result result = op_table_create_define(q) ? RESULT_OK : RESULT_INVALID;
+
+	if (result == RESULT_OK && q->m[API_RESOURCE_POLICY].given)
+		result = op_table_policy_check(q, q->m[API_RESOURCE_POLICY].s, &q->failed);
+	if (result != RESULT_OK)
+		api_fail(q, result, buf_view(&q->failed));
 	else if (q->m[API_GLOBAL_TABLE_SOURCE].given || q->m[API_GLOBAL_TABLE_SETTINGS].given)
 		api_refuse(q, RESULT_NOT_SUPPORTED, "Replicas in other accounts are not supported yet");
 	else if (q->m[API_VECTOR_INDEXES].given)

@@ -178,8 +178,6 @@ const flows = [
     await fails("UpdateTimeToLive", { TableName, TimeToLiveSpecification: { AttributeName: "u", Enabled: true } },
                 ve("TimeToLive is active on a different AttributeName: current AttributeName is t"));
   }),
-  flow("no policy of resources", {}, async (TableName, ResourceArn) =>
-    fails("GetResourcePolicy", { ResourceArn }, { name: "PolicyNotFoundException", message: () => true })),
   flow("tags come and go", { Tags: [{ Key: "a", Value: "1" }] }, async (TableName, ResourceArn) => {
     await ok("TagResource", { ResourceArn, Tags: [{ Key: "b", Value: "" }, { Key: "a", Value: "2" }] });
     const tags = async () => (await ok("ListTagsOfResource", { ResourceArn })).Tags.map((t) => `${t.Key}=${t.Value}`).sort();

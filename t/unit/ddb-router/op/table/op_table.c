@@ -62,7 +62,7 @@ TEST(create_refuses)
 	setup(&f, 0);
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
 		refused(&f, "CreateTable", bad[i].body, "ValidationException", bad[i].message);
-	refused(&f, "CreateTable", C("\"ResourcePolicy\":\"{}\""), "UnknownOperationException", "Resource policies are not supported yet");
+	told(&f, "CreateTable", C("\"ResourcePolicy\":\"{}\""), 400, "#ValidationException", OPV "Invalid policy document: ", NULL);
 	teardown(&f);
 	buf_fini(&admin.definition);
 }

@@ -1,0 +1,14 @@
+/*
+ * tables_policy: keeps resource policies (data/table_policy.h) out of definitions below FORMAT_LEVEL_ACCESS, where a
+ * router of an earlier version might serve the table, and ignore a Deny.  `asked` is a new definition, or a change.
+ */
+#ifndef AUTOADMIN_TABLES_POLICY_H
+#define AUTOADMIN_TABLES_POLICY_H
+
+#include "catalog/state.h"
+
+/* Call it before the change is queued: if the level can rise by itself, that is written first. */
+void tables_policy_prepare(struct aa *a, struct bytes asked);
+enum result tables_policy_check(struct aa *a, struct bytes asked, struct buf *why); /* a refusal appends its text */
+
+#endif
