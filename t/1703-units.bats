@@ -2,7 +2,7 @@
 # The units of contrib/systemd that run each process by itself.  systemd is not needed: their commands are typed here.
 load helpers
 
-units=("$DDB_ROOT"/contrib/systemd/ddb-{memds,autoadmin,gac,node@,relay,router}.service)
+units=("$DDB_ROOT"/contrib/systemd/ddb-{memds,autoadmin,gac,hostd,node@,relay,router}.service)
 
 teardown() {
 	local pid

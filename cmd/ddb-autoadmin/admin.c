@@ -12,6 +12,8 @@
 #include "events/events.h"
 #include "events/failures.h"
 #include "events/troubles.h"
+#include "hosts/hosts.h"
+#include "hosts/tokens.h"
 #include "regions/edits.h"
 #include "regions/relays.h"
 #include "report.h"
@@ -45,6 +47,8 @@ static const struct verb verbs[] = {
 	{ "event",            events_record_request,        0 },
 	{ "events",           events_request,               0 },
 	{ "global",           edits_request,                OF_TABLES },
+	{ "host-add",         hosts_add_request,            0 },
+	{ "hosts",            hosts_list_request,           0 },
 	{ "ledger",           ledger_table_request,         OF_TABLES },
 	{ "level",            level_request,                0 },
 	{ "list",             tables_list_request,          OF_TABLES },
@@ -60,6 +64,9 @@ static const struct verb verbs[] = {
 	{ "status",           report_request,               ON_STANDBY },
 	{ "stream",           deleted_request,              OF_TABLES },
 	{ "streams",          tables_stream_request,        OF_TABLES },
+	{ "token-add",        tokens_add_request,           0 },
+	{ "token-revoke",     tokens_revoke_request,        0 },
+	{ "tokens",           tokens_list_request,          0 },
 	{ "trouble",          troubles_request,             0 },
 	{ "update",           tables_update_request,        OF_TABLES },
 };

@@ -33,6 +33,8 @@
 #include "events/events_watch.h"
 #include "events/failures.h"
 #include "events/troubles.h"
+#include "hosts/hosts.h"
+#include "hosts/tokens.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
 #include "regions/follow.h"
@@ -73,6 +75,8 @@ struct core {
 	struct progress progress;
 	struct links links;
 	struct relays relays;
+	struct hosts hosts;
+	struct tokens tokens;
 };
 
 /* clang-format off */
@@ -82,6 +86,7 @@ static const struct row_kind row_kinds[] = {
 	{ "balance",  balance_admin_load, rebalance_clear,    NULL },
 	{ "drop",     state_load_drop,    state_clear_drops,  NULL },
 	{ "event",    events_load,        events_clear,       NULL },
+	{ "host",     hosts_load,         hosts_clear,        hosts_first },
 	{ "level",    level_load,         level_clear,        level_first },
 	{ "meta",     changes_load,       changes_clear,      NULL },
 	{ "node",     node_rows_load,     NULL,               node_rows_first },
@@ -89,6 +94,7 @@ static const struct row_kind row_kinds[] = {
 	{ "relay",    relays_load,        relays_clear,       NULL },
 	{ "split",    split_rows_load,    splits_clear,       NULL },
 	{ "table",    state_load_table,   state_clear_tables, NULL },
+	{ "token",    tokens_load,        tokens_clear,       NULL },
 	{ NULL,       NULL,               NULL,               NULL },
 };
 /* clang-format on */
@@ -203,6 +209,8 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.progress = &c->progress,
 		.links = &c->links,
 		.relays = &c->relays,
+		.hosts = &c->hosts,
+		.tokens = &c->tokens,
 	};
 	c->tick_at = now;
 	c->lease = (struct lease){ .acquired = on_lease_acquired, .lost = on_lease_lost };

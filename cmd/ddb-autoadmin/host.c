@@ -142,7 +142,8 @@ static void env_nodes_discovered(void *ctx, struct bytes nodes)
 {
 	const struct host *h = ctx;
 
-	host_nodes_update(h->d->home, nodes);
+	if (h->d->cluster.hosts_n == 0) /* else ddb-hostd writes these lines */
+		host_nodes_update(h->d->home, nodes);
 }
 
 /* --- what the loop brings ----------------------------------------------------------------------------------------- */

@@ -489,6 +489,12 @@ static bool open_storage(struct host *h, const char *dir, uint64_t stream_bytes)
 	return h->disk != NULL && h->stores != NULL;
 }
 
+/* A file that lists hosts has the present incarnations, and only the node of `ddb init` has the first. */
+static bool is_founder(const struct cluster *c, const struct cluster_node *self, const struct identity *id)
+{
+	return id->incarnation == self->incarnation && (c->hosts_n == 0 || id->incarnation == 1);
+}
+
 /* The catalogue's group exists from the cluster's first start: its members and first leader are in the cluster file. */
 static int first_group(struct host *h, const struct cluster_node *self)
 {
@@ -592,7 +598,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	if (h->node == NULL)
 		return DDB_EXIT_IO;
 	node_set_stopwatch(h->node, stopwatch, NULL);
-	if (first && id->incarnation == self->incarnation && first_group(h, self) < 0)
+	if (first && is_founder(&h->d->cluster, self, id) && first_group(h, self) < 0)
 		return DDB_EXIT_USAGE;
 	if (first)
 		await_disk(h);

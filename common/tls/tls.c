@@ -278,6 +278,48 @@ struct tls_ctx *tls_ctx_mutual(const char *authority, const char *own)
 	return new_ctx(own, NULL, NULL, authority);
 }
 
+static int accept_any(X509_STORE_CTX *s, void *arg)
+{
+	(void)s, (void)arg;
+	return 1;
+}
+
+static bool use_own_signature(SSL_CTX *ssl)
+{
+	EVP_PKEY *key = SSL_CTX_get0_privatekey(ssl);
+	X509 *x = X509_new();
+	bool ok = x != NULL && X509_set_pubkey(x, key) == 1 && ASN1_TIME_set(X509_getm_notBefore(x), 0) != NULL &&
+	          ASN1_TIME_set(X509_getm_notAfter(x), 0) != NULL && X509_sign(x, key, EVP_sha256()) > 0 &&
+	          SSL_CTX_use_certificate(ssl, x) == 1;
+
+	X509_free(x);
+	return ok;
+}
+
+struct tls_ctx *tls_ctx_by_key(const char *own)
+{
+	struct tls_ctx *c = mem_new(sizeof *c);
+	struct password none = { .n = 0 };
+	bool ok;
+
+	c->ssl = SSL_CTX_new(TLS_method());
+	assert(c->ssl != NULL);
+	SSL_CTX_set_min_proto_version(c->ssl, TLS1_3_VERSION);
+	SSL_CTX_set_num_tickets(c->ssl, 0);
+	SSL_CTX_set_max_cert_list(c->ssl, CHAIN_BYTES_MAX);
+	SSL_CTX_set_verify(c->ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+	SSL_CTX_set_cert_verify_callback(c->ssl, accept_any, NULL);
+	SSL_CTX_set_default_passwd_cb(c->ssl, on_password);
+	SSL_CTX_set_default_passwd_cb_userdata(c->ssl, &none);
+	ok = SSL_CTX_use_PrivateKey_file(c->ssl, own, SSL_FILETYPE_PEM) == 1 && use_own_signature(c->ssl);
+	SSL_CTX_set_default_passwd_cb_userdata(c->ssl, NULL);
+	if (ok)
+		return c;
+	log_err("%s: no private key can be read from it: %s", own, reason());
+	tls_ctx_free(c);
+	return NULL;
+}
+
 void tls_ctx_look(struct tls_ctx *c)
 {
 	struct stat now[2];

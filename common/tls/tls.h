@@ -27,6 +27,12 @@ struct tls_ctx *tls_ctx_new(const char *cert, const char *key, const char *passw
  *   own        file with this side's certificate and its key
  */
 struct tls_ctx *tls_ctx_mutual(const char *authority, const char *own);
+/*
+ * For peers that know each other by their keys alone.  Each side shows the private key in the file `own`, in a
+ * certificate that it has signed itself.  Any such peer is accepted, so the caller must judge the key of tls_peer.
+ * Such a context is never read again.
+ */
+struct tls_ctx *tls_ctx_by_key(const char *own);
 /* Read the files again.  0, or -1 after logging: the old ones stay.  Connections keep what they began with. */
 int tls_ctx_reload(struct tls_ctx *c);
 void tls_ctx_look(struct tls_ctx *c);         /* the same, but only if a file has changed since the last call */

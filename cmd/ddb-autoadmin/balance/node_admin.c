@@ -60,6 +60,9 @@ static bool build_add(struct aa *a, struct node_change *w, struct catalogue_writ
 {
 	struct aa_node *old = nodes_by_name(a, bytes_str(w->like.name));
 
+	if (a->options.cluster->hosts_n > 0)
+		return refuse_change(a, w, RESULT_INVALID,
+		                     "each host of this cluster has one node; `ddb join` on a new host adds both");
 	/* The client of an earlier request may have died before it had put the node into the cluster file. */
 	if (old != NULL && old->attempt == NODE_NEVER_JOINED && strcmp(old->zone, w->like.zone) == 0 &&
 	    strcmp(old->addr, w->like.addr) == 0) {

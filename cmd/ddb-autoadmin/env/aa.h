@@ -47,6 +47,8 @@ struct aa {
 	struct progress *progress;
 	struct links *links;
 	struct relays *relays;
+	struct hosts *hosts;
+	struct tokens *tokens;
 };
 
 static inline uint64_t aa_wall_ms(const struct aa *a)

@@ -1,0 +1,296 @@
+#include "hosts/hosts.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "catalog/attrs.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "catalog/node_rows.h"
+#include "control/push.h"
+#include "env/reply.h"
+#include "events/events.h"
+#include "hosts/tokens.h"
+#include "join/join_list.h"
+#include "nodes/nodes.h"
+
+#define SETTLE_MS 2000 /* a node that is up has connected within this time after the start of an epoch */
+
+/* --- rows */
+
+static void put_row(struct aa *a, struct catalogue_write *w, uint32_t number, const uint8_t key[CLUSTER_KEY_BYTES])
+{
+	struct item_build *b;
+	char sk[16];
+
+	snprintf(sk, sizeof sk, "%010u", number);
+	b = catalogue_row(a, "host", bytes_str(sk));
+	item_build_name(b, BYTES_LIT("key")), item_build_b(b, (struct bytes){ key, CLUSTER_KEY_BYTES });
+	catalogue_put(a, w, NULL);
+}
+
+static void set_key(struct hosts *h, uint32_t number, const uint8_t key[CLUSTER_KEY_BYTES])
+{
+	size_t i = h->n;
+
+	while (i > 0 && h->v[i - 1].number >= number)
+		i--;
+	if (i == h->n || h->v[i].number != number) {
+		h->v = mem_resize(h->v, (h->n + 1) * sizeof *h->v);
+		memmove(&h->v[i + 1], &h->v[i], (h->n++ - i) * sizeof *h->v);
+	}
+	h->v[i].number = number;
+	memcpy(h->v[i].key, key, CLUSTER_KEY_BYTES);
+}
+
+void hosts_first(struct aa *a, struct catalogue_write *w)
+{
+	const struct cluster *c = a->options.cluster;
+
+	for (size_t i = 0; i < c->hosts_n; i++) {
+		const struct cluster_node *n = cluster_node(c, c->hosts[i].name);
+
+		if (n != NULL) {
+			put_row(a, w, n->number, c->hosts[i].key);
+			set_key(a->hosts, n->number, c->hosts[i].key);
+		}
+	}
+}
+
+bool hosts_load(struct aa *a, struct bytes row)
+{
+	struct bytes key = attrs_body(row, "key", ITEM_B);
+	uint64_t number;
+
+	if (!catalogue_sort_number(row, &number) || number > UINT32_MAX || key.n != CLUSTER_KEY_BYTES)
+		return false;
+	set_key(a->hosts, (uint32_t)number, key.p);
+	return true;
+}
+
+void hosts_clear(struct aa *a)
+{
+	free(a->hosts->v);
+	*a->hosts = (struct hosts){ 0 };
+}
+
+/* --- the list */
+
+static void reply_list(struct aa *a, uint64_t conn, uint64_t rid)
+{
+	struct buf hosts = { 0 }, list = { 0 };
+
+	for (const struct hosts_key *k = a->hosts->v; k < a->hosts->v + a->hosts->n; k++) {
+		const struct aa_node *n = nodes_by_number(a, k->number);
+
+		if (n != NULL)
+			MSG_LIST_PUT(&hosts, host,
+			             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name),
+			                                  bytes_str(n->zone), bytes_str(n->addr),
+			                                  (struct bytes){ k->key, sizeof k->key } }),
+			             MSG_VERSION);
+	}
+	msg_put_host_list(&list, &(struct msg_host_list){ a->changes->counters.version, buf_view(&hosts) },
+	                  MSG_VERSION);
+	reply_ok(a, conn, rid, buf_view(&list));
+	buf_fini(&hosts);
+	buf_fini(&list);
+}
+
+void hosts_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	if (a->hosts->n == 0)
+		reply_result(a, conn, rid, RESULT_INVALID, "this cluster was not made by `ddb init`");
+	else if (m->body.n == sizeof(uint64_t) && load_u64(m->body.p) == a->changes->counters.version)
+		reply_ok(a, conn, rid, BYTES_NONE);
+	else
+		reply_list(a, conn, rid);
+}
+
+/* --- admission */
+
+struct admission {
+	uint64_t conn, rid;
+	char token[JOIN_TOKEN_ID_DIGITS + 1];
+	uint8_t key[CLUSTER_KEY_BYTES];
+	struct endpoint host;
+	struct aa_node like; /* strings owned; the name is NULL until it is chosen */
+	bool again;          /* the host is listed, and has lost its disk */
+};
+
+static void free_admission(struct admission *d)
+{
+	nodes_free_names(&d->like);
+	free(d);
+}
+
+/* Returns false, for build functions. */
+__attribute__((format(printf, 4, 5))) static bool refuse(struct aa *a, struct admission *d, enum result r,
+                                                         const char *fmt, ...)
+{
+	va_list ap;
+	char *text;
+
+	va_start(ap, fmt);
+	text = mem_vfmt(fmt, ap);
+	va_end(ap);
+	reply_result(a, d->conn, d->rid, r, text);
+	free(text);
+	free_admission(d);
+	return false;
+}
+
+static const struct aa_node *node_with_key(const struct aa *a, const uint8_t key[CLUSTER_KEY_BYTES])
+{
+	const struct aa_node *n = NULL;
+
+	for (size_t i = 0; n == NULL && i < a->hosts->n; i++)
+		if (memcmp(a->hosts->v[i].key, key, CLUSTER_KEY_BYTES) == 0)
+			n = nodes_by_number(a, a->hosts->v[i].number);
+	return n;
+}
+
+static const struct aa_node *node_at(const struct aa *a, const char *host)
+{
+	for (size_t i = 0; i < a->nodes->n; i++)
+		if (cluster_is_at(a->nodes->v[i]->addr, host))
+			return a->nodes->v[i];
+	return NULL;
+}
+
+static bool is_same_host(const struct admission *d, const struct aa_node *n)
+{
+	return (d->like.name == NULL || strcmp(d->like.name, n->name) == 0) && strcmp(d->like.zone, n->zone) == 0 &&
+	       strcmp(d->like.addr, n->addr) == 0;
+}
+
+/* The hosts of zone a are a, a2, a3 and so on. */
+static char *choose_name(const struct aa *a, const char *zone)
+{
+	char *name = mem_str(zone);
+
+	for (unsigned place = 2; nodes_by_name(a, bytes_str(name)) != NULL; place++) {
+		free(name);
+		name = mem_fmt("%.*s%u", CLUSTER_NAME_MAX - (int)strlen("1000"), zone, place);
+	}
+	return name;
+}
+
+/* The node keeps its number.  It has no identity on its empty disk, so it asks for a new incarnation (node_join.h). */
+static bool plan_return(struct aa *a, struct admission *d, const struct aa_node *old)
+{
+	if (!is_same_host(d, old))
+		return refuse(a, d, RESULT_IN_USE,
+		              "%s is the address of host %s in zone %s (%s); give another with --addr, or if that host "
+		              "has lost its disk, the same name, zone and port",
+		              d->host.host, old->name, old->zone, old->addr);
+	if (node_is_up(old) || a->now < a->lease->loaded_at + SETTLE_MS)
+		return refuse(a, d, RESULT_NOT_READY, "host %s may still be up at this address", old->name);
+	free(d->like.name);
+	d->like.name = mem_str(old->name);
+	d->like.number = old->number;
+	d->again = true;
+	return true;
+}
+
+static bool plan_newcomer(struct aa *a, struct admission *d, struct catalogue_write *w)
+{
+	const struct aa_node *taken = d->like.name != NULL ? nodes_by_name(a, bytes_str(d->like.name)) : NULL;
+
+	if (taken != NULL)
+		return refuse(
+			a, d, RESULT_IN_USE,
+			"the name %s belongs to the host at %s; give another with --name, or remove that host first",
+			taken->name, taken->addr);
+	if (a->nodes->n == CLUSTER_NODES_MAX || a->changes->next.incarnation >= NODE_INCARNATION_MAX)
+		return refuse(a, d, RESULT_LIMIT, "the cluster has reached its limit of nodes");
+	if (d->like.name == NULL)
+		d->like.name = choose_name(a, d->like.zone);
+	d->like.attempt = NODE_NEVER_JOINED;
+	d->like.number = a->nodes->highest_number + 1;
+	d->like.incarnation = (uint32_t)++a->changes->next.incarnation;
+	node_rows_put(a, w, &d->like, false);
+	return true;
+}
+
+/* The host has not got the answer to its first request, or has not stored it. */
+static bool repeat_answer(struct aa *a, struct admission *d, const struct aa_node *n)
+{
+	if (!is_same_host(d, n))
+		return refuse(
+			a, d, RESULT_IN_USE,
+			"this home has begun to join as host %s in zone %s (%s); repeat that, or first run `ddb node "
+			"remove %s` on another host",
+			n->name, n->zone, n->addr, n->name);
+	reply_list(a, d->conn, d->rid);
+	free_admission(d);
+	return false;
+}
+
+static bool build_admission(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct admission *d = arg;
+	const struct token *t = tokens_find(a, bytes_str(d->token));
+	const struct aa_node *listed = node_with_key(a, d->key), *old = node_at(a, d->host.host);
+	enum join_token_state state = t != NULL ? tokens_state(a, t) : JOIN_TOKEN_EXPIRED;
+	struct token after;
+
+	if (listed != NULL && (state == JOIN_TOKEN_VALID || state == JOIN_TOKEN_USED_UP))
+		return repeat_answer(a, d, listed);
+	if (t == NULL || state != JOIN_TOKEN_VALID)
+		return refuse(a, d, RESULT_ACCESS_DENIED,
+		              "token %s is %s; `ddb token` on a host of the cluster makes a new one", d->token,
+		              join_token_state_name(state));
+	if (!(old != NULL ? plan_return(a, d, old) : plan_newcomer(a, d, w)))
+		return false;
+	after = *t;
+	after.used++;
+	tokens_put(a, w, &after);
+	put_row(a, w, d->like.number, d->key);
+	a->changes->next.version++;
+	return true;
+}
+
+static void on_admitted(struct aa *a, void *arg, enum result r)
+{
+	struct admission *d = arg;
+	const char *how = d->again ? " again, with a new key," : "";
+
+	if (r != RESULT_OK) {
+		refuse(a, d, r, "the change could not be written to the catalogue");
+		return;
+	}
+	tokens_find(a, bytes_str(d->token))->used++;
+	set_key(a->hosts, d->like.number, d->key);
+	if (!d->again)
+		nodes_add(a, &d->like);
+	push_nodes(a);
+	log_info("host %s was admitted%s at %s", d->like.name, how, d->host.host);
+	events_say(a, "node", d->like.name, "host %s was admitted%s at %s in zone %s, by token %s", d->like.name, how,
+	           d->host.host, d->like.zone, d->token);
+	reply_list(a, d->conn, d->rid);
+	free_admission(d);
+}
+
+void hosts_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct admission *d = mem_copy(&(struct admission){ .conn = conn, .rid = rid }, sizeof *d);
+	struct msg_host h;
+
+	if (!join_token_is_id(m->name) || !msg_get_host(m->body, &h, MSG_VERSION) || !join_list_is_host(&h) ||
+	    !join_list_host_of(h.addr, &d->host)) {
+		refuse(a, d, RESULT_INVALID, "the name, zone or address of the host is malformed");
+		return;
+	}
+	memcpy(d->token, m->name.p, m->name.n);
+	memcpy(d->key, h.key.p, h.key.n);
+	d->like.name = h.name.n > 0 ? mem_copy(h.name.p, h.name.n) : NULL;
+	d->like.zone = mem_copy(h.zone.p, h.zone.n);
+	d->like.addr = mem_copy(h.addr.p, h.addr.n);
+	if (!changes_queue(a, &(struct change){ .build = build_admission, .done = on_admitted, .arg = d }))
+		refuse(a, d, RESULT_OVERLOADED, "too many changes are queued");
+}

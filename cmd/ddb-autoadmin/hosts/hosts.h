@@ -1,0 +1,33 @@
+/*
+ * hosts: the hosts of a cluster that `ddb init` has made.  A host is a node and a key.  It is listed as long as its
+ * node exists, so whatever removes the node also shuts the host out.
+ * Invariant: no two listed hosts have the same name, address or key.
+ */
+#ifndef AUTOADMIN_HOSTS_H
+#define AUTOADMIN_HOSTS_H
+
+#include "catalog/catalogue.h"
+
+struct hosts_key {
+	uint32_t number; /* of the node, which may have been removed */
+	uint8_t key[CLUSTER_KEY_BYTES];
+};
+
+struct hosts {
+	struct hosts_key *v; /* by ascending number */
+	size_t n;
+};
+
+void hosts_first(struct aa *a, struct catalogue_write *w); /* of a new cluster: the hosts of the cluster file */
+bool hosts_load(struct aa *a, struct bytes row);
+void hosts_clear(struct aa *a);
+
+/* The body is a u64, the version that the client has.  The answer is a msg_host_list, or empty if that is the same. */
+void hosts_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+/*
+ * Admit a host, or give a listed one that has lost its disk a new key.  One write does that and counts the use of the
+ * token.  A request with a key that is listed already changes nothing.  RESULT_NOT_READY with a text: ask again.
+ */
+void hosts_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif

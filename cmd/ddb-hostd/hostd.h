@@ -1,0 +1,13 @@
+/* hostd: what the parts of ddb-hostd share.  cmd/ddb-hostd/DESIGN describes them. */
+#ifndef HOSTD_HOSTD_H
+#define HOSTD_HOSTD_H
+
+#include "join/join_link.h"
+
+struct hostd {
+	char *home;
+	uint8_t key[CLUSTER_KEY_BYTES]; /* the hash of this host's */
+	struct tls_ctx *tls;
+};
+
+#endif

@@ -1,0 +1,74 @@
+/* ddb-hostd: admits hosts, and keeps this host's cluster file up to date.  See ddb-hostd(8). */
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "cluster/daemon.h"
+#include "cluster/home.h"
+#include "cluster/host_cert.h"
+#include "join/join_file.h"
+#include "serve.h"
+
+static struct daemon d = DAEMON_INIT; /* only its options: this program has no event loop */
+static const struct opt opts[] = { DAEMON_OPTS(d), OPT_END };
+static const struct opt_usage usage = {
+	.program = "ddb-hostd",
+	.what = "admit hosts to the cluster, and keep this host's cluster file up to date",
+	.opts = opts,
+};
+
+static int descriptor(uint64_t option)
+{
+	return option == DAEMON_FD_NONE ? -1 : (int)option;
+}
+
+static int run(struct hostd *h, const struct cluster *c)
+{
+	const struct cluster_host *self = host_cert_self(h->home, c);
+	const struct cluster_node *node = self != NULL ? cluster_node(c, self->name) : NULL;
+	struct endpoint at;
+	char *addr;
+	int code;
+
+	if (join_file_say_removed(h->home))
+		return DDB_EXIT_FENCED;
+	if (node == NULL || !join_list_host_of(bytes_str(node->addr), &at)) {
+		log_err("%s/cluster does not list this host; only the hosts of `ddb init` and `ddb join` need this "
+		        "program",
+		        h->home);
+		return DDB_EXIT_USAGE;
+	}
+	memcpy(h->key, self->key, sizeof h->key);
+	h->tls = join_link_ctx(h->home);
+	if (h->tls == NULL)
+		return DDB_EXIT_USAGE;
+	addr = join_list_addr(&at, JOIN_LIST_HOSTD);
+	code = serve_run(h, addr, descriptor(d.ready_fd), descriptor(d.life_fd));
+	free(addr);
+	tls_ctx_free(h->tls);
+	return code;
+}
+
+int main(int argc, char **argv)
+{
+	static const enum log_level levels[] = { LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
+	struct cluster c = { 0 };
+	struct hostd h = { 0 };
+	int code;
+
+	log_open("ddb-hostd");
+	opt_parse(&usage, argc, argv);
+	log_limit(levels[d.log_level]);
+	umask(077);
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGHUP, SIG_IGN);
+	code = home_open(d.home_wanted, &h.home, &c);
+	if (code == 0)
+		code = run(&h, &c);
+	cluster_fini(&c);
+	free(h.home);
+	return code;
+}

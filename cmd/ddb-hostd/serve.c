@@ -1,0 +1,165 @@
+#include "serve.h"
+
+#include <netdb.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "answer.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/home.h"
+#include "follow.h"
+#include "join/join_file.h"
+#include "net/net_addr.h"
+
+struct client {
+	pid_t pid;
+	char from[INET6_ADDRSTRLEN];
+};
+
+struct server {
+	const struct hostd *h;
+	int listener, signals;
+	pid_t follower; /* 0: it has ended */
+	struct client clients[SERVE_CLIENTS_MAX];
+	size_t clients_n;
+};
+
+/* fork(), for a child that dies with this process. */
+static pid_t fork_child(const struct server *s)
+{
+	pid_t parent = getpid(), pid = fork();
+
+	if (pid < 0)
+		log_err("fork: %m");
+	if (pid != 0)
+		return pid;
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
+		_exit(DDB_EXIT_UNAVAILABLE);
+	close(s->listener);
+	close(s->signals);
+	return 0;
+}
+
+static bool has_room_for(const struct server *s, const char *from)
+{
+	size_t same = 0;
+
+	for (size_t i = 0; i < s->clients_n; i++)
+		same += strcmp(s->clients[i].from, from) == 0;
+	return s->clients_n < SERVE_CLIENTS_MAX && same < SERVE_PER_ADDRESS_MAX;
+}
+
+static void accept_client(struct server *s)
+{
+	struct sockaddr_storage addr;
+	socklen_t n = sizeof addr;
+	int fd = accept4(s->listener, (struct sockaddr *)&addr, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	struct client c = { .pid = -1 };
+
+	if (fd < 0)
+		return;
+	getnameinfo((struct sockaddr *)&addr, n, c.from, sizeof c.from, NULL, 0, NI_NUMERICHOST);
+	if (has_room_for(s, c.from))
+		c.pid = fork_child(s);
+	if (c.pid == 0) {
+		answer_connection(s->h, fd, c.from);
+		_exit(DDB_EXIT_DONE);
+	}
+	if (c.pid > 0)
+		s->clients[s->clients_n++] = c;
+	close(fd);
+}
+
+static void reap(struct server *s)
+{
+	for (pid_t pid; (pid = waitpid(-1, NULL, WNOHANG)) > 0;) {
+		if (pid == s->follower)
+			s->follower = 0;
+		for (size_t i = 0; i < s->clients_n; i++)
+			if (s->clients[i].pid == pid)
+				s->clients[i] = s->clients[--s->clients_n];
+	}
+}
+
+static int loop(struct server *s, int life_fd)
+{
+	struct pollfd p[] = { { s->listener, POLLIN, 0 }, { s->signals, POLLIN, 0 }, { life_fd, POLLIN, 0 } };
+	struct signalfd_siginfo signal;
+
+	while (s->follower > 0) {
+		if (poll(p, ARRAY_LEN(p), -1) <= 0)
+			continue;
+		if (p[2].revents != 0 || (read(s->signals, &signal, sizeof signal) > 0 && signal.ssi_signo != SIGCHLD))
+			return DDB_EXIT_DONE;
+		reap(s);
+		if (p[0].revents != 0)
+			accept_client(s);
+	}
+	return home_has(s->h->home, JOIN_FILE_REMOVED) ? DDB_EXIT_FENCED : DDB_EXIT_UNAVAILABLE;
+}
+
+static void end_child(pid_t pid)
+{
+	if (pid > 0 && kill(pid, SIGKILL) == 0)
+		waitpid(pid, NULL, 0);
+}
+
+static int open_signals(void)
+{
+	sigset_t set;
+	int fd;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGTERM);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGCHLD);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	fd = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+	if (fd < 0)
+		log_err("signalfd: %m");
+	return fd;
+}
+
+static int open_listener(const char *addr)
+{
+	struct net_addr a;
+	struct stat file;
+	int fd = net_addr_init(&a, addr) == 0 ? net_addr_listen(&a, &file) : -1;
+
+	net_addr_fini(&a);
+	return fd;
+}
+
+int serve_run(const struct hostd *h, const char *addr, int ready_fd, int life_fd)
+{
+	struct server s = { .h = h, .listener = open_listener(addr) };
+	int code;
+
+	if (s.listener < 0)
+		return DDB_EXIT_USAGE;
+	s.signals = open_signals();
+	if (s.signals < 0) {
+		close(s.listener);
+		return DDB_EXIT_IO;
+	}
+	log_ready(ready_fd);
+	s.follower = fork_child(&s);
+	if (s.follower == 0) {
+		follow_run(h);
+		_exit(DDB_EXIT_DONE);
+	}
+	code = loop(&s, life_fd);
+	end_child(s.follower);
+	for (size_t i = 0; i < s.clients_n; i++)
+		end_child(s.clients[i].pid);
+	close(s.signals);
+	close(s.listener);
+	return code;
+}

@@ -1,0 +1,29 @@
+/*
+ * join_file: the list of hosts in a home.
+ *   hosts     the newest msg_host_list that this host has seen.  It is written before the cluster file, which follows
+ *             from it, so a crash between the two is mended by the next join_file_update
+ *   removed   one line for people; it exists once this host has learnt that it is no longer listed
+ */
+#ifndef COMMON_JOIN_JOIN_FILE_H
+#define COMMON_JOIN_JOIN_FILE_H
+
+#include "join/join_list.h"
+
+#define JOIN_FILE_HOSTS "hosts"
+#define JOIN_FILE_REMOVED "removed"
+#define JOIN_FILE_BYTES_MAX ((size_t)1 << 20)
+
+/* *out points into *raw, which the caller frees.  Its version is 0 if the file is missing or damaged. */
+void join_file_read(const char *home, struct buf *raw, struct msg_host_list *out);
+bool join_file_write(const char *home, struct bytes list); /* false after logging why */
+
+/*
+ * Store list, unless it is empty or the home has a later one, and bring the cluster file to what is stored.  If that
+ * lacks the key `own`, the cluster file stays, and the home is marked as removed.  False after logging why.
+ */
+bool join_file_update(const char *home, const uint8_t own[CLUSTER_KEY_BYTES], struct bytes list);
+
+bool join_file_mark_removed(const char *home); /* false after logging why */
+bool join_file_say_removed(const char *home);  /* if the home is so marked, log that and what to do */
+
+#endif

@@ -1,0 +1,96 @@
+/* common/join/join_list.c: addresses of hosts, and the lines that follow from a list of them. */
+#include "join/join_list.h"
+
+#include <stdlib.h>
+
+#include "base/file.h"
+#include "base/mem.h"
+#include "check.h"
+
+/* Host i, from 1, is in the zone zones[i - 1]; '-' was removed. */
+static void make_list(const char *zones, struct buf *out)
+{
+	for (uint32_t i = 1; i <= strlen(zones); i++) {
+		char *name = mem_fmt("h%u", i), *addr = mem_fmt("tls:%s:7001", name);
+		uint8_t key[CLUSTER_KEY_BYTES] = { (uint8_t)i };
+		const struct msg_host h = { i, i, bytes_str(name), { (const uint8_t *)zones + i - 1, 1 }, bytes_str(addr), { key, sizeof key } };
+
+		if (zones[i - 1] != '-')
+			MSG_LIST_PUT(out, host, &h, MSG_VERSION);
+		free(name);
+		free(addr);
+	}
+}
+
+static void check_autoadmins(const char *zones, const char *wanted)
+{
+	struct cluster c = { .level = FORMAT_LEVEL_HOSTS };
+	char got[JOIN_LIST_CONTROL_HOSTS + 1] = "";
+	struct buf list = { 0 };
+
+	make_list(zones, &list);
+	CHECK(join_list_apply(buf_view(&list), &c));
+	for (size_t i = 0; i < c.autoadmin.n && i < JOIN_LIST_CONTROL_HOSTS; i++)
+		got[i] = c.autoadmin.v[i][strlen("tls:h")];
+	CHECK_STR(got, wanted);
+	CHECK(c.autoadmin.n == strlen(wanted) && c.memds.n == c.autoadmin.n && c.gac.n == c.autoadmin.n);
+	CHECK(c.router.n == c.hosts_n && c.nodes_n == c.hosts_n);
+	cluster_fini(&c);
+	buf_fini(&list);
+}
+
+TEST(the_first_host_of_three_zones_has_the_roles_until_it_is_removed)
+{
+	check_autoadmins("a", "1");
+	check_autoadmins("aab", "13");
+	check_autoadmins("abcad", "123");
+	check_autoadmins("-bcad", "234");
+	check_autoadmins("a-cad", "135");
+}
+
+TEST(a_bad_list_changes_nothing)
+{
+	struct cluster c = { .level = FORMAT_LEVEL_HOSTS };
+	struct buf list = { 0 };
+
+	make_list("ab", &list);
+	CHECK(join_list_apply(buf_view(&list), &c));
+	CHECK(!join_list_apply(BYTES_NONE, &c));
+	CHECK(!join_list_apply((struct bytes){ list.p, list.n - 1 }, &c));
+	make_list("-b", &list);
+	CHECK(!join_list_apply(buf_view(&list), &c));
+	CHECK(c.hosts_n == 2 && c.nodes_n == 2);
+	cluster_fini(&c);
+	buf_fini(&list);
+}
+
+TEST(the_stored_list_of_level_7_is_read)
+{
+	struct cluster c = { .level = FORMAT_LEVEL_HOSTS };
+	struct msg_host_list list = { 0 };
+	struct buf raw = { 0 };
+
+	CHECK(file_read("t/golden/hosts-v7.bin", &raw) == 0 && msg_get_host_list(buf_view(&raw), &list, MSG_VERSION));
+	CHECK(list.version == 9 && join_list_apply(list.hosts, &c) && c.hosts_n == 3 && c.gac.n == 2);
+	CHECK_STR(c.router.v[1], "tls:a2.example:7104");
+	CHECK_STR(c.gac.v[1], "tls:[fd00::2]:7005");
+	CHECK(c.nodes[2].number == 4 && c.nodes[2].incarnation == 5);
+	cluster_fini(&c);
+	buf_fini(&raw);
+}
+
+TEST(addresses)
+{
+	static const char *const bad[] = { "", "0.0.0.0", "::", "10.0.0", "a b", "a:", "a:0", "a:65531", ":7000", "tls:a:7000", "-a" };
+	struct endpoint e;
+
+	CHECK(join_list_parse_addr(BYTES_LIT("fd00::2"), &e) && strcmp(e.host, "fd00::2") == 0 && e.port == 7000);
+	CHECK(join_list_parse_addr(BYTES_LIT("[fd00::2]"), &e) && strcmp(e.host, "fd00::2") == 0 && e.port == 7000);
+	CHECK(join_list_parse_addr(BYTES_LIT("b.example:65530"), &e) && e.port == 65530);
+	CHECK(join_list_parse_addr(BYTES_LIT("localhost"), &e));
+	for (size_t i = 0; i < ARRAY_LEN(bad); i++)
+		CHECK(!join_list_parse_addr(bytes_str(bad[i]), &e));
+}
+
+CHECK_MAIN(X(the_first_host_of_three_zones_has_the_roles_until_it_is_removed) X(a_bad_list_changes_nothing)
+           X(the_stored_list_of_level_7_is_read) X(addresses))
