@@ -38,13 +38,16 @@ examples() { # SECTION
 		"$DDB_ROOT/man/ddb-cluster.7"
 }
 
-# Type the section's commands.  Those that start a new cluster are typed on all hosts at once.
+# Type the section's commands.  TOKEN is the last one that was printed.  Those with --new-cluster are typed on all hosts at once.
 follow() { # SECTION
 	local line pids=() pid n=0
 	while read -r line; do
 		n=$((n + 1))
 		echo "# $line"
-		if [[ $line == *--new-cluster ]]; then
+		line=${line/TOKEN/${TOKEN:-}}
+		if [[ $line == *'$ ddb '@(init|token)* ]]; then
+			TOKEN=$(typed "${line%%\$ *}" "${line#*\$ }" </dev/null) || return 1
+		elif [[ $line == *--new-cluster ]]; then
 			typed "${line%%\$ *}" "${line#*\$ }" </dev/null &
 			pids+=($!)
 		else
@@ -69,17 +72,120 @@ node_is_down() { # NODE
 	typed b 'ddb node --json' | jq -se --arg n "$1" 'any(.[]; .name == $n and (.up | not))'
 }
 
-@test "ddb-cluster(7): three hosts start, restart, lose a disk, and one gives way to a fourth" {
-	examples Start | grep -v '^[a-d]\$ ' >"$TEMP/a/.ddb/cluster"
+is_whole() { # HOST
+	typed "$1" 'ddb status --json' | jq -e '.cluster.redundancy | .replicas == 3 and .short == 0' && typed "$1" 'ddb status'
+}
+
+# The hosts that run autoadmin, according to this one's file.
+has_autoadmins() { # HOST NUMBERS
+	[ "$(sed -n 's/^autoadmin tls:10.77.0.\(.\):7003$/\1/p' "$TEMP/$1/.ddb/cluster" | xargs)" = "$2" ]
+}
+
+# Write items through this host until $TEMP/enough exists.  Those that were acknowledged are listed in $TEMP/acked.
+keep_writing() { # HOST
+	local n=0
+	until [ -e "$TEMP/enough" ] || [ ! -d "$TEMP" ]; do
+		n=$((n + 1))
+		if typed "$1" "ddb put notes '{\"id\": \"load-$n\"}'" 2>>"$TEMP/refused"; then
+			echo "load-$n" >>"$TEMP/acked"
+		fi
+	done
+}
+
+has_acked() { # COUNT
+	[ "$(wc -l <"$TEMP/acked")" -ge "$1" ]
+}
+
+more_is_written() {
+	wait_for has_acked $(($(wc -l <"$TEMP/acked") + 5))
+}
+
+# bats test_tags=long
+@test "ddb-cluster(7): three commands make a cluster, and two make it whole when its first host has died under load" {
+	local writer host
+	run -0 follow Start
+	assert_output --partial 'The data has one replica until hosts of 1 more zone have joined'
+	assert_output --partial 'all data has three replicas'
+	run -0 follow Use
+	assert_output --partial 'from b'
+	: >"$TEMP/acked"
+	keep_writing c 3>&- &
+	writer=$!
+	more_is_written
+
+	# Nothing that a has sent arrives any more, and nothing tells the others that its processes have ended.
+	hosts_cut a b c d
+	kill -9 "$(<"$TEMP/a/.ddb/ddb.pid")"
+	wait_for node_is_down a
+	typed c 'ddb create meanwhile --key id'
+	typed b "ddb put meanwhile '{\"id\": \"1\"}'"
+	run -0 follow 'A host dies for good'
+	assert_output --partial 'host a is down, so not all data has three replicas'
+	for host in b c d; do
+		wait_for is_whole "$host"
+		has_autoadmins "$host" '2 3 4'
+	done
+	more_is_written
+	touch "$TEMP/enough"
+	wait "$writer"
+
+	# Without b, every quorum needs d.
+	typed b 'ddb down'
+	assert_equal "$(comm -23 <(sort "$TEMP/acked") <(typed d 'ddb scan notes --consistent' | jq -r .id | sort))" ''
+	typed d 'ddb get meanwhile 1 --consistent'
+	typed b 'ddb up -d'
+
+	hosts_mend a b c d
+	run -7 typed a 'ddb up'
+	assert_output --partial 'this host was removed from the cluster'
+	run -7 typed a 'ddb up -d'
+
+	follow 'A host is retired'
+	wait_for test ! -s "$TEMP/c/.ddb/ddb.pid"
+	wait_for is_whole a
+	has_autoadmins a '2 4 1'
+	typed a 'ddb get meanwhile 1 --consistent'
+}
+
+is_refused() { # HOST
+	! typed "$1" '. ../key && ddb --endpoint http://127.0.0.1:8000 get notes 1' 2>"$TEMP/refusal" && grep -q UnrecognizedClient "$TEMP/refusal"
+}
+
+# bats test_tags=long,figure
+@test "ddb-cluster(7): a host restarts, one loses its disk, and a revoked key is refused on all" {
+	local host began
 	follow Start
+	follow Use
+	follow 'A host restarts'
+	cp "$TEMP/c/.ddb/cluster" "$TEMP/before"
+	run -0 follow 'A disk is lost'
+	assert_output --partial 'all data has three replicas'
+	refute [ "$(grep '^host c ' "$TEMP/before")" = "$(grep '^host c ' "$TEMP/b/.ddb/cluster")" ]
+	wait_for is_whole c
+
+	typed a 'ddb key create app --read notes --sh' | grep -E 'ACCESS_KEY' >"$TEMP/key"
+	for host in a b c; do
+		wait_for typed "$host" '. ../key && ddb --endpoint http://127.0.0.1:8000 get notes 1'
+	done
+	began=$(now_ms)
+	typed b 'ddb key revoke app'
+	for host in a b c; do
+		wait_for -t 2 is_refused "$host"
+	done
+	figure 'a revoked key is refused on all hosts' 2000 $(($(now_ms) - began))
+}
+
+@test "ddb-cluster(7): with a file written by hand, three hosts start, restart, lose a disk, and one gives way to a fourth" {
+	examples 'Start by hand' | grep -v '^[a-d]\$ ' >"$TEMP/a/.ddb/cluster"
+	follow 'Start by hand'
 	run -0 follow Use
 	assert_output --partial 'from b'
 	assert_output --partial 'router-3'
 	follow 'A host restarts'
 	typed b "ddb put notes '{\"id\": \"2\"}'"
-	follow 'A disk is lost'
+	follow 'Replace a disk by hand'
 	wait_for node_is_whole c
-	follow 'Another host takes over'
+	follow 'Replace a host by hand'
 	wait_for node_is_whole d
 	typed a 'ddb node' | awk '$1 == "c" { exit 1 }'
 	assert_equal "$(typed b 'ddb scan notes' | jq -r .id | sort | xargs)" '1 2'
@@ -93,7 +199,7 @@ node_is_down() { # NODE
 }
 
 @test "ddb up: a new cluster is refused where one has served, and a host that has no part in it says so" {
-	examples Start | grep -v '^[a-d]\$ ' >"$TEMP/a/.ddb/cluster"
+	examples 'Start by hand' | grep -v '^[a-d]\$ ' >"$TEMP/a/.ddb/cluster"
 	typed a 'ddb cert host 10.77.0.1'
 	touch "$TEMP/a/.ddb/started"
 	run -2 typed a 'ddb up --new-cluster'

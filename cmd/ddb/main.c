@@ -22,6 +22,7 @@
 #include "data/stream/data_tail.h"
 #include "data/table/commands.h"
 #include "deploy/commands.h"
+#include "hosts/commands.h"
 #include "ops/commands.h"
 #include "status/commands.h"
 #include "up/commands.h"
@@ -46,6 +47,8 @@ static const struct opt_command commands[] = {
 	{ "hot", "show the hot keys and hot partitions of a table", hot_run },
 	{ "import", "create a table from files in an S3 bucket", data_import_run },
 	{ "index", "list, add or drop secondary indexes", data_index_run },
+	{ "init", "start a cluster for several hosts, and print a token for the others", enrol_init_run },
+	{ "join", "make this machine a host of a cluster", enrol_join_run },
 	{ "key", "create, list, rotate, revoke, export or import access keys", keys_run },
 	{ "limits", "show the provisioned capacity units of tables, and how many are consumed", limits_run },
 	{ "load", "bulk load items from a dump, JSON lines or CSV", data_load_run },
@@ -67,6 +70,7 @@ static const struct opt_command commands[] = {
 	{ "tables", "list the tables", data_tables_run },
 	{ "tag", "set, remove or list the tags of a table", data_tag_run },
 	{ "tail", "follow a table's stream: print the changes of its items as they happen", data_tail_run },
+	{ "token", "create, list or revoke the tokens with which hosts join", token_run },
 	{ "top", "show the busiest tables, partitions and nodes, live", top_run },
 	{ "transact", "write or read several items in one transaction", data_transact_run },
 	{ "ttl", "set the time to live (TTL), so that items expire", data_ttl_run },
@@ -82,7 +86,7 @@ static const struct opt_command commands[] = {
 static const struct {
 	const char *title, *names[12];
 } groups[] = {
-	{ "Run a cluster", { "up", "down", "env", "local" } },
+	{ "Run a cluster", { "up", "down", "env", "local", "init", "join", "token" } },
 	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag", "warm", "replica" } },
 	{ "Items", { "get", "put", "update", "del", "query", "scan", "transact", "sql", "tail", "call" } },
 	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import" } },

@@ -20,6 +20,7 @@
 #include "cluster/home_region.h"
 #include "cluster/rpc_admin.h"
 #include "item/item_build.h"
+#include "join/join_file.h"
 #include "ops/balance.h"
 #include "ops/commands.h"
 #include "proto/msg.h"
@@ -30,6 +31,7 @@
 #define STOP_MS_MAX 15000
 #define STALL_MS 2000     /* an election or a restart holds a drain up for less */
 #define DOWN_MS_MAX 15000 /* a drain waits this long for its node to come back */
+#define FOLLOW_MS_MAX 3000
 
 struct job {
 	char *home;
@@ -129,10 +131,28 @@ static int add_to_cluster_file(struct job *j, const struct msg_node *m)
 	return code;
 }
 
+/* Where the cluster lists its hosts, ddb-hostd changes the file. */
+static void await_cluster_file(struct job *j)
+{
+	struct wait w = wait_begin(j->no_wait ? 0 : FOLLOW_MS_MAX, WAIT_CLUSTER);
+	struct cluster now;
+	bool listed;
+
+	do {
+		listed = cluster_load(j->home, &now) == 0 && cluster_node(&now, j->name) != NULL;
+		cluster_fini(&now);
+	} while (listed && !home_has(j->home, JOIN_FILE_REMOVED) && wait_more(&w));
+}
+
 static int remove_from_cluster_file(struct job *j)
 {
-	int lock = cluster_lock(j->home, &j->cluster), code = 0;
+	int lock, code = 0;
 
+	if (j->cluster.hosts_n > 0) {
+		await_cluster_file(j);
+		return 0;
+	}
+	lock = cluster_lock(j->home, &j->cluster);
 	if (lock < 0)
 		return DDB_EXIT_IO;
 	if (cluster_node(&j->cluster, j->name) != NULL) {

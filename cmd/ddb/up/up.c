@@ -28,6 +28,8 @@
 
 #define DETACHED_WAIT_MS 60000
 
+const char *const up_controls[] = { "memds", "autoadmin", "gac" };
+
 /* --- the background */
 
 /* In the process that the user started: wait until the supervisor is ready or has failed. */
@@ -108,16 +110,20 @@ static void describe_service(const struct up *u, const char *home, const struct 
 {
 	const char *me = program_invocation_name;
 	char *option = home_option(home), *endpoint = endpoint_text(endpoint_local(at->host), at->port);
+	size_t hosts = u->cluster.hosts_n;
 
 	buf_fmt(out, "DynamoDB at http://%s, %s", endpoint, regions);
-	buf_fmt(out, ", %s, ready in %.1f s.\n", describe_replicas(&u->cluster),
-	        (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
+	if (hosts > 0) /* their replicas may still be on the way */
+		buf_fmt(out, ", %zu host%s", hosts, hosts == 1 ? "" : "s");
+	else
+		buf_fmt(out, ", %s", describe_replicas(&u->cluster));
+	buf_fmt(out, ", ready in %.1f s.\n", (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
 	if (u->in_memory)
 		buf_str(out, "  data     in memory: nothing is synced, and all tables are lost at the end\n");
 	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");
 	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
 	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
-	if (u->suggests)
+	if (u->suggests && hosts == 0)
 		up_cores_suggest(up_cores_count(""), cluster_replicas(&u->cluster), u->cluster.nodes_n, out);
 	free(endpoint);
 	free(option);
@@ -140,7 +146,9 @@ static void greet_user(const struct up *u, const char *home, const struct endpoi
 		buf_fmt(&b, "  stop it  %s down%s\n", program_invocation_name, option);
 	else
 		buf_str(&b, "  stop it  ^C\n");
-	out_write(buf_view(&b));
+	if (u->result != NULL)
+		out_to(STDERR_FILENO, "standard error", buf_view(&b));
+	out_write(u->result != NULL ? bytes_str(u->result) : buf_view(&b));
 	buf_fini(&b);
 	free(option);
 }
@@ -194,7 +202,7 @@ struct up_child *up_add_node(struct up *u, const char *node)
 	return c;
 }
 
-static void add_autoadmin(struct up *u)
+static struct up_child *add_autoadmin(struct up *u)
 {
 	struct up_child *c = up_child_add(u, UP_AUTOADMIN, "autoadmin", "ddb-autoadmin");
 
@@ -205,6 +213,7 @@ static void add_autoadmin(struct up *u)
 	if (u->one_partition)
 		up_child_arg(c, "--one-partition");
 	up_child_limits(c, &u->limits);
+	return c;
 }
 
 static void add_archive(struct up *u)
@@ -265,27 +274,44 @@ struct up_child *up_add_relay(struct up *u)
 	return c;
 }
 
+bool up_wants_control(const struct up *u, const char *name)
+{
+	if (strcmp(name, "gac") == 0)
+		return throttles(u) && up_hosts_here(u, &u->cluster.gac);
+	return up_hosts_here(u, strcmp(name, "memds") == 0 ? &u->cluster.memds : &u->cluster.autoadmin);
+}
+
+struct up_child *up_add_control(struct up *u, const char *name)
+{
+	struct up_child *c = strcmp(name, "memds") == 0 ? up_child_add(u, UP_MEMDS, name, "ddb-memds")
+	                     : strcmp(name, "gac") == 0 ? up_child_add(u, UP_AUTOADMIN, name, "ddb-gac")
+	                                                : add_autoadmin(u);
+
+	up_child_text(c, "--log-level", u->log_level);
+	return c;
+}
+
 static void add_children(struct up *u)
 {
+	size_t first;
+
 	u->children = mem_new(UP_CHILDREN_MAX * sizeof *u->children); /* nodes may come later */
-	if (up_hosts_here(u, &u->cluster.memds))
-		up_child_add(u, UP_MEMDS, "memds", "ddb-memds");
-	if (up_hosts_here(u, &u->cluster.autoadmin))
-		add_autoadmin(u);
+	for (size_t i = 0; i < ARRAY_LEN(up_controls); i++)
+		if (up_wants_control(u, up_controls[i]))
+			up_add_control(u, up_controls[i]);
+	first = u->children_n;
+	if (u->cluster.hosts_n > 0)
+		up_child_add(u, UP_AUTOADMIN, "hostd", "ddb-hostd");
 	/*
 	 * A router uses the archive agent of its own host.  On several hosts that needs a shared object store: a local
 	 * directory would have only the backups that this host's router was asked for.
 	 */
 	if (u->router && (!u->hosts || u->cluster.archive.url != NULL))
 		add_archive(u);
-	if (throttles(u) && up_hosts_here(u, &u->cluster.gac))
-		up_child_add(u, UP_AUTOADMIN, "gac", "ddb-gac");
 	for (unsigned number = 1; u->router && number <= u->routers; number++)
 		add_router(u, number);
-	for (size_t i = 0; i < u->children_n; i++) {
-		up_child_arg(&u->children[i], "--log-level");
-		up_child_arg(&u->children[i], u->log_level);
-	}
+	for (size_t i = first; i < u->children_n; i++)
+		up_child_text(&u->children[i], "--log-level", u->log_level);
 	if (up_wants_relay(u))
 		up_add_relay(u);
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
@@ -490,103 +516,135 @@ static void check_options(const struct opt_usage *usage, const struct up *u, con
 		opt_fail(usage, "--throttle cannot be combined with --no-throttle or --any-key");
 }
 
-int up_run(int argc, char **argv)
+/* Copy the rows of `all` that suit one host of several, hidden from --help, and end them as a table. */
+static void keep_for_host(const struct opt *all, struct opt *kept)
+{
+	static const char *const others[] = { "ephemeral", "in-memory",    "replicas",    "nodes",   "routers",
+		                              "regions",   "region-delay", "new-cluster", "throttle" };
+
+	for (; all->type != OPT_TYPE_END; all++) {
+		size_t i = 0;
+
+		while (i < ARRAY_LEN(others) && (all->name == NULL || strcmp(all->name, others[i]) != 0))
+			i++;
+		if (i < ARRAY_LEN(others))
+			continue;
+		*kept = *all;
+		kept++->help = NULL;
+	}
+	*kept = *all;
+}
+
+/* `ddb up` itself has no options in its usage. */
+int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, const char **home, const char **region)
 {
 	static const char *const replica_choices[] = { "1", "3", NULL };
-	const char *home = NULL, *listen = NULL, *region = NULL, *regions = NULL;
+	const char *listen = NULL, *regions = NULL;
 	uint64_t port = UP_UNSET, routers = 0;
-	struct up u;
-	int replicas = -1, level = -1;
+	int replicas = -1, level = -1, first;
 	struct buf why = { 0 };
 	const struct opt opts[] = {
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &home),
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", home),
 		OPT_U64('p', "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &port, 0,
 		        65535),
 		OPT_STR('l', "listen", "HOST:PORT", "listen there instead; HOST is an address, 0.0.0.0 for all",
 		        &listen),
 		OPT_STR(0, "tls-listen", "HOST:PORT", "also serve HTTPS there, for peers and clients of other machines",
-		        &u.tls.listen),
-		OPT_STR(0, "tls-cert", "FILE", "certificate chain of that port, PEM", &u.tls.cert),
-		OPT_STR(0, "tls-key", "FILE", "private key of the certificate, PEM", &u.tls.key),
-		OPT_STR(0, "tls-password", "FILE", "password of the private key, in the first line", &u.tls.password),
-		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
-		OPT_FLAG(0, "ephemeral", "use a temporary home, and remove it at the end", &u.ephemeral),
-		OPT_FLAG(0, "in-memory", "for tests: the same with one replica, and nothing is synced", &u.in_memory),
+		        &u->tls.listen),
+		OPT_STR(0, "tls-cert", "FILE", "certificate chain of that port, PEM", &u->tls.cert),
+		OPT_STR(0, "tls-key", "FILE", "private key of the certificate, PEM", &u->tls.key),
+		OPT_STR(0, "tls-password", "FILE", "password of the private key, in the first line", &u->tls.password),
+		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u->detach),
+		OPT_FLAG(0, "ephemeral", "use a temporary home, and remove it at the end", &u->ephemeral),
+		OPT_FLAG(0, "in-memory", "for tests: the same with one replica, and nothing is synced", &u->in_memory),
 		OPT_CHOICE(0, "replicas", "1|3", "replicas of each item, one in each zone (first start only; 3)",
 		           &replicas, replica_choices),
-		OPT_U64(0, "nodes", "N", "nodes in each zone (first start only; 1)", &u.nodes, 1, UP_CORES_NODES_MAX),
+		OPT_U64(0, "nodes", "N", "nodes in each zone (first start only; 1)", &u->nodes, 1, UP_CORES_NODES_MAX),
 		OPT_U64(0, "routers", "N", "routers that share the port; each can use one core (1)", &routers, 1,
 		        PORT_SHARE_ROUTERS_MAX),
 		OPT_STR(0, "region", "NAME",
-		        "region of a new cluster (AWS_REGION, us-east-1); of several, start only this one", &region),
+		        "region of a new cluster (AWS_REGION, us-east-1); of several, start only this one", region),
 		OPT_STR(0, "regions", "A,B,...", "run several regions behind one port, for global tables", &regions),
 		OPT_MS(0, "region-delay", "TIME", "delay replication between these regions by so much, from now on",
-		       &u.region_delay_ms, 0, CLUSTER_DELAY_MS_MAX),
+		       &u->region_delay_ms, 0, CLUSTER_DELAY_MS_MAX),
 		OPT_STR(0, "account", "ID", "account id in ARNs, 12 digits (first start only; " CLUSTER_ACCOUNT ")",
-		        &u.account),
+		        &u->account),
 		OPT_STR(0, "credentials", "FILE",
-		        "access keys that clients sign with, in the format of ~/.aws/credentials", &u.credentials),
+		        "access keys that clients sign with, in the format of ~/.aws/credentials", &u->credentials),
 		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served (first start only)",
-		         &u.new_cluster),
-		ORIGIN_CHECK_OPTS(u.guard),
+		         &u->new_cluster),
+		ORIGIN_CHECK_OPTS(u->guard),
 		OPT_FLAG(0, "no-throttle", "do not enforce provisioned capacity; --any-key implies this",
-		         &u.no_throttle),
+		         &u->no_throttle),
 		OPT_FLAG(0, "throttle", "enforce provisioned capacity from now on, in a home of an earlier version",
-		         &u.throttle),
-		THROUGHPUT_LIMITS_OPTS(u.limits),
-		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u.wait_ms, 100, 86400000),
+		         &u->throttle),
+		THROUGHPUT_LIMITS_OPTS(u->limits),
+		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u->wait_ms, 100, 86400000),
 		OPT_MS(0, "sweep", "TIME", "least time between two scans of a partition for expired items (10s)",
-		       &u.sweep_ms, 10, 86400000),
+		       &u->sweep_ms, 10, 86400000),
 		OPT_MS(0, "table-wait", "TIME",
 		       "how long a change of a table waits for it to be ready before it is answered (1s)",
-		       &u.table_wait_ms, 0, 8000),
+		       &u->table_wait_ms, 0, 8000),
 		OPT_MS(0, "drain-wait", "TIME",
-		       "at shutdown, fail health checks for this long before refusing requests (0)", &u.drain_wait_ms,
+		       "at shutdown, fail health checks for this long before refusing requests (0)", &u->drain_wait_ms,
 		       0, 30000),
-		OPT_FLAG(0, "audit-all", "put every request into the audit log, also those for items", &u.audit_all),
+		OPT_FLAG(0, "audit-all", "put every request into the audit log, also those for items", &u->audit_all),
 		OPT_MS(0, "ttl-change", "TIME", "least time between two changes of a table's time to live (1h)",
-		       &u.ttl_change_ms, 0, 86400000),
+		       &u->ttl_change_ms, 0, 86400000),
 		OPT_MS(0, "scrub", "TIME", "verify all data once in this time, in small steps; 0: never (7d)",
-		       &u.scrub_ms, 0, UINT64_MAX / 4),
+		       &u->scrub_ms, 0, UINT64_MAX / 4),
 		OPT_U64(0, "archive-jobs", "N",
 		        "most backups, restores, exports and imports of each kind that run at once (2)",
-		        &u.archive_jobs, 1, 500),
+		        &u->archive_jobs, 1, 500),
 		OPT_SIZE(0, "archive-bytes", "BYTES",
-		         "size limit of the archive; at the limit the recovery window shrinks", &u.archive_bytes,
+		         "size limit of the archive; at the limit the recovery window shrinks", &u->archive_bytes,
 		         1u << 20, 1ull << 50),
 		OPT_SIZE(0, "collection-size", "BYTES",
-		         "size limit of an item collection, in tables with local indexes (10G)", &u.collection_bytes,
+		         "size limit of an item collection, in tables with local indexes (10G)", &u->collection_bytes,
 		         1024, 1ull << 50),
 		OPT_MS(0, "replace-after", "TIME",
 		       "rebuild a node's replicas on other nodes of its zone after it is down for this long",
-		       &u.replace_ms, 1000, 30 * 86400000ull),
+		       &u->replace_ms, 1000, 30 * 86400000ull),
 		OPT_SIZE(0, "split-bytes", "BYTES", "split partitions that grow beyond this size; 0: never (10G)",
-		         &u.split_bytes, 0, 1ull << 50),
+		         &u->split_bytes, 0, 1ull << 50),
 		OPT_MS(0, "split-hot", "TIME", "split partitions that stay hot for this long; 0: never (1m)",
-		       &u.split_hot_ms, 0, 86400000),
+		       &u->split_hot_ms, 0, 86400000),
 		OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug (warn; with -d: info)", &level,
 		           daemon_log_levels),
 		OPT_END,
 	};
-	const struct opt_usage usage = {
-		.program = "ddb up",
-		.what = "run a cluster of three zones on this machine",
-		.opts = opts,
-	};
+	struct opt kept[ARRAY_LEN(opts)];
+	const struct opt both[] = { OPT_TABLE(own->opts), OPT_TABLE(kept), OPT_END };
+	struct opt_usage usage = *own;
 
-	up_init(&u);
-	opt_parse(&usage, argc, argv);
-	log_open("ddb"); /* from here on this is a daemon */
+	up_init(u);
+	*home = *region = NULL;
+	keep_for_host(opts, kept);
+	usage.opts = own->opts != NULL ? both : opts;
+	first = opt_parse(&usage, argc, argv);
+	if (own->opts == NULL)
+		log_open("ddb"); /* from here on this is a daemon */
 	if (replicas >= 0)
-		u.replicas = replicas == 0 ? 1 : 3;
+		u->replicas = replicas == 0 ? 1 : 3;
 	if (routers > 0)
-		u.routers = routers;
-	u.suggests = routers == 0 && !u.in_memory && !u.ephemeral;
-	check_options(&usage, &u, home);
-	if (!up_listen_choose(&u, listen, port, &why) || !up_listen_check_tls(&u, &why))
+		u->routers = routers;
+	u->suggests = routers == 0 && !u->in_memory && !u->ephemeral;
+	check_options(&usage, u, *home);
+	if (!up_listen_choose(u, listen, port, &why) || !up_listen_check_tls(u, &why))
 		opt_fail(&usage, "%.*s", BYTES_ARG(why));
-	choose_regions(&usage, &u, region, regions);
+	choose_regions(&usage, u, *region, regions);
 	if (level >= 0)
-		u.log_level = daemon_log_levels[level];
-	return up_start(&u, home, regions == NULL ? home_region_wanted(region) : NULL);
+		u->log_level = daemon_log_levels[level];
+	*region = regions == NULL ? home_region_wanted(*region) : NULL;
+	return first;
+}
+
+int up_run(int argc, char **argv)
+{
+	const struct opt_usage usage = { .program = "ddb up", .what = "run a cluster of three zones on this machine" };
+	const char *home, *region;
+	struct up u;
+
+	up_parse(&u, &usage, argc, argv, &home, &region);
+	return up_start(&u, home, region);
 }

@@ -13,7 +13,7 @@
 #include "proto/throughput_limits.h"
 
 #define UP_PORT 8000 /* by default */
-#define UP_CHILDREN_MAX (5 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
+#define UP_CHILDREN_MAX (6 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
 #define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
 #define UP_RESTART_MS_MAX 5000
 #define UP_LIVED_MS 10000           /* a child that has lived so long starts again with the first delay */
@@ -76,7 +76,10 @@ struct up {
 	bool one_partition;       /* new tables get only one partition */
 	/* what is printed first when the cluster is ready; may be NULL */
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);
-	const void *greet_arg;
+	/* runs in a child process when the cluster answers, before it counts as ready; gives an exit code; may be NULL */
+	int (*finish)(const struct up *u, const void *arg);
+	const void *greet_arg; /* for both */
+	const char *result;    /* if not NULL, only this goes to standard output, and the greeting to standard error */
 	struct throughput_limits limits; /* 0: not given */
 	bool audit_all;
 	bool throttle, no_throttle; /* throttle: in this and all later runs; no_throttle: in this run */
@@ -129,6 +132,7 @@ struct up {
  * cluster, hosts, router and first_life.
  */
 int up_home_prepare(struct up *u);
+int up_home_identify(struct up *u);       /* gives u->cluster, which is new, its identity, region and account */
 bool up_home_is_region(const char *name); /* may a new cluster have this region? */
 int up_home_started(struct up *u); /* records that the cluster has served: from now on a node without files was wiped */
 int up_home_ephemeral(struct up *u);                           /* makes a temporary directory, and sets home */
@@ -144,6 +148,7 @@ void up_memory_end(struct up *u); /* after the home was removed */
 
 /* Sets hosts and router.  If no process runs on this host: an exit code, after logging that. */
 int up_hosts_find(struct up *u);
+int up_hosts_check_listed(const struct up *u); /* for a cluster that lists its hosts: may this one start so? */
 /* Does one of these addresses belong to this host?  True if there are none. */
 bool up_hosts_here(const struct up *u, const struct cluster_addrs *a);
 /*
@@ -238,6 +243,12 @@ void up_scrub_end(struct up *u);
 
 void up_init(struct up *u); /* as if no option was given */
 /*
+ * For `ddb init` and `ddb join`: as opt_parse, with the options of usage and, unlisted, those of `ddb up` that suit one
+ * host of several.  Initializes u.  *home and *region are for up_start.
+ */
+int up_parse(struct up *u, const struct opt_usage *usage, int argc, char **argv, const char **home,
+             const char **region);
+/*
  * Run the cluster that the options in u describe, at u->at.  Returns an exit code when it has ended or, with detach, is
  * ready.
  *   home    as home_find takes it; not used if the cluster is ephemeral
@@ -247,6 +258,9 @@ int up_start(struct up *u, const char *home, const char *region);
 int up_serve(struct up *u); /* the part of it that locks, prepares and supervises the one cluster of u->home */
 struct up_child *up_add_node(struct up *u, const char *node);
 struct up_child *up_add_relay(struct up *u);
+extern const char *const up_controls[3]; /* the names of memds, autoadmin and gac, which listed hosts get and lose */
+bool up_wants_control(const struct up *u, const char *name);
+struct up_child *up_add_control(struct up *u, const char *name);
 bool up_wants_relay(const struct up *u);
 void up_report(struct up *u, int code); /* tells the process that waits for our start, if there is one */
 void up_announce(struct up *u);         /* tells the user, the home and the first process that the cluster is ready */

@@ -47,8 +47,10 @@ static void add_node(struct cluster *c, const char *letter, unsigned place)
 	free(name);
 }
 
-static int make_cluster(struct up *u, size_t zones, const char *region)
+int up_home_identify(struct up *u)
 {
+	const char *region = u->region;
+
 	if (!up_home_is_region(region)) {
 		log_err("region \"%s\": letters, digits and - only", region);
 		return DDB_EXIT_USAGE;
@@ -66,6 +68,15 @@ static int make_cluster(struct up *u, size_t zones, const char *region)
 		u->cluster.account = mem_str(u->account);
 		u->cluster.level = FORMAT_LEVEL_ACCESS;
 	}
+	return 0;
+}
+
+static int make_cluster(struct up *u, size_t zones)
+{
+	int code = up_home_identify(u);
+
+	if (code != 0)
+		return code;
 	for (unsigned place = 1; place == 1 || place <= u->nodes; place++)
 		for (size_t i = 0; i < zones; i++)
 			add_node(&u->cluster, node_names[i], place);
@@ -256,13 +267,15 @@ int up_home_prepare(struct up *u)
 		is_new = true;
 		code = check_credentials(u, u->credentials);
 		if (code == 0)
-			code = make_cluster(u, u->replicas != 0 ? u->replicas : 3, u->region);
+			code = make_cluster(u, u->replicas != 0 ? u->replicas : 3);
 		break;
 	default:
 		return DDB_EXIT_USAGE;
 	}
 	if (code == 0)
 		code = up_hosts_find(u);
+	if (code == 0 && u->cluster.hosts_n > 0)
+		code = up_hosts_check_listed(u);
 	if (code == 0)
 		code = add_gac(u);
 	if (code == 0 && u->replicas != 0 && (cluster_replicas(&u->cluster) == 3) != (u->replicas == 3)) {

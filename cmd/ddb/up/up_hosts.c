@@ -4,6 +4,7 @@
 #include "cluster/daemon.h"
 #include "cluster/home.h"
 #include "cluster/rpc_fanout.h"
+#include "join/join_file.h"
 #include "up/up.h"
 
 #define ASK_MS 3000
@@ -32,11 +33,23 @@ int up_hosts_find(struct up *u)
 		here += daemon_is_here(u->home, u->cluster.nodes[i].addr);
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		here += count_here(u, kinds[i]);
-	u->hosts = daemon_spans_hosts(u->home, &u->cluster);
+	u->hosts = u->cluster.hosts_n > 0 || daemon_spans_hosts(u->home, &u->cluster);
 	u->router = up_hosts_here(u, &u->cluster.router);
 	if (here > 0)
 		return 0;
 	log_err("%s/cluster: none of its addresses belongs to this host; see ddb-cluster(7)", u->home);
+	return DDB_EXIT_USAGE;
+}
+
+int up_hosts_check_listed(const struct up *u)
+{
+	const char *option = u->new_cluster ? "--new-cluster" : u->routers > 1 ? "--routers" : NULL;
+
+	if (join_file_say_removed(u->home))
+		return DDB_EXIT_FENCED;
+	if (option == NULL)
+		return 0;
+	log_err("%s does not apply to a host of `ddb init` or `ddb join`; start %s without it", option, u->home);
 	return DDB_EXIT_USAGE;
 }
 
@@ -62,6 +75,11 @@ int up_hosts_first_life(struct up *u, bool new_cluster)
 {
 	bool served = home_has(u->home, "started");
 
+	/* A host that joins has the list of hosts before its cluster file.  The first gets it from its own catalogue. */
+	if (u->cluster.hosts_n > 0) {
+		u->first_life = !served && u->cluster.hosts_n == 1 && !home_has(u->home, JOIN_FILE_HOSTS);
+		return 0;
+	}
 	if (new_cluster && served) {
 		log_err("--new-cluster: the cluster of %s has served already", u->home);
 		return DDB_EXIT_USAGE;

@@ -19,6 +19,7 @@
 #include "cluster/daemon.h"
 #include "cluster/home.h"
 #include "cluster/rpc_admin.h"
+#include "join/join_file.h"
 #include "up/up.h"
 
 #define PROBE_ANSWER_MS 2000
@@ -107,6 +108,8 @@ static void probe(struct up *u)
 	}
 	if (!u->hosts && u->cluster.nodes_n > 1 && home_has(u->home, "run/autoadmin.sock"))
 		await_nodes(u);
+	if (u->finish != NULL)
+		_exit(u->finish(u, u->greet_arg));
 	_exit(u->role != UP_ALONE ? allow_peers(u) : 0);
 }
 
@@ -277,6 +280,9 @@ static bool is_gone(const struct up *u, const struct up_child *c)
 {
 	if (c->phase == UP_RELAY)
 		return !up_wants_relay(u);
+	for (size_t i = 0; u->cluster.hosts_n > 0 && i < ARRAY_LEN(up_controls); i++)
+		if (strcmp(c->name, up_controls[i]) == 0)
+			return !up_wants_control(u, c->name);
 	return c->phase == UP_NODE && cluster_node(&u->cluster, c->name + strlen("node-")) == NULL;
 }
 
@@ -297,6 +303,11 @@ static void follow_cluster(struct up *u)
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
 		if (daemon_is_here(u->home, u->cluster.nodes[i].addr))
 			follow_node(u, u->cluster.nodes[i].name);
+	for (size_t i = 0; u->cluster.hosts_n > 0 && i < ARRAY_LEN(up_controls); i++)
+		if (up_wants_control(u, up_controls[i]) && !revive(u, up_controls[i])) {
+			log_info("this host runs %s from now on", up_controls[i]);
+			up_child_start(up_add_control(u, up_controls[i]));
+		}
 	if (up_wants_relay(u) && !revive(u, "relay")) {
 		log_info("the cluster has a peer now, so the relay starts");
 		up_child_start(up_add_relay(u));
@@ -353,6 +364,9 @@ static void on_child(uv_signal_t *s, int number)
 	pid_t pid;
 
 	(void)number;
+	/* ddb-hostd ends when it has learnt that. */
+	if (!u->stopping && u->cluster.hosts_n > 0 && join_file_say_removed(u->home))
+		up_run_give_up(u, DDB_EXIT_FENCED);
 	/* Wait for each by its pid, because the process may have other children. */
 	if (u->probe > 0 && waitpid(u->probe, &status, WNOHANG) == u->probe)
 		probe_ended(u, status);

@@ -1,0 +1,361 @@
+#include "hosts/enrol.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/cluster_state.h"
+#include "admin/members.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "cluster/home.h"
+#include "cluster/host_cert.h"
+#include "hosts/commands.h"
+#include "join/join_list.h"
+
+#define ZONES 3      /* for as many replicas */
+#define DOWN_MS 3000 /* a host that joins at the same time is up by then */
+#define TOKEN_VARIABLE "DDB_TOKEN"
+#define SECRET_VARIABLE "DDB_SECRET"
+
+/* --- the start */
+
+static void greet(const struct up *u, const void *arg, struct buf *out)
+{
+	const struct enrol *e = arg;
+	const struct cluster_host *self = host_cert_self(u->home, &u->cluster);
+	size_t missing = ZONES - cluster_replicas(&u->cluster);
+
+	if (self != NULL)
+		buf_fmt(out, "This is host %s in zone %s, at %s.\n", self->name, e->zone, self->addr);
+	if (missing > 0)
+		buf_fmt(out, "The data has one replica until hosts of %zu more zone%s have joined.\n", missing,
+		        missing == 1 ? "" : "s");
+	else if (e->foreground || e->no_wait)
+		buf_str(out, "`ddb status` shows when all data has three replicas.\n");
+	if (u->finish == NULL)
+		return;
+	buf_fmt(out, "The %s is ", e->token.pinned ? "token below" : "shared secret");
+	token_describe(&e->token, e->limits, out);
+	buf_fmt(out, ".  On each: %s join %s --zone ZONE\n", program_invocation_name,
+	        e->token.pinned ? "TOKEN" : "--via HOST");
+}
+
+static int register_token(const struct up *u, const void *arg)
+{
+	const struct enrol *e = arg;
+
+	return token_register(u->home, &u->cluster, &e->token, e->limits);
+}
+
+/* Also when the first start of the cluster has failed, and `ddb init` is run again. */
+static int plan_first_token(struct enrol *e, const struct cluster *c)
+{
+	int code = 0;
+
+	if (!e->is_init || c->hosts_n > 1 || home_has(e->home, "started"))
+		return 0;
+	if (!e->has_token) {
+		code = token_make(e->home, c, &e->token, &e->printed);
+		buf_u8(&e->printed, 0);
+		e->up.result = (const char *)e->printed.p;
+	}
+	e->up.finish = register_token;
+	return code;
+}
+
+static int make_home(struct enrol *e)
+{
+	int code;
+
+	if (home_has(e->home, "started")) {
+		log_err("%s has lost its file `cluster`; copy that of another host, or delete the home to join again",
+		        e->home);
+		return DDB_EXIT_USAGE;
+	}
+	if (!e->is_init && !e->has_token) {
+		log_err("a token is missing; `ddb token` on a host of the cluster makes one");
+		return DDB_EXIT_USAGE;
+	}
+	code = e->addr.port != 0 ? enrol_home_await_addr(e, &e->addr, true) : 0;
+	if (code != 0)
+		return code;
+	if (!host_cert_make_key(e->home, e->key))
+		return DDB_EXIT_IO;
+	code = e->token.addrs.n > 0 ? enrol_ask(e) : ENROL_ASK_NOBODY;
+	return code == ENROL_ASK_NOBODY ? enrol_home_found(e) : code;
+}
+
+static int prepare_home(struct enrol *e)
+{
+	struct cluster c = { 0 };
+	int code = home_make(e->home), lock = code == 0 ? home_lock(e->home, &code) : -1;
+
+	if (lock < 0)
+		return code;
+	code = home_exists(e->home) ? 0 : make_home(e);
+	if (code == 0)
+		code = cluster_load(e->home, &c) == 0 ? enrol_home_check(e, &c) : DDB_EXIT_USAGE;
+	if (code == 0)
+		code = plan_first_token(e, &c);
+	cluster_fini(&c);
+	home_unlock(lock);
+	return code;
+}
+
+/* --- the wait for replicas */
+
+struct redundancy {
+	uint64_t replicas; /* the fewest that any partition has on nodes that are up */
+	uint64_t partitions, lacking;
+};
+
+static struct redundancy read_redundancy(const struct cluster_state *s)
+{
+	struct redundancy x = { 0 };
+	const struct member m[] = { { "replicas", .number = &x.replicas },
+		                    { "partitions", .number = &x.partitions },
+		                    { "short", .number = &x.lacking } };
+	struct json_read r;
+
+	json_read_init(&r, buf_view(&s->json), CLUSTER_STATE_DEPTH_MAX);
+	json_read_next(&r);
+	while (json_read_next(&r) == JSON_KEY) {
+		bool wanted = bytes_is(r.str, "redundancy");
+
+		if (json_read_next(&r) == JSON_OBJECT && wanted)
+			members_read_object(&r, m, ARRAY_LEN(m));
+		else
+			json_read_skip(&r);
+	}
+	json_read_fini(&r);
+	return x;
+}
+
+static const char *find_down(const struct cluster_state *s)
+{
+	for (size_t i = 0; i < s->nodes_n; i++)
+		if (!s->nodes[i].up)
+			return s->nodes[i].name;
+	return NULL;
+}
+
+/* True if the wait is over: the data has three replicas, or a host has been down since *all_up_ms. */
+static bool report_replicas(const struct cluster_state *s, uint64_t *all_up_ms)
+{
+	struct redundancy x = read_redundancy(s);
+	const char *down = find_down(s);
+
+	if (x.replicas == ZONES && x.lacking == 0) {
+		log_info("all data has three replicas");
+		return true;
+	}
+	if (down == NULL) {
+		*all_up_ms = clock_ms();
+	} else if (clock_ms() >= *all_up_ms + DOWN_MS) {
+		log_warn("host %s is down, so not all data has three replicas; if it will not come back, run `ddb node "
+		         "remove --lost %s`",
+		         down, down);
+		return true;
+	}
+	log_progress("copying: %" PRIu64 " of %" PRIu64 " partitions lack a replica (^C ends only this wait)",
+	             x.lacking, x.partitions);
+	return false;
+}
+
+static int await_replicas(const struct enrol *e, const struct cluster *c, uint64_t limit_ms)
+{
+	struct wait w = wait_begin(limit_ms, WAIT_PACE(100, 1000));
+	struct rpc *l = rpc_open(e->home, c);
+	uint64_t all_up_ms = clock_ms();
+	struct cluster_state s = { 0 };
+	int code;
+
+	while ((code = cluster_state_fetch(&s, l, c)) == 0 && !report_replicas(&s, &all_up_ms))
+		if (!wait_more(&w)) {
+			log_err("this host has joined, but replicas are still being copied; `ddb status` shows when "
+			        "that ends");
+			code = DDB_EXIT_INCOMPLETE;
+			break;
+		}
+	cluster_state_fini(&s);
+	rpc_close(l);
+	return code;
+}
+
+static int run(struct enrol *e)
+{
+	static const int stops[] = { SIGTERM, SIGINT, 0 };
+	uint64_t limit_ms = e->up.wait_ms != 0 ? e->up.wait_ms : WAIT_FOREVER;
+	pid_t first = getpid();
+	struct cluster c = { 0 };
+	int code;
+
+	umask(077);
+	e->home = home_find(e->home_wanted);
+	code = e->home != NULL ? signals_open(&e->signals, stops) : DDB_EXIT_USAGE;
+	if (code == 0) {
+		code = prepare_home(e);
+		if (signals_asked(&e->signals))
+			code = DDB_EXIT_INCOMPLETE;
+		signals_close(&e->signals);
+	}
+	e->up.detach = !e->foreground;
+	e->up.greet = greet;
+	e->up.greet_arg = e;
+	if (code == 0 && e->foreground)
+		log_open("ddb"); /* from here on this is a daemon */
+	if (code == 0)
+		code = up_start(&e->up, e->home, e->region);
+	/* The supervisor, too, returns from up_start, when the cluster has ended. */
+	if (code == 0 && !e->foreground && !e->no_wait && getpid() == first && cluster_load(e->home, &c) == 0 &&
+	    cluster_replicas(&c) == ZONES)
+		code = await_replicas(e, &c, limit_ms);
+	cluster_fini(&c);
+	text_forget(&e->printed);
+	free(e->home);
+	return code;
+}
+
+/* --- options */
+
+struct given {
+	const char *addr, *via, *secret_file, *token_file;
+	char *operand;
+};
+
+/* clang-format off */
+#define COMMON_OPTS(e, g) \
+	OPT_STR('z', "zone", "ZONE", "what this host fails together with; three zones give three replicas", &(e).zone), \
+	OPT_STR(0, "name", "NAME", "name of this host and of its node (that of the zone)", &(e).name), \
+	OPT_STR(0, "secret-file", "FILE", "a shared secret, in place of a token (DDB_SECRET)", &(g).secret_file), \
+	OPT_FLAG(0, "foreground", "stay in the foreground, as `ddb up` does, and wait for the others without limit", \
+	         &(e).foreground)
+/* clang-format on */
+
+static char *variable(const char *name)
+{
+	char *value = getenv(name);
+
+	return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+static int read_token(struct enrol *e, const struct given *g)
+{
+	char *token = e->is_init ? NULL : variable(TOKEN_VARIABLE), *secret = variable(SECRET_VARIABLE);
+	int code = 0;
+
+	e->has_token = true;
+	if (g->operand != NULL && strcmp(g->operand, "-") != 0)
+		code = token_read_text("TOKEN", g->operand, false, &e->token);
+	else if (g->operand != NULL || g->token_file != NULL)
+		code = token_read_file(g->operand != NULL ? "-" : g->token_file, false, &e->token);
+	else if (g->secret_file != NULL)
+		code = token_read_file(g->secret_file, true, &e->token);
+	else if (token != NULL)
+		code = token_read_text(TOKEN_VARIABLE, token, false, &e->token);
+	else if (secret != NULL)
+		code = token_read_text(SECRET_VARIABLE, secret, true, &e->token);
+	else
+		e->has_token = false;
+	unsetenv(TOKEN_VARIABLE);
+	unsetenv(SECRET_VARIABLE);
+	return code;
+}
+
+static void check_host(struct enrol *e, const struct opt_usage *usage, const struct given *g)
+{
+	if (e->zone == NULL)
+		opt_fail(usage, "--zone is missing; hosts that may fail together, as those of one rack, share a zone");
+	if (!cluster_is_name(e->zone) || (e->name != NULL && !cluster_is_name(e->name)))
+		opt_fail(usage, "a zone or a name has 1 to 64 letters, digits and . - _");
+	if (e->is_init && g->addr == NULL)
+		opt_fail(usage, "--addr is missing: the address or name at which other hosts reach this one");
+	if (g->addr != NULL && !join_list_parse_addr(bytes_str(g->addr), &e->addr))
+		opt_fail(usage, "--addr %s: " JOIN_LIST_ADDR_RULE, g->addr);
+	if (e->foreground && e->up.detach)
+		opt_fail(usage, "--foreground cannot be combined with --detach");
+	if ((g->operand != NULL) + (g->token_file != NULL) + (g->secret_file != NULL) > 1)
+		opt_fail(usage, "give only one of TOKEN, --token-file and --secret-file");
+}
+
+static void choose_hosts(struct enrol *e, const struct opt_usage *usage, const char *via)
+{
+	const char *why;
+
+	if (via == NULL && e->has_token && !e->token.pinned && !e->is_init)
+		opt_fail(usage, "a shared secret names no host; add --via HOST");
+	if (via == NULL)
+		return;
+	if (e->is_init && !e->has_token)
+		opt_fail(usage, "--via needs a shared secret, from --secret-file or " SECRET_VARIABLE);
+	e->token.addrs.n = 0;
+	why = join_token_parse_addrs(bytes_str(via), &e->token.addrs);
+	if (why != NULL)
+		opt_fail(usage, "--via %s: %s", via, why);
+}
+
+static int parse_and_run(struct enrol *e, const struct opt_usage *usage, struct given *g, int argc, char **argv)
+{
+	int i = up_parse(&e->up, usage, argc, argv, &e->home_wanted, &e->region), code;
+
+	g->operand = i < argc ? argv[i] : NULL;
+	check_host(e, usage, g);
+	code = read_token(e, g);
+	if (code != 0)
+		return code;
+	choose_hosts(e, usage, g->via);
+	return run(e);
+}
+
+int enrol_init_run(int argc, char **argv)
+{
+	struct enrol e = { .is_init = true, .limits = TOKEN_LIMITS_INIT };
+	struct given g = { 0 };
+	const struct opt opts[] = {
+		OPT_STR(0, "addr", "HOST[:PORT]", "where other hosts reach this one; it uses six ports (7000)",
+		        &g.addr),
+		COMMON_OPTS(e, g),
+		TOKEN_LIMITS_OPTS(e.limits),
+		OPT_STR(0, "via", "HOST,...", "with a shared secret: join these hosts instead, if one answers", &g.via),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb init",
+		.what = "start a cluster for several hosts, and print a token for the others; also takes options of "
+			"ddb up",
+		.opts = opts,
+	};
+
+	return parse_and_run(&e, &usage, &g, argc, argv);
+}
+
+int enrol_join_run(int argc, char **argv)
+{
+	struct enrol e = { 0 };
+	struct given g = { 0 };
+	const struct opt opts[] = {
+		OPT_STR(0, "addr", "HOST[:PORT]",
+		        "where other hosts reach this one (from the route to the cluster; 7000)", &g.addr),
+		COMMON_OPTS(e, g),
+		OPT_STR(0, "token-file", "FILE", "read the token there (DDB_TOKEN)", &g.token_file),
+		OPT_STR(0, "via", "HOST,...", "ask these hosts, and not those in the token", &g.via),
+		OPT_FLAG(0, "no-wait", "do not wait until the data has three replicas", &e.no_wait),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb join",
+		.operands = "[TOKEN | -]",
+		.what = "make this machine a host of a cluster; also takes options of ddb up",
+		.opts = opts,
+		.operands_max = 1,
+	};
+
+	return parse_and_run(&e, &usage, &g, argc, argv);
+}

@@ -1,0 +1,206 @@
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "access/access_seal.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/home.h"
+#include "cluster/host_cert.h"
+#include "hosts/enrol.h"
+#include "join/join_file.h"
+#include "join/join_link.h"
+
+#define NAME_MS 3000 /* for a name to become known */
+
+/* --- this host's address */
+
+/* 0, or the errno of listening there.  Port 0 tests only the address. */
+static int try_port(struct sockaddr_storage *addr, socklen_t n, int port)
+{
+	int fd = socket(addr->ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1, error = 0;
+
+	if (addr->ss_family == AF_INET6)
+		((struct sockaddr_in6 *)addr)->sin6_port = htons((uint16_t)port);
+	else
+		((struct sockaddr_in *)addr)->sin_port = htons((uint16_t)port);
+	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+	    bind(fd, (struct sockaddr *)addr, n) != 0)
+		error = errno;
+	if (fd >= 0)
+		close(fd);
+	return error;
+}
+
+/* A container's name may be unknown at first, or still lead to its predecessor. */
+int enrol_home_await_addr(struct enrol *e, const struct endpoint *host, bool all_free)
+{
+	struct wait w = enrol_ask_wait(e, NAME_MS);
+	struct sockaddr_storage addr;
+	const char *why = "this machine has no such address";
+	bool said = false;
+	socklen_t n;
+
+	while ((n = join_link_resolve(host, &addr, &why)) == 0 || try_port(&addr, n, 0) != 0) {
+		if (n > 0)
+			why = "this machine has no such address";
+		if (endpoint_is_address(host->host) || !wait_more(&w)) {
+			log_err("%s: %s; a host needs an address of its own that the others can reach", host->host,
+			        why);
+			return DDB_EXIT_USAGE;
+		}
+		if (!said && e->foreground)
+			log_warn("%s: %s; waiting", host->host, why);
+		said = true;
+	}
+	for (int port = host->port; all_free && port < host->port + JOIN_LIST_PORTS; port++) {
+		errno = try_port(&addr, n, port);
+		if (errno != 0) {
+			log_err("%s, port %d: %m; a host needs %d free ports, and --addr HOST:PORT names the first",
+			        host->host, port, JOIN_LIST_PORTS);
+			return DDB_EXIT_USAGE;
+		}
+	}
+	return 0;
+}
+
+/* --- a new home */
+
+static bool put_file(const struct enrol *e, const char *name, struct bytes text)
+{
+	char *path = mem_fmt("%s/%s", e->home, name);
+	bool ok = file_replace(path, text, FILE_DURABLE | FILE_SECRET) == 0;
+
+	free(path);
+	return ok;
+}
+
+/* An attempt to join may have left files of another cluster. */
+static void forget_attempt(const struct enrol *e)
+{
+	static const char *const names[] = { HOST_CERT_AUTHORITY, JOIN_FILE_HOSTS };
+
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		char *path = mem_fmt("%s/%s", e->home, names[i]);
+
+		unlink(path);
+		free(path);
+	}
+}
+
+static bool make_keys(const struct enrol *e, const struct cluster *c)
+{
+	char why[ACCESS_WHY_MAX];
+
+	forget_attempt(e);
+	if (access_seal_create(e->home, why) < 0) {
+		log_err("%s", why);
+		return false;
+	}
+	return host_cert_make_authority(e->home, c->id) && host_cert_issue(e->home, c->id, e->addr.host);
+}
+
+int enrol_home_found(struct enrol *e)
+{
+	struct cluster *c = &e->up.cluster;
+	char *addr = join_list_addr(&e->addr, JOIN_LIST_NODE);
+	const struct msg_host first = { .number = 1,
+		                        .incarnation = 1,
+		                        .name = bytes_str(e->name != NULL ? e->name : e->zone),
+		                        .zone = bytes_str(e->zone),
+		                        .addr = bytes_str(addr),
+		                        .key = { e->key, sizeof e->key } };
+	struct buf hosts = { 0 };
+	int code = up_home_identify(&e->up);
+
+	c->level = FORMAT_LEVEL_HOSTS;
+	MSG_LIST_PUT(&hosts, host, &first, MSG_VERSION);
+	if (code == 0 && !(join_list_apply(buf_view(&hosts), c) && make_keys(e, c) && cluster_save(e->home, c) == 0))
+		code = DDB_EXIT_IO;
+	cluster_fini(c);
+	buf_fini(&hosts);
+	free(addr);
+	return code;
+}
+
+/* Without the mark an empty directory means a wiped disk (home.h). */
+static bool mark_new(const struct enrol *e, const char *node)
+{
+	char *dir = mem_fmt("%s/node-%s", e->home, node), *mark = mem_fmt("node-%s/" HOME_NEW, node);
+	bool ok = mkdir(dir, 0700) == 0 || errno == EEXIST;
+
+	if (!ok)
+		log_err("%s: %m", dir);
+	ok = ok && put_file(e, mark, BYTES_LIT(""));
+	free(mark);
+	free(dir);
+	return ok;
+}
+
+static bool store(const struct enrol *e, const struct msg_admitted *m, const struct cluster *c,
+                  const struct cluster_host *self)
+{
+	return host_cert_put_authority(e->home, m->authority, m->authority_key) &&
+	       host_cert_issue(e->home, c->id, self->addr) && put_file(e, "credentials", m->credentials) &&
+	       put_file(e, ACCESS_SEAL_FILE, m->access_key) && mark_new(e, self->name) &&
+	       join_file_write(e->home, m->list) && cluster_save(e->home, c) == 0;
+}
+
+int enrol_home_enter(struct enrol *e, const struct msg_admitted *m)
+{
+	const struct cluster_host *self = NULL;
+	struct msg_host_list list;
+	struct buf why = { 0 };
+	struct cluster c;
+	int code = 0;
+
+	if (cluster_parse(m->cluster, &c, &why) && msg_get_host_list(m->list, &list, MSG_VERSION) &&
+	    join_list_apply(list.hosts, &c))
+		self = cluster_host_with(&c, e->key);
+	if (self == NULL) {
+		log_err("the cluster has sent a file that this version cannot use%s%.*s; use the version of its hosts",
+		        why.n > 0 ? ": " : "", BYTES_ARG(why));
+		code = DDB_EXIT_USAGE;
+	} else if (!store(e, m, &c, self)) {
+		log_err("this host is admitted, but its home is incomplete; mend that, and repeat the command");
+		code = DDB_EXIT_IO;
+	}
+	cluster_fini(&c);
+	buf_fini(&why);
+	return code;
+}
+
+/* --- a home that has joined */
+
+static bool is_of_token(const struct enrol *e)
+{
+	uint8_t pin[CLUSTER_KEY_BYTES];
+
+	return !e->has_token || !e->token.pinned || !host_cert_hash(e->home, HOST_CERT_AUTHORITY, pin) ||
+	       memcmp(pin, e->token.pin, sizeof e->token.pin) == 0;
+}
+
+int enrol_home_check(struct enrol *e, const struct cluster *c)
+{
+	const struct cluster_host *self = host_cert_self(e->home, c);
+	const struct cluster_node *n = self != NULL ? cluster_node(c, self->name) : NULL;
+	struct endpoint at;
+
+	if (join_file_say_removed(e->home))
+		return DDB_EXIT_FENCED;
+	if (n == NULL || !join_list_host_of(bytes_str(n->addr), &at) || !is_of_token(e)) {
+		log_err("%s is the home of another cluster; choose a new one with --home or DDB_HOME", e->home);
+		return DDB_EXIT_USAGE;
+	}
+	if ((e->name != NULL && strcmp(e->name, n->name) != 0) || strcmp(e->zone, n->zone) != 0 ||
+	    (e->addr.port != 0 && (!cluster_is_at(n->addr, e->addr.host) || e->addr.port != at.port))) {
+		log_err("%s is host %s in zone %s at %s, port %d, and that cannot change; `ddb up -d` starts it",
+		        e->home, n->name, n->zone, at.host, at.port);
+		return DDB_EXIT_USAGE;
+	}
+	return enrol_home_await_addr(e, &at, false);
+}

@@ -1,0 +1,230 @@
+# ddb init, join and token.  The hosts are loopback addresses of this machine; 8001-cluster-page.bats has real ones.
+load helpers
+
+declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5 [old]=3)
+
+setup() {
+	temp_dir
+	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
+	unset DDB_TOKEN DDB_SECRET
+}
+
+teardown() {
+	local host pid
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/*/log/{ddb,hostd,autoadmin}.log "$TEMP"/*.out || true
+	for pid in ${PIDS:-}; do
+		kill "$pid" 2>/dev/null || true
+	done
+	for host in "${!NUMBER[@]}"; do
+		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
+	done
+	temp_remove
+}
+
+at() { # HOST ARG...
+	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
+}
+
+# In the zone of the host's name, unless an option says otherwise.
+enrol() { # HOST init|join ARG...
+	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
+}
+
+# The same in the foreground, as in a container.
+contain() { # HOST init|join
+	DDB_HOME=$TEMP/$1 ddb "$2" --foreground --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 --via "$NET.1,$NET.2,$NET.3" \
+		>"$TEMP/$1.out" 2>&1 3>&- &
+	PIDS="${PIDS:-} $!"
+}
+
+tokens() { # HOST
+	at "$1" token list --json | jq -r '"\(.state) \(.used)"' | sort | paste -sd,
+}
+
+lines() { # HOST KEYWORD
+	awk -v k="$2" '$1 == k { print $2 }' "$TEMP/$1/cluster" | sed "s/tls:$NET.//" | xargs
+}
+
+has_lines() { # HOST KEYWORD WORDS
+	[ "$(lines "$1" "$2")" = "$3" ]
+}
+
+is_whole() { # HOST
+	at "$1" status --json | jq -e '.cluster.redundancy | .replicas == 3 and .short == 0' && at "$1" status
+}
+
+@test "init, join: wrong options and tokens are refused before anything is made" {
+	run -2 at a init --zone a
+	assert_output --partial '--addr is missing'
+	run -2 at a init --addr "$NET.1"
+	assert_output --partial '--zone is missing'
+	for addr in 0.0.0.0 'a b' 10.0.0 "$NET.1:65535" "$NET.1:0" http://a; do
+		run -2 at a init --addr "$addr" --zone a
+		assert_output --partial 'an address is HOST or HOST:PORT'
+	done
+	run -2 at a init --addr 192.0.2.77 --zone a
+	assert_output --partial '192.0.2.77: this machine has no such address'
+	run -2 enrol a init --new-cluster
+	run -2 enrol a init --via "$NET.2"
+	assert_output --partial '--via needs a shared secret'
+	DDB_SECRET=short run -2 enrol a init
+	assert_output --partial 'openssl rand -hex 32'
+	DDB_SECRET=$(printf '%064d' 7) run -2 enrol b join
+	assert_output --partial 'add --via'
+	run -2 enrol b join
+	assert_output --partial 'a token is missing'
+	run -2 enrol b join TOKEN
+	assert_output --partial 'this is no token'
+	run -2 enrol b join ddb1-00ff
+	assert_output --partial 'cut off or mistyped'
+	run -2 enrol b join --token-file "$TEMP/none"
+	assert_output --partial 'No such file'
+	assert_equal "$(find "$TEMP" -name cluster)" ''
+}
+
+@test "join: each refusal says why, a failed join costs no use, and the home needs no option afterwards" {
+	local token revoked expired
+	token=$(enrol a init --uses 1 --account 123456789012)
+	revoked=$(at a token)
+	expired=$(at a token --ttl 1ms)
+	at a token revoke "$revoked"
+	run -1 at a token revoke 0123456789ab
+
+	run -5 enrol b join "$revoked"
+	assert_output --partial 'is revoked; `ddb token`'
+	DDB_TOKEN=$expired run -5 enrol b join
+	assert_output --partial 'is expired'
+	run -2 enrol b join "${token%????}"
+	assert_output --partial 'cut off'
+	DDB_SECRET=$(printf '%064d' 7) run -5 enrol b join --via "$NET.1"
+	assert_output --partial 'does not know this token'
+	run -4 enrol b join "$token" --via "$NET.5" --wait 100ms
+	assert_output --partial "no host of the cluster can be reached: $NET.5:7000: Connection refused"
+	run -1 enrol b join "$token" --name a
+	assert_output --partial 'the name a belongs to the host at'
+	run -1 enrol b join "$token" --addr "$NET.1:7100"
+	assert_output --partial "$NET.1 is the address of host a"
+	run -2 enrol b join "$token" --addr "$NET.1" --zone a
+	assert_output --partial 'port 7000: Address already in use'
+	assert_equal "$(tokens a)" 'expired 0,revoked 0,valid 0'
+
+	# The host is admitted, but cannot store what it gets.
+	mkdir "$TEMP/b/access.key"
+	run -9 enrol b join "$token"
+	assert_output --partial 'repeat the command'
+	rmdir "$TEMP/b/access.key"
+	run -1 enrol b join "$token" --zone c
+	assert_output --partial 'has begun to join as host b in zone b'
+	printf '\357\273\277%s\r\n%s\r\n' "${token:0:40}" "${token:40}" | enrol b join -
+	assert_equal "$(tokens b)" 'expired 0,revoked 0,used up 1'
+	run -5 enrol c join "$token"
+	assert_output --partial 'is used up'
+	assert_equal "$(ls "$TEMP/c/tls")" host.pem
+
+	for file in credentials access.key tls/ca.pem tls/ca-key.pem; do
+		cmp "$TEMP/a/$file" "$TEMP/b/$file"
+		assert_equal "$(stat -c %a "$TEMP/b/$file")" 600
+	done
+	assert_equal "$(lines b account) $(lines b host) $(lines b autoadmin)" '123456789012 a b 1:7003 2:7003'
+	refute grep -rqF "${token:37:32}" "$TEMP"/{a,b} /proc/"$(<"$TEMP/b/ddb.pid")"/cmdline
+	run -2 at b node add x --zone x
+	assert_output --partial '`ddb join` on a new host'
+
+	# An edit of the lines that follow from the hosts is undone, and other lines stay.
+	sed -i '/^router/d; $a archive s3://bucket' "$TEMP/b/cluster"
+	wait_for has_lines b router '1:7004 2:7004'
+	assert_equal "$(lines b archive)" s3://bucket
+	sed -i '/^archive/d' "$TEMP/b/cluster"
+
+	at b down
+	run -2 at b up --new-cluster
+	assert_output --partial '--new-cluster does not apply'
+	run -2 enrol b join --zone c
+	assert_output --partial 'is host b in zone b'
+	enrol b join "$expired"
+	at b tables
+}
+
+@test "join, token: another cluster is told apart" {
+	local token
+	token=$(enrol a init)
+	enrol d init
+	run -5 enrol b join "$token" --via "$NET.4"
+	assert_output --partial 'it belongs to another cluster than the token'
+	at d down
+	run -2 enrol d join "$token"
+	assert_output --partial 'is the home of another cluster'
+	# An address that leads astray does not keep the host from asking the next.
+	run -0 --separate-stderr enrol d init
+	assert_output --partial 'This is host d'
+	refute_output --partial ddb1-
+	enrol b join "$token" --via "$NET.4,$NET.1"
+
+	mkdir "$TEMP/e"
+	grep -v '^host' "$TEMP/a/cluster" >"$TEMP/e/cluster"
+	run -2 at e token
+	assert_output --partial 'was not made by `ddb init`'
+	run -2 enrol e join "$token"
+}
+
+# bats test_tags=long
+@test "join: two at once; a host that was down learns of new and removed ones; an old disk is refused" {
+	local token
+	token=$(enrol a init --uses 0)
+	at a create early --key id
+	at a put early '{"id": "1"}'
+	enrol b join "$token" &
+	enrol c join "$token"
+	wait $!
+	enrol e join "$token" --zone b
+	wait_for is_whole e
+	assert_equal "$(lines e host | tr ' ' '\n' | sort | xargs)" 'a b b2 c'
+	at e down
+
+	at c down
+	mv "$TEMP/c" "$TEMP/old"
+	enrol c join "$token" --no-wait
+	at c down
+	run -7 at old up --port 0
+	assert_output --partial 'another has joined in its place'
+	at c up -d --port 0
+
+	enrol d join "$token" --zone a --no-wait
+	at b node drain a
+	at b node remove a
+	wait_for test ! -s "$TEMP/a/ddb.pid"
+	run -7 enrol a init
+	wait_for test -s "$TEMP/d/log/autoadmin.log"
+
+	at e up -d --port 0
+	wait_for cmp "$TEMP/e/cluster" "$TEMP/d/cluster"
+	wait_for is_whole e
+	at e get early 1 --consistent
+}
+
+# bats test_tags=long
+@test "init, join: containers with a shared secret start in any order, and the first makes no second cluster" {
+	local cluster host
+	export DDB_SECRET=0f3c9a51e2a7d3f1b6045e0c4d1b8a0f
+	contain b join
+	run -4 enrol a init --via "$NET.2,$NET.3" --wait 1s
+	assert_output --partial 'a new cluster starts only when `ddb join` waits on all other hosts'
+	contain a init
+	contain c join
+	wait_for is_whole c
+	cluster=$(lines a cluster)
+	at a create notes --key id
+	at a put notes '{"id": "1"}'
+
+	for host in a b c; do
+		at "$host" down
+	done
+	rm -r "$TEMP/a"
+	contain a init
+	contain b join
+	contain c join
+	wait_for is_whole a
+	assert_equal "$(lines a cluster) $(tokens a)" "$cluster valid 3"
+	at a get notes 1 --consistent
+	refute grep -rqF "$DDB_SECRET" "$TEMP" /proc/"$(<"$TEMP/a/ddb.pid")"/environ
+}
