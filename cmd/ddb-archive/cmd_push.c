@@ -6,6 +6,7 @@
 #include "cmd.h"
 #include "push/follow.h"
 #include "push/push.h"
+#include "push/push_keyring.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
 #include "run/job.h"
@@ -55,7 +56,7 @@ static int push_next(void *arg, const char *name, uint64_t id)
 	return 0;
 }
 
-/* Push each table with point-in-time recovery once.  This is for cron, where no agent runs. */
+/* Push the keys, and each table with point-in-time recovery, once.  This is for cron, where no agent runs. */
 static int push_all(struct archive *a, const struct cron_options *when)
 {
 	struct all all = { .a = a };
@@ -63,6 +64,8 @@ static int push_all(struct archive *a, const struct cron_options *when)
 
 	if (code == 0)
 		code = control_plane_pitr_tables(a, push_next, &all);
+	if (code == 0)
+		code = push_keyring_once(a);
 	return cron_end(&all.cron, code != 0 ? code : all.code);
 }
 

@@ -1,4 +1,4 @@
-/* ddb-archive recover: restores all tables of a lost cluster into this one. */
+/* ddb-archive recover: restores all tables, users, roles and keys of a lost cluster into this one. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +16,7 @@
 #include "format/object.h"
 #include "format/retention.h"
 #include "format/watermark.h"
+#include "restore/recover_keyring.h"
 #include "restore/recover_plan.h"
 #include "restore/rejoin.h"
 #include "restore/restore.h"
@@ -29,7 +30,9 @@ struct recover {
 	char **names; /* of the tables to recover; none: all */
 	size_t names_n;
 	struct item_build build;
-	bool dry, incomplete;
+	struct keyring keyring;
+	const char *access_key;
+	bool dry, no_tables, incomplete;
 };
 
 /* --- what the archive has ----------------------------------------------------------------------------------------- */
@@ -157,7 +160,7 @@ static int read_followed(struct recover *r)
 	return code;
 }
 
-static int read_archive(struct recover *r)
+static int read_tables(struct recover *r)
 {
 	int code = inventory_each(&r->old, r->names, r->names_n, add_table, r);
 
@@ -165,8 +168,18 @@ static int read_archive(struct recover *r)
 		code = job_state_list(&r->old, BACKUP_KIND, add_backup, r);
 	if (code == 0)
 		code = read_followed(r);
-	if (code == 0 && r->tables == 0) {
-		log_err("the repository has no table of cluster %s", r->old.id);
+	return code;
+}
+
+static int read_archive(struct recover *r)
+{
+	int code = r->no_tables ? 0 : read_tables(r);
+
+	if (code == 0 && r->names_n == 0)
+		code = keyring_get(&r->old, &r->keyring);
+	if (code == 0 && r->tables == 0 && r->keyring.version == 0) {
+		log_err("the repository has no %s of cluster %s", r->no_tables ? "users, roles or keys" : "table",
+		        r->old.id);
 		code = DDB_EXIT_NEGATIVE;
 	}
 	return code;
@@ -254,12 +267,27 @@ static int show_table(struct report *report, const struct recover_plan *s, const
 	return report_flush(report);
 }
 
+/* The tables matter more, so only a wrong --access-key keeps them from being restored. */
+static int recover_access(struct recover *r)
+{
+	int code = DDB_EXIT_NEGATIVE;
+
+	if (r->keyring.version == 0)
+		return 0;
+	if (r->keyring.damaged)
+		log_err("%s is damaged, so the users, roles and keys are left out", r->keyring.name);
+	else
+		code = recover_keyring(&r->old, &r->keyring, r->access_key, r->dry);
+	r->incomplete |= code != 0;
+	return code == DDB_EXIT_USAGE || r->tables == 0 ? code : 0;
+}
+
 static int recover_all(struct recover *r, const struct recover_plan_options *options, bool json)
 {
 	uint64_t common = recover_plan_common_time(r->table, r->tables);
 	struct buf end = { 0 };
 	struct report report;
-	int code = 0, ended;
+	int code, ended;
 	size_t later = 0;
 
 	if (options->time > common && !options->apart) {
@@ -270,6 +298,9 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 		buf_fini(&end);
 		return DDB_EXIT_WINDOW;
 	}
+	code = recover_access(r);
+	if (code != 0 || r->tables == 0)
+		return code;
 	recover_plan_make(r->table, r->tables, options);
 	report_begin(&report, json);
 	for (struct recover_plan *s = r->table; s < r->table + r->tables && code == 0; s++) {
@@ -310,6 +341,9 @@ int cmd_recover(int argc, char **argv)
 		         &options.apart),
 		OPT_FLAG(0, "plain", "restore global tables as plain ones, instead of filling them from other regions",
 		         &options.plain),
+		OPT_STR(0, "access-key", "FILE", "the lost cluster's access.key, for its keys (HOME/access.key)",
+		        &r.access_key),
+		OPT_FLAG(0, "no-tables", "recover only the users, roles and keys", &r.no_tables),
 		OPT_FLAG('n', "dry-run", "only list the tables that would be restored", &r.dry),
 		OPT_FLAG('j', "json", "print one JSON object per line", &json),
 		OPT_END,
@@ -317,7 +351,7 @@ int cmd_recover(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb-archive recover",
 		.operands = "[TABLE...]",
-		.what = "restore all tables of a lost cluster into this one",
+		.what = "restore all tables, users, roles and keys of a lost cluster into this one",
 		.opts = opts,
 		.operands_max = -1,
 	};
@@ -328,6 +362,8 @@ int cmd_recover(int argc, char **argv)
 	if (cluster != NULL &&
 	    (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
 		opt_fail(&usage, "--cluster %s: an id has 32 hexadecimal digits", cluster);
+	if (i < argc && (r.no_tables || r.access_key != NULL))
+		opt_fail(&usage, "with TABLE only that table is restored; leave out --no-tables and --access-key");
 	if (when != NULL)
 		options.time = cmd_time(&usage, "--to-time", when, clock_wall_us());
 	if (when != NULL && options.time == 0)
@@ -348,6 +384,7 @@ int cmd_recover(int argc, char **argv)
 		code = read_archive(&r);
 	if (code == 0)
 		code = recover_all(&r, &options, json);
+	keyring_fini(&r.keyring);
 	recover_plan_free(r.table, r.tables);
 	item_build_fini(&r.build);
 	archive_close(&a);

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "cmd.h"
 #include "format/clusters.h"
+#include "format/keyring.h"
 #include "run/cron.h"
 #include "run/sentinel.h"
 #include "verify/verify.h"
@@ -58,10 +59,28 @@ static int verify_unless_done(void *arg, struct inventory *i)
 	return done ? 0 : verify_table(c, i);
 }
 
+static int verify_keys(struct verify *c)
+{
+	struct keyring k;
+	int code = keyring_get(c->a, &k);
+
+	c->objects += k.version != 0;
+	c->bytes += k.raw.n;
+	c->findings += k.damaged;
+	if (k.damaged)
+		log_err("verify: %s is damaged, so the users, roles and keys cannot be recovered; `ddb-archive mend` "
+		        "writes it again",
+		        k.name);
+	keyring_fini(&k);
+	return code;
+}
+
 static int run_verify(struct verify *c, struct state *s, bool sums, char *const *tables, size_t n)
 {
-	int code;
+	int code = sums || n > 0 ? 0 : verify_keys(c);
 
+	if (code != 0)
+		return code;
 	c->turn = s->turn * c->some;
 	c->from = s->from[0] != '\0' ? s->from : NULL;
 	code = sums ? verify_checksums(c) : inventory_each(c->a, tables, n, verify_unless_done, c);

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "access/access_msg.h"
 #include "agent/agent_impl.h"
 #include "agent/health.h"
 #include "base/clock.h"
@@ -25,7 +26,7 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 {
 	static const char *const follow[] = { "push", "--follow", NULL };
 	struct agent *g = arg;
-	bool recovery = g->a.archives_all;
+	bool recovery = g->a.archives_all || g->has_keys;
 	struct agent_closed *closed = NULL;
 	size_t n = 0;
 	struct control_plane_listed t;
@@ -67,10 +68,34 @@ static void on_repair(uv_timer_t *t)
 	job_start(g->jobs, (const char *const[]){ "mend", NULL });
 }
 
+static void on_keys(void *arg, enum result result, const struct msg_admin_done *m)
+{
+	struct agent *g = arg;
+	struct access_page page;
+
+	if (result == RESULT_OK && access_msg_get_page(m->body, &page) && page.version != 0)
+		g->has_keys = true;
+}
+
+static void ask_for_keys(struct agent *g)
+{
+	struct buf body = { 0 };
+
+	access_msg_put_read(&body, &(struct access_read){ .wait = false });
+	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
+	                                          .verb = ACCESS_VERB_READ,
+	                                          .body = buf_view(&body),
+	                                          .deadline_ms = clock_ms() + ANSWER_MS },
+	               on_keys, g);
+	buf_fini(&body);
+}
+
 static void on_poll(uv_timer_t *t)
 {
 	struct agent *g = t->data;
 
+	if (!g->has_keys)
+		ask_for_keys(g);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
 	                                          .verb = "archived",
 	                                          .deadline_ms = clock_ms() + ANSWER_MS },

@@ -40,6 +40,7 @@ struct agent {
 	size_t unseen;               /* restores that have begun since the last poll */
 	uint64_t max_bytes;          /* of the archive; 0: no limit */
 	struct agent_table *tables;  /* uthash by name: those with point-in-time recovery */
+	bool has_keys;               /* the cluster has had users, roles or keys */
 	struct item_build build;     /* scratch */
 };
 

@@ -10,6 +10,7 @@
  *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/end     marks the snapshot as complete
  *	CLUSTER/t/TABLE/pruned/TIME               what the last prune has kept (retention.h)
  *	CLUSTER/mark/ID/asked                     a home's sentinel (sentinel.h)
+ *	CLUSTER/access/VERSION                    the users, roles and keys (keyring.h)
  *	key/KEY                                   new objects are encrypted with that key
  *
  * CLUSTER has 32 hexadecimal digits, NUMBER has 8, and the other numbers have 16.

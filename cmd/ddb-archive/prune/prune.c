@@ -13,6 +13,7 @@
 #include "data/table.h"
 #include "format/backup.h"
 #include "format/inventory.h"
+#include "format/keyring.h"
 #include "format/object.h"
 #include "format/retention.h"
 #include "format/watermark.h"
@@ -294,6 +295,18 @@ static int find_present(struct prune *p)
 	return code;
 }
 
+/* A writer that was killed, or was slower than another, leaves an older object. */
+static int prune_keys(struct archive *a)
+{
+	struct keyring k;
+	int code = keyring_get(a, &k);
+
+	if (code == 0 && k.version != 0 && !k.damaged)
+		code = keyring_delete_older(a, k.version);
+	keyring_fini(&k);
+	return code;
+}
+
 int prune_run(struct archive *a, struct cron *cron, const struct prune_options *o, char *const *names, size_t n)
 {
 	struct prune p = {
@@ -313,6 +326,8 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 		code = inventory_each(a, names, n, prune_table, &p);
 	if (code == 0 && o->max_bytes > 0 && !p.dry)
 		code = shrink(&p, names, n, o->max_bytes);
+	if (code == 0 && !p.dry && n == 0)
+		code = prune_keys(a);
 	if (code == 0 && !p.dry)
 		code = purge_watermarks(a, cron, &p.left);
 	if (code == 0)

@@ -17,6 +17,7 @@
 #include "format/health_pipe.h"
 #include "format/watermark.h"
 #include "push/push.h"
+#include "push/push_keyring.h"
 #include "run/control_plane.h"
 #include "run/job.h"
 #include "run/sentinel.h"
@@ -157,6 +158,22 @@ static bool check_sentinel(struct archive *a, struct followed *tables, struct wa
 	return true;
 }
 
+/* --- users, roles and keys ---------------------------------------------------------------------------------------- */
+
+struct followed_keys {
+	struct push_keyring keyring;
+	char sentinel[JOB_STATE_ID_MAX]; /* of the archive that has them */
+	unsigned failures;               /* consecutive failed rounds */
+};
+
+static void follow_keys(struct archive *a, struct followed_keys *k, const char *sentinel)
+{
+	if (strcmp(k->sentinel, sentinel) != 0)
+		k->keyring.archived = 0;
+	strcpy(k->sentinel, sentinel);
+	k->failures = push_keyring_run(a, &k->keyring) != 0 ? k->failures + 1 : 0;
+}
+
 /* --- pushing ------------------------------------------------------------------------------------------------------ */
 
 /* `ddb-archive push TABLE` takes the snapshots that are due. */
@@ -221,15 +238,19 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 	f->failures = code != 0 ? f->failures + 1 : 0;
 }
 
-static void report_health(const struct followed *f)
+static void report_health(const struct followed *f, unsigned key_failures)
 {
-	char *why;
+	char *why = NULL;
 
 	while (f != NULL && f->failures < FAILURES_MAX)
 		f = f->hh.next;
-	why = f != NULL ? mem_fmt("table %s could not be archived %u times in a row, and the agent's log says why",
-	                          f->name, f->failures)
-	                : NULL;
+	if (f != NULL)
+		why = mem_fmt("table %s could not be archived %u times in a row, and the agent's log says why", f->name,
+		              f->failures);
+	else if (key_failures >= FAILURES_MAX)
+		why = mem_fmt("the users, roles and keys could not be archived %u times in a row, and the agent's log "
+		              "says why",
+		              key_failures);
 	health_pipe_send(why != NULL ? HEALTH_PIPE_STALLED : HEALTH_PIPE_FOLLOWS, why != NULL ? why : "");
 	free(why);
 }
@@ -260,6 +281,7 @@ int follow_run(struct archive *a, char *const *options)
 	int code;
 	struct followed *all = NULL, *f, *next;
 	struct watermarks watermarks = { .n = 0 };
+	struct followed_keys keys = { .failures = 0 };
 
 	job_become_parent();
 	code = signals_open(&stop, signals);
@@ -271,19 +293,22 @@ int follow_run(struct archive *a, char *const *options)
 		uint64_t until = clock_ms() + ROUND_MS, newest = newest_of_all(all);
 		bool known = check_sentinel(a, all, &watermarks);
 
-		if (known && read_list(a, &all))
+		if (known && read_list(a, &all)) {
+			follow_keys(a, &keys, watermarks.sentinel);
 			for (f = all; f != NULL && !signals_asked(&stop); f = f->hh.next)
 				bring_up_to_date(a, f, newest, options);
+		}
 		if (known)
 			publish_watermarks(a, all, &watermarks);
-		report_health(all);
+		report_health(all, keys.failures);
 		await_round(all, until, &stop);
 	}
-	report_health(NULL);
+	report_health(NULL, 0);
 	HASH_ITER(hh, all, f, next) {
 		spawn_kill(&f->snapshot, SIGTERM);
 		remove_table(&all, f);
 	}
+	push_keyring_fini(&keys.keyring);
 	free(watermarks.v);
 	signals_close(&stop);
 	return DDB_EXIT_DONE;

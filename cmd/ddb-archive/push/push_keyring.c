@@ -1,0 +1,74 @@
+#include "push/push_keyring.h"
+
+#include "access/access_client.h"
+#include "base/exit.h"
+#include "base/log.h"
+
+static int read_catalogue(struct archive *a, struct access_set *set)
+{
+	char why[ACCESS_WHY_MAX];
+
+	if (access_client_read(a->link, &a->cluster, RPC_ADMIN_PATIENCE_MS, set, why) == RESULT_OK)
+		return 0;
+	log_err("cannot read the users, roles and keys: %s", why);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+/* The catalogue was read after `there`, so it is at least as new, unless the cluster was reset. */
+static int replace(struct archive *a, const struct keyring *there, struct access_set *set)
+{
+	uint64_t version = access_set_version(set);
+	enum repo_result r;
+	int code = 0;
+
+	if (there->version > version) {
+		log_err("%s is newer than the cluster's users, roles and keys, so the cluster was reset to an older "
+		        "copy; "
+		        "revoke again the keys that were revoked since, then delete that object",
+		        there->name);
+		return DDB_EXIT_NEGATIVE;
+	}
+	if (there->version == version && there->damaged) {
+		log_warn("%s is damaged, and is written again", there->name);
+		r = repo_discard(a->repo, there->name);
+		code = r == REPO_OK ? 0 : archive_failed(a, there->name, r);
+	}
+	if (code == 0 && (there->version < version || there->damaged))
+		code = keyring_put(a, set);
+	return code != 0 ? code : keyring_delete_older(a, version);
+}
+
+int push_keyring_run(struct archive *a, struct push_keyring *k)
+{
+	struct keyring there;
+	int code;
+
+	if (k->set == NULL)
+		k->set = access_set_new(NULL);
+	code = read_catalogue(a, k->set);
+	if (code != 0 || access_set_version(k->set) == k->archived)
+		return code;
+	code = keyring_get(a, &there);
+	if (code == 0)
+		code = read_catalogue(a, k->set);
+	if (code == 0)
+		code = replace(a, &there, k->set);
+	if (code == 0)
+		k->archived = access_set_version(k->set);
+	keyring_fini(&there);
+	return code;
+}
+
+void push_keyring_fini(struct push_keyring *k)
+{
+	access_set_free(k->set);
+}
+
+int push_keyring_once(struct archive *a)
+{
+	struct push_keyring k = { 0 };
+	int code = push_keyring_run(a, &k);
+
+	push_keyring_fini(&k);
+	return code;
+}

@@ -1,0 +1,86 @@
+#!/usr/bin/env bats
+# The archive brings back the users, roles and keys of a lost cluster.
+load helpers
+load access_feed
+
+keyring() {
+	echo "$DDB_HOME"/archive/*/access/*
+}
+
+is_not() { # KEYRING
+	[ -f "$(keyring)" ] && [ "$(keyring)" != "$1" ]
+}
+
+lose_cluster() {
+	cluster_stop
+	mv "$DDB_HOME/archive" "$DDB_HOME/access.key" "$TEMP"
+	rm -r "$DDB_HOME"
+	cluster_start
+}
+
+@test "archive: recover brings back keys, roles, policies and the mode, but keys only with the old access.key" {
+	local key denied revoked before roles
+	cluster_start
+	ddb create music --key id
+	key=$(new_key app --read music)
+	denied=$(new_key guest --read music)
+	revoked=$(new_key app)
+	ddb role create deploy --trust app --write music
+	deny_reading guest | ddb policy put table/music --policy -
+	ddb-archive backup music
+	ddb-archive push
+	before=$(date +%s.%N)
+	ddb key revoke "${revoked%%:*}"
+	ddb policy mode log
+	ddb-archive push
+	roles=$(ddb role show deploy --json)
+	assert [ -f "$(keyring)" ]
+	lose_cluster
+
+	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before"
+	assert_line --partial 'recovered 2 users, 1 role and 0 keys'
+	assert_line --partial "left out 2 keys, for lack of the lost cluster's access.key"
+	assert_equal "$(ddb role show deploy --json)" "$roles"
+	assert_equal "$(ddb policy mode)" log
+	ddb policy mode enforce
+	run -2 ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$DDB_HOME/access.key"
+	assert_output --partial "is not the lost cluster's access.key"
+	run -0 ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$TEMP/access.key" --dry-run
+	assert_output --partial 'would recover 0 users, 0 roles and 2 keys'
+	gets UnrecognizedClientException "$key"
+	ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$TEMP/access.key"
+	wait_for gets OK "$key"
+	gets AccessDeniedException "$denied"
+	gets UnrecognizedClientException "$revoked"
+}
+
+# bats test_tags=long
+@test "archive: the agent archives keys by itself; damage is found and mended; no key goes to another user of the same name" {
+	local key first
+	cluster_start
+	key=$(new_key app --read music)
+	wait_for is_not ''
+	first=$(keyring)
+	cp "$first" "$TEMP/first"
+	ddb key create web --read music >/dev/null
+	wait_for is_not "$first"
+	cp "$TEMP/first" "$first"
+	ddb-archive prune
+	is_not "$first"
+
+	ddb-archive verify
+	truncate -s -1 "$(keyring)"
+	run -1 ddb-archive verify
+	assert_output --partial 'is damaged, so the users, roles and keys cannot be recovered'
+	ddb-archive mend
+	ddb-archive verify
+	ddb-archive verify --checksums
+
+	lose_cluster
+	cp -p "$TEMP/access.key" "$DDB_HOME"
+	ddb user create app --write music
+	run -3 ddb-archive recover --repo "dir:$TEMP/archive"
+	assert_line --partial 'user app is left out with its keys: this cluster has another of that name'
+	assert_line --partial 'recovered 1 user, 0 roles and 1 key'
+	gets UnrecognizedClientException "$key"
+}
