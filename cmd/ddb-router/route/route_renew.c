@@ -6,22 +6,24 @@
 #include "base/mem.h"
 #include "route/route.h"
 
-#define AGAIN_MS 50  /* memds gets a change at about the time of this router */
-#define SWEEP_MS 250 /* a new autoadmin has sent its map to memds by then */
+#define AGAIN_MS 50   /* memds gets a change at about the time of this router */
+#define DOUBT_MS 1000 /* a lookup that was under way has been answered by then */
+#define SWEEP_MS 250  /* a new autoadmin has sent its map to memds by then */
 
-/* There is at most one for each cached table, and one for each lookup. */
 struct due {
 	UT_hash_handle hh;
 	struct route_renew *w;
 	uint64_t version;
+	uint64_t at; /* of a doubt: when to look at the cache again */
 	char name[];
 };
 
 struct route_renew {
 	struct router *r;
 	struct due *waiting; /* uthash by name, oldest first */
+	struct due *doubts;  /* the same, of tables that were not cached: a lookup may yet bring the old version */
 	unsigned asking;
-	uv_timer_t timer;
+	uv_timer_t timer, doubt_timer;
 	bool stopped;
 };
 
@@ -38,18 +40,22 @@ static void ask_in(struct route_renew *w, uint64_t ms)
 		uv_timer_start(&w->timer, on_timer, ms, 0);
 }
 
-static void add_due(struct route_renew *w, struct bytes name, uint64_t version)
+/* The table goes to the end of the list. */
+static void add_due(struct route_renew *w, struct due **list, struct bytes name, uint64_t version)
 {
 	struct due *d;
 
-	HASH_FIND(hh, w->waiting, name.p, name.n, d);
-	if (d == NULL) {
+	HASH_FIND(hh, *list, name.p, name.n, d);
+	if (d != NULL) {
+		HASH_DEL(*list, d);
+	} else {
 		d = mem_new(sizeof *d + name.n + 1);
 		d->w = w;
 		memcpy(d->name, name.p, name.n);
-		HASH_ADD_KEYPTR(hh, w->waiting, d->name, name.n, d);
 	}
 	d->version = version > d->version ? version : d->version;
+	d->at = uv_now(w->r->loop) + DOUBT_MS;
+	HASH_ADD_KEYPTR(hh, *list, d->name, name.n, d);
 }
 
 static void on_fetched(void *arg, enum result result, struct route_table *t)
@@ -59,7 +65,7 @@ static void on_fetched(void *arg, enum result result, struct route_table *t)
 
 	w->asking--;
 	if (result == RESULT_UNAVAILABLE || (t != NULL && t->version < d->version)) {
-		add_due(w, bytes_str(d->name), d->version);
+		add_due(w, &w->waiting, bytes_str(d->name), d->version);
 		ask_in(w, AGAIN_MS);
 	} else if (w->waiting != NULL) {
 		ask_in(w, 0);
@@ -78,21 +84,46 @@ static void ask_more(struct route_renew *w)
 	}
 }
 
-void route_renew_table(struct route_renew *w, struct bytes name, uint64_t version)
+/* False: the table is not cached. */
+static bool renew_if_older(struct route_renew *w, struct bytes name, uint64_t version)
 {
 	struct route_table *t;
 
 	HASH_FIND(hh, w->r->tables, name.p, name.n, t);
-	if (t == NULL || t->version >= version)
+	if (t != NULL && t->version < version) {
+		add_due(w, &w->waiting, name, version);
+		ask_in(w, 0);
+	}
+	return t != NULL;
+}
+
+static void settle_doubts(uv_timer_t *t)
+{
+	struct route_renew *w = t->data;
+	uint64_t now = uv_now(t->loop);
+	struct due *d;
+
+	while ((d = w->doubts) != NULL && d->at <= now) {
+		HASH_DEL(w->doubts, d);
+		renew_if_older(w, bytes_str(d->name), d->version);
+		free(d);
+	}
+	if (d != NULL)
+		uv_timer_start(t, settle_doubts, d->at - now, 0);
+}
+
+void route_renew_table(struct route_renew *w, struct bytes name, uint64_t version)
+{
+	if (renew_if_older(w, name, version) || HASH_COUNT(w->doubts) == ROUTER_TABLES_MAX)
 		return;
-	add_due(w, name, version);
-	ask_in(w, 0);
+	add_due(w, &w->doubts, name, version);
+	settle_doubts(&w->doubt_timer);
 }
 
 void route_renew_all(struct route_renew *w)
 {
 	for (const struct route_table *t = w->r->tables; t != NULL; t = t->hh.next)
-		add_due(w, t->table.name, 0);
+		add_due(w, &w->waiting, t->table.name, 0);
 	if (w->waiting != NULL)
 		ask_in(w, SWEEP_MS);
 }
@@ -103,7 +134,8 @@ struct route_renew *route_renew_new(struct router *r)
 
 	w->r = r;
 	uv_timer_init(r->loop, &w->timer);
-	w->timer.data = w;
+	uv_timer_init(r->loop, &w->doubt_timer);
+	w->timer.data = w->doubt_timer.data = w;
 	return w;
 }
 
@@ -113,17 +145,24 @@ void route_renew_stop(struct route_renew *w)
 		return;
 	w->stopped = true;
 	uv_close((uv_handle_t *)&w->timer, NULL);
+	uv_close((uv_handle_t *)&w->doubt_timer, NULL);
+}
+
+static void free_list(struct due *list)
+{
+	struct due *d, *next;
+
+	HASH_ITER(hh, list, d, next) {
+		HASH_DEL(list, d);
+		free(d);
+	}
 }
 
 void route_renew_free(struct route_renew *w)
 {
-	struct due *d, *next;
-
 	if (w == NULL)
 		return;
-	HASH_ITER(hh, w->waiting, d, next) {
-		HASH_DEL(w->waiting, d);
-		free(d);
-	}
+	free_list(w->waiting);
+	free_list(w->doubts);
 	free(w);
 }
