@@ -95,7 +95,7 @@ struct access_change {
 	uint64_t token; /* random, not 0.  A change with the token of a recent one gets OK, and does nothing */
 	uint8_t flags;
 	struct bytes by; /* who asks, for the events: "alice@host1" */
-	/* Of the sender's access.key; needed to store a key or a role, else it may be empty.  The first one is noted. */
+	/* Of the sender's access.key; may be empty unless a key or a role is stored.  The first one is noted. */
 	struct bytes fingerprint;
 	struct access_edit edits[ACCESS_EDITS_MAX]; /* of different records */
 	size_t n;

@@ -1,4 +1,4 @@
-/* records_change: the verb "access-change" (access/access_msg.h): checks a change, writes it, and records who made it. */
+/* records_change: the verb "access-change" (access/access_msg.h): checks and writes a change, and says who made it. */
 #ifndef AUTOADMIN_RECORDS_CHANGE_H
 #define AUTOADMIN_RECORDS_CHANGE_H
 

@@ -35,6 +35,7 @@ struct fake_host {
 	enum result result; /* of the last reply */
 	char why[512];      /* its text */
 	struct buf body;    /* its body */
+	bool more;
 };
 
 static inline bool fake_dial(void *ctx, uint32_t peer, enum core_peer_kind kind, char *const *addrs, size_t n)
@@ -62,6 +63,7 @@ static inline void fake_keep_reply(void *ctx, uint64_t conn, uint64_t rid, unsig
 	(void)conn, (void)rid;
 	CHECK(type == MSG_admin_done && msg_get_admin_done(body, &m, MSG_VERSION));
 	h->result = m.result;
+	h->more = m.more;
 	snprintf(h->why, sizeof h->why, "%.*s", BYTES_ARG(m.text));
 	buf_clear(&h->body);
 	buf_bytes(&h->body, m.body);
