@@ -199,12 +199,32 @@ static struct cred *home_cred(const char *home, char *error)
 	return c;
 }
 
+/*
+ * use_env_url has turned to the home of another region.  That home's root key stands in for a root key of the first,
+ * but must not give its rights to the key of a user.
+ */
+static bool keeps_own_key(const struct client_opts *o)
+{
+	char unused[CRED_ERROR_MAX];
+	struct cred *own, *root;
+	bool keeps;
+
+	if (o->home != NULL || env("AWS_ENDPOINT_URL_DYNAMODB") == NULL || env("DDB_HOME") == NULL)
+		return false;
+	own = cred_client(NULL, unused);
+	root = home_cred(env("DDB_HOME"), unused);
+	keeps = own != NULL && (root == NULL || cred_find(root, cred_first(own)->id) == NULL);
+	cred_free(own);
+	cred_free(root);
+	return keeps;
+}
+
 static int find_key(const struct client_opts *o, struct client_place *p)
 {
 	char error[CRED_ERROR_MAX], unused[CRED_ERROR_MAX], *home = NULL;
 	int code = 0;
 
-	if (o->profile == NULL && (p->home != NULL || o->home != NULL)) {
+	if (o->profile == NULL && (p->home != NULL || o->home != NULL) && !keeps_own_key(o)) {
 		home = p->home != NULL ? mem_str(p->home) : home_find(o->home);
 		if (home != NULL)
 			p->cred = home_cred(home, error);
