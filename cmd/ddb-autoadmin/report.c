@@ -1,5 +1,6 @@
 #include "report.h"
 
+#include "access/records.h"
 #include "balance/mover.h"
 #include "balance/rebalance.h"
 #include "balance/redundancy.h"
@@ -208,6 +209,19 @@ static bool is_left_out(const struct aa_table *t)
 	return state_is_hidden(t->t.name) && !bytes_is(t->t.name, LEDGER_TABLE);
 }
 
+/* Only once it has been set, because `ddb status` of earlier versions prints the members that it does not know. */
+static void put_policy_mode(const struct aa *a, struct json_write *w)
+{
+	const struct aa_record *stored = records_find(a, ACCESS_SETTING, BYTES_LIT(ACCESS_MODE));
+	struct access_record mode;
+	char why[ACCESS_WHY_MAX];
+
+	if (stored != NULL && access_record_decode(stored->item, &mode, why)) {
+		json_write_name(w, "policy_mode");
+		json_write_string(w, mode.value);
+	}
+}
+
 static void write_report(struct aa *a, struct buf *out)
 {
 	struct json_write w = { .b = out };
@@ -243,6 +257,7 @@ static void write_report(struct aa *a, struct buf *out)
 	troubles_write(a, &w);
 	json_write_name(&w, "balancing");
 	json_write_bool(&w, !a->rebalance->off);
+	put_policy_mode(a, &w);
 	links_write(a, &w, relays_active(a));
 	json_write_object_end(&w);
 	buf_fini(&id);

@@ -131,6 +131,8 @@ static void read_cluster(struct json_read *r, struct cluster_state *s)
 
 		if (bytes_is(name, "active"))
 			members_read_value(r, &(struct member){ .flag = &s->active });
+		else if (bytes_is(name, "policy_mode"))
+			members_read_value(r, &(struct member){ .text = &s->policy_mode });
 		else if (bytes_is(name, "balancing"))
 			members_read_value(r, &(struct member){ .flag = &s->balancing });
 		else if (bytes_is(name, "level"))
@@ -213,6 +215,7 @@ void cluster_state_fini(struct cluster_state *s)
 	free(s->stalled);
 	free(s->lost);
 	free(s->redundancy);
+	free(s->policy_mode);
 	free(s->tables);
 	free(s->nodes);
 	free(s->partitions);

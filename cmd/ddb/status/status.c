@@ -222,6 +222,8 @@ static void log_notes(const struct status *s)
 {
 	if (s->state.active && !s->state.balancing)
 		log_info("note: balancing is off; `ddb node balance on` switches it on");
+	if (s->state.policy_mode != NULL && strcmp(s->state.policy_mode, "log") == 0)
+		log_info("note: policies are not enforced, only logged; `ddb policy mode enforce` enforces them");
 	if (s->state.redundancy != NULL && !s->in_memory)
 		log_info("note: %s", s->state.redundancy);
 	for (size_t i = 0; i < s->state.stalled_n; i++)

@@ -298,7 +298,8 @@ static void show_list(struct json_read *r, const char *title, struct buf *out)
 static bool is_omitted(const char *name)
 {
 	return strcmp(name, "active") == 0 || strcmp(name, "epoch") == 0 || strcmp(name, "troubles") == 0 ||
-	       strcmp(name, "balancing") == 0 || strcmp(name, "stalled_drains") == 0 || strcmp(name, "lost_nodes") == 0;
+	       strcmp(name, "balancing") == 0 || strcmp(name, "policy_mode") == 0 ||
+	       strcmp(name, "stalled_drains") == 0 || strcmp(name, "lost_nodes") == 0;
 }
 
 /* r->token is the object. */
