@@ -213,6 +213,10 @@ in_shell() { # SHELL TEXT
 	assert_output down
 	run -0 complete_line ddb index music a
 	assert_output add
+	run -0 complete_line ddb key rot
+	assert_output rotate
+	run -0 complete_line ddb policy mode enf
+	assert_output enforce
 	run -0 complete_line ddb node balance of
 	assert_output off
 }

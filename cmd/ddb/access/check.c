@@ -220,6 +220,11 @@ static bool is_of_sts(enum iam_action action)
 	return bytes_starts(bytes_str(iam_action_name(action)), BYTES_LIT("sts:"));
 }
 
+static bool is_of_stream(enum iam_action action)
+{
+	return action == IAM_DESCRIBE_STREAM || action == IAM_GET_RECORDS || action == IAM_GET_SHARD_ITERATOR;
+}
+
 /* NULL if the word names no resource of the action. */
 static const char *make_arn(struct check *c, const char *word)
 {
@@ -230,7 +235,7 @@ static const char *make_arn(struct check *c, const char *word)
 		return "*";
 	if (word == NULL && action == IAM_LIST_TABLES)
 		word = "table/*";
-	if (word == NULL)
+	if (word == NULL || !bytes_utf8(bytes_str(word)))
 		return NULL;
 	if (bytes_starts(bytes_str(word), BYTES_LIT("arn:")))
 		return arn_from(word, ARN_RESOURCE) != NULL ? word : NULL;
@@ -238,9 +243,10 @@ static const char *make_arn(struct check *c, const char *word)
 		return KEEP_FMT(c, "arn:aws:iam::%s:%s%s", c->account, is_role ? "" : "role/", word);
 	if (bytes_starts(bytes_str(word), BYTES_LIT("table/")))
 		return KEEP_FMT(c, "arn:aws:dynamodb:%s:%s:%s", c->region, c->account, word);
-	if (table_name_ok(bytes_str(word)))
-		return KEEP_FMT(c, "arn:aws:dynamodb:%s:%s:table/%s", c->region, c->account, word);
-	return NULL;
+	if (!table_name_ok(bytes_str(word)) || is_of_stream(action))
+		return NULL;
+	return KEEP_FMT(c, "arn:aws:dynamodb:%s:%s:table/%s%s", c->region, c->account, word,
+	                action == IAM_LIST_STREAMS ? "/stream/*" : "");
 }
 
 static int read_resource(struct check *c)
@@ -248,8 +254,11 @@ static int read_resource(struct check *c)
 	const char *arn = make_arn(c, c->o->resource), *index = c->o->index;
 
 	if (arn == NULL) {
-		log_err("%s needs a resource: %s, or an ARN", iam_action_name(c->request.action),
-		        is_of_sts(c->request.action) ? "role/NAME" : "the name of a table");
+		enum iam_action action = c->request.action;
+		const char *form = is_of_stream(action) ? "table/NAME/stream/LABEL" : "the name of a table";
+
+		log_err("%s needs a resource: %s, or an ARN", iam_action_name(action),
+		        is_of_sts(action) ? "role/NAME" : form);
 		return DDB_EXIT_USAGE;
 	}
 	if (index != NULL && !table_name_ok(bytes_str(index))) {
@@ -510,7 +519,7 @@ static int judge(struct check *c)
 	code = c->o->json ? print_json(c, &v, s) : print_text(c, &v, s);
 	if (code != 0 || v.outcome == IAM_ALLOWED)
 		return code;
-	if (c->o->file == NULL && c->settled == NULL && records_only_log(&c->records))
+	if (c->o->file == NULL && c->settled == NULL && !is_of_sts(c->request.action) && records_only_log(&c->records))
 		log_info("note: the mode is log, so routers carry out such a request all the same");
 	return DDB_EXIT_NEGATIVE;
 }

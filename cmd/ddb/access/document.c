@@ -10,6 +10,7 @@
 #include "base/text.h"
 
 #define INDENT 2
+#define PIECE_BYTES ((size_t)64 << 10)
 #define POLICY_FILE_BYTES_MAX ((size_t)1 << 20) /* iam_policy has the exact limit */
 
 /* --- reading */
@@ -19,18 +20,17 @@ const char *document_name(const char *path)
 	return strcmp(path, "-") == 0 ? "standard input" : path;
 }
 
-/* The buffer gets its whole size at once, because a buffer that grows leaves copies of a secret behind. */
+/* Stops when it has more than bytes_max.  Unlike file_read it takes a descriptor, which may be a socket. */
 static int read_all(int fd, size_t bytes_max, struct buf *out)
 {
 	ssize_t n;
 
-	buf_init(out, 2 * (bytes_max + 1)); /* UTF-16 may grow when it is decoded */
-	buf_room(out, bytes_max + 1);
+	buf_init(out, 2 * bytes_max); /* UTF-16 may grow when it is decoded */
 	do {
-		n = read(fd, out->p + out->n, bytes_max + 1 - out->n);
+		n = read(fd, buf_room(out, PIECE_BYTES), PIECE_BYTES);
 		if (n > 0)
 			out->n += (size_t)n;
-	} while (n > 0 || (n < 0 && errno == EINTR));
+	} while (out->n <= bytes_max && (n > 0 || (n < 0 && errno == EINTR)));
 	return n < 0 ? -1 : 0;
 }
 

@@ -12,7 +12,7 @@
 #define DOCUMENT_DEPTH_MAX 16
 
 const char *document_name(const char *path); /* for messages: "-" is "standard input" */
-/* Read any text file, or standard input for "-", into an empty buffer, as UTF-8.  The text may be a secret. */
+/* Read any text file, or standard input for "-", into an empty buffer, as UTF-8.  bytes_max: whole MB. */
 int document_read_text(const char *path, size_t bytes_max, struct buf *out);
 /* The same for a policy of this kind.  Warns of what looks like a mistake. */
 int document_read(const char *path, enum iam_policy_kind kind, struct buf *out);

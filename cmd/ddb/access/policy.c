@@ -47,6 +47,8 @@ static int open_holder(struct job *j)
 
 	if (names_resource(j) && j->line.operands > 1)
 		opt_fail(j->line.usage, "a table has one policy, which has no name");
+	if (names_resource(j) && !bytes_utf8(bytes_str(j->line.operand[0])))
+		opt_fail(j->line.usage, "the name of the table is not UTF-8");
 	code = records_open(&j->records, &j->where);
 	if (code != 0 || !names_resource(j))
 		return code;
@@ -255,7 +257,7 @@ static int mode(void *job)
 			bytes_str(records_only_log(&j->records) ? ACCESS_MODE_LOG "\n" : ACCESS_MODE_ENFORCE "\n"));
 	code = records_change(&j->records, plan_mode, j);
 	if (code == 0 && strcmp(wanted, ACCESS_MODE_LOG) == 0)
-		log_info("note: every valid key may now do everything, until `ddb policy mode enforce`");
+		log_info("note: every valid key may now do everything to tables, until `ddb policy mode enforce`");
 	return code;
 }
 
@@ -308,7 +310,7 @@ int policy_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb policy",
 		.operands = "[list [HOLDER] | show|put|remove HOLDER [NAME] | check CALLER ACTION [RESOURCE] | mode "
-		            "[MODE]]",
+			    "[MODE]]",
 		.what = "manage the policies of user/NAME, role/NAME or table/NAME, or check a request against them",
 		.opts = opts,
 		.operands_max = -1,

@@ -3,6 +3,7 @@
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/access_client.h"
@@ -242,8 +243,15 @@ static bool share_seal(const char *home)
 static int create_seal(const struct records *r)
 {
 	char why[ACCESS_WHY_MAX];
-	int created = share_seal(r->home) ? 1 : access_seal_create(r->home, why);
+	struct stat st;
+	int created;
 
+	/* The routers could not read a file that `sudo ddb` has made. */
+	if (stat(r->home, &st) == 0 && st.st_uid != geteuid() && geteuid() == 0) {
+		log_err("%s belongs to uid %u; run this command as that user", r->home, (unsigned)st.st_uid);
+		return DDB_EXIT_USAGE;
+	}
+	created = share_seal(r->home) ? 1 : access_seal_create(r->home, why);
 	if (created < 0) {
 		log_err("%s", why);
 		return DDB_EXIT_IO;
@@ -259,7 +267,7 @@ static int create_seal(const struct records *r)
 static int read_seal(struct records *r, struct bytes fingerprint)
 {
 	char why[ACCESS_WHY_MAX];
-	int code = fingerprint.n == 0 ? create_seal(r) : 0;
+	int code = fingerprint.n == 0 && !home_has(r->home, ACCESS_SEAL_FILE) ? create_seal(r) : 0;
 
 	if (code != 0)
 		return code;

@@ -1,6 +1,7 @@
 #include "access/transfer.h"
 
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/document.h"
@@ -40,11 +41,17 @@ static int write_all(struct records *r, struct buf *out)
 int transfer_export(struct records *r, const struct home_opts *where, const char *path)
 {
 	bool to_stdout = strcmp(path, "-") == 0;
+	struct stat st;
 	struct buf out;
 	int code;
 
 	if (to_stdout && isatty(STDOUT_FILENO)) {
 		log_err("an export has the secrets in plain text; give --out FILE, or pipe it to `ddb key import`");
+		return DDB_EXIT_USAGE;
+	}
+	if (!to_stdout && lstat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
+		log_err("--out: %s is not a regular file; without that option the export goes to standard output",
+		        path);
 		return DDB_EXIT_USAGE;
 	}
 	buf_init(&out, KEYFILE_BYTES_MAX);

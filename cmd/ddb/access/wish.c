@@ -117,12 +117,23 @@ static int check_trust(const struct wish *w, struct records *r)
 
 /* --- records */
 
+/* Policies ignore the case of a tag's key, so two keys must differ in more than that. */
+static void remove_tag(struct access_record *h, struct bytes key)
+{
+	for (size_t i = h->ntags; i-- > 0;)
+		if (iam_key_same_tag(h->tags[i].name, key))
+			access_record_unset(h->tags, &h->ntags, h->tags[i].name);
+}
+
 static int apply_tags(const struct wish *w, struct access_record *h)
 {
 	for (size_t i = 0; i < w->untags.n; i++)
-		access_record_unset(h->tags, &h->ntags, bytes_str(w->untags.v[i]));
+		remove_tag(h, bytes_str(w->untags.v[i]));
 	for (size_t i = 0; i < w->tags.n; i++) {
-		if (!access_record_set(h->tags, &h->ntags, ACCESS_TAGS_MAX, split_tag(w->tags.v[i]))) {
+		struct access_pair tag = split_tag(w->tags.v[i]);
+
+		remove_tag(h, tag.name);
+		if (!access_record_set(h->tags, &h->ntags, ACCESS_TAGS_MAX, tag)) {
 			log_err("a %s has at most %d tags", access_record_kind_name(h->kind), ACCESS_TAGS_MAX);
 			return DDB_EXIT_USAGE;
 		}

@@ -1,0 +1,109 @@
+#!/usr/bin/env bats
+# What ddb-access(7) tells its readers to type, word for word, and ddb's own commands with narrow keys.
+load helpers
+load keys
+
+setup() {
+	temp_dir
+	cd "$TEMP" || return 1
+}
+
+# The page as a script.  "$ " begins a command, "> " continues it, and other lines of such an example are its output.
+page_script() {
+	awk '
+		function run() {
+			if (command == "") return
+			code = match(command, /# exits [0-9]+/) ? substr(command, RSTART + 8, RLENGTH - 8) : 0
+			printf "run -%d --separate-stderr eval \"$(cat <<\"COMMAND\"\n%s\nCOMMAND\n)\"\n", code, command
+			if (shown != "") printf "assert_output \"$(cat <<\"SHOWN\"\n%sSHOWN\n)\"\n", shown
+			command = shown = ""
+		}
+		{ gsub(/\\e/, "\\") }
+		/^\.Ed/ { run() }
+		/^\$ / { run(); command = substr($0, 3); next }
+		/^> / { command = command "\n" substr($0, 3); next }
+		command != "" { shown = shown $0 "\n" }' "$DDB_ROOT/man/ddb-access.7"
+}
+
+# bats test_tags=long
+@test "ddb-access(7): the examples work" {
+	need aws awscli
+	unset "${!AWS_@}"
+	export HOME=$TEMP DDB_HOME=$TEMP/home
+	page_script | sed "s/^ddb up -d\$/& --port $(held_port) 3>\&-/" >page
+	[ "$(grep -c '^run ' page)" -ge 18 ]
+	# shellcheck source=/dev/null
+	. ./page
+	jq -e '.AssumedRoleUser.Arn == "arn:aws:sts::000000000000:assumed-role/editor/ann"' session.json
+}
+
+# bats test_tags=long
+@test "ddb-access(7): an export carries keys and roles to another region, and sessions hold there" {
+	regions_start us-east-1,eu-west-1
+	ddb --region eu-west-1 create music --key id
+	ddb key create app --read music >app
+	ddb role create editor --trust app --write music
+	run -5 as app ddb --region eu-west-1 scan music
+	eval "$(grep '^ddb key export | ddb ' "$DDB_ROOT/man/ddb-access.7")"
+	as app ddb --region eu-west-1 scan music
+	assume app editor >session
+	as session ddb --region eu-west-1 put music '{"id":"1"}'
+	assert_equal "$(ddb --region eu-west-1 key export)" "$(ddb key export)"
+	ddb policy put app --write music
+	run -1 ddb --region eu-west-1 key import <(ddb key export)
+	assert_output --partial 'user app exists with other policies'
+	ddb key export | ddb --region eu-west-1 key import --replace
+	as app ddb --region eu-west-1 put music '{"id":"2"}'
+}
+
+# bats test_tags=long
+@test "--read and --write cover ddb's commands, with a key and with a session; a refusal exits 5" {
+	local who words
+	cluster_start
+	ddb create music --key id --global by-artist=artist
+	ddb create other --key id --global by-artist=artist
+	ddb tail music --enable --once
+	ddb tail other --enable --once
+	ddb key create reader --read music >reader
+	ddb key create writer --write music >writer
+	ddb role create editor --trust reader --write 'mus*'
+	assume reader editor >session
+	echo '{"id":"1","artist":"Ann"}' >item
+	while read -r words; do
+		for who in writer session; do
+			eval "run -0 as $who ddb ${words//TABLE/music}"
+		done
+		eval "run -5 as reader ddb ${words//TABLE/music}"
+		assert_output --partial 'is not authorized to perform'
+	done <<-'END'
+		put TABLE <item
+		load TABLE item
+		update TABLE 1 'SET n = 1'
+		del TABLE 2
+		sql "UPDATE TABLE SET n = 2 WHERE id = '1'"
+		transact <<<'{"put":"TABLE","item":{"id":"3"}}'
+	END
+	while read -r words; do
+		for who in reader writer session; do
+			eval "run -0 as $who ddb ${words//TABLE/music}"
+			refute_output --partial AccessDenied
+		done
+		eval "run -5 as session ddb ${words//TABLE/other}"
+		assert_output --partial 'is not authorized to perform'
+	done <<-'END'
+		get TABLE 1
+		query TABLE Ann --index by-artist
+		scan TABLE
+		sql 'SELECT * FROM "TABLE"."by-artist"'
+		transact <<<'{"get":"TABLE","key":{"id":"1"}}'
+		tail TABLE --from start --once
+		dump TABLE -
+		desc TABLE
+	END
+	for words in tables 'drop music --yes' 'tag music a=b' 'backup music --name first'; do
+		eval "run -5 as writer ddb $words"
+	done
+	policy Allow GetItem '"*"' | ddb policy put reader --policy -
+	run -5 as reader ddb get music 1
+	assert_output --partial 'this command needs dynamodb:DescribeTable'
+}
