@@ -1,7 +1,7 @@
 /*
  * records: a command's copy of the users, roles and keys of one region, and its changes to them.
- * A change is made by a plan: a function that looks at the records and queues edits.  Each edit holds only if its record
- * is still as the plan saw it.  If another command was faster, the records are read again and the plan runs again.
+ * A change is made by a plan: a function that looks at the records and queues edits.  Each edit holds only if its
+ * record is still as the plan saw it.  If another command was faster, the plan runs again on the new records.
  * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef DDB_ACCESS_RECORDS_H
@@ -57,8 +57,8 @@ char *records_arn(const struct records *r, const struct access_record *holder); 
 /* --- changing */
 
 /*
- * Run plan, and send the edits that it has queued, unless it returns an exit code.  Up to ACCESS_EDITS_MAX edits are one
- * atomic change.  More go in parts, in their order, so a plan must be able to go on from any of them.
+ * Run plan, and send the edits that it has queued, unless it returns an exit code.  Up to ACCESS_EDITS_MAX edits are
+ * one atomic change.  More go in parts, in their order, so a plan must be able to go on from any of them.
  */
 int records_change(struct records *r, int (*plan)(void *arg), void *arg);
 int records_put(struct records *r, const struct access_record *record); /* with its old version, or 0 if it is new */
