@@ -103,7 +103,6 @@ has_grown_beyond() { # COUNT
 
 # bats test_tags=long
 @test "growth: nodes of one zone add no replicas, and the catalogue leaves that zone when there are others" {
-	expect_faults
 	cluster_start --replicas 1 --nodes 3
 	fill early
 	run -0 ddb status
@@ -119,7 +118,7 @@ is_restored() { # TABLE
 }
 
 # bats test_tags=long
-@test "growth: with a node of three dead, tables are created and restored, and a new node makes them whole" {
+@test "growth: with a node of three dead, tables are created, restored and imported, and a new node makes them whole" {
 	expect_faults
 	cluster_start
 	node_down c
@@ -127,6 +126,12 @@ is_restored() { # TABLE
 	arn=$(ddb call CreateBackup '{"TableName":"late","BackupName":"first"}' | jq -r .BackupDetails.BackupArn)
 	wait_for ddb call RestoreTableFromBackup '{"TargetTableName":"copy","BackupArn":"'"$arn"'"}'
 	wait_for is_restored copy
+	ddb index late add again=g:S
+	wait_for has_eight late again
+	mkdir -p "$DDB_HOME/buckets/files"
+	printf '%s\n' k 1 2 3 4 5 6 7 8 >"$DDB_HOME/buckets/files/rows.csv"
+	ddb import imported s3://files/rows.csv --key k
+	wait_for has_eight imported
 	run -1 ddb status
 	assert_output --regexp 'note: ([0-9]+) of [0-9]+ partitions have a replica on a node that is down'
 	run -4 ddb node drain c

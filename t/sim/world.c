@@ -204,7 +204,10 @@ static uint64_t cut_us(const struct sim *s)
 	return 2 * s->options.replica.lease_us + 4 * s->options.replica.election_us;
 }
 
-/* A leader that some replica cannot hear, or that cannot hear it, goes on leading: a quorum is all it needs, and a right clock. */
+/*
+ * A leader that some replica cannot hear, or that cannot hear it, goes on leading: a quorum is all it needs, a right clock
+ * and a log that is not slow.
+ */
 static void check_leaders(const struct sim *s)
 {
 	for (uint32_t i = 0; i < s->nmodels; i++)

@@ -111,8 +111,8 @@ static bool zone_has_node_up(const struct aa *a, const char *zone)
 }
 
 /*
- * This epoch has just begun, and no node of some zone has connected yet.  Or there are two zones, and no report says yet
- * whether the catalogue has a replica in both, as new tables then do.
+ * This epoch has just begun, and no node of some zone has connected yet.  Or there are two zones, and no report says
+ * yet whether the catalogue has a replica in both, as new tables then do.
  */
 static bool nodes_are_arriving(const struct aa *a)
 {
