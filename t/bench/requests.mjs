@@ -1,5 +1,6 @@
-// requests.mjs put|transaction [--count N | --seconds N] [--connections N] [--size BYTES]: write to the table `bench`, which must be there.
-// A transaction has a token and puts two items.  Each connection has keys of its own, so nothing conflicts.  Any refusal ends the run.
+// requests.mjs put|get|transaction [--count N | --seconds N] [--connections N] [--size BYTES]: use the table `bench`, which must be there.
+// A get reads what a put has written.  A transaction has a token and puts two items.
+// Each connection has keys of its own, so nothing conflicts.  Any refusal ends the run.
 // Prints the members of `ddb bench --json` that t/bench/cost uses.  The endpoint and the key come from the environment, as `ddb env` sets it.
 import { randomUUID } from "node:crypto";
 import { parseArgs } from "node:util";
@@ -26,6 +27,7 @@ function put(connection, n) {
 
 const send = {
   put: (c, n) => client.ok("PutItem", put(c, n)),
+  get: (c, n) => client.ok("GetItem", { TableName: "bench", Key: { [AttributeName]: put(c, n).Item[AttributeName] }, ConsistentRead: true }),
   transaction: (c, n) => client.ok("TransactWriteItems", { ClientRequestToken: randomUUID(), TransactItems: [2 * n, 2 * n + 1].map((i) => ({ Put: put(c, i) })) }),
 }[kind];
 
