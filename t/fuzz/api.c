@@ -1,6 +1,9 @@
-/* Any body for any operation: exactly one answer, of a known kind, and no memory misused.  The first byte chooses the operation. */
+/*
+ * Any body for any operation: exactly one answer, of a known kind, and no memory misused.  The first byte chooses the operation.
+ * Each body is sent by root, by a user whose policy asks for every condition key, and by a user without rights, who must reach nothing.
+ */
 #include "cmd/ddb-router/api/api.h"
-#include "t/unit/ddb-router/api_fixture.h"
+#include "t/unit/ddb-router/sts/sts_fixture.h"
 
 static const char *const ops[] = {
 	"PutItem", "GetItem", "UpdateItem", "DeleteItem", "Query", "Scan", "BatchGetItem", "BatchWriteItem", "CreateTable", "DescribeTable",
@@ -8,13 +11,20 @@ static const char *const ops[] = {
 	"UpdateTable", "TagResource", "UntagResource", "UpdateTimeToLive", "DescribeTimeToLive", "UpdateContinuousBackups",
 	"CreateBackup", "ListBackups", "RestoreTableFromBackup", "RestoreTableToPointInTime", "ExportTableToPointInTime", "ListExports",
 	"ImportTable", "DescribeGlobalTable", "DescribeTableReplicaAutoScaling", "PutResourcePolicy", "GetResourcePolicy", "DeleteResourcePolicy",
+	"ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction", "DescribeBackup", "DescribeStream", "GetRecords",
 };
+
+#define NEVER(key) "{\"Effect\":\"Allow\",\"Action\":\"*\",\"Resource\":\"*\",\"Condition\":{\"ForAnyValue:StringEquals\":{\"" key "\":\"never\"}}},"
+#define CURIOUS POLICY(NEVER("dynamodb:LeadingKeys") NEVER("dynamodb:SecondPartitionKeyValues") NEVER("dynamodb:Attributes") \
+	NEVER("dynamodb:Select") NEVER("dynamodb:FullTableScan") NEVER("aws:ResourceTag/a") NEVER("aws:RequestTag/a") NEVER("aws:TagKeys") \
+	NEVER("aws:RequestedRegion") NEVER("aws:CurrentTime") MAY("Allow", "*", "*"))
 
 /*
  * Beside keys and indexes: attributes of a table, and of a backup, an export and an import, all in one.  DeleteTable would wait for a backup of
  * an ACTIVE table.
  */
 #define REST "{\"TableName\":{\"S\":\"tab\"},\"TableId\":{\"S\":\"0-1\"},\"TableStatus\":{\"S\":\"UPDATING\"},\"Version\":{\"N\":\"1\"}," \
+	"\"Id\":{\"N\":\"7\"},\"Schema\":{\"N\":\"1\"},\"BillingMode\":{\"S\":\"PAY_PER_REQUEST\"}," \
 	"\"Recovery\":{\"M\":{\"Enabled\":{\"BOOL\":true},\"Days\":{\"N\":\"35\"},\"Since\":{\"N\":\"1\"}}}," \
 	"\"Replicas\":{\"L\":[{\"M\":{\"RegionName\":{\"S\":\"b\"},\"ReplicaStatus\":{\"S\":\"ACTIVE\"}}}]}," \
 	"\"Latest\":{\"N\":\"9000000000000000\"},\"BackupArn\":{\"S\":\"arn:aws:dynamodb:us-east-1:000000000000:table/tab/backup/1\"}}"
@@ -73,40 +83,66 @@ static struct bytes make_item(void)
 	return item;
 }
 
+/* A request without rights may look tables up, and nothing else. */
+static void check_only_lookups(void)
+{
+	struct msg_admin m;
+
+	for (const struct sent *s = cluster.sent; s < cluster.sent + cluster.n; s++)
+		if (s->type != MSG_lookup && !(s->type == MSG_admin && msg_get_admin(buf_view(&s->body), &m, MSG_VERSION) &&
+		                               (bytes_is(m.verb, "describe") || bytes_is(m.verb, "stream"))))
+			abort();
+}
+
+static void send_as(struct fixture *f, const struct client *who, const char *op, struct bytes body, struct bytes item)
+{
+	bool root = strcmp(who->id, ROOT->id) == 0, nobody = strcmp(who->id, "nobody") == 0;
+	struct http_req req;
+	char target[128];
+
+	snprintf(target, sizeof target, "DynamoDB_20120810.%s", op);
+	client_asks(f, who, &req, target, body);
+	for (unsigned turns = 0; req.answers == 0 && turns < 1000; turns++) {
+		while (nobody && memds_answers())
+			continue;
+		if (nobody)
+			check_only_lookups();
+		if (!root || body.n % 8 != 7)
+			admin_answers(&item);
+		else
+			all_answer();
+		if (sent_find(MSG_admin) == NULL && !nobody)
+			all_answer();
+		uv_run(&f->loop, UV_RUN_NOWAIT);
+	}
+	if (nobody)
+		check_only_lookups();
+	all_answer();
+	uv_run(&f->loop, UV_RUN_NOWAIT);
+	if (req.answers != 1 || (req.status != 200 && req.status != 400 && req.status != 413))
+		abort();
+	if (!bytes_utf8(buf_view(&req.body)) || (nobody && req.status == 200 && strcmp(op, "BatchExecuteStatement") != 0))
+		abort();
+	done(&req);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	static struct fixture f;
 	static struct bytes item;
 	static char region[] = "eu-west-1";
 	static struct cluster_peer peer = { .region = region };
-	struct http_req req = { .status = 0 };
-	const char *op;
+	const struct client *const callers[] = { ROOT, USER("curious"), USER("nobody") };
 
 	if (f.r.loop == NULL) {
-		setup(&f, 0);
+		sts_setup(&f);
+		user_put(&f, "curious", CURIOUS);
+		user_put(&f, "nobody", NULL);
 		item = make_item();
 		cluster.file.peers = &peer;
 		cluster.file.peers_n = 1;
 	}
-	if (n == 0)
-		return 0;
-	op = ops[data[0] % (sizeof ops / sizeof ops[0])];
-	ask_as(&f, &req, op, (struct bytes){ data + 1, n - 1 }, "secret");
-	for (unsigned turns = 0; req.answers == 0 && turns < 1000; turns++) {
-		if (n % 8 != 0)
-			admin_answers(&item);
-		else
-			all_answer();
-		if (sent_find(MSG_admin) == NULL)
-			all_answer();
-		uv_run(&f.loop, UV_RUN_NOWAIT);
-	}
-	all_answer();
-	uv_run(&f.loop, UV_RUN_NOWAIT);
-	if (req.answers != 1 || (req.status != 200 && req.status != 400 && req.status != 413))
-		abort();
-	if (!bytes_utf8(buf_view(&req.body)))
-		abort();
-	done(&req);
+	for (size_t i = 0; n > 0 && i < ARRAY_LEN(callers); i++)
+		send_as(&f, callers[i], ops[data[0] % ARRAY_LEN(ops)], (struct bytes){ data + 1, n - 1 }, item);
 	return 0;
 }

@@ -41,7 +41,7 @@ static void on_stream_found(struct api_req *q, enum result result, const struct 
 	if (t != NULL || result == RESULT_NO_TABLE)
 		gate_judge_with(q, t);
 	else
-		api_fail(q, RESULT_UNAVAILABLE, BYTES_NONE);
+		api_fail(q, result != RESULT_OK ? result : RESULT_INTERNAL, BYTES_NONE);
 	route_release(t);
 }
 
