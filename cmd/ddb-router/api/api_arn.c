@@ -46,10 +46,13 @@ static enum result arn_error(struct buf *text, enum result r, const char *what, 
 	return r;
 }
 
-static enum result access_denied(struct buf *text, const char *account, const char *op, struct bytes arn)
+static enum result access_denied(struct buf *text, struct api_arn_scope scope, const char *op, struct bytes arn)
 {
-	buf_fmt(text, "User: arn:aws:iam::%s:root is not authorized to perform: dynamodb:%s on resource: ", account,
-	        op);
+	if (scope.caller != NULL)
+		buf_fmt(text, "User: %.*s", BYTES_ARG(scope.caller->iam.arn));
+	else
+		buf_fmt(text, "User: arn:aws:iam::%s:root", scope.account);
+	buf_fmt(text, " is not authorized to perform: dynamodb:%s on resource: ", op);
 	buf_bytes(text, arn);
 	buf_fmt(text, " because no resource-based policy allows the dynamodb:%s action", op);
 	return RESULT_ACCESS_DENIED;
@@ -57,12 +60,12 @@ static enum result access_denied(struct buf *text, const char *account, const ch
 
 struct api_arn_scope api_arn_own(const struct api_req *q)
 {
-	return (struct api_arn_scope){ q->region, q->r->account };
+	return (struct api_arn_scope){ q->region, q->r->account, q->caller };
 }
 
 struct api_arn_scope api_arn_accepted(const struct api_req *q)
 {
-	return (struct api_arn_scope){ q->r->origin_check.any_key ? NULL : q->r->region, q->r->account };
+	return (struct api_arn_scope){ q->r->origin_check.any_key ? NULL : q->r->region, q->r->account, q->caller };
 }
 
 enum result api_arn_table(struct bytes v, const char *op, struct api_arn_scope scope, struct buf *text)
@@ -84,7 +87,7 @@ enum result api_arn_table(struct bytes v, const char *op, struct api_arn_scope s
 	if (!table_name_ok(table_name_in(&a)))
 		return arn_error(text, RESULT_INVALID, "1 validation error detected: " FORMAT, BYTES_NONE, "");
 	return scope.region == NULL || bytes_is(a.account, scope.account) ? RESULT_OK
-	                                                                  : access_denied(text, scope.account, op, v);
+	                                                                  : access_denied(text, scope, op, v);
 }
 
 enum result api_arn_resource(struct bytes v, const char *op, struct api_arn_scope scope, struct buf *text)
@@ -95,7 +98,7 @@ enum result api_arn_resource(struct bytes v, const char *op, struct api_arn_scop
 		return arn_error(text, RESULT_INVALID, DJSON_PREFIX "ARNs must start with 'arn:': ", v, "");
 	if (!split_arn(v, &a) || !bytes_is(a.service, "dynamodb") ||
 	    (scope.region != NULL && !bytes_is(a.account, scope.account)))
-		return access_denied(text, scope.account, op, v);
+		return access_denied(text, scope, op, v);
 	if (!bytes_starts(a.resource, BYTES_LIT("table/")))
 		return arn_error(text, RESULT_INVALID, DJSON_PREFIX "Provided Arn is not a DynamoDB resource arn: ", v,
 		                 "");

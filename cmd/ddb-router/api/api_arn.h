@@ -7,6 +7,7 @@
 /* The region and the account of ARNs. */
 struct api_arn_scope {
 	const char *region, *account;
+	const struct caller *caller; /* whom a refusal names; NULL: root */
 };
 
 struct api_arn_scope api_arn_own(const struct api_req *q);      /* of the ARNs in the answer */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { S, STREAM, allow, arn, create, ddb, definition, deny, drop, firstShard, policy, root, until, user, withIndex } from "./setup.mjs";
+import { ACCOUNT, S, STREAM, allow, arn, create, ddb, definition, deny, drop, firstShard, policy, root, until, user, withIndex } from "./setup.mjs";
 
 const IN_FORCE_MS = 2000; // what the manual promises
 const Key = { pk: S("a") }, get = (TableName) => ({ TableName, Key }), tags = (team) => ({ Tags: [{ Key: "team", Value: team }] });
@@ -95,6 +95,11 @@ await test("a backup is not found under the name of another table", async () => 
   await keeper.denied("DescribeBackup", { BackupArn });
   for (const op of ["DescribeBackup", "DeleteBackup", "RestoreTableFromBackup"])
     assert.equal((await keeper.error(op, { BackupArn: renamed, TargetTableName: "copy" })).name, "BackupNotFoundException");
+});
+
+await test("the refusal of another account's table names the caller", async () => {
+  const { message } = await admin.denied("GetItem", get(arn("open").replace(ACCOUNT, "123456789012")));
+  assert(message.startsWith(`User: ${admin.arn} is not authorized`), message);
 });
 
 await test("no statement reaches a hidden table", async () => {
