@@ -243,7 +243,7 @@ static int plan_rotate(void *job)
 	struct job *j = job;
 	uint64_t grace_ms = j->grace_ms != VERB_UNSET ? j->grace_ms : GRACE_MS;
 	uint64_t end_ms = clock_wall_us() / 1000 + grace_ms;
-	struct access_record old;
+	struct access_record old = { 0 };
 	int code = find_rotated(j, &old);
 
 	if (code == 0 && old.expires_ms != 0 && j->life_ms == VERB_UNSET) {
