@@ -196,6 +196,7 @@ install: all
 	$(call put,644,man/*.8,$(PREFIX)/share/man/man8)
 	$(call put,644,contrib/completion/ddb,$(PREFIX)/share/bash-completion/completions)
 	$(call put,644,contrib/cron.d/ddb-archive contrib/prometheus/ddb.rules.yml contrib/grafana/ddb.json,$(PREFIX)/share/doc/ddb)
+	$(call put,644,contrib/container/compose.yaml contrib/kubernetes/ddb.yaml,$(PREFIX)/share/doc/ddb)
 	$(call put,644,contrib/systemd/*.service contrib/systemd/*.timer,$(PREFIX)/lib/systemd/system)
 	for f in $(addprefix $(DESTDIR)$(PREFIX)/,share/doc/ddb/ddb-archive lib/systemd/system/ddb*); do \
 		[ ! -f "$$f" ] || sed -i 's#/usr/local/bin#$(PREFIX)/bin#g' "$$f" || exit; \

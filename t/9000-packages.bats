@@ -288,3 +288,122 @@ keeps_items_as() { # UID
 	run -2 container exec ddb -inMemory -dbPath /data/new
 	assert [ ! -e "$project/dynamodb-local/rootfs/data/new" ]
 }
+
+# --- clusters of three containers, from the files in contrib.  $project/names plays DNS: it has the containers that run.
+
+declare -gA HOST_OF=() NAME_OF=()
+
+in_service() { # SERVICE up | health | exec COMMAND...
+	on "${HOST_OF[$1]}" "$DDB_ROOT/t/tools/container" "$project/compose.yaml" "$@"
+}
+
+# In place, because the containers have the file mounted.
+publish_names() {
+	local service
+	{
+		echo '127.0.0.1 localhost'
+		for service in "${!HOST_OF[@]}"; do
+			echo "10.77.0.${HOST_NUMBER[${HOST_OF[$service]}]} ${NAME_OF[$service]:-$service}"
+		done
+	} >"$project/names"
+}
+
+# A new container, at the address of this host.
+service_start() { # SERVICE HOST
+	local folder=$project/$1
+	HOST_OF[$1]=$2
+	publish_names
+	rm -rf "${folder:?}"/{rootfs,pid}
+	mkdir -p "$folder/rootfs"
+	tar -C "$folder/rootfs" --numeric-owner -xf "$(blob '.layers[0]')"
+	cp "$(blob .config)" "$folder/config.json"
+	in_service "$1" up > >(sed -u "s/^/$1: /" >>"$project/log" 3>&-) 2>&1 3>&- &
+	wait_for test -s "$folder/pid"
+	cp "$folder/pid" "$TEMP/pids/$2.service"
+}
+
+service_kill() { # SERVICE
+	local file=$TEMP/pids/${HOST_OF[$1]}.service
+	kill -9 "$(<"$file")"
+	wait_for is_dead "$(<"$file")"
+	rm "$file"
+	unset "HOST_OF[$1]"
+	publish_names
+}
+
+# Three nodes are up, and each has all of the catalogue and of the tables.
+is_whole() { # SERVICE
+	in_service "$1" exec ddb status --json | jq -e '.cluster | (.nodes | length == 3) and
+		all(.catalogue, .tables[].partitions[]; .replicas | length == 3 and any(.[]; .role == "leader"))' &&
+		in_service "$1" exec ddb status -q
+}
+
+all_serve() { # SERVICE...
+	local service
+	for service; do
+		wait_for in_service "$service" health
+		wait_for is_whole "$service"
+	done
+}
+
+# The life of a cluster whose services are FIRST, SECOND and THIRD.  new_volume SERVICE gives it an empty one.
+lives() { # FIRST SECOND THIRD
+	local service
+	for service; do
+		new_volume "$service"
+	done
+	service_start "$3" c
+	service_start "$2" b
+	service_start "$1" a
+	all_serve "$@"
+	in_service "$1" exec ddb create notes --key id
+	in_service "$2" exec ddb put notes '{"id":"1"}'
+
+	# The others keep running, and must find it at its new address: without it they have no quorum later.
+	service_kill "$2"
+	service_start "$2" d
+	all_serve "$@"
+	service_kill "$1"
+	wait_for in_service "$3" exec ddb put notes '{"id":"2"}'
+
+	# The first has lost its volume, and comes back while nobody answers.
+	service_kill "$2"
+	service_kill "$3"
+	new_volume "$1"
+	: >"$project/log"
+	service_start "$1" b
+	wait_for grep -q "^$1: .*wait" "$project/log"
+	refute in_service "$1" health
+	service_start "$2" c
+	service_start "$3" a
+	all_serve "$@"
+	assert_equal "$(in_service "$1" exec ddb scan notes --consistent | jq -r .id | sort | xargs)" '1 2'
+	assert_equal "$(ps -o uid= -p "$(<"$TEMP/pids/b.service")" | xargs)" 8000
+}
+
+@test "compose.yaml: three containers make a cluster that outlives new addresses and the first one's volume" {
+	hosts_start
+	mkdir -p "$project"
+	# Named volumes become folders.
+	sed -E 's/"([abc]):\/data"/"volume-\1:\/data"/' "$DDB_ROOT/contrib/container/compose.yaml" >"$project/compose.yaml"
+	DDB_SECRET=$(openssl rand -hex 32)
+	export DDB_SECRET DDB_IMAGE=ddb
+	new_volume() { rm -rf "$project/volume-$1"; }
+	lives a b c
+}
+
+@test "kubernetes: the pods make a cluster that outlives new addresses and the first one's volume" {
+	local pod
+	hosts_start
+	mkdir -p "$project"
+	"$DDB_ROOT/t/tools/pods" "$DDB_ROOT/contrib/kubernetes/ddb.yaml" shop "$(openssl rand -hex 32)" >"$project/compose.yaml"
+	for pod in ddb-{0,1,2}; do
+		NAME_OF[$pod]=$pod.ddb-hosts.shop.svc.cluster.local
+	done
+	# As the kubelet leaves it for fsGroup.
+	new_volume() {
+		rm -rf "$project/data-$1"
+		install -d -m 2775 -g 8000 "$project/data-$1"{,/lost+found}
+	}
+	lives ddb-{0,1,2}
+}
