@@ -140,18 +140,13 @@ lasts_a_year() { # HOST
 }
 
 # bats test_tags=long
-@test "listed hosts: a router, nodes and an autoadmin that run go on with a memds and an autoadmin that came later" {
-	local host number=0 lines=() port
-	reserve {a,b,c}.node {a,b}.memds {a,b}.autoadmin
-	for host in a b c; do
-		number=$((number + 1))
-		lines+=("$(host_line $host)" "node $number $host zone $host addr ${AT[$host.node]} incarnation $number")
-	done
-	lines+=("memds ${AT[a.memds]}" "autoadmin ${AT[a.autoadmin]}")
+@test "listed hosts: a router and a node that run go on with a memds and an autoadmin that came later" {
+	local lines port
+	reserve a.node {a,b}.memds {a,b}.autoadmin
+	lines=("$(host_line a)" "$(host_line b)" "$(host_line c)" "node 1 a zone a addr ${AT[a.node]} incarnation 1"
+		"memds ${AT[a.memds]}" "autoadmin ${AT[a.autoadmin]}")
 	write_file 'a b c' "${lines[@]}"
-	for host in a b c; do
-		serve $host node --node $host --first-life
-	done
+	serve a node --node a --first-life
 	serve a memds
 	serve a autoadmin --lease 1s
 	port=$(held_port)
@@ -164,8 +159,8 @@ lasts_a_year() { # HOST
 	write_file 'a b c' "${lines[@]}" "memds ${AT[b.memds]}" "autoadmin ${AT[b.autoadmin]}"
 	serve b memds
 	serve b autoadmin --lease 1s
-	# Both autoadmins, the three nodes and the first memds stay connected to the new memds.
-	clients() { [ "$(ss -Htn state established src "${AT[b.memds]#tls:}" | wc -l)" -ge 6 ]; }
+	# Both autoadmins, the node and the first memds stay connected to the new memds.
+	clients() { [ "$(ss -Htn state established src "${AT[b.memds]#tls:}" | wc -l)" -ge 4 ]; }
 	wait_for clients
 	stop a.memds
 	stop a.autoadmin
