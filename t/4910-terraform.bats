@@ -325,6 +325,63 @@ whole_story() { # PREFIX
 	replicas_story
 }
 
+# IAM and the instance's metadata are not asked.  If they were, that would stay on this machine.
+@test "terraform: resource policies, by a role that it assumes, and without any skip_ setting" {
+	local url=http://127.0.0.1:$DDB_PORT
+	jq -n '{Statement: {Effect: "Allow", Action: "dynamodb:*", Resource: "arn:aws:dynamodb:*:*:table/guarded*"}}' >all.json
+	ddb key create terraform --sh >terraform.sh
+	ddb key create guest --sh >guest.sh
+	ddb role create deploy --trust terraform --policy all.json
+	cat >provider.tf <<-END
+		provider "aws" {
+		  assume_role {
+		    role_arn     = "arn:aws:iam::000000000000:role/deploy"
+		    session_name = "ci"
+		  }
+		  ec2_metadata_service_endpoint = "$url"
+		  endpoints {
+		    dynamodb = "$url"
+		    iam      = "$url"
+		    kms      = "$url"
+		    sts      = "$url"
+		  }
+		}
+	END
+	cat >main.tf <<-'END'
+		data "aws_caller_identity" "me" {}
+		resource "aws_dynamodb_table" "guarded" {
+		  name         = "guarded"
+		  billing_mode = "PAY_PER_REQUEST"
+		  hash_key     = "pk"
+		  attribute {
+		    name = "pk"
+		    type = "S"
+		  }
+		}
+		resource "aws_dynamodb_resource_policy" "guests" {
+		  resource_arn = aws_dynamodb_table.guarded.arn
+		  policy = jsonencode({
+		    Version = "2012-10-17"
+		    Statement = [{
+		      Effect    = "Allow"
+		      Principal = { AWS = ["arn:aws:iam::${data.aws_caller_identity.me.account_id}:user/guest"] }
+		      Action    = ["dynamodb:Scan"]
+		      Resource  = [aws_dynamodb_table.guarded.arn]
+		    }]
+		  })
+		}
+		output "me" { value = data.aws_caller_identity.me.arn }
+	END
+	. ./terraform.sh
+	run -0 tf apply -auto-approve
+	assert_output --partial 'me = "arn:aws:sts::000000000000:assumed-role/deploy/ci"'
+	no_difference
+	(. ./guest.sh && post Scan '{"TableName":"guarded"}' --fail)
+	[ -n "${SOAK:-}" ] || return 0
+	run -0 tf destroy -auto-approve
+	assert_output --partial '2 destroyed'
+}
+
 @test "terraform: what ddb does not have is refused by name" {
 	soak_only
 	cat >main.tf <<-'END'
