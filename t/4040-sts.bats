@@ -129,6 +129,7 @@ get() { # [CURL-OPTION...]
 	as "$session" get --fail --interface 127.0.0.2
 	as "$(as "$ANN" assume)" get --fail --interface 127.0.0.2
 	as "$ANN" get --fail --interface 127.0.0.2
-	run -0 as "$ANN" get -H "x-ddb-source: 00000000000000000000ffff7f000002;plain;$AWS_ACCESS_KEY_ID;00"
-	assert_output --partial AccessDeniedException
+	run -0 as "$ANN" get
+	assert_output --partial 'user/ann is not authorized'
+	run -22 as "$ANN" get --fail -H "x-ddb-source: 00000000000000000000ffff7f000002;plain;$AWS_ACCESS_KEY_ID;00"
 }

@@ -92,6 +92,9 @@ enum result api_arn_table(struct bytes v, const char *op, struct api_arn_scope s
 
 enum result api_arn_resource(struct bytes v, const char *op, struct api_arn_scope scope, struct buf *text)
 {
+	const char *invalid = strstr(op, "ResourcePolicy") != NULL
+	                              ? DJSON_PREFIX "Invalid resource Arn: "
+	                              : "Invalid TableArn: Invalid ResourceArn provided as input ";
 	struct arn a;
 
 	if (!bytes_starts(v, BYTES_LIT("arn:")))
@@ -103,8 +106,7 @@ enum result api_arn_resource(struct bytes v, const char *op, struct api_arn_scop
 		return arn_error(text, RESULT_INVALID, DJSON_PREFIX "Provided Arn is not a DynamoDB resource arn: ", v,
 		                 "");
 	if (scope.region != NULL && (!bytes_is(a.region, scope.region) || !bytes_is(a.partition, "aws")))
-		return arn_error(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v,
-		                 "");
+		return arn_error(text, RESULT_INVALID, invalid, v, "");
 	if (memchr(table_name_in(&a).p, '/', table_name_in(&a).n) != NULL)
 		return arn_error(text, RESULT_INVALID,
 		                 DJSON_PREFIX
@@ -112,8 +114,7 @@ enum result api_arn_resource(struct bytes v, const char *op, struct api_arn_scop
 		                 "resource arn: ",
 		                 v, "");
 	if (!table_name_ok(table_name_in(&a)))
-		return arn_error(text, RESULT_INVALID, "Invalid TableArn: Invalid ResourceArn provided as input ", v,
-		                 "");
+		return arn_error(text, RESULT_INVALID, invalid, v, "");
 	return RESULT_OK;
 }
 

@@ -48,6 +48,10 @@ static struct iam_values values_of(void *arg, enum iam_key key, struct bytes tag
 		return value_of_tag(x->c->role->tags, x->c->role->ntags, tag);
 	case IAM_KEY_REQUEST_TAG:
 		return value_of_tag(session->tag, session->tags_n, tag);
+	case IAM_KEY_SOURCE_IP:
+		return (struct iam_values){ .v = &x->one[key],
+			                    .n = x->one[key].n > 0,
+			                    .undetermined = x->one[key].n == 0 };
 	case IAM_KEY_TAG_KEYS:
 		return (struct iam_values){ .v = x->tag_keys, .n = session->tags_n };
 	default:

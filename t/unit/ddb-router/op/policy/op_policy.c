@@ -5,6 +5,7 @@
 #include "t/unit/ddb-router/op/table/op_table_admin.h"
 
 #include "data/table_policy.h"
+#include "t/unit/ddb-router/sts/sts_fixture.h"
 
 #define DOCUMENT "{\\\"Statement\\\":{\\\"Effect\\\":\\\"Deny\\\",\\\"Principal\\\":\\\"*\\\",\\\"Action\\\":\\\"dynamodb:%s\\\",\\\"Resource\\\":\\\"*\\\"}}"
 #define STREAM(n) ARN "/stream/2020-01-01T00:00:00.00" #n
@@ -78,7 +79,43 @@ TEST(the_policies_of_a_table_and_its_streams_have_a_limit_together)
 	end(&f);
 }
 
-#define TESTS(X) X(a_revision_rises_even_if_the_clock_does_not) X(the_last_policy_takes_its_attribute_along) \
+/* The user may do anything, but the policy denies this action to all. */
+static void user_puts(struct fixture *f, const char *action, const char *more, int status, const char *text)
+{
+	char *body = mem_fmt("{\"ResourceArn\":\"" ARN "\",\"Policy\":\"" DOCUMENT "\"%s}", action, more);
+	struct http_req req;
+
+	client_asks(f, USER("admin"), &req, "DynamoDB_20120810.PutResourcePolicy", bytes_str(body));
+	serve();
+	CHECK_INT(req.status, status);
+	if (strstr(body_of(&req), text) == NULL)
+		CHECK_STR(body_of(&req), text);
+	done(&req);
+	uv_run(&f->loop, UV_RUN_NOWAIT);
+	free(body);
+}
+
+TEST(a_user_must_confirm_a_policy_that_locks_it_out_and_root_need_not)
+{
+	struct fixture f;
+	unsigned updates;
+
+	begin(&f);
+	alter("{\"Id\":7,\"Schema\":1}");
+	principals_set_seal(f.r.principals, &access_key);
+	user_put(&f, "admin", POLICY(MAY("Allow", "*", "*")));
+	user_puts(&f, "Scan", "", 200, "RevisionId");
+	updates = admin.updates;
+	user_puts(&f, "Put*", "", 400, "The new resource policy will not allow you to update the resource policy in the future.");
+	CHECK_INT(admin.updates, updates);
+	user_puts(&f, "Put*", ",\"ConfirmRemoveSelfResourceAccess\":true", 200, "RevisionId");
+	user_puts(&f, "Scan", "", 400, "with an explicit deny in a resource-based policy");
+	put(&f, ARN, "*", 0, 200, "RevisionId");
+	end(&f);
+}
+
+#define TESTS(X) X(a_user_must_confirm_a_policy_that_locks_it_out_and_root_need_not) \
+	X(a_revision_rises_even_if_the_clock_does_not) X(the_last_policy_takes_its_attribute_along) \
 	X(the_policies_of_a_table_and_its_streams_have_a_limit_together)
 
 CHECK_MAIN(TESTS(CHECK_ONE))
