@@ -86,7 +86,7 @@ bool auth_check_origin(struct api *a, struct http_req *http)
 
 /* --- where a request comes from ----------------------------------------------------------------------------------- */
 
-/* False if the request says that a peer has passed it on, but no peer vouches for it.  *out is the connection's then. */
+/* False if the request says that a peer has passed it on, but none vouches for it.  *out is the connection's then. */
 static bool find_source(const struct api *a, struct http_req *http, struct http_source *out)
 {
 	const struct httpmsg *m = http_msg(http);

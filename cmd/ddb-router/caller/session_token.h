@@ -3,7 +3,7 @@
  * are stored nowhere.
  *
  *   token   "ddb1", then in base64 the plain form, sealed (access_seal.h) with the session's key id as associated data
- *   plain   secret, role, role id, session name: bytes; expires u64; unchecked u8; origin's key id bytes, its check u64;
+ *   plain   secret, role, role id, session name: bytes; expires u64; unchecked u8; origin's key bytes, check u64;
  *           policy bytes; then to the end key and value of each tag, bytes
  *
  * `bytes` is a varint length and the bytes.  A router refuses a token of a later form, whose digit is not 1.

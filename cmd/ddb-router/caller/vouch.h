@@ -18,7 +18,7 @@
 
 /* Append the header's value. */
 void vouch_put(struct buf *out, const struct http_source *from, struct bytes authorization, const struct cred_key *key);
-/* False, and *out is unchanged, unless one of the keys has signed this value.  keys NULL: it need only be well-formed. */
+/* False, with *out unchanged, unless one of the keys has signed this value.  keys NULL: it need only be well-formed. */
 bool vouch_get(struct bytes value, struct bytes authorization, const struct cred *keys, struct http_source *out);
 
 #endif
