@@ -99,7 +99,7 @@ static bool add_action(struct iam_policy *p, struct iam_statement *st, struct ia
 		}
 	}
 	if (!any && is_of_service(v->text, BYTES_LIT("dynamodb:")))
-		iam_source_warn(s, v, "DynamoDB has no action %s; ddb-policy(5) lists the actions of operations",
+		iam_source_warn(s, v, "DynamoDB has no action %s; ddb-router(8) lists the actions of operations",
 		                iam_source_quote(s, v->text));
 	if (!of_dynamodb && p->kind == IAM_POLICY_RESOURCE && p->bad_action == NULL) {
 		p->bad_action_name = (const char *)iam_source_keep(s, bytes_str(iam_source_quote(s, v->text))).p;
