@@ -7,6 +7,11 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "audit/audit_file.h"
+#include "audit/audit_line.h"
+#include "base/clock.h"
+#include "base/log.h"
+
 #define PAGES_MAX 1000 /* of one reading; ACCESS_BYTES_MAX needs far fewer */
 #define CHANGE_TRIES_MAX 5
 
@@ -62,6 +67,32 @@ static struct bytes own_name(char out[ACCESS_BY_MAX + 1])
 	return bytes_str(out);
 }
 
+static void audit_change(const char *home, const struct access_change *change, const char *outcome)
+{
+	struct buf lines = { 0 };
+
+	for (const struct access_edit *e = change->edits; e < change->edits + change->n; e++) {
+		struct buf name = { 0 }, resources = { 0 };
+
+		buf_fmt(&name, "%s/%.*s", access_record_kind_name(e->kind), BYTES_ARG(e->name));
+		buf_lenbytes(&resources, buf_view(&name));
+		audit_line_put(&lines,
+		               &(struct audit_line){ .kind = AUDIT_CHANGE,
+		                                     .caller = change->by,
+		                                     .source = BYTES_LIT("command"),
+		                                     .operation = bytes_str(e->record.n > 0 ? "put" : "delete"),
+		                                     .resources = buf_view(&resources),
+		                                     .outcome = bytes_str(outcome) },
+		               clock_wall_us());
+		buf_fini(&name);
+		buf_fini(&resources);
+	}
+	if (lines.n > 0 && (audit_file_append(home, AUDIT_FILE_CHANGES, buf_view(&lines)) != 0 ||
+	                    audit_file_append(home, AUDIT_FILE_ALL, buf_view(&lines)) != 0))
+		log_warn("%s/log: %m; the audit log lacks this change, but `ddb events` will have it", home);
+	buf_fini(&lines);
+}
+
 enum result access_client_change(struct rpc *l, const struct cluster *c, const struct access_change *change,
                                  char why[ACCESS_WHY_MAX])
 {
@@ -79,6 +110,8 @@ enum result access_client_change(struct rpc *l, const struct cluster *c, const s
 	/* The token makes it safe to repeat a change whose outcome autoadmin does not know. */
 	for (unsigned tries = 0; tries < CHANGE_TRIES_MAX && (r == RESULT_UNKNOWN || r == RESULT_OVERLOADED); tries++)
 		r = rpc_admin_ask(l, c, ACCESS_VERB_CHANGE, BYTES_NONE, buf_view(&body), &answer, &m);
+	if (r == RESULT_OK || r == RESULT_UNKNOWN)
+		audit_change(rpc_home(l), &signed_change, r == RESULT_OK ? "ok" : "InternalServerError");
 	if (r != RESULT_OK)
 		explain(&m, why);
 	buf_fini(&body);

@@ -207,3 +207,8 @@ bool rpc_ask(struct rpc *l, const char *addr, unsigned type, struct bytes body, 
 		uv_run(&l->loop, UV_RUN_ONCE);
 	return a.came;
 }
+
+const char *rpc_home(const struct rpc *l)
+{
+	return l->home;
+}

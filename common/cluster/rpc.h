@@ -18,6 +18,7 @@
 struct rpc;
 
 struct rpc *rpc_open(const char *home, const struct cluster *c);
+const char *rpc_home(const struct rpc *l);
 void rpc_close(struct rpc *l);
 
 bool rpc_reaches(struct rpc *l, const char *addr); /* can a connection be made within a second? */
