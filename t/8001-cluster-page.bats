@@ -147,6 +147,20 @@ more_is_written() {
 	typed a 'ddb get meanwhile 1 --consistent'
 }
 
+# bats test_tags=long
+@test "ddb join: an address that the others cannot reach is reported" {
+	local token
+	token=$(typed a 'ddb init --addr 10.77.0.1 --zone a')
+	run -2 typed b "ddb join $token --zone b --addr localhost"
+	assert_output --partial 'a loopback address, which other machines cannot reach; try 10.77.0.2'
+	on b ip addr add 10.99.0.2/32 dev lo
+	run -4 typed b "ddb join $token --zone b --addr 10.99.0.2 --wait 5s"
+	assert_output --partial 'the cluster cannot reach it at tls:10.99.0.2:7001'
+	typed b 'ddb node remove --lost b'
+	wait_for test ! -s "$TEMP/b/.ddb/ddb.pid"
+	typed b "rm -r .ddb && ddb join $token --zone b"
+}
+
 is_refused() { # HOST
 	! typed "$1" '. ../key && ddb --endpoint http://127.0.0.1:8000 get notes 1' 2>"$TEMP/refusal" && grep -q UnrecognizedClient "$TEMP/refusal"
 }

@@ -145,6 +145,26 @@ is_whole() { # HOST
 	at b tables
 }
 
+# Send bytes to the port of host a with a key that it does not know, and print its answer.
+as_stranger() { # FORMAT
+	[ -f "$TEMP/stranger.pem" ] ||
+		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=x -keyout "$TEMP/stranger.key" -out "$TEMP/stranger.pem" 2>/dev/null
+	# shellcheck disable=SC2059
+	printf "$1" | { openssl s_client -quiet -connect "$NET.1:7000" -cert "$TEMP/stranger.pem" -key "$TEMP/stranger.key" 2>/dev/null || true; }
+}
+
+@test "hostd: a peer without a token learns nothing, and a first host alone is healthy" {
+	enrol a init
+	at a status
+	# A message of a later version; one that is too long; the question for the list of hosts.
+	assert_regex "$(as_stranger '\0\0\0\0\377\12' | tr -cd '[:print:]')" 'does not understand the request; use its version of ddb$'
+	assert_equal "$(as_stranger '\377\377\377\177\5\12' | wc -c)" 0
+	assert_equal "$(as_stranger '\0\0\0\0\7\12' | wc -c)" $((6 + 8 + 1))
+	run curl -sS "http://$NET.1:7000/"
+	assert_failure
+	enrol b join "$(at a token)" --no-wait
+}
+
 @test "join, token: another cluster is told apart" {
 	local token
 	token=$(enrol a init)

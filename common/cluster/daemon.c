@@ -369,6 +369,8 @@ bool daemon_spans_hosts(const char *home, const struct cluster *c)
 {
 	const struct cluster_addrs *kinds[] = { &c->memds, &c->autoadmin, &c->router, &c->gac };
 
+	if (c->hosts_n > 0)
+		return true;
 	for (size_t i = 0; i < c->nodes_n; i++)
 		if (!daemon_is_here(home, c->nodes[i].addr))
 			return true;

@@ -103,7 +103,7 @@ char *daemon_addr(const struct daemon *d, const char *addr);
  * that and returns false.  A host that is listed by its key looks nothing up: its certificate has its address.
  */
 bool daemon_is_here(const char *home, const char *addr);
-/* does the cluster have an address on another host? */
+/* Does the cluster have an address on another host?  One that lists its hosts may get one at any time, so it counts. */
 bool daemon_spans_hosts(const char *home, const struct cluster *c);
 /* Does a relay belong on this host?  One runs beside each router of a cluster with peers. */
 bool daemon_has_relay(const char *home, const struct cluster *c);

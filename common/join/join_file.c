@@ -55,7 +55,7 @@ static bool follow(const char *home, const uint8_t own[CLUSTER_KEY_BYTES], struc
 	} else if (cluster_host_with(c, own) == NULL) {
 		ok = join_file_mark_removed(home);
 	} else if (!bytes_eq(buf_view(&before), buf_view(&after))) {
-		log_info("the cluster file now has the catalogue's %zu host%s", c->hosts_n, c->hosts_n == 1 ? "" : "s");
+		log_info("updating the cluster file; it lists %zu host%s", c->hosts_n, c->hosts_n == 1 ? "" : "s");
 		ok = cluster_save(home, c) == 0;
 	}
 	buf_fini(&before);

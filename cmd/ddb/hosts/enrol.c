@@ -1,15 +1,10 @@
 #include "hosts/enrol.h"
 
-#include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "admin/cluster_state.h"
-#include "admin/members.h"
-#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -19,8 +14,6 @@
 #include "hosts/commands.h"
 #include "join/join_list.h"
 
-#define ZONES 3      /* for as many replicas */
-#define DOWN_MS 3000 /* a host that joins at the same time is up by then */
 #define TOKEN_VARIABLE "DDB_TOKEN"
 #define SECRET_VARIABLE "DDB_SECRET"
 
@@ -30,7 +23,7 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 {
 	const struct enrol *e = arg;
 	const struct cluster_host *self = host_cert_self(u->home, &u->cluster);
-	size_t missing = ZONES - cluster_replicas(&u->cluster);
+	size_t missing = ENROL_ZONES - cluster_replicas(&u->cluster);
 
 	if (self != NULL)
 		buf_fmt(out, "This is host %s in zone %s, at %s.\n", self->name, e->zone, self->addr);
@@ -109,92 +102,11 @@ static int prepare_home(struct enrol *e)
 	return code;
 }
 
-/* --- the wait for replicas */
-
-struct redundancy {
-	uint64_t replicas; /* the fewest that any partition has on nodes that are up */
-	uint64_t partitions, lacking;
-};
-
-static struct redundancy read_redundancy(const struct cluster_state *s)
-{
-	struct redundancy x = { 0 };
-	const struct member m[] = { { "replicas", .number = &x.replicas },
-		                    { "partitions", .number = &x.partitions },
-		                    { "short", .number = &x.lacking } };
-	struct json_read r;
-
-	json_read_init(&r, buf_view(&s->json), CLUSTER_STATE_DEPTH_MAX);
-	json_read_next(&r);
-	while (json_read_next(&r) == JSON_KEY) {
-		bool wanted = bytes_is(r.str, "redundancy");
-
-		if (json_read_next(&r) == JSON_OBJECT && wanted)
-			members_read_object(&r, m, ARRAY_LEN(m));
-		else
-			json_read_skip(&r);
-	}
-	json_read_fini(&r);
-	return x;
-}
-
-static const char *find_down(const struct cluster_state *s)
-{
-	for (size_t i = 0; i < s->nodes_n; i++)
-		if (!s->nodes[i].up)
-			return s->nodes[i].name;
-	return NULL;
-}
-
-/* True if the wait is over: the data has three replicas, or a host has been down since *all_up_ms. */
-static bool report_replicas(const struct cluster_state *s, uint64_t *all_up_ms)
-{
-	struct redundancy x = read_redundancy(s);
-	const char *down = find_down(s);
-
-	if (x.replicas == ZONES && x.lacking == 0) {
-		log_info("all data has three replicas");
-		return true;
-	}
-	if (down == NULL) {
-		*all_up_ms = clock_ms();
-	} else if (clock_ms() >= *all_up_ms + DOWN_MS) {
-		log_warn("host %s is down, so not all data has three replicas; if it will not come back, run `ddb node "
-		         "remove --lost %s`",
-		         down, down);
-		return true;
-	}
-	log_progress("copying: %" PRIu64 " of %" PRIu64 " partitions lack a replica (^C ends only this wait)",
-	             x.lacking, x.partitions);
-	return false;
-}
-
-static int await_replicas(const struct enrol *e, const struct cluster *c, uint64_t limit_ms)
-{
-	struct wait w = wait_begin(limit_ms, WAIT_PACE(100, 1000));
-	struct rpc *l = rpc_open(e->home, c);
-	uint64_t all_up_ms = clock_ms();
-	struct cluster_state s = { 0 };
-	int code;
-
-	while ((code = cluster_state_fetch(&s, l, c)) == 0 && !report_replicas(&s, &all_up_ms))
-		if (!wait_more(&w)) {
-			log_err("this host has joined, but replicas are still being copied; `ddb status` shows when "
-			        "that ends");
-			code = DDB_EXIT_INCOMPLETE;
-			break;
-		}
-	cluster_state_fini(&s);
-	rpc_close(l);
-	return code;
-}
-
 static int run(struct enrol *e)
 {
 	static const int stops[] = { SIGTERM, SIGINT, 0 };
-	uint64_t limit_ms = e->up.wait_ms != 0 ? e->up.wait_ms : WAIT_FOREVER;
+	uint64_t wait_ms = e->up.wait_ms; /* up_start puts in its default */
 	pid_t first = getpid();
-	struct cluster c = { 0 };
 	int code;
 
 	umask(077);
@@ -214,10 +126,8 @@ static int run(struct enrol *e)
 	if (code == 0)
 		code = up_start(&e->up, e->home, e->region);
 	/* The supervisor, too, returns from up_start, when the cluster has ended. */
-	if (code == 0 && !e->foreground && !e->no_wait && getpid() == first && cluster_load(e->home, &c) == 0 &&
-	    cluster_replicas(&c) == ZONES)
-		code = await_replicas(e, &c, limit_ms);
-	cluster_fini(&c);
+	if (code == 0 && !e->foreground && !e->no_wait && getpid() == first)
+		code = enrol_wait(e->home, wait_ms);
 	text_forget(&e->printed);
 	free(e->home);
 	return code;
@@ -346,7 +256,7 @@ int enrol_join_run(int argc, char **argv)
 		COMMON_OPTS(e, g),
 		OPT_STR(0, "token-file", "FILE", "read the token there (DDB_TOKEN)", &g.token_file),
 		OPT_STR(0, "via", "HOST,...", "ask these hosts, and not those in the token", &g.via),
-		OPT_FLAG(0, "no-wait", "do not wait until the data has three replicas", &e.no_wait),
+		OPT_FLAG(0, "no-wait", "return once this host serves, before the data has three replicas", &e.no_wait),
 		OPT_END,
 	};
 	const struct opt_usage usage = {

@@ -12,6 +12,8 @@
 #include "proto/msg.h"
 #include "up/up.h"
 
+#define ENROL_ZONES 3 /* for as many replicas */
+
 struct enrol {
 	/* from the options */
 	struct up up;
@@ -34,6 +36,7 @@ struct enrol {
 int enrol_home_found(struct enrol *e);                               /* make a new cluster of this one host */
 int enrol_home_enter(struct enrol *e, const struct msg_admitted *m); /* store what a host of the cluster has sent */
 int enrol_home_check(struct enrol *e, const struct cluster *c);      /* is it the host that the options describe? */
+bool enrol_home_is_loopback(const struct endpoint *host); /* as a machine's own name often is, in /etc/hosts */
 /* Wait until the name of host is known, and belongs to this machine.  all_free: its ports must be free, too. */
 int enrol_home_await_addr(struct enrol *e, const struct endpoint *host, bool all_free);
 
@@ -47,5 +50,13 @@ int enrol_home_await_addr(struct enrol *e, const struct endpoint *host, bool all
 int enrol_ask(struct enrol *e);
 /* The limit of a wait: --wait, else none in the foreground, else usual_ms.  Signals end it. */
 struct wait enrol_ask_wait(struct enrol *e, uint64_t usual_ms);
+
+/* --- enrol_wait.c */
+
+/*
+ * After the start: wait until the cluster reaches this host, and then until all data has three replicas, unless that
+ * cannot be now.  limit_ms: of --wait, or 0.
+ */
+int enrol_wait(const char *home, uint64_t limit_ms);
 
 #endif

@@ -142,22 +142,30 @@ static void exchange(struct attempt *a, struct join_link *l, const struct endpoi
 	free(addr);
 }
 
+static int check_given(const struct endpoint *given, const struct endpoint *routed)
+{
+	if (!enrol_home_is_loopback(given) || endpoint_is_loopback(routed->host))
+		return 0;
+	log_err("--addr %s: here that is a loopback address, which other machines cannot reach; try %s", given->host,
+	        routed->host);
+	return DDB_EXIT_USAGE;
+}
+
 /* Without --addr, this host's address is the one from which it reaches the cluster. */
 static void ask_host(struct attempt *a, const struct endpoint *host)
 {
-	struct endpoint self = a->e->addr;
-	bool routed = self.port == 0;
+	const struct endpoint *given = &a->e->addr;
+	struct endpoint routed = { .port = JOIN_LIST_PORT };
 	struct join_link l;
 	int code;
 
-	if (routed)
-		self.port = JOIN_LIST_PORT;
-	if (!join_link_dial(&l, a->tls, host) || (routed && !join_link_own_address(&l, self.host)))
+	if (!join_link_dial(&l, a->tls, host) || !join_link_own_address(&l, routed.host))
 		note(a, host, UNREACHED, 0, bytes_str(l.why));
-	else if (routed && (code = enrol_home_await_addr(a->e, &self, true)) != 0)
+	else if ((code = given->port == 0 ? enrol_home_await_addr(a->e, &routed, true) : check_given(given, &routed)) !=
+	         0)
 		end(a, code);
 	else
-		exchange(a, &l, host, &self);
+		exchange(a, &l, host, given->port == 0 ? &routed : given);
 	join_link_close(&l);
 }
 

@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -34,6 +35,18 @@ static int try_port(struct sockaddr_storage *addr, socklen_t n, int port)
 	if (fd >= 0)
 		close(fd);
 	return error;
+}
+
+bool enrol_home_is_loopback(const struct endpoint *host)
+{
+	char numeric[ENDPOINT_HOST_BYTES];
+	struct sockaddr_storage addr;
+	const char *why;
+	socklen_t n = join_link_resolve(host, &addr, &why);
+
+	return n > 0 &&
+	       getnameinfo((struct sockaddr *)&addr, n, numeric, sizeof numeric, NULL, 0, NI_NUMERICHOST) == 0 &&
+	       endpoint_is_loopback(numeric);
 }
 
 /* A container's name may be unknown at first, or still lead to its predecessor. */
@@ -117,6 +130,10 @@ int enrol_home_found(struct enrol *e)
 	struct buf hosts = { 0 };
 	int code = up_home_identify(&e->up);
 
+	if (!endpoint_is_loopback(e->addr.host) && enrol_home_is_loopback(&e->addr))
+		log_warn(
+			"--addr %s: here that name is a loopback address, so no other machine can join; see /etc/hosts",
+			e->addr.host);
 	c->level = FORMAT_LEVEL_HOSTS;
 	MSG_LIST_PUT(&hosts, host, &first, MSG_VERSION);
 	if (code == 0 && !(join_list_apply(buf_view(&hosts), c) && make_keys(e, c) && cluster_save(e->home, c) == 0))

@@ -76,7 +76,7 @@ struct up {
 	bool one_partition;       /* new tables get only one partition */
 	/* what is printed first when the cluster is ready; may be NULL */
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);
-	/* runs in a child process when the cluster answers, before it counts as ready; gives an exit code; may be NULL */
+	/* runs in a child when the cluster answers, before it counts as ready; gives an exit code; may be NULL */
 	int (*finish)(const struct up *u, const void *arg);
 	const void *greet_arg; /* for both */
 	const char *result;    /* if not NULL, only this goes to standard output, and the greeting to standard error */

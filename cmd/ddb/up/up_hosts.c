@@ -33,7 +33,7 @@ int up_hosts_find(struct up *u)
 		here += daemon_is_here(u->home, u->cluster.nodes[i].addr);
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		here += count_here(u, kinds[i]);
-	u->hosts = u->cluster.hosts_n > 0 || daemon_spans_hosts(u->home, &u->cluster);
+	u->hosts = daemon_spans_hosts(u->home, &u->cluster);
 	u->router = up_hosts_here(u, &u->cluster.router);
 	if (here > 0)
 		return 0;
@@ -75,7 +75,7 @@ int up_hosts_first_life(struct up *u, bool new_cluster)
 {
 	bool served = home_has(u->home, "started");
 
-	/* A host that joins has the list of hosts before its cluster file.  The first gets it from its own catalogue. */
+	/* A host that joins has the list of hosts before its cluster file; the first gets it only later. */
 	if (u->cluster.hosts_n > 0) {
 		u->first_life = !served && u->cluster.hosts_n == 1 && !home_has(u->home, JOIN_FILE_HOSTS);
 		return 0;

@@ -53,9 +53,13 @@ static void start(struct up *u, bool regions)
 	}
 }
 
+/* One host of the cluster is enough.  When its node is removed, the next takes over. */
 static void on_timer(uv_timer_t *t)
 {
-	start(t->data, false);
+	struct up *u = t->data;
+
+	if (u->cluster.nodes_n > 0 && daemon_is_here(u->home, u->cluster.nodes[0].addr))
+		start(u, false);
 }
 
 /* Peers come and go while the supervisor runs, so the file is read anew. */
@@ -74,8 +78,7 @@ void up_scrub_begin(struct up *u)
 
 	uv_timer_init(&u->loop, &u->scrub_timer);
 	u->scrub_timer.data = u;
-	/* One host of the cluster is enough. */
-	if (u->scrub_ms > 0 && u->cluster.nodes_n > 0 && daemon_is_here(u->home, u->cluster.nodes[0].addr))
+	if (u->scrub_ms > 0)
 		uv_timer_start(&u->scrub_timer, on_timer, period_ms, period_ms);
 }
 

@@ -1,0 +1,132 @@
+#include <inttypes.h>
+
+#include "admin/cluster_state.h"
+#include "admin/members.h"
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/host_cert.h"
+#include "hosts/enrol.h"
+#include "join/join_list.h"
+
+#define REACHED_MS 15000 /* for autoadmin to connect to this host's node */
+#define DOWN_MS 3000     /* a host that joins at the same time is up by then */
+
+struct redundancy {
+	uint64_t replicas; /* the fewest that any partition has on nodes that are up */
+	uint64_t partitions, lacking;
+};
+
+static struct redundancy read_redundancy(const struct cluster_state *s)
+{
+	struct redundancy x = { 0 };
+	const struct member m[] = { { "replicas", .number = &x.replicas },
+		                    { "partitions", .number = &x.partitions },
+		                    { "short", .number = &x.lacking } };
+	struct json_read r;
+
+	json_read_init(&r, buf_view(&s->json), CLUSTER_STATE_DEPTH_MAX);
+	json_read_next(&r);
+	while (json_read_next(&r) == JSON_KEY) {
+		bool wanted = bytes_is(r.str, "redundancy");
+
+		if (json_read_next(&r) == JSON_OBJECT && wanted)
+			members_read_object(&r, m, ARRAY_LEN(m));
+		else
+			json_read_skip(&r);
+	}
+	json_read_fini(&r);
+	return x;
+}
+
+static const char *find_down(const struct cluster_state *s)
+{
+	for (size_t i = 0; i < s->nodes_n; i++)
+		if (!s->nodes[i].up)
+			return s->nodes[i].name;
+	return NULL;
+}
+
+/* True if the wait is over: the data has three replicas, or a host has been down since *all_up_ms. */
+static bool report_replicas(const struct cluster_state *s, uint64_t *all_up_ms)
+{
+	struct redundancy x = read_redundancy(s);
+	const char *down = find_down(s);
+
+	if (x.replicas == ENROL_ZONES && x.lacking == 0) {
+		log_info("all data has three replicas");
+		return true;
+	}
+	if (down == NULL) {
+		*all_up_ms = clock_ms();
+	} else if (clock_ms() >= *all_up_ms + DOWN_MS) {
+		log_warn("host %s is down, so not all data has three replicas; if it will not come back, run `ddb node "
+		         "remove --lost %s`",
+		         down, down);
+		return true;
+	}
+	log_progress("copying: %" PRIu64 " of %" PRIu64 " partitions lack a replica (^C ends only this wait)",
+	             x.lacking, x.partitions);
+	return false;
+}
+
+static int await_replicas(struct rpc *l, const struct cluster *c, uint64_t limit_ms)
+{
+	struct wait w = wait_begin(limit_ms, WAIT_PACE(100, 1000));
+	uint64_t all_up_ms = clock_ms();
+	struct cluster_state s = { 0 };
+	int code;
+
+	while ((code = cluster_state_fetch(&s, l, c)) == 0 && !report_replicas(&s, &all_up_ms))
+		if (!wait_more(&w)) {
+			log_err("this host has joined, but replicas are still being copied; `ddb status` shows when "
+			        "that ends");
+			code = DDB_EXIT_INCOMPLETE;
+			break;
+		}
+	cluster_state_fini(&s);
+	return code;
+}
+
+static bool is_up(const struct cluster_state *s, const char *name)
+{
+	const struct cluster_state_node *n = cluster_state_node(s, name);
+
+	return n != NULL && n->up;
+}
+
+/* So far this host has made all connections.  A firewall or a wrong address shows only in the other direction. */
+static int await_reached(struct rpc *l, const struct cluster *c, const struct cluster_node *own, uint64_t limit_ms)
+{
+	struct wait w = wait_begin(limit_ms, WAIT_CLUSTER);
+	struct cluster_state s = { 0 };
+	int code;
+
+	while ((code = cluster_state_fetch(&s, l, c)) == 0 && !is_up(&s, own->name))
+		if (!wait_more(&w)) {
+			log_err("this host has joined and runs, but the cluster cannot reach it at %s; open its %d "
+			        "ports to "
+			        "the other hosts, or run `ddb node remove --lost %s` and join with another --addr",
+			        own->addr, JOIN_LIST_PORTS, own->name);
+			code = DDB_EXIT_UNAVAILABLE;
+			break;
+		}
+	cluster_state_fini(&s);
+	return code;
+}
+
+int enrol_wait(const char *home, uint64_t limit_ms)
+{
+	struct cluster c = { 0 };
+	const struct cluster_host *self = cluster_load(home, &c) == 0 ? host_cert_self(home, &c) : NULL;
+	const struct cluster_node *own = self != NULL ? cluster_node(&c, self->name) : NULL;
+	struct rpc *l = own != NULL && c.hosts_n > 1 ? rpc_open(home, &c) : NULL;
+	int code = l != NULL ? await_reached(l, &c, own, limit_ms != 0 ? limit_ms : REACHED_MS) : 0;
+
+	if (code == 0 && l != NULL && cluster_replicas(&c) == ENROL_ZONES)
+		code = await_replicas(l, &c, limit_ms != 0 ? limit_ms : WAIT_FOREVER);
+	rpc_close(l);
+	cluster_fini(&c);
+	return code;
+}
