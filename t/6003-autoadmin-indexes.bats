@@ -171,22 +171,18 @@ groups_are() { # N: on each node, the catalogue's included
 }
 
 # bats test_tags=long
-@test "indexes: with a zone down one cannot be made, and the table stays as it was" {
+@test "indexes: with a zone down one is made, and gets its third replica afterwards" {
 	expect_faults
 	cluster_start
 	create_plain tab >/dev/null
 	wait_for active tab
 	node_down b
-	ONCE=1 run -0 index tab late -o /dev/null
-	assert_output --partial Unavailable
-	index_is tab late ""
-	[ "$(status_of tab)" = ACTIVE ]
 	put tab 1
-	node_back
-	wait_for node_is b true
-	wait_for eval 'index tab late | grep -q CREATING'
+	index tab late >/dev/null
 	wait_for index_is tab late ACTIVE
 	wait_for knows tab late 1
+	node_back
+	wait_for groups_are 9
 }
 
 # bats test_tags=long
