@@ -40,6 +40,7 @@ lose_cluster() {
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before"
 	assert_line --partial 'recovered 2 users, 1 role and 0 keys'
 	assert_line --partial "left out 2 keys, for lack of the lost cluster's access.key"
+	assert_line --partial 'only logged what its policies refuse'
 	assert_equal "$(ddb role show deploy --json)" "$roles"
 	assert_equal "$(ddb policy mode)" log
 	ddb policy mode enforce
@@ -72,7 +73,9 @@ lose_cluster() {
 	truncate -s -1 "$(keyring)"
 	run -1 ddb-archive verify
 	assert_output --partial 'is damaged, so the users, roles and keys cannot be recovered'
+	ddb policy mode log
 	ddb-archive mend
+	ddb-archive push
 	ddb-archive verify
 	ddb-archive verify --checksums
 
@@ -82,5 +85,6 @@ lose_cluster() {
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive"
 	assert_line --partial 'user app is left out with its keys: this cluster has another of that name'
 	assert_line --partial 'recovered 1 user, 0 roles and 1 key'
+	assert_equal "$(ddb policy mode)" enforce
 	gets UnrecognizedClientException "$key"
 }

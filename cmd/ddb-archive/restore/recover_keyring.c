@@ -165,6 +165,11 @@ static int recover_record(struct recovering *r, struct bytes item)
 		keep_own(r, &record, own->item);
 		return 0;
 	}
+	/* The mode "log" would switch off the policies of this cluster's own users, too. */
+	if (record.kind == ACCESS_SETTING && access_set_count(r->here) > 0)
+		return 0;
+	if (record.kind == ACCESS_SETTING && bytes_is(record.value, ACCESS_MODE_LOG))
+		log_warn("the lost cluster only logged what its policies refuse; `ddb policy mode enforce` ends that");
 	if (record.kind == ACCESS_KEY)
 		return add_key(r, &record);
 	if (record.kind == ACCESS_ROLE)
