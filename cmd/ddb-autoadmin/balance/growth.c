@@ -6,9 +6,11 @@
 #include "balance/rebalance.h"
 #include "control/discovery.h"
 #include "control/groups.h"
+#include "env/peer.h"
 #include "nodes/nodes.h"
 
-#define ASK_MS 300 /* between two requests to join one group */
+#define JOINER_VERSION 7u /* an earlier node does not copy the change log of a group's only member */
+#define ASK_MS 300        /* between two requests to join one group */
 
 bool growth_is_under_way(const struct group_view *g)
 {
@@ -38,7 +40,8 @@ static bool may_join(const struct group_view *g, const struct aa_node *n, struct
 	for (uint32_t i = 0; i < got; i++)
 		if (strcmp(chosen[i]->zone, n->zone) == 0)
 			return false;
-	return node_can_take_replica(n) && group_view_in_zone(g, n->zone) == g->n &&
+	return node_can_take_replica(n) && peer_version(n->peer) >= JOINER_VERSION &&
+	       group_view_in_zone(g, n->zone) == g->n &&
 	       (growth_has_joiner(g, n) || n->load.replicas < NODE_GROUPS_MAX) &&
 	       (g->t != NULL || discovery_has_kept(n));
 }
