@@ -58,7 +58,7 @@ static bool ask_autoadmin(struct follower *f)
 	struct msg_admin_done m;
 	bool answered;
 
-	store_u64(version, f->version);
+	store_u64(version, home_has(f->h->home, JOIN_FILE_HOSTS) ? f->version : 0);
 	answered = rpc_admin_call(f->rpc, &f->cluster, &q, &answer, &m) == RESULT_OK;
 	if (answered && msg_get_host_list(m.body, &list, MSG_VERSION) &&
 	    join_file_update(f->h->home, f->h->key, m.body))

@@ -75,7 +75,8 @@ bool join_file_update(const char *home, const uint8_t own[CLUSTER_KEY_BYTES], st
 		return false;
 	join_file_read(home, &raw, &stored);
 	ok = list.n == 0 || is_well_formed(list, &news);
-	if (ok && list.n > 0 && news.version > stored.version && !bytes_eq(news.hosts, stored.hosts)) {
+	/* Also with the same hosts: a list between the two versions may have a host that was removed since. */
+	if (ok && list.n > 0 && news.version > stored.version) {
 		ok = join_file_write(home, list);
 		stored = news;
 	}
