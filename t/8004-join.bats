@@ -62,6 +62,8 @@ is_whole() { # HOST
 		run -2 at a init --addr "$addr" --zone a
 		assert_output --partial 'an address is HOST or HOST:PORT'
 	done
+	run -2 at a init --addr "$NET.1" --zone "$(printf 'z%.0s' {1..56})"
+	assert_output --partial 'a zone or a name has 1 to 55'
 	run -2 at a init --addr 192.0.2.77 --zone a
 	assert_output --partial '192.0.2.77: this machine has no such address'
 	run -2 enrol a init --new-cluster

@@ -12,6 +12,7 @@
 #include "cluster/home.h"
 #include "cluster/host_cert.h"
 #include "hosts/commands.h"
+#include "net/net.h"
 #include "join/join_list.h"
 
 #define TOKEN_VARIABLE "DDB_TOKEN"
@@ -179,12 +180,20 @@ static int read_token(struct enrol *e, const struct given *g)
 	return code;
 }
 
+/* A node greets as "node-" and its name, which may be its zone and a number of four digits. */
+#define NAME_BYTES_MAX (NET_NAME_MAX - (int)strlen("node-1000"))
+
+static bool is_host_name(const char *name)
+{
+	return cluster_is_name(name) && (int)strlen(name) <= NAME_BYTES_MAX;
+}
+
 static void check_host(struct enrol *e, const struct opt_usage *usage, const struct given *g)
 {
 	if (e->zone == NULL)
 		opt_fail(usage, "--zone is missing; hosts that may fail together, as those of one rack, share a zone");
-	if (!cluster_is_name(e->zone) || (e->name != NULL && !cluster_is_name(e->name)))
-		opt_fail(usage, "a zone or a name has 1 to 64 letters, digits and . - _");
+	if (!is_host_name(e->zone) || (e->name != NULL && !is_host_name(e->name)))
+		opt_fail(usage, "a zone or a name has 1 to %d letters, digits and . - _", NAME_BYTES_MAX);
 	if (e->is_init && g->addr == NULL)
 		opt_fail(usage, "--addr is missing: the address or name at which other hosts reach this one");
 	if (g->addr != NULL && !join_list_parse_addr(bytes_str(g->addr), &e->addr))
