@@ -68,6 +68,12 @@ static void on_later(uv_timer_t *t)
 	uv_close((uv_handle_t *)t, on_later_closed);
 }
 
+static inline const struct cred_key *find_key(void *keys, struct bytes id, struct bytes token)
+{
+	(void)token;
+	return cred_find(keys, id);
+}
+
 static void handle_verify(struct fixture *f, struct http_req *req)
 {
 	struct httpmsg *m = http_msg(req);
@@ -79,7 +85,7 @@ static void handle_verify(struct fixture *f, struct http_req *req)
 
 	sigv4_hash(m->body, hash);
 	r.body_hash = bytes_str(hash);
-	rc = sigv4_verify(f->sigv4, &r, f->keys, scope, time(NULL), &v);
+	rc = sigv4_verify(f->sigv4, &r, (struct sigv4_keys){ find_key, f->keys }, scope, time(NULL), &v);
 	http_answer(req, rc == SIGV4_OK ? 200 : 400, "text/plain", rc == SIGV4_OK ? v.key->id : bytes_str(v.message));
 }
 

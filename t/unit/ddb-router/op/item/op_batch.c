@@ -12,6 +12,7 @@
 #include "cmd/ddb-router/api/api_route.h"
 #include "cmd/ddb-router/api/api_validate.h"
 #include "cmd/ddb-router/route/call.h"
+#include "cmd/ddb-router/gate/gate.h"
 #include "cmd/ddb-router/op/item/op_batch.h"
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"
@@ -152,6 +153,12 @@ static struct route_table *named(struct bytes name)
 		if (bytes_eq(fake.table[i].table.name, name))
 			return &fake.table[i];
 	return NULL;
+}
+
+enum result gate_use(struct api_req *q, struct route_table *t)
+{
+	(void)q, (void)t;
+	return RESULT_OK;
 }
 
 struct route_table *route_hold(struct route_table *t)

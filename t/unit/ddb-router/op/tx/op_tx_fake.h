@@ -12,6 +12,7 @@
 #include "cmd/ddb-router/api/api_admin.h"
 #include "cmd/ddb-router/api/api_answer.h"
 #include "cmd/ddb-router/route/call.h"
+#include "cmd/ddb-router/gate/gate.h"
 #include "cmd/ddb-router/op/tx/op_tx.h"
 #include "expr/expr_eval.h"
 #include "t/unit/common/data/index_fixture.h"
@@ -173,6 +174,12 @@ static struct route_table *named(struct bytes name)
 		if (bytes_eq(fake.table[i].table.name, name))
 			return &fake.table[i];
 	return !fake.absent && bytes_is(name, LEDGER_TABLE) ? &fake.ledger : NULL;
+}
+
+enum result gate_use(struct api_req *q, struct route_table *t)
+{
+	(void)q, (void)t;
+	return RESULT_OK;
 }
 
 struct route_table *route_hold(struct route_table *t)
