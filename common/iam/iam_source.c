@@ -75,7 +75,9 @@ bool iam_source_init(struct iam_source *s, struct bytes text, struct iam_pool *p
 	s->root = read_node(s);
 	if (json_read_finish(&s->json))
 		return true;
-	iam_source_fail(s, &(struct iam_node){ .at = s->json.error_at }, "invalid JSON: %s", s->json.error);
+	iam_source_fail(s, &(struct iam_node){ .at = s->json.error_at }, "%s%s",
+	                bytes_starts(bytes_str(s->json.error), BYTES_LIT("invalid JSON")) ? "" : "invalid JSON: ",
+	                s->json.error);
 	return iam_source_service(s, IAM_SOURCE_DOCUMENT "This policy contains invalid Json");
 }
 

@@ -70,7 +70,8 @@ int document_read(const char *path, enum iam_policy_kind kind, struct buf *out)
 		log_err("%s: %s", document_name(path), error.message);
 		code = DDB_EXIT_USAGE;
 	} else if (iam_policy_warning(p) != NULL) {
-		log_warn("%s: %s", document_name(path), iam_policy_warning(p));
+		log_warn("warning: %s is accepted, but may not do what is meant: %s", document_name(path),
+		         iam_policy_warning(p));
 	}
 	iam_policy_free(p);
 	return code;
