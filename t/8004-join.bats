@@ -250,3 +250,16 @@ as_stranger() { # FORMAT
 	at a get notes 1 --consistent
 	refute grep -rqF "$DDB_SECRET" "$TEMP" /proc/"$(<"$TEMP/a/ddb.pid")"/environ
 }
+
+# bats test_tags=long
+@test "join: a table that is asked for just after the first host has died is created, and its client is told so" {
+	local token
+	token=$(enrol a init)
+	enrol b join "$token"
+	enrol c join "$token"
+	wait_for is_whole b
+	# shellcheck disable=SC2046
+	kill -9 $(<"$TEMP/a/ddb.pid") $(pgrep -P "$(<"$TEMP/a/ddb.pid")")
+	at b create more --key id
+	at c put more '{"id": "1"}'
+}

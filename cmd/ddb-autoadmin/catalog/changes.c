@@ -110,6 +110,12 @@ static bool zone_has_node_up(const struct aa *a, const char *zone)
 	return false;
 }
 
+/* A standby has seen the node die with the autoadmin that it replaces, and clients have waited for the lease. */
+static bool is_long_gone(const struct aa *a, const struct aa_node *n)
+{
+	return n->left_at != 0 && a->now >= n->left_at + ARRIVE_MS_MAX;
+}
+
 /*
  * This epoch has just begun, and no node of some zone has connected yet.  Or there are two zones, and no report says
  * yet whether the catalogue has a replica in both, as new tables then do.
@@ -118,9 +124,12 @@ static bool nodes_are_arriving(const struct aa *a)
 {
 	if (a->now >= a->lease->loaded_at + ARRIVE_MS_MAX)
 		return false;
-	for (size_t i = 0; i < a->nodes->n; i++)
-		if (a->nodes->v[i]->attempt != NODE_NEVER_JOINED && !zone_has_node_up(a, a->nodes->v[i]->zone))
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		const struct aa_node *n = a->nodes->v[i];
+
+		if (node_has_joined(n) && !is_long_gone(a, n) && !zone_has_node_up(a, n->zone))
 			return true;
+	}
 	return !replicas_exist(a, CATALOGUE_GROUP) && nodes_count_zones(a, node_has_joined, PARTITION_REPLICAS) == 2;
 }
 

@@ -85,6 +85,7 @@ struct aa_node {
 	} load;                           /* as of the last pass of balancing */
 	uint64_t healthy_at;              /* when it was last up with a working disk (log_replicas.c) */
 	uint64_t up_at;                   /* when it was last up, as far as this epoch knows (node_admin.c) */
+	uint64_t left_at;                 /* when its connection broke; 0: it is connected, or never was */
 	bool kept;                        /* the host was given it for the cluster file (discovery.c) */
 	bool marking;                     /* autoadmin's own change of `wanted` is on its way to the catalogue */
 };

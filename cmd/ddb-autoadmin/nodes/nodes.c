@@ -78,6 +78,7 @@ static void on_connection_changed(void *arg, bool up)
 	n->poll.list_version = 0;
 	n->level.sent = n->level.noted = 0;
 	n->poll.done_at = n->poll.clean_at = n->poll.took_ms = 0;
+	n->left_at = up ? 0 : n->a->now;
 	if (!up)
 		log_info("node %s is down", n->name);
 }
