@@ -1,4 +1,4 @@
-/* iam_canonical: prints a policy as GetResourcePolicy does: without blanks, in a fixed order, lists of one as strings. */
+/* iam_canonical: prints a policy as GetResourcePolicy does: no blanks, a fixed order, lists of one as strings. */
 #ifndef COMMON_IAM_IAM_CANONICAL_H
 #define COMMON_IAM_IAM_CANONICAL_H
 

@@ -1,5 +1,5 @@
 /*
- * iam_source: a policy's text while it is compiled: its JSON as a tree, the place for errors, and memory for the result.
+ * iam_source: a policy's text while it is compiled: its JSON as a tree, the place for errors, and the result's memory.
  * A tree, because members come in any order, and Version changes the meaning of Statement.
  */
 #ifndef COMMON_IAM_IAM_SOURCE_H

@@ -17,8 +17,8 @@ void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *as
 void events_record_deploy(const char *home, const struct cluster *c, const char *process, const char *dir);
 
 struct events_line {
-	struct bytes json;   /* a view */
-	uint64_t number, us; /* us: when, since 1970 */
+	struct bytes json;      /* a view */
+	uint64_t number, us;    /* us: when, since 1970 */
 	char *kind, *text, *by; /* by may be NULL */
 };
 

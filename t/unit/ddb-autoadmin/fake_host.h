@@ -64,7 +64,7 @@ static inline void fake_keep_reply(void *ctx, uint64_t conn, uint64_t rid, unsig
 	CHECK(type == MSG_admin_done && msg_get_admin_done(body, &m, MSG_VERSION));
 	h->result = m.result;
 	h->more = m.more;
-	snprintf(h->why, sizeof h->why, "%.*s", BYTES_ARG(m.text));
+	snprintf(h->why, sizeof h->why, "%.*s", (int)m.text.n, (const char *)m.text.p);
 	buf_clear(&h->body);
 	buf_bytes(&h->body, m.body);
 	h->sent++;

@@ -11,30 +11,11 @@
 #include "base/prng.h"
 #include "base/mem.h"
 #include "seed.h"
+#include "sigv4_fixture.h"
 
 #define EMPTY_HASH "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 #define S3_SECRET "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"
 #define S3_NOW 1369353600                                /* 20130524T000000Z */
-#define NOW 1709251199                                   /* 20240229T235959Z */
-
-static struct bytes B(const char *s)
-{
-	return bytes_str(s);
-}
-
-/* Name, value pairs up to a NULL. */
-static size_t headers(struct httpmsg_header *h, ...)
-{
-	size_t n = 0;
-	const char *name;
-	va_list ap;
-
-	va_start(ap, h);
-	while ((name = va_arg(ap, const char *)) != NULL)
-		h[n++] = (struct httpmsg_header){ B(name), B(va_arg(ap, const char *)) };
-	va_end(ap);
-	return n;
-}
 
 /* The signature that sigv4_sign gives, as its last 64 digits. */
 static const char *signature(struct sigv4 *s, const struct sigv4_req *r, const char *id, const char *secret,
@@ -177,81 +158,6 @@ TEST(dates)
 }
 
 /* --- verifying ---------------------------------------------------------------------------------------------------- */
-
-static const struct cred_key *find_key(void *keys, struct bytes id, struct bytes token)
-{
-	(void)token;
-	return cred_find(keys, id);
-}
-
-static struct cred *keys_of(const char *text)
-{
-	char path[] = "/tmp/ddb-sigv4-XXXXXX", error[CRED_ERROR_MAX] = "";
-	int fd = mkstemp(path);
-	struct cred *c;
-
-	CHECK(write(fd, text, strlen(text)) == (ssize_t)strlen(text));
-	close(fd);
-	c = cred_open(path, true, error);
-	CHECK_STR(error, "");
-	unlink(path);
-	return c;
-}
-
-#define KEYS "[default]\naws_access_key_id = AKIAEXAMPLE\naws_secret_access_key = secret/one\n" \
-             "[other]\naws_access_key_id = AKIAOTHER\naws_secret_access_key = secret/two\n" \
-             "[brief]\naws_access_key_id = ASIABRIEF\naws_secret_access_key = secret/six\naws_session_token = token/one\n"
-#define BODY "{\"TableName\":\"t\"}"
-
-/* A signed request whose parts a test may spoil. */
-struct fixture {
-	struct sigv4 *s;
-	struct cred *keys;
-	struct httpmsg_header h[10];
-	struct sigv4_req r;
-	struct sigv4_scope scope;
-	struct buf auth;
-	char hash[SIGV4_HASH_BYTES], date[SIGV4_DATE_BYTES];
-	struct sigv4_verdict v;
-};
-
-static void resign(struct fixture *f, const char *id, const char *secret, int64_t now_s)
-{
-	struct cred_key key = { .id = B(id), .secret = B(secret) };
-
-	sigv4_date(now_s, f->date);
-	f->r.headers_n = headers(f->h, "Host", "localhost:8000", "X-Amz-Date", f->date, "X-Amz-Target",
-	                         "DynamoDB_20120810.DescribeTable", "Content-Type", "application/x-amz-json-1.0", NULL);
-	buf_clear(&f->auth);
-	sigv4_sign(f->s, &f->r, &key, f->scope, now_s, &f->auth);
-	f->h[f->r.headers_n++] = (struct httpmsg_header){ BYTES_LIT("Authorization"), buf_view(&f->auth) };
-}
-
-static void setup(struct fixture *f)
-{
-	memset(f, 0, sizeof *f);
-	f->s = sigv4_new();
-	f->keys = keys_of(KEYS);
-	f->r.method = B("POST");
-	f->r.path = B("/");
-	f->r.headers = f->h;
-	f->scope = (struct sigv4_scope){ B("us-east-1"), B("dynamodb") };
-	sigv4_hash(B(BODY), f->hash);
-	f->r.body_hash = B(f->hash);
-	resign(f, "AKIAEXAMPLE", "secret/one", NOW);
-}
-
-static void teardown(struct fixture *f)
-{
-	buf_fini(&f->auth);
-	cred_free(f->keys);
-	sigv4_free(f->s);
-}
-
-static enum sigv4_result verify(struct fixture *f, int64_t now_s)
-{
-	return sigv4_verify(f->s, &f->r, (struct sigv4_keys){ find_key, f->keys }, f->scope, now_s, &f->v);
-}
 
 static enum sigv4_result verify_auth(struct fixture *f, const char *auth)
 {
@@ -735,58 +641,6 @@ TEST(the_region_of_unchecked_requests)
 	}
 }
 
-TEST(the_key_of_unchecked_requests)
-{
-	static const struct {
-		const char *auth, *query, *id;
-	} cases[] = {
-		{ "AWS4-HMAC-SHA256 Credential=AKIA1/20010101/eu-west-1/dynamodb/aws4_request, Signature=00", "", "AKIA1" },
-		{ "", "X-Amz-Credential=a.b%2F20010101%2Fus-east-2%2Fdynamodb%2Faws4_request", "a.b" },
-		{ "Credential=a", "", "" }, { "Credential=/b/c/d", "", "" }, { "Credential=a\"b/c/d/e", "", "" }, { "", "", "" },
-	};
-
-	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-		struct httpmsg_header h = { B("Authorization"), B(cases[i].auth) };
-		struct sigv4_req r = { .query = B(cases[i].query), .headers = &h, .headers_n = h.value.n > 0 };
-
-		CHECK(bytes_is(sigv4_credential(&r).id, cases[i].id));
-	}
-}
-
-TEST(a_key_that_comes_back_with_another_secret)
-{
-	struct fixture f;
-
-	setup(&f);
-	for (int round = 0; round < 4; round++) {
-		cred_free(f.keys);
-		f.keys = cred_of((struct cred_key){ .id = B("AKIA1"), .secret = B(round % 2 ? "odd" : "even") });
-		resign(&f, "AKIA1", round % 2 ? "even" : "odd", NOW);
-		CHECK_INT(verify(&f, NOW), SIGV4_MISMATCH);
-		resign(&f, "AKIA1", round % 2 ? "odd" : "even", NOW);
-		CHECK_INT(verify(&f, NOW), SIGV4_OK);
-	}
-	teardown(&f);
-}
-
-TEST(more_signing_keys_than_the_cache_holds)
-{
-	struct fixture f;
-
-	setup(&f);
-	cred_free(f.keys);
-	f.keys = cred_of((struct cred_key){ .id = B("AKIA1"), .secret = B("secret") });
-	for (int i = 0; i < SIGV4_SIGNING_KEYS_MAX + 20; i++) {
-		char region[16];
-
-		snprintf(region, sizeof region, "r-%d", i % (SIGV4_SIGNING_KEYS_MAX + 10));
-		f.scope.region = B(region);
-		resign(&f, "AKIA1", "secret", NOW);
-		CHECK_INT(verify(&f, NOW), SIGV4_OK);
-	}
-	teardown(&f);
-}
-
 TEST(many_keys_and_regions)
 {
 	struct buf text = { 0 };
@@ -850,7 +704,6 @@ int main(int argc, char **argv)
 	X(a_session_token_belongs_to_its_key) X(scope_must_be_ours) X(malformed_headers_are_refused)
 	X(scope_text_is_checked_part_by_part)
 	X(signed_headers_are_strict) X(dates_are_strict) X(long_headers_are_refused) X(messages_are_printable)
-	X(no_mutant_passes) X(many_keys_and_regions) X(the_region_of_unchecked_requests) X(the_key_of_unchecked_requests) \
-	X(a_key_that_comes_back_with_another_secret) X(more_signing_keys_than_the_cache_holds)
+	X(no_mutant_passes) X(many_keys_and_regions) X(the_region_of_unchecked_requests)
 	return check_failures > 0;
 }
