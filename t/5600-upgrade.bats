@@ -201,7 +201,7 @@ commit_timestamps() {
 	assert_equal "$(commit_timestamps)" 1
 	level '.level == 6'
 	exec {lock}<&-
-	wait_for grep -qx 'format 7' "$DDB_HOME/cluster"
+	wait_for grep -qx 'format 6' "$DDB_HOME/cluster"
 }
 
 @test "upgrade: it is not finished while a process does not answer" {
