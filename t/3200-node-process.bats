@@ -26,9 +26,9 @@ make_newer() { # SEGMENT
 	for pid in $(node_pids); do
 		assert_equal "$(find "/proc/$pid/task" -mindepth 1 -maxdepth 1 | wc -l)" 3
 	done
-	# All others are one loop.
-	for name in memds autoadmin router; do
-		assert_equal "$(find "/proc/$(pgrep -f "ddb-$name --home $DDB_HOME ")/task" -mindepth 1 -maxdepth 1 | wc -l)" 1
+	# All others are one loop, but the router's audit log has a thread that waits for the disk.
+	for name in memds:1 autoadmin:1 router:2; do
+		assert_equal "$(find "/proc/$(pgrep -f "ddb-${name%:*} --home $DDB_HOME ")/task" -mindepth 1 -maxdepth 1 | wc -l)" "${name#*:}"
 	done
 }
 

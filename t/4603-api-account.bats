@@ -27,7 +27,7 @@ ID=123456789012
 		"BillingMode": "PAY_PER_REQUEST", "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
 		"KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}]}}}}
 	END
-	run -0 ddb create "$TEMP/template.json"
+	run -0 ddb create --all "$TEMP/template.json"
 	wait_for active of-$ID
 
 	cluster_stop
