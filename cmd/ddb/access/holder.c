@@ -235,7 +235,7 @@ static const struct verb verbs[] = {
 	{ "create", "NAME", 1, 1, "read write policy tag trust trust-policy max-session", create },
 	{ "update", "NAME", 1, 1, "tag untag trust trust-policy max-session", update },
 	{ "remove", "NAME", 1, 1, "", remove_holder },
-	{ NULL },
+	{ 0 },
 };
 
 /* clang-format off */

@@ -340,7 +340,7 @@ static const struct verb verbs[] = {
 	{ "import", "at most one FILE; secrets are never operands", 0, 1, "user section read write policy tag replace",
 	  import },
 	{ "new-seal", "no operands", 0, 0, "", new_seal },
-	{ NULL },
+	{ 0 },
 };
 
 int keys_run(int argc, char **argv)

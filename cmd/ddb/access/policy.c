@@ -290,7 +290,7 @@ static const struct verb verbs[] = {
 	{ "remove", "HOLDER [NAME]", 1, 2, "", remove_policy },
 	{ "check", "CALLER ACTION [RESOURCE]", 1, 3, "policy index key attribute context json", check },
 	{ "mode", "enforce, log or nothing", 0, 1, "", mode },
-	{ NULL },
+	{ 0 },
 };
 
 int policy_run(int argc, char **argv)
