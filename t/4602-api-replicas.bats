@@ -232,7 +232,7 @@ following regions: [$HERE, $THERE"
 	run -254 awscli sts get-session-token
 	assert_output --partial '(InvalidAction)'
 	sts() { # ID:SECRET
-		curl -sS --aws-sigv4 aws:amz:us-east-1:sts --user "$1" -w '%{http_code}' -d Action=GetCallerIdentity "http://127.0.0.1:$DDB_PORT/"
+		curl -sS --aws-sigv4 "aws:amz:$HERE:sts" --user "$1" -w '%{http_code}' -d Action=GetCallerIdentity "http://127.0.0.1:$DDB_PORT/"
 	}
 	run -0 sts "$AWS_ACCESS_KEY_ID:wrong"
 	assert_output --regexp '<Code>SignatureDoesNotMatch</Code>.*403$'
