@@ -297,15 +297,16 @@ in_service() { # SERVICE up | health | exec COMMAND...
 	on "${HOST_OF[$1]}" "$DDB_ROOT/t/tools/container" "$project/compose.yaml" "$@"
 }
 
-# In place, because the containers have the file mounted.
+# In place, because the containers have the file mounted; and in one write of one length, because they may be reading it.
 publish_names() {
-	local service
-	{
+	local service names
+	names=$(
 		echo '127.0.0.1 localhost'
 		for service in "${!HOST_OF[@]}"; do
 			echo "10.77.0.${HOST_NUMBER[${HOST_OF[$service]}]} ${NAME_OF[$service]:-$service}"
 		done
-	} >"$project/names"
+	)
+	printf '%s\n%*s\n' "$names" $((1000 - ${#names})) '' | dd of="$project/names" bs=1002 iflag=fullblock conv=notrunc status=none
 }
 
 # A new container, at the address of this host.
