@@ -188,6 +188,9 @@ in_shell() { # SHELL TEXT
 			ddb "$c" --help </dev/null || :
 		done | grep -oE -- '(^|[ ,])--[a-z0-9-]+' | grep -oE -- '--.*' | sort -u >"$TEMP/help"
 		grep -oE -- '--[a-z0-9-]+' "$TEMP/text" | sort -u >"$TEMP/page"
+		if [[ $name =~ ^(init|join).1$ ]]; then          # they also take the options of ddb up, and their pages name some
+			ddb up --help | grep -oE -- '--[a-z0-9-]+' | grep -xFf - "$TEMP/page" | sort -u -o "$TEMP/help" "$TEMP/help" -
+		fi
 		# --help and --version are described once, for all programs; --endpoint-url is the AWS CLI's.
 		run -0 diff <(grep -vxE -- '--(help|version)' "$TEMP/help") <(grep -vxE -- '--(help|version|endpoint-url)' "$TEMP/page")
 	done
