@@ -36,7 +36,7 @@ static int open_file(int dir, const char *name, struct stat *st)
 	return -1;
 }
 
-/* Whoever gets the lock, and finds the file still under its name, rotates it.  The others go on appending to it. */
+/* Whoever gets the lock alone, and finds the file still under its name, rotates it.  The others append to it. */
 static void rotate(int dir, const char *name, int fd, const struct stat *st)
 {
 	char older[NAME_MAX + 1], newer[NAME_MAX + 1];
@@ -51,19 +51,31 @@ static void rotate(int dir, const char *name, int fd, const struct stat *st)
 	}
 }
 
-/* A crash may have torn the last line.  If another process is in the middle of its write, an empty line results. */
-static bool is_torn(int fd, off_t size)
+static bool ends_mid_line(int fd)
 {
+	struct stat st;
 	char last;
 
-	return size > 0 && pread(fd, &last, 1, size - 1) == 1 && last != '\n';
+	return fstat(fd, &st) == 0 && st.st_size > 0 && pread(fd, &last, 1, st.st_size - 1) == 1 && last != '\n';
+}
+
+/*
+ * A crash may have torn the last line.  The file looks the same in the middle of another process's write, so writers
+ * share a lock, and only one who gets it alone believes what it sees.  The lock lasts until the file is closed.
+ */
+static bool lock_and_find_torn(int fd)
+{
+	if (ends_mid_line(fd) && flock(fd, LOCK_EX | LOCK_NB) == 0)
+		return ends_mid_line(fd);
+	flock(fd, LOCK_SH);
+	return false;
 }
 
 /* One system call, so that the lines of two processes never mix.  On a full disk a part is taken back. */
-static int append(int fd, off_t size, struct bytes lines)
+static int append(int fd, struct bytes lines)
 {
 	char newline = '\n';
-	struct iovec parts[] = { { &newline, is_torn(fd, size) }, { (void *)lines.p, lines.n } };
+	struct iovec parts[] = { { &newline, lock_and_find_torn(fd) }, { (void *)lines.p, lines.n } };
 	ssize_t n = writev(fd, parts, ARRAY_LEN(parts));
 	struct stat st;
 
@@ -92,7 +104,7 @@ int audit_file_append(const char *home, const char *name, struct bytes lines)
 		fd = open_file(dir, name, &st);
 	}
 	if (fd >= 0)
-		rc = append(fd, st.st_size, lines);
+		rc = append(fd, lines);
 	close_quietly(fd);
 	close_quietly(dir);
 	free(path);
