@@ -27,27 +27,33 @@ static void close_keeping_errno(int fd)
 	errno = error;
 }
 
-int file_read(const char *path, struct buf *out)
+int file_read_fd(int fd, struct buf *out)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = -1;
+	ssize_t n;
 
-	if (fd < 0)
-		return -1;
 	do {
 		uint8_t *room = buf_room(out, PIECE_BYTES);
 
 		if (room == NULL) {
 			errno = EFBIG;
-			n = -1;
-			break;
+			return -1;
 		}
 		n = read(fd, room, PIECE_BYTES);
 		if (n > 0)
 			out->n += (size_t)n;
 	} while (n > 0 || (n < 0 && errno == EINTR));
-	close_keeping_errno(fd);
 	return n == 0 ? 0 : -1;
+}
+
+int file_read(const char *path, struct buf *out)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
+
+	if (fd < 0)
+		return -1;
+	rc = file_read_fd(fd, out);
+	close_keeping_errno(fd);
+	return rc;
 }
 
 int file_read_text(const char *path, struct buf *out)

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 
 int file_read(const char *path, struct buf *out); /* appends to out.  EFBIG: the file is larger than out may become */
+int file_read_fd(int fd, struct buf *out);        /* the same, to the end of an open file, a pipe or a socket */
 int file_read_text(const char *path, struct buf *out); /* a file that people edit, into an empty out; see text_decode */
 
 int file_write_all(int fd, struct bytes data); /* goes on after short writes and EINTR */

@@ -1,16 +1,14 @@
 #include "access/document.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/text.h"
 
 #define INDENT 2
-#define PIECE_BYTES ((size_t)64 << 10)
 #define POLICY_FILE_BYTES_MAX ((size_t)1 << 20) /* iam_policy has the exact limit */
 
 /* --- reading */
@@ -20,36 +18,22 @@ const char *document_name(const char *path)
 	return strcmp(path, "-") == 0 ? "standard input" : path;
 }
 
-/* Stops when it has more than bytes_max.  Unlike file_read it takes a descriptor, which may be a socket. */
-static int read_all(int fd, size_t bytes_max, struct buf *out)
-{
-	ssize_t n;
-
-	buf_init(out, 2 * bytes_max); /* UTF-16 may grow when it is decoded */
-	do {
-		n = read(fd, buf_room(out, PIECE_BYTES), PIECE_BYTES);
-		if (n > 0)
-			out->n += (size_t)n;
-	} while (out->n <= bytes_max && (n > 0 || (n < 0 && errno == EINTR)));
-	return n < 0 ? -1 : 0;
-}
-
 int document_read_text(const char *path, size_t bytes_max, struct buf *out)
 {
-	int fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
-	int code = DDB_EXIT_USAGE;
+	int rc;
 
-	if (fd < 0 || read_all(fd, bytes_max, out) != 0) {
-		log_err("%s: %m", document_name(path));
-	} else if (out->n > bytes_max) {
+	buf_init(out, 2 * bytes_max); /* UTF-16 may grow when it is decoded */
+	rc = strcmp(path, "-") == 0 ? file_read_fd(STDIN_FILENO, out) : file_read(path, out);
+	if (out->n > bytes_max) {
 		log_err("%s has more than %zu MB; is it the right file?", document_name(path), bytes_max >> 20);
-	} else {
-		text_decode(out);
-		code = 0;
+		return DDB_EXIT_USAGE;
 	}
-	if (fd >= 0)
-		close(fd);
-	return code;
+	if (rc != 0) {
+		log_err("%s: %m", document_name(path));
+		return DDB_EXIT_USAGE;
+	}
+	text_decode(out);
+	return 0;
 }
 
 int document_read(const char *path, enum iam_policy_kind kind, struct buf *out)
