@@ -109,21 +109,6 @@ static enum result check_edit(const struct access_change *c, const struct access
 
 /* --- the change against the catalogue ----------------------------------------------------------------------------- */
 
-static enum result check_level(struct aa *a, struct buf *why)
-{
-	if (level_may(a, FORMAT_LEVEL_ACCESS))
-		return RESULT_OK;
-	if (level_reach(a) >= FORMAT_LEVEL_ACCESS) {
-		buf_str(why, "the format level is being raised; try again");
-		return RESULT_UNAVAILABLE;
-	}
-	buf_fmt(why,
-	        "users, roles and keys need format level %u, and the cluster is at level %u; when every host has this "
-	        "version, run `ddb upgrade finish`",
-	        FORMAT_LEVEL_ACCESS, a->level->current);
-	return RESULT_NOT_SUPPORTED;
-}
-
 static enum result check_versions(struct aa *a, const struct access_change *c, struct buf *why)
 {
 	for (const struct access_edit *e = c->edits; e < c->edits + c->n; e++) {
@@ -214,7 +199,7 @@ static enum result check_against_catalogue(struct aa *a, const struct access_cha
 		check_owners,
 		check_room,
 	};
-	enum result r = check_level(a, why);
+	enum result r = level_need(a, FORMAT_LEVEL_ACCESS, "users, roles and keys", why);
 
 	for (size_t i = 0; i < ARRAY_LEN(checks) && r == RESULT_OK; i++)
 		r = checks[i](a, c, why);

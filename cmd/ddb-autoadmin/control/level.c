@@ -173,6 +173,22 @@ bool level_may(struct aa *a, unsigned level)
 	return false;
 }
 
+enum result level_need(struct aa *a, unsigned level, const char *feature, struct buf *why)
+{
+	if (level_may(a, level))
+		return RESULT_OK;
+	if (level_reach(a) >= level) {
+		buf_fmt(why, "%s need format level %u, to which the cluster is rising; try again in a moment", feature,
+		        level);
+		return RESULT_UNAVAILABLE;
+	}
+	buf_fmt(why,
+	        "%s need format level %u, and the cluster is at level %u; when every host has this version, run "
+	        "`ddb upgrade finish`",
+	        feature, level, a->level->current);
+	return RESULT_NOT_SUPPORTED;
+}
+
 /* --- telling the nodes -------------------------------------------------------------------------------------------- */
 
 static void on_level_noted(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)

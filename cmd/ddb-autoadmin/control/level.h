@@ -25,6 +25,8 @@ void level_clear(struct aa *a);
  * question starts that, and the answer is true a moment later.  A node may write them only once it has noted the level.
  */
 bool level_may(struct aa *a, unsigned level);
+/* level_may for a request.  A refusal appends a text to why that begins with `feature`, a plural. */
+enum result level_need(struct aa *a, unsigned level, const char *feature, struct buf *why);
 unsigned level_reach(const struct aa *a);         /* the level, or the higher one to which level_may would raise it */
 void level_tell(struct aa *a, struct aa_node *n); /* unless n, which is up, has been told */
 /* The body is an item: Level N; with Automatic 1, a cluster that an earlier version has made refuses. */
