@@ -3,6 +3,7 @@
 #include "api/auth.h"
 #include "audit/audit.h"
 #include "base/mem.h"
+#include "data/table.h"
 
 #define UNKNOWN_KEY_SHOWN_MAX 20 /* the length of an access key id; a secret in its place is twice as long */
 
@@ -58,9 +59,12 @@ static void add_resource(struct api_req *q, struct bytes name, struct bytes inde
 	struct buf arn = { 0 };
 	bool known = false;
 
-	if (!bytes_starts(name, BYTES_LIT("arn:")))
-		buf_fmt(&arn, "arn:aws:dynamodb:%s:%s:table/", q->region, q->r->account);
-	buf_put(&arn, name.p, name.n <= AUDIT_LINE_TEXT_MAX ? name.n : AUDIT_LINE_TEXT_MAX + 1);
+	if (name.n > AUDIT_LINE_TEXT_MAX)
+		name.n = AUDIT_LINE_TEXT_MAX + 1; /* still too long, so the line marks the cut */
+	if (bytes_starts(name, BYTES_LIT("arn:")))
+		buf_bytes(&arn, name);
+	else
+		table_arn(&arn, q->region, q->r->account, name);
 	if (index.n > 0 && index.n <= AUDIT_LINE_TEXT_MAX)
 		buf_fmt(&arn, "/index/%.*s", BYTES_ARG(index));
 	for (struct cur c = cur_of(buf_view(&q->audited)); cur_rest(&c).n > 0 && !known;)

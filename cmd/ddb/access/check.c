@@ -225,6 +225,16 @@ static bool is_of_stream(enum iam_action action)
 	return action == IAM_DESCRIBE_STREAM || action == IAM_GET_RECORDS || action == IAM_GET_SHARD_ITERATOR;
 }
 
+/* path: what follows "table/". */
+static const char *arn_of_table(struct check *c, const char *path)
+{
+	struct buf arn = { 0 };
+
+	table_arn(&arn, c->region, c->account, bytes_str(path));
+	buf_u8(&arn, 0);
+	return keep(c, (char *)arn.p);
+}
+
 /* NULL if the word names no resource of the action. */
 static const char *make_arn(struct check *c, const char *word)
 {
@@ -242,11 +252,10 @@ static const char *make_arn(struct check *c, const char *word)
 	if (is_of_sts(action))
 		return KEEP_FMT(c, "arn:aws:iam::%s:%s%s", c->account, is_role ? "" : "role/", word);
 	if (bytes_starts(bytes_str(word), BYTES_LIT("table/")))
-		return KEEP_FMT(c, "arn:aws:dynamodb:%s:%s:%s", c->region, c->account, word);
+		return arn_of_table(c, word + strlen("table/"));
 	if (!table_name_ok(bytes_str(word)) || is_of_stream(action))
 		return NULL;
-	return KEEP_FMT(c, "arn:aws:dynamodb:%s:%s:table/%s%s", c->region, c->account, word,
-	                action == IAM_LIST_STREAMS ? "/stream/*" : "");
+	return arn_of_table(c, action == IAM_LIST_STREAMS ? KEEP_FMT(c, "%s/stream/*", word) : word);
 }
 
 static int read_resource(struct check *c)
@@ -373,7 +382,7 @@ static int load_table(struct check *c, const char *arn, const char *path)
 static int load_resource(struct check *c)
 {
 	const char *arn = (const char *)c->request.resource.p, *path = arn_from(arn, ARN_RESOURCE);
-	const char *tables = KEEP_FMT(c, "arn:aws:dynamodb:%s:%s:table/", c->region, c->account);
+	const char *tables = arn_of_table(c, "");
 	const char *roles = KEEP_FMT(c, "arn:aws:iam::%s:role/", c->account);
 	struct access_record role;
 
