@@ -13,11 +13,11 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/text.h"
 #include "base/version.h"
 
 #define OPT_HELP_COLUMN 28 /* the column in which help texts start, at most */
-#define OPT_NAME_MAX 32
-#define OPT_NEAR_MAX 2 /* the largest edit distance for "did you mean" */
+#define OPT_NEAR_MAX 2     /* the largest edit distance for "did you mean" */
 
 struct unit {
 	const char *name;
@@ -81,38 +81,6 @@ static void put_number(struct buf *out, enum opt_type type, uint64_t v)
 	buf_fmt(out, "%" PRIu64 "%s", v / best->times, best->name);
 }
 
-/*
- * The number of edits (insert, remove, replace, swap neighbours) from a to b; very large if a name is longer than
- * OPT_NAME_MAX.
- */
-static unsigned edit_distance(const char *a, const char *b)
-{
-	size_t an = strlen(a), bn = strlen(b);
-	unsigned d[OPT_NAME_MAX + 1][OPT_NAME_MAX + 1];
-
-	if (an > OPT_NAME_MAX || bn > OPT_NAME_MAX)
-		return OPT_NAME_MAX;
-	for (size_t i = 0; i <= an; i++)
-		for (size_t j = 0; j <= bn; j++) {
-			unsigned best;
-
-			if (i == 0 || j == 0) {
-				d[i][j] = (unsigned)(i + j);
-				continue;
-			}
-			best = d[i - 1][j - 1] + (a[i - 1] != b[j - 1]);
-			if (d[i - 1][j] + 1 < best)
-				best = d[i - 1][j] + 1;
-			if (d[i][j - 1] + 1 < best)
-				best = d[i][j - 1] + 1;
-			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] &&
-			    d[i - 2][j - 2] + 1 < best)
-				best = d[i - 2][j - 2] + 1;
-			d[i][j] = best;
-		}
-	return d[an][bn];
-}
-
 static unsigned near_max(const char *name)
 {
 	return strlen(name) < 4 ? 1 : OPT_NEAR_MAX;
@@ -141,7 +109,7 @@ static void find_near(const struct opt *o, const char *name, const char **best, 
 
 		if (o->type == OPT_TYPE_TABLE) {
 			find_near(o->to.table, name, best, best_d);
-		} else if (o->help != NULL && (d = edit_distance(name, o->name)) < *best_d) {
+		} else if (o->help != NULL && (d = text_distance(name, o->name)) < *best_d) {
 			*best = o->name;
 			*best_d = d;
 		}
@@ -431,7 +399,7 @@ const char *opt_command_near(const struct opt_command *table, const char *name)
 	unsigned best_d = near_max(name) + 1, d;
 
 	for (; table->name != NULL; table++)
-		if (table->what != NULL && (d = edit_distance(name, table->name)) < best_d) {
+		if (table->what != NULL && (d = text_distance(name, table->name)) < best_d) {
 			best = table->name;
 			best_d = d;
 		}

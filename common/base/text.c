@@ -69,3 +69,31 @@ void text_forget(struct buf *text)
 		explicit_bzero(text->p, text->cap);
 	buf_fini(text);
 }
+
+unsigned text_distance(const char *a, const char *b)
+{
+	size_t an = strlen(a), bn = strlen(b);
+	unsigned d[TEXT_DISTANCE_MAX + 1][TEXT_DISTANCE_MAX + 1];
+
+	if (an > TEXT_DISTANCE_MAX || bn > TEXT_DISTANCE_MAX)
+		return TEXT_DISTANCE_MAX;
+	for (size_t i = 0; i <= an; i++)
+		for (size_t j = 0; j <= bn; j++) {
+			unsigned best;
+
+			if (i == 0 || j == 0) {
+				d[i][j] = (unsigned)(i + j);
+				continue;
+			}
+			best = d[i - 1][j - 1] + (a[i - 1] != b[j - 1]);
+			if (d[i - 1][j] + 1 < best)
+				best = d[i - 1][j] + 1;
+			if (d[i][j - 1] + 1 < best)
+				best = d[i][j - 1] + 1;
+			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] &&
+			    d[i - 2][j - 2] + 1 < best)
+				best = d[i - 2][j - 2] + 1;
+			d[i][j] = best;
+		}
+	return d[an][bn];
+}

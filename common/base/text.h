@@ -1,5 +1,6 @@
 /*
  * text: small text files that people edit, in the forms in which their editors save them.
+ * Also the edit distance of two words.
  * Does not: read a file, guess an encoding that has no byte order mark.
  */
 #ifndef COMMON_BASE_TEXT_H
@@ -16,5 +17,13 @@ void text_decode(struct buf *text);
 struct bytes text_line(struct bytes *rest);
 struct bytes text_trim(struct bytes v); /* without spaces and tabs at its ends */
 void text_forget(struct buf *text);     /* wipes and frees */
+
+#define TEXT_DISTANCE_MAX 32
+
+/*
+ * For "did you mean": the number of edits (insert, remove, replace, swap neighbours) from a to b.  TEXT_DISTANCE_MAX if
+ * one of them is longer than that.
+ */
+unsigned text_distance(const char *a, const char *b);
 
 #endif
