@@ -226,6 +226,10 @@ restored() { # TABLE
 	[ "$(ddb scan "$1" | jq -r .song | sort | tr -d '\n')" = 12 ]
 }
 
+names_key() { # TABLE
+	[ "$(ddb events | grep -cE "(created|restored): table $1, by $AWS_ACCESS_KEY_ID ")" = 2 ]
+}
+
 @test "prune: a backup can be restored afterwards" {
 	local arn
 	run -0 on_cluster ddb-archive prune --keep-within 1ms music
@@ -234,6 +238,7 @@ restored() { # TABLE
 	arn=$(on_cluster ddb call ListBackups '{"TableName":"music"}' | jq -r '.BackupSummaries[0].BackupArn')
 	on_cluster ddb call RestoreTableFromBackup "{\"TargetTableName\":\"second\",\"BackupArn\":\"$arn\"}"
 	on_cluster wait_for restored second
+	on_cluster wait_for names_key second
 }
 
 @test "prune: deletes nothing for a snapshot that is damaged" {

@@ -88,6 +88,8 @@ sent() {
 		\"TableCreationParameters\":$(definition owned)}" | jq -r .ImportTableDescription.ImportArn)
 	wait_for is_over Import "$arn"
 	assert_equal "$(sent GET owned x-amz-expected-bucket-owner)" '["210987654321"]'
+	names_key() { ddb events | grep -F "created: table owned, by $AWS_ACCESS_KEY_ID (root)"; }
+	wait_for names_key
 }
 
 @test "export, import: the archive's own prefix is closed" {

@@ -262,7 +262,7 @@ void agent_restore(const struct agent_caller *q, const struct msg_admin *m)
 	if (agent_has_room(q, JOB_RESTORE) && find_source(q, body, &p, &time)) {
 		restore_schema_for_restore(&g->build, definition,
 		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
-		                                                            time, NULL });
+		                                                            time, NULL, m->by });
 		agent_create(q, JOB_RESTORE, item_build_view(&g->build), on_table_created, "");
 	}
 	pitr_fini(&p);

@@ -129,7 +129,8 @@ static void on_table_created(const struct agent_caller *q, const struct msg_admi
 }
 
 /* Create an import's table at once, so that it is CREATING and its name is reserved while the import is queued. */
-static void accept_request(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked)
+static void accept_request(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked,
+                           struct bytes by)
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
@@ -138,14 +139,15 @@ static void accept_request(const struct agent_caller *q, const struct kind *k, s
 	if (code != 0) {
 		agent_fail(q, code);
 	} else if (k == &imports && item_check(object_bytes(asked, "Definition"))) {
-		restore_schema_for_import(&g->build, object_bytes(asked, "Definition"), id);
+		restore_schema_for_import(&g->build, object_bytes(asked, "Definition"), id, by);
 		agent_create(q, JOB_IMPORT, item_build_view(&g->build), on_table_created, id);
 	} else {
 		answer_and_queue(q, k, id, table);
 	}
 }
 
-static void handle_create(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked)
+static void handle_create(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked,
+                          struct bytes by)
 {
 	struct token_match t = { .g = q->g, .kind = k, .asked = asked };
 	int code = object_bytes(asked, "ClientToken").n > 0 ? job_state_list(&q->g->a, k->name, match_token, &t) : 0;
@@ -162,7 +164,7 @@ static void handle_create(const struct agent_caller *q, const struct kind *k, st
 	else if (t.id[0] != '\0')
 		answer_record(q, k, t.id);
 	else if (agent_has_room(q, k->queue))
-		accept_request(q, k, table, asked);
+		accept_request(q, k, table, asked, by);
 }
 
 /* --- describing and listing --------------------------------------------------------------------------------------- */
@@ -201,7 +203,7 @@ static void handle(const struct agent_caller *q, const struct kind *k, const str
 	struct wanted w = { k, object_bytes(body, "TableName") };
 
 	if (bytes_is(verb, "create"))
-		handle_create(q, k, m->name, body);
+		handle_create(q, k, m->name, body, m->by);
 	else if (bytes_is(verb, "list"))
 		agent_list(q, &(struct agent_list){ .kind = k->name,
 		                                    .after = m->name,

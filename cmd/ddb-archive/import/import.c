@@ -168,7 +168,7 @@ static int make_table(struct import *m)
 	int code = 0;
 
 	item_build_init(&b);
-	restore_schema_for_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m));
+	restore_schema_for_import(&b, object_bytes(m->r->asked, "Definition"), id_of(m), BYTES_NONE);
 	result = ask_admin(m, "create", &b, &answer, &done);
 	if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN || result == RESULT_NOT_READY)
 		code = DDB_EXIT_UNAVAILABLE;

@@ -77,7 +77,7 @@ void restore_schema_copy(struct item_build *b, struct bytes definition, struct b
 }
 
 /* Copy the definition and open its attribute Restore.  The caller closes both. */
-static void begin_restore_attribute(struct item_build *b, struct bytes definition)
+static void begin_restore_attribute(struct item_build *b, struct bytes definition, struct bytes by)
 {
 	struct item_iter it = item_iter(definition);
 	struct bytes name;
@@ -88,11 +88,13 @@ static void begin_restore_attribute(struct item_build *b, struct bytes definitio
 	while (item_next_pair(&it, &name, &v))
 		item_build_name(b, name), item_build_raw(b, v.raw);
 	item_build_name(b, BYTES_LIT("Restore")), item_build_open(b, ITEM_M);
+	if (by.n > 0)
+		item_build_name(b, BYTES_LIT("By")), item_build_b(b, by);
 }
 
-void restore_schema_for_import(struct item_build *b, struct bytes definition, const char *id)
+void restore_schema_for_import(struct item_build *b, struct bytes definition, const char *id, struct bytes by)
 {
-	begin_restore_attribute(b, definition);
+	begin_restore_attribute(b, definition, by);
 	item_build_name(b, BYTES_LIT("Import")), item_build_s(b, bytes_str(id));
 	item_build_close(b);
 	item_build_close(b);
@@ -100,7 +102,7 @@ void restore_schema_for_import(struct item_build *b, struct bytes definition, co
 
 void restore_schema_for_restore(struct item_build *b, struct bytes definition, const struct restore_schema_source *from)
 {
-	begin_restore_attribute(b, definition);
+	begin_restore_attribute(b, definition, from->by);
 	item_build_name(b, BYTES_LIT("Backup")), item_build_s(b, from->backup);
 	item_build_name(b, BYTES_LIT("Source")), item_build_s(b, from->table->name);
 	item_build_name(b, BYTES_LIT("SourceArn")), item_build_s(b, from->table->arn);

@@ -16,11 +16,12 @@ struct restore_schema_source { /* what a table is restored from */
 	struct bytes backup; /* ARN of the backup, or empty */
 	uint64_t time;
 	const char *cluster; /* id of the cluster whose archive has it; NULL: this one */
+	struct bytes by;     /* who has asked for it, for autoadmin's events; or empty */
 };
 /* Add the attribute Restore, which closes the table to clients and tells `ddb-archive restore --fill` what to do. */
 void restore_schema_for_restore(struct item_build *b, struct bytes definition,
                                 const struct restore_schema_source *from);
 /* The same for the import with this id. */
-void restore_schema_for_import(struct item_build *b, struct bytes definition, const char *id);
+void restore_schema_for_import(struct item_build *b, struct bytes definition, const char *id, struct bytes by);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "base/timestamp.h"
 #include "base/version.h"
+#include "catalog/attrs.h"
 #include "catalog/catalogue.h"
 #include "catalog/lease.h"
 #include "catalog/state.h"
@@ -141,9 +142,19 @@ void events_add(struct aa *a, const struct event *e)
 		add_name(w, e);
 }
 
+static char *copy_by(struct bytes by)
+{
+	return by.n > 0 && by.n <= BY_MAX && bytes_utf8(by) ? mem_copy(by.p, by.n) : NULL;
+}
+
 char *events_by(const struct msg_admin *m)
 {
-	return m->by.n > 0 && m->by.n <= BY_MAX && bytes_utf8(m->by) ? mem_copy(m->by.p, m->by.n) : NULL;
+	return copy_by(m->by);
+}
+
+char *events_restored_by(struct bytes definition)
+{
+	return copy_by(attrs_body(attrs_body(definition, "Restore", ITEM_M), "By", ITEM_B));
 }
 
 void events_changed(struct aa *a, struct bytes table, const char *by)

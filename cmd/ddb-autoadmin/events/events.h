@@ -28,6 +28,7 @@ void events_tick(struct aa *a);
 
 /* Who has asked for a change, as text that the caller frees; NULL if the request does not say. */
 char *events_by(const struct msg_admin *m);
+char *events_restored_by(struct bytes definition); /* the same for a table that a restore or an import fills */
 /* "changed: table NAME", unless by is NULL. */
 void events_changed(struct aa *a, struct bytes table, const char *by);
 

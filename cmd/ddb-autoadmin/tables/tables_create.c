@@ -142,9 +142,8 @@ void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 		return;
 	}
 	c = mem_new(sizeof *c);
-	*c = (struct creating){
-		.conn = conn, .rid = rid, .asked = copy_as_plain(&a->build, m->body), .by = events_by(m)
-	};
+	*c = (struct creating){ .conn = conn, .rid = rid, .asked = copy_as_plain(&a->build, m->body) };
+	c->by = attrs_has(c->asked, "Restore") ? events_restored_by(c->asked) : events_by(m);
 	item_get(c->asked, BYTES_LIT("TableName"), &name);
 	tables_policy_prepare(a, c->asked);
 	if (!changes_queue(a, &(struct change){ .about = name.body,

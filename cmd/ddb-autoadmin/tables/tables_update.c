@@ -164,11 +164,16 @@ static void record_update_events(struct aa *a, const struct tables_updating *u, 
 {
 	const struct table *old = &t->t, *new = &u->new;
 
-	if (old->restoring && !new->restoring)
+	if (old->restoring && !new->restoring) {
+		char *by = events_restored_by(old->definition);
+
 		events_add(a, &(struct event){ .kind = "restore",
 		                               .of = EVENTS_OF_TABLES,
 		                               .table = old->name,
-		                               .before = "restored: " });
+		                               .before = "restored: ",
+		                               .by = by });
+		free(by);
+	}
 	if (new->billing == TABLE_PROVISIONED && (old->billing != new->billing || old->read_units != new->read_units ||
 	                                          old->write_units != new->write_units))
 		events_say(a, "limit", NULL, "table %.*s: %llu read and %llu write capacity units are provisioned",

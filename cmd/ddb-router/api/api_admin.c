@@ -47,11 +47,16 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 
 static void send_request(struct rpc_admin_async *request, struct admin x)
 {
+	struct buf by = { 0 };
+
+	api_admin_by(x.q, &by);
+	request->by = buf_view(&by);
 	request->loop = x.q->r->loop;
 	request->deadline_ms = x.q->deadline_ms;
 	if (request->retry_until_ms > request->deadline_ms)
 		request->retry_until_ms = request->deadline_ms;
 	rpc_admin_send(request, on_answer, mem_copy(&x, sizeof x));
+	buf_fini(&by);
 }
 
 /* With --any-key the key is any text, or none. */
@@ -78,12 +83,8 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 		                           .body = body,
 		                           .limit = limit,
 		                           .retry_until_ms = q->deadline_ms };
-	struct buf by = { 0 };
 
-	api_admin_by(q, &by);
-	request.by = buf_view(&by);
 	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", strcmp(verb, "describe") == 0 });
-	buf_fini(&by);
 }
 
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
