@@ -28,7 +28,7 @@ setup() {
 	run -1 grep -rqF "$(as app printenv AWS_SECRET_ACCESS_KEY)" "$DDB_HOME"
 	ddb key revoke "$(as app printenv AWS_ACCESS_KEY_ID)"
 	run -5 as app ddb get music 1
-	assert_output --partial UnrecognizedClientException
+	assert_output --regexp 'UnrecognizedClientException.*may have been revoked.*ddb key list.*--any-key'
 	assert_equal "$(stat -c %a "$DDB_HOME/access.key")" 600
 }
 

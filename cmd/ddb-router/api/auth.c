@@ -198,7 +198,10 @@ static const char *hint_for(const struct check *c, enum sigv4_result result)
 		return " (its role or the key that assumed it may be gone)";
 	if (c->a->r->origin_check.any_key || !bytes_is(c->service, "dynamodb"))
 		return "";
-	if (result == SIGV4_MISSING || is_unknown ||
+	if (is_unknown)
+		return " (the key may have been revoked, or have expired: see `ddb key list`; for tests, "
+		       "`ddb up --any-key` takes any key and region)";
+	if (result == SIGV4_MISSING ||
 	    (result == SIGV4_BAD_SCOPE && !bytes_is(sigv4_credential(&c->r).region, c->a->r->region)))
 		return " (`ddb up --any-key` takes any key and region, for tests)";
 	return "";
