@@ -72,6 +72,7 @@ setup() {
 @test "mistakes in a command line are refused, and change nothing" {
 	local words why
 	echo '{"Statement":{"Effect":"Allow","Action":"*","Resource":"*","Condition":{"StringEqual":{"a":"b"}}}}' >bad.json
+	policy Allow GetItem '"*"' '{"ForAllValues:StringEquals":{"aws:Other":"a","dynamodb:LeadingKey":"a"}}' >misspelt.json
 	while IFS='|' read -r words why; do
 		eval "run -2 ddb $words </dev/null"
 		assert_output --partial "$why"
@@ -84,6 +85,7 @@ setup() {
 		key create no --read ''|is not the name of a table
 		key create no --read music --policy bad.json|give either --policy
 		key create no --policy bad.json|bad.json: line 1
+		key create no --policy misspelt.json|no condition key "dynamodb:LeadingKey"; did you mean dynamodb:LeadingKeys?
 		key create no --policy missing.json|missing.json: No such file
 		key create no --policy /dev/zero|has more than 1 MB
 		key create no --policy '{}'|the name of a file
@@ -130,6 +132,26 @@ setup() {
 	ddb user remove carol
 	run -5 as carol ddb scan music
 	run -1 ddb key list carol
+}
+
+@test "policy: a resource that can match nothing here gets a warning" {
+	local arn why n=0
+	while IFS='|' read -r arn why; do
+		policy Deny Scan "[\"*\",\"$arn\"]" >stray.json
+		run -0 ddb user create "stray$((++n))" --policy stray.json
+		if [ -n "$why" ]; then assert_output --partial "\"$arn\" matches nothing here: $why"; else refute_output --partial warning; fi
+	done <<-'END'
+		arn:aws:dynamodb:us-east-1:123456789012:table/music|this cluster's account is 000000000000
+		arn:aws:iam::123456789012:role/reader|this cluster's account is 000000000000
+		arn:aws:dynamodb:table/music|this cluster's region is us-east-1
+		arn:aws:dynamodb:*:*:music|its last field must begin with table/
+		arn:aws:dynamodb:us-*:0000*:t*|
+		arn:aws:dynamodb::000000000000:global-table/music|
+		arn:aws:s3:::bucket/*|
+	END
+	policy Deny Scan '"arn:aws:dynamodb:*:1:*"' >stray.json
+	run -0 ddb policy put stray1 --policy stray.json
+	assert_output --partial 'matches nothing here'
 }
 
 @test "role: create is repeatable, and update changes only what it names" {
@@ -191,6 +213,8 @@ by statement 2 (Write) of policy default of user/erin"
 
 @test "key import: the export of format 1" {
 	ddb key import "$DDB_ROOT/t/golden/access-export-v1.jsonl"
+	run -2 ddb key import <(sed 's/"Effect"/"Condition":{"Null":{"dynamodb:Atributes":"true"}},&/' "$DDB_ROOT/t/golden/access-export-v1.jsonl")
+	assert_output --partial 'did you mean dynamodb:Attributes?'
 	AWS_ACCESS_KEY_ID=AKIAGOLDEN AWS_SECRET_ACCESS_KEY=not/a/secret ddb get music 1
 	assert_equal "$(ddb key export | grep -i golden)" "$(grep -i golden "$DDB_ROOT/t/golden/access-export-v1.jsonl")"
 }

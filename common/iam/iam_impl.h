@@ -35,7 +35,7 @@ struct iam_policy {
 	const struct iam_statement *denies_end; /* behind the last Deny */
 	uint32_t keys;
 	struct bytes canonical;
-	const char *warning;
+	const char *warning, *misspelling;
 	/* what iam_policy_check refuses, or NULL */
 	const char *unbounded, *bad_action;
 	const char *bad_action_name; /* in quotes */

@@ -1,6 +1,12 @@
 #include "iam/iam_key.h"
 
+#include <ctype.h>
+
+#include "base/text.h"
 #include "iam/iam_pattern.h"
+
+#define SERVICE "dynamodb:"
+#define LEADING_KEYS_ALIAS SERVICE "FirstPartitionKeyValues"
 
 _Static_assert(IAM_KEYS < 32, "a set of keys has 32 bits");
 
@@ -39,7 +45,7 @@ static const char *const names[IAM_KEYS] = {
 enum iam_key iam_key_find(struct bytes name, struct bytes *tag)
 {
 	*tag = BYTES_NONE;
-	if (iam_pattern_alike(name, BYTES_LIT("dynamodb:FirstPartitionKeyValues")))
+	if (iam_pattern_alike(name, BYTES_LIT(LEADING_KEYS_ALIAS)))
 		return IAM_KEY_LEADING_KEYS;
 	for (enum iam_key key = IAM_KEY_UNKNOWN + 1; key < IAM_KEYS; key++) {
 		struct bytes known = bytes_str(names[key]);
@@ -51,6 +57,36 @@ enum iam_key iam_key_find(struct bytes name, struct bytes *tag)
 		}
 	}
 	return IAM_KEY_UNKNOWN;
+}
+
+/* What follows SERVICE, in lower case and perhaps cut.  False: the name is of another service. */
+static bool fold_own(struct bytes name, char out[TEXT_DISTANCE_MAX + 1])
+{
+	size_t at = sizeof SERVICE - 1, n = 0;
+
+	if (name.n < at || !iam_pattern_alike((struct bytes){ name.p, at }, BYTES_LIT(SERVICE)))
+		return false;
+	while (at < name.n && n < TEXT_DISTANCE_MAX)
+		out[n++] = (char)tolower(name.p[at++]);
+	out[n] = '\0';
+	return true;
+}
+
+const char *iam_key_nearest(struct bytes name)
+{
+	char wanted[TEXT_DISTANCE_MAX + 1], known[TEXT_DISTANCE_MAX + 1];
+	const char *nearest = LEADING_KEYS_ALIAS;
+	unsigned least;
+
+	if (!fold_own(name, wanted) || !fold_own(bytes_str(nearest), known))
+		return NULL;
+	least = text_distance(wanted, known);
+	for (enum iam_key key = IAM_KEY_UNKNOWN + 1; key < IAM_KEYS; key++)
+		if (fold_own(bytes_str(names[key]), known) && text_distance(wanted, known) < least) {
+			least = text_distance(wanted, known);
+			nearest = names[key];
+		}
+	return nearest;
 }
 
 const char *iam_key_name(enum iam_key key)

@@ -56,6 +56,8 @@ enum iam_key {
 
 /* The key of this name, in any case.  *tag is what follows the slash of "aws:ResourceTag/team", or else empty. */
 enum iam_key iam_key_find(struct bytes name, struct bytes *tag);
+/* For a name that begins with "dynamodb:", the most similar one that DynamoDB has.  NULL for any other. */
+const char *iam_key_nearest(struct bytes name);
 const char *iam_key_name(enum iam_key key); /* "dynamodb:LeadingKeys", "aws:ResourceTag/" */
 /* Is this the tag that a policy asks for?  Like the rest of a condition key's name, a tag's key ignores case. */
 bool iam_key_same_tag(struct bytes a, struct bytes b);

@@ -281,6 +281,7 @@ struct iam_policy *iam_policy_new(enum iam_policy_kind kind, struct bytes text, 
 		p->canonical = iam_source_keep(&s, buf_view(&canonical));
 		p->keys = s.keys;
 		p->warning = s.warning;
+		p->misspelling = s.misspelling;
 	} else {
 		iam_policy_free(p);
 		p = NULL;
@@ -340,6 +341,11 @@ bool iam_policy_check(const struct iam_policy *p, bool (*exists)(void *arg, cons
 const char *iam_policy_warning(const struct iam_policy *p)
 {
 	return p->warning;
+}
+
+const char *iam_policy_misspelling(const struct iam_policy *p)
+{
+	return p->misspelling;
 }
 
 struct bytes iam_policy_canonical(const struct iam_policy *p)

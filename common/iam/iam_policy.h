@@ -59,6 +59,11 @@ bool iam_policy_check(const struct iam_policy *p, bool (*exists)(void *arg, cons
                       void *arg, struct iam_policy_error *e);
 /* The first thing that is valid but probably a mistake, such as an unknown action or condition key; or NULL. */
 const char *iam_policy_warning(const struct iam_policy *p);
+/*
+ * A message about the first "dynamodb:" condition key that DynamoDB does not have; or NULL.  The service accepts such a
+ * policy, but with ForAllValues it allows everything.
+ */
+const char *iam_policy_misspelling(const struct iam_policy *p);
 
 /*
  * The form that GetResourcePolicy gives, valid as long as p.  Texts that differ only in form have the same one.  It can

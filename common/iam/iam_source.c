@@ -126,6 +126,17 @@ bool iam_source_strings(struct iam_source *s, const struct iam_node *member, boo
 	return true;
 }
 
+static void note_unknown_key(struct iam_source *s, const struct iam_node *at, struct bytes name)
+{
+	const char *nearest = s->misspelling == NULL ? iam_key_nearest(name) : NULL;
+
+	iam_source_warn(s, at, "no request has the condition key %s; ddb-policy(5) lists the keys",
+	                iam_source_quote(s, name));
+	if (nearest != NULL)
+		s->misspelling = iam_source_note(s, at, "DynamoDB has no condition key %s; did you mean %s?",
+		                                 iam_source_quote(s, name), nearest);
+}
+
 struct iam_context_key iam_source_key(struct iam_source *s, const struct iam_node *at, struct bytes name)
 {
 	struct iam_context_key key;
@@ -133,8 +144,7 @@ struct iam_context_key iam_source_key(struct iam_source *s, const struct iam_nod
 	key.id = iam_key_find(name, &key.tag);
 	key.tag = iam_source_keep(s, key.tag);
 	if (key.id == IAM_KEY_UNKNOWN)
-		iam_source_warn(s, at, "no request has the condition key %s; ddb-policy(5) lists the keys",
-		                iam_source_quote(s, name));
+		note_unknown_key(s, at, name);
 	else
 		s->keys |= IAM_KEY_BIT(key.id);
 	return key;

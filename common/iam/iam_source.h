@@ -35,7 +35,7 @@ struct iam_source {
 
 	/* what compiling finds out; the texts are in the pool */
 	uint32_t keys;
-	const char *warning;
+	const char *warning, *misspelling;
 
 	/* private */
 	struct bytes text;

@@ -35,9 +35,11 @@ static struct iam_verdict decide(const struct iam_policy *p, enum iam_policy_kin
 	const struct iam_caller caller = { .account = BYTES_LIT("111122223333"),
 		                           .arn = BYTES_LIT("arn:aws:iam::111122223333:user/app"),
 		                           .name = BYTES_LIT("app") };
-	const struct iam_request q = { &caller, IAM_GET_ITEM, BYTES_LIT("arn:aws:dynamodb:us-east-1:111122223333:table/music"), values_of,
+	const struct iam_request q = { &caller, IAM_GET_ITEM,
+		                       BYTES_LIT("arn:aws:dynamodb:us-east-1:111122223333:table/music"), values_of,
 		                       values };
-	const struct iam_policies all = { &p, kind == IAM_POLICY_IDENTITY, kind != IAM_POLICY_IDENTITY ? p : NULL, NULL };
+	const struct iam_policies all = { &p, kind == IAM_POLICY_IDENTITY, kind != IAM_POLICY_IDENTITY ? p : NULL,
+		                          NULL };
 
 	return iam_decide(&all, &q);
 }
@@ -53,7 +55,8 @@ static void check_canonical(const struct iam_policy *p, enum iam_policy_kind kin
 		return;
 	}
 	second = decide(again, kind, text);
-	assert(bytes_eq(iam_policy_canonical(p), iam_policy_canonical(again)) && iam_policy_keys(p) == iam_policy_keys(again));
+	assert(bytes_eq(iam_policy_canonical(p), iam_policy_canonical(again)) &&
+	       iam_policy_keys(p) == iam_policy_keys(again));
 	assert(first.outcome == second.outcome && first.statement == second.statement);
 	iam_policy_free(again);
 }
@@ -70,6 +73,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		}
 		if (p != NULL && iam_policy_warning(p) != NULL)
 			check_message(iam_policy_warning(p));
+		if (p != NULL && iam_policy_misspelling(p) != NULL)
+			check_message(iam_policy_misspelling(p));
 		if (p != NULL)
 			check_canonical(p, kind, (struct bytes){ data, n });
 		iam_policy_free(p);

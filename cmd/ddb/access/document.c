@@ -1,11 +1,14 @@
 #include "access/document.h"
 
+#include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "base/text.h"
 
 #define INDENT 2
@@ -53,6 +56,9 @@ int document_read(const char *path, enum iam_policy_kind kind, struct buf *out)
 	if (p == NULL || !iam_policy_check(p, NULL, NULL, &error)) {
 		log_err("%s: %s", document_name(path), error.message);
 		code = DDB_EXIT_USAGE;
+	} else if (iam_policy_misspelling(p) != NULL) {
+		log_err("%s: %s", document_name(path), iam_policy_misspelling(p));
+		code = DDB_EXIT_USAGE;
 	} else if (iam_policy_warning(p) != NULL) {
 		log_warn("warning: %s is accepted, but may not do what is meant: %s", document_name(path),
 		         iam_policy_warning(p));
@@ -70,6 +76,70 @@ bool document_equal(enum iam_policy_kind kind, struct bytes a, struct bytes b)
 	iam_policy_free(p);
 	iam_policy_free(q);
 	return equal;
+}
+
+/* --- resources that match nothing */
+
+enum arn_field { ARN_PREFIX, ARN_PARTITION, ARN_SERVICE, ARN_REGION, ARN_ACCOUNT, ARN_RESOURCE, ARN_FIELDS };
+
+static bool fits(const char *pattern, const char *text)
+{
+	return fnmatch(pattern, text, 0) == 0;
+}
+
+/* A policy may name a peer's region, for the actions of replicas.  The ARN of a global table has none. */
+static bool fits_region(const char *pattern, const struct cluster *c)
+{
+	for (size_t i = 0; i < c->peers_n; i++)
+		if (fits(pattern, c->peers[i].region))
+			return true;
+	return fits(pattern, c->region) || fits(pattern, "");
+}
+
+static bool may_begin_with(const char *pattern, const char *prefix)
+{
+	size_t plain = strcspn(pattern, "*?$"), n = strlen(prefix);
+
+	return strncmp(pattern, prefix, plain < n && pattern[plain] != '\0' ? plain : n) == 0;
+}
+
+/* Leaves `why` empty if the ARN may match, or is meant for a service that ddb does not have. */
+static void explain_stray(struct bytes arn, const struct cluster *c, struct buf *why)
+{
+	char *copy = mem_copy(arn.p, arn.n), *rest = copy;
+	const char *field[ARN_FIELDS];
+	bool of_dynamodb;
+
+	for (enum arn_field f = ARN_PREFIX; f < ARN_FIELDS; f++)
+		field[f] = rest != NULL ? strsep(&rest, ":") : "*";
+	of_dynamodb = strcmp(field[ARN_SERVICE], "dynamodb") == 0;
+	if ((of_dynamodb || fits(field[ARN_SERVICE], "iam")) && !fits(field[ARN_ACCOUNT], cluster_account(c)))
+		buf_fmt(why, "this cluster's account is %s", cluster_account(c));
+	else if (of_dynamodb && !fits_region(field[ARN_REGION], c))
+		buf_fmt(why, "this cluster's region is %s", c->region);
+	else if (of_dynamodb && !may_begin_with(field[ARN_RESOURCE], "table/") &&
+	         !may_begin_with(field[ARN_RESOURCE], "global-table/"))
+		buf_str(why, "its last field must begin with table/");
+	free(copy);
+}
+
+void document_warn_of_strays(struct bytes policy, const struct cluster *c)
+{
+	struct buf why = { 0 };
+	bool of_resources = false;
+	struct json_read r;
+
+	json_read_init(&r, policy, DOCUMENT_DEPTH_MAX);
+	while (why.n == 0 && json_read_next(&r) != JSON_END && r.token != JSON_ERROR) {
+		if (r.token == JSON_KEY)
+			of_resources = bytes_is(r.str, "Resource") || bytes_is(r.str, "NotResource");
+		else if (r.token == JSON_STRING && of_resources)
+			explain_stray(r.str, c, &why);
+	}
+	if (why.n > 0)
+		log_warn("warning: the resource \"%.*s\" matches nothing here: %.*s", BYTES_ARG(r.str), BYTES_ARG(why));
+	json_read_fini(&r);
+	buf_fini(&why);
 }
 
 /* --- printing */

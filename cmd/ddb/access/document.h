@@ -6,6 +6,7 @@
 #define DDB_ACCESS_DOCUMENT_H
 
 #include "access/access_record.h"
+#include "cluster/cluster.h"
 #include "iam/iam_policy.h"
 #include "json/json.h"
 
@@ -16,6 +17,8 @@ const char *document_name(const char *path); /* for messages: "-" is "standard i
 int document_read_text(const char *path, size_t bytes_max, struct buf *out);
 /* The same for a policy of this kind.  Warns of what looks like a mistake. */
 int document_read(const char *path, enum iam_policy_kind kind, struct buf *out);
+/* Warns of the first resource of a policy that no request to this cluster can have.  The policy may be empty. */
+void document_warn_of_strays(struct bytes policy, const struct cluster *c);
 
 /* Do they differ only in form? */
 bool document_equal(enum iam_policy_kind kind, struct bytes a, struct bytes b);

@@ -291,11 +291,11 @@ static bool check_policy(struct reading *g, enum iam_policy_kind kind, struct by
 {
 	struct iam_policy_error error;
 	struct iam_policy *p = iam_policy_new(kind, text, &error);
+	const char *flaw = p != NULL ? iam_policy_misspelling(p) : error.message;
+	bool ok = flaw == NULL || fail(g, "policy %.*s: %s", BYTES_ARG(name), flaw);
 
-	if (p == NULL)
-		return fail(g, "policy %.*s: %s", BYTES_ARG(name), error.message);
 	iam_policy_free(p);
-	return true;
+	return ok;
 }
 
 static bool take_holder(struct reading *g, const struct export_line *l)

@@ -197,6 +197,7 @@ static int put(void *job)
 		code = open_holder(j);
 	if (code != 0)
 		return code;
+	document_warn_of_strays(buf_view(&j->policy), &j->records.cluster);
 	if (j->arn != NULL)
 		return resource_put_policy(&j->data, j->arn, buf_view(&j->policy));
 	return records_change(&j->records, plan_put, j);

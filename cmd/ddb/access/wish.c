@@ -146,6 +146,9 @@ static int apply(struct wish *w, struct records *r, struct access_record *h)
 	struct access_pair policy = { BYTES_LIT(RIGHTS_POLICY), buf_view(&w->policy) };
 	int code = w->trusted.n > 0 ? write_trust(w, r) : w->trust_file != NULL ? check_trust(w, r) : 0;
 
+	if (!w->applied)
+		document_warn_of_strays(policy.value, &r->cluster);
+	w->applied = true;
 	if (w->trust.n > 0)
 		h->trust = buf_view(&w->trust);
 	if (w->session_ms != VERB_UNSET)

@@ -16,6 +16,7 @@ struct wish {
 	uint64_t session_ms; /* or VERB_UNSET */
 
 	struct buf policy, trust; /* empty: not given */
+	bool applied;             /* to some user or role, so its warnings have been printed */
 };
 
 #define WISH_INIT                        \

@@ -199,6 +199,24 @@ TEST(likely_mistakes_get_a_warning)
 	}
 }
 
+TEST(a_misspelt_key_of_dynamodb_compiles_and_gets_the_nearest_name)
+{
+	static const char *const cases[][2] = {
+		{ WHEN("'Null':{'aws:x':'true','DYNAMODB:SELCT':'true'}"), "dynamodb:Select?" },
+		{ WHEN("'Null':{'dynamodb:FirstPartitionKeyValue':'true'}"), "dynamodb:FirstPartitionKeyValues?" },
+		{ WHEN("'StringEquals':{'aws:userid':'${dynamodb:ReturnValue}'}"), "dynamodb:ReturnValues?" },
+		{ WHEN("'Null':{'aws:SourceVpc':'true','dynamodb:leadingkeys':'true'}"), "none" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		struct iam_policy *p = compile(IAM_POLICY_IDENTITY, cases[i][0]);
+		const char *message = iam_policy_misspelling(p);
+
+		CHECK_STR(message != NULL ? strrchr(message, ' ') + 1 : "none", cases[i][1]);
+		iam_policy_free(p);
+	}
+}
+
 TEST(the_keys_of_conditions_and_variables_are_known)
 {
 	struct iam_policy *p = compile(IAM_POLICY_IDENTITY, WHEN("'StringEquals':{'AWS:USERNAME':'${aws:ResourceTag/owner}'}"));
@@ -214,4 +232,5 @@ X(an_allow_for_everybody_needs_a_condition_that_confines_it)
 X(sizes_are_limited)
 X(the_canonical_form_is_that_of_the_service)
 X(likely_mistakes_get_a_warning)
+X(a_misspelt_key_of_dynamodb_compiles_and_gets_the_nearest_name)
 X(the_keys_of_conditions_and_variables_are_known))
