@@ -215,6 +215,22 @@ groups:
           summary: "{{ $labels.instance }} turns requests away because too many are under way"
           action: "`ddb hot` shows what they are for.  More routers share the work."
 
+      # A router that holds no keys has none that could be stale, unless it has yet to read them.
+      - alert: DdbKeysStale
+        expr: (ddb_router_access_age_seconds > 60 and ddb_router_access_records > 0) or ddb_router_access_usable == 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} hears of no change of keys or policies, so a revoked key may still work there"
+          action: "It reaches no autoadmin, and after --access-stale it refuses all but root keys.  `ddb status`"
+
+      - alert: DdbAuditLinesLost
+        expr: increase(ddb_router_audit_lost_total[15m]) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} has lost lines of the audit log"
+          action: "The disk of the home's log/ is full, slow or not writable.  See ddb-audit(5)."
+
   # Each region shows the links that lead to it, so every region needs these rules.
   - name: ddb-regions
     rules:

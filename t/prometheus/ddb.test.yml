@@ -30,6 +30,12 @@ tests:
       - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="+Inf"}', values: '0+100x120' }
       - { series: 'ddb_node_pressure_ratio{instance="node-a"}', values: '0.4x100 1x10 0.4x10' }
       - { series: 'ddb_router_overloaded_total{instance="router"}', values: '0x120' }
+      - { series: 'ddb_router_access_records{instance="router"}', values: '5x120' }
+      - { series: 'ddb_router_access_age_seconds{instance="router"}', values: '1x108 70 1x11' }
+      - { series: 'ddb_router_access_usable{instance="router"}', values: '1x120' }
+      - { series: 'ddb_router_access_records{instance="without-keys"}', values: '0x120' }
+      - { series: 'ddb_router_access_age_seconds{instance="without-keys"}', values: '0+60x120' }
+      - { series: 'ddb_router_audit_lost_total{instance="router"}', values: '0x20 7x100' }
       - { series: 'ddb_table_requests_total{instance="router",table="music",status="2xx"}', values: '0+6000x120' }
       - { series: 'ddb_table_requests_total{instance="router",table="music",status="5xx"}', values: '0x120' }
       - { series: 'ddb_table_requests_total{instance="router",table="seldom",status="2xx"}', values: '0+10x120' }
@@ -56,6 +62,8 @@ tests:
       - { eval_time: 110m, alertname: DdbSlowDisk }
       - { eval_time: 110m, alertname: DdbElections }
       - { eval_time: 110m, alertname: DdbOverloaded }
+      - { eval_time: 110m, alertname: DdbKeysStale }
+      - { eval_time: 110m, alertname: DdbAuditLinesLost }
 
   - name: a cluster in trouble
     interval: 1m
@@ -90,6 +98,12 @@ tests:
       - { series: 'ddb_node_index_lag_seconds_bucket{instance="node-a",le="16.777215"}', values: '0+100x120' }
       - { series: 'ddb_node_index_lag_seconds_bucket{instance="node-a",le="+Inf"}', values: '0+100x120' }
       - { series: 'ddb_router_overloaded_total{instance="router"}', values: '0+10x120' }
+      - { series: 'ddb_router_access_records{instance="cut-off"}', values: '5x120' }
+      - { series: 'ddb_router_access_age_seconds{instance="cut-off"}', values: '1x100 60+60x19' }
+      - { series: 'ddb_router_access_usable{instance="cut-off"}', values: '1x120' }
+      - { series: 'ddb_router_access_records{instance="unloaded"}', values: '0x120' }
+      - { series: 'ddb_router_access_usable{instance="unloaded"}', values: '0x120' }
+      - { series: 'ddb_router_audit_lost_total{instance="router"}', values: '0x105 7x15' }
       - { series: 'ddb_table_requests_total{instance="router",table="music",status="2xx"}', values: '0+6000x120' }
       - { series: 'ddb_table_requests_total{instance="router",table="music",status="5xx"}', values: '0+60x120' }
       - { series: 'ddb_node_pressure_ratio{instance="node-a"}', values: '0.97x120' }
@@ -123,6 +137,8 @@ tests:
           - { labels: '{alertname="DdbNodeSaturated"}', value: 1 }
           - { labels: '{alertname="DdbElections"}', value: 1 }
           - { labels: '{alertname="DdbOverloaded"}', value: 1 }
+          - { labels: '{alertname="DdbKeysStale"}', value: 2 }
+          - { labels: '{alertname="DdbAuditLinesLost"}', value: 1 }
 
   - name: links that follow, a short fill, and a link that fails for a minute
     interval: 1m
