@@ -18,12 +18,17 @@ logged() { # FILTER: of jq, for one line
 	post DeleteTable '{"TableName":"music"}'
 	wait_for logged ".operation == \"DeleteTable\" and .kind == \"change\" and .key == \"$AWS_ACCESS_KEY_ID\" and .source == \"127.0.0.1\""
 	logged '.kind == "refusal" and .action == "dynamodb:DeleteTable" and (.caller | endswith(":user/app"))'
-	logged '.source == "command" and .operation == "put" and .resources == ["user/app"]'
+	logged '.source == "command" and .operation == "put" and .resources == ["user/app"] and .detail == "put policy default"'
 	wait_for jq -se 'map(select(.caller == null) | .count // 1) | add == 400 and length < 400' "$DDB_HOME/log/audit.jsonl"
 	jq -se 'map(.operation) == ["CreateTable", "put", "put", "DeleteTable"]' "$DDB_HOME/log/audit-changes.jsonl"
 	refute grep -F -e PutItem -e "$AWS_SECRET_ACCESS_KEY" "$DDB_HOME/log/audit.jsonl"
 	told() { ddb events | grep -F "deleted: table music, by $AWS_ACCESS_KEY_ID (root)"; }
 	wait_for told
+	ddb events --json | jq -se "any(.text == \"deleted: table music\" and .by == \"$AWS_ACCESS_KEY_ID (root)\")"
+	ddb policy put app more --read orders
+	ddb policy remove app default
+	ddb role create reader --trust app
+	jq -se 'map(.detail)[-3:] == ["put policy more", "removed policy default", "put the trust policy"]' "$DDB_HOME/log/audit-changes.jsonl"
 }
 
 @test "audit: items on request, without their contents; a log that cannot be written stops nothing" {
@@ -50,4 +55,23 @@ logged() { # FILTER: of jq, for one line
 	wait_for test -e "$DDB_HOME/log/audit.jsonl.2"
 	wait_for logged '.operation == "CreateTable"'
 	assert_equal "$(stat -c %s "$DDB_HOME/log/audit.jsonl.1")" $((16 << 20))
+}
+
+# bats test_tags=long
+@test "audit: while the log hangs, requests go on, lost lines are counted, and SIGTERM ends the router" {
+	local name lock router
+	cluster_start --audit-all
+	ddb create music --key k:S
+	wait_for logged '.operation == "CreateTable"'
+	exec {lock}<"$DDB_HOME/log/audit.jsonl"
+	flock "$lock" # the router's next append waits in the kernel, as on a disk that hangs
+	name=$(printf 'n%.0s' {1..255})
+	post Query "{\"TableName\":\"$name\",\"IndexName\":\"$name\"}" "http://127.0.0.1:$DDB_PORT/#[1-7000]" >/dev/null
+	assert_equal "$(post PutItem '{"TableName":"music","Item":{"k":{"S":"1"}}}')" '{}'
+	ddb metrics | grep -E '^ddb_router_audit_lost_total.* [1-9][0-9]*$'
+	router=$(pid_of ddb-router)
+	kill -TERM "$router"
+	wait_for is_dead "$router"
+	grep -r 'the last lines of the audit log may be lost' "$DDB_HOME/log"
+	exec {lock}<&-
 }

@@ -67,13 +67,44 @@ static struct bytes own_name(char out[ACCESS_BY_MAX + 1])
 	return bytes_str(out);
 }
 
-static void audit_change(const char *home, const struct access_change *change, const char *outcome)
+/* Names the policies that `a` has, and that `b` lacks or, unless only_lacking, has with another text. */
+static void name_policies(struct buf *out, const char *verb, const struct access_record *a,
+                          const struct access_record *b, bool only_lacking)
+{
+	for (const struct access_pair *p = a->policies; p < a->policies + a->npolicies; p++) {
+		const struct access_pair *other = access_record_find(b->policies, b->npolicies, p->name);
+
+		if (other == NULL || (!only_lacking && !bytes_eq(other->value, p->value)))
+			buf_fmt(out, "%s%s policy %.*s", out->n > 0 ? ", " : "", verb, BYTES_ARG(p->name));
+	}
+}
+
+/* "put policy default, removed policy old" */
+static void describe_policies(struct buf *out, const struct access_set *before, const struct access_edit *e)
+{
+	const struct access_entry *was = access_set_find(before, e->kind, e->name);
+	struct access_record old, new;
+	char why[ACCESS_WHY_MAX];
+
+	if (e->record.n == 0 || !access_record_decode(e->record, &new, why))
+		return;
+	if (was == NULL || !access_record_decode(was->item, &old, why))
+		old = (struct access_record){ 0 };
+	name_policies(out, "put", &new, &old, false);
+	name_policies(out, "removed", &old, &new, true);
+	if (!bytes_eq(old.trust, new.trust))
+		buf_fmt(out, "%sput the trust policy", out->n > 0 ? ", " : "");
+}
+
+static void audit_change(const char *home, const struct access_set *before, const struct access_change *change,
+                         const char *outcome)
 {
 	struct buf lines = { 0 };
 
 	for (const struct access_edit *e = change->edits; e < change->edits + change->n; e++) {
-		struct buf name = { 0 }, resources = { 0 };
+		struct buf name = { 0 }, resources = { 0 }, detail = { 0 };
 
+		describe_policies(&detail, before, e);
 		buf_fmt(&name, "%s/%.*s", access_record_kind_name(e->kind), BYTES_ARG(e->name));
 		buf_lenbytes(&resources, buf_view(&name));
 		audit_line_put(&lines,
@@ -82,10 +113,12 @@ static void audit_change(const char *home, const struct access_change *change, c
 		                                     .source = BYTES_LIT("command"),
 		                                     .operation = bytes_str(e->record.n > 0 ? "put" : "delete"),
 		                                     .resources = buf_view(&resources),
-		                                     .outcome = bytes_str(outcome) },
+		                                     .outcome = bytes_str(outcome),
+		                                     .detail = buf_view(&detail) },
 		               clock_wall_us());
 		buf_fini(&name);
 		buf_fini(&resources);
+		buf_fini(&detail);
 	}
 	if (lines.n > 0 && (audit_file_append(home, AUDIT_FILE_CHANGES, buf_view(&lines)) != 0 ||
 	                    audit_file_append(home, AUDIT_FILE_ALL, buf_view(&lines)) != 0))
@@ -93,8 +126,8 @@ static void audit_change(const char *home, const struct access_change *change, c
 	buf_fini(&lines);
 }
 
-enum result access_client_change(struct rpc *l, const struct cluster *c, const struct access_change *change,
-                                 char why[ACCESS_WHY_MAX])
+enum result access_client_change(struct rpc *l, const struct cluster *c, const struct access_set *before,
+                                 const struct access_change *change, char why[ACCESS_WHY_MAX])
 {
 	struct access_change signed_change = *change;
 	struct buf body = { 0 }, answer = { 0 };
@@ -111,7 +144,7 @@ enum result access_client_change(struct rpc *l, const struct cluster *c, const s
 	for (unsigned tries = 0; tries < CHANGE_TRIES_MAX && (r == RESULT_UNKNOWN || r == RESULT_OVERLOADED); tries++)
 		r = rpc_admin_ask(l, c, ACCESS_VERB_CHANGE, BYTES_NONE, buf_view(&body), &answer, &m);
 	if (r == RESULT_OK || r == RESULT_UNKNOWN)
-		audit_change(rpc_home(l), &signed_change, r == RESULT_OK ? "ok" : "InternalServerError");
+		audit_change(rpc_home(l), before, &signed_change, r == RESULT_OK ? "ok" : "InternalServerError");
 	if (r != RESULT_OK)
 		explain(&m, why);
 	buf_fini(&body);

@@ -15,8 +15,9 @@ enum result access_client_read(struct rpc *l, const struct cluster *c, uint64_t 
 /*
  * Make a change, exactly once; access_msg.h has the results.  This chooses change->token.  An empty `by` stands for
  * USER@HOST of this process.  Unless the result is RESULT_OK, why has the reason and what to do.
+ * before: the records as the caller has read them, from which the audit log tells which policies change.
  */
-enum result access_client_change(struct rpc *l, const struct cluster *c, const struct access_change *change,
-                                 char why[ACCESS_WHY_MAX]);
+enum result access_client_change(struct rpc *l, const struct cluster *c, const struct access_set *before,
+                                 const struct access_change *change, char why[ACCESS_WHY_MAX]);
 
 #endif

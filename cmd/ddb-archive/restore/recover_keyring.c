@@ -85,7 +85,7 @@ static int send_batch(struct recovering *r)
 
 	r->batch.fingerprint = bytes_str(r->fingerprint);
 	if (r->batch.n > 0 && !r->dry_run)
-		result = access_client_change(r->a->link, &r->a->cluster, &r->batch, why);
+		result = access_client_change(r->a->link, &r->a->cluster, r->here, &r->batch, why);
 	clear_batch(r);
 	if (result == RESULT_OK)
 		return 0;

@@ -372,7 +372,7 @@ static enum result send_part(struct records *r, size_t *sent, char why[ACCESS_WH
 		bytes += r->edits[(*sent)++]->record.n;
 	}
 	r->new_seal = false;
-	return access_client_change(r->rpc, &r->cluster, &change, why);
+	return access_client_change(r->rpc, &r->cluster, r->set, &change, why);
 }
 
 int records_change(struct records *r, int (*plan)(void *arg), void *arg)
