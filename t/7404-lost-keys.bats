@@ -35,6 +35,8 @@ lose_cluster() {
 	ddb-archive push
 	roles=$(ddb role show deploy --json)
 	assert [ -f "$(keyring)" ]
+	run -0 ddb-archive status
+	assert_line --partial 'the users (2) and roles (1) with their policies, and the keys (2)'
 	lose_cluster
 
 	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --to-time "$before"
@@ -46,13 +48,18 @@ lose_cluster() {
 	ddb policy mode enforce
 	run -2 ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$DDB_HOME/access.key"
 	assert_output --partial "is not the lost cluster's access.key"
-	run -0 ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$TEMP/access.key" --dry-run
+	run -0 ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$TEMP/access.key" --merge --dry-run
 	assert_output --partial 'would recover 0 users, 0 roles and 2 keys'
 	gets UnrecognizedClientException "$key"
-	ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$TEMP/access.key"
+	ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$TEMP/access.key" --merge
 	wait_for gets OK "$key"
 	gets AccessDeniedException "$denied"
 	gets UnrecognizedClientException "$revoked"
+
+	ddb key revoke "${key%%:*}"
+	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --no-tables --access-key "$TEMP/access.key"
+	assert_line --partial "key ${key%%:*} of user app is left out"
+	gets UnrecognizedClientException "$key"
 }
 
 # bats test_tags=long
@@ -82,7 +89,8 @@ lose_cluster() {
 	lose_cluster
 	cp -p "$TEMP/access.key" "$DDB_HOME"
 	ddb user create app --write music
-	run -3 ddb-archive recover --repo "dir:$TEMP/archive"
+	run -3 ddb-archive recover --repo "dir:$TEMP/archive" --merge
+	assert_line --partial 'adding user web'
 	assert_line --partial 'user app is left out with its keys: this cluster has another of that name'
 	assert_line --partial 'recovered 1 user, 0 roles and 1 key'
 	assert_equal "$(ddb policy mode)" enforce

@@ -32,7 +32,7 @@ struct recover {
 	struct item_build build;
 	struct keyring keyring;
 	const char *access_key;
-	bool dry, no_tables, incomplete;
+	bool dry, no_tables, merge, incomplete;
 };
 
 /* --- what the archive has ----------------------------------------------------------------------------------------- */
@@ -277,7 +277,8 @@ static int recover_access(struct recover *r)
 	if (r->keyring.damaged)
 		log_err("%s is damaged, so the users, roles and keys are left out", r->keyring.name);
 	else
-		code = recover_keyring(&r->old, &r->keyring, r->access_key, r->dry);
+		code = recover_keyring(&r->old, &r->keyring,
+		                       &(struct recover_keyring_options){ r->access_key, r->merge, r->dry });
 	r->incomplete |= code != 0;
 	return code == DDB_EXIT_USAGE || r->tables == 0 ? code : 0;
 }
@@ -344,6 +345,9 @@ int cmd_recover(int argc, char **argv)
 		OPT_STR(0, "access-key", "FILE", "the lost cluster's access.key, for its keys (HOME/access.key)",
 		        &r.access_key),
 		OPT_FLAG(0, "no-tables", "recover only the users, roles and keys", &r.no_tables),
+		OPT_FLAG(0, "merge",
+		         "add users, roles and keys to a cluster that has had some, even those it has revoked",
+		         &r.merge),
 		OPT_FLAG('n', "dry-run", "only list the tables that would be restored", &r.dry),
 		OPT_FLAG('j', "json", "print one JSON object per line", &json),
 		OPT_END,
@@ -362,8 +366,9 @@ int cmd_recover(int argc, char **argv)
 	if (cluster != NULL &&
 	    (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
 		opt_fail(&usage, "--cluster %s: an id has 32 hexadecimal digits", cluster);
-	if (i < argc && (r.no_tables || r.access_key != NULL))
-		opt_fail(&usage, "with TABLE only that table is restored; leave out --no-tables and --access-key");
+	if (i < argc && (r.no_tables || r.merge || r.access_key != NULL))
+		opt_fail(&usage,
+		         "with TABLE only that table is restored; leave out --no-tables, --merge and --access-key");
 	if (when != NULL)
 		options.time = cmd_time(&usage, "--to-time", when, clock_wall_us());
 	if (when != NULL && options.time == 0)

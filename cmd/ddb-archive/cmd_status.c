@@ -12,6 +12,7 @@
 #include "cmd.h"
 #include "data/table.h"
 #include "format/inventory.h"
+#include "format/keyring.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
 
@@ -95,6 +96,28 @@ static int show_rows(struct status *s, bool json)
 	}
 	report_sort(&report);
 	return report_end(&report);
+}
+
+/* They are no table, so they get a note instead of a row. */
+static int mention_keyring(struct archive *a)
+{
+	size_t n[ACCESS_SETTING + 1] = { 0 };
+	enum access_kind kind;
+	struct bytes name;
+	struct keyring k;
+	int code = keyring_get(a, &k);
+
+	for (struct cur c = cur_of(buf_view(&k.records)); !k.damaged && cur_rest(&c).n > 0;)
+		if (access_record_identify(cur_lenbytes(&c), &kind, &name))
+			n[kind]++;
+	if (k.damaged)
+		log_warn("%s is damaged, so the users, roles and keys cannot be recovered; run `ddb-archive mend`",
+		         k.name);
+	else if (code == 0 && k.version > 0)
+		log_warn("the archive also has the users (%zu) and roles (%zu) with their policies, and the keys (%zu)",
+		         n[ACCESS_USER], n[ACCESS_ROLE], n[ACCESS_KEY]);
+	keyring_fini(&k);
+	return code;
 }
 
 static int check_lag(const struct status *s)
@@ -204,6 +227,8 @@ int cmd_status(int argc, char **argv)
 		code = ask_cluster(&s);
 	if (code == 0 && !o.quiet)
 		code = show_rows(&s, json);
+	if (code == 0 && !o.quiet)
+		code = mention_keyring(&s.a);
 	if (code == 0 && metrics != NULL)
 		code = write_metrics(&s, metrics);
 	if (code == 0)

@@ -17,7 +17,7 @@ _Static_assert(2 * ACCESS_RECORD_BYTES_MAX <= BATCH_BYTES, "the last record and 
 struct recovering {
 	struct archive *a;
 	const struct keyring *k;
-	bool dry_run;
+	const struct recover_keyring_options *o;
 	struct access_set *here;     /* what this cluster had */
 	struct access_seal old, own; /* the lost cluster's access.key, and this one's */
 	bool has_old;
@@ -26,14 +26,15 @@ struct recovering {
 	size_t ntaken;
 	struct access_change batch; /* owns its records */
 	size_t batch_bytes;
-	size_t added[ACCESS_SETTING + 1], unsealable;
+	size_t added[ACCESS_SETTING + 1], unsealable, withheld;
 	bool incomplete;
 };
 
 /* --- the two access.key ------------------------------------------------------------------------------------------- */
 
-static int read_old_seal(struct recovering *r, const char *key_file)
+static int read_old_seal(struct recovering *r)
 {
+	const char *key_file = r->o->key_file;
 	char why[ACCESS_WHY_MAX], fingerprint[ACCESS_FINGERPRINT_BYTES + 1];
 
 	if (key_file == NULL) {
@@ -58,7 +59,7 @@ static int need_own_seal(struct recovering *r)
 	struct bytes noted = access_set_fingerprint(r->here);
 	char why[ACCESS_WHY_MAX];
 
-	if (r->dry_run || r->fingerprint[0] != '\0')
+	if (r->o->dry_run || r->fingerprint[0] != '\0')
 		return 0;
 	if ((noted.n == 0 && access_seal_create(r->a->home, why) < 0) ||
 	    access_seal_read_for(r->a->home, noted, &r->own, why) != 1) {
@@ -84,7 +85,7 @@ static int send_batch(struct recovering *r)
 	enum result result = RESULT_OK;
 
 	r->batch.fingerprint = bytes_str(r->fingerprint);
-	if (r->batch.n > 0 && !r->dry_run)
+	if (r->batch.n > 0 && !r->o->dry_run)
 		result = access_client_change(r->a->link, &r->a->cluster, r->here, &r->batch, why);
 	clear_batch(r);
 	if (result == RESULT_OK)
@@ -93,11 +94,38 @@ static int send_batch(struct recovering *r)
 	return result == RESULT_UNAVAILABLE || result == RESULT_NOT_READY ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_NEGATIVE;
 }
 
+static bool has_had_records(const struct recovering *r)
+{
+	return access_set_version(r->here) > 0;
+}
+
+/* The catalogue keeps no trace of a deleted record.  So one that is missing may have been revoked here. */
+static bool may_add(struct recovering *r, const struct access_record *record)
+{
+	struct buf name = { 0 };
+
+	if (!has_had_records(r))
+		return true;
+	buf_fmt(&name, "%s %.*s", access_record_kind_name(record->kind), BYTES_ARG(record->name));
+	if (record->kind == ACCESS_KEY)
+		buf_fmt(&name, " of user %.*s", BYTES_ARG(record->user));
+	if (r->o->merge) {
+		log_warn("%s %.*s", r->o->dry_run ? "would add" : "adding", BYTES_ARG(name));
+	} else {
+		log_err("%.*s is left out", BYTES_ARG(name));
+		r->withheld++;
+	}
+	buf_fini(&name);
+	return r->o->merge;
+}
+
 static int add_record(struct recovering *r, const struct access_record *record)
 {
 	char why[ACCESS_WHY_MAX];
 	struct buf item = { 0 };
 
+	if (!may_add(r, record))
+		return 0;
 	if (!access_record_encode(record, &item, why)) {
 		log_err("%s %.*s is left out: %s", access_record_kind_name(record->kind), BYTES_ARG(record->name), why);
 		r->incomplete = true;
@@ -166,7 +194,7 @@ static int recover_record(struct recovering *r, struct bytes item)
 		return 0;
 	}
 	/* The mode "log" would switch off the policies of this cluster's own users, too. */
-	if (record.kind == ACCESS_SETTING && access_set_count(r->here) > 0)
+	if (record.kind == ACCESS_SETTING && has_had_records(r))
 		return 0;
 	if (record.kind == ACCESS_SETTING && bytes_is(record.value, ACCESS_MODE_LOG))
 		log_warn("the lost cluster only logged what its policies refuse; `ddb policy mode enforce` ends that");
@@ -189,12 +217,15 @@ static void tell_outcome(const struct recovering *r)
 	const struct cluster *c = &r->a->cluster;
 	size_t users = r->added[ACCESS_USER], roles = r->added[ACCESS_ROLE], keys = r->added[ACCESS_KEY];
 
-	log_warn("%s %zu user%s, %zu role%s and %zu key%s", r->dry_run ? "would recover" : "recovered", users,
+	log_warn("%s %zu user%s, %zu role%s and %zu key%s", r->o->dry_run ? "would recover" : "recovered", users,
 	         plural(users), roles, plural(roles), keys, plural(keys));
+	if (r->withheld > 0)
+		log_err("this cluster has had users, roles or keys already, and may have removed those that are left "
+		        "out; to add them all the same, run this again with --no-tables --merge");
 	if (r->unsealable > 0)
-		log_err("left out %zu key%s, for lack of the lost cluster's " ACCESS_SEAL_FILE
-		        " (fingerprint %.*s); run "
-		        "this again with --no-tables --access-key FILE, or make new keys with `ddb key create`",
+		log_err("left out %zu key%s, for lack of the lost cluster's " ACCESS_SEAL_FILE " (fingerprint %.*s); "
+		        "run this again with --no-tables --merge --access-key FILE, or make new keys with "
+		        "`ddb key create`",
 		        r->unsealable, plural(r->unsealable), BYTES_ARG(r->k->fingerprint));
 	if (!bytes_is(r->k->account, cluster_account(c)) || !bytes_is(r->k->region, c->region))
 		log_warn("the lost cluster had the account %.*s and the region %.*s, and this one has %s and %s; a "
@@ -202,13 +233,13 @@ static void tell_outcome(const struct recovering *r)
 		         BYTES_ARG(r->k->account), BYTES_ARG(r->k->region), cluster_account(c), c->region);
 }
 
-static int recover_all(struct recovering *r, const char *key_file)
+static int recover_all(struct recovering *r)
 {
 	char why[ACCESS_WHY_MAX];
-	int code = read_old_seal(r, key_file);
+	int code = read_old_seal(r);
 
 	/* A dry run also works while the cluster is down. */
-	if (code == 0 && (!r->dry_run || control_plane_is_up(r->a)) &&
+	if (code == 0 && (!r->o->dry_run || control_plane_is_up(r->a)) &&
 	    access_client_read(r->a->link, &r->a->cluster, RPC_ADMIN_PATIENCE_MS, r->here, why) != RESULT_OK) {
 		log_err("cannot read this cluster's users, roles and keys: %s", why);
 		return DDB_EXIT_UNAVAILABLE;
@@ -220,13 +251,13 @@ static int recover_all(struct recovering *r, const char *key_file)
 	if (code != 0)
 		return code;
 	tell_outcome(r);
-	return r->incomplete || r->unsealable > 0 ? DDB_EXIT_INCOMPLETE : 0;
+	return r->incomplete || r->unsealable > 0 || r->withheld > 0 ? DDB_EXIT_INCOMPLETE : 0;
 }
 
-int recover_keyring(struct archive *a, const struct keyring *k, const char *key_file, bool dry_run)
+int recover_keyring(struct archive *a, const struct keyring *k, const struct recover_keyring_options *o)
 {
-	struct recovering r = { .a = a, .k = k, .dry_run = dry_run, .here = access_set_new(NULL) };
-	int code = recover_all(&r, key_file);
+	struct recovering r = { .a = a, .k = k, .o = o, .here = access_set_new(NULL) };
+	int code = recover_all(&r);
 
 	clear_batch(&r);
 	access_seal_wipe(&r.old);

@@ -7,11 +7,13 @@
 
 #include "format/keyring.h"
 
-/*
- *   k         not damaged
- *   key_file  the lost cluster's access.key; NULL: this home's may be that
- * Returns 0, or an exit code after logging why: DDB_EXIT_INCOMPLETE if some records were left out.
- */
-int recover_keyring(struct archive *a, const struct keyring *k, const char *key_file, bool dry_run);
+struct recover_keyring_options {
+	const char *key_file; /* the lost cluster's access.key; NULL: this home's may be that */
+	bool merge;           /* add records also to a cluster that has had some, and may have revoked these */
+	bool dry_run;
+};
+
+/* k: not damaged.  Returns 0, or an exit code after logging why: DDB_EXIT_INCOMPLETE if some records were left out. */
+int recover_keyring(struct archive *a, const struct keyring *k, const struct recover_keyring_options *o);
 
 #endif
