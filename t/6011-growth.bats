@@ -155,9 +155,12 @@ is_restored() { # TABLE
 	wait_for active wide
 	node_down c
 	ddb node add d --zone zone-c
-	run -3 ddb node drain c
-	assert_line --regexp 'c: the drain waits: it is down, .* run `ddb node remove --lost` for it'
+	ddb node drain c 2>"$TEMP/drain" 3>&- &
+	drain=$!
+	wait_for grep 'c: the drain waits: it is down, .* run `ddb node remove --lost` for it' "$TEMP/drain"
+	run -124 timeout 17 ddb node drain c # a script may wait through a reboot
 	ddb node remove c --lost --no-wait
+	wait $drain
 	wait_for whole_on 'a b d'
 	wait_for ddb status -q
 	node_back

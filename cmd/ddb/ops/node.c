@@ -29,8 +29,7 @@
 #define ASK_MS_MAX 10000   /* for an active autoadmin */
 #define START_MS_MAX 30000 /* of a new process */
 #define STOP_MS_MAX 15000
-#define STALL_MS 2000     /* an election or a restart holds a drain up for less */
-#define DOWN_MS_MAX 15000 /* a drain waits this long for its node to come back */
+#define STALL_MS 2000 /* an election or a restart holds a drain up for less */
 #define FOLLOW_MS_MAX 3000
 
 struct job {
@@ -248,7 +247,6 @@ static int add_node(struct job *j)
 /* What `ddb node drain` waits for. */
 struct drain {
 	uint64_t left;   /* replicas that must still leave the node */
-	uint64_t up_at;  /* when the node was last seen up */
 	char *why;       /* the drain does not get on; NULL: it does */
 	uint64_t why_at; /* since when; UINT64_MAX: the user has been told */
 };
@@ -262,8 +260,6 @@ static int poll_drain(struct job *j, struct drain *d)
 	const char *why = cluster_state_stalled(&s, j->name);
 
 	d->left = n != NULL ? n->to_move : 0;
-	if (n != NULL && n->up)
-		d->up_at = clock_ms();
 	if (why == NULL || d->why == NULL || strcmp(why, d->why) != 0) {
 		free(d->why);
 		d->why = why != NULL ? mem_str(why) : NULL;
@@ -276,19 +272,13 @@ static int poll_drain(struct job *j, struct drain *d)
 static int await_drain(struct job *j)
 {
 	struct wait w = wait_begin(WAIT_FOREVER, WAIT_CLUSTER);
-	struct drain d = { .up_at = clock_ms() };
+	struct drain d = { 0 };
 	int code;
 
 	while ((code = poll_drain(j, &d)) == 0 && d.left > 0) {
 		if (d.why != NULL && clock_ms() - STALL_MS >= d.why_at) {
 			log_warn("%s: the drain waits: %s", j->name, d.why);
 			d.why_at = UINT64_MAX;
-		}
-		if (clock_ms() >= d.up_at + DOWN_MS_MAX) {
-			log_err("%s: still down after %d s; the drain goes on without this command", j->name,
-			        DOWN_MS_MAX / 1000);
-			code = DDB_EXIT_INCOMPLETE;
-			break;
 		}
 		if (isatty(STDERR_FILENO))
 			log_progress("%s: replicas left: %llu", j->name, (unsigned long long)d.left);
