@@ -165,3 +165,36 @@ is_restored() { # TABLE
 	wait_for ddb status -q
 	node_back
 }
+
+ready_is() { # STATUS
+	[ "$(curl -sS -m 30 -o /dev/null -w '%{http_code}' "http://127.0.0.1:$DDB_PORT/ready")" = "$1" ]
+}
+
+# bats test_tags=long
+@test "growth: a second zone that came later has no replica" {
+	expect_faults
+	cluster_start --replicas 1
+	ddb node add b --zone zone-b
+	ddb down
+	run -0 ddb up -d --port "$DDB_PORT" 3>&-
+	assert_output --partial ', 1 replica, '
+}
+
+# bats test_tags=long
+@test "growth: a cluster that began with two zones has two replicas" {
+	expect_faults
+	temp_dir
+	mkdir -m 700 "$TEMP/home"
+	cat >"$TEMP/home/cluster" <<-END
+		format 1
+		cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604
+		region us-east-1
+		node 1 a zone a addr unix:run/node-a.sock incarnation 1
+		node 2 b zone b addr unix:run/node-b.sock incarnation 2
+		memds unix:run/memds.sock
+		autoadmin unix:run/autoadmin.sock
+		router unix:run/router.sock
+	END
+	cluster_start
+	grep ', 2 replicas, ' "$TEMP/up.log"
+}

@@ -6,12 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "admin/programs.h"
 #include "aws/cred.h"
+#include "admin/cluster_state.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -22,11 +24,13 @@
 #include "cluster/daemon.h"
 #include "cluster/home_memory.h"
 #include "cluster/home_region.h"
+#include "cluster/rpc_admin.h"
 #include "up/commands.h"
 #include "up/up_cores.h"
 #include "up/up_regions.h"
 
 #define DETACHED_WAIT_MS 60000
+#define REPLICAS_MS 1000 /* for autoadmin to say how many there are */
 
 const char *const up_controls[] = { "memds", "autoadmin", "gac" };
 
@@ -98,25 +102,40 @@ static void leave_terminal(struct up *u, const char *log)
 
 /* --- readiness */
 
-/* home and at: of the region whose router clients are to use. */
 /* Two zones have two replicas only if the cluster began with both, and the file does not say that. */
-static const char *describe_replicas(const struct cluster *c)
+static size_t count_replicas(const struct up *u)
 {
-	return cluster_replicas(c) == 1 ? "1 replica" : cluster_replicas(c) == 2 ? "2 zones" : "3 replicas";
+	const struct rpc_admin q = { .verb = "status", .answer_ms = REPLICAS_MS };
+	size_t zones = cluster_replicas(&u->cluster), most = 0;
+	struct cluster_state s = { 0 };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	struct rpc *l;
+
+	if (zones != 2)
+		return zones;
+	l = rpc_open(u->home, &u->cluster);
+	if (rpc_admin_call(l, &u->cluster, &q, &answer, &m) == RESULT_OK)
+		cluster_state_parse(&s, m.body);
+	for (size_t i = 0; i < s.partitions_n; i++)
+		most = MAX(most, s.partitions[i].members);
+	cluster_state_fini(&s);
+	buf_fini(&answer);
+	rpc_close(l);
+	return most == 1 ? 1 : zones;
 }
 
+/* home and at: of the region whose router clients are to use. */
 static void describe_service(const struct up *u, const char *home, const struct endpoint *at, const char *regions,
                              struct buf *out)
 {
 	const char *me = program_invocation_name;
 	char *option = home_option(home), *endpoint = endpoint_text(endpoint_local(at->host), at->port);
 	size_t hosts = u->cluster.hosts_n;
+	size_t n = hosts > 0 ? hosts : count_replicas(u); /* the replicas of hosts may still be on the way */
 
 	buf_fmt(out, "DynamoDB at http://%s, %s", endpoint, regions);
-	if (hosts > 0) /* their replicas may still be on the way */
-		buf_fmt(out, ", %zu host%s", hosts, hosts == 1 ? "" : "s");
-	else
-		buf_fmt(out, ", %s", describe_replicas(&u->cluster));
+	buf_fmt(out, ", %zu %s%s", n, hosts > 0 ? "host" : "replica", n == 1 ? "" : "s");
 	buf_fmt(out, ", ready in %.1f s.\n", (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
 	if (u->in_memory)
 		buf_str(out, "  data     in memory: nothing is synced, and all tables are lost at the end\n");

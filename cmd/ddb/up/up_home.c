@@ -279,9 +279,12 @@ int up_home_prepare(struct up *u)
 	if (code == 0)
 		code = add_gac(u);
 	if (code == 0 && u->replicas != 0 && (cluster_replicas(&u->cluster) == 3) != (u->replicas == 3)) {
-		log_err("--replicas %u: %s has %d, which is fixed at the first start; it grows to 3 when `ddb node "
+		log_err("--replicas %u: %s has %s, which is fixed at the first start; it grows to 3 when `ddb node "
 		        "add` has given three zones a node",
-		        (unsigned)u->replicas, u->home, u->replicas == 3 ? 1 : 3);
+		        (unsigned)u->replicas, u->home,
+		        u->replicas == 1                     ? "3"
+		        : cluster_replicas(&u->cluster) == 1 ? "1"
+		                                             : "1 or 2");
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0 && u->account != NULL && strcmp(u->account, cluster_account(&u->cluster)) != 0) {
