@@ -263,3 +263,32 @@ as_stranger() { # FORMAT
 	at b create more --key id
 	at c put more '{"id": "1"}'
 }
+
+# In a network without DNS, and with $TEMP/names as its /etc/hosts.
+named() { # ARG...
+	DDB_HOME=$TEMP/a nsenter -n -m -t "$ISLAND" ddb "$@" 3>&-
+}
+
+# bats test_tags=long
+@test "up: daemons wait for their host's name, but not for ever" {
+	unshare -nm true || skip 'namespaces are for root'
+	echo '127.0.0.2 late' >"$TEMP/names"
+	unshare -nm sh -ec 'ip link set lo up; mount --bind "$0/names" /etc/hosts; : >"$0/island"; exec sleep infinity' "$TEMP" 3>&- &
+	ISLAND=$! PIDS=$!
+	wait_for test -f "$TEMP/island"
+	named init --addr late --zone a --port 0
+	named down
+
+	: >"$TEMP/names"
+	named up -d --port 0 &
+	for log in hostd node-a; do
+		wait_for grep 'tls:late:.*; trying again for 10 s' "$TEMP/a/log/$log.log"
+	done
+	echo '127.0.0.2 late' >"$TEMP/names"
+	wait $!
+	named down
+
+	: >"$TEMP/names"
+	run -2 named up -d --port 0
+	assert_output --regexp 'tls:late:700.: cannot listen: .*; see DNS or /etc/hosts'
+}

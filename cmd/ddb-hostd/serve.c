@@ -131,7 +131,7 @@ static int open_listener(const char *addr)
 {
 	struct net_addr a;
 	struct stat file;
-	int fd = net_addr_init(&a, addr) == 0 ? net_addr_listen(&a, &file) : -1;
+	int fd = net_addr_init_own(&a, addr) == 0 ? net_addr_listen(&a, &file) : -1;
 
 	net_addr_fini(&a);
 	return fd;

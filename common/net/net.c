@@ -306,7 +306,7 @@ struct net_server *net_listen(struct net *n, const char *addr,
 	struct net_server *s = mem_new(sizeof *s);
 
 	s->fd = -1;
-	if (net_addr_init(&s->addr, addr) == 0 && net_can_use(n, &s->addr))
+	if (net_addr_init_own(&s->addr, addr) == 0 && net_can_use(n, &s->addr))
 		s->fd = net_addr_listen(&s->addr, &s->file);
 	if (s->fd < 0) {
 		net_addr_fini(&s->addr);
@@ -315,6 +315,7 @@ struct net_server *net_listen(struct net *n, const char *addr,
 	}
 	if (s->addr.path == NULL && s->addr.host == NULL)
 		log_warn("%s: " NET_TCP_WARNING, addr);
+	uv_update_time(n->loop); /* the name may have taken seconds */
 	s->net = n;
 	s->handler = handler;
 	s->arg = arg;

@@ -15,6 +15,7 @@
 #include "base/endpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 
 #define BACKLOG 1024
 
@@ -124,6 +125,36 @@ int net_addr_init(struct net_addr *a, const char *text)
 int net_addr_init_lazily(struct net_addr *a, const char *text)
 {
 	return init(a, text, true);
+}
+
+/* Returns NULL, or why this machine cannot listen at the name. */
+static const char *find_own(struct net_addr *a)
+{
+	int rc = net_addr_look_up(a->host, &a->sock, &a->sock_n);
+
+	if (rc != 0)
+		return gai_strerror(rc);
+	set_port(&a->sock, a->port);
+	return net_addr_is_here(a) ? NULL : "the name leads to no address of this machine";
+}
+
+/* A container's name may be unknown at first, or still lead to its predecessor. */
+int net_addr_init_own(struct net_addr *a, const char *text)
+{
+	struct wait w = wait_begin(NET_ADDR_OWN_MS_MAX, WAIT_PACE(100, 1000));
+	int rc = init(a, text, true);
+	const char *why = rc == 0 && a->is_name ? find_own(a) : NULL;
+
+	if (why != NULL)
+		log_warn("%s: %s; trying again for %d s", text, why, NET_ADDR_OWN_MS_MAX / 1000);
+	while (why != NULL && wait_more(&w))
+		why = find_own(a);
+	a->is_name = false;
+	if (why == NULL)
+		return rc;
+	log_err("%s: cannot listen: %s; see DNS or /etc/hosts", text, why);
+	net_addr_fini(a);
+	return -1;
 }
 
 void net_addr_fini(struct net_addr *a)

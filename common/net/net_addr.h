@@ -4,7 +4,7 @@
  *   tcp:HOST:PORT    HOST numeric, [IPv6], localhost or a name; only loopback
  *   tls:HOST:PORT    the same for any host: what goes there is encrypted (net_stream.h)
  * All sockets are non-blocking and close on exec.  Errors are logged here, once, naming the address.
- * Does not: retry, know frames.
+ * Does not: connect again, know frames.
  */
 #ifndef COMMON_NET_NET_ADDR_H
 #define COMMON_NET_NET_ADDR_H
@@ -16,7 +16,8 @@
 #include <sys/stat.h>
 
 #define NET_ADDR_TEXT_MAX (PATH_MAX + 8)
-#define NET_ADDR_NAME_MAX 80 /* of a socket file, when its path is longer than sun_path */
+#define NET_ADDR_NAME_MAX 80      /* of a socket file, when its path is longer than sun_path */
+#define NET_ADDR_OWN_MS_MAX 10000 /* of net_addr_init_own; a daemon handles SIGTERM only afterwards */
 
 struct net_addr {
 	char *text;                   /* owned: as it was written */
@@ -31,6 +32,8 @@ struct net_addr {
 /* 0, or -1 after logging why.  Resolves names, and blocks for that. */
 int net_addr_init(struct net_addr *a, const char *text);
 int net_addr_init_lazily(struct net_addr *a, const char *text); /* the same, but leaves the name of a tls: address */
+/* As net_addr_init, for listening: waits until the name of a tls: address leads to this machine. */
+int net_addr_init_own(struct net_addr *a, const char *text);
 void net_addr_fini(struct net_addr *a);
 
 /* The first address of a host, without a port.  Blocks; any thread may call it.  0, or an error of getaddrinfo. */
