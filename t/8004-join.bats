@@ -292,3 +292,28 @@ named() { # ARG...
 	run -2 named up -d --port 0
 	assert_output --regexp 'tls:late:700.: cannot listen: .*; see DNS or /etc/hosts'
 }
+
+# bats test_tags=long
+@test "join: a removed host that runs from an old copy of its disk gets no host with an earlier token" {
+	local token later
+	enrol b join "$(enrol a init)"
+	token=$(at a token) # names a, then b
+	at a down
+	cp -a "$TEMP/a" "$TEMP/old"
+	at a up -d --port 0
+	enrol c join "$token"
+	at a down
+	wait_for at b node remove --lost a
+	later=$(at b token)
+
+	# The copy has the only replica of its catalogue, and must not learn of its removal.
+	at b down
+	at old up -d --port 0
+	kill -STOP "$(pgrep -P "$(pgrep -P "$(<"$TEMP/old/ddb.pid")" -x ddb-hostd)" | head -1)"
+	at b up -d --port 0
+	run -5 enrol d join "$token" --zone a --name d --no-wait
+	assert_output --partial 'is revoked, because a host was removed'
+	assert_equal "$(tokens old)" 'valid 1,valid 1'
+	assert_equal "$(ls "$TEMP/d/tls")" host.pem
+	enrol d join "$later" --zone a --no-wait
+}

@@ -9,7 +9,8 @@
  *                         ("draining", "lost"; missing: active).  A node was removed if its newest row is retired,
  *                         and was removed as lost if that row also says "lost"
  *   "host"   NUMBER       key B: the hash of the key of that node's host, which is listed while the node exists
- *   "token"  ID           verifier B, uses N (0: any number), used N, expires_ms N (0: never), revoked BOOL
+ *   "token"  ID           verifier B, uses N (0: any number), used N, expires_ms N (0: never), revoked BOOL,
+ *                         removals N: how many hosts had been removed when it was made
  *   "table"  NAME         definition B (an item), partitions B (list of partition, as created).  Hidden tables are
  *                         "#<table id>.<index id>" for a global index, "#<table id>.stream" for a deleted table's
  *                         streams

@@ -80,6 +80,15 @@ void hosts_clear(struct aa *a)
 
 /* --- the list */
 
+uint32_t hosts_count_removed(const struct aa *a)
+{
+	uint32_t n = 0;
+
+	for (size_t i = 0; i < a->hosts->n; i++)
+		n += nodes_by_number(a, a->hosts->v[i].number) == NULL;
+	return n;
+}
+
 static void reply_list(struct aa *a, uint64_t conn, uint64_t rid)
 {
 	struct buf hosts = { 0 }, list = { 0 };
@@ -243,8 +252,9 @@ static bool build_admission(struct aa *a, void *arg, struct catalogue_write *w)
 		return repeat_answer(a, d, listed);
 	if (t == NULL || state != JOIN_TOKEN_VALID)
 		return refuse(a, d, RESULT_ACCESS_DENIED,
-		              "token %s is %s; `ddb token` on a host of the cluster makes a new one", d->token,
-		              join_token_state_name(state));
+		              "token %s is %s%s; `ddb token` on a host of the cluster makes a new one", d->token,
+		              join_token_state_name(state),
+		              state == JOIN_TOKEN_REVOKED && !t->revoked ? ", because a host was removed" : "");
 	if (!(old != NULL ? plan_return(a, d, old) : plan_newcomer(a, d, w)))
 		return false;
 	after = *t;

@@ -21,6 +21,7 @@ struct hosts {
 void hosts_first(struct aa *a, struct catalogue_write *w); /* of a new cluster: the hosts of the cluster file */
 bool hosts_load(struct aa *a, struct bytes row);
 void hosts_clear(struct aa *a);
+uint32_t hosts_count_removed(const struct aa *a); /* never falls, because their rows stay */
 
 /* The body is a u64, the version that the client has.  The answer is a msg_host_list, or empty if that is the same. */
 void hosts_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);

@@ -8,6 +8,7 @@
 #include "catalog/changes.h"
 #include "env/reply.h"
 #include "events/events.h"
+#include "hosts/hosts.h"
 
 #define LIFETIME_MS_MAX (36500 * 86400000ull)
 
@@ -19,6 +20,7 @@ bool tokens_load(struct aa *a, struct bytes row)
 	struct token t = {
 		.uses = (uint32_t)attrs_number(row, "uses"),
 		.used = (uint32_t)attrs_number(row, "used"),
+		.removals = (uint32_t)attrs_number(row, "removals"),
 		.expires_ms = attrs_number(row, "expires_ms"),
 		.revoked = attrs_is(row, "revoked", ITEM_TRUE),
 	};
@@ -43,6 +45,7 @@ void tokens_put(struct aa *a, struct catalogue_write *w, const struct token *t)
 	item_build_name(b, BYTES_LIT("verifier")), item_build_b(b, (struct bytes){ t->verifier, sizeof t->verifier });
 	attrs_put_u64(b, "uses", t->uses);
 	attrs_put_u64(b, "used", t->used);
+	attrs_put_u64(b, "removals", t->removals);
 	attrs_put_u64(b, "expires_ms", t->expires_ms);
 	attrs_put_bool(b, "revoked", t->revoked);
 	catalogue_put(a, w, NULL);
@@ -62,6 +65,8 @@ enum join_token_state tokens_state(const struct aa *a, const struct token *t)
 		return JOIN_TOKEN_REVOKED;
 	if (t->expires_ms != 0 && aa_wall_ms(a) >= t->expires_ms)
 		return JOIN_TOKEN_EXPIRED;
+	if (t->expires_ms != 0 && hosts_count_removed(a) > t->removals)
+		return JOIN_TOKEN_REVOKED;
 	return t->uses != 0 && t->used >= t->uses ? JOIN_TOKEN_USED_UP : JOIN_TOKEN_VALID;
 }
 
@@ -106,6 +111,7 @@ static bool build_add(struct aa *a, void *arg, struct catalogue_write *w)
 	if (old != NULL)
 		return answer(a, c, RESULT_IN_USE,
 		              "this secret was a token before, and is no longer valid; make another");
+	c->token.removals = hosts_count_removed(a);
 	c->place = find_place(a);
 	if (c->place == TOKENS_MAX)
 		return answer(a, c, RESULT_LIMIT, "the cluster has 100 valid tokens; revoke one first");

@@ -1,6 +1,7 @@
 /*
  * tokens: what admits hosts (join/join_token.h).  A token that is no longer valid stays until its row is needed, so
  * that a host which comes with it learns why it is refused.
+ * The removal of a host revokes the tokens that it may know, except those that never expire, such as shared secrets.
  * In all verbs the name is the token's id.  ddb-hostd has checked that a new host has the token that it names.
  */
 #ifndef AUTOADMIN_TOKENS_H
@@ -15,6 +16,7 @@ struct token {
 	char id[JOIN_TOKEN_ID_DIGITS + 1];
 	uint8_t verifier[JOIN_TOKEN_VERIFIER_BYTES];
 	uint32_t uses, used; /* uses 0: any number */
+	uint32_t removals;   /* hosts_count_removed, when it was made */
 	uint64_t expires_ms; /* since 1970; 0: never */
 	bool revoked;
 };

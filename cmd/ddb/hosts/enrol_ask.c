@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "hosts/enrol.h"
 #include "join/join_link.h"
 #include "join/join_list.h"
@@ -30,6 +31,7 @@ struct attempt {
 	enum outcome outcome; /* the most telling of this round */
 	struct buf why;       /* of all hosts with that outcome */
 	int code;             /* if it is UNPROVEN or ENDED */
+	struct buf admitted;  /* the first msg_admitted of this round that admits this host; secret */
 	size_t vacant;        /* hosts of this round that have proven to have no cluster; this one counts */
 };
 
@@ -97,6 +99,8 @@ static void judge(struct attempt *a, const struct endpoint *host, const struct j
 	bool proven = join_token_is_proven(t, ends, m->proof);
 	int code = code_of(m->result);
 
+	if (a->admitted.n > 0 && !(proven && m->result == RESULT_ACCESS_DENIED))
+		return;
 	if (m->result == RESULT_NO_GROUP && proven)
 		a->vacant++;
 	else if ((m->authority.n > 0 || m->result == RESULT_OK) && !is_pinned(t, m->authority))
@@ -104,7 +108,7 @@ static void judge(struct attempt *a, const struct endpoint *host, const struct j
 	else if (m->result == RESULT_OK && !proven)
 		note(a, host, UNPROVEN, DDB_EXIT_REFUSED, BYTES_LIT("it cannot prove that it knows the token"));
 	else if (m->result == RESULT_OK)
-		end(a, enrol_home_enter(a->e, m));
+		msg_put_admitted(&a->admitted, m, MSG_VERSION);
 	else
 		note(a, host, code == DDB_EXIT_UNAVAILABLE ? BUSY : proven ? ENDED : UNPROVEN, code, m->text);
 }
@@ -178,9 +182,14 @@ static bool is_self(const struct enrol *e, const struct endpoint *host)
 	return n > 0 && join_link_resolve(host, &its, &why) == n && memcmp(&own, &its, n) == 0;
 }
 
+/*
+ * A removed host can prove that it knows an earlier token.  So an admission counts only if no other host proves that
+ * the token is no longer valid.  To the cluster the further requests are repetitions, which change nothing.
+ */
 static void ask_all(struct attempt *a)
 {
 	const struct join_token_addrs *hosts = &a->e->token.addrs;
+	struct msg_admitted m;
 
 	a->outcome = UNREACHED;
 	a->vacant = 0;
@@ -192,6 +201,10 @@ static void ask_all(struct attempt *a)
 			ask_host(a, &hosts->v[i]);
 	if (a->vacant == hosts->n)
 		buf_str(&a->why, "none of them is in a cluster");
+	if (a->outcome != ENDED && !signals_asked(&a->e->signals) && a->admitted.n > 0 &&
+	    msg_get_admitted(buf_view(&a->admitted), &m, MSG_VERSION))
+		end(a, enrol_home_enter(a->e, &m));
+	text_forget(&a->admitted);
 }
 
 static int ask_until_over(struct attempt *a)

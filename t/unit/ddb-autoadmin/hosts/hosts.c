@@ -132,5 +132,21 @@ TEST(only_an_invalid_token_makes_room)
 	fake_stop(&host);
 }
 
+TEST(a_removal_revokes_the_earlier_tokens_that_expire)
+{
+	start();
+	CHECK_INT(add_token(1, 0, HOUR_MS), RESULT_OK);
+	CHECK_INT(add_token(2, 0, 0), RESULT_OK);
+	CHECK_INT(join(1, 1, "", "tls:x:7001"), RESULT_OK);
+	nodes_remove(a, nodes_by_name(a, BYTES_LIT("b")));
+	CHECK_INT(join(1, 1, "", "tls:x:7001"), RESULT_ACCESS_DENIED);
+	CHECK(strstr(host.why, "revoked, because a host was removed") != NULL);
+	CHECK_INT(join(2, 2, "", "tls:y:7001"), RESULT_OK);
+	CHECK_INT(add_token(3, 0, HOUR_MS), RESULT_OK);
+	CHECK_INT(join(3, 3, "", "tls:z:7001"), RESULT_OK);
+	fake_stop(&host);
+}
+
 CHECK_MAIN(X(of_two_joins_at_once_one_gets_the_last_use) X(a_write_that_fails_uses_nothing)
-           X(a_host_gets_a_new_key_only_while_its_node_is_down) X(only_an_invalid_token_makes_room))
+           X(a_host_gets_a_new_key_only_while_its_node_is_down) X(only_an_invalid_token_makes_room)
+           X(a_removal_revokes_the_earlier_tokens_that_expire))
