@@ -171,17 +171,25 @@ ready_is() { # STATUS
 }
 
 # bats test_tags=long
-@test "growth: a second zone that came later has no replica" {
+@test "growth: a second zone that came later has no replica, and /ready does not need it" {
 	expect_faults
 	cluster_start --replicas 1
 	ddb node add b --zone zone-b
 	ddb down
 	run -0 ddb up -d --port "$DDB_PORT" 3>&-
 	assert_output --partial ', 1 replica, '
+	a=$(pid_of ddb-node a) b=$(pid_of ddb-node b)
+	wait_for ready_is 200
+	kill -STOP "$a"
+	wait_for ready_is 503
+	kill -STOP "$b"
+	kill -CONT "$a"
+	wait_for ready_is 200
+	kill -CONT "$b"
 }
 
 # bats test_tags=long
-@test "growth: a cluster that began with two zones has two replicas" {
+@test "growth: a cluster that began with two zones has two replicas, and /ready needs both" {
 	expect_faults
 	temp_dir
 	mkdir -m 700 "$TEMP/home"
@@ -197,4 +205,10 @@ ready_is() { # STATUS
 	END
 	cluster_start
 	grep ', 2 replicas, ' "$TEMP/up.log"
+	b=$(pid_of ddb-node b)
+	wait_for ready_is 200
+	kill -STOP "$b"
+	wait_for ready_is 503
+	kill -CONT "$b"
+	wait_for ready_is 200
 }

@@ -7,6 +7,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/catalogue.h"
+#include "data/key.h"
 #include "route/route.h"
 
 #define REPLICAS 3          /* of a partition, each in a different zone */
@@ -24,6 +26,7 @@ struct check {
 	size_t zones, answered;
 	size_t nodes_due;
 	bool memds_due, memds_answered;
+	bool catalogue_served; /* its leader has answered a consistent read */
 };
 
 struct ready {
@@ -77,7 +80,7 @@ static void answer(const struct ready *y, struct http_req *http)
 
 static bool may_reach_quorum(const struct check *c)
 {
-	return 2 * c->answered > (c->zones < REPLICAS ? c->zones : REPLICAS);
+	return c->catalogue_served || 2 * c->answered > (c->zones < REPLICAS ? c->zones : REPLICAS);
 }
 
 static void give_verdict(struct check *c)
@@ -120,8 +123,10 @@ static void advance_check(struct check *c)
 static void on_node(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct zone *z = arg;
+	struct msg_got m;
 
-	(void)type, (void)body;
+	if (outcome == NET_ANSWERED && type == MSG_got && msg_get_got(body, &m, MSG_VERSION) && m.result == RESULT_OK)
+		z->check->catalogue_served = true;
 	if (outcome == NET_ANSWERED && !z->answered) {
 		z->answered = true;
 		z->check->answered++;
@@ -139,7 +144,7 @@ static struct zone *zone_of(struct check *c, uint64_t id)
 	return &c->zone[c->zones++];
 }
 
-static void ask_node(struct check *c, const struct route_node *n, uint64_t deadline_ms)
+static void ask_node(struct check *c, const struct route_node *n, const struct msg_get *get, uint64_t deadline_ms)
 {
 	struct zone *z = zone_of(c, n->zone);
 	struct net_peer *p = route_peer(c->ready->r, n->incarnation);
@@ -147,9 +152,31 @@ static void ask_node(struct check *c, const struct route_node *n, uint64_t deadl
 
 	if (b == NULL)
 		return;
-	msg_put_get(b, &(struct msg_get){ .group = NO_GROUP }, net_peer_version(p));
+	msg_put_get(b, get, net_peer_version(p));
 	net_requested(p);
 	c->nodes_due++;
+}
+
+/* Two zones have one replica or two, in tables as in the catalogue.  A read of it shows if one zone is enough. */
+static void ask_nodes(struct check *c, uint64_t deadline_ms)
+{
+	struct router *r = c->ready->r;
+	struct msg_get get = { .group = NO_GROUP };
+	struct buf key = { 0 };
+
+	for (size_t i = 0; i < r->nnodes; i++)
+		zone_of(c, r->node[i].zone);
+	if (c->zones == 2) {
+		key_begin(&key, r->hasher, (struct value){ .tag = ITEM_S, .body = BYTES_LIT("ready?") });
+		get = (struct msg_get){ .group = CATALOGUE_GROUP,
+			                .table = CATALOGUE_TABLE,
+			                .schema = CATALOGUE_SCHEMA,
+			                .consistent = MSG_READ_STRONG,
+			                .key = buf_view(&key) };
+	}
+	for (size_t i = 0; i < r->nnodes; i++)
+		ask_node(c, &r->node[i], &get, deadline_ms);
+	buf_fini(&key);
 }
 
 /* "No such table" is an answer from a complete map.  It also brings the list of nodes up to date. */
@@ -170,8 +197,7 @@ static void begin_check(struct ready *y)
 
 	c->ready = y;
 	c->memds_due = true;
-	for (size_t i = 0; i < y->r->nnodes; i++)
-		ask_node(c, &y->r->node[i], deadline_ms);
+	ask_nodes(c, deadline_ms);
 	route_fetch_by(y->r, BYTES_LIT("ready?"), BYTES_NONE, deadline_ms, on_memds, c);
 }
 

@@ -1,6 +1,6 @@
 /*
  * ready: GET /ready, for load balancers.  The router is ready if memds answers from a complete map, and nodes in two
- * zones answer (in one, if there is only one).  A partition has one replica in each zone, so with fewer zones the
+ * zones answer (in one, if that has all data).  A partition has one replica in each zone, so with fewer zones the
  * router can reach no quorum.  The router sends real requests, because a broken connection looks open for minutes.  GET
  * /ready needs no signature.  So all such requests share one check, whose result is cached for READY_KEPT_MS; many cost
  * the cluster no more than a few.
