@@ -270,7 +270,7 @@ named() { # ARG...
 }
 
 # bats test_tags=long
-@test "up: daemons wait for their host's name, but not for ever" {
+@test "up: daemons wait for their host's name, but not for ever; status misses ddb-hostd" {
 	unshare -nm true || skip 'namespaces are for root'
 	echo '127.0.0.2 late' >"$TEMP/names"
 	unshare -nm sh -ec 'ip link set lo up; mount --bind "$0/names" /etc/hosts; : >"$0/island"; exec sleep infinity' "$TEMP" 3>&- &
@@ -286,6 +286,12 @@ named() { # ARG...
 	done
 	echo '127.0.0.2 late' >"$TEMP/names"
 	wait $!
+	hostd=$(pgrep -P "$(<"$TEMP/a/ddb.pid")" -x ddb-hostd)
+	kill -STOP "$hostd"
+	run named status
+	kill -CONT "$hostd"
+	assert_failure 1
+	assert_line --index 0 --partial 'problem: ddb-hostd of this host does not answer'
 	named down
 
 	: >"$TEMP/names"

@@ -5,7 +5,10 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "cluster/host_cert.h"
 #include "cluster/trouble.h"
+#include "join/join_link.h"
+#include "join/join_list.h"
 #include "status/status.h"
 
 void status_trouble(struct status *s, const char *kind, const char *fmt, ...)
@@ -46,6 +49,26 @@ static void find_clocks(struct status *s)
 			               p->name, p->clock_ahead_s, p->clock_spread_s);
 }
 
+/* ddb-hostd has no metrics, so it is not among the processes.  A handshake shows that it serves. */
+static void find_hostd(struct status *s)
+{
+	const struct cluster_host *self = host_cert_self(s->home, &s->cluster);
+	const struct cluster_node *node = self != NULL ? cluster_node(&s->cluster, self->name) : NULL;
+	struct join_link l;
+	struct tls_ctx *tls;
+	struct endpoint at;
+
+	if (node == NULL || !join_list_host_of(bytes_str(node->addr), &at) || (tls = join_link_ctx(s->home)) == NULL)
+		return;
+	if (!join_link_dial(&l, tls, &at))
+		status_trouble(s, "hosts",
+		               "ddb-hostd of this host does not answer (%s), so the cluster file may miss changes of "
+		               "hosts; see %s/log/hostd.log",
+		               l.why, s->home);
+	join_link_close(&l);
+	tls_ctx_free(tls);
+}
+
 void status_find_troubles(struct status *s)
 {
 	char *findings = trouble_of_scrub(s->home);
@@ -61,6 +84,7 @@ void status_find_troubles(struct status *s)
 			               "tables go on",
 			               s->processes[i].disk_free_bytes / (1 << 20), s->processes[i].name);
 	find_clocks(s);
+	find_hostd(s);
 	copy_troubles(s);
 	if (findings != NULL)
 		status_trouble(s, "scrub", "%s", findings);
