@@ -137,6 +137,8 @@ is_whole() { # HOST
 	wait_for has_lines b router '1:7004 2:7004'
 	assert_equal "$(lines b archive)" s3://bucket
 	sed -i '/^archive/d' "$TEMP/b/cluster"
+	rm "$TEMP/b/hosts"
+	wait_for test -s "$TEMP/b/hosts"
 
 	at b down
 	run -2 at b up --new-cluster
@@ -322,4 +324,31 @@ named() { # ARG...
 	assert_equal "$(tokens old)" 'valid 1,valid 1'
 	assert_equal "$(ls "$TEMP/d/tls")" host.pem
 	enrol d join "$later" --zone a --no-wait
+}
+
+end_of() { # HOST
+	openssl x509 -noout -enddate -in "$TEMP/$1/tls/host.pem"
+}
+
+# bats test_tags=long
+@test "join: hosts whose clocks are an hour behind and ahead join, and renew their certificates" {
+	local token before
+	own_clocks
+	clock_set b -1h
+	clock_set c +1h
+	token=$(TEST_CLOCK=a enrol a init --ttl 10m)
+	TEST_CLOCK=b enrol b join "$token"
+	TEST_CLOCK=c enrol c join "$token"
+	TEST_CLOCK=a at a create notes --key id
+	wait_for eval 'at a status 2>&1 | grep "the clock of node-. agrees with no majority"'
+
+	for host in b c; do
+		before=$(end_of $host)
+		at $host down
+		clock_set all +6000h # 250 days
+		TEST_CLOCK=$host at $host up -d --port 0
+		assert_not_equal "$(end_of $host)" "$before"
+		TEST_CLOCK=$host at $host put notes '{"id": "'$host'"}'
+	done
+	TEST_CLOCK=a at a get notes c --consistent
 }

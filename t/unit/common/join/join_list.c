@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "check.h"
+#include "join/join_file.h"
 
 /* Host i, from 1, is in the zone zones[i - 1]; '-' was removed. */
 static void make_list(const char *zones, struct buf *out)
@@ -64,6 +65,37 @@ TEST(a_bad_list_changes_nothing)
 	buf_fini(&list);
 }
 
+/* Returns how many hosts the cluster file has afterwards. */
+static size_t update(const char *home, uint64_t version, const char *zones)
+{
+	struct buf hosts = { 0 }, list = { 0 };
+	struct cluster c;
+	size_t n;
+
+	make_list(zones, &hosts);
+	msg_put_host_list(&list, &(struct msg_host_list){ version, buf_view(&hosts) }, MSG_VERSION);
+	CHECK(join_file_update(home, (uint8_t[CLUSTER_KEY_BYTES]){ 1 }, buf_view(&list)));
+	CHECK_INT(cluster_load(home, &c), 0);
+	n = c.hosts_n;
+	cluster_fini(&c);
+	buf_fini(&hosts);
+	buf_fini(&list);
+	return n;
+}
+
+TEST(a_late_list_does_not_bring_back_a_host_that_came_and_went)
+{
+	char home[] = "/tmp/ddb-list-XXXXXX", *remove = mem_fmt("rm -r %s", mkdtemp(home));
+
+	CHECK_INT(cluster_save(home, &(struct cluster){ .level = FORMAT_LEVEL_HOSTS }), 0);
+	CHECK_INT(update(home, 1, "ab"), 2);
+	CHECK_INT(update(home, 3, "ab-"), 2);
+	CHECK_INT(update(home, 2, "abc"), 2);
+	CHECK_INT(update(home, 4, "ab-d"), 3);
+	CHECK_INT(system(remove), 0);
+	free(remove);
+}
+
 TEST(the_stored_list_of_level_7_is_read)
 {
 	struct cluster c = { .level = FORMAT_LEVEL_HOSTS };
@@ -93,4 +125,4 @@ TEST(addresses)
 }
 
 CHECK_MAIN(X(the_first_host_of_three_zones_has_the_roles_until_it_is_removed) X(a_bad_list_changes_nothing)
-           X(the_stored_list_of_level_7_is_read) X(addresses))
+           X(the_stored_list_of_level_7_is_read) X(addresses) X(a_late_list_does_not_bring_back_a_host_that_came_and_went))

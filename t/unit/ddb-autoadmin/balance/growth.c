@@ -136,6 +136,24 @@ TEST(both_new_members_come_at_once_when_both_have_their_rows)
 	fake_stop(&host);
 }
 
+static void reconnect(uint32_t node, unsigned version)
+{
+	core_peer_down(host.a, node, host.now);
+	core_peer_up(host.a, node, node, version, host.now);
+}
+
+TEST(a_group_does_not_grow_onto_a_node_of_level_6)
+{
+	start("ABC", 1);
+	reconnect(3, 6);
+	run_for(5000);
+	CHECK(!world.joined[2] && !world.joined[3] && world.configs == 0);
+	reconnect(3, 7);
+	run_for(5000);
+	CHECK(world.joined[2] && world.joined[3] && world.configs > 0);
+	fake_stop(&host);
+}
+
 TEST(the_next_autoadmin_keeps_the_joiners_that_it_finds)
 {
 	start("ABCB", 1);
@@ -221,4 +239,5 @@ CHECK_MAIN(X(two_zones_leave_everything_on_the_first) X(both_new_members_come_at
            X(the_next_autoadmin_keeps_the_joiners_that_it_finds) X(a_group_stays_at_one_member_while_a_joiner_is_down)
            X(a_group_of_two_gets_its_third_member_in_the_third_zone)
            X(a_node_that_is_down_is_a_member_of_a_new_table_but_not_its_leader)
-           X(no_table_is_created_without_a_quorum_of_zones) X(a_drain_says_what_it_waits_for))
+           X(no_table_is_created_without_a_quorum_of_zones) X(a_drain_says_what_it_waits_for)
+           X(a_group_does_not_grow_onto_a_node_of_level_6))
