@@ -64,10 +64,19 @@ static void init_request(struct rpc_fanout *a, const char *home, char *name, con
 	a->type = type;
 }
 
-/* "memds", or "memds-2" when there are several. */
-static char *numbered(const char *kind, size_t i, size_t n)
+/* For process i of the n of its kind.  The name is "memds", or "memds-2" when there are several. */
+static void init_numbered(struct rpc_fanout *a, const char *home, const char *kind, size_t i, size_t n,
+                          const char *addr, unsigned type)
 {
-	return n > 1 ? mem_fmt("%s-%zu", kind, i + 1) : mem_str(kind);
+	init_request(a, home, n > 1 ? mem_fmt("%s-%zu", kind, i + 1) : mem_str(kind), addr, type);
+	a->kind = kind;
+}
+
+static void init_node(struct rpc_fanout *a, const char *home, const struct cluster_node *node, unsigned type)
+{
+	init_request(a, home, mem_fmt("node-%s", node->name), node->addr, type);
+	a->kind = "node";
+	a->node = node;
 }
 
 static bool is_tls(const char *addr)
@@ -103,18 +112,18 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 	                                  sizeof *asks);
 
 	for (size_t i = 0; i < c->memds.n; i++)
-		init_request(&asks[k++], home, numbered("memds", i, c->memds.n), c->memds.v[i], type);
+		init_numbered(&asks[k++], home, "memds", i, c->memds.n, c->memds.v[i], type);
 	for (size_t i = 0; i < c->nodes_n; i++)
-		init_request(&asks[k++], home, mem_fmt("node-%s", c->nodes[i].name), c->nodes[i].addr, type);
+		init_node(&asks[k++], home, &c->nodes[i], type);
 	for (size_t i = 0; i < c->autoadmin.n; i++)
-		init_request(&asks[k++], home, numbered("autoadmin", i, c->autoadmin.n), c->autoadmin.v[i], type);
+		init_numbered(&asks[k++], home, "autoadmin", i, c->autoadmin.n, c->autoadmin.v[i], type);
 	if (has_archive(home, c))
-		init_request(&asks[k++], home, mem_str("archive"), CLUSTER_ARCHIVE, type);
+		init_numbered(&asks[k++], home, "archive", 0, 1, CLUSTER_ARCHIVE, type);
 	for (size_t i = 0; i < c->gac.n; i++)
 		if (has_gac(home, c->gac.v[i]))
-			init_request(&asks[k++], home, numbered("gac", i, c->gac.n), c->gac.v[i], type);
+			init_numbered(&asks[k++], home, "gac", i, c->gac.n, c->gac.v[i], type);
 	if (daemon_has_relay(home, c)) /* those of other hosts cannot be asked */
-		init_request(&asks[k++], home, mem_str("relay"), CLUSTER_RELAY, type);
+		init_numbered(&asks[k++], home, "relay", 0, 1, CLUSTER_RELAY, type);
 	for (size_t i = 0; i < routers; i++)
 		asks[k++] = last[i];
 	free(last);
@@ -130,7 +139,7 @@ struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c,
 	routers_list(home, c, &all);
 	asks = mem_new((all.n + 1) * sizeof *asks);
 	for (*n = 0; *n < all.n; ++*n)
-		init_request(&asks[*n], home, numbered("router", *n, all.n), all.v[*n], type);
+		init_numbered(&asks[*n], home, "router", *n, all.n, all.v[*n], type);
 	routers_fini(&all);
 	return asks;
 }
@@ -140,7 +149,7 @@ struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, u
 	struct rpc_fanout *asks = mem_new((c->nodes_n + 1) * sizeof *asks);
 
 	for (*n = 0; *n < c->nodes_n; ++*n)
-		init_request(&asks[*n], home, mem_fmt("node-%s", c->nodes[*n].name), c->nodes[*n].addr, type);
+		init_node(&asks[*n], home, &c->nodes[*n], type);
 	return asks;
 }
 

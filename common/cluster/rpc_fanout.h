@@ -11,8 +11,10 @@
 #include "proto/result.h"
 
 struct rpc_fanout {
-	char *name; /* of the process, such as "node-a"; owned */
-	char *addr; /* owned */
+	char *name;       /* of the process, such as "node-a"; owned */
+	const char *kind; /* of the process: "memds", "router" and so on; set by the functions that return an array */
+	const struct cluster_node *node; /* in the cluster, if the process is a node; else NULL */
+	char *addr;                      /* owned */
 	unsigned type;
 	struct buf body; /* of the request; empty until the caller fills it */
 	/* set by rpc_fanout_all and rpc_fanout_again: */

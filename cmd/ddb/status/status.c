@@ -104,13 +104,19 @@ struct asking {
 	struct status *s;
 	const struct rpc_fanout *asks; /* n processes, then the autoadmins */
 	size_t n, admins;
+	size_t answers; /* of autoadmins, when they were last read */
 };
 
 static bool are_only_dead_left(void *arg)
 {
-	const struct asking *a = arg;
+	struct asking *a = arg;
+	size_t answers = 0;
 
-	read_autoadmins(a->s, a->asks + a->n, a->admins);
+	for (size_t i = a->n; i < a->n + a->admins; i++)
+		answers += a->asks[i].answered;
+	if (answers > a->answers)
+		read_autoadmins(a->s, a->asks + a->n, a->admins);
+	a->answers = answers;
 	for (size_t i = 0; i < a->n + a->admins; i++)
 		if (!a->asks[i].answered && !status_hosts_is_dead(a->s, a->asks[i].addr))
 			return false;
@@ -132,13 +138,15 @@ static void collect(struct status *s)
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
 	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, "status", BYTES_NONE);
 	pool = rpc_fanout_open(s->home, &s->cluster, 0);
-	rpc_fanout_cut_short(pool, DEAD_WAIT_MS, are_only_dead_left, &(struct asking){ s, asks, n, admins });
+	rpc_fanout_cut_short(pool, DEAD_WAIT_MS, are_only_dead_left, &(struct asking){ s, asks, n, admins, 0 });
 	rpc_fanout_again(pool, asks, n + admins, WAIT_MS);
 	rpc_fanout_close(pool);
 	for (size_t i = 0; i < n; i++) {
 		struct msg_metrics_text m;
 
 		s->processes[i].name = mem_str(asks[i].name);
+		s->processes[i].kind = asks[i].kind;
+		s->processes[i].node = asks[i].node;
 		s->processes[i].host = strncmp(asks[i].addr, "tls:", 4) == 0 ? mem_str(asks[i].addr) : NULL;
 		if (!asks[i].answered || asks[i].answer_type != MSG_metrics_text ||
 		    !msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION)) {

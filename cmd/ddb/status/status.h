@@ -13,7 +13,9 @@
 #include "cluster/cluster.h"
 
 struct status_process {
-	char *name; /* "node-a" */
+	char *name;       /* "node-a" */
+	const char *kind; /* these two as in struct rpc_fanout */
+	const struct cluster_node *node;
 	char *host; /* "tls:b.example:7001" if it may run on another host; else NULL */
 	bool up;
 	pid_t hangs;                      /* its pid, if it listens but does not answer; else 0 */

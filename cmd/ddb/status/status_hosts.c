@@ -9,7 +9,6 @@
 #include "status/status.h"
 
 #define TLS "tls:"
-#define NODE "node-"
 
 static bool is_same_host(const char *addr, const char *other)
 {
@@ -55,11 +54,10 @@ bool status_hosts_is_dead(const struct status *s, const char *addr)
 	return s->state.active && h.up == 0 && (h.down + h.removed > 0 || has_lost_node(s, addr));
 }
 
-/* Names are like "memds-2". */
 static bool has_peer_up(const struct status *s, const struct status_process *p)
 {
 	for (const struct status_process *other = s->processes; other < s->processes + s->processes_n; other++)
-		if (other->up && strncmp(other->name, p->name, strcspn(p->name, "-") + 1) == 0)
+		if (other->up && strcmp(other->kind, p->kind) == 0)
 			return true;
 	return false;
 }
@@ -71,8 +69,8 @@ static bool is_removed(const struct status *s, const struct status_process *p)
 
 	if (p->up || p->host == NULL || !s->state.active)
 		return false;
-	if (strncmp(p->name, NODE, strlen(NODE)) == 0)
-		return cluster_state_node(&s->state, p->name + strlen(NODE)) == NULL;
+	if (p->node != NULL)
+		return cluster_state_node(&s->state, p->node->name) == NULL;
 	h = count_nodes(s, p->host);
 	return h.up + h.down == 0 && has_lost_node(s, p->host) && has_peer_up(s, p);
 }

@@ -9,9 +9,9 @@
 #define A_DOWN ",{\"name\":\"a\",\"up\":false}"
 #define A_LOST ",\"lost_nodes\":[{\"addr\":\"tls:h1:1\"}]"
 
-static void add(struct status *s, const char *name, const char *addr, bool up)
+static void add(struct status *s, const char *name, const char *kind, const char *addr, bool up)
 {
-	MEM_PUSH(s->processes, s->processes_n, (struct status_process){ .name = mem_str(name), .host = mem_str(addr), .up = up });
+	MEM_PUSH(s->processes, s->processes_n, (struct status_process){ .name = mem_str(name), .kind = kind, .host = mem_str(addr), .up = up });
 }
 
 /* missed: the processes that still count as down. */
@@ -22,11 +22,12 @@ static void expect(const char *json, bool dead, const char *missed)
 
 	cluster_add_node(&s.cluster, 1, "a", "a", "tls:h1:1", 1);
 	cluster_add_node(&s.cluster, 2, "b", "b", "tls:h10:1", 2);
-	add(&s, "node-a", "tls:h1:1", false);
-	add(&s, "memds-1", "tls:h1:2", false);
-	add(&s, "memds-2", "tls:h10:2", true);
-	add(&s, "memds-3", "tls:h10:3", false);
-	add(&s, "gac", "tls:h1:5", false);
+	add(&s, "node-a", "node", "tls:h1:1", false);
+	s.processes[0].node = &s.cluster.nodes[0];
+	add(&s, "memds-1", "memds", "tls:h1:2", false);
+	add(&s, "memds-2", "memds", "tls:h10:2", true);
+	add(&s, "memds-3", "memds", "tls:h10:3", false);
+	add(&s, "gac", "gac", "tls:h1:5", false);
 	CHECK(cluster_state_parse(&s.state, bytes_str(json)));
 	CHECK(status_hosts_is_dead(&s, "tls:h1:2") == dead);
 	CHECK(!status_hosts_is_dead(&s, "tls:h10:2") && !status_hosts_is_dead(&s, "unix:/memds"));
