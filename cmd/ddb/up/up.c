@@ -32,7 +32,14 @@
 #define DETACHED_WAIT_MS 60000
 #define REPLICAS_MS 1000 /* for autoadmin to say how many there are */
 
-const char *const up_controls[] = { "memds", "autoadmin", "gac" };
+static const struct {
+	const char *name, *program;
+	enum up_phase phase;
+} controls[UP_CONTROLS] = {
+	[UP_CONTROL_MEMDS] = { "memds", "ddb-memds", UP_MEMDS },
+	[UP_CONTROL_AUTOADMIN] = { "autoadmin", "ddb-autoadmin", UP_AUTOADMIN },
+	[UP_CONTROL_GAC] = { "gac", "ddb-gac", UP_AUTOADMIN },
+};
 
 /* --- the background */
 
@@ -211,6 +218,7 @@ struct up_child *up_add_node(struct up *u, const char *node)
 	char *name = mem_fmt("node-%s", node);
 	struct up_child *c = up_child_add(u, UP_NODE, name, "ddb-node");
 
+	c->node = mem_str(node);
 	up_child_arg(c, "--node");
 	up_child_arg(c, node);
 	up_child_time(c, "--sweep", u->sweep_ms);
@@ -221,10 +229,8 @@ struct up_child *up_add_node(struct up *u, const char *node)
 	return c;
 }
 
-static struct up_child *add_autoadmin(struct up *u)
+static void add_autoadmin_args(const struct up *u, struct up_child *c)
 {
-	struct up_child *c = up_child_add(u, UP_AUTOADMIN, "autoadmin", "ddb-autoadmin");
-
 	up_child_time(c, "--replace-after", u->replace_ms);
 	up_child_bytes(c, "--split-bytes", u->split_bytes);
 	up_child_time(c, "--split-hot", u->split_hot_ms);
@@ -232,7 +238,6 @@ static struct up_child *add_autoadmin(struct up *u)
 	if (u->one_partition)
 		up_child_arg(c, "--one-partition");
 	up_child_limits(c, &u->limits);
-	return c;
 }
 
 static void add_archive(struct up *u)
@@ -293,19 +298,26 @@ struct up_child *up_add_relay(struct up *u)
 	return c;
 }
 
-bool up_wants_control(const struct up *u, const char *name)
+const char *up_control_name(enum up_control control)
 {
-	if (strcmp(name, "gac") == 0)
-		return throttles(u) && up_hosts_here(u, &u->cluster.gac);
-	return up_hosts_here(u, strcmp(name, "memds") == 0 ? &u->cluster.memds : &u->cluster.autoadmin);
+	return controls[control].name;
 }
 
-struct up_child *up_add_control(struct up *u, const char *name)
+bool up_wants_control(const struct up *u, enum up_control control)
 {
-	struct up_child *c = strcmp(name, "memds") == 0 ? up_child_add(u, UP_MEMDS, name, "ddb-memds")
-	                     : strcmp(name, "gac") == 0 ? up_child_add(u, UP_AUTOADMIN, name, "ddb-gac")
-	                                                : add_autoadmin(u);
+	if (control == UP_CONTROL_GAC)
+		return throttles(u) && up_hosts_here(u, &u->cluster.gac);
+	return up_hosts_here(u, control == UP_CONTROL_MEMDS ? &u->cluster.memds : &u->cluster.autoadmin);
+}
 
+struct up_child *up_add_control(struct up *u, enum up_control control)
+{
+	struct up_child *c = up_child_add(u, controls[control].phase, controls[control].name,
+	                                  controls[control].program);
+
+	c->control = control;
+	if (control == UP_CONTROL_AUTOADMIN)
+		add_autoadmin_args(u, c);
 	up_child_text(c, "--log-level", u->log_level);
 	return c;
 }
@@ -315,9 +327,9 @@ static void add_children(struct up *u)
 	size_t first;
 
 	u->children = mem_new(UP_CHILDREN_MAX * sizeof *u->children); /* nodes may come later */
-	for (size_t i = 0; i < ARRAY_LEN(up_controls); i++)
-		if (up_wants_control(u, up_controls[i]))
-			up_add_control(u, up_controls[i]);
+	for (enum up_control k = UP_CONTROL_MEMDS; k < UP_CONTROLS; k++)
+		if (up_wants_control(u, k))
+			up_add_control(u, k);
 	first = u->children_n;
 	if (u->cluster.hosts_n > 0)
 		up_child_add(u, UP_AUTOADMIN, "hostd", "ddb-hostd");

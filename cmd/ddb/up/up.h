@@ -31,6 +31,9 @@ struct up_accept;
  */
 enum up_phase { UP_ROUTER, UP_RELAY, UP_AUTOADMIN, UP_NODE, UP_MEMDS, UP_PHASES };
 
+/* The processes that a listed host gets and loses as other hosts come and go. */
+enum up_control { UP_CONTROL_NONE, UP_CONTROL_MEMDS, UP_CONTROL_AUTOADMIN, UP_CONTROL_GAC, UP_CONTROLS };
+
 enum up_role {
 	UP_ALONE,
 	UP_REGION,     /* it supervises one of the regions of a home, and reports its start only to exit_pipe */
@@ -40,6 +43,8 @@ enum up_role {
 struct up_child {
 	struct up *up;
 	enum up_phase phase;
+	enum up_control control;
+	char *node;    /* "a", if it is a node; else NULL */
 	char *name;    /* "node-a" */
 	char *program; /* path */
 	char **args;   /* owned; NULL ends */
@@ -258,9 +263,9 @@ int up_start(struct up *u, const char *home, const char *region);
 int up_serve(struct up *u); /* the part of it that locks, prepares and supervises the one cluster of u->home */
 struct up_child *up_add_node(struct up *u, const char *node);
 struct up_child *up_add_relay(struct up *u);
-extern const char *const up_controls[3]; /* the names of memds, autoadmin and gac, which listed hosts get and lose */
-bool up_wants_control(const struct up *u, const char *name);
-struct up_child *up_add_control(struct up *u, const char *name);
+const char *up_control_name(enum up_control control); /* of its child */
+bool up_wants_control(const struct up *u, enum up_control control);
+struct up_child *up_add_control(struct up *u, enum up_control control);
 bool up_wants_relay(const struct up *u);
 void up_report(struct up *u, int code); /* tells the process that waits for our start, if there is one */
 void up_announce(struct up *u);         /* tells the user, the home and the first process that the cluster is ready */

@@ -136,6 +136,7 @@ void up_child_fini(struct up_child *c)
 	for (size_t i = 0; i < c->args_n; i++)
 		free(c->args[i]);
 	free(c->args);
+	free(c->node);
 	free(c->name);
 	free(c->program);
 	free(c->dir);

@@ -280,10 +280,9 @@ static bool is_gone(const struct up *u, const struct up_child *c)
 {
 	if (c->phase == UP_RELAY)
 		return !up_wants_relay(u);
-	for (size_t i = 0; u->cluster.hosts_n > 0 && i < ARRAY_LEN(up_controls); i++)
-		if (strcmp(c->name, up_controls[i]) == 0)
-			return !up_wants_control(u, c->name);
-	return c->phase == UP_NODE && cluster_node(&u->cluster, c->name + strlen("node-")) == NULL;
+	if (c->control != UP_CONTROL_NONE)
+		return u->cluster.hosts_n > 0 && !up_wants_control(u, c->control);
+	return c->node != NULL && cluster_node(&u->cluster, c->node) == NULL;
 }
 
 /* The file is replaced atomically (cluster_save).  If it cannot be read, nothing changes. */
@@ -303,10 +302,10 @@ static void follow_cluster(struct up *u)
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
 		if (daemon_is_here(u->home, u->cluster.nodes[i].addr))
 			follow_node(u, u->cluster.nodes[i].name);
-	for (size_t i = 0; u->cluster.hosts_n > 0 && i < ARRAY_LEN(up_controls); i++)
-		if (up_wants_control(u, up_controls[i]) && !revive(u, up_controls[i])) {
-			log_info("this host runs %s from now on", up_controls[i]);
-			up_child_start(up_add_control(u, up_controls[i]));
+	for (enum up_control k = UP_CONTROL_MEMDS; u->cluster.hosts_n > 0 && k < UP_CONTROLS; k++)
+		if (up_wants_control(u, k) && !revive(u, up_control_name(k))) {
+			log_info("this host runs %s from now on", up_control_name(k));
+			up_child_start(up_add_control(u, k));
 		}
 	if (up_wants_relay(u) && !revive(u, "relay")) {
 		log_info("the cluster has a peer now, so the relay starts");
