@@ -195,6 +195,7 @@ as_stranger() { # FORMAT
 @test "join: two at once; a host that was down learns of new and removed ones; an old disk is refused" {
 	local token
 	token=$(enrol a init --uses 0)
+	at a node balance off # else e may get replicas, and it is down together with c
 	at a create early --key id
 	at a put early '{"id": "1"}'
 	enrol b join "$token" &
