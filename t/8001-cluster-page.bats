@@ -158,6 +158,7 @@ more_is_written() {
 	assert_output --partial 'the cluster cannot reach it at tls:10.99.0.2:7001'
 	typed b 'ddb node remove --lost b'
 	wait_for test ! -s "$TEMP/b/.ddb/ddb.pid"
+	token=$(typed a 'ddb token')
 	typed b "rm -r .ddb && ddb join $token --zone b"
 }
 

@@ -106,8 +106,8 @@ static int await_reached(struct rpc *l, const struct cluster *c, const struct cl
 	while ((code = cluster_state_fetch(&s, l, c)) == 0 && !is_up(&s, own->name))
 		if (!wait_more(&w)) {
 			log_err("this host has joined and runs, but the cluster cannot reach it at %s; open its %d "
-			        "ports to "
-			        "the other hosts, or run `ddb node remove --lost %s` and join with another --addr",
+			        "ports to the other hosts, or run `ddb node remove --lost %s` and join with "
+			        "another --addr and a new token",
 			        own->addr, JOIN_LIST_PORTS, own->name);
 			code = DDB_EXIT_UNAVAILABLE;
 			break;
