@@ -1,7 +1,5 @@
 #include "iam/iam.h"
 
-#include <string.h>
-
 #include "iam/iam_impl.h"
 
 struct decision {
@@ -17,16 +15,20 @@ struct finding {
 	enum iam_naming allows;
 };
 
-static bool begins_alike(const struct iam_resource *r, struct bytes last)
+static bool passes(const struct iam_probe *probe, struct bytes last)
 {
-	uint64_t probe;
+	return probe->end == 0 ||
+	       (probe->end <= last.n && load_u64(last.p + probe->end - sizeof probe->bytes) == probe->bytes);
+}
 
-	if (last.n < r->prefix.n)
-		return false;
-	if (r->prefix.n < sizeof probe)
-		return true;
-	memcpy(&probe, last.p + r->prefix.n - sizeof probe, sizeof probe);
-	return probe == r->probe && memcmp(last.p, r->prefix.p, r->prefix.n) == 0;
+/* The last field begins with r->prefix. */
+static bool matches_rest(const struct iam_resource *r, struct decision *d)
+{
+	struct bytes arn = d->context.q->resource;
+
+	if (r->head.n > 0)
+		return (r->open || d->last.n == r->prefix.n) && bytes_starts(arn, r->head);
+	return iam_pattern_matches(&r->pattern, &d->context, arn, d->fence);
 }
 
 static bool covers_resource(const struct iam_statement *st, struct decision *d)
@@ -38,10 +40,10 @@ static bool covers_resource(const struct iam_statement *st, struct decision *d)
 	for (const struct iam_resource *r = st->resource; r < st->resources_end; r++) {
 		bool matches;
 
-		if (!begins_alike(r, d->last) || d->fence == 0)
+		if (!passes(&r->probe, d->last) || !bytes_starts(d->last, r->prefix) || d->fence == 0)
 			continue;
 		d->context.undetermined = false;
-		matches = iam_pattern_matches(&r->pattern, &d->context, d->context.q->resource, d->fence);
+		matches = matches_rest(r, d);
 		if (d->context.undetermined)
 			doubt = true;
 		else if (matches)
@@ -57,11 +59,12 @@ static bool denies(const struct iam_policy *p, struct decision *d, struct findin
 	const struct iam_statement *end = f->allows == IAM_NAMES_CALLER ? p->denies_end : p->end;
 	uint64_t bit = (uint64_t)1 << q->action % 64;
 	size_t word = q->action / 64;
+	struct bytes last = d->last;
 
 	for (const struct iam_statement *st = p->statement; st < end; st++) {
 		enum iam_naming naming = IAM_NAMES_CALLER;
 
-		if (!(st->actions[word] & bit) || !covers_resource(st, d))
+		if (!passes(&st->probe, last) || !(st->actions[word] & bit) || !covers_resource(st, d))
 			continue;
 		if (p->kind == IAM_POLICY_RESOURCE || p->kind == IAM_POLICY_TRUST)
 			naming = iam_principal_naming(&st->principals, q->caller);
@@ -113,7 +116,7 @@ struct iam_verdict iam_decide(const struct iam_policies *policies, const struct 
 
 	if (q->caller->type == IAM_CALLER_ROOT)
 		return (struct iam_verdict){ .outcome = IAM_ALLOWED };
-	d.fence = iam_pattern_last_field(q->resource);
+	d.fence = q->last_field > 0 ? q->last_field : iam_pattern_last_field(q->resource);
 	if (d.fence > 0)
 		d.last = (struct bytes){ q->resource.p + d.fence, q->resource.n - d.fence };
 	verdict = decide(policies, &d);

@@ -49,6 +49,7 @@ struct iam_request {
 	const struct iam_caller *caller;
 	enum iam_action action;
 	struct bytes resource; /* an ARN, or "*" */
+	size_t last_field;     /* where it begins, behind the ARN's fifth colon; 0: iam_decide looks for it */
 	/*
 	 * Gives the values of a key of the request; NULL if there are none at all.  It is called only for statements
 	 * whose action and principal match, and perhaps several times for one key.  What it returns must stay valid

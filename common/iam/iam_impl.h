@@ -12,14 +12,26 @@
  * Most resources of a policy are not the request's, and differ from it in the table's name.  So the last field is
  * compared first, and of that the last eight bytes before any wildcard or variable.
  */
+struct iam_probe {
+	uint64_t bytes;
+	size_t end; /* where they end in the last field; 0: there are none, and every resource passes */
+};
+
 struct iam_resource {
 	struct bytes prefix; /* of the last field */
-	uint64_t probe;      /* the end of the prefix, if it has that many bytes */
+	struct iam_probe probe;
+	/*
+	 * Most resources need no pattern: they are `head`, then whole fields of "*", then `prefix`, and a "*" if they
+	 * are `open`.  The others have an empty head.
+	 */
+	struct bytes head;
+	bool open;
 	struct iam_pattern pattern;
 };
 
 struct iam_statement {
 	uint64_t actions[IAM_ACTION_WORDS]; /* a bit for each enum iam_action that it applies to */
+	struct iam_probe probe;             /* of the prefix that all its resources share */
 	bool deny;
 	bool not_resource;
 	bool any_resource; /* "*" is among them, or it is in a trust policy */

@@ -214,16 +214,16 @@ static bool take(const struct iam_pattern *p, const struct iam_part *part, struc
 	return true;
 }
 
-/* Lets a star take the bytes at which the part after it cannot begin. */
+/* Lets a star take the bytes at which the part after it cannot begin, unless a colon may be in its way. */
 static void skip(const struct iam_pattern *p, const struct iam_part *next, struct iam_context *c, struct scan *s)
 {
-	const uint8_t *from = s->at;
+	size_t n;
 
-	if (next->kind != IAM_PART_TEXT || p->any_case)
+	if (next->kind != IAM_PART_TEXT || p->any_case || (s->at < s->fence && next->text.p[0] != ':'))
 		return;
-	while (wildcard_takes(s) && *s->at != next->text.p[0])
-		s->at++;
-	c->steps += (size_t)(s->at - from);
+	n = before((struct bytes){ s->at, (size_t)(s->end - s->at) }, (char)next->text.p[0]);
+	s->at += n;
+	c->steps += n;
 }
 
 /*

@@ -122,6 +122,25 @@ static bool compile_actions(struct iam_policy *p, struct iam_statement *st, stru
 	return true;
 }
 
+static struct iam_probe probe_of(struct bytes prefix)
+{
+	if (prefix.n < sizeof(uint64_t))
+		return (struct iam_probe){ .end = 0 };
+	return (struct iam_probe){ load_u64(prefix.p + prefix.n - sizeof(uint64_t)), prefix.n };
+}
+
+static void find_head(struct iam_resource *r, struct bytes text)
+{
+	struct bytes literal = r->pattern.part->text; /* up to the first wildcard or variable */
+	size_t fence = iam_pattern_last_field(text), n = fence;
+
+	while (n > 3 && memcmp(text.p + n - 3, ":*:", 3) == 0)
+		n -= 2;
+	r->open = text.p[text.n - 1] == '*';
+	if (n <= literal.n && fence + r->prefix.n + r->open == text.n)
+		r->head = (struct bytes){ literal.p, n };
+}
+
 static bool compile_resource(struct iam_resource *r, struct iam_source *s, const struct iam_node *v)
 {
 	if (!bytes_starts(v->text, BYTES_LIT("arn:")))
@@ -134,9 +153,19 @@ static bool compile_resource(struct iam_resource *r, struct iam_source *s, const
 	if (!iam_pattern_last_prefix(&r->pattern, &r->prefix))
 		return iam_source_fail(s, v, "the resource %s has a variable before its fifth colon; write * there",
 		                       iam_source_quote(s, v->text));
-	if (r->prefix.n >= sizeof r->probe)
-		memcpy(&r->probe, r->prefix.p + r->prefix.n - sizeof r->probe, sizeof r->probe);
+	r->probe = probe_of(r->prefix);
+	find_head(r, v->text);
 	return true;
+}
+
+static struct bytes shared_prefix(const struct iam_statement *st)
+{
+	struct bytes shared = st->resource->prefix;
+
+	for (const struct iam_resource *r = st->resource + 1; r < st->resources_end; r++)
+		while (!bytes_starts(r->prefix, shared))
+			shared.n--;
+	return shared;
 }
 
 static bool compile_resources(struct iam_statement *st, struct iam_source *s, const struct iam_node *list)
@@ -153,6 +182,8 @@ static bool compile_resources(struct iam_statement *st, struct iam_source *s, co
 		else if (!compile_resource(r++, s, v))
 			return false;
 	st->resources_end = r;
+	if (!st->any_resource && !st->not_resource)
+		st->probe = probe_of(shared_prefix(st));
 	return true;
 }
 

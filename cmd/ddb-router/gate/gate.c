@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "access/principals.h"
 #include "api/api_admin.h"
@@ -29,7 +30,8 @@ struct table_asked {
 struct pair {
 	struct gate_need need;
 	struct span arn, name, id, region;
-	size_t table; /* in gate.table, unless the need stands alone */
+	size_t last_field; /* in the ARN */
+	size_t table;      /* in gate.table, unless the need stands alone */
 };
 
 struct gate {
@@ -49,11 +51,16 @@ static struct bytes text_of(const struct gate *g, struct span s)
 
 /* --- needs -------------------------------------------------------------------------------------------------------- */
 
-static struct span append(struct gate *g, struct bytes v)
+/* Unlike buf_bytes, this copies a literal without a call. */
+static inline struct span append(struct gate *g, struct bytes v)
 {
 	struct span s = { g->text.n, v.n };
+	uint8_t *room = buf_room(&g->text, v.n);
 
-	buf_bytes(&g->text, v);
+	if (room != NULL && v.n > 0) {
+		memcpy(room, v.p, v.n);
+		g->text.n += v.n;
+	}
 	return s;
 }
 
@@ -63,15 +70,17 @@ static void append_arn(const struct api_req *q, struct pair *p)
 	const struct gate_need *n = &p->need;
 	struct gate *g = q->gate;
 
+	p->name = p->id = p->region = (struct span){ 0, 0 };
+	p->last_field = 0;
 	if (n->table.n == 0) {
 		p->arn = append(g, BYTES_LIT("*"));
 		return;
 	}
 	p->arn = append(g, BYTES_LIT("arn:aws:dynamodb:"));
 	p->region = append(g, n->region.n > 0 ? n->region : bytes_str(q->region));
-	buf_u8(&g->text, ':');
-	buf_str(&g->text, q->r->account);
-	append(g, BYTES_LIT(":table/"));
+	append(g, BYTES_LIT(":"));
+	append(g, q->caller->iam.account);
+	p->last_field = append(g, BYTES_LIT(":table/")).at + 1 - p->arn.at;
 	p->name = append(g, n->table);
 	if (n->kind != NULL) {
 		buf_u8(&g->text, '/');
@@ -104,7 +113,7 @@ void gate_need(struct api_req *q, const struct gate_need *n)
 		g->table = mem_resize(g->table, g->cap * sizeof *g->table);
 	}
 	p = &g->pair[g->npairs++];
-	*p = (struct pair){ .need = *n };
+	p->need = *n;
 	append_arn(q, p);
 	p->need.stands_alone |= !table_name_like(n->table); /* "*", or a hidden table */
 	if (p->need.stands_alone)
@@ -158,6 +167,7 @@ static bool judge_pair(struct api_req *q, struct pair *p)
 	struct iam_request request = request_of(q, n, text_of(g, p->arn), t);
 	struct iam_verdict verdict;
 
+	request.last_field = p->last_field;
 	n->table = text_of(g, p->name);
 	n->id = text_of(g, p->id);
 	n->region = text_of(g, p->region);

@@ -24,7 +24,7 @@ static struct iam_values values_of(void *arg, enum iam_key key, struct bytes tag
 
 static enum iam_outcome decide(const char *text, enum iam_action action, const char *arn)
 {
-	const struct iam_request q = { &caller, action, bytes_str(arn), values_of, NULL };
+	const struct iam_request q = { &caller, action, bytes_str(arn), 0, values_of, NULL };
 	char *json = mem_str(text);
 	struct iam_policy_error e;
 	struct iam_policy *p;
@@ -65,6 +65,46 @@ TEST(no_policy_allows_what_has_no_action)
 {
 	CHECK_INT(decide(POLICY(ALLOW_ALL), IAM_NO_ACTION, "*"), IAM_NO_IDENTITY_ALLOW);
 	CHECK_INT(decide(POLICY("{'Effect':'Allow','NotAction':'s3:*','Resource':'*'}"), IAM_NO_ACTION, "*"), IAM_NO_IDENTITY_ALLOW);
+}
+
+TEST(resources_match_with_and_without_a_pattern)
+{
+	static const struct {
+		const char *resources;
+		bool match;
+	} cases[] = {
+		{ "'" TABLE "music'", true },
+		{ "'" TABLE "musi'", false },
+		{ "'" TABLE "musi*'", true },
+		{ "'" TABLE "music*'", true },
+		{ "'" TABLE "music/*'", false },
+		{ "'" TABLE "musi${*}'", false },
+		{ "'" TABLE "m*x*'", false },
+		{ "'arn:*:*:*:*:*'", true },
+		{ "'arn:aws:dynamodb:*:*:'", false },
+		{ "'arn:aws:dynamodb:*:*:table/music'", true },
+		{ "'arn:aws:s3:*:*:table/music'", false },
+		{ "'arn:aws:dynamodb:us-east-1:*:table/music'", true },
+		{ "'arn:aws:dynamodb:us-east-:*:table/music'", false },
+		{ "'arn:aws:dynamodb:*-1:*3:table/music'", true },
+		{ "'arn:aws:dynamodb:*3:*:table/music'", false },
+		{ "'arn:aws:dynamodb:*:111122223333:table/music'", true },
+		{ "'arn:aws:dynamodb:*:000000000000:table/music'", false },
+		{ "['" TABLE "music/index/*','" TABLE "music']", true },
+		{ "['" TABLE "musical','" TABLE "music','" TABLE "other']", true },
+		{ "['" TABLE "musical','*']", true },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		char *yes = mem_fmt(POLICY("{'Effect':'Allow','Action':'*','Resource':%s}"), cases[i].resources);
+		char *no = mem_fmt(POLICY("{'Effect':'Allow','Action':'*','NotResource':%s}"), cases[i].resources);
+
+		if ((decide(yes, IAM_SCAN, TABLE "music") == IAM_ALLOWED) != cases[i].match ||
+		    (decide(no, IAM_SCAN, TABLE "music") == IAM_ALLOWED) == cases[i].match)
+			CHECK_STR(cases[i].resources, cases[i].match ? "a match" : "no match");
+		free(yes);
+		free(no);
+	}
 }
 
 TEST(keys_are_asked_for_only_by_statements_that_matter)
@@ -143,6 +183,7 @@ TEST(refusals_have_the_endings_of_the_service)
 CHECK_MAIN(X(root_is_never_refused)
 X(every_action_is_found_and_allowed_by_its_name_alone)
 X(no_policy_allows_what_has_no_action)
+X(resources_match_with_and_without_a_pattern)
 X(keys_are_asked_for_only_by_statements_that_matter)
 X(an_undetermined_variable_never_helps_the_caller)
 X(work_is_bounded_and_too_much_of_it_refuses)
