@@ -398,10 +398,10 @@ enum httpmsg_step httpmsg_feed(struct httpmsg *m, struct bytes in, size_t *used)
 struct bytes httpmsg_header(const struct httpmsg *m, const char *name, size_t *count)
 {
 	struct bytes found = BYTES_NONE;
-	size_t n = 0;
+	size_t n = 0, length = strlen(name);
 
 	for (size_t i = 0; i < m->headers_n; i++)
-		if (httpmsg_name_is(m->headers[i].name, name) && n++ == 0)
+		if (m->headers[i].name.n == length && httpmsg_name_is(m->headers[i].name, name) && n++ == 0)
 			found = m->headers[i].value;
 	if (count != NULL)
 		*count = n;
