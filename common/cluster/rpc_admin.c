@@ -113,7 +113,7 @@ static void send_request(struct pending *p)
 		retry_or_finish(p, RESULT_UNAVAILABLE);
 		return;
 	}
-	msg_put_admin(b, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, q->limit, q->by },
+	msg_put_admin(b, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, q->limit, q->by, q->table },
 	              net_peer_version(q->peer));
 	net_requested(q->peer);
 }

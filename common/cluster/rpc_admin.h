@@ -50,6 +50,7 @@ struct rpc_admin_async {
 	const char *verb;        /* must outlive the request */
 	struct bytes name, body; /* copied */
 	struct bytes by;         /* copied; a peer of an earlier version does not get it */
+	uint64_t table;          /* as in the message; nor does it get this */
 	uint32_t limit;
 	uint64_t deadline_ms; /* for the answer, as clock_ms() */
 	/*

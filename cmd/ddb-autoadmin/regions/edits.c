@@ -22,6 +22,7 @@ struct edit {
 	struct bytes name, body;  /* owned */
 	struct msg_global_edit m; /* points into body */
 	bool is_delete_table;     /* then m is unused */
+	uint64_t id;              /* of the table that is meant; 0: whichever has the name */
 	char *by;
 	struct rules_verdict verdict;
 	/* for the three effects */
@@ -205,7 +206,9 @@ static bool build_edit(struct aa *a, void *arg, struct catalogue_write *w)
 	const struct rules_case c = case_of(a, e->name);
 	enum result r = RESULT_NOT_READY; /* for DeleteTable, if the table has become plain meanwhile: ask again */
 
-	if (!e->is_delete_table)
+	if (e->id != 0 && c.t != NULL && c.t->t.id != e->id)
+		r = RESULT_NO_TABLE;
+	else if (!e->is_delete_table)
 		r = rules_edit(&c, &e->m, v);
 	else if (c.t != NULL && c.t->global != NULL)
 		r = rules_delete(&c, v);
@@ -259,6 +262,7 @@ static void queue_edit(struct aa *a, uint64_t conn, uint64_t rid, const struct m
 	struct change job = { .build = build_edit, .done = on_edited, .arg = e };
 
 	*e = (struct edit){ .conn = conn, .rid = rid, .name = bytes_copy(m->name), .body = bytes_copy(m->body) };
+	e->id = m->table;
 	e->by = events_by(m);
 	e->is_delete_table = is_delete_table;
 	if (!is_delete_table)

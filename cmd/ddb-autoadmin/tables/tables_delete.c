@@ -19,7 +19,8 @@
 struct deleting {
 	uint64_t conn, rid;
 	struct bytes name; /* owned */
-	uint64_t failed;   /* the id of the table, if ddb-archive could not restore it; else 0 */
+	uint64_t id;       /* of the table that is meant; 0: whichever has the name */
+	bool failed;       /* ddb-archive could not restore it */
 	char *by;
 	struct tables_deleting built;
 };
@@ -109,11 +110,11 @@ static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
 	struct deleting *d = arg;
 	struct aa_table *t = state_table(a, d->name);
 
-	if (t == NULL || (d->failed != 0 && d->failed != t->t.id)) {
+	if (t == NULL || (d->id != 0 && d->id != t->t.id)) {
 		tables_not_found(a, d->conn, d->rid, d->name);
 	} else if (t->global != NULL) { /* a replica was added meanwhile */
 		reply_result(a, d->conn, d->rid, RESULT_IN_USE, RULES_IN_USE);
-	} else if (d->failed == 0 && attrs_is(t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE)) {
+	} else if (!d->failed && attrs_is(t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE)) {
 		reply_result(a, d->conn, d->rid, RESULT_INVALID, STATE_PROTECTED);
 	} else {
 		tables_delete_build(a, w, t, &d->built);
@@ -177,9 +178,12 @@ void tables_delete_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 	if (failed)
 		failures_add(a, name, body);
 	d = mem_new(sizeof *d);
-	*d = (struct deleting){
-		.conn = conn, .rid = rid, .name = bytes_copy(name), .failed = failed ? t->t.id : 0, .by = events_by(m)
-	};
+	*d = (struct deleting){ .conn = conn,
+		                .rid = rid,
+		                .name = bytes_copy(name),
+		                .id = failed ? t->t.id : m->table,
+		                .failed = failed,
+		                .by = events_by(m) };
 	if (!changes_queue(a,
 	                   &(struct change){ .about = d->name, .build = build_delete, .done = on_deleted, .arg = d })) {
 		reply_result(a, conn, rid, RESULT_OVERLOADED, NULL);

@@ -81,6 +81,7 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 		                           .verb = verb,
 		                           .name = name,
 		                           .body = body,
+		                           .table = gate_judged_id(q),
 		                           .limit = limit,
 		                           .retry_until_ms = q->deadline_ms };
 

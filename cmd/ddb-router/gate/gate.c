@@ -362,6 +362,15 @@ enum result gate_use_described(struct api_req *q, struct bytes definition)
 	return result;
 }
 
+uint64_t gate_judged_id(const struct api_req *q)
+{
+	const struct gate *g = q->gate;
+
+	if (!q->gated || !g->passed || g->ntables != 1 || g->failed != RESULT_OK)
+		return 0;
+	return g->table->found != NULL ? g->table->found->table.id : UINT64_MAX;
+}
+
 struct bytes gate_refusal(const struct api_req *q)
 {
 	return q->gated ? buf_view(&q->gate->refusal) : BYTES_NONE;

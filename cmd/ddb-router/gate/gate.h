@@ -60,6 +60,11 @@ void gate_judge_with(struct api_req *q, struct route_table *t);
 enum result gate_use(struct api_req *q, struct route_table *t);
 /* The same for a definition from autoadmin.  api_admin calls it. */
 enum result gate_use_described(struct api_req *q, struct bytes definition);
+/*
+ * For a change that autoadmin makes by name: the id of the table that the request was judged by.  UINT64_MAX if there
+ * was no such table, and 0 if none has counted, as for root.
+ */
+uint64_t gate_judged_id(const struct api_req *q);
 struct bytes gate_refusal(const struct api_req *q); /* empty if the gate has not refused the request */
 
 /*

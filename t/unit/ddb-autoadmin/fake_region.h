@@ -32,6 +32,7 @@ struct region {
 	size_t nrows;
 	size_t writes;   /* that were not for events or for autoadmin's lease */
 	struct buf text; /* for the functions that return a string */
+	uint64_t meant; /* the id of the table that region_ask names */
 };
 
 /* Owned. */
@@ -157,7 +158,7 @@ static inline enum result region_ask(struct region *r, const char *verb, struct 
 {
 	struct buf b = { 0 };
 
-	msg_put_admin(&b, &(struct msg_admin){ .verb = bytes_str(verb), .name = NOTES, .body = body }, MSG_VERSION);
+	msg_put_admin(&b, &(struct msg_admin){ .verb = bytes_str(verb), .name = NOTES, .body = body, .table = r->meant }, MSG_VERSION);
 	r->h.result = RESULT_COUNT;
 	core_request(r->h.a, &(struct core_client){ .conn = 1 }, 1, MSG_admin, buf_view(&b), r->h.now);
 	core_flush(r->h.a, r->h.now);

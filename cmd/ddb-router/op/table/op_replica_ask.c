@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cluster/rpc_admin.h"
+#include "gate/gate.h"
 #include "route/pause.h"
 
 #define RESERVE_MS 3000 /* of the request's time, for the change that follows the questions to peers */
@@ -67,6 +68,7 @@ void op_replica_ask_here(struct api_req *q, const struct msg_global_edit *edit,
 	                                          .name = q->m[API_TABLE_NAME].s,
 	                                          .body = buf_view(&body),
 	                                          .by = buf_view(&by),
+	                                          .table = gate_judged_id(q),
 	                                          .deadline_ms = q->deadline_ms,
 	                                          .retry_until_ms = q->deadline_ms,
 	                                          .loop = q->r->loop },

@@ -218,6 +218,27 @@ TEST(a_replica_that_clients_cannot_use_goes_with_its_last_peer)
 	regions_stop(r, 2);
 }
 
+TEST(a_table_with_another_id_than_the_request_names_is_not_changed)
+{
+	struct region r[2], *a = &r[0], *b = &r[1];
+
+	regions_start(r, 2, ON_DEMAND);
+	b->meant = region_table(b)->t.id + 1;
+	CHECK_INT(region_ask(b, "delete", BYTES_NONE), RESULT_NO_TABLE);
+	CHECK_INT(region_edit(b, MSG_GLOBAL_DELETE, "a", "{}"), RESULT_NO_TABLE);
+	CHECK_STR(region_members(b), "a:ACTIVE b:ACTIVE");
+	b->meant--;
+	CHECK_INT(region_ask(b, "delete", BYTES_NONE), RESULT_OK);
+
+	CHECK_INT(region_edit(a, MSG_GLOBAL_LOST, "b", "{}"), RESULT_OK);
+	CHECK(region_table(a)->global == NULL);
+	a->meant = region_table(a)->t.id + 1;
+	CHECK_INT(region_ask(a, "delete", BYTES_NONE), RESULT_NO_TABLE);
+	a->meant--;
+	CHECK_INT(region_ask(a, "delete", BYTES_NONE), RESULT_OK);
+	regions_stop(r, 2);
+}
+
 TEST(a_protected_replica_is_not_deleted_but_becomes_plain)
 {
 	struct region r[2], *a = &r[0], *b = &r[1];
@@ -343,6 +364,7 @@ CHECK_MAIN(X(a_replica_is_creating_until_its_own_relay_says_ready)
            X(a_table_that_is_created_from_the_definition_of_a_global_one_is_plain)
            X(two_replicas_are_deleted_at_once_and_one_comes_again)
            X(a_replica_that_clients_cannot_use_goes_with_its_last_peer)
+           X(a_table_with_another_id_than_the_request_names_is_not_changed)
            X(a_protected_replica_is_not_deleted_but_becomes_plain)
            X(a_disassociated_replica_is_plain_and_begins_another_global_table)
            X(a_lost_region_that_returns_changes_nothing_and_becomes_plain)

@@ -195,6 +195,25 @@ TEST(so_is_one_that_autoadmin_describes_with_another_id)
 	teardown(&f);
 }
 
+TEST(a_deletion_names_the_table_that_was_judged_last)
+{
+	struct msg_admin m;
+	struct sent *s;
+
+	start(POLICY(MAY("Allow", "*", "*")));
+	ann_asks("DeleteTable", "{\"TableName\":\"tab\"}");
+	described(7, "red");
+	described(8, "red");
+	sent_end(sent_find(MSG_admin), NET_ANSWERED, MSG_admin_done, &(struct buf){ 0 }); /* from ddb-archive */
+	s = sent_find(MSG_admin);
+	assert(s != NULL && msg_read_admin(buf_view(&s->body), &m));
+	CHECK(bytes_is(m.verb, "delete"));
+	CHECK_INT(m.table, 8);
+	described(8, "red");
+	ends(200, "TableDescription");
+	teardown(&f);
+}
+
 TEST(without_the_definition_nothing_runs)
 {
 	start(POLICY(MAY("Allow", "*", "*")));
@@ -239,5 +258,6 @@ CHECK_MAIN(X(every_operation_has_needs) X(an_operation_without_needs_is_refused_
            X(a_cached_table_is_judged_without_waiting_for_memds) X(a_refusal_is_counted_and_reaches_only_memds)
            X(the_mode_log_counts_and_goes_on) X(a_table_that_is_replaced_under_a_request_is_judged_again)
            X(so_is_one_that_the_operation_finds_after_the_gate) X(so_is_one_that_autoadmin_describes_with_another_id)
+           X(a_deletion_names_the_table_that_was_judged_last)
            X(without_the_definition_nothing_runs) X(a_resource_policy_that_cannot_be_compiled_refuses)
            X(what_is_undetermined_does_not_escape_a_deny))
