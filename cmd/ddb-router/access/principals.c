@@ -22,6 +22,8 @@ struct unsealed {
 	struct bytes user; /* points into the entry */
 	uint64_t expires_ms;
 	struct buf secret;
+	const struct principal *owner; /* the user, once it has been looked up; not held */
+	uint64_t removals;             /* `owner` is valid only while this equals principals.removals */
 };
 
 /* An entry of the set whose `made` is NULL is broken. */
@@ -33,6 +35,7 @@ struct principals {
 	bool has_seal;
 	struct access_seal seal, session_seal;
 	size_t broken;
+	uint64_t removals; /* of entries, also of those that are replaced */
 	void (*table_changed)(void *arg, struct bytes name, uint64_t version);
 	void *table_arg;
 };
@@ -135,7 +138,10 @@ static struct unsealed *unseal_key(const struct principals *p, struct bytes item
 		return NULL;
 	}
 	u = mem_new(sizeof *u);
-	*u = (struct unsealed){ { .id = r.name, .secret = buf_view(&secret) }, r.user, r.expires_ms, secret };
+	*u = (struct unsealed){ .key = { .id = r.name, .secret = buf_view(&secret) },
+		                .user = r.user,
+		                .expires_ms = r.expires_ms,
+		                .secret = secret };
 	return u;
 }
 
@@ -183,6 +189,7 @@ static void on_removed(void *arg, struct access_entry *e)
 {
 	struct principals *p = arg;
 
+	p->removals++;
 	p->broken -= e->made == NULL;
 	unmake(e->kind, e->made);
 	if (is_mode(e))
@@ -294,18 +301,27 @@ enum principals_found principals_named(const struct principals *p, enum access_k
 	return e == NULL ? PRINCIPALS_UNKNOWN : e->made == NULL ? PRINCIPALS_BROKEN : PRINCIPALS_FOUND;
 }
 
+static bool find_owner(const struct principals *p, struct unsealed *u)
+{
+	if (u->owner == NULL || u->removals != p->removals)
+		principals_named(p, ACCESS_USER, u->user, &u->owner);
+	u->removals = p->removals;
+	return u->owner != NULL;
+}
+
 enum principals_found principals_key(const struct principals *p, struct bytes id, uint64_t wall_ms,
                                      const struct cred_key **key, const struct principal **user)
 {
 	const struct access_entry *e = access_set_find(p->set, ACCESS_KEY, id);
-	const struct unsealed *u = e != NULL ? e->made : NULL;
+	struct unsealed *u = e != NULL ? e->made : NULL;
 
 	*key = NULL;
 	*user = NULL;
 	if (e == NULL || (u != NULL && u->expires_ms != 0 && wall_ms >= u->expires_ms))
 		return PRINCIPALS_UNKNOWN;
-	if (u == NULL || principals_named(p, ACCESS_USER, u->user, user) != PRINCIPALS_FOUND)
+	if (u == NULL || !find_owner(p, u))
 		return PRINCIPALS_BROKEN;
 	*key = &u->key;
+	*user = u->owner;
 	return PRINCIPALS_FOUND;
 }

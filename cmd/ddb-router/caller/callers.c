@@ -154,16 +154,16 @@ static enum callers_found find_session(struct callers *c, struct bytes id, struc
 
 /* --- any key ------------------------------------------------------------------------------------------------------ */
 
+/* *out was root, of the same account. */
 static void set_user(struct caller *out, const struct principal *user)
 {
 	out->user = user;
-	out->iam = (struct iam_caller){ .type = IAM_CALLER_USER,
-		                        .account = out->iam.account,
-		                        .arn = user->arn,
-		                        .name = user->name,
-		                        .id = user->id,
-		                        .tag = user->tags,
-		                        .tags_n = user->ntags };
+	out->iam.type = IAM_CALLER_USER;
+	out->iam.arn = user->arn;
+	out->iam.name = user->name;
+	out->iam.id = user->id;
+	out->iam.tag = user->tags;
+	out->iam.tags_n = user->ntags;
 	out->policies = (struct iam_policies){ .identity = user->policies, .identity_n = user->npolicies };
 }
 

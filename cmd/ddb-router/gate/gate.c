@@ -335,7 +335,7 @@ enum result gate_use(struct api_req *q, struct route_table *t)
 
 	if (!q->gated)
 		return RESULT_OK;
-	i = find_table(g, t->table.name);
+	i = g->ntables > 0 && g->table->found == t ? 0 : find_table(g, t->table.name);
 	if (i == g->ntables || g->refusal.n > 0) /* the first would be a bug in op->needs */
 		return RESULT_ACCESS_DENIED;
 	judged = g->table[i].found;

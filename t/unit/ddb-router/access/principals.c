@@ -86,6 +86,7 @@ TEST(a_policy_that_cannot_be_parsed_fails_closed)
 	char why[ACCESS_WHY_MAX];
 
 	begin();
+	CHECK_INT(find_key("AKIA1", 0), PRINCIPALS_FOUND); /* the key now knows its user */
 	give_page(set, later, false, NULL, ITEMS(user_item("app", UNKNOWN_OPERATOR)));
 	CHECK_INT(find_key("AKIA1", 0), PRINCIPALS_BROKEN);
 	CHECK(principals_broken(p, why) == 1 && strstr(why, "user app: a policy cannot be read") != NULL);
