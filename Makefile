@@ -74,13 +74,17 @@ bin   := build/libfuzzer/bin
 san   := -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all -Wno-error
 endif
 
-# The programs that answer requests are optimized as a whole when they are linked.  That takes ten seconds each, and saves a
-# tenth of the CPU of a request.  Their object files have plain code, too, for the tests.
+# The programs that answer requests are optimized as a whole when they are linked.  That saves a tenth of the CPU of a request, and takes
+# as long as compiling them, so `make check` leaves it to `make check-all`.  Their object files have code for both ways of linking.
 whole := ddb-router ddb-node
-ifeq ($(SAN)$(TSAN)$(LIBFUZZER),)
-LTO   ?= $(if $(findstring gcc,$(CC)),auto)
+ifeq ($(MAKECMDGOALS),check)
+export LTO ?=
 endif
-lto    = $(if $(LTO),$(if $(filter $(llhttp)/% common/% $(whole:%=cmd/%/%),$(1)),-flto=$(LTO) -ffat-lto-objects))
+ifeq ($(SAN)$(TSAN)$(LIBFUZZER),)
+fat   := $(if $(findstring gcc,$(CC)),-flto -ffat-lto-objects)
+LTO   ?= auto
+endif
+lto    = $(if $(filter $(llhttp)/% common/% $(whole:%=cmd/%/%),$(1)),$(fat))
 
 llhttp   := /usr/share/llhttp
 warnings := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wwrite-strings \
@@ -125,7 +129,8 @@ fuzz: $(fuzz)
 tools: $(tools) $(build)/t/kill/kill $(build)/t/tools/clock.so
 
 ifneq ($(MAKECMDGOALS),clean)
-$(call stamp,$(build)/flags,$(CC) $(shell $(CC) -dumpfullversion 2>&1) $(cflags) $(LTO) $(LDFLAGS) $(libs))
+$(call stamp,$(build)/flags,$(CC) $(shell $(CC) -dumpfullversion 2>&1) $(cflags) $(fat) $(LDFLAGS) $(libs))
+$(call stamp,$(build)/whole,LTO=$(LTO))
 $(call stamp,$(build)/version.txt,$(version))
 endif
 
@@ -237,7 +242,7 @@ $(eval $(call archive,libcommon,$(call objects,$(call sources,common)) $(addpref
 $(foreach p,$(folders),$(eval $(call archive,lib$(p:ddb-%=%),$(filter-out %/main.o,$(call objects,$(call sources,cmd/$(p)))))))
 endif
 
-link = $(call quiet,ld)$(CC) $(cflags) $(if $(LTO),$(if $(filter $(whole:%=$(bin)/%),$@),-flto=$(LTO),-fno-lto)) $(ld) $(LDFLAGS) -o $@.$$$$ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(libs) && mv $@.$$$$ $@
+link = $(call quiet,ld)$(CC) $(cflags) $(if $(fat),$(if $(and $(LTO),$(filter $(whole:%=$(bin)/%),$@)),-flto=$(LTO),-fno-lto)) $(ld) $(LDFLAGS) -o $@.$$$$ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(libs) && mv $@.$$$$ $@
 
 # Programs say which version they are of.  The tests, which are linked with the common/base/version.o of the library, need not be linked anew for that.
 $(build)/version.o: common/base/version.c $(build)/flags $(build)/version.txt
@@ -249,6 +254,7 @@ $(bin)/$(1): $(build)/cmd/$(1)/main.o $(build)/version.o $(build)/lib$(1:ddb-%=%
 	$$(link)
 endef
 $(foreach p,$(programs),$(eval $(call program,$(p))))
+$(addprefix $(bin)/,$(filter $(whole),$(programs))): $(build)/whole
 
 # --- tests ----------------------------------------------------------------------------------------------------------
 

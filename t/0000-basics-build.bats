@@ -109,6 +109,19 @@ small_tree() {
 }
 
 # bats test_tags=long
+@test "what was linked at once is linked as a whole by the next make, and nothing is compiled" {
+	small_tree
+	mv cmd/prog cmd/ddb-node
+	unset LTO
+	make -s LTO=
+	run -0 make -q LTO=
+	run -0 make V=1
+	assert_output --partial ' -flto=auto '
+	refute_output --partial ' -c '
+	run -0 make -q
+}
+
+# bats test_tags=long
 @test "a source that goes leaves the archive" {
 	small_tree
 	echo 'int gone_now(void); int gone_now(void) { return 1; }' >common/gone.c
