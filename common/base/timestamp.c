@@ -147,12 +147,24 @@ bool timestamp_parse(const char *text, uint64_t now_us, uint64_t *out)
 	return since_1970(text, out) || ago(text, now_us, out) || calendar(text, out);
 }
 
-void timestamp_print(struct buf *out, uint64_t us)
+static void print_without_zone(struct buf *out, uint64_t us)
 {
 	time_t t = (time_t)((us < TIMESTAMP_MAX ? us : TIMESTAMP_MAX) / SECOND);
 	char text[32];
 	struct tm tm;
 
 	strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", gmtime_r(&t, &tm));
-	buf_fmt(out, "%s.%06uZ", text, (unsigned)(us % SECOND));
+	buf_str(out, text);
+}
+
+void timestamp_print(struct buf *out, uint64_t us)
+{
+	print_without_zone(out, us);
+	buf_fmt(out, ".%06uZ", (unsigned)(us % SECOND));
+}
+
+void timestamp_print_seconds(struct buf *out, uint64_t us)
+{
+	print_without_zone(out, us);
+	buf_u8(out, 'Z');
 }

@@ -19,6 +19,7 @@
 
 /* microseconds since 1970, at most TIMESTAMP_MAX */
 bool timestamp_parse(const char *text, uint64_t now_us, uint64_t *out);
-void timestamp_print(struct buf *out, uint64_t us); /* 2026-12-23T16:00:00.000000Z */
+void timestamp_print(struct buf *out, uint64_t us);         /* 2026-12-23T16:00:00.000000Z */
+void timestamp_print_seconds(struct buf *out, uint64_t us); /* 2026-12-23T16:00:00Z */
 
 #endif

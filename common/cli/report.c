@@ -134,9 +134,7 @@ static void print_value(struct buf *out, const struct report_value *v)
 		buf_str(out, v->number != 0 ? "yes" : "no");
 		break;
 	case REPORT_TIME:
-		timestamp_print(out, v->number);
-		out->n -= strlen(".000000Z");
-		buf_str(out, "Z");
+		timestamp_print_seconds(out, v->number);
 		break;
 	case REPORT_NUMBER:
 		buf_fmt(out, "%" PRIu64, v->number);

@@ -77,9 +77,8 @@ static void answer_session(const struct call *c, const struct session *s, size_t
 	put_element(&out, "SecretAccessKey", s->key.secret);
 	put_element(&out, "SessionToken", s->key.token);
 	buf_str(&out, "<Expiration>");
-	timestamp_print(&out, s->expires_s * 1000000);
-	out.n -= strlen(".000000Z"); /* some clients know only whole seconds */
-	buf_str(&out, "Z</Expiration></Credentials><AssumedRoleUser>");
+	timestamp_print_seconds(&out, s->expires_s * 1000000); /* some clients know only whole seconds */
+	buf_str(&out, "</Expiration></Credentials><AssumedRoleUser>");
 	put_element(&out, "AssumedRoleId", s->iam.id);
 	put_element(&out, "Arn", s->iam.arn);
 	buf_str(&out, "</AssumedRoleUser>");

@@ -139,9 +139,8 @@ static void add_defaults(struct check *c)
 	bool of_index = strstr((const char *)c->request.resource.p, "/index/") != NULL;
 	struct buf now = { 0 };
 
-	timestamp_print(&now, now_s * 1000000);
-	now.n -= strlen(".000000Z");
-	add_default(c, IAM_KEY_CURRENT_TIME, BYTES_NONE, KEEP_FMT(c, "%.*sZ", BYTES_ARG(now)));
+	timestamp_print_seconds(&now, now_s * 1000000);
+	add_default(c, IAM_KEY_CURRENT_TIME, BYTES_NONE, KEEP_FMT(c, "%.*s", BYTES_ARG(now)));
 	add_default(c, IAM_KEY_EPOCH_TIME, BYTES_NONE, KEEP_FMT(c, "%" PRIu64, now_s));
 	add_default(c, IAM_KEY_REQUESTED_REGION, BYTES_NONE, c->region);
 	buf_fini(&now);

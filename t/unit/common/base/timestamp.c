@@ -117,6 +117,10 @@ TEST(what_is_printed_is_read)
 	timestamp_print(&b, NOW + 5);
 	buf_u8(&b, 0);
 	CHECK_STR((char *)b.p, "2026-12-23T16:00:00.000005Z");
+	buf_clear(&b);
+	timestamp_print_seconds(&b, NOW + 999999);
+	buf_u8(&b, 0);
+	CHECK_STR((char *)b.p, "2026-12-23T16:00:00Z");
 	buf_fini(&b);
 }
 
