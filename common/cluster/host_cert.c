@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "cluster/home.h"
 #include "tls/cert.h"
 
@@ -20,13 +21,6 @@
 #define DAY_S 86400
 
 /* --- files */
-
-static void wipe(struct buf *b)
-{
-	if (b->n > 0)
-		explicit_bzero(b->p, b->n);
-	buf_fini(b);
-}
 
 static bool get(const char *home, const char *file, struct buf *out)
 {
@@ -73,7 +67,7 @@ bool host_cert_make_authority(const char *home, const uint8_t cluster[16])
 		return true;
 	cert_authority(cluster, CERT_AUTHORITY_DAYS, &pem, &key);
 	ok = host_cert_put_authority(home, buf_view(&pem), buf_view(&key));
-	wipe(&key);
+	text_forget(&key);
 	buf_fini(&pem);
 	return ok;
 }
@@ -87,7 +81,7 @@ bool host_cert_make_key(const char *home, uint8_t hash[CLUSTER_KEY_BYTES])
 		return host_cert_hash(home, HOST_CERT_OWN, hash);
 	cert_key(&key);
 	ok = cert_hash(buf_view(&key), hash) && put(home, HOST_CERT_OWN, buf_view(&key));
-	wipe(&key);
+	text_forget(&key);
 	return ok;
 }
 
@@ -100,7 +94,7 @@ bool host_cert_hash(const char *home, const char *file, uint8_t hash[CLUSTER_KEY
 		log_err("%s/%s: the file has neither a certificate nor a key", home, file);
 		ok = false;
 	}
-	wipe(&pem);
+	text_forget(&pem);
 	return ok;
 }
 
@@ -124,7 +118,7 @@ char *host_cert_addr(const char *home)
 			addr = mem_copy(x.names.p, x.names.n);
 		cert_fini(&x);
 	}
-	wipe(&pem);
+	text_forget(&pem);
 	return addr;
 }
 
@@ -145,9 +139,9 @@ static bool sign(const char *home, const uint8_t cluster[16], const char *addr)
 	ok = ok && put(home, addr != NULL ? HOST_CERT_OWN : HOST_CERT_AUTHORITY, buf_view(&pem));
 	buf_fini(&ca);
 	buf_fini(&why);
-	wipe(&ca_key);
-	wipe(&own);
-	wipe(&pem);
+	text_forget(&ca_key);
+	text_forget(&own);
+	text_forget(&pem);
 	return ok;
 }
 
@@ -163,7 +157,7 @@ static bool is_due(const char *home, const char *file)
 		due = x.from > now || x.until - now < (int64_t)HOST_CERT_RENEW_DAYS * DAY_S;
 		cert_fini(&x);
 	}
-	wipe(&pem);
+	text_forget(&pem);
 	return due;
 }
 
@@ -200,8 +194,8 @@ bool host_cert_renew(const char *home, const struct cluster *c, bool wait)
 			log_info("renewed this host's certificate");
 		else
 			log_warn("this host's certificate cannot be renewed, and other hosts will refuse it when it "
-			         "ends; "
-			         "copy " HOST_CERT_AUTHORITY " and " HOST_CERT_AUTHORITY_KEY " from another host");
+			         "ends; copy " HOST_CERT_AUTHORITY " and " HOST_CERT_AUTHORITY_KEY
+			         " from another host");
 	}
 	if (lock >= 0)
 		close(lock);

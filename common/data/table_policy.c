@@ -1,12 +1,12 @@
 #include "data/table_policy.h"
 
+#include "data/attr.h"
+
 static uint64_t number_of(struct bytes map, const char *name)
 {
-	struct value v;
-	struct num n;
-	uint64_t u;
+	uint64_t n;
 
-	return item_get(map, bytes_str(name), &v) && item_value_num(v, &n) && num_to_u64(&n, &u) ? u : 0;
+	return attr_u64(map, name, UINT64_MAX, &n) ? n : 0;
 }
 
 struct item_iter table_policy_begin(struct bytes definition)

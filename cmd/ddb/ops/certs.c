@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
+#include "base/text.h"
 #include "cli/report.h"
 #include "cluster/home_region.h"
 #include "cluster/host_cert.h"
@@ -144,9 +145,7 @@ static bool copy_secret(const struct certs *c, const char *name)
 	struct buf text;
 	bool ok = read_home_file(c->home, name, &text) && write_home_file(c->out, name, buf_view(&text));
 
-	if (text.n > 0)
-		explicit_bzero(text.p, text.n);
-	buf_fini(&text);
+	text_forget(&text);
 	return ok;
 }
 
@@ -212,9 +211,7 @@ static int issue(struct certs *c, struct bytes authority, struct bytes key, char
 		code = DDB_EXIT_IO;
 	for (size_t i = 0; i < host.roles_n; i++)
 		free(roles[i]);
-	if (pem.n > 0)
-		explicit_bzero(pem.p, pem.n);
-	buf_fini(&pem);
+	text_forget(&pem);
 	buf_fini(&why);
 	free(issued);
 	return code;
@@ -236,10 +233,8 @@ static int make_host(struct certs *c, char **names, size_t n)
 		code = issue(c, buf_view(&authority), buf_view(&key), names, n);
 	if (code == 0 && c->out != NULL)
 		log_info("%s has what %s needs: copy it there, as the home of its processes", c->out, names[0]);
-	if (key.n > 0)
-		explicit_bzero(key.p, key.n);
 	buf_fini(&authority);
-	buf_fini(&key);
+	text_forget(&key);
 	return code;
 }
 
@@ -317,9 +312,7 @@ static void list_one(const char *home, const char *file, struct listing *l)
 			add_object(&l->json, file, &x);
 		cert_fini(&x);
 	}
-	if (pem.n > 0)
-		explicit_bzero(pem.p, pem.n); /* a host's file has its key as well */
-	buf_fini(&pem);
+	text_forget(&pem); /* a host's file has its key as well */
 }
 
 static int is_pem(const struct dirent *e)

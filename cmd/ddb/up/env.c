@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/text.h"
 #include "client/client.h"
 #include "cluster/home_memory.h"
 #include "cluster/home_region.h"
@@ -83,9 +84,7 @@ int env_run(int argc, char **argv)
 		code = home != NULL ? put_settings(&b, shell, home) : DDB_EXIT_USAGE;
 	if (code == 0)
 		code = out_write(buf_view(&b));
-	if (b.p != NULL)
-		explicit_bzero(b.p, b.cap);
-	buf_fini(&b);
+	text_forget(&b);
 	free(home);
 	return code;
 }
