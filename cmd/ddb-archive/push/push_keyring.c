@@ -23,8 +23,7 @@ static int replace(struct archive *a, const struct keyring *there, struct access
 
 	if (there->version > version) {
 		log_err("%s is newer than the cluster's users, roles and keys, so the cluster was reset to an older "
-		        "copy; "
-		        "revoke again the keys that were revoked since, then delete that object",
+		        "copy; revoke again the keys that were revoked since, then delete that object",
 		        there->name);
 		return DDB_EXIT_NEGATIVE;
 	}

@@ -496,8 +496,7 @@ const char *mover_drain_obstacle(struct aa *a, const struct aa_node *n)
 		return "some of its partitions have no leader; see `ddb status`";
 	if (check.unhealed > 0)
 		return "some of its partitions have a replica on a node that is down or was removed; start that node, "
-		       "or "
-		       "replace it";
+		       "or replace it";
 	return NULL;
 }
 

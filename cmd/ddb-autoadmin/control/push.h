@@ -7,8 +7,8 @@
 
 struct push {
 	void (*pushed)(struct aa *a, struct bytes table, uint64_t version); /* called by push_table */
-	struct push_link *
-		*links; /* one for each memds that the cluster file has had; the peer of a former one is NULL */
+	/* One link for each memds that the cluster file has had; the peer of a former one is NULL. */
+	struct push_link **links;
 	size_t nlinks;
 	uint64_t count; /* pushes of tables so far; they are numbered from 1 */
 };

@@ -259,9 +259,8 @@ static bool admit_caller(struct check *c)
 	return caller_is_root(who) || find_source(c->a, c->http, &who->source) ||
 	       refuse(c, denied,
 	              "Another region has passed this request on, but region %s does not accept the key with which "
-	              "that "
-	              "region calls it, or that region runs an earlier version. Use the endpoint of %s, or see "
-	              "ddb-regions(7)",
+	              "that region calls it, or that region runs an earlier version. Use the endpoint of %s, or "
+	              "see ddb-regions(7)",
 	              c->a->r->region, c->a->r->region);
 }
 

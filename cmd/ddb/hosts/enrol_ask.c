@@ -239,8 +239,7 @@ static int ask_until_over(struct attempt *a)
 		        BYTES_ARG(a->why));
 	else
 		log_err("no host of the cluster can be reached: %.*s; see that ddb runs there and that the port is "
-		        "open, "
-		        "or name another host with --via",
+		        "open, or name another host with --via",
 		        BYTES_ARG(a->why));
 	return DDB_EXIT_UNAVAILABLE;
 }

@@ -132,7 +132,7 @@ static size_t count_replicas(const struct up *u)
 	return most == 1 ? 1 : zones;
 }
 
-/* home and at: of the region whose router clients are to use. */
+/* home and at belong to the region whose router the clients are to use. */
 static void describe_service(const struct up *u, const char *home, const struct endpoint *at, const char *regions,
                              struct buf *out)
 {
