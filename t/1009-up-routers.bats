@@ -90,6 +90,7 @@ tls_options() {
 	done
 }
 
+# bats test_tags=long
 @test "routers: restarts lose no request, and the connections are spread again" {
 	tls_options
 	cluster_start --routers 2 --any-key --drain-wait 1s "${TLS[@]}"

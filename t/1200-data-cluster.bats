@@ -233,6 +233,7 @@ fill() {
 	assert_output '{"n":399,"pk":"k0"}'
 }
 
+# bats test_tags=long
 @test "data: items of all sizes, up to the greatest" {
 	ddb create "$T" --key pk:S
 	for i in $(seq 60); do

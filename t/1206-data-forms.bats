@@ -71,6 +71,7 @@ is_seen() { # N
 	assert_output --partial 'ddb: t: standard input: line 1: neither JSON nor a row that names the key of t, id (S)'
 }
 
+# bats test_tags=long
 @test "forms: what is no text of items is named" {
 	answers "200 $TABLE"
 	printf 'PK\003\004xxxxxxxxxxxxxxxx' >book.xlsx

@@ -71,6 +71,7 @@ setup() {
 	run -1 ddb sql 'SELECT * FROM "no-such-table"'
 }
 
+# bats test_tags=long
 @test "sql: the AWS CLI" {
 	need aws awscli
 	eval "$(ddb env)"

@@ -159,6 +159,7 @@ OPV='One or more parameter values were invalid:'
 	assert_output --partial '"TableMaxReadCapacityUnits":40000'
 }
 
+# bats test_tags=long
 @test "tables: the AWS CLI makes one, writes, reads, queries and scans its 4 partitions, and drops it" {
 	need /usr/bin/aws awscli
 	local puts

@@ -62,6 +62,7 @@ start_stranger() { # HOME [OPTION...]
 	ddb up -d --port "$STRANGER_PORT" --home "$@" >>"$TEMP/up.log" 2>&1 3>&-
 }
 
+# bats test_tags=long
 @test "replicas: the AWS CLI adds a replica, each region describes the other, and a Delete leaves a plain table" {
 	ddb create notes --key id
 	ddb put notes '{"id":"before"}'

@@ -142,6 +142,7 @@ forgotten() {
 	done
 }
 
+# bats test_tags=long
 @test "ttl: it goes on when nodes restart and others lead" {
 	expect_faults
 	own_cluster --sweep 50ms --ttl-change 0

@@ -78,7 +78,7 @@ bank_with() { # NUISANCE [TIMES]: clients work while it runs, again and again
 	done
 }
 
-# bats test_tags=figure
+# bats test_tags=long,figure
 @test "transactions: a coordinator that stops between two steps leaves nothing half done, and its locks go" {
 	local step
 	expect_faults

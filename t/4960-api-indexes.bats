@@ -35,6 +35,7 @@ unexpired() { # TABLE: items with a time that is over
 		jq .Count)" -eq "$2" ]
 }
 
+# bats test_tags=long
 @test "indexes: what expires leaves every index" {
 	indexes create "$T" local-all local-keys global-all global-keys
 	indexes fill "$T"

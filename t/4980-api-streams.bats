@@ -26,6 +26,7 @@ shared_cluster
 	assert_equal "$(<records)" '["INSERT",{"id":{"S":"a"},"v":{"N":"1"}}]'
 }
 
+# bats test_tags=long
 @test "streams: workers that share leases as KCL does get each change once, and in order" {
 	need_npm @aws-sdk/client-dynamodb-streams
 	run -0 node --no-warnings "$DDB_ROOT/t/tools/streams.mjs" kcl --items 8 --changes 1000

@@ -114,6 +114,7 @@ transaction_is_refused() {
 		grep -F '"Code":"ThrottlingError"'
 }
 
+# bats test_tags=long
 @test "throttle: a table on demand is held to its OnDemandThroughput, and the real CLI gets through" {
 	post CreateTable '{"TableName":"capped","BillingMode":"PAY_PER_REQUEST","AttributeDefinitions":[{"AttributeName":"k","AttributeType":"S"}],
 		"KeySchema":[{"AttributeName":"k","KeyType":"HASH"}],"OnDemandThroughput":{"MaxWriteRequestUnits":5}}' >/dev/null
@@ -153,6 +154,7 @@ transaction_is_refused() {
 		'["sparse",5,true,true]'
 }
 
+# bats test_tags=long
 @test "throttle: reads have a limit of their own, and tables on demand have none" {
 	create reads 1
 	put_size reads 1 large >/dev/null
@@ -167,6 +169,7 @@ transaction_is_refused() {
 	done
 }
 
+# bats test_tags=long
 @test "throttle: without a ddb-gac requests go on and limits hold; a new one knows what was used" {
 	THROTTLE=1 own_cluster
 	create alone 5

@@ -90,6 +90,7 @@ CANCELLED='any(.CancellationReasons[]; .Code == "ProvisionedThroughputExceeded")
 	while_in_debt spend transaction
 }
 
+# bats test_tags=long
 @test "caps: reads have one of their own" {
 	ddb create reads --key k:S --provisioned 50:50
 	put_large reads hot
@@ -116,6 +117,7 @@ CANCELLED='any(.CancellationReasons[]; .Code == "ProvisionedThroughputExceeded")
 	while_in_debt read_hot transaction
 }
 
+# bats test_tags=long
 @test "caps: writes that concern a hot partition of a global index are refused, the others are not" {
 	put_a() { # KEY A [FILE]
 		jq -nc --arg k "$1" --arg a "$2" --rawfile v "$TEMP/${3:-small}" '{ TableName: "colours", Item: { k: { S: $k }, a: { S: $a }, v: { S: $v } } }' \
@@ -163,6 +165,7 @@ CANCELLED='any(.CancellationReasons[]; .Code == "ProvisionedThroughputExceeded")
 	while_in_debt spend transaction
 }
 
+# bats test_tags=long
 @test "caps: tables on demand have none, and a table's own partitions get their part of what is provisioned" {
 	ddb create free --key k:S
 	for _ in {1..10}; do

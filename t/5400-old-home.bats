@@ -91,6 +91,7 @@ opens() { # HOW IT WAS STOPPED
 	opens clean
 }
 
+# bats test_tags=long
 @test "an old home: one that was killed does, too" {
 	opens killed
 }

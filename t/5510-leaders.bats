@@ -29,6 +29,7 @@ restarted() { # NODE PID
 	no_request_failed
 }
 
+# bats test_tags=long
 @test "leaders: a node whose disk has become slow leads nothing soon, and no request fails" {
 	expect_faults
 	temp_dir

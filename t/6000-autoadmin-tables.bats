@@ -161,7 +161,7 @@ is_read_again() {
 	wait_for dropped_everywhere
 }
 
-# bats test_tags=figure
+# bats test_tags=long,figure
 @test "autoadmin: it, memds and the router die at once, and requests come back" {
 	expect_faults
 	cluster_start

@@ -73,6 +73,7 @@ sent() {
 	assert_equal "$(sent GET plain key)" '["ARCHIVEKEY"]'
 }
 
+# bats test_tags=long
 @test "export: encryption and the bucket's owner are sent" {
 	local arn encryption=(x-amz-server-side-encryption{,-aws-kms-key-id})
 	run -0 exported '"S3Bucket":"kms","S3SseAlgorithm":"KMS","S3SseKmsKeyId":"alias/mine","S3BucketOwner":"123456789012"'
