@@ -7,7 +7,8 @@
  *   the last change, milliseconds since 1970; only ddb has it)
  *   Recovery, if it was ever set: a map of Enabled (boolean), Days (number) and Since (number: when it was enabled,
  *   milliseconds since 1970): the settings of point-in-time recovery
- *   Restore, while the table is being filled from an archive: a map.  Clients cannot use the table meanwhile
+ *   Restore, while the table is being filled from an archive: a map.  Clients cannot use the table meanwhile.  Its
+ *   members are read by name, so a new one needs no format level
  *   ResourcePolicies: see table_policy.h
  * Other attributes of the item are passed through, so that those of later versions survive older processes.
  * Does not: read a clock, decide defaults, check the API's rules beyond the bounds here.

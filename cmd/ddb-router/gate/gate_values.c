@@ -195,13 +195,10 @@ static void add_time(struct gate_values *v, enum iam_key key)
 {
 	uint64_t now_s = clock_wall_us() / 1000000;
 
-	if (key == IAM_KEY_EPOCH_TIME) {
+	if (key == IAM_KEY_EPOCH_TIME)
 		buf_fmt(&v->filling->text, "%" PRIu64, now_s);
-	} else {
-		timestamp_print(&v->filling->text, now_s * 1000000);
-		v->filling->text.n -= sizeof ".000000Z" - 1;
-		buf_u8(&v->filling->text, 'Z');
-	}
+	else
+		timestamp_print_seconds(&v->filling->text, now_s * 1000000);
 	end_value(v->filling, 0);
 }
 
