@@ -44,6 +44,11 @@ static inline bool fake_dial(void *ctx, uint32_t peer, enum core_peer_kind kind,
 	return true;
 }
 
+static inline void fake_hangup(void *ctx, uint32_t peer)
+{
+	(void)ctx, (void)peer;
+}
+
 static inline bool fake_keep_call(void *ctx, uint32_t peer, uint64_t id, unsigned type, struct bytes body,
                                   uint64_t deadline_ms)
 {
@@ -85,7 +90,7 @@ static inline uint64_t fake_cpu_ms(void *ctx)
 static inline struct aa *fake_start(struct fake_host *h, const char *zones)
 {
 	const struct core_env env = { .ctx = h, .dial = fake_dial, .call = fake_keep_call, .reply = fake_keep_reply,
-		                      .wall_us = fake_wall_us, .cpu_ms = fake_cpu_ms };
+		                      .hangup = fake_hangup, .wall_us = fake_wall_us, .cpu_ms = fake_cpu_ms };
 	uint32_t n = (uint32_t)strlen(zones);
 	struct core_options o;
 

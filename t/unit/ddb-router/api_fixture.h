@@ -22,7 +22,7 @@
 
 struct http_req {
 	struct httpmsg m;
-	int status; /* 0: not answered */
+	int status;                              /* 0: not answered */
 	unsigned answers;
 	struct buf body;
 	struct http_source source;
@@ -66,7 +66,7 @@ struct net_peer {
 	char *addr;
 	bool up;
 	uint32_t incarnation;
-	uint64_t heard; /* answers */
+	uint64_t heard;                          /* answers */
 };
 
 struct sent {
@@ -82,18 +82,18 @@ struct sent {
 
 static struct {
 	struct net_peer memds, autoadmin, archive, relay, *node[NODES];
-	struct cluster file; /* the router reads only its peers */
+	struct cluster file;                     /* the router reads only its peers */
 	struct sent sent[SENT_MAX];
-	size_t n;                         /* outstanding */
-	uint64_t table_id, table_version; /* 0: no table */
+	size_t n;                                /* outstanding */
+	uint64_t table_id, table_version;        /* 0: no table */
 	enum table_status table_status;
 	struct key_schema schema;
-	const char *indexes; /* definition, or NULL: none.  Their tables are there, with the key "hidden" and id 8 */
+	const char *indexes;                     /* definition, or NULL: none.  Their tables are there, with the key "hidden" and id 8 */
 	struct key_schema hidden;
 	uint32_t leader;
 	uint64_t group, ballot;
 	struct net_wheel wheel;
-	uv_timer_t tick; /* turns the wheel while a timer is set */
+	uv_timer_t tick;                         /* turns the wheel while a timer is set */
 } cluster;
 
 struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
@@ -224,12 +224,8 @@ static inline void put_partition(struct buf *out)
 
 	for (uint32_t i = 1; i <= NODES; i++)
 		MSG_LIST_PUT(&members, member, (&(struct msg_member){ i, 1 }), MSG_VERSION);
-	msg_put_partition(out,
-	                  &(struct msg_partition){ .group = cluster.group,
-	                                           .ballot = cluster.ballot,
-	                                           .leader = cluster.leader,
-	                                           .members = buf_view(&members) },
-	                  MSG_VERSION);
+	msg_put_partition(out, &(struct msg_partition){ .group = cluster.group, .ballot = cluster.ballot, .leader = cluster.leader,
+	                                                .members = buf_view(&members) }, MSG_VERSION);
 	buf_fini(&members);
 }
 
@@ -239,8 +235,7 @@ static inline void put_nodes(struct buf *out)
 
 	for (uint32_t i = 1; i <= NODES; i++) {
 		snprintf(addr, sizeof addr, "unix:n%u", i);
-		MSG_LIST_PUT(out, node, (&(struct msg_node){ .incarnation = i, .number = i, .addr = bytes_str(addr) }),
-		             MSG_VERSION);
+		MSG_LIST_PUT(out, node, (&(struct msg_node){ .incarnation = i, .number = i, .addr = bytes_str(addr) }), MSG_VERSION);
 	}
 }
 
@@ -257,13 +252,9 @@ static inline bool memds_answers(void)
 		return false;
 	item_build_init(&b);
 	if (cluster.table_id > 0 && (bytes_is(m.table, "tab") || bytes_is(m.table, "second") ||
-	                             (cluster.hidden.n > 0 && bytes_starts(m.table, BYTES_LIT("#"))))) {
-		struct table t = { .id = cluster.table_id,
-			           .version = cluster.table_version,
-			           .schema = 1,
-			           .name = m.table,
-			           .status = cluster.table_status,
-			           .key = cluster.schema };
+				     (cluster.hidden.n > 0 && bytes_starts(m.table, BYTES_LIT("#"))))) {
+		struct table t = { .id = cluster.table_id, .version = cluster.table_version, .schema = 1, .name = m.table,
+			           .status = cluster.table_status, .key = cluster.schema };
 		struct bytes indexes = BYTES_NONE;
 
 		if (bytes_is(m.table, "second")) {
@@ -313,16 +304,10 @@ static inline void node_answers(enum result result, const char *text, bool parti
 	if (partition)
 		put_partition(&part);
 	if (write)
-		msg_put_written(&out,
-		                &(struct msg_written){ .result = (uint16_t)result,
-		                                       .text = bytes_str(text),
-		                                       .partition = buf_view(&part),
-		                                       .new_bytes = 1500 },
-		                MSG_VERSION);
+		msg_put_written(&out, &(struct msg_written){ .result = (uint16_t)result, .text = bytes_str(text),
+		                                             .partition = buf_view(&part), .new_bytes = 1500 }, MSG_VERSION);
 	else
-		msg_put_got(&out,
-		            &(struct msg_got){
-				    .result = (uint16_t)result, .text = bytes_str(text), .partition = buf_view(&part) },
+		msg_put_got(&out, &(struct msg_got){ .result = (uint16_t)result, .text = bytes_str(text), .partition = buf_view(&part) },
 		            MSG_VERSION);
 	buf_fini(&part);
 	sent_end(s, NET_ANSWERED, write ? MSG_written : MSG_got, &out);
@@ -364,9 +349,7 @@ static inline void all_answer(void)
 			sent_end(s, NET_ANSWERED, MSG_page, &out);
 			break;
 		case MSG_admin:
-			msg_put_admin_done(
-				&out, &(struct msg_admin_done){ .result = RESULT_INVALID, .text = BYTES_LIT("no") },
-				MSG_VERSION);
+			msg_put_admin_done(&out, &(struct msg_admin_done){ .result = RESULT_INVALID, .text = BYTES_LIT("no") }, MSG_VERSION);
 			sent_end(s, NET_ANSWERED, MSG_admin_done, &out);
 			break;
 		case MSG_region_pass:
@@ -420,8 +403,7 @@ static inline void setup(struct fixture *f, unsigned inflight_max)
 	f->r.account = CLUSTER_ACCOUNT;
 	route_init(&f->r);
 	f->r.principals = principals_new(f->r.account);
-	f->r.api = api_new(&f->r, &(struct api_options){
-					  .ops = &api_ops, .credentials = f->path, .inflight_max = inflight_max });
+	f->r.api = api_new(&f->r, &(struct api_options){ .ops = &api_ops, .credentials = f->path, .inflight_max = inflight_max });
 	f->sigv4 = sigv4_new();
 }
 
@@ -447,7 +429,7 @@ static inline void teardown(struct fixture *f)
 /* One turn of the loop, timers included, until `until` says so. */
 static inline bool run_until(struct fixture *f, bool (*until)(void))
 {
-	uint64_t end = clock_ms() + 60000; /* only against hanging */
+	uint64_t end = clock_ms() + 60000;                       /* only against hanging */
 
 	while (!until() && clock_ms() < end)
 		uv_run(&f->loop, UV_RUN_ONCE);
@@ -455,18 +437,12 @@ static inline bool run_until(struct fixture *f, bool (*until)(void))
 }
 
 /* A request, signed unless secret is NULL, handed to the router. */
-static inline void ask_as(struct fixture *f, struct http_req *req, const char *op, struct bytes body,
-                          const char *secret)
+static inline void ask_as(struct fixture *f, struct http_req *req, const char *op, struct bytes body, const char *secret)
 {
 	char hash[SIGV4_HASH_BYTES], date[SIGV4_DATE_BYTES], target[128];
-	struct httpmsg_header h[] = { { BYTES_LIT("host"), BYTES_LIT("localhost") },
-		                      { BYTES_LIT("x-amz-date"), BYTES_NONE },
-		                      { BYTES_LIT("x-amz-target"), BYTES_NONE } };
-	struct sigv4_req r = { .method = BYTES_LIT("POST"),
-		               .path = BYTES_LIT("/"),
-		               .query = BYTES_LIT(""),
-		               .headers = h,
-		               .headers_n = 3 };
+	struct httpmsg_header h[] = { { BYTES_LIT("host"), BYTES_LIT("localhost") }, { BYTES_LIT("x-amz-date"), BYTES_NONE },
+				      { BYTES_LIT("x-amz-target"), BYTES_NONE } };
+	struct sigv4_req r = { .method = BYTES_LIT("POST"), .path = BYTES_LIT("/"), .query = BYTES_LIT(""), .headers = h, .headers_n = 3 };
 	struct buf text = { 0 }, auth = { 0 };
 	int64_t now = (int64_t)(clock_wall_us() / 1000000);
 	size_t used;
@@ -483,8 +459,7 @@ static inline void ask_as(struct fixture *f, struct http_req *req, const char *o
 		struct cred_key key = { .id = BYTES_LIT("AKIATEST"), .secret = bytes_str(secret) };
 
 		buf_str(&auth, "Authorization: ");
-		sigv4_sign(f->sigv4, &r, &key, (struct sigv4_scope){ BYTES_LIT("us-east-1"), BYTES_LIT("dynamodb") },
-		           now, &auth);
+		sigv4_sign(f->sigv4, &r, &key, (struct sigv4_scope){ BYTES_LIT("us-east-1"), BYTES_LIT("dynamodb") }, now, &auth);
 		buf_str(&auth, "\r\n");
 	}
 	buf_fmt(&text, "POST / HTTP/1.1\r\nHost: localhost\r\nX-Amz-Date: %s\r\nX-Amz-Target: %s\r\n", date, target);
