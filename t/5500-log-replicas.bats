@@ -146,8 +146,9 @@ dies() { # NODE
 	ready
 	supervisor_sleeps
 	dies a
-	run ! no_log_replicas
 	wait_for whole
+	grep 'log replica 4 replaces 1' "$DDB_HOME/log/autoadmin.log"
+	grep 'storage replica 4 replaces 4' "$DDB_HOME/log/autoadmin.log"
 	supervisor_wakes
 	wait_for partitions 'any(.[].replicas[]; .node == "a" and .up)'
 	wait_for whole

@@ -121,7 +121,7 @@ rows() { # REGION
 	wait_for scrub --repair
 
 	ddb --region $B region cut $C
-	wait_for refute ddb-relay pull notes --region $C --from $B --timeout 1ms
+	wait_for grep -q 'has cut its link' "$DDB_HOME/regions/$C/log/relay.log"
 	ddb --region $B put notes '{"id": "late"}'
 	run -4 scrub
 	assert_line --regexp "the link from ($B to $C|$C to $B) is cut"

@@ -25,7 +25,7 @@ row() { # ID [TIME]
 	local since
 	since=$(ddb-relay pull notes --region $B | jq -r 'select(.end).until')
 	ddb region cut $B
-	wait_for refute ddb-relay pull notes --region $B --from $A --timeout 1ms
+	wait_for grep -q 'has cut its link' "$DDB_HOME/log/relay.log"
 	ddb --region $B put notes '{"id": "1", "v": 1}'
 	ddb --region $B put notes '{"id": "1", "v": 2}'
 	wait_for ddb split notes --region $B # until the sizes are reported, an empty partition counts as the largest
