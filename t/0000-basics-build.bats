@@ -19,7 +19,7 @@ small_tree() {
 	temp_dir
 	mkdir -p "$TEMP/cmd/prog" "$TEMP/common/base"
 	cp "$DDB_ROOT/Makefile" "$TEMP"
-	cp "$DDB_ROOT"/common/base/{mem,bytes,escape,exit,opt,out,log,clock,version}.[ch] "$TEMP/common/base"
+	cp "$DDB_ROOT"/common/base/{mem,bytes,escape,exit,opt,out,log,clock,text,version}.[ch] "$TEMP/common/base"
 	cat >"$TEMP/cmd/prog/main.c" <<-'C'
 		#include "base/opt.h"
 		#include "base/log.h"
