@@ -50,8 +50,9 @@ def fixed_addresses() -> list[str]:
     return ["setarch", "-R"] if subprocess.run("setarch -R true", shell=True, capture_output=True).returncode == 0 else []
 
 
-def lint(_: Depth) -> Plan:
-    return Plan([Job("lint", "lint", ["t/lint"], computes=True)], PROGRAMS, needs_npm=True)
+def lint(depth: Depth) -> Plan:
+    command = ["t/lint", "--quick"] if depth == Depth.QUICK else ["t/lint"]
+    return Plan([Job("lint", "lint", command, computes=True)], PROGRAMS, needs_npm=True)
 
 
 def clang(_: Depth) -> Plan:
@@ -144,7 +145,7 @@ def terraform(_: Depth) -> Plan:
 
 
 FAMILIES = [
-    Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)"),
+    Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)", more="with cppcheck"),
     Family("clang", Depth.ALL, clang, "the programs build with clang, warnings being errors"),
     Family("unit-asan", Depth.QUICK, partial(all_units, "unit-asan", "asan"),
            "t/unit/*.c with AddressSanitizer and UndefinedBehaviorSanitizer, and SEED (1)"),
