@@ -216,9 +216,12 @@ mended() { # NODE
 	fill 1000
 	into_runs
 	ddb down
+	ddb up -d --port "$DDB_PORT" --scrub 1s >/dev/null 2>&1 3>&-
+	# A node that has just started may read the block by itself, and mend it before the scrub comes.
+	wait_for eval '[ "$(ddb-scrub status --json | jq .verified_parts)" -ge 1 ]'
+	wait_for runs_rest
 	file=$(grep -l text "$DDB_HOME"/node-c/store/*.run | head -1)
 	printf X | dd of="$file" bs=1 seek="$(grep -abo text "$file" | sed -n '500s/:.*//p')" conv=notrunc status=none
-	ddb up -d --port "$DDB_PORT" --scrub 1s >/dev/null 2>&1 3>&-
 	wait_for grep -q 'ddb-scrub findings --home' "$DDB_HOME/log/ddb.log"
 	assert_equal "$(findings 'select(.file) | .file')" "$file"
 	run -0 ddb down
