@@ -25,6 +25,10 @@
 #define FORMAT_LEVEL_ACCESS 7u
 /* hosts that join with a token; an earlier process would accept the certificate of a removed host */
 #define FORMAT_LEVEL_HOSTS 7u
+/* an earlier node would leave vector indexes behind their tables */
+#define FORMAT_LEVEL_VECTOR_INDEXES 8u
+/* tables of one access key and region; an earlier process would refuse their definitions */
+#define FORMAT_LEVEL_NAMESPACES 8u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 
