@@ -32,7 +32,7 @@ enum api_member api_member_find(struct bytes name)
 	return API_NO_MEMBER;
 }
 
-bool api_member_in(const uint8_t *list, enum api_member m)
+bool api_member_in(const uint16_t *list, enum api_member m)
 {
 	while (*list != API_NO_MEMBER && (*list & ~API_REQUIRED) != (int)m)
 		list++;

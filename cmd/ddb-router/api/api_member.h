@@ -33,6 +33,8 @@ enum api_kind {
 	M(CONDITIONAL_OPERATOR, "ConditionalOperator", STRING)                     \
 	M(CONFIRM_LOCKOUT, "ConfirmRemoveSelfResourceAccess", BOOL)                \
 	M(CONSISTENT_READ, "ConsistentRead", BOOL)                                 \
+	M(INSIGHTS_ACTION, "ContributorInsightsAction", STRING)                    \
+	M(INSIGHTS_MODE, "ContributorInsightsMode", STRING)                        \
 	M(CSV, "Csv", OWN)                                                         \
 	M(DELETION_PROTECTION, "DeletionProtectionEnabled", BOOL)                  \
 	M(DELIMITER, "Delimiter", STRING)                                          \
@@ -153,8 +155,7 @@ enum api_member {
 	API_MEMBERS_N,
 };
 /* clang-format on */
-#define API_REQUIRED 0x80 /* flag in a list of members: "Member must not be null" */
-_Static_assert(API_MEMBERS_N <= API_REQUIRED, "a member and the flag must fit into a byte");
+#define API_REQUIRED 0x8000 /* flag in a list of members: "Member must not be null" */
 
 struct api_value {
 	bool given; /* present and not null */
@@ -173,6 +174,6 @@ extern const struct api_member_info api_members[API_MEMBERS_N];
 const char *api_member_name(enum api_member m);
 enum api_member api_member_find(struct bytes name); /* API_NO_MEMBER: no such member */
 /* Is m in a list of members, which ends with API_NO_MEMBER? */
-bool api_member_in(const uint8_t *list, enum api_member m);
+bool api_member_in(const uint16_t *list, enum api_member m);
 
 #endif

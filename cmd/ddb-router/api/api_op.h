@@ -30,7 +30,7 @@ struct api_op {
 	/* names its actions and resources (gate/gate.h).  NULL: only root may call it */
 	void (*needs)(struct api_req *q);
 	/* the request's members, in the order of the constraint messages; ends with API_NO_MEMBER */
-	const uint8_t *members;
+	const uint16_t *members;
 	/*
 	 * Reads the value of a member of kind OWN.  r->token is the value's first token on entry, and its last on
 	 * return.  Serialisation errors are returned with e filled in.  Failed constraints go to api_constraint, other

@@ -89,7 +89,7 @@ static enum djson_result read_member(struct api_req *q, enum api_member m, struc
 	return api_read_syntax_error(e);
 }
 
-enum djson_result api_read_inner(struct api_req *q, const uint8_t *list, struct json_read *r, struct djson_error *e)
+enum djson_result api_read_inner(struct api_req *q, const uint16_t *list, struct json_read *r, struct djson_error *e)
 {
 	if (r->token != JSON_OBJECT)
 		return djson_mismatch(e, r->token, JSON_OBJECT);

@@ -190,7 +190,11 @@ bool api_arn_ok(struct api_req *q, struct bytes name)
 
 static bool is_required(const struct api_op *op, enum api_member m)
 {
-	return strchr((const char *)op->members, (int)m | API_REQUIRED) != NULL;
+	const uint16_t *p = op->members;
+
+	while (*p != API_NO_MEMBER && *p != (m | API_REQUIRED))
+		p++;
+	return *p != API_NO_MEMBER;
 }
 
 /*
@@ -245,11 +249,11 @@ void api_names_check(struct api_req *q, const struct bytes *names, size_t n)
 	}
 }
 
-static void check_members(struct api_req *q, const uint8_t *list)
+static void check_members(struct api_req *q, const uint16_t *list)
 {
 	char where[64];
 
-	for (const uint8_t *p = list; *p != API_NO_MEMBER; p++) {
+	for (const uint16_t *p = list; *p != API_NO_MEMBER; p++) {
 		enum api_member m = (enum api_member)(*p & ~API_REQUIRED);
 
 		if (!q->m[m].given && (*p & API_REQUIRED) != 0)
@@ -270,7 +274,7 @@ static void check_members(struct api_req *q, const uint8_t *list)
 	}
 }
 
-void api_validate_inner(struct api_req *q, const char *where, const uint8_t *list, void (*more)(struct api_req *q))
+void api_validate_inner(struct api_req *q, const char *where, const uint16_t *list, void (*more)(struct api_req *q))
 {
 	q->within = where;
 	check_members(q, list);
@@ -281,7 +285,7 @@ void api_validate_inner(struct api_req *q, const char *where, const uint8_t *lis
 
 void api_validate(struct api_req *q)
 {
-	const uint8_t *order = api_words_order(q);
+	const uint16_t *order = api_words_order(q);
 	const char *first;
 
 	if (order != NULL)

@@ -23,7 +23,7 @@ void api_invalid(struct api_req *q, const char *fmt, ...) __attribute__((format(
  * For op->validate: check the members of a nested object, then call `more` unless it is NULL.  where: the object's
  * path, as "tableCreationParameters."
  */
-void api_validate_inner(struct api_req *q, const char *where, const uint8_t *list, void (*more)(struct api_req *q));
+void api_validate_inner(struct api_req *q, const char *where, const uint16_t *list, void (*more)(struct api_req *q));
 /* Report empty, overlong and duplicate names in AttributesToGet to api_invalid.  n <= API_NAMES_MAX. */
 void api_names_check(struct api_req *q, const struct bytes *names, size_t n);
 /* api_arn_table for this request.  If it returns false, api_valid_or_refuse will report only this error. */

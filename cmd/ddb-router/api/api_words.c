@@ -38,34 +38,34 @@ void api_words_refuse(struct api_req *q, struct bytes text)
 	buf_fini(&whole);
 }
 
-const uint8_t *api_words_order(const struct api_req *q)
+const uint16_t *api_words_order(const struct api_req *q)
 {
-	static const uint8_t put[] = { API_RETURN_VALUES,
-		                       API_CONDITIONAL_OPERATOR,
-		                       API_ITEM | API_REQUIRED,
-		                       API_RETURN_VALUES_ON_FAILURE,
-		                       API_RETURN_CONSUMED_CAPACITY,
-		                       API_RETURN_COLLECTION_METRICS,
-		                       API_TABLE_NAME | API_REQUIRED,
-		                       API_NO_MEMBER },
-			     update[] = { API_RETURN_CONSUMED_CAPACITY,
-		                          API_TABLE_NAME | API_REQUIRED,
-		                          API_RETURN_VALUES,
-		                          API_CONDITIONAL_OPERATOR,
-		                          API_RETURN_VALUES_ON_FAILURE,
-		                          API_RETURN_COLLECTION_METRICS,
-		                          API_KEY | API_REQUIRED,
-		                          API_NO_MEMBER },
-			     delete[] = {
-				     API_RETURN_VALUES,
-				     API_CONDITIONAL_OPERATOR,
-				     API_RETURN_VALUES_ON_FAILURE,
-				     API_RETURN_CONSUMED_CAPACITY,
-				     API_RETURN_COLLECTION_METRICS,
-				     API_KEY | API_REQUIRED,
-				     API_TABLE_NAME | API_REQUIRED,
-				     API_NO_MEMBER,
-			     };
+	static const uint16_t put[] = { API_RETURN_VALUES,
+		                        API_CONDITIONAL_OPERATOR,
+		                        API_ITEM | API_REQUIRED,
+		                        API_RETURN_VALUES_ON_FAILURE,
+		                        API_RETURN_CONSUMED_CAPACITY,
+		                        API_RETURN_COLLECTION_METRICS,
+		                        API_TABLE_NAME | API_REQUIRED,
+		                        API_NO_MEMBER },
+			      update[] = { API_RETURN_CONSUMED_CAPACITY,
+		                           API_TABLE_NAME | API_REQUIRED,
+		                           API_RETURN_VALUES,
+		                           API_CONDITIONAL_OPERATOR,
+		                           API_RETURN_VALUES_ON_FAILURE,
+		                           API_RETURN_COLLECTION_METRICS,
+		                           API_KEY | API_REQUIRED,
+		                           API_NO_MEMBER },
+			      delete[] = {
+				      API_RETURN_VALUES,
+				      API_CONDITIONAL_OPERATOR,
+				      API_RETURN_VALUES_ON_FAILURE,
+				      API_RETURN_CONSUMED_CAPACITY,
+				      API_RETURN_COLLECTION_METRICS,
+				      API_KEY | API_REQUIRED,
+				      API_TABLE_NAME | API_REQUIRED,
+				      API_NO_MEMBER,
+			      };
 
 	if (q->op->kind == API_OP_UPDATE && !q->m[API_KEY].given)
 		return update;

@@ -31,7 +31,7 @@ int api_words_shown(struct bytes v, size_t max);
  *   api_words_first    a message that outranks all that was found in the request, or NULL
  */
 bool api_words_counted(const struct api_req *q);
-const uint8_t *api_words_order(const struct api_req *q);
+const uint16_t *api_words_order(const struct api_req *q);
 const char *api_words_first(const struct api_req *q);
 
 #endif

@@ -17,10 +17,10 @@
 #define LIST_MAX 100
 #define SYSTEM_DAYS 35 /* retention of the backup of a deleted table */
 
-const uint8_t op_backup_create_members[] = { API_TABLE_NAME, API_BACKUP_NAME | API_REQUIRED, API_NO_MEMBER };
-const uint8_t op_backup_describe_members[] = { API_BACKUP_ARN | API_REQUIRED, API_NO_MEMBER };
-const uint8_t op_backup_delete_members[] = { API_BACKUP_ARN | API_REQUIRED, API_NO_MEMBER };
-const uint8_t op_backup_list_members[] = {
+const uint16_t op_backup_create_members[] = { API_TABLE_NAME, API_BACKUP_NAME | API_REQUIRED, API_NO_MEMBER };
+const uint16_t op_backup_describe_members[] = { API_BACKUP_ARN | API_REQUIRED, API_NO_MEMBER };
+const uint16_t op_backup_delete_members[] = { API_BACKUP_ARN | API_REQUIRED, API_NO_MEMBER };
+const uint16_t op_backup_list_members[] = {
 	API_TABLE_NAME,  API_LIMIT,     API_TIME_LOWER, API_TIME_UPPER, API_EXCLUSIVE_START_BACKUP,
 	API_BACKUP_TYPE, API_NO_MEMBER,
 };

@@ -12,7 +12,7 @@ void op_backup_create(struct api_req *q);   /* CreateBackup */
 void op_backup_delete(struct api_req *q);   /* DeleteBackup */
 void op_backup_describe(struct api_req *q); /* DescribeBackup */
 void op_backup_list(struct api_req *q);     /* ListBackups */
-extern const uint8_t op_backup_create_members[], op_backup_delete_members[], op_backup_describe_members[],
+extern const uint16_t op_backup_create_members[], op_backup_delete_members[], op_backup_describe_members[],
 	op_backup_list_members[];
 void op_backup_list_validate(struct api_req *q);
 

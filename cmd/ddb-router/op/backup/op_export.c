@@ -18,7 +18,7 @@
 
 #define MINUTE ((uint64_t)60 * 1000000)
 
-const uint8_t op_export_members[] = {
+const uint16_t op_export_members[] = {
 	API_TABLE_ARN | API_REQUIRED,
 	API_EXPORT_TIME,
 	API_CLIENT_TOKEN,
@@ -33,10 +33,10 @@ const uint8_t op_export_members[] = {
 	API_EXPORT_FILTER,
 	API_NO_MEMBER,
 };
-const uint8_t op_export_describe_members[] = { API_EXPORT_ARN | API_REQUIRED, API_NO_MEMBER };
-const uint8_t op_export_list_members[] = { API_TABLE_ARN, API_MAX_RESULTS, API_NEXT_TOKEN, API_NO_MEMBER };
-static const uint8_t changes[] = { API_EXPORT_FROM, API_EXPORT_TO, API_EXPORT_VIEW, API_NO_MEMBER };
-static const uint8_t filter[] = {
+const uint16_t op_export_describe_members[] = { API_EXPORT_ARN | API_REQUIRED, API_NO_MEMBER };
+const uint16_t op_export_list_members[] = { API_TABLE_ARN, API_MAX_RESULTS, API_NEXT_TOKEN, API_NO_MEMBER };
+static const uint16_t changes[] = { API_EXPORT_FROM, API_EXPORT_TO, API_EXPORT_VIEW, API_NO_MEMBER };
+static const uint16_t filter[] = {
 	API_EXPRESSION_NAMES,         API_EXPRESSION_VALUES,     API_FILTER_EXPRESSION,
 	API_KEY_CONDITION_EXPRESSION, API_PROJECTION_EXPRESSION, API_NO_MEMBER,
 };

@@ -23,19 +23,19 @@
 #define HEADERS_BYTES_MAX ((size_t)1 << 20) /* of all together; the model has no bound */
 
 /* clang-format off */
-const uint8_t op_import_members[] = {
+const uint16_t op_import_members[] = {
 	API_CLIENT_TOKEN,  API_S3_SOURCE | API_REQUIRED, API_INPUT_FORMAT | API_REQUIRED,
 	API_INPUT_OPTIONS, API_INPUT_COMPRESSION,        API_CREATION | API_REQUIRED,
 	API_NO_MEMBER,
 };
 /* clang-format on */
-const uint8_t op_import_describe_members[] = { API_IMPORT_ARN | API_REQUIRED, API_NO_MEMBER };
-const uint8_t op_import_list_members[] = { API_TABLE_ARN, API_PAGE_SIZE, API_NEXT_TOKEN, API_NO_MEMBER };
+const uint16_t op_import_describe_members[] = { API_IMPORT_ARN | API_REQUIRED, API_NO_MEMBER };
+const uint16_t op_import_list_members[] = { API_TABLE_ARN, API_PAGE_SIZE, API_NEXT_TOKEN, API_NO_MEMBER };
 
-static const uint8_t source[] = { API_S3_OWNER, API_S3_BUCKET | API_REQUIRED, API_S3_KEY_PREFIX, API_NO_MEMBER };
-static const uint8_t options[] = { API_CSV, API_NO_MEMBER };
-static const uint8_t csv[] = { API_DELIMITER, API_HEADERS, API_NO_MEMBER };
-static const uint8_t creation[] = {
+static const uint16_t source[] = { API_S3_OWNER, API_S3_BUCKET | API_REQUIRED, API_S3_KEY_PREFIX, API_NO_MEMBER };
+static const uint16_t options[] = { API_CSV, API_NO_MEMBER };
+static const uint16_t csv[] = { API_DELIMITER, API_HEADERS, API_NO_MEMBER };
+static const uint16_t creation[] = {
 	API_TABLE_NAME | API_REQUIRED,
 	API_ATTRIBUTE_DEFINITIONS | API_REQUIRED,
 	API_KEY_SCHEMA | API_REQUIRED,

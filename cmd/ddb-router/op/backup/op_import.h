@@ -8,7 +8,7 @@
 void op_import(struct api_req *q);          /* ImportTable */
 void op_import_describe(struct api_req *q); /* DescribeImport */
 void op_import_list(struct api_req *q);     /* ListImports */
-extern const uint8_t op_import_members[], op_import_describe_members[], op_import_list_members[];
+extern const uint16_t op_import_members[], op_import_describe_members[], op_import_list_members[];
 enum djson_result op_import_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 void op_import_validate(struct api_req *q);
 

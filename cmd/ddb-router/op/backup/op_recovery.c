@@ -20,8 +20,8 @@
 #define SNAPSHOT_WAIT_MS 8000 /* UpdateContinuousBackups waits at most this long for it */
 #define ANSWER_MS 2000        /* time reserved before the request's deadline */
 
-const uint8_t op_recovery_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
-const uint8_t op_recovery_update_members[] = { API_TABLE_NAME, API_POINT_IN_TIME | API_REQUIRED, API_NO_MEMBER };
+const uint16_t op_recovery_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
+const uint16_t op_recovery_update_members[] = { API_TABLE_NAME, API_POINT_IN_TIME | API_REQUIRED, API_NO_MEMBER };
 
 /* --- of a table --------------------------------------------------------------------------------------------------- */
 

@@ -13,7 +13,7 @@
 /* The operations, for the table in api_ops.c; api_op.h has their contracts. */
 void op_recovery_describe(struct api_req *q); /* DescribeContinuousBackups */
 void op_recovery_update(struct api_req *q);   /* UpdateContinuousBackups */
-extern const uint8_t op_recovery_describe_members[], op_recovery_update_members[];
+extern const uint16_t op_recovery_describe_members[], op_recovery_update_members[];
 void op_recovery_validate(struct api_req *q);
 
 struct op_recovery_window {

@@ -14,9 +14,9 @@
 	API_BILLING_OVERRIDE, API_GLOBAL_OVERRIDE, API_LOCAL_OVERRIDE, API_UNITS_OVERRIDE, API_LIMITS_OVERRIDE, \
 		API_SSE_OVERRIDE, API_VECTOR_OVERRIDE
 
-const uint8_t op_restore_backup_members[] = { API_TARGET_TABLE | API_REQUIRED, API_BACKUP_ARN | API_REQUIRED, OVERRIDES,
-	                                      API_NO_MEMBER };
-const uint8_t op_restore_time_members[] = {
+const uint16_t op_restore_backup_members[] = { API_TARGET_TABLE | API_REQUIRED, API_BACKUP_ARN | API_REQUIRED,
+	                                       OVERRIDES, API_NO_MEMBER };
+const uint16_t op_restore_time_members[] = {
 	API_SOURCE_ARN, API_SOURCE_NAME, API_TARGET_TABLE | API_REQUIRED, API_USE_LATEST, API_RESTORE_TIME,
 	OVERRIDES,      API_NO_MEMBER,
 };

@@ -7,7 +7,7 @@
 /* The operations, for the table in api_ops.c; api_op.h has their contracts. */
 void op_restore_backup(struct api_req *q); /* RestoreTableFromBackup */
 void op_restore_time(struct api_req *q);   /* RestoreTableToPointInTime */
-extern const uint8_t op_restore_backup_members[], op_restore_time_members[];
+extern const uint16_t op_restore_backup_members[], op_restore_time_members[];
 void op_restore_validate(struct api_req *q);
 
 /*

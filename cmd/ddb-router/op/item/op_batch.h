@@ -22,7 +22,7 @@
 /* The operations, for the table in api_ops.c; api_op.h has their contracts. */
 void op_batch_get(struct api_req *q);   /* BatchGetItem */
 void op_batch_write(struct api_req *q); /* BatchWriteItem */
-extern const uint8_t op_batch_get_members[], op_batch_write_members[];
+extern const uint16_t op_batch_get_members[], op_batch_write_members[];
 enum djson_result op_batch_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 
 struct op_batch;

@@ -7,7 +7,7 @@
 #include "route/call.h"
 #include "throttle/throttle.h"
 
-const uint8_t op_batch_get_members[] = {
+const uint16_t op_batch_get_members[] = {
 	API_REQUEST_ITEMS | API_REQUIRED,
 	API_RETURN_CONSUMED_CAPACITY,
 	API_NO_MEMBER,

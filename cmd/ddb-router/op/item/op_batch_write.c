@@ -3,7 +3,7 @@
 #include "proto/msg.h"
 #include "throttle/throttle.h"
 
-const uint8_t op_batch_write_members[] = {
+const uint16_t op_batch_write_members[] = {
 	API_REQUEST_ITEMS | API_REQUIRED,
 	API_RETURN_CONSUMED_CAPACITY,
 	API_RETURN_COLLECTION_METRICS,

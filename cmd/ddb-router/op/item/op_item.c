@@ -14,7 +14,7 @@
 #include "throttle/throttle.h"
 
 /* clang-format off */
-const uint8_t op_item_put_members[] = {
+const uint16_t op_item_put_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_ITEM | API_REQUIRED,
 	API_CONDITION_EXPRESSION,      API_EXPRESSION_NAMES,
 	API_EXPRESSION_VALUES,         API_RETURN_VALUES,
@@ -24,7 +24,7 @@ const uint8_t op_item_put_members[] = {
 };
 /* clang-format on */
 /* clang-format off */
-const uint8_t op_item_delete_members[] = {
+const uint16_t op_item_delete_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,
 	API_CONDITION_EXPRESSION,      API_EXPRESSION_NAMES,
 	API_EXPRESSION_VALUES,         API_RETURN_VALUES,
@@ -33,7 +33,7 @@ const uint8_t op_item_delete_members[] = {
 	API_CONDITIONAL_OPERATOR,      API_NO_MEMBER,
 };
 /* clang-format on */
-const uint8_t op_item_update_members[] = {
+const uint16_t op_item_update_members[] = {
 	API_TABLE_NAME | API_REQUIRED,
 	API_KEY | API_REQUIRED,
 	API_UPDATE_EXPRESSION,
@@ -50,7 +50,7 @@ const uint8_t op_item_update_members[] = {
 	API_NO_MEMBER,
 };
 /* clang-format off */
-const uint8_t op_item_get_members[] = {
+const uint16_t op_item_get_members[] = {
 	API_TABLE_NAME | API_REQUIRED, API_KEY | API_REQUIRED,       API_CONSISTENT_READ,   API_PROJECTION_EXPRESSION,
 	API_EXPRESSION_NAMES,          API_RETURN_CONSUMED_CAPACITY, API_ATTRIBUTES_TO_GET, API_NO_MEMBER,
 };

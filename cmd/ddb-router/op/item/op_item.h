@@ -9,6 +9,6 @@ void op_item_delete(struct api_req *q); /* DeleteItem */
 void op_item_get(struct api_req *q);    /* GetItem */
 void op_item_put(struct api_req *q);    /* PutItem */
 void op_item_update(struct api_req *q); /* UpdateItem */
-extern const uint8_t op_item_delete_members[], op_item_get_members[], op_item_put_members[], op_item_update_members[];
+extern const uint16_t op_item_delete_members[], op_item_get_members[], op_item_put_members[], op_item_update_members[];
 
 #endif

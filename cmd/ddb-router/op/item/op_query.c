@@ -6,7 +6,7 @@
 
 #include <assert.h>
 
-const uint8_t op_query_members[] = {
+const uint16_t op_query_members[] = {
 	API_TABLE_NAME | API_REQUIRED,
 	API_INDEX_NAME,
 	API_SELECT,

@@ -7,6 +7,6 @@
 /* The operations, for the table in api_ops.c; api_op.h has their contracts. */
 void op_query(struct api_req *q);      /* Query */
 void op_query_scan(struct api_req *q); /* Scan */
-extern const uint8_t op_query_members[], op_query_scan_members[];
+extern const uint16_t op_query_members[], op_query_scan_members[];
 
 #endif

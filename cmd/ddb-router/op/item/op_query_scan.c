@@ -3,7 +3,7 @@
 #include "op/item/op_query.h"
 #include "op/item/op_query_index.h"
 
-const uint8_t op_query_scan_members[] = {
+const uint16_t op_query_scan_members[] = {
 	API_TABLE_NAME | API_REQUIRED,
 	API_INDEX_NAME,
 	API_SELECT,

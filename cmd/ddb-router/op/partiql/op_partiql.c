@@ -15,7 +15,7 @@
 #define HASH_N 16
 
 /* clang-format off */
-const uint8_t op_partiql_members[] = {
+const uint16_t op_partiql_members[] = {
 	API_STATEMENT | API_REQUIRED, API_PARAMETERS, API_CONSISTENT_READ,          API_NEXT_TOKEN,
 	API_RETURN_CONSUMED_CAPACITY, API_LIMIT,      API_RETURN_VALUES_ON_FAILURE, API_NO_MEMBER,
 };

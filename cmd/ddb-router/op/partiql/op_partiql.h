@@ -26,7 +26,7 @@
 void op_partiql(struct api_req *q);       /* ExecuteStatement */
 void op_partiql_batch(struct api_req *q); /* BatchExecuteStatement */
 void op_partiql_tx(struct api_req *q);    /* ExecuteTransaction */
-extern const uint8_t op_partiql_members[], op_partiql_batch_members[], op_partiql_tx_members[];
+extern const uint16_t op_partiql_members[], op_partiql_batch_members[], op_partiql_tx_members[];
 enum djson_result op_partiql_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 void op_partiql_validate(struct api_req *q);
 

@@ -6,8 +6,8 @@
 
 #define NO_ROOM "The item does not fit into the answer of this batch; send the statement again"
 
-const uint8_t op_partiql_batch_members[] = { API_STATEMENTS | API_REQUIRED, API_RETURN_CONSUMED_CAPACITY,
-	                                     API_NO_MEMBER };
+const uint16_t op_partiql_batch_members[] = { API_STATEMENTS | API_REQUIRED, API_RETURN_CONSUMED_CAPACITY,
+	                                      API_NO_MEMBER };
 
 /* BatchStatementErrorCodeEnum */
 static const char *code_of(const struct op_partiql_run *r)

@@ -14,7 +14,7 @@
 #define PROGRAMS_BYTES_MAX (2 * (size_t)LEDGER_TX_BYTES_MAX)
 #define TOO_LARGE "Transaction request size cannot exceed %u bytes"
 
-const uint8_t op_partiql_tx_members[] = {
+const uint16_t op_partiql_tx_members[] = {
 	API_TRANSACT_STATEMENTS | API_REQUIRED,
 	API_CLIENT_REQUEST_TOKEN,
 	API_RETURN_CONSUMED_CAPACITY,

@@ -17,10 +17,10 @@
 #define NOT_FOUND "Resource-based policy not found for the provided ResourceArn: "
 #define REVISION_BYTES 21 /* any u64 in decimal, with its 0 */
 
-const uint8_t op_policy_get_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_NO_MEMBER };
-const uint8_t op_policy_delete_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_EXPECTED_REVISION, API_NO_MEMBER };
-const uint8_t op_policy_put_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_POLICY | API_REQUIRED,
-	                                  API_EXPECTED_REVISION, API_CONFIRM_LOCKOUT, API_NO_MEMBER };
+const uint16_t op_policy_get_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_NO_MEMBER };
+const uint16_t op_policy_delete_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_EXPECTED_REVISION, API_NO_MEMBER };
+const uint16_t op_policy_put_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_POLICY | API_REQUIRED,
+	                                   API_EXPECTED_REVISION, API_CONFIRM_LOCKOUT, API_NO_MEMBER };
 
 /* --- the resource ------------------------------------------------------------------------------------------------- */
 

@@ -8,6 +8,6 @@
 void op_policy_delete(struct api_req *q); /* DeleteResourcePolicy */
 void op_policy_get(struct api_req *q);    /* GetResourcePolicy */
 void op_policy_put(struct api_req *q);    /* PutResourcePolicy */
-extern const uint8_t op_policy_delete_members[], op_policy_get_members[], op_policy_put_members[];
+extern const uint16_t op_policy_delete_members[], op_policy_get_members[], op_policy_put_members[];
 
 #endif

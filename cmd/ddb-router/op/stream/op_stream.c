@@ -11,9 +11,9 @@
 
 #define LIST_MAX 100
 
-const uint8_t op_stream_list_members[] = { API_TABLE_NAME, API_LIMIT, API_EXCLUSIVE_START_STREAM, API_NO_MEMBER };
-const uint8_t op_stream_describe_members[] = { API_STREAM_ARN, API_LIMIT, API_EXCLUSIVE_START_SHARD, API_SHARD_FILTER,
-	                                       API_NO_MEMBER };
+const uint16_t op_stream_list_members[] = { API_TABLE_NAME, API_LIMIT, API_EXCLUSIVE_START_STREAM, API_NO_MEMBER };
+const uint16_t op_stream_describe_members[] = { API_STREAM_ARN, API_LIMIT, API_EXCLUSIVE_START_SHARD, API_SHARD_FILTER,
+	                                        API_NO_MEMBER };
 
 static void write_text(struct json_write *w, const char *name, struct buf *text)
 {

@@ -21,7 +21,7 @@ void op_stream_describe(struct api_req *q); /* DescribeStream */
 void op_stream_iterator(struct api_req *q); /* GetShardIterator */
 void op_stream_list(struct api_req *q);     /* ListStreams */
 void op_stream_records(struct api_req *q);  /* GetRecords */
-extern const uint8_t op_stream_describe_members[], op_stream_iterator_members[], op_stream_list_members[],
+extern const uint16_t op_stream_describe_members[], op_stream_iterator_members[], op_stream_list_members[],
 	op_stream_records_members[];
 enum djson_result op_stream_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 void op_stream_validate(struct api_req *q);

@@ -23,7 +23,7 @@ struct seek {
 	struct op_stream_queue_permit permit;
 };
 
-const uint8_t op_stream_iterator_members[] = {
+const uint16_t op_stream_iterator_members[] = {
 	API_STREAM_ARN,
 	API_SHARD_ID | API_REQUIRED,
 	API_SHARD_ITERATOR_TYPE | API_REQUIRED,

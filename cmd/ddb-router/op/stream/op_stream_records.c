@@ -38,7 +38,7 @@
 #define STORE_PAUSE_MS 1 /* pause before a replica is asked for them again */
 #define MAP_PAUSE_MS 10  /* pause before memds is asked for a split again */
 
-const uint8_t op_stream_records_members[] = { API_SHARD_ITERATOR, API_LIMIT, API_NO_MEMBER };
+const uint16_t op_stream_records_members[] = { API_SHARD_ITERATOR, API_LIMIT, API_NO_MEMBER };
 
 struct reading {
 	struct op_stream_iterator i;

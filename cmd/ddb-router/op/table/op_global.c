@@ -8,10 +8,10 @@
 
 #define NOT_GLOBAL "Global table with name: '%.*s' does not exist."
 
-const uint8_t op_global_create_members[] = { API_GLOBAL_TABLE_NAME | API_REQUIRED, API_NO_MEMBER };
-const uint8_t op_global_missing_members[] = { API_GLOBAL_TABLE_NAME | API_REQUIRED, API_NO_MEMBER };
-const uint8_t op_global_scaling_members[] = { API_TABLE_NAME, API_NO_MEMBER };
-const uint8_t op_global_scale_members[] = { API_TABLE_NAME, API_NO_MEMBER };
+const uint16_t op_global_create_members[] = { API_GLOBAL_TABLE_NAME | API_REQUIRED, API_NO_MEMBER };
+const uint16_t op_global_missing_members[] = { API_GLOBAL_TABLE_NAME | API_REQUIRED, API_NO_MEMBER };
+const uint16_t op_global_scaling_members[] = { API_TABLE_NAME, API_NO_MEMBER };
+const uint16_t op_global_scale_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 
 /* --- version 2017.11.29 ------------------------------------------------------------------------------------------- */
 

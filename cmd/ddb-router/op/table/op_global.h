@@ -12,7 +12,7 @@ void op_global_create(struct api_req *q);  /* CreateGlobalTable */
 void op_global_missing(struct api_req *q); /* DescribeGlobalTable, UpdateGlobalTable, and both with Settings */
 void op_global_scaling(struct api_req *q); /* DescribeTableReplicaAutoScaling */
 void op_global_scale(struct api_req *q);   /* UpdateTableReplicaAutoScaling */
-extern const uint8_t op_global_create_members[], op_global_missing_members[], op_global_scaling_members[],
+extern const uint16_t op_global_create_members[], op_global_missing_members[], op_global_scaling_members[],
 	op_global_scale_members[];
 
 #endif

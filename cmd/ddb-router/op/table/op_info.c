@@ -5,11 +5,11 @@
 #include "op/table/op_info.h"
 #include "op/table/op_table.h"
 
-const uint8_t op_info_endpoints_members[] = { API_NO_MEMBER };
-const uint8_t op_info_limits_members[] = { API_NO_MEMBER };
-const uint8_t op_info_none_members[] = { API_NO_MEMBER };
-const uint8_t op_info_insights_members[] = { API_TABLE_NAME, API_INDEX_NAME, API_NO_MEMBER };
-const uint8_t op_info_kinesis_members[] = { API_TABLE_NAME, API_NO_MEMBER };
+const uint16_t op_info_endpoints_members[] = { API_NO_MEMBER };
+const uint16_t op_info_limits_members[] = { API_NO_MEMBER };
+const uint16_t op_info_none_members[] = { API_NO_MEMBER };
+const uint16_t op_info_insights_members[] = { API_TABLE_NAME, API_INDEX_NAME, API_NO_MEMBER };
+const uint16_t op_info_kinesis_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 
 void op_info_endpoints(struct api_req *q)
 {

@@ -12,7 +12,7 @@ void op_info_insights(struct api_req *q);  /* DescribeContributorInsights */
 void op_info_kinesis(struct api_req *q);   /* DescribeKinesisStreamingDestination */
 void op_info_limits(struct api_req *q);    /* DescribeLimits */
 void op_info_none(struct api_req *q);      /* operations that answer with an empty list */
-extern const uint8_t op_info_endpoints_members[], op_info_insights_members[], op_info_kinesis_members[],
+extern const uint16_t op_info_endpoints_members[], op_info_insights_members[], op_info_kinesis_members[],
 	op_info_limits_members[], op_info_none_members[];
 
 #endif

@@ -11,7 +11,7 @@ void op_table_delete(struct api_req *q);   /* DeleteTable */
 void op_table_describe(struct api_req *q); /* DescribeTable */
 void op_table_list(struct api_req *q);     /* ListTables */
 void op_table_update(struct api_req *q);   /* UpdateTable */
-extern const uint8_t op_table_create_members[], op_table_delete_members[], op_table_describe_members[],
+extern const uint16_t op_table_create_members[], op_table_delete_members[], op_table_describe_members[],
 	op_table_list_members[], op_table_update_members[];
 
 /* How a TableDescription is to differ from the definition.  NULL or empty fields change nothing. */

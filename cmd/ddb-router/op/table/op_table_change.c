@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/attr.h"
 #include "op/table/op_index_change.h"
@@ -28,23 +29,23 @@ static bool given(const struct api_req *q, enum api_member m)
 /* Does the request have members other than these two? */
 static bool has_others(const struct api_req *q, enum api_member a, enum api_member b)
 {
-	static const uint8_t all[] = { API_PROVISIONED_THROUGHPUT,
-		                       API_BILLING_MODE,
-		                       API_ON_DEMAND_THROUGHPUT,
-		                       API_STREAM,
-		                       API_SSE,
-		                       API_TABLE_CLASS,
-		                       API_DELETION_PROTECTION,
-		                       API_WARM_THROUGHPUT,
-		                       API_GLOBAL_INDEX_UPDATES,
-		                       API_REPLICA_UPDATES,
-		                       API_MULTI_REGION,
-		                       API_GLOBAL_TABLE_WITNESSES,
-		                       API_GLOBAL_TABLE_SETTINGS,
-		                       API_DISASSOCIATION_PROTECTION,
-		                       API_VECTOR_INDEX_UPDATES };
+	static const uint16_t all[] = { API_PROVISIONED_THROUGHPUT,
+		                        API_BILLING_MODE,
+		                        API_ON_DEMAND_THROUGHPUT,
+		                        API_STREAM,
+		                        API_SSE,
+		                        API_TABLE_CLASS,
+		                        API_DELETION_PROTECTION,
+		                        API_WARM_THROUGHPUT,
+		                        API_GLOBAL_INDEX_UPDATES,
+		                        API_REPLICA_UPDATES,
+		                        API_MULTI_REGION,
+		                        API_GLOBAL_TABLE_WITNESSES,
+		                        API_GLOBAL_TABLE_SETTINGS,
+		                        API_DISASSOCIATION_PROTECTION,
+		                        API_VECTOR_INDEX_UPDATES };
 
-	for (size_t i = 0; i < sizeof all; i++)
+	for (size_t i = 0; i < ARRAY_LEN(all); i++)
 		if (all[i] != a && all[i] != b && given(q, all[i]))
 			return true;
 	return false;

@@ -12,7 +12,7 @@
 #include "op/table/op_table_policy.h"
 #include "op/table/op_tag.h"
 
-const uint8_t op_table_create_members[] = {
+const uint16_t op_table_create_members[] = {
 	API_ATTRIBUTE_DEFINITIONS | API_REQUIRED,
 	API_TABLE_NAME,
 	API_KEY_SCHEMA | API_REQUIRED,

@@ -18,7 +18,7 @@
 #define PENDING_MS 6000 /* time reserved for the steps after the users' backups */
 #define ASK_MS 1000     /* time for ddb-archive to say whether backups are pending */
 
-const uint8_t op_table_delete_members[] = { API_TABLE_NAME, API_NO_MEMBER };
+const uint16_t op_table_delete_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 
 struct deletion {
 	unsigned asking;       /* of the two questions that come first, those without an answer */

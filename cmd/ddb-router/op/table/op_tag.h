@@ -8,7 +8,7 @@
 void op_tag(struct api_req *q);        /* TagResource */
 void op_tag_list(struct api_req *q);   /* ListTagsOfResource */
 void op_tag_remove(struct api_req *q); /* UntagResource */
-extern const uint8_t op_tag_members[], op_tag_list_members[], op_tag_remove_members[];
+extern const uint16_t op_tag_members[], op_tag_list_members[], op_tag_remove_members[];
 
 /*
  * Check Tags (values true) or TagKeys, of which there must be at least one, and append the first error.  CreateTable

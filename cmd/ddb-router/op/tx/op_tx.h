@@ -28,7 +28,7 @@
 /* The operations, for the table in api_ops.c; api_op.h has their contracts. */
 void op_tx_get(struct api_req *q);   /* TransactGetItems */
 void op_tx_write(struct api_req *q); /* TransactWriteItems */
-extern const uint8_t op_tx_get_members[], op_tx_write_members[];
+extern const uint16_t op_tx_get_members[], op_tx_write_members[];
 enum djson_result op_tx_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e);
 
 enum { OP_TX_GET = 0 }; /* an item's kind, in addition to enum msg_op_kind */

@@ -14,7 +14,7 @@
 #define PAUSE_MS_MIN 2 /* after a conflict; twice as long each time */
 #define PAUSE_MS_MAX 256
 
-const uint8_t op_tx_get_members[] = {
+const uint16_t op_tx_get_members[] = {
 	API_TRANSACT_ITEMS | API_REQUIRED,
 	API_RETURN_CONSUMED_CAPACITY,
 	API_NO_MEMBER,

@@ -10,7 +10,7 @@
 
 #define RANDOM_KEY_N 20 /* bytes; in hexadecimal longer than any token */
 
-const uint8_t op_tx_write_members[] = {
+const uint16_t op_tx_write_members[] = {
 	API_TRANSACT_ITEMS | API_REQUIRED,
 	API_CLIENT_REQUEST_TOKEN,
 	API_RETURN_CONSUMED_CAPACITY,
