@@ -112,6 +112,8 @@ enum api_kind {
 	M(SSE_OVERRIDE, "SSESpecificationOverride", OWN)                           \
 	M(SCAN_FILTER, "ScanFilter", LEGACY)                                       \
 	M(SCAN_INDEX_FORWARD, "ScanIndexForward", BOOL)                            \
+	M(SEARCH_CONDITION, "SearchConditionExpression", STRING)                   \
+	M(SEARCH_VECTOR, "SearchVector", OWN)                                      \
 	M(SEGMENT, "Segment", INT)                                                 \
 	M(SELECT, "Select", STRING)                                                \
 	M(SEQUENCE_NUMBER, "SequenceNumber", STRING)                               \
@@ -136,6 +138,7 @@ enum api_kind {
 	M(TIME_UPPER, "TimeRangeUpperBound", TIME)                                 \
 	M(TIME_TO_LIVE, "TimeToLiveSpecification", OWN)                            \
 	M(TIMESTAMP, "Timestamp", TIME)                                            \
+	M(TOP_K, "TopK", INT)                                                      \
 	M(TOTAL_SEGMENTS, "TotalSegments", INT)                                    \
 	M(TRANSACT_ITEMS, "TransactItems", OWN)                                    \
 	M(TRANSACT_STATEMENTS, "TransactStatements", OWN)                          \

@@ -18,6 +18,7 @@ enum api_op_kind {
 	API_OP_DELETE,
 	API_OP_QUERY,
 	API_OP_SCAN,
+	API_OP_SEARCH,
 	API_OP_GETS, /* several items: a batch or a transaction */
 	API_OP_WRITES,
 	API_OP_STREAMS, /* DynamoDB Streams, whose constraint messages do not quote values */
