@@ -72,6 +72,11 @@ static void send_refusal(struct node *n, struct bytes where, uint64_t conn, uint
 		                    &(struct msg_global_told){ .result = (uint16_t)r, .text = why, .partition = where },
 		                    MSG_VERSION);
 		break;
+	case MSG_search_found:
+		msg_put_search_found(
+			&b, &(struct msg_search_found){ .result = (uint16_t)r, .text = why, .partition = where },
+			MSG_VERSION);
+		break;
 	default:
 		msg_put_done(&b, &(struct msg_done){ .result = (uint16_t)r, .text = why, .partition = where },
 		             MSG_VERSION);

@@ -52,8 +52,8 @@ static bool is_waited_for(struct node *n, unsigned type, struct bytes body)
 		return g != NULL && (waits_for_store(n, g) || split_is_proposed(g) ||
 		                     (child != NULL && split_is_waited_for(n, child, false)));
 	}
-	if (body.n < 8 ||
-	    !(write || type == MSG_get || type == MSG_scan || type == MSG_tx_get || type == MSG_global_ask))
+	if (body.n < 8 || !(write || type == MSG_get || type == MSG_scan || type == MSG_search || type == MSG_tx_get ||
+	                    type == MSG_global_ask))
 		return false;
 	g = replica_find(n, load_u64(body.p)); /* each of them begins with its group */
 	return g != NULL && split_is_waited_for(n, g, write);
