@@ -60,6 +60,14 @@ static uint8_t type_of(struct bytes definitions, struct bytes name)
 	return ITEM_NONE;
 }
 
+bool attr_key_part(struct bytes map, struct bytes definitions, struct key_part *out)
+{
+	if (!attr_s(map, "AttributeName", &out->name) || out->name.n == 0 || out->name.n > ATTR_NAME_MAX)
+		return false;
+	out->tag = type_of(definitions, out->name);
+	return out->tag != ITEM_NONE;
+}
+
 bool attr_key(struct bytes item, struct bytes definitions, struct key_schema *out)
 {
 	static const char *const kinds[] = { "HASH", "RANGE" };
@@ -72,14 +80,10 @@ bool attr_key(struct bytes item, struct bytes definitions, struct key_schema *ou
 		return false;
 	it = item_iter(schema);
 	while (item_next_value(&it, &v)) {
-		struct key_part *p = &out->part[out->n];
 		unsigned kind;
 
 		if (out->n == KEY_PARTS_MAX || v.tag != ITEM_M || !attr_word(v.body, "KeyType", kinds, 2, &kind) ||
-		    !attr_s(v.body, "AttributeName", &p->name) || p->name.n == 0 || p->name.n > ATTR_NAME_MAX)
-			return false;
-		p->tag = type_of(definitions, p->name);
-		if (p->tag == ITEM_NONE || (kind == 0 && out->hash_n < out->n))
+		    !attr_key_part(v.body, definitions, &out->part[out->n]) || (kind == 0 && out->hash_n < out->n))
 			return false;
 		out->hash_n += kind == 0;
 		out->n++;

@@ -17,6 +17,8 @@ bool attr_list(struct bytes item, const char *name, struct bytes *body);
 
 /* The index in words of a required string attribute. */
 bool attr_word(struct bytes item, const char *name, const char *const *words, size_t n, unsigned *out);
+/* The AttributeName in map, with the type that definitions gives it.  False: it has no such name, or no type. */
+bool attr_key_part(struct bytes map, struct bytes definitions, struct key_part *out);
 /*
  * KeySchema of item, with the types that definitions (the body of AttributeDefinitions) gives: one HASH or more, then
  * RANGE, at most KEY_PARTS_MAX.  False: it is missing or is no such schema.

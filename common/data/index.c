@@ -13,6 +13,17 @@
 static const char *const statuses[] = { "CREATING", "ACTIVE", "UPDATING", "DELETING" };
 static const char *const projections[] = { "ALL", "KEYS_ONLY", "INCLUDE" };
 
+enum kind { LOCAL, GLOBAL, VECTOR };
+
+static const struct {
+	const char *name;
+	size_t max;
+} lists[] = {
+	[LOCAL] = { "LocalSecondaryIndexes", INDEX_LOCAL_MAX },
+	[GLOBAL] = { "GlobalSecondaryIndexes", INDEX_GLOBAL_MAX },
+	[VECTOR] = { "VectorIndexes", INDEX_VECTOR_MAX },
+};
+
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
 const char *index_status_name(enum index_status s)
@@ -48,6 +59,10 @@ static bool read_projection(struct index *x, struct bytes map, size_t *included)
 	}
 	for (size_t i = 0; i < x->key.n; i++)
 		x->projected[x->nprojected++] = x->key.part[i].name;
+	for (size_t i = 0; i < x->nfilters; i++)
+		x->projected[x->nprojected++] = x->filter[i].name;
+	if (x->dimensions > 0)
+		x->projected[x->nprojected++] = x->vector;
 	qsort(x->projected, x->nprojected, sizeof *x->projected, by_bytes);
 	return true;
 }
@@ -72,6 +87,54 @@ static bool read_key(struct index *x, const struct key_schema *base, struct byte
 	x->own = key->n;
 	for (size_t i = x->local; i < base->n; i++)
 		key->part[key->n++] = base->part[i];
+	return true;
+}
+
+static bool read_search_schema(struct index *x, struct bytes map, struct bytes definitions)
+{
+	static const char *const roles[] = { "HASH", "INLINE_FILTER" };
+	struct bytes schema;
+	struct value v;
+
+	if (!attr_list(map, "SearchSchema", &schema))
+		return false;
+	for (struct item_iter it = item_iter(schema); item_next_value(&it, &v);) {
+		struct key_part part;
+		unsigned role;
+
+		if (v.tag != ITEM_M || !attr_word(v.body, "SearchSchemaElementType", roles, COUNT(roles), &role) ||
+		    !attr_key_part(v.body, definitions, &part) || bytes_eq(part.name, x->vector))
+			return false;
+		if (role == 0 && x->own == 0)
+			x->key.part[x->own++] = part;
+		else if (role == 1 && x->nfilters < INDEX_FILTERS_MAX)
+			x->filter[x->nfilters++] = part;
+		else
+			return false;
+	}
+	return true;
+}
+
+static bool read_vector(struct index *x, const struct key_schema *base, struct bytes map, struct bytes definitions)
+{
+	struct bytes distance;
+	uint64_t dimensions;
+	struct value v;
+
+	if (!item_get(map, BYTES_LIT("VectorAttribute"), &v) || v.tag != ITEM_M ||
+	    !attr_s(v.body, "AttributeName", &x->vector) || x->vector.n == 0 || x->vector.n > ATTR_NAME_MAX ||
+	    !attr_u64(map, "Dimensions", VECTOR_DIMENSIONS_MAX, &dimensions) || dimensions == 0 ||
+	    !attr_s(map, "DistanceFunction", &distance) || !vector_distance_of(distance, &x->distance) ||
+	    !read_search_schema(x, map, definitions))
+		return false;
+	x->dimensions = (uint32_t)dimensions;
+	x->key.hash_n = 1;
+	x->key.n = x->own;
+	for (size_t i = 0; i < base->n; i++) {
+		if (bytes_eq(base->part[i].name, x->vector))
+			return false;
+		x->key.part[x->key.n++] = base->part[i];
+	}
 	return true;
 }
 
@@ -107,8 +170,8 @@ static bool read_global(struct index *x, struct bytes map)
 	return v.tag == ITEM_B || v.tag == ITEM_NONE;
 }
 
-static bool read_index(struct index *x, const struct key_schema *base, struct bytes map, struct bytes definitions,
-                       size_t *included)
+static bool read_index(struct index *x, enum kind kind, const struct key_schema *base, struct bytes map,
+                       struct bytes definitions, size_t *included)
 {
 	uint64_t id;
 
@@ -116,27 +179,34 @@ static bool read_index(struct index *x, const struct key_schema *base, struct by
 	    !attr_u64(map, "Id", x->local ? LOCAL_ID_MAX : UINT32_MAX, &id) || id == 0)
 		return false;
 	x->id = (uint32_t)id;
-	return read_key(x, base, map, definitions) && read_projection(x, map, included) &&
-	       (x->local || read_global(x, map));
+	return (kind == VECTOR ? read_vector : read_key)(x, base, map, definitions) &&
+	       read_projection(x, map, included) && (x->local || read_global(x, map));
 }
 
-static bool read_list(struct index_set *s, const char *name, bool local, struct bytes definitions, size_t *included)
+/* The hidden table of an index has a longer key, and no indexes. */
+static bool is_key_of_table(const struct key_schema *key)
 {
-	size_t max = s->n + (local ? INDEX_LOCAL_MAX : INDEX_GLOBAL_MAX);
+	return key->hash_n == 1 && key->n <= 2 && !key_repeats(key, key->n - 1);
+}
+
+static bool read_list(struct index_set *s, enum kind kind, struct bytes definitions, size_t *included)
+{
+	size_t max = s->n + lists[kind].max;
+	bool local = kind == LOCAL;
 	struct bytes list;
 	struct item_iter it;
 	struct value v;
 
-	if (!attr_list(s->definition, name, &list))
+	if (!attr_list(s->definition, lists[kind].name, &list))
 		return false;
 	it = item_iter(list);
 	while (item_next_value(&it, &v)) {
 		struct index *x = &s->v[s->n];
 
-		if (s->n == max || v.tag != ITEM_M)
+		if (s->n == max || v.tag != ITEM_M || !is_key_of_table(&s->base))
 			return false;
 		*x = (struct index){ .local = local, .status = INDEX_ACTIVE };
-		if (!read_index(x, &s->base, v.body, definitions, included))
+		if (!read_index(x, kind, &s->base, v.body, definitions, included))
 			return false;
 		s->n++;
 		s->locals += local;
@@ -168,12 +238,11 @@ static bool read_all(struct index_set *s)
 	s->region = attr_u64(s->definition, "Region", UINT32_MAX, &region) ? (uint32_t)region : 0;
 	if (!attr_u64(s->definition, "IndexVersion", UINT64_MAX, &s->version) ||
 	    !attr_list(s->definition, "AttributeDefinitions", &definitions) ||
-	    !attr_key(s->definition, definitions, &s->base) ||
-	    !read_list(s, "LocalSecondaryIndexes", true, definitions, &included) ||
-	    !read_list(s, "GlobalSecondaryIndexes", false, definitions, &included))
+	    !attr_key(s->definition, definitions, &s->base))
 		return false;
-	if (s->n > 0 && (s->base.hash_n != 1 || s->base.n > 2 || key_repeats(&s->base, s->base.n - 1)))
-		return false;
+	for (enum kind kind = LOCAL; kind <= VECTOR; kind++)
+		if (!read_list(s, kind, definitions, &included))
+			return false;
 	qsort(s->v, s->n, sizeof *s->v, by_id);
 	return distinct(s);
 }
@@ -218,7 +287,7 @@ const struct index *index_set_of(const struct index_set *s, uint32_t id)
 
 /* --- projection --------------------------------------------------------------------------------------------------- */
 
-/* Walks through the attributes of an item that x projects.  Both lists are sorted by name.  Not for INDEX_ALL. */
+/* Walks through the attributes of an item that x projects.  Both lists are sorted by name. */
 struct walk {
 	const struct index *x;
 	struct item_iter it;
@@ -238,11 +307,12 @@ static bool walk_next(struct walk *w)
 
 	for (;;) {
 		const uint8_t *start = w->it.c.p;
-		int c = -1;
+		int c = x->projection == INDEX_ALL ? 0 : -1;
 
 		if (!item_next_pair(&w->it, &w->name, &w->value))
 			break;
-		while (w->at < x->nprojected && (c = bytes_cmp(x->projected[w->at], w->name)) < 0)
+		while (x->projection != INDEX_ALL && w->at < x->nprojected &&
+		       (c = bytes_cmp(x->projected[w->at], w->name)) < 0)
 			w->at++;
 		if (c < 0)
 			break; /* no later attribute is projected */
@@ -255,16 +325,21 @@ static bool walk_next(struct walk *w)
 	return false;
 }
 
+static bool at_vector(const struct walk *w)
+{
+	return w->x->dimensions > 0 && bytes_eq(w->name, w->x->vector);
+}
+
 /* The size of the row that an item has in x, as the API counts. */
 static size_t row_bytes(const struct index *x, struct bytes item)
 {
 	struct walk w = walk(x, item);
 	size_t n = 0;
 
-	if (x->projection == INDEX_ALL)
+	if (index_row_is_item(x))
 		return item_size(item);
 	while (walk_next(&w))
-		n += w.name.n + item_value_size(w.value);
+		n += w.name.n + (at_vector(&w) ? x->dimensions * VECTOR_FLOAT_BYTES : item_value_size(w.value));
 	return n;
 }
 
@@ -347,6 +422,44 @@ static void refuse_update(struct buf *why, const struct index *x, const struct k
 		buf_fmt(why, "%sthe secondary index key beyond allowed size limits", update);
 }
 
+static void refuse_vector(struct buf *why, const struct index *x, struct value v, enum vector_result result, size_t at)
+{
+	struct value element;
+
+	buf_fmt(why, "One or more parameter values were invalid. Invalid %s for parameter %.*s",
+	        result == VECTOR_WRONG_SIZE     ? "size"
+	        : result == VECTOR_OUT_OF_RANGE ? "value"
+	                                        : "type",
+	        BYTES_ARG(x->vector));
+	if (result == VECTOR_WRONG_SIZE)
+		buf_fmt(why, ", Expected: %u, Actual: %zu", x->dimensions, item_count(v.body));
+	else if (result == VECTOR_NO_LIST)
+		buf_str(why, ", Expected: 32-bit floating point number list");
+	else if (item_list_get(v.body, at, &element))
+		buf_fmt(why, "[%zu], Expected: 32-bit floating point number, Actual: %s.", at,
+		        result == VECTOR_NO_NUMBER ? item_type_name(element.tag) : "a number out of that range");
+	buf_fmt(why, " IndexName: %.*s", BYTES_ARG(x->name));
+}
+
+/* The vector and the filter attributes may be missing.  Puts and updates have the same messages. */
+static bool check_vector(const struct index *x, struct bytes item, struct buf *why)
+{
+	enum vector_result result;
+	struct value v;
+	size_t at;
+
+	if (item_get(item, x->vector, &v) && (result = vector_check(v, x->dimensions, &at)) != VECTOR_OK) {
+		refuse_vector(why, x, v, result, at);
+		return false;
+	}
+	for (size_t i = 0; i < x->nfilters; i++)
+		if (item_get(item, x->filter[i].name, &v) && v.tag != x->filter[i].tag) {
+			refuse(why, x, &x->filter[i], KEY_WRONG_TYPE, v.tag);
+			return false;
+		}
+	return true;
+}
+
 static enum key_result check(const struct index_set *s, struct bytes item, struct buf *why,
                              void (*say)(struct buf *why, const struct index *x, const struct key_part *p,
                                          enum key_result result, uint8_t tag))
@@ -365,7 +478,9 @@ static enum key_result check(const struct index_set *s, struct bytes item, struc
 			say(why, x, &x->key.part[bad], result, v[bad].tag);
 			return result;
 		}
-		/* No row is larger than its item, so rows of small items need not be measured. */
+		if (x->dimensions > 0 && !check_vector(x, item, why))
+			return KEY_WRONG_TYPE;
+		/* No local row is larger than its item, so rows of small items need not be measured. */
 		if (x->local && !missing && item_bytes > ITEM_BYTES_MAX / (1 + INDEX_LOCAL_MAX))
 			bytes += row_bytes(x, item);
 	}
@@ -392,12 +507,21 @@ bool index_check_updated(const struct index_set *s, struct bytes item, struct bu
 
 /* --- rows --------------------------------------------------------------------------------------------------------- */
 
+static bool has_vector(const struct index *x, struct bytes item)
+{
+	struct value v;
+	size_t at;
+
+	return item_get(item, x->vector, &v) && vector_check(v, x->dimensions, &at) == VECTOR_OK;
+}
+
 static bool has_row(const struct index *x, struct bytes item, struct value v[KEY_PARTS_MAX])
 {
 	bool missing;
 	size_t bad;
 
-	return item.n > 0 && own_values(x, item, v, &bad, &missing) == KEY_OK && !missing;
+	return item.n > 0 && own_values(x, item, v, &bad, &missing) == KEY_OK && !missing &&
+	       (x->dimensions == 0 || has_vector(x, item));
 }
 
 bool index_key(const struct index *x, struct key_hasher *h, struct bytes base, struct bytes item, struct buf *out)
@@ -413,6 +537,8 @@ bool index_key(const struct index *x, struct key_hasher *h, struct bytes base, s
 		buf_put(out, base.p, partition);
 		buf_u8(out, (uint8_t)(KEY_LOCAL | x->id));
 		key_add(out, v[1]);
+	} else if (x->own == 0) {
+		partition = 0;
 	} else {
 		assert(base.n > partition);
 		key_begin_all(out, h, v, x->key.hash_n);
@@ -455,19 +581,42 @@ bool index_projects(const struct index *x, struct bytes attribute)
 	       bsearch(&attribute, x->projected, x->nprojected, sizeof attribute, by_bytes) != NULL;
 }
 
+bool index_row_is_item(const struct index *x)
+{
+	return x->projection == INDEX_ALL && x->dimensions == 0;
+}
+
+/* Append the attribute at which w stands, as the row has it.  False: it is a vector that does not fit the index. */
+static bool put_attribute(const struct walk *w, struct buf *out)
+{
+	size_t at;
+
+	if (!at_vector(w)) {
+		buf_bytes(out, w->entry);
+		return true;
+	}
+	if (vector_check(w->value, w->x->dimensions, &at) != VECTOR_OK)
+		return false;
+	buf_lenbytes(out, w->name);
+	buf_u8(out, ITEM_B);
+	buf_varint(out, w->x->dimensions * VECTOR_FLOAT_BYTES);
+	vector_pack(w->value, out);
+	return true;
+}
+
 void index_project(const struct index *x, struct bytes item, struct buf *out)
 {
 	struct walk w = walk(x, item);
 	size_t start = out->n;
 	uint64_t count = 0;
 
-	if (x->projection == INDEX_ALL) {
+	if (index_row_is_item(x)) {
 		buf_bytes(out, item);
 		return;
 	}
 	buf_u8(out, 0);
-	for (; walk_next(&w); count++)
-		buf_bytes(out, w.entry);
+	while (walk_next(&w))
+		count += put_attribute(&w, out);
 	if (!out->over)
 		item_build_front(out, start, 1, ITEM_NONE, count);
 }
@@ -476,7 +625,11 @@ void index_project(const struct index *x, struct bytes item, struct buf *out)
 
 static uint64_t row_units(const struct index *x, struct bytes item)
 {
-	return (row_bytes(x, item) + UNIT_BYTES - 1) / UNIT_BYTES; /* it has a key, so it is not empty */
+	size_t bytes = row_bytes(x, item); /* it has a key, so it is not empty */
+
+	if (x->dimensions > 0)
+		return bytes > INDEX_VECTOR_BYTES_MIN ? bytes : INDEX_VECTOR_BYTES_MIN;
+	return (bytes + UNIT_BYTES - 1) / UNIT_BYTES;
 }
 
 static bool same_row(const struct index *x, struct bytes a, struct bytes b)

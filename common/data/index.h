@@ -18,6 +18,11 @@
  * sort key of the index, the sort key of the item; for a global one the index's key, then the item's.  An attribute may
  * be in both.
  *
+ * A vector index, of the list VectorIndexes, is a global index with dimensions.  It has VectorAttribute, Dimensions,
+ * DistanceFunction and SearchSchema in place of KeySchema.  The HASH attribute of the SearchSchema is the index's key.
+ * Without one the index has no key of its own, and a row has the key of its item.  A row always has the attributes of
+ * the SearchSchema, and the vector attribute as a binary: the packed vector (vector.h).
+ *
  * The router checks all items of a put or a batch (index_judge) before it sends the first one, because a refused batch
  * must leave nothing behind.  What an update makes of an item is known, and checked, only by the leader
  * (index_check_updated).
@@ -27,15 +32,20 @@
 #define COMMON_DATA_INDEX_H
 
 #include "data/key.h"
+#include "data/vector.h"
 #include "item/item.h"
 #include "item/item_build.h"
 
 #define INDEX_LOCAL_MAX 5
 #define INDEX_GLOBAL_MAX 20
-#define INDEX_MAX (INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX)
+#define INDEX_VECTOR_MAX 5
+#define INDEX_TABLES_MAX (INDEX_GLOBAL_MAX + INDEX_VECTOR_MAX) /* indexes that have a hidden table */
+#define INDEX_MAX (INDEX_LOCAL_MAX + INDEX_TABLES_MAX)
 #define INDEX_NAME_MAX 255
 #define INDEX_KEY_PARTS_MAX KEY_HASH_PARTS_MAX /* of a partition key, and of a sort key */
 #define INDEX_PROJECTED_MAX 100                /* NonKeyAttributes, over all indexes of a table */
+#define INDEX_FILTERS_MAX 18                   /* INLINE_FILTER attributes of a vector index */
+#define INDEX_VECTOR_BYTES_MIN 1024            /* that a search of a vector index, or a write to it, consumes */
 
 /*
  * The start of the message of index_check and its variants when an attribute's type differs from that of an index key.
@@ -52,8 +62,8 @@ struct index {
 	struct key_schema key; /* the index's parts, then the table's: the components of a row's key */
 	uint8_t own;           /* how many parts of key are the index's; the first key.hash_n are hashed */
 	enum index_projection projection;
-	/* attributes of a row; with INDEX_ALL only those of the key */
-	struct bytes projected[INDEX_PROJECTED_MAX + KEY_PARTS_MAX];
+	/* attributes of a row; with INDEX_ALL only those of the key, the filters and the vector */
+	struct bytes projected[INDEX_PROJECTED_MAX + KEY_PARTS_MAX + INDEX_FILTERS_MAX + 1];
 	size_t nprojected;
 	enum index_status status; /* ACTIVE for a local one */
 	bool backfilling;
@@ -61,6 +71,12 @@ struct index {
 	uint64_t read_units, write_units; /* global: provisioned */
 	uint64_t max_read, max_write;     /* global, on demand: no more than this; 0: no limit */
 	struct bytes partitions;          /* global: list of partition; empty in a table's definition */
+	/* Of a vector index.  If own is 1, its HASH attribute is key.part[0]; if own is 0, it has none. */
+	uint32_t dimensions; /* 0: this is no vector index */
+	enum vector_distance distance;
+	struct bytes vector; /* the attribute's name */
+	struct key_part filter[INDEX_FILTERS_MAX];
+	size_t nfilters;
 };
 
 struct index_set {
@@ -83,11 +99,14 @@ const char *index_status_name(enum index_status s);                             
 
 /*
  * May this item be stored in a table with these indexes?  If an attribute that is a key of an index has a wrong type,
- * is empty or too long, or if the item and its rows in local indexes are too large together: false, and the API's
- * message for RESULT_INVALID is appended to why.
+ * is empty or too long, if a vector or a filter attribute does not fit its index, or if the item and its rows in local
+ * indexes are too large together: false, and the API's message for RESULT_INVALID is appended to why.
  */
 bool index_check(const struct index_set *s, struct bytes item, struct buf *why);
-/* The same check; returns KEY_OK, key_check's result for the wrong attribute, or KEY_ITEM_TOO_LARGE. */
+/*
+ * The same check; returns KEY_OK, key_check's result for the wrong attribute (KEY_WRONG_TYPE for a vector), or
+ * KEY_ITEM_TOO_LARGE.
+ */
 enum key_result index_judge(const struct index_set *s, struct bytes item, struct buf *why);
 /* The same check of an item that an update has made, with the API's messages for updates. */
 bool index_check_updated(const struct index_set *s, struct bytes item, struct buf *why);
@@ -95,10 +114,12 @@ bool index_check_updated(const struct index_set *s, struct bytes item, struct bu
 /*
  * Append the key of the row that item, stored under base, has in x.  False: the item has no row there, because an
  * attribute of the index's key is missing, or has a value that no key may have (then the item is older than the index).
+ * The same holds for the vector attribute.
  */
 bool index_key(const struct index *x, struct key_hasher *h, struct bytes base, struct bytes item, struct buf *out);
-/* Append the row: the attributes of item that x projects. */
+/* Append the row: the attributes of item that x projects.  An item without a row in a vector index gets no vector. */
 void index_project(const struct index *x, struct bytes item, struct buf *out);
+bool index_row_is_item(const struct index *x); /* index_project would only copy */
 bool index_projects(const struct index *x, struct bytes attribute);
 /* Append the key of the item whose row in the local index x has row_key.  False: row_key is no such key. */
 bool index_base_key(const struct index *x, struct bytes row_key, struct buf *out);
@@ -106,6 +127,7 @@ bool index_base_key(const struct index *x, struct bytes row_key, struct buf *out
 /*
  * The write capacity units that a change of an item consumes in x: one for each KB or part of it of each row that is
  * deleted, written or changed.  An unchanged row costs nothing.  Empty bytes stand for no item.
+ * A vector index counts the bytes of these rows instead, and for each at least INDEX_VECTOR_BYTES_MIN.
  */
 uint64_t index_write_units(const struct index *x, struct bytes old, struct bytes new);
 

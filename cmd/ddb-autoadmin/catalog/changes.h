@@ -13,7 +13,7 @@
 #define CHANGES_WAITING_MAX 1024
 #define CHANGES_SPLITS_MAX 4 /* splits that may be under way, and so may end with one table */
 /* Of one change: a table, its old and new index tables, the list of dropped groups, and the splits that end. */
-#define CHANGES_OPS_MAX (2 + 2 * INDEX_GLOBAL_MAX + CHANGES_SPLITS_MAX)
+#define CHANGES_OPS_MAX (2 + 2 * INDEX_TABLES_MAX + CHANGES_SPLITS_MAX)
 
 /* The last numbers given out. */
 struct aa_counters {
@@ -27,7 +27,7 @@ struct tables_new {
 	size_t n;
 	struct {
 		struct bytes definition, partitions; /* owned */
-	} v[1 + INDEX_GLOBAL_MAX];
+	} v[1 + INDEX_TABLES_MAX];
 };
 
 struct change {

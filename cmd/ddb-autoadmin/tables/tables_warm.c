@@ -9,7 +9,7 @@ struct pending { /* the attribute Warming */
 	struct {
 		uint32_t index;
 		uint64_t shares;
-	} v[1 + INDEX_GLOBAL_MAX];
+	} v[1 + INDEX_TABLES_MAX];
 };
 
 static void add_pending(struct pending *p, uint32_t index, uint64_t shares)

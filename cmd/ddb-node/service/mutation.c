@@ -97,7 +97,7 @@ static bool row_of(struct mutation *c, const struct index *x, struct bytes key, 
 	if (image.n == 0 || !index_key(x, service_of(c->n)->hasher, key, image, &c->key[which]))
 		return false;
 	*row = image;
-	if (x->projection != INDEX_ALL) {
+	if (!index_row_is_item(x)) {
 		buf_clear(&c->row[which]);
 		index_project(x, image, &c->row[which]);
 		*row = buf_view(&c->row[which]);

@@ -96,7 +96,10 @@ static void copy_slice(struct node *n, struct group *g, struct mutation *c, cons
 			continue;
 		bytes += m.item.n;
 		buf_clear(&row);
-		index_project(x, m.item, &row);
+		if (x->dimensions > 0) /* the outbox has items, and a row with a packed vector is none */
+			buf_bytes(&row, m.item);
+		else
+			index_project(x, m.item, &row);
 		mutation_move(c, x, m.key, buf_view(&row));
 	}
 	row_iter_close(&m);
