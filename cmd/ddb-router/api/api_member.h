@@ -27,6 +27,7 @@ enum api_kind {
 	M(BACKUP_TYPE, "BackupType", STRING)                                       \
 	M(BILLING_MODE, "BillingMode", STRING)                                     \
 	M(BILLING_OVERRIDE, "BillingModeOverride", STRING)                         \
+	M(BULK_ARN, "BulkOperationArn", STRING)                                    \
 	M(CLIENT_REQUEST_TOKEN, "ClientRequestToken", STRING)                      \
 	M(CLIENT_TOKEN, "ClientToken", STRING)                                     \
 	M(CONDITION_EXPRESSION, "ConditionExpression", STRING)                     \
@@ -71,6 +72,7 @@ enum api_kind {
 	M(INPUT_COMPRESSION, "InputCompressionType", STRING)                       \
 	M(INPUT_FORMAT, "InputFormat", STRING)                                     \
 	M(INPUT_OPTIONS, "InputFormatOptions", OWN)                                \
+	M(BULK_INPUT, "InputS3Configuration", OWN)                                 \
 	M(ITEM, "Item", ITEM)                                                      \
 	M(KEY, "Key", ITEM)                                                        \
 	M(KEY_CONDITION_EXPRESSION, "KeyConditionExpression", STRING)              \
@@ -80,12 +82,16 @@ enum api_kind {
 	M(LOCAL_OVERRIDE, "LocalSecondaryIndexOverride", OWN)                      \
 	M(LOCAL_INDEXES, "LocalSecondaryIndexes", OWN)                             \
 	M(MAX_RESULTS, "MaxResults", INT)                                          \
+	M(BULK_UNITS, "MaxWriteRequestUnits", INT)                                 \
 	M(MULTI_REGION, "MultiRegionConsistency", STRING)                          \
 	M(NEXT_TOKEN, "NextToken", STRING)                                         \
 	M(ON_DEMAND_THROUGHPUT, "OnDemandThroughput", OWN)                         \
 	M(LIMITS_OVERRIDE, "OnDemandThroughputOverride", OWN)                      \
+	M(BULK_OUTPUT, "OutputS3Configuration", OWN)                               \
+	M(OUTPUT_TYPE, "OutputType", OWN)                                          \
 	M(PAGE_SIZE, "PageSize", INT)                                              \
 	M(PARAMETERS, "Parameters", OWN)                                           \
+	M(PERFORMANCE_TIER, "PerformanceTier", STRING)                             \
 	M(POINT_IN_TIME, "PointInTimeRecoverySpecification", OWN)                  \
 	M(POLICY, "Policy", STRING)                                                \
 	M(PROJECTION_EXPRESSION, "ProjectionExpression", STRING)                   \
