@@ -26,6 +26,7 @@
  * READS   also reads members of kind OWN
  * CHECKS  also validates them
  * NONE    answers with an empty list of this name
+ * TESTING is no operation of the API (op/testing/op_testing.h); these rows come last
  * LATER   is not implemented: UnknownOperationException says so
  */
 /* clang-format off */
@@ -36,6 +37,7 @@
 #define NONE(name, needs, list) \
 	{ name, API_OP_CONTROL, op_info_none, needs_##needs, op_info_none_members, NULL, NULL, list }
 #define LATER(name) { name, API_OP_CONTROL, NULL, NULL, NULL, NULL, NULL, NULL }
+#define TESTING(name, op) { "ddb_Testing." name, API_OP_TESTING, op_##op, NULL, NULL, NULL, NULL, NULL }
 /* clang-format on */
 
 static const struct api_op rows[] = {

@@ -17,6 +17,7 @@
 #include "listen.h"
 #include "op/stream/op_stream_queue.h"
 #include "op/stream/op_stream_tail.h"
+#include "op/testing/op_testing.h"
 #include "ready.h"
 #include "relay_call.h"
 #include "route/hot_keys.h"
@@ -221,7 +222,8 @@ static bool open_api(void)
 		                 .ready = on_ready,
 		                 .sts = sts_answer,
 		                 .forward = on_forward,
-		                 .relay_call = on_relay_call };
+		                 .relay_call = on_relay_call,
+		                 .testing = op_testing_enter };
 
 	ready = ready_new(&router);
 	router.api = api_new(&router, &o);

@@ -25,8 +25,12 @@ static const struct api_op *op_of_target(const struct api *a, struct bytes v)
 {
 	const char *start = bytes_starts(v, BYTES_LIT(TARGET)) ? TARGET : TARGET_STREAMS;
 	size_t n = strlen(start);
+	const struct api_op *op;
 
-	return bytes_starts(v, bytes_str(start)) ? api_op_find(&a->ops, (struct bytes){ v.p + n, v.n - n }) : NULL;
+	if (!bytes_starts(v, bytes_str(start)))
+		return NULL;
+	op = api_op_find(&a->ops, (struct bytes){ v.p + n, v.n - n });
+	return op != NULL && op->kind != API_OP_TESTING ? op : NULL;
 }
 
 static void refuse_unknown_op(struct api *a, struct http_req *http, const struct api_op *op, int status)
@@ -84,7 +88,7 @@ static bool admit_request(struct api *a, struct http_req *http)
 	return true;
 }
 
-static bool unpack_body(struct api *a, struct http_req *http, struct bytes *body)
+bool api_unpack(struct api *a, struct http_req *http, struct bytes *body)
 {
 	int bad = httpmsg_unpack(http_msg(http), body);
 
@@ -106,8 +110,23 @@ static void handle_other(struct api *a, struct http_req *http, const struct auth
 
 	if (!is_post || !bytes_is(target, TARGET_REGIONS) || a->relay_call == NULL)
 		refuse_unknown_op(a, http, op, is_post ? 400 : 404);
-	else if (auth_check_root(a, http, auth, TARGET_REGIONS) && unpack_body(a, http, &body))
+	else if (auth_check_root(a, http, auth, TARGET_REGIONS) && api_unpack(a, http, &body))
 		a->relay_call(http, body);
+}
+
+struct api_req *api_accept(struct api *a, struct http_req *http, const struct api_op *op, const struct auth *auth,
+                           uint64_t start_us)
+{
+	struct api_req *q = api_req_new(a);
+
+	metrics_add(&a->r->metrics.requests, 1);
+	a->inflight++;
+	q->http = http;
+	q->op = op;
+	auth_begin(q, auth);
+	q->start_us = start_us;
+	q->deadline_ms = start_us / 1000 + ROUTER_DEADLINE_MS;
+	return q;
 }
 
 void api_handle(struct http_req *http, void *arg)
@@ -125,6 +144,8 @@ void api_handle(struct http_req *http, void *arg)
 		return;
 	target = httpmsg_header(m, "x-amz-target", NULL);
 	op = op_of_target(a, target);
+	if (op == NULL && a->testing != NULL && a->testing(a, http))
+		return;
 	is_post = bytes_is(m->method, "POST");
 	if (!auth_check_signature(a, http, op != NULL && is_post && a->forward != NULL, &auth))
 		return;
@@ -137,16 +158,9 @@ void api_handle(struct http_req *http, void *arg)
 		handle_other(a, http, &auth, target, op);
 		return;
 	}
-	if (!unpack_body(a, http, &body))
+	if (!api_unpack(a, http, &body))
 		return;
-	metrics_add(&a->r->metrics.requests, 1);
-	a->inflight++;
-	q = api_req_new(a);
-	q->http = http;
-	q->op = op;
-	auth_begin(q, &auth);
-	q->start_us = start_us;
-	q->deadline_ms = start_us / 1000 + ROUTER_DEADLINE_MS;
+	q = api_accept(a, http, op, &auth, start_us);
 	if (api_parse(q, body))
 		api_queue_run(a->r->queue, q);
 }
@@ -175,6 +189,7 @@ struct api *api_new(struct router *r, const struct api_options *o)
 	a->sts = o->sts;
 	a->forward = o->forward;
 	a->relay_call = o->relay_call;
+	a->testing = o->testing;
 	a->inflight_max = o->inflight_max > 0 ? o->inflight_max : API_INFLIGHT_DEFAULT;
 	buf_init(&a->out, HTTP_ANSWER_BYTES_MAX);
 	a->op_metrics = mem_new(a->ops.n * sizeof *a->op_metrics);

@@ -26,6 +26,8 @@ struct api_options {
 	void (*forward)(struct http_req *http, const struct auth *auth);
 	/* answers ddb_Regions.Call, whose body is valid until then; NULL: the operation is unknown */
 	void (*relay_call)(struct http_req *http, struct bytes body);
+	/* gets requests for no operation of the API first, and returns true if it answers; may be NULL */
+	bool (*testing)(struct api *a, struct http_req *http);
 	const char *credentials; /* path */
 	unsigned inflight_max;   /* 0: API_INFLIGHT_DEFAULT */
 };
@@ -40,6 +42,11 @@ void api_reload(struct api *a);                   /* reads the credentials again
 void api_drain(struct api *a);
 /* Answer a request that no operation has got with the error for this result. */
 void api_turn_away(struct api *a, struct http_req *http, enum result result, const char *message);
+/* The body without its Content-Encoding, once the request is authentic.  False after refusing it. */
+bool api_unpack(struct api *a, struct http_req *http, struct bytes *body);
+/* Begin a request that is authentic.  It must end in an answer. */
+struct api_req *api_accept(struct api *a, struct http_req *http, const struct api_op *op, const struct auth *auth,
+                           uint64_t start_us);
 void api_metrics(struct api *a, struct buf *out);
 
 #endif

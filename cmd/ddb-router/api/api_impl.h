@@ -42,6 +42,7 @@ struct api {
 	bool (*sts)(struct api *a, struct http_req *http, const struct auth *auth, const struct auth_refusal *refusal);
 	void (*forward)(struct http_req *http, const struct auth *auth);
 	void (*relay_call)(struct http_req *http, struct bytes body);
+	bool (*testing)(struct api *a, struct http_req *http);
 	bool leaving;         /* api_drain was called */
 	bool stranger_logged; /* a refusal by auth_check_origin has been logged */
 	/* requests refused early: not authentic, over --inflight, unknown operation */

@@ -22,6 +22,7 @@ enum api_op_kind {
 	API_OP_GETS, /* several items: a batch or a transaction */
 	API_OP_WRITES,
 	API_OP_STREAMS, /* DynamoDB Streams, whose constraint messages do not quote values */
+	API_OP_TESTING, /* not of the API: op/testing/op_testing.h */
 };
 
 struct api_op {

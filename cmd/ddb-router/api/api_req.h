@@ -20,6 +20,7 @@ struct api;
 struct api_units;
 struct gate;
 struct legacy;
+struct trace_req;
 
 enum api_prog { API_PROG_CONDITION, API_PROG_FILTER, API_PROG_PROJECTION, API_PROG_UPDATE, API_PROGS };
 
@@ -76,6 +77,8 @@ struct api_req {
 	unsigned for_tables;
 	struct buf audited;  /* its resources, for the audit log (api_audit.h) */
 	bool denial_audited; /* that has a line on why it is refused */
+
+	struct trace_req *traced; /* NULL unless `ddb trace` watches; an inner request has that of its outer one */
 
 	/* An inner request (api_inner) sends no answer.  This function gets its outcome. */
 	void (*on_outcome)(void *arg, const struct api_outcome *o);

@@ -29,6 +29,7 @@ struct port_share_board;
 struct principals;
 struct route_table;
 struct throttle;
+struct trace_ring;
 
 struct router_metrics {
 	struct metrics_count requests, lookups, lookups_missed, misroutes, retries, unknown, hung, queued;
@@ -74,6 +75,7 @@ struct router {
 	bool audit_all;                  /* it gets every request */
 	struct throttle *throttle;       /* NULL: no throttling */
 	struct hot_keys *hot_keys;       /* NULL: not counted */
+	struct trace_ring *trace;        /* NULL: nobody traces */
 	struct op_stream_tails *tails;   /* cached records of streams; NULL: no cache */
 	struct op_stream_queue *readers; /* admission control for streams; NULL: no limit */
 	struct api_queue *queue;         /* fair queueing; NULL: requests begin as they arrive */
