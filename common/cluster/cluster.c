@@ -403,6 +403,8 @@ void cluster_print(const struct cluster *c, struct buf *out)
 		buf_fmt(out, "region %s\n", c->region);
 	if (c->account != NULL)
 		buf_fmt(out, "account %s\n", c->account);
+	if (c->isolated)
+		buf_str(out, "isolate\n");
 	for (size_t i = 0; i < c->hosts_n; i++) {
 		buf_fmt(out, "host %s addr %s key ", c->hosts[i].name, c->hosts[i].addr);
 		buf_hex(out, (struct bytes){ c->hosts[i].key, sizeof c->hosts[i].key });

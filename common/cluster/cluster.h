@@ -5,6 +5,7 @@
  *   cluster 32-hex-digits
  *   region us-east-1
  *   account 12-digits                                                              (from level 7 on)
+ *   isolate                                                                        (from level 8 on)
  *   host NAME addr HOST key 64-hex-digits                                          (from level 7 on)
  *   node NUMBER NAME zone ZONE addr ADDR incarnation N
  *   memds ADDR          autoadmin ADDR          router ADDR          gac ADDR
@@ -74,6 +75,7 @@ struct cluster {        /* owns everything; zeroed is empty */
 	uint8_t id[16];
 	char *region;
 	char *account;              /* NULL: none is set; see cluster_account */
+	bool isolated;              /* each access key and region has tables of its own (data/namespace.h) */
 	struct cluster_host *hosts; /* in the order of the file.  If there are any, no other host is admitted */
 	size_t hosts_n;
 	struct cluster_node *nodes; /* in the order of the file */

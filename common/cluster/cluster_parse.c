@@ -70,6 +70,16 @@ static const char *parse_account(struct parse *p)
 	return cluster_is_account(p->c->account) ? NULL : "account takes an id of 12 digits";
 }
 
+static const char *parse_isolate(struct parse *p)
+{
+	if (p->c->isolated)
+		return "a second isolate";
+	if (p->c->level < FORMAT_LEVEL_NAMESPACES)
+		return "the line isolate needs format 8";
+	p->c->isolated = true;
+	return p->words == 1 ? NULL : "isolate takes no further words";
+}
+
 static const char *parse_region(struct parse *p)
 {
 	const char *wrong = NULL;
@@ -243,6 +253,8 @@ static const char *parse_line(struct parse *p)
 		return parse_region(p);
 	if (bytes_is(verb, "account"))
 		return parse_account(p);
+	if (bytes_is(verb, "isolate"))
+		return parse_isolate(p);
 	if (bytes_is(verb, "host"))
 		return parse_host(p);
 	if (bytes_is(verb, "node"))
@@ -259,8 +271,8 @@ static const char *parse_line(struct parse *p)
 		return parse_archive(p);
 	if (bytes_is(verb, "peer"))
 		return parse_peer(p);
-	return "a line begins with format, cluster, region, account, host, node, memds, autoadmin, router, gac, "
-	       "archive or peer, and then a blank";
+	return "a line begins with format, cluster, region, account, isolate, host, node, memds, autoadmin, router, "
+	       "gac, archive or peer, and then a blank";
 }
 
 /* Such a line may have a path with blanks, in double quotes. */

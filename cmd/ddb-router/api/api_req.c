@@ -160,6 +160,7 @@ struct api_req *api_inner(struct api_req *outer, const char *op,
 	q->op = api_op_find(&q->api->ops, bytes_str(op));
 	q->caller = outer->caller;
 	q->region = outer->region;
+	q->ns = outer->ns;
 	q->start_us = outer->start_us;
 	q->deadline_ms = outer->deadline_ms;
 	q->on_outcome = on_outcome;

@@ -7,6 +7,7 @@
 #include "caller/caller.h"
 #include "cluster/cluster.h"
 #include "data/capacity.h"
+#include "data/namespace.h"
 #include "expr/expr.h"
 #include "expr/expr_eval.h"
 #include "proto/msg.h"
@@ -51,6 +52,8 @@ struct api_req {
 	uint64_t start_us, deadline_ms;
 	const char *region; /* for ARNs: the cluster's region, or with --any-key the one that the request names */
 	char named_region[CLUSTER_NAME_MAX + 1];
+	struct bytes ns; /* its namespace (api_namespace.h); empty: the cluster does not isolate */
+	struct namespace_text ns_text;
 
 	struct api_value m[API_MEMBERS_N];
 	struct bytes *names; /* AttributesToGet; has room for API_NAMES_MAX once it is allocated */

@@ -6,6 +6,7 @@
 #include "api/api.h"
 #include "api/api_audit.h"
 #include "api/api_impl.h"
+#include "api/api_namespace.h"
 #include "api/auth.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -436,6 +437,8 @@ void auth_begin(struct api_req *q, const struct auth *auth)
 	q->own_caller = auth->caller;
 	q->caller = &q->own_caller;
 	caller_hold(q->caller);
+	if (q->r->sharing != ROUTER_SHARED)
+		api_namespace_set(q, caller_first_key(q->caller), auth->region);
 	q->region = q->r->region;
 	if (auth->region.n == 0)
 		return;

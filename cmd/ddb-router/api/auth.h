@@ -50,7 +50,7 @@ struct auth_refusal {
  */
 bool auth_check_origin(struct api *a, struct http_req *http);
 bool auth_check_signature(struct api *a, struct http_req *http, bool may_forward, struct auth *out);
-void auth_begin(struct api_req *q, const struct auth *auth); /* sets q->caller, which it holds, and q->region */
+void auth_begin(struct api_req *q, const struct auth *auth); /* sets q->caller, which it holds, q->region and q->ns */
 /* True if the caller is root.  Otherwise this function refuses the request for `what`. */
 bool auth_check_root(struct api *a, struct http_req *http, const struct auth *auth, const char *what);
 

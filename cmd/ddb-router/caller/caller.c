@@ -3,6 +3,11 @@
 #include "access/principals.h"
 #include "caller/session.h"
 
+struct bytes caller_first_key(const struct caller *c)
+{
+	return c->session != NULL ? c->session->origin.key_id : c->key_id;
+}
+
 void caller_hold(const struct caller *c)
 {
 	if (c->user != NULL)

@@ -27,6 +27,8 @@ static inline bool caller_is_root(const struct caller *c)
 	return c->iam.type == IAM_CALLER_ROOT;
 }
 
+struct bytes caller_first_key(const struct caller *c); /* key_id; of a session, the key that has assumed its role */
+
 void caller_hold(const struct caller *c);
 void caller_release(struct caller *c); /* a second call is harmless */
 

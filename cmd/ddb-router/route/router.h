@@ -43,6 +43,12 @@ struct route_node {
 	uint64_t zone; /* a hash of the zone's name */
 };
 
+enum router_sharing {
+	ROUTER_SHARED,        /* tables have no namespace */
+	ROUTER_ISOLATED,      /* each access key and region has its own */
+	ROUTER_ONE_NAMESPACE, /* the cluster isolates, but this router gives all requests the same one */
+};
+
 struct router {
 	uv_loop_t *loop;
 	struct net *net;
@@ -62,6 +68,7 @@ struct router {
 	struct key_hasher *hasher;
 	const char *region, *account;
 	struct origin_check origin_check; /* --any-key, and its related options */
+	enum router_sharing sharing;
 	struct throughput_limits limits;
 	uint64_t ttl_change_ms;            /* the time to live of a table changes at most this often */
 	size_t held_bytes;                 /* counts towards ROUTER_HELD_BYTES_MAX */

@@ -128,7 +128,7 @@ TEST(says_which_line_is_wrong)
 		{ "format 01\n", "line 1: format takes one number" },
 		{ "format 1\ncluster 0001\n", "line 2: cluster takes 32 hexadecimal digits" },
 		{ "format 1\nregion a b\n", "line 2: region takes one name" },
-		{ "format 1\n\nwhat 1\n", "line 3: a line begins with format, cluster, region, account, host, node, memds, autoadmin, router, gac, archive or peer, and then a blank" },
+		{ "format 1\n\nwhat 1\n", "line 3: a line begins with format, cluster, region, account, isolate, host, node, memds, autoadmin, router, gac, archive or peer, and then a blank" },
 		{ "format 1\r\n\r\nregion a\xc2\xa0\r\n", "line 3: region takes one name; column 9 has the byte 0xc2, which is not printable ASCII" },
 		{ "format 1\narchive \"dir:a b\n", "line 2: a double quote is not closed" },
 		{ "format 1\narchive s3:bucket\n", "line 2: archive takes dir:PATH or s3://BUCKET[/PREFIX]" },
