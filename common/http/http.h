@@ -104,6 +104,9 @@ void http_last(struct http_req *req); /* only in the handler: the connection clo
  */
 void http_answer(struct http_req *req, int status, const char *type, struct bytes body);
 
+/* Instead of answering, close the connection.  Its other answers that are not sent yet are lost, too. */
+void http_answer_never(struct http_req *req);
+
 struct http_passed { /* the answer of another server.  An empty header is left out */
 	int status;
 	struct bytes type, coding, crc, id; /* Content-Type, Content-Encoding, x-amz-crc32, x-amzn-RequestId */

@@ -261,6 +261,13 @@ void http_answer(struct http_req *req, int status, const char *type, struct byte
 	http_conn_answered(req);
 }
 
+void http_answer_never(struct http_req *req)
+{
+	if (req->conn != NULL)
+		http_conn_close(req->conn);
+	http_answer(req, 500, NULL, BYTES_NONE); /* it only frees the request now */
+}
+
 void http_answer_passed(struct http_req *req, const struct http_passed *a)
 {
 	struct buf *b = begin_answer(req, a->status, a->body);

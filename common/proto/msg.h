@@ -33,7 +33,9 @@ enum msg_returns {
  * Values of get.consistent and scan.consistent.  LAST_RESORT is an eventually consistent read that is sent again to a
  * replica which has refused it as possibly stale.
  */
-enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT };
+enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT, MSG_READ_PAST = 128 /* see past_view */ };
+#define MSG_PAST_VIEWS 128
+#define MSG_PAST_LEASE_MS 30000
 /* followed by a number: the text with which a possibly stale replica refuses an eventually consistent read */
 #define MSG_PASSED_ON "may be behind, at slot "
 #define MSG_INDEXED "indexed" /* the text of a write's OK if the global indexes lack nothing: index_wait is needless */

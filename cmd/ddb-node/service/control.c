@@ -288,6 +288,16 @@ static void answer_proposal(struct node *n, uint64_t conn, uint64_t rid, struct 
 	buf_fini(&members);
 }
 
+static void renew_view(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+{
+	struct msg_past_view m;
+	bool ok = msg_get_past_view(body, &m, MSG_VERSION) && m.view < MSG_PAST_VIEWS;
+
+	if (ok)
+		past_renew(n, &m);
+	answer_done(n, conn, rid, NULL, ok ? RESULT_OK : RESULT_INTERNAL, ok ? NULL : "malformed", 0);
+}
+
 void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
 	switch (type) {
@@ -316,6 +326,9 @@ void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 		break;
 	case MSG_group_indexes:
 		set_indexes(n, conn, rid, body);
+		break;
+	case MSG_past_view:
+		renew_view(n, conn, rid, body);
 		break;
 	case MSG_node_status:
 		answer_status(n, conn, rid, body);

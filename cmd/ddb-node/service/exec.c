@@ -29,12 +29,26 @@ static void put_answer(const struct msg_get *m, const struct image *im, struct b
 	buf_fini(&projected);
 }
 
+/* how: the request's enum msg_read.  The image may point into the node's past, which lasts until the next write. */
+static bool read_item(struct node *n, struct group *g, struct bytes key, uint8_t how, struct image *im)
+{
+	bool ok;
+
+	if (how < MSG_READ_PAST)
+		return image_get(n, g, key, group_chosen(g), im);
+	past_enter(n, g, how - MSG_READ_PAST, key);
+	ok = image_get(n, g, key, group_chosen(g), im);
+	past_leave(n, g);
+	return ok;
+}
+
 void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	struct image im = { 0 };
 	struct buf out = { 0 };
 	struct msg_get m;
 	struct group *g;
+	uint8_t how;
 
 	if (!SERVICE_GET(get, body, &m) || (m.projection.n > 0 && !expr_check(m.projection, EXPR_KIND_PROJECTION))) {
 		reply_refuse(n, NULL, conn, rid, MSG_got, RESULT_INTERNAL, malformed);
@@ -47,6 +61,7 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		reply_refuse_key(n, g, m.key, conn, rid, MSG_got);
 		return;
 	}
+	how = m.consistent;
 	if (!service_may_read(n, g, conn, rid, MSG_got, &m.consistent))
 		return;
 	if (!caps_allow(n, g, CAPS_READ, m.cap)) {
@@ -56,7 +71,7 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	service_admit(n, g, m.consistent ? HEAT_LEADING : HEAT_READING);
 	heat_touch(n, m.key);
 	metrics_add(&service_of(n)->metrics.gets, 1);
-	if (!image_get(n, g, m.key, group_chosen(g), &im)) {
+	if (!read_item(n, g, m.key, how, &im)) {
 		reply_refuse(n, g, conn, rid, MSG_got, RESULT_INTERNAL, "a stored row is malformed");
 	} else {
 		caps_charge(n, g, CAPS_READ, m.cap,

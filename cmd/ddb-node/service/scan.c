@@ -177,7 +177,8 @@ static void walk(struct scanning *s)
 	s->bad |= s->iter.bad;
 }
 
-static void scan_rows(struct scanning *s)
+/* how: the request's enum msg_read */
+static void scan_rows(struct scanning *s, uint8_t how)
 {
 	struct bytes from = s->m.from;
 
@@ -185,9 +186,13 @@ static void scan_rows(struct scanning *s)
 		from = group_low(s->g);
 	if (s->m.reverse && from.n == 0)
 		from = group_high(s->g); /* no key here equals high, so the scan begins below it */
+	if (how >= MSG_READ_PAST)
+		past_enter(s->n, s->g, how - MSG_READ_PAST, BYTES_NONE);
 	row_iter_open(&s->iter, s->n, s->g, from, s->m.to, s->m.reverse, group_chosen(s->g));
 	walk(s);
 	row_iter_close(&s->iter);
+	if (how >= MSG_READ_PAST)
+		past_leave(s->n, s->g);
 	s->page.last_key = buf_view(&s->last);
 	s->page.items = buf_view(&s->items);
 }
@@ -238,6 +243,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct scanning s = { .n = n, .page = { .result = RESULT_OK } };
 	struct msg_scan *m = &s.m;
 	struct bytes left, reached;
+	uint8_t how;
 
 	if (!SERVICE_GET(scan, body, m) || (m->filter.n > 0 && !expr_check(m->filter, EXPR_KIND_CONDITION)) ||
 	    (m->projection.n > 0 && !expr_check(m->projection, EXPR_KIND_PROJECTION)) || (m->fetch && m->index == 0)) {
@@ -251,6 +257,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		reply_refuse_key(n, s.g, left, conn, rid, MSG_page);
 		return;
 	}
+	how = m->consistent;
 	if (!service_may_read(n, s.g, conn, rid, MSG_page, &m->consistent))
 		return;
 	if (!caps_allow(n, s.g, CAPS_READ, m->cap)) {
@@ -262,7 +269,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	s.set = indexes_of(n, s.g);
 	s.index = m->index > 0 ? index_set_of(s.set, m->index) : NULL;
 	if (m->index == 0 || (s.index != NULL && s.index->local))
-		scan_rows(&s);
+		scan_rows(&s, how);
 	reached = s.last.n > 0 ? buf_view(&s.last) : m->from;
 	if (group_in_range(s.g, reached))
 		heat_touch(n, reached);

@@ -145,6 +145,8 @@ static void write_throttled(struct api *a, const struct api_throttled *t, const 
 		                        "AccountLimitExceeded" },
 		[API_LIMIT_PARTITION] = { API_SPACE_DYNAMODB, "ProvisionedThroughputExceededException",
 		                          "ThrottlingReasons", "KeyRangeThroughputExceeded" },
+		[API_LIMIT_HOT_KEY] = { API_SPACE_AVAILABILITY, "ThrottlingException", "throttlingReasons",
+		                        "KeyRangeThroughputExceeded" },
 	};
 	struct json_write *w = &a->w;
 	char reason[64];

@@ -20,6 +20,7 @@
 struct api;
 struct api_units;
 struct gate;
+struct inject_req;
 struct legacy;
 struct trace_req;
 
@@ -33,6 +34,7 @@ enum api_limit {
 	API_LIMIT_MAX,       /* OnDemandThroughput */
 	API_LIMIT_ACCOUNT,   /* default limit of on-demand tables: --table-read-units, --table-write-units */
 	API_LIMIT_PARTITION, /* the cap of one partition: throttle_cap */
+	API_LIMIT_HOT_KEY,   /* the same on demand, which only ddb-fault(1) brings about */
 };
 
 struct api_throttled {
@@ -87,7 +89,9 @@ struct api_req {
 	void (*on_outcome)(void *arg, const struct api_outcome *o);
 	void *outcome_arg;
 	struct api_throttled throttled;
-	uint64_t page_bytes; /* bytes that earlier inner requests have read for the same page */
+	struct inject_req *inject; /* NULL: no rule of ddb-fault(1) can hit it.  An inner request borrows it */
+	uint8_t stale;             /* if such a rule makes its reads stale: their enum msg_read.  Else 0 */
+	uint64_t page_bytes;       /* bytes that earlier inner requests have read for the same page */
 
 	/*
 	 * Buffers that stay allocated while the request is in the pool.  They belong to api/, but op->read may use

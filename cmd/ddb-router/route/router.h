@@ -23,6 +23,7 @@ struct api;
 struct api_queue;
 struct audit;
 struct hot_keys;
+struct inject;
 struct op_stream_queue;
 struct op_stream_tails;
 struct port_share_board;
@@ -81,6 +82,7 @@ struct router {
 	struct audit *audit;             /* NULL: there is no audit log */
 	bool audit_all;                  /* it gets every request */
 	struct throttle *throttle;       /* NULL: no throttling */
+	struct inject *inject;           /* faults on demand; NULL: none was ever added */
 	struct hot_keys *hot_keys;       /* NULL: not counted */
 	struct trace_ring *trace;        /* NULL: nobody traces */
 	struct op_stream_tails *tails;   /* cached records of streams; NULL: no cache */
