@@ -5,7 +5,8 @@
 void leisure_request(struct leisure *l, unsigned type)
 {
 	l->requests++;
-	l->has_read |= type == MSG_get || type == MSG_scan || type == MSG_tx_get || type == MSG_changes;
+	l->has_read |= type == MSG_get || type == MSG_scan || type == MSG_search || type == MSG_tx_get ||
+	               type == MSG_changes;
 }
 
 enum wal_disk_offer leisure_turn_ends(struct leisure *l, size_t queued, uint64_t now_us)

@@ -1,4 +1,6 @@
 /* ddb-node: storage and log replicas of many partitions.  See ddb-node(8). */
+#include <stdlib.h>
+
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -12,9 +14,10 @@
 #define SEGMENT_BYTES_MIN (8u << 20)
 #define SEGMENT_BYTES (16u << 20)
 #define MEMORY_TRIM_BYTES (16u << 20)
+#define VECTOR_MEMORY_PART 8u /* `ddb up` runs three nodes on a host */
 
 static struct daemon d = DAEMON_INIT;
-static const char *name, *rows, *check;
+static const char *name, *rows, *check, *kernel;
 static bool first_life;
 static struct node_options node;
 static uint64_t lease_ms, heartbeat_ms, election_ms, ttl_pass_ms, lock_ms, ahead_ms; /* as in node, in milliseconds */
@@ -44,6 +47,10 @@ static const struct opt opts[] = {
 	       10, 3600000),
 	OPT_SIZE(0, "collection-size", "BYTES", "size limit of an item collection in a table with local indexes",
 	         &node.service.collection_bytes, 1024, 1ull << 50),
+	OPT_SIZE(0, "vector-memory", "BYTES",
+	         "memory for the vectors of searched indexes; default: an eighth of the host's",
+	         &node.service.vector_bytes, 0, 1ull << 50),
+	OPT_STR(0, "vector-kernel", "NAME", "search vectors with avx2, neon or plain; default: the fastest", &kernel),
 	OPT_STR(0, "rows", "PATH", "print the rows of a stopped node's store, or of one run, and exit", &rows),
 	OPT_STR(0, "check", "PATH", "verify the checksums of a store or of one run, and exit", &check),
 	OPT_SIZE(0, "check-rate", "BYTES", "with --check: read at most this much a second", &check_rate, 4096,
@@ -56,9 +63,21 @@ static const struct opt_usage usage = {
 	.opts = opts,
 };
 
+static uint64_t default_vector_bytes(void)
+{
+	uint64_t total = uv_get_total_memory(), limit = uv_get_constrained_memory();
+	uint64_t bytes = (limit > 0 && limit < total ? limit : total) / VECTOR_MEMORY_PART;
+	const char *wanted = getenv("DDB_VECTOR_MEMORY");
+
+	if (wanted != NULL && *wanted != '\0' && !opt_size(wanted, &bytes))
+		opt_fail(&usage, "DDB_VECTOR_MEMORY is \"%s\", which is no size; write it like 512M or 2G", wanted);
+	return bytes;
+}
+
 static void set_defaults(void)
 {
 	node_options_default(&node);
+	node.service.vector_bytes = default_vector_bytes();
 	lease_ms = node.replica.lease_us / 1000;
 	heartbeat_ms = node.replica.heartbeat_us / 1000;
 	election_ms = node.replica.election_us / 1000;
@@ -122,6 +141,11 @@ int main(int argc, char **argv)
 		opt_fail(&usage, "--node is missing");
 	if (segment_bytes % WAL_SEGMENT_BLOCK != 0)
 		opt_fail(&usage, "--segment must be a multiple of 4K");
+	node.service.vector_kernel = vector_kernel_find(kernel);
+	if (node.service.vector_kernel == NULL)
+		opt_fail(&usage,
+		         "--vector-kernel: this processor has no kernel \"%s\"; use %s, or leave the option out",
+		         kernel, vector_kernel_find(NULL)->name);
 	snprintf(process, sizeof process, "node-%s", name);
 	code = daemon_open(&d, "ddb-node", NET_NODE, process);
 	self = code == 0 ? cluster_node(&d.cluster, name) : NULL;

@@ -61,6 +61,11 @@ static int64_t change_log_bytes(void *arg)
 	return (int64_t)replica_change_log_bytes(((struct node_metrics *)arg)->node);
 }
 
+static int64_t vector_bytes(void *arg)
+{
+	return (int64_t)service_vector_bytes(((struct node_metrics *)arg)->node);
+}
+
 static int64_t clock_ahead(void *arg)
 {
 	return clocks_ahead_us(replica_clocks(((struct node_metrics *)arg)->node));
@@ -86,6 +91,7 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"get\"", "requests served", &s->gets),
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"write\"", "", &s->writes),
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"scan\"", "", &s->scans),
+		METRICS_COUNT("ddb_node_requests_total", "kind=\"search\"", "", &s->searches),
 		METRICS_COUNT("ddb_node_refused_total", NULL, "requests refused", &r->refused),
 		METRICS_COUNT("ddb_node_queued_total", "kind=\"client\"",
 		              "requests that were queued to wait for their turn", &s->queued[0]),
@@ -128,6 +134,15 @@ void node_metrics_print(void *arg, struct buf *out)
 		              "changes that an index refused because it lacks earlier ones", &s->index_gaps),
 		METRICS_HIST("ddb_node_index_lag_seconds", NULL, "time from a write until all global indexes have it",
 		             &s->index_lag_us, METRICS_US),
+		METRICS_CALL("ddb_node_vector_cache_bytes", NULL, "size of the cache for vector searches", vector_bytes,
+		             m),
+		METRICS_COUNT("ddb_node_vector_read_bytes_total", "from=\"store\"",
+		              "bytes that vector searches have read", &s->vector_read[0]),
+		METRICS_COUNT("ddb_node_vector_read_bytes_total", "from=\"cache\"", NULL, &s->vector_read[1]),
+		METRICS_COUNT("ddb_node_vector_uncached_bytes_total", NULL,
+		              "bytes that vector searches have read from the store, and for which --vector-memory had "
+		              "no room",
+		              &s->vector_unkept),
 		METRICS_HIST("ddb_node_split_pause_seconds", NULL, "time for which a split delayed requests",
 		             &s->split_pause_us, METRICS_US),
 		METRICS_CALL("ddb_node_stream_bytes", NULL, "size of the change logs kept for streams",

@@ -220,21 +220,17 @@ static void fini(struct scanning *s)
 	buf_fini(&s->base.row);
 }
 
-/*
- * Does the request reach beyond the group's range, because the router has not heard of a split?  It would continue
- * after the old end, and miss the child's items.  *key: a key that has moved.
- */
-static bool is_outdated(const struct scanning *s, struct bytes *key)
+bool scan_is_outdated(struct node *n, struct group *g, struct bytes from, struct bytes to, bool reverse,
+                      struct bytes *key)
 {
-	struct bytes high = group_high(s->g), last = s->m.reverse ? s->m.from : s->m.to;
+	struct bytes high = group_high(g), last = reverse ? from : to;
 
 	*key = high;
-	if (high.n == 0 ||
-	    !(last.n == 0 || bytes_cmp(last, high) > 0 || (!s->m.reverse && bytes_cmp(s->m.from, high) >= 0)))
+	if (high.n == 0 || !(last.n == 0 || bytes_cmp(last, high) > 0 || (!reverse && bytes_cmp(from, high) >= 0)))
 		return false;
-	if (bytes_cmp(s->m.from, high) >= 0)
-		*key = s->m.from;
-	return split_has_left(s->n, s->g, *key);
+	if (bytes_cmp(from, high) >= 0)
+		*key = from;
+	return split_has_left(n, g, *key);
 }
 
 /* An index that the group does not maintain has no rows here: the page is empty. */
@@ -253,7 +249,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	s.g = service_route(n, conn, rid, MSG_page, m->group, m->table, m->schema);
 	if (s.g == NULL)
 		return;
-	if (is_outdated(&s, &left)) {
+	if (scan_is_outdated(n, s.g, m->from, m->to, m->reverse, &left)) {
 		reply_refuse_key(n, s.g, left, conn, rid, MSG_page);
 		return;
 	}

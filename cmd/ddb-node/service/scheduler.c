@@ -87,6 +87,7 @@ struct scheduler_request *scheduler_next(struct scheduler *s)
 	if (background_is_due(s) || (has_work && turn_has_time(s)))
 		return scheduler_take(s);
 	s->clients_waited |= s->clients.n > 0;
+	s->last_turn_us = s->turn_us + s->turn_had_clients; /* a request may take less than 1 us */
 	s->turn_us = 0;
 	s->turn_had_clients = false;
 	return NULL;
@@ -108,6 +109,16 @@ void scheduler_charge(struct scheduler *s, uint64_t cost_us)
 		s->background_credit_us -= us * (SCHEDULER_SHARE - 1);
 	s->serving = NULL;
 	s->at_once = false;
+}
+
+uint64_t scheduler_search_us(struct scheduler *s)
+{
+	uint64_t waited_us = s->searches_waited_us += s->last_turn_us;
+
+	if (s->last_turn_us > 0 && waited_us < SCHEDULER_TURN_US)
+		return 0;
+	s->searches_waited_us = 0;
+	return s->last_turn_us > 0 ? waited_us / 2 : 1;
 }
 
 bool scheduler_round_yields(struct scheduler *s, bool busy)

@@ -35,6 +35,8 @@ struct scheduler {
 	uint64_t turn_us;             /* spent in this turn */
 	bool turn_had_clients;        /* it has served one of their requests */
 	int64_t background_credit_us; /* in clients' time; negative: background requests have had their share */
+	uint64_t last_turn_us;        /* spent in the turn that has just ended */
+	uint64_t searches_waited_us;  /* spent on requests since the last slice of a search */
 	bool clients_waited;          /* since the last round of ticks */
 	unsigned rounds_yielded;      /* in a row */
 };
@@ -56,6 +58,12 @@ struct scheduler_request *scheduler_take(struct scheduler *s);
 struct scheduler_request *scheduler_next(struct scheduler *s);
 /* What the request has cost that was last admitted or taken.  Only the first call for a request counts. */
 void scheduler_charge(struct scheduler *s, uint64_t cost_us);
+
+/*
+ * After scheduler_next has ended a turn: for how long vector searches may now begin slices.  They get one slice after a
+ * turn without requests, and a third of the time while there is no such turn.
+ */
+uint64_t scheduler_search_us(struct scheduler *s);
 
 /*
  * Call it once in a round of ticks.  True: slices of background work sit this round out.  busy: the loop is saturated.

@@ -26,6 +26,8 @@ void service_options_default(struct service_options *o)
 		.backfill_rows = 200,
 		.backfill_bytes = 256u << 10,
 		.ahead_us_max = 10000000,
+		.vector_bytes = 256u << 20,
+		.vector_kernel = vector_kernel_find(NULL),
 	};
 }
 
@@ -37,6 +39,8 @@ struct service *service_new(const struct service_options *o)
 	s->hasher = key_hasher_new();
 	STAILQ_INIT(&s->parked);
 	scheduler_init(&s->scheduler);
+	vector_search_init(&s->searches);
+	vector_cache_init(&s->vector_pool);
 	heat_init(&s->meter);
 	return s;
 }
@@ -47,6 +51,8 @@ void service_free(struct service *s)
 		return;
 	split_request_fini(s);
 	scheduler_fini(&s->scheduler);
+	vector_search_fini(&s->searches);
+	vector_cache_fini(&s->vector_pool);
 	heat_fini(&s->meter);
 	key_hasher_free(s->hasher);
 	digest_hasher_free(s->sums);
@@ -56,6 +62,11 @@ void service_free(struct service *s)
 struct service_metrics *service_metrics(struct node *n)
 {
 	return &service_of(n)->metrics;
+}
+
+uint64_t service_vector_bytes(const struct node *n)
+{
+	return service_of(n)->vector_pool.bytes;
 }
 
 void service_raise_level(struct node *n, uint32_t level)
@@ -85,6 +96,7 @@ static void closed(struct node *n, struct group *g)
 	struct service_group *s = service_group(g);
 
 	heat_forget(n, g);
+	vector_cache_drop(n, g);
 	index_set_fini(&s->indexes);
 	index_stream_free(s->stream);
 	ttl_fini(&s->ttl);
@@ -119,11 +131,17 @@ static void forget_system_rows(struct node *n, struct group *g)
 	service_group(g)->indexes_known = service_group(g)->horizon_known = false;
 }
 
+static void store_changed(struct node *n, struct group *g)
+{
+	forget_system_rows(n, g);
+	vector_cache_drop(n, g);
+}
+
 const struct replica_events service_events = {
 	.opened = opened,
 	.row = row,
 	.retracted = forget_system_rows,
-	.store_changed = forget_system_rows,
+	.store_changed = store_changed,
 	.split = heat_split,
 	.closed = closed,
 };
@@ -208,6 +226,9 @@ static void handle_request(struct node *n, uint64_t conn, uint64_t rid, unsigned
 	case MSG_scan:
 		scan_run(n, conn, rid, body);
 		break;
+	case MSG_search:
+		vector_search_begin(n, conn, rid, body);
+		break;
 	case MSG_log_read:
 		archive_read(n, conn, rid, body);
 		break;
@@ -290,6 +311,7 @@ static bool takes_turns(unsigned type, struct bytes body)
 	case MSG_get:
 	case MSG_write:
 	case MSG_scan:
+	case MSG_search:
 	case MSG_changes:
 	case MSG_tx_prepare:
 	case MSG_tx_finish:
@@ -333,16 +355,19 @@ void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 
 void service_serve_queued(struct node *n)
 {
+	struct service *s = service_of(n);
 	struct scheduler_request *r;
 
-	while ((r = scheduler_next(&service_of(n)->scheduler)) != NULL)
+	while ((r = scheduler_next(&s->scheduler)) != NULL)
 		serve_taken(n, r);
 	serve_overdue(n);
+	if (s->searches.queue.n > 0)
+		vector_search_run(n, scheduler_search_us(&s->scheduler));
 }
 
 size_t service_queued(const struct node *n)
 {
-	return scheduler_waiting(&service_of(n)->scheduler);
+	return scheduler_waiting(&service_of(n)->scheduler) + service_of(n)->searches.queue.n;
 }
 
 bool service_message(struct node *n, unsigned type, struct bytes body)
@@ -386,6 +411,7 @@ void service_tick(struct node *n)
 	struct service *s = service_of(n);
 	bool yields = scheduler_round_yields(&s->scheduler, s->busy);
 
+	vector_cache_tick(n);
 	ttl_tick(n, yields);
 	backfill_tick(n, yields);
 	if (!yields)
@@ -420,6 +446,8 @@ void service_flush(struct node *n)
 
 void service_flush_group(struct node *n, struct group *g)
 {
+	if (service_group(g)->vectors != NULL)
+		vector_cache_follow(n, g);
 	caps_lead(n, g);
 	index_stream_run(n, g);
 }

@@ -10,6 +10,7 @@
 #include "proto/format_level.h"
 #include "replica/replica.h"
 #include "service/heat.h"
+#include "service/vector/vector_kernel.h"
 
 struct service_options {
 	uint32_t level;   /* the cluster's format level (proto/format_level.h) */
@@ -27,6 +28,8 @@ struct service_options {
 	uint32_t backfill_rows;  /* rows read in one slice of a backfill; 200 */
 	uint32_t backfill_bytes; /* bytes in a slice; the last row may exceed it; 256 KB */
 	uint64_t ahead_us_max;   /* a peer's write waits while it is further ahead of the wall clock; 10 s */
+	uint64_t vector_bytes;   /* of the cache for vector searches; 256 MB */
+	const struct vector_kernel *vector_kernel; /* the fastest one */
 };
 void service_options_default(struct service_options *o);
 
@@ -38,6 +41,9 @@ struct service_metrics {
 	struct metrics_count queued[2];                        /* requests of clients, background requests */
 	struct metrics_count expiry_yielded, backfill_yielded; /* slices that were due, and were put off */
 	struct metrics_count replicated, obsolete, swept;      /* rows of peers, applied and not; tombstones */
+	struct metrics_count searches;
+	struct metrics_count vector_read[2]; /* bytes of records that they have read: from the store, from the cache */
+	struct metrics_count vector_unkept;  /* those from the store for which the cache had no room */
 	struct metrics_hist index_lag_us, split_pause_us;
 };
 
@@ -46,6 +52,7 @@ void service_free(struct service *s);
 /* Pass these to replica_new, with the service as the owner. */
 extern const struct replica_events service_events;
 struct service_metrics *service_metrics(struct node *n);
+uint64_t service_vector_bytes(const struct node *n); /* in the cache for vector searches */
 void service_raise_level(struct node *n, uint32_t level);
 /*
  * While the event loop is saturated, partitions get no bursts beyond their caps (caps.h), and background work yields.
@@ -54,8 +61,8 @@ void service_set_busy(struct node *n, bool busy);
 
 /* Serve a request now, or queue it.  background: it yields to the requests of clients. */
 void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, bool background);
-void service_serve_queued(struct node *n); /* once a turn: as many requests as the turn has time for */
-size_t service_queued(const struct node *n);
+void service_serve_queued(struct node *n);   /* once a turn: as many requests as the turn has time for */
+size_t service_queued(const struct node *n); /* vector searches in progress count, too */
 /* Handle a message from another node.  False: its type is not for service/. */
 bool service_message(struct node *n, unsigned type, struct bytes body);
 void service_tick(struct node *n); /* the node's part of a tick, once a round */

@@ -16,6 +16,8 @@
 #include "service/service.h"
 #include "service/ttl.h"
 #include "service/tx/tx_session.h"
+#include "service/vector/vector_cache.h"
+#include "service/vector/vector_search.h"
 
 struct parked; /* a request that waits for a moment, because its group is being split */
 STAILQ_HEAD(parked_list, parked);
@@ -27,6 +29,8 @@ struct service { /* of a node */
 	bool busy;               /* service_set_busy */
 	struct heat_meter meter;
 	struct scheduler scheduler;
+	struct vector_searches searches;
+	struct vector_pool vector_pool;
 	struct service_options opt;
 	struct service_metrics metrics;
 	struct key_hasher *hasher;
@@ -46,8 +50,9 @@ struct service_group {            /* what the service keeps of a group */
 	struct sweep sweep;
 	struct tx_session_sweep sessions;
 	struct caps caps;
-	struct heat *heat;         /* heat.c's; NULL: the replica has had no work lately */
-	uint64_t store_wait_until; /* a split waits for the store until then; 0: none does */
+	struct vector_cache *vectors; /* NULL: none of its rows are cached for searches */
+	struct heat *heat;            /* heat.c's; NULL: the replica has had no work lately */
+	uint64_t store_wait_until;    /* a split waits for the store until then; 0: none does */
 };
 
 static inline struct service *service_of(const struct node *n)
@@ -113,6 +118,12 @@ void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 bool collection_is_full(struct node *n, struct group *g, const struct index_set *set, struct bytes key);
 
 /* --- scan.c */
+/*
+ * Does a request for these keys (messages.def, scan) reach beyond the group's range, because the router has not heard of
+ * a split?  It would continue after the old end, and miss the child's items.  *key: a key that has moved.
+ */
+bool scan_is_outdated(struct node *n, struct group *g, struct bytes from, struct bytes to, bool reverse,
+                      struct bytes *key);
 void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
 /* --- archive.c */

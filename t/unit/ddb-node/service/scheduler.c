@@ -211,6 +211,29 @@ TEST(slices_yield_while_the_node_is_saturated_but_never_starve)
 	scheduler_fini(&r.s);
 }
 
+TEST(searches_get_a_slice_in_a_free_turn_and_else_a_third_of_the_time)
+{
+	uint64_t us = 0;
+
+	start(SCHEDULER_TURN_US / 5);
+	end_turn();
+	CHECK_INT(scheduler_search_us(&r.s), 1);
+	for (unsigned i = 0; i < 100; i++) { /* a lone client never waits for a slice behind its own request */
+		arrive(FLOOD, 1);
+		end_turn();
+		CHECK_INT(scheduler_search_us(&r.s), 0);
+		end_turn();
+		CHECK_INT(scheduler_search_us(&r.s), 1);
+	}
+	for (unsigned i = 0; i < 100; i++) {
+		arrive(FLOOD, 1);
+		end_turn();
+		us += scheduler_search_us(&r.s);
+	}
+	CHECK(us >= 10 * SCHEDULER_TURN_US && us <= 11 * SCHEDULER_TURN_US);
+	scheduler_fini(&r.s);
+}
+
 CHECK_MAIN(X(requests_wait_only_when_the_turn_has_spent_its_time)
            X(a_single_table_has_long_turns)
            X(what_is_no_request_of_a_table_takes_no_time_from_the_turn)
@@ -219,5 +242,6 @@ CHECK_MAIN(X(requests_wait_only_when_the_turn_has_spent_its_time)
            X(background_requests_get_their_share_while_every_turn_has_clients)
            X(background_requests_have_the_turns_without_clients)
            X(background_requests_save_no_credit_while_none_waits)
+           X(searches_get_a_slice_in_a_free_turn_and_else_a_third_of_the_time)
            X(the_queue_is_full_by_number_or_by_bytes)
            X(slices_yield_while_the_node_is_saturated_but_never_starve))

@@ -1,0 +1,28 @@
+#!/usr/bin/env bats
+# The kernels of a vector search that this processor lacks, and the options of ddb-node for searches.
+load helpers
+
+teardown() {
+	temp_remove
+}
+
+# bats test_tags=long
+@test "the NEON kernel passes the unit test of the kernels, with the same bits" {
+	need aarch64-linux-gnu-gcc
+	need qemu-aarch64
+	temp_dir
+	cd "$DDB_ROOT"
+	aarch64-linux-gnu-gcc -std=c11 -O2 -Wall -Wextra -Werror -static -I. -Icmd/ddb-node -It/unit -o "$TEMP/kernels" \
+		{cmd,t/unit}/ddb-node/service/vector/vector_kernel.c -lm
+	run -0 qemu-aarch64 "$TEMP/kernels"
+	assert_line "# the fastest kernel is neon"
+	assert_line "ok all_kernels_give_the_same_bits_on_all_processors"
+}
+
+# bats test_tags=long
+@test "a node refuses a kernel that it lacks, and memory that is no size" {
+	run -2 ddb-node --node a --vector-kernel sse
+	assert_output --partial 'this processor has no kernel "sse"'
+	DDB_VECTOR_MEMORY=lots run -2 ddb-node --node a
+	assert_output --partial 'DDB_VECTOR_MEMORY is "lots", which is no size'
+}
