@@ -63,6 +63,7 @@ static const struct opt_command commands[] = {
 	{ "replica", "list, add or remove the replicas of a table in other regions", data_replica_run },
 	{ "restore", "restore a table from a backup, or to a point in time", data_restore_run },
 	{ "role", "manage the roles, which users assume for temporary keys", holder_role_run },
+	{ "run", "run a command, such as a test suite, with a temporary cluster", run_run },
 	{ "scan", "print all items of a table", data_scan_run },
 	{ "split", "split a partition in two", split_run },
 	{ "sql", "run a PartiQL statement", data_sql_run },
@@ -86,7 +87,7 @@ static const struct opt_command commands[] = {
 static const struct {
 	const char *title, *names[12];
 } groups[] = {
-	{ "Run a cluster", { "up", "down", "env", "local", "init", "join", "token" } },
+	{ "Run a cluster", { "up", "down", "env", "local", "run", "init", "join", "token" } },
 	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag", "warm", "replica" } },
 	{ "Items", { "get", "put", "update", "del", "query", "scan", "transact", "sql", "tail", "call" } },
 	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import" } },

@@ -1,5 +1,7 @@
 #include "admin/shell.h"
 
+#include <stdlib.h>
+
 #include "base/mem.h"
 #include "cli/quote.h"
 
@@ -57,6 +59,37 @@ static const char fish_function[] =
 	"\tcommand aws $argv\n"
 	"end\n";
 
+struct variables {
+	struct {
+		const char *name, *value; /* NULL: it must not be set */
+	} v[13];
+};
+
+/* An old session token would be sent with the new key, and some SDKs prefer a profile to a key in the environment. */
+static struct variables variables_of(const struct shell_settings *s)
+{
+	return (struct variables){ {
+		{ "AWS_ENDPOINT_URL", s->endpoint },
+		{ "AWS_ENDPOINT_URL_DYNAMODB", s->endpoint },
+		{ "AWS_ENDPOINT_URL_DYNAMODB_STREAMS", NULL },
+		{ "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", NULL },
+		{ "AWS_ACCESS_KEY_ID", s->key_id },
+		{ "AWS_SECRET_ACCESS_KEY", s->secret },
+		{ "AWS_SESSION_TOKEN", NULL },
+		{ "AWS_PROFILE", NULL },
+		{ "AWS_DEFAULT_PROFILE", NULL },
+		{ "AWS_REGION", s->region },
+		{ "AWS_DEFAULT_REGION", s->region },
+		{ "AWS_EC2_METADATA_DISABLED", "true" },
+		{ "DDB_HOME", s->home },
+	} };
+}
+
+static void put_unset(struct buf *b, enum shell shell, const char *name)
+{
+	buf_fmt(b, shell == SHELL_FISH ? "set -e %s;\n" : "unset %s\n", name);
+}
+
 static void put_variable(struct buf *b, enum shell shell, const char *name, const char *value)
 {
 	buf_fmt(b, shell == SHELL_FISH ? "set -gx %s " : "export %s=", name);
@@ -76,23 +109,30 @@ void shell_unset(struct buf *b, enum shell shell)
 		                             "AWS_EC2_METADATA_DISABLED" };
 
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		buf_fmt(b, shell == SHELL_FISH ? "set -e %s;\n" : "unset %s\n", names[i]);
+		put_unset(b, shell, names[i]);
 	buf_str(b,
 	        shell == SHELL_FISH ? "functions -q aws; and functions -e aws;\n" : "unset -f aws 2>/dev/null || :\n");
 }
 
 void shell_set(struct buf *b, enum shell shell, const struct shell_settings *s)
 {
-	put_variable(b, shell, "AWS_ENDPOINT_URL", s->endpoint);
-	put_variable(b, shell, "AWS_ENDPOINT_URL_DYNAMODB", s->endpoint);
-	put_variable(b, shell, "AWS_ACCESS_KEY_ID", s->key_id);
-	put_variable(b, shell, "AWS_SECRET_ACCESS_KEY", s->secret);
-	/* An old session token would be sent with the new key, and some SDKs prefer a profile to the keys above. */
-	buf_str(b, shell == SHELL_FISH ? "set -e AWS_SESSION_TOKEN;\nset -e AWS_PROFILE;\nset -e AWS_DEFAULT_PROFILE;\n"
-	                               : "unset AWS_SESSION_TOKEN AWS_PROFILE AWS_DEFAULT_PROFILE\n");
-	put_variable(b, shell, "AWS_REGION", s->region);
-	put_variable(b, shell, "AWS_DEFAULT_REGION", s->region);
-	put_variable(b, shell, "AWS_EC2_METADATA_DISABLED", "true");
-	put_variable(b, shell, "DDB_HOME", s->home);
+	struct variables all = variables_of(s);
+
+	for (size_t i = 0; i < ARRAY_LEN(all.v); i++)
+		if (all.v[i].value != NULL)
+			put_variable(b, shell, all.v[i].name, all.v[i].value);
+		else
+			put_unset(b, shell, all.v[i].name);
 	buf_str(b, shell == SHELL_FISH ? fish_function : sh_function);
+}
+
+void shell_export(const struct shell_settings *s)
+{
+	struct variables all = variables_of(s);
+
+	for (size_t i = 0; i < ARRAY_LEN(all.v); i++)
+		if (all.v[i].value != NULL)
+			setenv(all.v[i].name, all.v[i].value, 1);
+		else
+			unsetenv(all.v[i].name);
 }

@@ -13,5 +13,6 @@ struct shell_settings {
 
 void shell_set(struct buf *b, enum shell shell, const struct shell_settings *s);
 void shell_unset(struct buf *b, enum shell shell);
+void shell_export(const struct shell_settings *s); /* sets the same variables in this process, for its children */
 
 #endif

@@ -1,7 +1,8 @@
+#include "up/env.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/shell.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -12,7 +13,7 @@
 #include "cluster/home_region.h"
 #include "up/commands.h"
 
-static int put_settings(struct buf *b, enum shell shell, const char *home)
+int env_with_settings(const char *home, void (*use)(const struct shell_settings *s, void *arg), void *arg)
 {
 	struct client_opts o = CLIENT_OPTS_INIT;
 	struct client *c;
@@ -25,12 +26,24 @@ static int put_settings(struct buf *b, enum shell shell, const char *home)
 		return code;
 	id = mem_copy(client_key(c)->id.p, client_key(c)->id.n);
 	secret = mem_copy(client_key(c)->secret.p, client_key(c)->secret.n);
-	shell_set(b, shell, &(struct shell_settings){ client_endpoint(c), client_region(c), home, id, secret });
+	use(&(struct shell_settings){ client_endpoint(c), client_region(c), home, id, secret }, arg);
 	explicit_bzero(secret, strlen(secret));
 	free(secret);
 	free(id);
 	client_close(c);
 	return 0;
+}
+
+struct script {
+	enum shell shell;
+	struct buf text;
+};
+
+static void put_settings(const struct shell_settings *s, void *arg)
+{
+	struct script *script = arg;
+
+	shell_set(&script->text, script->shell, s);
 }
 
 /*
@@ -68,23 +81,22 @@ int env_run(int argc, char **argv)
 		.what = "print settings for clients: eval \"$(ddb env)\"",
 		.opts = opts,
 	};
-	enum shell shell;
-	struct buf b = { 0 };
+	struct script script = { 0 };
 	char *home;
 	int code = 0;
 
 	opt_parse(&usage, argc, argv);
 	if (sh && fish)
 		opt_fail(&usage, "give either --sh or --fish");
-	shell = fish ? SHELL_FISH : SHELL_SH;
+	script.shell = fish ? SHELL_FISH : SHELL_SH;
 	home = find_home(where);
 	if (unset)
-		shell_unset(&b, shell);
+		shell_unset(&script.text, script.shell);
 	else
-		code = home != NULL ? put_settings(&b, shell, home) : DDB_EXIT_USAGE;
+		code = home != NULL ? env_with_settings(home, put_settings, &script) : DDB_EXIT_USAGE;
 	if (code == 0)
-		code = out_write(buf_view(&b));
-	text_forget(&b);
+		code = out_write(buf_view(&script.text));
+	text_forget(&script.text);
 	free(home);
 	return code;
 }
