@@ -401,7 +401,7 @@ whole_story() { # PREFIX
 		}
 	END
 	run -1 tf apply -auto-approve
-	for what in UpdateContributorInsights EnableKinesisStreamingDestination; do
-		[[ ${output//$'\n'/ } == *"$what "*"not supported yet"* ]] || fail "$what: $output"
-	done
+	[[ ${output//$'\n'/ } == *"EnableKinesisStreamingDestination "*"no Kinesis destinations"* ]] || fail "$output"
+	run -0 tf state list
+	assert_line aws_dynamodb_contributor_insights.x
 }

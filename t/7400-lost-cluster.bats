@@ -35,6 +35,8 @@ is_archived() { # TABLE TIME
 	recover people
 	recover notes
 	ddb tag people team=blue
+	ddb call UpdateContributorInsights '{"TableName":"people","ContributorInsightsAction":"ENABLE"}'
+	ddb call UpdateContributorInsights '{"TableName":"people","IndexName":"by-town","ContributorInsightsAction":"ENABLE"}'
 	ddb create kept --key id
 	ddb put kept '{"id":"first"}'
 	ddb backup kept
@@ -71,6 +73,7 @@ is_archived() { # TABLE TIME
 	assert_equal "$(ddb scan notes | wc -l)" 5
 	run -0 ddb tag people
 	assert_output --partial blue
+	assert_equal "$(ddb call ListContributorInsights '{}' | jq -c '[.ContributorInsightsSummaries[].IndexName]')" '[null,"by-town"]'
 	ddb put people '{"id":"6","town":"t1"}'
 	run -1 ddb-archive recover --repo "dir:$TEMP/new/archive"
 

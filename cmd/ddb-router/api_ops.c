@@ -15,6 +15,7 @@
 #include "op/stream/op_stream.h"
 #include "op/table/op_global.h"
 #include "op/table/op_info.h"
+#include "op/table/op_insights.h"
 #include "op/table/op_table.h"
 #include "op/table/op_tag.h"
 #include "op/table/op_ttl.h"
@@ -55,7 +56,7 @@ static const struct api_op rows[] = {
 	BUILT("DescribeBackup", job, CONTROL, backup_describe),
 	LATER("DescribeBulkOperation"),
 	BUILT("DescribeContinuousBackups", table, CONTROL, recovery_describe),
-	BUILT("DescribeContributorInsights", table, CONTROL, info_insights),
+	BUILT("DescribeContributorInsights", table, CONTROL, insights_describe),
 	BUILT("DescribeEndpoints", nothing, CONTROL, info_endpoints),
 	BUILT("DescribeExport", job, CONTROL, export_describe),
 	BUILT("DescribeGlobalTable", global, CONTROL, global_missing),
@@ -67,8 +68,8 @@ static const struct api_op rows[] = {
 	BUILT("DescribeTable", table, CONTROL, table_describe),
 	BUILT("DescribeTableReplicaAutoScaling", table, CONTROL, global_scaling),
 	BUILT("DescribeTimeToLive", table, CONTROL, ttl_describe),
-	LATER("DisableKinesisStreamingDestination"),
-	LATER("EnableKinesisStreamingDestination"),
+	BUILT("DisableKinesisStreamingDestination", table, CONTROL, info_no_kinesis),
+	BUILT("EnableKinesisStreamingDestination", table, CONTROL, info_no_kinesis),
 	CHECKS("ExecuteStatement", partiql, CONTROL, partiql, op_partiql_read, op_partiql_validate),
 	CHECKS("ExecuteTransaction", partiql, CONTROL, partiql_tx, op_partiql_read, op_partiql_validate),
 	CHECKS("ExportTableToPointInTime", source, CONTROL, export, op_export_read, op_export_validate),
@@ -79,7 +80,7 @@ static const struct api_op rows[] = {
 	CHECKS("ImportTable", create, CONTROL, import, op_import_read, op_import_validate),
 	CHECKS("ListBackups", backups, LIST, backup_list, NULL, op_backup_list_validate),
 	LATER("ListBulkOperations"),
-	NONE("ListContributorInsights", tables, "ContributorInsightsSummaries"),
+	BUILT("ListContributorInsights", tables, LIST, insights_list),
 	BUILT("ListExports", source, CONTROL, export_list),
 	NONE("ListGlobalTables", account, "GlobalTables"),
 	BUILT("ListImports", source, CONTROL, import_list),
@@ -99,11 +100,11 @@ static const struct api_op rows[] = {
 	READS("TransactWriteItems", tx, WRITES, tx_write, op_tx_read),
 	READS("UntagResource", arn, CONTROL, tag_remove, op_table_spec_read),
 	CHECKS("UpdateContinuousBackups", table, CONTROL, recovery_update, op_table_spec_read, op_recovery_validate),
-	LATER("UpdateContributorInsights"),
+	BUILT("UpdateContributorInsights", table, CONTROL, insights_update),
 	BUILT("UpdateGlobalTable", global, CONTROL, global_missing),
 	BUILT("UpdateGlobalTableSettings", global, CONTROL, global_missing),
 	BUILT("UpdateItem", item, UPDATE, item_update),
-	LATER("UpdateKinesisStreamingDestination"),
+	BUILT("UpdateKinesisStreamingDestination", table, CONTROL, info_no_kinesis),
 	CHECKS("UpdateTable", update, CONTROL, table_update, op_table_spec_read, op_table_spec_validate),
 	BUILT("UpdateTableReplicaAutoScaling", table, CONTROL, global_scale),
 	CHECKS("UpdateTimeToLive", table, CONTROL, ttl_update, op_table_spec_read, op_ttl_validate),

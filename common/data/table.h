@@ -10,6 +10,7 @@
  *   Restore, while the table is being filled from an archive: a map.  Clients cannot use the table meanwhile.  Its
  *   members are read by name, so a new one needs no format level
  *   ResourcePolicies: see table_policy.h
+ *   ContributorInsights, if it was ever set: see cmd/ddb-router/op/table/op_insights.h
  * Other attributes of the item are passed through, so that those of later versions survive older processes.
  * Does not: read a clock, decide defaults, check the API's rules beyond the bounds here.
  */
@@ -20,7 +21,8 @@
 #include "item/item.h"
 #include "item/item_build.h"
 
-#define TABLE_NAME_MIN 3 /* for users' tables; hidden names such as "#ledger" are longer anyway */
+#define TABLE_INSIGHTS "ContributorInsights" /* an attribute of a definition, or of a global index in it */
+#define TABLE_NAME_MIN 3                     /* for users' tables; hidden names such as "#ledger" are longer anyway */
 #define TABLE_NAME_MAX 255
 #define TABLE_ARN_MAX 1024
 #define TABLE_UNITS_MAX ((uint64_t)1 << 53)      /* of any throughput */

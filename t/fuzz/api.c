@@ -10,6 +10,7 @@ static const char *const ops[] = {
 	"ListTables", "DeleteTable", "DescribeLimits", "ListTagsOfResource", "TransactWriteItems", "TransactGetItems",
 	"UpdateTable", "TagResource", "UntagResource", "UpdateTimeToLive", "DescribeTimeToLive", "UpdateContinuousBackups",
 	"CreateBackup", "ListBackups", "RestoreTableFromBackup", "RestoreTableToPointInTime", "ExportTableToPointInTime", "ListExports",
+	"UpdateContributorInsights", "ListContributorInsights", "DescribeContributorInsights",
 	"ImportTable", "DescribeGlobalTable", "DescribeTableReplicaAutoScaling", "PutResourcePolicy", "GetResourcePolicy", "DeleteResourcePolicy",
 	"ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction", "DescribeBackup", "DescribeStream", "GetRecords",
 };

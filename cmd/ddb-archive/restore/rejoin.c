@@ -147,8 +147,12 @@ static void build_offer(struct item_build *b, struct bytes definition)
 
 static void build_regional(struct item_build *b, struct bytes definition)
 {
-	static const char *const regional[] = { "Tags", TABLE_POLICY_ATTRIBUTE, "Recovery", "DeletionProtectionEnabled",
-		                                "DisassociationProtectionEnabled" };
+	static const char *const regional[] = { "Tags",
+		                                TABLE_POLICY_ATTRIBUTE,
+		                                "Recovery",
+		                                "DeletionProtectionEnabled",
+		                                "DisassociationProtectionEnabled",
+		                                TABLE_INSIGHTS };
 	struct value v;
 
 	item_build_item(b);

@@ -1,5 +1,6 @@
 #include "restore/restore_schema.h"
 
+#include "data/table.h"
 #include "data/table_policy.h"
 #include "data/warm.h"
 #include "format/object.h"
@@ -19,7 +20,7 @@ static bool is_deleting(struct bytes index)
 }
 
 /* Leave out the attributes that autoadmin assigns to each new index. */
-static void put_indexes(struct item_build *b, struct bytes list, bool global)
+static void put_indexes(struct item_build *b, struct bytes list, bool global, bool whole)
 {
 	static const char *const kept[] = {
 		"IndexName",          "KeySchema",      "Projection", "ProvisionedThroughput",
@@ -38,7 +39,7 @@ static void put_indexes(struct item_build *b, struct bytes list, bool global)
 			continue;
 		item_build_open(b, ITEM_M);
 		while (item_next_pair(&pairs, &name, &v))
-			if (is_one_of(name, kept))
+			if (is_one_of(name, kept) || (whole && bytes_is(name, TABLE_INSIGHTS)))
 				item_build_name(b, name), item_build_raw(b, v.raw);
 		if (global)
 			item_build_name(b, BYTES_LIT("IndexStatus")), item_build_s(b, BYTES_LIT("ACTIVE"));
@@ -51,10 +52,15 @@ void restore_schema_copy(struct item_build *b, struct bytes definition, struct b
 {
 	static const char *const never[] = { "TableName",      "NextIndex", "IndexVersion", "ItemCount",
 		                             "TableSizeBytes", "Restore",   WARM_ATTRIBUTE, NULL };
-	static const char *const settings[] = {
-		"Tags",     TABLE_POLICY_ATTRIBUTE,      "TimeToLive", "StreamSpecification", "LatestStreamLabel",
-		"Recovery", "DeletionProtectionEnabled", NULL
-	};
+	static const char *const settings[] = { "Tags",
+		                                TABLE_POLICY_ATTRIBUTE,
+		                                "TimeToLive",
+		                                "StreamSpecification",
+		                                "LatestStreamLabel",
+		                                "Recovery",
+		                                "DeletionProtectionEnabled",
+		                                TABLE_INSIGHTS,
+		                                NULL };
 	struct item_iter it = item_iter(definition);
 	struct bytes attribute;
 	struct value v;
@@ -69,7 +75,7 @@ void restore_schema_copy(struct item_build *b, struct bytes definition, struct b
 			continue;
 		item_build_name(b, attribute);
 		if (global || bytes_is(attribute, "LocalSecondaryIndexes"))
-			put_indexes(b, v.body, global);
+			put_indexes(b, v.body, global, whole);
 		else
 			item_build_raw(b, v.raw);
 	}

@@ -17,6 +17,7 @@
 
 #define TARGET "DynamoDB_20120810."
 #define TARGET_STREAMS "DynamoDBStreams_20120810."
+#define TARGET_SCALING "AnyScaleFrontendService." /* Application Auto Scaling */
 #define TARGET_REGIONS "ddb_Regions.Call"
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */
@@ -78,6 +79,14 @@ static bool admit_request(struct api *a, struct http_req *http)
 	}
 	if (a->sts != NULL && auth_is_for_sts(m)) {
 		auth_pass_to_sts(a, http);
+		return false;
+	}
+	if (bytes_starts(httpmsg_header(m, "x-amz-target", NULL), BYTES_LIT(TARGET_SCALING))) {
+		metrics_add(&a->unknown, 1);
+		api_answer_error(
+			a, http, 400, API_SPACE_SERVICE, "UnknownOperationException",
+			"ddb has no auto scaling. Use the billing mode PAY_PER_REQUEST, which has no limit, or "
+			"set the capacity with UpdateTable");
 		return false;
 	}
 	if (a->inflight >= a->inflight_max) {

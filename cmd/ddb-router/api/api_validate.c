@@ -43,6 +43,8 @@ static const struct rule rules[] = {
 	{ API_INDEX_NAME, 3, 255, true, NULL },
 	{ API_INPUT_COMPRESSION, 0, 0, false, "[GZIP, ZSTD, NONE]" },
 	{ API_INPUT_FORMAT, 0, 0, false, "[DYNAMODB_JSON, ION, CSV]" },
+	{ API_INSIGHTS_ACTION, 0, 0, false, "[ENABLE, DISABLE]" },
+	{ API_INSIGHTS_MODE, 0, 0, false, "[ACCESSED_AND_THROTTLED_KEYS, THROTTLED_KEYS]" },
 	{ API_LIMIT, 1, 0, false, NULL },
 	{ API_MAX_RESULTS, 1, 25, false, NULL },
 	{ API_MULTI_REGION, 0, 0, false, "[EVENTUAL, STRONG]" },
@@ -268,6 +270,10 @@ static void check_members(struct api_req *q, const uint16_t *list)
 		}
 		if (m == API_LIMIT && q->op->kind == API_OP_QUERY)
 			continue; /* Query has its own message for Limit */
+		if (m == API_MAX_RESULTS && api_action(q) == IAM_LIST_CONTRIBUTOR_INSIGHTS) {
+			check_rule(q, &(struct rule){ .member = m, .max = 100 });
+			continue;
+		}
 		for (size_t i = 0; i < ARRAY_LEN(rules); i++)
 			if (rules[i].member == m)
 				check_rule(q, &rules[i]);

@@ -77,6 +77,10 @@ op("UpdateContinuousBackups", { TableName: "films", ...recovery }, OTHER);
 for (const name of ["DescribeTable", "DescribeTimeToLive", "DescribeContinuousBackups", "DescribeContributorInsights", "DescribeKinesisStreamingDestination"])
   op(name, { TableName }, T);
 op("DescribeContributorInsights", { TableName, IndexName: "by_genre" }, INDEX);
+op("UpdateContributorInsights", { TableName, ContributorInsightsAction: "ENABLE" }, T);
+op("UpdateContributorInsights", { TableName, IndexName: "by_genre", ContributorInsightsAction: "DISABLE" }, INDEX);
+for (const verb of ["Enable", "Update", "Disable"])
+  op(`${verb}KinesisStreamingDestination`, { TableName }, T, "UnknownOperationException");
 op("DescribeTableReplicaAutoScaling", { TableName }, T, "ResourceNotFoundException");
 op("UpdateTableReplicaAutoScaling", { TableName }, T, "ResourceNotFoundException");
 op("CreateGlobalTable", { GlobalTableName: TableName, ReplicationGroup: [] }, T, "ValidationException");

@@ -5,9 +5,10 @@ import { send } from "../../client.mjs";
 import { S } from "../../tables.mjs";
 
 // Lists of what cannot be made here are empty, whatever they are asked for.
-const EMPTY = new Set(["ListContributorInsights", "ListGlobalTables"]);
+const EMPTY = new Set(["ListGlobalTables"]);
 // These are always refused, so they lose nothing.
-const REFUSED = new Set(["CreateGlobalTable", "UpdateGlobalTable", "UpdateGlobalTableSettings", "UpdateTableReplicaAutoScaling"]);
+const REFUSED = new Set(["CreateGlobalTable", "UpdateGlobalTable", "UpdateGlobalTableSettings", "UpdateTableReplicaAutoScaling",
+                         ...["Enable", "Update", "Disable"].map((verb) => `${verb}KinesisStreamingDestination`)]);
 
 // An operation's schema is [.., name, .., input, output]; that of a structure [.., [names of members], [their types]].
 const operations = Object.entries(sdk).filter(([name, v]) => name.endsWith("$") && Array.isArray(v) && v[0] === 9)
