@@ -185,7 +185,11 @@ keeps_items_as() { # UID
 	compose_up
 	assert_equal "$(client scan music)" '{"artist":"Bach"}'
 	assert_equal "$(ps -o uid= --pid "$(<"$TEMP/pids/a.service")" --ppid "$(<"$TEMP/pids/a.service")" | tr -d ' ' | sort -u)" "$1"
-	assert_equal "$(container exec ddb tables)" music
+	if grep -q 'each access key and region has its own' "$project/log"; then
+		assert_regex "$(container exec ddb tables 2>&1)" 'has no tables in'
+	else
+		assert_equal "$(container exec ddb tables)" music
+	fi
 }
 
 @test "compose: a file for DynamoDB Local works with a volume of root's, takes over no file there, and does not stay root" {

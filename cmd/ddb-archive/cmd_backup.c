@@ -7,6 +7,7 @@
 #include "base/out.h"
 #include "cluster/rpc_admin.h"
 #include "cmd.h"
+#include "data/namespace.h"
 #include "format/backup.h"
 #include "format/object.h"
 #include "push/push.h"
@@ -20,7 +21,7 @@
 static int make_backup(struct archive *a, struct job_state *r)
 {
 	struct bytes is = object_bytes(r->asked, "TableName");
-	char name[TABLE_NAME_MAX + 1];
+	char name[NAMESPACE_NAME_MAX + 1];
 	struct push p = { .watermark = 0 };
 	uint64_t time = 0;
 	int code, lock;
@@ -67,7 +68,8 @@ static int request_backup(struct archive *a, const char *table, const char *name
 		log_err("table %s is a new replica that is still being filled; back it up when it is ACTIVE", table);
 		code = DDB_EXIT_BUSY;
 	} else if (r == RESULT_OK) {
-		code = backup_create(a, bytes_str(name), m.body, "USER", id);
+		code = backup_create(a, name != NULL ? bytes_str(name) : namespace_strip(bytes_str(table)), m.body,
+		                     "USER", id);
 	} else {
 		log_err("table %s: %.*s", table, BYTES_ARG(m.text));
 		code = r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
@@ -106,7 +108,7 @@ int cmd_backup(int argc, char **argv)
 	if (code == 0)
 		sentinel_ensure(&a, sentinel);
 	if (code == 0 && wanted == NULL)
-		code = request_backup(&a, argv[i], name != NULL ? name : argv[i], id);
+		code = request_backup(&a, argv[i], name, id);
 	if (code == 0)
 		code = job_state_open(&a, BACKUP_KIND, id, &r);
 	if (code == 0 && !r.is_done)

@@ -5,6 +5,7 @@
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cmd.h"
+#include "data/namespace.h"
 #include "format/inventory.h"
 #include "import/import.h"
 #include "json/item_json.h"
@@ -163,7 +164,7 @@ int cmd_restore(int argc, char **argv)
 
 	if ((as != NULL) + print + fill != 1)
 		opt_fail(&usage, "give either --as or --print");
-	if (as != NULL && !table_name_ok(bytes_str(as)))
+	if (as != NULL && !namespace_name_ok(bytes_str(as)))
 		opt_fail(&usage, "--as %s: the name of a table has 3 to 255 letters, digits, and the signs _ . -", as);
 	if (text != NULL)
 		r.time = cmd_time(&usage, "--to-time", text, clock_wall_us());

@@ -8,6 +8,7 @@
 #include "catalog/lease.h"
 #include "catalog/state.h"
 #include "control/level.h"
+#include "data/namespace.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "events/failures.h"
@@ -85,7 +86,7 @@ void admin_dispatch(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body
 	const struct verb *v;
 	struct msg_admin m;
 
-	if (!msg_read_admin(body, &m) || m.name.n > TABLE_NAME_MAX) {
+	if (!msg_read_admin(body, &m) || namespace_strip(m.name).n > TABLE_NAME_MAX) {
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}

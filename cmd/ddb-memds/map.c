@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "data/key.h"
+#include "data/namespace.h"
 #include "data/table.h"
 #include "proto/result.h"
 
@@ -146,7 +147,7 @@ static bool check_name(struct bytes name)
 	for (size_t i = 0; i < name.n; i++)
 		if (name.p[i] < ' ')
 			return false;
-	return name.n > 0 && name.n <= TABLE_NAME_MAX;
+	return name.n > 0 && name.n <= NAMESPACE_NAME_MAX;
 }
 
 /* The newest state of a group: from this message, or from an earlier report of a node. */

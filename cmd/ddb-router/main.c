@@ -36,7 +36,7 @@ static uint64_t connections = HTTP_CONNECTIONS_DEFAULT, inflight = API_INFLIGHT_
 		drain_wait_ms;
 static uint64_t number = 1, share_fd = DAEMON_FD_NONE, access_stale_ms = PRINCIPALS_FEED_STALE_MS;
 
-static bool no_throttle;
+static bool no_throttle, shared_db;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
@@ -46,6 +46,7 @@ static const struct opt opts[] = {
 	OPT_STR(0, "region", "NAME", "region that requests must name (the cluster's)", &region),
 	ORIGIN_CHECK_OPTS(router.origin_check),
 	ORIGIN_CHECK_LOCAL_OPTS(router.origin_check),
+	OPT_FLAG(0, "shared-db", "in a home that isolates, give all keys and regions the same tables", &shared_db),
 	OPT_FLAG(0, "no-throttle", "do not enforce the throughput limits of tables", &no_throttle),
 	OPT_FLAG(0, "audit-all", "put every request into the audit log, also those for items", &router.audit_all),
 	THROUGHPUT_LIMITS_OPTS(router.limits),
@@ -285,6 +286,7 @@ static int serve(void)
 	router.net = d.net;
 	router.region = region != NULL ? region : d.cluster.region;
 	router.account = cluster_account(&d.cluster);
+	router.sharing = !d.cluster.isolated ? ROUTER_SHARED : shared_db ? ROUTER_ONE_NAMESPACE : ROUTER_ISOLATED;
 	router.peers = &cluster_file.now;
 	router.ttl_change_ms = ttl_change_ms;
 	router.audit = audit_open(d.home);

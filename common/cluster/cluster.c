@@ -325,6 +325,7 @@ const char *cluster_impl_add_peer(struct cluster *c, struct bytes region, struct
 struct cluster_peer *cluster_add_peer(struct cluster *c, const char *region, const char *urls, const char **why)
 {
 	*why = c->region == NULL ? CLUSTER_IMPL_NO_REGION
+	       : c->isolated     ? CLUSTER_IMPL_ISOLATED
 	                         : cluster_impl_add_peer(c, bytes_str(region), bytes_str(urls));
 	return *why == NULL ? &c->peers[c->peers_n - 1] : NULL;
 }

@@ -6,6 +6,7 @@
 
 #include "cluster/cluster.h"
 
+#define CLUSTER_IMPL_ISOLATED "a cluster that isolates access keys and regions cannot have peers"
 #define CLUSTER_IMPL_NO_REGION "a cluster with peers needs the line \"region NAME\" in its file"
 
 bool cluster_impl_is_name(struct bytes v);

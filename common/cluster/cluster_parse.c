@@ -353,6 +353,8 @@ bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why)
 			buf_str(why, "no line gives the cluster's identity: \"cluster\" and 32 hexadecimal digits");
 		else if (c->peers_n > 0 && c->region == NULL)
 			buf_str(why, CLUSTER_IMPL_NO_REGION);
+		else if (c->peers_n > 0 && c->isolated)
+			buf_str(why, CLUSTER_IMPL_ISOLATED);
 		else
 			return true;
 	}

@@ -87,6 +87,11 @@ bool namespace_has(struct bytes ns, struct bytes name)
 	return ns.n == 0 || bytes_starts(name, ns);
 }
 
+struct bytes namespace_within(struct bytes ns, struct bytes name)
+{
+	return ns.n > 0 ? namespace_strip(name) : name;
+}
+
 bool namespace_name_ok(struct bytes name)
 {
 	return table_name_ok(namespace_strip(name));

@@ -6,8 +6,8 @@
  *
  * KEY and REGION have only the characters of a table's name, and at most NAMESPACE_PART_MAX each.  If one was cut, or
  * had other characters, which become _, then HASH keeps the namespaces apart: 16 hexadecimal digits of a SHA-256.
- * A namespace ends with its only colon, so none is the beginning of another.
- * In a cluster that does not isolate the namespace is empty, and a qualified name is the plain one.
+ * An ARN has the plain name (table_arn).  A namespace ends with its only colon, so none is the beginning of
+ * another.  In a cluster that does not isolate the namespace is empty, and a qualified name is the plain one.
  */
 #ifndef COMMON_DATA_NAMESPACE_H
 #define COMMON_DATA_NAMESPACE_H
@@ -35,6 +35,7 @@ struct bytes namespace_of(struct bytes name);    /* with which name begins; empt
 struct bytes namespace_strip(struct bytes name); /* what follows that */
 /* Does the qualified name belong to ns?  To the empty namespace every name does, also that of a hidden table. */
 bool namespace_has(struct bytes ns, struct bytes name);
-bool namespace_name_ok(struct bytes name); /* table_name_ok, but the name may be qualified */
+struct bytes namespace_within(struct bytes ns, struct bytes name); /* name without ns, which has it */
+bool namespace_name_ok(struct bytes name);                         /* table_name_ok, but the name may be qualified */
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "data/attr.h"
+#include "data/namespace.h"
 
 static const char *const statuses[] = { "CREATING", "ACTIVE", "UPDATING", "DELETING" };
 static const char *const billings[] = { "PROVISIONED", "PAY_PER_REQUEST" };
@@ -46,15 +47,13 @@ static bool is_hidden(struct bytes name)
 
 static bool known_name_ok(struct bytes name)
 {
-	bool own = is_hidden(name);
-
-	return name_ok((struct bytes){ name.p + own, name.n - own }, 1);
+	return name_ok(is_hidden(name) ? (struct bytes){ name.p + 1, name.n - 1 } : namespace_strip(name), 1);
 }
 
 void table_arn(struct buf *out, const char *region, const char *account, struct bytes name)
 {
 	buf_fmt(out, "arn:aws:dynamodb:%s:%s:table/", region, account);
-	buf_bytes(out, name);
+	buf_bytes(out, namespace_strip(name));
 }
 
 /* --- reading, as in attr.h: false if the attribute has the wrong type or value */

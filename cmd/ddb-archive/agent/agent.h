@@ -4,6 +4,7 @@
  *
  * Requests are `admin` messages and answers are `admin_done` (common/proto/messages.def), as with ddb-autoadmin.  Each
  * verb is listed with the meaning of the field `name`, and with the attributes of the item in `body`.
+ * If `name` begins with a namespace (data/namespace.h), records about other tables are neither found nor listed.
  *
  *	window TABLE           Table (its id) and First, both optional.  First "probe" tests writing; "push" starts
  *	                       archiving the table.  Answers Earliest and Latest, or neither if nothing is restorable.

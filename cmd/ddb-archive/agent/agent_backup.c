@@ -5,6 +5,7 @@
 #include "agent/agent_impl.h"
 #include "base/exit.h"
 #include "base/mem.h"
+#include "data/namespace.h"
 #include "format/backup.h"
 #include "format/object.h"
 #include "restore/restore_schema.h"
@@ -76,7 +77,7 @@ void agent_window(const struct agent_caller *q, const struct msg_admin *m)
 		agent_fail(q, code);
 		return;
 	}
-	if (bytes_is(first, "push") && table_name_ok(m->name)) {
+	if (bytes_is(first, "push") && namespace_name_ok(m->name)) {
 		char *name = mem_copy(m->name.p, m->name.n);
 
 		job_enqueue(g->jobs, JOB_PUSH, m->name, (const char *const[]){ "push", "--", name, NULL });
@@ -120,15 +121,16 @@ static void create_backup(const struct agent_caller *q, struct bytes body)
 	agent_start(q->g, last ? JOB_SYSTEM_BACKUP : JOB_BACKUP, id, object_bytes(definition, "TableName"));
 }
 
-/* Build the backup with this ARN in g->build.  Returns false after refusing the request. */
-static bool find_backup(const struct agent_caller *q, struct bytes arn, bool deleted)
+/* Build the backup with this ARN in g->build.  Returns false after refusing the request.  name: agent_may_see. */
+static bool find_backup(const struct agent_caller *q, struct bytes name, struct bytes arn, bool deleted)
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
 	int code = agent_id_of(arn, BACKUP_KIND, id) != NULL ? backup_get(&g->a, id, deleted, &g->build)
 	                                                     : DDB_EXIT_NEGATIVE;
 
-	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), "BackupArn"), arn))
+	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), "BackupArn"), arn) &&
+	    agent_may_see(name, item_build_view(&g->build)))
 		return true;
 	if (code == 0 || code == DDB_EXIT_NEGATIVE)
 		agent_refuse(q, RESULT_NO_BACKUP, "Backup not found", arn);
@@ -137,12 +139,13 @@ static bool find_backup(const struct agent_caller *q, struct bytes arn, bool del
 	return false;
 }
 
-static void delete_backup(const struct agent_caller *q, struct bytes arn)
+static void delete_backup(const struct agent_caller *q, struct bytes name)
 {
+	struct bytes arn = namespace_strip(name);
 	char id[JOB_STATE_ID_MAX];
 	int code;
 
-	if (!find_backup(q, arn, true))
+	if (!find_backup(q, name, arn, true))
 		return;
 	code = backup_delete(&q->g->a, agent_id_of(arn, BACKUP_KIND, id));
 	if (code != 0) {
@@ -185,7 +188,7 @@ void agent_backup(const struct agent_caller *q, const struct msg_admin *m)
 		                                    .limit = m->limit,
 		                                    .get = is_wanted,
 		                                    .arg = &wanted });
-	else if (find_backup(q, m->name, false))
+	else if (find_backup(q, m->name, namespace_strip(m->name), false))
 		agent_answer_built(q);
 }
 
@@ -201,7 +204,8 @@ static void on_table_created(const struct agent_caller *q, const struct msg_admi
 }
 
 /* Find the source table and the time of a restore.  Returns false after refusing the request. */
-static bool find_source(const struct agent_caller *q, struct bytes body, struct pitr *p, uint64_t *time)
+static bool find_source(const struct agent_caller *q, struct bytes name, struct bytes body, struct pitr *p,
+                        uint64_t *time)
 {
 	struct bytes backup = object_bytes(body, "Backup"), is;
 	struct agent *g = q->g;
@@ -209,7 +213,7 @@ static bool find_source(const struct agent_caller *q, struct bytes body, struct 
 	int code;
 
 	if (backup.n > 0) {
-		if (!find_backup(q, backup, false))
+		if (!find_backup(q, name, backup, false))
 			return false;
 		is = item_build_view(&g->build);
 		*time = object_u64(is, "Time");
@@ -259,7 +263,7 @@ void agent_restore(const struct agent_caller *q, const struct msg_admin *m)
 		agent_answer(q, RESULT_INTERNAL, BYTES_LIT("malformed"), BYTES_NONE, false);
 		return;
 	}
-	if (agent_has_room(q, JOB_RESTORE) && find_source(q, body, &p, &time)) {
+	if (agent_has_room(q, JOB_RESTORE) && find_source(q, m->name, body, &p, &time)) {
 		restore_schema_for_restore(&g->build, definition,
 		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
 		                                                            time, NULL, m->by });

@@ -62,6 +62,11 @@ void agent_answer_built(const struct agent_caller *q); /* with the item in g->bu
 void agent_fail(const struct agent_caller *q, int code);
 
 /* Extract the id from an ARN that ends with /KIND/ID. */
+/*
+ * The field `name` of a request begins with the caller's namespace, if it has one (data/namespace.h).  Is this record
+ * about a table of that namespace?
+ */
+bool agent_may_see(struct bytes name, struct bytes record);
 const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX]); /* NULL: no such ARN */
 
 /*
@@ -71,7 +76,7 @@ const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID
  */
 struct agent_list {
 	const char *kind;
-	struct bytes after; /* ARN; empty: from the beginning */
+	struct bytes after; /* the namespace, and an ARN; without an ARN: from the beginning */
 	uint32_t limit;
 	bool newest;
 	bool (*get)(struct agent *g, const char *id, void *arg);

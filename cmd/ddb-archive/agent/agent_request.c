@@ -6,6 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/namespace.h"
 #include "format/object.h"
 
 #define LIST_MAX 100
@@ -49,6 +50,11 @@ void agent_fail(const struct agent_caller *q, int code)
 }
 
 /* --- records ------------------------------------------------------------------------------------------------------ */
+
+bool agent_may_see(struct bytes name, struct bytes record)
+{
+	return namespace_has(namespace_of(name), object_bytes(record, "TableName"));
+}
 
 const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX])
 {
@@ -98,7 +104,8 @@ void agent_list(const struct agent_caller *q, const struct agent_list *l)
 		const char *id = ids.v[l->newest ? ids.n - 1 - i : i];
 		int order = after[0] != '\0' ? strcmp(id, after) : l->newest ? -1 : 1;
 
-		if ((l->newest ? order >= 0 : order <= 0) || !l->get(q->g, id, l->arg))
+		if ((l->newest ? order >= 0 : order <= 0) || !l->get(q->g, id, l->arg) ||
+		    !agent_may_see(l->after, item_build_view(&q->g->build)))
 			continue;
 		more = n == limit;
 		if (more)

@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/mem.h"
-#include "data/table.h"
+#include "data/namespace.h"
 #include "format/object.h"
 #include "restore/restore_schema.h"
 
@@ -36,6 +36,7 @@ static const struct kind imports = {
 struct token_match {
 	struct agent *g;
 	const struct kind *kind;
+	struct bytes table;
 	struct bytes asked;        /* the request, with a ClientToken */
 	char id[JOB_STATE_ID_MAX]; /* of an earlier request with the same token */
 	bool same;                 /* it had the same parameters */
@@ -62,7 +63,8 @@ static bool match_token(void *arg, const char *id)
 	if (job_state_get(&t->g->a, t->kind->name, id, &t->g->build) != 0)
 		return true;
 	is = item_build_view(&t->g->build);
-	if (!bytes_eq(object_bytes(is, "ClientToken"), object_bytes(t->asked, "ClientToken")) ||
+	if (!agent_may_see(t->table, is) ||
+	    !bytes_eq(object_bytes(is, "ClientToken"), object_bytes(t->asked, "ClientToken")) ||
 	    object_u64(is, "Started") + TOKEN_MS < clock_wall_us() / 1000)
 		return true;
 	strcpy(t->id, id);
@@ -149,7 +151,7 @@ static void accept_request(const struct agent_caller *q, const struct kind *k, s
 static void handle_create(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked,
                           struct bytes by)
 {
-	struct token_match t = { .g = q->g, .kind = k, .asked = asked };
+	struct token_match t = { .g = q->g, .kind = k, .table = table, .asked = asked };
 	int code = object_bytes(asked, "ClientToken").n > 0 ? job_state_list(&q->g->a, k->name, match_token, &t) : 0;
 
 	if (code != 0)
@@ -169,14 +171,16 @@ static void handle_create(const struct agent_caller *q, const struct kind *k, st
 
 /* --- describing and listing --------------------------------------------------------------------------------------- */
 
-static void handle_get(const struct agent_caller *q, const struct kind *k, struct bytes arn)
+static void handle_get(const struct agent_caller *q, const struct kind *k, struct bytes name)
 {
+	struct bytes arn = namespace_strip(name);
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
 	int code = agent_id_of(arn, k->name, id) != NULL ? job_state_get(&g->a, k->name, id, &g->build)
 	                                                 : DDB_EXIT_NEGATIVE;
 
-	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), k->arn), arn))
+	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), k->arn), arn) &&
+	    agent_may_see(name, item_build_view(&g->build)))
 		agent_answer_built(q);
 	else if (code == 0 || code == DDB_EXIT_NEGATIVE)
 		agent_refuse(q, k->none, k->not_found, arn);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "data/namespace.h"
 #include "env/reply.h"
 #include "events/failures.h"
 #include "global/overrides.h"
@@ -89,17 +90,18 @@ void tables_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct
 	uint32_t limit = m->limit > 0 && m->limit < LIST_MAX ? m->limit : LIST_MAX;
 	size_t n = HASH_COUNT(a->state->tables), i = 0, given = 0;
 	struct aa_table **v = mem_new(n * sizeof *v + 1);
+	struct bytes ns = namespace_of(m->name);
 	struct buf names = { 0 };
 
 	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
-		if (!state_is_hidden(t->t.name))
+		if (!state_is_hidden(t->t.name) && namespace_has(ns, t->t.name))
 			v[i++] = t;
 	n = i;
 	qsort(v, n, sizeof *v, compare_names);
 	for (i = 0; i < n && given < limit; i++) {
 		if (m->name.n > 0 && bytes_cmp(v[i]->t.name, m->name) <= 0)
 			continue;
-		buf_lenbytes(&names, v[i]->t.name);
+		buf_lenbytes(&names, namespace_within(ns, v[i]->t.name));
 		given++;
 	}
 	reply_admin(a, conn, rid, RESULT_OK, NULL, buf_view(&names), i < n);
@@ -128,10 +130,12 @@ void tables_archived_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 void tables_restored_from_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	const struct aa_table *t = a->state->tables;
+	struct bytes ns = namespace_of(m->name);
 	struct value v;
 
-	while (t != NULL && !(t->t.restoring && item_get(t->t.definition, BYTES_LIT("Restore"), &v) &&
+	while (t != NULL && !(t->t.restoring && namespace_has(ns, t->t.name) &&
+	                      item_get(t->t.definition, BYTES_LIT("Restore"), &v) &&
 	                      item_get(v.body, BYTES_LIT("Backup"), &v) && bytes_eq(v.body, m->body)))
 		t = t->hh.next;
-	reply_ok(a, conn, rid, t != NULL ? t->t.name : BYTES_NONE);
+	reply_ok(a, conn, rid, t != NULL ? namespace_within(ns, t->t.name) : BYTES_NONE);
 }

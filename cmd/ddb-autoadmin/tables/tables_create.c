@@ -8,6 +8,7 @@
 #include "catalog/changes.h"
 #include "catalog/lease.h"
 #include "control/await.h"
+#include "data/namespace.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "events/failures.h"
@@ -50,6 +51,10 @@ enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct 
 	if (HASH_COUNT(a->state->tables) - a->state->deleted >= STATE_TABLES_MAX) {
 		buf_str(why, "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
 		return RESULT_LIMIT;
+	}
+	if (namespace_of(attrs_body(asked, "TableName", ITEM_S)).n > 0 && !a->options.cluster->isolated) {
+		buf_str(why, "This cluster does not isolate access keys and regions: the table needs a plain name");
+		return RESULT_INVALID;
 	}
 	r = tables_policy_check(a, asked, why);
 	if (r != RESULT_OK)

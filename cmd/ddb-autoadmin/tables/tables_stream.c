@@ -6,6 +6,7 @@
 #include "base/timestamp.h"
 #include "catalog/catalogue.h"
 #include "data/lineage.h"
+#include "data/namespace.h"
 #include "env/reply.h"
 
 struct stream {
@@ -217,9 +218,10 @@ static int newest_first(const void *a, const void *b)
 	return x->label != y->label ? (x->label < y->label) - (x->label > y->label) : bytes_cmp(x->table, y->table);
 }
 
-/* Those of one table, or of all if name is empty; owned. */
+/* Those of one table, or of all that are in the namespace if nothing follows it in name; owned. */
 static struct found *collect_streams(const struct aa *a, struct bytes name, size_t *n)
 {
+	struct bytes ns = namespace_of(name);
 	uint64_t ms = aa_wall_ms(a);
 	struct found *v = NULL;
 	struct stream s;
@@ -228,10 +230,11 @@ static struct found *collect_streams(const struct aa *a, struct bytes name, size
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
 		struct item_iter it = iterate_streams(t->t.definition);
 		struct bytes its = t->deleted ? state_deleted_name(t->t.definition) : t->t.name;
+		bool wanted = name.n == ns.n ? namespace_has(ns, its) : bytes_eq(its, name);
 
-		while (!state_is_hidden(its) && (name.n == 0 || bytes_eq(its, name)) && next_stream(&it, &s))
+		while (wanted && !state_is_hidden(its) && next_stream(&it, &s))
 			if (readable_until(a, t, &s) > ms)
-				MEM_PUSH(v, *n, (struct found){ s.label, its });
+				MEM_PUSH(v, *n, (struct found){ s.label, namespace_within(ns, its) });
 	}
 	if (*n > 0)
 		qsort(v, *n, sizeof *v, newest_first);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "api/api_answer.h"
+#include "api/api_namespace.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cluster/rpc_admin.h"
@@ -25,19 +26,18 @@ struct admin {
 	void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m);
 	enum result unreachable; /* the result if the peer never gets the request */
 	const char *text;        /* its message; empty: the one from result.def */
-	bool describes;          /* the answer is a table's definition */
+	const char *verb;
 };
 
-static void on_answer(void *arg, enum result result, const struct msg_admin_done *m)
+static void finish(struct admin *x, enum result result, const struct msg_admin_done *m)
 {
-	struct admin *x = arg;
 	struct msg_admin_done none = { .result = (uint16_t)result };
 
 	if (m == NULL && (result == RESULT_UNAVAILABLE || result == RESULT_NOT_READY)) {
 		result = x->unreachable;
 		none = (struct msg_admin_done){ .result = (uint16_t)result, .text = bytes_str(x->text) };
 	}
-	if (result == RESULT_OK && x->describes && gate_use_described(x->q, m->body) != RESULT_OK) {
+	if (result == RESULT_OK && strcmp(x->verb, "describe") == 0 && gate_use_described(x->q, m->body) != RESULT_OK) {
 		none.result = result = RESULT_ACCESS_DENIED;
 		m = NULL;
 	}
@@ -45,10 +45,34 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 	free(x);
 }
 
+static void on_answer(void *arg, enum result result, const struct msg_admin_done *m)
+{
+	struct buf text = { 0 }, body = { 0 };
+	struct msg_admin_done plain;
+	struct admin *x = arg;
+
+	if (m != NULL && x->q->ns.n > 0) {
+		api_namespace_put_text(&text, x->q->ns, m->text);
+		api_namespace_put_answer(&body, x->q->ns, x->verb, m->body);
+		plain = (struct msg_admin_done){ m->result, buf_view(&text), m->more, buf_view(&body) };
+		m = &plain;
+	}
+	finish(x, result, m);
+	buf_fini(&text);
+	buf_fini(&body);
+}
+
 static void send_request(struct rpc_admin_async *request, struct admin x)
 {
-	struct buf by = { 0 };
+	struct buf by = { 0 }, name = { 0 }, body = { 0 };
 
+	if (x.q->ns.n > 0) {
+		buf_bytes(&name, x.q->ns);
+		buf_bytes(&name, request->name);
+		api_namespace_put_request(&body, x.q->ns, request->body);
+		request->name = buf_view(&name);
+		request->body = buf_view(&body);
+	}
 	api_admin_by(x.q, &by);
 	request->by = buf_view(&by);
 	request->loop = x.q->r->loop;
@@ -57,6 +81,8 @@ static void send_request(struct rpc_admin_async *request, struct admin x)
 		request->retry_until_ms = request->deadline_ms;
 	rpc_admin_send(request, on_answer, mem_copy(&x, sizeof x));
 	buf_fini(&by);
+	buf_fini(&name);
+	buf_fini(&body);
 }
 
 /* With --any-key the key is any text, or none. */
@@ -85,7 +111,7 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 		                           .limit = limit,
 		                           .retry_until_ms = q->deadline_ms };
 
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", strcmp(verb, "describe") == 0 });
+	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", verb });
 }
 
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
@@ -100,11 +126,11 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
 	};
 
 	if (q->r->no_archive) { /* one attempt: somebody may have started an agent by hand */
-		send_request(&request, (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE, false });
+		send_request(&request, (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE, verb });
 		return;
 	}
 	request.retry_until_ms = clock_ms() + ARCHIVE_MS;
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, false });
+	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, verb });
 }
 
 uint64_t api_admin_u64(struct bytes item, const char *name)

@@ -1,4 +1,7 @@
-/* api_admin: sends requests to autoadmin and to ddb-archive. */
+/*
+ * api_admin: sends requests to autoadmin and to ddb-archive.  The request's namespace goes in front of `name`, even if
+ * that is an ARN or empty.  Names in bodies are qualified, and those in answers are plain again (api_namespace.h).
+ */
 #ifndef ROUTER_API_API_ADMIN_H
 #define ROUTER_API_API_ADMIN_H
 

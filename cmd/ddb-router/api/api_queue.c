@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "api/api_impl.h"
+#include "api/api_namespace.h"
 #include "base/mem.h"
 #include "gate/gate.h"
 
@@ -39,7 +40,8 @@ void api_queue_close(struct api_queue *w)
 /* The table's id.  A request that names no single known table counts by its operation, so flows are bounded. */
 static uint64_t flow_of(const struct api_req *q)
 {
-	const struct route_table *t = q->m[API_TABLE_NAME].given ? route_cached(q->r, q->m[API_TABLE_NAME].s) : NULL;
+	const struct api_value *name = &q->m[API_TABLE_NAME];
+	const struct route_table *t = name->given ? api_namespace_cached(q, name->s) : NULL;
 
 	return t != NULL ? t->table.id : UINT64_MAX - (uint64_t)(q->op - q->api->ops.op);
 }

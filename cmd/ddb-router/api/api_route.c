@@ -1,6 +1,7 @@
 /* memds sees each request once: as a lookup, or as the refresh of a cached table.  See DESIGN, D9. */
 #include "api/api_answer.h"
 #include "api/api_expr.h"
+#include "api/api_namespace.h"
 #include "api/api_route.h"
 #include "api/api_scalars.h"
 #include "base/clock.h"
@@ -71,14 +72,14 @@ void api_table(struct api_req *q, void (*next)(struct api_req *q))
 			next(q);
 		return;
 	}
-	t = route_cached(q->r, q->table_name);
+	t = api_namespace_cached(q, q->table_name);
 	if (t != NULL && route_serves(t)) {
 		q->refresh_due = true;
 		use_table(q, t);
 		return;
 	}
 	if (api_compile(q, NULL))
-		route_fetch(q->r, q->table_name, BYTES_NONE, on_table_fetched, q);
+		api_namespace_fetch(q, q->table_name, BYTES_NONE, on_table_fetched, q);
 }
 
 void api_reroute(struct api_req *q)
@@ -93,7 +94,7 @@ void api_reroute(struct api_req *q)
 	}
 	route_release(q->table);
 	q->table = NULL;
-	route_fetch(q->r, q->table_name, BYTES_NONE, on_table_fetched, q);
+	api_namespace_fetch(q, q->table_name, BYTES_NONE, on_table_fetched, q);
 }
 
 void api_refresh_route(struct api_req *q, struct bytes key)

@@ -49,6 +49,8 @@ struct session_origin callers_origin(const struct callers *c, const struct calle
 		origin = who->session->origin;
 	else if (find_long_term(c, who->key_id, wall_ms, &key, &user) == CALLERS_FOUND)
 		origin = (struct session_origin){ .key_id = key->id, .check = check_of(key) };
+	else if (c->r->sharing == ROUTER_ISOLATED && who->key_id.n <= CRED_ID_BYTES_MAX)
+		origin.key_id = who->key_id; /* for the session's namespace */
 	origin.unchecked |= c->r->origin_check.any_key;
 	return origin;
 }
@@ -61,7 +63,7 @@ static enum callers_found check_origin(const struct callers *c, const struct ses
 
 	if (origin->unchecked && !c->r->origin_check.any_key)
 		return CALLERS_INVALID;
-	if (origin->unchecked && origin->key_id.n == 0)
+	if (origin->unchecked && origin->check == 0)
 		return CALLERS_FOUND;
 	found = find_long_term(c, origin->key_id, wall_ms, &key, &user);
 	if (found == CALLERS_BROKEN)

@@ -21,8 +21,8 @@
 
 /* The long-term key that has assumed the role, or the first role of a chain.  The session ends with that key. */
 struct session_origin {
-	struct bytes key_id; /* empty: one that only --any-key accepts */
-	uint64_t check;      /* tells its secret from that of a later key with the same id */
+	struct bytes key_id; /* of one that only --any-key accepts: empty, unless the router isolates */
+	uint64_t check;      /* tells its secret from that of a later key with the same id; 0 for such a key */
 	bool unchecked;      /* a router with --any-key has taken the caller's word for it */
 };
 

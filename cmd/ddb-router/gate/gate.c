@@ -10,6 +10,7 @@
 #include "api/api_audit.h"
 #include "api/api_expr.h"
 #include "api/api_impl.h"
+#include "api/api_namespace.h"
 #include "base/mem.h"
 #include "gate/gate_values.h"
 
@@ -271,14 +272,14 @@ void gate_judge_cached(struct api_req *q)
 	g->pending = 1; /* the loop, because answers may come while it runs */
 	for (size_t i = 0; i < g->ntables; i++) {
 		struct table_asked *asked = &g->table[i];
-		struct route_table *t = route_cached(q->r, text_of(g, asked->name));
+		struct route_table *t = api_namespace_cached(q, text_of(g, asked->name));
 
 		if (t != NULL) {
 			asked->found = route_hold(t);
 			asked->refresh_due = true;
 		} else {
 			g->pending++;
-			route_fetch(q->r, text_of(g, asked->name), BYTES_NONE, on_table_fetched, asked);
+			api_namespace_fetch(q, text_of(g, asked->name), BYTES_NONE, on_table_fetched, asked);
 		}
 	}
 	count_down(q);
@@ -335,7 +336,7 @@ enum result gate_use(struct api_req *q, struct route_table *t)
 
 	if (!q->gated)
 		return RESULT_OK;
-	i = g->ntables > 0 && g->table->found == t ? 0 : find_table(g, t->table.name);
+	i = g->ntables > 0 && g->table->found == t ? 0 : find_table(g, namespace_strip(t->table.name));
 	if (i == g->ntables || g->refusal.n > 0) /* the first would be a bug in op->needs */
 		return RESULT_ACCESS_DENIED;
 	judged = g->table[i].found;

@@ -6,6 +6,7 @@
 
 #include "api/api_answer.h"
 #include "api/api_arn.h"
+#include "api/api_namespace.h"
 #include "base/clock.h"
 #include "op/stream/op_stream.h"
 
@@ -67,7 +68,7 @@ void needs_stream(struct api_req *q)
 		return;
 	}
 	needs_on_stream(q, arn.table, arn.label_ms);
-	t = route_cached(q->r, arn.table);
+	t = api_namespace_cached(q, arn.table);
 	if (t != NULL && op_stream_find(t->table.definition, arn.label_ms, clock_wall_us() / 1000, &s))
 		gate_judge_with(q, t);
 	else

@@ -11,6 +11,7 @@
 #include "cluster/rpc_admin.h"
 #include "data/core/data.h"
 #include "data/key.h"
+#include "data/namespace.h"
 #include "ops/commands.h"
 
 struct job {
@@ -157,7 +158,7 @@ int split_run(int argc, char **argv)
 	while (j.token == 0)
 		if (getrandom(&j.token, sizeof j.token, 0) != sizeof j.token)
 			abort();
-	if (!table_name_ok(bytes_str(j.table)))
+	if (!namespace_name_ok(bytes_str(j.table)))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", j.table);
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {

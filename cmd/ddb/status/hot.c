@@ -14,6 +14,7 @@
 #include "cluster/home_region.h"
 #include "cluster/locate.h"
 #include "cluster/rpc_fanout.h"
+#include "data/namespace.h"
 #include "json/json.h"
 #include "json/pjson.h"
 #include "proto/hot.h"
@@ -221,7 +222,7 @@ int hot_run(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code;
 
-	if (!table_name_ok(bytes_str(argv[i])))
+	if (!namespace_name_ok(bytes_str(argv[i])))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {

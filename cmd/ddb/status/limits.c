@@ -12,6 +12,7 @@
 #include "cluster/locate.h"
 #include "cluster/rpc_admin.h"
 #include "data/index.h"
+#include "data/namespace.h"
 #include "data/token_bucket.h"
 #include "status/commands.h"
 
@@ -187,7 +188,7 @@ int limits_run(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code;
 
-	if (i < argc && !table_name_ok(bytes_str(argv[i])))
+	if (i < argc && !namespace_name_ok(bytes_str(argv[i])))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cluster/locate.h"
+#include "data/namespace.h"
 #include "status/events.h"
 #include "status/top.h"
 
@@ -381,7 +382,7 @@ void top_scrape(struct top_scraper *l, unsigned wait_ms, struct top *out)
 	ask_processes(&k, wait_ms);
 	counts_to_rates(&k);
 	for (size_t i = 0, asked = 0; i < out->tables && asked < TOP_HOT_TABLES; i++)
-		if (table_name_ok(bytes_str(out->table[i].name))) { /* skip "(others)" */
+		if (namespace_name_ok(bytes_str(out->table[i].name))) { /* skip "(others)" */
 			ask_parts(&k, &out->table[i], wait_ms);
 			asked++;
 		}

@@ -146,6 +146,8 @@ static void describe_service(const struct up *u, const char *home, const struct 
 	buf_fmt(out, ", ready in %.1f s.\n", (double)(uv_hrtime() / 1000000 - u->born_ms) / 1000);
 	if (u->in_memory)
 		buf_str(out, "  data     in memory: nothing is synced, and all tables are lost at the end\n");
+	if (u->cluster.isolated && !u->shared_db)
+		buf_str(out, "  tables   each access key and region has its own\n");
 	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");
 	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
 	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
@@ -272,6 +274,8 @@ static void add_router(struct up *u, unsigned number)
 		up_child_text(c, "--tls-password", u->tls.password);
 	}
 	up_child_time(c, "--ttl-change", u->ttl_change_ms);
+	if (u->cluster.isolated && u->shared_db)
+		up_child_arg(c, "--shared-db");
 	if (u->audit_all)
 		up_child_arg(c, "--audit-all");
 	up_child_time(c, "--drain-wait", u->drain_wait_ms);
@@ -527,6 +531,8 @@ static void choose_regions(const struct opt_usage *usage, struct up *u, const ch
 
 	if (region != NULL && list != NULL)
 		opt_fail(usage, "--regions names all regions; it cannot be combined with --region");
+	if (list != NULL && u->isolate)
+		opt_fail(usage, "--regions is for global tables; it cannot be combined with --isolate");
 	if (list != NULL && !up_regions_parse(u, list, &why))
 		opt_fail(usage, "%.*s", BYTES_ARG(why));
 	u->region_given = region != NULL;
@@ -543,6 +549,8 @@ static void check_options(const struct opt_usage *usage, const struct up *u, con
 		opt_fail(usage, "--in-memory has one replica; for three in a temporary home, use --ephemeral");
 	if (u->in_memory && u->new_cluster)
 		opt_fail(usage, "--in-memory runs on one host; it cannot be combined with --new-cluster");
+	if (u->isolate && u->new_cluster)
+		opt_fail(usage, "--isolate runs on one host; it cannot be combined with --new-cluster");
 	if (u->throttle && (u->no_throttle || u->guard.any_key))
 		opt_fail(usage, "--throttle cannot be combined with --no-throttle or --any-key");
 }
@@ -550,8 +558,8 @@ static void check_options(const struct opt_usage *usage, const struct up *u, con
 /* Copy the rows of `all` that suit one host of several, hidden from --help, and end them as a table. */
 static void keep_for_host(const struct opt *all, struct opt *kept)
 {
-	static const char *const others[] = { "ephemeral", "in-memory",    "replicas",    "nodes",   "routers",
-		                              "regions",   "region-delay", "new-cluster", "throttle" };
+	static const char *const others[] = { "ephemeral", "in-memory",    "replicas",    "nodes",    "routers",
+		                              "regions",   "region-delay", "new-cluster", "throttle", "isolate" };
 
 	for (; all->type != OPT_TYPE_END; all++) {
 		size_t i = 0;
@@ -605,6 +613,9 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served (first start only)",
 		         &u->new_cluster),
 		ORIGIN_CHECK_OPTS(u->guard),
+		OPT_FLAG(0, "isolate",
+		         "for tests: --any-key, and each key and region has its own tables (first start only)",
+		         &u->isolate),
 		OPT_FLAG(0, "no-throttle", "do not enforce provisioned capacity; --any-key implies this",
 		         &u->no_throttle),
 		OPT_FLAG(0, "throttle", "enforce provisioned capacity from now on, in a home of an earlier version",
@@ -660,6 +671,7 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 	if (routers > 0)
 		u->routers = routers;
 	u->suggests = routers == 0 && !u->in_memory && !u->ephemeral;
+	u->guard.any_key |= u->isolate;
 	check_options(&usage, u, *home);
 	if (!up_listen_choose(u, listen, port, &why) || !up_listen_check_tls(u, &why))
 		opt_fail(&usage, "%.*s", BYTES_ARG(why));

@@ -66,6 +66,8 @@ struct up {
 	char *bin;  /* directory of the programs */
 	bool detach, ephemeral, first_life;
 	bool in_memory;           /* implies ephemeral, one_partition, and one replica */
+	bool isolate;             /* a new home gives each access key and region tables of their own */
+	bool shared_db;           /* in such a home, all get the same tables during this run */
 	uint64_t replicas;        /* 0: as the home has them, or 3 */
 	uint64_t nodes;           /* in each zone; 0: as the home has them, or 1 */
 	uint64_t routers;         /* on this host */

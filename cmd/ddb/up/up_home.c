@@ -68,6 +68,9 @@ int up_home_identify(struct up *u)
 		u->cluster.account = mem_str(u->account);
 		u->cluster.level = FORMAT_LEVEL_ACCESS;
 	}
+	u->cluster.isolated = u->isolate;
+	if (u->isolate)
+		u->cluster.level = FORMAT_LEVEL_NAMESPACES;
 	return 0;
 }
 
@@ -239,6 +242,31 @@ static int add_gac(struct up *u)
 	return code;
 }
 
+/* `ddb local` isolates unless it is told not to, so it has to take any home. */
+static int check_isolation(const struct up *u)
+{
+	if (u->cluster.isolated && !u->guard.any_key) {
+		log_err("%s is for tests: each access key and region has its own tables there, which is fixed at the "
+		        "first start; start it with --isolate",
+		        u->home);
+		return DDB_EXIT_USAGE;
+	}
+	if (u->isolate && !u->cluster.isolated && !u->guard.like_local) {
+		log_err("--isolate: in %s all keys and regions share the tables, which is fixed at the first start; "
+		        "choose another home with --home, or use --in-memory",
+		        u->home);
+		return DDB_EXIT_USAGE;
+	}
+	if (u->isolate && !u->cluster.isolated)
+		log_warn(
+			"%s was made with -sharedDb or by an earlier version, so all keys and regions share its tables",
+			u->home);
+	if (u->cluster.isolated && u->shared_db)
+		log_warn("-sharedDb: the tables that were made in %s without this option are kept, but not served now",
+		         u->home);
+	return 0;
+}
+
 /* Earlier versions ignored the option, so it is no error. */
 static void warn_of_region(const struct up *u)
 {
@@ -294,6 +322,8 @@ int up_home_prepare(struct up *u)
 	}
 	if (code == 0)
 		code = check_nodes(u);
+	if (code == 0)
+		code = check_isolation(u);
 	if (code == 0 && !is_new)
 		code = check_credentials(u, u->credentials);
 	if (code == 0)

@@ -152,7 +152,7 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 	buf_fmt(out, "Port:\t%d\n", u->at.port);
 	buf_fmt(out, "InMemory:\t%s\n", l->in_memory ? "true" : "false");
 	buf_fmt(out, "DbPath:\t%s\n", l->db_path != NULL ? l->db_path : "null");
-	buf_str(out, "SharedDb:\ttrue\n");
+	buf_fmt(out, "SharedDb:\t%s\n", u->shared_db || !u->cluster.isolated ? "true" : "false");
 	buf_fmt(out, "CorsParams:\t%s\n\n", l->cors != NULL ? l->cors : "null");
 }
 
@@ -165,6 +165,7 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 
 	u->guard.any_key = u->guard.like_local = true;
 	u->in_memory = l->in_memory;
+	u->isolate = !u->shared_db;
 	u->greet = greet;
 	u->greet_arg = l;
 	u->replicas = 1;
@@ -197,7 +198,7 @@ int up_local_run(int argc, char **argv)
 		OPT_FLAG(0, "inMemory", "sync nothing, and keep no data after the end", &l.in_memory),
 		OPT_STR(0, "cors", "LIST",
 		        "let web pages of these origins send requests, in addition to those of this machine", &l.cors),
-		OPT_FLAG(0, "sharedDb", "no effect: all keys and regions always share the tables", &l.unused),
+		OPT_FLAG(0, "sharedDb", "let all access keys and regions share the tables", &u.shared_db),
 		OPT_FLAG(0, "delayTransientStatuses", "no effect: an index is CREATING as long as that takes",
 		         &l.unused),
 		OPT_FLAG(0, "disableTelemetry", "no effect: ddb sends no telemetry", &l.unused),

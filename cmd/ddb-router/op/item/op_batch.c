@@ -1,5 +1,6 @@
 #include "api/api_answer.h"
 #include "api/api_key.h"
+#include "api/api_namespace.h"
 #include "op/item/op_batch.h"
 #include "route/call.h"
 
@@ -275,13 +276,11 @@ static void on_table_fetched(void *arg, enum result result, struct route_table *
 
 void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
 {
-	struct router *r = b->q->r;
-
 	b->then = next;
 	begin_phase(b, on_tables_found);
 	for (size_t i = 0; i < b->ntables; i++) {
 		struct op_batch_table *t = &b->table[i];
-		struct route_table *cached = route_cached(r, t->name);
+		struct route_table *cached = api_namespace_cached(b->q, t->name);
 
 		if (cached != NULL && route_serves(cached)) {
 			t->table = route_hold(cached);
@@ -291,7 +290,7 @@ void op_batch_route(struct op_batch *b, void (*next)(struct op_batch *b))
 			continue;
 		}
 		b->pending++;
-		route_fetch(r, t->name, BYTES_NONE, on_table_fetched, t);
+		api_namespace_fetch(b->q, t->name, BYTES_NONE, on_table_fetched, t);
 	}
 	count_down(b);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/api_arn.h"
+#include "api/api_namespace.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "expr/expr_code.h"
@@ -527,7 +528,7 @@ static void refetch_table(struct op_partiql_run *r)
 	op_partiql_parse(&r->s, r->given, &err); /* cannot fail: it was parsed before */
 	buf_fini(&err);
 	r->table_name = api_table_name(r->s.table);
-	route_fetch(r->q->r, r->table_name, BYTES_NONE, on_table_fetched, r);
+	api_namespace_fetch(r->q, r->table_name, BYTES_NONE, on_table_fetched, r);
 }
 
 static void prepare(struct op_partiql_run *r)
@@ -549,11 +550,11 @@ static void prepare(struct op_partiql_run *r)
 		return;
 	}
 	r->table_name = api_table_name(r->s.table);
-	t = table_name_like(r->table_name) ? route_cached(r->q->r, r->table_name) : NULL;
+	t = table_name_like(r->table_name) ? api_namespace_cached(r->q, r->table_name) : NULL;
 	if (t == NULL && !table_name_like(r->table_name)) {
 		end_statement(r, RESULT_NO_TABLE, BYTES_NONE);
 	} else if (t == NULL || !route_serves(t)) {
-		route_fetch(r->q->r, r->table_name, BYTES_NONE, on_table_fetched, r);
+		api_namespace_fetch(r->q, r->table_name, BYTES_NONE, on_table_fetched, r);
 	} else {
 		r->refresh_due = true;
 		use_table(r, t);

@@ -19,6 +19,7 @@
 
 #include "api/api_answer.h"
 #include "api/api_arn.h"
+#include "api/api_namespace.h"
 #include "api/api_route.h"
 #include "base/clock.h"
 #include "base/mem.h"
@@ -377,7 +378,7 @@ static void fetch_table(void *request)
 	struct reading *x = q->own;
 
 	x->deleted = false;
-	route_fetch(q->r, x->arn.table, buf_view(&q->key), on_table_fetched, q);
+	api_namespace_fetch(q, x->arn.table, buf_view(&q->key), on_table_fetched, q);
 }
 
 static enum result check_iterator(const struct api_req *q, struct reading *x)
@@ -413,7 +414,7 @@ void op_stream_records(struct api_req *q)
 	op_stream_ask_init(&x->ask, q, x->i.group, x->arn.label_ms);
 	buf_clear(&q->key);
 	buf_put(&q->key, x->i.key, x->i.key_n);
-	t = route_cached(q->r, x->arn.table);
+	t = api_namespace_cached(q, x->arn.table);
 	if (t != NULL && has_stream(x, t) && has_shard(q, t)) {
 		q->refresh_due = true;
 		use_table(q, t);

@@ -69,7 +69,9 @@ static void on_table_fetched(void *arg, enum result result, const struct route_w
 
 void op_stream_table(struct api_req *q, const struct op_stream_arn *arn, op_stream_found *done)
 {
+	struct namespace_name room;
+
 	q->own = mem_copy(&(struct finding){ .arn = *arn, .done = done }, sizeof(struct finding));
 	q->own_free = free;
-	route_whole(q->r, arn->table, q->deadline_ms, on_table_fetched, q);
+	route_whole(q->r, namespace_qualify(&room, q->ns, arn->table), q->deadline_ms, on_table_fetched, q);
 }

@@ -278,6 +278,10 @@ void op_replica_update(struct api_req *q)
 	op_replica_spec_check(q, &op_table_spec_of(q)->replicas, &q->failed);
 	if (q->failed.n > 0)
 		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
+	else if (q->ns.n > 0)
+		api_refuse(q, RESULT_INVALID,
+		           "This server gives each access key and region tables of their own, so a table cannot have "
+		           "replicas. For global tables use `ddb up --any-key --regions A,B`");
 	else
 		op_replica_ask_here(q, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE }, on_described);
 }

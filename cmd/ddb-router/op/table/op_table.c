@@ -8,6 +8,7 @@
 #include "api/api_admin.h"
 #include "api/api_answer.h"
 #include "api/api_arn.h"
+#include "api/api_namespace.h"
 #include "api/api_validate.h"
 #include "base/clock.h"
 #include "base/mem.h"
@@ -119,7 +120,7 @@ static void on_table_described(struct api_req *q, enum result result, const stru
 		return;
 	}
 	keep_definition(q, m->body);
-	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, on_table_fetched, q);
+	api_namespace_fetch(q, q->m[API_TABLE_NAME].s, BYTES_NONE, on_table_fetched, q);
 }
 
 void op_table_describe(struct api_req *q)

@@ -4,6 +4,7 @@
  */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
+#include "api/api_namespace.h"
 #include "base/clock.h"
 #include "data/table_policy.h"
 #include "op/table/op_index.h"
@@ -148,7 +149,7 @@ static void on_created(struct api_req *q, enum result result, const struct msg_a
 
 	if (!op_table_definition_ok(q, result, m))
 		return;
-	route_fetch(q->r, q->m[API_TABLE_NAME].s, BYTES_NONE, NULL, NULL); /* for the client's next request */
+	api_namespace_fetch(q, q->m[API_TABLE_NAME].s, BYTES_NONE, NULL, NULL); /* for the client's next request */
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
 	op_table_write(w, m->body, (struct op_table_view){ .scope = api_arn_own(q) });

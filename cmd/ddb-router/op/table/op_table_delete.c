@@ -43,11 +43,12 @@ static void free_deletion(void *own)
 
 static void on_deleted(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
+	struct namespace_name room;
 	struct json_write *w;
 
 	if (!op_table_definition_ok(q, result, m))
 		return;
-	route_forget(q->r, q->m[API_TABLE_NAME].s);
+	route_forget(q->r, namespace_qualify(&room, q->ns, q->m[API_TABLE_NAME].s));
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
 	op_table_write_deleted(w, m->body, api_arn_own(q));

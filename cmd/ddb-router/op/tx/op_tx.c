@@ -1,5 +1,6 @@
 #include "api/api_answer.h"
 #include "api/api_key.h"
+#include "api/api_namespace.h"
 #include "api/api_scalars.h"
 #include "op/tx/op_tx.h"
 #include "route/call.h"
@@ -528,8 +529,8 @@ static void locate_partitions(struct op_tx *tx)
 		if (tx->rounds == LOCATE_MAX)
 			continue;
 		tx->pending++;
-		route_fetch_by(tx->r, i->table->name, op_tx_key(tx, i), tx->deadline_ms, on_partition_fetched,
-		               i->table);
+		route_fetch_by(tx->r, i->table->route->table.name, op_tx_key(tx, i), tx->deadline_ms,
+		               on_partition_fetched, i->table);
 	}
 	if (!missing)
 		tx->next = group_by_partition;
@@ -599,7 +600,7 @@ static void find_tables(struct op_tx *tx)
 	begin_phase(tx, on_tables_found);
 	for (size_t i = 0; i < tx->ntables; i++) {
 		struct op_tx_table *t = &tx->table[i];
-		struct route_table *cached = route_cached(tx->r, t->name);
+		struct route_table *cached = api_namespace_cached(tx->q, t->name);
 
 		if (cached != NULL && route_serves(cached)) {
 			t->route = route_hold(cached);
@@ -609,7 +610,7 @@ static void find_tables(struct op_tx *tx)
 			continue;
 		}
 		tx->pending++;
-		route_fetch(tx->r, t->name, BYTES_NONE, on_table_fetched, t);
+		api_namespace_fetch(tx->q, t->name, BYTES_NONE, on_table_fetched, t);
 	}
 	count_down(tx);
 }

@@ -267,6 +267,7 @@ static void start_tx(struct op_tx *tx)
 	buf_clear(&tx->ledger.pk);
 	tx->ledger.has_token = token->given;
 	if (token->given) {
+		buf_bytes(&tx->ledger.pk, tx->q->ns);
 		buf_bytes(&tx->ledger.pk, token->s);
 		hash_request(tx);
 	} else {

@@ -127,6 +127,8 @@ TEST(says_which_line_is_wrong)
 		{ "format 1\nformat 1\n", "line 2: a second format" },
 		{ "format 01\n", "line 1: format takes one number" },
 		{ "format 1\ncluster 0001\n", "line 2: cluster takes 32 hexadecimal digits" },
+		{ "format 7\nisolate\n", "line 2: the line isolate needs format 8" },
+		{ "format 8\nisolate no\n", "line 2: isolate takes no further words" },
 		{ "format 1\nregion a b\n", "line 2: region takes one name" },
 		{ "format 1\n\nwhat 1\n", "line 3: a line begins with format, cluster, region, account, isolate, host, node, memds, autoadmin, router, gac, archive or peer, and then a blank" },
 		{ "format 1\r\n\r\nregion a\xc2\xa0\r\n", "line 3: region takes one name; column 9 has the byte 0xc2, which is not printable ASCII" },

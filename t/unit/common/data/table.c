@@ -6,6 +6,7 @@
 #include "check.h"
 #include "golden.h"
 #include "base/mem.h"
+#include "data/namespace.h"
 
 static struct table sample(void)
 {
@@ -282,7 +283,31 @@ TEST(names_are_as_the_api_wants_them)
 	CHECK_STR(table_status_name(TABLE_DELETING), "DELETING");
 }
 
+TEST(qualified_names_keep_their_form_and_stay_out_of_arns)
+{
+	static const char *const owners[][2] = {
+		{ "AKID.x-_1", "us-east-1" }, { "", "local" }, { "a@b", "c" }, { "a", "b@c" }, { "a:b", "c" }, { "a_b", "c" },
+		{ "0123456789012345678901234567890123", "0123456789012345678901234567890123" },
+	};
+	struct buf text = { 0 };
+
+	for (size_t i = 0; i < ARRAY_LEN(owners); i++) {
+		struct namespace_text ns;
+		struct namespace_name room;
+		struct bytes name = namespace_qualify(&room, namespace_make(&ns, bytes_str(owners[i][0]), bytes_str(owners[i][1])), BYTES_LIT("orders"));
+
+		CHECK(namespace_name_ok(name) && !table_name_ok(name));
+		buf_fmt(&text, "%.*s ", BYTES_ARG(name));
+		table_arn(&text, "r", "1", name);
+		buf_str(&text, "\n");
+	}
+	CHECK(golden_same("t/golden/namespace-v8.txt", &text));
+	CHECK(namespace_of(BYTES_LIT("arn:aws:dynamodb:a@b:1:table/orders")).n == 0);
+	buf_fini(&text);
+}
+
 CHECK_MAIN(X(comes_back_as_it_was)
+X(qualified_names_keep_their_form_and_stay_out_of_arns)
 X(matches_the_golden_file)
 X(passes_through_what_it_does_not_know)
 X(knows_the_attribute_of_the_time_to_live)
