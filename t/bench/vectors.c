@@ -25,7 +25,7 @@ static double cpu_seconds(void)
 	return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
-/* It touches every cache line, and prefetches as the kernels do. */
+/* It touches every cache line, and prefetches as far ahead as the kernels. */
 static double read_only(const double *query, const float *v, size_t n)
 {
 	const uint64_t *words = (const uint64_t *)v;
@@ -33,7 +33,7 @@ static double read_only(const double *query, const float *v, size_t n)
 
 	(void)query;
 	for (size_t i = 0; i < n / 2; i += 8) {
-		__builtin_prefetch((const void *)((uintptr_t)(words + i) + 2048));
+		__builtin_prefetch((const void *)((uintptr_t)(words + i) + 8192), 0, 2);
 		sum += words[i];
 	}
 	return (double)sum;

@@ -8,12 +8,14 @@
 #include <string.h>
 
 #define LANES VECTOR_KERNEL_LANES
-#define AHEAD_BYTES 2048u
+#define FAR_BYTES 8192u  /* ahead: from memory into the second-level cache, */
+#define NEAR_BYTES 1024u /* and from there into the first */
 
 /* The next vector follows in memory, and the processor's own prefetching stops at the end of each 4 KB. */
 static inline void prefetch(const float *v)
 {
-	__builtin_prefetch((const void *)((uintptr_t)v + AHEAD_BYTES));
+	__builtin_prefetch((const void *)((uintptr_t)v + FAR_BYTES), 0, 2);
+	__builtin_prefetch((const void *)((uintptr_t)v + NEAR_BYTES));
 }
 
 static inline double total(const double *lane)
