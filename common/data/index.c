@@ -115,7 +115,7 @@ static bool read_search_schema(struct index *x, struct bytes map, struct bytes d
 	return true;
 }
 
-static bool read_vector(struct index *x, const struct key_schema *base, struct bytes map, struct bytes definitions)
+bool index_read_vector(struct index *x, const struct key_schema *base, struct bytes map, struct bytes definitions)
 {
 	struct bytes distance;
 	uint64_t dimensions;
@@ -179,7 +179,7 @@ static bool read_index(struct index *x, enum kind kind, const struct key_schema 
 	    !attr_u64(map, "Id", x->local ? LOCAL_ID_MAX : UINT32_MAX, &id) || id == 0)
 		return false;
 	x->id = (uint32_t)id;
-	return (kind == VECTOR ? read_vector : read_key)(x, base, map, definitions) &&
+	return (kind == VECTOR ? index_read_vector : read_key)(x, base, map, definitions) &&
 	       read_projection(x, map, included) && (x->local || read_global(x, map));
 }
 

@@ -47,6 +47,9 @@
 #define INDEX_FILTERS_MAX 18                   /* INLINE_FILTER attributes of a vector index */
 #define INDEX_VECTOR_BYTES_MIN 1024            /* that a search of a vector index, or a write to it, consumes */
 
+/* What a vector index has in place of KeySchema, for lists of names. */
+#define INDEX_VECTOR_MEMBERS "VectorAttribute", "Dimensions", "DistanceFunction", "SearchSchema"
+
 /*
  * The start of the message of index_check and its variants when an attribute's type differs from that of an index key.
  */
@@ -96,6 +99,11 @@ void index_set_fini(struct index_set *s);
 const struct index *index_set_find(const struct index_set *s, struct bytes name); /* NULL: none */
 const struct index *index_set_of(const struct index_set *s, uint32_t id);         /* NULL: none */
 const char *index_status_name(enum index_status s);                               /* "ACTIVE" */
+/*
+ * Read the INDEX_VECTOR_MEMBERS of a map into x, which is zeroed, for a table with the key base.
+ *   definitions  the body of AttributeDefinitions
+ */
+bool index_read_vector(struct index *x, const struct key_schema *base, struct bytes map, struct bytes definitions);
 
 /*
  * May this item be stored in a table with these indexes?  If an attribute that is a key of an index has a wrong type,

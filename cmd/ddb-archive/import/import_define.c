@@ -11,7 +11,7 @@ static bool is_kept(struct bytes name)
 {
 	static const char *const kept[] = { "AttributeDefinitions",  "GlobalSecondaryIndexes", "KeySchema",
 		                            "LocalSecondaryIndexes", "OnDemandThroughput",     "TableClass",
-		                            "WarmThroughput" };
+		                            "VectorIndexes",         "WarmThroughput" };
 
 	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
 		if (bytes_is(name, kept[i]))
@@ -96,8 +96,8 @@ bool import_define(struct item_build *b, struct bytes json, struct buf *why)
 	if (fine) {
 		build(&full, asked, true);
 		fine = has_objects(asked, "GlobalSecondaryIndexes") && has_objects(asked, "LocalSecondaryIndexes") &&
-		       table_name_ok(object_bytes(asked, "TableName")) && item_build_ok(&full) &&
-		       table_init(&t, item_build_view(&full));
+		       has_objects(asked, "VectorIndexes") && table_name_ok(object_bytes(asked, "TableName")) &&
+		       item_build_ok(&full) && table_init(&t, item_build_view(&full));
 		if (!fine)
 			buf_str(why, "TableName, KeySchema and AttributeDefinitions are needed, as `aws dynamodb "
 			             "create-table` takes them");

@@ -1,6 +1,7 @@
 #include "restore/restore_schema.h"
 
 #include "data/table.h"
+#include "data/index.h"
 #include "data/table_policy.h"
 #include "data/warm.h"
 #include "format/object.h"
@@ -23,8 +24,8 @@ static bool is_deleting(struct bytes index)
 static void put_indexes(struct item_build *b, struct bytes list, bool global, bool whole)
 {
 	static const char *const kept[] = {
-		"IndexName",          "KeySchema",      "Projection", "ProvisionedThroughput",
-		"OnDemandThroughput", "WarmThroughput", NULL,
+		"IndexName",          "KeySchema",      "Projection",         "ProvisionedThroughput",
+		"OnDemandThroughput", "WarmThroughput", INDEX_VECTOR_MEMBERS, NULL,
 	};
 	struct item_iter it = item_iter(list);
 	struct value index;
@@ -69,7 +70,7 @@ void restore_schema_copy(struct item_build *b, struct bytes definition, struct b
 	item_build_item(b);
 	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, name);
 	while (item_next_pair(&it, &attribute, &v)) {
-		bool global = bytes_is(attribute, "GlobalSecondaryIndexes");
+		bool global = bytes_is(attribute, "GlobalSecondaryIndexes") || bytes_is(attribute, "VectorIndexes");
 
 		if (is_one_of(attribute, never) || (!whole && is_one_of(attribute, settings)))
 			continue;

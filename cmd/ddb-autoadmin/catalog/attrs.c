@@ -33,6 +33,15 @@ bool attrs_is(struct bytes item, const char *name, uint8_t tag)
 	return v.tag == tag;
 }
 
+bool attrs_same(struct bytes a, struct bytes b, const char *name)
+{
+	struct value x, y;
+
+	item_get(a, bytes_str(name), &x);
+	item_get(b, bytes_str(name), &y);
+	return bytes_eq(x.raw, y.raw);
+}
+
 bool attrs_is_among(struct bytes name, const char *const *names, size_t n)
 {
 	for (size_t i = 0; i < n; i++)

@@ -9,7 +9,8 @@
 struct bytes attrs_body(struct bytes item, const char *name, uint8_t tag);
 uint64_t attrs_number(struct bytes item, const char *name);
 bool attrs_has(struct bytes item, const char *name);
-bool attrs_is(struct bytes item, const char *name, uint8_t tag); /* ITEM_TRUE: is it true? */
+bool attrs_is(struct bytes item, const char *name, uint8_t tag);   /* ITEM_TRUE: is it true? */
+bool attrs_same(struct bytes a, struct bytes b, const char *name); /* have two items the same value, or both none? */
 bool attrs_is_among(struct bytes name, const char *const *names, size_t n);
 
 void attrs_put_s(struct item_build *b, const char *name, struct bytes s);

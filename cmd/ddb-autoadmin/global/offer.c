@@ -25,7 +25,7 @@ static bool has_valid_indexes(struct bytes definition)
 		return false;
 	index_set_fini(&set);
 	return has_valid_list(definition, "LocalSecondaryIndexes") &&
-	       has_valid_list(definition, "GlobalSecondaryIndexes");
+	       has_valid_list(definition, "GlobalSecondaryIndexes") && has_valid_list(definition, "VectorIndexes");
 }
 
 static bool read_view(struct offer *o)

@@ -54,7 +54,8 @@ void overrides_enter(struct shared *shared, struct bytes action, struct bytes re
 	struct buf arn = { 0 };
 
 	for (const struct settings_part *p = otherwise->part; p < otherwise->part + otherwise->n; p++)
-		override_reads(&o, part_of(action, p->index), p, table[SHARED_ON_DEMAND].number);
+		if (p->shape.dimensions == 0)
+			override_reads(&o, part_of(action, p->index), p, table[SHARED_ON_DEMAND].number);
 	override(&o, SHARED_CLASS, BYTES_NONE,
 	         class.n > 0 ? (struct shared_value){ .text = class } : table[SHARED_CLASS]);
 	if (key.n > 0)
@@ -97,6 +98,8 @@ static struct bytes class_of(const struct settings *s)
 /* Both have the same indexes, in the same order. */
 static void describe_settings(struct item_build *b, const struct settings *theirs, const struct settings *ours)
 {
+	bool any = false; /* global index */
+
 	describe_reads(b, &theirs->part[0], &ours->part[0]);
 	if (settings_has_own_key(theirs))
 		attrs_put_s(b, "KMSMasterKeyId", theirs->part[0].value[SHARED_KEY].text);
@@ -105,10 +108,14 @@ static void describe_settings(struct item_build *b, const struct settings *their
 		attrs_put_s(b, "TableClass", class_of(theirs));
 		item_build_close(b);
 	}
-	if (theirs->n == 1)
+	for (size_t i = 1; i < theirs->n; i++)
+		any |= theirs->part[i].shape.dimensions == 0;
+	if (!any)
 		return;
 	attrs_open(b, "GlobalSecondaryIndexes", ITEM_L);
 	for (size_t i = 1; i < theirs->n; i++) {
+		if (theirs->part[i].shape.dimensions > 0)
+			continue;
 		item_build_open(b, ITEM_M);
 		attrs_put_s(b, "IndexName", theirs->part[i].index);
 		describe_reads(b, &theirs->part[i], &ours->part[i]);

@@ -108,9 +108,20 @@ static void read_capacity(struct shared_value *v, struct bytes map, bool on_dema
 	apply_billing(v, on_demand);
 }
 
+struct settings_entries settings_entries(struct bytes definition)
+{
+	return (struct settings_entries){ item_iter(attrs_body(definition, "GlobalSecondaryIndexes", ITEM_L)),
+		                          item_iter(attrs_body(definition, "VectorIndexes", ITEM_L)) };
+}
+
+bool settings_next_entry(struct settings_entries *it, struct value *entry)
+{
+	return item_next_value(&it->global, entry) || item_next_value(&it->vector, entry);
+}
+
 void settings_of_definition(struct settings *s, struct bytes definition)
 {
-	struct item_iter it = item_iter(attrs_body(definition, "GlobalSecondaryIndexes", ITEM_L));
+	struct settings_entries it = settings_entries(definition);
 	struct bytes ttl = attrs_body(definition, "TimeToLive", ITEM_M);
 	struct bytes sse = attrs_body(definition, "SSEDescription", ITEM_M);
 	bool on_demand = bytes_is(attrs_body(definition, "BillingMode", ITEM_S), "PAY_PER_REQUEST");
@@ -126,14 +137,15 @@ void settings_of_definition(struct settings *s, struct bytes definition)
 	v[SHARED_CLASS].text = attrs_body(definition, "TableClass", ITEM_S);
 	v[SHARED_ENCRYPTED].number = sse.n > 0;
 	v[SHARED_KEY].text = own_key(attrs_body(sse, "KMSMasterKeyArn", ITEM_S));
-	while (s->n < ARRAY_LEN(s->part) && item_next_value(&it, &entry)) {
+	while (s->n < ARRAY_LEN(s->part) && settings_next_entry(&it, &entry)) {
 		struct settings_part *p = &s->part[s->n];
 
 		if (bytes_is(attrs_body(entry.body, "IndexStatus", ITEM_S), "DELETING"))
 			continue;
 		p->index = attrs_body(entry.body, "IndexName", ITEM_S);
 		shape_of_entry(&p->shape, entry.body, definition);
-		read_capacity(p->value, entry.body, on_demand);
+		if (p->shape.dimensions == 0)
+			read_capacity(p->value, entry.body, on_demand);
 		s->n++;
 	}
 }
@@ -174,6 +186,7 @@ static bool is_local_index(struct bytes definition, struct bytes name)
 
 static void choose_indexes(struct settings *s, const struct shared *shared, struct bytes definition)
 {
+	bool on_demand = shared_value_of(shared, (struct shared_name){ .kind = SHARED_ON_DEMAND }).number;
 	struct shape_room room;
 	struct shape shape;
 	size_t n;
@@ -182,7 +195,7 @@ static void choose_indexes(struct settings *s, const struct shared *shared, stru
 	shape_room_init(&room, definition);
 	for (size_t i = 0; i < n; i++)
 		if (shape_of_item(&shape, v[i].value.text) && !is_local_index(definition, v[i].name.index) &&
-		    shape_room_take(&room, &shape))
+		    (on_demand || shape.dimensions == 0) && shape_room_take(&room, &shape))
 			s->part[s->n++] = (struct settings_part){ .index = v[i].name.index, .shape = shape };
 	free(v);
 }
@@ -195,6 +208,8 @@ void settings_of_shared(struct settings *s, const struct shared *shared, struct 
 	table = s->part[0].value;
 	choose_indexes(s, shared, definition);
 	for (struct settings_part *p = s->part; p < s->part + s->n; p++) {
+		if (p->shape.dimensions > 0) /* it has no capacity */
+			continue;
 		for (enum shared_kind k = SHARED_INDEX + 1; k < SHARED_KINDS; k++)
 			p->value[k] = shared_value_of(shared, (struct shared_name){ k, p->index, region });
 		/* One region has created the index on demand, while another has provisioned the table. */
@@ -269,7 +284,7 @@ static void stamp_part(const struct stamping *x, const struct settings_part *was
 
 	if (is_new && now->index.n > 0)
 		stamp_index(x, now->index, &now->shape);
-	for (enum shared_kind k = SHARED_INDEX + 1; k < end; k++)
+	for (enum shared_kind k = SHARED_INDEX + 1; k < end && now->shape.dimensions == 0; k++)
 		if (is_new || !shared_value_eq(was->value[k], now->value[k]) ||
 		    (x->billing_changes && k < SHARED_ON_DEMAND))
 			stamp_value(x, now, k);

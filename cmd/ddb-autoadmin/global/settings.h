@@ -10,24 +10,31 @@
 #include "global/shape.h"
 #include "global/shared.h"
 
-struct settings_part {                           /* the table, or a global index */
+struct settings_part {                           /* the table, or a global or vector index */
 	struct bytes index;                      /* its name; empty for the table */
 	struct shape shape;                      /* of an index */
 	struct shared_value value[SHARED_KINDS]; /* zeroed if it does not apply; so is that of SHARED_INDEX */
 };
 
 struct settings {
-	struct settings_part part[1 + INDEX_GLOBAL_MAX]; /* the table first */
+	struct settings_part part[1 + INDEX_TABLES_MAX]; /* the table first */
 	size_t n;
 	struct bytes account; /* of the ARNs of keys; set by settings_of_shared */
 };
 
 void settings_of_definition(struct settings *s, struct bytes definition); /* without indexes that are DELETING */
 /*
- * For the replica in `region`.  Of the definition only the key, the local indexes and the account count.  If the global
- * indexes do not all fit, the older ones are taken.
+ * For the replica in `region`.  Of the definition only the key, the local indexes and the account count.  If the other
+ * indexes do not all fit, the older ones are taken.  No vector index fits a provisioned table.
  */
 void settings_of_shared(struct settings *s, const struct shared *shared, struct bytes definition, struct bytes region);
+/* Walks through the entries of the global and the vector indexes of a definition. */
+struct settings_entries {
+	struct item_iter global, vector;
+};
+struct settings_entries settings_entries(struct bytes definition);
+bool settings_next_entry(struct settings_entries *it, struct value *entry);
+
 const struct settings_part *settings_part(const struct settings *s, struct bytes index); /* NULL: no such index */
 bool settings_part_eq(const struct settings_part *a, const struct settings_part *b);
 bool settings_eq(const struct settings *a, const struct settings *b);

@@ -147,11 +147,6 @@ static void put_table(const struct changing *c)
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
 
-static struct item_iter iterate_indexes(struct bytes definition)
-{
-	return item_iter(attrs_body(definition, "GlobalSecondaryIndexes", ITEM_L));
-}
-
 /* The part of `other` for the same index: it has p's name and shape.  NULL: there is none, or p is NULL. */
 static const struct settings_part *counterpart(const struct settings_part *p, const struct settings *other)
 {
@@ -164,7 +159,7 @@ static bool is_changing_indexes(struct bytes definition)
 {
 	struct value entry;
 
-	for (struct item_iter it = iterate_indexes(definition); item_next_value(&it, &entry);)
+	for (struct settings_entries it = settings_entries(definition); settings_next_entry(&it, &entry);)
 		if (!bytes_is(attrs_body(entry.body, "IndexStatus", ITEM_S), "ACTIVE"))
 			return true;
 	return false;
@@ -199,7 +194,8 @@ static void put_old_index(const struct changing *c, struct bytes entry)
 	item_build_open(c->b, ITEM_M);
 	if (wanted != NULL) {
 		attrs_copy_all_but(c->b, entry, capacity, ARRAY_LEN(capacity));
-		put_capacity(c, entry, wanted->value);
+		if (wanted->shape.dimensions == 0)
+			put_capacity(c, entry, wanted->value);
 	} else {
 		attrs_copy_all_but(c->b, entry, status, ARRAY_LEN(status));
 		attrs_put_s(c->b, "IndexStatus", BYTES_LIT("DELETING"));
@@ -207,21 +203,37 @@ static void put_old_index(const struct changing *c, struct bytes entry)
 	item_build_close(c->b);
 }
 
-/* The list of the old indexes and of n new ones. */
-static void put_indexes(const struct changing *c, const struct settings_part *new, size_t n)
+static void put_list(const struct changing *c, bool vectors, const struct settings_part *new, size_t n)
 {
+	const char *name = vectors ? "VectorIndexes" : "GlobalSecondaryIndexes";
+	struct item_iter it = item_iter(attrs_body(c->old, name, ITEM_L));
+	bool any = it.left > 0;
 	struct value entry;
 
-	attrs_open(c->b, "GlobalSecondaryIndexes", ITEM_L);
-	for (struct item_iter it = iterate_indexes(c->old); item_next_value(&it, &entry);)
+	for (size_t i = 0; i < n; i++)
+		any |= (new[i].shape.dimensions > 0) == vectors;
+	if (!any)
+		return;
+	attrs_open(c->b, name, ITEM_L);
+	while (item_next_value(&it, &entry))
 		put_old_index(c, entry.body);
 	for (const struct settings_part *p = new; n > 0; p++, n--) {
+		if ((p->shape.dimensions > 0) != vectors)
+			continue;
 		item_build_open(c->b, ITEM_M);
 		shape_put_entry(c->b, p->index, &p->shape);
-		put_capacity(c, BYTES_NONE, p->value);
+		if (!vectors)
+			put_capacity(c, BYTES_NONE, p->value);
 		item_build_close(c->b);
 	}
 	item_build_close(c->b);
+}
+
+/* The lists of the old indexes and of n new ones. */
+static void put_indexes(const struct changing *c, const struct settings_part *new, size_t n)
+{
+	put_list(c, false, new, n);
+	put_list(c, true, new, n);
 }
 
 /* AttributeDefinitions for the key and the local indexes of a definition, and for all wanted indexes. */
@@ -304,8 +316,7 @@ void settings_change_first(struct item_build *b, struct bytes source, const stru
 	attrs_put_schema(b, &key);
 	put_types(&c, source);
 	put_local_indexes(b, source);
-	if (wanted->n > 1)
-		put_indexes(&c, wanted->part + 1, wanted->n - 1);
+	put_indexes(&c, wanted->part + 1, wanted->n - 1);
 	put_table(&c);
 }
 

@@ -10,6 +10,7 @@
 #include "global/shape.h"
 
 #define KEY_ARN_MAX 4096
+#define VECTOR_KIND "Vector"
 #define SETTING_BYTES 64 /* the most that an encoded setting takes beside its names and its text */
 
 enum owners { OF_TABLE = 1, OF_INDEX = 2, COMMON = 4, REGIONAL = 8 };
@@ -227,6 +228,8 @@ static bool read_name(struct bytes text, struct shared_name *name)
 {
 	*name = (struct shared_name){ .region = cut_at(&text, '@') };
 	name->index = cut_at(&text, '/');
+	if (bytes_is(text, VECTOR_KIND))
+		text = bytes_str(kinds[SHARED_INDEX].name);
 	while (name->kind < SHARED_KINDS && !bytes_is(text, kinds[name->kind].name))
 		name->kind++;
 	return name->kind < SHARED_KINDS;
@@ -271,9 +274,10 @@ bool shared_init(struct shared *s, struct bytes definition)
 
 static void put_setting(struct item_build *b, const struct shared_setting *x)
 {
+	bool vector = x->name.kind == SHARED_INDEX && attrs_has(x->value.text, "Dimensions");
 	struct buf name = { 0 };
 
-	buf_str(&name, kinds[x->name.kind].name);
+	buf_str(&name, vector ? VECTOR_KIND : kinds[x->name.kind].name);
 	buf_str(&name, x->name.index.n > 0 ? "/" : "");
 	buf_bytes(&name, x->name.index);
 	buf_str(&name, x->name.region.n > 0 ? "@" : "");

@@ -13,6 +13,7 @@
 #include "tables/tables.h"
 #include "tables/tables_create.h"
 #include "tables/tables_delete.h"
+#include "tables/tables_index.h"
 #include "tables/tables_make.h"
 #include "tables/tables_update.h"
 
@@ -164,21 +165,23 @@ static void record_events(struct aa *a, const struct edit *e, const struct globa
 
 /* --- the change --------------------------------------------------------------------------------------------------- */
 
-static enum result check_level(struct aa *a, enum msg_global_action action, struct buf *why)
+static enum result check_level(struct aa *a, enum msg_global_action action, struct rules_verdict *v)
 {
-	bool reaches = level_reach(a) >= FORMAT_LEVEL_GLOBAL_TABLES;
+	bool vectors = v->effect == RULES_CREATE && tables_index_any_vector(item_build_view(&v->item));
+	unsigned level = vectors ? FORMAT_LEVEL_VECTOR_INDEXES : FORMAT_LEVEL_GLOBAL_TABLES;
+	bool reaches = level_reach(a) >= level;
 
-	if (action == MSG_GLOBAL_CHECK ? reaches : level_may(a, FORMAT_LEVEL_GLOBAL_TABLES))
+	if (action == MSG_GLOBAL_CHECK ? reaches : level_may(a, level))
 		return RESULT_OK;
 	if (reaches) {
-		buf_fmt(why, "Region %s is raising its format level for global tables. Try again in a moment",
+		buf_fmt(&v->why, "Region %s is raising its format level for global tables. Try again in a moment",
 		        a->options.cluster->region);
 		return RESULT_UNAVAILABLE;
 	}
-	buf_fmt(why,
-	        "Global tables need format level %u, and region %s is at level %u. Upgrade all of its hosts, and then "
+	buf_fmt(&v->why,
+	        "%s need format level %u, and region %s is at level %u. Upgrade all of its hosts, and then "
 	        "run `ddb upgrade finish` there",
-	        FORMAT_LEVEL_GLOBAL_TABLES, a->options.cluster->region, a->level->current);
+	        vectors ? "Vector indexes" : "Global tables", level, a->options.cluster->region, a->level->current);
 	return action == MSG_GLOBAL_ADD ? RESULT_INVALID : RESULT_NOT_SUPPORTED;
 }
 
@@ -213,7 +216,7 @@ static bool build_edit(struct aa *a, void *arg, struct catalogue_write *w)
 	else if (c.t != NULL && c.t->global != NULL)
 		r = rules_delete(&c, v);
 	if (r == RESULT_OK && (v->effect == RULES_CREATE || e->m.action == MSG_GLOBAL_ADD))
-		r = check_level(a, e->m.action, &v->why);
+		r = check_level(a, e->m.action, v);
 	if (r == RESULT_OK && v->effect != RULES_NOTHING)
 		r = write_effect(a, e, c.t, w);
 	if (r == RESULT_OK && v->effect != RULES_NOTHING && e->m.action != MSG_GLOBAL_CHECK)
@@ -290,7 +293,7 @@ void edits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 	if (v.overflows)
 		state_table(a, m->name)->overflow_at = a->now;
 	if (r == RESULT_OK && edit.action == MSG_GLOBAL_CHECK)
-		r = check_level(a, edit.action, &v.why);
+		r = check_level(a, edit.action, &v);
 	if (r != RESULT_OK) {
 		reply_refusal(a, conn, rid, r, &v.why);
 	} else if (v.effect == RULES_NOTHING) {
@@ -298,6 +301,8 @@ void edits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 	} else {
 		if (edit.action == MSG_GLOBAL_ADD || edit.action == MSG_GLOBAL_MERGE)
 			level_may(a, FORMAT_LEVEL_GLOBAL_TABLES); /* if the level has to rise, that is written first */
+		if (v.effect == RULES_CREATE)
+			tables_index_prepare(a, item_build_view(&v.item));
 		queue_edit(a, conn, rid, m, false);
 	}
 	rules_fini(&v);

@@ -15,6 +15,7 @@
 #include "global/rules.h"
 #include "plan/quotas.h"
 #include "tables/tables.h"
+#include "tables/tables_index.h"
 #include "tables/tables_make.h"
 #include "tables/tables_policy.h"
 
@@ -97,6 +98,8 @@ static bool build_create(struct aa *a, void *arg, struct catalogue_write *w)
 	if (state_table(a, v.body) != NULL)
 		buf_fmt(&why, "Table already exists: %.*s", BYTES_ARG(v.body));
 	else
+		r = tables_index_check(a, c->asked, &why);
+	if (r == RESULT_OK)
 		r = tables_create_build(a, w, c->asked, &c->new, &why);
 	if (r != RESULT_OK) {
 		reply_refusal(a, c->conn, c->rid, r, &why);
@@ -151,6 +154,7 @@ void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 	c->by = attrs_has(c->asked, "Restore") ? events_restored_by(c->asked) : events_by(m);
 	item_get(c->asked, BYTES_LIT("TableName"), &name);
 	tables_policy_prepare(a, c->asked);
+	tables_index_prepare(a, c->asked);
 	if (!changes_queue(a, &(struct change){ .about = name.body,
 	                                        .places = true,
 	                                        .build = build_create,

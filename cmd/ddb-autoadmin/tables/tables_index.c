@@ -3,13 +3,21 @@
 #include <stdio.h>
 
 #include "catalog/attrs.h"
+#include "control/level.h"
 #include "nodes/replicas.h"
 #include "tables/tables_stream.h"
 
-static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes" };
+static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "VectorIndexes" };
+/* of an index; they never change */
+static const char *const fixed[] = { "IndexName", "Id", "KeySchema", "Projection", "Table", INDEX_VECTOR_MEMBERS };
 /* of an index, whenever it is described */
 static const char *const counted[] = { "ItemCount", "IndexSizeBytes", "Backfilling" };
-enum { LOCAL, GLOBAL };
+enum { LOCAL, GLOBAL, VECTOR };
+
+static int kind_of(const struct index *x)
+{
+	return x->local ? LOCAL : x->dimensions > 0 ? VECTOR : GLOBAL;
+}
 
 static bool list_of(struct bytes definition, int which, struct bytes *body)
 {
@@ -20,15 +28,6 @@ static bool list_of(struct bytes definition, int which, struct bytes *body)
 		return false;
 	*body = v.body;
 	return true;
-}
-
-static bool same_in(struct bytes a, struct bytes b, const char *name)
-{
-	struct value x, y;
-
-	item_get(a, bytes_str(name), &x);
-	item_get(b, bytes_str(name), &y);
-	return bytes_eq(x.raw, y.raw);
 }
 
 /* Finds the entry with this id.  *n is the number of entries in the list. */
@@ -71,7 +70,7 @@ static void put_new_index(struct numbering *x, int which, struct bytes map)
 	buf_bytes(&arn, name.body);
 	item_build_name(x->b, BYTES_LIT("Id")), item_build_u64(x->b, ++x->next);
 	item_build_name(x->b, BYTES_LIT("IndexArn")), item_build_s(x->b, buf_view(&arn));
-	if (which == GLOBAL) {
+	if (which != LOCAL) {
 		/* A new table has no items, so its indexes need no backfill. */
 		item_build_name(x->b, BYTES_LIT("IndexStatus"));
 		item_build_s(x->b, bytes_str(index_status_name(x->old.n > 0 ? INDEX_CREATING : INDEX_ACTIVE)));
@@ -108,9 +107,9 @@ static void put_list(struct numbering *x, int which)
 			x->bad = true;
 		} else {
 			attrs_copy_all_but(x->b, v.body, counted, ARRAY_LEN(counted));
-			x->changed |= !same_in(map, v.body, "IndexStatus");
-			x->bad |= !same_in(map, v.body, "KeySchema") || !same_in(map, v.body, "Projection") ||
-			          !same_in(map, v.body, "Table") || !same_in(map, v.body, "IndexName");
+			x->changed |= !attrs_same(map, v.body, "IndexStatus");
+			for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
+				x->bad |= !attrs_same(map, v.body, fixed[i]);
 		}
 		item_build_close(x->b);
 	}
@@ -135,8 +134,9 @@ static bool members_differ(struct bytes definition, struct bytes old)
 
 bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint64_t wall_ms)
 {
-	static const char *const ours[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "NextIndex",
-		                            "IndexVersion", "Streams" };
+	static const char *const ours[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes",
+		                            "VectorIndexes",         "NextIndex",
+		                            "IndexVersion",          "Streams" };
 	struct numbering x = { .t = t, .old = old, .changed = members_differ(t->definition, old) };
 	struct index_set set = { 0 };
 	struct item_build b;
@@ -153,6 +153,7 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint
 	attrs_copy_all_but(&b, t->definition, ours, ARRAY_LEN(ours));
 	put_list(&x, LOCAL);
 	put_list(&x, GLOBAL);
+	put_list(&x, VECTOR);
 	if (tables_stream_any(t->definition) || tables_stream_any(old))
 		x.changed |= tables_stream_list(&b, t->definition, old, level, wall_ms);
 	item_build_name(&b, BYTES_LIT("NextIndex")), item_build_u64(&b, x.next);
@@ -176,8 +177,9 @@ struct bytes tables_index_entry(struct bytes definition, uint32_t id)
 	struct bytes list, map = ITEM_EMPTY;
 	size_t n;
 
-	list_of(definition, GLOBAL, &list);
-	entry_of(list, id, &map, &n);
+	for (int which = GLOBAL; which <= VECTOR; which++)
+		if (list_of(definition, which, &list))
+			entry_of(list, id, &map, &n);
 	return map;
 }
 
@@ -199,7 +201,7 @@ void tables_index_define(struct item_build *b, const struct table *t, const stru
 
 void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item_build *b)
 {
-	static const char *const of_groups[] = { "IndexName", "Id", "KeySchema", "Projection", "IndexStatus", "Table" };
+	int last = tables_index_any_vector(t->t.definition) ? VECTOR : GLOBAL; /* that list needs a format level */
 
 	item_build_item(b);
 	attrs_copy(b, t->t.definition, "KeySchema");
@@ -208,7 +210,7 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 	tables_stream_for_groups(t->t.definition, b);
 	if (t->global != NULL)
 		attrs_put_u64(b, "Region", global_region_id(t->global->region));
-	for (int which = LOCAL; which <= GLOBAL; which++) {
+	for (int which = LOCAL; which <= last; which++) {
 		item_build_name(b, bytes_str(lists[which])), item_build_open(b, ITEM_L);
 		for (size_t i = 0; i < t->indexes.n; i++) {
 			const struct index *x = &t->indexes.v[i];
@@ -217,12 +219,13 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 			struct bytes list, map;
 			size_t n;
 
-			if (x->local != (which == LOCAL) || x->status == INDEX_DELETING ||
+			if (kind_of(x) != which || x->status == INDEX_DELETING ||
 			    !list_of(t->t.definition, which, &list) || !entry_of(list, x->id, &map, &n))
 				continue;
 			item_build_open(b, ITEM_M);
-			for (size_t k = 0; k < ARRAY_LEN(of_groups); k++)
-				attrs_copy(b, map, of_groups[k]);
+			for (size_t k = 0; k < ARRAY_LEN(fixed); k++)
+				attrs_copy(b, map, fixed[k]);
+			attrs_copy(b, map, "IndexStatus");
 			if (rows != NULL) {
 				state_partitions(rows, &partitions);
 				item_build_name(b, BYTES_LIT("Partitions")), item_build_b(b, buf_view(&partitions));
@@ -264,7 +267,7 @@ static void count_local(struct aa *a, const struct aa_table *t, uint32_t id, uin
 static void describe_one(struct aa *a, const struct aa_table *t, int which, struct bytes map, struct item_build *b)
 {
 	const struct index *x = index_set_of(&t->indexes, (uint32_t)attrs_number(map, "Id"));
-	const struct aa_table *of = which == GLOBAL && x != NULL ? state_table(a, x->table) : NULL;
+	const struct aa_table *of = which != LOCAL && x != NULL ? state_table(a, x->table) : NULL;
 	uint64_t rows = 0, bytes = 0;
 
 	attrs_copy_all_but(b, map, counted, ARRAY_LEN(counted));
@@ -280,7 +283,7 @@ static void describe_one(struct aa *a, const struct aa_table *t, int which, stru
 
 void tables_index_describe(struct aa *a, const struct aa_table *t, struct item_build *b)
 {
-	for (int which = LOCAL; which <= GLOBAL; which++) {
+	for (int which = LOCAL; which <= VECTOR; which++) {
 		struct item_iter it;
 		struct bytes list;
 		struct value v;
@@ -300,7 +303,7 @@ void tables_index_describe(struct aa *a, const struct aa_table *t, struct item_b
 
 bool tables_index_is_list(struct bytes name)
 {
-	return bytes_is(name, lists[LOCAL]) || bytes_is(name, lists[GLOBAL]);
+	return attrs_is_among(name, lists, ARRAY_LEN(lists));
 }
 
 bool tables_index_any(struct bytes definition)
@@ -309,7 +312,26 @@ bool tables_index_any(struct bytes definition)
 
 	list_of(definition, LOCAL, &local);
 	list_of(definition, GLOBAL, &global);
-	return item_count(local) + item_count(global) > 0;
+	return item_count(local) + item_count(global) > 0 || tables_index_any_vector(definition);
+}
+
+bool tables_index_any_vector(struct bytes definition)
+{
+	struct bytes list;
+
+	return list_of(definition, VECTOR, &list) && item_count(list) > 0;
+}
+
+void tables_index_prepare(struct aa *a, struct bytes asked)
+{
+	if (tables_index_any_vector(asked))
+		level_may(a, FORMAT_LEVEL_VECTOR_INDEXES);
+}
+
+enum result tables_index_check(struct aa *a, struct bytes asked, struct buf *why)
+{
+	return tables_index_any_vector(asked) ? level_need(a, FORMAT_LEVEL_VECTOR_INDEXES, "Vector indexes", why)
+	                                      : RESULT_OK;
 }
 
 void tables_index_step(const struct aa_table *t, const struct index *x, struct item_build *b)
@@ -321,8 +343,8 @@ void tables_index_step(const struct aa_table *t, const struct index *x, struct i
 
 	item_build_item(b);
 	attrs_copy(b, t->t.definition, "Version");
-	list_of(t->t.definition, GLOBAL, &list);
-	item_build_name(b, bytes_str(lists[GLOBAL])), item_build_open(b, ITEM_L);
+	list_of(t->t.definition, kind_of(x), &list);
+	item_build_name(b, bytes_str(lists[kind_of(x)])), item_build_open(b, ITEM_L);
 	for (it = item_iter(list); item_next_value(&it, &v);) {
 		bool it_is = attrs_number(v.body, "Id") == x->id;
 

@@ -134,9 +134,11 @@ enum result tables_update_build(struct aa *a, struct catalogue_write *w, const s
                                 struct tables_updating *u, struct buf *why)
 {
 	const char *text = NOT_ALLOWED;
-	enum result r;
+	enum result r = tables_index_check(a, change, why);
 	char limit[256];
 
+	if (r != RESULT_OK)
+		return r;
 	a->changes->next.version++;
 	u->rows.next = a->changes->making;
 	a->changes->making = &u->rows;
@@ -309,6 +311,7 @@ void tables_update_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 		return;
 	}
 	tables_policy_prepare(a, change);
+	tables_index_prepare(a, change);
 	u = mem_new(sizeof *u);
 	*u = (struct updating){
 		.conn = conn, .rid = rid, .name = bytes_copy(name), .change = bytes_copy(change), .by = events_by(m)

@@ -59,7 +59,7 @@ static void write_indexes(struct json_write *w, const struct index_set *s, const
 	bool any = false;
 
 	for (size_t i = 0; i < s->n; i++) {
-		if (s->v[i].local != local || u->index[i] == 0)
+		if (s->v[i].local != local || s->v[i].dimensions > 0 || u->index[i] == 0)
 			continue;
 		if (!any) {
 			json_write_name(w, local ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
@@ -75,13 +75,36 @@ static void write_indexes(struct json_write *w, const struct index_set *s, const
 		json_write_object_end(w);
 }
 
+/* A vector index counts bytes in place of units, so they are no part of the total. */
+static void write_vectors(struct json_write *w, const struct index_set *s, const struct api_units *u)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < s->n; i++) {
+		if (s->v[i].dimensions == 0 || u->index[i] == 0)
+			continue;
+		if (!any) {
+			json_write_name(w, "VectorIndexes");
+			json_write_object(w);
+		}
+		any = true;
+		json_write_key(w, s->v[i].name);
+		json_write_object(w);
+		json_write_name(w, "VectorWriteRequestBytes");
+		json_write_double(w, (double)u->index[i] / 2, 1);
+		json_write_object_end(w);
+	}
+	if (any)
+		json_write_object_end(w);
+}
+
 void api_consumed_value(struct json_write *w, const struct api_req *q, struct bytes table, const struct index_set *s,
                         const struct api_units *u, const char *kind)
 {
 	uint64_t total = u->table;
 
 	for (size_t i = 0; u->index != NULL && i < s->n; i++)
-		total += u->index[i];
+		total += s->v[i].dimensions == 0 ? u->index[i] : 0;
 	json_write_object(w);
 	json_write_name(w, "TableName");
 	json_write_string(w, table);
@@ -94,6 +117,7 @@ void api_consumed_value(struct json_write *w, const struct api_req *q, struct by
 		if (u->index != NULL) {
 			write_indexes(w, s, u, true, kind);
 			write_indexes(w, s, u, false, kind);
+			write_vectors(w, s, u);
 		}
 	}
 	json_write_object_end(w);

@@ -19,7 +19,7 @@ static bool compile_keyed(struct api_req *q, const struct route_table *t)
 	if (!q->m[API_INDEX_NAME].given)
 		return api_compile(q, &t->table.key);
 	x = index_set_find(&t->indexes, q->m[API_INDEX_NAME].s);
-	if (x == NULL)
+	if (x == NULL || x->dimensions > 0)
 		return api_compile(q, NULL);
 	own = x->key;
 	own.n = x->own;

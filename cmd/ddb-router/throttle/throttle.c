@@ -139,6 +139,8 @@ static uint64_t units_of(const struct router *r, const struct route_table *t, co
 	*limit = t->table.billing == TABLE_PROVISIONED ? API_LIMIT_PROVISIONED
 	         : max > 0                             ? API_LIMIT_MAX
 	                                               : API_LIMIT_ACCOUNT;
+	if (x != NULL && x->dimensions > 0) /* it consumes bytes, not units */
+		return 0;
 	return *limit == API_LIMIT_PROVISIONED ? provisioned : *limit == API_LIMIT_MAX ? max : account;
 }
 

@@ -72,12 +72,16 @@ enum result indexes_set(struct node *n, struct group *g, struct bytes definition
 	bool may_propose = group_leads(g) || (group_is_leader(g) && group_chosen(g) == 0);
 	enum result r = may_propose ? replica_room(n) : RESULT_NOT_READY;
 	struct mutation c;
+	struct value v;
 	uint64_t slot, region;
 	bool global = attr_u64(definition, "Region", UINT32_MAX, &region) && region != 0;
 
 	if (r != RESULT_OK)
 		return r;
 	if (global && service_of(n)->opt.level < FORMAT_LEVEL_GLOBAL_TABLES)
+		return RESULT_NOT_READY;
+	if (item_get(definition, BYTES_LIT("VectorIndexes"), &v) &&
+	    service_of(n)->opt.level < FORMAT_LEVEL_VECTOR_INDEXES)
 		return RESULT_NOT_READY;
 	mutation_begin(&c, n, g);
 	mutation_row(&c, system_row_view(&key), definition);

@@ -13,6 +13,7 @@
 #include "json/pjson.h"
 #include "op/backup/op_job.h"
 #include "op/table/op_table_settings.h"
+#include "op/table/op_vector.h"
 
 #define LIST_MAX 100
 #define SYSTEM_DAYS 35 /* retention of the backup of a deleted table */
@@ -116,6 +117,7 @@ void op_backup_write_indexes(struct json_write *w, struct bytes d, const char *n
 		json_write_object(w);
 		pjson_write_member(w, v.body, "IndexName", "IndexName");
 		pjson_write_member(w, v.body, "KeySchema", "KeySchema");
+		op_vector_write(w, v.body);
 		pjson_write_member(w, v.body, "Projection", "Projection");
 		if (global && (zeros || !t.on_demand))
 			write_units(w, &t);
@@ -132,6 +134,7 @@ static void write_features(struct json_write *w, struct bytes d)
 
 	op_backup_write_indexes(w, d, "LocalSecondaryIndexes", false, true);
 	op_backup_write_indexes(w, d, "GlobalSecondaryIndexes", true, true);
+	op_backup_write_indexes(w, d, "VectorIndexes", false, true);
 	pjson_write_member(w, d, "StreamSpecification", "StreamDescription");
 	pjson_write_member(w, d, "SSEDescription", "SSEDescription");
 	if (!item_get(d, BYTES_LIT("TimeToLive"), &ttl) || !item_get(ttl.body, BYTES_LIT("Enabled"), &enabled) ||

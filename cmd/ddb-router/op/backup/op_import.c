@@ -44,6 +44,7 @@ static const uint16_t creation[] = {
 	API_ON_DEMAND_THROUGHPUT,
 	API_SSE,
 	API_GLOBAL_INDEXES,
+	API_VECTOR_INDEXES,
 	API_NO_MEMBER,
 };
 
@@ -203,6 +204,7 @@ static void write_creation(struct json_write *w, struct bytes d)
 		json_write_object_end(w);
 	}
 	op_backup_write_indexes(w, d, "GlobalSecondaryIndexes", true, false);
+	op_backup_write_indexes(w, d, "VectorIndexes", false, false);
 	json_write_object_end(w);
 }
 

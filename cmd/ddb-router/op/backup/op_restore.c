@@ -27,18 +27,9 @@ void op_restore_validate(struct api_req *q)
 
 	op_index_spec_validate(q, "globalSecondaryIndexOverride", &s->global, OP_INDEX_SCHEMA_MAX);
 	op_index_spec_validate(q, "localSecondaryIndexOverride", &s->local, 2);
+	op_index_spec_validate(q, "vectorIndexOverride", &s->vectors, 0);
 	op_table_model_validate_units(q, "provisionedThroughputOverride", &s->t);
 	op_table_spec_validate_sse(q, "sSESpecificationOverride");
-}
-
-/* False after refusing. */
-static bool is_supported(struct api_req *q)
-{
-	bool supported = !q->m[API_VECTOR_OVERRIDE].given;
-
-	if (!supported)
-		api_refuse(q, RESULT_NOT_SUPPORTED, "Vector indexes are not supported yet");
-	return supported;
 }
 
 static void refuse_existing_target(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -102,7 +93,7 @@ static void on_backup_found(struct api_req *q, enum result result, const struct 
 
 void op_restore_backup(struct api_req *q)
 {
-	if (is_supported(q) && op_backup_arn_ok(q))
+	if (op_backup_arn_ok(q))
 		api_archive(q, "backup-get", q->m[API_BACKUP_ARN].s, BYTES_NONE, 0, on_backup_found);
 }
 
@@ -161,8 +152,6 @@ void op_restore_time(struct api_req *q)
 	const char *wrong = find_conflict(q);
 	enum result r = wrong != NULL ? RESULT_INVALID : RESULT_OK;
 
-	if (!is_supported(q))
-		return;
 	if (wrong != NULL)
 		buf_fmt(&q->failed, DJSON_PREFIX "%s", wrong);
 	else if (arn.n > 0)

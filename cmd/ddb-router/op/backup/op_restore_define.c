@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "op/table/op_index.h"
 #include "op/table/op_table_change.h"
+#include "op/table/op_vector.h"
 
 struct define {
 	struct api_req *q;
@@ -98,6 +99,8 @@ static bool same_keys(const struct op_index_spec *x, struct bytes index)
 	struct item_iter it;
 	size_t i = 0;
 
+	if (x->vector)
+		return op_vector_same(x, index);
 	if (!item_get(index, BYTES_LIT("KeySchema"), &list) || item_count(list.body) != x->schemas)
 		return false;
 	for (it = item_iter(list.body); item_next_value(&it, &v); i++)
@@ -137,6 +140,8 @@ static size_t count_named(const struct op_table_spec *s, struct bytes name)
 		n += bytes_eq(s->global.v[i].name, name);
 	for (size_t i = 0; i < s->local.kept; i++)
 		n += bytes_eq(s->local.v[i].name, name);
+	for (size_t i = 0; i < s->vectors.kept; i++)
+		n += bytes_eq(s->vectors.v[i].name, name);
 	return n;
 }
 
@@ -166,7 +171,8 @@ static void check_overrides(const struct define *d, const struct op_index_list *
 		struct bytes x = asked->v[i].name;
 
 		if (count_named(d->s, x) > 1 || is_inherited(d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, x) ||
-		    is_inherited(d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, x))
+		    is_inherited(d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, x) ||
+		    is_inherited(d, "VectorIndexes", API_VECTOR_OVERRIDE, x))
 			buf_fmt(d->err, DJSON_PREFIX "Duplicate index name: %.*s", BYTES_ARG(x));
 	}
 }
@@ -186,21 +192,35 @@ static void put_global(const struct define *d, struct bytes index, const struct 
 	put_throughput(d, &x.t, &was);
 }
 
+static void put_vector(const struct define *d, struct bytes index)
+{
+	static const char *const members[] = { INDEX_VECTOR_MEMBERS };
+
+	if (d->err->n == 0)
+		op_vector_validate_count(1, d->on_demand, d->err);
+	for (size_t i = 0; i < ARRAY_LEN(members); i++)
+		copy_attribute(d->b, index, members[i]);
+	item_build_name(d->b, BYTES_LIT("IndexStatus")), item_build_s(d->b, BYTES_LIT("ACTIVE"));
+}
+
 /* asked: NULL if the index stays as it is. */
-static void put_index(const struct define *d, struct bytes index, const struct op_index_spec *asked, bool global)
+static void put_index(const struct define *d, struct bytes index, const struct op_index_spec *asked,
+                      enum api_member override)
 {
 	item_build_open(d->b, ITEM_M);
 	item_build_name(d->b, BYTES_LIT("IndexName")),
 		item_build_s(d->b, asked != NULL ? asked->name : api_admin_string(index, "IndexName"));
 	copy_attribute(d->b, index, "KeySchema");
 	copy_attribute(d->b, index, "Projection");
-	if (global)
+	if (override == API_GLOBAL_OVERRIDE)
 		put_global(d, index, asked);
+	else if (override == API_VECTOR_OVERRIDE)
+		put_vector(d, index);
 	item_build_close(d->b);
 }
 
 static void put_indexes(const struct define *d, const char *name, enum api_member override,
-                        const struct op_index_list *asked, bool global)
+                        const struct op_index_list *asked)
 {
 	struct bytes list = list_of(d->source, name);
 	struct item_iter it = item_iter(list);
@@ -217,7 +237,7 @@ static void put_indexes(const struct define *d, const char *name, enum api_membe
 		if (!any)
 			item_build_name(d->b, bytes_str(name)), item_build_open(d->b, ITEM_L);
 		any = true;
-		put_index(d, index, chosen ? &asked->v[i] : NULL, global);
+		put_index(d, index, chosen ? &asked->v[i] : NULL, override);
 	}
 	if (any)
 		item_build_close(d->b);
@@ -270,8 +290,9 @@ enum result op_restore_define(struct api_req *q, struct bytes source, struct ite
 	item_build_name(b, BYTES_LIT("BillingMode")),
 		item_build_s(b, bytes_str(d.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
 	put_throughput(&d, &t, &was);
-	put_indexes(&d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, &d.s->local, false);
-	put_indexes(&d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, &d.s->global, true);
+	put_indexes(&d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, &d.s->local);
+	put_indexes(&d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, &d.s->global);
+	put_indexes(&d, "VectorIndexes", API_VECTOR_OVERRIDE, &d.s->vectors);
 	put_encryption(&d);
 	copy_attribute(b, source, "TableClass");
 	item_build_close(b);

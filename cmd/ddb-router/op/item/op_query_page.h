@@ -10,6 +10,7 @@
 
 #include "api/api_req.h"
 
+#define OP_QUERY_VECTOR_INDEX "Only SearchVectors can read a vector index: " /* and its name */
 #define OP_QUERY_INVALID_START "The provided starting key is invalid"
 
 struct op_query_page {

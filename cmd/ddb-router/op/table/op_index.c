@@ -1,5 +1,9 @@
 #include "op/table/op_index.h"
 
+#include "op/table/op_vector.h"
+
+static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "VectorIndexes" };
+
 /* --- keys --------------------------------------------------------------------------------------------------------- */
 
 static bool is_hash(const struct op_table_pair *p)
@@ -25,7 +29,7 @@ static void append_names(const struct op_table_pair *p, size_t n, const char *ma
 	buf_str(out, "]");
 }
 
-static bool has_attribute(const struct op_table_pair *p, size_t n, struct bytes name)
+bool op_index_has_attribute(const struct op_table_pair *p, size_t n, struct bytes name)
 {
 	for (size_t i = 0; i < n; i++)
 		if (bytes_eq(p[i].a, name))
@@ -38,7 +42,7 @@ void op_index_validate_definitions(const struct op_table_spec *s, struct buf *er
 	if (s->definitions > OP_TABLE_DEFINITIONS_MAX)
 		buf_str(err, DJSON_PREFIX "Number of attributes in AttributeDefinitions exceeds the limit");
 	for (size_t i = 0; err->n == 0 && i < s->definitions; i++)
-		if (has_attribute(s->definition, i, s->definition[i].a)) {
+		if (op_index_has_attribute(s->definition, i, s->definition[i].a)) {
 			buf_str(err, "Attribute Name is duplicated: ");
 			buf_bytes(err, s->definition[i].a);
 		}
@@ -57,7 +61,7 @@ void op_index_validate_keys(const struct op_table_pair *schema, size_t n, const 
 		append_names(s->definition, s->definitions, ", AttributeDefinitions: [", err);
 	}
 	for (size_t i = 1; err->n == 0 && i < n; i++)
-		if (has_attribute(schema, i, schema[i].a))
+		if (op_index_has_attribute(schema, i, schema[i].a))
 			buf_str(err, "Both the Hash Key and the Range Key element in the KeySchema have the same name");
 }
 
@@ -139,8 +143,11 @@ void op_index_validate_included(size_t n, struct buf *err)
 
 void op_index_validate_global(const struct op_index_spec *x, const struct op_table_spec *s, struct buf *err)
 {
-	op_index_validate_keys(x->schema, op_index_spec_keys(x), s, err);
-	if (err->n == 0)
+	if (x->vector)
+		op_vector_validate(x, s, err);
+	else
+		op_index_validate_keys(x->schema, op_index_spec_keys(x), s, err);
+	if (err->n == 0 && !x->vector)
 		check_order(x, err);
 	if (err->n == 0)
 		check_projection(x, err);
@@ -220,10 +227,26 @@ static void check_globals(const struct op_table_spec *s, bool on_demand, struct 
 		        INDEX_GLOBAL_MAX);
 }
 
+static void check_vectors(const struct op_table_spec *s, bool on_demand, struct buf *err)
+{
+	op_vector_validate_count(s->vectors.n, on_demand, err);
+	for (size_t i = 0; err->n == 0 && i < s->vectors.kept; i++) {
+		const struct op_index_spec *x = &s->vectors.v[i];
+
+		op_index_validate_global(x, s, err);
+		for (size_t j = 0; err->n == 0 && j < i; j++)
+			op_vector_validate_pair(x, s->vectors.v[j].attribute, s->vectors.v[j].dimensions.v, err);
+		if (err->n == 0 &&
+		    (is_named(&s->vectors, i, x->name) || is_named(&s->global, s->global.kept, x->name) ||
+		     is_named(&s->local, s->local.kept, x->name)))
+			duplicate_name(err, x->name);
+	}
+}
+
 static void add_used(struct op_table_pair *used, size_t *n, const struct op_table_pair *schema, size_t schemas)
 {
 	for (size_t i = 0; i < schemas; i++)
-		if (!has_attribute(used, *n, schema[i].a))
+		if (!op_index_has_attribute(used, *n, schema[i].a))
 			used[(*n)++] = schema[i];
 }
 
@@ -238,9 +261,11 @@ static void check_used(const struct op_table_spec *s, struct buf *err)
 		add_used(used, &n, s->local.v[i].schema, s->local.v[i].schemas);
 	for (size_t i = 0; i < s->global.kept; i++)
 		add_used(used, &n, s->global.v[i].schema, s->global.v[i].schemas);
+	for (size_t i = 0; i < s->vectors.kept; i++)
+		add_used(used, &n, s->vectors.v[i].schema, s->vectors.v[i].schemas);
 	if (n == s->definitions)
 		return;
-	if (s->local.v == NULL && s->global.v == NULL) {
+	if (s->local.v == NULL && s->global.v == NULL && s->vectors.n == 0) {
 		buf_str(err, DJSON_PREFIX
 		        "Number of attributes in KeySchema does not exactly match number of attributes defined in "
 		        "AttributeDefinitions");
@@ -259,6 +284,10 @@ void op_index_validate(const struct op_table_spec *s, bool on_demand, struct buf
 		check_locals(s, err);
 	if (err->n == 0 && s->global.v != NULL)
 		check_globals(s, on_demand, err);
+	if (err->n == 0)
+		check_vectors(s, on_demand, err);
+	for (size_t i = 0; i < s->vectors.kept; i++)
+		included += s->vectors.v[i].nincluded + op_vector_projected(&s->vectors.v[i]);
 	for (size_t i = 0; i < s->local.kept; i++)
 		included += s->local.v[i].nincluded;
 	for (size_t i = 0; i < s->global.kept; i++)
@@ -288,7 +317,10 @@ void op_index_put_pairs(struct item_build *b, const char *name, const struct op_
 static void put_index(struct item_build *b, const struct op_index_spec *x)
 {
 	item_build_name(b, BYTES_LIT("IndexName")), item_build_s(b, x->name);
-	op_index_put_pairs(b, "KeySchema", x->schema, x->schemas, "AttributeName", "KeyType");
+	if (x->vector)
+		op_vector_put(b, x);
+	else
+		op_index_put_pairs(b, "KeySchema", x->schema, x->schemas, "AttributeName", "KeyType");
 	item_build_name(b, BYTES_LIT("Projection"));
 	item_build_open(b, ITEM_M);
 	item_build_name(b, BYTES_LIT("ProjectionType")), item_build_s(b, x->projection);
@@ -311,11 +343,23 @@ void op_index_put_global(struct item_build *b, const struct op_index_spec *x, bo
 	item_build_name(b, BYTES_LIT("IndexStatus")), item_build_s(b, bytes_str(creating ? "CREATING" : "ACTIVE"));
 	if (creating)
 		item_build_name(b, BYTES_LIT("Backfilling")), item_build_bool(b, false);
-	op_table_settings_put_throughput(b, &t);
+	if (!x->vector)
+		op_table_settings_put_throughput(b, &t);
 	if (x->t.warm_given)
 		op_table_settings_put_warm(b, &t);
 	if (t.max_read > 0 || t.max_write > 0)
 		op_table_settings_put_limits(b, &t);
+	item_build_close(b);
+}
+
+static void put_globals(struct item_build *b, const char *name, const struct op_index_list *list, bool on_demand)
+{
+	if (list->kept == 0)
+		return;
+	item_build_name(b, bytes_str(name));
+	item_build_open(b, ITEM_L);
+	for (size_t i = 0; i < list->kept; i++)
+		op_index_put_global(b, &list->v[i], on_demand, false);
 	item_build_close(b);
 }
 
@@ -331,13 +375,8 @@ void op_index_put(struct item_build *b, const struct op_table_spec *s, bool on_d
 		}
 		item_build_close(b);
 	}
-	if (s->global.kept > 0) {
-		item_build_name(b, BYTES_LIT("GlobalSecondaryIndexes"));
-		item_build_open(b, ITEM_L);
-		for (size_t i = 0; i < s->global.kept; i++)
-			op_index_put_global(b, &s->global.v[i], on_demand, false);
-		item_build_close(b);
-	}
+	put_globals(b, "GlobalSecondaryIndexes", &s->global, on_demand);
+	put_globals(b, "VectorIndexes", &s->vectors, on_demand);
 }
 
 /* --- out of a definition ------------------------------------------------------------------------------------------ */
@@ -347,7 +386,8 @@ bool op_index_names(struct bytes map, struct bytes attribute)
 	struct value list, v, name;
 	struct item_iter it;
 
-	if (!item_get(map, BYTES_LIT("KeySchema"), &list) || list.tag != ITEM_L)
+	if ((!item_get(map, BYTES_LIT("KeySchema"), &list) && !item_get(map, BYTES_LIT("SearchSchema"), &list)) ||
+	    list.tag != ITEM_L)
 		return false;
 	for (it = item_iter(list.body); item_next_value(&it, &v);)
 		if (v.tag == ITEM_M && item_get(v.body, BYTES_LIT("AttributeName"), &name) &&
@@ -358,13 +398,12 @@ bool op_index_names(struct bytes map, struct bytes attribute)
 
 bool op_index_uses(struct bytes definition, struct bytes attribute)
 {
-	static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes" };
 	struct value list, v;
 	struct item_iter it;
 
 	if (op_index_names(definition, attribute))
 		return true;
-	for (size_t i = 0; i < 2; i++)
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
 		if (item_get(definition, bytes_str(lists[i]), &list) && list.tag == ITEM_L)
 			for (it = item_iter(list.body); item_next_value(&it, &v);)
 				if (v.tag == ITEM_M && op_index_names(v.body, attribute))
@@ -400,10 +439,10 @@ bool op_index_all_known(struct bytes definition, const struct index_set *map)
 	struct value list, v;
 	struct item_iter it;
 
-	if (!item_get(definition, BYTES_LIT("GlobalSecondaryIndexes"), &list) || list.tag != ITEM_L)
-		return true;
-	for (it = item_iter(list.body); item_next_value(&it, &v);)
-		if (!op_index_known(v.body, map))
-			return false;
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+		if (item_get(definition, bytes_str(lists[i]), &list) && list.tag == ITEM_L)
+			for (it = item_iter(list.body); item_next_value(&it, &v);)
+				if (!op_index_known(v.body, map))
+					return false;
 	return true;
 }

@@ -1,5 +1,7 @@
 #include "op/table/op_index_change.h"
 
+#include "op/table/op_vector.h"
+
 struct change {
 	const struct op_table_spec *s;
 	struct bytes old;
@@ -17,17 +19,46 @@ static void append_named(struct buf *err, const char *text, struct bytes name)
 	buf_bytes(err, name);
 }
 
+/* Update number i of the request: those of global indexes, then those of vector indexes.  NULL behind the last. */
+static const struct op_index_spec *update_at(const struct op_table_spec *s, size_t i)
+{
+	if (i < s->updates.kept)
+		return &s->updates.v[i];
+	return i - s->updates.kept < s->vector_updates.kept ? &s->vector_updates.v[i - s->updates.kept] : NULL;
+}
+
+/* The first index that the request creates, or NULL.  op_index_change_may refuses a second one. */
+static const struct op_index_spec *new_index(const struct op_table_spec *s)
+{
+	const struct op_index_spec *x;
+
+	for (size_t i = 0; (x = update_at(s, i)) != NULL; i++)
+		if (x->actions == OP_INDEX_CREATE)
+			return x;
+	return NULL;
+}
+
 bool op_index_change_creates(const struct op_table_spec *s)
 {
-	for (size_t i = 0; i < s->updates.kept; i++)
-		if (s->updates.v[i].actions == OP_INDEX_CREATE)
-			return true;
-	return false;
+	return new_index(s) != NULL;
 }
 
 static bool is_one(unsigned actions)
 {
 	return actions != 0 && (actions & (actions - 1)) == 0;
+}
+
+static void check_vector_updates(const struct op_table_spec *s, struct buf *err)
+{
+	for (size_t i = 0; err->n == 0 && i < s->vector_updates.kept; i++) {
+		const struct op_index_spec *x = &s->vector_updates.v[i];
+
+		if (!is_one(x->actions))
+			buf_str(err, DJSON_PREFIX
+			        "Exactly one of VectorIndexUpdate.Create, VectorIndexUpdate.Delete must be specified");
+		else if (x->actions == OP_INDEX_CREATE)
+			op_index_validate_global(x, s, err);
+	}
 }
 
 void op_index_change_validate(const struct op_table_spec *s, struct buf *err)
@@ -67,6 +98,7 @@ void op_index_change_validate(const struct op_table_spec *s, struct buf *err)
 	if (err->n == 0 && list->n > list->kept)
 		buf_fmt(err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d",
 		        INDEX_GLOBAL_MAX);
+	check_vector_updates(s, err);
 }
 
 /* --- checks against changes in progress --------------------------------------------------------------------------- */
@@ -94,19 +126,22 @@ static struct bytes name_of(struct bytes map)
 
 static const struct op_index_spec *update_of(const struct op_table_spec *s, struct bytes map)
 {
-	for (size_t i = 0; i < s->updates.kept; i++)
-		if (bytes_eq(s->updates.v[i].name, name_of(map)))
-			return &s->updates.v[i];
+	const struct op_index_spec *x;
+
+	for (size_t i = 0; (x = update_at(s, i)) != NULL; i++)
+		if (bytes_eq(x->name, name_of(map)))
+			return x;
 	return NULL;
 }
 
 /* How many indexes the request creates or deletes, not counting the index `but`. */
 static size_t count_online_changes(const struct op_table_spec *s, struct bytes but)
 {
+	const struct op_index_spec *x;
 	size_t n = 0;
 
-	for (size_t i = 0; i < s->updates.kept; i++)
-		n += s->updates.v[i].actions != OP_INDEX_UPDATE && !bytes_eq(s->updates.v[i].name, but);
+	for (size_t i = 0; (x = update_at(s, i)) != NULL; i++)
+		n += x->actions != OP_INDEX_UPDATE && !bytes_eq(x->name, but);
 	return n;
 }
 
@@ -116,11 +151,12 @@ static size_t count_online_changes(const struct op_table_spec *s, struct bytes b
  */
 enum result op_index_change_may(const struct op_table_spec *s, struct bytes table, struct bytes old, struct buf *err)
 {
-	struct item_iter it = iterate_list(old, "GlobalSecondaryIndexes");
+	struct item_iter global = iterate_list(old, "GlobalSecondaryIndexes"),
+			 vector = iterate_list(old, "VectorIndexes");
 	bool busy = false, filling = count_online_changes(s, BYTES_NONE) > 1;
 	struct value v, backfilling;
 
-	while (item_next_value(&it, &v)) {
+	while (item_next_value(&global, &v) || item_next_value(&vector, &v)) {
 		bool creating = has_string(v.body, "IndexStatus", "CREATING");
 
 		if (creating && item_get(v.body, BYTES_LIT("Backfilling"), &backfilling) &&
@@ -157,13 +193,16 @@ static bool index_exists(const struct change *c, const char *list, struct bytes 
 
 static enum result refuse_missing(struct change *c)
 {
-	for (size_t i = 0; i < c->s->updates.kept; i++) {
-		const struct op_index_spec *x = &c->s->updates.v[i];
-		bool global = index_exists(c, "GlobalSecondaryIndexes", x->name);
+	const struct op_index_spec *x;
 
-		if (x->actions != OP_INDEX_CREATE && !global)
+	for (size_t i = 0; (x = update_at(c->s, i)) != NULL; i++) {
+		bool global = index_exists(c, "GlobalSecondaryIndexes", x->name);
+		bool vector = index_exists(c, "VectorIndexes", x->name);
+
+		if (x->actions != OP_INDEX_CREATE && !(x->vector ? vector : global))
 			return RESULT_NO_TABLE;
-		if (x->actions != OP_INDEX_CREATE || !(global || index_exists(c, "LocalSecondaryIndexes", x->name)))
+		if (x->actions != OP_INDEX_CREATE ||
+		    !(global || vector || index_exists(c, "LocalSecondaryIndexes", x->name)))
 			continue;
 		buf_str(c->err, "Attempting to create an index which already exists");
 		return RESULT_INVALID;
@@ -176,28 +215,30 @@ static void count_indexes(const struct change *c, const char *list, size_t *n, s
 	struct item_iter it = iterate_list(c->old, list);
 	struct value v, projection, names;
 
-	for (; item_next_value(&it, &v); ++*n)
+	for (; item_next_value(&it, &v); ++*n) {
 		if (item_get(v.body, BYTES_LIT("Projection"), &projection) &&
 		    item_get(projection.body, BYTES_LIT("NonKeyAttributes"), &names))
 			*included += item_count(names.body);
+		*included += op_vector_projected_in(v.body);
+	}
 }
 
-static void check_index_limits(const struct change *c)
+static void check_new_index(const struct change *c, const struct op_index_spec *x)
 {
-	size_t locals = 0, n = 0, included = 0;
+	size_t locals = 0, n = !x->vector, vectors = x->vector, included = x->nincluded + op_vector_projected(x);
 
 	count_indexes(c, "LocalSecondaryIndexes", &locals, &included);
 	count_indexes(c, "GlobalSecondaryIndexes", &n, &included);
-	for (size_t i = 0; i < c->s->updates.kept; i++)
-		if (c->s->updates.v[i].actions == OP_INDEX_CREATE) {
-			included += c->s->updates.v[i].nincluded;
-			n++;
-		}
+	count_indexes(c, "VectorIndexes", &vectors, &included);
 	if (n > INDEX_GLOBAL_MAX)
 		buf_fmt(c->err, DJSON_PREFIX "GlobalSecondaryIndex count exceeds the per-table limit of %d",
 		        INDEX_GLOBAL_MAX);
 	else
+		op_vector_validate_count(vectors, c->on_demand, c->err);
+	if (c->err->n == 0)
 		op_index_validate_included(included, c->err);
+	if (c->err->n == 0)
+		op_vector_validate_attributes(x, c->old, c->err);
 }
 
 /* If an on-demand table becomes provisioned, the request must give the throughput of every index. */
@@ -249,17 +290,8 @@ static bool type_of(const struct change *c, struct bytes attribute, struct value
 	return false;
 }
 
-static bool creates_with(const struct op_table_spec *s, struct bytes attribute)
-{
-	for (size_t i = 0; i < s->updates.kept; i++)
-		for (size_t k = 0; s->updates.v[i].actions == OP_INDEX_CREATE && k < s->updates.v[i].schemas; k++)
-			if (bytes_eq(s->updates.v[i].schema[k].a, attribute))
-				return true;
-	return false;
-}
-
 /* Write the old definitions that a key still uses, and those of the new index. */
-static enum result put_attributes(struct change *c)
+static enum result put_attributes(struct change *c, const struct op_index_spec *x)
 {
 	struct item_iter it = iterate_list(c->old, "AttributeDefinitions");
 	struct value v, name, type;
@@ -272,7 +304,7 @@ static enum result put_attributes(struct change *c)
 	for (size_t i = 0; i < c->s->definitions; i++) {
 		const struct op_table_pair *p = &c->s->definition[i];
 
-		if (!creates_with(c->s, p->a))
+		if (!op_index_has_attribute(x->schema, x->schemas, p->a))
 			continue;
 		if (type_of(c, p->a, &type)) {
 			if (bytes_eq(type.body, p->b))
@@ -361,6 +393,31 @@ static enum result put_indexes(struct change *c)
 	return r;
 }
 
+/* x is the only update of vector indexes. */
+static void put_vectors(struct change *c, const struct op_index_spec *x)
+{
+	struct item_iter it = iterate_list(c->old, "VectorIndexes");
+	struct value index, v;
+	struct bytes name;
+
+	item_build_name(c->b, BYTES_LIT("VectorIndexes"));
+	item_build_open(c->b, ITEM_L);
+	while (item_next_value(&it, &index)) {
+		item_build_open(c->b, ITEM_M);
+		for (struct item_iter pairs = item_iter(index.body); item_next_pair(&pairs, &name, &v);) {
+			item_build_name(c->b, name);
+			if (bytes_is(name, "IndexStatus") && bytes_eq(name_of(index.body), x->name))
+				item_build_s(c->b, BYTES_LIT("DELETING"));
+			else
+				item_build_raw(c->b, v.raw);
+		}
+		item_build_close(c->b);
+	}
+	if (x->actions == OP_INDEX_CREATE)
+		op_index_put_global(c->b, x, true, true);
+	item_build_close(c->b);
+}
+
 enum result op_index_change(const struct op_table_spec *s, struct bytes old, bool on_demand, uint64_t now_ms,
                             struct item_build *b, struct buf *err)
 {
@@ -371,19 +428,23 @@ enum result op_index_change(const struct op_table_spec *s, struct bytes old, boo
 		            .now_ms = now_ms,
 		            .b = b,
 		            .err = err };
-	struct item_iter it = iterate_list(old, "GlobalSecondaryIndexes");
-	enum result r;
+	bool globals_change = s->updates.kept > 0 ||
+	                      (on_demand != c.was_on_demand && iterate_list(old, "GlobalSecondaryIndexes").left > 0);
+	const struct op_index_spec *new = new_index(s);
+	enum result r = refuse_missing(&c);
 
-	if (s->updates.kept == 0 && (on_demand == c.was_on_demand || it.left == 0))
-		return RESULT_OK;
-	r = refuse_missing(&c);
-	if (r == RESULT_OK)
+	if (r != RESULT_OK)
+		return r;
+	op_vector_validate_count(iterate_list(old, "VectorIndexes").left, on_demand, err);
+	if (err->n == 0)
 		check_units(&c);
-	if (err->n == 0 && r == RESULT_OK && op_index_change_creates(s))
-		check_index_limits(&c);
-	if (r != RESULT_OK || err->n > 0)
-		return r != RESULT_OK ? r : RESULT_INVALID;
-	if (op_index_change_creates(s))
-		r = put_attributes(&c);
-	return r == RESULT_OK ? put_indexes(&c) : r;
+	if (err->n == 0 && new != NULL)
+		check_new_index(&c, new);
+	if (err->n > 0)
+		return RESULT_INVALID;
+	if (new != NULL)
+		r = put_attributes(&c, new);
+	if (r == RESULT_OK && s->vector_updates.kept > 0)
+		put_vectors(&c, s->vector_updates.v);
+	return r == RESULT_OK && globals_change ? put_indexes(&c) : r;
 }

@@ -1,5 +1,5 @@
 /*
- * op_index_change: applies UpdateTable to the global secondary indexes in a table's definition.  It adds a new index
+ * op_index_change: applies UpdateTable to the global and vector indexes in a definition.  It adds a new index
  * without an Id, and gives an index that is to be deleted the IndexStatus DELETING.  autoadmin does the rest.
  * Source: the API reference, UpdateTable; the developer guide, "Managing global secondary indexes".
  * Does not: read a clock, send messages.
@@ -9,7 +9,7 @@
 
 #include "op/table/op_index.h"
 
-/* Check GlobalSecondaryIndexUpdates by themselves.  The first error is appended to err. */
+/* Check both lists of updates by themselves.  The first error is appended to err. */
 void op_index_change_validate(const struct op_table_spec *s, struct buf *err);
 bool op_index_change_creates(const struct op_table_spec *s);
 /*
@@ -18,7 +18,7 @@ bool op_index_change_creates(const struct op_table_spec *s);
  */
 enum result op_index_change_may(const struct op_table_spec *s, struct bytes table, struct bytes old, struct buf *err);
 /*
- * Put the changed attributes into b, an open item: AttributeDefinitions and GlobalSecondaryIndexes, or none.
+ * Put the changed attributes into b, an open item: AttributeDefinitions and the lists of indexes, or none.
  *   on_demand  the table's billing mode after the update
  * Returns RESULT_OK or an error.  The error's text is appended to err, unless result.def has one.
  */

@@ -13,7 +13,9 @@
 
 size_t op_index_spec_keys(const struct op_index_spec *x)
 {
-	return x->schemas < OP_INDEX_SCHEMA_MAX ? x->schemas : OP_INDEX_SCHEMA_MAX;
+	size_t max = x->vector ? OP_INDEX_SEARCH_MAX : OP_INDEX_SCHEMA_MAX;
+
+	return x->schemas < max ? x->schemas : max;
 }
 
 size_t op_index_spec_included(const struct op_index_spec *x)
@@ -89,6 +91,58 @@ static enum djson_result read_update(struct json_read *r, void *to, struct djson
 	return result;
 }
 
+static enum djson_result read_search_schema(struct json_read *r, void *to, struct djson_error *e)
+{
+	struct op_index_spec *x = to;
+
+	x->schema_given = true;
+	return op_table_model_read_pairs(r, "AttributeName", "SearchSchemaElementType", x->schema, OP_INDEX_SEARCH_MAX,
+	                                 &x->schemas, e);
+}
+
+static enum djson_result read_attribute(struct json_read *r, void *to, struct djson_error *e)
+{
+	struct op_index_spec *x = to;
+	struct op_table_field f = OP_TABLE_FIELD("AttributeName", JSON_STRING);
+	enum djson_result result = op_table_model_read(r, &f, 1, e);
+
+	x->attribute_given = true;
+	x->attribute = f.s;
+	return result;
+}
+
+/* Read a vector index, or one action of VectorIndexUpdates. */
+static enum djson_result read_vector(struct json_read *r, void *to, struct djson_error *e)
+{
+	struct op_index_spec *x = to;
+	struct op_table_field f[] = {
+		OP_TABLE_FIELD("IndexName", JSON_STRING),
+		OP_TABLE_FIELD("DistanceFunction", JSON_STRING),
+		OP_TABLE_NUMBER("Dimensions", "Long"),
+		OP_TABLE_FIELD_OF("VectorAttribute", read_attribute, x),
+		OP_TABLE_FIELD_OF("SearchSchema", read_search_schema, x),
+		OP_TABLE_FIELD_OF("Projection", read_projection, x),
+	};
+	enum djson_result result = op_table_model_read(r, f, ARRAY_LEN(f), e);
+
+	x->vector = true;
+	x->name = f[0].s;
+	x->distance = f[1].s;
+	x->dimensions = (struct op_table_number){ f[2].given, f[2].i };
+	return result;
+}
+
+static enum djson_result read_vector_update(struct json_read *r, void *to, struct djson_error *e)
+{
+	struct op_index_spec *x = to;
+	struct op_table_field f[] = { OP_TABLE_FIELD_OF("Create", read_vector, x),
+		                      OP_TABLE_FIELD_OF("Delete", read_vector, x) };
+	enum djson_result result = op_table_model_read(r, f, ARRAY_LEN(f), e);
+
+	x->actions = (f[0].given ? OP_INDEX_CREATE : 0u) | (f[1].given ? OP_INDEX_DELETE : 0u);
+	return result;
+}
+
 static enum djson_result read_list(struct json_read *r, struct op_index_list *list, size_t max,
                                    enum djson_result (*each)(struct json_read *r, void *to, struct djson_error *e),
                                    struct djson_error *e)
@@ -118,6 +172,17 @@ enum djson_result op_index_spec_read(struct json_read *r, struct op_index_list *
 enum djson_result op_index_spec_read_updates(struct json_read *r, struct op_index_list *list, struct djson_error *e)
 {
 	return read_list(r, list, OP_INDEX_UPDATES_MAX, read_update, e);
+}
+
+enum djson_result op_index_spec_read_vectors(struct json_read *r, struct op_index_list *list, struct djson_error *e)
+{
+	return read_list(r, list, INDEX_VECTOR_MAX, read_vector, e);
+}
+
+enum djson_result op_index_spec_read_vector_updates(struct json_read *r, struct op_index_list *list,
+                                                    struct djson_error *e)
+{
+	return read_list(r, list, INDEX_VECTOR_MAX, read_vector_update, e);
 }
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
@@ -177,13 +242,39 @@ static void check_projection(struct api_req *q, const char *where, const struct 
 	}
 }
 
+static void check_vector(struct api_req *q, const char *where, const struct op_index_spec *x)
+{
+	static const char *const distances[] = { "COSINE", "DOT_PRODUCT", "EUCLIDEAN", NULL };
+	static const char *const roles[] = { "HASH", "INLINE_FILTER", NULL };
+	char path[OP_TABLE_WHERE_MAX];
+
+	snprintf(path, sizeof path, "%s.vectorAttribute%s", where, x->attribute_given ? ".attributeName" : "");
+	op_table_model_validate_name(q, path, x->attribute);
+	op_table_model_validate_count(q, where, "dimensions", x->dimensions);
+	snprintf(path, sizeof path, "%s.distanceFunction", where);
+	op_table_model_validate_word(q, path, x->distance, distances,
+	                             "Member must satisfy enum value set: [COSINE, DOT_PRODUCT, EUCLIDEAN]");
+	snprintf(path, sizeof path, "%s.searchSchema", where);
+	if (x->schema_given && x->schemas == 0)
+		api_constraint(q, path, BYTES_LIT("[]"), "Member must have length greater than or equal to 1");
+	for (size_t i = 0; i < op_index_spec_keys(x); i++) {
+		snprintf(path, sizeof path, "%s.searchSchema.%zu.member.attributeName", where, i + 1);
+		op_table_model_validate_name(q, path, x->schema[i].a);
+		snprintf(path, sizeof path, "%s.searchSchema.%zu.member.searchSchemaElementType", where, i + 1);
+		op_table_model_validate_word(q, path, x->schema[i].b, roles,
+		                             "Member must satisfy enum value set: [HASH, INLINE_FILTER]");
+	}
+}
+
 static void check_index(struct api_req *q, const char *where, const struct op_index_spec *x, size_t keys)
 {
 	char path[OP_TABLE_WHERE_MAX];
 
 	op_index_spec_validate_name(q, where, x->name);
 	snprintf(path, sizeof path, "%s.keySchema", where);
-	if (x->schema_given)
+	if (x->vector)
+		check_vector(q, where, x);
+	else if (x->schema_given)
 		op_table_model_validate_schema(q, path, x->schema, x->schemas, OP_INDEX_SCHEMA_MAX, keys);
 	else
 		api_constraint(q, path, BYTES_NONE, "Member must not be null");
@@ -209,7 +300,7 @@ void op_index_spec_validate(struct api_req *q, const char *where, const struct o
 	}
 }
 
-void op_index_spec_validate_updates(struct api_req *q, const struct op_index_list *list)
+void op_index_spec_validate_updates(struct api_req *q, const char *where, const struct op_index_list *list)
 {
 	static const char *const names[] = { "update", "create", "delete" };
 	char path[PREFIX_MAX];
@@ -220,7 +311,7 @@ void op_index_spec_validate_updates(struct api_req *q, const struct op_index_lis
 
 			if ((x->actions & 1u << a) == 0)
 				continue;
-			snprintf(path, sizeof path, "globalSecondaryIndexUpdates.%zu.member.%s", i + 1, names[a]);
+			snprintf(path, sizeof path, "%s.%zu.member.%s", where, i + 1, names[a]);
 			if (1u << a == OP_INDEX_CREATE)
 				check_index(q, path, x, OP_INDEX_SCHEMA_MAX);
 			else

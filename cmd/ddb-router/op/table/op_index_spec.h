@@ -10,20 +10,24 @@
 #include "op/table/op_table_model.h"
 
 #define OP_INDEX_SCHEMA_MAX (2 * INDEX_KEY_PARTS_MAX)
-#define OP_INDEX_INCLUDED_MAX 20 /* NonKeyAttributes of one index, by the API's model */
-#define OP_INDEX_UPDATES_MAX 32  /* updates of a request that are kept; more than a table can have indexes */
+#define OP_INDEX_SEARCH_MAX (INDEX_FILTERS_MAX + 2) /* elements of a SearchSchema that are kept: one too many */
+#define OP_INDEX_INCLUDED_MAX 20                    /* NonKeyAttributes of one index, by the API's model */
+#define OP_INDEX_UPDATES_MAX 32 /* updates of a request that are kept; more than a table can have indexes */
 
 enum op_index_action { OP_INDEX_UPDATE = 1, OP_INDEX_CREATE = 2, OP_INDEX_DELETE = 4 };
 
 /* Views of the request's text. */
 struct op_index_spec {
-	unsigned actions;  /* of GlobalSecondaryIndexUpdates: which are given */
+	unsigned actions;  /* of an element of a list of updates: which are given */
 	struct bytes name; /* p NULL: not given, here and below */
 	bool schema_given, projection_given, included_given;
-	struct op_table_pair schema[OP_INDEX_SCHEMA_MAX];
+	struct op_table_pair schema[OP_INDEX_SEARCH_MAX];         /* KeySchema, or SearchSchema */
 	struct bytes projection, included[OP_INDEX_INCLUDED_MAX]; /* ProjectionType, NonKeyAttributes */
 	size_t schemas, nincluded; /* counts in the request; may be more than were kept */
 	struct op_table_throughput t;
+	bool vector, attribute_given; /* it is of a list of vector indexes; only they have the fields from here on */
+	struct bytes attribute, distance;
+	struct op_table_number dimensions;
 };
 
 struct op_index_list {
@@ -36,6 +40,10 @@ enum djson_result op_index_spec_read(struct json_read *r, struct op_index_list *
                                      struct djson_error *e);
 /* GlobalSecondaryIndexUpdates. */
 enum djson_result op_index_spec_read_updates(struct json_read *r, struct op_index_list *list, struct djson_error *e);
+/* VectorIndexes, and VectorIndexUpdates. */
+enum djson_result op_index_spec_read_vectors(struct json_read *r, struct op_index_list *list, struct djson_error *e);
+enum djson_result op_index_spec_read_vector_updates(struct json_read *r, struct op_index_list *list,
+                                                    struct djson_error *e);
 void op_index_spec_free(struct op_index_list *list);
 
 /*
@@ -43,11 +51,11 @@ void op_index_spec_free(struct op_index_list *list);
  * KeySchema.
  */
 void op_index_spec_validate(struct api_req *q, const char *where, const struct op_index_list *list, size_t keys);
-void op_index_spec_validate_updates(struct api_req *q, const struct op_index_list *list);
+void op_index_spec_validate_updates(struct api_req *q, const char *where, const struct op_index_list *list);
 /* The member IndexName of the structure at `where`. */
 void op_index_spec_validate_name(struct api_req *q, const char *where, struct bytes name);
 
-/* How many elements of the KeySchema are kept, and how many of NonKeyAttributes. */
+/* How many elements of the schema are kept, and how many of NonKeyAttributes. */
 size_t op_index_spec_keys(const struct op_index_spec *x);
 size_t op_index_spec_included(const struct op_index_spec *x);
 

@@ -23,7 +23,11 @@ struct change {
 
 static bool given(const struct api_req *q, enum api_member m)
 {
-	return m == API_GLOBAL_INDEX_UPDATES ? ((struct op_table_spec *)q->own)->updates.n > 0 : q->m[m].given;
+	const struct op_table_spec *s = q->own;
+
+	if (m == API_VECTOR_INDEX_UPDATES)
+		return s->vector_updates.n > 0;
+	return m == API_GLOBAL_INDEX_UPDATES ? s->updates.n > 0 : q->m[m].given;
 }
 
 /* Does the request have members other than these two? */

@@ -166,8 +166,6 @@ void op_table_create(struct api_req *q)
 		api_fail(q, result, buf_view(&q->failed));
 	else if (q->m[API_GLOBAL_TABLE_SOURCE].given || q->m[API_GLOBAL_TABLE_SETTINGS].given)
 		api_refuse(q, RESULT_NOT_SUPPORTED, "Replicas in other accounts are not supported yet");
-	else if (q->m[API_VECTOR_INDEXES].given)
-		api_refuse(q, RESULT_NOT_SUPPORTED, "Vector indexes are not supported yet");
 	else
 		api_admin(q, "create", q->m[API_TABLE_NAME].s, item_build_view(&q->item), 0, on_created);
 }

@@ -15,6 +15,8 @@ static void free_spec(void *own)
 	op_index_spec_free(&s->local);
 	op_index_spec_free(&s->global);
 	op_index_spec_free(&s->updates);
+	op_index_spec_free(&s->vectors);
+	op_index_spec_free(&s->vector_updates);
 	op_replica_spec_free(&s->replicas);
 	buf_fini(&s->old);
 	free(s);
@@ -140,6 +142,11 @@ enum djson_result op_table_spec_read(struct api_req *q, enum api_member m, struc
 	case API_GLOBAL_INDEXES:
 	case API_GLOBAL_OVERRIDE:
 		return op_index_spec_read(r, &s->global, INDEX_GLOBAL_MAX, e);
+	case API_VECTOR_INDEXES:
+	case API_VECTOR_OVERRIDE:
+		return op_index_spec_read_vectors(r, &s->vectors, e);
+	case API_VECTOR_INDEX_UPDATES:
+		return op_index_spec_read_vector_updates(r, &s->vector_updates, e);
 	case API_REPLICA_UPDATES:
 		return op_replica_spec_read(r, &s->replicas, e);
 	default: /* lists of what is not supported yet */
@@ -182,7 +189,9 @@ void op_table_spec_validate(struct api_req *q)
 		op_table_model_validate_schema(q, "keySchema", s->schema, s->schemas, OP_TABLE_SCHEMA_MAX, 2);
 	op_index_spec_validate(q, "globalSecondaryIndexes", &s->global, OP_INDEX_SCHEMA_MAX);
 	op_index_spec_validate(q, "localSecondaryIndexes", &s->local, 2);
-	op_index_spec_validate_updates(q, &s->updates);
+	op_index_spec_validate(q, "vectorIndexes", &s->vectors, 0);
+	op_index_spec_validate_updates(q, "globalSecondaryIndexUpdates", &s->updates);
+	op_index_spec_validate_updates(q, "vectorIndexUpdates", &s->vector_updates);
 	if (q->m[API_STREAM].given && !s->stream_given)
 		api_constraint(q, "streamSpecification.streamEnabled", BYTES_NONE, "Member must not be null");
 	if (s->view.p != NULL)

@@ -9,7 +9,8 @@
 #include "op/table/op_index_spec.h"
 #include "op/table/op_replica_spec.h"
 
-#define OP_TABLE_DEFINITIONS_MAX (2 + INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX * OP_INDEX_SCHEMA_MAX)
+#define OP_TABLE_DEFINITIONS_MAX \
+	(2 + INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX * OP_INDEX_SCHEMA_MAX + INDEX_VECTOR_MAX * OP_INDEX_SEARCH_MAX)
 #define OP_TABLE_SCHEMA_MAX 8      /* read; more than 2 are refused */
 #define OP_TABLE_TAGS_MAX 50       /* of a table */
 #define OP_TABLE_TAGS_READ_MAX 100 /* of a request; further ones are only counted */
@@ -20,7 +21,7 @@ struct op_table_spec {
 		tag[OP_TABLE_TAGS_READ_MAX];
 	size_t definitions, schemas, tags; /* counts in the request; TagKeys are tags without a value */
 	struct op_table_throughput t;
-	struct op_index_list local, global, updates;
+	struct op_index_list local, global, updates, vectors, vector_updates;
 	bool stream_given, stream; /* StreamEnabled */
 	struct bytes view;         /* StreamViewType */
 	bool sse_given, sse;       /* Enabled */

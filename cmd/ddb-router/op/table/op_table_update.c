@@ -29,7 +29,8 @@ static enum result change_definition(struct api_req *q, struct bytes old)
 static void on_changed(struct api_req *q, struct bytes definition)
 {
 	bool slow = q->m[API_BILLING_MODE].given || q->m[API_PROVISIONED_THROUGHPUT].given || q->m[API_STREAM].given ||
-	            q->m[API_TABLE_CLASS].given || op_table_spec_of(q)->updates.n > 0;
+	            q->m[API_TABLE_CLASS].given || op_table_spec_of(q)->updates.n > 0 ||
+	            op_table_spec_of(q)->vector_updates.n > 0;
 	struct json_write *w = api_begin(q);
 
 	json_write_name(w, "TableDescription");
@@ -40,20 +41,13 @@ static void on_changed(struct api_req *q, struct bytes definition)
 	api_end(q);
 }
 
-static const char *unsupported(struct api_req *q)
-{
-	if (q->m[API_GLOBAL_TABLE_SETTINGS].given)
-		return "Replicas in other accounts are not supported yet";
-	return q->m[API_VECTOR_INDEX_UPDATES].given ? "Vector indexes are not supported yet" : NULL;
-}
-
 void op_table_update(struct api_req *q)
 {
 	op_table_change_validate(q, &q->failed);
 	if (q->failed.n > 0)
 		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
-	else if (unsupported(q) != NULL)
-		api_refuse(q, RESULT_NOT_SUPPORTED, "%s", unsupported(q));
+	else if (q->m[API_GLOBAL_TABLE_SETTINGS].given)
+		api_refuse(q, RESULT_NOT_SUPPORTED, "Replicas in other accounts are not supported yet");
 	else if (q->m[API_REPLICA_UPDATES].given)
 		op_replica_update(q);
 	else

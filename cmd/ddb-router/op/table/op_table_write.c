@@ -8,6 +8,7 @@
 #include "json/pjson.h"
 #include "op/table/op_index.h"
 #include "op/table/op_table.h"
+#include "op/table/op_vector.h"
 
 static void copy_member(struct json_write *w, struct bytes item, const char *name)
 {
@@ -204,7 +205,15 @@ static void write_global(struct json_write *w, struct bytes d, struct bytes inde
 	write_warm(w, &t, &was, attr_u64(index, "Id", UINT32_MAX, &id) && warm_shares(d, (uint32_t)id) > 0);
 }
 
-static void write_indexes(struct json_write *w, struct bytes d, const char *name, bool global, bool creating,
+static void write_vector(struct json_write *w, struct bytes d, struct bytes index, bool creating,
+                         struct op_table_view view)
+{
+	op_vector_write(w, index);
+	write_index_state(w, index, creating, false, view.map);
+	write_local(w, d, index, view.scope);
+}
+
+static void write_indexes(struct json_write *w, struct bytes d, const char *name, bool creating,
                           struct op_table_view view)
 {
 	struct value list, v;
@@ -219,8 +228,10 @@ static void write_indexes(struct json_write *w, struct bytes d, const char *name
 		copy_member(w, v.body, "IndexName");
 		copy_member(w, v.body, "KeySchema");
 		copy_member(w, v.body, "Projection");
-		if (global)
+		if (strcmp(name, "GlobalSecondaryIndexes") == 0)
 			write_global(w, d, v.body, creating, view);
+		else if (strcmp(name, "VectorIndexes") == 0)
+			write_vector(w, d, v.body, creating, view);
 		else
 			write_local(w, d, v.body, view.scope);
 		json_write_object_end(w);
@@ -325,8 +336,9 @@ void op_table_write(struct json_write *w, struct bytes d, struct op_table_view v
 	write_status(w, status);
 	copy_member(w, d, "CreationDateTime");
 	write_counts(w, d, &t, &was, creating, view.scope);
-	write_indexes(w, d, "LocalSecondaryIndexes", false, creating, view);
-	write_indexes(w, d, "GlobalSecondaryIndexes", true, creating, view);
+	write_indexes(w, d, "LocalSecondaryIndexes", creating, view);
+	write_indexes(w, d, "GlobalSecondaryIndexes", creating, view);
+	write_indexes(w, d, "VectorIndexes", creating, view);
 	write_class(w, d);
 	write_stream(w, d, view.scope);
 	write_replicas(w, d);

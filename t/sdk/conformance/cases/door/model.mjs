@@ -26,13 +26,7 @@ const read = operations.filter(({ op }) => !EMPTY.has(op) && !REFUSED.has(op)).m
 
 const later = (what, op, input) => ({ name: `model: ${op}: ${what} not supported yet`, op, raw: input,
   error: { name: "UnknownOperationException", message: `${what} not supported yet` } });
-const table = { TableName: "later-$K", BillingMode: "PAY_PER_REQUEST", KeySchema: [{ AttributeName: "a", KeyType: "HASH" }],
-                AttributeDefinitions: [{ AttributeName: "a", AttributeType: "S" }] };
 const refused = [
-  later("Vector indexes are", "CreateTable", { ...table, VectorIndexes: [{ IndexName: "vec" }] }),
-  later("Vector indexes are", "UpdateTable", { TableName: "hash", VectorIndexUpdates: [{ Delete: { IndexName: "vec" } }] }),
-  later("Vector indexes are", "RestoreTableToPointInTime", { TargetTableName: "later-$K", SourceTableName: "hash",
-                                                            UseLatestRestorableTime: true, VectorIndexOverride: [] }),
   later("Replicas in other accounts are", "UpdateTable", { TableName: "hash", GlobalTableSettingsReplicationMode: "ENABLED" }),
   { name: "model: members that it lacks are ignored", op: "PutItem",
     raw: { TableName: "hash", Item: { pk: S("$K") }, Whatever: [1] }, out: {} },

@@ -272,18 +272,6 @@ TEST(mistakes_are_refused)
 	end(&f);
 }
 
-TEST(what_is_not_supported_is_refused)
-{
-	struct fixture f;
-
-	begin(&f);
-	refused(&f, "RestoreTableFromBackup", FROM(",\"VectorIndexOverride\":[]"), "UnknownOperationException", "Vector indexes are not supported yet");
-	refused(&f, "RestoreTableToPointInTime", TO(LATEST ",\"VectorIndexOverride\":[]"), "UnknownOperationException",
-	        "Vector indexes are not supported yet");
-	CHECK_INT(asked()->asked, 0);
-	end(&f);
-}
-
 TEST(unconfirmed_a_source_and_a_time_must_be_given_once)
 {
 	struct fixture f;
