@@ -46,7 +46,7 @@ as() { # KEY REGION COMMAND...
 	assert_equal "$(head -n 1 < <(grep -v '^#' "$DDB_HOME/cluster"))" 'format 8'
 	wait_for sh -c 'ddb events | grep -q "created: .*ann@eu-west-1:orders"'
 	ddb limits ann@eu-west-1:orders
-	ddb split ann@eu-west-1:orders
+	ddb split ann@eu-west-1:orders --at m
 	run -2 ddb region add eu-west-1 http://127.0.0.1:"$DDB_PORT"
 	assert_output --partial 'cannot have peers'
 	ddb down
