@@ -28,7 +28,7 @@ static double cpu_seconds(void)
 /* It touches every cache line, and prefetches as far ahead as the kernels. */
 static double read_only(const double *query, const float *v, size_t n)
 {
-	const uint64_t *words = (const uint64_t *)v;
+	const uint64_t *words = (const void *)v;
 	uint64_t sum = 0;
 
 	(void)query;

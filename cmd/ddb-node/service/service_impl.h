@@ -119,8 +119,8 @@ bool collection_is_full(struct node *n, struct group *g, const struct index_set 
 
 /* --- scan.c */
 /*
- * Does a request for these keys (messages.def, scan) reach beyond the group's range, because the router has not heard of
- * a split?  It would continue after the old end, and miss the child's items.  *key: a key that has moved.
+ * Does a request for these keys (messages.def, scan) reach beyond the group's range, because the router has not heard
+ * of a split?  It would continue after the old end, and miss the child's items.  *key: a key that has moved.
  */
 bool scan_is_outdated(struct node *n, struct group *g, struct bytes from, struct bytes to, bool reverse,
                       struct bytes *key);

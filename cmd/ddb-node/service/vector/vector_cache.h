@@ -23,9 +23,10 @@ struct node;
 struct group;
 struct vector_cache; /* the cached pages of a group; it exists while there are any */
 struct vector_page;
+TAILQ_HEAD(vector_pages, vector_page);
 
-struct vector_pool {                     /* of a node */
-	TAILQ_HEAD(, vector_page) pages; /* the least recently used first */
+struct vector_pool {               /* of a node */
+	struct vector_pages pages; /* the least recently used first */
 	uint64_t bytes;
 	struct buf records, high; /* of the page that was last read from the store */
 };

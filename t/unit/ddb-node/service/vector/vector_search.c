@@ -309,6 +309,7 @@ static struct peer *begin(unsigned nodes, unsigned filled)
 	expr_subst_value(&s, BYTES_LIT(":r"), BYTES_LIT("\x01\x01r"));
 	CHECK(expr_subst_seal(&s, &why) && expr_compile_condition(BYTES_LIT("colour = :r"), &s, &filter, &why));
 	expr_subst_fini(&s);
+	buf_fini(&why);
 	buf_lenbytes(&filterable, BYTES_LIT("size"));
 	buf_lenbytes(&filterable, BYTES_LIT("colour"));
 	for (unsigned i = 0; i < ROWS; i++) {
