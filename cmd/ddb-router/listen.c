@@ -11,6 +11,7 @@
 #include "base/metrics.h"
 #include "cluster/routers.h"
 #include "route/hot_keys.h"
+#include "trace/trace.h"
 
 /* Sets o->path, or o->host and o->port, which point into where and *e. */
 static bool parse_address(const char *where, struct http_options *o, struct endpoint *e)
@@ -158,26 +159,39 @@ struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs
 	return daemon_dial(d, addrs, role);
 }
 
-/* Tools ask for hot keys here.  Requests for metrics are answered by net itself. */
+static void put_heat(struct router *r, const struct msg_heat_ask *m, unsigned version, struct buf *out)
+{
+	struct buf keys = { 0 }, groups = { 0 };
+
+	hot_keys_print(r->hot_keys, m->table, clock_ms(), &keys, &groups);
+	msg_put_heat(out, &(struct msg_heat){ .keys = buf_view(&keys), .groups = buf_view(&groups) }, version);
+	buf_fini(&keys);
+	buf_fini(&groups);
+}
+
+/* Tools ask for hot keys and for traces here.  Requests for metrics are answered by net itself. */
 static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
 {
 	struct router *r = arg;
-	struct buf keys = { 0 }, groups = { 0 }, *b;
-	struct msg_heat_ask m;
+	unsigned version = net_conn_version(c);
+	struct msg_heat_ask heat;
+	struct msg_trace_ask trace;
+	bool is_heat = type == MSG_heat_ask && msg_get_heat_ask(body, &heat, version);
+	bool is_trace = type == MSG_trace_ask && msg_get_trace_ask(body, &trace, version);
+	struct buf *b;
 
-	if (type != MSG_heat_ask || net_conn_role(c) != NET_TOOL || !msg_get_heat_ask(body, &m, net_conn_version(c))) {
+	if (net_conn_role(c) != NET_TOOL || (!is_heat && !is_trace)) {
 		net_conn_drop(c, "not a message for a router");
 		return;
 	}
-	b = net_answer(r->net, net_conn_id(c), rid, MSG_heat);
+	b = net_answer(r->net, net_conn_id(c), rid, is_heat ? MSG_heat : MSG_trace_told);
 	if (b == NULL)
 		return;
-	hot_keys_print(r->hot_keys, m.table, clock_ms(), &keys, &groups);
-	msg_put_heat(b, &(struct msg_heat){ .keys = buf_view(&keys), .groups = buf_view(&groups) },
-	             net_conn_version(c));
+	if (is_heat)
+		put_heat(r, &heat, version, b);
+	else
+		trace_answer(r, &trace, version, b);
 	net_answered(r->net, net_conn_id(c));
-	buf_fini(&keys);
-	buf_fini(&groups);
 }
 
 void listen_control(struct daemon *d, struct router *r, unsigned number)

@@ -24,6 +24,8 @@
 #include "share.h"
 #include "sts/sts.h"
 #include "throttle/throttle.h"
+#include "trace/trace.h"
+#include "trace/trace_ring.h"
 
 #define RELOAD_MS 2000 /* interval for reloading the credentials and expiring idle stream tails */
 #define FORWARD_DRAIN_MS (DAEMON_DRAIN_MS_MAX - 2000) /* how long a drain waits for peers */
@@ -93,6 +95,7 @@ static void on_tick(uv_timer_t *t)
 	(void)t;
 	reload();
 	audit_tick(router.audit);
+	trace_tick(&router);
 	principals_feed_tick(feed);
 	op_stream_tails_tick(router.tails, clock_ms());
 }
@@ -374,6 +377,7 @@ int main(int argc, char **argv)
 	principals_free(router.principals);
 	throttle_free(router.throttle);
 	hot_keys_free(router.hot_keys);
+	trace_ring_free(router.trace);
 	op_stream_tails_free(router.tails);
 	op_stream_queue_free(router.readers);
 	return code;

@@ -14,6 +14,7 @@
 #include "gate/gate_values.h"
 #include "caller/callers.h"
 #include "http/cors.h"
+#include "trace/trace.h"
 
 #define TARGET "DynamoDB_20120810."
 #define TARGET_STREAMS "DynamoDBStreams_20120810."
@@ -170,6 +171,8 @@ void api_handle(struct http_req *http, void *arg)
 	if (!api_unpack(a, http, &body))
 		return;
 	q = api_accept(a, http, op, &auth, start_us);
+	if (a->r->trace != NULL)
+		trace_begin(q, body);
 	if (api_parse(q, body))
 		api_queue_run(a->r->queue, q);
 }

@@ -7,6 +7,7 @@
 #include "api/api_audit.h"
 #include "api/api_impl.h"
 #include "gate/gate.h"
+#include "trace/trace.h"
 
 #define MESSAGE_MAX ((size_t)EXPR_MESSAGE_BYTES_MAX + 4096)
 
@@ -63,6 +64,8 @@ static void write_error(struct api *a, const char *space, const char *type, cons
 void api_answer_error(struct api *a, struct http_req *http, int status, const char *space, const char *type,
                       const char *message)
 {
+	if (a->r->trace != NULL)
+		trace_refusal(a->r, http, status, type, message);
 	write_error(a, space, type, "message", message);
 	json_write_object_end(&a->w);
 	send_json(http, status, buf_view(&a->out));
@@ -84,6 +87,8 @@ static void answer_and_end(struct api_req *q, int status, struct bytes body)
 {
 	if (q->r->audit != NULL)
 		api_audit_end(q, status, q->api->error);
+	if (q->traced != NULL)
+		body = trace_end(q, status, q->api->error, body);
 	send_json(q->http, status, body);
 	api_ended(q, status);
 }

@@ -5,8 +5,6 @@
 #include "base/mem.h"
 #include "data/table.h"
 
-#define UNKNOWN_KEY_SHOWN_MAX 20 /* the length of an access key id; a secret in its place is twice as long */
-
 void api_audit_log(struct router *r, const struct caller *caller, const char *ip, struct audit_line line)
 {
 	line.key = caller->key_id;
@@ -17,7 +15,8 @@ void api_audit_log(struct router *r, const struct caller *caller, const char *ip
 
 void api_audit_stranger(struct router *r, struct bytes key, const char *ip, struct bytes operation, const char *error)
 {
-	struct caller claimed = { .key_id = { key.p, key.n < UNKNOWN_KEY_SHOWN_MAX ? key.n : UNKNOWN_KEY_SHOWN_MAX } };
+	struct caller claimed = { .key_id = { key.p,
+		                              key.n < API_AUDIT_KEY_SHOWN_MAX ? key.n : API_AUDIT_KEY_SHOWN_MAX } };
 
 	api_audit_log(r, &claimed, ip,
 	              (struct audit_line){

@@ -6,6 +6,8 @@
 #include "audit/audit_line.h"
 
 #define API_AUDIT_DENIED "AccessDeniedException"
+/* of an unknown key: the length of an access key id; a secret in its place is twice as long */
+#define API_AUDIT_KEY_SHOWN_MAX 20
 
 /*
  * A policy has refused an action of this request.

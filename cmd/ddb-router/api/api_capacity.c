@@ -37,7 +37,8 @@ void api_units_written(struct api_units *u, const struct index_set *s, struct by
 
 bool api_wants_capacity(const struct api_req *q)
 {
-	return q->m[API_RETURN_CONSUMED_CAPACITY].given && !api_is(q, API_RETURN_CONSUMED_CAPACITY, "NONE");
+	return q->traced != NULL ||
+	       (q->m[API_RETURN_CONSUMED_CAPACITY].given && !api_is(q, API_RETURN_CONSUMED_CAPACITY, "NONE"));
 }
 
 /* --- ConsumedCapacity --------------------------------------------------------------------------------------------- */

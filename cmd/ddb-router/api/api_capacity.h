@@ -18,7 +18,7 @@ void api_units_index(struct api_units *u, const struct index_set *s, uint32_t id
 /* Add what a write has consumed in the indexes.  list: the index_units of the node's answer. */
 void api_units_written(struct api_units *u, const struct index_set *s, struct bytes list);
 
-bool api_wants_capacity(const struct api_req *q);
+bool api_wants_capacity(const struct api_req *q); /* the client does, or a trace (trace/trace.h) */
 /* Write the member ConsumedCapacity, if the request asks for it. */
 void api_consumed(struct json_write *w, const struct api_req *q, struct bytes table, const struct index_set *s,
                   const struct api_units *u);

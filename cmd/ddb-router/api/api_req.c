@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "gate/gate.h"
+#include "trace/trace.h"
 
 struct api_req *api_req_new(struct api *a)
 {
@@ -99,6 +100,7 @@ static void release_request(struct api_req *q)
 	q->legacy = NULL;
 	caller_release(&q->own_caller);
 	q->on_outcome = NULL;
+	q->traced = NULL;
 	buf_clear(&q->throttled.resource);
 	q->page_bytes = 0;
 	return_to_pool(q->api, q);
@@ -115,6 +117,8 @@ void api_count_table(struct api_req *q, const struct route_table *t)
 
 	if (q->r->audit_all)
 		api_audit_table(q, t->table.name);
+	if (q->traced != NULL)
+		trace_table(q, t->table.name);
 	for (unsigned i = 0; i < q->for_tables; i++)
 		if (q->for_table[i] == of)
 			return;
@@ -161,6 +165,7 @@ struct api_req *api_inner(struct api_req *outer, const char *op,
 	q->caller = outer->caller;
 	q->region = outer->region;
 	q->ns = outer->ns;
+	q->traced = outer->traced;
 	q->start_us = outer->start_us;
 	q->deadline_ms = outer->deadline_ms;
 	q->on_outcome = on_outcome;
@@ -170,6 +175,8 @@ struct api_req *api_inner(struct api_req *outer, const char *op,
 
 void api_inner_end(struct api_req *q, const struct api_outcome *o)
 {
+	if (q->traced != NULL)
+		trace_inner(q, o);
 	q->on_outcome(q->outcome_arg, o);
 	release_request(q);
 }

@@ -49,6 +49,10 @@ static void on_deleted(struct api_req *q, enum result result, const struct msg_a
 	if (!op_table_definition_ok(q, result, m))
 		return;
 	route_forget(q->r, namespace_qualify(&room, q->ns, q->m[API_TABLE_NAME].s));
+	if (q->on_outcome != NULL) {
+		api_inner_end(q, &(struct api_outcome){ .result = RESULT_OK });
+		return;
+	}
 	w = api_begin(q);
 	json_write_name(w, "TableDescription");
 	op_table_write_deleted(w, m->body, api_arn_own(q));

@@ -11,6 +11,7 @@
 #include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "trace/trace.h"
 
 #define TARGET "ddb_Testing."
 #define PATH "/_ddb/"
@@ -99,6 +100,8 @@ static void run(struct api_req *q, struct bytes body)
 	struct json_read *r = &q->json;
 	bool is_object;
 
+	if (q->r->trace != NULL)
+		trace_begin(q, body);
 	json_read_reset(r, body);
 	is_object = json_read_next(r) == JSON_OBJECT;
 	if (!is_object || !json_read_finish(r)) {
@@ -111,13 +114,22 @@ static void run(struct api_req *q, struct bytes body)
 	q->op->run(q);
 }
 
+/* A request that names no key would succeed in a namespace that no SDK uses. */
+static bool names_namespace(struct api *a, struct http_req *http, const struct auth *auth)
+{
+	return a->r->sharing != ROUTER_ISOLATED || (auth->caller.key_id.n > 0 && auth->region.n > 0) ||
+	       refuse(a, http, RESULT_INVALID,
+	              "Each access key and region has tables of its own on this server. Name both, as in "
+	              "?key=KEY&region=us-east-1, or sign the request");
+}
+
 static void admit(struct api *a, struct http_req *http, const struct api_op *op)
 {
 	struct bytes body;
 	struct auth auth;
 
 	if (!auth_check_signature(a, http, false, &auth) || !auth_check_root(a, http, &auth, op->name) ||
-	    !read_query(a, http, &auth) || !api_unpack(a, http, &body))
+	    !read_query(a, http, &auth) || !names_namespace(a, http, &auth) || !api_unpack(a, http, &body))
 		return;
 	if (body.n > OP_TESTING_BODY_BYTES_MAX)
 		refuse(a, http, RESULT_INVALID, "The body of an operation for tests may have at most 1 MB");
