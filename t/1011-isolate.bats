@@ -45,7 +45,14 @@ as() { # KEY REGION COMMAND...
 	as ann eu-west-1 ddb create orders --key id
 	assert_equal "$(head -n 1 < <(grep -v '^#' "$DDB_HOME/cluster"))" 'format 8'
 	wait_for sh -c 'ddb events | grep -q "created: .*ann@eu-west-1:orders"'
-	ddb limits ann@eu-west-1:orders
+	run -1 ddb hot orders
+	assert_output --partial 'use the name KEY@REGION:TABLE'
+	ddb-archive backup ann@eu-west-1:orders
+	run ddb-archive restore ann@eu-west-1:orders --as copy
+	assert_failure
+	assert_output --partial 'name the table KEY@REGION:TABLE'
+	ddb-archive restore ann@eu-west-1:orders --as cleo@eu-west-1:copy
+	assert_equal "$(as cleo eu-west-1 ddb tables)" copy
 	ddb split ann@eu-west-1:orders --at m
 	run -2 ddb region add eu-west-1 http://127.0.0.1:"$DDB_PORT"
 	assert_output --partial 'cannot have peers'

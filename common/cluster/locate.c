@@ -135,6 +135,13 @@ enum result locate_table(struct rpc *l, const struct cluster *c, const char *nam
 	return r == RESULT_OK ? RESULT_UNAVAILABLE : r;
 }
 
+const char *locate_why_missing(const struct cluster *c)
+{
+	return c->isolated
+	               ? "there is no such table; in this cluster use the name KEY@REGION:TABLE that `ddb status` shows"
+	               : "there is no such table";
+}
+
 void locate_fini(struct location *p)
 {
 	for (size_t i = 0; i < p->parts; i++) {

@@ -33,6 +33,7 @@ bool locate_is_reached(struct rpc *l, const struct cluster *c);
 bool locate_is_stopped(struct rpc *l, const struct cluster *c, const char *home);
 /* RESULT_OK, RESULT_NO_TABLE, or RESULT_UNAVAILABLE if no memds with a complete map answers. */
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out);
+const char *locate_why_missing(const struct cluster *c); /* RESULT_NO_TABLE in words, for an operator */
 void locate_fini(struct location *p);
 
 /*

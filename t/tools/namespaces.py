@@ -84,6 +84,7 @@ def tables(o):
     o.ok("UpdateTimeToLive", TableName=LONG, TimeToLiveSpecification={"Enabled": True, "AttributeName": o.name})
     o.ok("PutResourcePolicy", ResourceArn=o.arn(LONG), Policy=json.dumps({"Version": "2012-10-17", "Statement": [{
         "Sid": o.name, "Effect": "Allow", "Principal": {"AWS": "000000000000"}, "Action": "dynamodb:GetItem", "Resource": o.arn(LONG)}]}))
+    o.ok("UpdateContributorInsights", TableName=f"of-{o.name}", ContributorInsightsAction="ENABLE")
     assert "cannot have replicas" in o.refused("Validation", "UpdateTable", TableName=LONG, ReplicaUpdates=[{"Create": {"RegionName": "eu-west-3"}}])
 
 
@@ -94,6 +95,7 @@ def settings(o):
     assert o.ok("ListTagsOfResource", ResourceArn=o.arn(LONG))["Tags"] == [{"Key": o.name, "Value": ""}]
     assert o.ok("DescribeTimeToLive", TableName=LONG)["TimeToLiveDescription"]["AttributeName"] == o.name
     assert o.name in o.ok("GetResourcePolicy", ResourceArn=o.arn(LONG))["Policy"]
+    assert [s["TableName"] for s in o.ok("ListContributorInsights")["ContributorInsightsSummaries"]] == [f"of-{o.name}"]
     o.ok("DeleteResourcePolicy", ResourceArn=o.arn(LONG))
 
 
@@ -103,9 +105,11 @@ def writes(o):
     o.ok("UpdateItem", TableName=o.arn("orders"), Key=KEY, UpdateExpression="SET who = :w", ExpressionAttributeValues={":w": o.item["who"]}, **new)
     o.ok("DeleteItem", TableName="orders", Key=KEY)
     o.ok("BatchWriteItem", RequestItems={t: [{"PutRequest": {"Item": o.item}}] for t in (LONG, "orders")}, **units)
-    o.ok("TransactWriteItems", ClientRequestToken="t" * 36, TransactItems=[{"Put": {"TableName": t, "Item": o.item}} for t in (LONG, "orders")], **units)
-    o.refused("IdempotentParameterMismatch", "TransactWriteItems", ClientRequestToken="t" * 36, TransactItems=[{"Put": {"TableName": LONG, "Item": KEY}}])
-    o.ok("ExecuteTransaction", ClientRequestToken="u", TransactStatements=[{"Statement": f"UPDATE orders SET who = '{o.name}' WHERE id = '1'"}], **units)
+    token = {"ClientRequestToken": "t" * 36}
+    o.ok("TransactWriteItems", **token, TransactItems=[{"Put": {"TableName": t, "Item": o.item}} for t in (LONG, "orders")], **units)
+    o.refused("IdempotentParameterMismatch", "TransactWriteItems", **token, TransactItems=[{"Put": {"TableName": LONG, "Item": KEY}}])
+    o.ok("ExecuteTransaction", ClientRequestToken="u", **units,
+         TransactStatements=[{"Statement": f"UPDATE orders SET who = '{o.name}' WHERE id = '1'"}])
 
 
 def reads(o):
@@ -181,6 +185,17 @@ def what_the_other_has(o):
         o.refused("ResourceNotFound", "DescribeStream", StreamArn=arn)
 
 
+def many_tables(o):
+    """More than a page of them, in many namespaces that begin alike."""
+    for n in range(10):
+        neighbour = Owner(o.name, o.key + "x" * (n + 1), o.region)
+        names = [f"t{i:03}" for i in range(101 if n == 0 else 3)]
+        for name in names:
+            neighbour.ok("CreateTable", TableName=name, **SCHEMA)
+        assert neighbour.ok("ListTables") == {"TableNames": names[:100], **({"LastEvaluatedTableName": "t099"} if n == 0 else {})}
+    assert not any(name.startswith("t0") for name in o.ok("ListTables")["TableNames"])
+
+
 def deletions(o):
     o.ok("DeleteBackup", BackupArn=o.backup)
     o.ok("DeleteTable", TableName=LONG)
@@ -196,7 +211,7 @@ def all_other_operations(o):
 # The first key is plain; the second is too long to stand in a qualified name, and has other characters.
 a, b = Owner(OWNERS[0], "key", "us-east-1"), Owner(OWNERS[1], "k=" * 60, "a-region-with-a-name-of-more-than-32-letters")
 a.other, b.other = b, a
-for step in (tables, settings, writes, reads, streams, archive, lists_of_jobs, what_the_other_has, deletions):
+for step in (tables, settings, writes, reads, streams, archive, lists_of_jobs, what_the_other_has, many_tables, deletions):
     step(a), step(b)
 OTHERS = sorted(set(re.findall(r'^\t(?!TESTING)[A-Z]+\("(\w+)"', OPERATIONS.read_text(), re.M)) - called)
 all_other_operations(a), all_other_operations(b)

@@ -1,6 +1,7 @@
 /* import_define: builds the definition of an imported table from a description in JSON. */
 #include "base/mem.h"
 #include "data/index.h"
+#include "data/namespace.h"
 #include "data/table.h"
 #include "format/object.h"
 #include "import/import.h"
@@ -96,7 +97,7 @@ bool import_define(struct item_build *b, struct bytes json, struct buf *why)
 	if (fine) {
 		build(&full, asked, true);
 		fine = has_objects(asked, "GlobalSecondaryIndexes") && has_objects(asked, "LocalSecondaryIndexes") &&
-		       has_objects(asked, "VectorIndexes") && table_name_ok(object_bytes(asked, "TableName")) &&
+		       has_objects(asked, "VectorIndexes") && namespace_name_ok(object_bytes(asked, "TableName")) &&
 		       item_build_ok(&full) && table_init(&t, item_build_view(&full));
 		if (!fine)
 			buf_str(why, "TableName, KeySchema and AttributeDefinitions are needed, as `aws dynamodb "

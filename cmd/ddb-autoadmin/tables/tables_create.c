@@ -41,6 +41,18 @@ static bool refuse_create(struct aa *a, struct creating *c, enum result r, const
 	return false;
 }
 
+/* Routers always give such names.  An operator who restores or imports a table may not. */
+static bool is_reachable(const struct aa *a, struct bytes name, struct buf *why)
+{
+	bool isolated = a->options.cluster->isolated;
+
+	if (state_is_hidden(name) || isolated == (namespace_of(name).n > 0))
+		return true;
+	buf_str(why, isolated ? "This cluster isolates access keys and regions: name the table KEY@REGION:TABLE"
+	                      : "This cluster does not isolate access keys and regions: the table needs a plain name");
+	return false;
+}
+
 enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct bytes asked, struct tables_new *new,
                                 struct buf *why)
 {
@@ -53,10 +65,8 @@ enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct 
 		buf_str(why, "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
 		return RESULT_LIMIT;
 	}
-	if (namespace_of(attrs_body(asked, "TableName", ITEM_S)).n > 0 && !a->options.cluster->isolated) {
-		buf_str(why, "This cluster does not isolate access keys and regions: the table needs a plain name");
+	if (!is_reachable(a, attrs_body(asked, "TableName", ITEM_S), why))
 		return RESULT_INVALID;
-	}
 	r = tables_policy_check(a, asked, why);
 	if (r != RESULT_OK)
 		return r;

@@ -43,7 +43,7 @@ static int code_of(enum result r)
 static int log_failure(const struct job *j, enum result r, struct bytes text)
 {
 	if (r == RESULT_NO_TABLE)
-		log_err("%s: there is no such table", j->table);
+		log_err("%s: %s", j->table, locate_why_missing(&j->cluster));
 	else if (r == RESULT_INVALID && j->at == NULL)
 		log_err("%s: %.*s; --at KEY splits the table at any key, with or without items", j->table,
 		        BYTES_ARG(text));

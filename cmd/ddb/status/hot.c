@@ -176,7 +176,8 @@ static int run(struct job *j, const char *table)
 	size_t keys;
 
 	if (r != RESULT_OK) {
-		log_err(r == RESULT_NO_TABLE ? "%s: there is no such table" : "%s: ddb-memds does not answer", table);
+		log_err("%s: %s", table,
+		        r == RESULT_NO_TABLE ? locate_why_missing(&j->cluster) : "ddb-memds does not answer");
 		return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
 	answered = hot_keys_ask(&j->hot, j->pool, j->home, &j->cluster, j->location.table.id, WAIT_MS);

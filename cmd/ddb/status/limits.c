@@ -118,7 +118,8 @@ static int show(struct job *j, const char *name, bool wanted)
 	if (r == RESULT_NO_TABLE && !wanted) /* it was deleted since it was listed */
 		return 0;
 	if (r != RESULT_OK) {
-		log_err(r == RESULT_NO_TABLE ? "%s: there is no such table" : "%s: ddb-memds does not answer", name);
+		log_err("%s: %s", name,
+		        r == RESULT_NO_TABLE ? locate_why_missing(&j->cluster) : "ddb-memds does not answer");
 		return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
 	provisioned = location.table.billing == TABLE_PROVISIONED;
