@@ -209,7 +209,7 @@ def all_other_operations(o):
 
 
 # The first key is plain; the second is too long to stand in a qualified name, and has other characters.
-a, b = Owner(OWNERS[0], "key", "us-east-1"), Owner(OWNERS[1], "k=" * 60, "a-region-with-a-name-of-more-than-32-letters")
+a, b = Owner(OWNERS[0], "key", "us-east-1"), Owner(OWNERS[1], "k=" * 50, "a-region-with-a-name-of-more-than-32-letters")
 a.other, b.other = b, a
 for step in (tables, settings, writes, reads, streams, archive, lists_of_jobs, what_the_other_has, many_tables, deletions):
     step(a), step(b)

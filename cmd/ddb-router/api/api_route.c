@@ -1,9 +1,9 @@
 /* memds sees each request once: as a lookup, or as the refresh of a cached table.  See DESIGN, D9. */
 #include "api/api_answer.h"
 #include "api/api_expr.h"
+#include "api/api_key.h"
 #include "api/api_namespace.h"
 #include "api/api_route.h"
-#include "api/api_scalars.h"
 #include "base/clock.h"
 #include "gate/gate.h"
 
@@ -31,9 +31,9 @@ static bool compile_for_table(struct api_req *q, const struct route_table *t)
 	if (!compile_keyed(q, t))
 		return false;
 	buf_clear(&q->failed);
-	if (api_scalars(t, q->prog[API_PROG_PROJECTION], EXPR_KIND_PROJECTION, &q->failed) &&
-	    api_scalars(t, q->prog[API_PROG_FILTER], EXPR_KIND_CONDITION, &q->failed) &&
-	    api_scalars(t, q->prog[API_PROG_UPDATE], EXPR_KIND_UPDATE, &q->failed))
+	if (api_key_scalars(t, q->prog[API_PROG_PROJECTION], EXPR_KIND_PROJECTION, &q->failed) &&
+	    api_key_scalars(t, q->prog[API_PROG_FILTER], EXPR_KIND_CONDITION, &q->failed) &&
+	    api_key_scalars(t, q->prog[API_PROG_UPDATE], EXPR_KIND_UPDATE, &q->failed))
 		return true;
 	api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 	return false;

@@ -1,7 +1,7 @@
 #include <stdlib.h>
 
 #include "api/api_answer.h"
-#include "api/api_scalars.h"
+#include "api/api_key.h"
 #include "op/item/op_batch.h"
 #include "proto/msg.h"
 #include "route/call.h"
@@ -214,7 +214,7 @@ static void on_got(void *arg, enum result result, struct route_table *t, struct 
 static void read_all(struct op_batch *b)
 {
 	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++)
-		if (!api_scalars(t->table, buf_view(&t->program), EXPR_KIND_PROJECTION, &b->why)) {
+		if (!api_key_scalars(t->table, buf_view(&t->program), EXPR_KIND_PROJECTION, &b->why)) {
 			api_fail(b->q, RESULT_INVALID, buf_view(&b->why));
 			return;
 		}

@@ -4,7 +4,7 @@
  */
 #include "api/api_answer.h"
 #include "api/api_arn.h"
-#include "api/api_scalars.h"
+#include "api/api_key.h"
 #include "expr/expr_code.h"
 #include "expr/expr_compile.h"
 #include "op/partiql/op_partiql.h"
@@ -87,7 +87,7 @@ static bool resolve(struct op_tx *tx, struct op_tx_item *i, struct partiql *s, s
 		if (!expr_compile_keeps_key(&s->what, &t->table.key, err))
 			return false;
 		expr_code_update(&s->what, &none, &i->program);
-		if (!api_scalars(t, buf_view(&i->program), EXPR_KIND_UPDATE, err))
+		if (!api_key_scalars(t, buf_view(&i->program), EXPR_KIND_UPDATE, err))
 			return false;
 	}
 	i->item_at = tx->items.n;

@@ -1,7 +1,6 @@
 #include "api/api_answer.h"
 #include "api/api_key.h"
 #include "api/api_namespace.h"
-#include "api/api_scalars.h"
 #include "op/tx/op_tx.h"
 #include "route/call.h"
 
@@ -380,10 +379,10 @@ static bool compile_keyed(struct op_tx_item *i, struct buf *err)
 	const struct route_table *t = i->table->route;
 
 	if (!i->update.given)
-		return api_scalars(t, buf_view(&i->program), EXPR_KIND_PROJECTION, err);
+		return api_key_scalars(t, buf_view(&i->program), EXPR_KIND_PROJECTION, err);
 	buf_clear(&i->program);
 	return expr_compile_update(i->update.s, &i->subst, &t->table.key, &i->program, err) &&
-	       api_scalars(t, buf_view(&i->program), EXPR_KIND_UPDATE, err);
+	       api_key_scalars(t, buf_view(&i->program), EXPR_KIND_UPDATE, err);
 }
 
 /* --- keys --------------------------------------------------------------------------------------------------------- */
