@@ -45,7 +45,8 @@ class Owner:
         except urllib.error.HTTPError as e:
             answer = e
         text = answer.read().decode()
-        assert answer.status < 500 and "@" not in text and not any(o in text for o in OWNERS if o != self.name), (self.name, op, text)
+        assert answer.status < 500, (self.name, op, text)
+        assert not re.search(r"@[\w.+-]*:(?!\")", text) and not any(o in text for o in OWNERS if o != self.name), (self.name, op, text)
         called.add(op)
         return json.loads(text or "{}")
 
@@ -211,6 +212,9 @@ def all_other_operations(o):
 # The first key is plain; the second is too long to stand in a qualified name, and has other characters.
 a, b = Owner(OWNERS[0], "key", "us-east-1"), Owner(OWNERS[1], "k=" * 50, "a-region-with-a-name-of-more-than-32-letters")
 a.other, b.other = b, a
+assert Owner(a.name, "", a.region).ok("ListTables") == {"TableNames": []}
+for key in ("worker #1", "k" * 129):
+    Owner(a.name, key, a.region).refused("UnrecognizedClient", "ListTables")
 for step in (tables, settings, writes, reads, streams, archive, lists_of_jobs, what_the_other_has, many_tables, deletions):
     step(a), step(b)
 OTHERS = sorted(set(re.findall(r'^\t(?!TESTING)[A-Z]+\("(\w+)"', OPERATIONS.read_text(), re.M)) - called)

@@ -341,12 +341,26 @@ static bool check_strictly(struct check *c, bool may_forward)
 	return judge(c, result, &v);
 }
 
+/* A key that sigv4_credential cannot read counts as none.  All such keys would get the same tables. */
+static bool has_unreadable_key(const struct check *c, struct bytes id)
+{
+	struct bytes v = header(c, "authorization");
+
+	return id.n == 0 && v.n > 0 && memmem(v.p, v.n, "Credential=", strlen("Credential=")) != NULL &&
+	       memmem(v.p, v.n, "Credential=/", strlen("Credential=/")) == NULL;
+}
+
 /* With --any-key the caller is who the request says, and root if nobody has that key. */
 static bool check_leniently(struct check *c, bool may_forward)
 {
 	struct sigv4_credential claim = sigv4_credential(&c->r);
 	struct bytes via = header(c, AUTH_VIA);
 
+	if (c->a->r->sharing == ROUTER_ISOLATED && has_unreadable_key(c, claim.id))
+		return refuse(c, error_of(SIGV4_UNKNOWN_KEY),
+		              "Each access key has its own tables here, so it must consist of at most %d letters, "
+		              "digits and -_.+=@:",
+		              CRED_ID_BYTES_MAX);
 	c->auth->region = claim.region;
 	if (!check_route(c, claim.region, via, may_forward))
 		return false;
