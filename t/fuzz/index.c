@@ -163,15 +163,15 @@ static void check_set(const struct index_set *s)
 		assert(x->id > 0 && (i == 0 || x->id > s->v[i - 1].id));
 		assert(x->name.n >= 1 && x->name.n <= INDEX_NAME_MAX);
 		assert(index_set_find(s, x->name) == x && index_set_of(s, x->id) == x);
-		assert(x->own >= 1 && x->key.hash_n >= 1 && x->key.hash_n <= x->own && x->key.n <= KEY_PARTS_MAX);
+		assert(x->key.hash_n >= 1 && x->key.n <= KEY_PARTS_MAX && (x->dimensions > 0 ? x->own <= 1 : x->key.hash_n <= x->own));
 		assert(!x->local || (x->id < KEY_LOCAL && x->own == 2 && x->key.n == 3 && x->key.hash_n == 1));
 		assert(x->local || x->key.n == x->own + s->base.n);
 		for (size_t k = 0; k < x->key.n; k++)
 			assert(index_projects(x, x->key.part[k].name));
 		locals += x->local;
-		included += x->nprojected - x->key.n;
+		included += x->nprojected - x->key.n - x->nfilters - (x->dimensions > 0);
 	}
-	assert(locals == s->locals && locals <= INDEX_LOCAL_MAX && s->n - locals <= INDEX_GLOBAL_MAX);
+	assert(locals == s->locals && locals <= INDEX_LOCAL_MAX && s->n - locals <= INDEX_TABLES_MAX);
 	assert(included <= INDEX_PROJECTED_MAX);
 }
 

@@ -131,6 +131,46 @@ static void put_indexes(struct buf *out, struct cur *c, const char *list, unsign
 	buf_str(out, "]");
 }
 
+static void put_vector(struct buf *out, struct cur *c)
+{
+	static const char *const distances[] = { "COSINE", "EUCLIDEAN", "DOT_PRODUCT" }, *const vectors[] = { "v", "v", "v", "w", "w", "j" };
+	unsigned first = cur_u8(c), n = cur_u8(c) % (sometimes(c, 20) ? 24u : 4u);
+
+	buf_str(out, "{");
+	put_name(out, c, true);
+	buf_fmt(out, ",\"VectorAttribute\":{\"AttributeName\":\"%s\"}", PART(c, vectors));
+	buf_fmt(out, ",\"DistanceFunction\":\"%s\"", PART(c, distances));
+	buf_fmt(out, ",\"Dimensions\":%u", sometimes(c, 10) ? 32u * cur_u8(c) : 3);
+	put_projection(out, c);
+	for (unsigned i = 0; i < n; i++) {
+		named.attributes |= 1u << (first + i) % 10;
+		buf_fmt(out, "%s{\"AttributeName\":\"%s\",\"SearchSchemaElementType\":\"%s\"}", i == 0 ? ",\"SearchSchema\":[" : ",",
+			names[(first + i) % 10], sometimes(c, 4) ? "HASH" : "INLINE_FILTER");
+	}
+	buf_str(out, n > 0 ? "]}" : "}");
+}
+
+static void put_vectors(struct buf *out, struct cur *c)
+{
+	buf_str(out, ",\"VectorIndexes\":[");
+	for (unsigned n = cur_u8(c) % 7; n > 0; n--)
+		comma(out), put_vector(out, c);
+	buf_str(out, "]");
+}
+
+static void put_vector_update(struct buf *out, struct cur *c)
+{
+	if (sometimes(c, 3)) {
+		buf_str(out, ",\"VectorIndexUpdates\":[{\"Delete\":{");
+		put_name(out, c, false);
+		buf_str(out, "}");
+	} else {
+		buf_str(out, ",\"VectorIndexUpdates\":[{\"Create\":");
+		put_vector(out, c);
+	}
+	buf_str(out, "}]");
+}
+
 static bool put_billing(struct buf *out, struct cur *c)
 {
 	bool units = sometimes(c, 2);
@@ -216,6 +256,7 @@ static void step(uint8_t status)
 	item_build_item(&b);
 	number(&b, "LocalSecondaryIndexes", false, &id, 1);
 	number(&b, "GlobalSecondaryIndexes", true, &id, status);
+	number(&b, "VectorIndexes", true, &id, status);
 	item_build_name(&b, BYTES_LIT("TableStatus")), item_build_s(&b, BYTES_LIT("ACTIVE"));
 	item_build_name(&b, BYTES_LIT("TableArn")), item_build_s(&b, BYTES_LIT(ARN));
 	CHECK(item_build_close(&b) && item_build_ok(&b));
@@ -263,6 +304,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		put_indexes(&body, &c, "LocalSecondaryIndexes", 1 + cur_u8(&c) % 5, true, false);
 	if (!sometimes(&c, 4))
 		put_indexes(&body, &c, "GlobalSecondaryIndexes", sometimes(&c, 5) ? 20 : cur_u8(&c) % 4, false, units);
+	if (sometimes(&c, units ? 30 : 2))
+		put_vectors(&body, &c);
 	put_definitions(&body, &c);
 	buf_str(&body, "}");
 	admin.version = 0;
@@ -272,7 +315,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		if (sometimes(&c, 6))
 			put_billing(&body, &c);
 		named.attributes = 0;
-		put_updates(&body, &c, units != sometimes(&c, 8));
+		if (!sometimes(&c, 3))
+			put_updates(&body, &c, units != sometimes(&c, 8));
+		if (sometimes(&c, 3))
+			put_vector_update(&body, &c);
 		put_definitions(&body, &c);
 		buf_str(&body, "}");
 		done_with(&f, "UpdateTable", &body);

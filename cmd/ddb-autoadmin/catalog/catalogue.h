@@ -12,8 +12,8 @@
  *   "token"  ID           verifier B, uses N (0: any number), used N, expires_ms N (0: never), revoked BOOL,
  *                         removals N: how many hosts had been removed when it was made
  *   "table"  NAME         definition B (an item), partitions B (list of partition, as created).  Hidden tables are
- *                         "#<table id>.<index id>" for a global index, "#<table id>.stream" for a deleted table's
- *                         streams
+ *                         "#<table id>.<index id>" for a global or vector index, "#<table id>.stream" for a deleted
+ *                         table's streams.  VectorIndexes in a definition need format level 8
  *   "drop"   TABLE-ID     groups B (u64 each): those of a deleted table that nodes have yet to drop
  *   "level"  "cluster"    level N, born N (level.h).  Missing: 1 and 1
  *   "balance" "cluster"   state S ("on", "off").  Missing: on

@@ -7,8 +7,8 @@
  * the global_region_id, and the value.  With INDEX the setting belongs to that global index.  With REGION it overrides
  * the common one there.  A setting is dropped when the one that it depends on has a higher version: an override depends
  * on the common setting, and the settings of an index depend on its Index.
- * Regions are upgraded one by one, so a setting of an unknown kind is skipped.  Therefore the KIND of an Index that is a
- * vector index is written as Vector.
+ * Regions are upgraded one by one, so a setting of an unknown kind is skipped.  Therefore the KIND of an Index that is
+ * a vector index is written as Vector.
  */
 #ifndef AUTOADMIN_SHARED_H
 #define AUTOADMIN_SHARED_H

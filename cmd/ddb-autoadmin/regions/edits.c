@@ -301,8 +301,8 @@ void edits_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_a
 	} else {
 		if (edit.action == MSG_GLOBAL_ADD || edit.action == MSG_GLOBAL_MERGE)
 			level_may(a, FORMAT_LEVEL_GLOBAL_TABLES); /* if the level has to rise, that is written first */
-		if (v.effect == RULES_CREATE)
-			tables_index_prepare(a, item_build_view(&v.item));
+		if (edit.action == MSG_GLOBAL_MERGE)
+			tables_index_prepare(a, edit.body);
 		queue_edit(a, conn, rid, m, false);
 	}
 	rules_fini(&v);

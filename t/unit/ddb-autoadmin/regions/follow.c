@@ -251,6 +251,80 @@ TEST(a_refused_setting_is_a_trouble_and_holds_up_nothing_else)
 	regions_stop(r, 2);
 }
 
+/* The table's first vector index, on `attribute`, with the key of the table as its HASH. */
+static enum result create_vector_index(struct region *r, const char *name, const char *attribute, unsigned dimensions)
+{
+	char *change = mem_fmt("{'VectorIndexes':[{'IndexName':'%s','VectorAttribute':{'AttributeName':'%s'},'Dimensions':%u,"
+	                       "'SearchSchema':[{'AttributeName':'id','SearchSchemaElementType':'HASH'}],"
+	                       "'DistanceFunction':'COSINE','Projection':{'ProjectionType':'ALL'}}]}", name, attribute, dimensions);
+	enum result result = region_ask_json(r, "update", change);
+
+	free(change);
+	return result;
+}
+
+TEST(vector_indexes_that_are_created_at_once_are_made_to_fit)
+{
+	struct region r[3];
+
+	regions_start(r, 3, ON_DEMAND);
+	CHECK_INT(create_vector_index(&r[0], "early", "v", 3), RESULT_OK);
+	region_run(&r[1], 1000);
+	region_run(&r[2], 1000);
+	CHECK_INT(create_vector_index(&r[1], "longer", "v", 4), RESULT_OK);
+	CHECK_INT(create_index(&r[2], "by-v", "v", "S"), RESULT_OK);
+	exchange(r, 3);
+	for (size_t i = 0; i < 3; i++) {
+		CHECK_STR(indexes_of(&r[i]), "early:id:S");
+		CHECK_INT(region_table(&r[i])->indexes.v[0].dimensions, 3);
+	}
+	CHECK_STR(region_shows(&r[0], "Replicas"), "[{'RegionName':'b','ReplicaStatus':'ACTIVE'},{'RegionName':'c','ReplicaStatus':'ACTIVE'}]");
+	regions_stop(r, 3);
+}
+
+TEST(a_table_that_another_region_has_provisioned_loses_its_vector_index)
+{
+	struct region r[2];
+
+	regions_start(r, 2, ON_DEMAND);
+	CHECK_INT(create_vector_index(&r[0], "near", "v", 3), RESULT_OK);
+	CHECK_INT(region_ask_json(&r[1], "update", "{'BillingMode':'PROVISIONED'," UNITS(5, 7) "}"), RESULT_OK);
+	exchange(r, 2);
+	for (size_t i = 0; i < 2; i++)
+		CHECK(region_table(&r[i])->t.billing == TABLE_PROVISIONED && region_table(&r[i])->indexes.n == 0);
+	CHECK(region_recorded(&r[1], "are deleted: near"));
+	regions_stop(r, 2);
+}
+
+TEST(a_region_gets_a_vector_index_when_it_has_the_format_level)
+{
+	struct region r[3], *a = &r[0], *b = &r[1], *c = &r[2];
+	struct buf text = { 0 };
+
+	regions_start(r, 2, ON_DEMAND);
+	region_start(c, "c");
+	b->h.a->level->born = c->h.a->level->born = FORMAT_LEVEL_VECTOR_INDEXES - 1;
+	CHECK(create_vector_index(b, "near", "v", 3) == RESULT_NOT_SUPPORTED && region_said(b, "ddb upgrade finish"));
+	CHECK_INT(create_vector_index(a, "near", "v", 3), RESULT_OK);
+	golden_line(&text, "Shared", attrs_body(region_table(a)->t.definition, SHARED_ATTRIBUTE, ITEM_M));
+	CHECK(golden_same("t/golden/global-v8.txt", &text));
+	CHECK(attrs_has(attrs_body(region_table(a)->t.definition, SHARED_ATTRIBUTE, ITEM_M), "Vector/near"));
+	region_ask_json(a, "update", TTL("until"));
+	exchange(r, 2);
+	region_run(b, 6000);
+	CHECK(region_table(b)->indexes.n == 0 && bytes_is(region_table(b)->t.ttl, "until"));
+	CHECK(region_reports(b, "Vector indexes need format level 8"));
+	CHECK_INT(region_send(c, (struct msg_global_edit){ .action = MSG_GLOBAL_CHECK, .body = region_table(a)->t.definition }),
+	          RESULT_NOT_SUPPORTED);
+	CHECK(region_said(c, "Vector indexes need format level 8"));
+
+	CHECK_INT(region_ask_json(b, "level", "{'Level':8}"), RESULT_OK);
+	region_run(b, 6000);
+	CHECK_STR(indexes_of(b), "near:id:S");
+	buf_fini(&text);
+	regions_stop(r, 3);
+}
+
 /* As region_tell, if `from` had also deleted 300 indexes whose long names begin with `letter`. */
 static enum result tell_deleted_indexes(const struct region *from, struct region *to, char letter)
 {
@@ -472,6 +546,9 @@ CHECK_MAIN(X(changes_of_different_settings_both_stay_and_of_one_the_later_wins)
            X(each_region_has_its_own_key)
            X(indexes_that_are_created_at_once_are_made_to_fit)
            X(the_oldest_twenty_indexes_stay)
+           X(vector_indexes_that_are_created_at_once_are_made_to_fit)
+           X(a_table_that_another_region_has_provisioned_loses_its_vector_index)
+           X(a_region_gets_a_vector_index_when_it_has_the_format_level)
            X(a_refused_setting_is_a_trouble_and_holds_up_nothing_else)
            X(settings_that_do_not_fit_together_are_a_trouble_and_the_members_still_merge)
            X(a_setting_of_a_later_version_is_skipped_and_a_malformed_one_is_not)
