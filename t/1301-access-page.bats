@@ -8,29 +8,12 @@ setup() {
 	cd "$TEMP" || return 1
 }
 
-# The page as a script.  "$ " begins a command, "> " continues it, and other lines of such an example are its output.
-page_script() {
-	awk '
-		function run() {
-			if (command == "") return
-			code = match(command, /# exits [0-9]+/) ? substr(command, RSTART + 8, RLENGTH - 8) : 0
-			printf "run -%d --separate-stderr eval \"$(cat <<\"COMMAND\"\n%s\nCOMMAND\n)\"\n", code, command
-			if (shown != "") printf "assert_output \"$(cat <<\"SHOWN\"\n%sSHOWN\n)\"\n", shown
-			command = shown = ""
-		}
-		{ gsub(/\\e/, "\\") }
-		/^\.Ed/ { run() }
-		/^\$ / { run(); command = substr($0, 3); next }
-		/^> / { command = command "\n" substr($0, 3); next }
-		command != "" { shown = shown $0 "\n" }' "$DDB_ROOT/man/ddb-access.7"
-}
-
 # bats test_tags=long
 @test "ddb-access(7): the examples work" {
 	need aws awscli
 	unset "${!AWS_@}"
 	export HOME=$TEMP DDB_HOME=$TEMP/home
-	page_script | sed "s/^ddb up -d\$/& --port $(held_port) 3>\&-/" >page
+	page_script ddb-access.7 | sed "s/^ddb up -d\$/& --port $(held_port) 3>\&-/" >page
 	[ "$(grep -c '^run ' page)" -ge 18 ]
 	# shellcheck source=/dev/null
 	. ./page

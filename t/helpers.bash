@@ -324,6 +324,23 @@ post_once() {
 		-H "X-Amz-Target: DynamoDB_20120810.$target" --data-binary "$body" "$@" "http://127.0.0.1:$DDB_PORT/"
 }
 
+# A manual page as a script.  "$ " begins a command, "> " continues it, and other lines of such an example are its output.
+page_script() { # PAGE
+	awk '
+		function run() {
+			if (command == "") return
+			code = match(command, /# exits [0-9]+/) ? substr(command, RSTART + 8, RLENGTH - 8) : 0
+			printf "run -%d --separate-stderr eval \"$(cat <<\"COMMAND\"\n%s\nCOMMAND\n)\"\n", code, command
+			if (shown != "") printf "assert_output \"$(cat <<\"SHOWN\"\n%sSHOWN\n)\"\n", shown
+			command = shown = ""
+		}
+		{ gsub(/\\e/, "\\") }
+		/^\.Ed/ { run() }
+		/^\$ / { run(); command = substr($0, 3); next }
+		/^> / { command = command "\n" substr($0, 3); next }
+		command != "" { shown = shown $0 "\n" }' "$DDB_ROOT/man/$1"
+}
+
 # What `run` has just got from post is this refusal.
 refused() { # TYPE MESSAGE
 	assert_equal "$(jq -r '[(.__type | sub(".*#"; "")), .message] | join(": ")' <<<"$output")" "$1: $2"

@@ -19,6 +19,7 @@
 #include "op/table/op_table.h"
 #include "op/table/op_tag.h"
 #include "op/table/op_ttl.h"
+#include "op/testing/op_fault.h"
 #include "op/testing/op_reset.h"
 #include "op/tx/op_tx.h"
 
@@ -109,6 +110,9 @@ static const struct api_op rows[] = {
 	CHECKS("UpdateTable", update, CONTROL, table_update, op_table_spec_read, op_table_spec_validate),
 	BUILT("UpdateTableReplicaAutoScaling", table, CONTROL, global_scale),
 	CHECKS("UpdateTimeToLive", table, CONTROL, ttl_update, op_table_spec_read, op_ttl_validate),
+	TESTING("AddFault", fault_add),
+	TESTING("ClearFaults", fault_clear),
+	TESTING("ListFaults", fault_list),
 	TESTING("Reset", reset),
 };
 

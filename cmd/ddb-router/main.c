@@ -14,9 +14,11 @@
 #include "cluster/cluster_watch.h"
 #include "cluster/daemon.h"
 #include "forward.h"
+#include "inject/inject.h"
 #include "listen.h"
 #include "op/stream/op_stream_queue.h"
 #include "op/stream/op_stream_tail.h"
+#include "op/testing/op_fault.h"
 #include "op/testing/op_testing.h"
 #include "ready.h"
 #include "relay_call.h"
@@ -96,6 +98,7 @@ static void on_tick(uv_timer_t *t)
 	reload();
 	audit_tick(router.audit);
 	trace_tick(&router);
+	op_fault_tick(&router);
 	principals_feed_tick(feed);
 	op_stream_tails_tick(router.tails, clock_ms());
 }
@@ -168,6 +171,7 @@ static void stop_serving(uv_timer_t *t)
 	uv_close((uv_handle_t *)&hup, NULL);
 	uv_close((uv_handle_t *)&tick, NULL);
 	throttle_stop(router.throttle);
+	inject_stop(router.inject);
 	share_stop(&share);
 	listen_drain(&servers, on_drained);
 }
@@ -376,6 +380,7 @@ int main(int argc, char **argv)
 	principals_feed_free(feed);
 	principals_free(router.principals);
 	throttle_free(router.throttle);
+	inject_free(router.inject);
 	hot_keys_free(router.hot_keys);
 	trace_ring_free(router.trace);
 	op_stream_tails_free(router.tails);

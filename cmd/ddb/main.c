@@ -25,6 +25,7 @@
 #include "hosts/commands.h"
 #include "ops/commands.h"
 #include "status/commands.h"
+#include "testing/faults.h"
 #include "up/commands.h"
 
 static const struct opt_command commands[] = {
@@ -43,6 +44,7 @@ static const struct opt_command commands[] = {
 	{ "env", "print the settings that AWS tools and SDKs need, for eval in a shell", env_run },
 	{ "events", "show the cluster's event log: leader changes, splits, full disks", events_run },
 	{ "export", "export a table to an S3 bucket", data_export_run },
+	{ "fault", "make requests fail on demand, to test an application's retries", faults_run },
 	{ "get", "print an item", data_get_run },
 	{ "hot", "show the hot keys and hot partitions of a table", hot_run },
 	{ "import", "create a table from files in an S3 bucket", data_import_run },
@@ -91,6 +93,7 @@ static const struct {
 	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag", "warm", "replica" } },
 	{ "Items", { "get", "put", "update", "del", "query", "scan", "transact", "sql", "tail", "call" } },
 	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import" } },
+	{ "Test an application", { "fault" } },
 	{ "Access control", { "key", "user", "role", "policy" } },
 	{ "Monitor a cluster", { "status", "top", "events", "limits", "hot", "availability", "metrics", "bench" } },
 	{ "Change a cluster", { "node", "split", "region", "deploy", "upgrade", "cert" } },

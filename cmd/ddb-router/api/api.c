@@ -14,6 +14,7 @@
 #include "gate/gate_values.h"
 #include "caller/callers.h"
 #include "http/cors.h"
+#include "inject/inject.h"
 #include "trace/trace.h"
 
 #define TARGET "DynamoDB_20120810."
@@ -173,7 +174,11 @@ void api_handle(struct http_req *http, void *arg)
 	q = api_accept(a, http, op, &auth, start_us);
 	if (a->r->trace != NULL)
 		trace_begin(q, body);
-	if (api_parse(q, body))
+	if (!api_parse(q, body))
+		return;
+	if (a->r->inject != NULL)
+		inject_enter(q);
+	else
 		api_queue_run(a->r->queue, q);
 }
 
@@ -238,6 +243,11 @@ void api_free(struct api *a)
 	free(a->actions);
 	free(a->op_metrics);
 	free(a);
+}
+
+const struct api_op_table *api_operations(const struct api *a)
+{
+	return &a->ops;
 }
 
 void api_drain(struct api *a)

@@ -47,6 +47,7 @@ bool api_unpack(struct api *a, struct http_req *http, struct bytes *body);
 /* Begin a request that is authentic.  It must end in an answer. */
 struct api_req *api_accept(struct api *a, struct http_req *http, const struct api_op *op, const struct auth *auth,
                            uint64_t start_us);
+const struct api_op_table *api_operations(const struct api *a);
 void api_metrics(struct api *a, struct buf *out);
 
 #endif

@@ -7,6 +7,7 @@
 #include "api/api_audit.h"
 #include "api/api_impl.h"
 #include "gate/gate.h"
+#include "inject/inject.h"
 #include "trace/trace.h"
 
 #define MESSAGE_MAX ((size_t)EXPR_MESSAGE_BYTES_MAX + 4096)
@@ -85,11 +86,16 @@ struct json_write *api_begin(struct api_req *q)
 
 static void answer_and_end(struct api_req *q, int status, struct bytes body)
 {
+	bool lost = q->inject != NULL && status == 200 && inject_loses_answer(q);
+
 	if (q->r->audit != NULL)
 		api_audit_end(q, status, q->api->error);
 	if (q->traced != NULL)
 		body = trace_end(q, status, q->api->error, body);
-	send_json(q->http, status, body);
+	if (lost)
+		http_answer_never(q->http);
+	else
+		send_json(q->http, status, body);
 	api_ended(q, status);
 }
 
@@ -134,6 +140,14 @@ void api_error(struct api_req *q, int status, const char *type, const char *mess
 {
 	write_error(q->api, API_SPACE_SERVICE, type, "Message", message);
 	send_and_end(q, status);
+}
+
+/* Source: the developer guide, "Error handling with DynamoDB". */
+void api_refuse_rate(struct api_req *q)
+{
+	write_error(q->api, API_SPACE_AVAILABILITY, "ThrottlingException", "message",
+	            "Rate of requests exceeds the allowed throughput.");
+	send_and_end(q, 400);
 }
 
 /* Source: API reference, ThrottlingReason. */

@@ -24,5 +24,6 @@ struct json_write *api_begin_error(struct api_req *q, const char *type, struct b
 void api_end_error(struct api_req *q);
 /* End the request with an error of the namespace "com.amazon.coral.service#", such as "SerializationException". */
 void api_error(struct api_req *q, int status, const char *type, const char *message);
+void api_refuse_rate(struct api_req *q); /* throttle an operation that is not on items */
 
 #endif

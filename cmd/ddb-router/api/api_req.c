@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "gate/gate.h"
+#include "inject/inject.h"
 #include "trace/trace.h"
 
 struct api_req *api_req_new(struct api *a)
@@ -96,6 +97,8 @@ static void release_request(struct api_req *q)
 		q->own_free(q->own);
 	q->own = NULL;
 	q->own_free = NULL;
+	if (q->inject != NULL)
+		inject_end(q);
 	legacy_free(q->legacy);
 	q->legacy = NULL;
 	caller_release(&q->own_caller);
@@ -166,6 +169,7 @@ struct api_req *api_inner(struct api_req *outer, const char *op,
 	q->region = outer->region;
 	q->ns = outer->ns;
 	q->traced = outer->traced;
+	q->inject = outer->inject;
 	q->start_us = outer->start_us;
 	q->deadline_ms = outer->deadline_ms;
 	q->on_outcome = on_outcome;

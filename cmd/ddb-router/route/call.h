@@ -43,4 +43,10 @@ static inline bool call_is_consistent(const struct router *r, bool asked)
 	return asked || r->origin_check.any_key;
 }
 
+/* The field `consistent` of a get or a scan.  stale: as api_req.stale */
+static inline uint8_t call_read_mode(const struct router *r, bool asked, uint8_t stale)
+{
+	return stale != 0 ? stale : call_is_consistent(r, asked);
+}
+
 #endif

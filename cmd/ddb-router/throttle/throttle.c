@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "data/token_bucket.h"
+#include "inject/inject.h"
 #include "throttle/quota.h"
 
 #define ASK_MS 500   /* timeout of a request to ddb-gac */
@@ -305,6 +306,17 @@ struct bytes throttle_message(struct api_req *q, const struct route_table *t, co
 	return provisioned_text(by);
 }
 
+struct bytes throttle_injected_message(struct api_req *q, const struct route_table *t, const struct index *by,
+                                       enum throttle_kind kind)
+{
+	enum api_limit limit;
+
+	if (units_of(q->r, t, by, kind == THROTTLE_WRITE, &limit) > 0 || limit == API_LIMIT_PROVISIONED)
+		return throttle_message(q, t, by, kind);
+	blame_table(q, t, by, kind, API_LIMIT_HOT_KEY);
+	return BYTES_LIT(THROTTLE_HOT_KEY);
+}
+
 uint32_t throttle_cap(const struct router *r, const struct route_table *t, const struct index *x,
                       const struct route_table *rows, enum throttle_kind kind)
 {
@@ -345,11 +357,23 @@ void throttle_refuse_cap(struct api_req *q, const struct index *x, enum throttle
 	api_fail(q, RESULT_THROTTLED, throttle_cap_message(q, q->table, x, kind));
 }
 
+static bool passes_faults(struct api_req *q, const struct index *x, enum throttle_kind kind)
+{
+	enum result result = inject_admit(q, kind == THROTTLE_WRITE);
+
+	if (result != RESULT_OK)
+		api_fail(q, result,
+		         result == RESULT_THROTTLED ? throttle_injected_message(q, q->table, x, kind) : BYTES_NONE);
+	return result == RESULT_OK;
+}
+
 bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind kind, struct bytes item,
                     uint64_t halves)
 {
 	const struct index *by;
 
+	if (q->inject != NULL && !passes_faults(q, x, kind))
+		return false;
 	if (!throttle_applies(q->r, q->table) || throttle_try_pay(q->r, q->table, x, kind, item, halves, &by))
 		return true;
 	api_fail(q, RESULT_THROTTLED, throttle_message(q, q->table, by, kind));

@@ -15,6 +15,11 @@
 #include "api/api_capacity.h"
 #include "api/api_req.h"
 
+#define THROTTLE_HOT_KEY                                                                                          \
+	"Throughput exceeds the current capacity of your table or index. DynamoDB is automatically scaling your " \
+	"table or index so please try again shortly. If exceptions persist, check if you have a hot key: "        \
+	"https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/bp-partition-key-design.html."
+
 enum throttle_kind { THROTTLE_READ, THROTTLE_WRITE };
 
 struct throttle;
@@ -41,7 +46,10 @@ bool throttle_has_capacity(struct router *r, const struct route_table *t, const 
                            enum throttle_kind kind, struct bytes item, uint64_t halves, const struct index **by);
 void throttle_pay(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
                   uint64_t halves);
-/* The same for a request to q->table; true also if that has no limits.  Refuses the request before it returns false. */
+/*
+ * The same for a request to q->table; true also if that has no limits.  Faults on demand hit here, too (inject_admit).
+ * Refuses the request before it returns false.
+ */
 bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind kind, struct bytes item,
                     uint64_t halves);
 /* If q is refused as a whole, with RESULT_THROTTLED, the answer will name this limit; t is copied. */
@@ -68,6 +76,9 @@ void throttle_refuse_cap(struct api_req *q, const struct index *x, enum throttle
  */
 struct bytes throttle_message(struct api_req *q, const struct route_table *t, const struct index *by,
                               enum throttle_kind kind);
+/* The same for a fault on demand: the limit that DynamoDB would most likely name for such a table. */
+struct bytes throttle_injected_message(struct api_req *q, const struct route_table *t, const struct index *by,
+                                       enum throttle_kind kind);
 /* Pay the rest of the real cost u.  paid: what throttle_try_pay has charged to the table, or to x. */
 void throttle_settle(struct router *r, const struct route_table *t, const struct index *x, enum throttle_kind kind,
                      const struct api_units *u, uint64_t paid);

@@ -49,6 +49,12 @@ void http_last(struct http_req *req)
 	(void)req;
 }
 
+void http_answer_never(struct http_req *req)
+{
+	req->answers++;
+	req->status = 0;
+}
+
 void http_answer(struct http_req *req, int status, const char *type, struct bytes body)
 {
 	(void)type;

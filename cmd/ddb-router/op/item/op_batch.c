@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "gate/gate.h"
+#include "inject/inject.h"
 #include "op/item/op_batch_read.h"
 #include "proto/msg.h"
 #include "throttle/throttle.h"
@@ -68,6 +69,30 @@ struct bytes op_batch_key(const struct op_batch_row *row)
 
 /* --- throughput --------------------------------------------------------------------------------------------------- */
 
+/*
+ * Set the result of the rows that faults on demand keep back.  DynamoDB never returns all rows as unprocessed: it
+ * throttles the request instead.  So the last row is not offered to such a rule unless another one is processed.
+ */
+static void inject_faults(struct op_batch *b)
+{
+	const struct inject_rule *throttles = inject_hits(b->q, INJECT_THROTTLE);
+	size_t left = b->nrows;
+
+	for (struct op_batch_row *row = b->row; throttles != NULL && row < b->row + b->nrows; row++)
+		if (inject_rule_names(throttles, row->table->name)) {
+			row->result = RESULT_THROTTLED;
+			left--;
+		}
+	for (struct op_batch_row *row = b->row; left > 1 && row < b->row + b->nrows; row++)
+		if (row->result == RESULT_OK && inject_hits_table(b->q, INJECT_UNPROCESSED, row->table->name) != NULL) {
+			row->result = RESULT_THROTTLED;
+			left--;
+		}
+	for (struct op_batch_table *t = b->table; left > 0 && t < b->table + b->ntables; t++)
+		if (!t->consistent)
+			t->stale = inject_stale(b->q, t->name);
+}
+
 /* Rows beyond their table's throughput are returned as unprocessed. */
 static bool admit_row(struct op_batch_row *row, enum throttle_kind kind)
 {
@@ -78,6 +103,10 @@ static bool admit_row(struct op_batch_row *row, enum throttle_kind kind)
 	                                        : capacity_write_halves(item.n > 0 ? item_size(item) : 0);
 	const struct index *by;
 
+	if (row->result == RESULT_THROTTLED) {
+		op_batch_row_done(row, RESULT_THROTTLED, throttle_injected_message(q, t, NULL, kind));
+		return false;
+	}
 	if (!throttle_applies(q->r, t))
 		return true;
 	if (!throttle_try_pay(q->r, t, NULL, kind, item, halves, &by)) {
@@ -165,6 +194,8 @@ void op_batch_call(struct op_batch *b, unsigned type,
                    void (*done)(void *arg, enum result result, struct route_table *t, struct bytes body),
                    void (*next)(struct op_batch *b))
 {
+	if (b->q->inject != NULL)
+		inject_faults(b);
 	begin_phase(b, next);
 	for (size_t i = 0; i < b->nrows; i++) {
 		struct op_batch_row *row = &b->row[i];

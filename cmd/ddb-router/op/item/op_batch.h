@@ -39,6 +39,7 @@ struct op_batch_table {
 
 	/* BatchGetItem */
 	bool consistent, consistent_given, projection_given, names_given;
+	uint8_t stale;           /* as api_req.stale */
 	struct bytes projection; /* ProjectionExpression */
 	struct expr_subst names;
 	struct bytes *attributes; /* AttributesToGet; owned, API_NAMES_MAX at most */

@@ -165,13 +165,14 @@ static void encode_get(void *arg, const struct route_table *t, const struct rout
                        struct buf *out)
 {
 	const struct op_batch_row *row = arg;
+	uint8_t mode = call_read_mode(row->batch->q->r, row->table->consistent, row->table->stale);
 
 	/* Send the id of the table for which the key was computed, not that of a newer table with the same name. */
 	msg_put_get(out,
 	            &(struct msg_get){ .group = part->group,
 	                               .table = row->table->table->table.id,
 	                               .schema = t->table.schema,
-	                               .consistent = call_is_consistent(row->batch->q->r, row->table->consistent),
+	                               .consistent = mode,
 	                               .key = op_batch_key(row),
 	                               .projection = buf_view(&row->table->program),
 	                               .cap = throttle_cap(row->batch->q->r, t, NULL, t, THROTTLE_READ) },

@@ -322,12 +322,13 @@ static void encode_get(void *arg, const struct route_table *t, const struct rout
                        struct buf *out)
 {
 	struct api_req *q = arg;
+	bool consistent = api_true(q, API_CONSISTENT_READ, false);
 
 	msg_put_get(out,
 	            &(struct msg_get){ .group = p->group,
 	                               .table = t->table.id,
 	                               .schema = t->table.schema,
-	                               .consistent = call_is_consistent(q->r, api_true(q, API_CONSISTENT_READ, false)),
+	                               .consistent = call_read_mode(q->r, consistent, q->stale),
 	                               .key = buf_view(&q->key),
 	                               .projection = q->prog[API_PROG_PROJECTION],
 	                               .cap = throttle_cap(q->r, t, NULL, t, THROTTLE_READ) },

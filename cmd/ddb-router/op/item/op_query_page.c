@@ -314,7 +314,7 @@ static void encode_scan(void *arg, const struct route_table *t, const struct rou
 	             &(struct msg_scan){ .group = part->group,
 	                                 .table = rows->table.id,
 	                                 .schema = t->table.schema,
-	                                 .consistent = call_is_consistent(q->r, p->consistent),
+	                                 .consistent = call_read_mode(q->r, p->consistent, q->stale),
 	                                 .reverse = p->reverse,
 	                                 .count_only = p->count_only,
 	                                 .from = begin,

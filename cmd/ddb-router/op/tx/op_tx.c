@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "gate/gate.h"
+#include "inject/inject.h"
 #include "route/hot_keys.h"
 
 #define LOCATE_MAX 3 /* times that memds is asked for the partitions */
@@ -349,9 +350,28 @@ static void count_hot_key(const struct op_tx *tx, const struct op_tx_item *i, bo
 		hot_keys_add(tx->r->hot_keys, t->table.id, p->group, op_tx_key(tx, i), write, clock_ms());
 }
 
+/* A fault on demand becomes the reason of the first item of its table. */
+static bool passes_faults(struct op_tx *tx, enum throttle_kind kind)
+{
+	const struct inject_rule *rule = inject_hits(tx->q, INJECT_THROTTLE);
+	struct op_tx_item *i = tx->item;
+
+	if (rule == NULL)
+		rule = inject_hits(tx->q, INJECT_CONFLICT);
+	if (rule == NULL)
+		return true;
+	while (!inject_rule_names(rule, i->table_name))
+		i++;
+	i->result = rule->kind == INJECT_THROTTLE ? RESULT_THROTTLED : RESULT_CONFLICT;
+	buf_clear(&i->text);
+	if (i->result == RESULT_THROTTLED)
+		buf_bytes(&i->text, throttle_injected_message(tx->q, i->table->route, NULL, kind));
+	return false;
+}
+
 bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind)
 {
-	bool ok = true;
+	bool ok = tx->q->inject == NULL || passes_faults(tx, kind);
 
 	for (size_t n = 0; n < tx->nitems; n++)
 		ok &= has_capacity(tx, &tx->item[n], kind);

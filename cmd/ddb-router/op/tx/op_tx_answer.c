@@ -35,10 +35,7 @@ static const char *message_of(const struct op_tx_item *i)
 	                              ->message;
 
 	if (strcmp(code_of(i), "ThrottlingError") == 0)
-		return "Throughput exceeds the current capacity of your table or index. DynamoDB is automatically "
-		       "scaling your table or index so please try again shortly. If exceptions persist, check if you "
-		       "have a hot key: https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/"
-		       "bp-partition-key-design.html.";
+		return THROTTLE_HOT_KEY;
 	return message != NULL ? message : "One or more parameter values were invalid.";
 }
 

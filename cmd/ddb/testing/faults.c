@@ -1,0 +1,260 @@
+/* The router judges a rule, so that a plain POST gets the same messages.  Here only the command line is checked. */
+#include "testing/faults.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "cli/report.h"
+#include "data/core/data.h"
+
+#define UNSET UINT64_MAX
+
+struct kind {
+	const char *name;  /* of the option, and in the request */
+	const char *share; /* its value, */
+	uint64_t ms;       /* or this one */
+};
+
+enum { THROTTLE, ERROR, UNAVAILABLE, LOSE_ANSWER, UNPROCESSED, CONFLICT, DELAY, STALE, KINDS };
+
+struct job {
+	struct data d;
+	struct kind kind[KINDS];
+	const char *table, *index, *op, *share;
+	uint64_t count, seed;
+	bool json;
+};
+
+/* --- the command line --------------------------------------------------------------------------------------------- */
+
+static bool is_given(const struct kind *k)
+{
+	return k->share != NULL || k->ms > 0;
+}
+
+static bool describes_fault(const struct job *j)
+{
+	for (const struct kind *k = j->kind; k < j->kind + KINDS; k++)
+		if (is_given(k))
+			return true;
+	return j->table != NULL || j->index != NULL || j->op != NULL || j->share != NULL || j->count > 0 ||
+	       j->seed != UNSET;
+}
+
+static const struct kind *only_kind(const struct opt_usage *usage, const struct job *j)
+{
+	const struct kind *found = NULL;
+
+	for (const struct kind *k = j->kind; k < j->kind + KINDS; k++) {
+		if (is_given(k) && found != NULL)
+			opt_fail(usage, "--%s and --%s are two faults; add one after the other", found->name, k->name);
+		if (is_given(k))
+			found = k;
+	}
+	if (found == NULL)
+		opt_fail(usage, "say what is to happen, such as --throttle 0.2, --error 1 --count 2, or --delay 500ms");
+	if (found->share != NULL && j->share != NULL)
+		opt_fail(usage, "--share is for --delay and --stale; --%s has its share already", found->name);
+	return found;
+}
+
+static double share_of(const struct opt_usage *usage, const char *text)
+{
+	char *end;
+	double share = strtod(text, &end);
+
+	if (strcmp(end, "%") == 0)
+		share /= 100;
+	else if (*end != '\0')
+		share = 0;
+	if (!(share >= 0.000001 && share <= 1))
+		opt_fail(
+			usage,
+			"\"%s\" is no share from 0.000001 to 1, such as 0.2 or 20%%; --count limits the number of hits",
+			text);
+	return share;
+}
+
+/* --- answers ------------------------------------------------------------------------------------------------------ */
+
+/* A member of a fault as text, or NULL.  It is valid until the report's next row. */
+static const char *text_of(struct report *r, struct bytes fault, const char *name)
+{
+	struct bytes raw;
+
+	if (!data_member(fault, name, &raw))
+		return NULL;
+	return raw.p[0] == '"' ? report_keep(r, data_text(raw)) : report_fmt(r, "%.*s", BYTES_ARG(raw));
+}
+
+static struct report_value cell(struct report *r, struct bytes fault, const char *member, const char *name,
+                                enum report_form form)
+{
+	const char *text = text_of(r, fault, member);
+
+	return (struct report_value){ name, form, .text = text, .none = text == NULL };
+}
+
+static void add_row(struct report *r, struct bytes f)
+{
+	REPORT_ROW(r, cell(r, f, "Id", "id", REPORT_DIGITS), cell(r, f, "Kind", "kind", REPORT_TEXT),
+	           cell(r, f, "Milliseconds", "ms", REPORT_DIGITS), cell(r, f, "TableName", "table", REPORT_TEXT),
+	           cell(r, f, "IndexName", "index", REPORT_TEXT), cell(r, f, "Operation", "op", REPORT_TEXT),
+	           cell(r, f, "Share", "share", REPORT_DIGITS), cell(r, f, "Seed", "seed", REPORT_DIGITS),
+	           cell(r, f, "Count", "count", REPORT_DIGITS), cell(r, f, "Matched", "matched", REPORT_DIGITS),
+	           cell(r, f, "Hits", "hits", REPORT_DIGITS));
+}
+
+/* --- requests ----------------------------------------------------------------------------------------------------- */
+
+static void put_text(struct json_write *w, const char *name, const char *text)
+{
+	if (text == NULL)
+		return;
+	json_write_name(w, name);
+	json_write_str(w, text);
+}
+
+static void put_number(struct json_write *w, const char *name, uint64_t v, uint64_t none)
+{
+	if (v == none)
+		return;
+	json_write_name(w, name);
+	json_write_u64(w, v);
+}
+
+static int add(struct job *j, const struct kind *k, double share)
+{
+	struct json_write *w = &j->d.w;
+	struct bytes fault, id, raw;
+	int code;
+
+	data_begin(&j->d);
+	put_text(w, "Kind", k->name);
+	put_number(w, "Milliseconds", k->ms, 0);
+	put_text(w, "TableName", j->table);
+	put_text(w, "IndexName", j->index);
+	put_text(w, "Operation", j->op);
+	json_write_name(w, "Share");
+	json_write_double(w, share, 6);
+	put_number(w, "Seed", j->seed, UNSET);
+	put_number(w, "Count", j->count, 0);
+	code = data_call(&j->d, "ddb_Testing.AddFault");
+	if (code != 0)
+		return code;
+	if (data_member(buf_view(&j->d.answer.body), "Fault", &fault) && data_member(fault, "Id", &id))
+		buf_fmt(&j->d.out, "%.*s\n", BYTES_ARG(id));
+	if (data_member(buf_view(&j->d.answer.body), "Warning", &raw)) {
+		char *warning = data_text(raw);
+
+		if (warning != NULL)
+			log_warn("%s", warning);
+		free(warning);
+	}
+	return 0;
+}
+
+static int list(struct job *j)
+{
+	struct bytes faults, fault;
+	struct json_read json;
+	struct report r;
+	int code;
+
+	data_begin(&j->d);
+	code = data_call(&j->d, "ddb_Testing.ListFaults");
+	if (code != 0 || !data_member(buf_view(&j->d.answer.body), "Faults", &faults))
+		return code;
+	report_begin(&r, j->json);
+	json_read_init(&json, faults, DATA_DEPTH_MAX);
+	json_read_next(&json);
+	while (json_read_next(&json) == JSON_OBJECT && json_read_raw(&json, &fault))
+		add_row(&r, fault);
+	json_read_fini(&json);
+	return report_end(&r);
+}
+
+/* id 0: all. */
+static int clear(struct job *j, uint64_t id)
+{
+	data_begin(&j->d);
+	put_number(&j->d.w, "Id", id, 0);
+	return data_call(&j->d, "ddb_Testing.ClearFaults");
+}
+
+static int run(struct job *j, const struct opt_usage *usage, const char *verb, const char *operand)
+{
+	bool adds = strcmp(verb, "add") == 0, clears = strcmp(verb, "clear") == 0;
+	const struct kind *k = adds ? only_kind(usage, j) : NULL;
+	double share = !adds ? 0 : share_of(usage, k->share != NULL ? k->share : j->share != NULL ? j->share : "1");
+	uint64_t id = 0;
+	int code;
+
+	if (!adds && !clears && strcmp(verb, "list") != 0)
+		opt_fail(usage, "\"%s\" is none of add, list and clear", verb);
+	if (!adds && describes_fault(j))
+		opt_fail(usage, "the options that describe a fault are only for `ddb fault add`");
+	if (j->json && (adds || clears))
+		opt_fail(usage, "--json is only for `ddb fault list`");
+	if (operand != NULL && (!clears || !opt_u64(operand, &id) || id == 0))
+		opt_fail(usage, "\"%s\": the only operand is the number of a fault, after clear", operand);
+	code = data_open(&j->d, NULL);
+	if (code == 0)
+		code = adds ? add(j, k, share) : clears ? clear(j, id) : list(j);
+	return data_close(&j->d, code);
+}
+
+int faults_run(int argc, char **argv)
+{
+	struct job j = {
+		.d = DATA_INIT,
+		.kind = { [THROTTLE] = { "throttle" },
+		          [ERROR] = { "error" },
+		          [UNAVAILABLE] = { "unavailable" },
+		          [LOSE_ANSWER] = { "lose-answer" },
+		          [UNPROCESSED] = { "unprocessed" },
+		          [CONFLICT] = { "conflict" },
+		          [DELAY] = { "delay" },
+		          [STALE] = { "stale" } },
+		.seed = UNSET,
+	};
+	const struct opt opts[] = {
+		OPT_STR(0, "throttle", "SHARE", "throttle this share of the requests: 0.2, or 1 for all",
+		        &j.kind[THROTTLE].share),
+		OPT_STR(0, "error", "SHARE", "answer 500, InternalServerError", &j.kind[ERROR].share),
+		OPT_STR(0, "unavailable", "SHARE", "answer 503, ServiceUnavailable", &j.kind[UNAVAILABLE].share),
+		OPT_STR(0, "lose-answer", "SHARE", "do the write, then close the connection without an answer",
+		        &j.kind[LOSE_ANSWER].share),
+		OPT_STR(0, "unprocessed", "SHARE", "return this share of a batch's items as unprocessed",
+		        &j.kind[UNPROCESSED].share),
+		OPT_STR(0, "conflict", "SHARE", "refuse as if a transaction had locked the item",
+		        &j.kind[CONFLICT].share),
+		OPT_MS(0, "delay", "TIME", "hold requests back for so long", &j.kind[DELAY].ms, 1, UINT32_MAX),
+		OPT_MS(0, "stale", "TIME", "hide each write from eventually consistent reads for so long",
+		       &j.kind[STALE].ms, 1, UINT32_MAX),
+		OPT_STR(0, "share", "SHARE", "of the requests that --delay or --stale hits (1)", &j.share),
+		OPT_STR('t', "table", "NAME", "hit only requests for this table", &j.table),
+		OPT_STR('i', "index", "NAME", "hit only reads of this index", &j.index),
+		OPT_STR(0, "op", "NAME", "hit only this operation, such as PutItem (all operations on items)", &j.op),
+		OPT_U64('n', "count", "N", "stop after so many hits", &j.count, 1, UINT32_MAX),
+		OPT_U64(0, "seed", "N", "the same seed hits the same requests of a sequence (0)", &j.seed, 0,
+		        UNSET - 1),
+		OPT_FLAG('j', "json", "list: one JSON object a line", &j.json),
+		DATA_OPTS(j.d),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb fault",
+		.operands = "[list | add | clear [ID]]",
+		.what = "make requests fail on demand, to test retries: ddb fault add --table T --op PutItem "
+		        "--throttle 0.2",
+		.opts = opts,
+		.operands_max = 2,
+	};
+	int i = opt_parse(&usage, argc, argv);
+
+	return run(&j, &usage, i < argc ? argv[i] : "list", i + 1 < argc ? argv[i + 1] : NULL);
+}
