@@ -325,6 +325,11 @@ static bool walk_next(struct walk *w)
 	return false;
 }
 
+static bool row_is_item(const struct index *x)
+{
+	return x->projection == INDEX_ALL && x->dimensions == 0;
+}
+
 static bool at_vector(const struct walk *w)
 {
 	return w->x->dimensions > 0 && bytes_eq(w->name, w->x->vector);
@@ -336,7 +341,7 @@ static size_t row_bytes(const struct index *x, struct bytes item)
 	struct walk w = walk(x, item);
 	size_t n = 0;
 
-	if (index_row_is_item(x))
+	if (row_is_item(x))
 		return item_size(item);
 	while (walk_next(&w))
 		n += w.name.n + (at_vector(&w) ? x->dimensions * VECTOR_FLOAT_BYTES : item_value_size(w.value));
@@ -581,11 +586,6 @@ bool index_projects(const struct index *x, struct bytes attribute)
 	       bsearch(&attribute, x->projected, x->nprojected, sizeof attribute, by_bytes) != NULL;
 }
 
-bool index_row_is_item(const struct index *x)
-{
-	return x->projection == INDEX_ALL && x->dimensions == 0;
-}
-
 /* Append the attribute at which w stands, as the row has it.  False: it is a vector that does not fit the index. */
 static bool put_attribute(const struct walk *w, struct buf *out)
 {
@@ -610,7 +610,7 @@ void index_project(const struct index *x, struct bytes item, struct buf *out)
 	size_t start = out->n;
 	uint64_t count = 0;
 
-	if (index_row_is_item(x)) {
+	if (row_is_item(x)) {
 		buf_bytes(out, item);
 		return;
 	}
@@ -632,7 +632,7 @@ static uint64_t row_units(const struct index *x, struct bytes item)
 	return (bytes + UNIT_BYTES - 1) / UNIT_BYTES;
 }
 
-static bool same_row(const struct index *x, struct bytes a, struct bytes b)
+bool index_same_row(const struct index *x, struct bytes a, struct bytes b)
 {
 	struct walk v = walk(x, a), w = walk(x, b);
 	bool more;
@@ -662,7 +662,7 @@ uint64_t index_write_units(const struct index *x, struct bytes old, struct bytes
 	bool was = has_row(x, old, a), is = has_row(x, new, b), stays = was && is && same_own(x, a, b);
 	uint64_t before, after;
 
-	if (stays && same_row(x, old, new))
+	if (stays && index_same_row(x, old, new))
 		return 0;
 	before = was ? row_units(x, old) : 0;
 	after = is ? row_units(x, new) : 0;

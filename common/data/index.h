@@ -127,7 +127,8 @@ bool index_check_updated(const struct index_set *s, struct bytes item, struct bu
 bool index_key(const struct index *x, struct key_hasher *h, struct bytes base, struct bytes item, struct buf *out);
 /* Append the row: the attributes of item that x projects.  An item without a row in a vector index gets no vector. */
 void index_project(const struct index *x, struct bytes item, struct buf *out);
-bool index_row_is_item(const struct index *x); /* index_project would only copy */
+/* Does x project the same attributes, with the same values, of two items? */
+bool index_same_row(const struct index *x, struct bytes a, struct bytes b);
 bool index_projects(const struct index *x, struct bytes attribute);
 /* Append the key of the item whose row in the local index x has row_key.  False: row_key is no such key. */
 bool index_base_key(const struct index *x, struct bytes row_key, struct buf *out);

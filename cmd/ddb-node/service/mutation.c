@@ -32,10 +32,9 @@ void mutation_fini(struct mutation *c)
 	for (size_t i = 0; i < c->nfull; i++)
 		part_fini(&c->full[i]);
 	free(c->full);
-	for (int i = OLD; i <= NEW; i++) {
+	for (int i = OLD; i <= NEW; i++)
 		buf_fini(&c->key[i]);
-		buf_fini(&c->row[i]);
-	}
+	buf_fini(&c->row);
 }
 
 bool mutation_any(const struct mutation *c)
@@ -86,36 +85,33 @@ void mutation_sweep(struct mutation *c, struct bytes key)
 
 /* --- indexes ------------------------------------------------------------------------------------------------------ */
 
-/*
- * The row of image in index x: its key goes into c->key[which], *row points to the row.  False: the item has no row in
- * x.
- */
-static bool row_of(struct mutation *c, const struct index *x, struct bytes key, struct bytes image, int which,
-                   struct bytes *row)
+/* The key of the row of image in index x goes into c->key[which].  False: the item has no row in x. */
+static bool key_of_row(struct mutation *c, const struct index *x, struct bytes key, struct bytes image, int which)
 {
 	buf_clear(&c->key[which]);
-	if (image.n == 0 || !index_key(x, service_of(c->n)->hasher, key, image, &c->key[which]))
-		return false;
-	*row = image;
-	if (!index_row_is_item(x)) {
-		buf_clear(&c->row[which]);
-		index_project(x, image, &c->row[which]);
-		*row = buf_view(&c->row[which]);
-	}
-	return true;
+	return image.n > 0 && index_key(x, service_of(c->n)->hasher, key, image, &c->key[which]);
 }
 
+static struct bytes local_row(struct mutation *c, const struct index *x, struct bytes image)
+{
+	if (x->projection == INDEX_ALL)
+		return image;
+	buf_clear(&c->row);
+	index_project(x, image, &c->row);
+	return buf_view(&c->row);
+}
+
+/* The row of a global index is made when it is sent. */
 static void move_one(struct mutation *c, const struct index *x, const struct mutation_item *i, struct buf *moves,
                      bool *comes)
 {
-	struct bytes was = BYTES_NONE, is = BYTES_NONE, before, after;
-	bool had = row_of(c, x, i->key, i->old, OLD, &was), has = row_of(c, x, i->key, i->new, NEW, &is);
-	bool stays;
+	bool had = key_of_row(c, x, i->key, i->old, OLD), has = key_of_row(c, x, i->key, i->new, NEW), stays;
+	struct bytes before, after;
 
 	before = buf_view(&c->key[OLD]);
 	after = buf_view(&c->key[NEW]);
 	stays = had && has && bytes_eq(before, after);
-	if ((!had && !has) || (stays && bytes_eq(was, is)))
+	if ((!had && !has) || (stays && index_same_row(x, i->old, i->new)))
 		return;
 	if (!x->local) {
 		*comes |= has;
@@ -128,7 +124,7 @@ static void move_one(struct mutation *c, const struct index *x, const struct mut
 	if (had && !stays)
 		mutation_row(c, before, BYTES_NONE);
 	if (has)
-		mutation_row(c, after, is);
+		mutation_row(c, after, local_row(c, x, i->new));
 }
 
 static void add_moves(struct mutation_entry *p, struct bytes item, const struct buf *moves)

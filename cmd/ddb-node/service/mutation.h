@@ -34,9 +34,9 @@ struct mutation {
 	struct mutation_entry part;  /* under construction */
 	struct mutation_entry *full; /* complete entries, to be proposed before part */
 	size_t nfull;
-	size_t last_moves;         /* where the changes of the last item begin in part.moves */
-	uint64_t timestamp;        /* of the last entry, once proposed */
-	struct buf key[2], row[2]; /* of an index, before and after the change: scratch memory */
+	size_t last_moves;      /* where the changes of the last item begin in part.moves */
+	uint64_t timestamp;     /* of the last entry, once proposed */
+	struct buf key[2], row; /* scratch memory for an index: the keys before and after the change, the row */
 };
 
 struct mutation_item {
