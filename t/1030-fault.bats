@@ -114,6 +114,25 @@ tables_for_sdks() {
 }
 
 # bats test_tags=long
+@test "fault: streams are hit if they are named, and resets never" {
+	local kind
+	cluster_start --any-key
+	ddb create orders --key id
+	ddb put orders '{"id":"a"}'
+	ddb fault add --throttle 1 --op GetRecords
+	[[ $(post GetRecords '{"ShardIterator":"any"}') == *'#LimitExceededException"'* ]]
+	ddb fault clear
+	for kind in '--error 1' '--throttle 1' '--conflict 1' '--delay 2m' '--error 1 --op DeleteTable' '--error 1 --op ListTables'; do
+		# shellcheck disable=SC2086
+		ddb fault add $kind
+	done
+	curl -sSf -X POST "http://127.0.0.1:$DDB_PORT/_ddb/reset"
+	curl -sSf "http://127.0.0.1:$DDB_PORT/_ddb/reset" -d '{"Drop":true}'
+	assert_equal "$(door clear '' | jq '[.Faults[].Matched] | add')" 0
+	assert_equal "$(ddb tables)" ''
+}
+
+# bats test_tags=long
 @test "fault: a strict cluster refuses, and so does one with several routers" {
 	cluster_start
 	run -5 ddb fault add --error 1

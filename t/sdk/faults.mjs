@@ -115,6 +115,17 @@ test("a lost answer makes an ADD count twice, and a transaction with its token o
   assert.deepEqual(await hits(), [1, 1]);
 });
 
+test("the repetition of a committed transaction is never cancelled", async () => {
+  const request = { TransactItems: [{ Update: add1("again") }], ClientRequestToken: "again" };
+  await add("lose-answer", { Count: 1 });
+  await failure(once.transactWriteItems(request));
+  await add("conflict");
+  await add("throttle", { Operation: "TransactWriteItems" });
+  await once.transactWriteItems(request);
+  assert.equal((await stored("again")).n.N, "1");
+  assert.deepEqual(await hits(), [1, 0, 0]);
+});
+
 test("unprocessed items are not written until they are sent again, and each batch gets on", async () => {
   const ids = ["u1", "u2", "u3", "u4"];
   await add("unprocessed", { TableName });

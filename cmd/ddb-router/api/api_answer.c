@@ -142,11 +142,15 @@ void api_error(struct api_req *q, int status, const char *type, const char *mess
 	send_and_end(q, status);
 }
 
-/* Source: the developer guide, "Error handling with DynamoDB". */
+/* Source: the developer guide, "Error handling with DynamoDB"; API reference, the errors of GetRecords. */
 void api_refuse_rate(struct api_req *q)
 {
-	write_error(q->api, API_SPACE_AVAILABILITY, "ThrottlingException", "message",
-	            "Rate of requests exceeds the allowed throughput.");
+	static const char text[] = "Rate of requests exceeds the allowed throughput.";
+
+	if (strcmp(q->op->name, "GetRecords") == 0)
+		write_error(q->api, API_SPACE_DYNAMODB, result_info(RESULT_LIMIT)->api, "message", text);
+	else
+		write_error(q->api, API_SPACE_AVAILABILITY, "ThrottlingException", "message", text);
 	send_and_end(q, 400);
 }
 

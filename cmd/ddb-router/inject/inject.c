@@ -10,6 +10,8 @@
 #include "net/net_timer.h"
 #include "trace/trace.h"
 
+#define TOKENS 16384 /* slots for the tokens of committed transactions; a newer one may displace an older one */
+
 struct inject_req {
 	struct net_timer delay; /* must be first */
 	LIST_ENTRY(inject_req) next;
@@ -26,6 +28,7 @@ struct inject {
 	LIST_HEAD(, inject_req) delayed;
 	size_t ndelayed;
 	bool stopped;
+	uint64_t committed[TOKENS]; /* by token_hash */
 };
 
 static const struct inject_rule *fire(struct api_req *q, enum inject_kind kind, const struct inject_target *t)
@@ -122,8 +125,20 @@ void inject_enter(struct api_req *q)
 		run_or_refuse(q);
 }
 
+static uint64_t token_hash(const struct api_req *q)
+{
+	return bytes_fnv(bytes_fnv(BYTES_FNV, q->ns), q->m[API_CLIENT_REQUEST_TOKEN].s);
+}
+
+bool inject_is_repeated(const struct api_req *q)
+{
+	return q->m[API_CLIENT_REQUEST_TOKEN].given && q->r->inject->committed[token_hash(q) % TOKENS] == token_hash(q);
+}
+
 bool inject_loses_answer(struct api_req *q)
 {
+	if (q->m[API_CLIENT_REQUEST_TOKEN].given)
+		q->r->inject->committed[token_hash(q) % TOKENS] = token_hash(q);
 	return inject_hits(q, INJECT_LOSE_ANSWER) != NULL;
 }
 

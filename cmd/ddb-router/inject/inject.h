@@ -42,6 +42,8 @@ enum result inject_admit(struct api_req *q, bool write);
 /* The rule that hits a batch or a transaction, or NULL.  It is valid in this turn of the loop. */
 const struct inject_rule *inject_hits(struct api_req *q, enum inject_kind kind);
 const struct inject_rule *inject_hits_table(struct api_req *q, enum inject_kind kind, struct bytes table); /* a part */
+/* Has a transaction with q's token been committed lately?  Then q must not be told that it was cancelled. */
+bool inject_is_repeated(const struct api_req *q);
 /* The enum msg_read for an eventually consistent read of a batch from this table; 0: it is not to be stale. */
 uint8_t inject_stale(struct api_req *q, struct bytes table);
 

@@ -371,7 +371,7 @@ static bool passes_faults(struct op_tx *tx, enum throttle_kind kind)
 
 bool op_tx_admit(struct op_tx *tx, enum throttle_kind kind)
 {
-	bool ok = tx->q->inject == NULL || passes_faults(tx, kind);
+	bool ok = tx->q->inject == NULL || inject_is_repeated(tx->q) || passes_faults(tx, kind);
 
 	for (size_t n = 0; n < tx->nitems; n++)
 		ok &= has_capacity(tx, &tx->item[n], kind);
