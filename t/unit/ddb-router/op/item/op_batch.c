@@ -17,6 +17,7 @@
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"
 #include "proto/msg.h"
+#include "t/unit/ddb-router/inject_fake.h"
 
 #define CALLS_MAX OP_BATCH_ROWS_MAX
 

@@ -18,6 +18,7 @@
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"
 #include "proto/msg.h"
+#include "t/unit/ddb-router/inject_fake.h"
 
 #define ROWS_MAX 60
 #define PARTS_MAX 9
