@@ -86,6 +86,12 @@ void api_key_message(struct buf *out, const struct key_schema *s, enum key_resul
 	buf_fmt(out, "%s%d", exact ? "exact " : "", result);
 }
 
+bool api_key_scalars(const struct route_table *t, struct bytes prog, enum expr_kind kind, struct buf *err)
+{
+	(void)t, (void)prog, (void)kind, (void)err;
+	return true;
+}
+
 void api_constraint(struct api_req *q, const char *where, struct bytes value, const char *what)
 {
 	(void)q, (void)where, (void)value, (void)what;

@@ -89,6 +89,12 @@ static void end(struct api_req *q)
 	q->own_free = NULL;
 }
 
+enum iam_action api_action(const struct api_req *q)
+{
+	(void)q;
+	return IAM_NO_ACTION;
+}
+
 void api_count_table(struct api_req *q, const struct route_table *t)
 {
 	(void)q;
