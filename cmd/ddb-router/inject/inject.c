@@ -148,7 +148,7 @@ void inject_end(struct api_req *q)
 
 	q->inject = NULL;
 	q->stale = 0;
-	if (i->q != q)
+	if (q->on_outcome != NULL) /* i was only borrowed, and may have ended with the outer request */
 		return;
 	for (size_t k = 0; k < i->target.tables; k++)
 		free((void *)i->table[k].p);
