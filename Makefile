@@ -281,6 +281,8 @@ $(patsubst %,%.o,$(units) $(fuzz)): CFLAGS += -O0
 # Without optimization the sanitizers cause no false warnings, so `make check` compiles these files only once.
 ifdef SAN
 $(patsubst %,%.o,$(units) $(fuzz)): CFLAGS += -Werror
+# The tests of these programs compute little, so compiling takes longer than running.
+$(foreach p,ddb ddb-archive ddb-canary ddb-hostd ddb-router ddb-scrub ddb-trigger,$(build)/cmd/$(p)/%.o): CFLAGS += -O0
 endif
 
 # Only tests print compiled expressions.
