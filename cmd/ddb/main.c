@@ -25,7 +25,7 @@
 #include "hosts/commands.h"
 #include "ops/commands.h"
 #include "status/commands.h"
-#include "testing/faults.h"
+#include "testing/commands.h"
 #include "up/commands.h"
 
 static const struct opt_command commands[] = {
@@ -63,6 +63,7 @@ static const struct opt_command commands[] = {
 	{ "recovery", "turn point-in-time recovery (PITR) on or off", data_recovery_run },
 	{ "region", "list, add or remove the other regions, the peers of this one", region_run },
 	{ "replica", "list, add or remove the replicas of a table in other regions", data_replica_run },
+	{ "reset", "empty or drop the tables of a cluster for tests, and seed them", reset_run },
 	{ "restore", "restore a table from a backup, or to a point in time", data_restore_run },
 	{ "role", "manage the roles, which users assume for temporary keys", holder_role_run },
 	{ "run", "run a command, such as a test suite, with a temporary cluster", run_run },
@@ -75,6 +76,7 @@ static const struct opt_command commands[] = {
 	{ "tail", "follow a table's stream: print the changes of its items as they happen", data_tail_run },
 	{ "token", "create, list or revoke the tokens with which hosts join", token_run },
 	{ "top", "show the busiest tables, partitions and nodes, live", top_run },
+	{ "trace", "print the requests that the cluster answers, live", trace_run },
 	{ "transact", "write or read several items in one transaction", data_transact_run },
 	{ "ttl", "set the time to live (TTL), so that items expire", data_ttl_run },
 	{ "up", "run a cluster of three zones on this machine", up_run },
@@ -89,11 +91,11 @@ static const struct opt_command commands[] = {
 static const struct {
 	const char *title, *names[12];
 } groups[] = {
-	{ "Run a cluster", { "up", "down", "env", "local", "run", "init", "join", "token" } },
+	{ "Run a cluster", { "up", "down", "env", "local", "init", "join", "token" } },
 	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag", "warm", "replica" } },
 	{ "Items", { "get", "put", "update", "del", "query", "scan", "transact", "sql", "tail", "call" } },
 	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import" } },
-	{ "Test an application", { "fault" } },
+	{ "Test an application", { "run", "reset", "fault", "trace" } },
 	{ "Access control", { "key", "user", "role", "policy" } },
 	{ "Monitor a cluster", { "status", "top", "events", "limits", "hot", "availability", "metrics", "bench" } },
 	{ "Change a cluster", { "node", "split", "region", "deploy", "upgrade", "cert" } },

@@ -46,11 +46,7 @@ static void put_settings(const struct shell_settings *s, void *arg)
 	shell_set(&script->text, script->shell, s);
 }
 
-/*
- * A script does not know the home of its `ddb up --in-memory`.  That home stands in for the usual one if the user has
- * no cluster there, and has named no other, except by the settings for an earlier cluster in memory.
- */
-static char *find_home(struct home_opts where)
+char *env_find_home(struct home_opts where)
 {
 	const char *set = getenv("DDB_HOME");
 	char *usual = where.home == NULL ? home_find(NULL) : NULL, *in_memory = NULL, *home;
@@ -89,7 +85,7 @@ int env_run(int argc, char **argv)
 	if (sh && fish)
 		opt_fail(&usage, "give either --sh or --fish");
 	script.shell = fish ? SHELL_FISH : SHELL_SH;
-	home = find_home(where);
+	home = env_find_home(where);
 	if (unset)
 		shell_unset(&script.text, script.shell);
 	else

@@ -363,6 +363,7 @@ static int run_children(struct up *u)
 		return DDB_EXIT_IO;
 	}
 	add_children(u);
+	up_seed_begin(u);
 	u->run_lock = up_leftovers_lock(u->home);
 	code = up_run_loop(u);
 	up_leftovers_unlock(u->run_lock);
@@ -397,6 +398,8 @@ int up_serve(struct up *u)
 		code = reserve_port(u);
 	if (code == 0)
 		code = up_home_prepare(u);
+	if (code == 0)
+		code = up_seed_check(u);
 	if (code == 0 && programs_begin(u->home) != 0)
 		code = DDB_EXIT_IO;
 	if (code == 0 && u->router && u->reserved < 0)
@@ -551,6 +554,12 @@ static void check_options(const struct opt_usage *usage, const struct up *u, con
 		opt_fail(usage, "--in-memory runs on one host; it cannot be combined with --new-cluster");
 	if (u->isolate && u->new_cluster)
 		opt_fail(usage, "--isolate runs on one host; it cannot be combined with --new-cluster");
+	if (u->seed != NULL && u->isolate)
+		opt_fail(usage, "--seed makes tables for all keys; it cannot be combined with --isolate.  Run "
+		                "`ddb reset --seed DIR` with each key instead");
+	if (u->seed != NULL && !u->guard.any_key)
+		opt_fail(usage,
+		         "--seed is for tests, and needs --any-key; `ddb create` and `ddb load` fill any cluster");
 	if (u->throttle && (u->no_throttle || u->guard.any_key))
 		opt_fail(usage, "--throttle cannot be combined with --no-throttle or --any-key");
 }
@@ -558,8 +567,9 @@ static void check_options(const struct opt_usage *usage, const struct up *u, con
 /* Copy the rows of `all` that suit one host of several, hidden from --help, and end them as a table. */
 static void keep_for_host(const struct opt *all, struct opt *kept)
 {
-	static const char *const others[] = { "ephemeral", "in-memory",    "replicas",    "nodes",    "routers",
-		                              "regions",   "region-delay", "new-cluster", "throttle", "isolate" };
+	static const char *const others[] = { "ephemeral", "in-memory", "replicas",     "nodes",
+		                              "routers",   "regions",   "region-delay", "new-cluster",
+		                              "throttle",  "isolate",   "seed" };
 
 	for (; all->type != OPT_TYPE_END; all++) {
 		size_t i = 0;
@@ -613,6 +623,7 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served (first start only)",
 		         &u->new_cluster),
 		ORIGIN_CHECK_OPTS(u->guard),
+		OPT_STR(0, "seed", "DIR", "with --any-key: first create the tables and items of these files", &u->seed),
 		OPT_FLAG(0, "isolate",
 		         "for tests: --any-key, and each key and region has its own tables (first start only)",
 		         &u->isolate),

@@ -13,7 +13,7 @@
 #include "proto/throughput_limits.h"
 
 #define UP_PORT 8000 /* by default */
-#define UP_CHILDREN_MAX (6 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
+#define UP_CHILDREN_MAX (7 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
 #define UP_RESTART_MS 20 /* the first delay before a dead child is restarted; it doubles each time */
 #define UP_RESTART_MS_MAX 5000
 #define UP_LIVED_MS 10000           /* a child that has lived so long starts again with the first delay */
@@ -22,6 +22,7 @@
 
 #define UP_UNSET UINT64_MAX
 
+struct client;
 struct up;
 struct up_accept;
 
@@ -80,6 +81,7 @@ struct up {
 	uint64_t region_delay_ms; /* or UP_UNSET */
 	const char *credentials;  /* a file to use, or NULL */
 	bool new_cluster;         /* see up_hosts_first_life */
+	const char *seed;         /* of --seed, or NULL */
 	bool one_partition;       /* new tables get only one partition */
 	/* what is printed first when the cluster is ready; may be NULL */
 	void (*greet)(const struct up *u, const void *arg, struct buf *out);
@@ -120,7 +122,8 @@ struct up {
 	uv_fs_event_t changes; /* watches the cluster file, for nodes and peers that are added or removed */
 	struct up_child *children;
 	size_t children_n;
-	pid_t probe; /* of the process that asks whether the cluster answers */
+	pid_t probe;                  /* of the process that asks whether the cluster answers */
+	struct up_child *seed_router; /* NULL: there is no seed, or it is done */
 	uv_timer_t scrub_timer;
 	pid_t scrub;        /* of ddb-scrub; 0: it does not run */
 	bool scrub_regions; /* that run has --level regions */
@@ -245,6 +248,15 @@ void up_run_give_up(struct up *u, int code);
 void up_scrub_begin(struct up *u);
 void up_scrub_reap(struct up *u); /* call it when any child has ended */
 void up_scrub_end(struct up *u);
+
+/* --- up_seed.c: those that return a code return 0, or an exit code after saying why. */
+
+int up_seed_check(const struct up *u); /* may the prepared home start with this --seed, or without one? */
+void up_seed_begin(struct up *u);      /* when all children are added: sets seed_router, and holds the routers back */
+int up_seed_port(const struct up *u);  /* of that router, once it is ready */
+int up_seed_apply(const struct up *u, struct client *c); /* in the probe; c is a client of that router */
+void up_seed_done(struct up *u);                         /* the probe has succeeded */
+void up_seed_reap(struct up *u);                         /* call it when any child has ended; starts the routers */
 
 /* --- up.c */
 

@@ -165,6 +165,7 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 
 	u->guard.any_key = u->guard.like_local = true;
 	u->in_memory = l->in_memory;
+	u->shared_db |= u->seed != NULL;
 	u->isolate = !u->shared_db;
 	u->greet = greet;
 	u->greet_arg = l;
@@ -205,6 +206,8 @@ int up_local_run(int argc, char **argv)
 		OPT_FLAG(0, "optimizeDbBeforeStartup", "no effect; needs -dbPath", &l.optimize),
 		OPT_STR(0, "jar", "FILE", "no effect, like java's -D... and -X...", &l.jar),
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
+		OPT_STR(0, "seed", "DIR", "first create the tables and items of these files; implies -sharedDb",
+		        &u.seed),
 		OPT_FLAG(0, "open-to-network", "listen at every address, and serve other machines, too", &u.guard.open),
 		OPT_LIST(0, "host-name", "NAME", "answer to this host name, in addition to private names",
 		         &u.guard.names),

@@ -63,7 +63,7 @@ static void supervise(const struct up_regions *r, const struct up_region *region
 	u.new_cluster = false;
 	u.replicas = u.nodes = 0;
 	if (region != r->v)
-		u.tls.listen = NULL;
+		u.tls.listen = u.seed = NULL;
 	code = up_serve(&u);
 	up_report(&u, code);
 	_exit(code);

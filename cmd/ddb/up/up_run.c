@@ -85,8 +85,9 @@ static int allow_peers(struct up *u)
 /* Runs in a child process, because it blocks, and because signing takes memory that the supervisor would keep. */
 static void probe(struct up *u)
 {
-	const char *host = endpoint_local(u->at.host);
-	char *at = endpoint_text(host, u->at.port), *url = mem_fmt("http://%s", at), *port = mem_fmt("%d", u->at.port);
+	const char *host = u->seed_router != NULL ? "127.0.0.1" : endpoint_local(u->at.host);
+	int number = u->seed_router != NULL ? up_seed_port(u) : u->at.port;
+	char *at = endpoint_text(host, number), *url = mem_fmt("http://%s", at), *port = mem_fmt("%d", number);
 	struct client_opts o = { .home = u->home, .endpoint = url, .timeout_ms = PROBE_ANSWER_MS };
 	struct client_http *h = client_http_new(host, port);
 	struct wait w = wait_begin(WAIT_FOREVER, WAIT_LOCAL);
@@ -108,6 +109,8 @@ static void probe(struct up *u)
 	}
 	if (!u->hosts && u->cluster.nodes_n > 1 && home_has(u->home, "run/autoadmin.sock"))
 		await_nodes(u);
+	if (u->seed_router != NULL)
+		_exit(up_seed_apply(u, c));
 	if (u->finish != NULL)
 		_exit(u->finish(u, u->greet_arg));
 	_exit(u->role != UP_ALONE ? allow_peers(u) : 0);
@@ -156,7 +159,7 @@ void up_run_child_ready(struct up_child *c)
 {
 	struct up *u = c->up;
 
-	if (u->stopping || u->ready || u->probe > 0)
+	if (u->stopping || u->ready || u->probe > 0 || (u->seed_router != NULL && u->seed_router->removed))
 		return;
 	for (enum up_phase p = UP_ROUTER; p < UP_PHASES; p++)
 		if (!are_ready(u, p))
@@ -176,7 +179,10 @@ static void probe_ended(struct up *u, int status)
 		up_run_give_up(u, WIFEXITED(status) ? WEXITSTATUS(status) : DDB_EXIT_UNAVAILABLE);
 		return;
 	}
-	on_serving(u);
+	if (u->seed_router != NULL)
+		up_seed_done(u);
+	else
+		on_serving(u);
 }
 
 /* --- stopping */
@@ -377,6 +383,7 @@ static void on_child(uv_signal_t *s, int number)
 		if (pid > 0)
 			up_child_ended(c, status);
 	}
+	up_seed_reap(u);
 	if (u->stopping)
 		continue_stopping(u);
 }
@@ -387,8 +394,10 @@ static void on_slow_start(uv_timer_t *t)
 	struct buf who = { 0 };
 
 	for (size_t i = 0; i < u->children_n; i++)
-		if (!u->children[i].ready)
+		if (!u->children[i].ready && !u->children[i].removed)
 			buf_fmt(&who, "%s%s", who.n > 0 ? ", " : "", u->children[i].name);
+	if (who.n == 0 && u->seed_router != NULL)
+		buf_str(&who, "the seed");
 	if (who.n == 0)
 		buf_str(&who, u->hosts ? "the catalogue, which needs most of the hosts" : "the catalogue");
 	log_warn("not ready after %u s: waiting for %.*s", (unsigned)((clock_ms() - u->start_ms) / 1000),
@@ -428,7 +437,8 @@ static int supervise(struct up *u)
 	start_watchers(u);
 	up_scrub_begin(u);
 	for (size_t i = 0; i < u->children_n && !u->stopping; i++)
-		up_child_start(&u->children[i]);
+		if (!u->children[i].removed)
+			up_child_start(&u->children[i]);
 	uv_run(&u->loop, UV_RUN_DEFAULT);
 	return u->code;
 }

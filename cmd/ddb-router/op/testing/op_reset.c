@@ -301,8 +301,7 @@ static const char *read_request(struct reset *r, struct json_read *json)
 			r->named = true;
 			if (!read_names(r, json))
 				return "TableNames must be a list of one name or more, each of 3 to 255 letters, "
-				       "digits "
-				       "and . - _; leave it out to reset all tables";
+				       "digits and . - _; leave it out to reset all tables";
 		} else if (!bytes_is(name, "Drop")) {
 			return "A reset has only the members TableNames and Drop";
 		} else if (json->token == JSON_TRUE || json->token == JSON_FALSE) {

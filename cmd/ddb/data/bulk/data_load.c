@@ -7,15 +7,12 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/bulk/commands.h"
-#include "data/bulk/data_loader.h"
+#include "data/bulk/data_load.h"
 #include "data/bulk/data_manifest.h"
 #include "data/core/data_dir.h"
 
-/*
- * Load file i of a source's table, with the options of given.  If the table has no files, load its items from memory.
- */
-static int load_part(const struct data_loader *given, const struct data_source *s,
-                     const struct data_source_table *table, size_t i)
+int data_load_part(const struct data_loader *given, const struct data_source *s, const struct data_source_table *table,
+                   size_t i)
 {
 	struct data_loader l = *given;
 	int code = 0;
@@ -52,7 +49,7 @@ static int load_source(const struct data_loader *given, struct data_loader *l, c
 		code = data_source_choose(&s, l->d.table);
 	for (size_t k = 0; k < s.n; k++) {
 		for (size_t i = 0; code == 0 && (i == 0 || i < s.v[k].files->n); i++) {
-			code = load_part(given, &s, &s.v[k], i);
+			code = data_load_part(given, &s, &s.v[k], i);
 			worst = code == DDB_EXIT_LINES ? code : worst;
 			code = code == DDB_EXIT_LINES ? 0 : code;
 		}
@@ -75,8 +72,7 @@ static bool describes_tables(struct data_loader *l)
 	return template_recognize(head);
 }
 
-/* table NULL: load all tables that the input describes. */
-static int load_path(struct data_loader *given, const char *table, const char *path)
+int data_load_path(struct data_loader *given, const char *table, const char *path)
 {
 	bool directory = strcmp(path, "-") != 0 && data_dir_is_directory(path);
 	struct data_loader l = *given;
@@ -129,7 +125,7 @@ static int load_paths(struct data_loader *given, const char *table, const struct
 		}
 	}
 	for (size_t i = 0; code == 0 && i < files->n; i++) {
-		code = load_path(given, table, files->v[i]);
+		code = data_load_path(given, table, files->v[i]);
 		worst = code == DDB_EXIT_LINES ? code : worst;
 		code = code == DDB_EXIT_LINES ? 0 : code;
 	}
@@ -138,9 +134,7 @@ static int load_paths(struct data_loader *given, const char *table, const struct
 
 int data_load_run(int argc, char **argv)
 {
-	struct data_loader l = {
-		.d = DATA_INIT, .parallel = 4, .patience_ms = 300000, .rejects_fd = -1, .stop.fd = -1
-	};
+	struct data_loader l = DATA_LOAD_INIT;
 	bool all = false;
 	const struct opt opts[] = {
 		OPT_FLAG('a', "all", "load all tables of a directory of dumps, a model or a template", &all),

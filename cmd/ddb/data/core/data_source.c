@@ -213,6 +213,11 @@ int data_source_directory(struct data_source *s, const char *path)
 
 /* --- choosing */
 
+bool data_source_is_unnamed(const struct data_source *s)
+{
+	return s->template.n == 1 && s->template.v[0].name == NULL && s->template.v[0].id == NULL;
+}
+
 static const char *label(const struct template_table *t)
 {
 	return t->id != NULL ? t->id : t->name;

@@ -63,6 +63,8 @@ bool data_source_is_wanted(const struct data_source_opts *opts);
 int data_source_read(struct data_source *s, struct data_input *in);
 int data_source_text(struct data_source *s, const char *name, struct bytes text);
 int data_source_directory(struct data_source *s, const char *path);
+/* Is what was read one bare definition without a TableName? */
+bool data_source_is_unnamed(const struct data_source *s);
 
 /*
  * Fill s->v, and warn of what is left out.  table NULL: all, under their own names.  Otherwise one, under that name:

@@ -1,0 +1,301 @@
+#include "data/bulk/data_seed.h"
+
+#include <dirent.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/bulk/data_load.h"
+#include "data/bulk/data_manifest.h"
+#include "data/table.h"
+#include "data/table/data_create.h"
+
+/* A file or a directory that describes tables, or a file of items. */
+struct data_seed_part {
+	char *path;
+	struct data_source *source; /* NULL: it has only items */
+	size_t table;               /* then for this one */
+};
+
+/* Returns its index. */
+static size_t find_table(struct data_seed *s, const char *name, const char *path)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (strcmp(s->table[i].name, name) == 0)
+			return i;
+	MEM_PUSH(s->table, s->n, (struct data_seed_table){ .name = mem_str(name), .wanted = true, .path = path });
+	return s->n - 1;
+}
+
+/* NULL after logging why. */
+static struct data_seed_part *add_part(struct data_seed *s, const char *path)
+{
+	if (s->parts == DATA_SEED_FILES_MAX) {
+		log_err("%s: a seed may have at most %d files", path, DATA_SEED_FILES_MAX);
+		return NULL;
+	}
+	MEM_PUSH(s->part, s->parts, (struct data_seed_part){ .path = mem_str(path) });
+	return &s->part[s->parts - 1];
+}
+
+/* --- which file goes to which table ------------------------------------------------------------------------------- */
+
+static int is_seed_file(const struct dirent *e)
+{
+	static const char *const others[] = { ".*", "*~", "README*", "*.md" };
+
+	for (size_t i = 0; i < ARRAY_LEN(others); i++)
+		if (fnmatch(others[i], e->d_name, 0) == 0)
+			return 0;
+	return 1;
+}
+
+static int list_directory(const char *path, struct data_dir_files *files)
+{
+	struct dirent **v;
+	int n = scandir(path, &v, is_seed_file, versionsort);
+
+	if (n < 0) {
+		log_err("%s: %m", path);
+		return DDB_EXIT_USAGE;
+	}
+	for (int i = 0; i < n; i++) {
+		data_dir_files_add(files,
+		                   mem_fmt("%s%s%s", path, path[strlen(path) - 1] == '/' ? "" : "/", v[i]->d_name));
+		free(v[i]);
+	}
+	free(v);
+	return 0;
+}
+
+static const char *last_name(const char *path)
+{
+	return strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+}
+
+/* "orders" for DIR/orders.csv.gz; to be freed. */
+static char *table_of_file(const char *path)
+{
+	char *name = mem_str(last_name(path)), *dot = strrchr(name, '.');
+
+	if (dot != NULL && (strcmp(dot, ".gz") == 0 || strcmp(dot, ".zst") == 0)) {
+		*dot = '\0';
+		dot = strrchr(name, '.');
+	}
+	if (dot != NULL)
+		*dot = '\0';
+	return name;
+}
+
+static int add_items(struct data_seed *s, const char *path, const char *table)
+{
+	struct data_seed_part *p = add_part(s, path);
+
+	if (p == NULL)
+		return DDB_EXIT_USAGE;
+	if (!table_name_ok(bytes_str(table))) {
+		log_err("%s: it describes no table, so its items are for \"%s\", but a table's name has 3 to 255 "
+		        "letters, "
+		        "digits and . - _",
+		        path, table);
+		return DDB_EXIT_USAGE;
+	}
+	p->table = find_table(s, table, p->path);
+	return 0;
+}
+
+/* Several dumps may be parts of one table, and a template may describe the table of a dump. */
+static void add_schema(struct data_seed *s, const char *path, const struct data_source_table *described)
+{
+	size_t i = find_table(s, described->name, path);
+
+	if (s->table[i].schema.n > 0)
+		return;
+	s->table[i].schema = described->schema;
+	s->table[i].path = path;
+}
+
+/*
+ *   in       the open file; NULL: path is a directory of dynamodump
+ *   unnamed  the name for a definition that has none
+ */
+static int add_source(struct data_seed *s, const char *path, struct data_input *in, const char *unnamed)
+{
+	struct data_seed_part *p = add_part(s, path);
+	int code;
+
+	if (p == NULL)
+		return DDB_EXIT_USAGE;
+	p->source = mem_new(sizeof *p->source);
+	data_source_init(p->source, &s->options->source, &s->options->form, &s->d);
+	code = in != NULL ? data_source_read(p->source, in) : data_source_directory(p->source, path);
+	p->source->name = p->path;
+	if (code == 0)
+		code = data_source_choose(p->source, data_source_is_unnamed(p->source) ? unnamed : NULL);
+	for (size_t i = 0; code == 0 && i < p->source->n; i++) {
+		add_schema(s, p->path, &p->source->v[i]);
+		p->source->v[i].name = s->table[find_table(s, p->source->v[i].name, path)].name; /* outlives unnamed */
+	}
+	return code;
+}
+
+/* table: that of the directory that has the file; NULL in the seed's own. */
+static int add_file(struct data_seed *s, const char *path, const char *table)
+{
+	char *named = table != NULL ? mem_str(table) : table_of_file(path);
+	struct data_input in;
+	int code = data_input_open(&in, path, &s->options->form);
+	struct bytes head = code == 0 ? data_input_head(&in) : BYTES_NONE;
+	bool typed, begins_with_schema = data_schema_is_line(head, &typed);
+
+	if (code == 0 && (begins_with_schema || template_recognize(head)))
+		code = add_source(s, path, &in, named);
+	else if (code == 0)
+		code = add_items(s, path, named);
+	/* The items of a dump follow its only schema. */
+	if (code == 0 && begins_with_schema && s->part[s->parts - 1].source->n == 1)
+		code = add_items(s, path, s->part[s->parts - 1].source->v[0].name);
+	data_input_close(&in);
+	free(named);
+	return code;
+}
+
+static int refuse_special(const char *path)
+{
+	log_err("%s: not a regular file; a seed has files, and a directory of files for each table", path);
+	return DDB_EXIT_USAGE;
+}
+
+static int add_table_directory(struct data_seed *s, const char *path)
+{
+	char *schema = mem_fmt("%s/schema.json", path), *pages = mem_fmt("%s/data", path);
+	char *export = data_manifest_find(path);
+	struct data_dir_files files = { 0 };
+	int code;
+
+	if (data_dir_is_file(schema) && data_dir_is_directory(pages))
+		code = add_source(s, path, NULL, last_name(path));
+	else
+		code = export != NULL ? data_manifest_files(export, &files) : list_directory(path, &files);
+	for (size_t i = 0; code == 0 && i < files.n; i++)
+		code = data_dir_is_file(files.v[i]) ? add_file(s, files.v[i], last_name(path))
+		                                    : refuse_special(files.v[i]);
+	data_dir_files_fini(&files);
+	free(export);
+	free(pages);
+	free(schema);
+	return code;
+}
+
+static int add_directory(struct data_seed *s, const char *path)
+{
+	struct data_dir_files files = { 0 };
+	int code = list_directory(path, &files);
+
+	for (size_t i = 0; code == 0 && i < files.n; i++) {
+		if (data_dir_is_directory(files.v[i]))
+			code = add_table_directory(s, files.v[i]);
+		else
+			code = data_dir_is_file(files.v[i]) ? add_file(s, files.v[i], NULL)
+			                                    : refuse_special(files.v[i]);
+	}
+	data_dir_files_fini(&files);
+	return code;
+}
+
+int data_seed_open(struct data_seed *s, const char *path, const struct client_opts *where)
+{
+	int code;
+
+	*s = (struct data_seed){ .options = mem_new(sizeof *s->options), .d = DATA_INIT };
+	*s->options = (struct data_loader)DATA_LOAD_INIT;
+	s->options->d.where = s->d.where = *where;
+	code = data_open(&s->d, NULL);
+	if (code == 0)
+		code = data_dir_is_file(path) ? add_file(s, path, NULL) : add_directory(s, path);
+	if (code == 0 && s->n == 0) { /* a container's runtime makes an empty directory for a mistyped mount */
+		log_err("%s: this seed has no files; ddb-reset(1) says what it takes", path);
+		code = DDB_EXIT_USAGE;
+	}
+	return code;
+}
+
+void data_seed_close(struct data_seed *s)
+{
+	for (size_t i = 0; i < s->parts; i++) {
+		if (s->part[i].source != NULL)
+			data_source_fini(s->part[i].source);
+		free(s->part[i].source);
+		free(s->part[i].path);
+	}
+	for (size_t i = 0; i < s->n; i++)
+		free(s->table[i].name);
+	free(s->part);
+	free(s->table);
+	free(s->options);
+	data_close(&s->d, 0);
+}
+
+/* --- the server --------------------------------------------------------------------------------------------------- */
+
+int data_seed_compare(struct data_seed *s)
+{
+	for (struct data_seed_table *t = s->table; t < s->table + s->n; t++) {
+		s->d.table = t->name;
+		data_begin(&s->d);
+		t->exists = data_try(&s->d, "DescribeTable") == 200;
+		if (!t->exists && strcmp(s->d.answer.type, "ResourceNotFoundException") != 0)
+			return data_fail(&s->d);
+		if (!t->exists && t->wanted && t->schema.n == 0) {
+			log_err("%s: its items are for the table %s, which does not exist, and which no file of the "
+			        "seed "
+			        "describes; rename the file, or add a definition",
+			        t->path, t->name);
+			return DDB_EXIT_USAGE;
+		}
+	}
+	return 0;
+}
+
+/* The items that a model or dynamodump has for its tables. */
+static int load_source(struct data_seed *s, const struct data_seed_part *p)
+{
+	int code = 0;
+
+	for (const struct data_source_table *t = p->source->v; t < p->source->v + p->source->n; t++) {
+		size_t files = t->files->n > 0 ? t->files->n : t->items.n > 0, k = find_table(s, t->name, p->path);
+
+		for (size_t i = 0; code == 0 && s->table[k].wanted && i < files; i++)
+			code = data_load_part(s->options, p->source, t, i);
+	}
+	return code;
+}
+
+static int log_stop(const char *path, int code)
+{
+	log_err("%s: the seed stops at this file", path);
+	return code;
+}
+
+int data_seed_apply(struct data_seed *s)
+{
+	int code = 0;
+
+	for (const struct data_seed_table *t = s->table; t < s->table + s->n; t++) {
+		s->d.table = t->name;
+		if (t->wanted && !t->exists && (code = data_create_from(&s->d, t->schema)) != 0)
+			return log_stop(t->path, code);
+	}
+	for (const struct data_seed_part *p = s->part; p < s->part + s->parts; p++) {
+		if (p->source != NULL)
+			code = load_source(s, p);
+		else if (s->table[p->table].wanted)
+			code = data_load_path(s->options, s->table[p->table].name, p->path);
+		if (code != 0)
+			return log_stop(p->path, code);
+	}
+	return 0;
+}

@@ -1,0 +1,48 @@
+/*
+ * data_seed: creates tables and loads their items from a directory of files, for --seed.  ddb-reset(1), SEEDS, says
+ * which file goes to which table.
+ *
+ *	code = data_seed_open(&s, path, &where);   -- reads all definitions, and changes nothing
+ *	code = data_seed_compare(&s);              -- then the caller may clear `wanted` of tables
+ *	code = data_seed_apply(&s);
+ *	data_seed_close(&s);
+ *
+ * Functions that return int return 0, or an exit code after logging why.
+ */
+#ifndef DDB_DATA_BULK_DATA_SEED_H
+#define DDB_DATA_BULK_DATA_SEED_H
+
+#include "data/bulk/data_loader.h"
+
+#define DATA_SEED_FILES_MAX 10000
+
+struct data_seed_table {
+	char *name;
+	bool wanted; /* true at first */
+	bool exists; /* on the server, at the last data_seed_compare */
+
+	/* private */
+	struct bytes schema; /* of the first file that describes it; empty: none does */
+	const char *path;    /* that file, or else the first with its items */
+};
+
+struct data_seed {
+	struct data_seed_table *table;
+	size_t n;
+
+	/* private */
+	struct data_loader *options; /* its d is not open */
+	struct data d;
+	struct data_seed_part *part;
+	size_t parts;
+};
+
+int data_seed_open(struct data_seed *s, const char *path, const struct client_opts *where); /* close in any case */
+void data_seed_close(struct data_seed *s);
+
+/* Ask the server which tables exist.  It is an error if a wanted one does not, and no file describes it. */
+int data_seed_compare(struct data_seed *s);
+/* Create the wanted tables that do not exist, and load the items of all wanted ones.  Stops at the first bad file. */
+int data_seed_apply(struct data_seed *s);
+
+#endif

@@ -1,0 +1,151 @@
+/* ddb reset: empties or drops tables, and perhaps seeds them. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "data/bulk/data_seed.h"
+#include "data/table.h"
+#include "testing/commands.h"
+
+#define TIMEOUT_MS 3600000 /* the server answers when it has deleted all items, and limits each of its steps */
+
+struct reset {
+	struct data d;
+	char **names; /* none: all tables */
+	size_t n;
+	bool drop, json;
+	const char *seed;
+};
+
+/* may_lack: it is no error if the table does not exist. */
+static int send_reset(struct reset *r, bool may_lack)
+{
+	struct data *d = &r->d;
+
+	data_begin(d);
+	if (r->n > 0) {
+		json_write_name(&d->w, "TableNames");
+		json_write_array(&d->w);
+		for (size_t i = 0; i < r->n; i++)
+			json_write_str(&d->w, r->names[i]);
+		json_write_array_end(&d->w);
+	}
+	json_write_name(&d->w, "Drop");
+	json_write_bool(&d->w, r->drop);
+	client_once(d->client); /* the server has retried what can be */
+	if (data_try(d, "ddb_Testing.Reset") == 200) {
+		if (r->json)
+			buf_fmt(&d->out, "%.*s\n", BYTES_ARG(d->answer.body));
+		return 0;
+	}
+	if (strcmp(d->answer.type, "UnknownOperationException") == 0) {
+		log_err("%s has no resets: it is not ddb, or an earlier version", client_endpoint(d->client));
+		return DDB_EXIT_USAGE;
+	}
+	return may_lack && strcmp(d->answer.type, "ResourceNotFoundException") == 0 ? 0 : data_fail(d);
+}
+
+/* --- with a seed */
+
+static const struct data_seed_table *find_table(const struct data_seed *s, const char *name)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (strcmp(s->table[i].name, name) == 0)
+			return &s->table[i];
+	return NULL;
+}
+
+static bool is_named(const struct reset *r, const char *name)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (strcmp(r->names[i], name) == 0)
+			return true;
+	return r->n == 0;
+}
+
+/*
+ * A named table that the seed is about to create needs no reset.  The server is asked in any case, so that one that is
+ * not for tests gets no seed.
+ */
+static int reset_existing(struct reset *r, const struct data_seed *s)
+{
+	size_t named = r->n;
+
+	r->n = 0;
+	for (size_t i = 0; i < named; i++) {
+		const struct data_seed_table *t = find_table(s, r->names[i]);
+
+		if (t == NULL || t->exists)
+			r->names[r->n++] = r->names[i];
+	}
+	if (named == 0 || r->n > 0)
+		return send_reset(r, false);
+	r->n = 1;
+	return send_reset(r, true);
+}
+
+static int check_definitions(const struct data_seed *s)
+{
+	for (const struct data_seed_table *t = s->table; t < s->table + s->n; t++) {
+		if (t->wanted && t->schema.n == 0) {
+			log_err("%s: --drop would drop the table %s, and no file of the seed describes it", t->path,
+			        t->name);
+			return DDB_EXIT_USAGE;
+		}
+	}
+	return 0;
+}
+
+static int reset_and_seed(struct reset *r)
+{
+	struct data_seed s;
+	int code = data_seed_open(&s, r->seed, &r->d.where);
+
+	for (size_t i = 0; i < s.n; i++)
+		s.table[i].wanted = is_named(r, s.table[i].name);
+	if (code == 0)
+		code = data_seed_compare(&s);
+	if (code == 0 && r->drop)
+		code = check_definitions(&s);
+	if (code == 0)
+		code = reset_existing(r, &s);
+	for (size_t i = 0; i < s.n; i++)
+		s.table[i].exists &= !r->drop;
+	if (code == 0)
+		code = data_seed_apply(&s);
+	data_seed_close(&s);
+	return code;
+}
+
+int reset_run(int argc, char **argv)
+{
+	struct reset r = { .d = DATA_INIT };
+	const struct opt opts[] = {
+		OPT_FLAG(0, "drop", "drop the tables instead", &r.drop),
+		OPT_STR(0, "seed", "DIR", "then create the tables and load the items of these files", &r.seed),
+		OPT_FLAG('j', "json", "print the names of the tables and the number of deleted items", &r.json),
+		DATA_OPTS(r.d),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb reset",
+		.operands = "[TABLE...]",
+		.what = "for tests: delete all items of these tables, or of all",
+		.opts = opts,
+		.operands_max = -1,
+	};
+	int first, code;
+
+	r.d.where.timeout_ms = TIMEOUT_MS;
+	first = opt_parse(&usage, argc, argv);
+	r.names = argv + first;
+	r.n = (size_t)(argc - first);
+	for (size_t i = 0; i < r.n; i++)
+		if (!table_name_ok(bytes_str(r.names[i])))
+			opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", r.names[i]);
+	code = data_open(&r.d, NULL);
+	if (code == 0)
+		code = r.seed != NULL ? reset_and_seed(&r) : send_reset(&r, false);
+	return data_close(&r.d, code);
+}

@@ -1,0 +1,227 @@
+/* ddb trace: polls all routers for the requests that they have answered, and prints them. */
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "base/signals.h"
+#include "cluster/home_region.h"
+#include "cluster/rpc_fanout.h"
+#include "testing/commands.h"
+#include "testing/trace_line.h"
+#include "up/env.h"
+
+#define POLL_MS 50
+#define ANSWER_MS 1000
+#define AWAY_MS 10000 /* without any router, the cluster counts as gone */
+
+struct position { /* in the records of one router */
+	struct msg_trace_ask ask;
+	bool silent;
+};
+
+struct trace {
+	struct opt_list tables, operations, keys; /* filters; empty: all */
+	bool errors, json;
+	uint64_t count; /* lines to print; 0: no limit */
+	uint64_t printed;
+	bool incomplete; /* requests are missing, or may be */
+	struct rpc_fanout_pool *pool;
+	struct rpc_fanout *router;
+	struct position *at;
+	size_t routers;
+	struct msg_traced *fresh; /* the wanted records of this round */
+	size_t fresh_n;
+	bool more; /* a router has further records already */
+};
+
+/* --- filters */
+
+static bool is_listed(const struct opt_list *list, struct bytes name,
+                      int (*compare)(const char *, const char *, size_t))
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (name.n > 0 && strlen(list->v[i]) == name.n &&
+		    compare(list->v[i], (const char *)name.p, name.n) == 0)
+			return true;
+	return list->n == 0;
+}
+
+static bool is_wanted(const struct trace *t, const struct msg_traced *m)
+{
+	struct bytes rest = m->tables, name;
+	bool has_table = t->tables.n == 0;
+
+	while (!has_table && msg_list_next(&rest, &name))
+		has_table = is_listed(&t->tables, name, strncmp);
+	return has_table && is_listed(&t->operations, m->operation, strncasecmp) &&
+	       is_listed(&t->keys, m->access_key, strncmp) &&
+	       (!t->errors || m->error.n > 0 || m->unprocessed > 0 || m->fault.n > 0);
+}
+
+/* --- one round */
+
+static void read_answer(struct trace *t, size_t i, struct msg_trace_told *told)
+{
+	struct position *at = &t->at[i];
+	bool has_gap = at->ask.session != told->session && (at->ask.session != 0 || at->silent);
+	struct msg_traced m;
+	struct bytes part;
+
+	if (has_gap)
+		log_warn("%s was away, or this trace was paused: requests may be missing", t->router[i].name);
+	if (told->missed > 0)
+		log_warn("%llu requests of %s are missing: they came faster than they were printed",
+		         (unsigned long long)told->missed, t->router[i].name);
+	t->incomplete |= has_gap || told->missed > 0;
+	t->more |= told->more != 0;
+	*at = (struct position){ .ask = { .session = told->session, .from = told->next } };
+	while (msg_list_next(&told->requests, &part))
+		if (msg_get_traced(part, &m, MSG_VERSION) && is_wanted(t, &m))
+			MEM_PUSH(t->fresh, t->fresh_n, m);
+}
+
+static bool has_told(const struct rpc_fanout *r, struct msg_trace_told *told)
+{
+	return r->answered && r->answer_type == MSG_trace_told &&
+	       msg_get_trace_told(buf_view(&r->answer), told, MSG_VERSION);
+}
+
+/* False if no router has answered. */
+static bool ask_routers(struct trace *t)
+{
+	struct msg_trace_told told;
+	bool any = false;
+
+	for (size_t i = 0; i < t->routers; i++) {
+		t->router[i].answered = false;
+		buf_clear(&t->router[i].answer);
+		buf_clear(&t->router[i].body);
+		msg_put_trace_ask(&t->router[i].body, &t->at[i].ask, MSG_VERSION);
+	}
+	rpc_fanout_again(t->pool, t->router, t->routers, ANSWER_MS);
+	t->fresh_n = 0;
+	t->more = false;
+	for (size_t i = 0; i < t->routers; i++) {
+		if (has_told(&t->router[i], &told)) {
+			read_answer(t, i, &told);
+			any = true;
+		} else if (!t->at[i].silent) {
+			log_warn("%s does not answer, or is of an earlier version", t->router[i].name);
+			t->at[i].silent = true;
+		}
+	}
+	return any;
+}
+
+static int compare_times(const void *a, const void *b)
+{
+	uint64_t x = ((const struct msg_traced *)a)->time, y = ((const struct msg_traced *)b)->time;
+
+	return (x > y) - (x < y);
+}
+
+static bool has_enough(const struct trace *t)
+{
+	return t->count > 0 && t->printed == t->count;
+}
+
+static int print_fresh(struct trace *t)
+{
+	struct buf out = { 0 };
+	int code;
+
+	if (t->routers > 1 && t->fresh_n > 1)
+		qsort(t->fresh, t->fresh_n, sizeof *t->fresh, compare_times);
+	for (size_t i = 0; i < t->fresh_n && !has_enough(t); i++) {
+		if (t->printed++ == 0 && !t->json)
+			trace_line_heading(&out);
+		(t->json ? trace_line_json : trace_line_text)(&out, &t->fresh[i]);
+	}
+	code = out.n > 0 ? out_write(buf_view(&out)) : 0;
+	buf_fini(&out);
+	return code;
+}
+
+/* --- the command */
+
+/* After a signal it still prints the requests that were answered before, so a script can end it without a pause. */
+static int follow(struct trace *t, const char *home, struct signals *stop)
+{
+	uint64_t heard_ms = clock_ms(), stop_us = 0;
+	int code = 0;
+
+	if (!ask_routers(t))
+		return home_say_away(home);
+	log_info("tracing; ^C ends it");
+	while (code == 0 && !has_enough(t) && (stop_us == 0 || (t->more && clock_us() - stop_us < AWAY_MS * 1000))) {
+		if (!t->more)
+			poll(&(struct pollfd){ .fd = stop->fd, .events = POLLIN }, 1, POLL_MS);
+		if (stop_us == 0 && signals_asked(stop))
+			stop_us = clock_us();
+		if (ask_routers(t))
+			heard_ms = clock_ms();
+		code = clock_ms() - heard_ms < AWAY_MS ? print_fresh(t) : home_say_away(home);
+	}
+	for (size_t i = 0; i < t->routers; i++)
+		t->incomplete |= t->at[i].silent;
+	return code == 0 && t->incomplete ? DDB_EXIT_INCOMPLETE : code;
+}
+
+static int trace_home(struct trace *t, const char *home, const struct cluster *c)
+{
+	struct signals stop;
+	int code = signals_open(&stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
+
+	if (code != 0)
+		return code;
+	t->router = rpc_fanout_routers(home, c, MSG_trace_ask, &t->routers);
+	t->at = mem_new(t->routers * sizeof *t->at);
+	t->pool = rpc_fanout_open(home, c, RPC_FANOUT_KEEP);
+	code = follow(t, home, &stop);
+	rpc_fanout_close(t->pool);
+	rpc_fanout_free(t->router, t->routers);
+	free(t->at);
+	free(t->fresh);
+	signals_close(&stop);
+	return code;
+}
+
+int trace_run(int argc, char **argv)
+{
+	struct trace t = { .count = 0 };
+	struct home_opts where = { 0 };
+	const struct opt opts[] = {
+		OPT_LIST('t', "table", "NAME", "only requests for this table", &t.tables),
+		OPT_LIST(0, "op", "NAME", "only this operation, such as Query", &t.operations),
+		OPT_LIST(0, "access-key", "ID", "only requests with this access key", &t.keys),
+		OPT_FLAG(0, "errors", "only requests that failed, in whole or in part, or met a fault", &t.errors),
+		OPT_U64('n', "count", "N", "end after N requests", &t.count, 1, UINT64_MAX),
+		OPT_FLAG('j', "json", "one JSON object a line", &t.json),
+		HOME_OPTS(where),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb trace",
+		.what = "print the requests that the cluster answers, live",
+		.opts = opts,
+	};
+	struct cluster cluster = { 0 };
+	char *found, *home = NULL;
+	int code;
+
+	opt_parse(&usage, argc, argv);
+	found = env_find_home(where);
+	code = found != NULL ? home_open(found, &home, &cluster) : DDB_EXIT_USAGE;
+	if (code == 0)
+		code = trace_home(&t, home, &cluster);
+	cluster_fini(&cluster);
+	free(home);
+	free(found);
+	return code;
+}
