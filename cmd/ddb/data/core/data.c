@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "json/djson.h"
+#include "json/json_member.h"
 #include "json/pjson.h"
 
 #define ONE_ERROR "1 validation error detected: "
@@ -229,30 +230,10 @@ int data_flush(struct data *d)
 
 bool data_member(struct bytes object, const char *name, struct bytes *raw)
 {
-	struct json_read r;
-	bool found = false;
-
-	*raw = BYTES_NONE;
-	json_read_init(&r, object, DATA_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_OBJECT) {
-		while (!found && json_read_next(&r) == JSON_KEY) {
-			found = bytes_is(r.str, name);
-			json_read_next(&r);
-			found = json_read_raw(&r, raw) && found && r.token != JSON_NULL;
-		}
-	}
-	json_read_fini(&r);
-	return found;
+	return json_member(object, name, raw);
 }
 
 char *data_text(struct bytes raw)
 {
-	struct json_read r;
-	char *text = NULL;
-
-	json_read_init(&r, raw, DATA_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_STRING)
-		text = mem_copy(r.str.p, r.str.n);
-	json_read_fini(&r);
-	return text;
+	return json_member_decode(raw);
 }

@@ -9,21 +9,14 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-/*
- * DynamoDB ends a page at 1,000 records, or when the next one would make it larger than 1 MB.  After a page this large
- * there is probably more.  If the guess is wrong, the next changes come a little later.
- */
-#define PAGE_RECORDS 1000
-#define PAGE_BYTES ((size_t)512 << 10)
-
 void data_shard_free(struct data_stream_shard *x)
 {
 	free(x->id);
 	free(x->parent);
 	free(x->last);
 	free(x->iterator);
-	free(x->place);
-	buf_fini(&x->page);
+	client_stream_page_fini(&x->page);
+	buf_fini(&x->text);
 	free(x);
 }
 
@@ -96,7 +89,7 @@ int data_shard_iterator(struct data_stream_shard *x, struct data *d, const char 
 		json_write_double(&d->w, (double)x->from_ms / 1000, 3);
 	}
 	x->latest = false;
-	if (data_try(d, DATA_SHARD_OP("GetShardIterator")) != 200)
+	if (data_try(d, CLIENT_STREAM_OP("GetShardIterator")) != 200)
 		return fail(d);
 	return read_iterator(d, &x->iterator) ? 0 : malformed_answer("GetShardIterator");
 }
@@ -108,95 +101,26 @@ static int get_records(struct data *d, const char *iterator, unsigned limit)
 		json_write_name(&d->w, "Limit");
 		json_write_u64(&d->w, limit);
 	}
-	return data_try(d, DATA_SHARD_OP("GetRecords"));
+	return data_try(d, CLIENT_STREAM_OP("GetRecords"));
 }
 
 /* --- pages -------------------------------------------------------------------------------------------------------- */
 
-/* Read the members of a record that data_stream needs. */
-static bool read_change(struct json_read *r, struct data_shard_place *p)
-{
-	while (json_read_next(r) == JSON_KEY) {
-		bool sequence = bytes_is(r->str, "SequenceNumber"),
-		     time = bytes_is(r->str, "ApproximateCreationDateTime");
-		char text[32];
-
-		json_read_next(r);
-		if (sequence && r->token == JSON_STRING && r->str.n < sizeof p->sequence) {
-			memcpy(p->sequence, r->str.p, r->str.n);
-		} else if (time && r->token == JSON_NUMBER) {
-			snprintf(text, sizeof text, "%.*s", (int)(r->str.n < sizeof text ? r->str.n : 0),
-			         (const char *)r->str.p);
-			p->time = strtod(text, NULL);
-		} else if (!json_read_skip(r)) {
-			return false;
-		}
-	}
-	return r->token == JSON_OBJECT_END;
-}
-
-static bool read_record(struct json_read *r, struct data_shard_place *p)
-{
-	p->at = json_read_where(r);
-	while (json_read_next(r) == JSON_KEY) {
-		bool change = bytes_is(r->str, "dynamodb");
-
-		json_read_next(r);
-		if (!(change && r->token == JSON_OBJECT ? read_change(r, p) : json_read_skip(r)))
-			return false;
-	}
-	p->n = json_read_done(r) - p->at;
-	return r->token == JSON_OBJECT_END && p->sequence[0] != '\0';
-}
-
-static bool read_records(struct data_stream_shard *x, struct json_read *r)
-{
-	if (r->token != JSON_ARRAY)
-		return false;
-	while (json_read_next(r) == JSON_OBJECT) {
-		struct data_shard_place p = { .at = 0 };
-
-		if (!read_record(r, &p))
-			return false;
-		MEM_PUSH(x->place, x->n, p);
-	}
-	return r->token == JSON_ARRAY_END;
-}
-
 /* Move the answer of GetRecords from d to x: it may be large, so it is parsed once, and not copied. */
-static bool read_page(struct data_stream_shard *x, struct data *d, char **next)
+static bool read_page(struct data_stream_shard *x, struct data *d)
 {
-	struct buf page = d->answer.body;
-	struct json_read r;
-	bool ok, some = false;
+	struct buf text = d->answer.body;
 
-	d->answer.body = x->page;
+	d->answer.body = x->text;
 	buf_clear(&d->answer.body);
-	x->page = page;
-	x->n = x->next = 0;
-	*next = NULL;
-	json_read_init(&r, buf_view(&x->page), DATA_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_OBJECT;
-	while (ok && json_read_next(&r) == JSON_KEY) {
-		bool records = bytes_is(r.str, "Records"), iterator = bytes_is(r.str, "NextShardIterator");
-
-		json_read_next(&r);
-		some |= records;
-		if (iterator && r.token == JSON_STRING && *next == NULL)
-			*next = mem_copy(r.str.p, r.str.n);
-		else
-			ok = records ? read_records(x, &r) : json_read_skip(&r);
-	}
-	ok = ok && some && json_read_finish(&r);
-	json_read_fini(&r);
-	return ok;
+	x->text = text;
+	x->next = 0;
+	return client_stream_page_read(&x->page, buf_view(&x->text));
 }
 
 int data_shard_read(struct data_stream_shard *x, struct data *d, const char *arn)
 {
 	int code = x->iterator == NULL ? data_shard_iterator(x, d, arn) : 0;
-	char *next;
-	bool ok;
 
 	if (code == 0 && get_records(d, x->iterator, 0) != 200) {
 		/* An iterator expires, for instance while the computer is suspended. */
@@ -208,15 +132,14 @@ int data_shard_read(struct data_stream_shard *x, struct data *d, const char *arn
 	}
 	if (code != 0)
 		return code;
-	ok = read_page(x, d, &next);
-	free(x->iterator);
-	x->iterator = next;
-	if (!ok)
+	if (!read_page(x, d))
 		return malformed_answer("GetRecords");
+	free(x->iterator);
+	x->iterator = x->page.iterator;
+	x->page.iterator = NULL;
 	x->ended = x->iterator == NULL;
-	x->done = x->ended && x->n == 0;
-	x->more = !x->ended && x->n > 0;
-	x->full = x->n >= PAGE_RECORDS || x->page.n >= PAGE_BYTES;
+	x->done = x->ended && x->page.n == 0;
+	x->more = !x->ended && x->page.n > 0;
 	x->read_ms = clock_ms();
 	return 0;
 }
@@ -224,27 +147,26 @@ int data_shard_read(struct data_stream_shard *x, struct data *d, const char *arn
 int data_shard_has(struct data_stream_shard *x, struct data *d, const char *arn, const char *sequence, bool *has,
                    double *time)
 {
-	struct data_shard_place p = { .at = 0 };
-	char *iterator = NULL, *next = NULL;
+	struct client_stream_record p = { .time = 0 };
+	char *iterator = NULL;
 	int code = 0;
 
 	begin_iterator(x, d, arn, "AT_SEQUENCE_NUMBER");
 	json_write_name(&d->w, "SequenceNumber");
 	json_write_str(&d->w, sequence);
-	if (data_try(d, DATA_SHARD_OP("GetShardIterator")) != 200)
+	if (data_try(d, CLIENT_STREAM_OP("GetShardIterator")) != 200)
 		/* a number of another shard */
 		return strcmp(d->answer.type, "ValidationException") == 0 || is_trimmed(d) ? 0 : data_fail(d);
 	if (!read_iterator(d, &iterator))
 		code = malformed_answer("GetShardIterator");
 	else if (get_records(d, iterator, 1) != 200)
 		code = is_trimmed(d) ? 0 : data_fail(d);
-	else if (!read_page(x, d, &next))
+	else if (!read_page(x, d))
 		code = malformed_answer("GetRecords");
-	else if (x->n > 0)
-		p = x->place[0];
-	x->n = 0;
+	else if (x->page.n > 0)
+		p = x->page.v[0];
+	client_stream_page_fini(&x->page);
 	free(iterator);
-	free(next);
 	*has = strcmp(p.sequence, sequence) == 0;
 	*time = p.time;
 	return code;
@@ -252,25 +174,21 @@ int data_shard_has(struct data_stream_shard *x, struct data *d, const char *arn,
 
 bool data_shard_left(const struct data_stream_shard *x)
 {
-	return x->next < x->n;
+	return x->next < x->page.n;
 }
 
-bool data_shard_peek(const struct data_stream_shard *x, struct data_stream_record *out)
+bool data_shard_peek(const struct data_stream_shard *x, struct client_stream_record *out)
 {
-	const struct data_shard_place *p;
-
 	if (!data_shard_left(x))
 		return false;
-	p = &x->place[x->next];
-	*out = (struct data_stream_record){ .text = { x->page.p + p->at, p->n }, .time = p->time };
-	strcpy(out->sequence, p->sequence);
+	*out = x->page.v[x->next];
 	return true;
 }
 
 void data_shard_pass(struct data_stream_shard *x)
 {
 	free(x->last);
-	x->last = mem_str(x->place[x->next++].sequence);
+	x->last = mem_str(x->page.v[x->next++].sequence);
 	x->done = x->ended && !data_shard_left(x);
 }
 

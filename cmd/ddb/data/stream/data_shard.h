@@ -7,14 +7,6 @@
 
 #include "data/stream/data_stream.h"
 
-#define DATA_SHARD_OP(name) "DynamoDBStreams_20120810." name
-
-struct data_shard_place { /* of a change in the page */
-	size_t at, n;
-	double time;
-	char sequence[DATA_STREAM_SEQUENCE_MAX + 1];
-};
-
 struct data_stream_shard {
 	char *id, *parent;   /* owned, as are all pointers here; parent NULL: it has none */
 	char *last;          /* sequence number of the last change that was passed on; NULL: none was */
@@ -24,11 +16,10 @@ struct data_stream_shard {
 	bool listed, closed; /* as DescribeStream says */
 	bool ended, done;    /* ended: all records were read; done: and passed on */
 	bool more;           /* the last page had changes, so there may be others */
-	bool full;           /* the last page was full, so there are others */
 	uint64_t read_ms;    /* when the last page came */
-	struct buf page;     /* the last answer of GetRecords */
-	struct data_shard_place *place;
-	size_t n, next;
+	struct buf text;     /* the last answer of GetRecords */
+	struct client_stream_page page;
+	size_t next; /* the first record of the page that was not passed on */
 };
 
 void data_shard_free(struct data_stream_shard *x);
@@ -42,7 +33,7 @@ int data_shard_has(struct data_stream_shard *x, struct data *d, const char *arn,
                    double *time);
 
 bool data_shard_left(const struct data_stream_shard *x); /* are there changes to pass on? */
-bool data_shard_peek(const struct data_stream_shard *x, struct data_stream_record *out);
+bool data_shard_peek(const struct data_stream_shard *x, struct client_stream_record *out);
 void data_shard_pass(struct data_stream_shard *x);
 
 void data_shard_state(const struct data_stream_shard *x, struct json_write *w);

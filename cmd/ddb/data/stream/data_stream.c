@@ -39,49 +39,16 @@ static struct data_stream_shard *add_shard(struct data_stream *s, char *id)
 
 /* --- listing shards ----------------------------------------------------------------------------------------------- */
 
-static bool read_shard(struct data_stream *s, struct bytes text)
+static void note_shard(struct data_stream *s, const struct client_stream_shard *listed)
 {
-	struct bytes raw, range;
-	struct data_stream_shard *x;
-	char *id = data_member(text, "ShardId", &raw) ? data_text(raw) : NULL;
+	struct data_stream_shard *x = find_shard(s, listed->id);
 
-	if (id == NULL)
-		return false;
-	x = find_shard(s, id);
 	if (x == NULL)
-		x = add_shard(s, id);
-	else
-		free(id);
+		x = add_shard(s, mem_str(listed->id));
 	x->listed = true;
-	x->closed = data_member(text, "SequenceNumberRange", &range) &&
-	            data_member(range, "EndingSequenceNumber", &raw);
-	if (x->parent == NULL && data_member(text, "ParentShardId", &raw))
-		x->parent = data_text(raw);
-	return true;
-}
-
-/* Read one page; *next: the shard after which the next page begins, or NULL. */
-static bool read_page(struct data_stream *s, struct bytes answer, char **next)
-{
-	struct bytes stream, list, shard, raw;
-	struct json_read r;
-	char *status;
-	bool ok;
-
-	if (!data_member(answer, "StreamDescription", &stream) || !data_member(stream, "Shards", &list))
-		return false;
-	status = data_member(stream, "StreamStatus", &raw) ? data_text(raw) : NULL;
-	s->enabled = status != NULL && strncmp(status, "ENABL", 5) == 0;
-	free(status);
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_ARRAY;
-	while (ok && json_read_next(&r) == JSON_OBJECT)
-		ok = json_read_raw(&r, &shard) && read_shard(s, shard);
-	ok = ok && r.token == JSON_ARRAY_END;
-	json_read_fini(&r);
-	free(*next);
-	*next = data_member(stream, "LastEvaluatedShardId", &raw) ? data_text(raw) : NULL;
-	return ok;
+	x->closed = listed->closed;
+	if (x->parent == NULL && listed->parent != NULL)
+		x->parent = mem_str(listed->parent);
 }
 
 /* Forget the shards that are gone and were read. */
@@ -100,22 +67,25 @@ static void drop_gone(struct data_stream *s)
 
 static int list_shards(struct data_stream *s)
 {
-	char *next = NULL;
+	struct client_stream_listing l = { 0 };
 	int code = 0;
 
 	for (size_t i = 0; i < s->n; i++)
 		s->v[i]->listed = false;
 	do {
 		data_shard_begin(s->d, "StreamArn", s->arn);
-		if (next != NULL) {
+		if (l.after != NULL) {
 			json_write_name(&s->d->w, "ExclusiveStartShardId");
-			json_write_str(&s->d->w, next);
+			json_write_str(&s->d->w, l.after);
 		}
-		code = data_call(s->d, DATA_SHARD_OP("DescribeStream"));
-		if (code == 0 && !read_page(s, buf_view(&s->d->answer.body), &next))
+		code = data_call(s->d, CLIENT_STREAM_OP("DescribeStream"));
+		if (code == 0 && !client_stream_listing_read(&l, buf_view(&s->d->answer.body)))
 			code = malformed_answer("DescribeStream");
-	} while (code == 0 && next != NULL);
-	free(next);
+	} while (code == 0 && l.after != NULL);
+	for (size_t i = 0; i < l.n; i++)
+		note_shard(s, &l.v[i]);
+	s->enabled = l.enabled;
+	client_stream_listing_fini(&l);
 	if (code == 0)
 		drop_gone(s);
 	s->listed_ms = clock_ms();
@@ -132,7 +102,7 @@ static char *deleted_table_stream(struct data *d)
 	char *arn = NULL;
 
 	data_begin(d);
-	if (data_try(d, DATA_SHARD_OP("ListStreams")) != 200 ||
+	if (data_try(d, CLIENT_STREAM_OP("ListStreams")) != 200 ||
 	    !data_member(buf_view(&d->answer.body), "Streams", &list))
 		return NULL;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
@@ -320,7 +290,7 @@ int data_stream_fill(struct data_stream *s)
 		 * another record.
 		 */
 		if (!is_readable(s, x) || data_shard_left(x) ||
-		    (!x->full && x->read_ms > 0 && now < x->read_ms + DATA_STREAM_POLL_MS))
+		    (!x->page.full && x->read_ms > 0 && now < x->read_ms + CLIENT_STREAM_POLL_MS))
 			continue;
 		code = data_shard_read(x, s->d, s->arn);
 		if (x->iterator == NULL) /* closed and read: list its children */
@@ -330,7 +300,7 @@ int data_stream_fill(struct data_stream *s)
 }
 
 /* Is a before b? */
-static bool is_before(const struct data_stream_record *a, const struct data_stream_record *b)
+static bool is_before(const struct client_stream_record *a, const struct client_stream_record *b)
 {
 	size_t na = strlen(a->sequence), nb = strlen(b->sequence);
 
@@ -339,10 +309,10 @@ static bool is_before(const struct data_stream_record *a, const struct data_stre
 	return na != nb ? na < nb : strcmp(a->sequence, b->sequence) < 0;
 }
 
-bool data_stream_next(struct data_stream *s, struct data_stream_record *out)
+bool data_stream_next(struct data_stream *s, struct client_stream_record *out)
 {
 	struct data_stream_shard *first = NULL;
-	struct data_stream_record r;
+	struct client_stream_record r;
 
 	for (size_t i = 0; i < s->n; i++) {
 		struct data_stream_shard *x = s->v[i];

@@ -17,16 +17,8 @@
 #ifndef DDB_DATA_STREAM_DATA_STREAM_H
 #define DDB_DATA_STREAM_DATA_STREAM_H
 
+#include "client/client_stream.h"
 #include "data/core/data.h"
-
-#define DATA_STREAM_POLL_MS 250 /* between two reads of one shard: DynamoDB allows five a second */
-#define DATA_STREAM_SEQUENCE_MAX 40
-
-struct data_stream_record {
-	struct bytes text; /* JSON, as the API has it; valid until the next data_stream_fill */
-	double time;       /* seconds since 1970 */
-	char sequence[DATA_STREAM_SEQUENCE_MAX + 1];
-};
 
 struct data_stream_shard;
 
@@ -54,11 +46,11 @@ void data_stream_state(const struct data_stream *s, struct buf *out);
 void data_stream_fini(struct data_stream *s);
 
 /*
- * Read the shards that have no records buffered, each at most every DATA_STREAM_POLL_MS unless its last page was full.
+ * Read the shards that have no records buffered, each at most every CLIENT_STREAM_POLL_MS unless its last page was full.
  */
 int data_stream_fill(struct data_stream *s);
-/* The next change; false: fill first. */
-bool data_stream_next(struct data_stream *s, struct data_stream_record *out);
+/* The next change, valid until the next data_stream_fill; false: fill first. */
+bool data_stream_next(struct data_stream *s, struct client_stream_record *out);
 bool data_stream_ended(const struct data_stream *s); /* the stream was disabled, and all of it was read */
 bool data_stream_idle(const struct data_stream *s);  /* no shard has records left to read for now */
 

@@ -115,7 +115,7 @@ static bool put_plain(struct data *d, struct json_write *w, struct bytes object,
 	return true;
 }
 
-static bool put_line(struct tail *t, const struct data_stream_record *record)
+static bool put_line(struct tail *t, const struct client_stream_record *record)
 {
 	struct json_write w = { .b = &t->d.out };
 	struct bytes change, raw;
@@ -142,7 +142,7 @@ static bool put_line(struct tail *t, const struct data_stream_record *record)
 
 static int print_records(struct tail *t, bool *some)
 {
-	struct data_stream_record record = { .time = 0 };
+	struct client_stream_record record = { .time = 0 };
 	int code = 0;
 
 	while (code == 0 && data_stream_next(&t->stream, &record)) {
@@ -188,7 +188,7 @@ static void wait_for_changes(struct tail *t)
 {
 	struct pollfd fds[] = { { .fd = t->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO } };
 
-	poll(fds, 2, DATA_STREAM_POLL_MS);
+	poll(fds, 2, CLIENT_STREAM_POLL_MS);
 	if ((fds[1].revents & POLLERR) != 0) {
 		signal(SIGPIPE, SIG_DFL);
 		raise(SIGPIPE);

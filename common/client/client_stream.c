@@ -1,0 +1,151 @@
+#include "client/client_stream.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "json/json_member.h"
+
+/*
+ * DynamoDB ends a page at 1,000 records, or when the next one would make it larger than 1 MB.  After a page this large
+ * there is probably more.  If the guess is wrong, the next changes come a little later.
+ */
+#define PAGE_RECORDS 1000
+#define PAGE_BYTES ((size_t)512 << 10)
+
+/* --- GetRecords */
+
+/* Read the members of a record that a reader needs. */
+static bool read_change(struct json_read *r, struct client_stream_record *p)
+{
+	while (json_read_next(r) == JSON_KEY) {
+		bool sequence = bytes_is(r->str, "SequenceNumber"),
+		     time = bytes_is(r->str, "ApproximateCreationDateTime");
+		char text[32];
+
+		json_read_next(r);
+		if (sequence && r->token == JSON_STRING && r->str.n < sizeof p->sequence) {
+			memcpy(p->sequence, r->str.p, r->str.n);
+		} else if (time && r->token == JSON_NUMBER) {
+			snprintf(text, sizeof text, "%.*s", (int)(r->str.n < sizeof text ? r->str.n : 0),
+			         (const char *)r->str.p);
+			p->time = strtod(text, NULL);
+		} else if (!json_read_skip(r)) {
+			return false;
+		}
+	}
+	return r->token == JSON_OBJECT_END;
+}
+
+static bool read_record(struct json_read *r, struct client_stream_record *p)
+{
+	size_t from = json_read_where(r);
+
+	while (json_read_next(r) == JSON_KEY) {
+		bool change = bytes_is(r->str, "dynamodb");
+
+		json_read_next(r);
+		if (!(change && r->token == JSON_OBJECT ? read_change(r, p) : json_read_skip(r)))
+			return false;
+	}
+	if (r->token != JSON_OBJECT_END)
+		return false;
+	p->text = json_read_text(r, from);
+	return p->sequence[0] != '\0';
+}
+
+static bool read_records(struct client_stream_page *p, struct json_read *r)
+{
+	if (r->token != JSON_ARRAY)
+		return false;
+	while (json_read_next(r) == JSON_OBJECT) {
+		struct client_stream_record record = { .time = 0 };
+
+		if (!read_record(r, &record))
+			return false;
+		MEM_PUSH(p->v, p->n, record);
+	}
+	return r->token == JSON_ARRAY_END;
+}
+
+bool client_stream_page_read(struct client_stream_page *p, struct bytes answer)
+{
+	struct json_read r;
+	bool ok, some = false;
+
+	client_stream_page_fini(p);
+	json_read_init(&r, answer, JSON_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_OBJECT;
+	while (ok && json_read_next(&r) == JSON_KEY) {
+		bool records = bytes_is(r.str, "Records"), iterator = bytes_is(r.str, "NextShardIterator");
+
+		json_read_next(&r);
+		some |= records;
+		if (iterator && r.token == JSON_STRING)
+			p->iterator = mem_copy(r.str.p, r.str.n);
+		else
+			ok = records ? read_records(p, &r) : json_read_skip(&r);
+	}
+	ok = ok && some && json_read_finish(&r);
+	json_read_fini(&r);
+	p->full = p->n >= PAGE_RECORDS || answer.n >= PAGE_BYTES;
+	return ok;
+}
+
+void client_stream_page_fini(struct client_stream_page *p)
+{
+	free(p->v);
+	free(p->iterator);
+	*p = (struct client_stream_page){ 0 };
+}
+
+/* --- DescribeStream */
+
+static bool read_shard(struct client_stream_listing *l, struct bytes text)
+{
+	struct client_stream_shard x = { .id = json_member_text(text, "ShardId") };
+	struct bytes range, raw;
+
+	if (x.id == NULL)
+		return false;
+	x.parent = json_member_text(text, "ParentShardId");
+	x.closed = json_member(text, "SequenceNumberRange", &range) && json_member(range, "EndingSequenceNumber", &raw);
+	MEM_PUSH(l->v, l->n, x);
+	return true;
+}
+
+bool client_stream_listing_read(struct client_stream_listing *l, struct bytes answer)
+{
+	struct bytes stream, list, shard;
+	struct json_read r;
+	char *status;
+	bool ok;
+
+	if (!json_member(answer, "StreamDescription", &stream) || !json_member(stream, "Shards", &list))
+		return false;
+	status = json_member_text(stream, "StreamStatus");
+	l->enabled = status != NULL && strncmp(status, "ENABL", 5) == 0;
+	l->disabled = status != NULL && strcmp(status, "DISABLED") == 0;
+	free(status);
+	json_read_init(&r, list, JSON_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_ARRAY;
+	while (ok && json_read_next(&r) == JSON_OBJECT)
+		ok = l->n < CLIENT_STREAM_SHARDS_MAX && json_read_raw(&r, &shard) && read_shard(l, shard);
+	ok = ok && r.token == JSON_ARRAY_END;
+	json_read_fini(&r);
+	free(l->after);
+	l->after = json_member_text(stream, "LastEvaluatedShardId");
+	return ok;
+}
+
+void client_stream_listing_fini(struct client_stream_listing *l)
+{
+	for (size_t i = 0; i < l->n; i++) {
+		free(l->v[i].id);
+		free(l->v[i].parent);
+	}
+	free(l->v);
+	free(l->after);
+	*l = (struct client_stream_listing){ 0 };
+}

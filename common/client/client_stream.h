@@ -1,0 +1,48 @@
+/*
+ * client_stream: the answers of DynamoDB Streams, as a client reads them.
+ * Does not: send requests, log.
+ */
+#ifndef COMMON_CLIENT_CLIENT_STREAM_H
+#define COMMON_CLIENT_CLIENT_STREAM_H
+
+#include "base/bytes.h"
+
+#define CLIENT_STREAM_OP(name) "DynamoDBStreams_20120810." name
+#define CLIENT_STREAM_POLL_MS 250 /* between two reads of one shard: DynamoDB allows five a second */
+#define CLIENT_STREAM_SEQUENCE_MAX 40
+#define CLIENT_STREAM_SHARDS_MAX 100000
+
+struct client_stream_record {
+	struct bytes text; /* JSON, as the API has it; it points into the answer */
+	double time;       /* seconds since 1970 */
+	char sequence[CLIENT_STREAM_SEQUENCE_MAX + 1];
+};
+
+struct client_stream_page { /* zeroed is empty */
+	struct client_stream_record *v;
+	size_t n;
+	char *iterator; /* of the next page; NULL: the shard has ended */
+	bool full;      /* so there are probably more records */
+};
+
+/* Replace the page by an answer of GetRecords.  False: it is malformed. */
+bool client_stream_page_read(struct client_stream_page *p, struct bytes answer);
+void client_stream_page_fini(struct client_stream_page *p);
+
+struct client_stream_shard {
+	char *id, *parent; /* parent NULL: it has none */
+	bool closed;
+};
+
+struct client_stream_listing { /* zeroed is empty */
+	struct client_stream_shard *v;
+	size_t n;
+	bool enabled, disabled; /* neither: DISABLING */
+	char *after;            /* ExclusiveStartShardId of the next request; NULL: the listing is complete */
+};
+
+/* Add an answer of DescribeStream.  False: it is malformed, or there are more than CLIENT_STREAM_SHARDS_MAX. */
+bool client_stream_listing_read(struct client_stream_listing *l, struct bytes answer);
+void client_stream_listing_fini(struct client_stream_listing *l);
+
+#endif
