@@ -56,7 +56,10 @@ static int execute(pid_t *pid, const struct spawn_opts *o, int in, int out)
 	posix_spawn_file_actions_init(&files);
 	redirect(&files, STDIN_FILENO, in, o->in);
 	redirect(&files, STDOUT_FILENO, out, o->out);
-	redirect(&files, STDERR_FILENO, -1, o->err);
+	redirect(&files, STDERR_FILENO, o->err_fd != 0 ? o->err_fd : -1, o->err);
+	for (size_t i = 0; i < ARRAY_LEN(o->keep); i++)
+		if (o->keep[i] != 0)
+			redirect(&files, o->keep[i], o->keep[i], SPAWN_INHERIT);
 	error = posix_spawn(pid, o->program != NULL ? o->program : o->args[0], &files, &attributes,
 	                    (char *const *)o->args, environ);
 	posix_spawn_file_actions_destroy(&files);

@@ -28,6 +28,8 @@ struct spawn_opts {
 	struct bytes input; /* if not empty, this is its standard input; it need not read it */
 	/* A process group of its own, with every signal at its default.  spawn_kill then reaches its children too. */
 	bool own_group;
+	int err_fd;  /* unless 0, this descriptor is its standard error */
+	int keep[2]; /* unless 0, it inherits these descriptors, although they are close-on-exec */
 };
 
 struct spawn {

@@ -27,7 +27,7 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 
 static size_t on_header(char *at, size_t one, size_t n, void *arg)
 {
-	static const char name[] = "x-amz-crc32:";
+	static const char name[] = "x-amz-crc32:", error[] = "x-amz-function-error:";
 	struct client_http_answer *a = arg;
 	char line[64];
 
@@ -38,6 +38,7 @@ static size_t on_header(char *at, size_t one, size_t n, void *arg)
 		a->has_crc = true;
 		a->crc = (uint32_t)strtoul(line + sizeof name - 1, NULL, 10);
 	}
+	a->function_error |= n >= sizeof error && strncasecmp(at, error, sizeof error - 1) == 0;
 	return n;
 }
 
@@ -109,7 +110,7 @@ enum client_http_end client_curl_do(struct client_curl *c, const struct client_h
 
 	buf_clear(&a->body);
 	a->status = 0;
-	a->has_crc = a->refused = false;
+	a->has_crc = a->function_error = a->refused = false;
 	a->why[0] = c->error[0] = '\0';
 	c->curl.setopt(c->easy, CURLOPT_HTTPHEADER, headers);
 	c->curl.setopt(c->easy, CURLOPT_POST, 1L);

@@ -66,6 +66,7 @@ static int on_value_complete(llhttp_t *p)
 		h->answer->has_crc = true;
 		h->answer->crc = (uint32_t)strtoul(h->value, NULL, 10);
 	}
+	h->answer->function_error |= strcasecmp(h->field, "x-amz-function-error") == 0;
 	h->field_n = h->value_n = 0;
 	return 0;
 }
@@ -278,7 +279,7 @@ enum client_http_end client_http_do(struct client_http *h, const struct client_h
 	put_head(r, &head);
 	buf_clear(&a->body);
 	a->status = 0;
-	a->has_crc = a->refused = false;
+	a->has_crc = a->function_error = a->refused = false;
 	a->why[0] = '\0';
 	if (h->fd >= 0 && is_stale(h))
 		hang_up(h);

@@ -34,6 +34,7 @@ struct client_http_answer {
 	struct buf body; /* belongs to the caller; cleared first */
 	bool has_crc;
 	uint32_t crc;                  /* of x-amz-crc32 */
+	bool function_error;           /* it has the header X-Amz-Function-Error, of Lambda's Invoke */
 	bool refused;                  /* with UNSENT: the connection was refused */
 	char why[CLIENT_HTTP_WHY_MAX]; /* unless ANSWERED: what went wrong */
 };

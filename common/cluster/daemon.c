@@ -186,23 +186,24 @@ static void follow_hosts(struct daemon *d)
 
 /* --- start and end */
 
-int daemon_open(struct daemon *d, const char *program, enum net_role role, const char *name)
+void daemon_limit_log(const struct daemon *d)
 {
 	static const enum log_level levels[] = { LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
-	struct net_identity id = { .role = role, .name = name != NULL ? name : program };
-	char *tls;
-	int code;
 
-	log_open(program);
 	log_limit(levels[d->log_level]);
-	umask(077);
+}
+
+static int open_process(const struct daemon *d, const char *program)
+{
+	log_open(program);
+	daemon_limit_log(d);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
-	if (fault_arm(getenv("DDB_FAULT")) != 0)
-		return DDB_EXIT_USAGE;
-	code = find_home(d);
-	if (code != 0)
-		return code;
+	return fault_arm(getenv("DDB_FAULT")) == 0 ? 0 : DDB_EXIT_USAGE;
+}
+
+static int open_loop(struct daemon *d)
+{
 	if (!may_open_enough())
 		return DDB_EXIT_USAGE;
 	if (uv_loop_init(&d->loop) != 0) {
@@ -210,7 +211,27 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 		return DDB_EXIT_IO;
 	}
 	d->open = true;
-	code = watch(d);
+	return watch(d);
+}
+
+int daemon_open_alone(struct daemon *d, const char *program)
+{
+	int code = open_process(d, program);
+
+	return code == 0 ? open_loop(d) : code;
+}
+
+int daemon_open(struct daemon *d, const char *program, enum net_role role, const char *name)
+{
+	struct net_identity id = { .role = role, .name = name != NULL ? name : program };
+	int code = open_process(d, program);
+	char *tls;
+
+	umask(077);
+	if (code == 0)
+		code = find_home(d);
+	if (code == 0)
+		code = open_loop(d);
 	if (code != 0)
 		return code;
 	memcpy(id.cluster, d->cluster.id, sizeof id.cluster);

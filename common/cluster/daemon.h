@@ -66,6 +66,8 @@ struct daemon {
 /* clang-format off */
 #define DAEMON_OPTS(d) \
 	OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME)", &(d).home_wanted), \
+	DAEMON_ALONE_OPTS(d)
+#define DAEMON_ALONE_OPTS(d) \
 	OPT_U64(0, "ready-fd", "FD", "write a newline to this descriptor when ready", &(d).ready_fd, 0, 1 << 20), \
 	OPT_U64(0, "life-fd", "FD", "shut down when this descriptor closes", &(d).life_fd, 0, 1 << 20), \
 	OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug", &(d).log_level, daemon_log_levels)
@@ -79,6 +81,9 @@ extern const char *const daemon_log_levels[];
  *   name     of this instance, such as "node-a"; NULL: program
  */
 int daemon_open(struct daemon *d, const char *program, enum net_role role, const char *name);
+/* The same for a program that belongs to no cluster: it has no home and no net, and keeps its umask. */
+int daemon_open_alone(struct daemon *d, const char *program);
+void daemon_limit_log(const struct daemon *d); /* apply --log-level to what is logged before the daemon is open */
 void daemon_ready(struct daemon *d);
 /* Runs the loop until daemon_end.  Returns the exit code given there. */
 int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg);
