@@ -46,7 +46,8 @@ void data_stream_state(const struct data_stream *s, struct buf *out);
 void data_stream_fini(struct data_stream *s);
 
 /*
- * Read the shards that have no records buffered, each at most every CLIENT_STREAM_POLL_MS unless its last page was full.
+ * Read the shards that have no records buffered, each at most every CLIENT_STREAM_POLL_MS unless its last page was
+ * full.
  */
 int data_stream_fill(struct data_stream *s);
 /* The next change, valid until the next data_stream_fill; false: fill first. */

@@ -1,0 +1,43 @@
+/*
+ * function: one thread's calls of the user's function, which is a command or a URL of Lambda's Invoke.
+ */
+#ifndef DDB_TRIGGER_FUNCTION_H
+#define DDB_TRIGGER_FUNCTION_H
+
+#include "client/client_curl.h"
+#include "client/client_find.h"
+
+#define FUNCTION_WHY_MAX 512
+
+struct function_opts {
+	const char *url;            /* or else */
+	const char *const *command; /* its words, ended by NULL */
+	uint64_t timeout_ms;
+};
+
+enum function_end {
+	FUNCTION_ANSWERED,
+	FUNCTION_FAILED,
+	FUNCTION_UNREACHED, /* it has not seen the event */
+};
+
+struct function {
+	const struct function_opts *o;
+	char *program; /* the command's path */
+	struct client_place place;
+	struct client_http *http;
+	struct client_curl *curl;
+	/* of the last call */
+	struct client_http_answer answer; /* body: also the standard output of a command */
+	char why[FUNCTION_WHY_MAX];       /* unless it has answered */
+};
+
+/* 0, or an exit code after logging why; close it in either case.  o is not copied. */
+int function_open(struct function *f, const struct function_opts *o);
+void function_close(struct function *f);
+const char *function_name(const struct function_opts *o);
+
+/* A command inherits lock_fd.  When the call ends or this process dies, the command's process group is killed. */
+enum function_end function_call(struct function *f, struct bytes event, int lock_fd);
+
+#endif

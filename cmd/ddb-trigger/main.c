@@ -1,0 +1,77 @@
+/* ddb-trigger: calls a function with the changes of a table, as Lambda does.  See ddb-trigger(8). */
+#include <string.h>
+
+#include "base/log.h"
+#include "serve.h"
+
+static struct daemon d = DAEMON_INIT;
+static struct trigger_opts o = {
+	.where = CLIENT_OPTS_INIT,
+	.function.timeout_ms = 30000,
+	.rules = { .batch_size = 100, .lanes = 1, .retries = QUEUE_NEVER, .age_ms = QUEUE_NEVER },
+	.workers = 10,
+};
+static struct opt_list patterns;
+static const char *listen_at;
+
+static const char *const starts[] = { [TRIGGER_LATEST] = "LATEST", [TRIGGER_TRIM_HORIZON] = "TRIM_HORIZON", NULL };
+
+/* clang-format off */
+static const struct opt opts[] = {
+	OPT_STR(0, "url", "URL", "post events there, instead of running a command", &o.function.url),
+	OPT_MS(0, "function-timeout", "TIME", "a call that takes longer has failed (30s)", &o.function.timeout_ms, 1, 900000),
+	OPT_STR(0, "checkpoint", "FILE", "keep the position there (a file in ~/.local/state/ddb/trigger)", &o.checkpoint),
+	OPT_CHOICE(0, "starting-position", "WHERE", "without a checkpoint: LATEST (the default) or TRIM_HORIZON", &o.start, starts),
+	OPT_FLAG(0, "once", "exit when all changes so far are finished", &o.once),
+	OPT_LIST(0, "filter", "PATTERN", "deliver only records that match one of these patterns", &patterns),
+	OPT_U64(0, "batch-size", "N", "the most records in a call (100)", &o.rules.batch_size, 1, EVENT_RECORDS_MAX),
+	OPT_MS(0, "batch-window", "TIME", "wait so long for a batch to fill (0)", &o.rules.window_ms, 0, 300000),
+	OPT_U64(0, "parallelization-factor", "N", "calls at once for a shard (1)", &o.rules.lanes, 1, QUEUE_LANES_MAX),
+	OPT_U64(0, "concurrency", "N", "calls and reads at once for all shards (10)", &o.workers, 1, TRIGGER_WORKERS_MAX),
+	OPT_FLAG(0, "report-batch-item-failures", "the function's answer says which records have failed", &o.partial_failures),
+	OPT_FLAG(0, "bisect", "halve a batch that has failed", &o.rules.bisect),
+	OPT_U64(0, "max-retries", "N", "give a batch up after so many retries (never)", &o.rules.retries, 0, 10000),
+	OPT_MS(0, "max-record-age", "TIME", "give older records up (never)", &o.rules.age_ms, 1000, 604800000),
+	OPT_STR(0, "on-failure", "FILE", "append what is given up to this file", &o.on_failure),
+	OPT_STR(0, "listen", "HOST:PORT", "serve /metrics there", &listen_at),
+	CLIENT_OPTS(o.where),
+	DAEMON_ALONE_OPTS(d),
+	OPT_END,
+};
+/* clang-format on */
+
+static const struct opt_usage usage = {
+	.program = "ddb-trigger",
+	.operands = "TABLE [-- COMMAND...]",
+	.what = "call a command or a URL with the changes of a table, as Lambda calls a function",
+	.opts = opts,
+	.operands_min = 1,
+	.operands_max = -1,
+};
+
+int main(int argc, char **argv)
+{
+	struct endpoint metrics;
+	struct buf why = { 0 };
+	int i, code;
+
+	log_open("ddb-trigger");
+	i = opt_parse(&usage, argc, argv);
+	daemon_limit_log(&d);
+	o.table = argv[i];
+	o.function.command = (const char *const *)&argv[i + 1];
+	if ((o.function.url != NULL) == (i + 1 < argc))
+		opt_fail(&usage, "give either a command after --, or --url");
+	if (o.table[0] == '\0' || strpbrk(o.table, "/:") != NULL)
+		opt_fail(&usage, "\"%s\" is not the name of a table", o.table);
+	if (o.checkpoint != NULL && o.checkpoint[0] == '\0')
+		opt_fail(&usage, "--checkpoint needs the name of a file");
+	if (listen_at != NULL && !endpoint_parse(listen_at, &metrics))
+		opt_fail(&usage, "--listen: \"%s\" is not of the form HOST:PORT", listen_at);
+	for (size_t k = 0; k < patterns.n; k++)
+		if (!filter_add(&o.filter, bytes_str(patterns.v[k]), &why))
+			opt_fail(&usage, "--filter: invalid filter pattern number %zu: %.*s", k + 1, BYTES_ARG(why));
+	code = serve(&d, &o, listen_at != NULL ? &metrics : NULL);
+	filter_fini(&o.filter);
+	return code;
+}

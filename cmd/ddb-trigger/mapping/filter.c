@@ -1,0 +1,329 @@
+#include "mapping/filter.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "item/num.h"
+#include "json/json_member.h"
+
+enum kind {
+	/* of any value, also a missing one */
+	OBJECT, /* all children match */
+	OR,     /* a child matches */
+	MEMBER, /* the child matches the member called `text` */
+	LEAF,   /* the test of a child holds */
+	/* tests */
+	ABSENT,
+	EXISTS,
+	NONE_OF,
+	ALL_OF,
+	LITERAL, /* true, false or null */
+	NUMBER,
+	STRING,
+	PREFIX,
+	SUFFIX,
+};
+
+enum order { BELOW = 1, EQUAL = 2, ABOVE = 4 };
+
+struct filter_node {
+	enum kind kind;
+	struct filter_node *child, *next;
+	struct bytes text; /* owned */
+	bool ignore_case;
+	enum json_token literal;
+	struct num number;
+	unsigned orders; /* in which a value may stand to the number */
+};
+
+static struct filter_node *add_child(struct filter_node *parent, enum kind kind)
+{
+	struct filter_node *x = mem_new(sizeof *x);
+
+	x->kind = kind;
+	x->next = parent->child;
+	parent->child = x;
+	return x;
+}
+
+static void free_nodes(struct filter_node *x)
+{
+	for (struct filter_node *next; x != NULL; x = next) {
+		next = x->next;
+		free_nodes(x->child);
+		free((void *)x->text.p);
+		free(x);
+	}
+}
+
+/* --- reading a pattern.  Each function consumes one value, and returns NULL or what is wrong with it. */
+
+static const char *read_number(struct json_read *r, struct filter_node *parent, unsigned orders)
+{
+	struct filter_node *x = add_child(parent, NUMBER);
+
+	x->orders = orders;
+	return r->token == JSON_NUMBER && num_parse(&x->number, r->str) == NUM_OK
+	               ? NULL
+	               : "expected a number that DynamoDB can store";
+}
+
+static const char *read_string(struct json_read *r, struct filter_node *parent, enum kind kind, bool ignore_case)
+{
+	struct filter_node *x = add_child(parent, kind);
+
+	if (r->token != JSON_STRING)
+		return "expected a string";
+	x->text = bytes_copy(r->str);
+	x->ignore_case = ignore_case;
+	return NULL;
+}
+
+static const char *read_value(struct json_read *r, struct filter_node *parent)
+{
+	if (r->token == JSON_STRING)
+		return read_string(r, parent, STRING, false);
+	if (r->token == JSON_NUMBER)
+		return read_number(r, parent, EQUAL);
+	if (r->token != JSON_TRUE && r->token != JSON_FALSE && r->token != JSON_NULL)
+		return "expected a string, a number, true, false or null";
+	add_child(parent, LITERAL)->literal = r->token;
+	return NULL;
+}
+
+static const char *read_numeric(struct json_read *r, struct filter_node *all)
+{
+	static const char *const signs[] = {
+		[BELOW] = "<", [EQUAL] = "=", [BELOW | EQUAL] = "<=", [ABOVE] = ">", [ABOVE | EQUAL] = ">=",
+	};
+	static const char form[] = "numeric takes comparisons, as in [\">\", 0, \"<=\", 5]";
+	const char *why = r->token == JSON_ARRAY ? NULL : form;
+
+	while (why == NULL && json_read_next(r) == JSON_STRING) {
+		unsigned orders = ARRAY_LEN(signs) - 1;
+
+		while (orders > 0 && (signs[orders] == NULL || !bytes_is(r->str, signs[orders])))
+			orders--;
+		json_read_next(r);
+		why = orders > 0 ? read_number(r, all, orders) : form;
+	}
+	return why == NULL && (r->token != JSON_ARRAY_END || all->child == NULL) ? form : why;
+}
+
+static const char *read_operator(struct json_read *r, struct filter_node *parent);
+
+static const char *read_anything_but(struct json_read *r, struct filter_node *none)
+{
+	const char *why = NULL;
+
+	if (r->token == JSON_OBJECT)
+		return read_operator(r, none);
+	if (r->token != JSON_ARRAY)
+		return read_value(r, none);
+	while (why == NULL && json_read_next(r) != JSON_ARRAY_END)
+		why = read_value(r, none);
+	return why == NULL && none->child == NULL ? "the list is empty" : why;
+}
+
+static const char *read_operand(struct json_read *r, struct filter_node *parent, struct bytes name)
+{
+	if (bytes_is(name, "prefix"))
+		return read_string(r, parent, PREFIX, false);
+	if (bytes_is(name, "suffix"))
+		return read_string(r, parent, SUFFIX, false);
+	if (bytes_is(name, "equals-ignore-case"))
+		return read_string(r, parent, STRING, true);
+	if (parent->kind == NONE_OF)
+		return "the operators within anything-but are prefix, suffix and equals-ignore-case";
+	if (bytes_is(name, "anything-but"))
+		return read_anything_but(r, add_child(parent, NONE_OF));
+	if (bytes_is(name, "numeric"))
+		return read_numeric(r, add_child(parent, ALL_OF));
+	if (!bytes_is(name, "exists"))
+		return "the operators are prefix, suffix, equals-ignore-case, anything-but, numeric and exists";
+	add_child(parent, r->token == JSON_TRUE ? EXISTS : ABSENT);
+	return r->token == JSON_TRUE || r->token == JSON_FALSE ? NULL : "exists takes true or false";
+}
+
+static const char *read_operator(struct json_read *r, struct filter_node *parent)
+{
+	struct bytes name;
+	const char *why;
+
+	if (json_read_next(r) != JSON_KEY)
+		return "expected an operator, such as prefix";
+	name = r->str;
+	json_read_next(r);
+	why = read_operand(r, parent, name);
+	return why == NULL && json_read_next(r) != JSON_OBJECT_END ? "each operator needs an object of its own" : why;
+}
+
+static const char *read_leaf(struct json_read *r, struct filter_node *leaf)
+{
+	const char *why = NULL;
+
+	while (why == NULL && json_read_next(r) != JSON_ARRAY_END)
+		why = r->token == JSON_OBJECT ? read_operator(r, leaf) : read_value(r, leaf);
+	return why == NULL && leaf->child == NULL ? "the list is empty" : why;
+}
+
+static const char *read_object(struct json_read *r, struct filter_node *object);
+
+static const char *read_or(struct json_read *r, struct filter_node *any)
+{
+	static const char form[] = "$or takes a list of patterns";
+	const char *why = r->token == JSON_ARRAY ? NULL : form;
+
+	while (why == NULL && json_read_next(r) != JSON_ARRAY_END)
+		why = read_object(r, add_child(any, OBJECT));
+	return why == NULL && any->child == NULL ? form : why;
+}
+
+static const char *read_member(struct json_read *r, struct filter_node *object, struct bytes name)
+{
+	struct filter_node *member;
+
+	if (bytes_is(name, "$or"))
+		return read_or(r, add_child(object, OR));
+	member = add_child(object, MEMBER);
+	member->text = bytes_copy(name);
+	if (r->token == JSON_ARRAY)
+		return read_leaf(r, add_child(member, LEAF));
+	if (r->token == JSON_OBJECT)
+		return read_object(r, add_child(member, OBJECT));
+	return "a value must stand in a list, as in {\"eventName\": [\"INSERT\"]}";
+}
+
+static const char *read_object(struct json_read *r, struct filter_node *object)
+{
+	const char *why = r->token == JSON_OBJECT ? NULL : "expected an object";
+
+	while (why == NULL && json_read_next(r) == JSON_KEY) {
+		struct bytes name = r->str;
+
+		json_read_next(r);
+		why = read_member(r, object, name);
+	}
+	return why == NULL && object->child == NULL ? "the object is empty" : why;
+}
+
+bool filter_add(struct filter *f, struct bytes pattern, struct buf *why)
+{
+	struct filter_node top = { .child = NULL };
+	struct json_read r;
+	const char *wrong;
+
+	if (f->n == FILTER_PATTERNS_MAX || pattern.n > FILTER_BYTES_MAX) {
+		buf_fmt(why, "there may be %d patterns, of %d bytes each", FILTER_PATTERNS_MAX, FILTER_BYTES_MAX);
+		return false;
+	}
+	json_read_init(&r, pattern, JSON_DEPTH_MAX);
+	json_read_next(&r);
+	wrong = read_object(&r, add_child(&top, OBJECT));
+	if (r.token == JSON_ERROR || (wrong == NULL && !json_read_finish(&r)))
+		wrong = r.error;
+	if (wrong == NULL) {
+		f->pattern[f->n++] = top.child;
+	} else {
+		buf_fmt(why, "byte %zu: %s", json_read_where(&r), wrong);
+		free_nodes(top.child);
+	}
+	json_read_fini(&r);
+	return wrong == NULL;
+}
+
+void filter_fini(struct filter *f)
+{
+	while (f->n > 0)
+		free_nodes(f->pattern[--f->n]);
+}
+
+/* --- matching */
+
+static bool has_text_at(const struct filter_node *x, struct bytes s, size_t at)
+{
+	for (size_t i = 0; i < x->text.n; i++)
+		if (x->ignore_case ? tolower(s.p[at + i]) != tolower(x->text.p[i]) : s.p[at + i] != x->text.p[i])
+			return false;
+	return true;
+}
+
+static bool is_in_order(const struct filter_node *x, struct bytes digits)
+{
+	struct num n;
+	int c;
+
+	if (num_parse(&n, digits) != NUM_OK)
+		return false;
+	c = num_cmp(&n, &x->number);
+	return (x->orders & (c < 0 ? BELOW : c > 0 ? ABOVE : EQUAL)) != 0;
+}
+
+/* Does the test hold for the value whose first token r has read?  As a leaf, an object counts as missing. */
+static bool holds(const struct filter_node *x, const struct json_read *r)
+{
+	if (r->token == JSON_ERROR || r->token == JSON_OBJECT || r->token == JSON_ARRAY_END)
+		return x->kind == ABSENT;
+	switch (x->kind) {
+	case NONE_OF:
+	case ALL_OF:
+		for (const struct filter_node *c = x->child; c != NULL; c = c->next)
+			if (holds(c, r) != (x->kind == ALL_OF))
+				return false;
+		return true;
+	case LITERAL:
+		return r->token == x->literal;
+	case NUMBER:
+		return r->token == JSON_NUMBER && is_in_order(x, r->str);
+	case STRING:
+		return r->token == JSON_STRING && r->str.n == x->text.n && has_text_at(x, r->str, 0);
+	case PREFIX:
+	case SUFFIX:
+		return r->token == JSON_STRING && r->str.n >= x->text.n &&
+		       has_text_at(x, r->str, x->kind == PREFIX ? 0 : r->str.n - x->text.n);
+	default:
+		return x->kind == EXISTS;
+	}
+}
+
+static bool matches(const struct filter_node *x, struct bytes value);
+
+/* r has read the first token of the value, which is not a list with elements. */
+static bool matches_one(const struct filter_node *x, struct bytes value, const struct json_read *r)
+{
+	if (x->kind == MEMBER)
+		return matches(x->child, json_member_find(value, x->text));
+	for (const struct filter_node *c = x->child; c != NULL; c = c->next) {
+		bool yes = x->kind == LEAF ? holds(c, r) : matches_one(c, value, r);
+
+		if (yes != (x->kind == OBJECT))
+			return yes;
+	}
+	return x->kind == OBJECT;
+}
+
+/* value: JSON, or empty if it is missing.  A list matches if one of its elements does. */
+static bool matches(const struct filter_node *x, struct bytes value)
+{
+	struct bytes element;
+	struct json_read r;
+	bool yes = false;
+
+	json_read_init(&r, value, JSON_DEPTH_MAX);
+	if (json_read_next(&r) != JSON_ARRAY || json_read_next(&r) == JSON_ARRAY_END)
+		yes = matches_one(x, value, &r);
+	else
+		for (; !yes && r.token != JSON_ARRAY_END && json_read_raw(&r, &element); json_read_next(&r))
+			yes = matches(x, element);
+	json_read_fini(&r);
+	return yes;
+}
+
+bool filter_passes(const struct filter *f, struct bytes record)
+{
+	for (size_t i = 0; i < f->n; i++)
+		if (matches(f->pattern[i], record))
+			return true;
+	return f->n == 0;
+}

@@ -1,0 +1,23 @@
+/*
+ * filter: the patterns of Lambda's FilterCriteria.  ddb-trigger(8), FILTERS, has the rules.
+ */
+#ifndef DDB_TRIGGER_MAPPING_FILTER_H
+#define DDB_TRIGGER_MAPPING_FILTER_H
+
+#include "base/bytes.h"
+
+#define FILTER_PATTERNS_MAX 5
+#define FILTER_BYTES_MAX 4096
+
+struct filter_node;
+
+struct filter { /* zeroed, it lets all records pass */
+	struct filter_node *pattern[FILTER_PATTERNS_MAX];
+	size_t n;
+};
+
+bool filter_add(struct filter *f, struct bytes pattern, struct buf *why); /* false: why has got the reason */
+bool filter_passes(const struct filter *f, struct bytes record);          /* record: JSON */
+void filter_fini(struct filter *f);
+
+#endif

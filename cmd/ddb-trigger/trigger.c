@@ -1,0 +1,305 @@
+#include "trigger.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "base/condvar.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "failure.h"
+#include "mapping/checkpoint.h"
+
+#define COMPLAINT_MS 10000 /* between two messages about failures that are retried */
+#define CLOCK_MARGIN_S 60  /* by so much the server's clock may be behind ours */
+#define NAME_BYTES_MAX 200 /* of the table's name in that of the checkpoint */
+
+/* --- the checkpoint's place */
+
+static uint64_t hash_word(uint64_t hash, const char *word)
+{
+	return bytes_fnv(hash, (struct bytes){ (const uint8_t *)word, strlen(word) + 1 });
+}
+
+/* Like a mapping of Lambda, a checkpoint belongs to one table and one function. */
+static uint64_t hash_mapping(const struct trigger *t)
+{
+	const struct function_opts *f = &t->o->function;
+	const struct client *c = t->source.client;
+	uint64_t hash = hash_word(hash_word(hash_word(BYTES_FNV, client_endpoint(c)), client_region(c)), t->o->table);
+
+	for (size_t i = 0; f->url == NULL && f->command[i] != NULL; i++)
+		hash = hash_word(hash, f->command[i]);
+	return f->url != NULL ? hash_word(hash, f->url) : hash;
+}
+
+static int make_parents(char *path)
+{
+	for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL; *slash = '/') {
+		*slash = '\0';
+		if (mkdir(path, 0700) == 0 ? file_sync_parent(path) != 0 : errno != EEXIST) {
+			log_err("%s: %m; give --checkpoint FILE", path);
+			return DDB_EXIT_IO;
+		}
+	}
+	return 0;
+}
+
+static int place_checkpoint(struct trigger *t)
+{
+	const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
+	bool has_state = state != NULL && state[0] == '/';
+
+	if (t->o->checkpoint != NULL) {
+		t->checkpoint = mem_str(t->o->checkpoint);
+		return 0;
+	}
+	if (!has_state && (home == NULL || home[0] != '/')) {
+		log_err("there is no place for the checkpoint, because HOME is not set; give --checkpoint FILE");
+		return DDB_EXIT_USAGE;
+	}
+	t->checkpoint = mem_fmt("%s%s/ddb/trigger/%.*s-%016" PRIx64, has_state ? state : home,
+	                        has_state ? "" : "/.local/state", NAME_BYTES_MAX, t->o->table, hash_mapping(t));
+	return make_parents(t->checkpoint);
+}
+
+/* --- the start */
+
+static int source_failed(const struct trigger *t)
+{
+	log_err("%s: %s", t->o->table, t->source.why);
+	return t->source.code;
+}
+
+/*
+ * An iterator of the type LATEST cannot be stored, and expires.  So find the shard's last change, which can.  If it has
+ * had none lately, a time from before now is as exact.
+ */
+static bool skip_to_latest(struct trigger *t, struct shard *x, uint64_t now_s)
+{
+	const struct client_stream_page *p = &t->source.page;
+
+	x->unread.place = x->closed ? SHARDS_DONE : SHARDS_SINCE;
+	snprintf(x->unread.number, sizeof x->unread.number, "%" PRIu64, now_s - CLOCK_MARGIN_S);
+	while (x->unread.place != SHARDS_DONE) {
+		if (!source_read(&t->source, t->shards.arn, x))
+			return false;
+		shards_read(&t->shards, x, p, 0);
+		if (p->n == 0 || (!p->full && p->v[p->n - 1].time >= (double)now_s))
+			break;
+	}
+	x->empty_pages = 0;
+	x->past_goal = false;
+	return true;
+}
+
+static int begin(struct trigger *t)
+{
+	struct client_stream_listing l = { 0 };
+	uint64_t now_s = clock_wall_us() / 1000000;
+	bool ok = source_find(&t->source, t->o->table, NULL, &t->shards.arn);
+
+	if (ok && t->shards.arn == NULL) {
+		log_err("%s has no stream, or does not exist; `ddb tail %s --enable --once` gives a table a stream",
+		        t->o->table, t->o->table);
+		return DDB_EXIT_NEGATIVE;
+	}
+	ok = ok && source_list(&t->source, t->shards.arn, &l);
+	if (ok)
+		shards_merge(&t->shards, &l);
+	client_stream_listing_fini(&l);
+	for (size_t i = 0; ok && t->o->start == TRIGGER_LATEST && i < t->shards.n; i++)
+		ok = skip_to_latest(t, t->shards.v[i], now_s);
+	if (!ok)
+		return source_failed(t);
+	log_info("starting at the %s change of %s, with the new checkpoint %s",
+	         t->o->start == TRIGGER_LATEST ? "next" : "oldest", t->o->table, t->checkpoint);
+	return 0;
+}
+
+static bool is_of_table(const char *arn, const char *table)
+{
+	char *part = mem_fmt(":table/%s/stream/", table);
+	bool is = strstr(arn, part) != NULL;
+
+	free(part);
+	return is;
+}
+
+static int resume(struct trigger *t, struct bytes text)
+{
+	uint64_t written_ms, now_ms = clock_wall_us() / 1000;
+	const char *why = checkpoint_read(text, &t->shards, &written_ms);
+
+	if (why != NULL) {
+		log_err("%s: %s; restore it, or delete it and choose a --starting-position", t->checkpoint, why);
+		return DDB_EXIT_USAGE;
+	}
+	if (!is_of_table(t->shards.arn, t->o->table)) {
+		log_err("%s belongs to another table (%s); give another --checkpoint", t->checkpoint, t->shards.arn);
+		return DDB_EXIT_USAGE;
+	}
+	log_info("resuming from the checkpoint %s", t->checkpoint);
+	if (now_ms > written_ms && now_ms - written_ms > SOURCE_KEPT_MS)
+		trigger_report_gap(t, "the checkpoint is older than the 24 hours for which a stream keeps them");
+	return 0;
+}
+
+static int load(struct trigger *t)
+{
+	struct buf text = { 0 };
+	int code = DDB_EXIT_IO;
+
+	if (file_read_text(t->checkpoint, &text) == 0)
+		code = resume(t, buf_view(&text));
+	else if (errno == ENOENT)
+		code = begin(t);
+	else
+		log_err("%s: %m", t->checkpoint);
+	buf_fini(&text);
+	return code;
+}
+
+int trigger_open(struct trigger *t, const struct trigger_opts *o)
+{
+	int code;
+
+	*t = (struct trigger){ .o = o, .shards.rules = &o->rules, .lock = LOCK_INIT, .changes = 1 };
+	pthread_mutex_init(&t->mutex, NULL);
+	pthread_mutex_init(&t->files, NULL);
+	pthread_mutex_init(&t->output, NULL);
+	condvar_init(&t->work);
+	condvar_init(&t->news);
+	code = source_open(&t->source, &o->where);
+	if (code == 0)
+		code = place_checkpoint(t);
+	if (code == 0)
+		code = lock_open(&t->lock, t->checkpoint, o->function.timeout_ms);
+	if (code == 0 && o->on_failure != NULL)
+		code = failure_check(o->on_failure);
+	if (code == 0)
+		code = load(t);
+	if (code != 0)
+		return code;
+	client_once(t->source.client);
+	t->shards.goal_wall_ms = o->once ? clock_wall_us() / 1000 : 0;
+	return trigger_save(t) ? 0 : DDB_EXIT_IO;
+}
+
+void trigger_close(struct trigger *t)
+{
+	shards_clear(&t->shards);
+	lock_close(&t->lock);
+	source_close(&t->source);
+	free(t->checkpoint);
+}
+
+/* --- for the threads */
+
+/* Threads that wait for `files` together are served by one write. */
+bool trigger_save(struct trigger *t)
+{
+	struct buf text = { 0 };
+	uint64_t changes;
+	bool ok = true;
+
+	pthread_mutex_lock(&t->mutex);
+	changes = t->changes;
+	pthread_mutex_unlock(&t->mutex);
+	pthread_mutex_lock(&t->files);
+	if (t->saved_changes < changes) {
+		pthread_mutex_lock(&t->mutex);
+		changes = t->changes;
+		checkpoint_write(&text, &t->shards, clock_wall_us() / 1000);
+		pthread_mutex_unlock(&t->mutex);
+		if (text.over)
+			log_err("%s: the stream has too many shards", t->checkpoint);
+		ok = !text.over && file_replace(t->checkpoint, buf_view(&text), FILE_DURABLE) == 0;
+		if (ok)
+			t->saved_changes = changes;
+	}
+	pthread_mutex_unlock(&t->files);
+	buf_fini(&text);
+	if (!ok)
+		trigger_stop(t, DDB_EXIT_IO);
+	return ok;
+}
+
+void trigger_stop(struct trigger *t, int code)
+{
+	pthread_mutex_lock(&t->mutex);
+	t->stopping = true;
+	if (t->code == 0)
+		t->code = code;
+	pthread_cond_broadcast(&t->work);
+	pthread_cond_signal(&t->news);
+	pthread_mutex_unlock(&t->mutex);
+}
+
+/* A key is read only at the start, so only a restart helps if it stays refused. */
+void trigger_endure(struct trigger *t, uint64_t *since_ms, int code, const char *what, const char *why)
+{
+	uint64_t now_ms = clock_ms();
+	bool hopeless, speak;
+
+	pthread_mutex_lock(&t->mutex);
+	if (*since_ms == 0)
+		*since_ms = now_ms;
+	hopeless = (t->o->once || code == DDB_EXIT_REFUSED) && now_ms >= *since_ms + t->o->where.timeout_ms;
+	speak = !t->stopping && (hopeless || t->complained_ms == 0 || now_ms >= t->complained_ms + COMPLAINT_MS);
+	if (speak)
+		t->complained_ms = now_ms;
+	pthread_mutex_unlock(&t->mutex);
+	if (speak && hopeless)
+		log_err("%s: %s", what, why);
+	else if (speak)
+		log_warn("%s: %s; trying again", what, why);
+	if (hopeless)
+		trigger_stop(t, code);
+}
+
+void trigger_report_gap(struct trigger *t, const char *why)
+{
+	metrics_add(&t->counts.gaps, 1);
+	log_err("changes of %s may be LOST: %s; compare what the function has made with the table", t->o->table, why);
+}
+
+/* --- metrics */
+
+static int64_t iterator_age_us(void *arg)
+{
+	struct trigger *t = arg;
+	uint64_t now_ms = clock_wall_us() / 1000, oldest_ms;
+
+	pthread_mutex_lock(&t->mutex);
+	oldest_ms = shards_oldest_wall_ms(&t->shards);
+	pthread_mutex_unlock(&t->mutex);
+	return oldest_ms < now_ms ? (int64_t)(now_ms - oldest_ms) * 1000 : 0;
+}
+
+void trigger_metrics(struct trigger *t, struct buf *out)
+{
+	const struct trigger_counts *c = &t->counts;
+	const struct metrics_row rows[] = {
+		METRICS_CALL_TIME("ddb_trigger_iterator_age_seconds", NULL,
+		                  "age of the oldest record that was read and is not finished", iterator_age_us, t),
+		METRICS_COUNT("ddb_trigger_calls_total", "result=\"succeeded\"", "calls of the function",
+		              &c->succeeded),
+		METRICS_COUNT("ddb_trigger_calls_total", "result=\"failed\"", "", &c->failed),
+		METRICS_COUNT("ddb_trigger_calls_total", "result=\"unreached\"", "", &c->unreached),
+		METRICS_HIST("ddb_trigger_call_seconds", NULL, "duration of calls", &c->call_us, METRICS_US),
+		METRICS_COUNT("ddb_trigger_records_total", "result=\"delivered\"", "finished records", &c->delivered),
+		METRICS_COUNT("ddb_trigger_records_total", "result=\"filtered\"", "", &c->filtered),
+		METRICS_COUNT("ddb_trigger_records_total", "result=\"given_up\"", "", &c->given_up),
+		METRICS_COUNT("ddb_trigger_read_errors_total", NULL, "failed reads of the stream", &c->read_errors),
+		METRICS_COUNT("ddb_trigger_gaps_total", NULL, "times that changes may have been lost", &c->gaps),
+	};
+
+	metrics_print(rows, ARRAY_LEN(rows), out);
+	metrics_print_process(out);
+}

@@ -1,0 +1,210 @@
+#!/usr/bin/env bats
+# ddb-trigger, on a cluster that all tests here share.
+load helpers
+shared_cluster
+load trigger
+
+# With one shard, the changes of different items have an order, too.
+setup_file() {
+	daemon_options ddb-node --lease 10s
+	daemon_options ddb-autoadmin --table-wait 8s --one-partition
+	cluster_start
+}
+
+@test "trigger: a command gets Lambda's event, with the changes since the start of a trigger that was killed" {
+	has_old() { ddb tail "$T" --from start --once | grep -q old; }
+	with_stream
+	put old
+	wait_for has_old
+	trigger_start -- cat
+	trigger_ends KILL 137
+	put 1 2 3
+	run -0 --separate-stderr ddb-trigger "$T" --checkpoint checkpoint --once --batch-size 2 --batch-window 5m -- cat
+	assert_equal "$(ids <<<"$output")" '1 2,3'
+	jq -e --arg table "$T" '.Records[0] | .eventSource == "aws:dynamodb" and .eventName == "INSERT" and
+		(.eventSourceARN | contains(":table/\($table)/stream/"))' <<<"${lines[0]}"
+}
+
+# bats test_tags=long
+@test "trigger: the examples of ddb-trigger(8) work, and it has the options of --help" {
+	page_script ddb-trigger.8 >page
+	[ "$(grep -c '^run ' page)" -ge 10 ]
+	# shellcheck source=/dev/null
+	. ./page
+	assert_equal "$(find state/ddb/trigger -name 'orders-*' ! -name '*.lock' | wc -l)" 2
+	diff <(ddb-trigger --help | grep -oP '^ +(-., )?--\K[a-z-]+' | grep -vxE 'help|version' | sort) \
+		<(grep '^\.It Fl' "$DDB_ROOT/man/ddb-trigger.8" | grep -oP 'Fl -\K[a-z-]+' | sort)
+}
+
+# bats test_tags=long
+@test "trigger: mistakes are refused at the start, with their reasons" {
+	refuses() { # STATUS TEXT ARGUMENT...
+		run "-$1" ddb-trigger "${@:3}"
+		assert_output --partial "$2"
+	}
+	refuses 1 'has no stream, or does not exist' "$T" -- cat
+	with_stream
+	refuses 2 'either a command after --, or --url' "$T"
+	refuses 2 'either a command after --, or --url' "$T" --url http://127.0.0.1:1/ -- cat
+	refuses 2 'is not of the form' "$T" --url 127.0.0.1:1
+	refuses 2 'no such command in PATH' "$T" -- no-such-handler
+	touch plain
+	refuses 2 'not an executable file' "$T" -- ./plain
+	refuses 2 'must stand in a list' "$T" --filter '{"eventName":"INSERT"}' -- cat
+	refuses 9 'none/failed: No such file' "$T" --on-failure none/failed -- cat
+	refuses 9 'none/checkpoint.lock: No such file' "$T" --checkpoint none/checkpoint -- cat
+	trigger_start -- cat
+	refuses 6 'another ddb-trigger uses this checkpoint' "$T" --checkpoint checkpoint -- cat
+	trigger_ends TERM 0
+	refuses 2 'belongs to another table' other --checkpoint checkpoint -- cat
+	sed -i 's/since 1/since 2/' checkpoint
+	cp checkpoint damaged
+	refuses 2 'checkpoint: it is damaged' "$T" --checkpoint checkpoint -- cat
+	cmp checkpoint damaged
+	: >checkpoint
+	refuses 2 'checkpoint: it is damaged' "$T" --checkpoint checkpoint -- cat
+}
+
+# bats test_tags=long
+@test "trigger: a handler that hangs or floods is killed with its children; one that reads nothing succeeds" {
+	killed_for() { # TEXT TIMEOUT SCRIPT
+		rm -f checkpoint failed
+		once --max-retries 0 --on-failure failed --function-timeout "$2" -- sh -c "tail -f /dev/null & echo \$! >child; $3" >out 2>err || :
+		assert_regex "$(jq -r .responseContext.errorMessage failed)" "$1"
+		wait_for is_gone "$(<child)"
+	}
+	is_gone() { [[ $(ps -o stat= -p "$1") != [^Z]* ]]; }
+	with_stream
+	printf '{"id":"$(touch injected)","text":"%0300000d"}\n' 0 | ddb load "$T"
+	killed_for 'because it ran for 1 s' 1s 'trap "" TERM; wait'
+	killed_for 'because it printed more than 6 MB' 1m yes
+	killed_for 'because it printed more than 6 MB' 1m 'yes >&2'
+	killed_for 'exited with status 7' 1m 'exit 7'
+	killed_for 'ended by signal 9' 1m 'kill -9 $$'
+	rm checkpoint
+	run -0 --separate-stderr once -- sh -c 'env; echo "arguments: $#"'
+	assert_line 'arguments: 0'
+	refute_output --partial injected
+}
+
+# bats test_tags=long
+@test "trigger: what is given up is in the file before the checkpoint moves" {
+	with_stream
+	put 1 bad 3
+	run -9 once --max-retries 0 --on-failure /dev/full -- false
+	run -3 --separate-stderr once --bisect --max-retries 1 --on-failure failed -- grep -v bad
+	assert_equal "$(ids <<<"$output")" 1,3
+	assert_equal "$(jq -r .payload failed | ids)" bad
+	jq -e '.version == "1.0" and .requestContext.condition == "RetryAttemptsExhausted" and .requestContext.approximateInvokeCount == 2 and
+		.DDBStreamBatchInfo.batchSize == 1 and .DDBStreamBatchInfo.startSequenceNumber == (.payload | fromjson | .Records[0].dynamodb.SequenceNumber)' failed
+	put late
+	printf '{"cut' >failed
+	run -3 once --max-record-age 1s --on-failure failed -- false
+	assert_equal "$(tail -n 1 failed | jq -r .requestContext.condition)" RecordAgeExceeded
+	run -0 --separate-stderr once -- cat
+	assert_output ''
+}
+
+# bats test_tags=long
+@test "trigger: SIGTERM lets a call finish; after kill -9 no old handler runs beside a new one" {
+	with_stream
+	mkfifo gate
+	trigger_start -- sh -c 'touch called; read -r _ <gate; cat'
+	put 1
+	wait_for test -e called
+	kill -TERM "$TRIGGER"
+	wait_for grep -q 'shutting down' err
+	echo >gate
+	wait "$TRIGGER"
+	assert_equal "$(ids <out)" 1
+
+	# One child stays in the handler's process group, and holds the lock `busy`.  Another leaves the group.
+	trigger_start -- sh -c 'setsid sh -c "touch left; read -r _ <gate" & flock busy sh -c "touch locked; exec tail -f /dev/null" & wait'
+	put 2
+	wait_for test -e left -a -e locked
+	trigger_ends KILL 137
+	wait_for flock -n busy true
+	run -6 once --function-timeout 200ms -- cat
+	assert_output --partial 'waiting for commands that a killed ddb-trigger has left running'
+	echo >gate
+	run -0 --separate-stderr once -- cat
+	assert_equal "$(ids <<<"$output")" 2
+}
+
+# bats test_tags=long
+@test "trigger: a URL that is unreachable uses up no retries; the request of a killed trigger is waited for" {
+	metric_is() { curl -s "http://127.0.0.1:$metrics/metrics" | grep -qE "^ddb_trigger_$1\$"; }
+	with_stream
+	put 1
+	run -4 once --max-retries 0 --timeout 300ms --url "http://127.0.0.1:$(held_port)/f"
+	assert_output --partial 'Connection refused'
+	printf '%s\n' '429 {}' '404 {}' '200 {"errorType":"Error"}' '500 {}' '200 null' hang '200 {}' >script
+	"$DDB_ROOT/t/fakes/endpoint" . 3>&- &
+	SERVER=$!
+	wait_for test -s port
+	metrics=$(held_port)
+	trigger_start --max-retries 2 --function-timeout 3s --listen "127.0.0.1:$metrics" --url "http://127.0.0.1:$(<port)/f"
+	wait_for metric_is 'records_total\{result="delivered"\} 1'
+	metric_is 'calls_total\{result="unreached"\} 2'
+	metric_is 'calls_total\{result="failed"\} 2'
+	metric_is 'iterator_age_seconds [0.]+'
+	put 2
+	wait_for metric_is 'iterator_age_seconds .*[1-9].*'
+	wait_for grep -q 'S[\\":]*2' seen
+	trigger_ends KILL 137
+	run -0 once --url "http://127.0.0.1:$(<port)/f"
+	assert_output --partial 'until the requests of a killed ddb-trigger have timed out'
+	assert_equal "$(jq -r .body seen | ids)" 1,1,1,1,1,2,2
+}
+
+# bats test_tags=long
+@test "trigger: it finishes a stream that has ended, and follows the next" {
+	with_stream
+	trigger_start -- cat
+	put 1
+	post UpdateTable "{\"TableName\":\"$T\",\"StreamSpecification\":{\"StreamEnabled\":false}}"
+	wait_for grep -q 'waiting for a new one' err
+	ddb tail "$T" --enable --once
+	put 2
+	wait_for has_delivered 2
+	trigger_ends TERM 0
+	put 3
+	ddb drop "$T" --yes
+	with_stream
+	put 4
+	once -- cat >>out
+	assert_equal "$(ids <out)" 1,2,3,4
+}
+
+# bats test_tags=long
+@test "trigger: a handler with the batch processor of Lambda Powertools runs as a command and at a URL" {
+	works() { # OPTION...
+		rm -f checkpoint failed failed-once handled
+		run -3 once --report-batch-item-failures --max-retries 2 --on-failure failed "$@"
+		assert_equal "$(xargs <handled)" '1 3 2 3'
+		assert_equal "$(jq -r .payload failed | ids)" 4
+		assert_output --partial 'All records failed processing'
+	}
+	need_npm @aws-lambda-powertools/batch
+	runtime=(node "$DDB_ROOT"/t/sdk/trigger/{runtime,orders}.mjs)
+	with_stream
+	for order in 1:good 2:flaky 3:good 4:bad; do
+		ddb put "$T" "{\"id\":\"${order%:*}\",\"kind\":\"${order#*:}\"}"
+	done
+	works --batch-window 5m -- "${runtime[@]}"
+	port=$(held_port)
+	"${runtime[@]}" "$port" 2>err 3>&- &
+	export SERVER=$!
+	works --batch-window 5m --url "http://127.0.0.1:$port/2015-03-31/functions/f/invocations"
+	rm checkpoint failed-once
+	run -0 once --batch-window 5m --url "http://127.0.0.1:$port/"
+	assert_output --partial 'count only with --report-batch-item-failures'
+}
+
+# bats test_tags=long
+@test "trigger: its unit for systemd is right" {
+	need systemd-analyze systemd
+	sed "s#/usr/local/bin#$DDB_ROOT/bin#" "$DDB_ROOT/contrib/systemd/ddb-trigger@.service" >ddb-trigger@orders.service
+	run -0 systemd-analyze verify --man=no ./ddb-trigger@orders.service
+	assert_output ''
+}
