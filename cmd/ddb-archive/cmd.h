@@ -8,6 +8,7 @@
 
 int cmd_agent(int argc, char **argv);
 int cmd_backup(int argc, char **argv);
+int cmd_bulk(int argc, char **argv);
 int cmd_cat(int argc, char **argv);
 int cmd_drill(int argc, char **argv);
 int cmd_export(int argc, char **argv);

@@ -14,6 +14,7 @@
 static const struct opt_command commands[] = {
 	{ "agent", "archive continuously, and serve the API's backups and restores", cmd_agent },
 	{ "backup", "create an on-demand backup of a table", cmd_backup },
+	{ "bulk", NULL, cmd_bulk },
 	{ "cat", "print the archived writes of a table", cmd_cat },
 	{ "drill", "test a restore of a random table to a random time", cmd_drill },
 	{ "export", "export a table to a bucket, in DynamoDB's format", cmd_export },

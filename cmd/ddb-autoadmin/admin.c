@@ -42,6 +42,7 @@ static const struct verb verbs[] = {
 	{ "access-read",      readers_request,              0 },
 	{ "archived",         tables_archived_request,      OF_TABLES },
 	{ "balance",          balance_admin_request,        0 },
+	{ "bulk-event",       events_record_request,        0 },
 	{ "create",           tables_create_request,        OF_TABLES },
 	{ "delete",           edits_delete_request,         OF_TABLES },
 	{ "describe",         tables_describe_request,      OF_TABLES },

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "needs/needs.h"
 #include "op/backup/op_backup.h"
+#include "op/backup/op_bulk.h"
 #include "op/backup/op_export.h"
 #include "op/backup/op_import.h"
 #include "op/backup/op_recovery.h"
@@ -47,7 +48,7 @@ static const struct api_op rows[] = {
 	CHECKS("BatchExecuteStatement", partiql, CONTROL, partiql_batch, op_partiql_read, op_partiql_validate),
 	READS("BatchGetItem", batch, GETS, batch_get, op_batch_read),
 	READS("BatchWriteItem", batch, WRITES, batch_write, op_batch_read),
-	LATER("CancelBulkOperation"),
+	BUILT("CancelBulkOperation", bulk, CONTROL, bulk_cancel),
 	BUILT("CreateBackup", table, CONTROL, backup_create),
 	BUILT("CreateGlobalTable", global, CONTROL, global_create),
 	CHECKS("CreateTable", create, CONTROL, table_create, op_table_spec_read, op_table_spec_validate),
@@ -56,7 +57,7 @@ static const struct api_op rows[] = {
 	BUILT("DeleteResourcePolicy", arn, CONTROL, policy_delete),
 	BUILT("DeleteTable", table, CONTROL, table_delete),
 	BUILT("DescribeBackup", job, CONTROL, backup_describe),
-	LATER("DescribeBulkOperation"),
+	BUILT("DescribeBulkOperation", bulk, CONTROL, bulk_describe),
 	BUILT("DescribeContinuousBackups", table, CONTROL, recovery_describe),
 	BUILT("DescribeContributorInsights", table, CONTROL, insights_describe),
 	BUILT("DescribeEndpoints", nothing, CONTROL, info_endpoints),
@@ -81,7 +82,7 @@ static const struct api_op rows[] = {
 	BUILT("GetShardIterator", stream, STREAMS, stream_iterator),
 	CHECKS("ImportTable", create, CONTROL, import, op_import_read, op_import_validate),
 	CHECKS("ListBackups", backups, LIST, backup_list, NULL, op_backup_list_validate),
-	LATER("ListBulkOperations"),
+	BUILT("ListBulkOperations", account, CONTROL, bulk_list),
 	BUILT("ListContributorInsights", tables, LIST, insights_list),
 	BUILT("ListExports", source, CONTROL, export_list),
 	NONE("ListGlobalTables", account, "GlobalTables"),
@@ -96,7 +97,7 @@ static const struct api_op rows[] = {
 	CHECKS("RestoreTableToPointInTime", restore, CONTROL, restore_time, op_table_spec_read, op_restore_validate),
 	BUILT("Scan", item, SCAN, query_scan),
 	LATER("SearchVectors"),
-	LATER("StartBulkPutItems"),
+	CHECKS("StartBulkPutItems", bulk_start, CONTROL, bulk_start, op_bulk_read, op_bulk_validate),
 	READS("TagResource", arn, CONTROL, tag, op_table_spec_read),
 	READS("TransactGetItems", tx, GETS, tx_get, op_tx_read),
 	READS("TransactWriteItems", tx, WRITES, tx_write, op_tx_read),

@@ -20,6 +20,8 @@
  *	export-get ARN         Answers an export.
  *	export-list ARN        TableName, optional.  Like backup-list, but newest first.
  *	import-create NEW-TABLE, import-get ARN, import-list ARN: likewise.
+ *	bulk-create TABLE, bulk-get ARN, bulk-list ARN: likewise.
+ *	bulk-cancel ARN        Answers the bulk put as it was before.
  *
  * A backup is an item:
  *	BackupArn, BackupName, Status (CREATING, AVAILABLE, DELETED), Type (USER, SYSTEM)
@@ -50,9 +52,12 @@
  *	Read, Items, Errors, Bytes      items read, written and rejected; the size of the files
  *	FailureCode, FailureMessage     once it is FAILED
  *
+ * A bulk put is an item, too; ddb-archive(5) lists its attributes.  Its Status may also be CANCELLING.  The router
+ * derives the API's other statuses from Errors and FailureCode.
+ *
  * Times are microseconds since 1970 unless marked (ms).  A Definition is a binary value.
- * If the ClientToken of a *-create was used in the last 8 hours, the answer is that export or import, or a conflict if
- * the parameters differ.
+ * If the ClientToken of a *-create was used in the last 8 hours, the answer is that job, or a conflict if the
+ * parameters differ.
  * Refusals carry the API's text: LIMIT if too many jobs of the kind are in progress, NO_BACKUP, BACKUP_IN_USE,
  * NO_RECOVERY, RESTORE_TIME, TABLE_EXISTS, EXPORT_CONFLICT and the like.
  */

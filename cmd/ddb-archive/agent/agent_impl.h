@@ -4,7 +4,7 @@
  *	agent_request.c   dispatches requests, and sends answers
  *	agent_queue.c     queues jobs, and limits their number
  *	agent_backup.c    backups, restores and the restorable window
- *	agent_transfer.c  exports and imports
+ *	agent_transfer.c  exports, imports and bulk puts
  */
 #ifndef ARCHIVE_AGENT_AGENT_IMPL_H
 #define ARCHIVE_AGENT_AGENT_IMPL_H
@@ -61,12 +61,14 @@ void agent_answer_built(const struct agent_caller *q); /* with the item in g->bu
 /* code: an exit code, already logged */
 void agent_fail(const struct agent_caller *q, int code);
 
-/* Extract the id from an ARN that ends with /KIND/ID. */
 /*
  * The field `name` of a request begins with the caller's namespace, if it has one (data/namespace.h).  Is this record
  * about a table of that namespace?
  */
 bool agent_may_see(struct bytes name, struct bytes record);
+
+#define AGENT_BULK_MARK ":bulk-operation/"
+/* Extract the id from an ARN that ends with /KIND/ID, or with AGENT_BULK_MARK and the id. */
 const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX]); /* NULL: no such ARN */
 
 /*
@@ -88,6 +90,7 @@ void agent_list(const struct agent_caller *q, const struct agent_list *l);
 bool agent_has_room(const struct agent_caller *q, enum job_queue queue); /* if not, it refuses the request */
 /* Queue the job of a record. */
 void agent_start(struct agent *g, enum job_queue queue, const char *id, struct bytes table);
+void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table); /* the same, but it does not wait */
 void agent_resume_jobs(struct agent *g); /* those that were unfinished when the last agent stopped */
 /*
  * Ask autoadmin to create the table that a job of this queue will fill.  id: of the job's record, or empty.  done is
@@ -115,5 +118,6 @@ void agent_restore(const struct agent_caller *q, const struct msg_admin *m);
 /* --- agent_transfer.c --------------------------------------------------------------------------------------------- */
 void agent_export(const struct agent_caller *q, const struct msg_admin *m); /* verbs export-* */
 void agent_import(const struct agent_caller *q, const struct msg_admin *m); /* verbs import-* */
+void agent_bulk(const struct agent_caller *q, const struct msg_admin *m);   /* verbs bulk-* */
 
 #endif

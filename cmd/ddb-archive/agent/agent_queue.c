@@ -16,6 +16,7 @@
 #include "import/import.h"
 
 #define BACKUPS_MAX 500
+#define BULK_PUTS_MAX 50
 #define EXPORTS_MAX 300
 #define IMPORTS_MAX 50
 #define RESTORES_MAX 50
@@ -31,6 +32,7 @@ bool agent_has_room(const struct agent_caller *q, enum job_queue queue)
 		[JOB_SYSTEM_BACKUP] = { BACKUPS_MAX, "backups of deleted tables" },
 		[JOB_EXPORT] = { EXPORTS_MAX, "exports" },
 		[JOB_IMPORT] = { IMPORTS_MAX, "imports" },
+		[JOB_BULK] = { BULK_PUTS_MAX, "bulk puts" },
 		[JOB_RESTORE] = { RESTORES_MAX, "restores" },
 	};
 	const struct agent *g = q->g;
@@ -51,9 +53,18 @@ bool agent_has_room(const struct agent_caller *q, enum job_queue queue)
 
 void agent_start(struct agent *g, enum job_queue queue, const char *id, struct bytes table)
 {
-	const char *kind = queue == JOB_EXPORT ? EXPORT_KIND : queue == JOB_IMPORT ? IMPORT_KIND : BACKUP_KIND;
+	const char *kind = queue == JOB_EXPORT   ? EXPORT_KIND
+	                   : queue == JOB_IMPORT ? IMPORT_KIND
+	                   : queue == JOB_BULK   ? JOB_STATE_BULK
+	                                         : BACKUP_KIND;
 
 	job_enqueue(g->jobs, queue, table, (const char *const[]){ kind, "--record", id, NULL });
+}
+
+void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table)
+{
+	agent_start(g, JOB_BULK, id, table);
+	job_hurry(g->jobs, (const char *const[]){ JOB_STATE_BULK, "--record", id, NULL });
 }
 
 static bool resume_backup(void *arg, const char *id)
@@ -93,11 +104,25 @@ static bool resume_import(void *arg, const char *id)
 	return true;
 }
 
+static bool resume_bulk_put(void *arg, const char *id)
+{
+	struct agent *g = arg;
+	struct bytes is = job_state_get(&g->a, JOB_STATE_BULK, id, &g->build) == 0 ? item_build_view(&g->build)
+	                                                                           : ITEM_EMPTY;
+
+	if (bytes_is(object_bytes(is, "Status"), "IN_PROGRESS"))
+		agent_start(g, JOB_BULK, id, object_bytes(is, "TableName"));
+	else if (bytes_is(object_bytes(is, "Status"), "CANCELLING"))
+		agent_hurry_bulk(g, id, object_bytes(is, "TableName"));
+	return true;
+}
+
 void agent_resume_jobs(struct agent *g)
 {
 	job_state_list(&g->a, BACKUP_KIND, resume_backup, g);
 	job_state_list(&g->a, EXPORT_KIND, resume_export, g);
 	job_state_list(&g->a, IMPORT_KIND, resume_import, g);
+	job_state_list(&g->a, JOB_STATE_BULK, resume_bulk_put, g);
 }
 
 /* --- tables that jobs fill ---------------------------------------------------------------------------------------- */

@@ -58,7 +58,7 @@ bool agent_may_see(struct bytes name, struct bytes record)
 
 const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID_MAX])
 {
-	char *mark = mem_fmt("/%s/", kind);
+	char *mark = strcmp(kind, JOB_STATE_BULK) == 0 ? mem_str(AGENT_BULK_MARK) : mem_fmt("/%s/", kind);
 	size_t n = 0, m = strlen(mark);
 	bool is;
 
@@ -140,6 +140,8 @@ void agent_handle(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 		agent_export(&q, &m);
 	else if (bytes_starts(m.verb, BYTES_LIT("import-")))
 		agent_import(&q, &m);
+	else if (bytes_starts(m.verb, BYTES_LIT("bulk-")))
+		agent_bulk(&q, &m);
 	else
 		agent_answer(&q, RESULT_NOT_SUPPORTED, BYTES_LIT("unknown verb"), BYTES_NONE, false);
 }

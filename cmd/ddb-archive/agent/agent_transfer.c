@@ -1,5 +1,6 @@
 /*
- * agent_transfer: requests about exports and imports.  Each has a record (job_state.h), and a job that carries it out.
+ * agent_transfer: requests about exports, imports and bulk puts.  Each has a record (job_state.h), and a job that
+ * carries it out.
  */
 #include <string.h>
 
@@ -18,17 +19,35 @@ struct kind {
 	const char *arn;  /* name of the attribute */
 	enum job_queue queue;
 	enum result none, conflict;
-	const char *not_found;
+	const char *not_found, *mismatch;
 };
 
-static const struct kind exports = { "export",
-	                             "ExportArn",
-	                             JOB_EXPORT,
-	                             RESULT_NO_EXPORT,
-	                             RESULT_EXPORT_CONFLICT,
-	                             "Export not found: Export not found" }; /* DynamoDB says it twice */
+static const struct kind exports = {
+	"export",
+	"ExportArn",
+	JOB_EXPORT,
+	RESULT_NO_EXPORT,
+	RESULT_EXPORT_CONFLICT,
+	"Export not found: Export not found", /* DynamoDB says it twice */
+	"Export conflict: Duplicate request detected with conflicting parameters",
+};
 static const struct kind imports = {
-	"import", "ImportArn", JOB_IMPORT, RESULT_NO_IMPORT, RESULT_IMPORT_CONFLICT, "Import not found",
+	"import",
+	"ImportArn",
+	JOB_IMPORT,
+	RESULT_NO_IMPORT,
+	RESULT_IMPORT_CONFLICT,
+	"Import not found",
+	"Import conflict: Duplicate request detected with conflicting parameters",
+};
+static const struct kind bulk_puts = {
+	JOB_STATE_BULK,
+	"BulkOperationArn",
+	JOB_BULK,
+	RESULT_NO_TABLE,
+	RESULT_IMPORT_CONFLICT,
+	"Bulk operation not found",
+	"The ClientToken was used in the last 8 hours for a bulk put with other parameters",
 };
 
 /* --- idempotency -------------------------------------------------------------------------------------------------- */
@@ -74,7 +93,17 @@ static bool match_token(void *arg, const char *id)
 
 /* --- creating ----------------------------------------------------------------------------------------------------- */
 
-static int create_record(struct agent *g, const struct kind *k, struct bytes table, struct bytes asked,
+static void put_arn(struct buf *out, const struct cluster *c, const struct kind *k, struct bytes table, const char *id)
+{
+	if (k == &bulk_puts) {
+		buf_fmt(out, "arn:aws:dynamodb:%s:%s" AGENT_BULK_MARK "%s", c->region, cluster_account(c), id);
+	} else {
+		table_arn(out, c->region, cluster_account(c), table);
+		buf_fmt(out, "/%s/%s", k->name, id);
+	}
+}
+
+static int create_record(struct agent *g, const struct kind *k, struct bytes table, struct bytes asked, struct bytes by,
                          char id[JOB_STATE_ID_MAX])
 {
 	struct item_iter it = item_iter(asked);
@@ -85,14 +114,15 @@ static int create_record(struct agent *g, const struct kind *k, struct bytes tab
 	int code;
 
 	job_state_id(id);
-	table_arn(&arn, g->a.cluster.region, cluster_account(&g->a.cluster), table);
-	buf_fmt(&arn, "/%s/%s", k->name, id);
+	put_arn(&arn, &g->a.cluster, k, table, id);
 	item_build_init(&b);
 	item_build_item(&b);
 	while (item_next_pair(&it, &name, &v))
 		item_build_name(&b, name), item_build_raw(&b, v.raw);
 	item_build_name(&b, bytes_str(k->arn)), item_build_s(&b, buf_view(&arn));
 	item_build_name(&b, BYTES_LIT("TableName")), item_build_s(&b, table);
+	if (k == &bulk_puts)
+		item_build_name(&b, BYTES_LIT("By")), item_build_b(&b, by);
 	object_put_u64(&b, "Started", clock_wall_us() / 1000);
 	item_build_close(&b);
 	code = job_state_create(&g->a, k->name, id, &b);
@@ -136,7 +166,7 @@ static void accept_request(const struct agent_caller *q, const struct kind *k, s
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
-	int code = create_record(g, k, table, asked, id);
+	int code = create_record(g, k, table, asked, by, id);
 
 	if (code != 0) {
 		agent_fail(q, code);
@@ -148,6 +178,36 @@ static void accept_request(const struct agent_caller *q, const struct kind *k, s
 	}
 }
 
+struct rival {
+	struct agent *g;
+	uint64_t table;
+	bool found; /* its record is in g->build */
+};
+
+static bool find_rival(void *arg, const char *id)
+{
+	struct rival *x = arg;
+	struct item_build *b = &x->g->build;
+
+	x->found = job_state_get(&x->g->a, JOB_STATE_BULK, id, b) == 0 &&
+	           object_u64(item_build_view(b), "Ended") == 0 && object_u64(item_build_view(b), "Table") == x->table;
+	return !x->found;
+}
+
+/* A table has one bulk put at a time.  The records know those of all hosts.  If not free, this refuses the request. */
+static bool is_table_free(const struct agent_caller *q, struct bytes asked)
+{
+	struct rival x = { q->g, object_u64(asked, "Table"), false };
+	int code = job_state_list(&q->g->a, JOB_STATE_BULK, find_rival, &x);
+
+	if (code != 0)
+		agent_fail(q, code);
+	else if (x.found)
+		agent_refuse(q, RESULT_IN_USE, "The table has a bulk put in progress. Wait for its end, or cancel it",
+		             object_bytes(item_build_view(&q->g->build), bulk_puts.arn));
+	return code == 0 && !x.found;
+}
+
 static void handle_create(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked,
                           struct bytes by)
 {
@@ -157,35 +217,55 @@ static void handle_create(const struct agent_caller *q, const struct kind *k, st
 	if (code != 0)
 		agent_fail(q, code);
 	else if (t.id[0] != '\0' && !t.same)
-		agent_answer(
-			q, k->conflict,
-			k == &exports
-				? BYTES_LIT("Export conflict: Duplicate request detected with conflicting parameters")
-				: BYTES_LIT("Import conflict: Duplicate request detected with conflicting parameters"),
-			BYTES_NONE, false);
+		agent_answer(q, k->conflict, bytes_str(k->mismatch), BYTES_NONE, false);
 	else if (t.id[0] != '\0')
 		answer_record(q, k, t.id);
-	else if (agent_has_room(q, k->queue))
+	else if (agent_has_room(q, k->queue) && (k != &bulk_puts || is_table_free(q, asked)))
 		accept_request(q, k, table, asked, by);
 }
 
 /* --- describing and listing --------------------------------------------------------------------------------------- */
 
-static void handle_get(const struct agent_caller *q, const struct kind *k, struct bytes name)
+/* Build the record in g->build.  Returns false after refusing the request. */
+static bool find_record(const struct agent_caller *q, const struct kind *k, struct bytes name,
+                        char id[JOB_STATE_ID_MAX])
 {
 	struct bytes arn = namespace_strip(name);
 	struct agent *g = q->g;
-	char id[JOB_STATE_ID_MAX];
 	int code = agent_id_of(arn, k->name, id) != NULL ? job_state_get(&g->a, k->name, id, &g->build)
 	                                                 : DDB_EXIT_NEGATIVE;
 
 	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), k->arn), arn) &&
 	    agent_may_see(name, item_build_view(&g->build)))
-		agent_answer_built(q);
-	else if (code == 0 || code == DDB_EXIT_NEGATIVE)
+		return true;
+	if (code == 0 || code == DDB_EXIT_NEGATIVE)
 		agent_refuse(q, k->none, k->not_found, arn);
 	else
 		agent_fail(q, code);
+	return false;
+}
+
+/* The job itself records the cancellation, so one that waits is started at once. */
+static void handle_cancel(const struct agent_caller *q, struct bytes name)
+{
+	struct agent *g = q->g;
+	char id[JOB_STATE_ID_MAX];
+	int code;
+
+	if (!find_record(q, &bulk_puts, name, id))
+		return;
+	if (object_u64(item_build_view(&g->build), "Ended") > 0) {
+		agent_refuse(q, RESULT_INVALID, "The bulk operation has ended, and cannot be cancelled",
+		             namespace_strip(name));
+		return;
+	}
+	code = job_state_cancel(&g->a, JOB_STATE_BULK, id);
+	if (code != 0) {
+		agent_fail(q, code);
+		return;
+	}
+	agent_answer_built(q);
+	agent_hurry_bulk(g, id, object_bytes(item_build_view(&g->build), "TableName"));
 }
 
 struct wanted {
@@ -203,7 +283,10 @@ static bool is_wanted(struct agent *g, const char *id, void *arg)
 
 static void handle(const struct agent_caller *q, const struct kind *k, const struct msg_admin *m)
 {
-	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, verb = { m->verb.p + 7, m->verb.n - 7 };
+	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY;
+	size_t skip = strlen(k->name) + 1;
+	struct bytes verb = { m->verb.p + skip, m->verb.n - skip };
+	char id[JOB_STATE_ID_MAX];
 	struct wanted w = { k, object_bytes(body, "TableName") };
 
 	if (bytes_is(verb, "create"))
@@ -215,8 +298,10 @@ static void handle(const struct agent_caller *q, const struct kind *k, const str
 		                                    .newest = true,
 		                                    .get = is_wanted,
 		                                    .arg = &w });
-	else
-		handle_get(q, k, m->name);
+	else if (bytes_is(verb, "cancel") && k == &bulk_puts)
+		handle_cancel(q, m->name);
+	else if (find_record(q, k, m->name, id))
+		agent_answer_built(q);
 }
 
 void agent_export(const struct agent_caller *q, const struct msg_admin *m)
@@ -227,4 +312,9 @@ void agent_export(const struct agent_caller *q, const struct msg_admin *m)
 void agent_import(const struct agent_caller *q, const struct msg_admin *m)
 {
 	handle(q, &imports, m);
+}
+
+void agent_bulk(const struct agent_caller *q, const struct msg_admin *m)
+{
+	handle(q, &bulk_puts, m);
 }

@@ -356,7 +356,7 @@ static int open_bucket(struct export *e, const struct archive_options *o)
 	e->root = mem_fmt("%.*s%sAWSDynamoDB", BYTES_ARG(prefix), prefix.n > 0 ? "/" : "");
 	e->dir = mem_fmt("%s/%s", e->root, e->id);
 	started = mem_fmt("%s/_started", e->dir);
-	code = export_target_open(e->r, o, started, true, &e->bucket);
+	code = export_target_open(e->r, o, e->r->asked, started, true, &e->bucket);
 	if (code == 0)
 		code = export_file_put(e->r, e->bucket.repo, started, BYTES_NONE);
 	free(started);

@@ -61,7 +61,7 @@ int export_file_begin(struct export_file *f, struct job_state *r, struct repo *b
 	return result == REPO_OK ? 0 : export_target_failed(r, bucket, result);
 }
 
-static void gzip_text(struct bytes text, struct buf *out)
+void export_file_gzip(struct bytes text, struct buf *out)
 {
 	struct libdeflate_compressor *c = libdeflate_alloc_compressor(LEVEL);
 	size_t max = libdeflate_gzip_compress_bound(c, text.n);
@@ -81,7 +81,7 @@ static int write_file(struct export_file *f)
 	uint8_t md5[16];
 	int code;
 
-	gzip_text(buf_view(&f->text), &zipped);
+	export_file_gzip(buf_view(&f->text), &zipped);
 	export_file_md5(buf_view(&zipped), md5);
 	code = export_file_put(f->record, f->bucket, name, buf_view(&zipped));
 	item_build_open(b, ITEM_M);

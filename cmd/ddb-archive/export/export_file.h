@@ -26,6 +26,7 @@ int export_file_line(struct export_file *f);
 int export_file_end(struct export_file *f);
 void export_file_fini(struct export_file *f);
 
+void export_file_gzip(struct bytes text, struct buf *out); /* out must be empty */
 void export_file_md5(struct bytes data, uint8_t out[16]);
 int export_file_put(struct job_state *r, struct repo *bucket, const char *name, struct bytes data);
 

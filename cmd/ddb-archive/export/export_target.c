@@ -108,18 +108,18 @@ static int find_directory(struct job_state *r, const char *archive, const char *
 }
 
 /* A copy of an attribute of the request, or NULL. */
-static char *request_attribute(const struct job_state *r, const char *name)
+static char *request_attribute(struct bytes where, const char *name)
 {
-	struct bytes v = object_bytes(r->asked, name);
+	struct bytes v = object_bytes(where, name);
 
 	return v.n > 0 ? mem_copy(v.p, v.n) : NULL;
 }
 
-static int open_repo(struct job_state *r, struct repo_options o, bool s3, struct export_target *b)
+static int open_repo(struct job_state *r, struct bytes where, struct repo_options o, bool s3, struct export_target *b)
 {
-	char *url = mem_fmt("%s%s", s3 ? S3 : DIR, b->path), *owner = request_attribute(r, "BucketOwner"),
-	     *key = request_attribute(r, "SseKey");
-	struct bytes algorithm = object_bytes(r->asked, "SseAlgorithm");
+	char *url = mem_fmt("%s%s", s3 ? S3 : DIR, b->path), *owner = request_attribute(where, "BucketOwner"),
+	     *key = request_attribute(where, "SseKey");
+	struct bytes algorithm = object_bytes(where, "SseAlgorithm");
 	struct buf why = { 0 };
 	int code = 0;
 
@@ -140,12 +140,12 @@ static int open_repo(struct job_state *r, struct repo_options o, bool s3, struct
 	return code;
 }
 
-int export_target_open(struct job_state *r, const struct archive_options *o, const char *prefix, bool write,
-                       struct export_target *out)
+int export_target_open(struct job_state *r, const struct archive_options *o, struct bytes where, const char *prefix,
+                       bool write, struct export_target *out)
 {
 	struct repo_options archive = archive_repo_options(r->a, o);
 	bool s3 = archive.url != NULL && bytes_starts(bytes_str(archive.url), BYTES_LIT(S3));
-	char *name = request_attribute(r, "Bucket");
+	char *name = request_attribute(where, "Bucket");
 	int code = 0;
 
 	*out = (struct export_target){ .repo = NULL };
@@ -164,7 +164,7 @@ int export_target_open(struct job_state *r, const struct archive_options *o, con
 		                      "prefix or another bucket",
 		                      name);
 	free(name);
-	return code == 0 ? open_repo(r, archive, s3, out) : code;
+	return code == 0 ? open_repo(r, where, archive, s3, out) : code;
 }
 
 void export_target_close(struct export_target *b)

@@ -15,11 +15,13 @@ struct export_target {
 };
 
 /*
- * Open the bucket that the job's record names, with its owner and encryption, for names that begin with prefix.  write:
- * create a missing directory.  Returns 0, or an exit code after logging why.  Call export_target_close in either case.
+ * Open a bucket for names that begin with prefix.
+ *   where  the job's request, or a map in it: Bucket, BucketOwner, SseAlgorithm and SseKey
+ *   write  create a missing directory
+ * Returns 0, or an exit code after logging why.  Call export_target_close in either case.
  */
-int export_target_open(struct job_state *r, const struct archive_options *o, const char *prefix, bool write,
-                       struct export_target *out);
+int export_target_open(struct job_state *r, const struct archive_options *o, struct bytes where, const char *prefix,
+                       bool write, struct export_target *out);
 void export_target_close(struct export_target *b);
 /* Does this name lie in the archive, even on a server that resolves "//", "." and ".."? */
 bool export_target_is_in_archive(const struct export_target *b, const char *name);

@@ -19,7 +19,9 @@
 #include "format/object.h"
 
 #define ASKED "asked"
+#define CANCEL "cancel"
 #define DONE "done"
+#define STEP "step/"
 #define WHY_BYTES_MAX 1024
 
 void job_state_id(char id[JOB_STATE_ID_MAX])
@@ -50,7 +52,12 @@ static int put_head(struct archive *a, const char *dir, const char *which, const
 	object_make(head, BYTES_NONE, &raw);
 	object_sanitize_text(&raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
-	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	if (r == REPO_EXISTS && bytes_starts(bytes_str(which), BYTES_LIT(STEP))) {
+		log_err("%s: another process has written it", name);
+		code = DDB_EXIT_BUSY;
+	} else {
+		code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	}
 	buf_fini(&raw);
 	free(name);
 	return code;
@@ -87,9 +94,9 @@ int job_state_create(struct archive *a, const char *kind, const char *id, const 
 	return code;
 }
 
-enum repo_result job_state_lookup(const struct archive *a, const char *kind, const char *id)
+static enum repo_result look_up(const struct archive *a, const char *kind, const char *id, const char *which)
 {
-	char *dir = dir_of(a, kind, id), *name = mem_fmt("%s/" ASKED, dir);
+	char *dir = dir_of(a, kind, id), *name = mem_fmt("%s/%s", dir, which);
 	struct buf raw = { 0 };
 	enum repo_result r = repo_get_stored(a->repo, name, &raw);
 
@@ -99,9 +106,34 @@ enum repo_result job_state_lookup(const struct archive *a, const char *kind, con
 	return r;
 }
 
+enum repo_result job_state_lookup(const struct archive *a, const char *kind, const char *id)
+{
+	return look_up(a, kind, id, ASKED);
+}
+
 bool job_state_exists(struct archive *a, const char *kind, const char *id)
 {
 	return job_state_lookup(a, kind, id) == REPO_OK;
+}
+
+int job_state_cancel(struct archive *a, const char *kind, const char *id)
+{
+	char *dir = dir_of(a, kind, id);
+	struct item_build empty;
+	int code;
+
+	item_build_init(&empty);
+	item_build_item(&empty);
+	item_build_close(&empty);
+	code = put_head(a, dir, CANCEL, &empty);
+	item_build_fini(&empty);
+	free(dir);
+	return code;
+}
+
+bool job_state_is_cancelled(struct archive *a, const char *kind, const char *id)
+{
+	return look_up(a, kind, id, CANCEL) == REPO_OK;
 }
 
 /* Attributes of `end` override those of `asked`. */
@@ -123,11 +155,11 @@ static void merge(struct item_build *out, struct bytes asked, struct bytes end)
 	item_build_close(out);
 }
 
-/* Add an import's progress from its last step to the open item b.  The steps of an export have no such counters. */
+/* Add the progress of the last step to the open item b.  The steps of an export have no such counters. */
 static void read_progress(struct archive *a, const char *dir, struct item_build *b)
 {
-	static const char *const told[] = { "Read", "Items", "Errors", "Bytes" };
-	char *prefix = mem_fmt("%s/step/", dir), *last = NULL;
+	static const char *const told[] = { "Read", "Items", "Errors", "Bytes", "Total", "Usage" };
+	char *prefix = mem_fmt("%s/" STEP, dir), *last = NULL;
 	struct buf raw = { 0 };
 	struct bytes head;
 	struct value v;
@@ -135,7 +167,8 @@ static void read_progress(struct archive *a, const char *dir, struct item_build 
 	if (repo_last(a->repo, prefix, &last) == REPO_OK && last != NULL &&
 	    get_head(a, dir, last + strlen(dir) + 1, &raw, &head) == 0 && item_get(head, BYTES_LIT("Read"), &v))
 		for (size_t i = 0; i < ARRAY_LEN(told); i++)
-			object_put_u64(b, told[i], object_u64(head, told[i]));
+			if (item_get(head, bytes_str(told[i]), &v))
+				item_build_name(b, bytes_str(told[i])), item_build_raw(b, v.raw);
 	buf_fini(&raw);
 	free(last);
 	free(prefix);
@@ -153,6 +186,8 @@ int job_state_get(struct archive *a, const char *kind, const char *id, struct it
 	if (ended == DDB_EXIT_NEGATIVE) {
 		item_build_item(&progress);
 		read_progress(a, dir, &progress);
+		if (strcmp(kind, JOB_STATE_BULK) == 0 && job_state_is_cancelled(a, kind, id))
+			object_put_str(&progress, "Status", "CANCELLING");
 		item_build_close(&progress);
 		end = item_build_view(&progress);
 	} else if (ended != 0) {
@@ -214,6 +249,37 @@ int job_state_delete(struct archive *a, const char *kind, const char *id)
 	return code;
 }
 
+struct purge {
+	struct archive *a;
+	int code;
+};
+
+static bool purge_object(void *arg, const char *name, uint64_t bytes)
+{
+	const char *which = strrchr(name, '/') + 1;
+	struct purge *p = arg;
+	enum repo_result r = REPO_OK;
+
+	(void)bytes;
+	if (strcmp(which, ASKED) != 0 && strcmp(which, DONE) != 0)
+		r = repo_delete(p->a->repo, name);
+	p->code = r == REPO_OK ? 0 : archive_failed(p->a, name, r);
+	return p->code == 0;
+}
+
+/* The request and the result go last, so an interrupted purge leaves a finished job for the next one. */
+int job_state_purge(struct archive *a, const char *kind, const char *id)
+{
+	char *prefix = mem_fmt("%s/%s/%s/", a->id, kind, id);
+	struct purge p = { a, 0 };
+	enum repo_result r = repo_list(a->repo, prefix, NULL, purge_object, &p);
+
+	if (p.code == 0)
+		p.code = r == REPO_OK ? job_state_delete(a, kind, id) : archive_failed(a, prefix, r);
+	free(prefix);
+	return p.code;
+}
+
 /* --- running a job ------------------------------------------------------------------------------------------------ */
 
 static int lock(struct job_state *r, const char *kind, const char *id)
@@ -263,7 +329,7 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 	buf_fini(&done);
 	if (code != 0 && code != DDB_EXIT_NEGATIVE)
 		return code;
-	steps = mem_fmt("%s/step/", r->dir);
+	steps = mem_fmt("%s/" STEP, r->dir);
 	listed = repo_list(a->repo, steps, NULL, count_object, &r->steps);
 	code = listed == REPO_OK ? 0 : archive_failed(a, steps, listed);
 	free(steps);
@@ -292,7 +358,7 @@ int job_state_result(const struct job_state *r)
 
 static char *step_name(uint64_t i)
 {
-	return mem_fmt("step/%016" PRIx64, i);
+	return mem_fmt(STEP "%016" PRIx64, i);
 }
 
 int job_state_step(struct job_state *r, const struct item_build *head)

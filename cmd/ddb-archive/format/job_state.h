@@ -1,8 +1,9 @@
 /*
- * job_state: the persistent record of a backup, an export or an import, stored as objects of the archive.
+ * job_state: the persistent record of a backup, an export, an import or a bulk put, as objects of the archive.
  *
  *	CLUSTER/KIND/ID/asked          the request: the item that agent.h describes, as far as it is known then
  *	CLUSTER/KIND/ID/step/NUMBER    progress, from which another process resumes after a crash
+ *	CLUSTER/KIND/ID/cancel         asks a bulk put to stop
  *	CLUSTER/KIND/ID/done           the attributes that the result adds to the item
  *
  * ID is the last component of the ARN: milliseconds since 1970 and a random suffix.  So records sort by age.  Other
@@ -17,6 +18,7 @@
 #include "item/item_build.h"
 
 #define JOB_STATE_ID_MAX 32
+#define JOB_STATE_BULK "bulk" /* the one kind that can be cancelled */
 
 /* --- creating and reading records --------------------------------------------------------------------------------- */
 
@@ -36,6 +38,11 @@ int job_state_get(struct archive *a, const char *kind, const char *id, struct it
 int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, const char *id), void *arg);
 
 int job_state_delete(struct archive *a, const char *kind, const char *id); /* keeps the steps and the job's output */
+int job_state_purge(struct archive *a, const char *kind, const char *id);  /* keeps only the job's output */
+
+/* Until the job has ended, its Status is then CANCELLING. */
+int job_state_cancel(struct archive *a, const char *kind, const char *id);
+bool job_state_is_cancelled(struct archive *a, const char *kind, const char *id); /* false if the repository fails */
 
 /* --- running a job ------------------------------------------------------------------------------------------------ */
 
@@ -59,7 +66,7 @@ void job_state_close(struct job_state *r);
 /* For a finished job: returns 0, or DDB_EXIT_NEGATIVE after logging why it failed. */
 int job_state_result(const struct job_state *r);
 
-/* Append a step.  head: a closed item. */
+/* Append a step.  head: a closed item.  Returns DDB_EXIT_BUSY if a process of another host has been faster. */
 int job_state_step(struct job_state *r, const struct item_build *head);
 /* Read the last step.  Returns DDB_EXIT_NEGATIVE, without logging, if there is none. */
 int job_state_last(struct job_state *r, struct buf *raw, struct bytes *head);

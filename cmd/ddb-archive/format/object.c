@@ -154,3 +154,10 @@ struct bytes object_bytes(struct bytes head, const char *name)
 
 	return item_get(head, bytes_str(name), &v) && (v.tag == ITEM_S || v.tag == ITEM_B) ? v.body : BYTES_NONE;
 }
+
+struct bytes object_map(struct bytes head, const char *name)
+{
+	struct value v;
+
+	return item_get(head, bytes_str(name), &v) && v.tag == ITEM_M ? v.body : ITEM_EMPTY;
+}

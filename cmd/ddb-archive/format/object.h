@@ -37,5 +37,6 @@ void object_put_u64(struct item_build *head, const char *name, uint64_t v);
 void object_put_str(struct item_build *head, const char *name, const char *s); /* NULL: leave the attribute out */
 uint64_t object_u64(struct bytes head, const char *name);                      /* 0 if it is missing */
 struct bytes object_bytes(struct bytes head, const char *name); /* of an S or a B; empty if it is missing */
+struct bytes object_map(struct bytes head, const char *name);   /* of an M; ITEM_EMPTY if it is missing */
 
 #endif

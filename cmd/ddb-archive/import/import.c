@@ -1,6 +1,5 @@
 #include "import/import.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,38 +11,21 @@
 #include "base/mem.h"
 #include "cluster/rpc_admin.h"
 #include "data/index.h"
-#include "export/export_target.h"
 #include "format/object.h"
 #include "import/import_file.h"
 #include "import/import_manifest.h"
+#include "import/import_source.h"
 #include "pitr/last_version.h"
 #include "restore/bulk_load.h"
 #include "restore/restore.h"
 #include "restore/restore_schema.h"
 
-#define PART_BYTES ((size_t)8 << 20) /* of a file, fetched at a time */
 #define PIECE_BYTES ((size_t)8 << 20)
 #define LOGGED_MAX 100 /* rejected items that are logged */
 
-struct source { /* an object in the bucket */
-	char *name;
-	uint64_t bytes;
-};
-
-struct download { /* of a source */
-	struct repo *bucket;
-	const struct source *source;
-	uint64_t at; /* bytes fetched so far */
-	struct buf part;
-	size_t part_at;
-	enum repo_result result;
-};
-
 struct import {
 	struct job_state *r;
-	struct export_target bucket;
-	struct source *source;
-	size_t sources;
+	struct import_sources from;
 	struct import_format format;
 	char *encoding, *table;
 	struct location to;
@@ -67,74 +49,18 @@ struct import {
 
 /* --- the bucket --------------------------------------------------------------------------------------------------- */
 
-/* Is this one of the manifest files of an export? */
-static bool is_manifest(const char *name)
-{
-	static const char *const names[] = { "manifest-files.checksum", "manifest-files.json",
-		                             "manifest-files.md5",      "manifest-summary.checksum",
-		                             "manifest-summary.json",   "manifest-summary.md5" };
-	const char *slash = strrchr(name, '/');
-
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		if (strcmp(slash != NULL ? slash + 1 : name, names[i]) == 0)
-			return true;
-	return false;
-}
-
-/* Skip empty objects, which S3 tools use as folders. */
-static bool add_source(void *arg, const char *name, uint64_t bytes)
-{
-	struct import *m = arg;
-
-	if (bytes > 0 && !is_manifest(name) && !export_target_is_in_archive(&m->bucket, name))
-		MEM_PUSH(m->source, m->sources, (struct source){ mem_str(name), bytes });
-	return true;
-}
-
 static int find_sources(struct import *m, const struct archive_options *o)
 {
-	struct bytes wanted = object_bytes(m->r->asked, "Prefix");
-	char *prefix = mem_copy(wanted.p, wanted.n);
-	int code = export_target_open(m->r, o, prefix, false, &m->bucket);
-	enum repo_result listed;
+	int code = import_source_open(m->r, o, m->r->asked, &m->from);
 	struct value needed;
 
-	if (code == 0) {
-		listed = repo_list(m->bucket.repo, prefix, NULL, add_source, m);
-		if (listed != REPO_OK)
-			code = export_target_failed(m->r, m->bucket.repo, listed);
-		/* ImportTable creates an empty table instead. */
-		else if (m->sources == 0 && item_get(m->r->asked, BYTES_LIT("FilesNeeded"), &needed))
-			code = job_state_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey",
-			                      "the bucket has no files whose names begin with \"%s\"", prefix);
-		else if (m->r->steps == 0)
-			code = import_manifest_check(m->r, &m->bucket, prefix);
-	}
-	free(prefix);
-	return code;
-}
-
-/* Behaves like read(2). */
-static ssize_t download(void *arg, void *to, size_t n)
-{
-	struct download *d = arg;
-	size_t left = d->part.n - d->part_at;
-
-	if (left == 0 && d->at < d->source->bytes) {
-		left = d->source->bytes - d->at < PART_BYTES ? (size_t)(d->source->bytes - d->at) : PART_BYTES;
-		buf_clear(&d->part);
-		d->part_at = 0;
-		d->result = repo_get_part(d->bucket, d->source->name, d->at, left, &d->part);
-		if (d->result != REPO_OK) {
-			errno = EIO;
-			return -1;
-		}
-		d->at += left;
-	}
-	n = n < left ? n : left;
-	memcpy(to, d->part.p + d->part_at, n);
-	d->part_at += n;
-	return (ssize_t)n;
+	if (code != 0)
+		return code;
+	/* ImportTable creates an empty table instead. */
+	if (m->from.n == 0 && item_get(m->r->asked, BYTES_LIT("FilesNeeded"), &needed))
+		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "S3NoSuchKey",
+		                      "the bucket has no files whose names begin with \"%s\"", m->from.prefix);
+	return m->r->steps == 0 ? import_manifest_check(m->r, &m->from.bucket, m->from.prefix) : 0;
 }
 
 /* --- the table ---------------------------------------------------------------------------------------------------- */
@@ -278,23 +204,26 @@ static int write_piece(struct import *m)
 	return code == 0 ? put_step(m) : code;
 }
 
-/* Returns why the table cannot hold the item, or NULL with its key in m->key. */
-static const char *check_item(struct import *m, struct bytes item)
+bool import_key(struct buf *key, struct key_hasher *h, const struct key_schema *s, struct bytes item, struct buf *why)
 {
-	const struct key_schema *s = &m->to.table.key;
-	enum key_result r;
 	size_t part;
+	enum key_result r = key_of_item(key, h, s, item, &part);
 
-	buf_clear(&m->key);
-	buf_clear(&m->why);
-	r = key_of_item(&m->key, m->hasher, s, item, &part);
 	if (r != KEY_OK)
-		buf_fmt(&m->why, "the key %.*s %s", BYTES_ARG(s->part[part].name),
+		buf_fmt(why, "the key %.*s %s", BYTES_ARG(s->part[part].name),
 		        r == KEY_MISSING      ? "is missing"
 		        : r == KEY_WRONG_TYPE ? "has another type"
 		        : r == KEY_EMPTY      ? "is empty"
 		                              : "is too long");
-	else if (index_check(&m->indexes, item, &m->why))
+	return r == KEY_OK;
+}
+
+/* Returns why the table cannot hold the item, or NULL with its key in m->key. */
+static const char *check_item(struct import *m, struct bytes item)
+{
+	buf_clear(&m->key);
+	buf_clear(&m->why);
+	if (import_key(&m->key, m->hasher, &m->to.table.key, item, &m->why) && index_check(&m->indexes, item, &m->why))
 		return NULL;
 	buf_u8(&m->why, 0);
 	return (const char *)m->why.p;
@@ -333,16 +262,16 @@ static int add_item(struct import *m)
 	return m->piece.n >= PIECE_BYTES ? write_piece(m) : 0;
 }
 
-static int read_file(struct import *m, const struct source *s)
+static int read_file(struct import *m, const struct import_source *s)
 {
-	struct download d = { .bucket = m->bucket.repo, .source = s, .result = REPO_OK };
+	struct import_download d = { .bucket = m->from.bucket.repo, .source = s, .result = REPO_OK };
 	uint64_t seen = 0, skip = m->records;
 	enum import_file_result r;
 	struct import_file f;
 	const char *why;
 	int code = 0;
 
-	if (!import_file_open(&f, &m->format, download, &d))
+	if (!import_file_open(&f, &m->format, import_source_read, &d))
 		code = job_state_fail(m->r, DDB_EXIT_USAGE, "ValidationError", "iconv does not support the encoding %s",
 		                      m->encoding);
 	while (code == 0 && ((r = import_file_next(&f, &m->item)) == IMPORT_FILE_ITEM || r == IMPORT_FILE_REFUSED)) {
@@ -358,7 +287,7 @@ static int read_file(struct import *m, const struct source *s)
 			code = add_item(m);
 	}
 	if (code == 0 && r == IMPORT_FILE_FAILED && d.result != REPO_OK) {
-		code = export_target_failed(m->r, m->bucket.repo, d.result);
+		code = export_target_failed(m->r, m->from.bucket.repo, d.result);
 	} else if (code == 0 && r == IMPORT_FILE_FAILED) {
 		m->read++;
 		reject_item(m, s->name, f.line, f.message); /* counts for the rest of the file */
@@ -377,10 +306,10 @@ static int read_all(struct import *m)
 	int code = 0;
 
 	m->newest = last_version_new();
-	for (; m->file < m->sources && code == 0; m->file += code == 0) {
-		code = read_file(m, &m->source[m->file]);
+	for (; m->file < m->from.n && code == 0; m->file += code == 0) {
+		code = read_file(m, &m->from.v[m->file]);
 		if (code == 0) {
-			m->bytes += m->source[m->file].bytes;
+			m->bytes += m->from.v[m->file].bytes;
 			m->records = 0;
 		}
 	}
@@ -479,10 +408,7 @@ int import_run(struct job_state *r, const struct archive_options *o)
 	object_put_u64(&end, "Errors", m.errors);
 	object_put_u64(&end, "Bytes", m.bytes);
 	code = job_state_done(r, code, &end);
-	for (size_t i = 0; i < m.sources; i++)
-		free(m.source[i].name);
-	free(m.source);
-	export_target_close(&m.bucket);
+	import_source_close(&m.from);
 	index_set_fini(&m.indexes);
 	locate_fini(&m.to);
 	key_hasher_free(m.hasher);

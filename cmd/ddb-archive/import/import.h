@@ -9,6 +9,7 @@
 #ifndef ARCHIVE_IMPORT_IMPORT_H
 #define ARCHIVE_IMPORT_IMPORT_H
 
+#include "data/key.h"
 #include "format/job_state.h"
 
 #define IMPORT_KIND "import"
@@ -21,6 +22,9 @@ int import_run(struct job_state *r, const struct archive_options *o);
 
 /* Is an import filling this table?  If so, set id to that of the import. */
 bool import_of(struct archive *a, const char *table, char id[JOB_STATE_ID_MAX]);
+
+/* Append the key of an item.  If it has none, append the reason to why, and return false. */
+bool import_key(struct buf *key, struct key_hasher *h, const struct key_schema *s, struct bytes item, struct buf *why);
 
 /*
  * Build a definition for autoadmin's verb "create" from JSON, as `aws dynamodb` takes or prints it.  Returns false with

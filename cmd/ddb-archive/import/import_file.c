@@ -16,6 +16,7 @@ bool import_file_open(struct import_file *f, const struct import_format *format,
 
 	*f = (struct import_file){ .format = format };
 	known = input_window_init(&f->window, -1, BYTES_NONE, format->encoding);
+	f->ion.condition = format->condition;
 	f->window.source.more = more;
 	f->window.source.more_arg = arg;
 	f->window.source.ion = format->form == IMPORT_ION;
@@ -107,6 +108,51 @@ static bool read_object(struct import_file *f, struct item_build *b, size_t *at)
 	return false;
 }
 
+/* The value of a record's member.  False with f->message set. */
+static bool read_member(struct import_file *f, enum import_member m, struct item_build *b)
+{
+	struct import_condition *c = f->format->condition;
+	struct json_read *r = &f->read;
+	bool located;
+
+	if (m == IMPORT_MEMBERS)
+		return false;
+	if (json_read_next(r) == JSON_NULL) {
+		c->has[m] = false;
+		return true;
+	}
+	if (r->token != (m == IMPORT_EXPRESSION ? JSON_STRING : JSON_OBJECT))
+		return false;
+	if (m == IMPORT_EXPRESSION) {
+		buf_bytes(&c->expression, r->str);
+		return true;
+	}
+	b = m == IMPORT_ITEM ? b : m == IMPORT_NAMES ? &c->names : &c->values;
+	return input_json_item(r, m != IMPORT_NAMES, b, f->message, &located);
+}
+
+/* {"Item":{..}}, perhaps with a condition. */
+static bool read_conditional(struct import_file *f, struct item_build *b, size_t *at)
+{
+	struct import_condition *c = f->format->condition;
+	struct json_read *r = &f->read;
+	const char *why = IMPORT_CONDITION_MEMBERS;
+	bool ok;
+
+	import_condition_reset(c);
+	json_read_reset(r, f->json.text);
+	f->message[0] = '\0';
+	ok = json_read_next(r) == JSON_OBJECT;
+	while (ok && json_read_next(r) == JSON_KEY)
+		ok = read_member(f, import_condition_member(c, r->str), b);
+	if (ok && json_read_next(r) == JSON_END && (why = import_condition_compile(c)) == NULL)
+		return true;
+	*at = r->token == JSON_ERROR ? json_read_where(r) : 0;
+	if (f->message[0] == '\0')
+		snprintf(f->message, sizeof f->message, "%s", r->token == JSON_ERROR ? r->error : why);
+	return false;
+}
+
 static enum import_file_result next_object(struct import_file *f, struct item_build *b)
 {
 	enum input_json_result r = input_json_object(&f->json);
@@ -117,7 +163,9 @@ static enum import_file_result next_object(struct import_file *f, struct item_bu
 	f->line = f->json.line;
 	if (r == INPUT_JSON_REFUSED)
 		return refuse(f, BYTES_NONE, 0, f->json.message);
-	return read_object(f, b, &at) ? IMPORT_FILE_ITEM : refuse(f, f->json.text, at, f->message);
+	if (f->format->condition != NULL ? read_conditional(f, b, &at) : read_object(f, b, &at))
+		return IMPORT_FILE_ITEM;
+	return refuse(f, f->json.text, at, f->message);
 }
 
 /* --- Ion ---------------------------------------------------------------------------------------------------------- */

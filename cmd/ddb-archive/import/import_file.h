@@ -25,6 +25,7 @@ struct import_format {
 	struct bytes headers; /* of CSV: body of a list of strings; empty: the first row of each file */
 	struct bytes types;   /* body of AttributeDefinitions */
 	const struct key_schema *key;
+	struct import_condition *condition; /* gets that of each record of JSON or Ion; NULL: they may have none */
 };
 
 struct import_column {

@@ -13,7 +13,8 @@ struct reading {
 	const uint8_t *error_at;
 	unsigned depth;
 	struct buf *scratch;
-	struct item_build *b;
+	struct item_build *b; /* of the struct that is being read */
+	struct import_condition *condition;
 };
 
 static bool fail(struct reading *r, const uint8_t *at, const char *error)
@@ -541,32 +542,81 @@ static bool read_value(struct reading *r, unsigned annotations)
 
 /* --- items -------------------------------------------------------------------------------------------------------- */
 
-/* {Item:{..}} */
-static bool read_item(struct reading *r)
+static bool fail_record(struct reading *r)
 {
-	static const char error[] = "a struct whose only field is Item is needed";
-	struct bytes name;
-	uint8_t c;
+	return fail(r, r->p,
+	            r->condition != NULL ? IMPORT_CONDITION_MEMBERS : "a struct whose only field is Item is needed");
+}
 
-	if (*r->p != '{')
-		return fail(r, r->p, error);
-	r->p++;
-	c = peek_char(r);
+static bool read_expression(struct reading *r)
+{
+	struct bytes text;
+
+	if (r->end - r->p < 3 && !r->whole)
+		return need_more(r);
+	if (*r->p != '"' && !follows(r, "'''"))
+		return fail_record(r);
+	if (!read_string(r, &text))
+		return false;
+	buf_bytes(&r->condition->expression, text);
+	return true;
+}
+
+/* One field of a record. */
+static bool read_field(struct reading *r, struct item_build *item)
+{
+	uint8_t c = peek_char(r);
+	enum import_member m;
+	struct bytes name;
+
 	if (c == 0 || !(c == '"' ? read_string(r, &name) : read_symbol(r, &name)))
 		return false;
-	if (!bytes_is(name, "Item"))
-		return fail(r, r->p, error);
+	m = r->condition != NULL     ? import_condition_member(r->condition, name)
+	    : bytes_is(name, "Item") ? IMPORT_ITEM
+	                             : IMPORT_MEMBERS;
+	if (m == IMPORT_MEMBERS)
+		return fail_record(r);
 	if (peek_char(r) != ':')
 		return fail(r, r->p, "a colon is missing");
 	r->p++;
-	if (peek_char(r) != '{')
-		return fail(r, r->p, "an item must be a struct");
+	c = peek_char(r);
+	if (m == IMPORT_EXPRESSION)
+		return c != 0 && read_expression(r);
+	if (c != '{')
+		return fail(r, r->p,
+		            m == IMPORT_ITEM ? "an item must be a struct" : "names and values must be structs");
+	r->b = m == IMPORT_ITEM ? item : m == IMPORT_NAMES ? &r->condition->names : &r->condition->values;
 	item_build_reset(r->b);
-	if (!read_struct(r, ITEM_NONE))
-		return false;
-	if (has_next_element(r, '}'))
-		return fail(r, r->p, error);
-	return consume_close(r);
+	return read_struct(r, ITEM_NONE);
+}
+
+/* {Item:{..}}, perhaps with a condition. */
+static bool read_item(struct reading *r, struct item_build *item)
+{
+	if (*r->p != '{')
+		return fail_record(r);
+	r->p++;
+	if (r->condition != NULL)
+		import_condition_reset(r->condition);
+	while (read_field(r, item)) {
+		if (!has_next_element(r, '}'))
+			return consume_close(r);
+		if (r->condition == NULL)
+			return fail_record(r);
+	}
+	return false;
+}
+
+/* Why a record that has been read is refused, or NULL. */
+static const char *refusal_of(const struct reading *r, const uint8_t *from, const struct item_build *item)
+{
+	const char *refusal = NULL;
+
+	if (!bytes_utf8((struct bytes){ from, (size_t)(r->p - from) }))
+		return "not UTF-8";
+	if (r->condition != NULL)
+		refusal = import_condition_compile(r->condition);
+	return refusal != NULL ? refusal : item_build_refusal(item);
 }
 
 /* Skip the string, quoted symbol or blob that begins here, or else one character. */
@@ -638,7 +688,9 @@ static bool find_item(struct reading *r)
 
 enum import_ion_result import_ion_read(struct import_ion *x, struct bytes text, bool whole, struct item_build *b)
 {
-	struct reading r = { .p = text.p, .end = text.p + text.n, .whole = whole, .scratch = &x->scratch, .b = b };
+	struct reading r = {
+		.p = text.p, .end = text.p + text.n, .whole = whole, .scratch = &x->scratch, .condition = x->condition
+	};
 	bool found = find_item(&r);
 	const uint8_t *from = r.p;
 	const char *refusal;
@@ -647,9 +699,8 @@ enum import_ion_result import_ion_read(struct import_ion *x, struct bytes text, 
 	x->length = x->from = (size_t)(from - text.p);
 	if (!found && r.error == NULL)
 		return whole ? IMPORT_ION_END : IMPORT_ION_MORE;
-	if (found && read_item(&r)) {
-		refusal = bytes_utf8((struct bytes){ from, (size_t)(r.p - from) }) ? item_build_refusal(b)
-		                                                                   : "not UTF-8";
+	if (found && read_item(&r, b)) {
+		refusal = refusal_of(&r, from, b);
 		if (refusal != NULL)
 			fail(&r, from, refusal);
 	} else if (r.more) {

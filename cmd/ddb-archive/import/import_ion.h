@@ -10,7 +10,7 @@
 #ifndef ARCHIVE_IMPORT_IMPORT_ION_H
 #define ARCHIVE_IMPORT_IMPORT_ION_H
 
-#include "item/item_build.h"
+#include "import/import_condition.h"
 
 #define IMPORT_ION_ANNOTATIONS_MAX 32 /* of one value */
 
@@ -22,9 +22,10 @@ enum import_ion_result {
 };
 
 struct import_ion {
-	size_t length;     /* bytes of text that were used, or are to be skipped */
-	size_t from;       /* where the item begins */
-	const char *error; /* after BAD, and at which byte */
+	struct import_condition *condition; /* the caller's; NULL: a record has only its Item */
+	size_t length;                      /* bytes of text that were used, or are to be skipped */
+	size_t from;                        /* where the item begins */
+	const char *error;                  /* after BAD, and at which byte */
 	size_t error_at;
 	struct buf scratch;
 };

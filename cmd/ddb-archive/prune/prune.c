@@ -22,6 +22,7 @@
 #include "run/control_plane.h"
 #include "run/cron.h"
 
+#define BULK_DAYS 90 /* for which the record of a bulk put is kept after its end */
 #define HOUR_MS 3600000u
 #define RETENTION_DAYS 35 /* of system backups, and of tables that set no period */
 
@@ -229,6 +230,21 @@ static void warn_of_versions(const struct prune *p)
 }
 
 /* The system backup of a dropped table expires after 35 days. */
+static bool expire_bulk_put(void *arg, const char *id)
+{
+	struct prune *p = arg;
+	struct item_build b;
+	uint64_t ended_ms = 0;
+
+	item_build_init(&b);
+	if (job_state_get(p->a, JOB_STATE_BULK, id, &b) == 0)
+		ended_ms = object_u64(item_build_view(&b), "Ended");
+	if (ended_ms > 0 && ended_ms * 1000 + BULK_DAYS * PRUNE_PLAN_DAY_US < p->present)
+		job_state_purge(p->a, JOB_STATE_BULK, id);
+	item_build_fini(&b);
+	return true;
+}
+
 static bool expire_system_backup(void *arg, const char *id)
 {
 	struct prune *p = arg;
@@ -322,6 +338,8 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 
 	if (code == 0 && !p.dry)
 		code = job_state_list(a, BACKUP_KIND, expire_system_backup, &p);
+	if (code == 0 && !p.dry && n == 0)
+		code = job_state_list(a, JOB_STATE_BULK, expire_bulk_put, &p);
 	if (code == 0)
 		code = inventory_each(a, names, n, prune_table, &p);
 	if (code == 0 && o->max_bytes > 0 && !p.dry)

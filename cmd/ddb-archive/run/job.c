@@ -240,6 +240,16 @@ void job_start(struct jobs *j, const char *const *args)
 	job_enqueue(j, JOB_QUEUES, BYTES_NONE, args);
 }
 
+void job_hurry(struct jobs *j, const char *const *args)
+{
+	struct job *job = find_job(j, args);
+
+	if (job == NULL || job->state == RUNNING)
+		return;
+	uv_timer_stop(&job->again);
+	spawn_job(job);
+}
+
 static void stop_job(struct job *job)
 {
 	job->wanted = false;

@@ -26,6 +26,7 @@ enum job_queue {
 	JOB_SYSTEM_BACKUP, /* DeleteTable waits for it */
 	JOB_EXPORT,
 	JOB_IMPORT,
+	JOB_BULK,
 	JOB_RESTORE, /* exempt from JOB_TRIES_MAX: dropping the table ends it */
 	JOB_PUSH,    /* never given up */
 	JOB_QUEUES,
@@ -49,6 +50,8 @@ void job_list_free(struct jobs *j); /* after the loop has closed its handles */
 void job_start(struct jobs *j, const char *const *args);
 /* The same, at the end of a queue.  table: the name of the table that the job works on. */
 void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args);
+/* If the job waits, run it now, however many others of its queue are running. */
+void job_hurry(struct jobs *j, const char *const *args);
 /* Stop the job, if it exists. */
 void job_end(struct jobs *j, const char *const *args);
 /* The same, but let a running attempt finish. */

@@ -385,6 +385,6 @@ void events_record_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 	bool good = m->body.n > 0 && m->body.n <= TOLD_MAX && bytes_utf8(m->body);
 
 	if (good)
-		events_say(a, "deploy", NULL, "%.*s", BYTES_ARG(m->body));
+		events_say(a, bytes_is(m->verb, "bulk-event") ? "bulk" : "deploy", NULL, "%.*s", BYTES_ARG(m->body));
 	reply_result(a, conn, rid, good ? RESULT_OK : RESULT_INVALID, good ? NULL : "no text");
 }

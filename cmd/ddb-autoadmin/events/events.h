@@ -49,7 +49,7 @@ bool events_print(const struct aa *a, uint64_t after, uint64_t most, struct buf 
 bool events_member(const char *line, const char *name, struct buf *out); /* a string in a line; replaces *out */
 
 void events_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
-/* The body is the text of an event of a deployment. */
+/* The body is the text of an event of a deployment, or of a bulk put. */
 void events_record_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

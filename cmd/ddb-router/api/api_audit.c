@@ -84,7 +84,7 @@ static void add_named_resources(struct api_req *q)
 	static const enum api_member naming[] = {
 		API_TABLE_NAME, API_GLOBAL_TABLE_NAME, API_TABLE_ARN,    API_RESOURCE_ARN,
 		API_STREAM_ARN, API_BACKUP_ARN,        API_EXPORT_ARN,   API_IMPORT_ARN,
-		API_SOURCE_ARN, API_SOURCE_NAME,       API_TARGET_TABLE,
+		API_SOURCE_ARN, API_SOURCE_NAME,       API_TARGET_TABLE, API_BULK_ARN,
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(naming); i++)

@@ -27,6 +27,8 @@ static const struct rule rules[] = {
 	{ API_BACKUP_TYPE, 0, 0, false, "[USER, SYSTEM, AWS_BACKUP, ALL]" },
 	{ API_BILLING_MODE, 0, 0, false, "[PROVISIONED, PAY_PER_REQUEST]" },
 	{ API_BILLING_OVERRIDE, 0, 0, false, "[PROVISIONED, PAY_PER_REQUEST]" },
+	{ API_BULK_ARN, 37, 1024, false, NULL },
+	{ API_BULK_UNITS, 1024, 0, false, NULL },
 	{ API_CLIENT_REQUEST_TOKEN, 1, 36, false, NULL },
 	{ API_CLIENT_TOKEN, 0, 2048, false, NULL }, /* the model has no bound */
 	{ API_CONDITIONAL_OPERATOR, 0, 0, false, "[OR, AND]" },
@@ -49,6 +51,7 @@ static const struct rule rules[] = {
 	{ API_MAX_RESULTS, 1, 25, false, NULL },
 	{ API_MULTI_REGION, 0, 0, false, "[EVENTUAL, STRONG]" },
 	{ API_PAGE_SIZE, 1, 25, false, NULL },
+	{ API_PERFORMANCE_TIER, 0, 0, false, "[STANDARD, ACCELERATED]" },
 	{ API_RETURN_CONSUMED_CAPACITY, 0, 0, false, "[INDEXES, TOTAL, NONE]" },
 	{ API_RETURN_COLLECTION_METRICS, 0, 0, false, "[SIZE, NONE]" },
 	{ API_RETURN_VALUES, 0, 0, false, "[ALL_NEW, UPDATED_OLD, ALL_OLD, NONE, UPDATED_NEW]" },

@@ -73,7 +73,7 @@ static void append_arn(const struct api_req *q, struct pair *p)
 
 	p->name = p->id = p->region = (struct span){ 0, 0 };
 	p->last_field = 0;
-	if (n->table.n == 0) {
+	if (n->table.n == 0 && n->kind == NULL) {
 		p->arn = append(g, BYTES_LIT("*"));
 		return;
 	}
@@ -81,10 +81,11 @@ static void append_arn(const struct api_req *q, struct pair *p)
 	p->region = append(g, n->region.n > 0 ? n->region : bytes_str(q->region));
 	append(g, BYTES_LIT(":"));
 	append(g, q->caller->iam.account);
-	p->last_field = append(g, BYTES_LIT(":table/")).at + 1 - p->arn.at;
+	p->last_field = append(g, n->table.n > 0 ? BYTES_LIT(":table/") : BYTES_LIT(":")).at + 1 - p->arn.at;
 	p->name = append(g, n->table);
 	if (n->kind != NULL) {
-		buf_u8(&g->text, '/');
+		if (n->table.n > 0)
+			buf_u8(&g->text, '/');
 		buf_str(&g->text, n->kind);
 		buf_u8(&g->text, '/');
 		p->id = append(g, n->id);
@@ -158,6 +159,12 @@ static bool note_refusal(struct api_req *q, const struct iam_request *request, s
 	return enforced;
 }
 
+static bool is_refused(const struct gate_need *n, enum iam_outcome outcome)
+{
+	return outcome != IAM_ALLOWED &&
+	       !(n->only_deny && (outcome == IAM_NO_IDENTITY_ALLOW || outcome == IAM_NO_SESSION_ALLOW));
+}
+
 /* False if this need refuses the whole request. */
 static bool judge_pair(struct api_req *q, struct pair *p)
 {
@@ -174,7 +181,7 @@ static bool judge_pair(struct api_req *q, struct pair *p)
 	n->region = text_of(g, p->region);
 	if (refusal->n == 0) {
 		verdict = decide(q, &request, t, n->label_ms);
-		if (verdict.outcome != IAM_ALLOWED && note_refusal(q, &request, verdict))
+		if (is_refused(n, verdict.outcome) && note_refusal(q, &request, verdict))
 			iam_refusal(refusal, &request, verdict.outcome);
 	}
 	return g->refusal.n == 0;

@@ -17,16 +17,17 @@
 
 struct gate_values;
 
-/* One action on one resource.  The resource is "*", table/TABLE or table/TABLE/KIND/ID. */
+/* One action on one resource.  The resource is "*", table/TABLE, table/TABLE/KIND/ID or KIND/ID. */
 struct gate_need {
 	enum iam_action action;
-	struct bytes table; /* a plain name, or "*" for all tables.  Empty: the resource is "*" */
+	struct bytes table; /* a plain name, or "*" for all tables.  Empty: "*", or KIND/ID */
 	const char *kind;   /* "index", "stream", "backup", "export" or "import"; NULL: the table itself */
 	struct bytes id;
 	struct bytes region; /* empty: that of the request */
 	uint64_t label_ms;   /* of a stream, whose own policy counts instead of the table's */
 	/* No table's tags and policy count, as for a backup, or a table that is to be created. */
 	bool stands_alone;
+	bool only_deny; /* it needs no Allow, but a Deny refuses it */
 
 	/* dynamodb:Select, ReturnValues and EnclosingOperation; empty: the key is absent */
 	struct bytes select, returns, enclosing;

@@ -51,5 +51,8 @@ void needs_job(struct api_req *q);     /* BackupArn, ExportArn or ImportArn */
 void needs_backups(struct api_req *q); /* all backups of the table, or of all tables */
 void needs_source(struct api_req *q);  /* TableArn; without it, all tables */
 void needs_restore(struct api_req *q); /* the backup or the source; also reads and writes of the new table */
+void needs_bulk(struct api_req *q);    /* BulkOperationArn */
+/* StartBulkOperation on all bulk operations, and BulkPutItems on the table.  No policy may deny PutItem there. */
+void needs_bulk_start(struct api_req *q);
 
 #endif

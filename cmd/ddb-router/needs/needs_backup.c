@@ -6,6 +6,8 @@
 #include "api/api_answer.h"
 #include "api/api_arn.h"
 #include "base/mem.h"
+#include "gate/gate_values.h"
+#include "op/backup/op_bulk.h"
 #include "op/backup/op_job.h"
 
 /* False after refusing. */
@@ -83,5 +85,42 @@ void needs_restore(struct api_req *q)
 	for (size_t i = 0; i < ARRAY_LEN(on_target); i++)
 		gate_need(q, &(struct gate_need){
 				     .action = on_target[i], .table = q->m[API_TARGET_TABLE].s, .stands_alone = true });
+	gate_judge(q);
+}
+
+/* --- bulk puts ---------------------------------------------------------------------------------------------------- */
+
+void needs_bulk(struct api_req *q)
+{
+	struct gate_need n = { .action = api_action(q), .kind = OP_BULK_RESOURCE };
+
+	if (!op_bulk_id(q, &n.id))
+		return;
+	gate_need(q, &n);
+	gate_judge(q);
+}
+
+/* The files may have any keys and attributes. */
+static void bulk_values(struct gate_values *v, enum iam_key key, void *arg)
+{
+	(void)arg;
+	if (key == IAM_KEY_ATTRIBUTES || gate_values_is_key(key))
+		gate_values_undetermined(v);
+}
+
+/* A policy that is older than bulk puts may allow "dynamodb:*", and protect items by a Deny of PutItem. */
+void needs_bulk_start(struct api_req *q)
+{
+	struct gate_need n = { .action = IAM_BULK_PUT_ITEMS,
+		               .table = q->m[API_TABLE_NAME].s,
+		               .returns = BYTES_LIT("NONE"),
+		               .values = bulk_values };
+
+	gate_need(q, &(struct gate_need){
+			     .action = IAM_START_BULK_OPERATION, .kind = OP_BULK_RESOURCE, .id = BYTES_LIT("*") });
+	needs_write(q, n, op_bulk_reports_items(q));
+	n.action = IAM_PUT_ITEM;
+	n.only_deny = true;
+	needs_write(q, n, op_bulk_reports_items(q));
 	gate_judge(q);
 }

@@ -1,0 +1,484 @@
+#include "bulk/bulk_put.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "bulk/bulk_report.h"
+#include "bulk/bulk_round.h"
+#include "bulk/bulk_usage.h"
+#include "cluster/rpc_admin.h"
+#include "format/object.h"
+#include "import/import.h"
+#include "import/import_file.h"
+#include "import/import_manifest.h"
+
+#define ROUND_BYTES_MAX ((size_t)256 << 10) /* a quarter of a second at the least MaxWriteRequestUnits */
+#define LOOK_MS 500                         /* between looks at the table, and for a cancellation */
+#define STEP_MS_MAX 10000 /* between steps.  A young job takes them more often, to show its progress */
+#define STEP_RECORDS_MAX 100000
+#define ABANDONED_MS 60000 /* after its last step, another host may take a job over */
+
+struct bulk_put {
+	struct job_state *r;
+	const char *id;
+	uint64_t worker; /* identifies this host and home */
+	struct import_sources from;
+	struct import_format format;
+	struct import_condition condition;
+	struct bulk_report report;
+	struct bulk_round round;
+	struct key_hasher *hasher;
+	struct item_build item;
+	struct buf key, why;
+	size_t round_bytes;
+	uint64_t units_max, due_us; /* MaxWriteRequestUnits, or 0; when the next round may begin */
+	uint64_t begun_ms, looked_ms, stepped_ms, stepped_read;
+	uint64_t repeated_until; /* an earlier process may have written the records up to this value of `read` */
+	uint64_t fetched;        /* bytes of the current file */
+
+	/* The progress, as stored in a step. */
+	size_t file;            /* files that are finished */
+	uint64_t records, line; /* of the current file: records that are processed, and the line of the last */
+	uint64_t read, errors, conditions_failed;
+	uint64_t listing;  /* a hash of the files' names and sizes */
+	struct buf broken; /* for each file that could not be read to its end: its number and that line, as varints */
+	struct bulk_usage usage;
+};
+
+static uint64_t bytes_of(const struct import_sources *s, size_t files)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < files && i < s->n; i++)
+		sum += s->v[i].bytes;
+	return sum;
+}
+
+/* The event is lost if autoadmin is away. */
+static void tell_event(const struct bulk_put *m, const char *what, struct bytes detail)
+{
+	char *text = mem_fmt("table %.*s: bulk put %s %s%.*s", BYTES_ARG(object_bytes(m->r->asked, "TableName")), m->id,
+	                     what, BYTES_ARG(detail));
+	struct buf answer = { 0 };
+	struct msg_admin_done done;
+
+	rpc_admin_call(m->r->a->link, &m->r->a->cluster,
+	               &(struct rpc_admin){ .verb = "bulk-event", .body = bytes_str(text) }, &answer, &done);
+	buf_fini(&answer);
+	free(text);
+}
+
+/* --- steps -------------------------------------------------------------------------------------------------------- */
+
+static void put_counters(const struct bulk_put *m, struct item_build *b)
+{
+	object_put_u64(b, "Read", m->read);
+	object_put_u64(b, "Items", m->read - m->errors - m->conditions_failed);
+	object_put_u64(b, "Errors", m->errors);
+	object_put_u64(b, "Bytes", bytes_of(&m->from, m->file) + m->fetched);
+	if (m->from.n > 0)
+		object_put_u64(b, "Total", bytes_of(&m->from, m->from.n));
+	item_build_name(b, BYTES_LIT("Usage")), bulk_usage_put(&m->usage, b);
+}
+
+static int put_step(struct bulk_put *m)
+{
+	struct item_build b;
+	int code;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	put_counters(m, &b);
+	object_put_u64(&b, "Files", m->file);
+	object_put_u64(&b, "Records", m->records);
+	object_put_u64(&b, "Line", m->line);
+	object_put_u64(&b, "Listing", m->listing);
+	object_put_u64(&b, "ErrorFiles", m->report.of[BULK_REPORT_ERRORS].files);
+	object_put_u64(&b, "ConditionFiles", m->report.of[BULK_REPORT_CONDITIONS].files);
+	item_build_name(&b, BYTES_LIT("Broken")), item_build_b(&b, buf_view(&m->broken));
+	object_put_u64(&b, "Worker", m->worker);
+	object_put_u64(&b, "Time", clock_wall_us() / 1000);
+	item_build_close(&b);
+	code = job_state_step(m->r, &b);
+	item_build_fini(&b);
+	m->stepped_ms = clock_ms();
+	m->stepped_read = m->read;
+	return code;
+}
+
+static int resume_from(struct bulk_put *m, struct bytes step)
+{
+	if (object_u64(step, "Worker") != m->worker &&
+	    object_u64(step, "Time") + ABANDONED_MS > clock_wall_us() / 1000) {
+		log_info("bulk put %s: another host is running it", m->id);
+		return DDB_EXIT_BUSY;
+	}
+	m->file = object_u64(step, "Files");
+	m->records = object_u64(step, "Records");
+	m->line = object_u64(step, "Line");
+	m->read = object_u64(step, "Read");
+	m->errors = object_u64(step, "Errors");
+	m->conditions_failed = m->read - m->errors - object_u64(step, "Items");
+	m->listing = object_u64(step, "Listing");
+	m->report.of[BULK_REPORT_ERRORS].files = object_u64(step, "ErrorFiles");
+	m->report.of[BULK_REPORT_CONDITIONS].files = object_u64(step, "ConditionFiles");
+	m->repeated_until = m->read + STEP_RECORDS_MAX + BULK_ROUND_PUTS_MAX;
+	buf_bytes(&m->broken, object_bytes(step, "Broken"));
+	bulk_usage_load(&m->usage, object_map(step, "Usage"));
+	return 0;
+}
+
+static int load_step(struct bulk_put *m)
+{
+	struct buf raw = { 0 };
+	struct bytes head;
+	int code = m->r->steps > 0 ? job_state_last(m->r, &raw, &head) : 0;
+
+	if (code == 0 && m->r->steps > 0)
+		code = resume_from(m, head);
+	buf_fini(&raw);
+	return code;
+}
+
+static bool is_step_due(const struct bulk_put *m, uint64_t now_ms)
+{
+	uint64_t since_ms = now_ms - m->stepped_ms;
+
+	return m->read - m->stepped_read >= STEP_RECORDS_MAX || since_ms >= STEP_MS_MAX ||
+	       since_ms >= LOOK_MS + (now_ms - m->begun_ms) / 10;
+}
+
+static int flush_report(struct bulk_put *m)
+{
+	enum repo_result r = bulk_report_flush(&m->report);
+
+	return r == REPO_OK ? 0 : export_target_failed(m->r, m->report.bucket.repo, r);
+}
+
+/* The report's files come first, so that no step passes a record that is missing from them. */
+static int take_step(struct bulk_put *m)
+{
+	int code = flush_report(m);
+
+	fault_hit("bulk.step");
+	return code == 0 ? put_step(m) : code;
+}
+
+/* --- rounds ------------------------------------------------------------------------------------------------------- */
+
+static int check_cancelled(struct bulk_put *m)
+{
+	if (!job_state_is_cancelled(m->r->a, JOB_STATE_BULK, m->id))
+		return 0;
+	return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "RequestCancelled",
+	                      "the bulk put was cancelled; the items that it has written stay");
+}
+
+/* Returns the write request units that the put has used. */
+static uint64_t count_put(struct bulk_put *m, const struct bulk_round_put *p)
+{
+	struct bulk_report_record x = { m->from.v[m->file].name, p->line, buf_view(&p->item) };
+	const char *message = result_info(p->result)->message;
+
+	m->read++;
+	m->records++;
+	m->line = p->line;
+	if (p->result == RESULT_CONDITION_FAILED) {
+		m->conditions_failed++;
+		bulk_report_condition(&m->report, &x, p->written.attributes);
+	} else if (p->result != RESULT_OK) {
+		m->errors++;
+		bulk_report_error(&m->report, &x, message != NULL ? bytes_str(message) : p->written.text);
+		return 0;
+	}
+	return bulk_usage_add(&m->usage, &m->round.indexes, &p->written);
+}
+
+/* Only the leaders know what a round costs, so the pause that pays for it comes before the next one. */
+static int write_round(struct bulk_put *m)
+{
+	uint64_t now_us = clock_us(), units = 0;
+	int code;
+
+	if (m->due_us > now_us)
+		rpc_rest(m->r->a->link, (m->due_us - now_us + 999) / 1000);
+	else
+		m->due_us = now_us;
+	code = bulk_round_write(&m->round);
+	fault_hit("bulk.round");
+	for (size_t i = 0; i < m->round.n && code == 0; i++) {
+		units += count_put(m, &m->round.put[i]);
+		if (bulk_report_is_full(&m->report))
+			code = flush_report(m);
+	}
+	if (m->units_max > 0)
+		m->due_us += units * 1000000 / m->units_max;
+	bulk_round_clear(&m->round);
+	m->round_bytes = 0;
+	return code;
+}
+
+/* Between two rounds. */
+static int look_around(struct bulk_put *m)
+{
+	uint64_t now_ms = clock_ms();
+	int code = is_step_due(m, now_ms) ? take_step(m) : 0;
+
+	if (code != 0 || now_ms - m->looked_ms < LOOK_MS)
+		return code;
+	m->looked_ms = now_ms;
+	code = check_cancelled(m);
+	return code != 0 ? code : bulk_round_locate(&m->round);
+}
+
+/* Refused records join the round, too, so that counters and reports follow the order of the file. */
+static int add_record(struct bulk_put *m, const struct import_file *f, enum import_file_result r)
+{
+	struct bytes item = r == IMPORT_FILE_ITEM ? item_build_view(&m->item) : BYTES_NONE;
+	struct bulk_round *w = &m->round;
+	struct bulk_round_put *p;
+	int code = 0;
+	bool valid;
+
+	buf_clear(&m->key);
+	buf_clear(&m->why);
+	valid = item.n > 0 && import_key(&m->key, m->hasher, &w->to.table.key, item, &m->why);
+	if (item.n == 0)
+		buf_fmt(&m->why, "%s%s", f->message,
+		        r == IMPORT_FILE_FAILED ? "; the rest of the file is left out" : "");
+	if (w->n == BULK_ROUND_PUTS_MAX || m->round_bytes >= ROUND_BYTES_MAX ||
+	    (valid && bulk_round_has(w, buf_view(&m->key))))
+		code = write_round(m);
+	if (code == 0 && w->n == 0)
+		code = look_around(m);
+	if (code != 0)
+		return code;
+	p = &w->put[w->n++];
+	p->line = f->line;
+	p->repeated = m->read < m->repeated_until;
+	p->result = valid ? RESULT_NOT_READY : RESULT_INVALID;
+	buf_bytes(&p->item, item);
+	if (valid) {
+		buf_bytes(&p->key, buf_view(&m->key));
+		buf_bytes(&p->condition, buf_view(&m->condition.program));
+	} else {
+		buf_bytes(&p->answer, buf_view(&m->why));
+		p->written.text = buf_view(&p->answer);
+	}
+	m->round_bytes += p->item.n + p->condition.n;
+	return 0;
+}
+
+/* --- files -------------------------------------------------------------------------------------------------------- */
+
+static int fail_modified(struct bulk_put *m)
+{
+	return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "ObjectModifiedInS3DuringImport",
+	                      "the files whose names begin with \"%s\" have changed during the bulk put; start another",
+	                      m->from.prefix);
+}
+
+/* Skips the records that an earlier process has counted. */
+static int read_file(struct bulk_put *m)
+{
+	struct import_download d = { .bucket = m->from.bucket.repo, .source = &m->from.v[m->file] };
+	enum import_file_result r = IMPORT_FILE_ITEM;
+	uint64_t seen = 0, skip = m->records;
+	struct import_file f;
+	int code = 0;
+
+	import_file_open(&f, &m->format, import_source_read, &d);
+	while (code == 0 && r != IMPORT_FILE_FAILED && (r = import_file_next(&f, &m->item)) != IMPORT_FILE_END) {
+		m->fetched = d.at;
+		if (d.result != REPO_OK)
+			code = d.result == REPO_ABSENT ? fail_modified(m)
+			                               : export_target_failed(m->r, d.bucket, d.result);
+		else if (seen++ >= skip)
+			code = add_record(m, &f, r);
+	}
+	if (code == 0)
+		code = write_round(m);
+	if (code == 0 && r == IMPORT_FILE_FAILED)
+		buf_varint(&m->broken, m->file), buf_varint(&m->broken, f.line);
+	if (code == 0) {
+		m->file++;
+		m->records = m->line = m->fetched = 0;
+	}
+	import_file_close(&f);
+	buf_fini(&d.part);
+	return code;
+}
+
+static uint64_t hash_listing(const struct import_sources *s)
+{
+	uint64_t hash = BYTES_FNV;
+
+	for (size_t i = 0; i < s->n; i++) {
+		char *line = mem_fmt("%" PRIu64 " %s\n", s->v[i].bytes, s->v[i].name);
+
+		hash = bytes_fnv(hash, bytes_str(line));
+		free(line);
+	}
+	return hash;
+}
+
+/* Before the first step. */
+static int check_sources(struct bulk_put *m)
+{
+	bool accelerated = bytes_is(object_bytes(m->r->asked, "Tier"), "ACCELERATED");
+	uint64_t gb_max = accelerated ? BULK_PUT_ACCELERATED_GB_MAX : BULK_PUT_GB_MAX;
+	const struct import_sources *s = &m->from;
+
+	if (s->n == 0)
+		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "ValidationException",
+		                      "the bucket has no files whose names begin with \"%s\"", s->prefix);
+	if (s->n > BULK_PUT_FILES_MAX)
+		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "S3ObjectsCountLimitExceeded",
+		                      "%zu files, and a bulk put reads at most %d; name a longer prefix", s->n,
+		                      BULK_PUT_FILES_MAX);
+	for (size_t i = 0; i < s->n; i++)
+		if (s->v[i].bytes > (uint64_t)BULK_PUT_FILE_GB_MAX << 30)
+			return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "InputObjectTooLarge",
+			                      "%s has more than %d GB; split it", s->v[i].name, BULK_PUT_FILE_GB_MAX);
+	if (bytes_of(s, s->n) > gb_max << 30)
+		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "SizeLimitExceeded",
+		                      "the files have more than %" PRIu64 " GB together; name a longer prefix", gb_max);
+	return import_manifest_check(m->r, &s->bucket, s->prefix);
+}
+
+/* --- the whole job ------------------------------------------------------------------------------------------------ */
+
+/* The step that this takes claims the job: of two hosts, only one can write it. */
+static int begin_job(struct bulk_put *m, const struct archive_options *o)
+{
+	struct bytes input = object_map(m->r->asked, "Input"), by = object_bytes(m->r->asked, "By");
+	bool resumed = m->r->steps > 0;
+	int code = import_source_open(m->r, o, input, &m->from);
+
+	if (code == 0 && resumed && m->listing != hash_listing(&m->from))
+		return fail_modified(m);
+	if (code == 0 && !resumed)
+		code = check_sources(m);
+	m->listing = hash_listing(&m->from);
+	m->format.form = bytes_is(object_bytes(input, "Format"), "ION") ? IMPORT_ION : IMPORT_JSON;
+	m->format.condition = &m->condition;
+	m->units_max = object_u64(m->r->asked, "MaxUnits");
+	m->begun_ms = m->looked_ms = clock_ms();
+	if (code == 0)
+		code = put_step(m);
+	if (code == 0 && !resumed)
+		tell_event(m, by.n > 0 ? "has begun, by " : "has begun", by);
+	return code == 0 ? bulk_report_open(&m->report, m->r, o, resumed) : code;
+}
+
+static enum repo_result end_report(struct bulk_put *m)
+{
+	uint64_t *lines = mem_new(m->from.n * sizeof *lines);
+	enum repo_result r;
+
+	for (size_t i = 0; i < m->from.n && i <= m->file; i++)
+		lines[i] = i < m->file ? BULK_REPORT_ALL : m->line;
+	for (struct cur c = cur_of(buf_view(&m->broken)); cur_rest(&c).n > 0;) {
+		uint64_t file = cur_varint(&c), line = cur_varint(&c);
+
+		if (file < m->from.n)
+			lines[file] = line > 0 ? line - 1 : 0;
+	}
+	r = bulk_report_end(&m->report, &m->from, lines);
+	free(lines);
+	return r;
+}
+
+/* A job that has failed or was cancelled also gets a manifest, which says where it has stopped. */
+static int put_files(struct bulk_put *m)
+{
+	enum repo_result r;
+	int code = check_cancelled(m);
+
+	if (code == 0)
+		code = bulk_round_locate(&m->round);
+	while (code == 0 && m->file < m->from.n)
+		code = read_file(m);
+	if (code == DDB_EXIT_BUSY || (code == DDB_EXIT_UNAVAILABLE && check_cancelled(m) == 0))
+		return code;
+	r = end_report(m);
+	if (r != REPO_OK && code != 0)
+		log_err("the report is incomplete: %s", repo_why(m->report.bucket.repo));
+	return r != REPO_OK && code == 0 ? export_target_failed(m->r, m->report.bucket.repo, r) : code;
+}
+
+/* A cancellation outranks every other outcome, because its client has been told CANCELLING. */
+static int end_job(struct bulk_put *m, int code)
+{
+	int cancelled = check_cancelled(m), result;
+	struct item_build end;
+	char *counts;
+
+	code = cancelled != 0 ? cancelled : code;
+	item_build_init(&end);
+	item_build_item(&end);
+	put_counters(m, &end);
+	result = job_state_done(m->r, code, &end);
+	item_build_fini(&end);
+	if (result != code || code == DDB_EXIT_UNAVAILABLE)
+		return result;
+	counts = mem_fmt("%s%s%" PRIu64 " records, %" PRIu64 " refused, %" PRIu64 " failed conditions", m->r->code,
+	                 m->r->code[0] != '\0' ? ", " : "", m->read, m->errors, m->conditions_failed);
+	tell_event(m, code == 0 ? "has completed: " : "has stopped: ", bytes_str(counts));
+	free(counts);
+	return code;
+}
+
+static uint64_t worker_of(const struct archive *a)
+{
+	char host[HOST_NAME_MAX + 1] = "";
+
+	gethostname(host, sizeof host - 1);
+	return bytes_fnv(bytes_fnv(BYTES_FNV, bytes_str(host)), bytes_str(a->home));
+}
+
+static void free_job(struct bulk_put *m)
+{
+	import_source_close(&m->from);
+	import_condition_fini(&m->condition);
+	bulk_report_close(&m->report);
+	bulk_round_fini(&m->round);
+	bulk_usage_fini(&m->usage);
+	key_hasher_free(m->hasher);
+	item_build_fini(&m->item);
+	buf_fini(&m->key);
+	buf_fini(&m->why);
+	buf_fini(&m->broken);
+	free(m);
+}
+
+int bulk_put_run(struct job_state *r, const struct archive_options *o)
+{
+	struct bulk_put *m = mem_new(sizeof *m);
+	int code;
+
+	m->r = m->round.r = r;
+	m->id = strrchr(r->dir, '/') + 1;
+	m->worker = worker_of(r->a);
+	m->hasher = key_hasher_new();
+	item_build_init(&m->item);
+	import_condition_init(&m->condition);
+	code = load_step(m);
+	if (code == 0) {
+		code = begin_job(m, o);
+		if (code == 0)
+			code = put_files(m);
+		if (code != DDB_EXIT_BUSY)
+			code = end_job(m, code);
+	}
+	free_job(m);
+	return code;
+}

@@ -1,0 +1,37 @@
+/* ddb-archive bulk: the job that the agent starts for a bulk put. */
+#include "bulk/bulk_put.h"
+#include "cmd.h"
+
+int cmd_bulk(int argc, char **argv)
+{
+	struct archive_options o = { .home = NULL };
+	const char *id = NULL, *give_up = NULL;
+	const struct opt opts[] = {
+		ARCHIVE_OPTS(o),
+		OPT_STR(0, "record", "ID", "the last part of the bulk put's ARN", &id),
+		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb-archive bulk",
+		.what = "run or resume a bulk put that StartBulkPutItems has requested",
+		.opts = opts,
+	};
+	struct job_state r = { .lock = -1 };
+	struct archive a;
+	int code;
+
+	opt_parse(&usage, argc, argv);
+	if (id == NULL || !job_state_is_id(id))
+		opt_fail(&usage, "--record needs the last part of a bulk put's ARN");
+	code = archive_open(&a, &o);
+	if (code == 0)
+		code = job_state_open(&a, JOB_STATE_BULK, id, &r);
+	if (code == 0)
+		code = r.is_done         ? job_state_result(&r)
+		       : give_up != NULL ? job_state_give_up(&r, give_up)
+		                         : bulk_put_run(&r, &o);
+	job_state_close(&r);
+	archive_close(&a);
+	return code;
+}

@@ -1,0 +1,81 @@
+#include "import/import_source.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "format/object.h"
+
+#define PART_BYTES ((size_t)8 << 20) /* of a file, fetched at a time */
+
+/* Is this one of the manifest files of an export? */
+static bool is_manifest(const char *name)
+{
+	static const char *const names[] = { "manifest-files.checksum", "manifest-files.json",
+		                             "manifest-files.md5",      "manifest-summary.checksum",
+		                             "manifest-summary.json",   "manifest-summary.md5" };
+	const char *slash = strrchr(name, '/');
+
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		if (strcmp(slash != NULL ? slash + 1 : name, names[i]) == 0)
+			return true;
+	return false;
+}
+
+/* S3 tools use empty objects as folders. */
+static bool add_source(void *arg, const char *name, uint64_t bytes)
+{
+	struct import_sources *s = arg;
+
+	if (bytes > 0 && !is_manifest(name) && strstr(name, IMPORT_SOURCE_REPORTS) == NULL &&
+	    !export_target_is_in_archive(&s->bucket, name))
+		MEM_PUSH(s->v, s->n, (struct import_source){ mem_str(name), bytes });
+	return true;
+}
+
+int import_source_open(struct job_state *r, const struct archive_options *o, struct bytes where,
+                       struct import_sources *out)
+{
+	struct bytes prefix = object_bytes(where, "Prefix");
+	enum repo_result listed;
+	int code;
+
+	*out = (struct import_sources){ .prefix = mem_copy(prefix.p, prefix.n) };
+	code = export_target_open(r, o, where, out->prefix, false, &out->bucket);
+	if (code != 0)
+		return code;
+	listed = repo_list(out->bucket.repo, out->prefix, NULL, add_source, out);
+	return listed == REPO_OK ? 0 : export_target_failed(r, out->bucket.repo, listed);
+}
+
+void import_source_close(struct import_sources *s)
+{
+	for (size_t i = 0; i < s->n; i++)
+		free(s->v[i].name);
+	free(s->v);
+	free(s->prefix);
+	export_target_close(&s->bucket);
+}
+
+ssize_t import_source_read(void *download, void *to, size_t n)
+{
+	struct import_download *d = download;
+	size_t left = d->part.n - d->part_at;
+
+	if (left == 0 && d->at < d->source->bytes) {
+		left = d->source->bytes - d->at < PART_BYTES ? (size_t)(d->source->bytes - d->at) : PART_BYTES;
+		buf_clear(&d->part);
+		d->part_at = 0;
+		d->result = repo_get_part(d->bucket, d->source->name, d->at, left, &d->part);
+		if (d->result != REPO_OK) {
+			errno = EIO;
+			return -1;
+		}
+		d->at += left;
+	}
+	n = n < left ? n : left;
+	memcpy(to, d->part.p + d->part_at, n);
+	d->part_at += n;
+	return (ssize_t)n;
+}
