@@ -13,6 +13,7 @@ static const char *const ops[] = {
 	"UpdateContributorInsights", "ListContributorInsights", "DescribeContributorInsights",
 	"ImportTable", "DescribeGlobalTable", "DescribeTableReplicaAutoScaling", "PutResourcePolicy", "GetResourcePolicy", "DeleteResourcePolicy",
 	"ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction", "DescribeBackup", "DescribeStream", "GetRecords",
+	"StartBulkPutItems", "DescribeBulkOperation", "CancelBulkOperation", "ListBulkOperations",
 };
 
 #define NEVER(key) "{\"Effect\":\"Allow\",\"Action\":\"*\",\"Resource\":\"*\",\"Condition\":{\"ForAnyValue:StringEquals\":{\"" key "\":\"never\"}}},"

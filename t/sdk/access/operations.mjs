@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { S, STREAM, active, allow, arn, create, definition, deny, firstShard, policy, root, until, user, withIndex } from "./setup.mjs";
+import { ACCOUNT, REGION, S, STREAM, active, allow, arn, create, definition, deny, firstShard, policy, root, until, user, withIndex } from "./setup.mjs";
 
 const TableName = "music", T = arn(TableName), OTHER = arn("films"), INDEX = `${T}/index/by_genre`;
 const Key = { pk: S("a") }, recovery = { PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true } };
@@ -21,6 +21,11 @@ for (const made of [BackupArn, doomedBackup])
 const { ExportArn } = (await root.ok("ExportTableToPointInTime", { TableArn: T, ...bucket })).ExportDescription;
 const { ImportArn } = (await root.ok("ImportTable", { ...importing("imported"), S3BucketSource: { ...bucket, S3KeyPrefix: "nothing" } })).ImportTableDescription;
 await until("the import has ended", async () => (await root.ok("DescribeImport", { ImportArn })).ImportTableDescription.ImportStatus !== "IN_PROGRESS");
+const BULK = `arn:aws:dynamodb:${REGION}:${ACCOUNT}:bulk-operation/*`, bulkPut = {
+  TableName, InputS3Configuration: { ...bucket, S3KeyPrefix: "nothing", InputFormat: "ION" }, OutputS3Configuration: { ...bucket, OutputType: ["ERROR"] },
+};
+const { BulkOperationArn } = (await root.ok("StartBulkPutItems", bulkPut)).BulkOperationDescription;
+await until("the bulk put has ended", async () => (await root.ok("DescribeBulkOperation", { BulkOperationArn })).BulkOperationDescription.EndTime);
 const shard = await firstShard(StreamArn), { ShardIterator } = await root.ok("GetShardIterator", shard);
 const nobody = await user("nobody");
 const ResourcePolicy = policy({ ...allow("DescribeTimeToLive", arn("unrelated")), Principal: { AWS: nobody.arn } });
@@ -122,6 +127,10 @@ op("ExportTableToPointInTime", { TableArn: T, ...bucket }, T);
 op("DescribeExport", { ExportArn }, ExportArn);
 op("ImportTable", importing("more"), arn("more"));
 op("DescribeImport", { ImportArn }, ImportArn);
+op("StartBulkPutItems", bulkPut, [["StartBulkOperation", BULK], ["BulkPutItems", T]]);
+op("DescribeBulkOperation", { BulkOperationArn }, BulkOperationArn);
+op("CancelBulkOperation", { BulkOperationArn }, BulkOperationArn, "ValidationException");
+op("ListBulkOperations", {}, "*");
 for (const name of ["ListExports", "ListImports"]) {
   op(name, {}, arn("*"));
   op(name, { TableArn: T }, T);
@@ -157,6 +166,7 @@ async function everything() {
     root.ok("ListTables", {}).then((l) => l.TableNames.filter((name) => name !== "imported")),
     root.ok("ListBackups", {}).then((l) => l.BackupSummaries.map((b) => b.BackupArn)),
     root.ok("ListExports", {}).then((l) => l.ExportSummaries.length), root.ok("ListImports", {}).then((l) => l.ImportSummaryList.length),
+    root.ok("ListBulkOperations", {}).then((l) => l.BulkOperationsSummaryList.length),
   ]);
 }
 
@@ -187,6 +197,19 @@ for (const [i, c] of cases.entries())
     if (c.needs.length > 0 && c.name !== "GetRecords")
       await refuses(nobody, c.name, absent(c.input), absent(c.needs[0]), false);
   });
+
+await test("a bulk put does not get around conditions on items, or a Deny of PutItem", async () => {
+  const may = allow("StartBulkOperation", "*"), all = allow("*", "*");
+  const reporting = { ...bulkPut, OutputS3Configuration: { ...bucket, OutputType: ["CONDITION_CHECK_FAILURE"] } };
+  for (const [i, [input, action, ...statements]] of [
+    [bulkPut, "BulkPutItems", may, allow("*", T, { "ForAllValues:StringEquals": { "dynamodb:LeadingKeys": "a" } })],
+    [bulkPut, "BulkPutItems", may, allow("*", T, { "ForAllValues:StringEquals": { "dynamodb:Attributes": "pk" } })],
+    [bulkPut, "PutItem", all, deny("PutItem", T)],
+    [bulkPut, "PutItem", all, deny("PutItem", T, { "ForAnyValue:StringEquals": { "dynamodb:LeadingKeys": "admin" } })],
+    [reporting, "BulkPutItems", may, allow("*", T, { StringEquals: { "dynamodb:ReturnValues": "NONE" } })],
+  ].entries())
+    assert.match((await (await user(`bulk-${i}`, ...statements)).denied("StartBulkPutItems", input)).message, new RegExp(`dynamodb:${action} on`));
+});
 
 await test("the refused requests have changed nothing", async () => {
   assert.deepEqual(await everything(), before);

@@ -15,6 +15,8 @@
 
 static const struct data_job_kind exports = {
 	.name = "export",
+	.command = "export",
+	.mark = "/export/",
 	.describe = "DescribeExport",
 	.description = "ExportDescription",
 	.list = "ListExports",
@@ -195,7 +197,7 @@ int data_export_run(int argc, char **argv)
 	else if (code == 0)
 		code = e.to.bucket != NULL ? start_export(&d, &e) : data_job_describe(&d, &exports, argv[i]);
 	if (code == 0 && !list)
-		code = data_job_follow(&d, &exports, !no_wait, json, &completed);
+		code = data_job_follow(&d, &exports, !no_wait, json, "COMPLETED", &completed);
 	if (completed && !json)
 		print_result(&d);
 	data_job_place_fini(&e.to);

@@ -13,10 +13,10 @@
 #include "data/core/data_spec.h"
 #include "data/table/data_create.h"
 
-#define SUMMARY "manifest-summary.json"
-
 static const struct data_job_kind imports = {
 	.name = "import",
+	.command = "import",
+	.mark = "/import/",
 	.describe = "DescribeImport",
 	.description = "ImportTableDescription",
 	.list = "ListImports",
@@ -35,37 +35,18 @@ struct import {
 
 /* --- the files ---------------------------------------------------------------------------------------------------- */
 
-static bool cut_suffix(struct bytes *name, const char *suffix)
-{
-	size_t n = strlen(suffix);
-	bool has = name->n >= n && strncasecmp((const char *)name->p + name->n - n, suffix, n) == 0;
-
-	name->n -= has ? n : 0;
-	return has;
-}
-
-/* Infer the options that were not given from the prefix.  The summary of an export stands for its data files. */
+/* Infer the options that were not given from the prefix. */
 static void infer_format(struct import *m)
 {
-	struct bytes name = bytes_str(m->from.prefix);
-	const char *compression = "NONE";
+	const char *compression;
+	const char *format = data_job_infer(&m->from, &compression);
 
-	if (cut_suffix(&name, "/" SUMMARY)) {
-		strcpy(m->from.prefix + name.n, "/data/");
-		name = bytes_str(m->from.prefix);
-	}
-	if (cut_suffix(&name, ".gz") || strstr(m->from.prefix, "AWSDynamoDB/") != NULL)
-		compression = "GZIP";
-	else if (cut_suffix(&name, ".zst"))
-		compression = "ZSTD";
 	if (m->compression == NULL)
 		m->compression = compression;
-	if (cut_suffix(&name, ".tsv") && m->delimiter == NULL && (m->format == NULL || strcmp(m->format, "CSV") == 0))
-		m->delimiter = "\t";
-	if (m->format == NULL && (m->delimiter != NULL || m->header != NULL || cut_suffix(&name, ".csv")))
-		m->format = "CSV";
 	if (m->format == NULL)
-		m->format = cut_suffix(&name, ".ion") ? "ION" : "DYNAMODB_JSON";
+		m->format = m->delimiter != NULL || m->header != NULL ? "CSV" : format;
+	if (m->delimiter == NULL && strcmp(m->format, "CSV") == 0 && data_job_is_tsv(&m->from))
+		m->delimiter = "\t";
 }
 
 static void put_csv(struct data *d, const struct import *m)
@@ -151,7 +132,8 @@ static int start_import(struct data *d, struct import *m)
 	json_write_object_end(&d->w);
 	code = data_call(d, "ImportTable");
 	if (code != 0 && strcmp(d->answer.type, "ResourceInUseException") == 0)
-		log_err("an import makes a new table; `ddb load %s FILE` writes a local file into one that exists",
+		log_err("an import makes a new table; `ddb load %s FILE` writes a local file into one that exists, and "
+		        "`ddb bulk` the files of a bucket",
 		        m->table);
 	return code;
 }
@@ -206,17 +188,11 @@ static int log_result(const struct data *d, int code, bool completed)
 
 static void check_options(const struct opt_usage *usage, struct import *m)
 {
-	static const char *const compressions[] = { "NONE", "GZIP", "ZSTD" };
-	const char *format = m->format, *compression = m->compression;
+	const char *format = m->format;
 
 	if (format != NULL && (m->format = data_job_format(format)) == NULL)
 		opt_fail(usage, "--format %s: json, ion or csv", format);
-	m->compression = NULL;
-	for (size_t i = 0; compression != NULL && i < ARRAY_LEN(compressions); i++)
-		if (strcasecmp(compression, compressions[i]) == 0)
-			m->compression = compressions[i];
-	if (compression != NULL && m->compression == NULL)
-		opt_fail(usage, "--compression %s: gzip, zstd or none", compression);
+	m->compression = data_job_compression(usage, m->compression);
 	if (m->delimiter != NULL && strcmp(m->delimiter, "tab") == 0)
 		m->delimiter = "\t";
 	if (m->from.bucket != NULL && m->key == NULL)
@@ -270,7 +246,7 @@ int data_import_run(int argc, char **argv)
 	else if (code == 0)
 		code = m.from.bucket != NULL ? start_import(&d, &m) : data_job_describe(&d, &imports, argv[i]);
 	if (code == 0 && !list) {
-		code = data_job_follow(&d, &imports, !no_wait, json, &completed);
+		code = data_job_follow(&d, &imports, !no_wait, json, "COMPLETED", &completed);
 		code = log_result(&d, code, completed);
 	}
 	data_job_place_fini(&m.from);

@@ -70,26 +70,70 @@ const char *data_job_format(const char *text)
 	return strcasecmp(text, "ion") == 0 ? "ION" : strcasecmp(text, "csv") == 0 ? "CSV" : NULL;
 }
 
-static bool is_arn(const struct data_job_kind *k, const char *text)
+const char *data_job_compression(const struct opt_usage *usage, const char *text)
 {
-	const char *table = strchr(text, '/'), *rest = table != NULL ? strchr(table + 1, '/') : NULL;
+	static const char *const compressions[] = { "NONE", "GZIP", "ZSTD" };
 
-	return strncmp(text, "arn:", 4) == 0 && rest != NULL && strncmp(rest + 1, k->name, strlen(k->name)) == 0;
+	for (size_t i = 0; text != NULL && i < ARRAY_LEN(compressions); i++)
+		if (strcasecmp(text, compressions[i]) == 0)
+			return compressions[i];
+	if (text != NULL)
+		opt_fail(usage, "--compression %s: gzip, zstd or none", text);
+	return NULL;
 }
 
-static bool parse_location(struct data_job_place *p, const char *url)
+static bool cut_suffix(struct bytes *name, const char *suffix)
 {
-	size_t n;
+	size_t n = strlen(suffix);
+	bool has = name->n >= n && strncasecmp((const char *)name->p + name->n - n, suffix, n) == 0;
 
-	if (strncmp(url, DATA_JOB_S3, strlen(DATA_JOB_S3)) != 0 || !bytes_utf8(bytes_str(url)))
-		return false;
-	url += strlen(DATA_JOB_S3);
-	n = strcspn(url, "/");
+	name->n -= has ? n : 0;
+	return has;
+}
+
+/* Does the prefix end with this suffix, before that of a compression? */
+static bool has_suffix(const struct data_job_place *p, const char *suffix)
+{
+	struct bytes name = bytes_str(p->prefix);
+
+	if (!cut_suffix(&name, ".gz"))
+		cut_suffix(&name, ".zst");
+	return cut_suffix(&name, suffix);
+}
+
+const char *data_job_infer(struct data_job_place *p, const char **compression)
+{
+	struct bytes name = bytes_str(p->prefix);
+
+	if (cut_suffix(&name, "/manifest-summary.json"))
+		strcpy(p->prefix + name.n, "/data/");
+	name = bytes_str(p->prefix);
+	*compression = cut_suffix(&name, ".gz") || strstr(p->prefix, "AWSDynamoDB/") != NULL ? "GZIP"
+	               : cut_suffix(&name, ".zst")                                           ? "ZSTD"
+	                                                                                     : "NONE";
+	return has_suffix(p, ".csv") || data_job_is_tsv(p) ? "CSV" : has_suffix(p, ".ion") ? "ION" : "DYNAMODB_JSON";
+}
+
+bool data_job_is_tsv(const struct data_job_place *p)
+{
+	return has_suffix(p, ".tsv");
+}
+
+void data_job_place_init(const struct opt_usage *usage, struct data_job_place *p, const char *url)
+{
+	bool is = strncmp(url, DATA_JOB_S3, strlen(DATA_JOB_S3)) == 0 && bytes_utf8(bytes_str(url));
+	const char *bucket = is ? url + strlen(DATA_JOB_S3) : "";
+	size_t n = strcspn(bucket, "/");
+
 	if (n == 0)
-		return false;
-	p->bucket = mem_copy(url, n);
-	p->prefix = mem_str(url + n + (url[n] == '/'));
-	return true;
+		opt_fail(usage, "\"%s\" is not s3://BUCKET or s3://BUCKET/PREFIX", url);
+	p->bucket = mem_copy(bucket, n);
+	p->prefix = mem_str(bucket + n + (bucket[n] == '/'));
+}
+
+static bool is_arn(const struct data_job_kind *k, const char *text)
+{
+	return strncmp(text, "arn:", 4) == 0 && strstr(text, k->mark) != NULL;
 }
 
 void data_job_operands(const struct opt_usage *usage, const struct data_job_kind *k, bool list, int n, char **operand,
@@ -101,10 +145,9 @@ void data_job_operands(const struct opt_usage *usage, const struct data_job_kind
 	if (list || (n == 1 && is_arn(k, operand[0])))
 		return;
 	if (n < 2 || strncmp(operand[0], DATA_JOB_S3, strlen(DATA_JOB_S3)) == 0)
-		opt_fail(usage, "give a table and then s3://BUCKET/PREFIX, or the ARN of an %s; --list shows them",
-		         k->name);
-	if (!parse_location(place, operand[1]))
-		opt_fail(usage, "\"%s\" is not s3://BUCKET or s3://BUCKET/PREFIX", operand[1]);
+		opt_fail(usage, "give a table and then s3://BUCKET/PREFIX, or the ARN of %s %s; --list shows them",
+		         strchr("aeiou", k->name[0]) != NULL ? "an" : "a", k->name);
+	data_job_place_init(usage, place, operand[1]);
 }
 
 void data_job_place_fini(struct data_job_place *p)
@@ -146,13 +189,19 @@ struct bytes data_job_description(const struct data *d, const struct data_job_ki
 
 /* --- waiting ------------------------------------------------------------------------------------------------------ */
 
+/* COMPLETED_WITH_ERRORS counts as COMPLETED. */
 static bool has_status(const struct data *d, const struct data_job_kind *k, const char *status)
 {
 	char *text = data_schema_text(data_job_description(d, k), k->status);
-	bool has = strcmp(text, status) == 0;
+	bool has = strncmp(text, status, strlen(status)) == 0;
 
 	free(text);
 	return has;
+}
+
+static bool is_running(const struct data *d, const struct data_job_kind *k)
+{
+	return has_status(d, k, "IN_PROGRESS") || has_status(d, k, "CANCELLING");
 }
 
 static int wait_for_job(struct data *d, const struct data_job_kind *k, const char *arn)
@@ -161,7 +210,7 @@ static int wait_for_job(struct data *d, const struct data_job_kind *k, const cha
 	uint64_t start_ms = clock_ms();
 	int code = 0;
 
-	while (code == 0 && (has_status(d, k, "IN_PROGRESS") || has_status(d, k, "CANCELLING"))) {
+	while (code == 0 && is_running(d, k)) {
 		char *items = data_schema_text(data_job_description(d, k), k->items);
 
 		log_progress("%s in progress: %" PRIu64 " s%s%s%s", k->name, (clock_ms() - start_ms) / 1000,
@@ -172,7 +221,7 @@ static int wait_for_job(struct data *d, const struct data_job_kind *k, const cha
 	}
 	log_progress("%s", "");
 	if (code != 0)
-		log_err("the %s may still be in progress; `ddb %s %s` waits for it again", k->name, k->name, arn);
+		log_err("the %s may still be in progress; `ddb %s %s` waits for it again", k->name, k->command, arn);
 	return code;
 }
 
@@ -192,13 +241,14 @@ static int log_failure(const struct data_job_kind *k, struct bytes description)
 	return DDB_EXIT_NEGATIVE;
 }
 
-int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bool json, bool *completed)
+int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bool json, const char *goal,
+                    bool *completed)
 {
 	char *arn = data_schema_text(data_job_description(d, k), k->arn);
 	int code = wait ? wait_for_job(d, k, arn) : 0;
-	bool goes_on = code == 0 && has_status(d, k, "IN_PROGRESS");
+	bool goes_on = code == 0 && is_running(d, k);
 
-	*completed = code == 0 && has_status(d, k, "COMPLETED");
+	*completed = code == 0 && has_status(d, k, goal);
 	if (code == 0 && (json || goes_on)) {
 		out_text(&d->out, json ? data_job_description(d, k) : bytes_str(arn));
 		buf_str(&d->out, "\n");
@@ -218,7 +268,7 @@ struct listing {
 	char *token;           /* of the next page; NULL: there is none */
 };
 
-/* The summary of an export names neither table nor time.  The table is a part of the ARN. */
+/* The summary of an export names neither table nor time.  The table is a part of the ARN, except for a bulk put. */
 static void add_summary(struct data *d, const struct listing *l, struct bytes summary)
 {
 	char *arn = data_schema_text(summary, l->kind->arn);
@@ -226,7 +276,11 @@ static void add_summary(struct data *d, const struct listing *l, struct bytes su
 	struct bytes table = { (const uint8_t *)name, strcspn(name, "/") };
 	bool wanted = l->table == NULL || bytes_is(table, l->table);
 
-	if (wanted && l->report != NULL) {
+	if (l->report != NULL && strstr(arn, ":table/") == NULL) {
+		REPORT_ROW(l->report,
+		           { "status", .text = report_keep(l->report, data_schema_text(summary, l->kind->status)) },
+		           { "arn", .text = arn });
+	} else if (wanted && l->report != NULL) {
 		REPORT_ROW(l->report, { "table", .text = report_fmt(l->report, "%.*s", BYTES_ARG(table)) },
 		           { "status", .text = report_keep(l->report, data_schema_text(summary, l->kind->status)) },
 		           { "arn", .text = arn });

@@ -1,5 +1,5 @@
 /*
- * data_job: what ddb export and ddb import share.  Both start a job on the server, wait for it, and list jobs.
+ * data_job: what ddb export, import and bulk share.  Each starts a job on the server, waits for it, and lists jobs.
  *
  * Functions that return int return 0, or an exit code after logging why. d->table is NULL: these requests have no
  * TableName.
@@ -13,7 +13,8 @@
 
 /* The names that the API has for a kind of job. */
 struct data_job_kind {
-	const char *name;                                      /* "export" */
+	const char *name, *command;
+	const char *mark;                                      /* in an ARN, before the id */
 	const char *describe, *description, *list, *summaries; /* operations, and the members of their answers */
 	const char *arn, *status;
 	const char *items; /* the member that counts items */
@@ -38,6 +39,14 @@ int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), co
 
 /* The API's name of a format, given that name or json, ion or csv.  NULL: unknown. */
 const char *data_job_format(const char *text);
+/* The same for the text of --compression; NULL for NULL.  Exits on a usage error. */
+const char *data_job_compression(const struct opt_usage *usage, const char *text);
+/*
+ * The API's names of the format and compression that the end of a prefix suggests.  The summary of an export stands for
+ * its data files, so their prefix replaces it.
+ */
+const char *data_job_infer(struct data_job_place *p, const char **compression);
+bool data_job_is_tsv(const struct data_job_place *p);
 
 /*
  * Check the n operands: [TABLE] of a list, the ARN of a job, or TABLE s3://BUCKET[/PREFIX]. Exits on a usage error.
@@ -45,6 +54,7 @@ const char *data_job_format(const char *text);
  */
 void data_job_operands(const struct opt_usage *usage, const struct data_job_kind *k, bool list, int n, char **operand,
                        struct data_job_place *place);
+void data_job_place_init(const struct opt_usage *usage, struct data_job_place *p, const char *url); /* or exits */
 void data_job_place_fini(struct data_job_place *p);
 
 /* Write a member into the open object; nothing if text is NULL or empty. */
@@ -58,11 +68,12 @@ struct bytes data_job_description(const struct data *d, const struct data_job_ki
 
 /*
  * Follow the job that the last answer describes.  If wait is true, poll until it ends, without a time limit.  Prints
- * the description if json is true, or else the ARN of a job in progress.  Returns DDB_EXIT_NEGATIVE if the job has
- * failed.
- * *completed: it has succeeded.
+ * the description if json is true, or else the ARN of a job in progress. 
+ *   goal        how the status of success begins: "COMPLETED"
+ *   *completed  the job has ended with it.  If it has ended otherwise, the result is DDB_EXIT_NEGATIVE
  */
-int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bool json, bool *completed);
+int data_job_follow(struct data *d, const struct data_job_kind *k, bool wait, bool json, const char *goal,
+                    bool *completed);
 
 /* Print the jobs, newest first.  table: only its jobs, even if it was dropped; NULL: all. */
 int data_job_list(struct data *d, const struct data_job_kind *k, const char *table, bool json);

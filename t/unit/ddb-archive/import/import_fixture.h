@@ -45,6 +45,15 @@ static inline void import_fixture_open(struct import_fixture *x, int form, struc
 	import_file_open(&x->file, &x->format, import_fixture_more, &x->left);
 }
 
+/* The same for a bulk put, whose records may have conditions. */
+static inline void import_fixture_open_bulk(struct import_fixture *x, int form, struct bytes text, struct import_condition *c)
+{
+	import_fixture_open(x, form, text);
+	import_file_close(&x->file);
+	x->format.condition = c;
+	import_file_open(&x->file, &x->format, import_fixture_more, &x->left);
+}
+
 static inline void import_fixture_close(struct import_fixture *x)
 {
 	import_file_close(&x->file);
