@@ -257,7 +257,7 @@ fails_with() { # CODE URL [OPTION...]
 	assert_output --partial ObjectModifiedInS3DuringImport
 	arn=$(ddb bulk things s3://files --rate 1024 --no-wait)
 	wait_for described "$arn" '.ProcessedItemCount > 0'
-	ddb drop things --force
+	ddb drop things --yes
 	ddb create things --key id
 	run -1 ddb bulk "$arn"
 	assert_output --partial 'DynamoDBResourceNotFoundException: table things was deleted'

@@ -202,30 +202,6 @@ static uint64_t count_put(struct bulk_put *m, const struct bulk_round_put *p)
 	return bulk_usage_add(&m->usage, &m->round.indexes, &p->written);
 }
 
-/* Only the leaders know what a round costs, so the pause that pays for it comes before the next one. */
-static int write_round(struct bulk_put *m)
-{
-	uint64_t now_us = clock_us(), units = 0;
-	int code;
-
-	if (m->due_us > now_us)
-		rpc_rest(m->r->a->link, (m->due_us - now_us + 999) / 1000);
-	else
-		m->due_us = now_us;
-	code = bulk_round_write(&m->round);
-	fault_hit("bulk.round");
-	for (size_t i = 0; i < m->round.n && code == 0; i++) {
-		units += count_put(m, &m->round.put[i]);
-		if (bulk_report_is_full(&m->report))
-			code = flush_report(m);
-	}
-	if (m->units_max > 0)
-		m->due_us += units * 1000000 / m->units_max;
-	bulk_round_clear(&m->round);
-	m->round_bytes = 0;
-	return code;
-}
-
 /* Between two rounds. */
 static int look_around(struct bulk_put *m)
 {
@@ -237,6 +213,41 @@ static int look_around(struct bulk_put *m)
 	m->looked_ms = now_ms;
 	code = check_cancelled(m);
 	return code != 0 ? code : bulk_round_locate(&m->round);
+}
+
+/* Only the leaders know what a round costs, so the pause that pays for it comes before the next one. */
+static int await_turn(struct bulk_put *m)
+{
+	uint64_t now_us = clock_us();
+	int code;
+
+	if (m->due_us < now_us)
+		m->due_us = now_us;
+	while ((code = look_around(m)) == 0 && (now_us = clock_us()) < m->due_us) {
+		uint64_t left_ms = (m->due_us - now_us + 999) / 1000;
+
+		rpc_rest(m->r->a->link, left_ms < LOOK_MS ? left_ms : LOOK_MS);
+	}
+	return code;
+}
+
+static int write_round(struct bulk_put *m)
+{
+	uint64_t units = 0;
+	int code = await_turn(m);
+
+	if (code == 0)
+		code = bulk_round_write(&m->round);
+	for (size_t i = 0; i < m->round.n && code == 0; i++) {
+		units += count_put(m, &m->round.put[i]);
+		if (bulk_report_is_full(&m->report))
+			code = flush_report(m);
+	}
+	if (m->units_max > 0)
+		m->due_us += units * 1000000 / m->units_max;
+	bulk_round_clear(&m->round);
+	m->round_bytes = 0;
+	return code;
 }
 
 /* Refused records join the round, too, so that counters and reports follow the order of the file. */
@@ -257,8 +268,6 @@ static int add_record(struct bulk_put *m, const struct import_file *f, enum impo
 	if (w->n == BULK_ROUND_PUTS_MAX || m->round_bytes >= ROUND_BYTES_MAX ||
 	    (valid && bulk_round_has(w, buf_view(&m->key))))
 		code = write_round(m);
-	if (code == 0 && w->n == 0)
-		code = look_around(m);
 	if (code != 0)
 		return code;
 	p = &w->put[w->n++];

@@ -1,7 +1,6 @@
 /*
  * bulk_put: the job of StartBulkPutItems, which writes the records of files in a bucket to a live table.  DESIGN, Bulk
- * puts, has the reasons.  Fault points: bulk.round, after the puts of a round; bulk.step, between a report's files and
- * the step that counts them.
+ * puts, has the reasons.  Fault point: bulk.step, between a report's files and the step that counts them.
  */
 #ifndef ARCHIVE_BULK_BULK_PUT_H
 #define ARCHIVE_BULK_BULK_PUT_H
