@@ -21,6 +21,12 @@ passes() { # FILE
 }
 
 # bats test_tags=long
+@test "policies: a vector search keeps to the allowed keys and attributes" {
+	cluster_start
+	passes vectors
+}
+
+# bats test_tags=long
 @test "policies: tags, resource policies, resources that are named falsely, and the mode log" {
 	cluster_start
 	passes resources

@@ -23,6 +23,7 @@
 #include "op/testing/op_fault.h"
 #include "op/testing/op_reset.h"
 #include "op/tx/op_tx.h"
+#include "op/vector/op_search.h"
 
 /*
  * The column after the name says which actions and resources policies must allow: a function of needs/needs.h.
@@ -96,7 +97,7 @@ static const struct api_op rows[] = {
 	CHECKS("RestoreTableFromBackup", restore, CONTROL, restore_backup, op_table_spec_read, op_restore_validate),
 	CHECKS("RestoreTableToPointInTime", restore, CONTROL, restore_time, op_table_spec_read, op_restore_validate),
 	BUILT("Scan", item, SCAN, query_scan),
-	LATER("SearchVectors"),
+	CHECKS("SearchVectors", search, SEARCH, search, op_search_read, op_search_validate),
 	CHECKS("StartBulkPutItems", bulk_start, CONTROL, bulk_start, op_bulk_read, op_bulk_validate),
 	READS("TagResource", arn, CONTROL, tag, op_table_spec_read),
 	READS("TransactGetItems", tx, GETS, tx_get, op_tx_read),

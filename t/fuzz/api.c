@@ -14,6 +14,7 @@ static const char *const ops[] = {
 	"ImportTable", "DescribeGlobalTable", "DescribeTableReplicaAutoScaling", "PutResourcePolicy", "GetResourcePolicy", "DeleteResourcePolicy",
 	"ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction", "DescribeBackup", "DescribeStream", "GetRecords",
 	"StartBulkPutItems", "DescribeBulkOperation", "CancelBulkOperation", "ListBulkOperations",
+	"SearchVectors",
 };
 
 #define NEVER(key) "{\"Effect\":\"Allow\",\"Action\":\"*\",\"Resource\":\"*\",\"Condition\":{\"ForAnyValue:StringEquals\":{\"" key "\":\"never\"}}},"
@@ -30,6 +31,23 @@ static const char *const ops[] = {
 	"\"Recovery\":{\"M\":{\"Enabled\":{\"BOOL\":true},\"Days\":{\"N\":\"35\"},\"Since\":{\"N\":\"1\"}}}," \
 	"\"Replicas\":{\"L\":[{\"M\":{\"RegionName\":{\"S\":\"b\"},\"ReplicaStatus\":{\"S\":\"ACTIVE\"}}}]}," \
 	"\"Latest\":{\"N\":\"9000000000000000\"},\"BackupArn\":{\"S\":\"arn:aws:dynamodb:us-east-1:000000000000:table/tab/backup/1\"}}"
+
+#define ELEMENT(name, type) INDEX_MAP("\"AttributeName\":{\"S\":\"" name "\"},\"SearchSchemaElementType\":{\"S\":\"" type "\"}")
+#define VECTOR_INDEX "{\"AttributeDefinitions\":{\"L\":[" INDEX_TYPE("pk", "S") "," INDEX_TYPE("h", "S") "," INDEX_TYPE("f", "N") "]}," \
+	"\"VectorIndexes\":{\"L\":[" INDEX_MAP(INDEX_MEMBERS("near", "1", "", "KEYS_ONLY") ",\"IndexStatus\":{\"S\":\"ACTIVE\"}," \
+	"\"Table\":{\"S\":\"#7.1\"},\"VectorAttribute\":" INDEX_MAP("\"AttributeName\":{\"S\":\"v\"}") ",\"Dimensions\":{\"N\":\"2\"}," \
+	"\"DistanceFunction\":{\"S\":\"COSINE\"},\"SearchSchema\":{\"L\":[" ELEMENT("h", "HASH") "," ELEMENT("f", "INLINE_FILTER") "]}") "]}}"
+
+/* The table has a vector index only for searches. */
+static void set_indexes(struct fixture *f, const char *op)
+{
+	bool search = strcmp(op, "SearchVectors") == 0;
+
+	if (search != (cluster.indexes != NULL))
+		route_forget(&f->r, BYTES_LIT("tab"));
+	cluster.indexes = search ? VECTOR_INDEX : NULL;
+	cluster.hidden = search ? cluster.schema : (struct key_schema){ .n = 0 };
+}
 
 /* Answer what is asked of autoadmin or ddb-archive; now and then all_answer refuses it instead. */
 static void admin_answers(const struct bytes *item)
@@ -103,6 +121,7 @@ static void send_as(struct fixture *f, const struct client *who, const char *op,
 	char target[128];
 
 	snprintf(target, sizeof target, "DynamoDB_20120810.%s", op);
+	set_indexes(f, op);
 	client_asks(f, who, &req, target, body);
 	for (unsigned turns = 0; req.answers == 0 && turns < 1000; turns++) {
 		while (nobody && memds_answers())

@@ -5,12 +5,13 @@
 #include "api/api_words.h"
 #include "api/legacy.h"
 #include "base/mem.h"
+#include "expr/expr_search.h"
 
 /* In the order of compilation; a key condition has no program. */
 /* clang-format off */
 static const enum api_member texts[] = {
 	API_PROJECTION_EXPRESSION, API_FILTER_EXPRESSION,    API_KEY_CONDITION_EXPRESSION,
-	API_UPDATE_EXPRESSION,     API_CONDITION_EXPRESSION,
+	API_UPDATE_EXPRESSION,     API_CONDITION_EXPRESSION, API_SEARCH_CONDITION,
 };
 /* clang-format on */
 #define TEXTS_N (ARRAY_LEN(texts))
@@ -95,10 +96,10 @@ static bool compile_expression(struct api_req *q, enum api_member m, const struc
 	struct expr_subst *s = &q->subst;
 	bool query = api_op_takes(q->op, API_KEY_CONDITION_EXPRESSION) || q->m[API_KEY_CONDITION_EXPRESSION].given;
 	struct bytes text = q->m[m].s;
-	enum api_prog to = m == API_FILTER_EXPRESSION       ? API_PROG_FILTER
-	                   : m == API_UPDATE_EXPRESSION     ? API_PROG_UPDATE
-	                   : m == API_PROJECTION_EXPRESSION ? API_PROG_PROJECTION
-	                                                    : API_PROG_CONDITION;
+	enum api_prog to = m == API_FILTER_EXPRESSION || m == API_SEARCH_CONDITION ? API_PROG_FILTER
+	                   : m == API_UPDATE_EXPRESSION                            ? API_PROG_UPDATE
+	                   : m == API_PROJECTION_EXPRESSION                        ? API_PROG_PROJECTION
+	                                                                           : API_PROG_CONDITION;
 	struct buf *prog = &q->progs[to];
 	bool ok;
 
@@ -111,6 +112,8 @@ static bool compile_expression(struct api_req *q, enum api_member m, const struc
 		ok = expr_compile_filter(text, s, query ? schema : NULL, prog, err);
 	else if (m == API_UPDATE_EXPRESSION)
 		ok = expr_compile_update(text, s, schema, prog, err);
+	else if (m == API_SEARCH_CONDITION)
+		ok = expr_search_compile(text, s, prog, err);
 	else
 		ok = expr_compile_condition(text, s, prog, err);
 	q->prog[to] = buf_view(prog);

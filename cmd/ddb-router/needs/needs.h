@@ -11,9 +11,10 @@
 
 /* --- needs_item.c ------------------------------------------------------------------------------------------------- */
 
-void needs_item(struct api_req *q);  /* one item, Query, Scan; with IndexName the index instead of the table */
-void needs_batch(struct api_req *q); /* each table */
-void needs_tx(struct api_req *q);    /* for each item GetItem, PutItem, UpdateItem, DeleteItem or ConditionCheckItem */
+void needs_item(struct api_req *q);   /* one item, Query, Scan; with IndexName the index instead of the table */
+void needs_search(struct api_req *q); /* the index */
+void needs_batch(struct api_req *q);  /* each table */
+void needs_tx(struct api_req *q);     /* for each item GetItem, PutItem, UpdateItem, DeleteItem or ConditionCheckItem */
 
 /*
  * gate_need for a write that may also return the item if its condition fails.  That shows as much as ReturnValues

@@ -2,6 +2,7 @@
 #include "needs/needs.h"
 
 #include "api/api_expr.h"
+#include "expr/expr_search.h"
 #include "gate/gate_values.h"
 #include "op/item/op_batch.h"
 #include "op/tx/op_tx.h"
@@ -100,6 +101,46 @@ void needs_item(struct api_req *q)
 		n.returns = q->m[API_RETURN_VALUES].given ? q->m[API_RETURN_VALUES].s : BYTES_LIT("NONE");
 		needs_write(q, n, api_is(q, API_RETURN_VALUES_ON_FAILURE, "ALL_OLD"));
 	}
+	gate_judge_cached(q);
+}
+
+/* --- SearchVectors ------------------------------------------------------------------------------------------------ */
+
+/*
+ * Scores tell of the vectors, so that attribute counts as read.  An index without a HASH attribute returns items of all
+ * partition keys.  An absent LeadingKeys would satisfy ForAllValues, so it is undetermined there.
+ */
+static void search_values(struct gate_values *v, enum iam_key key, void *arg)
+{
+	struct api_req *q = arg;
+	const struct index *x = v->table != NULL ? index_set_find(&v->table->indexes, v->need->id) : NULL;
+	struct expr_search condition;
+	struct buf err = { 0 };
+
+	if (key != IAM_KEY_ATTRIBUTES && !gate_values_is_key(key))
+		return;
+	if (x == NULL || x->dimensions == 0 || !api_expr_try(q, NULL)) {
+		gate_values_undetermined(v);
+	} else if (key == IAM_KEY_ATTRIBUTES) {
+		gate_values_add(v, x->vector);
+		add_attributes(v);
+	} else if (x->own > 0 && expr_search_match(q->m[API_SEARCH_CONDITION].s, &q->subst, x, &condition, &err)) {
+		gate_values_add_range(v, key, &x->key, &condition.key);
+	} else {
+		gate_values_undetermined(v);
+	}
+	buf_fini(&err);
+}
+
+void needs_search(struct api_req *q)
+{
+	gate_need(q, &(struct gate_need){ .action = api_action(q),
+	                                  .table = q->m[API_TABLE_NAME].s,
+	                                  .kind = "index",
+	                                  .id = q->m[API_INDEX_NAME].s,
+	                                  .select = select_of_request(q),
+	                                  .values = search_values,
+	                                  .arg = q });
 	gate_judge_cached(q);
 }
 

@@ -295,10 +295,11 @@ static uint32_t choose_any(struct call *c, struct route_part *p)
 	return replica;
 }
 
-/* The caller's get or scan, marked as the last resort. */
+/* The caller's get, scan or search, marked as the last resort. */
 static void encode_last_resort(const struct call *c, const struct route_part *p, unsigned version, struct buf *out)
 {
 	struct buf plain = { 0 };
+	struct msg_search search;
 	struct msg_scan scan;
 	struct msg_get get;
 
@@ -309,6 +310,9 @@ static void encode_last_resort(const struct call *c, const struct route_part *p,
 	} else if (c->q.type == MSG_scan && msg_get_scan(buf_view(&plain), &scan, version)) {
 		scan.consistent = MSG_READ_LAST_RESORT;
 		msg_put_scan(out, &scan, version);
+	} else if (c->q.type == MSG_search && msg_get_search(buf_view(&plain), &search, version)) {
+		search.consistent = MSG_READ_LAST_RESORT;
+		msg_put_search(out, &search, version);
 	} else {
 		buf_bytes(out, buf_view(&plain));
 	}
@@ -322,7 +326,7 @@ static void count_hot_key(const struct call *c, const struct route_part *p)
 		return;
 	if (c->q.type == MSG_get || c->q.type == MSG_write)
 		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, clock_ms());
-	else if (c->q.type == MSG_scan)
+	else if (c->q.type == MSG_scan || c->q.type == MSG_search)
 		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, BYTES_NONE, false, clock_ms());
 }
 

@@ -19,7 +19,7 @@ enum call_kind { CALL_READ_ANY, CALL_READ_LEADER, CALL_WRITE }; /* CALL_READ_LEA
  */
 struct call_request {
 	enum call_kind kind;
-	unsigned type;        /* MSG_get, MSG_write, MSG_scan */
+	unsigned type;        /* MSG_get, MSG_write, MSG_scan, MSG_search */
 	struct bytes key;     /* copied */
 	uint32_t replica;     /* for CALL_READ_ANY: asked first, if it is up; 0: any */
 	uint64_t deadline_ms; /* absolute, as clock_ms() */

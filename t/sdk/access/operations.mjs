@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { ACCOUNT, REGION, S, STREAM, active, allow, arn, create, definition, deny, firstShard, policy, root, until, user, withIndex } from "./setup.mjs";
+import { ACCOUNT, REGION, S, STREAM, active, allow, arn, create, definition, deny, firstShard, policy, root, until, user, withIndex, withVectors } from "./setup.mjs";
 
 const TableName = "music", T = arn(TableName), OTHER = arn("films"), INDEX = `${T}/index/by_genre`;
 const Key = { pk: S("a") }, recovery = { PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true } };
 const bucket = { S3Bucket: "policies" }, importing = (name) => ({ S3BucketSource: bucket, InputFormat: "CSV", TableCreationParameters: definition(name) });
 
 const [{ LatestStreamArn: StreamArn }] = await Promise.all([
-  create({ ...withIndex(definition(TableName), "by_genre", "genre"), ...STREAM }), create(definition("films")), create(definition("doomed")),
+  create({ ...withVectors(withIndex(definition(TableName), "by_genre", "genre"), "near"), ...STREAM }), create(definition("films")), create(definition("doomed")),
 ]);
 await root.ok("PutItem", { TableName, Item: { ...Key, genre: S("jazz") } });
 await root.ok("UpdateContinuousBackups", { TableName, ...recovery });
@@ -47,6 +47,7 @@ op("Query", query("pk"), T);
 op("Query", { ...query("genre"), IndexName: "by_genre" }, INDEX);
 op("Scan", { TableName }, T);
 op("Scan", { TableName, IndexName: "by_genre" }, INDEX);
+op("SearchVectors", { TableName, IndexName: "near", SearchVector: [{ N: "1" }, { N: "0" }], TopK: 1 }, `${T}/index/near`);
 op("BatchGetItem", { RequestItems: { music: { Keys: [Key] }, [OTHER]: { Keys: [Key] } } }, [["BatchGetItem", T], ["BatchGetItem", OTHER]]);
 op("BatchWriteItem", { RequestItems: { music: [{ DeleteRequest: { Key } }], films: [{ PutRequest: { Item: Key } }] } },
   [["BatchWriteItem", T], ["BatchWriteItem", OTHER]]);
@@ -156,7 +157,7 @@ function refuses(caller, name, input, [action, resource], explicit) {
 async function everything() {
   const tables = [TableName, "films", "doomed"].flatMap((name) => [
     root.ok("Scan", { TableName: name, ConsistentRead: true }),
-    active(name).then((t) => ({ ...t, ItemCount: 0, TableSizeBytes: 0, GlobalSecondaryIndexes: 0 })),
+    active(name).then((t) => ({ ...t, ItemCount: 0, TableSizeBytes: 0, GlobalSecondaryIndexes: 0, VectorIndexes: 0 })),
     root.ok("DescribeTimeToLive", { TableName: name }),
     root.ok("DescribeContinuousBackups", { TableName: name }).then((d) => d.ContinuousBackupsDescription.PointInTimeRecoveryDescription.PointInTimeRecoveryStatus),
     root.ok("ListTagsOfResource", { ResourceArn: arn(name) }),

@@ -90,6 +90,19 @@ export function withIndex(table, IndexName, ...names) {
   return table;
 }
 
+// Adds a vector index of the attribute v.  schema: { name: HASH or INLINE_FILTER }; attributes that the table lacks are strings.
+export function withVectors(table, IndexName, schema = {}, more = {}) {
+  const SearchSchema = Object.entries(schema).map(([AttributeName, SearchSchemaElementType]) => ({ AttributeName, SearchSchemaElementType }));
+  for (const { AttributeName } of SearchSchema)
+    if (!table.AttributeDefinitions.some((a) => a.AttributeName === AttributeName))
+      table.AttributeDefinitions.push({ AttributeName, AttributeType: "S" });
+  (table.VectorIndexes ??= []).push({
+    IndexName, VectorAttribute: { AttributeName: "v" }, Dimensions: 2, DistanceFunction: "COSINE", Projection: { ProjectionType: "ALL" },
+    ...(SearchSchema.length > 0 && { SearchSchema }), ...more,
+  });
+  return table;
+}
+
 export const STREAM = { StreamSpecification: { StreamEnabled: true, StreamViewType: "NEW_IMAGE" } };
 
 export async function active(TableName) {

@@ -354,6 +354,10 @@ static inline void all_answer(void)
 			msg_put_page(&out, &(struct msg_page){ .result = RESULT_OK }, MSG_VERSION);
 			sent_end(s, NET_ANSWERED, MSG_page, &out);
 			break;
+		case MSG_search:
+			msg_put_search_found(&out, &(struct msg_search_found){ .result = RESULT_OK }, MSG_VERSION);
+			sent_end(s, NET_ANSWERED, MSG_search_found, &out);
+			break;
 		case MSG_admin:
 			msg_put_admin_done(&out, &(struct msg_admin_done){ .result = RESULT_INVALID, .text = BYTES_LIT("no") }, MSG_VERSION);
 			sent_end(s, NET_ANSWERED, MSG_admin_done, &out);

@@ -23,10 +23,10 @@ static bool refuse_naming(struct api_req *q, const char *before, struct bytes na
 }
 
 /* Append the requested attributes that x does not project.  Returns their number. */
-static size_t unprojected(const struct api_req *q, const struct index *x, struct buf *out)
+static size_t unprojected(const struct index *x, struct bytes projection, struct buf *out)
 {
 	struct bytes *names = mem_new(EXPR_PROJECTION_NAMES_MAX * sizeof *names);
-	size_t n = expr_projection_names(q->prog[API_PROG_PROJECTION], names, EXPR_PROJECTION_NAMES_MAX), missing = 0;
+	size_t n = expr_projection_names(projection, names, EXPR_PROJECTION_NAMES_MAX), missing = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		if (index_projects(x, names[i]))
@@ -39,18 +39,27 @@ static size_t unprojected(const struct api_req *q, const struct index *x, struct
 	return missing;
 }
 
+bool op_query_index_returns(const struct index *x, struct bytes projection, struct buf *err)
+{
+	struct buf names = { .p = NULL };
+	bool ok = x->projection == INDEX_ALL || projection.n == 0 || unprojected(x, projection, &names) == 0;
+
+	if (!ok) {
+		buf_fmt(err, DJSON_PREFIX "%s index %.*s does not project [",
+		        x->dimensions > 0 ? "Vector" : "Global secondary", BYTES_ARG(x->name));
+		buf_bytes(err, buf_view(&names));
+		buf_str(err, "]");
+	}
+	buf_fini(&names);
+	return ok;
+}
+
 static bool check_projection(struct api_req *q, const struct index *x)
 {
-	struct buf *err = &q->failed;
-
-	buf_clear(err);
-	buf_str(err, DJSON_PREFIX "Global secondary index ");
-	buf_bytes(err, x->name);
-	buf_str(err, " does not project [");
-	if (unprojected(q, x, err) == 0)
+	buf_clear(&q->failed);
+	if (op_query_index_returns(x, q->prog[API_PROG_PROJECTION], &q->failed))
 		return true;
-	buf_str(err, "]");
-	api_fail(q, RESULT_INVALID, buf_view(err));
+	api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 	return false;
 }
 
@@ -137,7 +146,7 @@ static bool needs_fetch(struct api_req *q, const struct index *x)
 	if (!x->local || x->projection == INDEX_ALL)
 		return false;
 	if (q->prog[API_PROG_PROJECTION].n > 0)
-		yes = unprojected(q, x, &names) > 0;
+		yes = unprojected(x, q->prog[API_PROG_PROJECTION], &names) > 0;
 	buf_fini(&names);
 	return yes;
 }

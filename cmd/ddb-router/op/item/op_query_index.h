@@ -22,6 +22,8 @@ void op_query_index_open(struct api_req *q, void (*next)(struct op_query_page *p
  * attribute as missing.
  */
 bool op_query_index_projects(const struct index *x, struct bytes filter, struct buf *err);
+/* The same for the attributes of a projection, which may be empty, and a global or vector index. */
+bool op_query_index_returns(const struct index *x, struct bytes projection, struct buf *err);
 
 /*
  * For a request that does not fit the table's definition: if the definition came from the cache, fetch it and start
