@@ -24,6 +24,7 @@ static const enum iam_action reading[] = {
 	IAM_PARTIQL_SELECT,
 	IAM_QUERY,
 	IAM_SCAN,
+	IAM_SEARCH_VECTORS,
 	IAM_NO_ACTION,
 };
 

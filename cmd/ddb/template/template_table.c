@@ -57,11 +57,26 @@ static const struct property secondary_index[] = {
 	END,
 };
 
+static const struct property vector_attribute[] = { { "AttributeName", TEXT, true, NULL }, END };
+static const struct property search_element[] = { { "AttributeName", TEXT, true, NULL },
+	                                          { "SearchSchemaElementType", TEXT, true, NULL },
+	                                          END };
+static const struct property vector_index[] = {
+	{ "IndexName", TEXT, true, NULL },
+	{ "VectorAttribute", MAP, true, vector_attribute },
+	{ "Dimensions", NUMBER, true, NULL },
+	{ "DistanceFunction", TEXT, true, NULL },
+	{ "SearchSchema", LIST, false, search_element },
+	{ "Projection", MAP, true, projection },
+	END,
+};
+
 static const struct property table[] = {
 	{ "AttributeDefinitions", LIST, true, attribute },
 	{ "KeySchema", LIST, true, key },
 	{ "LocalSecondaryIndexes", LIST, false, secondary_index },
 	{ "GlobalSecondaryIndexes", LIST, false, secondary_index },
+	{ "VectorIndexes", LIST, false, vector_index },
 	{ "BillingMode", TEXT, false, NULL },
 	{ "ProvisionedThroughput", MAP, false, provisioned },
 	{ "OnDemandThroughput", MAP, false, on_demand },

@@ -17,10 +17,9 @@ static void begin_rows(struct data_read *r, const struct data *d)
 		data_rows_column(&r->rows, d->schema.key.part[i].name);
 }
 
-int data_read_begin(struct data_read *r, struct data *d, bool want_key)
+int data_read_prepare(struct data_read *r, struct data *d, bool want_key)
 {
-	bool global = false, rows;
-	struct bytes index;
+	bool rows;
 	int code = data_words_begin(&r->words, d->typed);
 
 	r->csv |= r->csv_raw;
@@ -34,12 +33,26 @@ int data_read_begin(struct data_read *r, struct data *d, bool want_key)
 		code = data_describe(d);
 	if (code == 0 && rows)
 		begin_rows(r, d);
+	return code;
+}
+
+int data_read_begin(struct data_read *r, struct data *d, bool want_key)
+{
+	struct bytes index;
+	bool global = false;
+	int code = data_read_prepare(r, d, want_key);
+
 	if (code != 0)
 		return code;
 	r->key = d->schema.key;
 	if (r->index != NULL) {
-		r->own_key = data_schema_find(&d->schema, r->index, &index, &global) &&
-		             data_schema_index_key(&d->schema, index, &r->key);
+		bool found = data_schema_find(&d->schema, r->index, &index, &global);
+
+		if (found && data_schema_is_vector(index)) {
+			log_err("%s: %s is a vector index; `ddb search` reads it", d->table, r->index);
+			return DDB_EXIT_USAGE;
+		}
+		r->own_key = found && data_schema_index_key(&d->schema, index, &r->key);
 		if (!r->own_key) {
 			log_err("%s: no index named \"%s\"", d->table, r->index);
 			return DDB_EXIT_USAGE;

@@ -27,19 +27,21 @@ struct data_read {
 		.filter = NULL \
 	}
 
-#define DATA_READ_OPTS(r)                                                                                           \
-	OPT_STR('f', "filter", "CONDITION", "only items that match: \"n > 3 or a = 'b'\"", &(r).filter),            \
-		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &(r).select),            \
-		OPT_U64('n', "limit", "N", "print at most N items", &(r).limit, 1, UINT64_MAX),                     \
-		OPT_FLAG('c', "count", "print only the number of items", &(r).count),                               \
-		OPT_FLAG(0, "csv", "print CSV: a header line, then one line for each item", &(r).csv),              \
+#define DATA_READ_ROWS_OPTS(r)                                                                                      \
+	OPT_FLAG(0, "csv", "print CSV: a header line, then one line for each item", &(r).csv),                      \
 		OPT_FLAG(0, "csv=raw", "print CSV without escaping strings that look like formulas", &(r).csv_raw), \
-		OPT_FLAG(0, "tsv", "print tab-separated values", &(r).tsv),                                         \
-		OPT_STR('i', "index", "NAME", "read this index", &(r).index),                                       \
-		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",  \
-	                 &(r).eventual),                                                                            \
-		OPT_FLAG(0, "consistent", "strongly consistent reads (the default, except on a global index)",      \
-	                 &(r).consistent),                                                                          \
+		OPT_FLAG(0, "tsv", "print tab-separated values", &(r).tsv)
+
+#define DATA_READ_OPTS(r)                                                                                          \
+	OPT_STR('f', "filter", "CONDITION", "only items that match: \"n > 3 or a = 'b'\"", &(r).filter),           \
+		OPT_STR('s', "select", "PATHS", "print these attributes only: a,b.c,d[0]", &(r).select),           \
+		OPT_U64('n', "limit", "N", "print at most N items", &(r).limit, 1, UINT64_MAX),                    \
+		OPT_FLAG('c', "count", "print only the number of items", &(r).count), DATA_READ_ROWS_OPTS(r),      \
+		OPT_STR('i', "index", "NAME", "read this index", &(r).index),                                      \
+		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes", \
+	                 &(r).eventual),                                                                           \
+		OPT_FLAG(0, "consistent", "strongly consistent reads (the default, except on a global index)",     \
+	                 &(r).consistent),                                                                         \
 		DATA_WORDS_OPTS((r).words)
 
 /*
@@ -47,6 +49,8 @@ struct data_read {
  * why.
  */
 int data_read_begin(struct data_read *r, struct data *d, bool want_key);
+/* Its first half, for a search: it writes no member. */
+int data_read_prepare(struct data_read *r, struct data *d, bool want_key);
 /* Complete r->fixed, with the filter and the other options.  0, or an exit code after logging why. */
 int data_read_end(struct data_read *r);
 void data_read_fini(struct data_read *r);

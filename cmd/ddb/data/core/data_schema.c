@@ -1,5 +1,6 @@
 #include "data/core/data_schema.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -161,7 +162,9 @@ bool data_schema_index(const struct data_schema *s, size_t i, struct bytes *inde
 	if (data_member(table, "LocalSecondaryIndexes", &list) && list_at(list, &i, index))
 		return true;
 	*global = true;
-	return data_member(table, "GlobalSecondaryIndexes", &list) && list_at(list, &i, index);
+	if (data_member(table, "GlobalSecondaryIndexes", &list) && list_at(list, &i, index))
+		return true;
+	return data_member(table, "VectorIndexes", &list) && list_at(list, &i, index);
 }
 
 bool data_schema_find(const struct data_schema *s, const char *name, struct bytes *index, bool *global)
@@ -186,6 +189,25 @@ bool data_schema_index_key(const struct data_schema *s, struct bytes index, stru
 	return data_member(index, "KeySchema", &schema) &&
 	       data_member(buf_view(&s->text), "AttributeDefinitions", &definitions) &&
 	       read_key(key, schema, definitions);
+}
+
+bool data_schema_is_vector(struct bytes index)
+{
+	struct bytes attribute;
+
+	return data_member(index, "VectorAttribute", &attribute);
+}
+
+char *data_schema_search_attribute(struct bytes index, const char *type, size_t i)
+{
+	struct bytes list, element;
+
+	if (!data_member(index, "SearchSchema", &list))
+		return NULL;
+	for (size_t k = 0; list_at(list, &(size_t){ k }, &element); k++)
+		if (data_schema_says(element, "SearchSchemaElementType", type) && i-- == 0)
+			return data_schema_text(element, "AttributeName");
+	return NULL;
 }
 
 bool data_schema_is(const struct data_schema *s, const char *status)
@@ -261,6 +283,8 @@ static void copy_throughput(struct json_write *w, struct bytes from, bool provis
 static void copy_indexes(struct json_write *w, const struct data_schema *s, const char *name, bool global,
                          bool provisioned)
 {
+	static const char *const members[] = { "IndexName",        "KeySchema",    "VectorAttribute", "Dimensions",
+		                               "DistanceFunction", "SearchSchema", "Projection" };
 	struct json_read r;
 	struct bytes list, index;
 
@@ -272,9 +296,8 @@ static void copy_indexes(struct json_write *w, const struct data_schema *s, cons
 	if (json_read_next(&r) == JSON_ARRAY) {
 		while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &index)) {
 			json_write_object(w);
-			copy_member(w, index, "IndexName");
-			copy_member(w, index, "KeySchema");
-			copy_member(w, index, "Projection");
+			for (size_t i = 0; i < ARRAY_LEN(members); i++)
+				copy_member(w, index, members[i]);
 			if (global)
 				copy_throughput(w, index, provisioned, s->warm);
 			json_write_object_end(w);
@@ -381,6 +404,7 @@ void data_schema_line(const struct data_schema *s, bool typed, struct buf *out)
 	copy_throughput(&w, table, provisioned, s->warm);
 	copy_indexes(&w, s, "LocalSecondaryIndexes", false, provisioned);
 	copy_indexes(&w, s, "GlobalSecondaryIndexes", true, provisioned);
+	copy_indexes(&w, s, "VectorIndexes", false, provisioned);
 	copy_settings(&w, table);
 	put_tags(&w, buf_view(&s->tags));
 	if (s->ttl != NULL)
@@ -514,6 +538,42 @@ void data_schema_key_text(const struct key_schema *key, struct buf *out)
 		buf_bytes(out, key->part[i].name);
 		buf_fmt(out, " (%s)", item_type_name(key->part[i].tag));
 	}
+}
+
+static void put_search_attributes(const struct data_schema *s, struct bytes index, const char *type, const char *word,
+                                  struct buf *out)
+{
+	char *name;
+
+	for (size_t i = 0; (name = data_schema_search_attribute(index, type, i)) != NULL; i++) {
+		buf_fmt(out, ", %s %s (%s)", word, name, item_type_name(data_schema_type(s, name)));
+		free(name);
+	}
+}
+
+void data_schema_index_text(const struct data_schema *s, struct bytes index, struct buf *out)
+{
+	struct key_schema key;
+	struct bytes vector;
+
+	if (data_member(index, "VectorAttribute", &vector)) {
+		char *name = data_schema_text(vector, "AttributeName"),
+		     *distance = data_schema_text(index, "DistanceFunction");
+
+		buf_fmt(out, "%s (%" PRIu64 ", %s)", name, number_of(index, "Dimensions"), distance);
+		put_search_attributes(s, index, "HASH", "hash", out);
+		put_search_attributes(s, index, "INLINE_FILTER", "filter", out);
+		free(name);
+		free(distance);
+	} else if (data_schema_index_key(s, index, &key)) {
+		data_schema_key_text(&key, out);
+		data_schema_free_key(&key);
+	}
+}
+
+const char *data_schema_index_kind(struct bytes index, bool global)
+{
+	return data_schema_is_vector(index) ? "vector" : global ? "global" : "local";
 }
 
 void data_schema_projection_text(struct bytes index, struct buf *out)

@@ -40,7 +40,8 @@ bool data_schema_says(struct bytes object, const char *name, const char *text); 
 uint8_t data_schema_type(const struct data_schema *s, const char *attribute);
 
 /*
- * The description of index i, from 0, local ones first; *global: it cannot be read consistently.  False: there is none.
+ * The description of index i, from 0: local ones, global ones, then vector indexes.  *global: it cannot be read
+ * consistently.  False: there is none.
  */
 bool data_schema_index(const struct data_schema *s, size_t i, struct bytes *index, bool *global);
 bool data_schema_find(const struct data_schema *s, const char *name, struct bytes *index, bool *global);
@@ -50,6 +51,9 @@ bool data_schema_find(const struct data_schema *s, const char *name, struct byte
  */
 bool data_schema_index_key(const struct data_schema *s, struct bytes index, struct key_schema *key);
 void data_schema_free_key(struct key_schema *key);
+bool data_schema_is_vector(struct bytes index);
+/* Attribute i, from 0, of those in a vector index's SearchSchema that have this type; to be freed.  NULL: none. */
+char *data_schema_search_attribute(struct bytes index, const char *type, size_t i);
 
 /* The description of replica i of a global table, from 0; that of this region is not listed.  False: there is none. */
 bool data_schema_replica(const struct data_schema *s, size_t i, struct bytes *replica);
@@ -77,6 +81,9 @@ bool data_schema_members(struct json_write *w, struct bytes line, const char *un
 
 /* "artist (S), song (S)"; if several are the partition key, "country (S), city (S) / year (N)" */
 void data_schema_key_text(const struct key_schema *key, struct buf *out);
+/* The key of an index in that form; of a vector index "text (768, COSINE), hash shop (S), filter year (N)" */
+void data_schema_index_text(const struct data_schema *s, struct bytes index, struct buf *out);
+const char *data_schema_index_kind(struct bytes index, bool global); /* "local", "global" or "vector" */
 /* The attributes that an index has: "all", "keys", "year,title" */
 void data_schema_projection_text(struct bytes index, struct buf *out);
 

@@ -114,7 +114,8 @@ static struct bytes split_at(struct bytes text, char c, struct bytes *rest)
 }
 
 /* ATTR,ATTR.. */
-static bool put_parts(struct data_spec *s, struct bytes list, const char *type, struct json_write *w)
+static bool put_parts(struct data_spec *s, struct bytes list, const char *member, const char *type,
+                      struct json_write *w)
 {
 	const char *name;
 
@@ -123,7 +124,7 @@ static bool put_parts(struct data_spec *s, struct bytes list, const char *type, 
 
 		if (!data_spec_attribute(s, one, &name))
 			return false;
-		put_pair(w, name, "KeyType", bytes_str(type));
+		put_pair(w, name, member, bytes_str(type));
 	} while (list.p != NULL);
 	return true;
 }
@@ -174,8 +175,8 @@ bool data_spec_index(struct data_spec *s, const char *text, const char *hash, st
 	json_write_array(w);
 	if (hash != NULL)
 		put_pair(w, hash, "KeyType", BYTES_LIT("HASH"));
-	if (!put_parts(s, first, hash != NULL ? "RANGE" : "HASH", w) ||
-	    (sort.p != NULL && !put_parts(s, sort, "RANGE", w)))
+	if (!put_parts(s, first, "KeyType", hash != NULL ? "RANGE" : "HASH", w) ||
+	    (sort.p != NULL && !put_parts(s, sort, "KeyType", "RANGE", w)))
 		return false;
 	json_write_array_end(w);
 	if (!put_projection(s, projection, w))
@@ -184,4 +185,54 @@ bool data_spec_index(struct data_spec *s, const char *text, const char *hash, st
 		json_write_raw(w, bytes_str(s->units));
 	json_write_object_end(w);
 	return true;
+}
+
+/* --- a vector index */
+
+char *data_spec_vector_attribute(struct data_spec *s, const char *text)
+{
+	struct bytes rest, name = split_at(bytes_str(text), '=', &rest), attribute = split_at(rest, '=', &rest);
+	char *copy = mem_copy(attribute.p, attribute.n);
+
+	if (name.n > 0 && attribute.n > 0 && strpbrk(copy, ",/:") == NULL)
+		return copy;
+	snprintf(s->message, sizeof s->message, "\"%.150s\" is not NAME=VECTOR[=all|keys|ATTR,...]", text);
+	free(copy);
+	return NULL;
+}
+
+static bool put_search_schema(struct data_spec *s, const struct data_spec_vector *v, struct json_write *w)
+{
+	const char *member = "SearchSchemaElementType";
+	bool ok;
+
+	json_write_name(w, "SearchSchema");
+	json_write_array(w);
+	ok = v->hash == NULL || put_parts(s, bytes_str(v->hash), member, "HASH", w);
+	for (size_t i = 0; ok && i < v->filters.n; i++)
+		ok = put_parts(s, bytes_str(v->filters.v[i]), member, "INLINE_FILTER", w);
+	json_write_array_end(w);
+	return ok;
+}
+
+bool data_spec_vector(struct data_spec *s, const char *text, const struct data_spec_vector *v, struct json_write *w)
+{
+	struct bytes rest, projection, name = split_at(bytes_str(text), '=', &rest);
+	bool ok;
+
+	json_write_object(w);
+	json_write_name(w, "IndexName");
+	json_write_string(w, name);
+	json_write_name(w, "VectorAttribute");
+	json_write_object(w);
+	json_write_name(w, "AttributeName");
+	json_write_string(w, split_at(rest, '=', &projection));
+	json_write_object_end(w);
+	json_write_name(w, "Dimensions");
+	json_write_u64(w, v->dimensions);
+	json_write_name(w, "DistanceFunction");
+	json_write_str(w, v->distance);
+	ok = ((v->hash == NULL && v->filters.n == 0) || put_search_schema(s, v, w)) && put_projection(s, projection, w);
+	json_write_object_end(w);
+	return ok;
 }

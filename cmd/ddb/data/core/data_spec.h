@@ -5,6 +5,7 @@
  *	global index   NAME=ATTR[,ATTR..][/ATTR..][=PROJECTION]
  *	               by-year=year:N   by-place=country,city/year:N,title   by-label=label=keys
  *	local index    NAME=ATTR[=PROJECTION]            the table's partition key, and ATTR as the sort key
+ *	vector index   NAME=VECTOR[=PROJECTION]          the rest is in struct data_spec_vector
  *	PROJECTION     all (if left out), keys, or names: year,title  (a single name that is all or keys: "keys,")
  *
  * If an ATTR has no type, its type is the one that it has elsewhere in the command line, or else S.
@@ -13,6 +14,7 @@
 #ifndef DDB_DATA_CORE_DATA_SPEC_H
 #define DDB_DATA_CORE_DATA_SPEC_H
 
+#include "base/opt.h"
 #include "json/json.h"
 
 #define DATA_SPEC_ATTRIBUTES_MAX 256
@@ -42,6 +44,18 @@ bool data_spec_attribute(struct data_spec *s, struct bytes text, const char **na
  * False with a message; then do not use what was written.
  */
 bool data_spec_index(struct data_spec *s, const char *text, const char *hash, struct json_write *w);
+
+struct data_spec_vector {
+	uint64_t dimensions;
+	const char *distance;    /* as in the API */
+	const char *hash;        /* an ATTR, or NULL */
+	struct opt_list filters; /* each ATTR[,ATTR..] */
+};
+
+/* The name of the vector's attribute in text, to be freed.  NULL with a message: text is no vector index. */
+char *data_spec_vector_attribute(struct data_spec *s, const char *text);
+/* Write such a text as an element of VectorIndexes; otherwise as data_spec_index. */
+bool data_spec_vector(struct data_spec *s, const char *text, const struct data_spec_vector *v, struct json_write *w);
 
 /* A KeySchema of one or two attributes; sort may be NULL. */
 void data_spec_keys(struct json_write *w, const char *hash, const char *sort);

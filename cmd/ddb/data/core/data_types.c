@@ -15,6 +15,14 @@ static uint64_t seen(const struct data_types *t)
 	return t->s + t->n + t->b + t->other;
 }
 
+static void count_list(struct data_types *t, size_t n)
+{
+	if (t->shortest == 0 || n < t->shortest)
+		t->shortest = n;
+	if (n > t->longest)
+		t->longest = n;
+}
+
 static void count_type(struct data_types *t, struct value v)
 {
 	if (v.tag == ITEM_S) {
@@ -26,6 +34,8 @@ static void count_type(struct data_types *t, struct value v)
 	} else {
 		t->other++;
 		snprintf(t->other_name, sizeof t->other_name, "%s", item_type_name(v.tag));
+		if (v.tag == ITEM_L && item_count(v.body) > 0)
+			count_list(t, item_count(v.body));
 	}
 }
 

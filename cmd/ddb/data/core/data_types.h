@@ -4,13 +4,14 @@
 
 #include "data/core/data.h"
 
-#define DATA_TYPES_ATTRIBUTES_MAX 8 /* an index has at most four in each of its two keys */
+#define DATA_TYPES_ATTRIBUTES_MAX 19 /* of a vector index: a HASH attribute and 18 filters */
 
 struct data_types {
 	const char *name;
-	uint64_t s, n, b;   /* items that have it with a valid key type */
-	uint64_t other;     /* items that have it with any other type */
-	char other_name[8]; /* such a type: "BOOL" */
+	uint64_t s, n, b;         /* items that have it with a valid key type */
+	uint64_t other;           /* items that have it with any other type */
+	char other_name[8];       /* such a type: "BOOL" */
+	size_t shortest, longest; /* of the lists among these that are not empty; 0: there is none */
 };
 
 /*

@@ -10,6 +10,7 @@ int data_get_run(int argc, char **argv);
 int data_put_run(int argc, char **argv);
 int data_query_run(int argc, char **argv);
 int data_scan_run(int argc, char **argv);
+int data_search_run(int argc, char **argv);
 int data_sql_run(int argc, char **argv);
 int data_transact_run(int argc, char **argv);
 int data_update_run(int argc, char **argv);

@@ -16,6 +16,7 @@
 #include "data/core/data_types.h"
 #include "data/table/commands.h"
 #include "data/table/data_create.h"
+#include "data/vector.h"
 
 #define WAIT_MS_MAX 86400000 /* the backfill of a large table takes hours */
 #define BEGIN_MS_MAX 30000   /* some servers accept such requests and do nothing */
@@ -42,17 +43,13 @@ static char *text_of(struct buf *b)
 
 static void add_row(struct report *r, const struct data_schema *s, struct bytes index, bool global)
 {
-	struct key_schema key;
 	struct buf keys = { 0 }, has = { 0 };
 
-	if (data_schema_index_key(s, index, &key)) {
-		data_schema_key_text(&key, &keys);
-		data_schema_free_key(&key);
-	}
+	data_schema_index_text(s, index, &keys);
 	data_schema_projection_text(index, &has);
 	REPORT_ROW(r, { "index", .text = report_keep(r, data_schema_text(index, "IndexName")) },
-	           { "kind", .text = global ? "global" : "local" }, { "key", .text = report_keep(r, text_of(&keys)) },
-	           { "has", .text = report_keep(r, text_of(&has)) },
+	           { "kind", .text = data_schema_index_kind(index, global) },
+	           { "key", .text = report_keep(r, text_of(&keys)) }, { "has", .text = report_keep(r, text_of(&has)) },
 	           { "status", .text = report_keep(r, status_of(index)) },
 	           { "items", REPORT_DIGITS, .text = report_keep(r, data_schema_text(index, "ItemCount")) },
 	           { "bytes", REPORT_DIGITS, .text = report_keep(r, data_schema_text(index, "IndexSizeBytes")) });
@@ -221,9 +218,9 @@ static int choose_type(const struct data *d, const struct data_types *t, char *t
 
 /*
  * Find the types of all attributes in spec: from the table's definitions if they are there, or else from a sample of
- * items.
+ * items.  is_key: an item needs them all to be in the index.
  */
-static int find_types(struct data *d, struct data_spec *spec)
+static int find_types(struct data *d, struct data_spec *spec, bool is_key)
 {
 	struct data_types looked[DATA_TYPES_ATTRIBUTES_MAX] = { { .name = NULL } };
 	char *type[DATA_TYPES_ATTRIBUTES_MAX];
@@ -247,17 +244,43 @@ static int find_types(struct data *d, struct data_spec *spec)
 		code = choose_type(d, &looked[i], type[i]);
 		any |= looked[i].s + looked[i].n + looked[i].b > 0;
 	}
-	if (code == 0 && any && together == 0)
+	if (code == 0 && is_key && any && together == 0)
 		log_warn("%s: no item has all attributes of the index's key: it holds none yet", d->table);
 	return code;
 }
 
+/* Take the dimensions from a sample of items, unless the user gave them.  Warn of vectors that the index will not hold. */
+static int find_dimensions(struct data *d, const char *attribute, uint64_t *dimensions)
+{
+	struct data_types t = { .name = attribute };
+	uint64_t together;
+	int code = data_types_look(d, &t, 1, &together);
+
+	if (code != 0)
+		return code;
+	if (*dimensions == 0 && t.longest == 0) {
+		log_err("%s: no item has a list %s yet: give its length with --dimensions", d->table, attribute);
+		return DDB_EXIT_USAGE;
+	}
+	if (*dimensions == 0 && t.shortest != t.longest) {
+		log_err("%s: %s has %zu to %zu elements; an index holds one length: say which with --dimensions",
+		        d->table, attribute, t.shortest, t.longest);
+		return DDB_EXIT_USAGE;
+	}
+	if (*dimensions == 0)
+		*dimensions = t.longest;
+	if (t.s + t.n + t.b > 0 || (t.other > 0 && (t.shortest != *dimensions || t.longest != *dimensions)))
+		log_warn("%s: in some items %s is no list of %" PRIu64 " numbers; the index will not hold those",
+		         d->table, attribute, *dimensions);
+	return 0;
+}
+
 /* --- adding and dropping */
 
-static void begin_update(struct data *d, const char *action)
+static void begin_update(struct data *d, bool vector, const char *action)
 {
 	data_begin(d);
-	json_write_name(&d->w, "GlobalSecondaryIndexUpdates");
+	json_write_name(&d->w, vector ? "VectorIndexUpdates" : "GlobalSecondaryIndexUpdates");
 	json_write_array(&d->w);
 	json_write_object(&d->w);
 	json_write_name(&d->w, action);
@@ -270,12 +293,38 @@ static int send_update(struct data *d, const char *name, bool gone, bool wait)
 	return code == 0 && wait ? wait_for_index(d, name, gone) : code;
 }
 
+/* index: the JSON of the index that text describes. */
+static int send_create(struct data *d, const char *text, struct data_spec *spec, struct bytes index, bool wait)
+{
+	bool vector = data_schema_is_vector(index);
+	char *name = name_of(text);
+	int code = find_types(d, spec, !vector);
+
+	if (code == 0) {
+		begin_update(d, vector, "Create");
+		json_write_raw(&d->w, index);
+		json_write_object_end(&d->w);
+		json_write_array_end(&d->w);
+		if (spec->n > 0)
+			data_spec_definitions(spec, &d->w);
+		code = send_update(d, name, false, wait);
+	}
+	free(name);
+	return code;
+}
+
+static int refuse_spec(const struct data_spec *spec)
+{
+	log_err("%s", spec->message);
+	return DDB_EXIT_USAGE;
+}
+
 static int add_index(struct data *d, const char *text, const char *provisioned, bool wait)
 {
 	struct data_spec spec = { .n = 0 };
 	struct buf index = { 0 };
 	struct json_write w = { .b = &index };
-	char *units = NULL, *name = name_of(text), *own = NULL;
+	char *units = NULL, *own = NULL;
 	int code = data_describe(d);
 
 	if (code == 0 && provisioned == NULL)
@@ -283,31 +332,52 @@ static int add_index(struct data *d, const char *text, const char *provisioned, 
 	if (code == 0)
 		code = data_create_units(provisioned != NULL ? provisioned : own, &units);
 	spec.units = units;
-	if (code == 0 && !data_spec_index(&spec, text, NULL, &w)) {
-		log_err("%s", spec.message);
-		code = DDB_EXIT_USAGE;
-	}
+	if (code == 0 && !data_spec_index(&spec, text, NULL, &w))
+		code = refuse_spec(&spec);
 	if (code == 0)
-		code = find_types(d, &spec);
-	if (code == 0) {
-		begin_update(d, "Create");
-		json_write_raw(&d->w, buf_view(&index));
-		json_write_object_end(&d->w);
-		json_write_array_end(&d->w);
-		data_spec_definitions(&spec, &d->w);
-		code = send_update(d, name, false, wait);
-	}
+		code = send_create(d, text, &spec, buf_view(&index), wait);
 	data_spec_fini(&spec);
 	buf_fini(&index);
 	free(own);
-	free(name);
 	free(units);
 	return code;
 }
 
-static int drop_index(struct data *d, const char *name, bool wait)
+static int add_vector_index(struct data *d, const char *text, struct data_spec_vector *v, bool wait)
 {
-	begin_update(d, "Delete");
+	struct data_spec spec = { .n = 0 };
+	struct buf index = { 0 };
+	struct json_write w = { .b = &index };
+	char *attribute = data_spec_vector_attribute(&spec, text);
+	int code = attribute != NULL ? data_describe(d) : refuse_spec(&spec);
+
+	if (code == 0)
+		code = find_dimensions(d, attribute, &v->dimensions);
+	if (code == 0 && !data_spec_vector(&spec, text, v, &w))
+		code = refuse_spec(&spec);
+	if (code == 0)
+		code = send_create(d, text, &spec, buf_view(&index), wait);
+	data_spec_fini(&spec);
+	buf_fini(&index);
+	free(attribute);
+	return code;
+}
+
+/* False also if the table cannot be described, because a global index can be dropped without that permission. */
+static bool is_vector_index(struct data *d, const char *name)
+{
+	struct bytes table, index;
+	bool global;
+
+	data_begin(d);
+	return data_try(d, "DescribeTable") == 200 && data_member(buf_view(&d->answer.body), "Table", &table) &&
+	       data_schema_read(&d->schema, table) && data_schema_find(&d->schema, name, &index, &global) &&
+	       data_schema_is_vector(index);
+}
+
+static int drop_index(struct data *d, const char *name, bool vector, bool wait)
+{
+	begin_update(d, vector || is_vector_index(d, name), "Delete");
 	json_write_object(&d->w);
 	json_write_name(&d->w, "IndexName");
 	json_write_str(&d->w, name);
@@ -319,10 +389,20 @@ static int drop_index(struct data *d, const char *name, bool wait)
 
 int data_index_run(int argc, char **argv)
 {
+	static const char *const distances[] = { "cosine", "euclidean", "dot-product", NULL };
+	static const char *const functions[] = { "COSINE", "EUCLIDEAN", "DOT_PRODUCT" };
 	struct data d = DATA_INIT;
+	struct data_spec_vector v = { .hash = NULL };
 	const char *provisioned = NULL;
-	bool no_wait = false, json = false;
+	bool no_wait = false, json = false, vector = false;
+	int distance = -1;
 	const struct opt opts[] = {
+		OPT_FLAG(0, "vector", "a vector index, NAME=ATTRIBUTE; see ddb-search(1)", &vector),
+		OPT_U64(0, "dimensions", "N", "the length of its vectors (that in the items)", &v.dimensions, 1,
+		        VECTOR_DIMENSIONS_MAX),
+		OPT_CHOICE(0, "distance", "NAME", "cosine, euclidean or dot-product (cosine)", &distance, distances),
+		OPT_STR(0, "hash", "ATTR:TYPE", "each search is for one value of this attribute", &v.hash),
+		OPT_LIST(0, "filter", "ATTR:TYPE", "searches can have conditions on this attribute", &v.filters),
 		OPT_STR(0, "provisioned", "R:W", "provisioned capacity units (those of the table)", &provisioned),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used, or is gone", &no_wait),
 		OPT_FLAG(0, "json", "print each index's description as a line of JSON", &json),
@@ -332,7 +412,7 @@ int data_index_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb index",
 		.operands = "TABLE [add NAME=KEY:TYPE/SORT:TYPE | drop NAME]",
-		.what = "list the indexes of a table, add or drop a global one",
+		.what = "list the indexes of a table, add or drop a global or vector index",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 3,
@@ -344,10 +424,19 @@ int data_index_run(int argc, char **argv)
 		opt_fail(&usage, "after the table, give add NAME=KEY, drop NAME, or nothing");
 	if (provisioned != NULL && !adds)
 		opt_fail(&usage, "--provisioned applies only to add");
+	if (vector && (n == 1 || provisioned != NULL))
+		opt_fail(&usage, "--vector applies only to add and drop, and takes no --provisioned");
+	if (!(vector && adds) && (v.dimensions > 0 || distance >= 0 || v.hash != NULL || v.filters.n > 0))
+		opt_fail(&usage, "--dimensions, --distance, --hash and --filter apply only to add with --vector");
+	v.distance = functions[distance >= 0 ? distance : 0];
 	code = data_open(&d, argv[i]);
 	if (code == 0 && n == 1)
 		code = list_indexes(&d, json);
+	else if (code == 0 && !adds)
+		code = drop_index(&d, argv[i + 2], vector, !no_wait);
+	else if (code == 0 && vector)
+		code = add_vector_index(&d, argv[i + 2], &v, !no_wait);
 	else if (code == 0)
-		code = adds ? add_index(&d, argv[i + 2], provisioned, !no_wait) : drop_index(&d, argv[i + 2], !no_wait);
+		code = add_index(&d, argv[i + 2], provisioned, !no_wait);
 	return data_close(&d, code);
 }

@@ -70,20 +70,17 @@ static void show_indexes(struct data *d)
 	bool global;
 
 	for (size_t i = 0; data_schema_index(&d->schema, i, &index, &global); i++) {
-		char *name = data_schema_text(index, "IndexName"), *status = data_schema_text(index, "IndexStatus"),
-		     *keys;
-		struct key_schema key;
-		struct buf has = { 0 };
+		char *name = data_schema_text(index, "IndexName"), *status = data_schema_text(index, "IndexStatus");
+		struct buf keys = { 0 }, has = { 0 };
 
-		if (data_schema_index_key(&d->schema, index, &key)) {
-			keys = key_of(&key);
-			data_schema_projection_text(index, &has);
+		data_schema_index_text(&d->schema, index, &keys);
+		data_schema_projection_text(index, &has);
+		if (keys.n > 0)
 			put_line(&d->out, "index",
-			         mem_fmt("%s: %s; %s, %.*s%s%s", name, keys, global ? "global" : "local",
-			                 BYTES_ARG(has), status[0] == '\0' ? "" : "; ", status));
-			free(keys);
-			data_schema_free_key(&key);
-		}
+			         mem_fmt("%s: %.*s; %s, %.*s%s%s", name, BYTES_ARG(keys),
+			                 data_schema_index_kind(index, global), BYTES_ARG(has),
+			                 status[0] == '\0' ? "" : "; ", status));
+		buf_fini(&keys);
 		buf_fini(&has);
 		free(name);
 		free(status);

@@ -20,7 +20,8 @@ static int describe(struct data *d, const char *index, struct bytes *of)
 	if (code != 0)
 		return code;
 	*of = buf_view(&d->schema.text);
-	if (index != NULL && (!data_schema_find(&d->schema, index, of, &global) || !global)) {
+	if (index != NULL &&
+	    (!data_schema_find(&d->schema, index, of, &global) || !global || data_schema_is_vector(*of))) {
 		log_err("%s: it has no global index %s; `ddb index %s` lists them", d->table, index, d->table);
 		return DDB_EXIT_NEGATIVE;
 	}

@@ -1,0 +1,93 @@
+#include "data/core/data_vector.h"
+
+#include <float.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "data/vector.h"
+
+#define WORD_SHOWN_MAX 40
+
+static bool is_space(uint8_t c)
+{
+	return c == ' ' || (c >= '\t' && c <= '\r');
+}
+
+static struct bytes trim(struct bytes text)
+{
+	while (text.n > 0 && is_space(text.p[0]))
+		text = (struct bytes){ text.p + 1, text.n - 1 };
+	while (text.n > 0 && is_space(text.p[text.n - 1]))
+		text.n--;
+	return text;
+}
+
+static bool is_enclosed(struct bytes text, char open, char close)
+{
+	return text.n >= 2 && text.p[0] == open && text.p[text.n - 1] == close;
+}
+
+/* Take the next word from *rest, and the separator after it. */
+static struct bytes take_word(struct bytes *rest)
+{
+	struct bytes word = { rest->p, 0 };
+
+	while (word.n < rest->n && !is_space(word.p[word.n]) && word.p[word.n] != ',')
+		word.n++;
+	*rest = trim((struct bytes){ rest->p + word.n, rest->n - word.n });
+	if (rest->n > 0 && rest->p[0] == ',')
+		*rest = trim((struct bytes){ rest->p + 1, rest->n - 1 });
+	return word;
+}
+
+/* Returns what is wrong with the word, or NULL.  It may have more digits than the API takes. */
+static const char *write_number(struct json_write *w, struct bytes word)
+{
+	char digits[32], *text;
+	struct num n;
+	float f;
+
+	if (num_parse(&n, word) == NUM_MALFORMED)
+		return "is not a number";
+	text = mem_copy(word.p, word.n);
+	f = strtof(text, NULL);
+	free(text);
+	if (!isfinite(f))
+		return "is too large for a 32-bit float";
+	snprintf(digits, sizeof digits, "%.*g", FLT_DECIMAL_DIG, (double)f);
+	json_write_object(w);
+	json_write_name(w, "N");
+	json_write_str(w, digits);
+	json_write_object_end(w);
+	return NULL;
+}
+
+size_t data_vector_write(struct json_write *w, struct bytes text, char message[DATA_VECTOR_MESSAGE_MAX])
+{
+	size_t n = 0;
+
+	for (text = trim(text); is_enclosed(text, '[', ']') || is_enclosed(text, '(', ')');)
+		text = trim((struct bytes){ text.p + 1, text.n - 2 });
+	json_write_array(w);
+	while (text.n > 0) {
+		struct bytes word = take_word(&text);
+		const char *wrong = write_number(w, word);
+
+		if (++n > VECTOR_DIMENSIONS_MAX) {
+			snprintf(message, DATA_VECTOR_MESSAGE_MAX, "it has more than %d numbers",
+			         VECTOR_DIMENSIONS_MAX);
+			return 0;
+		}
+		if (wrong != NULL) {
+			snprintf(message, DATA_VECTOR_MESSAGE_MAX, "element %zu, \"%.*s\", %s", n,
+			         (int)(word.n < WORD_SHOWN_MAX ? word.n : WORD_SHOWN_MAX), (const char *)word.p, wrong);
+			return 0;
+		}
+	}
+	json_write_array_end(w);
+	if (n == 0)
+		snprintf(message, DATA_VECTOR_MESSAGE_MAX, "it has no numbers");
+	return n;
+}

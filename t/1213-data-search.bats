@@ -1,0 +1,140 @@
+#!/usr/bin/env bats
+# Vector indexes from the command line: ddb search, and the commands that make, show and copy such indexes.
+load helpers
+shared_cluster --any-key
+
+setup() {
+	T=tab$BATS_TEST_NUMBER
+	cd "$BATS_TEST_TMPDIR" || return 1
+}
+
+fill() {
+	ddb create "$T" --key id
+	ddb put "$T" - <<-'J'
+		{"id":"a","shop":1,"kind":"x","v":[1,0,0]}
+		{"id":"b","shop":1,"kind":"y","v":[0,-2,0.5]}
+		{"id":"c","shop":2,"kind":"x","v":[3,0,0]}
+	J
+}
+
+@test "ddb-search(1): the examples work" {
+	page_script ddb-search.1 >page
+	[ "$(grep -c '^run ' page)" -ge 10 ]
+	# shellcheck source=/dev/null
+	. ./page
+}
+
+# bats test_tags=long
+@test "search: the vector comes as people have it, and what is none is refused" {
+	local text best='{"_score":0,"id":"b"}'
+	fill
+	ddb index "$T" add near=v=keys --vector --distance euclidean
+	for text in '[0, -2, 0.5]' '0,-2,5e-1' $'0\n-2\n.5\n' '[[ 0.  -2.   0.5]]' '(0, -2, 0.5,)' "-0 -2 0.5$(printf '%050d' 1)"; do
+		assert_equal "$(ddb search "$T" -n 1 "$text")" "$best"
+		assert_equal "$(ddb search "$T" -n 1 <<<"$text")" "$best"
+	done
+	assert_equal "$(ddb search "$T" 0 -2 0.5 -n 1)" "$best"
+	printf '\xef\xbb\xbf0\r\n-2\r\n0.5\r\n' >bom
+	printf '0, -2, 0.5\r\n' | iconv -t UTF-16 >wide
+	gzip -k bom
+	for text in bom wide bom.gz <(echo 0 -2 0.5); do
+		assert_equal "$(ddb search "$T" -n 1 "$text")" "$best"
+	done
+	while IFS='|' read -r text message; do
+		run -2 ddb search "$T" "$text"
+		assert_output --partial "$message"
+	done <<-END
+		1,,2|element 2, "", is not a number
+		[1, nan, 2]|element 2, "nan", is not a number
+		[1,2,3|element 1, "[1", is not a number
+		1 2 1e39|element 3, "1e39", is too large for a 32-bit float
+		[]|it has no numbers
+		missing.json|neither a file nor a vector
+		$(seq -s , 4097)|more than 4096 numbers
+		1 2|dimension 2 does not match vector index dimension 3
+	END
+}
+
+# bats test_tags=long
+@test "search: the index, its HASH value, filters and the forms of output" {
+	fill
+	run -2 ddb search "$T" 1,0,0
+	assert_output --partial "$T has no vector index"
+	ddb index "$T" add all=v --vector
+	ddb index "$T" add shops=v --vector --distance dot-product --hash shop --filter kind
+	run -2 ddb search "$T" 1,0,0
+	assert_output --partial 'with --index: "all", "shops"'
+	run -2 ddb search "$T" 1,0,0 -i shops
+	assert_output --partial 'one value of shop: give it with --hash'
+	run -2 ddb search "$T" 1,0,0 -i all --hash 1
+	assert_output --partial 'the index has no HASH attribute'
+	for filter in "kind = 'y' or kind = 'x'" "(kind <> 'z')" "(kind = 'y') or (kind = 'x')"; do
+		run -0 ddb search "$T" 2,0,0 -i shops --hash 1 -f "$filter" -s id --tsv
+		assert_output $'_score\tid\n2\ta\n0\tb'
+	done
+	run -0 ddb search "$T" 2,0,0 -i shops --hash 2 -s v --typed --score s
+	assert_output '{"s":{"N":"6"},"v":{"L":[{"N":"3"},{"N":"0"},{"N":"0"}]}}'
+	run -0 ddb search "$T" 2,0,0 -i shops --hash 3
+	assert_output ''
+	run -2 ddb search "$T" 2,0,0 -i all --score kind
+	assert_output --partial 'an item has an attribute kind; give the score another name'
+	run -2 ddb scan "$T" -i all
+	assert_output --partial 'all is a vector index'
+}
+
+# bats test_tags=long
+@test "index: a vector index takes its dimensions and types from the items, is listed, and can be dropped" {
+	fill
+	run -2 ddb index "$T" add near=w --vector
+	assert_output --partial 'no item has a list w yet: give its length with --dimensions'
+	run -2 ddb index "$T" add near=v --hash shop
+	assert_output --partial 'apply only to add with --vector'
+	run -2 ddb index "$T" add near --vector
+	assert_output --partial 'is not NAME=VECTOR'
+	ddb put "$T" '{"id":"short","shop":1,"v":[1]}'
+	run -2 ddb index "$T" add near=v --vector
+	assert_output --partial 'v has 1 to 3 elements'
+	run -0 ddb index "$T" add near=v=keys --vector --dimensions 3 --hash shop --filter kind,more:B
+	assert_output --partial 'in some items v is no list of 3 numbers'
+	run -0 ddb desc "$T"
+	assert_line 'index    near: v (3, COSINE), hash shop (N), filter kind (S), filter more (B); vector, keys; ACTIVE'
+	run -0 ddb index "$T"
+	assert_line --regexp '^near +vector +v \(3, COSINE\)'
+	assert_equal "$(ddb search "$T" 1,0,0 --hash 1 | jq -r .id | xargs)" 'a b'
+	ddb index "$T" drop near
+	assert_equal "$(ddb index "$T" --json)" ''
+}
+
+# bats test_tags=long
+@test "vector indexes are kept by dump and load, by create from a description or a template, and by restore" {
+	local copy
+	fill
+	ddb index "$T" add near=v=kind --vector --distance euclidean --hash shop
+	ddb dump "$T" dump
+	ddb load "$T-loaded" dump
+	ddb backup "$T" --name first
+	ddb restore "$T" --backup --as "$T-restored"
+	ddb call DescribeTable "{\"TableName\":\"$T\"}" | ddb create "$T-described" -
+	ddb create "$T-template" - <<-'END'
+		Resources:
+		  Table:
+		    Type: AWS::DynamoDB::Table
+		    Properties:
+		      BillingMode: PAY_PER_REQUEST
+		      AttributeDefinitions: [{AttributeName: id, AttributeType: S}, {AttributeName: shop, AttributeType: N}]
+		      KeySchema: [{AttributeName: id, KeyType: HASH}]
+		      VectorIndexes:
+		        - IndexName: near
+		          VectorAttribute: {AttributeName: v}
+		          Dimensions: "3"
+		          DistanceFunction: EUCLIDEAN
+		          SearchSchema: [{AttributeName: shop, SearchSchemaElementType: HASH}]
+		          Projection: {ProjectionType: INCLUDE, NonKeyAttributes: [kind]}
+	END
+	for copy in loaded restored described template; do
+		assert_equal "$(ddb desc "$T-$copy" | grep ^index)" 'index    near: v (3, EUCLIDEAN), hash shop (N); vector, kind; ACTIVE'
+	done
+	for copy in loaded restored; do
+		assert_equal "$(ddb search "$T-$copy" 1,0,0 --hash 2)" '{"_score":2,"id":"c","kind":"x","shop":2}'
+	done
+}
