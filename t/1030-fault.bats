@@ -133,6 +133,19 @@ tables_for_sdks() {
 }
 
 # bats test_tags=long
+@test "fault: a search of a vector index is throttled, and ddb search gets through" {
+	cluster_start --any-key
+	ddb create books --key title
+	ddb put books '{"title":"Emma","plot":[1,0]}'
+	ddb index books add similar=plot=keys --vector
+	ddb fault add --table books --index similar --op SearchVectors --throttle 1 --count 2
+	run -0 post SearchVectors '{"TableName":"books","IndexName":"similar","SearchVector":[{"N":"1"},{"N":"0"}],"TopK":1}'
+	assert_output --regexp '#ThrottlingException".*table/books/index/similar"'
+	assert_equal "$(ddb search books '[1, 0]' | jq -r .title)" Emma
+	has_hits 2
+}
+
+# bats test_tags=long
 @test "fault: a strict cluster refuses, and so does one with several routers" {
 	cluster_start
 	run -5 ddb fault add --error 1

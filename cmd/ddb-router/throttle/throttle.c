@@ -357,7 +357,7 @@ void throttle_refuse_cap(struct api_req *q, const struct index *x, enum throttle
 	api_fail(q, RESULT_THROTTLED, throttle_cap_message(q, q->table, x, kind));
 }
 
-static bool passes_faults(struct api_req *q, const struct index *x, enum throttle_kind kind)
+bool throttle_passes_faults(struct api_req *q, const struct index *x, enum throttle_kind kind)
 {
 	enum result result = inject_admit(q, kind == THROTTLE_WRITE);
 
@@ -372,7 +372,7 @@ bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind
 {
 	const struct index *by;
 
-	if (q->inject != NULL && !passes_faults(q, x, kind))
+	if (q->inject != NULL && !throttle_passes_faults(q, x, kind))
 		return false;
 	if (!throttle_applies(q->r, q->table) || throttle_try_pay(q->r, q->table, x, kind, item, halves, &by))
 		return true;

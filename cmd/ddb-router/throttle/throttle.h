@@ -52,6 +52,8 @@ void throttle_pay(struct router *r, const struct route_table *t, const struct in
  */
 bool throttle_admit(struct api_req *q, const struct index *x, enum throttle_kind kind, struct bytes item,
                     uint64_t halves);
+/* Only the faults, for a request that has no limits.  q->inject is set. */
+bool throttle_passes_faults(struct api_req *q, const struct index *x, enum throttle_kind kind);
 /* If q is refused as a whole, with RESULT_THROTTLED, the answer will name this limit; t is copied. */
 void throttle_blame(struct api_req *q, const struct api_throttled *t);
 /*

@@ -15,6 +15,7 @@
 #include "op/item/op_query_index.h"
 #include "op/vector/op_search_fanout.h"
 #include "route/call.h"
+#include "throttle/throttle.h"
 
 const uint16_t op_search_members[] = {
 	API_TABLE_NAME | API_REQUIRED,
@@ -227,8 +228,11 @@ static void set_search(struct api_req *q, struct search *s, const struct expr_se
 
 static void start(struct api_req *q, struct route_table *rows)
 {
-	struct op_search_fanout *f = &((struct search *)q->own)->fanout;
+	struct search *s = q->own;
+	struct op_search_fanout *f = &s->fanout;
 
+	if (q->inject != NULL && !throttle_passes_faults(q, s->x, THROTTLE_READ))
+		return;
 	api_refresh_route(q, BYTES_NONE);
 	f->r = q->r;
 	f->http = q->http;
