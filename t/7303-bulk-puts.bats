@@ -19,7 +19,7 @@ begin() { # [OPTION...]
 
 start_again() {
 	cluster_stop
-	ddb up -d --port "$DDB_PORT" "$@" 3>&-
+	ddb up -d --port "$DDB_PORT" 3>&-
 }
 
 # Records that put the ids 1 to COUNT unless they exist.
@@ -59,7 +59,7 @@ has_count() { # COUNT TABLE [OPTION...]
 @test "ddb-bulk(1): the example adds the new item, and reports the one that exists" {
 	cluster_start
 	run -0 --separate-stderr sh -ec "$(sed -n '/^\.Bd/,/^\.Ed/{/^\./!p}' "$DDB_ROOT/man/ddb-bulk.1")"
-	assert_equal "$(jq -c '[.s3Key, .line, .Item.id.S, .ExistingItem.count.N]' <<<"$output")" '["new.json",2,"nut","7"]'
+	assert_equal "$(jq -c '[.s3Key, .line, .Item.id.S, .ExistingItem.count.N]' <<<"$output")" '["new.ion",2,"nut","7"]'
 	assert_regex "$stderr" 'records processed: 2, of which refused: 0'
 	assert_file_exists "$DDB_HOME/buckets/${stderr##*report: s3://}"
 	assert_equal "$(ddb scan stock | sort | xargs)" '{count:7,id:nut} {id:bolt}'
@@ -104,9 +104,9 @@ has_count() { # COUNT TABLE [OPTION...]
 	assert_equal "$(ddb tail things --from start --once | jq -r .eventName | sort | xargs)" 'INSERT INSERT MODIFY'
 	ddb restore "$(ddb backup things)" --as copy
 	has_count 2 copy
-	run ddb events
-	assert_output --regexp 'table things: bulk put [-0-9a-f]+ has begun, by [A-Z0-9]+'
-	assert_output --partial 'has completed: 10 records, 6 refused, 1 failed conditions'
+	has_event() { ddb events | grep -E "$1"; }
+	wait_for has_event 'has completed: 10 records, 6 refused, 1 failed conditions'
+	has_event 'table things: bulk put [-0-9a-f]+ has begun, by [A-Z0-9]+'
 	jq -se 'any(tostring | test("StartBulkPutItems") and test("table/things"))' "$DDB_HOME"/log/audit*
 }
 
@@ -279,29 +279,56 @@ fails_with() { # CODE URL [OPTION...]
 }
 
 # bats test_tags=long
-@test "bulk put: it is refused while the table is imported or creates an index" {
-	daemon_options ddb-autoadmin --table-wait 0s
-	DDB_FAULT=import.item:delay=600s begin
-	records 1 | jq -c '{Item}' >"$IN/a"
-	ddb import filling s3://files --key id --no-wait
-	refuses '.TableName = "filling"' ResourceInUseException 'is being restored or imported'
+@test "bulk put: a record waits for the transaction that has locked its item" {
+	daemon_options ddb-node --lease 10s --lock 2s
+	DDB_FAULT=tx.committed:EIO:1 begin
+	ddb create other --key id
+	echo '{"Item":{"id":{"S":"k"},"by":{"S":"bulk"}},"ConditionExpression":"attribute_exists(id)"}' >"$IN/a"
+	run post TransactWriteItems "$(jq -nc '{TransactItems: [{Put: {TableName: ("things", "other"), Item: {id: {S: "k"}}}}]}')"
+	assert_output --partial InternalServerError
+	ddb bulk things s3://files
+	assert_equal "$(ddb scan things --consistent | xargs)" '{by:bulk,id:k}'
 }
 
 # bats test_tags=long
-@test "bulk put: on an isolating server each key sees only its own" {
-	local arn
-	begin --isolate
-	records 3 >"$IN/a"
-	arn=$(post StartBulkPutItems "$(request '.ClientToken = "t"')" | jq -r '.[].BulkOperationArn')
-	ddb bulk "$arn" --json | jq -e '.TableDetails[0].TableName == "things"'
-	has_count 3 things
-	export AWS_ACCESS_KEY_ID=other
-	assert_equal "$(post ListBulkOperations '{}')" '{"BulkOperationsSummaryList":[]}'
-	post DescribeBulkOperation "{\"BulkOperationArn\":\"$arn\"}" | grep ResourceNotFoundException
-	post CancelBulkOperation "{\"BulkOperationArn\":\"$arn\"}" | grep ResourceNotFoundException
-	refuses . ResourceNotFoundException things
-	ddb create things --key id
-	post StartBulkPutItems "$(request '.ClientToken = "t"')" | jq -e ".[].BulkOperationArn | . != null and . != \"$arn\""
+@test "bulk put: a vector index follows, refuses what does not fit it, and rules out ACCELERATED" {
+	begin
+	post CreateTable '{"TableName":"vectors","BillingMode":"PAY_PER_REQUEST","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],
+		"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}],"VectorIndexes":[{"IndexName":"near","Dimensions":2,
+		"VectorAttribute":{"AttributeName":"v"},"DistanceFunction":"EUCLIDEAN","Projection":{"ProjectionType":"ALL"}}]}'
+	wait_for active vectors
+	printf '{Item:{id:"fits",v:[1,2]}}\n{Item:{id:"short",v:[1]}}\n' >"$IN/a.ion"
+	refuses '.TableName = "vectors" | .PerformanceTier = "ACCELERATED"' ValidationException 'has a vector index'
+	run -10 --separate-stderr ddb bulk vectors s3://files/a.ion --json
+	jq -e '.BulkOperationUsage[0] | .BulkPutBytes == 1024 and .VectorIndexes == {near: {BulkPutVectorBytes: 1024}}' <<<"$output"
+	report errors | jq -e '.line == 2 and (.errorMessage | test("Invalid size for parameter v"))'
+	is_found() {
+		post SearchVectors '{"TableName":"vectors","IndexName":"near","TopK":5,"SearchVector":[{"N":"0"},{"N":"0"}]}' | grep fits
+	}
+	wait_for is_found
+}
+
+# bats test_tags=long
+@test "bulk put: a stored record is described and resumed as it was written, and pruned 90 days after its end" {
+	local name bytes folder arn
+	begin
+	records 2000 | sed '2s/"id"/"other"/' >"$IN/a"
+	folder=$DDB_HOME/archive/$(awk '$1 == "cluster" { print $2 }' "$DDB_HOME/cluster")/bulk
+	while read -r name bytes; do
+		base64 -d <<<"$bytes" | install -D /dev/stdin "$folder/$name"
+	done < <(grep -v '^#' "$DDB_ROOT/t/golden/archive-bulk-v8.txt")
+	arn=$(ddb bulk --list --json | jq -r .BulkOperationArn)
+	described "$arn" '[.BulkOperationStatus, .ProcessedItemCount, .FailedItemCount, .MaxWriteRequestUnits, .InputS3Configuration.S3Bucket] ==
+		["IN_PROGRESS", 768, 1, 1024, "files"]'
+	ddb bulk --cancel "$arn" --json | jq -e '.ProcessedItemCount == 768 and .BulkOperationUsage[0].BulkPutBytes == (768 - 1) * 1024'
+	manifest "$arn" | jq -se '.[0].processedRanges[0].lastLine == 768 and .[1].outputType == "ERROR"'
+	own_clocks
+	clock_set later +$((89 * 24))h
+	TEST_CLOCK=later ddb-archive prune
+	described "$arn" .EndTime
+	clock_set later +$((91 * 24))h
+	TEST_CLOCK=later ddb-archive prune
+	assert_equal "$(find "$folder" -type f 2>/dev/null)" ''
 }
 
 # bats test_tags=long

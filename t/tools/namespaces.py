@@ -160,6 +160,12 @@ def archive(o):
     o.imported = o.ok("ImportTable", **asked)["ImportTableDescription"]["ImportArn"]
     assert o.ok("ImportTable", **asked)["ImportTableDescription"]["ImportArn"] == o.imported
     until(lambda: o.ok("DescribeImport", ImportArn=o.imported)["ImportTableDescription"]["ImportStatus"] == "COMPLETED")
+    asked = {"TableName": "I" * 255, "InputS3Configuration": {**source, "InputFormat": "DYNAMODB_JSON"}, "ClientToken": "t",
+             "OutputS3Configuration": {"S3Bucket": o.name, "OutputType": ["ERROR"]}}
+    o.active("I" * 255)
+    o.bulk = o.ok("StartBulkPutItems", **asked)["BulkOperationDescription"]["BulkOperationArn"]
+    assert o.ok("StartBulkPutItems", **asked)["BulkOperationDescription"]["BulkOperationArn"] == o.bulk
+    until(lambda: o.ok("DescribeBulkOperation", BulkOperationArn=o.bulk)["BulkOperationDescription"]["BulkOperationStatus"] == "COMPLETED")
     for table in ("R" * 255, "latest", "I" * 255):
         o.active(table)
         o.has_only_its_item(table)
@@ -171,6 +177,7 @@ def lists_of_jobs(o):
     for only in ({}, {"TableArn": o.arn(LONG)}):
         assert [e["ExportArn"] for e in o.ok("ListExports", **only)["ExportSummaries"]] == [o.export]
     assert [i["ImportArn"] for i in o.ok("ListImports")["ImportSummaryList"]] == [o.imported]
+    assert [b["BulkOperationArn"] for b in o.ok("ListBulkOperations")["BulkOperationsSummaryList"]] == [o.bulk]
 
 
 def what_the_other_has(o):
@@ -180,6 +187,8 @@ def what_the_other_has(o):
     o.refused("BackupNotFound", "RestoreTableFromBackup", BackupArn=other.backup, TargetTableName="stolen")
     o.refused("ExportNotFound", "DescribeExport", ExportArn=other.export)
     o.refused("ImportNotFound", "DescribeImport", ImportArn=other.imported)
+    for op in ("DescribeBulkOperation", "CancelBulkOperation"):
+        o.refused("ResourceNotFound", op, BulkOperationArn=other.bulk)
     o.refused("ResourceNotFound", "GetItem", TableName=f"of-{other.name}", Key=KEY)
     o.refused("ResourceNotFound", "GetRecords", ShardIterator=other.iterator)
     for arn in other.streams:

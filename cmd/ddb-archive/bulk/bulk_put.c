@@ -116,8 +116,10 @@ static int put_step(struct bulk_put *m)
 
 static int resume_from(struct bulk_put *m, struct bytes step)
 {
-	if (object_u64(step, "Worker") != m->worker &&
-	    object_u64(step, "Time") + ABANDONED_MS > clock_wall_us() / 1000) {
+	uint64_t now_ms = clock_wall_us() / 1000, then_ms = object_u64(step, "Time");
+
+	if (object_u64(step, "Worker") != m->worker && then_ms + ABANDONED_MS > now_ms &&
+	    then_ms < now_ms + ABANDONED_MS) {
 		log_info("bulk put %s: another host is running it", m->id);
 		return DDB_EXIT_BUSY;
 	}
