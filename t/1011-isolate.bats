@@ -120,7 +120,8 @@ as() { # KEY REGION COMMAND...
 	cp "$DDB_ROOT"/t/sdk/jest/{.npmrc,package*.json} .
 	npm ci --ignore-scripts --prefer-offline --silent
 	for n in 1 2 3 4; do cp "$DDB_ROOT/t/sdk/jest/workers/orders.test.js" "$n.test.js"; done
-	TMPDIR=$TEMP run -0 node_modules/.bin/jest --config '{"testMatch":["<rootDir>/*.test.js"]}' --maxWorkers 4 --testTimeout "${WAIT_SECONDS}000"
+	TMPDIR=$TEMP run -0 node_modules/.bin/jest --config '{"testMatch":["<rootDir>/*.test.js"],"transform":{}}' --maxWorkers 4 \
+		--testTimeout "${WAIT_SECONDS}000"
 	assert_line --regexp '^Tests: +20 passed, 20 total'
 }
 

@@ -85,7 +85,8 @@ def tables(o):
     o.ok("UpdateTimeToLive", TableName=LONG, TimeToLiveSpecification={"Enabled": True, "AttributeName": o.name})
     o.ok("PutResourcePolicy", ResourceArn=o.arn(LONG), Policy=json.dumps({"Version": "2012-10-17", "Statement": [{
         "Sid": o.name, "Effect": "Allow", "Principal": {"AWS": "000000000000"}, "Action": "dynamodb:GetItem", "Resource": o.arn(LONG)}]}))
-    o.ok("UpdateContributorInsights", TableName=f"of-{o.name}", ContributorInsightsAction="ENABLE")
+    for table in (LONG, f"of-{o.name}"):
+        o.ok("UpdateContributorInsights", TableName=table, ContributorInsightsAction="ENABLE")
     assert "cannot have replicas" in o.refused("Validation", "UpdateTable", TableName=LONG, ReplicaUpdates=[{"Create": {"RegionName": "eu-west-3"}}])
 
 
@@ -96,7 +97,9 @@ def settings(o):
     assert o.ok("ListTagsOfResource", ResourceArn=o.arn(LONG))["Tags"] == [{"Key": o.name, "Value": ""}]
     assert o.ok("DescribeTimeToLive", TableName=LONG)["TimeToLiveDescription"]["AttributeName"] == o.name
     assert o.name in o.ok("GetResourcePolicy", ResourceArn=o.arn(LONG))["Policy"]
-    assert [s["TableName"] for s in o.ok("ListContributorInsights")["ContributorInsightsSummaries"]] == [f"of-{o.name}"]
+    first = o.ok("ListContributorInsights", MaxResults=1)
+    rest = o.ok("ListContributorInsights", NextToken=first["NextToken"])
+    assert [s["TableName"] for page in (first, rest) for s in page["ContributorInsightsSummaries"]] == [LONG, f"of-{o.name}"]
     o.ok("DeleteResourcePolicy", ResourceArn=o.arn(LONG))
 
 
@@ -123,6 +126,16 @@ def reads(o):
     assert o.ok("TransactGetItems", TransactItems=[{"Get": {"TableName": LONG, "Key": KEY}}], **units)["Responses"] == [{"Item": o.item}]
     assert o.ok("ExecuteStatement", **select, **units)["Items"] == [o.item]
     assert o.ok("BatchExecuteStatement", Statements=[select], **units)["Responses"] == [{"TableName": LONG, "Item": o.item}]
+
+
+def vectors(o):
+    index = {"IndexName": "near", "VectorAttribute": {"AttributeName": "v"}, "Dimensions": 1, "DistanceFunction": "EUCLIDEAN",
+             "Projection": {"ProjectionType": "ALL"}}
+    o.ok("CreateTable", TableName="V" * 255, **SCHEMA, VectorIndexes=[index])
+    o.active("V" * 255)
+    o.ok("PutItem", TableName="V" * 255, Item={**o.item, "v": {"L": [{"N": "1"}]}}, ReturnConsumedCapacity="INDEXES")
+    found = o.ok("SearchVectors", TableName="V" * 255, IndexName="near", SearchVector=[{"N": "0"}], TopK=5, ReturnConsumedCapacity="INDEXES")
+    assert [r["Item"] for r in found["SearchResults"]] == [o.item]
 
 
 def read_stream(o, arn):
@@ -224,7 +237,7 @@ a.other, b.other = b, a
 assert Owner(a.name, "", a.region).ok("ListTables") == {"TableNames": []}
 for key in ("worker #1", "k" * 129):
     Owner(a.name, key, a.region).refused("UnrecognizedClient", "ListTables")
-for step in (tables, settings, writes, reads, streams, archive, lists_of_jobs, what_the_other_has, many_tables, deletions):
+for step in (tables, settings, writes, reads, vectors, streams, archive, lists_of_jobs, what_the_other_has, many_tables, deletions):
     step(a), step(b)
 OTHERS = sorted(set(re.findall(r'^\t(?!TESTING)[A-Z]+\("(\w+)"', OPERATIONS.read_text(), re.M)) - called)
 all_other_operations(a), all_other_operations(b)
