@@ -650,6 +650,14 @@ static void freed(uv_handle_t *handle)
 	free(handle->data);
 }
 
+/* The handles that were closed with this one may still be in libuv's list, so h is freed one turn later. */
+static void on_tick_closed(uv_handle_t *tick)
+{
+	struct host *h = tick->data;
+
+	uv_close((uv_handle_t *)&h->turn, freed);
+}
+
 void host_free(struct host *h)
 {
 	if (h == NULL)
@@ -666,7 +674,7 @@ void host_free(struct host *h)
 		lsm_close(h->stores);
 	wakeup_close(&h->wal_done);
 	wakeup_close(&h->store_done);
-	uv_close((uv_handle_t *)&h->turn, NULL);
+	uv_prepare_stop(&h->turn);
 	uv_close((uv_handle_t *)&h->awake, NULL);
-	uv_close((uv_handle_t *)&h->tick, freed); /* the last of them to close */
+	uv_close((uv_handle_t *)&h->tick, on_tick_closed);
 }
