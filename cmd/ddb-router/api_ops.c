@@ -32,7 +32,6 @@
  * CHECKS  also validates them
  * NONE    answers with an empty list of this name
  * TESTING is no operation of the API (op/testing/op_testing.h); these rows come last
- * LATER   is not implemented: UnknownOperationException says so
  */
 /* clang-format off */
 #define CHECKS(name, needs, kind, op, read, validate) \
@@ -41,7 +40,6 @@
 #define BUILT(name, needs, kind, op)       CHECKS(name, needs, kind, op, NULL, NULL)
 #define NONE(name, needs, list) \
 	{ name, API_OP_CONTROL, op_info_none, needs_##needs, op_info_none_members, NULL, NULL, list }
-#define LATER(name) { name, API_OP_CONTROL, NULL, NULL, NULL, NULL, NULL, NULL }
 #define TESTING(name, op) { "ddb_Testing." name, API_OP_TESTING, op_##op, NULL, NULL, NULL, NULL, NULL }
 /* clang-format on */
 

@@ -41,9 +41,7 @@ static void refuse_unknown_op(struct api *a, struct http_req *http, const struct
 	char text[128];
 
 	metrics_add(&a->unknown, 1);
-	if (op != NULL && op->run == NULL)
-		snprintf(text, sizeof text, "%s is not supported yet", op->name);
-	else if (op != NULL)
+	if (op != NULL)
 		snprintf(text, sizeof text, "%s needs the HTTP method POST", op->name);
 	api_answer_error(a, http, status, API_SPACE_SERVICE, "UnknownOperationException", op != NULL ? text : NULL);
 }
@@ -165,7 +163,7 @@ void api_handle(struct http_req *http, void *arg)
 		return;
 	}
 	/* The path is ignored: an endpoint's URL may have one for a proxy, or because another emulator needs it. */
-	if (op == NULL || op->run == NULL || !is_post) {
+	if (op == NULL || !is_post) {
 		handle_other(a, http, &auth, target, op);
 		return;
 	}

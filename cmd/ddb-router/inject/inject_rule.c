@@ -174,7 +174,7 @@ static bool read_op(const struct json_read *r, const struct api_op_table *ops, c
 	if (r->token != JSON_STRING)
 		return refuse(why, "Operation must be a string, such as \"PutItem\"");
 	*out = api_op_find(ops, r->str);
-	if (*out != NULL && (*out)->run != NULL && (*out)->kind != API_OP_TESTING)
+	if (*out != NULL && (*out)->kind != API_OP_TESTING)
 		return true;
 	return refuse(why,
 	              "ddb serves no operation \"%.*s\" of the DynamoDB API; write it as in the API, such as PutItem",

@@ -178,7 +178,7 @@ const before = await everything();
 
 await test("the list has every operation that the router runs", () => {
   const table = readFileSync(new URL("../../../cmd/ddb-router/api_ops.c", import.meta.url), "utf8");
-  const built = [...table.matchAll(/^\t(?!LATER|TESTING)[A-Z_]+\("(\w+)"/gm)].map((m) => m[1]);
+  const built = [...table.matchAll(/^\t(?!TESTING)[A-Z_]+\("(\w+)"/gm)].map((m) => m[1]);
   assert.deepEqual([...new Set(cases.map((c) => c.name))].sort(), built.sort());
 });
 

@@ -82,7 +82,7 @@ static void described(uint64_t id, const char *team)
 TEST(every_operation_has_needs)
 {
 	for (const struct api_op *op = api_ops.op; op < api_ops.op + api_ops.n; op++)
-		if (op->run != NULL && op->needs == NULL && op->kind != API_OP_TESTING)
+		if (op->needs == NULL && op->kind != API_OP_TESTING)
 			CHECK_STR(op->name, "an operation with needs");
 }
 
