@@ -158,6 +158,21 @@ setup_file() {
 }
 
 # bats test_tags=long
+@test "trigger: a function at an https URL needs a trusted certificate" {
+	need openssl
+	with_stream
+	put 1
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key -out cert -subj /CN=localhost 2>/dev/null
+	echo '200 {}' >script
+	"$DDB_ROOT/t/fakes/endpoint" . tls 3>&- &
+	SERVER=$!
+	wait_for test -s port-tls
+	run -4 once --timeout 100ms --url "https://localhost:$(<port-tls)/f"
+	AWS_CA_BUNDLE=cert once --url "https://localhost:$(<port-tls)/f"
+	assert_equal "$(jq -r .body seen | ids)" 1
+}
+
+# bats test_tags=long
 @test "trigger: it finishes a stream that has ended, and follows the next" {
 	with_stream
 	trigger_start -- cat

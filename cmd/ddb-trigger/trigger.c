@@ -78,7 +78,7 @@ static int source_failed(const struct trigger *t)
 
 /*
  * An iterator of the type LATEST cannot be stored, and expires.  So find the shard's last change, which can.  If it has
- * had none lately, a time from before now is as exact.
+ * had none lately, a time from before now is as exact.  Changes from after the second now_s are not skipped.
  */
 static bool skip_to_latest(struct trigger *t, struct shard *x, uint64_t now_s)
 {
@@ -86,15 +86,22 @@ static bool skip_to_latest(struct trigger *t, struct shard *x, uint64_t now_s)
 
 	x->unread.place = x->closed ? SHARDS_DONE : SHARDS_SINCE;
 	snprintf(x->unread.number, sizeof x->unread.number, "%" PRIu64, now_s - CLOCK_MARGIN_S);
-	while (x->unread.place != SHARDS_DONE) {
+	while (!x->closed) {
+		size_t old = 0;
+
 		if (!source_read(&t->source, t->shards.arn, x))
 			return false;
-		shards_read(&t->shards, x, p, 0);
-		if (p->n == 0 || (!p->full && p->v[p->n - 1].time >= (double)now_s))
+		while (old < p->n && p->v[old].time < (double)(now_s + 1))
+			old++;
+		if (old > 0) {
+			x->unread.place = SHARDS_AFTER;
+			strcpy(x->unread.number, p->v[old - 1].sequence);
+		}
+		if (old < p->n || old == 0 || p->iterator == NULL || (!p->full && p->v[old - 1].time >= (double)now_s))
 			break;
 	}
-	x->empty_pages = 0;
-	x->past_goal = false;
+	free(x->iterator);
+	x->iterator = NULL;
 	return true;
 }
 
