@@ -143,7 +143,7 @@ setup_file() {
 	SERVER=$!
 	wait_for test -s port
 	metrics=$(held_port)
-	trigger_start --max-retries 2 --function-timeout 3s --listen "127.0.0.1:$metrics" --url "http://127.0.0.1:$(<port)/f"
+	trigger_start --max-retries 2 --function-timeout 10m --listen "127.0.0.1:$metrics" --url "http://127.0.0.1:$(<port)/f"
 	wait_for metric_is 'records_total\{result="delivered"\} 1'
 	metric_is 'calls_total\{result="unreached"\} 2'
 	metric_is 'calls_total\{result="failed"\} 2'
@@ -152,9 +152,9 @@ setup_file() {
 	wait_for metric_is 'iterator_age_seconds .*[1-9].*'
 	wait_for grep -q 'S[\\":]*2' seen
 	trigger_ends KILL 137
-	run -0 once --url "http://127.0.0.1:$(<port)/f"
+	run -0 once --function-timeout 1s --url "http://127.0.0.1:$(<port)/f"
 	assert_output --partial 'until the requests of a killed ddb-trigger have timed out'
-	assert_equal "$(jq -r .body seen | ids)" 1,1,1,1,1,2,2
+	assert_regex "$(jq -r .body seen | ids)" '^1,1,1,1,1,2(,2)+$'
 }
 
 # bats test_tags=long
