@@ -1,7 +1,12 @@
 #!/usr/bin/env bats
 # Vector indexes from the command line: ddb search, and the commands that make, show and copy such indexes.
 load helpers
-shared_cluster --any-key
+shared_cluster
+
+# With --any-key a write returns when the indexes have it.
+setup_file() {
+	cluster_start --any-key
+}
 
 setup() {
 	T=tab$BATS_TEST_NUMBER
@@ -137,4 +142,29 @@ fill() {
 	for copy in loaded restored; do
 		assert_equal "$(ddb search "$T-$copy" 1,0,0 --hash 2)" '{"_score":2,"id":"c","kind":"x","shop":2}'
 	done
+}
+
+# bats test_tags=long
+@test "search: a fault can throttle it, and an index of the same name can take the place of one that the router knows" {
+	local request="{\"TableName\":\"$T\",\"IndexName\":\"near\",\"TopK\":1,\"SearchVector\":[{\"N\":\"3\"},{\"N\":\"0\"},{\"N\":\"0\"}]}"
+	fill
+	ddb index "$T" add near=v=keys --vector --distance euclidean
+	ddb fault add --table "$T" --op SearchVectors --throttle 1 --count 1
+	assert_regex "$(post SearchVectors "$request")" '#ThrottlingException"'
+	assert_equal "$(post SearchVectors "$request")" '{"SearchResults":[{"Item":{"id":{"S":"c"}},"Score":0}]}'
+	ddb index "$T" drop near
+	run -0 post SearchVectors "$request"
+	refused ValidationException 'The table does not have the specified index: near'
+	ddb index "$T" add near=v=keys --vector --distance dot-product
+	assert_equal "$(post SearchVectors "$request")" '{"SearchResults":[{"Item":{"id":{"S":"c"}},"Score":9}]}'
+}
+
+# bats test_tags=long
+@test "search: results that are too large for an answer are refused with advice" {
+	ddb create "$T" --key id
+	ddb index "$T" add near=v --vector --dimensions 1
+	jq -nc 'range(60) | {id: tostring, v: [1], text: ("x" * 390000)}' | ddb load "$T" -
+	run -2 ddb search "$T" 1 --top 60
+	assert_output --partial ProjectionExpression
+	assert_equal "$(ddb search "$T" 1 --top 60 --select id,v | wc -l)" 60
 }

@@ -8,6 +8,7 @@
 
 #include "api/api_answer.h"
 #include "api/api_capacity.h"
+#include "api/api_read.h"
 #include "api/api_route.h"
 #include "api/api_validate.h"
 #include "base/mem.h"
@@ -59,35 +60,49 @@ static void search_free(void *own)
 
 /* --- the request -------------------------------------------------------------------------------------------------- */
 
-/* False: v is no number, or too large. */
-static bool add_element(struct search *s, struct value v)
+/* Read an AttributeValue.  *f is not finite unless that is a number which fits a float. */
+static enum djson_result read_element(struct json_read *r, float *f, struct djson_error *e)
 {
+	struct bytes digits = BYTES_NONE;
+	bool given, other = false;
 	struct num n;
-	float f = item_value_num(v, &n) ? vector_float(&n) : INFINITY;
-	uint32_t bits;
 
-	memcpy(&bits, &f, sizeof bits);
-	if (++s->dimensions <= VECTOR_DIMENSIONS_MAX)
-		buf_u32(&s->vector, bits);
-	return isfinite(f);
+	*f = NAN;
+	if (r->token != JSON_OBJECT)
+		return r->token == JSON_NULL ? DJSON_OK : djson_mismatch(e, r->token, JSON_OBJECT);
+	while (djson_more(r)) {
+		bool is_number = bytes_is(r->str, "N");
+
+		other |= json_read_next(r) != JSON_NULL && !is_number;
+		if ((is_number ? api_read_string(r, &digits, &given, e) : djson_skip(r, e)) != DJSON_OK)
+			return e->result;
+	}
+	if (!other && num_parse(&n, digits) == NUM_OK)
+		*f = vector_float(&n);
+	return djson_ended(r, e);
 }
 
 enum djson_result op_search_read(struct api_req *q, enum api_member m, struct json_read *r, struct djson_error *e)
 {
+	struct search *s;
+
 	(void)m;
 	if (r->token != JSON_ARRAY)
 		return djson_mismatch(e, r->token, JSON_ARRAY);
-	q->own = mem_new(sizeof(struct search));
+	q->own = s = mem_new(sizeof *s);
 	q->own_free = search_free;
 	while (djson_more(r)) {
-		enum djson_result result = djson_value(r, &q->value, e);
+		uint32_t bits;
+		float f;
 
-		if (result == DJSON_SYNTAX || result == DJSON_SERIALIZATION)
-			return result;
-		if (result != DJSON_OK || !add_element(q->own, item_value(item_build_view(&q->value))))
-			api_invalid(q,
-			            "Search vector contains invalid values. All values in the search vector must be a "
-			            "32-bit floating-point number attribute");
+		if (read_element(r, &f, e) != DJSON_OK)
+			return e->result;
+		if (!isfinite(f))
+			api_invalid(q, "Search vector contains invalid values. All values in the search vector "
+			               "must be a 32-bit floating-point number attribute");
+		memcpy(&bits, &f, sizeof bits);
+		if (++s->dimensions <= VECTOR_DIMENSIONS_MAX)
+			buf_u32(&s->vector, bits);
 	}
 	return djson_ended(r, e);
 }
@@ -292,12 +307,15 @@ static void open_index(struct api_req *q)
 
 	forget_attempt(s);
 	buf_clear(&q->failed);
-	if (fits_index(q, s, &condition, &q->failed)) {
-		set_search(q, s, &condition);
-		find_rows(q, s);
-	} else if (!op_query_index_refetch(q)) {
-		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
+	if (!fits_index(q, s, &condition, &q->failed)) {
+		if (!op_query_index_refetch(q))
+			api_fail(q, RESULT_INVALID, buf_view(&q->failed));
+		return;
 	}
+	if (!throttle_admit(q, s->x, THROTTLE_READ, BYTES_NONE, 0)) /* it costs nothing, but a fault may hit it */
+		return;
+	set_search(q, s, &condition);
+	find_rows(q, s);
 }
 
 void op_search(struct api_req *q)

@@ -1,7 +1,7 @@
 /*
  * op_search: SearchVectors.  It checks the request against the index, and writes the answer.
  * Source: the API reference of SearchVectors.
- * Does not: call nodes (op_search_fanout.h), throttle.
+ * Does not: call nodes (op_search_fanout.h).
  */
 #ifndef ROUTER_OP_VECTOR_OP_SEARCH_H
 #define ROUTER_OP_VECTOR_OP_SEARCH_H
