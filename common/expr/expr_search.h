@@ -20,8 +20,8 @@ struct expr_search {
 };
 
 /*
- * Does a condition that expr_search_compile has accepted fit the vector index x?  It may name only the attributes of the
- * SearchSchema, and must be false unless the HASH attribute equals one value.
+ * Does a condition that expr_search_compile has accepted fit the vector index x?  It may name only the attributes of
+ * the SearchSchema, and must be false unless the HASH attribute equals one value.
  *   text  empty: there is no condition
  */
 bool expr_search_match(struct bytes text, struct expr_subst *s, const struct index *x, struct expr_search *out,

@@ -249,7 +249,7 @@ static int find_types(struct data *d, struct data_spec *spec, bool is_key)
 	return code;
 }
 
-/* Take the dimensions from a sample of items, unless the user gave them.  Warn of vectors that the index will not hold. */
+/* Take the dimensions from a sample of items, unless the user gave them.  Warn of items that will be left out. */
 static int find_dimensions(struct data *d, const char *attribute, uint64_t *dimensions)
 {
 	struct data_types t = { .name = attribute };
