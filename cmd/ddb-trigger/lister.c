@@ -10,8 +10,9 @@
 #define LIST_MS 10000
 #define LIST_SOON_MS 250 /* while something waits for a listing.  DynamoDB allows ten requests a second */
 #define TICK_MS 1000     /* records that were filtered out reach the checkpoint within this time */
-#define REFRESH_MS \
-	600000 /* a checkpoint is written this often at least, so its time tells how long the trigger was off */
+
+/* A checkpoint is written this often at least, so its time tells how long the trigger was off. */
+#define REFRESH_MS 600000
 
 struct lister {
 	struct trigger *t;

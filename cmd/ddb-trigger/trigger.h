@@ -62,8 +62,7 @@ int trigger_open(struct trigger *t, const struct trigger_opts *o);
 void trigger_close(struct trigger *t);
 
 /* These take the mutex themselves. */
-bool trigger_save(
-	struct trigger *t); /* makes all changes so far durable.  False: it could not, and stops the trigger */
+bool trigger_save(struct trigger *t); /* makes all changes durable.  False: it could not, and stops the trigger */
 void trigger_stop(struct trigger *t, int code); /* no task begins any more.  The first code other than 0 counts */
 void trigger_metrics(struct trigger *t, struct buf *out);
 /*

@@ -229,7 +229,6 @@ static void warn_of_versions(const struct prune *p)
 		         why);
 }
 
-/* The system backup of a dropped table expires after 35 days. */
 static bool expire_bulk_put(void *arg, const char *id)
 {
 	struct prune *p = arg;
@@ -245,6 +244,7 @@ static bool expire_bulk_put(void *arg, const char *id)
 	return true;
 }
 
+/* The system backup of a dropped table expires after 35 days. */
 static bool expire_system_backup(void *arg, const char *id)
 {
 	struct prune *p = arg;

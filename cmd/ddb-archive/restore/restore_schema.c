@@ -1,7 +1,7 @@
 #include "restore/restore_schema.h"
 
-#include "data/table.h"
 #include "data/index.h"
+#include "data/table.h"
 #include "data/table_policy.h"
 #include "data/warm.h"
 #include "format/object.h"

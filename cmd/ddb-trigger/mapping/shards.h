@@ -58,8 +58,9 @@ struct shards_position shards_resume_at(const struct shard *x);
 bool shards_are_done(const struct shards *s);
 bool shards_lack_children(const struct shards *s); /* a shard has ended, and no listing has shown a child yet */
 bool shards_are_caught_up(const struct shards *s); /* with goal_wall_ms */
-uint64_t shards_oldest_wall_ms(
-	const struct shards *s); /* the time of the oldest record in a queue; QUEUE_NEVER: none */
+
+/* The time of the oldest record in a queue; QUEUE_NEVER if there is none. */
+uint64_t shards_oldest_wall_ms(const struct shards *s);
 
 struct shards_task {
 	struct shard *shard;

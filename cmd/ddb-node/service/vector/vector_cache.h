@@ -13,9 +13,10 @@
 
 #include "service/vector/vector_record.h"
 
-#define VECTOR_CACHE_PAGE_BYTES \
-	((size_t)64 << 10) /* a page is read up to one of these two, and may grow to twice that */
+/* A page is read up to one of these two limits, and may grow to twice that. */
+#define VECTOR_CACHE_PAGE_BYTES ((size_t)64 << 10)
 #define VECTOR_CACHE_PAGE_ROWS 128u
+
 #define VECTOR_CACHE_KEEP_US 10000000u  /* a page that was used more recently does not make room for another one */
 #define VECTOR_CACHE_IDLE_US 600000000u /* one that was not used for so long is dropped */
 

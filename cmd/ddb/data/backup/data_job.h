@@ -68,7 +68,7 @@ struct bytes data_job_description(const struct data *d, const struct data_job_ki
 
 /*
  * Follow the job that the last answer describes.  If wait is true, poll until it ends, without a time limit.  Prints
- * the description if json is true, or else the ARN of a job in progress. 
+ * the description if json is true, or else the ARN of a job in progress.
  *   goal        how the status of success begins: "COMPLETED"
  *   *completed  the job has ended with it.  If it has ended otherwise, the result is DDB_EXIT_NEGATIVE
  */

@@ -98,8 +98,7 @@ static int add_items(struct data_seed *s, const char *path, const char *table)
 		return DDB_EXIT_USAGE;
 	if (!table_name_ok(bytes_str(table))) {
 		log_err("%s: it describes no table, so its items are for \"%s\", but a table's name has 3 to 255 "
-		        "letters, "
-		        "digits and . - _",
+		        "letters, digits and . - _",
 		        path, table);
 		return DDB_EXIT_USAGE;
 	}
@@ -251,8 +250,7 @@ int data_seed_compare(struct data_seed *s)
 			return data_fail(&s->d);
 		if (!t->exists && t->wanted && t->schema.n == 0) {
 			log_err("%s: its items are for the table %s, which does not exist, and which no file of the "
-			        "seed "
-			        "describes; rename the file, or add a definition",
+			        "seed describes; rename the file, or add a definition",
 			        t->path, t->name);
 			return DDB_EXIT_USAGE;
 		}
