@@ -224,7 +224,7 @@ fails_with() { # CODE URL [OPTION...]
 }
 
 # bats test_tags=long
-@test "bulk put: after kills of its worker and of the agent, and a split, each record is counted and reported once" {
+@test "bulk put: after kills of its worker, a node and the agent, and a split, each record is counted and reported once" {
 	local arn
 	expect_faults
 	DDB_FAULT=bulk.step:kill:2 begin
@@ -234,6 +234,7 @@ fails_with() { # CODE URL [OPTION...]
 	wait_for grep -q 'fault bulk.step' "$DDB_HOME/log/archive.log"
 	start_again
 	ddb split things
+	kill -KILL "$(pid_of ddb-node a)"
 	wait_for described "$arn" '.ProcessedItemCount > 2000'
 	kill -KILL "$(pgrep -f "ddb-archive agent.* $DDB_HOME")"
 	wait_for described "$arn" '.EndTime'
@@ -245,12 +246,17 @@ fails_with() { # CODE URL [OPTION...]
 }
 
 # bats test_tags=long
-@test "bulk put: files that have changed are not resumed, and a table that was made again is not written" {
+@test "bulk put: neither another host's job nor changed files are resumed, and a table that was made again is not written" {
 	local arn
 	begin
 	records 200000 >"$IN/a"
 	arn=$(ddb bulk things s3://files --rate 1024 --no-wait)
 	wait_for described "$arn" '.ProcessedItemCount > 0'
+	cluster_stop
+	mkdir -p "$TEMP/other/run"
+	cp "$DDB_HOME/cluster" "$TEMP/other"
+	run -6 ddb-archive bulk --home "$TEMP/other" --repo "dir:$DDB_HOME/archive" --record "${arn##*/}"
+	assert_output --partial 'another host is running it'
 	records 1 >>"$IN/a"
 	start_again
 	run -1 ddb bulk "$arn"
