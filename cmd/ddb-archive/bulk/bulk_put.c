@@ -120,7 +120,7 @@ static int resume_from(struct bulk_put *m, struct bytes step)
 
 	if (object_u64(step, "Worker") != m->worker && then_ms + ABANDONED_MS > now_ms &&
 	    then_ms < now_ms + ABANDONED_MS) {
-		log_info("bulk put %s: another host is running it", m->id);
+		log_err("bulk put %s: another host is running it", m->id);
 		return DDB_EXIT_BUSY;
 	}
 	m->file = object_u64(step, "Files");
