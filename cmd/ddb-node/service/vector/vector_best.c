@@ -27,14 +27,29 @@ bool vector_best_wants(const struct vector_best *b, double rank, struct bytes ke
 	return !b->cut || (b->n > 0 && is_before(rank, key, &b->v[b->n - 1]));
 }
 
+static size_t place_of(const struct vector_best *b, double rank, struct bytes key)
+{
+	size_t low = 0, high = b->n;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (is_before(rank, key, &b->v[middle]))
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return low;
+}
+
 struct vector_hit *vector_best_add(struct vector_best *b, double rank, struct bytes key)
 {
 	size_t i;
 
 	if (b->n == b->max)
 		vector_best_remove(b, b->n - 1);
-	for (i = b->n++; i > 0 && is_before(rank, key, &b->v[i - 1]); i--)
-		b->v[i] = b->v[i - 1];
+	i = place_of(b, rank, key);
+	memmove(b->v + i + 1, b->v + i, (b->n++ - i) * sizeof *b->v);
 	b->v[i] = (struct vector_hit){ .rank = rank, .key = bytes_copy(key) };
 	b->cut |= b->n == b->max;
 	return &b->v[i];

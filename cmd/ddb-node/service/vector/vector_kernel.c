@@ -81,8 +81,10 @@ static const struct vector_kernel plain = { "plain", plain_dot, plain_gap };
 AVX2 static inline double avx2_total(const __m256d *lanes)
 {
 	__m256d sum = _mm256_add_pd(_mm256_add_pd(lanes[0], lanes[1]), _mm256_add_pd(lanes[2], lanes[3]));
+	double all = (sum[0] + sum[1]) + (sum[2] + sum[3]);
 
-	return (sum[0] + sum[1]) + (sum[2] + sum[3]);
+	_mm256_zeroupper(); /* or the caller's SSE instructions are slow; gcc adds it only from -O2 on */
+	return all;
 }
 
 AVX2 static double avx2_dot(const double *query, const float *v, size_t n)

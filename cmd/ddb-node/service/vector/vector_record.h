@@ -1,6 +1,7 @@
 /*
  * vector_record: what a search needs of a row of a vector index, ready for the kernels: its vector, that vector's
- * norm, its key, and the attributes that filters may read.  Records lie one after the other, and only in memory.
+ * norm, its key, and the attributes that filters may read.  If the row's other attributes are small beside the vector, it
+ * has these, too, so that a hit needs no read of the store.  Records lie one after the other, and only in memory.
  */
 #ifndef NODE_SERVICE_VECTOR_VECTOR_RECORD_H
 #define NODE_SERVICE_VECTOR_VECTOR_RECORD_H
@@ -13,11 +14,12 @@ struct vector_shape { /* of an index's rows; see `search` in messages.def */
 };
 
 struct vector_record {
-	double square;   /* the vector's dot product with itself; finite */
-	uint32_t size;   /* of all this, up to the next record */
-	uint16_t padded; /* the length of `vector` */
+	double square;      /* the vector's dot product with itself; finite */
+	uint32_t size : 31; /* of all this, up to the next record */
+	uint32_t whole : 1; /* it has all attributes but the vector */
+	uint16_t padded;    /* the length of `vector` */
 	uint16_t key_n;
-	float vector[]; /* then the key; then a varint length, and the filterable attributes as an item */
+	float vector[]; /* then the key; then a varint length, and the attributes as an item */
 };
 
 /*
@@ -27,6 +29,7 @@ struct vector_record {
 double vector_record_unpack(struct bytes packed, float *out);
 /* Append the record of a row to other records.  False, and nothing is appended, if it has no vector of this shape. */
 bool vector_record_put(struct buf *records, const struct vector_shape *shape, struct bytes key, struct bytes item);
+void vector_record_strip(struct buf *out, struct bytes item, struct bytes attribute); /* append item without that */
 struct bytes vector_record_attributes(const struct vector_record *r);
 
 static inline struct bytes vector_record_key(const struct vector_record *r)

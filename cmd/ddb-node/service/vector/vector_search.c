@@ -12,13 +12,13 @@
 #include "service/vector/vector_kernel.h"
 
 #define REQUEST_BYTES_MAX ((size_t)4 << 20) /* of all its parts, the filter's values are the largest */
-#define SPARE_HITS 16u                      /* beyond twice TopK; they stand in for hits that are deleted meanwhile */
+#define SPARE_HITS 16u                      /* beyond TopK; they stand in for hits that are deleted meanwhile */
 
 /* Work is counted in bytes of cached records.  A slice takes some 25 us, or reads one page from the store. */
 #define SLICE_WORK ((size_t)256 << 10)
 #define RECORD_WORK 256u
 #define FILTER_WORK 1024u
-#define FETCH_WORK ((size_t)48 << 10)
+#define FETCH_WORK ((size_t)128 << 10)
 
 struct search {
 	struct fair_item queued;
@@ -102,12 +102,16 @@ static bool passes(const struct search *s, const struct vector_record *r)
 static void offer(struct search *s, const struct vector_record *r)
 {
 	double rank = rank_of(s, r);
+	struct vector_hit *h;
 
 	if (!vector_best_wants(&s->best, rank, vector_record_key(r)))
 		return;
 	s->work += FILTER_WORK + 16 * s->m.filter.n;
-	if (passes(s, r))
-		vector_best_add(&s->best, rank, vector_record_key(r));
+	if (!passes(s, r))
+		return;
+	h = vector_best_add(&s->best, rank, vector_record_key(r));
+	if (r->whole && !s->m.with_vector && s->m.projection.n == 0)
+		h->item = bytes_copy(vector_record_attributes(r));
 }
 
 /* --- first the scan ----------------------------------------------------------------------------------------------- */
@@ -170,22 +174,6 @@ static bool scan_page(struct node *n, struct group *g, struct search *s)
 
 /* --- then the items of the hits ----------------------------------------------------------------------------------- */
 
-static void put_without(struct buf *out, struct bytes item, struct bytes attribute)
-{
-	struct item_iter it = item_iter(item);
-	struct bytes name;
-	struct value v;
-	size_t count = 0;
-
-	while (item_next_pair(&it, &name, &v))
-		if (!bytes_eq(name, attribute)) {
-			buf_lenbytes(out, name);
-			buf_bytes(out, v.raw);
-			count++;
-		}
-	item_build_front(out, 0, 0, ITEM_NONE, count);
-}
-
 static void set_item(struct node *n, struct search *s, struct vector_hit *h, struct bytes item)
 {
 	struct buf projected = { 0 }, rest = { 0 };
@@ -195,7 +183,7 @@ static void set_item(struct node *n, struct search *s, struct vector_hit *h, str
 		item = buf_view(&projected);
 	}
 	if (!s->m.with_vector) {
-		put_without(&rest, item, s->m.attribute);
+		vector_record_strip(&rest, item, s->m.attribute);
 		item = buf_view(&rest);
 	}
 	h->item = bytes_copy(item);
@@ -229,8 +217,6 @@ static bool fetch_hit(struct node *n, struct group *g, struct search *s)
 	} else {
 		vector_best_remove(&s->best, s->fetched);
 	}
-	while (s->fetched < s->best.n && s->best.v[s->fetched].item.n > 0)
-		s->fetched++;
 	s->work += FETCH_WORK + im.item.n;
 	buf_fini(&record);
 	buf_fini(&im.row);
@@ -287,6 +273,8 @@ static bool step(struct node *n, struct group *g, struct search *s)
 		return refuse(n, g, s, RESULT_INVALID,
 		              "The items that were found have more than 16 MB. Use a smaller TopK, or project fewer "
 		              "attributes");
+	while (s->fetched < s->best.n && s->best.v[s->fetched].item.n > 0)
+		s->fetched++;
 	if (s->fetched >= s->m.top_k || s->fetched == s->best.n)
 		return answer(n, g, s);
 	if (service_of(n)->searches.held_bytes > VECTOR_SEARCH_HELD_BYTES_MAX)
@@ -376,7 +364,7 @@ static bool admit(struct node *n, struct search *s, struct bytes body)
 	service_admit(n, g, s->m.consistent ? HEAT_LEADING : HEAT_READING);
 	s->ballot = group_ballot(g);
 	advance(s, bytes_cmp(s->m.from, group_low(g)) > 0 ? s->m.from : group_low(g));
-	vector_best_init(&s->best, 2 * s->m.top_k + SPARE_HITS);
+	vector_best_init(&s->best, s->m.top_k + SPARE_HITS);
 	return true;
 }
 

@@ -100,7 +100,7 @@ static void write_row(unsigned i, struct bytes vector, size_t filler)
 
 static void store_row(unsigned i)
 {
-	write_row(i, rows[i].there ? packed(rows[i].v) : BYTES_NONE, 0);
+	write_row(i, rows[i].there ? packed(rows[i].v) : BYTES_NONE, i % 2 * 500); /* only small items are cached whole */
 }
 
 static void change(unsigned i, bool there)
@@ -230,6 +230,7 @@ static unsigned check_found(const struct msg_search *m, struct msg_search_found 
 		i = row_of(h.item);
 		CHECK(!seen[i] && bytes_eq(h.key, buf_view(&rows[i].key)) && item_get(h.item, BYTES_LIT("v"), &v) == m->with_vector);
 		CHECK(rows[i].touched || (is_wanted(m, &rows[i]) && score == score_of(m, &rows[i])));
+		CHECK(m->projection.n > 0 || item_get(h.item, BYTES_LIT("filler"), &v));
 		CHECK(n == 0 || is_before(m, last, last_key, score, h.key));
 		seen[i] = true;
 	}
@@ -479,6 +480,7 @@ TEST(hits_that_change_before_their_items_are_read_take_their_new_places)
 	unsigned best;
 
 	m.to = BYTES_LIT("\x10"); /* one page, which the first slice reads from the store */
+	m.with_vector = 1; /* so the items are not taken from the page */
 	set_memory(p, 0);
 	best = best_row(search(p, m));
 
@@ -629,6 +631,8 @@ TEST(a_filter_sees_the_attributes_that_this_search_names)
 
 	m.filter = buf_view(&filter);
 	m.filterable = BYTES_NONE;
+	for (unsigned i = 0; i < 50; i++)
+		write_row(i, packed(rows[i].v), 500);
 	f = search(p, m);
 	CHECK(f.result == RESULT_OK && f.hits.n == 0);
 	m.filterable = buf_view(&filterable);
