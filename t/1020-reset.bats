@@ -27,6 +27,10 @@ count() { # TABLE [OPTION...]
 	ddb scan "$@" --count
 }
 
+is_restorable() { # TABLE TIME
+	post DescribeContinuousBackups "{\"TableName\":\"$1\"}" | jq -e ".[].PointInTimeRecoveryDescription.LatestRestorableDateTime > $2"
+}
+
 definition() { # [TABLE]
 	echo "{${1:+\"TableName\":\"$1\",}\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":[{\"AttributeName\":\"id\",\"KeyType\":\"HASH\"}],
 		\"AttributeDefinitions\":[{\"AttributeName\":\"id\",\"AttributeType\":\"S\"}]}"
@@ -51,11 +55,13 @@ definition() { # [TABLE]
 	ddb recovery orders on
 	fill orders 2500
 	fill other 3
-	before=$(date +%s.%N | cut -c -17)
+	wait_for is_restorable orders 0
+	before=$(date +%s.%6N)
 	run -0 ddb reset orders orders --json
 	assert_output '{"TableNames":["orders"],"DeletedItems":2500}'
 	assert_equal "$(count orders --index by-n) $(count orders --index by-g) $(count orders) $(count other)" '0 0 0 3'
 	assert_equal "$(ddb tail orders --from start --once | grep -c REMOVE)" 2500
+	wait_for is_restorable orders "$before"
 	ddb restore orders --as past --to-time "$before"
 	assert_equal "$(count past --index by-n)" 2500
 }

@@ -233,6 +233,19 @@ keeps_items_as() { # UID
 	container exec ddb status -q
 }
 
+@test "compose: a directory that is mounted at /seed makes tables for every key" {
+	compose_file <<-END
+		command: "-inMemory"
+		volumes: ["./seed:/seed"]
+	END
+	mkdir -m 755 "$project/seed"
+	echo '{"KeySchema":[{"AttributeName":"artist","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"artist","AttributeType":"S"}]}' \
+		>"$project/seed/music.json"
+	printf 'artist\nBach\n' >"$project/seed/music.csv"
+	compose_up
+	assert_equal "$(client scan music)" '{"artist":"Bach"}'
+}
+
 @test "compose: a home with other files of root's stays root's" {
 	compose_file <<<'volumes: ["./volume:/data"]'
 	mkdir -m 755 "$project/volume"

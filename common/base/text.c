@@ -54,6 +54,17 @@ static bool is_blank(uint8_t c)
 	return c == ' ' || c == '\t';
 }
 
+struct bytes text_take_until(struct bytes *rest, char separator)
+{
+	const uint8_t *at = rest->n > 0 ? memchr(rest->p, separator, rest->n) : NULL;
+	struct bytes part = { rest->p, at != NULL ? (size_t)(at - rest->p) : rest->n };
+	size_t used = part.n + (at != NULL);
+
+	if (used > 0)
+		*rest = (struct bytes){ rest->p + used, rest->n - used };
+	return part;
+}
+
 struct bytes text_trim(struct bytes v)
 {
 	while (v.n > 0 && is_blank(v.p[0]))

@@ -15,6 +15,8 @@
 void text_decode(struct buf *text);
 /* Takes the first line from *rest, which is not empty, and returns it without its end: LF, CR LF or CR. */
 struct bytes text_line(struct bytes *rest);
+/* Takes what precedes the first separator from *rest, and the separator; or else all of it. */
+struct bytes text_take_until(struct bytes *rest, char separator);
 struct bytes text_trim(struct bytes v); /* without spaces and tabs at its ends */
 void text_forget(struct buf *text);     /* wipes and frees */
 

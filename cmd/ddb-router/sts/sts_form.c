@@ -4,17 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-
-/* Take what precedes the first separator from *rest, or else all of it. */
-static struct bytes take_until(struct bytes *rest, char separator)
-{
-	const uint8_t *at = memchr(rest->p, separator, rest->n);
-	struct bytes part = { rest->p, at != NULL ? (size_t)(at - rest->p) : rest->n };
-	size_t used = part.n + (at != NULL);
-
-	*rest = (struct bytes){ rest->p + used, rest->n - used };
-	return part;
-}
+#include "base/text.h"
 
 /* Decode v to *end, and advance that. */
 static bool decode(struct bytes v, uint8_t **end, struct bytes *out)
@@ -45,12 +35,12 @@ static struct sts_form_parameter *find(struct sts_form *f, struct bytes name)
 static const char *read_parameters(struct sts_form *f, struct bytes rest, uint8_t **end)
 {
 	while (rest.n > 0) {
-		struct bytes pair = take_until(&rest, '&'), name;
+		struct bytes pair = text_take_until(&rest, '&'), name;
 		struct sts_form_parameter p = { .taken = false };
 
 		if (pair.n == 0)
 			continue;
-		name = take_until(&pair, '=');
+		name = text_take_until(&pair, '=');
 		if (!decode(name, end, &p.name) || !decode(pair, end, &p.value))
 			return "A parameter is not percent-encoded UTF-8";
 		if (find(f, p.name) != NULL)

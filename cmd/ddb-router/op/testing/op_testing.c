@@ -11,6 +11,7 @@
 #include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "trace/trace.h"
 
 #define TARGET "ddb_Testing."
@@ -51,16 +52,6 @@ static const struct api_op *find_op(struct api *a, struct http_req *http, struct
 
 /* --- the query ---------------------------------------------------------------------------------------------------- */
 
-/* Take what precedes the next `end` from *v, or all of it. */
-static struct bytes take_until(struct bytes *v, char end)
-{
-	const uint8_t *at = v->n > 0 ? memchr(v->p, end, v->n) : NULL;
-	struct bytes part = { v->p, at != NULL ? (size_t)(at - v->p) : v->n };
-
-	*v = at != NULL ? (struct bytes){ at + 1, v->n - part.n - 1 } : BYTES_NONE;
-	return part;
-}
-
 static bool is_word(struct bytes v, const char *marks, size_t max)
 {
 	for (size_t i = 0; i < v.n; i++)
@@ -75,7 +66,7 @@ static bool read_query(struct api *a, struct http_req *http, struct auth *auth)
 	char region[CLUSTER_NAME_MAX + 1];
 
 	for (struct bytes query = http_msg(http)->query; query.n > 0;) {
-		struct bytes value = take_until(&query, '&'), name = take_until(&value, '=');
+		struct bytes value = text_take_until(&query, '&'), name = text_take_until(&value, '=');
 
 		if (bytes_is(name, "key") && is_word(value, "-._~", CRED_ID_BYTES_MAX))
 			auth->caller.key_id = value;
