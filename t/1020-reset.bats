@@ -233,3 +233,17 @@ definition() { # [TABLE]
 	assert_equal "$(ddb tables)" orders
 	assert_equal "$(ddb --region eu-west-1 tables)" ''
 }
+
+# bats test_tags=long
+@test "reset: it meets no fault, and empties a vector index" {
+	local_start -inMemory -sharedDb
+	definition orders | jq '.VectorIndexes = [{IndexName: "near", VectorAttribute: {AttributeName: "v"}, Dimensions: 2,
+		DistanceFunction: "EUCLIDEAN", Projection: {ProjectionType: "ALL"}}]' | ddb call CreateTable -
+	ddb put orders '{"id":"1","v":[1,2]}'
+	found() { post SearchVectors '{"TableName":"orders","IndexName":"near","SearchVector":[{"N":"1"},{"N":"1"}],"TopK":5}' | jq '.SearchResults | arrays | length'; }
+	assert_equal "$(found)" 1
+	ddb fault add --error 1
+	ddb reset
+	ddb fault clear
+	assert_equal "$(found)" 0
+}

@@ -103,3 +103,18 @@ requests() {
 	ddb down
 	run -4 ddb trace
 }
+
+# bats test_tags=long
+@test "trace: injected faults are named, also if the answer is lost" {
+	cluster_start --isolate
+	ddb create orders --key id
+	begin --errors --json
+	ddb fault add --op PutItem --lose-answer 1 --count 1
+	ddb fault add --op GetItem --throttle 1 --count 1
+	ddb put orders '{"id":"1"}'
+	ddb get orders 1
+	end
+	run -0 jq -c '[.operation, .tables[], .outcome, .fault]' "$TEMP/trace"
+	assert_line --index 0 --regexp '^\["PutItem","orders","ok","[Ll]ose'
+	assert_line --index 1 --regexp '^\["GetItem","orders","[A-Za-z]+Exception","[Tt]hrottle"\]$'
+}

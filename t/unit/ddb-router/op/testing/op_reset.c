@@ -171,3 +171,8 @@ TEST(the_ring_is_bounded_by_bytes_too)
 	CHECK(read_ring(t, 5, 0).missed == 3);
 	trace_ring_free(t);
 }
+
+CHECK_MAIN(X(a_locked_item_and_an_unknown_outcome_are_followed_by_another_pass) X(a_write_that_is_too_large_is_halved)
+           X(a_write_that_fails_is_not_reported_as_success) X(global_indexes_that_do_not_confirm_are_not_reported_as_success)
+           X(a_table_that_is_being_created_is_awaited) X(a_table_that_is_being_restored_is_refused)
+           X(a_tracer_is_told_how_many_records_it_has_missed) X(the_ring_is_bounded_by_bytes_too))

@@ -17,12 +17,17 @@ static inline void testing_setup(struct fixture *f)
 /* The query is not parsed as HTTP, so it may be anything. */
 static inline void testing_reset(struct fixture *f, struct http_req *req, struct bytes query, struct bytes body)
 {
+	struct buf text = { 0 };
+	size_t at = 0, used;
+
 	*req = (struct http_req){ .status = 0 };
 	httpmsg_init(&req->m);
-	req->m.method = BYTES_LIT("POST");
-	req->m.path = BYTES_LIT("/_ddb/reset");
+	buf_fmt(&text, "POST /_ddb/reset HTTP/1.1\r\nHost: localhost\r\nContent-Length: %zu\r\n\r\n", body.n);
+	buf_bytes(&text, body);
+	while (httpmsg_feed(&req->m, (struct bytes){ text.p + at, text.n - at }, &used) != HTTPMSG_DONE)
+		at += used;
 	req->m.query = query;
-	req->m.body = body;
+	buf_fini(&text);
 	api_handle(req, f->r.api);
 }
 
