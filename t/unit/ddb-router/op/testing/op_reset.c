@@ -112,6 +112,7 @@ TEST(global_indexes_that_do_not_confirm_are_not_reported_as_success)
 	struct buf out = { 0 };
 
 	begin();
+	cluster.schema.part[cluster.schema.n++] = (struct key_part){ BYTES_LIT("sk"), ITEM_N };
 	cluster.indexes = INDEX_TWO;
 	describe_as(TABLE_ACTIVE, NULL);
 	scan_finds(0);
