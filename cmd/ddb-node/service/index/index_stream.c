@@ -256,13 +256,14 @@ static bool has_room(const struct batch *b, size_t bytes)
 /* Fill the batch with the oldest outbox rows that are chosen. */
 static void read_outbox(struct node *n, struct group *g, struct index_stream *f, const struct index_set *set)
 {
-	struct system_key from = system_row_outbox(f->done + 1), to = system_row_outbox(group_clock(g));
+	struct system_key from = system_row_outbox(f->done + 1), to = system_row_outbox(group_clock(g) + 1);
 	uint64_t upto = group_chosen(g), time;
 	struct batch *b = f->batch;
 	struct row_iter m;
 
-	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, upto);
-	while (row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0) {
+	/* Without an end, the store would pass all deleted items to find the row that follows the outbox. */
+	row_iter_open(&m, n, g, system_row_view(&from), system_row_view(&to), false, upto);
+	while (row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&to)) < 0) {
 		if (system_row_kind(m.key, &time) != SYSTEM_ROW_OUTBOX)
 			continue; /* not an outbox row */
 		b->full = !has_room(b, m.item.n);
