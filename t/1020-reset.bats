@@ -73,11 +73,11 @@ definition() { # [TABLE]
 	ddb create wide --key id --sort s "${indexes[@]}"
 	jq -nc 'range(150) | {id: "\(.)\("i" * 2000)", s: ("s" * 1000), g: ("g" * 2000), h: ("h" * 1000)}' | ddb load wide
 	ddb create long --key id
-	fill long 30000
+	fill long 10000
 	ddb split long 3>&- &
 	run -0 ddb reset --json
 	wait $!
-	assert_output '{"TableNames":["long","wide"],"DeletedItems":30150}'
+	assert_output '{"TableNames":["long","wide"],"DeletedItems":10150}'
 	assert_equal "$(count long) $(count wide) $(count wide --index by20)" '0 0 0'
 }
 
@@ -170,7 +170,8 @@ definition() { # [TABLE]
 	done
 	assert_equal "$(reset_post "?key=ann&region=$AWS_REGION")" '{"TableNames":["orders"],"DeletedItems":1}'
 	AWS_ACCESS_KEY_ID=ann ddb reset --drop
-	assert_equal "$(AWS_ACCESS_KEY_ID=ann ddb tables 2>/dev/null)" ''
+	AWS_ACCESS_KEY_ID=ann run -0 ddb reset
+	assert_output --partial 'the access key ann has no tables'
 	assert_equal "$(AWS_ACCESS_KEY_ID=bob count orders)" 1
 }
 

@@ -96,7 +96,7 @@ requests() {
 	ddb create orders --key id
 	begin --json
 	kill -STOP "$TRACER"
-	post GetItem '{"TableName":"orders","Key":{"id":{"S":"1"}}}' -f "http://127.0.0.1:$DDB_PORT/?[1-17000]" >/dev/null
+	post GetItem "{\"TableName\":\"orders\",\"Key\":{\"id\":{\"S\":\"$(printf %02048d 0)\"}}}" -f "http://127.0.0.1:$DDB_PORT/?[1-4100]" >/dev/null
 	kill -CONT "$TRACER"
 	end 3
 	assert grep -qE '[0-9]+ requests of router are missing|requests may be missing' "$TEMP/trace.log"

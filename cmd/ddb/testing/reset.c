@@ -18,6 +18,20 @@ struct reset {
 	const char *seed;
 };
 
+/* Where each key has its own tables, the user may have meant those of another key. */
+static void report(struct reset *r)
+{
+	struct data *d = &r->d;
+	struct bytes names;
+
+	if (r->json)
+		buf_fmt(&d->out, "%.*s\n", BYTES_ARG(d->answer.body));
+	else if (r->seed == NULL && data_member(buf_view(&d->answer.body), "TableNames", &names) &&
+	         bytes_is(names, "[]"))
+		log_info("the access key %.*s has no tables in %s", BYTES_ARG(client_key(d->client)->id),
+		         client_region(d->client));
+}
+
 /* may_lack: it is no error if the table does not exist. */
 static int send_reset(struct reset *r, bool may_lack)
 {
@@ -35,8 +49,7 @@ static int send_reset(struct reset *r, bool may_lack)
 	json_write_bool(&d->w, r->drop);
 	client_once(d->client); /* the server has retried what can be */
 	if (data_try(d, "ddb_Testing.Reset") == 200) {
-		if (r->json)
-			buf_fmt(&d->out, "%.*s\n", BYTES_ARG(d->answer.body));
+		report(r);
 		return 0;
 	}
 	if (strcmp(d->answer.type, "UnknownOperationException") == 0) {
