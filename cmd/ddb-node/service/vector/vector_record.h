@@ -1,7 +1,7 @@
 /*
- * vector_record: what a search needs of a row of a vector index, ready for the kernels: its vector, that vector's
- * norm, its key, and the attributes that filters may read.  If the row's other attributes are small beside the vector, it
- * has these, too, so that a hit needs no read of the store.  Records lie one after the other, and only in memory.
+ * vector_record: what a search needs of a row of a vector index, ready for the kernels: its vector, that vector's norm,
+ * its key, and the attributes that filters may read.  If the row's other attributes are small beside the vector, it has
+ * these, too, so that a hit needs no read of the store.  Records lie one after the other, and only in memory.
  */
 #ifndef NODE_SERVICE_VECTOR_VECTOR_RECORD_H
 #define NODE_SERVICE_VECTOR_VECTOR_RECORD_H
