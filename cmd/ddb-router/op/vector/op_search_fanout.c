@@ -150,7 +150,11 @@ static void on_found(void *arg, enum result result, struct route_table *t, struc
 	go_on(f);
 }
 
-/* If the partition is not in the cache, the call looks it up, and the rest of the leg waits for its answer. */
+/*
+ * If the partition is not in the cache, the call looks it up, and the rest of the leg waits for its answer.
+ * The partitions already spread a search of the whole index.  It prefers their leaders, so that each vector is in the
+ * memory of one node, not of three.
+ */
 static void start_leg(struct op_search_fanout *f)
 {
 	struct op_search_leg *leg = f->waiting;
@@ -166,6 +170,7 @@ static void start_leg(struct op_search_fanout *f)
 	           &(struct call_request){ .kind = f->search.consistent ? CALL_READ_LEADER : CALL_READ_ANY,
 	                                   .type = MSG_search,
 	                                   .key = buf_view(&leg->from),
+	                                   .replica = part != NULL && f->search.to.n == 0 ? part->leader : 0,
 	                                   .deadline_ms = f->deadline_ms,
 	                                   .encode = encode_search,
 	                                   .done = on_found,
