@@ -250,7 +250,7 @@ int faults_run(int argc, char **argv)
 		.program = "ddb fault",
 		.operands = "[list | add | clear [ID]]",
 		.what = "make requests fail on demand, to test retries: ddb fault add --table T --op PutItem "
-		        "--throttle 0.2",
+			"--throttle 0.2",
 		.opts = opts,
 		.operands_max = 2,
 	};
