@@ -211,14 +211,14 @@ int faults_run(int argc, char **argv)
 {
 	struct job j = {
 		.d = DATA_INIT,
-		.kind = { [THROTTLE] = { "throttle" },
-		          [ERROR] = { "error" },
-		          [UNAVAILABLE] = { "unavailable" },
-		          [LOSE_ANSWER] = { "lose-answer" },
-		          [UNPROCESSED] = { "unprocessed" },
-		          [CONFLICT] = { "conflict" },
-		          [DELAY] = { "delay" },
-		          [STALE] = { "stale" } },
+		.kind = { [THROTTLE] = { .name = "throttle" },
+		          [ERROR] = { .name = "error" },
+		          [UNAVAILABLE] = { .name = "unavailable" },
+		          [LOSE_ANSWER] = { .name = "lose-answer" },
+		          [UNPROCESSED] = { .name = "unprocessed" },
+		          [CONFLICT] = { .name = "conflict" },
+		          [DELAY] = { .name = "delay" },
+		          [STALE] = { .name = "stale" } },
 		.seed = UNSET,
 	};
 	const struct opt opts[] = {
