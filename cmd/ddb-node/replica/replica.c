@@ -81,7 +81,7 @@ void replica_free(struct node *n)
 	turn_fini(n);
 	drop_fini(n);
 	heartbeat_fini(n);
-	past_fini(n);
+	past_rows_fini(n);
 	wal_free(n->wal);
 	free(n);
 }
@@ -363,7 +363,7 @@ void replica_tick(struct node *n, bool round)
 		change_log_copy_tick(n);
 	}
 	if (n->past != NULL)
-		past_tick(n);
+		past_rows_tick(n);
 	log_trim_tick(n);
 	if (n->stopping > 0)
 		stop_tick(n);

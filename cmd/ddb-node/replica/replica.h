@@ -22,7 +22,7 @@
 #include "replica/reply.h"
 #include "replica/rows/image.h"
 #include "replica/rows/lock_table.h"
-#include "replica/rows/past.h"
+#include "replica/rows/past_rows.h"
 #include "replica/rows/row_iter.h"
 #include "replica/split.h"
 #include "replica/turn.h"

@@ -299,7 +299,7 @@ struct node {
 	uint64_t change_log_bytes, change_log_trim_at; /* of all groups; when to search for expired segments next */
 	bool change_log_short;                         /* some group may have to copy older changes */
 
-	struct past *past; /* NULL: no test asks for stale reads */
+	struct past_rows *past; /* NULL: no test asks for stale reads */
 	struct slow_disk slow_disk;
 	struct clocks clocks;
 	struct {

@@ -425,7 +425,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	if (g->rowless)
 		regain_rows(n, g);
 	if (n->past != NULL) /* it lacks the entries that the snapshot has skipped */
-		past_forget(n, g, 0);
+		past_rows_forget(n, g, 0);
 	change_log_is_ready(n, g); /* starts copying the change log, even if no item is ever written again */
 	heartbeat_members(n, &g->config);
 	group_describe(g, &b);

@@ -294,7 +294,7 @@ static void renew_view(struct node *n, uint64_t conn, uint64_t rid, struct bytes
 	bool ok = msg_get_past_view(body, &m, MSG_VERSION) && m.view < MSG_PAST_VIEWS;
 
 	if (ok)
-		past_renew(n, &m);
+		past_rows_renew(n, &m);
 	answer_done(n, conn, rid, NULL, ok ? RESULT_OK : RESULT_INTERNAL, ok ? NULL : "malformed", 0);
 }
 

@@ -36,9 +36,9 @@ static bool read_item(struct node *n, struct group *g, struct bytes key, uint8_t
 
 	if (how < MSG_READ_PAST)
 		return image_get(n, g, key, group_chosen(g), im);
-	past_enter(n, g, how - MSG_READ_PAST, key);
+	past_rows_enter(n, g, how - MSG_READ_PAST, key);
 	ok = image_get(n, g, key, group_chosen(g), im);
-	past_leave(n, g);
+	past_rows_leave(n, g);
 	return ok;
 }
 

@@ -187,12 +187,12 @@ static void scan_rows(struct scanning *s, uint8_t how)
 	if (s->m.reverse && from.n == 0)
 		from = group_high(s->g); /* no key here equals high, so the scan begins below it */
 	if (how >= MSG_READ_PAST)
-		past_enter(s->n, s->g, how - MSG_READ_PAST, BYTES_NONE);
+		past_rows_enter(s->n, s->g, how - MSG_READ_PAST, BYTES_NONE);
 	row_iter_open(&s->iter, s->n, s->g, from, s->m.to, s->m.reverse, group_chosen(s->g));
 	walk(s);
 	row_iter_close(&s->iter);
 	if (how >= MSG_READ_PAST)
-		past_leave(s->n, s->g);
+		past_rows_leave(s->n, s->g);
 	s->page.last_key = buf_view(&s->last);
 	s->page.items = buf_view(&s->items);
 }

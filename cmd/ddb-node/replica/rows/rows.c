@@ -32,7 +32,7 @@ void rows_load_entry(struct node *n, struct group *g, uint64_t slot, const struc
 			v.image = BYTES_NONE;
 		}
 		if (n->past != NULL)
-			past_note(n, g, slot, row.key);
+			past_rows_note(n, g, slot, row.key);
 		overlay_put(g->overlay, row.key, &v);
 		update_lock_table(n, g, slot, &row);
 		n->events.row(n, g, slot, &row);
@@ -93,7 +93,7 @@ void rows_retract(struct node *n, struct group *g)
 	overlay_retract(g->overlay, g->chosen + 1);
 	lock_table_retract(&g->locks, n->now);
 	if (n->past != NULL)
-		past_forget(n, g, g->chosen);
+		past_rows_forget(n, g, g->chosen);
 	g->overlay_top = g->chosen;
 	n->events.retracted(n, g);
 }

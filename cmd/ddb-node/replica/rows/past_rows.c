@@ -1,4 +1,4 @@
-#include "replica/rows/past.h"
+#include "replica/rows/past_rows.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,23 +14,23 @@ struct past_row {
 	size_t key_n, item_n; /* item_n = 0: there was no item */
 	uint8_t bytes[];      /* the key, then the item */
 };
-TAILQ_HEAD(past_rows, past_row);
+TAILQ_HEAD(past_row_list, past_row);
 
 struct past_view {
 	uint64_t id, age_us, since_us, until_us;
 };
 
-struct past {
-	struct past_rows rows; /* the oldest first */
+struct past_rows {
+	struct past_row_list rows; /* the oldest first */
 	size_t n, bytes;
 	struct past_view view[MSG_PAST_VIEWS];
 	uint64_t until_us;       /* the end of the last view */
-	struct overlay *present; /* between past_enter and past_leave: the group's own overlay */
+	struct overlay *present; /* between past_rows_enter and past_rows_leave: the group's own overlay */
 };
 
 /* --- views -------------------------------------------------------------------------------------------------------- */
 
-void past_renew(struct node *n, const struct msg_past_view *m)
+void past_rows_renew(struct node *n, const struct msg_past_view *m)
 {
 	struct past_view *v;
 
@@ -44,10 +44,10 @@ void past_renew(struct node *n, const struct msg_past_view *m)
 	v->until_us = n->past->until_us = n->now + (uint64_t)MSG_PAST_LEASE_MS * 1000;
 }
 
-void past_tick(struct node *n)
+void past_rows_tick(struct node *n)
 {
 	if (n->past->until_us <= n->now)
-		past_fini(n);
+		past_rows_fini(n);
 }
 
 /* --- rows --------------------------------------------------------------------------------------------------------- */
@@ -62,7 +62,7 @@ static bool is_of(const struct past_row *r, const struct group *g)
 	return r->table == group_table(g) && group_in_range(g, key_of(r));
 }
 
-static void drop_row(struct past *p, struct past_row *r)
+static void drop_row(struct past_rows *p, struct past_row *r)
 {
 	TAILQ_REMOVE(&p->rows, r, next);
 	p->n--;
@@ -71,7 +71,7 @@ static void drop_row(struct past *p, struct past_row *r)
 }
 
 /* An item and its rows in local indexes must show the same moment, so an entry goes as a whole. */
-static void drop_oldest_entry(struct past *p)
+static void drop_oldest_entry(struct past_rows *p)
 {
 	struct past_row *r = TAILQ_FIRST(&p->rows);
 	uint64_t table = r->table, slot = r->slot;
@@ -83,7 +83,7 @@ static void drop_oldest_entry(struct past *p)
 static void add_row(struct node *n, const struct group *g, uint64_t slot, struct bytes key, struct bytes item)
 {
 	struct past_row *r = mem_new(sizeof *r + key.n + item.n);
-	struct past *p = n->past;
+	struct past_rows *p = n->past;
 
 	*r = (struct past_row){
 		.table = group_table(g), .slot = slot, .replaced_us = n->now, .key_n = key.n, .item_n = item.n
@@ -98,7 +98,7 @@ static void add_row(struct node *n, const struct group *g, uint64_t slot, struct
 		drop_oldest_entry(p);
 }
 
-void past_note(struct node *n, struct group *g, uint64_t slot, struct bytes key)
+void past_rows_note(struct node *n, struct group *g, uint64_t slot, struct bytes key)
 {
 	struct image before = { 0 };
 
@@ -107,7 +107,7 @@ void past_note(struct node *n, struct group *g, uint64_t slot, struct bytes key)
 	buf_fini(&before.row);
 }
 
-void past_forget(struct node *n, const struct group *g, uint64_t after)
+void past_rows_forget(struct node *n, const struct group *g, uint64_t after)
 {
 	for (struct past_row *r = TAILQ_FIRST(&n->past->rows), *next; r != NULL; r = next) {
 		next = TAILQ_NEXT(r, next);
@@ -116,7 +116,7 @@ void past_forget(struct node *n, const struct group *g, uint64_t after)
 	}
 }
 
-void past_fini(struct node *n)
+void past_rows_fini(struct node *n)
 {
 	if (n->past == NULL)
 		return;
@@ -149,16 +149,16 @@ static bool hides(const struct past_view *v, const struct past_row *r, uint64_t 
 	return now < v->until_us && r->replaced_us > v->since_us && now - r->replaced_us < v->age_us;
 }
 
-void past_enter(struct node *n, struct group *g, unsigned view, struct bytes key)
+void past_rows_enter(struct node *n, struct group *g, unsigned view, struct bytes key)
 {
-	struct past *p = n->past;
+	struct past_rows *p = n->past;
 	const struct past_row *r;
 
 	if (p == NULL)
 		return;
 	p->present = g->overlay;
 	g->overlay = copy_chosen(g, key);
-	TAILQ_FOREACH_REVERSE(r, &p->rows, past_rows, next) {
+	TAILQ_FOREACH_REVERSE(r, &p->rows, past_row_list, next) {
 		if (!hides(&p->view[view], r, n->now))
 			break;
 		if (r->slot <= g->chosen && is_of(r, g) && (key.n == 0 || bytes_eq(key_of(r), key)))
@@ -168,7 +168,7 @@ void past_enter(struct node *n, struct group *g, unsigned view, struct bytes key
 	}
 }
 
-void past_leave(struct node *n, struct group *g)
+void past_rows_leave(struct node *n, struct group *g)
 {
 	if (n->past == NULL)
 		return;
