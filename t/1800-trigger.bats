@@ -192,6 +192,17 @@ setup_file() {
 }
 
 # bats test_tags=long
+@test "trigger: a new one does not take the stream of a dropped table for that of its successor" {
+	with_stream
+	put old
+	ddb drop "$T" --yes
+	ddb create "$T" --key id
+	run -1 once -- cat
+	assert_output --partial 'has no stream'
+	[ ! -e checkpoint ]
+}
+
+# bats test_tags=long
 @test "trigger: a handler with the batch processor of Lambda Powertools runs as a command and at a URL" {
 	works() { # OPTION...
 		rm -f checkpoint failed failed-once handled

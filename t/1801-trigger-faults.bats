@@ -84,3 +84,43 @@ export OWN_CLUSTER=yes
 	grep -q 'may be LOST: the stream no longer has those that were next' err
 	has_delivered last
 }
+
+# bats test_tags=long
+@test "trigger: each key of a server that isolates has its own checkpoint, and that of another is refused" {
+	local key
+	cluster_start --isolate --replicas 1
+	for key in first second; do
+		export AWS_ACCESS_KEY_ID=$key
+		with_stream
+		put "$key"
+		run -0 --separate-stderr ddb-trigger "$T" --starting-position TRIM_HORIZON --once -- cat
+		assert_equal "$(ids <<<"$output")" "$key"
+	done
+	export AWS_ACCESS_KEY_ID=first
+	run -0 ddb-trigger "$T" --starting-position TRIM_HORIZON --once -- cat
+	assert_output --regexp '^[^{]*resuming from [^{]*TRIM_HORIZON applies only if you delete it$'
+	once -- true
+	cp checkpoint before
+	AWS_ACCESS_KEY_ID=second run -2 once -- cat
+	assert_output --partial 'If it is of another server, region or access key, give another --checkpoint'
+	cmp checkpoint before
+}
+
+# bats test_tags=long
+@test "trigger: with the default checkpoint it starts anew when the server has been replaced by an empty one" {
+	local id
+	cluster_start --any-key --replicas 1
+	export AWS_ACCESS_KEY_ID=mine
+	for id in 1 2; do
+		with_stream
+		put "$id"
+		ddb-trigger "$T" --starting-position TRIM_HORIZON --once -- cat >>out 2>>err
+		[ "$id" = 1 ] || break
+		ddb down
+		rm -r "$DDB_HOME"
+		ddb up -d --any-key --replicas 1 --port "$DDB_PORT" 3>&-
+	done
+	assert_equal "$(ids <out)" 1,2
+	grep 'no longer has the stream .*starting anew' err
+	run -1 grep LOST err
+}

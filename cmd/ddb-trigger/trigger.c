@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/condvar.h"
+#include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
@@ -26,6 +27,17 @@ static uint64_t hash_word(uint64_t hash, const char *word)
 	return bytes_fnv(hash, (struct bytes){ (const uint8_t *)word, strlen(word) + 1 });
 }
 
+/* A server for tests may give each access key its own tables.  Elsewhere a new key must find the old checkpoint. */
+static bool key_may_choose_tables(const struct client *c)
+{
+	struct client_place p = { 0 };
+	bool may = client_key(c)->token.n == 0 && client_find_url(client_endpoint(c), &p) && !p.https &&
+	           endpoint_is_loopback(p.host);
+
+	client_find_fini(&p);
+	return may;
+}
+
 /* Like a mapping of Lambda, a checkpoint belongs to one table and one function. */
 static uint64_t hash_mapping(const struct trigger *t)
 {
@@ -33,6 +45,8 @@ static uint64_t hash_mapping(const struct trigger *t)
 	const struct client *c = t->source.client;
 	uint64_t hash = hash_word(hash_word(hash_word(BYTES_FNV, client_endpoint(c)), client_region(c)), t->o->table);
 
+	if (key_may_choose_tables(c))
+		hash = hash_word(bytes_fnv(hash, client_key(c)->id), "");
 	for (size_t i = 0; f->url == NULL && f->command[i] != NULL; i++)
 		hash = hash_word(hash, f->command[i]);
 	return f->url != NULL ? hash_word(hash, f->url) : hash;
@@ -109,17 +123,20 @@ static int begin(struct trigger *t)
 {
 	struct client_stream_listing l = { 0 };
 	uint64_t now_s = clock_wall_us() / 1000000;
-	bool ok = source_find(&t->source, t->o->table, NULL, &t->shards.arn);
+	bool ok = source_find(&t->source, t->o->table, NULL, &t->shards.arn), has_stream;
 
-	if (ok && t->shards.arn == NULL) {
+	if (ok && t->shards.arn != NULL)
+		ok = source_list(&t->source, t->shards.arn, &l);
+	/* A stream that has ended may be that of an earlier table with this name. */
+	has_stream = t->shards.arn != NULL && !l.disabled;
+	if (ok)
+		shards_merge(&t->shards, &l);
+	client_stream_listing_fini(&l);
+	if (ok && !has_stream) {
 		log_err("%s has no stream, or does not exist; `ddb tail %s --enable --once` gives a table a stream",
 		        t->o->table, t->o->table);
 		return DDB_EXIT_NEGATIVE;
 	}
-	ok = ok && source_list(&t->source, t->shards.arn, &l);
-	if (ok)
-		shards_merge(&t->shards, &l);
-	client_stream_listing_fini(&l);
 	for (size_t i = 0; ok && t->o->start == TRIGGER_LATEST && i < t->shards.n; i++)
 		ok = skip_to_latest(t, t->shards.v[i], now_s);
 	if (!ok)
@@ -138,10 +155,45 @@ static bool is_of_table(const char *arn, const char *table)
 	return is;
 }
 
+/* A server that does not answer may know it.  The lister waits for that one. */
+static bool is_stream_unknown(struct trigger *t)
+{
+	struct client_stream_listing l = { 0 };
+	struct source s;
+	bool unknown = false;
+
+	if (source_open(&s, &t->o->where) == 0) {
+		client_once(s.client);
+		unknown = !source_list(&s, t->shards.arn, &l) && s.code == DDB_EXIT_NEGATIVE;
+	}
+	client_stream_listing_fini(&l);
+	source_close(&s);
+	return unknown;
+}
+
+/* The default checkpoint is of this endpoint and key, so its server has lost all data, as one in memory does. */
+static int leave_unknown_stream(struct trigger *t)
+{
+	const struct client *c = t->source.client;
+
+	if (t->o->checkpoint != NULL) {
+		log_err("%s is for the stream %s, which %s does not have.  If it is of another server, region or "
+		        "access key, "
+		        "give another --checkpoint.  If the stream is gone, delete the file to start anew",
+		        t->checkpoint, t->shards.arn, client_endpoint(c));
+		return DDB_EXIT_USAGE;
+	}
+	log_warn("%s no longer has the stream %s, so what was left of it is not delivered; starting anew",
+	         client_endpoint(c), t->shards.arn);
+	shards_clear(&t->shards);
+	return begin(t);
+}
+
 static int resume(struct trigger *t, struct bytes text)
 {
 	uint64_t written_ms, now_ms = clock_wall_us() / 1000;
 	const char *why = checkpoint_read(text, &t->shards, &written_ms);
+	bool expired;
 
 	if (why != NULL) {
 		log_err("%s: %s; restore it, or delete it and choose a --starting-position", t->checkpoint, why);
@@ -151,8 +203,12 @@ static int resume(struct trigger *t, struct bytes text)
 		log_err("%s belongs to another table (%s); give another --checkpoint", t->checkpoint, t->shards.arn);
 		return DDB_EXIT_USAGE;
 	}
-	log_info("resuming from the checkpoint %s", t->checkpoint);
-	if (now_ms > written_ms && now_ms - written_ms > SOURCE_KEPT_MS)
+	expired = now_ms > written_ms && now_ms - written_ms > SOURCE_KEPT_MS;
+	if (!expired && !shards_are_done(&t->shards) && is_stream_unknown(t))
+		return leave_unknown_stream(t);
+	log_info("resuming from the checkpoint %s%s", t->checkpoint,
+	         t->o->start == TRIGGER_TRIM_HORIZON ? "; TRIM_HORIZON applies only if you delete it" : "");
+	if (expired)
 		trigger_report_gap(t, "the checkpoint is older than the 24 hours for which a stream keeps them");
 	return 0;
 }
