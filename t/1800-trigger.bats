@@ -66,6 +66,24 @@ setup_file() {
 }
 
 # bats test_tags=long
+@test "trigger: filters come from files, also as Lambda's criteria; one that can match nothing is refused" {
+	local filter
+	with_stream
+	put 1 2 3
+	jq -n '{dynamodb: {Keys: {id: {S: ["1", "3"]}}}}' | sed 's/$/\r/' | iconv -t UTF-16 >pattern
+	jq -n '{Filters: ["1", "3"] | map({Pattern: {dynamodb: {Keys: {id: {S: [.]}}}} | tojson})}' >criteria
+	for filter in pattern file://criteria $'\xef\xbb\xbf'"$(<criteria)"; do
+		run -0 --separate-stderr once --batch-window 5m --filter "$filter" -- cat
+		assert_equal "$(ids <<<"$output")" '1 3'
+		rm checkpoint
+	done
+	run -2 once --filter missing.json -- cat
+	assert_output --partial 'a JSON object or a file: missing.json: No such file'
+	run -2 once --filter pattern --filter '{"dynamodb":{"Keys":{"id":["1"]}}}' -- cat
+	assert_output --partial 'number 2: no record can match it at "id": an attribute needs its type'
+}
+
+# bats test_tags=long
 @test "trigger: a handler that hangs or floods is killed with its children; one that reads nothing succeeds" {
 	killed_for() { # TEXT TIMEOUT SCRIPT
 		rm -f checkpoint failed

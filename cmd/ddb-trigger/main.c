@@ -1,8 +1,13 @@
 /* ddb-trigger: calls a function with the changes of a table, as Lambda does.  See ddb-trigger(8). */
+#include <errno.h>
 #include <string.h>
 
+#include "base/file.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "serve.h"
+
+#define FILE_URL "file://" /* as the AWS CLI names a file */
 
 static struct daemon d = DAEMON_INIT;
 static struct trigger_opts o = {
@@ -23,7 +28,7 @@ static const struct opt opts[] = {
 	OPT_STR(0, "checkpoint", "FILE", "keep the position there (a file in ~/.local/state/ddb/trigger)", &o.checkpoint),
 	OPT_CHOICE(0, "starting-position", "WHERE", "without a checkpoint: LATEST (the default) or TRIM_HORIZON", &o.start, starts),
 	OPT_FLAG(0, "once", "exit when all changes so far are finished", &o.once),
-	OPT_LIST(0, "filter", "PATTERN", "deliver only records that match one of these patterns", &patterns),
+	OPT_LIST(0, "filter", "PATTERN", "deliver only records that match one of these; JSON, or a file", &patterns),
 	OPT_U64(0, "batch-size", "N", "the most records in a call (100)", &o.rules.batch_size, 1, EVENT_RECORDS_MAX),
 	OPT_MS(0, "batch-window", "TIME", "wait so long for a batch to fill (0)", &o.rules.window_ms, 0, 300000),
 	OPT_U64(0, "parallelization-factor", "N", "calls at once for a shard (1)", &o.rules.lanes, 1, QUEUE_LANES_MAX),
@@ -49,10 +54,25 @@ static const struct opt_usage usage = {
 	.operands_max = -1,
 };
 
+static void add_filter(const char *option)
+{
+	struct buf text = { 0 }, why = { 0 };
+	const char *path = option + (strncmp(option, FILE_URL, strlen(FILE_URL)) == 0 ? strlen(FILE_URL) : 0);
+
+	if (strchr(option, '{') != NULL) {
+		buf_str(&text, option);
+		text_decode(&text);
+	} else if (file_read_text(path, &text) != 0) {
+		opt_fail(&usage, "--filter takes a JSON object or a file: %s: %s", path, strerror(errno));
+	}
+	if (!filter_add_criteria(&o.filter, buf_view(&text), &why))
+		opt_fail(&usage, "--filter: invalid filter pattern number %zu: %.*s", o.filter.n + 1, BYTES_ARG(why));
+	buf_fini(&text);
+}
+
 int main(int argc, char **argv)
 {
 	struct endpoint metrics;
-	struct buf why = { 0 };
 	int i, code;
 
 	log_open("ddb-trigger");
@@ -69,8 +89,7 @@ int main(int argc, char **argv)
 	if (listen_at != NULL && !endpoint_parse(listen_at, &metrics))
 		opt_fail(&usage, "--listen: \"%s\" is not of the form HOST:PORT", listen_at);
 	for (size_t k = 0; k < patterns.n; k++)
-		if (!filter_add(&o.filter, bytes_str(patterns.v[k]), &why))
-			opt_fail(&usage, "--filter: invalid filter pattern number %zu: %.*s", k + 1, BYTES_ARG(why));
+		add_filter(patterns.v[k]);
 	code = serve(&d, &o, listen_at != NULL ? &metrics : NULL);
 	filter_fini(&o.filter);
 	return code;

@@ -21,6 +21,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		assert(filter_passes(&f, record) == filter_passes(&wrapped, record));
 	filter_fini(&f);
 	filter_fini(&wrapped);
+	buf_clear(&why);
+	ok = filter_add_criteria(&f, pattern, &why);
+	assert(ok == (why.n == 0));
+	filter_fini(&f);
 	buf_fini(&why);
 	buf_fini(&text);
 	return 0;

@@ -239,6 +239,105 @@ void filter_fini(struct filter *f)
 		free_nodes(f->pattern[--f->n]);
 }
 
+/* --- patterns that can match no record */
+
+enum shape { RECORD, CHANGE, ITEM, ATTRIBUTE, TEXT, ANYTHING, NOTHING };
+
+/* clang-format off */
+static const struct { enum shape of; const char *name; enum shape is; } members[] = {
+	{ RECORD, "eventID", TEXT },          { RECORD, "eventName", TEXT },
+	{ RECORD, "eventVersion", TEXT },     { RECORD, "eventSource", TEXT },
+	{ RECORD, "eventSourceARN", TEXT },   { RECORD, "awsRegion", TEXT },
+	{ RECORD, "userIdentity", ANYTHING }, { RECORD, "dynamodb", CHANGE },
+	{ CHANGE, "Keys", ITEM },             { CHANGE, "NewImage", ITEM },
+	{ CHANGE, "OldImage", ITEM },         { CHANGE, "SequenceNumber", TEXT },
+	{ CHANGE, "SizeBytes", ANYTHING },    { CHANGE, "StreamViewType", TEXT },
+	{ CHANGE, "ApproximateCreationDateTime", ANYTHING },
+	{ ATTRIBUTE, "S", TEXT },             { ATTRIBUTE, "SS", TEXT },
+	{ ATTRIBUTE, "N", TEXT },             { ATTRIBUTE, "NS", TEXT },
+	{ ATTRIBUTE, "B", TEXT },             { ATTRIBUTE, "BS", TEXT },
+	{ ATTRIBUTE, "BOOL", ANYTHING },      { ATTRIBUTE, "NULL", ANYTHING },
+	{ ATTRIBUTE, "M", ITEM },             { ATTRIBUTE, "L", ATTRIBUTE },
+};
+/* clang-format on */
+
+static const char *const advice[] = {
+	[RECORD] = "a pattern begins as {\"eventName\": or {\"dynamodb\":{\"NewImage\":",
+	[CHANGE] = "the attributes are in Keys, NewImage and OldImage",
+	[ITEM] = "name an attribute and its type, as in {\"state\":{\"S\":[\"paid\"]}}",
+	[ATTRIBUTE] = "an attribute needs its type, as in {\"state\":{\"S\":[\"paid\"]}}",
+	[TEXT] = "the record has a string there, also for a number, as in {\"N\":[\"5\"]}",
+};
+
+static enum shape shape_of(enum shape parent, struct bytes name)
+{
+	for (size_t i = 0; i < ARRAY_LEN(members); i++)
+		if (members[i].of == parent && bytes_is(name, members[i].name))
+			return members[i].is;
+	return parent == ITEM ? ATTRIBUTE : parent == ANYTHING ? ANYTHING : NOTHING;
+}
+
+struct miss {
+	struct bytes name; /* of the member that is at fault */
+	enum shape shape;  /* what the pattern has misread */
+};
+
+/* Can x match a value of this shape?  If not, *m says why.  at: what to say if x itself is at fault. */
+static bool can_match(const struct filter_node *x, enum shape shape, struct miss at, struct miss *m)
+{
+	if (x->kind == MEMBER) {
+		enum shape inner = shape_of(shape, x->text);
+
+		if (shape != NOTHING)
+			at = (struct miss){ x->text, inner != NOTHING ? inner : shape };
+		return can_match(x->child, inner, at, m);
+	}
+	if (x->kind == OBJECT || x->kind == OR || x->kind == LEAF) {
+		for (const struct filter_node *c = x->child; c != NULL; c = c->next)
+			if (can_match(c, shape, at, m) != (x->kind == OBJECT))
+				return x->kind != OBJECT;
+		return x->kind == OBJECT;
+	}
+	*m = at;
+	return x->kind == ABSENT || shape == ANYTHING ||
+	       (shape == TEXT && x->kind != NUMBER && x->kind != ALL_OF && x->kind != LITERAL);
+}
+
+static bool add_useful(struct filter *f, struct bytes pattern, struct buf *why)
+{
+	struct miss m = { .shape = RECORD };
+
+	if (!filter_add(f, pattern, why))
+		return false;
+	if (can_match(f->pattern[f->n - 1], RECORD, m, &m))
+		return true;
+	buf_fmt(why, "no record can match it at \"%.*s\": %s", BYTES_ARG(m.name), advice[m.shape]);
+	free_nodes(f->pattern[--f->n]);
+	return false;
+}
+
+bool filter_add_criteria(struct filter *f, struct bytes text, struct buf *why)
+{
+	struct bytes list, element;
+	struct json_read r;
+	bool ok;
+
+	if (!json_member(text, "Filters", &list))
+		return add_useful(f, text, why);
+	json_read_init(&r, list, JSON_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_ARRAY;
+	while (ok && json_read_next(&r) != JSON_ARRAY_END) {
+		char *pattern = json_read_raw(&r, &element) ? json_member_text(element, "Pattern") : NULL;
+
+		ok = pattern != NULL && add_useful(f, bytes_str(pattern), why);
+		free(pattern);
+	}
+	json_read_fini(&r);
+	if (!ok && why->n == 0)
+		buf_str(why, "Filters takes a list of {\"Pattern\": STRING}");
+	return ok;
+}
+
 /* --- matching */
 
 static bool has_text_at(const struct filter_node *x, struct bytes s, size_t at)

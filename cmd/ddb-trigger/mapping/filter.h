@@ -20,4 +20,10 @@ bool filter_add(struct filter *f, struct bytes pattern, struct buf *why); /* fal
 bool filter_passes(const struct filter *f, struct bytes record);          /* record: JSON */
 void filter_fini(struct filter *f);
 
+/*
+ * Add a pattern, or all of Lambda's {"Filters":[{"Pattern":".."}]}.  False also if one of them can match no record of
+ * a stream.  Pass an empty why.
+ */
+bool filter_add_criteria(struct filter *f, struct bytes text, struct buf *why);
+
 #endif

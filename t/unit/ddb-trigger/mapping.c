@@ -165,6 +165,40 @@ TEST(bad_patterns_are_refused)
 	free(large);
 }
 
+TEST(patterns_that_no_record_can_match_are_refused)
+{
+	static const struct {
+		const char *text, *why; /* a part of it; "": the text is taken */
+	} cases[] = {
+		{ "{'id':['1']}", "at \"id\": a pattern begins" },
+		{ "{'NewImage':{'id':{'S':['1']}}}", "at \"NewImage\": a pattern begins" },
+		{ "{'dynamodb':{'newImage':{'id':{'S':['1']}}}}", "at \"newImage\": the attributes are in" },
+		{ "{'dynamodb':{'OldImage':[{'exists':true}]}}", "at \"OldImage\": name an attribute" },
+		{ "{'dynamodb':{'Keys':{'id':{'s':['1']}}}}", "at \"s\": an attribute needs its type" },
+		{ "{'dynamodb':{'Keys':{'id':{'N':[1]}}}}", "at \"N\": the record has a string" },
+		{ "{'dynamodb':{'Keys':{'id':{'N':[{'numeric':['>',1]}]}}}}", "at \"N\": the record has a string" },
+		{ "{'eventName':['INSERT'],'$or':[{'a':[1]},{'a':[2]}]}", "at \"a\"" },
+		{ "{'Filters':[{'Pattern':{}}]}", "Filters takes a list" },
+		{ "{'Filters':1}", "Filters takes a list" },
+		{ "{'Filters':[]}", "" },
+		{ "{'$or':[{'a':[1]},{'eventName':['INSERT']}]}", "" },
+		{ "{'a':{'b':[{'exists':false}]}}", "" },
+		{ "{'userIdentity':{'type':['Service']},'dynamodb':{'SizeBytes':[{'numeric':['>',1]}]}}", "" },
+		{ "{'dynamodb':{'NewImage':{'a':{'L':{'M':{'b':{'BOOL':[true]},'c':{'NS':[1,'1']}}}}}}}", "" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		struct filter f = { 0 };
+		struct buf why = { 0 };
+
+		CHECK(filter_add_criteria(&f, json(cases[i].text), &why) == (cases[i].why[0] == '\0'));
+		buf_put(&why, "", 1);
+		CHECK_STR(strstr((char *)why.p, cases[i].why) != NULL ? cases[i].why : (char *)why.p, cases[i].why);
+		filter_fini(&f);
+		buf_fini(&why);
+	}
+}
+
 /* --- answers */
 
 #define FAILURES(list) "{'batchItemFailures':" list "}"
@@ -485,6 +519,7 @@ CHECK_MAIN(X(an_event_has_lambdas_form)
            X(an_item_is_known_by_its_key_in_any_order)
            X(patterns_match_as_lambdas_do)
            X(bad_patterns_are_refused)
+           X(patterns_that_no_record_can_match_are_refused)
            X(an_answer_says_where_the_batch_has_failed)
            X(a_failed_batch_is_retried_and_given_up)
            X(bisecting_finds_the_bad_record_without_using_up_retries)
