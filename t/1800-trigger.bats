@@ -48,6 +48,9 @@ setup_file() {
 	refuses 2 'either a command after --, or --url' "$T" --url http://127.0.0.1:1/ -- cat
 	refuses 2 'is not of the form' "$T" --url 127.0.0.1:1
 	refuses 2 'no such command in PATH' "$T" -- no-such-handler
+	refuses 2 'give its words apart, or put sh -c before it' "$T" -- 'jq .'
+	refuses 2 'need a file, and not -' "$T" --on-failure - -- cat
+	refuses 2 'that is the checkpoint' "$T" --checkpoint checkpoint --on-failure ./checkpoint -- cat
 	touch plain
 	refuses 2 'not an executable file' "$T" -- ./plain
 	refuses 2 'must stand in a list' "$T" --filter '{"eventName":"INSERT"}' -- cat
@@ -56,6 +59,7 @@ setup_file() {
 	trigger_start -- cat
 	refuses 6 'another ddb-trigger uses this checkpoint' "$T" --checkpoint checkpoint -- cat
 	trigger_ends TERM 0
+	refuses 2 'that is the checkpoint' "$T" --checkpoint checkpoint --on-failure ./checkpoint -- cat
 	refuses 2 'belongs to another table' other --checkpoint checkpoint -- cat
 	sed -i 's/since 1/since 2/' checkpoint
 	cp checkpoint damaged

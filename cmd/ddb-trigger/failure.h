@@ -14,7 +14,7 @@ struct failure {
 	const char *why; /* the last call failed; NULL: the records are too old */
 };
 
-int failure_check(const char *path);                           /* creates the file */
+int failure_check(const char *path, const char *checkpoint);   /* creates the file, which must not be the checkpoint */
 int failure_append(const char *path, const struct failure *f); /* durably */
 
 #endif

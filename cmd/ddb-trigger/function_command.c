@@ -43,6 +43,11 @@ char *function_command_find(const char *name)
 			return path;
 		free(path);
 	}
+	if (strchr(name, ' ') != NULL && access(name, F_OK) != 0) {
+		log_err("%s: no such command; it runs without a shell, so give its words apart, or put sh -c before it",
+		        name);
+		return NULL;
+	}
 	log_err("%s: %s", name,
 	        !is_path                  ? "no such command in PATH; for a file in this directory, put ./ before it"
 	        : access(name, F_OK) == 0 ? "not an executable file; see chmod(1)"

@@ -86,6 +86,9 @@ int main(int argc, char **argv)
 		opt_fail(&usage, "\"%s\" is not the name of a table", o.table);
 	if (o.checkpoint != NULL && o.checkpoint[0] == '\0')
 		opt_fail(&usage, "--checkpoint needs the name of a file");
+	if ((o.checkpoint != NULL && strcmp(o.checkpoint, "-") == 0) ||
+	    (o.on_failure != NULL && strcmp(o.on_failure, "-") == 0))
+		opt_fail(&usage, "--checkpoint and --on-failure need a file, and not -");
 	if (listen_at != NULL && !endpoint_parse(listen_at, &metrics))
 		opt_fail(&usage, "--listen: \"%s\" is not of the form HOST:PORT", listen_at);
 	for (size_t k = 0; k < patterns.n; k++)

@@ -244,7 +244,7 @@ int trigger_open(struct trigger *t, const struct trigger_opts *o)
 	if (code == 0)
 		code = lock_open(&t->lock, t->checkpoint, o->function.timeout_ms);
 	if (code == 0 && o->on_failure != NULL)
-		code = failure_check(o->on_failure);
+		code = failure_check(o->on_failure, t->checkpoint);
 	if (code == 0)
 		code = load(t);
 	if (code != 0)
