@@ -167,6 +167,15 @@ refuses() { # JQ-FILTER TYPE PART-OF-MESSAGE
 	assert_output --partial 'Invalid BulkOperationArn'
 	run -2 ddb bulk things s3://files --format csv
 	run -2 ddb bulk things file.json
+	run -2 ddb bulk things "$IN/a"
+	assert_output --partial "for a local file use \`ddb load things $IN/a\`"
+	run -2 ddb bulk things s3://files/a.csv.gz
+	assert_output --partial '`ddb load things FILE` reads CSV'
+	run -1 ddb bulk things 's3://files/*'
+	assert_output --partial 'a prefix has no wildcards'
+	echo '{"id":"plain"}' >"$IN/plain"
+	run -10 ddb bulk things s3://files/plain
+	assert_output --partial 'all were refused.  They were read as DynamoDB JSON'
 }
 
 fails_with() { # CODE URL [OPTION...]

@@ -350,7 +350,9 @@ static int check_sources(struct bulk_put *m)
 
 	if (s->n == 0)
 		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "ValidationException",
-		                      "the bucket has no files whose names begin with \"%s\"", s->prefix);
+		                      "the bucket has no files whose names begin with \"%s\"; %s", s->prefix,
+		                      strpbrk(s->prefix, "*?") != NULL ? "a prefix has no wildcards"
+		                                                       : "empty files do not count");
 	if (s->n > BULK_PUT_FILES_MAX)
 		return job_state_fail(m->r, DDB_EXIT_NEGATIVE, "S3ObjectsCountLimitExceeded",
 		                      "%zu files, and a bulk put reads at most %d; name a longer prefix", s->n,

@@ -1,6 +1,7 @@
 /* ddb bulk: asks the server to write the files of a bucket to a table that exists. */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/exit.h"
 #include "base/log.h"
@@ -42,6 +43,11 @@ static int start_bulk_put(struct data *d, struct bulk *m, const char *table)
 	const char *compression;
 	const char *format = data_job_infer(&m->from, &compression);
 
+	if (m->format == NULL && strcmp(format, "CSV") == 0) {
+		log_err("%s: a bulk put reads DynamoDB JSON or Ion; `ddb load %s FILE` reads CSV", m->from.prefix,
+		        table);
+		return DDB_EXIT_USAGE;
+	}
 	data_job_begin(d);
 	data_job_put(d, "TableName", table);
 	open_place(d, "InputS3Configuration", &m->from);
@@ -91,6 +97,18 @@ static void log_report(struct bytes description)
 	free(prefix);
 }
 
+/* The reasons are only in the report, but a file in another form is the usual one. */
+static void explain_form(struct bytes description)
+{
+	struct bytes input = BYTES_LIT("{}");
+
+	data_member(description, "InputS3Configuration", &input);
+	log_info("note: all were refused.  They were read as %s; `ddb load` reads plain items, dumps and CSV",
+	         data_schema_says(input, "InputFormat", "ION")
+	                 ? "Ion, as in {Item:{id:\"a\"}}"
+	                 : "DynamoDB JSON, as in {\"Item\":{\"id\":{\"S\":\"a\"}}}, and Ion needs --format ion");
+}
+
 static int follow_bulk_put(struct data *d, const struct bulk *m)
 {
 	bool completed;
@@ -107,6 +125,8 @@ static int follow_bulk_put(struct data *d, const struct bulk *m)
 	log_report(description);
 	if (!m->cancel && failed[0] != '\0' && strcmp(failed, "0") != 0)
 		code = DDB_EXIT_LINES;
+	if (code == DDB_EXIT_LINES && strcmp(failed, read) == 0)
+		explain_form(description);
 	free(read);
 	free(failed);
 	return code;
@@ -154,6 +174,9 @@ int data_bulk_run(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code;
 
+	if (argc - i == 2 && access(argv[i + 1], F_OK) == 0 && strstr(argv[i], DATA_JOB_S3) == NULL)
+		opt_fail(&usage, "the server reads only s3://BUCKET[/PREFIX]; for a local file use `ddb load %s %s`",
+		         argv[i], argv[i + 1]);
 	data_job_operands(&usage, &bulk_puts, m.list, argc - i, argv + i, &m.from);
 	check_options(&usage, &m, argc - i);
 	code = data_open(&d, NULL);
