@@ -160,6 +160,17 @@ fill() {
 }
 
 # bats test_tags=long
+@test "load: a column of CSV is a list if a vector index has it" {
+	ddb create "$T" --key id
+	ddb index "$T" add near=v=keys --vector --dimensions 2
+	printf 'id,v\r\na,"[1, 0]"\r\nb,"[0,2.5e-1]"\r\nnone,\r\n' | ddb load "$T" -
+	ddb scan "$T" --csv | ddb load "$T" -
+	assert_equal "$(ddb search "$T" 0 1 | jq -r .id | xargs)" 'b a'
+	run -2 ddb load "$T" - <<<$'id,v:S\nc,text'
+	assert_output --partial "of type L in the table's vector index"
+}
+
+# bats test_tags=long
 @test "search: results that are too large for an answer are refused with advice" {
 	ddb create "$T" --key id
 	ddb index "$T" add near=v --vector --dimensions 1

@@ -71,7 +71,7 @@ static bool same_letters(struct bytes a, struct bytes b)
 	return a.n == b.n && strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0;
 }
 
-/* The key attributes of the table and its indexes. */
+/* The key attributes of the table and its indexes, and the vectors of its indexes. */
 struct attributes {
 	struct data_column *v;
 	size_t n;
@@ -80,9 +80,18 @@ struct attributes {
 static struct attributes read_attributes(const struct data_schema *schema)
 {
 	struct attributes a = { NULL, 0 };
-	struct bytes list, element;
+	struct bytes list, element, vector;
 	struct json_read r;
+	bool global;
 
+	for (size_t i = 0; data_schema_index(schema, i, &element, &global); i++) {
+		char *name = data_member(element, "VectorAttribute", &vector)
+		                     ? data_schema_text(vector, "AttributeName")
+		                     : NULL;
+
+		if (name != NULL)
+			MEM_PUSH(a.v, a.n, (struct data_column){ .name = bytes_str(name), .tag = ITEM_L });
+	}
 	if (!data_member(buf_view(&schema->text), "AttributeDefinitions", &list))
 		return a;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
@@ -187,8 +196,9 @@ static bool read_name(struct data_columns *c, struct data_column *column, struct
 	column->partition_key = column->key && bytes_eq(column->name, key->part[0].name);
 	if (typed == ITEM_NONE || typed == column->tag)
 		return true;
-	return refuse(c, "column %.*s is of type %s here, of type %s in the table's keys", BYTES_ARG(column->name),
-	              item_type_name(typed), item_type_name(column->tag));
+	return refuse(c, "column %.*s is of type %s here, of type %s in the table's %s", BYTES_ARG(column->name),
+	              item_type_name(typed), item_type_name(column->tag),
+	              column->tag == ITEM_L ? "vector index" : "keys");
 }
 
 static bool has_key(const struct data_columns *c, const struct key_schema *key)
