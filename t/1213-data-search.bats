@@ -96,6 +96,14 @@ fill() {
 	assert_output --partial 'apply only to add with --vector'
 	run -2 ddb index "$T" add near --vector
 	assert_output --partial 'is not NAME=VECTOR'
+	ddb put "$T" '{"id":"other","text":"[1,2]","words":["1","2"],"map":{"v":[1]}}'
+	run -2 ddb index "$T" add near=text --vector
+	assert_output --partial 'text is S in 1 item, and a list of numbers in none'
+	run -2 ddb index "$T" add near=words --vector
+	assert_output --partial 'words is L in 1 item, and a list of numbers in none'
+	run -0 ddb index "$T" add nested=map.v --vector --dimensions 1
+	assert_output --partial 'and not nested): the index begins empty'
+	ddb index "$T" drop nested
 	ddb put "$T" '{"id":"short","shop":1,"v":[1]}'
 	run -2 ddb index "$T" add near=v --vector
 	assert_output --partial 'v has 1 to 3 elements'

@@ -15,8 +15,15 @@ static uint64_t seen(const struct data_types *t)
 	return t->s + t->n + t->b + t->other;
 }
 
-static void count_list(struct data_types *t, size_t n)
+static void count_list(struct data_types *t, struct bytes list)
 {
+	struct value v;
+	size_t n = 0;
+
+	for (struct item_iter it = item_iter(list); item_next_value(&it, &v); n++)
+		if (v.tag != ITEM_N)
+			return;
+	t->vectors++;
 	if (t->shortest == 0 || n < t->shortest)
 		t->shortest = n;
 	if (n > t->longest)
@@ -35,7 +42,7 @@ static void count_type(struct data_types *t, struct value v)
 		t->other++;
 		snprintf(t->other_name, sizeof t->other_name, "%s", item_type_name(v.tag));
 		if (v.tag == ITEM_L && item_count(v.body) > 0)
-			count_list(t, item_count(v.body));
+			count_list(t, v.body);
 	}
 }
 

@@ -11,7 +11,8 @@ struct data_types {
 	uint64_t s, n, b;         /* items that have it with a valid key type */
 	uint64_t other;           /* items that have it with any other type */
 	char other_name[8];       /* such a type: "BOOL" */
-	size_t shortest, longest; /* of the lists among these that are not empty; 0: there is none */
+	uint64_t vectors;         /* those of them that are lists of numbers, and not empty */
+	size_t shortest, longest; /* of these vectors; 0: there is none */
 };
 
 /*

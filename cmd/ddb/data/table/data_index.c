@@ -249,6 +249,21 @@ static int find_types(struct data *d, struct data_spec *spec, bool is_key)
 	return code;
 }
 
+/* Why no item of the sample has a vector. */
+static void put_no_vectors(struct buf *out, const struct data_types *t)
+{
+	if (t->s + t->n + t->b + t->other == 0) {
+		buf_fmt(out, "no item has a list %s yet", t->name);
+		if (strpbrk(t->name, ".[") != NULL)
+			buf_str(out, " (a vector must be an attribute of the item, and not nested)");
+		return;
+	}
+	put_counts(out, t);
+	buf_str(out, ", and a list of numbers in none");
+	if (t->s > 0)
+		buf_fmt(out, " (`ddb load` reads a column of CSV as a list if its header is %s:L)", t->name);
+}
+
 /* Take the dimensions from a sample of items, unless the user gave them.  Warn of items that will be left out. */
 static int find_dimensions(struct data *d, const char *attribute, uint64_t *dimensions)
 {
@@ -258,9 +273,17 @@ static int find_dimensions(struct data *d, const char *attribute, uint64_t *dime
 
 	if (code != 0)
 		return code;
-	if (*dimensions == 0 && t.longest == 0) {
-		log_err("%s: no item has a list %s yet: give its length with --dimensions", d->table, attribute);
-		return DDB_EXIT_USAGE;
+	if (t.vectors == 0) {
+		struct buf why = { 0 };
+
+		put_no_vectors(&why, &t);
+		if (*dimensions == 0)
+			log_err("%s: %.*s: give its length with --dimensions for an empty index", d->table,
+			        BYTES_ARG(why));
+		else
+			log_info("%s: %.*s: the index begins empty", d->table, BYTES_ARG(why));
+		buf_fini(&why);
+		return *dimensions == 0 ? DDB_EXIT_USAGE : 0;
 	}
 	if (*dimensions == 0 && t.shortest != t.longest) {
 		log_err("%s: %s has %zu to %zu elements; an index holds one length: say which with --dimensions",
@@ -269,7 +292,7 @@ static int find_dimensions(struct data *d, const char *attribute, uint64_t *dime
 	}
 	if (*dimensions == 0)
 		*dimensions = t.longest;
-	if (t.s + t.n + t.b > 0 || (t.other > 0 && (t.shortest != *dimensions || t.longest != *dimensions)))
+	if (t.s + t.n + t.b > 0 || t.other > t.vectors || t.shortest != *dimensions || t.longest != *dimensions)
 		log_warn("%s: in some items %s is no list of %" PRIu64 " numbers; the index will not hold those",
 		         d->table, attribute, *dimensions);
 	return 0;
