@@ -38,6 +38,9 @@ fill() {
 		assert_equal "$(ddb search "$T" -n 1 "$text")" "$best"
 		assert_equal "$(ddb search "$T" -n 1 <<<"$text")" "$best"
 	done
+	for text in '0;-2; 0.5;' '"0","-2","0.5"' '[{"N":"0"}, {"N":"-2"}, {"N":"0.5"}]' "$(ddb get "$T" b --typed | jq .v)"; do
+		assert_equal "$(ddb search "$T" -n 1 <<<"$text")" "$best"
+	done
 	assert_equal "$(ddb search "$T" 0 -2 0.5 -n 1)" "$best"
 	printf '\xef\xbb\xbf0\r\n-2\r\n0.5\r\n' >bom
 	printf '0, -2, 0.5\r\n' | iconv -t UTF-16 >wide
@@ -53,6 +56,10 @@ fill() {
 		[1, nan, 2]|element 2, "nan", is not a number
 		[1,2,3|element 1, "[1", is not a number
 		1 2 1e39|element 3, "1e39", is too large for a 32-bit float
+		1,5;2|element 1, "1,5", is not a number
+		"1,5",2|element 1, "1,5", is not a number
+		[{"N":"1"},{"S":"2"}]|element 2, "{"S":"2"}", is not a number
+		{"embedding":[1,2,3]}|it is an object: pick its vector
 		[]|it has no numbers
 		missing.json|neither a file nor a vector
 		$(seq -s , 4097)|more than 4096 numbers
@@ -69,6 +76,8 @@ fill() {
 	ddb index "$T" add shops=v --vector --distance dot-product --hash shop --filter kind
 	run -2 ddb search "$T" 1,0,0
 	assert_output --partial 'with --index: "all", "shops"'
+	run -2 ddb search "$T" 1,0,0 -i shop
+	assert_output --partial 'has no vector index shop, but these: "all", "shops"'
 	run -2 ddb search "$T" 1,0,0 -i shops
 	assert_output --partial 'one value of shop: give it with --hash'
 	run -2 ddb search "$T" 1,0,0 -i all --hash 1
@@ -153,6 +162,17 @@ fill() {
 }
 
 # bats test_tags=long
+@test "load: a column of CSV is a list if a vector index has it" {
+	ddb create "$T" --key id
+	ddb index "$T" add near=v=keys --vector --dimensions 2
+	printf 'id,v\r\na,"[1, 0]"\r\nb,"[0,2.5e-1]"\r\nnone,\r\n' | ddb load "$T" -
+	ddb scan "$T" --csv | ddb load "$T" -
+	assert_equal "$(ddb search "$T" 0 1 | jq -r .id | xargs)" 'b a'
+	run -2 ddb load "$T" - <<<$'id,v:S\nc,text'
+	assert_output --partial "of type L in the table's vector index"
+}
+
+# bats test_tags=long
 @test "search: a fault can throttle it, and an index of the same name can take the place of one that the router knows" {
 	local request="{\"TableName\":\"$T\",\"IndexName\":\"near\",\"TopK\":1,\"SearchVector\":[{\"N\":\"3\"},{\"N\":\"0\"},{\"N\":\"0\"}]}"
 	fill
@@ -165,17 +185,6 @@ fill() {
 	refused ValidationException 'The table does not have the specified index: near'
 	ddb index "$T" add near=v=keys --vector --distance dot-product
 	assert_equal "$(post SearchVectors "$request")" '{"SearchResults":[{"Item":{"id":{"S":"c"}},"Score":9}]}'
-}
-
-# bats test_tags=long
-@test "load: a column of CSV is a list if a vector index has it" {
-	ddb create "$T" --key id
-	ddb index "$T" add near=v=keys --vector --dimensions 2
-	printf 'id,v\r\na,"[1, 0]"\r\nb,"[0,2.5e-1]"\r\nnone,\r\n' | ddb load "$T" -
-	ddb scan "$T" --csv | ddb load "$T" -
-	assert_equal "$(ddb search "$T" 0 1 | jq -r .id | xargs)" 'b a'
-	run -2 ddb load "$T" - <<<$'id,v:S\nc,text'
-	assert_output --partial "of type L in the table's vector index"
 }
 
 # bats test_tags=long

@@ -4,9 +4,11 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "data/vector.h"
+#include "json/json_member.h"
 
 #define WORD_SHOWN_MAX 40
 
@@ -30,16 +32,42 @@ static bool is_enclosed(struct bytes text, char open, char close)
 }
 
 /* Take the next word from *rest, and the separator after it. */
-static struct bytes take_word(struct bytes *rest)
+static struct bytes take_word(struct bytes *rest, uint8_t separator)
 {
 	struct bytes word = { rest->p, 0 };
 
-	while (word.n < rest->n && !is_space(word.p[word.n]) && word.p[word.n] != ',')
-		word.n++;
+	for (bool quoted = false; word.n < rest->n; word.n++) {
+		quoted ^= word.p[word.n] == '"';
+		if (!quoted && (is_space(word.p[word.n]) || word.p[word.n] == separator))
+			break;
+	}
 	*rest = trim((struct bytes){ rest->p + word.n, rest->n - word.n });
-	if (rest->n > 0 && rest->p[0] == ',')
+	if (rest->n > 0 && rest->p[0] == separator)
 		*rest = trim((struct bytes){ rest->p + 1, rest->n - 1 });
-	return word;
+	return is_enclosed(word, '"', '"') ? (struct bytes){ word.p + 1, word.n - 2 } : word;
+}
+
+/* If text is a list in DynamoDB JSON, append its elements to out as words, the numbers without their type. */
+static bool untype(struct bytes text, struct buf *out)
+{
+	struct bytes element;
+	struct json_read r;
+	bool ok;
+
+	json_read_init(&r, text, JSON_DEPTH_MAX);
+	ok = json_read_finish(&r);
+	json_read_fini(&r);
+	json_read_init(&r, json_member(text, "L", &element) ? element : text, JSON_DEPTH_MAX);
+	ok = ok && json_read_next(&r) == JSON_ARRAY;
+	while (ok && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &element)) {
+		struct bytes number;
+
+		buf_bytes(out, json_member(element, "N", &number) ? number : element);
+		buf_str(out, " ");
+	}
+	ok = ok && r.token == JSON_ARRAY_END && !out->over;
+	json_read_fini(&r);
+	return ok;
 }
 
 /* Returns what is wrong with the word, or NULL.  It may have more digits than the API takes. */
@@ -64,15 +92,16 @@ static const char *write_number(struct json_write *w, struct bytes word)
 	return NULL;
 }
 
-size_t data_vector_write(struct json_write *w, struct bytes text, char message[DATA_VECTOR_MESSAGE_MAX])
+static size_t write_words(struct json_write *w, struct bytes text, char message[DATA_VECTOR_MESSAGE_MAX])
 {
+	uint8_t separator = text.n > 0 && memchr(text.p, ';', text.n) != NULL ? ';' : ',';
 	size_t n = 0;
 
 	for (text = trim(text); is_enclosed(text, '[', ']') || is_enclosed(text, '(', ')');)
 		text = trim((struct bytes){ text.p + 1, text.n - 2 });
 	json_write_array(w);
 	while (text.n > 0) {
-		struct bytes word = take_word(&text);
+		struct bytes word = take_word(&text, separator);
 		const char *wrong = write_number(w, word);
 
 		if (++n > VECTOR_DIMENSIONS_MAX) {
@@ -89,5 +118,20 @@ size_t data_vector_write(struct json_write *w, struct bytes text, char message[D
 	json_write_array_end(w);
 	if (n == 0)
 		snprintf(message, DATA_VECTOR_MESSAGE_MAX, "it has no numbers");
+	return n;
+}
+
+size_t data_vector_write(struct json_write *w, struct bytes text, char message[DATA_VECTOR_MESSAGE_MAX])
+{
+	struct buf plain = { 0 };
+	size_t n = 0;
+
+	if (untype(text, &plain))
+		n = write_words(w, buf_view(&plain), message);
+	else if (is_enclosed(trim(text), '{', '}'))
+		snprintf(message, DATA_VECTOR_MESSAGE_MAX, "it is an object: pick its vector, as with jq .embedding");
+	else
+		n = write_words(w, text, message);
+	buf_fini(&plain);
 	return n;
 }

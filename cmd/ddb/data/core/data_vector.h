@@ -2,8 +2,10 @@
  * data_vector: reads a vector as people have it, and writes it as the API wants it.
  *
  *	[0.5, -1, 2e-3]      0.5,-1,2e-3      0.5 -1 2e-3      [[ 0.5 -1.  0.002]]      (0.5, -1, 0.002)
+ *	"0.5";"-1"           [{"N":"0.5"},{"N":"-1"}]          {"L":[{"N":"0.5"},{"N":"-1"}]}
  *
- * Numbers are separated by white space, a comma, or both.  Any number of brackets may enclose the whole.
+ * Numbers are separated by white space, a comma, or both.  In a text with a semicolon, that replaces the comma, so a
+ * decimal comma is refused and not misread.  Any number of brackets may enclose the whole.
  * Does not: read files, know how many dimensions an index has.
  */
 #ifndef DDB_DATA_CORE_DATA_VECTOR_H

@@ -95,6 +95,8 @@ static int put_index(struct search *s)
 	if (names.n == 0)
 		log_err("%s has no vector index; `ddb index %s add NAME=ATTRIBUTE --vector` creates one", s->d.table,
 		        s->d.table);
+	else if (fitting == 0)
+		log_err("%s has no vector index %s, but these: %.*s", s->d.table, s->index, BYTES_ARG(names));
 	else if (fitting != 1)
 		log_err("%s: name one of its vector indexes with --index: %.*s", s->d.table, BYTES_ARG(names));
 	buf_fini(&names);
