@@ -15,15 +15,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/backoff.h"
+
 struct signals;
 
 /* --- backoff */
-
-/* Exponential backoff in any unit: first after 0 earlier retries, doubled with each retry, and at most max. */
-static inline uint64_t wait_backoff(uint64_t first, uint64_t max, uint64_t retries)
-{
-	return retries < 64 && first <= max >> retries ? first << retries : max;
-}
 
 /* Full jitter: a random pause of 0 .. max, so that clients that failed together do not retry together. */
 uint64_t wait_jitter(uint64_t max);

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "base/wait.h"
+#include "base/backoff.h"
 
 #define BATCHES_HELD 2 /* of a lane, so that the next one is read during a call */
 

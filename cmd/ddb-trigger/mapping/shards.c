@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "base/wait.h"
+#include "base/backoff.h"
 
 static void free_shard(struct shard *x)
 {
