@@ -1,6 +1,7 @@
 /*
- * bulk_put: the job of StartBulkPutItems, which writes the records of files in a bucket to a live table.  DESIGN, Bulk
- * puts, has the reasons.  Fault point: bulk.step, between a report's files and the step that counts them.
+ * bulk_put: the job of StartBulkPutItems, which writes the records of files in a bucket to a live table.
+ * Source: cmd/ddb-archive/DESIGN, Bulk puts.
+ * Fault point: bulk.step, between a report's files and the step that counts them.
  */
 #ifndef ARCHIVE_BULK_BULK_PUT_H
 #define ARCHIVE_BULK_BULK_PUT_H
