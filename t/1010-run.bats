@@ -22,7 +22,7 @@ no_homes() {
 # The command creates the file `started`, and waits for a signal.  It answers SIGTERM with a request.
 start_waiting() { # OPTION...
 	mkfifo never
-	ddb run "$@" -- bash -c 'trap "ddb create last --key id && ddb tables >tables; exit 3" TERM; echo $$ >started; read -r <>never & wait' 3>&- &
+	ddb run "$@" -- bash -c 'trap "ddb create last --key id && ddb tables >tables; kill \$!; exit 3" TERM; read -r -t 300 <>never & echo $$ >started; wait' 3>&- &
 	runner=$!
 	wait_for test -s started
 }

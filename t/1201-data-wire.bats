@@ -217,12 +217,13 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	answers "200 $TABLE" "$NO_ITEMS" '200 {}' "200 ${new/STATUS/CREATING}" "200 $TABLE"
 	run -1 ddb index t add new=g2:S
 	assert_output 'ddb: t: somebody has dropped the index new'
-	answers '200 {}' "200 ${new/STATUS/DELETING}" "200 $TABLE"
-	before=$(count)
+	answers "200 ${new/STATUS/ACTIVE}" '200 {}' "200 ${new/STATUS/DELETING}" "200 $TABLE"
+	before=$(($(count) + 1)) # DescribeTable says whether it is a vector index
 	run -0 ddb index t drop new
 	assert_equal "$(body "$before")" '{"TableName":"t","GlobalSecondaryIndexUpdates":[{"Delete":{"IndexName":"new"}}]}'
 	assert_equal "$(count)" $((before + 3))
-	answers '200 {}'
+	answers "200 ${new/STATUS/ACTIVE}" '200 {}'
+	before=$((before + 1))
 	run -0 ddb index t drop new --no-wait
 	assert_equal "$(count)" $((before + 4))
 	provisioned=${TABLE/'"BillingModeSummary":{"BillingMode":"PAY_PER_REQUEST"}'/'"ProvisionedThroughput":{"ReadCapacityUnits":5,"WriteCapacityUnits":6}'}

@@ -294,7 +294,7 @@ keeps_items_as() { # UID
 }
 
 @test "compose: other commands run as they do outside, and read the encodings of iconv" {
-	compose_file <<<'command: -inMemory'
+	compose_file <<<'command: -inMemory -sharedDb'
 	compose_up
 	container exec ddb create words --key word:S
 	printf 'word\nTür\n' | iconv -t UTF-16 | container exec ddb load words

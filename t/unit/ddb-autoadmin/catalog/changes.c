@@ -137,7 +137,8 @@ TEST(a_write_has_room_for_every_change_in_it)
 		CHECK(c[i].write > 0);
 	}
 	/* The lease's check and the counters are operations, too. */
-	CHECK_INT(writes(), 1 + (JOBS_MAX - 1 + 1) / ((CATALOGUE_OPS_MAX - 2) / CHANGES_OPS_MAX));
+	size_t in_a_write = (CATALOGUE_OPS_MAX - 2) / CHANGES_OPS_MAX;
+	CHECK_INT(writes(), 1 + (JOBS_MAX - 1 + in_a_write - 1) / in_a_write);
 	stop();
 }
 
