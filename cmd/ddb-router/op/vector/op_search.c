@@ -89,6 +89,8 @@ enum djson_result op_search_read(struct api_req *q, enum api_member m, struct js
 	(void)m;
 	if (r->token != JSON_ARRAY)
 		return djson_mismatch(e, r->token, JSON_ARRAY);
+	if (q->own_free != NULL) /* SearchVector occurs twice; the JSON reader will report that */
+		q->own_free(q->own);
 	q->own = s = mem_new(sizeof *s);
 	q->own_free = search_free;
 	while (djson_more(r)) {
