@@ -216,6 +216,12 @@ void buf_bytes(struct buf *b, struct bytes v)
 	buf_put(b, v.p, v.n);
 }
 
+void buf_set(struct buf *b, struct bytes v)
+{
+	buf_clear(b);
+	buf_bytes(b, v);
+}
+
 void buf_str(struct buf *b, const char *s)
 {
 	buf_put(b, s, strlen(s));

@@ -55,6 +55,7 @@ uint8_t *buf_room(struct buf *b, size_t n); /* n writable bytes at the end, not 
 void buf_drop(struct buf *b, size_t n);     /* removes n bytes at the front, n <= b->n */
 void buf_put(struct buf *b, const void *p, size_t n);
 void buf_bytes(struct buf *b, struct bytes v); /* the bytes alone */
+void buf_set(struct buf *b, struct bytes v);   /* buf_clear, then buf_bytes; v must not lie in b */
 void buf_str(struct buf *b, const char *s);
 void buf_fmt(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void buf_u8(struct buf *b, uint8_t v);

@@ -62,8 +62,7 @@ static void on_written(void *arg, struct bytes answer)
 	struct bulk_round_put *p = arg;
 	bool understood;
 
-	buf_clear(&p->answer);
-	buf_bytes(&p->answer, answer);
+	buf_set(&p->answer, answer);
 	understood = msg_get_written(buf_view(&p->answer), &p->written, MSG_VERSION) &&
 	             p->written.result < RESULT_COUNT;
 	p->result = understood ? (enum result)p->written.result : RESULT_UNKNOWN;

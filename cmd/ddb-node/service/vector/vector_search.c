@@ -118,8 +118,7 @@ static void offer(struct search *s, const struct vector_record *r)
 
 static void advance(struct search *s, struct bytes key)
 {
-	buf_clear(&s->at);
-	buf_bytes(&s->at, key);
+	buf_set(&s->at, key);
 }
 
 /* False: the slice is over before the page is. */

@@ -270,12 +270,6 @@ static void answer(struct op_query_page *p, struct bytes items, bool more)
 
 /* --- from partition to partition ---------------------------------------------------------------------------------- */
 
-static void set_buf(struct buf *b, struct bytes v)
-{
-	buf_clear(b);
-	buf_bytes(b, v);
-}
-
 /* Where the page begins: after the start key, or at the beginning of the range. */
 static struct bytes first_key(const struct op_query_page *p)
 {
@@ -309,7 +303,7 @@ static void encode_scan(void *arg, const struct route_table *t, const struct rou
 	const struct route_table *rows = p->rows != NULL ? p->rows : q->table;
 	struct bytes begin = p->reverse ? lower_end(first_key(p), part->high) : first_key(p);
 
-	set_buf(&p->edge, p->reverse ? part->low : part->high);
+	buf_set(&p->edge, p->reverse ? part->low : part->high);
 	msg_put_scan(out,
 	             &(struct msg_scan){ .group = part->group,
 	                                 .table = rows->table.id,
@@ -443,7 +437,7 @@ static void on_page(void *arg, enum result result, struct route_table *t, struct
 	add_read(p, m.read_bytes);
 	p->fetched_units += m.fetched_units;
 	if (m.last_key.n > 0)
-		set_buf(&p->last_key, m.last_key);
+		buf_set(&p->last_key, m.last_key);
 	/*
 	 * A page that has reached its Limit gets a LastEvaluatedKey even if no items follow, because DynamoDB does
 	 * not look ahead.  It gets none if that key would be refused as the start of the next page.
@@ -458,7 +452,7 @@ static void on_page(void *arg, enum result result, struct route_table *t, struct
 	buf_bytes(&p->items, m.items);
 	p->q->r->held_bytes += m.items.n;
 	if (m.paused.n > 0) {
-		set_buf(&p->start, m.paused);
+		buf_set(&p->start, m.paused);
 		scan_partition(p, buf_view(&p->start));
 	} else {
 		scan_next_partition(p);

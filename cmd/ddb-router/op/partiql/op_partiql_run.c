@@ -81,12 +81,6 @@ static bool refuse(struct op_partiql_run *r, const char *text)
 	return false;
 }
 
-static void set_buf(struct buf *b, struct bytes v)
-{
-	buf_clear(b);
-	buf_bytes(b, v);
-}
-
 /* --- programs ----------------------------------------------------------------------------------------------------- */
 
 /* attribute_not_exists(name) */
@@ -360,8 +354,8 @@ static void on_read(void *arg, const struct api_outcome *o)
 		r->read_bytes = r->items.n;
 	r->filter_bytes += r->condition.n;
 	if (o->last_key.n > 0)
-		set_buf(&r->last_key, o->last_key);
-	set_buf(&r->start, o->unfinished ? o->last_key : BYTES_NONE);
+		buf_set(&r->last_key, o->last_key);
+	buf_set(&r->start, o->unfinished ? o->last_key : BYTES_NONE);
 	r->at += !o->unfinished;
 	r->unfinished = o->unfinished || (r->at < r->plan.n && is_full(r));
 	if (r->unfinished || r->at >= r->plan.n)

@@ -43,12 +43,6 @@ struct deletion { /* one write */
 
 static void proceed(struct emptying *e);
 
-static void set_buf(struct buf *b, struct bytes v)
-{
-	buf_clear(b);
-	buf_bytes(b, v);
-}
-
 static void fail(struct emptying *e, enum result result, struct bytes text)
 {
 	if (e->failed != RESULT_OK)
@@ -171,7 +165,7 @@ static void encode_scan(void *arg, const struct route_table *t, const struct rou
 {
 	struct emptying *e = arg;
 
-	set_buf(&e->edge, p->high);
+	buf_set(&e->edge, p->high);
 	msg_put_scan(out,
 	             &(struct msg_scan){ .group = p->group,
 	                                 .table = t->table.id,
@@ -190,7 +184,7 @@ static void follow_page(struct emptying *e, const struct msg_page *m)
 {
 	e->from_seen = m->more || m->paused.n > 0;
 	e->at_end = !e->from_seen && e->edge.n == 0;
-	set_buf(&e->from, m->more ? m->last_key : m->paused.n > 0 ? m->paused : buf_view(&e->edge));
+	buf_set(&e->from, m->more ? m->last_key : m->paused.n > 0 ? m->paused : buf_view(&e->edge));
 	if (m->items.n > 0)
 		delete_items(e, m->items);
 }
@@ -232,7 +226,7 @@ static void encode_wait(void *arg, const struct route_table *t, const struct rou
 	struct emptying *e = arg;
 
 	(void)t;
-	set_buf(&e->edge, p->high);
+	buf_set(&e->edge, p->high);
 	msg_put_index_wait(out, &(struct msg_index_wait){ .group = p->group }, version);
 }
 

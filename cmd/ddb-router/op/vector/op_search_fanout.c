@@ -73,12 +73,6 @@ static bool ends_before(struct bytes a, struct bytes b)
 	return a.n > 0 && (b.n == 0 || bytes_cmp(a, b) < 0);
 }
 
-static void set_buf(struct buf *b, struct bytes v)
-{
-	buf_clear(b);
-	buf_bytes(b, v);
-}
-
 static void add_leg(struct op_search_fanout *f, struct bytes from, struct bytes to)
 {
 	struct op_search_leg *leg = mem_new(sizeof *leg);
@@ -109,7 +103,7 @@ static void encode_search(void *arg, const struct route_table *t, const struct r
 	m.schema = t->table.schema;
 	m.from = buf_view(&leg->from);
 	m.to = ends_before(part->high, buf_view(&leg->to)) ? part->high : buf_view(&leg->to);
-	set_buf(&leg->asked_to, m.to);
+	buf_set(&leg->asked_to, m.to);
 	msg_put_search(out, &m, version);
 }
 
@@ -163,7 +157,7 @@ static void start_leg(struct op_search_fanout *f)
 	f->waiting = leg->next;
 	if (part != NULL && ends_before(part->high, buf_view(&leg->to))) {
 		add_leg(f, part->high, buf_view(&leg->to));
-		set_buf(&leg->to, part->high);
+		buf_set(&leg->to, part->high);
 	}
 	f->calls++;
 	call_start(f->r, f->rows,

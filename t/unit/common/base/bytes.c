@@ -153,6 +153,8 @@ TEST(a_full_buffer_refuses_everything_after)
 	buf_clear(&b);
 	buf_str(&b, "abcd");
 	CHECK(!b.over && b.n == 4);
+	buf_set(&b, bytes_str("xy"));
+	CHECK(bytes_eq(buf_view(&b), bytes_str("xy")));
 	buf_fini(&b);
 	CHECK_INT(b.max, 4);
 }
