@@ -53,9 +53,14 @@ in_shell() { # SHELL TEXT
 	done
 }
 
-@test "env: a token and a profile of another account go" {
-	AWS_SESSION_TOKEN=old AWS_PROFILE=work run -0 in_shell sh 'echo "${AWS_SESSION_TOKEN-none} ${AWS_PROFILE-none}"'
-	assert_output "none none"
+@test "env: what leads to another account or endpoint goes, and --unset leaves nothing" {
+	export AWS_{PROFILE,DEFAULT_PROFILE,SESSION_TOKEN,SECURITY_TOKEN,CREDENTIAL_EXPIRATION,ACCESS_KEY,SECRET_KEY}=old
+	export AWS_{ROLE_ARN,WEB_IDENTITY_TOKEN_FILE,ENDPOINT_URL_{STS,DYNAMODB_STREAMS},USE_{FIPS,DUALSTACK}_ENDPOINT}=old
+	run -0 in_shell sh env
+	refute_line --regexp '^AWS_.*=old$'
+	assert_line AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=false
+	run -0 in_shell sh 'eval "$(ddb env --unset)"; env'
+	refute_line --regexp '^AWS_'
 }
 
 @test "env: aws gets the endpoint for DynamoDB only, and everything else as it is" {

@@ -62,20 +62,32 @@ static const char fish_function[] =
 struct variables {
 	struct {
 		const char *name, *value; /* NULL: it must not be set */
-	} v[13];
+	} v[22];
 };
 
-/* An old session token would be sent with the new key, and some SDKs prefer a profile to a key in the environment. */
+/*
+ * An old session token would be sent with the new key, and some SDKs prefer a profile, a web identity or the older
+ * names of a key.  "false" also overrides ~/.aws/config, where true would send the requests to AWS.
+ */
 static struct variables variables_of(const struct shell_settings *s)
 {
 	return (struct variables){ {
 		{ "AWS_ENDPOINT_URL", s->endpoint },
 		{ "AWS_ENDPOINT_URL_DYNAMODB", s->endpoint },
 		{ "AWS_ENDPOINT_URL_DYNAMODB_STREAMS", NULL },
-		{ "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", NULL },
+		{ "AWS_ENDPOINT_URL_STS", NULL },
+		{ "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false" },
+		{ "AWS_USE_FIPS_ENDPOINT", NULL },
+		{ "AWS_USE_DUALSTACK_ENDPOINT", NULL },
 		{ "AWS_ACCESS_KEY_ID", s->key_id },
 		{ "AWS_SECRET_ACCESS_KEY", s->secret },
+		{ "AWS_ACCESS_KEY", NULL },
+		{ "AWS_SECRET_KEY", NULL },
 		{ "AWS_SESSION_TOKEN", NULL },
+		{ "AWS_SECURITY_TOKEN", NULL },
+		{ "AWS_CREDENTIAL_EXPIRATION", NULL },
+		{ "AWS_ROLE_ARN", NULL },
+		{ "AWS_WEB_IDENTITY_TOKEN_FILE", NULL },
 		{ "AWS_PROFILE", NULL },
 		{ "AWS_DEFAULT_PROFILE", NULL },
 		{ "AWS_REGION", s->region },
@@ -102,14 +114,12 @@ static void put_variable(struct buf *b, enum shell shell, const char *name, cons
 
 void shell_unset(struct buf *b, enum shell shell)
 {
-	static const char *const names[] = { "AWS_ENDPOINT_URL",         "AWS_ENDPOINT_URL_DYNAMODB",
-		                             "AWS_ACCESS_KEY_ID",        "AWS_SECRET_ACCESS_KEY",
-		                             "AWS_SESSION_TOKEN",        "AWS_REGION",
-		                             "AWS_DEFAULT_REGION",       "DDB_HOME",
-		                             "AWS_EC2_METADATA_DISABLED" };
+	struct variables all = variables_of(&(struct shell_settings){ "", "", "", "", "" });
 
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		put_unset(b, shell, names[i]);
+	for (size_t i = 0; i < ARRAY_LEN(all.v); i++)
+		if (all.v[i].value != NULL)
+			put_unset(b, shell, all.v[i].name);
+	put_unset(b, shell, "AWS_SESSION_TOKEN"); /* it would be useless without its key */
 	buf_str(b,
 	        shell == SHELL_FISH ? "functions -q aws; and functions -e aws;\n" : "unset -f aws 2>/dev/null || :\n");
 }
