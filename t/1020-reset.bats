@@ -164,6 +164,7 @@ definition() { # [TABLE]
 	assert_output --partial 'with each key'
 	local_start -inMemory
 	for key in ann bob; do AWS_ACCESS_KEY_ID=$key ddb reset --seed seed; done
+	assert_equal "$(status_of "/_ddb/reset?key=ann&region=$AWS_REGION")" 405
 	for query in '' '?key=ann'; do
 		run -0 reset_post "$query"
 		assert_output --partial 'Name both'

@@ -50,7 +50,8 @@ static bool passes_like_local(struct api *a, struct http_req *http)
 {
 	const struct httpmsg *m = http_msg(http);
 
-	if ((!bytes_is(m->method, "GET") && !bytes_is(m->method, "HEAD")) || bytes_is(m->path, "/ready"))
+	if ((!bytes_is(m->method, "GET") && !bytes_is(m->method, "HEAD")) || bytes_is(m->path, "/ready") ||
+	    bytes_starts(m->path, BYTES_LIT("/_ddb/")))
 		return true;
 	/* @shelf/jest-dynamodb never reads this answer, and jest cannot exit while the connection is open. */
 	http_last(http);
