@@ -113,8 +113,11 @@ requests() {
 	ddb fault add --op GetItem --throttle 1 --count 1
 	ddb put orders '{"id":"1"}'
 	ddb get orders 1
+	ddb fault add --op ExecuteStatement --error 1 --count 1
+	ddb sql 'SELECT * FROM orders'
 	end
 	run -0 jq -c '[.operation, .tables[], .outcome, .fault]' "$TEMP/trace"
+	assert_line --index 2 '["ExecuteStatement","orders","InternalServerError","error"]'
 	assert_line --index 0 --regexp '^\["PutItem","orders","ok","[Ll]ose'
 	assert_line --index 1 --regexp '^\["GetItem","orders","[A-Za-z]+Exception","[Tt]hrottle"\]$'
 }

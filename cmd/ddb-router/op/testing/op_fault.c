@@ -12,6 +12,7 @@
 #include "op/item/op_batch.h"
 #include "op/partiql/op_partiql.h"
 #include "op/tx/op_tx.h"
+#include "trace/trace.h"
 
 /* --- the tables of a request -------------------------------------------------------------------------------------- */
 
@@ -34,8 +35,11 @@ static void describe_statements(struct api_req *q, const struct op_partiql *all)
 	for (size_t i = 0; i < all->n; i++) {
 		struct partiql s;
 
-		if (op_partiql_parse(&s, &all->given[i], &err))
+		if (op_partiql_parse(&s, &all->given[i], &err)) {
 			inject_name(q, api_table_name(s.table), s.index, s.kind == PARTIQL_SELECT);
+			if (q->traced != NULL) /* a fault may end the request before it fetches the table */
+				trace_table(q, api_table_name(s.table));
+		}
 		partiql_fini(&s);
 		buf_clear(&err);
 	}
