@@ -15,7 +15,7 @@
 struct kind {
 	const char *name;  /* of the option, and in the request */
 	const char *share; /* its value, */
-	uint64_t ms;       /* or this one */
+	const char *time;  /* or this one */
 };
 
 enum { THROTTLE, ERROR, UNAVAILABLE, LOSE_ANSWER, UNPROCESSED, CONFLICT, DELAY, STALE, KINDS };
@@ -23,7 +23,8 @@ enum { THROTTLE, ERROR, UNAVAILABLE, LOSE_ANSWER, UNPROCESSED, CONFLICT, DELAY, 
 struct job {
 	struct data d;
 	struct kind kind[KINDS];
-	const char *table, *index, *op, *share;
+	struct opt_list table, index, op; /* lists, so that a second value is noticed */
+	const char *share;
 	uint64_t count, seed;
 	bool json;
 };
@@ -32,7 +33,7 @@ struct job {
 
 static bool is_given(const struct kind *k)
 {
-	return k->share != NULL || k->ms > 0;
+	return k->share != NULL || k->time != NULL;
 }
 
 static bool describes_fault(const struct job *j)
@@ -40,8 +41,7 @@ static bool describes_fault(const struct job *j)
 	for (const struct kind *k = j->kind; k < j->kind + KINDS; k++)
 		if (is_given(k))
 			return true;
-	return j->table != NULL || j->index != NULL || j->op != NULL || j->share != NULL || j->count > 0 ||
-	       j->seed != UNSET;
+	return j->table.n > 0 || j->index.n > 0 || j->op.n > 0 || j->share != NULL || j->count > 0 || j->seed != UNSET;
 }
 
 static const struct kind *only_kind(const struct opt_usage *usage, const struct job *j)
@@ -58,6 +58,8 @@ static const struct kind *only_kind(const struct opt_usage *usage, const struct 
 		opt_fail(usage, "say what is to happen, such as --throttle 0.2, --error 1 --count 2, or --delay 500ms");
 	if (found->share != NULL && j->share != NULL)
 		opt_fail(usage, "--share is for --delay and --stale; --%s has its share already", found->name);
+	if (j->table.n > 1 || j->index.n > 1 || j->op.n > 1)
+		opt_fail(usage, "a fault has one --table, one --index and one --op; add a fault for each");
 	return found;
 }
 
@@ -76,6 +78,17 @@ static double share_of(const struct opt_usage *usage, const char *text)
 			"\"%s\" is no share from 0.000001 to 1, such as 0.2 or 20%%; --count limits the number of hits",
 			text);
 	return share;
+}
+
+/* Elsewhere a bare number means seconds.  Here most people would mean milliseconds. */
+static uint64_t ms_of(const struct opt_usage *usage, const struct kind *k)
+{
+	uint64_t ms = 0;
+
+	if (k->time != NULL && (opt_u64(k->time, &ms) || !opt_ms(k->time, &ms) || ms == 0))
+		opt_fail(usage, "--%s: \"%s\" is no time; give a whole number and its unit, such as 1500ms, 2s or 1m",
+		         k->name, k->time);
+	return ms;
 }
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
@@ -126,7 +139,7 @@ static void put_number(struct json_write *w, const char *name, uint64_t v, uint6
 	json_write_u64(w, v);
 }
 
-static int add(struct job *j, const struct kind *k, double share)
+static int add(struct job *j, const struct kind *k, double share, uint64_t ms)
 {
 	struct json_write *w = &j->d.w;
 	struct bytes fault, id, raw;
@@ -134,10 +147,10 @@ static int add(struct job *j, const struct kind *k, double share)
 
 	data_begin(&j->d);
 	put_text(w, "Kind", k->name);
-	put_number(w, "Milliseconds", k->ms, 0);
-	put_text(w, "TableName", j->table);
-	put_text(w, "IndexName", j->index);
-	put_text(w, "Operation", j->op);
+	put_number(w, "Milliseconds", ms, 0);
+	put_text(w, "TableName", j->table.v[0]);
+	put_text(w, "IndexName", j->index.v[0]);
+	put_text(w, "Operation", j->op.v[0]);
 	json_write_name(w, "Share");
 	json_write_double(w, share, 6);
 	put_number(w, "Seed", j->seed, UNSET);
@@ -190,7 +203,7 @@ static int run(struct job *j, const struct opt_usage *usage, const char *verb, c
 	bool adds = strcmp(verb, "add") == 0, clears = strcmp(verb, "clear") == 0;
 	const struct kind *k = adds ? only_kind(usage, j) : NULL;
 	double share = !adds ? 0 : share_of(usage, k->share != NULL ? k->share : j->share != NULL ? j->share : "1");
-	uint64_t id = 0;
+	uint64_t ms = adds ? ms_of(usage, k) : 0, id = 0;
 	int code;
 
 	if (!adds && !clears && strcmp(verb, "list") != 0)
@@ -203,7 +216,7 @@ static int run(struct job *j, const struct opt_usage *usage, const char *verb, c
 		opt_fail(usage, "\"%s\": the only operand is the number of a fault, after clear", operand);
 	code = data_open(&j->d, NULL);
 	if (code == 0)
-		code = adds ? add(j, k, share) : clears ? clear(j, id) : list(j);
+		code = adds ? add(j, k, share, ms) : clears ? clear(j, id) : list(j);
 	return data_close(&j->d, code);
 }
 
@@ -232,13 +245,13 @@ int faults_run(int argc, char **argv)
 		        &j.kind[UNPROCESSED].share),
 		OPT_STR(0, "conflict", "SHARE", "refuse as if a transaction had locked the item",
 		        &j.kind[CONFLICT].share),
-		OPT_MS(0, "delay", "TIME", "hold requests back for so long", &j.kind[DELAY].ms, 1, UINT32_MAX),
-		OPT_MS(0, "stale", "TIME", "hide each write from eventually consistent reads for so long",
-		       &j.kind[STALE].ms, 1, UINT32_MAX),
+		OPT_STR(0, "delay", "TIME", "hold requests back for so long, such as 500ms", &j.kind[DELAY].time),
+		OPT_STR(0, "stale", "TIME", "hide each write from eventually consistent reads for so long",
+		        &j.kind[STALE].time),
 		OPT_STR(0, "share", "SHARE", "of the requests that --delay or --stale hits (1)", &j.share),
-		OPT_STR('t', "table", "NAME", "hit only requests for this table", &j.table),
-		OPT_STR('i', "index", "NAME", "hit only reads of this index", &j.index),
-		OPT_STR(0, "op", "NAME", "hit only this operation, such as PutItem (all operations on items)", &j.op),
+		OPT_LIST('t', "table", "NAME", "hit only requests for this table", &j.table),
+		OPT_LIST('i', "index", "NAME", "hit only reads of this index", &j.index),
+		OPT_LIST(0, "op", "NAME", "hit only this operation, such as PutItem (all operations on items)", &j.op),
 		OPT_U64('n', "count", "N", "stop after so many hits", &j.count, 1, UINT32_MAX),
 		OPT_U64(0, "seed", "N", "the same seed hits the same requests of a sequence (0)", &j.seed, 0,
 		        UNSET - 1),
