@@ -34,6 +34,27 @@ as() { # KEY REGION COMMAND...
 }
 
 # bats test_tags=long
+@test "isolate: a command says whose tables it uses, if they may not be those that the user means" {
+	local_start -inMemory
+	run -0 as ann "$AWS_REGION" ddb create orders --key id
+	assert_output ''
+	run -1 ddb scan orders
+	assert_line --partial "the access key $AWS_ACCESS_KEY_ID was used in $AWS_REGION"
+	run -0 ddb fault add --error 1 --op Query
+	assert_line --partial "the access key $AWS_ACCESS_KEY_ID got this fault"
+	as ann "$AWS_REGION" ddb dump orders >orders.jsonl
+	for command in 'load orders orders.jsonl orders.jsonl' 'reset --seed orders.jsonl' 'call ListTables'; do
+		# shellcheck disable=SC2086
+		run -0 as ann "$AWS_REGION" ddb $command --home "$DDB_HOME"
+		assert_equal "$(grep -c "uses the home's key, not ann" <<<"$output")" 1
+	done
+	run -0 as "$AWS_ACCESS_KEY_ID" eu-west-3 ddb tables --home "$DDB_HOME"
+	assert_line --partial 'give --region eu-west-3'
+	run -0 ddb tables --home "$DDB_HOME"
+	assert_output orders
+}
+
+# bats test_tags=long
 @test "isolate: no operation shows a qualified name, or what another key has" {
 	local_start
 	"$DDB_ROOT/t/tools/namespaces.py" "$DDB_PORT" "$DDB_HOME"

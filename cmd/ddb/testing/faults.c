@@ -9,6 +9,7 @@
 #include "base/opt.h"
 #include "cli/report.h"
 #include "data/core/data.h"
+#include "data/core/data_isolation.h"
 
 #define UNSET UINT64_MAX
 
@@ -167,6 +168,7 @@ static int add(struct job *j, const struct kind *k, double share, uint64_t ms)
 			log_warn("%s", warning);
 		free(warning);
 	}
+	data_isolation_note(j->d.client, "got this fault");
 	return 0;
 }
 

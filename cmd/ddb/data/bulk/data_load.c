@@ -83,6 +83,7 @@ int data_load_path(struct data_loader *given, const char *table, const char *pat
 	if (code == 0)
 		code = data_open(&l.d, table);
 	given->rejects_fd = l.rejects_fd;
+	given->d.key_checked = l.d.key_checked;
 	if (code == 0 && (directory || describes_tables(&l))) {
 		code = load_source(given, &l, directory ? path : NULL);
 	} else if (code == 0 && data_source_is_wanted(&l.source)) {

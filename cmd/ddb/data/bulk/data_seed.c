@@ -212,6 +212,7 @@ int data_seed_open(struct data_seed *s, const char *path, const struct client_op
 	*s = (struct data_seed){ .options = mem_new(sizeof *s->options), .d = DATA_INIT };
 	*s->options = (struct data_loader)DATA_LOAD_INIT;
 	s->options->d.where = s->d.where = *where;
+	s->options->d.key_checked = s->d.key_checked = true;
 	code = data_open(&s->d, NULL);
 	if (code == 0)
 		code = data_dir_is_file(path) ? add_file(s, path, NULL) : add_directory(s, path);

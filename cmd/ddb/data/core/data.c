@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "data/core/data_isolation.h"
 #include "json/djson.h"
 #include "json/json_member.h"
 #include "json/pjson.h"
@@ -16,10 +17,15 @@
 
 int data_open(struct data *d, const char *table)
 {
+	int code = client_open(&d->where, &d->client);
+
 	d->table = table;
 	d->w.b = &d->body;
 	item_build_init(&d->build);
-	return client_open(&d->where, &d->client);
+	if (code == 0 && !d->key_checked)
+		data_isolation_check(d->client, &d->where);
+	d->key_checked = true;
+	return code;
 }
 
 int data_close(struct data *d, int code)
@@ -85,14 +91,17 @@ int data_fail(const struct data *d)
 	static const char *const of_tables[] = { "ResourceNotFoundException", "ResourceInUseException",
 		                                 "TableNotFoundException" };
 	bool named = d->table == NULL || strstr(d->answer.message, d->table) != NULL;
+	bool needs_name = false;
 
-	for (size_t i = 0; !named && i < ARRAY_LEN(of_tables); i++) {
-		if (strcmp(d->answer.type, of_tables[i]) == 0) {
-			log_err("%s: %s: %s", d->table, d->answer.type, d->answer.message);
-			return client_exit(&d->answer);
-		}
-	}
-	return client_fail(d->client, &d->answer);
+	for (size_t i = 0; !named && i < ARRAY_LEN(of_tables); i++)
+		needs_name |= strcmp(d->answer.type, of_tables[i]) == 0;
+	if (needs_name)
+		log_err("%s: %s: %s", d->table, d->answer.type, d->answer.message);
+	else
+		client_fail(d->client, &d->answer);
+	if (d->table != NULL && strcmp(d->answer.type, "ResourceNotFoundException") == 0)
+		data_isolation_note(d->client, "was used");
+	return client_exit(&d->answer);
 }
 
 int data_describe(struct data *d)

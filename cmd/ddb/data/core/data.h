@@ -28,6 +28,7 @@
 struct data {
 	struct client_opts where;
 	bool typed;
+	bool key_checked; /* data_open has warned of an unexpected key, if need be: once a command is enough */
 	const char *table;
 	struct client *client;
 	struct client_answer answer;

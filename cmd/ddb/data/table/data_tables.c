@@ -12,7 +12,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cli/report.h"
-#include "cluster/cluster.h"
+#include "data/core/data_isolation.h"
 #include "data/core/data_settings.h"
 #include "data/table/commands.h"
 #include "data/table/data_create.h"
@@ -342,28 +342,6 @@ static int show_long(struct data *d, const struct data_tables_names *names)
 	return code;
 }
 
-/* Without its home nothing tells whether a server isolates.  One without TLS may, and then only people get the note. */
-static bool may_isolate(const struct client *c)
-{
-	const char *home = client_home(c) != NULL ? client_home(c) : getenv("DDB_HOME");
-	struct cluster cluster = { 0 };
-	bool isolated;
-
-	if (home == NULL || home[0] == '\0' || cluster_load(home, &cluster) != 0)
-		return strncmp(client_endpoint(c), "http:", 5) == 0 && isatty(STDERR_FILENO);
-	isolated = cluster.isolated;
-	cluster_fini(&cluster);
-	return isolated;
-}
-
-static void explain_no_tables(const struct client *c)
-{
-	if (may_isolate(c))
-		log_info("note: the access key %.*s has no tables in %s.  With `ddb local` and `ddb up --isolate` each "
-		         "key and region has its own: use those of your application, or see ddb-local(1)",
-		         BYTES_ARG(client_key(c)->id), client_region(c));
-}
-
 int data_tables_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
@@ -387,7 +365,7 @@ int data_tables_run(int argc, char **argv)
 	if (code == 0)
 		code = data_tables_list(&d, &names);
 	if (code == 0 && names.n == 0)
-		explain_no_tables(d.client);
+		data_isolation_note(d.client, "has no tables");
 	if (code == 0 && json)
 		code = describe_all(&d, &names, NULL);
 	else if (code == 0 && wide)
