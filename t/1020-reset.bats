@@ -194,12 +194,14 @@ definition() { # [TABLE]
 	{ definition saved | jq -c '. + {DumpVersion: 1}'; echo '{"id":"1"}'; } >seed/any-name.jsonl
 	echo "{\"Table\":$(definition dumped)}" >seed/dumped/schema.json
 	echo '{"Items":[{"id":{"S":"1"}}],"Count":1}' >seed/dumped/data/0001.json
-	echo words | tee seed/README seed/notes.md >seed/.hidden/file
+	echo words | tee seed/{README,ReadMe.txt,notes.md,Thumbs.db,desktop.ini,'~$parts.csv',a.csv:Zone.Identifier} >seed/.hidden/file
+	echo '{"id":"outdated"}' >seed/parts/2.json.bak
+	echo '{"id":"2"}' | gzip >seed/saved.JSON.GZ
 	DDB_PORT=$(held_port)
 	ddb local -port "$DDB_PORT" --seed seed -d >up.log 2>&1 3>&- &
 	export DDB_HOME=$TEMP/ddb-local AWS_ENDPOINT_URL=http://127.0.0.1:$DDB_PORT AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any AWS_REGION=eu-west-3
 	wait_for status_of /ready
-	assert_equal "$(count parts) $(count my.orders) $(count saved) $(count dumped)" '20001 1 1 1'
+	assert_equal "$(count parts) $(count my.orders) $(count saved) $(count dumped)" '20001 1 2 1'
 	wait $!
 }
 

@@ -4,6 +4,7 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/exit.h"
 #include "base/log.h"
@@ -45,12 +46,14 @@ static struct data_seed_part *add_part(struct data_seed *s, const char *path)
 
 static int is_seed_file(const struct dirent *e)
 {
-	static const char *const others[] = { ".*", "*~", "README*", "*.md" };
+	static const char *const others[] = { ".*",        "*~",          "~$*",      "#*#",
+		                              "*.bak",     "*.orig",      "*.md",     "readme.txt",
+		                              "Thumbs.db", "desktop.ini", "__MACOSX", "*:Zone.Identifier" };
 
 	for (size_t i = 0; i < ARRAY_LEN(others); i++)
-		if (fnmatch(others[i], e->d_name, 0) == 0)
+		if (fnmatch(others[i], e->d_name, FNM_CASEFOLD) == 0)
 			return 0;
-	return 1;
+	return fnmatch("README*", e->d_name, 0) != 0;
 }
 
 static int list_directory(const char *path, struct data_dir_files *files)
@@ -81,7 +84,7 @@ static char *table_of_file(const char *path)
 {
 	char *name = mem_str(last_name(path)), *dot = strrchr(name, '.');
 
-	if (dot != NULL && (strcmp(dot, ".gz") == 0 || strcmp(dot, ".zst") == 0)) {
+	if (dot != NULL && (strcasecmp(dot, ".gz") == 0 || strcasecmp(dot, ".zst") == 0)) {
 		*dot = '\0';
 		dot = strrchr(name, '.');
 	}
