@@ -212,7 +212,7 @@ definition() { # [TABLE]
 	assert_output --partial 'this seed has no files'
 	printf '{"id":"1"}\n{"id":"stray"}\n{"di":"2"}\n' >seed/orders.jsonl
 	run -2 ddb local -port 0 --seed seed
-	assert_output --partial 'seed/orders.jsonl: its items are for the table orders, which does not exist'
+	assert_output --partial 'seed/orders.jsonl: it describes no table, so its items are for the table orders, which does not exist'
 	definition orders >seed/table.json
 	run -10 ddb local -port 0 --seed seed
 	assert_output --partial 'seed/orders.jsonl: line 3: '
@@ -228,6 +228,27 @@ definition() { # [TABLE]
 	assert_equal "$(ddb tables | xargs)" 'later orders'
 	ddb reset --drop --seed seed orders
 	assert_equal "$(ddb scan orders | sort | xargs)" '{id:1} {id:2}'
+}
+
+# bats test_tags=long
+@test "seed: a definition may have comments, and one with a mistake is not taken for items" {
+	local_start -inMemory -sharedDb
+	mkdir seed
+	{ echo '// for tests'; definition orders | sed 's/"HASH"/&,/'; } >seed/table.json
+	echo '{"id":"1","KeySchema":[]}' >seed/orders.json
+	ddb reset --seed seed
+	assert_equal "$(count orders)" 1
+	mv seed/orders.json seed/Orders.json
+	run -2 ddb reset --seed seed
+	assert_output --regexp 'for the table Orders, .*The seed describes orders$'
+	rm seed/Orders.json
+	definition orders | sed '$s/}$//' >seed/table.json
+	run -2 ddb reset --seed seed
+	assert_output --regexp 'seed/table.json: line [0-9]: malformed JSON'
+	echo 'Resource: {' >typo.yaml
+	run -2 ddb reset --seed typo.yaml
+	assert_output --partial 'malformed YAML'
+	assert_equal "$(count orders)" 1
 }
 
 # bats test_tags=long

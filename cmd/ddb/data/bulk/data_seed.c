@@ -14,6 +14,8 @@
 #include "data/table.h"
 #include "data/table/data_create.h"
 
+#define LISTED_BYTES_MAX 400 /* of names in a message */
+
 /* A file or a directory that describes tables, or a file of items. */
 struct data_seed_part {
 	char *path;
@@ -144,6 +146,27 @@ static int add_source(struct data_seed *s, const char *path, struct data_input *
 	return code;
 }
 
+/*
+ * A definition that people have edited may have comments, or a mistake.  `ddb create` reads the first and locates the
+ * second.  Items are never YAML.
+ */
+static bool is_edited_definition(const char *path, struct bytes head)
+{
+	static const char key[] = "\"KeySchema\"";
+	struct json_read r;
+	bool is_json;
+
+	if (fnmatch("*.yaml", path, FNM_CASEFOLD) == 0 || fnmatch("*.yml", path, FNM_CASEFOLD) == 0)
+		return true;
+	if (fnmatch("*.json", path, FNM_CASEFOLD) != 0 || head.n == 0 ||
+	    memmem(head.p, head.n, key, sizeof key - 1) == NULL)
+		return false;
+	json_read_init(&r, head, DATA_DEPTH_MAX);
+	is_json = json_read_next(&r) == JSON_ARRAY || json_read_finish(&r);
+	json_read_fini(&r);
+	return !is_json;
+}
+
 /* table: that of the directory that has the file; NULL in the seed's own. */
 static int add_file(struct data_seed *s, const char *path, const char *table)
 {
@@ -153,7 +176,7 @@ static int add_file(struct data_seed *s, const char *path, const char *table)
 	struct bytes head = code == 0 ? data_input_head(&in) : BYTES_NONE;
 	bool typed, begins_with_schema = data_schema_is_line(head, &typed);
 
-	if (code == 0 && (begins_with_schema || template_recognize(head)))
+	if (code == 0 && (begins_with_schema || template_recognize(head) || is_edited_definition(path, head)))
 		code = add_source(s, path, &in, named);
 	else if (code == 0)
 		code = add_items(s, path, named);
@@ -244,6 +267,20 @@ void data_seed_close(struct data_seed *s)
 
 /* --- the server --------------------------------------------------------------------------------------------------- */
 
+static int refuse_undefined(const struct data_seed *s, const struct data_seed_table *missing)
+{
+	struct buf others = { .max = LISTED_BYTES_MAX };
+
+	for (const struct data_seed_table *t = s->table; t < s->table + s->n; t++)
+		if (t->schema.n > 0)
+			buf_fmt(&others, "%s%s", others.n > 0 ? ", " : ".  The seed describes ", t->name);
+	log_err("%s: it describes no table, so its items are for the table %s, which does not exist; rename the file, "
+	        "or add a definition%.*s%s",
+	        missing->path, missing->name, BYTES_ARG(buf_view(&others)), others.over ? " and more" : "");
+	buf_fini(&others);
+	return DDB_EXIT_USAGE;
+}
+
 int data_seed_compare(struct data_seed *s)
 {
 	for (struct data_seed_table *t = s->table; t < s->table + s->n; t++) {
@@ -252,12 +289,8 @@ int data_seed_compare(struct data_seed *s)
 		t->exists = data_try(&s->d, "DescribeTable") == 200;
 		if (!t->exists && strcmp(s->d.answer.type, "ResourceNotFoundException") != 0)
 			return data_fail(&s->d);
-		if (!t->exists && t->wanted && t->schema.n == 0) {
-			log_err("%s: its items are for the table %s, which does not exist, and which no file of the "
-			        "seed describes; rename the file, or add a definition",
-			        t->path, t->name);
-			return DDB_EXIT_USAGE;
-		}
+		if (!t->exists && t->wanted && t->schema.n == 0)
+			return refuse_undefined(s, t);
 	}
 	return 0;
 }
