@@ -252,6 +252,26 @@ definition() { # [TABLE]
 }
 
 # bats test_tags=long
+@test "seed: where a file needs an option of ddb load, the message has a way that works" {
+	local_start -inMemory -sharedDb
+	printf 'Parameters: {Name: {Type: String}}\nResources:\n  T: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: !Ref Name}}\n' >t.yaml
+	run -2 ddb reset --seed t.yaml
+	assert_line --partial 'a seed cannot take that option'
+	ddb load --all t.yaml --parameter Name=orders
+	printf 'id\ncaf\xe9\n' >orders.csv
+	run -10 ddb reset --seed orders.csv
+	assert_line --partial 'a seed cannot take that option'
+	seq 9000 | sed 's/.*/{"id":"&"}/' | gzip | head -c 9000 >orders.json.gz
+	run -9 ddb reset --seed orders.json.gz
+	refute_output --regexp 'option|--from'
+	ddb reset
+	ddb load orders orders.csv --encoding cp1252
+	ddb dump --all seed
+	ddb reset --drop --seed seed
+	assert_equal "$(ddb scan orders)" '{"id":"café"}'
+}
+
+# bats test_tags=long
 @test "seed: with several routers, and in the first of several regions" {
 	definition orders >orders.json
 	regions_start us-east-1,eu-west-1 --any-key --routers 2 --seed orders.json

@@ -441,6 +441,8 @@ static int finish(struct data_loader *l, int code)
 {
 	const char *table = l->d.table;
 
+	if (l->seeding && (code != 0 || signals_asked(&l->stop)))
+		return code;
 	if (signals_asked(&l->stop) && !(l->changes && l->end && code == 0)) {
 		await_in_flight(l);
 		log_err("%s: interrupted: %" PRIu64 " items written, %" PRIu64 " lines refused; --from %" PRIu64

@@ -29,6 +29,7 @@ struct data_loader {
 	const struct data_source_table *table;
 	bool in_memory; /* the input is that table's text of items */
 	bool several;   /* the command loads other files too */
+	bool seeding;   /* the input belongs to a seed, which cannot resume at a line */
 	bool made;      /* the table was missing */
 	bool misfits;   /* a refused item does not fit the key of an index */
 	bool continued; /* another file of that table follows */

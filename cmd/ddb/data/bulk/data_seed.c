@@ -231,17 +231,29 @@ static int add_directory(struct data_seed *s, const char *path)
 	return code;
 }
 
+/* The readers of files advise options of `ddb load`.  Call this right after their error. */
+static void explain_options(int code)
+{
+	if (code != DDB_EXIT_UNAVAILABLE && strstr(log_last_error(), " --") != NULL)
+		log_err("a seed cannot take that option: change the file, or give the option to `ddb load` once, and "
+		        "make the seed with `ddb dump --all DIRECTORY`");
+}
+
 int data_seed_open(struct data_seed *s, const char *path, const struct client_opts *where)
 {
 	int code;
 
 	*s = (struct data_seed){ .options = mem_new(sizeof *s->options), .d = DATA_INIT };
 	*s->options = (struct data_loader)DATA_LOAD_INIT;
+	s->options->seeding = true;
 	s->options->d.where = s->d.where = *where;
 	s->options->d.key_checked = s->d.key_checked = true;
 	code = data_open(&s->d, NULL);
-	if (code == 0)
-		code = data_dir_is_file(path) ? add_file(s, path, NULL) : add_directory(s, path);
+	if (code != 0)
+		return code;
+	code = data_dir_is_file(path) ? add_file(s, path, NULL) : add_directory(s, path);
+	if (code != 0)
+		explain_options(code);
 	if (code == 0 && s->n == 0) { /* a container's runtime makes an empty directory for a mistyped mount */
 		log_err("%s: this seed has no files; ddb-reset(1) says what it takes", path);
 		code = DDB_EXIT_USAGE;
@@ -311,6 +323,7 @@ static int load_source(struct data_seed *s, const struct data_seed_part *p)
 
 static int log_stop(const char *path, int code)
 {
+	explain_options(code);
 	log_err("%s: the seed stops at this file", path);
 	return code;
 }
