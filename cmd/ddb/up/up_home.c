@@ -259,7 +259,8 @@ static int check_isolation(const struct up *u)
 	}
 	if (u->isolate && !u->cluster.isolated)
 		log_warn(
-			"%s was made with -sharedDb or by an earlier version, so all keys and regions share its tables",
+			"%s was made with -sharedDb or --seed, or by an earlier version, so all keys and regions share "
+			"its tables",
 			u->home);
 	if (u->cluster.isolated && u->shared_db)
 		log_warn("-sharedDb: the tables that were made in %s without this option are kept, but not served now",
