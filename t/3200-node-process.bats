@@ -122,7 +122,7 @@ flip() { # FILE BYTE
 	ddb-node --check "$store" >"$TEMP/good"
 	assert_equal "$(jq -c '[.damaged, .keys]' "$TEMP/good" | sort -u)" '[[],[]]'
 	run=$(grep -l GOODVALUE "$store"/*.run | head -1)
-	at=$(grep -abo GOODVALUE "$run" | sed -n '1500s/:.*//p')
+	at=$(grep -abo GOODVALUE "$run" | sed -n '300s/:.*//p') # well inside the first of four partitions
 	flip "$run" "$at"
 	run -1 ddb-node --check "$store"
 	assert_equal "$(jq -r 'select(.damaged != []) | .file' <<<"$output")" "$run"

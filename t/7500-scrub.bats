@@ -30,6 +30,13 @@ fill() { # ITEMS
 	seq "$1" | sed "s/.*/{\"id\":&,\"v\":\"v&\",\"text\":\"$(printf '%0400d' 0)\"}/" | ddb load items
 }
 
+# A node that lagged when it stopped has its items in several runs, so their number in a run varies.
+damage_middle_item() { # RUN
+	local at
+	mapfile -t at < <(grep -abo text "$1" | cut -d: -f1)
+	printf X | dd of="$1" bs=1 seek="${at[${#at[@]} / 2]}" conv=notrunc status=none
+}
+
 quiet() { # COMMAND...: succeeds without a word
 	run "$@"
 	assert_success
@@ -158,7 +165,7 @@ mended() { # NODE
 	into_runs
 	# The name of an attribute is in rows only, not in the index over them.
 	file=$(grep -l text "$DDB_HOME"/node-a/store/*.run | head -1)
-	printf X | dd of="$file" bs=1 seek="$(grep -abo text "$file" | sed -n '1000s/:.*//p')" conv=notrunc status=none
+	damage_middle_item "$file"
 	run -1 ddb-scrub run --level sums --limit-rate 1G
 	assert_equal "$(findings 'select(.file) | .file')" "$file"
 	assert_equal "$(findings 'select(.table) | "\(.verdict) \(.node)"' | sort -u)" 'media a'
@@ -221,7 +228,7 @@ mended() { # NODE
 	wait_for eval '[ "$(ddb-scrub status --json | jq .verified_parts)" -ge 1 ]'
 	wait_for runs_rest
 	file=$(grep -l text "$DDB_HOME"/node-c/store/*.run | head -1)
-	printf X | dd of="$file" bs=1 seek="$(grep -abo text "$file" | sed -n '500s/:.*//p')" conv=notrunc status=none
+	damage_middle_item "$file"
 	wait_for grep -q 'ddb-scrub findings --home' "$DDB_HOME/log/ddb.log"
 	assert_equal "$(findings 'select(.file) | .file')" "$file"
 	run -0 ddb down
