@@ -5,7 +5,9 @@
 #   make CLANG=1 ...       with clang, in build/clang; for its warnings, so without optimization
 #   make LIBFUZZER=1 fuzz  fuzz targets under clang's libFuzzer, in build/libfuzzer
 #   make MUTANT=NAME ...   with a planted bug (t/mutants/plant), in build/mutants/NAME/tree
+#   make OPT=quick ...     optimizes less, as `make run` and `make check` do; the objects are in build/quick
 #   make LTO= ...          links the programs at once; see `whole` below
+#   make WERROR=1 ...      fails at a warning, as the checks do
 #   make V=1 ...           prints whole commands
 #
 # Sources are found by themselves, in a folder and two levels below it:
@@ -38,6 +40,9 @@ ifeq ($(MAKELEVEL)$(filter -j%,$(MAKEFLAGS)),0)
 MAKEFLAGS += -j$(shell nproc)
 endif
 
+# No built-in rule is used, and trying them on every header takes time.
+MAKEFLAGS += --no-builtin-rules
+
 folders  := $(patsubst cmd/%/,%,$(sort $(wildcard cmd/*/)))
 programs := $(foreach p,$(folders),$(if $(wildcard cmd/$(p)/main.c),$(p)))
 
@@ -48,16 +53,16 @@ bin   := bin
 ifdef SAN
 build := build/asan
 bin   := build/asan/bin
-san   := -fsanitize=address,undefined -fno-sanitize-recover=all -Wno-error
+san   := -fsanitize=address,undefined -fno-sanitize-recover=all
 # Links in a third of the time.
 ld    := -fuse-ld=gold
-# Compiles in half the time, and what is found still has its line; but gcc warns of more that is not so.
+# Compiles in half the time, and what is found still has its line.
 CFLAGS ?= -O1 -g1
 endif
 ifdef TSAN
 build := build/tsan
 bin   := build/tsan/bin
-san   := -fsanitize=thread -Wno-error
+san   := -fsanitize=thread
 ld    := -fuse-ld=gold
 CFLAGS ?= -O1 -g1
 endif
@@ -71,30 +76,53 @@ ifdef LIBFUZZER
 CC    := clang
 build := build/libfuzzer
 bin   := build/libfuzzer/bin
-san   := -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all -Wno-error
+san   := -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 endif
 
-# The programs that answer requests are optimized as a whole when they are linked.  That saves a tenth of the CPU of a request, and takes
-# as long as compiling them, so `make check` leaves it to `make check-all`.  Their object files have code for both ways of linking.
-whole := ddb-router ddb-node
+# OPT=quick builds in half the time of OPT=full.  Each has its own folder of objects, so a change between them only links anew.
+# `make run` and `make lint` keep the choice of the last build.
 ifeq ($(MAKECMDGOALS),check)
-export LTO ?=
+export OPT ?= quick
+else ifneq ($(filter run lint,$(MAKECMDGOALS)),)
+linked := $(if $(wildcard $(build)/linked),$(file <$(build)/linked))
+export OPT ?= $(if $(filter full,$(linked)),full,quick)
 endif
-ifeq ($(SAN)$(TSAN)$(LIBFUZZER),)
+OPT ?= full
+obj := $(build)
+ifeq ($(OPT),quick)
+obj    := $(patsubst build/rel,build/quick,$(build))
+CFLAGS ?= -O1 -g1
+else ifneq ($(OPT),full)
+$(error OPT is "$(OPT)"; it must be full or quick)
+endif
+
+# With OPT=full, the programs that answer requests are optimized as a whole when they are linked.  That saves a tenth of the CPU of a
+# request, and takes as long as compiling them.  Their object files have code for both ways of linking.
+whole := ddb-router ddb-node
+ifeq ($(OPT)$(SAN)$(TSAN)$(LIBFUZZER),full)
 fat   := $(if $(findstring gcc,$(CC)),-flto -ffat-lto-objects)
 LTO   ?= auto
 endif
-lto    = $(if $(filter $(llhttp)/% common/% $(whole:%=cmd/%/%),$(1)),$(fat))
+lto    = $(if $(filter common/% $(whole:%=cmd/%/%),$(1)),$(fat))
 
-llhttp   := /usr/share/llhttp
-warnings := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wwrite-strings \
-            -Wvla -Wundef -Wformat=2
+# LLHTTP is a folder with llhttp's C sources: Debian 12's, or an unpacked release.  If it is empty, llhttp is a library.
+LLHTTP ?= $(patsubst %/llhttp.c,%,$(wildcard /usr/share/llhttp/llhttp.c))
+ifneq ($(LLHTTP),)
+llhttp_sources := $(firstword $(wildcard $(LLHTTP)/src) $(LLHTTP))
+llhttp_include := -I$(firstword $(wildcard $(LLHTTP)/include $(LLHTTP)/../include/llhttp) $(LLHTTP))
+llhttp_objects := $(addprefix $(obj)/llhttp/,llhttp.o http.o api.o)
+$(if $(wildcard $(llhttp_sources)/llhttp.c),,$(error LLHTTP: $(LLHTTP) has no llhttp.c; name the folder of a release of llhttp))
+endif
+
+warnings := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wwrite-strings -Wvla -Wundef -Wformat=2
+# Only the checks set WERROR: a newer compiler has new warnings.  Under sanitizers, gcc warns of much that is not so.
+werror    = $(if $(WERROR),$(if $(san),,-Werror))
 CFLAGS   ?= -O2 -g
-LDFLAGS  ?=
 cflags    = -std=c11 -D_GNU_SOURCE -DDDB_VERSION='"$(release).0"' $(warnings) -fno-strict-aliasing \
-            -fstack-protector-strong $(san) -I. -Icommon -I/usr/share/include/llhttp \
-            $(CFLAGS)
-libs     := -Wl,--as-needed,-z,relro,-z,now -luv -lsqlite3 -lz -lzstd -ldeflate -lssl -lcrypto -lexpat -lyaml -lsmartcols -lpthread -lm
+            -fstack-protector-strong $(san) -I. -Icommon $(llhttp_include) $(CPPFLAGS) $(CFLAGS)
+# stack-size gives the threads of musl the stacks that those of glibc have.
+libs     := -Wl,--as-needed,-z,relro,-z,now,-z,stack-size=8388608 -luv -lsqlite3 -lz -lzstd -ldeflate -lssl -lcrypto -lexpat -lyaml \
+            -lsmartcols $(if $(LLHTTP),,-lllhttp) $(LDLIBS) -ldl -lpthread -lm
 
 # $(call stamp,FILE,TEXT): FILE holds TEXT, and is written only when that changes.  What depends on it follows.
 # A make that finds it unchanged writes nothing, so that several can run at once.
@@ -102,12 +130,15 @@ same  = $(and $(findstring <$(strip $(1))>,<$(strip $(2))>),$(findstring <$(stri
 stamp = $(if $(and $(wildcard $(1)),$(call same,$(file <$(1)),$(2))),,$(shell mkdir -p $(dir $(1)))$(file >$(1),$(2)))
 
 # A recipe's command, said in one word unless V=1.
-quiet = $(if $(V),,@echo '  $(1)$(if $(filter build/rel,$(build)),, [$(build:build/%=%)]) $(@:$(build)/%=%)'; )
+quiet = $(if $(V),,@echo '  $(1)$(if $(filter build/rel,$(build)),, [$(build:build/%=%)]) $(patsubst $(obj)/%,%,$(@:$(build)/%=%))'; )
+
+# Makes the folder of a recipe's target.
+folder = [ -d $(@D) ] || mkdir -p $(@D);
 
 empty :=
 space := $(empty) $(empty)
 
-objects = $(patsubst %.c,$(build)/%.o,$(wildcard $(1)))
+objects = $(patsubst %.c,$(obj)/%.o,$(wildcard $(1)))
 sources = $(addprefix $(1)/,*.c */*.c */*/*.c)
 
 # A program's sources see its own headers, tests those of every program.
@@ -118,8 +149,9 @@ tests := $(filter t/unit/%,$(call test_files,*.c)) $(wildcard t/fuzz/*.c t/tools
 units := $(patsubst %.c,$(build)/%,$(filter t/unit/%,$(tests)))
 fuzz  := $(patsubst %.c,$(build)/%,$(filter-out t/fuzz/driver.c,$(filter t/fuzz/%,$(tests))))
 tools := $(patsubst %.c,$(build)/%,$(filter t/tools/% t/bench/%,$(tests)))
+test_objects := $(patsubst $(build)/%,$(obj)/%.o,$(units) $(fuzz))
 
-.PHONY: all run check check-all coverage lint format compile_commands.json soak bench bench-cost sim install deb image clean unit fuzz tools
+.PHONY: all run check check-all coverage lint format compile_commands.json soak bench bench-cost sim install deb image dist clean unit fuzz tools FORCE
 .SECONDARY:
 .DELETE_ON_ERROR:
 
@@ -129,17 +161,22 @@ fuzz: $(fuzz)
 tools: $(tools) $(build)/t/kill/kill $(build)/t/tools/clock.so
 
 ifneq ($(MAKECMDGOALS),clean)
-$(call stamp,$(build)/flags,$(CC) $(shell $(CC) -dumpfullversion 2>&1) $(cflags) $(fat) $(LDFLAGS) $(libs))
+$(call stamp,$(obj)/flags,$(CC) $(shell $(CC) -dumpfullversion 2>&1) $(cflags) $(fat))
+$(call stamp,$(build)/linked,$(if $(filter build/quick,$(obj)),quick,full) $(LDFLAGS) $(libs))
 $(call stamp,$(build)/whole,LTO=$(LTO))
 $(call stamp,$(build)/version.txt,$(version))
 endif
 
 # A library that is missing is named here, once and before anything is compiled.  Those who install it first come back for `all`.
-headers := uv.h sqlite3.h curl/curl.h zlib.h zstd.h libdeflate.h openssl/ssl.h uthash.h llhttp.h libsmartcols/libsmartcols.h expat.h yaml.h
-ifneq ($(filter-out clean run check check-all coverage soak lint format deb image,$(or $(MAKECMDGOALS),all)),)
+headers := uv.h sqlite3.h curl/curl.h zlib.h zstd.h libdeflate.h openssl/ssl.h uthash.h llhttp.h libsmartcols/libsmartcols.h expat.h yaml.h \
+           sys/queue.h
+advice   = $(if $(shell contrib/install-deps --missing build 2>/dev/null),`contrib/install-deps build` installs what is needed,see \
+           "What building needs" in INSTALL)
+ifneq ($(filter-out clean run check check-all coverage soak lint format deb image dist,$(or $(MAKECMDGOALS),all)),)
 ifeq ($(wildcard $(build)/headers),)
+$(if $(shell command -v $(firstword $(CC))),,$(error not installed: $(CC); $(advice)))
 missing := $(shell for h in $(headers); do $(CC) $(cflags) -include $$h -E -x c /dev/null >/dev/null 2>&1 || echo $$h; done)
-$(if $(missing),$(error not installed: $(missing); `contrib/install-deps build` installs what is needed))
+$(if $(missing),$(error not installed: $(missing); $(advice)))
 $(shell touch $(build)/headers)
 endif
 endif
@@ -149,6 +186,7 @@ endif
 run:
 	@contrib/install-deps build
 	@$(MAKE) --no-print-directory $(if $(findstring jobserver,$(MAKEFLAGS)),,-j$$(nproc)) all
+	@[ $(OPT) = full ] || echo 'This is the quick build.  Before you measure ddb, run `make`: it optimizes fully.'
 	@exec bin/ddb up $(ARGS)
 
 # ONLY="unit sim" selects families; see t/run-checks.
@@ -215,42 +253,51 @@ deb:
 image: deb
 	contrib/image
 
+dist:
+	contrib/install-deps build dist
+	+contrib/dist/make $(ARGS)
+
 clean:
 	rm -rf bin build compile_commands.json
 
 # --- objects and programs -------------------------------------------------------------------------------------------
 
-$(build)/%.o: %.c $(build)/flags
-	@mkdir -p $(@D)
-	$(call quiet,cc)$(CC) $(cflags) $(call lto,$<) $(call see,$<) -MMD -MP -c -o $@ $<
+# The compiler's warnings are kept beside the object.  WERROR compiles those sources again that had some, and no others.
+$(obj)/%.o: %.c $(obj)/flags
+	$(call quiet,cc)$(folder) $(CC) $(werror) $(cflags) $(call lto,$<) $(call see,$<) -MMD -MP -c -o $@ $< 2>$@.warnings; \
+		status=$$?; [ ! -s $@.warnings ] || cat $@.warnings >&2; exit $$status
+ifdef WERROR
+warned := $(basename $(shell find $(obj) -name '*.o.warnings' -size +0 2>/dev/null))
+$(if $(san),$(filter $(test_objects),$(warned)),$(warned)): FORCE
+endif
 
-$(build)/llhttp/%.o: $(llhttp)/%.c $(build)/flags
-	@mkdir -p $(@D)
-	$(call quiet,cc)$(CC) -O2 -g $(san) $(call lto,$<) -DLLHTTP_STRICT_MODE=1 -I/usr/share/include/llhttp -c -o $@ $<
+$(obj)/llhttp/%.o: $(llhttp_sources)/%.c $(obj)/flags
+	$(call quiet,cc)$(folder) $(CC) $(CFLAGS) $(san) $(fat) -DLLHTTP_STRICT_MODE=1 $(llhttp_include) $(CPPFLAGS) -c -o $@ $<
 
 # $(call archive,NAME,OBJECTS): build/.../NAME.a, made anew when its list of objects changes.  It appears whole, and so does a
 # program: another make may be reading it.
 define archive
-$$(call stamp,$(build)/$(1).list,$(2))
-$(build)/$(1).a: $(2) $(build)/$(1).list
-	$$(call quiet,ar)ar rcs $$@.$$$$$$$$ $$(filter %.o,$$^) && mv $$@.$$$$$$$$ $$@
+$$(call stamp,$(obj)/$(1).list,$(2))
+$(obj)/$(1).a: $(2) $(obj)/$(1).list
+	$$(call quiet,ar)$$(AR) rcs $$@.$$$$$$$$ $$(filter %.o,$$^) && mv $$@.$$$$$$$$ $$@
 endef
 
 ifneq ($(MAKECMDGOALS),clean)
-$(eval $(call archive,libcommon,$(call objects,$(call sources,common)) $(addprefix $(build)/llhttp/,llhttp.o http.o api.o)))
+$(eval $(call archive,libcommon,$(call objects,$(call sources,common)) $(llhttp_objects)))
 # A program without its main: the simulator and the tests link the same object files.
 $(foreach p,$(folders),$(eval $(call archive,lib$(p:ddb-%=%),$(filter-out %/main.o,$(call objects,$(call sources,cmd/$(p)))))))
 endif
 
-link = $(call quiet,ld)$(CC) $(cflags) $(if $(fat),$(if $(and $(LTO),$(filter $(whole:%=$(bin)/%),$@)),-flto=$(LTO),-fno-lto)) $(ld) $(LDFLAGS) -o $@.$$$$ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(libs) && mv $@.$$$$ $@
+# What every program is linked with, or anew for.
+common := $(obj)/libcommon.a $(build)/linked
+link = $(call quiet,ld)$(folder) $(CC) $(werror) $(cflags) $(if $(fat),$(if $(and $(LTO),$(filter $(whole:%=$(bin)/%),$@)),-flto=$(LTO),-fno-lto)) $(ld) $(LDFLAGS) -o $@.$$$$ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(libs) && mv $@.$$$$ $@
 
 # Programs say which version they are of.  The tests, which are linked with the common/base/version.o of the library, need not be linked anew for that.
-$(build)/version.o: common/base/version.c $(build)/flags $(build)/version.txt
+$(obj)/version.o: common/base/version.c $(obj)/flags $(build)/version.txt
 	$(call quiet,cc)$(CC) $(cflags) -UDDB_VERSION -DDDB_VERSION='"$(version)"' -c -o $@ $<
 
 define program
-$(bin)/$(1): $(build)/cmd/$(1)/main.o $(build)/version.o $(build)/lib$(1:ddb-%=%).a $(build)/libcommon.a
-	@mkdir -p $$(@D)
+$(bin)/$(1): $(obj)/cmd/$(1)/main.o $(obj)/version.o $(obj)/lib$(1:ddb-%=%).a $(common)
 	$$(link)
 endef
 $(foreach p,$(programs),$(eval $(call program,$(p))))
@@ -264,29 +311,28 @@ naming = $(shell grep -lE '$(1)' $(2) /dev/null)
 define uses
 reach := $$(notdir $$(call naming,cmd/$(1)/,$$(call test_files,*.h)))
 reach += $$(notdir $$(call naming,$$(call includes,$$(reach)),$$(call test_files,*.h)))
-$$(patsubst %.c,$$(build)/%,$$(call naming,cmd/$(1)/|$$(call includes,$$(reach)),$$(tests))): $$(build)/lib$(1:ddb-%=%).a
+$$(patsubst %.c,$$(build)/%,$$(call naming,cmd/$(1)/|$$(call includes,$$(reach)),$$(tests))): $$(obj)/lib$(1:ddb-%=%).a
 endef
 $(foreach p,$(folders),$(eval $(call uses,$(p))))
 
-$(units) $(tools): $(build)/%: $(build)/%.o $(build)/libcommon.a
+$(units) $(tools): $(build)/%: $(obj)/%.o $(common)
 	$(link)
 
 # Programs of any kind load it, so it has no sanitizers.
-$(build)/t/tools/clock.so: t/tools/preload/clock.c $(build)/flags
-	@mkdir -p $(@D)
-	$(call quiet,cc)$(CC) $(filter-out $(san),$(cflags)) -shared -fPIC -o $@.$$$$ $< && mv $@.$$$$ $@
+$(build)/t/tools/clock.so: t/tools/preload/clock.c $(obj)/flags
+	$(call quiet,cc)$(folder) $(CC) $(werror) $(filter-out $(san),$(cflags)) -shared -fPIC -o $@.$$$$ $< -ldl && mv $@.$$$$ $@
 
 # Code that only tests others need not be fast: this saves a quarter of the time that all tests take to compile.
-$(patsubst %,%.o,$(units) $(fuzz)): CFLAGS += -O0
+$(test_objects): CFLAGS += -O0
 # Without optimization the sanitizers cause no false warnings, so `make check` compiles these files only once.
 ifdef SAN
-$(patsubst %,%.o,$(units) $(fuzz)): CFLAGS += -Werror
+$(test_objects): werror = $(if $(WERROR),-Werror)
 # The tests of these programs compute little, so compiling takes longer than running.
-$(foreach p,ddb ddb-archive ddb-canary ddb-hostd ddb-router ddb-scrub ddb-trigger,$(build)/cmd/$(p)/%.o): CFLAGS += -O0
+$(foreach p,ddb ddb-archive ddb-canary ddb-hostd ddb-router ddb-scrub ddb-trigger,$(obj)/cmd/$(p)/%.o): CFLAGS += -O0
 endif
 
 # Only tests print compiled expressions.
-$(patsubst %.c,$(build)/%,$(call naming,t/lib/expr_print\.h,$(tests))): $(build)/t/lib/expr_print.o
+$(patsubst %.c,$(build)/%,$(call naming,t/lib/expr_print\.h,$(tests))): $(obj)/t/lib/expr_print.o
 
 # The simulated day is a benchmark, and in small a test.
 $(patsubst %.c,$(build)/%,$(call naming,t/lib/day_cluster\.h,$(tests))): $(call objects,t/lib/day_*.c)
@@ -295,28 +341,28 @@ $(patsubst %.c,$(build)/%,$(call naming,t/lib/day_cluster\.h,$(tests))): $(call 
 $(build)/t/unit/common/json/json $(build)/t/fuzz/json: libs += -ljansson
 
 # Whoever calls a fuzz target declares it.
-$(fuzz:=.o): warnings += -Wno-missing-prototypes
+$(obj)/t/fuzz/%.o: warnings += -Wno-missing-prototypes
 
 ifdef LIBFUZZER
 $(fuzz): libs += -fsanitize=fuzzer
-$(fuzz): $(build)/%: $(build)/%.o $(build)/libcommon.a
+$(fuzz): $(build)/%: $(obj)/%.o $(common)
 	$(link)
 else
-$(fuzz): $(build)/%: $(build)/%.o $(build)/t/fuzz/driver.o $(build)/libcommon.a
+$(fuzz): $(build)/%: $(obj)/%.o $(obj)/t/fuzz/driver.o $(common)
 	$(link)
 endif
 
 simulated := $(call objects,$(addprefix t/lib/,agenda.c dice.c disk.c rowtree.c seeds.c store_mem*.c))
-$(build)/t/sim/sim: $(call objects,t/sim/*.c) $(simulated) $(build)/libnode.a $(build)/libautoadmin.a $(build)/libmemds.a $(build)/libcommon.a
+$(build)/t/sim/sim: $(call objects,t/sim/*.c) $(simulated) $(obj)/libnode.a $(obj)/libautoadmin.a $(obj)/libmemds.a $(common)
 	$(link)
 
 # It counts the memory of its relays.
 $(build)/t/regions/regions: LDFLAGS += $(foreach f,malloc calloc realloc free vasprintf,-Wl,--wrap=$(f))
-$(build)/t/regions/regions: $(call objects,t/regions/*.c) $(simulated) $(patsubst %,$(build)/lib%.a,relay node autoadmin memds common)
+$(build)/t/regions/regions: $(call objects,t/regions/*.c) $(simulated) $(patsubst %,$(obj)/lib%.a,relay node autoadmin memds) $(common)
 	$(link)
 
 # Its checkers of histories are linked into unit tests as well.
-$(build)/t/kill/kill: $(call objects,t/kill/*.c) $(build)/libddb.a $(build)/libcommon.a
+$(build)/t/kill/kill: $(call objects,t/kill/*.c) $(obj)/libddb.a $(common)
 	$(link)
 $(build)/t/unit/kill/lin: $(call objects,t/kill/lin*.c t/kill/hist.c)
 $(build)/t/unit/kill/ser: $(call objects,t/kill/ser.c t/kill/lin*.c t/kill/hist.c)
@@ -326,9 +372,9 @@ $(filter $(addprefix $(build)/t/unit/,sim/% ddb-node/replica/% ddb-node/service/
 
 # The node's system calls are watched.
 $(build)/t/crash/crash: LDFLAGS += $(foreach f,openat pwrite posix_fallocate renameat unlinkat mkdir fsync fdatasync,-Wl,--wrap=$(f))
-$(build)/t/crash/crash: $(call objects,t/crash/*.c) $(build)/libnode.a $(build)/libcommon.a
+$(build)/t/crash/crash: $(call objects,t/crash/*.c) $(obj)/libnode.a $(common)
 	$(link)
 
--include $(shell find $(build) -name '*.d' 2>/dev/null)
+-include $(shell find $(obj) -name '*.d' 2>/dev/null)
 
 endif
