@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,6 +15,7 @@
 #include "base/spawn.h"
 #include "function_impl.h"
 #include "mapping/answer.h"
+#include "os/compat.h"
 
 #define READ_BYTES 65536
 #define FREE_FDS 10 /* a shell script may use the descriptors below for itself */
@@ -59,7 +59,7 @@ char *function_command_find(const char *name)
 
 struct run { /* a descriptor that is not open is -1 */
 	struct spawn child;
-	int ended;   /* readable when the child has ended */
+	struct compat_process process;
 	int err[2];  /* its standard error */
 	int life[2]; /* see tie */
 	int keep[2]; /* what it inherits: life[0] and the lock */
@@ -104,8 +104,7 @@ static bool start(struct run *r, const struct function *f, struct bytes event, i
 	if (r->keep[0] < 0 || r->keep[1] < 0 || spawn_start(&r->child, &o) != 0 || !tie(r))
 		return false;
 	close_if_open(&r->err[1]);
-	r->ended = (int)syscall(SYS_pidfd_open, r->child.pid, 0);
-	return r->ended >= 0;
+	return compat_process_open(&r->process, r->child.pid) == 0;
 }
 
 /* Take what the pipe holds now; *fd is closed at its end.  Empty: there is nothing. */
@@ -138,15 +137,17 @@ static enum function_end await(struct run *r, struct function *f)
 	uint64_t now_ms = clock_ms(), end_ms = now_ms + f->o->timeout_ms;
 
 	for (; now_ms < end_ms; now_ms = clock_ms()) {
-		struct pollfd fds[] = { { r->ended, POLLIN, 0 },
+		struct pollfd fds[] = { { r->process.pidfd, POLLIN, 0 },
 			                { r->child.out, POLLIN, 0 },
 			                { r->err[0], POLLIN, 0 } };
+		bool ended;
 
-		poll(fds, ARRAY_LEN(fds), (int)(end_ms - now_ms));
+		poll(fds, ARRAY_LEN(fds), compat_process_poll_ms(&r->process, end_ms - now_ms));
+		ended = compat_process_wait(&r->process, 0); /* before reading, so that no output is missed */
 		if (!take_output(r, &f->answer.body))
 			return function_fail(f, FUNCTION_FAILED, "it was killed, because it printed more than %zu MB",
 			                     ANSWER_BYTES_MAX >> 20);
-		if (fds[0].revents != 0)
+		if (ended)
 			return FUNCTION_ANSWERED;
 	}
 	return function_fail(f, FUNCTION_FAILED, "it was killed, because it ran for %g s (--function-timeout)",
@@ -156,19 +157,20 @@ static enum function_end await(struct run *r, struct function *f)
 /* The child has not been waited for, so the id of its group cannot have been reused. */
 static void finish(struct run *r)
 {
-	int *fds[] = { &r->ended, &r->err[0], &r->err[1], &r->life[0], &r->life[1], &r->keep[0], &r->keep[1] };
+	int *fds[] = { &r->err[0], &r->err[1], &r->life[0], &r->life[1], &r->keep[0], &r->keep[1] };
 
 	spawn_kill(&r->child, SIGKILL);
 	if (r->child.pid != 0)
 		kill(r->child.pid, SIGKILL); /* it may have left its group */
 	spawn_wait(&r->child);
+	compat_process_close(&r->process);
 	for (size_t i = 0; i < ARRAY_LEN(fds); i++)
 		close_if_open(fds[i]);
 }
 
 enum function_end function_command_call(struct function *f, struct bytes event, int lock_fd)
 {
-	struct run r = { .child.out = -1, .ended = -1, .err = { -1, -1 }, .life = { -1, -1 }, .keep = { -1, -1 } };
+	struct run r = { .child.out = -1, .err = { -1, -1 }, .life = { -1, -1 }, .keep = { -1, -1 } };
 	enum function_end end;
 
 	if (start(&r, f, event, lock_fd))

@@ -218,16 +218,12 @@ static char *stopped_home(const struct client *c)
 {
 	char *home = NULL;
 	pid_t pid;
-	int fd;
 
 	if (c->place.home != NULL)
 		home = mem_str(c->place.home);
 	else if (getenv("DDB_HOME") != NULL && strcmp(c->place.host, "127.0.0.1") == 0)
 		home = home_find(NULL);
-	fd = home != NULL ? home_running(home, &pid) : -1;
-	if (fd >= 0)
-		close(fd);
-	if (home != NULL && fd < 0 && home_exists(home))
+	if (home != NULL && !home_running(home, &pid) && home_exists(home))
 		return home;
 	free(home);
 	return NULL;

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -213,37 +212,24 @@ void home_unlock(int fd)
 	close(fd);
 }
 
-static int holder_of(const char *home, const char *name, pid_t *pid)
+static bool holder_of(const char *home, const char *name, pid_t *pid)
 {
 	char *path = mem_fmt("%s/%s", home, name);
-	int fd = open(path, O_RDONLY | O_CLOEXEC), pidfd = -1;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-	*pid = 0;
+	*pid = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 ? read_pid(fd) : 0;
 	free(path);
-	if (fd < 0)
-		return -1;
-	/*
-	 * Open the pidfd before looking at the lock: if the lock is still held then, the pidfd belongs to its holder.
-	 */
-	*pid = read_pid(fd);
-	if (*pid > 0)
-		pidfd = (int)syscall(SYS_pidfd_open, *pid, 0);
-	if (pidfd >= 0 && (flock(fd, LOCK_SH | LOCK_NB) == 0 || read_pid(fd) != *pid)) {
-		close(pidfd);
-		pidfd = -1;
-	}
-	if (pidfd < 0)
-		*pid = 0;
-	close(fd);
-	return pidfd;
+	if (fd >= 0)
+		close(fd);
+	return *pid > 0;
 }
 
-int home_running(const char *home, pid_t *pid)
+bool home_running(const char *home, pid_t *pid)
 {
 	return holder_of(home, supervisor_file(home), pid);
 }
 
-int home_running_all(const char *home, pid_t *pid)
+bool home_running_all(const char *home, pid_t *pid)
 {
 	return holder_of(home, PID_FILE, pid);
 }
@@ -251,12 +237,11 @@ int home_running_all(const char *home, pid_t *pid)
 int home_say_away(const char *home)
 {
 	char *option = home_option(home);
-	int code = DDB_EXIT_UNAVAILABLE, fd;
+	int code = DDB_EXIT_UNAVAILABLE;
 	pid_t pid;
+	bool runs = home_running(home, &pid);
 
-	fd = home_running(home, &pid);
-	if (fd >= 0) {
-		close(fd);
+	if (runs) {
 		log_err("the cluster of %s is not ready yet", home);
 	} else if (home_memory_is(home) && !home_exists(home)) {
 		log_err("the cluster of %s was in memory, and has ended; `ddb up --in-memory` starts a new one", home);
@@ -270,7 +255,7 @@ int home_say_away(const char *home)
 			log_err("%s: %m", home);
 		code = DDB_EXIT_USAGE;
 	}
-	if (fd < 0)
+	if (!runs)
 		home_memory_mention(home);
 	free(option);
 	return code;

@@ -46,14 +46,11 @@ int home_make(const char *home);
 int home_lock(const char *home, int *code);
 void home_unlock(int fd); /* empties ddb.pid, then closes */
 
-/*
- * Returns a pidfd of the supervisor, which is the process that holds the lock at this moment, and its pid in *pid.
- * Returns -1, and 0 in *pid, if there is no supervisor or if that cannot be found out.
- */
-int home_running(const char *home, pid_t *pid);
+/* Does a supervisor hold the lock at this moment?  *pid is its pid, or 0. */
+bool home_running(const char *home, pid_t *pid);
 /* As home_lock and home_running, for the process that runs all regions of a home, or its only one. */
 int home_lock_all(const char *home, int *code);
-int home_running_all(const char *home, pid_t *pid);
+bool home_running_all(const char *home, pid_t *pid);
 bool home_exists(const char *home);      /* there is a cluster file */
 bool home_has_regions(const char *home); /* it is the home of the first of several regions */
 /* is there such a file or directory?  true if that cannot be found out */

@@ -104,12 +104,9 @@ static bool any_listens(struct rpc *l, const struct cluster_addrs *a, const char
 bool locate_is_stopped(struct rpc *l, const struct cluster *c, const char *home)
 {
 	pid_t pid;
-	int supervisor = home_running(home, &pid);
 
-	if (supervisor >= 0) {
-		close(supervisor);
+	if (home_running(home, &pid))
 		return false;
-	}
 	/* A cluster file that lacks these lines is another error, which the caller's request reports. */
 	return c->memds.n > 0 && c->autoadmin.n > 0 && !any_listens(l, &c->memds, home) &&
 	       !any_listens(l, &c->autoadmin, home);

@@ -235,11 +235,11 @@ static bool find(struct nemesis *m, const char *name, struct proc *out)
 
 static bool kill_one(struct nemesis *m, const struct proc *p)
 {
-	int fd = procs_kill(m->o->home, p);
+	struct compat_process killed = procs_kill(m->o->home, p);
 
 	log_info("kill -9 %d (%s)", (int)p->pid, p->name);
-	m->r->all += fd >= 0;
-	return procs_gone(fd);
+	m->r->all += killed.pid != 0;
+	return procs_gone(killed);
 }
 
 static bool kill_name(struct nemesis *m, const char *name)
@@ -365,14 +365,14 @@ static bool kill_again(struct nemesis *m, const char *name, unsigned delay_ms)
 static bool kill_two(struct nemesis *m, const char *a, const char *b)
 {
 	struct proc p, q;
-	int fd;
+	struct compat_process killed;
 
 	if (!find(m, a, &p) || !find(m, b, &q))
 		return false;
-	fd = procs_kill(m->o->home, &p);
-	m->r->all += fd >= 0;
+	killed = procs_kill(m->o->home, &p);
+	m->r->all += killed.pid != 0;
 	log_info("kill -9 %d (%s)", (int)p.pid, p.name);
-	return kill_one(m, &q) && procs_gone(fd);
+	return kill_one(m, &q) && procs_gone(killed);
 }
 
 /* Only the router is killed, so that the measured time is that of this fault. */
@@ -423,16 +423,16 @@ static bool start_again(struct nemesis *m)
 static bool kill_cluster(struct nemesis *m, bool everyone)
 {
 	struct procs all = procs_of(m->o->home);
-	int fd[PROCS_MAX];
+	struct compat_process ending[PROCS_MAX];
 	bool ok = all.n > 0;
 
 	for (size_t i = 0; i < all.n; i++) {
-		fd[i] = i == 0 || everyone ? procs_kill(m->o->home, &all.v[i]) : procs_watch(&all.v[i]);
-		m->r->all += fd[i] >= 0;
+		ending[i] = i == 0 || everyone ? procs_kill(m->o->home, &all.v[i]) : procs_watch(&all.v[i]);
+		m->r->all += ending[i].pid != 0;
 	}
 	log_info("kill -9 of %s", everyone ? "everything" : "the supervisor");
 	for (size_t i = 0; i < all.n; i++) {
-		if (!procs_gone(fd[i])) {
+		if (!procs_gone(ending[i])) {
 			log_err("%s (pid %d) does not die", all.v[i].name, (int)all.v[i].pid);
 			ok = false;
 		}

@@ -1,11 +1,9 @@
 #include "procs.h"
 
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -84,9 +82,12 @@ const struct proc *procs_find(const struct procs *p, const char *name)
 	return NULL;
 }
 
-int procs_watch(const struct proc *p)
+struct compat_process procs_watch(const struct proc *p)
 {
-	return (int)syscall(SYS_pidfd_open, p->pid, 0);
+	struct compat_process process;
+
+	compat_process_open(&process, p->pid);
+	return process;
 }
 
 /* Read the arguments again when there is a process descriptor.  From then on the process id cannot belong to another process. */
@@ -101,37 +102,32 @@ static bool is_same(const char *home, const struct proc *p)
 	return all.n > 0 && all.v[0].pid == p->pid;
 }
 
-int procs_kill(const char *home, const struct proc *p)
+struct compat_process procs_kill(const char *home, const struct proc *p)
 {
-	int fd = procs_watch(p);
+	struct compat_process process = procs_watch(p);
 
-	if (fd >= 0 && is_same(home, p) && syscall(SYS_pidfd_send_signal, fd, SIGKILL, NULL, 0) == 0)
-		return fd;
-	if (fd >= 0)
-		close(fd);
-	return -1;
+	if (!is_same(home, p) || compat_process_signal(&process, SIGKILL) != 0)
+		compat_process_close(&process);
+	return process;
 }
 
 bool procs_pause(const char *home, const struct proc *p, unsigned ms)
 {
-	int fd = procs_watch(p);
-	bool ok = fd >= 0 && is_same(home, p) && syscall(SYS_pidfd_send_signal, fd, SIGSTOP, NULL, 0) == 0;
+	struct compat_process process = procs_watch(p);
+	bool ok = is_same(home, p) && compat_process_signal(&process, SIGSTOP) == 0;
 
 	if (ok) {
 		nanosleep(&(struct timespec){ ms / 1000, ms % 1000 * 1000000L }, NULL);
-		syscall(SYS_pidfd_send_signal, fd, SIGCONT, NULL, 0);
+		compat_process_signal(&process, SIGCONT);
 	}
-	if (fd >= 0)
-		close(fd);
+	compat_process_close(&process);
 	return ok;
 }
 
-bool procs_gone(int fd)
+bool procs_gone(struct compat_process process)
 {
-	struct pollfd p = { .fd = fd, .events = POLLIN };
-	bool gone = fd < 0 || poll(&p, 1, GONE_MS) == 1;
+	bool gone = compat_process_wait(&process, GONE_MS);
 
-	if (fd >= 0)
-		close(fd);
+	compat_process_close(&process);
 	return gone;
 }

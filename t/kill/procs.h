@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "os/compat.h"
+
 #define PROCS_MAX 16
 #define PROCS_NAME_MAX 32
 
@@ -27,13 +29,13 @@ struct procs {
 struct procs procs_of(const char *home);
 const struct proc *procs_find(const struct procs *p, const char *name);    /* NULL: not running */
 
-/* kill -9; returns a descriptor that becomes readable when it is gone, or -1 if it is gone already. */
-int procs_kill(const char *home, const struct proc *p);
+/* kill -9; returns the process, which is closed if it is gone already. */
+struct compat_process procs_kill(const char *home, const struct proc *p);
 /* Stop it for so long; false if it is gone. */
 bool procs_pause(const char *home, const struct proc *p, unsigned ms);
 /* Watch without killing. */
-int procs_watch(const struct proc *p);
+struct compat_process procs_watch(const struct proc *p);
 /* Wait for it, and close; false: still there after 10 s. */
-bool procs_gone(int fd);
+bool procs_gone(struct compat_process process);
 
 #endif

@@ -6,11 +6,12 @@
  */
 #include <arpa/inet.h>
 #include <err.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
+
+#include "base/wait.h"
+#include "os/compat.h"
 
 static unsigned hold(const char *address)
 {
@@ -28,14 +29,13 @@ static unsigned hold(const char *address)
 
 int main(int argc, char **argv)
 {
-	struct pollfd owner = { .events = POLLIN };
+	struct compat_process owner;
 	pid_t child;
 
 	if (argc < 3)
 		errx(2, "usage: ports PID ADDRESS...");
-	close_range(STDERR_FILENO + 1, ~0u, 0);          /* others wait for the end of the pipes that were inherited */
-	owner.fd = pidfd_open(atoi(argv[1]), 0);
-	if (owner.fd < 0)
+	compat_close_from(STDERR_FILENO + 1);            /* others wait for the end of the pipes that were inherited */
+	if (compat_process_open(&owner, atoi(argv[1])) != 0)
 		err(1, "process %s", argv[1]);
 	for (int i = 2; i < argc; i++)
 		printf("%u\n", hold(argv[i]));
@@ -45,8 +45,9 @@ int main(int argc, char **argv)
 	if (child < 0)
 		err(1, "fork");
 	if (child == 0) {
-		close_range(STDIN_FILENO, STDERR_FILENO, 0);
-		poll(&owner, 1, -1);
+		for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+			close(fd);
+		compat_process_wait(&owner, WAIT_FOREVER);
 	}
 	return 0;
 }

@@ -19,6 +19,7 @@
 #include "base/fault.h"
 #include "base/file.h"
 #include "base/mem.h"
+#include "os/compat.h"
 #include "repo/repo_impl.h"
 
 #define TEMPORARY "_tmp"
@@ -251,7 +252,7 @@ static int link_final(struct dir *d, const char *temporary, const char *name)
 		return 0;
 	if (errno != EPERM && errno != EOPNOTSUPP && errno != ENOSYS)
 		return -1;
-	return renameat2(d->fd, temporary, d->fd, name, RENAME_NOREPLACE); /* no hard links here */
+	return compat_rename_noreplace(d->fd, temporary, name); /* no hard links here */
 }
 
 static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data)

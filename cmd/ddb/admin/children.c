@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/mem.h"
+#include "os/compat.h"
 
 #define FILE_BYTES_MAX 65536
 
@@ -145,11 +145,10 @@ const struct children_entry *children_find(const struct children *c, const char 
 
 void children_end(pid_t supervisor, const struct children_entry *c)
 {
-	int fd = (int)syscall(SYS_pidfd_open, c->pid, 0);
+	struct compat_process p;
 
-	/* The pid may have been reused.  A pidfd keeps its process, so the check cannot race with the signal. */
-	if (fd >= 0 && parent_of(c->pid) == supervisor)
-		syscall(SYS_pidfd_send_signal, fd, SIGTERM, NULL, 0);
-	if (fd >= 0)
-		close(fd);
+	/* The pid may have been reused, so the parent is checked once the process is pinned. */
+	if (compat_process_open(&p, c->pid) == 0 && parent_of(c->pid) == supervisor)
+		compat_process_signal(&p, SIGTERM);
+	compat_process_close(&p);
 }

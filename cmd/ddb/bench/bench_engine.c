@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "os/compat.h"
 
 #define READ_BYTES ((size_t)16 << 10)
 #define EVENTS_MAX 128
@@ -489,7 +490,6 @@ static void loop(struct engine *e)
 	struct epoll_event events[EVENTS_MAX];
 
 	for (;;) {
-		uint64_t us;
 		int n;
 
 		e->now_us = clock_us();
@@ -498,9 +498,7 @@ static void loop(struct engine *e)
 		send_due(e);
 		if (finished(e))
 			break;
-		us = pause_us(e);
-		n = epoll_pwait2(e->ep, events, EVENTS_MAX,
-		                 &(struct timespec){ (time_t)(us / 1000000), (long)(us % 1000000) * 1000 }, NULL);
+		n = compat_epoll_wait_us(e->ep, events, EVENTS_MAX, pause_us(e));
 		if (n < 0 && errno != EINTR) {
 			log_err("epoll_wait: %s", strerror(errno));
 			e->broken = true;

@@ -394,11 +394,10 @@ static int deploy(struct job *j)
 
 static int run(struct job *j)
 {
-	int code, fd = home_running(j->home, &j->supervisor);
+	int code;
 
-	if (fd < 0)
+	if (!home_running(j->home, &j->supervisor))
 		return home_say_away(j->home);
-	close(fd);
 	if (!programs_followed(j->home)) {
 		log_err("the `ddb up` of this home is of an earlier version, which cannot do this: use `ddb down`, "
 		        "then `%s/ddb up`",

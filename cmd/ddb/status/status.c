@@ -171,21 +171,19 @@ static void list_regions(struct status *s)
 	home_region_list(s->home, &all);
 	for (const struct home_region *r = all.v; r < all.v + all.n; r++) {
 		pid_t pid;
-		int pidfd;
+		bool runs;
 		char *endpoint;
 
 		if (s->cluster.region != NULL && strcmp(r->name, s->cluster.region) == 0)
 			continue;
-		pidfd = home_running(r->home, &pid);
-		endpoint = pidfd >= 0 ? home_endpoint(r->home) : NULL;
+		runs = home_running(r->home, &pid);
+		endpoint = runs ? home_endpoint(r->home) : NULL;
 		MEM_PUSH(s->regions, s->regions_n,
 		         (struct status_region){ mem_str(r->name), mem_str(r->home),
 		                                 endpoint != NULL ? "up"
-		                                 : pidfd >= 0     ? "starting"
+		                                 : runs           ? "starting"
 		                                                  : "down",
 		                                 endpoint });
-		if (pidfd >= 0)
-			close(pidfd);
 	}
 	home_region_fini(&all);
 }
@@ -262,10 +260,9 @@ static void put_verdict(const struct status *s, struct buf *out)
 static int show(struct status *s, bool json)
 {
 	struct buf out = { 0 };
-	int pidfd = home_running(s->home, &s->supervisor), code;
+	int code;
 
-	if (pidfd >= 0)
-		close(pidfd);
+	home_running(s->home, &s->supervisor);
 	s->endpoint = home_endpoint(s->home);
 	s->in_memory = home_memory_is(s->home);
 	collect(s);

@@ -2,7 +2,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -11,24 +10,8 @@
 #include "base/opt.h"
 #include "cluster/home_memory.h"
 #include "cluster/home_region.h"
+#include "os/compat.h"
 #include "up/commands.h"
-
-/* Wait until the process has ended.  0, or -1 if the time is over first. */
-static int await_exit(int pidfd, uint64_t wait_ms)
-{
-	uint64_t end = clock_ms() + wait_ms;
-
-	for (;;) {
-		uint64_t now = clock_ms();
-		struct pollfd p = { .fd = pidfd, .events = POLLIN };
-		int n = poll(&p, 1, end > now ? (int)(end - now) : 0);
-
-		if (n > 0)
-			return 0;
-		if (n == 0 || errno != EINTR)
-			return -1;
-	}
-}
 
 int down_run(int argc, char **argv)
 {
@@ -44,7 +27,8 @@ int down_run(int argc, char **argv)
 		.what = "stop the cluster of a home: all its regions, or with --region one of them",
 		.opts = opts,
 	};
-	int pidfd, code = DDB_EXIT_DONE;
+	struct compat_process p = { 0 };
+	int code = DDB_EXIT_DONE;
 	char *home;
 	pid_t pid;
 
@@ -52,8 +36,7 @@ int down_run(int argc, char **argv)
 	home = home_region_find(&where);
 	if (home == NULL)
 		return DDB_EXIT_USAGE;
-	pidfd = home_region_wanted(where.region) != NULL ? home_running(home, &pid) : home_running_all(home, &pid);
-	if (pidfd < 0) {
+	if (!(home_region_wanted(where.region) != NULL ? home_running(home, &pid) : home_running_all(home, &pid))) {
 		if (!home_exists(home)) {
 			log_err("%s: no cluster here", home);
 			code = DDB_EXIT_USAGE;
@@ -61,15 +44,14 @@ int down_run(int argc, char **argv)
 			log_info("the cluster of %s is not running", home);
 		}
 		home_memory_mention(home);
-	} else if (syscall(SYS_pidfd_send_signal, pidfd, SIGTERM, NULL, 0) != 0 && errno != ESRCH) {
+	} else if (compat_process_open(&p, pid) != 0 || (compat_process_signal(&p, SIGTERM) != 0 && errno != ESRCH)) {
 		log_err("process %d: %m", (int)pid);
 		code = DDB_EXIT_USAGE;
-	} else if (await_exit(pidfd, wait_ms) != 0) {
+	} else if (!compat_process_wait(&p, wait_ms)) {
 		log_err("process %d is still stopping; its log is in %s/log", (int)pid, home);
 		code = DDB_EXIT_INCOMPLETE;
 	}
-	if (pidfd >= 0)
-		close(pidfd);
+	compat_process_close(&p);
 	free(home);
 	return code;
 }

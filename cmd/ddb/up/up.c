@@ -25,6 +25,7 @@
 #include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "cluster/rpc_admin.h"
+#include "os/compat.h"
 #include "up/commands.h"
 #include "up/up_cores.h"
 #include "up/up_regions.h"
@@ -512,7 +513,7 @@ int up_start(struct up *u, const char *home, const char *region)
 	}
 	if (code < 0 && u->detach) {
 		/* Close inherited descriptors, which would otherwise stay open as long as the cluster runs. */
-		close_range(STDERR_FILENO + 1, ~0u, 0);
+		compat_close_from(STDERR_FILENO + 1);
 		code = go_background(u);
 	}
 	if (code < 0) {

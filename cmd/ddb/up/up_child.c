@@ -18,6 +18,7 @@
 #include "base/out.h"
 #include "base/wait.h"
 #include "cluster/home.h"
+#include "os/compat.h"
 #include "up/up.h"
 
 #define READY_FD 3
@@ -195,7 +196,7 @@ static void inherit(int *from, int n)
 		else
 			close(READY_FD + i);
 	}
-	close_range((unsigned)(READY_FD + n), ~0u, 0);
+	compat_close_from(READY_FD + n);
 }
 
 /* In the new process; does not return. */

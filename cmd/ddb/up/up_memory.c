@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "cluster/home.h"
 #include "cluster/home_memory.h"
+#include "os/compat.h"
 #include "up/up.h"
 
 /*
@@ -24,7 +25,7 @@ static void be_janitor(const char *home)
 	prctl(PR_SET_NAME, "ddb janitor");
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		dup2(null, fd);
-	close_range(STDERR_FILENO + 1, ~0u, 0);
+	compat_close_from(STDERR_FILENO + 1);
 	if (chdir("/") == 0)
 		home_memory_outlive(home);
 	_exit(DDB_EXIT_DONE);

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cluster/home_region.h"
+#include "os/compat.h"
 
 #define REPORT_FD 3 /* in a region's supervisor */
 #define REQUEST_S_MAX 1
@@ -48,7 +49,7 @@ static void supervise(const struct up_regions *r, const struct up_region *region
 	int code;
 
 	dup2(report, REPORT_FD);
-	close_range(REPORT_FD + 1, ~0u, 0);
+	compat_close_from(REPORT_FD + 1);
 	unsetenv("NOTIFY_SOCKET"); /* systemd waits for all regions */
 	log_open(mem_fmt("ddb-%s", region->name));
 	u.role = UP_REGION;
@@ -301,16 +302,6 @@ int up_regions_serve(struct up *u)
 
 /* --- in a later `ddb up` */
 
-static bool runs(const char *home, int (*running)(const char *home, pid_t *pid))
-{
-	pid_t pid;
-	int fd = running(home, &pid);
-
-	if (fd >= 0)
-		close(fd);
-	return fd >= 0;
-}
-
 static int request_region(const char *home, const struct home_region *region)
 {
 	struct sockaddr_un a;
@@ -342,11 +333,12 @@ int up_regions_request(const struct up *u)
 {
 	struct home_regions all = { 0 };
 	int code = -1;
+	pid_t pid;
 
-	if (u->regions.n == 0 && runs(u->home, home_running_all))
+	if (u->regions.n == 0 && home_running_all(u->home, &pid))
 		home_region_list(u->home, &all);
 	for (size_t i = 0; i < all.n && code <= 0; i++)
-		if ((u->only == NULL || strcmp(u->only, all.v[i].name) == 0) && !runs(all.v[i].home, home_running))
+		if ((u->only == NULL || strcmp(u->only, all.v[i].name) == 0) && !home_running(all.v[i].home, &pid))
 			code = request_region(u->home, &all.v[i]);
 	home_region_fini(&all);
 	return code;

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
+#include "os/compat.h"
 #include "up/up.h"
 
 #define RUNS 168 /* runs in scrub_ms: one an hour, if that is a week */
@@ -33,7 +34,7 @@ static void exec_scrub(const struct up *u, bool regions)
 
 	if (u->detach)
 		up_child_log(u, "scrub");
-	close_range(STDERR_FILENO + 1, ~0u, 0);
+	compat_close_from(STDERR_FILENO + 1);
 	execv(program, args);
 	log_err("%s: %m", program);
 	_exit(DDB_EXIT_USAGE);

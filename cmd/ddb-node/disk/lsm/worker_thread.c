@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "disk/lsm/worker.h"
 #include "disk/run/sql_vfs.h"
+#include "os/compat.h"
 
 #define NICE 10                 /* clients wait for the loop and the WAL, so those go first */
 #define THROTTLE_PAUSE_FACTOR 9 /* a throttled compaction pauses so many times as long as its last piece took */
@@ -283,7 +284,7 @@ static void *thread_main(void *arg)
 	int r = 0;
 
 	pthread_setname_np(pthread_self(), "ddb-node store");
-	setpriority(PRIO_PROCESS, (id_t)gettid(), NICE); /* a failure is harmless */
+	setpriority(PRIO_PROCESS, (id_t)compat_gettid(), NICE); /* a failure is harmless */
 	while (r == 0) {
 		struct lsm_job *job;
 		uint64_t owed;

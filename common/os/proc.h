@@ -1,0 +1,24 @@
+/*
+ * proc: what /proc says of other processes.  Every pid here is one of the caller's PID namespace.  A /proc that belongs
+ * to another namespace counts as missing, because its numbers mean other processes.
+ * Does not: log, send signals.
+ */
+#ifndef COMMON_OS_PROC_H
+#define COMMON_OS_PROC_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+struct proc_stat {
+	pid_t parent;
+	bool ended; /* all its threads have exited, and it waits to be reaped */
+};
+
+bool proc_is_usable(void); /* /proc is mounted, and belongs to our PID namespace */
+
+/* Open /proc/PID/NAME for reading.  The descriptor stays with that process if its pid is reused.  -1 with errno. */
+int proc_open(pid_t pid, const char *name);
+/* Read a descriptor of the file "stat".  False with errno; ESRCH: the process has been reaped. */
+bool proc_read_stat(int fd, struct proc_stat *out);
+
+#endif
