@@ -80,8 +80,24 @@ char *mem_fmt(const char *fmt, ...)
 	return s;
 }
 
+#ifdef __GLIBC__
 void mem_keep(size_t n)
 {
 	mallopt(M_MMAP_THRESHOLD, 32 << 20); /* a larger block is returned to the kernel at once */
 	mallopt(M_TRIM_THRESHOLD, (int)n);
 }
+
+void mem_trim(void)
+{
+	malloc_trim(0);
+}
+#else /* musl's malloc has no settings, and returns memory by itself */
+void mem_keep(size_t n)
+{
+	(void)n;
+}
+
+void mem_trim(void)
+{
+}
+#endif

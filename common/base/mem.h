@@ -33,5 +33,6 @@ char *mem_vfmt(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0))
  * returning their pages to the kernel costs a page fault for each page every time.
  */
 void mem_keep(size_t n);
+void mem_trim(void); /* returns the freed memory to the kernel now */
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "client/client_headers.h"
 #include "client/client_libcurl.h"
 
 #define IDLE_CONNECTIONS_MAX 256L
@@ -16,8 +17,19 @@
 #define CACERT_S 10L    /* how long the parsed file of authorities is used */
 #define TICK_MS 100     /* how exact the timeouts are */
 #define READ_BYTES (64L << 10)
-#define HEAD_BYTES_MAX ((size_t)64 << 10)
 #define SMALL_BYTES_MAX ((size_t)512 << 10) /* an answer with one item */
+
+/* The library may have options that the headers lack.  One that lacks them too refuses them. */
+#if !CURL_AT_LEAST_VERSION(7, 80, 0)
+#define CURLOPT_PREREQFUNCTION (CURLOPTTYPE_FUNCTIONPOINT + 312)
+#define CURLOPT_PREREQDATA (CURLOPTTYPE_CBPOINT + 313)
+#define CURL_PREREQFUNC_OK 0
+#define CURL_PREREQFUNC_ABORT 1
+#endif
+#if !CURL_AT_LEAST_VERSION(7, 87, 0)
+#define CURLOPT_CA_CACHE_TIMEOUT (CURLOPTTYPE_LONG + 321)
+#define CURLOPT_QUICK_EXIT (CURLOPTTYPE_LONG + 322)
+#endif
 
 /* One attempt of a request, at one URL. */
 struct attempt {
@@ -26,8 +38,8 @@ struct attempt {
 	char *url;
 	uint64_t start_ms;
 	bool sent;
-	size_t head_bytes;
-	uint64_t moved_bytes; /* in both directions, at the last tick */
+	struct client_headers head; /* of the answer */
+	uint64_t moved_bytes;       /* in both directions, at the last tick */
 	struct buf answer;
 	const char *stopped; /* why we have stopped the transfer, or NULL */
 	char error[CURL_ERROR_SIZE];
@@ -86,16 +98,23 @@ static int on_connected(void *arg, char *ip, char *local_ip, int port, int local
 	return CURL_PREREQFUNC_OK;
 }
 
-static size_t on_header(char *p, size_t one, size_t n, void *arg)
+/* Have on_connected called.  False before libcurl 7.80. */
+static bool watch_sending(struct request *q)
 {
-	struct attempt *at = arg;
+	const struct client_libcurl *curl = &q->c->curl;
 
-	(void)p;
-	at->head_bytes += one * n;
-	if (at->head_bytes <= HEAD_BYTES_MAX)
-		return one * n;
-	at->stopped = "the headers of the answer are too large";
-	return 0;
+	return curl->setopt(q->at.easy, CURLOPT_PREREQFUNCTION, on_connected) == CURLE_OK &&
+	       curl->setopt(q->at.easy, CURLOPT_PREREQDATA, q) == CURLE_OK;
+}
+
+/* Where on_connected is not called, only this shows that a request has left. */
+static void note_if_sent(struct request *q)
+{
+	long bytes = 0;
+
+	q->c->curl.getinfo(q->at.easy, CURLINFO_REQUEST_SIZE, &bytes);
+	if (bytes > 0)
+		q->sent = q->at.sent = true;
 }
 
 static size_t on_body(char *p, size_t one, size_t n, void *arg)
@@ -148,9 +167,8 @@ static struct curl_slist *list_headers(struct request *q)
 static void set_connection(const struct client_async *c, CURL *easy)
 {
 	const struct client_libcurl *curl = &c->curl;
-	char *bundle = NULL;
 
-	curl->setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+	client_libcurl_only_http(curl, easy);
 	curl->setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl->setopt(easy, CURLOPT_PROXY, "");
 	curl->setopt(easy, CURLOPT_NOSIGNAL, 1L);
@@ -159,16 +177,13 @@ static void set_connection(const struct client_async *c, CURL *easy)
 	curl->setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
 	curl->setopt(easy, CURLOPT_TCP_KEEPIDLE, KEEPALIVE_S);
 	curl->setopt(easy, CURLOPT_TCP_KEEPINTVL, KEEPALIVE_S);
-#if CURL_AT_LEAST_VERSION(7, 87, 0)
 	/* or a timeout would block the loop until the name server answers */
 	curl->setopt(easy, CURLOPT_QUICK_EXIT, 1L);
 	curl->setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, CACERT_S);
-#endif
 	if (c->cacert != NULL)
 		curl->setopt(easy, CURLOPT_CAINFO, c->cacert);
 	/* With a directory of authorities besides the file, libcurl would parse the file for every connection. */
-	curl->getinfo(easy, CURLINFO_CAINFO, &bundle);
-	if (c->cacert != NULL || bundle != NULL)
+	if (c->cacert != NULL || curl->version_info(CURLVERSION_NOW)->cainfo != NULL)
 		curl->setopt(easy, CURLOPT_CAPATH, NULL);
 }
 
@@ -192,10 +207,13 @@ static void begin_attempt(struct request *q, size_t url)
 	curl->setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)q->r.body.n);
 	curl->setopt(easy, CURLOPT_PRIVATE, q);
 	curl->setopt(easy, CURLOPT_ERRORBUFFER, q->at.error);
-	curl->setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
-	curl->setopt(easy, CURLOPT_PREREQDATA, q);
-	curl->setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
-	curl->setopt(easy, CURLOPT_HEADERDATA, &q->at);
+	if (!watch_sending(q) && !q->r.repeatable) {
+		/* libcurl never repeats a request that had a new connection. */
+		curl->setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
+		curl->setopt(easy, CURLOPT_FORBID_REUSE, 1L);
+	}
+	curl->setopt(easy, CURLOPT_HEADERFUNCTION, client_headers_add);
+	curl->setopt(easy, CURLOPT_HEADERDATA, &q->at.head);
 	curl->setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
 	curl->setopt(easy, CURLOPT_WRITEDATA, q);
 	added = curl->multi_add(c->multi, easy);
@@ -211,20 +229,21 @@ static void end_attempt(struct request *q)
 	c->curl.free_all(q->at.headers);
 	c->held_bytes -= q->at.answer.n;
 	buf_fini(&q->at.answer);
+	client_headers_fini(&q->at.head);
 	free(q->at.url);
 }
 
 /* Empty if the answer has no such header, or one that could not be sent on. */
 static struct bytes header_of(const struct request *q, const char *name)
 {
-	struct curl_header *h;
+	const char *value = client_headers_get(&q->at.head, name);
 
-	if (q->c->curl.header(q->at.easy, name, 0, CURLH_HEADER, -1, &h) != CURLHE_OK)
+	if (value == NULL)
 		return BYTES_NONE;
-	for (const char *p = h->value; *p != '\0'; p++)
+	for (const char *p = value; *p != '\0'; p++)
 		if (*p < ' ' || *p > '~')
 			return BYTES_NONE;
-	return bytes_str(h->value);
+	return bytes_str(value);
 }
 
 static struct client_async_answer answer_of(const struct request *q)
@@ -265,6 +284,8 @@ static const char *reason_of(const struct request *q, CURLcode code)
 
 	if (q->at.stopped != NULL)
 		return q->at.stopped;
+	if (q->at.head.bytes > CLIENT_HEADERS_BYTES_MAX)
+		return "the headers of the answer are too large";
 	q->c->curl.getinfo(q->at.easy, CURLINFO_OS_ERRNO, &error);
 	if (code == CURLE_COULDNT_CONNECT && error != 0)
 		return strerror((int)error);
@@ -289,6 +310,7 @@ static void on_attempt_ended(struct request *q, CURLcode code)
 	size_t next = (q->url + 1) % c->urls.n;
 	struct client_async_answer a;
 
+	note_if_sent(q);
 	q->certificate |= client_libcurl_blames_certificate(code);
 	a = code == CURLE_OK ? answer_of(q) : add_failure(q, reason_of(q, code));
 	if (code == CURLE_OK && !q->r.is_unfit(&a)) {
@@ -317,8 +339,9 @@ static const char *check_progress(struct request *q, uint64_t now_ms)
 	curl_off_t sent = 0;
 	uint64_t moved;
 
+	note_if_sent(q);
 	q->c->curl.getinfo(at->easy, CURLINFO_SIZE_UPLOAD_T, &sent);
-	moved = (uint64_t)sent + at->head_bytes + at->answer.n;
+	moved = (uint64_t)sent + at->head.bytes + at->answer.n;
 	if (moved != at->moved_bytes) {
 		at->moved_bytes = moved;
 		q->moved_ms = now_ms;
@@ -508,8 +531,10 @@ void client_async_free(struct client_async *c)
 		return;
 	while (!LIST_EMPTY(&c->requests)) {
 		struct request *q = LIST_FIRST(&c->requests);
-		struct client_async_answer a = add_failure(q, "the request was given up");
+		struct client_async_answer a;
 
+		note_if_sent(q);
+		a = add_failure(q, "the request was given up");
 		finish(q, &a);
 	}
 	c->curl.multi_cleanup(c->multi);

@@ -3,7 +3,8 @@
  *
  * Connections are kept.  All requests go to one URL until it fails, and then to the next.  A request that could not be
  * sent tries each URL once.  A request that has left is sent again only if it is `repeatable`.
- * It uses the multi interface of libcurl, which client_async_new loads.
+ * It uses the multi interface of libcurl, which client_async_new loads.  Before libcurl 7.80, each request that is not
+ * `repeatable` takes a connection of its own.
  * Does not: use proxies, follow redirects, decompress, sign, limit the number of requests.
  */
 #ifndef COMMON_CLIENT_CLIENT_ASYNC_H

@@ -2,12 +2,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "client/client_headers.h"
 #include "client/client_libcurl.h"
 
 struct client_curl {
@@ -25,21 +24,13 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 	return a->body.over ? 0 : one * n;
 }
 
-static size_t on_header(char *at, size_t one, size_t n, void *arg)
+static void read_head(const struct client_headers *head, struct client_http_answer *a)
 {
-	static const char name[] = "x-amz-crc32:", error[] = "x-amz-function-error:";
-	struct client_http_answer *a = arg;
-	char line[64];
+	const char *crc = client_headers_get(head, "x-amz-crc32");
 
-	n *= one;
-	if (n > sizeof name && n < sizeof line && strncasecmp(at, name, sizeof name - 1) == 0) {
-		memcpy(line, at, n);
-		line[n] = '\0';
-		a->has_crc = true;
-		a->crc = (uint32_t)strtoul(line + sizeof name - 1, NULL, 10);
-	}
-	a->function_error |= n >= sizeof error && strncasecmp(at, error, sizeof error - 1) == 0;
-	return n;
+	a->has_crc = crc != NULL;
+	a->crc = crc != NULL ? (uint32_t)strtoul(crc, NULL, 10) : 0;
+	a->function_error = client_headers_get(head, "x-amz-function-error") != NULL;
 }
 
 struct client_curl *client_curl_new(const char *url, const char *cacert)
@@ -57,11 +48,11 @@ struct client_curl *client_curl_new(const char *url, const char *cacert)
 	}
 	c->curl.setopt(c->easy, CURLOPT_URL, c->url);
 	c->curl.setopt(c->easy, CURLOPT_NOSIGNAL, 1L);
-	c->curl.setopt(c->easy, CURLOPT_PROTOCOLS_STR, "https");
+	client_libcurl_only_http(&c->curl, c->easy);
 	c->curl.setopt(c->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	c->curl.setopt(c->easy, CURLOPT_ERRORBUFFER, c->error);
 	c->curl.setopt(c->easy, CURLOPT_WRITEFUNCTION, on_body);
-	c->curl.setopt(c->easy, CURLOPT_HEADERFUNCTION, on_header);
+	c->curl.setopt(c->easy, CURLOPT_HEADERFUNCTION, client_headers_add);
 	if (bundle != NULL && bundle[0] != '\0')
 		c->curl.setopt(c->easy, CURLOPT_CAINFO, bundle);
 	return c;
@@ -104,25 +95,28 @@ enum client_http_end client_curl_do(struct client_curl *c, const struct client_h
                                     struct client_http_answer *a, bool *tls)
 {
 	struct curl_slist *headers = headers_of(c, r);
+	struct client_headers head = { 0 };
 	uint64_t now = clock_ms();
 	long status = 0;
 	CURLcode code;
 
 	buf_clear(&a->body);
 	a->status = 0;
-	a->has_crc = a->function_error = a->refused = false;
+	a->refused = false;
 	a->why[0] = c->error[0] = '\0';
 	c->curl.setopt(c->easy, CURLOPT_HTTPHEADER, headers);
 	c->curl.setopt(c->easy, CURLOPT_POST, 1L);
 	c->curl.setopt(c->easy, CURLOPT_POSTFIELDS, r->body.n > 0 ? (const char *)r->body.p : "");
 	c->curl.setopt(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.n);
 	c->curl.setopt(c->easy, CURLOPT_WRITEDATA, a);
-	c->curl.setopt(c->easy, CURLOPT_HEADERDATA, a);
+	c->curl.setopt(c->easy, CURLOPT_HEADERDATA, &head);
 	c->curl.setopt(c->easy, CURLOPT_TIMEOUT_MS, r->deadline_ms > now ? (long)(r->deadline_ms - now) : 1L);
 	code = c->curl.perform(c->easy);
 	c->curl.getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status);
 	c->curl.setopt(c->easy, CURLOPT_HTTPHEADER, NULL);
 	c->curl.free_all(headers);
+	read_head(&head, a);
+	client_headers_fini(&head);
 	*tls = client_libcurl_blames_certificate(code);
 	if (code == CURLE_OK) {
 		a->status = (int)status;

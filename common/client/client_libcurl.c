@@ -1,3 +1,4 @@
+#define CURL_DISABLE_DEPRECATION /* the successor of CURLOPT_PROTOCOLS needs 7.85 */
 #include "client/client_libcurl.h"
 
 #include <dlfcn.h>
@@ -7,6 +8,7 @@
 #include "base/mem.h"
 
 #define LIBRARY "libcurl.so.4"
+#define VERSION_MIN CURL_VERSION_BITS(7, 76, 0)
 
 static bool find_functions(struct client_libcurl *lib)
 {
@@ -19,7 +21,7 @@ static bool find_functions(struct client_libcurl *lib)
 		{ "curl_easy_setopt", &lib->setopt },
 		{ "curl_easy_perform", &lib->perform },
 		{ "curl_easy_getinfo", &lib->getinfo },
-		{ "curl_easy_header", &lib->header },
+		{ "curl_version_info", &lib->version_info },
 		{ "curl_easy_strerror", &lib->strerror },
 		{ "curl_easy_cleanup", &lib->cleanup },
 		{ "curl_slist_append", &lib->append },
@@ -56,15 +58,27 @@ static bool find_functions(struct client_libcurl *lib)
 
 bool client_libcurl_load(struct client_libcurl *lib)
 {
+	const curl_version_info_data *found;
+
 	if (!find_functions(lib)) {
-		log_err("https and S3 need libcurl: %s", dlerror());
+		log_err("%s.  " CLIENT_LIBCURL_ADVICE, dlerror());
 		return false;
 	}
 	if (lib->global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
 		log_err("cannot initialize libcurl");
 		return false;
 	}
+	found = lib->version_info(CURLVERSION_NOW);
+	if (found->version_num < VERSION_MIN) {
+		log_err("this is libcurl %s.  " CLIENT_LIBCURL_ADVICE, found->version);
+		return false;
+	}
 	return true;
+}
+
+void client_libcurl_only_http(const struct client_libcurl *lib, CURL *easy)
+{
+	lib->setopt(easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
 }
 
 bool client_libcurl_blames_certificate(CURLcode code)

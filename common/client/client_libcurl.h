@@ -1,12 +1,16 @@
 /*
  * client_libcurl: the functions of libcurl, loaded at run time.  Loading it and its libraries takes longer than a
  * request to a local router, and most processes never need it.
+ * The library may be older than the headers that ddb was built with.  Both may be as old as 7.76.
  */
 #ifndef COMMON_CLIENT_CLIENT_LIBCURL_H
 #define COMMON_CLIENT_CLIENT_LIBCURL_H
 
 #include <curl/curl.h>
 #include <stdbool.h>
+
+#define CLIENT_LIBCURL_ADVICE \
+	"HTTPS, S3 and regions need libcurl 7.76 or later; install the package libcurl4 (apt) or libcurl (dnf, apk)"
 
 /* The types come from curl's own declarations, so that a change there is a compiler error here. */
 struct client_libcurl {
@@ -15,7 +19,7 @@ struct client_libcurl {
 	CURLcode (*setopt)(CURL *, CURLoption, ...);
 	__typeof__(&curl_easy_perform) perform;
 	CURLcode (*getinfo)(CURL *, CURLINFO, ...);
-	__typeof__(&curl_easy_header) header;
+	__typeof__(&curl_version_info) version_info;
 	__typeof__(&curl_easy_strerror) strerror;
 	__typeof__(&curl_easy_reset) reset;
 	__typeof__(&curl_easy_cleanup) cleanup;
@@ -42,6 +46,8 @@ struct client_libcurl {
  * only the first call of a process is slow.
  */
 bool client_libcurl_load(struct client_libcurl *lib);
+/* Let easy speak HTTP and HTTPS alone. */
+void client_libcurl_only_http(const struct client_libcurl *lib, CURL *easy);
 bool client_libcurl_blames_certificate(CURLcode code);
 
 #endif

@@ -126,9 +126,11 @@ static void run(uint64_t seed, bool trace, struct seeds_outcome *out)
 /* Logs and nodes come and go with every crash: their memory is kept, not given back and faulted in again. */
 static void keep_memory(void)
 {
+#ifdef __GLIBC__
 	mallopt(M_MMAP_THRESHOLD, 1 << 30);
 	mallopt(M_TRIM_THRESHOLD, 1 << 30);
 	mallopt(M_TOP_PAD, 16 << 20);
+#endif
 }
 
 static void work(unsigned job, int fd, uint64_t end_ms)

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "client/client_headers.h"
 #include "client/client_libcurl.h"
 #include "repo/s3_credentials.h"
 #include "repo/s3_endpoint.h"
@@ -36,6 +37,7 @@ struct s3_http {
 	char *owner, *encryption, *kms_key;      /* NULL: the header is not sent */
 	uint64_t retry_ms, bytes_per_s, free_ms; /* free_ms: when the rate limit allows the next request */
 	int64_t ahead_s;                         /* the server's clock minus ours */
+	struct client_headers head;              /* of the last response */
 	struct buf error;                        /* the body of a response that is not 2xx */
 	char curl_error[CURL_ERROR_SIZE], why[WHY_BYTES_MAX];
 };
@@ -62,7 +64,7 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	struct repo_options found = *o;
 
 	if (!client_libcurl_load(&h->lib) || (h->curl = h->lib.init()) == NULL) {
-		buf_str(why, "cannot initialize libcurl");
+		buf_str(why, CLIENT_LIBCURL_ADVICE);
 		free(h);
 		return NULL;
 	}
@@ -96,6 +98,7 @@ void s3_http_free(struct s3_http *h)
 	h->lib.cleanup(h->curl);
 	sigv4_free(h->sigv4);
 	s3_credentials_free(h->key);
+	client_headers_fini(&h->head);
 	buf_fini(&h->error);
 	s3_endpoint_fini(&h->endpoint);
 	free(h->cacert);
@@ -214,16 +217,9 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 	return a->out->over ? 0 : one * n;
 }
 
-static const char *header(struct s3_http *h, const char *name)
-{
-	struct curl_header *found;
-
-	return h->lib.header(h->curl, name, 0, CURLH_HEADER, -1, &found) == CURLHE_OK ? found->value : NULL;
-}
-
 bool s3_http_made_delete_marker(struct s3_http *h)
 {
-	const char *marker = header(h, "x-amz-delete-marker");
+	const char *marker = client_headers_get(&h->head, "x-amz-delete-marker");
 
 	return marker != NULL && strcmp(marker, "true") == 0;
 }
@@ -262,7 +258,7 @@ static enum next classify_curl_error(struct s3_http *h, const struct s3_http_req
 /* How many seconds the server's clock is ahead of the time that we signed with. */
 static int64_t clock_skew_s(struct s3_http *h)
 {
-	const char *date = header(h, "Date");
+	const char *date = client_headers_get(&h->head, "Date");
 	time_t t = date != NULL ? h->lib.getdate(date, NULL) : -1;
 
 	return t <= 0 ? 0 : (int64_t)t - (int64_t)(clock_wall_us() / 1000000) - h->ahead_s;
@@ -272,7 +268,7 @@ void s3_http_describe(struct s3_http *h, struct buf *out)
 {
 	const struct cred_key *key = s3_credentials_get(h->key, server_us(h));
 	const char *why;
-	int64_t ahead_s = header(h, "Date") != NULL ? clock_skew_s(h) + h->ahead_s : 0;
+	int64_t ahead_s = client_headers_get(&h->head, "Date") != NULL ? clock_skew_s(h) + h->ahead_s : 0;
 
 	buf_fmt(out, "server %s%s, region %s\n", h->endpoint.server, h->endpoint.root, h->endpoint.region);
 	s3_credentials_error(h->key, &why);
@@ -280,7 +276,7 @@ void s3_http_describe(struct s3_http *h, struct buf *out)
 		buf_fmt(out, "no key: %s\n", why);
 	else
 		buf_fmt(out, "key %.*s (%.*s)\n", BYTES_ARG(key->id), BYTES_ARG(key->profile));
-	if (header(h, "Date") == NULL)
+	if (client_headers_get(&h->head, "Date") == NULL)
 		buf_str(out, "no answer that tells the time\n");
 	else if (ahead_s >= -1 && ahead_s <= 1)
 		buf_str(out, "clocks agree\n");
@@ -306,7 +302,8 @@ static enum next classify_refusal(struct s3_http *h, const struct s3_http_reques
 static enum next classify_region(struct s3_http *h, const struct s3_http_request *r, const struct s3_xml_error *e,
                                  const char *what, enum repo_result *result)
 {
-	const char *told = header(h, "x-amz-bucket-region"), *region = told != NULL ? told : e->region;
+	const char *told = client_headers_get(&h->head, "x-amz-bucket-region"),
+		   *region = told != NULL ? told : e->region;
 	char why[WHY_BYTES_MAX / 2 + 200];
 
 	if (region[0] != '\0' && strcmp(region, h->endpoint.region) != 0)
@@ -374,11 +371,13 @@ static void configure_curl(struct s3_http *h, const struct s3_http_request *r, s
 	h->lib.reset(c);
 	h->lib.setopt(c, CURLOPT_URL, url);
 	h->lib.setopt(c, CURLOPT_PATH_AS_IS, 1L);
-	h->lib.setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
+	client_libcurl_only_http(&h->lib, c);
 	h->lib.setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	h->lib.setopt(c, CURLOPT_NOSIGNAL, 1L);
 	h->lib.setopt(c, CURLOPT_HTTPHEADER, headers);
 	h->lib.setopt(c, CURLOPT_ERRORBUFFER, h->curl_error);
+	h->lib.setopt(c, CURLOPT_HEADERFUNCTION, client_headers_add);
+	h->lib.setopt(c, CURLOPT_HEADERDATA, &h->head);
 	h->lib.setopt(c, CURLOPT_WRITEFUNCTION, on_body);
 	h->lib.setopt(c, CURLOPT_WRITEDATA, a);
 	h->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS,
@@ -427,6 +426,7 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 	long status = 0;
 	CURLcode code;
 
+	client_headers_fini(&h->head);
 	buf_clear(&h->error);
 	h->curl_error[0] = '\0';
 	configure_curl(h, r, &a, url, headers, put);
@@ -434,7 +434,7 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 	h->lib.getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
 	*result = REPO_OK;
 	if (code != CURLE_OK)
-		next = classify_curl_error(h, r, code, out->over, result);
+		next = classify_curl_error(h, r, code, out->over || h->head.bytes > CLIENT_HEADERS_BYTES_MAX, result);
 	else if (status / 100 != 2)
 		next = classify_status(h, r, status, result);
 	else if (r->key[0] == '\0')

@@ -87,7 +87,7 @@ static enum repo_result send_request(struct fetch *a, struct request r)
 	buf_clear(&a->answer);
 	if (c != NULL) {
 		a->lib.setopt(c, CURLOPT_URL, r.url);
-		a->lib.setopt(c, CURLOPT_PROTOCOLS_STR, "http,https");
+		client_libcurl_only_http(&a->lib, c);
 		a->lib.setopt(c, CURLOPT_NOSIGNAL, 1L);
 		a->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
 		a->lib.setopt(c, CURLOPT_TIMEOUT_MS, (long)ANSWER_MS);
@@ -317,8 +317,7 @@ enum repo_result s3_role_fetch(const struct repo_options *o, struct s3_grant *ou
 	for (size_t i = 0; i < ARRAY_LEN(roles); i++) {
 		if (strcmp(o->role, roles[i].name) != 0)
 			continue;
-		result = client_libcurl_load(&a.lib) ? roles[i].ask(&a)
-		                                     : fail(&a, REPO_REFUSED, "cannot initialize libcurl");
+		result = client_libcurl_load(&a.lib) ? roles[i].ask(&a) : fail(&a, REPO_REFUSED, CLIENT_LIBCURL_ADVICE);
 		if (result == REPO_OK && !s3_grant_read(buf_view(&a.answer), roles[i].form, from, out, error))
 			result = REPO_UNAVAILABLE;
 	}

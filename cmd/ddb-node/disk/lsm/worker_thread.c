@@ -1,6 +1,5 @@
 #include "disk/lsm/worker_thread.h"
 
-#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -180,7 +179,7 @@ static void give_memory_back(struct worker_thread *t)
 {
 	t->grown = false;
 	pthread_mutex_unlock(&t->lock);
-	malloc_trim(0);
+	mem_trim();
 	pthread_mutex_lock(&t->lock);
 }
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "check.h"
+#include "client/client_libcurl.h"
 #include "http/http.h"
 
 #define PATIENT_MS 60000
@@ -118,6 +119,7 @@ static void on_done(void *arg, const struct client_async_answer *a)
 {
 	(void)arg;
 	t.done++;
+	uv_stop(&loop); /* after a timer, UV_RUN_ONCE would still wait for a socket */
 	t.end = a->end;
 	t.status = a->status;
 	buf_clear(&t.body);
@@ -173,6 +175,13 @@ static void open_loop_and(struct echo *e)
 
 /* --- tests -------------------------------------------------------------------------------------------------------- */
 
+static bool writes_share_connections(void)
+{
+	struct client_libcurl lib;
+
+	return client_libcurl_load(&lib) && lib.version_info(CURLVERSION_NOW)->version_num >= CURL_VERSION_BITS(7, 80, 0);
+}
+
 TEST(sends_only_what_it_is_given_over_one_connection_and_no_proxy)
 {
 	struct raw proxy = raw_open("http", -1);
@@ -188,7 +197,7 @@ TEST(sends_only_what_it_is_given_over_one_connection_and_no_proxy)
 	CHECK_STR(e.seen, "/a/../b?c=%2F Host=other X-Empty= Content-Length=3");
 	CHECK(t.status == 200 && bytes_is(buf_view(&t.body), "hi!"));
 	CHECK_STR(t.type, "text/plain");
-	CHECK_INT(http_counts(e.server)->accepted, 1);
+	CHECK_INT(http_counts(e.server)->accepted, writes_share_connections() ? 1 : 3);
 	end(&e);
 	close(proxy.fd);
 }
@@ -265,11 +274,17 @@ TEST(does_not_repeat_a_request_that_has_left)
 
 	open_loop_and(&e);
 	begin(r.url, e.url);
-	post(BYTES_LIT("first!"), false, PATIENT_MS);
+	post(BYTES_LIT("first!"), true, PATIENT_MS);
 	raw_read(fd = raw_accept(&r));
 	raw_write(fd, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
 	CHECK_INT(await(), CLIENT_HTTP_ANSWERED);
 	post(BYTES_LIT("second!"), false, 2000);
+	if (!writes_share_connections()) {
+		int kept = fd;
+
+		fd = raw_accept(&r);
+		close(kept);
+	}
 	raw_read(fd);
 	close(fd);
 	CHECK(await() == CLIENT_HTTP_LOST && e.requests == 0);
