@@ -45,7 +45,8 @@ setup() {
 	local page
 	seq 180 | jq -c '{pk: ["a", "b", "c"][. % 3], n: ., x: ("x" * 10000)}' | ddb load "$T"
 	page=$(ddb call ExecuteStatement "{\"Statement\":\"SELECT n FROM $T WHERE pk IN ['a','b','c'] AND n > 0 AND y IS MISSING\"}" | jq '.Items | length')
-	[ "$page" -ge 100 ] && [ "$page" -le 106 ]
+	assert [ "$page" -ge 100 ]
+	assert [ "$page" -le 106 ]
 	run -0 ddb sql "SELECT n FROM $T WHERE pk IN ['a', 'b', 'c'] ORDER BY pk DESC, n ASC"
 	assert_equal "${#lines[@]}" 180
 	assert_line --index 0 '{"n":2}'

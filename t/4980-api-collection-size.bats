@@ -23,7 +23,8 @@ fill() { # up to the limit; says how many items there are
 	cluster_start --collection-size 200K
 	ddb create games -k pk --sort sk:N --local by-a=a:S
 	n=$(fill)
-	[ "$n" -ge 20 ] && [ "$n" -lt 200 ]
+	assert [ "$n" -ge 20 ]
+	assert [ "$n" -lt 200 ]
 	run -0 cat "$TEMP/why"
 	assert_output --partial 'ItemCollectionSizeLimitExceededException'
 	assert_output --partial 'Collection size exceeded.'
