@@ -162,7 +162,8 @@ static void end(struct echo *e)
 {
 	client_async_free(t.c);
 	http_drain(e->server, on_drained, e->server);
-	uv_run(&loop, UV_RUN_DEFAULT);
+	while (uv_run(&loop, UV_RUN_DEFAULT) != 0)
+		;
 	CHECK_INT(uv_loop_close(&loop), 0);
 	buf_fini(&t.body);
 }
