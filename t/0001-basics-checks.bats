@@ -12,7 +12,7 @@ empty_tree() {
 	mkdir -p "$TEMP/t"
 	cp -r "$DDB_ROOT"/t/{run-checks,runner} "$TEMP/t"
 	printf '.DEFAULT:\n\t@true\n' >"$TEMP/Makefile"
-	unset CHECK_ALL SOAK QUICK JOBS
+	unset CHECK_ALL SOAK QUICK JOBS AFRESH
 	cd "$TEMP" || return 1
 }
 
@@ -130,6 +130,56 @@ plant() { # FAMILY, script on stdin
 	assert_equal "${lines[-1]}" "3 passed, 0 failed, 0 skipped"
 }
 
+# Three jobs, which note their names in build/order.  The first passes, the second fails once, and the third sends SIGNAL to the runner once.
+interrupted_run() { # SIGNAL
+	rm -f build/again
+	printf '%s\n' 'model 3' 'sim 2' 'crash 1' >t/runner/times
+	printf '#!/bin/sh\necho model >>build/order; echo ok one; echo ok two\n' | plant model
+	printf '#!/bin/sh\necho sim >>build/order; [ -e build/again ] && echo ok sim\n' | plant sim
+	printf '#!/bin/sh\necho crash >>build/order; [ -e build/again ] && echo ok crash || kill -%s $PPID\n' "$1" | plant crash
+	export CHECK_ALL=1 JOBS=1
+	run ! t/run-checks model sim crash
+	touch build/again
+}
+
+runs_again() { # FAMILIES
+	rm build/order
+	run -0 t/run-checks model sim crash
+	assert_equal "${lines[-1]}" "4 passed, 0 failed, 0 skipped"
+	assert_equal "$(xargs <build/order)" "$1"
+}
+
+@test "an interrupted check-all continues with the jobs that have not passed, and a finished one starts anew" {
+	empty_tree
+	interrupted_run KILL
+	printf '\n["sim", 1.0, ["ok' >>"$(echo build/check/*.journal)"
+	runs_again 'sim crash'
+	assert_output --partial 'Continuing an interrupted run, which has passed 1 of 3 jobs'
+	runs_again 'model sim crash'
+	interrupted_run TERM
+	assert_output --partial 'The same command continues this run'
+	runs_again 'sim crash'
+}
+
+@test "an interrupted check-all starts anew with other settings, other sources, or AFRESH" {
+	empty_tree
+	interrupted_run KILL
+	SIM_FIRST=777 runs_again 'model sim crash'
+	touch new.c
+	runs_again 'model sim crash'
+	rm new.c
+	AFRESH=1 runs_again 'model sim crash'
+}
+
+@test "a failed test shows the output of its command, and so does a wait that ends in vain" {
+	empty_tree
+	printf '%s\n' '@test "fails" { run expr 6 + 36; false; }' >t/1000-some.bats
+	run -1 env -i PATH=/usr/bin:/bin t/run-checks bats-1
+	assert_line --regexp '# +42$'
+	run -1 wait_for -t 0 sh -c 'expr 6 + 36; false'
+	assert_line 42
+}
+
 @test "a build that fails is a failure, and no test runs" {
 	empty_tree
 	printf '.DEFAULT:\n\t@echo "x.c:1: error: no"; false\n' >Makefile
@@ -139,10 +189,10 @@ plant() { # FAMILY, script on stdin
 	assert_equal "${lines[-1]}" "0 passed, 1 failed, 0 skipped"
 }
 
-@test "tests that disturb a shared cluster, repeat without a cause, or assert by ! are found" {
+@test "tests that disturb a shared cluster, repeat without a cause, or assert by ! or && are found" {
 	temp_dir
 	cp "$DDB_ROOT/t/helpers.bash" "$TEMP"
-	sed 's/^|//; s/NOT/!/' >"$TEMP/1000-some.bats" <<-'END'
+	sed 's/^|//; s/NOT/!/; s/AND/\&\&/' >"$TEMP/1000-some.bats" <<-'END'
 		|load helpers
 		|shared_cluster
 		|stop() {
@@ -159,14 +209,17 @@ plant() { # FAMILY, script on stdin
 		|@test "patient" {
 		|	expect_faults
 		|	NOT grep x y
-		|	true
+		|	[ -f x ] AND [ -f y ]
+		|	[ -f x ] AND [ -f y ] || return 1
+		|	[ -f x ] AND [ -f y ]
 		|}
 	END
 	run -1 "$DDB_ROOT/t/isolation" "$TEMP"
 	assert_line --index 0 --partial '"rude" reaches for a process of the shared cluster'
 	assert_line --index 1 --partial '"patient" calls expect_faults, and causes none'
 	assert_line --index 2 --partial '1000-some.bats:16: `! COMMAND` never fails a test'
-	assert_equal "${#lines[@]}" 3
+	assert_line --index 3 --partial '1000-some.bats:17: `A && B` does not fail a test'
+	assert_equal "${#lines[@]}" 4
 }
 
 @test "a held port refuses connections, and a daemon can listen there" {

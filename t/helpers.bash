@@ -82,6 +82,7 @@ wait_for() {
 	end=$((SECONDS + seconds))
 	until "$@" >/dev/null 2>&1; do
 		if [ "$SECONDS" -ge "$end" ]; then
+			"$@" >&2 && return 0                # the last try shows its output
 			echo "not within $seconds s: $*" >&2
 			return 1
 		fi

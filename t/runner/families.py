@@ -115,7 +115,7 @@ def bats(family: str, paths: list[Path], tags: str = "", env: dict[str, str] | N
         text = path.read_text()
         if tags == "!long" and re.search(r"^# bats file_tags=.*\blong\b", text, re.MULTILINE):
             continue
-        command = ["bats", "--tap", *(["--filter-tags", tags] if tags else []), str(path)]
+        command = ["bats", "--tap", "--print-output-on-failure", *(["--filter-tags", tags] if tags else []), str(path)]
         plan.jobs.append(Job(family, prefix + path.stem, command, computes=False, env=env))
         for line in re.findall(r"^# prepare: (.*)", text, re.MULTILINE) if tags != "!long" else []:
             plan.jobs.append(Job(family, f"prepare/{path.stem}", ["sh", "-c", f"{line}; echo 1..0"], computes=True))
