@@ -11,8 +11,8 @@
 
 #define COUNT_MS 1000
 #define COUNT_REST 100 /* the pause after a count, in multiples of its CPU time */
-#define SPLIT_MS 3000  /* all members have reported the child of a split within this time */
-#define NEW_SLOTS 16   /* a group that has applied no more is still coming up, and its reports lag */
+#define START_MS 3000  /* all members of a new group have started their replicas within this time */
+#define NEW_SLOTS 16   /* a group that has applied no more is still coming up */
 
 struct census {
 	size_t partitions;
@@ -25,18 +25,22 @@ struct census {
 	bool all_up;     /* nodes */
 };
 
-static bool is_young(const struct aa *a, const struct group_view *g)
+/*
+ * Is the last status of n too old to show its replica of a new group?  Nodes report at different times, so one may show
+ * a busy group while the status of another is from before the group's first entry.
+ */
+static bool is_too_early(const struct group_view *g, const struct aa_node *n)
 {
 	if (g->p->parent != 0)
-		return g->p->split_at != 0 && a->now < g->p->split_at + SPLIT_MS;
-	return g->s->config_slot == 0 && replicas_freshest(a, g->p->group)->applied <= NEW_SLOTS;
+		return g->p->split_at != 0 && n->poll.status_at < g->p->split_at + START_MS;
+	return g->s->config_slot == 0 && (g->p->running_at == 0 || n->poll.status_at < g->p->running_at + START_MS);
 }
 
-static bool has_rows(const struct aa *a, const struct group_view *g, const struct aa_node *n)
+static bool has_rows(const struct group_view *g, const struct aa_node *n)
 {
 	const struct replica_report *s = replicas_on(n, g->p->group);
 
-	return !n->known || is_young(a, g) || (s != NULL && s->role != PX_LOG && s->applied > 0);
+	return !n->known || is_too_early(g, n) || (s != NULL && s->role != PX_LOG && s->applied > 0);
 }
 
 /* A log replica stands in for a node that is down, if there is one. */
@@ -45,6 +49,8 @@ static void count_group(struct aa *a, void *arg, struct group_view *g)
 	struct census *c = arg;
 	uint32_t sound = 0, away = 0, retired = 0;
 
+	if (g->p->running_at == 0 && replicas_freshest(a, g->p->group)->applied > NEW_SLOTS)
+		g->p->running_at = a->now;
 	for (uint32_t i = 0; i < g->n; i++)
 		if (g->node[i] == NULL)
 			retired++;
@@ -53,7 +59,7 @@ static void count_group(struct aa *a, void *arg, struct group_view *g)
 		else if (!node_is_up(g->node[i]))
 			away++;
 		else
-			sound += has_rows(a, g, g->node[i]);
+			sound += has_rows(g, g->node[i]);
 	c->partitions++;
 	c->lacking += sound + away < PARTITION_REPLICAS;
 	c->lost += retired > 0;

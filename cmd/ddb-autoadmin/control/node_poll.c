@@ -63,6 +63,7 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	if (n->a->level->current < FORMAT_LEVEL_LARGE_ROWS && lease_active(n->a) && has_large_items(n))
 		level_may(n->a, FORMAT_LEVEL_LARGE_ROWS);
 	n->known = true;
+	n->poll.status_at = n->poll.asked_at;
 	if (n->poll.asked_clean)
 		n->poll.clean_at = n->poll.asked_at;
 	n->poll.took_ms = aa_cpu_ms(n->a) - began + n->a->nodes->reconcile_ms;

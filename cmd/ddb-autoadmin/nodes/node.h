@@ -41,6 +41,7 @@ struct aa_node {
 	struct {
 		bool asking;
 		uint64_t asked_at, answered_at;
+		uint64_t status_at;   /* when the last status that has arrived was requested */
 		uint64_t asked_epoch; /* of the last request */
 		uint64_t done_at;     /* of the last request; 0: ask again as soon as possible */
 		uint64_t took_ms;     /* CPU time for working through the last status */

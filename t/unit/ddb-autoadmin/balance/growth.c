@@ -12,14 +12,16 @@ static struct {
 	uint32_t members;                 /* nodes 1 to this one */
 	bool joined[FAKE_NODES_MAX + 1];  /* by node */
 	bool starved[FAKE_NODES_MAX + 1]; /* its snapshot does not arrive */
+	uint64_t config_slot, applied;
 	unsigned configs;
 	struct entry asked; /* the last configuration */
 } world;
 
 static void answer_status(const struct fake_call *c)
 {
-	struct msg_group_state s = { .group = CATALOGUE_GROUP, .role = PX_STORAGE, .leader = 1, .config_slot = 1,
-		                     .applied = world.starved[c->peer] ? 0 : 5, .leading = c->peer == 1 ? 2 : 0 };
+	struct msg_group_state s = { .group = CATALOGUE_GROUP, .role = PX_STORAGE, .leader = 1,
+		                     .config_slot = world.config_slot,
+		                     .applied = world.starved[c->peer] ? 0 : world.applied, .leading = c->peer == 1 ? 2 : 0 };
 	struct buf groups = { 0 }, members = { 0 };
 
 	for (uint32_t i = 1; i <= world.members; i++)
@@ -75,6 +77,8 @@ static void start(const char *zones, uint32_t members)
 {
 	memset(&world, 0, sizeof world);
 	world.members = members;
+	world.config_slot = 1;
+	world.applied = 5;
 	fake_start(&host, zones);
 }
 
@@ -235,9 +239,69 @@ TEST(a_drain_says_what_it_waits_for)
 	fake_stop(&host);
 }
 
-CHECK_MAIN(X(two_zones_leave_everything_on_the_first) X(both_new_members_come_at_once_when_both_have_their_rows)
-           X(the_next_autoadmin_keeps_the_joiners_that_it_finds) X(a_group_stays_at_one_member_while_a_joiner_is_down)
+/* The group has its first members.  Two have reported many entries, and node c none. */
+static void start_with_a_late_report(void)
+{
+	start("ABC", 3);
+	world.config_slot = 0;
+	world.starved[3] = true;
+	run_for(5000);
+	world.applied = 100;
+	run_for(1500);
+}
+
+TEST(a_late_report_of_a_new_group_is_no_trouble)
+{
+	start_with_a_late_report();
+	CHECK(status_has("\"short\":0}") && !status_has("\"troubles\""));
+	world.starved[3] = false;
+	run_for(5000);
+	CHECK(status_has("\"short\":0}") && !status_has("\"troubles\""));
+	fake_stop(&host);
+}
+
+TEST(a_first_member_that_stays_empty_is_a_trouble)
+{
+	start_with_a_late_report();
+	run_for(5000);
+	CHECK(status_has("1 of 1 partitions have fewer than three replicas"));
+	fake_stop(&host);
+}
+
+TEST(a_later_member_without_rows_is_a_trouble_at_once)
+{
+	start("ABC", 3);
+	world.starved[3] = true;
+	run_for(1000);
+	CHECK(status_has("1 of 1 partitions have fewer than three replicas"));
+	fake_stop(&host);
+}
+
+TEST(only_a_status_from_well_after_a_split_shows_that_a_replica_is_missing)
+{
+	struct aa_partition *p;
+
+	start_with_a_late_report();
+	p = &host.a->state->catalogue;
+	p->parent = 7;
+	p->split_at = host.now;
+	fake_pass(&host, 3100);
+	CHECK(status_has("\"short\":0}"));
+	run_for(1500);
+	CHECK(status_has("1 of 1 partitions have fewer than three replicas"));
+	fake_stop(&host);
+}
+
+CHECK_MAIN(X(two_zones_leave_everything_on_the_first)
+           X(both_new_members_come_at_once_when_both_have_their_rows)
+           X(a_group_does_not_grow_onto_a_node_of_level_6)
+           X(the_next_autoadmin_keeps_the_joiners_that_it_finds)
+           X(a_group_stays_at_one_member_while_a_joiner_is_down)
            X(a_group_of_two_gets_its_third_member_in_the_third_zone)
            X(a_node_that_is_down_is_a_member_of_a_new_table_but_not_its_leader)
-           X(no_table_is_created_without_a_quorum_of_zones) X(a_drain_says_what_it_waits_for)
-           X(a_group_does_not_grow_onto_a_node_of_level_6))
+           X(no_table_is_created_without_a_quorum_of_zones)
+           X(a_drain_says_what_it_waits_for)
+           X(a_late_report_of_a_new_group_is_no_trouble)
+           X(a_first_member_that_stays_empty_is_a_trouble)
+           X(a_later_member_without_rows_is_a_trouble_at_once)
+           X(only_a_status_from_well_after_a_split_shows_that_a_replica_is_missing))
