@@ -27,6 +27,32 @@ ready_is() { # STATUS TEXT
 	[ "$(curl -sS -m 30 -w '%{http_code}' "http://127.0.0.1:$DDB_PORT/ready")" = "$2"$'\n'"$1" ]
 }
 
+# bats test_tags=long
+@test "health: ddb status gives its reason when its output is discarded, and in its JSON" {
+	cluster_start --replicas 1
+	mv "$DDB_HOME/run/router.sock" "$DDB_HOME/run/hidden"
+	run -1 sh -c 'ddb status >/dev/null'
+	assert_output --partial 'router is down'
+	run -1 sh -c 'ddb status --json >/dev/null'
+	assert_output --partial 'router is down'
+	run -1 ddb status --json
+	jq -e '.verdict | startswith("problem: router is down")' <<<"$output"
+}
+
+# bats test_tags=long
+@test "health: ddb status names a node that answers it, but not autoadmin" {
+	local b
+	expect_faults
+	cluster_start
+	b=$(pid_of ddb-node b)
+	kill -STOP "$b"
+	ln -sf node-a.sock "$DDB_HOME/run/node-b.sock" # node a answers in its place
+	wait_for says 'autoadmin does not hear from node b'
+	run -1 sh -c 'ddb status >/dev/null'
+	assert_output --partial 'autoadmin does not hear from node b'
+	kill -CONT "$b"
+}
+
 @test "health: GET /ready fails while the router hears no memds, or nodes of too few zones" {
 	local a b memds
 	expect_faults

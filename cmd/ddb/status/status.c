@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "admin/metrics_parse.h"
@@ -47,6 +48,7 @@ static void read_process(struct status_process *p, struct bytes metrics)
 	p->clock_far = metrics_parse_value(metrics, "ddb_node_clock_far") != 0;
 	p->clock_ahead_s = metrics_parse_value(metrics, "ddb_node_clock_ahead_seconds");
 	p->clock_spread_s = metrics_parse_value(metrics, "ddb_node_clock_spread_seconds");
+	p->unused_definitions = metrics_parse_value(metrics, "ddb_router_unused_definitions_total");
 	p->version = version_of(metrics);
 }
 
@@ -196,10 +198,12 @@ static void say_away(const struct status *s)
 			log_info("note: region %s runs; `ddb status --region %s` shows it", r->name, r->name);
 }
 
-static void log_troubles(const struct status *s)
+static bool is_process_down(const struct status *s, const char *node)
 {
-	for (size_t i = 0; i < s->troubles_n; i++)
-		log_warn("%s", s->troubles[i].text);
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
+		if (p->node != NULL && strcmp(p->node->name, node) == 0)
+			return !p->up;
+	return false;
 }
 
 /* Log every problem, and what to do about it. */
@@ -215,7 +219,11 @@ static void log_problems(const struct status *s)
 		free(advice);
 	}
 	home_say_lost(s->home, &s->cluster);
-	log_troubles(s);
+	for (size_t i = 0; i < s->troubles_n; i++)
+		log_warn("%s", s->troubles[i].text);
+	for (size_t i = 0; i < s->state.nodes_n; i++)
+		if (!s->state.nodes[i].up && !is_process_down(s, s->state.nodes[i].name))
+			log_warn(STATUS_UNHEARD, s->state.nodes[i].name);
 	if (!status_verdict_all_answer(s) && diskfree_of(s->home, &room) && diskfree_is_full(&room))
 		log_warn("%llu MB are left on the disk of %s: writes are refused, reads and deletes of tables go on",
 		         (unsigned long long)(room.free >> 20), s->home);
@@ -232,6 +240,11 @@ static void log_notes(const struct status *s)
 		log_info("note: policies are not enforced, only logged; `ddb policy mode enforce` enforces them");
 	if (s->state.redundancy != NULL && !s->in_memory)
 		log_info("note: %s", s->state.redundancy);
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
+		if (p->unused_definitions > 0)
+			log_info("note: requests had unused attribute definitions, which DynamoDB would refuse; the "
+			         "warnings are in %s/log/%s.log, or on the terminal of `ddb local`",
+			         s->home, p->name);
 	for (size_t i = 0; i < s->state.stalled_n; i++)
 		log_info("note: the drain of node %s waits: %s", s->state.stalled[i].node, s->state.stalled[i].why);
 	for (size_t i = 0; i < s->gone_n; i++)
@@ -257,9 +270,18 @@ static void put_verdict(const struct status *s, struct buf *out)
 	buf_fini(&line);
 }
 
+/* True at a terminal, or if the JSON goes to /dev/null.  A script that reads it may read standard error with it. */
+static bool wants_messages_beside_json(void)
+{
+	struct stat out;
+
+	return isatty(STDERR_FILENO) || (fstat(STDOUT_FILENO, &out) == 0 && S_ISCHR(out.st_mode));
+}
+
 static int show(struct status *s, bool json)
 {
 	struct buf out = { 0 };
+	bool runs;
 	int code;
 
 	home_running(s->home, &s->supervisor);
@@ -267,19 +289,22 @@ static int show(struct status *s, bool json)
 	s->in_memory = home_memory_is(s->home);
 	collect(s);
 	list_regions(s);
+	runs = s->up > 0 || s->supervisor != 0;
 	if (json) {
 		status_show_json(s, &out);
-	} else if (s->up == 0 && s->supervisor == 0) {
-		say_away(s);
-	} else {
+	} else if (runs) {
 		put_verdict(s, &out);
 		status_show_text(s, (double)clock_wall_us() / 1e6, &out);
 	}
 	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
 	if (!json)
 		log_notes(s);
-	if (!json && out.n > 0)
-		log_problems(s);
+	if (!json || (!status_verdict_is_healthy(s) && wants_messages_beside_json())) {
+		if (runs)
+			log_problems(s);
+		else
+			say_away(s);
+	}
 	buf_fini(&out);
 	return code != 0 ? code : exit_code(s);
 }
@@ -336,8 +361,8 @@ int status_run(int argc, char **argv)
 	code = cluster_load(s.home, &s.cluster);
 	if (code == 0 && quiet) {
 		collect(&s);
-		if (status_verdict_all_answer(&s))
-			log_troubles(&s);
+		if (s.up == s.processes_n && !status_verdict_is_healthy(&s))
+			log_problems(&s);
 		code = exit_code(&s);
 	} else if (code == 0) {
 		code = show(&s, json);

@@ -12,6 +12,8 @@
 #include "base/bytes.h"
 #include "cluster/cluster.h"
 
+#define STATUS_UNHEARD "autoadmin does not hear from node %s; see `ddb events`"
+
 struct status_process {
 	char *name;       /* "node-a" */
 	const char *kind; /* these two as in struct rpc_fanout */
@@ -26,6 +28,7 @@ struct status_process {
 	bool any_key;   /* a router that checks no signatures */
 	bool disk_full; /* a node that refuses writes because its disk is full */
 	double disk_free_bytes;
+	double unused_definitions; /* how many attribute definitions a router of `ddb local` has ignored */
 };
 
 struct status_trouble {

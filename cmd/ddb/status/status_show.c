@@ -38,6 +38,15 @@ static void write_regions(const struct status *s, struct json_write *w)
 	json_write_array_end(w);
 }
 
+static void write_verdict(const struct status *s, struct json_write *w)
+{
+	struct buf line = { 0 };
+
+	status_verdict(s, &line);
+	json_write_name(w, "verdict"), json_write_string(w, buf_view(&line));
+	buf_fini(&line);
+}
+
 void status_show_json(const struct status *s, struct buf *out)
 {
 	struct json_write w = { .b = out };
@@ -98,6 +107,8 @@ void status_show_json(const struct status *s, struct buf *out)
 		json_write_null(&w);
 	if (s->regions_n > 0)
 		write_regions(s, &w);
+	if (!status_verdict_is_healthy(s))
+		write_verdict(s, &w);
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }

@@ -45,7 +45,7 @@ static void put_first_problem(const struct status *s, struct buf *out)
 	else if (s->troubles_n > 0)
 		buf_str(out, s->troubles[0].text);
 	else if (first_node_down(s) != NULL)
-		buf_fmt(out, "autoadmin does not hear from node %s; see `ddb events`", first_node_down(s)->name);
+		buf_fmt(out, STATUS_UNHEARD, first_node_down(s)->name);
 	else
 		buf_fmt(out, "%.*s; see the log of ddb-autoadmin", BYTES_ARG(s->why));
 	free(advice);
