@@ -9,7 +9,7 @@ setup_file() {
 	mkdir "$TEMP/data"
 	echo tables | tee "$TEMP/data/shared-local-instance.db" >"$TEMP/data/fake_us-east-1.db"
 	local_start -Xmx1G --add-opens java.base/java.lang=ALL-UNNAMED -Djava.library.path=./DynamoDBLocal_lib \
-		-jar DynamoDBLocal.jar -sharedDb --dbPath "$TEMP/data" -disableTelemetry \
+		-jar DynamoDBLocal.jar -sharedDb true -inMemory false --dbPath "\"$TEMP/data\"" stray -disableTelemetry \
 		-delayTransientStatuses -optimizeDbBeforeStartup -cors 'https://app.test/, shop.test:3000'
 }
 
@@ -71,7 +71,8 @@ setup_file() {
 		-dbPath|needs a value
 		-port 65536|port
 		-sharedDB|did you mean --sharedDb
-		-jar DynamoDBLocal.jar sharedDb|unexpected "sharedDb"
+		-inMemory true -dbPath .|it cannot be combined with -dbPath
+		--open-to-network false|takes no value
 		-cors *.test|-cors *.test: not of the form
 		-cors /|-cors /: not of the form
 		-cors $(seq -s , -f 'host%g' 33)|more than 64 origins
@@ -84,4 +85,64 @@ setup_file() {
 	assert_output --partial -dbPath
 	run -0 ddb local -jar DynamoDBLocal.jar -version
 	assert_output "$(ddb --version | sed 's/^ddb/ddb local/')"
+}
+
+@test "local: each ignored word gets a warning, and -inMemory false keeps the data" {
+	assert_equal "$DDB_HOME" "$TEMP/data/ddb-local"
+	run -0 cat "$TEMP/up.log"
+	assert_output --partial '"true" is ignored: -sharedDb takes no value'
+	assert_output --partial '"stray" is ignored'
+	assert_output --partial '-inMemory false: ddb keeps the data on disk'
+}
+
+@test "local: an unused attribute definition gets a warning, and a wrong one is refused" {
+	local update='{"TableName":"spared","DeletionProtectionEnabled":false,"AttributeDefinitions":[{"AttributeName":"NAME","AttributeType":"N"}]}'
+	post CreateTable "$(with_spare spared)" | jq -e '.TableDescription.AttributeDefinitions | map(.AttributeName) == ["id"]'
+	post UpdateTable "${update/NAME/other}" | jq -e .TableDescription
+	run -0 grep -cE 'table spared: no key uses the attribute "(spare|other)".* DynamoDB would refuse' "$DDB_HOME/log/router.log"
+	assert_output 2
+	assert grep -qF "$DDB_HOME/log/router.log" "$TEMP/up.log"
+	run ddb status
+	assert_output --partial 'note: requests had unused attribute definitions'
+
+	run -0 post UpdateTable "${update/NAME/id}"
+	assert_output --partial ValidationException
+	run -0 post CreateTable "$(with_spare wrong | jq '.AttributeDefinitions |= . + .[:1]')"
+	assert_output --partial 'Attribute Name is duplicated: spare'
+	run -0 post CreateTable "$(with_spare wrong | jq '.AttributeDefinitions |= .[:1]')"
+	assert_output --partial 'not defined in AttributeDefinitions'
+}
+
+@test "local: the ARN of a stream has a region of AWS, or ddblocal" {
+	local pair arn
+	post CreateTable "$(with_spare regional)"
+	for pair in eu-west-1:eu-west-1 local:ddblocal us-fake-1:ddblocal LOCAL:ddblocal; do
+		AWS_REGION=${pair%:*}
+		arn=$(stream_of regional)
+		assert_regex "$arn" "^arn:aws:dynamodb:${pair#*:}:[0-9]{12}:table/regional/stream/[^_]+$"
+		assert_equal "$(streams ListStreams '{"TableName":"regional"}' | jq -r '.Streams[].StreamArn')" "$arn"
+		for arn in "$arn" "${arn/ddblocal/$AWS_REGION}"; do
+			assert_equal "$(streams DescribeStream "{\"StreamArn\":\"$arn\"}" | jq -r .StreamDescription.StreamArn)" "$arn"
+		done
+	done
+}
+
+# What DescribeStream answers a new user who has these statements.
+described_for() ( # USER ARN STATEMENTS
+	eval "$(jq -n "{Version: \"2012-10-17\", Statement: [$3 | .Action = \"dynamodb:*\"]}" | ddb key create "$1" --policy - 2>/dev/null)"
+	AWS_REGION=local streams DescribeStream "{\"StreamArn\":\"$2\"}"
+)
+
+@test "local: a policy may name a stream with ddblocal or with the region of the request" {
+	local arn region
+	post CreateTable "$(with_spare guarded)"
+	arn=$(AWS_REGION=local stream_of guarded)
+	for region in local ddblocal; do
+		run -0 described_for "allowed-$region" "$arn" "{Effect: \"Allow\", Resource: \"${arn/ddblocal/$region}\"}"
+		assert_output --partial StreamDescription
+		run -0 described_for "denied-$region" "$arn" "{Effect: \"Allow\", Resource: \"*\"}, {Effect: \"Deny\", Resource: \"${arn/ddblocal/$region*}\"}"
+		assert_output --partial 'explicit deny'
+	done
+	run -0 described_for elsewhere "$arn" "{Effect: \"Allow\", Resource: \"${arn/ddblocal/eu-west-1}\"}"
+	assert_output --partial AccessDeniedException
 }

@@ -66,12 +66,11 @@ static bool malformed(struct source *s, const char *op)
 
 /* --- streams and shards */
 
-/* The ARNs of a table's streams end in the times at which they began, so they sort by age. */
 static bool is_better(const char *arn, const char *best, const char *after)
 {
 	if (after == NULL)
-		return best == NULL || strcmp(arn, best) > 0;
-	return strcmp(arn, after) > 0 && (best == NULL || strcmp(arn, best) < 0);
+		return best == NULL || client_stream_arn_cmp(arn, best) > 0;
+	return client_stream_arn_cmp(arn, after) > 0 && (best == NULL || client_stream_arn_cmp(arn, best) < 0);
 }
 
 static bool choose_stream(struct bytes answer, const char *after, char **best)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "data/table.h"
 #include "json/json_member.h"
 
 /*
@@ -13,6 +14,16 @@
  */
 #define PAGE_RECORDS 1000
 #define PAGE_BYTES ((size_t)512 << 10)
+
+/* An ARN ends in the time at which its stream began. */
+int client_stream_arn_cmp(const char *a, const char *b)
+{
+	const char *local = ":" TABLE_LOCAL_REGION ":", *rest_a = strstr(a, ":table/"), *rest_b = strstr(b, ":table/");
+
+	if (rest_a != NULL && rest_b != NULL && (strstr(a, local) != NULL || strstr(b, local) != NULL))
+		return strcmp(rest_a, rest_b);
+	return strcmp(a, b);
+}
 
 /* --- GetRecords */
 

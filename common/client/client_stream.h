@@ -12,6 +12,12 @@
 #define CLIENT_STREAM_SEQUENCE_MAX 40
 #define CLIENT_STREAM_SHARDS_MAX 100000
 
+/*
+ * Compare two ARNs of one table's streams by age, like strcmp.  The region does not count if either has that of
+ * DynamoDB Local: `ddb local` knows a stream by that region and by the request's.
+ */
+int client_stream_arn_cmp(const char *a, const char *b);
+
 struct client_stream_record {
 	struct bytes text; /* JSON, as the API has it; it points into the answer */
 	double time;       /* seconds since 1970 */

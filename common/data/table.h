@@ -66,6 +66,7 @@ void table_build(struct item_build *b, const struct table *t);
 bool table_name_ok(struct bytes name);              /* as the API wants it: 3..255 characters */
 const char *table_status_name(enum table_status s); /* "ACTIVE" */
 bool table_name_like(struct bytes name);            /* not empty, and every character may be in a name */
+#define TABLE_LOCAL_REGION "ddblocal"               /* in the ARNs of DynamoDB Local */
 /* arn:aws:dynamodb:REGION:ACCOUNT:table/NAME, appended. */
 void table_arn(struct buf *out, const char *region, const char *account, struct bytes name);
 

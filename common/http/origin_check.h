@@ -19,7 +19,7 @@ struct origin_check {
 	bool any_key;    /* false: signatures are checked, and this module refuses nothing */
 	bool open;       /* other machines may send requests */
 	bool any_origin; /* every web page may send requests */
-	bool like_local; /* GET is refused, as DynamoDB Local refuses it */
+	bool like_local; /* where DynamoDB Local differs from DynamoDB, follow it: ddb-local(1) */
 	struct opt_list origins, names;
 };
 
@@ -35,7 +35,7 @@ struct origin_check {
 /* clang-format off */
 #define ORIGIN_CHECK_LOCAL_OPTS(g) \
 	OPT_FLAG(0, "any-origin", "let every web page use --any-key", &(g).any_origin), \
-	OPT_FLAG(0, "like-local", "with --any-key, answer GET / with 400, as DynamoDB Local does", &(g).like_local)
+	OPT_FLAG(0, "like-local", "with --any-key, answer as DynamoDB Local does; see ddb-local(1)", &(g).like_local)
 /* clang-format on */
 
 /* Is this an origin as browsers send it?  One with a path, or a *, would never match. */

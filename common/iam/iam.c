@@ -22,17 +22,16 @@ static bool passes(const struct iam_probe *probe, struct bytes last)
 }
 
 /* The last field begins with r->prefix. */
-static bool matches_rest(const struct iam_resource *r, struct decision *d)
+static bool matches_rest(const struct iam_resource *r, struct decision *d, struct bytes arn)
 {
-	struct bytes arn = d->context.q->resource;
-
 	if (r->head.n > 0)
 		return (r->open || d->last.n == r->prefix.n) && bytes_starts(arn, r->head);
-	return iam_pattern_matches(&r->pattern, &d->context, arn, d->fence);
+	return iam_pattern_matches(&r->pattern, &d->context, arn, arn.n - d->last.n);
 }
 
 static bool covers_resource(const struct iam_statement *st, struct decision *d)
 {
+	const struct iam_request *q = d->context.q;
 	bool doubt = false;
 
 	if (st->any_resource)
@@ -43,7 +42,7 @@ static bool covers_resource(const struct iam_statement *st, struct decision *d)
 		if (!passes(&r->probe, d->last) || !bytes_starts(d->last, r->prefix) || d->fence == 0)
 			continue;
 		d->context.undetermined = false;
-		matches = matches_rest(r, d);
+		matches = matches_rest(r, d, q->resource) || (q->alias.n > 0 && matches_rest(r, d, q->alias));
 		if (d->context.undetermined)
 			doubt = true;
 		else if (matches)

@@ -58,6 +58,7 @@ struct iam_request {
 	 */
 	struct iam_values (*values)(void *arg, enum iam_key key, struct bytes tag);
 	void *arg;
+	struct bytes alias; /* another ARN of the resource, with the same last field; or empty */
 };
 
 struct iam_policies {

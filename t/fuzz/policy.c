@@ -37,7 +37,7 @@ static struct iam_verdict decide(const struct iam_policy *p, enum iam_policy_kin
 		                           .name = BYTES_LIT("app") };
 	const struct iam_request q = { &caller, IAM_GET_ITEM,
 		                       BYTES_LIT("arn:aws:dynamodb:us-east-1:111122223333:table/music"), 0, values_of,
-		                       values };
+		                       values, BYTES_NONE };
 	const struct iam_policies all = { &p, kind == IAM_POLICY_IDENTITY, kind != IAM_POLICY_IDENTITY ? p : NULL,
 		                          NULL };
 

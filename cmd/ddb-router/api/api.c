@@ -332,6 +332,9 @@ void api_metrics(struct api *a, struct buf *out)
 		METRICS_COUNT("ddb_router_overloaded_total", NULL, "requests beyond --inflight", &a->overloaded),
 		METRICS_COUNT("ddb_router_unknown_operations_total", NULL,
 		              "requests for unknown or unsupported operations", &a->unknown),
+		METRICS_COUNT("ddb_router_unused_definitions_total", NULL,
+		              "unused attribute definitions that --like-local has ignored",
+		              &a->r->metrics.unused_definitions),
 		METRICS_CALL("ddb_router_inflight", NULL, "requests in progress", read_inflight, a),
 		METRICS_CALL("ddb_router_any_key", NULL, "1: signatures are not checked (--any-key)", read_any_key, a),
 	};

@@ -1,7 +1,9 @@
 /* An ARN is arn:aws:dynamodb:REGION:ACCOUNT:table/NAME.  The messages and the order of the checks are DynamoDB's. */
+#include <fnmatch.h>
 #include <string.h>
 
 #include "api/api_arn.h"
+#include "base/mem.h"
 #include "data/table.h"
 
 #define FORMAT                                                                                                        \
@@ -60,12 +62,32 @@ static enum result access_denied(struct buf *text, struct api_arn_scope scope, c
 
 struct api_arn_scope api_arn_own(const struct api_req *q)
 {
-	return (struct api_arn_scope){ q->region, q->r->account, q->caller };
+	return (struct api_arn_scope){ q->region, q->r->account, q->caller, q->r->origin_check.like_local };
 }
 
 struct api_arn_scope api_arn_accepted(const struct api_req *q)
 {
-	return (struct api_arn_scope){ q->r->origin_check.any_key ? NULL : q->r->region, q->r->account, q->caller };
+	return (struct api_arn_scope){ q->r->origin_check.any_key ? NULL : q->r->region, q->r->account, q->caller,
+		                       q->r->origin_check.like_local };
+}
+
+const char *api_arn_stream_region(struct api_arn_scope scope)
+{
+	/* A region that is missing here does no harm, because KCL accepts its replacement. */
+	static const char *const of_aws[] = {
+		"af-south-1",    "ap-east-[12]",  "ap-northeast-[1-3]", "ap-south-[12]",  "ap-southeast-[1-7]",
+		"ca-central-1",  "ca-west-1",     "cn-north-1",         "cn-northwest-1", "eu-central-[12]",
+		"eu-north-1",    "eu-south-[12]", "eu-west-[1-3]",      "il-central-1",   "me-central-1",
+		"me-south-1",    "mx-central-1",  "sa-east-1",          "us-east-[12]",   "us-gov-east-1",
+		"us-gov-west-1", "us-west-[12]"
+	};
+
+	if (!scope.like_local)
+		return scope.region;
+	for (size_t i = 0; i < ARRAY_LEN(of_aws); i++)
+		if (fnmatch(of_aws[i], scope.region, 0) == 0)
+			return scope.region;
+	return TABLE_LOCAL_REGION;
 }
 
 enum result api_arn_table(struct bytes v, const char *op, struct api_arn_scope scope, struct buf *text)

@@ -8,10 +8,17 @@
 struct api_arn_scope {
 	const char *region, *account;
 	const struct caller *caller; /* whom a refusal names; NULL: root */
+	bool like_local;
 };
 
 struct api_arn_scope api_arn_own(const struct api_req *q);      /* of the ARNs in the answer */
 struct api_arn_scope api_arn_accepted(const struct api_req *q); /* with --any-key its region is NULL */
+
+/*
+ * The region in the ARNs of streams.  KCL's adapter accepts only AWS's regions and that of DynamoDB Local.  So with
+ * --like-local the latter replaces a made-up region.
+ */
+const char *api_arn_stream_region(struct api_arn_scope scope);
 
 /* The name inside an ARN (arn:aws:dynamodb:REGION:ACCOUNT:table/NAME), or the name itself. */
 struct bytes api_table_name(struct bytes name_or_arn);

@@ -7,11 +7,13 @@
 #include "access/principals.h"
 #include "api/api_admin.h"
 #include "api/api_answer.h"
+#include "api/api_arn.h"
 #include "api/api_audit.h"
 #include "api/api_expr.h"
 #include "api/api_impl.h"
 #include "api/api_namespace.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "gate/gate_values.h"
 
 #define KEPT_NEEDS_MAX 16 /* the state of a request with more is freed, not pooled */
@@ -39,7 +41,7 @@ struct gate {
 	struct pair *pair;
 	struct table_asked *table;
 	size_t npairs, ntables, cap; /* cap: of each array */
-	struct buf text, refusal;
+	struct buf text, refusal, alias;
 	unsigned pending;   /* lookups */
 	enum result failed; /* of a lookup */
 	bool passed;        /* the operation runs */
@@ -127,6 +129,25 @@ void gate_need(struct api_req *q, const struct gate_need *n)
 
 /* --- judging ------------------------------------------------------------------------------------------------------ */
 
+static bool is_stream(struct bytes arn)
+{
+	struct bytes path = api_table_name(arn);
+
+	text_take_until(&path, '/');
+	return bytes_starts(path, BYTES_LIT("stream/"));
+}
+
+/* With --like-local, answers may give a stream's ARN another region.  That ARN is valid until the next call. */
+static struct bytes alias_of(struct api_req *q, struct bytes arn)
+{
+	if (!q->r->origin_check.like_local || !q->gated || !is_stream(arn))
+		return BYTES_NONE;
+	buf_clear(&q->gate->alias);
+	buf_fmt(&q->gate->alias, "arn:aws:dynamodb:%s:%s:table/%.*s", api_arn_stream_region(api_arn_own(q)),
+	        q->r->account, BYTES_ARG(api_table_name(arn)));
+	return buf_view(&q->gate->alias);
+}
+
 static struct iam_request request_of(struct api_req *q, const struct gate_need *n, struct bytes arn,
                                      const struct route_table *t)
 {
@@ -134,6 +155,7 @@ static struct iam_request request_of(struct api_req *q, const struct gate_need *
 	return (struct iam_request){ .caller = &q->caller->iam,
 		                     .action = n->action,
 		                     .resource = arn,
+		                     .alias = alias_of(q, arn),
 		                     .values = gate_values_get,
 		                     .arg = q->api->values };
 }
@@ -411,5 +433,6 @@ void gate_free(struct gate *g)
 	free(g->table);
 	buf_fini(&g->text);
 	buf_fini(&g->refusal);
+	buf_fini(&g->alias);
 	free(g);
 }

@@ -35,6 +35,7 @@ struct trace_ring;
 struct router_metrics {
 	struct metrics_count requests, lookups, lookups_missed, misroutes, retries, unknown, hung, queued;
 	struct metrics_count tx_committed, tx_cancelled, tx_repeated;
+	struct metrics_count unused_definitions; /* of attributes, which --like-local has ignored */
 };
 
 struct route_node {

@@ -6,12 +6,14 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "up/commands.h"
 #include "up/up.h"
+#include "up/up_local_args.h"
 
 #define HOME_NAME "ddb-local" /* in the directory of -dbPath; contrib/container/enter knows it, too */
 #define TABLE_WAIT_MS 8000    /* the maximum, because programs use a table as soon as CreateTable is answered */
@@ -24,58 +26,12 @@ struct local {
 
 /* --- arguments */
 
-/* How many words, beginning with this one, are an option of java. */
-static int java_option_words(const char *word)
+/* The directory that -dbPath means, to be freed.  Quotes are part of its name only if such a directory exists. */
+static char *find_db_path(const char *given)
 {
-	static const struct {
-		const char *pattern;
-		int words;
-	} options[] = {
-		{ "-D?*", 1 },
-		{ "-X?*", 1 },
-		{ "-server", 1 },
-		{ "--add-opens=*", 1 },
-		{ "--add-opens", 2 },
-		{ "--enable-native-access=*", 1 },
-		{ "--enable-native-access", 2 },
-	};
-
-	for (size_t i = 0; i < ARRAY_LEN(options); i++)
-		if (fnmatch(options[i].pattern, word, 0) == 0)
-			return options[i].words;
-	return 0;
-}
-
-static bool wants_value(const struct opt *opts, const char *word)
-{
-	for (const struct opt *o = opts; o->type != OPT_TYPE_END; o++)
-		if (strncmp(word, "--", 2) == 0 && strcmp(word + 2, o->name) == 0)
-			return o->type != OPT_TYPE_FLAG;
-	return false;
-}
-
-/*
- * Copy argv to words as opt reads it: without java's options, and with two dashes before each name.  Returns how many,
- * each to be freed.
- */
-static int respell(const struct opt *opts, int argc, char **argv, char **words)
-{
-	bool value = false;
-	int n = 0;
-
-	for (int i = 0; i < argc; i++) {
-		const char *word = argv[i];
-		bool one_dash = !value && word[0] == '-' && strlen(word) > 2 && word[1] != '-';
-
-		if (!value && java_option_words(word) > 0) {
-			i += java_option_words(word) - 1;
-			continue;
-		}
-		words[n] = mem_fmt("%s%s", one_dash ? "-" : "", word);
-		value = !value && wants_value(opts, words[n]);
-		n++;
-	}
-	return n;
+	if (given == NULL)
+		return NULL;
+	return access(given, F_OK) == 0 ? mem_str(given) : up_local_args_unquote(given);
 }
 
 /* g owns the origin afterwards. */
@@ -154,6 +110,8 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 	buf_fmt(out, "DbPath:\t%s\n", l->db_path != NULL ? l->db_path : "null");
 	buf_fmt(out, "SharedDb:\t%s\n", u->shared_db || !u->cluster.isolated ? "true" : "false");
 	buf_fmt(out, "CorsParams:\t%s\n\n", l->cors != NULL ? l->cors : "null");
+	if (u->detach)
+		log_info("warnings about requests that DynamoDB would refuse go to %s/log/router.log", u->home);
 }
 
 static int start(const struct opt_usage *usage, const struct local *l, struct up *u)
@@ -192,7 +150,7 @@ int up_local_run(int argc, char **argv)
 {
 	struct local l = { .port = UP_PORT };
 	struct up u;
-	const struct opt opts[] = {
+	const struct opt theirs[] = {
 		OPT_U64(0, "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &l.port, 0,
 		        65535),
 		OPT_STR(0, "dbPath", "DIR", "keep the data in DIR/" HOME_NAME " (the current directory)", &l.db_path),
@@ -205,6 +163,9 @@ int up_local_run(int argc, char **argv)
 		OPT_FLAG(0, "disableTelemetry", "no effect: ddb sends no telemetry", &l.unused),
 		OPT_FLAG(0, "optimizeDbBeforeStartup", "no effect; needs -dbPath", &l.optimize),
 		OPT_STR(0, "jar", "FILE", "no effect, like java's -D... and -X...", &l.jar),
+		OPT_END,
+	};
+	const struct opt ours[] = {
 		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u.detach),
 		OPT_STR(0, "seed", "DIR", "first create the tables and items of these files; implies -sharedDb",
 		        &u.seed),
@@ -213,24 +174,29 @@ int up_local_run(int argc, char **argv)
 		         &u.guard.names),
 		OPT_END,
 	};
+	const struct opt opts[] = { OPT_TABLE(theirs), OPT_TABLE(ours), OPT_END };
 	const struct opt_usage usage = {
 		.program = "ddb local",
 		.what = "run in place of DynamoDB Local; options take one dash or two",
 		.opts = opts,
 	};
-	char **words = mem_new(((size_t)argc + 1) * sizeof *words);
-	int n = respell(opts, argc, argv, words), code;
+	struct up_local_args args;
+	char *db_path;
+	int code;
 
 	up_init(&u);
-	opt_parse(&usage, n, words);
+	up_local_args_init(&args, theirs, ours, argc, argv);
+	opt_parse(&usage, (int)args.words_n, args.words);
+	for (size_t i = 0; i < args.warnings_n; i++)
+		log_warn("%s", args.warnings[i]);
+	l.db_path = db_path = find_db_path(l.db_path);
 	check_options(&usage, &l);
 	if (l.cors != NULL)
 		allow_origins(&usage, &u.guard, l.cors);
 	code = start(&usage, &l, &u);
 	for (size_t i = 0; i < u.guard.origins.n; i++)
 		free((char *)u.guard.origins.v[i]);
-	for (int i = 0; i < n; i++)
-		free(words[i]);
-	free(words);
+	free(db_path);
+	up_local_args_fini(&args);
 	return code;
 }

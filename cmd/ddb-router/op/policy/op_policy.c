@@ -213,6 +213,7 @@ static bool locks_out(struct api_req *q, struct bytes definition, const struct i
 	struct buf arn = { 0 };
 	bool allowed;
 
+	own.like_local = false; /* the gate adds the other ARN of a stream */
 	if (stream == TABLE_POLICY_OF_TABLE)
 		table_arn(&arn, own.region, own.account, name);
 	else

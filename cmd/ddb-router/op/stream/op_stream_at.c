@@ -102,7 +102,7 @@ void op_stream_label(struct buf *out, uint64_t ms)
 
 void op_stream_arn(struct buf *out, struct api_arn_scope scope, struct bytes table, uint64_t label_ms)
 {
-	table_arn(out, scope.region, scope.account, table);
+	table_arn(out, api_arn_stream_region(scope), scope.account, table);
 	buf_str(out, STREAM);
 	op_stream_label(out, label_ms);
 }

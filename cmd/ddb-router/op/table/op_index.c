@@ -1,5 +1,6 @@
 #include "op/table/op_index.h"
 
+#include "base/log.h"
 #include "op/table/op_vector.h"
 
 static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "VectorIndexes" };
@@ -250,10 +251,9 @@ static void add_used(struct op_table_pair *used, size_t *n, const struct op_tabl
 			used[(*n)++] = schema[i];
 }
 
-/* All keys are defined.  So if there are as many definitions as keys, none is unused. */
-static void check_used(const struct op_table_spec *s, struct buf *err)
+/* The attributes of all keys, each once.  Returns how many. */
+static size_t list_used(const struct op_table_spec *s, struct op_table_pair used[OP_TABLE_DEFINITIONS_MAX])
 {
-	struct op_table_pair used[OP_TABLE_DEFINITIONS_MAX];
 	size_t n = 0;
 
 	add_used(used, &n, s->schema, s->schemas);
@@ -263,6 +263,37 @@ static void check_used(const struct op_table_spec *s, struct buf *err)
 		add_used(used, &n, s->global.v[i].schema, s->global.v[i].schemas);
 	for (size_t i = 0; i < s->vectors.kept; i++)
 		add_used(used, &n, s->vectors.v[i].schema, s->vectors.v[i].schemas);
+	return n;
+}
+
+void op_index_warn_unused(const struct api_req *q, struct bytes attribute)
+{
+	metrics_add(&q->r->metrics.unused_definitions, 1);
+	log_warn("table %.*s: no key uses the attribute \"%.*s\", so its definition is ignored; DynamoDB would refuse "
+	         "this request, so remove it from AttributeDefinitions",
+	         BYTES_ARG(q->m[API_TABLE_NAME].s), BYTES_ARG(attribute));
+}
+
+void op_index_drop_unused(struct api_req *q)
+{
+	struct op_table_spec *s = op_table_spec_of(q);
+	struct op_table_pair used[OP_TABLE_DEFINITIONS_MAX];
+	size_t n = list_used(s, used), kept = 0;
+
+	for (size_t i = 0; i < s->definitions; i++)
+		if (op_index_has_attribute(used, n, s->definition[i].a))
+			s->definition[kept++] = s->definition[i];
+		else
+			op_index_warn_unused(q, s->definition[i].a);
+	s->definitions = kept;
+}
+
+/* All keys are defined.  So if there are as many definitions as keys, none is unused. */
+void op_index_validate_used(const struct op_table_spec *s, struct buf *err)
+{
+	struct op_table_pair used[OP_TABLE_DEFINITIONS_MAX];
+	size_t n = list_used(s, used);
+
 	if (n == s->definitions)
 		return;
 	if (s->local.v == NULL && s->global.v == NULL && s->vectors.n == 0) {
@@ -294,8 +325,6 @@ void op_index_validate(const struct op_table_spec *s, bool on_demand, struct buf
 		included += s->global.v[i].nincluded;
 	if (err->n == 0)
 		op_index_validate_included(included, err);
-	if (err->n == 0)
-		check_used(s, err);
 }
 
 /* --- into a definition -------------------------------------------------------------------------------------------- */

@@ -10,8 +10,13 @@
 
 #include "op/table/op_table_units.h"
 
-/* Check the indexes, and the attributes, of a new table. */
+/* Check the indexes of a new table. */
 void op_index_validate(const struct op_table_spec *s, bool on_demand, struct buf *err);
+/* After that, check that a key uses each of its AttributeDefinitions. */
+void op_index_validate_used(const struct op_table_spec *s, struct buf *err);
+/* For --like-local: remove the definitions that would fail that check from the request, each with a warning. */
+void op_index_drop_unused(struct api_req *q);
+void op_index_warn_unused(const struct api_req *q, struct bytes attribute);
 /* Check a new global or vector index: its keys, whose attributes s must define, its projection and throughput. */
 void op_index_validate_global(const struct op_index_spec *x, const struct op_table_spec *s, struct buf *err);
 void op_index_validate_throughput(const struct op_index_spec *x, bool on_demand, struct buf *err);

@@ -338,9 +338,15 @@ static enum result check_definitions(const struct change *c)
 		return RESULT_OK;
 	if (!item_get(c->old, BYTES_LIT("AttributeDefinitions"), &list) || list.tag != ITEM_L)
 		return RESULT_OK;
-	for (size_t i = 0; i < c->s->definitions && i < OP_TABLE_DEFINITIONS_MAX; i++)
-		if (!is_defined(list.body, &c->s->definition[i]))
+	for (size_t i = 0; i < c->s->definitions && i < OP_TABLE_DEFINITIONS_MAX; i++) {
+		const struct op_table_pair *p = &c->s->definition[i];
+
+		if (is_defined(list.body, p))
+			continue;
+		if (!c->q->r->origin_check.like_local || op_index_uses(c->old, p->a))
 			return refuse_unused(c, list.body);
+		op_index_warn_unused(c->q, p->a);
+	}
 	return RESULT_OK;
 }
 

@@ -132,6 +132,10 @@ bool op_table_create_define(struct api_req *q)
 		check_keys(c, err);
 	if (err->n == 0)
 		op_index_validate(c, on_demand, err);
+	if (err->n == 0 && q->r->origin_check.like_local)
+		op_index_drop_unused(q);
+	if (err->n == 0)
+		op_index_validate_used(c, err);
 	if (err->n == 0)
 		check_stream(q, c, err);
 	if (err->n == 0)

@@ -96,6 +96,7 @@ static void write_stream(struct json_write *w, struct bytes d, struct api_arn_sc
 {
 	struct value label;
 
+	scope.region = api_arn_stream_region(scope);
 	copy_member(w, d, "StreamSpecification");
 	copy_member(w, d, "LatestStreamLabel");
 	if (item_get(d, BYTES_LIT("LatestStreamLabel"), &label))

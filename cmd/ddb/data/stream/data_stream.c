@@ -248,7 +248,7 @@ int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text,
 	if (arn == NULL || !read_state(s, text)) {
 		log_err("%s: not a file that --state has written", name);
 		code = DDB_EXIT_USAGE;
-	} else if (strcmp(arn, s->arn) != 0) {
+	} else if (client_stream_arn_cmp(arn, s->arn) != 0) {
 		log_err("%s: that stream of %s has ended, and there is a new one; delete the file to follow the new "
 		        "stream",
 		        name, d->table);

@@ -24,7 +24,7 @@ static struct iam_values values_of(void *arg, enum iam_key key, struct bytes tag
 
 static enum iam_outcome decide(const char *text, enum iam_action action, const char *arn)
 {
-	const struct iam_request q = { &caller, action, bytes_str(arn), 0, values_of, NULL };
+	const struct iam_request q = { &caller, action, bytes_str(arn), 0, values_of, NULL, BYTES_NONE };
 	char *json = mem_str(text);
 	struct iam_policy_error e;
 	struct iam_policy *p;

@@ -8,7 +8,7 @@ static void is(enum result (*f)(struct bytes v, const char *op, struct api_arn_s
 {
 	struct buf b = { 0 };
 
-	CHECK_INT(f(bytes_str(arn), "PutItem", (struct api_arn_scope){ "eu-central-1", CLUSTER_ACCOUNT, NULL }, &b), wanted);
+	CHECK_INT(f(bytes_str(arn), "PutItem", (struct api_arn_scope){ "eu-central-1", CLUSTER_ACCOUNT, NULL, false }, &b), wanted);
 	buf_u8(&b, 0);
 	if (strstr((const char *)b.p, text) == NULL)
 		CHECK_STR((const char *)b.p, text);
@@ -61,13 +61,13 @@ TEST(any_region_and_account)
 	struct buf b = { 0 };
 
 	for (size_t i = 0; i < sizeof ours / sizeof *ours; i++) {
-		CHECK_INT(api_arn_table(bytes_str(ours[i]), "PutItem", (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL }, &b), RESULT_OK);
-		CHECK_INT(api_arn_resource(bytes_str(ours[i]), "TagResource", (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL }, &b), RESULT_OK);
+		CHECK_INT(api_arn_table(bytes_str(ours[i]), "PutItem", (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL, false }, &b), RESULT_OK);
+		CHECK_INT(api_arn_resource(bytes_str(ours[i]), "TagResource", (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL, false }, &b), RESULT_OK);
 		CHECK(bytes_is(api_table_name(bytes_str(ours[i])), "orders"));
 	}
 	for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-		CHECK(api_arn_table(bytes_str(others[i]), "PutItem", (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL }, &b) != RESULT_OK);
-		CHECK(api_arn_resource(bytes_str(others[i]), "TagResource", (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL }, &b) != RESULT_OK);
+		CHECK(api_arn_table(bytes_str(others[i]), "PutItem", (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL, false }, &b) != RESULT_OK);
+		CHECK(api_arn_resource(bytes_str(others[i]), "TagResource", (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL, false }, &b) != RESULT_OK);
 	}
 	buf_fini(&b);
 }

@@ -322,13 +322,13 @@ TEST(arns_name_table_and_stream)
 	struct op_stream_arn arn;
 	struct buf b = { 0 };
 
-	CHECK(op_stream_arn_read(BYTES_LIT(ARN), (struct api_arn_scope){ "us-east-1", CLUSTER_ACCOUNT, NULL }, &arn) && bytes_is(arn.table, "music") && arn.label_ms == 1798041600123);
-	op_stream_arn(&b, (struct api_arn_scope){ "us-east-1", CLUSTER_ACCOUNT, NULL }, arn.table, arn.label_ms);
+	CHECK(op_stream_arn_read(BYTES_LIT(ARN), (struct api_arn_scope){ "us-east-1", CLUSTER_ACCOUNT, NULL, false }, &arn) && bytes_is(arn.table, "music") && arn.label_ms == 1798041600123);
+	op_stream_arn(&b, (struct api_arn_scope){ "us-east-1", CLUSTER_ACCOUNT, NULL, false }, arn.table, arn.label_ms);
 	CHECK(bytes_is(buf_view(&b), ARN));
 	for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
-		CHECK(!op_stream_arn_read(bytes_str(bad[i]), (struct api_arn_scope){ "us-east-1", CLUSTER_ACCOUNT, NULL }, &arn));
-	CHECK(op_stream_arn_read(bytes_str(bad[4]), (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL }, &arn));
-	CHECK(op_stream_arn_read(BYTES_LIT("arn:aws:dynamodb:us-east-1:000000000000:table/stream/stream/2026-12-23T16:00:00.123"), (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL }, &arn));
+		CHECK(!op_stream_arn_read(bytes_str(bad[i]), (struct api_arn_scope){ "us-east-1", CLUSTER_ACCOUNT, NULL, false }, &arn));
+	CHECK(op_stream_arn_read(bytes_str(bad[4]), (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL, false }, &arn));
+	CHECK(op_stream_arn_read(BYTES_LIT("arn:aws:dynamodb:us-east-1:000000000000:table/stream/stream/2026-12-23T16:00:00.123"), (struct api_arn_scope){ NULL, CLUSTER_ACCOUNT, NULL, false }, &arn));
 	CHECK(bytes_is(arn.table, "stream"));
 	buf_fini(&b);
 }
