@@ -60,7 +60,7 @@ static struct bytes own_name(char out[ACCESS_BY_MAX + 1])
 	if (user != NULL)
 		snprintf(out, ACCESS_BY_MAX + 1, "%s@%s", user->pw_name, host);
 	else
-		snprintf(out, ACCESS_BY_MAX + 1, "%u@%s", getuid(), host);
+		snprintf(out, ACCESS_BY_MAX + 1, "%u@%.200s", getuid(), host);
 	for (char *p = out; *p != '\0'; p++)
 		if (*p < ' ' || *p > '~')
 			*p = '?';

@@ -201,11 +201,14 @@ void home_memory_sweep(void)
 
 void home_memory_outlive(const char *home)
 {
-	int mark = open_mark(home);
+	int mark = open_mark(home), locked;
 
 	if (mark < 0)
 		return;
-	if (TEMP_FAILURE_RETRY(flock(mark, LOCK_SH)) == 0) {
+	do
+		locked = flock(mark, LOCK_SH);
+	while (locked != 0 && errno == EINTR);
+	if (locked == 0) {
 		struct wait w = wait_begin(DYING_MS, WAIT_LOCAL);
 
 		while (access(home, F_OK) == 0 && home_remove(home) != 0 && wait_more(&w))

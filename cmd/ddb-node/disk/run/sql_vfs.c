@@ -54,7 +54,7 @@ static int write_file(sqlite3_file *f, const void *p, int n, sqlite3_int64 off)
 	                                                    : rc;
 }
 
-static int open_file(sqlite3_vfs *v, sqlite3_filename path, sqlite3_file *f, int flags, int *out_flags)
+static int open_file(sqlite3_vfs *v, const char *path, sqlite3_file *f, int flags, int *out_flags)
 {
 	sqlite3_vfs *below = v->pAppData;
 	struct tail *t = (struct tail *)((char *)f + tail_at(below));
