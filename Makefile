@@ -329,6 +329,8 @@ ifdef SAN
 $(test_objects): werror = $(if $(WERROR),-Werror)
 # The tests of these programs compute little, so compiling takes longer than running.
 $(foreach p,ddb ddb-archive ddb-canary ddb-hostd ddb-router ddb-scrub ddb-trigger,$(obj)/cmd/$(p)/%.o): CFLAGS += -O0
+# But hours of a fleet's traffic go through these.
+$(obj)/t/unit/ddb-gac/shares.o $(obj)/cmd/ddb-router/throttle/quota.o: CFLAGS += -O1
 endif
 
 # Only tests print compiled expressions.

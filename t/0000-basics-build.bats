@@ -17,6 +17,7 @@ programs() {
 # A copy of what the build rules need, with one small program.
 small_tree() {
 	temp_dir
+	unset OPT LTO WERROR CFLAGS
 	mkdir -p "$TEMP/cmd/prog" "$TEMP/common/base"
 	cp "$DDB_ROOT/Makefile" "$TEMP"
 	cp "$DDB_ROOT"/common/base/{mem,bytes,escape,exit,opt,out,log,clock,text,version}.[ch] "$TEMP/common/base"
@@ -113,13 +114,55 @@ small_tree() {
 @test "what was linked at once is linked as a whole by the next make, and nothing is compiled" {
 	small_tree
 	mv cmd/prog cmd/ddb-node
-	unset LTO
 	make -s LTO=
 	run -0 make -q LTO=
 	run -0 make V=1
 	assert_output --partial ' -flto=auto '
 	refute_output --partial ' -c '
 	run -0 make -q
+}
+
+# bats test_tags=long
+@test "a change between the quick and the full build only links, and make run keeps the last one" {
+	small_tree
+	mv cmd/prog cmd/ddb
+	run -0 make -n run
+	assert_output --partial ' -o build/quick/cmd/ddb/main.o '
+	make -s OPT=quick
+	cp bin/ddb quick
+	make -s
+	refute cmp -s bin/ddb quick
+	run -0 make -n run
+	refute_output --partial ' -o '
+	run -0 make V=1 OPT=quick
+	refute_output --partial ' -c '
+	cmp bin/ddb quick
+	run -2 make OPT=3
+	assert_output --partial 'it must be full or quick'
+}
+
+@test "a warning does not stop a user's build, but fails the checks afterwards" {
+	small_tree
+	echo 'static int unused;' >common/warns.c
+	run -0 make build/rel/common/{warns,base/exit}.o
+	assert_output --partial 'warning:'
+	run -2 make -k WERROR=1 build/rel/common/{warns,base/exit}.o
+	assert_output --partial '-Werror=unused'
+	refute_output --partial 'cc common/base/exit.o'
+}
+
+@test "llhttp is a library, or the sources in the folder LLHTTP" {
+	small_tree
+	mkdir -p release/{src,include}
+	touch release/src/{llhttp,http,api}.c release/include/llhttp.h
+	run -0 make -n LLHTTP=release
+	assert_line --regexp ' -Irelease/include .* release/src/llhttp.c$'
+	refute_output --partial ' -lllhttp '
+	run -0 make -n LLHTTP= CPPFLAGS=-Irelease/include
+	assert_output --partial ' -lllhttp '
+	refute_output --partial llhttp.o
+	run -2 make LLHTTP=common
+	assert_output --partial 'common has no llhttp.c'
 }
 
 # bats test_tags=long
@@ -150,7 +193,14 @@ small_tree() {
 	run -2 make CC='gcc -nostdinc'
 	assert_equal "${#lines[@]}" 1
 	assert_output --partial ' sqlite3.h '
+	assert_output --partial 'see "What building needs" in INSTALL'
+	mkdir contrib
+	sed "s/^build='/&no-such-package-of-ours/" "$DDB_ROOT/contrib/install-deps" >contrib/install-deps
+	chmod +x contrib/install-deps
+	run -2 make CC='gcc -nostdinc'
 	assert_output --partial '`contrib/install-deps build` installs what is needed'
+	run -2 make CC=no-such-compiler
+	assert_output --partial 'not installed: no-such-compiler;'
 	run -0 make clean CC='gcc -nostdinc'
 	run -0 make
 }
@@ -170,7 +220,7 @@ small_tree() {
 	command -v dpkg-query >/dev/null || skip "needs dpkg"
 	temp_dir
 	chmod 755 "$TEMP"
-	sed "s/^build='gcc/build='no-such-package-of-ours gcc/" "$DDB_ROOT/contrib/install-deps" >"$TEMP/install-deps"
+	sed "s/^build='/&no-such-package-of-ours/" "$DDB_ROOT/contrib/install-deps" >"$TEMP/install-deps"
 	mkdir "$TEMP/bin"
 	printf '#!/bin/sh\nexit 1\n' >"$TEMP/bin/sudo"
 	chmod 755 "$TEMP/bin/sudo"
@@ -179,6 +229,21 @@ small_tree() {
 	run -2 env PATH="$TEMP/bin:$PATH" "${drop[@]}" sh "$TEMP/install-deps" build
 	assert_line 'install-deps: not installed: no-such-package-of-ours'
 	assert_line --partial 'apt-get install -y --no-install-recommends no-such-package-of-ours'
+}
+
+@test "install-deps prints the command for dnf and for apk, with the packages that are missing" {
+	temp_dir
+	mkdir "$TEMP"/{dnf,apk}
+	printf '#!/bin/sh\ncase $* in *libuv* | *yaml*) exit 1 ;; esac\n' | tee "$TEMP"/dnf/{dnf,rpm} >"$TEMP/apk/apk"
+	chmod +x "$TEMP"/*/*
+	ln -s /usr/bin/grep "$TEMP"
+	run -0 env PATH="$TEMP/dnf:$TEMP" "$DDB_ROOT/contrib/install-deps" build
+	assert_line $'\tdnf install libuv-devel libyaml-devel'
+	run -0 env PATH="$TEMP/apk:$TEMP" "$DDB_ROOT/contrib/install-deps" build
+	assert_line $'\tapk add libuv-dev yaml-dev'
+	run -0 "$DDB_ROOT/contrib/install-deps" --names apk
+	assert_line bsd-compat-headers
+	run -2 "$DDB_ROOT/contrib/install-deps" --names yum
 }
 
 @test "install-deps is silent when all is there" {
