@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/opt.h"
 #include "cmd.h"
+#include "os/reaper.h"
 #include "run/job.h"
 
 static const struct opt_command commands[] = {
@@ -37,6 +38,7 @@ static const struct opt_command commands[] = {
 int main(int argc, char **argv)
 {
 	log_open_tool("ddb-archive");
+	reaper_start(argv);
 	job_exit_with_parent();
 	if (fault_arm(getenv("DDB_FAULT")) != 0)
 		return DDB_EXIT_USAGE;

@@ -9,6 +9,7 @@
 #include "canary.h"
 #include "check.h"
 #include "cluster/daemon.h"
+#include "os/reaper.h"
 #include "page.h"
 
 static struct daemon d = DAEMON_INIT;
@@ -147,6 +148,7 @@ int main(int argc, char **argv)
 		return check_run(argc - 1, argv + 1);
 	}
 	log_open("ddb-canary");
+	reaper_start(argv);
 	read_options(argc, argv);
 	code = daemon_open(&d, "ddb-canary", NET_TOOL, NULL);
 	if (code == 0) {

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/opt.h"
 #include "cmd.h"
+#include "os/reaper.h"
 
 static const struct opt_command commands[] = {
 	{ "explain", "say what a finding means, and what to do", cmd_explain },
@@ -30,6 +31,7 @@ static bool implies_run(int argc, char **argv)
 int main(int argc, char **argv)
 {
 	log_open_tool("ddb-scrub");
+	reaper_start(argv);
 	if (implies_run(argc, argv))
 		return cmd_run(argc, argv);
 	return opt_run("ddb-scrub", "verify the data of a cluster", commands, argc, argv);

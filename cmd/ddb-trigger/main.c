@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "os/reaper.h"
 #include "serve.h"
 
 #define FILE_URL "file://" /* as the AWS CLI names a file */
@@ -76,6 +77,7 @@ int main(int argc, char **argv)
 	int i, code;
 
 	log_open("ddb-trigger");
+	reaper_start(argv);
 	i = opt_parse(&usage, argc, argv);
 	daemon_limit_log(&d);
 	o.table = argv[i];

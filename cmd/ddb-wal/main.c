@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/opt.h"
 #include "cmd.h"
+#include "os/reaper.h"
 
 static const struct opt_command commands[] = {
 	{ "cat", "print the records of a log, or make a stream of them", cmd_cat },
@@ -16,5 +17,6 @@ static const struct opt_command commands[] = {
 int main(int argc, char **argv)
 {
 	log_open_tool("ddb-wal");
+	reaper_start(argv);
 	return opt_run("ddb-wal", "read and check write-ahead logs", commands, argc, argv);
 }

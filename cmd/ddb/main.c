@@ -24,6 +24,7 @@
 #include "deploy/commands.h"
 #include "hosts/commands.h"
 #include "ops/commands.h"
+#include "os/reaper.h"
 #include "status/commands.h"
 #include "testing/commands.h"
 #include "up/commands.h"
@@ -230,6 +231,7 @@ int main(int argc, char **argv)
 	int i;
 
 	log_open_tool("ddb");
+	reaper_start(argv);
 	setlocale(LC_CTYPE, ""); /* libsmartcols must know which characters are printable */
 	i = opt_read(&usage, argc, argv, &say);
 	if (i == OPT_TOLD && bytes_starts(buf_view(&say), BYTES_LIT("usage:")))
