@@ -9,6 +9,7 @@
 #include "cluster/home_memory.h"
 #include "host.h"
 #include "join.h"
+#include "os/resources.h"
 #include "show.h"
 
 #define SEGMENT_BYTES_MIN (8u << 20)
@@ -65,8 +66,7 @@ static const struct opt_usage usage = {
 
 static uint64_t default_vector_bytes(void)
 {
-	uint64_t total = uv_get_total_memory(), limit = uv_get_constrained_memory();
-	uint64_t bytes = (limit > 0 && limit < total ? limit : total) / VECTOR_MEMORY_PART;
+	uint64_t bytes = resources_available("").memory_bytes / VECTOR_MEMORY_PART;
 	const char *wanted = getenv("DDB_VECTOR_MEMORY");
 
 	if (wanted != NULL && *wanted != '\0' && !opt_size(wanted, &bytes))

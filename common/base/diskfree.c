@@ -1,9 +1,12 @@
 #include "base/diskfree.h"
 
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 
 #define FLOOR_BYTES (256ull << 20)
 #define FLOOR_PART 8
+#define TMPFS_TYPE 0x01021994
+#define RAMFS_TYPE 0x858458f6
 
 bool diskfree_of(const char *path, struct diskfree *out)
 {
@@ -18,4 +21,12 @@ bool diskfree_of(const char *path, struct diskfree *out)
 		                  .floor = part < FLOOR_BYTES ? part : FLOOR_BYTES,
 		                  .size = size };
 	return true;
+}
+
+bool diskfree_is_memory(const char *dir)
+{
+	struct statfs fs;
+
+	return statfs(dir, &fs) == 0 &&
+	       ((unsigned long)fs.f_type == TMPFS_TYPE || (unsigned long)fs.f_type == RAMFS_TYPE);
 }

@@ -16,6 +16,7 @@ struct diskfree {
 };
 
 bool diskfree_of(const char *path, struct diskfree *out); /* false: errno says why */
+bool diskfree_is_memory(const char *dir);                 /* its files are on no disk */
 static inline bool diskfree_is_full(const struct diskfree *r)
 {
 	return r->free < r->floor;

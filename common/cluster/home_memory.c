@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,6 +20,7 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "cluster/home_region.h"
+#include "os/resources.h"
 
 #define PREFIX "ddb-in-memory-"
 #define MARK "in-memory"
@@ -54,6 +56,8 @@ static const char *choose_place(void)
 
 		if (access(places[i], W_OK | X_OK) != 0 || !diskfree_of(places[i], &room))
 			continue;
+		if (diskfree_is_memory(places[i])) /* its files count towards the memory limit */
+			room.free = MIN(room.free, resources_available("").memory_bytes / 2);
 		if (best == NULL || room.free > most) {
 			best = places[i];
 			most = room.free;

@@ -153,7 +153,7 @@ static void describe_service(const struct up *u, const char *home, const struct 
 	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
 	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
 	if (u->suggests && hosts == 0)
-		up_cores_suggest(up_cores_count(""), cluster_replicas(&u->cluster), u->cluster.nodes_n, out);
+		up_cores_suggest(resources_available(""), cluster_replicas(&u->cluster), u->cluster.nodes_n, out);
 	free(endpoint);
 	free(option);
 }
