@@ -16,6 +16,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "os/secret.h"
 
 #define FORMAT 1
 #define NONCE_BYTES 12
@@ -79,15 +80,17 @@ static bool parse_file(struct bytes text, struct access_seal *out)
 int access_seal_read_file(const char *path, struct access_seal *out, char why[ACCESS_WHY_MAX])
 {
 	struct buf text = { .max = FILE_BYTES_MAX };
+	char reason[SECRET_WHY_MAX];
 	struct stat st;
 	int rc = -1;
 
 	if (stat(path, &st) != 0) {
 		rc = errno == ENOENT ? 0 : -1;
 		snprintf(why, ACCESS_WHY_MAX, "%s: %m", path);
-	} else if (!S_ISREG(st.st_mode) || st.st_uid != geteuid() || (st.st_mode & 077) != 0) {
-		snprintf(why, ACCESS_WHY_MAX, "%s: must be a file of this user with mode 0600, not %04o", path,
-		         st.st_mode & 07777);
+	} else if (!S_ISREG(st.st_mode)) {
+		snprintf(why, ACCESS_WHY_MAX, "%s: not a file", path);
+	} else if (!secret_is_trusted(&st, reason)) {
+		snprintf(why, ACCESS_WHY_MAX, "%s: %s", path, reason);
 	} else if (file_read_text(path, &text) != 0) {
 		snprintf(why, ACCESS_WHY_MAX, "%s: %m", path);
 	} else if (!parse_file(buf_view(&text), out)) {

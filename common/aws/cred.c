@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "os/secret.h"
 
 struct cred {
 	char *path; /* NULL for a set from cred_of */
@@ -168,6 +169,7 @@ static int parse(struct cred *c, char *error)
 static int read_file(struct cred *c, char *error)
 {
 	int fd = open(c->path, O_RDONLY | O_CLOEXEC), rc = -1;
+	char why[SECRET_WHY_MAX];
 
 	if (fd < 0 || fstat(fd, &c->seen) != 0) {
 		fail(error, "%s: %s", c->path, strerror(errno));
@@ -177,9 +179,8 @@ static int read_file(struct cred *c, char *error)
 		fail(error, "%s: not a file, or larger than 1 MB", c->path);
 		goto out;
 	}
-	if (c->own && (c->seen.st_uid != geteuid() || (c->seen.st_mode & 077) != 0)) {
-		fail(error, "%s: must be owned by this user and have mode 0600, not %04o", c->path,
-		     c->seen.st_mode & 07777);
+	if (c->own && !secret_is_trusted(&c->seen, why)) {
+		fail(error, "%s: %s", c->path, why);
 		goto out;
 	}
 	for (;;) {

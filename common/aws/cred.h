@@ -35,7 +35,7 @@ struct cred; /* a set of keys */
 
 /*
  * Read a file of keys.
- *   own     the server's own file: refused unless it is ours and nobody else can read or write it
+ *   own     the server's own file: refused unless secret_is_trusted accepts it
  *   error   what is wrong, one line, naming the file; CRED_ERROR_MAX bytes
  * Returns NULL with error set.  A key id with two secrets, a section with half a key, or no key at all is an error.
  */

@@ -66,7 +66,7 @@ spec:
         runAsUser: 8000
         runAsGroup: 8000
         fsGroup: 8000
-        fsGroupChangePolicy: OnRootMismatch    # else each mount would open the keys to the group
+        fsGroupChangePolicy: OnRootMismatch    # optional: a mount need not visit every file
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: ddb

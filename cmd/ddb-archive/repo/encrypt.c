@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "os/secret.h"
 
 #define MAGIC "ddb sealed 1\n"
 #define MAGIC_BYTES (sizeof MAGIC - 1)
@@ -72,12 +73,13 @@ static void id_text(const uint8_t id[ID_BYTES], char out[ENCRYPT_ID_DIGITS + 1])
 /* Anybody who can read the key file can read the archive. */
 static bool is_private(const char *path, struct buf *why)
 {
+	char reason[SECRET_WHY_MAX];
 	struct stat st;
 
 	if (stat(path, &st) != 0)
 		buf_fmt(why, "%s: %s", path, strerror(errno));
-	else if ((st.st_mode & 077) != 0)
-		buf_fmt(why, "%s: others may read this key file; run `chmod 600` on it", path);
+	else if (!secret_is_private(&st, reason))
+		buf_fmt(why, "%s: %s", path, reason);
 	else
 		return true;
 	return false;

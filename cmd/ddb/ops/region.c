@@ -22,6 +22,7 @@
 #include "data/global.h"
 #include "json/json.h"
 #include "ops/commands.h"
+#include "os/secret.h"
 
 #define RELAY_START_MS 10000
 #define NOTICE_MS 2000 /* in which a relay follows the cluster file */
@@ -424,7 +425,7 @@ static void check_options(struct job *j, const struct opt_usage *usage, const st
 		opt_fail(usage, "--profile, --cacert and --delay apply only to add");
 	if (c->run != list && j->json)
 		opt_fail(usage, "--json applies only to list");
-	if (j->cacert != NULL && (j->cacert = realpath(j->cacert, path)) == NULL)
+	if (j->cacert != NULL && (j->cacert = secret_path(j->cacert, path)) == NULL)
 		opt_fail(usage, "--cacert: %m");
 	if (!fits_file(j->profile) || !fits_file(j->cacert))
 		opt_fail(usage, "--profile and --cacert take names without quotes and control characters");

@@ -6,19 +6,17 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "aws/cred.h"
+#include "base/diskfree.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/home.h"
+#include "os/secret.h"
 #include "up/up.h"
-
-#define TMPFS_TYPE 0x01021994
-#define RAMFS_TYPE 0x858458f6
 
 static const char *const node_names[] = { "a", "b", "c" };
 
@@ -100,7 +98,7 @@ static int link_credentials(const struct up *u, const char *file)
 	struct stat st;
 	int code = DDB_EXIT_USAGE;
 
-	if (realpath(file, absolute) == NULL) {
+	if (secret_path(file, absolute) == NULL) {
 		log_err("--credentials %s: %m", file);
 		goto out;
 	}
@@ -356,14 +354,6 @@ int up_home_started(struct up *u)
 	return code;
 }
 
-static bool is_memory(const char *dir)
-{
-	struct statfs fs;
-
-	return statfs(dir, &fs) == 0 &&
-	       ((unsigned long)fs.f_type == TMPFS_TYPE || (unsigned long)fs.f_type == RAMFS_TYPE);
-}
-
 int up_home_ephemeral(struct up *u)
 {
 	const char *dirs[] = { getenv("TMPDIR"), "/var/tmp", "/tmp" }, *base = NULL;
@@ -371,7 +361,7 @@ int up_home_ephemeral(struct up *u)
 
 	/* Prefer a directory on a disk, because fsync in memory is much faster than on a disk. */
 	for (size_t i = 0; i < ARRAY_LEN(dirs) && base == NULL; i++)
-		if (dirs[i] != NULL && dirs[i][0] == '/' && access(dirs[i], W_OK) == 0 && !is_memory(dirs[i]))
+		if (dirs[i] != NULL && dirs[i][0] == '/' && access(dirs[i], W_OK) == 0 && !diskfree_is_memory(dirs[i]))
 			base = dirs[i];
 	if (base == NULL) {
 		base = "/tmp";

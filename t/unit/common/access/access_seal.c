@@ -45,7 +45,7 @@ TEST(the_file_is_made_once_and_refused_if_it_is_open_damaged_or_another)
 	CHECK(access_seal_create(home, why) == 1 && access_seal_read(home, &first, why) == 1);
 	CHECK(access_seal_create(home, why) == 0 && access_seal_read(home, &again, why) == 1 && memcmp(&first, &again, sizeof first) == 0);
 	CHECK(access_seal_read_for(home, BYTES_LIT(FINGERPRINT), &again, why) == -1 && strstr(why, "not " FINGERPRINT) != NULL);
-	CHECK(chmod(path, 0640) == 0 && access_seal_read(home, &again, why) == -1 && strstr(why, "mode 0600, not 0640") != NULL);
+	CHECK(chmod(path, 0644) == 0 && access_seal_read(home, &again, why) == -1 && strstr(why, "mode 0600, not 0644") != NULL);
 	CHECK(file_replace(path, BYTES_LIT("3031\n"), FILE_SECRET) == 0);
 	CHECK(access_seal_read(home, &again, why) == -1 && strstr(why, "not 64 hexadecimal digits") != NULL);
 	CHECK(file_replace(path, BYTES_LIT("\xef\xbb\xbf" "3031323334353637383961626364656630313233343536373839616263646500\r\n"), FILE_SECRET) == 0);

@@ -179,7 +179,7 @@ TEST(secrets_never_show_in_errors)
 
 TEST(the_servers_own_file_is_nobody_elses)
 {
-	static const mode_t modes[] = { 0640, 0604, 0660, 0666, 0644, 0601, 0610 };
+	static const mode_t modes[] = { 0604, 0666, 0644, 0601, 0602 };
 	struct fixture f;
 	struct cred *c;
 
@@ -187,12 +187,12 @@ TEST(the_servers_own_file_is_nobody_elses)
 	for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
 		write_to(f.path, "[d]\n" PAIR("a", "b"), modes[i]);
 		CHECK(cred_open(f.path, true, f.error) == NULL);
-		CHECK(strstr(f.error, "must be owned by this user and have mode 0600, not ") != NULL);
+		CHECK(strstr(f.error, "give it mode 0600, not ") != NULL);
 		c = cred_open(f.path, false, f.error);
 		CHECK(c != NULL);
 		cred_free(c);
 	}
-	write_to(f.path, "[d]\n" PAIR("a", "b"), 0400);
+	write_to(f.path, "[d]\n" PAIR("a", "b"), 0440);
 	c = cred_open(f.path, true, f.error);
 	CHECK(c != NULL);
 	cred_free(c);

@@ -160,7 +160,7 @@ TEST(key_files_that_make_no_sense_are_refused)
 	open_keys("0011\n", 0600, "64 hexadecimal digits");
 	open_keys(KEY "x\n", 0600, "64 hexadecimal digits");
 	encrypt_close(open_keys("\xef\xbb\xbf\r\n " KEY "\r\n", 0600, NULL));
-	open_keys(KEY, 0640, "others may read");
+	open_keys(KEY, 0644, "others may read");
 	encrypt_close(open_keys(OTHER KEY, 0400, NULL));
 	close_dir();
 }
