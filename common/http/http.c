@@ -7,13 +7,12 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/log.h"
 #include "base/mem.h"
 #include "http/http_conn.h"
+#include "os/unix_socket.h"
 
 #define BACKLOG 1024
 #define DESCRIPTORS_OURS 64 /* reserved for everything but clients' connections */
@@ -250,36 +249,14 @@ static int bind_tcp(struct http_server *s, const struct http_options *o, const c
 	return 0;
 }
 
-/* Remove the socket file of a dead server.  A socket on which a process listens stays. */
-static void unlink_stale(const char *path)
-{
-	struct sockaddr_un addr = { .sun_family = AF_UNIX };
-	int fd;
-
-	if (strlen(path) >= sizeof addr.sun_path)
-		return;
-	strcpy(addr.sun_path, path);
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return;
-	if (connect(fd, (struct sockaddr *)&addr, sizeof addr) != 0 && errno == ECONNREFUSED)
-		unlink(path);
-	close(fd);
-}
-
 static int bind_path(struct http_server *s)
 {
-	mode_t mask;
-	int rc;
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), rc;
 
-	if (strlen(s->path) >= sizeof((struct sockaddr_un *)NULL)->sun_path) {
-		log_err("%s: too long for a socket", s->path);
-		return -1;
-	}
-	unlink_stale(s->path);
-	mask = umask(077);
-	rc = uv_pipe_bind(&s->listener.pipe, s->path);
-	umask(mask);
+	s->owns_path = fd >= 0 && unix_socket_bind(fd, s->path) == 0;
+	rc = s->owns_path ? uv_pipe_open(&s->listener.pipe, fd) : uv_translate_sys_error(errno);
+	if (rc != 0 && fd >= 0)
+		close(fd);
 	if (rc == 0)
 		rc = uv_listen(&s->listener.stream, BACKLOG, on_connection);
 	if (rc != 0) {
@@ -308,11 +285,19 @@ static void on_handle_closed(uv_handle_t *h)
 	http_closed(s);
 }
 
+static void remove_path(struct http_server *s)
+{
+	if (s->owns_path)
+		unlink(s->path);
+	s->owns_path = false;
+}
+
 static void handles_close(struct http_server *s)
 {
 	uv_handle_t *all[] = { &s->listener.handle, (uv_handle_t *)&s->twin, (uv_handle_t *)&s->timer,
 		               (uv_handle_t *)&s->prepare, (uv_handle_t *)&s->check };
 
+	remove_path(s);
 	for (size_t i = 0; i < ARRAY_LEN(all); i++)
 		if (!uv_is_closing(all[i]))
 			uv_close(all[i], on_handle_closed);
@@ -446,6 +431,7 @@ void http_drain(struct http_server *s, void (*done)(void *arg), void *arg)
 	s->draining = true;
 	s->done = done;
 	s->done_arg = arg;
+	remove_path(s);
 	uv_close(&s->listener.handle, on_handle_closed);
 	uv_close((uv_handle_t *)&s->twin, on_handle_closed);
 	for (int w = 0; w < HTTP_CONN_WAITS; w++) {

@@ -107,6 +107,7 @@ struct http_server {
 	void *pass_arg;
 	unsigned shed; /* connections that are still to be given up */
 	char *path;
+	bool owns_path; /* we have made that socket file, and not removed it yet */
 	int port;
 	unsigned connections_max, limit_ms[HTTP_CONN_WAITS];
 	bool draining, full_logged;

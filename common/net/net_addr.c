@@ -2,20 +2,19 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/endpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "os/unix_socket.h"
 
 #define BACKLOG 1024
 
@@ -164,50 +163,6 @@ void net_addr_fini(struct net_addr *a)
 	*a = (struct net_addr){ 0 };
 }
 
-/*
- * A path that does not fit sun_path is reached through a descriptor of its directory.  Returns that descriptor, to be
- * closed after the address was used; -1 if none was needed; or -2 with errno.
- */
-static int unix_addr(const char *path, struct sockaddr_un *sun, socklen_t *n)
-{
-	const char *name = strrchr(path, '/');
-	char dir[PATH_MAX];
-	int fd = -1;
-
-	*sun = (struct sockaddr_un){ .sun_family = AF_UNIX };
-	*n = sizeof *sun;
-	if (strlen(path) < sizeof sun->sun_path) {
-		strcpy(sun->sun_path, path);
-		return -1;
-	}
-	if (name == NULL || strlen(name) > NET_ADDR_NAME_MAX || strlen(path) >= sizeof dir) {
-		errno = ENAMETOOLONG;
-		return -2;
-	}
-	snprintf(dir, sizeof dir, "%.*s", (int)(name - path), path);
-	fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		return -2;
-	snprintf(sun->sun_path, sizeof sun->sun_path, "/proc/self/fd/%d%.*s", fd, NET_ADDR_NAME_MAX, name);
-	return fd;
-}
-
-static int unix_do(const char *path, int fd, int (*what)(int, const struct sockaddr *, socklen_t))
-{
-	struct sockaddr_un sun;
-	socklen_t n;
-	int dir = unix_addr(path, &sun, &n), rc, error;
-
-	if (dir == -2)
-		return -1;
-	rc = what(fd, (struct sockaddr *)&sun, n);
-	error = errno;
-	if (dir >= 0)
-		close(dir);
-	errno = error;
-	return rc;
-}
-
 static int tcp_options(int fd)
 {
 	int on = 1, quiet_ms = 10000, idle_s = 5, every_s = 2, count = 3;
@@ -236,7 +191,7 @@ int net_addr_connect(const struct net_addr *a)
 	if (fd < 0)
 		return -1;
 	if (a->path != NULL)
-		rc = unix_do(a->path, fd, connect);
+		rc = unix_socket_connect(fd, a->path);
 	else
 		rc = tcp_options(fd) != 0 ? -1 : connect(fd, (const struct sockaddr *)&a->sock, a->sock_n);
 	if (rc == 0 || (errno == EINPROGRESS && a->path == NULL))
@@ -247,35 +202,9 @@ int net_addr_connect(const struct net_addr *a)
 	return -1;
 }
 
-/* True if the file is a socket and nobody listens on it. */
-static bool is_stale(const struct net_addr *a)
-{
-	struct stat st;
-	int fd;
-
-	if (lstat(a->path, &st) != 0 || !S_ISSOCK(st.st_mode)) {
-		errno = EADDRINUSE;
-		return false;
-	}
-	fd = net_addr_connect(a);
-	if (fd >= 0)
-		close(fd);
-	if (fd >= 0 || errno != ECONNREFUSED) {
-		errno = EADDRINUSE;
-		return false;
-	}
-	return true;
-}
-
 static int bind_unix(const struct net_addr *a, int fd, struct stat *file)
 {
-	/* Before bind, so that the file never has another mode. */
-	if (fchmod(fd, 0600) != 0)
-		return -1;
-	if (unix_do(a->path, fd, bind) != 0 &&
-	    (errno != EADDRINUSE || !is_stale(a) || unlink(a->path) != 0 || unix_do(a->path, fd, bind) != 0))
-		return -1;
-	return lstat(a->path, file);
+	return unix_socket_bind(fd, a->path) == 0 ? lstat(a->path, file) : -1;
 }
 
 static int bind_tcp(const struct net_addr *a, int fd)
@@ -295,7 +224,7 @@ int net_addr_listen(const struct net_addr *a, struct stat *file)
 	if (fd >= 0 && (a->path != NULL ? bind_unix(a, fd, file) : bind_tcp(a, fd)) == 0 && listen(fd, BACKLOG) == 0)
 		return fd;
 	if (errno == ENAMETOOLONG)
-		log_err("%s: cannot listen: the socket's name is longer than %d bytes", a->text, NET_ADDR_NAME_MAX);
+		log_err("%s: cannot listen: the socket's name is longer than %d bytes", a->text, UNIX_SOCKET_NAME_MAX);
 	else
 		log_err("%s: cannot listen: %m", a->text);
 	if (fd >= 0)

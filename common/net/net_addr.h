@@ -1,6 +1,6 @@
 /*
  * net_addr: addresses as people write them, and sockets made from them.
- *   unix:PATH        any length up to PATH_MAX, only its last component is limited by the kernel (NET_ADDR_NAME_MAX)
+ *   unix:PATH        any length up to PATH_MAX, only its last component is limited by the kernel (os/unix_socket.h)
  *   tcp:HOST:PORT    HOST numeric, [IPv6], localhost or a name; only loopback
  *   tls:HOST:PORT    the same for any host: what goes there is encrypted (net_stream.h)
  * All sockets are non-blocking and close on exec.  Errors are logged here, once, naming the address.
@@ -16,7 +16,6 @@
 #include <sys/stat.h>
 
 #define NET_ADDR_TEXT_MAX (PATH_MAX + 8)
-#define NET_ADDR_NAME_MAX 80      /* of a socket file, when its path is longer than sun_path */
 #define NET_ADDR_OWN_MS_MAX 10000 /* of net_addr_init_own; a daemon handles SIGTERM only afterwards */
 
 struct net_addr {
