@@ -42,3 +42,36 @@ restarted() {
 	run -0 ddb-archive verify
 	run -0 ddb-scrub run
 }
+
+# bats test_tags=long
+@test "paths: regions and several routers run in a path that no socket address holds" {
+	temp_dir
+	DDB_HOME_WANTED=$TEMP/$(printf '%0200d/%0200d' 0 0) regions_start us-east-1,eu-west-1 --replicas 1 --routers 2
+	ddb down --region eu-west-1
+	ddb up --region eu-west-1
+	ddb create things --key id
+	ddb put things '{"id":"1"}'
+	ddb replica things add eu-west-1
+	wait_for ddb --region eu-west-1 get things 1
+	ddb down
+	assert_equal "$(find "$DDB_HOME" -type s)" ''
+}
+
+@test "paths: a router serves HTTP at a socket in a long path, and replaces no other kind of file" {
+	local dir router code=0
+	cluster_start --replicas 1
+	ddb down
+	dir=$TEMP/$(printf %0200d 0)
+	mkdir "$dir"
+	cd "$dir"
+	echo precious >notes
+	run timeout "$WAIT_SECONDS" ddb-router --listen "unix:$dir/notes"
+	assert_output --partial 'address already in use'
+	assert_equal "$(<notes)" precious
+	ddb-router --listen "unix:$dir/http" 3>&- &
+	router=$!
+	wait_for curl --unix-socket http http://localhost/ || code=$?
+	kill "$router"
+	wait "$router"
+	assert_equal "$code $(ls)" '0 notes'
+}

@@ -29,20 +29,6 @@
 #define LOCK_MS 100
 #define ROOM_MB_MIN 64 /* enough for a WAL segment of each node, and a margin */
 
-/* The pid in the file at fd, or 0. */
-static pid_t read_pid(int fd)
-{
-	char text[32];
-	ssize_t n = pread(fd, text, sizeof text - 1, 0);
-	long pid;
-
-	if (n <= 0)
-		return 0;
-	text[n] = '\0';
-	pid = strtol(text, NULL, 10);
-	return pid > 0 && pid <= INT_MAX ? (pid_t)pid : 0;
-}
-
 char *home_find(const char *wanted)
 {
 	const char *user = getenv("HOME");
@@ -155,8 +141,8 @@ static const char *supervisor_file(const char *home)
 
 static int lock_file(const char *home, const char *name, int *code)
 {
-	char *path = mem_fmt("%s/%s", home, name), *option = home_option(home), text[32];
-	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), n;
+	char *path = mem_fmt("%s/%s", home, name), *option = home_option(home);
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	pid_t other;
 
 	*code = DDB_EXIT_IO;
@@ -169,20 +155,18 @@ static int lock_file(const char *home, const char *name, int *code)
 		if (errno != EWOULDBLOCK)
 			goto bad;
 		if (!wait_more(&w)) {
-			other = read_pid(fd);
 			*code = DDB_EXIT_BUSY;
-			if (other > 0)
+			if (pidfile_read(path, &other) == PIDFILE_HELD)
 				log_err("%s is in use: process %d runs it; `ddb down%s` ends that", home, (int)other,
 				        option);
 			else
-				log_err("%s is in use by another process", home);
+				log_err("%s is in use by another process, perhaps in another container", home);
 			close(fd);
 			fd = -1;
 			goto out;
 		}
 	}
-	n = snprintf(text, sizeof text, "%d\n", (int)getpid());
-	if (ftruncate(fd, 0) == 0 && pwrite(fd, text, (size_t)n, 0) == n)
+	if (pidfile_write(fd) == 0)
 		goto out;
 bad:
 	log_err("%s: %m", path);
@@ -212,26 +196,27 @@ void home_unlock(int fd)
 	close(fd);
 }
 
-static bool holder_of(const char *home, const char *name, pid_t *pid)
+enum pidfile_state home_supervisor(const char *home, bool all, pid_t *pid)
 {
-	char *path = mem_fmt("%s/%s", home, name);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char *path = mem_fmt("%s/%s", home, all ? PID_FILE : supervisor_file(home));
+	enum pidfile_state state = pidfile_read(path, pid);
+	int error = errno;
 
-	*pid = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 ? read_pid(fd) : 0;
 	free(path);
-	if (fd >= 0)
-		close(fd);
-	return *pid > 0;
+	errno = error;
+	return state;
 }
 
 bool home_running(const char *home, pid_t *pid)
 {
-	return holder_of(home, supervisor_file(home), pid);
+	return home_supervisor(home, false, pid) != PIDFILE_FREE;
 }
 
-bool home_running_all(const char *home, pid_t *pid)
+int home_say_unreadable(const char *home)
 {
-	return holder_of(home, PID_FILE, pid);
+	log_err("%s: %m, so it is unknown whether its cluster runs%s", home,
+	        errno == EACCES ? "; run this command as the owner of " PID_FILE " there" : "");
+	return DDB_EXIT_USAGE;
 }
 
 int home_say_away(const char *home)
@@ -239,9 +224,14 @@ int home_say_away(const char *home)
 	char *option = home_option(home);
 	int code = DDB_EXIT_UNAVAILABLE;
 	pid_t pid;
-	bool runs = home_running(home, &pid);
+	enum pidfile_state state = home_supervisor(home, false, &pid);
 
-	if (runs) {
+	if (state == PIDFILE_UNREADABLE) {
+		code = home_say_unreadable(home);
+	} else if (state == PIDFILE_FOREIGN && exists(home, "port")) {
+		log_err("the cluster of %s runs in another container, and does not answer here; run this command there",
+		        home);
+	} else if (state != PIDFILE_FREE) {
 		log_err("the cluster of %s is not ready yet", home);
 	} else if (home_memory_is(home) && !home_exists(home)) {
 		log_err("the cluster of %s was in memory, and has ended; `ddb up --in-memory` starts a new one", home);
@@ -255,7 +245,7 @@ int home_say_away(const char *home)
 			log_err("%s: %m", home);
 		code = DDB_EXIT_USAGE;
 	}
-	if (!runs)
+	if (state == PIDFILE_FREE)
 		home_memory_mention(home);
 	free(option);
 	return code;

@@ -20,6 +20,7 @@
 #include <sys/types.h>
 
 #include "cluster/cluster.h"
+#include "os/pidfile.h"
 
 #define HOME_REGIONS "regions"
 #define HOME_NEW "new" /* a file in node-NAME until the node has joined: the node is new, and has lost nothing */
@@ -46,11 +47,14 @@ int home_make(const char *home);
 int home_lock(const char *home, int *code);
 void home_unlock(int fd); /* empties ddb.pid, then closes */
 
-/* Does a supervisor hold the lock at this moment?  *pid is its pid, or 0. */
-bool home_running(const char *home, pid_t *pid);
-/* As home_lock and home_running, for the process that runs all regions of a home, or its only one. */
+/* As home_lock, for the process that runs all regions of a home, or its only one. */
 int home_lock_all(const char *home, int *code);
-bool home_running_all(const char *home, pid_t *pid);
+
+/* Who holds the lock of home_lock at this moment, or with `all` that of home_lock_all?  As pidfile_read. */
+enum pidfile_state home_supervisor(const char *home, bool all, pid_t *pid);
+int home_say_unreadable(const char *home); /* logs errno after PIDFILE_UNREADABLE; returns an exit code */
+/* False only if it is certain that no supervisor runs.  *pid is 0 unless it is known in our PID namespace. */
+bool home_running(const char *home, pid_t *pid);
 bool home_exists(const char *home);      /* there is a cluster file */
 bool home_has_regions(const char *home); /* it is the home of the first of several regions */
 /* is there such a file or directory?  true if that cannot be found out */

@@ -1,16 +1,18 @@
 #include "os/proc.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define LINE_BYTES 1024
 
 /* NSpid lists our pid in each namespace from that of /proc down to our own.  Linux before 4.1 has only Pid. */
-bool proc_is_usable(void)
+static bool is_usable(void)
 {
 	FILE *f = fopen("/proc/self/status", "re");
 	char line[LINE_BYTES];
@@ -33,7 +35,7 @@ int proc_open(pid_t pid, const char *name)
 {
 	char path[64];
 
-	if (!proc_is_usable()) {
+	if (!is_usable()) {
 		errno = ENOENT;
 		return -1;
 	}
@@ -60,4 +62,51 @@ bool proc_read_stat(int fd, struct proc_stat *out)
 	}
 	*out = (struct proc_stat){ parent, (state == 'Z' || state == 'X') && threads <= 1 };
 	return true;
+}
+
+pid_t proc_parent(pid_t pid)
+{
+	struct proc_stat st = { 0 };
+	int fd = proc_open(pid, "stat");
+
+	if (fd >= 0) {
+		proc_read_stat(fd, &st);
+		close(fd);
+	}
+	return st.parent;
+}
+
+/* A child that has inherited the descriptor shows the lock too, but with the pid of the process that took it. */
+static bool has_locked(pid_t pid, int its_fd)
+{
+	char path[64], line[LINE_BYTES];
+	int locker = 0;
+	FILE *f;
+
+	snprintf(path, sizeof path, "/proc/%d/fdinfo/%d", (int)pid, its_fd);
+	f = fopen(path, "re");
+	if (f == NULL)
+		return false;
+	while (fgets(line, sizeof line, f) != NULL && sscanf(line, "lock: %*d: FLOCK %*s WRITE %d", &locker) != 1)
+		;
+	fclose(f);
+	return locker == pid;
+}
+
+bool proc_has_flock(pid_t pid, int fd)
+{
+	struct stat ours, its;
+	int list = fstat(fd, &ours) == 0 ? proc_open(pid, "fd") : -1;
+	DIR *d = list >= 0 ? fdopendir(list) : NULL;
+	bool has = false;
+
+	/* The lock comes first, because a stat of a stranger's files could hang. */
+	for (const struct dirent *e; d != NULL && !has && (e = readdir(d)) != NULL;)
+		has = has_locked(pid, atoi(e->d_name)) && fstatat(list, e->d_name, &its, 0) == 0 &&
+		      its.st_dev == ours.st_dev && its.st_ino == ours.st_ino;
+	if (d != NULL)
+		closedir(d);
+	else if (list >= 0)
+		close(list);
+	return has;
 }

@@ -4,7 +4,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,6 +11,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "os/compat.h"
+#include "os/proc.h"
 
 #define FILE_BYTES_MAX 65536
 
@@ -45,21 +45,6 @@ static bool read_file(pid_t pid, const char *file, struct buf *out)
 	buf_u8(out, 0);
 	free(path);
 	return good;
-}
-
-/* The fourth word of "PID (PROGRAM) STATE PARENT ..."; a program's name may have blanks. */
-static pid_t parent_of(pid_t pid)
-{
-	struct buf text;
-	char *end;
-	int parent = 0;
-
-	buf_init(&text, FILE_BYTES_MAX);
-	if (read_file(pid, "stat", &text) && (end = strrchr((char *)text.p, ')')) != NULL &&
-	    sscanf(end, ") %*c %d", &parent) != 1)
-		parent = 0;
-	buf_fini(&text);
-	return parent;
 }
 
 /* The argument after this option, or NULL.  args ends with an extra NUL. */
@@ -105,6 +90,15 @@ static char *dir_of(pid_t pid)
 	return mem_str(dirname(path));
 }
 
+bool children_are_visible(pid_t supervisor)
+{
+	int fd = proc_open(supervisor, "fd");
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
 void children_list(pid_t supervisor, struct children *out)
 {
 	DIR *d = opendir("/proc");
@@ -113,7 +107,7 @@ void children_list(pid_t supervisor, struct children *out)
 	*out = (struct children){ NULL, 0 };
 	while (d != NULL && (e = readdir(d)) != NULL) {
 		pid_t pid = (pid_t)strtol(e->d_name, NULL, 10);
-		char *name = pid > 0 && parent_of(pid) == supervisor ? name_of(pid) : NULL;
+		char *name = pid > 0 && proc_parent(pid) == supervisor ? name_of(pid) : NULL;
 
 		if (name == NULL)
 			continue;
@@ -148,7 +142,7 @@ void children_end(pid_t supervisor, const struct children_entry *c)
 	struct compat_process p;
 
 	/* The pid may have been reused, so the parent is checked once the process is pinned. */
-	if (compat_process_open(&p, c->pid) == 0 && parent_of(c->pid) == supervisor)
+	if (compat_process_open(&p, c->pid) == 0 && proc_parent(c->pid) == supervisor)
 		compat_process_signal(&p, SIGTERM);
 	compat_process_close(&p);
 }

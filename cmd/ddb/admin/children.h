@@ -20,6 +20,7 @@ struct children {
 	size_t n;
 };
 
+bool children_are_visible(pid_t supervisor);                /* does /proc show them to this user? */
 void children_list(pid_t supervisor, struct children *out); /* overwrites *out */
 void children_fini(struct children *c);
 const struct children_entry *children_find(const struct children *c, const char *name); /* NULL: it does not run */

@@ -398,6 +398,12 @@ static int run(struct job *j)
 
 	if (!home_running(j->home, &j->supervisor))
 		return home_say_away(j->home);
+	if (j->supervisor == 0 || !children_are_visible(j->supervisor)) {
+		log_err("the processes of %s are in another PID namespace, or /proc hides them; run `ddb deploy` where "
+		        "`ddb up` runs, and as its user",
+		        j->home);
+		return DDB_EXIT_USAGE;
+	}
 	if (!programs_followed(j->home)) {
 		log_err("the `ddb up` of this home is of an earlier version, which cannot do this: use `ddb down`, "
 		        "then `%s/ddb up`",

@@ -44,7 +44,7 @@ struct status_region { /* another region of the same home */
 struct status {
 	char *home;
 	struct cluster cluster;
-	pid_t supervisor; /* 0: none, or not on this machine */
+	pid_t supervisor; /* 0: none, or not in this PID namespace */
 	char *endpoint;   /* "http://127.0.0.1:8000"; NULL: not ready */
 	bool in_memory;   /* `ddb up --in-memory` runs the home */
 	struct status_process *processes;

@@ -172,6 +172,8 @@ int up_hosts_first_life(struct up *u, bool new_cluster);
 
 /* Wait until the daemons of a supervisor that was killed have ended.  The caller has locked the home. */
 void up_leftovers_await(const char *home);
+/* For `ddb down`: the same wait, for at most limit_ms.  False also if a node runs that no supervisor has started. */
+bool up_leftovers_have_ended(const char *home, uint64_t limit_ms);
 int up_leftovers_lock(const char *home); /* the descriptor that daemons inherit, or -1 */
 void up_leftovers_unlock(int fd);        /* when all of them have ended */
 

@@ -3,11 +3,10 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
-#include <sys/un.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,20 +16,11 @@
 #include "base/out.h"
 #include "cluster/home_region.h"
 #include "os/compat.h"
+#include "os/unix_socket.h"
 
 #define REPORT_FD 3 /* in a region's supervisor */
 #define REQUEST_S_MAX 1
-
-/* A socket, and the address at which the process that runs this home takes requests.  -1 with errno. */
-static int open_socket(const char *home, struct sockaddr_un *a)
-{
-	*a = (struct sockaddr_un){ .sun_family = AF_UNIX };
-	if ((size_t)snprintf(a->sun_path, sizeof a->sun_path, "%s/run/regions.sock", home) >= sizeof a->sun_path) {
-		errno = ENAMETOOLONG;
-		return -1;
-	}
-	return socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-}
+#define SOCKET "run/regions.sock" /* where the process that runs the home takes requests */
 
 /* The exit code that a supervisor reports at the end of its start. */
 static int read_report(int fd)
@@ -255,7 +245,7 @@ static void run_loop(struct up_regions *r)
 
 static int run_regions(struct up_regions *r)
 {
-	struct sockaddr_un a;
+	char *path = mem_fmt("%s/" SOCKET, r->up->home);
 	sigset_t set;
 
 	sigemptyset(&set);
@@ -266,15 +256,17 @@ static int run_regions(struct up_regions *r)
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	signal(SIGCHLD, SIG_DFL); /* if it is ignored, it is never sent */
 	r->signals = signalfd(-1, &set, SFD_CLOEXEC);
-	r->requests = r->signals >= 0 ? open_socket(r->up->home, &a) : -1;
-	if (r->requests < 0 || (unlink(a.sun_path) != 0 && errno != ENOENT) ||
-	    bind(r->requests, (struct sockaddr *)&a, sizeof a) != 0 || listen(r->requests, UP_REGIONS_MAX) != 0) {
-		log_err("%s/run/regions.sock: %m", r->up->home);
-		return DDB_EXIT_IO;
+	r->requests = r->signals >= 0 ? socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0) : -1;
+	if (r->requests < 0 || (unlink(path) != 0 && errno != ENOENT) || unix_socket_bind(r->requests, path) != 0 ||
+	    listen(r->requests, UP_REGIONS_MAX) != 0) {
+		log_err("%s: %m", path);
+		r->code = DDB_EXIT_IO;
+	} else {
+		start_all(r);
+		run_loop(r);
+		unlink(path);
 	}
-	start_all(r);
-	run_loop(r);
-	unlink(a.sun_path);
+	free(path);
 	return r->code;
 }
 
@@ -304,12 +296,10 @@ int up_regions_serve(struct up *u)
 
 static int request_region(const char *home, const struct home_region *region)
 {
-	struct sockaddr_un a;
-	int fd = open_socket(home, &a), code = DDB_EXIT_UNAVAILABLE;
-	char *endpoint = NULL, *line = NULL;
+	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0), code = DDB_EXIT_UNAVAILABLE;
+	char *path = mem_fmt("%s/" SOCKET, home), *endpoint = NULL, *line = NULL;
 
-	if (fd >= 0 && connect(fd, (struct sockaddr *)&a, sizeof a) == 0 &&
-	    send(fd, region->name, strlen(region->name), 0) > 0)
+	if (fd >= 0 && unix_socket_connect(fd, path) == 0 && send(fd, region->name, strlen(region->name), 0) > 0)
 		code = read_report(fd);
 	if (code == 0)
 		endpoint = home_endpoint(region->home);
@@ -326,6 +316,7 @@ static int request_region(const char *home, const struct home_region *region)
 		close(fd);
 	free(line);
 	free(endpoint);
+	free(path);
 	return code;
 }
 
@@ -335,7 +326,7 @@ int up_regions_request(const struct up *u)
 	int code = -1;
 	pid_t pid;
 
-	if (u->regions.n == 0 && home_running_all(u->home, &pid))
+	if (u->regions.n == 0 && home_supervisor(u->home, true, &pid) != PIDFILE_FREE)
 		home_region_list(u->home, &all);
 	for (size_t i = 0; i < all.n && code <= 0; i++)
 		if ((u->only == NULL || strcmp(u->only, all.v[i].name) == 0) && !home_running(all.v[i].home, &pid))
