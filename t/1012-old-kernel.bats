@@ -25,7 +25,7 @@ main_job() { # ENOSYS|EPERM
 	old ddb tail notes --enable --once
 	old ddb put notes '{"id":"one"}'
 	# The command's child keeps the pipes open, so they do not tell its end.
-	run -0 old ddb-trigger notes --checkpoint "$TEMP/checkpoint" --starting-position TRIM_HORIZON --once -- sh -c 'cat; sleep 600 &'
+	run -0 old ddb-trigger notes --checkpoint "$TEMP/checkpoint" --starting-position TRIM_HORIZON --once -- sh -c 'cat; sleep infinity &'
 	assert_output --partial '"id":{"S":"one"}'
 	old ddb down
 	nobody

@@ -52,7 +52,7 @@ inside() { # COMMAND...
 
 reaps_and_ends_with() { # STATUS
 	local orphan
-	orphan=$(inside sh -c 'sleep 600 >&- 2>&- 3>&- & echo $!')
+	orphan=$(inside sh -c 'sleep infinity >&- 2>&- 3>&- & echo $!')
 	inside kill "$orphan"
 	wait_for inside test ! -e "/proc/$orphan"
 	kill -TERM "$one"
@@ -62,7 +62,7 @@ reaps_and_ends_with() { # STATUS
 @test "process 1: up and run reap orphans, obey SIGTERM and keep their exit codes" {
 	as_process_1 'stop it' ddb up --in-memory --port 0
 	reaps_and_ends_with 0
-	as_process_1 begun ddb run sh -c 'echo begun; exec sleep 600'
+	as_process_1 begun ddb run sh -c 'echo begun; exec sleep infinity'
 	reaps_and_ends_with 143
 	run -42 "${CONTAINED[@]}" ddb run sh -c 'exit 42'
 }
@@ -93,7 +93,7 @@ reaps_and_ends_with() { # STATUS
 	ddb tail notes --enable --once
 	ddb put notes '{"id":"one"}'
 	as_process_1 called ddb-trigger notes --checkpoint checkpoint --starting-position TRIM_HORIZON -- \
-		sh -c 'sleep 600 & echo $! >orphan; echo called >&2'
+		sh -c 'sleep infinity & echo $! >orphan; echo called >&2'
 	wait_for inside test ! -e "/proc/$(<orphan)"
 	reaps_and_ends_with 0
 }
@@ -110,12 +110,12 @@ refuses_foreign() { # [PREFIX...]
 # Run a command in a new namespace, whose process 2 is a stranger that has ddb.pid open.  Exits 99 if that got SIGTERM.
 beside_stranger() { # COMMAND...
 	# shellcheck disable=SC2016
-	"${CONTAINED[@]}" sh -c 'sleep 600 4<>"$DDB_HOME/ddb.pid" & "$@"; code=$?; kill -9 $!; wait $!; [ $? = 137 ] || code=99; exit $code' - "$@"
+	"${CONTAINED[@]}" sh -c 'sleep infinity 4<>"$DDB_HOME/ddb.pid" & "$@"; code=$?; kill -9 $!; wait $!; [ $? = 137 ] || code=99; exit $code' - "$@"
 }
 
 @test "down: a container's cluster is stopped inside it, but neither from a sibling nor from outside" {
 	# The host is a namespace too, so that a wrong signal can reach only the test's processes.  Its process 2 is a stranger.
-	as_process_1 'stop it' sh -c 'sleep 600 & "$@"' - "${CONTAINED[@]}" ddb up --replicas 1 --port 0
+	as_process_1 'stop it' sh -c 'sleep infinity & "$@"' - "${CONTAINED[@]}" ddb up --replicas 1 --port 0
 	assert_equal "$(<"$DDB_HOME/ddb.pid")" 2
 	refuses_foreign beside_stranger
 	refuses_foreign inside
@@ -139,7 +139,7 @@ beside_stranger() { # COMMAND...
 @test "down: a supervisor with only the flock of earlier versions is stopped, but not from another namespace" {
 	mkdir home
 	# shellcheck disable=SC2016
-	local earlier=(flock --no-fork home/ddb.pid sh -c 'echo $$ >home/ddb.pid; echo locked; exec sleep 600')
+	local earlier=(flock --no-fork home/ddb.pid sh -c 'echo $$ >home/ddb.pid; echo locked; exec sleep infinity')
 	in_background "${earlier[@]}"
 	wait_for grep -q locked log
 	ddb down

@@ -47,7 +47,7 @@ bool secret_is_trusted(const struct stat *st, char why[SECRET_WHY_MAX])
 	return false;
 }
 
-/* The kubelet writes each version into a new directory ..TIME, points the link ..data at it, and removes the old one. */
+/* The kubelet puts each version in a new directory ..TIME, points the link ..data at it, and removes the old one. */
 char *secret_path(const char *path, char out[PATH_MAX])
 {
 	char again[PATH_MAX], *version, *rest, *stable;
