@@ -1,9 +1,10 @@
 #!/usr/bin/env bats
-# The Debian packages, and the container image that is made of them.  Nothing is installed on this machine, and no container engine runs:
-# dpkg installs the packages under a directory, and t/tools/container plays compose files with the image's files, in namespaces.
+# The Debian packages, and the container image that is made of them.  Nothing is installed on this machine:
+# dpkg installs the packages under a directory, and t/tools/container runs the services of compose files with runc.
 # bats file_tags=long
 load helpers
 load hosts
+load kubelet
 
 setup_file() {
 	"$DDB_ROOT/contrib/install-deps" package
@@ -25,10 +26,23 @@ setup() {
 	export DDB_HOME=$BATS_TEST_TMPDIR/home
 }
 
+# runc removes a container and its control group when the first process has ended.
+is_removed() { # SERVICE
+	! compgen -G "$project/runc/$1-*"
+}
+
+containers_start() { # [HOST...]
+	need runc
+	unshare --mount true 2>/dev/null || skip 'runc needs root, and does not run in a chroot'
+	findmnt -t cgroup,cgroup2 -O rw >/dev/null || skip 'runc needs control groups that it may write'
+	hosts_start "$@"
+}
+
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || [ ! -f "$project/log" ] || cat "$project/log"
 	cluster_stop
 	hosts_stop
+	wait_for is_removed "*"
 	rm -rf "$TEMP/pids" "$project"
 }
 
@@ -116,7 +130,7 @@ blob() { # JQ-PATH
 	tar -C "$root" --no-same-owner -xf "$(blob '.layers[0]')"
 	assert [ -x "$root/usr/bin/ddb" ]
 	assert [ -x "$root/bin/sh" ]
-	assert grep -q '^Files: llhttp/' "$root/usr/share/doc/node-llhttp/copyright"
+	assert grep -q llhttp "$root"/usr/share/doc/*llhttp*/copyright
 
 	local loader program
 	loader=$(echo "$root"/lib*/ld-linux*.so*)
@@ -132,7 +146,7 @@ blob() { # JQ-PATH
 
 # The lines of the service, on stdin.
 compose_file() {
-	[ -d "$project" ] || hosts_start a b
+	[ -d "$project" ] || containers_start a b
 	mkdir -p "$project"
 	{
 		printf 'services:\n  dynamodb-local:\n    image: ddb\n'
@@ -150,7 +164,7 @@ compose_create() {
 	rm -rf "$folder"
 	mkdir -p "$folder/rootfs"
 	tar -C "$folder/rootfs" --numeric-owner -xf "$(blob '.layers[0]')"
-	cp "$(blob .config)" "$folder/config.json"
+	cp "$(blob .config)" "$folder/image.json"
 }
 
 compose_up() {
@@ -168,6 +182,10 @@ compose_down() {
 	rm "$TEMP/pids/a.service"
 }
 
+processes() { # PGREP-OPTION...
+	pgrep --ns "$(<"$TEMP/pids/a.service")" --nslist pid "$@"
+}
+
 # ddb on the other host, which knows the service by its name.
 client() { # ARGUMENT...
 	echo '10.77.0.1 dynamodb-local' >"$project/hosts"
@@ -183,8 +201,8 @@ keeps_items_as() { # UID
 	client put music '{"artist":"Bach"}'
 	compose_down
 	compose_up
-	assert_equal "$(client scan music)" '{"artist":"Bach"}'
-	assert_equal "$(ps -o uid= --pid "$(<"$TEMP/pids/a.service")" --ppid "$(<"$TEMP/pids/a.service")" | tr -d ' ' | sort -u)" "$1"
+	assert_equal "$(client get music Bach)" '{"artist":"Bach"}'
+	assert_equal "$(ps -o uid= --pid "$(processes -d ,)" | tr -d ' ' | sort -u)" "$1"
 	if grep -q 'each access key and region has its own' "$project/log"; then
 		assert_regex "$(container exec ddb tables 2>&1)" 'has no tables in'
 	else
@@ -289,7 +307,7 @@ keeps_items_as() { # UID
 		container health
 	done
 	compose_file </dev/null
-	kill -STOP "$(pgrep -P "$(<"$TEMP/pids/a.service")" -x ddb-node)"
+	kill -STOP "$(processes -x ddb-node)"
 	wait_for refute container health
 }
 
@@ -304,6 +322,70 @@ keeps_items_as() { # UID
 	assert_equal "$(container exec ddb --version)" "$(ddb --version)"
 	run -2 container exec ddb -inMemory -dbPath /data/new
 	assert [ ! -e "$project/dynamodb-local/rootfs/data/new" ]
+}
+
+@test "compose: orphans are reaped, and ddb down ends the container" {
+	local orphan
+	compose_file <<<'command: -inMemory'
+	compose_up
+	orphan=$(container exec sh -c 'sleep infinity <&- >&- 2>&- & echo $!')
+	container exec sh -c "kill $orphan"
+	wait_for container exec sh -c "[ ! -e /proc/$orphan ]"
+	run container exec ddb down                      # the end of the container may kill it
+	wait_for is_dead "$service"
+	wait "$service"
+	rm "$TEMP/pids/a.service"
+}
+
+@test "compose: ddb sees its limits of CPU and memory, and keeps its files out of a /dev/shm that exceeds them" {
+	compose_file <<-END
+		command: -inMemory
+		cpus: 0.9
+		mem_limit: $((512 << 20))
+		shm_size: $((4 << 30))
+		volumes: ["$DDB_ROOT/build/rel/t/tools:/tools:ro"]
+	END
+	compose_up
+	assert_equal "$(container exec /tools/resources)" "1 $((512 << 20))"
+	assert_regex "$(container exec ddb env)" /tmp/ddb-in-memory-
+	client create music --key artist:S
+}
+
+@test "kubernetes: an ordinary user serves with keys from a Secret volume, and with a volume of its fsGroup" {
+	compose_file <<-END
+		command: >-
+		  up --replicas 1 --region eu-west-1 --listen 0.0.0.0:8000 --credentials /secret/keys
+		  --tls-listen 127.0.0.1:8443 --tls-cert /secret/tls.crt --tls-key /secret/tls.key
+		user: 1234
+		group_add: [2000]
+		cap_drop: [ALL]
+		read_only: true
+		volumes: ["./volume:/data", "./secret:/secret:ro"]
+	END
+	cd "$project"
+	mkdir volume files
+	credentials_of DUMMY >files/keys
+	openssl rand -hex 32 >files/archive.key
+	openssl req -x509 -newkey ed25519 -nodes -subj /CN=localhost -keyout files/tls.key -out files/tls.crt
+	pod_start() {
+		secret_volume secret 2000 440 files/*
+		fs_group volume 2000
+		compose_up
+	}
+	pod_start
+	client create music --key artist:S
+	client put music '{"artist":"Bach"}'
+	container exec ddb key create app --read music >app.sh
+	compose_down
+	pod_start
+	assert_equal "$(stat -c %u:%g:%a volume/access.key)" 1234:2000:660
+	assert_equal "$(container exec sh -c "$(<app.sh)"$'\nddb get music Bach')" '{"artist":"Bach"}'
+	container exec curl -fsS --cacert /secret/tls.crt https://localhost:8443/ready
+	container exec ddb-archive push music --key-file /secret/archive.key
+	compose_down
+	secret_volume secret 2000 444 files/*
+	run -2 container up
+	assert_output --partial 'others may read this key file'
 }
 
 # --- clusters of three containers, from the files in contrib.  $project/names plays DNS: it has the containers that run.
@@ -334,7 +416,8 @@ service_start() { # SERVICE HOST
 	rm -rf "${folder:?}"/{rootfs,pid}
 	mkdir -p "$folder/rootfs"
 	tar -C "$folder/rootfs" --numeric-owner -xf "$(blob '.layers[0]')"
-	cp "$(blob .config)" "$folder/config.json"
+	cp "$(blob .config)" "$folder/image.json"
+	[ ! -d "$project/data-$1" ] || fs_group "$project/data-$1" 8000    # the volume of a pod
 	in_service "$1" up > >(sed -u "s/^/$1: /" >>"$project/log" 3>&-) 2>&1 3>&- &
 	wait_for test -s "$folder/pid"
 	cp "$folder/pid" "$TEMP/pids/$2.service"
@@ -343,7 +426,7 @@ service_start() { # SERVICE HOST
 service_kill() { # SERVICE
 	local file=$TEMP/pids/${HOST_OF[$1]}.service
 	kill -9 "$(<"$file")"
-	wait_for is_dead "$(<"$file")"
+	wait_for is_removed "$1"
 	rm "$file"
 	unset "HOST_OF[$1]"
 	publish_names
@@ -400,7 +483,7 @@ lives() { # FIRST SECOND THIRD
 }
 
 @test "compose.yaml: three containers make a cluster that outlives new addresses and the first one's volume" {
-	hosts_start
+	containers_start
 	mkdir -p "$project"
 	# Named volumes become folders.
 	sed -E 's/"([abc]):\/data"/"volume-\1:\/data"/' "$DDB_ROOT/contrib/container/compose.yaml" >"$project/compose.yaml"
@@ -412,16 +495,15 @@ lives() { # FIRST SECOND THIRD
 
 @test "kubernetes: the pods make a cluster that outlives new addresses and the first one's volume" {
 	local pod
-	hosts_start
+	containers_start
 	mkdir -p "$project"
 	"$DDB_ROOT/t/tools/pods" "$DDB_ROOT/contrib/kubernetes/ddb.yaml" shop "$(openssl rand -hex 32)" >"$project/compose.yaml"
 	for pod in ddb-{0,1,2}; do
 		NAME_OF[$pod]=$pod.ddb-hosts.shop.svc.cluster.local
 	done
-	# As the kubelet leaves it for fsGroup.
 	new_volume() {
 		rm -rf "$project/data-$1"
-		install -d -m 2775 -g 8000 "$project/data-$1"{,/lost+found}
+		install -d "$project/data-$1"{,/lost+found}
 	}
 	lives ddb-{0,1,2}
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The compose file and the Kubernetes manifests of contrib, as the real programs read them.  No container runs here; t/9000-packages.bats
-# plays their commands.  The programs are conda-forge's, and the control plane has a network namespace of its own.
+# runs their commands.  The programs are conda-forge's, and the control plane has a network namespace of its own.
 # bats file_tags=long
 load helpers
 load hosts
