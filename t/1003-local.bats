@@ -146,3 +146,20 @@ described_for() ( # USER ARN STATEMENTS
 	run -0 described_for elsewhere "$arn" "{Effect: \"Allow\", Resource: \"${arn/ddblocal/eu-west-1}\"}"
 	assert_output --partial AccessDeniedException
 }
+
+# Where the functions of the image's entry point expect the data, and the arguments with its seed.
+entered() { # ARGUMENT...
+	bash -c "$(sed '/^program=/,$d' "$DDB_ROOT/contrib/container/enter")"'
+		args=("$@") command=local seed=/
+		find_local_home
+		! given inMemory || home=memory
+		add_seed
+		echo "$home: ${args[*]}"' enter "$@"
+}
+
+@test "local: the image's entry point reads -inMemory and -dbPath as ddb local does" {
+	assert_equal "$(entered -inMemory true)" 'memory: -inMemory true --seed /'
+	assert_equal "$(entered --inMemory=true '')" 'memory: --inMemory=true  --seed /'
+	assert_equal "$(entered -inMemory False -dbPath '"d"')" 'd/ddb-local: -inMemory False -dbPath "d" --seed /'
+	assert_equal "$(entered -- -inMemory -dbPath d)" './ddb-local: --seed / -- -inMemory -dbPath d'
+}

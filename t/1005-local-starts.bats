@@ -86,7 +86,7 @@ put_thing() { # ID
 # `ddb up` gives the ARN the region of the request.
 readers_resume() { # OPTION-OF-UP [OPTION-OF-LOCAL]
 	DDB_HOME_WANTED=$TEMP/ddb-local cluster_start --replicas 1 --table-wait 8s "$1"
-	AWS_REGION=local
+	export AWS_REGION=local
 	post CreateTable "$(with_spare things | jq '.AttributeDefinitions |= .[1:]')" -f
 	put_thing a
 	assert_equal "$(tailed) $(triggered)" 'a a'
@@ -94,7 +94,7 @@ readers_resume() { # OPTION-OF-UP [OPTION-OF-LOCAL]
 	ddb down
 
 	local_start "${@:2}"
-	AWS_REGION=local
+	export AWS_REGION=local
 	put_thing b
 	assert_equal "$(tailed) $(triggered)" 'b b'
 	post UpdateTable '{"TableName":"things","StreamSpecification":{"StreamEnabled":false}}' -f
