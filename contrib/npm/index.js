@@ -1,0 +1,3 @@
+const { start, connect } = require("./lib/cluster.js");
+
+module.exports = { start, connect };

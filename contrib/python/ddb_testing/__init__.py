@@ -1,0 +1,116 @@
+"""Clusters of ddb for tests; see ddb-testing(7).
+
+A cluster is `ddb run` with a command that prints its environment and then waits for a line, or for its input to end.
+"""
+from __future__ import annotations
+
+import atexit
+import os
+import subprocess
+import sys
+import tempfile
+from typing import TypedDict
+
+import ddb_programs
+from ddb_programs import Error
+
+__all__ = ["ClientConfig", "Cluster", "Error", "start"]
+
+_HOLD = r'command -p env -0 && printf "\0" && { read -r _ || :; }'
+
+
+class ClientConfig(TypedDict):
+    endpoint_url: str
+    region_name: str
+    aws_access_key_id: str
+    aws_secret_access_key: str
+
+
+def _flags(**options: bool | int | str | os.PathLike[str] | None) -> list[str]:
+    words = []
+    for name, value in options.items():
+        if value is True:
+            words += [f"--{name}"]
+        elif value is not None and value is not False:
+            words += [f"--{name}", str(value) if isinstance(value, int) else os.fspath(value)]
+    return words
+
+
+class Cluster:
+    """What start() returns.  A `with` statement stops it."""
+
+    endpoint: str
+    """Such as http://127.0.0.1:40123."""
+    client_config: ClientConfig
+    """For boto3.client("dynamodb", **client_config)."""
+    env: dict[str, str]
+    """The whole environment for a process that uses the cluster."""
+
+    def __init__(self, flags: list[str]) -> None:
+        self._program = ddb_programs.path("ddb")
+        self._owner = os.getpid()
+        self._log = tempfile.TemporaryFile()
+        # In a session of its own, the cluster still serves the teardown of tests after ^C.
+        self._process = subprocess.Popen([self._program, "run", *flags, "--", "/bin/sh", "-c", _HOLD],
+                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, start_new_session=True)
+        try:
+            self.env = self._read_environment()
+        except KeyboardInterrupt:
+            self._process.terminate()
+            self._end()
+            raise
+        self.endpoint = self.env["AWS_ENDPOINT_URL_DYNAMODB"]
+        self.client_config = ClientConfig(endpoint_url=self.endpoint, region_name=self.env["AWS_REGION"],
+                                          aws_access_key_id=self.env["AWS_ACCESS_KEY_ID"], aws_secret_access_key=self.env["AWS_SECRET_ACCESS_KEY"])
+        atexit.register(self.stop)
+
+    def _read_environment(self) -> dict[str, str]:
+        assert self._process.stdout
+        text = b""
+        while not text.endswith(b"\0\0"):
+            more = os.read(self._process.stdout.fileno(), 65536)
+            if not more:
+                said = self._end()
+                raise Error(f"the cluster did not start (status {self._process.returncode}):\n{said}")
+            text += more
+        return dict(entry.partition("=")[::2] for entry in os.fsdecode(text[:-2]).split("\0"))
+
+    def _end(self) -> str:
+        """Returns what the cluster has said."""
+        self._process.communicate(b"\n")        # closing is not enough: a forked child may have the pipe, too
+        with self._log:
+            self._log.seek(0)
+            return self._log.read().decode(errors="replace")
+
+    def reset(self, *, drop: bool = False, seed: str | os.PathLike[str] | None = None) -> None:
+        """Removes the faults of ddb-fault(1), and empties or drops the tables.  Then it loads the seed."""
+        if self._log.closed:
+            raise Error("the cluster has been stopped")
+        for command in ["fault", "clear"], ["reset", *_flags(drop=drop, seed=seed)]:
+            done = subprocess.run([self._program, *command], env=self.env, stdin=subprocess.DEVNULL, capture_output=True, errors="replace")
+            if done.returncode != 0:
+                raise Error(f"the reset failed (status {done.returncode}):\n{done.stderr}")
+
+    def stop(self) -> None:
+        """Ends the cluster, removes its data, and prints its warnings.  Raises Error if it has failed.
+
+        A second call does nothing, nor does one in a forked child.
+        """
+        if self._log.closed or os.getpid() != self._owner:
+            return
+        atexit.unregister(self.stop)
+        said = self._end()
+        if self._process.returncode != 0:
+            raise Error(f"the cluster failed (status {self._process.returncode}):\n{said}")
+        sys.stderr.write(said)
+
+    def __enter__(self) -> Cluster:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.stop()
+
+
+def start(*, isolate: bool = False, seed: str | os.PathLike[str] | None = None, port: int | None = None, region: str | None = None) -> Cluster:
+    """Starts a cluster in memory, with these options of ddb-run(1).  It ends with this process at the latest."""
+    return Cluster(_flags(isolate=isolate, seed=seed, port=port, region=region))

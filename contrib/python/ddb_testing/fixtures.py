@@ -1,0 +1,39 @@
+"""The plugin for pytest.  It starts nothing until a test asks for a fixture."""
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from ddb_testing import Cluster, start
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addini("ddb_seed", "a directory or file with the tables and items of ddb's fixtures, relative to the configuration file")
+    parser.addini("ddb_region", "the region of ddb's fixtures (AWS_REGION, us-east-1)")
+
+
+def _seed(config: pytest.Config) -> Path | None:
+    name: str = config.getini("ddb_seed")
+    return (config.inipath.parent if config.inipath else config.rootpath) / name if name else None
+
+
+@pytest.fixture(scope="session")
+def ddb_cluster(pytestconfig: pytest.Config) -> Iterator[Cluster]:
+    """A cluster in memory for the session, or for this worker of xdist.  The environment points at it."""
+    with start(seed=_seed(pytestconfig), region=pytestconfig.getini("ddb_region") or None) as cluster, pytest.MonkeyPatch.context() as patch:
+        for name in {name for name in [*os.environ, *cluster.env] if name.startswith(("AWS_", "DDB_"))}:
+            if name in cluster.env:
+                patch.setenv(name, cluster.env[name])
+            else:
+                patch.delenv(name)
+        yield cluster
+
+
+@pytest.fixture
+def ddb(ddb_cluster: Cluster, pytestconfig: pytest.Config) -> Cluster:
+    """The cluster of ddb_cluster, without faults, and with no tables and items but those of the seed."""
+    ddb_cluster.reset(drop=True, seed=_seed(pytestconfig))
+    return ddb_cluster

@@ -1,0 +1,41 @@
+"""The interface and the fixtures of contrib/python.  The current directory has the seed, and pytest.ini names it."""
+import os
+import subprocess
+
+import pytest
+
+from ddb_testing import Cluster, Error, start
+
+
+def say(cluster: Cluster, *args: str) -> str:
+    return subprocess.check_output(["ddb", *args], env=cluster.env, text=True).strip()
+
+
+def test_a_cluster_is_seeded_reset_and_removed() -> None:
+    with start(seed="seed", port=0) as cluster:
+        assert say(cluster, "scan", "orders", "--count") == "2"
+        cluster.reset()
+        assert say(cluster, "scan", "orders", "--count") == "0"
+        with pytest.raises(Error, match="nowhere: No such file"):
+            cluster.reset(seed="nowhere")
+    assert not os.path.exists(cluster.env["DDB_HOME"])
+    with pytest.raises(Error, match="has been stopped"):
+        cluster.reset()
+    cluster.stop()
+
+
+def test_a_failed_start_says_why() -> None:
+    with pytest.raises(Error, match="nowhere: No such file"):
+        start(seed="nowhere")
+
+
+@pytest.mark.parametrize("key", ["3", "4"])
+def test_each_test_begins_with_the_seed_alone(ddb: Cluster, key: str) -> None:
+    assert os.environ["AWS_ENDPOINT_URL"] == ddb.endpoint
+    assert "AWS_PROFILE" not in os.environ
+    assert ddb.client_config["region_name"] == "eu-west-1"
+    assert say(ddb, "tables") == "orders"
+    say(ddb, "put", "orders", f'{{"id": "{key}"}}')
+    assert say(ddb, "scan", "orders", "--count") == "3"
+    say(ddb, "create", "other", "--key", "id")
+    say(ddb, "fault", "add", "--throttle", "1")
