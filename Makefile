@@ -48,14 +48,16 @@ programs := $(foreach p,$(folders),$(if $(wildcard cmd/$(p)/main.c),$(p)))
 
 # --- variants -------------------------------------------------------------------------------------------------------
 
+# For the hundreds of programs with sanitizers.
+fast_linker = $(if $(shell command -v ld.mold),-fuse-ld=mold)
+
 build := build/rel
 bin   := bin
 ifdef SAN
 build := build/asan
 bin   := build/asan/bin
 san   := -fsanitize=address,undefined -fno-sanitize-recover=all
-# Links in a third of the time.
-ld    := -fuse-ld=gold
+ld    := $(fast_linker)
 # Compiles in half the time, and what is found still has its line.
 CFLAGS ?= -O1 -g1
 endif
@@ -63,7 +65,7 @@ ifdef TSAN
 build := build/tsan
 bin   := build/tsan/bin
 san   := -fsanitize=thread
-ld    := -fuse-ld=gold
+ld    := $(fast_linker)
 CFLAGS ?= -O1 -g1
 endif
 ifdef CLANG
@@ -207,7 +209,7 @@ lint:
 	+t/lint
 
 format:
-	find common cmd -name '*.[ch]' -exec clang-format-14 -i {} +
+	find common cmd -name '*.[ch]' -exec clang-format-19 -i {} +
 
 # For clangd and other tools: how each source is compiled.
 compile_command = { "directory": "$(CURDIR)", "file": "$(1)", "command": "$(subst ",\",$(strip $(CC) $(cflags) $(call see,$(1)) -c $(1)))" }

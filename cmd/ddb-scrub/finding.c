@@ -71,7 +71,7 @@ static int by_time(const void *pa, const void *pb)
 {
 	const struct loaded *const *a = pa, *const *b = pb;
 
-	return (*a)->time < (*b)->time ? -1 : (*a)->time > (*b)->time;
+	return ((*a)->time > (*b)->time) - ((*a)->time < (*b)->time);
 }
 
 static int load_folder(struct scrub *s, bool open, const char *id, struct loaded ***all, int *n)

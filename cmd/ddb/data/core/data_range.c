@@ -29,11 +29,11 @@ static const char *sign_of(const char *text)
 /* "A and B", or "A B" without another blank. */
 static bool split_between(struct data_range *r, const char *text)
 {
-	const char *and = strstr(text, " and "), *blank = strchr(text, ' ');
+	const char *word = strstr(text, " and "), *blank = strchr(text, ' ');
 
-	if (and != NULL) {
-		r->value[0] = mem_copy(text, (size_t)(and-text));
-		r->value[1] = mem_str(and+strlen(" and "));
+	if (word != NULL) {
+		r->value[0] = mem_copy(text, (size_t)(word - text));
+		r->value[1] = mem_str(word + strlen(" and "));
 		return true;
 	}
 	if (blank == NULL || strchr(blank + 1, ' ') != NULL)
