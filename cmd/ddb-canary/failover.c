@@ -40,7 +40,7 @@ bool failover_next(struct failover_request *q, uint64_t now, unsigned *region, u
 		return false;
 	*region = q->order[q->tried++];
 	*timeout_ms = q->deadline - now;
-	if (q->tried<q->n && * timeout_ms> q->attempt_ms)
+	if (q->tried < q->n && *timeout_ms > q->attempt_ms)
 		*timeout_ms = q->attempt_ms;
 	return true;
 }

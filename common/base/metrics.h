@@ -81,30 +81,18 @@ struct metrics_row {
 	enum metrics_unit unit;
 };
 
-#define METRICS_COUNT(name, labels, help, value)                                              \
-	{                                                                                     \
-		METRICS_TYPE_COUNT, name, labels, help, { .count = value }, NULL, METRICS_ONE \
-	}
-#define METRICS_TIME(name, labels, help, value) /* a count of microseconds */                \
-	{                                                                                    \
-		METRICS_TYPE_COUNT, name, labels, help, { .count = value }, NULL, METRICS_US \
-	}
-#define METRICS_GAUGE(name, labels, help, value)                                              \
-	{                                                                                     \
-		METRICS_TYPE_GAUGE, name, labels, help, { .gauge = value }, NULL, METRICS_ONE \
-	}
-#define METRICS_HIST(name, labels, help, value, unit)                                \
-	{                                                                            \
-		METRICS_TYPE_HIST, name, labels, help, { .hist = value }, NULL, unit \
-	}
-#define METRICS_CALL(name, labels, help, fn, arg)                                       \
-	{                                                                               \
-		METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_ONE \
-	}
-#define METRICS_CALL_TIME(name, labels, help, fn, arg) /* fn returns microseconds */   \
-	{                                                                              \
-		METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_US \
-	}
+#define METRICS_COUNT(name, labels, help, value) \
+	{ METRICS_TYPE_COUNT, name, labels, help, { .count = value }, NULL, METRICS_ONE }
+#define METRICS_TIME(name, labels, help, value) /* a count of microseconds */ \
+	{ METRICS_TYPE_COUNT, name, labels, help, { .count = value }, NULL, METRICS_US }
+#define METRICS_GAUGE(name, labels, help, value) \
+	{ METRICS_TYPE_GAUGE, name, labels, help, { .gauge = value }, NULL, METRICS_ONE }
+#define METRICS_HIST(name, labels, help, value, unit) \
+	{ METRICS_TYPE_HIST, name, labels, help, { .hist = value }, NULL, unit }
+#define METRICS_CALL(name, labels, help, fn, arg) \
+	{ METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_ONE }
+#define METRICS_CALL_TIME(name, labels, help, fn, arg) /* fn returns microseconds */ \
+	{ METRICS_TYPE_CALL, name, labels, help, { .call = fn }, arg, METRICS_US }
 
 void metrics_print(const struct metrics_row *rows, size_t n, struct buf *out);
 

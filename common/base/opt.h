@@ -73,45 +73,24 @@ struct opt {
 };
 
 /* The name of a flag may have a value in it, "csv=raw", beside an option csv. */
-#define OPT_FLAG(letter, name, help, target)                                            \
-	{                                                                               \
-		OPT_TYPE_FLAG, letter, name, NULL, help, { .flag = target }, 0, 0, NULL \
-	}
-#define OPT_STR(letter, name, arg, help, target)                                     \
-	{                                                                            \
-		OPT_TYPE_STR, letter, name, arg, help, { .str = target }, 0, 0, NULL \
-	}
-#define OPT_LIST(letter, name, arg, help, target)                                      \
-	{                                                                              \
-		OPT_TYPE_LIST, letter, name, arg, help, { .list = target }, 0, 0, NULL \
-	}
-#define OPT_U64(letter, name, arg, help, target, min, max)                               \
-	{                                                                                \
-		OPT_TYPE_U64, letter, name, arg, help, { .u64 = target }, min, max, NULL \
-	}
+#define OPT_FLAG(letter, name, help, target) { OPT_TYPE_FLAG, letter, name, NULL, help, { .flag = target }, 0, 0, NULL }
+#define OPT_STR(letter, name, arg, help, target) \
+	{ OPT_TYPE_STR, letter, name, arg, help, { .str = target }, 0, 0, NULL }
+#define OPT_LIST(letter, name, arg, help, target) \
+	{ OPT_TYPE_LIST, letter, name, arg, help, { .list = target }, 0, 0, NULL }
+#define OPT_U64(letter, name, arg, help, target, min, max) \
+	{ OPT_TYPE_U64, letter, name, arg, help, { .u64 = target }, min, max, NULL }
 /* 500ms 10s 5m 2h 7d, or a bare number of seconds; the target is in milliseconds, and so are min and max */
-#define OPT_MS(letter, name, arg, help, target, min, max)                               \
-	{                                                                               \
-		OPT_TYPE_MS, letter, name, arg, help, { .u64 = target }, min, max, NULL \
-	}
+#define OPT_MS(letter, name, arg, help, target, min, max) \
+	{ OPT_TYPE_MS, letter, name, arg, help, { .u64 = target }, min, max, NULL }
 /* 4096 16K 16M 1G 1T, powers of 1024; the target is in bytes */
-#define OPT_SIZE(letter, name, arg, help, target, min, max)                               \
-	{                                                                                 \
-		OPT_TYPE_SIZE, letter, name, arg, help, { .u64 = target }, min, max, NULL \
-	}
-#define OPT_CHOICE(letter, name, arg, help, target, choices)                                  \
-	{                                                                                     \
-		OPT_TYPE_CHOICE, letter, name, arg, help, { .choice = target }, 0, 0, choices \
-	}
+#define OPT_SIZE(letter, name, arg, help, target, min, max) \
+	{ OPT_TYPE_SIZE, letter, name, arg, help, { .u64 = target }, min, max, NULL }
+#define OPT_CHOICE(letter, name, arg, help, target, choices) \
+	{ OPT_TYPE_CHOICE, letter, name, arg, help, { .choice = target }, 0, 0, choices }
 /* All rows of another table, so that programs share some. */
-#define OPT_TABLE(more)                                                            \
-	{                                                                          \
-		OPT_TYPE_TABLE, 0, NULL, NULL, NULL, { .table = more }, 0, 0, NULL \
-	}
-#define OPT_END                                                         \
-	{                                                               \
-		OPT_TYPE_END, 0, NULL, NULL, NULL, { NULL }, 0, 0, NULL \
-	}
+#define OPT_TABLE(more) { OPT_TYPE_TABLE, 0, NULL, NULL, NULL, { .table = more }, 0, 0, NULL }
+#define OPT_END { OPT_TYPE_END, 0, NULL, NULL, NULL, { NULL }, 0, 0, NULL }
 
 struct opt_usage {
 	const char *program;  /* "ddb-node", or "ddb put" for a sub-command */

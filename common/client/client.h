@@ -47,10 +47,7 @@ struct client_opts {
 	uint64_t timeout_ms; /* of a call, retries included */
 };
 
-#define CLIENT_OPTS_INIT            \
-	{                           \
-		.timeout_ms = 30000 \
-	}
+#define CLIENT_OPTS_INIT { .timeout_ms = 30000 }
 
 /* clang-format off */
 #define CLIENT_OPTS(o) \

@@ -58,10 +58,7 @@ struct daemon {
 	void *follow_arg;
 };
 
-#define DAEMON_INIT                                                                   \
-	{                                                                             \
-		.ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE, .log_level = 2 \
-	}
+#define DAEMON_INIT { .ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE, .log_level = 2 }
 
 /* clang-format off */
 #define DAEMON_OPTS(d) \
@@ -135,7 +132,7 @@ struct daemon_links {
 		struct daemon_links *all;
 		char *addr;
 		struct net_peer *peer;
-	} * v[CLUSTER_ADDRS_MAX];
+	} *v[CLUSTER_ADDRS_MAX];
 	size_t n;
 };
 

@@ -18,7 +18,7 @@ struct stack {
 		uint8_t op;
 		uint16_t left;
 		struct bytes text;
-	} * ops;
+	} *ops;
 	size_t n;
 };
 

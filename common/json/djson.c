@@ -31,8 +31,8 @@ __attribute__((format(printf, 3, 0))) static void vset_error(struct djson_error 
 			e->message[--kept] = '\0';
 }
 
-static void __attribute__((format(printf, 3, 4)))
-set_error(struct djson_error *e, enum djson_result result, const char *fmt, ...)
+static void __attribute__((format(printf, 3, 4))) set_error(struct djson_error *e, enum djson_result result,
+                                                            const char *fmt, ...)
 {
 	va_list ap;
 

@@ -16,7 +16,7 @@ struct bulk_usage { /* zeroed: nothing is written yet */
 		const char *list;  /* "GlobalSecondaryIndexes" */
 		struct bytes name; /* owned */
 		uint64_t bytes;
-	} * index;
+	} *index;
 	size_t indexes;
 };
 

@@ -313,7 +313,7 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 
 enum repo_result repo_erase(struct repo *r, const char *name)
 {
-	enum repo_result result = r->kind->delete (r, name);
+	enum repo_result result = r->kind->delete(r, name);
 
 	return result == REPO_OK && r->marked ? r->kind->purge(r, name) : result;
 }
@@ -325,7 +325,7 @@ enum repo_result repo_delete(struct repo *r, const char *name)
 
 enum repo_result repo_discard(struct repo *r, const char *name)
 {
-	return repo_accepts_name(r, name) ? r->kind->delete (r, name) : bad_name(r, name);
+	return repo_accepts_name(r, name) ? r->kind->delete(r, name) : bad_name(r, name);
 }
 
 enum repo_result repo_list(struct repo *r, const char *prefix, const char *after,

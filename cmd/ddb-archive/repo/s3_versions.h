@@ -26,7 +26,7 @@ struct s3_versions_page {
 	struct s3_version {
 		char *key, *id;
 		bool latest, marker;
-	} * v;
+	} *v;
 	size_t n;
 	bool more;
 };

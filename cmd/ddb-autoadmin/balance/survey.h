@@ -19,7 +19,7 @@ struct survey {
 		const struct aa_partition *p;
 		const struct aa_table *t;           /* NULL: the catalogue */
 		const struct replica_heat *hottest; /* of the replicas that have advice; NULL: none has */
-	} * of;                                     /* c.partition[i] is of[i] */
+	} *of;                                      /* c.partition[i] is of[i] */
 	struct planner_step *steps;
 	size_t nsteps;
 };

@@ -58,7 +58,7 @@ struct legacy {
 	} map[LEGACY_MAPS];
 	struct {
 		size_t at, n;
-	} * value; /* offsets into `bytes`; values are encoded as in item.h */
+	} *value; /* offsets into `bytes`; values are encoded as in item.h */
 	size_t values_n, values_cap, names_bytes;
 	struct buf bytes;
 	struct buf invalid; /* message about the first invalid value; empty: all are good */

@@ -332,7 +332,7 @@ static bool collect_boxes(struct planner *p, uint16_t node, bool top, struct box
 		return boxes_of_test(p, node, out);
 	ok = collect_boxes(p, n->first, top && and, &x) && collect_boxes(p, n->last, top && and, &y) &&
 	     (and? intersect : unite)(p, &x, &y, out);
-	p->sort_filter |= ok && top && !and&&out->has == (HAS_NOT_SORT | HAS_OTHER);
+	p->sort_filter |= ok && top && !and && out->has == (HAS_NOT_SORT | HAS_OTHER);
 	free(x.v);
 	free(y.v);
 	return ok;

@@ -407,7 +407,7 @@ enum keyfile_form keyfile_form(struct bytes text)
 
 bool keyfile_read(struct bytes text, const struct keyfile_reader *reader, char why[ACCESS_WHY_MAX])
 {
-	static bool (*const read[])(struct reading * g, struct bytes text) = {
+	static bool (*const read[])(struct reading *g, struct bytes text) = {
 		[KEYFILE_CREDENTIALS] = read_credentials,
 		[KEYFILE_CSV] = read_csv,
 		[KEYFILE_IAM] = read_iam,

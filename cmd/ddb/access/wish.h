@@ -19,10 +19,7 @@ struct wish {
 	bool applied;             /* to some user or role, so its warnings have been printed */
 };
 
-#define WISH_INIT                        \
-	{                                \
-		.session_ms = VERB_UNSET \
-	}
+#define WISH_INIT { .session_ms = VERB_UNSET }
 #define WISH_TAG_OPT(w) OPT_LIST(0, "tag", "KEY=VALUE", "a tag, which policies see as aws:PrincipalTag/KEY", &(w).tags)
 
 int wish_check_name(enum access_kind kind, struct bytes name);

@@ -22,11 +22,15 @@ struct bench_opts {
 	uint64_t seed; /* 0: choose a random seed, which the report shows */
 };
 
-#define BENCH_OPTS_INIT                                                                                             \
-	{                                                                                                           \
-		.workload = BENCH_PLAN_B, .write = BENCH_PLAN_PUT, .items = 10000, .size = 1024, .connections = 64, \
-		.duration_ms = 10000, .warmup_ms = 1000, .timeout_ms = 30000                                        \
-	}
+#define BENCH_OPTS_INIT             \
+	{ .workload = BENCH_PLAN_B, \
+	  .write = BENCH_PLAN_PUT,  \
+	  .items = 10000,           \
+	  .size = 1024,             \
+	  .connections = 64,        \
+	  .duration_ms = 10000,     \
+	  .warmup_ms = 1000,        \
+	  .timeout_ms = 30000 }
 
 /* Names, in the order of the two enums. */
 extern const char *const bench_go_workloads[], *const bench_go_keys[];

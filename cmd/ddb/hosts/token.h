@@ -16,10 +16,7 @@ struct token_limits {
 	uint64_t uses, ttl_ms; /* 0: no limit; TOKEN_UNSET: the default, which for a shared secret is no limit */
 };
 
-#define TOKEN_LIMITS_INIT                \
-	{                                \
-		TOKEN_UNSET, TOKEN_UNSET \
-	}
+#define TOKEN_LIMITS_INIT { TOKEN_UNSET, TOKEN_UNSET }
 
 /* clang-format off */
 #define TOKEN_LIMITS_OPTS(l) \

@@ -16,10 +16,7 @@ struct property {
 	const struct property *of; /* MAP: its members; LIST: those of each element, or NULL for texts */
 };
 
-#define END                             \
-	{                               \
-		NULL, TEXT, false, NULL \
-	}
+#define END { NULL, TEXT, false, NULL }
 
 static const struct property attribute[] = { { "AttributeName", TEXT, true, NULL },
 	                                     { "AttributeType", TEXT, true, NULL },

@@ -57,7 +57,7 @@ struct run_walk {
 	struct bytes rows;  /* what remains of the current block */
 	struct {
 		struct bytes key, row;
-	} * back; /* reverse: those that are left, the next one last */
+	} *back; /* reverse: those that are left, the next one last */
 	size_t nback, cap;
 };
 

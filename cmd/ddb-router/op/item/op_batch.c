@@ -273,7 +273,7 @@ static bool compute_keys(struct op_batch *b)
 
 static void on_tables_found(struct op_batch *b)
 {
-	void (*next)(struct op_batch * b) = b->then;
+	void (*next)(struct op_batch *b) = b->then;
 
 	for (size_t i = 0; i < b->ntables; i++)
 		if (b->table[i].result != RESULT_OK) {

@@ -34,8 +34,8 @@ static bool is_write_batch(const struct op_batch *b)
 }
 
 /* Report a failed constraint at "requestItems.TABLE.member" followed by fmt.  value NULL: null. */
-static void __attribute__((format(printf, 4, 5)))
-fail_constraint(const struct reading *x, const char *value, const char *what, const char *fmt, ...)
+static void __attribute__((format(printf, 4, 5))) fail_constraint(const struct reading *x, const char *value,
+                                                                  const char *what, const char *fmt, ...)
 {
 	char where[WHERE_MAX], rest[WHERE_MAX];
 	va_list ap;

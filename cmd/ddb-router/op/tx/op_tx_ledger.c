@@ -39,7 +39,7 @@ static void compute_row_key(struct op_tx *tx)
 
 static void use_ledger(struct op_tx *tx, struct route_table *t)
 {
-	void (*next)(struct op_tx * tx) = tx->next;
+	void (*next)(struct op_tx *tx) = tx->next;
 
 	route_hold(t);
 	route_release(tx->ledger.route);

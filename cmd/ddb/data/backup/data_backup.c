@@ -244,7 +244,7 @@ int data_backup_run(int argc, char **argv)
 		opt_fail(&usage, "--system needs --list");
 	if (what == NULL && !show)
 		opt_fail(&usage, "a table is missing; --list shows all backups");
-	if (delete &&(show || !data_backup_is_arn(what)))
+	if (delete && (show || !data_backup_is_arn(what)))
 		opt_fail(&usage, "--delete needs the ARN of a backup, which --list shows");
 	code = data_open(&d, delete ? NULL : what);
 	if (code == 0)

@@ -238,7 +238,7 @@ static const char *key_problem(enum key_result r)
 /* gone: delete the item; d.build has only its key. */
 static int add_item(struct data_loader *l, struct bytes text, bool gone)
 {
-	bool (*add)(struct data_batch * b, uint64_t number, uint64_t key_hash, struct bytes line,
+	bool (*add)(struct data_batch *b, uint64_t number, uint64_t key_hash, struct bytes line,
 	            struct bytes json) = gone ? data_batch_delete : data_batch_add;
 	struct json_write w = { .b = &l->json };
 	struct bytes item = item_build_view(&l->d.build);

@@ -22,10 +22,7 @@ struct data_read {
 	struct data_rows rows;
 };
 
-#define DATA_READ_INIT         \
-	{                      \
-		.filter = NULL \
-	}
+#define DATA_READ_INIT { .filter = NULL }
 
 #define DATA_READ_ROWS_OPTS(r)                                                                                      \
 	OPT_FLAG(0, "csv", "print CSV: a header line, then one line for each item", &(r).csv),                      \
