@@ -115,7 +115,7 @@ beside_stranger() { # COMMAND...
 
 @test "down: a container's cluster is stopped inside it, but neither from a sibling nor from outside" {
 	# The host is a namespace too, so that a wrong signal can reach only the test's processes.  Its process 2 is a stranger.
-	as_process_1 'stop it' sh -c 'sleep infinity & "$@"' - "${CONTAINED[@]}" ddb up --replicas 1 --port 0
+	as_process_1 'stop it' sh -c 'sleep infinity & "$@"; exit' - "${CONTAINED[@]}" ddb up --replicas 1 --port 0
 	assert_equal "$(<"$DDB_HOME/ddb.pid")" 2
 	refuses_foreign beside_stranger
 	refuses_foreign inside

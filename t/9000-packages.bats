@@ -48,6 +48,8 @@ teardown() {
 
 # dpkg with $root as its /.  The libraries that the packages depend on are this machine's.
 installer() { # DPKG-OPTION...
+	need systemd-sysusers systemd-standalone-sysusers
+	need systemd-tmpfiles systemd-standalone-tmpfiles
 	mkdir -p "$root"/etc "$root"/var/lib/dpkg/{info,updates,alternatives}
 	touch "$root/var/lib/dpkg/status"
 	dpkg --root="$root" --log=/dev/null --force-script-chrootless --force-depends "$@"
