@@ -249,7 +249,6 @@ static inline int dial(int port)
 {
 	struct sockaddr_in a = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port) };
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	struct timeval limit = { 20, 0 };                /* a hang becomes a failure */
 
 	a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
 	if (fd < 0 || connect(fd, (struct sockaddr *)&a, sizeof a) != 0) {
@@ -257,8 +256,8 @@ static inline int dial(int port)
 			close(fd);
 		return -1;
 	}
-	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+	/* A hang becomes a failure.  With SO_RCVTIMEO, a read would get EINTR when the kernel frees an earlier loop's io_uring. */
+	alarm(120);
 	return fd;
 }
 
