@@ -22,13 +22,16 @@ with_oldest() { # COMMAND...
 		bash -c 'curl() { env -u LD_LIBRARY_PATH curl "$@"; }; export -f curl; exec "$@"' bash "$@" 3>&-
 }
 
-@test "without libcurl a cluster serves, and HTTPS and S3 say what to install" {
+@test "without libcurl a cluster serves, and HTTPS, S3 and regions say what to install" {
 	hide_libcurl
 	cluster_start --replicas 1
 	ddb create things --key id
 	ddb put things '{"id":"a"}'
 	run -9 ddb tables --endpoint "https://127.0.0.1:$DDB_PORT"
 	assert_output --partial "$ADVICE"
+	run -9 ddb up -d --home "$TEMP/regions" --regions us-east-1,eu-west-1 --port 0
+	assert_output --partial "$ADVICE"
+	assert_not_exists "$TEMP/regions"
 	run ! "$DDB_ROOT/build/rel/t/tools/repo" --endpoint "http://127.0.0.1:$(held_port)" s3://test get x
 	assert_output --partial "$ADVICE"
 }

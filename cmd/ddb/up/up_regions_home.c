@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "client/client_libcurl.h"
 #include "cluster/daemon.h"
 #include "cluster/home_region.h"
 #include "up/up_regions.h"
@@ -74,6 +75,7 @@ static int raise_level(const struct up *u)
 int up_regions_admit(const struct up *u)
 {
 	const char *host = endpoint_local(u->at.host);
+	struct client_libcurl curl;
 	struct cluster c = { 0 };
 	int code = DDB_EXIT_USAGE, rc;
 
@@ -82,6 +84,9 @@ int up_regions_admit(const struct up *u)
 		        host);
 		return code;
 	}
+	/* Without --regions the start goes on after the message, because each region can still serve its own tables. */
+	if (!client_libcurl_load(&curl) && u->regions.n > 0)
+		return DDB_EXIT_IO;
 	rc = cluster_load(u->home, &c);
 	if (rc != 0)
 		return rc > 0 ? 0 : code;
