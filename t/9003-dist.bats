@@ -2,8 +2,7 @@
 # The files of `make dist`, used outside the checkout, without root, and in a path with a space.
 # They are built without optimization.  DIST=build/dist/out tests those of `make dist` instead.
 # bats file_tags=long
-# prepare: OPT=quick CFLAGS=-O0 LTO= contrib/dist/make --dir build/dist/test
-# prepare: t/tools/packages libcurl-old libcurl=7.76 openssl=1.1.1 && t/tools/packages libcurl-new libcurl
+# prepare: OPT=quick CFLAGS=-O0 LTO= contrib/dist/make --dir build/dist/test; t/tools/packages libcurl-old libcurl=7.76 openssl=1.1.1 && t/tools/packages libcurl-new libcurl
 load helpers
 load dist
 load s3
