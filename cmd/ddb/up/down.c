@@ -66,8 +66,7 @@ static int report_no_supervisor(const char *home, bool all, uint64_t wait_ms)
 
 	if (!have_daemons_ended(home, all, wait_ms)) {
 		log_err("daemons of %s run, but no supervisor holds its ddb.pid; send SIGTERM to their `ddb up`, or to "
-		        "each "
-		        "one if they were started without it",
+		        "each one if they were started without it",
 		        home);
 		return DDB_EXIT_INCOMPLETE;
 	}
@@ -103,8 +102,7 @@ static int stop(const char *home, bool all, uint64_t wait_ms)
 			if (wait_more(&foreign))
 				break;
 			log_err("the cluster of %s runs in another PID namespace, or /proc hides it; stop its "
-			        "container, or run "
-			        "`ddb down` where `ddb up` runs, and as its user",
+			        "container, or run `ddb down` where `ddb up` runs, and as its user",
 			        home);
 			return DDB_EXIT_USAGE;
 		}
