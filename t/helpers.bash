@@ -56,6 +56,11 @@ jq() {
 	return "${all##*.}"
 }
 
+# jq 1.6 prints the number 2.0 as 2, and jq 1.7 as it was given.  This filter makes the second like the first.
+short_numbers() {
+	sed -E 's/([0-9])\.0\>/\1/g'
+}
+
 # A directory on a real file system (an fsync on tmpfs proves nothing), with a path short enough for sockets.
 # Sets and exports TEMP; the same one when called again.
 temp_dir() {
@@ -105,8 +110,12 @@ figure() {
 	[ -z "${JUDGE_FIGURES:-}" ] || [ "$(printf '%s\n' "$@" | sort -n | sed -n "$((($# + 1) / 2))p")" -le "$limit" ]
 }
 
+# A zombie counts once its other threads have ended: process 1 may reap it late, or never.
 is_dead() { # PID
-	! kill -0 "$1" 2>/dev/null
+	local stat fields
+	read -r stat 2>/dev/null <"/proc/$1/stat" || return 0
+	read -ra fields <<<"${stat##*) }"
+	[ "${fields[0]}" = Z ] && [ "${fields[17]}" -le 1 ]
 }
 
 # The process of this test's cluster, as `pid_of ddb-memds` or `pid_of ddb-node a`.  Fails if there is none.
