@@ -66,11 +66,15 @@ reaches() { # HOST COUNT
 	[ "$(ddb metrics --home "$TEMP/$1" 2>/dev/null | grep -c '^ddb_net_accepted_total')" = "$2" ]
 }
 
-# Let the host's certificate end in so many days.
+# Let the host's certificate end in so many days.  A newer openssl refuses an end before the start, so it signs two days ago.
 redate() { # HOST DAYS
 	local tls=$TEMP/$1/tls
-	openssl x509 -in "$tls/host.pem" -key "$tls/host.pem" -x509toreq -copy_extensions copy |
-		openssl x509 -req -copy_extensions copy -CA "$tls/ca.pem" -CAkey "$tls/ca-key.pem" -set_serial 1 -days "$2" -out "$tls/dated"
+	openssl x509 -in "$tls/host.pem" -key "$tls/host.pem" -x509toreq -copy_extensions copy | (
+		own_clocks
+		clock_set signer -48h
+		TEST_CLOCK=signer openssl x509 -req -copy_extensions copy -CA "$tls/ca.pem" -CAkey "$tls/ca-key.pem" -set_serial 1 \
+			-days $(($2 + 2)) -out "$tls/dated"
+	)
 	openssl pkey -in "$tls/host.pem" >>"$tls/dated"
 	mv "$tls/dated" "$tls/host.pem"
 }

@@ -112,9 +112,9 @@ invalid() { # OPERATION REQUEST MESSAGE
 		"ExpressionAttributeValues":{":p":{"S":"p"}}}'
 	run -0 pages Query "$request"
 	assert_equal "$(jq -sc 'map(.Count)' <<<"$output")" '[4,1]'
-	assert_equal "$(jq -sc 'map(.ConsumedCapacity.CapacityUnits)' <<<"$output")" '[293,74]'
+	assert_equal "$(jq -sc 'map(.ConsumedCapacity.CapacityUnits)' <<<"$output" | short_numbers)" '[293,74]'
 	run -0 ddb call Query "$(jq '. + {Select: "COUNT", ConsistentRead: false}' <<<"$request")"
-	assert_equal "$(jq -c '[.Count, .Items, .ConsumedCapacity.CapacityUnits]' <<<"$output")" '[4,null,146.5]'
+	assert_equal "$(jq -c '[.Count, .Items, .ConsumedCapacity.CapacityUnits]' <<<"$output" | short_numbers)" '[4,null,146.5]'
 }
 
 @test "query: a start key that this query could not have given is refused" {
@@ -165,10 +165,10 @@ invalid() { # OPERATION REQUEST MESSAGE
 @test "scan: an empty table answers with nothing, for half a unit a partition" {
 	table empty S
 	run -0 ddb call Scan '{"TableName":"empty","ReturnConsumedCapacity":"TOTAL"}'
-	assert_equal "$(jq -c '[.Items, .Count, .ScannedCount, .LastEvaluatedKey, .ConsumedCapacity.CapacityUnits]' <<<"$output")" \
+	assert_equal "$(jq -c '[.Items, .Count, .ScannedCount, .LastEvaluatedKey, .ConsumedCapacity.CapacityUnits]' <<<"$output" | short_numbers)" \
 		'[[],0,0,null,2]'
 	run -0 ddb call Scan '{"TableName":"empty","ReturnConsumedCapacity":"TOTAL","ConsistentRead":true}'
-	assert_equal "$(jq .ConsumedCapacity.CapacityUnits <<<"$output")" 4
+	assert_equal "$(jq .ConsumedCapacity.CapacityUnits <<<"$output" | short_numbers)" 4
 }
 
 @test "scan: segments are disjoint and leave nothing out" {

@@ -34,19 +34,19 @@ invalid() { # OPERATION JQ MESSAGE
 
 @test "batch: what was written is read, from two tables, in one request each" {
 	run -0 batch BatchWriteItem '{"one-table": [range(20) | put(.)], "two-table": [range(5) | put(.)]}'
-	assert_equal "$(jq -c '[.UnprocessedItems, (.ConsumedCapacity | map([.TableName, .CapacityUnits]))]' <<<"$output")" \
+	assert_equal "$(jq -c '[.UnprocessedItems, (.ConsumedCapacity | map([.TableName, .CapacityUnits]))]' <<<"$output" | short_numbers)" \
 		'[{},[["one-table",20],["two-table",5]]]'
 	run -0 batch BatchGetItem '{"one-table": {Keys: [range(50) | key(.)], ConsistentRead: true, ProjectionExpression: "#m.b, pk",
 		ExpressionAttributeNames: {"#m": "m"}}, "two-table": {Keys: [range(50) | key(.)], ConsistentRead: true, ProjectionExpression: "v"}}'
 	assert_equal "$(jq -c '.Responses | map_values(length)' <<<"$output")" '{"one-table":20,"two-table":5}'
 	assert_equal "$(jq -c '.Responses["one-table"][7]' <<<"$output")" '{"m":{"M":{"b":{"S":"y"}}},"pk":{"S":"7"}}'
 	assert_equal "$(jq -c '.Responses["two-table"][3]' <<<"$output")" '{"v":{"N":"1"}}'
-	assert_equal "$(jq -c '[.UnprocessedKeys, (.ConsumedCapacity | map(.CapacityUnits))]' <<<"$output")" '[{},[50,50]]'
+	assert_equal "$(jq -c '[.UnprocessedKeys, (.ConsumedCapacity | map(.CapacityUnits))]' <<<"$output" | short_numbers)" '[{},[50,50]]'
 	run -0 batch BatchGetItem '{"one-table": {Keys: [key(7)], ConsistentRead: true, AttributesToGet: ["m"]},
 		"two-table": {Keys: [key(3)], ConsistentRead: true, AttributesToGet: ["v"]}}'
 	assert_equal "$(jq -c '.Responses | map_values(map(keys))' <<<"$output")" '{"one-table":[["m"]],"two-table":[["v"]]}'
 	run -0 batch BatchGetItem '{"one-table": {Keys: [key("none")]}}'
-	assert_equal "$(jq -c '[.Responses, (.ConsumedCapacity | map(.CapacityUnits))]' <<<"$output")" '[{"one-table":[]},[0.5]]'
+	assert_equal "$(jq -c '[.Responses, (.ConsumedCapacity | map(.CapacityUnits))]' <<<"$output" | short_numbers)" '[{"one-table":[]},[0.5]]'
 }
 
 @test "batch: puts and deletes go together, and an ARN is as good as a name" {

@@ -71,11 +71,11 @@ cancelled() { # CODES BODY: a TransactWriteItems
 	run -0 post TransactWriteItems "{$(items "$(put even new1)" "$(update odd p2 'SET v = v + :x, w = :x' '{":x":{"N":"41"}}')" \
 		"$(del even p1 '"ConditionExpression":"v = :o","ExpressionAttributeValues":{":o":{"N":"1"}}')" \
 		"$(check odd none 'attribute_not_exists(pk)')"),\"ReturnConsumedCapacity\":\"TOTAL\",\"ReturnItemCollectionMetrics\":\"SIZE\"}"
-	assert_equal "$(jq -c '.ConsumedCapacity' <<<"$output")" \
+	assert_equal "$(jq -c '.ConsumedCapacity' <<<"$output" | short_numbers)" \
 		'[{"TableName":"even","CapacityUnits":4,"WriteCapacityUnits":4},{"TableName":"odd","CapacityUnits":4,"WriteCapacityUnits":4}]'
 	assert_equal "$(value even new1) $(value odd p2) $(value even p1) $(value odd none)" '1 42 - -'
 	run -0 post TransactWriteItems "{$(items "$(put arn:aws:dynamodb:us-east-1:000000000000:table/even arn)"),\"ReturnConsumedCapacity\":\"INDEXES\"}"
-	assert_equal "$(jq -c '.ConsumedCapacity' <<<"$output")" \
+	assert_equal "$(jq -c '.ConsumedCapacity' <<<"$output" | short_numbers)" \
 		'[{"TableName":"even","CapacityUnits":2,"WriteCapacityUnits":2,"Table":{"CapacityUnits":2,"WriteCapacityUnits":2}}]'
 	assert_equal "$(value even arn)" 1
 }
@@ -86,7 +86,7 @@ cancelled() { # CODES BODY: a TransactWriteItems
 		"$(get even r1 '"ProjectionExpression":"#v","ExpressionAttributeNames":{"#v":"v"}')" \
 		"$(get even r2)"),\"ReturnConsumedCapacity\":\"TOTAL\"}"
 	assert_equal "$(jq -c .Responses <<<"$output")" '[{"Item":{"pk":{"S":"r2"},"v":{"N":"1"}}},{},{"Item":{"v":{"N":"1"}}},{}]'
-	assert_equal "$(jq -c '[.ConsumedCapacity[] | [.TableName, .CapacityUnits, .ReadCapacityUnits]] | sort' <<<"$output")" \
+	assert_equal "$(jq -c '[.ConsumedCapacity[] | [.TableName, .CapacityUnits, .ReadCapacityUnits]] | sort' <<<"$output" | short_numbers)" \
 		'[["even",6,6],["odd",2,2]]'
 }
 
@@ -128,7 +128,7 @@ cancelled() { # CODES BODY: a TransactWriteItems
 	run -0 post TransactWriteItems "$body}"
 	assert_output '{}'
 	run -0 post TransactWriteItems "$body,\"ReturnConsumedCapacity\":\"TOTAL\"}"
-	assert_equal "$(jq -c '[.ConsumedCapacity[] | [.CapacityUnits, .ReadCapacityUnits, .WriteCapacityUnits]]' <<<"$output")" '[[2,2,null],[2,2,null]]'
+	assert_equal "$(jq -c '[.ConsumedCapacity[] | [.CapacityUnits, .ReadCapacityUnits, .WriteCapacityUnits]]' <<<"$output" | short_numbers)" '[[2,2,null],[2,2,null]]'
 	assert_equal "$(value even t1) $(value odd t2)" '1 1'
 	refused TransactWriteItems "{$(items "$(put even t1)"),\"ClientRequestToken\":\"$BATS_TEST_NUMBER-token\"}" \
 		IdempotentParameterMismatchException "DynamoDB rejected the request because you retried a request with a different payload but with an idempotent token that was already used."
