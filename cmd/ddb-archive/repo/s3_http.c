@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "aws/profile.h"
 #include "aws/sigv4.h"
@@ -20,6 +21,7 @@
 #define RETRY_MS 30000
 #define PAUSE_MS 100 /* the longest pause after the first attempt; it doubles with each */
 #define PAUSE_MS_MAX 5000
+#define CONNECT_MS_MIN 1000
 #define CONNECT_MS_MAX 10000
 #define SILENCE_S_MAX 30 /* without a byte in either direction */
 #define CLOCK_WRONG_S 300
@@ -380,8 +382,7 @@ static void configure_curl(struct s3_http *h, const struct s3_http_request *r, s
 	h->lib.setopt(c, CURLOPT_HEADERDATA, &h->head);
 	h->lib.setopt(c, CURLOPT_WRITEFUNCTION, on_body);
 	h->lib.setopt(c, CURLOPT_WRITEDATA, a);
-	h->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS,
-	              (long)(h->retry_ms < CONNECT_MS_MAX ? h->retry_ms : CONNECT_MS_MAX));
+	h->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)MIN(MAX(h->retry_ms, CONNECT_MS_MIN), CONNECT_MS_MAX));
 	h->lib.setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	h->lib.setopt(c, CURLOPT_LOW_SPEED_TIME, (long)(silence_s < SILENCE_S_MAX ? silence_s : SILENCE_S_MAX));
 	if (h->cacert != NULL)
