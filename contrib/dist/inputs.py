@@ -13,7 +13,7 @@ from base import CACHE, Arch, Failure, fresh, run
 TOOLS = ["patchelf=0.19.2", "expat=2.8.5"]
 GCC, GLIBC = "15.2.0", "2.28"
 LIBRARIES = ["libdeflate=1.25", "libexpat=2.8.5", "libuv=1.52.1", "libzlib=1.3.2", "openssl=3.6.5", "yaml=0.2.5", "zlib=1.3.2", "zstd=1.5.7"]
-SQLITE = {"x86_64": "libsqlite=3.53.4=h0737f62_103", "aarch64": "libsqlite=3.52.0=h022381a_0"}      # the builds without ICU
+SQLITE = {"x86_64": "libsqlite=3.53.4=h0737f62_103", "aarch64": "libsqlite=3.51.2=h022381a_0"}      # the builds without ICU
 
 # From this release of Debian, whichever the machine runs.  Only headers and C sources are used.
 SUITE = "bookworm"
