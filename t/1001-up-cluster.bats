@@ -85,6 +85,7 @@ no_children() {
 	has kept before
 }
 
+# bats test_tags=long
 @test "cluster: a wiped node comes back as another replica, and the data is whole" {
 	expect_faults
 	cluster_start
@@ -132,6 +133,7 @@ led_without() { # NODE
 	run ! health
 }
 
+# bats test_tags=long
 @test "cluster: status -q prints nothing, and says how the cluster is" {
 	local node
 	expect_faults
@@ -284,6 +286,7 @@ refuses_writes() {
 	! ddb put kept '{"pk":"before"}' --timeout 1s 2>"$TEMP/why"
 }
 
+# bats test_tags=long
 @test "cluster: a disk that fills up ends writes; reads, and deletes of tables, go on" {
 	need_root
 	need mkfs.ext4 e2fsprogs

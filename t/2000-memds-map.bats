@@ -143,6 +143,7 @@ PARTITIONS='[partition{group=10 high="m"} partition{group=11 low="m"}]'
 	assert_output --partial 'cluster: line 2: a line begins with format'
 }
 
+# bats test_tags=long
 @test "memds: another cluster's processes are refused" {
 	memds_start
 	mkdir "$TEMP/other"

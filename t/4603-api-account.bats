@@ -3,6 +3,7 @@ load helpers
 
 ID=123456789012
 
+# bats test_tags=long
 @test "ARNs have the account of the cluster, and those of another account are refused" {
 	cluster_start --replicas 1 --account $ID
 	arn=arn:aws:dynamodb:us-east-1:$ID:table/orders

@@ -224,6 +224,7 @@ works() { # OPERATION
 	assert_output --partial ValidationException
 }
 
+# bats test_tags=long
 @test "transactions: eight clients move money, and the total never changes" {
 	local i pids=()
 	bank_auditor "$BATS_TEST_TMPDIR/end" >"$BATS_TEST_TMPDIR/audit" &

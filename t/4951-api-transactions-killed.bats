@@ -116,6 +116,7 @@ succeeds_alone() {
 	[ "$(alone "$1")" = '{}' ]
 }
 
+# bats test_tags=long
 @test "transactions: one in a single partition happens once, wherever its coordinator dies, also through a split" {
 	local step
 	expect_faults

@@ -139,6 +139,7 @@ only_catalogue() { # GROUPS: nothing but these is left
 	[ "$(groups_on_nodes)" = "$1" ]
 }
 
+# bats test_tags=long
 @test "indexes: a table that is deleted takes the groups of its indexes along, though nodes die meanwhile" {
 	local before
 	expect_faults

@@ -83,6 +83,7 @@ until_refused() {
 	assert_equal "$(ddb scan batch | grep -c '"load')" 40
 }
 
+# bats test_tags=long
 @test "throttle: a transaction is cancelled for that reason" {
 	create moves 5
 	drain moves >/dev/null

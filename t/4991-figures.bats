@@ -13,6 +13,7 @@ setup_file() {
 	assert_output '{"AccountMaxReadCapacityUnits":700,"AccountMaxWriteCapacityUnits":80000,"TableMaxReadCapacityUnits":40000,"TableMaxWriteCapacityUnits":20}'
 }
 
+# bats test_tags=long
 @test "figures: a table on demand has no more than that of a table, and the real CLI gets through" {
 	ddb create free --key k:S
 	head -c 300000 /dev/zero | tr '\0' x >"$TEMP/large"

@@ -95,6 +95,7 @@ is_left_alone() { # TABLE WHY
 	grep -E "table $1: partition [0-9]+ is hot, but a split would not help: $2" "$DDB_HOME/log/autoadmin.log"
 }
 
+# bats test_tags=long
 @test "hot: one hot item is left alone, and the log and ddb hot say why" {
 	ddb create item --key k:S --sort s:S --provisioned 100:100
 	SORT=same load_begin item one

@@ -17,6 +17,7 @@ teardown() {
 	temp_remove
 }
 
+# bats test_tags=long
 @test "gac: routers go on with the second one when the first is silent" {
 	need jq
 	THROTTLE=1 cluster_start

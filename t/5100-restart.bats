@@ -71,7 +71,7 @@ killed() {
 	measure "a fresh home" 1000 fresh
 }
 
-# bats test_tags=figure
+# bats test_tags=figure,long
 @test "restart: after ddb down a cluster serves again" {
 	expect_faults
 	cluster_start

@@ -41,7 +41,7 @@ check() { # WHAT
 	figure "$TABLES tables, $INDEXES indexes each, serve after $1" "$LIMIT_MS" "${took[@]}"
 }
 
-# bats test_tags=figure
+# bats test_tags=figure,long
 @test "many tables come back, whatever ended the cluster" {
 	local i took=()
 	expect_faults

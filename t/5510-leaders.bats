@@ -52,6 +52,7 @@ restarted() { # NODE PID
 }
 
 # The leases outlast the wait, so only their release can bring new leaders.
+# bats test_tags=long
 @test "leaders: a killed node releases its leases when it starts again, and what clients see is linearizable" {
 	expect_faults
 	daemon_options ddb-node --lease 60s

@@ -63,6 +63,7 @@ all_active() { # N
 	[ "$made" -ge 3 ]
 }
 
+# bats test_tags=long
 @test "autoadmin: a table dropped while a node is down goes there as well once it is back" {
 	expect_faults
 	cluster_start

@@ -94,6 +94,7 @@ retried() { # TIMES
 	[ "$n" -ge "$1" ]
 }
 
+# bats test_tags=long
 @test "autoadmin: with every node stopped nobody spins, and what waits is answered when they are back" {
 	expect_faults
 	cluster_start

@@ -82,6 +82,7 @@ ended() { # NODE
 	no_request_failed
 }
 
+# bats test_tags=long
 @test "nodes: what cannot be is refused, and changes nothing" {
 	expect_faults
 	cluster_start

@@ -42,6 +42,7 @@ noted() { # KIND TEXT
 	assert_equal "${#lines[@]}" 2
 }
 
+# bats test_tags=long
 @test "events: those that follow are printed as they happen" {
 	local pid code=0
 	cluster_start

@@ -76,6 +76,7 @@ outlast_patience() {
 	wait_for has_served $(($(reads_served) + 4000))
 }
 
+# bats test_tags=long
 @test "balance: --dry-run shows the plan and changes nothing; without it the plan is carried out, though balancing is off" {
 	local before
 	slow_cluster --split-hot 0

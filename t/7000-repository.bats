@@ -98,6 +98,7 @@ repo() {
 	done
 }
 
+# bats test_tags=long
 @test "repository: a list of more than 1,000 objects is whole and in order" {
 	local names
 	mapfile -t names < <(printf 't/%s\n' a- a. a/b a0 && seq -f 't/n/%05.0f' 1200)

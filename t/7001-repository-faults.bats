@@ -44,6 +44,7 @@ requests() { # METHOD
 	assert_output one
 }
 
+# bats test_tags=long
 @test "repository: a server that stays away is given up after a while" {
 	fake_does '503 SlowDown'
 	run -$UNAVAILABLE repo put x <<<one

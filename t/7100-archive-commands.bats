@@ -467,6 +467,7 @@ waits() { # PID: and ends in order if it gets SIGTERM
 	assert_equal "$status" 1
 }
 
+# bats test_tags=long
 @test "contrib: what cron and systemd run works, and says nothing" {
 	local line n=0
 	while read -r line; do

@@ -354,6 +354,7 @@ import() { # TABLE [OPTION...]
 }
 
 # repo.link is hit once for each object that is written to the archive or the bucket.
+# bats test_tags=long
 @test "export: killed at any step and started again, it writes the same" {
 	local n
 	make_table kill

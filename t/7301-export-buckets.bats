@@ -93,6 +93,7 @@ sent() {
 	wait_for names_key
 }
 
+# bats test_tags=long
 @test "export, import: the archive's own prefix is closed" {
 	local prefix
 	store backups/ddb/one/decoy decoy

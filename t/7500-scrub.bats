@@ -55,6 +55,7 @@ writes() {
 	done
 }
 
+# bats test_tags=long
 @test "scrub: a sound cluster has no findings, while writes go on" {
 	local seconds=4 end writer
 	[ -z "${SOAK:-}" ] || seconds=60
@@ -215,6 +216,7 @@ mended() { # NODE
 	assert_equal "$(ddb-scrub findings --all | wc -l)" 2
 }
 
+# bats test_tags=long
 @test "scrub: ddb up has the data verified by itself, and says when something is wrong" {
 	local file
 	expect_faults

@@ -55,6 +55,7 @@ row() { # ID [TIME]
 	run -1 ddb-relay pull other
 }
 
+# bats test_tags=long
 @test "pipe: pull --follow goes on through a split, and ends its output at a signal" {
 	local pull
 	ddb-relay pull notes --from $B --all --follow >"$TEMP/rows" 3>&- &

@@ -190,6 +190,7 @@ is_refused() { # HOST
 	figure 'a revoked key is refused on all hosts' 2000 $(($(now_ms) - began))
 }
 
+# bats test_tags=long
 @test "ddb-cluster(7): with a file written by hand, three hosts start, restart, lose a disk, and one gives way to a fourth" {
 	examples 'Start by hand' | grep -v '^[a-d]\$ ' >"$TEMP/a/.ddb/cluster"
 	follow 'Start by hand'
