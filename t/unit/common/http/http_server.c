@@ -1,4 +1,6 @@
 /* The HTTP server: what it answers, in which order, and how it refuses and ends.  "serve" runs it for measuring. */
+#include <sys/un.h>
+
 #include "http_fixture.h"
 
 /* --- plain traffic ------------------------------------------------------------------------------------------------ */
