@@ -6,6 +6,8 @@ import { text } from "./value.mjs";
 
 const TRIES_MAX = 400;
 
+const dropAt = (list, at) => list.filter((_, i) => i !== at);
+const putAt = (list, at, value) => list.map((old, i) => (i === at ? value : old));
 const tablesOf = (request) => (request.RequestItems ? Object.keys(request.RequestItems) : [request.TableName]);
 
 // The items of the tables that request is about, as they were before it: [{ table, item }].
@@ -13,7 +15,7 @@ export function contentsBefore(oracle, request, undo = []) {
   return tablesOf(request).flatMap((name) => {
     const table = oracle.tables.get(name),
       items = new Map(table?.items);
-    for (const [t, key, old] of undo.toReversed()) if (t === table) old ? items.set(key, old) : items.delete(key);
+    for (const [t, key, old] of undo.slice().reverse()) if (t === table) old ? items.set(key, old) : items.delete(key);
     return [...items.values()].map((item) => ({ table: name, item }));
   });
 }
@@ -56,8 +58,8 @@ async function attempt(endpoint, tables, { setup, operation, request }) {
 function* smallerValue(v) {
   const type = Object.keys(v)[0],
     x = v[type];
-  if (Array.isArray(x)) for (const i of x.keys()) if (type === "L" || x.length > 1) yield { [type]: x.toSpliced(i, 1) };
-  if (type === "L") for (const [i, e] of x.entries()) for (const s of smallerValue(e)) yield { L: x.with(i, s) };
+  if (Array.isArray(x)) for (const i of x.keys()) if (type === "L" || x.length > 1) yield { [type]: dropAt(x, i) };
+  if (type === "L") for (const [i, e] of x.entries()) for (const s of smallerValue(e)) yield { L: putAt(x, i, s) };
   if (type === "M") for (const m of smallerItem(x, [])) yield { M: m };
 }
 
@@ -89,9 +91,9 @@ function* smallerUpdate(t) {
       )
       .join(" ");
   for (const [i, s] of sections.entries()) {
-    if (sections.length > 1) yield write(sections.toSpliced(i, 1));
+    if (sections.length > 1) yield write(dropAt(sections, i));
     if (s.actions.length > 1)
-      for (const k of s.actions.keys()) yield write(sections.with(i, { ...s, actions: s.actions.toSpliced(k, 1) }));
+      for (const k of s.actions.keys()) yield write(putAt(sections, i, { ...s, actions: dropAt(s.actions, k) }));
   }
 }
 
@@ -99,7 +101,7 @@ function* smallerText(name, t) {
   try {
     if (name === "UpdateExpression") yield* smallerUpdate(t);
     else if (name === "ProjectionExpression")
-      for (const [i] of t.split(",").entries()) yield t.split(",").toSpliced(i, 1).join(",");
+      for (const [i] of t.split(",").entries()) yield dropAt(t.split(","), i).join(",");
     else yield* smallerCondition(t);
   } catch {
     // What does not parse stays as it is.
@@ -143,7 +145,7 @@ function* smallerRequest(request) {
           if (rows.length > 1)
             yield {
               ...request,
-              RequestItems: { ...v, [t]: list.Keys ? { ...list, Keys: rows.toSpliced(i, 1) } : rows.toSpliced(i, 1) },
+              RequestItems: { ...v, [t]: list.Keys ? { ...list, Keys: dropAt(rows, i) } : dropAt(rows, i) },
             };
       }
   }
@@ -153,10 +155,10 @@ function* smaller(c) {
   if (c.setup.length > 1)
     for (const half of [c.setup.slice(0, c.setup.length / 2), c.setup.slice(c.setup.length / 2)])
       yield { ...c, setup: half };
-  for (const i of c.setup.keys()) yield { ...c, setup: c.setup.toSpliced(i, 1) };
+  for (const i of c.setup.keys()) yield { ...c, setup: dropAt(c.setup, i) };
   for (const r of smallerRequest(c.request)) yield { ...c, request: r };
   for (const [i, { table, item }] of c.setup.entries())
-    for (const s of smallerItem(item, ["pk", "sk"])) yield { ...c, setup: c.setup.with(i, { table, item: s }) };
+    for (const s of smallerItem(item, ["pk", "sk"])) yield { ...c, setup: putAt(c.setup, i, { table, item: s }) };
 }
 
 const kind = (what) => what.split(":")[0];

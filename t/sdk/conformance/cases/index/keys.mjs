@@ -46,7 +46,7 @@ function both(kind, t, [text, operator, at, from, to], n) {
     op: "Query", table: "index-keys", given: given(t), eventually: kind === "global",
     in: { IndexName: `${kind}-${t}`, ScanIndexForward, ...condition,
           ...(kind === "local" ? { ConsistentRead: true } : {}) },
-    out: { Count: to - from, ScannedCount: to - from, Items: ScanIndexForward ? found : found.toReversed() },
+    out: { Count: to - from, ScannedCount: to - from, Items: ScanIndexForward ? found : found.slice().reverse() },
   }));
 }
 

@@ -106,7 +106,7 @@ const walks = [true, false].map((ScanIndexForward) => ({
     let all = await pages(input);
     for (let i = 0; i < 100 && all.flatMap((p) => p.Items).length < 9; i++)
       all = await pages(input);
-    assert.deepEqual(all.flatMap((p) => p.Items), ScanIndexForward ? mine : mine.toReversed());
+    assert.deepEqual(all.flatMap((p) => p.Items), ScanIndexForward ? mine : mine.slice().reverse());
     const { pk, sk, a, b, e, f } = all[0].Items.at(-1);
     assert.deepEqual(all[0].LastEvaluatedKey, { pk, sk, a, b, e, f });
   } }));

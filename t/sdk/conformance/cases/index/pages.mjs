@@ -62,7 +62,7 @@ function queried(name, Limit, ScanIndexForward, more = {}) {
       return;
     assert.deepEqual(seen(all).sort(), rows(k, name).map((i) => i.sk.S));
     const order = name === "hash" ? [] : all.flatMap((p) => p.Items.map((i) => Number(i.a.N)));
-    assert.deepEqual(order, order.toSorted((x, y) => (ScanIndexForward ? x - y : y - x)));
+    assert.deepEqual(order, order.slice().sort((x, y) => (ScanIndexForward ? x - y : y - x)));
     const byKey = new Map(items(k).map((i) => [i.sk.S, i]));
     for (const p of all.slice(0, -1))
       assert.deepEqual(p.LastEvaluatedKey, of(byKey.get(p.Items.at(-1).sk.S), key[name]));

@@ -34,7 +34,7 @@ function query(kind, text, values, from, to, more) {
     op: "Query", table: kind.table, given: stored(kind),
     in: { KeyConditionExpression: text ? `pk = :p AND ${text}` : "pk = :p", ScanIndexForward, ConsistentRead: true,
           ExpressionAttributeValues: { ":p": S(`keys-${kind.kind}`), ...values } },
-    out: { Count: to - from, ScannedCount: to - from, Items: ScanIndexForward ? found : found.toReversed() },
+    out: { Count: to - from, ScannedCount: to - from, Items: ScanIndexForward ? found : found.slice().reverse() },
   }));
 }
 

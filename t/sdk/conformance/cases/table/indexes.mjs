@@ -102,7 +102,7 @@ const keys = [
   refused("a local index with another partition key", local(x("abc", schema(["c"], ["b"]))),
           `${OPV}Index KeySchema does not have the same leading hash key as table KeySchema for index: abc. ` +
           "index hash key: c, table hash key: a"),
-  refused("a local index whose sort key comes first", local(x("abc", AC.toReversed())), FIRST),
+  refused("a local index whose sort key comes first", local(x("abc", AC.slice().reverse())), FIRST),
   refused("a local index with two partition keys", local(x("abc", schema(["a", "c"]))),
           "Invalid KeySchema: The second KeySchemaElement is not a RANGE key type"),
   refused("a local index with one attribute for both keys", local(x("abc", schema(["a"], ["a"]))), SAME),
@@ -110,7 +110,7 @@ const keys = [
   refused("a global index with an undefined key", global(x("abc", schema(["z"]))), undefinedKeys("z")),
   refused("a global index with an undefined sort key", global(x("abc", schema(["c"], ["z"]))), undefinedKeys("c, z")),
   refused("a global index with a sort key alone", global(x("abc", schema([], ["c"]))), FIRST),
-  refused("a global index whose sort key comes first", global(x("abc", schema(["c"], ["a"]).toReversed())), FIRST),
+  refused("a global index whose sort key comes first", global(x("abc", schema(["c"], ["a"]).slice().reverse())), FIRST),
   refused("a global index with one attribute for both keys", global(x("abc", schema(["c"], ["c"]))), SAME),
   refused("a global index with a partition key behind a sort key",
           global(x("abc", [...schema(["a"], ["b"]), ...C])), /^Invalid KeySchema: /, unsure),
