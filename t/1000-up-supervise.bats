@@ -192,6 +192,7 @@ arguments_of() { # NAME
 	refute_output --partial --first-life
 }
 
+# bats test_tags=long
 @test "up: homes of earlier versions have no limits until --throttle, once; --no-throttle and --any-key have none in their run" {
 	up
 	ddb down
@@ -444,6 +445,7 @@ arguments_of() { # NAME
 	nobody_left
 }
 
+# bats test_tags=long
 @test "up: -d gives up on what is never ready, and says on whom it waited" {
 	# The others must be ready by then, which takes longer on a busy machine.
 	gives_up() { # TEXT
@@ -540,6 +542,7 @@ advised() { # COMMAND
 	sed -n "s/.*\(\\bddb $1 --home [^\`)]*\).*/\1/p" <<<"$output" | head -1
 }
 
+# bats test_tags=long
 @test "up, down, status: commands that are advised name the home, however it was given" {
 	local home="$TEMP/it's another" line
 	up                                               # of DDB_HOME, which no advice may end

@@ -59,6 +59,7 @@ no_children() {
 	figure 'a clean restart' 1000 "$(bc <<<"$seconds * 1000 / 1")"
 }
 
+# bats test_tags=long
 @test "cluster: kill -9 of the supervisor ends all, and the next start has every write" {
 	expect_faults
 	cluster_start

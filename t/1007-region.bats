@@ -111,6 +111,7 @@ link_is() { # STATE
 	wait_for ddb status
 }
 
+# bats test_tags=long
 @test "region: a deployment replaces the relay, and is not held up by one that has stopped" {
 	expect_faults
 	regions_start $A,$B --replicas 1

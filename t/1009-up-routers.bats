@@ -173,6 +173,7 @@ tls_options() {
 	[ "$puts" -le $((1500 + 5 * (SECONDS - began + 1) + 3 * 6)) ]
 }
 
+# bats test_tags=long
 @test "routers: in each region, and in memory" {
 	regions_start us-east-1,eu-west-1 --routers 2 --nodes 2 --replicas 1
 	ddb --region eu-west-1 create there --key id
@@ -236,6 +237,7 @@ tls_options() {
 	assert_line 'ddb_up{instance="router-2"} 1'
 }
 
+# bats test_tags=long
 @test "nodes: each zone gets as many, all hold data, and another number is refused later" {
 	cluster_start --nodes 2
 	ddb create spread --key id --provisioned 1:8000

@@ -131,6 +131,7 @@ seen() { # JQ-FILTER: over the requests
 	assert_output --partial "the answer is too large"
 }
 
+# bats test_tags=long
 @test "call: nobody listening is exit 4 within a few seconds" {
 	run -4 timeout 20 ddb call GetItem --endpoint "http://127.0.0.1:$(held_port)"
 	assert_output --regexp "^ddb: http://127.0.0.1:[0-9]+: Connection refused$"

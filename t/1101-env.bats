@@ -144,6 +144,7 @@ in_shell() { # SHELL TEXT
 	run -2 ddb --region
 }
 
+# bats test_tags=long
 @test "ddb: help lists the commands, and each has its own" {
 	run -0 ddb help
 	help=$output

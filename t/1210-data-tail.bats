@@ -48,6 +48,7 @@ ended_by() { # SIGNAL
 	assert_output ''
 }
 
+# bats test_tags=long
 @test "tail: begins at the start, now, or behind a change" {
 	ddb create "$T" --key id
 	ddb tail "$T" --enable --once

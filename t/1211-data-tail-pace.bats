@@ -7,6 +7,7 @@ teardown() {
 	[ -z "${TAIL:-}" ] || kill "$TAIL"
 }
 
+# bats test_tags=long
 @test "tail: asks for the changes of a busy table no more than five times a second and shard" {
 	local before begun asked shards
 	pages() { ddb metrics | awk '/^ddb_requests_total.*"GetRecords"/ { n += $NF } END { print n + 0 }'; }

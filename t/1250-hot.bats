@@ -40,6 +40,7 @@ shared_cluster
 	run -2 ddb hot
 }
 
+# bats test_tags=long
 @test "hot, limits: they answer while the first ddb-memds is down" {
 	local home=$BATS_TEST_TMPDIR/home
 	ddb create words --key k:S --provisioned 5:5

@@ -17,6 +17,7 @@ busy() { # TABLE OPTION...
 	cat "$BATS_TEST_TMPDIR/out"
 }
 
+# bats test_tags=long
 @test "top: busy tables, their partitions, and nodes, as JSON" {
 	ddb create music --key k:S
 	ddb create idle --key k:S
@@ -44,6 +45,7 @@ busy() { # TABLE OPTION...
 	refute_output --partial $'\e'
 }
 
+# bats test_tags=long
 @test "top: a node that does not answer is away" {
 	local home=$BATS_TEST_TMPDIR/home
 	mkdir "$home"
@@ -72,6 +74,7 @@ last_says() { # NODE true|false
 	jq -es --arg node "$1" --argjson up "$2" 'map(select(.node == $node)) | last.up == $up' "$BATS_TEST_TMPDIR/out" >/dev/null
 }
 
+# bats test_tags=long
 @test "top: connections stay open between two looks, and a node that was started again is seen again" {
 	local top before node
 	expect_faults
@@ -96,6 +99,7 @@ all_listen() { # FILE LINES
 	[ "$(grep -c ready "$1")" = "$2" ]
 }
 
+# bats test_tags=long
 @test "top: of a thousand nodes none is away, though fewer files may be open" {
 	local home=$TEMP/crowd crowd i
 	mkdir -p "$home/run"

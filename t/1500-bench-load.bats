@@ -182,6 +182,7 @@ says() {
 	jq -e '.interrupted' "$BATS_TEST_TMPDIR/out"
 }
 
+# bats test_tags=long
 @test "bench: a sweep measures seven steps of the rate that it finds, and draws them" {
 	cd "$BATS_TEST_TMPDIR"
 	run -0 --separate-stderr ddb bench --table swept --load --items 100 --workload c --connections 2 --sweep --warmup 0 --duration 200ms --json
@@ -213,6 +214,7 @@ says() {
 	[ ! -e ddb-sweep.svg ] && [ ! -e ddb-sweep.svg.new ]
 }
 
+# bats test_tags=long
 @test "bench: SIGINT ends a sweep with the steps that it has finished" {
 	local audit=$BATS_TEST_TMPDIR/audit pid rc=0
 	cd "$BATS_TEST_TMPDIR"
@@ -245,6 +247,7 @@ says() {
 	assert_output --partial "plain HTTP only"
 }
 
+# bats test_tags=long
 @test "bench: the model of the physical limit serves reads and writes of any size" {
 	local model=$DDB_ROOT/build/rel/t/bench/model out=$BATS_TEST_TMPDIR/model size
 	[ -x "$model" ] || "${MAKE:-make}" -s -C "$DDB_ROOT" build/rel/t/bench/model

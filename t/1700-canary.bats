@@ -22,6 +22,7 @@ status_is() { # JQ-CONDITION
 	curl -fsS "$PAGE/status.json" | jq -e "$1"
 }
 
+# bats test_tags=long
 @test "canary: it sees that requests fail, tells it, and notes it" {
 	local router
 	expect_faults

@@ -126,6 +126,7 @@ ready_is() { # STATUS TEXT
 	wait_for ddb status -q
 }
 
+# bats test_tags=long
 @test "health: an open finding of the scrub is a trouble until a run finds the data sound" {
 	cluster_start
 	mkdir -p "$DDB_HOME/scrub/findings"

@@ -19,6 +19,7 @@ make_newer() { # SEGMENT
 	E
 }
 
+# bats test_tags=long
 @test "node: the loop and two helper threads, and no others, also under load" {
 	cluster_start
 	ddb bench -t threads -w a -n 100 -c 8 -d 1s --warmup 0s --json >"$TEMP/bench.json"
@@ -80,6 +81,7 @@ make_newer() { # SEGMENT
 	assert_equal "$(cat "$DDB_HOME"/log/node-?.log | grep -c 'serves as incarnation')" 3
 }
 
+# bats test_tags=long
 @test "node: --rows prints what a stopped node has stored, and changes nothing" {
 	local store run
 	temp_dir
@@ -110,6 +112,7 @@ flip() { # FILE BYTE
 	printf "\\x$(printf %02x $((byte ^ 16)))" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none
 }
 
+# bats test_tags=long
 @test "node: --check finds damaged files of a node that runs, and their keys" {
 	local store run at
 	temp_dir

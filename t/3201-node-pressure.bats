@@ -10,6 +10,7 @@ ask() { # NODE
 	heat=$(grep -oP '(leading|following|reading)=\K\d+' <<<"$told" | awk '{ n += $1 } END { print n + 0 }')
 }
 
+# bats test_tags=long
 @test "pressure: a slowed node is under pressure, its partitions account for it, and can be split" {
 	DDB_FAULT=node.request:delay=1ms cluster_start
 	ddb bench -t hot -w c --consistent -n 1000 -c 16 -d 3s --warmup 0s --json >"$TEMP/bench.json"

@@ -1,6 +1,7 @@
 # The load on memds follows the requests, never the misses (DESIGN, D9).
 load helpers
 
+# bats test_tags=long
 @test "lookups: memds is asked once a request, be its table cached, new, absent, or the request refused" {
 	count() {
 		ddb metrics | awk -v name="$1" 'index($1, name) == 1 && /router/ { n += $2 } END { print n }'

@@ -49,6 +49,7 @@ tags() { # TABLE
 	refused ValidationException 'Number of Tags exceed the current limit for the provided ResourceArn'
 }
 
+# bats test_tags=long
 @test "tags: of many that come at once none is lost" {
 	made many
 	local asked=()

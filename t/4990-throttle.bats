@@ -137,6 +137,7 @@ transaction_is_refused() {
 	wait_for refusals_are_told
 }
 
+# bats test_tags=long
 @test "throttle: a global index with nothing left refuses writes, but for items that it does not have" {
 	run -0 awscli dynamodb create-table --table-name sparse --attribute-definitions AttributeName=k,AttributeType=S AttributeName=a,AttributeType=S \
 		--key-schema AttributeName=k,KeyType=HASH --provisioned-throughput ReadCapacityUnits=1000,WriteCapacityUnits=1000 \

@@ -52,6 +52,7 @@ answer_is() { # TARGET BODY JQ-FILTER
 
 CANCELLED='any(.CancellationReasons[]; .Code == "ProvisionedThroughputExceeded")'
 
+# bats test_tags=long
 @test "caps: a hot partition is refused by the service's words, the others are not, and the real CLI gets through" {
 	heat words
 	jq -e '

@@ -65,7 +65,7 @@ killed() {
 	serves "$1"
 }
 
-# bats test_tags=figure
+# bats test_tags=figure,long
 @test "restart: a fresh home serves, its first table included" {
 	temp_dir
 	measure "a fresh home" 1000 fresh

@@ -35,6 +35,7 @@ teardown() {
 	cluster_teardown
 }
 
+# bats test_tags=long
 @test "no read lacks an item that is two seconds old when a node starts again" {
 	none_lacks_an_item 2 1 3
 }

@@ -78,6 +78,7 @@ all_active() { # N
 	wait_for only_catalogue c
 }
 
+# bats test_tags=long
 @test "autoadmin: a table created while a zone is down serves, and gets its third replica afterwards" {
 	expect_faults
 	cluster_start

@@ -45,6 +45,7 @@ propose() {
 	grep -rq "group $GROUP: node d gets a replica" "$DDB_HOME/log"
 }
 
+# bats test_tags=long
 @test "unfinished changes: a replica moves to a node whose empty replica takes itself for a member" {
 	local autoadmin
 	expect_faults

@@ -28,6 +28,7 @@ has_event() { # TEXT
 	ddb events | grep -F "$1"
 }
 
+# bats test_tags=long
 @test "warm: a table, its index and its restored copy get the partitions, and no item or change is lost" {
 	cluster_start
 	ddb create tab --key id --global by-g=g

@@ -193,6 +193,7 @@ versions() { # PREFIX: the keys in the first page of versions
 	assert [ "$(requests GET)" -gt 10 ]
 }
 
+# bats test_tags=long
 @test "repository: a list without end or order is an error" {
 	run -0 repo put a b </dev/null
 	fake_does endless

@@ -170,6 +170,7 @@ reach_is_told() { # DIRECTORY
 	with_each rm
 }
 
+# bats test_tags=long
 @test "verify: finds each object that is there twice, under the name of the next one" {
 	local object last next
 	while read -r object; do
@@ -185,6 +186,7 @@ reach_is_told() { # DIRECTORY
 	verify 0 'as before'
 }
 
+# bats test_tags=long
 @test "verify: finds any two objects that have changed places" {
 	local all k
 	mapfile -t all < <(objects)
@@ -309,6 +311,7 @@ names_key() { # TABLE
 	assert_line --regexp ' delete \{"k":"a"\}$'
 }
 
+# bats test_tags=long
 @test "probe: says whether the repository can be used, with which key, and whether the clocks agree" {
 	local s3
 	run -0 ddb-archive probe

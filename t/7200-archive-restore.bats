@@ -220,6 +220,7 @@ wipe() { # NODE
 	[ "$(ddb-archive restore tab --print --to-time "$time" | grep -c '"last"')" -eq 1 ]
 }
 
+# bats test_tags=long
 @test "push: an archive does not take the writes of a cluster that was replaced by an older copy of itself" {
 	local archive
 	expect_faults

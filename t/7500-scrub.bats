@@ -265,6 +265,7 @@ began() {
 	assert_equal "$(began)" "$first"
 }
 
+# bats test_tags=long
 @test "scrub: a replica that is away is not taken for verified" {
 	local pid
 	expect_faults

@@ -87,6 +87,7 @@ all_are_up() {
 	wait_for on c ddb status -q
 }
 
+# bats test_tags=long
 @test "hosts: another host is added while the cluster serves" {
 	cluster_on_hosts
 	on c ddb create notes --key id
@@ -101,6 +102,7 @@ all_are_up() {
 	assert_equal "$(on b ddb get notes 1 --consistent | jq -r .id)" 1
 }
 
+# bats test_tags=long
 @test "hosts: when the host with the first autoadmin and memds dies, the others go on" {
 	cluster_on_hosts
 	on c ddb create before --key id
@@ -115,6 +117,7 @@ all_are_up() {
 	assert_output --partial 'node-a does not answer at tls:10.77.0.1:7001'
 }
 
+# bats test_tags=long
 @test "hosts: a process with a certificate of another cluster is refused, and both logs say why" {
 	hosts_start
 	describe_cluster

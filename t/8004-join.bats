@@ -84,6 +84,7 @@ is_whole() { # HOST
 	assert_equal "$(find "$TEMP" -name cluster)" ''
 }
 
+# bats test_tags=long
 @test "join: each refusal says why, a failed join costs no use, and the home needs no option afterwards" {
 	local token revoked expired
 	token=$(enrol a init --uses 1 --account 123456789012)
@@ -169,6 +170,7 @@ as_stranger() { # FORMAT
 	enrol b join "$(at a token)" --no-wait
 }
 
+# bats test_tags=long
 @test "join, token: another cluster is told apart" {
 	local token
 	token=$(enrol a init)

@@ -145,7 +145,7 @@ def terraform(_: Depth) -> Plan:
 
 
 FAMILIES = [
-    Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)", more="with cppcheck"),
+    Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)", more="with cppcheck, and shellcheck of bats"),
     Family("clang", Depth.ALL, clang, "the programs build with clang, warnings being errors"),
     Family("unit-asan", Depth.QUICK, partial(all_units, "unit-asan", "asan"),
            "t/unit/*.c with AddressSanitizer and UndefinedBehaviorSanitizer, and SEED (1)"),
@@ -165,10 +165,10 @@ FAMILIES = [
            "a simulated cluster (t/sim/run-check): 100 seeds from SIM_FIRST (1)", "2,000 seeds, and planted bugs",
            "1,000,000 seeds, or SIM_SECONDS"),
     Family("regions", Depth.QUICK, partial(script, "regions", True, ["build/rel/t/regions/regions", "build/asan/t/regions/regions"]),
-           "three simulated regions (t/regions/run-check): 100 seeds from SIM_FIRST (1), and 20 with sanitizers",
+           "three simulated regions (t/regions/run-check): 100 seeds from SIM_FIRST (1), and 5 with sanitizers",
            "2,000 seeds, and planted bugs", "200,000 seeds, or SIM_SECONDS"),
     Family("crash", Depth.QUICK, partial(script, "crash", True, ["build/rel/t/crash/crash"]),
-           "power cuts (t/crash/run-check): CRASH_STATES (300)", "1,000 states, disks that lie, and planted bugs",
+           "power cuts (t/crash/run-check): CRASH_STATES (150)", "1,000 states, disks that lie, and planted bugs",
            "CRASH_STATES (100,000), and 1,000 flipped bits"),
     Family("kill", Depth.QUICK, partial(script, "kill", False, PROGRAMS), "kill -9 under load (t/kill/run-check): 8 kills",
            "20 kills, 8 under transactions, 8 with indexes, and a planted bug", "KILLS (1,000)"),
