@@ -23,6 +23,7 @@ program_is() { # LINE...
 
 @test "interfaces: Node.js starts, resets and stops clusters" {
 	node "$DDB_ROOT/t/dist/interface.mjs"
+	ddb run -- node -e 'require(process.env.NPM).connect().reset()'
 	no_cluster_is_left
 }
 
@@ -31,6 +32,7 @@ program_is() { # LINE...
 	examples pytest.ini
 	cp "$DDB_ROOT/t/dist/test_interface.py" .
 	AWS_PROFILE=production PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 pytest-3 -q -W error -p ddb_testing.fixtures
+	PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 ddb run --region eu-west-1 -- pytest-3 -q -W error -p ddb_testing.fixtures -k seed_alone
 	no_cluster_is_left
 }
 

@@ -37,5 +37,5 @@ export interface Cluster extends Connection {
 /** Starts a cluster in memory.  The cluster does not keep this process alive, and ends with it at the latest. */
 export function start(options?: Options): Promise<Cluster>;
 
-/** In a test: the cluster of the global setup.  Throws if there is none. */
+/** In a test: the cluster of the global setup, or of `ddb run`.  Throws if there is none. */
 export function connect(): Connection;

@@ -4,10 +4,12 @@ import subprocess
 
 import pytest
 
-from ddb_testing import Cluster, Error, start
+from ddb_testing import Connection, Error, connect, start
+
+ENDPOINT_AT_IMPORT = os.environ.get("AWS_ENDPOINT_URL")
 
 
-def say(cluster: Cluster, *args: str) -> str:
+def say(cluster: Connection, *args: str) -> str:
     return subprocess.check_output(["ddb", *args], env=cluster.env, text=True).strip()
 
 
@@ -29,9 +31,16 @@ def test_a_failed_start_says_why() -> None:
         start(seed="nowhere")
 
 
+def test_connect_takes_only_a_cluster_for_tests(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("DDB_TEST_ENDPOINT", raising=False)
+    with pytest.raises(Error, match="with `ddb run`"):
+        connect()
+
+
 @pytest.mark.parametrize("key", ["3", "4"])
-def test_each_test_begins_with_the_seed_alone(ddb: Cluster, key: str) -> None:
+def test_each_test_begins_with_the_seed_alone(ddb: Connection, key: str) -> None:
     assert os.environ["AWS_ENDPOINT_URL"] == ddb.endpoint
+    assert ENDPOINT_AT_IMPORT in (None, ddb.endpoint)
     assert "AWS_PROFILE" not in os.environ
     assert ddb.client_config["region_name"] == "eu-west-1"
     assert say(ddb, "tables") == "orders"

@@ -87,6 +87,7 @@ static void export_settings(const struct shell_settings *s, void *arg)
 {
 	(void)arg;
 	shell_export(s);
+	setenv("DDB_TEST_ENDPOINT", s->endpoint, 1);
 }
 
 /* Start the cluster, and point our environment at it.  0, or an exit code after saying why. */

@@ -21,7 +21,7 @@ function packaged() {
       `    docker load -i ddb-${version}.tar\n    docker run -p 127.0.0.1:8000:8000 ddb:${version}`);
   }
   const name = `@ddb/linux-${process.arch}`;
-  const advice = `Put npm-ddb-${version}-linux-${process.arch}.tgz beside ddb-${version}.tgz, and give both files to \`npm install\`.`;
+  const advice = `Give npm both files, each with its directory: npm install -D ./ddb-${version}.tgz ./npm-ddb-${version}-linux-${process.arch}.tgz`;
   let manifest;
   try {
     manifest = require.resolve(`${name}/package.json`);

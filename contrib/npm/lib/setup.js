@@ -26,7 +26,7 @@ function adopt(env) {
 async function setup(root) {
   if (running) return;
   running = { before: { ...process.env }, cluster: await start(readOptions(root)) };
-  adopt({ ...running.cluster.env, DDB_TEST_ENDPOINT: running.cluster.endpoint });
+  adopt(running.cluster.env);
 }
 
 async function teardown() {

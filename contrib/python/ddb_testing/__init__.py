@@ -14,7 +14,7 @@ from typing import TypedDict
 import ddb_programs
 from ddb_programs import Error
 
-__all__ = ["ClientConfig", "Cluster", "Error", "start"]
+__all__ = ["ClientConfig", "Cluster", "Connection", "Error", "connect", "start"]
 
 _HOLD = r'command -p env -0 && printf "\0" && { read -r _ || :; }'
 
@@ -36,8 +36,8 @@ def _flags(**options: bool | int | str | os.PathLike[str] | None) -> list[str]:
     return words
 
 
-class Cluster:
-    """What start() returns.  A `with` statement stops it."""
+class Connection:
+    """A running cluster."""
 
     endpoint: str
     """Such as http://127.0.0.1:40123."""
@@ -46,22 +46,40 @@ class Cluster:
     env: dict[str, str]
     """The whole environment for a process that uses the cluster."""
 
+    def __init__(self, env: dict[str, str]) -> None:
+        try:
+            self.endpoint = env["DDB_TEST_ENDPOINT"]        # AWS's own variables may name a server whose tables must not be reset
+            self.client_config = ClientConfig(endpoint_url=self.endpoint, region_name=env["AWS_REGION"],
+                                              aws_access_key_id=env["AWS_ACCESS_KEY_ID"], aws_secret_access_key=env["AWS_SECRET_ACCESS_KEY"])
+        except KeyError as name:
+            raise Error(f"the environment lacks {name}; run this program with `ddb run`, or call start()") from None
+        self.env = {**env, "AWS_ENDPOINT_URL_DYNAMODB": self.endpoint}
+
+    def reset(self, *, drop: bool = False, seed: str | os.PathLike[str] | None = None) -> None:
+        """Removes the faults of ddb-fault(1), and empties or drops the tables.  Then it loads the seed."""
+        for command in ["fault", "clear"], ["reset", *_flags(drop=drop, seed=seed)]:
+            done = subprocess.run([ddb_programs.path("ddb"), *command], env=self.env, stdin=subprocess.DEVNULL,
+                                  capture_output=True, errors="replace")
+            if done.returncode != 0:
+                raise Error(f"the reset failed (status {done.returncode}):\n{done.stderr}")
+
+
+class Cluster(Connection):
+    """What start() returns.  A `with` statement stops it."""
+
     def __init__(self, flags: list[str]) -> None:
-        self._program = ddb_programs.path("ddb")
+        program = ddb_programs.path("ddb")
         self._owner = os.getpid()
         self._log = tempfile.TemporaryFile()
         # In a session of its own, the cluster still serves the teardown of tests after ^C.
-        self._process = subprocess.Popen([self._program, "run", *flags, "--", "/bin/sh", "-c", _HOLD],
+        self._process = subprocess.Popen([program, "run", *flags, "--", "/bin/sh", "-c", _HOLD],
                                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._log, start_new_session=True)
         try:
-            self.env = self._read_environment()
+            super().__init__(self._read_environment())
         except KeyboardInterrupt:
             self._process.terminate()
             self._end()
             raise
-        self.endpoint = self.env["AWS_ENDPOINT_URL_DYNAMODB"]
-        self.client_config = ClientConfig(endpoint_url=self.endpoint, region_name=self.env["AWS_REGION"],
-                                          aws_access_key_id=self.env["AWS_ACCESS_KEY_ID"], aws_secret_access_key=self.env["AWS_SECRET_ACCESS_KEY"])
         atexit.register(self.stop)
 
     def _read_environment(self) -> dict[str, str]:
@@ -83,13 +101,9 @@ class Cluster:
             return self._log.read().decode(errors="replace")
 
     def reset(self, *, drop: bool = False, seed: str | os.PathLike[str] | None = None) -> None:
-        """Removes the faults of ddb-fault(1), and empties or drops the tables.  Then it loads the seed."""
         if self._log.closed:
             raise Error("the cluster has been stopped")
-        for command in ["fault", "clear"], ["reset", *_flags(drop=drop, seed=seed)]:
-            done = subprocess.run([self._program, *command], env=self.env, stdin=subprocess.DEVNULL, capture_output=True, errors="replace")
-            if done.returncode != 0:
-                raise Error(f"the reset failed (status {done.returncode}):\n{done.stderr}")
+        super().reset(drop=drop, seed=seed)
 
     def stop(self) -> None:
         """Ends the cluster, removes its data, and prints its warnings.  Raises Error if it has failed.
@@ -109,6 +123,11 @@ class Cluster:
 
     def __exit__(self, *exception: object) -> None:
         self.stop()
+
+
+def connect() -> Connection:
+    """The cluster of the `ddb run` that has started this process."""
+    return Connection(dict(os.environ))
 
 
 def start(*, isolate: bool = False, seed: str | os.PathLike[str] | None = None, port: int | None = None, region: str | None = None) -> Cluster:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ddb_testing import Cluster, start
+from ddb_testing import Connection, connect, start
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -21,8 +21,15 @@ def _seed(config: pytest.Config) -> Path | None:
 
 
 @pytest.fixture(scope="session")
-def ddb_cluster(pytestconfig: pytest.Config) -> Iterator[Cluster]:
-    """A cluster in memory for the session, or for this worker of xdist.  The environment points at it."""
+def ddb_cluster(pytestconfig: pytest.Config) -> Iterator[Connection]:
+    """A cluster in memory for the session, or for this worker of xdist.  The environment points at it.  `ddb run` may supply it."""
+    # Workers of xdist would reset each other's tables in a shared cluster.
+    if "DDB_TEST_ENDPOINT" in os.environ and "PYTEST_XDIST_WORKER" not in os.environ:
+        running = connect()
+        if seed := _seed(pytestconfig):
+            running.reset(drop=True, seed=seed)
+        yield running
+        return
     with start(seed=_seed(pytestconfig), region=pytestconfig.getini("ddb_region") or None) as cluster, pytest.MonkeyPatch.context() as patch:
         for name in {name for name in [*os.environ, *cluster.env] if name.startswith(("AWS_", "DDB_"))}:
             if name in cluster.env:
@@ -33,7 +40,7 @@ def ddb_cluster(pytestconfig: pytest.Config) -> Iterator[Cluster]:
 
 
 @pytest.fixture
-def ddb(ddb_cluster: Cluster, pytestconfig: pytest.Config) -> Cluster:
+def ddb(ddb_cluster: Connection, pytestconfig: pytest.Config) -> Connection:
     """The cluster of ddb_cluster, without faults, and with no tables and items but those of the seed."""
     ddb_cluster.reset(drop=True, seed=_seed(pytestconfig))
     return ddb_cluster
