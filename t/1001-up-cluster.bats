@@ -302,3 +302,11 @@ refuses_writes() {
 	run -1 grep -h 'ended with code\|killed by signal' "$TEMP/log/ddb.log"
 	run -0 grep -h 'the disk is full, writes are refused' "$TEMP"/log/node-?.log
 }
+
+@test "cluster: a start warns of an access.key that others may read" {
+	cluster_start --replicas 1
+	ddb down
+	chmod 444 "$DDB_HOME/access.key"
+	cluster_start
+	grep 'the keys of users and sessions are refused: .*others may read this key file' "$TEMP/up.log"
+}

@@ -75,3 +75,17 @@ restarted() {
 	wait "$router"
 	assert_equal "$code $(ls)" '0 notes'
 }
+
+@test "paths: advice quotes the program, and backups go on when the programs have been moved" {
+	temp_dir
+	cp -r "$DDB_ROOT/bin" "$TEMP/my bin"
+	export DDB_HOME=$TEMP/home
+	run -0 "$TEMP/my bin/ddb" up -d --replicas 1 --port 0
+	assert_line "  stop it  '$TEMP/my bin/ddb' down --home $DDB_HOME"
+	eval "$(sed -n 's/^  use it //p' <<<"$output")"
+	assert_equal "$AWS_ENDPOINT_URL" "http://127.0.0.1:$(<"$DDB_HOME/port")"
+	ddb create things --key id
+	ddb backup things
+	mv "$TEMP/my bin" "$TEMP/moved"
+	timeout "$WAIT_SECONDS" ddb backup things
+}

@@ -68,6 +68,15 @@ char *home_option(const char *home)
 	return (char *)b.p;
 }
 
+char *home_program(void)
+{
+	struct buf b = { 0 };
+
+	quote_sh(&b, program_invocation_name);
+	buf_u8(&b, 0);
+	return (char *)b.p;
+}
+
 static int make_dir(const char *path)
 {
 	struct stat st;

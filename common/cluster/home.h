@@ -33,6 +33,7 @@ char *home_find(const char *wanted);
  * for ~/.ddb, unless DDB_HOME is set, which may name another home in the user's shell.  To be freed.
  */
 char *home_option(const char *home);
+char *home_program(void); /* for the same commands: this program as it was called, quoted for a shell.  To be freed */
 
 /*
  * Make the directory, its parents, and run and log in it, all of mode 0700 when new.  0, or an exit code after logging

@@ -34,7 +34,8 @@ struct job {
 
 struct jobs {
 	uv_loop_t *loop;
-	char *program;
+	const char *given; /* such as SPAWN_SELF, which outlives a move of the file */
+	char *program;     /* its real path, so that ps shows its name */
 	char *const *options;
 	uint64_t again_ms;
 	size_t at_once, running[JOB_QUEUES + 1];
@@ -50,9 +51,10 @@ struct jobs *job_list_new(uv_loop_t *loop, const struct job_options *o)
 	j->options = o->options;
 	j->at_once = o->at_once;
 	j->again_ms = o->again_ms;
+	j->given = o->program;
 	j->program = realpath(o->program, NULL);
 	if (j->program == NULL)
-		abort();
+		j->program = mem_str(o->program);
 	TAILQ_INIT(&j->list);
 	job_become_parent();
 	return j;
@@ -175,7 +177,7 @@ static void spawn_job(struct job *job)
 	size_t n = 0;
 	uv_process_options_t o = {
 		.exit_cb = on_exit_of,
-		.file = j->program,
+		.file = access(j->program, X_OK) == 0 ? j->program : j->given,
 		.args = args,
 		.stdio = io,
 		.stdio_count = 3,
@@ -194,7 +196,7 @@ static void spawn_job(struct job *job)
 	job->process.data = job;
 	r = uv_spawn(j->loop, &job->process, &o);
 	if (r != 0) {
-		log_err("%s: %s", job->args[0], uv_strerror(r));
+		log_err("%s: cannot start %s: %s", job->args[0], o.file, uv_strerror(r));
 		job->code = DDB_EXIT_UNAVAILABLE;
 		uv_close((uv_handle_t *)&job->process, on_process_closed);
 	}

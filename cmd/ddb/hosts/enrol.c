@@ -25,6 +25,7 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 	const struct enrol *e = arg;
 	const struct cluster_host *self = host_cert_self(u->home, &u->cluster);
 	size_t missing = ENROL_ZONES - cluster_replicas(&u->cluster);
+	char *me;
 
 	if (self != NULL)
 		buf_fmt(out, "This is host %s in zone %s, at %s.\n", self->name, e->zone, self->addr);
@@ -37,8 +38,9 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 		return;
 	buf_fmt(out, "The %s is ", e->token.pinned ? "token below" : "shared secret");
 	token_describe(&e->token, e->limits, out);
-	buf_fmt(out, ".  On each: %s join %s --zone ZONE\n", program_invocation_name,
-	        e->token.pinned ? "TOKEN" : "--via HOST");
+	me = home_program();
+	buf_fmt(out, ".  On each: %s join %s --zone ZONE\n", me, e->token.pinned ? "TOKEN" : "--via HOST");
+	free(me);
 }
 
 static int register_token(const struct up *u, const void *arg)

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "access/access_seal.h"
 #include "admin/programs.h"
 #include "aws/cred.h"
 #include "admin/cluster_state.h"
@@ -137,7 +138,7 @@ static size_t count_replicas(const struct up *u)
 static void describe_service(const struct up *u, const char *home, const struct endpoint *at, const char *regions,
                              struct buf *out)
 {
-	const char *me = program_invocation_name;
+	char *me = home_program();
 	char *option = home_option(home), *endpoint = endpoint_text(endpoint_local(at->host), at->port);
 	size_t hosts = u->cluster.hosts_n;
 	size_t n = hosts > 0 ? hosts : count_replicas(u); /* the replicas of hosts may still be on the way */
@@ -156,13 +157,26 @@ static void describe_service(const struct up *u, const char *home, const struct 
 		up_cores_suggest(resources_available(""), cluster_replicas(&u->cluster), u->cluster.nodes_n, out);
 	free(endpoint);
 	free(option);
+	free(me);
+}
+
+/* Root's keys work without that file, so the cluster serves. */
+static void warn_of_access_key(const char *home)
+{
+	char why[ACCESS_WHY_MAX];
+	struct access_seal seal;
+
+	if (access_seal_read(home, &seal, why) < 0)
+		log_warn("the keys of users and sessions are refused: %s", why);
+	explicit_bzero(&seal, sizeof seal);
 }
 
 static void greet_user(const struct up *u, const char *home, const struct endpoint *at, const char *regions)
 {
-	char *option = home_option(u->home);
+	char *option = home_option(u->home), *me = home_program();
 	struct buf b = { 0 };
 
+	warn_of_access_key(home);
 	if (u->greet != NULL)
 		u->greet(u, u->greet_arg, &b);
 	if (u->router)
@@ -172,7 +186,7 @@ static void greet_user(const struct up *u, const char *home, const struct endpoi
 		        "The cluster's processes on this host are ready; its routers are on others.\n  home     %s\n",
 		        u->home);
 	if (u->detach)
-		buf_fmt(&b, "  stop it  %s down%s\n", program_invocation_name, option);
+		buf_fmt(&b, "  stop it  %s down%s\n", me, option);
 	else
 		buf_str(&b, "  stop it  ^C\n");
 	if (u->result != NULL)
@@ -180,6 +194,7 @@ static void greet_user(const struct up *u, const char *home, const struct endpoi
 	out_write(u->result != NULL ? bytes_str(u->result) : buf_view(&b));
 	buf_fini(&b);
 	free(option);
+	free(me);
 }
 
 static void report_ready(struct up *u, const char *log)
