@@ -245,7 +245,7 @@ https_and_s3() { # [FOLDER-OF-LIBCURL]
 	rm -r vendor/npm-* "$TEMP/npm"
 	npm_offline install --global --prefix "$PWD/none" ./vendor/ddb-*.tgz
 	run -2 as_user none/bin/ddb --version
-	assert_output --regexp 'is not installed.*Put npm-ddb-.*-linux-x64.tgz beside'
+	assert_output --regexp 'is not installed.*npm install -D ./ddb-.* ./npm-ddb-.*-linux-x64.tgz'
 }
 
 @test "npm: the examples of ddb-testing(7) pass under Jest, Vitest and tsc" {

@@ -35,7 +35,7 @@ enum job_queue {
 struct jobs;
 
 struct job_options {
-	const char *program;  /* what jobs run */
+	const char *program;  /* what jobs run; must outlive the list */
 	char *const *options; /* passed to every job; ends with NULL; borrowed */
 	size_t at_once;       /* how many jobs of each queue run at once */
 	uint64_t again_ms;    /* the pause after a first failure */
