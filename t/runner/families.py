@@ -44,6 +44,10 @@ def files(pattern: str) -> list[Path]:
     return sorted(Path().glob(pattern))
 
 
+def names_in(path: str) -> list[str]:
+    return re.sub("#.*", "", Path(path).read_text()).split()
+
+
 @cache
 def fixed_addresses() -> list[str]:
     """The sanitizers of gcc 12 cannot place their memory where kernels with 32 random address bits put things."""
@@ -70,11 +74,13 @@ def units(family: str, variant: str, names: list[str], depth: Depth) -> Plan:
 
 
 def all_units(family: str, variant: str, depth: Depth) -> Plan:
-    return units(family, variant, [str(path.relative_to("t/unit").with_suffix("")) for path in files("t/unit/**/*.c")], depth)
+    names = [str(path.relative_to("t/unit").with_suffix("")) for path in files("t/unit/**/*.c")]
+    left_out = names_in("t/unit/long") if depth == Depth.QUICK else []
+    return units(family, variant, [name for name in names if name not in left_out], depth)
 
 
 def tsan(depth: Depth) -> Plan:
-    return units("tsan", "tsan", re.sub("#.*", "", Path("t/tsan").read_text()).split(), depth)
+    return units("tsan", "tsan", names_in("t/tsan"), depth)
 
 
 def mutants(_: Depth) -> Plan:
@@ -148,7 +154,7 @@ FAMILIES = [
     Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)", more="with cppcheck, and shellcheck of bats"),
     Family("clang", Depth.ALL, clang, "the programs build with clang, warnings being errors"),
     Family("unit-asan", Depth.QUICK, partial(all_units, "unit-asan", "asan"),
-           "t/unit/*.c with AddressSanitizer and UndefinedBehaviorSanitizer, and SEED (1)"),
+           "t/unit/*.c with AddressSanitizer and UndefinedBehaviorSanitizer, and SEED (1)", "those in t/unit/long"),
     Family("unit", Depth.ALL, partial(all_units, "unit", "rel"), "the same as released, with five times the random rounds",
            soak="another seed each time"),
     Family("mutants", Depth.ALL, mutants, "bugs of backups, commit timestamps and moves (t/unit/mutants), which unit tests must find"),
