@@ -305,6 +305,7 @@ refuses_writes() {
 
 @test "cluster: a start warns of an access.key that others may read" {
 	cluster_start --replicas 1
+	ddb key create app --read things
 	ddb down
 	chmod 444 "$DDB_HOME/access.key"
 	cluster_start
