@@ -162,7 +162,10 @@ unit: $(units)
 fuzz: $(fuzz)
 tools: $(tools) $(build)/t/kill/kill $(build)/t/tools/clock.so
 
-ifneq ($(MAKECMDGOALS),clean)
+# The goals for which this make compiles.  The others call another make for that, or need none.
+compiling := $(filter-out clean run check check-all coverage soak lint format compile_commands.json deb image dist,$(or $(MAKECMDGOALS),all))
+
+ifneq ($(compiling),)
 $(call stamp,$(obj)/flags,$(CC) $(shell $(CC) -dumpfullversion 2>&1) $(cflags) $(fat))
 $(call stamp,$(build)/linked,$(if $(filter build/quick,$(obj)),quick,full) $(LDFLAGS) $(libs))
 $(call stamp,$(build)/whole,LTO=$(LTO))
@@ -174,7 +177,7 @@ headers := uv.h sqlite3.h curl/curl.h zlib.h zstd.h libdeflate.h openssl/ssl.h u
            sys/queue.h
 advice   = $(if $(shell contrib/install-deps --missing build 2>/dev/null),`contrib/install-deps build` installs what is needed,see \
            "What building needs" in INSTALL)
-ifneq ($(filter-out clean run check check-all coverage soak lint format deb image dist,$(or $(MAKECMDGOALS),all)),)
+ifneq ($(compiling),)
 ifeq ($(wildcard $(build)/headers),)
 $(if $(shell command -v $(firstword $(CC))),,$(error not installed: $(CC); $(advice)))
 missing := $(shell for h in $(headers); do $(CC) $(cflags) -include $$h -E -x c /dev/null >/dev/null 2>&1 || echo $$h; done)

@@ -130,6 +130,9 @@ small_tree() {
 	assert_output --partial ' -o build/quick/cmd/ddb/main.o '
 	make -s OPT=quick
 	cp bin/ddb quick
+	make compile_commands.json
+	run -0 make -n run
+	refute_output --partial ' -o '
 	make -s
 	refute cmp -s bin/ddb quick
 	run -0 make -n run
