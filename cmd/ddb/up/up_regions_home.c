@@ -72,10 +72,23 @@ static int raise_level(const struct up *u)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : DDB_EXIT_UNAVAILABLE;
 }
 
+/* A child loads it, because the library would stay in the memory of every supervisor.  Logs what to install. */
+static bool lacks_libcurl(void)
+{
+	pid_t pid = fork();
+	int status;
+
+	if (pid == 0) {
+		struct client_libcurl curl;
+
+		_exit(client_libcurl_load(&curl) ? 0 : DDB_EXIT_IO);
+	}
+	return pid > 0 && waitpid(pid, &status, 0) == pid && status != 0;
+}
+
 int up_regions_admit(const struct up *u)
 {
 	const char *host = endpoint_local(u->at.host);
-	struct client_libcurl curl;
 	struct cluster c = { 0 };
 	int code = DDB_EXIT_USAGE, rc;
 
@@ -85,7 +98,7 @@ int up_regions_admit(const struct up *u)
 		return code;
 	}
 	/* Without --regions the start goes on after the message, because each region can still serve its own tables. */
-	if (!client_libcurl_load(&curl) && u->regions.n > 0)
+	if (lacks_libcurl() && u->regions.n > 0)
 		return DDB_EXIT_IO;
 	rc = cluster_load(u->home, &c);
 	if (rc != 0)
