@@ -137,9 +137,9 @@ administer() { # OLD-NODE NEW-NODE ZONE
 
 	cluster_start
 	ddb upgrade finish
-	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 8'
+	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 9'
 	run -0 ddb upgrade check
-	assert_output --partial 'The cluster is at format level 8'
+	assert_output --partial 'The cluster is at format level 9'
 	refute_output --partial 0.1.0
 	ddb down
 	run -2 "$OLD/ddb" up -d --port 0
