@@ -12,6 +12,7 @@
 #include "net/net.h"
 #include "proto/result.h"
 #include "proto/throughput_limits.h"
+#include "route/ledger_clock.h"
 
 #define ROUTER_TABLES_MAX 65536     /* in the cache: as many as a cluster may have */
 #define ROUTER_PARTITIONS_ASKED 128 /* partitions fetched with a table that is not cached */
@@ -77,8 +78,7 @@ struct router {
 	unsigned tx_behind;                /* answered transactions whose row in the ledger is not marked as done yet */
 	void (*tx_idle)(struct router *r); /* called when tx_behind becomes 0; may be NULL */
 	struct buf tx_sessions;            /* the last attempts' ids of the idle sessions (op_tx_one_phase.c) */
-	/* the timestamp of the ledger's last answer, and clock_us when it was asked; 0: none yet */
-	uint64_t ledger_us, ledger_at_us;
+	struct ledger_clock ledger_clock;
 	struct router_metrics metrics;
 	struct audit *audit;             /* NULL: there is no audit log */
 	bool audit_all;                  /* it gets every request */

@@ -143,6 +143,7 @@ struct op_tx {
 		uint64_t group; /* once the row is there */
 		unsigned step, attempts;
 		uint64_t asked_us; /* clock_us of the last attempt */
+		uint64_t until_s;  /* the row's expiry; no step lowers it */
 		bool doubt;        /* an attempt of this step may have been executed */
 		struct buf reads;  /* the row's read units (ledger.h) */
 		bool replaces;     /* the next begin may replace the row of `other.id`, which will never commit */

@@ -17,9 +17,9 @@
 
 #define ATTEMPT_MS 2000
 #define ATTEMPTS_MAX 16
-#define FIND_MS 20                /* interval for asking whether the ledger exists yet */
-#define AHEAD_US_MAX 86400000000u /* a day: if the ledger is further ahead, its clock was wrong once */
-#define VALUES_MAX 1024           /* bytes of a condition's values */
+#define FIND_MS 20      /* interval for asking whether the ledger exists yet */
+#define SLACK_S 10      /* added to a row's expiry, for the error in the estimate of the ledger's time */
+#define VALUES_MAX 1024 /* bytes of a condition's values */
 
 /* --- finding the ledger ------------------------------------------------------------------------------------------- */
 
@@ -111,26 +111,30 @@ bool op_tx_ledger_allows_short(const struct op_tx *tx)
 
 /* --- the ledger's clock ------------------------------------------------------------------------------------------- */
 
-/* The time on the ledger's leader, estimated from its last answer.  0: this router has had none. */
-static uint64_t ledger_now(const struct router *r)
-{
-	return r->ledger_us > 0 ? r->ledger_us + (clock_us() - r->ledger_at_us) : 0;
-}
-
 uint64_t op_tx_ledger_safe_time(const struct router *r)
 {
-	uint64_t own_us = clock_wall_us(), ledger_us = ledger_now(r);
+	uint64_t own_us = clock_wall_us(), ledger_us = ledger_clock_now(&r->ledger_clock, clock_us());
 
 	return own_us < ledger_us ? own_us : ledger_us;
 }
 
-/* If a row expired early, a repeated request would be carried out again.  So the later of the two clocks counts. */
-static uint64_t row_expiry(const struct op_tx *tx)
+static uint64_t window_end_s(uint64_t from_us)
 {
-	uint64_t own_us = clock_wall_us(), ledger_us = ledger_now(tx->r);
+	return from_us / 1000000 + OP_TX_WINDOW_S;
+}
 
-	return (ledger_us > own_us && ledger_us < own_us + AHEAD_US_MAX ? ledger_us : own_us) / 1000000 +
-	       OP_TX_WINDOW_S;
+static void keep_row_until(struct op_tx *tx, uint64_t until_s)
+{
+	if (until_s > tx->ledger.until_s)
+		tx->ledger.until_s = until_s;
+}
+
+/* Does a token depend on the expiry that this step writes?  A pending row that expires only cancels its attempt. */
+static bool sets_window(const struct op_tx *tx)
+{
+	unsigned step = tx->ledger.step;
+
+	return tx->ledger.has_token && (step == OP_TX_DEFER || step == OP_TX_SETTLE || step == OP_TX_DONE);
 }
 
 /* --- one step ----------------------------------------------------------------------------------------------------- */
@@ -199,7 +203,7 @@ static void whole_row(const struct op_tx *tx, const char *state, struct item_bui
 	item_build_name(b, BYTES_LIT(LEDGER_ID)), item_build_b(b, id_of(tx));
 	item_build_name(b, BYTES_LIT(LEDGER_STATE)), item_build_s(b, bytes_str(state));
 	item_build_name(b, BYTES_LIT(LEDGER_HASH)), item_build_b(b, (struct bytes){ tx->hash, sizeof tx->hash });
-	item_build_name(b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(b, row_expiry(tx));
+	item_build_name(b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(b, tx->ledger.until_s);
 	item_build_name(b, BYTES_LIT(LEDGER_TIME)), item_build_u64(b, clock_wall_us());
 	if (tx->ledger.step == OP_TX_DEFER) {
 		item_build_name(b, BYTES_LIT(LEDGER_TABLE_ID)), item_build_u64(b, tx->table->route->table.id);
@@ -311,7 +315,7 @@ static void put_op(const struct op_tx *tx, struct bindings *w, struct item_build
 		bind_value(w, ":id", ITEM_B, id_of(tx));
 		if (tx->ledger.has_token) {
 			bind_name(w, "#until", LEDGER_UNTIL);
-			bind_number(w, ":until", row_expiry(tx));
+			bind_number(w, ":until", tx->ledger.until_s);
 		}
 		compile(w, "#id = :id", tx->ledger.has_token ? "SET #until = :until" : NULL, c, u);
 		op->kind = tx->ledger.has_token ? MSG_OP_UPDATE : MSG_OP_DELETE;
@@ -430,6 +434,8 @@ static enum op_tx_fate note_other(struct op_tx *tx, struct bytes row)
 	buf_clear(&tx->ledger.reads);
 	buf_bytes(&tx->ledger.reads, binary_of(row, LEDGER_READS));
 	tx->ledger.replaces = false;
+	/* A refusal has no timestamp, so this may be all that a new router knows of the nodes' clocks. */
+	keep_row_until(tx, window_end_s(tx->other.commit) + SLACK_S);
 	return committed ? OP_TX_REPEATED : OP_TX_DEFERRED;
 }
 
@@ -458,12 +464,50 @@ static enum op_tx_fate fate_of_refusal(struct op_tx *tx, const struct msg_writte
 
 static void send_step(struct op_tx *tx);
 
+static bool has_tried_enough(const struct op_tx *tx)
+{
+	return tx->ledger.attempts == ATTEMPTS_MAX || clock_ms() >= tx->deadline_ms;
+}
+
+/* The row may expire too early by the ledger's clock.  A deferred attempt must not commit before that is corrected. */
+static void renew_row(struct op_tx *tx)
+{
+	if (tx->ledger.step == OP_TX_DEFER) {
+		memcpy(tx->other.id, tx->id, sizeof tx->id);
+		tx->ledger.replaces = true;
+	}
+	tx->ledger.doubt = true;
+	if (has_tried_enough(tx))
+		tx->ledger.then(tx, OP_TX_DOUBT);
+	else
+		send_step(tx);
+}
+
+static void take_success(struct op_tx *tx, const struct msg_written *m)
+{
+	uint64_t from_us = ledger_clock_note(&tx->r->ledger_clock, m->timestamp, tx->ledger.asked_us, clock_wall_us());
+
+	if (sets_window(tx) && tx->ledger.until_s <= window_end_s(from_us))
+		renew_row(tx);
+	else
+		tx->ledger.then(tx, OP_TX_WRITTEN);
+}
+
+static void take_refusal(struct op_tx *tx, const struct msg_written *m)
+{
+	enum op_tx_fate fate = fate_of_refusal(tx, m);
+
+	if (fate == OP_TX_WRITTEN && tx->ledger.step == OP_TX_DEFER) /* the answer with its timestamp was lost */
+		renew_row(tx);
+	else
+		tx->ledger.then(tx, fate);
+}
+
 static void on_written(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_tx *tx = arg;
 	struct msg_written m = { .result = RESULT_OK };
 	const struct route_part *p;
-	bool tried_enough = tx->ledger.attempts == ATTEMPTS_MAX || clock_ms() >= tx->deadline_ms;
 
 	if (body.n > 0 && !msg_get_written(body, &m, MSG_VERSION))
 		result = RESULT_INTERNAL;
@@ -476,12 +520,10 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 	tx->ledger.group = p != NULL ? p->group : tx->ledger.group;
 	tx->ledger.doubt |= result_info(result)->applied == RESULT_MAYBE && result != RESULT_OK;
 	if (result == RESULT_OK) {
-		tx->r->ledger_us = m.timestamp;
-		tx->r->ledger_at_us = tx->ledger.asked_us;
-		tx->ledger.then(tx, OP_TX_WRITTEN);
+		take_success(tx, &m);
 	} else if (result == RESULT_CONDITION_FAILED) {
-		tx->ledger.then(tx, fate_of_refusal(tx, &m));
-	} else if ((result == RESULT_UNKNOWN || result == RESULT_UNAVAILABLE) && !tried_enough) {
+		take_refusal(tx, &m);
+	} else if ((result == RESULT_UNKNOWN || result == RESULT_UNAVAILABLE) && !has_tried_enough(tx)) {
 		send_step(tx);
 	} else {
 		tx->ledger.failed = result;
@@ -493,7 +535,9 @@ static void on_written(void *arg, enum result result, struct route_table *t, str
 static void send_step(struct op_tx *tx)
 {
 	uint64_t by = clock_ms() + ATTEMPT_MS;
+	uint64_t from_us = ledger_clock_expiry_base(&tx->r->ledger_clock, clock_us(), clock_wall_us());
 
+	keep_row_until(tx, window_end_s(from_us) + SLACK_S);
 	tx->ledger.attempts++;
 	tx->ledger.asked_us = clock_us();
 	call_start(tx->r, tx->ledger.route,

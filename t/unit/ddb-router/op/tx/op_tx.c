@@ -640,7 +640,7 @@ TEST(a_token_is_remembered_whatever_the_routers_clock_says)
 	CHECK(attr_u64(fake.row[0].item, LEDGER_UNTIL, UINT64_MAX, &until) && until > (clock_wall_us() + HOUR) / 1000000);
 	fake.ledger_ahead_us = -HOUR;
 	change(&fake.row[0], LEDGER_COMMITTED, 1, (clock_wall_us() - HOUR) / 1000000 + 600);
-	fake.router.ledger_us = 0;                       /* the router has just started */
+	fake.router.ledger_clock.timestamp = 0;          /* the router has just started */
 	for (int i = 0; i < 2; i++) {
 		write_items(ALL, TOKEN);
 		answered("{}");

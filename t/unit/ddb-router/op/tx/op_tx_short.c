@@ -129,6 +129,58 @@ TEST(the_ledger_defers_to_the_group_after_a_death_behind_the_commit)
 	tear_down();
 }
 
+static bool outlives_window(void)
+{
+	uint64_t until_s, ledger_s = fake.begun_us / 1000000;
+
+	return ledger_s > 0 && attr_u64(fake.row[0].item, LEDGER_UNTIL, UINT64_MAX, &until_s) && until_s > ledger_s + OP_TX_WINDOW_S;
+}
+
+TEST(the_first_token_of_a_router_holds_however_far_its_clock_is_behind)
+{
+	static const int64_t behind_s[] = { 30, 720, 400 * 86400 };
+
+	for (size_t i = 0; i < 2 * ARRAY_LEN(behind_s); i++) {
+		set_up_short();
+		fake.ledger_ahead_us = behind_s[i / 2] * 1000000;
+		fake.ledger_fails[0] = i % 2 ? RESULT_UNKNOWN : RESULT_OK;
+		die_at("tx.committed:EIO");
+		CHECK(outlives_window());
+		fake.ledger_fails[0] = RESULT_OK;
+		fake.router.ledger_clock = (struct ledger_clock){ 0 };
+		write_items(ONE, TOKEN);
+		answered("{}");
+		CHECK_INT(fake.n_applied, 1);
+		tear_down();
+	}
+}
+
+TEST(a_new_router_that_finishes_a_transaction_keeps_its_token)
+{
+	set_up_short();
+	fake.ledger_ahead_us = 720000000;
+	for (size_t i = 0; i < ARRAY_LEN(fake.locked_us); i++)
+		fake.locked_us[i] = clock_wall_us() + 720000000;
+	CHECK_INT(fault_arm("tx.committed:EIO"), 0);
+	write_items(ALL, TOKEN);
+	CHECK_INT(fault_arm(NULL), 0);
+	fake.router.ledger_clock = (struct ledger_clock){ 0 };
+	write_items(ALL, TOKEN);
+	answered("{}");
+	CHECK(fake.n_ledger == 2 && outlives_window());
+	tear_down();
+}
+
+TEST(nothing_is_committed_under_a_row_that_expires_too_early)
+{
+	set_up_short();
+	fake.ledger_ahead_us = 720000000;
+	fake.ledger_fails[1] = RESULT_DISK_FULL;
+	write_items(ONE, TOKEN);
+	CHECK(fake.refused != RESULT_OK && fake.n_one_phase == 0);
+	tear_down();
+}
+
 TEST(an_attempt_that_died_before_its_commit_is_in_progress_and_then_replaced)
 {
 	set_up_short();
@@ -254,7 +306,7 @@ TEST(locks_are_removed_if_the_ledger_does_not_admit_the_attempt)
 	write_items(ALL, "");
 	refused(RESULT_UNAVAILABLE, "");
 	CHECK(fake.n_finish == fake.n_prepare && fake.n_commit == 0);
-	fake.router.ledger_us = 0;                       /* a begin that goes first heeds the fence, too */
+	fake.router.ledger_clock.timestamp = 0;          /* a begin that goes first heeds the fence, too */
 	write_items(ALL, "");
 	refused(RESULT_UNAVAILABLE, "");
 	CHECK_INT(fake.n_prepare, 0);
@@ -290,6 +342,8 @@ TEST(locks_of_a_dead_attempt_with_the_same_token_mean_in_progress)
 
 CHECK_MAIN(X(an_earlier_level_has_four_rounds) X(one_partition_without_a_token_takes_one_message_and_one_session)
 	   X(a_token_keeps_its_meaning) X(a_refusal_frees_the_token) X(the_ledger_defers_to_the_group_after_a_death_behind_the_commit)
+	   X(a_new_router_that_finishes_a_transaction_keeps_its_token)
+	   X(the_first_token_of_a_router_holds_however_far_its_clock_is_behind) X(nothing_is_committed_under_a_row_that_expires_too_early)
 	   X(an_attempt_that_died_before_its_commit_is_in_progress_and_then_replaced)
 	   X(a_row_of_a_deleted_table_is_replaced_and_a_newer_table_is_not_guessed_at)
 	   X(a_session_goes_on_only_when_the_ledger_has_the_outcome) X(a_lost_answer_is_asked_for_and_the_transaction_happens_once)
