@@ -28,6 +28,17 @@ ready_is() { # STATUS TEXT
 }
 
 # bats test_tags=long
+@test "health: ddb status fails while a router cannot use its changed credentials" {
+	cluster_start --replicas 1
+	chmod 644 "$DDB_HOME/credentials"
+	kill -HUP "$(pid_of ddb-router)"
+	wait_for says 'root keys that were deleted there still work'
+	chmod 600 "$DDB_HOME/credentials"
+	kill -HUP "$(pid_of ddb-router)"
+	wait_for ddb status -q
+}
+
+# bats test_tags=long
 @test "health: ddb status gives its reason when its output is discarded, and in its JSON" {
 	cluster_start --replicas 1
 	mv "$DDB_HOME/run/router.sock" "$DDB_HOME/run/hidden"

@@ -1,11 +1,11 @@
 #include "follow.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "os/file_watch.h"
 #include "base/wait.h"
 #include "cluster/home.h"
 #include "cluster/rpc_admin.h"
@@ -17,8 +17,8 @@
 struct follower {
 	const struct hostd *h;
 	struct cluster cluster;
-	struct stat seen; /* of the cluster file */
-	struct rpc *rpc;  /* NULL: the file cannot be read */
+	struct file_watch file; /* of the cluster file */
+	struct rpc *rpc;        /* NULL: the file cannot be read */
 	uint64_t reopen_ms;
 	uint64_t version; /* of the catalogue, when it was last read */
 	size_t turn;      /* the host to ask next */
@@ -27,15 +27,10 @@ struct follower {
 static bool has_file_changed(struct follower *f)
 {
 	char *path = mem_fmt("%s/cluster", f->h->home);
-	struct stat now = { 0 };
-	bool same;
+	bool changed = file_watch_has_changed(&f->file, path);
 
-	stat(path, &now);
-	same = now.st_ino == f->seen.st_ino && now.st_ctim.tv_sec == f->seen.st_ctim.tv_sec &&
-	       now.st_ctim.tv_nsec == f->seen.st_ctim.tv_nsec;
-	f->seen = now;
 	free(path);
-	return !same;
+	return changed;
 }
 
 /* This also undoes what somebody has edited in the lines that follow from the hosts. */

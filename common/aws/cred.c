@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "os/file_watch.h"
 #include "os/secret.h"
 
 struct cred {
@@ -21,7 +22,8 @@ struct cred {
 	struct buf text; /* the keys are views of this */
 	struct cred_key *keys;
 	size_t n;
-	struct stat seen; /* the state of the file when it was read */
+	struct file_watch watch;
+	char *failure; /* of the last reload; NULL: it has succeeded */
 };
 
 static int fail(char *error, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -170,16 +172,17 @@ static int read_file(struct cred *c, char *error)
 {
 	int fd = open(c->path, O_RDONLY | O_CLOEXEC), rc = -1;
 	char why[SECRET_WHY_MAX];
+	struct stat st;
 
-	if (fd < 0 || fstat(fd, &c->seen) != 0) {
+	if (fd < 0 || fstat(fd, &st) != 0) {
 		fail(error, "%s: %s", c->path, strerror(errno));
 		goto out;
 	}
-	if (!S_ISREG(c->seen.st_mode) || (uint64_t)c->seen.st_size > CRED_FILE_BYTES_MAX) {
+	if (!S_ISREG(st.st_mode) || (uint64_t)st.st_size > CRED_FILE_BYTES_MAX) {
 		fail(error, "%s: not a file, or larger than 1 MB", c->path);
 		goto out;
 	}
-	if (c->own && !secret_is_trusted(&c->seen, why)) {
+	if (c->own && !secret_is_trusted(&st, why)) {
 		fail(error, "%s: %s", c->path, why);
 		goto out;
 	}
@@ -216,6 +219,7 @@ void cred_free(struct cred *c)
 	text_forget(&c->text);
 	free(c->keys);
 	free(c->path);
+	free(c->failure);
 	free(c);
 }
 
@@ -225,6 +229,7 @@ struct cred *cred_open(const char *path, bool own, char *error)
 
 	c->path = mem_str(path);
 	c->own = own;
+	file_watch_has_changed(&c->watch, path);
 	buf_init(&c->text, CRED_FILE_BYTES_MAX + 4096);
 	if (read_file(c, error) != 0 || parse(c, error) != 0) {
 		cred_free(c);
@@ -235,19 +240,17 @@ struct cred *cred_open(const char *path, bool own, char *error)
 
 int cred_reload(struct cred *c, char *error)
 {
+	bool changed = c->path != NULL && file_watch_has_changed(&c->watch, c->path);
 	struct cred *fresh, old;
-	struct stat st;
 
-	if (c->path == NULL)
-		return 0;
-	if (stat(c->path, &st) != 0)
-		return fail(error, "%s: %s", c->path, strerror(errno));
-	if (st.st_mtim.tv_sec == c->seen.st_mtim.tv_sec && st.st_mtim.tv_nsec == c->seen.st_mtim.tv_nsec &&
-	    st.st_ino == c->seen.st_ino && st.st_size == c->seen.st_size && st.st_mode == c->seen.st_mode)
+	if (!changed && c->failure == NULL)
 		return 0;
 	fresh = cred_open(c->path, c->own, error);
 	if (fresh == NULL) {
-		c->seen = st; /* so that the same error is reported only once */
+		if (!changed && strcmp(error, c->failure) == 0)
+			return 0;
+		free(c->failure);
+		c->failure = mem_str(error);
 		return -1;
 	}
 	old = *c;
@@ -255,6 +258,11 @@ int cred_reload(struct cred *c, char *error)
 	*fresh = old;
 	cred_free(fresh);
 	return 1;
+}
+
+bool cred_is_stale(const struct cred *c)
+{
+	return c->failure != NULL;
 }
 
 const struct cred_key *cred_first(const struct cred *c)

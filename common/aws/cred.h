@@ -53,8 +53,12 @@ struct cred_fresh { /* as text */
 
 int cred_make(struct cred_fresh *out); /* a random key in AWS's form.  0, or -1 with errno set */
 
-/* Read the file again if it changed.  1 new keys, 0 unchanged, -1 with error set: the old keys stay. */
+/*
+ * Read the file again if it has changed, or if the last try failed.  1: there are new keys.  -1 with error set: the old
+ * keys stay.  0: nothing is new, so a failure is reported once.
+ */
 int cred_reload(struct cred *c, char *error);
+bool cred_is_stale(const struct cred *c); /* the last try has failed */
 
 /*
  * Find the client's key as AWS's tools do: AWS_ACCESS_KEY_ID with AWS_SECRET_ACCESS_KEY (and AWS_SESSION_TOKEN); else

@@ -3,20 +3,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 
-/* Has the file changed since the last call?  Call it before reading the file, so that no change is missed. */
-static bool has_changed(struct cluster_watch *w)
+static bool is_due(struct cluster_watch *w)
 {
 	char *path = mem_fmt("%s/cluster", w->home);
-	struct stat old = w->seen, *st = &w->seen;
+	bool due = file_watch_is_due(&w->file, path, clock_ms());
 
-	if (stat(path, st) != 0)
-		*st = (struct stat){ 0 };
 	free(path);
-	return st->st_ino != old.st_ino || st->st_size != old.st_size || st->st_ctim.tv_sec != old.st_ctim.tv_sec ||
-	       st->st_ctim.tv_nsec != old.st_ctim.tv_nsec;
+	return due;
 }
 
 static bool load(const char *home, struct cluster *c)
@@ -32,10 +29,11 @@ void cluster_watch_look(struct cluster_watch *w)
 {
 	struct cluster fresh;
 
-	if (!has_changed(w))
+	if (!is_due(w))
 		return;
 	if (!load(w->home, &fresh)) {
 		log_warn("keeping the peers of the previous cluster file until the new one is corrected");
+		file_watch_failed(&w->file, clock_ms());
 		return;
 	}
 	cluster_fini(&w->now);
@@ -87,7 +85,7 @@ bool cluster_watch_open(struct cluster_watch *w, uv_loop_t *loop, const char *ho
                         void *arg)
 {
 	*w = (struct cluster_watch){ .home = home, .changed = changed, .arg = arg };
-	has_changed(w);
+	is_due(w);
 	if (!load(home, &w->now))
 		return false;
 	start_timer(w, loop);

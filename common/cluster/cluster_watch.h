@@ -1,15 +1,15 @@
 /*
  * cluster_watch: the cluster file as it is now, for daemons that follow its peers without a restart.
  * A file that is replaced, as cluster_save does it, is noticed at once; any other change within CLUSTER_WATCH_MS.  If
- * the new file is wrong or missing, that is logged, and the old contents stay.
+ * the new file is wrong or cannot be read, that is logged, and the old contents stay until a retry succeeds.
  */
 #ifndef COMMON_CLUSTER_CLUSTER_WATCH_H
 #define COMMON_CLUSTER_CLUSTER_WATCH_H
 
-#include <sys/stat.h>
 #include <uv.h>
 
 #include "cluster/cluster.h"
+#include "os/file_watch.h"
 
 #define CLUSTER_WATCH_MS 500
 
@@ -17,7 +17,7 @@ struct cluster_watch {
 	struct cluster now; /* its contents are replaced from the loop, so keep no pointer into them */
 	/* private */
 	const char *home;
-	struct stat seen;
+	struct file_watch file;
 	uv_timer_t timer;
 	uv_fs_event_t event;
 	void (*changed)(void *arg);

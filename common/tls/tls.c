@@ -10,12 +10,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "os/file_watch.h"
 
 #define CIPHER_BYTES_MAX ((size_t)1 << 30) /* more than http.c ever buffers */
 #define CHAIN_BYTES_MAX 16384              /* the largest certificate chain that an unauthenticated peer may send */
@@ -27,7 +28,7 @@ struct tls_ctx {
 	SSL_CTX *ssl;
 	char *cert, *key, *password; /* files; password may be NULL */
 	char *authority;             /* file; NULL: a server for HTTPS */
-	struct stat seen[2];         /* of cert and authority, at the last check */
+	struct file_watch cert_watch, authority_watch;
 };
 
 struct tls {
@@ -226,14 +227,11 @@ int64_t tls_ctx_end(const struct tls_ctx *c)
 	                                                                                       : 0;
 }
 
-static void stat_files(struct tls_ctx *c, struct stat seen[2])
+static bool is_reload_due(struct tls_ctx *c)
 {
-	const char *const files[] = { c->cert, c->authority };
+	bool new_authority = c->authority != NULL && file_watch_has_changed(&c->authority_watch, c->authority);
 
-	memset(seen, 0, 2 * sizeof *seen);
-	for (size_t i = 0; i < 2; i++)
-		if (files[i] != NULL && stat(files[i], &seen[i]) != 0)
-			memset(&seen[i], 0, sizeof seen[i]);
+	return file_watch_is_due(&c->cert_watch, c->cert, clock_ms()) || new_authority;
 }
 
 int tls_ctx_reload(struct tls_ctx *c)
@@ -261,7 +259,7 @@ static struct tls_ctx *new_ctx(const char *cert, const char *key, const char *pa
 	c->key = key != NULL ? mem_str(key) : NULL;
 	c->password = password != NULL ? mem_str(password) : NULL;
 	c->authority = authority != NULL ? mem_str(authority) : NULL;
-	stat_files(c, c->seen);
+	is_reload_due(c);
 	if (tls_ctx_reload(c) == 0)
 		return c;
 	tls_ctx_free(c);
@@ -322,19 +320,12 @@ struct tls_ctx *tls_ctx_by_key(const char *own)
 
 void tls_ctx_look(struct tls_ctx *c)
 {
-	struct stat now[2];
-	bool same = true;
-
-	stat_files(c, now);
-	for (size_t i = 0; i < 2; i++)
-		same &= now[i].st_ino == c->seen[i].st_ino && now[i].st_size == c->seen[i].st_size &&
-		        now[i].st_mtim.tv_sec == c->seen[i].st_mtim.tv_sec &&
-		        now[i].st_mtim.tv_nsec == c->seen[i].st_mtim.tv_nsec;
-	if (same)
+	if (!is_reload_due(c))
 		return;
-	memcpy(c->seen, now, sizeof now); /* a bad file is reported once */
 	if (tls_ctx_reload(c) == 0)
 		log_info("%s: loaded a new certificate", c->cert);
+	else
+		file_watch_failed(&c->cert_watch, clock_ms());
 }
 
 void tls_ctx_free(struct tls_ctx *c)

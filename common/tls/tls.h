@@ -35,7 +35,7 @@ struct tls_ctx *tls_ctx_mutual(const char *authority, const char *own);
 struct tls_ctx *tls_ctx_by_key(const char *own);
 /* Read the files again.  0, or -1 after logging: the old ones stay.  Connections keep what they began with. */
 int tls_ctx_reload(struct tls_ctx *c);
-void tls_ctx_look(struct tls_ctx *c);         /* the same, but only if a file has changed since the last call */
+void tls_ctx_look(struct tls_ctx *c);         /* the same, but only if a file has changed, or to retry */
 int64_t tls_ctx_end(const struct tls_ctx *c); /* when this side's certificate expires, in seconds since 1970 */
 void tls_ctx_free(struct tls_ctx *c);
 

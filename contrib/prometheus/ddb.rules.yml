@@ -217,12 +217,12 @@ groups:
 
       # A router that holds no keys has none that could be stale, unless it has yet to read them.
       - alert: DdbKeysStale
-        expr: (ddb_router_access_age_seconds > 60 and ddb_router_access_records > 0) or ddb_router_access_usable == 0
+        expr: (ddb_router_access_age_seconds > 60 and ddb_router_access_records > 0) or ddb_router_access_usable == 0 or ddb_router_credentials_stale == 1
         for: 2m
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} hears of no change of keys or policies, so a revoked key may still work there"
-          action: "It reaches no autoadmin, and after --access-stale it refuses all but root keys.  `ddb status`"
+          action: "It cannot use its credentials file.  Or it reaches no autoadmin, and after --access-stale refuses all but root keys.  `ddb status`"
 
       - alert: DdbAuditLinesLost
         expr: increase(ddb_router_audit_lost_total[15m]) > 0

@@ -274,6 +274,11 @@ static int64_t read_any_key(void *arg)
 	return ((struct api *)arg)->r->origin_check.any_key;
 }
 
+static int64_t read_keys_stale(void *arg)
+{
+	return cred_is_stale(((struct api *)arg)->keys);
+}
+
 static int64_t read_tx_behind(void *arg)
 {
 	return ((struct api *)arg)->r->tx_behind;
@@ -337,6 +342,8 @@ void api_metrics(struct api *a, struct buf *out)
 		              &a->r->metrics.unused_definitions),
 		METRICS_CALL("ddb_router_inflight", NULL, "requests in progress", read_inflight, a),
 		METRICS_CALL("ddb_router_any_key", NULL, "1: signatures are not checked (--any-key)", read_any_key, a),
+		METRICS_CALL("ddb_router_credentials_stale", NULL, "1: the changed file of root keys cannot be used",
+		             read_keys_stale, a),
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);

@@ -43,6 +43,7 @@ static void read_process(struct status_process *p, struct bytes metrics)
 	p->rss_bytes = metrics_parse_value(metrics, "process_resident_memory_bytes");
 	p->start_s = metrics_parse_value(metrics, "process_start_time_seconds");
 	p->any_key = metrics_parse_value(metrics, "ddb_router_any_key") != 0;
+	p->keys_stale = metrics_parse_value(metrics, "ddb_router_credentials_stale") != 0;
 	p->disk_full = metrics_parse_value(metrics, "ddb_node_disk_full") != 0;
 	p->disk_free_bytes = metrics_parse_value(metrics, "ddb_node_disk_free_bytes");
 	p->clock_far = metrics_parse_value(metrics, "ddb_node_clock_far") != 0;

@@ -25,8 +25,9 @@ struct status_process {
 	char *version;                    /* of ddb; NULL: not known */
 	bool clock_far;                   /* a node whose clock agrees with no majority */
 	double clock_ahead_s, clock_spread_s;
-	bool any_key;   /* a router that checks no signatures */
-	bool disk_full; /* a node that refuses writes because its disk is full */
+	bool any_key;    /* a router that checks no signatures */
+	bool keys_stale; /* a router that cannot use the changed file of root keys */
+	bool disk_full;  /* a node that refuses writes because its disk is full */
 	double disk_free_bytes;
 	double unused_definitions; /* how many attribute definitions a router of `ddb local` has ignored */
 };

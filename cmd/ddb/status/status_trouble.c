@@ -49,6 +49,17 @@ static void find_clocks(struct status *s)
 			               p->name, p->clock_ahead_s, p->clock_spread_s);
 }
 
+static void find_stale_keys(struct status *s)
+{
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
+		if (p->keys_stale)
+			status_trouble(
+				s, "keys",
+				"%s cannot use its changed credentials file, so root keys that were deleted there "
+				"still work; its log says what to correct",
+				p->name);
+}
+
 /* ddb-hostd has no metrics, so it is not among the processes.  A handshake shows that it serves. */
 static void find_hostd(struct status *s)
 {
@@ -84,6 +95,7 @@ void status_find_troubles(struct status *s)
 			               "tables go on",
 			               s->processes[i].disk_free_bytes / (1 << 20), s->processes[i].name);
 	find_clocks(s);
+	find_stale_keys(s);
 	find_hostd(s);
 	copy_troubles(s);
 	if (findings != NULL)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -283,6 +284,26 @@ TEST(reloads_what_changed)
 	teardown(&f);
 }
 
+TEST(a_failed_reload_is_tried_again)
+{
+	struct rlimit files;
+	struct fixture f;
+	struct cred *c;
+
+	setup(&f);
+	c = open_text(&f, "[d]\n" PAIR("AKIAOLD", "old") "[n]\n" PAIR("AKIANEW", "new"));
+	write_to(f.path, "[n]\n" PAIR("AKIANEW", "new"), 0600);
+	getrlimit(RLIMIT_NOFILE, &files);
+	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, files.rlim_max });
+	CHECK_INT(cred_reload(c, f.error), -1);
+	CHECK(cred_reload(c, f.error) == 0 && cred_is_stale(c));
+	setrlimit(RLIMIT_NOFILE, &files);
+	CHECK_INT(cred_reload(c, f.error), 1);
+	CHECK(cred_find(c, bytes_str("AKIAOLD")) == NULL && !cred_is_stale(c));
+	cred_free(c);
+	teardown(&f);
+}
+
 /* --- the client's side -------------------------------------------------------------------------------------------- */
 
 static void clear_env(void)
@@ -395,5 +416,5 @@ TEST(the_clients_region_may_be_that_of_its_profile)
 }
 
 CHECK_MAIN(X(reads_awss_format) X(reads_the_forms_that_awss_tools_read) X(tokens_may_be_long) X(errors_name_the_place) X(secrets_never_show_in_errors)
-           X(the_servers_own_file_is_nobody_elses) X(large_files_are_refused) X(creates_once) X(reloads_what_changed)
+           X(the_servers_own_file_is_nobody_elses) X(large_files_are_refused) X(creates_once) X(reloads_what_changed) X(a_failed_reload_is_tried_again)
            X(the_client_looks_where_awss_tools_look) X(regions) X(the_clients_region_may_be_that_of_its_profile))

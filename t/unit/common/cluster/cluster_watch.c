@@ -2,6 +2,7 @@
 #include "cluster/cluster_watch.h"
 
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -28,6 +29,7 @@ TEST(follows_the_file)
 {
 	char home[] = "/tmp/ddb-watch-XXXXXX", *path = mem_fmt("%s/cluster", mkdtemp(home));
 	struct cluster_watch w;
+	struct rlimit files;
 	uv_loop_t loop;
 	int changes = 0;
 
@@ -51,6 +53,16 @@ TEST(follows_the_file)
 	while (changes < 2)
 		uv_run(&loop, UV_RUN_ONCE);
 	CHECK_INT(w.now.peers_n, 2);
+
+	file_replace(path, BYTES_LIT(HEAD), 0);
+	getrlimit(RLIMIT_NOFILE, &files);
+	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, files.rlim_max });
+	cluster_watch_look(&w);
+	setrlimit(RLIMIT_NOFILE, &files);
+	CHECK(w.now.peers_n == 2 && w.file.retry_ms > 0);
+	w.file.retry_ms = 1; /* as if that time had come */
+	cluster_watch_look(&w);
+	CHECK_INT(w.now.peers_n, 0);
 
 	cluster_watch_close(&w);
 	uv_run(&loop, UV_RUN_DEFAULT);
