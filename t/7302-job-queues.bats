@@ -72,3 +72,74 @@ start_again() {
 	ddb import copy "$(ddb export "$arn")" --key id
 	assert_equal "$(ddb scan copy)" '{"id":"first"}'
 }
+
+has_time() { # KIND ARN
+	compgen -G "$DDB_HOME/archive/*/$1/${2##*/}/step/*"
+}
+
+is_available() { # ARN
+	ddb call DescribeBackup "{\"BackupArn\":\"$1\"}" | grep AVAILABLE
+}
+
+@test "jobs: a backup that waits for its turn or for its table is as of its request, also after a restart" {
+	local table lock arn arns=()
+	begin --archive-jobs 1
+	for table in busy unarchived; do
+		ddb create $table --key id
+		ddb put $table '{"id":"1","v":"old"}'
+	done
+	ddb backup busy
+	ddb put busy '{"id":"1","v":"asked"}'
+	ddb put unarchived '{"id":"1","v":"asked"}'
+	exec {lock}>"$DDB_HOME/run/push-busy.lock"       # as if another process read its archive
+	flock "$lock"
+	for table in busy busy unarchived; do
+		arns+=("$(ddb backup $table --no-wait)")
+		wait_for has_time backup "${arns[-1]}"
+		refute is_available "${arns[-1]}"
+	done
+	ddb del busy 1
+	ddb del unarchived 1
+	start_again
+	exec {lock}>&-
+	for arn in "${arns[@]}"; do
+		wait_for is_available "$arn"
+		ddb restore "$arn" --as "${arn##*/}"
+		assert_equal "$(ddb scan "${arn##*/}" --consistent)" '{"id":"1","v":"asked"}'
+		ddb backup --delete "$arn"
+		refute has_time backup "$arn"
+	done
+}
+
+has_event() { # TEXT
+	ddb events | grep -F "$1"
+}
+
+@test "jobs: a backup whose first snapshot is late is an event" {
+	local lock arn
+	own_clocks
+	begin
+	ddb create tab --key id
+	exec {lock}>"$DDB_HOME/run/push-tab.lock"        # as if another process took that snapshot
+	flock "$lock"
+	arn=$(ddb backup tab --no-wait)
+	clock_set archive +2m
+	exec {lock}>&-
+	wait_for has_event "the backup $arn also has the writes of up to"
+}
+
+@test "jobs: an export that waits for its turn is as of its request" {
+	local arn
+	DDB_FAULT=export.part:delay=600s begin --archive-jobs 1
+	ddb create tab --key id
+	ddb recovery tab on
+	ddb export tab s3://exports --no-wait
+	ddb put tab '{"id":"asked"}'
+	arn=$(ddb export tab s3://exports --no-wait)
+	wait_for has_time export "$arn"
+	ddb del tab asked
+	ddb put tab '{"id":"later"}'
+	start_again
+	ddb import copy "$(ddb export "$arn")" --key id
+	assert_equal "$(ddb scan copy --consistent)" '{"id":"asked"}'
+}

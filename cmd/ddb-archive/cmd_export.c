@@ -90,6 +90,7 @@ int cmd_export(int argc, char **argv)
 	struct archive_options o = { .home = NULL };
 	struct asked q = { .table = NULL };
 	const char *wanted = NULL, *give_up = NULL;
+	bool time_only = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_STR(0, "bucket", "NAME", "destination: a bucket at the archive's endpoint, or HOME/buckets/NAME",
@@ -101,6 +102,7 @@ int cmd_export(int argc, char **argv)
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON or ION", &q.format, formats),
 		OPT_STR(0, "record", "ID", "resume this export, or give a new one this id", &wanted),
 		OPT_STR(0, "give-up", "WHY", NULL, &give_up),
+		OPT_FLAG(0, "fix-time", NULL, &time_only),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -134,7 +136,7 @@ int cmd_export(int argc, char **argv)
 	if (code == 0)
 		code = r.is_done         ? job_state_result(&r)
 		       : give_up != NULL ? job_state_give_up(&r, give_up)
-		                         : export_run(&r, &o);
+		                         : export_run(&r, &o, time_only);
 	if (code == 0 && i < argc) /* the agent has no use for it */
 		code = print_manifest(&a, id);
 	job_state_close(&r);

@@ -57,8 +57,12 @@ void agent_start(struct agent *g, enum job_queue queue, const char *id, struct b
 	                   : queue == JOB_IMPORT ? IMPORT_KIND
 	                   : queue == JOB_BULK   ? JOB_STATE_BULK
 	                                         : BACKUP_KIND;
+	const char *const args[] = { kind, "--record", id, NULL };
 
-	job_enqueue(g->jobs, queue, table, (const char *const[]){ kind, "--record", id, NULL });
+	if (queue == JOB_BACKUP || queue == JOB_EXPORT)
+		job_enqueue_timed(g->jobs, queue, table, args);
+	else
+		job_enqueue(g->jobs, queue, table, args);
 }
 
 void agent_hurry_bulk(struct agent *g, const char *id, struct bytes table)

@@ -18,7 +18,8 @@
 #include "format/object.h"
 #include "json/item_json.h"
 #include "pitr/pitr.h"
-#include "push/push.h"
+#include "push/capture.h"
+#include "run/job.h"
 
 struct export
 {
@@ -27,7 +28,7 @@ struct export
 	struct pitr pitr;
 	char *root, *dir; /* PREFIX/AWSDynamoDB, and this export's folder in it */
 	const char *id;
-	bool ion, changes, old_images;
+	bool ion, changes, old_images, time_only;
 	uint64_t from, time; /* from: of an incremental export */
 	uint64_t version;    /* of the definition whose partitions are the steps */
 	struct export_file file;
@@ -402,11 +403,34 @@ static int find_source(struct export *e, char *table, uint64_t *watermark)
 	return code != 0 ? code : s.table == 0 ? DDB_EXIT_NEGATIVE : pitr_table(e->r->a, s.table, &e->pitr);
 }
 
+/*
+ * Sets *watermark, unless the archive just ends earlier.  A client's export of the present must have all acknowledged
+ * writes, so it waits for the cluster.  An operator's also works while the cluster is stopped.
+ */
+static int archive_last_writes(struct export *e, const char *table, uint64_t *watermark)
+{
+	struct push p;
+	uint64_t time;
+	int code;
+
+	if (!job_is_child()) {
+		*watermark = push_now(e->r->a, table);
+		return 0;
+	}
+	code = capture_table(e->r->a, table, 0, &p, &time);
+	push_end(&p);
+	if (code == 0)
+		*watermark = time;
+	return code == DDB_EXIT_NEGATIVE || object_u64(e->r->asked, e->changes ? "To" : "Time") > 0 ? 0 : code;
+}
+
 static int run_export(struct export *e, const struct archive_options *o, char *table)
 {
-	uint64_t watermark = e->r->steps == 0 ? push_now(e->r->a, table) : 0;
-	int code = find_source(e, table, &watermark);
+	uint64_t watermark = 0;
+	int code = e->r->steps == 0 ? archive_last_writes(e, table, &watermark) : 0;
 
+	if (code == 0)
+		code = find_source(e, table, &watermark);
 	if (code == DDB_EXIT_NEGATIVE)
 		return job_state_fail(e->r, code, "TableNotFound", "table %s: the archive has no table of this name",
 		                      table);
@@ -417,18 +441,19 @@ static int run_export(struct export *e, const struct archive_options *o, char *t
 		                      "table %s: the filter was compiled by another version of ddb", table);
 	if (code == 0)
 		code = fix_times(e, table);
-	if (code == 0)
-		code = open_bucket(e, o);
+	if (code != 0 || e->time_only)
+		return code;
+	code = open_bucket(e, o);
 	for (size_t i = e->r->steps - 1; i < e->pitr.groups && code == 0; i++)
 		code = export_part(e, i);
 	log_progress("%s", "");
 	return code == 0 ? put_manifests(e) : code;
 }
 
-int export_run(struct job_state *r, const struct archive_options *o)
+int export_run(struct job_state *r, const struct archive_options *o, bool time_only)
 {
 	struct bytes name = object_bytes(r->asked, "TableName");
-	struct export e = { .r = r, .id = strrchr(r->dir, '/') + 1 };
+	struct export e = { .r = r, .id = strrchr(r->dir, '/') + 1, .time_only = time_only };
 	char *table = mem_copy(name.p, name.n), *manifest;
 	struct item_build end;
 	int code;
@@ -440,7 +465,7 @@ int export_run(struct job_state *r, const struct archive_options *o)
 	code = run_export(&e, o, table);
 	item_build_init(&end);
 	item_build_item(&end);
-	if (code == 0) {
+	if (code == 0 && !time_only) {
 		manifest = mem_fmt("%s/manifest-summary.json", e.dir);
 		object_put_u64(&end, e.changes ? "To" : "Time", e.time);
 		object_put_u64(&end, "Items", e.items);
@@ -448,7 +473,8 @@ int export_run(struct job_state *r, const struct archive_options *o)
 		item_build_name(&end, BYTES_LIT("Manifest")), item_build_s(&end, bytes_str(manifest));
 		free(manifest);
 	}
-	code = job_state_done(r, code, &end);
+	if (code != 0 || !time_only)
+		code = job_state_done(r, code, &end);
 	item_build_fini(&end);
 	item_build_fini(&e.build);
 	export_target_close(&e.bucket);

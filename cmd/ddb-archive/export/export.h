@@ -15,7 +15,10 @@
 
 #define EXPORT_KIND "export"
 
-/* Run or resume the export that the record describes.  Returns 0, or an exit code after logging why. */
-int export_run(struct job_state *r, const struct archive_options *o);
+/*
+ * Run or resume the export that the record describes.  Returns 0, or an exit code after logging why.
+ *   time_only  stop after the first step, which fixes the export's time
+ */
+int export_run(struct job_state *r, const struct archive_options *o, bool time_only);
 
 #endif

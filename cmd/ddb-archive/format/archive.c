@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "cluster/home.h"
 #include "cluster/home_memory.h"
+#include "cluster/rpc_admin.h"
 #include "format/health_pipe.h"
 #include "format/object.h"
 
@@ -177,6 +178,17 @@ int archive_lock_file(const struct archive *a, const char *kind, const char *tab
 
 	free(path);
 	return fd;
+}
+
+/* An autoadmin of an earlier version does not know this verb.  The log still has the text. */
+void archive_event(struct archive *a, struct bytes text)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+
+	log_warn("%.*s", BYTES_ARG(text));
+	rpc_admin_ask(a->link, &a->cluster, "restore-event", BYTES_NONE, text, &answer, &m);
+	buf_fini(&answer);
 }
 
 int archive_failed(const struct archive *a, const char *name, enum repo_result r)

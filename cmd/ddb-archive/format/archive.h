@@ -87,6 +87,8 @@ char *archive_group(const struct archive *a, uint64_t table, uint64_t group); /*
 /* Open the file HOME/run/KIND-TABLE.lock, for flock(2).  Returns -1 with errno if that fails. */
 int archive_lock_file(const struct archive *a, const char *kind, const char *table);
 
+/* Log a warning about what can be restored, and make it an event of the cluster. */
+void archive_event(struct archive *a, struct bytes text);
 /* Log a failed request for an object, report it to the agent, and return its exit code. */
 int archive_failed(const struct archive *a, const char *name, enum repo_result r);
 /* Read only the head of an object whose size is `bytes`.  *head points into raw, and is empty if it is malformed. */

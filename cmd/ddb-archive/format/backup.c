@@ -44,15 +44,47 @@ int backup_create(struct archive *a, struct bytes name, struct bytes definition,
 	return code;
 }
 
+/* Leaves the item open. */
+static void build_times(struct item_build *b, uint64_t time, uint64_t finished)
+{
+	item_build_init(b);
+	item_build_item(b);
+	object_put_u64(b, "Time", time);
+	object_put_u64(b, "Finished", finished);
+}
+
+int backup_fix_time(struct job_state *r, uint64_t time, uint64_t finished)
+{
+	struct item_build step;
+	int code;
+
+	build_times(&step, time, finished);
+	item_build_close(&step);
+	code = job_state_step(r, &step);
+	item_build_fini(&step);
+	return code;
+}
+
+int backup_fixed_time(struct job_state *r, uint64_t *time, uint64_t *finished)
+{
+	struct buf raw = { 0 };
+	struct bytes head;
+	int code = job_state_last(r, &raw, &head);
+
+	if (code == 0) {
+		*time = object_u64(head, "Time");
+		*finished = object_u64(head, "Finished");
+	}
+	buf_fini(&raw);
+	return code;
+}
+
 int backup_done(struct job_state *r, uint64_t time, uint64_t finished)
 {
 	struct item_build more;
 	int code;
 
-	item_build_init(&more);
-	item_build_item(&more);
-	object_put_u64(&more, "Time", time);
-	object_put_u64(&more, "Finished", finished);
+	build_times(&more, time, finished);
 	code = job_state_done(r, 0, &more);
 	item_build_fini(&more);
 	return code;
@@ -80,7 +112,7 @@ int backup_unmark_lost(struct archive *a, const char *id)
 
 int backup_delete(struct archive *a, const char *id)
 {
-	int code = job_state_delete(a, BACKUP_KIND, id);
+	int code = job_state_purge(a, BACKUP_KIND, id);
 
 	return code == 0 ? backup_unmark_lost(a, id) : code;
 }

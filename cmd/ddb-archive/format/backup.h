@@ -19,6 +19,9 @@ int backup_create(struct archive *a, struct bytes name, struct bytes definition,
                   char id[JOB_STATE_ID_MAX]);
 /* Record that the archive is complete up to `time`.  finished: as in struct retention_backup. */
 int backup_done(struct job_state *r, uint64_t time, uint64_t finished);
+/* Record the same as the only step of a backup that is still to be read. */
+int backup_fix_time(struct job_state *r, uint64_t time, uint64_t finished);
+int backup_fixed_time(struct job_state *r, uint64_t *time, uint64_t *finished); /* reads that step */
 /*
  * Mark the backup as not restorable; its status becomes DELETED.  The mark is a separate record, which earlier versions
  * ignore.

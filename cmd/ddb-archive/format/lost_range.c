@@ -2,20 +2,15 @@
 
 #include <inttypes.h>
 
-#include "base/log.h"
 #include "base/timestamp.h"
-#include "cluster/locate.h"
-#include "cluster/rpc_admin.h"
 #include "format/job_state.h"
 #include "format/object.h"
 
 #define KIND "loss"
 
-/* An autoadmin of an earlier version does not know this verb.  The record and the log still show the loss. */
 static void report_event(struct archive *a, struct bytes name, const struct lost_range *l)
 {
-	struct buf text = { 0 }, answer = { 0 };
-	struct msg_admin_done m;
+	struct buf text = { 0 };
 
 	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive is damaged, and the times from ",
 	        BYTES_ARG(name), l->group);
@@ -23,10 +18,8 @@ static void report_event(struct archive *a, struct bytes name, const struct lost
 	buf_str(&text, " to ");
 	timestamp_print(&text, l->to);
 	buf_str(&text, " are lost; a new snapshot restores later ones");
-	log_warn("%.*s", BYTES_ARG(text));
-	rpc_admin_ask(a->link, &a->cluster, "restore-event", BYTES_NONE, buf_view(&text), &answer, &m);
+	archive_event(a, buf_view(&text));
 	buf_fini(&text);
-	buf_fini(&answer);
 }
 
 int lost_range_record(struct archive *a, struct bytes table_name, const struct lost_range *l)

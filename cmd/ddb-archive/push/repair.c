@@ -56,7 +56,7 @@ static int read_part(struct archive *a, const struct pitr *pitr, size_t i, uint6
 	}
 }
 
-static int read_table(struct archive *a, uint64_t table, uint64_t time)
+int repair_read_table(struct archive *a, uint64_t table, uint64_t time)
 {
 	struct pitr pitr;
 	int code = pitr_table(a, table, &pitr);
@@ -245,6 +245,11 @@ static int record_losses(struct repair *m, uint64_t floor)
 	return code == 0 ? push_publish_floor(m->a, m->p, m->time) : code;
 }
 
+bool repair_has_lost_snapshot(const struct push *p, size_t part)
+{
+	return p->floor > 0 && p->chain[part].next == 0;
+}
+
 int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t read_ms)
 {
 	struct repair m = { .a = a, .p = p };
@@ -254,8 +259,8 @@ int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t rea
 	int code;
 
 	/* A chain without a snapshot has lost its end object.  The push takes a new snapshot anyway. */
-	for (size_t i = 0; i < p->location.parts && floor > 0; i++)
-		if (p->chain[i].next == 0)
+	for (size_t i = 0; i < p->location.parts; i++)
+		if (repair_has_lost_snapshot(p, i))
 			add_damage(&m, (struct damage){ .group = p->chain[i].group,
 			                                .why = mem_str("the end of its snapshot is damaged or missing"),
 			                                .lost = true,
@@ -271,7 +276,7 @@ int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t rea
 	if (code == 0 && m.damages > 0)
 		code = take_snapshots(&m);
 	if (code == 0 && m.damages > 0)
-		code = read_table(a, p->location.table.id, m.time);
+		code = repair_read_table(a, p->location.table.id, m.time);
 	if (code == 0 && lost)
 		code = record_losses(&m, floor);
 	if (code == 0 && lost)
@@ -321,7 +326,7 @@ static bool check_backup(void *arg, const char *id)
 	is = item_build_view(&b->one);
 	if (object_u64(is, "Table") != b->table || object_u64(is, "Time") == 0)
 		return true;
-	code = read_table(b->a, b->table, object_u64(is, "Time"));
+	code = repair_read_table(b->a, b->table, object_u64(is, "Time"));
 	if (is_damage(code) || (code == DDB_EXIT_IO && b->unreadable)) {
 		b->lost++;
 		code = backup_mark_lost(b->a, id, log_last_error());

@@ -16,8 +16,12 @@
 #define REPAIR_TRIES 3 /* an I/O error counts as persistent after so many tries */
 
 void repair_pause(struct archive *a, unsigned failures); /* before the next try, after so many failed ones */
+/* After push_begin: has this partition had a snapshot, and has none now? */
+bool repair_has_lost_snapshot(const struct push *p, size_t part);
 
 /* Each function returns 0, or an exit code after logging why. */
+
+int repair_read_table(struct archive *a, uint64_t table, uint64_t time); /* as a restore would; repairs nothing */
 
 /*
  * Push a table as push_finalize does, and repair it.  Sets *time to a time as of which it is restorable.  The caller

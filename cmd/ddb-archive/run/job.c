@@ -26,7 +26,8 @@ struct job {
 	uv_timer_t again;
 	enum { WAITING, RUNNING, RESTING } state; /* RESTING: in the pause before a retry */
 	bool wanted;
-	int code, signal; /* how it ended; code -1: by a signal */
+	bool needs_time, fixing; /* it is still to run with --fix-time; it does so now */
+	int code, signal;        /* how it ended; code -1: by a signal */
 	unsigned attempts, retries, deaths, tries;
 	char *give_up; /* the reason; NULL: keep trying */
 	TAILQ_ENTRY(job) next;
@@ -38,7 +39,7 @@ struct jobs {
 	char *program;     /* its real path, so that ps shows its name */
 	char *const *options;
 	uint64_t again_ms;
-	size_t at_once, running[JOB_QUEUES + 1];
+	size_t at_once, running[JOB_QUEUES + 1], fixing[JOB_QUEUES + 1];
 	TAILQ_HEAD(, job) list; /* oldest first */
 	bool stopping;
 };
@@ -138,14 +139,24 @@ static char *count_failure(struct job *job)
 	               job->deaths + job->tries, meaning != NULL ? meaning : "unknown exit code");
 }
 
+static size_t *counter_of(const struct job *job)
+{
+	return job->fixing ? &job->all->fixing[job->queue] : &job->all->running[job->queue];
+}
+
 static void on_process_closed(uv_handle_t *h)
 {
 	struct job *job = h->data;
 	struct jobs *j = job->all;
 	const char *meaning = exit_meaning(job->code);
+	bool fixed = job->fixing && job->code == DDB_EXIT_DONE;
 
-	j->running[job->queue]--;
-	if (!job->wanted || is_final(job->code)) {
+	--*counter_of(job);
+	job->fixing = false;
+	if (job->wanted && fixed) {
+		job->needs_time = false;
+		job->state = WAITING;
+	} else if (!job->wanted || is_final(job->code)) {
 		if (!j->stopping && job->code > DDB_EXIT_DONE)
 			log_warn("%s %s ended with code %d (%s)", job->args[0],
 			         job->args[1] != NULL ? job->args[1] : "", job->code, meaning != NULL ? meaning : "?");
@@ -173,7 +184,7 @@ static void spawn_job(struct job *job)
 	uv_stdio_container_t io[3] = { { .flags = UV_IGNORE },
 		                       { .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO },
 		                       { .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO } };
-	char *args[JOB_ARGS_MAX + OPTIONS_MAX + 4], give_up[] = "--give-up";
+	char *args[JOB_ARGS_MAX + OPTIONS_MAX + 4], give_up[] = "--give-up", fix_time[] = "--fix-time";
 	size_t n = 0;
 	uv_process_options_t o = {
 		.exit_cb = on_exit_of,
@@ -190,6 +201,8 @@ static void spawn_job(struct job *job)
 		args[n++] = j->options[i];
 	if (job->give_up != NULL)
 		args[n++] = give_up, args[n++] = job->give_up;
+	else if (job->fixing)
+		args[n++] = fix_time;
 	for (size_t i = 1; job->args[i] != NULL; i++)
 		args[n++] = job->args[i];
 	args[n] = NULL;
@@ -202,21 +215,38 @@ static void spawn_job(struct job *job)
 	}
 	job->state = RUNNING;
 	job->attempts++;
-	j->running[job->queue]++;
+	++*counter_of(job);
 }
 
 /* --- all jobs ----------------------------------------------------------------------------------------------------- */
+
+static bool may_fix_time(const struct jobs *j, const struct job *job)
+{
+	const struct job *other;
+
+	if (!job->needs_time || job->give_up != NULL || j->fixing[job->queue] == JOB_FIXING_MAX)
+		return false;
+	TAILQ_FOREACH(other, &j->list, next)
+		if (other->fixing && other->queue == job->queue && bytes_eq(other->table, job->table))
+			return false;
+	return true;
+}
 
 static void start_due(struct jobs *j)
 {
 	struct job *job;
 
-	TAILQ_FOREACH(job, &j->list, next)
-		if (job->state == WAITING && (job->queue == JOB_QUEUES || j->running[job->queue] < j->at_once))
+	TAILQ_FOREACH(job, &j->list, next) {
+		bool has_turn = job->queue == JOB_QUEUES || j->running[job->queue] < j->at_once;
+
+		if (job->state == WAITING && (has_turn || may_fix_time(j, job))) {
+			job->fixing = !has_turn;
 			spawn_job(job);
+		}
+	}
 }
 
-void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args)
+static void add_job(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args, bool timed)
 {
 	struct job *job;
 
@@ -226,7 +256,7 @@ void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const
 	*job = (struct job){ .all = j,
 		             .queue = queue,
 		             .table = bytes_copy(table),
-
+		             .needs_time = timed,
 		             .state = WAITING,
 		             .wanted = true };
 	for (size_t i = 0; args[i] != NULL && i < JOB_ARGS_MAX; i++)
@@ -235,6 +265,16 @@ void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const
 	job->again.data = job;
 	TAILQ_INSERT_TAIL(&j->list, job, next);
 	start_due(j);
+}
+
+void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args)
+{
+	add_job(j, queue, table, args, false);
+}
+
+void job_enqueue_timed(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args)
+{
+	add_job(j, queue, table, args, true);
 }
 
 void job_start(struct jobs *j, const char *const *args)

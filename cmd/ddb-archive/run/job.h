@@ -20,6 +20,7 @@
 #define JOB_ARGS_MAX 8
 #define JOB_CRASHES_MAX 5 /* attempts that end by a signal or with an I/O error */
 #define JOB_TRIES_MAX 60  /* attempts that time out or are refused: about an hour */
+#define JOB_FIXING_MAX 16 /* jobs of each queue that run with --fix-time at once */
 
 enum job_queue {
 	JOB_BACKUP,
@@ -50,6 +51,11 @@ void job_list_free(struct jobs *j); /* after the loop has closed its handles */
 void job_start(struct jobs *j, const char *const *args);
 /* The same, at the end of a queue.  table: the name of the table that the job works on. */
 void job_enqueue(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args);
+/*
+ * The same for a job whose result is as of its request.  If it has to wait, it first runs out of turn with "--fix-time",
+ * as soon as no other job of its queue does so for this table.
+ */
+void job_enqueue_timed(struct jobs *j, enum job_queue queue, struct bytes table, const char *const *args);
 /* If the job waits, run it now, however many others of its queue are running. */
 void job_hurry(struct jobs *j, const char *const *args);
 /* Stop the job, if it exists. */

@@ -12,6 +12,8 @@ static const char script[] =
 	"say() { printf '%s ' \"$*\" >>\"$0.log\"; }\n"
 	"case $1 in\n"
 	"--give-up) say \"[$2]\"; exit 1 ;;\n"
+	"--fix-time) say \"@$2\"; [ $2 != last ] || : >\"$0.go\"; [ $2 != gone ] ;;\n"
+	"slow) until rm \"$0.go\" 2>/dev/null; do sleep 0.01; done; say slow ;;\n"
 	"die) say die; kill -9 $$ ;;\n"
 	"away) say away; exit 4 ;;\n"
 	"*) say \"+$1\"; say \"-$1\" ;;\n"
@@ -79,6 +81,20 @@ TEST(jobs_take_turns_in_their_order_and_none_is_there_twice)
 	job_cancel(f.jobs, (const char *const[]){ f.path, "b", NULL });
 	said = run(&f);
 	CHECK_STR(said, "+c -c +a -a +d -d ");
+	end(&f);
+}
+
+TEST(a_job_that_must_wait_fixes_its_time_first_and_ends_if_that_fails)
+{
+	static const char *const names[] = { "slow", "a", "gone", "last" };
+	struct fixture f;
+	const char *said;
+
+	begin(&f, 1, 1);
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		job_enqueue_timed(f.jobs, JOB_BACKUP, BYTES_LIT("tab"), (const char *const[]){ f.path, names[i], NULL });
+	said = run(&f);
+	CHECK_STR(said, "@a @gone @last slow +a -a +last -last ");
 	end(&f);
 }
 

@@ -1,0 +1,85 @@
+#include "push/capture.h"
+
+#include <errno.h>
+#include <sys/file.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "push/repair.h"
+
+#define SNAPSHOT_PACE WAIT_PACE(20, 2000) /* for the snapshot of another process */
+
+static int begin(struct archive *a, const char *table, uint64_t id, struct push *p)
+{
+	int code;
+
+	*p = (struct push){ .watermark = 0 };
+	code = push_begin(a, table, p);
+	if (code != 0 || id == 0 || p->location.table.id == id)
+		return code;
+	log_err("table %s was deleted and created again", table);
+	return DDB_EXIT_NEGATIVE;
+}
+
+int capture_log(struct archive *a, const char *table, uint64_t id, struct push *p)
+{
+	int code = begin(a, table, id, p);
+
+	p->log_only = true;
+	return code == 0 ? push_run(a, p) : code;
+}
+
+/* A plain push would hide that a snapshot has lost its end, and that backups are lost with it. */
+static int take_snapshots(struct archive *a, const char *table, uint64_t id, struct push *p)
+{
+	int code = begin(a, table, id, p);
+	bool damaged = false;
+	uint64_t time;
+
+	if (code != 0)
+		return code;
+	for (size_t i = 0; i < p->location.parts; i++)
+		damaged |= repair_has_lost_snapshot(p, i);
+	code = damaged ? repair_table(a, p, &time, 0) : push_run(a, p);
+	p->log_only = true;
+	return code;
+}
+
+/* The holder of push_lock may go on reading the archive for long after its snapshot, so this does not wait in line. */
+int capture_snapshots(struct archive *a, const char *table, struct push *p)
+{
+	struct wait w = wait_begin(WAIT_FOREVER, SNAPSHOT_PACE);
+	uint64_t id = p->location.table.id;
+	int code = 0;
+
+	while (code == 0 && p->due && p->confirmed == 0) {
+		int lock = archive_lock_file(a, "push", table);
+
+		push_end(p);
+		if (lock < 0 || flock(lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
+			code = take_snapshots(a, table, id, p);
+		} else {
+			rpc_retry(a->link, &w);
+			code = capture_log(a, table, id, p);
+		}
+		push_unlock(lock);
+	}
+	return code;
+}
+
+int capture_finalize(struct archive *a, struct push *p, uint64_t *time)
+{
+	int code = push_finalize(a, p, time);
+
+	return code == 0 ? push_publish_watermark(a, p) : code;
+}
+
+int capture_table(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time)
+{
+	int code = capture_log(a, table, id, p);
+
+	*time = 0;
+	if (code == 0)
+		code = capture_snapshots(a, table, p);
+	return code == 0 ? capture_finalize(a, p, time) : code;
+}

@@ -1,0 +1,21 @@
+/*
+ * capture: archives the present state of a table as soon as possible, for backups, exports and shutdowns.
+ * It takes snapshots only if the table cannot be restored without them, and waits for other processes only then.
+ * Each function returns 0, or an exit code after logging why.  Call push_end in either case.
+ */
+#ifndef ARCHIVE_PUSH_CAPTURE_H
+#define ARCHIVE_PUSH_CAPTURE_H
+
+#include "push/push.h"
+
+/* Begin p, and archive the log.  id: the table's, or 0 for any.  DDB_EXIT_NEGATIVE also if the table is gone. */
+int capture_log(struct archive *a, const char *table, uint64_t id, struct push *p);
+/* Then take the first snapshots, or those after a gap, or wait for the process that takes them. */
+int capture_snapshots(struct archive *a, const char *table, struct push *p);
+/* Then make *time final as push_finalize does, and publish it. */
+int capture_finalize(struct archive *a, struct push *p, uint64_t *time);
+
+/* All three.  Sets *time, which is after all acknowledged writes. */
+int capture_table(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time);
+
+#endif
