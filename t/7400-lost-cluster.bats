@@ -68,7 +68,7 @@ is_archived() { # TABLE TIME
 	earlier=$(jq -r 'select(.state == "dropped").as' "$TEMP/list")
 	assert_equal "$(ddb tables | xargs)" "kept $earlier notes people"
 	assert_equal "$(ddb scan kept --consistent) $(ddb scan "$earlier" --consistent)" '{"id":"second"} {"id":"first"}'
-	assert_equal "$(ddb scan people | jq -r .id | sort | grep -v late | xargs)" "1 2 3 4"
+	assert_equal "$(ddb scan people | jq -r .id | sort | xargs)" "1 2 3 4 late"
 	assert_equal "$(ddb query people --index by-town t1 | jq -r .id | sort | xargs)" "1 3"
 	assert_equal "$(ddb scan notes | wc -l)" 5
 	run -0 ddb tag people

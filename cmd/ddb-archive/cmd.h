@@ -12,6 +12,7 @@ int cmd_bulk(int argc, char **argv);
 int cmd_cat(int argc, char **argv);
 int cmd_drill(int argc, char **argv);
 int cmd_export(int argc, char **argv);
+int cmd_flush(int argc, char **argv);
 int cmd_import(int argc, char **argv);
 int cmd_key(int argc, char **argv);
 int cmd_list(int argc, char **argv);

@@ -19,6 +19,7 @@ static const struct opt_command commands[] = {
 	{ "cat", "print the archived writes of a table", cmd_cat },
 	{ "drill", "test a restore of a random table to a random time", cmd_drill },
 	{ "export", "export a table to a bucket, in DynamoDB's format", cmd_export },
+	{ "flush", "archive the last writes before the cluster stops", cmd_flush },
 	{ "import", "import files from a bucket into a new table", cmd_import },
 	{ "key", "generate a key that encrypts all new objects", cmd_key },
 	{ "list", "list the archived tables and their restorable times", cmd_list },

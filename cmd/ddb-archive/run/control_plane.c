@@ -28,12 +28,13 @@ bool control_plane_next_listed(struct cur *list, struct control_plane_listed *ou
 	return !list->bad;
 }
 
-int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
+static int each_table(struct archive *a, struct bytes which, int (*each)(void *arg, const char *name, uint64_t id),
+                      void *arg)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m = { 0 };
 	struct control_plane_listed t;
-	enum result r = rpc_admin_ask(a->link, &a->cluster, "archived", BYTES_NONE, BYTES_NONE, &answer, &m);
+	enum result r = rpc_admin_ask(a->link, &a->cluster, "archived", BYTES_NONE, which, &answer, &m);
 	int code = 0;
 
 	if (r != RESULT_OK) {
@@ -49,6 +50,16 @@ int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const ch
 	}
 	buf_fini(&answer);
 	return code;
+}
+
+int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
+{
+	return each_table(a, BYTES_NONE, each, arg);
+}
+
+int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
+{
+	return each_table(a, a->archives_all ? BYTES_LIT("all") : BYTES_NONE, each, arg);
 }
 
 enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id)

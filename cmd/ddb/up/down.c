@@ -30,7 +30,21 @@ static enum pidfile_state pin_supervisor(const char *home, bool all, struct comp
 	return PIDFILE_EMPTY;
 }
 
-static int stop_supervisor(const char *home, struct compat_process *p, uint64_t wait_ms)
+static int report_unarchived(const char *home, bool all)
+{
+	struct home_regions regions = { 0 };
+	int code = up_flush_report(home);
+
+	if (all && home_has_regions(home))
+		home_region_list(home, &regions);
+	for (size_t i = 1; i < regions.n; i++)
+		if (up_flush_report(regions.v[i].home) != DDB_EXIT_DONE)
+			code = DDB_EXIT_INCOMPLETE;
+	home_region_fini(&regions);
+	return code;
+}
+
+static int stop_supervisor(const char *home, bool all, struct compat_process *p, uint64_t wait_ms)
 {
 	int code = DDB_EXIT_DONE;
 
@@ -41,6 +55,8 @@ static int stop_supervisor(const char *home, struct compat_process *p, uint64_t 
 	} else if (!compat_process_wait(p, wait_ms)) {
 		log_err("process %d is still stopping; its log is in %s/log", (int)p->pid, home);
 		code = DDB_EXIT_INCOMPLETE;
+	} else {
+		code = report_unarchived(home, all);
 	}
 	compat_process_close(p);
 	return code;
@@ -72,6 +88,7 @@ static int report_no_supervisor(const char *home, bool all, uint64_t wait_ms)
 	}
 	if (home_exists(home)) {
 		log_info("the cluster of %s is not running", home);
+		report_unarchived(home, all);
 	} else {
 		log_err("%s: no cluster here", home);
 		code = DDB_EXIT_USAGE;
@@ -88,7 +105,7 @@ static int stop(const char *home, bool all, uint64_t wait_ms)
 	for (;;) {
 		switch (pin_supervisor(home, all, &p)) {
 		case PIDFILE_HELD:
-			return stop_supervisor(home, &p, wait_ms);
+			return stop_supervisor(home, all, &p, wait_ms);
 		case PIDFILE_FREE:
 			return report_no_supervisor(home, all, wait_ms);
 		case PIDFILE_UNREADABLE:

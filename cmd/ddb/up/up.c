@@ -32,6 +32,7 @@
 #include "up/up_regions.h"
 
 #define DETACHED_WAIT_MS 60000
+#define ARCHIVE_WAIT_MS 20000
 #define REPLICAS_MS 1000 /* for autoadmin to say how many there are */
 
 static const struct {
@@ -260,12 +261,13 @@ static void add_autoadmin_args(const struct up *u, struct up_child *c)
 
 static void add_archive(struct up *u)
 {
-	struct up_child *c = up_child_add(u, UP_AUTOADMIN, "archive", "ddb-archive");
+	struct up_child *c = up_child_add(u, UP_ARCHIVE, "archive", "ddb-archive");
 	char *at = endpoint_text(u->at.host, u->at.port), *url = mem_fmt("http://%s", at);
 
 	setenv(CLUSTER_ROUTER, url, 1); /* the agent starts before the home has a port */
 	free(url);
 	free(at);
+	u->agent = c;
 	up_child_command(c, "agent");
 	up_child_bytes(c, "--archive-bytes", u->archive_bytes);
 	up_child_bytes(c, "--jobs", u->archive_jobs);
@@ -490,6 +492,7 @@ void up_init(struct up *u)
 		          .ttl_change_ms = UP_UNSET,
 		          .archive_bytes = UP_UNSET,
 		          .archive_jobs = UP_UNSET,
+		          .archive_wait_ms = ARCHIVE_WAIT_MS,
 		          .split_bytes = UP_UNSET,
 		          .split_hot_ms = UP_UNSET,
 		          .collection_bytes = UP_UNSET,
@@ -665,6 +668,8 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 		OPT_U64(0, "archive-jobs", "N",
 		        "most backups, restores, exports and imports of each kind that run at once (2)",
 		        &u->archive_jobs, 1, 500),
+		OPT_MS(0, "archive-wait", "TIME", "at shutdown, archive the last writes for at most this long (20s)",
+		       &u->archive_wait_ms, 0, 86400000),
 		OPT_SIZE(0, "archive-bytes", "BYTES",
 		         "size limit of the archive; at the limit the recovery window shrinks", &u->archive_bytes,
 		         1u << 20, 1ull << 50),

@@ -28,9 +28,10 @@ struct up_accept;
 
 /*
  * Children stop in this order, those of one phase together.  The router goes first, so that no new requests come.  The
- * relay then saves its progress through autoadmin.  memds goes last, because the others ask it.
+ * relay then saves its progress through autoadmin.  The archive's agent ends its jobs, which also write items.  UP_FLUSH
+ * has no child: it archives the last writes.  memds goes last, because the others ask it.
  */
-enum up_phase { UP_ROUTER, UP_RELAY, UP_AUTOADMIN, UP_NODE, UP_MEMDS, UP_PHASES };
+enum up_phase { UP_ROUTER, UP_RELAY, UP_ARCHIVE, UP_FLUSH, UP_AUTOADMIN, UP_NODE, UP_MEMDS, UP_PHASES };
 
 /* The processes that a listed host gets and loses as other hosts come and go. */
 enum up_control { UP_CONTROL_NONE, UP_CONTROL_MEMDS, UP_CONTROL_AUTOADMIN, UP_CONTROL_GAC, UP_CONTROLS };
@@ -95,6 +96,7 @@ struct up {
 	const char *log_level;
 	uint64_t collection_bytes;                                       /* or UP_UNSET */
 	uint64_t drain_wait_ms;                                          /* of the router */
+	uint64_t archive_wait_ms;                                        /* the limit of UP_FLUSH */
 	uint64_t sweep_ms, ttl_change_ms, replace_ms, table_wait_ms;     /* UP_UNSET: the daemons' defaults */
 	uint64_t archive_bytes, archive_jobs, split_bytes, split_hot_ms; /* the same */
 	uint64_t scrub_ms;         /* all data is verified once in this time; 0: never */
@@ -124,6 +126,9 @@ struct up {
 	size_t children_n;
 	pid_t probe;                  /* of the process that asks whether the cluster answers */
 	struct up_child *seed_router; /* NULL: there is no seed, or it is done */
+	struct up_child *agent;       /* of the archive; NULL: this host has none */
+	pid_t flush;                  /* of `ddb-archive flush`; 0: it does not run */
+	bool flush_by_push;           /* that process is `ddb-archive push` instead */
 	uv_timer_t scrub_timer;
 	pid_t scrub;        /* of ddb-scrub; 0: it does not run */
 	bool scrub_regions; /* that run has --level regions */
@@ -244,6 +249,17 @@ int up_run_loop(struct up *u);
 void up_run_child_ready(struct up_child *c);
 /* A child has ended and must not be started again: stop all others, and exit with code. */
 void up_run_give_up(struct up *u, int code);
+
+/* --- up_flush.c */
+
+#define UP_FLUSH_HURRIED "a second signal has cut the shutdown short"
+#define UP_FLUSH_LATE "the archive or the nodes took longer than `ddb up --archive-wait` allows"
+
+void up_flush_forget(const struct up *u); /* at the start: a failure of the last shutdown no longer counts */
+void up_flush_begin(struct up *u);        /* sets u->flush, unless there is nothing to do */
+void up_flush_reap(struct up *u);         /* call it when any child has ended */
+void up_flush_abandon(struct up *u, const char *why);
+int up_flush_report(const char *home); /* logs if the last shutdown could not archive; the exit code of `ddb down` */
 
 /* --- up_scrub.c */
 

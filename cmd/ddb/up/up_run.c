@@ -148,6 +148,7 @@ static void on_serving(struct up *u)
 		return;
 	}
 	u->ready = true;
+	up_flush_forget(u);
 	uv_timer_stop(&u->patience);
 	if (u->role == UP_LEVEL_ONLY)
 		up_run_give_up(u, DDB_EXIT_DONE);
@@ -192,7 +193,7 @@ static bool is_phase_over(const struct up *u)
 	for (size_t i = 0; i < u->children_n; i++)
 		if (u->children[i].phase == u->phase && u->children[i].pid > 0)
 			return false;
-	return true;
+	return u->flush == 0;
 }
 
 static void signal_all(struct up *u, enum up_phase from, enum up_phase to, int number)
@@ -202,10 +203,22 @@ static void signal_all(struct up *u, enum up_phase from, enum up_phase to, int n
 			up_child_signal(&u->children[i], number);
 }
 
+static void continue_stopping(struct up *u);
+
+static void abandon_flush(struct up *u, const char *why)
+{
+	up_flush_abandon(u, why);
+	continue_stopping(u);
+}
+
 static void on_stuck(uv_timer_t *t)
 {
 	struct up *u = t->data;
 
+	if (u->flush > 0) {
+		abandon_flush(u, UP_FLUSH_LATE);
+		return;
+	}
 	for (size_t i = 0; i < u->children_n; i++)
 		if (u->children[i].phase == u->phase && u->children[i].pid > 0)
 			log_warn("%s does not exit; killing it", u->children[i].name);
@@ -217,6 +230,10 @@ static void begin_phase(struct up *u, enum up_phase phase)
 	uint64_t wait_ms = UP_STOP_MS_MAX + (phase == UP_ROUTER ? u->drain_wait_ms : 0);
 
 	u->phase = phase;
+	if (phase == UP_FLUSH) {
+		up_flush_begin(u);
+		wait_ms = u->archive_wait_ms;
+	}
 	signal_all(u, phase, phase, SIGTERM);
 	uv_timer_start(&u->patience, on_stuck, wait_ms, UP_STOP_MS_MAX);
 }
@@ -356,6 +373,8 @@ static void on_stop(uv_signal_t *s, int number)
 		/* A second SIGTERM tells a daemon not to wait for open requests (daemon.h). */
 		log_info("stopping at once");
 		signal_all(u, UP_ROUTER, UP_PHASES - 1, SIGTERM);
+		if (u->flush > 0)
+			abandon_flush(u, UP_FLUSH_HURRIED);
 		break;
 	default:
 		signal_all(u, UP_ROUTER, UP_PHASES - 1, SIGKILL);
@@ -376,6 +395,7 @@ static void on_child(uv_signal_t *s, int number)
 	if (u->probe > 0 && waitpid(u->probe, &status, WNOHANG) == u->probe)
 		probe_ended(u, status);
 	up_scrub_reap(u);
+	up_flush_reap(u);
 	for (size_t i = 0; i < u->children_n; i++) {
 		struct up_child *c = &u->children[i];
 

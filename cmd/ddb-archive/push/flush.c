@@ -1,0 +1,161 @@
+#include "push/flush.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/mem.h"
+#include "cluster/rpc_admin.h"
+#include "format/inventory.h"
+#include "format/watermark.h"
+#include "pitr/pitr.h"
+#include "push/capture.h"
+#include "push/push_keyring.h"
+#include "run/control_plane.h"
+#include "run/sentinel.h"
+
+#define ANSWER_MS 1000
+
+struct flushed {
+	char *name;
+	uint64_t id;
+	struct push p;
+	int code;
+};
+
+struct flush {
+	struct archive *a;
+	struct flushed *v;
+	size_t n;
+};
+
+static bool autoadmin_answers(struct archive *a)
+{
+	const struct rpc_admin q = { .verb = "archived", .answer_ms = ANSWER_MS };
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	bool answers = rpc_admin_call(a->link, &a->cluster, &q, &answer, &m) == RESULT_OK;
+
+	buf_fini(&answer);
+	return answers;
+}
+
+/* By the archive alone; also true if that is unreadable. */
+static bool has_followed_table(struct archive *a)
+{
+	uint64_t *table;
+	size_t n;
+	bool has = inventory_tables(a, &table, &n) != 0;
+
+	for (size_t i = 0; i < n && !has; i++) {
+		struct pitr p;
+
+		has = pitr_table(a, table[i], &p) != 0 || p.table.recovery || a->archives_all;
+		pitr_fini(&p);
+	}
+	free(table);
+	return has;
+}
+
+static int add_table(void *arg, const char *name, uint64_t id)
+{
+	struct flush *f = arg;
+
+	MEM_PUSH(f->v, f->n, (struct flushed){ .name = mem_str(name), .id = id });
+	return 0;
+}
+
+/* The logs of all tables come first, because a snapshot may take more time than there is. */
+static void archive_tables(struct flush *f)
+{
+	struct flushed *t, *end = f->v + f->n;
+	uint64_t common = 0;
+
+	for (t = f->v; t < end; t++) {
+		t->code = capture_log(f->a, t->name, t->id, &t->p);
+		if (t->code == 0)
+			t->code = push_publish_watermark(f->a, &t->p);
+	}
+	for (t = f->v; t < end; t++) {
+		if (t->code == 0)
+			t->code = capture_snapshots(f->a, t->name, &t->p);
+		if (t->code == 0)
+			common = MAX(common, MAX(push_newest(&t->p), t->p.floor));
+	}
+	for (t = f->v; t < end; t++)
+		if (t->code == 0)
+			t->code = capture_finalize(f->a, &t->p, &(uint64_t){ common });
+}
+
+static void set_watermark(struct watermark *w, const struct flushed *t)
+{
+	w->followed = true;
+	if (t->code != 0)
+		return;
+	w->time = t->p.watermark;
+	w->slots = 0;
+	for (size_t i = 0; i < t->p.location.parts; i++)
+		w->slots += t->p.chain[i].next;
+}
+
+/* A table that has just been dropped, or has lost its recovery, must not hold the common time of the others back. */
+static int publish_watermarks(const struct flush *f)
+{
+	struct watermark *all;
+	size_t n;
+	int code = watermark_get(f->a, &all, &n);
+
+	for (size_t i = 0; i < n; i++)
+		all[i].followed = false;
+	for (const struct flushed *t = f->v; t < f->v + f->n; t++) {
+		size_t i = 0;
+
+		while (i < n && all[i].table != t->id)
+			i++;
+		if (i == n && t->code == 0)
+			MEM_PUSH(all, n, (struct watermark){ .table = t->id });
+		if (i < n)
+			set_watermark(&all[i], t);
+	}
+	if (code == 0)
+		code = watermark_put(f->a, all, n, &(uint64_t){ 0 });
+	free(all);
+	return code;
+}
+
+/* A table that is gone by now needs nothing. */
+static int flush_tables(struct flush *f)
+{
+	char sentinel[JOB_STATE_ID_MAX] = "";
+	int code;
+
+	sentinel_ensure(f->a, sentinel);
+	fault_hit("flush.tables");
+	archive_tables(f);
+	code = publish_watermarks(f);
+	for (const struct flushed *t = f->v; t < f->v + f->n && code == 0; t++)
+		if (t->code != DDB_EXIT_NEGATIVE || control_plane_table(f->a, t->name, t->id) != CONTROL_PLANE_GONE)
+			code = t->code;
+	return code;
+}
+
+int flush_run(struct archive *a)
+{
+	struct flush f = { .a = a };
+	int code, keys;
+
+	/* A cluster without a quorum stops at once, unless it has something to archive. */
+	if (!autoadmin_answers(a) && !has_followed_table(a))
+		return 0;
+	keys = push_keyring_once(a);
+	code = control_plane_followed_tables(a, add_table, &f);
+	if (f.n > 0)
+		code = flush_tables(&f);
+	for (size_t i = 0; i < f.n; i++) {
+		push_end(&f.v[i].p);
+		free(f.v[i].name);
+	}
+	free(f.v);
+	return code != 0 ? code : keys;
+}

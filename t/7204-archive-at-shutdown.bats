@@ -1,0 +1,83 @@
+#!/usr/bin/env bats
+# ddb down archives the last writes, or says that it could not.
+load helpers
+
+followed() { # TABLE...
+	local table
+	for table; do
+		ddb create "$table" --key id
+		ddb recovery "$table" on
+	done
+}
+
+is_archived() { # TABLE
+	assert_equal "$(ddb-archive restore "$1" --offline --print)" '{"id":{"S":"last"}}'
+}
+
+@test "down: archives the last write" {
+	cluster_start --replicas 1
+	followed tab
+	ddb put tab '{"id":"last"}'
+	run -0 ddb down
+	assert_output ''
+	is_archived tab
+	ddb-archive verify
+}
+
+# bats test_tags=long
+@test "down: a recovery has the last writes and users, though tables have just got and lost their recovery" {
+	local table
+	cluster_start
+	followed former old
+	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	ddb recovery former off
+	followed new
+	ddb put old '{"id":"last"}'
+	ddb put new '{"id":"last"}'
+	ddb user create ann
+	ddb down
+	DDB_HOME_WANTED=$TEMP/second cluster_start
+	run -0 ddb-archive recover --repo "dir:$TEMP/home/archive" --access-key "$TEMP/home/access.key"
+	for table in old new; do
+		assert_line --regexp "^$table +followed .* common time +recovered"
+		assert_equal "$(ddb scan $table --consistent)" '{"id":"last"}'
+	done
+	ddb user list | grep ann
+}
+
+# bats test_tags=long
+@test "down: says that the archive cannot be written, and the next run makes up for it" {
+	cluster_start --replicas 1
+	followed tab
+	ddb put tab '{"id":"last"}'
+	mv "$DDB_HOME/archive" "$TEMP/away"
+	touch "$DDB_HOME/archive"
+	run -3 ddb down
+	assert_output --regexp 'the last writes could not be archived: .*log/archive.log'
+	nobody
+	rm "$DDB_HOME/archive"
+	mv "$TEMP/away" "$DDB_HOME/archive"
+	cluster_start
+	run -0 ddb down
+	assert_output ''
+	is_archived tab
+}
+
+# bats test_tags=long
+@test "down: waits for the archive no longer than --archive-wait, and names the region" {
+	DDB_FAULT=flush.tables:delay=600s regions_start us-east-1,eu-west-1 --replicas 1 --archive-wait 1s
+	AWS_REGION=eu-west-1 followed tab
+	run -3 ddb down
+	assert_output --regexp 'could not be archived: .*--archive-wait.* keep .*/regions/eu-west-1'
+	refute pgrep -f "ddb-archive flush --home $DDB_HOME"
+}
+
+# bats test_tags=long
+@test "down: a second signal does not wait for the archive" {
+	DDB_FAULT=flush.tables:delay=600s cluster_start --replicas 1 --archive-wait 1h
+	followed tab
+	run -3 ddb down --wait 0
+	wait_for grep 'fault flush.tables' "$DDB_HOME/log/archive.log"
+	run -3 ddb down
+	assert_output --partial 'could not be archived: a second signal'
+}
