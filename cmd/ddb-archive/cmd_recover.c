@@ -12,6 +12,7 @@
 #include "cmd.h"
 #include "format/backup.h"
 #include "format/clusters.h"
+#include "format/gap.h"
 #include "format/inventory.h"
 #include "format/object.h"
 #include "format/retention.h"
@@ -283,6 +284,16 @@ static int recover_access(struct recover *r)
 	return code == DDB_EXIT_USAGE || r->tables == 0 ? code : 0;
 }
 
+/* A time before a table's floor may lie before a gap, and be restorable. */
+static void lower_floors(struct recover *r, uint64_t time)
+{
+	uint64_t floor;
+
+	for (struct recover_plan *s = r->table; s < r->table + r->tables; s++)
+		if (time < s->floor && gap_floor_at(&r->old, s->id, time, &floor) == 0 && floor > 0)
+			s->floor = floor;
+}
+
 static int recover_all(struct recover *r, const struct recover_plan_options *options, bool json)
 {
 	uint64_t common = recover_plan_common_time(r->table, r->tables);
@@ -302,6 +313,7 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 	code = recover_access(r);
 	if (code != 0 || r->tables == 0)
 		return code;
+	lower_floors(r, options->time > 0 ? options->time : common);
 	recover_plan_make(r->table, r->tables, options);
 	report_begin(&report, json);
 	for (struct recover_plan *s = r->table; s < r->table + r->tables && code == 0; s++) {

@@ -43,10 +43,12 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 	}
 	agent_queue_restores(g, closed, n);
 	free(closed);
-	if (recovery)
+	if (recovery) {
 		job_start(g->jobs, follow);
-	else
+	} else {
 		job_end(g->jobs, follow);
+		health_forget_gaps(g->health);
+	}
 }
 
 static void on_prune(uv_timer_t *t)

@@ -7,8 +7,11 @@
 #include "base/mem.h"
 #include "data/namespace.h"
 #include "format/backup.h"
+#include "format/gap.h"
 #include "format/object.h"
 #include "restore/restore_schema.h"
+
+#define PERIODS_MAX 1000 /* in one answer; the newest */
 
 /* --- tables with point-in-time recovery --------------------------------------------------------------------------- */
 
@@ -65,6 +68,28 @@ static int try_writing(struct archive *a)
 	return code;
 }
 
+/* Until a snapshot has moved the floor, the period before the last gap is the window itself. */
+static void put_earlier_periods(struct agent *g, uint64_t table, uint64_t floor)
+{
+	struct item_build *b = &g->build;
+	struct gap *v;
+	size_t n;
+
+	if (gap_list(&g->a, table, &v, &n) == 0 && n > 0) {
+		item_build_name(b, BYTES_LIT("Earlier")), item_build_open(b, ITEM_L);
+		for (size_t i = n > PERIODS_MAX ? n - PERIODS_MAX : 0; i < n; i++) {
+			if (v[i].floor == v[i].from || v[i].from >= floor)
+				continue;
+			item_build_open(b, ITEM_M);
+			object_put_u64(b, "From", v[i].floor);
+			object_put_u64(b, "To", v[i].from);
+			item_build_close(b);
+		}
+		item_build_close(b);
+	}
+	free(v);
+}
+
 void agent_window(const struct agent_caller *q, const struct msg_admin *m)
 {
 	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, first = object_bytes(body, "First");
@@ -89,6 +114,7 @@ void agent_window(const struct agent_caller *q, const struct msg_admin *m)
 	    begins <= p.watermark) {
 		object_put_u64(&g->build, "Earliest", begins);
 		object_put_u64(&g->build, "Latest", p.watermark);
+		put_earlier_periods(g, p.table.id, begins);
 	}
 	item_build_close(&g->build);
 	agent_answer_built(q);
@@ -203,13 +229,21 @@ static void on_table_created(const struct agent_caller *q, const struct msg_admi
 	             false);
 }
 
+static bool is_in_window(struct archive *a, const struct pitr *p, uint64_t time)
+{
+	uint64_t floor;
+
+	if (time > p->watermark || pitr_earliest(a, p, &floor) != 0)
+		return false;
+	return time >= floor || (gap_floor_at(a, p->table.id, time, &floor) == 0 && floor > 0);
+}
+
 /* Find the source table and the time of a restore.  Returns false after refusing the request. */
 static bool find_source(const struct agent_caller *q, struct bytes name, struct bytes body, struct pitr *p,
                         uint64_t *time)
 {
 	struct bytes backup = object_bytes(body, "Backup"), is;
 	struct agent *g = q->g;
-	uint64_t begins;
 	int code;
 
 	if (backup.n > 0) {
@@ -243,7 +277,7 @@ static bool find_source(const struct agent_caller *q, struct bytes name, struct 
 		return true; /* prune keeps a backup, however old it is */
 	if (*time == 0)
 		*time = p->watermark;
-	if (pitr_earliest(&g->a, p, &begins) != 0 || *time < begins || *time > p->watermark) {
+	if (!is_in_window(&g->a, p, *time)) {
 		agent_answer(q, RESULT_RESTORE_TIME,
 		             BYTES_LIT("The restore time is not within the window of the table's archive"), BYTES_NONE,
 		             false);

@@ -30,12 +30,19 @@ struct health {
 	struct trouble loss; /* has its own source, so that each trouble makes an event */
 	char *state;         /* that source: the directory of the notice */
 	uint64_t lost_at;    /* from sentinel_lost_at */
+	struct health_pipe_message gaps;
+	struct trouble gap;
+	char *gap_source;
 };
 
 static void apply_message(struct health *h, const struct health_pipe_message *n, uint64_t now)
 {
 	if (n->event == HEALTH_PIPE_STALLED || n->event == HEALTH_PIPE_FOLLOWS) {
 		h->round = *n;
+		return;
+	}
+	if (n->event == HEALTH_PIPE_GAPS) {
+		h->gaps = *n;
 		return;
 	}
 	if (n->event == HEALTH_PIPE_FAILED) {
@@ -103,6 +110,21 @@ static void check_sentinel(struct health *h)
 	free(text);
 }
 
+static void report_gaps(struct health *h)
+{
+	char *text = mem_fmt("%.*s: the times in a gap cannot be restored; `ddb-archive list --gaps` shows them, and "
+	                     "`ddb-archive acknowledge` ends this report",
+	                     (int)sizeof h->gaps.why, h->gaps.why);
+
+	trouble_tell(&h->gap, h->autoadmin, h->gaps.why[0] != '\0' ? text : NULL);
+	free(text);
+}
+
+void health_forget_gaps(struct health *h)
+{
+	h->gaps.why[0] = '\0';
+}
+
 static void on_tick(uv_timer_t *t)
 {
 	struct health *h = t->data;
@@ -116,6 +138,7 @@ static void on_tick(uv_timer_t *t)
 		h->probe_at = now + PROBE_MS;
 	}
 	check_sentinel(h);
+	report_gaps(h);
 	report_trouble(h, now);
 }
 
@@ -135,6 +158,8 @@ struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs
 	}
 	h->state = mem_fmt("%s/" CRON_DIR, a->home);
 	h->loss = (struct trouble){ .kind = "archive", .home = h->state };
+	h->gap_source = mem_fmt("%s (gaps)", a->home);
+	h->gap = (struct trouble){ .kind = "archive", .home = h->gap_source };
 	uv_timer_init(loop, &h->timer);
 	h->timer.data = h;
 	uv_timer_start(&h->timer, on_tick, TROUBLE_TELL_MS, TROUBLE_TELL_MS);
@@ -153,5 +178,6 @@ void health_free(struct health *h)
 		return;
 	health_pipe_close(&h->pipe);
 	free(h->state);
+	free(h->gap_source);
 	free(h);
 }

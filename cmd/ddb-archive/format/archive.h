@@ -9,6 +9,7 @@
  *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/NUMBER  a part of a snapshot; replay starts at that slot
  *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/end     marks the snapshot as complete
  *	CLUSTER/t/TABLE/pruned/TIME               what the last prune has kept (retention.h)
+ *	CLUSTER/gap/TABLE-FLOOR-FROM              the restorable period before a gap (gap.h)
  *	CLUSTER/mark/ID/asked                     a home's sentinel (sentinel.h)
  *	CLUSTER/access/VERSION                    the users, roles and keys (keyring.h)
  *	key/KEY                                   new objects are encrypted with that key

@@ -13,6 +13,7 @@ enum health_pipe_event {
 	HEALTH_PIPE_WRITABLE,   /* the probe has written its object */
 	HEALTH_PIPE_STALLED,    /* after a round of push --follow: some table fails repeatedly, for any reason */
 	HEALTH_PIPE_FOLLOWS,    /* after a round of push --follow: no table does */
+	HEALTH_PIPE_GAPS,       /* after a round of push --follow: the gaps that are not acknowledged, or no text */
 };
 
 /* Smaller than PIPE_BUF, so the messages of several processes never interleave. */

@@ -12,6 +12,7 @@
 #include "cli/report.h"
 #include "data/table.h"
 #include "format/backup.h"
+#include "format/gap.h"
 #include "format/inventory.h"
 #include "format/keyring.h"
 #include "format/object.h"
@@ -61,6 +62,8 @@ static int save_retention(struct prune *p)
 	struct buf raw = { 0 };
 	enum repo_result r;
 
+	if (code == 0)
+		code = gap_trim(p->a, p->plan.i->table, p->plan.expired ? UINT64_MAX : p->plan.floor);
 	if (code == 0 && p->plan.floor > p->plan.i->floor) {
 		item_build_init(&head);
 		item_build_item(&head);

@@ -13,7 +13,9 @@
 #include "base/mem.h"
 #include "base/signals.h"
 #include "base/spawn.h"
+#include "base/timestamp.h"
 #include "cluster/rpc_admin.h"
+#include "format/gap.h"
 #include "format/health_pipe.h"
 #include "format/watermark.h"
 #include "push/push.h"
@@ -36,6 +38,7 @@ struct followed {
 	unsigned failures;                /* consecutive failed rounds */
 	struct spawn snapshot;            /* the child that takes a snapshot */
 	uint64_t table, watermark, slots; /* as in struct watermark; 0 until known */
+	uint64_t since;                   /* from gap_matters_since; likewise */
 };
 
 static struct followed *find_or_add(struct followed **all, struct bytes name)
@@ -224,6 +227,8 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 	f->p.wanted = newest > f->watermark ? newest : f->watermark;
 	if (code == 0)
 		code = push_run(a, &f->p);
+	if (code == 0)
+		f->since = gap_matters_since(&f->p.location.table);
 	if (code == 0 && f->p.due && f->snapshot.pid == 0)
 		start_snapshot(f, options);
 	if (code == 0 && f->p.watermark > 0) {
@@ -253,6 +258,32 @@ static void report_health(const struct followed *f, unsigned key_failures)
 		              key_failures);
 	health_pipe_send(why != NULL ? HEALTH_PIPE_STALLED : HEALTH_PIPE_FOLLOWS, why != NULL ? why : "");
 	free(why);
+}
+
+static void report_gaps(struct archive *a, const struct followed *all)
+{
+	struct buf text = { 0 };
+	size_t n, open = 0;
+	struct gap *v;
+	int code = gap_list(a, GAP_ALL_TABLES, &v, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct followed *f = all;
+
+		while (f != NULL && f->table != v[i].table)
+			f = f->hh.next;
+		if (f == NULL || v[i].acknowledged || v[i].from < f->since || open++ > 0)
+			continue;
+		buf_fmt(&text, "the archive of table %s has a gap after ", f->name);
+		timestamp_print_seconds(&text, v[i].from);
+	}
+	if (open > 1)
+		buf_fmt(&text, " (1 of %zu gaps)", open);
+	buf_u8(&text, 0);
+	if (code == 0)
+		health_pipe_send(HEALTH_PIPE_GAPS, (const char *)text.p);
+	buf_fini(&text);
+	free(v);
 }
 
 /* Sleep until the next round is due or a snapshot ends. */
@@ -297,6 +328,7 @@ int follow_run(struct archive *a, char *const *options)
 			follow_keys(a, &keys, watermarks.sentinel);
 			for (f = all; f != NULL && !signals_asked(&stop); f = f->hh.next)
 				bring_up_to_date(a, f, newest, options);
+			report_gaps(a, all);
 		}
 		if (known)
 			publish_watermarks(a, all, &watermarks);

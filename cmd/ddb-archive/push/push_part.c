@@ -5,9 +5,9 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/wait.h"
-#include "format/watermark.h"
 #include "proto/entry.h"
 #include "push/leader.h"
+#include "push/push_gap.h"
 #include "push/snapshot.h"
 
 #define READ_BYTES (512u << 10)
@@ -175,16 +175,6 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 	return code;
 }
 
-/* Record a gap.  The times up to the old watermark stay restorable. */
-static int record_gap(const struct push_part *o, uint64_t slot)
-{
-	uint64_t watermark;
-	int code = watermark_of(o->a, o->p->location.table.id, &watermark);
-
-	return code == 0 ? chain_append_gap(o->a, o->c, slot, watermark > o->p->watermark ? watermark : o->p->watermark)
-	                 : code;
-}
-
 /* Archive all chosen entries.  The log is then complete up to *watermark, which is 0 (unknown) after a split. */
 static int push_log(const struct push_part *o, uint64_t *watermark)
 {
@@ -196,7 +186,7 @@ static int push_log(const struct push_part *o, uint64_t *watermark)
 		if (code == 0 && r.entries.n > 0)
 			code = chain_append(o->a, o->c, buf_view(&r.entries));
 		else if (code == 0 && r.lost > 0)
-			code = record_gap(o, r.lost);
+			code = push_gap_in_log(o, r.lost);
 	} while (code == 0 && o->c->next <= r.upto);
 	*watermark = r.split ? 0 : r.time;
 	buf_fini(&r.entries);
@@ -290,6 +280,8 @@ static int begin_chain(const struct push_part *o, bool *fresh)
 
 	buf_fini(&answer);
 	*fresh = !joined;
+	if (code == 0 && o->c->snapshot == 0) /* if the table has a floor, a snapshot has been lost */
+		code = push_gap_by_damage(o->a, &o->p->location.table, o->p->floor, 0);
 	if (code != 0)
 		return code;
 	keep_logs(o);

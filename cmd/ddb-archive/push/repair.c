@@ -13,6 +13,7 @@
 #include "format/inventory.h"
 #include "format/lost_range.h"
 #include "pitr/pitr.h"
+#include "push/push_gap.h"
 
 #define SNAPSHOT_AGE_US 5000000u /* for so long after a snapshot, a restore prefers the previous one (pitr.c) */
 #define RETRY_MS 300
@@ -237,11 +238,15 @@ static int record_losses(struct repair *m, uint64_t floor)
 	const struct table *t = &m->p->location.table;
 	int code = 0;
 
-	for (const struct damage *d = m->damage; d < m->damage + m->damages && code == 0; d++)
-		if (d->lost)
+	for (const struct damage *d = m->damage; d < m->damage + m->damages && code == 0; d++) {
+		if (!d->lost)
+			continue;
+		code = push_gap_by_damage(m->a, t, floor, d->from);
+		if (code == 0)
 			code = lost_range_record(m->a, t->name,
 			                         &(struct lost_range){ t->id, d->group, d->from > 0 ? d->from : floor,
 			                                               m->time, bytes_str(d->why) });
+	}
 	return code == 0 ? push_publish_floor(m->a, m->p, m->time) : code;
 }
 

@@ -252,6 +252,8 @@ static void check_period(const struct api_req *q, const struct op_recovery_windo
 	} else if (to > from + 24 * 60 * MINUTE) {
 		buf_str(wrong, "Difference between export period from time and export period to time is greater than "
 		               "24 hours");
+	} else {
+		op_recovery_in_gap(w, from, to, wrong);
 	}
 }
 
@@ -273,6 +275,8 @@ static void on_window(struct api_req *q, enum result result, const struct msg_ad
 		check_period(q, &w, &wrong);
 	else if (time < w.earliest || (time > clock_wall_us() && time > w.latest))
 		buf_str(&wrong, "Export Time is invalid");
+	else
+		op_recovery_in_gap(&w, time, time, &wrong);
 	if (wrong.n == 0 && (w.latest == 0 || (!is_incremental(q) && time > w.latest)))
 		buf_str(&wrong, "Point in Time Recovery is not available for specified export time");
 	if (wrong.n == 0)

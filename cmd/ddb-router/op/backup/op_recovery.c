@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/timestamp.h"
 #include "op/table/op_table_settings.h"
 #include "route/pause.h"
 
@@ -35,25 +36,71 @@ struct bytes op_recovery_table_arn(struct bytes arn)
 	return (struct bytes){ arn.p, n };
 }
 
+struct gap {
+	uint64_t from, to; /* the times between these cannot be restored */
+};
+
+/* Find the first gap that ends after `time`.  All before the first period counts as a gap from 0. */
+static bool next_gap(const struct op_recovery_window *w, uint64_t time, struct gap *g)
+{
+	struct value period;
+
+	g->from = 0;
+	if (w->earlier.n > 0)
+		for (struct item_iter it = item_iter(w->earlier);
+		     item_next_value(&it, &period) && period.tag == ITEM_M;) {
+			g->to = api_admin_u64(period.body, "From");
+			if (g->to > time && g->to > g->from)
+				return true;
+			g->from = api_admin_u64(period.body, "To");
+		}
+	g->to = w->floor;
+	return g->to > time && g->to > g->from;
+}
+
 struct op_recovery_window op_recovery_window(const struct op_table_pitr *r, struct bytes archived, uint64_t now)
 {
 	struct op_recovery_window w = { .latest = 0 };
 	uint64_t oldest = now > r->days * DAY ? now - r->days * DAY : 0;
+	struct value earlier;
+	struct gap g;
 
 	if (!item_check(archived))
 		return w;
-	w.earliest = api_admin_u64(archived, "Earliest");
+	w.floor = api_admin_u64(archived, "Earliest");
 	w.latest = api_admin_u64(archived, "Latest");
-	if (w.earliest < r->since)
-		w.earliest = r->since;
-	if (w.earliest < oldest)
-		w.earliest = oldest;
+	if (item_get(archived, BYTES_LIT("Earlier"), &earlier) && earlier.tag == ITEM_L)
+		w.earlier = earlier.body;
+	w.earliest = r->since > oldest ? r->since : oldest;
+	if (next_gap(&w, w.earliest, &g) && g.from <= w.earliest)
+		w.earliest = g.to;
 	return w.earliest <= w.latest ? w : (struct op_recovery_window){ .latest = 0 };
 }
 
 uint64_t op_recovery_time(const struct op_recovery_window *w, uint64_t asked)
 {
-	return asked < w->earliest && asked >= w->earliest / SECOND * SECOND ? w->earliest : asked;
+	uint64_t next = asked; /* the first restorable time from then on */
+	struct gap g;
+
+	if (asked < w->earliest)
+		next = w->earliest;
+	else if (next_gap(w, asked, &g) && g.from < asked)
+		next = g.to;
+	return asked >= next / SECOND * SECOND ? next : asked;
+}
+
+bool op_recovery_in_gap(const struct op_recovery_window *w, uint64_t first, uint64_t last, struct buf *why)
+{
+	struct gap g;
+
+	if (!next_gap(w, first, &g) || g.from >= last)
+		return false;
+	buf_str(why, "The table's archive has a gap between ");
+	timestamp_print(why, g.from);
+	buf_str(why, " and ");
+	timestamp_print(why, g.to);
+	buf_str(why, ". The times before and after it are available");
+	return true;
 }
 
 void op_recovery_ask(struct api_req *q, struct bytes definition, const char *first,
@@ -88,6 +135,24 @@ bool op_recovery_require(struct api_req *q, struct bytes name, struct bytes defi
 
 /* --- describe ----------------------------------------------------------------------------------------------------- */
 
+/* DynamoDB has no gaps, and no such member. */
+static void write_gaps(struct json_write *w, const struct op_recovery_window *window)
+{
+	struct gap g;
+
+	if (!next_gap(window, window->earliest, &g))
+		return;
+	json_write_name(w, "Gaps");
+	json_write_array(w);
+	do {
+		json_write_object(w);
+		api_answer_time(w, "FromDateTime", g.from);
+		api_answer_time(w, "ToDateTime", g.to);
+		json_write_object_end(w);
+	} while (next_gap(window, g.to, &g));
+	json_write_array_end(w);
+}
+
 static void answer_description(struct api_req *q, const struct op_table_pitr *r,
                                const struct op_recovery_window *window)
 {
@@ -108,6 +173,7 @@ static void answer_description(struct api_req *q, const struct op_table_pitr *r,
 	if (window != NULL) {
 		api_answer_time(w, "EarliestRestorableDateTime", window->earliest);
 		api_answer_time(w, "LatestRestorableDateTime", window->latest);
+		write_gaps(w, window);
 	}
 	json_write_object_end(w);
 	json_write_object_end(w);

@@ -18,6 +18,9 @@ void op_recovery_validate(struct api_req *q);
 
 struct op_recovery_window {
 	uint64_t earliest, latest; /* latest 0: the table cannot be restored to any time yet */
+	/* private */
+	uint64_t floor;       /* there is no gap after this time */
+	struct bytes earlier; /* the periods before gaps; points into `archived`; empty: there are none */
 };
 
 /*
@@ -26,10 +29,12 @@ struct op_recovery_window {
  */
 struct op_recovery_window op_recovery_window(const struct op_table_pitr *r, struct bytes archived, uint64_t now);
 /*
- * Clients send the earliest time back with a truncated fraction.  Returns the earliest time for such a value, and any
- * other value unchanged.
+ * Clients send the earliest time, or the end of a gap, back with a truncated fraction.  Returns the exact time for such
+ * a value, and any other value unchanged.
  */
 uint64_t op_recovery_time(const struct op_recovery_window *w, uint64_t asked);
+/* True if a gap has any of the times from `first` to `last`.  A message for the client is then appended to why. */
+bool op_recovery_in_gap(const struct op_recovery_window *w, uint64_t first, uint64_t last, struct buf *why);
 /*
  * Ask ddb-archive for the restore window of the table with this definition.  first: NULL, or what ddb-archive is to do
  * before it answers (cmd/ddb-archive/agent/agent.h).

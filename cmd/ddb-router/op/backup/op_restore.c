@@ -112,6 +112,8 @@ static void on_window(struct api_req *q, enum result result, const struct msg_ad
 		api_refuse(q, RESULT_RESTORE_TIME,
 		           "An invalid restore time was specified. RestoreDateTime must be between "
 		           "EarliestRestorableDateTime and LatestRestorableDateTime.");
+	else if (op_recovery_in_gap(&w, time, time, &q->failed))
+		api_fail(q, RESULT_RESTORE_TIME, buf_view(&q->failed));
 	else
 		start_restore(q, buf_view(&s->old), "Source", s->name, time);
 }

@@ -271,6 +271,28 @@ static int switch_recovery(struct data *d, bool on, uint64_t days)
 	return data_call(d, "UpdateContinuousBackups");
 }
 
+static void warn_of_gaps(struct bytes recovery)
+{
+	struct bytes list, gap, from, to;
+	struct buf text = { 0 };
+	struct json_read r;
+
+	if (!data_member(recovery, "Gaps", &list))
+		return;
+	json_read_init(&r, list, DATA_DEPTH_MAX);
+	json_read_next(&r);
+	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &gap) &&
+	       data_member(gap, "FromDateTime", &from) && data_member(gap, "ToDateTime", &to)) {
+		buf_clear(&text);
+		data_backup_put_time(&text, from);
+		buf_str(&text, " and ");
+		data_backup_put_time(&text, to);
+		log_warn("the archive has a gap: the times between %.*s cannot be restored", BYTES_ARG(text));
+	}
+	json_read_fini(&r);
+	buf_fini(&text);
+}
+
 /* Prints "on FIRST LAST" or "off". */
 static int show_recovery(struct data *d)
 {
@@ -292,6 +314,7 @@ static int show_recovery(struct data *d)
 		data_backup_put_time(&d->out, first);
 		buf_str(&d->out, " ");
 		data_backup_put_time(&d->out, last);
+		warn_of_gaps(recovery);
 	}
 	buf_str(&d->out, "\n");
 	free(status);

@@ -202,6 +202,29 @@ TEST(unconfirmed_a_period_may_not_be_longer_than_a_day)
 	end(&f);
 }
 
+TEST(an_export_is_refused_only_if_it_needs_a_time_in_a_gap)
+{
+	static const struct { unsigned long long from, to; int status; } ago[] = { /* in seconds; from 0: a full export */
+		{ 0, 9000, 200 }, { 0, 7000, 200 }, { 0, 6999, 400 }, { 0, 6000, 200 }, { 0, 3001, 400 }, { 0, 3000, 200 },
+		{ 9000, 7000, 200 }, { 8000, 5000, 400 }, { 6000, 4000, 200 }, { 5000, 3500, 400 }, { 3500, 100, 400 }, { 3000, 100, 200 },
+	};
+	char periods[256], body[512];
+	struct fixture f;
+
+	begin(&f);
+	snprintf(periods, sizeof periods, "{\"Earliest\":%llu500000,\"Latest\":%llu000000,\"Earlier\":[{\"From\":%llu000000,\"To\":%llu000000},"
+	         "{\"From\":%llu000000,\"To\":%llu000000}]}", now - 3000ull, now - 60ull, now - 9000ull, now - 7000ull, now - 6000ull, now - 4000ull);
+	agent_says("window", RESULT_OK, periods);
+	for (size_t i = 0; i < ARRAY_LEN(ago); i++) {
+		if (ago[i].from == 0)
+			snprintf(body, sizeof body, ASK(",\"ExportTime\":%llu"), now - ago[i].to);
+		else
+			snprintf(body, sizeof body, ASK(CHANGES("\"ExportFromTime\":%llu,\"ExportToTime\":%llu")), now - ago[i].from, now - ago[i].to);
+		told(&f, "ExportTableToPointInTime", body, ago[i].status, ago[i].status == 200 ? "IN_PROGRESS" : "has a gap between", NULL);
+	}
+	end(&f);
+}
+
 #define FILTER(spec) ",\"FilterSpecification\":{" spec "}"
 #define VALUES ",\"ExpressionAttributeValues\":{\":v\":{\"S\":\"x\"}}"
 

@@ -57,6 +57,25 @@ TEST(off_at_first_and_off_again)
 	end(&f);
 }
 
+TEST(the_earliest_time_lies_before_a_gap_but_never_in_one)
+{
+	unsigned long long t = NOW - 1000;
+	char periods[256], want[256];
+	struct fixture f;
+
+	begin(&f);
+	snprintf(periods, sizeof periods, "{\"Earliest\":%llu000000,\"Latest\":%llu000000,\"Earlier\":[{\"From\":%llu000000,\"To\":%llu000000}]}",
+	         t + 20, t + 30, t, t + 10);
+	agent_says("window", RESULT_OK, periods);
+	enabled(35, t - 5);
+	snprintf(want, sizeof want, ":%llu,\"LatestRestorableDateTime\":%llu,\"Gaps\":[{\"FromDateTime\":%llu,\"ToDateTime\":%llu}]}", t, t + 30, t + 10, t + 20);
+	told(&f, "DescribeContinuousBackups", TAB, 200, want, NULL);
+	enabled(35, t + 15);
+	snprintf(want, sizeof want, ":%llu,\"LatestRestorableDateTime\":%llu}", t + 20, t + 30);
+	told(&f, "DescribeContinuousBackups", TAB, 200, want, NULL);
+	end(&f);
+}
+
 TEST(no_time_is_announced_while_nothing_is_archived)
 {
 	struct fixture f;

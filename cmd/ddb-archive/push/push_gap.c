@@ -1,0 +1,72 @@
+#include "push/push_gap.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/timestamp.h"
+#include "format/gap.h"
+#include "format/inventory.h"
+#include "format/watermark.h"
+
+/* Has another process written the next segment?  Then the nodes may have been right to delete its entries. */
+static int find_segment(const struct push_part *o, bool *found)
+{
+	char *name = inventory_segment_name(o->a, o->c->table, o->c->group, o->c->next);
+	struct buf raw = { 0 };
+	enum repo_result r = repo_get(o->a->repo, name, &raw);
+	int code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(o->a, name, r);
+
+	*found = r == REPO_OK && object_is_whole(buf_view(&raw));
+	buf_fini(&raw);
+	free(name);
+	return code;
+}
+
+static void report_event(const struct push_part *o, uint64_t from)
+{
+	struct buf text = { 0 };
+
+	buf_fmt(&text, "table %.*s, partition %" PRIu64 ": the archive has a gap after ",
+	        BYTES_ARG(o->p->location.table.name), o->c->group);
+	timestamp_print(&text, from);
+	buf_str(&text, ", because the nodes have deleted log that was not archived; earlier times can be restored, and "
+	               "so can those after the next snapshot");
+	archive_event(o->a, buf_view(&text));
+	buf_fini(&text);
+}
+
+/* The record comes before the segment, because nobody meets the gap again once it has its segment. */
+int push_gap_in_log(const struct push_part *o, uint64_t slot)
+{
+	struct gap g = { .table = o->c->table };
+	uint64_t watermark = 0, next = o->c->next;
+	bool found = false, news;
+	int code = watermark_of(o->a, g.table, &watermark);
+
+	if (code == 0)
+		code = watermark_floor(o->a, g.table, &g.floor);
+	if (code == 0)
+		code = find_segment(o, &found);
+	watermark = MAX(watermark, o->p->watermark);
+	g.from = MAX(watermark, g.floor);
+	news = !found && g.floor > 0 && g.from >= gap_matters_since(&o->p->location.table);
+	if (code == 0 && news)
+		code = gap_put(o->a, &g);
+	if (code == 0)
+		code = chain_append_gap(o->a, o->c, slot, watermark);
+	if (code != 0 || !news)
+		return code;
+	if (o->c->whole <= next) /* another process has stored the entries just now */
+		return gap_delete(o->a, &g);
+	report_event(o, g.from);
+	return 0;
+}
+
+int push_gap_by_damage(struct archive *a, const struct table *t, uint64_t floor, uint64_t from)
+{
+	struct gap g = { .table = t->id, .floor = MAX(floor, gap_matters_since(t)) };
+
+	g.from = MAX(from, g.floor);
+	return t->recovery && floor > 0 ? gap_put(a, &g) : 0;
+}

@@ -1,0 +1,120 @@
+#!/usr/bin/env bats
+# bats file_tags=long
+# Gaps in the archive of a table with recovery: what stays restorable, and what operators are told.
+load helpers
+
+teardown() {
+	[ -z "${FOLLOWER:-}" ] || kill -CONT "$FOLLOWER" 2>/dev/null || :
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	cluster_teardown
+}
+
+begin() {
+	expect_faults
+	little_log --keep-unarchived 1M
+	cluster_start --replicas 1
+	ddb create tab --key pk:S
+	ddb put tab '{"pk":"first"}'
+}
+
+follower() {
+	pgrep -f "ddb-archive push --home $DDB_HOME .*--follow"
+}
+
+collected() {
+	! ddb metrics | grep '^ddb_node_log_collected_bytes_total' | grep -q ' 0$'
+}
+
+overrun_log() {
+	ddb bench -t tab -n 20000 --load -d 0 >/dev/null
+	wait_for collected
+}
+
+window() { # FILTER
+	ddb call DescribeContinuousBackups '{"TableName":"tab"}' | jq -e ".ContinuousBackupsDescription.PointInTimeRecoveryDescription | $1"
+}
+
+is_second_over() { # SECONDS
+	[ "$EPOCHSECONDS" -gt "${1%.*}" ]
+}
+
+is_reported() {
+	ddb status -q 2>&1 | grep 'the archive of table tab has a gap after .*ddb-archive acknowledge'
+}
+
+@test "gap: earlier times stay restorable until they are pruned, and status fails until it is acknowledged" {
+	local earliest before within
+	begin
+	ddb recovery tab on
+	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	earliest=$(window .EarliestRestorableDateTime)
+	FOLLOWER=$(follower)
+	kill -STOP "$FOLLOWER"
+	before=$EPOCHREALTIME
+	ddb-archive push tab
+	overrun_log
+	within=$EPOCHREALTIME
+	wait_for is_second_over "$within"
+	kill -CONT "$FOLLOWER"
+	wait_for window '.Gaps | length == 1'
+	assert_equal "$(window .EarliestRestorableDateTime)" "$earliest"
+	ddb restore tab --as before --to-time "$before"
+	assert_equal "$(ddb scan before --consistent)" '{"pk":"first"}'
+	ddb export tab s3://exports --to-time "$before"
+	run -2 ddb restore tab --as within --to-time "$within"
+	assert_output --regexp 'InvalidRestoreTimeException.*has a gap between 20.* and 20'
+	ddb restore tab --as after --to-time "$(window '.Gaps[0].ToDateTime')"
+	assert_equal "$(ddb scan after --consistent | wc -l)" 20001
+	run -0 ddb recovery tab
+	assert_output --partial 'the archive has a gap: the times between'
+	ddb events | grep 'table tab, partition .*: the archive has a gap after'
+	ddb-archive verify
+	ddb down
+
+	DDB_HOME_WANTED=$TEMP/second cluster_start --replicas 1
+	ddb-archive recover --repo "dir:$TEMP/home/archive" --to-time "$before"
+	assert_equal "$(ddb scan tab --consistent)" '{"pk":"first"}'
+	ddb down
+
+	cluster_start
+	wait_for is_reported
+	run -1 ddb status -q
+	run -1 ddb-archive acknowledge other
+	run -0 ddb-archive acknowledge tab
+	assert_output --partial '1 gap is acknowledged'
+	wait_for ddb status -q
+	window '.Gaps | length == 1'
+	ddb-archive prune --keep-within 1s
+	window ".Gaps == null and .EarliestRestorableDateTime > $within"
+}
+
+@test "gap: one from before recovery was turned on is none of its business" {
+	begin
+	ddb backup tab
+	overrun_log
+	ddb recovery tab on
+	wait_for window .EarliestRestorableDateTime
+	ddb-archive list --gaps | grep tab
+	window '.Gaps == null'
+	run -0 ddb-archive acknowledge
+	assert_output --partial 'there is no new gap'
+}
+
+@test "gap: damage makes one too, and turning recovery off ends its report" {
+	local before v part
+	begin
+	ddb recovery tab on
+	for v in 1 2 3 4; do
+		ddb put tab "{\"pk\":\"first\",\"v\":$v}"
+		ddb-archive push tab
+		before=${before:-$EPOCHREALTIME}
+	done
+	part=$(find "$DDB_HOME/archive" -name 00000000)
+	find "${part%/snap/*}/log" -type f | sort | tail -n 2 | head -n 1 | xargs rm
+	ddb-archive mend tab
+	wait_for is_reported
+	ddb restore tab --as before --to-time "$before"
+	assert_equal "$(ddb get tab first | jq .v) $(ddb get before first --consistent | jq .v)" '4 1'
+	ddb recovery tab off
+	wait_for ddb status -q
+}
