@@ -38,6 +38,11 @@ is_second_over() { # SECONDS
 	[ "$EPOCHSECONDS" -gt "${1%.*}" ]
 }
 
+is_pruned() {
+	ddb-archive prune --keep-within 1s
+	window '.Gaps == null'
+}
+
 is_reported() {
 	ddb status -q 2>&1 | grep 'the archive of table tab has a gap after .*ddb-archive acknowledge'
 }
@@ -84,11 +89,13 @@ is_reported() {
 	assert_output --partial '1 gap is acknowledged'
 	wait_for ddb status -q
 	window '.Gaps | length == 1'
-	ddb-archive prune --keep-within 1s
-	window ".Gaps == null and .EarliestRestorableDateTime > $within"
+	ddb put tab '{"pk":"later"}'
+	ddb-archive snapshot tab
+	wait_for is_pruned
+	window ".EarliestRestorableDateTime > $within"
 }
 
-@test "gap: one from before recovery was turned on is none of its business" {
+@test "gap: one from before recovery was turned on is not reported" {
 	begin
 	ddb backup tab
 	overrun_log

@@ -37,7 +37,7 @@ is_archived() { # TABLE
 	ddb user create ann
 	ddb down
 	DDB_HOME_WANTED=$TEMP/second cluster_start
-	run -0 ddb-archive recover --repo "dir:$TEMP/home/archive" --access-key "$TEMP/home/access.key"
+	run -0 ddb-archive recover --repo "dir:$TEMP/home/archive"
 	for table in old new; do
 		assert_line --regexp "^$table +followed .* common time +recovered"
 		assert_equal "$(ddb scan $table --consistent)" '{"id":"last"}'

@@ -1,8 +1,22 @@
 /* fuzz: any bytes under a right checksum as an object of an archive; what is accepted is the same when it is made again. */
 #include <assert.h>
 #include <openssl/evp.h>
+#include <stdlib.h>
 
+#include "base/mem.h"
+#include "cmd/ddb-archive/format/gap.h"
 #include "cmd/ddb-archive/format/object.h"
+
+/* The name of a gap's record is its content. */
+static void try_as_name(const uint8_t *data, size_t n)
+{
+	char *name = mem_copy(data, n);
+	struct gap g;
+
+	if (gap_parse(name, &g))
+		assert(g.floor <= g.from);
+	free(name);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
@@ -12,6 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	struct item_build b;
 
 	object_open((struct bytes){ data, n }, &head, NULL);
+	try_as_name(data, n);
 	buf_put(&raw, data, n);
 	assert(EVP_Digest(data, n, sum, NULL, EVP_sha256(), NULL) == 1);
 	buf_put(&raw, sum, OBJECT_SUM_BYTES);

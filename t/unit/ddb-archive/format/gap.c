@@ -57,3 +57,7 @@ TEST(pruned_times_leave_the_periods_and_an_acknowledgement_stays)
 	CHECK_INT(floor_at(40), 40);
 	bench_close();
 }
+
+CHECK_MAIN(X(a_name_is_a_record_only_in_its_exact_form)
+	X(a_period_ends_with_the_first_gap_of_any_partition)
+	X(pruned_times_leave_the_periods_and_an_acknowledgement_stays))

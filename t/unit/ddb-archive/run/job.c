@@ -141,4 +141,5 @@ TEST(a_job_that_finds_nobody_gets_more_attempts)
 }
 
 CHECK_MAIN(X(jobs_take_turns_in_their_order_and_none_is_there_twice) X(each_queue_runs_its_own_first_jobs)
-           X(a_job_that_keeps_dying_lets_others_pass_and_is_given_up) X(a_job_that_finds_nobody_gets_more_attempts))
+           X(a_job_that_keeps_dying_lets_others_pass_and_is_given_up) X(a_job_that_finds_nobody_gets_more_attempts)
+	X(a_job_that_must_wait_fixes_its_time_first_and_ends_if_that_fails))

@@ -270,4 +270,5 @@ CHECK_MAIN(X(an_export_is_asked_for_and_described) X(everything_that_is_asked_fo
            X(exports_are_listed_page_by_page) X(there_must_be_a_table_with_recovery) X(refusals_of_ddb_archive_are_passed_on)
            X(mistakes_are_refused) X(a_filter_is_passed_on_as_programs)
            X(times_outside_of_the_window_are_refused)
-           X(unconfirmed_a_period_may_not_be_longer_than_a_day) X(what_does_not_fit_together_is_refused))
+           X(unconfirmed_a_period_may_not_be_longer_than_a_day) X(what_does_not_fit_together_is_refused)
+	X(an_export_is_refused_only_if_it_needs_a_time_in_a_gap))
