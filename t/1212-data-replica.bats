@@ -79,3 +79,17 @@ requests() {
 	run -2 ddb replica notes add eu-west-1
 	assert_output --partial 'ddb --region eu-west-1 drop notes'
 }
+
+@test "replica: remove says so if the replica that was asked goes instead" {
+	answers "$(table TableDescription DELETING)" '400 {"__type":"x#ResourceNotFoundException","message":"not found"}'
+	run -1 ddb replica notes remove eu-west-1
+	assert_output --partial 'the one in eu-west-1 may stay as the last copy'
+}
+
+@test "drop: a replica that is kept as the last copy ends the wait with an error" {
+	local leaving
+	leaving=$(table Table DELETING)
+	answers "$(table TableDescription)" "${leaving/ACTIVE/DELETING}" "$(table Table)"
+	run -1 ddb drop notes --yes
+	assert_output --partial 'it was kept as the last copy'
+}

@@ -82,6 +82,7 @@ static int add_table(void *arg, struct inventory *i)
 	                                .floor = i->floor,
 	                                .watermark = ended ? 0 : i->watermark,
 	                                .dropped = ended,
+	                                .plain = rejoin_was_plain(i->definition),
 	                                .recovery = recovery,
 	                                .global = rejoin_is_wanted(i->definition),
 	                                .partial = rejoin_was_filling(i->definition) });
@@ -126,7 +127,9 @@ static bool add_backup(void *arg, const char *id)
 	}
 	MEM_PUSH(s->backup, s->backups, object_u64(is, "Time"));
 	qsort(s->backup, s->backups, sizeof *s->backup, by_time);
-	s->dropped |= bytes_is(object_bytes(is, "Type"), "SYSTEM");
+	/* A replica may have been kept as the last copy after its final backup. */
+	if (!s->plain || !rejoin_was_removed(object_bytes(is, "Definition")))
+		s->dropped |= bytes_is(object_bytes(is, "Type"), "SYSTEM");
 	return true;
 }
 

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "data/attr.h"
 
-static const char *const state_names[] = { "CREATING", "ACTIVE", "DETACHING", "DELETING", "GONE" };
+static const char *const state_names[] = { "CREATING", "ACTIVE", "DETACHING", "DELETING", "DELETING", "GONE" };
 
 const char *global_state_name(enum global_state state)
 {
@@ -22,6 +22,13 @@ uint32_t global_region_id(struct bytes region)
 
 /* --- in definitions ----------------------------------------------------------------------------------------------- */
 
+static bool is_true(struct bytes map, const char *name)
+{
+	struct value v;
+
+	return item_get(map, bytes_str(name), &v) && v.tag == ITEM_TRUE;
+}
+
 static bool read_member(struct bytes region, struct value v, struct global_member *m)
 {
 	unsigned state;
@@ -31,7 +38,7 @@ static bool read_member(struct bytes region, struct value v, struct global_membe
 	    !attr_word(v.body, "State", state_names, ARRAY_LEN(state_names), &state))
 		return false;
 	m->region = region;
-	m->state = (enum global_state)state;
+	m->state = state == GLOBAL_DELETING && is_true(v.body, "Dropped") ? GLOBAL_DROPPED : (enum global_state)state;
 	return true;
 }
 
@@ -46,6 +53,7 @@ static bool read_global(struct bytes map, struct global *g)
 	for (struct item_iter it = item_iter(members.body); item_next_pair(&it, &region, &v); g->n++)
 		if (g->n == GLOBAL_MEMBERS_MAX || !read_member(region, v, &g->member[g->n]))
 			return false;
+	g->last = is_true(map, "Last");
 	return global_self(g) != NULL;
 }
 
@@ -65,11 +73,15 @@ void global_put(struct item_build *b, const struct global *g)
 	item_build_name(b, BYTES_LIT("Global")), item_build_open(b, ITEM_M);
 	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, g->id);
 	item_build_name(b, BYTES_LIT("Region")), item_build_s(b, g->region);
+	if (g->last)
+		item_build_name(b, BYTES_LIT("Last")), item_build_bool(b, true);
 	item_build_name(b, BYTES_LIT("Members")), item_build_open(b, ITEM_M);
 	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {
 		item_build_name(b, m->region), item_build_open(b, ITEM_M);
 		item_build_name(b, BYTES_LIT("Joined")), item_build_u64(b, m->joined);
 		item_build_name(b, BYTES_LIT("State")), item_build_s(b, bytes_str(state_names[m->state]));
+		if (m->state == GLOBAL_DROPPED)
+			item_build_name(b, BYTES_LIT("Dropped")), item_build_bool(b, true);
 		item_build_close(b);
 	}
 	item_build_close(b);
@@ -110,7 +122,19 @@ bool global_serves(const struct global *g)
 {
 	const struct global_member *self = global_self(g);
 
-	return self == NULL || (self->state != GLOBAL_CREATING && self->state != GLOBAL_DELETING);
+	return self == NULL || (self->state != GLOBAL_CREATING && !global_is_fenced(g));
+}
+
+bool global_is_fenced(const struct global *g)
+{
+	const struct global_member *self = global_self(g);
+
+	return self != NULL && (self->state == GLOBAL_DELETING || self->state == GLOBAL_DROPPED);
+}
+
+bool global_stays(const struct global *g)
+{
+	return global_is(g) && (global_serves(g) || g->last);
 }
 
 uint64_t global_digest(const struct global *g)

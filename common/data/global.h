@@ -5,14 +5,17 @@
  * They are the attribute Global of the table's definition (table.h), which only autoadmin changes.  It is a map:
  *   Id       N: identifies the global table in all its regions; not 0
  *   Region   S: the region of this definition
+ *   Last     BOOL, optional: all members are being deleted, and this region keeps its replica as the last copy
  *   Members  M: for each region, this one included, a map:
  *            Joined  N: when the replica was added, in microseconds since 1970; higher each time that the region joins
  *            State   S: CREATING, ACTIVE, DETACHING, DELETING or GONE
+ *            Dropped BOOL, optional, with DELETING: the state is DROPPED.  Earlier versions skip this, and Last
  * Regions exchange their definitions.  Of two entries for a region, the one with the higher Joined wins, and then the
  * one with the later state.  So all regions come to the same members, in whatever order they hear of changes.
  * The attribute stays when the table has become plain, so that a region which was away learns that it is GONE.
  *
  * IndexVersion rises whenever global_digest changes.  Nodes compare it, so no relay acts on outdated members.
+ * It also rises when global_is_fenced changes.
  */
 #ifndef COMMON_DATA_GLOBAL_H
 #define COMMON_DATA_GLOBAL_H
@@ -28,6 +31,7 @@ enum global_state {
 	GLOBAL_ACTIVE,
 	GLOBAL_DETACHING, /* it becomes a plain table when the others have its writes, and it has theirs */
 	GLOBAL_DELETING,  /* it is deleted when the others have its writes; clients cannot use it */
+	GLOBAL_DROPPED,   /* the same by a DeleteTable in its own region, so it goes even if it is the last copy */
 	GLOBAL_GONE,
 };
 
@@ -42,6 +46,7 @@ struct global { /* zeroed: the table has never been global */
 	struct bytes region; /* borrowed */
 	size_t n;
 	struct global_member member[GLOBAL_MEMBERS_MAX]; /* ascending by region */
+	bool last;
 };
 
 /* The views of *out point into definition.  False: Global is malformed, and *out is zeroed. */
@@ -54,6 +59,8 @@ const struct global_member *global_self(const struct global *g);                
 bool global_is_peer(const struct global *g, const struct global_member *m);
 bool global_is(const struct global *g);     /* this region and another one are not GONE; otherwise the table is plain */
 bool global_serves(const struct global *g); /* may clients use the items?  True for a plain table */
+bool global_is_fenced(const struct global *g); /* this region is DELETING or DROPPED, so its groups refuse writes */
+bool global_stays(const struct global *g);     /* this region has a whole replica, and means to keep its items */
 /* Equal if two regions agree on who has joined when, and on who is GONE. */
 uint64_t global_digest(const struct global *g);
 

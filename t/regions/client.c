@@ -1,5 +1,6 @@
 /*
  * Clients write the same few keys in all regions.  They act as routers do, by what memds says, and repeat nothing.
+ * Like a router with an outdated cache, they go on writing to a replica that is being deleted.
  * A transaction has no row in a ledger.  So a lock that its client does not remove is cancelled after lock_us.
  */
 #include <string.h>
@@ -42,7 +43,7 @@ static bool find(const struct client *c, unsigned key, struct target *to)
 	struct bytes first;
 	uint64_t schema;
 	bool found = admin_host_route(r, BYTES_LIT(TABLE), buf_view(&c->p.w->key[key]), &out, &route) &&
-	             global_init(&global, route.definition) && global_serves(&global) &&
+	             global_init(&global, route.definition) && (global_serves(&global) || global_is_fenced(&global)) &&
 	             msg_list_next(&route.partitions, &first) && msg_get_partition(first, &partition, MSG_VERSION) &&
 	             partition.leader != 0;
 
@@ -112,6 +113,7 @@ static void on_written(struct process *p, uint64_t tag, unsigned type, struct by
 	if (type == MSG_written && msg_get_written(body, &m, MSG_VERSION) && m.result == RESULT_OK &&
 	    c->global_since != 0 && c->global_since == history_global_since(p->w, p->region, c->group))
 		history_acknowledged(p->w, c->copy, c->key, m.timestamp);
+	p->w->count.closed_writes += type == MSG_written && load_u16(body.p) == RESULT_NO_TABLE;
 	rest(c);
 }
 

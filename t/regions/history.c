@@ -141,7 +141,8 @@ static void change_state(struct world *w, const struct copy *c, enum global_stat
 	}
 	w->count.detached += was == GLOBAL_DETACHING && is == GLOBAL_GONE;
 	w->count.returned += c->lost && is == GLOBAL_GONE;
-	if (is == GLOBAL_GONE && c == w->anchor)
+	w->count.last_copies += w->all_leave && was == GLOBAL_DELETING && is == GLOBAL_GONE;
+	if (is == GLOBAL_GONE && c == w->anchor && !w->all_leave)
 		world_fail("members: %s is GONE, and nobody has asked for that", c->region->name);
 }
 
@@ -173,6 +174,48 @@ static void redefine(struct world *w, struct region *r, struct bytes definition)
 	note_gone(w, c);
 }
 
+/* A write that the peer has since replaced need not have come: a fill would not bring it. */
+static void check_arrived(const char *check, const struct copy *here, const struct copy *peer, uint64_t until)
+{
+	for (unsigned key = 0; key < KEYS; key++) {
+		const struct cell *there = &peer->cell[key];
+		const struct write *have = here->cell[key].top;
+
+		if (there->made_at != 0 && there->made_at <= until &&
+		    there->top->version.time > ITEM_VERSION_OLDEST && is_above(there->top->version, have) &&
+		    (there->top->item.n > 0 || history_item(have).n > 0))
+			world_fail("%s: key %u in %s: a write of %s is missing", check,
+			           key, here->region->name, peer->region->name);
+	}
+}
+
+/* c is deleted.  Every member that remains must have all its writes, and no transaction may be left to commit. */
+static void check_left(const struct world *w, const struct copy *c)
+{
+	if (c->lost || !history_is_member(w, c) || !global_is_fenced(&c->global))
+		return;
+	for (unsigned key = 0; key < KEYS; key++)
+		if (c->cell[key].locked)
+			world_fail("left: key %u in %s: the replica is deleted with a lock", key, c->region->name);
+	for (const struct region *r = w->region; r < w->region + REGIONS; r++)
+		if (r != c->region && history_is_member(w, r->copy) && !r->copy->lost && lists(&c->global, r->copy) &&
+		    lists(&r->copy->global, c) && global_self(&r->copy->global)->state < GLOBAL_DROPPED)
+			check_arrived("left", r->copy, c, UINT64_MAX);
+}
+
+static void replace_anchor(struct world *w)
+{
+	if (!w->all_leave)
+		world_fail("members: %s deletes its table, and nobody has asked for that", w->anchor->region->name);
+	for (const struct region *r = w->region; r < w->region + REGIONS; r++)
+		if (r->copy != w->anchor && history_is_member(w, r->copy) &&
+		    global_self(&r->copy->global)->state != GLOBAL_CREATING) {
+			w->anchor = r->copy;
+			return;
+		}
+	world_fail("last: %s deletes the last copy of the table", w->anchor->region->name);
+}
+
 static void follow_catalogue(struct world *w, struct region *r, const struct entry_row *row)
 {
 	struct buf *table_key = &w->history->table_key;
@@ -183,7 +226,8 @@ static void follow_catalogue(struct world *w, struct region *r, const struct ent
 		if (!bytes_eq(row->key, buf_view(table_key)) || r->copy == NULL)
 			return;
 		if (r->copy == w->anchor)
-			world_fail("members: %s deletes its table, and nobody has asked for that", r->name);
+			replace_anchor(w);
+		check_left(w, r->copy);
 		world_say(w, "%s: the table is deleted", r->name);
 		w->count.deleted += global_is(&r->copy->global);
 		w->changed_at = w->now;
@@ -230,7 +274,7 @@ static void take(const struct place *at, struct write *x, bool is_own)
 	if (!is_own)
 		return;
 	x->made |= c->bit;
-	x->owed |= history_is_active(c) ? c->bit : 0;
+	x->owed |= history_is_active(c) || global_is_fenced(&c->global) ? c->bit : 0;
 	if (history_is_member(at->w, c))
 		at->w->changed_at = at->w->now;
 }
@@ -459,21 +503,6 @@ void history_acknowledged(struct world *w, const struct copy *c, unsigned key, u
 		world_fail("version: key %u in %s: a write is acknowledged that no entry has", key, c->region->name);
 }
 
-/* A write that the peer has since replaced need not have come: a fill would not bring it. */
-static void check_watermark(const struct copy *here, const struct copy *peer, uint64_t watermark)
-{
-	for (unsigned key = 0; key < KEYS; key++) {
-		const struct cell *there = &peer->cell[key];
-		const struct write *have = here->cell[key].top;
-
-		if (there->made_at != 0 && there->made_at <= watermark &&
-		    there->top->version.time > ITEM_VERSION_OLDEST && is_above(there->top->version, have) &&
-		    (there->top->item.n > 0 || history_item(have).n > 0))
-			world_fail("watermark: key %u in %s: the watermark has passed a write of %s that is missing",
-			           key, here->region->name, peer->region->name);
-	}
-}
-
 void history_saved(struct world *w, const struct region *r, const struct msg_relay_progress *m)
 {
 	const struct copy *here = r->copy;
@@ -488,7 +517,7 @@ void history_saved(struct world *w, const struct region *r, const struct msg_rel
 		/* A peer that has given this replica up keeps no tombstones for it. */
 		if (peer != NULL && peer->joined == link.joined && lists(&peer->global, here)) {
 			w->count.watermarks++;
-			check_watermark(here, peer, link.applied);
+			check_arrived("watermark", here, peer, link.applied);
 		}
 	}
 }

@@ -1,7 +1,8 @@
 /*
  * The operator creates the table in one region, lets clients fill it, and makes it global.  Then it adds and removes
  * replicas, splits partitions and changes shared settings, at random.  It does not wait for answers: the oracle learns
- * from the catalogues what has become of a request.  It never removes the anchor.
+ * from the catalogues what has become of a request.  It removes the anchor only at the end of some runs, in
+ * which all members remove each other.
  */
 #include <stdlib.h>
 
@@ -12,6 +13,7 @@
 #include "regions.h"
 
 #define TIMEOUT_US (5 * SEC)
+#define FINALE_US (6 * SEC) /* before healing */
 #define SPLITS_MAX 3  /* that are asked of one region */
 #define INDEXES_MAX 4 /* that are added */
 
@@ -176,6 +178,37 @@ static void remove_one(struct host *o)
 	}
 }
 
+static void on_remove(struct world *w, const struct event *e)
+{
+	edit(e->to, &w->region[e->number / REGIONS], MSG_GLOBAL_DELETE, &w->region[e->number % REGIONS], 0);
+}
+
+/* Each member removes the next, at about the same time. */
+static void remove_all(struct host *o)
+{
+	struct world *w = o->p.w;
+	uint64_t spread_us = world_chance(w, 600) ? MS : SEC;
+	struct region *member[REGIONS];
+	unsigned n = 0;
+
+	for (struct region *r = w->region; r < w->region + REGIONS; r++) {
+		if (!history_is_member(w, r->copy))
+			continue;
+		if (!stays(w, r->copy) || global_digest(&r->copy->global) != global_digest(&w->anchor->global))
+			return;
+		member[n++] = r;
+	}
+	w->all_leave = n > 1;
+	w->count.mutual_removals += w->all_leave;
+	for (unsigned i = 0; i < n && w->all_leave; i++) {
+		unsigned pair = member[i]->index * REGIONS + member[(i + 1) % n]->index;
+
+		member[i]->copy->leaving = true;
+		world_at(w, world_until(w, world_below(w, spread_us)),
+		         (struct event){ .happen = on_remove, .to = &o->p, .number = pair });
+	}
+}
+
 /* The new anchor must know all that the old one does. */
 static void move_anchor(struct host *o)
 {
@@ -293,6 +326,10 @@ static void tick(struct process *p)
 		o->next_at = NEVER;
 	else if (w->anchor == NULL)
 		create(p);
+	else if (w->all_leave)
+		split(o);
+	else if (w->now + FINALE_US >= w->heal_at && w->count.replicated > 0 && world_chance(w, 150))
+		remove_all(o);
 	else if (!world_chance(w, is_new ? 800 : 500) || !add(o))
 		actions[world_below(w, ARRAY_LEN(actions))](o);
 }

@@ -49,6 +49,7 @@
 	X(swept) X(watermarks) X(trimmed) X(scans) X(rescued) X(lost_writes) X(splits)                                 \
 	X(cuts) X(one_way_cuts) X(long_cuts) X(far_clocks) X(full_disks)                                               \
 	X(relay_deaths) X(relay_pauses) X(zombies) X(node_deaths) X(node_pauses) X(admin_deaths) X(admin_pauses)       \
+	X(closed_writes) X(mutual_removals) X(last_copies)                                                             \
 	X(added) X(readded) X(deleted) X(detached) X(lost) X(returned) X(settings) X(rival_settings) X(keys_only)
 /* clang-format on */
 
@@ -102,7 +103,7 @@ struct write {
 	uint64_t time;     /* of its entry */
 	/* Each has a bit for a replica.  Several may expire the same item. */
 	uint32_t made, reached;
-	uint32_t owed; /* it was ACTIVE when it made the write, so it may not leave with it */
+	uint32_t owed; /* it was ACTIVE or being deleted when it made the write, so it may not leave with it */
 	bool swept;    /* a member has dropped its tombstone */
 	bool is_void;  /* it is none of the global table's, or a later plain write has replaced it */
 };
@@ -183,6 +184,7 @@ struct world {
 	 * tell them from regions that have been given up and do not know it.
 	 */
 	struct copy *anchor;
+	bool all_leave;             /* the anchor is being removed, too; if it goes, another member takes its place */
 	struct write *writes[KEYS]; /* the latest */
 	uint64_t changed_at;        /* when a member last made a write, or changed its definition */
 	uint64_t latest_time;       /* of all entries */

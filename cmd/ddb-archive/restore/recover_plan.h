@@ -32,6 +32,7 @@ struct recover_plan { /* for one table; times are microseconds since 1970 */
 	size_t backups;
 	bool recovery; /* its newest definition has point-in-time recovery */
 	bool followed; /* it was archived continuously until the cluster was lost */
+	bool plain;    /* by its newest definition it is no member of a global table */
 	bool dropped;  /* it is known to have been dropped */
 	bool global;   /* its newest definition is that of a replica which other regions can fill */
 	bool partial;  /* that replica was still being filled */

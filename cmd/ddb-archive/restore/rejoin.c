@@ -32,6 +32,16 @@ bool rejoin_was_filling(struct bytes definition)
 	return state_of(definition) == GLOBAL_CREATING;
 }
 
+bool rejoin_was_removed(struct bytes definition)
+{
+	return item_check(definition) && state_of(definition) == GLOBAL_DELETING;
+}
+
+bool rejoin_was_plain(struct bytes definition)
+{
+	return state_of(definition) == GLOBAL_GONE;
+}
+
 /* What the other regions say of the archived replica. */
 struct poll {
 	bool member, removed;             /* one of them says so */

@@ -11,6 +11,8 @@
 
 bool rejoin_is_wanted(struct bytes definition);   /* it was global, and was not about to leave */
 bool rejoin_was_filling(struct bytes definition); /* then the archive has only a part of its items */
+bool rejoin_was_removed(struct bytes definition); /* a peer had asked for its deletion */
+bool rejoin_was_plain(struct bytes definition);
 
 /* t: the archived table.  Both return 0, or an exit code after logging why. */
 int rejoin_table(struct archive *a, const struct table *t);

@@ -31,7 +31,7 @@ bool members_are_valid(const struct global *g)
 
 bool members_eq(const struct global *a, const struct global *b)
 {
-	if (a->id != b->id || a->n != b->n)
+	if (a->id != b->id || a->n != b->n || a->last != b->last)
 		return false;
 	for (size_t i = 0; i < a->n; i++)
 		if (!bytes_eq(a->member[i].region, b->member[i].region) || a->member[i].joined != b->member[i].joined ||
@@ -78,12 +78,27 @@ bool members_add(struct global *g, struct bytes region, uint64_t wall_us)
 	return enter_member(g, &new);
 }
 
+/* If all members are being deleted, the oldest one that is not DROPPED stays. */
+static bool is_last(const struct global *g)
+{
+	const struct global_member *oldest = NULL;
+
+	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {
+		if (m->state < GLOBAL_DELETING)
+			return false;
+		if (m->state == GLOBAL_DELETING && (oldest == NULL || m->joined < oldest->joined))
+			oldest = m;
+	}
+	return oldest == global_self(g);
+}
+
 void members_advance(struct global *g, struct bytes region, enum global_state state)
 {
 	struct global_member m = *global_member(g, region);
 
 	m.state = state;
 	global_enter(g, &m);
+	g->last = is_last(g);
 }
 
 /* Only this region knows when its replica is filled, or is to be detached. */
@@ -120,5 +135,6 @@ bool members_merge(struct global *g, const struct global *theirs)
 		    (global_member(g, m->region) != NULL || members_namesake(g, m->region) == NULL))
 			enter_member(g, m);
 	merge_self(g, theirs);
+	g->last = is_last(g);
 	return true;
 }

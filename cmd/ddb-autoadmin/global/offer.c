@@ -77,6 +77,7 @@ void offer_define(const struct offer *o, struct bytes region, uint64_t wall_ms, 
 	struct settings settings;
 
 	ours.region = region;
+	ours.last = false;
 	settings_of_shared(&settings, &o->shared, o->t.definition, region);
 	item_build_item(b);
 	attrs_put_s(b, "TableName", o->t.name);

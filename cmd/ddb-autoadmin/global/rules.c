@@ -68,15 +68,21 @@ static enum result put_shared(struct rules_verdict *v)
 	return RESULT_OK;
 }
 
-/* A replica that clients could not use is deleted with its membership.  Any other one stays as a plain table. */
+static void delete_unless_protected(const struct rules_case *c, struct rules_verdict *v)
+{
+	if (!attrs_is(c->t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE))
+		v->effect = RULES_DELETE;
+}
+
+/* A replica that a peer has removed stays as a plain table, too: only LEFT shows that its items are elsewhere. */
 static void end_membership(const struct rules_case *c, struct rules_verdict *v)
 {
-	bool usable = global_serves(c->t->global) && global_serves(&v->global);
+	enum global_state was = global_self(c->t->global)->state;
 
 	if (global_self(&v->global)->state != GLOBAL_ACTIVE)
 		members_advance(&v->global, c->region, GLOBAL_GONE);
-	if (!usable && !attrs_is(c->t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE))
-		v->effect = RULES_DELETE;
+	if (was == GLOBAL_CREATING || was == GLOBAL_DROPPED)
+		delete_unless_protected(c, v);
 	attrs_put_null(&v->item, SHARED_ATTRIBUTE);
 	attrs_put_null(&v->item, RULES_PROTECTION);
 }
@@ -115,7 +121,7 @@ enum table_status rules_status(const struct global *g)
 {
 	enum global_state self = global_self(g)->state;
 
-	if (self == GLOBAL_CREATING || self == GLOBAL_DELETING)
+	if (self == GLOBAL_CREATING || global_is_fenced(g))
 		return self == GLOBAL_CREATING ? TABLE_CREATING : TABLE_DELETING;
 	return self == GLOBAL_DETACHING || members_creating(g) != NULL ? TABLE_UPDATING : TABLE_ACTIVE;
 }
@@ -228,13 +234,17 @@ static enum result detach(const struct rules_case *c, struct rules_verdict *v)
 enum result rules_delete(const struct rules_case *c, struct rules_verdict *v)
 {
 	begin_verdict(c, v);
+	if (v->global.last)
+		return refuse(v, RESULT_IN_USE,
+		              RULES_IN_USE " All replicas were removed, and this one stays as the last copy. Delete it "
+		                           "when it is ACTIVE again.");
 	if (rules_status(c->t->global) == TABLE_DELETING)
 		return RESULT_OK;
 	if (is_in_use(c->t))
 		return refuse(v, RESULT_IN_USE, RULES_IN_USE);
 	if (attrs_is(c->t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE))
 		return refuse(v, RESULT_INVALID, STATE_PROTECTED);
-	return advance(c, v, c->region, GLOBAL_DELETING);
+	return advance(c, v, c->region, GLOBAL_DROPPED);
 }
 
 bool rules_owns(struct bytes attribute)
@@ -302,6 +312,20 @@ static enum result lose_replica(const struct rules_case *c, const struct msg_glo
 	return advance(c, v, e->region, GLOBAL_GONE);
 }
 
+/* The relay may have decided before the fence, under other members, or before this became the last copy. */
+static enum result leave(const struct rules_case *c, const struct msg_global_edit *e, struct rules_verdict *v)
+{
+	uint64_t indexes = attrs_number(e->body, "IndexVersion"); /* a relay of an earlier version names none */
+	enum result r;
+
+	if (v->global.last || (indexes != 0 && indexes != c->t->indexes.version))
+		return RESULT_STALE_SCHEMA;
+	r = advance(c, v, c->region, GLOBAL_GONE);
+	if (global_is_fenced(c->t->global))
+		delete_unless_protected(c, v);
+	return r;
+}
+
 /* READY or LEFT.  Both may be repeated. */
 static enum result step_self(const struct rules_case *c, const struct msg_global_edit *e, struct rules_verdict *v)
 {
@@ -313,7 +337,7 @@ static enum result step_self(const struct rules_case *c, const struct msg_global
 		return RESULT_OK;
 	if (e->action == MSG_GLOBAL_READY)
 		return advance(c, v, c->region, GLOBAL_ACTIVE);
-	return self->state < GLOBAL_DETACHING ? RESULT_STALE_SCHEMA : advance(c, v, c->region, GLOBAL_GONE);
+	return self->state < GLOBAL_DETACHING ? RESULT_STALE_SCHEMA : leave(c, e, v);
 }
 
 /* --- definitions of peers ----------------------------------------------------------------------------------------- */

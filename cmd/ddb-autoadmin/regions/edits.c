@@ -115,6 +115,7 @@ static const char *news_of(const struct global_member *was, const struct global_
 	case GLOBAL_DETACHING:
 		return "is being disassociated";
 	case GLOBAL_DELETING:
+	case GLOBAL_DROPPED:
 		return "is being deleted";
 	default:
 		return has_failed(was, now) ? "has failed" : "was removed";
@@ -158,6 +159,11 @@ static void record_events(struct aa *a, const struct edit *e, const struct globa
 			"table %.*s: indexes that were created in several regions at once do not fit together, so the "
 			"newer ones are deleted: %.*s",
 			BYTES_ARG(e->name), BYTES_ARG(e->verdict.misfits));
+	if (!global_is(g) && old != NULL && global_is_fenced(old) && e->verdict.effect == RULES_UPDATE &&
+	    e->m.action != MSG_GLOBAL_LEFT)
+		events_say(a, "region", NULL,
+		           "table %.*s: this replica is not deleted, because it may be the last copy of its items",
+		           BYTES_ARG(e->name));
 	if (!global_is(g) && e->verdict.effect == RULES_UPDATE)
 		events_say(a, "region", NULL, "table %.*s: it is a plain table from now on, and keeps its items",
 		           BYTES_ARG(e->name));

@@ -129,7 +129,7 @@ static bool members_differ(struct bytes definition, struct bytes old)
 
 	global_init(&now, definition);
 	global_init(&was, old);
-	return global_digest(&now) != global_digest(&was);
+	return global_digest(&now) != global_digest(&was) || global_is_fenced(&now) != global_is_fenced(&was);
 }
 
 bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint64_t wall_ms)
@@ -210,6 +210,8 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 	tables_stream_for_groups(t->t.definition, b);
 	if (t->global != NULL)
 		attrs_put_u64(b, "Region", global_region_id(t->global->region));
+	if (t->global != NULL && global_is_fenced(t->global))
+		attrs_put_bool(b, "Fenced", true);
 	for (int which = LOCAL; which <= last; which++) {
 		item_build_name(b, bytes_str(lists[which])), item_build_open(b, ITEM_L);
 		for (size_t i = 0; i < t->indexes.n; i++) {

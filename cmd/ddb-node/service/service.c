@@ -184,6 +184,8 @@ bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t 
 {
 	enum result r = group_leads(g) ? replica_room(n) : RESULT_NOT_LEADER;
 
+	if (r == RESULT_OK && type != MSG_tx_finished && type != MSG_global_told && indexes_fenced(n, g))
+		r = RESULT_NO_TABLE;
 	if (r == RESULT_OK && type != MSG_tx_finished && group_id(g) != CATALOGUE_GROUP && !group_has_room(n, g))
 		r = RESULT_DISK_FULL;
 	if (r == RESULT_OK && type != MSG_tx_finished && index_stream_behind(n, g))

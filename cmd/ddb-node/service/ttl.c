@@ -9,6 +9,7 @@
 
 #include "item/item.h"
 #include "service/index/index_stream.h"
+#include "service/index/indexes.h"
 #include "service/mutation.h"
 #include "service/service_impl.h"
 #include "store/system_row.h"
@@ -153,7 +154,7 @@ static bool delete_slice(struct node *n, struct group *g)
 static bool may_delete(struct node *n, struct group *g)
 {
 	return group_may_serve(n, g) && replica_room(n) == RESULT_OK && !index_stream_behind(n, g) &&
-	       replica_clocks(n)->latest != MSG_CLOCK_FAR;
+	       replica_clocks(n)->latest != MSG_CLOCK_FAR && !indexes_fenced(n, g);
 }
 
 /*

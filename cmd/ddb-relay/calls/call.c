@@ -44,10 +44,10 @@ void call_end_all(struct call_table *t)
 		call_end(t, t->open->id, &(struct call_end){ .result = RESULT_UNAVAILABLE });
 }
 
-void call_admin(struct call_table *t, const char *verb, struct bytes name, struct bytes body,
+void call_admin(struct call_table *t, enum env_target target, const char *verb, struct bytes name, struct bytes body,
                 void (*done)(void *arg, const struct call_end *e), void *arg)
 {
-	struct env_call c = { .target = ENV_AUTOADMIN, .type = MSG_admin, .timeout_ms = ADMIN_MS };
+	struct env_call c = { .target = target, .type = MSG_admin, .timeout_ms = ADMIN_MS };
 	struct buf out = { 0 };
 
 	msg_put_admin(&out, &(struct msg_admin){ .verb = bytes_str(verb), .name = name, .body = body },

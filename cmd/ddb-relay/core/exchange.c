@@ -58,6 +58,7 @@ static bool take_state(struct exchange *x, const struct msg_global_state *m)
 	    !bytes_eq(g.region, x->source->region) || !attr_u64(m->definition, "Version", UINT64_MAX, &x->merging))
 		return false;
 	x->members = global_digest(&g);
+	x->stays = global_stays(&g);
 	if (!global_is(&g) || !attr_u64(m->definition, "IndexVersion", UINT64_MAX, &x->indexes))
 		x->indexes = 0;
 	check_agreement(x);

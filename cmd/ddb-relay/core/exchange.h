@@ -17,6 +17,7 @@ struct exchange {
 	struct retry retry;
 	/* from the peer's last answer: */
 	uint64_t members, indexes; /* global_digest and IndexVersion; 0: its replica is not the one that we follow */
+	bool stays;                /* global_stays */
 	struct buf progress;
 	uint64_t merged, merging; /* versions of its definition */
 };

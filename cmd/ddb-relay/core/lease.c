@@ -108,7 +108,7 @@ static void renew(struct lease *l)
 	msg_put_relay_sync(&body, &m, MSG_VERSION);
 	l->asking = true;
 	l->renew_at = l->shared->calls->now + (changing ? CHANGING_MS : STEADY_MS);
-	call_admin(l->shared->calls, "relay", BYTES_NONE, buf_view(&body), on_synced, l);
+	call_admin(l->shared->calls, ENV_AUTOADMIN, "relay", BYTES_NONE, buf_view(&body), on_synced, l);
 	buf_fini(&body);
 	buf_fini(&reports);
 	buf_fini(&saves);

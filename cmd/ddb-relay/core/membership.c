@@ -41,10 +41,17 @@ static void on_moved(void *arg, const struct msg_global_told *told)
 static void move_on(struct membership *m, enum msg_global_action action)
 {
 	struct replication *r = m->replication;
+	struct item_build b;
 
-	if (!ask_is_open(&m->ask) && sink_reached(&r->sink, m->retry.at))
-		replication_edit(r, &m->ask,
-		                 &(struct msg_global_edit){ action, r->global.region, r->sink.joined, BYTES_NONE });
+	if (ask_is_open(&m->ask) || !sink_reached(&r->sink, m->retry.at))
+		return;
+	item_build_init(&b);
+	item_build_item(&b);
+	item_build_name(&b, BYTES_LIT("IndexVersion")), item_build_u64(&b, r->sink.indexes);
+	item_build_close(&b);
+	replication_edit(r, &m->ask,
+	                 &(struct msg_global_edit){ action, r->global.region, r->sink.joined, item_build_view(&b) });
+	item_build_fini(&b);
 }
 
 /* --- joining ------------------------------------------------------------------------------------------------------ */
@@ -101,19 +108,47 @@ static void join(struct membership *m)
 
 /* --- leaving ------------------------------------------------------------------------------------------------------ */
 
+static bool is_dropped(const struct replication *r, const struct replication_peer *p)
+{
+	return global_member(&r->global, p->link.source.region)->state == GLOBAL_DROPPED;
+}
+
+/* With our members and no fill due, the peer also has what we have got from regions that are gone. */
+static bool has_our_writes(const struct membership *m, const struct replication_peer *p)
+{
+	const struct replication *r = m->replication;
+	struct bytes progress = buf_view(&p->exchange.progress);
+
+	return progress_is_for(progress, r->members) &&
+	       progress_watermark_of(progress, global_self(&r->global)) >= m->round.time;
+}
+
+/* A peer that is DELETING may yet become the last copy, so it counts. */
 static bool may_part_from(const struct membership *m, const struct replication_peer *p)
 {
-	const struct global *g = &m->replication->global;
-
-	if (global_member(g, p->link.source.region)->state != GLOBAL_DELETING &&
-	    progress_watermark_of(buf_view(&p->exchange.progress), global_self(g)) < m->round.time)
+	if (!is_dropped(m->replication, p) && !has_our_writes(m, p))
 		return false;
-	return m->state == GLOBAL_DELETING ||
+	return m->state != GLOBAL_DETACHING ||
 	       (!p->link.fill.due && cursors_state(&p->link.cursors).fresh_at > m->since);
 }
 
+/* The answer that has our writes is later than our fence.  So no two replicas rely on each other. */
+static bool may_delete(const struct membership *m)
+{
+	const struct replication *r = m->replication;
+	bool all_dropped = m->state == GLOBAL_DROPPED, has_successor = false;
+
+	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
+		all_dropped &= is_dropped(r, p);
+		has_successor |= !is_dropped(r, p) && p->exchange.stays;
+	}
+	return !r->global.last && (has_successor || all_dropped);
+}
+
 /*
- * The first round finds the time of the last write.  The second moves all groups beyond it, so that watermarks follow.
+ * The first round finds the time of the last write: a group answers it only behind its fence, and without locks.  The
+ * second moves all groups beyond that time, so that watermarks follow.  For a DROPPED replica the router has seen to
+ * the backups.
  */
 static void leave(struct membership *m)
 {
@@ -125,7 +160,10 @@ static void leave(struct membership *m)
 		if (!may_part_from(m, p))
 			return;
 	}
-	move_on(m, MSG_GLOBAL_LEFT);
+	if (m->state != GLOBAL_DETACHING && !may_delete(m))
+		return;
+	if (m->state != GLOBAL_DELETING || final_backup_step(&m->backup))
+		move_on(m, MSG_GLOBAL_LEFT);
 }
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
@@ -134,11 +172,13 @@ void membership_init(struct membership *m, struct replication *r)
 {
 	*m = (struct membership){ .replication = r, .state = GLOBAL_GONE, .ask = { .done = on_moved, .arg = m } };
 	round_init(&m->round, &r->sink);
+	final_backup_init(&m->backup, &r->sink);
 }
 
 void membership_fini(struct membership *m)
 {
 	round_fini(&m->round);
+	final_backup_fini(&m->backup);
 	ask_cancel(&m->ask);
 	retry_clear(&m->retry);
 }
@@ -177,5 +217,7 @@ const char *membership_trouble(const struct membership *m)
 	uint64_t now = sink_now(&m->replication->sink);
 	const char *why = retry_trouble(&m->round.retry, now);
 
+	if (why == NULL)
+		why = retry_trouble(&m->backup.retry, now);
 	return why != NULL ? why : retry_trouble(&m->retry, now);
 }

@@ -1,10 +1,11 @@
 /*
  * membership: this region's own part as a member of a global table.  It makes a new replica ACTIVE, tells the groups
- * the horizon, and ends a replica that is leaving.  Source: cmd/ddb-relay/DESIGN, Tombstones and Members.
+ * the horizon, and ends a replica that is leaving.  Source: cmd/ddb-relay/DESIGN, Tombstones, Members and Leaving.
  */
 #ifndef RELAY_CORE_MEMBERSHIP_H
 #define RELAY_CORE_MEMBERSHIP_H
 
+#include "core/final_backup.h"
 #include "data/global.h"
 #include "links/round.h"
 
@@ -17,6 +18,7 @@ struct membership {
 	unsigned rounds; /* begun in this state */
 	struct round round;
 	uint64_t round_at; /* of the next one for the horizon */
+	struct final_backup backup;
 	struct ask ask;
 	struct retry retry;
 };

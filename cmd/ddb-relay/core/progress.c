@@ -36,6 +36,6 @@ uint64_t progress_watermark_of(struct bytes progress, const struct global_member
 	while (msg_list_next(&m.links, &raw))
 		if (msg_get_relay_link(raw, &link, MSG_VERSION) && bytes_eq(link.region, from->region) &&
 		    link.joined == from->joined)
-			return link.applied;
+			return link.filling ? 0 : link.applied;
 	return 0;
 }

@@ -49,6 +49,11 @@ static struct fake {
 	struct buf progress, reports;
 	bool released;
 	unsigned edits[MSG_GLOBAL_LEFT + 1];
+	bool recovery;
+	/* ddb-archive */
+	const char *backup; /* the status of every backup; NULL: it does not answer */
+	bool pending;       /* a user's backup is */
+	unsigned created, discarded;
 	/* the nodes 1, 2 and 3; 2 leads */
 	uint64_t has[256];    /* the time of each key's version */
 	uint8_t outcome[256]; /* if not APPLIED, the key's rows get this */
@@ -75,6 +80,11 @@ static inline struct bytes fake_definition(const struct global *of, const char *
 	item_build_item(&more);
 	global_put(&more, &g);
 	item_build_name(&more, BYTES_LIT("IndexVersion")), item_build_u64(&more, fake.version);
+	if (fake.recovery) {
+		item_build_name(&more, BYTES_LIT("Recovery")), item_build_open(&more, ITEM_M);
+		item_build_name(&more, BYTES_LIT("Enabled")), item_build_bool(&more, true);
+		item_build_close(&more);
+	}
 	item_build_close(&more);
 	t.definition = item_build_view(&more);
 	item_build_reset(&fake.build);
@@ -149,9 +159,32 @@ static inline unsigned fake_admin(const struct env_call *c, struct buf *out)
 	struct msg_admin m;
 
 	msg_read_admin(c->body, &m);
-	(bytes_is(m.verb, "relay") ? fake_sync : fake_edit)(m.body, &body);
+	if (bytes_is(m.verb, "describe"))
+		buf_bytes(&body, fake_definition(&fake.global, "us"));
+	else
+		(bytes_is(m.verb, "relay") ? fake_sync : fake_edit)(m.body, &body);
 	msg_put_admin_done(out, &(struct msg_admin_done){ .body = buf_view(&body) }, MSG_VERSION);
 	buf_fini(&body);
+	return MSG_admin_done;
+}
+
+static inline unsigned fake_archive(const struct env_call *c, struct buf *out)
+{
+	struct item_build *b = &fake.build;
+	struct msg_admin m;
+
+	if (fake.backup == NULL || !msg_read_admin(c->body, &m))
+		return 0;
+	fake.created += bytes_is(m.verb, "backup-create");
+	fake.discarded += bytes_is(m.verb, "backup-delete");
+	item_build_reset(b);
+	item_build_item(b);
+	item_build_name(b, BYTES_LIT("Status")), item_build_s(b, bytes_str(fake.backup));
+	if (bytes_is(bytes_str(fake.backup), "DELETED"))
+		item_build_name(b, BYTES_LIT("Lost")), item_build_s(b, BYTES_LIT("no space"));
+	item_build_close(b);
+	msg_put_admin_done(out, &(struct msg_admin_done){ .result = fake.pending ? RESULT_BACKUP_IN_USE : RESULT_OK, .body = item_build_view(b) },
+	                   MSG_VERSION);
 	return MSG_admin_done;
 }
 
@@ -354,7 +387,7 @@ static inline uint64_t fake_wall_us(void *ctx)
 /* False: drop them, as when the process dies. */
 static inline void fake_end_calls(bool answer)
 {
-	static unsigned (*const of[])(const struct env_call *, struct buf *) = { fake_admin, fake_memds, fake_node, fake_peer };
+	static unsigned (*const of[])(const struct env_call *, struct buf *) = { fake_admin, fake_memds, fake_node, fake_peer, fake_archive };
 
 	for (size_t i = 0; i < fake.ncalls; i++) {
 		struct env_call c = fake.call[i];

@@ -6,6 +6,7 @@
 #include "item/item_build.h"
 #include "service/global/global_impl.h"
 #include "service/index/index_stream.h"
+#include "service/index/indexes.h"
 #include "service/mutation.h"
 
 static const char malformed[] = "malformed request";
@@ -296,6 +297,8 @@ void global_write_advance(const struct global_request *q)
 		global_ask_refuse(q, RESULT_INVALID, malformed);
 	else if (is_ahead(q->n, later(m.time, m.horizon)))
 		global_ask_refuse(q, RESULT_CONFLICT, "the time is too far ahead of the leader's clock");
+	else if (indexes_fenced(q->n, q->g) && lock_table_count(group_locks(q->g)) > 0)
+		global_ask_refuse(q, RESULT_IN_USE, "transactions from before the replica's removal are unfinished");
 	else
 		advance(q, &m);
 }

@@ -36,10 +36,18 @@ static bool is_usable(struct data *d)
 	return read_answer(d) && (data_schema_is(&d->schema, "ACTIVE") || data_schema_is(&d->schema, "UPDATING"));
 }
 
+static bool is_leaving(struct data *d)
+{
+	struct bytes replica;
+
+	return read_answer(d) && data_schema_is(&d->schema, "DELETING") && data_schema_replica(&d->schema, 0, &replica);
+}
+
 int data_create_wait(struct data *d, bool gone)
 {
 	struct wait w = wait_begin(WAIT_MS_MAX, WAIT_API);
 	uint64_t explain_at = clock_ms() + DATA_LINKS_QUIET_MS;
+	bool was_deleting = false;
 
 	for (;;) {
 		data_begin(d);
@@ -47,6 +55,13 @@ int data_create_wait(struct data *d, bool gone)
 			return gone && is_missing(d) ? 0 : data_fail(d);
 		if (!gone && is_usable(d))
 			return 0;
+		if (gone && was_deleting && is_usable(d)) {
+			log_err("%s: the table is in use again: it was kept as the last copy of a global table, or "
+			        "created anew; see `ddb events`",
+			        d->table);
+			return DDB_EXIT_NEGATIVE;
+		}
+		was_deleting |= gone && is_leaving(d);
 		if (gone && clock_ms() >= explain_at && read_answer(d)) {
 			data_links_explain_wait(d);
 			explain_at = UINT64_MAX;

@@ -250,7 +250,14 @@ static int delete_replica(struct data *d, const char *region, bool wait)
 {
 	int code = update_replica(d, "Delete", region);
 
-	return code == 0 && wait ? wait_for_replica(d, region, true, true) : code;
+	if (code != 0 || !wait)
+		return code;
+	code = wait_for_replica(d, region, true, true);
+	if (code != 0 && strcmp(d->answer.type, "ResourceNotFoundException") == 0)
+		log_info("%s: the replica in %s was deleted meanwhile, so the one in %s may stay as the last copy; see "
+		         "`ddb events` there",
+		         d->table, client_region(d->client), region);
+	return code;
 }
 
 /* d is connected to the replica's own region. */

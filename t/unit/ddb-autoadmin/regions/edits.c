@@ -199,7 +199,7 @@ TEST(two_replicas_are_deleted_at_once_and_one_comes_again)
 	regions_stop(r, 3);
 }
 
-TEST(a_replica_that_clients_cannot_use_goes_with_its_last_peer)
+TEST(a_dropped_or_unfilled_replica_goes_with_its_last_peer)
 {
 	struct region r[2], *a = &r[0], *b = &r[1];
 
@@ -318,7 +318,7 @@ TEST(a_new_replica_is_given_up_if_a_peer_became_plain_without_knowing_it)
 
 static struct global two_members(const char *self, enum global_state of_b)
 {
-	return (struct global){ 1, bytes_str(self), 2, { { BYTES_LIT("a"), 5, GLOBAL_ACTIVE }, { BYTES_LIT("b"), 6, of_b } } };
+	return (struct global){ 1, bytes_str(self), 2, { { BYTES_LIT("a"), 5, GLOBAL_ACTIVE }, { BYTES_LIT("b"), 6, of_b } }, false };
 }
 
 TEST(no_peer_makes_our_replica_active)
@@ -356,14 +356,66 @@ TEST(two_regions_with_one_id_are_refused)
 	region_stop(&a);
 }
 
-CHECK_MAIN(X(a_replica_is_creating_until_its_own_relay_says_ready)
+TEST(of_two_replicas_that_remove_each_other_the_older_one_stays)
+{
+	struct region r[2], *a = &r[0], *b = &r[1];
+
+	regions_start(r, 2, ON_DEMAND);
+	CHECK_INT(region_edit(a, MSG_GLOBAL_DELETE, "b", "{}"), RESULT_OK);
+	CHECK_INT(region_edit(b, MSG_GLOBAL_DELETE, "a", "{}"), RESULT_OK);
+	region_tell(a, b);
+	region_tell(b, a);
+	region_restart(a);
+	CHECK(global_stays(region_table(a)->global) && !global_stays(region_table(b)->global));
+	CHECK_INT(region_edit(a, MSG_GLOBAL_LEFT, "", "{}"), RESULT_STALE_SCHEMA);
+	CHECK(region_ask(a, "delete", BYTES_NONE) == RESULT_IN_USE && region_said(a, "last copy"));
+	CHECK_INT(region_edit(b, MSG_GLOBAL_LEFT, "", "{}"), RESULT_OK);
+	CHECK(region_table(b) == NULL);
+	region_edit(a, MSG_GLOBAL_LOST, "b", "{}");
+	CHECK_STR(region_shows(a, "TableStatus"), "'ACTIVE'");
+	CHECK(region_recorded(a, "it may be the last copy"));
+	regions_stop(r, 2);
+}
+
+TEST(a_dropped_replica_is_never_the_one_that_stays)
+{
+	struct region r[2], *a = &r[0], *b = &r[1];
+
+	regions_start(r, 2, ON_DEMAND);
+	region_edit(a, MSG_GLOBAL_DELETE, "b", "{}");
+	CHECK_INT(region_ask(a, "delete", BYTES_NONE), RESULT_OK);
+	region_tell(a, b);
+	CHECK(!global_stays(region_table(a)->global) && global_stays(region_table(b)->global));
+	regions_stop(r, 2);
+}
+
+TEST(a_removed_replica_stays_if_it_is_given_up_or_its_relay_has_decided_before_the_fence)
+{
+	struct region r[2], *a = &r[0], *b = &r[1];
+	char before[64];
+
+	regions_start(r, 2, ON_DEMAND);
+	snprintf(before, sizeof before, "{'IndexVersion':%llu}", (unsigned long long)region_table(b)->indexes.version);
+	region_edit(a, MSG_GLOBAL_DELETE, "b", "{}");
+	region_tell(a, b);
+	CHECK_INT(region_edit(b, MSG_GLOBAL_LEFT, "", before), RESULT_STALE_SCHEMA);
+	region_edit(a, MSG_GLOBAL_LOST, "b", "{}");
+	region_tell(a, b);
+	CHECK_STR(region_shows(b, "TableStatus"), "'ACTIVE'");
+	regions_stop(r, 2);
+}
+
+CHECK_MAIN(X(of_two_replicas_that_remove_each_other_the_older_one_stays)
+           X(a_dropped_replica_is_never_the_one_that_stays)
+           X(a_removed_replica_stays_if_it_is_given_up_or_its_relay_has_decided_before_the_fence)
+           X(a_replica_is_creating_until_its_own_relay_says_ready)
            X(a_replica_gets_the_shared_settings_and_no_regional_one)
            X(a_merge_or_a_check_that_changes_nothing_writes_nothing)
            X(a_region_that_cannot_have_the_replica_says_why)
            X(requests_are_refused_by_the_state_of_the_table)
            X(a_table_that_is_created_from_the_definition_of_a_global_one_is_plain)
            X(two_replicas_are_deleted_at_once_and_one_comes_again)
-           X(a_replica_that_clients_cannot_use_goes_with_its_last_peer)
+           X(a_dropped_or_unfilled_replica_goes_with_its_last_peer)
            X(a_table_with_another_id_than_the_request_names_is_not_changed)
            X(a_protected_replica_is_not_deleted_but_becomes_plain)
            X(a_disassociated_replica_is_plain_and_begins_another_global_table)

@@ -228,6 +228,60 @@ TEST(a_replica_leaves_when_its_peers_have_its_last_write)
 	fake_end();
 }
 
+/* The peer will have all our writes at once. */
+static void begin_leaving(bool recovery)
+{
+	begin_following();
+	eu->watermark = 1000;
+	fake.recovery = recovery;
+	fake_member("us", GLOBAL_DELETING);
+}
+
+static bool leaves_within(uint64_t ms)
+{
+	fake_run(ms);
+	return fake.edits[MSG_GLOBAL_LEFT] > 0;
+}
+
+TEST(a_replica_relies_on_a_removed_peer_only_if_that_says_it_is_the_last)
+{
+	begin_leaving(false);
+	fake_member("eu", GLOBAL_DELETING);
+	eu->watermark = 0;
+	fake_run(2000);
+	eu->watermark = 1000;
+	CHECK(!leaves_within(5000));
+	eu->knows = fake.global;
+	eu->knows.last = true;
+	CHECK(leaves_within(1000));
+	fake_end();
+}
+
+TEST(a_replica_waits_for_the_backups_of_users_and_for_a_final_one_that_works)
+{
+	begin_leaving(true);
+	fake.backup = "CREATING";
+	fake.pending = true;
+	CHECK(!leaves_within(5000) && fake.created == 0);
+	fake.pending = false;
+	CHECK(!leaves_within(5000) && fake.created == 1);
+	fake.backup = "DELETED";
+	CHECK(!leaves_within(5000) && fake.discarded == 1 && reports_failure("final backup fails: no space"));
+	fake.backup = "AVAILABLE";
+	CHECK(leaves_within(10000) && fake.created == 2);
+	fake_end();
+}
+
+TEST(without_an_archive_a_replica_leaves_when_its_recovery_is_turned_off)
+{
+	begin_leaving(true);
+	CHECK(!leaves_within(5000) && reports_failure("ddb-archive does not answer"));
+	fake.recovery = false;
+	fake.version++;
+	CHECK(leaves_within(1000));
+	fake_end();
+}
+
 TEST(a_peer_is_given_up_only_if_it_was_leaving_or_cannot_be_created)
 {
 	begin_following();
@@ -276,5 +330,8 @@ CHECK_MAIN(X(writes_arrive_within_a_poll_and_the_next_relay_goes_on_from_the_sav
            X(the_horizon_is_the_earliest_watermark_of_regions_that_agree_on_the_members)
            X(a_new_replica_fills_when_all_peers_know_it_and_is_ready_beyond_their_times)
            X(a_replica_leaves_when_its_peers_have_its_last_write)
+           X(a_replica_relies_on_a_removed_peer_only_if_that_says_it_is_the_last)
+           X(a_replica_waits_for_the_backups_of_users_and_for_a_final_one_that_works)
+           X(without_an_archive_a_replica_leaves_when_its_recovery_is_turned_off)
            X(a_peer_is_given_up_only_if_it_was_leaving_or_cannot_be_created)
            X(a_relay_that_stops_saves_and_releases_and_a_standby_pulls_nothing))
