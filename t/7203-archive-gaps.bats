@@ -10,8 +10,8 @@ teardown() {
 }
 
 begin() {
-	expect_faults
 	little_log --keep-unarchived 1M
+	daemon_options ddb-autoadmin --table-wait 8s
 	cluster_start --replicas 1
 	ddb create tab --key pk:S
 	ddb put tab '{"pk":"first"}'
@@ -49,6 +49,7 @@ is_reported() {
 
 @test "gap: earlier times stay restorable until they are pruned, and status fails until it is acknowledged" {
 	local earliest before within
+	expect_faults
 	begin
 	ddb recovery tab on
 	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"

@@ -28,8 +28,8 @@ struct up_accept;
 
 /*
  * Children stop in this order, those of one phase together.  The router goes first, so that no new requests come.  The
- * relay then saves its progress through autoadmin.  The archive's agent ends its jobs, which also write items.  UP_FLUSH
- * has no child: it archives the last writes.  memds goes last, because the others ask it.
+ * relay then saves its progress through autoadmin.  The archive's agent ends its jobs, which also write items.
+ * UP_FLUSH has no child: it archives the last writes.  memds goes last, because the others ask it.
  */
 enum up_phase { UP_ROUTER, UP_RELAY, UP_ARCHIVE, UP_FLUSH, UP_AUTOADMIN, UP_NODE, UP_MEMDS, UP_PHASES };
 

@@ -1,6 +1,6 @@
 /*
- * Runs `ddb-archive flush` during the shutdown.  `ddb down` cannot see the supervisor's exit code, so a file tells it of
- * a failure.  The file is made first and removed after a success, which also covers a supervisor that is killed.
+ * Runs `ddb-archive flush` during the shutdown.  `ddb down` cannot see the supervisor's exit code, so a file tells it
+ * of a failure.  The file is made first and removed after a success, which also covers a supervisor that is killed.
  */
 #include <fcntl.h>
 #include <signal.h>
