@@ -154,6 +154,23 @@ setup() {
 	assert_output --partial 'matches nothing here'
 }
 
+@test "policy: the output of get-policy-version is taken, with all its warnings, and white space does not count" {
+	jq -n --indent 7 '{PolicyVersion: {VersionId: "v1", Document: {Statement: [
+		{Effect: "Allow", Action: "iam:PassRole", Resource: "arn:aws:iam::1:role/a", Condition: {StringLike: {"iam:PassedToService": "a"}}},
+		{Effect: "Deny", Action: ["dynamodb:DeleteTables", "dynamodb:Scans"], Resource: "*"},
+		{Effect: "Deny", Action: "dynamodb:GetRecords", Resource: "arn:aws:dynamodb:*:*:table/music"},
+		{Effect: "Allow", Action: "dynamodb:Scan", Resource: [range(500) | "arn:aws:dynamodb:*:*:table/t\(.)"]}]}}}' >version.json
+	run -0 ddb user create wrapped --policy version.json
+	assert_equal "$(grep -c warning: <<<"$output")" 3
+	assert_output --regexp "DeleteTables.*line $(grep -n Scans version.json | cut -d: -f1): .*Statement 3: this Deny can match nothing"
+	ddb user create wrapped --policy version.json
+	ddb policy check wrapped Scan t499
+	jq '.PolicyVersion.Document |= (tojson | @uri)' version.json | ddb policy check --policy - Scan t499
+	run -2 ddb policy put wrapped --policy <(cat version.json version.json)
+	run -2 ddb policy put wrapped --policy <(jq '.PolicyVersion.Document.Statement |= . + .' version.json)
+	assert_output --partial 'bytes without white space'
+}
+
 @test "role: create is repeatable, and update changes only what it names" {
 	ddb user create dave
 	ddb role create reader --trust dave --read music

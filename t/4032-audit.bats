@@ -47,6 +47,19 @@ logged() { # FILTER: of jq, for one line
 	wait_for logged '.kind == "gap" and .outcome == "lost" and .count == 1'
 }
 
+@test "audit: resets, modes and exports of keys are changes" {
+	cluster_start --any-key --replicas 1
+	ddb create music --key k:S
+	ddb reset
+	ddb reset --drop
+	ddb policy mode log
+	ddb key export >/dev/null
+	wait_for logged '.kind == "change" and .detail == "dropped the tables" and (.resources[0] | endswith(":table/music"))'
+	logged '.operation == "ddb_Testing.Reset" and .detail == "deleted all items"'
+	logged '.detail == "set to log"'
+	logged '.operation == "export" and .source == "command"'
+}
+
 @test "audit: a full file is rotated" {
 	cluster_start
 	truncate -s 16M "$DDB_HOME/log/audit.jsonl"

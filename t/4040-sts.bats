@@ -64,6 +64,19 @@ get() { # [CURL-OPTION...]
 }
 
 # bats test_tags=long
+@test "sts: a Deny by aws:TokenIssueTime revokes the older sessions, and no later one" {
+	cluster_start --replicas 1
+	team
+	old=$(as "$ANN" assume)
+	jq -n --arg now "$(date -u +%FT%T.%6NZ)" '{Statement: {Effect: "Deny", Action: "*", Resource: "*",
+		Condition: {DateLessThan: {"aws:TokenIssueTime": $now}}}}' | ddb policy put role/reader revoke --policy -
+	run -0 as "$old" get
+	assert_output --partial 'explicit deny'
+	as "$(as "$ANN" assume)" get --fail
+	run -1 ddb policy check role/reader GetItem music --context aws:TokenIssueTime=2020-01-01T00:00:00Z
+}
+
+# bats test_tags=long
 @test "sts: a session expires by the router's clock, and ends with the key that began it" {
 	own_clocks
 	cluster_start --replicas 1

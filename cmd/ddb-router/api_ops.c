@@ -74,7 +74,7 @@ static const struct api_op rows[] = {
 	BUILT("EnableKinesisStreamingDestination", table, CONTROL, info_no_kinesis),
 	CHECKS("ExecuteStatement", partiql, CONTROL, partiql, op_partiql_read, op_partiql_validate),
 	CHECKS("ExecuteTransaction", partiql, CONTROL, partiql_tx, op_partiql_read, op_partiql_validate),
-	CHECKS("ExportTableToPointInTime", source, CONTROL, export, op_export_read, op_export_validate),
+	CHECKS("ExportTableToPointInTime", export, CONTROL, export, op_export_read, op_export_validate),
 	BUILT("GetItem", item, GET, item_get),
 	BUILT("GetRecords", stream, STREAMS, stream_records),
 	BUILT("GetResourcePolicy", arn, CONTROL, policy_get),

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "gate/gate_peer.h"
 #include "route/pause.h"
 
 #define CONNECT_MS 1200 /* a relay that has just started is dialled within a second */
@@ -69,8 +70,15 @@ static void send_call(void *arg)
 
 void relay_call_begin(struct router *r, struct http_req *http, struct bytes body)
 {
-	struct call *c = mem_new(sizeof *c);
+	struct buf answer = { 0 };
+	struct call *c;
 
+	if (gate_peer_serve(r, body, &answer)) {
+		http_answer(http, 200, TYPE, buf_view(&answer));
+		buf_fini(&answer);
+		return;
+	}
+	c = mem_new(sizeof *c);
 	*c = (struct call){ .r = r, .http = http, .body = body, .start_ms = clock_ms() };
 	if (r->peers->peers_n == 0)
 		refuse(c, RESULT_ACCESS_DENIED,

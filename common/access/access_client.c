@@ -79,8 +79,8 @@ static void name_policies(struct buf *out, const char *verb, const struct access
 	}
 }
 
-/* "put policy default, removed policy old" */
-static void describe_policies(struct buf *out, const struct access_set *before, const struct access_edit *e)
+/* "put policy default, removed policy old", or "set to log" */
+static void describe_edit(struct buf *out, const struct access_set *before, const struct access_edit *e)
 {
 	const struct access_entry *was = access_set_find(before, e->kind, e->name);
 	struct access_record old, new;
@@ -90,10 +90,40 @@ static void describe_policies(struct buf *out, const struct access_set *before, 
 		return;
 	if (was == NULL || !access_record_decode(was->item, &old, why))
 		old = (struct access_record){ 0 };
+	if (e->kind == ACCESS_SETTING)
+		buf_fmt(out, "set to %.*s", BYTES_ARG(new.value));
 	name_policies(out, "put", &new, &old, false);
 	name_policies(out, "removed", &old, &new, true);
 	if (!bytes_eq(old.trust, new.trust))
 		buf_fmt(out, "%sput the trust policy", out->n > 0 ? ", " : "");
+}
+
+static bool append_changes(const char *home, struct bytes lines)
+{
+	return audit_file_append(home, AUDIT_FILE_CHANGES, lines) == 0 &&
+	       audit_file_append(home, AUDIT_FILE_ALL, lines) == 0;
+}
+
+void access_client_audit_export(const char *home, const char *place)
+{
+	struct audit_line line = { .kind = AUDIT_CHANGE,
+		                   .source = BYTES_LIT("command"),
+		                   .operation = BYTES_LIT("export"),
+		                   .outcome = BYTES_LIT("ok") };
+	struct buf text = { 0 }, resources = { 0 }, detail = { 0 };
+	char by[ACCESS_BY_MAX + 1];
+
+	buf_lenbytes(&resources, BYTES_LIT("key/*"));
+	buf_fmt(&detail, "all users, roles and keys, with their secrets, to %s", place);
+	line.caller = own_name(by);
+	line.resources = buf_view(&resources);
+	line.detail = buf_view(&detail);
+	audit_line_put(&text, &line, clock_wall_us());
+	if (!append_changes(home, buf_view(&text)))
+		log_warn("%s/log: %m; the audit log lacks this export", home);
+	buf_fini(&text);
+	buf_fini(&resources);
+	buf_fini(&detail);
 }
 
 static void audit_change(const char *home, const struct access_set *before, const struct access_change *change,
@@ -104,7 +134,7 @@ static void audit_change(const char *home, const struct access_set *before, cons
 	for (const struct access_edit *e = change->edits; e < change->edits + change->n; e++) {
 		struct buf name = { 0 }, resources = { 0 }, detail = { 0 };
 
-		describe_policies(&detail, before, e);
+		describe_edit(&detail, before, e);
 		buf_fmt(&name, "%s/%.*s", access_record_kind_name(e->kind), BYTES_ARG(e->name));
 		buf_lenbytes(&resources, buf_view(&name));
 		audit_line_put(&lines,
@@ -120,8 +150,7 @@ static void audit_change(const char *home, const struct access_set *before, cons
 		buf_fini(&resources);
 		buf_fini(&detail);
 	}
-	if (lines.n > 0 && (audit_file_append(home, AUDIT_FILE_CHANGES, buf_view(&lines)) != 0 ||
-	                    audit_file_append(home, AUDIT_FILE_ALL, buf_view(&lines)) != 0))
+	if (lines.n > 0 && !append_changes(home, buf_view(&lines)))
 		log_warn("%s/log: %m; the audit log lacks this change, but `ddb events` will have it", home);
 	buf_fini(&lines);
 }

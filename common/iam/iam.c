@@ -1,11 +1,13 @@
 #include "iam/iam.h"
 
 #include "iam/iam_impl.h"
+#include "iam/iam_shape.h"
 
 struct decision {
 	struct iam_context context;
 	size_t fence;      /* where the last field of the resource begins; 0 if it is no ARN */
 	struct bytes last; /* that field */
+	bool many;         /* the resource stands for all objects with a prefix */
 };
 
 /* What the policies of one kind say. */
@@ -29,6 +31,16 @@ static bool matches_rest(const struct iam_resource *r, struct decision *d, struc
 	return iam_pattern_matches(&r->pattern, &d->context, arn, arn.n - d->last.n);
 }
 
+/* all: must it match every object with the prefix, or only one? */
+static bool matches_many(const struct iam_resource *r, struct decision *d, bool all)
+{
+	struct bytes stem = { d->context.q->resource.p, d->context.q->resource.n - 1 };
+
+	if (!all)
+		return iam_shape_fits(&r->pattern, &d->context, stem, true);
+	return r->pattern.end[-1].kind == IAM_PART_RUN && iam_pattern_matches(&r->pattern, &d->context, stem, d->fence);
+}
+
 static bool covers_resource(const struct iam_statement *st, struct decision *d)
 {
 	const struct iam_request *q = d->context.q;
@@ -39,10 +51,13 @@ static bool covers_resource(const struct iam_statement *st, struct decision *d)
 	for (const struct iam_resource *r = st->resource; r < st->resources_end; r++) {
 		bool matches;
 
-		if (!passes(&r->probe, d->last) || !bytes_starts(d->last, r->prefix) || d->fence == 0)
+		if ((!passes(&r->probe, d->last) || !bytes_starts(d->last, r->prefix) || d->fence == 0) && !d->many)
 			continue;
 		d->context.undetermined = false;
-		matches = matches_rest(r, d, q->resource) || (q->alias.n > 0 && matches_rest(r, d, q->alias));
+		if (d->many)
+			matches = matches_many(r, d, st->deny == st->not_resource);
+		else
+			matches = matches_rest(r, d, q->resource) || (q->alias.n > 0 && matches_rest(r, d, q->alias));
 		if (d->context.undetermined)
 			doubt = true;
 		else if (matches)
@@ -63,7 +78,7 @@ static bool denies(const struct iam_policy *p, struct decision *d, struct findin
 	for (const struct iam_statement *st = p->statement; st < end; st++) {
 		enum iam_naming naming = IAM_NAMES_CALLER;
 
-		if (!passes(&st->probe, last) || !(st->actions[word] & bit) || !covers_resource(st, d))
+		if ((!passes(&st->probe, last) && !d->many) || !(st->actions[word] & bit) || !covers_resource(st, d))
 			continue;
 		if (p->kind == IAM_POLICY_RESOURCE || p->kind == IAM_POLICY_TRUST)
 			naming = iam_principal_naming(&st->principals, q->caller);
@@ -82,7 +97,7 @@ static bool denies(const struct iam_policy *p, struct decision *d, struct findin
 static struct iam_verdict by(enum iam_outcome outcome, const struct finding *f)
 {
 	return (struct iam_verdict){ outcome, f->policy, (unsigned)(f->statement - f->policy->statement) + 1,
-		                     f->statement->sid };
+		                     f->statement->sid, 0 };
 }
 
 static struct iam_verdict decide(const struct iam_policies *p, struct decision *d)
@@ -110,7 +125,7 @@ static struct iam_verdict decide(const struct iam_policies *p, struct decision *
 
 struct iam_verdict iam_decide(const struct iam_policies *policies, const struct iam_request *q)
 {
-	struct decision d = { .context.q = q };
+	struct decision d = { .context = { .q = q, .steps = q->steps } };
 	struct iam_verdict verdict;
 
 	if (q->caller->type == IAM_CALLER_ROOT)
@@ -118,8 +133,13 @@ struct iam_verdict iam_decide(const struct iam_policies *policies, const struct 
 	d.fence = q->last_field > 0 ? q->last_field : iam_pattern_last_field(q->resource);
 	if (d.fence > 0)
 		d.last = (struct bytes){ q->resource.p + d.fence, q->resource.n - d.fence };
+	d.many = (q->action == IAM_GET_OBJECT || q->action == IAM_PUT_OBJECT) && d.last.n > 0 &&
+	         d.last.p[d.last.n - 1] == '*';
 	verdict = decide(policies, &d);
-	return iam_context_is_spent(&d.context) ? (struct iam_verdict){ .outcome = IAM_TOO_COSTLY } : verdict;
+	if (iam_context_is_spent(&d.context))
+		verdict = (struct iam_verdict){ .outcome = IAM_TOO_COSTLY };
+	verdict.steps = d.context.steps;
+	return verdict;
 }
 
 void iam_reason(struct buf *out, enum iam_action action, enum iam_outcome outcome)

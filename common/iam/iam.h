@@ -10,7 +10,7 @@
 #include "iam/iam_key.h"
 #include "iam/iam_policy.h"
 
-#define IAM_STEPS_MAX 20000000 /* of one decision; a step is about the comparison of a byte */
+#define IAM_STEPS_MAX 20000000 /* of all decisions about a request; a step is about the comparison of a byte */
 
 enum iam_caller_type {
 	IAM_CALLER_USER,
@@ -30,6 +30,7 @@ struct iam_caller {
 	struct bytes role_arn;     /* of a session: arn:aws:iam::ACCOUNT:role/ROLE */
 	struct bytes name;         /* of a user: aws:username */
 	struct bytes id;           /* aws:userid: a user's unique id, or ROLEID:SESSION */
+	struct bytes issued;       /* of a session: aws:TokenIssueTime; empty: undetermined */
 	const struct iam_tag *tag; /* of two with the same key the first counts */
 	size_t tags_n;
 };
@@ -48,8 +49,12 @@ struct iam_values {
 struct iam_request {
 	const struct iam_caller *caller;
 	enum iam_action action;
-	struct bytes resource; /* an ARN, or "*" */
-	size_t last_field;     /* where it begins, behind the ARN's fifth colon; 0: iam_decide looks for it */
+	/*
+	 * An ARN, or "*".  That of a bucket's objects may end in "*", and then stands for all that begin so.  An Allow
+	 * must cover all of these, and a Deny any one.
+	 */
+	struct bytes resource;
+	size_t last_field; /* where it begins, behind the ARN's fifth colon; 0: iam_decide looks for it */
 	/*
 	 * Gives the values of a key of the request; NULL if there are none at all.  It is called only for statements
 	 * whose action and principal match, and perhaps several times for one key.  What it returns must stay valid
@@ -59,6 +64,7 @@ struct iam_request {
 	struct iam_values (*values)(void *arg, enum iam_key key, struct bytes tag);
 	void *arg;
 	struct bytes alias; /* another ARN of the resource, with the same last field; or empty */
+	size_t steps;       /* from the last verdict on the same request, or 0 */
 };
 
 struct iam_policies {
@@ -85,6 +91,7 @@ struct iam_verdict {
 	const struct iam_policy *policy;
 	unsigned statement; /* from 1 */
 	struct bytes sid;   /* empty if it has none */
+	size_t steps;       /* of this decision and the earlier ones */
 };
 
 struct iam_verdict iam_decide(const struct iam_policies *policies, const struct iam_request *q);

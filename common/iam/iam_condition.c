@@ -1,6 +1,7 @@
 #include "iam/iam_condition.h"
 
 #include <arpa/inet.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
@@ -84,6 +85,7 @@ struct iam_condition {
 	struct iam_context_key key;
 	union value *value;
 	size_t values_n;
+	size_t sorted_n; /* the first values are plain texts in order, for a binary search */
 	const struct iam_condition *next;
 };
 
@@ -266,6 +268,25 @@ static bool confines(const struct iam_condition *k, struct bytes key)
 	return false;
 }
 
+static int compare_texts(const void *a, const void *b)
+{
+	return bytes_cmp(((const union value *)a)->pattern.part->text, ((const union value *)b)->pattern.part->text);
+}
+
+static void sort_texts(struct iam_condition *k)
+{
+	for (size_t i = 0; i < k->values_n; i++) {
+		union value v = k->value[i];
+
+		if (v.pattern.end - v.pattern.part == 1 && v.pattern.part->kind == IAM_PART_TEXT &&
+		    !v.pattern.any_case) {
+			k->value[i] = k->value[k->sorted_n];
+			k->value[k->sorted_n++] = v;
+		}
+	}
+	qsort(k->value, k->sorted_n, sizeof *k->value, compare_texts);
+}
+
 static bool compile_key(struct iam_condition *k, struct iam_source *s, const struct iam_node *key)
 {
 	if (!iam_source_strings(s, key, true))
@@ -275,6 +296,8 @@ static bool compile_key(struct iam_condition *k, struct iam_source *s, const str
 	for (const struct iam_node *v = iam_source_first(key); v != NULL; v = iam_source_next(key, v))
 		if (!compile_value(&k->value[k->values_n++], k->op, s, v))
 			return false;
+	if (k->op->type == STRING)
+		sort_texts(k);
 	k->confines = confines(k, key->name);
 	if (k->quantifier == PLAIN && k->op->type != ABSENCE && (IAM_KEY_BIT(k->key.id) & IAM_KEYS_MULTIVALUED))
 		iam_source_warn(s, key, "%s never matches a value of %s; write ForAllValues:%s or ForAnyValue:%s",
@@ -340,17 +363,44 @@ static bool matches(const struct operation *op, const union value *wanted, const
 	}
 }
 
+static bool is_among_sorted(const struct iam_condition *k, struct bytes text, struct iam_context *c)
+{
+	for (size_t low = 0, high = k->sorted_n; low < high;) {
+		size_t middle = (low + high) / 2;
+		struct bytes known = k->value[middle].pattern.part->text;
+		int order = bytes_cmp(text, known);
+
+		c->steps += IAM_CONTEXT_CALL_STEPS + (known.n < text.n ? known.n : text.n);
+		if (order == 0)
+			return true;
+		if (order < 0)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return false;
+}
+
 /* A text that is no value of the operator's type matches none. */
 static bool holds_for(const struct iam_condition *k, struct bytes text, struct iam_context *c)
 {
 	union value given;
 
 	c->steps += IAM_CONTEXT_CALL_STEPS + text.n;
+	if (is_among_sorted(k, text, c))
+		return !k->op->negated;
 	if (read_value(&given, k->op->type, text))
-		for (size_t i = 0; i < k->values_n && !iam_context_is_spent(c); i++)
+		for (size_t i = k->sorted_n; i < k->values_n && !iam_context_is_spent(c); i++)
 			if (matches(k->op, &k->value[i], &given, c))
 				return !k->op->negated;
 	return k->op->negated;
+}
+
+static bool holds_if_absent(const struct iam_condition *k, struct iam_context *c)
+{
+	if (k->op->type == ABSENCE)
+		return holds_for(k, BYTES_LIT("true"), c);
+	return k->if_exists || k->quantifier == FOR_ALL_VALUES || (k->quantifier == PLAIN && k->op->negated);
 }
 
 static bool holds(const struct iam_condition *k, struct iam_context *c)
@@ -358,10 +408,10 @@ static bool holds(const struct iam_condition *k, struct iam_context *c)
 	struct iam_values given = iam_context_values(c, &k->key);
 	bool all = k->quantifier == FOR_ALL_VALUES;
 
-	if (k->op->type == ABSENCE)
-		return holds_for(k, given.n == 0 ? BYTES_LIT("true") : BYTES_LIT("false"), c);
 	if (given.n == 0)
-		return k->if_exists || all || (k->quantifier == PLAIN && k->op->negated);
+		return holds_if_absent(k, c);
+	if (k->op->type == ABSENCE)
+		return holds_for(k, BYTES_LIT("false"), c);
 	if (k->quantifier == PLAIN && (IAM_KEY_BIT(k->key.id) & IAM_KEYS_MULTIVALUED))
 		return false;
 	for (size_t i = 0; i < given.n && !iam_context_is_spent(c); i++)
@@ -381,4 +431,23 @@ bool iam_condition_holds(const struct iam_condition *list, struct iam_context *c
 			return false;
 	}
 	return true;
+}
+
+static bool may_hold(const struct iam_condition *k, uint64_t keys)
+{
+	struct iam_context c = { .q = &(struct iam_request){ .caller = &(struct iam_caller){ 0 } } };
+	uint64_t bit = IAM_KEY_BIT(k->key.id);
+
+	if (bit & IAM_KEYS_FALSE)
+		return holds(k, &c) || holds_for(k, BYTES_LIT("false"), &c);
+	if (!(bit & keys) || (k->quantifier == PLAIN && k->op->type != ABSENCE && (bit & IAM_KEYS_MULTIVALUED)))
+		return holds_if_absent(k, &c);
+	return true;
+}
+
+enum iam_key iam_condition_never_holds(const struct iam_condition *list, uint64_t keys)
+{
+	while (list != NULL && may_hold(list, keys))
+		list = list->next;
+	return list != NULL ? list->key.id : IAM_KEYS;
 }

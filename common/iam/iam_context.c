@@ -27,6 +27,14 @@ static struct iam_values of_request(struct iam_context *c, const struct iam_cont
 	return values.undetermined ? absent : values;
 }
 
+static struct iam_values false_by_default(struct iam_context *c, const struct iam_context_key *key)
+{
+	static const struct bytes no = { (const uint8_t *)"false", 5 };
+	struct iam_values values = of_request(c, key);
+
+	return values.n > 0 ? values : unless_empty(&no);
+}
+
 struct iam_values iam_context_values(struct iam_context *c, const struct iam_context_key *key)
 {
 	static const struct bytes user = { (const uint8_t *)"User", 4 }, role = { (const uint8_t *)"AssumedRole", 11 };
@@ -48,7 +56,12 @@ struct iam_values iam_context_values(struct iam_context *c, const struct iam_con
 		return unless_empty(session ? &role : &user);
 	case IAM_KEY_PRINCIPAL_TAG:
 		return principal_tag(c, key->tag);
+	case IAM_KEY_TOKEN_ISSUE_TIME:
+		c->undetermined |= session && caller->issued.n == 0;
+		return unless_empty(&caller->issued);
+	case IAM_KEY_MFA_PRESENT:
+		return session ? false_by_default(c, key) : of_request(c, key);
 	default:
-		return of_request(c, key);
+		return IAM_KEY_BIT(key->id) & IAM_KEYS_FALSE ? false_by_default(c, key) : of_request(c, key);
 	}
 }

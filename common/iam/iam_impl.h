@@ -27,30 +27,37 @@ struct iam_resource {
 	struct bytes head;
 	bool open;
 	struct iam_pattern pattern;
+	struct bytes text, service; /* as written; the third field of that */
 };
 
 struct iam_statement {
 	uint64_t actions[IAM_ACTION_WORDS]; /* a bit for each enum iam_action that it applies to */
 	struct iam_probe probe;             /* of the prefix that all its resources share */
 	bool deny;
+	bool own, foreign; /* it has actions of DynamoDB or STS; it has those of other services */
+	bool misspelt;     /* an action has got a warning */
 	bool not_resource;
 	bool any_resource; /* "*" is among them, or it is in a trust policy */
 	const struct iam_resource *resource, *resources_end;
 	const struct iam_condition *conditions;
 	struct iam_principals principals;
 	struct bytes sid;
+	const char *place; /* "line 3: Statement 1: " */
 };
 
 struct iam_policy {
 	enum iam_policy_kind kind;
+	bool of_stream; /* the kind is then IAM_POLICY_RESOURCE */
+	bool names_buckets;
 	const struct iam_statement *statement, *end;
 	const struct iam_statement *denies_end; /* behind the last Deny */
-	uint32_t keys;
+	uint64_t keys;
 	struct bytes canonical;
-	const char *warning, *misspelling;
+	struct bytes warnings;
+	const char *misspelling;
 	/* what iam_policy_check refuses, or NULL */
 	const char *unbounded, *bad_action;
-	const char *bad_action_name; /* in quotes */
+	struct buf bad_actions; /* in quotes, with commas */
 	struct iam_pool pool;
 };
 

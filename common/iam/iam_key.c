@@ -8,7 +8,7 @@
 #define SERVICE "dynamodb:"
 #define LEADING_KEYS_ALIAS SERVICE "FirstPartitionKeyValues"
 
-_Static_assert(IAM_KEYS < 32, "a set of keys has 32 bits");
+_Static_assert(IAM_KEYS < 64, "a set of keys has 64 bits");
 
 /* A name that ends in a slash is followed by a tag's key. */
 static const char *const names[IAM_KEYS] = {
@@ -19,6 +19,11 @@ static const char *const names[IAM_KEYS] = {
 	[IAM_KEY_PRINCIPAL_ACCOUNT] = "aws:PrincipalAccount",
 	[IAM_KEY_PRINCIPAL_TYPE] = "aws:PrincipalType",
 	[IAM_KEY_PRINCIPAL_TAG] = "aws:PrincipalTag/",
+	[IAM_KEY_TOKEN_ISSUE_TIME] = "aws:TokenIssueTime",
+	[IAM_KEY_VIA_SERVICE] = "aws:ViaAWSService",
+	[IAM_KEY_VIA_MCP_SERVICE] = "aws:ViaAWSMCPService",
+	[IAM_KEY_PRINCIPAL_IS_SERVICE] = "aws:PrincipalIsAWSService",
+	[IAM_KEY_MFA_PRESENT] = "aws:MultiFactorAuthPresent",
 	[IAM_KEY_SELECT] = "dynamodb:Select",
 	[IAM_KEY_RETURN_VALUES] = "dynamodb:ReturnValues",
 	[IAM_KEY_RETURN_CONSUMED_CAPACITY] = "dynamodb:ReturnConsumedCapacity",
@@ -32,6 +37,9 @@ static const char *const names[IAM_KEYS] = {
 	[IAM_KEY_EPOCH_TIME] = "aws:EpochTime",
 	[IAM_KEY_REQUESTED_REGION] = "aws:RequestedRegion",
 	[IAM_KEY_USER_AGENT] = "aws:UserAgent",
+	[IAM_KEY_REFERER] = "aws:referer",
+	[IAM_KEY_RESOURCE_ACCOUNT] = "aws:ResourceAccount",
+	[IAM_KEY_BUCKET_PREFIX] = "s3:prefix",
 	[IAM_KEY_EXTERNAL_ID] = "sts:ExternalId",
 	[IAM_KEY_ROLE_SESSION_NAME] = "sts:RoleSessionName",
 	[IAM_KEY_LEADING_KEYS] = "dynamodb:LeadingKeys",

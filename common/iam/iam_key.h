@@ -17,6 +17,13 @@ enum iam_key {
 	IAM_KEY_PRINCIPAL_ACCOUNT,
 	IAM_KEY_PRINCIPAL_TYPE,
 	IAM_KEY_PRINCIPAL_TAG, /* with a tag's key */
+	IAM_KEY_TOKEN_ISSUE_TIME,
+
+	/* "false", unless the request says otherwise; no router does */
+	IAM_KEY_VIA_SERVICE,
+	IAM_KEY_VIA_MCP_SERVICE,
+	IAM_KEY_PRINCIPAL_IS_SERVICE,
+	IAM_KEY_MFA_PRESENT, /* absent but for sessions */
 
 	/* of the request, with one value */
 	IAM_KEY_SELECT,
@@ -32,6 +39,9 @@ enum iam_key {
 	IAM_KEY_EPOCH_TIME,   /* seconds since 1970 */
 	IAM_KEY_REQUESTED_REGION,
 	IAM_KEY_USER_AGENT,
+	IAM_KEY_REFERER,
+	IAM_KEY_RESOURCE_ACCOUNT,
+	IAM_KEY_BUCKET_PREFIX,     /* of s3:ListBucket */
 	IAM_KEY_EXTERNAL_ID,       /* of AssumeRole */
 	IAM_KEY_ROLE_SESSION_NAME, /* of AssumeRole */
 
@@ -47,8 +57,8 @@ enum iam_key {
 };
 
 /* Sets of keys. */
-#define IAM_KEY_BIT(key) ((uint32_t)1 << (key))
-#define IAM_KEYS_OF_CALLER (IAM_KEY_BIT(IAM_KEY_SELECT) - IAM_KEY_BIT(IAM_KEY_USERNAME))
+#define IAM_KEY_BIT(key) ((uint64_t)1 << (key))
+#define IAM_KEYS_FALSE (IAM_KEY_BIT(IAM_KEY_SELECT) - IAM_KEY_BIT(IAM_KEY_VIA_SERVICE))
 #define IAM_KEYS_MULTIVALUED (IAM_KEY_BIT(IAM_KEYS) - IAM_KEY_BIT(IAM_KEY_LEADING_KEYS))
 /* Only the table's definition gives these a value. */
 #define IAM_KEYS_OF_TABLE \

@@ -185,7 +185,7 @@ static bool take_character(struct scan *s)
 	return true;
 }
 
-static bool resolve(const struct iam_part *variable, struct iam_context *c, struct bytes *text)
+bool iam_pattern_resolve(const struct iam_part *variable, struct iam_context *c, struct bytes *text)
 {
 	struct iam_values values = iam_context_values(c, &variable->key);
 
@@ -202,7 +202,7 @@ static bool take(const struct iam_pattern *p, const struct iam_part *part, struc
 	c->steps += IAM_CONTEXT_CALL_STEPS;
 	if (part->kind == IAM_PART_ONE)
 		return take_character(s);
-	if (part->kind == IAM_PART_VARIABLE && !resolve(part, c, &text))
+	if (part->kind == IAM_PART_VARIABLE && !iam_pattern_resolve(part, c, &text))
 		return false;
 	if (text.n > (size_t)(s->end - s->at))
 		return false;

@@ -40,6 +40,9 @@ bool iam_pattern_compile(struct iam_pattern *p, struct iam_source *s, const stru
 /* fence: no wildcard matches a colon before this byte of the subject.  For an ARN it is iam_pattern_last_field. */
 bool iam_pattern_matches(const struct iam_pattern *p, struct iam_context *c, struct bytes subject, size_t fence);
 
+/* The value of a variable; false if it has none. */
+bool iam_pattern_resolve(const struct iam_part *variable, struct iam_context *c, struct bytes *text);
+
 size_t iam_pattern_last_field(struct bytes arn); /* where it begins; 0 if there are too few fields */
 /*
  * The text with which the last field of every matching ARN begins.  False if there is a variable in an earlier field.

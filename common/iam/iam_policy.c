@@ -5,16 +5,20 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "iam/iam_canonical.h"
 #include "iam/iam_impl.h"
+#include "iam/iam_shape.h"
 
 #define NAME_SHOWN_MAX 128
+#define BAD_ACTIONS_BYTES_MAX 280 /* a message lists no further ones */
 
 static const char *const kind_names[] = {
 	[IAM_POLICY_IDENTITY] = "the policy of a user or role",
 	[IAM_POLICY_RESOURCE] = "a resource policy",
 	[IAM_POLICY_TRUST] = "a trust policy",
 	[IAM_POLICY_SESSION] = "a session policy",
+	[IAM_POLICY_STREAM] = "a resource policy",
 };
 
 static bool missing(struct iam_source *s, const struct iam_node *object, const char *name)
@@ -72,14 +76,25 @@ static bool is_action(struct bytes text)
 	return bytes_is(text, "*") || (colons == 1 && text.p[0] != ':' && text.p[text.n - 1] != ':');
 }
 
-static bool is_of_service(struct bytes action, struct bytes service)
+static void note_bad_action(struct iam_policy *p, struct iam_source *s, const struct iam_node *v, bool exists)
 {
-	return action.n >= service.n && iam_pattern_alike((struct bytes){ action.p, service.n }, service);
+	const char *name = iam_source_quote(s, v->text);
+
+	if (p->bad_actions.n < BAD_ACTIONS_BYTES_MAX)
+		buf_fmt(&p->bad_actions, "%s%s", p->bad_actions.n > 0 ? ", " : "", name);
+	if (p->bad_action != NULL)
+		return;
+	if (exists)
+		p->bad_action = iam_source_note(s, v, "the policy of a %s cannot have the action %s; see ddb-policy(5)",
+		                                p->of_stream ? "stream" : "table", name);
+	else
+		p->bad_action = iam_source_note(s, v, "DynamoDB has no action %s", name);
 }
 
 static bool add_action(struct iam_policy *p, struct iam_statement *st, struct iam_source *s, const struct iam_node *v)
 {
-	bool any = false, of_dynamodb = false;
+	struct bytes rest = v->text, service = text_take_until(&rest, ':');
+	bool any = false, fits_resource = false, of_dynamodb = iam_action_resembles_dynamodb(service);
 	struct iam_pattern pattern;
 
 	if (!is_action(v->text)) {
@@ -95,16 +110,19 @@ static bool add_action(struct iam_policy *p, struct iam_statement *st, struct ia
 		if (iam_pattern_matches(&pattern, &(struct iam_context){ 0 }, name, 0)) {
 			st->actions[a / 64] |= (uint64_t)1 << a % 64;
 			any = true;
-			of_dynamodb |= is_of_service(name, BYTES_LIT("dynamodb:"));
+			st->own |= iam_action_target(a) < IAM_ON_BUCKET;
+			fits_resource |= iam_action_target(a) <=
+			                 (p->of_stream ? IAM_ON_STREAM : IAM_ON_TABLE_OR_STREAM);
 		}
 	}
-	if (!any && is_of_service(v->text, BYTES_LIT("dynamodb:")))
+	st->own |= of_dynamodb;
+	st->foreign |= !of_dynamodb;
+	st->misspelt |= !any && of_dynamodb;
+	if (!any && of_dynamodb)
 		iam_source_warn(s, v, "DynamoDB has no action %s; ddb-router(8) lists the actions of operations",
 		                iam_source_quote(s, v->text));
-	if (!of_dynamodb && p->kind == IAM_POLICY_RESOURCE && p->bad_action == NULL) {
-		p->bad_action_name = (const char *)iam_source_keep(s, bytes_str(iam_source_quote(s, v->text))).p;
-		p->bad_action = iam_source_note(s, v, "DynamoDB has no action %s", p->bad_action_name);
-	}
+	if (!fits_resource && p->kind == IAM_POLICY_RESOURCE)
+		note_bad_action(p, s, v, any);
 	return true;
 }
 
@@ -116,9 +134,12 @@ static bool compile_actions(struct iam_policy *p, struct iam_statement *st, stru
 	for (const struct iam_node *v = iam_source_first(list); v != NULL; v = iam_source_next(list, v))
 		if (!add_action(p, st, s, v))
 			return false;
-	if (bytes_is(list->name, "NotAction"))
-		for (enum iam_action a = IAM_NO_ACTION + 1; a < IAM_ACTIONS; a++)
-			st->actions[a / 64] ^= (uint64_t)1 << a % 64;
+	s->actions = list;
+	if (bytes_is(list->name, "Action"))
+		return true;
+	st->own = st->foreign = true;
+	for (enum iam_action a = IAM_NO_ACTION + 1; a < IAM_ACTIONS; a++)
+		st->actions[a / 64] ^= (uint64_t)1 << a % 64;
 	return true;
 }
 
@@ -141,6 +162,13 @@ static void find_head(struct iam_resource *r, struct bytes text)
 		r->head = (struct bytes){ literal.p, n };
 }
 
+static struct bytes service_of(struct bytes arn)
+{
+	text_take_until(&arn, ':');
+	text_take_until(&arn, ':');
+	return text_take_until(&arn, ':');
+}
+
 static bool compile_resource(struct iam_resource *r, struct iam_source *s, const struct iam_node *v)
 {
 	if (!bytes_starts(v->text, BYTES_LIT("arn:")))
@@ -153,6 +181,8 @@ static bool compile_resource(struct iam_resource *r, struct iam_source *s, const
 	if (!iam_pattern_last_prefix(&r->pattern, &r->prefix))
 		return iam_source_fail(s, v, "the resource %s has a variable before its fifth colon; write * there",
 		                       iam_source_quote(s, v->text));
+	r->text = iam_source_keep(s, v->text);
+	r->service = service_of(r->text);
 	r->probe = probe_of(r->prefix);
 	find_head(r, v->text);
 	return true;
@@ -259,9 +289,16 @@ static bool compile_statements(struct iam_policy *p, struct iam_source *s, const
 	p->statement = p->denies_end = st = iam_source_new(s, n * sizeof *st);
 	p->end = st + n;
 	for (const struct iam_node *v = iam_source_first(list); v != NULL; v = iam_source_next(list, v), st++) {
+		size_t warned = s->warnings.n;
+
 		s->statement++;
 		if (!compile_statement(p, st, s, v))
 			return false;
+		if (!st->own && p->kind != IAM_POLICY_TRUST)
+			s->warnings.n = s->last_warning = warned;
+		st->place = iam_source_note(s, v, "%s", "");
+		for (const struct iam_resource *r = st->resource; r < st->resources_end; r++)
+			p->names_buckets |= bytes_is(r->service, "s3");
 		if (st->deny)
 			p->denies_end = st + 1;
 	}
@@ -293,9 +330,6 @@ static bool compile_document(struct iam_policy *p, struct iam_source *s)
 struct iam_policy *iam_policy_new(enum iam_policy_kind kind, struct bytes text, struct iam_policy_error *e)
 {
 	int bytes_max = kind == IAM_POLICY_SESSION ? IAM_POLICY_SESSION_BYTES_MAX : IAM_POLICY_BYTES_MAX;
-	struct buf canonical = { 0 };
-	struct iam_policy *p;
-	struct iam_source s;
 
 	if (text.n > (size_t)bytes_max) {
 		snprintf(e->message, sizeof e->message,
@@ -305,13 +339,22 @@ struct iam_policy *iam_policy_new(enum iam_policy_kind kind, struct bytes text, 
 		         bytes_max);
 		return NULL;
 	}
-	p = mem_new(sizeof *p);
-	p->kind = kind;
+	return iam_policy_draft(kind, text, e);
+}
+
+struct iam_policy *iam_policy_draft(enum iam_policy_kind kind, struct bytes text, struct iam_policy_error *e)
+{
+	struct iam_policy *p = mem_new(sizeof *p);
+	struct buf canonical = { 0 };
+	struct iam_source s;
+
+	p->of_stream = kind == IAM_POLICY_STREAM;
+	p->kind = p->of_stream ? IAM_POLICY_RESOURCE : kind;
 	if (iam_source_init(&s, text, &p->pool, e) && compile_document(p, &s)) {
 		iam_canonical_print(&canonical, s.root);
 		p->canonical = iam_source_keep(&s, buf_view(&canonical));
 		p->keys = s.keys;
-		p->warning = s.warning;
+		p->warnings = iam_source_keep(&s, buf_view(&s.warnings));
 		p->misspelling = s.misspelling;
 	} else {
 		iam_policy_free(p);
@@ -327,6 +370,7 @@ void iam_policy_free(struct iam_policy *p)
 	if (p == NULL)
 		return;
 	iam_source_free_pool(&p->pool);
+	buf_fini(&p->bad_actions);
 	free(p);
 }
 
@@ -351,8 +395,8 @@ bool iam_policy_check(const struct iam_policy *p, bool (*exists)(void *arg, cons
 	if (p->bad_action != NULL) {
 		snprintf(e->message, sizeof e->message, "%s", p->bad_action);
 		snprintf(e->service, sizeof e->service,
-		         IAM_SOURCE_INVALID IAM_SOURCE_DOCUMENT "The following action names are invalid: %s",
-		         p->bad_action_name);
+		         IAM_SOURCE_INVALID IAM_SOURCE_DOCUMENT "The following action names are invalid: %.*s",
+		         BYTES_ARG(p->bad_actions));
 		return false;
 	}
 	for (const struct iam_statement *st = p->statement; st < p->end && exists != NULL; st++)
@@ -369,9 +413,9 @@ bool iam_policy_check(const struct iam_policy *p, bool (*exists)(void *arg, cons
 	return true;
 }
 
-const char *iam_policy_warning(const struct iam_policy *p)
+struct bytes iam_policy_warnings(const struct iam_policy *p)
 {
-	return p->warning;
+	return p->warnings;
 }
 
 const char *iam_policy_misspelling(const struct iam_policy *p)
@@ -384,7 +428,24 @@ struct bytes iam_policy_canonical(const struct iam_policy *p)
 	return p->canonical;
 }
 
-uint32_t iam_policy_keys(const struct iam_policy *p)
+uint64_t iam_policy_keys(const struct iam_policy *p)
 {
 	return p->keys;
+}
+
+bool iam_policy_names_bucket(const struct iam_policy *p, struct bytes bucket)
+{
+	struct buf arn = { 0 };
+	bool names = false;
+
+	if (!p->names_buckets || bucket.n == 0)
+		return p->names_buckets;
+	buf_fmt(&arn, IAM_POLICY_BUCKET_ARN "%.*s/", BYTES_ARG(bucket));
+	for (const struct iam_statement *st = p->statement; st < p->end; st++)
+		for (const struct iam_resource *r = st->resource; r < st->resources_end && !names; r++)
+			names = bytes_is(r->service, "s3") &&
+			        (iam_shape_fits(&r->pattern, NULL, buf_view(&arn), true) ||
+			         iam_shape_fits(&r->pattern, NULL, (struct bytes){ arn.p, arn.n - 1 }, false));
+	buf_fini(&arn);
+	return names;
 }

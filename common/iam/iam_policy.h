@@ -20,6 +20,7 @@ enum iam_policy_kind {
 	IAM_POLICY_RESOURCE, /* of a table or a stream: Resource and Principal */
 	IAM_POLICY_TRUST,    /* who may assume a role: Principal, and no Resource */
 	IAM_POLICY_SESSION,  /* given to AssumeRole: as IAM_POLICY_IDENTITY */
+	IAM_POLICY_STREAM,   /* as IAM_POLICY_RESOURCE, but iam_policy_check accepts the actions of streams */
 };
 
 struct iam_policy;
@@ -34,6 +35,8 @@ struct iam_policy_error {
 
 /* NULL, with e filled in, if the text is no policy of this kind. */
 struct iam_policy *iam_policy_new(enum iam_policy_kind kind, struct bytes text, struct iam_policy_error *e);
+/* The same without a limit on the size, for a file that will be stored without its white space. */
+struct iam_policy *iam_policy_draft(enum iam_policy_kind kind, struct bytes text, struct iam_policy_error *e);
 void iam_policy_free(struct iam_policy *p);
 
 /* An account, user or role that a policy names as a principal.  A session's ARN names its role. */
@@ -53,12 +56,12 @@ struct iam_policy_principal {
  * The further checks of a policy that is about to be stored.  A stored one is only compiled, so that it stays in force
  * when a user whom it names is deleted.  Returns false, with e filled in, if
  *  - `exists`, which may be NULL, denies a principal;
- *  - a resource policy has an action that matches none of DynamoDB's, or grants unbounded access.
+ *  - a resource policy has an action that DynamoDB does not accept there, or grants unbounded access.
  */
 bool iam_policy_check(const struct iam_policy *p, bool (*exists)(void *arg, const struct iam_policy_principal *who),
                       void *arg, struct iam_policy_error *e);
-/* The first thing that is valid but probably a mistake, such as an unknown action or condition key; or NULL. */
-const char *iam_policy_warning(const struct iam_policy *p);
+/* A line for each thing that is valid but probably a mistake, such as an unknown action.  See also iam_review.h. */
+struct bytes iam_policy_warnings(const struct iam_policy *p);
 /*
  * A message about the first "dynamodb:" condition key that DynamoDB does not have; or NULL.  The service accepts such a
  * policy, but with ForAllValues it allows everything.
@@ -72,6 +75,10 @@ const char *iam_policy_misspelling(const struct iam_policy *p);
 struct bytes iam_policy_canonical(const struct iam_policy *p);
 
 /* The IAM_KEY_BITs of the keys in its conditions and variables.  Compare with IAM_KEYS_OF_TABLE. */
-uint32_t iam_policy_keys(const struct iam_policy *p);
+uint64_t iam_policy_keys(const struct iam_policy *p);
+
+#define IAM_POLICY_BUCKET_ARN "arn:aws:s3:::"
+/* Has it an ARN of S3 that may mean this bucket, or objects in it?  An empty name stands for any bucket. */
+bool iam_policy_names_bucket(const struct iam_policy *p, struct bytes bucket);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/escape.h"
 #include "base/mem.h"
+#include "base/text.h"
 
 #define CAUSE_MAX 384 /* leaves room for the place, or for the service's beginning */
 
@@ -69,7 +70,7 @@ static struct iam_node *read_node(struct iam_source *s)
 
 bool iam_source_init(struct iam_source *s, struct bytes text, struct iam_pool *pool, struct iam_policy_error *e)
 {
-	*s = (struct iam_source){ .text = text, .pool = pool, .error = e };
+	*s = (struct iam_source){ .text = text, .pool = pool, .error = e, .line = 1 };
 	json_read_init(&s->json, text, IAM_SOURCE_DEPTH_MAX);
 	json_read_next(&s->json);
 	s->root = read_node(s);
@@ -84,6 +85,7 @@ bool iam_source_init(struct iam_source *s, struct bytes text, struct iam_pool *p
 void iam_source_fini(struct iam_source *s)
 {
 	json_read_fini(&s->json);
+	buf_fini(&s->warnings);
 	iam_source_free_pool(&s->nodes);
 }
 
@@ -126,12 +128,29 @@ bool iam_source_strings(struct iam_source *s, const struct iam_node *member, boo
 	return true;
 }
 
+/* Is the key of another service, whose actions the statement has, too? */
+static bool is_foreign_key(const struct iam_source *s, struct bytes name)
+{
+	struct bytes service = text_take_until(&name, ':');
+
+	if (bytes_is(service, "sts") || iam_action_resembles_dynamodb(service))
+		return false;
+	for (const struct iam_node *v = iam_source_first(s->actions); v != NULL; v = iam_source_next(s->actions, v)) {
+		struct bytes action = v->text;
+
+		if (bytes_eq(text_take_until(&action, ':'), service))
+			return true;
+	}
+	return false;
+}
+
 static void note_unknown_key(struct iam_source *s, const struct iam_node *at, struct bytes name)
 {
 	const char *nearest = s->misspelling == NULL ? iam_key_nearest(name) : NULL;
 
-	iam_source_warn(s, at, "no request has the condition key %s; ddb-policy(5) lists the keys",
-	                iam_source_quote(s, name));
+	if (!is_foreign_key(s, name))
+		iam_source_warn(s, at, "no request has the condition key %s; ddb-policy(5) lists the keys",
+		                iam_source_quote(s, name));
 	if (nearest != NULL)
 		s->misspelling = iam_source_note(s, at, "DynamoDB has no condition key %s; did you mean %s?",
 		                                 iam_source_quote(s, name), nearest);
@@ -161,17 +180,17 @@ const char *iam_source_quote(struct iam_source *s, struct bytes v)
 	return s->quoted;
 }
 
-static size_t line_of(const struct iam_source *s, size_t at)
+static size_t line_of(struct iam_source *s, size_t at)
 {
-	size_t line = 1;
-
-	for (size_t i = 0; i < at && i < s->text.n; i++)
-		line += s->text.p[i] == '\n';
-	return line;
+	while (s->line_at < at && s->line_at < s->text.n)
+		s->line += s->text.p[s->line_at++] == '\n';
+	while (s->line_at > at)
+		s->line -= s->text.p[--s->line_at] == '\n';
+	return s->line;
 }
 
 /* Writes the place and the cause.  Returns where the cause begins. */
-__attribute__((format(printf, 4, 0))) static size_t describe(const struct iam_source *s, const struct iam_node *at,
+__attribute__((format(printf, 4, 0))) static size_t describe(struct iam_source *s, const struct iam_node *at,
                                                              char out[IAM_POLICY_MESSAGE_MAX], const char *fmt,
                                                              va_list ap)
 {
@@ -183,34 +202,31 @@ __attribute__((format(printf, 4, 0))) static size_t describe(const struct iam_so
 	return n;
 }
 
-__attribute__((format(printf, 3, 0))) static const char *note(struct iam_source *s, const struct iam_node *at,
-                                                              const char *fmt, va_list ap)
-{
-	char text[IAM_POLICY_MESSAGE_MAX];
-
-	describe(s, at, text, fmt, ap);
-	return (const char *)iam_source_keep(s, bytes_str(text)).p;
-}
-
 const char *iam_source_note(struct iam_source *s, const struct iam_node *at, const char *fmt, ...)
 {
-	const char *text;
+	char text[IAM_POLICY_MESSAGE_MAX];
 	va_list ap;
 
 	va_start(ap, fmt);
-	text = note(s, at, fmt, ap);
+	describe(s, at, text, fmt, ap);
 	va_end(ap);
-	return text;
+	return (const char *)iam_source_keep(s, bytes_str(text)).p;
 }
 
 void iam_source_warn(struct iam_source *s, const struct iam_node *at, const char *fmt, ...)
 {
+	char text[IAM_POLICY_MESSAGE_MAX];
+	struct buf *all = &s->warnings;
 	va_list ap;
 
 	va_start(ap, fmt);
-	if (s->warning == NULL)
-		s->warning = note(s, at, fmt, ap);
+	describe(s, at, text, fmt, ap);
 	va_end(ap);
+	if (all->n > s->last_warning &&
+	    bytes_is((struct bytes){ all->p + s->last_warning, all->n - s->last_warning - 1 }, text))
+		return;
+	s->last_warning = all->n;
+	buf_fmt(all, "%s\n", text);
 }
 
 bool iam_source_fail(struct iam_source *s, const struct iam_node *at, const char *fmt, ...)

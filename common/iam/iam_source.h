@@ -29,17 +29,21 @@ struct iam_pool {
 
 struct iam_source {
 	const struct iam_node *root;
-	struct iam_pool *pool; /* of the policy */
-	bool variables;        /* the policy's Version has them */
-	unsigned statement;    /* that is being compiled, from 1; or 0 */
+	struct iam_pool *pool;          /* of the policy */
+	bool variables;                 /* the policy's Version has them */
+	unsigned statement;             /* that is being compiled, from 1; or 0 */
+	const struct iam_node *actions; /* its Action or NotAction, once that has compiled */
 
 	/* what compiling finds out; the texts are in the pool */
-	uint32_t keys;
-	const char *warning, *misspelling;
+	uint64_t keys;
+	const char *misspelling;
+	struct buf warnings; /* lines */
 
 	/* private */
 	struct bytes text;
 	struct json_read json;
+	size_t line_at, line; /* the last byte whose line was asked for, and that line */
+	size_t last_warning;  /* where it begins in warnings */
 	struct iam_pool nodes;
 	struct iam_policy_error *error;
 	char quoted[IAM_SOURCE_QUOTE_MAX + 16];
@@ -69,7 +73,7 @@ const char *iam_source_quote(struct iam_source *s, struct bytes v);
 /* "line 3: Statement 1: " and the text, in the policy's pool. */
 const char *iam_source_note(struct iam_source *s, const struct iam_node *at, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
-/* Keeps the first warning. */
+/* Adds a warning, unless it repeats the last one. */
 void iam_source_warn(struct iam_source *s, const struct iam_node *at, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Fills in both texts of the error, and returns false. */

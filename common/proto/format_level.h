@@ -29,6 +29,8 @@
 #define FORMAT_LEVEL_VECTOR_INDEXES 8u
 /* tables of one access key and region; an earlier process would refuse their definitions */
 #define FORMAT_LEVEL_NAMESPACES 8u
+/* the token of a session with 50 tags has its time of issue, too; an earlier router would refuse it */
+#define FORMAT_LEVEL_TOKEN_TIME 9u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

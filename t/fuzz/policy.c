@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "iam/iam.h"
+#include "iam/iam_review.h"
 
 #define VALUE_BYTES_MAX 24
 
@@ -14,6 +15,19 @@ static void check_message(const char *text)
 	assert(text[0] != '\0' && bytes_utf8(bytes_str(text)));
 	for (const char *p = text; *p != '\0'; p++)
 		assert((uint8_t)*p >= ' ');
+}
+
+static void check_warnings(const struct iam_policy *p)
+{
+	struct buf lines = { 0 };
+
+	buf_bytes(&lines, iam_policy_warnings(p));
+	iam_review(p, &(struct iam_review_site){ 0 }, &lines);
+	iam_review(p, &(struct iam_review_site){ "111122223333", (const char *[]){ "us-east-1" }, 1, "music" }, &lines);
+	assert(bytes_utf8(buf_view(&lines)));
+	for (size_t i = 0; i < lines.n; i++)
+		assert(lines.p[i] >= ' ' || lines.p[i] == '\n');
+	buf_fini(&lines);
 }
 
 static struct iam_values values_of(void *arg, enum iam_key key, struct bytes tag)
@@ -37,7 +51,7 @@ static struct iam_verdict decide(const struct iam_policy *p, enum iam_policy_kin
 		                           .name = BYTES_LIT("app") };
 	const struct iam_request q = { &caller, IAM_GET_ITEM,
 		                       BYTES_LIT("arn:aws:dynamodb:us-east-1:111122223333:table/music"), 0, values_of,
-		                       values, BYTES_NONE };
+		                       values, BYTES_NONE, 0 };
 	const struct iam_policies all = { &p, kind == IAM_POLICY_IDENTITY, kind != IAM_POLICY_IDENTITY ? p : NULL,
 		                          NULL };
 
@@ -71,8 +85,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 			check_message(e.message);
 			check_message(e.service);
 		}
-		if (p != NULL && iam_policy_warning(p) != NULL)
-			check_message(iam_policy_warning(p));
+		if (p != NULL)
+			check_warnings(p);
 		if (p != NULL && iam_policy_misspelling(p) != NULL)
 			check_message(iam_policy_misspelling(p));
 		if (p != NULL)

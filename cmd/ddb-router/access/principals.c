@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "iam/iam_policy.h"
+#include "item/item.h"
 
 /* What is made of the record of a user or a role.  It outlives the set's entry while requests hold it. */
 struct compiled {
@@ -120,6 +121,13 @@ static struct compiled *compile_principal(const struct principals *p, struct byt
 		.session_s = r.session_s,
 	};
 	return c;
+}
+
+const struct principal *principals_compile(const struct principals *p, struct bytes record)
+{
+	char why[ACCESS_WHY_MAX];
+
+	return item_check(record) ? (const struct principal *)compile_principal(p, record, why) : NULL;
 }
 
 /* --- keys --------------------------------------------------------------------------------------------------------- */
@@ -299,6 +307,22 @@ enum principals_found principals_named(const struct principals *p, enum access_k
 
 	*out = e != NULL ? e->made : NULL;
 	return e == NULL ? PRINCIPALS_UNKNOWN : e->made == NULL ? PRINCIPALS_BROKEN : PRINCIPALS_FOUND;
+}
+
+bool principals_name_bucket(const struct principals *p, struct bytes bucket)
+{
+	for (const struct access_entry *e = access_set_first(p->set); e != NULL; e = access_set_next(e)) {
+		const struct principal *who = e->made;
+
+		if (e->kind != ACCESS_USER && e->kind != ACCESS_ROLE)
+			continue;
+		if (who == NULL)
+			return true;
+		for (size_t i = 0; i < who->npolicies; i++)
+			if (iam_policy_names_bucket(who->policies[i], bucket))
+				return true;
+	}
+	return false;
 }
 
 static bool find_owner(const struct principals *p, struct unsealed *u)

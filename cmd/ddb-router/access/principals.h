@@ -53,6 +53,11 @@ enum principals_found principals_key(const struct principals *p, struct bytes id
 enum principals_found principals_named(const struct principals *p, enum access_kind kind, struct bytes name,
                                        const struct principal **out);
 
+/* Does a policy of any user or role name this bucket (iam_policy_names_bucket)?  Looks at all of them. */
+bool principals_name_bucket(const struct principals *p, struct bytes bucket);
+/* A user or role from the record of another region, held; NULL if it is broken. */
+const struct principal *principals_compile(const struct principals *p, struct bytes record);
+
 /* The key for session tokens (access_seal_put, access_seal_get).  NULL: this host lacks the cluster's access.key. */
 const struct access_seal *principals_session_seal(const struct principals *p);
 

@@ -45,7 +45,7 @@ void api_audit_denied(struct api_req *q, const struct iam_request *asked, const 
 	log_request(q, (struct audit_line){ .kind = AUDIT_REFUSAL,
 	                                    .action = bytes_str(iam_action_name(asked->action)),
 	                                    .resources = buf_view(&resources),
-	                                    .outcome = bytes_str(enforced ? API_AUDIT_DENIED : "would-refuse"),
+	                                    .outcome = bytes_str(enforced ? API_AUDIT_DENIED : API_AUDIT_WOULD_REFUSE),
 	                                    .detail = buf_view(&detail) });
 	q->denial_audited |= enforced;
 	buf_fini(&resources);
@@ -79,6 +79,19 @@ void api_audit_table(struct api_req *q, struct bytes name)
 		add_resource(q, name, BYTES_NONE);
 }
 
+static void add_bucket(struct api_req *q, struct bytes bucket, struct bytes prefix)
+{
+	struct buf arn = { 0 };
+
+	buf_str(&arn, IAM_POLICY_BUCKET_ARN);
+	buf_bytes(&arn, bucket);
+	if (prefix.n > 0)
+		buf_u8(&arn, '/');
+	buf_bytes(&arn, prefix);
+	add_resource(q, buf_view(&arn), BYTES_NONE);
+	buf_fini(&arn);
+}
+
 static void add_named_resources(struct api_req *q)
 {
 	static const enum api_member naming[] = {
@@ -91,14 +104,31 @@ static void add_named_resources(struct api_req *q)
 		if (q->m[naming[i]].s.n > 0)
 			add_resource(q, q->m[naming[i]].s,
 			             naming[i] == API_TABLE_NAME ? q->m[API_INDEX_NAME].s : BYTES_NONE);
+	if (q->m[API_S3_BUCKET].s.n > 0)
+		add_bucket(q, q->m[API_S3_BUCKET].s,
+		           q->m[q->m[API_S3_PREFIX].given ? API_S3_PREFIX : API_S3_KEY_PREFIX].s);
+}
+
+void api_audit_changing(struct api_req *q, struct bytes resource, const char *detail)
+{
+	add_named_resources(q);
+	add_resource(q, resource, BYTES_NONE);
+	q->change = detail;
+}
+
+void api_audit_bucket(struct api_req *q, struct bytes bucket, struct bytes prefix)
+{
+	add_named_resources(q);
+	add_bucket(q, bucket, prefix);
 }
 
 /* The exceptions are listed, so that a new operation is logged until somebody decides otherwise. */
 static bool is_change(const struct api_op *op)
 {
-	static const char *const others[] = { "Describe", "List", "Get", "Search", "Execute", "BatchExecute" };
+	static const char *const others[] = { "Describe",        "List", "Get", "Search", "Execute", "BatchExecute",
+		                              "ddb_Testing.List" };
 
-	if (op->kind != API_OP_CONTROL)
+	if (op->kind != API_OP_CONTROL && op->kind != API_OP_TESTING)
 		return false;
 	for (size_t i = 0; i < ARRAY_LEN(others); i++)
 		if (bytes_starts(bytes_str(op->name), bytes_str(others[i])))
@@ -118,9 +148,10 @@ void api_audit_end(struct api_req *q, int status, const char *error)
 	if (denied ? q->denial_audited : !change && !q->r->audit_all)
 		return;
 	if (denied || change)
-		kind = status == 200 || status == 500 ? AUDIT_CHANGE : AUDIT_REFUSAL;
+		kind = status == 200 || status == 500 || q->change != NULL ? AUDIT_CHANGE : AUDIT_REFUSAL;
 	add_named_resources(q);
 	log_request(q, (struct audit_line){ .kind = kind,
 	                                    .resources = buf_view(&q->audited),
-	                                    .outcome = bytes_str(status == 200 ? "ok" : error) });
+	                                    .outcome = bytes_str(status == 200 ? "ok" : error),
+	                                    .detail = q->change != NULL ? bytes_str(q->change) : BYTES_NONE });
 }

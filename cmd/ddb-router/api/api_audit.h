@@ -6,6 +6,7 @@
 #include "audit/audit_line.h"
 
 #define API_AUDIT_DENIED "AccessDeniedException"
+#define API_AUDIT_WOULD_REFUSE "would-refuse"
 /* of an unknown key: the length of an access key id; a secret in its place is twice as long */
 #define API_AUDIT_KEY_SHOWN_MAX 20
 
@@ -15,6 +16,10 @@
  */
 void api_audit_denied(struct api_req *q, const struct iam_request *asked, const struct iam_verdict *verdict,
                       bool enforced);
+
+/* q changes this resource, an ARN or a table's name.  So its line is a change, however it ends.  detail: a literal. */
+void api_audit_changing(struct api_req *q, struct bytes resource, const char *detail);
+void api_audit_bucket(struct api_req *q, struct bytes bucket, struct bytes prefix); /* q uses this second bucket */
 
 /* For requests without a struct api_req, such as those of STS: adds key, caller and source to the line, and logs it. */
 void api_audit_log(struct router *r, const struct caller *caller, const char *ip, struct audit_line line);

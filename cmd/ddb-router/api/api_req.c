@@ -70,6 +70,7 @@ static void return_to_pool(struct api *a, struct api_req *q)
 	q->names_n = 0;
 	q->for_tables = 0;
 	q->audited.n = 0;
+	q->change = NULL;
 	q->denial_audited = false;
 	q->subst.names_n = q->subst.values_n = q->subst.bytes = 0;
 	q->subst.program = 0;

@@ -73,6 +73,7 @@ struct session *session_new(const struct session_token *t, struct bytes token, c
 	s->key.secret = keep(s, t->secret);
 	s->key.token = keep(s, token);
 	s->origin.key_id = keep(s, t->origin.key_id);
+	s->iam.issued = keep(s, t->issued);
 	keep_names(s, t);
 	keep_tags(s, t);
 	return s;

@@ -41,6 +41,10 @@ static void put_plain(const struct session_token *t, struct buf *b)
 		buf_lenbytes(b, t->tag[i].key);
 		buf_lenbytes(b, t->tag[i].value);
 	}
+	if (t->issued.n > 0) {
+		buf_lenbytes(b, BYTES_NONE);
+		buf_lenbytes(b, t->issued);
+	}
 }
 
 static bool get_plain(struct bytes plain, struct session_token *t)
@@ -56,9 +60,17 @@ static bool get_plain(struct bytes plain, struct session_token *t)
 	t->origin.key_id = cur_lenbytes(&c);
 	t->origin.check = cur_u64(&c);
 	t->policy = cur_lenbytes(&c);
-	for (t->tags_n = 0; cur_rest(&c).n > 0 && t->tags_n < SESSION_TOKEN_TAGS_MAX; t->tags_n++) {
-		t->tag[t->tags_n].key = cur_lenbytes(&c);
-		t->tag[t->tags_n].value = cur_lenbytes(&c);
+	t->issued = BYTES_NONE;
+	for (t->tags_n = 0; cur_rest(&c).n > 0;) {
+		struct bytes key = cur_lenbytes(&c), value = cur_lenbytes(&c);
+
+		if (key.n == 0) {
+			t->issued = value;
+			break;
+		}
+		if (t->tags_n == SESSION_TOKEN_TAGS_MAX)
+			return false;
+		t->tag[t->tags_n++] = (struct iam_tag){ key, value };
 	}
 	return cur_done(&c) && t->secret.n > 0 && t->secret.n <= CRED_SECRET_BYTES_MAX;
 }

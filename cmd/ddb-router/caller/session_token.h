@@ -7,6 +7,7 @@
  *           policy bytes; then to the end key and value of each tag, bytes
  *
  * `bytes` is a varint length and the bytes.  A router refuses a token of a later form, whose digit is not 1.
+ * The last tag may have an empty key, which no policy can name.  Its value is the time of issue, as text.
  * Does not: read a clock, know which roles and keys exist.
  */
 #ifndef ROUTER_CALLER_SESSION_TOKEN_H
@@ -29,7 +30,8 @@ struct session_origin {
 struct session_token {
 	struct bytes key_id, secret; /* the temporary key */
 	struct bytes role, role_id, name;
-	uint64_t expires_s; /* since 1970 */
+	uint64_t expires_s;  /* since 1970 */
+	struct bytes issued; /* 2026-12-23T16:00:00.000000Z; empty: not known */
 	struct session_origin origin;
 	struct bytes policy; /* or empty */
 	struct iam_tag tag[SESSION_TOKEN_TAGS_MAX];

@@ -14,6 +14,7 @@
 #include "api/api_namespace.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "caller/session.h"
 #include "gate/gate_values.h"
 
 #define KEPT_NEEDS_MAX 16 /* the state of a request with more is freed, not pooled */
@@ -42,6 +43,7 @@ struct gate {
 	struct table_asked *table;
 	size_t npairs, ntables, cap; /* cap: of each array */
 	struct buf text, refusal, alias;
+	size_t steps;       /* of all decisions so far */
 	unsigned pending;   /* lookups */
 	enum result failed; /* of a lookup */
 	bool passed;        /* the operation runs */
@@ -75,6 +77,11 @@ static void append_arn(const struct api_req *q, struct pair *p)
 
 	p->name = p->id = p->region = (struct span){ 0, 0 };
 	p->last_field = 0;
+	if (n->bucket.n > 0) {
+		p->arn = append(g, BYTES_LIT(IAM_POLICY_BUCKET_ARN));
+		p->arn.n += append(g, n->bucket).n;
+		return;
+	}
 	if (n->table.n == 0 && n->kind == NULL) {
 		p->arn = append(g, BYTES_LIT("*"));
 		return;
@@ -161,20 +168,24 @@ static struct iam_request request_of(struct api_req *q, const struct gate_need *
 }
 
 /* A resource policy that this version cannot compile may have a Deny. */
-static struct iam_verdict decide(const struct api_req *q, const struct iam_request *request, struct route_table *t,
-                                 uint64_t label_ms)
+static struct iam_verdict decide(struct gate *g, struct iam_policies policies, struct iam_request *request,
+                                 struct route_table *t, uint64_t label_ms)
 {
-	struct iam_policies policies = q->caller->policies;
+	struct iam_verdict verdict;
 
 	if (t != NULL && !route_policy(t, label_ms, &policies.resource))
 		return (struct iam_verdict){ .outcome = IAM_RESOURCE_DENY };
-	return iam_decide(&policies, request);
+	request->steps = g->steps;
+	verdict = iam_decide(&policies, request);
+	g->steps = verdict.steps;
+	return verdict;
 }
 
 /* Count and log a refusal.  True if it takes effect, which it does not in the mode "log". */
-static bool note_refusal(struct api_req *q, const struct iam_request *request, struct iam_verdict verdict)
+static bool note_refusal(struct api_req *q, const struct iam_request *request, struct iam_verdict verdict,
+                         bool only_log)
 {
-	bool enforced = !principals_only_log(q->r->principals);
+	bool enforced = !only_log;
 
 	metrics_add(enforced ? &q->api->denied : &q->api->denied_logged, 1);
 	api_audit_denied(q, request, &verdict, enforced);
@@ -202,8 +213,9 @@ static bool judge_pair(struct api_req *q, struct pair *p)
 	n->id = text_of(g, p->id);
 	n->region = text_of(g, p->region);
 	if (refusal->n == 0) {
-		verdict = decide(q, &request, t, n->label_ms);
-		if (is_refused(n, verdict.outcome) && note_refusal(q, &request, verdict))
+		verdict = decide(g, q->caller->policies, &request, t, n->label_ms);
+		if (is_refused(n, verdict.outcome) &&
+		    note_refusal(q, &request, verdict, principals_only_log(q->r->principals)))
 			iam_refusal(refusal, &request, verdict.outcome);
 	}
 	return g->refusal.n == 0;
@@ -401,9 +413,75 @@ uint64_t gate_judged_id(const struct api_req *q)
 	return g->table->found != NULL ? g->table->found->table.id : UINT64_MAX;
 }
 
+struct bytes gate_judged_definition(const struct api_req *q)
+{
+	return gate_judged_id(q) != 0 && q->gate->table->found != NULL ? q->gate->table->found->table.definition
+	                                                               : BYTES_NONE;
+}
+
 struct bytes gate_refusal(const struct api_req *q)
 {
 	return q->gated ? buf_view(&q->gate->refusal) : BYTES_NONE;
+}
+
+/* --- other regions ------------------------------------------------------------------------------------------------ */
+
+/* The caller as the peer knows it.  tags: room for those of a session and a role. */
+static struct caller caller_there(const struct caller *here, const struct gate_replica *there, struct iam_tag *tags)
+{
+	const struct principal *who = there->principal;
+	struct caller c = { .iam = here->iam };
+	size_t n = 0;
+
+	c.iam.account = there->account;
+	if (who == NULL)
+		return c;
+	for (; here->session != NULL && n < here->iam.tags_n - here->session->role->ntags; n++)
+		tags[n] = here->iam.tag[n];
+	for (size_t i = 0; i < who->ntags; i++)
+		tags[n++] = who->tags[i];
+	c.iam.tag = tags;
+	c.iam.tags_n = n;
+	c.policies = (struct iam_policies){ .identity = who->policies, .identity_n = who->npolicies };
+	return c;
+}
+
+static enum iam_outcome judge_as(struct api_req *q, const struct caller *c, const struct gate_need *n,
+                                 const struct gate_replica *there)
+{
+	char *arn = mem_fmt("arn:aws:dynamodb:%.*s:%.*s:table/%.*s", BYTES_ARG(there->region),
+	                    BYTES_ARG(c->iam.account), BYTES_ARG(n->table));
+	struct iam_request request = request_of(q, n, bytes_str(arn), there->table);
+	bool is_here = c == q->caller;
+	struct iam_verdict verdict;
+
+	request.caller = &c->iam;
+	verdict = decide(q->gate, c->policies, &request, there->table, 0);
+	if (is_here && there->only_log && verdict.outcome == IAM_RESOURCE_DENY)
+		verdict = decide(q->gate, c->policies, &request, NULL, 0);
+	if (!is_refused(n, verdict.outcome))
+		verdict.outcome = IAM_ALLOWED;
+	else if (note_refusal(q, &request, verdict, is_here ? principals_only_log(q->r->principals) : there->only_log))
+		iam_refusal(&q->gate->refusal, &request, verdict.outcome);
+	free(arn);
+	return verdict.outcome;
+}
+
+enum iam_outcome gate_judge_replica(struct api_req *q, enum iam_action action, const struct gate_replica *there)
+{
+	struct gate_need n = { .action = action,
+		               .table = q->m[API_TABLE_NAME].s,
+		               .region = there->region,
+		               .stands_alone = there->table == NULL };
+	struct iam_tag tags[SESSION_TOKEN_TAGS_MAX + ACCESS_TAGS_MAX];
+	struct caller remote = caller_there(q->caller, there, tags);
+	enum iam_outcome first = judge_as(q, q->caller, &n, there), second;
+
+	if (q->gate->refusal.n > 0)
+		return first;
+	n.only_deny = there->principal == NULL;
+	second = judge_as(q, &remote, &n, there);
+	return second != IAM_ALLOWED ? second : first;
 }
 
 /* --- lifetime ----------------------------------------------------------------------------------------------------- */
@@ -414,7 +492,7 @@ void gate_end(struct api_req *q)
 
 	for (size_t i = 0; i < g->ntables; i++)
 		route_release(g->table[i].found);
-	g->npairs = g->ntables = 0;
+	g->npairs = g->ntables = g->steps = 0;
 	g->failed = RESULT_OK;
 	g->passed = q->gated = false;
 	buf_clear(&g->text);

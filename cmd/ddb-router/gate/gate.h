@@ -1,6 +1,6 @@
 /*
  * gate: judges a request by the policies of its caller and of its resources, before its operation runs.
- * cmd/ddb-router/DESIGN, Access, has the reasons; ddb-router(8), ACTIONS AND RESOURCES, has what users see.
+ * cmd/ddb-router/DESIGN, Access, has the reasons; ddb-router(8), Actions and resources, has what users see.
  *
  * gate_enter calls op->needs.  That function calls gate_need for each pair of action and resource, and then one of the
  * gate_judge functions, now or later.  If the request is malformed, it may refuse it instead.  The gate finds the
@@ -23,6 +23,7 @@ struct gate_need {
 	struct bytes table; /* a plain name, or "*" for all tables.  Empty: "*", or KIND/ID */
 	const char *kind;   /* "index", "stream", "backup", "export" or "import"; NULL: the table itself */
 	struct bytes id;
+	struct bytes bucket; /* in place of all these: the last field of an ARN of S3 */
 	struct bytes region; /* empty: that of the request */
 	uint64_t label_ms;   /* of a stream, whose own policy counts instead of the table's */
 	/* No table's tags and policy count, as for a backup, or a table that is to be created. */
@@ -45,7 +46,7 @@ void gate_enter(struct api_req *q); /* runs the operation, if the caller may */
 
 /* --- for op->needs ------------------------------------------------------------------------------------------------ */
 
-void gate_need(struct api_req *q, const struct gate_need *n); /* table, id and region are copied */
+void gate_need(struct api_req *q, const struct gate_need *n); /* table, id, bucket and region are copied */
 void gate_judge(struct api_req *q);                           /* with the definitions that autoadmin has now */
 void gate_judge_cached(struct api_req *q);                    /* with those of the routing map, for items */
 /* With this definition for the request's one table.  NULL: there is none, and tags are undetermined. */
@@ -67,6 +68,22 @@ enum result gate_use_described(struct api_req *q, struct bytes definition);
  */
 uint64_t gate_judged_id(const struct api_req *q);
 struct bytes gate_refusal(const struct api_req *q); /* empty if the gate has not refused the request */
+
+struct bytes gate_judged_definition(const struct api_req *q); /* of the one table; empty if none has counted */
+
+/* What decides about the request's table in another region. */
+struct gate_replica {
+	struct bytes region, account;
+	struct route_table *table;         /* NULL: there is none */
+	const struct principal *principal; /* the caller's user or role there; NULL: there is none */
+	bool only_log;                     /* the mode there */
+};
+
+/*
+ * Judge an action on that table, by the policies of both regions.  Returns the reason of a refusal, or IAM_ALLOWED.  If
+ * the refusal takes effect, gate_refusal has its message.
+ */
+enum iam_outcome gate_judge_replica(struct api_req *q, enum iam_action action, const struct gate_replica *there);
 
 /*
  * Would the caller be allowed this action, if the resource had this policy?  Nothing is logged or counted.

@@ -137,6 +137,13 @@ void gate_values_add_range(struct gate_values *v, enum iam_key key, const struct
 		add_scalar(v, &schema->part[part], item_value(range->hash[part]));
 }
 
+void gate_values_of_any_item(struct gate_values *v, enum iam_key key, void *arg)
+{
+	(void)arg;
+	if (key == IAM_KEY_ATTRIBUTES || gate_values_is_key(key))
+		gate_values_undetermined(v);
+}
+
 void gate_values_add_names(struct gate_values *v, struct bytes item)
 {
 	struct bytes name;
@@ -236,8 +243,14 @@ static void compute(struct gate_values *v, enum iam_key key)
 	case IAM_KEY_USER_AGENT:
 		add_unless_empty(v, httpmsg_header(http_msg(v->q->http), "user-agent", NULL));
 		break;
+	case IAM_KEY_REFERER:
+		add_unless_empty(v, httpmsg_header(http_msg(v->q->http), "referer", NULL));
+		break;
+	case IAM_KEY_RESOURCE_ACCOUNT:
+		gate_values_add(v, v->q->caller->iam.account);
+		break;
 	default:
-		if (need->values != NULL)
+		if (need->values != NULL && !(IAM_KEY_BIT(key) & IAM_KEYS_FALSE))
 			need->values(v, key, need->arg);
 	}
 }

@@ -27,7 +27,7 @@ struct gate_values {
 	const struct route_table *table; /* NULL: there is none */
 
 	/* private */
-	uint32_t known;                  /* the IAM_KEY_BITs of the lists that are computed */
+	uint64_t known;                  /* the IAM_KEY_BITs of the lists that are computed */
 	struct gate_value_list *filling; /* one of these: */
 	struct gate_value_list list[IAM_KEYS];
 };
@@ -40,8 +40,8 @@ void gate_values_fini(struct gate_values *v);
 
 /*
  * --- for need->values ---
- * It is asked for the partition key values, Attributes, FullTableScan, TagKeys and RequestTag.  For RequestTag it adds
- * key and value of each tag in turn.
+ * It is asked for the partition key values, Attributes, FullTableScan, s3:prefix, TagKeys and RequestTag.  For
+ * RequestTag it adds key and value of each tag in turn.
  */
 
 void gate_values_add(struct gate_values *v, struct bytes text); /* copies it */
@@ -54,6 +54,8 @@ bool gate_values_schema(struct gate_values *v, struct key_schema *out);
 void gate_values_add_key(struct gate_values *v, enum iam_key key, struct bytes item);
 void gate_values_add_range(struct gate_values *v, enum iam_key key, const struct key_schema *schema,
                            const struct expr_key_condition *range);
+/* A need->values for an action that touches any keys and attributes. */
+void gate_values_of_any_item(struct gate_values *v, enum iam_key key, void *arg);
 /* Add the names of the top-level attributes.  Empty bytes have none. */
 void gate_values_add_names(struct gate_values *v, struct bytes item);
 void gate_values_add_program(struct gate_values *v, struct bytes prog, enum expr_kind kind);

@@ -34,8 +34,8 @@ void needs_account(struct api_req *q); /* the resource "*" */
 void needs_tables(struct api_req *q);  /* all tables, as the name "*" */
 void needs_table(struct api_req *q);   /* with IndexName the index instead */
 void needs_global(struct api_req *q);  /* the table of GlobalTableName */
-void needs_create(struct api_req *q);  /* also TagResource and PutResourcePolicy, if it has tags or a policy */
-void needs_update(struct api_req *q);  /* also the action for a replica, in that replica's region */
+void needs_create(struct api_req *q);  /* also what its tags, its policy and an import's bucket need */
+void needs_update(struct api_req *q);  /* for ReplicaUpdates see also op/table/op_replica_access.h */
 void needs_arn(struct api_req *q);     /* ResourceArn: a table or a stream */
 
 /* --- needs_stream.c ----------------------------------------------------------------------------------------------- */
@@ -51,9 +51,16 @@ void needs_on_stream(struct api_req *q, struct bytes table, uint64_t label_ms);
 void needs_job(struct api_req *q);     /* BackupArn, ExportArn or ImportArn */
 void needs_backups(struct api_req *q); /* all backups of the table, or of all tables */
 void needs_source(struct api_req *q);  /* TableArn; without it, all tables */
+void needs_export(struct api_req *q);  /* TableArn, and the bucket */
 void needs_restore(struct api_req *q); /* the backup or the source; also reads and writes of the new table */
 void needs_bulk(struct api_req *q);    /* BulkOperationArn */
 /* StartBulkOperation on all bulk operations, and BulkPutItems on the table.  No policy may deny PutItem there. */
 void needs_bulk_start(struct api_req *q);
+
+/* --- needs_bucket.c ----------------------------------------------------------------------------------------------- */
+
+/* gate_need for the objects that a job reads, by S3Bucket and S3KeyPrefix; or for those that it writes. */
+void needs_bucket_read(struct api_req *q);
+void needs_bucket_write(struct api_req *q, struct bytes bucket, struct bytes prefix);
 
 #endif

@@ -66,6 +66,14 @@ void needs_source(struct api_req *q)
 		gate_judge(q);
 }
 
+void needs_export(struct api_req *q)
+{
+	if (!need_table(q, q->m[API_TABLE_ARN].s))
+		return;
+	needs_bucket_write(q, q->m[API_S3_BUCKET].s, q->m[API_S3_PREFIX].s);
+	gate_judge(q);
+}
+
 /* With no source, or with two, the operation refuses the request. */
 void needs_restore(struct api_req *q)
 {
@@ -100,21 +108,14 @@ void needs_bulk(struct api_req *q)
 	gate_judge(q);
 }
 
-/* The files may have any keys and attributes. */
-static void bulk_values(struct gate_values *v, enum iam_key key, void *arg)
-{
-	(void)arg;
-	if (key == IAM_KEY_ATTRIBUTES || gate_values_is_key(key))
-		gate_values_undetermined(v);
-}
-
 /* A policy that is older than bulk puts may allow "dynamodb:*", and protect items by a Deny of PutItem. */
 void needs_bulk_start(struct api_req *q)
 {
 	struct gate_need n = { .action = IAM_BULK_PUT_ITEMS,
 		               .table = q->m[API_TABLE_NAME].s,
 		               .returns = BYTES_LIT("NONE"),
-		               .values = bulk_values };
+		               .values = gate_values_of_any_item };
+	struct bytes prefix, bucket = op_bulk_output(q, &prefix);
 
 	gate_need(q, &(struct gate_need){
 			     .action = IAM_START_BULK_OPERATION, .kind = OP_BULK_RESOURCE, .id = BYTES_LIT("*") });
@@ -122,5 +123,7 @@ void needs_bulk_start(struct api_req *q)
 	n.action = IAM_PUT_ITEM;
 	n.only_deny = true;
 	needs_write(q, n, op_bulk_reports_items(q));
+	needs_bucket_read(q);
+	needs_bucket_write(q, bucket, prefix);
 	gate_judge(q);
 }

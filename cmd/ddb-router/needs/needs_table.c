@@ -1,6 +1,7 @@
 #include "needs/needs.h"
 
 #include "api/api_arn.h"
+#include "base/mem.h"
 #include "gate/gate_values.h"
 #include "op/stream/op_stream.h"
 #include "op/table/op_table.h"
@@ -76,6 +77,8 @@ void needs_create(struct api_req *q)
 	n.action = IAM_PUT_RESOURCE_POLICY;
 	if (q->m[API_RESOURCE_POLICY].given)
 		gate_need(q, &n);
+	if (q->m[API_S3_BUCKET].given)
+		needs_bucket_read(q);
 	gate_judge(q);
 }
 
@@ -94,6 +97,20 @@ void needs_arn(struct api_req *q)
 
 /* --- replicas ----------------------------------------------------------------------------------------------------- */
 
+/* A new replica gets all items, so it must not be a way around a Deny of reading them here. */
+static void need_copy(struct api_req *q)
+{
+	static const enum iam_action reads[] = { IAM_SCAN, IAM_QUERY, IAM_GET_ITEM };
+
+	for (size_t i = 0; i < ARRAY_LEN(reads); i++)
+		gate_need(q, &(struct gate_need){ .action = reads[i],
+		                                  .table = q->m[API_TABLE_NAME].s,
+		                                  .only_deny = true,
+		                                  .select = BYTES_LIT("ALL_ATTRIBUTES"),
+		                                  .values = gate_values_of_any_item });
+}
+
+/* op_replica_access looks for the Allows in another region.  The tags and the policy of this replica can only deny. */
 void needs_update(struct api_req *q)
 {
 	static const enum iam_action actions[] = { [OP_REPLICA_CREATE] = IAM_CREATE_TABLE_REPLICA,
@@ -107,7 +124,10 @@ void needs_update(struct api_req *q)
 	for (size_t i = 0; i < list->kept; i++) {
 		n.action = actions[list->v[i].action];
 		n.region = list->v[i].action == OP_REPLICA_DISASSOCIATE ? BYTES_NONE : list->v[i].region;
+		n.only_deny = n.region.n > 0 && !bytes_is(n.region, q->region);
 		gate_need(q, &n);
+		if (list->v[i].action == OP_REPLICA_CREATE)
+			need_copy(q);
 	}
 	gate_judge(q);
 }

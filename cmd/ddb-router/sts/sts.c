@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "caller/callers.h"
+#include "proto/format_level.h"
 #include "sts/sts_trust.h"
 
 #define XMLNS " xmlns=\"https://sts.amazonaws.com/doc/2011-06-15/\""
@@ -160,7 +161,7 @@ static void begin_session(const struct call *c, const struct sts_trust_case *all
 {
 	const struct access_seal *seal = principals_session_seal(c->api->r->principals);
 	struct session_token t = allowed->request->session;
-	struct buf token = { 0 };
+	struct buf token = { 0 }, issued = { 0 };
 	struct cred_fresh key;
 	struct session *s;
 
@@ -176,6 +177,9 @@ static void begin_session(const struct call *c, const struct sts_trust_case *all
 	t.role_id = allowed->role->id;
 	t.expires_s = allowed->wall_us / 1000000 + allowed->request->duration_s;
 	t.origin = callers_origin(c->api->callers, allowed->caller, allowed->wall_us / 1000);
+	timestamp_print(&issued, allowed->wall_us);
+	if (t.tags_n < SESSION_TOKEN_TAGS_MAX || c->api->r->peers->level >= FORMAT_LEVEL_TOKEN_TIME)
+		t.issued = buf_view(&issued);
 	session_token_put(seal, &t, &token);
 	s = session_new(&t, buf_view(&token), allowed->role, allowed->caller->iam.account);
 	audit_session(c, allowed, s);
@@ -183,6 +187,7 @@ static void begin_session(const struct call *c, const struct sts_trust_case *all
 	session_release(s);
 	explicit_bzero(&key, sizeof key);
 	buf_fini(&token);
+	buf_fini(&issued);
 }
 
 /* NULL, or what is wrong. */
@@ -206,6 +211,7 @@ static void assume_role(struct call *c)
 		.source = auth_source_of(c->api, c->http, &c->auth->caller),
 		.region = bytes_str(r->region), /* not the one of the signature, which the client may choose */
 		.user_agent = httpmsg_header(http_msg(c->http), "user-agent", NULL),
+		.referer = httpmsg_header(http_msg(c->http), "referer", NULL),
 		.wall_us = clock_wall_us(),
 	};
 	const char *wrong = sts_request_read(&c->form, &request, &c->why);

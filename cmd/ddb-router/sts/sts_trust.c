@@ -24,6 +24,8 @@ static void context_init(struct context *x, const struct sts_trust_case *c)
 	x->one[IAM_KEY_EPOCH_TIME] = bytes_str(x->epoch);
 	x->one[IAM_KEY_REQUESTED_REGION] = c->region;
 	x->one[IAM_KEY_USER_AGENT] = c->user_agent;
+	x->one[IAM_KEY_REFERER] = c->referer;
+	x->one[IAM_KEY_RESOURCE_ACCOUNT] = c->caller->iam.account;
 	x->one[IAM_KEY_EXTERNAL_ID] = c->request->external_id;
 	x->one[IAM_KEY_ROLE_SESSION_NAME] = c->request->session.name;
 	for (size_t i = 0; i < c->request->session.tags_n; i++)

@@ -11,7 +11,7 @@ struct sts_trust_case {
 	const struct principal *role; /* NULL: there is no such role */
 	const struct sts_request *request;
 	struct auth_source source;
-	struct bytes region, user_agent;
+	struct bytes region, user_agent, referer;
 	uint64_t wall_us; /* since 1970 */
 };
 

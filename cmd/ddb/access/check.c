@@ -143,6 +143,9 @@ static void add_defaults(struct check *c)
 	add_default(c, IAM_KEY_CURRENT_TIME, BYTES_NONE, KEEP_FMT(c, "%.*s", BYTES_ARG(now)));
 	add_default(c, IAM_KEY_EPOCH_TIME, BYTES_NONE, KEEP_FMT(c, "%" PRIu64, now_s));
 	add_default(c, IAM_KEY_REQUESTED_REGION, BYTES_NONE, c->region);
+	add_default(c, IAM_KEY_RESOURCE_ACCOUNT, BYTES_NONE, c->account);
+	if (c->caller.type == IAM_CALLER_SESSION && c->caller.issued.n == 0)
+		c->caller.issued = bytes_str(KEEP_FMT(c, "%.*s", BYTES_ARG(now)));
 	buf_fini(&now);
 	switch (c->request.action) {
 	case IAM_BATCH_GET_ITEM:
@@ -176,6 +179,7 @@ static void override_caller(struct check *c)
 	} keys[] = {
 		{ IAM_KEY_USERNAME, &who->name },
 		{ IAM_KEY_USERID, &who->id },
+		{ IAM_KEY_TOKEN_ISSUE_TIME, &who->issued },
 		{ IAM_KEY_PRINCIPAL_ACCOUNT, &who->account },
 		{ IAM_KEY_PRINCIPAL_ARN, who->type == IAM_CALLER_SESSION ? &who->role_arn : &who->arn },
 	};
@@ -219,9 +223,14 @@ static bool is_of_sts(enum iam_action action)
 	return bytes_starts(bytes_str(iam_action_name(action)), BYTES_LIT("sts:"));
 }
 
+static bool is_of_s3(enum iam_action action)
+{
+	return iam_action_target(action) >= IAM_ON_BUCKET;
+}
+
 static bool is_of_stream(enum iam_action action)
 {
-	return action == IAM_DESCRIBE_STREAM || action == IAM_GET_RECORDS || action == IAM_GET_SHARD_ITERATOR;
+	return iam_action_target(action) == IAM_ON_STREAM;
 }
 
 /* path: what follows "table/". */
@@ -248,6 +257,9 @@ static const char *make_arn(struct check *c, const char *word)
 		return NULL;
 	if (bytes_starts(bytes_str(word), BYTES_LIT("arn:")))
 		return arn_from(word, ARN_RESOURCE) != NULL ? word : NULL;
+	if (is_of_s3(action))
+		return KEEP_FMT(c, IAM_POLICY_BUCKET_ARN "%s%s", word,
+		                action != IAM_LIST_BUCKET && strchr(word, '/') == NULL ? "/*" : "");
 	if (is_of_sts(action))
 		return KEEP_FMT(c, "arn:aws:iam::%s:%s%s", c->account, is_role ? "" : "role/", word);
 	if (bytes_starts(bytes_str(word), BYTES_LIT("table/")))
@@ -266,7 +278,9 @@ static int read_resource(struct check *c)
 		const char *form = is_of_stream(action) ? "table/NAME/stream/LABEL" : "the name of a table";
 
 		log_err("%s needs a resource: %s, or an ARN", iam_action_name(action),
-		        is_of_sts(action) ? "role/NAME" : form);
+		        is_of_sts(action)  ? "role/NAME"
+		        : is_of_s3(action) ? "BUCKET[/KEY]"
+		                           : form);
 		return DDB_EXIT_USAGE;
 	}
 	if (index != NULL && !table_name_ok(bytes_str(index))) {
@@ -392,7 +406,9 @@ static int load_resource(struct check *c)
 			return DDB_EXIT_USAGE;
 		return add_policy(c, IAM_POLICY_TRUST, role.trust, path, NULL);
 	}
-	if (path != NULL)
+	if (is_of_s3(c->request.action))
+		log_info("note: routers do not always need an Allow for a bucket; see BUCKETS in ddb-policy(5)");
+	else if (path != NULL)
 		log_info("note: that resource is not of this region and account, so its policy and tags are left out");
 	return 0;
 }
@@ -423,11 +439,13 @@ static int load_file(struct check *c, const struct home_opts *where)
 	c->account = CLUSTER_ACCOUNT;
 	if (account != NULL && region[0] != ':')
 		c->region = KEEP_FMT(c, "%.*s", (int)strcspn(region, ":"), region);
-	if (account != NULL)
+	if (account != NULL && account[0] != ':')
 		c->account = KEEP_FMT(c, "%.*s", (int)strcspn(account, ":"), account);
 	code = read_resource(c);
 	if (code == 0)
 		code = document_read(c->o->file, IAM_POLICY_IDENTITY, &text);
+	if (code == 0)
+		document_finish(&text, IAM_POLICY_IDENTITY, NULL, NULL);
 	if (code == 0)
 		code = add_policy(c, IAM_POLICY_IDENTITY, buf_view(&text), NULL, document_name(c->o->file));
 	buf_fini(&text);
@@ -499,7 +517,7 @@ static int print_text(struct check *c, const struct iam_verdict *v, const struct
 /* ForAllValues holds for a key that is absent, so a forgotten option easily gives the wrong answer. */
 static void mention_absent_keys(const struct check *c)
 {
-	uint32_t tested = 0;
+	uint64_t tested = 0;
 
 	for (size_t i = 0; i < c->sources_n; i++)
 		tested |= iam_policy_keys(c->sources[i].policy);

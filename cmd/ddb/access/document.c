@@ -1,6 +1,5 @@
 #include "access/document.h"
 
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,6 +9,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "iam/iam_review.h"
+#include "json/json_member.h"
 
 #define INDENT 2
 #define POLICY_FILE_BYTES_MAX ((size_t)1 << 20) /* iam_policy has the exact limit */
@@ -39,6 +40,70 @@ int document_read_text(const char *path, size_t bytes_max, struct buf *out)
 	return 0;
 }
 
+static bool is_json(struct bytes text)
+{
+	struct json_read r;
+	bool is;
+
+	json_read_init(&r, text, DOCUMENT_DEPTH_MAX);
+	is = json_read_next(&r) == JSON_OBJECT && json_read_finish(&r);
+	json_read_fini(&r);
+	return is;
+}
+
+/* IAM's API gives a policy as a percent-encoded string, and DynamoDB's as a plain one. */
+static void put_decoded(struct buf *out, struct bytes s)
+{
+	for (size_t i = 0; i < s.n; i++) {
+		uint8_t c;
+		bool encoded = s.p[0] == '%' && s.p[i] == '%' && s.n - i > 2 &&
+		               bytes_hex((struct bytes){ s.p + i + 1, 2 }, &c, 1);
+
+		buf_u8(out, encoded ? c : s.p[i]);
+		i += encoded ? 2 : 0;
+	}
+}
+
+/* Leaves only the policy of what an `aws` command has printed.  Its lines keep their numbers. */
+static void unwrap(struct buf *text)
+{
+	static const char *const wrappers[] = {
+		"PolicyVersion", "Document", "PolicyDocument", "Role", "AssumeRolePolicyDocument", "Policy"
+	};
+	struct bytes inner = buf_view(text), raw;
+	struct buf policy = { 0 };
+	char *string;
+
+	if (!is_json(inner) || json_member(inner, "Statement", &raw))
+		return;
+	for (size_t i = 0; i < ARRAY_LEN(wrappers); i++)
+		if (json_member(inner, wrappers[i], &raw))
+			inner = raw;
+	for (const uint8_t *p = text->p; p < inner.p; p++)
+		if (*p == '\n')
+			buf_u8(&policy, '\n');
+	string = json_member_decode(inner);
+	put_decoded(&policy, string != NULL ? bytes_str(string) : inner);
+	free(string);
+	buf_fini(text);
+	*text = policy;
+}
+
+static bool check_size(const char *path, struct bytes policy)
+{
+	struct buf compact = { 0 };
+	size_t n;
+
+	document_compact(&compact, policy);
+	n = compact.n;
+	buf_fini(&compact);
+	if (n > IAM_POLICY_BYTES_MAX)
+		log_err("%s: it has %zu bytes without white space, and a policy may have %d; use wildcards, or several "
+		        "policies",
+		        document_name(path), n, IAM_POLICY_BYTES_MAX);
+	return n <= IAM_POLICY_BYTES_MAX;
+}
+
 int document_read(const char *path, enum iam_policy_kind kind, struct buf *out)
 {
 	struct iam_policy_error error;
@@ -52,16 +117,23 @@ int document_read(const char *path, enum iam_policy_kind kind, struct buf *out)
 	code = document_read_text(path, POLICY_FILE_BYTES_MAX, out);
 	if (code != 0)
 		return code;
-	p = iam_policy_new(kind, buf_view(out), &error);
+	unwrap(out);
+	if (!check_size(path, buf_view(out)))
+		return DDB_EXIT_USAGE;
+	p = iam_policy_draft(kind, buf_view(out), &error);
 	if (p == NULL || !iam_policy_check(p, NULL, NULL, &error)) {
 		log_err("%s: %s", document_name(path), error.message);
 		code = DDB_EXIT_USAGE;
 	} else if (iam_policy_misspelling(p) != NULL) {
 		log_err("%s: %s", document_name(path), iam_policy_misspelling(p));
 		code = DDB_EXIT_USAGE;
-	} else if (iam_policy_warning(p) != NULL) {
-		log_warn("warning: %s is accepted, but may not do what is meant: %s", document_name(path),
-		         iam_policy_warning(p));
+	} else {
+		for (struct bytes rest = iam_policy_warnings(p); rest.n > 0;) {
+			struct bytes line = text_line(&rest);
+
+			log_warn("warning: %s is accepted, but may not do what is meant: %.*s", document_name(path),
+			         BYTES_ARG(line));
+		}
 	}
 	iam_policy_free(p);
 	return code;
@@ -70,7 +142,7 @@ int document_read(const char *path, enum iam_policy_kind kind, struct buf *out)
 bool document_equal(enum iam_policy_kind kind, struct bytes a, struct bytes b)
 {
 	struct iam_policy_error error;
-	struct iam_policy *p = iam_policy_new(kind, a, &error), *q = iam_policy_new(kind, b, &error);
+	struct iam_policy *p = iam_policy_draft(kind, a, &error), *q = iam_policy_draft(kind, b, &error);
 	bool equal = p != NULL && q != NULL && bytes_eq(iam_policy_canonical(p), iam_policy_canonical(q));
 
 	iam_policy_free(p);
@@ -78,68 +150,39 @@ bool document_equal(enum iam_policy_kind kind, struct bytes a, struct bytes b)
 	return equal;
 }
 
-/* --- resources that match nothing */
-
-enum arn_field { ARN_PREFIX, ARN_PARTITION, ARN_SERVICE, ARN_REGION, ARN_ACCOUNT, ARN_RESOURCE, ARN_FIELDS };
-
-static bool fits(const char *pattern, const char *text)
+/* A policy may name a peer's region, for the actions of replicas. */
+static void review(const struct iam_policy *p, const struct cluster *c, const char *table)
 {
-	return fnmatch(pattern, text, 0) == 0;
-}
+	struct iam_review_site site = { .account = c != NULL ? cluster_account(c) : NULL, .table = table };
+	const char **regions = NULL;
+	struct buf lines = { 0 };
 
-/* A policy may name a peer's region, for the actions of replicas.  The ARN of a global table has none. */
-static bool fits_region(const char *pattern, const struct cluster *c)
-{
-	for (size_t i = 0; i < c->peers_n; i++)
-		if (fits(pattern, c->peers[i].region))
-			return true;
-	return fits(pattern, c->region) || fits(pattern, "");
-}
+	for (size_t i = 0; c != NULL && i <= c->peers_n; i++)
+		MEM_PUSH(regions, site.regions_n, i == 0 ? c->region : c->peers[i - 1].region);
+	site.region = regions;
+	iam_review(p, &site, &lines);
+	for (struct bytes rest = buf_view(&lines); rest.n > 0;) {
+		struct bytes line = text_line(&rest);
 
-static bool may_begin_with(const char *pattern, const char *prefix)
-{
-	size_t plain = strcspn(pattern, "*?$"), n = strlen(prefix);
-
-	return strncmp(pattern, prefix, plain < n && pattern[plain] != '\0' ? plain : n) == 0;
-}
-
-/* Leaves `why` empty if the ARN may match, or is meant for a service that ddb does not have. */
-static void explain_stray(struct bytes arn, const struct cluster *c, struct buf *why)
-{
-	char *copy = mem_copy(arn.p, arn.n), *rest = copy;
-	const char *field[ARN_FIELDS];
-	bool of_dynamodb;
-
-	for (enum arn_field f = ARN_PREFIX; f < ARN_FIELDS; f++)
-		field[f] = rest != NULL ? strsep(&rest, ":") : "*";
-	of_dynamodb = strcmp(field[ARN_SERVICE], "dynamodb") == 0;
-	if ((of_dynamodb || fits(field[ARN_SERVICE], "iam")) && !fits(field[ARN_ACCOUNT], cluster_account(c)))
-		buf_fmt(why, "this cluster's account is %s", cluster_account(c));
-	else if (of_dynamodb && !fits_region(field[ARN_REGION], c))
-		buf_fmt(why, "this cluster's region is %s", c->region);
-	else if (of_dynamodb && !may_begin_with(field[ARN_RESOURCE], "table/") &&
-	         !may_begin_with(field[ARN_RESOURCE], "global-table/"))
-		buf_str(why, "its last field must begin with table/");
-	free(copy);
-}
-
-void document_warn_of_strays(struct bytes policy, const struct cluster *c)
-{
-	struct buf why = { 0 };
-	bool of_resources = false;
-	struct json_read r;
-
-	json_read_init(&r, policy, DOCUMENT_DEPTH_MAX);
-	while (why.n == 0 && json_read_next(&r) != JSON_END && r.token != JSON_ERROR) {
-		if (r.token == JSON_KEY)
-			of_resources = bytes_is(r.str, "Resource") || bytes_is(r.str, "NotResource");
-		else if (r.token == JSON_STRING && of_resources)
-			explain_stray(r.str, c, &why);
+		log_warn("warning: %.*s", BYTES_ARG(line));
 	}
-	if (why.n > 0)
-		log_warn("warning: the resource \"%.*s\" matches nothing here: %.*s", BYTES_ARG(r.str), BYTES_ARG(why));
-	json_read_fini(&r);
-	buf_fini(&why);
+	buf_fini(&lines);
+	free(regions);
+}
+
+void document_finish(struct buf *policy, enum iam_policy_kind kind, const struct cluster *c, const char *table)
+{
+	struct iam_policy_error error;
+	struct iam_policy *p = policy->n > 0 ? iam_policy_draft(kind, buf_view(policy), &error) : NULL;
+	struct buf compact = { 0 };
+
+	if (p == NULL)
+		return;
+	review(p, c, table);
+	iam_policy_free(p);
+	document_compact(&compact, buf_view(policy));
+	buf_fini(policy);
+	*policy = compact;
 }
 
 /* --- printing */

@@ -15,10 +15,17 @@
 const char *document_name(const char *path); /* for messages: "-" is "standard input" */
 /* Read any text file, or standard input for "-", into an empty buffer, as UTF-8.  bytes_max: whole MB. */
 int document_read_text(const char *path, size_t bytes_max, struct buf *out);
-/* The same for a policy of this kind.  Warns of what looks like a mistake. */
+/*
+ * The same for a policy of this kind, which may be inside the output of an `aws` command.  Warns of what looks like a
+ * mistake.  The text may be too large to store; document_finish mends that.
+ */
 int document_read(const char *path, enum iam_policy_kind kind, struct buf *out);
-/* Warns of the first resource of a policy that no request to this cluster can have.  The policy may be empty. */
-void document_warn_of_strays(struct bytes policy, const struct cluster *c);
+/*
+ * Warns of the resources and Denies that can match nothing, and removes the white space.  The policy may be empty.
+ *   c      NULL: any cluster
+ *   table  of a resource policy; else NULL
+ */
+void document_finish(struct buf *policy, enum iam_policy_kind kind, const struct cluster *c, const char *table);
 
 /* Do they differ only in form? */
 bool document_equal(enum iam_policy_kind kind, struct bytes a, struct bytes b);

@@ -35,6 +35,13 @@ static bool names_resource(const struct job *j)
 	return j->line.operands > 0 && bytes_starts(bytes_str(j->line.operand[0]), BYTES_LIT("table/"));
 }
 
+static enum iam_policy_kind policy_kind(const struct job *j)
+{
+	if (!names_resource(j))
+		return IAM_POLICY_IDENTITY;
+	return strchr(j->line.operand[0] + strlen("table/"), '/') != NULL ? IAM_POLICY_STREAM : IAM_POLICY_RESOURCE;
+}
+
 static struct bytes policy_name(const struct job *j)
 {
 	return bytes_str(j->line.operands > 1 ? j->line.operand[1] : RIGHTS_POLICY);
@@ -139,7 +146,7 @@ static int list(void *job)
 	return report_end(&r);
 }
 
-/* What is shown can be put again: a policy that its indentation would make too large comes without any. */
+/* PutResourcePolicy counts blanks, so a policy that its indentation would make too large comes without any. */
 static int show(void *job)
 {
 	struct job *j = job;
@@ -180,6 +187,15 @@ static int plan_put(void *job)
 	return DDB_EXIT_NEGATIVE;
 }
 
+static void finish_policy(struct job *j)
+{
+	const char *path = names_resource(j) ? j->line.operand[0] + strlen("table/") : NULL;
+	char *table = path != NULL ? mem_copy(path, strcspn(path, "/")) : NULL;
+
+	document_finish(&j->policy, policy_kind(j), &j->records.cluster, table);
+	free(table);
+}
+
 static int put(void *job)
 {
 	struct job *j = job;
@@ -189,15 +205,14 @@ static int put(void *job)
 	if (names_resource(j) && (o->file == NULL || o->read.n > 0 || o->write.n > 0))
 		opt_fail(j->line.usage,
 		         "the policy of a table names its principals, so it must come from --policy FILE");
-	code = names_resource(j) ? document_read(o->file, IAM_POLICY_RESOURCE, &j->policy)
-	                         : rights_policy(o, &j->policy);
+	code = names_resource(j) ? document_read(o->file, policy_kind(j), &j->policy) : rights_policy(o, &j->policy);
 	if (code == 0 && j->policy.n == 0)
 		opt_fail(j->line.usage, "put needs --policy FILE, or --read and --write");
 	if (code == 0)
 		code = open_holder(j);
 	if (code != 0)
 		return code;
-	document_warn_of_strays(buf_view(&j->policy), &j->records.cluster);
+	finish_policy(j);
 	if (j->arn != NULL)
 		return resource_put_policy(&j->data, j->arn, buf_view(&j->policy));
 	return records_change(&j->records, plan_put, j);

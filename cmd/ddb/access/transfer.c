@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/access_client.h"
 #include "access/document.h"
 #include "access/keyfile.h"
 #include "base/clock.h"
@@ -62,6 +63,8 @@ int transfer_export(struct records *r, const struct home_opts *where, const char
 		log_err("the export would have more than %zu MB", KEYFILE_BYTES_MAX >> 20);
 		code = DDB_EXIT_IO;
 	}
+	if (code == 0) /* first, because a write that fails may still give secrets away */
+		access_client_audit_export(r->home, to_stdout ? "standard output" : path);
 	if (code == 0 && to_stdout)
 		code = out_write(buf_view(&out));
 	else if (code == 0 && file_replace(path, buf_view(&out), FILE_DURABLE | FILE_SECRET) != 0)

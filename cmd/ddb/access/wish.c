@@ -143,12 +143,16 @@ static int apply_tags(const struct wish *w, struct access_record *h)
 
 static int apply(struct wish *w, struct records *r, struct access_record *h)
 {
-	struct access_pair policy = { BYTES_LIT(RIGHTS_POLICY), buf_view(&w->policy) };
-	int code = w->trusted.n > 0 ? write_trust(w, r) : w->trust_file != NULL ? check_trust(w, r) : 0;
+	struct access_pair policy = { .name = BYTES_LIT(RIGHTS_POLICY) };
+	int code;
 
-	if (!w->applied)
-		document_warn_of_strays(policy.value, &r->cluster);
+	if (!w->applied) {
+		document_finish(&w->policy, IAM_POLICY_IDENTITY, &r->cluster, NULL);
+		document_finish(&w->trust, IAM_POLICY_TRUST, &r->cluster, NULL);
+	}
 	w->applied = true;
+	policy.value = buf_view(&w->policy);
+	code = w->trusted.n > 0 ? write_trust(w, r) : w->trust_file != NULL ? check_trust(w, r) : 0;
 	if (w->trust.n > 0)
 		h->trust = buf_view(&w->trust);
 	if (w->session_ms != VERB_UNSET)

@@ -75,9 +75,10 @@ op("CreateTable", { ...definition("tagged"), Tags: [{ Key: "k", Value: "v" }], R
   ["CreateTable", "TagResource", "PutResourcePolicy"].map((action) => [action, arn("tagged")]));
 op("DeleteTable", { TableName: "doomed" }, arn("doomed"));
 op("UpdateTable", { TableName, DeletionProtectionEnabled: true }, T);
-for (const [kind, action] of [["Create", "CreateTableReplica"], ["Delete", "DeleteTableReplica"], ["Update", "UpdateTable"]])
-  op("UpdateTable", { TableName, ReplicaUpdates: [{ [kind]: { RegionName: "eu-west-3" } }] },
-    [["UpdateTable", T], [action, arn(TableName, "eu-west-3")]], "ValidationException");
+const toCreate = ["CreateTableReplica", "CreateTable", "Scan", "Query", "GetItem", "PutItem", "UpdateItem", "DeleteItem", "BatchWriteItem"];
+for (const [kind, ...actions] of [["Create", ...toCreate], ["Delete", "DeleteTableReplica", "DeleteTable"], ["Update", "UpdateTable"]])
+  op("UpdateTable", { TableName, ReplicaUpdates: [{ [kind]: { RegionName: "eu-west-3", ...(kind === "Update" && { TableClassOverride: "STANDARD" }) } }] },
+    [["UpdateTable", T], ...actions.map((action) => [action, arn(TableName, "eu-west-3")])], "ValidationException");
 op("UpdateTimeToLive", { TableName, TimeToLiveSpecification: { Enabled: true, AttributeName: "expires" } }, T);
 op("UpdateContinuousBackups", { TableName: "films", ...recovery }, OTHER);
 for (const name of ["DescribeTable", "DescribeTimeToLive", "DescribeContinuousBackups", "DescribeContributorInsights", "DescribeKinesisStreamingDestination"])

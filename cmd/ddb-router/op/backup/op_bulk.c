@@ -6,6 +6,7 @@
 
 #include "api/api_admin.h"
 #include "api/api_answer.h"
+#include "api/api_audit.h"
 #include "api/api_parse.h"
 #include "api/api_read.h"
 #include "api/api_validate.h"
@@ -108,6 +109,17 @@ enum djson_result op_bulk_read(struct api_req *q, enum api_member m, struct json
 	result = api_read_inner(q, output, r, e);
 	swap_buckets(q);
 	return result;
+}
+
+struct bytes op_bulk_output(struct api_req *q, struct bytes *prefix)
+{
+	struct bytes bucket;
+
+	swap_buckets(q);
+	bucket = q->m[API_S3_BUCKET].s;
+	*prefix = q->m[API_S3_KEY_PREFIX].s;
+	swap_buckets(q);
+	return bucket;
 }
 
 bool op_bulk_reports_items(const struct api_req *q)
@@ -425,5 +437,8 @@ static void on_table_described(struct api_req *q, enum result result, const stru
 
 void op_bulk_start(struct api_req *q)
 {
+	struct bytes prefix, bucket = op_bulk_output(q, &prefix);
+
+	api_audit_bucket(q, bucket, prefix);
 	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, on_table_described);
 }

@@ -20,5 +20,6 @@ void op_bulk_validate(struct api_req *q);
 bool op_bulk_id(struct api_req *q, struct bytes *id);
 /* Does StartBulkPutItems ask for a report that has items of the table? */
 bool op_bulk_reports_items(const struct api_req *q);
+struct bytes op_bulk_output(struct api_req *q, struct bytes *prefix); /* the bucket for its report */
 
 #endif

@@ -252,7 +252,9 @@ void op_policy_put(struct api_req *q)
 
 	if (!find_table(q, &name))
 		return;
-	result = op_table_policy_check(q, q->m[API_POLICY].s, &q->failed);
+	result = op_table_policy_check(q,
+	                               stream_of(q) == TABLE_POLICY_OF_TABLE ? IAM_POLICY_RESOURCE : IAM_POLICY_STREAM,
+	                               q->m[API_POLICY].s, &q->failed);
 	if (result == RESULT_OK)
 		op_table_edit(q, name, put_policy, answer_revision);
 	else

@@ -8,6 +8,7 @@
 #include "api/api_answer.h"
 #include "api/api_words.h"
 #include "data/global.h"
+#include "gate/gate_peer.h"
 #include "op/table/op_replica_ask.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_settings.h"
@@ -29,14 +30,6 @@ static struct global members_of(struct api_req *q)
 
 	global_init(&g, buf_view(&op_table_spec_of(q)->old));
 	return g;
-}
-
-static bool is_peer(const struct api_req *q, struct bytes region)
-{
-	for (size_t i = 0; i < q->r->peers->peers_n; i++)
-		if (bytes_is(region, q->r->peers->peers[i].region))
-			return true;
-	return false;
 }
 
 /* An autoadmin of an earlier version does not know the verb, and answers NOT_SUPPORTED, too. */
@@ -69,6 +62,8 @@ static void answer_table(struct api_req *q, enum result result, const struct msg
 
 static void on_changed(struct api_req *q, const struct op_replica_told *told)
 {
+	if (told->result == RESULT_OK || told->result == RESULT_UNKNOWN)
+		op_replica_access_audit(q, BYTES_NONE, told->result == RESULT_OK);
 	if (told->result != RESULT_OK)
 		api_fail(q, told->result, told->text);
 	else
@@ -213,7 +208,7 @@ static void create_replica(struct api_req *q)
 	if (q->m[API_MULTI_REGION].given && global_is(&g))
 		api_refuse(q, RESULT_INVALID,
 		           "MultiRegionConsistency parameter is unsupported on existing global table");
-	else if (!is_peer(q, edit.region))
+	else if (!gate_peer_is_known(q->r, edit.region))
 		op_replica_ask_here(q, &(struct msg_global_edit){ .action = MSG_GLOBAL_CHECK }, refuse_unknown_region);
 	else if (find_replica(&g, edit.region) != NULL)
 		change(q); /* autoadmin refuses it */
@@ -273,6 +268,11 @@ static void on_described(struct api_req *q, const struct op_replica_told *told)
 		change(q);
 }
 
+static void describe(struct api_req *q)
+{
+	op_replica_ask_here(q, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE }, on_described);
+}
+
 void op_replica_update(struct api_req *q)
 {
 	op_replica_spec_check(q, &op_table_spec_of(q)->replicas, &q->failed);
@@ -283,5 +283,5 @@ void op_replica_update(struct api_req *q)
 		           "This server gives each access key and region tables of their own, so a table cannot have "
 		           "replicas. For global tables use `ddb up --any-key --regions A,B`");
 	else
-		op_replica_ask_here(q, &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE }, on_described);
+		op_replica_access_check(q, describe);
 }

@@ -4,9 +4,10 @@
 
 #include "api/api_admin.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "cluster/rpc_admin.h"
-#include "gate/gate.h"
+#include "gate/gate_peer.h"
 #include "route/pause.h"
 
 #define RESERVE_MS 3000 /* of the request's time, for the change that follows the questions to peers */
@@ -138,18 +139,59 @@ static void send_pass(void *arg)
 	net_requested(relay);
 }
 
-void op_replica_ask_peer(struct api_req *q, struct bytes region, const struct msg_global_edit *edit,
-                         void (*done)(struct api_req *q, const struct op_replica_told *told))
+static void put_pass(struct buf *out, const struct api_req *q, struct bytes region, const struct msg_global_edit *edit)
 {
-	struct question x = { .q = q, .done = done, .retry_until_ms = q->start_us / 1000 + RELAY_MS };
 	struct msg_region_request request = { .name = q->m[API_TABLE_NAME].s, .type = MSG_global_edit };
 	struct buf body = { 0 }, list = { 0 };
 
 	msg_put_global_edit(&body, edit, MSG_VERSION);
 	request.body = buf_view(&body);
 	MSG_LIST_PUT(&list, region_request, &request, MSG_VERSION);
-	msg_put_region_pass(&x.pass, &(struct msg_region_pass){ region, buf_view(&list) }, MSG_VERSION);
+	msg_put_region_pass(out, &(struct msg_region_pass){ region, buf_view(&list) }, MSG_VERSION);
 	buf_fini(&body);
 	buf_fini(&list);
+}
+
+void op_replica_ask_peer(struct api_req *q, struct bytes region, const struct msg_global_edit *edit,
+                         void (*done)(struct api_req *q, const struct op_replica_told *told))
+{
+	struct question x = { .q = q, .done = done, .retry_until_ms = q->start_us / 1000 + RELAY_MS };
+
+	put_pass(&x.pass, q, region, edit);
 	send_pass(mem_copy(&x, sizeof x));
+}
+
+static void on_audited(void *region, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct msg_region_answer m;
+
+	if (outcome != NET_ANSWERED || type != MSG_region_answer || !msg_get_region_answer(body, &m, MSG_VERSION) ||
+	    m.result != RESULT_OK)
+		log_warn("region %s is unreachable, so only this host's audit log has a request about its replica",
+		         (char *)region);
+	free(region);
+}
+
+void op_replica_ask_to_audit(struct api_req *q, struct bytes region, const struct audit_line *line)
+{
+	struct net_peer *relay = q->r->relay;
+	struct item_build notice;
+	struct buf *b;
+	char *name;
+
+	if (q->r->audit == NULL || !gate_peer_is_known(q->r, region))
+		return;
+	name = mem_copy(region.p, region.n);
+	b = relay != NULL ? net_request(relay, MSG_region_pass, clock_ms() + ROUTER_DEADLINE_MS, on_audited, name)
+	                  : NULL;
+	if (b == NULL) {
+		on_audited(name, NET_UNSENT, 0, BYTES_NONE);
+		return;
+	}
+	item_build_init(&notice);
+	gate_peer_notice(&notice, q, line);
+	put_pass(b, q, region,
+	         &(struct msg_global_edit){ .action = MSG_GLOBAL_DESCRIBE, .body = item_build_view(&notice) });
+	net_requested(relay);
+	item_build_fini(&notice);
 }

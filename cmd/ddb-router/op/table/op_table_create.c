@@ -165,7 +165,7 @@ void op_table_create(struct api_req *q)
 	enum result result = op_table_create_define(q) ? RESULT_OK : RESULT_INVALID;
 
 	if (result == RESULT_OK && q->m[API_RESOURCE_POLICY].given)
-		result = op_table_policy_check(q, q->m[API_RESOURCE_POLICY].s, &q->failed);
+		result = op_table_policy_check(q, IAM_POLICY_RESOURCE, q->m[API_RESOURCE_POLICY].s, &q->failed);
 	if (result != RESULT_OK)
 		api_fail(q, result, buf_view(&q->failed));
 	else if (q->m[API_GLOBAL_TABLE_SOURCE].given || q->m[API_GLOBAL_TABLE_SETTINGS].given)

@@ -20,10 +20,11 @@ static bool exists(void *arg, const struct iam_policy_principal *who)
 	                        &found) != PRINCIPALS_UNKNOWN;
 }
 
-enum result op_table_policy_check(const struct api_req *q, struct bytes text, struct buf *err)
+enum result op_table_policy_check(const struct api_req *q, enum iam_policy_kind kind, struct bytes text,
+                                  struct buf *err)
 {
 	struct iam_policy_error e;
-	struct iam_policy *p = iam_policy_new(IAM_POLICY_RESOURCE, text, &e);
+	struct iam_policy *p = iam_policy_new(kind, text, &e);
 	bool ok = p != NULL && iam_policy_check(p, exists, q->r, &e);
 
 	iam_policy_free(p);

@@ -5,6 +5,7 @@
 #include "api/api_req.h"
 
 /* Returns RESULT_OK, or a refusal whose text is appended to err. */
-enum result op_table_policy_check(const struct api_req *q, struct bytes text, struct buf *err);
+enum result op_table_policy_check(const struct api_req *q, enum iam_policy_kind kind, struct bytes text,
+                                  struct buf *err);
 
 #endif

@@ -19,6 +19,7 @@ static void free_spec(void *own)
 	op_index_spec_free(&s->vector_updates);
 	op_replica_spec_free(&s->replicas);
 	buf_fini(&s->old);
+	buf_fini(&s->access.definition);
 	free(s);
 }
 

@@ -7,6 +7,7 @@
 #define ROUTER_OP_TABLE_OP_TABLE_SPEC_H
 
 #include "op/table/op_index_spec.h"
+#include "op/table/op_replica_access.h"
 #include "op/table/op_replica_spec.h"
 
 #define OP_TABLE_DEFINITIONS_MAX \
@@ -32,6 +33,7 @@ struct op_table_spec {
 	struct op_table_number recovery_days;
 	uint64_t wait_until_ms; /* for the first snapshot */
 	struct op_replica_list replicas;
+	struct op_replica_access access;
 	size_t members_asked; /* of the global table, before a replica is added */
 	struct buf old;       /* a definition kept for a later step, such as the one that UpdateTable changes */
 	struct bytes name;    /* this field and the following ones belong to op_table_edit */

@@ -124,7 +124,7 @@ static void on_changed(struct api_req *q, struct bytes definition)
 	const struct op_table_spec *s = op_table_spec_of(q);
 	struct json_write *w = api_begin(q);
 
-	(void)definition;
+	op_replica_access_audit(q, definition, true);
 	json_write_name(w, "TimeToLiveSpecification");
 	json_write_object(w);
 	json_write_name(w, "AttributeName");
@@ -135,7 +135,12 @@ static void on_changed(struct api_req *q, struct bytes definition)
 	api_end(q);
 }
 
-void op_ttl_update(struct api_req *q)
+static void edit_table(struct api_req *q)
 {
 	op_table_edit(q, q->m[API_TABLE_NAME].s, change_definition, on_changed);
+}
+
+void op_ttl_update(struct api_req *q)
+{
+	op_replica_access_check(q, edit_table);
 }

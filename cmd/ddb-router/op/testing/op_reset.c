@@ -5,6 +5,7 @@
 
 #include "api/api_admin.h"
 #include "api/api_answer.h"
+#include "api/api_audit.h"
 #include "api/api_namespace.h"
 #include "base/clock.h"
 #include "base/mem.h"
@@ -193,6 +194,8 @@ static void begin_step(struct reset *r, struct target *t)
 	step->m[API_TABLE_NAME] = (struct api_value){ .given = true, .s = t->name };
 	step->deadline_ms = clock_ms() + ROUTER_DEADLINE_MS;
 	r->running++;
+	if (r->checked)
+		api_audit_changing(r->q, t->name, drops ? "dropped the tables" : "deleted all items");
 	if (drops)
 		step->op->run(step);
 	else if (r->checked)

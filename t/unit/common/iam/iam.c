@@ -24,7 +24,7 @@ static struct iam_values values_of(void *arg, enum iam_key key, struct bytes tag
 
 static enum iam_outcome decide(const char *text, enum iam_action action, const char *arn)
 {
-	const struct iam_request q = { &caller, action, bytes_str(arn), 0, values_of, NULL, BYTES_NONE };
+	const struct iam_request q = { &caller, action, bytes_str(arn), 0, values_of, NULL, BYTES_NONE, 0 };
 	char *json = mem_str(text);
 	struct iam_policy_error e;
 	struct iam_policy *p;
@@ -157,6 +157,42 @@ TEST(work_is_bounded_and_too_much_of_it_refuses)
 	given.n = 0;
 }
 
+#define DENY_IF(condition) POLICY(ALLOW_ALL ",{'Effect':'Deny','Action':'*','Resource':'*','Condition':{" condition "}}")
+
+TEST(a_session_of_unknown_age_is_revoked_and_a_user_is_not)
+{
+	const char *revoke = DENY_IF("'DateLessThan':{'aws:TokenIssueTime':'2020-01-01T00:00:00Z'}");
+	const char *mfa = DENY_IF("'Bool':{'aws:MultiFactorAuthPresent':'false'}");
+
+	CHECK_INT(decide(revoke, IAM_SCAN, "*"), IAM_ALLOWED);
+	CHECK_INT(decide(mfa, IAM_SCAN, "*"), IAM_ALLOWED);
+	caller.type = IAM_CALLER_SESSION;
+	CHECK_INT(decide(revoke, IAM_SCAN, "*"), IAM_IDENTITY_DENY);
+	CHECK_INT(decide(mfa, IAM_SCAN, "*"), IAM_IDENTITY_DENY);
+	caller.type = IAM_CALLER_USER;
+}
+
+TEST(an_allow_must_cover_all_objects_of_a_prefix_and_a_deny_one)
+{
+	static const struct {
+		const char *resource;
+		bool all, one;
+	} cases[] = { { "*", true, true }, { "bucket/*", true, true }, { "bucket/?/*", true, true }, { "bucket/é/private/*", false, true },
+		      { "bucket/*.gz", false, true }, { "bucket/?/x", false, true }, { "bucket/é/${*}", false, true },
+		      { "bucket", false, false }, { "bucket/b/*", false, false }, { "bucket/${aws:username}/*", false, false } };
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+		for (int form = 0; form < 4; form++) {
+			bool deny = form & 1, not = form & 2;
+			char *text = mem_fmt(POLICY("%s,'Action':'s3:*','%sResource':'arn:aws:s3:::%s'}"),
+			                     deny ? ALLOW_ALL ",{'Effect':'Deny'" : "{'Effect':'Allow'", not ? "Not" : "", cases[i].resource);
+
+			if ((decide(text, IAM_GET_OBJECT, "arn:aws:s3:::bucket/é/*") == IAM_ALLOWED) != (deny == not ? cases[i].all : !cases[i].one))
+				CHECK_STR(text, "the opposite");
+			free(text);
+		}
+}
+
 TEST(refusals_have_the_endings_of_the_service)
 {
 	static const char *const endings[] = {
@@ -187,4 +223,6 @@ X(resources_match_with_and_without_a_pattern)
 X(keys_are_asked_for_only_by_statements_that_matter)
 X(an_undetermined_variable_never_helps_the_caller)
 X(work_is_bounded_and_too_much_of_it_refuses)
+X(a_session_of_unknown_age_is_revoked_and_a_user_is_not)
+X(an_allow_must_cover_all_objects_of_a_prefix_and_a_deny_one)
 X(refusals_have_the_endings_of_the_service))

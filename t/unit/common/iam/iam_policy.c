@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "check.h"
+#include "iam/iam_review.h"
 
 #define ALL "'Action':'*','Resource':'*'"
 #define ONE(members) "{'Version':'2012-10-17','Statement':{'Effect':'Allow'," members "}}"
@@ -189,14 +190,78 @@ TEST(likely_mistakes_get_a_warning)
 		{ WHEN("'StringEquals':{'dynamodb:Attributes':'a'}"), "line 1: Statement 1: StringEquals never matches" },
 		{ "{'Statement':{'Effect':'Allow','Action':'*','Resource':'arn:a:b:c:d:${aws:userid}'}}", "line 1: Statement 1: ${...} is plain text" },
 		{ ONE("'Action':'s3:GetObject','Resource':'arn:aws:s3:::b/*'"), "none" },
+		{ ONE("'Action':'iam:PassRole','Resource':'*','Condition':{'Null':{'aws:SourceVpc':true}}"), "none" },
+		{ ONE("'Action':['dynamodb:*','kms:*'],'Resource':'*','Condition':{'Null':{'kms:ViaService':true}}"), "none" },
+		{ ONE("'Action':'dynamdb:Scan','Resource':'*'"), "line 1: Statement 1: DynamoDB has no action" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
 		struct iam_policy *p = compile(IAM_POLICY_IDENTITY, cases[i][0]);
 
-		check_begins(iam_policy_warning(p) != NULL ? iam_policy_warning(p) : "none", cases[i][1]);
+		check_begins(iam_policy_warnings(p).n > 0 ? (const char *)iam_policy_warnings(p).p : "none", cases[i][1]);
 		iam_policy_free(p);
 	}
+}
+
+#define DENY(action, resource, more) "{'Statement':{'Effect':'Deny','Action':'" action "','Resource':'" resource "'" more "}}"
+#define IF(condition) ",'Condition':{" condition "}"
+#define TABLE "arn:aws:dynamodb:*:*:table/"
+#define TO_ALL ",'Principal':'*'"
+
+TEST(a_deny_that_can_match_nothing_is_found)
+{
+	static const char *const cases[][2] = {
+		{ DENY("dynamodb:GetRecords", TABLE "music", ""), "on its resources" },
+		{ DENY("dynamodb:GetRecords", TABLE "music*", "") },
+		{ DENY("dynamodb:GetItem", TABLE "music/*", ""), "on its resources" },
+		{ DENY("dynamodb:Query", TABLE "music/*", "") },
+		{ DENY("dynamodb:Query", TABLE "music/indexes/a", ""), "on its resources" },
+		{ DENY("dynamodb:ListTables", TABLE "music", ""), "on its resources" },
+		{ DENY("dynamodb:DeleteBackup", TABLE "music", ""), "on its resources" },
+		{ DENY("dynamodb:Scan", "arn:aws-cn:dynamodb:*:*:table/music", ""), "must begin with arn:aws:dynamodb:" },
+		{ DENY("dynamodb:*", "arn:aws:dynamodb:*:*:bulk-operation/*", "") },
+		{ DENY("s3:GetObject", "arn:aws:s3:::bucket", ""), "on its resources" },
+		{ DENY("*", "arn:aws:sqs:*:*:queue", "") },
+		{ DENY("iam:*", "arn:aws:iam::999988887777:role/a", "") },
+		{ DENY("dynamodb:DescribeEndpoints", "*", ""), "never asked about its actions" },
+		{ DENY("*", "*", IF("'StringEquals':{'aws:SourceVpc':'a'}")), "a key that no request has" },
+		{ DENY("*", "*", IF("'StringNotEquals':{'aws:SourceVpc':'a'}")) },
+		{ DENY("*", "*", IF("'Bool':{'aws:ViaAWSService':true}")), "on aws:ViaAWSService" },
+		{ DENY("*", "*", IF("'Bool':{'aws:ViaAWSService':false,'aws:MultiFactorAuthPresent':false}")) },
+		{ DENY("dynamodb:Scan", "*", IF("'ForAnyValue:StringEquals':{'dynamodb:LeadingKeys':'a'}")), "on dynamodb:LeadingKeys" },
+		{ DENY("dynamodb:*", "*", IF("'ForAnyValue:StringEquals':{'dynamodb:LeadingKeys':'a'}")) },
+		{ DENY("*", TABLE "music", TO_ALL) },
+		{ DENY("*", TABLE "films", TO_ALL), "on its resources" },
+		{ DENY("*", TABLE "music/stream/*", TO_ALL), "on its resources" },
+		{ DENY("*", "*", ",'Principal':{'AWS':'999988887777'}"), "none of its principals" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		bool of_table = strstr(cases[i][0], "Principal") != NULL;
+		struct iam_policy *p = compile(of_table ? IAM_POLICY_RESOURCE : IAM_POLICY_IDENTITY, cases[i][0]);
+		struct buf out = { 0 };
+
+		iam_review(p, &(struct iam_review_site){ "111122223333", (const char *[]){ "us-east-1" }, 1, of_table ? "music" : NULL }, &out);
+		buf_u8(&out, 0);
+		if (cases[i][1] != NULL ? strstr((char *)out.p, cases[i][1]) == NULL : out.n > 1)
+			CHECK_STR((char *)out.p, cases[i][0]);
+		buf_fini(&out);
+		iam_policy_free(p);
+	}
+}
+
+TEST(actions_of_other_resources_are_refused_but_still_compile)
+{
+	const char *text = ONE("'Principal':{'AWS':'111122223333'},'Action':['dynamodb:GetRecords','dynamodb:Get*','dynamodb:ListStreams'],'Resource':'*'");
+	struct iam_policy *stored = compile(IAM_POLICY_RESOURCE, text);
+
+	CHECK(stored != NULL);
+	iam_policy_free(stored);
+	CHECK(!may_store(IAM_POLICY_RESOURCE, text));
+	check_begins(e.service, INVALID "Invalid policy document: The following action names are invalid: 'dynamodb:GetRecords', 'dynamodb:ListStreams'");
+	CHECK(!may_store(IAM_POLICY_STREAM, text));
+	CHECK(may_store(IAM_POLICY_STREAM, DENY("dynamodb:GetRecords", "*", TO_ALL)));
+	CHECK(!may_store(IAM_POLICY_RESOURCE, DENY("dynamodb:DeleteBackup", "*", TO_ALL)));
 }
 
 TEST(a_misspelt_key_of_dynamodb_compiles_and_gets_the_nearest_name)
@@ -232,5 +297,7 @@ X(an_allow_for_everybody_needs_a_condition_that_confines_it)
 X(sizes_are_limited)
 X(the_canonical_form_is_that_of_the_service)
 X(likely_mistakes_get_a_warning)
+X(a_deny_that_can_match_nothing_is_found)
+X(actions_of_other_resources_are_refused_but_still_compile)
 X(a_misspelt_key_of_dynamodb_compiles_and_gets_the_nearest_name)
 X(the_keys_of_conditions_and_variables_are_known))

@@ -254,10 +254,45 @@ TEST(what_is_undetermined_does_not_escape_a_deny)
 	teardown(&f);
 }
 
+TEST(every_request_has_the_global_keys)
+{
+	start(POLICY(MAY("Allow", "*", "*") "," IF("Deny", "{\"Bool\":{\"aws:ViaAWSService\":false,\"aws:PrincipalIsAWSService\":false},"
+	                                                   "\"StringEquals\":{\"aws:ResourceAccount\":\"000000000000\"}}")));
+	ann_asks("GetItem", GET);
+	all_answer();
+	ends(400, "with an explicit deny");
+	teardown(&f);
+}
+
+TEST(the_items_of_a_request_share_one_budget)
+{
+	struct buf tx = { 0 };
+	char *get = mem_fmt("{\"TableName\":\"tab\",\"Key\":{\"pk\":{\"S\":\"%02000d\"}}}", 0);
+	char *policy = mem_fmt(POLICY(MAY("Allow", "*", "*") "," IF("Deny", "{\"ForAnyValue:StringLike\":{\"dynamodb:LeadingKeys\":\"*%01000dx\"}}")), 0);
+
+	start(policy);
+	buf_str(&tx, "{\"TransactItems\":[");
+	for (int i = 0; i < 40; i++)
+		buf_fmt(&tx, "%s{\"Get\":{\"TableName\":\"tab\",\"Key\":{\"pk\":{\"S\":\"%02000d\"}}}}", i > 0 ? "," : "", i);
+	buf_put(&tx, "]}", 3);
+	ann_asks("TransactGetItems", (const char *)tx.p);
+	only_memds_answers();
+	ends(400, "too many comparisons");
+	for (int i = 0; i < 40; i++) {
+		ann_asks("GetItem", get);
+		all_answer();
+		ends(200, "");
+	}
+	teardown(&f);
+	buf_fini(&tx);
+	free(policy);
+	free(get);
+}
+
 CHECK_MAIN(X(every_operation_has_needs) X(an_operation_without_needs_is_refused_to_all_but_root)
            X(a_cached_table_is_judged_without_waiting_for_memds) X(a_refusal_is_counted_and_reaches_only_memds)
            X(the_mode_log_counts_and_goes_on) X(a_table_that_is_replaced_under_a_request_is_judged_again)
            X(so_is_one_that_the_operation_finds_after_the_gate) X(so_is_one_that_autoadmin_describes_with_another_id)
            X(a_deletion_names_the_table_that_was_judged_last)
            X(without_the_definition_nothing_runs) X(a_resource_policy_that_cannot_be_compiled_refuses)
-           X(what_is_undetermined_does_not_escape_a_deny))
+           X(what_is_undetermined_does_not_escape_a_deny) X(every_request_has_the_global_keys) X(the_items_of_a_request_share_one_budget))

@@ -541,12 +541,39 @@ TEST(only_a_peer_can_say_where_a_request_comes_from)
 	teardown(&f);
 }
 
+TEST(a_token_has_its_time_of_issue_if_every_router_can_read_it)
+{
+	struct fixture f;
+	struct buf form = { 0 };
+
+	begin(&f);
+	for (unsigned tags = 49; tags <= 50; tags++)
+		for (unsigned level = 8; level <= 9; level++) {
+			struct caller who;
+			struct client s;
+
+			cluster.file.level = level;
+			buf_clear(&form);
+			buf_str(&form, ASSUME("reader"));
+			for (unsigned i = 1; i <= tags; i++)
+				buf_fmt(&form, "&Tags.member.%u.Key=k%u&Tags.member.%u.Value=v", i, i, i);
+			buf_u8(&form, 0);
+			s = assumed(&f, ROOT, (const char *)form.p);
+			CHECK_INT(found_in(&f, &s, 0, &who), CALLERS_FOUND);
+			CHECK_INT(who.iam.tags_n, tags + 1);
+			CHECK_INT(who.iam.issued.n > 0, tags < 50 || level == 9);
+		}
+	buf_fini(&form);
+	teardown(&f);
+}
+
 #define TESTS(X) X(each_kind_of_caller_has_its_identity) X(a_key_needs_its_present_secret_and_no_token) \
 	X(without_current_records_only_root_is_served) X(without_access_key_nobody_becomes_root) X(with_any_key_a_known_caller_is_not_root) \
 	X(a_session_that_any_key_has_let_begin_fails_without_it) X(only_root_may_call_the_relay) X(trust_in_the_account_needs_the_users_own_allow) \
 	X(root_may_assume_any_role_of_this_account) X(conditions_of_a_trust_policy) X(tags_need_their_own_action_and_come_before_the_roles) \
 	X(a_chain_of_roles) X(wrong_parameters_are_refused) X(limits) X(a_session_expires) X(a_session_ends_with_its_role_for_good) \
 	X(a_session_ends_with_the_key_that_began_it) X(a_session_follows_its_role_but_a_request_keeps_its_caller) X(no_other_token_passes) \
-	X(more_sessions_than_the_cache_holds) X(a_peer_judges_all_but_root_itself) X(only_a_peer_can_say_where_a_request_comes_from)
+	X(more_sessions_than_the_cache_holds) X(a_peer_judges_all_but_root_itself) X(only_a_peer_can_say_where_a_request_comes_from) \
+	X(a_token_has_its_time_of_issue_if_every_router_can_read_it)
 
 CHECK_MAIN(TESTS(CHECK_ONE))
