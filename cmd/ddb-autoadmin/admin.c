@@ -57,6 +57,7 @@ static const struct verb verbs[] = {
 	{ "node-activate",    node_admin_activate_request,  0 },
 	{ "node-add",         node_admin_add_request,       0 },
 	{ "node-drain",       node_admin_drain_request,     0 },
+	{ "node-drain-force", node_admin_force_request,     0 },
 	{ "node-remove",      node_admin_remove_request,    0 },
 	{ "node-remove-lost", node_admin_lost_request,      0 },
 	{ "relay",            relays_request,               0 },

@@ -1,6 +1,7 @@
 #include "report.h"
 
 #include "access/records.h"
+#include "balance/completeness.h"
 #include "balance/mover.h"
 #include "balance/rebalance.h"
 #include "balance/redundancy.h"
@@ -70,7 +71,7 @@ static const char *role_name(const struct replica_report *newest, uint32_t incar
 	return s->role == PX_LOG ? "log" : "follower";
 }
 
-static void put_partition(struct aa *a, struct json_write *w, const struct aa_partition *p)
+static void put_partition(struct aa *a, struct json_write *w, const struct aa_table *t, const struct aa_partition *p)
 {
 	const struct replica_report *newest = replicas_newest(a, p->group);
 	const struct aa_node *leader = replicas_leader(a, p->group);
@@ -87,6 +88,8 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_pa
 	json_write_name(w, "replicas");
 	json_write_array(w);
 	for (const struct replica_report *s = replicas_of(a, p->group); s != NULL; s = s->next) {
+		const char *lack = completeness_lack(completeness_of(a, t, p, s));
+
 		json_write_object(w);
 		reply_put_str(w, "node", s->node->name);
 		put_u64(w, "incarnation", s->node->incarnation);
@@ -101,6 +104,8 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_pa
 		put_u64(w, "config_slot", s->config_slot);
 		if (!replicas_has_member(newest, s->node->incarnation))
 			json_write_name(w, "voting"), json_write_bool(w, false);
+		if (lack != NULL)
+			reply_put_str(w, "lacks", lack);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -112,7 +117,7 @@ static void put_partitions(struct aa *a, struct json_write *w, const struct aa_t
 	json_write_name(w, "partitions");
 	json_write_array(w);
 	for (size_t i = 0; t != NULL && i < t->nparts; i++)
-		put_partition(a, w, &t->part[i]);
+		put_partition(a, w, t, &t->part[i]);
 	json_write_array_end(w);
 }
 
@@ -242,7 +247,7 @@ static void write_report(struct aa *a, struct buf *out)
 		put_node(a, &w, a->nodes->v[i]);
 	json_write_array_end(&w);
 	json_write_name(&w, "catalogue");
-	put_partition(a, &w, &a->state->catalogue);
+	put_partition(a, &w, NULL, &a->state->catalogue);
 	json_write_name(&w, "tables");
 	json_write_array(&w);
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)

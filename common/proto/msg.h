@@ -40,6 +40,17 @@ enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT, MSG_RE
 #define MSG_PASSED_ON "may be behind, at slot "
 #define MSG_INDEXED "indexed" /* the text of a write's OK if the global indexes lack nothing: index_wait is needless */
 
+#define MSG_VERSION_HISTORY 9u /* from which a node's status says how complete its replicas are */
+/* The state of a replica's change log.  LOST: no member has the oldest changes of the retention period. */
+enum msg_history { MSG_HISTORY_WHOLE, MSG_HISTORY_LOST, MSG_HISTORY_COPYING };
+/* the texts of an OK changes_page whose change log is not whole */
+#define MSG_PAGE_LOST "lost"
+#define MSG_PAGE_COPYING "copying"
+/* Whether a replica keeps its log for a continuous archive. */
+enum msg_keeps { MSG_KEEPS_UNTOLD, MSG_KEEPS_NOTHING, MSG_KEEPS_UNARCHIVED };
+/* the body of the verb "archived" from a process that archives every table continuously */
+#define MSG_FOLLOWS_ALL "follows all"
+
 enum msg_change_kind { MSG_CHANGE_INSERT = 1, MSG_CHANGE_MODIFY = 2, MSG_CHANGE_REMOVE = 3 };
 /* For a hot partition. */
 enum msg_hot_advice {

@@ -407,6 +407,7 @@ static void node_row(struct sim *s, struct bytes item)
 	id->machine = member_machine(bytes_in(item, "addr"));
 	id->number = number;
 	id->retired = retired;
+	id->given_up |= retired || bytes_is(bytes_in(item, "wanted"), "lost");
 	s->audit->draining[incarnation] = bytes_is(bytes_in(item, "wanted"), "draining");
 }
 

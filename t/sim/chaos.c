@@ -59,7 +59,8 @@ void chaos_roll(struct sim *s)
 	o->replica.apply_delay_us = world_below(s, 60 * MS);
 	o->replica.apply_rows = 1 + up_to(s, world_chance(s, 500) ? 8 : 200);
 	o->replica.trim_bytes = (32 + world_below(s, 200)) << 10;
-	o->replica.archive_us = 2 * SEC;
+	if (!complete_has_archive(s))
+		o->replica.archive_us = 2 * SEC;
 	o->replica.watermark_bytes = o->replica.trim_bytes + (world_below(s, 300) << 10);
 	o->replica.snapshot_bytes = 200 + up_to(s, world_chance(s, 500) ? 1500 : 100000);
 	o->replica.waiter_us = 500 * MS + world_below(s, 3 * SEC);

@@ -8,6 +8,7 @@
  *   operator_nodes.c   adds, drains and removes nodes               spread.c    oracle for the places of replicas
  *   operator_balance.c runs and switches balancing                  balance.c   oracle for balancing
  *   nudge.c            barriers and hand-overs, asked for by others
+ *   complete.c         the archive; oracle for complete replicas
  *
  * The clients use the table "main".  Operators also work on scratch tables, which have no items.
  * A function named ..._settled says whether all is as it must be after healing; if not, *why says what is wrong.
@@ -166,6 +167,14 @@ bool balance_is_off(const struct sim *s);
 /* After each step of the active autoadmin.  request: the body of MSG_admin, if the step was to take that. */
 void balance_look(struct sim *s, const struct aa *core, struct bytes request);
 bool balance_settled(const struct sim *s, const char **why);
+
+/* --- complete.c */
+bool complete_has_archive(const struct sim *s);
+void complete_archive(struct sim *s); /* one round; plans the next one */
+void complete_trimmed(const struct machine *m, const struct group *g, const struct model_group *model); /* its log begins later */
+void complete_reported(struct machine *m, const struct model_group *model); /* m reports its replica to autoadmin */
+void complete_changed(struct sim *s, const struct model_group *g);          /* a configuration is chosen */
+void complete_left(const struct machine *m, const struct model_group *g);   /* m has deleted its replica */
 
 /* --- nudge.c */
 void nudge_wake(struct sim *s);

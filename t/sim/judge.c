@@ -88,6 +88,7 @@ void judge_reported(struct machine *m, struct bytes body)
 
 		if (model == NULL)
 			world_fail(s, "machine %u: has a group %llu, which the catalogue does not know", m->index, U(g.group));
+		complete_reported(m, model);
 		for (size_t at = 0; model->index < s->nbases && at + 4 <= g.filled.n; at += 4)
 			if (load_u32(g.filled.p + at) == schema_global(s, 0).id)
 				derive_filled(s, model->index);
@@ -322,6 +323,8 @@ static void check_group(struct machine *m, struct group *g, unsigned i)
 			check_forgotten(m, g, model);
 		m->base[i] = g->log.base;
 	}
+	if (g->log.base > m->base[i] && !g->rowless)
+		complete_trimmed(m, g, model);
 	if (g->log.base > m->base[i] && !g->rowless &&
 	    (!store_mem_meta(m->store, g->id, true, &meta) || meta.applied + 1 < g->log.base))
 		WRONG(m, g, "the log begins at slot %llu, and a power cut would leave less in the store",

@@ -2,7 +2,7 @@
  * The oracle for streams: follows the chosen entries, and knows what has changed in the items of each group since it has a stream.
  *
  * After healing the history of every replica must have exactly these changes, in order, from where it says that it begins.  A replica that was
- * healed may have lost what came before, if others had lost it, too.
+ * healed may have lost what came before, if others had lost it, too.  Then it must say so.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -151,6 +151,8 @@ static void compare(struct sim *s, struct machine *m, struct group *g)
 	}
 	if (at < want->n)
 		wrong(s, m, g, want->v[at].time, "ends too early");
+	if (want->n > 0 && page.oldest >= want->v[0].time && !page.lost)
+		wrong(s, m, g, page.oldest, "has lost its beginning, and does not say so");
 	s->count.changes += want->n;
 	s->count.whole_histories += page.oldest <= want->begun;
 	s->count.histories++;

@@ -163,6 +163,12 @@ struct bytes schema_table(struct sim *s, const struct schema *t)
 		item_build_bool(b, true);
 		item_build_close(b);
 	}
+	if (complete_has_archive(s) && bytes_is(bytes_str(t->name), SCHEMA_MAIN)) {
+		open_named(b, "Recovery", ITEM_M);
+		item_build_name(b, BYTES_LIT("Enabled"));
+		item_build_bool(b, true);
+		item_build_close(b);
+	}
 	if (t->stream) {
 		open_named(b, "StreamSpecification", ITEM_M);
 		put_s(b, "StreamViewType", "NEW_AND_OLD_IMAGES");

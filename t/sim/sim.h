@@ -83,7 +83,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(tables_created) X(tables_deleted) X(indexes_filled) X(indexes_deleted) X(streams_kept) X(moves)              \
 	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost) X(grown) X(placed_on_dead) \
 	X(queued) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
-	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms)
+	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms) X(archived) X(complete_checks)
 
 struct sim_counts {
 #define X(name) uint64_t name;
@@ -115,6 +115,7 @@ enum sim_event_kind {
 	SIM_MEMDS,                   /* to memds, from an autoadmin */
 	SIM_OPERATOR,                /* an operator wakes, or gives up waiting */
 	SIM_NUDGE,                   /* the scrubber of nudge.c wakes */
+	SIM_ARCHIVE,                 /* the archive of complete.c wakes */
 	SIM_FAULT,
 	SIM_PHASE,                   /* look whether this part of the run is over */
 	SIM_BANK,                    /* a teller wakes, or looks whether its answers have come */
@@ -212,6 +213,8 @@ struct replica_word {
 	uint32_t led_life;
 	bool there;                              /* it has the group */
 	bool left;                               /* the group is not here any more */
+	bool kept_rows;                          /* at its last report */
+	uint64_t complete_from;                  /* its first slot when it reported with rows and change log; 0: it never has */
 };
 
 struct identity {
@@ -220,6 +223,7 @@ struct identity {
 	bool used;                               /* a machine has had it */
 	bool founded;                            /* it has had a replica of the catalogue */
 	bool retired;                            /* in the catalogue */
+	bool given_up;                           /* it is retired, or has ever counted as lost */
 	struct replica_word word[SIM_MODELS_MAX];
 };
 
@@ -302,6 +306,7 @@ struct model_group {
 	bool born;                               /* it has members: the catalogue has placed it, or its parent is split */
 	bool ttl;                                /* attribute t is its items' time to live */
 	uint64_t floor;                          /* highest slot that somebody was told of */
+	uint64_t archived;                       /* the archive needs no slot up to this one */
 	uint32_t seen[SIM_KEYS];                 /* last value read or written, as far as clients know */
 };
 

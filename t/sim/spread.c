@@ -44,6 +44,7 @@ void spread_changed(struct sim *s, const struct model_group *g)
 	unsigned changed = 0;
 
 	spread_placed(s, g);
+	complete_changed(s, g);
 	if (c->n != before->n && c->n != MEMBERS)
 		world_fail(s, "group %llu, slot %llu: goes from %u to %u members", U(g->id), U(c->slot), before->n, c->n);
 	s->count.grown += c->n > before->n;
@@ -66,6 +67,7 @@ void spread_left(const struct machine *m, const struct model_group *g)
 	const struct px_config *c = model_config(g);
 
 	m->s->count.drops++;
+	complete_left(m, g);
 	if (px_is_member(c, m->incarnation) && (word->acked > c->slot || word->acked_before > c->slot))
 		world_fail(m->s, "machine %u, group %llu: deletes its replica, though it is a member and has voted",
 		           m->index, U(g->id));

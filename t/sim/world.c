@@ -166,6 +166,7 @@ static void init(struct sim *s)
 	admin_init(s);
 	operator_init(s);
 	nudge_wake(s);
+	complete_archive(s);
 	costs_read(s);
 	bank_init(s);
 	for (uint32_t i = 0; i < s->nclients; i++) {
@@ -331,6 +332,9 @@ static void one(struct sim *s, struct sim_event *e)
 		break;
 	case SIM_NUDGE:
 		nudge_wake(s);
+		break;
+	case SIM_ARCHIVE:
+		complete_archive(s);
 		break;
 	case SIM_FAULT:
 		chaos_fault(s, (enum chaos)e->a, e->machine);

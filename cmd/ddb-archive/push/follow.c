@@ -77,7 +77,7 @@ static bool read_list(struct archive *a, struct followed **all)
 	struct control_plane_listed t;
 	struct followed *f, *next;
 	bool ok = rpc_admin_ask(a->link, &a->cluster, "archived", BYTES_NONE,
-	                        a->archives_all ? BYTES_LIT("all") : BYTES_NONE, &answer, &m) == RESULT_OK;
+	                        a->archives_all ? BYTES_LIT(MSG_FOLLOWS_ALL) : BYTES_NONE, &answer, &m) == RESULT_OK;
 
 	for (f = *all; ok && f != NULL; f = f->hh.next)
 		f->wanted = false;

@@ -2,10 +2,7 @@
 
 #include <string.h>
 
-#include "catalog/lease.h"
 #include "nodes/nodes.h"
-
-#define ARCHIVE_MS 15000 /* longer than a round of ddb-archive; three replicas are replaced in three rounds at least */
 
 static bool view_group(struct aa *a, struct aa_partition *p, const struct aa_table *t, struct group_view *g)
 {
@@ -66,13 +63,4 @@ bool group_view_is_current(const struct group_view *g, const struct aa_node *n)
 	const struct replica_report *s = replicas_on(n, g->p->group);
 
 	return s != NULL && s->applied > 0 && s->config_slot == g->s->config_slot;
-}
-
-bool group_view_awaits_archive(const struct aa *a, const struct group_view *g)
-{
-	/* An earlier autoadmin may have changed the members just before this one began. */
-	uint64_t changed_at = g->p->reconfigure_at > a->lease->loaded_at ? g->p->reconfigure_at : a->lease->loaded_at;
-
-	return g->t != NULL && state_is_archived(g->t, a->state->archives_all) &&
-	       (g->n == 1 || a->now < changed_at + ARCHIVE_MS);
 }

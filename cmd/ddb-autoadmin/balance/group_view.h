@@ -25,10 +25,5 @@ uint32_t group_view_in_zone(const struct group_view *g, const char *zone);
 
 /* Has the member n got its rows and the newest configuration, so that it could lead? */
 bool group_view_is_current(const struct group_view *g, const struct aa_node *n);
-/*
- * Might the next move of a replica take the last copy of entries that ddb-archive has not stored yet?  A new member has
- * no log from before it joined.  For a group with one replica that is always so.
- */
-bool group_view_awaits_archive(const struct aa *a, const struct group_view *g);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "balance/group_view.h"
+#include "balance/completeness.h"
 #include "balance/moves.h"
 #include "control/discovery.h"
 #include "control/groups.h"
@@ -143,27 +143,31 @@ static void continue_transfer(struct aa *a, struct mover_pass *pass, struct grou
 
 /* --- replicas that are no members --------------------------------------------------------------------------------- */
 
-/* Does every member have its rows?  Until then a former member keeps its replica. */
-static bool is_complete(const struct group_view *g)
-{
-	for (uint32_t i = 0; i < g->n; i++) {
-		const struct replica_report *s = g->node[i] != NULL ? replicas_on(g->node[i], g->p->group) : NULL;
-
-		if (s == NULL || s->applied < g->s->config_slot)
-			return false;
-	}
-	return true;
-}
-
 /* A log replica that is no member stays while a member is away, because it may be about to replace that one. */
-static bool may_leave(const struct group_view *g, const struct replica_report *s)
+static bool may_leave(const struct aa *a, const struct group_view *g, const struct replica_report *s)
 {
 	if (g->leader == NULL)
 		return false; /* the election may need this replica's vote (proposed.c) */
 	for (uint32_t i = 0; s->role == PX_LOG && i < g->n; i++)
 		if (g->node[i] == NULL || !node_is_up(g->node[i]) || g->node[i]->sick)
 			return false;
-	return (s->applied == 0 && s->role != PX_LOG) || is_complete(g);
+	if (s->role == PX_LOG)
+		return completeness_of_members(a, g, NULL) != LACKS_ROWS;
+	return s->applied == 0 || completeness_suffices(a, g, completeness_of_members(a, g, NULL));
+}
+
+/*
+ * Is s too old to succeed the only member?  It would get another snapshot when it is the only member itself, and then
+ * nobody has the change log or the unarchived log.
+ */
+static bool is_outdated(const struct group_view *g, const struct replica_report *s)
+{
+	const struct replica_report *only = g->n == 1 && g->whole ? replicas_on(g->node[0], g->p->group) : NULL;
+
+	if (only == NULL || s->applied == 0 || growth_is_under_way(g) ||
+	    !(only->has_changes || only->need.keeps == MSG_KEEPS_UNARCHIVED))
+		return false;
+	return s->committed + 1 < only->log_begins || !replicas_has_member(s, g->s->member[0]);
 }
 
 /*
@@ -175,6 +179,8 @@ static bool can_join(const struct group_view *g, const struct replica_report *s)
 {
 	bool knows_a_member = false;
 
+	if (is_outdated(g, s))
+		return false;
 	for (uint32_t i = 0; i < g->n; i++)
 		knows_a_member |= replicas_has_member(s, g->s->member[i]);
 	return s->role != PX_LOG &&
@@ -189,7 +195,7 @@ static void dismiss_others(struct aa *a, struct mover_pass *pass, struct group_v
 
 		if (is_member(g, n) || ((n == joiner || growth_has_joiner(g, n)) && can_join(g, s)))
 			continue;
-		if (node_is_up(n) && n->known && may_leave(g, s) && a->now >= g->p->leave_at + ASK_MS) {
+		if (node_is_up(n) && n->known && may_leave(a, g, s) && a->now >= g->p->leave_at + ASK_MS) {
 			if (proposed_is_none(a, g->p, g->leader))
 				groups_leave(a, n, g->p);
 			else
@@ -220,6 +226,18 @@ static bool is_overdue(const struct aa *a, const struct moving *m)
 }
 
 /*
+ * A new member gets its change log from the others, and the archive reads from any member.  So the members that stay
+ * must be complete.  If there are none, the joiner must be.
+ */
+static enum completeness without_member(const struct aa *a, const struct group_view *g, const struct aa_node *from,
+                                        const struct replica_report *joiner)
+{
+	if (from->wanted == NODE_LOST)
+		return COMPLETE; /* waiting would save nothing */
+	return g->n > 1 ? completeness_of_members(a, g, from) : completeness_of(a, g->t, g->p, joiner);
+}
+
+/*
  * Steps 1 to 3.  The leadership stays until the snapshot has arrived, for it is only passing through the other member.
  * Returns the node that joins, or NULL.
  */
@@ -228,8 +246,10 @@ static struct aa_node *continue_move(struct aa *a, struct mover_pass *pass, stru
 	struct aa_node *from = nodes_find(a, m->move.from), *to = nodes_find(a, m->move.to);
 	const struct replica_report *s = replicas_on(to, g->p->group);
 	uint32_t at = group_view_member(g, from);
+	enum completeness rest = without_member(a, g, from, s);
 
-	count_move(pass, from, to, m->move.reason == PLANNER_DRAIN);
+	/* A drain that only waits for the archive loads no disk, and lets the next one begin. */
+	count_move(pass, from, to, m->move.reason == PLANNER_DRAIN && (g->n > 1 || rest != LACKS_LOG));
 	if (!g->whole || !may_move_to(g, to, at))
 		return NULL;
 	if (s == NULL && may_ask(a, g))
@@ -240,7 +260,7 @@ static struct aa_node *continue_move(struct aa *a, struct mover_pass *pass, stru
 		m->alive_at = a->now;
 	if (g->leader == from && g->n > 1 && (s->applied > 0 || from->wanted != NODE_ACTIVE))
 		hand_over(a, g, next_leader(g, at, true));
-	else if (g->leader != NULL && s->applied > 0)
+	else if (g->leader != NULL && s->applied > 0 && completeness_suffices(a, g, rest))
 		groups_replace(a, g->p, g->s, at, to, PX_STORAGE);
 	return to;
 }
@@ -327,8 +347,7 @@ static void drain_group(struct aa *a, void *arg, struct group_view *g)
 	if (from == g->n || !g->whole || !is_within_drain_budget(a, arg, g->node[from]) ||
 	    moves_is_active(moves_of(a, g->p->group)))
 		return;
-	/* Redundancy comes before the archive, and the only replica of a group gains nothing by waiting. */
-	if (g->node[from]->wanted != NODE_LOST && g->n > 1 && group_view_awaits_archive(a, g))
+	if (g->n > 1 && !completeness_suffices(a, g, without_member(a, g, g->node[from], NULL)))
 		return;
 	for (const struct replica_report *s = replicas_of(a, g->p->group); s != NULL; s = s->next)
 		if (!is_member(g, s->node))
@@ -364,6 +383,19 @@ static void spread_catalogue(struct aa *a, const struct group_view *g)
 
 /* --- passes ------------------------------------------------------------------------------------------------------- */
 
+/* The only member keeps the log behind the snapshot of its successor, however long that takes to become complete. */
+static void set_log_need(struct aa *a, const struct group_view *g, const struct aa_node *joiner)
+{
+	const struct replica_report *s = joiner != NULL && g->n == 1 ? replicas_on(joiner, g->p->group) : NULL;
+	const struct msg_log_need need = {
+		.group = g->p->group,
+		.keeps = completeness_is_archived(a, g->t) ? MSG_KEEPS_UNARCHIVED : MSG_KEEPS_NOTHING,
+		.joiner_from = s != NULL && s->applied > 0 ? s->committed + 1 : 0,
+	};
+
+	replicas_set_need(a, &need);
+}
+
 static void continue_group(struct aa *a, void *arg, struct group_view *g)
 {
 	struct mover_pass *pass = arg;
@@ -394,6 +426,7 @@ static void continue_group(struct aa *a, void *arg, struct group_view *g)
 	case MOVE_NONE:
 		break;
 	}
+	set_log_need(a, g, joiner);
 	growth_continue(a, &pass->growth, g);
 	if (!g->whole)
 		return; /* it is healed first (groups.c, log_replicas.c) */
@@ -461,10 +494,22 @@ void mover_begin(struct aa *a, struct mover_pass *pass)
 
 struct drain_check {
 	const struct aa_node *of;
-	size_t stuck;    /* its replicas that no other node can take */
-	size_t unled;    /* its replicas of groups without a leader */
-	size_t unhealed; /* the same of groups that lack a member, or wait for one that is down */
+	size_t stuck;                   /* its replicas that no other node can take */
+	size_t unled;                   /* its replicas of groups without a leader */
+	size_t unhealed;                /* the same of groups that lack a member, or wait for one that is down */
+	size_t lacking[LACKS_ROWS + 1]; /* the same of groups whose other replicas are not complete, by their state */
 };
+
+static void count_lacking(const struct aa *a, struct drain_check *check, const struct group_view *g)
+{
+	const struct moving *m = moves_of(a, g->p->group);
+	const struct aa_node *to = moves_is_of_replica(m) ? nodes_find(a, m->move.to) : NULL;
+	enum completeness c = completeness_of_members(a, g, NULL);
+
+	if (is_member(g, check->of) && to != NULL)
+		c = without_member(a, g, check->of, replicas_on(to, g->p->group));
+	check->lacking[c] += !completeness_suffices(a, g, c);
+}
 
 static void count_stuck(struct aa *a, void *arg, struct group_view *g)
 {
@@ -475,6 +520,7 @@ static void count_stuck(struct aa *a, void *arg, struct group_view *g)
 		return;
 	check->stuck += from < g->n && choose_target(a, g, from) == NULL;
 	check->unled += g->leader == NULL;
+	count_lacking(a, check, g);
 	for (uint32_t i = 0; i < g->n; i++)
 		check->unhealed += g->node[i] == NULL || !node_is_up(g->node[i]);
 }
@@ -497,6 +543,11 @@ const char *mover_drain_obstacle(struct aa *a, const struct aa_node *n)
 	if (check.unhealed > 0)
 		return "some of its partitions have a replica on a node that is down or was removed; start that node, "
 		       "or replace it";
+	if (check.lacking[LACKS_CHANGE_LOG] > 0)
+		return "other nodes are still copying the change logs of streams; nothing needs to be done";
+	if (check.lacking[LACKS_LOG] > 0)
+		return "the archive has yet to store writes that the new replicas have no log of, which as a rule "
+		       "takes 10 s; if it is stalled, repair it, or drain with --force and risk a gap in it";
 	return NULL;
 }
 

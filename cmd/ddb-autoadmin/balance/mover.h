@@ -2,8 +2,8 @@
  * mover: carries out the moves that are wanted (moves.h), and wants those of drains.  A replica moves from A to B so:
  *  1. B is told to join.  It gets a snapshot from a member, slowly, and has no vote.
  *  2. If A leads, it transfers leadership to another member.
- *  3. The leader proposes the configuration with B instead of A.
- *  4. A is told to leave.  If the move says so, the leader transfers leadership to B.
+ *  3. The leader proposes the configuration with B instead of A, once the replicas that stay are complete.
+ *  4. A is told to leave once B is complete, too.  If the move says so, the leader transfers leadership to B.
  * Each pass decides the next command from the nodes' reports.  A node that has a group without being a member joins if
  * a move to it is wanted, and else leaves.  So a move that is given up or forgotten leaves nothing behind.
  */

@@ -15,7 +15,7 @@
 #include "events/events.h"
 #include "nodes/nodes.h"
 
-enum node_verb { ADD, DRAIN, ACTIVATE, REMOVE, REMOVE_LOST, MARK /* by autoadmin itself */ };
+enum node_verb { ADD, DRAIN, FORCE, ACTIVATE, REMOVE, REMOVE_LOST, MARK /* by autoadmin itself */ };
 
 struct node_change {
 	uint64_t conn, rid; /* 0: nobody waits */
@@ -86,11 +86,12 @@ static bool build_add(struct aa *a, struct node_change *w, struct catalogue_writ
 }
 
 static bool put_node_row(struct aa *a, struct catalogue_write *write, const struct aa_node *n, enum node_wanted wanted,
-                         bool retired)
+                         bool forced, bool retired)
 {
 	struct aa_node like = *n;
 
 	like.wanted = wanted;
+	like.forced = forced;
 	a->changes->next.version++;
 	node_rows_put(a, write, &like, retired);
 	return true;
@@ -114,7 +115,7 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
 		free(text);
 		return false;
 	}
-	return put_node_row(a, write, n, w->verb == REMOVE_LOST ? NODE_LOST : n->wanted, true);
+	return put_node_row(a, write, n, w->verb == REMOVE_LOST ? NODE_LOST : n->wanted, false, true);
 }
 
 /*
@@ -160,9 +161,11 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 	case REMOVE_LOST:
 		return build_remove(a, w, write, n);
 	case DRAIN:
+	case FORCE:
 		if (n->wanted != NODE_DRAINING && !mover_can_drain(a, n))
 			return refuse_drain(a, w, n);
 		w->like.wanted = NODE_DRAINING;
+		w->like.forced = n->forced || w->verb == FORCE;
 		break;
 	case MARK:
 		if (n->wanted == NODE_DRAINING)
@@ -171,9 +174,9 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 	default:
 		break;
 	}
-	if (n->wanted == w->like.wanted)
+	if (n->wanted == w->like.wanted && n->forced == w->like.forced)
 		return refuse_change(a, w, RESULT_OK, NULL); /* nothing changes */
-	return put_node_row(a, write, n, w->like.wanted, false);
+	return put_node_row(a, write, n, w->like.wanted, w->like.forced, false);
 }
 
 static void on_node_changed(struct aa *a, void *arg, enum result r)
@@ -192,6 +195,9 @@ static void on_node_changed(struct aa *a, void *arg, enum result r)
 	}
 	n->marking = false;
 	n->wanted = w->like.wanted;
+	n->forced = w->like.forced;
+	if (w->verb == FORCE)
+		news = "draining, without waiting for the archive";
 	if (w->verb == REMOVE_LOST)
 		nodes_note_lost(a, n->addr);
 	if (removes)
@@ -260,6 +266,11 @@ void node_admin_add_request(struct aa *a, uint64_t conn, uint64_t rid, const str
 void node_admin_drain_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	request_change(a, conn, rid, m, DRAIN);
+}
+
+void node_admin_force_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	request_change(a, conn, rid, m, FORCE);
 }
 
 void node_admin_activate_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)

@@ -10,6 +10,7 @@
 /* m->name is the node.  The body of an addition is an item: zone S, addr S. */
 void node_admin_add_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void node_admin_drain_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void node_admin_force_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m); /* a drain */
 void node_admin_activate_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void node_admin_remove_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 /* Remove a node that is down, with whatever it has. */

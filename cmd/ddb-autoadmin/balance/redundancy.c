@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "balance/group_view.h"
+#include "balance/lost_streams.h"
 #include "balance/rebalance.h"
 #include "catalog/lease.h"
 #include "events/troubles.h"
@@ -141,6 +142,7 @@ void redundancy_tick(struct aa *a)
 	if (!lease_active(a) || a->now < a->rebalance->census_at)
 		return;
 	update_trouble(a);
+	lost_streams_report(a);
 	a->rebalance->census_at = a->now + COUNT_MS + aa_rest_ms(aa_cpu_ms(a) - began, COUNT_REST);
 }
 

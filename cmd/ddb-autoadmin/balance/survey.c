@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "balance/group_view.h"
+#include "balance/completeness.h"
 #include "balance/growth.h"
 #include "balance/hot_splits.h"
 #include "balance/splits.h"
@@ -63,7 +64,7 @@ static void describe_nodes(struct aa *a, struct planner_cluster *c, const struct
 static void describe_members(const struct aa *a, const struct group_view *g, struct planner_partition *x)
 {
 	x->leader = PX_MEMBERS_MAX;
-	x->degraded = !g->whole || growth_is_under_way(g) || group_view_awaits_archive(a, g);
+	x->degraded = !g->whole || growth_is_under_way(g) || completeness_of_members(a, g, NULL) != COMPLETE;
 	for (uint32_t i = 0; i < g->n; i++) {
 		if (g->node[i] == NULL || g->s->roles[i] == PX_LOG)
 			continue;

@@ -7,7 +7,7 @@
  *   "meta"   "counters"   table N, group N, incarnation N, version N: the last numbers given out
  *   "node"   INCARNATION  number N, name S, zone S, addr S, retired BOOL, attempt N (1: added, never joined), wanted S
  *                         ("draining", "lost"; missing: active).  A node was removed if its newest row is retired,
- *                         and was removed as lost if that row also says "lost"
+ *                         and was removed as lost if that row also says "lost".  forced BOOL, of a drain
  *   "host"   NUMBER       key B: the hash of the key of that node's host, which is listed while the node exists
  *   "token"  ID           verifier B, uses N (0: any number), used N, expires_ms N (0: never), revoked BOOL,
  *                         removals N: how many hosts had been removed when it was made

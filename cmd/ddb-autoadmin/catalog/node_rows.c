@@ -20,6 +20,8 @@ void node_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_node
 	item_build_name(b, BYTES_LIT("retired")), item_build_bool(b, retired);
 	if (n->wanted != NODE_ACTIVE)
 		item_build_name(b, BYTES_LIT("wanted")), item_build_s(b, bytes_str(nodes_wanted_name(n->wanted)));
+	if (n->forced)
+		item_build_name(b, BYTES_LIT("forced")), item_build_bool(b, true);
 	catalogue_put(a, w, NULL);
 }
 
@@ -42,6 +44,7 @@ static void add_incarnation(struct aa *a, const struct aa_node *like, bool retir
 
 		if (n != NULL && n->incarnation == like->incarnation) {
 			n->wanted = like->wanted;
+			n->forced = like->forced;
 			n->attempt = like->attempt; /* discovery.c does not know it */
 		}
 		return;
@@ -60,7 +63,7 @@ bool node_rows_load(struct aa *a, struct bytes row)
 	struct bytes name, zone, addr, wanted = BYTES_NONE;
 	struct aa_node like = { 0 };
 	uint64_t number, incarnation;
-	struct value retired;
+	struct value retired, forced;
 
 	if (!catalogue_u64(row, "number", &number) || !catalogue_bytes(row, "name", ITEM_S, &name) ||
 	    !catalogue_bytes(row, "zone", ITEM_S, &zone) || !catalogue_bytes(row, "addr", ITEM_S, &addr) ||
@@ -75,6 +78,7 @@ bool node_rows_load(struct aa *a, struct bytes row)
 	for (enum node_wanted w = NODE_ACTIVE; w <= NODE_LOST; w++)
 		if (bytes_is(wanted, nodes_wanted_name(w)))
 			like.wanted = w;
+	like.forced = item_get(row, BYTES_LIT("forced"), &forced) && forced.tag == ITEM_TRUE;
 	add_incarnation(a, &like, item_get(row, BYTES_LIT("retired"), &retired) && retired.tag == ITEM_TRUE);
 	nodes_free_names(&like);
 	return true;

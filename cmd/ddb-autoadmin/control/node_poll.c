@@ -52,13 +52,15 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	n->poll.done_at = n->poll.answered_at = n->a->now;
 	if (node_is_connected(n))
 		note_responsive(n, outcome == CORE_ANSWERED);
-	if (outcome != CORE_ANSWERED || type != MSG_node_state || !msg_get_node_state(body, &m, MSG_VERSION) ||
+	if (outcome != CORE_ANSWERED || type != MSG_node_state ||
+	    !(msg_get_node_state(body, &m, MSG_VERSION) || msg_get_node_state(body, &m, MSG_VERSION_MIN)) ||
 	    m.incarnation != n->incarnation)
 		return;
 	n->sick = m.result == RESULT_UNAVAILABLE;
 	n->slow = m.result == RESULT_OVERLOADED;
 	n->full = m.result == RESULT_DISK_FULL;
 	n->log_bytes = m.log_bytes;
+	n->stream_cut = m.stream_cut;
 	replicas_reported(n, m.groups);
 	if (n->a->level->current < FORMAT_LEVEL_LARGE_ROWS && lease_active(n->a) && has_large_items(n))
 		level_may(n->a, FORMAT_LEVEL_LARGE_ROWS);
@@ -72,8 +74,14 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 
 static void request_status(struct aa_node *n)
 {
-	if (!PEER_CALL(n->peer, node_status, &(struct msg_node_status){ n->a->lease->epoch }, POLL_DEADLINE_MS,
-	               on_node_state, n))
+	struct buf needs = { 0 };
+
+	if (lease_active(n->a))
+		replicas_put_needs(n, &needs);
+	msg_put_node_status(peer_scratch(n->peer), &(struct msg_node_status){ n->a->lease->epoch, buf_view(&needs) },
+	                    peer_version(n->peer));
+	buf_fini(&needs);
+	if (!peer_call_scratch(n->peer, MSG_node_status, POLL_DEADLINE_MS, on_node_state, n))
 		return;
 	n->poll.asking = true;
 	n->poll.asked_at = n->a->now;

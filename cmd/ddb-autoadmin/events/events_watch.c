@@ -14,6 +14,7 @@
 #define LEADERS_REST 100 /* the pause after a pass over all partitions, in multiples of its CPU time */
 #define UNLED_MS 10000   /* no election takes this long */
 #define ASK_MS 2000
+#define CUT_MS 3600000 /* between two events about change logs that a node drops early */
 #define VERSION "ddb_build_info{version=\""
 
 static void set_version(struct aa_node *n, struct bytes version)
@@ -80,6 +81,17 @@ static void watch_disk(struct aa *a, struct aa_node *n)
 		return;
 	n->noted.disk = disk;
 	events_say(a, "disk", n->name, "the disk of node %s %s", n->name, says[disk]);
+}
+
+static void watch_stream_cut(struct aa *a, struct aa_node *n)
+{
+	if (n->stream_cut > n->noted.stream_cut && a->now >= n->noted.stream_cut_at) {
+		events_say(a, "stream", n->name,
+		           "node %s has trimmed records of streams before they expired; raise its --stream-bytes",
+		           n->name);
+		n->noted.stream_cut_at = a->now + CUT_MS;
+	}
+	n->noted.stream_cut = n->stream_cut;
 }
 
 static void on_metrics(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
@@ -175,6 +187,7 @@ void events_watch_tick(struct aa *a)
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		watch_presence(a, a->nodes->v[i]);
 		watch_disk(a, a->nodes->v[i]);
+		watch_stream_cut(a, a->nodes->v[i]);
 		ask_version(a->nodes->v[i]);
 	}
 	watch_leaders(a);

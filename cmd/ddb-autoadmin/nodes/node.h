@@ -26,6 +26,7 @@ struct aa_node {
 	uint32_t number, incarnation;
 	uint64_t attempt; /* the number with which it joined */
 	enum node_wanted wanted;
+	bool forced; /* its drain does not wait for the archive */
 	char *name, *zone, *addr;
 
 	/* From its last status. */
@@ -33,6 +34,7 @@ struct aa_node {
 	bool silent;           /* it is connected, but did not answer the last request for one */
 	bool sick, slow, full; /* its disk hangs; is so slow that others should lead; is full */
 	uint64_t log_bytes;
+	uint64_t stream_cut;                 /* as in msg_node_state */
 	LIST_HEAD(, replica_report) reports; /* one for each of its groups (replicas.c) */
 	size_t nreports;
 	uint64_t statuses; /* how many it has sent */
@@ -73,6 +75,7 @@ struct aa_node {
 		bool away, seen; /* seen: up at some time in the life of this process */
 		uint64_t away_at;
 		int disk;
+		uint64_t stream_cut, stream_cut_at;
 		bool version_asked; /* since it connected */
 		char version[32];
 	} noted; /* what the last events said (events_watch.c) */

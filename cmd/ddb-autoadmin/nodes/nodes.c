@@ -111,6 +111,7 @@ struct aa_node *nodes_add(struct aa *a, const struct aa_node *like)
 		               .attempt = like->attempt,
 		               .commands = n->commands,
 		               .wanted = like->wanted,
+		               .forced = like->forced,
 		               .up_at = a->now,
 		               .name = mem_str(like->name),
 		               .zone = mem_str(like->zone),

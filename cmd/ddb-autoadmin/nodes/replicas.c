@@ -70,7 +70,7 @@ static struct replica_report *add_report(struct aa_node *n, uint64_t group)
 	return s;
 }
 
-/* The node's report about the group, empty but for its heat. */
+/* The node's report about the group, empty but for its heat and its need. */
 static struct replica_report *reset_report(struct aa_node *n, uint64_t group)
 {
 	struct replica_report *s = find_report(n, group);
@@ -79,7 +79,7 @@ static struct replica_report *reset_report(struct aa_node *n, uint64_t group)
 		s = add_report(n, group);
 	free_parts(s);
 	*s = (struct replica_report){
-		.node = n, .next = s->next, .of_node = s->of_node, .group = group, .heat = s->heat
+		.node = n, .next = s->next, .of_node = s->of_node, .group = group, .heat = s->heat, .need = s->need
 	};
 	return s;
 }
@@ -133,6 +133,12 @@ static void store_report(struct aa_node *n, const struct msg_group_state *m)
 	s->indexes = m->indexes;
 	s->filled = bytes_copy(m->filled);
 	s->locals = bytes_copy(m->locals);
+	s->history = m->history;
+	s->keeps = m->keeps;
+	s->has_changes = m->has_changes;
+	s->stream_lost = m->stream_lost;
+	s->log_begins = m->log_begins;
+	s->archived = m->archived;
 	while (s->nmembers < PX_MEMBERS_MAX && msg_list_next(&rest, &part)) {
 		struct msg_member one;
 
@@ -152,7 +158,7 @@ void replicas_reported(struct aa_node *n, struct bytes groups)
 	while (msg_list_next(&groups, &part)) {
 		struct msg_group_state m;
 
-		if (msg_get_group_state(part, &m, MSG_VERSION))
+		if (msg_get_group_state(part, &m, MSG_VERSION) || msg_get_group_state(part, &m, MSG_VERSION_MIN))
 			store_report(n, &m);
 	}
 	for (s = LIST_FIRST(&n->reports); s != NULL; s = next) {
@@ -160,6 +166,25 @@ void replicas_reported(struct aa_node *n, struct bytes groups)
 		if (s->status != n->statuses && s->told_at < n->poll.asked_at)
 			forget_report(s);
 	}
+}
+
+/* --- for whom the log is kept ------------------------------------------------------------------------------------- */
+
+void replicas_set_need(const struct aa *a, const struct msg_log_need *need)
+{
+	const struct group_reports *r = find_group(a, need->group);
+
+	for (struct replica_report *s = r != NULL ? r->first : NULL; s != NULL; s = s->next)
+		s->need = *need;
+}
+
+void replicas_put_needs(const struct aa_node *n, struct buf *list)
+{
+	const struct replica_report *s;
+
+	LIST_FOREACH(s, &n->reports, of_node)
+		if (s->need.group != 0 && (s->need.keeps != s->keeps || s->need.joiner_from > 0))
+			MSG_LIST_PUT(list, log_need, &s->need, MSG_VERSION);
 }
 
 /* --- heat --------------------------------------------------------------------------------------------------------- */

@@ -38,6 +38,11 @@ struct replica_report {
 	uint64_t status;               /* the number of that status */
 	uint64_t asked_at, epoch;      /* of the request for that status */
 	struct replica_heat heat;      /* through replicas_heat */
+	/* As in msg_group_state.  log_begins 0: the node does not report these. */
+	uint8_t history, keeps;
+	bool has_changes, stream_lost;
+	uint64_t log_begins, archived;
+	struct msg_log_need need; /* what the node is to be told; group 0: not decided yet */
 };
 
 struct replicas {
@@ -67,6 +72,9 @@ uint32_t replicas_log_member(const struct replica_report *s); /* the index of a 
 void replicas_reported(struct aa_node *n, struct bytes groups);
 void replicas_heat_reported(struct aa_node *n, struct bytes groups); /* list of group_heat */
 void replicas_forget(struct aa_node *n);                             /* all that n has reported */
+
+void replicas_set_need(const struct aa *a, const struct msg_log_need *need); /* for all replicas of its group */
+void replicas_put_needs(const struct aa_node *n, struct buf *list);          /* those that n has to be told */
 
 /* What the answer to a command implies.  It stands until a status arrives that was requested later. */
 void replicas_told_ttl(struct aa_node *n, uint64_t group, struct bytes ttl);

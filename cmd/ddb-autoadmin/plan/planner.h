@@ -65,7 +65,7 @@ struct planner_partition {
 	uint8_t nmembers;
 	uint8_t leader;  /* index into member; nmembers: there is none */
 	bool settled;    /* it has a leader, and nothing of it is moving */
-	bool degraded;   /* only its leadership may move: a member is away or has no rows, or the archive lags */
+	bool degraded;   /* only its leadership may move: a member is away, or not complete */
 	bool splittable; /* a split would halve its heat, and is allowed now */
 	bool to_part;    /* it came from a split, and is to leave the leader of its parent */
 	/* what it costs the node of its leader, and that of each follower: no more */

@@ -116,7 +116,7 @@ void tables_archived_request(struct aa *a, uint64_t conn, uint64_t rid, const st
 	bool all = m->body.n > 0;
 	struct buf list = { 0 };
 
-	a->state->archives_all |= all;
+	a->state->archives_all |= bytes_is(m->body, MSG_FOLLOWS_ALL);
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if ((state_is_archived(t, all) || t->t.restoring) && t->serving && !state_is_filling(t)) {
 			buf_u8(&list, t->t.restoring);

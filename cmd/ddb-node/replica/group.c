@@ -148,12 +148,6 @@ uint64_t group_log_begins(const struct group *g)
 	return g->log.base;
 }
 
-void group_keep_log(struct node *n, struct group *g, uint64_t slot)
-{
-	g->archive_from = slot;
-	g->archive_until = n->now + n->opt.archive_us;
-}
-
 /* --- values waiting for their slot -------------------------------------------------------------------------------- */
 
 static void stage(struct group *g, uint64_t slot, struct bytes entry, bool fresh)

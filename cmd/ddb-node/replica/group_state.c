@@ -182,7 +182,7 @@ void group_recount(struct node *n, struct group *g)
 		store_counted(&g->meta, &m);
 }
 
-void group_state(const struct node *n, const struct group *g, struct msg_group_state *out, struct buf *members)
+void group_state(struct node *n, struct group *g, struct msg_group_state *out, struct buf *members)
 {
 	put_members(&g->config, members);
 	*out = (struct msg_group_state){
@@ -201,7 +201,11 @@ void group_state(const struct node *n, const struct group *g, struct msg_group_s
 		.config_slot = g->config.slot,
 		.members = buf_view(members),
 		.hash = { g->meta.hash.b, sizeof g->meta.hash.b },
+		.log_begins = g->log.base,
+		.archived = g->archived,
+		.keeps = (uint8_t)g->keeps,
 	};
+	change_log_report(n, g, out);
 }
 
 bool group_has_room(const struct node *n, const struct group *g)

@@ -5,6 +5,8 @@
  * that lie before it.  When these are durable, log_trim_durable deletes the segments.
  * To shrink is to trim a log that is below the limit, in order to give back the space of dropped groups.
  */
+#include <sys/param.h>
+
 #include "base/log.h"
 #include "replica/replica_impl.h"
 
@@ -31,6 +33,59 @@ void log_trim_checkpoint(struct node *n, struct group *g)
 	n->store.ops->checkpoint(n->store.ctx, g->id);
 }
 
+void log_trim_keep(struct node *n, struct group *g, uint64_t slot, bool stored)
+{
+	if (stored)
+		g->archived = slot;
+	if (stored || n->now >= g->archive_until || slot < g->archive_from)
+		g->archive_from = slot;
+	g->archive_until = n->now + n->opt.archive_us;
+}
+
+void log_trim_set_needs(struct node *n, struct bytes needs)
+{
+	struct msg_log_need m;
+	struct bytes part;
+
+	n->keeps_until = n->now + n->opt.archive_us;
+	while (msg_list_next(&needs, &part) && msg_get_log_need(part, &m, MSG_VERSION)) {
+		struct group *g = replica_find(n, m.group);
+
+		if (g == NULL || m.keeps > MSG_KEEPS_UNARCHIVED)
+			continue;
+		g->keeps = m.keeps;
+		if (m.joiner_from > 0)
+			snap_keep_log(n, g, m.joiner_from);
+	}
+}
+
+static uint64_t start_grace_us(const struct node *n)
+{
+	return n->opt.archive_us < START_US ? n->opt.archive_us : START_US;
+}
+
+/*
+ * A replica that is new or has restarted counts as archived until autoadmin says otherwise.  A full disk does not wait
+ * long for an archive that has never spoken.
+ */
+static bool may_be_archived(const struct node *n, const struct group *g)
+{
+	if (g->keeps == MSG_KEEPS_NOTHING ||
+	    (g->archived == 0 && n->now >= n->started + START_SHRINK_US && replica_disk_full(n)))
+		return false;
+	return n->now < n->keeps_until || (n->started_bytes > 0 && n->now < n->started + start_grace_us(n));
+}
+
+/* The first slot that is kept for the archive; UINT64_MAX: none is. */
+static uint64_t first_unarchived(const struct node *n, const struct group *g)
+{
+	uint64_t first = n->now < g->archive_until ? g->archive_from : UINT64_MAX;
+
+	if (wal_bytes(n->wal) >= n->opt.archive_bytes)
+		return UINT64_MAX;
+	return may_be_archived(n, g) ? MIN(first, g->archived) : first;
+}
+
 /* Slots up to this one are safe without our log: in our checkpoint or, for a log replica, in those of the others. */
 static uint64_t safe_upto(const struct node *n, const struct group *g)
 {
@@ -53,8 +108,7 @@ static uint64_t first_needed(const struct node *n, const struct group *g, bool p
 		first = lagging;
 	if (peers && g->config.n == 1 && n->now < g->joiner_until && g->joiner_from < first)
 		first = g->joiner_from;
-	if (n->now < g->archive_until && wal_bytes(n->wal) < n->opt.archive_bytes && g->archive_from < first)
-		first = g->archive_from;
+	first = MIN(first, first_unarchived(n, g));
 	for (uint64_t slot = first > g->log.base ? first : g->log.base; slot <= glog_top(&g->log); slot++) {
 		const struct glog_slot *s = glog_at(&g->log, slot);
 
@@ -81,14 +135,9 @@ static uint64_t keep_position(struct node *n)
 	return keep;
 }
 
-static uint64_t start_grace_us(const struct node *n)
-{
-	return n->opt.archive_us < START_US ? n->opt.archive_us : START_US;
-}
-
 /*
- * A restart forgets what the archive has yet to read.  So during the grace period the log that was found at the start
- * does not count towards the limit, unless the log reaches archive_bytes.
+ * autoadmin does not know of tables that somebody pushes by hand.  For their sake the log that was found at the start
+ * does not count towards the limit during the grace period, unless the log reaches archive_bytes.
  */
 static bool is_below_limit(const struct node *n)
 {

@@ -117,9 +117,12 @@ static void on_applied(void *arg, uint64_t group, const struct store_meta *meta)
 
 static void on_checkpointed(void *arg, uint64_t group, uint64_t slot)
 {
-	struct group *g = replica_find(arg, group);
+	uint64_t of = change_log_id_group(group);
+	struct group *g = replica_find(arg, of > 0 ? of : group);
 
-	if (g == NULL)
+	if (g != NULL && of > 0)
+		change_log_checkpointed(g, change_log_id_segment(group), slot);
+	if (g == NULL || of > 0)
 		return;
 	g->checkpointing = false;
 	if (slot > g->checkpointed)

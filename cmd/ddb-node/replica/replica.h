@@ -209,7 +209,7 @@ struct msg_group_state;
 /* Refresh the counts of rows from the store, which counts in the background after a split. */
 void group_recount(struct node *n, struct group *g);
 /* Set the fields of *out that replica/ knows.  out->members points into *members, which the caller frees. */
-void group_state(const struct node *n, const struct group *g, struct msg_group_state *out, struct buf *members);
+void group_state(struct node *n, struct group *g, struct msg_group_state *out, struct buf *members);
 
 /* A chosen entry; *raw lies in the node's memory or in scratch.  False: this replica's log does not have it. */
 bool group_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scratch, struct bytes *raw);
@@ -220,9 +220,13 @@ uint64_t group_log_begins(const struct group *g);            /* the first slot t
  * writes are in flight and the last chosen entry has been trimmed.
  */
 uint64_t group_reached(struct node *n, struct group *g);
-/* The archive needs the log from slot on: keep it, within archive_bytes and archive_us. */
-void group_keep_log(struct node *n, struct group *g, uint64_t slot);
-uint64_t group_timestamp(struct node *n, struct group *g); /* the next time of the group's hybrid logical clock */
+/*
+ * The archive needs the log from slot on: keep it, within archive_bytes and archive_us.
+ *   stored  it has stored the earlier entries.  Only that releases them: what it has merely read, it may read again
+ */
+void log_trim_keep(struct node *n, struct group *g, uint64_t slot, bool stored);
+void log_trim_set_needs(struct node *n, struct bytes needs); /* from the active autoadmin: a list of log_need */
+uint64_t group_timestamp(struct node *n, struct group *g);   /* the next time of the group's hybrid logical clock */
 /* Propose an entry.  OK: it has *slot, and will be chosen or retracted.  Otherwise it was certainly not proposed. */
 enum result group_propose(struct node *n, struct group *g, struct bytes entry, uint64_t *slot);
 /* The same for a no-op whose timestamp is `time` or later. */

@@ -181,6 +181,8 @@ struct group {
 	struct change_log change_log;
 	uint64_t archive_from, archive_until; /* the archive needs the log from that slot on, until that time */
 	uint64_t joiner_from, joiner_until;   /* so do future members (snap.c) */
+	uint64_t archived;                    /* as in msg_group_state */
+	enum msg_keeps keeps;
 	struct install install;
 	struct repair *repair; /* owned; NULL: no repair is under way */
 	struct split split;
@@ -288,6 +290,7 @@ struct node {
 	size_t nleft;
 	uint64_t tick_at, trim_at;       /* earliest times for the next tick, and the next attempt to trim */
 	uint64_t started, started_bytes; /* when recovery ended, and how long the log was then */
+	uint64_t keeps_until;            /* until then autoadmin counts as the one who sets group.keeps */
 	/* trim up to trim_keep once the log is durable up to trim_after; 0: no trim is pending */
 	uint64_t trim_keep, trim_after;
 	uint64_t dropped_bytes;        /* of groups dropped since the last shrinking began */
@@ -381,6 +384,7 @@ void split_orphan_children(struct node *n, const struct group *g); /* g goes bef
 void split_installed(struct node *n, struct group *g);             /* a snapshot has replaced all rows */
 void split_heard(struct node *n, struct group *g, uint32_t from);  /* a member has accepted something */
 void split_fini(struct group *g);
+bool split_was_born_at(struct node *n, const struct group *g, uint64_t time); /* by its store */
 
 /* --- reply.c */
 void reply_release(struct node *n, struct group *g);  /* send the answers that are due */
@@ -461,6 +465,7 @@ void repair_free(struct group *g);
 
 /* --- snap.c */
 void snap_start(struct node *n, struct group *g, uint32_t replica);
+void snap_keep_log(struct node *n, struct group *g, uint64_t slot); /* for a future member, from that slot on */
 void snap_ask(struct node *n, struct group *g, uint32_t replica);
 bool snap_is_due(const struct node *n, const struct group *g); /* the replica has to ask for a snapshot */
 void snap_on_want(struct node *n, struct bytes body);

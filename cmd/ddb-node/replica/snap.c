@@ -103,6 +103,13 @@ static struct snap_out *find_out(struct node *n, uint64_t group, uint32_t replic
 	return NULL;
 }
 
+void snap_keep_log(struct node *n, struct group *g, uint64_t slot)
+{
+	if (n->now >= g->joiner_until || slot < g->joiner_from)
+		g->joiner_from = slot;
+	g->joiner_until = n->now + JOIN_US;
+}
+
 /*
  * The only replica of a group has no quorum of the next configuration before a future member has caught up, and writes
  * wait for that.  So it keeps the log behind the snapshot: a second snapshot would take far longer.
@@ -111,11 +118,8 @@ static void keep_log_for(struct node *n, const struct snap_out *s)
 {
 	struct group *g = replica_find(n, s->group);
 
-	if (g == NULL || g->config.n > 1)
-		return;
-	if (n->now >= g->joiner_until || s->meta.applied < g->joiner_from)
-		g->joiner_from = s->meta.applied + 1;
-	g->joiner_until = n->now + JOIN_US;
+	if (g != NULL && g->config.n <= 1)
+		snap_keep_log(n, g, s->meta.applied + 1);
 }
 
 void snap_start(struct node *n, struct group *g, uint32_t replica)

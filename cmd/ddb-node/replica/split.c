@@ -138,6 +138,21 @@ static void load_parents(struct node *n, struct group *g)
 	n->store.ops->close(c);
 }
 
+bool split_was_born_at(struct node *n, const struct group *g, uint64_t time)
+{
+	struct system_key from = system_row_parent(0);
+	struct store_cursor *c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), BYTES_NONE, false);
+	struct image im = { 0 };
+	struct bytes key, row;
+	bool born = false;
+	uint64_t id;
+
+	while (c != NULL && n->store.ops->next(c, &key, &row) && system_row_kind(key, &id) == SYSTEM_ROW_PARENT)
+		born |= id != g->id && image_of_row(row, &im) && system_row_parent_time(im.item) == time;
+	n->store.ops->close(c);
+	return born;
+}
+
 static bool descends_from(const struct group *g, uint64_t id)
 {
 	for (size_t i = 0; i < g->split.nparents; i++)
@@ -436,7 +451,8 @@ static void start_child(struct node *n, struct group *g, struct group *c)
 	c->split.unborn = false;
 	c->split.born = n->now;
 	split_mark_recent(n);
-	change_log_begin(n, c);
+	change_log_forget(c);
+	change_log_load(n, c);
 	n->events.store_changed(n, c);
 	create_durable(n);
 }

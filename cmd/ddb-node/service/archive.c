@@ -43,7 +43,7 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 		reply_refuse(n, NULL, conn, rid, MSG_log_part, RESULT_NO_GROUP, NULL);
 		return;
 	}
-	group_keep_log(n, g, m.from);
+	log_trim_keep(n, g, m.from, m.bytes_max == 0 && !m.consistent);
 	if (m.consistent && !group_leads(g)) {
 		reply_refuse(n, g, conn, rid, MSG_log_part, RESULT_NOT_LEADER, NULL);
 		return;

@@ -13,6 +13,9 @@ static void send_page(struct node *n, const struct group *g, uint64_t conn, uint
 	msg_put_changes_page(&out,
 	                     &(struct msg_changes_page){
 				     .result = RESULT_OK,
+				     .text = bytes_str(p->copying ? MSG_PAGE_COPYING
+	                                               : p->lost  ? MSG_PAGE_LOST
+	                                                          : ""),
 				     .partition = buf_view(&partition),
 				     .changes = buf_view(&p->changes),
 				     .next_time = p->next_time,

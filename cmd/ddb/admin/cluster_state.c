@@ -74,6 +74,7 @@ static void add_replica(struct json_read *r, void *arg)
 	struct cluster_state_partition *p = &s->partitions[s->partitions_n - 1];
 	struct cluster_state_replica x = { .voting = true };
 	const struct member m[] = { { "node", .text = &x.node },
+		                    { "lacks", .text = &x.lacks },
 		                    { "up", .flag = &x.up },
 		                    { "voting", .flag = &x.voting },
 		                    { "committed", .number = &x.committed } };
@@ -195,8 +196,10 @@ void cluster_state_fini(struct cluster_state *s)
 		free(s->nodes[i].wanted);
 	}
 	for (size_t i = 0; i < s->partitions_n; i++) {
-		for (size_t k = 0; k < s->partitions[i].replicas_n; k++)
+		for (size_t k = 0; k < s->partitions[i].replicas_n; k++) {
 			free(s->partitions[i].replicas[k].node);
+			free(s->partitions[i].replicas[k].lacks);
+		}
 		free(s->partitions[i].replicas);
 	}
 	for (size_t i = 0; i < s->troubles_n; i++) {

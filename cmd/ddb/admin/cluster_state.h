@@ -20,6 +20,7 @@ struct cluster_state_node {
 
 struct cluster_state_replica {
 	char *node;
+	char *lacks; /* to be complete; "-": nothing */
 	bool up;
 	bool voting;        /* false: it is joining, or about to leave */
 	uint64_t committed; /* the last slot that it knows to be chosen */

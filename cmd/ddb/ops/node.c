@@ -38,7 +38,7 @@ struct job {
 	struct rpc *rpc;
 	const char *name, *zone, *addr; /* of the node */
 	const char *state;              /* "on" or "off", for balance */
-	bool cancel, lost, no_wait, dry_run, json;
+	bool cancel, force, lost, no_wait, dry_run, json;
 };
 
 /* --- requests to autoadmin */
@@ -186,7 +186,7 @@ static int list(struct job *j)
 	return report_end(&r);
 }
 
-/* Succeeds if every partition keeps its quorum without the node. */
+/* Succeeds if every partition keeps its quorum, and a complete replica, without the node. */
 static int check_safe(struct job *j)
 {
 	struct cluster_state s = { 0 };
@@ -294,7 +294,11 @@ static int drain_node(struct job *j)
 	struct msg_admin_done done;
 	int code;
 
-	call_autoadmin(j, j->cancel ? "node-activate" : "node-drain", BYTES_NONE, &answer, &done);
+	call_autoadmin(j,
+	               j->cancel  ? "node-activate"
+	               : j->force ? "node-drain-force"
+	                          : "node-drain",
+	               BYTES_NONE, &answer, &done);
 	code = check_answer(j, &done);
 	buf_fini(&answer);
 	return code != 0 || j->cancel || j->no_wait ? code : await_drain(j);
@@ -375,6 +379,8 @@ static void check_usage(const struct job *j, const struct opt_usage *usage, cons
 		opt_fail(usage, adds ? "add needs --zone" : "--zone and --addr are for add");
 	if ((j->cancel && c->run != drain_node) || (j->lost && c->run != remove_node) || (j->json && c->of_node))
 		opt_fail(usage, "--cancel is for drain, --lost for remove, --json for list and balance");
+	if (j->force && (c->run != drain_node || j->cancel))
+		opt_fail(usage, "--force is for drain, without --cancel");
 	if (j->state != NULL && strcmp(j->state, "on") != 0 && strcmp(j->state, "off") != 0)
 		opt_fail(usage, "\"%s\": balance takes on, off, or no operand", j->state);
 	if (j->dry_run && (c->run != balance || j->state != NULL))
@@ -395,6 +401,7 @@ int node_run(int argc, char **argv)
 		OPT_STR('z', "zone", "ZONE", "add: the zone of the new node", &j.zone),
 		OPT_STR(0, "addr", "ADDR", "add: where it listens (unix:run/node-NAME.sock)", &j.addr),
 		OPT_FLAG(0, "cancel", "drain: stop draining, so that the node takes replicas again", &j.cancel),
+		OPT_FLAG(0, "force", "drain: do not wait for the archive, which may get a gap", &j.force),
 		OPT_FLAG(0, "lost", "remove: its disk is permanently lost", &j.lost),
 		OPT_FLAG(0, "no-wait", "do not wait until it is up, empty, or gone", &j.no_wait),
 		OPT_FLAG(0, "dry-run", "balance: only print the plan", &j.dry_run),

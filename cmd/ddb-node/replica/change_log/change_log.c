@@ -21,7 +21,7 @@
 #define SKIPPED_BYTES_MAX (2u << 20) /* of records that are not for the reader: then the page ends, */
 #define SKIPPED_BYTES_MIN 512u       /* and each of them counts at least so much */
 #define FORMAT 1
-enum { SHORT = 1, COMING = 2 }; /* a segment's flags, as stored */
+enum { SHORT = 1, COMING = 2, LOST = 4 }; /* a segment's flags, as stored */
 
 static struct change_log_segment *last(const struct change_log *h)
 {
@@ -41,7 +41,7 @@ static void put_segment(const struct change_log_segment *c, struct store_meta *m
 	struct buf b = { 0 };
 
 	buf_u8(&b, FORMAT);
-	buf_u8(&b, (c->is_short ? SHORT : 0) | (c->coming ? COMING : 0));
+	buf_u8(&b, (c->is_short ? SHORT : 0) | (c->coming ? COMING : 0) | (c->lost ? LOST : 0));
 	buf_u64(&b, c->stream);
 	buf_u64(&b, c->begin);
 	buf_u64(&b, c->newest);
@@ -62,6 +62,8 @@ static bool get_segment(const struct store_meta *m, struct change_log_segment *c
 	flags = cur_u8(&in);
 	c->is_short = (flags & SHORT) != 0;
 	c->coming = (flags & COMING) != 0;
+	c->lost = (flags & LOST) != 0;
+	c->batch = c->unsynced = m->applied; /* it may not have reached the disk */
 	c->stream = cur_u64(&in);
 	c->begin = cur_u64(&in);
 	c->newest = cur_u64(&in);
@@ -71,19 +73,57 @@ static bool get_segment(const struct store_meta *m, struct change_log_segment *c
 }
 
 /* Give the store b, which may have no rows, together with the segment's description. */
-static void submit_batch(struct node *n, const struct group *g, const struct change_log_segment *c,
-                         struct store_batch *b)
+static void submit_batch(struct node *n, const struct group *g, struct change_log_segment *c, struct store_batch *b)
 {
 	b->group = change_log_id(g->id, c->number);
-	b->meta.applied = g->submitted.slot > 0 ? g->submitted.slot : 1;
+	b->meta.applied = ++c->batch;
 	b->meta.clock = covered_until(c);
 	put_segment(c, &b->meta);
 	n->store.ops->apply(n->store.ctx, b);
 }
 
-void change_log_save(struct node *n, const struct group *g, const struct change_log_segment *c)
+void change_log_save(struct node *n, const struct group *g, struct change_log_segment *c)
 {
 	submit_batch(n, g, c, mem_new(sizeof(struct store_batch)));
+}
+
+void change_log_commit(struct node *n, const struct group *g, struct change_log_segment *c)
+{
+	change_log_save(n, g, c);
+	c->unsynced = c->batch;
+}
+
+static struct change_log_segment *newest_unsynced(const struct change_log *h)
+{
+	for (size_t i = h->n; i > 0; i--)
+		if (h->v[i - 1].unsynced > 0)
+			return &h->v[i - 1];
+	return NULL;
+}
+
+/* From the newest to the oldest, so that a crash in between leaves no gap. */
+bool change_log_sync(struct node *n, struct group *g)
+{
+	struct change_log_segment *c = newest_unsynced(&g->change_log);
+
+	if (c != NULL && !c->checkpointing) {
+		c->checkpointing = true;
+		n->store.ops->checkpoint(n->store.ctx, change_log_id(g->id, c->number));
+	}
+	return c == NULL;
+}
+
+void change_log_checkpointed(struct group *g, uint32_t segment, uint64_t batch)
+{
+	for (size_t i = 0; i < g->change_log.n; i++) {
+		struct change_log_segment *c = &g->change_log.v[i];
+
+		if (c->number != segment)
+			continue;
+		c->checkpointing = false;
+		if (batch >= c->unsynced)
+			c->unsynced = 0;
+	}
 }
 
 void change_log_write(struct node *n, const struct group *g, struct change_log_segment *c, struct change_log_rows *rows)
@@ -132,18 +172,25 @@ static void drop_first(struct node *n, struct group *g, size_t count)
 		memmove(h->v, h->v + count, h->n * sizeof *h->v);
 }
 
-/* All changes after `begin` will be in the new segment or in later ones. */
-static struct change_log_segment *open_segment(struct node *n, struct group *g, uint64_t stream, uint64_t begin)
+/* Add a segment with the stream, begin, end and flags of `like`. */
+static struct change_log_segment *append_segment(struct node *n, struct group *g, struct change_log_segment like)
 {
 	struct change_log *h = &g->change_log;
 
 	if (h->next < FIRST)
 		h->next = FIRST;
 	assert(h->next <= CHANGE_LOG_SEGMENT_MAX);
-	MEM_PUSH(h->v, h->n,
-	         (struct change_log_segment){ .number = h->next++, .stream = stream, .begin = begin, .newest = begin });
+	like.number = h->next++;
+	like.newest = like.begin;
+	MEM_PUSH(h->v, h->n, like);
 	change_log_save(n, g, last(h));
 	return last(h);
+}
+
+/* All changes after `begin` will be in the new segment or in later ones. */
+static struct change_log_segment *open_segment(struct node *n, struct group *g, uint64_t stream, uint64_t begin)
+{
+	return append_segment(n, g, (struct change_log_segment){ .stream = stream, .begin = begin });
 }
 
 static void end_stream(struct node *n, struct group *g, uint64_t time)
@@ -194,8 +241,10 @@ static void drop_broken(struct node *n, struct group *g)
 				         "replica",
 				         (unsigned long long)g->id);
 			drop_first(n, g, i);
-			if (h->n > 0)
+			if (h->n > 0) {
 				h->v[0].is_short = true;
+				change_log_commit(n, g, &h->v[0]);
+			}
 			return;
 		}
 }
@@ -263,25 +312,14 @@ void change_log_load(struct node *n, struct group *g)
 		h->reached = g->install.newest > g->submitted.clock ? g->install.newest : g->submitted.clock;
 		if (g->deleted_clock > h->reached)
 			h->reached = g->deleted_clock;
-		open_segment(n, g, h->latest, h->reached)->is_short = true;
-		last(h)->ended = h->on == 0 ? h->reached : 0;
-		change_log_save(n, g, last(h));
+		append_segment(n, g,
+		               (struct change_log_segment){ .stream = h->latest,
+		                                            .begin = h->reached,
+		                                            .ended = h->on == 0 ? h->reached : 0,
+		                                            .is_short = !split_was_born_at(n, g, h->reached) });
 	} else if (h->on != 0 && last(h)->ended != 0) {
 		open_segment(n, g, h->on, g->submitted.clock);
 	}
-}
-
-void change_log_begin(struct node *n, struct group *g)
-{
-	struct change_log *h = &g->change_log;
-	bool none = h->n == 0;
-
-	h->known = false;
-	change_log_load(n, g);
-	if (!none || h->n == 0)
-		return;
-	last(h)->is_short = false;
-	change_log_save(n, g, last(h));
 }
 
 bool change_log_define(struct group *g, struct bytes definition, uint64_t time)
@@ -357,6 +395,10 @@ static void trim_first(struct node *n, struct group *g)
 	if (h->n == 1 && h->v[0].ended == 0)
 		open_segment(n, g, h->v[0].stream, h->v[0].newest);
 	drop_first(n, g, 1);
+	if (h->n > 0 && h->v[0].is_short) { /* what we have dropped must not be copied again */
+		h->v[0].is_short = false;
+		change_log_save(n, g, &h->v[0]);
+	}
 }
 
 static void trim_old(struct node *n, struct group *g, uint64_t time)
@@ -380,9 +422,18 @@ static struct group *group_with_oldest(struct node *n)
 	return old;
 }
 
+/* Changes before this time have expired. */
+static uint64_t retention_begins(struct node *n)
+{
+	uint64_t wall = turn_wall_us(n);
+
+	return wall > n->opt.stream_us ? wall - n->opt.stream_us : 0;
+}
+
+/* Unfinished copies do not count towards the limit: they would displace changes that are newer than their own. */
 void change_log_tick(struct node *n)
 {
-	uint64_t wall = turn_wall_us(n), time = wall > n->opt.stream_us ? wall - n->opt.stream_us : 0;
+	uint64_t time = retention_begins(n), copying = 0;
 	struct group *g;
 
 	if (n->now < n->change_log_trim_at)
@@ -392,13 +443,39 @@ void change_log_tick(struct node *n)
 	for (g = n->groups; g != NULL; g = g->hh.next)
 		if ((g->change_log.n > 0 || g->meta.applied > 0) && change_log_is_ready(n, g)) {
 			trim_old(n, g, time);
+			copying += change_log_copy_bytes(g);
 			if (g->change_log.latest != 0 && g->change_log.on == 0)
 				drop_items(n, g);
 		}
-	while (n->change_log_bytes > n->opt.stream_bytes && (g = group_with_oldest(n)) != NULL) {
+	while (n->change_log_bytes > n->opt.stream_bytes + copying && (g = group_with_oldest(n)) != NULL) {
 		metrics_add(&n->metrics.change_log_cut, g->change_log.v[0].bytes);
 		trim_first(n, g);
 	}
+}
+
+/* --- completeness ------------------------------------------------------------------------------------------------- */
+
+enum msg_history change_log_history(struct node *n, const struct group *g)
+{
+	const struct change_log *h = &g->change_log;
+
+	if (h->n > 0 && h->v[0].is_short)
+		return MSG_HISTORY_COPYING;
+	return h->n > 0 && h->v[0].lost && h->v[0].begin >= retention_begins(n) ? MSG_HISTORY_LOST : MSG_HISTORY_WHOLE;
+}
+
+void change_log_report(struct node *n, struct group *g, struct msg_group_state *out)
+{
+	const struct change_log *h = &g->change_log;
+
+	if (g->meta.applied == 0)
+		return;
+	if (!change_log_is_ready(n, g) || newest_unsynced(h) != NULL)
+		out->history = MSG_HISTORY_COPYING;
+	else
+		out->history = (uint8_t)change_log_history(n, g);
+	out->has_changes = h->n > 0;
+	out->stream_lost = out->history == MSG_HISTORY_LOST && h->v[0].stream == h->on;
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -455,13 +532,15 @@ bool change_log_read(struct node *n, struct group *g, const struct change_log_qu
 	if (!change_log_is_ready(n, g) || q->stream > h->latest)
 		return false;
 	*out = (struct change_log_page){ .next_time = q->after_time, .next_n = q->after_n, .oldest = g->meta.clock };
+	if (h->n > 0 && q->stream <= h->v[0].stream) {
+		out->copying = change_log_history(n, g) == MSG_HISTORY_COPYING;
+		out->lost = change_log_history(n, g) == MSG_HISTORY_LOST;
+	}
 	for (size_t i = 0; i < h->n && !out->more; i++) {
 		if (h->v[i].stream != q->stream)
 			continue;
-		if (c == NULL) {
+		if (c == NULL)
 			out->oldest = h->v[i].begin;
-			out->copying = h->v[i].is_short;
-		}
 		c = &h->v[i];
 		if (c->newest >= out->next_time)
 			out->more = !change_log_read_segment(n, g, c, q, &count, out);

@@ -39,6 +39,7 @@ struct change_log_page {
 	uint16_t next_n;
 	uint64_t oldest;  /* this replica has all changes after this time */
 	bool copying;     /* and may yet get older ones from other replicas */
+	bool lost;        /* or older ones are lost, although they have not expired */
 	bool more, ended; /* with more, the page may be empty, but its position has moved */
 	size_t skipped;   /* what the records that are not for this reader have cost, in bytes */
 };

@@ -1,7 +1,7 @@
 /*
  * A replica that got its rows from a snapshot has no older changes.  It copies them from other members, a page at a
- * time.  The copied segments become readable when the copy is complete.  So streams survive when replicas move between
- * nodes.
+ * time.  The copied segments become readable when the copy is complete.  Then it asks all members again.  The change log is
+ * complete after a round in which none had more, and a checkpoint.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -14,10 +14,18 @@
 #define SEGMENTS_MAX 256u    /* in one copy; a change log has about 30 */
 #define PATIENCE_US 3000000u /* then another member is asked */
 
+/* Consecutive members that have given nothing. */
+struct round {
+	uint64_t config_slot; /* of the configuration that names them */
+	uint32_t members;
+	bool silent;      /* one has not answered */
+	bool whole, lost; /* one has said that of its own change log */
+};
+
 struct change_log_copy {
 	struct change_log_segment *v; /* the segments received so far, the oldest first */
 	size_t n;
-	uint32_t fruitless;    /* consecutive members that had nothing to give */
+	struct round round;
 	uint32_t member, from; /* whom we ask: a counter over the members, and that replica */
 	uint64_t before;       /* where our own change log begins */
 	uint64_t segment;      /* the next change is in a segment that begins then or later, */
@@ -27,6 +35,7 @@ struct change_log_copy {
 	bool ended;       /* the member has nothing more */
 	unsigned writing; /* batches that the store has not applied yet */
 	uint64_t asked;   /* when we asked; 0: the next request is due */
+	uint64_t sent;    /* when we last sent that request */
 };
 
 static void discard_copy(struct node *n, const struct group *g, struct change_log_copy *c)
@@ -54,12 +63,21 @@ void change_log_copy_stop(struct node *n, struct group *g)
 	change_log_copy_fini(n, g);
 }
 
+uint64_t change_log_copy_bytes(const struct group *g)
+{
+	const struct change_log_copy *c = g->change_log.copy;
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; c != NULL && i < c->n; i++)
+		bytes += c->v[i].bytes;
+	return bytes;
+}
+
 void change_log_copy_fini(struct node *n, struct group *g)
 {
 	struct change_log_copy *c = g->change_log.copy;
 
-	for (size_t i = 0; c != NULL && i < c->n; i++)
-		n->change_log_bytes -= c->v[i].bytes;
+	n->change_log_bytes -= change_log_copy_bytes(g);
 	if (c != NULL)
 		free(c->v);
 	free(c);
@@ -76,25 +94,43 @@ void change_log_copy_applied(struct group *g, uint32_t segment)
 
 /* --- asking ------------------------------------------------------------------------------------------------------- */
 
+static void begin_round(const struct group *g, struct change_log_copy *c)
+{
+	c->round = (struct round){ .config_slot = g->config.slot };
+}
+
+/* Turn to the next member.  One that had changes to give does not count for the round. */
+static void next_member(const struct group *g, struct change_log_copy *c, bool had_changes)
+{
+	c->member++;
+	c->round.members++;
+	if (had_changes || c->round.config_slot != g->config.slot)
+		begin_round(g, c);
+	restart(g, c);
+}
+
+static void give_up_member(struct node *n, const struct group *g, struct change_log_copy *c)
+{
+	c->round.silent = true;
+	next_member(g, c, c->n > 0);
+	discard_copy(n, g, c);
+}
+
+/* A copy stays with one replica, even if that is no member any more: segment boundaries differ. */
 static void request_page(struct node *n, struct group *g, struct change_log_copy *c)
 {
 	const struct px_config *members = &g->config;
 	struct buf b = { 0 };
 
-	if (c->asked > 0 && n->now < c->asked + PATIENCE_US)
+	if (members->n == 0 || (c->asked > 0 && n->now < c->sent + n->opt.retry_us))
 		return;
-	if (c->asked > 0 || (c->n > 0 && !px_is_member(members, c->from))) {
-		discard_copy(n, g, c);
-		restart(g, c);
-		c->member++;
-	}
-	if (members->n > 0 && members->m[c->member % members->n].replica == n->self)
-		c->member++;
-	c->asked = n->now;
-	if (members->n == 0)
-		return;
-	if (c->n == 0) /* a copy stays with one member: segment boundaries differ */
+	if (c->asked == 0 && c->n == 0) {
+		c->member += members->m[c->member % members->n].replica == n->self;
 		c->from = members->m[c->member % members->n].replica;
+	}
+	if (c->asked == 0)
+		c->asked = n->now;
+	c->sent = n->now;
 	msg_put_history_want(
 		&b, &(struct msg_history_want){ g->id, n->self, c->from, c->before, c->segment, c->time, c->ordinal },
 		MSG_VERSION);
@@ -102,10 +138,17 @@ static void request_page(struct node *n, struct group *g, struct change_log_copy
 	buf_fini(&b);
 }
 
-static void mark_complete(struct node *n, struct group *g)
+static void mark_complete(struct node *n, struct group *g, bool lost)
 {
-	g->change_log.v[0].is_short = false;
-	change_log_save(n, g, &g->change_log.v[0]);
+	struct change_log *h = &g->change_log;
+
+	for (size_t i = h->n; i > 0; i--) {
+		struct change_log_segment *c = &h->v[i - 1];
+
+		c->is_short = false;
+		c->lost = lost && i == 1;
+		change_log_commit(n, g, c);
+	}
 	change_log_copy_stop(n, g);
 }
 
@@ -117,16 +160,14 @@ static void adopt_copy(struct node *n, struct group *g, struct change_log_copy *
 {
 	struct change_log *h = &g->change_log;
 
-	c->member++;
 	if (c->n == 0) {
-		c->fruitless++;
-		restart(g, c);
+		next_member(g, c, false);
 		return;
 	}
 	c->v[0].is_short = true; /* a third member may have even more */
 	for (size_t i = c->n; i > 0; i--) {
 		c->v[i - 1].coming = false;
-		change_log_save(n, g, &c->v[i - 1]);
+		change_log_commit(n, g, &c->v[i - 1]);
 	}
 	h->v = mem_resize(h->v, (h->n + c->n) * sizeof *h->v);
 	memmove(h->v + c->n, h->v, h->n * sizeof *h->v);
@@ -134,27 +175,32 @@ static void adopt_copy(struct node *n, struct group *g, struct change_log_copy *
 	h->n += c->n;
 	log_info("group %llu: copied its change log from replica %u", (unsigned long long)g->id, c->from);
 	c->n = 0;
-	c->fruitless = 0;
-	restart(g, c);
+	next_member(g, c, true);
 }
 
 static void continue_copy(struct node *n, struct group *g)
 {
 	uint32_t others = g->config.n - px_is_member(&g->config, n->self); /* a future member copies, too */
 	struct change_log *h = &g->change_log;
+	struct change_log_copy *c = h->copy;
 
-	if (h->copy == NULL) {
-		h->copy = mem_new(sizeof *h->copy);
-		restart(g, h->copy);
+	if (c == NULL) {
+		c = h->copy = mem_new(sizeof *c);
+		begin_round(g, c);
+		restart(g, c);
 	}
-	if (h->copy->writing > 0)
+	if (c->writing > 0)
 		return;
-	if (h->copy->ended)
-		adopt_copy(n, g, h->copy);
-	if (h->copy->fruitless >= others || h->v[0].number <= SEGMENTS_MAX)
-		mark_complete(n, g);
+	if (c->ended)
+		adopt_copy(n, g, c);
+	else if (c->asked > 0 && n->now >= c->asked + PATIENCE_US)
+		give_up_member(n, g, c);
+	if (c->round.members >= others && c->round.silent && !c->round.whole && !c->round.lost)
+		begin_round(g, c); /* the silent member may have the only copy */
+	if (c->round.members >= others || h->v[0].number <= SEGMENTS_MAX)
+		mark_complete(n, g, !c->round.whole);
 	else
-		request_page(n, g, h->copy);
+		request_page(n, g, c);
 }
 
 void change_log_copy_tick(struct node *n)
@@ -162,11 +208,16 @@ void change_log_copy_tick(struct node *n)
 	if (!n->change_log_short)
 		return;
 	n->change_log_short = false;
-	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		if (g->change_log.n > 0 && g->change_log.v[0].is_short && change_log_is_ready(n, g)) {
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
+		if (g->change_log.n == 0 || !change_log_is_ready(n, g))
+			continue;
+		if (!change_log_sync(n, g)) {
+			n->change_log_short = true;
+		} else if (change_log_history(n, g) == MSG_HISTORY_COPYING) {
 			n->change_log_short = true;
 			continue_copy(n, g);
 		}
+	}
 }
 
 /* --- answering ---------------------------------------------------------------------------------------------------- */
@@ -219,7 +270,7 @@ void change_log_copy_on_want(struct node *n, struct bytes body)
 	if (would_leave_gap(&g->change_log, c, &m))
 		return; /* it will begin anew, with another member */
 	if (c == g->change_log.v + g->change_log.n || c->begin >= m.before) {
-		send_page(n, &m, &(struct msg_history_part){ .nothing = 1 });
+		send_page(n, &m, &(struct msg_history_part){ .nothing = (uint8_t)(1 + change_log_history(n, g)) });
 		return;
 	}
 	page.next_time = m.after_time;
@@ -298,6 +349,8 @@ void change_log_copy_on_part(struct node *n, struct bytes body)
 	    c->time != m.after_time || c->ordinal != m.after_n || !change_log_is_ready(n, g))
 		return; /* a duplicate, or a late answer */
 	c->asked = 0;
+	c->round.whole |= m.nothing == 1 + MSG_HISTORY_WHOLE;
+	c->round.lost |= m.nothing == 1 + MSG_HISTORY_LOST;
 	if (m.nothing && !c->whole)
 		discard_copy(n, g, c); /* the member has dropped the segment that we were copying */
 	if (!m.nothing && (c->n == 0 || c->whole || m.begin != c->segment))

@@ -18,6 +18,11 @@ struct change_log_segment {
 	uint64_t bytes;
 	bool is_short; /* other replicas may have older changes */
 	bool coming;   /* it is being copied, and is not readable yet */
+	bool lost;     /* no member had the older changes */
+	/* The store takes the numbers of a segment's batches for slots. */
+	uint64_t batch;    /* the last one that was submitted */
+	uint64_t unsynced; /* the last one that a replay of the log would not make again; 0: that is durable */
+	bool checkpointing;
 };
 
 struct change_log_copy; /* change_log_copy.c */
@@ -89,8 +94,7 @@ struct store_was change_log_record_row(struct node *n, struct group *g, struct c
 /* --- change_log.c */
 /* Recovery has found this segment in the store. */
 void change_log_found(struct node *n, struct group *g, uint64_t id, const struct store_meta *m);
-void change_log_load(struct node *n, struct group *g);  /* find out which stream the group has, unless known */
-void change_log_begin(struct node *n, struct group *g); /* g is the child of a split: no older changes exist */
+void change_log_load(struct node *n, struct group *g); /* find out which stream the group has, unless known */
 /* An entry writes the system row that defines indexes and stream.  True: it turns a stream on or off. */
 bool change_log_define(struct group *g, struct bytes definition, uint64_t time);
 /* give the store the recorded changes; call it before their entries are submitted */
@@ -103,7 +107,13 @@ void change_log_tick(struct node *n);
 /* Must a change at this time go into a new segment? */
 bool change_log_is_full(const struct node *n, const struct change_log_segment *c, uint64_t time);
 /* Store the segment's description. */
-void change_log_save(struct node *n, const struct group *g, const struct change_log_segment *c);
+void change_log_save(struct node *n, const struct group *g, struct change_log_segment *c);
+/* The same, and the change log is not complete until change_log_sync has made the segment durable. */
+void change_log_commit(struct node *n, const struct group *g, struct change_log_segment *c);
+bool change_log_sync(struct node *n, struct group *g); /* true: all that was committed is durable; else call it again */
+void change_log_checkpointed(struct group *g, uint32_t segment, uint64_t batch);
+enum msg_history change_log_history(struct node *n, const struct group *g); /* durable or not; it must be loaded */
+void change_log_report(struct node *n, struct group *g, struct msg_group_state *out); /* sets its fields */
 /* Store its description and more rows.  Takes ownership of rows->memory. */
 void change_log_write(struct node *n, const struct group *g, struct change_log_segment *c,
                       struct change_log_rows *rows);
@@ -118,6 +128,7 @@ void change_log_copy_tick(struct node *n);
 void change_log_copy_on_want(struct node *n, struct bytes body);
 void change_log_copy_on_part(struct node *n, struct bytes body);
 void change_log_copy_applied(struct group *g, uint32_t segment); /* the store has applied a batch of that segment */
+uint64_t change_log_copy_bytes(const struct group *g);           /* received, and not readable yet */
 void change_log_copy_stop(struct node *n, struct group *g);
 void change_log_copy_fini(struct node *n, struct group *g); /* frees memory; drops nothing from the store */
 

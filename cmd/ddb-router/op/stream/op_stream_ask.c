@@ -55,6 +55,13 @@ static void encode_changes(void *arg, const struct route_table *t, const struct 
 
 static void ask_next_replica(struct op_stream_ask *a);
 
+static enum msg_history history_of(const struct msg_changes_page *m)
+{
+	if (bytes_is(m->text, MSG_PAGE_COPYING))
+		return MSG_HISTORY_COPYING;
+	return bytes_is(m->text, MSG_PAGE_LOST) ? MSG_HISTORY_LOST : MSG_HISTORY_WHOLE;
+}
+
 static void on_changes(void *arg, enum result result, struct route_table *t, struct bytes body)
 {
 	struct op_stream_ask *a = arg;
@@ -63,6 +70,8 @@ static void on_changes(void *arg, enum result result, struct route_table *t, str
 	(void)t;
 	if (result == RESULT_OK && !msg_get_changes_page(body, &m, MSG_VERSION))
 		result = RESULT_INTERNAL;
+	if (result == RESULT_OK && (a->best.n == 0 || history_of(&m) < a->history))
+		a->history = history_of(&m);
 	if (result == RESULT_OK && (a->best.n == 0 || m.oldest_time < a->oldest)) {
 		buf_clear(&a->best);
 		buf_bytes(&a->best, body);
@@ -72,6 +81,8 @@ static void on_changes(void *arg, enum result result, struct route_table *t, str
 		a->done(a->q, result, NULL);
 	} else if (a->m.after_time < a->oldest && next_replica(a) != 0) {
 		ask_next_replica(a);
+	} else if (a->m.after_time < a->oldest && a->history == MSG_HISTORY_COPYING) {
+		a->done(a->q, RESULT_UNAVAILABLE, NULL);
 	} else {
 		msg_get_changes_page(buf_view(&a->best), &m, MSG_VERSION);
 		a->done(a->q, RESULT_OK, &m);

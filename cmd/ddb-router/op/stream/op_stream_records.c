@@ -214,6 +214,15 @@ static void refuse(struct api_req *q, enum result result)
 		api_refuse(q, result, NULL);
 }
 
+/* TRIM_HORIZON passes over expired records, but not over lost ones. */
+static void refuse_lost(struct api_req *q, uint64_t until_us)
+{
+	api_refuse(q, RESULT_TRIMMED,
+	           "The oldest records of this shard are lost. Read the table again, and continue with LATEST, or with "
+	           "AT_TIMESTAMP from %llu on",
+	           (unsigned long long)(until_us / 1000000 + 1));
+}
+
 static void on_changes(struct api_req *q, enum result result, const struct msg_changes_page *m)
 {
 	struct reading *x = q->own;
@@ -230,6 +239,8 @@ static void on_changes(struct api_req *q, enum result result, const struct msg_c
 		pause_for(q->r->loop, MAP_PAUSE_MS, fetch_table, q);
 	else if (has_unknown_split(x, m->partition))
 		answer(q, true);
+	else if (x->i.at.time < m->oldest_time && x->ask.history == MSG_HISTORY_LOST && x->nrecords == 0)
+		refuse_lost(q, m->oldest_time);
 	else if (x->i.at.time < m->oldest_time && !x->i.oldest)
 		refuse(q, RESULT_TRIMMED);
 	else

@@ -101,6 +101,11 @@ TEST(what_version_7_adds_matches_the_golden_file)
 	check_added(7, "t/golden/msg-v7.txt");
 }
 
+TEST(what_version_9_adds_matches_the_golden_file)
+{
+	check_added(9, "t/golden/msg-v9.txt");
+}
+
 TEST(an_admin_request_is_read_with_and_without_its_sender)
 {
 	const struct msg_admin sent = { .verb = BYTES_LIT("delete"), .by = BYTES_LIT("AKID") };
@@ -205,6 +210,7 @@ X(matches_the_golden_files)
 X(what_version_2_adds_matches_the_golden_file)
 X(what_version_3_adds_matches_the_golden_file)
 X(what_version_7_adds_matches_the_golden_file)
+X(what_version_9_adds_matches_the_golden_file)
 X(an_admin_request_is_read_with_and_without_its_sender)
 X(types_are_distinct_and_have_names)
 X(lists_hold_parts_of_any_length)

@@ -6,6 +6,7 @@
 #define T_MSG_FILL_H
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "proto/msg.h"
@@ -56,13 +57,13 @@ static inline struct bytes fill_text(const char *name, unsigned *n, struct buf *
 		struct buf b[FILL_MAX] = { { 0 } };                                                                    \
 		size_t used = 0;                                                                                       \
 		struct msg_##name m;                                                                                   \
-		(void)n, (void)used;
+		(void)n, (void)used, memset(&m, 0, sizeof m);
 #define FILL_u8(name) m.name = fill_value_u8(n)
 #define FILL_u16(name) m.name = fill_value_u16(n)
 #define FILL_u32(name) m.name = fill_value_u32(n)
 #define FILL_u64(name) m.name = fill_value_u64(n)
 #define FILL_bytes(name) m.name = fill_text(#name, n, &b[used++])
-#define F(since, type, name) FILL_##type(name);
+#define F(since, type, name) if (version >= since) FILL_##type(name);
 #define L(since, part, name)                                                                                           \
 	for (int i = 0; i < 2; i++) {                                                                                  \
 		size_t mark = msg_list_begin(&b[used]);                                                                \

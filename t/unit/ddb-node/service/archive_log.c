@@ -119,6 +119,45 @@ TEST(after_a_start_the_log_waits_for_an_archive)
 	stop();
 }
 
+static void tell(enum msg_keeps keeps)
+{
+	struct buf needs = { 0 }, b = { 0 };
+
+	MSG_LIST_PUT(&needs, log_need, (&(struct msg_log_need){ .group = G, .keeps = keeps }), MSG_VERSION);
+	msg_put_node_status(&b, &(struct msg_node_status){ 1, buf_view(&needs) }, MSG_VERSION);
+	request_of(leader(), MSG_node_status, &b);
+	buf_fini(&needs);
+	run(2000000);
+}
+
+TEST(after_a_start_new_writes_trim_nothing_until_autoadmin_says_that_there_is_no_archive)
+{
+	start(1);
+	restart(100000);
+	fill(700);
+	CHECK_INT(group_log_begins(lead()), 1);
+	tell(MSG_KEEPS_UNARCHIVED);
+	CHECK_INT(group_log_begins(lead()), 1);
+	tell(MSG_KEEPS_NOTHING);
+	CHECK(group_log_begins(lead()) > 1);
+	stop();
+}
+
+TEST(entries_are_released_when_they_are_stored_and_not_when_they_are_read)
+{
+	start(1);
+	w.peer[0].n->opt.trim_bytes = 1;
+	ask(leader(), 1, 0, false);
+	fill(700);
+	ask(leader(), lead()->chosen, 1, true);
+	run(2000000);
+	CHECK_INT(group_log_begins(lead()), 1);
+	ask(leader(), lead()->chosen, 0, false);
+	run(2000000);
+	CHECK(group_log_begins(lead()) > 1);
+	stop();
+}
+
 TEST(after_a_start_the_drop_of_another_group_leaves_the_log_to_the_archive)
 {
 	uint64_t chosen;
@@ -146,5 +185,7 @@ TEST(later_writes_have_a_later_time_than_was_told)
 	stop();
 }
 
-CHECK_MAIN(X(after_a_start_the_drop_of_another_group_leaves_the_log_to_the_archive)
+CHECK_MAIN(X(after_a_start_new_writes_trim_nothing_until_autoadmin_says_that_there_is_no_archive)
+	   X(entries_are_released_when_they_are_stored_and_not_when_they_are_read)
+	   X(after_a_start_the_drop_of_another_group_leaves_the_log_to_the_archive)
 	   X(after_a_start_the_log_waits_for_an_archive) X(later_writes_have_a_later_time_than_was_told) X(the_leader_gives_what_is_chosen) X(another_replica_gives_its_log_but_tells_no_time) X(the_log_is_kept_for_an_archive_that_comes_back))

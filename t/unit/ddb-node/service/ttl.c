@@ -518,7 +518,7 @@ TEST(only_the_present_autoadmin_is_heard_and_the_status_shows_it)
 	CHECK_INT(ttl("other", 7, G, 2), RESULT_FENCED);
 	CHECK_INT(ttl("other", 7, G + 1, 1), RESULT_NO_GROUP);
 	CHECK_INT(ttl(letters, 7, G, 1), RESULT_INTERNAL);
-	msg_put_node_status(&b, &(struct msg_node_status){ 7 }, MSG_VERSION);
+	msg_put_node_status(&b, &(struct msg_node_status){ .epoch = 7 }, MSG_VERSION);
 	request(MSG_node_status, &b);
 	CHECK(w.type == MSG_node_state && msg_get_node_state(buf_view(&w.answer), &m, MSG_VERSION));
 	CHECK(msg_list_next(&m.groups, &part) && msg_get_group_state(part, &g, MSG_VERSION) && bytes_is(g.ttl, "end"));

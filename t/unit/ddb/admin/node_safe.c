@@ -46,4 +46,16 @@ TEST(a_replica_that_is_no_member_yet_does_not_count)
 	CHECK_STR(ask(growing, "b"), "0 ");
 }
 
-CHECK_MAIN(X(a_node_may_stop_while_the_others_are_a_quorum) X(a_replica_that_is_no_member_yet_does_not_count))
+#define COPIER(node) "{\"node\":\"" node "\",\"up\":true,\"committed\":1,\"lacks\":\"change log\"}"
+
+TEST(the_only_complete_replica_may_not_stop)
+{
+	const char *one = REPORT(REPLICA("a", "true", "1") "," COPIER("b") "," COPIER("c"));
+
+	CHECK_STR(ask(one, "a"), "1 no other replica is complete yet; c lacks the change log");
+	CHECK_STR(ask(one, "b"), "0 ");
+	CHECK_STR(ask(REPORT(REPLICA("a", "true", "1") "," REPLICA("b", "true", "1") "," COPIER("c")), "a"), "0 ");
+}
+
+CHECK_MAIN(X(the_only_complete_replica_may_not_stop)
+           X(a_node_may_stop_while_the_others_are_a_quorum) X(a_replica_that_is_no_member_yet_does_not_count))

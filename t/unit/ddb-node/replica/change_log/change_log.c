@@ -1,6 +1,8 @@
 /* history: what readers of a stream get, after everything that may happen to a node. */
 #include "t/unit/ddb-node/node_world.h"
 
+#include "cmd/ddb-node/store/change_log_id.h"
+
 #define LABEL 1700000000123u
 #define DAY_US 86400000000u
 
@@ -31,6 +33,14 @@ static struct read *ask(uint32_t id, const struct msg_changes *q)
 static struct read *all(uint32_t id, uint64_t label)
 {
 	return ask(id, &(struct msg_changes){ .group = BASE, .table = TABLE, .stream = label });
+}
+
+static struct msg_group_state state_of(uint32_t id, uint64_t group)
+{
+	struct msg_group_state m = { 0 };
+
+	change_log_report(up(id)->n, replica_find(up(id)->n, group), &m);
+	return m;
 }
 
 /* From now on the group has a stream with this label; ended: it has none any more. */
@@ -239,6 +249,7 @@ TEST(changes_before_a_split_have_the_item_before)
 		const struct read *r = all(id, LABEL);
 
 		CHECK(replica_find(up(id)->n, 40) != NULL);
+		CHECK_INT(state_of(id, 40).history, MSG_HISTORY_WHOLE);
 		CHECK_INT(r->n, 10);
 		for (unsigned i = 5; i < r->n; i++) {
 			char old[16], new[16];
@@ -290,6 +301,7 @@ TEST(a_replica_that_was_healed_gets_the_whole_history)
 
 	start(3);
 	w.opt.replica.trim_bytes = 0;
+	w.opt.replica.archive_us = 0;
 	w.opt.replica.snapshot_bytes = 300;
 	for (uint32_t id = 1; id <= 3; id++) {
 		node_down(id);
@@ -322,6 +334,79 @@ TEST(a_replica_that_was_healed_gets_the_whole_history)
 	CHECK_INT(load_u64(one.p + 8), all(3, LABEL)->page.oldest_time);
 	CHECK(all(3, LABEL)->page.ended && !replica_find(up(3)->n, BASE)->change_log.v[0].is_short);
 	buf_fini(&one);
+	stop();
+}
+
+static unsigned none(void *arg, uint64_t group, unsigned n)
+{
+	(void)arg, (void)group, (void)n;
+	return 0;
+}
+
+static void damage_change_log(uint32_t id, uint64_t group)
+{
+	uint64_t segment = change_log_id(group, replica_find(up(id)->n, group)->change_log.v[0].number);
+
+	node_down(id);
+	CHECK(store_mem_damage(w.peer[id - 1].store, segment, 0, 256));
+}
+
+static void start_with_changes(unsigned nodes)
+{
+	start(nodes);
+	set_stream(1, LABEL, false);
+	put_numbers(0, 20);
+	run(1000000);
+}
+
+TEST(a_copy_that_is_reported_as_whole_survives_a_power_cut)
+{
+	start_with_changes(3);
+	log_trim_checkpoint(up(3)->n, replica_find(up(3)->n, BASE));
+	run(10 * STEP_US);
+	damage_change_log(3, BASE);
+	boot(&w.peer[2]);
+	CHECK_INT(state_of(3, BASE).history, MSG_HISTORY_COPYING);
+	for (unsigned i = 0; i < 1000 && state_of(3, BASE).history != MSG_HISTORY_WHOLE; i++)
+		run(STEP_US);
+	for (uint32_t id = 1; id <= 3; id++)
+		node_down(id);
+	store_mem_crash(w.peer[2].store, none, NULL);
+	boot(&w.peer[2]);
+	check_numbers(all(3, LABEL), 0, 20);
+	stop();
+}
+
+TEST(replicas_wait_for_the_only_member_that_has_the_changes)
+{
+	start_with_changes(3);
+	node_down(1);
+	damage_change_log(2, BASE);
+	damage_change_log(3, BASE);
+	boot(&w.peer[1]);
+	boot(&w.peer[2]);
+	run(15000000);
+	CHECK(bytes_is(all(2, LABEL)->page.text, MSG_PAGE_COPYING));
+	boot(&w.peer[0]);
+	run(5000000);
+	check_numbers(all(2, LABEL), 0, 20);
+	CHECK_INT(state_of(2, BASE).history, MSG_HISTORY_WHOLE);
+	stop();
+}
+
+TEST(changes_that_no_member_has_are_lost_until_they_expire)
+{
+	start_with_changes(3);
+	for (uint32_t id = 1; id <= 3; id++)
+		damage_change_log(id, BASE);
+	for (uint32_t id = 1; id <= 3; id++)
+		boot(&w.peer[id - 1]);
+	run(5000000);
+	for (uint32_t id = 1; id <= 3; id++)
+		CHECK(state_of(id, BASE).stream_lost && bytes_is(all(id, LABEL)->page.text, MSG_PAGE_LOST));
+	w.wall_off += DAY_US;
+	run(3000000);
+	CHECK(!state_of(1, BASE).stream_lost && all(1, LABEL)->page.text.n == 0);
 	stop();
 }
 
@@ -407,6 +492,9 @@ X(all_replicas_have_the_same_changes)
 X(changes_before_a_split_have_the_item_before)
 X(a_power_cut_neither_loses_nor_doubles_changes)
 X(a_replica_that_was_healed_gets_the_whole_history)
+X(a_copy_that_is_reported_as_whole_survives_a_power_cut)
+X(replicas_wait_for_the_only_member_that_has_the_changes)
+X(changes_that_no_member_has_are_lost_until_they_expire)
 X(a_stream_ends_and_another_one_begins)
 X(changes_go_after_a_day)
 X(histories_take_no_more_than_they_may))

@@ -187,6 +187,7 @@ TEST(a_healed_replica_gets_tombstones_and_all_records)
 
 	start_plain(3);
 	w.opt.replica.trim_bytes = 0;
+	w.opt.replica.archive_us = 0;
 	w.opt.replica.snapshot_bytes = 100;
 	restart_all();
 	define(HERE, NULL);

@@ -336,7 +336,7 @@ static inline struct msg_group_state state_of(struct peer *p)
 	struct buf b = { 0 };
 	struct bytes raw;
 
-	msg_put_node_status(&b, &(struct msg_node_status){ 1 }, MSG_VERSION);
+	msg_put_node_status(&b, &(struct msg_node_status){ .epoch = 1 }, MSG_VERSION);
 	request_of(p, MSG_node_status, &b);
 	CHECK(w.type == MSG_node_state && msg_get_node_state(buf_view(&w.answer), &m, MSG_VERSION));
 	CHECK(msg_list_next(&m.groups, &raw) && msg_get_group_state(raw, &s, MSG_VERSION));

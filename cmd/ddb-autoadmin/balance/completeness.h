@@ -1,0 +1,24 @@
+/*
+ * completeness: whether a replica could stand for its group alone.  It is complete if it has, durably, its rows, its
+ * change log, and the entries that the archive has yet to store.
+ * Source: cmd/ddb-autoadmin/DESIGN, Complete replicas.  In all functions t is NULL for the catalogue's group.
+ */
+#ifndef AUTOADMIN_COMPLETENESS_H
+#define AUTOADMIN_COMPLETENESS_H
+
+#include "balance/group_view.h"
+
+/* A higher value is further from complete. */
+enum completeness { COMPLETE, LACKS_LOG, LACKS_CHANGE_LOG, LACKS_ROWS };
+
+bool completeness_is_archived(const struct aa *a, const struct aa_table *t); /* continuously */
+/* s NULL: the node has no replica. */
+enum completeness completeness_of(const struct aa *a, const struct aa_table *t, const struct aa_partition *p,
+                                  const struct replica_report *s);
+/* Of the least complete member.  Those on the node `but`, which may be NULL, and on lost nodes do not count. */
+enum completeness completeness_of_members(const struct aa *a, const struct group_view *g, const struct aa_node *but);
+/* May the group give up a replica, if those that stay are in this state?  A forced drain does without the log. */
+bool completeness_suffices(const struct aa *a, const struct group_view *g, enum completeness c);
+const char *completeness_lack(enum completeness c); /* in the report; NULL: nothing */
+
+#endif

@@ -1,0 +1,151 @@
+/*
+ * The archive, and the oracle for complete replicas.
+ *
+ * In one seed of three the main table is archived.  The archive takes entries from any member that has them, and tells the
+ * members how far it is.  It stalls now and then.  No replica may trim an entry that it has yet to store.
+ *
+ * A move may give up a replica only if the other members are complete.  Faults can undo that while a command is on its way.
+ * So the oracle asks that each of them was complete at one of its reports, judged by what a power cut would leave.
+ */
+#include "cmd/ddb-node/store/change_log_id.h"
+#include "control.h"
+
+#define ROUND_US (200 * MS)
+#define STALL_US (4 * SEC)
+#define UNFINISHED 3u /* the flags of a segment that is short, or being copied (ddb-store(5)) */
+
+bool complete_has_archive(const struct sim *s)
+{
+	return world_lot(s, 950) % 3 == 0;
+}
+
+static bool is_archived(const struct sim *s, const struct model_group *g)
+{
+	return complete_has_archive(s) && g->index < s->nbases;
+}
+
+/* --- the archive -------------------------------------------------------------------------------------------------- */
+
+/* Entries that faults have taken from all members are a gap. */
+static void store_entries(struct sim *s, struct model_group *model)
+{
+	const struct px_config *c = model_config(model);
+	uint64_t gap_end = UINT64_MAX;
+
+	for (uint32_t i = 0; i < c->n; i++) {
+		const struct machine *m = machine_of(s, c->m[i].replica);
+		const struct group *g = m != NULL && m->up ? replica_find(m->node, model->id) : NULL;
+		uint64_t before = g != NULL && g->ready ? g->log.base - 1 : 0;
+
+		gap_end = before < gap_end ? before : gap_end;
+		if (g != NULL && g->ready && before <= model->archived && g->chosen > model->archived) {
+			s->count.archived += g->chosen - model->archived;
+			model->archived = g->chosen;
+		}
+	}
+	if (gap_end > model->archived)
+		model->archived = gap_end;
+}
+
+static void tell_members(struct sim *s, const struct model_group *g)
+{
+	const struct msg_log_read read = { .group = g->id, .table = g->table, .from = g->archived + 1 };
+	struct buf b = { 0 };
+
+	msg_put_log_read(&b, &read, MSG_VERSION);
+	for (uint32_t i = 0; i < model_config(g)->n; i++)
+		post_request(s, s->identity[model_config(g)->m[i].replica].machine, NUDGE_CONN, 1, MSG_log_read, buf_view(&b));
+	buf_fini(&b);
+}
+
+void complete_archive(struct sim *s)
+{
+	bool stalls;
+
+	if (!complete_has_archive(s))
+		return;
+	stalls = (s->phase == PHASE_REPAIRABLE || s->phase == PHASE_UNLIMITED) && world_chance(s, 150);
+	world_at(s, s->now + (stalls ? world_below(s, STALL_US) : ROUND_US), (struct sim_event){ .kind = SIM_ARCHIVE });
+	for (struct model_group *g = s->group; g < s->group + s->nbases; g++)
+		if (model_lives(g)) {
+			store_entries(s, g);
+			tell_members(s, g);
+		}
+}
+
+void complete_trimmed(const struct machine *m, const struct group *g, const struct model_group *model)
+{
+	bool snapshot = g->log.base == g->install.meta.applied + 1;
+
+	if (is_archived(m->s, model) && !snapshot && g->log.base > model->archived + 1)
+		world_fail(m->s, "machine %u, group %llu: trims slot %llu, which the archive has yet to store", m->index, U(g->id),
+		           U(g->log.base - 1));
+}
+
+/* --- moves -------------------------------------------------------------------------------------------------------- */
+
+/* A replay of the log makes all changes again but those from before a snapshot. */
+static bool has_change_log(const struct machine *m, const struct group *g)
+{
+	const struct change_log *h = &g->change_log;
+	struct store_meta meta;
+
+	for (size_t i = 0; i < h->n && h->v[i].begin < g->install.meta.clock; i++)
+		if (!store_mem_meta(m->store, change_log_id(g->id, h->v[i].number), true, &meta) || meta.applied == 0 ||
+		    (meta.config[1] & UNFINISHED) != 0)
+			return false;
+	return h->n == 0 || !h->v[0].is_short;
+}
+
+void complete_reported(struct machine *m, const struct model_group *model)
+{
+	struct replica_word *word = &m->s->identity[m->incarnation].word[model->index];
+	const struct group *g = replica_find(m->node, model->id);
+
+	word->kept_rows = g != NULL && !g->rowless && g->meta.applied > 0;
+	if (g == NULL || g->rowless || (g->meta.applied == 0 && g->config.slot > 0) || !has_change_log(m, g))
+		return;
+	if (word->complete_from == 0 || g->log.base < word->complete_from)
+		word->complete_from = g->log.base;
+}
+
+/* Has the newest configuration moved the storage replica `from`?  The replacement of a lost node waits for nothing. */
+static bool is_move(const struct sim *s, const struct model_group *g, uint32_t from)
+{
+	const struct px_config *c = model_config(g);
+
+	if (g->index >= s->nbases || g->nconfigs < 2 || !px_is_member(c - 1, from) || px_is_member(c, from))
+		return false;
+	for (const struct px_config *k = c - 1; k <= c; k++)
+		for (uint32_t i = 0; i < k->n; i++)
+			if (k->m[i].role == PX_LOG || s->identity[k->m[i].replica].given_up)
+				return false;
+	return true;
+}
+
+static void check_members(struct sim *s, const struct model_group *g, const struct px_config *c, uint32_t from, const char *what)
+{
+	s->count.complete_checks++;
+	for (uint32_t i = 0; i < c->n; i++) {
+		uint64_t begins = s->identity[c->m[i].replica].word[g->index].complete_from;
+
+		if (c->m[i].replica != from && (begins == 0 || (is_archived(s, g) && begins > g->archived + 1)))
+			world_fail(s, "group %llu: replica %u is %s, though replica %u lacks %s", U(g->id), from, what, c->m[i].replica,
+			           begins == 0 ? "its rows or a durable change log" : "entries that the archive needs");
+	}
+}
+
+void complete_changed(struct sim *s, const struct model_group *g)
+{
+	const struct px_config *before = model_config(g) - 1;
+
+	for (uint32_t i = 0; i < before->n; i++)
+		if (is_move(s, g, before->m[i].replica))
+			check_members(s, g, before, before->m[i].replica, "replaced");
+}
+
+void complete_left(const struct machine *m, const struct model_group *g)
+{
+	if (is_move(m->s, g, m->incarnation) && m->s->identity[m->incarnation].word[g->index].kept_rows)
+		check_members(m->s, g, model_config(g), m->incarnation, "deleted");
+}
