@@ -337,6 +337,18 @@ static uint32_t known_as_gone(const struct place *at)
 	return bits;
 }
 
+/* Has the only far clock made this version, beyond what any other region may take, and is it still wrong? */
+static bool is_from_far_clock(const struct world *w, struct item_version v)
+{
+	for (const struct region *r = w->region; r < w->region + REGIONS; r++) {
+		bool is_origin = global_region_id(bytes_str(r->name)) == v.region;
+
+		if (is_origin ? w->now >= r->far_until : r->far_us > 0 || v.time <= r->wall_max_us + AHEAD_US + MS)
+			return false;
+	}
+	return true;
+}
+
 static void replicated_write(const struct place *at, struct item_version v)
 {
 	struct write *x = find_write(at, v);
@@ -350,8 +362,8 @@ static void replicated_write(const struct place *at, struct item_version v)
 		WRONG("order", at, "%s",
 		      version_of(at->cell->top).deleted && !v.deleted ? "the item returns after its delete"
 		                                                      : "it goes back to a lower version");
-	if (v.time > at->copy->region->wall_max_us + AHEAD_US)
-		WRONG("clock", at, "it takes a write that is far ahead of its clocks");
+	if (v.time > at->copy->region->wall_max_us + AHEAD_US && is_from_far_clock(at->w, v))
+		WRONG("clock", at, "it takes a write of a region whose clocks are far ahead");
 	if ((x->reached & ~gone) == 0)
 		WRONG("fence", at, "it takes a write from a region that it knows to be GONE");
 	at->w->count.replicated++;

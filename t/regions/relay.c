@@ -127,7 +127,7 @@ static void env_call(void *ctx, const struct env_call *c)
 		if (!msg_get_global_ask(c->body, &m, MSG_VERSION))
 			world_fail("%s: relay %u sends a malformed request", p->region->name, p->index);
 		p->w->count.scans += m.type == MSG_global_scan;
-		call.done = m.type == MSG_global_write ? on_written : on_answer;
+		call.done = m.type == MSG_global_write || m.type == MSG_global_write_ahead ? on_written : on_answer;
 		net_call(p, node_host_at(p->region, c->where), &call);
 		break;
 	case ENV_ARCHIVE:

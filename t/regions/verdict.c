@@ -202,7 +202,7 @@ static char *find_tombstone(const struct world *w)
 	return NULL;
 }
 
-/* Writes of a clock that was far ahead must wait until the slowest clock is near them. */
+/* The tombstones of a clock that was far ahead stay until the slowest clock has reached them. */
 static bool waits_for_clocks(struct world *w)
 {
 	for (struct region *r = w->region; r < w->region + REGIONS; r++)
@@ -235,7 +235,7 @@ static void on_look(struct world *w, const struct event *e)
 		w->over = true;
 		return;
 	}
-	if (waits_for_clocks(w))
+	if (w->count.convergence_ms > 0 && waits_for_clocks(w))
 		w->changed_at = w->now;
 	if (w->now > (w->changed_at > w->heal_at ? w->changed_at : w->heal_at) + limit || w->now > w->heal_at + END_US)
 		world_fail("%s, %" PRIu64 " s after healing", why, (w->now - w->heal_at) / SEC);

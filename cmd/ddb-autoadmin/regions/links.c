@@ -175,7 +175,9 @@ static void report_peer(struct aa *a, const struct troubled_peer *p)
 	buf_fmt(&text, " for table %.*s", BYTES_ARG(p->table));
 	if (p->tables > 1)
 		buf_fmt(&text, " and %zu more", p->tables - 1);
-	if (p->first.state == MSG_LINK_FAILING)
+	if (p->first.state == MSG_LINK_FAILING && !trouble_is_silent_peer(p->first.text))
+		buf_fmt(&text, ": %.*s; tombstones are kept meanwhile", BYTES_ARG(p->first.text));
+	else if (p->first.state == MSG_LINK_FAILING)
 		buf_fmt(&text,
 		        ": %.*s; tombstones are kept meanwhile; if that region is lost for good, run `ddb replica %.*s "
 		        "remove %.*s --lost`",
@@ -206,6 +208,24 @@ static void report_peers(struct aa *a)
 	for (size_t i = 0; i < n; i++)
 		report_peer(a, &peers[i]);
 	free(peers);
+}
+
+/* One clock drags the versions of many tables along, and that is one trouble.  It names the table that is furthest. */
+static void report_versions(struct aa *a)
+{
+	struct bytes table = BYTES_NONE, until = BYTES_NONE;
+
+	for (struct walk w = begin_walk(a, true); next_link(&w);)
+		if (w.link.state == MSG_LINK_FOLLOWING && bytes_cmp(w.link.text, until) > 0) {
+			table = w.t->t.name;
+			until = w.link.text;
+		}
+	if (until.n > 0)
+		set_trouble(a, "the versions of", BYTES_LIT("global tables"),
+		            "the versions of table %.*s are ahead of the clocks until %.*s, because a region's clocks "
+		            "were ahead, or are behind now; replication goes on, but of two writes to an item that "
+		            "cross between regions the earlier may win; if all clocks are right, this ends by itself",
+		            BYTES_ARG(table), BYTES_ARG(until));
 }
 
 static void report_settings(struct aa *a, const struct aa_table *t)
@@ -240,6 +260,7 @@ void links_tick(struct aa *a, bool relayed)
 		                       ", so the writes of other regions do not arrive; see `ddb region list`, "
 		                       "and the log of ddb-relay on the hosts that have a router"));
 	report_peers(a); /* without a relay, its last reports stand */
+	report_versions(a);
 	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next)
 		report_settings(a, t);
 	troubles_end_others(a, TROUBLES_REGION);

@@ -100,24 +100,33 @@ void group_describe(const struct group *g, struct buf *out)
 	buf_fini(&config);
 }
 
+/*
+ * The time that new writes must exceed.  A promise outlasts a small step back of the wall clock.  After a large one it
+ * lapses, or a clock that was ahead would drag the writes along although nothing was written meanwhile.
+ */
+static uint64_t time_passed(const struct group *g, uint64_t wall)
+{
+	bool binds = g->promised_time <= (wall > g->clock ? wall : g->clock) + CLOCKS_FAR_US;
+
+	return binds && g->promised_time > g->clock ? g->promised_time : g->clock;
+}
+
 uint64_t group_timestamp(struct node *n, struct group *g)
 {
-	uint64_t wall = turn_wall_us(n);
+	uint64_t wall = turn_wall_us(n), passed = time_passed(g, wall);
 
-	return wall > g->clock ? wall : g->clock + 1;
+	return wall > passed ? wall : passed + 1;
 }
 
 uint64_t group_reached(struct node *n, struct group *g)
 {
-	uint64_t wall = turn_wall_us(n), time = 0;
+	uint64_t wall = turn_wall_us(n), passed = time_passed(g, wall), time = 0;
 	struct buf scratch = { 0 };
 	struct bytes raw;
 	struct entry e;
 
 	if (glog_top(&g->log) <= g->chosen) {
-		if (wall > g->clock)
-			g->clock = wall; /* keep the promise even if the wall clock is set back */
-		time = g->clock;
+		time = g->promised_time = wall > passed ? wall : passed;
 	} else if (group_entry(n, g, g->chosen, &scratch, &raw) && entry_get(raw, &e)) {
 		time = e.timestamp;
 	}
@@ -213,12 +222,12 @@ static uint64_t origin_of(struct node *n, struct group *g, uint64_t slot)
 }
 
 /*
- * The appointed first leader of a group has asked nobody for a vote, so it may not have compared its clock with any
- * other.
+ * Only the first no-op of a group takes the wall clock.  But an appointed first leader has asked nobody for a vote, so
+ * it may not have compared its clock with any other.
  */
 static uint64_t noop_time(struct node *n, struct group *g, uint64_t slot)
 {
-	return slot == 1 && n->clocks.n == 0 && g->config.n > 1 ? g->clock + 1 : group_timestamp(n, g);
+	return slot > 1 || (n->clocks.n == 0 && g->config.n > 1) ? g->clock + 1 : group_timestamp(n, g);
 }
 
 /*
@@ -448,7 +457,7 @@ enum result group_configure(struct node *n, struct group *g, struct bytes config
 		return RESULT_CONFLICT;
 	if (split_is_proposed(g))
 		return RESULT_NOT_READY;
-	wire_config_to_entry(&entry, &c, group_timestamp(n, g));
+	wire_config_to_entry(&entry, &c, g->clock + 1);
 	heartbeat_members(n, &c);
 	r = propose(n, g, buf_view(&entry), &c, &slot);
 	buf_fini(&entry);

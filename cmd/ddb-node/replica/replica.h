@@ -216,8 +216,9 @@ bool group_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scr
 uint64_t group_chosen_time(struct node *n, struct group *g); /* the timestamp of the newest chosen entry */
 uint64_t group_log_begins(const struct group *g);            /* the first slot that its log has */
 /*
- * For a leader: a time such that all entries that are not chosen yet will be later.  0: unknown for the moment, because
- * writes are in flight and the last chosen entry has been trimmed.
+ * For a leader: a time such that all writes that are not chosen yet will be later, unless the clocks are set far back,
+ * or the next leader's is behind.  0: unknown for the moment, because writes are in flight and the last chosen entry
+ * has been trimmed.
  */
 uint64_t group_reached(struct node *n, struct group *g);
 /*

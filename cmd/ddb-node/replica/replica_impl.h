@@ -149,6 +149,7 @@ struct group {
 	uint64_t chosen;         /* px's committed, as far as its actions were carried out */
 	struct fresh fresh;
 	uint64_t clock;         /* highest timestamp seen in this log */
+	uint64_t promised_time; /* the last answer of group_reached while no entry was in flight */
 	uint64_t deleted_clock; /* timestamp of the newest delete that the store has */
 
 	/* the store */

@@ -249,7 +249,7 @@ static struct bytes entry_of(struct mutation_entry *p, uint64_t timestamp, uint6
  */
 enum result mutation_propose(struct mutation *c, uint64_t after, uint64_t *slot)
 {
-	uint64_t timestamp = group_timestamp(c->n, c->g);
+	uint64_t timestamp = c->upkeep ? group_clock(c->g) + 1 : group_timestamp(c->n, c->g);
 	enum result v = RESULT_OK;
 
 	assert(mutation_any(c) && !mutation_too_large(c));

@@ -207,7 +207,7 @@ void membership_step(struct membership *m)
 	else if (m->state != GLOBAL_ACTIVE)
 		leave(m);
 	else if (!m->round.running && sink_reached(&r->sink, m->round_at))
-		begin_round(m, 0);
+		begin_round(m, round_periodic_time(&m->round));
 	if (m->round.running)
 		round_step(&m->round, horizon_of(r));
 }

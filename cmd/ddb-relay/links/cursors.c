@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "proto/wall_note.h"
 
 /* A partition that had changes is asked so many times as often as an idle one, and for so many times as much. */
 #define BUSY_PACE 5
@@ -126,10 +127,13 @@ static bool take_page(struct cursor *c, const struct msg_global_told *told)
 	    m.next_time == UINT64_MAX || !msg_get_partition(told->partition, &partition, MSG_VERSION))
 		return false;
 	end = (struct pipeline_mark){ .time = m.next_time, .n = m.next_n, .more = m.more };
+	end.wall = wall_note_get(told->text);
 	end.fresh_at = m.more ? p->next.fresh_at : c->asked_at;
 	if (!follow_split(c, partition.high) || !pipeline_add(p, m.rows, &end))
 		return false;
 	c->busy = m.rows.n > 0;
+	if (m.next_time > sink->latest)
+		sink->latest = m.next_time;
 	if (!m.more)
 		p->retry.at = sink_next_beat(sink, c->busy ? (poll_ms + BUSY_PACE - 1) / BUSY_PACE : poll_ms);
 	return true;
@@ -199,6 +203,7 @@ struct cursors_state cursors_state(const struct cursors *c)
 
 		s.started &= done->time != 0;
 		s.inherited |= done->inherited;
+		s.ahead |= wall_note_is_ahead(done->time, done->wall);
 		s.earliest = whole < s.earliest ? whole : s.earliest;
 		s.latest = done->time > s.latest ? done->time : s.latest;
 		s.fresh_at = done->fresh_at < s.fresh_at ? done->fresh_at : s.fresh_at;

@@ -17,7 +17,8 @@ struct cursors_state {
 	uint64_t earliest, latest; /* all changes up to `earliest` are written, and none after `latest` */
 	uint64_t fresh_at;         /* all that the peer had applied by then is written */
 	uint64_t lag_ms;
-	bool inherited;      /* a cursor is still as it was saved; for an idle partition lag_ms is minutes too high */
+	bool inherited;      /* a cursor is still as it was saved; for an idle partition lag_ms is far too high */
+	bool ahead;          /* the time of a partition is far ahead of the peer's own clock */
 	const char *trouble; /* as retry_trouble; valid until the next step */
 };
 

@@ -20,6 +20,7 @@ struct write {
 	struct ask ask;
 	struct delivery *d;
 	size_t first, n; /* its rows */
+	bool ahead;      /* it is a global_write_ahead */
 };
 
 /* It goes through its rows in passes.  A pass keeps only the rows that must be sent again. */
@@ -27,8 +28,10 @@ struct delivery {
 	const struct source *source;
 	struct retry *retry;
 	bool of_fill, failed;
-	bool moved; /* this pass has sent a row to the wrong partition */
+	bool moved; /* this pass has sent a row to the wrong partition, or in the wrong message */
 	bool only_locked;
+	bool ahead; /* a leader has found a row far ahead, and needs to know peer_wall */
+	uint64_t peer_wall;
 	struct bytes page; /* owned */
 	struct row *row;   /* ascending, each key once; they point into page */
 	size_t n, sent, open;
@@ -106,6 +109,22 @@ static void count_applied(const struct delivery *d, const struct row *r, uint64_
 		metrics_observe(&shared->latency_us, wall_us > r->m.written ? wall_us - r->m.written : 0);
 }
 
+static void take_ahead(struct write *w, struct row *r)
+{
+	struct delivery *d = w->d;
+
+	if (!w->ahead && d->peer_wall != 0) {
+		d->ahead = d->moved = r->again = true;
+		return;
+	}
+	d->failed = true;
+	retry_fail(d->retry, sink_now(d->source->sink), "the writes of region %.*s wait, because %s",
+	           BYTES_ARG(d->source->region),
+	           w->ahead ? "its clocks are far ahead of this region's; set the clocks of both regions right"
+	                    : "their times are far ahead of this region's clocks; set the clocks of both regions "
+	                      "right, and upgrade ddb in that one");
+}
+
 /* The first row's key has led the write to its group, so that row is never elsewhere. */
 static void take_outcomes(struct write *w, struct bytes outcomes, uint64_t wall_us)
 {
@@ -125,12 +144,7 @@ static void take_outcomes(struct write *w, struct bytes outcomes, uint64_t wall_
 		} else if (outcomes.p[i] == MSG_ROW_ELSEWHERE && i > 0) {
 			d->moved = r->again = true;
 		} else if (outcomes.p[i] == MSG_ROW_AHEAD) {
-			d->failed = true;
-			retry_fail(
-				d->retry, sink_now(sink),
-				"a write of region %.*s waits, because its time is far ahead of this region's clocks; "
-				"set the clocks of both regions right",
-				BYTES_ARG(d->source->region));
+			take_ahead(w, r);
 		} else {
 			d->failed = true;
 			retry_fail(d->retry, sink_now(sink), "a node's answer to a replicated write is malformed");
@@ -152,6 +166,12 @@ static void on_written(void *arg, const struct msg_global_told *told)
 		if (!d->of_fill && m.units > 0)
 			env->consumed(env->ctx, &sink->table, &m);
 		take_outcomes(w, m.outcomes, env->wall_us(env->ctx));
+	} else if (!d->failed && w->ahead && told->result == RESULT_NOT_SUPPORTED) {
+		d->failed = true;
+		retry_fail(d->retry, sink_now(sink),
+		           "the writes of region %.*s wait, because their times are far ahead of this region's clocks; "
+		           "set the clocks of both regions right, and upgrade the nodes of this one",
+		           BYTES_ARG(d->source->region));
 	} else if (!d->failed) {
 		d->failed = true;
 		retry_refused(d->retry, sink_now(sink), "cannot apply the writes of", d->source->region, told);
@@ -166,16 +186,23 @@ static void send_write(struct delivery *d, struct write *w)
 	const struct sink *sink = d->source->sink;
 	struct bytes key = d->row[d->sent].m.key;
 	const struct routes_part *p = routes_part(routes_table(&sink->shared->local->routes, sink->table.name), key);
-	struct msg_region_request m = { sink->table.name, sink->joined, sink->indexes, d->of_fill, key,
-		                        MSG_global_write, BYTES_NONE };
+	struct msg_region_request m = {
+		sink->table.name, sink->joined, sink->indexes,
+		d->of_fill,       key,          d->ahead ? MSG_global_write_ahead : MSG_global_write,
+		BYTES_NONE
+	};
 	struct buf rows = { 0 }, body = { 0 };
 
-	*w = (struct write){ .ask = { .done = on_written, .arg = w }, .d = d, .first = d->sent };
+	*w = (struct write){ .ask = { .done = on_written, .arg = w }, .d = d, .first = d->sent, .ahead = d->ahead };
 	do {
 		buf_lenbytes(&rows, d->row[d->sent++].raw);
 	} while (++w->n < ENTRY_OPS_MAX && rows.n < WRITE_BYTES_MAX && d->sent < d->n &&
 	         (p == NULL || p->high.n == 0 || bytes_cmp(d->row[d->sent].m.key, p->high) < 0));
-	msg_put_global_write(&body, &(struct msg_global_write){ .rows = buf_view(&rows) }, MSG_VERSION);
+	if (w->ahead)
+		msg_put_global_write_ahead(&body, &(struct msg_global_write_ahead){ buf_view(&rows), d->peer_wall },
+		                           MSG_VERSION);
+	else
+		msg_put_global_write(&body, &(struct msg_global_write){ .rows = buf_view(&rows) }, MSG_VERSION);
 	m.body = buf_view(&body);
 	d->open++;
 	local_ask(sink->shared->local, &w->ask, &m);
@@ -185,13 +212,15 @@ static void send_write(struct delivery *d, struct write *w)
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
-struct delivery *delivery_new(const struct source *source, struct retry *retry, struct bytes rows, bool of_fill)
+struct delivery *delivery_new(const struct source *source, struct retry *retry, struct bytes rows, bool of_fill,
+                              uint64_t peer_wall)
 {
 	struct delivery *d = mem_new(sizeof *d);
 
 	d->source = source;
 	d->retry = retry;
 	d->of_fill = of_fill;
+	d->peer_wall = peer_wall;
 	if (take_rows(d, rows))
 		return d;
 	delivery_free(d);

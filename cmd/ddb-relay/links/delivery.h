@@ -14,8 +14,12 @@ enum delivery_state {
 
 struct delivery;
 
-/* rows: a list of global_row, which is copied.  NULL: it is malformed.  source and retry must outlive the delivery. */
-struct delivery *delivery_new(const struct source *source, struct retry *retry, struct bytes rows, bool of_fill);
+/*
+ * rows: a list of global_row, which is copied.  NULL: it is malformed.  peer_wall: the peer's clock when it sent them,
+ * or 0.  source and retry must outlive the delivery.
+ */
+struct delivery *delivery_new(const struct source *source, struct retry *retry, struct bytes rows, bool of_fill,
+                              uint64_t peer_wall);
 void delivery_free(struct delivery *d);
 enum delivery_state delivery_step(struct delivery *d);
 

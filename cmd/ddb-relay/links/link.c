@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "base/timestamp.h"
 #include "data/global.h"
 
 void link_init(struct link *l, struct sink *sink, const struct msg_relay_link *saved)
@@ -20,6 +21,7 @@ void link_fini(struct link *l)
 {
 	fill_fini(&l->fill);
 	cursors_fini(&l->cursors);
+	buf_fini(&l->ahead_until);
 	free((void *)l->source.region.p);
 }
 
@@ -69,7 +71,7 @@ void link_save(const struct link *l, struct buf *list)
 	buf_fini(&cursors);
 }
 
-bool link_report(const struct link *l, struct msg_relay_report *out)
+bool link_report(struct link *l, struct msg_relay_report *out)
 {
 	const struct sink *sink = l->source.sink;
 	struct cursors_state s = cursors_state(&l->cursors);
@@ -84,6 +86,10 @@ bool link_report(const struct link *l, struct msg_relay_report *out)
 	} else if (l->fill.due) {
 		m.state = MSG_LINK_FILLING;
 		m.percent = (uint8_t)fill_percent(&l->fill);
+	} else if (s.ahead) {
+		buf_clear(&l->ahead_until);
+		timestamp_print_seconds(&l->ahead_until, s.latest < TIMESTAMP_MAX ? s.latest : TIMESTAMP_MAX);
+		m.text = buf_view(&l->ahead_until);
 	}
 	*out = m;
 	return !s.inherited;

@@ -9,6 +9,7 @@ struct link {
 	struct source source;
 	struct cursors cursors;
 	struct fill fill;
+	struct buf ahead_until; /* the text of the last report */
 };
 
 /* l must not move afterwards.  Without saved cursors it begins with a fill of what the peer has written. */
@@ -20,6 +21,6 @@ void link_step(struct link *l, bool may_fill);
 struct fill_need link_need(const struct link *l);
 void link_save(const struct link *l, struct buf *list); /* appends a relay_link */
 /* False: its lag is not known yet, and *out has an upper bound.  The text is valid until the next step. */
-bool link_report(const struct link *l, struct msg_relay_report *out);
+bool link_report(struct link *l, struct msg_relay_report *out);
 
 #endif

@@ -68,7 +68,7 @@ bool pipeline_add(struct pipeline *p, struct bytes rows, const struct pipeline_m
 	if (rows.n == 0) {
 		pass(p, TAILQ_LAST(&p->pages, pipeline_pages), end);
 	} else {
-		d = delivery_new(p->source, &p->retry, rows, p->of_fill);
+		d = delivery_new(p->source, &p->retry, rows, p->of_fill, end->wall);
 		if (d == NULL)
 			return false;
 		page = mem_new(sizeof *page);

@@ -15,6 +15,7 @@ struct pipeline_mark {
 	struct bytes key;  /* in a scan */
 	bool more;         /* the peer had more than this page */
 	uint64_t fresh_at; /* when the last page was asked for after which it had no more */
+	uint64_t wall;     /* the peer's clock when it sent the page; 0: unknown */
 	bool inherited;    /* from an earlier relay, so `more` and fresh_at are not known */
 };
 

@@ -28,7 +28,7 @@ void retry_fail(struct retry *r, uint64_t now, const char *fmt, ...)
 
 static struct bytes reason_of(const struct msg_global_told *m)
 {
-	if (m->text.n > 0 && m->text.n <= REASON_BYTES_MAX && bytes_utf8(m->text))
+	if (m->result != RESULT_OK && m->text.n > 0 && m->text.n <= REASON_BYTES_MAX && bytes_utf8(m->text))
 		return m->text;
 	switch (m->result) {
 	case RESULT_OK:

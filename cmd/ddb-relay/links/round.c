@@ -10,6 +10,8 @@ static bool take_answer(struct round *r, const struct msg_global_told *told)
 		return false;
 	if (m.time > r->latest)
 		r->latest = m.time;
+	if (m.time > r->sink->latest)
+		r->sink->latest = m.time;
 	r->running = partition.high.n > 0;
 	buf_clear(&r->key);
 	buf_bytes(&r->key, partition.high);
@@ -42,6 +44,14 @@ void round_fini(struct round *r)
 	ask_cancel(&r->ask);
 	retry_clear(&r->retry);
 	buf_fini(&r->key);
+}
+
+uint64_t round_periodic_time(const struct round *r)
+{
+	const struct env *env = &r->sink->shared->calls->env;
+	uint64_t wall = env->wall_us(env->ctx);
+
+	return r->sink->latest < wall ? r->sink->latest + 1 : wall;
 }
 
 void round_begin(struct round *r, uint64_t time)

@@ -22,6 +22,7 @@ struct sink {
 	struct table table;
 	uint64_t joined;
 	uint64_t indexes; /* the IndexVersion of the definition by which the links exist */
+	uint64_t latest;  /* the highest time that a group of the table is known to have, in any region */
 	uint64_t due;     /* when its links want their next step */
 };
 

@@ -1,6 +1,7 @@
 #include "service/global/global_ask.h"
 
 #include "base/mem.h"
+#include "proto/wall_note.h"
 #include "service/global/global_impl.h"
 #include "service/index/indexes.h"
 
@@ -15,6 +16,7 @@ static const struct handler {
 	{ MSG_global_scan, LEADER_READS, global_read_scan },
 	{ MSG_global_sums, LEADER_READS, global_sums_read },
 	{ MSG_global_write, LEADER_WRITES, global_write_rows },
+	{ MSG_global_write_ahead, LEADER_WRITES, global_write_ahead },
 	{ MSG_global_advance, LEADER_WRITES, global_write_advance },
 };
 
@@ -61,7 +63,10 @@ static void tell(const struct global_request *q, enum global_when when, uint64_t
 
 void global_ask_answer(const struct global_request *q, enum global_when when, uint64_t slot, struct bytes body)
 {
-	tell(q, when, slot, &(struct msg_global_told){ .result = RESULT_OK, .body = body });
+	uint8_t wall[WALL_NOTE_BYTES];
+	struct bytes note = wall_note_put(wall, turn_wall_us(q->n));
+
+	tell(q, when, slot, &(struct msg_global_told){ .result = RESULT_OK, .text = note, .body = body });
 }
 
 void global_ask_refuse(const struct global_request *q, enum result r, const char *text)

@@ -34,6 +34,7 @@ void global_sums_read(const struct global_request *q);
 
 /* --- global_write.c */
 void global_write_rows(const struct global_request *q);
+void global_write_ahead(const struct global_request *q);
 void global_write_advance(const struct global_request *q);
 
 #endif

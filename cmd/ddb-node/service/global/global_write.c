@@ -11,12 +11,6 @@
 
 static const char malformed[] = "malformed request";
 
-/* An entry at such a time would take the group's clock along, and that never goes back. */
-static bool is_ahead(struct node *n, uint64_t time)
-{
-	return time > turn_wall_us(n) + service_of(n)->opt.ahead_us_max;
-}
-
 static uint64_t later(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
@@ -36,7 +30,8 @@ struct replicating {
 	struct mutation mutation;
 	struct horizon horizon;
 	bool repair;
-	uint32_t cap; /* that the rows are charged to; 0: none */
+	uint64_t sender_wall; /* UINT64_MAX: unknown */
+	uint32_t cap;         /* that the rows are charged to; 0: none */
 	struct incoming row[ENTRY_OPS_MAX];
 	uint8_t outcome[ENTRY_OPS_MAX]; /* in the order of the request */
 	size_t n;
@@ -103,6 +98,17 @@ static const char *read_rows(struct replicating *w, struct bytes list)
 /* --- one row ------------------------------------------------------------------------------------------------------ */
 
 /*
+ * A row takes the group's clock along, and that never goes back.  So it waits while its sender's clock is far ahead.
+ * Once that clock is right, nobody can mend the row's time any more, and waiting would only stop replication.
+ */
+static bool is_ahead(const struct replicating *w, uint64_t time)
+{
+	uint64_t limit = turn_wall_us(w->q->n) + service_of(w->q->n)->opt.ahead_us_max;
+
+	return time > limit && (w->sender_wall > limit || time > SERVICE_TIME_US_MAX);
+}
+
+/*
  * A lock does not matter to an obsolete row, because the transaction cannot lower the item's version.  A row for a key
  * without an item or a tombstone is a late copy unless it is above the horizon: its tombstone may have been swept.
  */
@@ -117,7 +123,7 @@ static enum msg_row_outcome judge(struct replicating *w, const struct incoming *
 	}
 	if (w->old.locked)
 		return MSG_ROW_LOCKED;
-	return is_ahead(w->q->n, row->written) ? MSG_ROW_AHEAD : MSG_ROW_APPLIED;
+	return is_ahead(w, row->written) ? MSG_ROW_AHEAD : MSG_ROW_APPLIED;
 }
 
 /* moves: the row's list of index_change. */
@@ -239,28 +245,44 @@ static void replicate(struct replicating *w, struct bytes rows)
 		propose(w);
 }
 
-void global_write_rows(const struct global_request *q)
+static void write_rows(const struct global_request *q, struct bytes rows, bool repair, uint64_t sender_wall)
 {
-	struct msg_global_write m;
 	struct replicating w = { .q = q, .cap = q->m.background ? 0 : service_group(q->g)->caps.named[CAPS_WRITE] };
 
-	if (!msg_get_global_write(q->m.body, &m, MSG_VERSION)) {
-		global_ask_refuse(q, RESULT_INVALID, malformed);
-		return;
-	}
 	if (!service_may_write(q->n, q->g, q->conn, q->rid, MSG_global_told))
 		return;
 	heat_claim(q->n, q->g, HEAT_LEADING);
-	w.repair = m.repair != 0;
+	w.repair = repair;
+	w.sender_wall = sender_wall;
 	w.horizon = horizon_of(q->n, q->g);
 	item_build_init(&w.key_item);
 	mutation_begin(&w.mutation, q->n, q->g);
 	w.mutation.apart = true;
-	replicate(&w, m.rows);
+	replicate(&w, rows);
 	mutation_fini(&w.mutation);
 	item_build_fini(&w.key_item);
 	buf_fini(&w.old.row);
 	buf_fini(&w.scratch);
+}
+
+void global_write_rows(const struct global_request *q)
+{
+	struct msg_global_write m;
+
+	if (msg_get_global_write(q->m.body, &m, MSG_VERSION))
+		write_rows(q, m.rows, m.repair != 0, UINT64_MAX);
+	else
+		global_ask_refuse(q, RESULT_INVALID, malformed);
+}
+
+void global_write_ahead(const struct global_request *q)
+{
+	struct msg_global_write_ahead m;
+
+	if (msg_get_global_write_ahead(q->m.body, &m, MSG_VERSION))
+		write_rows(q, m.rows, false, m.wall);
+	else
+		global_ask_refuse(q, RESULT_INVALID, malformed);
 }
 
 /* --- time and horizon --------------------------------------------------------------------------------------------- */
@@ -276,6 +298,7 @@ static void advance(const struct global_request *q, const struct msg_global_adva
 
 	h.time = later(h.time, m->horizon);
 	mutation_begin(&c, q->n, q->g);
+	c.upkeep = m->time != 0;
 	horizon_put(&c, &h);
 	if (r == RESULT_OK)
 		r = mutation_propose(&c, later(m->time, m->horizon), &slot);
@@ -295,8 +318,8 @@ void global_write_advance(const struct global_request *q)
 
 	if (!msg_get_global_advance(q->m.body, &m, MSG_VERSION))
 		global_ask_refuse(q, RESULT_INVALID, malformed);
-	else if (is_ahead(q->n, later(m.time, m.horizon)))
-		global_ask_refuse(q, RESULT_CONFLICT, "the time is too far ahead of the leader's clock");
+	else if (later(m.time, m.horizon) > SERVICE_TIME_US_MAX)
+		global_ask_refuse(q, RESULT_INVALID, "the time is after the year 9999");
 	else if (indexes_fenced(q->n, q->g) && lock_table_count(group_locks(q->g)) > 0)
 		global_ask_refuse(q, RESULT_IN_USE, "transactions from before the replica's removal are unfinished");
 	else

@@ -96,6 +96,7 @@ static bool sweep_slice(struct node *n, struct group *g)
 		begin_pass(n, g, s);
 	s->at = turn_now(n);
 	mutation_begin(&c, n, g);
+	c.upkeep = true;
 	scan_slice(&c, s, &slice);
 	ends = slice.next.n == 0;
 	if (ends && !slice.bad)

@@ -118,8 +118,10 @@ static void explain(struct api_req *q, struct bytes peer, const struct op_replic
 static void refuse_for_member(struct api_req *q, struct bytes member, const struct op_replica_told *told)
 {
 	explain(q, member, told);
-	buf_fmt(&q->failed, ". If that region is lost for good, run `ddb replica %.*s remove %.*s --lost`",
-	        BYTES_ARG(table_of(q)), BYTES_ARG(member));
+	if (told->result == RESULT_NO_TABLE || (!told->reached && told->result != RESULT_ACCESS_DENIED &&
+	                                        told->result != RESULT_NOT_SUPPORTED && told->result != RESULT_INVALID))
+		buf_fmt(&q->failed, ". If that region is lost for good, run `ddb replica %.*s remove %.*s --lost`",
+		        BYTES_ARG(table_of(q)), BYTES_ARG(member));
 	api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 }
 

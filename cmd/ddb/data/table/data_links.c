@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "cluster/home_region.h"
 #include "cluster/rpc_admin.h"
+#include "cluster/trouble.h"
 
 #define ANSWER_MS 2000 /* for what is only shown */
 #define EVENTS_MAX 100 /* the newest ones, among which the reason is looked for */
@@ -126,9 +127,12 @@ static bool explain_failing(const struct data *d)
 		if (data_links_find(&l, region, &link) && data_schema_says(link, "state", "failing")) {
 			char *error = data_schema_text(link, "error");
 
-			log_info("%s: waiting for region %s: %s; if it is lost for good, run `ddb replica %s remove %s "
-			         "--lost`",
-			         d->table, region, error, d->table, region);
+			if (!trouble_is_silent_peer(bytes_str(error)))
+				log_info("%s: waiting for region %s: %s", d->table, region, error);
+			else
+				log_info("%s: waiting for region %s: %s; if it is lost for good, run `ddb replica %s "
+				         "remove %s --lost`",
+				         d->table, region, error, d->table, region);
 			any = true;
 			free(error);
 		}
@@ -144,8 +148,8 @@ void data_links_explain_wait(const struct data *d)
 
 	if (data_schema_replica(&d->schema, 0, &replica) && !explain_failing(d))
 		log_info("%s: waiting until all regions that stay have the replica's last writes; see `ddb status` in "
-		         "each; if one is lost for good, run `ddb replica %s remove REGION --lost`",
-		         d->table, d->table);
+		         "each",
+		         d->table);
 }
 
 int data_links_lose(struct data_links *l, const char *region)

@@ -464,7 +464,64 @@ TEST(rows_wait_during_a_split_and_some_are_elsewhere_then)
 
 /* --- time and horizon --------------------------------------------------------------------------------------------- */
 
-TEST(advance_moves_the_time_but_not_far_ahead)
+static const char *replicate_ahead(uint64_t time, uint64_t sender_wall)
+{
+	struct buf body = { 0 };
+
+	add_row("x", "far", time, THERE);
+	msg_put_global_write_ahead(&body, &(struct msg_global_write_ahead){ buf_view(&relay.rows), sender_wall }, MSG_VERSION);
+	buf_fini(&relay.rows);
+	send_ask(NULL, PLAIN_ASK, MSG_global_write_ahead, &body);
+	return outcomes();
+}
+
+TEST(a_row_far_ahead_is_taken_once_the_clock_of_its_sender_is_right)
+{
+	uint64_t far;
+
+	start_global(1);
+	far = wall_us() + 600 * SECOND_US;
+	CHECK_STR(replicate_ahead(far, far), "f");
+	CHECK_STR(replicate_ahead(UINT64_MAX, wall_us()), "f");
+	CHECK_STR(replicate_ahead(far, wall_us()), "a");
+	CHECK(group_clock(led(BASE)) > far);
+	stop();
+}
+
+TEST(elections_horizons_sweeps_and_promises_under_a_clock_that_is_ahead_drag_no_version)
+{
+	uint64_t deleted;
+
+	start_global(1);
+	delete_many(1);
+	deleted = group_clock(led(BASE));
+	w.wall_off = 600 * SECOND_US;
+	restart_all();
+	CHECK(advance(deleted, deleted) > deleted);
+	for (unsigned i = 0; i < 200 && seen("d0").version.deleted; i++)
+		run(SECOND_US);
+	CHECK(!seen("d0").version.deleted);
+	CHECK(group_reached(leader(BASE)->n, led(BASE)) >= deleted + 600 * SECOND_US);
+	w.wall_off = 0;
+	delete_many(1);
+	CHECK(seen("d0").version.deleted && seen("d0").version.time <= wall_us());
+	stop();
+}
+
+TEST(a_promise_outlasts_a_small_step_back)
+{
+	uint64_t promised;
+
+	start_global(1);
+	w.wall_off = 3 * SECOND_US;
+	promised = group_reached(leader(BASE)->n, led(BASE));
+	w.wall_off = 0;
+	delete_many(1);
+	CHECK(seen("d0").version.time > promised);
+	stop();
+}
+
+TEST(advance_moves_the_time)
 {
 	uint64_t now;
 
@@ -473,8 +530,8 @@ TEST(advance_moves_the_time_but_not_far_ahead)
 	CHECK(advance(0, 0) >= now);
 	CHECK(advance(now + SECOND_US, 0) > now + SECOND_US);
 	CHECK(advance(0, now + 2 * SECOND_US) > now + 2 * SECOND_US);
-	CHECK(advance(now + 20 * SECOND_US, 0) == 0 && relay.told.result == RESULT_CONFLICT);
-	CHECK(advance(0, UINT64_MAX) == 0 && relay.told.result == RESULT_CONFLICT);
+	CHECK(advance(now + 20 * SECOND_US, 0) > now + 20 * SECOND_US);
+	CHECK(advance(0, UINT64_MAX) == 0 && relay.told.result == RESULT_INVALID);
 	stop();
 }
 
@@ -521,5 +578,7 @@ CHECK_MAIN(X(a_plain_table_has_neither_versions_nor_tombstones)
            X(an_item_without_a_version_expires_with_the_oldest) X(indexes_follow_and_refuse_no_row)
            X(a_backfill_passes_over_tombstones) X(a_lagging_index_refuses_the_whole_request)
            X(rows_use_up_the_cap_of_clients_but_are_never_throttled)
-           X(rows_wait_during_a_split_and_some_are_elsewhere_then) X(advance_moves_the_time_but_not_far_ahead)
+           X(rows_wait_during_a_split_and_some_are_elsewhere_then) X(advance_moves_the_time)
+           X(a_row_far_ahead_is_taken_once_the_clock_of_its_sender_is_right) X(a_promise_outlasts_a_small_step_back)
+           X(elections_horizons_sweeps_and_promises_under_a_clock_that_is_ahead_drag_no_version)
            X(a_missing_item_below_the_horizon_is_written_only_by_a_repair) X(the_child_of_a_split_has_the_horizon))
