@@ -143,3 +143,59 @@ is_followed() {
 	assert_output --partial "the archive ends 365 days before this host's clock"
 	refute_output --partial 'would be deleted'
 }
+
+values_of() { # TABLE
+	ddb scan "$1" --consistent | jq -r .v | uniq -c | xargs
+}
+
+is_restorable_until() { # TIME, as date takes it
+	[[ $(ddb recovery music | cut -d ' ' -f 3) > $(date -u -d "$1" +%FT%TZ) ]]
+}
+
+# bats test_tags=long
+@test "clocks: after they were ahead while nothing was written, a restore is as of its time" {
+	local time
+	begin --replicas 1
+	ddb recovery music on >/dev/null
+	clock_set all +10m
+	wait_for is_restorable_until '-1 minute'
+	clock_set all 0
+	put_all old
+	time=$EPOCHREALTIME
+	put_all new
+	ddb restore music --as copy --to-time "$time"
+	assert_equal "$(values_of copy)" '8 old'
+	wait_for refute is_restorable_until '+1 minute'
+	wait_for ddb status
+}
+
+status_says() { # TEXT
+	[[ $(ddb status 2>&1) == *"$1"* ]]
+}
+
+# bats test_tags=long
+@test "clocks: a time at which timestamps were ahead is refused, with the times that are possible" {
+	local time possible='can be restored to times up to ([^ ]+) and from ([^ ]+) on' from to
+	begin --replicas 1
+	put_all first
+	step_ahead_and_back
+	put_all new
+	time=$EPOCHREALTIME
+	run ! ddb-archive restore music --print --to-time "$time"
+	[[ $output =~ $possible ]]
+	from=${BASH_REMATCH[1]} to=${BASH_REMATCH[2]}
+	run ! ddb restore music --as copy --to-time "$time"
+	assert_output --regexp "$possible"
+	run ! ddb-archive export music --bucket exports --to-time "$time"
+	assert_output --regexp "$possible"
+	wait_for status_says 'its timestamps are ahead'
+	refute ddb status
+
+	ddb-archive restore music --as until --to-time "$from"
+	ddb-archive restore music --as inexact --to-time "$time" --inexact
+	ddb restore music --as latest
+	assert_equal "$(values_of until), $(values_of inexact), $(values_of latest)" '8 first, 8 first, 8 new'
+	ddb-archive restore music --as since --to-time "$to"
+	assert_equal "$(values_of since)" '8 new'
+	ddb-archive verify music
+}

@@ -11,12 +11,14 @@
 #include "cmd.h"
 #include "data/table.h"
 #include "export/export.h"
+#include "format/ahead_range.h"
 #include "format/object.h"
 
 static const char *const formats[] = { "DYNAMODB_JSON", "ION", NULL };
 static const char *const views[] = { "NEW_AND_OLD_IMAGES", "NEW_IMAGE", NULL };
 
 struct asked {
+	bool inexact;
 	const char *table, *time, *from, *bucket, *prefix;
 	int format, view;
 };
@@ -55,6 +57,8 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 	object_put_str(&b, "Prefix", q->prefix);
 	if (q->from != NULL)
 		object_put_str(&b, "View", views[q->view]);
+	if (q->inexact)
+		object_put_u64(&b, "Inexact", 1);
 	object_put_u64(&b, "Started", now / 1000);
 	if (!put_time(&b, "From", q->from, now) || !put_time(&b, q->from != NULL ? "To" : "Time", q->time, now))
 		code = DDB_EXIT_USAGE;
@@ -98,6 +102,7 @@ int cmd_export(int argc, char **argv)
 		OPT_STR(0, "prefix", "PREFIX", "prefix of the files' names", &q.prefix),
 		OPT_STR(0, "to-time", "TIME", "export the table as of TIME, such as \"10 minutes ago\" (now)", &q.time),
 		OPT_STR(0, "incremental-from", "TIME", "export only the changes since TIME", &q.from),
+		AHEAD_RANGE_OPT(&q.inexact),
 		OPT_CHOICE(0, "view", "VIEW", "for changes: NEW_AND_OLD_IMAGES or NEW_IMAGE", &q.view, views),
 		OPT_CHOICE(0, "format", "FORMAT", "DYNAMODB_JSON or ION", &q.format, formats),
 		OPT_STR(0, "record", "ID", "resume this export, or give a new one this id", &wanted),

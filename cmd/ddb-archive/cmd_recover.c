@@ -10,6 +10,7 @@
 #include "base/timestamp.h"
 #include "cli/report.h"
 #include "cmd.h"
+#include "format/ahead_range.h"
 #include "format/backup.h"
 #include "format/clusters.h"
 #include "format/gap.h"
@@ -81,6 +82,7 @@ static int add_table(void *arg, struct inventory *i)
 	                                .begins = inventory_created(i),
 	                                .floor = i->floor,
 	                                .watermark = ended ? 0 : i->watermark,
+	                                .common = i->own_watermark,
 	                                .dropped = ended,
 	                                .plain = rejoin_was_plain(i->definition),
 	                                .recovery = recovery,
@@ -144,6 +146,8 @@ static int read_followed(struct recover *r)
 		struct recover_plan *s = find_table(r, watermark[i].table);
 
 		if (s != NULL) {
+			if (watermark[i].common == 0 || watermark[i].common > s->common)
+				s->common = watermark[i].common;
 			/* The watermarks are not rewritten when recovery is turned off for the last table. */
 			s->followed = watermark[i].followed && !s->dropped && (s->recovery || r->old.archives_all);
 		} else if (watermark[i].followed && r->names_n == 0) {
@@ -345,13 +349,14 @@ int cmd_recover(int argc, char **argv)
 	struct recover_plan_options options = { .time = 0 };
 	struct recover r = { .tables = 0 };
 	const char *cluster = NULL, *when = NULL;
-	bool json = false;
+	bool json = false, inexact = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_STR(0, "cluster", "ID", "id of the lost cluster, 32 digits (the only other one in the repository)",
 		        &cluster),
 		OPT_STR(0, "to-time", "TIME", "restore to TIME (the latest time common to the tables with recovery)",
 		        &when),
+		AHEAD_RANGE_OPT(&inexact),
 		OPT_FLAG(0, "apart",
 		         "restore each table to its own latest time; transactions across tables may be torn",
 		         &options.apart),
@@ -402,6 +407,9 @@ int cmd_recover(int argc, char **argv)
 	memcpy(r.old.id, id, sizeof id);
 	if (code == 0)
 		code = read_archive(&r);
+	for (size_t t = 0; t < r.tables && code == 0 && !inexact; t++)
+		if (r.table[t].name != NULL)
+			code = ahead_range_check(&r.old, r.table[t].id, bytes_str(r.table[t].name), options.time);
 	if (code == 0)
 		code = recover_all(&r, &options, json);
 	keyring_fini(&r.keyring);

@@ -6,6 +6,7 @@
 #include "base/timestamp.h"
 #include "cmd.h"
 #include "data/namespace.h"
+#include "format/ahead_range.h"
 #include "format/inventory.h"
 #include "import/import.h"
 #include "json/item_json.h"
@@ -138,11 +139,12 @@ int cmd_restore(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	const char *text = NULL, *as = NULL, *give_up = NULL;
-	bool print = false, offline = false, fill = false;
+	bool print = false, offline = false, fill = false, inexact = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_STR(0, "to-time", "TIME",
 		        "restore to TIME, such as \"10 minutes ago\" (the latest restorable time)", &text),
+		AHEAD_RANGE_OPT(&inexact),
 		OPT_STR(0, "as", "NAME", "name of the new table", &as),
 		OPT_FLAG(0, "print", "print the items for ddb load, and create no table", &print),
 		OPT_FLAG(0, "fill", NULL, &fill),
@@ -182,6 +184,8 @@ int cmd_restore(int argc, char **argv)
 		watermark = push_now(&r.a, argv[i]);
 	if (code == 0)
 		code = find_table(&r, argv[i], watermark);
+	if (code == 0 && !inexact)
+		code = ahead_range_check(&r.a, r.pitr.table.id, r.pitr.table.name, r.time);
 	if (code == 0)
 		code = choose_time(&r, text);
 	if (code == 0)

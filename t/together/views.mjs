@@ -25,7 +25,7 @@ export async function writeTimes(cluster) {
 }
 
 export function printed(cluster, time) {
-  return eachTable(async (table) => parsed(await cluster.archive("restore", table, "--print", "--offline", "--to-time", time)));
+  return eachTable(async (table) => parsed(await cluster.archive("restore", table, "--print", "--offline", "--inexact", "--to-time", time)));
 }
 
 // The items of a table of the cluster, once each index has exactly those of them that have a balance.
@@ -46,11 +46,14 @@ async function readAndDrop(cluster, TableName) {
   return items;
 }
 
-// Into new tables, by the API.  The time is a whole number of milliseconds.
+// Into new tables, by the API.  The time is a whole number of milliseconds.  Where timestamps were ahead, only ddb-archive restores.
 export function restored(cluster, time) {
   return eachTable(async (SourceTableName) => {
     const TargetTableName = `${SourceTableName}-${time}`;
-    await cluster.call("RestoreTableToPointInTime", { SourceTableName, TargetTableName, RestoreDateTime: time / 1e6 });
+    await cluster.call("RestoreTableToPointInTime", { SourceTableName, TargetTableName, RestoreDateTime: time / 1e6 }).catch((error) => {
+      if (!error.message.includes("its timestamps are ahead")) throw error;
+      return cluster.archive("restore", SourceTableName, "--as", TargetTableName, "--inexact", "--to-time", time);
+    });
     return readAndDrop(cluster, TargetTableName);
   });
 }
@@ -64,7 +67,7 @@ export async function backedUp(cluster, { table, name, BackupArn }) {
 
 async function exportLines(cluster, table, ...options) {
   const read = (name) => readFileSync(`${cluster.home}/buckets/exports/${name}`);
-  const summary = JSON.parse(read((await cluster.archive("export", table, "--bucket", "exports", ...options)).trim()));
+  const summary = JSON.parse(read((await cluster.archive("export", table, "--bucket", "exports", "--inexact", ...options)).trim()));
   return parsed(read(summary.manifestFilesS3Key).toString()).flatMap((file) => parsed(gunzipSync(read(file.dataFileS3Key)).toString()));
 }
 

@@ -4,8 +4,10 @@
 
 #include "agent/agent_impl.h"
 #include "base/exit.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "data/namespace.h"
+#include "format/ahead_range.h"
 #include "format/backup.h"
 #include "format/gap.h"
 #include "format/object.h"
@@ -238,6 +240,18 @@ static bool is_in_window(struct archive *a, const struct pitr *p, uint64_t time)
 	return time >= floor || (gap_floor_at(a, p->table.id, time, &floor) == 0 && floor > 0);
 }
 
+/* Returns false after refusing the request.  time 0: the latest. */
+static bool is_exact(const struct agent_caller *q, const struct pitr *p, uint64_t time)
+{
+	int code = ahead_range_check(&q->g->a, p->table.id, p->table.name, time);
+
+	if (code == DDB_EXIT_WINDOW)
+		agent_answer(q, RESULT_RESTORE_TIME, bytes_str(log_last_error()), BYTES_NONE, false);
+	else if (code != 0)
+		agent_fail(q, code);
+	return code == 0;
+}
+
 /* Find the source table and the time of a restore.  Returns false after refusing the request. */
 static bool find_source(const struct agent_caller *q, struct bytes name, struct bytes body, struct pitr *p,
                         uint64_t *time)
@@ -275,6 +289,8 @@ static bool find_source(const struct agent_caller *q, struct bytes name, struct 
 		return false;
 	if (backup.n > 0)
 		return true; /* prune keeps a backup, however old it is */
+	if (!is_exact(q, p, *time))
+		return false;
 	if (*time == 0)
 		*time = p->watermark;
 	if (!is_in_window(&g->a, p, *time)) {
@@ -300,7 +316,8 @@ void agent_restore(const struct agent_caller *q, const struct msg_admin *m)
 	if (agent_has_room(q, JOB_RESTORE) && find_source(q, m->name, body, &p, &time)) {
 		restore_schema_for_restore(&g->build, definition,
 		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
-		                                                            time, NULL, m->by });
+		                                                            time, NULL, m->by,
+		                                                            object_u64(body, "Time") > 0 });
 		agent_create(q, JOB_RESTORE, item_build_view(&g->build), on_table_created, "");
 	}
 	pitr_fini(&p);

@@ -25,6 +25,7 @@ struct health {
 	struct trouble trouble;
 	struct health_pipe_message last;  /* the newest failure; that of the probe takes precedence */
 	struct health_pipe_message round; /* the last message of push --follow */
+	struct health_pipe_message ahead; /* and its last one about clocks */
 	bool doubted, unwritable;         /* doubted: no probe has ended since the last failure */
 	uint64_t probe_at, failing_until;
 	struct trouble loss; /* has its own source, so that each trouble makes an event */
@@ -43,6 +44,10 @@ static void apply_message(struct health *h, const struct health_pipe_message *n,
 	}
 	if (n->event == HEALTH_PIPE_GAPS) {
 		h->gaps = *n;
+		return;
+	}
+	if (n->event == HEALTH_PIPE_AHEAD) {
+		h->ahead = *n;
 		return;
 	}
 	if (n->event == HEALTH_PIPE_FAILED) {
@@ -86,6 +91,8 @@ static void report_trouble(struct health *h, uint64_t now)
 		               h->unwritable ? "cannot be written from" : "fails for", source, (int)sizeof n->why,
 		               n->why);
 		free(source);
+	} else if (h->ahead.why[0] != '\0') {
+		text = mem_fmt("%.*s", (int)sizeof h->ahead.why, h->ahead.why);
 	}
 	trouble_tell(&h->trouble, h->autoadmin, text);
 	free(text);

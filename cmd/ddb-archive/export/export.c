@@ -14,6 +14,7 @@
 #include "export/export_file.h"
 #include "export/export_ion.h"
 #include "expr/expr_eval.h"
+#include "format/ahead_range.h"
 #include "format/inventory.h"
 #include "format/object.h"
 #include "json/item_json.h"
@@ -58,6 +59,24 @@ static int load_times(void *arg, struct bytes head)
 	return 0;
 }
 
+/* Refuse a time of the request, by the name of its attribute, if timestamps were ahead then. */
+static int check_exact(struct export *e, const char *attribute)
+{
+	uint64_t time = object_u64(e->r->asked, attribute);
+	struct ahead_range range = { .to = 0 };
+	struct buf why = { 0 };
+	int code = 0;
+
+	if (time > 0 && object_u64(e->r->asked, "Inexact") == 0)
+		code = ahead_range_find(e->r->a, e->pitr.table.id, time, &range);
+	if (code != 0 || range.to == 0)
+		return code;
+	ahead_range_explain(&why, e->pitr.table.name, range);
+	code = job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange", "%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return code;
+}
+
 /* The first step records the times and the partitions, so that a resumed export writes the same data. */
 static int fix_times(struct export *e, const char *table)
 {
@@ -68,6 +87,9 @@ static int fix_times(struct export *e, const char *table)
 		code = job_state_steps(e->r, load_times, e);
 		return code == 0 ? pitr_version(e->r->a, e->version, &e->pitr) : code;
 	}
+	code = check_exact(e, e->changes ? "To" : "Time");
+	if (code != 0)
+		return code;
 	e->from = object_u64(e->r->asked, "From");
 	e->time = object_u64(e->r->asked, e->changes ? "To" : "Time");
 	if (e->time == 0)

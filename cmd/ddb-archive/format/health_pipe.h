@@ -14,6 +14,7 @@ enum health_pipe_event {
 	HEALTH_PIPE_STALLED,    /* after a round of push --follow: some table fails repeatedly, for any reason */
 	HEALTH_PIPE_FOLLOWS,    /* after a round of push --follow: no table does */
 	HEALTH_PIPE_GAPS,       /* after a round of push --follow: the gaps that are not acknowledged, or no text */
+	HEALTH_PIPE_AHEAD,      /* likewise: whose timestamps are ahead of the clocks; empty: no table's */
 };
 
 /* Smaller than PIPE_BUF, so the messages of several processes never interleave. */

@@ -47,6 +47,8 @@ int watermark_put(struct archive *a, const struct watermark *r, size_t n, uint64
 		object_put_u64(&head, "Table", r[i].table);
 		object_put_u64(&head, "Time", r[i].time);
 		object_put_u64(&head, "Slots", r[i].slots);
+		if (r[i].common > 0 && r[i].common < r[i].time)
+			object_put_u64(&head, "Common", r[i].common);
 		item_build_name(&head, BYTES_LIT("Followed")), item_build_bool(&head, r[i].followed);
 		item_build_close(&head);
 	}
@@ -93,12 +95,35 @@ int watermark_get(struct archive *a, struct watermark **out, size_t *n)
 
 				(*out)[(*n)++] = (struct watermark){ object_u64(v.body, "Table"),
 					                             object_u64(v.body, "Time"), followed,
-					                             object_u64(v.body, "Slots") };
+					                             object_u64(v.body, "Slots"),
+					                             object_u64(v.body, "Common") };
 			}
 	}
 	free(last);
 	free(prefix);
 	buf_fini(&raw);
+	return code;
+}
+
+int watermark_lower(struct archive *a, uint64_t table, uint64_t time)
+{
+	struct watermark *all;
+	uint64_t last = 0;
+	size_t n;
+	int code = watermark_get(a, &all, &n);
+	bool lowered = false;
+
+	for (size_t i = 0; i < n; i++) {
+		if (all[i].table == table && all[i].time > time) {
+			all[i].time = time;
+			lowered = true;
+		}
+		if (all[i].common == 0 || all[i].common > time)
+			all[i].common = time;
+	}
+	if (lowered)
+		code = watermark_put(a, all, n, &last);
+	free(all);
 	return code;
 }
 

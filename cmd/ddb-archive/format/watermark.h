@@ -13,12 +13,15 @@ struct watermark {
 	uint64_t table, time; /* time: in microseconds since 1970 */
 	bool followed;        /* the table exists and is archived continuously */
 	uint64_t slots;       /* sum over its partitions of the first slot that was not archived */
+	uint64_t common;      /* the limit for a recovery together with other tables; 0: `time` */
 };
 
 /* Each function returns 0, or an exit code after logging why. */
 
 /* Write the shared object, and delete the one named *last, or all others if *last is 0.  Sets *last to the new one. */
 int watermark_put(struct archive *a, const struct watermark *r, size_t n, uint64_t *last);
+/* Rewrite the shared object, so that neither the table's time nor any common one is later than `time`. */
+int watermark_lower(struct archive *a, uint64_t table, uint64_t time);
 /* Read the newest shared object; *n = 0 if there is none.  The caller frees *out. */
 int watermark_get(struct archive *a, struct watermark **out, size_t *n);
 /* The table's floor, which is its earliest restorable time; 0: not yet published. */

@@ -75,6 +75,8 @@ static void archive_tables(struct flush *f)
 	for (t = f->v; t < end; t++) {
 		t->code = capture_log(f->a, t->name, t->id, &t->p);
 		if (t->code == 0)
+			t->code = push_confirm(f->a, &t->p);
+		if (t->code == 0)
 			t->code = push_publish_watermark(f->a, &t->p);
 	}
 	for (t = f->v; t < end; t++) {
@@ -94,7 +96,7 @@ static void set_watermark(struct watermark *w, const struct flushed *t)
 	if (t->code != 0)
 		return;
 	w->time = t->p.watermark;
-	w->slots = 0;
+	w->slots = w->common = 0;
 	for (size_t i = 0; i < t->p.location.parts; i++)
 		w->slots += t->p.chain[i].next;
 }

@@ -37,6 +37,8 @@ struct followed {
 	bool wanted;                      /* autoadmin's last list had the table */
 	unsigned failures;                /* consecutive failed rounds */
 	struct spawn snapshot;            /* the child that takes a snapshot */
+	bool confirmed;                   /* by all its leaders, in this round */
+	uint64_t logged;                  /* each partition has an archived entry that is as late */
 	uint64_t table, watermark, slots; /* as in struct watermark; 0 until known */
 	uint64_t since;                   /* from gap_matters_since; likewise */
 };
@@ -89,6 +91,7 @@ static bool read_list(struct archive *a, struct followed **all)
 		if (f->table != t.id) { /* the name belongs to a new table */
 			end_push(f);
 			f->watermark = 0;
+			f->p.ahead = (struct push_ahead){ .wall = 0 };
 		}
 		f->table = t.id;
 	}
@@ -108,26 +111,56 @@ struct watermarks {
 	char sentinel[JOB_STATE_ID_MAX]; /* the sentinel of the archive that these belong to */
 };
 
-static void set_watermark(struct watermarks *all, uint64_t table, uint64_t time, uint64_t slots)
+/* earliest: of the watermarks that this round has confirmed. */
+static void set_watermark(struct watermarks *all, const struct followed *f, uint64_t earliest)
 {
 	size_t i = 0;
 
-	while (i < all->n && all->v[i].table != table)
+	while (i < all->n && all->v[i].table != f->table)
 		i++;
 	if (i == all->n)
-		MEM_PUSH(all->v, all->n, (struct watermark){ .table = table });
-	if (time >= all->v[i].time) {
-		all->v[i].time = time;
-		all->v[i].slots = slots;
+		MEM_PUSH(all->v, all->n, (struct watermark){ .table = f->table });
+	if (all->v[i].time == 0 || (f->confirmed && f->watermark >= all->v[i].time)) {
+		all->v[i].time = f->watermark;
+		all->v[i].slots = f->slots;
+		all->v[i].common = f->logged > earliest ? f->logged : earliest;
 	}
 	all->v[i].followed = true;
 }
 
-static void publish_watermarks(struct archive *a, const struct followed *tables, struct watermarks *all)
+/* A watermark that this round has not confirmed may have been retracted by another process. */
+static bool reload_if_retracted(struct archive *a, struct followed *tables, struct watermarks *all)
 {
-	uint64_t now = clock_wall_us();
+	const struct followed *doubted = tables;
+	struct watermark *v;
+	size_t n;
+
+	while (doubted != NULL && !doubted->p.retracted && (doubted->confirmed || doubted->watermark == 0))
+		doubted = doubted->hh.next;
+	if (doubted == NULL)
+		return true;
+	if (watermark_get(a, &v, &n) != 0)
+		return false;
+	free(all->v);
+	all->v = v;
+	all->n = n;
+	for (struct followed *f = tables; f != NULL; f = f->hh.next) {
+		all->last = f->p.retracted ? 0 : all->last;
+		f->p.retracted = false;
+	}
+	return true;
+}
+
+static void publish_watermarks(struct archive *a, struct followed *tables, struct watermarks *all)
+{
+	uint64_t now = clock_wall_us(), earliest = UINT64_MAX;
 	size_t n = 0;
 
+	if (!reload_if_retracted(a, tables, all))
+		return;
+	for (const struct followed *f = tables; f != NULL; f = f->hh.next)
+		if (f->confirmed && f->watermark < earliest)
+			earliest = f->watermark;
 	for (size_t i = 0; i < all->n; i++)
 		if (all->v[i].time + KEPT_US > now)
 			all->v[n++] = all->v[i];
@@ -136,7 +169,7 @@ static void publish_watermarks(struct archive *a, const struct followed *tables,
 		all->v[i].followed = false;
 	for (const struct followed *f = tables; f != NULL; f = f->hh.next)
 		if (f->watermark > 0)
-			set_watermark(all, f->table, f->watermark, f->slots);
+			set_watermark(all, f, earliest);
 	if (all->n > 0)
 		watermark_put(a, all->v, all->n, &all->last);
 }
@@ -224,29 +257,52 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 		code = push_begin(a, f->name, &f->p);
 		f->p.log_only = f->begun = true;
 	}
-	f->p.wanted = newest > f->watermark ? newest : f->watermark;
+	f->p.wanted = newest;
 	if (code == 0)
 		code = push_run(a, &f->p);
 	if (code == 0)
 		f->since = gap_matters_since(&f->p.location.table);
 	if (code == 0 && f->p.due && f->snapshot.pid == 0)
 		start_snapshot(f, options);
-	if (code == 0 && f->p.watermark > 0) {
-		f->table = f->p.location.table.id;
-		f->watermark = f->p.watermark;
-		f->slots = 0;
-		for (size_t i = 0; i < f->p.location.parts; i++)
-			f->slots += f->p.chain[i].next;
-	}
+	f->confirmed = code == 0 && f->p.confirmed > 0;
 	if (code != 0)
 		end_push(f); /* the table may be gone, or have other partitions */
 	f->failures = code != 0 ? f->failures + 1 : 0;
+}
+
+/* A transaction that the round has met in a later table may have begun after this one was read. */
+static void confirm(struct archive *a, struct followed *f)
+{
+	f->confirmed = f->confirmed && push_confirm(a, &f->p) == 0 && f->p.confirmed > 0;
+	if (!f->confirmed)
+		return;
+	f->table = f->p.location.table.id;
+	f->watermark = f->logged = f->p.watermark;
+	f->slots = 0;
+	for (size_t i = 0; i < f->p.location.parts; i++) {
+		f->slots += f->p.chain[i].next;
+		f->logged = f->p.chain[i].time < f->logged ? f->p.chain[i].time : f->logged;
+	}
+}
+
+static void report_ahead(const struct followed *f)
+{
+	struct buf text = { 0 };
+
+	while (f != NULL && f->p.ahead.range.to == 0)
+		f = f->hh.next;
+	if (f != NULL)
+		ahead_range_explain(&text, bytes_str(f->name), f->p.ahead.range);
+	buf_u8(&text, 0);
+	health_pipe_send(HEALTH_PIPE_AHEAD, (const char *)text.p);
+	buf_fini(&text);
 }
 
 static void report_health(const struct followed *f, unsigned key_failures)
 {
 	char *why = NULL;
 
+	report_ahead(f);
 	while (f != NULL && f->failures < FAILURES_MAX)
 		f = f->hh.next;
 	if (f != NULL)
@@ -324,11 +380,15 @@ int follow_run(struct archive *a, char *const *options)
 		uint64_t until = clock_ms() + ROUND_MS, newest = newest_of_all(all);
 		bool known = check_sentinel(a, all, &watermarks);
 
+		for (f = all; f != NULL; f = f->hh.next)
+			f->confirmed = false;
 		if (known && read_list(a, &all)) {
 			follow_keys(a, &keys, watermarks.sentinel);
 			for (f = all; f != NULL && !signals_asked(&stop); f = f->hh.next)
 				bring_up_to_date(a, f, newest, options);
 			report_gaps(a, all);
+			for (f = all; f != NULL; f = f->hh.next)
+				confirm(a, f);
 		}
 		if (known)
 			publish_watermarks(a, all, &watermarks);

@@ -13,6 +13,7 @@
 #include "base/wait.h"
 #include "data/lineage.h"
 #include "format/watermark.h"
+#include "proto/wall_note.h"
 #include "push/leader.h"
 #include "push/push_part.h"
 #include "push/snapshot.h"
@@ -215,8 +216,10 @@ static int load_chains(struct archive *a, struct push *p, const struct chain *ol
 /* p->location must be set. */
 static int load_state(struct archive *a, struct push *p)
 {
-	int code = load_chains(a, p, NULL, 0);
+	int code = watermark_of(a, p->location.table.id, &p->announced);
 
+	if (code == 0)
+		code = load_chains(a, p, NULL, 0);
 	if (code == 0)
 		code = newest_time(a, p, "reach", &p->published);
 	return code == 0 ? newest_time(a, p, "floor", &p->floor) : code;
@@ -264,7 +267,8 @@ static int relocate(struct archive *a, struct push *p)
 /* Push every partition once.  *watermark is the earliest of their times. */
 static int push_parts(struct archive *a, struct push *p, uint64_t *watermark)
 {
-	int code = 0;
+	struct push_ahead_pass pass = { .table = p->location.table.id, .floor = p->floor, .announced = p->announced };
+	int code = 0, recorded;
 
 	*watermark = UINT64_MAX;
 	for (size_t i = 0; i < p->location.parts && code == 0; i++) {
@@ -273,7 +277,9 @@ static int push_parts(struct archive *a, struct push *p, uint64_t *watermark)
 		code = push_part_run(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i] }, &one);
 		*watermark = one < *watermark ? one : *watermark;
 	}
-	return code;
+	pass.newest = push_newest(p);
+	recorded = push_ahead_record(a, &p->ahead, &pass);
+	return code != 0 ? code : recorded;
 }
 
 /* The earliest time that is restorable for all partitions.  After a gap there is none until a new snapshot. */
@@ -295,21 +301,33 @@ static uint64_t earliest_time(const struct push *p)
 	return time;
 }
 
+/* While timestamps are ahead, the writes of seconds lie within microseconds. */
+static bool lags(const struct push *p, uint64_t watermark)
+{
+	return watermark + (p->ahead.range.to > 0 ? 0 : LAG_US) < p->wanted;
+}
+
+/* Was the watermark promised by clocks that have been set back since? */
+static bool has_lapsed(const struct push *p, uint64_t announced)
+{
+	return wall_note_is_ahead(announced, p->ahead.wall) && announced > push_newest(p) && announced > p->confirmed;
+}
+
 static int run_once(struct archive *a, struct push *p)
 {
 	int code = p->version > 0 ? relocate(a, p) : 0;
-	uint64_t watermark = 0;
+	uint64_t watermark = 0, announced = p->announced;
 
 	if (code == 0 && p->version != p->location.table.version)
 		code = put_definition(a, p);
-	p->due = false;
+	p->due = p->looked = false;
 	p->confirmed = 0;
 	/*
 	 * Snapshots take a while, and clocks differ.  So after one pass some partitions may be complete only up to a
 	 * time before the entries of others.  Further passes let them catch up.
 	 */
-	for (int pass = 0; pass < 3 && code == 0 && !p->due &&
-	                   (pass == 0 || watermark < earliest_time(p) || watermark + LAG_US < p->wanted);
+	for (int pass = 0;
+	     pass < 3 && code == 0 && !p->due && (pass == 0 || watermark < earliest_time(p) || lags(p, watermark));
 	     pass++) {
 		code = push_parts(a, p, &watermark);
 		if (push_newest(p) > p->wanted && !p->final)
@@ -320,9 +338,15 @@ static int run_once(struct archive *a, struct push *p)
 	p->confirmed = watermark;
 	if (watermark > p->watermark)
 		p->watermark = watermark;
+	if (has_lapsed(p, announced))
+		code = push_retract(a, p, watermark);
 	/* Publish the watermark before the floor, so that an archive with a floor always has a watermark. */
-	if (!p->log_only || p->published == 0)
+	if (code == 0 && (!p->log_only || p->published == 0)) {
+		code = push_confirm(a, p);
+		if (code != 0 || p->confirmed == 0)
+			return code;
 		code = push_publish_watermark(a, p);
+	}
 	return code == 0 ? publish_floor(a, p) : code;
 }
 
@@ -343,6 +367,35 @@ int push_run(struct archive *a, struct push *p)
 			return DDB_EXIT_UNAVAILABLE;
 		}
 	}
+	return code;
+}
+
+int push_confirm(struct archive *a, struct push *p)
+{
+	int code = 0;
+
+	for (size_t i = 0; i < p->location.parts && code == 0; i++)
+		code = push_part_confirm(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i] },
+		                         &p->watermark);
+	if (code != 0 || p->watermark < earliest_time(p))
+		p->watermark = 0;
+	p->confirmed = p->watermark < p->confirmed ? p->watermark : p->confirmed;
+	p->announced = p->watermark > p->announced ? p->watermark : p->announced;
+	return code;
+}
+
+int push_retract(struct archive *a, struct push *p, uint64_t time)
+{
+	int code = newest_time(a, p, "reach", &p->published);
+
+	p->retracted = true;
+	p->watermark = time < p->watermark ? time : p->watermark;
+	if (code == 0 && p->published > time)
+		code = put_time(a, p, "reach", time, &p->published);
+	if (code == 0)
+		code = watermark_lower(a, p->location.table.id, time);
+	if (code == 0)
+		p->announced = time;
 	return code;
 }
 

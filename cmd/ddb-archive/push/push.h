@@ -4,20 +4,25 @@
 
 #include "cluster/locate.h"
 #include "format/chain.h"
+#include "push/push_ahead.h"
 
 struct push { /* may be run repeatedly */
 	struct location location;
-	struct chain *chain; /* one per partition */
-	uint64_t version;    /* of the archived definition */
-	uint64_t watermark;  /* all partitions are archived up to this time */
-	uint64_t confirmed;  /* the same, as confirmed in the last push_run; 0: not by all leaders */
-	uint64_t wanted;     /* advance partitions that are behind this time; the caller may raise it */
-	bool final;          /* also advance those whose log has no entry that late */
-	uint64_t published;  /* the watermark that the archive has */
-	uint64_t floor;      /* the archive has no gap since this time */
-	bool snapshot;       /* set by the caller: snapshot each partition that has changed */
-	bool log_only;       /* set by the caller, who takes snapshots and publishes watermarks itself */
-	bool due;            /* with log_only: a snapshot is due */
+	struct chain *chain;     /* one per partition */
+	uint64_t version;        /* of the archived definition */
+	uint64_t watermark;      /* all partitions are archived up to this time */
+	uint64_t confirmed;      /* the same, as confirmed in the last push_run; 0: not by all leaders */
+	uint64_t wanted;         /* advance partitions that are behind this time; the caller may raise it */
+	bool final;              /* also advance those whose log has no entry that late */
+	uint64_t published;      /* the watermark that the archive has */
+	uint64_t floor;          /* the archive has no gap since this time */
+	bool snapshot;           /* set by the caller: snapshot each partition that has changed */
+	bool log_only;           /* set by the caller, who takes snapshots and publishes watermarks itself */
+	bool due;                /* with log_only: a snapshot is due */
+	uint64_t announced;      /* the highest watermark that any process is known to have published */
+	bool looked;             /* `announced` was read in this push_run */
+	bool retracted;          /* push_retract was called; the caller clears it */
+	struct push_ahead ahead; /* push_begin keeps it */
 };
 
 /* Each function returns 0, or an exit code after logging why. */
@@ -26,6 +31,12 @@ int push_run(struct archive *a, struct push *p); /* archive all earlier writes, 
 /* Store the watermark, or the floor, if it has advanced. */
 int push_publish_watermark(struct archive *a, struct push *p);
 int push_publish_floor(struct archive *a, struct push *p, uint64_t time);
+/*
+ * Ask the leaders again whether they have kept their promises, and lower `watermark` and `confirmed` if not.  A caller
+ * that publishes a watermark which is not final does so after it has pushed all tables.
+ */
+int push_confirm(struct archive *a, struct push *p);
+int push_retract(struct archive *a, struct push *p, uint64_t time); /* lower all watermarks of the table to `time` */
 void push_end(struct push *p);
 
 uint64_t push_newest(const struct push *p); /* no archived entry or snapshot is later */

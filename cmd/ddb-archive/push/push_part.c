@@ -1,16 +1,21 @@
 #include "push/push_part.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/wait.h"
+#include "format/inventory.h"
+#include "format/watermark.h"
 #include "proto/entry.h"
+#include "proto/wall_note.h"
 #include "push/leader.h"
 #include "push/push_gap.h"
 #include "push/snapshot.h"
 
 #define READ_BYTES (512u << 10)
+#define CONFIRM_BYTES (16u << 10)
 #define SNAPSHOT_AFTER_US 86400000000u    /* daily, so that a restore replays at most a day of log */
 #define SNAPSHOT_AFTER_BYTES (256u << 20) /* of segments, or half the last snapshot if that is more */
 #define SNAPSHOT_TRIES 5
@@ -119,6 +124,7 @@ struct reading {
 	uint64_t upto; /* the last chosen slot at the first request; later entries can wait */
 	uint64_t time; /* these entries make the log complete up to this time */
 	uint64_t lost; /* the entries after these are lost, up to this slot; 0: no loss */
+	bool advanced; /* set by the caller, who has just requested a no-op */
 	bool split;    /* some keys now belong to a partition that we do not know yet */
 };
 
@@ -155,6 +161,7 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 			code = DDB_EXIT_NEGATIVE;
 			break;
 		}
+		push_ahead_told(&o->p->ahead, o->at->group, m.time, wall_note_get(m.text), to->advanced);
 		to->split |= leader_is_split(o->at, m.partition);
 		to->upto = to->upto == 0 ? m.chosen : to->upto;
 		to->time = m.chosen == to->upto ? m.time : to->time;
@@ -175,16 +182,92 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 	return code;
 }
 
-/* Archive all chosen entries.  The log is then complete up to *watermark, which is 0 (unknown) after a split. */
-static int push_log(const struct push_part *o, uint64_t *watermark)
+struct writes {
+	uint64_t first; /* the earliest time at which a restore sees one of them; UINT64_MAX: there is none */
+	uint64_t last;  /* the time of the last entry of any kind */
+	bool commits;
+};
+
+static struct writes writes_of(struct bytes entries)
 {
-	struct reading r = { .upto = 0 };
+	struct writes w = { .first = UINT64_MAX };
+	struct entry_row row;
+	struct entry e;
+
+	for (struct cur c = cur_of(entries); !cur_done(&c) && entry_get(cur_lenbytes(&c), &e);) {
+		uint64_t time = e.commit > 0 ? e.commit : e.timestamp;
+
+		w.last = e.timestamp;
+		w.commits |= e.commit > 0;
+		while (e.type == ENTRY_WRITE && time < w.first && entry_row_next(&e.rows, &row))
+			if (entry_row_is_item(&row))
+				w.first = time;
+	}
+	return w;
+}
+
+/* Has another process stored the next segment?  Then its watermark may rightly be later than these entries. */
+static bool is_overtaken(const struct push_part *o)
+{
+	char *name = inventory_segment_name(o->a, o->c->table, o->c->group, o->c->next), *found;
+	bool exists = repo_first(o->a->repo, name, NULL, &found) == REPO_OK && found != NULL;
+
+	free(found);
+	free(name);
+	return exists;
+}
+
+/*
+ * A write from before the watermark shows that a promise was not kept.  Other partitions may have more of its
+ * transaction, so the watermark must go back before the archive gets the write.
+ */
+static int append(const struct push_part *o, struct bytes entries)
+{
+	struct writes w = writes_of(entries);
+	struct push *p = o->p;
+	int code = 0;
+
+	if (w.commits && !p->looked)
+		code = watermark_of(o->a, p->location.table.id, &p->announced);
+	p->looked |= w.commits;
+	if (code == 0 && (w.first <= p->watermark || (w.first <= p->announced && !is_overtaken(o))))
+		code = push_retract(o->a, p, w.first - 1);
+	return code == 0 ? chain_append(o->a, o->c, entries) : code;
+}
+
+int push_part_confirm(const struct push_part *o, uint64_t *watermark)
+{
+	struct buf answer = { 0 };
+	struct msg_log_part m;
+	enum result r;
+
+	if (o->c->time >= *watermark)
+		return 0;
+	r = read_log(o, o->c->next, CONFIRM_BYTES, &answer, &m);
+	if (r == RESULT_OK) {
+		struct writes w = writes_of(m.entries);
+
+		if (w.first <= *watermark)
+			*watermark = w.first - 1;
+		if (m.first + count_entries(m.entries) <= m.chosen && w.last < *watermark)
+			*watermark = w.last;
+		if (m.first != o->c->next || leader_is_split(o->at, m.partition))
+			*watermark = 0;
+	}
+	buf_fini(&answer);
+	return r == RESULT_OK ? 0 : no_answer(o, r);
+}
+
+/* Archive all chosen entries.  The log is then complete up to *watermark, which is 0 (unknown) after a split. */
+static int push_log(const struct push_part *o, bool advanced, uint64_t *watermark)
+{
+	struct reading r = { .advanced = advanced };
 	int code;
 
 	do {
 		code = read_entries(o, o->c->next, &r);
 		if (code == 0 && r.entries.n > 0)
-			code = chain_append(o->a, o->c, buf_view(&r.entries));
+			code = append(o, buf_view(&r.entries));
 		else if (code == 0 && r.lost > 0)
 			code = push_gap_in_log(o, r.lost);
 	} while (code == 0 && o->c->next <= r.upto);
@@ -242,7 +325,7 @@ static int advance(const struct push_part *o, uint64_t *watermark)
 	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->location.table.id, o->at }, o->p->wanted,
 	                               &newest);
 
-	return r == RESULT_OK ? push_log(o, watermark) : no_answer(o, r);
+	return r == RESULT_OK ? push_log(o, true, watermark) : no_answer(o, r);
 }
 
 /* --- snapshots ---------------------------------------------------------------------------------------------------- */
@@ -262,7 +345,7 @@ static int push_meanwhile(void *arg)
 {
 	const struct push_part *o = arg;
 	uint64_t watermark;
-	int code = push_log(o, &watermark);
+	int code = push_log(o, false, &watermark);
 
 	if (code == 0)
 		keep_logs(o);
@@ -317,7 +400,7 @@ int push_part_run(const struct push_part *o, uint64_t *watermark)
 	if (fresh && !o->p->log_only)
 		code = begin_chain(o, &fresh);
 	if (code == 0 && !fresh)
-		code = push_log(o, watermark);
+		code = push_log(o, false, watermark);
 	if (code == 0 && !fresh && is_behind(o, *watermark))
 		code = advance(o, watermark);
 	if (code == 0 && is_due(o, *watermark) && o->p->log_only) {
@@ -325,7 +408,7 @@ int push_part_run(const struct push_part *o, uint64_t *watermark)
 	} else if (code == 0 && is_due(o, *watermark)) {
 		code = take_snapshot(o, fresh);
 		if (code == 0)
-			code = push_log(o, watermark);
+			code = push_log(o, false, watermark);
 	}
 	if (code == 0 && o->c->next > 0)
 		keep_logs(o);

@@ -22,5 +22,7 @@ int push_part_check(const struct push_part *o);
  * SNAPSHOT_SPLIT: try again when the new partitions are known.
  */
 int push_part_run(const struct push_part *o, uint64_t *watermark);
+/* Lower *watermark to before the first write that is not archived; to 0 after a split. */
+int push_part_confirm(const struct push_part *o, uint64_t *watermark);
 
 #endif

@@ -149,7 +149,8 @@ static enum result read_time(struct taking *t, uint64_t *time)
 	}
 	if (r == RESULT_OK)
 		r = leader_advance(&l, 0, &newest);
-	*time = newest > complete ? newest : complete;
+	/* A clock that is a day ahead makes snapshots due, and all partitions would then advance to their time. */
+	*time = newest > complete || (newest > 0 && !t->begins) ? newest : complete;
 	return r;
 }
 

@@ -11,12 +11,19 @@
 
 uint64_t recover_plan_common_time(const struct recover_plan *v, size_t n)
 {
-	uint64_t time = UINT64_MAX;
+	uint64_t time = UINT64_MAX, common = UINT64_MAX;
+	size_t followed = 0;
 
-	for (size_t i = 0; i < n; i++)
-		if (v[i].followed && v[i].watermark > 0 && v[i].watermark < time)
+	for (size_t i = 0; i < n; i++) {
+		if (!v[i].followed || v[i].watermark == 0)
+			continue;
+		followed++;
+		if (v[i].watermark < time)
 			time = v[i].watermark;
-	return time;
+		if (v[i].common > 0 && v[i].common < common)
+			common = v[i].common;
+	}
+	return followed > 1 && common < time ? common : time;
 }
 
 /* The newest backup as of that time or earlier; 0: there is none. */

@@ -30,12 +30,13 @@ struct recover_plan { /* for one table; times are microseconds since 1970 */
 	uint64_t floor, watermark; /* its restorable window; watermark 0: none */
 	uint64_t *backup;          /* owned: the times of its backups, ascending */
 	size_t backups;
-	bool recovery; /* its newest definition has point-in-time recovery */
-	bool followed; /* it was archived continuously until the cluster was lost */
-	bool plain;    /* by its newest definition it is no member of a global table */
-	bool dropped;  /* it is known to have been dropped */
-	bool global;   /* its newest definition is that of a replica which other regions can fill */
-	bool partial;  /* that replica was still being filled */
+	bool recovery;   /* its newest definition has point-in-time recovery */
+	bool followed;   /* it was archived continuously until the cluster was lost */
+	bool plain;      /* by its newest definition it is no member of a global table */
+	bool dropped;    /* it is known to have been dropped */
+	bool global;     /* its newest definition is that of a replica which other regions can fill */
+	bool partial;    /* that replica was still being filled */
+	uint64_t common; /* the latest time at which its transactions with other tables are whole; 0: the watermark */
 	/* Set by recover_plan_make: */
 	enum recover_plan_source how;
 	uint64_t time;

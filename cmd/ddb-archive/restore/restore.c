@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/rpc_admin.h"
+#include "format/ahead_range.h"
 #include "format/object.h"
 #include "push/push.h"
 #include "push/repair.h"
@@ -171,10 +172,14 @@ static int fill_table(struct archive *a, const char *name, const struct location
 {
 	struct bytes source = object_bytes(restore, "Source"), arn = object_bytes(restore, "Backup");
 	char *source_name = mem_copy(source.p, source.n), *backup = mem_copy(arn.p, arn.n), *id = strrchr(backup, '/');
-	bool damaged;
-	int code = fill_from(a, to, restore, &damaged);
-	char *why = mem_str(log_last_error());
+	uint64_t named = object_u64(restore, "Exact") > 0 ? object_u64(restore, "Time") : 0;
+	int code = ahead_range_check(a, object_u64(restore, "Table"), source, named);
+	bool damaged = false;
+	char *why;
 
+	if (code == 0)
+		code = fill_from(a, to, restore, &damaged);
+	why = mem_str(log_last_error());
 	if (damaged && id != NULL && job_state_is_id(id + 1))
 		repair_backup(a, object_u64(restore, "Table"), id + 1);
 	code = open_or_delete(a, name, &to->table, code, why);

@@ -117,6 +117,8 @@ void restore_schema_for_restore(struct item_build *b, struct bytes definition, c
 		item_build_name(b, BYTES_LIT("Cluster")), item_build_s(b, bytes_str(from->cluster));
 	object_put_u64(b, "Table", from->table->id);
 	object_put_u64(b, "Time", from->time);
+	if (from->exact)
+		object_put_u64(b, "Exact", 1);
 	item_build_close(b);
 	item_build_close(b);
 }

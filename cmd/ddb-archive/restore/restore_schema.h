@@ -17,6 +17,7 @@ struct restore_schema_source { /* what a table is restored from */
 	uint64_t time;
 	const char *cluster; /* id of the cluster whose archive has it; NULL: this one */
 	struct bytes by;     /* who has asked for it, for autoadmin's events; or empty */
+	bool exact;          /* a client has named the time, so the job checks it again after its push */
 };
 /* Add the attribute Restore, which closes the table to clients and tells `ddb-archive restore --fill` what to do. */
 void restore_schema_for_restore(struct item_build *b, struct bytes definition,

@@ -2,6 +2,8 @@
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "cmd/ddb-archive/push/push.h"
 #include "cmd/ddb-archive/format/inventory.h"
+#include "cmd/ddb-archive/format/watermark.h"
+#include "proto/wall_note.h"
 
 #define NOW 1800000000000000u
 #define HOUR 3600000000u
@@ -22,6 +24,8 @@ static unsigned splits;                          /* so many scans meet a split *
 static unsigned failures;                        /* so many scans fail */
 static unsigned pauses;                          /* so many scans pause among tombstones, */
 static unsigned resumed;                         /* and so many have gone on from there */
+static bool down;                                /* partition 8 has no leader */
+static uint64_t late;                            /* partition 7 gets a write of this time when 8 is read; 0: none */
 static bool busy;                                /* a write is chosen after each read of the log */
 
 static uint64_t max_of(uint64_t a, uint64_t b)
@@ -39,6 +43,7 @@ static uint64_t append(struct leader_fake *l, uint64_t least)
 static void read_log(struct leader_fake *l, struct bytes body, struct buf *answer)
 {
 	struct buf entries = { 0 }, e = { 0 };
+	uint8_t wall[WALL_NOTE_BYTES];
 	struct msg_log_read m;
 
 	CHECK(msg_get_log_read(body, &m, MSG_VERSION));
@@ -53,12 +58,13 @@ static void read_log(struct leader_fake *l, struct bytes body, struct buf *answe
 			entry_put_noop(&e, l->time[slot]);
 		} else {
 			entry_put_write(&e, l->time[slot], 1);
-			entry_put_row(&e, &(struct entry_row){ .flags = ENTRY_ROW_DELETE, .key = BYTES_LIT("key") });
+			entry_put_row(&e, &(struct entry_row){ .flags = ENTRY_ROW_DELETE, .key = BYTES_LIT("the hash, and the key of an item") });
 		}
 		buf_lenbytes(&entries, buf_view(&e));
 	}
 	l->promised = max_of(l->wall, l->time[l->chosen]);
 	msg_put_log_part(answer, &(struct msg_log_part){ .result = RESULT_OK, .first = m.from, .chosen = l->chosen,
+		.text = earlier_version ? BYTES_NONE : wall_note_put(wall, l->wall),
 		.time = l->locked > 0 ? l->locked - 1 : l->promised, .entries = buf_view(&entries) }, MSG_VERSION);
 	buf_fini(&entries);
 	buf_fini(&e);
@@ -85,6 +91,12 @@ enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type,
 
 	(void)link;
 	buf_clear(answer);
+	if (p->group == 8 && down)
+		return RESULT_UNAVAILABLE;
+	if (p->group == 8 && late > 0) {
+		fake[0].time[++fake[0].chosen] = late;
+		late = 0;
+	}
 	if (type == MSG_log_read) {
 		read_log(l, body, answer);
 		if (busy)
@@ -135,7 +147,7 @@ static void start_unarchived(struct push *p)
 {
 	bench_open();
 	bench.link = rpc_open(bench_dir, &bench.cluster);
-	earlier_version = busy = false;
+	earlier_version = busy = down = false;
 	for (size_t i = 0; i < 2; i++) {
 		fake[i] = (struct leader_fake){ .wall = NOW };
 		append(&fake[i], 0);
@@ -376,7 +388,132 @@ TEST(a_snapshot_goes_on_where_a_scan_has_paused)
 	stop(&p);
 }
 
-CHECK_MAIN(X(a_first_push_that_is_overtaken_continues_the_other_one) X(a_push_continues_the_log_of_a_first_snapshot_that_failed)
+/* The leaders forget their promises, as after a failover or a large step back. */
+static void set_clocks(uint64_t wall)
+{
+	fake[0].wall = fake[1].wall = wall;
+	fake[0].promised = fake[1].promised = 0;
+}
+
+static void push_at(struct push *p, uint64_t wall)
+{
+	set_clocks(wall);
+	CHECK_INT(push_run(&bench, p), 0);
+}
+
+static void begin_anew(struct push *p)
+{
+	push_end(p);
+	*p = (struct push){ .watermark = 0 };
+	CHECK_INT(push_begin(&bench, "t", p), 0);
+}
+
+static uint64_t announced(void)
+{
+	uint64_t time;
+
+	CHECK_INT(watermark_of(&bench, TABLE, &time), 0);
+	return time;
+}
+
+static bool is_refused(uint64_t time)
+{
+	struct ahead_range r;
+
+	CHECK_INT(ahead_range_find(&bench, TABLE, time, &r), 0);
+	return r.to > 0;
+}
+
+TEST(the_watermark_of_an_idle_table_comes_back_with_the_clocks)
+{
+	struct push p;
+
+	start(&p);
+	push_at(&p, NOW + HOUR);
+	begin_anew(&p);
+	push_at(&p, NOW + 2000);
+	CHECK_INT(announced(), NOW + 2000);
+	CHECK_INT(fake[0].chosen + fake[1].chosen, 2);
+	CHECK(!is_refused(NOW + 2000));
+	stop(&p);
+}
+
+TEST(the_watermark_goes_back_before_a_late_write_is_archived)
+{
+	struct watermark shared[] = { { .table = TABLE, .time = NOW + 9000 }, { .table = TABLE + 1, .time = NOW + 9000 } }, *v;
+	uint64_t last = 0;
+	struct push p;
+	size_t n;
+
+	start(&p);
+	push_at(&p, NOW + 9000);
+	CHECK_INT(watermark_put(&bench, shared, 2, &last), 0);
+	begin_anew(&p);
+	set_clocks(NOW + 5000);
+	append(&fake[0], 0), append(&fake[1], 0);
+	down = true;
+	CHECK(push_run(&bench, &p) != 0);
+	CHECK_INT(p.chain[0].time, NOW + 5000);
+	CHECK_INT(announced(), NOW + 4999);
+	CHECK_INT(watermark_get(&bench, &v, &n), 0);
+	CHECK(n == 2 && v[1].time == NOW + 9000 && v[1].common == NOW + 4999);
+	free(v);
+	down = false;
+	push_at(&p, NOW + 6000);
+	CHECK_INT(announced(), NOW + 6000);
+	stop(&p);
+}
+
+TEST(a_promise_that_is_broken_during_the_round_is_not_published)
+{
+	struct push p;
+
+	start(&p);
+	late = NOW + 5000;
+	push_at(&p, NOW + 9000);
+	CHECK_INT(announced(), NOW + 4999);
+	stop(&p);
+}
+
+TEST(the_times_at_which_timestamps_were_ahead_are_refused)
+{
+	uint64_t before, ahead;
+	struct push p;
+
+	start(&p);
+	before = append(&fake[0], 0);
+	push_at(&p, NOW + 2000);
+	set_clocks(NOW + HOUR);
+	append(&fake[0], 0);
+	push_at(&p, NOW + HOUR);
+	begin_anew(&p);
+	push_at(&p, NOW + 9000);
+	CHECK(!is_refused(before) && is_refused(NOW + 3000) && is_refused(NOW + HOUR - 1));
+	ahead = append(&fake[1], NOW + HOUR + 5);
+	push_at(&p, NOW + 10000);
+	CHECK(is_refused(ahead - 1) && !is_refused(ahead) && announced() == ahead);
+	stop(&p);
+}
+
+TEST(clocks_that_were_set_back_by_mistake_cost_only_the_times_that_they_showed)
+{
+	struct push p;
+
+	start(&p);
+	set_clocks(NOW + HOUR);
+	append(&fake[0], 0);
+	push_at(&p, NOW + HOUR);
+	push_at(&p, NOW + 9000);
+	CHECK(is_refused(NOW + HOUR / 2));
+	push_at(&p, NOW + HOUR + 9000);
+	CHECK(is_refused(NOW + 8999) && !is_refused(NOW + HOUR / 2) && p.ahead.range.to == 0);
+	stop(&p);
+}
+
+CHECK_MAIN(X(the_watermark_of_an_idle_table_comes_back_with_the_clocks) X(the_watermark_goes_back_before_a_late_write_is_archived)
+	   X(a_promise_that_is_broken_during_the_round_is_not_published) X(the_times_at_which_timestamps_were_ahead_are_refused)
+	   X(clocks_that_were_set_back_by_mistake_cost_only_the_times_that_they_showed)
+	   X(a_first_push_that_is_overtaken_continues_the_other_one) X(a_push_continues_the_log_of_a_first_snapshot_that_failed)
 	   X(a_first_snapshot_marks_where_the_log_begins) X(a_snapshot_goes_on_where_a_scan_has_paused)
 	   X(an_idle_table_is_complete_until_now_without_an_entry) X(a_backup_is_as_late_as_the_latest_write_of_any_partition)
 	   X(no_later_leader_can_write_before_a_final_time) X(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)

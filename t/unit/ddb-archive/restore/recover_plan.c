@@ -86,5 +86,14 @@ TEST(a_global_table_comes_from_its_peers_unless_it_was_dropped_or_is_to_be_plain
 	}
 }
 
-CHECK_MAIN(X(followed_tables_share_a_time_and_the_others_have_their_latest) X(no_table_is_later_than_the_time_that_is_asked_for)
+TEST(a_promise_that_no_round_has_confirmed_for_all_tables_is_no_common_time)
+{
+	const struct recover_plan v[] = { { .watermark = 100, .common = 95, .followed = true }, { .watermark = 200, .followed = true } };
+
+	CHECK_INT(recover_plan_common_time(v, 2), 95);
+	CHECK_INT(recover_plan_common_time(v, 1), 100);
+}
+
+CHECK_MAIN(X(a_promise_that_no_round_has_confirmed_for_all_tables_is_no_common_time)
+	   X(followed_tables_share_a_time_and_the_others_have_their_latest) X(no_table_is_later_than_the_time_that_is_asked_for)
            X(earlier_backups_are_tried_in_turn) X(a_global_table_comes_from_its_peers_unless_it_was_dropped_or_is_to_be_plain))

@@ -1,0 +1,125 @@
+#include "format/ahead_range.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/timestamp.h"
+#include "format/object.h"
+
+#define TABLE_DIR "%s/ahead/%016" PRIx64 "/"
+
+struct ranges { /* ascending by `from` */
+	struct ahead_range *v;
+	size_t n;
+};
+
+static char *name_of(const struct archive *a, uint64_t table, struct ahead_range r)
+{
+	return mem_fmt(TABLE_DIR "%016" PRIx64 "/%016" PRIx64, a->id, table, r.from, r.to);
+}
+
+static bool collect(void *arg, const char *name, uint64_t bytes)
+{
+	char *dir = mem_copy(name, (size_t)(strrchr(name, '/') - name));
+	struct ranges *all = arg;
+	struct ahead_range r;
+
+	(void)bytes;
+	if (archive_number(dir, &r.from) && archive_number(name, &r.to) && r.from < r.to)
+		MEM_PUSH(all->v, all->n, r);
+	free(dir);
+	return true;
+}
+
+static int list(struct archive *a, uint64_t table, struct ranges *out)
+{
+	char *prefix = mem_fmt(TABLE_DIR, a->id, table);
+	enum repo_result r = repo_list(a->repo, prefix, NULL, collect, out);
+	int code = r == REPO_OK ? 0 : archive_failed(a, prefix, r);
+
+	free(prefix);
+	return code;
+}
+
+static int put_object(struct archive *a, uint64_t table, struct ahead_range r)
+{
+	char *name = name_of(a, table, r);
+	struct item_build head;
+	struct buf raw = { 0 };
+	enum repo_result result;
+	int code;
+
+	item_build_init(&head);
+	item_build_item(&head);
+	item_build_close(&head);
+	object_make(&head, BYTES_NONE, &raw);
+	result = repo_put(a->repo, name, buf_view(&raw));
+	code = result == REPO_OK || result == REPO_EXISTS ? 0 : archive_failed(a, name, result);
+	item_build_fini(&head);
+	buf_fini(&raw);
+	free(name);
+	return code;
+}
+
+int ahead_range_put(struct archive *a, uint64_t table, struct ahead_range r, bool shorten)
+{
+	struct ranges all = { .n = 0 };
+	int code = put_object(a, table, r);
+
+	if (code == 0)
+		code = list(a, table, &all);
+	for (size_t i = 0; i < all.n && code == 0; i++)
+		if (all.v[i].from == r.from && (all.v[i].to < r.to || (shorten && all.v[i].to > r.to))) {
+			char *name = name_of(a, table, all.v[i]);
+			enum repo_result result = repo_delete(a->repo, name);
+
+			code = result == REPO_OK ? 0 : archive_failed(a, name, result);
+			free(name);
+		}
+	free(all.v);
+	return code;
+}
+
+int ahead_range_find(struct archive *a, uint64_t table, uint64_t time, struct ahead_range *out)
+{
+	struct ranges all = { .n = 0 };
+	struct ahead_range r = { .to = 0 };
+	int code = list(a, table, &all);
+
+	for (size_t i = 0; i < all.n; i++)
+		if (all.v[i].from < r.to)
+			r.to = all.v[i].to > r.to ? all.v[i].to : r.to;
+		else if (all.v[i].from < time)
+			r = all.v[i];
+	*out = time < r.to ? r : (struct ahead_range){ .to = 0 };
+	free(all.v);
+	return code;
+}
+
+void ahead_range_explain(struct buf *out, struct bytes name, struct ahead_range r)
+{
+	buf_fmt(out, "table %.*s can be restored to times up to ", BYTES_ARG(name));
+	timestamp_print(out, r.from);
+	buf_str(out, " and from ");
+	timestamp_print(out, r.to);
+	buf_str(out, " on, or to the latest time; in between its timestamps are ahead, because clocks were set back; "
+	             "see CLOCKS in ddb-archive(8)");
+}
+
+int ahead_range_check(struct archive *a, uint64_t table, struct bytes name, uint64_t time)
+{
+	struct ahead_range r = { .to = 0 };
+	struct buf why = { 0 };
+	int code = time > 0 ? ahead_range_find(a, table, time, &r) : 0;
+
+	if (code != 0 || r.to == 0)
+		return code;
+	ahead_range_explain(&why, name, r);
+	log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return DDB_EXIT_WINDOW;
+}
