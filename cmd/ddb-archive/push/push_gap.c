@@ -8,6 +8,7 @@
 #include "format/gap.h"
 #include "format/inventory.h"
 #include "format/watermark.h"
+#include "proto/wall_note.h"
 
 /* Has another process written the next segment?  Then the nodes may have been right to delete its entries. */
 static int find_segment(const struct push_part *o, bool *found)
@@ -49,6 +50,8 @@ int push_gap_in_log(const struct push_part *o, uint64_t slot)
 	if (code == 0)
 		code = find_segment(o, &found);
 	watermark = MAX(watermark, o->p->watermark);
+	if (wall_note_is_ahead(watermark, o->p->ahead.wall)) /* that promise has lapsed */
+		watermark = MIN(watermark, o->c->time);
 	g.from = MAX(watermark, g.floor);
 	news = !found && g.floor > 0 && g.from >= gap_matters_since(&o->p->location.table);
 	if (code == 0 && news)
