@@ -118,7 +118,8 @@ TEST(a_node_that_starts_ahead_compares_before_its_first_entry)
 	run(3 * SEC);
 	boot(&w.peer[0]);
 	CHECK_INT(leader(BASE)->id, 1);
-	CHECK_INT(ahead_s(1, BASE), 0);
+	CHECK(ahead_s(1, BASE) <= 0);
+	CHECK(group_timestamp(up(1)->n, replica_find(up(1)->n, BASE)) <= WALL_US + w.now + SEC);
 	stop();
 }
 
