@@ -154,7 +154,9 @@ has_event() { # PATTERN
 @test "complete replicas: records that are trimmed for lack of space are an event" {
 	temp_dir
 	daemon_options ddb-node --stream-bytes 1M
-	start_with_stream --replicas 1
+	cluster_start --replicas 1
+	ddb create notes --key id
+	ddb tail notes --enable --once
 	write 10
 	wait_for has_event 'node a has trimmed records of streams before they expired'
 }

@@ -1,7 +1,7 @@
 /*
  * A replica that got its rows from a snapshot has no older changes.  It copies them from other members, a page at a
- * time.  The copied segments become readable when the copy is complete.  Then it asks all members again.  The change log is
- * complete after a round in which none had more, and a checkpoint.
+ * time.  The copied segments become readable when the copy is complete.  Then it asks all members again.
+ * The change log is complete after a round in which none had more, and a checkpoint.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -33,8 +33,8 @@ void op_stream_ask_fini(struct op_stream_ask *a); /* harmless if *a is all zeros
 
 /*
  * Fetch the changes after `at`: at most `limit` changes and bytes_max bytes, but at least one change if there is any.
- * If at.time < m->oldest_time, some have been trimmed, or lost if a->history says so.  The result is UNAVAILABLE if they
- * may still be on a replica that does not answer.
+ * If at.time < m->oldest_time, some have been trimmed, or lost if a->history says so.
+ * The result is UNAVAILABLE if they may still be on a replica that does not answer.
  */
 void op_stream_ask_changes(struct op_stream_ask *a, struct op_stream_at at, uint32_t limit, uint32_t bytes_max,
                            op_stream_ask_done *done);
