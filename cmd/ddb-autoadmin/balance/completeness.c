@@ -62,7 +62,9 @@ enum completeness completeness_of_members(const struct aa *a, const struct group
 
 	for (uint32_t i = 0; i < g->n; i++) {
 		const struct aa_node *n = g->node[i];
-		enum completeness c = completeness_of(a, g->t, g->p, n != NULL ? replicas_on(n, g->p->group) : NULL);
+		const struct replica_report *s = n != NULL ? replicas_on(n, g->p->group) : NULL;
+		/* An empty first member is as a rule only new.  But it may have come late, and need a snapshot. */
+		enum completeness c = s != NULL && s->applied > 0 ? completeness_of(a, g->t, g->p, s) : LACKS_ROWS;
 
 		if (n == NULL || (n != but && n->wanted != NODE_LOST))
 			least = MAX(least, c);
