@@ -75,7 +75,7 @@ void complete_archive(struct sim *s)
 
 void complete_trimmed(const struct machine *m, const struct group *g, const struct model_group *model)
 {
-	bool snapshot = g->log.base == g->install.meta.applied + 1;
+	bool snapshot = g->log.base <= g->install.meta.applied + 1; /* the next one may have arrived already */
 
 	if (is_archived(m->s, model) && !snapshot && g->log.base > model->archived + 1)
 		world_fail(m->s, "machine %u, group %llu: trims slot %llu, which the archive has yet to store", m->index, U(g->id),
