@@ -47,7 +47,7 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 		job_start(g->jobs, follow);
 	} else {
 		job_end(g->jobs, follow);
-		health_forget_gaps(g->health);
+		health_forget_tables(g->health);
 	}
 }
 

@@ -127,9 +127,9 @@ static void report_gaps(struct health *h)
 	free(text);
 }
 
-void health_forget_gaps(struct health *h)
+void health_forget_tables(struct health *h)
 {
-	h->gaps.why[0] = '\0';
+	h->gaps.why[0] = h->ahead.why[0] = '\0';
 }
 
 static void on_tick(uv_timer_t *t)

@@ -20,8 +20,8 @@
 
 /* Call this before the agent starts any job.  Returns NULL after logging why. */
 struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs *jobs, struct net_peer *autoadmin);
-void health_forget_gaps(struct health *h); /* no table is followed any more */
-void health_close(struct health *h);       /* closes the timer; NULL is fine here and below */
-void health_free(struct health *h);        /* after net_free, and after the loop has run */
+void health_forget_tables(struct health *h); /* no table is followed any more */
+void health_close(struct health *h);         /* closes the timer; NULL is fine here and below */
+void health_free(struct health *h);          /* after net_free, and after the loop has run */
 
 #endif
