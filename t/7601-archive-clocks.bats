@@ -198,4 +198,6 @@ status_says() { # TEXT
 	ddb-archive restore music --as since --to-time "$to"
 	assert_equal "$(values_of since)" '8 new'
 	ddb-archive verify music
+	ddb recovery music off
+	wait_for ddb status
 }
