@@ -81,6 +81,11 @@ is_reported() {
 	ddb-archive recover --repo "dir:$TEMP/home/archive" --to-time "$before"
 	assert_equal "$(ddb scan tab --consistent)" '{"pk":"first"}'
 	ddb down
+	DDB_HOME_WANTED=$TEMP/third cluster_start --replicas 1
+	run -0 ddb-archive recover --repo "dir:$TEMP/home/archive" --to-time "$within"
+	assert_output --partial 'lies in a gap of its archive'
+	assert_equal "$(ddb scan tab --consistent)" '{"pk":"first"}'
+	ddb down
 
 	cluster_start
 	wait_for is_reported

@@ -301,6 +301,25 @@ static void lower_floors(struct recover *r, uint64_t time)
 			s->floor = floor;
 }
 
+/* For a time within a gap, the table's window is the last period before it. */
+static void end_before_gap(struct recover *r, struct recover_plan *s, uint64_t time)
+{
+	struct gap *v = NULL;
+	size_t n = 0;
+
+	if (s->name != NULL && time < s->floor && gap_list(&r->old, s->id, &v, &n) == 0) {
+		while (n > 0 && (v[n - 1].from > time || v[n - 1].floor == v[n - 1].from))
+			n--;
+		if (n > 0) {
+			s->floor = v[n - 1].floor;
+			s->watermark = v[n - 1].from;
+			log_warn("table %s: that time lies in a gap of its archive, so an earlier one is taken",
+			         s->name);
+		}
+	}
+	free(v);
+}
+
 static int recover_all(struct recover *r, const struct recover_plan_options *options, bool json)
 {
 	uint64_t common = recover_plan_common_time(r->table, r->tables);
@@ -321,6 +340,8 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 	if (code != 0 || r->tables == 0)
 		return code;
 	lower_floors(r, options->time > 0 ? options->time : common);
+	for (size_t i = 0; i < r->tables && options->time > 0; i++)
+		end_before_gap(r, &r->table[i], options->time);
 	recover_plan_make(r->table, r->tables, options);
 	report_begin(&report, json);
 	for (struct recover_plan *s = r->table; s < r->table + r->tables && code == 0; s++) {
