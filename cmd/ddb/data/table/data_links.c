@@ -147,8 +147,8 @@ void data_links_explain_wait(const struct data *d)
 	struct bytes replica;
 
 	if (data_schema_replica(&d->schema, 0, &replica) && !explain_failing(d))
-		log_info("%s: waiting until all regions that stay have the replica's last writes; see `ddb status` in "
-		         "each",
+		log_info("%s: waiting until all regions that stay have the replica's last writes, and for any final "
+		         "backup; see `ddb status` in each region",
 		         d->table);
 }
 
