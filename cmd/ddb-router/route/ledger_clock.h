@@ -19,7 +19,7 @@ struct ledger_clock {                      /* zeroed: there has been no answer *
 	bool stands;                       /* such timestamps do not advance */
 };
 
-/* A request of asked_us has been answered with this timestamp.  Returns the earliest time that an expiry counts from. */
+/* A request of asked_us has got this timestamp.  Returns the earliest time that an expiry counts from. */
 uint64_t ledger_clock_note(struct ledger_clock *c, uint64_t timestamp, uint64_t asked_us, uint64_t wall_us);
 uint64_t ledger_clock_now(const struct ledger_clock *c, uint64_t now_us); /* 0: unknown */
 uint64_t ledger_clock_expiry_base(const struct ledger_clock *c, uint64_t now_us, uint64_t wall_us);

@@ -352,7 +352,7 @@ TEST(a_replica_serves_no_items_while_it_is_filled_or_deleted)
 
 	begin(&f);
 	for (enum global_state state = GLOBAL_CREATING; state <= GLOBAL_GONE; state++) {
-		bool serves = state != GLOBAL_CREATING && state != GLOBAL_DELETING;
+		bool serves = state != GLOBAL_CREATING && state != GLOBAL_DELETING && state != GLOBAL_DROPPED;
 		char *text = mem_fmt("{\"Global\":{\"M\":{\"Id\":{\"N\":\"1\"},\"Region\":{\"S\":\"us-east-1\"},\"Members\":{\"M\":{"
 		                     "\"us-east-1\":{\"M\":{\"Joined\":{\"N\":\"1\"},\"State\":{\"S\":\"%s\"}}}}}}}}",
 		                     global_state_name(state));
