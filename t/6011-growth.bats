@@ -41,10 +41,6 @@ stream_has_eight() { # TABLE
 	done | jq -se 'map(.Records | length) | add == 8' >/dev/null
 }
 
-has_copied_stream() { # NODE
-	[ "$(grep -c 'copied its change log' "$DDB_HOME/log/node-$1.log")" -ge 4 ]
-}
-
 @test "growth: one replica until three zones have a node, then three, and the first node may die" {
 	expect_faults
 	cluster_start --replicas 1
@@ -63,7 +59,7 @@ has_copied_stream() { # NODE
 	refute_output --partial 'replicas;'
 	wait_for report 'all(.cluster.nodes[]; .leading > 0)'
 	wait_for eval "ddb events | grep 'no partition waits for a replica any more'"
-	wait_for has_copied_stream b
+	wait_for ddb node safe a
 	node_down a
 	wait_for has_eight early
 	wait_for has_eight early by-g
