@@ -160,3 +160,15 @@ has_event() { # PATTERN
 	write 10
 	wait_for has_event 'node a has trimmed records of streams before they expired'
 }
+
+# bats test_tags=long
+@test "complete replicas: a crash just after a split loses no record, and reports no loss" {
+	start_with_stream --replicas 1
+	ddb split notes --at 1
+	seq -f '{"id":"%g"}' 100 | ddb load notes
+	kill_nodes a
+	wait_for has_records 100
+	wait_for eval "ddb status --json | jq -e 'all(.cluster.tables[].partitions[].replicas[]; .lacks == null)'"
+	has_records 100
+	refute has_event 'has lost records'
+}

@@ -87,7 +87,7 @@ void change_log_rows_clear(struct change_log_rows *r);
  * Record the changes of the next entry for the store: call the first function once, then the second for each row.  That
  * returns the key's old state if it looked it up, which saves the store a lookup.
  */
-struct change_log_entry change_log_record_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e);
+struct change_log_entry change_log_record_entry(const struct group *g, uint64_t slot, const struct entry *e);
 struct store_was change_log_record_row(struct node *n, struct group *g, struct change_log_entry *h,
                                        const struct entry_row *row);
 

@@ -134,9 +134,8 @@ static struct store_was record_change(struct node *n, struct group *g, const str
 	return was;
 }
 
-struct change_log_entry change_log_record_entry(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
+struct change_log_entry change_log_record_entry(const struct group *g, uint64_t slot, const struct entry *e)
 {
-	change_log_load(n, g);
 	return (struct change_log_entry){ .slot = slot, .e = e, .had = e->timestamp <= g->change_log.reached };
 }
 

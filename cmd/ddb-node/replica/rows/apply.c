@@ -137,7 +137,7 @@ static void add_split(struct node *n, struct group *g, struct batch *t, uint64_t
 
 static void add_rows(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
 {
-	struct change_log_entry h = change_log_record_entry(n, g, slot, e);
+	struct change_log_entry h = change_log_record_entry(g, slot, e);
 	struct bytes rest = e->rows;
 	struct entry_row row;
 
@@ -239,6 +239,7 @@ static void grow_batch(struct node *n, struct group *g)
 	last = durable_upto(n, g, last);
 	if (last == g->submitted.slot)
 		return;
+	change_log_load(n, g); /* before any entry: a missing change log begins at the time of the store */
 	if (g->batch == NULL)
 		g->batch = new_batch(g);
 	add_entries(n, g, g->batch, last);
