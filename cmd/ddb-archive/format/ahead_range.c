@@ -49,18 +49,13 @@ static int put_object(struct archive *a, uint64_t table, struct ahead_range r)
 {
 	char *name = name_of(a, table, r);
 	struct item_build head;
-	struct buf raw = { 0 };
-	enum repo_result result;
 	int code;
 
 	item_build_init(&head);
 	item_build_item(&head);
 	item_build_close(&head);
-	object_make(&head, BYTES_NONE, &raw);
-	result = repo_put(a->repo, name, buf_view(&raw));
-	code = result == REPO_OK || result == REPO_EXISTS ? 0 : archive_failed(a, name, result);
+	code = archive_put_marker(a, name, &head);
 	item_build_fini(&head);
-	buf_fini(&raw);
 	free(name);
 	return code;
 }
@@ -75,9 +70,8 @@ int ahead_range_put(struct archive *a, uint64_t table, struct ahead_range r, boo
 	for (size_t i = 0; i < all.n && code == 0; i++)
 		if (all.v[i].from == r.from && (all.v[i].to < r.to || (shorten && all.v[i].to > r.to))) {
 			char *name = name_of(a, table, all.v[i]);
-			enum repo_result result = repo_delete(a->repo, name);
 
-			code = result == REPO_OK ? 0 : archive_failed(a, name, result);
+			code = archive_delete(a, name);
 			free(name);
 		}
 	free(all.v);

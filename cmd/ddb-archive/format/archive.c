@@ -180,6 +180,24 @@ int archive_lock_file(const struct archive *a, const char *kind, const char *tab
 	return fd;
 }
 
+int archive_put_marker(const struct archive *a, const char *name, const struct item_build *head)
+{
+	struct buf raw = { 0 };
+	enum repo_result r;
+
+	object_make(head, BYTES_NONE, &raw);
+	r = repo_put(a->repo, name, buf_view(&raw));
+	buf_fini(&raw);
+	return r == REPO_OK || r == REPO_EXISTS ? 0 : archive_failed(a, name, r);
+}
+
+int archive_delete(const struct archive *a, const char *name)
+{
+	enum repo_result r = repo_delete(a->repo, name);
+
+	return r == REPO_OK ? 0 : archive_failed(a, name, r);
+}
+
 /* An autoadmin of an earlier version does not know this verb.  The log still has the text. */
 void archive_event(struct archive *a, struct bytes text)
 {

@@ -24,6 +24,8 @@
 #include "cluster/rpc.h"
 #include "repo/repo.h"
 
+struct item_build;
+
 struct archive_options {
 	const char *home, *repo, *endpoint, *region, *profile, *cacert, *key_file;
 	bool path_style, quiet, verbose;
@@ -87,6 +89,13 @@ char *archive_group(const struct archive *a, uint64_t table, uint64_t group); /*
 
 /* Open the file HOME/run/KIND-TABLE.lock, for flock(2).  Returns -1 with errno if that fails. */
 int archive_lock_file(const struct archive *a, const char *kind, const char *table);
+
+/*
+ * Store an object whose name says all, so it may exist already; or delete any object.  Both return 0, or an exit code
+ * after logging why.
+ */
+int archive_put_marker(const struct archive *a, const char *name, const struct item_build *head);
+int archive_delete(const struct archive *a, const char *name);
 
 /* Log a warning about what can be restored, and make it an event of the cluster. */
 void archive_event(struct archive *a, struct bytes text);

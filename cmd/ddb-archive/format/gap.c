@@ -38,19 +38,14 @@ int gap_put(struct archive *a, const struct gap *g)
 {
 	char *name = name_of(a, g);
 	struct item_build head;
-	struct buf raw = { 0 };
-	enum repo_result r;
 	int code;
 
 	item_build_init(&head);
 	item_build_item(&head);
 	object_put_u64(&head, "Table", g->table);
 	item_build_close(&head);
-	object_make(&head, BYTES_NONE, &raw);
-	r = repo_put(a->repo, name, buf_view(&raw));
-	code = r == REPO_OK || r == REPO_EXISTS ? 0 : archive_failed(a, name, r);
+	code = archive_put_marker(a, name, &head);
 	item_build_fini(&head);
-	buf_fini(&raw);
 	free(name);
 	return code;
 }
@@ -58,8 +53,7 @@ int gap_put(struct archive *a, const struct gap *g)
 int gap_delete(struct archive *a, const struct gap *g)
 {
 	char *name = name_of(a, g);
-	enum repo_result r = repo_delete(a->repo, name);
-	int code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	int code = archive_delete(a, name);
 
 	free(name);
 	return code;

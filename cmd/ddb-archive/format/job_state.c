@@ -240,9 +240,8 @@ int job_state_delete(struct archive *a, const char *kind, const char *id)
 
 	for (size_t i = 0; i < ARRAY_LEN(parts) && code == 0; i++) {
 		char *name = mem_fmt("%s/%s", dir, parts[i]);
-		enum repo_result r = repo_delete(a->repo, name);
 
-		code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+		code = archive_delete(a, name);
 		free(name);
 	}
 	free(dir);
