@@ -56,6 +56,19 @@ partition() {
 	assert_output --partial 'table none: the archive has no table of this name'
 }
 
+@test "list: the window ends before a transaction that may be archived in part, and restore takes that time" {
+	local time table
+	time=$(date -d "$(cat "$TEMP/fourth")" +%s%6N)
+	for table in "$BASE"/*; do
+		mkdir -p "$table/../../intent"
+		touch "$table/../../intent/${table##*/}$(printf -- -%016x "$time" "$time" $((time + 1)) 1)"
+	done
+	assert_equal "$(ddb-archive list --json music | jq -r .to)" "$(cat "$TEMP/fourth")"
+	run -0 ddb-archive restore music --print --offline --to-time "$time"
+	assert_equal "${#lines[@]}" 4
+	run -8 ddb-archive restore music --print --offline --to-time $((time + 1))
+}
+
 @test "list: segments, snapshots and gaps" {
 	run -0 jq -se 'group_by(.partition) | max_by(length) | length >= 5 and (map(.slot) | . == sort)' <(ddb-archive list music --segments --json)
 	run -0 jq -se 'map(select(.items == 5 and .state == "whole")) | length == 1' <(ddb-archive list music --snapshots --json)

@@ -7,6 +7,7 @@
 #include "cmd.h"
 #include "format/chain.h"
 #include "format/clusters.h"
+#include "format/intent.h"
 #include "format/inventory.h"
 #include "format/lost_range.h"
 #include "format/object.h"
@@ -21,14 +22,18 @@ struct list {
 
 static int show_table(struct list *l, const struct inventory *i)
 {
+	uint64_t to = i->floor > 0 ? i->watermark : 0;
+	int code = intent_limit(&l->a, i->table, &to);
 	size_t snapshots = 0;
 
+	if (code != 0)
+		return code;
 	for (size_t g = 0; g < i->groups; g++)
 		for (size_t s = 0; s < i->group[g].snapshots; s++)
 			snapshots += i->group[g].snapshot[s].whole;
 	REPORT_ROW(&l->report, { "table", .text = i->name }, { "from", REPORT_TIME, .number = i->floor },
-	           { "to", REPORT_TIME, .number = i->floor > 0 ? i->watermark : 0 },
-	           { "size", REPORT_BYTES, .number = i->bytes }, { "partitions", REPORT_NUMBER, .number = i->groups },
+	           { "to", REPORT_TIME, .number = to }, { "size", REPORT_BYTES, .number = i->bytes },
+	           { "partitions", REPORT_NUMBER, .number = i->groups },
 	           { "snapshots", REPORT_NUMBER, .number = snapshots },
 	           { "objects", REPORT_NUMBER, .number = i->objects });
 	return report_flush(&l->report);

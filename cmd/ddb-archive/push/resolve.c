@@ -28,6 +28,26 @@ static uint64_t prove(struct archive *a, struct push *p, uint64_t wanted)
 	return time;
 }
 
+/* Another process may have proved more meanwhile.  Storing its intents again would take restorable times back. */
+static int forget_resolved(struct resolve *r)
+{
+	struct intent *now;
+	size_t n, kept = 0;
+	int code = intent_list(r->a, &now, &n);
+
+	for (size_t i = 0; i < r->intents; i++) {
+		size_t k = 0;
+
+		while (k < n && now[k].nonce != r->intent[i].nonce)
+			k++;
+		if (k < n)
+			r->intent[kept++] = r->intent[i];
+	}
+	r->intents = kept;
+	free(now);
+	return code;
+}
+
 /* The time at which a gap begins is a promise too, and what the gap has swallowed can never be proved. */
 static int refuse_before_gaps(const struct resolve *r, const struct intent *was, bool across)
 {
@@ -76,9 +96,13 @@ int resolve_within(struct archive *a, struct push *p)
 	struct intent was = intent_merge(r.intent, r.intents, t->id);
 
 	if (code == 0 && was.own < was.last) {
+		uint64_t own = prove(a, p, was.last);
+
 		code = gap_list(a, t->id, &r.gap, &r.gaps);
 		if (code == 0)
-			code = shorten(&r, t->id, prove(a, p, was.last), followed ? 0 : UINT64_MAX, false);
+			code = forget_resolved(&r);
+		if (code == 0)
+			code = shorten(&r, t->id, own, followed ? 0 : UINT64_MAX, false);
 	}
 	free(r.intent);
 	free(r.gap);
@@ -112,6 +136,8 @@ static int prove_and_shorten(struct resolve *r, const struct resolve_table *foll
 		if (own[i] < common && is_restorable(r->a, followed[i].id))
 			common = own[i];
 	}
+	if (code == 0)
+		code = forget_resolved(r);
 	for (size_t i = 0; i < r->intents && code == 0; i++) {
 		uint64_t table = r->intent[i].table;
 		size_t k = index_of(followed, n, table);

@@ -29,6 +29,7 @@ static unsigned failures;                        /* so many scans fail */
 static unsigned pauses;                          /* so many scans pause among tombstones, */
 static unsigned resumed;                         /* and so many have gone on from there */
 static bool down;                                /* partition 8 has no leader */
+static struct push *overtakes;                   /* runs before the next request is answered */
 static bool busy;                                /* a write is chosen after each read of the log */
 
 static uint64_t max_of(uint64_t a, uint64_t b)
@@ -95,6 +96,12 @@ enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type,
 	struct msg_log_advance m;
 
 	(void)link;
+	if (overtakes != NULL) {
+		struct push *other = overtakes;
+
+		overtakes = NULL;
+		CHECK_INT(push_run(&bench, other), 0);
+	}
 	buf_clear(answer);
 	if (p->group == 8 && down)
 		return RESULT_UNAVAILABLE;
@@ -509,6 +516,30 @@ TEST(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction)
 	CHECK_INT(fake[0].chosen + fake[1].chosen, 6);   /* no no-op */
 	push_end(&other);
 	stop(&slow);
+}
+
+TEST(a_slow_process_brings_no_resolved_intent_back)
+{
+	for (int across = 0; across < 2; across++) {
+		struct push slow, fast = { .watermark = 0 };
+		uint64_t commit;
+
+		start(&slow);
+		slow.log_only = true;
+		commit_rest(commit_half());
+		set_clocks(NOW + 5000);
+		commit = commit_half();
+		push_at(&slow, NOW + 6000);              /* it can prove the first transaction alone */
+		commit_rest(commit);
+		set_clocks(NOW + 9000);
+		CHECK_INT(push_begin(&bench, "t", &fast), 0);
+		overtakes = &fast;
+		CHECK_INT(across ? resolve_across(&bench, &(struct resolve_table){ TABLE, &slow }, 1) : resolve_within(&bench, &slow), 0);
+		overtakes = NULL;
+		CHECK_INT(restorable(), NOW + 9000);
+		push_end(&fast);
+		stop(&slow);
+	}
 }
 
 TEST(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
