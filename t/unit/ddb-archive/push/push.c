@@ -564,9 +564,10 @@ TEST(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
 
 TEST(the_watermarks_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
 {
-	char *name = mem_fmt("%s/reach/7000000000000000", bench.id);
+	char *name;
 
 	bench_open();
+	name = mem_fmt("%s/reach/7000000000000000", bench.id);
 	CHECK_INT(watermark_put(&bench, &(struct watermark){ .table = TABLE, .time = 1 }, 1), 0);
 	CHECK_INT(archive_put_marker(&bench, name), 0);
 	CHECK_INT(watermark_put(&bench, &(struct watermark){ .table = TABLE, .time = 2 }, 1), 0);
@@ -632,7 +633,7 @@ TEST(times_after_a_write_by_clocks_that_were_behind_are_refused)
 
 CHECK_MAIN(X(times_after_a_write_by_clocks_that_were_behind_are_refused)
 	   X(the_watermark_of_an_idle_table_comes_back_with_the_clocks) X(an_entry_from_before_the_watermark_costs_no_restorable_time)
-	   X(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction)
+	   X(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction) X(a_slow_process_brings_no_resolved_intent_back)
 	   X(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
 	   X(the_watermarks_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
 	   X(the_times_at_which_timestamps_were_ahead_are_refused)
