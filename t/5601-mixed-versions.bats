@@ -54,9 +54,9 @@ stream_has_all() {
 	ddb tail notes --from start --once --quiet | jq -r .dynamodb.Keys.id.S | is_all
 }
 
-replace_node() { # NODE SUCCESSOR
+replace_node() { # NODE SUCCESSOR [OPTION]
 	ddb node add "$2" --zone "zone-$1"
-	ddb node drain "$1"
+	ddb node drain "$1" "${@:3}"
 	ddb node remove "$1"
 }
 
@@ -89,11 +89,11 @@ nothing_is_lost() {
 	level '.level == 8'
 }
 
-drains() {
+drains() { # [OPTION]
 	begin_work
 	ddb split notes --at first
 	write split
-	with "$TEMP/bin" replace_node a d
+	with "$TEMP/bin" replace_node a d "$@"
 	nothing_is_lost
 }
 
@@ -129,7 +129,7 @@ drains() {
 @test "mixed with 97854d98: its nodes and autoadmin, today's router and archive" {
 	expect_faults
 	start "$OLD" "$NEW" ddb ddb-{router,archive}
-	drains
+	drains --force
 }
 
 # bats test_tags=long

@@ -217,6 +217,33 @@ lose_records() { # [COMMAND...], which runs before
 }
 
 # bats test_tags=long
+@test "complete replicas: with a released autoadmin, a drain of streams or archived tables needs --force" {
+	use_released ddb-autoadmin '*'
+	expect_faults
+	cluster_start
+	ddb node balance off
+	ddb create notes --key id
+	ddb node add d --zone zone-a
+	ddb node drain d
+	mkdir "$TEMP/with-bucket" # only the command reads this copy of the cluster file
+	ln -s "$DDB_HOME/run" "$TEMP/with-bucket"
+	sed '$a archive s3://bucket' "$DDB_HOME/cluster" >"$TEMP/with-bucket/cluster"
+	run -1 ddb node drain a --home "$TEMP/with-bucket"
+	assert_output --partial 'a table has an archive'
+	ddb recovery notes on
+	ddb node drain d --cancel
+	run -1 ddb node drain a
+	assert_output --regexp 'a table has an archive.*upgrade ddb-autoadmin first'
+	ddb recovery notes off
+	ddb tail notes --enable --once
+	run -1 ddb node drain a --no-wait
+	assert_output --partial 'a table has a stream'
+	ddb node list --json | jq -se 'all(.wanted == "active")'
+	ddb node drain a --force
+	ddb node remove a
+}
+
+# bats test_tags=long
 @test "complete replicas: no drain leaves a stream on released nodes alone" {
 	local node
 	use_released ddb-node '*node?old-*'

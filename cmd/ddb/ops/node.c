@@ -31,6 +31,7 @@
 #define STOP_MS_MAX 15000
 #define STALL_MS 2000 /* an election or a restart holds a drain up for less */
 #define FOLLOW_MS_MAX 3000
+#define LEVEL_COMPLETE_DRAINS 9u /* an autoadmin of this format level waits for streams and the archive */
 
 struct job {
 	char *home;
@@ -288,17 +289,59 @@ static int await_drain(struct job *j)
 	return code;
 }
 
+/* A standby counts, because it may take over during the drain. */
+static bool has_earlier_autoadmin(struct job *j)
+{
+	for (size_t i = 0; j->cluster.level < LEVEL_COMPLETE_DRAINS && i < j->cluster.autoadmin.n; i++) {
+		unsigned level = rpc_level(j->rpc, j->cluster.autoadmin.v[i]);
+
+		if (level > 0 && level < LEVEL_COMPLETE_DRAINS)
+			return true;
+	}
+	return false;
+}
+
+/* Refuses the drain if autoadmin's answer to the verb lists any table.  what: that which such a table has. */
+static int refuse_if_listed(struct job *j, const char *verb, struct bytes body, const char *what)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	enum result r = rpc_admin_ask(j->rpc, &j->cluster, verb, BYTES_NONE, body, &answer, &m);
+	int code = code_of(r) == DDB_EXIT_USAGE ? 0 : check_answer(j, &m); /* it may be older than the feature */
+
+	if (r == RESULT_OK && m.body.n > 0) {
+		log_err("%s: a table has %s, which may lose writes, because an autoadmin from before format level %u "
+		        "does not wait for it; upgrade ddb-autoadmin first, or accept that with --force",
+		        j->name, what, LEVEL_COMPLETE_DRAINS);
+		code = DDB_EXIT_NEGATIVE;
+	}
+	buf_fini(&answer);
+	return code;
+}
+
+static int check_drain(struct job *j)
+{
+	const char *url = j->cluster.archive.url;
+	bool all = url != NULL && strncmp(url, "s3:", 3) == 0; /* a bucket archives tables without recovery, too */
+	int code;
+
+	if (j->cancel || j->force || !has_earlier_autoadmin(j))
+		return 0;
+	code = refuse_if_listed(j, "streams", BYTES_NONE, "a stream");
+	return code != 0 ? code : refuse_if_listed(j, "archived", bytes_str(all ? "all" : ""), "an archive");
+}
+
 static int drain_node(struct job *j)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
-	int code;
+	int code = check_drain(j);
 
-	call_autoadmin(j,
-	               j->cancel  ? "node-activate"
-	               : j->force ? "node-drain-force"
-	                          : "node-drain",
-	               BYTES_NONE, &answer, &done);
+	if (code != 0)
+		return code;
+	/* An earlier autoadmin lacks the verb, and forces every drain. */
+	if (!j->force || call_autoadmin(j, "node-drain-force", BYTES_NONE, &answer, &done) == RESULT_NOT_SUPPORTED)
+		call_autoadmin(j, j->cancel ? "node-activate" : "node-drain", BYTES_NONE, &answer, &done);
 	code = check_answer(j, &done);
 	buf_fini(&answer);
 	return code != 0 || j->cancel || j->no_wait ? code : await_drain(j);
