@@ -13,6 +13,7 @@
 #define NAME IAM_SHAPE_NAME
 #define ANY IAM_SHAPE_ANY
 #define LONG_NAME NAME NAME NAME /* of a table or an index */
+#define ANY_TABLE "arn:aws:dynamodb:" NAME ":" NAME ":table/"
 #define INDEX "/index/" LONG_NAME
 #define STREAM "/stream/" IAM_SHAPE_DIGITS "-" ANY
 
@@ -279,6 +280,18 @@ static bool is_for_other_resources(const struct iam_statement *st)
 	return st->foreign && !st->any_resource;
 }
 
+/* Are all its resources of tables, but none of a table that the policy can be asked about? */
+static bool has_wrong_tables(const struct review *v, const struct iam_statement *st)
+{
+	int n = (int)strcspn(v->table, "/");
+
+	for (const struct iam_resource *r = st->resource; r < st->resources_end; r++)
+		if (!fits(r, ANY_TABLE ANY) || fits(r, ANY_TABLE "%.*s", n, v->table) ||
+		    fits(r, ANY_TABLE "%.*s/" IAM_SHAPE_RUN, n, v->table))
+			return false;
+	return true;
+}
+
 /* NULL if the Deny may match, or is not meant for ddb.  *key: that of the condition which is to blame, if any. */
 static const char *why_idle(const struct review *v, const struct iam_statement *st, enum iam_key *key)
 {
@@ -302,6 +315,10 @@ static const char *why_idle(const struct review *v, const struct iam_statement *
 		return NULL;
 	if (st->not_resource)
 		return "its NotResource has all resources of its actions";
+	if (!t.has_void_resource && has_wrong_tables(v, st))
+		return holder_after(&v->site, "table/") != NULL
+		               ? "its resources name another table than the one that has this policy"
+		               : "no table can have such a name; a name has 3 to 255 letters, digits and _ - .";
 	return t.has_void_resource ? "a variable in its resources never has a value; see ddb-policy(5)"
 	                           : "its actions are never asked for on its resources; see ddb-router(8)";
 }
