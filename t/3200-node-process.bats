@@ -147,3 +147,45 @@ flip() { # FILE BYTE
 	assert_equal "$(ls "$TEMP/dir")" 0123456789abcdef.txt
 	assert_equal "$(cat "$TEMP/dir/0123456789abcdef.txt")" 'my own text'
 }
+
+# Flips a bit so far into the last batch of node a's log (ddb-wal(5)).
+damage_last_batch() { # OFFSET
+	python3 - "$(grep -l wlR1 "$DDB_HOME"/node-a/wal/*.seg | tail -1)" "$1" <<-'END'
+		import sys
+		with open(sys.argv[1], "r+b") as f:
+		    b = f.read()
+		    at = max(i for i in range(0, len(b), 4096) if b[i:i + 4] == b"wlR1" and b[i + 5] == 1) + int(sys.argv[2])
+		    f.seek(at)
+		    f.write(bytes([b[at] ^ 1]))
+	END
+}
+
+restart_for_status() { # COMMAND..., which runs while the cluster is down
+	cluster_stop
+	"$@"
+	cluster_start
+	wait_for ddb status
+	run -0 ddb status
+}
+
+# bats test_tags=long
+@test "node: status tells of a damaged last batch in the only replica's log" {
+	local offset
+	expect_faults
+	cluster_start --replicas 1
+	for offset in 0 72; do # the first header, and what follows it
+		restart_for_status damage_last_batch "$offset"
+		assert_output --partial 'note: node-a has cut a torn tail off its log'
+	done
+	restart_for_status true
+	refute_output --partial 'torn tail'
+}
+
+# bats test_tags=long
+@test "node: with three replicas a torn tail is only a metric" {
+	expect_faults
+	cluster_start
+	restart_for_status damage_last_batch 0
+	refute_output --partial 'torn tail'
+	ddb metrics | grep '^ddb_node_log_torn_tail.*node-a.* 1$'
+}

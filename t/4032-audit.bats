@@ -109,3 +109,20 @@ logged() { # FILTER: of jq, for one line
 	grep -r 'the last lines of the audit log may be lost' "$DDB_HOME/log"
 	exec {lock}<&-
 }
+
+# bats test_tags=long
+@test "audit: a crash of a router leaves a gap line and a note, and a clean stop neither" {
+	expect_faults
+	cluster_start --replicas 1
+	kill -KILL "$(pid_of ddb-router)"
+	wait_for logged '.kind == "gap" and .outcome == "crash"'
+	wait_for ddb status
+	run -0 ddb status
+	assert_output --partial 'note: the audit log may lack the last lines before the start of router'
+	cluster_stop
+	cluster_start
+	run -0 ddb status
+	refute_output --partial 'audit log'
+	cluster_stop
+	jq -se 'map(select(.kind == "gap")) | length == 1' "$DDB_HOME/log/audit.jsonl"
+}

@@ -26,6 +26,11 @@ static int64_t log_bytes(void *arg)
 	return (int64_t)wal_bytes(replica_wal(((struct node_metrics *)arg)->node));
 }
 
+static int64_t torn_tail(void *arg)
+{
+	return wal_was_torn(replica_wal(((struct node_metrics *)arg)->node));
+}
+
 static int64_t disk_free(void *arg)
 {
 	return (int64_t)((struct node_metrics *)arg)->reserve->room.free;
@@ -174,6 +179,8 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_GAUGE("ddb_store_blob_garbage_bytes", NULL,
 		              "bytes of the blob files that compaction has found unused", &m->blob_garbage),
 		METRICS_CALL("ddb_node_log_bytes", NULL, "size of the log", log_bytes, m),
+		METRICS_CALL("ddb_node_log_torn_tail", NULL, "1: the start has cut a torn tail off the log", torn_tail,
+		             m),
 		METRICS_CALL("ddb_node_disk_free_bytes", NULL, "free disk space", disk_free, m),
 		METRICS_GAUGE("ddb_node_disk_full", NULL, "1: writes are refused because the disk is full",
 		              &m->disk_full),

@@ -46,7 +46,7 @@ struct wal {
 	enum flight flight;
 	bool wanted; /* flushed while something was in flight */
 	uint64_t rest_us;
-	bool lost;
+	bool lost, torn;
 };
 
 static size_t batch_bytes_max(const struct wal *w)
@@ -111,6 +111,7 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 	w->n = found.n;
 	w->room = found.n;
 	w->chain = found.chain;
+	w->torn = found.torn;
 	w->end = w->durable = found.end;
 	w->lost = found.verdict == WAL_LOST;
 	if (!w->lost) {
@@ -121,6 +122,11 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 		w->io.prepare(w->io.ctx, found.next_seq, bytes);
 	}
 	return w;
+}
+
+bool wal_was_torn(const struct wal *w)
+{
+	return w->torn;
 }
 
 static void batch_free(struct batch *b)

@@ -90,6 +90,7 @@ struct wal;
 struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
                      void (*visit)(void *arg, const struct wal_record *r), void *arg, enum wal_verdict *verdict);
 void wal_free(struct wal *w);
+bool wal_was_torn(const struct wal *w); /* wal_open has cut off a torn tail, or a damaged last batch */
 
 /* Append a record; returns its position.  Nothing is written before wal_flush.  Bodies up to ENTRY_BYTES_MAX. */
 uint64_t wal_append(struct wal *w, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot, struct bytes body);

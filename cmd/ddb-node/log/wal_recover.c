@@ -142,14 +142,26 @@ static void visit_record(struct recovery *r, const struct wal_segment_record *re
 	r->visit(r->arg, &give);
 }
 
-/* The log ends where no sound record follows.  Log it if there were other bytes. */
-static void log_torn_tail(const struct wal_segment_walk *at, enum wal_segment_verdict v, uint64_t seq)
+/* Every record has the segment's salt, so this finds a batch even if its first header is bad. */
+static bool has_salt_ahead(struct wal_segment_walk w)
 {
-	struct wal_segment_walk w = *at;
+	size_t n = w.off < w.image.n ? w.image.n - w.off : 0;
+	uint8_t salt[sizeof w.salt];
 
-	if (v == WAL_SEGMENT_BAD_BODY || w.off % WAL_SEGMENT_BLOCK != 0 || wal_segment_walk_skip(&w))
-		log_info("log segment %" PRIu64 ": torn tail at position %" PRIu64 ", never acknowledged; ignored", seq,
+	store_u64(salt, w.salt);
+	return n > 0 &&
+	       memmem(w.image.p + w.off, n < WAL_BATCH_BYTES_MAX ? n : WAL_BATCH_BYTES_MAX, salt, sizeof salt) != NULL;
+}
+
+/* The log ends where no sound record follows.  Are the remains of a batch there?  Logs it if so. */
+static bool find_torn_tail(const struct wal_segment_walk *at, uint64_t seq)
+{
+	bool torn = at->off % WAL_SEGMENT_BLOCK != 0 || has_salt_ahead(*at);
+
+	if (torn)
+		log_info("log segment %" PRIu64 ": torn tail at position %" PRIu64 "; ignored", seq,
 		         wal_segment_walk_position(at));
+	return torn;
 }
 
 static bool read_segment(struct recovery *r, size_t i)
@@ -185,7 +197,7 @@ static bool read_segment(struct recovery *r, size_t i)
 		}
 		if (position < proven)
 			return lost(r, seq, position, "a record that was synced is gone");
-		log_torn_tail(&at, v, seq);
+		r->out->torn = find_torn_tail(&at, seq);
 		break;
 	}
 	return true;

@@ -19,6 +19,7 @@ struct wal_found {
 	uint32_t chain;    /* its chain value */
 	uint64_t next_seq; /* of the segment to write next */
 	bool next_there;   /* that file exists, prepared but unused */
+	bool torn;         /* remains of a batch lie behind the end */
 };
 
 void wal_recover(const struct wal_io *io, const struct wal_options *options,

@@ -22,6 +22,8 @@ struct audit *audit_open(const char *home)
 	struct audit *a = mem_new(sizeof *a);
 
 	a->writer = audit_writer_open(home);
+	if (audit_writer_follows_crash(a->writer))
+		audit_add(a, &(struct audit_line){ .kind = AUDIT_GAP, .outcome = BYTES_LIT("crash") });
 	return a;
 }
 
@@ -82,11 +84,14 @@ void audit_metrics(struct audit *a, struct buf *out)
 {
 	const struct metrics_count lost = { audit_writer_lost(a->writer) + a->unsent };
 	const struct metrics_gauge failing = { audit_writer_is_failing(a->writer) };
+	const struct metrics_gauge crash = { audit_writer_follows_crash(a->writer) };
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_router_audit_lines_total", NULL, "lines for the audit log", &a->lines),
 		METRICS_COUNT("ddb_router_audit_lost_total", NULL,
 		              "lines that could not be written, or given to a peer", &lost),
 		METRICS_GAUGE("ddb_router_audit_failing", NULL, "1: the audit log loses lines now", &failing),
+		METRICS_GAUGE("ddb_router_audit_after_crash", NULL,
+		              "1: the audit log may lack the last lines of an earlier router", &crash),
 		METRICS_COUNT("ddb_router_audit_omitted_total", NULL, "refusals beyond the audit log's rate",
 		              &a->omitted),
 	};

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "audit/audit_file.h"
+#include "audit/audit_mark.h"
 #include "base/clock.h"
 #include "base/condvar.h"
 #include "base/log.h"
@@ -22,6 +23,7 @@ struct batch {
 
 struct audit_writer {
 	char *home;
+	struct audit_mark mark;
 	_Atomic uint64_t lost, lost_told; /* the second: of which the file tells */
 
 	/* of the loop */
@@ -29,7 +31,7 @@ struct audit_writer {
 	bool started;
 
 	/* of the thread */
-	bool failing;
+	bool failing, mark_synced;
 
 	pthread_mutex_t lock; /* of what follows; never held during I/O */
 	pthread_cond_t changed;
@@ -97,6 +99,9 @@ static void *run(void *arg)
 		pthread_mutex_unlock(&w->lock);
 		write_batch(w, &b);
 		batch_fini(&b);
+		if (!w->mark_synced)
+			audit_mark_sync(&w->mark);
+		w->mark_synced = true;
 		pthread_mutex_lock(&w->lock);
 		if (!w->closing && w->waiting.changes.n == 0)
 			condvar_wait_us(&w->changed, &w->lock, AUDIT_WRITER_PAUSE_MS * 1000);
@@ -149,6 +154,11 @@ bool audit_writer_is_failing(const struct audit_writer *w)
 	return w->lost != w->lost_told;
 }
 
+bool audit_writer_follows_crash(const struct audit_writer *w)
+{
+	return w->mark.found_crash;
+}
+
 void audit_writer_retry(struct audit_writer *w)
 {
 	pthread_mutex_lock(&w->lock);
@@ -162,6 +172,7 @@ struct audit_writer *audit_writer_open(const char *home)
 	struct audit_writer *w = mem_new(sizeof *w);
 
 	w->home = mem_str(home);
+	audit_mark_open(&w->mark, home);
 	pthread_mutex_init(&w->lock, NULL);
 	condvar_init(&w->changed);
 	return w;
@@ -189,6 +200,7 @@ void audit_writer_close(struct audit_writer *w)
 		pthread_detach(w->thread);
 		return;
 	}
+	audit_mark_close(&w->mark, !audit_writer_is_failing(w));
 	batch_fini(&w->waiting);
 	pthread_cond_destroy(&w->changed);
 	pthread_mutex_destroy(&w->lock);

@@ -20,5 +20,7 @@ void audit_writer_put(struct audit_writer *w, enum audit_kind kind, struct bytes
 uint64_t audit_writer_lost(const struct audit_writer *w);   /* lines, since it was opened */
 bool audit_writer_is_failing(const struct audit_writer *w); /* lines are lost, and the log does not say so yet */
 void audit_writer_retry(struct audit_writer *w);            /* tries to say so, although no line waits */
+/* Had an earlier writer of this home ended without writing all its lines? */
+bool audit_writer_follows_crash(const struct audit_writer *w);
 
 #endif

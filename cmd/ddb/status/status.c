@@ -45,9 +45,11 @@ static void read_process(struct status_process *p, struct bytes metrics)
 	p->any_key = metrics_parse_value(metrics, "ddb_router_any_key") != 0;
 	p->keys_stale = metrics_parse_value(metrics, "ddb_router_credentials_stale") != 0;
 	p->audit_failing = metrics_parse_value(metrics, "ddb_router_audit_failing") != 0;
+	p->audit_after_crash = metrics_parse_value(metrics, "ddb_router_audit_after_crash") != 0;
 	p->audit_lost = metrics_parse_value(metrics, "ddb_router_audit_lost_total");
 	p->access_records = metrics_parse_value(metrics, "ddb_router_access_records");
 	p->access_age_s = metrics_parse_value(metrics, "ddb_router_access_age_seconds");
+	p->torn_tail = metrics_parse_value(metrics, "ddb_node_log_torn_tail") != 0;
 	p->disk_full = metrics_parse_value(metrics, "ddb_node_disk_full") != 0;
 	p->disk_free_bytes = metrics_parse_value(metrics, "ddb_node_disk_free_bytes");
 	p->index_gaps = metrics_parse_value(metrics, "ddb_node_index_gaps_total");
@@ -238,6 +240,29 @@ static void log_problems(const struct status *s)
 }
 
 /* What is worth knowing, and no problem. */
+static bool has_sole_replica(const struct cluster_state *s, const char *node)
+{
+	for (size_t i = 0; i < s->partitions_n; i++)
+		for (size_t k = 0; s->partitions[i].members == 1 && k < s->partitions[i].replicas_n; k++)
+			if (strcmp(s->partitions[i].replicas[k].node, node) == 0)
+				return true;
+	return false;
+}
+
+static void log_crash_notes(const struct status *s)
+{
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
+		if (p->audit_after_crash)
+			log_info("note: the audit log may lack the last lines before the start of %s, because a router "
+			         "had ended abruptly; see LIMITS in ddb-audit(5)",
+			         p->name);
+		if (p->torn_tail && p->node != NULL && has_sole_replica(&s->state, p->node->name))
+			log_info("note: %s has cut a torn tail off its log, and has the only replica; if the disk has "
+			         "damaged that tail, the last writes before the crash are lost; see ddb-wal(1)",
+			         p->name);
+	}
+}
+
 static void log_notes(const struct status *s)
 {
 	if (s->state.active && !s->state.balancing)
@@ -249,6 +274,7 @@ static void log_notes(const struct status *s)
 			log_info("note: %s has lost %.0f of its lines for audit logs since it started; see LIMITS in "
 			         "ddb-audit(5)",
 			         p->name, p->audit_lost);
+	log_crash_notes(s);
 	if (s->state.redundancy != NULL && !s->in_memory)
 		log_info("note: %s", s->state.redundancy);
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)

@@ -27,8 +27,9 @@ struct status_process {
 	double clock_ahead_s, clock_spread_s;
 	bool any_key;    /* a router that checks no signatures */
 	bool keys_stale; /* a router that cannot use the changed file of root keys */
-	bool audit_failing;
+	bool audit_failing, audit_after_crash;
 	double audit_lost, access_records, access_age_s;
+	bool torn_tail; /* a node that has cut off the end of its log at its start */
 	bool disk_full; /* a node that refuses writes because its disk is full */
 	double disk_free_bytes;
 	double index_gaps; /* how many batches a node's indexes have refused, because earlier ones are missing */

@@ -43,10 +43,17 @@ TEST(several_writers_lose_no_line_and_tear_none)
 			audit_writer_put(w[i], round % 2 == 0 ? AUDIT_CHANGE : AUDIT_REFUSAL, BYTES_LIT(LINE));
 	for (int i = 0; i < WRITERS; i++) {
 		CHECK_INT(audit_writer_lost(w[i]), 0);
+		CHECK(!audit_writer_follows_crash(w[i]));
 		audit_writer_close(w[i]);
 	}
 	CHECK_INT(take_lines(dir, AUDIT_FILE_ALL), WRITERS * ROUNDS);
 	CHECK_INT(take_lines(dir, AUDIT_FILE_CHANGES), WRITERS * ROUNDS / 2);
+	for (int i = 1; i <= WRITERS; i++) {
+		char *mark = mem_fmt(".audit-%d", i);
+
+		CHECK_INT(take_lines(dir, mark), 0);
+		free(mark);
+	}
 	CHECK(rmdir(dir) == 0 && rmdir(home) == 0);
 	free(dir);
 }
