@@ -182,10 +182,10 @@ restart_for_status() { # COMMAND..., which runs while the cluster is down
 }
 
 # bats test_tags=long
-@test "node: with three replicas a torn tail is only a metric" {
+@test "node: with three replicas status names the node whose tail was torn" {
 	expect_faults
 	cluster_start
 	restart_for_status damage_last_batch 0
-	refute_output --partial 'torn tail'
+	assert_equal "$(grep -o 'node-. has cut a torn tail' <<<"$output")" 'node-a has cut a torn tail'
 	ddb metrics | grep '^ddb_node_log_torn_tail.*node-a.* 1$'
 }

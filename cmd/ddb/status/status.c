@@ -239,16 +239,6 @@ static void log_problems(const struct status *s)
 		log_warn("%.*s", BYTES_ARG(s->why));
 }
 
-/* What is worth knowing, and no problem. */
-static bool has_sole_replica(const struct cluster_state *s, const char *node)
-{
-	for (size_t i = 0; i < s->partitions_n; i++)
-		for (size_t k = 0; s->partitions[i].members == 1 && k < s->partitions[i].replicas_n; k++)
-			if (strcmp(s->partitions[i].replicas[k].node, node) == 0)
-				return true;
-	return false;
-}
-
 static void log_crash_notes(const struct status *s)
 {
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
@@ -256,13 +246,14 @@ static void log_crash_notes(const struct status *s)
 			log_info("note: the audit log may lack the last lines before the start of %s, because a router "
 			         "had ended abruptly; see LIMITS in ddb-audit(5)",
 			         p->name);
-		if (p->torn_tail && p->node != NULL && has_sole_replica(&s->state, p->node->name))
-			log_info("note: %s has cut a torn tail off its log, and has the only replica; if the disk has "
-			         "damaged that tail, the last writes before the crash are lost; see ddb-wal(1)",
+		if (p->torn_tail)
+			log_info("note: %s has cut a torn tail off its log, which is harmless after a power cut; if "
+			         "its disk has damaged that tail, the last writes may be lost; see ddb-wal(1)",
 			         p->name);
 	}
 }
 
+/* What is worth knowing, and no problem. */
 static void log_notes(const struct status *s)
 {
 	if (s->state.active && !s->state.balancing)
