@@ -112,7 +112,33 @@ cut_b() { # REGION
 	ddb replica notes add $C
 	put_b_back
 	put $B new
+	wait_for says $B status '--repair --trust REGION'
+	wait_for have 'kept lost new' $A $C
+	wait_for ddb-scrub --region $B --level regions --limit-rate 1G --repair --trust $A
 	heals 'kept lost new' $A $B $C
+}
+
+# bats test_tags=long
+@test "put back: a copy keeps an old item that no other region has ever had" {
+	daemon_options ddb-relay --horizon 200ms
+	begin $B
+	put $B marker
+	ddb --region $B del notes marker
+	wait_for is_swept $B
+	echo '{"table":"notes","item":{"id":{"S":"only"}},"version":{"time":"2020-01-01T00:00:00Z","region":1}}' |
+		"$DDB_ROOT/bin/ddb-relay" push --repair --home "$(region_home $B)"
+	copy_b
+	put $B lost marker
+	wait_for have 'lost marker' $A
+	ddb del notes marker
+	wait_for is_swept $A
+	put_b_back
+	wait_for says $B status '--repair --trust REGION'
+	wait_for refute ddb status -q
+	have 'lost only' $B
+	have lost $A
+	wait_for ddb-scrub --level regions --limit-rate 1G --repair --trust $B
+	heals 'lost only' $A $B
 }
 
 # bats test_tags=long

@@ -99,7 +99,6 @@ static void send_tombstone(struct process *from, struct process *node, struct by
 	buf_fini(&rows), buf_fini(&write), buf_fini(&ask);
 }
 
-/* What a peer wrote is left to the relay. */
 void put_back_trust_peers(struct process *relay)
 {
 	const struct region *r = relay->region;
@@ -108,8 +107,7 @@ void put_back_trust_peers(struct process *relay)
 	for (unsigned key = 0; key < KEYS && r->copy != NULL && r->copy->put_back; key++) {
 		const struct write *x = r->copy->cell[key].top;
 
-		if (history_item(x).n == 0 || !is_deleted_and_swept(w, key, x) ||
-		    (x->version.region != 0 && !(x->made & r->copy->bit)))
+		if (history_item(x).n == 0 || !is_deleted_and_swept(w, key, x))
 			continue;
 		world_say(w, "%s: the operator deletes key %u, which is in doubt", r->name, key);
 		w->changed_at = w->now;

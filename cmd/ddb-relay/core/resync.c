@@ -90,7 +90,7 @@ static void begin(struct resync *s)
 	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		p->link.cursors.has_horizon = false;
 		p->link.cursors.horizon = 0;
-		purge_begin(&p->purge, global_is_put_back(global_self(&r->global)));
+		purge_begin(&p->purge);
 	}
 }
 

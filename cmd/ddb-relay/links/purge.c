@@ -1,7 +1,5 @@
 #include "links/purge.h"
 
-#include "data/global.h"
-
 #define PAGE_FACTOR 2 /* against a page of changes; a row costs far more than its mark */
 #define SLICE_BYTES_MIN 4096
 
@@ -39,35 +37,20 @@ static bool skip_to(struct bytes *list, struct bytes key)
 	return false;
 }
 
-/* Any other item may be a new write, which a copy has taken by a clock that was behind the peer's horizon. */
-static bool peer_has_had(const struct purge *p, const struct msg_global_mark *m)
-{
-	return m->time <= p->our_horizon || m->region == global_region_id(p->pipeline.source->region);
-}
-
-/* As with expiry, a tombstone has the version of its item, so it replaces nothing newer. */
-static void judge(struct purge *p, struct bytes ours, struct msg_global_summed theirs, uint64_t horizon,
-                  struct buf *tombstones)
+static bool has_orphan(struct bytes ours, struct msg_global_summed theirs, uint64_t horizon)
 {
 	struct msg_global_mark m;
 
-	while (next_mark(&ours, &m) && (theirs.next_key.n == 0 || bytes_cmp(m.key, theirs.next_key) < 0)) {
-		if (m.deleted || m.time > horizon || skip_to(&theirs.marks, m.key))
-			continue;
-		if (p->deletes && peer_has_had(p, &m))
-			MSG_LIST_PUT(tombstones, global_row,
-			             (&(struct msg_global_row){ m.key, BYTES_NONE, m.time, m.region, m.time }),
-			             MSG_VERSION);
-		else if (p->doubt.n == 0)
-			buf_bytes(&p->doubt, m.key);
-	}
+	while (next_mark(&ours, &m) && (theirs.next_key.n == 0 || bytes_cmp(m.key, theirs.next_key) < 0))
+		if (!m.deleted && m.time <= horizon && !skip_to(&theirs.marks, m.key))
+			return true;
+	return false;
 }
 
 static void ask_operator(struct purge *p)
 {
 	const struct source *source = p->pipeline.source;
 
-	buf_clear(&p->doubt);
 	retry_fail(&p->pipeline.retry, sink_now(source->sink),
 	           "this region has items that region %.*s has either deleted or never got; list them with "
 	           "`ddb-scrub --level regions`, then add `--repair --trust REGION` for the region that is right",
@@ -79,19 +62,16 @@ static bool take_theirs(struct purge *p, const struct msg_global_told *told)
 	struct global_note note = global_note_get(told->text);
 	struct pipeline_mark end = { .wall = note.wall };
 	struct msg_global_summed ours, theirs;
-	struct buf tombstones = { 0 };
 
 	if (!msg_get_global_summed(buf_view(&p->ours), &ours, MSG_VERSION) ||
 	    !get_slice(told->body, p->pipeline.next.key, &theirs))
 		return false;
-	judge(p, ours.marks, theirs, note.horizon, &tombstones);
 	end.key = theirs.next_key.n > 0 ? theirs.next_key : ours.next_key;
 	end.more = end.key.n > 0;
-	if (p->waits && p->doubt.n > 0)
+	if (has_orphan(ours.marks, theirs, note.horizon))
 		ask_operator(p);
 	else
-		pipeline_add(&p->pipeline, buf_view(&tombstones), &end);
-	buf_fini(&tombstones);
+		pipeline_add(&p->pipeline, BYTES_NONE, &end);
 	return true;
 }
 
@@ -138,7 +118,6 @@ static void on_ours(void *arg, const struct msg_global_told *told)
 	}
 	buf_clear(&p->ours);
 	buf_bytes(&p->ours, told->body);
-	p->our_horizon = global_note_get(told->text).horizon;
 	bytes = put_request(p, m.next_key, &body);
 	p->pipeline.ask.done = on_theirs;
 	source_ask(p->pipeline.source, &p->pipeline.ask, p->pipeline.next.key, MSG_global_sums, buf_view(&body), bytes);
@@ -162,7 +141,7 @@ static void ask_here(struct purge *p)
 
 void purge_init(struct purge *p, const struct source *source)
 {
-	*p = (struct purge){ .deletes = false };
+	*p = (struct purge){ .ours = { 0 } };
 	pipeline_init(&p->pipeline, source, true, (struct ask){ .arg = p });
 }
 
@@ -170,14 +149,10 @@ void purge_fini(struct purge *p)
 {
 	pipeline_fini(&p->pipeline);
 	buf_fini(&p->ours);
-	buf_fini(&p->doubt);
 }
 
-void purge_begin(struct purge *p, bool deletes)
+void purge_begin(struct purge *p)
 {
-	p->deletes = deletes;
-	p->waits = false;
-	buf_clear(&p->doubt);
 	retry_clear(&p->pipeline.retry);
 	pipeline_seek(&p->pipeline, &(struct pipeline_mark){ .more = true });
 }
@@ -186,11 +161,5 @@ bool purge_step(struct purge *p)
 {
 	if (pipeline_step(&p->pipeline) && p->pipeline.next.more && p->pipeline.source->agrees)
 		ask_here(p);
-	if (!p->pipeline.done.more && p->doubt.n > 0) {
-		pipeline_seek(&p->pipeline, &(struct pipeline_mark){ .key = buf_view(&p->doubt), .more = true });
-		buf_clear(&p->doubt);
-		p->waits = true;
-		sink_wake(p->pipeline.source->sink);
-	}
 	return !p->pipeline.done.more;
 }

@@ -336,7 +336,7 @@ static bool is_in_doubt(uint8_t key)
 	return !fake.purged[key] && reports_failure("--trust REGION") && global_self(&fake.global)->synced == 0;
 }
 
-TEST(a_copy_purges_only_items_that_the_peer_must_have_had)
+TEST(a_copy_keeps_every_old_item_that_the_peer_lacks)
 {
 	begin_following();
 	fake.listed_horizon = 5;
@@ -346,9 +346,10 @@ TEST(a_copy_purges_only_items_that_the_peer_must_have_had)
 	fake_run(5000);
 	CHECK(!fake.purged['a'] && reports_failure("does not tell which tombstones"));
 	eu->horizon = 9;
-	CHECK(is_in_doubt('b'));
-	CHECK(fake.purged['a'] && fake.purged['c'] && !fake.purged['d'] && fake.purged['e']);
-	fake.has['b'] = 0;
+	for (const uint8_t *key = (const uint8_t *)"bcea"; *key != 0; key++) {
+		CHECK(is_in_doubt(*key));
+		fake.has[*key] = 0;
+	}
 	fake_run(3000);
 	CHECK(global_unsynced(&fake.global) == NULL && report().state == MSG_LINK_FOLLOWING);
 	fake_end();
@@ -386,7 +387,7 @@ TEST(a_copy_without_a_horizon_keeps_a_plain_write)
 	fake_end();
 }
 
-TEST(a_resync_for_trimmed_changes_purges_nothing)
+TEST(a_resync_for_trimmed_changes_doubts_no_item)
 {
 	begin_following();
 	have_item('a', 5, "eu");
@@ -410,11 +411,11 @@ TEST(a_report_says_whether_the_peer_is_silent_or_of_an_earlier_version)
 	fake_end();
 }
 
-CHECK_MAIN(X(a_copy_purges_only_items_that_the_peer_must_have_had)
+CHECK_MAIN(X(a_copy_keeps_every_old_item_that_the_peer_lacks)
            X(a_copy_keeps_a_write_by_a_slow_clock_although_its_relay_restarts_with_a_right_one)
            X(a_copy_keeps_what_another_copy_may_have_written)
            X(a_copy_without_a_horizon_keeps_a_plain_write)
-           X(a_resync_for_trimmed_changes_purges_nothing)
+           X(a_resync_for_trimmed_changes_doubts_no_item)
            X(a_report_says_whether_the_peer_is_silent_or_of_an_earlier_version)
            X(writes_arrive_within_a_poll_and_the_next_relay_goes_on_from_the_saved_cursor)
            X(a_new_relay_does_not_take_its_own_age_for_the_lag)
