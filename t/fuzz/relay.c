@@ -1,6 +1,6 @@
 /*
  * relay: every call gets one answer, and no page of a peer harms the relay.  Input: a byte that says whether the rest is
- * a region_call, a region_pass, or the body of the peers' answers to cursors and fills, or to a purge.
+ * a region_call, a region_pass, or the body of the peers' answers to cursors and fills, or to a listing.
  */
 #include "ddb-relay/fake_host.h"
 

@@ -19,7 +19,7 @@ static struct replication_peer *add_peer(struct replication *r, const struct msg
 
 	link_init(&p->link, &r->sink, saved);
 	exchange_init(&p->exchange, r, &p->link.source);
-	purge_init(&p->purge, &p->link.source);
+	orphans_init(&p->orphans, &p->link.source);
 	LIST_INSERT_HEAD(&r->peers, p, next);
 	return p;
 }
@@ -28,7 +28,7 @@ static void free_peer(struct replication_peer *p)
 {
 	LIST_REMOVE(p, next);
 	exchange_fini(&p->exchange);
-	purge_fini(&p->purge);
+	orphans_fini(&p->orphans);
 	link_fini(&p->link);
 	free(p);
 }

@@ -10,13 +10,13 @@
 #include "core/resync.h"
 #include "data/global.h"
 #include "links/link.h"
-#include "links/purge.h"
+#include "links/orphans.h"
 
 struct replication_peer {
 	LIST_ENTRY(replication_peer) next;
 	struct link link;
 	struct exchange exchange;
-	struct purge purge;
+	struct orphans orphans;
 	bool failing; /* as last reported */
 };
 

@@ -90,7 +90,7 @@ static void begin(struct resync *s)
 	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next)) {
 		p->link.cursors.has_horizon = false;
 		p->link.cursors.horizon = 0;
-		purge_begin(&p->purge);
+		orphans_begin(&p->orphans);
 	}
 }
 
@@ -127,12 +127,12 @@ static void begin_fills(struct resync *s)
 static bool fetch(struct resync *s)
 {
 	struct replication *r = s->replication;
-	bool purges = false, done = true;
+	bool compares = false, done = true;
 
 	for (size_t i = 0; i < r->global.n; i++)
-		purges |= r->global.member[i].put_back > global_self(&r->global)->synced;
+		compares |= r->global.member[i].put_back > global_self(&r->global)->synced;
 	for (struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL; p = LIST_NEXT(p, next))
-		done &= !p->link.fill.due && (!purges || purge_step(&p->purge));
+		done &= !p->link.fill.due && (!compares || orphans_step(&p->orphans));
 	return done;
 }
 
@@ -192,6 +192,6 @@ const char *resync_trouble(const struct resync *s)
 	if (why == NULL)
 		why = retry_trouble(&s->round.retry, now);
 	for (const struct replication_peer *p = LIST_FIRST(&r->peers); p != NULL && why == NULL; p = LIST_NEXT(p, next))
-		why = retry_trouble(&p->purge.pipeline.retry, now);
+		why = retry_trouble(&p->orphans.pipeline.retry, now);
 	return resync_is_due(s) ? why : NULL;
 }

@@ -1,4 +1,4 @@
-#include "links/purge.h"
+#include "links/orphans.h"
 
 #define PAGE_FACTOR 2 /* against a page of changes; a row costs far more than its mark */
 #define SLICE_BYTES_MIN 4096
@@ -47,40 +47,40 @@ static bool has_orphan(struct bytes ours, struct msg_global_summed theirs, uint6
 	return false;
 }
 
-static void ask_operator(struct purge *p)
+static void ask_operator(struct orphans *o)
 {
-	const struct source *source = p->pipeline.source;
+	const struct source *source = o->pipeline.source;
 
-	retry_fail(&p->pipeline.retry, sink_now(source->sink),
+	retry_fail(&o->pipeline.retry, sink_now(source->sink),
 	           "this region has items that region %.*s has either deleted or never got; list them with "
 	           "`ddb-scrub --level regions`, then add `--repair --trust REGION` for the region that is right",
 	           BYTES_ARG(source->region));
 }
 
-static bool take_theirs(struct purge *p, const struct msg_global_told *told)
+static bool take_theirs(struct orphans *o, const struct msg_global_told *told)
 {
 	struct global_note note = global_note_get(told->text);
 	struct pipeline_mark end = { .wall = note.wall };
 	struct msg_global_summed ours, theirs;
 
-	if (!msg_get_global_summed(buf_view(&p->ours), &ours, MSG_VERSION) ||
-	    !get_slice(told->body, p->pipeline.next.key, &theirs))
+	if (!msg_get_global_summed(buf_view(&o->ours), &ours, MSG_VERSION) ||
+	    !get_slice(told->body, o->pipeline.next.key, &theirs))
 		return false;
 	end.key = theirs.next_key.n > 0 ? theirs.next_key : ours.next_key;
 	end.more = end.key.n > 0;
 	if (has_orphan(ours.marks, theirs, note.horizon))
-		ask_operator(p);
+		ask_operator(o);
 	else
-		pipeline_add(&p->pipeline, BYTES_NONE, &end);
+		pipeline_add(&o->pipeline, BYTES_NONE, &end);
 	return true;
 }
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
 
 /* Returns the most that the answer may weigh. */
-static uint32_t put_request(const struct purge *p, struct bytes to, struct buf *body)
+static uint32_t put_request(const struct orphans *o, struct bytes to, struct buf *body)
 {
-	uint32_t bytes = SLICE_BYTES_MIN + PAGE_FACTOR * p->pipeline.source->sink->shared->page_bytes;
+	uint32_t bytes = SLICE_BYTES_MIN + PAGE_FACTOR * o->pipeline.source->sink->shared->page_bytes;
 
 	msg_put_global_sums(body, &(struct msg_global_sums){ to, bytes, UINT32_MAX }, MSG_VERSION);
 	return bytes;
@@ -88,78 +88,78 @@ static uint32_t put_request(const struct purge *p, struct bytes to, struct buf *
 
 static void on_theirs(void *arg, const struct msg_global_told *told)
 {
-	struct purge *p = arg;
-	const struct source *source = p->pipeline.source;
+	struct orphans *o = arg;
+	const struct source *source = o->pipeline.source;
 	uint64_t now = sink_now(source->sink);
 
 	sink_wake(source->sink);
 	if (told->result == RESULT_OK && !global_note_get(told->text).has_horizon)
-		retry_fail(&p->pipeline.retry, now,
+		retry_fail(&o->pipeline.retry, now,
 		           "region %.*s does not tell which tombstones it has dropped; upgrade ddb there",
 		           BYTES_ARG(source->region));
-	else if (told->result != RESULT_OK || !take_theirs(p, told))
-		retry_refused(&p->pipeline.retry, now, "cannot list the items of", source->region, told);
-	buf_fini(&p->ours);
+	else if (told->result != RESULT_OK || !take_theirs(o, told))
+		retry_refused(&o->pipeline.retry, now, "cannot list the items of", source->region, told);
+	buf_fini(&o->ours);
 }
 
 static void on_ours(void *arg, const struct msg_global_told *told)
 {
-	struct purge *p = arg;
-	struct sink *sink = p->pipeline.source->sink;
+	struct orphans *o = arg;
+	struct sink *sink = o->pipeline.source->sink;
 	struct msg_global_summed m;
 	struct buf body = { 0 };
 	uint32_t bytes;
 
 	sink_wake(sink);
-	if (told->result != RESULT_OK || !get_slice(told->body, p->pipeline.next.key, &m)) {
-		retry_refused(&p->pipeline.retry, sink_now(sink), "cannot list the items of",
+	if (told->result != RESULT_OK || !get_slice(told->body, o->pipeline.next.key, &m)) {
+		retry_refused(&o->pipeline.retry, sink_now(sink), "cannot list the items of",
 		              sink->shared->peers->region, told);
 		return;
 	}
-	buf_clear(&p->ours);
-	buf_bytes(&p->ours, told->body);
-	bytes = put_request(p, m.next_key, &body);
-	p->pipeline.ask.done = on_theirs;
-	source_ask(p->pipeline.source, &p->pipeline.ask, p->pipeline.next.key, MSG_global_sums, buf_view(&body), bytes);
+	buf_clear(&o->ours);
+	buf_bytes(&o->ours, told->body);
+	bytes = put_request(o, m.next_key, &body);
+	o->pipeline.ask.done = on_theirs;
+	source_ask(o->pipeline.source, &o->pipeline.ask, o->pipeline.next.key, MSG_global_sums, buf_view(&body), bytes);
 	buf_fini(&body);
 }
 
-static void ask_here(struct purge *p)
+static void ask_here(struct orphans *o)
 {
-	const struct sink *sink = p->pipeline.source->sink;
+	const struct sink *sink = o->pipeline.source->sink;
 	struct buf body = { 0 };
 
-	put_request(p, BYTES_NONE, &body);
-	p->pipeline.ask.done = on_ours;
-	local_ask(sink->shared->local, &p->pipeline.ask,
+	put_request(o, BYTES_NONE, &body);
+	o->pipeline.ask.done = on_ours;
+	local_ask(sink->shared->local, &o->pipeline.ask,
 	          &(struct msg_region_request){ sink->table.name, sink->joined, sink->indexes, true,
-	                                        p->pipeline.next.key, MSG_global_sums, buf_view(&body) });
+	                                        o->pipeline.next.key, MSG_global_sums, buf_view(&body) });
 	buf_fini(&body);
 }
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
-void purge_init(struct purge *p, const struct source *source)
+void orphans_init(struct orphans *o, const struct source *source)
 {
-	*p = (struct purge){ .ours = { 0 } };
-	pipeline_init(&p->pipeline, source, true, (struct ask){ .arg = p });
+	*o = (struct orphans){ .ours = { 0 } };
+	pipeline_init(&o->pipeline, source, true, (struct ask){ .arg = o });
 }
 
-void purge_fini(struct purge *p)
+void orphans_fini(struct orphans *o)
 {
-	pipeline_fini(&p->pipeline);
-	buf_fini(&p->ours);
+	pipeline_fini(&o->pipeline);
+	buf_fini(&o->ours);
 }
 
-void purge_begin(struct purge *p)
+void orphans_begin(struct orphans *o)
 {
-	retry_clear(&p->pipeline.retry);
-	pipeline_seek(&p->pipeline, &(struct pipeline_mark){ .more = true });
+	retry_clear(&o->pipeline.retry);
+	pipeline_seek(&o->pipeline, &(struct pipeline_mark){ .more = true });
 }
 
-bool purge_step(struct purge *p)
+bool orphans_step(struct orphans *o)
 {
-	if (pipeline_step(&p->pipeline) && p->pipeline.next.more && p->pipeline.source->agrees)
-		ask_here(p);
-	return !p->pipeline.done.more;
+	if (pipeline_step(&o->pipeline) && o->pipeline.next.more && o->pipeline.source->agrees)
+		ask_here(o);
+	return !o->pipeline.done.more;
 }
