@@ -285,6 +285,8 @@ static void on_edited(struct aa *a, void *arg, enum result r)
 		if (v->effect == RULES_UPDATE) {
 			events_changed(a, e->name, e->by);
 			tables_update_done(a, t, &e->updating);
+			if (t->global != NULL && global_put_back(t->global) != NULL)
+				links_report_resync(a);
 		} else {
 			tables_delete_done(a, t, &e->deleting, 0, 0, e->by);
 		}

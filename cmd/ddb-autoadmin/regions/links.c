@@ -230,7 +230,7 @@ static void report_versions(struct aa *a)
 }
 
 /* A copy of a region has many tables, and that is one trouble. */
-static void report_resync(struct aa *a)
+void links_report_resync(struct aa *a)
 {
 	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next) {
 		const struct global_member *copy = global_put_back(t->global);
@@ -282,7 +282,7 @@ void links_tick(struct aa *a, bool relayed)
 		                       "and the log of ddb-relay on the hosts that have a router"));
 	report_peers(a); /* without a relay, its last reports stand */
 	report_versions(a);
-	report_resync(a);
+	links_report_resync(a);
 	for (const struct aa_table *t = a->state->globals; t != NULL; t = t->of_globals.next)
 		report_settings(a, t);
 	troubles_end_others(a, TROUBLES_REGION);

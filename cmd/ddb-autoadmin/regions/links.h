@@ -26,4 +26,7 @@ void links_clear(struct aa *a);
 
 struct bytes links_text(struct bytes text); /* as much of a relay's text as is fit for an event */
 
+/* Raises the trouble of an unfinished resync now, so that status fails as soon as the event of a copy is there. */
+void links_report_resync(struct aa *a);
+
 #endif

@@ -417,6 +417,7 @@ TEST(a_resync_reaches_all_regions_and_no_replica_leaves_before_it_is_over)
 	CHECK_INT(region_send(a, resync), RESULT_OK);
 	region_tell(a, b);
 	CHECK(region_recorded(b, "table notes: region b was put back from an older copy"));
+	CHECK(region_reports(b, "the regions may differ in table notes until region b"));
 	CHECK_INT(region_edit(b, MSG_GLOBAL_DELETE, "a", "{}"), RESULT_OK);
 	region_tell(b, a);
 	CHECK_INT(region_edit(a, MSG_GLOBAL_LEFT, "", "{}"), RESULT_STALE_SCHEMA);
