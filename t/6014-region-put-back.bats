@@ -141,8 +141,7 @@ cut_b() { # REGION
 	heals 'lost only' $A $B
 }
 
-# bats test_tags=long
-@test "put back: a copy keeps an item that its peer may never have had, until the region that is right is named" {
+begin_in_doubt() {
 	daemon_options ddb-relay --horizon 200ms
 	begin $B
 	cut_b $A
@@ -155,6 +154,35 @@ cut_b() { # REGION
 	put_b_back
 	ddb region mend $B
 	wait_for says $B status '--repair --trust REGION'
+}
+
+# bats test_tags=long
+@test "put back: a removal that waits for the resync does not block the repair" {
+	begin_in_doubt
+	put $B new
+	ddb replica notes remove $B --no-wait
+	wait_for says $B events "the replica in $B is being deleted"
+	wait_for ddb-scrub --level regions --limit-rate 1G --repair --trust $B
+	wait_for says $A events 'it is a plain table from now on'
+	have 'gone kept new' $A
+}
+
+# bats test_tags=long
+@test "put back: a new replica blocks the repair, which says what to do" {
+	begin_in_doubt
+	ddb replica notes add $C --no-wait
+	run -4 ddb-scrub --level regions --repair --trust $A
+	assert_output --partial 'remove that replica with --lost, and add it after the repair'
+	ddb replica notes remove $C --lost
+	wait_for ddb-scrub --level regions --limit-rate 1G --repair --trust $A
+	heals kept $A $B
+	wait_for ddb replica notes add $C
+	have kept $C
+}
+
+# bats test_tags=long
+@test "put back: a copy keeps an item that its peer may never have had, until the region that is right is named" {
+	begin_in_doubt
 	have 'gone kept' $B
 	have kept $A
 	ddb-scrub --level regions --limit-rate 1G --repair --trust $A

@@ -225,6 +225,20 @@ writes() { # REGION
 	assert_output --partial 'the scrub has 1 open finding'
 }
 
+# bats test_tags=long
+@test "scrub regions: after a repair from another region, status says how to close the findings" {
+	temp_dir
+	regions_start $A,$B --replicas 1
+	global_notes 10 $B
+	plant $B new planted
+	run -1 scrub
+	scrub --region $B --repair
+	run -1 ddb status -q
+	assert_output --partial 'run `ddb-scrub --level regions` here'
+	scrub
+	wait_for ddb status -q
+}
+
 @test "scrub regions: without a global table there is nothing to verify, and other levels do not repair" {
 	temp_dir
 	cluster_start
@@ -233,4 +247,8 @@ writes() { # REGION
 	assert_output --partial 'there is no global table'
 	run -2 ddb-scrub run --repair
 	assert_line --partial '--repair works only with --level regions'
+	run -2 ddb-scrub --repair
+	assert_line --partial 'run `ddb-scrub --level regions --repair`'
+	run -2 ddb-scrub --trust=$A
+	assert_line --partial 'run `ddb-scrub --level regions --repair --trust REGION`'
 }

@@ -229,12 +229,13 @@ int cmd_run(int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	if (r.repair.on && o.level != SCRUB_REGIONS)
-		opt_fail(&usage, "--repair works only with --level regions");
+		opt_fail(&usage, "--repair works only with --level regions; run `ddb-scrub --level regions --repair`");
 	if (trusted.n > 1)
 		opt_fail(&usage, "--trust takes only one region");
 	r.repair.trusted = trusted.n > 0 ? trusted.v[0] : NULL;
 	if (r.repair.trusted != NULL && !r.repair.on)
-		opt_fail(&usage, "--trust works only with --repair");
+		opt_fail(&usage,
+		         "--trust works only with --repair; run `ddb-scrub --level regions --repair --trust REGION`");
 	code = scrub_open(&r.s, &o);
 	if (code == 0 && r.repair.trusted != NULL)
 		code = check_trusted(&r.s.cluster, r.repair.trusted);

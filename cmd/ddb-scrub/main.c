@@ -19,11 +19,16 @@ static const struct opt_command commands[] = {
 	{ NULL, NULL, NULL },
 };
 
-/* `ddb-scrub --level LEVEL` is short for `ddb-scrub run --level LEVEL`. */
+static bool is_option(const char *arg, const char *name)
+{
+	return strcspn(arg, "=") == strlen(name) && strncmp(arg, name, strlen(name)) == 0;
+}
+
+/* With one of these options the word `run` may be left out. */
 static bool implies_run(int argc, char **argv)
 {
 	for (int i = 1; i < argc && argv[1][0] == '-'; i++)
-		if (strcmp(argv[i], "--level") == 0 || bytes_starts(bytes_str(argv[i]), BYTES_LIT("--level=")))
+		if (is_option(argv[i], "--level") || is_option(argv[i], "--repair") || is_option(argv[i], "--trust"))
 			return true;
 	return false;
 }

@@ -46,15 +46,29 @@ static void add_replica(struct region_set *r, struct bytes region, const char *t
 	r->n++;
 }
 
+/* A change of the members waits for a resync, and that may wait for a repair. */
+static int check_member(struct region_set *r, const struct global *g, const struct global_member *m)
+{
+	bool waits = global_unsynced(g) != NULL;
+
+	if (m->state == GLOBAL_ACTIVE || m->state == GLOBAL_GONE || (waits && m->state != GLOBAL_CREATING))
+		return 0;
+	return region_set_fail(r, "its replica in region %.*s is %s%s", BYTES_ARG(m->region),
+	                       global_state_name(m->state),
+	                       waits ? "; if `ddb status` asks for --trust, remove that replica with --lost, and add "
+	                               "it after the repair"
+	                             : "");
+}
+
 /* Can replica i be compared, by what it has last said of itself? */
 static int check_replica(struct region_set *r, size_t i)
 {
 	const struct global *g = &r->replica[i].global;
+	int code;
 
 	for (const struct global_member *m = g->member; m < g->member + g->n; m++)
-		if (m->state != GLOBAL_ACTIVE && m->state != GLOBAL_GONE)
-			return region_set_fail(r, "its replica in region %.*s is %s", BYTES_ARG(m->region),
-			                       global_state_name(m->state));
+		if ((code = check_member(r, g, m)) != 0)
+			return code;
 	if (g->id != r->replica[0].global.id || global_digest(g) != r->members)
 		return region_set_fail(r, "its replicas are changing, and region %s has another list of them",
 		                       r->name[i]);
