@@ -23,7 +23,8 @@ struct region_set {
 
 /*
  * Finds the replicas.  All must be filled, and ACTIVE unless a resync holds up their removal.
- * DDB_EXIT_NEGATIVE: the table is gone from this region, or no longer global.  table is borrowed.  region_set_close is to be called in any case.
+ * DDB_EXIT_NEGATIVE: the table is gone from this region, or no longer global.  table is borrowed.
+ * region_set_close is to be called in any case.
  */
 int region_set_open(struct region_set *r, struct scrub *s, const char *table);
 void region_set_close(struct region_set *r);
