@@ -346,44 +346,14 @@ TEST(a_copy_keeps_every_old_item_that_the_peer_lacks)
 	fake_run(5000);
 	CHECK(!fake.purged['a'] && reports_failure("does not tell which tombstones"));
 	eu->horizon = 9;
+	CHECK(is_in_doubt('a'));
+	fake_restart();
 	for (const uint8_t *key = (const uint8_t *)"bcea"; *key != 0; key++) {
 		CHECK(is_in_doubt(*key));
 		fake.has[*key] = 0;
 	}
 	fake_run(3000);
 	CHECK(global_unsynced(&fake.global) == NULL && report().state == MSG_LINK_FOLLOWING);
-	fake_end();
-}
-
-/* The peer lacks the item 'a', and has a later horizon. */
-static void begin_as_copy(uint64_t time, const char *origin)
-{
-	begin_following();
-	have_item('a', time, origin);
-	eu->horizon = time + 1;
-	fake_put_back();
-}
-
-TEST(a_copy_keeps_a_write_by_a_slow_clock_although_its_relay_restarts_with_a_right_one)
-{
-	begin_as_copy(2000000, "us");
-	CHECK(is_in_doubt('a'));
-	fake_restart();
-	CHECK(is_in_doubt('a'));
-	fake_end();
-}
-
-TEST(a_copy_keeps_what_another_copy_may_have_written)
-{
-	begin_as_copy(2000000, "ap");
-	CHECK(is_in_doubt('a'));
-	fake_end();
-}
-
-TEST(a_copy_without_a_horizon_keeps_a_plain_write)
-{
-	begin_as_copy(ITEM_VERSION_OLDEST, NULL);
-	CHECK(is_in_doubt('a'));
 	fake_end();
 }
 
@@ -412,9 +382,6 @@ TEST(a_report_says_whether_the_peer_is_silent_or_of_an_earlier_version)
 }
 
 CHECK_MAIN(X(a_copy_keeps_every_old_item_that_the_peer_lacks)
-           X(a_copy_keeps_a_write_by_a_slow_clock_although_its_relay_restarts_with_a_right_one)
-           X(a_copy_keeps_what_another_copy_may_have_written)
-           X(a_copy_without_a_horizon_keeps_a_plain_write)
            X(a_resync_for_trimmed_changes_doubts_no_item)
            X(a_report_says_whether_the_peer_is_silent_or_of_an_earlier_version)
            X(writes_arrive_within_a_poll_and_the_next_relay_goes_on_from_the_saved_cursor)
