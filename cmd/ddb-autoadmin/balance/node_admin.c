@@ -121,7 +121,7 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
 /*
  * No node can take the replicas of n.  A node that is not up yet may do so in a moment; then the client should retry.
  */
-static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_node *n)
+static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_node *n, bool outdated)
 {
 	if (!node_is_up(n))
 		return refuse_change(
@@ -139,6 +139,8 @@ static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_no
 		free(text);
 		return false;
 	}
+	if (outdated)
+		return refuse_change(a, w, RESULT_UNAVAILABLE, MOVER_OUTDATED);
 	return refuse_change(
 		a, w, RESULT_UNAVAILABLE,
 		"no other node of its zone can take its replicas, and another zone would have two replicas of a "
@@ -164,8 +166,7 @@ static bool build_node_change(struct aa *a, void *arg, struct catalogue_write *w
 	case DRAIN:
 	case FORCE:
 		if (n->wanted != NODE_DRAINING && !mover_can_drain(a, n, &outdated))
-			return outdated ? refuse_change(a, w, RESULT_UNAVAILABLE, MOVER_OUTDATED)
-			                : refuse_drain(a, w, n);
+			return refuse_drain(a, w, n, outdated);
 		w->like.wanted = NODE_DRAINING;
 		w->like.forced = n->forced || w->verb == FORCE;
 		break;
