@@ -69,6 +69,15 @@ partition() {
 	run -8 ddb-archive restore music --print --offline --to-time $((time + 1))
 }
 
+@test "prune: reads the golden file of its clock, and a dry run accepts no leap" {
+	local clock=$DDB_HOME/archive-state/clock
+	mkdir "${clock%/*}"
+	basenc --base16 -d "$DDB_ROOT/t/golden/prune-clock-v9.txt" >"$clock" # it stands in the year 2020
+	ddb-archive prune --dry-run --trust-clock
+	run -0 ddb-archive prune --dry-run
+	assert_output --regexp 'the clock has leapt [0-9]{4} days ahead'
+}
+
 @test "list: segments, snapshots and gaps" {
 	run -0 jq -se 'group_by(.partition) | max_by(length) | length >= 5 and (map(.slot) | . == sort)' <(ddb-archive list music --segments --json)
 	run -0 jq -se 'map(select(.items == 5 and .state == "whole")) | length == 1' <(ddb-archive list music --snapshots --json)

@@ -51,7 +51,7 @@ uint64_t steady_file_advance(const struct archive *a, uint64_t wall, const struc
 			                             : compat_birth_s(a->home) * 1000000 };
 	}
 	steady_advance(&s, wall, elapsed);
-	save(path, &s, boot, uptime);
+	save(path, &s, boot, uptime); /* also in a dry run, which counts as a last run */
 	buf_fini(&raw);
 	free(path);
 	return o->trust_clock ? wall : s.time;
