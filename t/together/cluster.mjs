@@ -185,6 +185,15 @@ export class Cluster {
     return (await this.insist(() => this.ddb("node", "--json"))).trim().split("\n").map((line) => JSON.parse(line));
   }
 
+  // The streams of removed replicas add partitions, so the drains of a long run take ever longer.  Only one that moves nothing hangs.
+  async drain(name, before = Infinity) {
+    await this.insist(() => this.ddb("node", "drain", name)).catch(async (error) => {
+      const left = (await this.nodeList()).find((n) => n.name === name).to_move;
+      if (!(left < before)) throw error;
+      await this.drain(name, left);
+    });
+  }
+
   // A new node takes over all replicas of the oldest one, which is removed.  A command whose answer was lost may have worked.
   async replaceNode() {
     const [old] = this.nodes, name = `n${++this.replaced}`;
@@ -192,7 +201,7 @@ export class Cluster {
     await this.insist(async () => (await find(name)) ?? this.ddb("node", "add", name, "--zone", zone, "--no-wait"));
     await until(`node ${name} is up`, async () => (await find(name))?.up);
     this.nodes = [...this.nodes.slice(1), name];
-    await this.insist(() => this.ddb("node", "drain", old));
+    await this.drain(old);
     await this.insist(async () => (await find(old)) && this.ddb("node", "remove", old));
     await until(`node ${old} has ended`, () => this.supervisor && !this.pidOf(`node-${old}`));
     rmSync(`${this.home}/node-${old}`, { recursive: true });
