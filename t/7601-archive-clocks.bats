@@ -308,3 +308,31 @@ recovered() {
 	assert_equal "$(recovered half)" ''
 	assert_equal "$(recovered whole)" 'music other'
 }
+
+# bats test_tags=long
+@test "clocks: status tells of the correction of clocks that were behind from the start" {
+	own_clocks
+	clock_set all -5m
+	cluster_start --replicas 1
+	ddb create music --key id
+	ddb recovery music on
+	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	refute status_says leapt
+	clock_set all 0
+	wait_for status_says 'if they were behind, a restore to an earlier time has writes'
+	wait_for ddb status
+}
+
+has_expired() {
+	ddb metrics | grep '^ddb_node_expired_items_total.* [1-9]'
+}
+
+# bats test_tags=long
+@test "clocks: status tells of tokens that have expired while all clocks were ahead" {
+	begin --replicas 1 --sweep 1s
+	assert_equal "$(add token)" '{}'
+	clock_set all +1h
+	wait_for has_expired
+	clock_set all 0
+	wait_for status_says 'tokens of transactions may have expired early'
+}

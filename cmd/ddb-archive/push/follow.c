@@ -293,6 +293,26 @@ static void report_ahead(const struct followed *f)
 	buf_fini(&text);
 }
 
+/* Nothing tells whether the clocks were wrong before a leap, or are now.  So no time is refused for it. */
+static void report_leap(struct archive *a, struct followed *all)
+{
+	struct buf text = { 0 };
+
+	for (struct followed *f = all; f != NULL; f = f->hh.next) {
+		uint64_t us = leap_take_forward(&f->p.leap);
+
+		if (us > 0 && text.n == 0)
+			buf_fmt(&text,
+			        "the nodes' clocks have leapt %" PRIu64
+			        " s ahead; if they were behind, a restore to an "
+			        "earlier time has writes from up to that much later; see CLOCKS in ddb-archive(8)",
+			        (us + 500000) / 1000000);
+	}
+	if (text.n > 0)
+		archive_loss_event(a, buf_view(&text));
+	buf_fini(&text);
+}
+
 static void report_health(const struct followed *f, unsigned key_failures)
 {
 	char *why = NULL;
@@ -383,6 +403,7 @@ int follow_run(struct archive *a, char *const *options)
 				bring_up_to_date(a, f, newest, options);
 			resolve_intents(a, all);
 			report_gaps(a, all);
+			report_leap(a, all);
 		}
 		if (known)
 			publish_watermarks(a, all, &watermarks);

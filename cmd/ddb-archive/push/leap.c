@@ -34,3 +34,11 @@ bool leap_is_wrong(struct leap *l, uint64_t newest)
 	l->newest = newest;
 	return l->wrong.from < MIN(newest, l->wrong.to);
 }
+
+uint64_t leap_take_forward(struct leap *l)
+{
+	if (l->undone == 0 || l->offset < l->undone || (l->taken > 0 && !differ(l->offset, l->taken)))
+		return 0;
+	l->taken = l->offset;
+	return l->offset - l->undone;
+}

@@ -12,6 +12,7 @@
 struct leap {                     /* zeroed at first */
 	uint64_t offset, at;      /* the last reading less the monotonic time, and that time */
 	uint64_t undone;          /* the offset before the last leap; 0: that was a correction */
+	uint64_t taken;           /* the offset at which leap_take_forward has last returned a leap */
 	uint64_t from;            /* no timestamp since that leap is so early */
 	uint64_t newest;          /* of the table's entries, at the last call of leap_is_wrong */
 	struct ahead_range wrong; /* the caller clears it */
@@ -21,5 +22,7 @@ struct leap {                     /* zeroed at first */
 void leap_note(struct leap *l, uint64_t wall, uint64_t asked, uint64_t answered);
 /* After all logs were read: must the times of l->wrong be refused?  newest: the time of the table's latest entry. */
 bool leap_is_wrong(struct leap *l, uint64_t newest);
+/* The size of a leap forward that undoes no known one, once; otherwise 0.  The clocks may have been behind until then. */
+uint64_t leap_take_forward(struct leap *l);
 
 #endif

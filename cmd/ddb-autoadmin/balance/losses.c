@@ -1,6 +1,7 @@
 #include "balance/losses.h"
 
 #include "balance/group_view.h"
+#include "data/ledger.h"
 #include "events/events.h"
 #include "events/troubles.h"
 #include "tables/tables_stream.h"
@@ -17,6 +18,14 @@ static const struct {
 	  "; the clocks were ahead, or the nodes lacked space" },
 	{ EXPIRED_EARLY, "table", "items", "items may have expired early in ",
 	  ", while the clocks were ahead; a restore to an earlier time has them" },
+};
+
+/* The ledger is a hidden table, which gets none of those events. */
+static const struct event tokens_expired = {
+	.kind = "table",
+	.before = "the tokens of transactions may have expired early, while the clocks were ahead; a transaction that "
+		  "was sent again may have been applied twice",
+	.lost = "items",
 };
 
 /* Records are lost if one member says so, and none says that it has them. */
@@ -69,6 +78,8 @@ static void report_group(struct aa *a, void *arg, struct group_view *g)
 	name = g->t->deleted ? state_deleted_name(g->t->t.definition) : g->t->t.name;
 	if (losses & STREAM)
 		set_trouble(a, name);
+	if ((losses & ~noted & EXPIRED_EARLY) && bytes_is(name, LEDGER_TABLE))
+		events_add(a, &tokens_expired);
 	for (size_t i = 0; i < ARRAY_LEN(news); i++)
 		if (losses & ~noted & news[i].loss)
 			events_add(a, &(struct event){ .kind = news[i].kind,

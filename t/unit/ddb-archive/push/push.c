@@ -625,13 +625,26 @@ TEST(times_after_a_write_by_clocks_that_were_behind_are_refused)
 			append(&fake[0], 0);
 		push_at(&p, NOW + 2ull * HOUR + 9000);
 		CHECK_INT(is_refused(NOW + HOUR), written);
+		CHECK_INT(leap_take_forward(&p.leap), 0);
 		CHECK_INT(is_refused(NOW + 2ull * HOUR), written);
 		CHECK(!is_refused(NOW + HOUR / 2) && !is_refused(NOW + 2ull * HOUR + 9000));
 		stop(&p);
 	}
 }
 
-CHECK_MAIN(X(times_after_a_write_by_clocks_that_were_behind_are_refused)
+TEST(a_leap_forward_that_corrects_no_known_one_is_told_once)
+{
+	struct push p;
+
+	start(&p);
+	CHECK_INT(leap_take_forward(&p.leap), 0);
+	push_at(&p, NOW + HOUR);
+	CHECK(leap_take_forward(&p.leap) > HOUR / 2);
+	CHECK_INT(leap_take_forward(&p.leap), 0);
+	stop(&p);
+}
+
+CHECK_MAIN(X(a_leap_forward_that_corrects_no_known_one_is_told_once) X(times_after_a_write_by_clocks_that_were_behind_are_refused)
 	   X(the_watermark_of_an_idle_table_comes_back_with_the_clocks) X(an_entry_from_before_the_watermark_costs_no_restorable_time)
 	   X(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction) X(a_slow_process_brings_no_resolved_intent_back)
 	   X(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
