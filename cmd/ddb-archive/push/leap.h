@@ -22,7 +22,7 @@ struct leap {                     /* zeroed at first */
 void leap_note(struct leap *l, uint64_t wall, uint64_t asked, uint64_t answered);
 /* After all logs were read: must the times of l->wrong be refused?  newest: the time of the table's latest entry. */
 bool leap_is_wrong(struct leap *l, uint64_t newest);
-/* The size of a leap forward that undoes no known one, once; otherwise 0.  The clocks may have been behind until then. */
+/* The size of a leap forward that undoes no known one, once; otherwise 0.  The clocks may have been behind. */
 uint64_t leap_take_forward(struct leap *l);
 
 #endif
