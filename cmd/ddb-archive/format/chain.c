@@ -250,23 +250,24 @@ static void encode_segment(const struct chain *c, const struct segment *s, struc
 	item_build_fini(&head);
 }
 
-/* Another process has written this segment.  The entries that both have must be equal. */
-static int adopt_segment(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool *damaged)
+/* Take a segment of another process.  The entries that both have must be equal.  optional: there may be none. */
+static int adopt_segment(struct archive *a, struct chain *c, const char *name, struct bytes entries, bool optional,
+                         bool *unusable)
 {
 	struct buf raw = { 0 }, theirs = { 0 };
 	enum repo_result r = repo_get(a->repo, name, &raw);
-	int code = r == REPO_OK || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
+	int code = r == REPO_OK || r == REPO_DAMAGED || (r == REPO_ABSENT && optional) ? 0 : archive_failed(a, name, r);
 	struct bytes head;
 	size_t n;
 
-	*damaged = code == 0 && !object_open(buf_view(&raw), &head, &theirs);
-	if (code == 0 && !*damaged) {
+	*unusable = code == 0 && !object_open(buf_view(&raw), &head, &theirs);
+	if (code == 0 && !*unusable) {
 		n = theirs.n < entries.n ? theirs.n : entries.n;
 		if (n > 0 && memcmp(theirs.p, entries.p, n) != 0) {
 			log_err("%s differs from the partition's log: two replicas have diverged", name);
 			code = DDB_EXIT_NEGATIVE;
 		} else {
-			*damaged = !advance_past(c, buf_view(&raw));
+			*unusable = !advance_past(c, buf_view(&raw));
 			c->bytes += raw.n;
 		}
 	}
@@ -299,7 +300,8 @@ static int put_segment(struct archive *a, struct chain *c, const struct segment 
 			c->bytes += raw.n;
 			break;
 		}
-		code = r == REPO_EXISTS ? adopt_segment(a, c, name, s->entries, &again) : archive_failed(a, name, r);
+		code = r == REPO_EXISTS ? adopt_segment(a, c, name, s->entries, false, &again)
+		                        : archive_failed(a, name, r);
 		if (code == 0 && again) {
 			log_warn("%s is damaged; writing it again", name);
 			r = repo_discard(a->repo, name);
@@ -311,15 +313,13 @@ static int put_segment(struct archive *a, struct chain *c, const struct segment 
 	return code;
 }
 
-int chain_is_overtaken(struct archive *a, const struct chain *c, bool *overtaken)
+int chain_adopt(struct archive *a, struct chain *c, struct bytes entries, bool *adopted)
 {
 	char *name = next_name(a, c);
-	struct buf raw = { 0 };
-	enum repo_result r = repo_get(a->repo, name, &raw);
-	int code = r == REPO_OK || r == REPO_ABSENT || r == REPO_DAMAGED ? 0 : archive_failed(a, name, r);
+	bool unusable;
+	int code = adopt_segment(a, c, name, entries, true, &unusable);
 
-	*overtaken = r == REPO_OK && object_is_whole(buf_view(&raw));
-	buf_fini(&raw);
+	*adopted = code == 0 && !unusable;
 	free(name);
 	return code;
 }

@@ -69,8 +69,8 @@ int chain_append(struct archive *a, struct chain *c, struct bytes entries);
 /* Record that the entries before `slot` are lost, and that they were later than `after`.  Returns as chain_append. */
 int chain_append_gap(struct archive *a, struct chain *c, uint64_t slot, uint64_t after);
 
-/* Has another process stored an intact segment from slot c->next on?  Returns as chain_append. */
-int chain_is_overtaken(struct archive *a, const struct chain *c, bool *overtaken);
+/* If another process has stored the next segment, compare it with these entries, and advance past it. */
+int chain_adopt(struct archive *a, struct chain *c, struct bytes entries, bool *adopted);
 
 /* Is this segment a gap? */
 bool chain_is_gap(struct bytes head);

@@ -26,19 +26,21 @@ int push_gap_in_log(const struct push_part *o, uint64_t slot)
 {
 	struct gap g = { .table = o->c->table };
 	uint64_t watermark = 0, next = o->c->next;
-	bool found = false, news;
+	bool adopted = false, news;
 	int code = watermark_of(o->a, g.table, &watermark);
 
 	if (code == 0)
 		code = watermark_floor(o->a, g.table, &g.floor);
-	if (code == 0) /* then the nodes may have been right to delete the entries */
-		code = chain_is_overtaken(o->a, o->c, &found);
+	if (code == 0) /* if another process has stored the entries, the nodes were right to delete them */
+		code = chain_adopt(o->a, o->c, BYTES_NONE, &adopted);
+	if (code != 0 || adopted)
+		return code;
 	watermark = MAX(watermark, o->p->watermark);
 	if (wall_note_is_ahead(watermark, o->p->ahead.wall)) /* that promise has lapsed */
 		watermark = MIN(watermark, o->c->time);
 	g.from = MAX(watermark, g.floor);
-	news = !found && g.floor > 0 && g.from >= gap_matters_since(&o->p->location.table);
-	if (code == 0 && news)
+	news = g.floor > 0 && g.from >= gap_matters_since(&o->p->location.table);
+	if (news)
 		code = gap_put(o->a, &g);
 	if (code == 0)
 		code = chain_append_gap(o->a, o->c, slot, watermark);

@@ -202,15 +202,37 @@ static struct commits commits_of(struct bytes entries)
 }
 
 /* Commits need an intent before the archive gets them.  If another process has stored them, it has seen to that. */
-static int append(const struct push_part *o, struct bytes entries)
+static int append_segment(const struct push_part *o, struct bytes entries, bool overtaken)
 {
 	struct commits c = commits_of(entries);
-	bool overtaken = false;
-	int code = c.last > 0 ? chain_is_overtaken(o->a, o->c, &overtaken) : 0;
+	bool adopted = false;
+	int code = overtaken || c.last > 0 ? chain_adopt(o->a, o->c, entries, &adopted) : 0;
 
-	if (code == 0 && c.last > 0 && !overtaken)
+	if (code != 0 || adopted)
+		return code;
+	if (c.last > 0)
 		code = intent_put(o->a, (struct intent){ o->c->table, c.first - 1, c.first - 1, c.last, 0 });
 	return code == 0 ? chain_append(o->a, o->c, entries) : code;
+}
+
+/*
+ * Another process may have stored these entries in many short segments.  A push that read and packed the rest again
+ * after each of them would never catch up.
+ */
+static int append(const struct push_part *o, struct bytes entries)
+{
+	int code = 0;
+
+	for (bool overtaken = false; code == 0 && entries.n > 0; overtaken = true) {
+		struct cur rest = cur_of(entries);
+		uint64_t slot = o->c->next;
+
+		code = append_segment(o, entries, overtaken);
+		for (; slot < o->c->next && !rest.bad && !cur_done(&rest); slot++)
+			cur_lenbytes(&rest);
+		entries = cur_rest(&rest);
+	}
+	return code;
 }
 
 /*

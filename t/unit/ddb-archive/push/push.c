@@ -19,6 +19,7 @@ struct leader_fake {
 	uint64_t wall, promised;
 	uint64_t locked;                         /* since then; 0: nothing is */
 	unsigned reads;                          /* the lock ends after so many more reads of the log */
+	unsigned sent;                           /* entries, to all readers */
 	uint64_t finished;                       /* the slot of the entry that ended it */
 };
 
@@ -57,6 +58,7 @@ static void read_log(struct leader_fake *l, struct bytes body, struct buf *answe
 		l->locked = 0;
 	}
 	for (uint64_t slot = m.from; m.bytes_max > 0 && slot <= l->chosen; slot++) {
+		l->sent++;
 		buf_clear(&e);
 		if (l->noop[slot]) {
 			entry_put_noop(&e, l->time[slot]);
@@ -352,6 +354,25 @@ TEST(a_first_push_that_is_overtaken_continues_the_other_one)
 	stop(&fast);
 }
 
+TEST(a_push_that_many_others_have_overtaken_reads_each_entry_once)
+{
+	struct push slow, fast = { .watermark = 0 };
+
+	start(&slow);
+	CHECK_INT(push_begin(&bench, "t", &fast), 0);
+	for (int i = 0; i < 10; i++) {
+		append(&fake[0], 0);
+		CHECK_INT(push_run(&bench, &fast), 0);
+	}
+	append(&fake[0], 0);
+	fake[0].sent = 0;
+	CHECK_INT(push_run(&bench, &slow), 0);
+	CHECK_INT(fake[0].sent, 11);
+	check_unbroken(fake[0].chosen + 1);
+	push_end(&fast);
+	stop(&slow);
+}
+
 TEST(a_push_continues_the_log_of_a_first_snapshot_that_failed)
 {
 	struct push p;
@@ -644,7 +665,8 @@ TEST(a_leap_forward_that_corrects_no_known_one_is_told_once)
 	stop(&p);
 }
 
-CHECK_MAIN(X(a_leap_forward_that_corrects_no_known_one_is_told_once) X(times_after_a_write_by_clocks_that_were_behind_are_refused)
+CHECK_MAIN(X(a_push_that_many_others_have_overtaken_reads_each_entry_once)
+	   X(a_leap_forward_that_corrects_no_known_one_is_told_once) X(times_after_a_write_by_clocks_that_were_behind_are_refused)
 	   X(the_watermark_of_an_idle_table_comes_back_with_the_clocks) X(an_entry_from_before_the_watermark_costs_no_restorable_time)
 	   X(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction) X(a_slow_process_brings_no_resolved_intent_back)
 	   X(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
