@@ -91,6 +91,8 @@ cut_b() { # REGION
 	refute ddb status -q
 	ddb --region $C region mend $B
 	heals "$(echo kept lost n{1..8})" $A $B $C
+	wait_for says $B status 'repeat revocations; see ddb-regions(7)'
+	refute says $A status 'repeat revocations'
 }
 
 # bats test_tags=long

@@ -151,13 +151,25 @@ static void record_member(struct aa *a, const struct edit *e, const struct globa
 static void record_put_back(struct aa *a, const struct edit *e, const struct global *old)
 {
 	const struct global *g = &e->verdict.global;
+	const struct event rest_is_old = {
+		.kind = "region",
+		.of = EVENTS_OF_TABLES,
+		.table = e->name,
+		.before = "this region runs from an older copy, and fetches the items of ",
+		.behind = "; plain tables, keys, policies, streams and restores lack what came after the copy, so "
+			  "repeat revocations; see ddb-regions(7)",
+		.lost = "items",
+	};
 
 	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {
 		const struct global_member *was = global_member(old, m->region);
 
-		if (was != NULL && m->put_back > was->put_back && !global_is_put_back(was))
-			events_say(a, "region", NULL, "table %.*s: region %.*s was put back from an older copy",
-			           BYTES_ARG(e->name), BYTES_ARG(m->region));
+		if (was == NULL || m->put_back <= was->put_back || global_is_put_back(was))
+			continue;
+		events_say(a, "region", NULL, "table %.*s: region %.*s was put back from an older copy",
+		           BYTES_ARG(e->name), BYTES_ARG(m->region));
+		if (m == global_self(g))
+			events_add(a, &rest_is_old);
 	}
 }
 
