@@ -54,7 +54,8 @@ status_is() { # JQ-CONDITION
 	run -0 ddb availability --json
 	assert_equal "$(jq -s 'length' <<<"$output")" 6
 	assert_equal "$(jq -s 'map(.failed) | add > 0' <<<"$output")" true
-	assert_equal "$(jq -s 'map(.wrong + .refused) | add' <<<"$output")" 0
+	# The transactions that waited in the stopped router may conflict with the next one.
+	assert_equal "$(jq -s 'map(.wrong + .refused) | add' <<<"$output")" "$(grep -c 'debug: transact: .*TransactionConflict' "$TEMP/canary.log")"
 	run -1 ddb availability --below 99.99
 	assert_output --partial paris
 	run -1 ddb availability --day 2020-02-20
