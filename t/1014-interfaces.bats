@@ -68,27 +68,46 @@ program_is() { # LINE...
 	done
 }
 
-has_new_relay() { # LAUNCHER OLD-RELAY
-	pgrep -P "$1" -x sh | grep -vx "$2"
+relay_has_traps() { # LAUNCHER
+	local relay caught
+	relay=$(pgrep -P "$1" -x sh) || return
+	caught=$(awk '/^SigCgt/ { print $2 }' "/proc/$relay/status")
+	((0x$caught >> ($(kill -l USR2) - 1) & 1))
 }
 
+program_says() { # LINE
+	local line
+	read -rt "$WAIT_SECONDS" -u 5 line
+	assert_equal "$line" "$1"
+}
+
+# Node.js sees the signals of one ^C in varying order, so one round shows little.
 @test "launchers: the program gets each signal once, and ends with a launcher that is killed" {
-	local pid relay
-	mkfifo never
-	program_is 'trap "echo INT" INT; trap "echo USR2" USR2; trap "echo TERM; exit" TERM; echo ready' \
-		"while [ \$SECONDS -lt $WAIT_SECONDS ]; do read -rt 0.05 <>never; done"
-	setsid node launch.js >got 3>&- &
+	local pid
+	cat >signals.py <<-EOF
+		from signal import SIG_BLOCK, SIGINT, SIGTERM, SIGUSR2, Signals, pthread_sigmask, sigtimedwait
+		wanted, got = {SIGINT, SIGUSR2, SIGTERM}, None
+		pthread_sigmask(SIG_BLOCK, wanted)
+		print("ready")
+		while got != SIGTERM:
+		    got = sigtimedwait(wanted, $WAIT_SECONDS).si_signo
+		    print(Signals(got).name)
+	EOF
+	program_is 'exec python3 -u signals.py'
+	mkfifo said
+	setsid node launch.js >said 3>&- &
 	pid=$!
-	wait_for grep -q ready got
-	wait_for has_new_relay $pid none
-	relay=$(has_new_relay $pid none)
-	kill -INT -- -$pid                               # as ^C does
-	wait_for has_new_relay $pid "$relay"
-	kill -USR2 $pid
-	wait_for grep -q USR2 got
+	exec 5<said
+	program_says ready
+	wait_for relay_has_traps $pid
+	for _ in {1..100}; do
+		kill -INT -- -$pid # as ^C does
+		program_says SIGINT
+		kill -USR2 $pid
+		program_says SIGUSR2
+	done
 	kill -KILL $pid
-	wait_for grep -q TERM got
-	assert_equal "$(xargs <got)" 'ready INT USR2 TERM'
+	program_says SIGTERM
 }
 
 # bats test_tags=long

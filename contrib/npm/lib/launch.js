@@ -7,11 +7,19 @@ const { program } = require("./programs.js");
 const EXIT_USAGE = 2;
 const EXIT_SIGNALLED = 128;
 const SIGNALS = ["HUP", "INT", "QUIT", "TERM", "USR1", "USR2"];
-const RELAY = 'trap exit QUIT; while read -r signal; do kill -s "$signal" "$1"; done; kill "$1"';
+// A trap makes `read` fail, as the end of the input does; `woken` tells the two apart.
+const RELAY = `
+for name in ${SIGNALS.join(" ")}; do trap "got_$name=1 woken=1" "$name"; done
+while name= woken=; read -r name || [ "$woken" ]; do
+  [ "$name" ] || continue
+  eval "got=\\$got_$name got_$name="
+  [ "$got" ] || kill -s "$name" "$1"
+done
+kill "$1"`;
 
 /**
- * Signals go through a shell in our process group.  One for the whole group, such as ^C, ends that shell, so the program does not
- * get it twice: `ddb up` would then stop without draining.  If this process is killed, the shell ends the program.
+ * Signals go through a shell in our process group.  One for the whole group, such as ^C, reaches that shell too, which then does not
+ * pass it on: `ddb up` stops without draining at a second signal.  If this process is killed, the shell ends the program.
  * @param {() => import("node:child_process").ChildProcess} startProgram
  */
 function withSignals(startProgram) {
@@ -20,7 +28,7 @@ function withSignals(startProgram) {
   for (const name of SIGNALS) process.on(`SIG${name}`, () => relay?.stdin?.write(`${name}\n`));
   const child = startProgram();
   const startRelay = () => {
-    relay = spawn("/bin/sh", ["-c", RELAY, "sh", String(child.pid)], { stdio: ["pipe", "ignore", "ignore"] });
+    relay = spawn("/bin/sh", ["-c", RELAY, "sh", String(child.pid)], { env: {}, stdio: ["pipe", "ignore", "ignore"] });
     relay.stdin?.on("error", () => {});
     relay.on("exit", () => setImmediate(startRelay));
   };
