@@ -2,8 +2,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
+#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/prng.h"
@@ -116,8 +116,7 @@ int cmd_drill(int argc, char **argv)
 	};
 	int i, code;
 
-	if (getrandom(&d.seed, 4, 0) != 4)
-		abort();
+	entropy_fill(&d.seed, 4);
 	i = opt_parse(&usage, argc, argv);
 	d.prng = prng_seed(d.seed);
 	code = archive_open(&d.a, &o);

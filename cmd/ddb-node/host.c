@@ -2,11 +2,11 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -133,8 +133,7 @@ static uint64_t wal_random(void *arg)
 	uint64_t v;
 
 	(void)arg;
-	if (getrandom(&v, sizeof v, 0) != sizeof v)
-		abort();
+	entropy_fill(&v, sizeof v);
 	return v;
 }
 

@@ -1,9 +1,9 @@
 #include "join.h"
 
 #include <stdlib.h>
-#include <sys/random.h>
 
 #include "base/clock.h"
+#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -103,8 +103,7 @@ int join_run(struct daemon *d, const struct cluster_node *self, struct identity 
 	code = identity_give_up(id);
 	if (code != 0)
 		return code;
-	if (getrandom(&j.attempt, sizeof j.attempt, 0) != sizeof j.attempt)
-		abort();
+	entropy_fill(&j.attempt, sizeof j.attempt);
 	dial_autoadmins(&j);
 	if (j.autoadmins.n == 0) {
 		log_err("the cluster file names no autoadmin to join through");

@@ -1,11 +1,10 @@
 #include "host.h"
 
-#include <assert.h>
 #include <stdlib.h>
-#include <sys/random.h>
 #include <uthash.h>
 
 #include "base/clock.h"
+#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -299,9 +298,7 @@ static void on_file_changed(void *arg)
 
 static struct relay *new_core(struct host *h, struct relay_options o)
 {
-	ssize_t got = getrandom(&o.holder, sizeof o.holder, 0);
-
-	assert(got == sizeof o.holder);
+	entropy_fill(&o.holder, sizeof o.holder);
 	o.holder |= 1;
 	o.region = h->region;
 	h->env = (struct env){

@@ -1,15 +1,14 @@
 #include "access/access_client.h"
 
-#include <assert.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "audit/audit_file.h"
 #include "audit/audit_line.h"
 #include "base/clock.h"
+#include "base/entropy.h"
 #include "base/log.h"
 
 #define PAGES_MAX 1000 /* of one reading; ACCESS_BYTES_MAX needs far fewer */
@@ -162,7 +161,7 @@ enum result access_client_change(struct rpc *l, const struct cluster *c, const s
 	char by[ACCESS_BY_MAX + 1];
 	enum result r = RESULT_UNKNOWN;
 
-	assert(getrandom(&signed_change.token, sizeof change->token, 0) == (ssize_t)sizeof change->token);
+	entropy_fill(&signed_change.token, sizeof change->token);
 	signed_change.token |= 1;
 	if (change->by.n == 0)
 		signed_change.by = own_name(by);

@@ -1,12 +1,11 @@
 #include "access/access_record.h"
 
-#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "access/access_seal.h"
+#include "base/entropy.h"
 #include "base/mem.h"
 #include "item/item_build.h"
 
@@ -62,7 +61,7 @@ static const char *id_prefix(enum access_kind kind)
 
 void access_record_new_id(enum access_kind kind, char id[ACCESS_ID_BYTES + 1])
 {
-	assert(getrandom(id, ACCESS_ID_BYTES, 0) == ACCESS_ID_BYTES);
+	entropy_fill(id, ACCESS_ID_BYTES);
 	for (size_t i = 0; i < ACCESS_ID_BYTES; i++)
 		id[i] = ID_ALPHABET[id[i] & 31];
 	memcpy(id, id_prefix(kind), ID_PREFIX_BYTES);

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/entropy.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/mem.h"
@@ -33,7 +33,7 @@ static bool write_fresh(int fd)
 	struct buf text = { 0 };
 	bool ok;
 
-	assert(getrandom(s.key, sizeof s.key, 0) == (ssize_t)sizeof s.key);
+	entropy_fill(s.key, sizeof s.key);
 	buf_room(&text, 2 * sizeof s.key + 1); /* so that no realloc leaves a copy */
 	buf_hex(&text, (struct bytes){ s.key, sizeof s.key });
 	buf_u8(&text, '\n');
@@ -185,7 +185,7 @@ void access_seal_put(const struct access_seal *derived, struct bytes associated,
 	p[0] = FORMAT;
 	nonce = p + 1;
 	text = nonce + NONCE_BYTES;
-	assert(getrandom(nonce, NONCE_BYTES, 0) == NONCE_BYTES);
+	entropy_fill(nonce, NONCE_BYTES);
 	assert(run_cipher(true, derived, nonce, associated, plain, text, text + plain.n));
 	out->n += ACCESS_SEAL_OVERHEAD + plain.n;
 }

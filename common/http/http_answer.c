@@ -2,9 +2,9 @@
 #include <libdeflate.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <time.h>
 
+#include "base/entropy.h"
 #include "base/mem.h"
 #include "http/cors.h"
 #include "http/http_conn.h"
@@ -16,7 +16,7 @@ void http_answer_init(struct http_server *s)
 	assert(rc == Z_OK);
 	rc = deflateInit2(&s->pack[HTTPMSG_DEFLATE], 1, Z_DEFLATED, 15, 8, Z_DEFAULT_STRATEGY);
 	assert(rc == Z_OK);
-	assert(getrandom(s->seed, sizeof s->seed, 0) == (ssize_t)sizeof s->seed);
+	entropy_fill(s->seed, sizeof s->seed);
 	s->date_s = -1;
 }
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/random.h>
 
+#include "base/entropy.h"
 #include "base/mem.h"
 
 static char *name_of(const struct archive *a, const struct intent *i)
@@ -28,8 +28,7 @@ int intent_put(struct archive *a, struct intent i)
 	char *name;
 	int code;
 
-	if (getrandom(&i.nonce, sizeof i.nonce, 0) != sizeof i.nonce)
-		abort();
+	entropy_fill(&i.nonce, sizeof i.nonce);
 	name = name_of(a, &i);
 	code = archive_put_marker(a, name);
 	free(name);

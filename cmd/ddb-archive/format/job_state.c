@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/entropy.h"
 #include "base/escape.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -28,8 +28,7 @@ void job_state_id(char id[JOB_STATE_ID_MAX])
 {
 	uint32_t prng;
 
-	if (getrandom(&prng, sizeof prng, 0) != sizeof prng)
-		abort();
+	entropy_fill(&prng, sizeof prng);
 	snprintf(id, JOB_STATE_ID_MAX, "%014" PRIu64 "-%08" PRIx32, clock_wall_us() / 1000, prng);
 }
 

@@ -1,8 +1,8 @@
 /* ddb split: asks autoadmin to split a partition, and waits until that is done. */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
+#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/opt.h"
@@ -156,8 +156,7 @@ int split_run(int argc, char **argv)
 
 	j.table = argv[i];
 	while (j.token == 0)
-		if (getrandom(&j.token, sizeof j.token, 0) != sizeof j.token)
-			abort();
+		entropy_fill(&j.token, sizeof j.token);
 	if (!namespace_name_ok(bytes_str(j.table)))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", j.table);
 	code = home_region_open(&where, &j.home, &j.cluster);

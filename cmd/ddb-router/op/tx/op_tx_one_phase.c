@@ -6,6 +6,7 @@
 
 #include "api/api_answer.h"
 #include "base/clock.h"
+#include "base/entropy.h"
 #include "op/tx/op_tx_write.h"
 #include "route/call.h"
 
@@ -32,7 +33,7 @@ static void take_session(struct op_tx *tx)
 		memcpy(tx->id, idle->p + idle->n, sizeof tx->id);
 	} else {
 		memset(tx->id, 0, sizeof tx->id);
-		op_tx_write_random(tx->id, 8);
+		entropy_fill(tx->id, 8);
 	}
 	store_u64(tx->id + 8, number_of(tx->id) + 1);
 }

@@ -6,6 +6,7 @@
 
 #include "api/api_answer.h"
 #include "base/clock.h"
+#include "base/entropy.h"
 #include "op/tx/op_tx_write.h"
 #include "route/pause.h"
 
@@ -358,7 +359,7 @@ void op_tx_two_phases_begin(struct op_tx *tx)
 {
 	const struct route_part *p = route_part(tx->ledger.route, buf_view(&tx->ledger.key));
 
-	op_tx_write_random(tx->id, sizeof tx->id);
+	entropy_fill(tx->id, sizeof tx->id);
 	tx->timestamp = tx->later = tx->commit = 0;
 	tx->rounds = 0;
 	op_tx_due(tx);

@@ -1,10 +1,8 @@
 #include "op/tx/op_tx_write.h"
 
-#include <assert.h>
-#include <sys/random.h>
-
 #include "api/api_answer.h"
 #include "base/clock.h"
+#include "base/entropy.h"
 #include "base/fault.h"
 #include "base/hash.h"
 
@@ -252,11 +250,6 @@ static void hash_request(struct op_tx *tx)
 	hash_sha256_end(&sha, tx->hash);
 }
 
-void op_tx_write_random(uint8_t *p, size_t n)
-{
-	assert(getrandom(p, n, 0) == (ssize_t)n);
-}
-
 static void start_tx(struct op_tx *tx)
 {
 	const struct api_value *token = &tx->q->m[API_CLIENT_REQUEST_TOKEN];
@@ -271,7 +264,7 @@ static void start_tx(struct op_tx *tx)
 		buf_bytes(&tx->ledger.pk, token->s);
 		hash_request(tx);
 	} else {
-		op_tx_write_random(random, sizeof random);
+		entropy_fill(random, sizeof random);
 		buf_hex(&tx->ledger.pk, (struct bytes){ random, sizeof random });
 	}
 	op_tx_ledger_find(tx, op_tx_write_attempt);

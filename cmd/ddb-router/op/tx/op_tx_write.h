@@ -11,7 +11,6 @@
 
 void op_tx_write_attempt(struct op_tx *tx); /* begin a new one */
 void op_tx_write_restart(struct op_tx *tx); /* the same, after finding the tables again */
-void op_tx_write_random(uint8_t *p, size_t n);
 /* A test can stop the coordinator between two steps, as if it had died.  True: this has answered the client. */
 bool op_tx_write_is_stopped(struct op_tx *tx, const char *fault);
 void op_tx_write_ops(const struct op_tx_participant *s, struct buf *out); /* appends a list of op */

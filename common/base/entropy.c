@@ -1,0 +1,16 @@
+#include "base/entropy.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/random.h>
+
+#include "base/log.h"
+
+void entropy_fill(void *out, size_t n)
+{
+	assert(n <= ENTROPY_BYTES_MAX);
+	if (getrandom(out, n, 0) != (ssize_t)n) {
+		log_err("cannot get random numbers: getrandom: %m; a filter of system calls must allow it");
+		abort();
+	}
+}

@@ -1,0 +1,12 @@
+/* entropy: random bytes from the kernel, for keys, nonces and ids. */
+#ifndef COMMON_BASE_ENTROPY_H
+#define COMMON_BASE_ENTROPY_H
+
+#include <stddef.h>
+
+#define ENTROPY_BYTES_MAX 256 /* the kernel gives so many whole, whatever signals come */
+
+/* Ends the process with a message if the kernel refuses. */
+void entropy_fill(void *out, size_t n);
+
+#endif
