@@ -142,6 +142,12 @@ static inline const char *cluster_account(const struct cluster *c)
 	return c->account != NULL ? c->account : CLUSTER_ACCOUNT;
 }
 
+/* An archive in a bucket has every table, also those without point-in-time recovery. */
+static inline bool cluster_archives_all(const struct cluster *c)
+{
+	return c->archive.url != NULL && bytes_starts(bytes_str(c->archive.url), BYTES_LIT("s3:"));
+}
+
 /* NULL if there is no such host. */
 const struct cluster_host *cluster_host(const struct cluster *c, const char *name);
 const struct cluster_host *cluster_host_with(const struct cluster *c, const uint8_t key[CLUSTER_KEY_BYTES]);

@@ -5,11 +5,10 @@
 #include "catalog/lease.h"
 #include "tables/tables_stream.h"
 
-/* An archive in S3 has every table.  The cluster file says so even while ddb-archive cannot run. */
+/* The cluster file names a bucket even while ddb-archive cannot run. */
 bool completeness_is_archived(const struct aa *a, const struct aa_table *t)
 {
-	const char *url = a->options.cluster->archive.url;
-	bool all = a->state->archives_all || (url != NULL && bytes_starts(bytes_str(url), BYTES_LIT("s3:")));
+	bool all = a->state->archives_all || cluster_archives_all(a->options.cluster);
 
 	return t != NULL && state_is_archived(t, all) && !state_is_hidden(t->t.name) && !t->t.restoring &&
 	       !state_is_filling(t);

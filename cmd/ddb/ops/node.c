@@ -321,8 +321,7 @@ static int refuse_if_listed(struct job *j, const char *verb, struct bytes body, 
 
 static int check_drain(struct job *j)
 {
-	const char *url = j->cluster.archive.url;
-	bool all = url != NULL && strncmp(url, "s3:", 3) == 0; /* a bucket archives tables without recovery, too */
+	bool all = cluster_archives_all(&j->cluster);
 	int code;
 
 	if (j->cancel || j->force || !has_earlier_autoadmin(j))
