@@ -47,7 +47,10 @@ printed() { # [OPTION...]
 	local arn later='a103 b96 c103 d102 e97 f103 h96'
 	expect_faults
 	cluster_start
+	wait_for eval "ddb status 2>&1 | grep 'note: below format level 3.*a part of a transaction'"
 	wait_for ddb upgrade finish                      # refused until all nodes have answered
+	run ddb status
+	refute_output --partial 'below format level'
 	wait_for has "$AT_END" bank --consistent
 	run -0 post TransactWriteItems "$(jq -nc '{ ClientRequestToken: "later", TransactItems: [(["b", "-5"], ["c", "5"]) | { Update: { TableName: "bank",
 		Key: { id: { S: .[0] }, kind: { S: "account" } }, UpdateExpression: "ADD money :n", ExpressionAttributeValues: { ":n": { N: .[1] } } } }] }')"

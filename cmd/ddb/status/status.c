@@ -17,6 +17,7 @@
 #include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "cluster/rpc_fanout.h"
+#include "data/ledger.h"
 #include "net/net_addr.h"
 #include "proto/result.h"
 #include "status/commands.h"
@@ -253,6 +254,16 @@ static void log_crash_notes(const struct status *s)
 	}
 }
 
+/* The first transaction creates the ledger. */
+static void log_level_note(const struct cluster_state *state)
+{
+	for (size_t i = 0; state->level < FORMAT_LEVEL_COMMIT_TIMES && i < state->tables_n; i++)
+		if (strcmp(state->tables[i], LEDGER_TABLE) == 0)
+			log_info("note: below format level %u, restores of several tables to one time may have only a "
+			         "part of a transaction; run `ddb upgrade finish`",
+			         FORMAT_LEVEL_COMMIT_TIMES);
+}
+
 /* What is worth knowing, and no problem. */
 static void log_notes(const struct status *s)
 {
@@ -266,6 +277,7 @@ static void log_notes(const struct status *s)
 			         "ddb-audit(5)",
 			         p->name, p->audit_lost);
 	log_crash_notes(s);
+	log_level_note(&s->state);
 	if (s->state.redundancy != NULL && !s->in_memory)
 		log_info("note: %s", s->state.redundancy);
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
