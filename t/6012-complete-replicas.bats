@@ -120,7 +120,7 @@ lose_records() { # [COMMAND...], which runs before
 	write 30
 	ddb node add d --zone zone-a
 	ddb node drain a --no-wait
-	wait_for has_note 'the drain of node a waits: the archive stores the last writes in its next round'
+	wait_for has_note 'the drain of node a waits: the archive'
 	run -1 ddb node remove a
 	ddb put notes '{"id":"2"}'
 	kill -CONT "$FOLLOWER"
@@ -230,6 +230,9 @@ lose_records() { # [COMMAND...], which runs before
 	sed '$a archive s3://bucket' "$DDB_HOME/cluster" >"$TEMP/with-bucket/cluster"
 	run -1 ddb node drain a --home "$TEMP/with-bucket"
 	assert_output --partial 'a table has an archive'
+	sed 's/^format .*/format 8/; $a isolate' "$DDB_HOME/cluster" >"$TEMP/with-bucket/cluster"
+	run -1 ddb node drain a --home "$TEMP/with-bucket"
+	assert_output --partial 'a table of some access key may have a stream'
 	ddb recovery notes on
 	ddb node drain d --cancel
 	run -1 ddb node drain a

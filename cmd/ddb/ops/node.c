@@ -301,20 +301,24 @@ static bool has_earlier_autoadmin(struct job *j)
 	return false;
 }
 
-/* Refuses the drain if autoadmin's answer to the verb lists any table.  what: that which such a table has. */
-static int refuse_if_listed(struct job *j, const char *verb, struct bytes body, const char *what)
+static int refuse_early_drain(const struct job *j, const char *why)
+{
+	log_err("%s: %s, which may lose writes, because an autoadmin from before format level %u does not wait for it; "
+	        "upgrade ddb-autoadmin first, or accept that with --force",
+	        j->name, why, LEVEL_COMPLETE_DRAINS);
+	return DDB_EXIT_NEGATIVE;
+}
+
+/* Refuses the drain if autoadmin's answer to the verb lists any table. */
+static int refuse_if_listed(struct job *j, const char *verb, struct bytes body, const char *why)
 {
 	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	enum result r = rpc_admin_ask(j->rpc, &j->cluster, verb, BYTES_NONE, body, &answer, &m);
 	int code = code_of(r) == DDB_EXIT_USAGE ? 0 : check_answer(j, &m); /* it may be older than the feature */
 
-	if (r == RESULT_OK && m.body.n > 0) {
-		log_err("%s: a table has %s, which may lose writes, because an autoadmin from before format level %u "
-		        "does not wait for it; upgrade ddb-autoadmin first, or accept that with --force",
-		        j->name, what, LEVEL_COMPLETE_DRAINS);
-		code = DDB_EXIT_NEGATIVE;
-	}
+	if (r == RESULT_OK && m.body.n > 0)
+		code = refuse_early_drain(j, why);
 	buf_fini(&answer);
 	return code;
 }
@@ -326,8 +330,10 @@ static int check_drain(struct job *j)
 
 	if (j->cancel || j->force || !has_earlier_autoadmin(j))
 		return 0;
-	code = refuse_if_listed(j, "streams", BYTES_NONE, "a stream");
-	return code != 0 ? code : refuse_if_listed(j, "archived", bytes_str(all ? "all" : ""), "an archive");
+	if (j->cluster.isolated) /* streams are listed only for one access key at a time */
+		return refuse_early_drain(j, "a table of some access key may have a stream");
+	code = refuse_if_listed(j, "streams", BYTES_NONE, "a table has a stream");
+	return code != 0 ? code : refuse_if_listed(j, "archived", bytes_str(all ? "all" : ""), "a table has an archive");
 }
 
 static int drain_node(struct job *j)
