@@ -125,8 +125,15 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "the archive cannot be written, so backups and point-in-time recovery fall behind"
+          summary: "the archive cannot be written, or some times cannot be restored"
           action: "`ddb status` says why; `ddb-archive probe` tries it."
+
+      - alert: DdbStreamRecordsLost
+        expr: ddb_autoadmin_troubles{kind="stream"} > 0
+        labels: { severity: page }
+        annotations:
+          summary: "a stream has lost records, so its readers get TrimmedDataAccessException"
+          action: "`ddb status` names the table.  Readers that have missed the records must read the table again."
 
       - alert: DdbScrubFinding
         expr: ddb_autoadmin_troubles{kind="scrub"} > 0
