@@ -23,7 +23,6 @@ bulk_puts() { # USER INPUT-PREFIX OUTPUT-PREFIX
 		"OutputS3Configuration":{"S3Bucket":"team","S3KeyPrefix":"'"$3"'","OutputType":["ERROR"]}}'
 }
 
-# bats test_tags=long
 @test "buckets: policies decide as soon as one names a bucket, and the audit log names it" {
 	cluster_start --replicas 1
 	cd "$TEMP"

@@ -32,7 +32,6 @@ begin() {
 	policy Allow '*' '"*"' | ddb key create team --policy - >team
 }
 
-# bats test_tags=long
 @test "replicas: a Create gets past no Deny of either region" {
 	begin
 	policy Deny CreateTable '"*"' | ddb policy put team no --policy -
@@ -91,7 +90,7 @@ begin() {
 	begin
 	ddb replica music add $THERE
 	ddb region cut $THERE
-	wait_for sh -c "ddb region list --json | jq -e '.reachable | not'"
+	wait_for sh -c "ddb region list --json | jq -se 'any(.cut and (.reachable | not))'"
 	ddb ttl music until
 	wait_for sh -c 'ddb status 2>&1 | grep "router has lost 1 of its lines"'
 }

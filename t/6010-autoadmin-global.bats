@@ -67,7 +67,7 @@ archived_replica() {
 	ddb put notes '{"id":"1","town":"x","street":"y","rank":"first"}'
 	ddb replica notes add $B
 	ddb region cut $B
-	wait_for sh -c "ddb region list --json | jq -e '.reachable | not'"
+	wait_for sh -c "ddb region list --json | jq -se 'any(.cut and (.reachable | not))'"
 	provision $A 200 100
 	ddb index notes add place=town:S
 	ddb index notes add by-rank=rank:S

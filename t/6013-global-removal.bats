@@ -27,7 +27,7 @@ drop() { # REGION
 
 cut_link() {
 	ddb region cut $B
-	wait_for sh -c "ddb region list --json | jq -e '.reachable | not'"
+	wait_for sh -c "ddb region list --json | jq -se 'any(.cut and (.reachable | not))'"
 }
 
 # bats test_tags=long

@@ -15,10 +15,10 @@ is_archived() { # TABLE
 }
 
 @test "down: archives the last write" {
-	cluster_start --replicas 1
+	cluster_start --replicas 1 --archive-wait 2m
 	followed tab
 	ddb put tab '{"id":"last"}'
-	run -0 ddb down
+	run -0 ddb down --wait 3m
 	assert_output ''
 	is_archived tab
 	ddb-archive verify

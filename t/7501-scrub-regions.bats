@@ -7,6 +7,8 @@ A=us-east-1 B=eu-west-1 C=ap-south-1
 # A horizon that passed a planted item would put its repair in doubt.
 setup() {
 	daemon_options ddb-relay --horizon 24h
+	daemon_options ddb-node --lease 10s
+	daemon_options ddb-autoadmin --table-wait 8s
 }
 
 ddb-relay() { # without those options
