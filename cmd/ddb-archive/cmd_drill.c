@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/prng.h"
@@ -11,6 +10,7 @@
 #include "cmd.h"
 #include "format/clusters.h"
 #include "format/inventory.h"
+#include "os/entropy.h"
 #include "pitr/pitr.h"
 #include "run/cron.h"
 #include "verify/naive_restore.h"

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -19,6 +18,7 @@
 #include "leisure.h"
 #include "map_push.h"
 #include "node_metrics.h"
+#include "os/entropy.h"
 #include "others.h"
 #include "paxos/px.h"
 #include "permit.h"

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "os/entropy.h"
 
 #define ASK_EVERY_MS 200
 #define ASK_MS 5000

@@ -4,7 +4,6 @@
 #include <uthash.h>
 
 #include "base/clock.h"
-#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -13,6 +12,7 @@
 #include "conns.h"
 #include "diagnose.h"
 #include "held.h"
+#include "os/entropy.h"
 #include "remote.h"
 #include "usage.h"
 

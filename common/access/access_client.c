@@ -8,8 +8,8 @@
 #include "audit/audit_file.h"
 #include "audit/audit_line.h"
 #include "base/clock.h"
-#include "base/entropy.h"
 #include "base/log.h"
+#include "os/entropy.h"
 
 #define PAGES_MAX 1000 /* of one reading; ACCESS_BYTES_MAX needs far fewer */
 #define CHANGE_TRIES_MAX 5

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "access/access_seal.h"
-#include "base/entropy.h"
 #include "base/mem.h"
 #include "item/item_build.h"
+#include "os/entropy.h"
 
 #define ID_PREFIX_BYTES 4
 #define ID_ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"

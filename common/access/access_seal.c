@@ -11,11 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/entropy.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "os/entropy.h"
 #include "os/secret.h"
 
 #define FORMAT 1

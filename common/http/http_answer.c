@@ -4,10 +4,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/entropy.h"
 #include "base/mem.h"
 #include "http/cors.h"
 #include "http/http_conn.h"
+#include "os/entropy.h"
 
 void http_answer_init(struct http_server *s)
 {

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/entropy.h"
 #include "base/mem.h"
+#include "os/entropy.h"
 
 static char *name_of(const struct archive *a, const struct intent *i)
 {

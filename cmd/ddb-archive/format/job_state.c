@@ -11,12 +11,12 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/entropy.h"
 #include "base/escape.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "format/object.h"
+#include "os/entropy.h"
 
 #define ASKED "asked"
 #define CANCEL "cancel"

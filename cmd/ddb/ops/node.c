@@ -333,7 +333,8 @@ static int check_drain(struct job *j)
 	if (j->cluster.isolated) /* streams are listed only for one access key at a time */
 		return refuse_early_drain(j, "a table of some access key may have a stream");
 	code = refuse_if_listed(j, "streams", BYTES_NONE, "a table has a stream");
-	return code != 0 ? code : refuse_if_listed(j, "archived", bytes_str(all ? "all" : ""), "a table has an archive");
+	return code != 0 ? code
+	                 : refuse_if_listed(j, "archived", bytes_str(all ? "all" : ""), "a table has an archive");
 }
 
 static int drain_node(struct job *j)

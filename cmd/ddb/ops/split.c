@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/entropy.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/opt.h"
@@ -13,6 +12,7 @@
 #include "data/key.h"
 #include "data/namespace.h"
 #include "ops/commands.h"
+#include "os/entropy.h"
 
 struct job {
 	char *home;

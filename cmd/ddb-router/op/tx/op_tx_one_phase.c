@@ -6,8 +6,8 @@
 
 #include "api/api_answer.h"
 #include "base/clock.h"
-#include "base/entropy.h"
 #include "op/tx/op_tx_write.h"
+#include "os/entropy.h"
 #include "route/call.h"
 
 /* --- sessions ----------------------------------------------------------------------------------------------------- */

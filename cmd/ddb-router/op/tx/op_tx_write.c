@@ -2,9 +2,9 @@
 
 #include "api/api_answer.h"
 #include "base/clock.h"
-#include "base/entropy.h"
 #include "base/fault.h"
 #include "base/hash.h"
+#include "os/entropy.h"
 
 #define RANDOM_KEY_N 20 /* bytes; in hexadecimal longer than any token */
 

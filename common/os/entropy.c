@@ -1,4 +1,4 @@
-#include "base/entropy.h"
+#include "os/entropy.h"
 
 #include <assert.h>
 #include <stdlib.h>

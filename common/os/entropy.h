@@ -1,6 +1,6 @@
 /* entropy: random bytes from the kernel, for keys, nonces and ids. */
-#ifndef COMMON_BASE_ENTROPY_H
-#define COMMON_BASE_ENTROPY_H
+#ifndef COMMON_OS_ENTROPY_H
+#define COMMON_OS_ENTROPY_H
 
 #include <stddef.h>
 
