@@ -113,6 +113,35 @@ has_definitions() { # COUNT
 }
 
 # bats test_tags=long
+@test "recovery off: the shutdown finishes a last push that it has cut off" {
+	DDB_FAULT=push.last:delay=600s cluster_start --replicas 1
+	followed tab
+	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
+	ddb put tab '{"id":"last"}'
+	ddb recovery tab off
+	wait_for grep 'fault push.last' "$DDB_HOME/log/archive.log"
+	kill -KILL "$(<"$DDB_HOME/ddb.pid")"
+	wait_for nobody
+	has_definitions 1
+	cluster_start --archive-wait 2m
+	run -0 ddb down --wait 3m
+	has_definitions 2
+	is_archived tab
+}
+
+# bats test_tags=long
+@test "recovery off: a shutdown right after it loses no write" {
+	cluster_start --replicas 1
+	followed tab dropped
+	ddb drop dropped --yes
+	ddb put tab '{"id":"last"}'
+	ddb recovery tab off
+	run -0 ddb down
+	assert_output ''
+	is_archived tab
+}
+
+# bats test_tags=long
 @test "drop: the final backup has what was written while it was checked" {
 	local drop
 	DDB_FAULT=backup.read:delay=3s cluster_start --replicas 1

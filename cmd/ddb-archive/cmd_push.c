@@ -20,6 +20,8 @@ static int push_one(struct archive *a, const char *table)
 	int lock = job_is_child() ? push_lock(a, table) : -1, code = push_begin(a, table, &p);
 
 	if (code == 0)
+		code = push_last_writes(a, &p);
+	if (code == 0)
 		code = push_run(a, &p);
 	push_end(&p);
 	push_unlock(lock);

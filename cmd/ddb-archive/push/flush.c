@@ -148,6 +148,49 @@ static int flush_tables(struct flush *f)
 	return code;
 }
 
+static bool is_followed(const struct flush *f, uint64_t id)
+{
+	for (size_t i = 0; i < f->n; i++)
+		if (f->v[i].id == id)
+			return true;
+	return false;
+}
+
+/* A table that cannot be read in the archive, or does not continue it, would fail every later shutdown. */
+static int flush_former_table(struct archive *a, uint64_t id)
+{
+	struct push p = { .watermark = 0 };
+	struct pitr archived;
+	int code = 0;
+
+	if (pitr_table(a, id, &archived) == 0 && archived.table.recovery) {
+		char *name = mem_copy(archived.table.name.p, archived.table.name.n);
+
+		if (control_plane_table(a, name, id) != CONTROL_PLANE_GONE && (code = push_begin(a, name, &p)) == 0)
+			code = push_last_writes(a, &p);
+		push_end(&p);
+		free(name);
+	}
+	pitr_fini(&archived);
+	return code == DDB_EXIT_NEGATIVE ? 0 : code;
+}
+
+/* The agent may have been stopped before the last push of a table whose recovery was turned off. */
+static int flush_former_tables(const struct flush *f)
+{
+	uint64_t *table = NULL;
+	size_t n = 0;
+	int code = 0;
+
+	if (!f->a->archives_all)
+		inventory_tables(f->a, &table, &n);
+	for (size_t i = 0; i < n && code == 0; i++)
+		if (!is_followed(f, table[i]))
+			code = flush_former_table(f->a, table[i]);
+	free(table);
+	return code;
+}
+
 int flush_run(struct archive *a)
 {
 	struct flush f = { .a = a };
@@ -160,6 +203,8 @@ int flush_run(struct archive *a)
 	code = control_plane_followed_tables(a, add_table, &f);
 	if (f.n > 0)
 		code = flush_tables(&f);
+	if (code == 0)
+		code = flush_former_tables(&f);
 	for (size_t i = 0; i < f.n; i++) {
 		push_end(&f.v[i].p);
 		free(f.v[i].name);

@@ -13,6 +13,7 @@
 #include "base/wait.h"
 #include "data/lineage.h"
 #include "format/watermark.h"
+#include "pitr/pitr.h"
 #include "proto/wall_note.h"
 #include "push/leader.h"
 #include "push/push_part.h"
@@ -401,6 +402,29 @@ int push_run(struct archive *a, struct push *p)
 			return DDB_EXIT_UNAVAILABLE;
 		}
 	}
+	return code;
+}
+
+/* The definition comes last, so the next process sees that this one was cut off.  Only a split needs it first. */
+int push_last_writes(struct archive *a, struct push *p)
+{
+	const struct table *t = &p->location.table;
+	struct pitr archived = { .groups = 0 };
+	bool log_only = p->log_only;
+	int code = 0;
+
+	if (!t->recovery && pitr_table(a, t->id, &archived) == 0 && archived.table.recovery) {
+		p->version = archived.groups == p->location.parts ? t->version : 0;
+		p->log_only = true;
+		code = push_run(a, p);
+		p->log_only = log_only;
+		fault_hit("push.last");
+		if (code == 0)
+			code = push_publish_watermark(a, p);
+		if (code == 0)
+			code = put_definition(a, p);
+	}
+	pitr_fini(&archived);
 	return code;
 }
 

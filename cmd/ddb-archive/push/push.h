@@ -29,6 +29,8 @@ struct push { /* may be run repeatedly */
 /* Each function returns 0, or an exit code after logging why. */
 int push_begin(struct archive *a, const char *table, struct push *p);
 int push_run(struct archive *a, struct push *p); /* archive all earlier writes, and take due snapshots */
+/* If the table's recovery is off, but on by the archive: archive its log, and then that setting. */
+int push_last_writes(struct archive *a, struct push *p);
 /* Store the watermark, or the floor, if it has advanced.  The first also resolves the intents within the table. */
 int push_publish_watermark(struct archive *a, struct push *p);
 int push_publish_floor(struct archive *a, struct push *p, uint64_t time);
