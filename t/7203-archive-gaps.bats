@@ -73,6 +73,11 @@ is_reported() {
 	assert_equal "$(ddb scan after --consistent | wc -l)" 20001
 	run -0 ddb recovery tab
 	assert_output --partial 'the archive has a gap: the times between'
+	run -8 ddb-archive restore tab --print --to-time "$within"
+	assert_output --partial 'lies in a gap'
+	run -3 sh -c 'ddb-archive cat tab >/dev/null'
+	assert_output --regexp 'writes after 20.* are missing, because the archive has a gap'
+	ddb-archive cat tab --to-time "$before"
 	ddb events | grep 'table tab, partition .*: the archive has a gap after'
 	ddb-archive verify
 	ddb down

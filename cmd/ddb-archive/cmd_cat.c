@@ -12,6 +12,7 @@
 #include "cmd.h"
 #include "data/key.h"
 #include "data/table.h"
+#include "format/chain.h"
 #include "format/inventory.h"
 #include "format/object.h"
 #include "json/item_json.h"
@@ -23,6 +24,7 @@ struct cat {
 	struct archive a;
 	uint64_t from, to;
 	bool json;
+	bool has_gap;
 	struct table table;
 	struct buf out;
 	struct item_build key;
@@ -94,6 +96,18 @@ static int put_entries(struct cat *c, uint64_t group, uint64_t slot, struct byte
 	return code;
 }
 
+static void warn_of_gap(struct cat *c, uint64_t group, uint64_t after)
+{
+	struct buf when = { 0 };
+
+	timestamp_print(&when, after);
+	log_warn("table %.*s, partition %" PRIu64 ": writes after %.*s are missing, because the archive has a gap; see "
+	         "`ddb-archive list --gaps`",
+	         BYTES_ARG(c->table.name), group, BYTES_ARG(when));
+	c->has_gap = true;
+	buf_fini(&when);
+}
+
 static int cat_segment(struct cat *c, const struct inventory *i, const struct inventory_group *g, size_t s, bool *over)
 {
 	char *name = inventory_segment_name(&c->a, i->table, g->group, g->segment[s].first);
@@ -107,6 +121,8 @@ static int cat_segment(struct cat *c, const struct inventory *i, const struct in
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0) {
 		*over = object_u64(head, "FirstTime") > c->to;
+		if (chain_is_gap(head) && object_u64(head, "FirstTime") < c->to)
+			warn_of_gap(c, g->group, object_u64(head, "FirstTime"));
 		code = put_entries(c, g->group, g->segment[s].first, buf_view(&entries));
 	}
 	buf_fini(&raw);
@@ -175,5 +191,5 @@ int cmd_cat(int argc, char **argv)
 	item_build_fini(&c.key);
 	buf_fini(&c.out);
 	archive_close(&c.a);
-	return code;
+	return code == 0 && c.has_gap ? DDB_EXIT_INCOMPLETE : code;
 }

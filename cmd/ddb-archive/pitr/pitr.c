@@ -12,6 +12,7 @@
 #include "data/lineage.h"
 #include "data/tx_lock.h"
 #include "format/chain.h"
+#include "format/gap.h"
 #include "format/inventory.h"
 #include "format/watermark.h"
 #include "pitr/last_version.h"
@@ -439,13 +440,35 @@ static int read_items(struct items *i, struct replay *log, uint64_t slot, struct
 	return code;
 }
 
+/* The end of the last restorable period before that time; 0: there is none. */
+static uint64_t gap_before(struct archive *a, uint64_t table, uint64_t time)
+{
+	uint64_t from = 0;
+	struct gap *v;
+	size_t n;
+
+	gap_list(a, table, &v, &n);
+	for (size_t i = 0; i < n; i++)
+		if (v[i].floor < v[i].from && v[i].from < time)
+			from = v[i].from;
+	free(v);
+	return from;
+}
+
 static void log_not_restorable(struct archive *a, const struct pitr *p, uint64_t time)
 {
 	struct buf wanted = { 0 }, first = { 0 };
 	uint64_t earliest;
+	bool is_early = p->any_time && pitr_earliest(a, p, &earliest) == 0 && time < earliest;
+	uint64_t gap = is_early ? gap_before(a, p->table.id, time) : 0;
 
 	timestamp_print(&wanted, time);
-	if (p->any_time && pitr_earliest(a, p, &earliest) == 0 && time < earliest) {
+	if (gap > 0) {
+		timestamp_print(&first, gap);
+		log_err("table %.*s: %.*s lies in a gap of its archive, which begins after %.*s; see `ddb-archive list "
+		        "--gaps`",
+		        BYTES_ARG(p->table.name), BYTES_ARG(wanted), BYTES_ARG(first));
+	} else if (is_early) {
 		timestamp_print(&first, earliest);
 		log_err("table %.*s: %.*s is before the earliest restorable time, %.*s", BYTES_ARG(p->table.name),
 		        BYTES_ARG(wanted), BYTES_ARG(first));
