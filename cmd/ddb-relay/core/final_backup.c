@@ -14,8 +14,8 @@
 static void fail(struct final_backup *b, struct bytes why)
 {
 	retry_fail(&b->retry, sink_now(b->sink),
-	           "the replica is not deleted yet, because its final backup fails: %.*s; repair the archive, or turn "
-	           "off the table's point-in-time recovery",
+	           "the replica is not deleted until you repair the archive or turn off the table's point-in-time "
+	           "recovery, because its final backup fails: %.*s",
 	           BYTES_ARG(why));
 }
 
