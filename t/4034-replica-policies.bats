@@ -52,6 +52,9 @@ begin() {
 @test "replicas: the replica's own policy, tags and mode decide about a Delete and time to live" {
 	begin
 	ddb replica music add $THERE
+	policy Deny DisassociateTableReplica '"*"' | ddb policy put team no --policy -
+	run -5 as team ddb replica music remove us-east-1 --keep
+	assert_output --partial 'DisassociationProtectionEnabled stays off in us-east-1'
 	there tag music stage=live
 	policy Deny DeleteTable '"*"' '{"StringEquals":{"aws:ResourceTag/stage":"live"}}' | ddb policy put team no --policy -
 	run -5 replica Delete

@@ -272,8 +272,9 @@ static int disassociate(struct data *d, const char *region, bool wait)
 	json_write_name(&d->w, "DisassociationProtectionEnabled");
 	json_write_bool(&d->w, false);
 	code = data_call(d, "UpdateTable");
-	if (code == 0)
-		code = update_replica(d, "Disassociate", region);
+	if (code == 0 && (code = update_replica(d, "Disassociate", region)) != 0)
+		log_info("%s: DisassociationProtectionEnabled stays off in %s; UpdateTable turns it on again", d->table,
+		         region);
 	while (code == 0 && wait && (code = describe_again(d)) == 0 && data_schema_replica(&d->schema, 0, &replica)) {
 		char *other = data_schema_text(replica, "RegionName");
 
