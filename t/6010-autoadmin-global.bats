@@ -82,7 +82,7 @@ archived_replica() {
 		assert_equal "$(ddb --region "$region" query notes --index place y | jq -r .id)" 1
 		assert_equal "$(ddb --region "$region" query notes --index by-rank first | jq -r .id)" 1
 	done
-	ddb events | grep -F 'table notes: the index place is replaced'
+	wait_for sh -c "ddb events | grep -F 'table notes: the index place is replaced'"
 	run -0 ddb --region $B ttl notes
 	assert_output --partial until
 }

@@ -78,7 +78,7 @@ is_reported() {
 	run -3 sh -c 'ddb-archive cat tab >/dev/null'
 	assert_output --regexp 'writes after 20.* are missing, because the archive has a gap'
 	ddb-archive cat tab --to-time "$before"
-	ddb events | grep 'table tab, partition .*: the archive has a gap after'
+	wait_for sh -c "ddb events | grep 'table tab, partition .*: the archive has a gap after'"
 	ddb-archive verify
 	ddb down
 

@@ -252,7 +252,7 @@ fails_with() { # CODE URL [OPTION...]
 	assert_equal "$(report condition-check-failures | jq .line | xargs)" '1 4999'
 	assert_equal "$(manifest "$arn" | grep -c output-)" "$(find "$IN" -name 'output-*' | wc -l)"
 	has_count 4950 things --consistent
-	ddb events | grep 'was interrupted, and may repeat'
+	wait_for sh -c "ddb events | grep 'was interrupted, and may repeat'"
 	ddb status 2>&1 | grep 'note: the latest loss .*was interrupted'
 }
 
