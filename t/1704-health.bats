@@ -94,8 +94,7 @@ ready_is() { # STATUS TEXT
 	ddb create music --key k:S
 	run -0 ddb status -q
 	troubles_are archive 0
-	rm -rf "$DDB_HOME/archive"
-	: >"$DDB_HOME/archive"                           # no permission stops root
+	wait_for break_archive
 	wait_for says '^ddb: the archive cannot be written from .*: .*archive.*Not a directory'
 	assert_equal "$(ddb status --json | jq -c '[.troubles[].kind]')" '["archive"]'
 	troubles_are archive 1

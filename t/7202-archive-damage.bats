@@ -325,8 +325,7 @@ begins_after() { # TIME
 	local command
 	own_cluster
 	ddb create tab --key id
-	rm -rf "$DDB_HOME/archive"
-	touch "$DDB_HOME/archive"                        # root may write to a read-only directory
+	wait_for break_archive
 	for command in 'backup tab' 'recovery tab on'; do
 		# shellcheck disable=SC2086
 		run -4 ddb $command

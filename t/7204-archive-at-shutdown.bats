@@ -49,9 +49,10 @@ is_archived() { # TABLE
 @test "down: says that the archive cannot be written, and the next run makes up for it" {
 	cluster_start --replicas 1
 	followed tab
+	wait_for compgen -G "$DDB_HOME/archive/*/reach/*"
 	ddb put tab '{"id":"last"}'
 	mv "$DDB_HOME/archive" "$TEMP/away"
-	touch "$DDB_HOME/archive"
+	wait_for break_archive
 	run -3 ddb down
 	assert_output --regexp 'the last writes could not be archived: .*log/archive.log'
 	nobody

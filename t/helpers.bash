@@ -152,6 +152,11 @@ daemon_options() {
 	chmod +x "$bin/$1"
 }
 
+# break_archive: puts a file in the archive's place, since no permission stops root.  Fails if a job has made the directory again meanwhile.
+break_archive() {
+	rm -rf "$DDB_HOME/archive" && touch "$DDB_HOME/archive" && [ -f "$DDB_HOME/archive" ]
+}
+
 # own_clocks: each daemon that the test starts from now on has a wall clock of its own, also after a restart.  The clocks are called
 # node-a, node-b, ..., router, autoadmin and archive (the agent and its jobs).  `TEST_CLOCK=NAME COMMAND` runs a command by the clock NAME,
 # which may be a new one.  A router refuses signatures from a clock that is 15 minutes off: `TEST_CLOCK=router post ...` signs by its own.
