@@ -58,18 +58,21 @@ static bool env_dial(void *ctx, uint32_t id, enum core_peer_kind kind, char *con
 	static const enum net_role roles[] = { [CORE_NODE] = NET_NODE, [CORE_MEMDS] = NET_MEMDS, [CORE_GAC] = NET_GAC };
 	struct host *h = ctx;
 	struct host_peer *p = mem_new(sizeof *p);
+	const struct net_service service = {
+		.role = roles[kind],
+		.choice = kind == CORE_GAC ? NET_PREFER_FIRST : NET_STAY,
+		.addrs = addrs,
+		.addrs_n = n,
+		.up = on_peer_changed,
+		.arg = p,
+	};
 
 	*p = (struct host_peer){ .id = id, .h = h };
-	for (size_t i = 0; i < n; i++)
-		if (p->net == NULL)
-			p->net = net_dial(h->d->net, addrs[i], on_peer_changed, p);
-		else
-			net_also(p->net, addrs[i]);
+	p->net = net_dial_service(h->d->net, &service);
 	if (p->net == NULL) {
 		free(p);
 		return false;
 	}
-	net_expect(p->net, roles[kind]);
 	if (kind == CORE_GAC)
 		net_optional(p->net); /* `ddb up --no-throttle` starts none */
 	HASH_ADD(hh, h->peers, id, sizeof p->id, p);

@@ -83,6 +83,7 @@ static void request_page(struct bootstrap *boot)
 	if (b == NULL)
 		return;
 	msg_put_map_read(b, &(struct msg_map_read){ buf_view(&boot->after) }, MSG_VERSION);
+	net_repeatable(boot->peer);
 	net_requested(boot->peer);
 	boot->asking = true;
 }
@@ -109,23 +110,23 @@ static void on_tick(uv_timer_t *t)
 
 struct bootstrap *bootstrap_start(struct daemon *d, struct memds *m, const char *own)
 {
-	struct net_peer *peer = NULL;
+	struct cluster_addrs others = { 0 };
 	struct bootstrap *boot;
+	struct net_peer *peer;
 
 	for (size_t i = 0; i < d->cluster.memds.n; i++) {
 		char *addr = daemon_addr(d, d->cluster.memds.v[i]);
 
-		if (strcmp(addr, own) == 0)
-			;
-		else if (peer == NULL)
-			peer = net_dial(d->net, addr, NULL, NULL);
+		if (strcmp(addr, own) != 0)
+			MEM_PUSH(others.v, others.n, addr);
 		else
-			net_also(peer, addr);
-		free(addr);
+			free(addr);
 	}
+	peer = net_dial_service(d->net,
+	                        &(struct net_service){ .role = NET_MEMDS, .addrs = others.v, .addrs_n = others.n });
+	cluster_clear_addrs(&others);
 	if (peer == NULL)
 		return NULL;
-	net_expect(peer, NET_MEMDS);
 	boot = mem_new(sizeof *boot);
 	boot->m = m;
 	boot->peer = peer;

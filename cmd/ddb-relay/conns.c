@@ -27,7 +27,6 @@ struct call {
 	uint64_t id, deadline_ms;
 	unsigned type;
 	struct bytes body; /* an owned copy, if it has had to wait */
-	uint64_t heard;    /* net_peer_heard when it was sent */
 };
 
 struct conns {
@@ -54,6 +53,7 @@ static struct conn *node_of(struct conns *c, struct bytes addr, uint32_t incarna
 	*n = (struct conn){ .addr = bytes_copy(addr), .incarnation = incarnation, .used_ms = now_ms };
 	absolute = daemon_addr(c->d, (const char *)n->addr.p);
 	n->peer = net_dial(c->d->net, absolute, NULL, NULL);
+	net_watch(n->peer);
 	net_expect(n->peer, NET_NODE);
 	free(absolute);
 	LIST_INSERT_HEAD(&c->nodes, n, link);
@@ -133,9 +133,6 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 		end_call(q, RESULT_OK, type, body);
 		return;
 	}
-	/* A process that hangs, or a host without power, leaves its connections open. */
-	if (outcome == NET_LOST && clock_ms() >= q->deadline_ms && net_is_up(peer) && net_peer_heard(peer) == q->heard)
-		net_redial(peer);
 	end_call(q, RESULT_UNAVAILABLE, 0, BYTES_NONE);
 }
 
@@ -166,7 +163,7 @@ static void send_call(struct call *q, struct bytes body)
 		return;
 	}
 	buf_bytes(b, body);
-	q->heard = net_peer_heard(n->peer);
+	net_repeatable(n->peer);
 	net_requested(n->peer);
 }
 

@@ -198,15 +198,9 @@ static void env_consumed(void *ctx, const struct table *t, const struct msg_glob
 		usage_add(&h->usage, t, m);
 }
 
-/* A host that has lost its power leaves its connections open.  There may be a ddb-gac at the next address. */
 static void on_reported(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
-	struct host *h = arg;
-
-	(void)type;
-	(void)body;
-	if (!h->closed && outcome == NET_LOST && net_is_up(h->gac))
-		net_redial(h->gac);
+	(void)arg, (void)outcome, (void)type, (void)body;
 }
 
 /* A report that gets lost is not repeated.  Returns when the next one is due. */

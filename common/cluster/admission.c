@@ -1,8 +1,10 @@
 #include "cluster/admission.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
+#include "cluster/host_cert.h"
 
 #define NOT_LISTED                                                                                                \
 	"the host's key is not in the cluster file; that passes if the host has just joined, but a removed host " \
@@ -48,11 +50,37 @@ static const char *judge(void *arg, const struct net_claim *claim, uint32_t *num
 	return admission_judge(&a->file.now, claim, number);
 }
 
+static void add_remote(struct cluster_addrs *to, char *addr, const char *own)
+{
+	if (strncmp(addr, "tls:", 4) == 0 && (own == NULL || !cluster_is_at(addr, own)))
+		MEM_PUSH(to->v, to->n, addr);
+}
+
+/* Only a host that has joined knows its own name.  Others may try a detour through their own node, in vain. */
+static void allow_detours(struct net *net, const char *home, const struct cluster *c)
+{
+	const struct cluster_addrs *kinds[] = { &c->memds, &c->autoadmin, &c->gac, &c->router };
+	char *own = c->hosts_n > 0 ? host_cert_addr(home) : NULL;
+	struct cluster_addrs remote = { 0 };
+	size_t nodes;
+
+	for (size_t i = 0; i < c->nodes_n; i++)
+		add_remote(&remote, c->nodes[i].addr, own);
+	nodes = remote.n;
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		for (size_t k = 0; k < kinds[i]->n; k++)
+			add_remote(&remote, kinds[i]->v[k], own);
+	net_set_detours(net, remote.v, remote.n, nodes);
+	free(remote.v);
+	free(own);
+}
+
 static void on_soon(uv_timer_t *t)
 {
 	struct admission *a = t->data;
 
 	net_judge_again(a->net);
+	allow_detours(a->net, a->home, &a->file.now);
 	if (a->changed != NULL)
 		a->changed(a->arg);
 }
@@ -68,6 +96,7 @@ static void on_file_changed(void *arg)
 void admission_open(struct admission *a, uv_loop_t *loop, struct net *net, const char *home, const struct cluster *c,
                     void (*changed)(void *arg), void *arg)
 {
+	allow_detours(net, home, c);
 	if (c->hosts_n == 0)
 		return;
 	*a = (struct admission){ .home = mem_str(home), .net = net, .changed = changed, .arg = arg };

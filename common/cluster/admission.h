@@ -27,7 +27,8 @@ struct admission { /* zeroed, it is not open */
 const char *admission_judge(const struct cluster *c, const struct net_claim *claim, uint32_t *number);
 
 /*
- * Judge the peers of net by the file of home, which c was read from.  Does nothing if c lists no hosts.
+ * Judge the peers of net by the file of home, which c was read from, unless c lists no hosts.  In any cluster, allow
+ * net detours to the processes of other hosts that the file lists.
  *   changed  NULL, or called from the loop after a->file.now has changed
  */
 void admission_open(struct admission *a, uv_loop_t *loop, struct net *net, const char *home, const struct cluster *c,

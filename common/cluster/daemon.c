@@ -145,15 +145,32 @@ void daemon_follow(struct daemon *d, void (*follow)(void *arg), void *arg)
 	d->follow_arg = arg;
 }
 
-static void readdress(struct daemon *d, const struct cluster_addrs *a, enum net_role role)
+static size_t own_index(const struct daemon *d, const struct cluster_addrs *a)
 {
-	char *addrs[CLUSTER_ADDRS_MAX];
+	if (a->n > 1)
+		for (size_t i = 0; i < a->n; i++)
+			if (daemon_is_here(d->home, a->v[i]))
+				return i;
+	return 0;
+}
+
+/* The instances in the order in which they are tried.  Free them with cluster_clear_addrs. */
+static struct cluster_addrs in_order(const struct daemon *d, const struct cluster_addrs *a, enum net_role role)
+{
+	size_t first = role == NET_GAC ? 0 : own_index(d, a);
+	struct cluster_addrs all = { 0 };
 
 	for (size_t i = 0; i < a->n; i++)
-		addrs[i] = daemon_addr(d, a->v[i]);
-	net_readdress(d->net, role, addrs, a->n);
-	for (size_t i = 0; i < a->n; i++)
-		free(addrs[i]);
+		MEM_PUSH(all.v, all.n, daemon_addr(d, a->v[(first + i) % a->n]));
+	return all;
+}
+
+static void readdress(struct daemon *d, const struct cluster_addrs *a, enum net_role role)
+{
+	struct cluster_addrs all = in_order(d, a, role);
+
+	net_readdress(d->net, role, all.v, all.n);
+	cluster_clear_addrs(&all);
 }
 
 static void on_file_changed(void *arg)
@@ -179,9 +196,11 @@ static void on_renewal(uv_timer_t *t)
 /* The host may have been down when its certificate ended, so that is renewed before the first connection. */
 static void follow_hosts(struct daemon *d)
 {
-	host_cert_renew(d->home, &d->cluster, true);
+	if (d->cluster.hosts_n > 0) {
+		host_cert_renew(d->home, &d->cluster, true);
+		uv_timer_start(&d->renewal, on_renewal, RENEWAL_MS, 0);
+	}
 	admission_open(&d->admission, &d->loop, d->net, d->home, &d->cluster, on_file_changed, d);
-	uv_timer_start(&d->renewal, on_renewal, RENEWAL_MS, 0);
 }
 
 /* --- start and end */
@@ -239,8 +258,7 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 	id.tls = tls;
 	d->net = net_new(&d->loop, &id);
 	free(tls);
-	if (d->cluster.hosts_n > 0)
-		follow_hosts(d);
+	follow_hosts(d);
 	return 0;
 }
 
@@ -323,15 +341,6 @@ bool daemon_is_here(const char *home, const char *addr)
 	return here;
 }
 
-static size_t own_index(const struct daemon *d, const struct cluster_addrs *a)
-{
-	if (a->n > 1)
-		for (size_t i = 0; i < a->n; i++)
-			if (daemon_is_here(d->home, a->v[i]))
-				return i;
-	return 0;
-}
-
 bool daemon_has_relay(const char *home, const struct cluster *c)
 {
 	for (size_t i = 0; c->peers_n > 0 && i < c->router.n; i++)
@@ -345,21 +354,20 @@ const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a)
 	return a->n > 0 ? a->v[own_index(d, a)] : NULL;
 }
 
-static struct net_peer *dial_from(const struct daemon *d, const struct cluster_addrs *a, size_t first,
-                                  enum net_role role)
+static struct net_peer *dial_all(const struct daemon *d, const struct cluster_addrs *a, enum net_role role,
+                                 bool follows)
 {
-	struct net_peer *p = NULL;
+	struct cluster_addrs all = in_order(d, a, role);
+	const struct net_service service = {
+		.role = role,
+		.choice = role == NET_MEMDS || role == NET_GAC ? NET_PREFER_FIRST : NET_STAY,
+		.addrs = all.v,
+		.addrs_n = all.n,
+		.follows = follows,
+	};
+	struct net_peer *p = net_dial_service(d->net, &service);
 
-	for (size_t i = 0; i < a->n; i++) {
-		char *addr = daemon_addr(d, a->v[(first + i) % a->n]);
-
-		if (p == NULL)
-			p = net_dial(d->net, addr, NULL, NULL);
-		else
-			net_also(p, addr);
-		free(addr);
-	}
-	net_expect(p, role);
+	cluster_clear_addrs(&all);
 	return p;
 }
 
@@ -369,21 +377,13 @@ struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs 
 	const struct cluster_addrs *now = a == &d->cluster.memds       ? &c->memds
 	                                  : a == &d->cluster.autoadmin ? &c->autoadmin
 	                                                               : NULL;
-	struct net_peer *p;
 
-	if (now == NULL)
-		return dial_from(d, a, own_index(d, a), role);
-	p = dial_from(d, now, own_index(d, now), role);
-	net_follow(p);
-	return p;
+	return dial_all(d, now != NULL ? now : a, role, now != NULL);
 }
 
 struct net_peer *daemon_dial_gac(const struct daemon *d)
 {
-	struct net_peer *p = dial_from(d, &daemon_cluster(d)->gac, 0, NET_GAC);
-
-	net_follow(p);
-	return p;
+	return dial_all(d, &daemon_cluster(d)->gac, NET_GAC, true);
 }
 
 bool daemon_spans_hosts(const char *home, const struct cluster *c)

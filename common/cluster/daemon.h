@@ -112,8 +112,8 @@ bool daemon_has_relay(const char *home, const struct cluster *c);
 /* The first of these addresses at which this host can listen, else the first of all; NULL if there is none. */
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a);
 /*
- * Connect to one of several equivalent processes: to this host's own, or, while that is unreachable, to the others in
- * rotation.  NULL if there is no address, or after logging what is wrong with one.  If a is d->cluster.memds
+ * Connect to a service (net_dial_service): to this host's own instance, or, while that is unreachable or silent, to the
+ * others in turn.  NULL if there is no address, or after logging what is wrong with one.  If a is d->cluster.memds
  * or d->cluster.autoadmin, the connection follows later changes of those lines.
  */
 struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs *a, enum net_role role);

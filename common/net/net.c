@@ -75,7 +75,7 @@ static void on_prepare(uv_prepare_t *handle)
 		net_flush(n);
 	}
 	while (!LIST_EMPTY(&n->dead))
-		net_call_bury(LIST_FIRST(&n->dead));
+		net_way_bury(LIST_FIRST(&n->dead));
 }
 
 struct net *net_new(uv_loop_t *loop, const struct net_identity *id)
@@ -96,12 +96,14 @@ struct net *net_new(uv_loop_t *loop, const struct net_identity *id)
 	TAILQ_INIT(&n->ended);
 	uv_timer_init(loop, &n->timer);
 	uv_timer_init(loop, &n->eager);
-	n->timer.data = n->eager.data = n;
+	uv_timer_init(loop, &n->watch);
+	uv_unref((uv_handle_t *)&n->watch);
+	n->timer.data = n->eager.data = n->watch.data = n;
 	uv_prepare_init(loop, &n->prepare);
 	n->prepare.data = n;
 	uv_prepare_start(&n->prepare, on_prepare);
 	uv_unref((uv_handle_t *)&n->prepare);
-	n->handles = 3;
+	n->handles = 4;
 	return n;
 }
 
@@ -164,14 +166,16 @@ void net_free(struct net *n)
 	while (!LIST_EMPTY(&n->servers))
 		net_unlisten(LIST_FIRST(&n->servers));
 	while (!LIST_EMPTY(&n->peers))
-		net_call_free(LIST_FIRST(&n->peers));
+		net_way_free(LIST_FIRST(&n->peers));
 	for (size_t i = 0; i < n->conns_cap; i++)
 		if (n->conns[i] != NULL)
 			net_link_break(n->conns[i], 0, NULL);
 	net_call_deliver(n);
 	while (!LIST_EMPTY(&n->dead))
-		net_call_bury(LIST_FIRST(&n->dead));
+		net_way_bury(LIST_FIRST(&n->dead));
+	net_detour_set(n, NULL, 0, 0);
 	n->freeing = true;
+	uv_close((uv_handle_t *)&n->watch, on_own_closed);
 	uv_close((uv_handle_t *)&n->timer, on_own_closed);
 	uv_close((uv_handle_t *)&n->eager, on_own_closed);
 	uv_close((uv_handle_t *)&n->prepare, on_own_closed);
@@ -220,6 +224,7 @@ void net_metrics(struct net *n, struct buf *out)
 	struct metrics_count reads = { n->totals.reads }, writes = { n->totals.writes };
 	struct metrics_count bad = { n->bad }, refused = { n->refused }, oversized = { n->oversized };
 	struct metrics_count lost = { n->lost }, unsent = { n->unsent }, late = { n->late }, accepted = { n->accepted };
+	struct metrics_count silences = { n->silences };
 	struct metrics_gauge conns = { (int64_t)n->conns_n }, calls = { (int64_t)n->calls };
 	struct metrics_gauge end = { certificate_end(n) };
 	const struct metrics_row end_row = METRICS_GAUGE("ddb_net_certificate_end_seconds", NULL,
@@ -237,6 +242,7 @@ void net_metrics(struct net *n, struct buf *out)
 		METRICS_COUNT("ddb_net_requests_ended_total", "how=\"lost\"", "requests without an answer", &lost),
 		METRICS_COUNT("ddb_net_requests_ended_total", "how=\"unsent\"", NULL, &unsent),
 		METRICS_COUNT("ddb_net_late_total", NULL, "answers that came after their deadline", &late),
+		METRICS_COUNT("ddb_net_silences_total", NULL, "times that a peer did not answer a ping", &silences),
 		METRICS_COUNT("ddb_net_refused_total", NULL, "greetings refused", &refused),
 		METRICS_COUNT("ddb_net_dropped_total", NULL, "connections dropped for protocol violations", &bad),
 		METRICS_COUNT("ddb_net_oversized_total", NULL, "frames too large to be sent", &oversized),
@@ -282,7 +288,7 @@ static bool accept_one(struct net_server *s)
 		return true;
 	}
 	n->accepted++;
-	c = net_link_new(n, fd, NULL, &s->addr);
+	c = net_link_accepted(n, fd, &s->addr);
 	c->handler = s->handler;
 	c->arg = s->arg;
 	return true;
@@ -407,7 +413,12 @@ void net_answered(struct net *n, uint64_t conn)
 
 struct net_peer *net_dial(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg)
 {
-	return net_call_new(n, addr, up, arg);
+	return net_way_new(n, &(struct net_service){ .addrs = (char **)&addr, .addrs_n = 1, .up = up, .arg = arg });
+}
+
+struct net_peer *net_dial_service(struct net *n, const struct net_service *s)
+{
+	return net_way_new(n, s);
 }
 
 void net_expect(struct net_peer *p, enum net_role role)
@@ -416,62 +427,72 @@ void net_expect(struct net_peer *p, enum net_role role)
 		p->expected = role;
 }
 
-void net_follow(struct net_peer *p)
+void net_optional(struct net_peer *p)
+{
+	p->said = true;
+}
+
+void net_watch(struct net_peer *p)
 {
 	if (p != NULL)
-		p->follows = true;
+		p->watched = true;
+}
+
+void net_set_detours(struct net *n, char *const *addrs, size_t addrs_n, size_t nodes_n)
+{
+	net_detour_set(n, addrs, addrs_n, nodes_n);
 }
 
 void net_readdress(struct net *n, enum net_role role, char *const *addrs, size_t addrs_n)
 {
 	for (struct net_peer *p = LIST_FIRST(&n->peers); p != NULL; p = LIST_NEXT(p, link))
 		if (p->follows && p->expected == role)
-			net_call_readdress(p, addrs, addrs_n);
+			net_way_readdress(p, addrs, addrs_n);
 }
 
 void net_elsewhere(struct net_peer *p)
 {
-	if (p->conn == NULL || p->addrs_n < 2 || p->calls_n > 0)
-		return;
-	p->retry_ms = NET_ELSEWHERE_MS;
-	net_link_break(p->conn, 0, NULL);
+	if (p->conn != NULL && p->instances_n > 1 && !p->spare_answers)
+		net_way_elsewhere(p);
+}
+
+bool net_give_up(struct net_peer *p)
+{
+	size_t before = p->calls_n;
+	struct net_conn *c, *next;
+
+	for (c = LIST_FIRST(&p->conns); c != NULL; c = next) {
+		next = LIST_NEXT(c, peer_link);
+		if (c->silent && c->calls > 0)
+			net_link_break(c, ETIMEDOUT, NULL);
+	}
+	return p->calls_n < before;
 }
 
 void net_hangup(struct net_peer *p)
 {
 	if (p != NULL)
-		net_call_free(p);
+		net_way_free(p);
 }
 
 bool net_is_up(const struct net_peer *p)
 {
-	return p->is_up;
+	return p->conn != NULL;
 }
 
 uint32_t net_peer_incarnation(const struct net_peer *p)
 {
-	return p->is_up ? p->conn->incarnation : 0;
+	return p->conn != NULL ? p->conn->incarnation : 0;
 }
 
 unsigned net_peer_version(const struct net_peer *p)
 {
-	return p->is_up ? p->conn->version : MSG_VERSION_MIN;
-}
-
-uint64_t net_peer_heard(const struct net_peer *p)
-{
-	return p->heard;
-}
-
-void net_redial(struct net_peer *p)
-{
-	if (p->conn != NULL)
-		net_link_break(p->conn, ETIMEDOUT, NULL);
+	return p->conn != NULL ? p->conn->version : MSG_VERSION_MIN;
 }
 
 struct buf *net_send(struct net_peer *p, unsigned type)
 {
-	return p->is_up ? net_link_begin(p->conn, 0, type) : NULL;
+	return p->conn != NULL ? net_link_begin(p->conn, 0, type) : NULL;
 }
 
 void net_sent(struct net_peer *p)
@@ -483,6 +504,11 @@ struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
                         void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body), void *arg)
 {
 	return net_call_begin(p, type, deadline_ms, done, arg);
+}
+
+void net_repeatable(struct net_peer *p)
+{
+	p->building->repeatable = true;
 }
 
 void net_requested(struct net_peer *p)

@@ -116,8 +116,19 @@ void net_answered(struct net *n, uint64_t conn);           /* finish the frame b
 /* --- dialling */
 
 /*
+ * A process that hangs, or one behind a broken link, keeps its connections open.  So a peer is watched if it is not
+ * at a Unix socket, if it has several instances, or after net_watch.  When nothing at all has come from it for up to a second, not even
+ * the answer to a ping, it is silent.  A process that is merely busy answers something, and is not silent.
+ * A silent peer is down until it speaks again, or until another way works: a detour, another instance, a new
+ * connection.  Its outstanding requests go on waiting.  Once another way works, they end after NET_GIVE_UP_MS of
+ * silence.
+ */
+#define NET_GIVE_UP_MS 2000
+
+/*
  * Connect to addr and keep connecting when that breaks, after 10 ms .. 1 s.  NULL after logging why (a bad address).
- *   up   NULL, or called from the loop whenever net_is_up changes, except by net_hangup and net_free
+ *   up   NULL, or called from the loop whenever net_is_up changes, except by net_hangup and net_free.  When a better
+ *        connection replaces the current one, it is called with false and then with true
  */
 struct net_peer *net_dial(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg);
 /*
@@ -126,29 +137,56 @@ struct net_peer *net_dial(struct net *n, const char *addr, void (*up)(void *arg,
  */
 void net_expect(struct net_peer *p, enum net_role role);
 void net_optional(struct net_peer *p); /* it may never start: no warning unless it was up once */
+void net_watch(struct net_peer *p);    /* for a caller that has other processes to turn to.  NULL is harmless */
+
+enum net_choice {
+	/* Any instance that has been reached is kept, until it fails or net_elsewhere is called: autoadmin. */
+	NET_STAY,
+	/* An earlier instance is taken again when it is back, and all requests are net_repeatable: memds, gac. */
+	NET_PREFER_FIRST,
+};
+
+struct net_service {
+	enum net_role role; /* as for net_expect */
+	enum net_choice choice;
+	char *const *addrs; /* of the instances, in the order in which they are tried; copied */
+	size_t addrs_n;
+	bool follows; /* net_readdress applies to it; then it has no function `up` */
+	void (*up)(void *arg, bool up);
+	void *arg;
+};
+
 /*
- * Add another address of the same service, such as memds on several hosts.  When p is unreachable at one address, the
- * next is tried.  False after logging why (a bad address).
+ * As net_dial, for a service with several instances: when one is unreachable or silent, the next is tried.  Bad
+ * addresses are logged and left out; NULL if none is left.
  */
-bool net_also(struct net_peer *p, const char *addr);
-/* net_readdress applies to p, which has a role (net_expect) and no function `up`.  NULL is harmless. */
-void net_follow(struct net_peer *p);
+struct net_peer *net_dial_service(struct net *n, const struct net_service *s);
 /*
- * The processes of a role are now at these addresses.  A peer keeps its connection if its address is among them, and
+ * The instances of a role are now at these addresses.  A peer keeps its connection if its address is among them, and
  * else dials the first.  Bad addresses are logged and left out; if none is left, nothing changes.  Not from a callback.
  */
 void net_readdress(struct net *n, enum net_role role, char *const *addrs, size_t addrs_n);
-/* p is reachable, but is a standby: dial the next address, unless there is none or a request is outstanding. */
+/*
+ * The instance that has answered is a standby, or is not ready: turn to the next, if there is one.  Outstanding
+ * requests still get their answers.  Nothing happens if the answer came from an instance that p has left already.
+ */
 void net_elsewhere(struct net_peer *p);
+/* If p is silent, stop waiting for it: its outstanding requests end from the loop.  Returns whether there were any. */
+bool net_give_up(struct net_peer *p);
+
+/*
+ * Allow detours: when a link is broken, a node of a third host carries the connection.  The carrier sees only TLS
+ * records, and the two ends check each other as always.  The direct way is taken again when it works.
+ *   addrs    those of the processes on other hosts; copied.  This process dials only them by a detour, and carries
+ *            connections only to them
+ *   nodes_n  so many of the first are nodes
+ */
+void net_set_detours(struct net *n, char *const *addrs, size_t addrs_n, size_t nodes_n);
+
 void net_hangup(struct net_peer *p);                     /* outstanding requests still end, from the loop */
-bool net_is_up(const struct net_peer *p);                /* connected and welcomed */
+bool net_is_up(const struct net_peer *p);                /* connected, welcomed, and not silent */
 uint32_t net_peer_incarnation(const struct net_peer *p); /* from its welcome; 0 while down */
 unsigned net_peer_version(const struct net_peer *p);     /* as net_conn_version; while down the lowest */
-
-/* how many answers it has sent; the count stands still if it hangs */
-uint64_t net_peer_heard(const struct net_peer *p);
-/* Give the connection up and dial again.  Outstanding requests end from the loop, as NET_UNSENT or NET_LOST. */
-void net_redial(struct net_peer *p);
 
 /*
  * Send a one-way message: as net_answer, write the body, then call net_sent.  NULL while p is down: the message is
@@ -174,6 +212,8 @@ enum net_outcome {
  */
 struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
                         void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body), void *arg);
+/* Before net_requested, for a request that may be sent again: it ends as NET_LOST as soon as p is silent. */
+void net_repeatable(struct net_peer *p);
 void net_requested(struct net_peer *p);
 /*
  * Use this instead of net_requested if no client waits for the answer.  Such a request is batched if it comes within

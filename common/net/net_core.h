@@ -1,8 +1,11 @@
 /*
- * net_core: what the parts of net (net.c, net_link.c, net_call.c) share.  Private to them.
- *   net.c        the process's net: lists, timers, flushing, serving, metrics; everything that net.h exports
- *   net_link.c   one connection, accepted or dialled: greeting, dispatch of frames
- *   net_call.c   one peer that is dialled: retries, outstanding requests
+ * net_core: what the parts of net share.  Private to them.
+ *   net.c          the process's net: lists, timers, flushing, serving, metrics; everything that net.h exports
+ *   net_link.c     one connection, accepted or dialled: greeting, dispatch of frames
+ *   net_way.c      one peer that is dialled: which of its instances is used, and by which way
+ *   net_call.c     its outstanding requests
+ *   net_silence.c  pings, and which connections are silent
+ *   net_detour.c   carries one connection on another
  */
 #ifndef COMMON_NET_NET_CORE_H
 #define COMMON_NET_NET_CORE_H
@@ -20,7 +23,8 @@
 #define NET_EAGER_MS 1            /* between attempts to reach a process that starts beside this one */
 #define NET_EAGER_RETRY_MS_MAX 80 /* until its retry_ms has passed this */
 #define NET_ELSEWHERE_MS 100      /* the longest wait before the next address is dialled */
-#define NET_ADDRS_MAX 64          /* addresses of a peer */
+#define NET_TRIAL_MS 300          /* after so long without a welcome, the next way is tried as well */
+#define NET_TICK_MS 180           /* of net_silence */
 
 #define NET_SAID_MAX 64     /* refusals that are remembered, so that each is logged once */
 #define NET_SAID_MS 3600000 /* and again after this time */
@@ -30,6 +34,18 @@
 
 enum net_state { NET_GREETING, NET_OPEN, NET_REFUSED, NET_LEFT };
 
+/* One process of a peer. */
+struct net_instance {
+	struct net_addr addr;
+	size_t rank;           /* its index in the peer */
+	uint64_t detour_at_ms; /* when the next detour may be tried; 0: the direct way has not failed */
+	unsigned detours;      /* tried since the last welcome */
+};
+
+/*
+ * A dialled connection is a trial until it is welcomed.  Then it is the peer's current one, or a spare: one that is
+ * kept for its outstanding requests, and for a while in case it is wanted again.
+ */
 struct net_conn {
 	struct net_stream stream; /* must be the first field */
 	struct net *net;
@@ -53,12 +69,25 @@ struct net_conn {
 	struct net_timer gathering; /* set while there are some */
 	bool dirty;                 /* in net.dirty */
 	TAILQ_ENTRY(net_conn) dirty_link;
+	struct net_detour *detour; /* owned.  Dialled: the one that it takes; accepted: the one that it carries */
+	/* dialled: */
+	struct net_instance *instance;
+	LIST_ENTRY(net_conn) peer_link;
+	size_t calls;         /* outstanding */
+	unsigned spare_ticks; /* since it was last current, or had requests */
+	/* of net_silence: */
+	uint64_t ended_seen;  /* stream.ended when bytes last came */
+	uint64_t mute_ms;     /* accepted: since when it receives, and has sent nothing */
+	unsigned quiet_ticks; /* since bytes last came */
+	unsigned ping_ticks;  /* since the ping; 0: none is unanswered */
+	bool silent;
 };
 
 struct net_call {
 	struct net_timer timer;
-	struct net_peer *peer; /* NULL once it ended */
+	struct net_conn *conn; /* NULL once it ended */
 	uint64_t rid;
+	bool repeatable;
 	uint64_t end; /* stream offset behind its frame */
 	void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body);
 	void *arg;
@@ -68,24 +97,32 @@ struct net_call {
 
 struct net_peer {
 	struct net *net;
-	struct net_addr addr;   /* the address being tried: a copy of addrs[current] */
-	struct net_addr *addrs; /* owned */
-	size_t current, addrs_n;
+	struct net_instance **instances; /* owned */
+	size_t instances_n;
+	size_t tried;           /* the instance of the current connection, or of the last attempt */
 	enum net_role expected; /* 0: any */
-	bool follows;           /* see net_follow */
+	enum net_choice choice;
+	bool follows;               /* see net_readdress */
+	bool watched;               /* for silence */
+	struct net_detour *carries; /* it was dialled to carry this detour; else NULL */
 	void (*up)(void *arg, bool up);
 	void *arg;
-	struct net_conn *conn; /* NULL: waiting to retry */
-	bool is_up;
-	bool said;      /* it was logged as unreachable */
-	uint64_t up_ms; /* when the connection came up */
+	LIST_HEAD(, net_conn) conns; /* all of them */
+	struct net_conn *conn;       /* the current one; NULL: the peer is down */
+	struct net_conn *awaited;    /* the trial whose failure leads to the next attempt */
+	bool spare_answers;          /* the answer that is being delivered came on a spare connection */
+	bool said;                   /* it was logged as unreachable */
+	bool dead;                   /* in net.dead */
+	uint64_t up_ms;              /* when the current connection became that */
+	uint64_t returned_ms;        /* when a better connection last replaced one that worked */
+	unsigned flaps;              /* how often in a row such a connection was soon left again */
+	size_t probes;               /* counts through the better ways */
 	unsigned retry_ms;
-	struct net_timer retry;
+	struct net_timer retry;  /* for the next attempt; while it is up, for the next probe of a better way */
 	struct net_call **calls; /* by the low bits of the request id */
 	uint32_t *vacant;        /* indexes of calls, a stack */
 	size_t calls_n, calls_cap;
 	uint64_t serial;
-	uint64_t heard;            /* answers, late ones too */
 	uint64_t gathers_until_ms; /* lazy requests before then are batched */
 	uint64_t deadline_ms;      /* of the request under construction */
 	struct net_call *building;
@@ -122,7 +159,13 @@ struct net {
 	uv_timer_t timer;
 	bool ticking;
 	uv_timer_t eager; /* see on_eager */
+	uv_timer_t watch; /* of net_silence */
 	size_t handles;   /* not closed yet */
+	struct net_detours {
+		char **addrs; /* owned; as in net_set_detours */
+		size_t addrs_n, nodes_n;
+		size_t turn; /* counts through the nodes */
+	} detours;
 	struct net_wheel wheel;
 	struct net_conn **conns; /* by the low bits of the connection id */
 	uint32_t *vacant;
@@ -136,7 +179,7 @@ struct net {
 	void *metrics_arg;
 	struct net_stream_totals totals;
 	size_t calls; /* outstanding */
-	uint64_t accepted, bad, lost, unsent, late, oversized, refused;
+	uint64_t accepted, bad, lost, unsent, late, oversized, refused, silences;
 };
 
 /* net.c */
@@ -148,8 +191,9 @@ bool net_is_news(struct net *n, struct bytes who, const char *why);
 bool net_can_use(struct net *n, const struct net_addr *a); /* false after logging which certificate is missing */
 
 /* net_link.c */
-/* p: who is dialled; NULL: accepted at the address `at`. */
-struct net_conn *net_link_new(struct net *n, int fd, struct net_peer *p, const struct net_addr *at);
+struct net_conn *net_link_accepted(struct net *n, int fd, const struct net_addr *at);
+/* detour: NULL, or the one that fd leads to; takes ownership */
+struct net_conn *net_link_dialled(struct net_peer *p, int fd, struct net_instance *to, struct net_detour *detour);
 struct net_conn *net_link_find(struct net *n, uint64_t id);
 void net_link_break(struct net_conn *c, int error, const char *why);
 struct buf *net_link_begin(struct net_conn *c, uint64_t rid, unsigned type);
@@ -158,16 +202,35 @@ void net_link_flush(struct net_conn *c);
 void net_link_judge(struct net_conn *c); /* break an open connection if it is no longer admitted */
 void net_link_leave(struct net_conn *c); /* tell the client which requests were read, and read no more */
 
+/* net_way.c */
+struct net_peer *net_way_new(struct net *n, const struct net_service *s);
+void net_way_free(struct net_peer *p); /* frees it at the end of the turn */
+void net_way_bury(struct net_peer *p); /* frees it now */
+void net_way_readdress(struct net_peer *p, char *const *addrs, size_t n);
+void net_way_elsewhere(struct net_peer *p);
+void net_way_offer(struct net_conn *c); /* it was welcomed, or is no longer silent */
+void net_way_silent(struct net_conn *c);
+void net_way_broken(struct net_conn *c, const char *why);
+
+/* net_silence.c */
+void net_silence_start(struct net *n);         /* a watched connection has opened, or has got a request */
+void net_silence_received(struct net_conn *c); /* bytes have come */
+void net_silence_pong(struct net_conn *c);
+
+/* net_detour.c */
+void net_detour_set(struct net *n, char *const *addrs, size_t addrs_n, size_t nodes_n);
+/* A detour to this address, and in *fd the socket that leads into it.  NULL if there is no node to carry it. */
+struct net_detour *net_detour_dial(struct net *n, const struct net_addr *to, int *fd);
+const char *net_detour_carrier(const struct net_detour *d); /* the address of the node that net_detour_dial chose */
+/* A frame for the detour that c carries, or is to carry. */
+void net_detour_frame(struct net_conn *c, const struct net_frame *f);
+void net_detour_free(struct net_detour *d); /* NULL is harmless */
+
 /* net_call.c */
-struct net_peer *net_call_new(struct net *n, const char *addr, void (*up)(void *arg, bool up), void *arg);
-void net_call_free(struct net_peer *p); /* frees it at the end of the turn */
-void net_call_bury(struct net_peer *p); /* frees it now */
-void net_call_readdress(struct net_peer *p, char *const *addrs, size_t n);
-void net_call_welcomed(struct net_peer *p);
-void net_call_broken(struct net_peer *p, const char *why);
-/* the peer is shutting down, and has read the requests up to this one */
-void net_call_left(struct net_peer *p, uint64_t read);
-void net_call_answered(struct net_peer *p, const struct net_frame *f);
+void net_call_left(struct net_conn *c, uint64_t read); /* its process is ending, and has read the requests up to this */
+void net_call_broken(struct net_conn *c);
+void net_call_silent(struct net_conn *c); /* end the repeatable requests */
+void net_call_answered(struct net_conn *c, const struct net_frame *f);
 struct buf *net_call_begin(struct net_peer *p, unsigned type, uint64_t deadline_ms,
                            void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body),
                            void *arg);

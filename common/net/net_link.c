@@ -18,6 +18,8 @@
 
 #define INDEX_BITS 16 /* of a connection id; the rest is a serial number */
 
+#define DETOUR_GREETING_MS 2000 /* short, because the next node may carry it better */
+
 #define WHY_BYTES 256 /* of a refusal by the other side, in a log */
 #define WHO_BYTES (NET_NAME_MAX + NET_FROM_MAX + 8)
 
@@ -26,7 +28,7 @@ static const char *who_in(const struct net_conn *c, char text[WHO_BYTES])
 	const char *name = c->name[0] != '\0' ? c->name : "a client";
 
 	if (c->peer != NULL)
-		return c->peer->addr.text;
+		return c->instance->addr.text;
 	if (c->from[0] == '\0')
 		return name;
 	snprintf(text, WHO_BYTES, "%s at %s", name, c->from);
@@ -213,7 +215,7 @@ static void refuse(struct net_conn *c, const char *why)
 static const char *ask_judge(struct net_conn *c, const struct x509_st *x, const char *node)
 {
 	uint8_t key[CERT_HASH_BYTES];
-	const struct net_claim claim = { key, c->peer != NULL ? c->peer->addr.text : NULL, node, c->incarnation };
+	const struct net_claim claim = { key, c->peer != NULL ? c->instance->addr.text : NULL, node, c->incarnation };
 
 	if (!cert_hash_of(x, key))
 		return "the key in the certificate cannot be read";
@@ -342,7 +344,7 @@ static void on_welcome(struct net_conn *c, const struct net_frame *f)
 	c->version = w.version;
 	set_name(c, w.name);
 	opened(c);
-	net_call_welcomed(c->peer);
+	net_way_offer(c);
 }
 
 /* --- frames */
@@ -378,6 +380,36 @@ static void on_refused(struct net_conn *c, const struct net_frame *f)
 	net_link_break(c, 0, why);
 }
 
+static void from_server(struct net_conn *c, const struct net_frame *f)
+{
+	if (c->state == NET_GREETING)
+		on_welcome(c, f);
+	else if (f->type == MSG_refuse)
+		net_call_left(c, f->rid);
+	else if (c->peer->carries != NULL)
+		net_detour_frame(c, f);
+	else if (f->rid != 0 || (f->type != MSG_pong && f->type != MSG_metrics_text)) /* else a sign of life */
+		net_call_answered(c, f);
+}
+
+static void from_client(struct net_conn *c, const struct net_frame *f)
+{
+	if (f->rid > c->read)
+		c->read = f->rid;
+	if (c->state == NET_GREETING)
+		on_hello(c, f);
+	else if (f->type == MSG_refuse)
+		on_refused(c, f);
+	else if (f->type == MSG_metrics)
+		answer_metrics(c, f->rid);
+	else if (f->type == MSG_ping)
+		net_silence_pong(c);
+	else if (f->type == MSG_detour || f->type == MSG_detour_bytes)
+		net_detour_frame(c, f);
+	else
+		c->handler(c->arg, c, f->rid, f->type, f->body);
+}
+
 static void on_frame(struct net_stream *s, const struct net_frame *f)
 {
 	struct net_conn *c = (struct net_conn *)s;
@@ -386,22 +418,18 @@ static void on_frame(struct net_stream *s, const struct net_frame *f)
 		trace(c, '<', f->rid, f->type, f->body);
 	if (c->state == NET_REFUSED || c->state == NET_LEFT)
 		return;
-	if (c->peer == NULL && f->rid > c->read)
-		c->read = f->rid;
-	if (c->state == NET_GREETING && c->peer == NULL)
-		on_hello(c, f);
-	else if (c->state == NET_GREETING)
-		on_welcome(c, f);
-	else if (c->peer != NULL && f->type == MSG_refuse)
-		net_call_left(c->peer, f->rid);
-	else if (c->peer != NULL)
-		net_call_answered(c->peer, f);
-	else if (f->type == MSG_refuse)
-		on_refused(c, f);
-	else if (f->type == MSG_metrics)
-		answer_metrics(c, f->rid);
+	if (c->peer != NULL)
+		from_server(c, f);
 	else
-		c->handler(c->arg, c, f->rid, f->type, f->body);
+		from_client(c, f);
+}
+
+static void on_received(struct net_stream *s)
+{
+	struct net_conn *c = (struct net_conn *)s;
+
+	if (c->state == NET_OPEN)
+		net_silence_received(c);
 }
 
 /* --- lifecycle */
@@ -410,7 +438,7 @@ static void on_connected(struct net_stream *s)
 {
 	struct net_conn *c = (struct net_conn *)s;
 
-	if (!net_addr_trusts(&c->peer->addr, s->fd)) {
+	if (!net_addr_trusts(&c->instance->addr, s->fd)) {
 		net_link_break(c, 0, "its socket belongs to another user");
 		return;
 	}
@@ -475,11 +503,13 @@ static void set_remote_address(int fd, char out[NET_FROM_MAX])
 		         ntohs(four->sin_port));
 }
 
-struct net_conn *net_link_new(struct net *n, int fd, struct net_peer *p, const struct net_addr *at)
+static struct net_conn *conn_new(struct net *n, int fd, struct net_peer *p, const struct net_addr *at,
+                                 unsigned greeting_ms)
 {
 	static const struct net_stream_ops ops = {
 		.connected = on_connected,
 		.frame = on_frame,
+		.received = on_received,
 		.broken = on_broken,
 		.closed = on_closed,
 	};
@@ -494,7 +524,22 @@ struct net_conn *net_link_new(struct net *n, int fd, struct net_peer *p, const s
 	c->version = MSG_VERSION;
 	n->handles++;
 	enlist(n, c);
-	net_set_timer(n, &c->greeting, clock_ms() + NET_GREETING_MS, on_greeting_late);
+	net_set_timer(n, &c->greeting, clock_ms() + greeting_ms, on_greeting_late);
+	return c;
+}
+
+struct net_conn *net_link_accepted(struct net *n, int fd, const struct net_addr *at)
+{
+	return conn_new(n, fd, NULL, at, NET_GREETING_MS);
+}
+
+struct net_conn *net_link_dialled(struct net_peer *p, int fd, struct net_instance *to, struct net_detour *detour)
+{
+	struct net_conn *c = conn_new(p->net, fd, p, &to->addr, detour != NULL ? DETOUR_GREETING_MS : NET_GREETING_MS);
+
+	c->instance = to;
+	c->detour = detour;
+	LIST_INSERT_HEAD(&p->conns, c, peer_link);
 	return c;
 }
 
@@ -516,5 +561,7 @@ void net_link_break(struct net_conn *c, int error, const char *why)
 	delist(n, c);
 	net_stream_close(&c->stream);
 	if (p != NULL)
-		net_call_broken(p, why != NULL ? why : error != 0 ? strerror(error) : "closed by the other side");
+		net_way_broken(c, why != NULL ? why : error != 0 ? strerror(error) : "closed by the other side");
+	net_detour_free(c->detour);
+	c->detour = NULL;
 }

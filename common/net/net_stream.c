@@ -333,8 +333,12 @@ static bool receive_coded(struct net_stream *s)
 
 static void receive(struct net_stream *s)
 {
+	uint64_t before = s->totals->bytes_in;
+
 	for (int turn = 0; turn < READS_A_TURN && (s->tls != NULL ? receive_coded(s) : receive_plain(s)); turn++)
 		;
+	if (!s->closed && s->totals->bytes_in != before)
+		s->ops->received(s);
 }
 
 static int pending_error(const struct net_stream *s)

@@ -24,6 +24,7 @@ struct net_stream_ops {
 	void (*connected)(struct net_stream *s);
 	/* One frame; its body is valid during the call.  May close the stream. */
 	void (*frame)(struct net_stream *s, const struct net_frame *f);
+	void (*received)(struct net_stream *s); /* bytes have come, and their frames were handed out.  May close it. */
 	/*
 	 * The peer closed (0, NULL), a call failed (error > 0), or the protocol was violated (why).  The callback must
 	 * close the stream.

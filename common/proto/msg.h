@@ -40,6 +40,7 @@ enum msg_read { MSG_READ_EVENTUAL, MSG_READ_STRONG, MSG_READ_LAST_RESORT, MSG_RE
 #define MSG_PASSED_ON "may be behind, at slot "
 #define MSG_INDEXED "indexed" /* the text of a write's OK if the global indexes lack nothing: index_wait is needless */
 
+#define MSG_VERSION_PING 9u    /* from which a process answers ping, and carries detours */
 #define MSG_VERSION_HISTORY 9u /* from which a node's status says how complete its replicas are */
 /*
  * The state of a replica's change log.  LOST: no member has the oldest changes of the retention period.

@@ -1,10 +1,9 @@
 /*
  * Source: DESIGN, D10: a write whose outcome is unknown is never sent again.
  *
- * A node that hangs keeps its connections open and never answers.  So while a call waits, on_hang_check asks memds
- * every HANG_CHECK_MS which node leads the partition, and checks whether the old node has answered any request in the
- * meantime.  If another node leads and the old one is silent, the router closes the connection to the old one.  Its
- * calls then end as if the node had died, and on_answer decides about each of them.
+ * When a node is silent (net.h), its reads end and go elsewhere.  Its writes may still be answered, so they wait.
+ * Meanwhile on_hang_check asks memds every HANG_CHECK_MS which node leads the partition.  If another one does, the
+ * router gives the silent one up.  Its calls then end as if it had died.
  *
  * A replica that may be more than a second behind refuses an eventually consistent read: it "passes it on"
  * (cmd/ddb-node/replica/DESIGN, Eventually consistent reads).  The read then makes a round without pauses: the leader,
@@ -29,8 +28,6 @@
 #define FETCH_MS 1000
 #define READ_ATTEMPT_MS 2000 /* after that a read is sent to another replica */
 #define HANG_CHECK_MS 250    /* how often a waiting call checks its node */
-#define SILENT_CHECKS_LED 2  /* silent checks after which a node counts as hung, if another one leads */
-#define SILENT_CHECKS_READ 6 /* the same for a read that any replica can answer alone */
 #define RARE_MS 100          /* a partition that was not read for so long has no load to spread */
 
 /* The replicas that a read has been sent to. */
@@ -52,8 +49,6 @@ struct call {
 	unsigned hurried;   /* attempts without a pause since the last one */
 	bool lost;          /* the last attempt was never answered */
 	uint64_t ballot;    /* of the partition, at the last attempt */
-	uint64_t heard;     /* that replica's count of answers at the last check */
-	unsigned silent;    /* checks since its last answer */
 	struct round round; /* of a READ_ANY */
 };
 
@@ -201,34 +196,27 @@ static struct route_part *part_now(const struct call *c)
 	return route_part(t != NULL ? t : c->t, c->q.key);
 }
 
-/* Closes the connection to a node that hangs.  Its calls end from the loop, as if the node had died. */
-static void disconnect_hung(struct call *c, struct net_peer *peer)
+static void give_up_if_silent(struct call *c)
 {
-	for (size_t i = 0; i < c->r->nnodes; i++)
-		if (c->r->node[i].peer == peer)
-			log_warn("%s: the node hangs; closing the connection to it", c->r->node[i].addr);
+	const struct route_node *node = route_node(c->r, c->tried);
+
+	if (node == NULL || !net_give_up(node->peer))
+		return;
+	log_warn("%s: the node hangs; closing the connection to it", node->addr);
 	metrics_add(&c->r->metrics.hung, 1);
-	net_redial(peer);
 }
 
 static void on_hang_check(struct net_timer *timer)
 {
 	struct call *c = (struct call *)timer;
-	struct net_peer *peer = route_peer(c->r, c->tried);
 	struct route_part *p = part_now(c);
-	uint64_t heard;
-	bool moved;
 
 	net_set_timer(c->r->net, &c->hang_check, clock_ms() + HANG_CHECK_MS, on_hang_check);
-	if (peer == NULL || p == NULL)
+	if (p == NULL)
 		return;
-	heard = net_peer_heard(peer);
-	c->silent = heard == c->heard ? c->silent + 1 : 0;
-	c->heard = heard;
-	moved = p->ballot > c->ballot && p->leader != 0 && p->leader != c->tried;
-	if (c->silent >= (moved ? SILENT_CHECKS_LED : SILENT_CHECKS_READ) && (moved || c->q.kind == CALL_READ_ANY)) {
-		disconnect_hung(c, peer);
-	} else if (!moved && p->asked_ms + HANG_CHECK_MS <= clock_ms()) {
+	if (p->ballot > c->ballot && p->leader != 0 && p->leader != c->tried) {
+		give_up_if_silent(c);
+	} else if (p->asked_ms + HANG_CHECK_MS <= clock_ms()) {
 		p->asked_ms = clock_ms();
 		route_refresh(c->r, c->t, c->q.key);
 	}
@@ -371,10 +359,10 @@ static void send_to_one(struct call *c)
 		encode_last_resort(c, p, net_peer_version(peer), b);
 	else
 		c->q.encode(c->q.arg, c->t, p, net_peer_version(peer), b);
+	if (c->q.kind != CALL_WRITE)
+		net_repeatable(peer);
 	net_requested(peer);
 	c->ballot = p->ballot;
-	c->heard = net_peer_heard(peer);
-	c->silent = 0;
 	net_set_timer(c->r->net, &c->hang_check, clock_ms() + HANG_CHECK_MS, on_hang_check);
 }
 

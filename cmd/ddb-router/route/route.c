@@ -260,7 +260,7 @@ bool route_learn(struct router *r, struct route_table *t, struct bytes partition
 	return is_new;
 }
 
-static struct route_node *node_of(struct router *r, uint32_t incarnation)
+struct route_node *route_node(struct router *r, uint32_t incarnation)
 {
 	for (size_t i = 0; i < r->nnodes; i++)
 		if (r->node[i].incarnation == incarnation)
@@ -285,6 +285,7 @@ static void add_node(struct router *r, const struct msg_node *m)
 	struct net_peer *peer = net_dial(r->net, addr, NULL, NULL);
 
 	net_expect(peer, NET_NODE);
+	net_watch(peer);
 	if (peer == NULL)
 		free(addr);
 	else
@@ -306,7 +307,7 @@ static void learn_nodes(struct router *r, uint64_t version, struct bytes list)
 		r->node[i] = r->node[--r->nnodes];
 	}
 	while (msg_list_next(&rest, &part))
-		if (msg_get_node(part, &m, MSG_VERSION) && !m.retired && node_of(r, m.incarnation) == NULL &&
+		if (msg_get_node(part, &m, MSG_VERSION) && !m.retired && route_node(r, m.incarnation) == NULL &&
 		    r->nnodes < CLUSTER_NODES_MAX)
 			add_node(r, &m);
 }

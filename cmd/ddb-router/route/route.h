@@ -88,7 +88,8 @@ struct route_part *route_part(const struct route_table *t, struct bytes key);
  * from a split.
  */
 bool route_learn(struct router *r, struct route_table *t, struct bytes partition);
-struct net_peer *route_peer(const struct router *r, uint32_t replica); /* NULL if unknown or down */
+struct route_node *route_node(struct router *r, uint32_t incarnation); /* NULL if unknown */
+struct net_peer *route_peer(const struct router *r, uint32_t replica); /* NULL if unknown, down or silent */
 void route_init(struct router *r);
 void route_fini(struct router *r);
 

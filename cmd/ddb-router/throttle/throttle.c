@@ -9,8 +9,7 @@
 #include "inject/inject.h"
 #include "throttle/quota.h"
 
-#define ASK_MS 500   /* timeout of a request to ddb-gac */
-#define SILENT_MAX 3 /* unanswered requests after which the connection is closed */
+#define ASK_MS 500 /* timeout of a request to ddb-gac */
 
 struct throttle {
 	struct router *r;
@@ -18,7 +17,6 @@ struct throttle {
 	struct net_peer *gac;
 	uv_timer_t tick;
 	bool ticks, asking;
-	unsigned silent;                 /* requests since the last answer */
 	struct metrics_count refused[2]; /* by enum throttle_kind */
 	struct metrics_count asked, unanswered;
 };
@@ -31,21 +29,11 @@ static void on_shares(void *arg, enum net_outcome outcome, unsigned type, struct
 	struct msg_shares m;
 
 	h->asking = false;
-	h->silent = outcome == NET_ANSWERED ? 0 : h->silent + 1;
 	if (outcome == NET_ANSWERED && type == MSG_shares && msg_get_shares(body, &m, MSG_VERSION) &&
 	    quota_told(h->quota, m.shares, clock_ms()))
 		return;
 	metrics_add(&h->unanswered, 1);
 	quota_lost(h->quota, clock_ms());
-}
-
-/* A host that has lost its power leaves its connections open.  There may be a ddb-gac at the next address. */
-static void redial_if_silent(struct throttle *h)
-{
-	if (h->silent < SILENT_MAX)
-		return;
-	h->silent = 0;
-	net_redial(h->gac);
 }
 
 static void on_tick(uv_timer_t *t)
@@ -61,7 +49,6 @@ static void on_tick(uv_timer_t *t)
 	}
 	if (h->asking)
 		return;
-	redial_if_silent(h);
 	if (!quota_ask(h->quota, now_ms, &uses))
 		return;
 	b = h->gac != NULL ? net_request(h->gac, MSG_shares_ask, now_ms + ASK_MS, on_shares, h) : NULL;

@@ -72,12 +72,13 @@ struct net_peer {
 	char *addr;
 	bool up;
 	uint32_t incarnation;
-	uint64_t heard;                          /* answers */
+	bool silent, given_up;
 };
 
 struct sent {
 	struct net_peer *peer;
 	unsigned type;
+	bool repeatable;
 	struct buf body;
 	void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body);
 	void *arg;
@@ -170,14 +171,22 @@ unsigned net_peer_version(const struct net_peer *p)
 	return MSG_VERSION;
 }
 
-uint64_t net_peer_heard(const struct net_peer *p)
+void net_watch(struct net_peer *p)
 {
-	return p->heard;
+	(void)p;
 }
 
-void net_redial(struct net_peer *p)
+void net_repeatable(struct net_peer *p)
 {
-	p->up = false;
+	(void)p;
+	cluster.sent[cluster.n - 1].repeatable = true;
+}
+
+bool net_give_up(struct net_peer *p)
+{
+	if (!p->silent || p->given_up)
+		return false;
+	return p->given_up = true;
 }
 
 static void on_tick(uv_timer_t *t)

@@ -182,10 +182,10 @@ static void on_done(void *arg, enum result result, const struct msg_admin_done *
 
 static void send_and_wait(uint64_t answer_ms, uint64_t retry_ms)
 {
-	struct net_peer *peer = net_dial(w.rpc->net, w.fake[0].addr, NULL, NULL);
+	char *addrs[] = { w.fake[0].addr, w.fake[1].addr };
+	struct net_peer *peer = net_dial_service(w.rpc->net, &(struct net_service){ .addrs = addrs, .addrs_n = 2 });
 	struct rpc_admin_async q = { .peer = peer, .verb = "list", .body = BYTES_LIT("body"), .loop = &w.rpc->loop };
 
-	net_also(peer, w.fake[1].addr);
 	while (!net_is_up(peer))
 		rpc_rest(w.rpc, 1);
 	q.deadline_ms = clock_ms() + answer_ms;

@@ -175,28 +175,6 @@ TEST(who_leaves_tells_what_it_has_not_read)
 	world_free(w);
 }
 
-TEST(a_peer_that_hangs_is_dialled_again)
-{
-	struct world *w = world_new();
-
-	world_connect(w);
-	CHECK(ask(w, 0, 60000));
-	WAIT(w, w->ended == 1);
-	CHECK_INT(net_peer_heard(w->peer), 1);
-	w->silent = true;
-	CHECK(ask(w, 1, 60000));
-	WAIT(w, w->asked_n == 2);
-	CHECK(ask(w, 2, 60000));
-	net_redial(w->peer);
-	CHECK(!net_is_up(w->peer));
-	net_redial(w->peer);                             /* nothing to give up */
-	WAIT(w, w->ended == 3);
-	CHECK(w->calls[1].outcome == NET_LOST && w->calls[2].outcome == NET_UNSENT);
-	CHECK_INT(net_peer_heard(w->peer), 1);
-	WAIT(w, w->ups == 2);
-	world_free(w);
-}
-
 TEST(a_peer_is_dialled_until_it_is_there_and_again_when_it_returns)
 {
 	struct world *w = world_new();
@@ -222,19 +200,18 @@ TEST(a_service_at_several_addresses_is_found_at_any)
 	char other[160];
 
 	snprintf(other, sizeof other, "unix:%s/other.sock", w->dir);
-	w->peer = net_dial(w->here, other, on_up, w);
-	CHECK(net_also(w->peer, w->addr) && !net_also(w->peer, "nowhere"));
+	CHECK(net_dial_service(w->here, &(struct net_service){ .addrs = (char *[]){ (char[]){ "nowhere" } }, .addrs_n = 1 }) == NULL);
+	w->peer = net_dial_service(w->here, &(struct net_service){ .addrs = (char *[]){ other, w->addr }, .addrs_n = 2, .up = on_up, .arg = w });
 	w->server = net_listen(w->there, w->addr, on_request, w);
 	WAIT(w, w->ups == 1);
 	CHECK(net_listen(w->there, other, on_request, w) != NULL);
 	CHECK(ask(w, 1, 60000));
-	net_elsewhere(w->peer);                          /* not while somebody waits for an answer */
-	WAIT(w, w->ended == 1);
-	CHECK(w->calls[1].outcome == NET_ANSWERED && w->downs == 0);
 	net_elsewhere(w->peer);
 	CHECK_INT(w->downs, 1);
+	WAIT(w, w->ended == 1);
+	CHECK(w->calls[1].outcome == NET_ANSWERED);
 	WAIT(w, w->ups == 2);
-	CHECK_STR(w->peer->addr.text, other);
+	CHECK_STR(w->peer->conn->instance->addr.text, other);
 	world_free(w);
 }
 
@@ -245,9 +222,7 @@ TEST(a_peer_that_follows_takes_new_addresses)
 
 	snprintf(other, sizeof other, "unix:%s/other.sock", w->dir);
 	CHECK(net_listen(w->there, w->addr, on_request, w) != NULL && net_listen(w->there, other, on_request, w) != NULL);
-	w->peer = net_dial(w->here, w->addr, NULL, NULL);
-	net_expect(w->peer, NET_NODE);
-	net_follow(w->peer);
+	w->peer = net_dial_service(w->here, &(struct net_service){ .role = NET_NODE, .addrs = (char *[]){ w->addr }, .addrs_n = 1, .follows = true });
 	WAIT(w, net_is_up(w->peer));
 	net_readdress(w->here, NET_MEMDS, (char *[]){ other }, 1);
 	net_readdress(w->here, NET_NODE, NULL, 0);
@@ -256,7 +231,7 @@ TEST(a_peer_that_follows_takes_new_addresses)
 	net_readdress(w->here, NET_NODE, (char *[]){ other }, 1);
 	CHECK(!net_is_up(w->peer));
 	WAIT(w, net_is_up(w->peer));
-	CHECK_STR(w->peer->addr.text, other);
+	CHECK_STR(w->peer->conn->instance->addr.text, other);
 	world_free(w);
 }
 
@@ -468,7 +443,6 @@ OVER_TLS(a_message_goes_one_way)
 OVER_TLS(a_deadline_ends_a_request_as_lost_and_its_answer_is_ignored)
 OVER_TLS(a_broken_connection_tells_unsent_from_lost)
 OVER_TLS(who_leaves_tells_what_it_has_not_read)
-OVER_TLS(a_peer_that_hangs_is_dialled_again)
 OVER_TLS(a_peer_is_dialled_until_it_is_there_and_again_when_it_returns)
 OVER_TLS(hanging_up_ends_what_is_outstanding)
 OVER_TLS(frames_of_megabytes_pass_and_larger_ones_are_refused)
@@ -479,7 +453,6 @@ CHECK_MAIN(
 	X(a_request_is_answered) X(requests_of_a_turn_leave_in_one_system_call) X(answers_may_come_in_any_order)
 	X(a_message_goes_one_way) X(a_deadline_ends_a_request_as_lost_and_its_answer_is_ignored)
 	X(a_broken_connection_tells_unsent_from_lost) X(who_leaves_tells_what_it_has_not_read)
-	X(a_peer_that_hangs_is_dialled_again)
 	X(a_peer_is_dialled_until_it_is_there_and_again_when_it_returns) X(hanging_up_ends_what_is_outstanding)
 	X(a_service_at_several_addresses_is_found_at_any)
 	X(frames_of_megabytes_pass_and_larger_ones_are_refused) X(a_long_queue_loses_no_frame_while_it_is_sent)
@@ -489,7 +462,7 @@ CHECK_MAIN(
 	X(a_request_is_answered_over_tls) X(requests_of_a_turn_leave_in_one_system_call_over_tls)
 	X(answers_may_come_in_any_order_over_tls) X(a_message_goes_one_way_over_tls)
 	X(a_deadline_ends_a_request_as_lost_and_its_answer_is_ignored_over_tls)
-	X(a_broken_connection_tells_unsent_from_lost_over_tls) X(a_peer_that_hangs_is_dialled_again_over_tls)
+	X(a_broken_connection_tells_unsent_from_lost_over_tls)
 	X(who_leaves_tells_what_it_has_not_read_over_tls)
 	X(a_peer_is_dialled_until_it_is_there_and_again_when_it_returns_over_tls)
 	X(hanging_up_ends_what_is_outstanding_over_tls) X(frames_of_megabytes_pass_and_larger_ones_are_refused_over_tls)

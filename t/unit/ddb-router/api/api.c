@@ -184,14 +184,7 @@ TEST(a_write_of_unknown_outcome_is_not_sent_again)
 
 static bool node_left(void)
 {
-	return !cluster.node[0]->up;
-}
-
-/* One that hangs says nothing; whoever else has asked it gets answers from one that does not. */
-static bool node_left_though_it_talks(void)
-{
-	cluster.node[0]->heard++;
-	return node_left();
+	return cluster.node[0]->given_up;
 }
 
 /* Its leader was asked for something and hangs, and another one leads. */
@@ -200,6 +193,8 @@ static void hang(struct fixture *f, struct http_req *req, const char *op, const 
 	setup(f, 0);
 	warm(f);
 	ask(f, req, op, body);
+	cluster.node[0]->up = false;
+	cluster.node[0]->silent = true;
 	CHECK(memds_answers() && !memds_asked());
 	CHECK(run_until(f, memds_asked));                /* the one that waits asks, though nobody else does */
 	CHECK(!node_left());
@@ -216,6 +211,7 @@ TEST(a_leader_that_hangs_is_left_once_another_leads)
 	hang(&f, &req, "PutItem", PUT);
 	CHECK(run_until(&f, node_left));
 	CHECK_INT(f.r.metrics.hung.v, 1);
+	CHECK(!sent_find(MSG_write)->repeatable);
 	sent_end(sent_find(MSG_write), NET_LOST, 0, NULL);
 	CHECK_INT(req.status, 500);                      /* nobody can say what became of it */
 	done(&req);
@@ -247,11 +243,8 @@ TEST(a_read_leaves_a_replica_that_hangs)
 	warm(&f);
 	ask(&f, &req, "GetItem", "{\"TableName\":\"tab\",\"Key\":{\"pk\":{\"S\":\"a\"}}}");
 	asked = sent_find(MSG_get)->peer;
-	for (uint64_t end = clock_ms() + 60000; clock_ms() < end && asked->up;) {
-		memds_answers();
-		uv_run(&f.loop, UV_RUN_ONCE);
-	}
-	CHECK(!asked->up);
+	CHECK(sent_find(MSG_get)->repeatable);
+	asked->up = false;
 	sent_end(sent_find(MSG_get), NET_LOST, 0, NULL);
 	CHECK(run_until(&f, node_asked));
 	CHECK(sent_find(MSG_get)->peer != asked);
@@ -338,7 +331,8 @@ TEST(a_leader_that_is_slow_is_waited_for)
 	struct http_req req;
 
 	hang(&f, &req, "PutItem", PUT);
-	for (end = clock_ms() + 1500; clock_ms() < end && !node_left_though_it_talks();)
+	cluster.node[0]->silent = false;
+	for (end = clock_ms() + 1500; clock_ms() < end && !node_left();)
 		uv_run(&f.loop, UV_RUN_ONCE);
 	CHECK(!node_left());
 	node_answers(RESULT_OK, "", false);
@@ -349,6 +343,7 @@ TEST(a_leader_that_is_slow_is_waited_for)
 	setup(&f, 0);                                    /* silent, but no other leads: its disk may be slow */
 	warm(&f);
 	ask(&f, &req, "PutItem", PUT);
+	cluster.node[0]->silent = true;
 	for (end = clock_ms() + 2500; clock_ms() < end && !node_left();) {
 		memds_answers();
 		uv_run(&f.loop, UV_RUN_ONCE);

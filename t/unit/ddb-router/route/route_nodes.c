@@ -50,6 +50,11 @@ void net_expect(struct net_peer *p, enum net_role role)
 	(void)p, (void)role;
 }
 
+void net_watch(struct net_peer *p)
+{
+	(void)p;
+}
+
 void net_hangup(struct net_peer *p)
 {
 	p->incarnation = 0;

@@ -1,0 +1,106 @@
+/*
+ * The dialling side pings when it has sent something, or waits for an answer, and nothing has come for a tick.  Any
+ * byte is a sign of life, so a busy connection has no pings.  A ping may wait behind megabytes of one-way messages;
+ * that is why the accepting side sends pongs unasked while it receives and has nothing to say.
+ * Time is counted in ticks of this process's loop, which reads its sockets between two of them.  So time in which this
+ * process stood still does not count against its peers.
+ */
+#include <errno.h>
+
+#include "net/net_core.h"
+
+#define PING_TICKS 3 /* for the answer to a ping */
+#define IDLE_TICKS 5 /* an idle link between hosts is pinged, too, so that a break is known before a request comes */
+#define SPARE_TICKS 15
+
+static void send_empty(struct net_conn *c, unsigned type)
+{
+	if (net_link_begin(c, 0, type) != NULL)
+		net_link_end(c);
+}
+
+void net_silence_pong(struct net_conn *c)
+{
+	send_empty(c, MSG_pong);
+}
+
+void net_silence_received(struct net_conn *c)
+{
+	bool has_sent = c->stream.ended != c->ended_seen;
+
+	c->ended_seen = c->stream.ended;
+	if (c->peer != NULL) {
+		c->quiet_ticks = c->ping_ticks = 0;
+		if (c->silent)
+			net_way_offer(c);
+	} else if (has_sent) {
+		c->mute_ms = uv_now(c->net->loop);
+	} else if (uv_now(c->net->loop) - c->mute_ms >= NET_TICK_MS && c->version >= MSG_VERSION_PING) {
+		net_silence_pong(c);
+	}
+}
+
+static bool is_between_hosts(const struct net_conn *c)
+{
+	return c->instance->addr.path == NULL;
+}
+
+/* An earlier version answers only MSG_metrics by itself, which costs more. */
+static bool is_ping_due(const struct net_conn *c)
+{
+	if (c->quiet_ticks < 2)
+		return false;
+	if (c->calls > 0 || c->version < MSG_VERSION_PING)
+		return c->calls > 0;
+	return is_between_hosts(c) && (c->stream.ended != c->ended_seen || c->quiet_ticks > IDLE_TICKS);
+}
+
+static bool is_superfluous(struct net_conn *c)
+{
+	const struct net_peer *p = c->peer;
+
+	c->spare_ticks = c == p->conn || c->calls > 0 ? 0 : c->spare_ticks + 1;
+	if (!c->silent)
+		return c->spare_ticks > SPARE_TICKS;
+	return p->conn != NULL && c->ping_ticks * NET_TICK_MS >= NET_GIVE_UP_MS;
+}
+
+/* Returns whether c needs more ticks. */
+static bool tick(struct net_conn *c)
+{
+	c->quiet_ticks++;
+	if (is_superfluous(c)) {
+		net_link_break(c, ETIMEDOUT, NULL);
+		return false;
+	}
+	if (c->ping_ticks > 0) {
+		if (c->ping_ticks++ == PING_TICKS)
+			net_way_silent(c);
+		return true;
+	}
+	if (is_ping_due(c)) {
+		send_empty(c, c->version >= MSG_VERSION_PING ? MSG_ping : MSG_metrics);
+		c->ping_ticks = 1;
+	}
+	return c->calls > 0 || is_between_hosts(c) || c != c->peer->conn;
+}
+
+/* The table of connections is walked, because a callback may hang up any peer. */
+static void on_tick(uv_timer_t *t)
+{
+	struct net *n = t->data;
+
+	uv_timer_stop(t);
+	for (size_t i = 0; i < n->conns_cap; i++) {
+		struct net_conn *c = n->conns[i];
+
+		if (c != NULL && c->peer != NULL && c->peer->watched && c->state == NET_OPEN && tick(c))
+			net_silence_start(n);
+	}
+}
+
+void net_silence_start(struct net *n)
+{
+	if (!uv_is_active((uv_handle_t *)&n->watch))
+		uv_timer_start(&n->watch, on_tick, NET_TICK_MS, 0);
+}

@@ -1,0 +1,619 @@
+/*
+ * net_way, net_silence and net_detour: processes that hang, and links that break.
+ * Each process has a loop of its own, and hangs while the test does not run that.  The test breaks the client's link to
+ * one address by replacing connect and send.
+ */
+#include <arpa/inet.h>
+#include <assert.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include "base/wait.h"
+#include "net_world.h"
+
+#define SERVERS 3
+#define FDS 1024
+#define SHORT_MS (8 * NET_TICK_MS) /* enough ticks for a silence to be noticed */
+
+struct process {
+	uv_loop_t loop;
+	struct net *net;
+	char addr[128];
+	bool hangs, holds; /* holds: it answers no request, but runs */
+	int got;
+	size_t bytes;
+	struct asked held;
+};
+
+struct ask {
+	int times;
+	enum net_outcome outcome;
+	size_t bytes;
+};
+
+static struct {
+	char dir[64], host[SERVERS][32];
+	struct process client, server[SERVERS], *running;
+	struct net_peer *peer;
+	int ups, downs;
+	struct in_addr leads_to[FDS]; /* the client's sockets */
+	bool spoiled[FDS];            /* it has lost bytes */
+	struct in_addr cut;
+} t;
+
+int connect(int fd, __CONST_SOCKADDR_ARG to, socklen_t n)
+{
+	const struct sockaddr_in *in = to.__sockaddr_in__;
+
+	t.spoiled[fd] = false;
+	t.leads_to[fd].s_addr = t.running == &t.client && in->sin_family == AF_INET ? in->sin_addr.s_addr : 0;
+	return (int)syscall(SYS_connect, fd, in, n);
+}
+
+int socketpair(int domain, int type, int protocol, int pair[2])
+{
+	int rc = (int)syscall(SYS_socketpair, domain, type, protocol, pair);
+
+	for (int i = 0; rc == 0 && i < 2; i++)
+		t.leads_to[pair[i]].s_addr = 0;
+	return rc;
+}
+
+ssize_t send(int fd, const void *p, size_t n, int flags)
+{
+	if (t.running == &t.client && t.leads_to[fd].s_addr != 0) {
+		t.spoiled[fd] |= t.leads_to[fd].s_addr == t.cut.s_addr;
+		if (t.spoiled[fd])
+			return (ssize_t)n;
+	}
+	return syscall(SYS_sendto, fd, p, n, flags, NULL, 0);
+}
+
+static void run(struct process *p)
+{
+	t.running = p;
+	if (!p->hangs && p->net != NULL)
+		uv_run(&p->loop, UV_RUN_NOWAIT);
+	t.running = &t.client;
+}
+
+static void step(void)
+{
+	uint64_t before = t.client.net->totals.bytes_in + t.client.net->totals.bytes_out;
+
+	run(&t.client);
+	for (int i = 0; i < SERVERS; i++)
+		run(&t.server[i]);
+	if (before == t.client.net->totals.bytes_in + t.client.net->totals.bytes_out)
+		wait_sleep_ms(1);
+}
+
+#define UNTIL(cond)                                                                        \
+	do {                                                                               \
+		for (uint64_t end = clock_ms() + PATIENCE_MS; !(cond) && clock_ms() < end;) \
+			step();                                                            \
+		CHECK(cond);                                                               \
+	} while (0)
+
+static void let_timers_run(uint64_t ms)
+{
+	for (uint64_t end = clock_ms() + ms; clock_ms() < end;)
+		step();
+}
+
+static void reply(struct process *s, struct asked to, size_t bytes)
+{
+	struct buf *b = net_answer(s->net, to.conn, to.rid, MSG_heartbeat_ack);
+
+	if (b == NULL)
+		return;
+	pad(b, bytes);
+	net_answered(s->net, to.conn);
+}
+
+static void on_message(void *arg, struct net_conn *c, uint64_t rid, unsigned type, struct bytes body)
+{
+	struct process *s = arg;
+
+	(void)type;
+	CHECK(net_conn_role(c) == NET_ROUTER);
+	s->got++;
+	s->bytes += body.n;
+	s->held = (struct asked){ net_conn_id(c), rid };
+	if (rid != 0 && !s->holds)
+		reply(s, s->held, body.n);
+}
+
+static void start_server(int i)
+{
+	struct net_identity id = there_id;
+	struct process *s = &t.server[i];
+
+	id.tls = t.dir;
+	id.incarnation = (uint32_t)i + 1;
+	s->net = net_new(&s->loop, &id);
+	CHECK(net_listen(s->net, s->addr, on_message, s) != NULL);
+}
+
+static void end_process(struct process *p)
+{
+	net_free(p->net);
+	p->net = NULL;
+	uv_run(&p->loop, UV_RUN_DEFAULT);
+}
+
+static void begin(bool tls)
+{
+	static const char *const roles[] = { "node/3/there", "router" };
+	const char *hosts[SERVERS];
+	struct buf ca = { 0 }, key = { 0 }, pem = { 0 }, why = { 0 };
+	struct net_identity id = here_id;
+	char path[160];
+
+	memset(&t, 0, sizeof t);
+	t.running = &t.client;
+	strcpy(t.dir, "/tmp/ddb-way-XXXXXX");
+	assert(mkdtemp(t.dir) != NULL);
+	for (int i = 0; i < SERVERS; i++) {
+		unsigned pid = (unsigned)getpid();
+
+		snprintf(t.host[i], sizeof t.host[i], "127.%u.%u.%u", 130 + 40 * i + (pid >> 16 & 31), pid >> 8 & 255, pid & 255);
+		hosts[i] = t.host[i];
+	}
+	cert_authority(id.cluster, 90, &ca, &key);
+	CHECK(cert_issue(buf_view(&ca), buf_view(&key), id.cluster, &(struct cert_host){ hosts, SERVERS, roles, 2, BYTES_NONE }, 60, &pem, &why));
+	snprintf(path, sizeof path, "%s/ca.pem", t.dir);
+	assert(file_replace(path, buf_view(&ca), 0) == 0);
+	snprintf(path, sizeof path, "%s/host.pem", t.dir);
+	assert(file_replace(path, buf_view(&pem), 0) == 0);
+	for (int i = 0; i < SERVERS; i++) {
+		if (tls)
+			snprintf(t.server[i].addr, sizeof t.server[i].addr, "tls:%s:7000", t.host[i]);
+		else
+			snprintf(t.server[i].addr, sizeof t.server[i].addr, "unix:%s/%d.sock", t.dir, i);
+		uv_loop_init(&t.server[i].loop);
+		start_server(i);
+	}
+	id.tls = t.dir;
+	uv_loop_init(&t.client.loop);
+	t.client.net = net_new(&t.client.loop, &id);
+	buf_fini(&ca), buf_fini(&key), buf_fini(&pem), buf_fini(&why);
+}
+
+static void end(void)
+{
+	char cmd[128];
+
+	end_process(&t.client);
+	CHECK_INT(uv_loop_close(&t.client.loop), 0);
+	for (int i = 0; i < SERVERS; i++) {
+		end_process(&t.server[i]);
+		CHECK_INT(uv_loop_close(&t.server[i].loop), 0);
+	}
+	snprintf(cmd, sizeof cmd, "rm -rf %s", t.dir);
+	CHECK_INT(system(cmd), 0);
+}
+
+static void on_change(void *arg, bool up)
+{
+	(void)arg;
+	CHECK(net_is_up(t.peer) == up);
+	*(up ? &t.ups : &t.downs) += 1;
+	CHECK_INT(t.ups, t.downs + up);
+}
+
+/* The server that the client uses, or -1. */
+static int current(void)
+{
+	return (int)net_peer_incarnation(t.peer) - 1;
+}
+
+static bool is_detoured(void)
+{
+	return net_is_up(t.peer) && t.peer->conn->detour != NULL;
+}
+
+static void dial_servers(size_t n, enum net_choice choice)
+{
+	char *addrs[] = { t.server[0].addr, t.server[1].addr, t.server[2].addr };
+
+	t.peer = net_dial_service(t.client.net, &(struct net_service){ .choice = choice, .addrs = addrs, .addrs_n = n, .up = on_change });
+	net_watch(t.peer);
+}
+
+static void allow_detours(struct process *p, size_t n)
+{
+	net_set_detours(p->net, (char *[]){ t.server[0].addr, t.server[1].addr, t.server[2].addr }, n, n);
+}
+
+static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct ask *a = arg;
+
+	(void)type;
+	*a = (struct ask){ a->times + 1, outcome, body.n };
+}
+
+static void on_standby(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	on_answer(arg, outcome, type, body);
+	net_elsewhere(t.peer);
+}
+
+static void request(struct ask *a, size_t bytes, bool repeatable)
+{
+	struct buf *b = net_request(t.peer, MSG_heartbeat, clock_ms() + 10 * PATIENCE_MS, on_answer, a);
+
+	*a = (struct ask){ 0 };
+	assert(b != NULL);
+	pad(b, bytes);
+	if (repeatable)
+		net_repeatable(t.peer);
+	net_requested(t.peer);
+}
+
+static void ask_standby(struct ask *a)
+{
+	*a = (struct ask){ 0 };
+	assert(net_request(t.peer, MSG_heartbeat, clock_ms() + 10 * PATIENCE_MS, on_standby, a) != NULL);
+	net_requested(t.peer);
+}
+
+/* --- silence */
+
+TEST(a_silent_peer_is_down_and_its_writes_wait_until_it_speaks)
+{
+	struct ask write, read;
+
+	begin(false);
+	dial_servers(1, NET_STAY);
+	UNTIL(current() == 0);
+	t.server[0].hangs = true;
+	request(&write, 0, false);
+	request(&read, 0, true);
+	UNTIL(read.times == 1);
+	CHECK(read.outcome == NET_LOST && !net_is_up(t.peer) && t.client.net->silences == 1);
+	let_timers_run(NET_GIVE_UP_MS);
+	CHECK_INT(write.times, 0);
+	t.server[0].hangs = false;
+	UNTIL(write.times == 1 && net_is_up(t.peer));
+	CHECK(write.outcome == NET_ANSWERED && t.server[0].got == 2 && t.server[0].net->accepted == 1);
+	end();
+}
+
+TEST(only_a_silent_peer_is_given_up)
+{
+	struct ask write;
+
+	begin(false);
+	dial_servers(1, NET_STAY);
+	UNTIL(current() == 0);
+	t.server[0].hangs = true;
+	request(&write, 0, false);
+	CHECK(!net_give_up(t.peer));
+	UNTIL(!net_is_up(t.peer));
+	CHECK(net_give_up(t.peer));
+	UNTIL(write.times == 1);
+	CHECK(write.outcome == NET_LOST);
+	t.server[0].hangs = false;
+	UNTIL(net_is_up(t.peer));
+	end();
+}
+
+TEST(a_peer_that_takes_long_is_not_silent)
+{
+	struct ask read;
+
+	begin(false);
+	dial_servers(2, NET_PREFER_FIRST);
+	UNTIL(current() == 0);
+	t.server[0].holds = true;
+	request(&read, 0, true);
+	let_timers_run(SHORT_MS);
+	reply(&t.server[0], t.server[0].held, 0);
+	UNTIL(read.times == 1);
+	CHECK(read.outcome == NET_ANSWERED && t.client.net->silences == 0 && t.server[0].got == 1);
+	end();
+}
+
+TEST(time_in_which_the_caller_stood_still_does_not_count)
+{
+	struct ask read;
+
+	begin(false);
+	dial_servers(1, NET_STAY);
+	UNTIL(current() == 0);
+	t.server[0].hangs = true;
+	request(&read, 0, true);
+	UNTIL(t.peer->conn == NULL || t.peer->conn->ping_ticks > 0);
+	wait_sleep_ms(SHORT_MS);
+	run(&t.client);
+	t.server[0].hangs = false;
+	UNTIL(read.times == 1);
+	CHECK(read.outcome == NET_ANSWERED && t.client.net->silences == 0);
+	end();
+}
+
+/* The ping is far back in the queue, and the server reads little at a time. */
+TEST(a_peer_that_is_still_receiving_is_not_silent)
+{
+	struct ask read;
+
+	begin(false);
+	dial_servers(1, NET_STAY);
+	UNTIL(current() == 0);
+	for (int i = 0; i < 4; i++) {
+		pad(net_send(t.peer, MSG_heartbeat), 12 << 20);
+		net_sent(t.peer);
+	}
+	request(&read, 0, true);
+	for (uint64_t until = clock_ms() + SHORT_MS; clock_ms() < until; wait_sleep_ms(30))
+		step();
+	CHECK_INT(read.times, 0);
+	UNTIL(read.times == 1);
+	CHECK(read.outcome == NET_ANSWERED && t.client.net->silences == 0);
+	end();
+}
+
+TEST(an_earlier_version_is_asked_for_its_metrics_instead)
+{
+	struct ask read;
+
+	begin(false);
+	dial_servers(1, NET_STAY);
+	UNTIL(current() == 0);
+	t.peer->conn->version = MSG_VERSION_PING - 1;
+	t.server[0].holds = true;
+	request(&read, 0, true);
+	UNTIL(t.client.net->totals.bytes_in > 1000);
+	CHECK(read.times == 0 && net_is_up(t.peer));
+	t.server[0].hangs = true;
+	UNTIL(read.times == 1);
+	end();
+}
+
+TEST(an_idle_connection_on_one_host_costs_nothing)
+{
+	struct ask read;
+
+	begin(false);
+	dial_servers(2, NET_PREFER_FIRST);
+	UNTIL(current() == 0);
+	request(&read, 0, true);
+	UNTIL(read.times == 1 && !uv_is_active((uv_handle_t *)&t.client.net->watch) && !t.client.net->ticking);
+	end();
+}
+
+/* --- services */
+
+TEST(the_next_instance_serves_and_the_first_is_taken_again)
+{
+	struct ask lost, slow;
+
+	begin(false);
+	dial_servers(3, NET_PREFER_FIRST);
+	UNTIL(current() == 0);
+	t.server[0].hangs = t.server[1].hangs = true;
+	request(&lost, 0, false);
+	UNTIL(current() == 2);
+	CHECK(lost.times == 1 && lost.outcome == NET_LOST);
+	t.server[2].holds = true;
+	request(&slow, 0, false);
+	t.server[0].hangs = false;
+	UNTIL(current() == 0 && t.server[2].got == 1);
+	reply(&t.server[2], t.server[2].held, 0);
+	UNTIL(slow.times == 1);
+	CHECK(slow.outcome == NET_ANSWERED);
+	end();
+}
+
+TEST(an_instance_that_hangs_again_and_again_waits_longer)
+{
+	struct ask read;
+
+	begin(false);
+	dial_servers(2, NET_PREFER_FIRST);
+	for (unsigned flaps = 0; flaps < 2; flaps++) {
+		UNTIL(current() == 0);
+		t.server[0].hangs = true;
+		request(&read, 0, true);
+		UNTIL(current() == 1);
+		CHECK_INT(t.peer->flaps, flaps);
+		t.server[0].hangs = false;
+	}
+	end();
+}
+
+TEST(a_write_to_an_instance_that_hangs_ends_and_is_not_repeated)
+{
+	struct ask write;
+
+	begin(false);
+	dial_servers(2, NET_STAY);
+	UNTIL(current() == 0);
+	t.server[0].hangs = true;
+	request(&write, 0, false);
+	UNTIL(write.times == 1);
+	CHECK(write.outcome == NET_LOST && current() == 1 && t.server[1].got == 0);
+	t.server[0].hangs = false;
+	let_timers_run(SHORT_MS);
+	CHECK_INT(current(), 1);
+	end();
+}
+
+TEST(late_answers_of_a_standby_do_not_lead_away_from_the_next_instance)
+{
+	struct ask first, late;
+	struct asked held;
+
+	begin(false);
+	dial_servers(3, NET_STAY);
+	UNTIL(current() == 0);
+	t.server[0].holds = true;
+	ask_standby(&late);
+	UNTIL(t.server[0].got == 1);
+	held = t.server[0].held;
+	t.server[0].holds = false;
+	ask_standby(&first);
+	UNTIL(current() == 1);
+	reply(&t.server[0], held, 0);
+	UNTIL(late.times == 1);
+	CHECK(late.outcome == NET_ANSWERED && current() == 1);
+	end();
+}
+
+/* --- detours */
+
+static void begin_with_detours(void)
+{
+	begin(true);
+	allow_detours(&t.client, 2);
+	allow_detours(&t.server[1], 1);
+}
+
+static void cut(int server)
+{
+	assert(inet_pton(AF_INET, t.host[server], &t.cut) == 1);
+}
+
+TEST(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection)
+{
+	struct ask large[3];
+
+	begin_with_detours();
+	dial_servers(1, NET_STAY);
+	UNTIL(current() == 0 && !is_detoured());
+	cut(0);
+	UNTIL(is_detoured());
+	CHECK_INT(current(), 0);
+	for (int i = 0; i < 3; i++)
+		request(&large[i], 3 << 20, false);
+	UNTIL(large[2].times == 1);
+	for (int i = 0; i < 3; i++)
+		CHECK(large[i].outcome == NET_ANSWERED && large[i].bytes == 3 << 20);
+	CHECK(t.server[0].got == 3 && t.server[1].got == 0);
+	t.cut.s_addr = 0;
+	UNTIL(net_is_up(t.peer) && !is_detoured());
+	UNTIL(t.server[1].net->conns_n == 0);
+	CHECK(t.client.net->bad == 0 && t.server[1].net->bad == 0);
+	end();
+}
+
+TEST(a_carrier_that_hangs_is_passed_over)
+{
+	begin(true);
+	allow_detours(&t.client, 3);
+	allow_detours(&t.server[2], 1);
+	t.client.net->detours.turn = 1;
+	t.server[1].hangs = true;
+	cut(0);
+	dial_servers(1, NET_STAY);
+	UNTIL(is_detoured());
+	CHECK_STR(net_detour_carrier(t.peer->conn->detour), t.server[2].addr);
+	end();
+}
+
+TEST(a_carrier_holds_little_for_a_target_that_hangs)
+{
+	struct ask large;
+
+	begin_with_detours();
+	cut(0);
+	dial_servers(1, NET_STAY);
+	UNTIL(is_detoured());
+	t.server[0].hangs = true;
+	request(&large, 16 << 20, false);
+	UNTIL(!net_is_up(t.peer));
+	CHECK(t.server[1].net->totals.bytes_in < 12 << 20 && t.server[1].net->bad == 0);
+	t.server[0].hangs = false;
+	UNTIL(large.times == 1);
+	end();
+}
+
+TEST(the_last_words_of_the_target_pass_the_detour)
+{
+	struct ask unread;
+
+	begin_with_detours();
+	cut(0);
+	dial_servers(1, NET_STAY);
+	UNTIL(is_detoured());
+	request(&unread, 0, false);
+	net_leave(t.server[0].net);
+	end_process(&t.server[0]);
+	UNTIL(unread.times == 1);
+	CHECK(unread.outcome == NET_UNSENT);
+	start_server(0);
+	UNTIL(is_detoured());
+	end();
+}
+
+TEST(a_request_is_lost_with_its_carrier)
+{
+	struct ask write;
+
+	begin_with_detours();
+	cut(0);
+	dial_servers(1, NET_STAY);
+	UNTIL(is_detoured());
+	t.server[0].holds = true;
+	request(&write, 0, false);
+	UNTIL(t.server[0].got == 1);
+	end_process(&t.server[1]);
+	UNTIL(write.times == 1);
+	CHECK(write.outcome == NET_LOST && !net_is_up(t.peer));
+	end();
+}
+
+TEST(a_node_carries_only_to_addresses_that_it_knows)
+{
+	begin(true);
+	allow_detours(&t.client, 2);
+	cut(0);
+	dial_servers(1, NET_STAY);
+	UNTIL(t.server[1].net->accepted == 2);
+	CHECK(t.ups == 0 && t.server[0].net->accepted == 1);
+	end();
+}
+
+TEST(bytes_outside_a_detour_end_the_connection)
+{
+	begin(false);
+	dial_servers(1, NET_STAY);
+	UNTIL(current() == 0);
+	msg_put_detour_bytes(net_send(t.peer, MSG_detour_bytes), &(struct msg_detour_bytes){ 0 }, MSG_VERSION);
+	net_sent(t.peer);
+	UNTIL(t.server[0].net->bad == 1 && t.ups == 2);
+	msg_put_detour(net_send(t.peer, MSG_detour), &(struct msg_detour){ BYTES_LIT("unix:none") }, MSG_VERSION);
+	net_sent(t.peer);
+	msg_put_detour_bytes(net_send(t.peer, MSG_detour_bytes), &(struct msg_detour_bytes){ .taken = 1 }, MSG_VERSION);
+	net_sent(t.peer);
+	UNTIL(t.server[0].net->bad == 2);
+	end();
+}
+
+/* The tests mostly wait for timers, so each has a process of its own, and all run at once. */
+#undef X
+#define X(name)                           \
+	if (fork() == 0) {                \
+		CHECK_ONE(name)           \
+		exit(check_failures > 0); \
+	}
+
+static void wait_for_all(void)
+{
+	for (int status; wait(&status) > 0;)
+		check_failures += status != 0;
+}
+
+CHECK_MAIN(
+	X(a_silent_peer_is_down_and_its_writes_wait_until_it_speaks) X(only_a_silent_peer_is_given_up)
+	X(a_peer_that_takes_long_is_not_silent) X(time_in_which_the_caller_stood_still_does_not_count)
+	X(a_peer_that_is_still_receiving_is_not_silent) X(an_earlier_version_is_asked_for_its_metrics_instead)
+	X(an_idle_connection_on_one_host_costs_nothing) X(the_next_instance_serves_and_the_first_is_taken_again)
+	X(an_instance_that_hangs_again_and_again_waits_longer) X(a_write_to_an_instance_that_hangs_ends_and_is_not_repeated)
+	X(late_answers_of_a_standby_do_not_lead_away_from_the_next_instance)
+	X(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection) X(a_carrier_that_hangs_is_passed_over)
+	X(a_carrier_holds_little_for_a_target_that_hangs) X(the_last_words_of_the_target_pass_the_detour)
+	X(a_request_is_lost_with_its_carrier) X(a_node_carries_only_to_addresses_that_it_knows)
+	X(bytes_outside_a_detour_end_the_connection) wait_for_all();)
