@@ -456,6 +456,12 @@ void net_elsewhere(struct net_peer *p)
 		net_way_elsewhere(p);
 }
 
+void net_doubt(struct net_peer *p)
+{
+	if (p->conn != NULL && p->instances_n > 1 && !p->spare_answers)
+		net_way_doubt(p);
+}
+
 bool net_give_up(struct net_peer *p)
 {
 	size_t before = p->calls_n;
@@ -478,6 +484,11 @@ void net_hangup(struct net_peer *p)
 bool net_is_up(const struct net_peer *p)
 {
 	return p->conn != NULL;
+}
+
+bool net_hangs(const struct net_peer *p)
+{
+	return p->conn == NULL && !LIST_EMPTY(&p->conns);
 }
 
 uint32_t net_peer_incarnation(const struct net_peer *p)

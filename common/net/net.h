@@ -171,6 +171,11 @@ void net_readdress(struct net *n, enum net_role role, char *const *addrs, size_t
  * requests still get their answers.  Nothing happens if the answer came from an instance that p has left already.
  */
 void net_elsewhere(struct net_peer *p);
+/*
+ * The instance that has answered serves, but may be out of date: turn to another as soon as one is reached, and keep
+ * this one until then.  It is avoided for some seconds after the last such call.
+ */
+void net_doubt(struct net_peer *p);
 /* If p is silent, stop waiting for it: its outstanding requests end from the loop.  Returns whether there were any. */
 bool net_give_up(struct net_peer *p);
 
@@ -185,6 +190,7 @@ void net_set_detours(struct net *n, char *const *addrs, size_t addrs_n, size_t n
 
 void net_hangup(struct net_peer *p);                     /* outstanding requests still end, from the loop */
 bool net_is_up(const struct net_peer *p);                /* connected, welcomed, and not silent */
+bool net_hangs(const struct net_peer *p);                /* down, but it has a connection: silent, or not welcomed */
 uint32_t net_peer_incarnation(const struct net_peer *p); /* from its welcome; 0 while down */
 unsigned net_peer_version(const struct net_peer *p);     /* as net_conn_version; while down the lowest */
 

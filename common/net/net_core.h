@@ -22,7 +22,7 @@
 #define NET_RETRY_MS_MAX 1000
 #define NET_EAGER_MS 1            /* between attempts to reach a process that starts beside this one */
 #define NET_EAGER_RETRY_MS_MAX 80 /* until its retry_ms has passed this */
-#define NET_ELSEWHERE_MS 100      /* the longest wait before the next address is dialled */
+#define NET_ELSEWHERE_MS 100      /* before an instance that was a standby is asked again */
 #define NET_TRIAL_MS 300          /* after so long without a welcome, the next way is tried as well */
 #define NET_TICK_MS 180           /* of net_silence */
 
@@ -40,6 +40,9 @@ struct net_instance {
 	size_t rank;           /* its index in the peer */
 	uint64_t detour_at_ms; /* when the next detour may be tried; 0: the direct way has not failed */
 	unsigned detours;      /* tried since the last welcome */
+	bool hangs;            /* it has been silent, or late with a welcome, and has not spoken since */
+	uint64_t left_ms;      /* of the last net_elsewhere */
+	uint64_t doubted_until_ms;
 };
 
 /*
@@ -117,6 +120,7 @@ struct net_peer {
 	uint64_t returned_ms;        /* when a better connection last replaced one that worked */
 	unsigned flaps;              /* how often in a row such a connection was soon left again */
 	size_t probes;               /* counts through the better ways */
+	uint64_t doubted_ms;         /* when net_doubt last had the other instances dialled */
 	unsigned retry_ms;
 	struct net_timer retry;  /* for the next attempt; while it is up, for the next probe of a better way */
 	struct net_call **calls; /* by the low bits of the request id */
@@ -208,6 +212,7 @@ void net_way_free(struct net_peer *p); /* frees it at the end of the turn */
 void net_way_bury(struct net_peer *p); /* frees it now */
 void net_way_readdress(struct net_peer *p, char *const *addrs, size_t n);
 void net_way_elsewhere(struct net_peer *p);
+void net_way_doubt(struct net_peer *p);
 void net_way_offer(struct net_conn *c); /* it was welcomed, or is no longer silent */
 void net_way_silent(struct net_conn *c);
 void net_way_broken(struct net_conn *c, const char *why);

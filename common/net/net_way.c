@@ -18,6 +18,7 @@
 
 #define STEADY_MS 1000 /* a connection that lasted so long resets the backoff */
 #define PROBE_MS 1000
+#define DOUBT_MS 5000
 #define FLAP_MS 30000 /* a way that is left so soon after the return to it has flapped */
 #define RETURN_MS_MAX 32000
 #define DETOUR_PAUSE_MS_MAX 8000 /* most processes that cannot be reached are dead, and a detour costs two handshakes */
@@ -60,8 +61,15 @@ static void add_instance(struct net_peer *p, struct net_instance *i)
 	p->watched |= p->instances_n > 1 || i->addr.path == NULL;
 }
 
+static bool is_doubted(const struct net_instance *i)
+{
+	return clock_ms() < i->doubted_until_ms;
+}
+
 static bool is_better(const struct net_conn *a, const struct net_conn *b)
 {
+	if (is_doubted(a->instance) != is_doubted(b->instance))
+		return is_doubted(b->instance);
 	if (a->instance == b->instance)
 		return a->detour == NULL && b->detour != NULL;
 	return a->peer->choice == NET_PREFER_FIRST && a->instance->rank < b->instance->rank;
@@ -141,6 +149,7 @@ void net_way_offer(struct net_conn *c)
 	bool has_spoken_again = c->silent;
 
 	c->silent = false;
+	c->instance->hangs = false;
 	c->instance->detours = 0;
 	c->instance->detour_at_ms = c->detour != NULL ? clock_ms() : 0;
 	if (p->watched)
@@ -163,10 +172,23 @@ static void retry_later(struct net_peer *p, const char *why)
 		p->retry_ms = (unsigned)wait_backoff(p->retry_ms, NET_RETRY_MS_MAX, 1);
 }
 
+static bool has_spare(const struct net_peer *p)
+{
+	const struct net_conn *c;
+
+	LIST_FOREACH(c, &p->conns, peer_link)
+		if (c->state == NET_OPEN && !c->silent)
+			return true;
+	return false;
+}
+
+/* While standbys are asked in turn, an instance that hangs must not delay every round. */
 static void await(struct net_conn *trial)
 {
-	trial->peer->awaited = trial;
-	retry_in(trial->peer, NET_TRIAL_MS);
+	struct net_peer *p = trial->peer;
+
+	p->awaited = trial;
+	retry_in(p, trial->instance->hangs && has_spare(p) ? 0 : NET_TRIAL_MS);
 }
 
 static struct net_conn *spare_to(const struct net_peer *p, const struct net_instance *to, bool direct)
@@ -257,28 +279,38 @@ static bool try_detour(struct net_peer *p)
 	return true;
 }
 
-static void probe(struct net_peer *p)
+static void try_instead(struct net_peer *p, struct net_instance *to)
 {
-	size_t first, n = better_ways(p, &first);
-	struct net_instance *to;
-	struct net_conn *spare;
+	struct net_conn *spare = spare_to(p, to, true);
 	const char *why;
 
-	if (n == 0)
+	if (is_doubted(to) && to != p->conn->instance)
 		return;
-	retry_in(p, PROBE_MS);
-	to = p->instances[first + p->probes++ % n];
-	spare = spare_to(p, to, true);
 	if (spare != NULL)
 		make_current(spare);
 	else
 		dial(p, to, &why);
 }
 
+static void probe(struct net_peer *p)
+{
+	size_t first, n = better_ways(p, &first);
+
+	if (n > 0) {
+		retry_in(p, PROBE_MS);
+		try_instead(p, p->instances[first + p->probes++ % n]);
+	}
+	for (size_t i = 0; i < p->instances_n && p->conn != NULL && is_doubted(p->conn->instance); i++)
+		if (p->instances[i] != p->conn->instance)
+			try_instead(p, p->instances[i]);
+}
+
 static void on_retry(struct net_timer *t)
 {
 	struct net_peer *p = NET_OF(t, struct net_peer, retry);
 
+	if (p->awaited != NULL)
+		p->awaited->instance->hangs = true;
 	p->awaited = NULL;
 	if (p->conn != NULL) {
 		probe(p);
@@ -318,18 +350,32 @@ static void on_eager(uv_timer_t *t)
 
 void net_way_elsewhere(struct net_peer *p)
 {
+	uint64_t now = clock_ms(), due = p->instances[(p->tried + 1) % p->instances_n]->left_ms + NET_ELSEWHERE_MS;
+
 	p->conn->instance->detour_at_ms = 0;
+	p->conn->instance->left_ms = now;
 	leave_current(p);
 	p->retry_ms = NET_ELSEWHERE_MS;
-	retry_later(p, NULL);
+	retry_in(p, due > now ? due - now : 0);
 	tell(p, false);
+}
+
+void net_way_doubt(struct net_peer *p)
+{
+	uint64_t now = clock_ms();
+
+	p->conn->instance->doubted_until_ms = now + DOUBT_MS;
+	if (now - p->doubted_ms < PROBE_MS)
+		return;
+	p->doubted_ms = now;
+	retry_in(p, 0);
 }
 
 void net_way_silent(struct net_conn *c)
 {
 	struct net_peer *p = c->peer;
 
-	c->silent = true;
+	c->silent = c->instance->hangs = true;
 	net_call_silent(c);
 	if (c != p->conn)
 		return;

@@ -462,6 +462,58 @@ TEST(late_answers_of_a_standby_do_not_lead_away_from_the_next_instance)
 	end();
 }
 
+TEST(an_instance_that_hangs_is_awaited_only_in_the_first_round_of_standbys)
+{
+	struct ask a;
+
+	begin(false);
+	t.server[2].hangs = true;
+	dial_servers(3, NET_STAY);
+	for (int round = 0; round < 2; round++)
+		for (int i = 0; i < 2; i++) {
+			UNTIL(current() == i);
+			ask_standby(&a);
+			UNTIL(a.times == 1);
+		}
+	UNTIL(current() == 0);
+	CHECK(t.peer->instances[2]->hangs && !t.peer->instances[1]->hangs && !net_hangs(t.peer));
+	t.server[2].hangs = false;
+	UNTIL(!t.peer->instances[2]->hangs);
+	CHECK_INT(current(), 0);
+	end();
+}
+
+TEST(a_doubted_instance_serves_until_another_is_reached)
+{
+	begin(false);
+	t.server[1].hangs = t.server[2].hangs = true;
+	dial_servers(3, NET_PREFER_FIRST);
+	UNTIL(current() == 0);
+	net_doubt(t.peer);
+	let_timers_run(2 * NET_TRIAL_MS);
+	CHECK(current() == 0 && t.downs == 0);
+	t.peer->instances[0]->doubted_until_ms = UINT64_MAX;
+	t.server[2].hangs = false;
+	UNTIL(current() == 2);
+	let_timers_run(SHORT_MS);
+	CHECK_INT(current(), 2);
+	t.peer->instances[0]->doubted_until_ms = 0;
+	UNTIL(current() == 0);
+	end();
+}
+
+TEST(a_peer_that_hangs_is_told_from_one_that_is_dead)
+{
+	begin(false);
+	t.server[0].hangs = true;
+	dial_servers(1, NET_STAY);
+	CHECK(net_hangs(t.peer));
+	end_process(&t.server[0]);
+	UNTIL(!net_hangs(t.peer));
+	CHECK(!net_is_up(t.peer));
+	end();
+}
+
 /* --- detours */
 
 static void begin_with_detours(void)
@@ -613,6 +665,8 @@ CHECK_MAIN(
 	X(an_idle_connection_on_one_host_costs_nothing) X(the_next_instance_serves_and_the_first_is_taken_again)
 	X(an_instance_that_hangs_again_and_again_waits_longer) X(a_write_to_an_instance_that_hangs_ends_and_is_not_repeated)
 	X(late_answers_of_a_standby_do_not_lead_away_from_the_next_instance)
+	X(an_instance_that_hangs_is_awaited_only_in_the_first_round_of_standbys)
+	X(a_doubted_instance_serves_until_another_is_reached) X(a_peer_that_hangs_is_told_from_one_that_is_dead)
 	X(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection) X(a_carrier_that_hangs_is_passed_over)
 	X(a_carrier_holds_little_for_a_target_that_hangs) X(the_last_words_of_the_target_pass_the_detour)
 	X(a_request_is_lost_with_its_carrier) X(a_node_carries_only_to_addresses_that_it_knows)
