@@ -72,6 +72,15 @@ enum msg_clock_verdict {
 	MSG_CLOCK_NO_MAJORITY,
 	MSG_CLOCK_UNSETTLED, /* only in clock_state: the verdict may be about to change */
 };
+/* Whether a node's files are the newest that it has had (cmd/ddb-node/replica/DESIGN, Copies of a node). */
+enum msg_standing {
+	MSG_STANDING_SOUND,
+	MSG_STANDING_PUT_BACK, /* they are an older copy, so it does not vote */
+	MSG_STANDING_LATE,     /* they are, but it had voted again before a peer showed that; it goes on voting */
+	MSG_STANDING_RESUMED,  /* they are, and it votes again, because its groups have no quorum without it */
+	MSG_STANDING_DIVERGED, /* they have chosen entries that contradict a leader's, so it does not vote */
+};
+#define MSG_VERSION_MARKS 9u /* from which nodes exchange `marks` */
 enum msg_tx_state { MSG_TX_CANCELLED = 1, MSG_TX_COMMITTED = 2 };
 
 #define MSG_REGION_REQUESTS_MAX 128 /* in one region_call */

@@ -252,8 +252,11 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 		if (group_is_ready(g))
 			put_state(n, g, version, &groups);
 	msg_put_node_state(&b,
-	                   &(struct msg_node_state){ (uint16_t)r, replica_self(n), replica_log_bytes(n),
-	                                             buf_view(&groups), replica_metrics(n)->change_log_cut.v },
+	                   &(struct msg_node_state){ .result = (uint16_t)r,
+	                                             .incarnation = replica_self(n),
+	                                             .log_bytes = replica_log_bytes(n),
+	                                             .groups = buf_view(&groups),
+	                                             .stream_cut = replica_metrics(n)->change_log_cut.v },
 	                   version);
 	turn_answer(n, conn, rid, MSG_node_state, buf_view(&b), 0);
 	buf_fini(&b);
