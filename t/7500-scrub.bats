@@ -232,7 +232,8 @@ mended() { # NODE
 	file=$(grep -l text "$DDB_HOME"/node-c/store/*.run | head -1)
 	damage_middle_item "$file"
 	wait_for grep -q 'ddb-scrub findings --home' "$DDB_HOME/log/ddb.log"
-	assert_equal "$(findings 'select(.file) | .file')" "$file"
+	# The scrub finds the block in the file, or while it reads the rows, whichever part is due first.
+	assert_equal "$(findings '"\(.verdict) \(.node)"' | uniq)" 'media c'
 	run -0 ddb down
 	refute pgrep -f "ddb-scrub.*$DDB_HOME"
 }
