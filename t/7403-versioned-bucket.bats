@@ -127,7 +127,8 @@ stored() { # PATTERN: how many versions have such a key
 	run -1 stored "^$first"
 	assert_equal "$(marked | grep -v '/reach/\|/_tmp/')" ''
 	# What an earlier version leaves behind, and somebody's mistake.
-	for name in "$first" "$cluster"/reach/000000000000000{1,2} "$table/def/00000000000000ff"; do
+	for name in "$first" "$cluster"/reach/000000000000000{1,2} "$cluster/intent/$(printf %016x- 2 3 3 4)0000000000000005" \
+		"$table/def/00000000000000ff"; do
 		admin s3 PUT "test/$name" old
 		admin s3 DELETE "test/$name"
 	done

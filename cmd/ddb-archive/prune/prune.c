@@ -372,6 +372,8 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 		code = prune_keys(a);
 	if (code == 0 && !p.dry)
 		code = purge_watermarks(a, cron, &p.left);
+	if (code == 0 && !p.dry)
+		code = purge_intents(a, cron, &p.left);
 	if (code == 0)
 		warn_of_versions(&p);
 	return code == 0 && p.refused ? DDB_EXIT_NEGATIVE : code;

@@ -8,20 +8,21 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "format/intent.h"
 #include "format/retention.h"
 
 struct purge {
 	struct archive *a;
 	struct cron *cron;
 	uint64_t *left;
-	const struct inventory *i; /* NULL: purge CLUSTER/reach */
+	bool (*is_outdated)(const struct purge *p, const char *name); /* name: without the prefix */
+	const struct inventory *i;                                    /* of the table */
 	struct retention keep;
 	uint64_t newest; /* of CLUSTER/reach */
 	size_t skip;     /* length of the prefix */
 	int code;
 };
 
-/* name: relative to the table's folder. */
 static bool is_pruned(const struct purge *p, const char *name)
 {
 	const struct {
@@ -39,14 +40,28 @@ static bool is_pruned(const struct purge *p, const char *name)
 	return retention_any(&p->keep, group) && retention_of(&p->keep, group, number) == NULL;
 }
 
+static bool is_old_watermark(const struct purge *p, const char *name)
+{
+	uint64_t time;
+
+	return archive_number(name, &time) && time < p->newest;
+}
+
+/* An intent has no contents, and every round replaces it. */
+static bool is_intent(const struct purge *p, const char *name)
+{
+	(void)p;
+	return intent_parse(name, &(struct intent){ 0 });
+}
+
 /* Stop at the first version that the bucket refuses to delete: its policy will keep the others too. */
 static bool purge_one(void *arg, const char *name)
 {
 	struct purge *p = arg;
-	uint64_t kept = repo_kept(p->a->repo, NULL), time;
+	uint64_t kept = repo_kept(p->a->repo, NULL);
 	enum repo_result r;
 
-	if (p->i != NULL ? !is_pruned(p, name + p->skip) : !archive_number(name, &time) || time >= p->newest)
+	if (!p->is_outdated(p, name + p->skip))
 		return true;
 	if (*p->left == 0 || cron_must_stop(p->cron)) {
 		log_warn("prune: the bucket has more versions of deleted objects; the next run continues");
@@ -72,7 +87,7 @@ static int purge_prefix(struct purge *p, const char *prefix)
 int purge_table(struct archive *a, struct cron *cron, const struct inventory *i, uint64_t *left)
 {
 	char *dir = archive_table(a, i->table), *prefix = mem_fmt("%s/", dir);
-	struct purge p = { .a = a, .cron = cron, .left = left, .i = i };
+	struct purge p = { .a = a, .cron = cron, .left = left, .is_outdated = is_pruned, .i = i };
 	int code = a->archives_all && i->pruned > 0 ? retention_load(a, i->table, i->pruned, &p.keep) : 0;
 
 	/* If the object pruned/TIME is unreadable, no slot is known to be pruned.  This prune may write a new one. */
@@ -94,9 +109,19 @@ static bool parse_time(void *arg, const char *name, uint64_t bytes)
 int purge_watermarks(struct archive *a, struct cron *cron, uint64_t *left)
 {
 	char *prefix = mem_fmt("%s/reach/", a->id);
-	struct purge p = { .a = a, .cron = cron, .left = left };
+	struct purge p = { .a = a, .cron = cron, .left = left, .is_outdated = is_old_watermark };
 	enum repo_result r = repo_list(a->repo, prefix, NULL, parse_time, &p.newest);
 	int code = r == REPO_OK ? purge_prefix(&p, prefix) : archive_failed(a, prefix, r);
+
+	free(prefix);
+	return code;
+}
+
+int purge_intents(struct archive *a, struct cron *cron, uint64_t *left)
+{
+	char *prefix = mem_fmt("%s/intent/", a->id);
+	int code = purge_prefix(&(struct purge){ .a = a, .cron = cron, .left = left, .is_outdated = is_intent },
+	                        prefix);
 
 	free(prefix);
 	return code;
