@@ -98,12 +98,14 @@ struct net *net_new(uv_loop_t *loop, const struct net_identity *id)
 	uv_timer_init(loop, &n->eager);
 	uv_timer_init(loop, &n->watch);
 	uv_unref((uv_handle_t *)&n->watch);
-	n->timer.data = n->eager.data = n->watch.data = n;
+	uv_timer_init(loop, &n->report);
+	uv_unref((uv_handle_t *)&n->report);
+	n->timer.data = n->eager.data = n->watch.data = n->report.data = n;
 	uv_prepare_init(loop, &n->prepare);
 	n->prepare.data = n;
 	uv_prepare_start(&n->prepare, on_prepare);
 	uv_unref((uv_handle_t *)&n->prepare);
-	n->handles = 4;
+	n->handles = 5;
 	return n;
 }
 
@@ -176,6 +178,7 @@ void net_free(struct net *n)
 	net_detour_set(n, NULL, 0, 0);
 	n->freeing = true;
 	uv_close((uv_handle_t *)&n->watch, on_own_closed);
+	uv_close((uv_handle_t *)&n->report, on_own_closed);
 	uv_close((uv_handle_t *)&n->timer, on_own_closed);
 	uv_close((uv_handle_t *)&n->eager, on_own_closed);
 	uv_close((uv_handle_t *)&n->prepare, on_own_closed);
@@ -249,6 +252,7 @@ void net_metrics(struct net *n, struct buf *out)
 	};
 
 	metrics_print(rows, ARRAY_LEN(rows), out);
+	net_report_metrics(n, out);
 	if (n->tls != NULL)
 		metrics_print(&end_row, 1, out);
 }

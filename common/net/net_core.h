@@ -6,13 +6,16 @@
  *   net_call.c     its outstanding requests
  *   net_silence.c  pings, and which connections are silent
  *   net_detour.c   carries one connection on another
+ *   net_report.c   the state of each link, and its metrics
  */
 #ifndef COMMON_NET_NET_CORE_H
 #define COMMON_NET_NET_CORE_H
 
 #include "net/net.h"
 #include "net/net_addr.h"
+#include "net/net_loss.h"
 #include "net/net_name.h"
+#include "net/net_report.h"
 #include "net/net_stream.h"
 #include "net/net_timer.h"
 
@@ -43,6 +46,11 @@ struct net_instance {
 	bool hangs;            /* it has been silent, or late with a welcome, and has not spoken since */
 	uint64_t left_ms;      /* of the last net_elsewhere */
 	uint64_t doubted_until_ms;
+	/* of net_report: */
+	bool refuses;                /* that is how the direct way has last failed */
+	enum net_report_state state; /* at the last sample */
+	unsigned state_s;
+	struct net_loss loss;
 };
 
 /*
@@ -84,6 +92,9 @@ struct net_conn {
 	unsigned quiet_ticks; /* since bytes last came */
 	unsigned ping_ticks;  /* since the ping; 0: none is unanswered */
 	bool silent;
+	/* of net_report: */
+	uint32_t packets_sent, packets_lost; /* at the last sample */
+	bool packets_known;                  /* there has been one since it was opened, or last silent */
 };
 
 struct net_call {
@@ -108,6 +119,8 @@ struct net_peer {
 	bool follows;               /* see net_readdress */
 	bool watched;               /* for silence */
 	struct net_detour *carries; /* it was dialled to carry this detour; else NULL */
+	const char *reported_as;    /* these two as in net_report_as */
+	bool may_end;
 	void (*up)(void *arg, bool up);
 	void *arg;
 	LIST_HEAD(, net_conn) conns; /* all of them */
@@ -119,6 +132,7 @@ struct net_peer {
 	uint64_t up_ms;              /* when the current connection became that */
 	uint64_t returned_ms;        /* when a better connection last replaced one that worked */
 	unsigned flaps;              /* how often in a row such a connection was soon left again */
+	uint64_t stays_until_ms;     /* it does not return to a better way before */
 	size_t probes;               /* counts through the better ways */
 	uint64_t doubted_ms;         /* when net_doubt last had the other instances dialled */
 	unsigned retry_ms;
@@ -164,7 +178,8 @@ struct net {
 	bool ticking;
 	uv_timer_t eager; /* see on_eager */
 	uv_timer_t watch; /* of net_silence */
-	size_t handles;   /* not closed yet */
+	uv_timer_t report;
+	size_t handles; /* not closed yet */
 	struct net_detours {
 		char **addrs; /* owned; as in net_set_detours */
 		size_t addrs_n, nodes_n;
@@ -230,6 +245,11 @@ const char *net_detour_carrier(const struct net_detour *d); /* the address of th
 /* A frame for the detour that c carries, or is to carry. */
 void net_detour_frame(struct net_conn *c, const struct net_frame *f);
 void net_detour_free(struct net_detour *d); /* NULL is harmless */
+
+/* net_report.c */
+void net_report_start(struct net *n);                       /* a peer has an instance over TCP */
+void net_report_failed(struct net_instance *to, int error); /* the direct way has; 0: the other side has closed it */
+void net_report_metrics(const struct net *n, struct buf *out);
 
 /* net_call.c */
 void net_call_left(struct net_conn *c, uint64_t read); /* its process is ending, and has read the requests up to this */

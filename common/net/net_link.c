@@ -560,6 +560,8 @@ void net_link_break(struct net_conn *c, int error, const char *why)
 	net_wheel_unset(&n->wheel, &c->gathering);
 	delist(n, c);
 	net_stream_close(&c->stream);
+	if (p != NULL && c->detour == NULL)
+		net_report_failed(c->instance, error);
 	if (p != NULL)
 		net_way_broken(c, why != NULL ? why : error != 0 ? strerror(error) : "closed by the other side");
 	net_detour_free(c->detour);

@@ -40,9 +40,9 @@ void net_silence_received(struct net_conn *c)
 	}
 }
 
-static bool is_between_hosts(const struct net_conn *c)
+static bool is_pinged_idle(const struct net_conn *c)
 {
-	return c->instance->addr.path == NULL;
+	return c->instance->addr.path == NULL || c->peer->reported_as != NULL;
 }
 
 /* An earlier version answers only MSG_metrics by itself, which costs more. */
@@ -52,14 +52,15 @@ static bool is_ping_due(const struct net_conn *c)
 		return false;
 	if (c->calls > 0 || c->version < MSG_VERSION_PING)
 		return c->calls > 0;
-	return is_between_hosts(c) && (c->stream.ended != c->ended_seen || c->quiet_ticks > IDLE_TICKS);
+	return is_pinged_idle(c) && (c->stream.ended != c->ended_seen || c->quiet_ticks > IDLE_TICKS);
 }
 
 static bool is_superfluous(struct net_conn *c)
 {
 	const struct net_peer *p = c->peer;
+	bool beside_detour = p->conn != NULL && p->conn->detour != NULL && p->conn->instance == c->instance;
 
-	c->spare_ticks = c == p->conn || c->calls > 0 ? 0 : c->spare_ticks + 1;
+	c->spare_ticks = c == p->conn || c->calls > 0 || (beside_detour && c->detour == NULL) ? 0 : c->spare_ticks + 1;
 	if (!c->silent)
 		return c->spare_ticks > SPARE_TICKS;
 	return p->conn != NULL && c->ping_ticks * NET_TICK_MS >= NET_GIVE_UP_MS;
@@ -81,8 +82,10 @@ static bool tick(struct net_conn *c)
 	if (is_ping_due(c)) {
 		send_empty(c, c->version >= MSG_VERSION_PING ? MSG_ping : MSG_metrics);
 		c->ping_ticks = 1;
+	} else if (net_loss_is_suspected(&c->instance->loss) && c->detour == NULL && c->version >= MSG_VERSION_PING) {
+		send_empty(c, MSG_ping); /* an idle link has too few packets to measure its loss */
 	}
-	return c->calls > 0 || is_between_hosts(c) || c != c->peer->conn;
+	return c->calls > 0 || is_pinged_idle(c) || c != c->peer->conn;
 }
 
 /* The table of connections is walked, because a callback may hang up any peer. */

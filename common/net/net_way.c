@@ -3,7 +3,7 @@
  * process that hangs refuses nothing, so the next way is tried after NET_TRIAL_MS, and the earlier trials go on.  The
  * first that is welcomed becomes the current connection.
  * While the peer is up and there is a better way, that is probed once a second.  A way that fails again soon after each
- * return has to wait twice as long each time.
+ * return has to wait twice as long each time.  The direct way beside a detour is probed meanwhile, too, for net_report.
  */
 #include <assert.h>
 #include <errno.h>
@@ -59,6 +59,8 @@ static void add_instance(struct net_peer *p, struct net_instance *i)
 	i->rank = p->instances_n;
 	MEM_PUSH(p->instances, p->instances_n, i);
 	p->watched |= p->instances_n > 1 || i->addr.path == NULL;
+	if (i->addr.path == NULL)
+		net_report_start(p->net);
 }
 
 static bool is_doubted(const struct net_instance *i)
@@ -71,7 +73,7 @@ static bool is_better(const struct net_conn *a, const struct net_conn *b)
 	if (is_doubted(a->instance) != is_doubted(b->instance))
 		return is_doubted(b->instance);
 	if (a->instance == b->instance)
-		return a->detour == NULL && b->detour != NULL;
+		return a->detour == NULL && b->detour != NULL && clock_ms() >= a->peer->stays_until_ms;
 	return a->peer->choice == NET_PREFER_FIRST && a->instance->rank < b->instance->rank;
 }
 
@@ -135,8 +137,9 @@ static void make_current(struct net_conn *c)
 	p->up_ms = clock_ms();
 	if (returned)
 		p->returned_ms = p->up_ms;
+	p->stays_until_ms = p->up_ms + wait_backoff(PROBE_MS, RETURN_MS_MAX, p->flaps) - PROBE_MS;
 	if (better_ways(p, &first) > 0)
-		retry_in(p, wait_backoff(PROBE_MS, RETURN_MS_MAX, p->flaps));
+		retry_in(p, PROBE_MS);
 	else
 		net_unset_timer(p->net, &p->retry);
 	say_connected(c, returned);
@@ -227,6 +230,7 @@ static struct net_conn *dial(struct net_peer *p, struct net_instance *to, const 
 	fd = net_addr_connect(&to->addr);
 	if (fd < 0) {
 		*why = strerror(errno);
+		net_report_failed(to, errno);
 		return NULL;
 	}
 	return net_link_dialled(p, fd, to, NULL);
@@ -295,10 +299,14 @@ static void try_instead(struct net_peer *p, struct net_instance *to)
 static void probe(struct net_peer *p)
 {
 	size_t first, n = better_ways(p, &first);
+	const char *why;
 
 	if (n > 0) {
 		retry_in(p, PROBE_MS);
-		try_instead(p, p->instances[first + p->probes++ % n]);
+		if (clock_ms() >= p->stays_until_ms)
+			try_instead(p, p->instances[first + p->probes++ % n]);
+		else if (p->conn->detour != NULL && spare_to(p, p->conn->instance, true) == NULL)
+			dial(p, p->conn->instance, &why);
 	}
 	for (size_t i = 0; i < p->instances_n && p->conn != NULL && is_doubted(p->conn->instance); i++)
 		if (p->instances[i] != p->conn->instance)
@@ -376,6 +384,7 @@ void net_way_silent(struct net_conn *c)
 	struct net_peer *p = c->peer;
 
 	c->silent = c->instance->hangs = true;
+	c->packets_known = c->instance->refuses = false;
 	net_call_silent(c);
 	if (c != p->conn)
 		return;

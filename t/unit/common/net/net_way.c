@@ -1,5 +1,5 @@
 /*
- * net_way, net_silence and net_detour: processes that hang, and links that break.
+ * net_way, net_silence, net_detour and net_report: processes that hang, and links that break.
  * Each process has a loop of its own, and hangs while the test does not run that.  The test breaks the client's link to
  * one address by replacing connect and send.
  */
@@ -644,6 +644,72 @@ TEST(bytes_outside_a_detour_end_the_connection)
 	end();
 }
 
+/* --- reports */
+
+#define reports(...) has_metric(mem_fmt(__VA_ARGS__))
+
+static bool has_metric(char *line)
+{
+	struct buf text = { 0 };
+	bool has;
+
+	net_metrics(t.client.net, &text);
+	has = memmem(text.p, text.n, line, strlen(line)) != NULL;
+	buf_fini(&text);
+	free(line);
+	return has;
+}
+
+#define LINKS(state, n) reports("ddb_net_links{state=\"%s\"} %s\n", state, n)
+
+TEST(a_link_is_reported_once_as_silent_down_or_direct)
+{
+	begin(true);
+	dial_servers(1, NET_STAY);
+	net_dial(t.client.net, t.server[0].addr, NULL, NULL);
+	UNTIL(LINKS("direct", "1"));
+	CHECK(!reports(NET_REPORT_FAULT "{"));
+	t.server[0].hangs = true;
+	UNTIL(reports(NET_REPORT_FAULT "{to=\"%s\",state=\"%s\"} 1\n", t.server[0].addr, "silent"));
+	CHECK(LINKS("silent", "1") && LINKS("direct", "0"));
+	end_process(&t.server[0]);
+	UNTIL(LINKS("down", "1"));
+	t.server[0].hangs = false;
+	start_server(0);
+	UNTIL(LINKS("direct", "1"));
+	end();
+}
+
+TEST(a_mended_link_is_reported_while_its_detour_is_still_in_use)
+{
+	begin_with_detours();
+	cut(0);
+	dial_servers(1, NET_STAY);
+	UNTIL(reports("{to=\"%s\",state=\"detour\",via=\"%s\"} ", t.server[0].addr, t.server[1].addr));
+	t.peer->stays_until_ms = UINT64_MAX;
+	t.cut.s_addr = 0;
+	UNTIL(LINKS("direct", "1"));
+	CHECK(is_detoured());
+	t.peer->stays_until_ms = 0;
+	UNTIL(net_is_up(t.peer) && !is_detoured());
+	end();
+}
+
+TEST(an_idle_process_of_this_host_is_reported_by_its_name)
+{
+	begin(false);
+	dial_servers(1, NET_STAY);
+	UNTIL(current() == 0);
+	CHECK(LINKS("direct", "0"));
+	net_report_as(t.peer, "relay", true);
+	t.server[0].hangs = true;
+	UNTIL(reports("{to=\"%s\",state=\"%s\"} ", "relay", "silent"));
+	end_process(&t.server[0]);
+	UNTIL(LINKS("silent", "0"));
+	CHECK(LINKS("down", "0"));
+	end();
+}
+
 /* The tests mostly wait for timers, so each has a process of its own, and all run at once. */
 #undef X
 #define X(name)                           \
@@ -670,4 +736,6 @@ CHECK_MAIN(
 	X(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection) X(a_carrier_that_hangs_is_passed_over)
 	X(a_carrier_holds_little_for_a_target_that_hangs) X(the_last_words_of_the_target_pass_the_detour)
 	X(a_request_is_lost_with_its_carrier) X(a_node_carries_only_to_addresses_that_it_knows)
+	X(a_link_is_reported_once_as_silent_down_or_direct) X(a_mended_link_is_reported_while_its_detour_is_still_in_use)
+	X(an_idle_process_of_this_host_is_reported_by_its_name)
 	X(bytes_outside_a_detour_end_the_connection) wait_for_all();)
