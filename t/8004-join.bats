@@ -168,6 +168,10 @@ as_stranger() { # FORMAT
 	run curl -sS "http://$NET.1:7000/"
 	assert_failure
 	enrol b join "$(at a token)" --no-wait
+	at a metrics >"$TEMP/metrics" || true # b may still be starting
+	assert_file_contains "$TEMP/metrics" '^ddb_hostd_joins_total{instance="hostd",result="refused"} [1-9]'
+	assert_file_contains "$TEMP/metrics" '^ddb_hostd_joins_total{instance="hostd",result="admitted"} [1-9]'
+	assert_file_contains "$TEMP/metrics" "^$(grep -o 'ddb_hostd_[a-z_]*' "$DDB_ROOT/contrib/prometheus/ddb.rules.yml"){"
 }
 
 # bats test_tags=long

@@ -161,6 +161,7 @@ static void answer_admit(const struct hostd *h, const struct join_link *l, unsig
 	else if (read_file(&d, HOST_CERT_AUTHORITY, &d.authority) && reach_cluster(&d) && check_token(&d) &&
 	         check_level(&d) && admit(&d))
 		log_info("%s was admitted with token %.*s", from, BYTES_ARG(d.request.token));
+	metrics_add(d.answer.result == RESULT_OK ? &h->stats->admitted : &h->stats->refused, 1);
 	/* Whoever has no token must not be able to fill the log. */
 	if (d.answer.result != RESULT_OK)
 		(d.answer.proof.n > 0 ? log_info : log_debug)("%s was not admitted: %.*s", from,

@@ -42,6 +42,7 @@ static void reopen(struct follower *f)
 	f->rpc = cluster_load(f->h->home, &f->cluster) == 0 ? rpc_open(f->h->home, &f->cluster) : NULL;
 	f->reopen_ms = clock_ms() + REOPEN_MS;
 	f->version = 0;
+	metrics_set(&f->h->stats->hosts, (int64_t)f->cluster.hosts_n);
 }
 
 static bool ask_autoadmin(struct follower *f)
@@ -59,6 +60,7 @@ static bool ask_autoadmin(struct follower *f)
 	    join_file_update(f->h->home, f->h->key, m.body))
 		f->version = list.version;
 	buf_fini(&answer);
+	metrics_add(answered ? &f->h->stats->answered : &f->h->stats->unanswered, 1);
 	return answered;
 }
 
@@ -103,6 +105,7 @@ void follow_run(const struct hostd *h)
 	struct follower f = { .h = h };
 
 	for (; !home_has(h->home, JOIN_FILE_REMOVED); wait_sleep_ms(FOLLOW_EVERY_MS)) {
+		metrics_add(&h->stats->rounds, 1);
 		if (has_file_changed(&f) || clock_ms() >= f.reopen_ms)
 			reopen(&f);
 		if (f.rpc == NULL || f.cluster.hosts_n == 0)

@@ -3,11 +3,13 @@
 #define HOSTD_HOSTD_H
 
 #include "join/join_link.h"
+#include "stats.h"
 
 struct hostd {
 	char *home;
 	uint8_t key[CLUSTER_KEY_BYTES]; /* the hash of this host's */
 	struct tls_ctx *tls;
+	struct stats *stats;
 };
 
 #endif

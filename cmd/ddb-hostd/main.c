@@ -12,7 +12,7 @@
 #include "join/join_file.h"
 #include "serve.h"
 
-static struct daemon d = DAEMON_INIT; /* only its options: this program has no event loop */
+static struct daemon d = DAEMON_INIT; /* only its options: this program forks */
 static const struct opt opts[] = { DAEMON_OPTS(d), OPT_END };
 static const struct opt_usage usage = {
 	.program = "ddb-hostd",
@@ -46,7 +46,9 @@ static int run(struct hostd *h, const struct cluster *c)
 	if (h->tls == NULL)
 		return DDB_EXIT_USAGE;
 	addr = join_list_addr(&at, JOIN_LIST_HOSTD);
-	code = serve_run(h, addr, descriptor(d.ready_fd), descriptor(d.life_fd));
+	h->stats = stats_new();
+	code = h->stats != NULL ? serve_run(h, c, addr, descriptor(d.ready_fd), descriptor(d.life_fd)) : DDB_EXIT_IO;
+	stats_free(h->stats);
 	free(addr);
 	tls_ctx_free(h->tls);
 	return code;

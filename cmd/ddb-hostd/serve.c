@@ -1,7 +1,6 @@
 #include "serve.h"
 
 #include <netdb.h>
-#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -14,6 +13,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/home.h"
+#include "cluster/host_watch.h"
 #include "follow.h"
 #include "join/join_file.h"
 #include "net/net_addr.h"
@@ -29,6 +29,10 @@ struct server {
 	pid_t follower; /* 0: it has ended */
 	struct client clients[SERVE_CLIENTS_MAX];
 	size_t clients_n;
+	uv_loop_t loop; /* the children must not run it */
+	uv_poll_t on_listener, on_signals, on_life;
+	uv_timer_t second;
+	int code;
 };
 
 /* fork(), for a child that dies with this process. */
@@ -74,6 +78,8 @@ static void accept_client(struct server *s)
 	}
 	if (c.pid > 0)
 		s->clients[s->clients_n++] = c;
+	metrics_set(&s->h->stats->clients, (int64_t)s->clients_n);
+	metrics_add(c.pid > 0 ? &s->h->stats->served : &s->h->stats->turned_away, 1);
 	close(fd);
 }
 
@@ -86,23 +92,75 @@ static void reap(struct server *s)
 			if (s->clients[i].pid == pid)
 				s->clients[i] = s->clients[--s->clients_n];
 	}
+	metrics_set(&s->h->stats->clients, (int64_t)s->clients_n);
 }
 
-static int loop(struct server *s, int life_fd)
+static void on_ready(uv_poll_t *p, int status, int events)
 {
-	struct pollfd p[] = { { s->listener, POLLIN, 0 }, { s->signals, POLLIN, 0 }, { life_fd, POLLIN, 0 } };
+	struct server *s = p->data;
 	struct signalfd_siginfo signal;
 
-	while (s->follower > 0) {
-		if (poll(p, ARRAY_LEN(p), -1) <= 0)
-			continue;
-		if (p[2].revents != 0 || (read(s->signals, &signal, sizeof signal) > 0 && signal.ssi_signo != SIGCHLD))
-			return DDB_EXIT_DONE;
-		reap(s);
-		if (p[0].revents != 0)
-			accept_client(s);
+	(void)status, (void)events;
+	if (p == &s->on_life || (read(s->signals, &signal, sizeof signal) > 0 && signal.ssi_signo != SIGCHLD)) {
+		s->code = DDB_EXIT_DONE;
+		uv_stop(&s->loop);
+		return;
 	}
-	return home_has(s->h->home, JOIN_FILE_REMOVED) ? DDB_EXIT_FENCED : DDB_EXIT_UNAVAILABLE;
+	reap(s);
+	if (s->follower == 0)
+		uv_stop(&s->loop);
+	else if (p == &s->on_listener)
+		accept_client(s);
+}
+
+static bool watch(struct server *s, uv_poll_t *p, int fd)
+{
+	if (uv_poll_init(&s->loop, p, fd) != 0) {
+		log_err("descriptor %d cannot be watched", fd);
+		return false;
+	}
+	p->data = s;
+	uv_poll_start(p, UV_READABLE | UV_DISCONNECT, on_ready);
+	return true;
+}
+
+static void on_second(uv_timer_t *t)
+{
+	stats_second(t->data);
+}
+
+static void close_handle(uv_handle_t *handle, void *arg)
+{
+	(void)arg;
+	if (!uv_is_closing(handle))
+		uv_close(handle, NULL);
+}
+
+static int loop(struct server *s, const struct cluster *c, int ready_fd, int life_fd)
+{
+	struct net *net;
+
+	if (uv_loop_init(&s->loop) != 0) {
+		log_err("cannot make an event loop: %m");
+		return DDB_EXIT_IO;
+	}
+	net = host_watch_answer(&s->loop, s->h->home, c, HOST_WATCH_HOSTD);
+	net_on_metrics(net, stats_print, s->h->stats);
+	uv_timer_init(&s->loop, &s->second);
+	s->second.data = s->h->stats;
+	uv_timer_start(&s->second, on_second, 1000, 1000);
+	s->code = DDB_EXIT_USAGE;
+	if (watch(s, &s->on_listener, s->listener) && watch(s, &s->on_signals, s->signals) &&
+	    (life_fd < 0 || watch(s, &s->on_life, life_fd))) {
+		log_ready(ready_fd);
+		s->code = DDB_EXIT_UNAVAILABLE;
+		uv_run(&s->loop, UV_RUN_DEFAULT);
+	}
+	net_free(net);
+	uv_walk(&s->loop, close_handle, NULL);
+	uv_run(&s->loop, UV_RUN_DEFAULT);
+	uv_loop_close(&s->loop);
+	return s->code == DDB_EXIT_UNAVAILABLE && home_has(s->h->home, JOIN_FILE_REMOVED) ? DDB_EXIT_FENCED : s->code;
 }
 
 static void end_child(pid_t pid)
@@ -137,7 +195,7 @@ static int open_listener(const char *addr)
 	return fd;
 }
 
-int serve_run(const struct hostd *h, const char *addr, int ready_fd, int life_fd)
+int serve_run(const struct hostd *h, const struct cluster *c, const char *addr, int ready_fd, int life_fd)
 {
 	struct server s = { .h = h, .listener = open_listener(addr) };
 	int code;
@@ -149,13 +207,14 @@ int serve_run(const struct hostd *h, const char *addr, int ready_fd, int life_fd
 		close(s.listener);
 		return DDB_EXIT_IO;
 	}
-	log_ready(ready_fd);
 	s.follower = fork_child(&s);
 	if (s.follower == 0) {
+		if (ready_fd >= 0)
+			close(ready_fd);
 		follow_run(h);
 		_exit(DDB_EXIT_DONE);
 	}
-	code = loop(&s, life_fd);
+	code = s.follower > 0 ? loop(&s, c, ready_fd, life_fd) : DDB_EXIT_UNAVAILABLE;
 	end_child(s.follower);
 	for (size_t i = 0; i < s.clients_n; i++)
 		end_child(s.clients[i].pid);

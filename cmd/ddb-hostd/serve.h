@@ -1,4 +1,4 @@
-/* serve: listens at this host's first port, and runs the other parts as child processes. */
+/* serve: listens at this host's first port, answers for metrics, and runs the other parts as child processes. */
 #ifndef HOSTD_SERVE_H
 #define HOSTD_SERVE_H
 
@@ -11,6 +11,6 @@
  * Returns an exit code: at SIGTERM or SIGINT, when life_fd closes, or when this host has been removed.
  * ready_fd, life_fd: as in cluster/daemon.h; -1: none.
  */
-int serve_run(const struct hostd *h, const char *addr, int ready_fd, int life_fd);
+int serve_run(const struct hostd *h, const struct cluster *c, const char *addr, int ready_fd, int life_fd);
 
 #endif

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cluster/host_cert.h"
+#include "cluster/host_watch.h"
 #include "net/net_addr.h"
 
 #define CLOSING_TURNS_MAX 1000
@@ -259,6 +260,8 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 	d->net = net_new(&d->loop, &id);
 	free(tls);
 	follow_hosts(d);
+	if (role == NET_NODE || role == NET_ROUTER)
+		d->host_watch = host_watch_open(d, id.name);
 	return 0;
 }
 
@@ -294,6 +297,7 @@ void daemon_close(struct daemon *d)
 {
 	if (d->open) {
 		net_free(d->net);
+		host_watch_close(d->host_watch);
 		admission_close(&d->admission);
 		uv_close((uv_handle_t *)&d->renewal, NULL);
 		uv_close((uv_handle_t *)&d->term, NULL);

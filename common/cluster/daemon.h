@@ -18,6 +18,7 @@
  * loop.  The program then finishes what it has begun and calls daemon_end; after DAEMON_DRAIN_MS_MAX, or at a second
  * signal, it is ended anyway.  SIGPIPE and SIGHUP are ignored.  DDB_HOME stands in for --home.  DDB_FAULT is armed.
  * If the cluster file has lines `host`, the daemon follows it (admission.h), and renews the host's certificate.
+ * On several hosts, nodes and routers watch their host (host_watch.h).
  * Does not: fork, change directory, write other files.
  */
 #ifndef COMMON_CLUSTER_DAEMON_H
@@ -54,6 +55,7 @@ struct daemon {
 	bool has_life;
 	uv_timer_t patience, renewal;
 	struct admission admission;
+	struct host_watch *host_watch;
 	void (*follow)(void *arg);
 	void *follow_arg;
 };

@@ -11,6 +11,8 @@
 #include "base/mem.h"
 #include "cluster/admission.h"
 #include "cluster/daemon.h"
+#include "cluster/home.h"
+#include "cluster/host_watch.h"
 #include "cluster/routers.h"
 #include "cluster/rpc_admin.h"
 #include "net/net.h"
@@ -108,7 +110,7 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 {
 	size_t routers, k = 0;
 	struct rpc_fanout *last = rpc_fanout_routers(home, c, type, &routers);
-	struct rpc_fanout *asks = mem_new((c->nodes_n + c->memds.n + c->autoadmin.n + 2 + routers + c->gac.n) *
+	struct rpc_fanout *asks = mem_new((c->nodes_n + c->memds.n + c->autoadmin.n + 3 + routers + c->gac.n) *
 	                                  sizeof *asks);
 
 	for (size_t i = 0; i < c->memds.n; i++)
@@ -124,6 +126,8 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 			init_numbered(&asks[k++], home, "gac", i, c->gac.n, c->gac.v[i], type);
 	if (daemon_has_relay(home, c)) /* those of other hosts cannot be asked */
 		init_numbered(&asks[k++], home, "relay", 0, 1, CLUSTER_RELAY, type);
+	if (c->hosts_n > 0 && home_has(home, &HOST_WATCH_HOSTD[strlen("unix:")]))
+		init_numbered(&asks[k++], home, "hostd", 0, 1, HOST_WATCH_HOSTD, type);
 	for (size_t i = 0; i < routers; i++)
 		asks[k++] = last[i];
 	free(last);

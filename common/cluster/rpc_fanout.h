@@ -25,7 +25,7 @@ struct rpc_fanout {
 
 /*
  * An array with a request for each process of the cluster file, in the order memds, nodes, autoadmin, archive, gac,
- * relay, router.  Free it with rpc_fanout_free.
+ * relay, hostd, router.  Free it with rpc_fanout_free.
  */
 struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c, unsigned type, size_t *n);
 /* The same for one kind of process. */

@@ -19,7 +19,7 @@ struct net_peer;
 #define TROUBLE_TEXT_MAX 1024
 
 struct trouble {
-	const char *kind; /* "archive", "scrub" or "keys" */
+	const char *kind; /* "archive", "scrub", "keys" or "link" */
 	const char *home;
 	/* private; zero at first */
 	bool known;          /* autoadmin may know of it */

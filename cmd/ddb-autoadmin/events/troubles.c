@@ -10,7 +10,7 @@
 #include "json/json.h"
 #include "nodes/nodes.h"
 
-#define TROUBLES_MAX (3 * CLUSTER_NODES_MAX) /* one for each host of each reported kind */
+#define TROUBLES_MAX (4 * CLUSTER_NODES_MAX) /* one for each host of each reported kind */
 #define SILENT "no longer reported: "
 
 struct aa_trouble {
@@ -33,6 +33,7 @@ static const struct {
 	[TROUBLES_ACCESS] = { "keys", "kind=\"keys\"", "all users, roles and keys can be used again in ", NULL },
 	[TROUBLES_STREAM] = { "stream", "kind=\"stream\"", "no lost record is missed any more in the stream of ",
 	                      NULL },
+	[TROUBLES_LINK] = { "link", "kind=\"link\"", "the links to other hosts work again for ", NULL },
 };
 
 static void forget_trouble(struct aa_trouble **at)

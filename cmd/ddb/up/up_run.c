@@ -18,6 +18,7 @@
 #include "client/client_http.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
+#include "cluster/host_watch.h"
 #include "cluster/rpc_admin.h"
 #include "join/join_file.h"
 #include "up/up.h"
@@ -453,6 +454,8 @@ static void start_watchers(struct up *u)
 
 static int supervise(struct up *u)
 {
+	struct net *net = host_watch_answer(&u->loop, u->home, &u->cluster, HOST_WATCH_SUPERVISOR);
+
 	u->start_ms = clock_ms();
 	start_watchers(u);
 	up_scrub_begin(u);
@@ -460,6 +463,8 @@ static int supervise(struct up *u)
 		if (!u->children[i].removed)
 			up_child_start(&u->children[i]);
 	uv_run(&u->loop, UV_RUN_DEFAULT);
+	net_free(net);
+	uv_run(&u->loop, UV_RUN_NOWAIT);
 	return u->code;
 }
 
