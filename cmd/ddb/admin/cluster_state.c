@@ -80,13 +80,14 @@ static void add_replica(struct json_read *r, void *arg)
 	struct cluster_state *s = arg;
 	struct cluster_state_partition *p = &s->partitions[s->partitions_n - 1];
 	struct cluster_state_replica x = { .voting = true };
-	const struct member m[] = { { "node", .text = &x.node },
-		                    { "lacks", .text = &x.lacks },
-		                    { "up", .flag = &x.up },
-		                    { "voting", .flag = &x.voting },
-		                    { "committed", .number = &x.committed } };
+	char *role = NULL;
+	const struct member m[] = { { "node", .text = &x.node },     { "role", .text = &role },
+		                    { "lacks", .text = &x.lacks },   { "up", .flag = &x.up },
+		                    { "voting", .flag = &x.voting }, { "committed", .number = &x.committed } };
 
 	members_read_object(r, m, ARRAY_LEN(m));
+	x.leads = strcmp(role, "leader") == 0;
+	free(role);
 	MEM_PUSH(p->replicas, p->replicas_n, x);
 }
 

@@ -21,7 +21,7 @@ struct cluster_state_node {
 struct cluster_state_replica {
 	char *node;
 	char *lacks; /* to be complete; "-": nothing */
-	bool up;
+	bool up, leads;
 	bool voting;        /* false: it is joining, or about to leave */
 	uint64_t committed; /* the last slot that it knows to be chosen */
 };

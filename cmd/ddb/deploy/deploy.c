@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "admin/children.h"
-#include "admin/node_safe.h"
+#include "admin/node_check.h"
 #include "admin/programs.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -143,7 +143,7 @@ static int wait_safe(struct job *j, const char *node)
 	do {
 		buf_clear(&why);
 		code = cluster_state_fetch(&s, j->rpc, &j->cluster);
-		unsafe = node_safe(&s, node, &why);
+		unsafe = node_check(j->rpc, &j->cluster, &s, node, &why);
 	} while (unsafe > 0 && rpc_retry(j->rpc, &w));
 	cluster_state_fini(&s);
 	if (unsafe > 0) {

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "admin/node_safe.h"
+#include "admin/node_check.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -188,23 +188,30 @@ static int list(struct job *j)
 }
 
 /* Succeeds if every partition keeps its quorum, and a complete replica, without the node. */
+static int refuse_if_needed(struct job *j, const struct cluster_state *s)
+{
+	struct buf why = { 0 };
+	unsigned unsafe = node_check(j->rpc, &j->cluster, s, j->name, &why);
+
+	if (unsafe > 0)
+		log_err("%s: without it %u partition%s would not serve: %.*s", j->name, unsafe, unsafe == 1 ? "" : "s",
+		        BYTES_ARG(why));
+	buf_fini(&why);
+	return unsafe > 0 ? DDB_EXIT_NEGATIVE : 0;
+}
+
 static int check_safe(struct job *j)
 {
 	struct cluster_state s = { 0 };
-	struct buf why = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
-	unsigned unsafe = node_safe(&s, j->name, &why);
 
 	if (code == 0 && cluster_state_node(&s, j->name) == NULL) {
 		log_err("%s: there is no such node", j->name);
 		code = DDB_EXIT_NEGATIVE;
-	} else if (unsafe > 0) {
-		log_err("%s: without it %u partition%s would not serve: %.*s", j->name, unsafe, unsafe == 1 ? "" : "s",
-		        BYTES_ARG(why));
-		code = DDB_EXIT_NEGATIVE;
+	} else if (code == 0) {
+		code = refuse_if_needed(j, &s);
 	}
 	cluster_state_fini(&s);
-	buf_fini(&why);
 	return code;
 }
 
@@ -363,7 +370,20 @@ static bool has_socket(const struct job *j, const char *addr)
 	return there;
 }
 
-static int remove_node(struct job *j)
+/* autoadmin refuses to remove a node with replicas.  One without may still carry detours. */
+static int check_removal(struct job *j)
+{
+	struct cluster_state s = { 0 };
+	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
+	const struct cluster_state_node *n = cluster_state_node(&s, j->name);
+
+	if (n != NULL && n->up && n->replicas == 0)
+		code = refuse_if_needed(j, &s);
+	cluster_state_fini(&s);
+	return code;
+}
+
+static int remove_checked(struct job *j)
 {
 	const struct cluster_node *n = cluster_node(&j->cluster, j->name);
 	char *addr = n != NULL ? mem_str(n->addr) : NULL;
@@ -381,6 +401,13 @@ static int remove_node(struct job *j)
 	buf_fini(&answer);
 	free(addr);
 	return code;
+}
+
+static int remove_node(struct job *j)
+{
+	int code = j->lost ? 0 : check_removal(j);
+
+	return code != 0 ? code : remove_checked(j);
 }
 
 static int balance(struct job *j)
