@@ -213,6 +213,19 @@ ready_is() { # STATUS TEXT
 }
 
 # bats test_tags=long
+@test "health: a supervisor that hangs is a trouble" {
+	local supervisor
+	expect_faults
+	cluster_start --replicas 1
+	supervisor=$(<"$DDB_HOME/ddb.pid")
+	kill -STOP "$supervisor"
+	run ddb status -q
+	kill -CONT "$supervisor"
+	assert_failure 1
+	assert_output --regexp '^ddb: the supervisor of this host hangs, [^;]*; send SIGCONT'
+	wait_for ddb status -q
+}
+
 @test "status: notes that an index has missed changes" {
 	expect_faults
 	DDB_FAULT=index.gap:EIO:1 cluster_start --replicas 1

@@ -14,15 +14,17 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
+#include "base/wait.h"
+#include "cluster/daemon.h"
 #include "cluster/home_memory.h"
 #include "cluster/home_region.h"
-#include "cluster/rpc_fanout.h"
+#include "cluster/host_watch.h"
 #include "data/ledger.h"
-#include "net/net_addr.h"
 #include "proto/result.h"
 #include "status/commands.h"
 
 #define WAIT_MS 3000
+#define REDIAL_MS 1500   /* a process takes up to a second to reach one that has come back */
 #define DEAD_WAIT_MS 300 /* for the processes of a host that autoadmin does not reach either */
 
 static char *version_of(struct bytes metrics)
@@ -58,6 +60,7 @@ static void read_process(struct status_process *p, struct bytes metrics)
 	p->clock_ahead_s = metrics_parse_value(metrics, "ddb_node_clock_ahead_seconds");
 	p->clock_spread_s = metrics_parse_value(metrics, "ddb_node_clock_spread_seconds");
 	p->unused_definitions = metrics_parse_value(metrics, "ddb_router_unused_definitions_total");
+	p->stalled_s = metrics_parse_value(metrics, "ddb_hostd_stalled_seconds");
 	p->version = version_of(metrics);
 }
 
@@ -76,25 +79,6 @@ static void read_answer(struct status *s, bool answered, struct bytes answer)
 	}
 	if (!cluster_state_parse(&s->state, m.body))
 		buf_str(&s->why, "the control plane's report is not JSON");
-}
-
-/* The process that listens at a socket; 0 if there is none. */
-static pid_t listener_pid(const char *text)
-{
-	struct ucred who = { 0 };
-	socklen_t n = sizeof who;
-	struct net_addr addr;
-	int fd;
-
-	if (net_addr_init(&addr, text) != 0)
-		return 0;
-	fd = addr.path != NULL ? net_addr_connect(&addr) : -1;
-	if (fd >= 0) {
-		getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &n);
-		close(fd);
-	}
-	net_addr_fini(&addr);
-	return who.pid;
 }
 
 /* Prefer the answer of the active autoadmin: a standby knows no tables. */
@@ -134,14 +118,57 @@ static bool are_only_dead_left(void *arg)
 	return true;
 }
 
-static void collect(struct status *s)
+/* Daemons may run without a supervisor, and that of an earlier version has no socket. */
+static struct rpc_fanout *add_supervisor(const struct status *s, struct rpc_fanout *asks, size_t *n)
+{
+	char *addr = cluster_addr(s->home, HOST_WATCH_SUPERVISOR);
+
+	if (status_ports_accepts(addr))
+		MEM_PUSH(asks, *n,
+		         (struct rpc_fanout){ mem_str("supervisor"), "supervisor", .addr = addr, .type = MSG_metrics });
+	else
+		free(addr);
+	return asks;
+}
+
+static void add_process(struct status *s, const struct rpc_fanout *ask)
+{
+	struct status_process *p = &s->processes[s->processes_n++];
+	size_t links_before = s->links.n;
+	struct msg_metrics_text m;
+
+	p->name = mem_str(ask->name);
+	p->kind = ask->kind;
+	p->node = ask->node;
+	p->host = strncmp(ask->addr, "tls:", 4) == 0 ? mem_str(ask->addr) : NULL;
+	p->up = ask->answered && ask->answer_type == MSG_metrics_text &&
+	        msg_get_metrics_text(buf_view(&ask->answer), &m, MSG_VERSION);
+	if (!p->up)
+		return;
+	s->up++;
+	read_process(p, m.text);
+	link_faults_read(&s->links, p->name, m.text);
+	p->here = s->links.n > links_before && p->host != NULL && daemon_is_here(s->home, p->host);
+}
+
+static void set_apart(struct status *s, const char *kind, struct status_process *to)
+{
+	for (size_t i = 0; i < s->processes_n; i++)
+		if (strcmp(s->processes[i].kind, kind) == 0) {
+			*to = s->processes[i];
+			s->up -= to->up;
+			memmove(&s->processes[i], &s->processes[i + 1], (--s->processes_n - i) * sizeof *to);
+			return;
+		}
+}
+
+static void ask_all(struct status *s)
 {
 	size_t admins = s->cluster.autoadmin.n, n;
 	struct rpc_fanout *asks = rpc_fanout_everyone(s->home, &s->cluster, MSG_metrics, &n);
 	struct rpc_fanout_pool *pool;
 
-	s->processes = mem_new(n * sizeof *s->processes);
-	s->processes_n = n;
+	asks = add_supervisor(s, asks, &n);
 	/*
 	 * Ask all processes for their metrics and all autoadmins for their status at once, so that processes that hang
 	 * cost only one timeout.
@@ -152,24 +179,46 @@ static void collect(struct status *s)
 	rpc_fanout_cut_short(pool, DEAD_WAIT_MS, are_only_dead_left, &(struct asking){ s, asks, n, admins, 0 });
 	rpc_fanout_again(pool, asks, n + admins, WAIT_MS);
 	rpc_fanout_close(pool);
-	for (size_t i = 0; i < n; i++) {
-		struct msg_metrics_text m;
-
-		s->processes[i].name = mem_str(asks[i].name);
-		s->processes[i].kind = asks[i].kind;
-		s->processes[i].node = asks[i].node;
-		s->processes[i].host = strncmp(asks[i].addr, "tls:", 4) == 0 ? mem_str(asks[i].addr) : NULL;
-		if (!asks[i].answered || asks[i].answer_type != MSG_metrics_text ||
-		    !msg_get_metrics_text(buf_view(&asks[i].answer), &m, MSG_VERSION)) {
-			s->processes[i].hangs = listener_pid(asks[i].addr);
-			continue;
-		}
-		s->processes[i].up = true;
-		s->up++;
-		read_process(&s->processes[i], m.text);
-	}
+	s->processes = mem_new(n * sizeof *s->processes);
+	for (size_t i = 0; i < n; i++)
+		add_process(s, &asks[i]);
+	status_ports_try(s, asks);
+	set_apart(s, "hostd", &s->hostd);
+	set_apart(s, "supervisor", &s->supervising);
 	read_autoadmins(s, asks + n, admins);
 	rpc_fanout_free(asks, n + admins);
+}
+
+static void free_process(struct status_process *p)
+{
+	free(p->name);
+	free(p->host);
+	free(p->version);
+	*p = (struct status_process){ 0 };
+}
+
+static void forget_answers(struct status *s)
+{
+	while (s->processes_n > 0)
+		free_process(&s->processes[--s->processes_n]);
+	free(s->processes);
+	s->up = 0;
+	free_process(&s->hostd);
+	free_process(&s->supervising);
+	link_faults_fini(&s->links);
+	cluster_state_fini(&s->state);
+	buf_clear(&s->why);
+}
+
+static void collect(struct status *s)
+{
+	home_running(s->home, &s->supervisor);
+	ask_all(s);
+	if (status_links_are_doubtful(s)) {
+		forget_answers(s);
+		wait_sleep_ms(REDIAL_MS);
+		ask_all(s);
+	}
 	status_hosts_forget_removed(s);
 	status_find_troubles(s);
 }
@@ -334,7 +383,6 @@ static int show(struct status *s, bool json)
 	bool runs;
 	int code;
 
-	home_running(s->home, &s->supervisor);
 	s->endpoint = home_endpoint(s->home);
 	s->in_memory = home_memory_is(s->home);
 	collect(s);
@@ -361,11 +409,7 @@ static int show(struct status *s, bool json)
 
 static void free_status(struct status *s)
 {
-	for (size_t i = 0; i < s->processes_n; i++) {
-		free(s->processes[i].name);
-		free(s->processes[i].host);
-		free(s->processes[i].version);
-	}
+	forget_answers(s);
 	for (size_t i = 0; i < s->regions_n; i++) {
 		free(s->regions[i].name);
 		free(s->regions[i].home);
@@ -374,11 +418,9 @@ static void free_status(struct status *s)
 	for (size_t i = 0; i < s->gone_n; i++)
 		free(s->gone[i]);
 	free(s->gone);
-	free(s->processes);
 	free(s->regions);
 	status_free_troubles(s);
 	free(s->endpoint);
-	cluster_state_fini(&s->state);
 	buf_fini(&s->why);
 	cluster_fini(&s->cluster);
 	free(s->home);

@@ -1,6 +1,7 @@
 /*
  * status: the state of `ddb status`.  status.c collects it, status_trouble.c finds what is wrong, status_verdict.c sums
- * that up, and status_show.c prints it.  status_hosts.c knows which hosts are dead.
+ * that up, and status_show.c prints it.  status_hosts.c knows which hosts are dead, status_ports.c why a process does
+ * not answer, and status_links.c which links are bad.
  */
 #ifndef DDB_STATUS_STATUS_H
 #define DDB_STATUS_STATUS_H
@@ -9,10 +10,13 @@
 #include <sys/types.h>
 
 #include "admin/cluster_state.h"
+#include "admin/link_faults.h"
 #include "base/bytes.h"
-#include "cluster/cluster.h"
+#include "cluster/rpc_fanout.h"
 
 #define STATUS_UNHEARD "autoadmin does not hear from node %s; see `ddb events`"
+
+enum status_absence { STATUS_DOWN, STATUS_HANGS, STATUS_UNREACHABLE };
 
 struct status_process {
 	char *name;       /* "node-a" */
@@ -20,7 +24,10 @@ struct status_process {
 	const struct cluster_node *node;
 	char *host; /* "tls:b.example:7001" if it may run on another host; else NULL */
 	bool up;
-	pid_t hangs;                      /* its pid, if it listens but does not answer; else 0 */
+	bool here;                        /* host is this one.  Only set if the process is not up, or has bad links */
+	enum status_absence absence;      /* if it is not up */
+	pid_t hangs;                      /* its pid, if it hangs on this host; else 0 */
+	double stalled_s;                 /* of ddb-hostd */
 	double cpu_s, rss_bytes, start_s; /* 0: not known */
 	char *version;                    /* of ddb; NULL: not known */
 	bool clock_far;                   /* a node whose clock agrees with no majority */
@@ -54,6 +61,9 @@ struct status {
 	bool in_memory;   /* `ddb up --in-memory` runs the home */
 	struct status_process *processes;
 	size_t processes_n, up;
+	/* Those of this host are asked, too, but not listed.  Their kind is NULL if they have no socket. */
+	struct status_process hostd, supervising;
+	struct link_faults links;
 	char **gone; /* addresses in the cluster file that were removed from the cluster; they are no processes */
 	size_t gone_n;
 	struct cluster_state state;      /* from autoadmin; empty if none has answered */
@@ -72,14 +82,23 @@ void status_trouble(struct status *s, const char *kind, const char *fmt, ...) __
 void status_find_troubles(struct status *s); /* from the metrics, autoadmin's state and the home's files */
 void status_free_troubles(struct status *s);
 
+bool status_hosts_is_same(const char *addr, const char *other); /* are both tls: addresses of one host? */
 /* By the active autoadmin's report: is addr on another host, whose nodes are all down or were removed as lost? */
 bool status_hosts_is_dead(const struct status *s, const char *addr);
 /* Move the processes that were removed with a node or its host from s->processes to s->gone. */
 void status_hosts_forget_removed(struct status *s);
 
+/* Set absence, hangs and here of the processes that are not up.  asks: their requests, in the same order. */
+void status_ports_try(struct status *s, const struct rpc_fanout *asks);
+bool status_ports_accepts(const char *unix_addr);
+
+void status_links_find(struct status *s); /* adds the troubles that follow from s->links */
+/* Does a process report no way at all to one that has answered?  The latter may have come back just now. */
+bool status_links_are_doubtful(const struct status *s);
+
 bool status_verdict_all_answer(const struct status *s); /* every process does, and autoadmin hears every node */
 bool status_verdict_is_healthy(const struct status *s); /* and there is no trouble */
-/* What is wrong with the process and what to do, to be freed; NULL if it is up. */
+/* What is wrong with the process and what to do, to be freed.  NULL if it is up, or the text of another has it. */
 char *status_verdict_of_process(const struct status *s, const struct status_process *p);
 /* Append "healthy: ..." or "problem: ..." with the first problem, without a newline. */
 void status_verdict(const struct status *s, struct buf *out);

@@ -10,7 +10,7 @@
 
 #define TLS "tls:"
 
-static bool is_same_host(const char *addr, const char *other)
+bool status_hosts_is_same(const char *addr, const char *other)
 {
 	const char *port = strrchr(addr, ':');
 
@@ -29,7 +29,7 @@ static struct host_nodes count_nodes(const struct status *s, const char *addr)
 	for (const struct cluster_node *n = s->cluster.nodes; n < s->cluster.nodes + s->cluster.nodes_n; n++) {
 		const struct cluster_state_node *known;
 
-		if (!is_same_host(addr, n->addr))
+		if (!status_hosts_is_same(addr, n->addr))
 			continue;
 		known = cluster_state_node(&s->state, n->name);
 		h.up += known != NULL && known->up;
@@ -42,7 +42,7 @@ static struct host_nodes count_nodes(const struct status *s, const char *addr)
 static bool has_lost_node(const struct status *s, const char *addr)
 {
 	for (size_t i = 0; i < s->state.lost_n; i++)
-		if (is_same_host(addr, s->state.lost[i]))
+		if (status_hosts_is_same(addr, s->state.lost[i]))
 			return true;
 	return false;
 }

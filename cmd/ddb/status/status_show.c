@@ -22,6 +22,12 @@ static bool takes_any_key(const struct status *s)
 
 /* --- for machines */
 
+static const char *const absences[] = {
+	[STATUS_DOWN] = "down",
+	[STATUS_HANGS] = "hangs",
+	[STATUS_UNREACHABLE] = "unreachable",
+};
+
 static void write_regions(const struct status *s, struct json_write *w)
 {
 	json_write_name(w, "regions");
@@ -87,6 +93,8 @@ void status_show_json(const struct status *s, struct buf *out)
 			json_write_double(&w, p->start_s, 2);
 			if (p->version != NULL)
 				json_write_name(&w, "version"), json_write_str(&w, p->version);
+		} else {
+			json_write_name(&w, "state"), json_write_str(&w, absences[p->absence]);
 		}
 		json_write_object_end(&w);
 	}
@@ -147,7 +155,7 @@ static void show_processes(const struct status *s, double now_s, struct buf *out
 
 	report_begin(&r, false);
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
-		const char *state = p->up ? "up" : p->hangs != 0 ? "hangs" : "down";
+		const char *state = p->up ? "up" : p->absence == STATUS_HANGS ? "hangs" : "down";
 
 		REPORT_ROW(&r, { "process", .text = p->name, .colour = p->up ? NULL : "red" },
 		           { "state", .text = state },

@@ -11,6 +11,9 @@
 #include "join/join_list.h"
 #include "status/status.h"
 
+#define HOSTD_FAILS "ddb-hostd of this host does not answer (%s), so the cluster file may miss changes of hosts; "
+#define HOSTD_STALLED_S_MAX 20 /* longer than it waits for hosts that hang */
+
 void status_trouble(struct status *s, const char *kind, const char *fmt, ...)
 {
 	va_list ap;
@@ -31,8 +34,9 @@ static void copy_troubles(struct status *s)
 
 		/*
 		 * This home's scrub findings are read from its files: autoadmin lags behind a run that has just ended.
+		 * Links are known from the processes themselves.
 		 */
-		if (strcmp(t->kind, "scrub") != 0 || strcmp(t->source, here) != 0)
+		if (strcmp(t->kind, "link") != 0 && (strcmp(t->kind, "scrub") != 0 || strcmp(t->source, here) != 0))
 			status_trouble(s, t->kind, "%s", t->text);
 	}
 	free(here);
@@ -79,8 +83,8 @@ static void find_access(struct status *s)
 	}
 }
 
-/* ddb-hostd has no metrics, so it is not among the processes.  A handshake shows that it serves. */
-static void find_hostd(struct status *s)
+/* The ddb-hostd of an earlier version has no socket.  A handshake shows that it serves. */
+static void try_hostd_port(struct status *s)
 {
 	const struct cluster_host *self = host_cert_self(s->home, &s->cluster);
 	const struct cluster_node *node = self != NULL ? cluster_node(&s->cluster, self->name) : NULL;
@@ -91,18 +95,40 @@ static void find_hostd(struct status *s)
 	if (node == NULL || !join_list_host_of(bytes_str(node->addr), &at) || (tls = join_link_ctx(s->home)) == NULL)
 		return;
 	if (!join_link_dial(&l, tls, &at))
-		status_trouble(s, "hosts",
-		               "ddb-hostd of this host does not answer (%s), so the cluster file may miss changes of "
-		               "hosts; see %s/log/hostd.log",
-		               l.why, s->home);
+		status_trouble(s, "hosts", HOSTD_FAILS "see %s/log/hostd.log", l.why, s->home);
 	join_link_close(&l);
 	tls_ctx_free(tls);
+}
+
+static void find_hostd(struct status *s)
+{
+	if (s->hostd.hangs != 0)
+		status_trouble(s, "hosts", HOSTD_FAILS "`kill -9 %d` restarts it", "it hangs", (int)s->hostd.hangs);
+	else if (!s->hostd.up)
+		try_hostd_port(s);
+	else if (s->hostd.stalled_s > HOSTD_STALLED_S_MAX)
+		status_trouble(
+			s, "hosts",
+			"ddb-hostd of this host has not looked for changes of hosts for %.0f s, so the cluster file "
+			"may miss them; restart ddb-hostd",
+			s->hostd.stalled_s);
+}
+
+static void find_supervisor(struct status *s)
+{
+	if (s->supervising.up || s->supervising.absence != STATUS_HANGS)
+		return;
+	status_trouble(s, "process",
+	               "the supervisor of this host hangs, so it restarts no process that dies; send SIGCONT to the "
+	               "process in %s/ddb.pid, or else kill it and run `ddb up`",
+	               s->home);
 }
 
 void status_find_troubles(struct status *s)
 {
 	char *findings = trouble_of_scrub(s->home);
 
+	status_links_find(s);
 	if (s->state.json.n > 0 && !s->state.active)
 		status_trouble(s, "control",
 		               "no autoadmin is active, so no table is created, changed or repaired; a majority of the "
@@ -117,6 +143,7 @@ void status_find_troubles(struct status *s)
 	find_stale_keys(s);
 	find_access(s);
 	find_hostd(s);
+	find_supervisor(s);
 	copy_troubles(s);
 	if (findings != NULL)
 		status_trouble(s, "scrub", "%s", findings);

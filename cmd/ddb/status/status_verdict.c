@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "cluster/host_watch.h"
 #include "status/status.h"
 
 static const struct cluster_state_node *first_node_down(const struct status *s)
@@ -22,15 +23,94 @@ bool status_verdict_is_healthy(const struct status *s)
 	return status_verdict_all_answer(s) && s->troubles_n == 0;
 }
 
+static bool is_on_host_of(const struct status_process *other, const struct status_process *p)
+{
+	return other->host != NULL && status_hosts_is_same(p->host, other->host);
+}
+
+/* If the host of p has several processes, and all fail in the same way: the one that stands for them.  Else NULL. */
+static const struct status_process *first_of_failed_host(const struct status *s, const struct status_process *p)
+{
+	const struct status_process *first = NULL;
+	size_t n = 0;
+
+	for (const struct status_process *x = s->processes; p->host != NULL && x < s->processes + s->processes_n; x++) {
+		if (!is_on_host_of(x, p))
+			continue;
+		if (x->up || x->absence != p->absence)
+			return NULL;
+		if (n++ == 0 || (first->node == NULL && x->node != NULL))
+			first = x;
+	}
+	return n > 1 ? first : NULL;
+}
+
+static char *text_of_host(const struct status *s, const struct status_process *first)
+{
+	static const char *const says[][2] = {
+		[STATUS_DOWN] = { "does not run ddb", "start it there with `ddb up`" },
+		[STATUS_HANGS] = { "hangs", "check that machine, or restart it" },
+		[STATUS_UNREACHABLE] = { "is down or cut off", "check that machine and its network" },
+	};
+	char *host = host_watch_name(&s->cluster, first->host), *text;
+	struct buf others = { 0 };
+
+	for (const struct status_process *x = s->processes; x < s->processes + s->processes_n; x++)
+		if (x != first && is_on_host_of(x, first))
+			buf_fmt(&others, "%s%s", others.n > 0 ? ", " : "", x->name);
+	text = mem_fmt("host %s %s: %s does not answer at %s, nor do its other processes (%.*s); %s", host,
+	               says[first->absence][0], first->name, first->host, BYTES_ARG(others), says[first->absence][1]);
+	buf_fini(&others);
+	free(host);
+	return text;
+}
+
+static char *text_of_process(const struct status *s, const struct status_process *p)
+{
+	static const char *const says[] = {
+		[STATUS_DOWN] = "does not run",
+		[STATUS_HANGS] = "hangs",
+		[STATUS_UNREACHABLE] = "cannot be reached",
+	};
+	struct buf line = { 0 };
+	char *text;
+
+	buf_fmt(&line, "%s %s", p->name, p->host != NULL || p->absence == STATUS_HANGS ? "does not answer" : "is down");
+	if (p->host != NULL)
+		buf_fmt(&line, " at %s: it %s", p->host, says[p->absence]);
+	if (p->hangs != 0)
+		buf_fmt(&line, "; `kill -9 %d` restarts it", (int)p->hangs);
+	else if (p->host != NULL && !p->here)
+		buf_str(&line, "; run `ddb status` on that host");
+	else if (p->absence == STATUS_HANGS)
+		buf_str(&line, "; kill its process, and start it again");
+	else
+		buf_fmt(&line, "; the reason is in %s/log, or on the terminal of `ddb up`", s->home);
+	text = mem_copy(line.p, line.n);
+	buf_fini(&line);
+	return text;
+}
+
 char *status_verdict_of_process(const struct status *s, const struct status_process *p)
 {
-	if (p->up)
+	const struct status_process *first = p->up ? NULL : first_of_failed_host(s, p);
+
+	if (p->up || (first != NULL && first != p))
 		return NULL;
-	if (p->hangs != 0)
-		return mem_fmt("%s does not answer; `kill -9 %d` restarts it", p->name, (int)p->hangs);
-	if (p->host != NULL)
-		return mem_fmt("%s does not answer at %s; run `ddb status` on that host", p->name, p->host);
-	return mem_fmt("%s is down; the reason is in %s/log, or on the terminal of `ddb up`", p->name, s->home);
+	return first != NULL ? text_of_host(s, p) : text_of_process(s, p);
+}
+
+static size_t count_problems(const struct status *s)
+{
+	size_t n = s->troubles_n;
+
+	for (size_t i = 0; i < s->processes_n; i++) {
+		char *text = status_verdict_of_process(s, &s->processes[i]);
+
+		n += text != NULL;
+		free(text);
+	}
+	return n;
 }
 
 /* A process that is down comes first, because it is often the cause of the other problems. */
@@ -53,7 +133,7 @@ static void put_first_problem(const struct status *s, struct buf *out)
 
 void status_verdict(const struct status *s, struct buf *out)
 {
-	size_t problems = s->processes_n - s->up + s->troubles_n;
+	size_t problems = count_problems(s);
 
 	if (status_verdict_is_healthy(s)) {
 		buf_fmt(out, "healthy: all %zu processes answer, no problems", s->processes_n);

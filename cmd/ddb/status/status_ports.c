@@ -1,0 +1,119 @@
+/*
+ * Why does a process not answer?  The kernel accepts connections for one that hangs, and refuses them if none listens.
+ * A host that is down or cut off does neither.
+ */
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "admin/children.h"
+#include "base/clock.h"
+#include "cluster/daemon.h"
+#include "net/net_addr.h"
+#include "status/status.h"
+
+#define AT_ONCE 64
+#define CONNECT_MS 300
+
+static enum status_absence absence_of(int error)
+{
+	if (error == 0 || error == EAGAIN) /* the latter: too many wait at a Unix socket */
+		return STATUS_HANGS;
+	return error == ECONNREFUSED || error == ENOENT ? STATUS_DOWN : STATUS_UNREACHABLE;
+}
+
+/* A socket that is connecting over TCP; or -1, and the process is judged. */
+static int begin(struct status_process *p, const char *text)
+{
+	struct ucred who = { 0 };
+	socklen_t n = sizeof who;
+	struct net_addr addr;
+	int fd;
+
+	p->absence = STATUS_UNREACHABLE;
+	if (net_addr_init(&addr, text) != 0)
+		return -1;
+	fd = net_addr_connect(&addr);
+	if (fd < 0 || addr.path != NULL)
+		p->absence = absence_of(fd < 0 ? errno : 0);
+	if (fd >= 0 && addr.path != NULL) {
+		getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &n);
+		p->hangs = who.pid;
+		close(fd);
+		fd = -1;
+	}
+	net_addr_fini(&addr);
+	return fd;
+}
+
+static void finish(struct status_process **v, struct pollfd *fds, size_t n)
+{
+	uint64_t end_ms = clock_ms() + CONNECT_MS, now;
+
+	for (size_t left = n; left > 0 && (now = clock_ms()) < end_ms && poll(fds, n, (int)(end_ms - now)) > 0;)
+		for (size_t i = 0; i < n; i++) {
+			int error = EIO;
+
+			if (fds[i].revents == 0)
+				continue;
+			getsockopt(fds[i].fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof error });
+			v[i]->absence = absence_of(error);
+			close(fds[i].fd);
+			fds[i].fd = -1;
+			left--;
+		}
+	for (size_t i = 0; i < n; i++)
+		if (fds[i].fd >= 0)
+			close(fds[i].fd);
+}
+
+/* A port does not tell who listens.  The supervisor has one child of each kind, apart from nodes. */
+static void find_pids(struct status *s)
+{
+	struct children all = { 0 };
+
+	for (struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
+		const struct children_entry *c;
+
+		if (p->up || p->host == NULL || p->absence == STATUS_UNREACHABLE)
+			continue;
+		p->here = daemon_is_here(s->home, p->host);
+		if (!p->here || p->absence != STATUS_HANGS || s->supervisor == 0)
+			continue;
+		if (all.n == 0)
+			children_list(s->supervisor, &all);
+		c = children_find(&all, p->node != NULL ? p->name : p->kind);
+		p->hangs = c != NULL ? c->pid : 0;
+	}
+	children_fini(&all);
+}
+
+void status_ports_try(struct status *s, const struct rpc_fanout *asks)
+{
+	struct status_process *v[AT_ONCE];
+	struct pollfd fds[AT_ONCE];
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->processes_n; i++) {
+		int fd = s->processes[i].up ? -1 : begin(&s->processes[i], asks[i].addr);
+
+		if (fd >= 0) {
+			v[n] = &s->processes[i];
+			fds[n++] = (struct pollfd){ .fd = fd, .events = POLLOUT };
+		}
+		if (n == AT_ONCE || i + 1 == s->processes_n) {
+			finish(v, fds, n);
+			n = 0;
+		}
+	}
+	find_pids(s);
+}
+
+bool status_ports_accepts(const char *unix_addr)
+{
+	struct status_process p = { 0 };
+
+	begin(&p, unix_addr);
+	return p.absence == STATUS_HANGS;
+}
