@@ -46,6 +46,7 @@ metrics_are_there() {
 		jq -r '.panels[].targets[].expr' contrib/grafana/ddb.json
 	} | grep -oE '\b(ddb|process)_[a-z0-9_]+' | sed 's/_bucket$//' | sort -u >"$TEMP/named"
 	assert [ "$(wc -l <"$TEMP/named")" -gt 15 ]
+	sed -i '/^ddb_hostd_/d' "$TEMP/named" # 8004-join.bats looks for these
 	run -0 comm -23 "$TEMP/named" "$TEMP/there"
 	assert_output ''
 }

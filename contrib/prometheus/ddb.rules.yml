@@ -150,6 +150,38 @@ groups:
           summary: "{{ $labels.instance }} has not answered for five minutes"
           action: "`ddb status` says whether it is down or hangs."
 
+      # These have no port, so ddb_up has only those of the canary's host.  The instance is a process of their host.
+      - alert: DdbProcessSilent
+        expr: ddb_net_link_fault_seconds{to=~"archive|relay|hostd|supervisor"} > 300
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.to }} on the host of {{ $labels.instance }} has not answered for five minutes"
+          action: "Run `ddb status` on that host."
+
+      - alert: DdbHostdStalled
+        expr: ddb_hostd_stalled_seconds > 300
+        labels: { severity: ticket }
+        annotations:
+          summary: "ddb-hostd has not looked for changes of hosts for five minutes"
+          action: "Restart ddb-hostd on the canary's host."
+
+      # One alarm for all processes that a link concerns.
+      - alert: DdbLinkBroken
+        expr: count(ddb_net_link_fault_seconds{state="detour"} >= 3) > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "a link between two hosts is broken, so the cluster depends on a third that carries their traffic"
+          action: "`ddb status` names the hosts.  Check routes and firewalls between them, and do not stop the third."
+
+      - alert: DdbLinkLossy
+        expr: max(max_over_time(ddb_net_link_loss_ratio[2m])) > 0
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "a link between two hosts loses packets, which makes requests slow"
+          action: "`ddb status` names the hosts.  Check the network between them."
+
       - alert: DdbClockFar
         expr: ddb_node_clock_far > 0
         for: 1m

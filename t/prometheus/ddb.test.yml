@@ -67,6 +67,53 @@ tests:
       - { eval_time: 110m, alertname: DdbKeysStale }
       - { eval_time: 110m, alertname: DdbAuditLinesLost }
 
+  - name: links and processes without a port
+    interval: 1m
+    input_series:
+      - { series: 'ddb_net_link_fault_seconds{instance="node-b",to="tls:c:7001",state="detour",via="tls:a:7001"}', values: '1x19 5+60x10 stale' }
+      - { series: 'ddb_net_link_fault_seconds{instance="node-c",to="tls:b:7001",state="detour",via="tls:a:7001"}', values: '_x20 5+60x10 stale' }
+      - { series: 'ddb_net_link_fault_seconds{instance="node-b",to="tls:d:7001",state="silent"}', values: '0+60x60' }
+      - { series: 'ddb_net_link_fault_seconds{instance="node-b",to="archive",state="silent"}', values: '10x19 0+60x10 stale' }
+      - { series: 'ddb_net_link_loss_ratio{instance="node-b",to="tls:c:7001"}', values: '0.1x3 stale _x15 0.1x20 stale' }
+      - { series: 'ddb_hostd_stalled_seconds{instance="hostd"}', values: '8x19 0+60x10 0x30' }
+    alert_rule_test:
+      - { eval_time: 12m, alertname: DdbLinkBroken }
+      - { eval_time: 12m, alertname: DdbLinkLossy }
+      - { eval_time: 12m, alertname: DdbProcessSilent }
+      - { eval_time: 12m, alertname: DdbHostdStalled }
+      - eval_time: 25m
+        alertname: DdbLinkBroken
+        exp_alerts:
+          - exp_labels: { severity: page }
+            exp_annotations:
+              summary: "a link between two hosts is broken, so the cluster depends on a third that carries their traffic"
+              action: "`ddb status` names the hosts.  Check routes and firewalls between them, and do not stop the third."
+      - eval_time: 35m
+        alertname: DdbLinkLossy
+        exp_alerts:
+          - exp_labels: { severity: ticket }
+            exp_annotations:
+              summary: "a link between two hosts loses packets, which makes requests slow"
+              action: "`ddb status` names the hosts.  Check the network between them."
+      - eval_time: 28m
+        alertname: DdbProcessSilent
+        exp_alerts:
+          - exp_labels: { severity: ticket, instance: node-b, to: archive, state: silent }
+            exp_annotations:
+              summary: "archive on the host of node-b has not answered for five minutes"
+              action: "Run `ddb status` on that host."
+      - eval_time: 28m
+        alertname: DdbHostdStalled
+        exp_alerts:
+          - exp_labels: { severity: ticket, instance: hostd }
+            exp_annotations:
+              summary: "ddb-hostd has not looked for changes of hosts for five minutes"
+              action: "Restart ddb-hostd on the canary's host."
+      - { eval_time: 50m, alertname: DdbLinkBroken }
+      - { eval_time: 50m, alertname: DdbLinkLossy }
+      - { eval_time: 50m, alertname: DdbProcessSilent }
+      - { eval_time: 50m, alertname: DdbHostdStalled }
+
   - name: a cluster in trouble
     interval: 1m
     input_series:
