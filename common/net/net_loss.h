@@ -1,7 +1,7 @@
 /*
  * net_loss: decides whether a link loses packets, from the counts of each second.
- * Every link loses a packet now and then, and a hiccup loses several at once.  So a link is lossy only if it loses many,
- * at different times, and a good share of all.  Old seconds count less and less.
+ * Every link loses a packet now and then, and a hiccup loses several at once.  So a link is lossy only if it loses
+ * many, at different times, and a good share of all.  Old seconds count less and less.
  * Does not: do I/O, read a clock.
  */
 #ifndef COMMON_NET_NET_LOSS_H

@@ -31,8 +31,8 @@ _Static_assert(offsetof(struct tcp_counts, data_segs_out) == 156 && offsetof(str
 
 /*
  * A packet is lost if it was sent, has not arrived, and is not on its way.  The count of retransmissions would be
- * wrong in two ways.  It has the needless ones, which a busy machine causes, and lacks packets that the sending host has
- * dropped.
+ * wrong in two ways.  It has the needless ones, which a busy machine causes, and lacks packets that the sending host
+ * has dropped.
  * What a broken link swallows must not make it lossy once it is mended.  So nothing is counted while TCP waits for a
  * timeout, and a silence discards what was not counted yet.
  */

@@ -1,7 +1,7 @@
 /*
  * node_safe: decides whether a node may stop.  It may not while a partition would be left without a quorum, or
  * without a complete replica.  A member counts for the quorum only if it accepts entries now: it answers, its disk
- * works, it keeps up, and it reaches its leader.  The quorum must be connected without the node, which may carry detours.
+ * works, it keeps up, and it reaches its leader.  The quorum must not need the node to carry a detour.
  * Does not: do I/O.
  */
 #ifndef DDB_ADMIN_NODE_SAFE_H
