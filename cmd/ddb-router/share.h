@@ -1,11 +1,11 @@
 /*
- * share: the router's side of a port that it shares with others (cluster/port_share.h).  It takes connections from the
+ * share: the router's side of a port that it shares with others (net/port_share.h).  It takes connections from the
  * supervisor, and passes them back.
  */
 #ifndef ROUTER_SHARE_H
 #define ROUTER_SHARE_H
 
-#include "cluster/port_share.h"
+#include "net/port_share.h"
 #include "listen.h"
 
 #define SHARE_LEAVE_MS 3000 /* how long a router that restarts waits for connections that it cannot pass on */

@@ -8,7 +8,7 @@
 #include "base/opt.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
-#include "cluster/port_share.h"
+#include "net/port_share.h"
 
 #define NOTE "routers"
 

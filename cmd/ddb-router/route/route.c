@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
-#include "cluster/port_share.h"
+#include "net/port_share.h"
 #include "data/global.h"
 #include "data/table_policy.h"
 #include "iam/iam_policy.h"

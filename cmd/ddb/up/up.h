@@ -8,7 +8,7 @@
 #include <uv.h>
 
 #include "cluster/cluster.h"
-#include "cluster/port_share.h"
+#include "net/port_share.h"
 #include "http/origin_check.h"
 #include "proto/throughput_limits.h"
 

@@ -2,7 +2,7 @@
 
 #include <sys/param.h>
 
-#include "cluster/port_share.h"
+#include "net/port_share.h"
 
 #define LARGE 8                 /* cores; three nodes and one router can keep fewer busy */
 #define CORE_BYTES (256u << 20) /* the memory that is allowed for the processes of each core */

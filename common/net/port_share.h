@@ -5,8 +5,8 @@
  * During a deployment the supervisor and its routers are of different versions, so both formats can only be extended.
  * Does not: choose a router.
  */
-#ifndef COMMON_CLUSTER_PORT_SHARE_H
-#define COMMON_CLUSTER_PORT_SHARE_H
+#ifndef COMMON_NET_PORT_SHARE_H
+#define COMMON_NET_PORT_SHARE_H
 
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -1,4 +1,4 @@
-#include "cluster/port_share.h"
+#include "net/port_share.h"
 
 #include <errno.h>
 #include <string.h>
