@@ -51,6 +51,7 @@ static void continue_comparison(struct anti_entropy *a)
 		return;
 	}
 	msg_put_map_compare(b, &q, net_peer_version(a->asked));
+	net_repeatable(a->asked);
 	net_requested(a->asked);
 }
 
@@ -80,12 +81,28 @@ static void on_top(void *arg, enum net_outcome outcome, unsigned type, struct by
 		a->asked = NULL;
 }
 
+static void judge_links(struct anti_entropy *a)
+{
+	bool cut_off = a->others.n > 0;
+
+	for (size_t i = 0; i < a->others.n; i++)
+		cut_off &= !net_is_up(a->others.v[i]->peer);
+	map_set_cut_off(a->m->map, cut_off);
+}
+
+static void on_link(void *link, bool up)
+{
+	(void)up;
+	judge_links(((struct daemon_link *)link)->all->arg);
+}
+
 static void on_tick(uv_timer_t *t)
 {
 	struct anti_entropy *a = t->data;
 	struct net_peer *p;
 	struct buf *b;
 
+	judge_links(a);
 	if (a->others.n == 0 || a->asked != NULL || !map_state(a->m->map).complete)
 		return;
 	p = a->others.v[a->turns++ % a->others.n]->peer;
@@ -95,6 +112,7 @@ static void on_tick(uv_timer_t *t)
 	if (b == NULL)
 		return;
 	msg_put_map_read(b, &(struct msg_map_read){ MAP_TOP }, net_peer_version(p));
+	net_repeatable(p);
 	net_requested(p);
 	a->asked = p;
 }
@@ -111,7 +129,8 @@ struct anti_entropy *anti_entropy_start(struct daemon *d, struct memds *m, const
 {
 	struct anti_entropy *a = mem_new(sizeof *a);
 
-	*a = (struct anti_entropy){ .m = m, .d = d, .own = mem_str(own), .others.role = NET_MEMDS };
+	*a = (struct anti_entropy){ .m = m, .d = d, .own = mem_str(own) };
+	a->others = (struct daemon_links){ .role = NET_MEMDS, .up = on_link, .arg = a };
 	follow(a);
 	if (a->others.n == 0 && d->cluster.hosts_n == 0) {
 		anti_entropy_free(a);

@@ -389,7 +389,7 @@ void map_route(struct map *m, const struct msg_lookup *q, unsigned version, stru
 		.result = (uint16_t)(found         ? RESULT_OK
 		                     : m->complete ? RESULT_NO_TABLE
 		                                   : RESULT_NOT_READY),
-		.map_version = m->version,
+		.map_version = m->cut_off ? 0 : m->version + 1,
 		.nodes_version = m->nodes_version,
 	};
 
@@ -404,6 +404,11 @@ void map_route(struct map *m, const struct msg_lookup *q, unsigned version, stru
 		r.partitions = buf_view(&m->list);
 	}
 	msg_put_route(out, &r, version);
+}
+
+void map_set_cut_off(struct map *m, bool cut_off)
+{
+	m->cut_off = cut_off;
 }
 
 /* --- for another memds */

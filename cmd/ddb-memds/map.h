@@ -53,6 +53,8 @@ bool map_push(struct map *m, const struct msg_map_push *p, unsigned version);
 /* Appends the answer, a route message, to out. */
 void map_route(struct map *m, const struct msg_lookup *q, unsigned version, struct buf *out);
 
+void map_set_cut_off(struct map *m, bool cut_off); /* the answers then say that the map may be out of date */
+
 /* Append one page of the map, as a map_page message, for another memds that is bootstrapping. */
 void map_read(const struct map *m, const struct msg_map_read *q, unsigned version, struct buf *out);
 

@@ -50,6 +50,7 @@ struct map {
 	size_t told;              /* how many of these autoadmin has mentioned */
 	uint64_t now;             /* the version of the catalogue in this round; 0: not known */
 	bool complete;
+	bool cut_off; /* from the other ddb-memds */
 	/* What is known about tables that are not in the map.  Versions are those of the catalogue. */
 	uint64_t whole; /* the epoch of the last autoadmin that completed a round */
 	uint64_t since; /* the version of that round: an older table that is missing was deleted */
