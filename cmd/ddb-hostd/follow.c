@@ -92,7 +92,7 @@ static void ask_next_host(struct follower *f)
 	if (other == cluster_host_with(&f->cluster, f->h->key) || node == NULL ||
 	    !join_list_host_of(bytes_str(node->addr), &at))
 		return;
-	if (join_link_dial(&l, f->h->tls, &at) && cluster_host_with(&f->cluster, l.peer) == other &&
+	if (join_link_dial_within(&l, f->h->tls, &at, ANSWER_MS) && cluster_host_with(&f->cluster, l.peer) == other &&
 	    join_link_send(&l, MSG_hosts_ask, BYTES_NONE, ANSWER_MS) &&
 	    join_link_receive(&l, JOIN_LINK_ANSWER_BYTES_MAX, ANSWER_MS, &type, &body) && type == MSG_hosts_told &&
 	    msg_get_hosts_told(body, &m, MSG_VERSION))
@@ -100,11 +100,19 @@ static void ask_next_host(struct follower *f)
 	join_link_close(&l);
 }
 
+static void rest(struct follower *f)
+{
+	if (f->rpc != NULL)
+		rpc_rest(f->rpc, FOLLOW_EVERY_MS);
+	else
+		wait_sleep_ms(FOLLOW_EVERY_MS);
+}
+
 void follow_run(const struct hostd *h)
 {
 	struct follower f = { .h = h };
 
-	for (; !home_has(h->home, JOIN_FILE_REMOVED); wait_sleep_ms(FOLLOW_EVERY_MS)) {
+	for (; !home_has(h->home, JOIN_FILE_REMOVED); rest(&f)) {
 		metrics_add(&h->stats->rounds, 1);
 		if (has_file_changed(&f) || clock_ms() >= f.reopen_ms)
 			reopen(&f);

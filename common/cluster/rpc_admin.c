@@ -39,6 +39,19 @@ bool rpc_admin_decode(const char *verb, struct bytes body, struct msg_admin_done
 	return true;
 }
 
+bool rpc_admin_is_read(const char *verb)
+{
+	static const char *const reads[] = {
+		"access-read",   "archived", "describe", "events",  "hosts",  "list",
+		"restored-from", "status",   "stream",   "streams", "tokens", "trouble",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(reads); i++)
+		if (strcmp(verb, reads[i]) == 0)
+			return true;
+	return false;
+}
+
 /* --- from an event loop ------------------------------------------------------------------------------------------- */
 
 struct pending {
@@ -90,9 +103,9 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	struct pending *p = arg;
 	struct msg_admin_done m;
 
-	if (outcome == NET_LOST) {
+	if (outcome == NET_LOST && !rpc_admin_is_read(p->q.verb)) {
 		finish(p, RESULT_UNKNOWN, NULL);
-	} else if (outcome == NET_UNSENT) {
+	} else if (outcome != NET_ANSWERED) {
 		retry_or_finish(p, RESULT_UNAVAILABLE);
 	} else if (type != MSG_admin_done || !rpc_admin_decode(p->q.verb, body, &m)) {
 		finish(p, RESULT_INTERNAL, NULL);
@@ -115,6 +128,8 @@ static void send_request(struct pending *p)
 	}
 	msg_put_admin(b, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, q->limit, q->by, q->table },
 	              net_peer_version(q->peer));
+	if (rpc_admin_is_read(q->verb))
+		net_repeatable(q->peer);
 	net_requested(q->peer);
 }
 

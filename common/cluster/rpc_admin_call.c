@@ -10,23 +10,48 @@ static bool hides_reason(const struct msg_admin_done *m, const struct msg_admin_
 	return m->result == RESULT_NOT_READY && m->text.n == 0 && earlier->text.n > 0;
 }
 
-/* Try each autoadmin once, starting with the last active one.  Only an answer replaces *answer and *out. */
-static bool try_each(struct rpc *l, const struct cluster_addrs *all, const struct rpc_admin *q, struct bytes request,
-                     struct buf *answer, struct msg_admin_done *out)
+static bool is_final(const struct rpc_admin *q, const struct msg_admin_done *m)
 {
-	for (size_t tried = 0; tried < all->n; tried++, l->autoadmin++) {
+	return m->result != RESULT_NOT_READY && !(m->result == RESULT_UNAVAILABLE && q->retry_unavailable);
+}
+
+struct call {
+	struct rpc_request request; /* must be the first field */
+	const struct rpc_admin *q;
+	struct buf *answer; /* only an answer replaces these two */
+	struct msg_admin_done *out;
+};
+
+static void leave_standby(struct net_peer *from, const struct rpc_request *request, struct bytes answer)
+{
+	const struct call *call = (const struct call *)request;
+	struct msg_admin_done m;
+
+	if (!rpc_admin_decode(call->q->verb, answer, &m) || !is_final(call->q, &m))
+		net_elsewhere(from);
+}
+
+/* Ask as many times as there are autoadmins.  True if the call is over. */
+static bool try_each(struct rpc_peer *p, const struct call *call)
+{
+	for (size_t tried = 0; tried < p->addrs.n; tried++) {
 		struct buf got = { 0 };
 		struct msg_admin_done m;
+		enum net_outcome outcome = rpc_exchange(p, &call->request, &got, leave_standby);
 
-		if (!rpc_ask(l, all->v[l->autoadmin % all->n], MSG_admin, request, &got) ||
-		    !rpc_admin_decode(q->verb, buf_view(&got), &m) || hides_reason(&m, out)) {
+		if (outcome == NET_LOST && call->q->once) {
+			*call->out = (struct msg_admin_done){ .result = RESULT_UNKNOWN };
+			return true;
+		}
+		if (outcome != NET_ANSWERED || !rpc_admin_decode(call->q->verb, buf_view(&got), &m) ||
+		    hides_reason(&m, call->out)) {
 			buf_fini(&got);
 			continue;
 		}
-		buf_fini(answer);
-		*answer = got;
-		*out = m;
-		if (m.result != RESULT_NOT_READY && !(m.result == RESULT_UNAVAILABLE && q->retry_unavailable))
+		buf_fini(call->answer);
+		*call->answer = got;
+		*call->out = m;
+		if (is_final(call->q, &m))
 			return true;
 	}
 	return false;
@@ -36,19 +61,22 @@ enum result rpc_admin_call(struct rpc *l, const struct cluster *c, const struct 
                            struct msg_admin_done *out)
 {
 	struct wait w = wait_begin(q->patience_ms, WAIT_CLUSTER);
-	struct buf request = { 0 };
+	struct call call = { .q = q, .answer = answer, .out = out };
+	struct buf body = { 0 };
 
 	/* The request is encoded first, because its name or body may point into *answer. */
-	msg_put_admin(&request, &(struct msg_admin){ .verb = bytes_str(q->verb), .name = q->name, .body = q->body },
+	msg_put_admin(&body, &(struct msg_admin){ .verb = bytes_str(q->verb), .name = q->name, .body = q->body },
 	              MSG_VERSION_MIN);
+	call.request = (struct rpc_request){ .type = MSG_admin,
+		                             .body = buf_view(&body),
+		                             .kind = rpc_admin_is_read(q->verb) ? RPC_READ : RPC_PATIENT,
+		                             .answer_ms = q->answer_ms };
 	buf_clear(answer);
 	*out = (struct msg_admin_done){ .result = RESULT_UNAVAILABLE };
-	l->answer_ms = q->answer_ms > 0 ? q->answer_ms : RPC_MS;
 	if (cluster_lists(&c->autoadmin, "autoadmin"))
-		while (!try_each(l, &c->autoadmin, q, buf_view(&request), answer, out) && rpc_retry(l, &w))
+		while (!try_each(rpc_service(l, c, NET_AUTOADMIN), &call) && rpc_retry(l, &w))
 			;
-	l->answer_ms = RPC_MS;
-	buf_fini(&request);
+	buf_fini(&body);
 	return (enum result)out->result;
 }
 
@@ -66,5 +94,6 @@ enum result rpc_admin_ask(struct rpc *l, const struct cluster *c, const char *ve
 
 bool rpc_admin_is_reached(struct rpc *l, const struct cluster *c)
 {
-	return rpc_reaches_any(l, &c->autoadmin, "autoadmin");
+	return cluster_lists(&c->autoadmin, "autoadmin") &&
+	       rpc_await(rpc_service(l, c, NET_AUTOADMIN), &(struct rpc_request){ .type = MSG_admin });
 }

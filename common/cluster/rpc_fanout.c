@@ -2,35 +2,29 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/queue.h>
 #include <unistd.h>
-#include <uv.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/admission.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
 #include "cluster/host_watch.h"
 #include "cluster/routers.h"
 #include "cluster/rpc_admin.h"
-#include "net/net.h"
+#include "cluster/rpc_impl.h"
 
 #define AT_ONCE 64 /* outstanding connections that are opened at a time */
 #define TICK_MS 20
 #define AWAY_MS 100 /* after so long without an answer, the next AT_ONCE are dialled anyway */
 #define NEVER_MS 3600000
 
-/* A connection to a process. */
-struct contact {
-	LIST_ENTRY(contact) next;
-	struct rpc_fanout_pool *asker;
-	char *addr;             /* owned */
-	struct net_peer *peer;  /* NULL: abandoned; the contact is freed when its request ends */
-	struct rpc_fanout *ask; /* NULL: idle, and kept for later requests */
-	bool sent;
-	bool old; /* kept from an earlier request, so it may have broken unnoticed */
+/* One request of a fanout. */
+struct slot {
+	struct rpc_fanout *ask;
+	struct rpc_peer *peer; /* NULL: not dialled yet, or over */
+	enum { UNSENT, SENT, ENDED } state;
+	bool may_repeat; /* its connection was kept from an earlier request, so it may have broken unnoticed */
 };
 
 /*
@@ -39,21 +33,16 @@ struct contact {
  * is limited.
  */
 struct rpc_fanout_pool {
-	uv_loop_t loop;
-	struct admission admission;
-	struct net *net;
-	uv_timer_t timer;
-	LIST_HEAD(, contact) contacts;
+	struct rpc *rpc;
 	size_t keep, kept; /* how many connections may stay open, and how many do */
 	/* of the current requests: */
-	struct rpc_fanout *asks;
-	size_t n, next, open; /* next: the first that is not dialled yet; open: dialled and not answered */
-	bool over;            /* stop waiting for the rest */
+	struct slot *slots;
+	size_t n, next, open; /* next: the first that is not dialled yet; open: dialled and not over */
 	/*
-	 * quiet_ms: the time since the last answer, counted in ticks, so that time in which this process was busy does
-	 * not count
+	 * The time since the last answer.  It is counted in ticks, so that time in which this process was busy does not
+	 * count.
 	 */
-	unsigned quiet_ms, wait_ms;
+	unsigned quiet_ms;
 	bool (*enough)(void *arg); /* may be NULL */
 	void *arg;
 	unsigned enough_ms;
@@ -190,138 +179,134 @@ void rpc_fanout_free(struct rpc_fanout *asks, size_t n)
 	free(asks);
 }
 
-static void on_up(void *arg, bool up);
+/* --- asking */
 
-static void drop(struct contact *c)
+static void dial_more(struct rpc_fanout_pool *a, size_t most)
 {
-	if (c->peer != NULL)
-		net_hangup(c->peer);
-	c->asker->kept -= c->old;
-	LIST_REMOVE(c, next);
-	free(c->addr);
-	free(c);
-}
+	for (; most > 0 && a->next < a->n; most--) {
+		struct slot *s = &a->slots[a->next++];
+		struct rpc_peer *p = rpc_peer(a->rpc, s->ask->addr);
 
-/* An idle connection to addr, or NULL.  Several requests may go to one address. */
-static struct contact *kept(const struct rpc_fanout_pool *a, const char *addr)
-{
-	struct contact *c;
-
-	LIST_FOREACH(c, &a->contacts, next)
-		if (c->peer != NULL && c->ask == NULL && strcmp(c->addr, addr) == 0)
-			return c;
-	return NULL;
-}
-
-static struct contact *contact_new(struct rpc_fanout_pool *a, const char *addr)
-{
-	struct contact *c = mem_new(sizeof *c);
-
-	c->asker = a;
-	c->addr = mem_str(addr);
-	c->peer = net_dial(a->net, addr, on_up, c);
-	LIST_INSERT_HEAD(&a->contacts, c, next);
-	if (c->peer != NULL)
-		return c;
-	drop(c);
-	return NULL;
-}
-
-/* Start up to `most` more requests. */
-static void start_requests(struct rpc_fanout_pool *a, size_t most)
-{
-	while (most > 0 && a->next < a->n) {
-		struct rpc_fanout *ask = &a->asks[a->next++];
-		struct contact *c = kept(a, ask->addr);
-
-		if (c == NULL)
-			c = contact_new(a, ask->addr);
-		if (c == NULL)
-			continue;
-		c->ask = ask;
-		c->sent = false;
+		if (p->kept && p->users == 0 && p->net != NULL && !net_is_up(p->net) && !net_hangs(p->net))
+			rpc_redial(p); /* without the backoff */
+		s->peer = p;
+		s->may_repeat = p->kept;
+		p->users++;
 		a->open++;
-		most--;
-		if (net_is_up(c->peer))
-			on_up(c, true);
 	}
 }
 
-/* End a request.  Its connection is kept if the pool has room. */
-static void finish(struct contact *c, bool answered)
+/* The connection is kept if it is worth that, and the pool has room. */
+static void release(struct rpc_fanout_pool *a, struct slot *s, bool is_worth_keeping)
 {
-	struct rpc_fanout_pool *a = c->asker;
+	struct rpc_peer *p = s->peer;
 
-	c->ask = NULL;
-	a->quiet_ms = 0;
+	s->peer = NULL;
 	a->open--;
-	if (!answered || (!c->old && a->kept >= a->keep)) {
-		drop(c);
-	} else if (!c->old) {
-		c->old = true;
-		a->kept++;
-	}
-	start_requests(a, 1);
-}
-
-/* Retry on a new connection if a kept one has failed: the process may have restarted since. */
-static bool dial_again(struct contact *c)
-{
-	if (!c->old)
-		return false;
-	c->old = c->sent = false;
-	c->asker->kept--;
-	net_hangup(c->peer);
-	c->peer = net_dial(c->asker->net, c->addr, on_up, c);
-	return c->peer != NULL;
+	if (--p->users > 0)
+		return;
+	a->kept -= p->kept;
+	p->kept = is_worth_keeping && a->kept < a->keep;
+	a->kept += p->kept;
+	if (!p->kept)
+		rpc_forget(p);
 }
 
 static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
-	struct contact *c = arg;
+	struct slot *s = arg;
 
-	if (c->peer == NULL) {
-		drop(c);
-	} else if (outcome == NET_ANSWERED) {
-		c->ask->answered = true;
-		c->ask->answer_type = type;
-		buf_bytes(&c->ask->answer, body);
-		finish(c, true);
-	} else if (!dial_again(c)) {
-		finish(c, false);
+	s->ask->answered = outcome == NET_ANSWERED;
+	s->ask->answer_type = type;
+	buf_bytes(&s->ask->answer, body);
+	s->state = !s->ask->answered && s->may_repeat ? UNSENT : ENDED;
+	s->may_repeat = false;
+}
+
+/* Send what can be sent, and dial one process for each request that is over. */
+static void go_on(struct rpc_fanout_pool *a)
+{
+	for (struct slot *s = a->slots; s < a->slots + a->next; s++) {
+		if (s->peer != NULL && s->state == UNSENT && rpc_is_up(s->peer)) {
+			s->state = SENT;
+			rpc_start(s->peer,
+			          &(struct rpc_request){ s->ask->type, buf_view(&s->ask->body), .answer_ms = NEVER_MS },
+			          on_answer, s);
+		}
+		if (s->peer != NULL && (s->state == ENDED || s->peer->net == NULL)) {
+			release(a, s, s->ask->answered);
+			a->quiet_ms = 0;
+			dial_more(a, 1);
+		}
 	}
 }
 
-static void on_up(void *arg, bool up)
+/* A process that hangs is waited for once, and not in each round of a caller that polls. */
+static bool are_only_missed_left(const struct rpc_fanout_pool *a)
 {
-	struct contact *c = arg;
-	struct buf *b;
-
-	if (!up || c->ask == NULL || c->sent)
-		return;
-	c->sent = true;
-	b = net_request(c->peer, c->ask->type, clock_ms() + NEVER_MS, on_answer, c);
-	if (b == NULL) {
-		on_answer(c, NET_UNSENT, 0, BYTES_NONE);
-		return;
-	}
-	buf_bytes(b, buf_view(&c->ask->body));
-	net_requested(c->peer);
+	for (const struct slot *s = a->slots; s < a->slots + a->n; s++)
+		if (s->peer != NULL && !(s->peer->missed && net_hangs(s->peer->net)))
+			return false;
+	return true;
 }
 
-static void on_tick(uv_timer_t *t)
+/* False: stop waiting for the rest. */
+static bool tick(struct rpc_fanout_pool *a, unsigned wait_ms)
 {
-	struct rpc_fanout_pool *a = t->data;
-
 	a->quiet_ms += TICK_MS;
 	if (a->next < a->n && a->quiet_ms >= AWAY_MS) {
 		a->quiet_ms = 0;
-		start_requests(a, AT_ONCE);
-	} else if (a->quiet_ms >= a->wait_ms) {
-		a->over = true;
-	} else if (a->enough != NULL && a->quiet_ms % a->enough_ms < TICK_MS) {
-		a->over = a->enough(a->arg);
+		dial_more(a, AT_ONCE);
+		return true;
 	}
+	if (a->quiet_ms >= wait_ms || (a->quiet_ms >= AWAY_MS && are_only_missed_left(a)))
+		return false;
+	return a->enough == NULL || a->quiet_ms % a->enough_ms >= TICK_MS || !a->enough(a->arg);
+}
+
+/* A request ends with its connection.  A process that hangs stays in the pool, which thus learns when it is back. */
+static void give_up(struct rpc_fanout_pool *a)
+{
+	struct slot *s, *end = a->slots + a->next;
+
+	for (s = a->slots; s < end; s++) {
+		if (s->peer == NULL || s->state == ENDED)
+			continue;
+		s->peer->missed = true;
+		if (s->state == SENT)
+			rpc_redial(s->peer);
+	}
+	rpc_wait(a->rpc, 0);
+	for (s = a->slots; s < end; s++)
+		if (s->peer != NULL)
+			release(a, s, s->ask->answered || (s->peer->net != NULL && net_hangs(s->peer->net)));
+}
+
+void rpc_fanout_again(struct rpc_fanout_pool *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms)
+{
+	uint64_t tick_at = clock_ms() + TICK_MS;
+
+	a->slots = mem_new((n + 1) * sizeof *a->slots);
+	a->n = n;
+	a->next = a->open = 0;
+	a->quiet_ms = 0;
+	for (size_t i = 0; i < n; i++)
+		a->slots[i].ask = &asks[i];
+	log_mute(true); /* the caller reports who did not answer */
+	rpc_turn(a->rpc, 0);
+	dial_more(a, AT_ONCE);
+	for (go_on(a); a->open > 0; go_on(a)) {
+		uint64_t now = clock_ms();
+
+		if (now >= tick_at && !tick(a, wait_ms))
+			break;
+		if (now >= tick_at)
+			tick_at = now + TICK_MS;
+		rpc_turn(a->rpc, tick_at - now);
+	}
+	give_up(a);
+	log_mute(false);
+	free(a->slots);
 }
 
 void rpc_fanout_cut_short(struct rpc_fanout_pool *a, unsigned every_ms, bool (*enough)(void *arg), void *arg)
@@ -333,78 +318,17 @@ void rpc_fanout_cut_short(struct rpc_fanout_pool *a, unsigned every_ms, bool (*e
 
 struct rpc_fanout_pool *rpc_fanout_open(const char *home, const struct cluster *c, size_t keep)
 {
-	struct net_identity id = { .role = NET_TOOL, .name = "ddb" };
 	struct rpc_fanout_pool *a = mem_new(sizeof *a);
-	char *tls = cluster_tls(home);
 
-	id.tls = tls;
-	memcpy(id.cluster, c->id, sizeof id.cluster);
-	if (uv_loop_init(&a->loop) != 0)
-		abort();
-	a->net = net_new(&a->loop, &id);
-	admission_open(&a->admission, &a->loop, a->net, home, c, NULL, NULL);
-	free(tls);
-	uv_timer_init(&a->loop, &a->timer);
-	a->timer.data = a;
+	a->rpc = rpc_open(home, c);
 	a->keep = keep;
 	return a;
 }
 
-/* Drop the connections that have not answered.  The next request dials again. */
-static void give_up(struct rpc_fanout_pool *a)
-{
-	struct contact *c, *next;
-
-	for (c = LIST_FIRST(&a->contacts); c != NULL; c = next) {
-		next = LIST_NEXT(c, next);
-		if (c->ask == NULL)
-			continue;
-		c->ask = NULL;
-		if (c->sent) {
-			net_hangup(c->peer);
-			c->peer = NULL;
-		} else {
-			drop(c);
-		}
-	}
-}
-
-void rpc_fanout_again(struct rpc_fanout_pool *a, struct rpc_fanout *asks, size_t n, unsigned wait_ms)
-{
-	a->asks = asks;
-	a->n = n;
-	a->next = a->open = 0;
-	a->quiet_ms = 0;
-	a->wait_ms = wait_ms;
-	a->over = false;
-	log_mute(true); /* the caller reports who did not answer */
-	start_requests(a, AT_ONCE);
-	uv_update_time(&a->loop);
-	uv_timer_start(&a->timer, on_tick, TICK_MS, TICK_MS);
-	while (a->open > 0 && !a->over)
-		uv_run(&a->loop, UV_RUN_ONCE);
-	uv_timer_stop(&a->timer);
-	a->next = n; /* so that late answers start no further request */
-	give_up(a);
-	log_mute(false);
-}
-
 void rpc_fanout_close(struct rpc_fanout_pool *a)
 {
-	struct contact *c, *next;
-
-	if (a == NULL)
-		return;
-	net_free(a->net);
-	admission_close(&a->admission);
-	uv_close((uv_handle_t *)&a->timer, NULL);
-	uv_run(&a->loop, UV_RUN_NOWAIT);
-	uv_loop_close(&a->loop);
-	for (c = LIST_FIRST(&a->contacts); c != NULL; c = next) {
-		next = LIST_NEXT(c, next);
-		free(c->addr);
-		free(c);
-	}
+	if (a != NULL)
+		rpc_close(a->rpc);
 	free(a);
 }
 

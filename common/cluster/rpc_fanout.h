@@ -31,10 +31,7 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 /* The same for one kind of process. */
 struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n);
 struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, unsigned type, size_t *n);
-/*
- * Set asks to one request for each autoadmin, for a caller that polls all processes at once, or that cannot wait for
- * dead hosts one after the other.  Other callers use rpc_admin.h.
- */
+/* Set asks to one request for each autoadmin, for a caller that polls all processes at once.  Others use rpc_admin.h. */
 void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb,
                            struct bytes body);
 /*
@@ -48,7 +45,7 @@ void rpc_fanout_all(const char *home, const struct cluster *c, struct rpc_fanout
 
 /*
  * A pool for callers that poll: up to RPC_FANOUT_KEEP connections stay open.  If a kept connection has broken, the
- * process is dialled again, and may get the request twice.
+ * process is dialled again, and may get the request twice.  A process that hangs is waited for only the first time.
  */
 #define RPC_FANOUT_KEEP 64
 

@@ -123,10 +123,15 @@ socklen_t join_link_resolve(const struct endpoint *e, struct sockaddr_storage *o
 
 bool join_link_dial(struct join_link *l, struct tls_ctx *ctx, const struct endpoint *to)
 {
+	return join_link_dial_within(l, ctx, to, JOIN_LINK_OPEN_MS);
+}
+
+bool join_link_dial_within(struct join_link *l, struct tls_ctx *ctx, const struct endpoint *to, uint64_t limit_ms)
+{
 	struct sockaddr_storage addr;
 	const char *why = NULL;
 	socklen_t n = join_link_resolve(to, &addr, &why);
-	uint64_t end_ms = clock_ms() + JOIN_LINK_OPEN_MS;
+	uint64_t end_ms = clock_ms() + limit_ms;
 
 	*l = (struct join_link){ .fd = -1 };
 	if (n == 0)

@@ -29,6 +29,7 @@ struct tls_ctx *join_link_ctx(const char *home); /* with the key of this home; N
 
 /* Call join_link_close in either case.  join_link_accept takes ownership of fd, which does not block. */
 bool join_link_dial(struct join_link *l, struct tls_ctx *ctx, const struct endpoint *to);
+bool join_link_dial_within(struct join_link *l, struct tls_ctx *ctx, const struct endpoint *to, uint64_t limit_ms);
 bool join_link_accept(struct join_link *l, struct tls_ctx *ctx, int fd);
 void join_link_close(struct join_link *l);
 

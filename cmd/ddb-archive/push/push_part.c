@@ -69,7 +69,7 @@ static bool ask_followers(const struct push_part *o, uint64_t from, struct bytes
 		bool told;
 
 		buf_clear(answer);
-		told = rpc_ask(o->a->link, o->at->replica[i], MSG_log_read, question, answer) &&
+		told = locate_ask_replica(o->a->link, o->at, i, MSG_log_read, question, answer) &&
 		       msg_get_log_part(buf_view(answer), m, MSG_VERSION) && m->result == RESULT_OK;
 		if (told && m->first == from && m->entries.n > 0)
 			return true;
@@ -116,7 +116,7 @@ static void keep_logs(const struct push_part *o)
 				 .group = o->at->group, .table = o->p->location.table.id, .from = o->c->next },
 	                 MSG_VERSION);
 	for (size_t i = 0; i < o->at->replicas; i++)
-		rpc_send(o->a->link, o->at->replica[i], MSG_log_read, buf_view(&q), ignore_answer, NULL);
+		locate_send(o->a->link, o->at, i, MSG_log_read, buf_view(&q), ignore_answer, NULL);
 	rpc_wait(o->a->link, 0);
 	buf_fini(&q);
 }

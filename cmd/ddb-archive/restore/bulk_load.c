@@ -117,7 +117,7 @@ static int send_batch(struct bulk_load *f, struct batch *b)
 	              MSG_VERSION_MIN);
 	buf_fini(&b->ops);
 	b->ops = request;
-	rpc_send(f->link, b->part->replica[0], MSG_write, buf_view(&b->ops), on_written, b);
+	locate_send(f->link, b->part, 0, MSG_write, buf_view(&b->ops), on_written, b);
 	rpc_wait(f->link, AT_ONCE - 1);
 	return f->failed != NULL ? send_again(f) : 0;
 }

@@ -255,7 +255,7 @@ static void announce_restart(const struct job *j, const char *name)
 	buf_fmt(&line, "%s restarts with the programs in %s\n", name, j->dir);
 	out_write(buf_view(&line));
 	buf_fini(&line);
-	events_record_deploy(j->home, &j->cluster, name, j->dir);
+	events_record_deploy(j->rpc, &j->cluster, name, j->dir);
 }
 
 /* c->pid is 0 if the process is down because its program cannot start.  Then nothing needs to be waited for. */

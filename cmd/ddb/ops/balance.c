@@ -217,6 +217,7 @@ int balance_run(struct rpc *l, const struct cluster *c, const char *action, bool
 	item_build_name(&b, BYTES_LIT("Action")), item_build_s(&b, bytes_str(action));
 	item_build_close(&b);
 	q.body = item_build_view(&b);
+	q.once = strcmp(action, "run") == 0;
 	code = rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK ? print_answer(m.body, action, json)
 	                                                          : log_failure(&m);
 	item_build_fini(&b);

@@ -17,6 +17,7 @@
 #include "base/wait.h"
 #include "cluster/home_region.h"
 #include "cluster/locate.h"
+#include "cluster/rpc_admin.h"
 #include "json/json.h"
 #include "status/commands.h"
 
@@ -30,26 +31,33 @@
 
 /* --- lines -------------------------------------------------------------------------------------------------------- */
 
+static void put_question(struct buf *body, uint64_t after, uint64_t most)
+{
+	buf_u64(body, after);
+	buf_u64(body, most);
+}
+
 void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most)
 {
 	struct buf body = { 0 };
 
-	buf_u64(&body, after);
-	buf_u64(&body, most);
+	put_question(&body, after, most);
 	rpc_fanout_autoadmins(home, c, asks, "events", buf_view(&body));
 	buf_fini(&body);
 }
 
-void events_record_deploy(const char *home, const struct cluster *c, const char *process, const char *dir)
+void events_record_deploy(struct rpc *l, const struct cluster *c, const char *process, const char *dir)
 {
-	struct rpc_fanout *asks = mem_new((c->autoadmin.n + 1) * sizeof *asks);
+	struct rpc_admin q = { .verb = "event", .answer_ms = RECORD_MS, .once = true };
 	char host[HOST_MAX] = "", *text;
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
 
 	gethostname(host, sizeof host - 1);
 	text = mem_fmt("%s on %s restarts with the programs in %s", process, host, dir);
-	rpc_fanout_autoadmins(home, c, asks, "event", bytes_str(text));
-	rpc_fanout_all(home, c, asks, c->autoadmin.n, RECORD_MS);
-	rpc_fanout_free(asks, c->autoadmin.n);
+	q.body = bytes_str(text);
+	rpc_admin_call(l, c, &q, &answer, &m);
+	buf_fini(&answer);
 	free(text);
 }
 
@@ -126,6 +134,7 @@ void events_put(const struct events_line *e, struct buf *out)
 struct job {
 	char *home;
 	struct cluster cluster;
+	struct rpc *rpc;
 	struct signals stop;
 	uint64_t after, since_us, most;
 	bool json, follow;
@@ -151,46 +160,37 @@ static void put_new_events(struct job *j, struct bytes lines, struct buf *out)
 /* Print the new events.  Returns RESULT_OK, or why there is no answer. */
 static enum result fetch_and_print(struct job *j, int *code)
 {
-	size_t n = j->cluster.autoadmin.n;
+	struct rpc_admin q = { .verb = "events", .answer_ms = WAIT_MS };
 	struct msg_admin_done m = { .more = 1 };
 	enum result r = RESULT_OK;
 
 	while (r == RESULT_OK && *code == 0 && m.more && !signals_asked(&j->stop)) {
-		struct rpc_fanout *asks = mem_new((n + 1) * sizeof *asks);
-		struct buf out = { 0 };
+		struct buf body = { 0 }, answer = { 0 }, out = { 0 };
 
-		events_ask(j->home, &j->cluster, asks, j->after, j->most);
-		rpc_fanout_all(j->home, &j->cluster, asks, n, WAIT_MS);
-		r = rpc_fanout_active(asks, n, "events", &m);
+		put_question(&body, j->after, j->most);
+		q.body = buf_view(&body);
+		r = rpc_admin_call(j->rpc, &j->cluster, &q, &answer, &m);
 		if (r == RESULT_OK) {
 			put_new_events(j, m.body, &out);
 			*code = out_write(buf_view(&out));
 			j->most = 0; /* the limit applies only to the first request */
 		}
 		buf_fini(&out);
-		rpc_fanout_free(asks, n);
+		buf_fini(&body);
+		buf_fini(&answer);
 	}
 	return r;
 }
 
-static void sleep_or_stop(struct job *j, int ms)
+static void sleep_or_stop(struct job *j)
 {
-	struct pollfd fds[] = { { .fd = j->stop.fd, .events = POLLIN }, { .fd = STDOUT_FILENO } };
+	struct pollfd out = { .fd = STDOUT_FILENO };
 
-	poll(fds, 2, ms);
-	if ((fds[1].revents & (POLLERR | POLLHUP)) != 0) { /* the reader of our output has gone */
+	rpc_rest_unless(j->rpc, &j->stop, FOLLOW_MS);
+	if (poll(&out, 1, 0) > 0 && (out.revents & (POLLERR | POLLHUP)) != 0) { /* the reader of our output has gone */
 		signal(SIGPIPE, SIG_DFL);
 		raise(SIGPIPE);
 	}
-}
-
-static bool is_stopped(const struct job *j)
-{
-	struct rpc *rpc = rpc_open(j->home, &j->cluster);
-	bool stopped = locate_is_stopped(rpc, &j->cluster, j->home);
-
-	rpc_close(rpc);
-	return stopped;
 }
 
 static int run(struct job *j)
@@ -201,7 +201,7 @@ static int run(struct job *j)
 	enum result r = fetch_and_print(j, &code);
 
 	w.signals = &j->stop;
-	while (r == RESULT_UNAVAILABLE && wait_more(&w))
+	while ((r == RESULT_UNAVAILABLE || r == RESULT_NOT_READY) && rpc_retry(j->rpc, &w))
 		r = fetch_and_print(j, &code);
 	if (signals_asked(&j->stop))
 		return code;
@@ -214,7 +214,7 @@ static int run(struct job *j)
 		return DDB_EXIT_UNAVAILABLE;
 	}
 	while (j->follow && code == 0 && !signals_asked(&j->stop)) {
-		sleep_or_stop(j, FOLLOW_MS);
+		sleep_or_stop(j);
 		if (signals_asked(&j->stop))
 			break;
 		r = fetch_and_print(j, &code);
@@ -266,8 +266,11 @@ int events_run(int argc, char **argv)
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0)
 		code = signals_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });
-	if (code == 0)
-		code = is_stopped(&j) ? home_say_away(j.home) : run(&j);
+	if (code == 0) {
+		j.rpc = rpc_open(j.home, &j.cluster);
+		code = locate_is_stopped(j.rpc, &j.cluster, j.home) ? home_say_away(j.home) : run(&j);
+		rpc_close(j.rpc);
+	}
 	signals_close(&j.stop);
 	cluster_fini(&j.cluster);
 	free(j.home);

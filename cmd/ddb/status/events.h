@@ -5,6 +5,7 @@
 #ifndef DDB_STATUS_EVENTS_H
 #define DDB_STATUS_EVENTS_H
 
+#include "cluster/rpc.h"
 #include "cluster/rpc_fanout.h"
 
 /*
@@ -14,7 +15,7 @@
 void events_ask(const char *home, const struct cluster *c, struct rpc_fanout *asks, uint64_t after, uint64_t most);
 
 /* Record the event that a process of this host restarts from dir.  It is lost if no autoadmin is active. */
-void events_record_deploy(const char *home, const struct cluster *c, const char *process, const char *dir);
+void events_record_deploy(struct rpc *l, const struct cluster *c, const char *process, const char *dir);
 
 struct events_line {
 	struct bytes json;      /* a view */

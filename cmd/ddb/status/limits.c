@@ -33,12 +33,8 @@ static void ask_gac(struct job *j)
 {
 	struct msg_limits m;
 
-	for (size_t i = 0; i < j->cluster.gac.n && !j->known; i++) {
-		buf_clear(&j->answer);
-		j->known = rpc_reaches(j->rpc, j->cluster.gac.v[i]) &&
-		           rpc_ask(j->rpc, j->cluster.gac.v[i], MSG_limits_ask, BYTES_NONE, &j->answer) &&
-		           msg_get_limits(buf_view(&j->answer), &m, MSG_VERSION);
-	}
+	j->known = rpc_ask_gac(j->rpc, &j->cluster, MSG_limits_ask, BYTES_NONE, &j->answer) &&
+	           msg_get_limits(buf_view(&j->answer), &m, MSG_VERSION);
 	if (j->known)
 		j->limits = m.limits;
 	else if (j->cluster.gac.n > 0)

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "cluster/daemon.h"
 #include "cluster/home.h"
-#include "cluster/rpc_fanout.h"
+#include "cluster/rpc_admin.h"
 #include "join/join_file.h"
 #include "up/up.h"
 
@@ -53,21 +53,20 @@ int up_hosts_check_listed(const struct up *u)
 	return DDB_EXIT_USAGE;
 }
 
-/*
- * Does the cluster serve, with the nodes of other hosts?  Those hosts may not have started yet, and rpc_admin_call
- * would wait for each in turn.
- */
+/* Does the cluster serve, with the nodes of other hosts?  Those hosts may not have started yet. */
 static bool is_active(const struct up *u)
 {
-	size_t n = u->cluster.autoadmin.n;
-	struct rpc_fanout *asks = mem_new((n + 1) * sizeof *asks);
+	const struct rpc_admin q = { .verb = "status", .answer_ms = ASK_MS };
+	struct rpc *l = rpc_open(u->home, &u->cluster);
+	struct buf answer = { 0 };
 	struct msg_admin_done m;
 	bool active;
 
-	rpc_fanout_autoadmins(u->home, &u->cluster, asks, "status", BYTES_NONE);
-	rpc_fanout_all(u->home, &u->cluster, asks, n, ASK_MS);
-	active = rpc_fanout_active(asks, n, "status", &m) == RESULT_OK;
-	rpc_fanout_free(asks, n);
+	log_mute(true);
+	active = rpc_admin_call(l, &u->cluster, &q, &answer, &m) == RESULT_OK;
+	log_mute(false);
+	buf_fini(&answer);
+	rpc_close(l);
 	return active;
 }
 

@@ -16,7 +16,7 @@
 struct fake {
 	struct net *net;
 	char *addr;
-	bool active, silent;
+	bool active, silent, drops; /* drops: it closes the connection instead of answering */
 	int active_after;     /* it becomes active after so many requests; 0: never */
 	int unavailable_left; /* so many requests get RESULT_UNAVAILABLE */
 	const char *refusal;  /* it answers RESULT_NOT_READY with this reason, as only an active one does */
@@ -52,7 +52,9 @@ static void serve(void *arg, struct net_conn *c, uint64_t rid, unsigned type, st
 	if (f->refusal != NULL)
 		done = (struct msg_admin_done){ .result = RESULT_NOT_READY, .text = bytes_str(f->refusal) };
 	f->active |= ++f->requests == f->active_after;
-	if (f->silent)
+	if (f->drops)
+		net_conn_drop(c, NULL);
+	if (f->silent || f->drops)
 		return;
 	msg_put_admin_done(net_answer(f->net, net_conn_id(c), rid, MSG_admin_done), &done, MSG_VERSION);
 	net_answered(f->net, net_conn_id(c));
@@ -153,7 +155,6 @@ TEST(an_autoadmin_that_hangs_is_given_up)
 	begin(1);
 	w.fake[0].silent = true;
 	CHECK_INT(call((struct rpc_admin){ .verb = "list", .answer_ms = 30 }), RESULT_UNAVAILABLE);
-	CHECK_INT(w.rpc->answer_ms, RPC_MS);
 	end();
 }
 
@@ -180,11 +181,11 @@ static void on_done(void *arg, enum result result, const struct msg_admin_done *
 	w.answered = m != NULL && bytes_is(m->body, "body");
 }
 
-static void send_and_wait(uint64_t answer_ms, uint64_t retry_ms)
+static void send_and_wait(const char *verb, uint64_t answer_ms, uint64_t retry_ms)
 {
 	char *addrs[] = { w.fake[0].addr, w.fake[1].addr };
 	struct net_peer *peer = net_dial_service(w.rpc->net, &(struct net_service){ .addrs = addrs, .addrs_n = 2 });
-	struct rpc_admin_async q = { .peer = peer, .verb = "list", .body = BYTES_LIT("body"), .loop = &w.rpc->loop };
+	struct rpc_admin_async q = { .peer = peer, .verb = verb, .body = BYTES_LIT("body"), .loop = &w.rpc->loop };
 
 	while (!net_is_up(peer))
 		rpc_rest(w.rpc, 1);
@@ -199,7 +200,7 @@ TEST(async_goes_on_to_the_active_one)
 {
 	begin(2);
 	w.fake[1].active = true;
-	send_and_wait(PATIENCE_MS, PATIENCE_MS);
+	send_and_wait("list", PATIENCE_MS, PATIENCE_MS);
 	end();
 	CHECK(w.calls == 1 && w.result == RESULT_OK && w.answered && w.fake[0].requests == 1);
 }
@@ -208,16 +209,25 @@ TEST(async_without_retries_stops_at_a_standby)
 {
 	begin(2);
 	w.fake[1].active = true;
-	send_and_wait(PATIENCE_MS, 0);
+	send_and_wait("list", PATIENCE_MS, 0);
 	end();
 	CHECK(w.calls == 1 && w.result == RESULT_NOT_READY && !w.answered && w.fake[1].requests == 0);
 }
 
-TEST(async_never_repeats_a_request_whose_answer_is_lost)
+TEST(async_repeats_a_read_whose_answer_is_lost)
+{
+	begin(2);
+	w.fake[0].drops = w.fake[1].active = true;
+	send_and_wait("describe", PATIENCE_MS, PATIENCE_MS);
+	end();
+	CHECK(w.calls == 1 && w.result == RESULT_OK && w.answered && w.fake[0].requests == 1);
+}
+
+TEST(async_never_repeats_a_change_whose_answer_is_lost)
 {
 	begin(2);
 	w.fake[0].silent = true;
-	send_and_wait(1000, PATIENCE_MS);
+	send_and_wait("create", 1000, PATIENCE_MS);
 	end();
 	CHECK(w.calls == 1 && w.result == RESULT_UNKNOWN && w.fake[0].requests <= 1 && w.fake[1].requests == 0);
 }
@@ -226,4 +236,4 @@ CHECK_MAIN(X(a_cluster_file_without_autoadmin_is_unavailable) X(a_standby_is_pas
 	X(patience_outlasts_a_failover) X(unavailable_is_repeated_only_on_request) X(an_autoadmin_that_hangs_is_given_up)
 	X(a_standby_does_not_hide_why_the_active_one_refuses) X(a_fanout_finds_the_active_one_among_its_answers)
 	X(async_goes_on_to_the_active_one) X(async_without_retries_stops_at_a_standby)
-	X(async_never_repeats_a_request_whose_answer_is_lost))
+	X(async_repeats_a_read_whose_answer_is_lost) X(async_never_repeats_a_change_whose_answer_is_lost))

@@ -132,6 +132,19 @@ enum result locate_ask(struct rpc *link, struct location_part *p, unsigned type,
 	return RESULT_OK;
 }
 
+bool locate_ask_replica(struct rpc *l, const struct location_part *p, size_t i, unsigned type, struct bytes body, struct buf *answer)
+{
+	(void)l, (void)p, (void)i, (void)type, (void)body, (void)answer;
+	abort(); /* the partitions have no replicas */
+}
+
+void locate_send(struct rpc *l, const struct location_part *p, size_t i, unsigned type, struct bytes body,
+                 void (*done)(void *arg, struct bytes answer), void *arg)
+{
+	(void)l, (void)p, (void)i, (void)type, (void)body, (void)done, (void)arg;
+	abort();
+}
+
 enum result locate_table(struct rpc *l, const struct cluster *c, const char *name, struct location *out)
 {
 	static struct location_part parts[] = { { .group = 7 }, { .group = 8 } }; /* no replica: locate_ask answers for them */
