@@ -15,8 +15,7 @@ struct joining {
 	struct daemon *d;
 	const struct cluster_node *self;
 	struct identity *id;
-	struct daemon_links autoadmins;
-	size_t next_peer;
+	struct net_peer *autoadmin;
 	uint64_t attempt;
 	uv_timer_t again;
 	bool asked, done, closed;
@@ -41,6 +40,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 		if (m.result != j->said)
 			log_info("cannot join the cluster yet: %.*s", BYTES_ARG(m.text));
 		j->said = m.result;
+		net_elsewhere(j->autoadmin);
 		return;
 	}
 	j->id->incarnation = m.incarnation;
@@ -52,12 +52,11 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 static void on_again(uv_timer_t *t)
 {
 	struct joining *j = t->data;
-	struct net_peer *p;
+	struct net_peer *p = j->autoadmin;
 	struct buf *b;
 
-	if (j->asked || j->done || j->autoadmins.n == 0)
+	if (j->asked || j->done)
 		return;
-	p = j->autoadmins.v[j->next_peer++ % j->autoadmins.n]->peer;
 	b = net_request(p, MSG_join, clock_ms() + ASK_MS, on_answer, j);
 	if (b == NULL)
 		return;
@@ -68,6 +67,7 @@ static void on_again(uv_timer_t *t)
 	                                 .addr = bytes_str(j->self->addr),
 	                                 .attempt = j->attempt },
 	             MSG_VERSION);
+	net_repeatable(p);
 	net_requested(p);
 	j->asked = true;
 }
@@ -85,16 +85,9 @@ static void give_up(void *arg)
 	daemon_end(j->d, DDB_EXIT_DONE);
 }
 
-static void dial_autoadmins(void *arg)
-{
-	struct joining *j = arg;
-
-	daemon_links_set(&j->autoadmins, j->d, &daemon_cluster(j->d)->autoadmin, NULL);
-}
-
 int join_run(struct daemon *d, const struct cluster_node *self, struct identity *id)
 {
-	struct joining j = { .d = d, .self = self, .id = id, .autoadmins.role = NET_AUTOADMIN };
+	struct joining j = { .d = d, .self = self, .id = id };
 	int code;
 
 	if (!identity_is_new(id))
@@ -104,21 +97,19 @@ int join_run(struct daemon *d, const struct cluster_node *self, struct identity 
 	if (code != 0)
 		return code;
 	entropy_fill(&j.attempt, sizeof j.attempt);
-	dial_autoadmins(&j);
-	if (j.autoadmins.n == 0) {
+	j.autoadmin = daemon_dial(d, &d->cluster.autoadmin, NET_AUTOADMIN);
+	if (j.autoadmin == NULL) {
 		log_err("the cluster file names no autoadmin to join through");
 		return DDB_EXIT_USAGE;
 	}
 	uv_timer_init(&d->loop, &j.again);
 	j.again.data = &j;
 	uv_timer_start(&j.again, on_again, 0, ASK_EVERY_MS);
-	daemon_follow(d, dial_autoadmins, &j);
 	code = daemon_run(d, give_up, &j);
-	daemon_follow(d, NULL, NULL);
 	d->ended = d->draining; /* unless the process is to end, the node itself runs next */
 	uv_timer_stop(&j.again);
 	uv_close((uv_handle_t *)&j.again, closed);
-	daemon_links_close(&j.autoadmins);
+	net_hangup(j.autoadmin);
 	while (j.asked || !j.closed) /* they point to j */
 		uv_run(&d->loop, UV_RUN_ONCE);
 	return code;

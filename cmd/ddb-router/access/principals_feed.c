@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/queue.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -14,29 +13,19 @@
 #include "cluster/trouble.h"
 #include "route/route_renew.h"
 
-#define SILENCE_MS (ACCESS_WAIT_MS + 300) /* then the active autoadmin may be another */
 #define READ_MS 10000
-#define SEARCH_MS_MIN 5
-#define SEARCH_MS_MAX 250
+#define SEARCH_MS_MIN 2 /* doubled at every fourth attempt */
+#define SEARCH_MS_MAX 30
+#define JUDGE_MS 250
 #define AWAIT_MS 1000
-
-/* A read that waits for its answer. */
-struct read {
-	LIST_ENTRY(read) link;
-	struct principals_feed *f;
-	struct net_peer *peer;
-	struct access_cursor after;
-};
 
 struct principals_feed {
 	struct principals_feed_options o;
 	struct principals *principals;
 	struct route_renew *renew;
-	struct daemon_links autoadmins;
-	LIST_HEAD(, read) reads;
 	uv_timer_t search;
 	uint64_t searches; /* since the last answer */
-	bool loaded, closed;
+	bool reading, loaded, closed;
 	uint64_t heard_at; /* when the set was last up to date; before that, when the feed began */
 	void (*awaited)(void);
 	uint64_t await_until;
@@ -117,7 +106,7 @@ static char *describe_trouble(const struct principals_feed *f)
 	return text;
 }
 
-static void report_trouble(struct principals_feed *f, struct net_peer *autoadmin)
+static void report_trouble(struct principals_feed *f)
 {
 	char *text = describe_trouble(f);
 
@@ -128,13 +117,22 @@ static void report_trouble(struct principals_feed *f, struct net_peer *autoadmin
 	free(f->trouble_text);
 	f->trouble_text = text;
 	if (f->o.reports)
-		trouble_tell(&f->trouble, autoadmin, text);
+		trouble_tell(&f->trouble, f->o.router->autoadmin, text);
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
 
-static void send_read(struct principals_feed *f, struct net_peer *peer);
-static void on_search(uv_timer_t *t);
+static void send_read(struct principals_feed *f);
+
+/* The set also ages while a read waits. */
+static void on_search(uv_timer_t *t)
+{
+	struct principals_feed *f = t->data;
+
+	uv_timer_start(t, on_search, JUDGE_MS, 0);
+	send_read(f);
+	judge_state(f);
+}
 
 static void search_in(struct principals_feed *f, uint64_t ms)
 {
@@ -148,7 +146,7 @@ static void note_up_to_date(struct principals_feed *f)
 	judge_state(f);
 }
 
-static void take_page(struct principals_feed *f, struct net_peer *from, const struct msg_admin_done *m)
+static void take_page(struct principals_feed *f, const struct msg_admin_done *m)
 {
 	if (!access_set_take(principals_set(f->principals), m->body, m->more)) {
 		log_err("autoadmin's list of users, roles and keys is malformed");
@@ -158,79 +156,49 @@ static void take_page(struct principals_feed *f, struct net_peer *from, const st
 	metrics_add(&f->pages, 1);
 	if (!m->more) {
 		follow_seal(f);
-		report_trouble(f, from);
+		report_trouble(f);
 		note_up_to_date(f);
 	}
 	f->searches = 0;
-	search_in(f, SILENCE_MS);
-	send_read(f, from);
+	search_in(f, ACCESS_WAIT_MS + JUDGE_MS);
+	send_read(f);
 }
 
 static void on_answer(void *arg, enum result result, const struct msg_admin_done *m)
 {
-	struct read *r = arg, asked = *r;
-	struct principals_feed *f = r->f;
-	struct access_cursor now = access_set_cursor(principals_set(f->principals));
+	struct principals_feed *f = arg;
 
-	LIST_REMOVE(r, link);
-	free(r);
-	if (f->closed || memcmp(&asked.after, &now, sizeof now) != 0) /* another autoadmin has answered meanwhile */
+	f->reading = false;
+	if (f->closed)
 		return;
 	if (result == RESULT_OK) {
-		take_page(f, asked.peer, m);
+		take_page(f, m);
 	} else if (result == RESULT_NOT_SUPPORTED && principals_count(f->principals) == 0) {
 		note_up_to_date(f); /* an earlier version, so there are no records */
 		search_in(f, ACCESS_WAIT_MS);
-	} else if (f->searches == 0 && LIST_EMPTY(&f->reads)) {
-		search_in(f, SEARCH_MS_MIN);
+	} else if (m != NULL) {
+		net_elsewhere(f->o.router->autoadmin);
+		search_in(f, JUDGE_MS);
+	} else {
+		search_in(f, wait_backoff(SEARCH_MS_MIN, SEARCH_MS_MAX, f->searches++ / 4));
 	}
 }
 
-static void send_read(struct principals_feed *f, struct net_peer *peer)
+static void send_read(struct principals_feed *f)
 {
+	const struct access_read read = { .after = access_set_cursor(principals_set(f->principals)), .wait = true };
 	struct buf body = { 0 };
-	struct read *r;
 
-	LIST_FOREACH(r, &f->reads, link)
-		if (r->peer == peer)
-			return;
-	if (!net_is_up(peer))
+	if (f->reading || f->closed)
 		return;
-	r = mem_new(sizeof *r);
-	*r = (struct read){ .f = f, .peer = peer, .after = access_set_cursor(principals_set(f->principals)) };
-	LIST_INSERT_HEAD(&f->reads, r, link);
-	access_msg_put_read(&body, &(struct access_read){ .after = r->after, .wait = true });
-	rpc_admin_send(&(struct rpc_admin_async){ .peer = peer,
+	f->reading = true;
+	access_msg_put_read(&body, &read);
+	rpc_admin_send(&(struct rpc_admin_async){ .peer = f->o.router->autoadmin,
 	                                          .verb = ACCESS_VERB_READ,
 	                                          .body = buf_view(&body),
 	                                          .deadline_ms = clock_ms() + READ_MS },
-	               on_answer, r);
+	               on_answer, f);
 	buf_fini(&body);
-}
-
-static void follow_addresses(struct principals_feed *f)
-{
-	daemon_links_set(&f->autoadmins, f->o.daemon, &daemon_cluster(f->o.daemon)->autoadmin, NULL);
-}
-
-static void on_search(uv_timer_t *t)
-{
-	struct principals_feed *f = t->data;
-
-	search_in(f, wait_backoff(SEARCH_MS_MIN, SEARCH_MS_MAX, f->searches++));
-	follow_addresses(f);
-	for (size_t i = 0; i < f->autoadmins.n; i++)
-		send_read(f, f->autoadmins.v[i]->peer);
-	judge_state(f);
-}
-
-static void on_link(void *link, bool up)
-{
-	const struct daemon_link *l = link;
-	struct principals_feed *f = l->all->arg;
-
-	if (up && !f->closed)
-		send_read(f, l->peer);
 }
 
 static void on_table(void *renew, struct bytes name, uint64_t version)
@@ -251,7 +219,6 @@ struct principals_feed *principals_feed_open(const struct principals_feed_option
 	f->principals = o->router->principals;
 	f->renew = route_renew_new(o->router);
 	principals_on_table(f->principals, on_table, f->renew);
-	f->autoadmins = (struct daemon_links){ .role = NET_AUTOADMIN, .up = on_link, .arg = f };
 	f->trouble = (struct trouble){ .kind = "keys", .home = o->daemon->home };
 	f->heard_at = clock_ms();
 	uv_timer_init(&o->daemon->loop, &f->search);
@@ -266,7 +233,6 @@ void principals_feed_close(struct principals_feed *f)
 		return;
 	f->closed = true;
 	route_renew_stop(f->renew);
-	daemon_links_close(&f->autoadmins);
 	uv_close((uv_handle_t *)&f->search, NULL);
 }
 
@@ -292,7 +258,6 @@ void principals_feed_await(struct principals_feed *f, void (*then)(void))
 
 void principals_feed_tick(struct principals_feed *f)
 {
-	follow_addresses(f);
 	follow_seal(f);
 }
 

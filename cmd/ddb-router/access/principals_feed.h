@@ -1,7 +1,7 @@
 /*
  * principals_feed: keeps the router's principals equal to the catalogue's records.  One read always waits at the active
- * autoadmin.  When that stays silent, all autoadmins are asked at once, each over its own connection, so one that hangs
- * delays nothing.  The feed also reads HOME/access.key, reports records that this router cannot use, and has cached
+ * autoadmin, on the router's connection.  So that connection follows a failover before a table operation needs it.
+ * The feed also reads HOME/access.key, reports records that this router cannot use, and has cached
  * tables renewed when they have changed.
  */
 #ifndef ROUTER_ACCESS_PRINCIPALS_FEED_H
@@ -15,7 +15,7 @@
 #define PRINCIPALS_FEED_STALE_MS_MIN 2000
 
 struct principals_feed_options {
-	struct router *router; /* for its principals, its cached tables, and the level in its cluster file */
+	struct router *router; /* for its autoadmin, principals and cached tables, and the level in its cluster file */
 	struct daemon *daemon;
 	uint64_t stale_ms; /* how long the set is used without a word from autoadmin */
 	bool reports;      /* it speaks for the routers of its home in `ddb status` */
