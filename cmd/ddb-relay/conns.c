@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/fault.h"
 #include "base/mem.h"
+#include "proto/route_list.h"
 
 #define POLL_MS 2 /* of calls that wait for their connection */
 #define SWEEP_MS 10000
@@ -112,14 +113,19 @@ static void end_call(struct call *q, enum result result, unsigned type, struct b
 	sink.take(sink.arg, &o);
 }
 
-static bool is_not_ready(unsigned type, struct bytes body)
+static void judge_instance(struct net_peer *peer, unsigned type, struct bytes body)
 {
 	struct msg_admin_done done;
 	struct msg_route route;
 
-	if (type == MSG_admin_done)
-		return msg_get_admin_done(body, &done, MSG_VERSION) && done.result == RESULT_NOT_READY;
-	return type == MSG_route && msg_get_route(body, &route, MSG_VERSION) && route.result == RESULT_NOT_READY;
+	if (type == MSG_admin_done && msg_get_admin_done(body, &done, MSG_VERSION) && done.result == RESULT_NOT_READY)
+		net_elsewhere(peer);
+	if (type != MSG_route || !msg_get_route(body, &route, MSG_VERSION))
+		return;
+	if (route.result == RESULT_NOT_READY)
+		net_elsewhere(peer);
+	else if (route_list_is_doubtful(&route))
+		net_doubt(peer);
 }
 
 static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
@@ -128,8 +134,7 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	struct net_peer *peer = q->conn->peer;
 
 	if (outcome == NET_ANSWERED && fault_hit("relay.local.answer") == 0) {
-		if (is_not_ready(type, body))
-			net_elsewhere(peer);
+		judge_instance(peer, type, body);
 		end_call(q, RESULT_OK, type, body);
 		return;
 	}

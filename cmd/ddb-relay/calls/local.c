@@ -85,7 +85,7 @@ static void on_node(void *arg, const struct call_end *e)
 {
 	struct local_request *q = arg;
 	struct msg_global_told m;
-	struct routes_part *p;
+	struct route_part *p;
 
 	if (q->ask == NULL) {
 		refuse(q, RESULT_UNAVAILABLE, "");
@@ -120,7 +120,7 @@ static uint64_t timeout_of(const struct msg_region_request *m)
 	return m->type == MSG_global_changes || m->type == MSG_global_follow ? READ_MS : WRITE_MS;
 }
 
-static void send_to_node(struct local_request *q, const struct routes_table *t, const struct routes_part *p,
+static void send_to_node(struct local_request *q, const struct routes_table *t, const struct route_part *p,
                          struct bytes addr)
 {
 	struct msg_global_ask m = { p->group,        t->id,    q->m.indexes, p->born,
@@ -140,8 +140,8 @@ static void try_node(struct local_request *q)
 {
 	const struct routes_table *t = routes_table(&q->local->routes, q->m.name);
 	bool is_meant = t->joined != 0 && t->joined == q->m.joined;
-	struct routes_part *p = is_meant ? routes_part(t, q->m.key) : NULL;
-	struct bytes addr = p != NULL ? routes_addr(&q->local->routes, p->leader) : BYTES_NONE;
+	struct route_part *p = is_meant ? routes_part(t, q->m.key) : NULL;
+	struct bytes addr = p != NULL ? route_list_addr(q->local->routes.nodes, p->leader) : BYTES_NONE;
 
 	if (addr.n > 0) {
 		send_to_node(q, t, p, addr);

@@ -1,7 +1,6 @@
 #include "calls/routes.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/mem.h"
 #include "data/attr.h"
@@ -11,21 +10,10 @@
 #define LOOKUP_MS 1000
 #define UNUSED_MS 30000
 
-static void forget_parts(struct routes_table *t)
-{
-	for (size_t i = 0; i < t->nparts; i++) {
-		free((void *)t->part[i].low.p);
-		free((void *)t->part[i].high.p);
-	}
-	free(t->part);
-	t->part = NULL;
-	t->nparts = 0;
-}
-
 static void free_table(struct routes *m, struct routes_table *t)
 {
 	HASH_DEL(m->tables, t);
-	forget_parts(t);
+	route_list_fini(&t->parts);
 	free((void *)t->definition.p);
 	free((void *)t->name.p);
 	free(t);
@@ -67,57 +55,16 @@ struct routes_table *routes_table(struct routes *m, struct bytes name)
 	return t;
 }
 
-/* How many partitions begin at this key or before it. */
-static size_t parts_upto(const struct routes_table *t, struct bytes key)
+struct route_part *routes_part(const struct routes_table *t, struct bytes key)
 {
-	size_t low = 0, high = t->nparts;
+	struct route_part *p = route_list_find(&t->parts, key);
 
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (bytes_cmp(t->part[middle].low, key) <= 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
-}
-
-struct routes_part *routes_part(const struct routes_table *t, struct bytes key)
-{
-	size_t n = parts_upto(t, key);
-	struct routes_part *p = n > 0 ? &t->part[n - 1] : NULL;
-
-	return p != NULL && (p->high.n == 0 || bytes_cmp(key, p->high) < 0) ? p : NULL;
-}
-
-struct bytes routes_addr(const struct routes *m, uint32_t incarnation)
-{
-	struct bytes rest = m->nodes, raw;
-	struct msg_node node;
-
-	while (msg_list_next(&rest, &raw))
-		if (msg_get_node(raw, &node, MSG_VERSION) && node.incarnation == incarnation && !node.retired)
-			return node.addr;
-	return BYTES_NONE;
+	return p != NULL && p->nmembers > 0 ? p : NULL;
 }
 
 /* --- members ------------------------------------------------------------------------------------------------------ */
 
-static void set_members(struct routes_part *p, const struct msg_partition *m)
-{
-	struct bytes rest = m->members, raw;
-	struct msg_member member;
-	size_t n = 0;
-
-	while (n < PX_MEMBERS_MAX && msg_list_next(&rest, &raw))
-		if (msg_get_member(raw, &member, MSG_VERSION) && member.role == PX_STORAGE)
-			p->member[n++] = member.replica;
-	if (n > 0)
-		p->nmembers = n;
-}
-
-void routes_learn(struct routes_part *p, struct bytes partition)
+void routes_learn(struct route_part *p, struct bytes partition)
 {
 	struct msg_partition m;
 
@@ -125,7 +72,7 @@ void routes_learn(struct routes_part *p, struct bytes partition)
 		p->leader = m.leader;
 }
 
-void routes_pass_over(struct routes_part *p, uint32_t member)
+void routes_pass_over(struct route_part *p, uint32_t member)
 {
 	size_t at = 0;
 
@@ -138,34 +85,23 @@ void routes_pass_over(struct routes_part *p, uint32_t member)
 
 /* --- lookups ------------------------------------------------------------------------------------------------------ */
 
-/* The partitions of one version of a table keep their bounds.  Nodes know the leader better than memds does. */
 static void enter_part(struct routes_table *t, const struct msg_partition *m)
 {
-	size_t at = parts_upto(t, m->low);
-	struct routes_part p = { .group = m->group };
+	size_t before = t->parts.n;
+	struct route_part *p = route_list_put(&t->parts, m);
 	struct lineage split;
 
-	if (at > 0 && t->part[at - 1].group == m->group) {
-		set_members(&t->part[at - 1], m);
-		return;
-	}
-	set_members(&p, m);
-	if (p.nmembers == 0)
-		return;
-	p.low = bytes_copy(m->low);
-	p.high = bytes_copy(m->high);
-	p.leader = m->leader != 0 ? m->leader : p.member[0];
-	p.born = lineage_of(t->definition, m->group, &split) ? split.time : 0;
-	t->part = mem_resize(t->part, (t->nparts + 1) * sizeof *t->part);
-	memmove(t->part + at + 1, t->part + at, (t->nparts++ - at) * sizeof *t->part);
-	t->part[at] = p;
+	if (p->leader == 0)
+		p->leader = p->member[0];
+	if (t->parts.n > before && lineage_of(t->definition, m->group, &split))
+		p->born = split.time;
 }
 
 static void set_definition(struct routes_table *t, uint64_t version, struct bytes definition)
 {
 	struct global g;
 
-	forget_parts(t);
+	route_list_fini(&t->parts);
 	free((void *)t->definition.p);
 	t->definition = bytes_copy(item_check(definition) ? definition : BYTES_NONE);
 	t->version = version;

@@ -5,27 +5,17 @@
 #include <uthash.h>
 
 #include "calls/call.h"
-#include "proto/paxos.h"
-
-struct routes_part {
-	struct bytes low, high; /* owned; high.n = 0: to the end */
-	uint64_t group;
-	uint64_t born;   /* as global_ask.born */
-	uint32_t leader; /* the member to ask first */
-	size_t nmembers;
-	uint32_t member[PX_MEMBERS_MAX]; /* the storage replicas; at least one */
-};
+#include "proto/route_list.h"
 
 struct routes_table {
 	UT_hash_handle hh;
 	struct routes *routes;
 	struct bytes name, definition; /* owned; the definition is empty if there is no such table */
 	uint64_t id, version;
-	uint64_t joined;          /* of this region's replica; 0: the table is not global */
-	struct routes_part *part; /* ascending; may have gaps */
-	size_t nparts;
-	uint64_t asking;    /* the number of the lookup under way; 0: none is */
-	uint64_t confirmed; /* the number of the last one that memds has answered */
+	uint64_t joined;         /* of this region's replica; 0: the table is not global */
+	struct route_list parts; /* may have gaps; `leader` is the member to ask first */
+	uint64_t asking;         /* the number of the lookup under way; 0: none is */
+	uint64_t confirmed;      /* the number of the last one that memds has answered */
 	uint64_t used_at;
 };
 
@@ -42,13 +32,12 @@ void routes_fini(struct routes *m); /* after all calls have ended */
 
 /* The entry of this name, which is made if need be.  It is valid until the next routes_evict. */
 struct routes_table *routes_table(struct routes *m, struct bytes name);
-struct routes_part *routes_part(const struct routes_table *t, struct bytes key); /* NULL: not in the cache */
-struct bytes routes_addr(const struct routes *m, uint32_t incarnation);          /* empty: no such node */
+struct route_part *routes_part(const struct routes_table *t, struct bytes key); /* NULL: not in the cache */
 
 /* Ask memds for the table and its partitions from this key on, unless a lookup is under way. */
 void routes_refresh(struct routes_table *t, struct bytes key);
-void routes_learn(struct routes_part *p, struct bytes partition); /* the leader, from a node's answer */
-void routes_pass_over(struct routes_part *p, uint32_t member);    /* that member was of no use: ask the next one */
-void routes_evict(struct routes *m);                              /* forget the tables that are not in use */
+void routes_learn(struct route_part *p, struct bytes partition); /* the leader, from a node's answer */
+void routes_pass_over(struct route_part *p, uint32_t member);    /* that member was of no use: ask the next one */
+void routes_evict(struct routes *m);                             /* forget the tables that are not in use */
 
 #endif

@@ -185,7 +185,7 @@ static void send_write(struct delivery *d, struct write *w)
 {
 	const struct sink *sink = d->source->sink;
 	struct bytes key = d->row[d->sent].m.key;
-	const struct routes_part *p = routes_part(routes_table(&sink->shared->local->routes, sink->table.name), key);
+	const struct route_part *p = routes_part(routes_table(&sink->shared->local->routes, sink->table.name), key);
 	struct msg_region_request m = {
 		sink->table.name, sink->joined, sink->indexes,
 		d->of_fill,       key,          d->ahead ? MSG_global_write_ahead : MSG_global_write,

@@ -43,22 +43,11 @@ struct route_table *route_hold(struct route_table *t)
 	return t;
 }
 
-static void free_parts(struct route_table *t)
-{
-	for (size_t i = 0; i < t->nparts; i++) {
-		free((void *)t->part[i].low.p);
-		free((void *)t->part[i].high.p);
-	}
-	free(t->part);
-	t->part = NULL;
-	t->nparts = 0;
-}
-
 void route_release(struct route_table *t)
 {
 	if (t == NULL || --t->refs > 0)
 		return;
-	free_parts(t);
+	route_list_fini(&t->parts);
 	for (size_t i = 0; i < t->npolicies; i++)
 		iam_policy_free(t->policy[i].policy);
 	free(t->policy);
@@ -149,99 +138,10 @@ void route_forget(struct router *r, struct bytes name)
 
 struct route_part *route_part(const struct route_table *t, struct bytes key)
 {
-	size_t lo = 0, hi = t->nparts;
-
-	while (lo < hi) { /* the last one whose low is not above key */
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (bytes_cmp(t->part[mid].low, key) <= 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	if (lo == 0)
-		return NULL;
-	if (t->part[lo - 1].high.n > 0 && bytes_cmp(key, t->part[lo - 1].high) >= 0)
-		return NULL;
-	return &t->part[lo - 1];
+	return route_list_find(&t->parts, key);
 }
 
 /* --- updating the cache ------------------------------------------------------------------------------------------- */
-
-static void set_members(struct route_part *p, const struct msg_partition *m)
-{
-	struct bytes rest = m->members, part;
-
-	p->ballot = m->ballot;
-	p->leader = m->leader;
-	p->config_slot = m->config_slot;
-	p->nmembers = 0;
-	while (msg_list_next(&rest, &part)) {
-		struct msg_member one;
-
-		if (msg_get_member(part, &one, MSG_VERSION) && one.role == 1 && p->nmembers < PX_MEMBERS_MAX)
-			p->member[p->nmembers++] = one.replica;
-	}
-}
-
-static bool is_newer(const struct msg_partition *m, const struct route_part *p)
-{
-	if (m->config_slot != p->config_slot)
-		return m->config_slot > p->config_slot;
-	return m->ballot > p->ballot || (m->ballot == p->ballot && p->leader == 0);
-}
-
-static void end_at(struct route_part *p, struct bytes key)
-{
-	if (p->high.n > 0 && bytes_cmp(p->high, key) <= 0)
-		return;
-	free((void *)p->high.p);
-	p->high = bytes_copy(key);
-}
-
-/*
- * A split partition keeps its `low`, and its `high` becomes the child's `low`.  A sender that does not know of the
- * split still reports the old `high`.
- */
-static void insert_partition(struct route_table *t, const struct msg_partition *m)
-{
-	struct route_part *p;
-	size_t at = 0;
-
-	for (size_t i = 0; i < t->nparts; i++) {
-		if (t->part[i].group == m->group) {
-			if (is_newer(m, &t->part[i]))
-				set_members(&t->part[i], m);
-			return;
-		}
-	}
-	while (at < t->nparts && bytes_cmp(t->part[at].low, m->low) < 0)
-		at++;
-	if (at < t->nparts && bytes_eq(t->part[at].low, m->low)) {
-		p = &t->part[at]; /* another group has taken this range over */
-		free((void *)p->low.p);
-		free((void *)p->high.p);
-	} else {
-		t->part = mem_resize(t->part, (t->nparts + 1) * sizeof *t->part);
-		memmove(&t->part[at + 1], &t->part[at], (t->nparts - at) * sizeof *t->part);
-		t->nparts++;
-		p = &t->part[at];
-	}
-	*p = (struct route_part){ .low = bytes_copy(m->low), .high = bytes_copy(m->high), .group = m->group };
-	set_members(p, m);
-	if (at > 0)
-		end_at(&t->part[at - 1], p->low);
-	if (at + 1 < t->nparts)
-		end_at(p, t->part[at + 1].low);
-}
-
-static bool has_group(const struct route_table *t, uint64_t group)
-{
-	for (size_t i = 0; i < t->nparts; i++)
-		if (t->part[i].group == group)
-			return true;
-	return false;
-}
 
 bool route_learn(struct router *r, struct route_table *t, struct bytes partition)
 {
@@ -251,12 +151,12 @@ bool route_learn(struct router *r, struct route_table *t, struct bytes partition
 
 	if (partition.n == 0 || !msg_get_partition(partition, &m, MSG_VERSION))
 		return false;
-	is_new = !has_group(t, m.group);
+	is_new = !route_list_has(&t->parts, m.group);
 	if (is_new && m.low.n == 0) /* a split never creates the first partition */
 		return false;
-	insert_partition(t, &m);
+	route_list_put(&t->parts, &m);
 	if (now != NULL && now != t && now->table.id == t->table.id)
-		insert_partition(now, &m);
+		route_list_put(&now->parts, &m);
 	return is_new;
 }
 
@@ -266,17 +166,6 @@ struct route_node *route_node(struct router *r, uint32_t incarnation)
 		if (r->node[i].incarnation == incarnation)
 			return &r->node[i];
 	return NULL;
-}
-
-static bool is_listed(struct bytes list, uint32_t incarnation)
-{
-	struct bytes part;
-	struct msg_node m;
-
-	while (msg_list_next(&list, &part))
-		if (msg_get_node(part, &m, MSG_VERSION) && m.incarnation == incarnation && !m.retired)
-			return true;
-	return false;
 }
 
 static void add_node(struct router *r, const struct msg_node *m)
@@ -300,7 +189,7 @@ static void learn_nodes(struct router *r, uint64_t version, struct bytes list)
 
 	r->nodes_version = version;
 	for (size_t i = r->nnodes; i-- > 0;) {
-		if (is_listed(list, r->node[i].incarnation))
+		if (route_list_addr(list, r->node[i].incarnation).n > 0)
 			continue;
 		net_hangup(r->node[i].peer);
 		free(r->node[i].addr);
@@ -361,7 +250,7 @@ static struct route_table *learn_route(struct router *r, struct bytes name, cons
 		struct msg_partition p;
 
 		if (msg_get_partition(part, &p, MSG_VERSION))
-			insert_partition(t, &p);
+			route_list_put(&t->parts, &p);
 	}
 	return t;
 }
@@ -397,14 +286,36 @@ static void retry_or_give_up(struct lookup *a)
 	pause_for(a->r->loop, wait_backoff(MISS_RETRY_MS_MIN, MISS_RETRY_MS_MAX, a->retries++ / 3), send_lookup, a);
 }
 
+/* A table that is new may be missing from a map that is out of date. */
+static bool is_believed(struct router *r, const struct msg_route *m)
+{
+	if (m->result == RESULT_NOT_READY) {
+		net_elsewhere(r->memds);
+		return false;
+	}
+	net_doubt(r->memds);
+	if (r->doubt_ms == 0)
+		r->doubt_ms = clock_ms();
+	return m->result != RESULT_NO_TABLE || clock_ms() >= r->doubt_ms + ROUTE_LIST_DOUBT_MS;
+}
+
+inline bool route_read_answer(struct router *r, unsigned type, struct bytes body, struct msg_route *m)
+{
+	if (type != MSG_route || !msg_get_route(body, m, MSG_VERSION))
+		return false;
+	if (m->result == RESULT_NOT_READY || route_list_is_doubtful(m))
+		return is_believed(r, m);
+	r->doubt_ms = 0;
+	return true;
+}
+
 static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct lookup *a = arg;
 	struct route_table *t;
 	struct msg_route m;
 
-	if (outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &m, MSG_VERSION) ||
-	    m.result == RESULT_NOT_READY) {
+	if (outcome != NET_ANSWERED || !route_read_answer(a->r, type, body, &m)) {
 		retry_or_give_up(a);
 		return;
 	}
@@ -430,8 +341,7 @@ static void on_refreshed(void *arg, enum net_outcome outcome, unsigned type, str
 	struct refresh *f = arg;
 	struct msg_route m;
 
-	if (outcome == NET_ANSWERED && type == MSG_route && msg_get_route(body, &m, MSG_VERSION) &&
-	    m.result != RESULT_NOT_READY)
+	if (outcome == NET_ANSWERED && route_read_answer(f->r, type, body, &m))
 		learn_route(f->r, f->t->table.name, &m);
 	route_release(f->t);
 	free(f);

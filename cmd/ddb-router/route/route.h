@@ -6,18 +6,8 @@
 
 #include "data/index.h"
 #include "data/table.h"
-#include "proto/paxos.h"
+#include "proto/route_list.h"
 #include "route/router.h"
-
-struct route_part {
-	struct bytes low, high; /* owned; high.n = 0: to the end */
-	uint64_t group, ballot, config_slot;
-	uint32_t leader;   /* replica; 0 = unknown */
-	uint64_t asked_ms; /* when a waiting call last asked memds about it */
-	uint64_t read_ms;  /* when it last got an eventually consistent read */
-	uint32_t nmembers;
-	uint32_t member[PX_MEMBERS_MAX]; /* the storage replicas */
-};
 
 struct iam_policy;
 
@@ -33,10 +23,9 @@ struct route_table {
 	uint64_t version; /* of the map's entry */
 	uint32_t changes; /* the table's count on the board before memds was last asked */
 	struct table table;
-	bool closed;              /* it is a replica of a global table that is being filled or deleted */
-	struct index_set indexes; /* of the table; if it has none, only n = 0 is set */
-	struct route_part *part;  /* ascending; may have gaps, which must be fetched */
-	size_t nparts;
+	bool closed;                 /* it is a replica of a global table that is being filled or deleted */
+	struct index_set indexes;    /* of the table; if it has none, only n = 0 is set */
+	struct route_list parts;     /* may have gaps, which must be fetched */
 	struct route_policy *policy; /* the resource policies, once `compiled` is set */
 	size_t npolicies;
 	bool compiled;
@@ -90,23 +79,15 @@ struct route_part *route_part(const struct route_table *t, struct bytes key);
 bool route_learn(struct router *r, struct route_table *t, struct bytes partition);
 struct route_node *route_node(struct router *r, uint32_t incarnation); /* NULL if unknown */
 struct net_peer *route_peer(const struct router *r, uint32_t replica); /* NULL if unknown, down or silent */
+/*
+ * Decode the answer to a lookup.  False: ask again.  The router turns away from a memds that is not ready, or whose map
+ * may be out of date.
+ */
+bool route_read_answer(struct router *r, unsigned type, struct bytes body, struct msg_route *m);
 void route_init(struct router *r);
 void route_fini(struct router *r);
 
 /* --- route_whole.c ------------------------------------------------------------------------------------------------ */
-
-struct route_range {
-	uint64_t group;
-	struct bytes low, high; /* owned */
-};
-
-/* A table's definition and all its partitions, as they were at the same moment. */
-struct route_whole {
-	uint64_t version;
-	struct bytes definition;  /* owned; a valid item */
-	struct route_range *part; /* owned; ascending */
-	size_t n;
-};
 
 /* Ask memds.  done is called once, later; t is valid during the call, and NULL unless the result is RESULT_OK. */
 void route_whole(struct router *r, struct bytes name, uint64_t deadline_ms,

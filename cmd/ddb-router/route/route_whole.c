@@ -15,7 +15,6 @@
 struct whole {
 	struct router *r;
 	struct bytes name; /* owned */
-	struct buf next;   /* the first key of the partitions that are still missing */
 	struct route_whole got;
 	uint64_t deadline_ms;
 	void (*done)(void *arg, enum result result, const struct route_whole *t);
@@ -24,22 +23,10 @@ struct whole {
 
 static void send_lookup(void *whole);
 
-static void clear_whole(struct route_whole *t)
-{
-	for (size_t i = 0; i < t->n; i++) {
-		free((void *)t->part[i].low.p);
-		free((void *)t->part[i].high.p);
-	}
-	free(t->part);
-	free((void *)t->definition.p);
-	*t = (struct route_whole){ 0 };
-}
-
 static void finish(struct whole *x, enum result result)
 {
 	x->done(x->arg, result, result == RESULT_OK ? &x->got : NULL);
-	clear_whole(&x->got);
-	buf_fini(&x->next);
+	route_list_whole_fini(&x->got);
 	free((void *)x->name.p);
 	free(x);
 }
@@ -52,52 +39,27 @@ static void retry_or_give_up(struct whole *x)
 		pause_for(x->r->loop, RETRY_MS, send_lookup, x);
 }
 
-static void add_partition(struct route_whole *t, const struct msg_partition *p)
-{
-	MEM_PUSH(t->part, t->n, (struct route_range){ p->group, bytes_copy(p->low), bytes_copy(p->high) });
-}
-
-/* Add the partitions of an answer.  True if there are more. */
-static bool add_partitions(struct whole *x, struct bytes partitions)
-{
-	struct msg_partition p = { 0 };
-	struct bytes part;
-
-	while (msg_list_next(&partitions, &part) && msg_get_partition(part, &p, MSG_VERSION))
-		add_partition(&x->got, &p);
-	buf_clear(&x->next);
-	buf_bytes(&x->next, p.high);
-	return p.high.n > 0;
-}
-
 static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct whole *x = arg;
+	enum route_list_page page;
 	struct msg_route m;
 
-	if (outcome != NET_ANSWERED || type != MSG_route || !msg_get_route(body, &m, MSG_VERSION) ||
-	    m.result == RESULT_NOT_READY) {
+	if (outcome != NET_ANSWERED || !route_read_answer(x->r, type, body, &m)) {
 		retry_or_give_up(x);
 		return;
 	}
-	if (m.result != RESULT_OK || m.definition.n == 0 || m.partitions.n == 0) {
-		finish(x, m.result != RESULT_OK ? (enum result)m.result : RESULT_INTERNAL);
+	if (m.result != RESULT_OK) {
+		finish(x, (enum result)m.result);
 		return;
 	}
-	if (x->got.n > 0 && x->got.version != m.table_version) { /* the table has changed meanwhile: start again */
-		clear_whole(&x->got);
-		buf_clear(&x->next);
-		retry_or_give_up(x);
-		return;
-	}
-	if (x->got.n == 0) {
-		x->got.version = m.table_version;
-		x->got.definition = bytes_copy(m.definition);
-	}
-	if (add_partitions(x, m.partitions))
+	page = route_list_add_page(&x->got, &m);
+	if (page == ROUTE_LIST_MORE)
 		send_lookup(x);
+	else if (page == ROUTE_LIST_CHANGED)
+		retry_or_give_up(x);
 	else
-		finish(x, item_check(x->got.definition) ? RESULT_OK : RESULT_INTERNAL);
+		finish(x, page == ROUTE_LIST_WHOLE ? RESULT_OK : RESULT_INTERNAL);
 }
 
 static void send_lookup(void *whole)
@@ -112,7 +74,7 @@ static void send_lookup(void *whole)
 	metrics_add(&x->r->metrics.lookups, 1);
 	msg_put_lookup(b,
 	               &(struct msg_lookup){ .table = x->name,
-	                                     .key = buf_view(&x->next),
+	                                     .key = route_list_next_key(&x->got),
 	                                     .nodes_version = x->r->nodes_version,
 	                                     .limit = ROUTER_PARTITIONS_ASKED },
 	               MSG_VERSION);

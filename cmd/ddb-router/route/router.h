@@ -67,6 +67,7 @@ struct router {
 	struct route_node node[CLUSTER_NODES_MAX];
 	size_t nnodes;
 	uint64_t nodes_version;
+	uint64_t doubt_ms;    /* since when memds has said that its map may be out of date; 0: it does not */
 	uint32_t round_robin; /* a counter for choosing replicas */
 	struct key_hasher *hasher;
 	const char *region, *account;

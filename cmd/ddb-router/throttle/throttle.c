@@ -312,7 +312,7 @@ uint32_t throttle_cap(const struct router *r, const struct route_table *t, const
 
 	if (r->throttle == NULL || t->table.billing != TABLE_PROVISIONED)
 		return 0;
-	part = rows->nparts > 0 ? units_of(r, t, x, kind == THROTTLE_WRITE, &limit) / rows->nparts : 0;
+	part = rows->parts.n > 0 ? units_of(r, t, x, kind == THROTTLE_WRITE, &limit) / rows->parts.n : 0;
 	if (part > cap)
 		cap = part;
 	return cap < UINT32_MAX ? (uint32_t)cap : UINT32_MAX;

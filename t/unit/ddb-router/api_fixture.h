@@ -155,6 +155,11 @@ void net_elsewhere(struct net_peer *p)
 	(void)p;
 }
 
+void net_doubt(struct net_peer *p)
+{
+	(void)p;
+}
+
 bool net_is_up(const struct net_peer *p)
 {
 	return p->up;

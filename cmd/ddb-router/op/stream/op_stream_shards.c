@@ -106,8 +106,7 @@ static void add_shard(struct op_stream_shards *out, const struct op_stream_shard
 }
 
 /* All shards that a group has had. */
-static void add_group(const struct splits *x, const struct route_range *p, uint64_t now_ms,
-                      struct op_stream_shards *out)
+static void add_group(const struct splits *x, const struct route_part *p, uint64_t now_ms, struct op_stream_shards *out)
 {
 	const struct lineage *birth = birth_of(x, p->group);
 	struct op_stream_shard s = {
@@ -147,12 +146,12 @@ void op_stream_shards(const struct route_whole *t, const struct op_stream *s, ui
 	struct splits x = splits_of(t->definition, s);
 
 	*out = (struct op_stream_shards){ 0 };
-	for (size_t i = 0; i < t->n; i++) {
+	for (size_t i = 0; i < t->parts.n; i++) {
 		struct lineage born;
 
 		/* A group that was made after the end of the stream has no shard of it. */
-		if (x.ended == 0 || !lineage_of(t->definition, t->part[i].group, &born) || born.time < x.ended)
-			add_group(&x, &t->part[i], now_ms, out);
+		if (x.ended == 0 || !lineage_of(t->definition, t->parts.part[i].group, &born) || born.time < x.ended)
+			add_group(&x, &t->parts.part[i], now_ms, out);
 	}
 	if (out->n > 0)
 		qsort(out->v, out->n, sizeof *out->v, by_id);

@@ -29,17 +29,13 @@ static uint64_t at(const char *key)
 /* One partition with all keys, as a router has it that was told nothing yet. */
 static void begin(void)
 {
-	table = (struct route_table){ .refs = 1, .part = mem_new(sizeof *table.part), .nparts = 1 };
-	table.part[0] = (struct route_part){ .group = 1, .leader = 1, .ballot = 1, .config_slot = 1 };
+	table = (struct route_table){ .refs = 1, .parts = { mem_new(sizeof(struct route_part)), 1 } };
+	table.parts.part[0] = (struct route_part){ .group = 1, .leader = 1, .ballot = 1, .config_slot = 1 };
 }
 
 static void end(void)
 {
-	for (size_t i = 0; i < table.nparts; i++) {
-		free((void *)table.part[i].low.p);
-		free((void *)table.part[i].high.p);
-	}
-	free(table.part);
+	route_list_fini(&table.parts);
 }
 
 TEST(a_new_partition_takes_its_keys_from_the_one_before)
@@ -47,7 +43,7 @@ TEST(a_new_partition_takes_its_keys_from_the_one_before)
 	begin();
 	learn(2, "m", "", true);
 	CHECK(at("a") == 1 && at("l") == 1 && at("m") == 2 && at("z") == 2);
-	CHECK(bytes_is(table.part[0].high, "m"));
+	CHECK(bytes_is(table.parts.part[0].high, "m"));
 	learn(2, "m", "", false);
 	learn(3, "f", "m", true);
 	CHECK(at("a") == 1 && at("f") == 3 && at("l") == 3 && at("m") == 2);

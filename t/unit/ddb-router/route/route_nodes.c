@@ -15,6 +15,7 @@ static struct {
 	struct buf body;
 	void (*done)(void *arg, enum net_outcome outcome, unsigned type, struct bytes body);
 	void *arg;
+	int elsewheres, doubts;
 } lookup;
 
 struct buf *net_request(struct net_peer *p, unsigned type, uint64_t deadline_ms,
@@ -60,6 +61,18 @@ void net_hangup(struct net_peer *p)
 	p->incarnation = 0;
 }
 
+void net_elsewhere(struct net_peer *p)
+{
+	(void)p;
+	lookup.elsewheres++;
+}
+
+void net_doubt(struct net_peer *p)
+{
+	(void)p;
+	lookup.doubts++;
+}
+
 bool net_is_up(const struct net_peer *p)
 {
 	return p->incarnation != 0;
@@ -74,7 +87,7 @@ uint32_t net_peer_incarnation(const struct net_peer *p)
 static void learn_nodes(struct router *r, uint32_t n)
 {
 	struct buf nodes = { 0 }, answer = { 0 };
-	struct msg_route route = { .result = RESULT_NO_TABLE, .nodes_version = r->nodes_version + 1 };
+	struct msg_route route = { .result = RESULT_NO_TABLE, .map_version = 1, .nodes_version = r->nodes_version + 1 };
 	char addr[16];
 
 	for (uint32_t i = 1; i <= n; i++) {
@@ -113,4 +126,31 @@ TEST(every_node_of_the_largest_cluster_is_reached_until_it_is_removed)
 	free(r);
 }
 
-CHECK_MAIN(X(every_node_of_the_largest_cluster_is_reached_until_it_is_removed))
+static bool believes(struct router *r, enum result result, uint64_t map_version)
+{
+	struct buf answer = { 0 };
+	struct msg_route m;
+	bool yes;
+
+	msg_put_route(&answer, &(struct msg_route){ .result = (uint16_t)result, .map_version = map_version }, MSG_VERSION);
+	yes = route_read_answer(r, MSG_route, buf_view(&answer), &m);
+	buf_fini(&answer);
+	return yes;
+}
+
+TEST(a_memds_that_is_not_ready_or_cut_off_is_left)
+{
+	struct router *r = mem_new(sizeof *r);
+
+	CHECK(believes(r, RESULT_NO_TABLE, 1) && lookup.elsewheres == 0 && lookup.doubts == 0);
+	CHECK(!believes(r, RESULT_NOT_READY, 1) && lookup.elsewheres == 1);
+	CHECK(believes(r, RESULT_OK, 0) && lookup.doubts == 1 && r->doubt_ms > 0);
+	r->doubt_ms += 3600000;
+	CHECK(!believes(r, RESULT_NO_TABLE, 0));
+	r->doubt_ms = 1; /* no other has been reached for long */
+	CHECK(believes(r, RESULT_NO_TABLE, 0));
+	CHECK(believes(r, RESULT_OK, 1) && r->doubt_ms == 0 && lookup.elsewheres == 1);
+	free(r);
+}
+
+CHECK_MAIN(X(every_node_of_the_largest_cluster_is_reached_until_it_is_removed) X(a_memds_that_is_not_ready_or_cut_off_is_left))

@@ -175,11 +175,11 @@ void route_fetch(struct router *r, struct bytes name, struct bytes key,
 
 struct route_part *route_part(const struct route_table *t, struct bytes key)
 {
-	size_t i = t->nparts;
+	size_t i = t->parts.n;
 
-	while (i > 0 && bytes_cmp(t->part[i - 1].low, key) > 0)
+	while (i > 0 && bytes_cmp(t->parts.part[i - 1].low, key) > 0)
 		i--;
-	return i > 0 && (t->part[i - 1].high.n == 0 || bytes_cmp(key, t->part[i - 1].high) < 0) ? &t->part[i - 1] : NULL;
+	return i > 0 && (t->parts.part[i - 1].high.n == 0 || bytes_cmp(key, t->parts.part[i - 1].high) < 0) ? &t->parts.part[i - 1] : NULL;
 }
 
 bool http_gone(const struct http_req *req)
@@ -287,8 +287,8 @@ static inline void set_up(void)
 	fake.table.table.key = (struct key_schema){
 		.part = { { BYTES_LIT("pk"), ITEM_S }, { BYTES_LIT("sk"), ITEM_N } }, .n = 2, .hash_n = 1,
 	};
-	fake.table.part = fake.part;
-	fake.table.nparts = 1;
+	fake.table.parts.part = fake.part;
+	fake.table.parts.n = 1;
 	fake.part[0].group = 100;
 	fake.rows = &fake.table;
 }
@@ -313,9 +313,9 @@ static inline void set_up_index(const char *name)
 	CHECK(fake.index != NULL);
 	if (fake.index->local)
 		return;
-	fake.table.part = fake.table_part;
-	fake.hidden.part = fake.part;
-	fake.hidden.nparts = 1;
+	fake.table.parts.part = fake.table_part;
+	fake.hidden.parts.part = fake.part;
+	fake.hidden.parts.n = 1;
 	fake.hidden.table.id = 9;
 	fake.rows = &fake.hidden;
 }
@@ -326,7 +326,7 @@ static inline void tear_down(void)
 		free((void *)fake.row[i].key.p);
 		free((void *)fake.row[i].item.p);
 	}
-	for (size_t i = 0; i < fake.rows->nparts; i++)
+	for (size_t i = 0; i < fake.rows->parts.n; i++)
 		free((void *)fake.part[i].low.p);
 	CHECK_INT(fake.hidden.refs, 0);
 	index_set_fini(&fake.table.indexes);
@@ -369,7 +369,7 @@ static inline void add(const char *pk, uint64_t sk, size_t padding)
 /* Another partition begins here; nothing if one does already. */
 static inline void cut(struct bytes at)
 {
-	size_t n = fake.rows->nparts, i = 1;
+	size_t n = fake.rows->parts.n, i = 1;
 
 	while (i < n && bytes_cmp(fake.part[i].low, at) < 0)
 		i++;
@@ -377,7 +377,7 @@ static inline void cut(struct bytes at)
 		return;
 	memmove(&fake.part[i + 1], &fake.part[i], (n - i) * sizeof fake.part[0]);
 	fake.part[i] = (struct route_part){ .low = bytes_copy(at) };
-	fake.rows->nparts = ++n;
+	fake.rows->parts.n = ++n;
 	for (i = 0; i < n; i++) {
 		fake.part[i].group = 100 + i;
 		fake.part[i].high = i + 1 < n ? fake.part[i + 1].low : BYTES_NONE;

@@ -27,12 +27,12 @@ static void begin(struct fixture *f, uint64_t label_ms, uint64_t ended_ms)
 {
 	*f = (struct fixture){ .stream = { .label_ms = label_ms, .ended_ms = ended_ms, .view = BYTES_LIT("KEYS_ONLY") } };
 	item_build_init(&f->b);
-	f->t.part = mem_new(GROUPS_MAX * sizeof *f->t.part);
+	f->t.parts.part = mem_new(GROUPS_MAX * sizeof *f->t.parts.part);
 }
 
 static void group(struct fixture *f, uint64_t id)
 {
-	f->t.part[f->t.n++] = (struct route_range){ .group = id };
+	f->t.parts.part[f->t.parts.n++] = (struct route_part){ .group = id };
 }
 
 static void split(struct fixture *f, uint64_t parent, uint64_t child, uint64_t time)
@@ -66,7 +66,7 @@ static void end(struct fixture *f)
 {
 	op_stream_shards_fini(&f->shards);
 	item_build_fini(&f->b);
-	free(f->t.part);
+	free(f->t.parts.part);
 }
 
 /* "after-upto group<parent_after parent_group", joined by commas; until the next call. */
@@ -166,14 +166,14 @@ TEST(a_closed_shard_goes_after_a_day_and_before_its_children)
 /* The shards of a group, one behind the other, cover all of its time in the stream. */
 static void check_cover(const struct fixture *f, uint64_t born[GROUPS_MAX])
 {
-	for (size_t i = 0; i < f->t.n; i++) {
-		uint64_t at = born[f->t.part[i].group], begun = f->stream.label_ms * MS, last = 1;
+	for (size_t i = 0; i < f->t.parts.n; i++) {
+		uint64_t at = born[f->t.parts.part[i].group], begun = f->stream.label_ms * MS, last = 1;
 
 		at = at > begun ? at : begun;
 		for (size_t k = 0; k < f->shards.n; k++) {
 			const struct op_stream_shard *s = &f->shards.v[k];
 
-			if (s->group != f->t.part[i].group)
+			if (s->group != f->t.parts.part[i].group)
 				continue;
 			CHECK(s->after == at && last != 0);
 			at = last = s->upto;
@@ -218,7 +218,7 @@ TEST(random_splits_leave_no_gap)
 		for (uint64_t n = prng_below(&dice, SPLITS_MAX); n > 0; n--) {
 			time += 1 + prng_below(&dice, 3 * MS);
 			born[next] = time;
-			split(&f, f.t.part[prng_below(&dice, f.t.n)].group, next, time);
+			split(&f, f.t.parts.part[prng_below(&dice, f.t.parts.n)].group, next, time);
 			next++;
 		}
 		look(&f, time / MS + 1);
