@@ -43,12 +43,11 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 	}
 	agent_queue_restores(g, closed, n);
 	free(closed);
-	if (recovery) {
+	if (recovery)
 		job_start(g->jobs, follow);
-	} else {
+	else
 		job_end(g->jobs, follow);
-		health_forget_tables(g->health);
-	}
+	health_set_following(g->health, recovery);
 }
 
 static void on_prune(uv_timer_t *t)

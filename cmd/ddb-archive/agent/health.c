@@ -34,10 +34,16 @@ struct health {
 	struct health_pipe_message gaps;
 	struct trouble gap;
 	char *gap_source;
+	bool follows;      /* push --follow should run */
+	unsigned still_ms; /* since its last progress; counted in ticks, so a host that hangs as a whole adds nothing */
 };
 
 static void apply_message(struct health *h, const struct health_pipe_message *n, uint64_t now)
 {
+	if (n->event == HEALTH_PIPE_PROGRESS) {
+		h->still_ms = 0;
+		return;
+	}
 	if (n->event == HEALTH_PIPE_STALLED || n->event == HEALTH_PIPE_FOLLOWS) {
 		h->round = *n;
 		return;
@@ -79,8 +85,13 @@ static bool looks_unwritable(const char *dir)
 
 static void report_trouble(struct health *h, uint64_t now)
 {
+	static const struct health_pipe_message still = {
+		.why = "`ddb-archive push --follow` makes no progress: it hangs, or waits for the repository or the "
+		       "nodes",
+	};
 	const struct health_pipe_message *n = h->unwritable || now < h->failing_until ? &h->last
 	                                      : h->round.event == HEALTH_PIPE_STALLED ? &h->round
+	                                      : h->still_ms >= HEALTH_PIPE_STILL_MS   ? &still
 	                                                                              : NULL;
 	char *source, *text = NULL;
 
@@ -127,9 +138,11 @@ static void report_gaps(struct health *h)
 	free(text);
 }
 
-void health_forget_tables(struct health *h)
+void health_set_following(struct health *h, bool follows)
 {
-	h->gaps.why[0] = h->ahead.why[0] = '\0';
+	h->follows = follows;
+	if (!follows)
+		h->gaps.why[0] = h->ahead.why[0] = '\0';
 }
 
 static void on_tick(uv_timer_t *t)
@@ -138,6 +151,7 @@ static void on_tick(uv_timer_t *t)
 	uint64_t now = clock_ms();
 	struct health_pipe_message n;
 
+	h->still_ms = h->follows ? h->still_ms + TROUBLE_TELL_MS : 0;
 	while (health_pipe_receive(&h->pipe, &n))
 		apply_message(h, &n, now);
 	if (now >= h->probe_at && (h->doubted || h->unwritable || (h->a->dir != NULL && looks_unwritable(h->a->dir)))) {

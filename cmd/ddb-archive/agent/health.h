@@ -5,7 +5,7 @@
  * object.  So a healthy archive gets no extra requests.  If the first probe succeeds, the failure affects only some
  * objects.  It then counts as trouble until there has been no failure for HEALTH_QUIET_MS.
  * An archive that has vanished counts as trouble for as long as its notice exists (sentinel.h).
- * So does a gap (format/gap.h), for as long as push --follow reports it.
+ * So does a gap (format/gap.h), for as long as push --follow reports it, and a push --follow that makes no progress.
  */
 #ifndef ARCHIVE_AGENT_HEALTH_H
 #define ARCHIVE_AGENT_HEALTH_H
@@ -20,8 +20,8 @@
 
 /* Call this before the agent starts any job.  Returns NULL after logging why. */
 struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs *jobs, struct net_peer *autoadmin);
-void health_forget_tables(struct health *h); /* no table is followed any more */
-void health_close(struct health *h);         /* closes the timer; NULL is fine here and below */
-void health_free(struct health *h);          /* after net_free, and after the loop has run */
+void health_set_following(struct health *h, bool follows); /* whether push --follow is to run */
+void health_close(struct health *h);                       /* closes the timer; NULL is fine here and below */
+void health_free(struct health *h);                        /* after net_free, and after the loop has run */
 
 #endif

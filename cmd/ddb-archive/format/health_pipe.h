@@ -7,6 +7,8 @@
 
 #include <stdbool.h>
 
+#define HEALTH_PIPE_STILL_MS 30000 /* without progress for so long, push --follow has stood still */
+
 enum health_pipe_event {
 	HEALTH_PIPE_FAILED,     /* a request to the repository has failed */
 	HEALTH_PIPE_UNWRITABLE, /* the probe could not write its object */
@@ -15,6 +17,7 @@ enum health_pipe_event {
 	HEALTH_PIPE_FOLLOWS,    /* after a round of push --follow: no table does */
 	HEALTH_PIPE_GAPS,       /* after a round of push --follow: the gaps that are not acknowledged, or no text */
 	HEALTH_PIPE_AHEAD,      /* likewise: whose timestamps are ahead of the clocks; empty: no table's */
+	HEALTH_PIPE_PROGRESS,   /* push --follow has gone on to another table, or to the end of its round */
 };
 
 /* Smaller than PIPE_BUF, so the messages of several processes never interleave. */

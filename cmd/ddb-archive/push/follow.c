@@ -27,6 +27,7 @@
 
 #define ROUND_MS 10000
 #define POLL_MS 100                   /* poll for the end of a snapshot */
+#define BEAT_MS 1000                  /* at most so often the agent is told of progress */
 #define FAILURES_MAX 3                /* consecutive rounds; a split or an election costs one */
 #define KEPT_US (36 * 86400000000ull) /* longer than any retention period */
 
@@ -37,6 +38,7 @@ struct followed {
 	bool begun;                       /* p is initialized */
 	bool wanted;                      /* autoadmin's last list had the table */
 	unsigned failures;                /* consecutive failed rounds */
+	uint64_t failing_ms;              /* when the first of them began */
 	struct spawn snapshot;            /* the child that takes a snapshot */
 	bool confirmed;                   /* by all its leaders, in this round */
 	uint64_t table, watermark, slots; /* as in struct watermark; 0 until known */
@@ -110,6 +112,7 @@ struct watermarks {
 	size_t n;
 	uint64_t slots;                  /* of all followed tables, when the sentinel last advanced */
 	char sentinel[JOB_STATE_ID_MAX]; /* the sentinel of the archive that these belong to */
+	bool stale;                      /* the process has stood still since it read or wrote them */
 };
 
 static void raise_watermark(struct watermark *w, const struct followed *f)
@@ -130,13 +133,14 @@ static bool reload_if_retracted(struct archive *a, struct followed *tables, stru
 
 	while (doubted != NULL && !doubted->p.retracted && (doubted->confirmed || doubted->watermark == 0))
 		doubted = doubted->hh.next;
-	if (doubted == NULL)
+	if (doubted == NULL && !all->stale)
 		return true;
 	if (watermark_get(a, &v, &n) != 0)
 		return false;
 	free(all->v);
 	all->v = v;
 	all->n = n;
+	all->stale = false;
 	for (struct followed *f = tables; f != NULL; f = f->hh.next)
 		f->p.retracted = false;
 	return true;
@@ -246,6 +250,8 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 {
 	int code = 0;
 
+	if (f->failures == 0)
+		f->failing_ms = clock_ms();
 	if (!f->begun) {
 		code = push_begin(a, f->name, &f->p);
 		f->p.log_only = f->begun = true;
@@ -313,14 +319,23 @@ static void report_leap(struct archive *a, struct followed *all)
 	buf_fini(&text);
 }
 
+/* An attempt that waits for a partition without a leader takes as long as three rounds. */
+static bool is_stalled(const struct followed *f)
+{
+	return f->failures >= FAILURES_MAX || (f->failures > 0 && clock_ms() - f->failing_ms >= HEALTH_PIPE_STILL_MS);
+}
+
 static void report_health(const struct followed *f, unsigned key_failures)
 {
 	char *why = NULL;
 
 	report_ahead(f);
-	while (f != NULL && f->failures < FAILURES_MAX)
+	while (f != NULL && !is_stalled(f))
 		f = f->hh.next;
-	if (f != NULL)
+	if (f != NULL && f->failures < FAILURES_MAX)
+		why = mem_fmt("table %s could not be archived for %u s, and the agent's log says why", f->name,
+		              HEALTH_PIPE_STILL_MS / 1000);
+	else if (f != NULL)
 		why = mem_fmt("table %s could not be archived %u times in a row, and the agent's log says why", f->name,
 		              f->failures);
 	else if (key_failures >= FAILURES_MAX)
@@ -357,8 +372,27 @@ static void report_gaps(struct archive *a, const struct followed *all)
 	free(v);
 }
 
+/*
+ * Tell the agent that this process goes on.  If it has stood still, the other hosts have archived meanwhile, and may
+ * have pruned.  What it knows would then set the restorable times back, or make a gap of what is no gap.
+ */
+static void note_progress(struct followed *all, struct watermarks *watermarks, uint64_t *noted_ms)
+{
+	uint64_t now = clock_ms();
+
+	if (now - *noted_ms < BEAT_MS)
+		return;
+	if (now - *noted_ms >= HEALTH_PIPE_STILL_MS) {
+		watermarks->stale = true;
+		for (struct followed *f = all; f != NULL; f = f->hh.next)
+			end_push(f);
+	}
+	*noted_ms = now;
+	health_pipe_send(HEALTH_PIPE_PROGRESS, "");
+}
+
 /* Sleep until the next round is due or a snapshot ends. */
-static void await_round(struct followed *all, uint64_t until, struct signals *stop)
+static void await_round(struct archive *a, struct followed *all, uint64_t until, struct signals *stop)
 {
 	uint64_t now;
 
@@ -372,7 +406,7 @@ static void await_round(struct followed *all, uint64_t until, struct signals *st
 		}
 		if (over)
 			return;
-		wait_sleep_unless(stop, ms);
+		rpc_rest_unless(a->link, stop, ms);
 	}
 }
 
@@ -384,6 +418,7 @@ int follow_run(struct archive *a, char *const *options)
 	struct followed *all = NULL, *f, *next;
 	struct watermarks watermarks = { .n = 0 };
 	struct followed_keys keys = { .failures = 0 };
+	uint64_t noted_ms = clock_ms();
 
 	job_become_parent();
 	code = signals_open(&stop, signals);
@@ -399,16 +434,19 @@ int follow_run(struct archive *a, char *const *options)
 			f->confirmed = false;
 		if (known && read_list(a, &all)) {
 			follow_keys(a, &keys, watermarks.sentinel);
-			for (f = all; f != NULL && !signals_asked(&stop); f = f->hh.next)
+			for (f = all; f != NULL && !signals_asked(&stop); f = f->hh.next) {
+				note_progress(all, &watermarks, &noted_ms);
 				bring_up_to_date(a, f, newest, options);
+			}
 			resolve_intents(a, all);
 			report_gaps(a, all);
 			report_leap(a, all);
 		}
+		note_progress(all, &watermarks, &noted_ms);
 		if (known)
 			publish_watermarks(a, all, &watermarks);
 		report_health(all, keys.failures);
-		await_round(all, until, &stop);
+		await_round(a, all, until, &stop);
 	}
 	report_health(NULL, 0);
 	HASH_ITER(hh, all, f, next) {
