@@ -148,7 +148,7 @@ TEST(after_a_standby_the_next_call_goes_to_the_active_autoadmin)
 	end();
 }
 
-TEST(a_hung_node_is_dialled_again)
+TEST(a_node_that_is_late_with_one_answer_keeps_its_connection)
 {
 	uint64_t first;
 
@@ -158,7 +158,7 @@ TEST(a_hung_node_is_dialled_again)
 	t.node.silent = true;
 	CHECK_INT(call(ENV_NODE, "unix:node", 5, 50), RESULT_UNAVAILABLE);
 	t.node.silent = false;
-	CHECK(call(ENV_NODE, "unix:node", 5, PATIENT_MS) == RESULT_OK && t.node.conn != first);
+	CHECK(call(ENV_NODE, "unix:node", 5, PATIENT_MS) == RESULT_OK && t.node.conn == first);
 	end();
 }
 
@@ -175,4 +175,4 @@ TEST(an_unused_node_is_dropped)
 }
 
 CHECK_MAIN(X(the_first_call_waits_for_its_connection) X(another_incarnation_gets_no_call) X(only_the_first_calls_wait_for_a_dead_node)
-           X(after_a_standby_the_next_call_goes_to_the_active_autoadmin) X(a_hung_node_is_dialled_again) X(an_unused_node_is_dropped))
+           X(after_a_standby_the_next_call_goes_to_the_active_autoadmin) X(a_node_that_is_late_with_one_answer_keeps_its_connection) X(an_unused_node_is_dropped))
