@@ -43,6 +43,7 @@ struct net_instance {
 	size_t rank;           /* its index in the peer */
 	uint64_t detour_at_ms; /* when the next detour may be tried; 0: the direct way has not failed */
 	unsigned detours;      /* tried since the last welcome */
+	size_t carriers;       /* counts through the nodes that may carry one */
 	bool hangs;            /* it has been silent, or late with a welcome, and has not spoken since */
 	uint64_t left_ms;      /* of the last net_elsewhere */
 	uint64_t doubted_until_ms;
@@ -183,7 +184,7 @@ struct net {
 	struct net_detours {
 		char **addrs; /* owned; as in net_set_detours */
 		size_t addrs_n, nodes_n;
-		size_t turn; /* counts through the nodes */
+		size_t first; /* the node that is asked first, modulo nodes_n */
 	} detours;
 	struct net_wheel wheel;
 	struct net_conn **conns; /* by the low bits of the connection id */
@@ -239,8 +240,8 @@ void net_silence_pong(struct net_conn *c);
 
 /* net_detour.c */
 void net_detour_set(struct net *n, char *const *addrs, size_t addrs_n, size_t nodes_n);
-/* A detour to this address, and in *fd the socket that leads into it.  NULL if there is no node to carry it. */
-struct net_detour *net_detour_dial(struct net *n, const struct net_addr *to, int *fd);
+/* A detour to this instance, and in *fd the socket that leads into it.  NULL if there is no node to carry it. */
+struct net_detour *net_detour_dial(struct net *n, struct net_instance *to, int *fd);
 const char *net_detour_carrier(const struct net_detour *d); /* the address of the node that net_detour_dial chose */
 /* A frame for the detour that c carries, or is to carry. */
 void net_detour_frame(struct net_conn *c, const struct net_frame *f);

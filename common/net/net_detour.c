@@ -45,7 +45,7 @@ void net_detour_set(struct net *n, char *const *addrs, size_t addrs_n, size_t no
 	while (all->addrs_n > 0)
 		free(all->addrs[--all->addrs_n]);
 	free(all->addrs);
-	*all = (struct net_detours){ .nodes_n = nodes_n, .turn = (size_t)net_random(n) };
+	*all = (struct net_detours){ .nodes_n = nodes_n, .first = (uint32_t)net_random(n) };
 	for (size_t i = 0; i < addrs_n; i++)
 		MEM_PUSH(all->addrs, all->addrs_n, mem_str(addrs[i]));
 }
@@ -65,17 +65,34 @@ static bool is_same_host(const char *a, const char *b)
 	return port != NULL && strncmp(a, b, (size_t)(port + 1 - a)) == 0;
 }
 
-static const char *next_carrier(struct net *n, const char *to)
+/* Does this process dial the node for its own use, and have no direct connection to it? */
+static bool is_out_of_reach(const struct net *n, const char *node)
 {
-	struct net_detours *all = &n->detours;
+	for (const struct net_peer *p = LIST_FIRST(&n->peers); p != NULL; p = LIST_NEXT(p, link))
+		if (p->carries == NULL && strcmp(p->instances[0]->addr.text, node) == 0)
+			return p->conn == NULL || p->conn->detour != NULL;
+	return false;
+}
+
+/* Each target takes its own turns.  With one count for all, two targets could each get the same node for ever. */
+static const char *next_carrier(const struct net *n, struct net_instance *to, bool any)
+{
+	const struct net_detours *all = &n->detours;
 
 	for (size_t i = 0; i < all->nodes_n; i++) {
-		const char *node = all->addrs[all->turn++ % all->nodes_n];
+		const char *node = all->addrs[(all->first + to->carriers++) % all->nodes_n];
 
-		if (!is_same_host(to, node))
+		if (!is_same_host(to->addr.text, node) && (any || !is_out_of_reach(n, node)))
 			return node;
 	}
 	return NULL;
+}
+
+static const char *choose_carrier(const struct net *n, struct net_instance *to)
+{
+	const char *node = next_carrier(n, to, false);
+
+	return node != NULL ? node : next_carrier(n, to, true);
 }
 
 /* --- carrying */
@@ -233,16 +250,16 @@ static void on_carrier(void *arg, bool up)
 	go_on(d);
 }
 
-struct net_detour *net_detour_dial(struct net *n, const struct net_addr *to, int *fd)
+struct net_detour *net_detour_dial(struct net *n, struct net_instance *to, int *fd)
 {
-	const char *carrier = is_listed(n, to->text) ? next_carrier(n, to->text) : NULL;
+	const char *carrier = is_listed(n, to->addr.text) ? choose_carrier(n, to) : NULL;
 	struct net_detour *d;
 	int pair[2];
 
 	if (carrier == NULL || fault_hit("net.detour") != 0 ||
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) != 0)
 		return NULL;
-	d = detour_new(n, bytes_str(to->text));
+	d = detour_new(n, bytes_str(to->addr.text));
 	set_socket(d, pair[0]);
 	d->carrier = net_dial(n, carrier, on_carrier, d);
 	if (d->carrier == NULL) {

@@ -21,7 +21,8 @@
 #define DOUBT_MS 5000
 #define FLAP_MS 30000 /* a way that is left so soon after the return to it has flapped */
 #define RETURN_MS_MAX 32000
-#define DETOUR_PAUSE_MS_MAX 8000 /* most processes that cannot be reached are dead, and a detour costs two handshakes */
+#define DETOUR_PAUSE_MS_MAX 1000  /* its process, or a way to it, may be back at any time */
+#define REFUSED_PAUSE_MS_MAX 8000 /* most processes that refuse are dead, and a detour costs two handshakes */
 
 static void on_retry(struct net_timer *t);
 
@@ -270,15 +271,16 @@ static void on_look_up(struct net_timer *t)
 static bool try_detour(struct net_peer *p)
 {
 	struct net_instance *to = p->instances[p->tried];
+	uint64_t pause_ms_max = is_being_tried(p, to) ? DETOUR_PAUSE_MS_MAX : REFUSED_PAUSE_MS_MAX;
 	struct net_detour *d;
 	int fd;
 
 	if (p->carries != NULL || to->detour_at_ms == 0 || clock_ms() < to->detour_at_ms)
 		return false;
-	d = net_detour_dial(p->net, &to->addr, &fd);
+	d = net_detour_dial(p->net, to, &fd);
 	if (d == NULL)
 		return false;
-	to->detour_at_ms = clock_ms() + wait_backoff(2 * NET_TRIAL_MS, DETOUR_PAUSE_MS_MAX, to->detours++);
+	to->detour_at_ms = clock_ms() + wait_backoff(2 * NET_TRIAL_MS, pause_ms_max, to->detours++);
 	await(net_link_dialled(p, fd, to, d));
 	return true;
 }

@@ -556,12 +556,55 @@ TEST(a_carrier_that_hangs_is_passed_over)
 	begin(true);
 	allow_detours(&t.client, 3);
 	allow_detours(&t.server[2], 1);
-	t.client.net->detours.turn = 1;
+	t.client.net->detours.first = 1;
 	t.server[1].hangs = true;
 	cut(0);
 	dial_servers(1, NET_STAY);
 	UNTIL(is_detoured());
 	CHECK_STR(net_detour_carrier(t.peer->conn->detour), t.server[2].addr);
+	end();
+}
+
+/* The node of the next detour to this instance. */
+static int next_carrier(struct net_instance *to)
+{
+	int fd, node = 0;
+	struct net_detour *d = net_detour_dial(t.client.net, to, &fd);
+
+	while (strcmp(net_detour_carrier(d), t.server[node].addr) != 0)
+		node++;
+	close(fd);
+	net_detour_free(d);
+	return node;
+}
+
+TEST(targets_that_ask_in_turn_each_get_every_carrier)
+{
+	struct net_instance to[2] = { { .addr.text = t.server[0].addr }, { .addr.text = t.server[0].addr } };
+	int got[2] = { 0 };
+
+	begin(true);
+	allow_detours(&t.client, 3);
+	for (int i = 0; i < 4; i++)
+		got[i % 2] |= 1 << next_carrier(&to[i % 2]);
+	CHECK(got[0] == 6 && got[1] == 6);
+	end();
+}
+
+TEST(a_node_that_is_known_to_hang_is_no_carrier_while_there_is_another)
+{
+	struct net_instance to = { .addr.text = t.server[0].addr };
+	struct net_peer *hung;
+
+	begin(true);
+	allow_detours(&t.client, 3);
+	t.server[1].hangs = true;
+	hung = net_dial(t.client.net, t.server[1].addr, NULL, NULL);
+	CHECK(!net_is_up(hung));
+	for (int i = 0; i < 4; i++)
+		CHECK_INT(next_carrier(&to), 2);
+	allow_detours(&t.client, 2);
+	CHECK_INT(next_carrier(&to), 1);
 	end();
 }
 
@@ -734,6 +777,8 @@ CHECK_MAIN(
 	X(an_instance_that_hangs_is_awaited_only_in_the_first_round_of_standbys)
 	X(a_doubted_instance_serves_until_another_is_reached) X(a_peer_that_hangs_is_told_from_one_that_is_dead)
 	X(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection) X(a_carrier_that_hangs_is_passed_over)
+	X(targets_that_ask_in_turn_each_get_every_carrier)
+	X(a_node_that_is_known_to_hang_is_no_carrier_while_there_is_another)
 	X(a_carrier_holds_little_for_a_target_that_hangs) X(the_last_words_of_the_target_pass_the_detour)
 	X(a_request_is_lost_with_its_carrier) X(a_node_carries_only_to_addresses_that_it_knows)
 	X(a_link_is_reported_once_as_silent_down_or_direct) X(a_mended_link_is_reported_while_its_detour_is_still_in_use)
