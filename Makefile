@@ -16,7 +16,7 @@
 #   t/unit/                a test for each file, with common/ linked in; the folders mirror common/ and cmd/
 #   t/fuzz/*.c             a fuzz target each, the same way, driver.c supplying main
 #   t/tools/*.c t/bench/*.c   a program each, the same way
-#   t/sim/ t/regions/ t/crash/ t/kill/   one program each, as build/.../t/sim/sim
+#   t/sim/ t/regions/ t/routers/ t/crash/ t/kill/   one program each, as build/.../t/sim/sim
 # A test that includes a header of a program, as "cmd/ddb-router/api/api.h", itself or by way of a header of the tests, has that
 # program, less main.c, linked in.
 
@@ -374,8 +374,30 @@ $(build)/t/sim/sim: $(call objects,t/sim/*.c) $(simulated) $(obj)/libnode.a $(ob
 	$(link)
 
 # It counts the memory of its relays.
-$(build)/t/regions/regions: LDFLAGS += $(foreach f,malloc calloc realloc free vasprintf,-Wl,--wrap=$(f))
-$(build)/t/regions/regions: $(call objects,t/regions/*.c) $(simulated) $(patsubst %,$(obj)/lib%.a,relay node autoadmin memds) $(common)
+counted := $(foreach f,malloc calloc realloc free vasprintf,-Wl,--wrap=$(f))
+$(build)/t/regions/regions: LDFLAGS += $(counted)
+$(build)/t/regions/regions: $(call objects,t/regions/*.c t/lib/heap.c) $(simulated) $(patsubst %,$(obj)/lib%.a,relay node autoadmin memds) $(common)
+	$(link)
+
+# It runs whole programs.  Each process gets a copy of its main.o, with the variables in a section of their own.
+OBJCOPY ?= objcopy
+copies := $(foreach p,router node memds autoadmin,$(foreach h,0 1 2,$(p)_$(h))) router_3
+writable := ,alloc,load,data,contents
+# ddb-node has a module `host`, too.
+unclash = $(if $(findstring autoadmin,$@),$(foreach f,host_new host_stop host_free,--redefine-sym $(f)=autoadmin_$(f)))
+define copy
+$(obj)/t/routers/copies/$(1).o: $(obj)/cmd/ddb-$(firstword $(subst _, ,$(1)))/main.o
+	$$(call quiet,copy)$$(folder) $$(OBJCOPY) $$(unclash) --redefine-sym main=$(1)_main \
+		$(patsubst %,--rename-section %=$(1)$(writable),.data .data.rel .data.rel.local .bss) $$< $$@
+endef
+$(foreach c,$(copies),$(eval $(call copy,$(c))))
+$(obj)/t/routers/copies/autoadmin_host.o: $(obj)/cmd/ddb-autoadmin/host.o
+	$(call quiet,copy)$(folder) $(OBJCOPY) $(unclash) $< $@
+$(build)/t/routers/routers: LDFLAGS += $(counted) $(shell sed -n 's/^WRAP[^,]*, \([a-z_0-9]*\),.*/-Wl,--wrap=\1/p' t/routers/*.c)
+$(build)/t/routers/routers: libs := $(filter-out -luv,$(libs))
+$(build)/t/routers/routers: $(call objects,t/routers/*.c t/lib/heap.c $(addprefix t/kill/,hist.c lin*.c marks.c ser.c work*.c)) \
+		$(call objects,cmd/ddb-node/host.c cmd/ddb/bench/bench_http.c) $(patsubst %,$(obj)/t/routers/copies/%.o,$(copies) autoadmin_host) \
+		$(simulated) $(patsubst %,$(obj)/lib%.a,router node autoadmin memds) $(common)
 	$(link)
 
 # Its checkers of histories are linked into unit tests as well.

@@ -1,18 +1,21 @@
 #include "t/lib/seeds.h"
 
 #include <errno.h>
+#include <ftw.h>
 #include <inttypes.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/mem.h"
 #include "base/opt.h"
 #include "proto/msg.h"
 #include "t/lib/dice.h"
@@ -36,6 +39,7 @@ static uint64_t first_seed, last_seed, seconds, jobs = 1;
 static struct {
 	uint64_t seed;
 	const uint64_t *steps, *now;
+	char *dir;
 } at_hand;
 
 /* --- telling ------------------------------------------------------------------------------------------------------ */
@@ -114,13 +118,60 @@ static uint64_t wall_ms(void)
 	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-static void run(uint64_t seed, bool trace, struct seeds_outcome *out)
+static void run_here(uint64_t seed, bool trace, struct seeds_outcome *out)
 {
 	memset(out, 0, sizeof *out);
 	at_hand.seed = out->seed = seed;
 	setitimer(ITIMER_PROF, &(struct itimerval){ .it_value.tv_sec = SEED_SECONDS_MAX }, NULL);
 	simulator->run(out, trace);
 	setitimer(ITIMER_PROF, &(struct itimerval){ 0 }, NULL);
+}
+
+const char *seeds_dir(void)
+{
+	return at_hand.dir;
+}
+
+static int remove_entry(const char *path, const struct stat *st, int kind, struct FTW *place)
+{
+	(void)st, (void)kind, (void)place;
+	return remove(path);
+}
+
+/* SIGTERM waits, so that the directory is removed. */
+static void run_apart(uint64_t seed, bool trace, struct seeds_outcome *out)
+{
+	struct seeds_outcome *shared = mmap(NULL, sizeof *out, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	const char *tmp = getenv("TMPDIR");
+	sigset_t term, before;
+	int status = 1;
+	pid_t pid;
+
+	sigemptyset(&term);
+	sigaddset(&term, SIGTERM);
+	sigprocmask(SIG_BLOCK, &term, &before);
+	at_hand.dir = mem_fmt("%s/ddb-%s.XXXXXX", tmp != NULL ? tmp : "/tmp", simulator->name);
+	fflush(stdout);
+	pid = shared != MAP_FAILED && mkdtemp(at_hand.dir) != NULL ? fork() : -1;
+	if (pid == 0) {
+		run_here(seed, trace, shared);
+		fflush(stdout);
+		_exit(0);
+	}
+	if (pid < 0 || waitpid(pid, &status, 0) < 0)
+		perror(at_hand.dir);
+	nftw(at_hand.dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+	free(at_hand.dir);
+	if (status != 0)
+		_exit(1);
+	*out = *shared;
+	munmap(shared, sizeof *out);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+}
+
+static void run(uint64_t seed, bool trace, struct seeds_outcome *out)
+{
+	(simulator->apart ? run_apart : run_here)(seed, trace, out);
 }
 
 /* Logs and nodes come and go with every crash: their memory is kept, not given back and faulted in again. */

@@ -28,9 +28,12 @@ struct seeds_simulator {
 	size_t counts_n;
 	/* Run out->seed, and fill in the rest of *out.  It calls seeds_watch first. */
 	void (*run)(struct seeds_outcome *out, bool trace);
+	bool apart; /* each seed runs in a new process, and has an empty directory */
 };
 
 int seeds_main(const struct seeds_simulator *simulator, int argc, char **argv);
+
+const char *seeds_dir(void); /* of the seed at hand, if it runs apart */
 
 /* Where the run at hand keeps its number of steps, and its time in microseconds.  Messages name both. */
 void seeds_watch(const uint64_t *steps, const uint64_t *now);

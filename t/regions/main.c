@@ -28,7 +28,7 @@ int main(int argc, char **argv)
 	static const struct seeds_count counts[] = { COUNTS(X) };
 #undef X
 	static const struct seeds_simulator simulator = { "regions", "simulate three regions with a global table",
-		                                          counts, ARRAY_LEN(counts), run };
+		                                          counts, ARRAY_LEN(counts), run, false };
 
 	return seeds_main(&simulator, argc, argv);
 }

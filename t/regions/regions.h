@@ -4,7 +4,7 @@
  *   main.c      the counts                              world.c     events, processes, the course of one seed
  *   net.c       messages and calls                      chaos.c     faults
  *   node.c      hosts a node, with disk and store       admin.c     hosts autoadmin and memds
- *   relay.c     hosts a relay                           heap.c      counts a relay's memory
+ *   relay.c     hosts a relay
  *   client.c    writes and transactions                 operator.c  replicas, splits and settings
  *   history.c   oracle: checks each chosen entry        verdict.c   checks the regions after healing
  *   put_back.c  puts a region back from a copy
@@ -261,9 +261,6 @@ bool admin_host_route(const struct region *r, struct bytes table, struct bytes k
 void relay_host_add(struct world *w, struct region *r);
 bool relay_host_is_active(const struct process *p);
 void relay_host_stop(struct process *p); /* as by SIGTERM */
-
-/* --- heap.c */
-int64_t *heap_count(int64_t *bytes); /* add all allocations to *bytes from now on; NULL: stop.  Returns the last one */
 
 /* --- client.c and operator.c */
 void client_add(struct world *w, struct region *r, unsigned index);

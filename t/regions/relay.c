@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "regions.h"
+#include "t/lib/heap.h"
 
 /*
  * A relay may hold so much, however long it cannot write or reach a peer.  The table has few partitions, and each of

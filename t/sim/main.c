@@ -34,7 +34,7 @@ int main(int argc, char **argv)
 #define X(name) { #name, false },
 	struct seeds_count counts[] = { SIM_COUNTS(X) };
 #undef X
-	struct seeds_simulator simulator = { "sim", "simulate clusters of ddb-node and ddb-autoadmin", counts, ARRAY_LEN(counts), run };
+	struct seeds_simulator simulator = { "sim", "simulate clusters of ddb-node and ddb-autoadmin", counts, ARRAY_LEN(counts), run, false };
 	int status;
 
 	/* These depend on autoadmin's thresholds, so a change there could leave them out without any failure. */

@@ -1,8 +1,8 @@
 /* The linker puts these functions in place of the C library's (--wrap). */
+#include "t/lib/heap.h"
+
 #include <malloc.h>
 #include <stdarg.h>
-
-#include "regions.h"
 
 void *__real_malloc(size_t n), *__wrap_malloc(size_t n);
 void *__real_calloc(size_t many, size_t n), *__wrap_calloc(size_t many, size_t n);

@@ -1,0 +1,217 @@
+/* These take the place of a node's modules wal_disk, lsm and reserve, which have threads and files. */
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/mem.h"
+#include "cmd/ddb-node/check.h"
+#include "cmd/ddb-node/disk/lsm/lsm.h"
+#include "cmd/ddb-node/disk/reserve.h"
+#include "cmd/ddb-node/disk/wal/wal_disk.h"
+#include "cmd/ddb-node/show.h"
+#include "routers.h"
+#include "t/lib/store_mem.h"
+
+#define HUNG_LOOK_US (20 * MS)
+#define DISK_BYTES (UINT64_C(1) << 40)
+
+struct wal_disk { /* of one life of the node */
+	struct storage *storage; /* NULL: the life is over */
+	void (*notify)(void *arg);
+	void *arg;
+	uint64_t submitted_us; /* 0: no batch is under way */
+	bool written;
+	struct wal_disk_metrics metrics;
+};
+
+struct lsm { /* likewise */
+	struct storage *storage;
+	struct lsm_options o;
+	bool due;
+};
+
+struct storage {
+	struct host *host;
+	struct disk disk;
+	struct store_mem *store;
+	struct wal_disk *wal;
+	struct lsm *lsm;
+};
+
+/* --- the log */
+
+static void on_synced(void *arg)
+{
+	struct wal_disk *d = arg;
+
+	if (d->storage == NULL)
+		return;
+	if (d->storage->host->disk_hangs > 0) {
+		world_at(world.now + HUNG_LOOK_US, on_synced, d);
+		return;
+	}
+	disk_done(&d->storage->disk);
+	d->submitted_us = 0;
+	d->written = true;
+	d->notify(d->arg);
+}
+
+static void on_submitted(void *arg)
+{
+	struct storage *s = arg;
+	uint64_t us = world_between(100, 2 * MS + s->host->sync_us);
+
+	s->wal->submitted_us = clock_us();
+	metrics_add(&s->wal->metrics.syncs, 1);
+	metrics_observe(&s->wal->metrics.sync_us, us);
+	world_at(world.now + us, on_synced, s->wal);
+}
+
+/* The node's identity counts only while the directory has a segment. */
+struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void (*failed)(void *arg), void *arg)
+{
+	struct storage *s = world.running->host->storage;
+	char *segment = mem_fmt("%s/simulated.seg", dir);
+
+	(void)failed;
+	if (mkdir(dir, 0700) == 0 && file_replace(segment, BYTES_NONE, 0) != 0)
+		world_fail("%s cannot be written", segment);
+	free(segment);
+	s->wal = mem_copy(&(struct wal_disk){ .storage = s, .notify = notify, .arg = arg }, sizeof *s->wal);
+	return s->wal;
+}
+
+void wal_disk_close(struct wal_disk *d)
+{
+	if (d->submitted_us != 0)
+		disk_done(&d->storage->disk);
+	d->storage = NULL;
+}
+
+struct wal_io wal_disk_io(struct wal_disk *d)
+{
+	return disk_io(&d->storage->disk);
+}
+
+void wal_disk_poll(struct wal_disk *d, struct wal *w)
+{
+	if (!d->written)
+		return;
+	d->written = false;
+	wal_written(w);
+	wal_ready(w);
+}
+
+bool wal_disk_healthy(const struct wal_disk *d, uint64_t now_us, uint64_t most_us)
+{
+	return d->submitted_us == 0 || now_us - d->submitted_us <= most_us;
+}
+
+struct wal_disk_metrics *wal_disk_metrics(struct wal_disk *d)
+{
+	return &d->metrics;
+}
+
+/* --- the store */
+
+static void on_store(void *arg)
+{
+	struct lsm *l = arg;
+
+	l->due = false;
+	if (l->storage != NULL && l->storage->host->disk_hangs == 0)
+		l->o.notify(l->o.arg);
+}
+
+void storage_turn_ends(struct host *h)
+{
+	struct storage *s = h->storage;
+
+	if (s->lsm == NULL || s->lsm->storage == NULL || s->lsm->due || store_mem_waiting(s->store) == 0)
+		return;
+	s->lsm->due = true;
+	world_at(world.now + world_between(MS, 10 * MS), on_store, s->lsm);
+}
+
+struct lsm *lsm_open(const struct lsm_options *o)
+{
+	struct storage *s = world.running->host->storage;
+
+	s->lsm = mem_copy(&(struct lsm){ .storage = s, .o = *o }, sizeof *s->lsm);
+	return s->lsm;
+}
+
+struct store lsm_store(struct lsm *l)
+{
+	return store_mem_store(l->storage->store);
+}
+
+void lsm_events(struct lsm *l, const struct store_events *e)
+{
+	store_mem_events(l->storage->store, e, l->o.failed, l->o.arg);
+}
+
+void lsm_poll(struct lsm *l)
+{
+	while (store_mem_step(l->storage->store))
+		continue;
+	store_mem_poll(l->storage->store);
+}
+
+void lsm_close(struct lsm *l)
+{
+	while (store_mem_step(l->storage->store))
+		continue;
+	l->storage = NULL;
+}
+
+/* --- the host */
+
+void storage_init(struct host *h)
+{
+	struct storage *s = h->storage = mem_new(sizeof *s);
+
+	s->host = h;
+	s->disk.host = (struct disk_host){ .ctx = s, .dice = &world.dice, .submitted = on_submitted };
+	s->store = store_mem_new();
+	store_mem_checkpoint_every(s->store, 4);
+}
+
+static unsigned survivors(void *arg, uint64_t group, unsigned n)
+{
+	(void)arg, (void)group;
+	return (unsigned)world_below(n + 1);
+}
+
+void storage_crash(struct host *h, enum crash how)
+{
+	struct storage *s = h->storage;
+
+	if (s->wal != NULL)
+		s->wal->storage = NULL;
+	if (s->lsm != NULL)
+		s->lsm->storage = NULL;
+	disk_crash(&s->disk, how);
+	store_mem_crash(s->store, how == CRASH_POWER ? survivors : NULL, NULL);
+}
+
+/* --- what is not simulated: the loop never syncs, nothing is compacted, and the disk has room */
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+/* clang-format off */
+void wal_disk_offer(struct wal_disk *d, enum wal_disk_offer offer) {}
+bool wal_disk_is_left(const struct wal_disk *d) { return false; }
+uint64_t wal_disk_write(struct wal_disk *d, struct wal *w) { abort(); }
+void wal_disk_shed(struct wal_disk *d) {}
+bool lsm_is_compacting(const struct lsm *l) { return false; }
+uint64_t lsm_unflushed_bytes(const struct lsm *l) { return 0; }
+void lsm_flush(struct lsm *l) {}
+void lsm_reclaim(struct lsm *l, bool disk_full) {}
+void lsm_blob_allow(struct lsm *l) {}
+struct lsm_blob_totals lsm_blob_totals(const struct lsm *l) { return (struct lsm_blob_totals){ 0 }; }
+void reserve_open(struct reserve *r, const char *dir) { r->room = (struct diskfree){ DISK_BYTES, 0, DISK_BYTES }; }
+bool reserve_check(struct reserve *r, uint64_t owed) { return false; }
+int show_rows(const char *path) { abort(); }
+int check_files(const char *path, uint64_t bytes_per_s) { abort(); }
+/* clang-format on */
