@@ -79,9 +79,9 @@ static uint64_t recovered_at(enum need need)
 
 uint64_t liveness_due(const struct host *router, enum need need, uint64_t from)
 {
-	uint64_t since = from > recovered_at(need) ? from : recovered_at(need);
+	uint64_t due = from + ANSWER_US > recovered_at(need) ? from + ANSWER_US : recovered_at(need);
 
-	return must_serve(router, need) ? since + ANSWER_US : NEVER;
+	return must_serve(router, need) ? due : NEVER;
 }
 
 static void count(const struct host *router, enum need need)
