@@ -94,11 +94,12 @@ static int append(int fd, struct bytes lines)
 int audit_file_append(const char *home, const char *name, struct bytes lines)
 {
 	char *path = mem_fmt("%s/log", home);
-	int dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC), fd, rc = -1;
+	bool synced = strcmp(name, AUDIT_FILE_CHANGES) == 0;
+	int flags = (synced ? O_RDONLY : O_PATH) | O_DIRECTORY | O_CLOEXEC, dir = open(path, flags), fd, rc = -1;
 	struct stat st;
 
 	if (dir < 0 && errno == ENOENT && (mkdir(path, 0700) == 0 || errno == EEXIST))
-		dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+		dir = open(path, flags);
 	fd = dir >= 0 ? open_file(dir, name, &st) : -1;
 	if (fd >= 0 && st.st_size >= AUDIT_FILE_BYTES_MAX) {
 		rotate(dir, name, fd, &st);
@@ -107,8 +108,8 @@ int audit_file_append(const char *home, const char *name, struct bytes lines)
 	}
 	if (fd >= 0)
 		rc = append(fd, lines);
-	if (rc == 0 && strcmp(name, AUDIT_FILE_CHANGES) == 0)
-		rc = file_sync_fd(fd) == 0 && (st.st_size > 0 || file_sync(path) == 0) ? 0 : -1;
+	if (rc == 0 && synced)
+		rc = file_sync_fd(fd) == 0 && (st.st_size > 0 || file_sync_fd(dir) == 0) ? 0 : -1;
 	close_quietly(fd);
 	close_quietly(dir);
 	free(path);

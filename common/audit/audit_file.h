@@ -14,7 +14,10 @@
 #define AUDIT_FILE_BYTES_MAX (16 << 20)          /* a file that has reached this becomes NAME.1 */
 #define AUDIT_FILE_KEPT 3                        /* NAME.1 to NAME.3 */
 
-/* lines: whole ones.  Returns 0; or -1 with errno, and then none of them is in the file, if that can be helped. */
+/*
+ * lines: whole ones.  Returns 0; or -1 with errno, and then none of them is in the file, if that can be helped.  After
+ * EMFILE and ENFILE that is certain.
+ */
 int audit_file_append(const char *home, const char *name, struct bytes lines);
 
 #endif

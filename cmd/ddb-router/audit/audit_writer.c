@@ -51,9 +51,37 @@ static void batch_fini(struct batch *b)
 	buf_fini(&b->changes.text);
 }
 
+/*
+ * Descriptors come free again, so the lines wait for one.  Meanwhile the queue takes new lines, up to its limit.
+ * False: the writer was being closed before this wait.
+ */
+static bool await_descriptor(struct audit_writer *w)
+{
+	bool closing;
+
+	pthread_mutex_lock(&w->lock);
+	closing = w->closing;
+	if (!closing)
+		condvar_wait_us(&w->changed, &w->lock, AUDIT_WRITER_PAUSE_MS * 1000);
+	pthread_mutex_unlock(&w->lock);
+	return !closing;
+}
+
+static bool append_patiently(struct audit_writer *w, const char *name, struct bytes text)
+{
+	for (bool said = false, last = false; audit_file_append(w->home, name, text) != 0; said = true) {
+		if (last || (errno != EMFILE && errno != ENFILE))
+			return false;
+		if (!said)
+			log_warn("%s/log/%s: %m; the audit log waits for a descriptor; see `ulimit -n`", w->home, name);
+		last = !await_descriptor(w);
+	}
+	return true;
+}
+
 static bool append(struct audit_writer *w, const char *name, const struct lines *lines)
 {
-	if (lines->text.n == 0 || audit_file_append(w->home, name, buf_view(&lines->text)) == 0)
+	if (lines->text.n == 0 || append_patiently(w, name, buf_view(&lines->text)))
 		return true;
 	if (!w->failing)
 		log_err("%s/log/%s: %m; lines of the audit log are lost until it can be written", w->home, name);

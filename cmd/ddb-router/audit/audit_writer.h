@@ -1,6 +1,7 @@
 /*
  * audit_writer: the thread that writes the audit log, so that no request waits for the disk.  It starts with the first
  * line.  Lines that find the queue full, or that cannot be written, are counted, and a later line says how many.
+ * A lack of descriptors only delays lines.
  */
 #ifndef ROUTER_AUDIT_AUDIT_WRITER_H
 #define ROUTER_AUDIT_AUDIT_WRITER_H

@@ -1,10 +1,12 @@
 /* cmd/ddb-router/audit/audit_writer.c: the routers of one home write to the same files at once. */
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "audit/audit_file.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "check.h"
 #include "cmd/ddb-router/audit/audit_writer.h"
 
@@ -58,4 +60,44 @@ TEST(several_writers_lose_no_line_and_tear_none)
 	free(dir);
 }
 
-CHECK_MAIN(X(several_writers_lose_no_line_and_tear_none))
+/* The writer says so on standard error, which is a file here. */
+static bool has_complained(FILE *said)
+{
+	struct stat st;
+
+	return fstat(fileno(said), &st) == 0 && st.st_size > 0;
+}
+
+TEST(lines_wait_for_a_descriptor)
+{
+	char home[] = "/tmp/ddb-audit-XXXXXX", *dir;
+	struct wait patience = wait_begin(60000, WAIT_LOCAL);
+	int error = dup(STDERR_FILENO);
+	FILE *said = tmpfile();
+	struct audit_writer *w;
+	struct rlimit files;
+
+	CHECK(mkdtemp(home) != NULL && getrlimit(RLIMIT_NOFILE, &files) == 0);
+	dir = mem_fmt("%s/log", home);
+	CHECK(mkdir(dir, 0700) == 0);
+	w = audit_writer_open(home);
+	dup2(fileno(said), STDERR_FILENO);
+	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 3, files.rlim_max });
+	audit_writer_put(w, AUDIT_CHANGE, BYTES_LIT(LINE));
+	while (!has_complained(said) && wait_more(&patience))
+		;
+	audit_writer_put(w, AUDIT_REFUSAL, BYTES_LIT(LINE));
+	setrlimit(RLIMIT_NOFILE, &files);
+	dup2(error, STDERR_FILENO);
+	CHECK(has_complained(said) && !audit_writer_is_failing(w));
+	audit_writer_close(w);
+	CHECK_INT(take_lines(dir, AUDIT_FILE_ALL), 2);
+	CHECK_INT(take_lines(dir, AUDIT_FILE_CHANGES), 1);
+	take_lines(dir, ".audit-1");
+	CHECK(rmdir(dir) == 0 && rmdir(home) == 0);
+	fclose(said);
+	close(error);
+	free(dir);
+}
+
+CHECK_MAIN(X(several_writers_lose_no_line_and_tear_none) X(lines_wait_for_a_descriptor))
