@@ -165,6 +165,12 @@ as_stranger() { # FORMAT
 	assert_regex "$(as_stranger '\0\0\0\0\377\12' | tr -cd '[:print:]')" 'does not understand the request; use its version of ddb$'
 	assert_equal "$(as_stranger '\377\377\377\177\5\12' | wc -c)" 0
 	assert_equal "$(as_stranger '\0\0\0\0\7\12' | wc -c)" $((6 + 8 + 1))
+	# Connections that send nothing give way, also to one from their own address.
+	for _ in {1..12}; do
+		exec {silent}<>"/dev/tcp/$NET.1/7000"
+	done
+	assert_equal "$(as_stranger '\0\0\0\0\7\12' | wc -c)" $((6 + 8 + 1))
+	exec {silent}>&-
 	run curl -sS "http://$NET.1:7000/"
 	assert_failure
 	enrol b join "$(at a token)" --no-wait

@@ -185,14 +185,15 @@ static void answer_hosts(const struct hostd *h, const struct join_link *l, struc
 	buf_fini(&raw);
 }
 
-void answer_connection(const struct hostd *h, int fd, const char *from)
+void answer_connection(const struct hostd *h, int fd, const char *from, atomic_flag *claimed)
 {
 	struct buf out = { 0 };
 	struct join_link l;
 	struct bytes body;
 	unsigned type = 0;
 	bool ok = join_link_accept(&l, h->tls, fd) &&
-	          join_link_receive(&l, JOIN_LINK_REQUEST_BYTES_MAX, REQUEST_MS, &type, &body);
+	          join_link_receive(&l, JOIN_LINK_REQUEST_BYTES_MAX, REQUEST_MS, &type, &body) &&
+	          !atomic_flag_test_and_set(claimed);
 
 	if (ok && type == MSG_hosts_ask)
 		answer_hosts(h, &l, &out);

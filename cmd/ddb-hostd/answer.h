@@ -2,9 +2,15 @@
 #ifndef HOSTD_ANSWER_H
 #define HOSTD_ANSWER_H
 
+#include <stdatomic.h>
+
 #include "hostd.h"
 
-/* Takes ownership of fd.  from: the client's address, for the log. */
-void answer_connection(const struct hostd *h, int fd, const char *from);
+/*
+ * Takes ownership of fd.
+ *   from     the client's address, for the log
+ *   claimed  set when the request has arrived.  If another process has set it before, the request is not carried out
+ */
+void answer_connection(const struct hostd *h, int fd, const char *from, atomic_flag *claimed);
 
 #endif

@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
@@ -21,13 +22,15 @@
 struct client {
 	pid_t pid;
 	char from[INET6_ADDRSTRLEN];
+	/* Shared with the child.  It sets the flag to begin the request, or this process does to end the child. */
+	atomic_flag *claimed;
 };
 
 struct server {
 	const struct hostd *h;
 	int listener, signals;
-	pid_t follower; /* 0: it has ended */
-	struct client clients[SERVE_CLIENTS_MAX];
+	pid_t follower;                           /* 0: it has ended */
+	struct client clients[SERVE_CLIENTS_MAX]; /* the oldest first */
 	size_t clients_n;
 	uv_loop_t loop; /* the children must not run it */
 	uv_poll_t on_listener, on_signals, on_life;
@@ -51,13 +54,38 @@ static pid_t fork_child(const struct server *s)
 	return 0;
 }
 
-static bool has_room_for(const struct server *s, const char *from)
+static void end_child(pid_t pid)
+{
+	if (pid > 0 && kill(pid, SIGKILL) == 0)
+		waitpid(pid, NULL, 0);
+}
+
+static void forget_client(struct server *s, size_t i)
+{
+	munmap(s->clients[i].claimed, sizeof(atomic_flag));
+	memmove(&s->clients[i], &s->clients[i + 1], (--s->clients_n - i) * sizeof *s->clients);
+}
+
+/* If there is no room, the oldest connection whose request has not arrived gives way. */
+static bool make_room_for(struct server *s, const char *from)
 {
 	size_t same = 0;
 
 	for (size_t i = 0; i < s->clients_n; i++)
 		same += strcmp(s->clients[i].from, from) == 0;
-	return s->clients_n < SERVE_CLIENTS_MAX && same < SERVE_PER_ADDRESS_MAX;
+	if (s->clients_n < SERVE_CLIENTS_MAX && same < SERVE_PER_ADDRESS_MAX)
+		return true;
+	for (size_t i = 0; i < s->clients_n; i++) {
+		const struct client *c = &s->clients[i];
+
+		if ((same < SERVE_PER_ADDRESS_MAX || strcmp(c->from, from) == 0) &&
+		    !atomic_flag_test_and_set(c->claimed)) {
+			end_child(c->pid);
+			forget_client(s, i);
+			return true;
+		}
+	}
+	return false;
 }
 
 static void accept_client(struct server *s)
@@ -70,14 +98,17 @@ static void accept_client(struct server *s)
 	if (fd < 0)
 		return;
 	getnameinfo((struct sockaddr *)&addr, n, c.from, sizeof c.from, NULL, 0, NI_NUMERICHOST);
-	if (has_room_for(s, c.from))
+	c.claimed = mmap(NULL, sizeof *c.claimed, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (c.claimed != MAP_FAILED && make_room_for(s, c.from))
 		c.pid = fork_child(s);
 	if (c.pid == 0) {
-		answer_connection(s->h, fd, c.from);
+		answer_connection(s->h, fd, c.from, c.claimed);
 		_exit(DDB_EXIT_DONE);
 	}
 	if (c.pid > 0)
 		s->clients[s->clients_n++] = c;
+	else if (c.claimed != MAP_FAILED)
+		munmap(c.claimed, sizeof *c.claimed);
 	metrics_set(&s->h->stats->clients, (int64_t)s->clients_n);
 	metrics_add(c.pid > 0 ? &s->h->stats->served : &s->h->stats->turned_away, 1);
 	close(fd);
@@ -90,7 +121,7 @@ static void reap(struct server *s)
 			s->follower = 0;
 		for (size_t i = 0; i < s->clients_n; i++)
 			if (s->clients[i].pid == pid)
-				s->clients[i] = s->clients[--s->clients_n];
+				forget_client(s, i);
 	}
 	metrics_set(&s->h->stats->clients, (int64_t)s->clients_n);
 }
@@ -161,12 +192,6 @@ static int loop(struct server *s, const struct cluster *c, int ready_fd, int lif
 	uv_run(&s->loop, UV_RUN_DEFAULT);
 	uv_loop_close(&s->loop);
 	return s->code == DDB_EXIT_UNAVAILABLE && home_has(s->h->home, JOIN_FILE_REMOVED) ? DDB_EXIT_FENCED : s->code;
-}
-
-static void end_child(pid_t pid)
-{
-	if (pid > 0 && kill(pid, SIGKILL) == 0)
-		waitpid(pid, NULL, 0);
 }
 
 static int open_signals(void)

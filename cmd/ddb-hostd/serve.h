@@ -4,7 +4,7 @@
 
 #include "hostd.h"
 
-#define SERVE_CLIENTS_MAX 64 /* further connections are closed */
+#define SERVE_CLIENTS_MAX 64 /* beyond either limit, one that has sent no request gives way */
 #define SERVE_PER_ADDRESS_MAX 8
 
 /*
