@@ -15,6 +15,7 @@
 #include "base/metrics.h"
 #include "base/prng.h"
 #include "net/net_core.h"
+#include "os/descriptors.h"
 #include "tls/tls.h"
 
 #define ACCEPTS_A_TURN 64
@@ -94,6 +95,8 @@ struct net *net_new(uv_loop_t *loop, const struct net_identity *id)
 	net_wheel_init(&n->wheel, clock_ms());
 	TAILQ_INIT(&n->dirty);
 	TAILQ_INIT(&n->ended);
+	TAILQ_INIT(&n->strangers);
+	n->strangers_max = descriptors_available().greetings;
 	uv_timer_init(loop, &n->timer);
 	uv_timer_init(loop, &n->eager);
 	uv_timer_init(loop, &n->watch);
@@ -268,18 +271,28 @@ static void resume(struct net_timer *t)
 	uv_poll_start(&s->poll, UV_READABLE, on_listener);
 }
 
+/* New connections stay in the kernel's queue meanwhile. */
+static void pause_accepting(struct net_server *s, unsigned ms)
+{
+	uv_poll_stop(&s->poll);
+	net_set_timer(s->net, &s->pause, clock_ms() + ms, resume);
+}
+
 static bool accept_one(struct net_server *s)
 {
 	struct net *n = s->net;
 	struct net_conn *c;
-	int fd, fault = fault_hit("net.accept");
+	int fd, fault;
 
-	errno = fault;
+	if (!net_link_make_room(n)) {
+		pause_accepting(s, NET_WHEEL_STEP_MS);
+		return false;
+	}
+	errno = fault = fault_hit("net.accept");
 	fd = fault != 0 ? -1 : accept4(s->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
 		log_err("%s: accept: %m", s->addr.text);
-		uv_poll_stop(&s->poll);
-		net_set_timer(n, &s->pause, clock_ms() + ACCEPT_PAUSE_MS, resume);
+		pause_accepting(s, ACCEPT_PAUSE_MS);
 		return false;
 	}
 	if (fd < 0)

@@ -19,7 +19,8 @@
 #include "net/net_stream.h"
 #include "net/net_timer.h"
 
-#define NET_GREETING_MS 5000 /* for the first frame of a connection */
+#define NET_GREETING_MS 5000      /* for the first frame of a connection */
+#define NET_GREETING_GRACE_MS 100 /* before a connection without one gives way to a newer one */
 #define NET_GREETING_BYTES_MAX 4096
 #define NET_RETRY_MS_MIN 10
 #define NET_RETRY_MS_MAX 1000
@@ -73,6 +74,8 @@ struct net_conn {
 	char name[NET_NAME_MAX + 1]; /* of the other side, for logs */
 	char from[NET_FROM_MAX];     /* accepted over tls: its address, for logs */
 	struct net_timer greeting;
+	uint64_t accepted_ms; /* while it is in net.strangers; else 0 */
+	TAILQ_ENTRY(net_conn) stranger_link;
 	uint64_t read;      /* accepted: the highest request id that was read */
 	uint64_t frame_rid; /* of the frame under construction */
 	unsigned frame_type;
@@ -192,6 +195,8 @@ struct net {
 	size_t conns_n, conns_cap;
 	uint64_t serial;
 	TAILQ_HEAD(, net_conn) dirty;
+	TAILQ_HEAD(, net_conn) strangers; /* accepted, and not welcomed; the oldest first */
+	size_t strangers_n, strangers_max;
 	TAILQ_HEAD(, net_call) ended;
 	LIST_HEAD(, net_peer) peers, dead; /* dead: freed at the end of the turn */
 	LIST_HEAD(, net_server) servers;
@@ -212,6 +217,8 @@ bool net_can_use(struct net *n, const struct net_addr *a); /* false after loggin
 
 /* net_link.c */
 struct net_conn *net_link_accepted(struct net *n, int fd, const struct net_addr *at);
+/* Close connections without a greeting, if there are too many.  False: none may be closed yet. */
+bool net_link_make_room(struct net *n);
 /* detour: NULL, or the one that fd leads to; takes ownership */
 struct net_conn *net_link_dialled(struct net_peer *p, int fd, struct net_instance *to, struct net_detour *detour);
 struct net_conn *net_link_find(struct net *n, uint64_t id);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -276,11 +277,21 @@ static void set_name(struct net_conn *c, struct bytes name)
 	c->name[n] = '\0';
 }
 
+static void end_greeting(struct net_conn *c)
+{
+	net_wheel_unset(&c->net->wheel, &c->greeting);
+	if (c->accepted_ms == 0)
+		return;
+	TAILQ_REMOVE(&c->net->strangers, c, stranger_link);
+	c->net->strangers_n--;
+	c->accepted_ms = 0;
+}
+
 static void opened(struct net_conn *c)
 {
 	c->state = NET_OPEN;
 	c->stream.frame_max = NET_FRAME_BYTES_MAX;
-	net_wheel_unset(&c->net->wheel, &c->greeting);
+	end_greeting(c);
 }
 
 static void on_hello(struct net_conn *c, const struct net_frame *f)
@@ -530,7 +541,33 @@ static struct net_conn *conn_new(struct net *n, int fd, struct net_peer *p, cons
 
 struct net_conn *net_link_accepted(struct net *n, int fd, const struct net_addr *at)
 {
-	return conn_new(n, fd, NULL, at, NET_GREETING_MS);
+	struct net_conn *c = conn_new(n, fd, NULL, at, NET_GREETING_MS);
+
+	c->accepted_ms = clock_ms();
+	TAILQ_INSERT_TAIL(&n->strangers, c, stranger_link);
+	n->strangers_n++;
+	return c;
+}
+
+bool net_link_make_room(struct net *n)
+{
+	static const char why[] = "too many connections send no greeting: the oldest are closed";
+	struct net_conn *c = TAILQ_FIRST(&n->strangers), *next;
+
+	for (; n->strangers_n > n->strangers_max; c = next) {
+		int unread = 0;
+
+		if (c == NULL || clock_ms() - c->accepted_ms < NET_GREETING_GRACE_MS)
+			return false;
+		next = TAILQ_NEXT(c, stranger_link);
+		if (ioctl(c->stream.fd, FIONREAD, &unread) == 0 && unread > 0)
+			continue; /* its greeting has just arrived */
+		if (net_is_news(n, BYTES_NONE, why))
+			log_warn("%s, such as %s", why, who(c));
+		n->bad++;
+		net_link_break(c, 0, NULL);
+	}
+	return true;
 }
 
 struct net_conn *net_link_dialled(struct net_peer *p, int fd, struct net_instance *to, struct net_detour *detour)
@@ -556,7 +593,7 @@ void net_link_break(struct net_conn *c, int error, const char *why)
 	if (c->dirty)
 		TAILQ_REMOVE(&n->dirty, c, dirty_link);
 	c->dirty = false;
-	net_wheel_unset(&n->wheel, &c->greeting);
+	end_greeting(c);
 	net_wheel_unset(&n->wheel, &c->gathering);
 	delist(n, c);
 	net_stream_close(&c->stream);

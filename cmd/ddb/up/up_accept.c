@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/queue.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -10,6 +11,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "os/descriptors.h"
 #include "up/up.h"
 #include "up/up_spread.h"
 
@@ -49,7 +51,8 @@ struct up_accept {
 	size_t routers, next;
 	int board_fd;
 	struct port_share_board *board;
-	STAILQ_HEAD(, waiting) waiting; /* bounded, because nothing is accepted while it is not empty */
+	STAILQ_HEAD(, waiting) waiting; /* nothing is accepted while it is not empty, but routers pass theirs back */
+	unsigned waiting_n, waiting_max;
 	uv_timer_t retry, balance;
 };
 
@@ -99,6 +102,7 @@ static void on_retry(uv_timer_t *t)
 		if (!pass(a, w->connection))
 			return;
 		STAILQ_REMOVE_HEAD(&a->waiting, link);
+		a->waiting_n--;
 		free(w);
 	}
 	uv_timer_stop(t);
@@ -114,6 +118,23 @@ static void pause_accepting(struct up_accept *a)
 	uv_timer_start(&a->retry, on_retry, RETRY_MS, RETRY_MS);
 }
 
+/*
+ * The supervisor needs descriptors to start the routers again.  The first connection without a request gives way, or
+ * else the last one.
+ */
+static void close_one_waiting(struct up_accept *a)
+{
+	struct waiting *w = STAILQ_FIRST(&a->waiting);
+	int unread;
+
+	while (STAILQ_NEXT(w, link) != NULL && ioctl(w->connection.fd, FIONREAD, &unread) == 0 && unread > 0)
+		w = STAILQ_NEXT(w, link);
+	STAILQ_REMOVE(&a->waiting, w, waiting, link);
+	a->waiting_n--;
+	close(w->connection.fd);
+	free(w);
+}
+
 static void pass_or_keep(struct up_accept *a, struct port_share_msg connection)
 {
 	struct waiting *w;
@@ -123,6 +144,8 @@ static void pass_or_keep(struct up_accept *a, struct port_share_msg connection)
 	w = mem_new(sizeof *w);
 	w->connection = connection;
 	STAILQ_INSERT_TAIL(&a->waiting, w, link);
+	if (++a->waiting_n > a->waiting_max)
+		close_one_waiting(a);
 	pause_accepting(a);
 }
 
@@ -306,6 +329,7 @@ int up_accept_open(struct up *u)
 		return DDB_EXIT_IO;
 	}
 	allow_many_files();
+	a->waiting_max = descriptors_available().clients;
 	uv_timer_start(&a->balance, on_balance, BALANCE_MS, BALANCE_MS);
 	code = open_port(a, &u->at, 0);
 	if (code == 0 && u->tls.listen != NULL && endpoint_parse(u->tls.listen, &tls))

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/fault.h"
+#include "net/net_core.h"
 #include "net_world.h"
 
 /* --- refusals */
@@ -222,6 +223,29 @@ TEST(without_descriptors_accepting_goes_on_later)
 	world_free(w);
 }
 
+TEST(connections_without_a_greeting_give_way_and_others_stay)
+{
+	struct world *w = world_new();
+	int silent[20];
+	size_t most = 0;
+	char byte;
+
+	w->there->strangers_max = 4;
+	world_connect(w);
+	for (size_t i = 0; i < ARRAY_LEN(silent); i++)
+		silent[i] = raw_connect(w);
+	WAIT(w, (most = w->there->strangers_n > most ? w->there->strangers_n : most, w->there->accepted == 1 + ARRAY_LEN(silent)));
+	CHECK_INT(most, 5);
+	CHECK_INT(recv(silent[0], &byte, 1, MSG_DONTWAIT), 0);
+	CHECK_INT(recv(silent[ARRAY_LEN(silent) - 1], &byte, 1, MSG_DONTWAIT), -1);
+	CHECK(ask(w, 1, 60000));
+	WAIT(w, w->ended == 1);
+	CHECK(w->calls[1].outcome == NET_ANSWERED && w->downs == 0);
+	for (size_t i = 0; i < ARRAY_LEN(silent); i++)
+		close(silent[i]);
+	world_free(w);
+}
+
 TEST(a_failed_call_breaks_the_connection_and_it_comes_back)
 {
 	static const char *const faults[] = { "net.send:EPIPE:1", "net.recv:ECONNRESET:1" };
@@ -248,6 +272,6 @@ CHECK_MAIN(
 	X(whoever_breaks_the_rules_is_dropped_and_counted) X(another_user_is_dropped) X(another_cluster_is_refused)
 	X(another_protocol_version_is_refused) X(a_full_queue_refuses)
 	X(whoever_does_not_read_is_not_read_either) X(without_descriptors_accepting_goes_on_later)
-	X(a_failed_call_breaks_the_connection_and_it_comes_back)
+	X(connections_without_a_greeting_give_way_and_others_stay) X(a_failed_call_breaks_the_connection_and_it_comes_back)
 	X(a_full_queue_refuses_over_tls) X(without_descriptors_accepting_goes_on_later_over_tls)
 	X(a_failed_call_breaks_the_connection_and_it_comes_back_over_tls))
