@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "budget/budget.h"
 #include "caller/vouch.h"
 #include "client/client_peers.h"
 
@@ -112,6 +113,15 @@ static bool is_unfit(const struct client_async_answer *a)
 	return a->status >= 502 && a->status <= 504;
 }
 
+static void pass_answer(const struct request *q, const struct client_async_answer *a)
+{
+	if (budget_may_send(q->f->r, http_msg(q->http), a->body.n))
+		http_answer_passed(q->http,
+		                   &(struct http_passed){ a->status, a->type, a->coding, a->crc, a->id, a->body });
+	else
+		api_turn_away(q->f->r->api, q->http, RESULT_OVERLOADED, BUDGET_SHORT);
+}
+
 static void on_answer(void *arg, const struct client_async_answer *a)
 {
 	struct request *q = arg;
@@ -120,8 +130,7 @@ static void on_answer(void *arg, const struct client_async_answer *a)
 	if (a->end == CLIENT_HTTP_ANSWERED && a->status >= 200 && a->status < 600) {
 		metrics_add(&f->answered, 1);
 		metrics_observe(&f->us, clock_us() - q->start_us);
-		http_answer_passed(q->http,
-		                   &(struct http_passed){ a->status, a->type, a->coding, a->crc, a->id, a->body });
+		pass_answer(q, a);
 	} else if (a->end == CLIENT_HTTP_UNSENT) {
 		metrics_add(&f->unreachable, 1);
 		fail(f, q->http, RESULT_UNAVAILABLE, "Region %s is unreachable from region %s (%s)", q->region,
@@ -154,6 +163,7 @@ static void post(struct client_async *client, struct request *q)
 		.body = m->body,
 		.timeout_ms = FORWARD_TIMEOUT_MS,
 		.answer_bytes_max = HTTP_ANSWER_BYTES_MAX,
+		.held_bytes = &q->f->r->held_bytes,
 		.headers = copy_headers,
 		.is_unfit = is_unfit,
 		.done = on_answer,

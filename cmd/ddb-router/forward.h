@@ -13,7 +13,7 @@
  * quarter of the HTTP server's, so peers that hang leave most connections and memory to this region.
  */
 #define FORWARD_REQUESTS_MAX (HTTP_CONNECTIONS_DEFAULT / 4)
-#define FORWARD_BYTES_MAX (HTTP_BODIES_BYTES_MAX / 4)
+#define FORWARD_BYTES_MAX (HTTP_BUDGET_REQUESTS_DEFAULT / 4)
 #define FORWARD_TIMEOUT_MS (ROUTER_DEADLINE_MS + 4000) /* the peer's own deadline should come first */
 
 struct forward;

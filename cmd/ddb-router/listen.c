@@ -57,6 +57,7 @@ static bool add_server(struct listen *l, uv_loop_t *loop, const char *where, boo
 {
 	struct http_options h = {
 		.connections_max = o->connections,
+		.budget = o->budget,
 		.guard = o->guard,
 		.pass = o->pass,
 		.pass_arg = o->pass_arg,
@@ -93,30 +94,38 @@ bool listen_open(struct listen *l, uv_loop_t *loop, const struct listen_options 
 	return ok;
 }
 
-const struct http_counts *listen_counts(struct listen *l)
+struct http_counts listen_counts(const struct listen *l)
 {
-	const struct http_counts *a = http_counts(l->server[0]), *b;
+	struct http_counts sum = { 0 };
 
-	if (l->n == 1)
-		return a;
-	b = http_counts(l->server[1]);
-	l->sum = (struct http_counts){
-		.accepted = a->accepted + b->accepted,
-		.full = a->full + b->full,
-		.requests = a->requests + b->requests,
-		.refused = a->refused + b->refused,
-		.timeouts = a->timeouts + b->timeouts,
-		.bytes_in = a->bytes_in + b->bytes_in,
-		.bytes_out = a->bytes_out + b->bytes_out,
-		.unsent_bytes = a->unsent_bytes + b->unsent_bytes,
-		.connections = a->connections + b->connections,
-	};
-	return &l->sum;
+	for (size_t i = 0; i < l->n; i++) {
+		const struct http_counts *c = http_counts(l->server[i]);
+
+		sum.accepted += c->accepted;
+		sum.full += c->full;
+		sum.requests += c->requests;
+		sum.refused += c->refused;
+		sum.timeouts += c->timeouts;
+		sum.bytes_in += c->bytes_in;
+		sum.bytes_out += c->bytes_out;
+		sum.connections += c->connections;
+	}
+	return sum;
+}
+
+unsigned listen_connections(const struct listen *l)
+{
+	return http_counts(l->server[0])->connections + (l->n > 1 ? http_counts(l->server[1])->connections : 0);
+}
+
+bool listen_crowded(const struct listen *l)
+{
+	return (l->n > 0 && http_crowded(l->server[0])) || (l->n > 1 && http_crowded(l->server[1]));
 }
 
 void listen_shed(struct listen *l, unsigned n)
 {
-	unsigned all = listen_counts(l)->connections;
+	unsigned all = listen_connections(l);
 
 	for (size_t i = 0; i < l->n; i++) {
 		uint64_t its = http_counts(l->server[i])->connections;
@@ -210,16 +219,16 @@ void listen_control(struct daemon *d, struct router *r, unsigned number)
 void listen_metrics(struct listen *l, struct buf *out)
 {
 	struct metrics_count v[6];
-	const struct http_counts *c;
+	const struct http_counts c = listen_counts(l);
 	struct metrics_gauge connections = { 0 };
 
 	if (l->n == 0)
 		return;
-	c = listen_counts(l);
-	const uint64_t values[] = { c->accepted, c->full, c->refused, c->timeouts, c->bytes_in, c->bytes_out };
+	const uint64_t values[] = { c.accepted, c.full, c.refused, c.timeouts, c.bytes_in, c.bytes_out };
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_http_accepted_total", NULL, "connections accepted", &v[0]),
-		METRICS_COUNT("ddb_http_full_total", NULL, "connections beyond --connections", &v[1]),
+		METRICS_COUNT("ddb_http_full_total", NULL, "connections refused, because no other could give way",
+		              &v[1]),
 		METRICS_COUNT("ddb_http_refused_total", NULL, "requests refused as invalid HTTP", &v[2]),
 		METRICS_COUNT("ddb_http_timeouts_total", NULL, "connections that were too slow", &v[3]),
 		METRICS_COUNT("ddb_http_received_bytes_total", NULL, "bytes from clients", &v[4]),
@@ -231,6 +240,6 @@ void listen_metrics(struct listen *l, struct buf *out)
 		v[i] = (struct metrics_count){ 0 };
 		metrics_add(&v[i], values[i]);
 	}
-	metrics_set(&connections, c->connections);
+	metrics_set(&connections, c.connections);
 	metrics_print(rows, ARRAY_LEN(rows), out);
 }

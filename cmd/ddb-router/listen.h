@@ -12,7 +12,8 @@ struct listen_options {
 	const char *port_file; /* the bound port is written there, atomically */
 	const char *tls_where; /* NULL, or a second address: only that one has TLS */
 	const char *tls_cert, *tls_key, *tls_password;
-	unsigned connections;
+	unsigned connections;       /* of each server */
+	struct http_budget *budget; /* of both */
 	const struct origin_check *guard;
 	bool (*pass)(void *arg, int fd); /* NULL, or as in struct http_options */
 	void *pass_arg;
@@ -22,7 +23,6 @@ struct listen { /* the router's HTTP servers */
 	struct http_server *server[2];
 	size_t n;                /* 0: not open, or drained */
 	struct http_server *tls; /* the one with the certificate, or NULL */
-	struct http_counts sum;  /* of two servers, as of the last listen_counts */
 	size_t draining;
 	void (*drained)(void);
 };
@@ -30,8 +30,9 @@ struct listen { /* the router's HTTP servers */
 /* l is zeroed.  Logs the reason and returns false on failure. */
 bool listen_open(struct listen *l, uv_loop_t *loop, const struct listen_options *o,
                  void (*handler)(struct http_req *req, void *arg), void *arg);
-/* The address stays the same.  With two servers, each call brings the counts up to date. */
-const struct http_counts *listen_counts(struct listen *l);
+struct http_counts listen_counts(const struct listen *l); /* of all its servers */
+unsigned listen_connections(const struct listen *l);
+bool listen_crowded(const struct listen *l);    /* as http_crowded, of any server */
 void listen_shed(struct listen *l, unsigned n); /* as http_shed; two servers divide n by their connections */
 void listen_reload(struct listen *l);           /* reads the certificate again, if there is one */
 void listen_drain(struct listen *l, void (*drained)(void)); /* as http_drain; the servers are freed before the call */
@@ -45,6 +46,6 @@ struct net_peer *listen_dial(struct daemon *d, const struct cluster_addrs *addrs
  * there is one.  If another router of this home listens there already, only that one serves them.
  */
 void listen_control(struct daemon *d, struct router *r, unsigned number);
-void listen_metrics(struct listen *l, struct buf *out); /* prints nothing if s is NULL */
+void listen_metrics(struct listen *l, struct buf *out); /* prints nothing after the drain */
 
 #endif

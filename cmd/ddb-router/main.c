@@ -11,10 +11,12 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "budget/budget.h"
 #include "cluster/cluster_watch.h"
 #include "cluster/daemon.h"
 #include "cluster/home_memory.h"
 #include "forward.h"
+#include "full.h"
 #include "inject/inject.h"
 #include "listen.h"
 #include "op/stream/op_stream_queue.h"
@@ -32,6 +34,8 @@
 
 #define RELOAD_MS 2000 /* interval for reloading the credentials and expiring idle stream tails */
 #define FORWARD_DRAIN_MS (DAEMON_DRAIN_MS_MAX - 2000) /* how long a drain waits for peers */
+#define CLIENT_MEMORY_MIN ((uint64_t)64 << 20)        /* the largest answer must fit above HTTP_BUDGET_BATCHES */
+#define CLIENT_MEMORY_MAX (SIZE_MAX / 2)
 
 static struct daemon d = DAEMON_INIT;
 static struct router router;
@@ -40,6 +44,7 @@ static const char *tls_where, *tls_cert, *tls_key, *tls_password;
 static uint64_t connections = HTTP_CONNECTIONS_DEFAULT, inflight = API_INFLIGHT_DEFAULT, ttl_change_ms = 3600000,
 		drain_wait_ms;
 static uint64_t number = 1, share_fd = DAEMON_FD_NONE, access_stale_ms = PRINCIPALS_FEED_STALE_MS;
+static uint64_t answer_memory = HTTP_BUDGET_ANSWERS_DEFAULT, request_memory = HTTP_BUDGET_REQUESTS_DEFAULT;
 
 static bool no_throttle, shared_db;
 
@@ -61,6 +66,10 @@ static const struct opt opts[] = {
 	OPT_STR(0, "tls-password", "FILE", "password of the private key, in the first line", &tls_password),
 	OPT_U64(0, "connections", "N", "maximum number of client connections (4096)", &connections, 1, 1 << 20),
 	OPT_U64(0, "inflight", "N", "maximum number of requests in progress (8192)", &inflight, 1, 1 << 20),
+	OPT_SIZE(0, "answer-memory", "SIZE", "memory for answers that clients have not read yet (256M)", &answer_memory,
+	         CLIENT_MEMORY_MIN, CLIENT_MEMORY_MAX),
+	OPT_SIZE(0, "request-memory", "SIZE", "memory for the bodies of requests (512M)", &request_memory,
+	         CLIENT_MEMORY_MIN, CLIENT_MEMORY_MAX),
 	OPT_MS(0, "drain-wait", "TIME", "after SIGTERM, keep serving this long while GET /ready fails (0)",
 	       &drain_wait_ms, 0, 30000),
 	OPT_MS(0, "ttl-change", "TIME", "minimum time between changes of a table's time to live (1h)", &ttl_change_ms,
@@ -78,7 +87,9 @@ static const struct opt_usage usage = {
 	.opts = opts,
 };
 
+static struct http_budget budget;
 static struct listen servers;
+static struct full full;
 static struct share share;
 static struct cluster_watch cluster_file;
 static struct forward *forward;
@@ -98,6 +109,7 @@ static void on_tick(uv_timer_t *t)
 	(void)t;
 	reload();
 	audit_tick(router.audit);
+	full_tick(&full, clock_ms());
 	trace_tick(&router);
 	op_fault_tick(&router);
 	principals_feed_tick(feed);
@@ -117,6 +129,7 @@ static void print_metrics(void *arg, struct buf *out)
 	(void)arg;
 	api_metrics(router.api, out);
 	listen_metrics(&servers, out);
+	full_metrics(&full, out);
 	audit_metrics(router.audit, out);
 	forward_metrics(forward, out);
 	throttle_metrics(&router, out);
@@ -240,6 +253,17 @@ static bool open_api(void)
 	return router.api != NULL;
 }
 
+static void open_budget(void)
+{
+	http_budget_init(&budget);
+	budget.answers_max = answer_memory;
+	budget.requests_max = request_memory;
+	budget.assembling = &router.held_bytes;
+	router.budget = budget_new(&d.loop, &budget);
+	router.readers = op_stream_queue_new(&d.loop, &budget);
+	full_init(&full, &router, &servers, &budget, d.home, (unsigned)number);
+}
+
 static bool open_server(void)
 {
 	struct listen_options o = { .where = where,
@@ -249,6 +273,7 @@ static bool open_server(void)
 		                    .tls_key = tls_key,
 		                    .tls_password = tls_password,
 		                    .connections = (unsigned)connections,
+		                    .budget = &budget,
 		                    .guard = &router.origin_check,
 		                    .pass = share.board != NULL ? share_pass : NULL,
 		                    .pass_arg = &share };
@@ -275,8 +300,6 @@ static void follow_peers(void *arg)
 static void on_input_read(uv_check_t *h)
 {
 	(void)h;
-	if (servers.n > 1)
-		listen_counts(&servers); /* for router.readers */
 	api_queue_end_turn(router.queue);
 	net_flush(d.net);
 }
@@ -299,6 +322,7 @@ static int serve(void)
 	router.ttl_change_ms = ttl_change_ms;
 	router.audit = audit_open(d.home);
 	route_init(&router);
+	open_budget();
 	router.principals = principals_new(router.account);
 	router.memds = listen_dial(&d, &d.cluster.memds, NET_MEMDS, "memds");
 	router.autoadmin = listen_dial(&d, &d.cluster.autoadmin, NET_AUTOADMIN, "autoadmin");
@@ -321,7 +345,6 @@ static int serve(void)
 	uv_check_start(&input_read, on_input_read);
 	router.hot_keys = hot_keys_new();
 	router.tails = op_stream_tails_new();
-	router.readers = op_stream_queue_new(&d.loop, listen_counts(&servers));
 	listen_control(&d, &router, (unsigned)number);
 	if (share.board != NULL)
 		share_start(&share, &d.loop, &servers);
@@ -388,5 +411,6 @@ int main(int argc, char **argv)
 	trace_ring_free(router.trace);
 	op_stream_tails_free(router.tails);
 	op_stream_queue_free(router.readers);
+	budget_free(router.budget);
 	return code;
 }

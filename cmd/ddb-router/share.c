@@ -67,7 +67,7 @@ static void on_readable(uv_poll_t *p, int status, int events)
 static void on_turn(uv_prepare_t *p)
 {
 	struct share *s = p->data;
-	unsigned open = listen_counts(s->servers)->connections;
+	unsigned open = listen_connections(s->servers);
 
 	atomic_store_explicit(&s->own->closed, s->received - open, memory_order_relaxed);
 	atomic_fetch_add_explicit(&s->own->turns, 1, memory_order_relaxed);

@@ -131,6 +131,8 @@ static size_t on_body(char *p, size_t one, size_t n, void *arg)
 		return 0;
 	buf_put(&at->answer, p, n);
 	q->c->held_bytes += n;
+	if (q->r.held_bytes != NULL)
+		*q->r.held_bytes += n;
 	return n;
 }
 
@@ -228,6 +230,8 @@ static void end_attempt(struct request *q)
 	c->curl.cleanup(q->at.easy);
 	c->curl.free_all(q->at.headers);
 	c->held_bytes -= q->at.answer.n;
+	if (q->r.held_bytes != NULL)
+		*q->r.held_bytes -= q->at.answer.n;
 	buf_fini(&q->at.answer);
 	client_headers_fini(&q->at.head);
 	free(q->at.url);

@@ -41,7 +41,8 @@ struct client_async_request {
 	struct bytes body;   /* not copied: it must stay valid until `done` */
 	uint64_t timeout_ms; /* it fails if no byte is sent or received for so long */
 	size_t answer_bytes_max;
-	bool repeatable; /* it does no harm if the request is carried out twice */
+	size_t *held_bytes; /* NULL, or a sum that includes the answer while it is in memory */
+	bool repeatable;    /* it does no harm if the request is carried out twice */
 	/*
 	 * Called before each attempt: store the headers in out, and return their number.  `host` is what the header
 	 * Host would be for that attempt's URL.  Host and Content-Length are added if they are missing.

@@ -74,6 +74,17 @@ static void put_text(struct buf *b, const char *text)
 	free(copy);
 }
 
+static char *source_of(const struct trouble *t)
+{
+	char *home = trouble_source(t->home), *source;
+
+	if (t->process == NULL)
+		return home;
+	source = mem_fmt("%s of %s", t->process, home);
+	free(home);
+	return source;
+}
+
 void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *text)
 {
 	struct buf body = { 0 };
@@ -85,7 +96,7 @@ void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *tex
 		return;
 	t->asking = t->known = true;
 	t->ending = text == NULL;
-	source = trouble_source(t->home);
+	source = source_of(t);
 	put_text(&body, t->kind);
 	put_text(&body, source);
 	put_text(&body, text != NULL ? text : "");

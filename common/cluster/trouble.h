@@ -19,8 +19,9 @@ struct net_peer;
 #define TROUBLE_TEXT_MAX 1024
 
 struct trouble {
-	const char *kind; /* "archive", "scrub", "keys" or "link" */
+	const char *kind; /* "archive", "scrub", "keys", "link" or "router" */
 	const char *home;
+	const char *process; /* NULL, or its name, if several of the home report this kind */
 	/* private; zero at first */
 	bool known;          /* autoadmin may know of it */
 	bool asking, ending; /* asking: a message is outstanding; ending: it says that the trouble is over */

@@ -2,10 +2,8 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -15,8 +13,6 @@
 #include "os/unix_socket.h"
 
 #define BACKLOG 1024
-#define DESCRIPTORS_OURS 64 /* reserved for everything but clients' connections */
-#define TICK_MS_MAX 500
 
 /* --- the loop and timeouts ---------------------------------------------------------------------------------------- */
 
@@ -29,6 +25,8 @@ static void service_connections(struct http_server *s)
 		c->dirty = false;
 		http_conn_turn(c);
 	}
+	if (s->budget->unsent > 0 && !http_budget_below(s->budget, HTTP_BUDGET_ALL))
+		http_budget_overdrawn(s->budget);
 }
 
 /*
@@ -54,6 +52,7 @@ static void on_tick(uv_timer_t *h)
 		uv_timer_stop(h);
 		return;
 	}
+	http_budget_tick(s->budget, now);
 	for (int w = 0; w < HTTP_CONN_WAITS; w++) {
 		struct http_conn *c, *next;
 
@@ -68,7 +67,8 @@ static void on_tick(uv_timer_t *h)
 
 static void tick_start(struct http_server *s)
 {
-	unsigned tick = TICK_MS_MAX;
+	unsigned tick = s->budget->stall_ms / 4 < HTTP_CONN_TICK_MS_MAX ? s->budget->stall_ms / 4 + 1
+	                                                                : HTTP_CONN_TICK_MS_MAX;
 
 	if (uv_is_active((uv_handle_t *)&s->timer))
 		return;
@@ -85,24 +85,14 @@ static int handle_init(const struct http_server *s, void *h)
 	return s->path != NULL ? uv_pipe_init(s->loop, h, 0) : uv_tcp_init(s->loop, h);
 }
 
-/* There are too many connections.  Send a short refusal, if the socket takes it at once, and close. */
 static void reject_connection(struct http_server *s, struct http_conn *c)
 {
-	char refusal[HTTP_CONN_REFUSAL_BYTES], text[512];
-	struct bytes body = http_answer_refusal(refusal, 503, "Too many connections");
-	int n = snprintf(text, sizeof text,
-	                 "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n"
-	                 "Content-Type: " HTTP_CONN_REFUSAL_TYPE "\r\nContent-Length: %zu\r\n\r\n%s",
-	                 body.n, refusal);
-	uv_buf_t v = uv_buf_init(text, (unsigned)n);
-
 	s->counts.full++;
 	if (!s->full_logged)
-		log_warn("http: %u connections are open, which is the limit: new ones are refused", s->connections_max);
+		log_warn("http: %u connections are open, which is the limit, and none is idle: new ones are refused",
+		         s->budget->connections - 1);
 	s->full_logged = true;
-	if (s->tls == NULL)
-		uv_try_write(&c->h.stream, &v, 1);
-	http_conn_close(c);
+	http_conn_turn_away(c);
 }
 
 /* False if the connection has been reset already. */
@@ -132,15 +122,15 @@ static bool note_source(struct http_server *s, struct http_conn *c)
 static void serve_connection(struct http_server *s, struct http_conn *c)
 {
 	s->counts.accepted++;
-	if (s->counts.connections > s->connections_max) {
-		reject_connection(s, c);
-		return;
-	}
 	if (!note_source(s, c)) {
 		http_conn_close(c);
 		return;
 	}
-	if (s->counts.connections < s->connections_max / 2)
+	if (!http_budget_room_for_connection(s)) {
+		reject_connection(s, c);
+		return;
+	}
+	if (s->open < s->connections_max / 2 && s->budget->connections < s->budget->connections_max / 2)
 		s->full_logged = false;
 	if (s->path == NULL)
 		uv_tcp_nodelay(&c->h.tcp, 1);
@@ -266,17 +256,6 @@ static int bind_path(struct http_server *s)
 	return 0;
 }
 
-/* Clients may not use all descriptors, because some are needed for nodes and files. */
-static unsigned connections_max(unsigned asked)
-{
-	unsigned n = asked > 0 ? asked : HTTP_CONNECTIONS_DEFAULT;
-	struct rlimit r;
-
-	if (getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur != RLIM_INFINITY && n + DESCRIPTORS_OURS > r.rlim_cur)
-		n = r.rlim_cur > 2 * DESCRIPTORS_OURS ? (unsigned)r.rlim_cur - DESCRIPTORS_OURS : DESCRIPTORS_OURS;
-	return n;
-}
-
 static void on_handle_closed(uv_handle_t *h)
 {
 	struct http_server *s = h->data;
@@ -309,7 +288,11 @@ static struct http_server *server_new(uv_loop_t *loop, const struct http_options
 
 	s->loop = loop;
 	s->path = o->path != NULL ? mem_str(o->path) : NULL;
-	s->connections_max = connections_max(o->connections_max);
+	s->connections_max = o->connections_max > 0 ? o->connections_max : HTTP_CONNECTIONS_DEFAULT;
+	s->budget = o->budget != NULL ? o->budget : &s->own_budget;
+	if (o->budget == NULL)
+		http_budget_init(s->budget);
+	LIST_INSERT_HEAD(&s->budget->servers, s, link);
 	s->guard = o->guard;
 	s->pass = o->pass;
 	s->pass_arg = o->pass_arg;
@@ -320,6 +303,7 @@ static struct http_server *server_new(uv_loop_t *loop, const struct http_options
 	s->limit_ms[HTTP_CONN_LINGER] = HTTP_CONN_LINGER_MS;
 	for (int w = 0; w < HTTP_CONN_WAITS; w++)
 		TAILQ_INIT(&s->waits[w]);
+	TAILQ_INIT(&s->unused);
 	STAILQ_INIT(&s->dirty);
 	TAILQ_INIT(&s->spare);
 	s->rx = mem_new(HTTP_CONN_READ_BYTES);
@@ -382,6 +366,14 @@ int http_port(const struct http_server *s)
 const struct http_counts *http_counts(const struct http_server *s)
 {
 	return &s->counts;
+}
+
+bool http_crowded(const struct http_server *s)
+{
+	const struct http_budget *b = s->budget;
+
+	return s->open >= s->connections_max - s->connections_max / 10 ||
+	       b->connections >= b->connections_max - b->connections_max / 10;
 }
 
 int http_reload_tls(struct http_server *s)
@@ -459,6 +451,7 @@ void http_free(struct http_server *s)
 		buf_fini(&req->reply);
 		free(req);
 	}
+	LIST_REMOVE(s, link);
 	http_answer_fini(s);
 	tls_ctx_free(s->tls);
 	free(s->rx);

@@ -13,21 +13,22 @@
 #include <uv.h>
 
 #include "base/bytes.h"
+#include "http/http_budget.h"
 #include "http/httpmsg.h"
 #include "http/origin_check.h"
 
-#define HTTP_CONNECTIONS_DEFAULT 4096 /* lowered to what the descriptor limit allows */
+#define HTTP_CONNECTIONS_DEFAULT 4096 /* of one server; its budget may allow fewer */
 /*
  * A request that is sent just when the server closes its connection is lost.  So clients should close first: the pools
  * of AWS's SDKs for Java and .NET, and of Go, close what was unused for 60 to 90 seconds.
  */
 #define HTTP_IDLE_MS_DEFAULT 120000
-#define HTTP_PIPELINE_MAX 16                      /* requests of one connection that wait for their answer */
-#define HTTP_OUT_BYTES_MAX ((size_t)1 << 20)      /* unsent answers of a connection above which it is not read */
-#define HTTP_BODIES_BYTES_MAX ((size_t)512 << 20) /* request bodies held at once; above it large ones get 503 */
-#define HTTP_ANSWER_BYTES_MAX ((size_t)20 << 20)  /* enough for BatchGetItem: 16 MB, and a little more as JSON */
-#define HTTP_PACK_BYTES_MIN 4096                  /* larger answers are compressed if the client accepts that */
-#define HTTP_RATE_BYTES_MIN 16384                 /* bytes a second; a slower upload or download is cut off */
+#define HTTP_PIPELINE_MAX 16                     /* requests of one connection that wait for their answer */
+#define HTTP_PIPELINE_ALL_MAX 2048               /* while so many of a server wait, a connection gets one at a time */
+#define HTTP_OUT_BYTES_MAX ((size_t)1 << 20)     /* unsent answers of a connection above which it is not read */
+#define HTTP_ANSWER_BYTES_MAX ((size_t)20 << 20) /* enough for BatchGetItem: 16 MB, and a little more as JSON */
+#define HTTP_PACK_BYTES_MIN 4096                 /* larger answers are compressed if the client accepts that */
+#define HTTP_RATE_BYTES_MIN 16384                /* bytes a second; a slower upload or download is cut off */
 
 struct http_server;
 struct http_req;
@@ -39,6 +40,7 @@ struct http_options {
 	const char *tls_cert, *tls_key;   /* PEM files; both or neither */
 	const char *tls_password;         /* file whose first line decrypts the key; NULL: it is not encrypted */
 	unsigned connections_max;         /* 0 is HTTP_CONNECTIONS_DEFAULT */
+	struct http_budget *budget;       /* shared with other servers; NULL: it has one of its own */
 	const struct origin_check *guard; /* not copied; says which origins may read answers; NULL: all */
 	unsigned head_ms, body_ms;        /* 0 is 10 s, 30 s */
 	unsigned idle_ms;                 /* 0 is HTTP_IDLE_MS_DEFAULT */
@@ -57,7 +59,6 @@ struct http_source {        /* the client's end of a connection */
 
 struct http_counts {
 	uint64_t accepted, full, requests, refused, timeouts, bytes_in, bytes_out;
-	size_t unsent_bytes; /* of answers that are still in memory */
 	unsigned connections;
 };
 
@@ -70,6 +71,7 @@ struct http_server *http_listen(uv_loop_t *loop, const struct http_options *o,
                                 void (*handler)(struct http_req *req, void *arg), void *arg);
 int http_port(const struct http_server *s); /* the bound port; 0 for a Unix socket */
 const struct http_counts *http_counts(const struct http_server *s);
+bool http_crowded(const struct http_server *s); /* over nine tenths of the connections that it may have are open */
 
 void http_adopt(struct http_server *s, int fd); /* serve a connection that was accepted elsewhere; takes ownership */
 /*
@@ -90,7 +92,7 @@ int http_reload_tls(struct http_server *s);
 void http_drain(struct http_server *s, void (*done)(void *arg), void *arg);
 void http_free(struct http_server *s);
 
-/* The request, valid until it is answered.  Not const: httpmsg_unpack. */
+/* The request, valid until it is answered.  Not const: httpmsg_unpack, and the member `repeatable`. */
 struct httpmsg *http_msg(struct http_req *req);
 const struct http_source *http_source(const struct http_req *req); /* known also after the client has left */
 bool http_gone(const struct http_req *req);                        /* the client left; an answer would be dropped */

@@ -9,6 +9,8 @@
 #include "http/http_conn.h"
 #include "os/entropy.h"
 
+#define PACKED_KEEP_BYTES ((size_t)256 << 10)
+
 void http_answer_init(struct http_server *s)
 {
 	int rc = deflateInit2(&s->pack[HTTPMSG_GZIP], 1, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY);
@@ -228,7 +230,7 @@ static void put_answer(struct buf *b, struct http_req *req, int status, const ch
 	buf_str(b, "\r\nx-amz-crc32: ");
 	put_number(b, libdeflate_crc32(0, body.p, body.n));
 	put_body(b, req, body);
-	if (packed && req->server->packed.cap > HTTP_CONN_KEEP_BYTES)
+	if (packed && req->server->packed.cap > PACKED_KEEP_BYTES)
 		buf_fini(&req->server->packed);
 }
 

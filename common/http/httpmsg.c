@@ -163,6 +163,7 @@ void httpmsg_reset(struct httpmsg *m)
 	slim(&m->head);
 	slim(&m->store);
 	slim(&m->plain);
+	m->store.max = HTTPMSG_BODY_BYTES_MAX;
 	m->method = m->path = m->query = m->body = BYTES_NONE;
 	m->headers_n = m->scanned = m->head_line_n = m->line_n = 0;
 	m->minor = 0;
@@ -185,6 +186,16 @@ size_t httpmsg_body_got(const struct httpmsg *m)
 	return m->store.n;
 }
 
+size_t httpmsg_body_memory(const struct httpmsg *m)
+{
+	return m->store.cap + m->plain.cap;
+}
+
+bool httpmsg_is_packed(const struct httpmsg *m)
+{
+	return m->coding != HTTPMSG_PLAIN;
+}
+
 static enum httpmsg_step bad(struct httpmsg *m, int status, const char *why)
 {
 	m->status = status;
@@ -205,6 +216,9 @@ static enum httpmsg_step head_done(struct httpmsg *m)
 		return bad(m, 400, "the request's headers are ambiguous");
 	m->phase = m->chunked ? IN_SIZE : m->length > 0 ? IN_BODY : AT_END;
 	m->chunk_left = m->length;
+	m->repeatable = m->method.p[0] == 'G' || m->method.p[0] == 'H'; /* GET, HEAD */
+	if (m->length > KEEP_BYTES_MAX)
+		m->store.max = m->length; /* or the last doubling would waste up to a half */
 	return HTTPMSG_HEAD;
 }
 

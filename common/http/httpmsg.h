@@ -44,6 +44,7 @@ struct httpmsg {
 	enum httpmsg_coding accept; /* how to compress a large answer for this client */
 	/* From HTTPMSG_DONE on: */
 	struct bytes body; /* as sent, without chunk framing: what is signed */
+	bool repeatable;   /* it changes nothing, so its answer may be lost.  For a POST the handler sets this */
 	/* From HTTPMSG_BAD on: */
 	int status;      /* 400, 413, 414, 415, 417, 431, 501 or 505 */
 	const char *why; /* constant text for people */
@@ -69,8 +70,10 @@ void httpmsg_reset(struct httpmsg *m); /* ready for the next request; keeps mode
  * fini.  The caller handles the end of the connection: a request that has not reached HTTPMSG_DONE is discarded.
  */
 enum httpmsg_step httpmsg_feed(struct httpmsg *m, struct bytes in, size_t *used);
-bool httpmsg_started(const struct httpmsg *m);    /* some bytes of it have come */
-size_t httpmsg_body_got(const struct httpmsg *m); /* body bytes so far */
+bool httpmsg_started(const struct httpmsg *m);       /* some bytes of it have come */
+size_t httpmsg_body_got(const struct httpmsg *m);    /* body bytes so far */
+size_t httpmsg_body_memory(const struct httpmsg *m); /* allocated for them, and by httpmsg_unpack */
+bool httpmsg_is_packed(const struct httpmsg *m);     /* the body has a Content-Encoding */
 
 /* The value of the first header of that name (lower case), or empty.  count, unless NULL, gets how many there are. */
 struct bytes httpmsg_header(const struct httpmsg *m, const char *name, size_t *count);

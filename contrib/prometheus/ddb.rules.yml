@@ -254,6 +254,14 @@ groups:
           summary: "{{ $labels.instance }} turns requests away because too many are under way"
           action: "`ddb hot` shows what they are for.  More routers share the work."
 
+      # A shortage may come and go, so this asks for a good part of the time.
+      - alert: DdbRouterFull
+        expr: avg_over_time(ddb_router_full[5m]) > 0.3
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} has no room for more {{ $labels.of }}, and drops or refuses clients"
+          action: "Look for clients that hang or open too many connections.  `ddb status` names the limit; see Limits in ddb-router(8)."
+
       # A router that holds no keys has none that could be stale, unless it has yet to read them.
       - alert: DdbKeysStale
         expr: (ddb_router_access_age_seconds > 60 and ddb_router_access_records > 0) or ddb_router_access_usable == 0 or ddb_router_credentials_stale == 1

@@ -31,6 +31,7 @@ tests:
       - { series: 'ddb_log_sync_seconds_bucket{instance="node-a",le="+Inf"}', values: '0+100x120' }
       - { series: 'ddb_node_pressure_ratio{instance="node-a"}', values: '0.4x100 1x10 0.4x10' }
       - { series: 'ddb_router_overloaded_total{instance="router"}', values: '0x120' }
+      - { series: 'ddb_router_full{instance="router",of="connections"}', values: '0x108 1 0x11' }
       - { series: 'ddb_router_access_records{instance="router"}', values: '5x120' }
       - { series: 'ddb_router_access_age_seconds{instance="router"}', values: '1x108 70 1x11' }
       - { series: 'ddb_router_access_usable{instance="router"}', values: '1x120' }
@@ -64,6 +65,7 @@ tests:
       - { eval_time: 110m, alertname: DdbSlowDisk }
       - { eval_time: 110m, alertname: DdbElections }
       - { eval_time: 110m, alertname: DdbOverloaded }
+      - { eval_time: 110m, alertname: DdbRouterFull }
       - { eval_time: 110m, alertname: DdbKeysStale }
       - { eval_time: 110m, alertname: DdbAuditLinesLost }
 
@@ -148,6 +150,9 @@ tests:
       - { series: 'ddb_node_index_lag_seconds_bucket{instance="node-a",le="16.777215"}', values: '0+100x120' }
       - { series: 'ddb_node_index_lag_seconds_bucket{instance="node-a",le="+Inf"}', values: '0+100x120' }
       - { series: 'ddb_router_overloaded_total{instance="router"}', values: '0+10x120' }
+      - { series: 'ddb_router_full{instance="router",of="connections"}', values: '0x100 1x20' }
+      - { series: 'ddb_router_full{instance="router",of="answers"}', values: '0x105 1 0 1 0 1 0x10' }
+      - { series: 'ddb_router_full{instance="router",of="requests"}', values: '0x120' }
       - { series: 'ddb_router_access_records{instance="cut-off"}', values: '5x120' }
       - { series: 'ddb_router_access_age_seconds{instance="cut-off"}', values: '1x100 60+60x19' }
       - { series: 'ddb_router_access_usable{instance="cut-off"}', values: '1x120' }
@@ -188,6 +193,7 @@ tests:
           - { labels: '{alertname="DdbNodeSaturated"}', value: 1 }
           - { labels: '{alertname="DdbElections"}', value: 1 }
           - { labels: '{alertname="DdbOverloaded"}', value: 1 }
+          - { labels: '{alertname="DdbRouterFull"}', value: 2 }
           - { labels: '{alertname="DdbKeysStale"}', value: 2 }
           - { labels: '{alertname="DdbAuditLinesLost"}', value: 1 }
 

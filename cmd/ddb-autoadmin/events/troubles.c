@@ -31,6 +31,7 @@ static const struct {
 	[TROUBLES_REGION] = { "region", "kind=\"region\"", "replication has recovered: ", "table " },
 	[TROUBLES_REPLICAS] = { "replicas", "kind=\"replicas\"", "no partition waits for a replica any more", NULL },
 	[TROUBLES_ACCESS] = { "keys", "kind=\"keys\"", "all users, roles and keys can be used again in ", NULL },
+	[TROUBLES_ROUTER] = { "router", "kind=\"router\"", "there is room for clients again in ", NULL },
 	[TROUBLES_STREAM] = { "stream", "kind=\"stream\"", "no lost record is missed any more in the stream of ",
 	                      NULL },
 	[TROUBLES_LINK] = { "link", "kind=\"link\"", "the links to other hosts work again for ", NULL },

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "budget/budget.h"
 #include "gate/gate_values.h"
 #include "caller/callers.h"
 #include "http/cors.h"
@@ -138,6 +139,12 @@ struct api_req *api_accept(struct api *a, struct http_req *http, const struct ap
 	return q;
 }
 
+static bool only_reads(enum api_op_kind kind)
+{
+	return kind == API_OP_GET || kind == API_OP_GETS || kind == API_OP_QUERY || kind == API_OP_SCAN ||
+	       kind == API_OP_SEARCH || kind == API_OP_STREAMS || kind == API_OP_LIST;
+}
+
 void api_handle(struct http_req *http, void *arg)
 {
 	struct httpmsg *m = http_msg(http);
@@ -158,6 +165,8 @@ void api_handle(struct http_req *http, void *arg)
 	is_post = bytes_is(m->method, "POST");
 	if (!auth_check_signature(a, http, op != NULL && is_post && a->forward != NULL, &auth))
 		return;
+	if (op != NULL)
+		m->repeatable = only_reads(op->kind);
 	if (auth.peer != NULL) {
 		a->forward(http, &auth);
 		return;
@@ -173,6 +182,8 @@ void api_handle(struct http_req *http, void *arg)
 	if (a->r->trace != NULL)
 		trace_begin(q, body);
 	if (!api_parse(q, body))
+		return;
+	if (q->m[API_RETURN_VALUES].given && !api_is(q, API_RETURN_VALUES, "NONE") && !budget_admits_write(q))
 		return;
 	if (a->r->inject != NULL)
 		inject_enter(q);
@@ -335,6 +346,10 @@ void api_metrics(struct api *a, struct buf *out)
 		              &a->denied),
 		METRICS_COUNT("ddb_router_denied_total", "mode=\"log\"", NULL, &a->denied_logged),
 		METRICS_COUNT("ddb_router_overloaded_total", NULL, "requests beyond --inflight", &a->overloaded),
+		METRICS_COUNT("ddb_router_short_of_memory_total", "result=\"delayed\"",
+		              "times that --answer-memory had no room for a request", &m->memory_delayed),
+		METRICS_COUNT("ddb_router_short_of_memory_total", "result=\"shortened\"", NULL, &m->memory_shortened),
+		METRICS_COUNT("ddb_router_short_of_memory_total", "result=\"refused\"", NULL, &m->memory_refused),
 		METRICS_COUNT("ddb_router_unknown_operations_total", NULL,
 		              "requests for unknown or unsupported operations", &a->unknown),
 		METRICS_COUNT("ddb_router_unused_definitions_total", NULL,

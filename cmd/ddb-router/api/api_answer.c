@@ -6,6 +6,7 @@
 #include "api/api_answer.h"
 #include "api/api_audit.h"
 #include "api/api_impl.h"
+#include "budget/budget.h"
 #include "gate/gate.h"
 #include "inject/inject.h"
 #include "trace/trace.h"
@@ -86,8 +87,18 @@ struct json_write *api_begin(struct api_req *q)
 
 static void answer_and_end(struct api_req *q, int status, struct bytes body)
 {
-	bool lost = q->inject != NULL && status == 200 && inject_loses_answer(q);
+	struct api *a = q->api;
+	bool lost;
 
+	if (body.n > HTTP_BUDGET_SMALL_BYTES && !budget_may_send(q->r, http_msg(q->http), body.n)) {
+		const struct result_info *info = result_info(RESULT_OVERLOADED);
+
+		write_error(a, API_SPACE_DYNAMODB, info->api, "message", BUDGET_SHORT);
+		json_write_object_end(&a->w);
+		status = info->http;
+		body = buf_view(&a->out);
+	}
+	lost = q->inject != NULL && status == 200 && inject_loses_answer(q);
 	if (q->r->audit != NULL)
 		api_audit_end(q, status, q->api->error);
 	if (q->traced != NULL)

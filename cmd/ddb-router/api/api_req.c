@@ -8,6 +8,7 @@
 #include "api/legacy.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "budget/budget.h"
 #include "gate/gate.h"
 #include "inject/inject.h"
 #include "trace/trace.h"
@@ -92,6 +93,8 @@ static void release_request(struct api_req *q)
 		route_refresh(q->r, q->table, BYTES_NONE);
 	route_release(q->table);
 	q->table = NULL;
+	if (q->reserved_bytes > 0)
+		budget_release(q);
 	if (q->gated)
 		gate_end(q);
 	if (q->own_free != NULL)

@@ -92,6 +92,7 @@ struct api_req {
 	struct api_throttled throttled;
 	struct inject_req *inject; /* NULL: no rule of ddb-fault(1) can hit it.  An inner request borrows it */
 	uint8_t stale;             /* if such a rule makes its reads stale: their enum msg_read.  Else 0 */
+	size_t reserved_bytes;     /* for its answer (budget.h) */
 	uint64_t page_bytes;       /* bytes that earlier inner requests have read for the same page */
 
 	/*

@@ -29,6 +29,9 @@ struct route_table {
 	struct route_policy *policy; /* the resource policies, once `compiled` is set */
 	size_t npolicies;
 	bool compiled;
+	/* of budget/budget.c: */
+	enum { ROUTE_UNREAD, ROUTE_BEING_READ, ROUTE_MEASURED } sizing;
+	size_t item_bytes; /* the mean size of the items that were read last */
 };
 
 /* Can the table's items be read and written? */

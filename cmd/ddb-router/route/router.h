@@ -17,12 +17,11 @@
 #define ROUTER_TABLES_MAX 65536     /* in the cache: as many as a cluster may have */
 #define ROUTER_PARTITIONS_ASKED 128 /* partitions fetched with a table that is not cached */
 #define ROUTER_DEADLINE_MS 10000    /* of a user's request, retries included */
-/* memory of all items that wait for the rest of their answer */
-#define ROUTER_HELD_BYTES_MAX ((size_t)256 << 20)
 
 struct api;
 struct api_queue;
 struct audit;
+struct budget;
 struct hot_keys;
 struct inject;
 struct op_stream_queue;
@@ -35,6 +34,7 @@ struct trace_ring;
 
 struct router_metrics {
 	struct metrics_count requests, lookups, lookups_missed, misroutes, retries, unknown, hung, queued;
+	struct metrics_count memory_delayed, memory_shortened, memory_refused;
 	struct metrics_count tx_committed, tx_cancelled, tx_repeated;
 	struct metrics_count unused_definitions; /* of attributes, which --like-local has ignored */
 };
@@ -75,7 +75,7 @@ struct router {
 	enum router_sharing sharing;
 	struct throughput_limits limits;
 	uint64_t ttl_change_ms;            /* the time to live of a table changes at most this often */
-	size_t held_bytes;                 /* counts towards ROUTER_HELD_BYTES_MAX */
+	size_t held_bytes;                 /* of items that wait for the rest of their answer (budget/budget.h) */
 	unsigned tx_behind;                /* answered transactions whose row in the ledger is not marked as done yet */
 	void (*tx_idle)(struct router *r); /* called when tx_behind becomes 0; may be NULL */
 	struct buf tx_sessions;            /* the last attempts' ids of the idle sessions (op_tx_one_phase.c) */
@@ -89,6 +89,7 @@ struct router {
 	struct trace_ring *trace;        /* NULL: nobody traces */
 	struct op_stream_tails *tails;   /* cached records of streams; NULL: no cache */
 	struct op_stream_queue *readers; /* admission control for streams; NULL: no limit */
+	struct budget *budget;           /* the memory of answers; NULL: only held_bytes has a limit */
 	struct api_queue *queue;         /* fair queueing; NULL: requests begin as they arrive */
 	struct principals *principals;   /* the users, roles and keys of the catalogue */
 	struct api *api;                 /* opaque outside api/ */

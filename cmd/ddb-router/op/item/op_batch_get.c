@@ -2,6 +2,7 @@
 
 #include "api/api_answer.h"
 #include "api/api_key.h"
+#include "budget/budget.h"
 #include "op/item/op_batch.h"
 #include "proto/msg.h"
 #include "route/call.h"
@@ -186,7 +187,7 @@ static bool keep_item(struct op_batch_row *row, struct bytes item)
 	struct router *r = b->q->r;
 	size_t n = item_size(item);
 
-	if (b->got_bytes + n > OP_BATCH_ANSWER_BYTES_MAX || r->held_bytes + item.n > ROUTER_HELD_BYTES_MAX)
+	if (b->got_bytes + n > OP_BATCH_ANSWER_BYTES_MAX || !budget_may_hold(r, b->held_bytes, item.n))
 		return false;
 	b->got_bytes += n;
 	b->held_bytes += item.n;
@@ -205,6 +206,8 @@ static void on_got(void *arg, enum result result, struct route_table *t, struct 
 	(void)t;
 	if (result == RESULT_OK && !readable)
 		result = RESULT_INTERNAL;
+	if (result == RESULT_OK)
+		budget_measure(row->table->table, m.item.n);
 	if (result == RESULT_OK && m.found && !keep_item(row, m.item))
 		result = RESULT_OVERLOADED;
 	if (result == RESULT_OK)
@@ -212,14 +215,23 @@ static void on_got(void *arg, enum result result, struct route_table *t, struct 
 	op_batch_row_done(row, result, op_batch_text(row, result, readable ? m.text : BYTES_NONE, BYTES_NONE));
 }
 
-static void read_all(struct op_batch *b)
+static void read_all(struct api_req *q)
 {
-	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++)
+	op_batch_call(q->own, MSG_get, encode_get, on_got, answer);
+}
+
+static void on_routed(struct op_batch *b)
+{
+	size_t expected = 0;
+
+	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++) {
 		if (!api_key_scalars(t->table, buf_view(&t->program), EXPR_KIND_PROJECTION, &b->why)) {
 			api_fail(b->q, RESULT_INVALID, buf_view(&b->why));
 			return;
 		}
-	op_batch_call(b, MSG_get, encode_get, on_got, answer);
+		expected += t->rows * budget_item_bytes(t->table);
+	}
+	budget_enter(b->q, expected, read_all);
 }
 
 void op_batch_get(struct api_req *q)
@@ -230,7 +242,7 @@ void op_batch_get(struct api_req *q)
 	for (size_t i = 0; ok && i < b->ntables; i++)
 		ok = op_batch_get_compile(&b->table[i], &b->why);
 	if (ok && check_distinct(b, &b->why))
-		op_batch_route(b, read_all);
+		op_batch_route(b, on_routed);
 	else
 		api_fail(q, RESULT_INVALID, buf_view(&b->why));
 }

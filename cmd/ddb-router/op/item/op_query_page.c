@@ -1,6 +1,7 @@
 #include "api/api_answer.h"
 #include "api/api_key.h"
 #include "api/api_route.h"
+#include "budget/budget.h"
 #include "op/item/op_query_index.h"
 #include "op/item/op_query_page.h"
 #include "route/call.h"
@@ -406,8 +407,8 @@ static void on_scan_failed(struct op_query_page *p, enum result result, struct b
 /* Must the page end here, with n more bytes of items?  A page without a last key goes on. */
 static bool no_room(const struct op_query_page *p, size_t n)
 {
-	return p->last_key.n > 0 && (page_bytes_used(p, n) >= API_PAGE_BYTES_MAX ||
-	                             (n > 0 && p->q->r->held_bytes + n > ROUTER_HELD_BYTES_MAX));
+	return p->last_key.n > 0 &&
+	       (page_bytes_used(p, n) >= API_PAGE_BYTES_MAX || (n > 0 && !budget_may_hold(p->q->r, p->items.n, n)));
 }
 
 /*

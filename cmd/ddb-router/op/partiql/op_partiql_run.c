@@ -9,6 +9,7 @@
 #include "api/api_namespace.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "budget/budget.h"
 #include "expr/expr_code.h"
 #include "expr/expr_compile.h"
 #include "expr/expr_lex.h"
@@ -319,8 +320,7 @@ static void start_write(struct op_partiql_run *r)
 static bool is_full(const struct op_partiql_run *r)
 {
 	return (r->limit > 0 && r->looked_at >= r->limit) || r->read_bytes >= API_PAGE_BYTES_MAX ||
-	       r->filter_bytes >= FILTER_BYTES_MAX || r->q->r->held_bytes > ROUTER_HELD_BYTES_MAX ||
-	       http_gone(r->q->http);
+	       r->filter_bytes >= FILTER_BYTES_MAX || !budget_may_hold(r->q->r, r->items.n, 0) || http_gone(r->q->http);
 }
 
 /*
@@ -345,6 +345,13 @@ static void on_read(void *arg, const struct api_outcome *o)
 	}
 	if (!was_exhausted(r, o))
 		add_units(r, o->units);
+	if (r->single) {
+		budget_measure(r->table, o->items.n);
+		if (!budget_may_hold(r->q->r, 0, o->items.n * r->all->n)) { /* as if all items were like this */
+			end_statement(r, RESULT_OVERLOADED, BYTES_LIT(BUDGET_SHORT));
+			return;
+		}
+	}
 	add_items(r, o->items);
 	add_items(r, o->more);
 	r->looked_at += o->looked_at;
@@ -578,10 +585,36 @@ void op_partiql_prepare(struct op_partiql *all, void (*done)(struct op_partiql *
 	run_phase(all, prepare, done);
 }
 
+static void on_admitted(struct api_req *q)
+{
+	struct op_partiql *all = q->own;
+
+	all->started = true;
+	run_phase(all, execute, all->done);
+}
+
 void op_partiql_start(struct op_partiql *all, void (*done)(struct op_partiql *all))
 {
-	all->started = true;
-	run_phase(all, execute, done);
+	const struct route_table *last = NULL;
+	bool writes = false, returns = false;
+	size_t expected = 0, each = 0;
+
+	for (const struct op_partiql_run *r = all->run; r < all->run + all->n; r++) {
+		if (r->result != RESULT_OK)
+			continue;
+		if (r->s.kind != PARTIQL_SELECT) {
+			writes = true;
+			returns |= r->s.returns != NULL;
+		} else if (r->single) {
+			each = r->table == last ? each : budget_item_bytes(r->table);
+			last = r->table;
+			expected += each;
+		}
+	}
+	http_msg(all->q->http)->repeatable = !writes;
+	all->done = done;
+	if (!returns || budget_admits_write(all->q))
+		budget_enter(all->q, expected, on_admitted);
 }
 
 void op_partiql_runs_free(struct op_partiql *all)

@@ -203,6 +203,7 @@ void op_partiql_tx(struct api_req *q)
 		reads += tx->item[i].kind == OP_TX_GET;
 		hidden |= !table_name_like(tx->item[i].table_name);
 	}
+	http_msg(q->http)->repeatable = reads > 0;
 	if (reads > 0 && reads < tx->nitems) /* unconfirmed */
 		api_refuse(q, RESULT_INVALID,
 		           "A transaction must consist of either read statements or write statements");

@@ -11,18 +11,18 @@
 
 struct op_stream_queue {
 	uv_loop_t *loop;
-	const struct http_counts *http;
+	const struct http_budget *budget;
 	STAILQ_HEAD(, op_stream_queue_permit) waiting;
 	unsigned nwaiting, npermits;
 	bool polling; /* a call of poll_queue is scheduled */
 };
 
-struct op_stream_queue *op_stream_queue_new(uv_loop_t *loop, const struct http_counts *http)
+struct op_stream_queue *op_stream_queue_new(uv_loop_t *loop, const struct http_budget *budget)
 {
 	struct op_stream_queue *s = mem_new(sizeof *s);
 
 	s->loop = loop;
-	s->http = http;
+	s->budget = budget;
 	STAILQ_INIT(&s->waiting);
 	return s;
 }
@@ -34,7 +34,7 @@ void op_stream_queue_free(struct op_stream_queue *s)
 
 static bool has_room(const struct op_stream_queue *s)
 {
-	return s->npermits < OP_STREAM_QUEUE_PERMITS_MAX && s->http->unsent_bytes < OP_STREAM_QUEUE_UNSENT_BYTES_MAX;
+	return s->npermits < OP_STREAM_QUEUE_PERMITS_MAX && http_budget_below(s->budget, HTTP_BUDGET_BATCHES);
 }
 
 static bool may_wait(const struct api_req *q)

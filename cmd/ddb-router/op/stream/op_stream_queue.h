@@ -2,8 +2,8 @@
  * op_stream_queue: admission control for readers of streams.  It bounds their memory and their concurrent requests to
  * nodes.
  *
- * A request that fetches changes needs a permit.  There are only a few, and none is granted while clients have left too
- * much of their answers unread.  Other requests wait in order of arrival, and hold no records meanwhile.  A request
+ * A request that fetches changes needs a permit.  There are only a few, and none is granted while the budget of answers
+ * has no room for batches.  Other requests wait in order of arrival, and hold no records meanwhile.  A request
  * that finds the queue full, or has waited too long, gets LimitExceededException, which the SDKs retry.
  */
 #ifndef ROUTER_OP_STREAM_OP_STREAM_QUEUE_H
@@ -16,7 +16,6 @@
 #define OP_STREAM_QUEUE_PERMITS_MAX 32
 #define OP_STREAM_QUEUE_WAITING_MAX 1024
 #define OP_STREAM_QUEUE_WAIT_MS_MAX (ROUTER_DEADLINE_MS / 2) /* from the request's arrival on */
-#define OP_STREAM_QUEUE_UNSENT_BYTES_MAX ((size_t)64 << 20)  /* of all answers of the router */
 
 struct op_stream_queue;
 
@@ -27,8 +26,8 @@ struct op_stream_queue_permit { /* part of the request's own state; all zeros at
 	bool granted;
 };
 
-/* http must be valid while the router has requests. */
-struct op_stream_queue *op_stream_queue_new(uv_loop_t *loop, const struct http_counts *http);
+/* budget must be valid while the router has requests. */
+struct op_stream_queue *op_stream_queue_new(uv_loop_t *loop, const struct http_budget *budget);
 void op_stream_queue_free(struct op_stream_queue *s); /* NULL is harmless */
 
 /* Calls run(q), now or later, or refuses q.  A router without a queue lets everybody in. */

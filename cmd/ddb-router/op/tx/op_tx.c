@@ -1,6 +1,7 @@
 #include "api/api_answer.h"
 #include "api/api_key.h"
 #include "api/api_namespace.h"
+#include "budget/budget.h"
 #include "op/tx/op_tx.h"
 #include "route/call.h"
 
@@ -271,7 +272,7 @@ bool op_tx_keep(struct op_tx *tx, struct op_tx_item *i, struct bytes item)
 	r->held_bytes -= i->got.n;
 	free((void *)i->got.p);
 	i->got = BYTES_NONE;
-	if (r->held_bytes + item.n > ROUTER_HELD_BYTES_MAX)
+	if (!budget_may_hold(r, tx->held_bytes, item.n))
 		return false;
 	i->got = bytes_copy(item);
 	tx->held_bytes += item.n;

@@ -8,6 +8,7 @@
 #include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/wait.h"
+#include "budget/budget.h"
 #include "op/tx/op_tx.h"
 #include "route/pause.h"
 
@@ -50,6 +51,8 @@ static enum result record_item(struct op_tx *tx, struct op_tx_item *i, const str
 	i->found = m->found;
 	i->slot = m->slot;
 	i->old_bytes = m->item_bytes;
+	if (i->kind == OP_TX_GET)
+		budget_measure(i->table->route, m->item.n);
 	if (!i->found || i->steady || i->kind != OP_TX_GET)
 		return RESULT_OK;
 	return op_tx_keep(tx, i, m->item) ? RESULT_OK : RESULT_OVERLOADED;
@@ -224,9 +227,27 @@ static void start_reading(struct op_tx *tx)
 	read_all(tx);
 }
 
+static void on_admitted(struct api_req *q)
+{
+	start_reading(q->own);
+}
+
+static void on_routed(struct op_tx *tx)
+{
+	size_t expected = 0;
+
+	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++) {
+		size_t each = budget_item_bytes(t->route);
+
+		for (size_t i = 0; i < tx->nitems; i++)
+			expected += tx->item[i].table == t ? each : 0;
+	}
+	budget_enter(tx->q, expected < LEDGER_TX_BYTES_MAX ? expected : LEDGER_TX_BYTES_MAX, on_admitted);
+}
+
 void op_tx_get(struct api_req *q)
 {
-	op_tx_route(q->own, start_reading);
+	op_tx_route(q->own, on_routed);
 }
 
 /* --- sizes alone -------------------------------------------------------------------------------------------------- */

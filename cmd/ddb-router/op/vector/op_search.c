@@ -12,6 +12,7 @@
 #include "api/api_route.h"
 #include "api/api_validate.h"
 #include "base/mem.h"
+#include "budget/budget.h"
 #include "expr/expr_search.h"
 #include "op/item/op_query_index.h"
 #include "op/vector/op_search_fanout.h"
@@ -243,6 +244,11 @@ static void set_search(struct api_req *q, struct search *s, const struct expr_se
 	set_projection(q, s);
 }
 
+static void on_admitted(struct api_req *q)
+{
+	op_search_fanout_start(&((struct search *)q->own)->fanout);
+}
+
 static void start(struct api_req *q, struct route_table *rows)
 {
 	struct search *s = q->own;
@@ -257,7 +263,7 @@ static void start(struct api_req *q, struct route_table *rows)
 	f->deadline_ms = q->deadline_ms;
 	f->done = on_searched;
 	f->arg = q;
-	op_search_fanout_start(f);
+	budget_enter(q, f->search.top_k * budget_item_bytes(rows), on_admitted);
 }
 
 static void on_rows_fetched(void *arg, enum result result, struct route_table *rows)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "budget/budget.h"
 #include "route/call.h"
 
 struct op_search_leg {
@@ -27,6 +28,7 @@ static void drop_worst(struct op_search_fanout *f)
 {
 	struct op_search_hit *h = &f->hit[--f->n];
 
+	f->held_bytes -= h->item.n;
 	f->r->held_bytes -= h->item.n;
 	free((void *)h->key.p);
 	free((void *)h->item.p);
@@ -45,6 +47,7 @@ static void add_hit(struct op_search_fanout *f, const struct op_search_hit *h)
 		drop_worst(f);
 	memmove(&f->hit[at + 1], &f->hit[at], (f->n++ - at) * sizeof *h);
 	f->hit[at] = (struct op_search_hit){ h->score, bytes_copy(h->key), bytes_copy(h->item) };
+	f->held_bytes += h->item.n;
 	f->r->held_bytes += h->item.n;
 }
 
@@ -139,7 +142,7 @@ static void on_found(void *arg, enum result result, struct route_table *t, struc
 	free_leg(leg);
 	f->calls--;
 	if (f->result == RESULT_OK && (f->calls > 0 || f->waiting != NULL) &&
-	    (http_gone(f->http) || f->r->held_bytes > ROUTER_HELD_BYTES_MAX))
+	    (http_gone(f->http) || !budget_may_hold(f->r, f->held_bytes, 0)))
 		f->result = RESULT_OVERLOADED;
 	go_on(f);
 }
@@ -177,8 +180,11 @@ static void go_on(struct op_search_fanout *f)
 	f->calls++;
 	while (f->result == RESULT_OK && f->waiting != NULL && f->calls <= OP_SEARCH_CALLS_MAX)
 		start_leg(f);
-	if (--f->calls == 0)
-		f->done(f->arg);
+	if (--f->calls > 0)
+		return;
+	for (size_t i = 0; f->result == RESULT_OK && i < f->search.top_k; i++)
+		budget_measure(f->rows, f->held_bytes / f->search.top_k);
+	f->done(f->arg);
 }
 
 void op_search_fanout_start(struct op_search_fanout *f)

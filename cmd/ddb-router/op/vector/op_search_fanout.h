@@ -42,6 +42,7 @@ struct op_search_fanout {
 	/* private */
 	struct op_search_leg *waiting;
 	unsigned calls;
+	size_t held_bytes; /* of the hits' items */
 };
 
 void op_search_fanout_start(struct op_search_fanout *f);

@@ -158,10 +158,13 @@ TEST(two_hundred_slow_clients_hinder_nobody)
 
 TEST(one_connection_too_many_gets_503)
 {
-	struct fixture f = { .options = { .connections_max = 10 } };
+	struct http_budget budget;
+	struct fixture f = { .options = { .connections_max = 10, .budget = &budget } };
 	struct answer a = { 0 };
 	int fds[11];
 
+	http_budget_init(&budget);
+	budget.stall_ms = 3600000; /* so none is idle for long enough to give way */
 	setup(&f);
 	for (int i = 0; i < 10; i++) {
 		fds[i] = dial(http_port(f.server));

@@ -8,6 +8,7 @@
 #include "http/cors.c"
 #include "http/http.c"
 #include "http/http_answer.c"
+#include "http/http_budget.c"
 #include "http/http_conn.c"
 
 #include <arpa/inet.h>
@@ -18,6 +19,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 
 #include "check.h"
@@ -136,7 +138,7 @@ static void handle(struct http_req *req, void *arg)
 	} else if (bytes_is(m->path, "/turns")) {
 		http_answer(req, 200, "text/plain", (struct bytes){ (const uint8_t *)&f->turns, sizeof f->turns });
 	} else if (bytes_is(m->path, "/crowd")) {
-		f->server->bodies_n += HTTP_BODIES_BYTES_MAX;
+		f->server->budget->requests += HTTP_BUDGET_REQUESTS_DEFAULT;
 		answer_body(req, 200);
 	} else if (f->keys != NULL) {
 		handle_verify(f, req);

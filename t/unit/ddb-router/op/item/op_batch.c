@@ -506,12 +506,12 @@ TEST(full_memory_hands_back)
 {
 	set_up();
 	fake.item = item_of(100);
-	fake.router.held_bytes = ROUTER_HELD_BYTES_MAX - fake.item.n;
+	fake.router.held_bytes = HTTP_BUDGET_ANSWERS_DEFAULT - fake.item.n;
 	request("BatchGetItem", TWO_KEYS, false);
 	CHECK_INT(fake.refused, RESULT_OK);
 	CHECK_INT(count("{\"pk\":"), 1);
-	CHECK_INT(fake.router.held_bytes, ROUTER_HELD_BYTES_MAX - fake.item.n);
-	fake.router.held_bytes = ROUTER_HELD_BYTES_MAX;
+	CHECK_INT(fake.router.held_bytes, HTTP_BUDGET_ANSWERS_DEFAULT - fake.item.n);
+	fake.router.held_bytes = HTTP_BUDGET_ANSWERS_DEFAULT;
 	request("BatchGetItem", TWO_KEYS, false);
 	CHECK_INT(fake.refused, RESULT_OVERLOADED);
 	fake.router.held_bytes = 0;

@@ -283,7 +283,7 @@ TEST(full_memory_ends_a_page)
 	add("a", 1, 100);
 	add("a", 2, 100);
 	cut(fake.row[1].key);
-	fake.router.held_bytes = ROUTER_HELD_BYTES_MAX;
+	fake.router.held_bytes = HTTP_BUDGET_ANSWERS_DEFAULT;
 	{
 		struct api_req *q = mem_new(sizeof *q);
 
@@ -295,7 +295,7 @@ TEST(full_memory_ends_a_page)
 		item_build_fini(&q->item);
 		free(q);
 	}
-	CHECK_INT(fake.router.held_bytes, ROUTER_HELD_BYTES_MAX);
+	CHECK_INT(fake.router.held_bytes, HTTP_BUDGET_ANSWERS_DEFAULT);
 	fake.router.held_bytes = 0;
 	while (turn(&c))
 		;

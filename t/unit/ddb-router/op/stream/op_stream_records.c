@@ -581,7 +581,7 @@ TEST(readers_take_turns_and_those_beyond_the_queue_are_refused)
 {
 	size_t n = OP_STREAM_QUEUE_PERMITS_MAX + OP_STREAM_QUEUE_WAITING_MAX;
 	struct http_req *req = mem_new((n + 1) * sizeof *req);
-	struct http_counts http = { 0 };
+	struct http_budget http = { .answers_max = HTTP_BUDGET_ANSWERS_DEFAULT };
 	struct fixture f;
 	const char *from;
 
@@ -605,7 +605,7 @@ TEST(readers_take_turns_and_those_beyond_the_queue_are_refused)
 
 TEST(readers_wait_while_clients_leave_too_much_unread)
 {
-	struct http_counts http = { .unsent_bytes = OP_STREAM_QUEUE_UNSENT_BYTES_MAX };
+	struct http_budget http = { .answers_max = 8000, .unsent = 1000 * HTTP_BUDGET_BATCHES };
 	struct http_req req;
 	struct fixture f;
 	const char *from;
@@ -616,7 +616,7 @@ TEST(readers_wait_while_clients_leave_too_much_unread)
 	records(&f, &req, from);
 	uv_run(&f.loop, UV_RUN_ONCE);
 	CHECK(cluster.n == 0 && req.answers == 0);
-	http.unsent_bytes--;
+	http.unsent--;
 	CHECK(run_until(&f, a_replica_is_asked));
 	page(sent_find(MSG_changes), (struct msg_changes_page){ .next_time = BEGUN + 5 }, 1);
 	CHECK_INT(req.status, 200);

@@ -369,7 +369,7 @@ TEST(reading_is_bounded)
 	get_items((const char *)items.p, "");
 	refused(RESULT_INVALID, "Transaction size cannot exceed 4194304 bytes");
 	fake.big = false;
-	fake.router.held_bytes = ROUTER_HELD_BYTES_MAX;
+	fake.router.held_bytes = HTTP_BUDGET_ANSWERS_DEFAULT;
 	get_items(GET("one", "k0"), "");
 	refused(RESULT_OVERLOADED, "");
 	fake.router.held_bytes = 0;
