@@ -20,7 +20,9 @@ struct names { /* distinct and sorted; not owned */
 
 struct pair { /* of hosts */
 	char *a, *b;
-	double seconds, loss;
+	double seconds;
+	double loss; /* the sum of so many reports: one alone has few packets */
+	unsigned reports;
 	struct names carriers;
 	bool uncarried; /* some process has no way at all */
 	bool told;
@@ -121,7 +123,8 @@ static void add_fault(const struct status *s, struct pairs *all, const struct li
 	if (p == NULL)
 		return;
 	p->seconds = f->seconds > p->seconds ? f->seconds : p->seconds;
-	p->loss = f->loss > p->loss ? f->loss : p->loss;
+	p->loss += f->loss;
+	p->reports++;
 	p->uncarried |= f->via == NULL;
 	if (f->via != NULL)
 		add_name(&p->carriers, carrier != NULL && carrier->node != NULL ? carrier->node->name : f->via);
@@ -162,7 +165,8 @@ static struct pair take_pairs(struct pairs *all, const char *host, struct names 
 		add_name(others, other_end(p, host));
 		p->told = true;
 		sum.seconds = p->seconds > sum.seconds ? p->seconds : sum.seconds;
-		sum.loss = p->loss > sum.loss ? p->loss : sum.loss;
+		sum.loss += p->loss;
+		sum.reports += p->reports;
 		sum.uncarried |= p->uncarried;
 		for (size_t i = 0; i < p->carriers.n; i++)
 			add_name(&sum.carriers, p->carriers.v[i]);
@@ -197,7 +201,8 @@ static void tell_pairs(struct status *s, struct pairs *all)
 		}
 		if (sum.loss > 0)
 			buf_fmt(&line, " %s %.0f %% of %s packets; requests are slower, so check the network",
-			        others.n > 1 ? "lose" : "loses", 100 * sum.loss, others.n > 1 ? "their" : "its");
+			        others.n > 1 ? "lose" : "loses", 100 * sum.loss / sum.reports,
+			        others.n > 1 ? "their" : "its");
 		else
 			put_break(&line, &sum, others.n > 1);
 		status_trouble(s, "link", "%.*s", BYTES_ARG(line));

@@ -91,7 +91,7 @@ TEST(links_with_a_host_in_common_share_a_line)
 {
 	begin();
 	says(NODE_A, LOSS("c:1", "0.08") LOSS("c:2", "0.07"));
-	says(NODE_B, LOSS("c:1", "0.1"));
+	says(NODE_B, LOSS("c:1", "0.16"));
 	says(NODE_D, LOSS("c:1", "0.09") DETOUR("a:1", "b", "4"));
 	expect("link: the link between hosts a and d is broken for 4 s; node b carries the traffic" ADVICE
 	       "link: the links between host c and hosts a, b, d lose 10 % of their packets; requests are slower, so check the network\n");
