@@ -45,7 +45,7 @@ struct net_instance {
 	uint64_t detour_at_ms; /* when the next detour may be tried; 0: the direct way has not failed */
 	unsigned detours;      /* tried since the last welcome */
 	size_t carriers;       /* counts through the nodes that may carry one */
-	bool hangs;            /* it has been silent, or late with a welcome, and has not spoken since */
+	bool hangs;            /* it has been silent, or late with a welcome, and has not spoken or refused since */
 	uint64_t left_ms;      /* of the last net_elsewhere */
 	uint64_t doubted_until_ms;
 	/* of net_report: */

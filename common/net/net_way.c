@@ -21,8 +21,8 @@
 #define DOUBT_MS 5000
 #define FLAP_MS 30000 /* a way that is left so soon after the return to it has flapped */
 #define RETURN_MS_MAX 32000
-#define DETOUR_PAUSE_MS_MAX 1000  /* its process, or a way to it, may be back at any time */
-#define REFUSED_PAUSE_MS_MAX 8000 /* most processes that refuse are dead, and a detour costs two handshakes */
+#define DETOUR_PAUSE_MS (2 * NET_TRIAL_MS)
+#define DETOUR_PAUSE_MS_MAX 8000
 
 static void on_retry(struct net_timer *t);
 
@@ -267,20 +267,33 @@ static void on_look_up(struct net_timer *t)
 	try_directly(NET_OF(t, struct net_peer, retry));
 }
 
+/*
+ * A way to an instance that hangs may open at any time.  But most processes that refuse connections are dead, and a
+ * detour costs two handshakes, so their detours get rare.
+ */
+static bool is_detour_due(const struct net_instance *to)
+{
+	uint64_t later_ms = 0;
+
+	if (!to->hangs && to->detours > 1)
+		later_ms = wait_backoff(DETOUR_PAUSE_MS, DETOUR_PAUSE_MS_MAX, to->detours - 2);
+	return to->detour_at_ms != 0 && clock_ms() >= to->detour_at_ms + later_ms;
+}
+
 /* False if none is due. */
 static bool try_detour(struct net_peer *p)
 {
 	struct net_instance *to = p->instances[p->tried];
-	uint64_t pause_ms_max = is_being_tried(p, to) ? DETOUR_PAUSE_MS_MAX : REFUSED_PAUSE_MS_MAX;
 	struct net_detour *d;
 	int fd;
 
-	if (p->carries != NULL || to->detour_at_ms == 0 || clock_ms() < to->detour_at_ms)
+	if (p->carries != NULL || !is_detour_due(to))
 		return false;
 	d = net_detour_dial(p->net, to, &fd);
 	if (d == NULL)
 		return false;
-	to->detour_at_ms = clock_ms() + wait_backoff(2 * NET_TRIAL_MS, pause_ms_max, to->detours++);
+	to->detour_at_ms = clock_ms() + DETOUR_PAUSE_MS;
+	to->detours++;
 	await(net_link_dialled(p, fd, to, d));
 	return true;
 }
@@ -412,6 +425,8 @@ void net_way_broken(struct net_conn *c, const char *why)
 		leave_current(p);
 	if (was_awaited)
 		p->awaited = NULL;
+	if (was_awaited && c->detour == NULL)
+		c->instance->hangs = false;
 	if (p->dead || p->conn != NULL)
 		return;
 	/* A refusal is worth a line even if the peer was logged as unreachable before. */

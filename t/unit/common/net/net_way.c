@@ -608,6 +608,23 @@ TEST(a_node_that_is_known_to_hang_is_no_carrier_while_there_is_another)
 	end();
 }
 
+TEST(detours_do_not_get_rare_while_the_link_is_silent)
+{
+	struct net_instance *to;
+
+	begin_with_detours();
+	t.server[1].hangs = true;
+	cut(0);
+	dial_servers(1, NET_STAY);
+	to = t.peer->instances[0];
+	to->detours = 100;
+	UNTIL(to->detours > 100);
+	CHECK(to->hangs && to->detour_at_ms <= clock_ms() + NET_RETRY_MS_MAX);
+	t.server[1].hangs = false;
+	UNTIL(is_detoured());
+	end();
+}
+
 TEST(a_carrier_holds_little_for_a_target_that_hangs)
 {
 	struct ask large;
@@ -777,7 +794,7 @@ CHECK_MAIN(
 	X(an_instance_that_hangs_is_awaited_only_in_the_first_round_of_standbys)
 	X(a_doubted_instance_serves_until_another_is_reached) X(a_peer_that_hangs_is_told_from_one_that_is_dead)
 	X(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection) X(a_carrier_that_hangs_is_passed_over)
-	X(targets_that_ask_in_turn_each_get_every_carrier)
+	X(targets_that_ask_in_turn_each_get_every_carrier) X(detours_do_not_get_rare_while_the_link_is_silent)
 	X(a_node_that_is_known_to_hang_is_no_carrier_while_there_is_another)
 	X(a_carrier_holds_little_for_a_target_that_hangs) X(the_last_words_of_the_target_pass_the_detour)
 	X(a_request_is_lost_with_its_carrier) X(a_node_carries_only_to_addresses_that_it_knows)
