@@ -1,8 +1,7 @@
 /*
- * The load and the judges of its history are t/kill's.  Each router has two clients with that load, and one that probes
- * table operations and locks.  The director prepares the tables, begins the faults, and judges at the end.
+ * The load and the judges of its history are t/kill's.  Each router has two clients with that load, and one that sends
+ * probes.  The director prepares the tables, begins the faults, and judges at the end.
  */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/mem.h"
@@ -13,32 +12,13 @@
 
 #define CLIENTS_A_ROUTER 2
 #define BEAT_US (600 * MS) /* clients send at the same moments, so that few requests meet often */
-#define PROBE_US (2 * SEC)
-#define SETUP_US (20 * SEC)
+#define PROBE_US (1500 * MS)
 #define HEALED_US (20 * SEC) /* for the last reads */
 #define TOKEN_US (15 * SEC)  /* a request with a token is repeated for so long */
-
-#define CREATE(table)                                                                                               \
-	"{'TableName':'" table "','BillingMode':'PAY_PER_REQUEST','KeySchema':[{'AttributeName':'pk','KeyType':'HASH'}," \
-	"{'AttributeName':'sk','KeyType':'RANGE'}],'AttributeDefinitions':[{'AttributeName':'pk','AttributeType':'S'},"  \
-	"{'AttributeName':'sk','AttributeType':'S'}]}"
-#define PUT_OWN(table) "{'Put':{'TableName':'" table "','Item':{'pk':{'S':'probe'},'sk':{'S':'@'}}}}"
-#define WRITE_OWN "{'TransactItems':[" PUT_OWN(TABLE) "," PUT_OWN(TABLE "2") "]}"
 
 static struct work *work;
 static bool transactions, loading;
 static unsigned clients; /* that have not ended */
-
-/* In the text ' stands for a quote, and @ for the name of the router's host. */
-static void call(struct sdk *s, const char *operation, const char *text, enum need need)
-{
-	char *body = mem_str(text);
-
-	for (char *c = body; *c != '\0'; c++)
-		*c = *c == '\'' ? '"' : *c == '@' ? (char)('a' + s->router->index) : *c;
-	sdk_call(s, operation, bytes_str(body), need, NEVER);
-	free(body);
-}
 
 /* --- the load */
 
@@ -118,6 +98,18 @@ static bool operate(struct sdk *s, struct buf *body)
 	return true;
 }
 
+static int probe(int argc, char **argv)
+{
+	struct sdk s = { .router = &world.host[atoi(argv[argc - 1])] };
+
+	while (loading) {
+		probes_send(&s, transactions);
+		process_sleep(world.now + world_below(PROBE_US));
+	}
+	clients--;
+	return 0;
+}
+
 static int client(int argc, char **argv)
 {
 	struct sdk s = { .router = &world.host[atoi(argv[argc - 1])] };
@@ -127,31 +119,6 @@ static int client(int argc, char **argv)
 		operate(&s, &body);
 		if (!world_chance(200))
 			process_sleep((world.now / BEAT_US + 1) * BEAT_US + world_below(3 * MS));
-	}
-	clients--;
-	return 0;
-}
-
-/* --- the probes.  Nobody else writes their items, so only a lock that was left can cancel their transactions. */
-
-static void probe_once(struct sdk *s, const char *operation, const char *body, enum need need)
-{
-	uint64_t from = world.now;
-
-	call(s, operation, body, need);
-	liveness_judge(s, need, from, s->status == 200);
-}
-
-static int probe(int argc, char **argv)
-{
-	struct sdk s = { .router = &world.host[atoi(argv[argc - 1])] };
-
-	while (loading) {
-		if (transactions && world_chance(500))
-			probe_once(&s, "TransactWriteItems", WRITE_OWN, NEED_LOCKS);
-		else
-			probe_once(&s, "DescribeTable", "{'TableName':'" TABLE "'}", NEED_TABLES);
-		process_sleep(world.now + world_below(PROBE_US));
 	}
 	clients--;
 	return 0;
@@ -167,25 +134,6 @@ static void start(int (*run)(int argc, char **argv), const char *name, unsigned 
 	p->argv = mem_new(2 * sizeof *p->argv);
 	p->argv[0] = mem_fmt("%u", router);
 	process_start(p);
-}
-
-static void until_it_says(struct sdk *s, const char *operation, const char *body, const char *text)
-{
-	for (call(s, operation, body, NEED_TABLES); s->status != 200 || !sdk_says(s, text); call(s, operation, body, NEED_TABLES)) {
-		if (world.now > SETUP_US)
-			world_fail("setup: %s: %d %.*s", operation, s->status, BYTES_ARG(s->body));
-		process_sleep(world.now + 100 * MS);
-	}
-}
-
-static void set_up(struct sdk *s)
-{
-	until_it_says(s, "CreateTable", CREATE(TABLE), "");
-	until_it_says(s, "DescribeTable", "{'TableName':'" TABLE "'}", "ACTIVE");
-	if (!transactions)
-		return;
-	until_it_says(s, "CreateTable", CREATE(TABLE "2"), "");
-	until_it_says(s, "TransactWriteItems", WRITE_OWN, "");
 }
 
 static void load(void)
@@ -249,7 +197,7 @@ static int director(int argc, char **argv)
 {
 	struct sdk s = { .router = &world.host[atoi(argv[argc - 1])] };
 
-	set_up(&s);
+	probes_set_up(&s, transactions);
 	load();
 	read_everything(&s);
 	judge_history();

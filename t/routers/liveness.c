@@ -103,16 +103,17 @@ static void count(const struct host *router, enum need need)
 	world.count.table_calls_due += need == NEED_TABLES;
 }
 
-void liveness_judge(const struct sdk *s, enum need need, uint64_t from, bool success)
+bool liveness_judge(const struct sdk *s, enum need need, uint64_t from, bool success)
 {
 	static const char *const checks[] = { [NEED_ITEMS] = "items", [NEED_LOCKS] = "lock", [NEED_TABLES] = "tables" };
 	const struct host *router = s->router;
 
 	if (from < recovered_at(need) || !must_serve(router, need))
-		return;
+		return false;
 	count(router, need);
 	if (!success)
 		world_fail("%s: %s reaches a quorum, %.3f s after the last fault, and tells %s: %d %.*s", checks[need],
 		           router->process[ROUTER]->name, (double)(from - changed_at) / SEC, world.running->name, s->status,
 		           BYTES_ARG(s->body));
+	return true;
 }

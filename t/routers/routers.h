@@ -7,6 +7,7 @@
  *   storage   a node's log and store                           programs  homes, command lines, and what operators do
  *   chaos     the faults                                       sdk       one signed request, and its answer
  *   clients   the load, and the course of a seed               liveness  when a router must serve
+ *   probes    requests whose answers are known
  * A seed has a process of its own, so nothing here is freed at its end.
  */
 #ifndef ROUTERS_H
@@ -39,7 +40,7 @@
 /* clang-format off */
 #define COUNTS(X) \
 	X(turns) X(simulated_ms) X(requests) X(must_succeed) X(must_despite_hang) X(must_despite_cut) X(must_by_detour) \
-	X(table_calls_due) X(locks_due) X(unknown) X(unavailable) X(conflicts) X(tokens_repeated) X(tokens_raced) \
+	X(table_calls_due) X(locks_due) X(fresh_due) X(unknown) X(unavailable) X(conflicts) X(tokens_repeated) X(tokens_raced) \
 	X(prepares) X(one_phase) X(inquiries) X(ledger_asked) X(silences) X(detour_frames) X(tcp_timeouts) X(full_sockets) \
 	X(pauses) X(host_pauses) X(kills) X(restarts) X(power_cuts) X(one_way_cuts) X(two_way_cuts) X(bad_links) \
 	X(hung_disks) X(loads) X(overloads) X(ambushes) X(transfers) X(splits) X(calm_seeds)
@@ -233,8 +234,8 @@ void liveness_begin(void);
 void liveness_changed(void); /* a fault has begun or ended */
 /* By when a request that began at `from` must be answered, as things are now.  NEVER: the router cannot serve. */
 uint64_t liveness_due(const struct host *router, enum need need, uint64_t from);
-/* A request has ended now.  Fails if it has not succeeded, and had to. */
-void liveness_judge(const struct sdk *s, enum need need, uint64_t from, bool success);
+/* A request has ended now.  Returns whether it had to succeed, and fails if it then has not. */
+bool liveness_judge(const struct sdk *s, enum need need, uint64_t from, bool success);
 
 /* --- sdk.c */
 
@@ -255,6 +256,11 @@ void sdk_init(void);
 void sdk_call(struct sdk *s, const char *operation, struct bytes body, enum need need, uint64_t patience_us);
 bool sdk_says(const struct sdk *s, const char *text);
 void sdk_hang_up(struct sdk *s);
+
+/* --- probes.c */
+
+void probes_set_up(struct sdk *s, bool transactions); /* creates the tables */
+void probes_send(struct sdk *s, bool transactions);   /* one, of any kind */
 
 /* --- clients.c */
 
