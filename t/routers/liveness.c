@@ -5,7 +5,7 @@
  * A router reaches a connected quorum if it has a sound link to a sound node that has one to another.  The host of
  * such a node must also run a memds, and for operations on tables an autoadmin.
  * Once the faults have not changed for recovery_us, each new request must succeed within ANSWER_US, and older ones end.
- * Load, splits and transfers of leaderships are no faults.
+ * Load and splits are no faults, nor is the transfer of a leadership over a sound link to a sound node.
  * There is no bound while a host is overloaded, or while a link loses some packets.
  */
 #include "routers.h"
@@ -43,6 +43,12 @@ static bool is_sound_node(const struct host *h)
 static bool is_linked(const struct host *a, const struct host *b)
 {
 	return a->to[b->index].cuts == 0 && b->to[a->index].cuts == 0;
+}
+
+void liveness_transfer(const struct host *from, const struct host *to)
+{
+	if (!is_sound_node(to) || !is_linked(from, to))
+		liveness_changed();
 }
 
 static bool is_in_quorum(const struct host *h)

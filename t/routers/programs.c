@@ -200,6 +200,7 @@ static void transfer(struct process *p)
 		return;
 	world_say("%s is to hand group %u over to %u", p->name, (unsigned)m.group, m.target);
 	world.count.transfers++;
+	liveness_transfer(p->host, &world.host[m.target - 1]);
 	msg_put_group_lead(&body, &m, MSG_VERSION);
 	node_request(n, 0, 1, MSG_group_lead, buf_view(&body), clock_us());
 	buf_fini(&body);

@@ -232,6 +232,7 @@ enum need { NEED_ITEMS, NEED_LOCKS, NEED_TABLES, NEEDS };
 
 void liveness_begin(void);
 void liveness_changed(void); /* a fault has begun or ended */
+void liveness_transfer(const struct host *from, const struct host *to); /* of a leadership */
 /* By when a request that began at `from` must be answered, as things are now.  NEVER: the router cannot serve. */
 uint64_t liveness_due(const struct host *router, enum need need, uint64_t from);
 /* A request has ended now.  Returns whether it had to succeed, and fails if it then has not. */
