@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 #include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/file.h"

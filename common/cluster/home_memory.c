@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"

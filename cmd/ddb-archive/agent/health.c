@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 #include "base/mem.h"
 #include "cluster/trouble.h"
 #include "format/health_pipe.h"

@@ -8,7 +8,7 @@
 #ifndef NODE_DISK_RESERVE_H
 #define NODE_DISK_RESERVE_H
 
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 
 struct reserve {
 	const char *dir; /* the caller's */

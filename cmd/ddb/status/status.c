@@ -8,7 +8,7 @@
 
 #include "admin/metrics_parse.h"
 #include "base/clock.h"
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "aws/cred.h"
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"

@@ -7,7 +7,7 @@
  */
 #include <stdlib.h>
 
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
 #include "disk/run/blob.h"

@@ -1,7 +1,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"

@@ -4,7 +4,7 @@
  * them, it is purged: rewritten by itself, without them.  That needs room only for the live rows of this one run.
  * Purges also empty the blob files that lsm_blob.c has chosen as victims, if no major compaction does.
  */
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 #include "disk/lsm/lsm_impl.h"
 
 static void select_run(const struct lsm_view *v, size_t i, struct lsm_job *job)

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 #include "base/mem.h"
 #include "disk/lsm/merge_iter.h"
 #include "disk/lsm/worker.h"

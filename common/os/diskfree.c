@@ -1,4 +1,4 @@
-#include "base/diskfree.h"
+#include "os/diskfree.h"
 
 #include <sys/statvfs.h>
 #include <sys/vfs.h>

@@ -3,8 +3,8 @@
  * While a disk is full, clients cannot write.  Its remaining space is reserved for reads, for the logs, and for
  * deleting tables.
  */
-#ifndef COMMON_BASE_DISKFREE_H
-#define COMMON_BASE_DISKFREE_H
+#ifndef COMMON_OS_DISKFREE_H
+#define COMMON_OS_DISKFREE_H
 
 #include <stdbool.h>
 #include <stdint.h>
