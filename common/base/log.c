@@ -17,6 +17,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/escape.h"
+#include "base/log_queue.h"
 
 #define ERASE "\r\033[K"
 
@@ -152,6 +153,7 @@ __attribute__((format(printf, 2, 0))) static void log_line(enum log_level level,
 {
 	char text[LOG_LINE_BYTES_MAX], line[LOG_LINE_BYTES_MAX + 200];
 	int keep = errno, n;
+	unsigned lost;
 	size_t len;
 
 	if (!log_wants(level))
@@ -171,9 +173,9 @@ __attribute__((format(printf, 2, 0))) static void log_line(enum log_level level,
 	n += (int)put_prefix(line + n, sizeof line - LOG_LINE_BYTES_MAX - (size_t)n, level);
 	len = (size_t)n + put_text(line + n, LOG_LINE_BYTES_MAX, text, len);
 	line[len++] = '\n';
-	if (write(STDERR_FILENO, line, len) < 0) {
-		/* There is nowhere else to report this. */
-	}
+	lost = log_queue_write(line, len);
+	if (lost > 0)
+		log_warn("%u lines of this log were lost while its disk hung", lost);
 	errno = keep;
 }
 
@@ -232,7 +234,7 @@ void log_progress(const char *fmt, ...)
 	va_end(ap);
 	n = put_text(line + len, sizeof text, text, strlen(text));
 	if (write(STDERR_FILENO, line, len + n) < 0) {
-		/* As above. */
+		/* There is nowhere else to report this. */
 	}
 	log_passing = n > 0;
 }

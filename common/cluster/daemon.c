@@ -14,6 +14,7 @@
 #include "base/exit.h"
 #include "base/fault.h"
 #include "base/log.h"
+#include "base/log_queue.h"
 #include "base/mem.h"
 #include "cluster/host_cert.h"
 #include "cluster/host_watch.h"
@@ -248,6 +249,8 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 	char *tls;
 
 	umask(077);
+	if (role != NET_NODE && role != NET_TOOL) /* these serve without their disk */
+		log_queue_open();
 	if (code == 0)
 		code = find_home(d);
 	if (code == 0)
