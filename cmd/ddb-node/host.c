@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -27,9 +28,14 @@
 #define ROOM_EVERY_US 250000u
 #define TIDY_EVERY_US 1000000u
 #define REST_EVERY_US 1000000u
-#define REST_MIN 5    /* per cent of the time; a loop that is idle for less is busy */
-#define OWED 3        /* pending writes count thrice: all three replicas may share one disk */
-#define FILES_OURS 64 /* descriptors for everything but stores */
+#define STALL_EVERY_US 100000u
+#define STALLED_LEASES 3 /* a helper thread counts as stalled after so long, and no sooner than after STALLED_US_MIN */
+#define STALLED_US_MIN 3000000u
+#define PROBE_US 5000000u /* after so long without a sync, the disk is probed */
+#define TICK_MS_MAX 1000u /* the supervisor takes a loop that sleeps much longer for one that is blocked */
+#define REST_MIN 5        /* per cent of the time; a loop that is idle for less is busy */
+#define OWED 3            /* pending writes count thrice: all three replicas may share one disk */
+#define FILES_OURS 64     /* descriptors for everything but stores */
 
 _Static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
 
@@ -52,7 +58,11 @@ struct host {
 	struct others others;
 	struct map_push map_push;
 	uint32_t incarnation;
-	uint64_t overdue_us;
+	uint64_t overdue_us, stalled_us;
+	struct {
+		uint64_t look_at, probe_at;
+		uint64_t syncs; /* as of the last look */
+	} stalls;
 	struct node_metrics metrics;
 	uint64_t seed[2];
 	char boot_id[CLOCK_BOOT_ID_MAX];
@@ -148,7 +158,7 @@ static void set_tick(struct host *h, uint64_t now)
 	if (at == h->tick_at && uv_is_active((uv_handle_t *)&h->tick))
 		return;
 	h->tick_at = at;
-	uv_timer_start(&h->tick, on_tick, at > now ? (at - now) / 1000 + 1 : 0, 0);
+	uv_timer_start(&h->tick, on_tick, at > now ? MIN((at - now) / 1000 + 1, TICK_MS_MAX) : 0, 0);
 }
 
 static void on_awake(uv_idle_t *i)
@@ -205,6 +215,24 @@ static void check_disk_space(struct host *h, uint64_t now)
 		         (unsigned long long)(h->reserve.room.free >> 20));
 	else if (was && !h->disk_full)
 		log_info("the disk has free space again");
+}
+
+static void check_stalls(struct host *h, uint64_t now)
+{
+	uint64_t syncs = wal_disk_metrics(h->disk)->syncs.v, log_us, store_us;
+
+	if (now < h->stalls.look_at)
+		return;
+	h->stalls.look_at = now + STALL_EVERY_US;
+	log_us = wal_disk_stalled_us(h->disk, now);
+	store_us = lsm_stalled_us(h->stores, now);
+	replica_set_stalled(h->node, MAX(log_us, store_us) >= h->stalled_us);
+	if (syncs == h->stalls.syncs && now < h->stalls.probe_at)
+		return;
+	if (syncs == h->stalls.syncs)
+		wal_disk_probe(h->disk);
+	h->stalls.syncs = syncs;
+	h->stalls.probe_at = now + PROBE_US;
 }
 
 /* After a start the runs are yet to be searched for the rows of dropped groups. */
@@ -275,6 +303,7 @@ static void on_tick(uv_timer_t *t)
 	struct host *h = t->data;
 
 	check_disk_space(h, clock_us());
+	check_stalls(h, clock_us());
 	reclaim_space(h, clock_us());
 	check_idle_time(h, clock_us());
 	measure_pressure(h, clock_us());
@@ -591,6 +620,8 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	options.service.level = h->d->cluster.level;
 	allow_formats(h, h->d->cluster.level);
 	h->overdue_us = options.replica.lease_us / 2;
+	h->stalled_us = MAX(STALLED_LEASES * options.replica.lease_us, STALLED_US_MIN);
+	h->stalls.probe_at = clock_us() + PROBE_US;
 	io = wal_disk_io(h->disk);
 	store = lsm_store(h->stores);
 	h->node = node_new(&h->env, &options, &io, &wal, &store, clock_us(), &lost);

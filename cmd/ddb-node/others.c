@@ -72,9 +72,11 @@ bool others_replace(struct others *o, struct bytes nodes)
 	return true;
 }
 
-/* A node of protocol version 2 would count these messages as bad. */
+/* A node of an earlier version would count these messages as bad. */
 static bool understands(const struct net_peer *p, unsigned type)
 {
+	if (type == MSG_disk_hangs)
+		return net_peer_version(p) >= 9;
 	return (type != MSG_clock_ask && type != MSG_chosen_ask) || net_peer_version(p) >= 3;
 }
 

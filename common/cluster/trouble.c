@@ -85,6 +85,13 @@ static char *source_of(const struct trouble *t)
 	return source;
 }
 
+void trouble_put(struct buf *body, const char *kind, const char *source, const char *text)
+{
+	put_text(body, kind);
+	put_text(body, source);
+	put_text(body, text != NULL ? text : "");
+}
+
 void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *text)
 {
 	struct buf body = { 0 };
@@ -97,9 +104,7 @@ void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *tex
 	t->asking = t->known = true;
 	t->ending = text == NULL;
 	source = source_of(t);
-	put_text(&body, t->kind);
-	put_text(&body, source);
-	put_text(&body, text != NULL ? text : "");
+	trouble_put(&body, t->kind, source, text);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = autoadmin,
 	                                          .verb = "trouble",
 	                                          .body = buf_view(&body),

@@ -29,6 +29,8 @@ struct trouble {
 
 /* text: what is wrong and what to do; NULL: nothing is.  t must live until net_free. */
 void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *text);
+/* The body of the message, for a program without an event loop. */
+void trouble_put(struct buf *body, const char *kind, const char *source, const char *text);
 
 char *trouble_source(const char *home); /* "HOST:HOME"; to be freed */
 /* The text about open findings of ddb-scrub in a home, to be freed; NULL: there is none. */

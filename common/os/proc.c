@@ -64,6 +64,26 @@ bool proc_read_stat(int fd, struct proc_stat *out)
 	return true;
 }
 
+bool proc_read_sleep(pid_t pid, struct proc_sleep *out)
+{
+	int fd = proc_open(pid, "status");
+	FILE *f = fd >= 0 ? fdopen(fd, "r") : NULL;
+	char line[LINE_BYTES];
+	unsigned long long n;
+
+	*out = (struct proc_sleep){ 0 };
+	while (f != NULL && fgets(line, sizeof line, f) != NULL)
+		if (sscanf(line, "State: %c", &out->state) != 1 &&
+		    (sscanf(line, "voluntary_ctxt_switches: %llu", &n) == 1 ||
+		     sscanf(line, "nonvoluntary_ctxt_switches: %llu", &n) == 1))
+			out->switches += n;
+	if (f != NULL)
+		fclose(f);
+	else if (fd >= 0)
+		close(fd);
+	return out->switches > 0; /* some sandboxes do not count them */
+}
+
 pid_t proc_parent(pid_t pid)
 {
 	struct proc_stat st = { 0 };

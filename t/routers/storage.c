@@ -29,6 +29,7 @@ struct lsm { /* likewise */
 	struct storage *storage;
 	struct lsm_options o;
 	bool due;
+	uint64_t stalled_at; /* since when jobs wait for a disk that hangs; 0: none do */
 };
 
 struct storage {
@@ -159,6 +160,15 @@ void lsm_poll(struct lsm *l)
 	store_mem_poll(l->storage->store);
 }
 
+uint64_t lsm_stalled_us(struct lsm *l, uint64_t now_us)
+{
+	if (l->storage->host->disk_hangs == 0 || store_mem_waiting(l->storage->store) == 0)
+		l->stalled_at = 0;
+	else if (l->stalled_at == 0)
+		l->stalled_at = now_us;
+	return l->stalled_at != 0 ? now_us - l->stalled_at : 0;
+}
+
 void lsm_close(struct lsm *l)
 {
 	while (store_mem_step(l->storage->store))
@@ -196,7 +206,7 @@ void storage_crash(struct host *h, enum crash how)
 	store_mem_crash(s->store, how == CRASH_POWER ? survivors : NULL, NULL);
 }
 
-/* --- what is not simulated: the loop never syncs, nothing is compacted, and the disk has room */
+/* --- what is not simulated: the loop never syncs, nothing is compacted or probed, and the disk has room */
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 /* clang-format off */
@@ -204,6 +214,8 @@ void wal_disk_offer(struct wal_disk *d, enum wal_disk_offer offer) {}
 bool wal_disk_is_left(const struct wal_disk *d) { return false; }
 uint64_t wal_disk_write(struct wal_disk *d, struct wal *w) { abort(); }
 void wal_disk_shed(struct wal_disk *d) {}
+void wal_disk_probe(struct wal_disk *d) {}
+uint64_t wal_disk_stalled_us(struct wal_disk *d, uint64_t now_us) { return 0; }
 bool lsm_is_compacting(const struct lsm *l) { return false; }
 uint64_t lsm_unflushed_bytes(const struct lsm *l) { return 0; }
 void lsm_flush(struct lsm *l) {}

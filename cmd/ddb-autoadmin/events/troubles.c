@@ -25,6 +25,7 @@ static const struct {
 	const char *over; /* the event at its end; the source follows */
 	const char *news; /* events of the kind that begin so are about no trouble; NULL: all are */
 } kinds[TROUBLES_KINDS] = {
+	[TROUBLES_DISK] = { "disk", "kind=\"disk\"", "the disk no longer blocks node ", "the disk of node " },
 	[TROUBLES_ARCHIVE] = { "archive", "kind=\"archive\"", "the archive works again for ", NULL },
 	[TROUBLES_SCRUB] = { "scrub", "kind=\"scrub\"", "the scrub has no open finding any more in ", NULL },
 	[TROUBLES_QUORUM] = { "quorum", "kind=\"quorum\"", "every partition has a leader again", NULL },
@@ -198,18 +199,19 @@ void troubles_write(const struct aa *a, struct json_write *w)
 
 void troubles_metrics(const struct aa *a, struct buf *out)
 {
-	struct metrics_gauge n[TROUBLES_KINDS] = { 0 }, hung = { 0 }, active = { lease_active(a) };
-	struct metrics_row rows[TROUBLES_KINDS + 2] = {
+	struct metrics_gauge n[TROUBLES_KINDS] = { 0 }, active = { lease_active(a) };
+	struct metrics_row rows[TROUBLES_KINDS + 1] = {
 		METRICS_GAUGE("ddb_autoadmin_active", NULL, "1: this autoadmin holds the lease", &active),
-		METRICS_GAUGE("ddb_autoadmin_troubles", "kind=\"disk\"", "current problems, by kind; see `ddb status`",
-		              &hung),
 	};
 
 	for (const struct aa_trouble *t = a->troubles->list; t != NULL; t = t->next)
 		metrics_move(&n[t->kind], 1);
 	for (size_t i = 0; i < a->nodes->n; i++)
-		metrics_move(&hung, disk_hangs(a->nodes->v[i]));
+		metrics_move(&n[TROUBLES_DISK], disk_hangs(a->nodes->v[i]));
 	for (size_t k = 0; k < TROUBLES_KINDS; k++)
-		rows[2 + k] = (struct metrics_row)METRICS_GAUGE("ddb_autoadmin_troubles", kinds[k].label, NULL, &n[k]);
+		rows[1 + k] = (struct metrics_row)METRICS_GAUGE("ddb_autoadmin_troubles", kinds[k].label,
+		                                                k == 0 ? "current problems, by kind; see `ddb status`"
+		                                                       : NULL,
+		                                                &n[k]);
 	metrics_print(rows, ARRAY_LEN(rows), out);
 }

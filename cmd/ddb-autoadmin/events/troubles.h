@@ -11,6 +11,7 @@
 struct json_write;
 
 enum troubles_kind {
+	TROUBLES_DISK,
 	TROUBLES_ARCHIVE,
 	TROUBLES_SCRUB,
 	TROUBLES_QUORUM,

@@ -344,7 +344,7 @@ static void follower_tick(struct px *px, uint64_t now, struct px_actions *out)
 	}
 	if (l != NULL)
 		healthy_until = px_max(healthy_until, l->granted_until);
-	if (now >= healthy_until + px->wait)
+	if (now >= healthy_until + px->wait + px->defer_us)
 		px_inquire(px, now, out);
 }
 

@@ -234,6 +234,7 @@ struct px {
 	uint64_t since;         /* when this state began, or last made progress */
 	uint64_t asked;         /* when the peers were last asked */
 	uint64_t wait;          /* jittered election timeout now in force */
+	uint64_t defer_us;      /* set by the caller: a follower waits so much longer, to let the others go first */
 	uint32_t tries;         /* attempts that led to no leader, since one was heard of */
 	uint64_t random;        /* as last given by the caller */
 	uint64_t vouched;       /* candidate by hand-over: the ballot whose leader released it */

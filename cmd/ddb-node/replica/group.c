@@ -393,7 +393,7 @@ uint64_t group_lagging(const struct group *g)
 bool group_could_lead(const struct node *n, const struct group *g, const struct px_progress *p)
 {
 	return p->replica != n->self && !log_replica_named(g, p->replica) && !p->snapshot && !p->probing && p->covers &&
-	       p->match >= g->px.committed;
+	       p->match >= g->px.committed && !hung_disk_of_peer(n, p->replica);
 }
 
 /* --- proposing ---------------------------------------------------------------------------------------------------- */
@@ -466,6 +466,8 @@ enum result group_configure(struct node *n, struct group *g, struct bytes config
 
 void group_hand_over(struct node *n, struct group *g, uint32_t target)
 {
+	if (target == 0 && n->now < n->hung_disk.peers_until)
+		target = hung_disk_successor(n, g); /* px knows nothing of disks */
 	px_handoff(&g->px, target, n->now, &n->actions);
 	group_act(n, g, NULL);
 }

@@ -153,9 +153,12 @@ struct store_events replica_store_events(struct node *n)
 /*
  * While the overlays are over their limit, drop new entries.  The leader sends them again, and a quorum can do without
  * us.  Memory is freed as the store applies the chosen entries that we have.
+ * A log that hangs and is full takes nothing at all: each election would add a promise.
  */
-static bool must_drop_accept(const struct node *n, const struct px_msg *m)
+static bool must_drop(const struct node *n, const struct px_msg *m)
 {
+	if (hung_disk_is_log(n) && wal_full(n->wal))
+		return true;
 	return m->type == PX_ACCEPT && m->last >= m->first && n->behind > n->opt.overlay_bytes_max;
 }
 
@@ -171,10 +174,10 @@ static void on_px(struct node *n, struct bytes body)
 		g = replica_find(n, id);
 		if (g != NULL && in->m.type == PX_ACCEPT)
 			fresh_heard(n, g, in->m.committed);
-		if (must_drop_accept(n, &in->m))
+		if (must_drop(n, &in->m))
 			return;
-		if (in->m.type == PX_RELEASE && n->stopping > 0)
-			in->m.target = 0; /* we are stopping, too: let another member lead */
+		if (in->m.type == PX_RELEASE && (n->stopping > 0 || replica_disk_hangs(n)))
+			in->m.target = 0; /* let another member lead */
 		if (g != NULL && in->m.type == PX_ACCEPT && log_replica_waits(g))
 			g->log_only->leader = in->m.from;
 		/*
@@ -203,6 +206,9 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 	case MSG_heartbeat_ack:
 		heartbeat_on_ack(n, body);
 		return true;
+	case MSG_disk_hangs:
+		hung_disk_on_message(n, body);
+		return true;
 	case MSG_clock_ask:
 		skew_on_ask(n, body);
 		return true;
@@ -225,7 +231,8 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 		snap_on_want(n, body);
 		return true;
 	case MSG_snap_rows:
-		snap_on_rows(n, body);
+		if (!n->hung_disk.stalled) /* the rows would pile up before the store; the sender asks again */
+			snap_on_rows(n, body);
 		return true;
 	case MSG_snap_got:
 		snap_on_got(n, body);
@@ -240,7 +247,8 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 		change_log_copy_on_want(n, body);
 		return true;
 	case MSG_history_part:
-		change_log_copy_on_part(n, body);
+		if (!n->hung_disk.stalled)
+			change_log_copy_on_part(n, body);
 		return true;
 	}
 	return false;
@@ -294,10 +302,11 @@ static bool is_campaigning(const struct node *n, const struct group *g)
 /*
  * After a start, thousands of groups need a leader.  If all campaigned at once, the event loops would be so busy that
  * heartbeats came late, and the new leaders would lose their leases again.
+ * A candidate whose log hangs cannot win, but its promise to itself would depose the next leader.
  */
 static bool may_campaign(const struct node *n)
 {
-	return n->stopping == 0 && n->campaigns < CAMPAIGNS_MAX;
+	return n->stopping == 0 && n->campaigns < CAMPAIGNS_MAX && n->hung_disk.overdue_since == 0;
 }
 
 void replica_tick_group(struct node *n, struct group *g)
@@ -305,6 +314,7 @@ void replica_tick_group(struct node *n, struct group *g)
 	if ((g->px.state != PX_FOLLOWER || may_campaign(n)) && px_wants_tick(&g->px, n->now)) {
 		bool before = is_campaigning(n, g);
 
+		g->px.defer_us = hung_disk_defer_us(n);
 		px_tick(&g->px, n->now, n->env.random(n->env.ctx), &n->actions);
 		group_act(n, g, NULL);
 		n->campaigns += !before && is_campaigning(n, g);
@@ -354,6 +364,7 @@ void replica_tick(struct node *n, bool round)
 	if (heartbeat_lapsed(n))
 		awake_add_all(n);
 	heartbeat_tick(n);
+	hung_disk_tick(n);
 	skew_tick(n);
 	if (round) {
 		n->campaigns = n->campaigns_seen;

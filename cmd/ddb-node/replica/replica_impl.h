@@ -106,6 +106,14 @@ struct slow_disk {
 	uint64_t until;         /* the node should not lead before this time */
 };
 
+/* Whether our disk hangs (hung_disk.c). */
+struct hung_disk {
+	uint64_t overdue_since;    /* when a tick first found the present sync overdue; 0: none is */
+	bool stalled;              /* replica_set_stalled */
+	uint64_t rounds, round_at; /* of transfers and messages during this hang; when the next is due */
+	uint64_t peers_until;      /* the latest heartbeat_peer.hangs_until */
+};
+
 /* Until when a replica may answer eventually consistent reads (fresh.c). */
 struct fresh {
 	uint64_t until;              /* it is fresh until then, */
@@ -221,7 +229,8 @@ struct heartbeat_peer {
 	uint64_t sent, taken;     /* last change sent to it, and confirmed by it; taken 0: it needs the whole list */
 	uint64_t *uncovered;      /* groups for which its last answer granted nothing */
 	size_t nuncovered;
-	bool full; /* its disk was full at its last answer */
+	bool full;            /* its disk was full at its last answer */
+	uint64_t hangs_until; /* its disk counts as hung until then */
 	/* its list */
 	uint64_t life, upto;  /* we have it up to change upto of the peer's process `life`; 0: not at all */
 	struct claim *claims; /* uthash by group */
@@ -267,6 +276,7 @@ struct node {
 	uint64_t unnoted_since; /* when the oldest of these CHOSEN records became due */
 
 	struct pendings pending;
+	size_t pending_bytes;
 	struct pendings loopback;     /* messages to ourselves, until the turn ends */
 	struct sync_wait *sync_waits; /* a circular array */
 	size_t sync_waits_n, sync_waits_head, sync_waits_cap;
@@ -305,6 +315,7 @@ struct node {
 
 	struct past_rows *past; /* NULL: no test asks for stale reads */
 	struct slow_disk slow_disk;
+	struct hung_disk hung_disk;
 	struct clocks clocks;
 	struct {
 		enum msg_clock_verdict logged;
@@ -328,6 +339,9 @@ static inline unsigned replica_hash(uint64_t group) /* cheap, because every mess
 }
 
 /* --- turn.c */
+/* As turn_answer, for an answer that waits only so that writers do not outrun the log. */
+void turn_answer_paced(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t end);
+void turn_release_paced(struct node *n); /* send all of these now */
 void turn_init(struct node *n);
 void turn_fini(struct node *n);
 /* Call px_persisted with the token once the log is durable up to end. */
@@ -408,6 +422,14 @@ void log_replica_durable(struct node *n); /* more of the log is durable */
 void log_replica_tick(struct node *n);
 void log_replica_ask(struct node *n, struct group *g); /* ask the storage replicas for their checkpoints */
 void log_replica_run(struct node *n, struct group *g); /* drop chosen entries from memory */
+
+/* --- hung_disk.c */
+void hung_disk_tick(struct node *n);
+void hung_disk_on_message(struct node *n, struct bytes body);
+bool hung_disk_is_log(const struct node *n);       /* does our log hang? */
+uint64_t hung_disk_defer_us(const struct node *n); /* for px.defer_us */
+bool hung_disk_of_peer(const struct node *n, uint32_t replica);
+uint32_t hung_disk_successor(const struct node *n, const struct group *g); /* a member that could lead; 0: none */
 
 /* --- slow_disk.c */
 void slow_disk_proposed(struct node *n, const struct group *g, uint64_t slot);

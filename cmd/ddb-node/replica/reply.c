@@ -188,7 +188,7 @@ void reply_release(struct node *n, struct group *g)
 	 * for it all the same.  Otherwise writers would outrun our disk.
 	 */
 	while ((w = STAILQ_FIRST(&g->writes)) != NULL && w->slot <= g->chosen) {
-		turn_answer(n, w->conn, w->rid, w->type, w->body, wal_late(n->wal) ? w->end : 0);
+		turn_answer_paced(n, w->conn, w->rid, w->type, w->body, wal_late(n->wal) ? w->end : 0);
 		remove_first(n, &g->writes, w);
 	}
 	/* A read is valid only if the lease still holds afterwards (DESIGN, D4). */

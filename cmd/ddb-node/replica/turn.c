@@ -6,11 +6,14 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
+#define PENDING_BYTES_MAX (4u << 20) /* while a sync is overdue; what comes beyond that is lost */
+
 /* A message, or an answer, that must not leave before the log is durable up to `end`. */
 struct pending {
 	STAILQ_ENTRY(pending) next;
 	uint64_t end;
 	bool answer; /* to conn, rid; else to replica */
+	bool paced;  /* by turn_answer_paced */
 	uint32_t replica;
 	uint64_t conn, rid;
 	unsigned type;
@@ -103,12 +106,35 @@ static void send_now(struct node *n, uint32_t replica, unsigned type, struct byt
 		append(&n->loopback, type, body, 0);
 }
 
+/* Peers and autoadmin repeat their questions for as long as the disk hangs. */
+static bool may_hold(const struct node *n)
+{
+	return n->pending_bytes < PENDING_BYTES_MAX || replica_disk_healthy(n);
+}
+
+static struct pending *hold(struct node *n, unsigned type, struct bytes body, uint64_t end)
+{
+	n->pending_bytes += sizeof(struct pending) + body.n;
+	return append(&n->pending, type, body, end);
+}
+
+static struct pending *hold_answer(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body,
+                                   uint64_t end)
+{
+	struct pending *p = hold(n, type, body, end);
+
+	p->answer = true;
+	p->conn = conn;
+	p->rid = rid;
+	return p;
+}
+
 void turn_send(struct node *n, uint32_t replica, unsigned type, struct bytes body, uint64_t end)
 {
 	if (end <= wal_durable(n->wal))
 		send_now(n, replica, type, body);
-	else
-		append(&n->pending, type, body, end)->replica = replica;
+	else if (may_hold(n))
+		hold(n, type, body, end)->replica = replica;
 }
 
 void turn_send_all(struct node *n, unsigned type, struct bytes body)
@@ -119,16 +145,43 @@ void turn_send_all(struct node *n, unsigned type, struct bytes body)
 
 void turn_answer(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t end)
 {
+	if (end <= wal_durable(n->wal))
+		n->env.answer(n->env.ctx, conn, rid, type, body);
+	else if (may_hold(n))
+		hold_answer(n, conn, rid, type, body, end);
+}
+
+void turn_answer_paced(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t end)
+{
+	if (end <= wal_durable(n->wal) || hung_disk_is_log(n))
+		n->env.answer(n->env.ctx, conn, rid, type, body);
+	else
+		hold_answer(n, conn, rid, type, body, end)->paced = true;
+}
+
+static void release(struct node *n, struct pending *p)
+{
+	n->pending_bytes -= sizeof *p + p->bytes;
+	if (p->answer)
+		n->env.answer(n->env.ctx, p->conn, p->rid, p->type, (struct bytes){ p->body, p->bytes });
+	else
+		send_now(n, p->replica, p->type, (struct bytes){ p->body, p->bytes });
+	free(p);
+}
+
+void turn_release_paced(struct node *n)
+{
+	struct pendings all = STAILQ_HEAD_INITIALIZER(all);
 	struct pending *p;
 
-	if (end <= wal_durable(n->wal)) {
-		n->env.answer(n->env.ctx, conn, rid, type, body);
-		return;
+	STAILQ_CONCAT(&all, &n->pending);
+	while ((p = STAILQ_FIRST(&all)) != NULL) {
+		STAILQ_REMOVE_HEAD(&all, next);
+		if (p->paced)
+			release(n, p);
+		else
+			STAILQ_INSERT_TAIL(&n->pending, p, next);
 	}
-	p = append(&n->pending, type, body, end);
-	p->answer = true;
-	p->conn = conn;
-	p->rid = rid;
 }
 
 /* First in, first out.  A message may thus wait longer than its own `end` demands, but never less. */
@@ -139,11 +192,7 @@ void turn_release(struct node *n)
 
 	while ((p = STAILQ_FIRST(&n->pending)) != NULL && p->end <= durable) {
 		STAILQ_REMOVE_HEAD(&n->pending, next);
-		if (p->answer)
-			n->env.answer(n->env.ctx, p->conn, p->rid, p->type, (struct bytes){ p->body, p->bytes });
-		else
-			send_now(n, p->replica, p->type, (struct bytes){ p->body, p->bytes });
-		free(p);
+		release(n, p);
 	}
 }
 

@@ -60,6 +60,11 @@ struct up_child {
 	uv_poll_t poll; /* of the readiness pipe */
 	int ready_fd;   /* our end of that pipe; -1: none */
 	uv_timer_t restart;
+	struct {
+		unsigned long long switches; /* as in struct proc_sleep, at the last look */
+		unsigned looks;              /* in a row that have found it asleep since then */
+		bool told, ending;           /* autoadmin may know of a hang; it is being told of the end */
+	} disk;                              /* of a node */
 };
 
 struct up {
@@ -129,6 +134,11 @@ struct up {
 	struct up_child *agent;       /* of the archive; NULL: this host has none */
 	pid_t flush;                  /* of `ddb-archive flush`; 0: it does not run */
 	bool flush_by_push;           /* that process is `ddb-archive push` instead */
+	struct {
+		uv_timer_t timer;
+		pid_t teller; /* of the process that reports to autoadmin; not above 0: none runs */
+		uint64_t tell_at;
+	} disks;
 	uv_timer_t scrub_timer;
 	pid_t scrub;        /* of ddb-scrub; 0: it does not run */
 	bool scrub_regions; /* that run has --level regions */
@@ -260,6 +270,12 @@ void up_flush_begin(struct up *u);        /* sets u->flush, unless there is noth
 void up_flush_reap(struct up *u);         /* call it when any child has ended */
 void up_flush_abandon(struct up *u, const char *why);
 int up_flush_report(const char *home); /* logs if the last shutdown could not archive; the exit code of `ddb down` */
+
+/* --- up_disks.c */
+
+void up_disks_begin(struct up *u);
+void up_disks_reap(struct up *u); /* call it when any child has ended */
+void up_disks_end(struct up *u);
 
 /* --- up_scrub.c */
 

@@ -260,6 +260,7 @@ static void begin_stopping(struct up *u)
 	if (u->probe > 0)
 		kill(u->probe, SIGKILL);
 	up_scrub_end(u);
+	up_disks_end(u);
 	up_accept_stopping(u->accept);
 	begin_phase(u, UP_ROUTER);
 	continue_stopping(u);
@@ -396,6 +397,7 @@ static void on_child(uv_signal_t *s, int number)
 	if (u->probe > 0 && waitpid(u->probe, &status, WNOHANG) == u->probe)
 		probe_ended(u, status);
 	up_scrub_reap(u);
+	up_disks_reap(u);
 	up_flush_reap(u);
 	for (size_t i = 0; i < u->children_n; i++) {
 		struct up_child *c = &u->children[i];
@@ -459,6 +461,7 @@ static int supervise(struct up *u)
 	u->start_ms = clock_ms();
 	start_watchers(u);
 	up_scrub_begin(u);
+	up_disks_begin(u);
 	for (size_t i = 0; i < u->children_n && !u->stopping; i++)
 		if (!u->children[i].removed)
 			up_child_start(&u->children[i]);

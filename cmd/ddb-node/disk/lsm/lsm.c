@@ -693,6 +693,11 @@ uint64_t lsm_unflushed_bytes(const struct lsm *s)
 	return n;
 }
 
+uint64_t lsm_stalled_us(struct lsm *s, uint64_t now_us)
+{
+	return worker_thread_stalled_us(s->thread, now_us);
+}
+
 void lsm_flush(struct lsm *s)
 {
 	if (memtable_count(s->active->rows) + memtable_count(s->change_log->rows) > 0)

@@ -46,8 +46,9 @@ void lsm_poll(struct lsm *s);                                 /* deliver events;
  */
 void lsm_close(struct lsm *s);
 bool lsm_is_compacting(const struct lsm *s);
-uint64_t lsm_unflushed_bytes(const struct lsm *s); /* bytes in memtables */
-void lsm_flush(struct lsm *s);                     /* begin to flush the memtables */
+uint64_t lsm_unflushed_bytes(const struct lsm *s);       /* bytes in memtables */
+uint64_t lsm_stalled_us(struct lsm *s, uint64_t now_us); /* of the worker, as stall_look (disk/stall.h) */
+void lsm_flush(struct lsm *s);                           /* begin to flush the memtables */
 /*
  * Begins to purge the runs in which dropped groups have left many rows, and to collect garbage in blob files, as far as
  * the disk has room for that.  Call it about once a second; it is cheap if there are none.

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "disk/lsm/worker.h"
 #include "disk/run/sql_vfs.h"
+#include "disk/stall.h"
 #include "os/compat.h"
 
 #define NICE 10                 /* clients wait for the loop and the WAL, so those go first */
@@ -36,6 +37,7 @@ struct worker_thread {
 	struct worker work; /* the thread's own */
 	pthread_t thread;
 	bool started;
+	struct stall stall;
 	uint64_t flush_at, compact_at;      /* when the next piece is due; the thread's own */
 	uint64_t flushed;                   /* when the last flush began */
 	uint64_t interval[FLUSH_INTERVALS]; /* times between the last flushes, the newest first */
@@ -298,6 +300,7 @@ static void *thread_main(void *arg)
 			return NULL;
 		if (job != NULL && job->kind == LSM_JOB_FLUSH)
 			record_flush(t);
+		stall_step(&t->stall);
 		owed = job != NULL && stall ? job->bytes * COMPACTION_PLAN_STALL_RATIO : 0;
 		if (job != NULL)
 			r = worker_run_job(&t->work, job);
@@ -305,6 +308,7 @@ static void *thread_main(void *arg)
 			r = over ? -1 : do_piece(t);
 		if (r == 0)
 			r = catch_up(t, owed);
+		stall_step(&t->stall);
 	}
 	fail(t);
 	return NULL;
@@ -376,6 +380,11 @@ void worker_thread_served(struct worker_thread *t)
 	unsigned served = atomic_load_explicit(&t->served, memory_order_relaxed);
 
 	atomic_store_explicit(&t->served, served + 1, memory_order_relaxed);
+}
+
+uint64_t worker_thread_stalled_us(struct worker_thread *t, uint64_t now_us)
+{
+	return stall_look(&t->stall, t->thread, now_us);
 }
 
 struct lsm_job *worker_thread_done(struct worker_thread *t, uint64_t *queued)

@@ -19,7 +19,8 @@ void worker_thread_pace(struct worker_thread *t, struct compaction_plan_pace pac
 void worker_thread_wrote(struct worker_thread *t, uint64_t bytes);
 /* The store has served a read or a write.  While it serves hardly any, compaction does not pause.  Takes no lock. */
 void worker_thread_served(struct worker_thread *t);
-void worker_thread_submit(struct worker_thread *t, struct lsm_job *job); /* takes ownership */
+void worker_thread_submit(struct worker_thread *t, struct lsm_job *job);     /* takes ownership */
+uint64_t worker_thread_stalled_us(struct worker_thread *t, uint64_t now_us); /* as stall_look */
 /* the completed jobs, as a list; *queued: bytes of those still waiting */
 struct lsm_job *worker_thread_done(struct worker_thread *t, uint64_t *queued);
 void worker_thread_free(struct worker_thread *t); /* carries out what is queued; closes the manifest */

@@ -281,6 +281,21 @@ void wal_disk_shed(struct wal_disk *d)
 	pthread_mutex_unlock(&d->lock);
 }
 
+void wal_disk_probe(struct wal_disk *d)
+{
+	if (d->never_sync)
+		return;
+	pthread_mutex_lock(&d->lock);
+	d->probe = true;
+	pthread_cond_broadcast(&d->wake);
+	pthread_mutex_unlock(&d->lock);
+}
+
+uint64_t wal_disk_stalled_us(struct wal_disk *d, uint64_t now_us)
+{
+	return stall_look(&d->stall, d->thread, now_us);
+}
+
 static void written(struct wal_disk *d, struct wal *w, uint64_t took_us)
 {
 	wal_pace_note(&d->pace, wal_in_flight(w), took_us, clock_us());
@@ -392,7 +407,7 @@ struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void 
 	d->failed = failed;
 	d->arg = arg;
 	d->never_sync = !file_is_syncing();
-	d->dirfd = d->read_fd = d->fd = d->next.fd = -1;
+	d->dirfd = d->read_fd = d->fd = d->next.fd = d->probe_fd = -1;
 	pthread_mutex_init(&d->lock, NULL);
 	condvar_init(&d->wake);
 	if (open_dir(d) != 0)
@@ -424,7 +439,7 @@ void wal_disk_close(struct wal_disk *d)
 	pthread_cond_broadcast(&d->wake);
 	pthread_mutex_unlock(&d->lock);
 	pthread_join(d->thread, NULL);
-	for (int *fd = (int[]){ d->dirfd, d->read_fd, d->fd, d->next.fd, -2 }; *fd != -2; fd++)
+	for (int *fd = (int[]){ d->dirfd, d->read_fd, d->fd, d->next.fd, d->probe_fd, -2 }; *fd != -2; fd++)
 		if (*fd >= 0)
 			close(*fd);
 	pthread_mutex_destroy(&d->lock);

@@ -1,6 +1,7 @@
 /*
  * wal_disk: the files of the write-ahead log (WAL): a directory of segments, and the thread that writes them.
- * Files: NNNNNNNNNNNN.seg (its sequence number), NNNNNNNNNNNN.spare (recycled, its old number), new.tmp (being made).
+ * Files: NNNNNNNNNNNN.seg (its sequence number), NNNNNNNNNNNN.spare (recycled, its old number), new.tmp (being made),
+ * and for a moment probe.tmp.
  *
  * The thread's priorities are: recycle segments, write batches, fill the next segment with zeros.  It fills a slice
  * whenever no batch waits or the filling falls behind, so a batch waits for one slice at most.  If the disk has no room
@@ -56,6 +57,10 @@ uint64_t wal_disk_write(struct wal_disk *d, struct wal *w);
 
 /* Deletes the spare segments, including those whose recycling is still queued. */
 void wal_disk_shed(struct wal_disk *d);
+
+/* Has the thread write and sync a block of a scratch file, so that a hang shows on an idle node, too. */
+void wal_disk_probe(struct wal_disk *d);
+uint64_t wal_disk_stalled_us(struct wal_disk *d, uint64_t now_us); /* of the thread, as stall_look (disk/stall.h) */
 
 /* Calls wal_written(w) if a submit is done, and wal_ready(w) if the next may come.  Spurious calls are harmless. */
 void wal_disk_poll(struct wal_disk *d, struct wal *w);

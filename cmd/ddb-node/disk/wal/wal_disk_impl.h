@@ -9,12 +9,14 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "disk/stall.h"
 #include "disk/wal/wal_disk.h"
 #include "disk/wal/wal_pace.h"
 
 #define WAL_DISK_RECYCLES_MAX 1024 /* queued segments; log trimming is slower than the thread */
 #define WAL_DISK_NAME_BYTES 64
 #define WAL_DISK_TEMPORARY "new.tmp"
+#define WAL_DISK_PROBE "probe.tmp"
 
 struct wal_disk_job {
 	uint64_t seq, off;
@@ -33,6 +35,7 @@ struct wal_disk {
 	bool never_sync;
 	struct wal_disk_metrics metrics;
 	_Atomic uint64_t since_us; /* when the pending batch was submitted; 0: there is none */
+	struct stall stall;
 
 	/* The loop's own. */
 	int read_fd;
@@ -52,12 +55,13 @@ struct wal_disk {
 	uint64_t prepare_seq, prepare_bytes; /* 0: no order */
 	uint64_t recycle[WAL_DISK_RECYCLES_MAX];
 	size_t recycles;
-	bool shed;
+	bool shed, probe;
 
 	/* The thread's own.  Only a job changes fd and fd_seq, so between jobs the loop may use them. */
 	uint64_t rest_until; /* end of the pause after a batch; 0: no pause */
 	int fd;              /* of the segment written to */
 	uint64_t fd_seq;
+	int probe_fd;                         /* of a file without a name */
 	uint64_t spares[WAL_DISK_SPARES_MAX]; /* old numbers */
 	size_t nspares;
 	struct {

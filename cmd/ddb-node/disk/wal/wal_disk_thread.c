@@ -211,6 +211,19 @@ static int do_shed(struct wal_disk *d)
 	return 0;
 }
 
+/* Errors do not matter: no data depends on this file, and the next batch will meet them. */
+static void do_probe(struct wal_disk *d)
+{
+	static const uint8_t block[WAL_SEGMENT_BLOCK];
+
+	if (d->probe_fd < 0) {
+		d->probe_fd = openat(d->dirfd, WAL_DISK_PROBE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+		unlinkat(d->dirfd, WAL_DISK_PROBE, 0);
+	}
+	if (d->probe_fd >= 0 && fault_hit("wal.probe") == 0 && pwrite(d->probe_fd, block, sizeof block, 0) > 0)
+		fdatasync(d->probe_fd);
+}
+
 static bool may_prepare(const struct wal_disk *d)
 {
 	return d->prepare_seq != 0 && d->next.seq == 0 && clock_us() >= d->room_again;
@@ -270,6 +283,11 @@ static int work(struct wal_disk *d)
 
 		pthread_mutex_unlock(&d->lock);
 		r = run_job(d, &j);
+	} else if (d->probe) {
+		d->probe = false;
+		pthread_mutex_unlock(&d->lock);
+		do_probe(d);
+		r = 0;
 	} else {
 		pthread_mutex_unlock(&d->lock);
 		d->owed -= d->owed < WAL_DISK_SLICE_BYTES ? d->owed : WAL_DISK_SLICE_BYTES;
@@ -314,7 +332,7 @@ void *wal_disk_run(void *arg)
 
 		if (d->rest_until > 0 && clock_us() >= d->rest_until)
 			signal_ready(d);
-		orders = d->recycles > 0 || d->shed || may_prepare(d) || may_write(d);
+		orders = d->recycles > 0 || d->shed || d->probe || may_prepare(d) || may_write(d);
 		if (!orders && d->stop)
 			break;
 		if (!orders && d->next.seq == 0) {
@@ -323,7 +341,9 @@ void *wal_disk_run(void *arg)
 			d->asleep = false;
 			continue;
 		}
+		stall_step(&d->stall);
 		r = work(d);
+		stall_step(&d->stall);
 		pthread_cond_broadcast(&d->wake);
 		if (r != 0)
 			break;

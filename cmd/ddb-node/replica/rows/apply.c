@@ -291,7 +291,8 @@ void apply_run(struct node *n, struct group *g)
 		return;
 	grow_batch(n, g);
 	t = g->batch;
-	if (t == NULL || g->applying || !is_due(n, g))
+	/* A stalled store would pile up memtables.  The overlays have a limit. */
+	if (t == NULL || g->applying || !is_due(n, g) || n->hung_disk.stalled)
 		return;
 	g->batch = NULL;
 	g->deleted_clock = t->b->meta.deleted_clock;

@@ -1,0 +1,123 @@
+/*
+ * A node whose disk hangs transfers its leaderships, and tells the others not to give it any.
+ * Source: cmd/ddb-node/DESIGN, A disk that hangs.
+ *
+ * The log hangs when a sync is overdue (node_env.disk_healthy) and stays so for another half lease.  The leases of the
+ * last heartbeat still hold then, so the transfer causes no gap in service.  The host notices when other work stalls.
+ */
+#include "base/log.h"
+#include "replica/replica_impl.h"
+
+#define DEFER_LEASES 3 /* enough for two elections among the others */
+#define LASTING_LEASES 3
+
+void replica_set_stalled(struct node *n, bool stalled)
+{
+	n->hung_disk.stalled = stalled;
+}
+
+bool replica_disk_hangs(const struct node *n)
+{
+	return n->hung_disk.stalled || !replica_disk_healthy(n);
+}
+
+static bool is_overdue_for(const struct node *n, uint64_t us)
+{
+	return n->hung_disk.overdue_since != 0 && n->now >= n->hung_disk.overdue_since + us;
+}
+
+bool hung_disk_is_log(const struct node *n)
+{
+	return is_overdue_for(n, n->opt.lease_us / 2);
+}
+
+bool replica_log_is_stuck(const struct node *n)
+{
+	return is_overdue_for(n, LASTING_LEASES * n->opt.lease_us);
+}
+
+/* A node whose log works can lead, so it does if no other member can. */
+uint64_t hung_disk_defer_us(const struct node *n)
+{
+	return n->hung_disk.stalled ? DEFER_LEASES * n->opt.lease_us : 0;
+}
+
+/* --- the disks of the others */
+
+void hung_disk_on_message(struct node *n, struct bytes body)
+{
+	struct msg_disk_hangs m;
+
+	if (!msg_get_disk_hangs(body, &m, MSG_VERSION)) {
+		replica_bad_message(n);
+		return;
+	}
+	for (uint32_t i = 0; i < n->leases.n; i++)
+		if (n->peer[i].replica == m.from)
+			n->peer[i].hangs_until = n->hung_disk.peers_until = n->now + n->opt.lease_us;
+}
+
+bool hung_disk_of_peer(const struct node *n, uint32_t replica)
+{
+	for (uint32_t i = 0; n->now < n->hung_disk.peers_until && i < n->leases.n; i++)
+		if (n->peer[i].replica == replica)
+			return n->now < n->peer[i].hangs_until;
+	return false;
+}
+
+/* Different groups prefer different members. */
+uint32_t hung_disk_successor(const struct node *n, const struct group *g)
+{
+	for (uint32_t i = 0; i < g->px.npeers; i++) {
+		const struct px_progress *p = &g->px.peer[(i + replica_hash(g->id)) % g->px.npeers];
+
+		if (group_could_lead(n, g, p))
+			return p->replica;
+	}
+	return 0;
+}
+
+/* --- our own */
+
+static void tell_peers(struct node *n)
+{
+	struct buf b = { 0 };
+
+	msg_put_disk_hangs(&b, &(struct msg_disk_hangs){ n->self }, MSG_VERSION);
+	for (uint32_t i = 0; i < n->leases.n; i++)
+		turn_send(n, n->peer[i].replica, MSG_disk_hangs, buf_view(&b), 0);
+	buf_fini(&b);
+}
+
+static void hand_over(struct node *n)
+{
+	for (struct group *g = n->list_n > 0 ? n->groups : NULL; g != NULL; g = g->hh.next)
+		if (group_leads(g) && !g->px.draining && hung_disk_successor(n, g) != 0)
+			group_hand_over(n, g, hung_disk_successor(n, g));
+}
+
+/* The file for diagnostics may be on the same disk, and block the loop.  So the line waits for the second round. */
+void hung_disk_tick(struct node *n)
+{
+	struct hung_disk *h = &n->hung_disk;
+
+	if (replica_disk_healthy(n))
+		h->overdue_since = 0;
+	else if (h->overdue_since == 0)
+		h->overdue_since = n->now;
+	if (!h->stalled && !hung_disk_is_log(n)) {
+		if (h->rounds > 1)
+			log_info("the disk works again");
+		h->rounds = 0;
+		return;
+	}
+	if (n->now < h->round_at)
+		return;
+	h->round_at = n->now + n->opt.heartbeat_us;
+	if (++h->rounds == 2)
+		log_warn("the disk hangs; transferring leadership; see the log of this host's kernel");
+	if (hung_disk_is_log(n))
+		turn_release_paced(n);
+	tell_peers(n);
+	hand_over(n);
+}
