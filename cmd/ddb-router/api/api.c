@@ -335,6 +335,8 @@ void api_metrics(struct api *a, struct buf *out)
 		METRICS_COUNT("ddb_router_queued_total", NULL, "requests that were queued to wait for their turn",
 		              &m->queued),
 		METRICS_COUNT("ddb_router_hung_total", NULL, "times that a node was found to hang", &m->hung),
+		METRICS_COUNT("ddb_router_avoided_total", NULL, "times that a read has passed over a slow replica",
+		              &m->avoided),
 		METRICS_COUNT("ddb_router_transactions_total", "result=\"committed\"", "TransactWriteItems by outcome",
 		              &m->tx_committed),
 		METRICS_COUNT("ddb_router_transactions_total", "result=\"cancelled\"", NULL, &m->tx_cancelled),

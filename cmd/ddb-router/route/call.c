@@ -3,7 +3,8 @@
  *
  * When a node is silent (net.h), its reads end and go elsewhere.  Its writes may still be answered, so they wait.
  * Meanwhile on_hang_check asks memds every HANG_CHECK_MS which node leads the partition.  If another one does, the
- * router gives the silent one up.  Its calls then end as if it had died.
+ * router gives the silent one up.  Its calls then end as if it had died.  A former leader that is not silent should
+ * refuse a write, or say that its outcome is unknown.  If it does neither, the write ends after DEPOSED_MS.
  *
  * A replica that may be more than a second behind refuses an eventually consistent read: it "passes it on"
  * (cmd/ddb-node/replica/DESIGN, Eventually consistent reads).  The read then makes a round without pauses: the leader,
@@ -20,6 +21,7 @@
 #include "route/call.h"
 #include "route/hot_keys.h"
 #include "route/pause.h"
+#include "route/slow_nodes.h"
 
 #define BACKOFF_MS_MIN 2
 #define BACKOFF_MS_MAX 100
@@ -28,7 +30,8 @@
 #define FETCH_MS 1000
 #define READ_ATTEMPT_MS 2000 /* after that a read is sent to another replica */
 #define HANG_CHECK_MS 250    /* how often a waiting call checks its node */
-#define RARE_MS 100          /* a partition that was not read for so long has no load to spread */
+#define DEPOSED_MS 2000
+#define RARE_MS 100 /* a partition that was not read for so long has no load to spread */
 
 /* The replicas that a read has been sent to. */
 struct round {
@@ -46,21 +49,49 @@ struct call {
 	struct call_request q; /* key owned */
 	uint32_t tried;        /* replica of the last attempt */
 	unsigned attempts, pauses;
-	unsigned hurried;   /* attempts without a pause since the last one */
-	bool lost;          /* the last attempt was never answered */
-	uint64_t ballot;    /* of the partition, at the last attempt */
-	struct round round; /* of a READ_ANY */
+	unsigned hurried;           /* attempts without a pause since the last one */
+	bool lost;                  /* the last attempt was never answered */
+	uint64_t ballot;            /* of the partition, at the last attempt */
+	struct round round;         /* of a READ_ANY */
+	uint64_t began_ms, sent_ms; /* of the first attempt, and of the last */
+	unsigned deposed;           /* checks in a row that have found a later leader than that of the last attempt */
+	bool abandoned;             /* `done` was called, and the last attempt has yet to end */
 };
 
 static void next_attempt(void *call);
 static void send_to_one(struct call *c);
 
-static void finish(struct call *c, enum result result, struct bytes body)
+/* Refusals for load or for the request's own fault say nothing about the router. */
+static void note_outcome(const struct call *c, enum result result)
 {
-	c->q.done(c->q.arg, result, c->t, body);
+	bool write = c->q.kind == CALL_WRITE;
+
+	if (bytes_starts(c->t->table.name, BYTES_LIT("#"))) /* an index fails with its table */
+		return;
+	if (result == RESULT_OK || result == RESULT_CONDITION_FAILED)
+		outcomes_served(&c->r->outcomes, c->t->table.id, write, c->sent_ms);
+	else if (result == RESULT_UNAVAILABLE || result == RESULT_UNKNOWN || result == RESULT_NOT_LEADER)
+		outcomes_failed(&c->r->outcomes, c->t->table.id, write, c->began_ms, clock_ms());
+}
+
+static void free_call(struct call *c)
+{
 	route_release(c->t);
 	free((void *)c->q.key.p);
 	free(c);
+}
+
+static void finish(struct call *c, enum result result, struct bytes body)
+{
+	note_outcome(c, result);
+	c->q.done(c->q.arg, result, c->t, body);
+	free_call(c);
+}
+
+/* A search takes as long as its partition is large, and other calls may wait for leases and disks. */
+static bool shows_latency(const struct call *c)
+{
+	return c->q.kind == CALL_READ_ANY && c->q.type != MSG_search;
 }
 
 /*
@@ -156,6 +187,12 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	enum result result;
 
 	(void)type;
+	if (c->abandoned) {
+		free_call(c);
+		return;
+	}
+	if (shows_latency(c))
+		slow_nodes_ended(c->r, c->tried, c->sent_ms);
 	net_unset_timer(c->r->net, &c->hang_check);
 	c->lost = outcome == NET_LOST;
 	if (outcome == NET_LOST && c->q.kind == CALL_WRITE) {
@@ -206,18 +243,34 @@ static void give_up_if_silent(struct call *c)
 	metrics_add(&c->r->metrics.hung, 1);
 }
 
+static void abandon_write(struct call *c)
+{
+	net_unset_timer(c->r->net, &c->hang_check);
+	c->abandoned = true;
+	metrics_add(&c->r->metrics.unknown, 1);
+	note_outcome(c, RESULT_UNKNOWN);
+	c->q.done(c->q.arg, RESULT_UNKNOWN, c->t, BYTES_NONE);
+}
+
+/* A write may also wait at a follower, to which it went while the leader was unknown or had refused it. */
 static void on_hang_check(struct net_timer *timer)
 {
 	struct call *c = (struct call *)timer;
 	struct route_part *p = part_now(c);
+	uint64_t now = clock_ms();
+	bool leads_elsewhere;
 
-	net_set_timer(c->r->net, &c->hang_check, clock_ms() + HANG_CHECK_MS, on_hang_check);
+	net_set_timer(c->r->net, &c->hang_check, now + HANG_CHECK_MS, on_hang_check);
 	if (p == NULL)
 		return;
-	if (p->ballot > c->ballot && p->leader != 0 && p->leader != c->tried) {
+	leads_elsewhere = p->leader != 0 && p->leader != c->tried;
+	if (leads_elsewhere && (p->ballot > c->ballot || route_peer(c->r, p->leader) != NULL))
 		give_up_if_silent(c);
-	} else if (p->asked_ms + HANG_CHECK_MS <= clock_ms()) {
-		p->asked_ms = clock_ms();
+	c->deposed = leads_elsewhere && p->ballot > c->ballot ? c->deposed + 1 : 0;
+	if (c->q.kind == CALL_WRITE && c->deposed * HANG_CHECK_MS >= DEPOSED_MS) {
+		abandon_write(c);
+	} else if (p->asked_ms + HANG_CHECK_MS <= now) {
+		p->asked_ms = now;
 		route_refresh(c->r, c->t, c->q.key);
 	}
 }
@@ -247,21 +300,27 @@ static bool may_ask(const struct call *c, uint32_t replica)
 
 /*
  * A replica that is up and was not asked in this round, or 0.  Followers stay fresh only while they get reads, so a
- * rarely read partition is read at its leader.
+ * rarely read partition is read at its leader.  A slow replica comes last.
  */
 static uint32_t next_of_round(struct call *c, const struct route_part *p)
 {
+	uint32_t slow = 0;
+
 	if (c->attempts == 1 && may_ask(c, c->q.replica))
 		return c->q.replica;
-	if ((c->round.best != 0 || p->read_ms + RARE_MS <= clock_ms()) && may_ask(c, p->leader))
+	if ((c->round.best != 0 || p->read_ms + RARE_MS <= c->sent_ms) && may_ask(c, p->leader) &&
+	    slow_nodes_takes_turn(c->r, c->t, p, p->leader, LATENCY_PREFER_US, c->sent_ms))
 		return p->leader;
 	for (uint32_t i = 0; i < p->nmembers; i++) {
 		uint32_t m = p->member[c->r->round_robin++ % p->nmembers];
 
-		if (may_ask(c, m))
+		if (!may_ask(c, m))
+			continue;
+		if (slow_nodes_takes_turn(c->r, c->t, p, m, LATENCY_SPREAD_US, c->sent_ms))
 			return m;
+		slow = m;
 	}
-	return 0;
+	return slow;
 }
 
 static uint32_t choose_any(struct call *c, struct route_part *p)
@@ -277,7 +336,9 @@ static uint32_t choose_any(struct call *c, struct route_part *p)
 		c->round = (struct round){ .group = p->group };
 		replica = next_of_round(c, p);
 	}
-	p->read_ms = clock_ms();
+	p->read_ms = c->sent_ms;
+	if (!shows_latency(c))
+		slow_nodes_probe(c->r, c->t, p, c->sent_ms);
 	if (replica != 0)
 		c->round.asked[c->round.n++] = replica;
 	return replica;
@@ -313,9 +374,9 @@ static void count_hot_key(const struct call *c, const struct route_part *p)
 	if (c->attempts > 1 || c->round.n > 0)
 		return;
 	if (c->q.type == MSG_get || c->q.type == MSG_write)
-		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, clock_ms());
+		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, c->q.key, c->q.type == MSG_write, c->sent_ms);
 	else if (c->q.type == MSG_scan || c->q.type == MSG_search)
-		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, BYTES_NONE, false, clock_ms());
+		hot_keys_add(c->r->hot_keys, c->t->table.id, p->group, BYTES_NONE, false, c->sent_ms);
 }
 
 static void finish_split(void *call)
@@ -326,10 +387,13 @@ static void finish_split(void *call)
 static void send_to_one(struct call *c)
 {
 	struct route_part *p = route_part(c->t, c->q.key);
-	uint64_t by = clock_ms() + READ_ATTEMPT_MS;
+	uint64_t now = clock_ms(), by = now + READ_ATTEMPT_MS;
 	struct net_peer *peer;
 	struct buf *b;
 
+	c->sent_ms = now;
+	if (c->began_ms == 0)
+		c->began_ms = now;
 	if (c->q.kind == CALL_WRITE || by > c->q.deadline_ms)
 		by = c->q.deadline_ms;
 	if (p == NULL) {
@@ -362,8 +426,11 @@ static void send_to_one(struct call *c)
 	if (c->q.kind != CALL_WRITE)
 		net_repeatable(peer);
 	net_requested(peer);
+	if (shows_latency(c))
+		slow_nodes_sent(c->r, c->tried, now);
 	c->ballot = p->ballot;
-	net_set_timer(c->r->net, &c->hang_check, clock_ms() + HANG_CHECK_MS, on_hang_check);
+	c->deposed = 0;
+	net_set_timer(c->r->net, &c->hang_check, now + HANG_CHECK_MS, on_hang_check);
 }
 
 static void next_attempt(void *call)

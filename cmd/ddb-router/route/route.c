@@ -178,7 +178,9 @@ static void add_node(struct router *r, const struct msg_node *m)
 	if (peer == NULL)
 		free(addr);
 	else
-		r->node[r->nnodes++] = (struct route_node){ m->incarnation, addr, peer, bytes_fnv(BYTES_FNV, m->zone) };
+		r->node[r->nnodes++] = (struct route_node){
+			.incarnation = m->incarnation, .addr = addr, .peer = peer, .zone = bytes_fnv(BYTES_FNV, m->zone)
+		};
 }
 
 /* The list is complete.  A node that is not in it, such as the old incarnation of a wiped node, is retired. */

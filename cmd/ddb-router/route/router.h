@@ -12,7 +12,9 @@
 #include "net/net.h"
 #include "proto/result.h"
 #include "proto/throughput_limits.h"
+#include "route/latency.h"
 #include "route/ledger_clock.h"
+#include "route/outcomes.h"
 
 #define ROUTER_TABLES_MAX 65536     /* in the cache: as many as a cluster may have */
 #define ROUTER_PARTITIONS_ASKED 128 /* partitions fetched with a table that is not cached */
@@ -33,7 +35,7 @@ struct throttle;
 struct trace_ring;
 
 struct router_metrics {
-	struct metrics_count requests, lookups, lookups_missed, misroutes, retries, unknown, hung, queued;
+	struct metrics_count requests, lookups, lookups_missed, misroutes, retries, unknown, hung, queued, avoided;
 	struct metrics_count memory_delayed, memory_shortened, memory_refused;
 	struct metrics_count tx_committed, tx_cancelled, tx_repeated;
 	struct metrics_count unused_definitions; /* of attributes, which --like-local has ignored */
@@ -44,6 +46,8 @@ struct route_node {
 	char *addr;
 	struct net_peer *peer;
 	uint64_t zone; /* a hash of the zone's name */
+	struct latency latency;
+	uint64_t down_ms; /* since when it is known to be unreachable (ready_check.h); 0: it is not */
 };
 
 enum router_sharing {
@@ -69,6 +73,8 @@ struct router {
 	uint64_t nodes_version;
 	uint64_t doubt_ms;    /* since when memds has said that its map may be out of date; 0: it does not */
 	uint32_t round_robin; /* a counter for choosing replicas */
+	bool ignores_latency; /* that choice does not depend on time, for tests */
+	struct outcomes outcomes;
 	struct key_hasher *hasher;
 	const char *region, *account;
 	struct origin_check origin_check; /* --any-key, and its related options */

@@ -418,6 +418,7 @@ static inline void setup(struct fixture *f, unsigned inflight_max)
 	uv_timer_init(&f->loop, &cluster.tick);
 	net_wheel_init(&cluster.wheel, clock_ms());
 	f->r.loop = &f->loop;
+	f->r.ignores_latency = true;
 	f->r.memds = &cluster.memds;
 	f->r.autoadmin = &cluster.autoadmin;
 	f->r.archive = &cluster.archive;

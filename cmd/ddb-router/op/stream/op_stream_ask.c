@@ -1,5 +1,6 @@
 #include "op/stream/op_stream_ask.h"
 #include "route/call.h"
+#include "route/slow_nodes.h"
 
 #include "base/clock.h"
 
@@ -26,7 +27,7 @@ static bool may_ask(const struct op_stream_ask *a, uint32_t replica)
 
 /*
  * A reachable replica that has not been asked yet, or 0.  With --any-key the leader comes first, because it has new
- * changes first.
+ * changes first.  Otherwise the first is none that is slow.
  */
 static uint32_t next_replica(const struct op_stream_ask *a)
 {
@@ -38,7 +39,7 @@ static uint32_t next_replica(const struct op_stream_ask *a)
 		uint32_t m = p->member[(a->q->r->round_robin + i) % p->nmembers];
 
 		if (may_ask(a, m))
-			return m;
+			return a->nasked == 0 ? slow_nodes_choose(a->q->r, a->q->table, p, m, LATENCY_SPREAD_US) : m;
 	}
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "budget/budget.h"
 #include "route/call.h"
+#include "route/slow_nodes.h"
 
 struct op_search_leg {
 	struct op_search_leg *next; /* among those that wait */
@@ -150,13 +151,16 @@ static void on_found(void *arg, enum result result, struct route_table *t, struc
 /*
  * If the partition is not in the cache, the call looks it up, and the rest of the leg waits for its answer.
  * The partitions already spread a search of the whole index.  It prefers their leaders, so that each vector is in the
- * memory of one node, not of three.
+ * memory of one node, not of three.  A slow leader is replaced by always the same member.
  */
 static void start_leg(struct op_search_fanout *f)
 {
 	struct op_search_leg *leg = f->waiting;
 	const struct route_part *part = route_part(f->rows, buf_view(&leg->from));
+	uint32_t replica = 0;
 
+	if (part != NULL && f->search.to.n == 0 && !f->search.consistent)
+		replica = slow_nodes_choose(f->r, f->rows, part, part->leader, LATENCY_PREFER_US);
 	f->waiting = leg->next;
 	if (part != NULL && ends_before(part->high, buf_view(&leg->to))) {
 		add_leg(f, part->high, buf_view(&leg->to));
@@ -167,7 +171,7 @@ static void start_leg(struct op_search_fanout *f)
 	           &(struct call_request){ .kind = f->search.consistent ? CALL_READ_LEADER : CALL_READ_ANY,
 	                                   .type = MSG_search,
 	                                   .key = buf_view(&leg->from),
-	                                   .replica = part != NULL && f->search.to.n == 0 ? part->leader : 0,
+	                                   .replica = replica,
 	                                   .deadline_ms = f->deadline_ms,
 	                                   .encode = encode_search,
 	                                   .done = on_found,

@@ -233,6 +233,51 @@ TEST(a_leader_that_hangs_is_left_once_another_leads)
 	teardown(&f);
 }
 
+static struct http_req waiting;
+
+static bool waiting_is_answered(void)
+{
+	return waiting.answers > 0;
+}
+
+TEST(a_write_does_not_wait_for_a_former_leader_that_answers_only_pings)
+{
+	struct fixture f;
+
+	hang(&f, &waiting, "PutItem", PUT);
+	cluster.node[0]->silent = false;
+	cluster.node[0]->up = true;
+	CHECK(run_until(&f, waiting_is_answered));
+	CHECK_INT(waiting.status, 500);
+	CHECK(!node_left());
+	node_answers(RESULT_OK, "", false);
+	CHECK_INT(waiting.answers, 1);
+	done(&waiting);
+	teardown(&f);
+}
+
+TEST(a_write_leaves_a_follower_that_hangs)
+{
+	struct fixture f;
+	struct http_req req;
+
+	setup(&f, 0);
+	warm(&f);
+	route_part(route_cached(&f.r, BYTES_LIT("tab")), BYTES_NONE)->leader = 0;
+	f.r.round_robin = 0;
+	ask(&f, &req, "PutItem", PUT);
+	CHECK(sent_find(MSG_write)->peer == cluster.node[0]);
+	cluster.node[0]->up = false;
+	cluster.node[0]->silent = true;
+	cluster.leader = 3; /* in the ballot that the router knows */
+	memds_answers();
+	CHECK(run_until(&f, node_left));
+	sent_end(sent_find(MSG_write), NET_LOST, 0, NULL);
+	CHECK_INT(req.status, 500);
+	done(&req);
+	teardown(&f);
+}
+
 TEST(a_read_leaves_a_replica_that_hangs)
 {
 	struct fixture f;
@@ -741,7 +786,8 @@ CHECK_MAIN(X(a_miss_waits_for_memds_and_a_hit_does_not) X(a_refused_request_is_s
            X(without_a_good_signature_nothing_happens) X(a_write_follows_the_leader)
            X(a_write_pauses_after_three_refusals_or_while_the_leader_is_down)
            X(a_write_of_unknown_outcome_is_not_sent_again) X(a_leader_that_hangs_is_left_once_another_leads)
-           X(a_leader_that_is_slow_is_waited_for) X(a_read_leaves_a_replica_that_hangs) X(what_was_not_carried_out_is_sent_again)
+           X(a_leader_that_is_slow_is_waited_for) X(a_read_leaves_a_replica_that_hangs)
+	X(a_write_does_not_wait_for_a_former_leader_that_answers_only_pings) X(a_write_leaves_a_follower_that_hangs) X(what_was_not_carried_out_is_sent_again)
            X(a_read_that_is_passed_on_goes_to_the_leader_at_once) X(the_last_resort_is_the_replica_that_has_most_after_all_were_asked)
            X(refusals_are_told_as_the_table_has_them) X(no_table) X(another_table_of_the_same_name)
            X(a_global_index_is_a_table_of_its_own) X(a_new_index_is_found) X(a_write_is_answered_when_its_global_indexes_have_it)
