@@ -4,6 +4,7 @@
 #include "access/records_change.h"
 #include "balance/balance_admin.h"
 #include "balance/node_admin.h"
+#include "balance/readiness.h"
 #include "balance/splits.h"
 #include "catalog/lease.h"
 #include "catalog/state.h"
@@ -58,6 +59,7 @@ static const struct verb verbs[] = {
 	{ "node-add",         node_admin_add_request,       0 },
 	{ "node-drain",       node_admin_drain_request,     0 },
 	{ "node-drain-force", node_admin_force_request,     0 },
+	{ "node-ready",       readiness_request,            0 },
 	{ "node-remove",      node_admin_remove_request,    0 },
 	{ "node-remove-lost", node_admin_lost_request,      0 },
 	{ "relay",            relays_request,               0 },

@@ -111,6 +111,7 @@ static void on_tick(uv_timer_t *t)
 	audit_tick(router.audit);
 	full_tick(&full, clock_ms());
 	trace_tick(&router);
+	ready_tick(ready);
 	op_fault_tick(&router);
 	principals_feed_tick(feed);
 	op_stream_tails_tick(router.tails, clock_ms());
@@ -247,7 +248,7 @@ static bool open_api(void)
 		                 .relay_call = on_relay_call,
 		                 .testing = op_testing_enter };
 
-	ready = ready_new(&router);
+	ready = ready_new(&router, d.home);
 	router.api = api_new(&router, &o);
 	free((char *)o.credentials);
 	return router.api != NULL;

@@ -44,7 +44,7 @@ spec:
   serviceName: ddb-hosts
   replicas: 3
   podManagementPolicy: Parallel     # a pod cannot become ready alone
-  minReadySeconds: 30               # in a rolling update a node catches up before the next one stops
+  minReadySeconds: 30               # a node that soon fails again stops a rolling update
   selector:
     matchLabels: {app.kubernetes.io/name: ddb}
   template:
@@ -102,6 +102,7 @@ spec:
             httpGet: {path: /, port: http}
             timeoutSeconds: 5
             failureThreshold: 6
+          # Also whether the pod's node runs and has caught up: rolling updates and the budget go by this.
           readinessProbe:
             httpGet: {path: /ready, port: http}
             periodSeconds: 2

@@ -1,0 +1,85 @@
+#include "balance/readiness.h"
+
+#include <stdlib.h>
+
+#include "balance/completeness.h"
+#include "base/mem.h"
+#include "env/reply.h"
+#include "nodes/nodes.h"
+
+#define LAG_ENTRIES_MAX 10000
+#define ENTRIES_PER_MS_MAX 100 /* by which a leader's report may be ahead because it is newer */
+
+struct count {
+	const struct aa_node *n;
+	size_t member, behind; /* groups */
+};
+
+static bool lags(const struct replica_report *s, const struct replica_report *leader)
+{
+	uint64_t newer_ms = leader->asked_at > s->asked_at ? leader->asked_at - s->asked_at : 0;
+
+	return leader->committed > s->committed + LAG_ENTRIES_MAX + newer_ms * ENTRIES_PER_MS_MAX;
+}
+
+/* Is n about to become a member again: in place of a lost disk, or of the log replica that stands in for it? */
+static bool is_returning(const struct group_view *g, const struct aa_node *n)
+{
+	const struct replica_report *s = replicas_on(n, g->p->group);
+
+	if (n->wanted != NODE_ACTIVE)
+		return false;
+	if (replicas_log_member(g->s) < g->n && s != NULL && s->role != PX_LOG)
+		return replicas_has_member(s, n->incarnation);
+	for (uint32_t i = 0; i < g->n; i++)
+		if (g->node[i] == NULL)
+			return group_view_in_zone(g, n->zone) == g->n;
+	return false;
+}
+
+static void count_group(struct aa *a, void *arg, struct group_view *g)
+{
+	struct count *c = arg;
+	const struct replica_report *s = replicas_on(c->n, g->p->group);
+	uint32_t at = group_view_member(g, c->n);
+
+	c->member += at < g->n;
+	if (g->leader == NULL)
+		return;
+	if (at == g->n)
+		c->behind += is_returning(g, c->n);
+	else if (g->s->roles[at] == PX_STORAGE)
+		c->behind += completeness_of(a, g->t, g->p, s) == LACKS_ROWS ||
+		             lags(s, replicas_on(g->leader, g->p->group));
+}
+
+/* To be freed; NULL: it is ready. */
+static char *why_not(struct aa *a, const struct aa_node *n, bool was_ready)
+{
+	struct count c = { .n = n };
+
+	if (n == NULL)
+		return mem_str("has not joined the cluster yet");
+	if (!was_ready || n->wanted != NODE_ACTIVE)
+		group_view_each(a, count_group, &c);
+	if (n->wanted != NODE_ACTIVE && c.member == 0)
+		return NULL;
+	if (!node_is_up(n) || !n->known)
+		return mem_str("does not answer");
+	if (n->sick)
+		return mem_str("has a disk that hangs");
+	if (was_ready)
+		return NULL;
+	if (!nodes_all_known(a))
+		return mem_str("may not have caught up");
+	return c.behind > 0 ? mem_fmt("has not caught up in %zu partition%s", c.behind, c.behind == 1 ? "" : "s")
+	                    : NULL;
+}
+
+void readiness_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	char *why = why_not(a, nodes_by_name(a, m->name), m->body.n == 1 && m->body.p[0] == 1);
+
+	reply_result(a, conn, rid, why != NULL ? RESULT_CONFLICT : RESULT_OK, why);
+	free(why);
+}

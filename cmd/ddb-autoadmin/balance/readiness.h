@@ -1,0 +1,16 @@
+/*
+ * readiness: the verb "node-ready", by which a router asks whether the node of its host runs and has caught up.  Only
+ * then may a rollout stop the next host (cmd/ddb-router/DESIGN, Readiness).
+ * The request's name is the node's.  Its body is a byte: 1 if the last answer was OK.  Then catching up is not judged
+ * again, so a node that lags under load stays ready.
+ * The answer is OK, or CONFLICT with a text that continues "node NAME ...".
+ * A group without a leader is left out, because no replica of it can catch up.  A drained node is always ready.
+ */
+#ifndef AUTOADMIN_READINESS_H
+#define AUTOADMIN_READINESS_H
+
+#include "env/aa.h"
+
+void readiness_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif

@@ -1,0 +1,94 @@
+#!/usr/bin/env bats
+# GET /ready at the start, and on hosts with a node of their own.  1704-health.bats has more, as does t/unit/ddb-router/ready.c.
+load helpers
+
+declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
+
+setup() {
+	temp_dir
+	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
+	unset DDB_TOKEN DDB_SECRET
+}
+
+teardown() {
+	local host
+	[ -z "${PID:-}" ] || { kill "$PID" && wait "$PID"; } 2>/dev/null || true
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 8 "$TEMP"/*/log/{router,autoadmin}.log || true
+	for host in a b c; do
+		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
+	done
+	temp_remove
+}
+
+at() { # HOST ARG...
+	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
+}
+
+enrol() { # HOST init|join ARG...
+	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
+}
+
+says() { # HOST PATH TEXT
+	[ "$(curl -sS -m 30 "http://127.0.0.1:$(<"$TEMP/$1/port")$2")" = "$3" ]
+}
+
+is_whole() {
+	at a status --json | jq -e '.cluster.redundancy | .replicas == 3 and .short == 0' && at a status
+}
+
+@test "ready: a refusal from before the start is not repeated after it" {
+	local port i line
+	port=$(held_port)
+	for i in 1 2 3; do
+		mkfifo "$TEMP/out.$i"
+		DDB_HOME=$TEMP/home ddb local -inMemory -port "$port" >"$TEMP/out.$i" 2>"$TEMP/err" 3>&- &
+		PID=$!
+		exec 8<"$TEMP/out.$i"
+		until read -r -t 0 -u 8; do
+			curl -s -m 30 -o /dev/null "http://127.0.0.1:$port/ready" || true
+		done
+		read -r -u 8 line
+		assert_equal "$(curl -sS -m 30 "http://127.0.0.1:$port/ready")" ready
+		kill "$PID"
+		wait "$PID"
+		exec 8<&-
+	done
+	PID=
+}
+
+# bats test_tags=long
+@test "ready: a joined host is ready only with its node, unless a balancer asks for the router alone" {
+	local token node away='not ready: node c of this host does not answer'
+	token=$(enrol a init)
+	wait_for says a /ready ready
+	enrol b join "$token"
+	enrol c join "$token"
+	wait_for is_whole
+	at a create tab --key id
+	wait_for says c /ready ready
+
+	node=$(DDB_HOME=$TEMP/c pid_of ddb-node c)
+	kill -STOP "$node"
+	wait_for says c /ready "$away" || { kill -CONT "$node"; false; }
+	wait_for says c '/ready?router' ready
+	wait_for says a /ready ready
+	kill -CONT "$node"
+	wait_for says c /ready ready
+
+	at c down
+	DDB_FAULT=wal.read:EIO DDB_HOME=$TEMP/c ddb up --port 0 >"$TEMP/c.out" 2>&1 3>&- &
+	PID=$!
+	wait_for says c '/ready?router' ready
+	wait_for says c /ready "$away"
+	kill "$PID"
+	wait "$PID" || true
+	PID=
+
+	# With a new disk the host is ready only when the others can do without each other.
+	rm -r "$TEMP/c/node-c"
+	at c up -d --port 0
+	wait_for says c /ready ready
+	at c status --json | jq -e '.cluster.tables[].partitions[] | any(.replicas[]; .node == "c" and .up)'
+	at a down
+	wait_for at c put tab '{"id":"1"}'
+}
