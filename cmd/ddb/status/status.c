@@ -100,6 +100,7 @@ struct asking {
 	const struct rpc_fanout *asks; /* n processes, then the autoadmins */
 	size_t n, admins;
 	size_t answers; /* of autoadmins, when they were last read */
+	bool cut_short;
 };
 
 static bool are_only_dead_left(void *arg)
@@ -115,6 +116,7 @@ static bool are_only_dead_left(void *arg)
 	for (size_t i = 0; i < a->n + a->admins; i++)
 		if (!a->asks[i].answered && !status_hosts_is_dead(a->s, a->asks[i].addr))
 			return false;
+	a->cut_short = true;
 	return true;
 }
 
@@ -162,11 +164,13 @@ static void set_apart(struct status *s, const char *kind, struct status_process 
 		}
 }
 
-static void ask_all(struct status *s)
+/* Returns whether it has not waited long for the processes of dead hosts, which `hasty` allows. */
+static bool ask_all(struct status *s, bool hasty)
 {
 	size_t admins = s->cluster.autoadmin.n, n;
 	struct rpc_fanout *asks = rpc_fanout_everyone(s->home, &s->cluster, MSG_metrics, &n);
 	struct rpc_fanout_pool *pool;
+	struct asking asking;
 
 	asks = add_supervisor(s, asks, &n);
 	/*
@@ -176,7 +180,9 @@ static void ask_all(struct status *s)
 	asks = mem_resize(asks, (n + admins) * sizeof *asks);
 	rpc_fanout_autoadmins(s->home, &s->cluster, asks + n, "status", BYTES_NONE);
 	pool = rpc_fanout_open(s->home, &s->cluster, 0);
-	rpc_fanout_cut_short(pool, DEAD_WAIT_MS, are_only_dead_left, &(struct asking){ s, asks, n, admins, 0 });
+	asking = (struct asking){ .s = s, .asks = asks, .n = n, .admins = admins };
+	if (hasty)
+		rpc_fanout_cut_short(pool, DEAD_WAIT_MS, are_only_dead_left, &asking);
 	rpc_fanout_again(pool, asks, n + admins, WAIT_MS);
 	rpc_fanout_close(pool);
 	s->processes = mem_new(n * sizeof *s->processes);
@@ -187,6 +193,7 @@ static void ask_all(struct status *s)
 	set_apart(s, "supervisor", &s->supervising);
 	read_autoadmins(s, asks + n, admins);
 	rpc_fanout_free(asks, n + admins);
+	return asking.cut_short;
 }
 
 static void free_process(struct status_process *p)
@@ -213,11 +220,14 @@ static void forget_answers(struct status *s)
 static void collect(struct status *s)
 {
 	home_running(s->home, &s->supervisor);
-	ask_all(s);
+	if (ask_all(s, true) && !status_links_confirm_hangs(s)) {
+		forget_answers(s);
+		ask_all(s, false);
+	}
 	if (status_links_are_doubtful(s)) {
 		forget_answers(s);
 		wait_sleep_ms(REDIAL_MS);
-		ask_all(s);
+		ask_all(s, true);
 	}
 	status_hosts_forget_removed(s);
 	status_find_troubles(s);

@@ -95,6 +95,8 @@ bool status_ports_accepts(const char *unix_addr);
 void status_links_find(struct status *s); /* adds the troubles that follow from s->links */
 /* Does a process report no way at all to one that has answered?  The latter may have come back just now. */
 bool status_links_are_doubtful(const struct status *s);
+/* Has the host of each process that seems to hang long been silent to others?  Else it may just have started. */
+bool status_links_confirm_hangs(const struct status *s);
 
 bool status_verdict_all_answer(const struct status *s); /* every process does, and autoadmin hears every node */
 bool status_verdict_is_healthy(const struct status *s); /* and there is no trouble */

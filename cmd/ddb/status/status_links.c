@@ -95,6 +95,22 @@ bool status_links_are_doubtful(const struct status *s)
 	return false;
 }
 
+static bool is_host_silent(const struct status *s, const char *addr)
+{
+	for (const struct link_fault *f = s->links.v; f < s->links.v + s->links.n; f++)
+		if (is_lasting(f) && f->state == NET_REPORT_SILENT && status_hosts_is_same(addr, f->to))
+			return true;
+	return false;
+}
+
+bool status_links_confirm_hangs(const struct status *s)
+{
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
+		if (!p->up && p->absence == STATUS_HANGS && p->host != NULL && !is_host_silent(s, p->host))
+			return false;
+	return true;
+}
+
 /* --- pairs of hosts */
 
 /* NULL if there are too many. */

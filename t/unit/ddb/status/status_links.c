@@ -110,7 +110,10 @@ TEST(the_links_to_a_process_that_does_not_answer_are_not_blamed)
 	begin();
 	fails(NODE_C, STATUS_HANGS);
 	fails(ROUTER_D, STATUS_DOWN);
+	says(NODE_B, FAULT("tls:c:1", "down", "20"));
+	CHECK(!status_links_confirm_hangs(&s));
 	says(NODE_A, FAULT("tls:c:1", "silent", "20") LOSS("c:1", "0.5"));
+	CHECK(status_links_confirm_hangs(&s));
 	CHECK(!status_links_are_doubtful(&s));
 	expect("node-c does not answer at tls:c:1: it hangs; run `ddb status` on that host\n"
 	       "router-d does not answer at tls:d:2: it does not run; run `ddb status` on that host\n");
