@@ -15,6 +15,7 @@ struct anti_entropy {
 	struct daemon *d;
 	char *own;
 	struct daemon_links others;
+	bool has_met; /* another one; the first of a cluster to start is not cut off */
 	size_t turns; /* comparisons that were due; the peers take turns */
 	uv_timer_t timer;
 	struct net_peer *asked; /* the peer of the comparison under way; NULL: none */
@@ -83,7 +84,7 @@ static void on_top(void *arg, enum net_outcome outcome, unsigned type, struct by
 
 static void judge_links(struct anti_entropy *a)
 {
-	bool cut_off = a->others.n > 0;
+	bool cut_off = a->others.n > 0 && a->has_met;
 
 	for (size_t i = 0; i < a->others.n; i++)
 		cut_off &= !net_is_up(a->others.v[i]->peer);
@@ -92,8 +93,10 @@ static void judge_links(struct anti_entropy *a)
 
 static void on_link(void *link, bool up)
 {
-	(void)up;
-	judge_links(((struct daemon_link *)link)->all->arg);
+	struct anti_entropy *a = ((struct daemon_link *)link)->all->arg;
+
+	a->has_met |= up;
+	judge_links(a);
 }
 
 static void on_tick(uv_timer_t *t)
