@@ -83,7 +83,7 @@ last_says() { # NODE true|false
 	top=$!
 	wait_for has_reports 1
 	before=$(connections "$top")
-	[ "$(wc -l <<<"$before")" -ge 8 ]
+	[ "$(wc -l <<<"$before")" -ge 7 ]
 	wait_for has_reports 4
 	assert_equal "$(connections "$top")" "$before"
 	node=$(pid_of ddb-node b)

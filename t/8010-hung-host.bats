@@ -111,7 +111,7 @@ archives_while_a_hangs() {
 	local i began before
 	at b recovery notes on
 	wait_for is_restorable_after "$(date +%s)"
-	wait_for pgrep -f -- "push --follow.*$TEMP/a"
+	wait_for pgrep -f -- "ddb-archive push --home $TEMP/a .*--follow"
 	signal STOP a
 	began=$SECONDS
 	: >"$TEMP/lag"
@@ -122,7 +122,7 @@ archives_while_a_hangs() {
 	figure 'the archive lags' 30000 "$(sort -n "$TEMP/lag" | tail -n 1)"
 
 	# Now only the agent of a can archive.
-	PIDS=$(pgrep -f -- "push --follow.*$TEMP/[bc]" | xargs)
+	PIDS=$(pgrep -f -- "ddb-archive push --home $TEMP/[bc] .*--follow" | xargs)
 	# shellcheck disable=SC2086
 	kill -STOP $PIDS
 	before=$(restorable)
@@ -173,8 +173,8 @@ status_says() { # TEXT
 	cluster_start
 	ddb create notes --key id
 	ddb recovery notes on
-	wait_for pgrep -f -- "push --follow.*$DDB_HOME"
-	PIDS=$(pgrep -f -- "push --follow.*$DDB_HOME")
+	wait_for pgrep -f -- "ddb-archive push --home $DDB_HOME .*--follow"
+	PIDS=$(pgrep -f -- "ddb-archive push --home $DDB_HOME .*--follow")
 	kill -STOP "$PIDS"
 	wait_for status_says 'makes no progress'
 	kill -CONT "$PIDS"
