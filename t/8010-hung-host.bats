@@ -161,6 +161,30 @@ is_never_before_and_after() { # SECONDS SECONDS
 	archives_while_a_hangs
 }
 
+differs() { # TEXT COMMAND...
+	[ "$("${@:2}")" != "$1" ]
+}
+
+# bats test_tags=long
+@test "a push that has stood still within a round does not set the restorable time back" {
+	local before published
+	expect_faults
+	DDB_HOME_WANTED=$TEMP/b DDB_FAULT=push.floor:delay=35s:2+ cluster_start
+	ddb create notes --key id
+	ddb recovery notes on
+	wait_for grep -q 'fault push.floor' "$DDB_HOME/log/archive.log"
+	ddb-archive push --follow 3>&- &
+	PIDS=$!
+	wait_for is_restorable_after "$(date +%s)"
+	kill "$PIDS"
+	wait "$PIDS"
+	PIDS=
+	before=$(restorable)
+	published=$(ls "$DDB_HOME"/archive/*/reach)
+	wait_for differs "$published" ls "$DDB_HOME"/archive/*/reach
+	[ "$(restorable)" -ge "$before" ]
+}
+
 status_says() { # TEXT
 	local all
 	all=$(ddb status 2>&1) && return 1
