@@ -12,6 +12,7 @@
 #include "balance/rebalance.h"
 #include "balance/redundancy.h"
 #include "balance/splits.h"
+#include "balance/standings.h"
 #include "balance/warm_splits.h"
 #include "base/log.h"
 #include "catalog/catalogue.h"
@@ -311,6 +312,7 @@ void core_tick(struct aa *a, uint64_t now)
 	node_admin_tick(a);
 	rebalance_tick(a);
 	redundancy_tick(a);
+	standings_tick(a);
 	splits_tick(a);
 	hot_splits_tick(a);
 	warm_splits_tick(a);

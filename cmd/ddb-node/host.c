@@ -19,6 +19,7 @@
 #include "leisure.h"
 #include "map_push.h"
 #include "node_metrics.h"
+#include "notices.h"
 #include "os/entropy.h"
 #include "others.h"
 #include "paxos/px.h"
@@ -56,6 +57,7 @@ struct host {
 	struct lsm *stores;
 	struct net_server *server;
 	struct others others;
+	struct notices notices;
 	struct map_push map_push;
 	uint32_t incarnation;
 	uint64_t overdue_us, stalled_us;
@@ -308,6 +310,9 @@ static void on_tick(uv_timer_t *t)
 	check_idle_time(h, clock_us());
 	measure_pressure(h, clock_us());
 	node_tick(h->node, clock_us());
+	notices_tick(&h->notices, h->node, clock_us());
+	if (standing_is_retired(h->node))
+		host_stop(h);
 	if (!h->stopping || !node_stopped(h->node))
 		return;
 	net_leave(h->d->net); /* closing the store takes a while */
@@ -626,7 +631,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	store = lsm_store(h->stores);
 	h->node = node_new(&h->env, &options, &io, &wal, &store, clock_us(), &lost);
 	if (lost) {
-		identity_give_up(id);
+		identity_give_up(id, IDENTITY_LOST_RECORDS);
 		return DDB_EXIT_IO;
 	}
 	if (h->node == NULL)
@@ -644,7 +649,8 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	h->metrics.disk = h->disk;
 	h->metrics.reserve = &h->reserve;
 	net_on_metrics(h->d->net, node_metrics_print, &h->metrics);
-	others_init(&h->others, h->d->net, daemon_addr(h->d, self->addr));
+	notices_open(&h->notices, id->dir, self->name, h->node);
+	others_init(&h->others, h->d->net, h->node, daemon_addr(h->d, self->addr));
 	h->server = net_listen(h->d->net, h->others.self, on_message, h);
 	if (h->server == NULL)
 		return DDB_EXIT_USAGE;
@@ -677,6 +683,11 @@ void host_stop(void *host)
 
 	h->stopping = true;
 	node_stop(h->node, clock_us());
+}
+
+enum msg_standing host_retired_as(const struct host *h)
+{
+	return standing_is_retired(h->node) ? standing_of(h->node) : MSG_STANDING_SOUND;
 }
 
 static void freed(uv_handle_t *handle)

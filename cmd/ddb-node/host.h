@@ -23,6 +23,8 @@ struct host;
 struct host *host_new(struct daemon *d, const struct cluster_node *self, struct identity *id,
                       const struct host_options *o, int *code);
 void host_stop(void *host); /* drain, then daemon_end */
+/* Why the node has stopped in order to give up its incarnation; SOUND: it has not. */
+enum msg_standing host_retired_as(const struct host *h);
 void host_free(struct host *h);
 
 #endif

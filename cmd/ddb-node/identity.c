@@ -173,12 +173,12 @@ int identity_save(const struct identity *id)
 	return rc == 0 ? 0 : DDB_EXIT_IO;
 }
 
-int identity_give_up(struct identity *id)
+int identity_give_up(struct identity *id, const char *why)
 {
 	if (id->incarnation != 0)
-		log_err("%s: the log has lost records, so the node may have forgotten votes; it gives up incarnation "
-		        "%u and will join as a new one (the old files stay in lost-%u-*)",
-		        id->dir, id->incarnation, id->incarnation);
+		log_err("%s: %s; it gives up incarnation %u and will join as a new one (the old files stay in "
+		        "lost-%u-*)",
+		        id->dir, why, id->incarnation, id->incarnation);
 	return put_all_aside(id);
 }
 

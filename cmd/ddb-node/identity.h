@@ -8,6 +8,8 @@
 
 #include "base/bytes.h"
 
+#define IDENTITY_LOST_RECORDS "the log has lost records, so the node may have forgotten votes"
+
 struct identity {
 	char *dir; /* HOME/node-NAME */
 	int lock;  /* descriptor */
@@ -27,8 +29,8 @@ int identity_open(struct identity *id, const char *home, const char *name, const
  */
 int identity_expect(struct identity *id, uint32_t number);
 int identity_save(const struct identity *id); /* durably; 0, or an exit code after saying why */
-/* The log has lost what the node promised: put everything aside, so that the next start joins anew. */
-int identity_give_up(struct identity *id);
+/* The files lack what the node has promised: log why, and put everything aside, so that the next start joins anew. */
+int identity_give_up(struct identity *id, const char *why);
 /* `ddb node add` marks the directory of a node that has never joined.  identity_not_new removes the mark. */
 bool identity_is_new(const struct identity *id);
 void identity_not_new(const struct identity *id);

@@ -93,7 +93,7 @@ int join_run(struct daemon *d, const struct cluster_node *self, struct identity 
 	if (!identity_is_new(id))
 		log_warn("%s has no identity: its disk was wiped, or the node is new; joining as a new incarnation",
 		         id->dir);
-	code = identity_give_up(id);
+	code = identity_give_up(id, IDENTITY_LOST_RECORDS);
 	if (code != 0)
 		return code;
 	entropy_fill(&j.attempt, sizeof j.attempt);

@@ -9,6 +9,7 @@
 #include "cluster/home_memory.h"
 #include "host.h"
 #include "join.h"
+#include "notices.h"
 #include "os/resources.h"
 #include "show.h"
 
@@ -52,7 +53,7 @@ static const struct opt opts[] = {
 	         "memory for the vectors of searched indexes; default: an eighth of the host's",
 	         &node.service.vector_bytes, 0, 1ull << 50),
 	OPT_STR(0, "vector-kernel", "NAME", "search vectors with avx2, neon or plain; default: the fastest", &kernel),
-	OPT_STR(0, "rows", "PATH", "print the rows of a stopped node's store, or of one run, and exit", &rows),
+	OPT_STR(0, "rows", "PATH", "print the rows of a stopped node's store or log, or of one run, and exit", &rows),
 	OPT_STR(0, "check", "PATH", "verify the checksums of a store or of one run, and exit", &check),
 	OPT_SIZE(0, "check-rate", "BYTES", "with --check: read at most this much a second", &check_rate, 4096,
 	         1ull << 40),
@@ -99,9 +100,20 @@ static void choose_log_sizes(struct host_options *o)
 		o->node.replica.trim_bytes = MEMORY_TRIM_BYTES;
 }
 
+/* The next start joins anew.  Only a failure makes a supervisor start the node again. */
+static int retire(struct identity *id, enum msg_standing why)
+{
+	if (why != MSG_STANDING_DIVERGED)
+		identity_give_up(id, "the node runs from an older copy");
+	else if (notices_note_diverged(id->dir, id->incarnation) == 0)
+		identity_give_up(id, "the node has another history than the cluster");
+	return DDB_EXIT_IO;
+}
+
 static int serve(const struct cluster_node *self, struct identity *id)
 {
 	struct host_options o = { .node = node };
+	enum msg_standing retired;
 	struct host *h;
 	int code;
 
@@ -118,8 +130,9 @@ static int serve(const struct cluster_node *self, struct identity *id)
 	daemon_ready(&d);
 	log_info("serves as incarnation %u", id->incarnation);
 	code = daemon_run(&d, host_stop, h);
+	retired = host_retired_as(h);
 	host_free(h);
-	return code;
+	return retired != MSG_STANDING_SOUND ? retire(id, retired) : code;
 }
 
 int main(int argc, char **argv)

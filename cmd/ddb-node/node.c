@@ -44,6 +44,8 @@ static void claim_px(struct node *n, struct bytes body)
 
 static void dispatch(struct node *n, unsigned type, struct bytes body)
 {
+	if (standing_is_suspended(n) && type != MSG_marks)
+		return;
 	if (!replica_is_over(n) && !replica_message(n, type, body) && !service_message(n, type, body))
 		replica_bad_message(n);
 	if (type == MSG_px)

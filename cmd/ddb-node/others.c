@@ -5,8 +5,9 @@
 
 #include "base/mem.h"
 
-void others_init(struct others *o, struct net *net, char *self)
+void others_init(struct others *o, struct net *net, const struct node *node, char *self)
 {
+	o->node = node;
 	o->net = net;
 	o->self = self;
 	o->n = 0;
@@ -27,18 +28,37 @@ static bool is_known(const struct others *o, const char *addr)
 	return strcmp(addr, o->self) == 0;
 }
 
+static void on_connection_changed(void *arg, bool up)
+{
+	struct others *o = arg;
+
+	(void)up;
+	for (size_t i = 0; i < o->n; i++) {
+		struct net_peer *p = o->v[i].peer;
+		bool is_new = net_is_up(p) && !o->v[i].greeted && net_peer_incarnation(p) != 0;
+		struct buf *b = is_new && net_peer_version(p) >= MSG_VERSION_MARKS ? net_send(p, MSG_marks) : NULL;
+
+		o->v[i].greeted = net_is_up(p);
+		if (b == NULL)
+			continue;
+		marks_put_greeting(o->node, net_peer_incarnation(p), b);
+		net_sent(p);
+	}
+}
+
 void others_add(struct others *o, char *addr)
 {
 	struct net_peer *p = NULL;
 
 	if (!is_known(o, addr) && o->n < CLUSTER_NODES_MAX)
-		p = net_dial(o->net, addr, NULL, NULL);
+		p = net_dial(o->net, addr, on_connection_changed, o);
 	if (p == NULL) {
 		free(addr);
 		return;
 	}
 	net_expect(p, NET_NODE);
 	o->v[o->n].addr = addr;
+	o->v[o->n].greeted = false;
 	o->v[o->n++].peer = p;
 }
 
@@ -77,6 +97,8 @@ static bool understands(const struct net_peer *p, unsigned type)
 {
 	if (type == MSG_disk_hangs)
 		return net_peer_version(p) >= 9;
+	if (type == MSG_marks)
+		return net_peer_version(p) >= MSG_VERSION_MARKS;
 	return (type != MSG_clock_ask && type != MSG_chosen_ask) || net_peer_version(p) >= 3;
 }
 

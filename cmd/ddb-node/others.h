@@ -7,19 +7,23 @@
 
 #include "cluster/cluster.h"
 #include "net/net.h"
+#include "replica/replica.h"
 
 struct others {
 	struct net *net;
+	const struct node *node;
 	char *self; /* our address, absolute */
 	struct {
 		char *addr; /* absolute */
 		struct net_peer *peer;
+		bool greeted; /* on its present connection */
 	} v[CLUSTER_NODES_MAX];
 	size_t n;
 };
 
-void others_init(struct others *o, struct net *net, char *self); /* takes ownership of self */
-void others_fini(struct others *o);                              /* harmless if o is zeroed */
+/* Takes ownership of self.  Each connection begins with the greeting of node (replica/copies/marks.h). */
+void others_init(struct others *o, struct net *net, const struct node *node, char *self);
+void others_fini(struct others *o); /* harmless if o is zeroed */
 
 /* Dials addr, unless it is known or our own.  Takes ownership of addr. */
 void others_add(struct others *o, char *addr);

@@ -1,11 +1,13 @@
 #include "show.h"
 
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/exit.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm.h"
@@ -13,6 +15,7 @@
 #include "disk/run/run.h"
 #include "item/item.h"
 #include "json/item_json.h"
+#include "proto/wal_segment.h"
 #include "store/system_row.h"
 
 static void put_content(struct buf *out, struct bytes key, const struct item_head *h, struct bytes content)
@@ -131,6 +134,88 @@ static int show_run(const char *path)
 	return more < 0 ? DDB_EXIT_IO : code;
 }
 
+/* --- a log -------------------------------------------------------------------------------------------------------- */
+
+static int print_entry(const struct wal_segment_record *r, struct bytes body)
+{
+	struct buf stored = { 0 };
+	struct entry_row row;
+	struct entry e;
+	int code = 0;
+
+	if (r->kind != WAL_SEGMENT_ENTRY || !entry_get(body, &e) || e.type != ENTRY_WRITE)
+		return 0;
+	for (struct bytes rest = e.rows; code == 0 && entry_row_next(&rest, &row);) {
+		struct item_head h = { .flags = row.flags & ENTRY_ROW_DELETE ? ITEM_HEAD_TOMBSTONE : 0,
+			               .time_us = e.timestamp,
+			               .slot = r->slot };
+
+		if (!entry_row_is_item(&row) || row.lock.n > 0) /* a lock leaves the item as it is */
+			continue;
+		buf_clear(&stored);
+		item_head_put(&stored, &h);
+		buf_bytes(&stored, row.image);
+		code = print("group", r->group, row.key, buf_view(&stored));
+	}
+	buf_fini(&stored);
+	return code;
+}
+
+/* A segment without a header was never used. */
+static int show_segment(const char *path)
+{
+	struct wal_segment_header h;
+	struct wal_segment_record r;
+	struct wal_segment_walk w;
+	enum wal_segment_verdict v = WAL_SEGMENT_SHORT;
+	struct buf image = { 0 };
+	struct bytes body;
+	int code = file_read(path, &image) == 0 ? 0 : DDB_EXIT_IO;
+
+	if (code != 0) {
+		log_err("%s: %m", path);
+	} else if (wal_segment_header_get(buf_view(&image), &h) == WAL_SEGMENT_OK) {
+		wal_segment_walk_init(&w, buf_view(&image), &h);
+		v = WAL_SEGMENT_OK;
+	}
+	while (code == 0 && v != WAL_SEGMENT_SHORT) {
+		v = wal_segment_walk_next(&w, &r, &body);
+		if (v == WAL_SEGMENT_OK)
+			code = print_entry(&r, body);
+		else if (v == WAL_SEGMENT_BAD_HEADER && !wal_segment_walk_skip(&w))
+			break;
+		else if (v != WAL_SEGMENT_SHORT)
+			log_warn("%s: a damaged record is left out", path);
+	}
+	buf_fini(&image);
+	return code;
+}
+
+static int is_segment(const struct dirent *e)
+{
+	const char *dot = strrchr(e->d_name, '.');
+
+	return dot != NULL && strcmp(dot, ".seg") == 0;
+}
+
+/* A directory with segments is a log; any other is a store. */
+static int show_directory(const char *dir)
+{
+	struct dirent **names = NULL;
+	int n = scandir(dir, &names, is_segment, alphasort), code = n > 0 ? 0 : show_store(dir);
+
+	for (int i = 0; i < n; i++) {
+		char *path = mem_fmt("%s/%s", dir, names[i]->d_name);
+
+		if (code == 0)
+			code = show_segment(path);
+		free(path);
+		free(names[i]);
+	}
+	free(names);
+	return code;
+}
+
 int show_rows(const char *path)
 {
 	struct stat st;
@@ -140,7 +225,7 @@ int show_rows(const char *path)
 		log_err("%s: %m", path);
 		return DDB_EXIT_USAGE;
 	}
-	code = S_ISDIR(st.st_mode) ? show_store(path) : show_run(path);
+	code = S_ISDIR(st.st_mode) ? show_directory(path) : show_run(path);
 	if (fflush(stdout) != 0 && code == 0) {
 		log_err("standard output: %m");
 		code = DDB_EXIT_IO;

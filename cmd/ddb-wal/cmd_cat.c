@@ -42,7 +42,8 @@ static void put_json(struct buf *out, const struct wal_segment_record *r, struct
 	buf_fmt(out,
 	        "{\"position\":%" PRIu64 ",\"kind\":\"%s\",\"group\":%" PRIu64 ",\"ballot\":\"%" PRIu64 ".%" PRIu64
 	        "\",\"slot\":%" PRIu64,
-	        r->position, kind_name(r->kind), r->group, r->ballot >> 24, r->ballot & 0xffffff, r->slot);
+	        r->position, r->kind == WAL_SEGMENT_MARK && r->group == 0 ? "mark" : kind_name(r->kind), r->group,
+	        r->ballot >> 24, r->ballot & 0xffffff, r->slot);
 	if (damaged)
 		buf_str(out, ",\"damaged\":true");
 	else if (r->kind == WAL_SEGMENT_ENTRY) {

@@ -389,6 +389,19 @@ bool home_say_lost(const char *home, const struct cluster *c)
 	return true;
 }
 
+char *home_notice(const char *home, const struct cluster *c)
+{
+	char line[512] = "";
+
+	for (size_t i = 0; i < c->nodes_n && line[0] == '\0'; i++) {
+		char *name = mem_fmt("node-%s/" HOME_NOTICE, c->nodes[i].name);
+
+		home_read_line(home, name, line, sizeof line);
+		free(name);
+	}
+	return line[0] != '\0' ? mem_str(line) : NULL;
+}
+
 long home_room(const char *home)
 {
 	struct diskfree r;

@@ -23,7 +23,8 @@
 #include "os/pidfile.h"
 
 #define HOME_REGIONS "regions"
-#define HOME_NEW "new" /* a file in node-NAME until the node has joined: the node is new, and has lost nothing */
+#define HOME_NEW "new"       /* a file in node-NAME until the node has joined: the node is new, and has lost nothing */
+#define HOME_NOTICE "notice" /* a file in node-NAME while that node knows of an older copy that is in use: one line */
 
 /* wanted (an option; may be NULL), else DDB_HOME, else ~/.ddb.  Absolute; to be freed.  NULL after logging why. */
 char *home_find(const char *wanted);
@@ -90,6 +91,9 @@ int home_set_host(const char *home, const char *host);
  * are.  Nodes on other hosts count as intact.
  */
 bool home_say_lost(const char *home, const struct cluster *c);
+
+/* The line in the HOME_NOTICE of one of this home's nodes, to be freed; NULL: there is none. */
+char *home_notice(const char *home, const struct cluster *c);
 
 /* The free megabytes if the disk of home is nearly full, else -1. */
 long home_room(const char *home);

@@ -51,6 +51,9 @@ enum wal_segment_kind {
 	WAL_SEGMENT_NODE = 9,    /* node-wide state: fencing epoch, clean stop with the lease still granted; body */
 };
 
+/* In group 0: a log_mark of the incarnation in `slot`.  Older versions skip it, because they have no such group. */
+#define WAL_SEGMENT_MARK WAL_SEGMENT_DROPPED
+
 struct wal_segment_header {
 	uint32_t version, reader_version;
 	uint8_t cluster[16];

@@ -135,6 +135,14 @@ groups:
           summary: "a stream has lost records, so its readers get TrimmedDataAccessException"
           action: "`ddb status` names the table.  Readers that have missed the records must read the table again."
 
+      - alert: DdbNodeHistory
+        expr: ddb_autoadmin_troubles{kind="history"} > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "a node runs from an older copy, or has acknowledged writes that the cluster lacks"
+          action: "`ddb status` names the node.  Delete none of its files; see COPIES OF A NODE in ddb-node(8)."
+
       - alert: DdbScrubFinding
         expr: ddb_autoadmin_troubles{kind="scrub"} > 0
         labels: { severity: page }

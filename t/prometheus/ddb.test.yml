@@ -18,6 +18,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '0x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '1x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
@@ -56,6 +57,7 @@ tests:
       - { eval_time: 110m, alertname: DdbNoControlPlane }
       - { eval_time: 110m, alertname: DdbArchiveFails }
       - { eval_time: 110m, alertname: DdbStreamRecordsLost }
+      - { eval_time: 110m, alertname: DdbNodeHistory }
       - { eval_time: 110m, alertname: DdbScrubFinding }
       - { eval_time: 110m, alertname: DdbProcessDown }
       - { eval_time: 110m, alertname: DdbClockFar }
@@ -131,6 +133,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="replicas"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="archive"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '1x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '0x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
@@ -182,6 +185,7 @@ tests:
           - { labels: '{alertname="DdbNoControlPlane"}', value: 1 }
           - { labels: '{alertname="DdbArchiveFails"}', value: 1 }
           - { labels: '{alertname="DdbStreamRecordsLost"}', value: 1 }
+          - { labels: '{alertname="DdbNodeHistory"}', value: 1 }
           - { labels: '{alertname="DdbScrubFinding"}', value: 1 }
           - { labels: '{alertname="DdbProcessDown"}', value: 1 }
           - { labels: '{alertname="DdbClockFar"}', value: 1 }

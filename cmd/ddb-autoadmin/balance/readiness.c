@@ -67,7 +67,8 @@ static char *why_not(struct aa *a, const struct aa_node *n, bool was_ready)
 	if (!node_is_up(n) || !n->known)
 		return mem_str("does not answer");
 	if (n->sick)
-		return mem_str("has a disk that hangs");
+		return mem_str(node_is_suspended(n) ? "runs from an older copy, or has diverged"
+		                                    : "has a disk that hangs");
 	if (was_ready)
 		return NULL;
 	if (!nodes_all_known(a))

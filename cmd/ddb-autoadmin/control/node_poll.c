@@ -42,6 +42,18 @@ static bool has_large_items(const struct aa_node *n)
 	return false;
 }
 
+static void note_standing(struct aa_node *n, const struct msg_node_state *m)
+{
+	if (m->standing > MSG_STANDING_DIVERGED)
+		return;
+	if (m->standing != n->standing.is || !n->known)
+		n->standing.since = n->a->now;
+	n->standing.noted &= m->standing == n->standing.is;
+	n->standing.is = m->standing;
+	n->standing.witness = m->witness;
+	n->standing.diverged = m->diverged;
+}
+
 static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
 {
 	struct aa_node *n = arg;
@@ -61,6 +73,7 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	n->full = m.result == RESULT_DISK_FULL;
 	n->log_bytes = m.log_bytes;
 	n->stream_cut = m.stream_cut;
+	note_standing(n, &m);
 	replicas_reported(n, m.groups);
 	if (n->a->level->current < FORMAT_LEVEL_LARGE_ROWS && lease_active(n->a) && has_large_items(n))
 		level_may(n->a, FORMAT_LEVEL_LARGE_ROWS);

@@ -77,7 +77,7 @@ static void watch_disk(struct aa *a, struct aa_node *n)
 		                            "is slow: other nodes take over as leaders of its partitions", "hangs" };
 	int disk = n->sick ? 3 : n->slow ? 2 : n->full ? 1 : 0;
 
-	if (!node_is_up(n) || !n->known || disk == n->noted.disk)
+	if (!node_is_up(n) || !n->known || node_is_suspended(n) || disk == n->noted.disk)
 		return;
 	n->noted.disk = disk;
 	events_say(a, "disk", n->name, "the disk of node %s %s", n->name, says[disk]);

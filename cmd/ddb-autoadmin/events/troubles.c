@@ -33,6 +33,8 @@ static const struct {
 	[TROUBLES_REPLICAS] = { "replicas", "kind=\"replicas\"", "no partition waits for a replica any more", NULL },
 	[TROUBLES_ACCESS] = { "keys", "kind=\"keys\"", "all users, roles and keys can be used again in ", NULL },
 	[TROUBLES_ROUTER] = { "router", "kind=\"router\"", "there is room for clients again in ", NULL },
+	[TROUBLES_HISTORY] = { "history", "kind=\"history\"", "nothing is left to do about the old files of node ",
+	                       NULL },
 	[TROUBLES_STREAM] = { "stream", "kind=\"stream\"", "no lost record is missed any more in the stream of ",
 	                      NULL },
 	[TROUBLES_LINK] = { "link", "kind=\"link\"", "the links to other hosts work again for ", NULL },
@@ -162,7 +164,7 @@ void troubles_tick(struct aa *a)
 
 static bool disk_hangs(const struct aa_node *n)
 {
-	return node_is_up(n) && n->sick;
+	return node_is_up(n) && n->sick && !node_is_suspended(n);
 }
 
 static void put_trouble(struct json_write *w, size_t *n, const char *kind, const char *source, const char *text)

@@ -37,6 +37,13 @@ struct aa_node {
 	uint64_t stream_cut;                 /* as in msg_node_state */
 	LIST_HEAD(, replica_report) reports; /* one for each of its groups (replicas.c) */
 	size_t nreports;
+	struct {
+		enum msg_standing is; /* this, witness and diverged: as in msg_node_state */
+		uint32_t witness, diverged;
+		uint64_t since;  /* when the first status with it arrived */
+		uint64_t ask_at; /* the earliest time to look whether it can leave (standings.c) */
+		bool noted;      /* `is` has become an event */
+	} standing;
 	uint64_t statuses; /* how many it has sent */
 
 	unsigned commands; /* about groups, which it has not answered yet */
@@ -108,6 +115,12 @@ static inline bool node_is_connected(const struct aa_node *n)
 static inline bool node_is_up(const struct aa_node *n)
 {
 	return node_is_connected(n) && !n->silent;
+}
+
+/* Its files are an older copy, or have another history, so it does not vote.  It is `sick`, too. */
+static inline bool node_is_suspended(const struct aa_node *n)
+{
+	return n->standing.is == MSG_STANDING_PUT_BACK || n->standing.is == MSG_STANDING_DIVERGED;
 }
 
 /* May n get a replica, of any group?  Until it has reported, nobody knows which groups it has, or if its disk works. */

@@ -34,7 +34,7 @@ struct wal {
 	size_t batch_bytes; /* size of the previous batch, as a hint for allocation */
 	size_t waiting;     /* bytes of all batches but the one in flight */
 	uint64_t end;       /* where the last batch ends, or the next begins */
-	uint64_t durable;
+	uint64_t durable, proven;
 
 	/* Invariant: segments[n - 1] is the one written to; its header is durable if born. */
 	struct wal_segment *segments;
@@ -332,6 +332,7 @@ void wal_written(struct wal *w)
 		b = TAILQ_FIRST(&w->batches);
 		TAILQ_REMOVE(&w->batches, b, link);
 		w->used += b->bytes.n;
+		w->proven = b->first;
 		w->durable = b->first + b->bytes.n;
 		w->batch_bytes = b->bytes.n;
 		if (w->spare == NULL && b->bytes.cap <= KEEP_BYTES)
@@ -367,6 +368,11 @@ bool wal_full(const struct wal *w)
 uint64_t wal_durable(const struct wal *w)
 {
 	return w->durable;
+}
+
+uint64_t wal_proven(const struct wal *w)
+{
+	return w->proven;
 }
 
 uint64_t wal_end(const struct wal *w)

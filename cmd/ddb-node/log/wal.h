@@ -101,7 +101,9 @@ void wal_written(struct wal *w); /* the submitted batch is on disk (called by th
 void wal_ready(struct wal *w);   /* after that: the next one may come (called by the io) */
 /* Backpressure: from now on pause for this long between batches, if it is at least WAL_REST_US_MIN. */
 void wal_ease(struct wal *w, uint64_t rest_us);
-uint64_t wal_durable(const struct wal *w);        /* every position below is synced */
+uint64_t wal_durable(const struct wal *w); /* every position below is synced */
+/* Every position below is synced, and a later batch proves it: damage there cannot pass for a torn tail. */
+uint64_t wal_proven(const struct wal *w);
 uint64_t wal_end(const struct wal *w);            /* position of the next record, unless a flush pads first */
 uint64_t wal_segment_begins(const struct wal *w); /* the first position of the segment that is written to */
 uint64_t wal_batch_begins(const struct wal *w);   /* records from this position on share the sync of the newest one */

@@ -181,6 +181,12 @@ void px_step_down(struct px *px, uint32_t leader, uint64_t now, struct px_action
 		emit_follow(px, out);
 }
 
+void px_abstain(struct px *px, uint64_t now, struct px_actions *out)
+{
+	out->n = 0;
+	px_step_down(px, 0, now, out);
+}
+
 void px_trimmed(struct px *px, uint64_t base)
 {
 	assert(base <= px->committed + 1);

@@ -117,6 +117,14 @@ struct px_msg {
 	uint64_t top;                         /* PROMISE: highest slot the sender has accepted */
 	uint64_t unknown_first, unknown_last; /* PROMISE: slots the sender lost to corruption; none if first > last */
 	uint32_t target;                      /* RELEASE: who should lead next; 0 = anybody */
+	bool forgetful;                       /* PROMISE: as in struct px */
+	/*
+	 * The caller's, to notice diverged histories.  The fingerprint identifies the chosen entry at slot `committed`,
+	 * or at first - 1 if there is one and it is lower; 0 = unknown.  An ACCEPT is `serving` if its sender holds the
+	 * leases of a quorum; it `refutes` if the receiver has reported a chosen entry that the sender lacks
+	 */
+	uint32_t fingerprint;
+	bool serving, refutes;
 
 	/* PROMISE, as received: ballots[i] is the ballot in which slot first + i was accepted, 0 = none there. */
 	const uint64_t *ballots;
@@ -192,7 +200,7 @@ struct px_progress {
 	bool snapshot;        /* waits for a snapshot to be installed */
 	uint64_t snapshot_at; /* when that was last asked for */
 	/* phase 1 (answered and ok: the inquiry too) */
-	bool answered, ok;
+	bool answered, ok, forgetful;
 	bool held_back;     /* has more pages, beyond our window */
 	uint64_t upto, top; /* promise pages are complete up to; highest slot accepted there */
 	uint64_t unknown_first, unknown_last;
@@ -222,6 +230,11 @@ struct px {
 	uint64_t released;       /* the last ballot whose leader gave up its lease; it never gets another one */
 	uint32_t told;           /* the leader named by the last FOLLOW */
 	uint64_t told_ballot;
+	/*
+	 * Set by the caller: the log is an older copy, which may lack votes.  Our promise then counts only together
+	 * with those of all other members.  It ends when we lead, or grant a leader a lease.
+	 */
+	bool forgetful;
 
 	/* configurations: config[0] governs; config[1], if nconfig is 2, is accepted and not chosen */
 	uint32_t nconfig;
@@ -304,6 +317,9 @@ bool px_wants_flush(const struct px *px);
 
 /* Leader: stop proposing, and once everything is chosen release the lease, asking `target` (0: best member) to lead. */
 void px_handoff(struct px *px, uint32_t target, uint64_t now, struct px_actions *out);
+
+/* Stop leading or campaigning at once, without a message. */
+void px_abstain(struct px *px, uint64_t now, struct px_actions *out);
 
 /* Leases: for a leader, and for the replicas that grant them. */
 /* leader, ready, and a quorum's grants stand: check AFTER reading */

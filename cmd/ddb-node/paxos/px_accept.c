@@ -101,6 +101,7 @@ void px_page(struct px *px, uint32_t to, uint64_t first, struct px_actions *out)
 	m->last = px_max(px_min(m->last, px->top), first - 1);
 	m->base = px->base;
 	m->top = px->top;
+	m->forgetful = px->forgetful;
 	m->unknown_first = px->unknown_first;
 	m->unknown_last = px->unknown_last;
 }
@@ -290,6 +291,7 @@ void px_covered(struct px *px, uint64_t ballot, uint64_t now)
 	if (!px_consents(px, ballot))
 		return;
 	px->covered = ballot;
+	px->forgetful = false;
 	px->leader = PX_BALLOT_REPLICA(ballot);
 	px->leader_seen = now;
 	px->tries = 0;

@@ -67,6 +67,7 @@ void px_lead(struct px *px, uint64_t now, struct px_actions *out)
 	a->ballot = px->ballot;
 	a->last = px->match;
 	px->state = PX_LEADER;
+	px->forgetful = false;
 	px->tries = 0;
 	px->since = px->quorum_seen = now;
 	px->leader = px->told = px->self;

@@ -279,6 +279,7 @@ void px_promised(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 	p->heard = now;
 	p->committed = px_max(p->committed, m->committed);
 	p->top = m->top;
+	p->forgetful = m->forgetful;
 	p->unknown_first = m->unknown_first;
 	p->unknown_last = m->unknown_last;
 	if (m->first <= px_max(p->upto, px->committed) + 1)
@@ -290,21 +291,23 @@ void px_promised(struct px *px, const struct px_msg *m, uint64_t now, struct px_
 
 /*
  * Has a quorum reported on this slot?  Then no lower ballot can choose a value other than that of the highest one
- * reported.
+ * reported.  A forgetful member is no part of a quorum.  But if all members report, none has a value that is left out.
  */
 static bool settled(struct px *px, uint64_t slot)
 {
 	const struct px_config *c;
-	uint32_t votes = 0;
+	uint32_t votes = 0, reports = 0;
 
 	px_governing(px, slot, &c);
 	for (uint32_t i = 0; i < c->n; i++) {
 		const struct px_progress *p = px_peer(px, c->m[i].replica);
+		bool has = p->ok && px_max(p->upto, px->committed) >= px_min(slot, p->top) &&
+		           !(p->unknown_first <= slot && slot <= p->unknown_last);
 
-		votes += p->ok && px_max(p->upto, px->committed) >= px_min(slot, p->top) &&
-		         !(p->unknown_first <= slot && slot <= p->unknown_last);
+		reports += has;
+		votes += has && !p->forgetful;
 	}
-	return votes >= px_quorum(c);
+	return votes >= px_quorum(c) || reports == c->n;
 }
 
 static bool may_pass_config(const struct px *px, uint64_t slot)

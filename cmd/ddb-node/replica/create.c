@@ -118,6 +118,7 @@ void create_durable(struct node *n)
 		n->creating--;
 		heartbeat_members(n, &g->config);
 		px_init(&g->px, &n->px_options, &n->leases, g->start, n->now, &n->actions);
+		standing_group_started(n, g);
 		group_act(n, g, NULL);
 		free(g->start);
 		g->start = NULL;

@@ -95,12 +95,20 @@ void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position,
 	}
 	s = slot_at(l, slot);
 	uncache(l, s);
-	*s = (struct glog_slot){ ballot, position, entry, bytes, false };
+	*s = (struct glog_slot){ .ballot = ballot, .position = position, .entry = entry, .bytes = bytes };
 	if (entry != NULL) {
 		l->cached += bytes;
 		if (slot < l->cached_from)
 			l->cached_from = slot;
 	}
+}
+
+/* Nodes compare fingerprints, so the formula is a part of the protocol. */
+void glog_fingerprint(struct glog *l, uint64_t slot, const struct entry *e)
+{
+	uint64_t mixed = (e->origin * 0x9e3779b97f4a7c15u + e->timestamp) * 0x9e3779b97f4a7c15u;
+
+	slot_at(l, slot)->fingerprint = (mixed >> 33 | 1) & 0x7fffffff;
 }
 
 void glog_forget(struct glog *l, uint64_t upto)

@@ -6,6 +6,7 @@
 #ifndef NODE_REPLICA_GLOG_H
 #define NODE_REPLICA_GLOG_H
 
+#include "proto/entry.h"
 #include "replica/rows/refbuf.h"
 
 struct glog_slot {
@@ -13,7 +14,8 @@ struct glog_slot {
 	uint64_t position;
 	struct refbuf *entry; /* a reference; NULL: not cached */
 	uint32_t bytes;
-	bool damaged; /* its record was found corrupt */
+	uint32_t fingerprint : 31; /* glog_fingerprint; 0: unknown */
+	bool damaged : 1;          /* its record was found corrupt */
 };
 
 struct glog {
@@ -32,6 +34,8 @@ struct glog_slot *glog_at(const struct glog *l, uint64_t slot); /* NULL outside,
 size_t glog_bytes(const struct glog *l, uint64_t first, uint64_t last, size_t enough);
 /* Slot >= base.  Takes over the reference to entry (may be NULL), replacing what was there. */
 void glog_set(struct glog *l, uint64_t slot, uint64_t ballot, uint64_t position, struct refbuf *entry, uint32_t bytes);
+/* Notes what tells the entry e at this slot from that of another history: its origin and its timestamp. */
+void glog_fingerprint(struct glog *l, uint64_t slot, const struct entry *e);
 void glog_forget(struct glog *l, uint64_t upto); /* drop cached bytes of slots <= upto */
 void glog_trim(struct glog *l, uint64_t base);   /* remove the slots below base */
 void glog_lower(struct glog *l, uint64_t base);  /* extend downwards, so that slots from base on may be set */

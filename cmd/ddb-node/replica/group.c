@@ -71,7 +71,8 @@ uint64_t group_append(struct node *n, struct group *g, uint8_t kind, uint64_t ba
 {
 	uint64_t position = wal_append(n->wal, kind, g->id, ballot, slot, body);
 
-	g->last_end = wal_end(n->wal);
+	g->last_end = n->marks.voted_end = wal_end(n->wal);
+	marks_appended(&n->marks, kind, position);
 	g->logged_bytes += body.n;
 	return position;
 }
@@ -190,6 +191,8 @@ static void log_entry(struct node *n, struct group *g, uint64_t slot, uint64_t b
 
 	assert(ok);
 	glog_set(&g->log, slot, ballot, position, raw, raw->n);
+	glog_fingerprint(&g->log, slot, &e);
+	n->standing.accepted_at = n->now;
 	g->logged = slot;
 	g->logged_origin = e.origin;
 	if (e.timestamp > g->clock)

@@ -58,7 +58,7 @@ bool group_has_log_replica(const struct group *g)
 
 bool group_is_ready(const struct group *g)
 {
-	return g->ready;
+	return g->ready && !g->suspended;
 }
 
 bool group_has_rows(const struct group *g)

@@ -26,7 +26,7 @@ static struct px_lease *lease_of(struct node *n, const struct heartbeat_peer *p)
 	return &n->lease[p - n->peer];
 }
 
-static bool is_member(const struct node *n, uint32_t replica)
+bool heartbeat_is_member(const struct node *n, uint32_t replica)
 {
 	for (const struct group *g = n->groups; g != NULL; g = g->hh.next) {
 		if (px_is_member(&g->config, replica))
@@ -61,7 +61,7 @@ static int free_index(struct node *n)
 	if (n->leases.n < REPLICA_PEERS_MAX)
 		return (int)n->leases.n++;
 	for (int i = 0; i < REPLICA_PEERS_MAX; i++)
-		if (n->lease[i].granted_until <= n->now && !is_member(n, n->lease[i].replica))
+		if (n->lease[i].granted_until <= n->now && !heartbeat_is_member(n, n->lease[i].replica))
 			return i;
 	return -1;
 }

@@ -202,6 +202,7 @@ void log_trim_tick(struct node *n)
 		group_describe(g, &b);
 		g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
 	}
+	marks_log(n, keep);
 	replica_record(n, false);
 	buf_fini(&b);
 	n->trim_keep = keep;

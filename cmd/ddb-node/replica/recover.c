@@ -187,6 +187,7 @@ static void read_entry(struct recovery *r, struct found *f, const struct wal_rec
 	if (a == NULL || rec->slot > a->meta.applied)
 		copy = refbuf_new(rec->body);
 	glog_set(&g->log, rec->slot, rec->ballot, rec->position, copy, (uint32_t)rec->body.n);
+	glog_fingerprint(&g->log, rec->slot, &e);
 	if (e.timestamp > g->clock)
 		g->clock = e.timestamp;
 	if (e.type == ENTRY_SPLIT) {
@@ -234,6 +235,7 @@ static void visit(void *arg, const struct wal_record *rec)
 		f = find_or_add(r, rec->group);
 	if (rec->kind != WAL_SEGMENT_NODE && rec->kind != WAL_SEGMENT_PAD)
 		r->clean = false; /* a clean mark counts only as the last record */
+	marks_appended(&r->n->marks, rec->kind, rec->position);
 	switch (rec->kind) {
 	case WAL_SEGMENT_GROUP:
 	case WAL_SEGMENT_STATE:
@@ -252,7 +254,9 @@ static void visit(void *arg, const struct wal_record *rec)
 			f->committed = rec->slot;
 		break;
 	case WAL_SEGMENT_DROPPED:
-		if (f != NULL)
+		if (rec->group == 0) /* WAL_SEGMENT_MARK */
+			marks_found(r->n, rec);
+		else if (f != NULL)
 			forget(r, f);
 		break;
 	case WAL_SEGMENT_NODE:
@@ -621,6 +625,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 		set_silent_until(&r);
 		for (struct found *f = r.found; f != NULL; f = f->hh.next)
 			start_group(&r, f);
+		marks_start(n);
 		/*
 		 * Leases are granted without a record.  So void the clean mark now: after a crash it would wrongly say
 		 * that none was granted.

@@ -81,6 +81,7 @@ void replica_free(struct node *n)
 	turn_fini(n);
 	drop_fini(n);
 	heartbeat_fini(n);
+	marks_fini(n);
 	past_rows_fini(n);
 	wal_free(n->wal);
 	free(n);
@@ -172,6 +173,8 @@ static void on_px(struct node *n, struct bytes body)
 		replica_bad_message(n);
 	} else if (in->m.to == n->self) {
 		g = replica_find(n, id);
+		if (g != NULL && !standing_admits(n, g, &in->m))
+			return;
 		if (g != NULL && in->m.type == PX_ACCEPT)
 			fresh_heard(n, g, in->m.committed);
 		if (must_drop(n, &in->m))
@@ -208,6 +211,9 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 		return true;
 	case MSG_disk_hangs:
 		hung_disk_on_message(n, body);
+		return true;
+	case MSG_marks:
+		marks_on_message(n, body);
 		return true;
 	case MSG_clock_ask:
 		skew_on_ask(n, body);
@@ -359,7 +365,7 @@ void replica_ticked(struct node *n)
 
 static void stop_tick(struct node *n);
 
-void replica_tick(struct node *n, bool round)
+static void tick_replicas(struct node *n, bool round)
 {
 	if (heartbeat_lapsed(n))
 		awake_add_all(n);
@@ -379,6 +385,14 @@ void replica_tick(struct node *n, bool round)
 	if (n->past != NULL)
 		past_rows_tick(n);
 	log_trim_tick(n);
+}
+
+void replica_tick(struct node *n, bool round)
+{
+	standing_tick(n);
+	marks_tick(n);
+	if (!standing_is_suspended(n))
+		tick_replicas(n, round);
 	if (n->stopping > 0)
 		stop_tick(n);
 }
@@ -398,6 +412,7 @@ void replica_flush(struct node *n)
 {
 	heartbeat_flush(n);
 	fresh_flush(n);
+	marks_flush(n);
 	wal_flush(n->wal);
 }
 
@@ -437,6 +452,7 @@ static void stop_tick(struct node *n)
 	if (heartbeat_granted_until(n) > n->now && n->now < n->stopping + STOP_GRACE_US)
 		return;
 	fresh_log_chosen(n);
+	marks_log(n, 0);
 	replica_record(n, true);
 	n->clean_end = wal_end(n->wal);
 	wal_flush(n->wal);

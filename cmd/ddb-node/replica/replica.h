@@ -20,12 +20,14 @@
 #include "replica/change_log/change_log_witness.h"
 #include "replica/clocks.h"
 #include "replica/fresh.h"
+#include "replica/copies/marks.h"
 #include "replica/reply.h"
 #include "replica/rows/image.h"
 #include "replica/rows/lock_table.h"
 #include "replica/rows/past_rows.h"
 #include "replica/rows/row_iter.h"
 #include "replica/split.h"
+#include "replica/copies/standing.h"
 #include "replica/turn.h"
 #include "store/store.h"
 
@@ -189,7 +191,7 @@ bool group_is_member(const struct group *g, uint32_t replica);
 /* The slot of a configuration that is accepted but not chosen, or 0.  Appends its members, as a list. */
 uint64_t group_proposed(const struct group *g, struct buf *members);
 bool group_has_log_replica(const struct group *g); /* in place of a member that is away */
-bool group_is_ready(const struct group *g);        /* its creation is durable: it takes part */
+bool group_is_ready(const struct group *g); /* it takes part: its creation is durable, and the node not suspended */
 /* False for a log replica, and while a replica that has lost its rows waits for a snapshot. */
 bool group_has_rows(const struct group *g);
 /* For a leader: do most members have free disk space? */

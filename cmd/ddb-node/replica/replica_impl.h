@@ -16,6 +16,8 @@
 #define REPLICA_LEFT_MAX 4096         /* groups that the node has left whose promises are kept one by one */
 #define REPLICA_PAGE_SLOTS 1024       /* entries in one replication message */
 #define REPLICA_PAGE_BYTES (1u << 20) /* of entries in one replication message; the first entry may exceed it */
+#define MARKS_STARTS_MAX 128          /* of its own that a node remembers */
+#define MARKS_STARTS_TOLD 4           /* of these, in its mark */
 
 /* --- a group ------------------------------------------------------------------------------------------------------ */
 
@@ -135,6 +137,7 @@ struct group {
 	struct px px;
 	struct px_start *start;  /* owned; what px starts with once the group's creation is durable */
 	bool ready;              /* px is started; until then the group ignores messages */
+	bool suspended;          /* the node is (standing.h) */
 	struct px_config config; /* as chosen; for descriptions in the log */
 	struct glog log;
 	struct staged *staged;          /* PX_WINDOW of them, by slot % PX_WINDOW; NULL until needed */
@@ -238,6 +241,55 @@ struct heartbeat_peer {
 	bool holds, grants; /* its lease to us, and ours to it, had not expired */
 };
 
+/* As msg_log_mark. */
+struct log_mark {
+	uint64_t position;
+	size_t n; /* 0: there is no mark */
+	struct msg_start start[MARKS_STARTS_TOLD];
+};
+
+struct marks_peer {
+	uint32_t replica;
+	enum msg_standing standing; /* as it said at `heard` */
+	uint64_t heard, ask_at;
+	/* its mark */
+	struct log_mark seen;
+	uint64_t record; /* the position of that in our WAL */
+	bool unlogged;
+	bool answered; /* since our start it has said whether its log has `seen` */
+	/* our mark, as it has last shown it to us */
+	uint64_t checked_start, checked_position;
+	bool lacked;
+};
+
+/* How far our log and those of the other nodes have come (marks.c). */
+struct marks {
+	struct msg_start start[MARKS_STARTS_MAX]; /* oldest first; the last is that of this process */
+	size_t nstarts;
+	uint64_t record;        /* the position of their newest record */
+	uint64_t start_end;     /* the end of the first record that has this process; 0: none was appended yet */
+	uint64_t voted_end;     /* the end of the last record that a group has appended */
+	uint64_t accepted;      /* above the position of the last entry or snapshot, also of earlier processes */
+	uint64_t told, tell_at; /* the position that the peers were told; the earliest time for the next */
+	uint64_t log_at;        /* when marks of peers are due in the WAL; 0: all are there */
+	struct marks_peer *peer;
+	size_t npeers;
+};
+
+/* See standing.h. */
+struct standing {
+	enum msg_standing is;
+	uint32_t witness, diverged;
+	bool retired;
+	bool resuming; /* RESUMED, and some group has had no leader since */
+	uint64_t resumed_until;
+	/* Until then `doubted` may have served without us: what cannot be compared counts as another history. */
+	uint64_t doubt_until;
+	uint32_t doubted;
+	uint64_t accepted_at; /* when this process last logged an entry; 0: never */
+	uint64_t warn_at, refute_at;
+};
+
 /* A px message with its entries, as received. */
 struct inbound {
 	struct px_msg m;
@@ -316,6 +368,8 @@ struct node {
 	struct past_rows *past; /* NULL: no test asks for stale reads */
 	struct slow_disk slow_disk;
 	struct hung_disk hung_disk;
+	struct marks marks;
+	struct standing standing;
 	struct clocks clocks;
 	struct {
 		enum msg_clock_verdict logged;
@@ -478,7 +532,33 @@ void heartbeat_list_again(struct node *n, struct group *g); /* announce our lead
 void heartbeat_forget(struct node *n, struct group *g);     /* g is being freed */
 void heartbeat_fini(struct node *n);
 void heartbeat_members(struct node *n, const struct px_config *c); /* add the members as peers */
+bool heartbeat_is_member(const struct node *n, uint32_t replica);  /* of any of our groups */
 uint64_t heartbeat_granted_until(const struct node *n);
+
+/* --- marks.c */
+void marks_found(struct node *n, const struct wal_record *r);          /* recovery has read a WAL_SEGMENT_MARK */
+void marks_appended(struct marks *k, uint8_t kind, uint64_t position); /* a group has a record there */
+void marks_start(struct node *n);                                      /* at the end of recovery */
+void marks_on_message(struct node *n, struct bytes body);
+void marks_tick(struct node *n);
+void marks_flush(struct node *n);
+void marks_log(struct node *n, uint64_t keep); /* append the marks that are new, or whose record lies before keep */
+/* Have all peers of which we have a mark answered since our start, or had the time for it? */
+bool marks_are_settled(const struct node *n);
+enum msg_standing marks_standing_of(const struct node *n, uint32_t replica); /* SOUND if nothing recent is known */
+void marks_forgive(struct node *n); /* the marks that our log lacks no longer count */
+void marks_fini(struct node *n);
+
+/* --- standing.c */
+bool standing_is_good(const struct node *n); /* it is sound, or has resumed and waits for nothing */
+/* Our log lacks a mark that the witness has.  voted: it has accepted entries since it was put back. */
+void standing_put_back(struct node *n, uint32_t witness, bool voted);
+void standing_doubt(struct node *n, uint32_t peer); /* its log lacks a mark that we have, and it has voted since */
+void standing_group_started(const struct node *n, struct group *g); /* after px_init of a new replica */
+void standing_tick(struct node *n);
+uint32_t standing_fingerprint(const struct group *g, const struct px_msg *m); /* ours, for the slot that m compares */
+/* False: m is of another history, and must be dropped.  The node may be suspended then. */
+bool standing_admits(struct node *n, struct group *g, const struct px_msg *m);
 
 /* --- repair.c */
 bool repair_tick(struct node *n, struct group *g); /* true: it has read rows from the store */

@@ -317,7 +317,8 @@ static void log_install(struct node *n, struct group *g, const struct store_meta
 void snap_durable(struct node *n)
 {
 	for (struct group *g = n->installs > 0 ? n->groups : NULL; g != NULL; g = g->hh.next) {
-		if (g->install.end == 0 || wal_durable(n->wal) < g->install.end)
+		if (g->install.end == 0 || wal_durable(n->wal) < g->install.end ||
+		    (g->chosen > 0 && !g->rowless && !standing_may_discard(n)))
 			continue;
 		g->install.end = 0;
 		n->installs--;
@@ -466,6 +467,7 @@ void snap_tick(struct node *n)
 	struct snap_out *s, *next;
 	unsigned parts = 0;
 
+	snap_durable(n); /* an installation may have waited for standing_may_discard */
 	for (s = LIST_FIRST(&n->snaps); s != NULL; s = next) {
 		next = LIST_NEXT(s, next);
 		if (n->now - s->heard > SNAP_PATIENCE_US) {

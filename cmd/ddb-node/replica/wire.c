@@ -5,7 +5,7 @@
 
 #define HEAD_BYTES 256 /* rough size of a message without its entries */
 
-enum { FLAG_OK = 1, FLAG_HEALTHY = 2, FLAG_GAP = 4 };
+enum { FLAG_OK = 1, FLAG_HEALTHY = 2, FLAG_GAP = 4, FLAG_FORGETFUL = 8, FLAG_SERVING = 16, FLAG_REFUTES = 32 };
 
 bool wire_config_of_entry(struct bytes raw, uint64_t slot, struct px_config *out)
 {
@@ -92,7 +92,11 @@ bool wire_get(struct bytes body, uint64_t *group, struct inbound *in)
 		.top = w.top,
 		.unknown_first = w.unknown_first,
 		.unknown_last = w.unknown_last,
-		.target = w.target,
+		.target = w.type == PX_RELEASE ? w.target : 0,
+		.forgetful = w.flags & FLAG_FORGETFUL,
+		.fingerprint = w.type == PX_RELEASE ? 0 : w.target,
+		.serving = w.flags & FLAG_SERVING,
+		.refutes = w.flags & FLAG_REFUTES,
 	};
 	if (w.type != PX_PROMISE && w.type != PX_ACCEPT)
 		return w.entries.n == 0;
@@ -126,6 +130,8 @@ bool wire_entry(struct node *n, struct group *g, uint64_t slot, struct buf *scra
 
 static void send_one(struct node *n, struct group *g, const struct px_msg *m, struct bytes entries, uint64_t end)
 {
+	/* A member that drops our entries is soon probed with an empty ACCEPT, so only those need to say it. */
+	bool serving = m->type == PX_ACCEPT && m->last < m->first && px_may_serve(&g->px, n->now);
 	struct buf b = { 0 };
 
 	buf_room(&b, entries.n + HEAD_BYTES);
@@ -134,7 +140,8 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 			   .group = g->id,
 			   .type = (uint8_t)m->type,
 			   .flags = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->healthy ? FLAG_HEALTHY : 0) |
-	                                      (m->gap ? FLAG_GAP : 0)),
+	                                      (m->gap ? FLAG_GAP : 0) | (m->forgetful ? FLAG_FORGETFUL : 0) |
+	                                      (serving ? FLAG_SERVING : 0) | (m->refutes ? FLAG_REFUTES : 0)),
 			   .from = m->from,
 			   .to = m->to,
 			   .ballot = m->ballot,
@@ -147,7 +154,7 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 			   .top = m->top,
 			   .unknown_first = m->unknown_first,
 			   .unknown_last = m->unknown_last,
-			   .target = m->target,
+			   .target = m->type == PX_RELEASE ? m->target : standing_fingerprint(g, m),
 			   .entries = entries,
 		   },
 	           MSG_VERSION);

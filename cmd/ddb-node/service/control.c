@@ -31,6 +31,8 @@ static bool admit(struct node *n, uint64_t conn, uint64_t rid, bool parsed, cons
 {
 	if (!parsed)
 		answer_done(n, conn, rid, NULL, RESULT_INTERNAL, "malformed", 0);
+	else if (standing_is_suspended(n))
+		answer_done(n, conn, rid, NULL, RESULT_NOT_READY, "the node is suspended", 0);
 	else if (replica_fenced(n, *epoch))
 		answer_done(n, conn, rid, NULL, RESULT_FENCED, NULL, 0);
 	else
@@ -97,6 +99,10 @@ static void drop(struct node *n, uint64_t conn, uint64_t rid, struct bytes body,
 		return;
 	}
 	g = replica_find(n, m.group);
+	if (g != NULL && group_chosen(g) > 0 && !standing_may_discard(n)) {
+		answer_done(n, conn, rid, NULL, RESULT_NOT_READY, "the node has not heard its peers yet", 0);
+		return;
+	}
 	if (g != NULL && split_needs_checkpoint(n, g)) {
 		answer_done(n, conn, rid, g, RESULT_NOT_READY,
 		            "the group was just split, and has no checkpoint of that yet", 0);
@@ -241,10 +247,10 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 	struct buf b = { 0 }, groups = { 0 };
 	struct msg_node_status m;
 	unsigned version = msg_get_node_status(body, &m, MSG_VERSION) ? MSG_VERSION : MSG_VERSION_MIN;
-	enum result r = replica_disk_hangs(n)  ? RESULT_UNAVAILABLE
-	                : replica_disk_slow(n) ? RESULT_OVERLOADED
-	                : replica_disk_full(n) ? RESULT_DISK_FULL
-	                                       : RESULT_OK;
+	enum result r = replica_disk_hangs(n) || standing_is_suspended(n) ? RESULT_UNAVAILABLE
+	                : replica_disk_slow(n)                            ? RESULT_OVERLOADED
+	                : replica_disk_full(n)                            ? RESULT_DISK_FULL
+	                                                                  : RESULT_OK;
 
 	if (msg_get_node_status(body, &m, version) && !replica_fenced(n, m.epoch) && version >= MSG_VERSION_HISTORY)
 		log_trim_set_needs(n, m.needs);
@@ -256,11 +262,24 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 	                                             .incarnation = replica_self(n),
 	                                             .log_bytes = replica_log_bytes(n),
 	                                             .groups = buf_view(&groups),
-	                                             .stream_cut = replica_metrics(n)->change_log_cut.v },
+	                                             .stream_cut = replica_metrics(n)->change_log_cut.v,
+	                                             .standing = (uint8_t)standing_of(n),
+	                                             .witness = standing_witness(n),
+	                                             .diverged = standing_diverged(n) },
 	                   version);
 	turn_answer(n, conn, rid, MSG_node_state, buf_view(&b), 0);
 	buf_fini(&b);
 	buf_fini(&groups);
+}
+
+/* It needs no fence: the node was going to leave in any case, and a diverged one may know a higher epoch. */
+static void retire(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
+{
+	struct msg_node_retire m;
+	bool leaves = msg_get_node_retire(body, &m, MSG_VERSION) && m.incarnation == replica_self(n) &&
+	              standing_retire(n);
+
+	answer_done(n, conn, rid, NULL, leaves ? RESULT_OK : RESULT_INVALID, NULL, 0);
 }
 
 static void clock_status(struct node *n, uint64_t conn, uint64_t rid)
@@ -341,6 +360,9 @@ void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 		break;
 	case MSG_disk_ask:
 		answer_done(n, conn, rid, NULL, replica_log_is_stuck(n) ? RESULT_UNAVAILABLE : RESULT_OK, NULL, 0);
+		break;
+	case MSG_node_retire:
+		retire(n, conn, rid, body);
 		break;
 	case MSG_clock_status:
 		clock_status(n, conn, rid);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "cluster/home.h"
 #include "cluster/host_cert.h"
 #include "cluster/trouble.h"
 #include "join/join_link.h"
@@ -124,11 +125,22 @@ static void find_supervisor(struct status *s)
 	               s->home);
 }
 
+/* Without a quorum autoadmin reports nothing, but this host's nodes may know why there is none. */
+static void find_notice(struct status *s)
+{
+	char *notice = s->state.active ? NULL : home_notice(s->home, &s->cluster);
+
+	if (notice != NULL)
+		status_trouble(s, "history", "%s", notice);
+	free(notice);
+}
+
 void status_find_troubles(struct status *s)
 {
 	char *findings = trouble_of_scrub(s->home);
 
 	status_links_find(s);
+	find_notice(s);
 	if (s->state.json.n > 0 && !s->state.active)
 		status_trouble(s, "control",
 		               "no autoadmin is active, so no table is created, changed or repaired; a majority of the "

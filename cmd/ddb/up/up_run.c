@@ -411,6 +411,28 @@ static void on_child(uv_signal_t *s, int number)
 		continue_stopping(u);
 }
 
+/*
+ * A node that was put back costs the cluster its quorum until all other hosts are up, however long that takes.  They
+ * will need this host, so it stays up.
+ */
+static bool stays_for_others(struct up *u)
+{
+	char *notice = home_notice(u->home, &u->cluster);
+	bool stays = notice != NULL && u->hosts && are_ready(u, UP_NODE) && u->seed_router == NULL &&
+	             u->finish == NULL && u->role != UP_LEVEL_ONLY;
+
+	if (notice != NULL)
+		log_warn("%s", notice);
+	free(notice);
+	if (!stays)
+		return false;
+	log_warn("this host stays up, but the cluster serves no request until then");
+	if (u->probe > 0)
+		kill(u->probe, SIGKILL);
+	on_serving(u);
+	return true;
+}
+
 static void on_slow_start(uv_timer_t *t)
 {
 	struct up *u = t->data;
@@ -426,6 +448,8 @@ static void on_slow_start(uv_timer_t *t)
 	log_warn("not ready after %u s: waiting for %.*s", (unsigned)((clock_ms() - u->start_ms) / 1000),
 	         BYTES_ARG(who));
 	buf_fini(&who);
+	if (stays_for_others(u))
+		return;
 	if (home_say_lost(u->home, &u->cluster)) {
 		up_run_give_up(u, DDB_EXIT_UNAVAILABLE);
 	} else if (u->wait_ms > 0 && clock_ms() - u->start_ms >= u->wait_ms) {

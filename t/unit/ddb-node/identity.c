@@ -179,7 +179,7 @@ TEST(given_up_it_leaves_everything_aside)
 	make_node("i", true, true);
 	make_dir("node-i/store");
 	CHECK_INT(identity_open(&id, home, "i", cluster), 0);
-	CHECK_INT(identity_give_up(&id), 0);
+	CHECK_INT(identity_give_up(&id, IDENTITY_LOST_RECORDS), 0);
 	CHECK_INT(id.incarnation, 0);
 	CHECK(!id.used);
 	identity_close(&id);
@@ -198,7 +198,7 @@ TEST(leftovers_never_stand_in_the_way)
 		make_dir("node-j/wal");
 		write_file("node-j/wal/0001.seg", "log");
 		CHECK_INT(identity_open(&id, home, "j", cluster), 0);
-		CHECK_INT(identity_give_up(&id), 0);
+		CHECK_INT(identity_give_up(&id, IDENTITY_LOST_RECORDS), 0);
 		identity_close(&id);
 		CHECK(!exists("node-j/wal"));
 	}

@@ -159,7 +159,7 @@ TEST(a_log_in_which_nothing_is_chosen_does_not_grow)
 
 	start(3);
 	put("a", "1", NULL);
-	run(SECOND);
+	run(3 * SECOND); /* the peers' marks follow the CHOSEN record */
 	end = wal_end(replica_wal(up(LATE)->n));
 	CHECK_INT(read_again(LATE, "a"), THERE);
 	run(3 * SECOND);

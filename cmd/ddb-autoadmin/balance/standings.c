@@ -1,0 +1,128 @@
+#include "balance/standings.h"
+
+#include <stdlib.h>
+
+#include "balance/completeness.h"
+#include "catalog/lease.h"
+#include "events/events.h"
+#include "events/troubles.h"
+#include "nodes/nodes.h"
+
+#define SETTLE_MS 2000 /* by then the node's leases have ended, and its peers have compared their logs */
+#define ASK_EVERY_MS 500
+#define ASK_MS 2000
+#define MANUAL "see COPIES OF A NODE in ddb-node(8)"
+
+/* --- may it leave? ------------------------------------------------------------------------------------------------ */
+
+static bool is_settled(const struct aa_node *n, const struct replica_report *s)
+{
+	return s != NULL && s->asked_at >= n->standing.since + SETTLE_MS;
+}
+
+/* n still votes, so a leader proves nothing.  All other members must be able to go on without it. */
+static bool others_are_whole(const struct aa *a, const struct aa_node *n, const struct aa_table *t,
+                             const struct aa_partition *p, const struct replica_report *leader)
+{
+	for (uint32_t i = 0; i < leader->nmembers; i++) {
+		const struct aa_node *m = nodes_find(a, leader->member[i]);
+		const struct replica_report *s = m != NULL ? replicas_on(m, p->group) : NULL;
+
+		if (m != n && (!is_settled(n, s) || !node_is_up(m) || m->sick || s->ballot != leader->ballot ||
+		               completeness_of(a, t, p, s) > LACKS_LOG))
+			return false;
+		/* Of two such nodes the older incarnation goes first. */
+		if (m != n && m->standing.is == MSG_STANDING_LATE && m->incarnation < n->incarnation)
+			return false;
+	}
+	return leader->nmembers >= PARTITION_REPLICAS;
+}
+
+/* A group of which nothing is known may have its last copy on n. */
+static bool needs(const struct aa *a, const struct aa_node *n, const struct aa_table *t, const struct aa_partition *p)
+{
+	const struct replica_report *newest = replicas_newest(a, p->group), *s;
+	const struct aa_node *leader = replicas_leader(a, p->group);
+
+	if (newest != NULL && !replicas_has_member(newest, n->incarnation))
+		return false;
+	s = leader != NULL ? replicas_on(leader, p->group) : NULL;
+	if (!is_settled(n, s) || s->leading != 2)
+		return true;
+	return !node_is_suspended(n) && !others_are_whole(a, n, t, p, s);
+}
+
+static bool is_needed(const struct aa *a, const struct aa_node *n)
+{
+	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+		for (size_t i = 0; i < t->nparts; i++)
+			if (needs(a, n, t, &t->part[i]))
+				return true;
+	return needs(a, n, NULL, &a->state->catalogue);
+}
+
+static void on_retired(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+{
+	(void)arg, (void)outcome, (void)type, (void)body; /* it is asked again for as long as it is there */
+}
+
+static void retire_if_possible(struct aa *a, struct aa_node *n)
+{
+	if (a->now < n->standing.ask_at || a->now < n->standing.since + SETTLE_MS)
+		return;
+	n->standing.ask_at = a->now + ASK_EVERY_MS;
+	if (is_needed(a, n))
+		return;
+	msg_put_node_retire(peer_scratch(n->peer), &(struct msg_node_retire){ n->incarnation }, MSG_VERSION);
+	peer_call_scratch(n->peer, MSG_node_retire, ASK_MS, on_retired, NULL);
+}
+
+/* --- what the operator hears -------------------------------------------------------------------------------------- */
+
+static void put_trouble(const struct aa *a, const struct aa_node *n, struct buf *text)
+{
+	uint32_t diverged = n->standing.is == MSG_STANDING_DIVERGED ? n->incarnation : n->standing.diverged;
+	const struct aa_node *witness = nodes_find(a, n->standing.witness);
+
+	if (diverged != 0)
+		buf_fmt(text,
+		        "the history of node %s has diverged from the cluster's, which may lack acknowledged writes; "
+		        "the node keeps them in node-%s/lost-%u-*: compare and copy them (" MANUAL
+		        "), then remove node-%s/diverged-%u",
+		        n->name, n->name, diverged, n->name, diverged);
+	else if (n->standing.is == MSG_STANDING_PUT_BACK || n->standing.is == MSG_STANDING_LATE)
+		buf_fmt(text,
+		        "node %s was put back from an older copy, as %s%s has shown, and %s; it rejoins as a new "
+		        "incarnation when all its partitions can do without it; " MANUAL,
+		        n->name, witness != NULL ? "node " : "another node", witness != NULL ? witness->name : "",
+		        node_is_suspended(n) ? "does not vote" : "has voted since");
+}
+
+static void note_resumed(struct aa *a, struct aa_node *n)
+{
+	char *text = mem_fmt("node %s goes on from an older copy, because the cluster had no quorum without it; writes "
+	                     "that no other node has are lost",
+	                     n->name);
+
+	events_add(a, &(struct event){ .kind = "history", .node = n->name, .before = text, .lost = "items" });
+	n->standing.noted = true;
+	free(text);
+}
+
+void standings_tick(struct aa *a)
+{
+	for (size_t i = 0; i < a->nodes->n && lease_active(a); i++) {
+		struct aa_node *n = a->nodes->v[i];
+		struct buf text = { 0 };
+
+		if (!node_is_up(n) || !n->known)
+			continue;
+		put_trouble(a, n, &text);
+		troubles_set(a, TROUBLES_HISTORY, bytes_str(n->name), buf_view(&text));
+		buf_fini(&text);
+		if (n->standing.is == MSG_STANDING_RESUMED && !n->standing.noted)
+			note_resumed(a, n);
+		if (node_is_suspended(n) || n->standing.is == MSG_STANDING_LATE)
+			retire_if_possible(a, n);
+	}
+}

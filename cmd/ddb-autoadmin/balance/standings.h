@@ -1,0 +1,12 @@
+/*
+ * standings: reports the nodes that run from an older copy or have another history, and tells each when its groups can
+ * do without it.  Source: cmd/ddb-node/replica/DESIGN, Copies of a node.
+ */
+#ifndef AUTOADMIN_STANDINGS_H
+#define AUTOADMIN_STANDINGS_H
+
+#include "env/aa.h"
+
+void standings_tick(struct aa *a);
+
+#endif

@@ -1,0 +1,266 @@
+#include "replica/copies/standing.h"
+
+#include <sys/param.h>
+
+#include "base/log.h"
+#include "replica/replica_impl.h"
+
+#define DOUBT_US 10000000u   /* a doubt lasts this long after the last message that has caused it */
+#define IN_TOUCH_US 5000000u /* a node that has accepted an entry so recently has the cluster's history */
+#define RESUMED_US 60000000u /* a node reports for this long that it has resumed, so that autoadmin hears of it */
+#define WARN_EVERY_US 10000000u
+#define MANUAL "see COPIES OF A NODE in ddb-node(8)"
+
+enum msg_standing standing_of(const struct node *n)
+{
+	return n->standing.is;
+}
+
+uint32_t standing_witness(const struct node *n)
+{
+	return n->standing.witness;
+}
+
+bool standing_is_suspended(const struct node *n)
+{
+	return n->standing.is == MSG_STANDING_PUT_BACK || n->standing.is == MSG_STANDING_DIVERGED;
+}
+
+bool standing_is_good(const struct node *n)
+{
+	return n->standing.is == MSG_STANDING_SOUND ||
+	       (n->standing.is == MSG_STANDING_RESUMED && !n->standing.resuming);
+}
+
+uint32_t standing_troubled_peer(const struct node *n)
+{
+	for (uint32_t i = 0; i < n->leases.n; i++) {
+		enum msg_standing is = marks_standing_of(n, n->lease[i].replica);
+
+		if (is != MSG_STANDING_SOUND && is != MSG_STANDING_LATE)
+			return n->lease[i].replica;
+	}
+	return 0;
+}
+
+void standing_set_diverged(struct node *n, uint32_t incarnation)
+{
+	n->standing.diverged = incarnation;
+}
+
+uint32_t standing_diverged(const struct node *n)
+{
+	return n->standing.diverged;
+}
+
+static void become(struct node *n, enum msg_standing is)
+{
+	n->standing.is = is;
+	n->standing.resuming = is == MSG_STANDING_RESUMED;
+	n->marks.tell_at = 0;
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
+		g->suspended = standing_is_suspended(n);
+		if (!g->suspended || !g->ready)
+			continue;
+		px_abstain(&g->px, n->now, &n->actions);
+		group_act(n, g, NULL);
+	}
+	awake_add_all(n);
+}
+
+bool standing_retire(struct node *n)
+{
+	n->standing.retired |= standing_is_suspended(n) || n->standing.is == MSG_STANDING_LATE;
+	return n->standing.retired;
+}
+
+bool standing_is_retired(const struct node *n)
+{
+	return n->standing.retired;
+}
+
+/* --- an older copy ------------------------------------------------------------------------------------------------ */
+
+void standing_put_back(struct node *n, uint32_t witness, bool voted)
+{
+	if (!standing_is_good(n))
+		return;
+	n->standing.witness = witness;
+	become(n, voted ? MSG_STANDING_LATE : MSG_STANDING_PUT_BACK);
+	log_err("this node was put back from an older copy: incarnation %u has seen its log further on; %s, and will "
+	        "rejoin as a new incarnation when its groups can do without it; " MANUAL,
+	        witness, voted ? "it has voted since" : "it does not vote");
+}
+
+static bool was_put_back(const struct node *n, uint32_t replica)
+{
+	enum msg_standing is = marks_standing_of(n, replica);
+
+	return is == MSG_STANDING_PUT_BACK || is == MSG_STANDING_RESUMED;
+}
+
+/* Were so many members of one of our groups put back that the others are no quorum? */
+static bool is_needed(const struct node *n)
+{
+	for (const struct group *g = n->groups; g != NULL; g = g->hh.next) {
+		uint32_t others = 0;
+
+		for (uint32_t i = 0; i < g->config.n; i++)
+			others += was_put_back(n, g->config.m[i].replica);
+		if (others > 0 && px_is_member(&g->config, n->self) && 2 * (others + 1) >= g->config.n)
+			return true;
+	}
+	return false;
+}
+
+static void resume(struct node *n, bool forgetful)
+{
+	become(n, MSG_STANDING_RESUMED);
+	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
+		g->px.forgetful = forgetful;
+}
+
+void standing_overrule(struct node *n)
+{
+	if (standing_is_good(n) || n->standing.is == MSG_STANDING_DIVERGED || n->standing.retired)
+		return;
+	log_warn("this node votes with its older copy, as the operator has asked; acknowledged writes may be lost");
+	resume(n, false);
+}
+
+void standing_group_started(const struct node *n, struct group *g)
+{
+	g->suspended = standing_is_suspended(n);
+	g->px.forgetful = n->standing.is == MSG_STANDING_RESUMED && g->px.state != PX_LEADER;
+}
+
+static bool awaits_election(const struct node *n)
+{
+	for (const struct group *g = n->groups; g != NULL; g = g->hh.next)
+		if (g->px.forgetful && px_is_member(&g->config, n->self))
+			return true;
+	return false;
+}
+
+void standing_tick(struct node *n)
+{
+	struct standing *s = &n->standing;
+
+	if (s->is == MSG_STANDING_PUT_BACK && !s->retired && is_needed(n)) {
+		log_warn("other nodes were put back, too, so this one votes again; each group waits for all its "
+		         "members, and goes on with the newest entries that any of them has");
+		resume(n, true);
+	} else if (s->resuming && !awaits_election(n)) {
+		log_info("all groups of this node go on");
+		s->resuming = false;
+		s->resumed_until = n->now + RESUMED_US;
+		marks_forgive(n);
+	} else if (s->is == MSG_STANDING_RESUMED && !s->resuming && n->now >= s->resumed_until) {
+		s->is = MSG_STANDING_SOUND;
+	}
+}
+
+/* --- another history ---------------------------------------------------------------------------------------------- */
+
+static void diverge(struct node *n, uint32_t witness, const char *why)
+{
+	if (n->standing.is == MSG_STANDING_DIVERGED)
+		return;
+	n->standing.witness = witness;
+	become(n, MSG_STANDING_DIVERGED);
+	log_err("this node's history has diverged from the cluster's: incarnation %u %s; the node does not vote, will "
+	        "put its files aside, and will rejoin as a new incarnation; " MANUAL,
+	        witness, why);
+}
+
+static bool doubts(const struct node *n)
+{
+	return n->now < n->standing.doubt_until;
+}
+
+void standing_doubt(struct node *n, uint32_t peer)
+{
+	struct standing *s = &n->standing;
+
+	if (!doubts(n) && s->accepted_at != 0 && n->now < s->accepted_at + IN_TOUCH_US)
+		return;
+	s->doubt_until = n->now + DOUBT_US;
+	s->doubted = peer;
+}
+
+bool standing_may_discard(struct node *n)
+{
+	if (doubts(n))
+		diverge(n, n->standing.doubted,
+		        "was put back and has voted since, and the logs are too far apart to compare");
+	return !standing_is_suspended(n) && marks_are_settled(n);
+}
+
+/* The slot whose fingerprint a message has; 0: none. */
+static uint64_t compared_slot(const struct px_msg *m)
+{
+	bool has = m->type == PX_ACCEPT || m->type == PX_PREPARE || (m->type == PX_PROMISE && m->ok);
+
+	if (m->type == PX_ACCEPTED)
+		return m->ok ? m->committed : 0;
+	return has && m->first > 0 ? MIN(m->first - 1, m->committed) : 0;
+}
+
+uint32_t standing_fingerprint(const struct group *g, const struct px_msg *m)
+{
+	const struct glog_slot *at = glog_at(&g->log, compared_slot(m));
+
+	return at != NULL ? at->fingerprint : 0;
+}
+
+static bool contradicts(const struct node *n, const struct group *g, const struct px_msg *m)
+{
+	uint64_t slot = compared_slot(m);
+	uint32_t ours;
+
+	if (slot == 0 || slot > g->chosen || m->from == n->self)
+		return false;
+	ours = standing_fingerprint(g, m);
+	if (ours == 0 || m->fingerprint == 0)
+		return doubts(n) && !g->rowless;
+	return ours != m->fingerprint;
+}
+
+/*
+ * A follower acknowledges all slots that it has chosen, so one from another history would vote for entries that it has
+ * never seen.  A leader with a lease has every chosen entry, so it knows that such a follower has diverged.
+ */
+static bool admits_accepted(struct node *n, struct group *g, const struct px_msg *m)
+{
+	struct px_msg refutation = { .type = PX_ACCEPT, .from = n->self, .to = m->from, .refutes = true };
+	uint32_t ours = standing_fingerprint(g, m);
+
+	if (g->px.state != PX_LEADER || m->ballot != g->px.ballot || !m->ok ||
+	    (m->committed <= g->px.match && (ours == 0 || m->fingerprint == 0 || ours == m->fingerprint)))
+		return true;
+	if (!px_may_serve(&g->px, n->now) || n->now < n->standing.refute_at)
+		return false;
+	n->standing.refute_at = n->now + n->opt.retry_us;
+	refutation.ballot = g->px.ballot;
+	refutation.last = refutation.committed = g->px.committed;
+	refutation.first = refutation.last + 1;
+	wire_send(n, g, &refutation, 0);
+	return false;
+}
+
+/* Of two histories, the cluster's is the one whose leader has the leases of a quorum. */
+bool standing_admits(struct node *n, struct group *g, const struct px_msg *m)
+{
+	if (m->type == PX_ACCEPTED)
+		return admits_accepted(n, g, m);
+	if (!m->refutes && !contradicts(n, g, m))
+		return true;
+	if (n->now >= n->standing.warn_at) {
+		log_warn("group %llu: the log of incarnation %u does not match ours, which is chosen up to slot %llu",
+		         (unsigned long long)g->id, m->from, (unsigned long long)g->chosen);
+		n->standing.warn_at = n->now + WARN_EVERY_US;
+	}
+	if (m->type == PX_ACCEPT && m->serving)
+		diverge(n, m->from, "leads with other entries");
+	return false;
+}
