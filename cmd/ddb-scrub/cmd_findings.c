@@ -76,9 +76,13 @@ static const struct {
 	  "If several nodes are damaged, repair one at a time, and let a run verify it before the next.\n"
 	  "If this happens again, replace the disk.\n" },
 	{ JUDGE_DIVERGED,
-	  "One replica has stored other rows than the others, or has lost a write, though its disk is sound.\n"
-	  "The cause is a bug in ddb or faulty memory.  Keep this text and the node's directory, and report it.\n"
-	  "To rebuild the node from the others: stop it, move its directory away, and start it.\n" },
+	  "One replica has other rows than the others, though its disk is sound.  The majority need not be right:\n"
+	  "if a node was put back from an older copy, this replica may be the only one with acknowledged writes.\n"
+	  "Otherwise the cause is a bug in ddb or faulty memory; keep this text, and report it.\n"
+	  "Stop the node, and copy its directory.  `ddb-node --rows COPY/store` prints its items.\n"
+	  "Compare them with the table, and put those that are right again; see COPIES OF A NODE in ddb-node(8).\n"
+	  "Only then rebuild the node: rename its file `identity`, and start it.  It keeps its old files in "
+	  "lost-*.\n" },
 	{ JUDGE_UNCLEAR, "The replicas differ, and neither a majority nor the archive says which is right.\n"
 	                 "Compare the values below with what you know, and write the right one.\n" },
 	{ JUDGE_ARCHIVE, "All replicas agree, but the archive differs: a restore would be wrong.\n"
