@@ -4,8 +4,8 @@
  *
  * In each round a node runs in a directory, under load, and is closed and opened again now and then.  Everything that it does to its
  * files is recorded.  Then the test makes states that a power cut may have left, each in a directory of its own, and opens a node
- * there.  The node must have every acknowledged write, and no refused one, and its streams must tell how all came about.  The next
- * round begins with one of these states.
+ * there.  The node must have every acknowledged write, and no refused one, and its streams must tell how all came about.  Its log
+ * must have every mark that it has told.  The next round begins with one of these states.
  * Prints "ok" and "not ok" lines and the count of states.
  */
 #include <assert.h>
@@ -25,6 +25,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "record.h"
+#include "witness.h"
 
 #define STATES_A_ROUND 80
 #define REQUESTS_A_ROUND 220
@@ -37,6 +38,7 @@ struct crash {
 	char *work, *home, *state;               /* directories */
 	struct rig rig;
 	struct requests *requests;
+	struct witness witness;
 	uint64_t random, now;
 	/* of the state in hand */
 	struct disk *disk;
@@ -75,9 +77,15 @@ static size_t moment(void *arg)
 	return disk_now(record.disk);
 }
 
+static void told(void *arg, struct bytes marks)
+{
+	if (record.disk != NULL)
+		witness_hear(arg, marks, moment(NULL));
+}
+
 static bool start(struct crash *c, const char *dir)
 {
-	c->rig = (struct rig){ .now = c->now, .random = dice(c) | 1 };
+	c->rig = (struct rig){ .now = c->now, .random = dice(c) | 1, .told = told, .told_arg = &c->witness };
 	c->opened++;
 	return rig_open(&c->rig, dir);
 }
@@ -117,7 +125,7 @@ static bool check_state(struct crash *c, size_t at)
 	if (!good)
 		printf("# the node does not open%s\n", c->rig.lost ? ": it takes its log for lost" : "");
 	else
-		good = requests_check(c->requests, &c->rig, at);
+		good = witness_check(&c->witness, &c->rig, at) && requests_check(c->requests, &c->rig, at);
 	if (c->rig.node != NULL)
 		stop(c);
 	return good;
@@ -208,6 +216,7 @@ static void move_home(struct crash *c)
 	remove_all(c->home);
 	c->home = c->state;
 	c->state = old;
+	witness_adopt(&c->witness, c->at);
 	assert(start(c, c->home));
 	assert(requests_adopt(c->requests, &c->rig));
 	stop(c);
@@ -238,7 +247,8 @@ static void run(struct crash *c)
 	       clock_ms() - began);
 	for (int m = 0; m < DISK_MODES; m++)
 		printf("# %s: %" PRIu64 "\n", disk_mode_name[m], c->in_mode[m]);
-	if (c->failed == 0 && (c->with_unsynced < c->done / 2 || requests_counts(c->requests).acknowledged < c->done / 2)) {
+	if (c->failed == 0 && (c->with_unsynced < c->done / 2 || c->witness.shown < c->done / 2 ||
+	                       requests_counts(c->requests).acknowledged < c->done / 2)) {
 		printf("not ok crash: too little happened for this to be a test\n");
 		c->failed++;
 	}
@@ -298,6 +308,7 @@ int main(int argc, char **argv)
 	in_hand = &c;
 	signal(SIGABRT, aborted);
 	run(&c);
+	witness_fini(&c.witness);
 	requests_free(c.requests);
 	remove_all(c.work);
 	free(c.home);

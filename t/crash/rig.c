@@ -9,6 +9,7 @@
 
 #include "base/prng.h"
 #include "base/mem.h"
+#include "cmd/ddb-node/replica/replica_impl.h"
 
 #define SELF 1u
 
@@ -34,10 +35,10 @@ static void failed(void *arg)
 
 static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes body)
 {
-	(void)ctx;
-	(void)replica;
-	(void)type;
-	(void)body;
+	struct rig *h = ctx;
+
+	if (replica == RIG_PEER && type == MSG_marks && h->told != NULL)
+		h->told(h->told_arg, body);
 }
 
 static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
@@ -135,6 +136,7 @@ bool rig_open(struct rig *h, const char *dir)
 	h->node = node_new(&env, &o, &io, &log, &store, h->now, &h->lost);
 	if (h->node == NULL || h->lost)
 		return false;
+	heartbeat_members(h->node, &(struct px_config){ .n = 1, .m = { { RIG_PEER, PX_STORAGE } } });
 	events = node_store_events(h->node);
 	events.progress = on_progress;
 	lsm_events(h->store, &events);

@@ -9,6 +9,8 @@
 #include "cmd/ddb-node/disk/wal/wal_disk.h"
 #include "cmd/ddb-node/node.h"
 
+#define RIG_PEER 2u /* a node that is no member, and gets the marks */
+
 struct rig {
 	struct node *node;
 	struct wal_disk *disk;
@@ -17,6 +19,8 @@ struct rig {
 	uint64_t now, random;
 	void (*answered)(void *arg, uint64_t rid, unsigned type, struct bytes body);
 	void *arg;
+	void (*told)(void *arg, struct bytes marks); /* may be NULL */
+	void *told_arg;
 	bool lost;                               /* what node_new said */
 };
 

@@ -114,7 +114,7 @@ static bool repaired(const struct machine *m)
 {
 	const struct sim *s = m->s;
 
-	if ((m->number != 0 && (!m->up || m->rots)) || !spread_whole(s))
+	if ((m->number != 0 && (!m->up || m->rots || copies_in_use(m))) || !spread_whole(s))
 		return false;
 	for (uint32_t i = 0; m->up && i < s->nmodels; i++) {
 		const struct model_group *model = &s->group[i];
@@ -201,6 +201,16 @@ bool chaos_destroy(struct machine *m)
 	m->flipped = false;
 	machine_wipe(m);
 	return true;
+}
+
+/* Few machines have a copy, so this is tried before every fault. */
+static void put_back(struct sim *s, struct machine *m)
+{
+	if (s->phase != PHASE_REPAIRABLE || !m->up || !copies_has_witnesses(m) || !may_damage(s, m))
+		return;
+	take_damage(m);
+	down(m, CRASH_POWER, world_below(s, 2 * SEC));
+	copies_put_back(m);
 }
 
 /* All stores of a group are damaged, each in another part of the keys. */
@@ -510,6 +520,7 @@ void chaos_fault(struct sim *s, enum chaos what, uint32_t machine)
 		planned(s, what, &s->machine[machine]);
 		return;
 	}
+	put_back(s, &s->machine[world_lot(s, s->now) % s->nmachines]);
 	if (m == NULL)
 		m = &s->machine[world_below(s, s->nmachines)];
 	for (unsigned i = 0; i < FAULTS; i++)

@@ -49,6 +49,7 @@ void judge_sent(struct machine *m, unsigned type, struct bytes body)
 		return;
 	if (!msg_get_px(body, &p, MSG_VERSION) || (model = model_of(m->s, p.group)) == NULL || p.from != m->incarnation)
 		world_fail(m->s, "machine %u: sends what nobody can read", m->index);
+	copies_sent(m, &p);
 	if (model->dropped)
 		return;
 	w = &identity(m)->word[model->index];
@@ -358,6 +359,8 @@ void judge_step(struct machine *m)
 	struct sim *s = m->s;
 
 	replica_check(m->node);
+	if (copies_step(m))
+		return;
 	stale_step(m);
 	if (service_metrics(m->node)->index_gaps.v > 0)
 		world_fail(s, "machine %u: an index is told what came after something that it does not know", m->index);
@@ -449,6 +452,10 @@ static bool group_converged(struct sim *s, unsigned i, const char **why)
 
 bool judge_converged(struct sim *s, const char **why)
 {
+	*why = "a machine runs from a copy of its disk";
+	for (uint32_t i = 0; i < s->nmachines; i++)
+		if (copies_in_use(&s->machine[i]))
+			return false;
 	if (!admin_settled(s, why) || !spread_settled(s, why) || !audit_settled(s, why) || !operator_settled(s, why) ||
 	    !routing_settled(s, why) || !books_settled(s, why) || !balance_settled(s, why))
 		return false;

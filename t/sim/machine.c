@@ -266,9 +266,10 @@ void machine_start(struct machine *m)
 	store_mem_checkpoint_every(m->store, s->checkpoint_every);
 	m->up = m->disk.recovered = true;
 	costs_started(m);
-	stale_started(m, m->flipped);
+	stale_started(m, m->flipped || copies_in_use(m));
 	chaos_recovered(m, false);
-	judge_started(m);
+	if (!copies_in_use(m))
+		judge_started(m);
 	member_started(m);
 	later(m, 0, SIM_TICK);
 	if (m->dying != CRASH_NONE)
@@ -292,9 +293,13 @@ static unsigned survivors(void *arg, uint64_t group, unsigned n)
 void machine_bury(struct machine *m)
 {
 	struct sim *s = m->s;
+	uint64_t copy;
+	bool retires;
 
 	if (m->dying == CRASH_NONE)
 		return;
+	copy = copies_want(m);
+	retires = standing_is_retired(m->node) && node_stopped(m->node);
 	world_say(s, "machine %u: %s", m->index, m->dying == CRASH_POWER ? "loses power" : "its process ends");
 	stale_stopped(m);
 	disk_crash(&m->disk, m->dying);
@@ -306,6 +311,10 @@ void machine_bury(struct machine *m)
 	m->node = NULL;
 	store_mem_crash(m->store, m->dying == CRASH_POWER ? survivors : NULL, s);
 	m->up = false;
+	if (copy != 0)
+		copies_take(m, copy);
+	if (retires)
+		machine_wipe(m);
 	m->paused_until = 0;
 	drop_backlog(m);
 	if (m->dying == CRASH_POWER)
@@ -319,6 +328,7 @@ void machine_wipe(struct machine *m)
 {
 	assert(!m->up);
 	world_say(m->s, "machine %u: wiped", m->index);
+	copies_free(m);
 	disk_wipe(&m->disk);
 	store_mem_wipe(m->store);
 	m->incarnation = 0;
@@ -476,7 +486,7 @@ void machine_event(struct machine *m, struct sim_event *e)
 	if (e->kind == SIM_STORE) {
 		m->store_due = false;
 		store_mem_step(m->store);
-	} else {
+	} else if (copies_admit(m, e)) {
 		dispatch(m, e);
 		if (m->dying == CRASH_NONE)
 			end_turn(m, e->kind == SIM_TURN);

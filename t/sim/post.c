@@ -33,7 +33,7 @@ static void carry(struct machine *from, struct machine *to, uint32_t replica, un
 		at = s->clog_until[from->index][to->index] + world_below(s, MS);
 		s->count.clogged++;
 	}
-	world_at(s, at, (struct sim_event){ .kind = SIM_MESSAGE, .machine = to->index, .a = replica,
+	world_at(s, at, (struct sim_event){ .kind = SIM_MESSAGE, .machine = to->index, .a = replica, .b = from->index,
 					    .packet = world_packet(type, body) });
 }
 

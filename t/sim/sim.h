@@ -10,6 +10,7 @@
  *   bank_put.c messages of the transactions                 derive.c   oracle for the indexes
  *   program.c  expressions                                  stale.c    bounds for eventually consistent reads
  *   control.h  the files around autoadmin                   past.c     oracle for the stream
+ *   copies.c   disks that are put back from a copy
  * The disk, the store, the queue of events and the running of many seeds are in t/lib.
  *
  * Everything that happens follows from the seed: there is one queue of events and one stream of random numbers, and no
@@ -72,7 +73,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(slots) X(leaders) X(serving_checks) X(configurations) X(snapshots) X(collections) X(drops)                   \
 	X(lulls) X(kills) X(power_cuts) X(blackouts) X(mid_step_crashes) X(clean_stops) X(pauses) X(partitions) X(clogs)        \
 	X(disk_errors) X(store_errors) X(slow_disks) X(torn_writes) X(lost_writes) X(undone_names) X(bit_flips)        \
-	X(damaged_logs) X(lost_logs) X(spoilt_stores) X(spoilt_everywhere) X(wipes) X(handoffs) X(returns) \
+	X(damaged_logs) X(lost_logs) X(spoilt_stores) X(spoilt_everywhere) X(wipes) X(put_backs) X(handoffs) X(returns) \
 	X(clock_jumps) X(beside_far_clock) X(restarts) X(resignations)                                                 \
 	X(tx_begun) X(tx_prepares) X(tx_commits) X(tx_cancels) X(tx_conflicts) X(tx_late) X(tx_reads) X(tx_deaths)      \
 	X(tx_one_phase) X(tx_fences) X(tx_inquiries) \
@@ -192,6 +193,7 @@ struct machine {
 
 	bool damaged;                /* holds the damage token: see chaos.c */
 	uint64_t damaged_chosen[SIM_MODELS_MAX];
+	struct copy *copy;           /* of its disk (copies.c); NULL: there is none */
 	bool flipped;                /* not yet seen by a recovery */
 	bool rots;                   /* it goes on with a log that is damaged: others must be whole until it has come back */
 
@@ -550,6 +552,17 @@ void chaos_unleash(struct sim *s);                               /* begin the pa
 void chaos_recovered(struct machine *m, bool lost);              /* m has started; lost: it has given up its incarnation */
 bool chaos_destroy(struct machine *m);                           /* its disk is gone, if the others can repair that */
 void chaos_look(struct sim *s);                                  /* is the damage repaired? */
+
+/* --- copies.c */
+uint64_t copies_want(const struct machine *m);                   /* its process ends; not 0: pass that to copies_take */
+void copies_take(struct machine *m, uint64_t end);               /* it has ended */
+bool copies_has_witnesses(struct machine *m);                    /* it has a copy, and peers have seen it further on */
+void copies_put_back(struct machine *m);                         /* after that, while it is down */
+bool copies_in_use(const struct machine *m);                     /* it runs from a copy, under its old incarnation */
+bool copies_admit(struct machine *m, const struct sim_event *e); /* false: the event is lost */
+void copies_sent(const struct machine *m, const struct msg_px *p);
+bool copies_step(struct machine *m);                             /* checks its standing; returns copies_in_use */
+void copies_free(struct machine *m);
 
 /* --- client.c */
 struct programs *client_programs(void);

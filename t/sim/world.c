@@ -392,6 +392,7 @@ void world_free(struct sim *s)
 		if (m->up)
 			machine_die(m, CRASH_KILL, SIM_NEVER);
 		machine_bury(m);
+		copies_free(m);
 		disk_wipe(&m->disk);
 		store_mem_free(m->store);
 	}
