@@ -1,6 +1,7 @@
 #include "route/slow_nodes.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
@@ -44,7 +45,7 @@ static void send_probe(struct router *r, const struct route_table *t, const stru
 {
 	struct net_peer *peer = route_peer(r, replica);
 	struct probe *probe = mem_new(sizeof *probe);
-	struct buf *b = net_request(peer, MSG_get, now_ms + PROBE_DEADLINE_MS, on_probe, probe);
+	struct buf *b = peer != NULL ? net_request(peer, MSG_get, now_ms + PROBE_DEADLINE_MS, on_probe, probe) : NULL;
 
 	if (b == NULL) {
 		free(probe);
@@ -60,31 +61,27 @@ static void send_probe(struct router *r, const struct route_table *t, const stru
 	slow_nodes_sent(r, replica, now_ms);
 }
 
-void slow_nodes_probe(struct router *r, const struct route_table *t, const struct route_part *p, uint64_t now_ms)
+/* Returns the lowest expected latency of the members that are up.  Under load every read comes here. */
+static uint64_t survey(struct router *r, const struct route_table *t, const struct route_part *p, uint64_t now_ms)
 {
-	for (uint32_t i = 0; i < p->nmembers && p->nmembers > 1 && !r->ignores_latency; i++)
-		if (route_peer(r, p->member[i]) != NULL &&
-		    latency_is_stale(&route_node(r, p->member[i])->latency, now_ms))
-			send_probe(r, t, p, p->member[i], now_ms);
-}
-
-static bool takes_turn_beside_others(struct router *r, const struct route_table *t, const struct route_part *p,
-                                     struct route_node *node, uint64_t margin_us, uint64_t now_ms)
-{
-	uint64_t best_us = latency_expected_us(&node->latency, now_ms);
+	uint64_t best_us = UINT64_MAX / 8;
 
 	for (uint32_t i = 0; i < p->nmembers; i++) {
-		const struct route_node *other = route_peer(r, p->member[i]) != NULL ? route_node(r, p->member[i])
-		                                                                     : NULL;
+		const struct route_node *node = route_node(r, p->member[i]);
 
-		if (other != NULL && latency_expected_us(&other->latency, now_ms) < best_us)
-			best_us = latency_expected_us(&other->latency, now_ms);
+		if (node == NULL || !net_is_up(node->peer))
+			continue;
+		best_us = MIN(best_us, latency_expected_us(&node->latency, now_ms));
+		if (latency_is_stale(&node->latency, now_ms) && p->nmembers > 1)
+			send_probe(r, t, p, p->member[i], now_ms);
 	}
-	slow_nodes_probe(r, t, p, now_ms);
-	if (latency_takes_turn(&node->latency, best_us, margin_us, now_ms))
-		return true;
-	metrics_add(&r->metrics.avoided, 1);
-	return false;
+	return best_us;
+}
+
+void slow_nodes_probe(struct router *r, const struct route_table *t, const struct route_part *p, uint64_t now_ms)
+{
+	if (!r->ignores_latency)
+		survey(r, t, p, now_ms);
 }
 
 bool slow_nodes_takes_turn(struct router *r, const struct route_table *t, const struct route_part *p, uint32_t replica,
@@ -92,8 +89,11 @@ bool slow_nodes_takes_turn(struct router *r, const struct route_table *t, const 
 {
 	struct route_node *node = route_node(r, replica);
 
-	return node == NULL || latency_expected_us(&node->latency, now_ms) <= margin_us ||
-	       takes_turn_beside_others(r, t, p, node, margin_us, now_ms);
+	if (node == NULL || latency_expected_us(&node->latency, now_ms) <= margin_us ||
+	    latency_takes_turn(&node->latency, survey(r, t, p, now_ms), margin_us, now_ms))
+		return true;
+	metrics_add(&r->metrics.avoided, 1);
+	return false;
 }
 
 uint32_t slow_nodes_choose(struct router *r, const struct route_table *t, const struct route_part *p, uint32_t wanted,
