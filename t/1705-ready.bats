@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # GET /ready at the start, and on hosts with a node of their own.  1704-health.bats has more, as does t/unit/ddb-router/ready.c.
 load helpers
+load hosts
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
 
@@ -17,6 +18,7 @@ teardown() {
 	for host in a b c; do
 		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
 	done
+	hosts_stop
 	temp_remove
 }
 
@@ -91,4 +93,35 @@ is_whole() {
 	at c status --json | jq -e '.cluster.tables[].partitions[] | any(.replicas[]; .node == "c" and .up)'
 	at a down
 	wait_for at c put tab '{"id":"1"}'
+}
+
+says_on() { # HOST PATTERN
+	on "$1" curl -sS -m 30 'http://127.0.0.1:8000/ready?router' | grep -x "$2"
+}
+
+# Routers know the leaders of the partitions that they have used.
+uses_leader_c() {
+	local table=t$RANDOM$RANDOM
+	on b ddb create "$table" --key id
+	on b ddb scan "$table"
+	on a ddb status --json | jq -e --arg t "$table" '.cluster.tables[] | select(.name == $t) |
+		any(.partitions[].replicas[]; .role == "leader" and .node == "c")'
+}
+
+# bats test_tags=long
+@test "ready: a router that reaches a living leader by no way is not ready until the link is back" {
+	local token
+	hosts_start a b c
+	export DDB_FAULT=net.detour:EIO
+	token=$(on a ddb init --addr 10.77.0.1 --zone a 3>&-)
+	on b ddb join "$token" --addr 10.77.0.2 --zone b 3>&-
+	on c ddb join "$token" --addr 10.77.0.3 --zone c 3>&-
+	wait_for on a bash -c 'ddb status --json | jq -e ".cluster.redundancy | .replicas == 3 and .short == 0"'
+	wait_for uses_leader_c
+	wait_for says_on b ready
+	hosts_cut b c
+	wait_for says_on b 'not ready: this router cannot reach the node at tls:10.77.0.3:.*, which leads partitions'
+	wait_for says_on a ready
+	hosts_mend b c
+	wait_for says_on b ready
 }
