@@ -296,11 +296,11 @@ static void *thread_main(void *arg)
 		stall = t->pace.stall;
 		over = job == NULL && t->stop;
 		pthread_mutex_unlock(&t->lock);
+		stall_step(&t->stall);
 		if (over && worker_flush_finish(&t->work) == 0)
 			return NULL;
 		if (job != NULL && job->kind == LSM_JOB_FLUSH)
 			record_flush(t);
-		stall_step(&t->stall);
 		owed = job != NULL && stall ? job->bytes * COMPACTION_PLAN_STALL_RATIO : 0;
 		if (job != NULL)
 			r = worker_run_job(&t->work, job);
