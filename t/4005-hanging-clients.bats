@@ -101,6 +101,18 @@ peak_mb() {
 	assert_equal "$(metric ddb_router_full connections)" 0
 }
 
+# bats test_tags=long
+@test "hanging: a burst of large reads does not make the node drop answers" {
+	start
+	hang transaction --clients 60 --gets 20
+	release
+	hang scan --clients 300 --gets 20
+	release
+	echo "# $GOOD" >&3
+	ddb metrics | grep -q '^ddb_net_overflows_total{instance="node'
+	assert_equal "$(metric ddb_net_overflows_total node)" 0
+}
+
 both_are_full() {
 	[ "$(ddb status -q 2>&1 | grep -c 'router-[12] of .* is full')" = 2 ]
 }

@@ -18,6 +18,7 @@
 #include "item/item.h"
 #include "leisure.h"
 #include "map_push.h"
+#include "net/net_backlog.h"
 #include "node_metrics.h"
 #include "notices.h"
 #include "os/entropy.h"
@@ -85,6 +86,32 @@ static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes bo
 	others_send(&((struct host *)ctx)->others, replica, type, body);
 }
 
+#define SMALL_ANSWER_BYTES (64u << 10)
+#define SMALL_ANSWERS_ROOM (8u << 20) /* of a connection's queue, which large reads leave free */
+
+/*
+ * Queued requests are served although their router is behind.  An answer that finds the connection's queue full is
+ * dropped, whatever its size.  So a large read is refused before that.  False: this answer is to be sent.
+ */
+static bool refuse_large_read(struct buf *b, unsigned type, unsigned version)
+{
+	const uint16_t result = RESULT_OVERLOADED;
+
+	if (type == MSG_got)
+		msg_put_got(b, &(struct msg_got){ .result = result }, version);
+	else if (type == MSG_page)
+		msg_put_page(b, &(struct msg_page){ .result = result }, version);
+	else if (type == MSG_tx_got)
+		msg_put_tx_got(b, &(struct msg_tx_got){ .result = result }, version);
+	else if (type == MSG_search_found)
+		msg_put_search_found(b, &(struct msg_search_found){ .result = result }, version);
+	else if (type == MSG_changes_page)
+		msg_put_changes_page(b, &(struct msg_changes_page){ .result = result }, version);
+	else
+		return false;
+	return true;
+}
+
 static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
 {
 	struct host *h = ctx;
@@ -92,7 +119,11 @@ static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, st
 
 	if (b == NULL)
 		return;
-	if (type == MSG_changes_page && net_answer_version(h->d->net, conn) < MSG_VERSION_HISTORY)
+	if (body.n > SMALL_ANSWER_BYTES &&
+	    net_backlog(h->d->net, conn) + body.n > NET_QUEUE_BYTES_MAX - SMALL_ANSWERS_ROOM &&
+	    refuse_large_read(b, type, net_answer_version(h->d->net, conn)))
+		log_debug("a router is behind with its answers: a large read is refused");
+	else if (type == MSG_changes_page && net_answer_version(h->d->net, conn) < MSG_VERSION_HISTORY)
 		stream_put_earlier_page(b, body);
 	else
 		buf_bytes(b, body);

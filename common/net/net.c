@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/prng.h"
+#include "net/net_backlog.h"
 #include "net/net_core.h"
 #include "os/descriptors.h"
 #include "tls/tls.h"
@@ -231,6 +232,7 @@ void net_metrics(struct net *n, struct buf *out)
 	struct metrics_count bad = { n->bad }, refused = { n->refused }, oversized = { n->oversized };
 	struct metrics_count lost = { n->lost }, unsent = { n->unsent }, late = { n->late }, accepted = { n->accepted };
 	struct metrics_count silences = { n->silences };
+	struct metrics_count overflows = { n->overflows };
 	struct metrics_gauge conns = { (int64_t)n->conns_n }, calls = { (int64_t)n->calls };
 	struct metrics_gauge end = { certificate_end(n) };
 	const struct metrics_row end_row = METRICS_GAUGE("ddb_net_certificate_end_seconds", NULL,
@@ -251,6 +253,8 @@ void net_metrics(struct net *n, struct buf *out)
 		METRICS_COUNT("ddb_net_silences_total", NULL, "times that a peer did not answer a ping", &silences),
 		METRICS_COUNT("ddb_net_refused_total", NULL, "greetings refused", &refused),
 		METRICS_COUNT("ddb_net_dropped_total", NULL, "connections dropped for protocol violations", &bad),
+		METRICS_COUNT("ddb_net_overflows_total", NULL, "answers dropped, because their queue was full",
+		              &overflows),
 		METRICS_COUNT("ddb_net_oversized_total", NULL, "frames too large to be sent", &oversized),
 	};
 
@@ -412,8 +416,20 @@ void net_conn_drop(struct net_conn *c, const char *why)
 struct buf *net_answer(struct net *n, uint64_t conn, uint64_t rid, unsigned type)
 {
 	struct net_conn *c = net_link_find(n, conn);
+	struct buf *b;
 
-	return c != NULL && c->peer == NULL && c->state == NET_OPEN ? net_link_begin(c, rid, type) : NULL;
+	if (c == NULL || c->peer != NULL || c->state != NET_OPEN)
+		return NULL;
+	b = net_link_begin(c, rid, type);
+	n->overflows += b == NULL;
+	return b;
+}
+
+size_t net_backlog(struct net *n, uint64_t conn)
+{
+	const struct net_conn *c = net_link_find(n, conn);
+
+	return c != NULL ? net_stream_waiting(&c->stream) : 0;
 }
 
 unsigned net_answer_version(struct net *n, uint64_t conn)

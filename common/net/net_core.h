@@ -204,7 +204,7 @@ struct net {
 	void *metrics_arg;
 	struct net_stream_totals totals;
 	size_t calls; /* outstanding */
-	uint64_t accepted, bad, lost, unsent, late, oversized, refused, silences;
+	uint64_t accepted, bad, lost, unsent, late, oversized, overflows, refused, silences;
 };
 
 /* net.c */
