@@ -233,3 +233,10 @@ part_writes() {
 part_failover() {
 	t/bench/failover --json --rounds "$rounds" | jq -c '{system: "ddb", op: "failover"} + .' >>"$dir/raw.jsonl"
 }
+
+part_faults() {
+	: >"$dir/faults.jsonl"
+	t/matrix/run --pace 250 --hold "${seconds:-15}" --figures "$dir/faults.jsonl" >&2
+	[ -s "$dir/faults.jsonl" ] || note '{left_out: "the cluster of three hosts"}'
+	jq -c '{system: "ddb", op: "fault"} + .' "$dir/faults.jsonl" >>"$dir/raw.jsonl"
+}

@@ -86,7 +86,11 @@ def other_targets:
 		  at_most("`ddb up` to the first strong get, s"; 1; figure("ddb-million"; "restart us"; 1e6))),
 	(.partitions
 		| at_most("2,000 idle partitions: % of a core, three nodes"; 2; figure("ddb"; "idle cpu %"; 1)),
-		  at_most("files that a node has open then"; 300; of("ddb"; "open files") | map(.value) | max));
+		  at_most("files that a node has open then"; 300; of("ddb"; "open files") | map(.value) | max)),
+	(.faults | of("ddb"; "fault")
+		| at_most("a hang or a broken link: items are not served on a sound host, s"; 3; map(.items_ms) | max | over(1000)),
+		  at_most("the same: table operations, s"; 10; map(.tables_ms) | max | over(1000)),
+		  at_most("the same: the archive's lag, s"; 30; map(.lag_ms) | max | over(1000)));
 
 # --- sections; the input is the lines of a part ---
 
@@ -142,6 +146,14 @@ def million:
 def failover: of("ddb"; "failover")
 	| "t/bench/failover killed the leader \(length) times. The longest times without a write were \(map(.longest_ms | fixed(0)) | join(", ")) ms; \(map(.failed) | add) requests failed.";
 
+def faults: of("ddb"; "fault")
+	| "t/matrix/run causes each fault once, on three joined hosts in network namespaces; t/README describes it. A fault lasts 15 s, or until all its checks have passed.",
+	  "Each router gets five kinds of request for each partition, and DescribeTable, each four times a second and without retries. Once a second a table is created, written and deleted through it.",
+	  "The first two figures are the longest time between two successes of one such series on a sound host, from the fault's beginning until the cluster is healthy again. Without a fault they are 0.25 s and 1 s.",
+	  "The lag is the greatest age of LatestRestorableDateTime; the archive is written every 10 s.",
+	  table(["fault", "items, s", "table operations, s", "archive's lag, s", "requests for items that failed"];
+		.[] | [.what, (.items_ms, .tables_ms, .lag_ms | over(1000) | fixed(1)), "\(.failed | count) of \(.requests | count)"]);
+
 def errors: [to_entries[] | .key as $part | .value[]
 	| (select(.left_out) | "- \($part): \(.left_out) did not start, and is left out"),
 	  (select(.errors) | "- \($part), \(.system), \(.op | op_name), round \(.round): \(.errors | to_entries | map("\(.value) \(.key)") | join(", "))")]
@@ -154,7 +166,7 @@ def runs: table(["part", "began (UTC)", "version", "rounds", "minutes", "other w
 	   (.value | map(.stolen) | median | if . then "\(.) %" else "" end),
 	   "\($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs)"]);
 
-reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: []};
+reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: []};
 	.[input_filename | sub(".*/"; "") | rtrimstr(".jsonl")] += [$line])
 | "# How fast ddb is, beside others", "",
   "Written by `make bench`, from the latest run of each part (see [Runs](#runs)). The load generator shares the cores with the servers.",
@@ -173,5 +185,6 @@ reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], 
   (.writes | section("Sustained writes, \(.[0].machine.connections) connections"; writes)),
   (.million | section("A million items, \(.[0].machine.connections) connections"; million)),
   (.failover | section("Failover"; failover)),
+  (.faults | section("Hangs and broken links"; faults)),
   "", "## Errors", "", errors,
   "", "## Runs", runs

@@ -154,6 +154,10 @@ def together(_: Depth) -> Plan:
     return bats("together", files("t/7600-*.bats"), "soak")
 
 
+def matrix(depth: Depth) -> Plan:
+    return Plan(script("matrix", False, PROGRAMS, depth).jobs, PROGRAMS, needs_npm=depth == Depth.SOAK)
+
+
 FAMILIES = [
     Family("lint", Depth.QUICK, lint, "what can be said of the sources without running them (t/lint)", more="cppcheck, types, shellcheck of bats"),
     Family("clang", Depth.ALL, clang, "the programs build with clang, warnings being errors"),
@@ -188,6 +192,8 @@ FAMILIES = [
            "20 kills, 8 under transactions, 8 with indexes, and a planted bug", "KILLS (1,000)"),
     Family("gameday", Depth.ALL, partial(script, "gameday", False, PROGRAMS),
            "hosts, links and disks fail while clients use a cluster (t/gameday/run-check): a minute", soak="GAMEDAY_SECONDS (1,800)"),
+    Family("matrix", Depth.QUICK, matrix, "three joined hosts (t/matrix/run-check): one hangs, and a link breaks",
+           "each process, host and link, lost packets, and a disk", "a fault a minute for MATRIX_MINUTES (30), with an SDK and ddb-canary"),
     Family("diff", Depth.QUICK, partial(script, "diff", False, PROGRAMS),
            "random requests to a cluster and to an oracle (t/diff/run-check): OPS (5,000)", "OPS (20,000), and planted bugs",
            "OPS (1,000,000)"),

@@ -33,10 +33,10 @@ function proc(pid, file) {
 }
 
 const children = (pid) => proc(pid, `task/${pid}/children`).split(" ").filter(Boolean).map(Number);
-const family = (pid) => [pid, ...children(pid).flatMap(family)];
+export const family = (pid) => [pid, ...children(pid).flatMap(family)];
 const isDead = (pid) => proc(pid, "cmdline") === "";
 
-function signal(pid, name) {
+export function signal(pid, name) {
   try {
     process.kill(pid, name);
   } catch (e) {
