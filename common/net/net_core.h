@@ -28,7 +28,9 @@
 #define NET_EAGER_RETRY_MS_MAX 80 /* until its retry_ms has passed this */
 #define NET_ELSEWHERE_MS 100      /* before an instance that was a standby is asked again */
 #define NET_TRIAL_MS 300          /* after so long without a welcome, the next way is tried as well */
-#define NET_TICK_MS 180           /* of net_silence */
+#define NET_DETOUR_STEP_MS \
+	2000            /* for each step of a detour: the carrier's welcome, the target's first bytes, its welcome */
+#define NET_TICK_MS 180 /* of net_silence */
 
 #define NET_SAID_MAX 64     /* refusals that are remembered, so that each is logged once */
 #define NET_SAID_MS 3600000 /* and again after this time */
@@ -89,6 +91,7 @@ struct net_conn {
 	struct net_instance *instance;
 	LIST_ENTRY(net_conn) peer_link;
 	size_t calls;         /* outstanding */
+	bool said;            /* it was logged; a spare is taken again in each round of standbys */
 	unsigned spare_ticks; /* since it was last current, or had requests */
 	/* of net_silence: */
 	uint64_t ended_seen;  /* stream.ended when bytes last came */
@@ -250,6 +253,7 @@ void net_detour_set(struct net *n, char *const *addrs, size_t addrs_n, size_t no
 /* A detour to this instance, and in *fd the socket that leads into it.  NULL if there is no node to carry it. */
 struct net_detour *net_detour_dial(struct net *n, struct net_instance *to, int *fd);
 const char *net_detour_carrier(const struct net_detour *d); /* the address of the node that net_detour_dial chose */
+bool net_detour_has_advanced(struct net_detour *d);         /* by one of its steps, since the last call */
 /* A frame for the detour that c carries, or is to carry. */
 void net_detour_frame(struct net_conn *c, const struct net_frame *f);
 void net_detour_free(struct net_detour *d); /* NULL is harmless */

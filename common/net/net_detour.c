@@ -34,6 +34,10 @@ struct net_detour {
 	size_t unconfirmed; /* bytes sent in frames, and not reported as taken */
 	size_t taken;       /* bytes given to the socket, and not reported yet */
 	bool other_ended, ended;
+	/* on the dialling side: */
+	const struct net_instance *target;
+	uint64_t busy_until_ms; /* so long the carrier counts as working on it */
+	bool target_spoke, advanced;
 };
 
 /* --- the addresses */
@@ -74,6 +78,16 @@ static bool is_out_of_reach(const struct net *n, const char *node)
 	return false;
 }
 
+/* More handshakes would only slow down a node that is late with this one. */
+static bool is_busy_with(const struct net *n, const char *node, const struct net_instance *to)
+{
+	for (const struct net_peer *p = LIST_FIRST(&n->peers); p != NULL; p = LIST_NEXT(p, link))
+		if (p->carries != NULL && p->carries->target == to && clock_ms() < p->carries->busy_until_ms &&
+		    strcmp(p->instances[0]->addr.text, node) == 0)
+			return true;
+	return false;
+}
+
 /* Each target takes its own turns.  With one count for all, two targets could each get the same node for ever. */
 static const char *next_carrier(const struct net *n, struct net_instance *to, bool any)
 {
@@ -82,7 +96,8 @@ static const char *next_carrier(const struct net *n, struct net_instance *to, bo
 	for (size_t i = 0; i < all->nodes_n; i++) {
 		const char *node = all->addrs[(all->first + to->carriers++) % all->nodes_n];
 
-		if (!is_same_host(to->addr.text, node) && (any || !is_out_of_reach(n, node)))
+		if (!is_same_host(to->addr.text, node) && (any || !is_out_of_reach(n, node)) &&
+		    !is_busy_with(n, node, to))
 			return node;
 	}
 	return NULL;
@@ -239,6 +254,9 @@ static void on_carrier(void *arg, bool up)
 	struct net_detour *d = arg;
 
 	d->conn = NULL;
+	d->busy_until_ms =
+		0; /* from now on its link to the target may be at fault, and a new attempt may find it mended */
+	d->advanced |= up;
 	if (!up || d->other_ended || net_peer_version(d->carrier) < MSG_VERSION_PING) {
 		d->other_ended = true;
 	} else {
@@ -269,10 +287,20 @@ struct net_detour *net_detour_dial(struct net *n, struct net_instance *to, int *
 	}
 	net_expect(d->carrier, NET_NODE);
 	net_optional(d->carrier);
+	d->target = to;
+	d->busy_until_ms = clock_ms() + NET_DETOUR_STEP_MS;
 	d->carrier->carries = d;
 	d->carrier->watched = false; /* the carried connection is */
 	*fd = pair[1];
 	return d;
+}
+
+bool net_detour_has_advanced(struct net_detour *d)
+{
+	bool advanced = d->advanced;
+
+	d->advanced = false;
+	return advanced;
 }
 
 const char *net_detour_carrier(const struct net_detour *d)
@@ -320,6 +348,10 @@ static bool take_bytes(struct net_detour *d, const struct msg_detour_bytes *m)
 {
 	if (m->taken > d->unconfirmed || m->bytes.n > WINDOW_BYTES - d->out.n)
 		return false;
+	if (d->carrier != NULL && m->bytes.n > 0 && !d->target_spoke) {
+		d->target_spoke = d->advanced = true;
+		d->busy_until_ms = clock_ms() + NET_DETOUR_STEP_MS;
+	}
 	d->unconfirmed -= m->taken;
 	d->other_ended |= m->last != 0;
 	buf_bytes(&d->out, m->bytes);

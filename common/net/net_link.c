@@ -19,8 +19,6 @@
 
 #define INDEX_BITS 16 /* of a connection id; the rest is a serial number */
 
-#define DETOUR_GREETING_MS 2000 /* short, because the next node may carry it better */
-
 #define WHY_BYTES 256 /* of a refusal by the other side, in a log */
 #define WHO_BYTES (NET_NAME_MAX + NET_FROM_MAX + 8)
 
@@ -482,7 +480,9 @@ static void on_greeting_late(struct net_timer *t)
 {
 	struct net_conn *c = NET_OF(t, struct net_conn, greeting);
 
-	if (c->peer != NULL)
+	if (c->peer != NULL && c->detour != NULL && net_detour_has_advanced(c->detour))
+		net_set_timer(c->net, t, clock_ms() + NET_DETOUR_STEP_MS, on_greeting_late);
+	else if (c->peer != NULL)
 		net_link_break(c, ETIMEDOUT, NULL); /* a hang is not a protocol violation */
 	else
 		net_link_break(c, 0, "no greeting");
@@ -572,7 +572,7 @@ bool net_link_make_room(struct net *n)
 
 struct net_conn *net_link_dialled(struct net_peer *p, int fd, struct net_instance *to, struct net_detour *detour)
 {
-	struct net_conn *c = conn_new(p->net, fd, p, &to->addr, detour != NULL ? DETOUR_GREETING_MS : NET_GREETING_MS);
+	struct net_conn *c = conn_new(p->net, fd, p, &to->addr, detour != NULL ? NET_DETOUR_STEP_MS : NET_GREETING_MS);
 
 	c->instance = to;
 	c->detour = detour;

@@ -108,15 +108,16 @@ static void tell(struct net_peer *p, bool up)
 		p->up(p->arg, up);
 }
 
-static void say_connected(const struct net_conn *c, bool returned)
+static void say_connected(struct net_conn *c, bool returned)
 {
 	struct net_peer *p = c->peer;
 	const char *addr = c->instance->addr.text;
 
-	if (c->detour != NULL)
+	if (c->detour != NULL && (!c->said || p->said))
 		say(p, "%s: no direct connection; going through %s", addr, net_detour_carrier(c->detour));
-	else if ((p->said || returned) && p->carries == NULL)
+	else if (c->detour == NULL && (p->said || returned) && p->carries == NULL)
 		log_info("%s: connected", addr);
+	c->said = true;
 	p->said = false;
 }
 

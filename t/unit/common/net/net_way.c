@@ -625,6 +625,45 @@ TEST(detours_do_not_get_rare_while_the_link_is_silent)
 	end();
 }
 
+TEST(a_carrier_is_not_asked_again_while_it_works_on_a_detour)
+{
+	struct net_instance to = { .addr.text = t.server[0].addr }, other = to;
+	struct net_detour *first;
+	uint64_t began;
+	int fd, second_fd;
+	bool advanced = false;
+
+	begin_with_detours();
+	began = clock_ms();
+	first = net_detour_dial(t.client.net, &to, &fd);
+	CHECK(net_detour_dial(t.client.net, &to, &second_fd) == NULL || clock_ms() >= began + NET_DETOUR_STEP_MS);
+	CHECK_INT(next_carrier(&other), 1);
+	UNTIL(advanced |= net_detour_has_advanced(first));
+	CHECK_INT(next_carrier(&to), 1);
+	close(fd);
+	net_detour_free(first);
+	end();
+}
+
+/* The carrier runs once in a quarter of the time for a step.  The two handshakes take more than four such turns. */
+TEST(a_slow_carrier_gets_the_time_to_finish_a_detour)
+{
+	uint64_t end_ms = clock_ms() + PATIENCE_MS;
+
+	begin_with_detours();
+	t.server[1].hangs = true;
+	cut(0);
+	dial_servers(1, NET_STAY);
+	while (t.ups == 0 && clock_ms() < end_ms) {
+		let_timers_run(NET_DETOUR_STEP_MS / 4);
+		t.running = &t.server[1];
+		uv_run(&t.server[1].loop, UV_RUN_NOWAIT);
+		t.running = &t.client;
+	}
+	CHECK(t.ups > 0);
+	end();
+}
+
 TEST(a_carrier_holds_little_for_a_target_that_hangs)
 {
 	struct ask large;
@@ -796,6 +835,7 @@ CHECK_MAIN(
 	X(a_broken_link_is_noticed_while_idle_and_a_node_carries_the_connection) X(a_carrier_that_hangs_is_passed_over)
 	X(targets_that_ask_in_turn_each_get_every_carrier) X(detours_do_not_get_rare_while_the_link_is_silent)
 	X(a_node_that_is_known_to_hang_is_no_carrier_while_there_is_another)
+	X(a_carrier_is_not_asked_again_while_it_works_on_a_detour) X(a_slow_carrier_gets_the_time_to_finish_a_detour)
 	X(a_carrier_holds_little_for_a_target_that_hangs) X(the_last_words_of_the_target_pass_the_detour)
 	X(a_request_is_lost_with_its_carrier) X(a_node_carries_only_to_addresses_that_it_knows)
 	X(a_link_is_reported_once_as_silent_down_or_direct) X(a_mended_link_is_reported_while_its_detour_is_still_in_use)
