@@ -184,6 +184,15 @@ static int64_t tokens_of(const struct limit *l, double part)
 	                           : 0;
 }
 
+/*
+ * A hundredth of the rate is given out in equal parts.  A token bucket holds only so many seconds of its rate, so a
+ * router whose requests have paused could keep none of its tokens otherwise.
+ */
+static uint64_t rate_of(const struct limit *l, double part)
+{
+	return (uint64_t)((double)l->bucket.rate * (99 * part + 1 / (double)l->holders) / 100);
+}
+
 struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_use *use, uint64_t now_ms)
 {
 	struct limit *l = limit_of(s, use, now_ms);
@@ -215,7 +224,7 @@ struct msg_share shares_ask(struct shares *s, uint64_t router, const struct msg_
 	h->given = tokens_of(l, part);
 	l->bucket.level -= h->given;
 	return (struct msg_share){ .tokens = (uint64_t)h->given,
-		                   .rate = (uint64_t)((double)l->bucket.rate * part),
+		                   .rate = rate_of(l, part),
 		                   .left = (uint64_t)left_of(l) };
 }
 

@@ -272,8 +272,25 @@ TEST(a_new_figure_counts_at_once)
 	fleet_fini();
 }
 
+/* The requests of one router pause, as in a failover, for just less than the time after which it gives its share back. */
+TEST(a_router_whose_requests_have_paused_serves_a_burst)
+{
+	fleet_init();
+	fleet.units[0] = 1000;
+	for (unsigned ms = 0; ms < 20000; ms++) {
+		if (ms % 100 == 0)
+			put(0, 0);
+		for (int i = 0; i < 20 && ms % (QUOTA_IDLE_MS - 10) == 0; i++)
+			put(1, 0);
+		step(0);
+	}
+	CHECK_INT(fleet.refused[0], 0);
+	fleet_fini();
+}
+
 #define TESTS X(unused_capacity_serves_bursts) X(tables_get_their_figures_wherever_requests_come_in) X(hardly_anything_is_refused_below_the_limit) \
 	X(without_any_gac_shares_go_on) X(without_any_gac_the_limit_moves_with_the_requests) X(a_new_gac_learns_what_was_used_before_a_pause) \
-	X(a_router_alone_keeps_the_limit) X(idle_limits_are_forgotten) X(a_new_figure_counts_at_once)
+	X(a_router_alone_keeps_the_limit) X(idle_limits_are_forgotten) X(a_new_figure_counts_at_once) \
+	X(a_router_whose_requests_have_paused_serves_a_burst)
 
 CHECK_MAIN(TESTS)
