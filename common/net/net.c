@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -282,6 +283,15 @@ static void pause_accepting(struct net_server *s, unsigned ms)
 	net_set_timer(s->net, &s->pause, clock_ms() + ms, resume);
 }
 
+/*
+ * A process that has hung finds hundreds of connections whose diallers have given up.  Their handshakes would keep it
+ * from the new ones until those time out, too.
+ */
+static bool is_abandoned(int fd)
+{
+	return poll(&(struct pollfd){ .fd = fd, .events = POLLRDHUP }, 1, 0) > 0;
+}
+
 static bool accept_one(struct net_server *s)
 {
 	struct net *n = s->net;
@@ -305,6 +315,10 @@ static bool accept_one(struct net_server *s)
 		if (n->conns_n < NET_CONNS_MAX)
 			log_warn("%s: dropped a client that runs as another user", s->addr.text);
 		n->bad++;
+		close(fd);
+		return true;
+	}
+	if (s->addr.host != NULL && is_abandoned(fd)) {
 		close(fd);
 		return true;
 	}

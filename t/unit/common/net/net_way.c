@@ -514,6 +514,23 @@ TEST(a_peer_that_hangs_is_told_from_one_that_is_dead)
 	end();
 }
 
+TEST(a_process_that_wakes_spends_no_handshake_on_diallers_that_have_given_up)
+{
+	begin(true);
+	t.server[0].hangs = true;
+	for (int i = 0; i < 10; i++) {
+		dial_servers(1, NET_STAY);
+		step();
+		net_hangup(t.peer);
+	}
+	dial_servers(1, NET_STAY);
+	step();
+	t.server[0].hangs = false;
+	UNTIL(current() == 0);
+	CHECK_INT(t.server[0].net->accepted, 1);
+	end();
+}
+
 /* --- detours */
 
 static void begin_with_detours(void)
@@ -836,6 +853,7 @@ CHECK_MAIN(
 	X(targets_that_ask_in_turn_each_get_every_carrier) X(detours_do_not_get_rare_while_the_link_is_silent)
 	X(a_node_that_is_known_to_hang_is_no_carrier_while_there_is_another)
 	X(a_carrier_is_not_asked_again_while_it_works_on_a_detour) X(a_slow_carrier_gets_the_time_to_finish_a_detour)
+	X(a_process_that_wakes_spends_no_handshake_on_diallers_that_have_given_up)
 	X(a_carrier_holds_little_for_a_target_that_hangs) X(the_last_words_of_the_target_pass_the_detour)
 	X(a_request_is_lost_with_its_carrier) X(a_node_carries_only_to_addresses_that_it_knows)
 	X(a_link_is_reported_once_as_silent_down_or_direct) X(a_mended_link_is_reported_while_its_detour_is_still_in_use)
