@@ -39,7 +39,7 @@ is_whole() {
 }
 
 @test "ready: a refusal from before the start is not repeated after it" {
-	local port i line
+	local port i
 	port=$(held_port)
 	for i in 1 2 3; do
 		mkfifo "$TEMP/out.$i"
@@ -49,7 +49,7 @@ is_whole() {
 		until read -r -t 0 -u 8; do
 			curl -s -m 30 -o /dev/null "http://127.0.0.1:$port/ready" || true
 		done
-		read -r -u 8 line
+		read -r -u 8 _
 		assert_equal "$(curl -sS -m 30 "http://127.0.0.1:$port/ready")" ready
 		kill "$PID"
 		wait "$PID"

@@ -259,7 +259,7 @@ static void check_stalls(struct host *h, uint64_t now)
 	h->stalls.look_at = now + STALL_EVERY_US;
 	log_us = wal_disk_stalled_us(h->disk, now);
 	store_us = lsm_stalled_us(h->stores, now);
-	replica_set_stalled(h->node, MAX(log_us, store_us) >= h->stalled_us);
+	hung_disk_set_stalled(h->node, MAX(log_us, store_us) >= h->stalled_us);
 	if (syncs == h->stalls.syncs && now < h->stalls.probe_at)
 		return;
 	if (syncs == h->stalls.syncs)

@@ -11,12 +11,12 @@
 #define DEFER_LEASES 3 /* enough for two elections among the others */
 #define LASTING_LEASES 3
 
-void replica_set_stalled(struct node *n, bool stalled)
+void hung_disk_set_stalled(struct node *n, bool stalled)
 {
 	n->hung_disk.stalled = stalled;
 }
 
-bool replica_disk_hangs(const struct node *n)
+bool hung_disk_is_ours(const struct node *n)
 {
 	return n->hung_disk.stalled || !replica_disk_healthy(n);
 }
@@ -31,7 +31,7 @@ bool hung_disk_is_log(const struct node *n)
 	return is_overdue_for(n, n->opt.lease_us / 2);
 }
 
-bool replica_log_is_stuck(const struct node *n)
+bool hung_disk_has_lasted(const struct node *n)
 {
 	return is_overdue_for(n, LASTING_LEASES * n->opt.lease_us);
 }

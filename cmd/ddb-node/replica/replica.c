@@ -179,7 +179,7 @@ static void on_px(struct node *n, struct bytes body)
 			fresh_heard(n, g, in->m.committed);
 		if (must_drop(n, &in->m))
 			return;
-		if (in->m.type == PX_RELEASE && (n->stopping > 0 || replica_disk_hangs(n)))
+		if (in->m.type == PX_RELEASE && (n->stopping > 0 || hung_disk_is_ours(n)))
 			in->m.target = 0; /* let another member lead */
 		if (g != NULL && in->m.type == PX_ACCEPT && log_replica_waits(g))
 			g->log_only->leader = in->m.from;

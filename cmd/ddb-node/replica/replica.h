@@ -141,9 +141,9 @@ void replica_bad_message(struct node *n); /* count a message that cannot be read
 uint64_t replica_retry_us(const struct node *n);
 bool replica_disk_healthy(const struct node *n);
 /* Whether other work than a sync of the log is stuck on the disk: the store's, for instance. */
-void replica_set_stalled(struct node *n, bool stalled);
-bool replica_disk_hangs(const struct node *n);   /* it is stalled, or not healthy */
-bool replica_log_is_stuck(const struct node *n); /* a sync has been overdue for several leases */
+void hung_disk_set_stalled(struct node *n, bool stalled);
+bool hung_disk_is_ours(const struct node *n);    /* it is stalled, or not healthy */
+bool hung_disk_has_lasted(const struct node *n); /* a sync has been overdue for several leases */
 bool replica_disk_full(const struct node *n);
 bool replica_disk_slow(const struct node *n);              /* much slower than the other replicas' disks */
 const struct clocks *replica_clocks(const struct node *n); /* how its wall clock compares with those of the others */

@@ -111,7 +111,7 @@ struct slow_disk {
 /* Whether our disk hangs (hung_disk.c). */
 struct hung_disk {
 	uint64_t overdue_since;    /* when a tick first found the present sync overdue; 0: none is */
-	bool stalled;              /* replica_set_stalled */
+	bool stalled;              /* hung_disk_set_stalled */
 	uint64_t rounds, round_at; /* of transfers and messages during this hang; when the next is due */
 	uint64_t peers_until;      /* the latest heartbeat_peer.hangs_until */
 };

@@ -247,10 +247,10 @@ static void answer_status(struct node *n, uint64_t conn, uint64_t rid, struct by
 	struct buf b = { 0 }, groups = { 0 };
 	struct msg_node_status m;
 	unsigned version = msg_get_node_status(body, &m, MSG_VERSION) ? MSG_VERSION : MSG_VERSION_MIN;
-	enum result r = replica_disk_hangs(n) || standing_is_suspended(n) ? RESULT_UNAVAILABLE
-	                : replica_disk_slow(n)                            ? RESULT_OVERLOADED
-	                : replica_disk_full(n)                            ? RESULT_DISK_FULL
-	                                                                  : RESULT_OK;
+	enum result r = hung_disk_is_ours(n) || standing_is_suspended(n) ? RESULT_UNAVAILABLE
+	                : replica_disk_slow(n)                           ? RESULT_OVERLOADED
+	                : replica_disk_full(n)                           ? RESULT_DISK_FULL
+	                                                                 : RESULT_OK;
 
 	if (msg_get_node_status(body, &m, version) && !replica_fenced(n, m.epoch) && version >= MSG_VERSION_HISTORY)
 		log_trim_set_needs(n, m.needs);
@@ -359,7 +359,7 @@ void control_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 		answer_status(n, conn, rid, body);
 		break;
 	case MSG_disk_ask:
-		answer_done(n, conn, rid, NULL, replica_log_is_stuck(n) ? RESULT_UNAVAILABLE : RESULT_OK, NULL, 0);
+		answer_done(n, conn, rid, NULL, hung_disk_has_lasted(n) ? RESULT_UNAVAILABLE : RESULT_OK, NULL, 0);
 		break;
 	case MSG_node_retire:
 		retire(n, conn, rid, body);

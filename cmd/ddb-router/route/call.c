@@ -186,13 +186,13 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	struct bytes text, partition;
 	enum result result;
 
-	(void)type;
 	if (c->abandoned) {
 		free_call(c);
 		return;
 	}
 	if (shows_latency(c))
 		slow_nodes_ended(c->r, c->tried, c->sent_ms);
+	(void)type;
 	net_unset_timer(c->r->net, &c->hang_check);
 	c->lost = outcome == NET_LOST;
 	if (outcome == NET_LOST && c->q.kind == CALL_WRITE) {

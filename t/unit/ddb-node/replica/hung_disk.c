@@ -56,10 +56,10 @@ TEST(a_leader_whose_log_hangs_hands_over_before_its_leases_end)
 	put("k", "v", NULL);
 	CHECK(longest_gap(3 * SECOND) <= 20 * STEP_US);
 	CHECK(leader(BASE)->id != 1);
-	CHECK(replica_disk_hangs(up(1)->n) && !replica_log_is_stuck(up(1)->n));
+	CHECK(hung_disk_is_ours(up(1)->n) && !hung_disk_has_lasted(up(1)->n));
 	put("k", "w", NULL);
 	run(SECOND);
-	CHECK(replica_log_is_stuck(up(1)->n));
+	CHECK(hung_disk_has_lasted(up(1)->n));
 	stop();
 }
 
@@ -91,7 +91,7 @@ TEST(a_node_whose_log_hangs_does_not_campaign_until_it_works_again)
 	CHECK_INT(inquiries, 0);
 	up(1)->sync_us = 1;
 	run(3 * SECOND);
-	CHECK(inquiries > 0 && !replica_disk_hangs(up(1)->n));
+	CHECK(inquiries > 0 && !hung_disk_is_ours(up(1)->n));
 	stop();
 }
 
@@ -103,13 +103,13 @@ TEST(a_leader_whose_store_stalls_hands_over_and_gives_the_store_nothing)
 	put("k", "v", NULL);
 	run(SECOND);
 	applied = group_on(1)->meta.applied;
-	replica_set_stalled(up(1)->n, true);
+	hung_disk_set_stalled(up(1)->n, true);
 	CHECK(longest_gap(SECOND) <= 20 * STEP_US);
 	CHECK(leader(BASE)->id != 1);
 	put("k", "w", NULL);
 	run(SECOND);
 	CHECK_INT(group_on(1)->meta.applied, applied);
-	replica_set_stalled(up(1)->n, false);
+	hung_disk_set_stalled(up(1)->n, false);
 	run(SECOND);
 	CHECK_INT(group_on(1)->meta.applied, leader(BASE)->n->groups->chosen);
 	stop();
@@ -120,7 +120,7 @@ TEST(a_leader_that_stops_hands_over_to_the_member_whose_disk_works)
 {
 	for (uint32_t hung = 2; hung <= 3; hung++) {
 		start(3);
-		replica_set_stalled(up(hung)->n, true);
+		hung_disk_set_stalled(up(hung)->n, true);
 		run(SECOND);
 		node_stop(up(1)->n, w.now);
 		CHECK(longest_gap(SECOND) <= 20 * STEP_US);
@@ -133,7 +133,7 @@ TEST(a_stalled_node_wins_no_election_that_another_can_win)
 {
 	for (uint32_t hung = 2; hung <= 3; hung++) {
 		start(3);
-		replica_set_stalled(up(hung)->n, true);
+		hung_disk_set_stalled(up(hung)->n, true);
 		run(SECOND);
 		node_down(1);
 		CHECK_INT(leader(BASE)->id, 5 - hung);
@@ -148,7 +148,7 @@ TEST(if_all_stores_stall_the_group_keeps_its_leader_or_elects_one)
 
 	start(3);
 	for (uint32_t id = 1; id <= 3; id++)
-		replica_set_stalled(up(id)->n, true);
+		hung_disk_set_stalled(up(id)->n, true);
 	run(SECOND);
 	ballot = replica_find(leader(BASE)->n, BASE)->px.ballot;
 	CHECK_INT(longest_gap(10 * SECOND), 0);
