@@ -209,13 +209,16 @@ hosts_down() { # HOST...
 	wait_for says 'then remove node-a/diverged-1' at a status
 
 	group=$(at a status --json | jq '.cluster.tables[] | select(.name == "notes") | .partitions[].group' | paste -sd,)
-	for rows in store wal; do
-		ddb-node --rows "$TEMP/a/node-a/lost-1-$rows" | jq -c "select(.item and IN(.group; $group)) | .item" >"$TEMP/$rows"
-		assert_equal "$(sort -u "$TEMP/$rows" | wc -l)" 20
-	done
-	at a load notes "$TEMP/wal" --typed
+	cd "$TEMP/a/node-a"
+	assert_equal "$(ddb-node --rows lost-1-wal | jq -c "select(IN(.group; $group)) | .item" | sort -u | wc -l)" 20
+	{ ddb-node --rows lost-1-store; ddb-node --rows lost-1-wal; } | jq -c "select(IN(.group; $group))" >rows
+	jq -scS 'group_by(.key)[] | max_by(.slot) | .item // empty' rows | sort >theirs
+	at a dump notes --typed --no-schema | jq -cS . | sort >ours
+	comm -23 theirs ours >missing
+	assert_equal "$(comm -13 theirs ours)" '{"id":{"S":"other"}}'
+	at a load notes missing --typed
 	has_items 21 at b
-	rm "$TEMP/a/node-a/diverged-1"
+	rm diverged-1
 	wait_for at b status
 }
 
