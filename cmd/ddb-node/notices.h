@@ -1,6 +1,6 @@
 /*
- * notices: the files in a node's directory by which it and the operator speak of its standing (replica/copies/standing.h):
- * `notice`, `resume` and `diverged-N`.  See FILES in ddb-node(8).
+ * notices: the files `notice`, `resume` and `diverged-N` in a node's directory, by which it and the operator speak of
+ * its standing (replica/copies/standing.h).  See FILES in ddb-node(8).
  */
 #ifndef NODE_NOTICES_H
 #define NODE_NOTICES_H
