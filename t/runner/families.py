@@ -192,7 +192,7 @@ FAMILIES = [
            "20 kills, 8 under transactions, 8 with indexes, and a planted bug", "KILLS (1,000)"),
     Family("gameday", Depth.ALL, partial(script, "gameday", False, PROGRAMS),
            "hosts, links and disks fail while clients use a cluster (t/gameday/run-check): a minute", soak="GAMEDAY_SECONDS (1,800)"),
-    Family("matrix", Depth.QUICK, matrix, "three joined hosts (t/matrix/run-check): one hangs, and a link breaks",
+    Family("matrix", Depth.QUICK, matrix, "three joined hosts (t/matrix/run-check): a link breaks",
            "each process, host and link, lost packets, and a disk", "a fault a minute for MATRIX_MINUTES (30), with an SDK and ddb-canary"),
     Family("diff", Depth.QUICK, partial(script, "diff", False, PROGRAMS),
            "random requests to a cluster and to an oracle (t/diff/run-check): OPS (5,000)", "OPS (20,000), and planted bugs",
