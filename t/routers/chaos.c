@@ -137,9 +137,14 @@ static void cut_both_ways(struct fault *f, int sign)
 	cut(f->other, f->host, sign);
 }
 
+/* The fourth host may keep its link.  It carries no detours, so its router reaches a node that has no quorum. */
 static void isolate_host(struct fault *f, int sign)
 {
 	isolate(f->host, sign);
+	if (f->other->index < NODES)
+		return;
+	cut(f->host, f->other, -sign);
+	cut(f->other, f->host, -sign);
 }
 
 static void spoil_link(struct fault *f, int sign)
