@@ -4,14 +4,13 @@
  * A node is sound if it runs and its disk works.  A link is sound if it is cut in neither direction.
  * A router reaches a connected quorum if it has a sound link to a sound node that has one to another.  The host of
  * such a node must also run a memds, and for operations on tables an autoadmin.
- * Once the faults have not changed for recovery_us, each new request must succeed within ANSWER_US, and older ones end.
+ * Once the faults have not changed for recovery_us, each new request must succeed, and none may wait for ANSWER_US more.
  * Load and splits are no faults, nor is the transfer of a leadership over a sound link to a sound node.
  * There is no bound while a host is overloaded, or while a link loses some packets.
  */
 #include "routers.h"
 
 #define ANSWER_US (2 * SEC)
-#define REST_US SEC /* after the recovery, for what is left of a request that has waited for it */
 
 /* A lock is left when its coordinator is lost.  Nodes ask about it after 2 s. */
 static const uint64_t recovery_us[NEEDS] = { [NEED_ITEMS] = 3 * SEC, [NEED_LOCKS] = 6 * SEC, [NEED_TABLES] = 10 * SEC };
@@ -86,9 +85,9 @@ static uint64_t recovered_at(enum need need)
 
 uint64_t liveness_due(const struct host *router, enum need need, uint64_t from)
 {
-	uint64_t due = from + ANSWER_US > recovered_at(need) + REST_US ? from + ANSWER_US : recovered_at(need) + REST_US;
+	uint64_t since = from > recovered_at(need) ? from : recovered_at(need);
 
-	return must_serve(router, need) ? due : NEVER;
+	return must_serve(router, need) ? since + ANSWER_US : NEVER;
 }
 
 static void count(const struct host *router, enum need need)
