@@ -400,7 +400,7 @@ enum net_outcome rpc_exchange(struct rpc_peer *p, const struct rpc_request *q, s
 void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body,
               void (*done)(void *arg, struct bytes answer), void *arg)
 {
-	rpc_post(rpc_peer(l, addr), &(struct rpc_request){ type, body, .kind = RPC_READ }, done, arg);
+	rpc_post(rpc_peer(l, addr), &(struct rpc_request){ type, body, .kind = RPC_PATIENT }, done, arg);
 }
 
 bool rpc_ask(struct rpc *l, const char *addr, unsigned type, struct bytes body, struct buf *answer)

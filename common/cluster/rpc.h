@@ -37,7 +37,7 @@ bool rpc_ask_gac(struct rpc *l, const struct cluster *c, unsigned type, struct b
 
 /*
  * Send a request without waiting for its answer.  done is called once, from rpc_wait or another call on l.  Its bytes
- * are valid during the call, and empty if no answer came.
+ * are valid during the call, and empty if no answer came.  The request outlasts a silence of the process, up to RPC_MS.
  */
 void rpc_send(struct rpc *l, const char *addr, unsigned type, struct bytes body,
               void (*done)(void *arg, struct bytes answer), void *arg);
