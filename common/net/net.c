@@ -132,6 +132,11 @@ bool net_can_use(struct net *n, const struct net_addr *a)
 	return n->tls != NULL;
 }
 
+void net_reset_at_close(int fd)
+{
+	setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = 1 }, sizeof(struct linger));
+}
+
 bool net_is_news(struct net *n, struct bytes who, const char *why)
 {
 	uint64_t hash = bytes_fnv(bytes_fnv(BYTES_FNV, who), bytes_str(why)), now = clock_ms();

@@ -218,6 +218,12 @@ void net_handle_closed(struct net *n);
 bool net_is_news(struct net *n, struct bytes who, const char *why);
 bool net_can_use(struct net *n, const struct net_addr *a); /* false after logging which certificate is missing */
 
+/*
+ * Make the closing of this socket a reset.  The kernel then drops what it has not delivered.  Otherwise a request that
+ * was given up could arrive when the link is mended, long after its repetition by another way.
+ */
+void net_reset_at_close(int fd);
+
 /* net_link.c */
 struct net_conn *net_link_accepted(struct net *n, int fd, const struct net_addr *at);
 /* Close connections without a greeting, if there are too many.  False: none may be closed yet. */

@@ -244,6 +244,7 @@ void net_detour_free(struct net_detour *d)
 		return;
 	}
 	uv_close((uv_handle_t *)&d->poll, on_closed);
+	net_reset_at_close(d->fd);
 	close(d->fd);
 }
 
@@ -335,6 +336,7 @@ static void begin_carrying(struct net_conn *c, struct bytes to)
 	struct net_detour *d = detour_new(c->net, to);
 
 	c->detour = d;
+	c->stream.heeds_reset = true; /* after a hang, pass nothing on that the other side has given up */
 	d->conn = c;
 	if (is_listed(c->net, d->to) && net_addr_init_lazily(&d->addr, d->to) == 0)
 		connect_target(&d->look_up);

@@ -596,6 +596,8 @@ void net_link_break(struct net_conn *c, int error, const char *why)
 	end_greeting(c);
 	net_wheel_unset(&n->wheel, &c->gathering);
 	delist(n, c);
+	if (p != NULL && (c->silent || p->carries != NULL))
+		net_reset_at_close(c->stream.fd);
 	net_stream_close(&c->stream);
 	if (p != NULL && c->detour == NULL)
 		net_report_failed(c->instance, error);

@@ -354,7 +354,7 @@ static void on_poll(uv_poll_t *handle, int status, int events)
 	struct net_stream *s = (struct net_stream *)handle;
 
 	/* A peer that rejects a certificate sends an alert and closes.  Data and error may then arrive together. */
-	if (status < 0 && !s->connecting && s->tls != NULL && !s->held)
+	if (status < 0 && !s->connecting && s->tls != NULL && !s->held && !s->heeds_reset)
 		receive(s);
 	if (s->closed)
 		return;

@@ -46,6 +46,7 @@ struct net_stream {
 	bool connecting, closed;
 	bool full; /* the kernel took no more */
 	bool may_pause;
+	bool heeds_reset; /* frames that are unread when a reset comes are dropped; may be set at any time */
 	bool held;        /* frames received and not handed out yet */
 	size_t frame_max; /* the largest frame that is accepted; may be changed at any time */
 	uint8_t *in;
