@@ -1,7 +1,7 @@
 /*
  * purge: frees the versions that a versioned bucket still has of objects that ddb deleted on purpose.  An earlier
- * release, or a process that was stopped halfway, leaves such versions.  The versions of all other objects stay, because they may be the
- * only way to undo somebody's mistake.
+ * release, or a process that was stopped halfway, leaves such versions.  The versions of all other objects stay,
+ * because they may be the only way to undo somebody's mistake.
  */
 #ifndef ARCHIVE_PRUNE_PURGE_H
 #define ARCHIVE_PRUNE_PURGE_H

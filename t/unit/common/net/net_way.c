@@ -463,6 +463,24 @@ TEST(a_request_is_lost_with_its_carrier)
 	end();
 }
 
+TEST(a_carrier_that_wakes_passes_nothing_on_that_was_given_up)
+{
+	struct ask write;
+
+	begin_with_detours();
+	cut(0);
+	dial_servers(1, NET_STAY);
+	UNTIL(is_detoured());
+	t.server[1].hangs = true;
+	request(&write, 0, false);
+	UNTIL(!net_is_up(t.peer));
+	CHECK(net_give_up(t.peer));
+	t.server[1].hangs = false;
+	UNTIL(is_detoured());
+	CHECK(write.outcome == NET_LOST && t.server[0].got == 0);
+	end();
+}
+
 TEST(a_node_carries_only_to_addresses_that_it_knows)
 {
 	begin(true);
@@ -506,4 +524,5 @@ CHECK_MAIN(
 	X(a_process_that_wakes_spends_no_handshake_on_diallers_that_have_given_up)
 	X(a_carrier_holds_little_for_a_target_that_hangs) X(the_last_words_of_the_target_pass_the_detour)
 	X(a_request_is_lost_with_its_carrier) X(a_node_carries_only_to_addresses_that_it_knows)
+	X(a_carrier_that_wakes_passes_nothing_on_that_was_given_up)
 	X(bytes_outside_a_detour_end_the_connection) wait_for_all();)
