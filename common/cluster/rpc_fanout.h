@@ -31,7 +31,7 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 /* The same for one kind of process. */
 struct rpc_fanout *rpc_fanout_routers(const char *home, const struct cluster *c, unsigned type, size_t *n);
 struct rpc_fanout *rpc_fanout_nodes(const char *home, const struct cluster *c, unsigned type, size_t *n);
-/* Set asks to one request for each autoadmin, for a caller that polls all processes at once.  Others use rpc_admin.h. */
+/* Set asks to one request for each autoadmin, for a caller that polls all at once.  Others use rpc_admin.h. */
 void rpc_fanout_autoadmins(const char *home, const struct cluster *c, struct rpc_fanout *asks, const char *verb,
                            struct bytes body);
 /*

@@ -117,8 +117,8 @@ void net_answered(struct net *n, uint64_t conn);           /* finish the frame b
 
 /*
  * A process that hangs, or one behind a broken link, keeps its connections open.  So a peer is watched if it is not
- * at a Unix socket, if it has several instances, or after net_watch.  When nothing at all has come from it for up to a second, not even
- * the answer to a ping, it is silent.  A process that is merely busy answers something, and is not silent.
+ * at a Unix socket, if it has several instances, or after net_watch.  When nothing at all has come from it for up to a
+ * second, not even the answer to a ping, it is silent.  A process that is merely busy answers something.
  * A silent peer is down until it speaks again, or until another way works: a detour, another instance, a new
  * connection.  Its outstanding requests go on waiting.  Once another way works, they end after NET_GIVE_UP_MS of
  * silence.
