@@ -205,6 +205,7 @@ void px_installed(struct px *px, uint64_t slot, const struct px_config *config, 
 	px->top = px_max(px->top, slot);
 	px->base = slot + 1;
 	px_rewritten(px, slot);
+	px_check_caught_up(px);
 	if (px->nconfig == 2 && px->config[1].slot <= slot)
 		px->nconfig = 1;
 	if (config->slot > px->config[0].slot) {
@@ -337,9 +338,12 @@ static void follower_tick(struct px *px, uint64_t now, struct px_actions *out)
 	const struct px_lease *l = px->covered != 0 ? px_lease_of(px, PX_BALLOT_REPLICA(px->covered)) : NULL;
 	uint64_t healthy_until = px_max(px_max(px->honoured_until, px->silent_until),
 	                                px_max(px->since, px->leader_seen));
+	bool asks = px_ask_again(px, now);
 
-	if (!px->greeted && px_ask_again(px, now))
+	if (asks && !px->greeted)
 		announce_restart(px, now, out);
+	if (asks && px_seeks_leader(px))
+		px_seek_leader(px, now, out);
 	if (px_must_resign(px, now))
 		resign(px, now, out);
 	if (!px_can_campaign(px, now))

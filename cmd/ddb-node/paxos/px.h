@@ -38,6 +38,7 @@
 #define PX_ACTIONS_MAX 128   /* actions of one step */
 #define PX_CATCHUP_SLOTS 128 /* slots sent to a member ahead of its match while it catches up */
 #define PX_PAGE_SLOTS 32     /* slots above committed that one PROMISE brings */
+#define PX_TOP_UNKNOWN UINT64_MAX
 
 struct px_member {
 	uint32_t replica;
@@ -114,10 +115,14 @@ struct px_msg {
 	 * restart ends.  ACCEPT: the life of the receiver, as far as known; 0 = not
 	 */
 	uint64_t base;
-	uint64_t top;                         /* PROMISE: highest slot the sender has accepted */
+	/*
+	 * PROMISE: highest slot the sender has accepted.  ACCEPT: the end of the leader's log; PX_TOP_UNKNOWN from a
+	 * candidate, 0 from an older version
+	 */
+	uint64_t top;
 	uint64_t unknown_first, unknown_last; /* PROMISE: slots the sender lost to corruption; none if first > last */
 	uint32_t target;                      /* RELEASE: who should lead next; 0 = anybody */
-	bool forgetful;                       /* PROMISE: as in struct px */
+	bool forgetful;                       /* INQUIRE, PROMISE: as in struct px */
 	/*
 	 * The caller's, to notice diverged histories.  The fingerprint identifies the chosen entry at slot `committed`,
 	 * or at first - 1 if there is one and it is lower; 0 = unknown.  An ACCEPT is `serving` if its sender holds the
@@ -231,10 +236,12 @@ struct px {
 	uint32_t told;           /* the leader named by the last FOLLOW */
 	uint64_t told_ballot;
 	/*
-	 * Set by the caller: the log is an older copy, which may lack votes.  Our promise then counts only together
-	 * with those of all other members.  It ends when we lead, or grant a leader a lease.
+	 * The log is an older copy, which may lack votes.  Our promise then counts only together with those of all
+	 * other members.  It ends when we have logged all that a leader had, or lead.  Those records may not be durable
+	 * yet, but every later promise waits for them.
 	 */
 	bool forgetful;
+	uint64_t catch_up_to; /* forgetful: where the log of the leader of `promised` ended; 0 = not known yet */
 
 	/* configurations: config[0] governs; config[1], if nconfig is 2, is accepted and not chosen */
 	uint32_t nconfig;
@@ -320,6 +327,9 @@ void px_handoff(struct px *px, uint32_t target, uint64_t now, struct px_actions 
 
 /* Stop leading or campaigning at once, without a message. */
 void px_abstain(struct px *px, uint64_t now, struct px_actions *out);
+
+/* For a replica that neither leads nor campaigns; see px.forgetful. */
+void px_set_forgetful(struct px *px, bool forgetful);
 
 /* Leases: for a leader, and for the replicas that grant them. */
 /* leader, ready, and a quorum's grants stand: check AFTER reading */

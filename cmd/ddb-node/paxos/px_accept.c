@@ -11,6 +11,7 @@ void px_raise(struct px *px, uint64_t ballot)
 	px->greeted = true;
 	px->round_seen = px_max(px->round_seen, PX_BALLOT_ROUND(ballot));
 	px->match = px->committed;
+	px->catch_up_to = 0;
 	px->covered = px->honoured_until = 0;
 	px->leader = 0;
 }
@@ -140,6 +141,8 @@ void px_on_inquire(struct px *px, const struct px_msg *m, uint64_t now, struct p
 	answer->promised = px->promised;
 	answer->healthy = healthy;
 	answer->ok = !healthy && !silent(px, now) && !has_forgotten(px, m);
+	if (m->forgetful)
+		px_probe(px, m->from, now, out);
 }
 
 /* A lease would be worthless if its grantors promised another candidate meanwhile (ATC'22, section 3). */
@@ -215,6 +218,26 @@ static void answer_accept(struct px *px, const struct px_msg *m, bool gap, struc
 	answer->base = px->life;
 }
 
+void px_set_forgetful(struct px *px, bool forgetful)
+{
+	px->forgetful = forgetful;
+	px->catch_up_to = 0;
+}
+
+void px_check_caught_up(struct px *px)
+{
+	if (px->catch_up_to != 0 && px->match >= px->catch_up_to)
+		px_set_forgetful(px, false);
+}
+
+/* A leader's log has every entry that we may have voted for.  Its first word counts, or we might never catch up. */
+static void catch_up(struct px *px, const struct px_msg *m)
+{
+	if (px->forgetful && px->catch_up_to == 0 && m->top != PX_TOP_UNKNOWN)
+		px->catch_up_to = px_max(m->top, m->committed);
+	px_check_caught_up(px);
+}
+
 static bool stale(const struct px *px, const struct px_msg *m)
 {
 	return m->ballot < px->promised;
@@ -254,6 +277,7 @@ void px_on_accept(struct px *px, const struct px_msg *m, uint64_t now, struct px
 	}
 	px_commit(px, px_min(m->committed, px->match), out);
 	answer_accept(px, m, gap, out);
+	catch_up(px, m);
 }
 
 void px_on_release(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out)
@@ -291,7 +315,6 @@ void px_covered(struct px *px, uint64_t ballot, uint64_t now)
 	if (!px_consents(px, ballot))
 		return;
 	px->covered = ballot;
-	px->forgetful = false;
 	px->leader = PX_BALLOT_REPLICA(ballot);
 	px->leader_seen = now;
 	px->tries = 0;

@@ -32,6 +32,7 @@ bool px_healthy(const struct px *px, uint64_t now);      /* as far as we know, t
 bool px_can_campaign(const struct px *px, uint64_t now);
 bool px_alone(const struct px *px);            /* no other replica has a vote */
 void px_raise(struct px *px, uint64_t ballot); /* promised becomes ballot (to be persisted by the caller) */
+void px_check_caught_up(struct px *px);        /* after match has grown: ends px.forgetful */
 void px_commit(struct px *px, uint64_t upto, struct px_actions *out);             /* upto <= match */
 void px_page(struct px *px, uint32_t to, uint64_t first, struct px_actions *out); /* PROMISE, from first on */
 void px_on_inquire(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out);
@@ -52,11 +53,14 @@ void px_farewell(struct px *px, const struct px_config *next, struct px_actions 
 void px_release(struct px *px, uint32_t target, uint64_t now, struct px_actions *out);
 void px_lead_tick(struct px *px, uint64_t now, struct px_actions *out);
 void px_retry(struct px *px, uint64_t now, struct px_actions *out);
+void px_probe(struct px *px, uint32_t replica, uint64_t now, struct px_actions *out); /* a leader asks for its match */
 uint64_t px_lease_until(const struct px *px);     /* a quorum's grants stand until then */
 bool px_keeps(const struct px *px, uint64_t now); /* a leader: holds its lease, or lost it not long ago */
 
 /* --- px_phase1.c */
 void px_inquire(struct px *px, uint64_t now, struct px_actions *out);
+bool px_seeks_leader(const struct px *px);
+void px_seek_leader(struct px *px, uint64_t now, struct px_actions *out);
 void px_inquired(struct px *px, const struct px_msg *m, uint64_t now, struct px_actions *out);
 void px_inquire_tick(struct px *px, uint64_t now, struct px_actions *out);
 void px_campaign(struct px *px, uint64_t now, struct px_actions *out);

@@ -67,7 +67,7 @@ void px_lead(struct px *px, uint64_t now, struct px_actions *out)
 	a->ballot = px->ballot;
 	a->last = px->match;
 	px->state = PX_LEADER;
-	px->forgetful = false;
+	px_set_forgetful(px, false);
 	px->tries = 0;
 	px->since = px->quorum_seen = now;
 	px->leader = px->told = px->self;
@@ -236,6 +236,7 @@ static void send_accept(struct px *px, struct px_progress *p, uint64_t first, ui
 	m->first = first;
 	m->last = last;
 	m->base = p->life;
+	m->top = px->state == PX_LEADER ? px->match : PX_TOP_UNKNOWN;
 	p->sent = now;
 	p->committed_sent = px->committed;
 }
@@ -373,6 +374,14 @@ void px_retry(struct px *px, uint64_t now, struct px_actions *out)
 	}
 }
 
+void px_probe(struct px *px, uint32_t replica, uint64_t now, struct px_actions *out)
+{
+	struct px_progress *p = px->state == PX_LEADER ? px_peer(px, replica) : NULL;
+
+	if (p != NULL && may_accept(px, p))
+		send_accept(px, p, p->match + 1, p->match, now, out);
+}
+
 void px_snapshot_deferred(struct px *px, uint32_t replica)
 {
 	struct px_progress *p = px_peer(px, replica);
@@ -502,7 +511,7 @@ void px_lead_tick(struct px *px, uint64_t now, struct px_actions *out)
 
 bool px_wants_tick(const struct px *px, uint64_t now)
 {
-	if (px->state == PX_FOLLOWER && (!px->greeted || px_must_resign(px, now)))
+	if (px->state == PX_FOLLOWER && (!px->greeted || px_must_resign(px, now) || px_seeks_leader(px)))
 		return true;
 	if (px->state == PX_FOLLOWER)
 		return px->role == PX_STORAGE && !px_lease_stands(px, now) &&

@@ -30,7 +30,25 @@ static bool granted(struct px *px, const struct px_config *c)
 
 static void send_inquire(struct px *px, const struct px_progress *p, struct px_actions *out)
 {
-	px_send(px, PX_INQUIRE, p->replica, 0, out)->match = px->config[px->nconfig - 1].slot;
+	struct px_msg *m = px_send(px, PX_INQUIRE, p->replica, 0, out);
+
+	m->match = px->config[px->nconfig - 1].slot;
+	m->forgetful = px->forgetful;
+}
+
+bool px_seeks_leader(const struct px *px)
+{
+	return px->forgetful && px_is_member(&px->config[0], px->self);
+}
+
+/* An idle leader believes that we have what we once acknowledged, and sends nothing unless it is asked. */
+void px_seek_leader(struct px *px, uint64_t now, struct px_actions *out)
+{
+	px->asked = now;
+	px_peers(px);
+	for (uint32_t i = 0; i < px->npeers; i++)
+		if (px->peer[i].replica != px->self)
+			send_inquire(px, &px->peer[i], out);
 }
 
 void px_inquire(struct px *px, uint64_t now, struct px_actions *out)

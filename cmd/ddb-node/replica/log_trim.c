@@ -203,6 +203,7 @@ void log_trim_tick(struct node *n)
 		g->state_position = group_append(n, g, WAL_SEGMENT_STATE, g->px.promised, g->chosen, buf_view(&b));
 	}
 	marks_log(n, keep);
+	standing_log_again(n, keep);
 	replica_record(n, false);
 	buf_fini(&b);
 	n->trim_keep = keep;

@@ -254,7 +254,9 @@ static void visit(void *arg, const struct wal_record *rec)
 			f->committed = rec->slot;
 		break;
 	case WAL_SEGMENT_DROPPED:
-		if (rec->group == 0) /* WAL_SEGMENT_MARK */
+		if (rec->group == 0 && rec->slot == 0) /* WAL_SEGMENT_MARK */
+			standing_found(r->n, rec);
+		else if (rec->group == 0)
 			marks_found(r->n, rec);
 		else if (f != NULL)
 			forget(r, f);
@@ -626,6 +628,7 @@ bool recover_run(struct node *n, const struct wal_io *io, const struct wal_optio
 		for (struct found *f = r.found; f != NULL; f = f->hh.next)
 			start_group(&r, f);
 		marks_start(n);
+		standing_start(n);
 		/*
 		 * Leases are granted without a record.  So void the clean mark now: after a crash it would wrongly say
 		 * that none was granted.

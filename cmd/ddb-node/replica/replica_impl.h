@@ -281,7 +281,9 @@ struct standing {
 	enum msg_standing is;
 	uint32_t witness, diverged;
 	bool retired;
-	bool resuming; /* RESUMED, and some group has had no leader since */
+	bool resuming;               /* RESUMED, and the marks that our log lacks are not forgiven yet */
+	enum msg_standing logged;    /* what the next start restores */
+	uint64_t record, record_end; /* where the WAL has that */
 	uint64_t resumed_until;
 	/* Until then `doubted` may have served without us: what cannot be compared counts as another history. */
 	uint64_t doubt_until;
@@ -555,6 +557,9 @@ bool standing_is_good(const struct node *n); /* it is sound, or has resumed and 
 void standing_put_back(struct node *n, uint32_t witness, bool voted);
 void standing_doubt(struct node *n, uint32_t peer); /* its log lacks a mark that we have, and it has voted since */
 void standing_group_started(const struct node *n, struct group *g); /* after px_init of a new replica */
+void standing_found(struct node *n, const struct wal_record *r);    /* recovery has read a WAL_SEGMENT_MARK of slot 0 */
+void standing_start(struct node *n);                                /* at the end of recovery */
+void standing_log_again(struct node *n, uint64_t keep);             /* if its record lies before keep */
 void standing_tick(struct node *n);
 uint32_t standing_fingerprint(const struct group *g, const struct px_msg *m); /* ours, for the slot that m compares */
 /* False: m is of another history, and must be dropped.  The node may be suspended then. */

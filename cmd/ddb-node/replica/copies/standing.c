@@ -79,6 +79,38 @@ bool standing_is_retired(const struct node *n)
 	return n->standing.retired;
 }
 
+/* --- the record --------------------------------------------------------------------------------------------------- */
+
+/* The record has no body that could be damaged.  Nothing follows the mark of a clean stop. */
+static void log_standing(struct node *n, enum msg_standing is)
+{
+	struct standing *s = &n->standing;
+
+	if (replica_is_over(n))
+		return;
+	s->logged = is;
+	s->record = wal_append(n->wal, WAL_SEGMENT_MARK, 0, PX_BALLOT(is, PX_BALLOT_REPLICA(s->witness)), 0,
+	                       BYTES_NONE);
+	s->record_end = wal_end(n->wal);
+}
+
+void standing_log_again(struct node *n, uint64_t keep)
+{
+	if (n->standing.logged != MSG_STANDING_SOUND && n->standing.record < keep)
+		log_standing(n, n->standing.logged);
+}
+
+void standing_found(struct node *n, const struct wal_record *r)
+{
+	struct standing *s = &n->standing;
+
+	if (PX_BALLOT_ROUND(r->ballot) > MSG_STANDING_RESUMED)
+		return;
+	s->logged = (enum msg_standing)PX_BALLOT_ROUND(r->ballot);
+	s->witness = s->logged != MSG_STANDING_SOUND ? PX_BALLOT_REPLICA(r->ballot) : 0;
+	s->record = r->position;
+}
+
 /* --- an older copy ------------------------------------------------------------------------------------------------ */
 
 void standing_put_back(struct node *n, uint32_t witness, bool voted)
@@ -87,6 +119,7 @@ void standing_put_back(struct node *n, uint32_t witness, bool voted)
 		return;
 	n->standing.witness = witness;
 	become(n, voted ? MSG_STANDING_LATE : MSG_STANDING_PUT_BACK);
+	log_standing(n, n->standing.is);
 	log_err("this node was put back from an older copy: incarnation %u has seen its log further on; %s, and will "
 	        "rejoin as a new incarnation when its groups can do without it; " MANUAL,
 	        witness, voted ? "it has voted since" : "it does not vote");
@@ -117,7 +150,18 @@ static void resume(struct node *n, bool forgetful)
 {
 	become(n, MSG_STANDING_RESUMED);
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-		g->px.forgetful = forgetful;
+		px_set_forgetful(&g->px, forgetful);
+}
+
+void standing_start(struct node *n)
+{
+	if (n->standing.logged == MSG_STANDING_SOUND)
+		return;
+	log_warn("this node still runs from an older copy, as incarnation %u has shown; " MANUAL, n->standing.witness);
+	if (n->standing.logged == MSG_STANDING_RESUMED)
+		resume(n, true);
+	else
+		become(n, n->standing.logged);
 }
 
 void standing_overrule(struct node *n)
@@ -126,15 +170,16 @@ void standing_overrule(struct node *n)
 		return;
 	log_warn("this node votes with its older copy, as the operator has asked; acknowledged writes may be lost");
 	resume(n, false);
+	log_standing(n, MSG_STANDING_SOUND);
 }
 
 void standing_group_started(const struct node *n, struct group *g)
 {
 	g->suspended = standing_is_suspended(n);
-	g->px.forgetful = n->standing.is == MSG_STANDING_RESUMED && g->px.state != PX_LEADER;
+	px_set_forgetful(&g->px, n->standing.is == MSG_STANDING_RESUMED && g->px.state != PX_LEADER);
 }
 
-static bool awaits_election(const struct node *n)
+static bool is_catching_up(const struct node *n)
 {
 	for (const struct group *g = n->groups; g != NULL; g = g->hh.next)
 		if (g->px.forgetful && px_is_member(&g->config, n->self))
@@ -150,7 +195,11 @@ void standing_tick(struct node *n)
 		log_warn("other nodes were put back, too, so this one votes again; each group waits for all its "
 		         "members, and goes on with the newest entries that any of them has");
 		resume(n, true);
-	} else if (s->resuming && !awaits_election(n)) {
+		log_standing(n, MSG_STANDING_RESUMED);
+	} else if (s->resuming && s->logged != MSG_STANDING_SOUND) {
+		if (!is_catching_up(n))
+			log_standing(n, MSG_STANDING_SOUND); /* is durable only with the entries before it */
+	} else if (s->resuming && wal_durable(n->wal) >= s->record_end) {
 		log_info("all groups of this node go on");
 		s->resuming = false;
 		s->resumed_until = n->now + RESUMED_US;

@@ -81,6 +81,23 @@ TEST(accept_is_answered_after_its_record)
 	CHECK(sent(PX_ACCEPTED, 1)->ok && sent(PX_ACCEPTED, 1)->match == 3);
 }
 
+TEST(a_copy_is_forgetful_until_it_has_what_the_leader_has_inherited)
+{
+	struct px_msg m = { .type = PX_ACCEPT, .ballot = B(2, 1), .first = 6, .last = 6, .committed = 6, .top = PX_TOP_UNKNOWN };
+
+	begin_at(B(1, 1), 5);
+	px_set_forgetful(&px, true);
+	hear(m, 1000000);
+	px_covered(&px, B(2, 1), 1000000);
+	CHECK(px.forgetful);
+	m.first = m.last = 7, m.top = 9;
+	hear(m, 1000000);
+	CHECK(px.forgetful);
+	m.first = 8, m.last = 9, m.top = 20;
+	hear(m, 1000000);
+	CHECK(!px.forgetful);
+}
+
 TEST(accept_of_a_lower_ballot_is_refused)
 {
 	begin_at(B(5, 3), 0);
@@ -505,7 +522,8 @@ TEST(a_proposal_costs_about_a_microsecond)
 }
 
 CHECK_MAIN(
-	X(accept_is_answered_after_its_record) X(accept_of_a_lower_ballot_is_refused)
+	X(accept_is_answered_after_its_record) X(a_copy_is_forgetful_until_it_has_what_the_leader_has_inherited)
+	X(accept_of_a_lower_ballot_is_refused)
 	X(accepted_slots_are_not_written_twice) X(a_gap_is_answered_with_the_place_to_go_on)
 	X(a_higher_ballot_starts_again_behind_committed) X(committed_is_not_taken_beyond_what_is_here)
 	X(a_promise_leaves_after_its_record) X(a_lease_forbids_promises_to_others)

@@ -143,6 +143,7 @@ TEST(a_copy_is_recognised_again_after_restarts_that_make_its_log_longer_than_the
 		node_up(3);
 		run(SECOND);
 		CHECK_INT(standing_of(node(3)), MSG_STANDING_PUT_BACK);
+		CHECK(node(3)->marks.peer[0].lacked || node(3)->marks.peer[1].lacked);
 	}
 	stop();
 }
@@ -303,6 +304,188 @@ TEST(copies_of_all_nodes_wait_for_each_other_and_go_on_with_the_newest)
 	stop();
 }
 
+/* 2 and 3 are put back to the same moment, so only 1 can show it.  All are down.  Returns the last write's slot. */
+static uint64_t two_are_put_back(unsigned writes, size_t filler)
+{
+	struct copy c2, c3;
+	uint64_t slot;
+
+	start(3);
+	write_some("old", 1, 0);
+	c2 = copy_of(2);
+	c3 = copy_of(3);
+	if (filler > 0) {
+		w.opt.replica.trim_bytes = w.opt.replica.watermark_bytes = 1;
+		w.opt.replica.archive_us = 0;
+		all_down();
+		for (uint32_t id = 1; id <= 3; id++)
+			node_up(id);
+	}
+	write_some("new", writes, filler);
+	slot = chosen(1);
+	all_down();
+	put_back(2, c2);
+	put_back(3, c3);
+	return slot;
+}
+
+static bool is_forgetful(uint32_t id)
+{
+	return replica_find(node(id), BASE)->px.forgetful;
+}
+
+static void check_all_go_on(uint64_t slot)
+{
+	run(20 * SECOND);
+	for (uint32_t id = 1; id <= 3; id++)
+		CHECK(chosen(id) > slot && !is_forgetful(id) && standing_is_good(node(id)));
+	all_down();
+	node_up(2);
+	node_up(3);
+	write_some("on", 1, 0);
+	node_up(1);
+	write_some("and on", 1, 0);
+	CHECK(all_are_sound());
+	stop();
+}
+
+static bool px_is(const struct packet *p, enum px_msg_type type)
+{
+	struct msg_px m;
+
+	return p->type == MSG_px && msg_get_px((struct bytes){ p->body, p->n }, &m, MSG_VERSION) && m.type == type;
+}
+
+/* Only 1 can be elected, and it gets leases, but its entries do not arrive. */
+static enum fate copies_stay_behind(const struct packet *p)
+{
+	return px_is(p, PX_ACCEPT) || (px_is(p, PX_INQUIRE) && p->from != 1) ? LOSE : DELIVER;
+}
+
+static void lose_the_leader_before_the_copies_have_caught_up(void)
+{
+	w.fate = copies_stay_behind;
+	for (uint32_t id = 1; id <= 3; id++)
+		node_up(id);
+	run(10 * SECOND);
+	for (uint32_t id = 2; id <= 3; id++)
+		CHECK(replica_find(node(id), BASE)->covered_by == 1 && !standing_is_good(node(id)));
+	node_down(1);
+	w.fate = NULL;
+}
+
+TEST(copies_that_have_granted_a_lease_are_no_quorum_before_they_have_caught_up)
+{
+	uint64_t slot = two_are_put_back(5, 0);
+
+	lose_the_leader_before_the_copies_have_caught_up();
+	run(20 * SECOND);
+	CHECK(!serves());
+	node_up(1);
+	check_all_go_on(slot);
+}
+
+TEST(copies_catch_up_by_a_snapshot)
+{
+	uint64_t slot = two_are_put_back(40, 100000);
+
+	node_up(1);
+	node_up(2);
+	CHECK(replica_find(node(1), BASE)->log.base > chosen(2) + 1);
+	node_up(3);
+	check_all_go_on(slot);
+}
+
+TEST(resumed_copies_that_restart_without_their_witness_are_no_quorum)
+{
+	uint64_t slot = two_are_put_back(5, 0);
+
+	lose_the_leader_before_the_copies_have_caught_up();
+	all_down();
+	node_up(2);
+	node_up(3);
+	run(20 * SECOND);
+	CHECK(!serves() && standing_of(node(2)) == MSG_STANDING_RESUMED && standing_witness(node(2)) == 1);
+	node_up(1);
+	check_all_go_on(slot);
+}
+
+TEST(suspended_copies_that_restart_without_their_witness_are_no_quorum)
+{
+	uint64_t slot = two_are_put_back(5, 0);
+
+	node_up(1);
+	for (uint32_t id = 2; id <= 3; id++) {
+		node_up(id);
+		CHECK_INT(standing_of(node(id)), MSG_STANDING_PUT_BACK);
+		node_down(id);
+	}
+	node_down(1);
+	node_up(2);
+	CHECK_INT(standing_of(node(2)), MSG_STANDING_PUT_BACK);
+	node_up(3);
+	run(20 * SECOND);
+	CHECK(!serves());
+	node_up(1);
+	check_all_go_on(slot);
+}
+
+static enum fate other_group_waits(const struct packet *p)
+{
+	struct msg_px m;
+	bool is_px = p->type == MSG_px && msg_get_px((struct bytes){ p->body, p->n }, &m, MSG_VERSION);
+
+	return is_px && m.group != BASE ? LOSE : DELIVER;
+}
+
+TEST(a_resumed_copy_that_has_voted_in_one_group_and_trimmed_its_log_stays_forgetful_in_another)
+{
+	struct copy c2, c3;
+	uint64_t record;
+
+	start(3);
+	create(BASE + 1, TABLE + 1, BYTES_NONE, BYTES_NONE, 1, 3);
+	write_some("old", 1, 0);
+	c2 = copy_of(2);
+	c3 = copy_of(3);
+	write_some("new", 3, 0);
+	all_down();
+	put_back(2, c2);
+	put_back(3, c3);
+	w.opt.replica.trim_bytes = w.opt.replica.watermark_bytes = 1;
+	w.opt.replica.archive_us = 0;
+	w.fate = other_group_waits;
+	for (uint32_t id = 1; id <= 3; id++)
+		node_up(id);
+	write_some("on", 1, 0);
+	record = node(2)->standing.record;
+	write_some("on", 40, 100000);
+	CHECK(wal_end(node(2)->wal) - wal_bytes(node(2)->wal) > record);
+	node_down(2);
+	node_up(2);
+	run(5 * SECOND);
+	CHECK_INT(standing_of(node(2)), MSG_STANDING_RESUMED);
+	CHECK(!is_forgetful(2) && replica_find(node(2), BASE + 1)->px.forgetful);
+	stop();
+}
+
+TEST(a_forgetful_replica_hears_from_an_idle_leader_and_is_forgiven_only_after_a_sync)
+{
+	struct standing *s;
+
+	start(3);
+	write_some("a", 1, 0);
+	s = &node(3)->standing;
+	s->logged = MSG_STANDING_RESUMED;
+	standing_start(node(3));
+	w.peer[2].sync_us = SECOND;
+	run(SECOND / 2);
+	CHECK(!is_forgetful(3) && !standing_is_good(node(3)));
+	run(2 * SECOND);
+	CHECK(standing_is_good(node(3)));
+	stop();
+}
+
 /* --- two histories ------------------------------------------------------------------------------------------------ */
 
 /* 1 and 3 choose `before` writes while 2 is down.  Then 2 and a copy of 3 choose `after` others.  1 stays down. */
@@ -421,6 +604,12 @@ CHECK_MAIN(
 	X(a_node_that_restarts_more_often_than_it_remembers_is_no_copy)
 	X(the_marks_of_an_idle_cluster_come_to_rest)
 	X(copies_of_all_nodes_wait_for_each_other_and_go_on_with_the_newest)
+	X(copies_that_have_granted_a_lease_are_no_quorum_before_they_have_caught_up)
+	X(copies_catch_up_by_a_snapshot)
+	X(resumed_copies_that_restart_without_their_witness_are_no_quorum)
+	X(suspended_copies_that_restart_without_their_witness_are_no_quorum)
+	X(a_resumed_copy_that_has_voted_in_one_group_and_trimmed_its_log_stays_forgetful_in_another)
+	X(a_forgetful_replica_hears_from_an_idle_leader_and_is_forgiven_only_after_a_sync)
 	X(a_node_with_chosen_entries_that_its_leader_lacks_has_diverged)
 	X(a_node_with_chosen_entries_that_its_leader_contradicts_has_diverged)
 	X(a_snapshot_does_not_replace_rows_that_may_have_diverged)
