@@ -37,6 +37,12 @@ static bool is_to_be_split(const struct node *n, const struct msg_group_create *
 	return false;
 }
 
+/* An older copy may have led in that ballot before, so it must be elected. */
+static bool is_first_leader(const struct node *n, const struct msg_group_create *m)
+{
+	return m->ballot != 0 && PX_BALLOT_REPLICA(m->ballot) == n->self && standing_of(n) == MSG_STANDING_SOUND;
+}
+
 /*
  * The group sends nothing until its creation record is durable.  An appointed leader that lost the record in a crash,
  * and was created again, could propose two values in one ballot.
@@ -54,7 +60,7 @@ static struct group *create(struct node *n, const struct msg_group_create *m, co
 		                    .base = 1,
 		                    .unknown_first = 1,
 		                    .nconfig = 1,
-		                    .lead = m->ballot != 0 && PX_BALLOT_REPLICA(m->ballot) == n->self };
+		                    .lead = is_first_leader(n, m) };
 	for (uint32_t i = 0; i < c->n; i++)
 		if (c->m[i].replica == n->self)
 			start->role = c->m[i].role;

@@ -469,6 +469,28 @@ TEST(a_resumed_copy_that_has_voted_in_one_group_and_trimmed_its_log_stays_forget
 	stop();
 }
 
+TEST(a_copy_from_before_a_group_does_not_lead_it_in_the_first_ballot_again)
+{
+	struct copy c1, c2;
+
+	start(3);
+	write_some("old", 1, 0);
+	c1 = copy_of(1);
+	create(BASE + 1, TABLE + 1, BYTES_NONE, BYTES_NONE, 1, 3);
+	c2 = copy_of(2);
+	write_some("new", 3, 0);
+	all_down();
+	put_back(1, c1);
+	put_back(2, c2);
+	for (uint32_t id = 3; id >= 1; id--)
+		node_up(id);
+	run(SECOND / 2);
+	CHECK_INT(standing_of(node(1)), MSG_STANDING_RESUMED);
+	create(BASE + 1, TABLE + 1, BYTES_NONE, BYTES_NONE, 1, 3);
+	CHECK(replica_find(leader(BASE + 1)->n, BASE + 1)->px.ballot > PX_BALLOT(1, 1));
+	stop();
+}
+
 TEST(a_forgetful_replica_hears_from_an_idle_leader_and_is_forgiven_only_after_a_sync)
 {
 	struct standing *s;
@@ -609,6 +631,7 @@ CHECK_MAIN(
 	X(resumed_copies_that_restart_without_their_witness_are_no_quorum)
 	X(suspended_copies_that_restart_without_their_witness_are_no_quorum)
 	X(a_resumed_copy_that_has_voted_in_one_group_and_trimmed_its_log_stays_forgetful_in_another)
+	X(a_copy_from_before_a_group_does_not_lead_it_in_the_first_ballot_again)
 	X(a_forgetful_replica_hears_from_an_idle_leader_and_is_forgiven_only_after_a_sync)
 	X(a_node_with_chosen_entries_that_its_leader_lacks_has_diverged)
 	X(a_node_with_chosen_entries_that_its_leader_contradicts_has_diverged)
