@@ -377,8 +377,10 @@ void status_show_text(const struct status *s, double now_s, struct buf *out)
 		put_line(out, "not ready, home %s", s->home);
 	buf_str(out, "\n");
 	show_processes(s, now_s, out);
-	if (s->state.json.n > 0)
+	if (s->state.json.n > 0 && s->state.active)
 		show_report(buf_view(&s->state.json), out);
+	else if (s->state.json.n > 0) /* a standby has not read the catalogue */
+		buf_str(out, "\ntables: unknown until an autoadmin is active\n");
 	if (s->regions_n > 0)
 		show_regions(s, out);
 }
