@@ -218,7 +218,7 @@ status_says() { # TEXT
 		ddb $command >/dev/null 3>&- &
 		PIDS="${PIDS:-} $!"
 	done
-	sleep 2 # the stall
+	refute ddb status -q # the stall lasts until status has given them up
 	# shellcheck disable=SC2086
 	kill -CONT $pids
 	for command in $PIDS; do
