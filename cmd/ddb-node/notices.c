@@ -59,7 +59,7 @@ static const char *notice_of(const struct node *n)
 		return "has another history than the cluster, and does not vote: start all other nodes";
 	return standing_troubled_peer(n) != 0
 	               ? "has a peer that runs from an older copy, or has another history: start "
-	                 "all nodes, and see COPIES OF A NODE in ddb-node(8)"
+	                 "all nodes"
 	               : NULL;
 }
 
