@@ -256,7 +256,8 @@ struct marks_peer {
 	struct log_mark seen;
 	uint64_t record; /* the position of that in our WAL */
 	bool unlogged;
-	bool answered; /* since our start it has said whether its log has `seen` */
+	bool answered;     /* since our start it has said whether its log has `seen` */
+	uint32_t disputes; /* a third node of which it has seen another history than we have; 0: none */
 	/* our mark, as it has last shown it to us */
 	uint64_t checked_start, checked_position;
 	bool lacked;
@@ -548,6 +549,8 @@ void marks_log(struct node *n, uint64_t keep); /* append the marks that are new,
 /* Have all peers of which we have a mark answered since our start, or had the time for it? */
 bool marks_are_settled(const struct node *n);
 enum msg_standing marks_standing_of(const struct node *n, uint32_t replica); /* SOUND if nothing recent is known */
+/* A member of which we and one of our leaders have seen different histories, and which has not answered; 0: none. */
+uint32_t marks_disputed(const struct node *n);
 void marks_forgive(struct node *n); /* the marks that our log lacks no longer count */
 void marks_fini(struct node *n);
 

@@ -201,26 +201,31 @@ void marks_fini(struct node *n)
 	free(n->marks.peer);
 }
 
-/* --- is a mark in our log? ---------------------------------------------------------------------------------------- */
+/* --- is a mark in a log? ------------------------------------------------------------------------------------------ */
 
-static size_t find_start(const struct marks *k, uint64_t id)
+static size_t find_start(const struct msg_start *v, size_t n, uint64_t id)
 {
 	size_t i = 0;
 
-	while (i < k->nstarts && k->start[i].id != id)
+	while (i < n && v[i].id != id)
 		i++;
 	return i;
 }
 
-/* A mark from before the oldest start that we remember can be judged only by its position. */
-static bool has_mark(const struct node *n, const struct log_mark *m)
+/* Is m in a log with these starts, and this end?  A mark from before the first can be judged only by its position. */
+static bool has_mark(const struct msg_start *v, size_t n, uint64_t end, const struct log_mark *m)
 {
-	const struct marks *k = &n->marks;
-	size_t i = find_start(k, start_of(m));
+	size_t i = find_start(v, n, start_of(m));
 
-	if (i == k->nstarts)
-		return m->start[m->n - 1].position < k->start[0].position && m->position <= k->start[0].position;
-	return m->position <= (i + 1 < k->nstarts ? k->start[i + 1].position : wal_durable(n->wal));
+	if (i == n)
+		return m->start[m->n - 1].position < v[0].position && m->position <= v[0].position;
+	return m->position <= (i + 1 < n ? v[i + 1].position : end);
+}
+
+/* Two marks of one node, of which neither follows the other. */
+static bool are_forked(const struct log_mark *a, const struct log_mark *b)
+{
+	return !has_mark(a->start, a->n, UINT64_MAX, b) && !has_mark(b->start, b->n, UINT64_MAX, a);
 }
 
 /* Our log lacks m.  Has it accepted entries since it left the history of m? */
@@ -233,10 +238,72 @@ static bool has_voted_since(const struct node *n, const struct log_mark *m)
 		return false; /* the machine was resumed with its memory, at a position that we cannot know */
 	while (fork + 1 < k->nstarts && k->start[fork].position < m->start[0].position)
 		fork++;
-	for (size_t i = 0; i < m->n; i++)
-		if (find_start(k, m->start[i].id) + 1 < k->nstarts)
-			fork = find_start(k, m->start[i].id) + 1;
+	for (size_t i = 0; i < m->n; i++) {
+		size_t next = find_start(k->start, k->nstarts, m->start[i].id) + 1;
+
+		fork = next < k->nstarts ? next : fork;
+	}
 	return MAX(k->accepted, wal_end(n->wal) - wal_bytes(n->wal)) > k->start[fork].position;
+}
+
+/* --- marks of third nodes ----------------------------------------------------------------------------------------- */
+
+static void put_others(const struct node *n, uint32_t receiver, struct buf *list)
+{
+	struct buf one = { 0 };
+
+	for (size_t i = 0; i < n->marks.npeers; i++) {
+		const struct marks_peer *p = &n->marks.peer[i];
+
+		if (p->replica == receiver || p->seen.n == 0 || !heartbeat_is_member(n, p->replica))
+			continue;
+		buf_clear(&one);
+		put_mark(&one, p->replica, p->seen.position, p->seen.start, p->seen.n);
+		buf_lenbytes(list, buf_view(&one));
+	}
+	buf_fini(&one);
+}
+
+static void compare_others(const struct marks *k, struct marks_peer *sender, struct bytes list)
+{
+	struct msg_log_mark head;
+	struct log_mark m;
+	struct bytes raw;
+
+	while (msg_list_next(&list, &raw) && msg_get_log_mark(raw, &head, MSG_VERSION_MIN)) {
+		const struct marks_peer *third = find_peer(k, head.incarnation);
+
+		if (third != NULL && third->seen.n > 0 && get_mark(raw, third->replica, &m) &&
+		    are_forked(&third->seen, &m))
+			sender->disputes = third->replica;
+	}
+}
+
+/* The node itself has said whether it has our mark. */
+static void end_disputes(struct marks *k, uint32_t replica)
+{
+	for (size_t i = 0; i < k->npeers; i++)
+		if (k->peer[i].disputes == replica)
+			k->peer[i].disputes = 0;
+}
+
+static bool leads_us(const struct node *n, uint32_t replica)
+{
+	for (const struct group *g = n->groups; g != NULL; g = g->hh.next)
+		if (PX_BALLOT_REPLICA(g->px.promised) == replica)
+			return true;
+	return false;
+}
+
+uint32_t marks_disputed(const struct node *n)
+{
+	for (size_t i = 0; i < n->marks.npeers; i++) {
+		const struct marks_peer *p = &n->marks.peer[i];
+
+		if (p->disputes != 0 && leads_us(n, p->replica) && heartbeat_is_member(n, p->disputes))
+			return p->disputes;
+	}
+	return 0;
 }
 
 /* --- messages ----------------------------------------------------------------------------------------------------- */
@@ -252,7 +319,7 @@ static uint64_t own_position(const struct node *n)
 	return n->marks.start_end > 0 && position >= n->marks.start_end && standing_is_good(n) ? position : 0;
 }
 
-void marks_put_greeting(const struct node *n, uint32_t replica, struct buf *out)
+static void put_marks(const struct node *n, uint32_t replica, struct bytes others, struct buf *out)
 {
 	static const struct marks_peer stranger;
 	const struct marks *k = &n->marks;
@@ -275,17 +342,27 @@ void marks_put_greeting(const struct node *n, uint32_t replica, struct buf *out)
 	                                   .yours = buf_view(&yours),
 	                                   .checked_start = p->checked_start,
 	                                   .checked_position = p->checked_position,
-	                                   .lacks = p->lacked },
+	                                   .lacks = p->lacked,
+	                                   .others = others },
 	              MSG_VERSION);
 	buf_fini(&own);
 	buf_fini(&yours);
+}
+
+void marks_put_greeting(const struct node *n, uint32_t replica, struct buf *out)
+{
+	struct buf others = { 0 };
+
+	put_others(n, replica, &others);
+	put_marks(n, replica, buf_view(&others), out);
+	buf_fini(&others);
 }
 
 static void send_marks(struct node *n, uint32_t replica)
 {
 	struct buf b = { 0 };
 
-	marks_put_greeting(n, replica, &b);
+	put_marks(n, replica, BYTES_NONE, &b);
 	turn_send(n, replica, MSG_marks, buf_view(&b), 0);
 	buf_fini(&b);
 }
@@ -310,7 +387,7 @@ static void check_ours(struct node *n, struct marks_peer *p, const struct log_ma
 		return;
 	p->checked_start = start_of(m);
 	p->checked_position = m->position;
-	p->lacked = !has_mark(n, m);
+	p->lacked = !has_mark(n->marks.start, n->marks.nstarts, wal_durable(n->wal), m);
 	if (p->lacked)
 		standing_put_back(n, p->replica, has_voted_since(n, m));
 }
@@ -354,6 +431,9 @@ void marks_on_message(struct node *n, struct bytes body)
 	check_ours(n, p, &yours);
 	if (checked && m.lacks && m.standing == MSG_STANDING_LATE)
 		standing_doubt(n, m.from);
+	if (checked)
+		end_disputes(&n->marks, m.from);
+	compare_others(&n->marks, p, m.others);
 	if (!take_theirs(n, p, &own, checked && !m.lacks))
 		p->answered = false;
 	else if (!m.asks)

@@ -222,16 +222,17 @@ static void diverge(struct node *n, uint32_t witness, const char *why)
 	        witness, why);
 }
 
-static bool doubts(const struct node *n)
+/* A node that may have served without us; 0: none. */
+static uint32_t doubted(const struct node *n)
 {
-	return n->now < n->standing.doubt_until;
+	return n->now < n->standing.doubt_until ? n->standing.doubted : marks_disputed(n);
 }
 
 void standing_doubt(struct node *n, uint32_t peer)
 {
 	struct standing *s = &n->standing;
 
-	if (!doubts(n) && s->accepted_at != 0 && n->now < s->accepted_at + IN_TOUCH_US)
+	if (doubted(n) == 0 && s->accepted_at != 0 && n->now < s->accepted_at + IN_TOUCH_US)
 		return;
 	s->doubt_until = n->now + DOUBT_US;
 	s->doubted = peer;
@@ -239,9 +240,8 @@ void standing_doubt(struct node *n, uint32_t peer)
 
 bool standing_may_discard(struct node *n)
 {
-	if (doubts(n))
-		diverge(n, n->standing.doubted,
-		        "was put back and has voted since, and the logs are too far apart to compare");
+	if (doubted(n) != 0)
+		diverge(n, doubted(n), "was put back and has voted since, and the logs are too far apart to compare");
 	return !standing_is_suspended(n) && marks_are_settled(n);
 }
 
@@ -271,7 +271,7 @@ static bool contradicts(const struct node *n, const struct group *g, const struc
 		return false;
 	ours = standing_fingerprint(g, m);
 	if (ours == 0 || m->fingerprint == 0)
-		return doubts(n) && !g->rowless;
+		return !g->rowless && doubted(n) != 0;
 	return ours != m->fingerprint;
 }
 

@@ -1,4 +1,5 @@
 /* standing, marks: nodes whose disks are put back from copies, alone and together, and histories that have diverged. */
+#include "golden.h"
 #include "t/unit/ddb-node/node_world.h"
 
 #define SECOND 1000000u
@@ -191,6 +192,28 @@ TEST(a_machine_that_is_resumed_with_its_memory_stops_leading)
 	CHECK_INT(standing_of(node(1)), MSG_STANDING_PUT_BACK);
 	CHECK(!serves());
 	CHECK(leader(BASE)->id != 1);
+	stop();
+}
+
+/* --- the records -------------------------------------------------------------------------------------------------- */
+
+TEST(the_record_of_a_mark_is_golden)
+{
+	static const struct msg_start starts[] = { { 0x1111111111111111, 0 }, { 0x2222222222222222, 0x3000 } };
+	struct buf text = { 0 }, body = { 0 };
+	struct marks *k;
+
+	start(2);
+	write_some("a", 1, 0);
+	k = &node(1)->marks;
+	k->peer[0].seen = (struct log_mark){ .position = 0x5000, .n = 2, .start = { starts[0], starts[1] } };
+	marks_log(node(1), UINT64_MAX);
+	turn(up(1));
+	CHECK(wal_read(node(1)->wal, k->peer[0].record, 0, 2, &body));
+	golden_line(&text, "mark", buf_view(&body));
+	CHECK(golden_same("t/golden/wal-mark-v9.txt", &text));
+	buf_fini(&text);
+	buf_fini(&body);
 	stop();
 }
 
@@ -579,10 +602,45 @@ TEST(a_snapshot_does_not_replace_rows_that_may_have_diverged)
 	CHECK(leader(BASE) != NULL && replica_find(leader(BASE)->n, BASE)->log.base > slot + 1);
 	w.fate = marks_of_3_are_late;
 	node_up(1);
-	run(SECOND);
-	CHECK(replica_find(node(1), BASE)->install.complete);
+	run(5 * SECOND);
+	CHECK_INT(standing_of(node(1)), MSG_STANDING_DIVERGED);
 	w.fate = NULL;
 	check_diverged(slot);
+}
+
+TEST(nor_does_it_while_the_node_that_was_put_back_is_down)
+{
+	uint64_t slot = diverge(2, 40, 100000);
+
+	node_down(3);
+	node_up(1);
+	run(30 * SECOND);
+	CHECK_INT(chosen(1), slot);
+	CHECK(standing_of(node(1)) == MSG_STANDING_DIVERGED && standing_witness(node(1)) == 3);
+	CHECK_INT(standing_of(node(2)), MSG_STANDING_SOUND);
+	node_up(3);
+	check_diverged(slot);
+}
+
+TEST(a_node_that_is_merely_behind_takes_a_snapshot_while_a_peer_that_has_restarted_is_down)
+{
+	start(3);
+	write_some("common", 1, 0);
+	all_down();
+	w.opt.replica.trim_bytes = w.opt.replica.watermark_bytes = 1;
+	w.opt.replica.archive_us = 0;
+	node_up(2);
+	for (unsigned i = 0; i <= MARKS_STARTS_TOLD; i++) {
+		node_up(3);
+		write_some("more", 8, 100000);
+		node_down(3);
+	}
+	node_up(1);
+	CHECK(replica_find(node(2), BASE)->log.base > chosen(1) + 1);
+	run(10 * SECOND);
+	write_some("on", 1, 0);
+	CHECK(all_are_sound() && chosen(1) == chosen(2));
+	stop();
 }
 
 TEST(a_leader_does_not_count_the_vote_of_another_history)
@@ -621,6 +679,7 @@ CHECK_MAIN(
 	X(the_operator_lets_a_copy_vote_and_peers_then_forget_what_it_lacks)
 	X(a_copy_from_before_a_restart_is_recognised)
 	X(a_machine_that_is_resumed_with_its_memory_stops_leading)
+	X(the_record_of_a_mark_is_golden)
 	X(a_node_whose_last_batch_is_damaged_is_no_copy)
 	X(a_node_that_has_forgotten_its_starts_is_no_copy)
 	X(a_node_that_restarts_more_often_than_it_remembers_is_no_copy)
@@ -636,5 +695,7 @@ CHECK_MAIN(
 	X(a_node_with_chosen_entries_that_its_leader_lacks_has_diverged)
 	X(a_node_with_chosen_entries_that_its_leader_contradicts_has_diverged)
 	X(a_snapshot_does_not_replace_rows_that_may_have_diverged)
+	X(nor_does_it_while_the_node_that_was_put_back_is_down)
+	X(a_node_that_is_merely_behind_takes_a_snapshot_while_a_peer_that_has_restarted_is_down)
 	X(a_leader_does_not_count_the_vote_of_another_history)
 	X(two_histories_make_no_quorum_together))
