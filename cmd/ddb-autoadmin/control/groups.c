@@ -147,6 +147,17 @@ static bool is_new(const struct aa_partition *p, const struct replica_report *s)
 	return p->parent == 0 && (s == NULL || s->config_slot == 0);
 }
 
+/* A first leader that lacks a group which has begun was put back from a copy, and has used up its ballot. */
+static bool has_led(const struct aa_node *n, const struct aa_partition *p)
+{
+	if (PX_BALLOT_REPLICA(p->ballot) != n->incarnation)
+		return false;
+	for (const struct replica_report *s = replicas_of(n->a, p->group); s != NULL; s = s->next)
+		if (s->committed > 0)
+			return true;
+	return false;
+}
+
 /*
  * A new group's replicas report by their answers.  A replica that joins an old group reports how far it is in its
  * node's status.
@@ -157,7 +168,7 @@ static bool send_create(struct aa *a, struct aa_node *n, const struct aa_partiti
                         bool joins, unsigned type)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
-	bool first_time = !joins && is_new(p, s);
+	bool first_time = !joins && is_new(p, s) && !has_led(n, p);
 	struct command *c = first_time && t != NULL ? command_new(n, p->group, t) : NULL;
 	struct buf config = { 0 };
 

@@ -12,11 +12,12 @@
 
 #define EPOCH 7
 
-/* The nodes 1 to 3 have the catalogue, and node 2 leads it.  No other group is ever reported. */
+/* The nodes 1 to 3 have the catalogue, and node 2 leads it.  No other group is reported, but `begun`. */
 struct world {
 	struct fake_host h;
 	uint32_t hung;                        /* the node whose disk hangs; 0: none */
 	unsigned created[FAKE_NODES_MAX + 1]; /* how often each node was told to create a replica */
+	const struct aa_partition *begun;     /* has entries on all members but its first leader; NULL: none */
 };
 
 static void answer_write(struct fake_host *h, const struct fake_call *c)
@@ -42,6 +43,11 @@ static void answer_status(struct world *w, const struct fake_call *c)
 	s.leading = c->peer == s.leader ? 2 : 0;
 	if (c->peer <= CATALOGUE_REPLICAS)
 		MSG_LIST_PUT(&groups, group_state, &s, MSG_VERSION);
+	if (w->begun != NULL && c->peer != PX_BALLOT_REPLICA(w->begun->ballot)) {
+		s = (struct msg_group_state){ .group = w->begun->group, .role = PX_STORAGE, .ballot = w->begun->ballot, .committed = 1,
+			                      .members = buf_view(&members) };
+		MSG_LIST_PUT(&groups, group_state, &s, MSG_VERSION);
+	}
 	FAKE_ANSWER(&w->h, c, node_state, .result = c->peer == w->hung ? RESULT_UNAVAILABLE : RESULT_OK,
 	            .incarnation = c->peer, .groups = buf_view(&groups));
 	buf_fini(&members);
@@ -206,6 +212,28 @@ TEST(a_table_takes_no_items_before_the_groups_of_its_index_are_up)
 			step(&w);
 	CHECK(groups_are_up(w.h.a, &t->part[0]) && t->part[0].indexes_version == t->indexes.version);
 	CHECK(!t->serving && t->t.status == TABLE_CREATING && w.h.result == RESULT_COUNT);
+	fake_stop(&w.h);
+}
+
+TEST(a_node_that_lacks_a_group_which_it_has_led_is_not_appointed_again)
+{
+	struct world w = { .hung = 0 };
+	struct msg_group_create m;
+	unsigned told = 0;
+
+	fake_start(&w.h, "ABC");
+	run_for(&w, 100);
+	create_with_index(&w);
+	run_for(&w, 0);
+	w.begun = &state_table(w.h.a, BYTES_LIT("tab"))->part[0];
+	run_for(&w, 2000);
+	for (uint64_t until = w.h.now + 5000; w.h.now < until; step(&w))
+		if (w.h.ncalls > 0 && w.h.calls->type == MSG_group_create && msg_get_group_create(w.h.calls->body, &m, MSG_VERSION) &&
+		    m.group == w.begun->group) {
+			CHECK(m.incarnation == PX_BALLOT_REPLICA(w.begun->ballot) && m.ballot == 0);
+			told++;
+		}
+	CHECK(told > 0);
 	fake_stop(&w.h);
 }
 
@@ -402,7 +430,8 @@ CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_
            X(the_indexes_of_a_new_table_cost_a_round_trip_only_with_earlier_nodes)
            X(a_table_takes_no_items_before_the_groups_of_its_index_are_up)
            X(partitions_are_counted_as_they_come_and_go)
-           X(no_replica_moves_to_a_node_whose_disk_hangs)
+           X(a_node_that_lacks_a_group_which_it_has_led_is_not_appointed_again)
+	   X(no_replica_moves_to_a_node_whose_disk_hangs)
            X(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
            X(a_command_to_leave_is_remembered_though_a_split_is_being_written)
            X(a_command_to_leave_is_remembered_by_what_is_kept_of_a_deleted_table)
