@@ -27,7 +27,6 @@
 
 #define ROUND_MS 10000
 #define POLL_MS 100                   /* poll for the end of a snapshot */
-#define BEAT_MS 1000                  /* at most so often the agent is told of progress */
 #define FAILURES_MAX 3                /* consecutive rounds; a split or an election costs one */
 #define KEPT_US (36 * 86400000000ull) /* longer than any retention period */
 
@@ -41,6 +40,7 @@ struct followed {
 	uint64_t failing_ms;              /* when the first of them began */
 	struct spawn snapshot;            /* the child that takes a snapshot */
 	bool confirmed;                   /* by all its leaders, in this round */
+	bool outdated;                    /* it was confirmed, but the process has stood still since */
 	uint64_t table, watermark, slots; /* as in struct watermark; 0 until known */
 	uint64_t since;                   /* from gap_matters_since; likewise */
 };
@@ -264,6 +264,7 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 	if (code == 0 && f->p.due && f->snapshot.pid == 0)
 		start_snapshot(f, options);
 	f->confirmed = code == 0 && f->p.confirmed > 0;
+	f->outdated = false;
 	if (code != 0)
 		end_push(f); /* the table may be gone, or have other partitions */
 	f->failures = code != 0 ? f->failures + 1 : 0;
@@ -372,23 +373,33 @@ static void report_gaps(struct archive *a, const struct followed *all)
 	free(v);
 }
 
-/*
- * Tell the agent that this process goes on.  If it has stood still, the other hosts have archived meanwhile, and may
- * have pruned.  What it knows would then set the restorable times back, or make a gap of what is no gap.
- */
-static void note_progress(struct followed *all, struct watermarks *watermarks, uint64_t *noted_ms)
+/* After a standstill, what the process knows would set the restorable times back, or bring back a retracted one. */
+static void note_progress(struct followed *all, struct watermarks *watermarks, struct progress *progress)
 {
-	uint64_t now = clock_ms();
-
-	if (now - *noted_ms < BEAT_MS)
+	if (progress_note(progress))
 		return;
-	if (now - *noted_ms >= HEALTH_PIPE_STILL_MS) {
-		watermarks->stale = true;
-		for (struct followed *f = all; f != NULL; f = f->hh.next)
-			end_push(f);
+	progress->stood_still = false;
+	watermarks->stale = true;
+	for (struct followed *f = all; f != NULL; f = f->hh.next) {
+		end_push(f);
+		f->outdated |= f->confirmed;
+		f->confirmed = false;
 	}
-	*noted_ms = now;
-	health_pipe_send(HEALTH_PIPE_PROGRESS, "");
+}
+
+/* The wait for a partition without a leader is a standstill, too.  It must not hold back the tables before it. */
+static void push_tables(struct archive *a, struct followed *all, struct watermarks *watermarks,
+                        struct progress *progress, char *const *options, struct signals *stop)
+{
+	uint64_t newest = newest_of_all(all);
+
+	for (int pass = 0; pass < 2; pass++)
+		for (struct followed *f = all; f != NULL && !signals_asked(stop); f = f->hh.next) {
+			note_progress(all, watermarks, progress);
+			f->p.progress = progress;
+			if (pass == 0 || f->outdated)
+				bring_up_to_date(a, f, newest, options);
+		}
 }
 
 /* Sleep until the next round is due or a snapshot ends. */
@@ -418,7 +429,7 @@ int follow_run(struct archive *a, char *const *options)
 	struct followed *all = NULL, *f, *next;
 	struct watermarks watermarks = { .n = 0 };
 	struct followed_keys keys = { .failures = 0 };
-	uint64_t noted_ms = clock_ms();
+	struct progress progress = { .noted_ms = clock_ms() };
 
 	job_become_parent();
 	code = signals_open(&stop, signals);
@@ -427,22 +438,19 @@ int follow_run(struct archive *a, char *const *options)
 	if (watermark_get(a, &watermarks.v, &watermarks.n) != 0)
 		return DDB_EXIT_UNAVAILABLE;
 	while (!signals_asked(&stop)) {
-		uint64_t until = clock_ms() + ROUND_MS, newest = newest_of_all(all);
+		uint64_t until = clock_ms() + ROUND_MS;
 		bool known = check_sentinel(a, all, &watermarks);
 
 		for (f = all; f != NULL; f = f->hh.next)
 			f->confirmed = false;
 		if (known && read_list(a, &all)) {
 			follow_keys(a, &keys, watermarks.sentinel);
-			for (f = all; f != NULL && !signals_asked(&stop); f = f->hh.next) {
-				note_progress(all, &watermarks, &noted_ms);
-				bring_up_to_date(a, f, newest, options);
-			}
+			push_tables(a, all, &watermarks, &progress, options, &stop);
 			resolve_intents(a, all);
 			report_gaps(a, all);
 			report_leap(a, all);
 		}
-		note_progress(all, &watermarks, &noted_ms);
+		note_progress(all, &watermarks, &progress);
 		if (known)
 			publish_watermarks(a, all, &watermarks);
 		report_health(all, keys.failures);

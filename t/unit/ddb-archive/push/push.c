@@ -2,7 +2,10 @@
 #include "t/unit/ddb-archive/archive_bench.h"
 #include "cmd/ddb-archive/push/push.h"
 #include "cmd/ddb-archive/push/resolve.h"
+#include "base/clock.h"
+#include "base/exit.h"
 #include "cmd/ddb-archive/format/gap.h"
+#include "cmd/ddb-archive/format/health_pipe.h"
 #include "cmd/ddb-archive/format/intent.h"
 #include "cmd/ddb-archive/format/inventory.h"
 #include "cmd/ddb-archive/format/watermark.h"
@@ -19,6 +22,7 @@ struct leader_fake {
 	uint64_t wall, promised;
 	uint64_t locked;                         /* since then; 0: nothing is */
 	unsigned reads;                          /* the lock ends after so many more reads of the log */
+	uint64_t trimmed;                        /* the log lacks the slots up to this */
 	unsigned sent;                           /* entries, to all readers */
 	uint64_t finished;                       /* the slot of the entry that ended it */
 };
@@ -57,6 +61,7 @@ static void read_log(struct leader_fake *l, struct bytes body, struct buf *answe
 		l->finished = l->chosen;
 		l->locked = 0;
 	}
+	m.from = max_of(m.from, l->trimmed + 1);
 	for (uint64_t slot = m.from; m.bytes_max > 0 && slot <= l->chosen; slot++) {
 		l->sent++;
 		buf_clear(&e);
@@ -596,6 +601,38 @@ TEST(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
 	stop(&p);
 }
 
+static size_t count_gaps(void)
+{
+	struct gap *v;
+	size_t n;
+
+	CHECK_INT(gap_list(&bench, GAP_ALL_TABLES, &v, &n), 0);
+	free(v);
+	return n;
+}
+
+TEST(a_push_that_has_stood_still_records_no_gap_before_it_has_read_the_archive_again)
+{
+	struct progress progress = { .noted_ms = clock_ms() - HEALTH_PIPE_STILL_MS };
+	struct push p;
+	uint64_t next;
+
+	start(&p);
+	next = p.chain[0].next;
+	append(&fake[0], 0);
+	fake[0].trimmed = fake[0].chosen;
+	p.log_only = true;
+	p.progress = &progress;
+	CHECK_INT(push_run(&bench, &p), DDB_EXIT_UNAVAILABLE);
+	CHECK(progress.stood_still && p.chain[0].next == next && count_gaps() == 0);
+	progress.stood_still = false;
+	push_end(&p);
+	CHECK_INT(push_begin(&bench, "t", &p), 0);
+	CHECK_INT(push_run(&bench, &p), 0);
+	CHECK(p.chain[0].whole > next);
+	stop(&p);
+}
+
 TEST(the_watermarks_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
 {
 	char *name;
@@ -682,6 +719,7 @@ CHECK_MAIN(X(a_push_that_many_others_have_overtaken_reads_each_entry_once)
 	   X(a_leap_forward_that_corrects_no_known_one_is_told_once) X(times_after_a_write_by_clocks_that_were_behind_are_refused)
 	   X(the_watermark_of_an_idle_table_comes_back_with_the_clocks) X(an_entry_from_before_the_watermark_costs_no_restorable_time)
 	   X(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction) X(a_slow_process_brings_no_resolved_intent_back)
+	   X(a_push_that_has_stood_still_records_no_gap_before_it_has_read_the_archive_again)
 	   X(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
 	   X(the_watermarks_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
 	   X(the_times_at_which_timestamps_were_ahead_are_refused)
