@@ -145,6 +145,7 @@ static void on_change(void *arg, bool up)
 
 	p->down_ms = loop_ms(l) - (is_silent ? SILENCE_MS : 0);
 	p->missed &= !up;
+	p->changes++;
 	if (is_silent && p->writes > 0)
 		net_set_timer(l->net, &p->give_up, clock_ms() + NET_GIVE_UP_MS - SILENCE_MS, on_give_up);
 	else
@@ -369,6 +370,7 @@ struct exchange {
 	const struct rpc_request *q;
 	struct buf *answer;
 	void (*judge)(struct net_peer *from, const struct rpc_request *q, struct bytes answer);
+	uint64_t changes; /* of the peer, when q was sent */
 	enum net_outcome outcome;
 	bool over;
 };
@@ -381,7 +383,8 @@ static void on_exchanged(void *arg, enum net_outcome outcome, unsigned type, str
 	x->outcome = outcome;
 	x->over = true;
 	buf_bytes(x->answer, body);
-	if (outcome != NET_UNSENT && x->judge != NULL)
+	/* If the peer has turned to another instance since, the loss says nothing about that one. */
+	if (x->judge != NULL && (outcome == NET_ANSWERED || (outcome == NET_LOST && x->changes == x->peer->changes)))
 		x->judge(x->peer->net, x->q, body);
 }
 
@@ -391,6 +394,7 @@ enum net_outcome rpc_exchange(struct rpc_peer *p, const struct rpc_request *q, s
 	struct exchange x = { .peer = p, .q = q, .answer = answer, .judge = judge };
 
 	rpc_await(p, q);
+	x.changes = p->changes;
 	rpc_start(p, q, on_exchanged, &x);
 	while (!x.over)
 		rpc_turn(p->rpc, RPC_MS);

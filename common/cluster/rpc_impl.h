@@ -20,6 +20,7 @@ struct rpc_peer {
 	struct net_peer *net;       /* NULL: no address can be used */
 	uint64_t down_ms;           /* since when it is awaited, in the time for which the loop has run */
 	uint64_t pauses;            /* rpc.pauses when it was last awaited */
+	uint64_t changes;           /* how often it has come up or gone down */
 	size_t open, writes;        /* requests without an answer; those of them that are RPC_WRITE */
 	enum { RPC_UNPLACED, RPC_HERE, RPC_AWAY } place;
 	/* of rpc_fanout: */

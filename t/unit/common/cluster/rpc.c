@@ -129,6 +129,15 @@ TEST(a_change_that_must_be_made_once_is_not_repeated)
 	end();
 }
 
+TEST(a_lost_answer_does_not_count_against_the_next_autoadmin)
+{
+	hang_the_active_one();
+	active = 1;
+	CHECK_INT(call("create", false), RESULT_OK);
+	CHECK(w.p[1].got == 1 && w.p[2].got == 0);
+	end();
+}
+
 TEST(a_changed_list_of_instances_is_followed)
 {
 	begin(autoadmin);
@@ -143,4 +152,5 @@ TEST(a_changed_list_of_instances_is_followed)
 CHECK_MAIN(X(a_process_of_this_host_that_stalls_is_waited_for) X(a_dead_process_is_waited_for_once_and_again_after_a_long_pause)
 	X(time_in_which_the_loop_stands_still_does_not_count_against_a_peer) X(a_signal_ends_a_rest)
 	X(the_next_gac_answers_while_the_first_hangs) X(a_read_goes_on_to_the_new_autoadmin_and_stays_there)
-	X(a_change_that_must_be_made_once_is_not_repeated) X(a_changed_list_of_instances_is_followed))
+	X(a_change_that_must_be_made_once_is_not_repeated) X(a_lost_answer_does_not_count_against_the_next_autoadmin)
+	X(a_changed_list_of_instances_is_followed))
