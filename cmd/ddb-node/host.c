@@ -18,7 +18,6 @@
 #include "item/item.h"
 #include "leisure.h"
 #include "map_push.h"
-#include "net/net_backlog.h"
 #include "node_metrics.h"
 #include "notices.h"
 #include "os/entropy.h"

@@ -15,7 +15,6 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/prng.h"
-#include "net/net_backlog.h"
 #include "net/net_core.h"
 #include "os/descriptors.h"
 #include "tls/tls.h"

@@ -112,6 +112,7 @@ void net_conn_drop(struct net_conn *c, const char *why); /* for a protocol viola
 struct buf *net_answer(struct net *n, uint64_t conn, uint64_t rid, unsigned type);
 unsigned net_answer_version(struct net *n, uint64_t conn); /* for the body of that frame */
 void net_answered(struct net *n, uint64_t conn);           /* finish the frame begun by net_answer */
+size_t net_backlog(struct net *n, uint64_t conn); /* unsent bytes, as NET_QUEUE_BYTES_MAX counts; 0 if it is gone */
 
 /* --- dialling */
 
