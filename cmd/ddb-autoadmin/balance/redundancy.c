@@ -123,7 +123,7 @@ static void explain_remark(const struct aa *a, const struct census *c, struct bu
 	else if (c->away > 0)
 		buf_fmt(out,
 		        "%zu of %zu partitions have a replica on a node that is down; if that node will not come back, "
-		        "add another and run `ddb node remove --lost NAME`",
+		        "add another node, or a host with `ddb join`, and run `ddb node remove --lost NAME`",
 		        c->away, c->partitions);
 }
 
