@@ -178,6 +178,7 @@ hosts_down() { # HOST...
 	grep -q 'node b has a peer that runs from an older copy' "$TEMP/b.up"
 	run ! at c status
 	assert_output --partial 'node c was put back from an older copy'
+	assert_output --partial 'tables: unknown until an autoadmin is active'
 	touch "$TEMP/c/node-c/resume"
 	wait_for has_items 0 at b
 	wait_for at b put notes '{"id":"new"}'
