@@ -11,7 +11,7 @@ def totals: map(.by | add);
   "Version \($version), counted by callgrind in user mode, less idle work: the median of \($how) connection(s).",
   "Items have 1 KB.  A transaction has a token and puts two items.", "",
   (["", "all", "over the rounds", "by process", "ratio, wanted <= \($most)"] | row), "|---|--:|---|---|---|",
-  (("put", "transaction") as $kind | ("ours", "theirs") as $build | cells($kind; $build) | select(length > 0) | . as $cells
+  (("put", "get", "transaction") as $kind | ("ours", "theirs") as $build | cells($kind; $build) | select(length > 0) | . as $cells
 	| [$kind + if $build == "theirs" then ", \($against)" else "" end, (totals | median | thousands),
 	   "\(totals | min | thousands) to \(totals | max | thousands)",
 	   (.[0].by | keys | map(. as $name | {$name, n: ($cells | map(.by[$name]) | median)} | select(.n >= 500)) | sort_by(-.n)
