@@ -86,7 +86,7 @@ static void add_replica(struct json_read *r, void *arg)
 		                    { "voting", .flag = &x.voting }, { "committed", .number = &x.committed } };
 
 	members_read_object(r, m, ARRAY_LEN(m));
-	x.leads = strcmp(role, "leader") == 0;
+	x.leads = role != NULL && strcmp(role, "leader") == 0;
 	free(role);
 	MEM_PUSH(p->replicas, p->replicas_n, x);
 }
