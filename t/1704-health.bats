@@ -226,6 +226,7 @@ ready_is() { # STATUS TEXT
 	wait_for ddb status -q
 }
 
+# bats test_tags=long
 @test "status: notes that an index has missed changes" {
 	expect_faults
 	DDB_FAULT=index.gap:EIO:1 cluster_start --replicas 1

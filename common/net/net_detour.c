@@ -255,8 +255,8 @@ static void on_carrier(void *arg, bool up)
 	struct net_detour *d = arg;
 
 	d->conn = NULL;
-	d->busy_until_ms =
-		0; /* from now on its link to the target may be at fault, and a new attempt may find it mended */
+	/* From now on its link to the target may be at fault, and a new attempt may find it mended. */
+	d->busy_until_ms = 0;
 	d->advanced |= up;
 	if (!up || d->other_ended || net_peer_version(d->carrier) < MSG_VERSION_PING) {
 		d->other_ended = true;
