@@ -82,7 +82,6 @@ void px_lead(struct px *px, uint64_t now, struct px_actions *out)
 enum px_verdict px_propose(struct px *px, const struct px_config *config, uint64_t now, uint64_t *slot,
                            struct px_actions *out)
 {
-	(void)now;
 	out->n = 0;
 	if (px->state != PX_LEADER || px->draining)
 		return PX_NOT_LEADER;
@@ -93,6 +92,7 @@ enum px_verdict px_propose(struct px *px, const struct px_config *config, uint64
 	*slot = px->next_slot;
 	if (config != NULL) {
 		assert(config->n >= 1 && config->n <= PX_MEMBERS_MAX);
+		px->quorum_seen = px_max(px->quorum_seen, px_min(now, px_lease_until(px)));
 		px->config[1] = *config;
 		px->config[1].slot = *slot;
 		px->nconfig = 2;

@@ -74,6 +74,24 @@ TEST(a_configuration_needs_the_new_members_too)
 	cluster_fini(&cl);
 }
 
+TEST(a_leader_has_a_lease_time_to_hear_from_a_new_member_that_it_needs)
+{
+	uint64_t ballot;
+
+	cluster_of(3);
+	isolate(3);
+	run(5000000);
+	ballot = cl.r[0]->px.ballot;
+	new_config(3, (uint32_t[]){ 1, 3, 4 });
+	CHECK_INT(propose(&cl, cl.r[0], CONFIG_VALUE + 1), PX_OK);
+	run(50000);
+	CHECK(cl.r[0]->px.state == PX_LEADER && !serves(cl.r[0]));
+	newcomer(4);
+	run(500000);
+	CHECK(serves(cl.r[0]) && cl.r[0]->px.ballot == ballot && cl.r[0]->px.nconfig == 1);
+	cluster_fini(&cl);
+}
+
 TEST(a_leader_that_is_left_out_steps_down)
 {
 	cluster_of(3);
@@ -145,6 +163,7 @@ TEST(a_handoff_to_the_dead_ends_in_an_ordinary_election)
 CHECK_MAIN(
 	X(a_member_is_replaced) X(a_configuration_waits_for_all_before_it)
 	X(a_configuration_is_refused_before_an_entry_of_this_ballot_is_chosen)
-	X(a_configuration_needs_the_new_members_too) X(a_leader_that_is_left_out_steps_down)
+	X(a_configuration_needs_the_new_members_too) X(a_leader_has_a_lease_time_to_hear_from_a_new_member_that_it_needs)
+	X(a_leader_that_is_left_out_steps_down)
 	X(a_new_leader_finishes_an_inherited_configuration) X(a_handoff_takes_no_lease_time)
 	X(a_handoff_to_the_dead_ends_in_an_ordinary_election))
