@@ -135,16 +135,17 @@ both_are_full() {
 }
 
 # bats test_tags=long
-@test "hanging: the router's memory is bounded, whatever 1,500 clients leave unread or unsent, and gets go on" {
-	local kind
+@test "hanging: the router's memory is bounded, whatever 1,500 clients leave unread or 200 leave unsent, and gets go on" {
+	local kind clients=1500 most_mb=500
 	[ "$(ulimit -Hn)" -ge 4096 ] || skip "too few files may be open"
 	start
 	for kind in batch 'batch --pipeline 16' transaction statements scan 'get --pipeline 16' update upload; do
+		[ "$kind" != upload ] || clients=200 most_mb=800 # each sends 9 MB
 		# shellcheck disable=SC2086
-		hang $kind --clients "${HANGING_CLIENTS:-1500}" --gets 100
+		hang $kind --clients $clients --gets 100
 		release
 		echo "# $kind: peak $(peak_mb) MB, $GOOD" >&3
-		[ "$(peak_mb)" -lt "$([ "$kind" = upload ] && echo 800 || echo 500)" ]
+		[ "$(peak_mb)" -lt $most_mb ]
 		wait_for ddb status -q
 	done
 }
