@@ -120,25 +120,26 @@ static bool build_remove(struct aa *a, struct node_change *w, struct catalogue_w
 
 /*
  * No node can take the replicas of n.  A node that is not up yet may do so in a moment; then the client should retry.
+ * If n is down, only a node that has yet to send its first report is waited for.
  */
 static bool refuse_drain(struct aa *a, struct node_change *w, const struct aa_node *n, bool outdated)
 {
-	if (!node_is_up(n))
-		return refuse_change(
-			a, w, RESULT_UNAVAILABLE,
-			"it is down, and no other node can take its replicas; if it will not come back, add "
-			"a node and run `ddb node remove --lost` for this one");
 	for (size_t i = 0; i < a->nodes->n; i++) {
 		const struct aa_node *o = a->nodes->v[i];
 		char *text;
 
-		if (o == n || o->wanted != NODE_ACTIVE || (node_is_up(o) && o->known))
+		if (o == n || o->wanted != NODE_ACTIVE || (node_is_up(o) ? o->known : !node_is_up(n)))
 			continue;
 		text = mem_fmt("no other node of its zone can take its replicas, and node %s is not up", o->name);
 		refuse_change(a, w, RESULT_NOT_READY, text);
 		free(text);
 		return false;
 	}
+	if (!node_is_up(n))
+		return refuse_change(
+			a, w, RESULT_UNAVAILABLE,
+			"it is down, and no other node can take its replicas; if it will not come back, add "
+			"a node and run `ddb node remove --lost` for this one");
 	if (outdated)
 		return refuse_change(a, w, RESULT_UNAVAILABLE, MOVER_OUTDATED);
 	return refuse_change(

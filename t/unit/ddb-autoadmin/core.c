@@ -259,6 +259,22 @@ TEST(no_replica_moves_to_a_node_whose_disk_hangs)
 	fake_stop(&w.h);
 }
 
+TEST(the_drain_of_a_dead_node_waits_for_the_first_report_of_a_new_one)
+{
+	struct world w = { .hung = 0 };
+
+	fake_start(&w.h, "ABCA");
+	run_for(&w, 200);
+	nodes_find(w.h.a, 1)->silent = true;
+	nodes_find(w.h.a, 4)->known = false;
+	ask(&w, "node-drain", "a");
+	CHECK_INT(w.h.result, RESULT_NOT_READY);
+	nodes_find(w.h.a, 4)->silent = true;
+	ask(&w, "node-drain", "a");
+	CHECK_INT(w.h.result, RESULT_UNAVAILABLE);
+	fake_stop(&w.h);
+}
+
 /* How many replicas of the ledger node 4 gets, whose disk hangs. */
 static unsigned placed_on_hung_node(const char *zones)
 {
@@ -431,6 +447,7 @@ CHECK_MAIN(X(a_standby_answers_only_for_its_status) X(the_lease_runs_out_unless_
            X(a_table_takes_no_items_before_the_groups_of_its_index_are_up)
            X(partitions_are_counted_as_they_come_and_go)
            X(a_node_that_lacks_a_group_which_it_has_led_is_not_appointed_again)
+	   X(the_drain_of_a_dead_node_waits_for_the_first_report_of_a_new_one)
 	   X(no_replica_moves_to_a_node_whose_disk_hangs)
            X(a_new_table_uses_a_node_whose_disk_hangs_only_for_want_of_zones)
            X(a_command_to_leave_is_remembered_though_a_split_is_being_written)
