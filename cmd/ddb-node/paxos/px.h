@@ -263,7 +263,7 @@ struct px {
 	uint64_t ready_slot;    /* leader: the no-op that ends recovery */
 	bool ready, draining;
 	uint32_t handoff;
-	uint64_t quorum_seen; /* when this leadership, or a change of members, began; it has lease_us to get its lease */
+	uint64_t quorum_seen; /* when it began to lead, or to change members; it has lease_us to get a lease */
 	bool crashed;         /* as in px_start */
 	uint64_t resign_us;   /* after a crash: the pause before the RELEASE is repeated; 0 = none was sent */
 	uint32_t successor;   /* selects the target of that RELEASE */
