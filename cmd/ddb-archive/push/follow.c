@@ -374,9 +374,9 @@ static void report_gaps(struct archive *a, const struct followed *all)
 }
 
 /* After a standstill, what the process knows would set the restorable times back, or bring back a retracted one. */
-static void note_progress(struct followed *all, struct watermarks *watermarks, struct progress *progress)
+static void note_progress(struct followed *all, struct watermarks *watermarks, struct push_progress *progress)
 {
-	if (progress_note(progress))
+	if (push_progress_note(progress))
 		return;
 	progress->stood_still = false;
 	watermarks->stale = true;
@@ -389,7 +389,7 @@ static void note_progress(struct followed *all, struct watermarks *watermarks, s
 
 /* The wait for a partition without a leader is a standstill, too.  It must not hold back the tables before it. */
 static void push_tables(struct archive *a, struct followed *all, struct watermarks *watermarks,
-                        struct progress *progress, char *const *options, struct signals *stop)
+                        struct push_progress *progress, char *const *options, struct signals *stop)
 {
 	uint64_t newest = newest_of_all(all);
 
@@ -429,7 +429,7 @@ int follow_run(struct archive *a, char *const *options)
 	struct followed *all = NULL, *f, *next;
 	struct watermarks watermarks = { .n = 0 };
 	struct followed_keys keys = { .failures = 0 };
-	struct progress progress = { .noted_ms = clock_ms() };
+	struct push_progress progress = { .noted_ms = clock_ms() };
 
 	job_become_parent();
 	code = signals_open(&stop, signals);

@@ -208,7 +208,7 @@ static int load_chains(struct archive *a, struct push *p, const struct chain *ol
 			p->chain[i] = old[k];
 			continue;
 		}
-		progress_note(p->progress);
+		push_progress_note(p->progress);
 		code = load_chain(a, &p->location.table, p->location.part[i].group, &p->chain[i]);
 		if (code == 0)
 			code = push_part_check(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i] });

@@ -5,27 +5,27 @@
 #include "cluster/locate.h"
 #include "format/chain.h"
 #include "push/leap.h"
-#include "push/progress.h"
+#include "push/push_progress.h"
 #include "push/push_ahead.h"
 
 struct push { /* may be run repeatedly */
 	struct location location;
-	struct chain *chain;       /* one per partition */
-	uint64_t version;          /* of the archived definition */
-	uint64_t watermark;        /* all partitions are archived up to this time */
-	uint64_t confirmed;        /* the same, as confirmed in the last push_run; 0: not by all leaders */
-	uint64_t wanted;           /* advance partitions that are behind this time; the caller may raise it */
-	bool final;                /* also advance those whose log has no entry that late */
-	uint64_t published;        /* the watermark that the archive has */
-	uint64_t floor;            /* the archive has no gap since this time */
-	bool snapshot;             /* set by the caller: snapshot each partition that has changed */
-	bool log_only;             /* set by the caller, who takes snapshots and publishes watermarks itself */
-	bool due;                  /* with log_only: a snapshot is due */
-	uint64_t announced;        /* the highest watermark that any process is known to have published */
-	bool retracted;            /* the watermark has gone back; the caller clears it */
-	struct push_ahead ahead;   /* push_begin keeps it */
-	struct leap leap;          /* and this */
-	struct progress *progress; /* set by a caller that reports to the agent; else NULL */
+	struct chain *chain;            /* one per partition */
+	uint64_t version;               /* of the archived definition */
+	uint64_t watermark;             /* all partitions are archived up to this time */
+	uint64_t confirmed;             /* the same, as confirmed in the last push_run; 0: not by all leaders */
+	uint64_t wanted;                /* advance partitions that are behind this time; the caller may raise it */
+	bool final;                     /* also advance those whose log has no entry that late */
+	uint64_t published;             /* the watermark that the archive has */
+	uint64_t floor;                 /* the archive has no gap since this time */
+	bool snapshot;                  /* set by the caller: snapshot each partition that has changed */
+	bool log_only;                  /* set by the caller, who takes snapshots and publishes watermarks itself */
+	bool due;                       /* with log_only: a snapshot is due */
+	uint64_t announced;             /* the highest watermark that any process is known to have published */
+	bool retracted;                 /* the watermark has gone back; the caller clears it */
+	struct push_ahead ahead;        /* push_begin keeps it */
+	struct leap leap;               /* and this */
+	struct push_progress *progress; /* set by a caller that reports to the agent; else NULL */
 };
 
 /* Each function returns 0, or an exit code after logging why. */

@@ -53,7 +53,7 @@ static enum result read_log(const struct push_part *o, uint64_t from, uint32_t b
 	                                         .bytes_max = bytes,
 	                                         .consistent = 1 },
 	                 MSG_VERSION);
-	progress_note(o->p->progress);
+	push_progress_note(o->p->progress);
 	r = locate_ask(o->a->link, o->at, MSG_log_read, buf_view(&q), answer);
 	if (r == RESULT_OK && !msg_get_log_part(buf_view(answer), m, MSG_VERSION))
 		r = RESULT_INTERNAL;
@@ -304,7 +304,7 @@ static int push_log(const struct push_part *o, bool advanced, uint64_t *watermar
 		if (code == 0 && r.entries.n > 0)
 			code = append(o, buf_view(&r.entries));
 		else if (code == 0 && r.lost > 0)
-			code = progress_note(o->p->progress) ? push_gap_in_log(o, r.lost) : gap_is_uncertain(o);
+			code = push_progress_note(o->p->progress) ? push_gap_in_log(o, r.lost) : gap_is_uncertain(o);
 	} while (code == 0 && o->c->next <= r.upto);
 	*watermark = r.split ? 0 : r.time;
 	buf_fini(&r.entries);

@@ -613,7 +613,7 @@ static size_t count_gaps(void)
 
 TEST(a_push_that_has_stood_still_records_no_gap_before_it_has_read_the_archive_again)
 {
-	struct progress progress = { .noted_ms = clock_ms() - HEALTH_PIPE_STILL_MS };
+	struct push_progress progress = { .noted_ms = clock_ms() - HEALTH_PIPE_STILL_MS };
 	struct push p;
 	uint64_t next;
 

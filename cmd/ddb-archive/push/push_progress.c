@@ -1,4 +1,4 @@
-#include "push/progress.h"
+#include "push/push_progress.h"
 
 #include <stddef.h>
 
@@ -7,7 +7,7 @@
 
 #define BEAT_MS 1000 /* at most so often the agent is told */
 
-bool progress_note(struct progress *p)
+bool push_progress_note(struct push_progress *p)
 {
 	uint64_t now = clock_ms();
 
