@@ -608,7 +608,24 @@ TEST(a_snapshot_does_not_replace_rows_that_may_have_diverged)
 	check_diverged(slot);
 }
 
-TEST(nor_does_it_while_the_node_that_was_put_back_is_down)
+static enum fate all_marks_are_late(const struct packet *p)
+{
+	return p->type == MSG_marks ? LOSE : DELIVER;
+}
+
+TEST(after_a_start_a_snapshot_waits_for_the_marks_of_the_peers)
+{
+	uint64_t slot = diverge(2, 40, 100000);
+
+	w.fate = all_marks_are_late;
+	node_up(1);
+	run(SECOND);
+	CHECK(replica_find(node(1), BASE)->install.complete);
+	w.fate = NULL;
+	check_diverged(slot);
+}
+
+TEST(a_snapshot_replaces_no_diverged_rows_while_the_copy_is_down)
 {
 	uint64_t slot = diverge(2, 40, 100000);
 
@@ -695,7 +712,8 @@ CHECK_MAIN(
 	X(a_node_with_chosen_entries_that_its_leader_lacks_has_diverged)
 	X(a_node_with_chosen_entries_that_its_leader_contradicts_has_diverged)
 	X(a_snapshot_does_not_replace_rows_that_may_have_diverged)
-	X(nor_does_it_while_the_node_that_was_put_back_is_down)
+	X(after_a_start_a_snapshot_waits_for_the_marks_of_the_peers)
+	X(a_snapshot_replaces_no_diverged_rows_while_the_copy_is_down)
 	X(a_node_that_is_merely_behind_takes_a_snapshot_while_a_peer_that_has_restarted_is_down)
 	X(a_leader_does_not_count_the_vote_of_another_history)
 	X(two_histories_make_no_quorum_together))
