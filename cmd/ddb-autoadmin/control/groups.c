@@ -147,7 +147,7 @@ static bool is_new(const struct aa_partition *p, const struct replica_report *s)
 	return p->parent == 0 && (s == NULL || s->config_slot == 0);
 }
 
-/* A first leader that lacks a group which has begun was put back from a copy, and has used up its ballot. */
+/* Has the group begun, with n as its first leader?  If n lacks it, n may be a copy that has used up its ballot. */
 static bool has_led(const struct aa_node *n, const struct aa_partition *p)
 {
 	if (PX_BALLOT_REPLICA(p->ballot) != n->incarnation)

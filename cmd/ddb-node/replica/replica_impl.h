@@ -257,7 +257,7 @@ struct marks_peer {
 	uint64_t record; /* the position of that in our WAL */
 	bool unlogged;
 	bool answered;     /* since our start it has said whether its log has `seen` */
-	uint32_t disputes; /* a third node of which it has seen another history than we have; 0: none */
+	uint32_t disputes; /* a third node whose mark, as this peer has it, is forked from ours; 0: none */
 	/* our mark, as it has last shown it to us */
 	uint64_t checked_start, checked_position;
 	bool lacked;
