@@ -84,22 +84,60 @@ struct store_left {
 
 struct store_cursor; /* over one group, in key order; sees a consistent state until closed */
 
+/*
+ * The loop never waits for the disk.  It reads within an attempt (store_ops.attempt).  A read that needs something
+ * from the disk misses: it returns nothing, and the store fetches that in the background.  The caller gives up what it
+ * has done in the attempt, and tries again when the wait is over.  It may go on reading after a miss, so that several
+ * fetches overlap.
+ *
+ * What was fetched for a wait stays in memory until the wait is released, however little memory there is.  So a reader
+ * that passes the same wait to each of its attempts gets through.  One that keeps its progress, like a snapshot, passes
+ * none, and releases the previous wait after the attempt.  Callers must bound the number of their waits.
+ */
+struct store_wait;
+
+struct store_attempt {
+	uint64_t table;  /* tables take turns at the disk */
+	bool background; /* no client waits: the fetches go last, and the cache does not keep what they bring */
+	bool missed;     /* out */
+	struct store_wait *wait; /* in: of an earlier attempt, or NULL.  A miss creates it if needed */
+};
+
 struct store_ops {
 	/* Existing stores, at start: calls each(arg, group, meta) once a store.  -1 on failure. */
 	int (*scan_all)(void *ctx, void (*each)(void *arg, uint64_t group, const struct store_meta *meta), void *arg);
 	int (*meta)(void *ctx, uint64_t group, struct store_meta *out); /* 1 there, 0 no such store (empty meta) */
 
+	/*
+	 * From now on get, next and locks belong to this attempt, and may miss.  NULL: they wait for the disk, as is
+	 * right for a node that does not serve yet, and for tools.
+	 */
+	void (*attempt)(void *ctx, struct store_attempt *a);
+	/*
+	 * After a miss: calls ready once, when all that w has missed is there.  The call comes from the loop, like
+	 * store_events, outside any attempt and never from within await.
+	 */
+	void (*await)(struct store_wait *w, void (*ready)(void *arg), void *arg);
+	void (*release)(struct store_wait *w); /* accepts NULL.  ready is not called any more */
+
 	/* The committed rows, as applied so far: at least all that `applied` reported. */
-	/* 1 found (appended to row), 0 absent */
+	/* 1 found (appended to row), 0 absent, -1 missed */
 	int (*get)(void *ctx, uint64_t group, struct bytes key, struct buf *row);
 	/*
 	 * A cursor from the first key >= from (reverse: the last key <= from); from.n = 0: all keys.  `until` is a
 	 * hint: the cursor may omit the rows from it on (reverse: those before it).  until.n = 0: no hint.
 	 */
 	struct store_cursor *(*seek)(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse);
-	bool (*next)(struct store_cursor *c, struct bytes *key, struct bytes *row); /* valid until the next call */
+	/*
+	 * key and row are valid until the next call.  False: the end, or a miss.  After a miss the cursor is where it
+	 * was, and a later attempt may go on with it.  Seeking never misses; the first call of next does it instead.
+	 */
+	bool (*next)(struct store_cursor *c, struct bytes *key, struct bytes *row);
 	void (*close)(struct store_cursor *c);
-	/* Calls each(arg, key, row) for every applied row that has a lock, in key order.  It does not scan the runs. */
+	/*
+	 * Calls each(arg, key, row) for every applied row that has a lock, in key order.  It does not scan the runs.  If
+	 * it misses, it has left out some.
+	 */
 	void (*locks)(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row),
 	              void *arg);
 

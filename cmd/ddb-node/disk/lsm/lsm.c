@@ -709,11 +709,24 @@ void lsm_events(struct lsm *s, const struct store_events *e)
 	s->events = *e;
 }
 
+static void attempt(void *ctx, struct store_attempt *a)
+{
+	(void)ctx;
+	(void)a;
+}
+
+static void release(struct store_wait *w)
+{
+	(void)w;
+}
+
 struct store lsm_store(struct lsm *s)
 {
 	static const struct store_ops ops = {
 		.scan_all = scan_all,
 		.meta = meta,
+		.attempt = attempt,
+		.release = release,
 		.get = lsm_get,
 		.seek = lsm_seek,
 		.next = lsm_next,
