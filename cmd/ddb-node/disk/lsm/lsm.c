@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
+#include "disk/lsm/lsm_search.h"
 #include "disk/run/sql_sigbus.h"
 #include "disk/run/sql_vfs.h"
 #include "store/change_log_id.h"
@@ -225,7 +226,7 @@ static bool lookup_on_loop(struct lsm *s, const struct lsm_group *k, struct lsm_
 		else
 			r->was.known = nothing;
 		/* Clients wait for an urgent batch, and the worker may be busy. */
-		if (urgent && lsm_view_replaced(s->view, s->pool, k->space, r, &s->key) != 0)
+		if (urgent && lsm_search_replaced(s->view, s->pool, k->space, r, &s->key) != 0)
 			lsm_failed(s);
 		all &= r->was.known;
 	}

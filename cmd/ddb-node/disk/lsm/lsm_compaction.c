@@ -243,6 +243,8 @@ static struct compaction_plan next_plan(const struct lsm *s, bool *change_log, b
 	*urgent = pace.ratio >= COMPACTION_PLAN_STALL_RATIO;
 	if (!s->compacting)
 		p = compaction_plan_next(&items);
+	if (!s->compacting && p.kind == COMPACTION_PLAN_NONE && s->major_wanted && items.n > 0 && s->view->nfrozen == 0)
+		p.kind = COMPACTION_PLAN_MAJOR;
 	*change_log = p.kind == COMPACTION_PLAN_NONE || logs.n > 2 * COMPACTION_PLAN_L0_MAX;
 	if (!s->compacting && *change_log)
 		p = compaction_plan_next(&logs);
@@ -291,6 +293,7 @@ static void prepare_major_step(struct lsm *s, struct lsm_job *job)
 
 	if (s->major_age == 0) {
 		s->majors++;
+		s->major_wanted &= v->nfrozen > 0;
 		s->major_age = v->l0[0]->info.age;
 		buf_clear(&s->major_from);
 		lsm_blob_choose_for_major(s);
@@ -391,6 +394,16 @@ void lsm_plan(struct lsm *s)
 		return;
 	if (!urgent)
 		begin_compaction(s, &p, change_log);
+}
+
+void lsm_compact_range(struct lsm *s, struct bytes from, struct bytes until)
+{
+	struct lsm_layers in = lsm_view_layers(s->view, false);
+
+	s->major_wanted |= s->view->nfrozen > 0;
+	for (size_t i = 0; i + 1 < in.n; i++)
+		s->major_wanted |= lsm_layer_slice(&in.layer[i], from, until).n > 0;
+	lsm_plan(s);
 }
 
 void lsm_reclaim(struct lsm *s, bool disk_full)

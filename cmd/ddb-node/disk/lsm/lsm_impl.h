@@ -65,6 +65,7 @@ struct lsm {
 	bool emptied;               /* a group was emptied, and the flush that records it is not submitted yet */
 	uint64_t drops;             /* 1 + the number of spaces that groups of tables have left since the start */
 	bool reclaiming, disk_full; /* reclaiming: since lsm_reclaim, there may be runs to measure or purge */
+	bool major_wanted;          /* by lsm_compact_range */
 	uint64_t majors;            /* major compactions that have begun since the start */
 	uint64_t major_age;         /* of the newest L0 run when the current one began; 0: none is under way */
 	struct buf major_from;      /* the key at which its next step begins */
@@ -120,6 +121,11 @@ void lsm_count_baseline(struct lsm *s); /* call when the memtable of items is fr
 
 /* --- lsm_compaction.c */
 void lsm_plan(struct lsm *s); /* begins a compaction if one is due and none is under way */
+/*
+ * Reads pass many tombstones in from <= key < until (keys with their space; until.n = 0: to the end).  Compaction soon
+ * drops those that are in runs or frozen memtables now.  The call is cheap and may be repeated: the work is rate-limited.
+ */
+void lsm_compact_range(struct lsm *s, struct bytes from, struct bytes until);
 void lsm_list_live(const struct lsm *s, struct lsm_job *job); /* tells the job which spaces and ranges are in use */
 void lsm_compacted(struct lsm *s, struct lsm_job *job);
 void lsm_forgotten(struct lsm *s, struct lsm_job *job);

@@ -2,12 +2,15 @@
 
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
+#include "disk/lsm/lsm_search.h"
 #include "disk/lsm/merge_iter.h"
 #include "disk/run/blob.h"
+#include "store/change_log_id.h"
 
 struct store_cursor {
 	struct lsm *store;
-	struct lsm_view *view; /* NULL: there is no store */
+	struct lsm_view *view;    /* NULL: there is no store */
+	struct lsm_layers layers; /* of the view */
 	struct lsm_memtable *active;
 	struct merge_iter rows;
 	struct buf from, until;
@@ -20,10 +23,15 @@ struct store_cursor {
 	bool tolerant, damaged; /* tolerant: damage ends the cursor, not the process (store_ops.look) */
 };
 
+static struct lsm_layers layers_of(const struct lsm *s, uint64_t group)
+{
+	return lsm_view_layers(s->view, change_log_id_group(group) > 0);
+}
+
 bool lsm_get_memtable(struct lsm *s, uint64_t group, uint32_t space, struct bytes key, struct bytes *row)
 {
 	return memtable_get((*lsm_active(s, group))->rows, space, key, row) ||
-	       lsm_view_get_frozen(s->view, space, key, row);
+	       lsm_search_frozen(s->view, space, key, row);
 }
 
 /* If the bytes of row from `at` on are a reference, its row replaces them. */
@@ -53,55 +61,36 @@ int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 		return in_memory.n > 0;
 	}
 	run_key(&s->key, space, key);
-	if (lsm_view_get(s->view, s->pool, buf_view(&s->key), row) < 0 || resolve(s, row, before) != 0)
+	if (lsm_search_get(layers_of(s, group), s->pool, buf_view(&s->key), row) < 0 || resolve(s, row, before) != 0)
 		lsm_failed(s);
 	return row->n > before;
 }
 
 /* --- cursors ------------------------------------------------------------------------------------------------------ */
 
-/* The L1 runs that may have rows of a space. */
-static struct lsm_run *const *l1_runs_of(const struct lsm_view *v, uint32_t space, size_t *n)
-{
-	struct buf key = { 0 };
-	size_t first, last;
-
-	run_key(&key, space, BYTES_NONE);
-	first = lsm_view_l1_of(v, buf_view(&key));
-	if (first == v->l1_n)
-		first = 0;
-	run_key(&key, space + 1, BYTES_NONE);
-	last = lsm_view_l1_of(v, buf_view(&key));
-	buf_fini(&key);
-	*n = last < v->l1_n ? last + 1 - first : 0;
-	return v->l1 + first;
-}
-
 static int add_sources(struct store_cursor *c, uint32_t space)
 {
 	const struct lsm_view *v = c->view;
-	struct lsm_run *const *l1;
-	size_t n;
 
 	merge_iter_add_memtable(&c->rows, c->active->rows, space);
 	for (size_t i = 0; i < v->nfrozen; i++)
 		merge_iter_add_memtable(&c->rows, v->frozen[i]->rows, space);
-	for (size_t i = 0; i < v->l0_n; i++)
-		if (merge_iter_add_run(&c->rows, &v->l0[i]) != 0)
+	for (size_t i = 0; i < c->layers.n; i++)
+		if (merge_iter_add_layer(&c->rows, &c->layers.layer[i]) != 0)
 			return -1;
-	l1 = l1_runs_of(v, space, &n);
-	return merge_iter_add_l1(&c->rows, l1, n);
+	return 0;
 }
 
 /* The cursor holds an immutable state, so begin can be called at any later time. */
-static struct store_cursor *cursor_new(struct lsm *s, struct lsm_view *view, struct lsm_memtable *active,
-                                       uint32_t space, struct share *share, bool tolerant)
+static struct store_cursor *cursor_new(struct lsm *s, struct lsm_view *view, struct lsm_layers layers,
+                                       struct lsm_memtable *active, uint32_t space, struct share *share, bool tolerant)
 {
 	struct store_cursor *c = mem_new(sizeof *c);
 
 	*c = (struct store_cursor){
 		.store = s,
 		.view = view,
+		.layers = layers,
 		.active = active,
 		.space = space,
 		.share = share_hold(share),
@@ -175,7 +164,7 @@ struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, stru
 		c->store = s;
 		return c;
 	}
-	c = cursor_new(s, s->view, *lsm_active(s, group), k->space, k->share, false);
+	c = cursor_new(s, s->view, layers_of(s, group), *lsm_active(s, group), k->space, k->share, false);
 	begin(c, from, until, reverse);
 	return c;
 }
@@ -233,13 +222,13 @@ struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *
 	if (k == NULL || k->space == 0)
 		return NULL;
 	*meta = k->meta;
-	return cursor_new(s, s->view, *lsm_active(s, group), k->space, k->share, false);
+	return cursor_new(s, s->view, layers_of(s, group), *lsm_active(s, group), k->space, k->share, false);
 }
 
 struct store_cursor *lsm_look(struct store_cursor *snapshot, struct bytes from)
 {
-	struct store_cursor *c = cursor_new(snapshot->store, snapshot->view, snapshot->active, snapshot->space,
-	                                    snapshot->share, true);
+	struct store_cursor *c = cursor_new(snapshot->store, snapshot->view, snapshot->layers, snapshot->active,
+	                                    snapshot->space, snapshot->share, true);
 
 	begin(c, from, BYTES_NONE, false);
 	return c;
@@ -275,11 +264,27 @@ static void add_of_run(struct lsm *s, const struct lsm_run *f, struct candidates
 {
 	struct run *r;
 
-	if (f->info.locked == 0 || run_space(f->info.low) > c->space || run_space(f->info.high) < c->space)
+	if (f->info.locked == 0)
 		return;
 	r = run_pool_open(s->pool, &f->info);
 	if (r == NULL || run_locked(r, add_candidate, c) != 0)
 		lsm_failed(s);
+}
+
+static void add_of_layers(struct lsm *s, struct lsm_layers in, struct candidates *c)
+{
+	struct buf low = { 0 }, high = { 0 };
+
+	run_key(&low, c->space, BYTES_NONE);
+	run_key(&high, c->space + 1, BYTES_NONE);
+	for (size_t i = 0; i < in.n; i++) {
+		struct lsm_layer part = lsm_layer_slice(&in.layer[i], buf_view(&low), buf_view(&high));
+
+		for (size_t k = 0; k < part.n; k++)
+			add_of_run(s, part.run[k], c);
+	}
+	buf_fini(&low);
+	buf_fini(&high);
 }
 
 static void add_of_memtable(const struct memtable *rows, struct candidates *c)
@@ -314,10 +319,7 @@ void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes k
 	add_of_memtable((*lsm_active(s, group))->rows, &c);
 	for (size_t i = 0; i < s->view->nfrozen; i++)
 		add_of_memtable(s->view->frozen[i]->rows, &c);
-	for (size_t i = 0; i < s->view->l0_n; i++)
-		add_of_run(s, s->view->l0[i], &c);
-	for (size_t i = 0; i < s->view->l1_n; i++)
-		add_of_run(s, s->view->l1[i], &c);
+	add_of_layers(s, layers_of(s, group), &c);
 	if (c.n > 0)
 		qsort(c.key, c.n, sizeof *c.key, by_key);
 	for (size_t i = 0; i < c.n; i++) {

@@ -1,9 +1,24 @@
 #include "disk/lsm/lsm_view.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/random.h>
 
 #include "base/mem.h"
+#include "data/key.h"
+
+/* The manifest names only the space of a store of an earlier version.  No hash of a key is above this one. */
+static void cover_space(struct manifest_run *run)
+{
+	uint8_t top[KEY_HASH_N + 1];
+	struct buf high = { 0 };
+
+	memset(top, 0xff, sizeof top);
+	run_key(&high, run_space(run->low), (struct bytes){ top, sizeof top });
+	free((void *)run->high.p);
+	run->high = bytes_copy(buf_view(&high));
+	buf_fini(&high);
+}
 
 struct lsm_run *lsm_run_new(struct manifest_run *run)
 {
@@ -11,6 +26,8 @@ struct lsm_run *lsm_run_new(struct manifest_run *run)
 
 	f->info = *run;
 	*run = (struct manifest_run){ 0 };
+	if (f->info.old_format)
+		cover_space(&f->info);
 	return f;
 }
 
@@ -58,6 +75,18 @@ static void drop_run(struct lsm_run *f, lsm_run_gone *gone, void *arg)
 	free(f);
 }
 
+/* Each L0 run is a layer, and L1 is the last one. */
+static void make_layers(struct lsm_view *v)
+{
+	v->layer = mem_new((v->l0_n + 1) * sizeof *v->layer);
+	v->head = mem_new((v->l0_n + v->l1_n) * sizeof *v->head);
+	for (size_t i = 0; i < v->l0_n + v->l1_n; i++)
+		v->head[i] = bytes_head(lsm_view_run(v, i)->info.high);
+	for (size_t i = 0; i < v->l0_n; i++)
+		v->layer[(i + v->change_log_n) % v->l0_n] = (struct lsm_layer){ v->l0 + i, v->head + i, 1 };
+	v->layer[v->l0_n] = (struct lsm_layer){ v->l1, v->head + v->l0_n, v->l1_n };
+}
+
 struct lsm_view *lsm_view_new(const struct lsm_view *of)
 {
 	struct lsm_view *v = mem_new(sizeof *v);
@@ -73,6 +102,7 @@ struct lsm_view *lsm_view_new(const struct lsm_view *of)
 		v->l0[i]->refs++;
 	for (size_t i = 0; i < v->l1_n; i++)
 		v->l1[i]->refs++;
+	make_layers(v);
 	return v;
 }
 
@@ -89,6 +119,8 @@ void lsm_view_drop(struct lsm_view *v, lsm_run_gone *gone, void *arg)
 	free(v->frozen);
 	free(v->l0);
 	free(v->l1);
+	free(v->layer);
+	free(v->head);
 	free(v);
 }
 
@@ -107,66 +139,46 @@ size_t lsm_view_l1_of(const struct lsm_view *v, struct bytes key)
 	return low > 0 ? low - 1 : v->l1_n;
 }
 
-bool lsm_view_get_frozen(const struct lsm_view *v, uint32_t space, struct bytes key, struct bytes *row)
+struct lsm_layers lsm_view_layers(const struct lsm_view *v, bool change_log)
 {
-	for (size_t i = 0; i < v->nfrozen; i++)
-		if (memtable_get(v->frozen[i]->rows, space, key, row))
-			return true;
-	return false;
+	size_t skipped = change_log ? 0 : v->change_log_n;
+
+	return (struct lsm_layers){ v->layer + skipped, v->l0_n + 1 - skipped };
 }
 
-/* The Bloom filters are seldom in the processor's cache.  A search would wait for each of them in turn. */
-static void prefetch_filters(const struct lsm_view *v, struct run_pool *p, size_t l1, uint64_t hash)
+/* The index of the first run whose highest key is not below key. */
+static size_t first_reaching(const struct lsm_layer *l, struct bytes key)
 {
-	for (size_t i = 0; i < v->l0_n - v->change_log_n; i++)
-		run_pool_prefetch(p, v->l0[i]->info.number, hash);
-	if (l1 < v->l1_n)
-		run_pool_prefetch(p, v->l1[l1]->info.number, hash);
-}
+	uint64_t head = bytes_head(key);
+	size_t low = 0, high = l->n;
 
-/* Searches the runs that may have key, newest first, until one has it. */
-static int search_runs(const struct lsm_view *v, struct run_pool *p, struct bytes key, struct buf *row,
-                       struct store_worth *worth)
-{
-	size_t l1 = lsm_view_l1_of(v, key);
-	uint64_t hash = run_hash(key);
-	int found = 0;
+	while (low < high) {
+		size_t mid = low + (high - low) / 2;
 
-	prefetch_filters(v, p, l1, hash);
-	for (size_t i = 0; i <= v->l0_n && found == 0; i++) {
-		const struct manifest_run *info = i < v->l0_n    ? &v->l0[i]->info
-		                                  : l1 < v->l1_n ? &v->l1[l1]->info
-		                                                 : NULL;
-		struct run *r;
-
-		if (info == NULL || (i < v->l0_n && (bytes_cmp(key, info->low) < 0 || bytes_cmp(key, info->high) > 0)))
-			continue;
-		r = run_pool_open(p, info);
-		found = r == NULL ? -1 : row != NULL ? run_get(r, key, hash, row) : run_worth(r, key, hash, worth);
+		if (l->head[mid] != head ? l->head[mid] < head : bytes_cmp(l->run[mid]->info.high, key) < 0)
+			low = mid + 1;
+		else
+			high = mid;
 	}
-	return found;
+	return low;
 }
 
-int lsm_view_get(const struct lsm_view *v, struct run_pool *p, struct bytes key, struct buf *row)
+static bool begins_by(const struct lsm_layer *l, size_t i, struct bytes key)
 {
-	return search_runs(v, p, key, row, NULL);
+	return i < l->n && bytes_cmp(l->run[i]->info.low, key) <= 0;
 }
 
-int lsm_view_replaced(const struct lsm_view *v, struct run_pool *p, uint32_t space, struct store_row *row,
-                      struct buf *key)
+struct lsm_run *lsm_layer_find(const struct lsm_layer *l, struct bytes key)
 {
-	struct store_worth worth = { 0 };
-	struct bytes replaced;
+	size_t i = first_reaching(l, key);
 
-	if (row->was.known)
-		return 0;
-	if (lsm_view_get_frozen(v, space, row->key, &replaced)) {
-		row->was = store_row_was(row->key, replaced);
-		return 0;
-	}
-	run_key(key, space, row->key);
-	if (search_runs(v, p, buf_view(key), NULL, &worth) < 0)
-		return -1;
-	row->was = (struct store_was){ .known = true, .item = worth.rows > 0, .bytes = (uint32_t)worth.bytes };
-	return 0;
+	return begins_by(l, i, key) ? l->run[i] : NULL;
+}
+
+struct lsm_layer lsm_layer_slice(const struct lsm_layer *l, struct bytes low, struct bytes high)
+{
+	size_t first = first_reaching(l, low), end = high.n > 0 ? first_reaching(l, high) : l->n;
+
+	end += begins_by(l, end, high);
+	return (struct lsm_layer){ l->run + first, l->head + first, end > first ? end - first : 0 };
 }

@@ -35,12 +35,25 @@ struct lsm_memtable { /* once it is in a view it is frozen: no row is added, and
 	bool change_log; /* it has only rows of change logs */
 };
 
+struct lsm_layer { /* disjoint runs in key order */
+	struct lsm_run *const *run;
+	const uint64_t *head; /* bytes_head of each run's highest key, which decides most comparisons */
+	size_t n;
+};
+
+struct lsm_layers {
+	const struct lsm_layer *layer;
+	size_t n;
+};
+
 struct lsm_view {
 	unsigned refs;
 	struct lsm_memtable **frozen; /* newest first */
 	struct lsm_run **l0; /* the runs of items, newest first; then change_log_n runs of change logs, newest first */
 	struct lsm_run **l1; /* by low */
 	size_t nfrozen, l0_n, change_log_n, l1_n;
+	struct lsm_layer *layer; /* set by lsm_view_new: those of change logs, then those of items */
+	uint64_t *head;
 };
 
 /* Called with each run whose last reference is dropped, before it is freed. */
@@ -64,12 +77,14 @@ static inline struct lsm_run *lsm_view_run(const struct lsm_view *v, size_t i)
 /* The index of the only L1 run that may have key; l1_n: there is none. */
 size_t lsm_view_l1_of(const struct lsm_view *v, struct bytes key);
 
-/* Searches the frozen memtables.  row->n = 0: a tombstone.  False: they do not have key. */
-bool lsm_view_get_frozen(const struct lsm_view *v, uint32_t space, struct bytes key, struct bytes *row);
-/* Searches the runs.  1: found, and appended to row (a tombstone appends nothing).  0: not found.  -1: an error. */
-int lsm_view_get(const struct lsm_view *v, struct run_pool *p, struct bytes key, struct buf *row);
-/* Sets row->was, unless it is known.  A new key costs only probes of Bloom filters.  key: scratch.  -1 on failure. */
-int lsm_view_replaced(const struct lsm_view *v, struct run_pool *p, uint32_t space, struct store_row *row,
-                      struct buf *key);
+/*
+ * The layers that a read must search, newest first: of two runs that have the same key, the newer one is in the earlier
+ * layer.  change_log: the read is of a change log, whose rows may be in any run.  Valid as long as the view.
+ */
+struct lsm_layers lsm_view_layers(const struct lsm_view *v, bool change_log);
+/* The only run of the layer that may have key; NULL: none. */
+struct lsm_run *lsm_layer_find(const struct lsm_layer *l, struct bytes key);
+/* The runs of the layer that may have keys in low <= key <= high; high.n = 0: to the end. */
+struct lsm_layer lsm_layer_slice(const struct lsm_layer *l, struct bytes low, struct bytes high);
 
 #endif

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "disk/run/blob.h"
 
 struct merge_iter_source {
 	struct bytes key, row;
@@ -115,7 +116,7 @@ void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, 
 	advance(m, s);
 }
 
-static int add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t at, size_t n)
+int merge_iter_add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t n)
 {
 	struct merge_iter_source *s;
 
@@ -123,25 +124,17 @@ static int add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t at,
 		return 0;
 	s = add_source(m);
 	s->run = run;
-	s->at = at;
+	s->at = m->reverse ? n - 1 : 0;
 	s->nruns = n;
 	return next_run(m, s) < 0 ? -1 : advance(m, s);
 }
 
-int merge_iter_add_run(struct merge_iter *m, struct lsm_run *const *run)
+int merge_iter_add_layer(struct merge_iter *m, const struct lsm_layer *l)
 {
-	const struct manifest_run *r = &(*run)->info;
-	bool apart = m->reverse
-	                     ? (m->from.n > 0 && bytes_cmp(r->low, m->from) > 0) ||
-	                               (m->until.n > 0 && bytes_cmp(r->high, m->until) < 0)
-	                     : bytes_cmp(r->high, m->from) < 0 || (m->until.n > 0 && bytes_cmp(r->low, m->until) >= 0);
+	struct lsm_layer part = m->reverse ? lsm_layer_slice(l, m->until, m->from)
+	                                   : lsm_layer_slice(l, m->from, m->until);
 
-	return apart ? 0 : add_runs(m, run, 0, 1);
-}
-
-int merge_iter_add_l1(struct merge_iter *m, struct lsm_run *const *l1, size_t n)
-{
-	return add_runs(m, l1, m->reverse && n > 0 ? n - 1 : 0, n);
+	return merge_iter_add_runs(m, part.run, part.n);
 }
 
 static int compare(const struct merge_iter_source *a, const struct merge_iter_source *b)
@@ -175,10 +168,15 @@ int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row)
 	if (m->last < m->n) {
 		struct merge_iter_source *last = &m->source[m->last];
 
-		for (size_t i = 0; i < m->n; i++)
-			if (i != m->last && m->source[i].valid && compare(&m->source[i], last) == 0 &&
-			    advance(m, &m->source[i]) != 0)
+		for (size_t i = 0; i < m->n; i++) {
+			struct merge_iter_source *s = &m->source[i];
+
+			if (i == m->last || !s->valid || compare(s, last) != 0)
+				continue;
+			m->hidden_bytes += s->key.n + blob_row_bytes(s->row);
+			if (advance(m, s) != 0)
 				return -1;
+		}
 		if (advance(m, last) != 0)
 			return -1;
 	}

@@ -24,6 +24,8 @@ struct merge_iter {
 	struct merge_iter_source *source;
 	size_t n, cap;
 	size_t last; /* the source of the row given out last; n: none */
+	uint64_t
+		hidden_bytes; /* keys and rows that newer ones have hidden so far; compaction weighs its output by it */
 };
 
 /*
@@ -35,9 +37,10 @@ void merge_iter_fini(struct merge_iter *m);
 
 /* Adds the rows that a memtable has in one space.  from and until must lie in that space. */
 void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, uint32_t space);
-int merge_iter_add_run(struct merge_iter *m, struct lsm_run *const *run); /* run points into the array of a view */
-/* Adds consecutive L1 runs as one source. */
-int merge_iter_add_l1(struct merge_iter *m, struct lsm_run *const *l1, size_t n);
+/* Adds disjoint runs in key order as one source.  The array must stay. */
+int merge_iter_add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t n);
+int merge_iter_add_layer(struct merge_iter *m,
+                         const struct lsm_layer *l); /* those of its runs that the range reaches */
 
 /* 1, valid until the next call; 0 at the end */
 int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row);

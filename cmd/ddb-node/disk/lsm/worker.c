@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/lsm/lsm_search.h"
 
 struct worker_install { /* a snapshot of a group that is being received */
 	UT_hash_handle hh;
@@ -43,7 +44,7 @@ static int look_up_batch(struct worker *w, struct lsm_job *job)
 	int r = 0;
 
 	for (size_t i = 0; i < job->batch->n && r == 0; i++)
-		r = lsm_view_replaced(job->view, w->pool, job->space, &job->batch->rows[i], &key);
+		r = lsm_search_replaced(job->view, w->pool, job->space, &job->batch->rows[i], &key);
 	buf_fini(&key);
 	return r;
 }

@@ -26,12 +26,12 @@ static int add_sources(struct worker_compaction *m)
 
 	for (size_t i = job->l0; i < job->l0 + job->l0_n; i++) {
 		m->expected += v->l0[i]->info.bytes;
-		if (merge_iter_add_run(&m->rows, &v->l0[i]) != 0)
+		if (merge_iter_add_runs(&m->rows, &v->l0[i], 1) != 0)
 			return -1;
 	}
 	for (size_t i = job->l1; i < job->l1 + job->l1_n; i++)
 		m->expected += v->l1[i]->info.bytes;
-	return merge_iter_add_l1(&m->rows, &v->l1[job->l1], job->l1_n);
+	return merge_iter_add_runs(&m->rows, &v->l1[job->l1], job->l1_n);
 }
 
 int worker_compact_begin(struct worker *w, struct lsm_job *job)

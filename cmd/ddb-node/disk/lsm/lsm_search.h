@@ -1,0 +1,15 @@
+/* lsm_search: finds the newest row of one key in a view. */
+#ifndef NODE_DISK_LSM_LSM_SEARCH_H
+#define NODE_DISK_LSM_LSM_SEARCH_H
+
+#include "disk/lsm/lsm_view.h"
+
+/* Searches the frozen memtables.  row->n = 0: a tombstone.  False: they do not have key. */
+bool lsm_search_frozen(const struct lsm_view *v, uint32_t space, struct bytes key, struct bytes *row);
+/* Searches the runs.  1: found, and appended to row (a tombstone appends nothing).  0: not found.  -1: an error. */
+int lsm_search_get(struct lsm_layers in, struct run_pool *p, struct bytes key, struct buf *row);
+/* Sets row->was, unless it is known.  A new key costs only probes of Bloom filters.  key: scratch.  -1 on failure. */
+int lsm_search_replaced(const struct lsm_view *v, struct run_pool *p, uint32_t space, struct store_row *row,
+                        struct buf *key);
+
+#endif
