@@ -1,6 +1,6 @@
 /*
  * node_metrics: the table of a node's metrics.
- * Does not: count.  The modules do that, and the host sets the gauges.
+ * Does not: count.  The modules do that, and the host sets those of the store.
  */
 #ifndef NODE_NODE_METRICS_H
 #define NODE_NODE_METRICS_H
@@ -15,6 +15,7 @@ struct node_metrics {
 	struct metrics_gauge store_queued; /* bytes given to the stores and not yet applied */
 	struct metrics_gauge merging;      /* 1: a compaction is running */
 	struct metrics_gauge blob_bytes, blob_garbage;
+	struct metrics_count tombstones_passed, tombstone_seeks, tombstone_flushes;
 	struct metrics_gauge disk_full, busy; /* 1: yes */
 };
 

@@ -99,6 +99,8 @@ static void keep_states(struct group *g, unsigned from, unsigned n)
 		memmove(g->states, g->states + from, n * sizeof *g->states);
 	g->n = n;
 	g->since = n > 0 ? n - 1 : 0;
+	rowtree_release(g->deleted);
+	g->deleted = NULL;
 }
 
 static void add_state(struct group *g, struct state s)
@@ -263,6 +265,15 @@ static void split(struct store_mem *m, struct job *job, struct state *s)
 	rowtree_count(s->root, &s->meta);
 }
 
+static void note_deletes(struct group *g, const struct store_batch *b)
+{
+	struct rowtree_change unused;
+
+	for (size_t i = 0; i < b->n; i++)
+		if (b->rows[i].row.n == 0)
+			g->deleted = rowtree_put(g->deleted, b->rows[i].key, BYTES_LIT("-"), &unused);
+}
+
 static void do_apply(struct store_mem *m, struct job *job)
 {
 	struct group *g = job->g;
@@ -274,6 +285,7 @@ static void do_apply(struct store_mem *m, struct job *job)
 	s.meta = job->batch->meta;
 	store_counted(&s.meta, &store_mem_last(g)->meta);
 	write_rows(&s, job->batch);
+	note_deletes(g, job->batch);
 	if (job->batch->split.n > 0)
 		split(m, job, &s);
 	add_state(g, s);

@@ -27,6 +27,7 @@ struct group {
 	/* The disk: states[0] is checkpointed, the last is applied.  n = 0: no store. */
 	struct state *states;
 	unsigned n, cap;
+	struct rowtree *deleted;                 /* the keys deleted since the last checkpoint: tombstones, unless they have a row again */
 	struct state install;
 	bool installing;
 	bool wanted;                             /* a checkpoint waits for snapshots to close */

@@ -11,6 +11,9 @@ struct store_cursor {
 	struct rowtree_walk walk;
 	struct bytes until;                      /* owned */
 	bool reverse;
+	struct rowtree *deleted;                 /* the group's, when it was opened */
+	struct rowtree_walk deleted_walk;
+	struct bytes tombstone;                  /* the next key of that walk; n = 0: there is none */
 };
 
 static struct state visible(struct group *g)
@@ -63,9 +66,26 @@ static struct store_cursor *cursor_new(struct store_mem *m, struct rowtree *root
 	return c;
 }
 
+static void next_tombstone(struct store_cursor *c)
+{
+	struct bytes row;
+
+	if (!rowtree_next(&c->deleted_walk, &c->tombstone, &row))
+		c->tombstone = BYTES_NONE;
+}
+
+static struct store_cursor *with_tombstones(struct store_cursor *c, struct rowtree *deleted, struct bytes from)
+{
+	c->deleted = rowtree_hold(deleted);
+	rowtree_seek(deleted, from, c->walk.reverse, &c->deleted_walk);
+	next_tombstone(c);
+	return c;
+}
+
 static struct store_cursor *seek(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse)
 {
-	struct store_cursor *c = cursor_new(ctx, visible(store_mem_find(ctx, group)).root, from, reverse);
+	struct group *g = store_mem_find(ctx, group);
+	struct store_cursor *c = with_tombstones(cursor_new(ctx, visible(g).root, from, reverse), g != NULL ? g->deleted : NULL, from);
 
 	c->until = bytes_copy(until);
 	c->reverse = reverse;
@@ -79,6 +99,25 @@ static bool next(struct store_cursor *c, struct bytes *key, struct bytes *row)
 	       (c->until.n == 0 || (c->reverse ? bytes_cmp(*key, c->until) >= 0 : bytes_cmp(*key, c->until) < 0));
 }
 
+/* It comes back with every tombstone, so that few keys are enough to meet some. */
+static bool step(struct store_cursor *c, struct bytes *key, struct bytes *row)
+{
+	struct rowtree_walk ahead;
+	int order;
+
+	if (c->tombstone.n == 0)
+		return next(c, key, row);
+	ahead = c->walk;
+	order = !rowtree_next(&ahead, key, row) ? -1 : c->reverse ? bytes_cmp(*key, c->tombstone) : bytes_cmp(c->tombstone, *key);
+	*key = c->tombstone;
+	*row = BYTES_NONE;
+	if (order <= 0)
+		next_tombstone(c);
+	if (order >= 0)
+		return next(c, key, row);
+	return c->until.n == 0 || (bytes_cmp(*key, c->until) >= 0) == c->reverse;
+}
+
 static void close_cursor(struct store_cursor *c)
 {
 	if (c == NULL)
@@ -89,6 +128,7 @@ static void close_cursor(struct store_cursor *c)
 		c->m->snapshots--;
 	}
 	rowtree_release(c->root);
+	rowtree_release(c->deleted);
 	free((void *)c->until.p);
 	free(c);
 }
@@ -114,7 +154,7 @@ static struct store_cursor *snapshot(void *ctx, uint64_t group, struct store_met
 	if (g == NULL || !g->there)
 		return NULL;
 	*out = g->behind ? g->before.meta : store_mem_last(g)->meta;      /* of the rows, which may be ahead of what was reported */
-	c = cursor_new(m, visible(g).root, BYTES_NONE, false);
+	c = with_tombstones(cursor_new(m, visible(g).root, BYTES_NONE, false), g->deleted, BYTES_NONE);
 	c->g = g;
 	g->snapshots++;
 	m->snapshots++;
@@ -123,7 +163,7 @@ static struct store_cursor *snapshot(void *ctx, uint64_t group, struct store_met
 
 static struct store_cursor *look(struct store_cursor *snapshot, struct bytes from)
 {
-	return cursor_new(snapshot->m, snapshot->root, from, false);
+	return with_tombstones(cursor_new(snapshot->m, snapshot->root, from, false), snapshot->deleted, from);
 }
 
 static bool damaged(const struct store_cursor *c)
@@ -155,6 +195,7 @@ const struct store_ops store_mem_readers = {
 	.get = get,
 	.seek = seek,
 	.next = next,
+	.step = step,
 	.close = close_cursor,
 	.locks = locks,
 	.snapshot = snapshot,

@@ -47,7 +47,7 @@ struct store_cursor *barrier_look(struct node *n, struct group *g, struct bytes 
 
 bool barrier_next(struct node *n, struct store_cursor *c, struct bytes *key, struct bytes *row)
 {
-	return n->store.ops->next(c, key, row);
+	return n->store.ops->step(c, key, row);
 }
 
 bool barrier_end(struct node *n, struct store_cursor *c)

@@ -52,6 +52,7 @@ static bool read_left(struct node *n, const struct group *g, uint64_t slot, stru
 {
 	struct store_left left = { .rows = NULL };
 	struct bytes k, row;
+	size_t passed = 0;
 	bool fit;
 
 	if (g->rowless)
@@ -59,14 +60,17 @@ static bool read_left(struct node *n, const struct group *g, uint64_t slot, stru
 	fit = left.meta.applied > 0 && left.meta.applied >= slot;
 	out->lost = left.rows == NULL;
 	buf_bytes(&out->next, left.until);
-	while (fit && !out->lost && n->store.ops->next(left.rows, &k, &row) &&
+	while (fit && !out->lost && n->store.ops->step(left.rows, &k, &row) &&
 	       (left.until.n == 0 || bytes_cmp(k, left.until) < 0)) {
-		if (out->rows.n >= n->opt.snapshot_bytes) {
+		if (out->rows.n + passed >= n->opt.snapshot_bytes) {
 			buf_clear(&out->next);
 			buf_bytes(&out->next, k);
 			break;
 		}
-		MSG_LIST_PUT(&out->rows, row, (&(struct msg_row){ k, row }), MSG_VERSION);
+		if (row.n > 0)
+			MSG_LIST_PUT(&out->rows, row, (&(struct msg_row){ k, row }), MSG_VERSION);
+		else
+			passed += STORE_STEP_BYTES;
 	}
 	n->store.ops->close(left.rows);
 	return fit;

@@ -42,6 +42,7 @@ static void send_chunk(struct node *n, struct snap_out *s)
 {
 	struct buf rows = { 0 }, b = { 0 };
 	struct bytes key, value;
+	size_t passed = 0;
 	struct msg_snap_rows m = {
 		.group = s->group,
 		.from = n->self,
@@ -50,10 +51,14 @@ static void send_chunk(struct node *n, struct snap_out *s)
 		.seq = s->sent++,
 	};
 
-	while (rows.n < (s->gentle ? n->opt.snapshot_bytes / GENTLE : n->opt.snapshot_bytes)) {
-		if (!n->store.ops->next(s->cursor, &key, &value)) {
+	while (rows.n + passed < (s->gentle ? n->opt.snapshot_bytes / GENTLE : n->opt.snapshot_bytes)) {
+		if (!n->store.ops->step(s->cursor, &key, &value)) {
 			s->done = true;
 			break;
+		}
+		if (value.n == 0) {
+			passed += STORE_STEP_BYTES;
+			continue;
 		}
 		MSG_LIST_PUT(&rows, row, (&(struct msg_row){ key, value }), MSG_VERSION);
 	}

@@ -57,7 +57,7 @@ static void add_child(struct group *g, uint64_t slot, uint64_t time, struct byte
 /* Load the children that the store knows.  execute_split adds those that are chosen but not applied. */
 static void load_children(struct node *n, struct group *g)
 {
-	struct system_key from = system_row_split(0);
+	struct system_key from = system_row_split(0), end = system_row_end(SYSTEM_ROW_SPLIT);
 	struct store_cursor *c;
 	struct bytes key, row;
 	uint64_t slot;
@@ -65,7 +65,7 @@ static void load_children(struct node *n, struct group *g)
 	if (g->split.known)
 		return;
 	g->split.known = true;
-	c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), BYTES_NONE, false);
+	c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), system_row_view(&end), false);
 	while (c != NULL && n->store.ops->next(c, &key, &row) && system_row_kind(key, &slot) == SYSTEM_ROW_SPLIT) {
 		struct image im = { 0 };
 
@@ -126,8 +126,9 @@ bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time,
 
 static void load_parents(struct node *n, struct group *g)
 {
-	struct system_key from = system_row_parent(0);
-	struct store_cursor *c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), BYTES_NONE, false);
+	struct system_key from = system_row_parent(0), end = system_row_end(SYSTEM_ROW_PARENT);
+	struct store_cursor *c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), system_row_view(&end),
+	                                            false);
 	struct bytes key, row;
 	uint64_t id;
 
@@ -140,8 +141,9 @@ static void load_parents(struct node *n, struct group *g)
 
 bool split_was_born_at(struct node *n, const struct group *g, uint64_t time)
 {
-	struct system_key from = system_row_parent(0);
-	struct store_cursor *c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), BYTES_NONE, false);
+	struct system_key from = system_row_parent(0), end = system_row_end(SYSTEM_ROW_PARENT);
+	struct store_cursor *c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), system_row_view(&end),
+	                                            false);
 	struct image im = { 0 };
 	struct bytes key, row;
 	bool born = false;

@@ -11,18 +11,27 @@
 #include "data/key.h"
 #include "store/system_row.h"
 
-/* The first or the last item of the group has the same partition key as `key`. */
+#define DELETED_MAX 4000u /* that a write passes to find an end of the group */
+
+/*
+ * No item of the group is before the collection of `key`; last: none is behind it.  False, too, if many deleted items
+ * hide that.
+ */
 static bool ends_with(struct node *n, struct group *g, struct bytes key, bool last)
 {
 	struct row_iter m;
+	unsigned deleted = 0;
 	bool same = false;
 
 	row_iter_open(&m, n, g, last ? group_high(g) : group_low(g), BYTES_NONE, last, group_chosen(g));
-	while (row_iter_next(&m)) {
+	while (deleted < DELETED_MAX && row_iter_next_or_tombstone(&m)) {
+		if (!m.image.found)
+			deleted += m.deleted ? STORE_STEP_TOMBSTONES : 1;
 		if (system_row_is(m.key) || !group_in_range(g, m.key))
 			continue;
 		same = m.key.n > KEY_HASH_N && memcmp(m.key.p, key.p, KEY_HASH_N) == 0;
-		break;
+		if (same || m.image.found)
+			break;
 	}
 	row_iter_close(&m);
 	return same;

@@ -9,6 +9,7 @@
 #define SCAN_ITEMS_MAX 100000u    /* most rows that a page reads */
 #define SCAN_BYTES_MAX (1u << 20) /* most bytes of items, as the API counts */
 #define SCAN_PAUSE 4000u /* unwanted rows or tombstones after which a page ends early, because other requests wait */
+#define SCAN_HURRY 64u   /* deletes in the overlay at which they are applied at once: the store passes them faster */
 #define SCAN_STEPS 8u    /* unwanted rows that are skipped one by one; then a seek to their end is cheaper */
 #define UNIT_BYTES 4096u
 
@@ -28,6 +29,7 @@ struct scanning {
 	unsigned passed; /* unwanted rows since the last wanted one, or the last seek */
 	unsigned passed_all;
 	bool bad;
+	bool first_version; /* of the request */
 };
 
 static unsigned local_of(const struct scanning *s, struct bytes key)
@@ -62,11 +64,24 @@ static bool find_next(struct scanning *s, struct bytes key, struct buf *out)
 	return true;
 }
 
-/* Count a row that is passed over.  True: there were too many, and the page ends at this one. */
+/* Count the row or the deleted keys that are passed over.  True: the page ends here, as after too many. */
 static bool pauses(struct scanning *s, struct bytes key)
 {
-	if (++s->passed_all <= SCAN_PAUSE)
+	/* A page that has reached its Limit gets a LastEvaluatedKey whether or not an item follows. */
+	if (s->iter.deleted && s->m.limit > 0 && s->page.scanned == s->m.limit) {
+		s->page.more = 1;
+		return true;
+	}
+	s->passed_all += s->iter.deleted ? STORE_STEP_TOMBSTONES : 1;
+	if (s->passed_all <= SCAN_PAUSE)
 		return false;
+	metrics_add(&service_of(s->n)->metrics.pauses, 1);
+	/* ddb-autoadmin and old releases of ddb-archive would take a pause for the end.  They use the first version. */
+	if (s->first_version && s->iter.deleted && s->m.index == 0) {
+		buf_set(&s->last, key);
+		s->page.more = 1;
+		return true;
+	}
 	buf_bytes(&s->paused, key);
 	s->page.paused = buf_view(&s->paused);
 	return true;
@@ -75,7 +90,7 @@ static bool pauses(struct scanning *s, struct bytes key)
 /* Skip an unwanted row.  False: the page ends here, because no wanted row follows, or too many rows were skipped. */
 static bool skip_row(struct scanning *s, struct bytes key)
 {
-	if (s->m.index > 0 && pauses(s, key))
+	if ((s->m.index > 0 || s->iter.deleted) && pauses(s, key))
 		return false;
 	if (system_row_is(key) || ++s->passed < SCAN_STEPS || key_partition_n(key) == 0)
 		return true;
@@ -193,6 +208,8 @@ static void scan_rows(struct scanning *s, uint8_t how)
 	row_iter_close(&s->iter);
 	if (how >= MSG_READ_PAST)
 		past_rows_leave(s->n, s->g);
+	if (s->iter.deletes >= SCAN_HURRY)
+		group_hurry(s->n, s->g);
 	s->page.last_key = buf_view(&s->last);
 	s->page.items = buf_view(&s->items);
 }
@@ -241,7 +258,9 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	struct bytes left, reached;
 	uint8_t how;
 
-	if (!SERVICE_GET(scan, body, m) || (m->filter.n > 0 && !expr_check(m->filter, EXPR_KIND_CONDITION)) ||
+	s.first_version = !msg_get_scan(body, m, MSG_VERSION);
+	if ((s.first_version && !msg_get_scan(body, m, MSG_VERSION_MIN)) ||
+	    (m->filter.n > 0 && !expr_check(m->filter, EXPR_KIND_CONDITION)) ||
 	    (m->projection.n > 0 && !expr_check(m->projection, EXPR_KIND_PROJECTION)) || (m->fetch && m->index == 0)) {
 		reply_refuse(n, NULL, conn, rid, MSG_page, RESULT_INTERNAL, "malformed request");
 		return;

@@ -98,7 +98,8 @@ static bool read_some(struct node *n, struct group *g, struct summing *s)
 			break;
 		}
 		bytes += key.n + row.n;
-		add_row(s, key, row);
+		if (row.n > 0)
+			add_row(s, key, row);
 	}
 	end_bucket(s);
 	return barrier_end(n, c);

@@ -41,6 +41,7 @@ struct service_metrics {
 	struct metrics_count queued[2];                        /* requests of clients, background requests */
 	struct metrics_count expiry_yielded, backfill_yielded; /* slices that were due, and were put off */
 	struct metrics_count replicated, obsolete, swept;      /* rows of peers, applied and not; tombstones */
+	struct metrics_count pauses;                           /* of scans, among rows that they do not want */
 	struct metrics_count searches;
 	struct metrics_count vector_read[2]; /* bytes of records that they have read: from the store, from the cache */
 	struct metrics_count vector_unkept;  /* those from the store for which the cache had no room */

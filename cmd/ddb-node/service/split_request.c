@@ -15,6 +15,7 @@
 #define PARKED_MAX 4096u /* others are refused */
 #define PATIENCE_US 500000u
 #define STORE_WAIT_US 200000u /* longest wait of a split for the store */
+#define DELETED_MAX 16000u    /* that one search for a key passes */
 #define EXACT_ROWS_MAX 2000u  /* up to this many rows, the middle one is found by counting */
 
 /* --- requests that wait ------------------------------------------------------------------------------------------- */
@@ -140,20 +141,37 @@ static struct split_point point_of(struct bytes key)
 	return p;
 }
 
-/* The first hash of an item from `from` on; reverse: the last one.  False: there is none. */
-static bool find_hash(struct node *n, struct group *g, struct bytes from, bool reverse, struct split_point *out)
+/* As row_iter_next.  Also false when *deleted has reached DELETED_MAX. */
+static bool next_item(struct row_iter *m, unsigned *deleted)
+{
+	while (*deleted < DELETED_MAX && row_iter_next_or_tombstone(m)) {
+		if (m->image.found)
+			return true;
+		*deleted += m->deleted ? STORE_STEP_TOMBSTONES : 0;
+	}
+	return false;
+}
+
+/*
+ * The first hash of an item from `from` on; reverse: the last one.  False: there is none, or *hidden: too many deleted
+ * items come first.  The store remembers where they are, so the next request gets further.
+ */
+static bool find_hash(struct node *n, struct group *g, struct bytes from, bool reverse, struct split_point *out,
+                      bool *hidden)
 {
 	struct row_iter m;
+	unsigned deleted = 0;
 	bool found = false;
 
 	row_iter_open(&m, n, g, from, BYTES_NONE, reverse, group_chosen(g));
-	while (!found && row_iter_next(&m) &&
+	while (!found && next_item(&m, &deleted) &&
 	       (reverse || group_high(g).n == 0 || bytes_cmp(m.key, group_high(g)) < 0)) {
 		found = !key_is_system(m.key) && group_in_range(g, m.key);
 		if (found)
 			*out = point_of(m.key);
 	}
 	row_iter_close(&m);
+	*hidden = deleted >= DELETED_MAX;
 	return found;
 }
 
@@ -164,18 +182,20 @@ static void next_hash(struct split_point *p)
 		continue;
 }
 
-/* The hash of the row in the middle. */
-static void count_to_middle(struct node *n, struct group *g, uint64_t rows, struct split_point *out)
+/* The hash of the row in the middle.  False: too many deleted items are before it. */
+static bool count_to_middle(struct node *n, struct group *g, uint64_t rows, struct split_point *out)
 {
 	struct row_iter m;
+	unsigned deleted = 0;
 
 	row_iter_open(&m, n, g, group_low(g), BYTES_NONE, false, group_chosen(g));
-	for (uint64_t i = 0; i <= rows / 2 && row_iter_next(&m);)
+	for (uint64_t i = 0; i <= rows / 2 && next_item(&m, &deleted);)
 		if (!key_is_system(m.key) && group_in_range(g, m.key)) {
 			*out = point_of(m.key);
 			i++;
 		}
 	row_iter_close(&m);
+	return deleted < DELETED_MAX;
 }
 
 /* Hashes are spread evenly, so the middle between two of them has half of the items before it. */
@@ -199,8 +219,9 @@ static void halve(const struct split_point *a, const struct split_point *b, stru
 	}
 }
 
-/* Returns NULL with the split point in *out, or why there is none. */
-static const char *choose_point(struct node *n, struct group *g, struct bytes wanted, struct split_point *out)
+/* Returns NULL with the split point in *out, or why there is none.  hidden: as find_hash's. */
+static const char *choose_point(struct node *n, struct group *g, struct bytes wanted, struct split_point *out,
+                                bool *hidden)
 {
 	struct split_point first, last, behind;
 	uint64_t rows = group_stored(g)->rows;
@@ -211,20 +232,18 @@ static const char *choose_point(struct node *n, struct group *g, struct bytes wa
 		               ? NULL
 		               : "the partition cannot be split at this key";
 	}
-	if (!find_hash(n, g, group_low(g), false, &first) || !find_hash(n, g, group_high(g), true, &last) ||
-	    bytes_eq(view(&first), view(&last)))
+	if (!find_hash(n, g, group_low(g), false, &first, hidden) ||
+	    !find_hash(n, g, group_high(g), true, &last, hidden) || bytes_eq(view(&first), view(&last)))
 		return "the partition has fewer than two different partition keys";
 	behind = first;
 	next_hash(&behind); /* cannot overflow: last is greater than first */
 	if (behind.hash[0] == 0)
 		behind = (struct split_point){ { 1 }, KEY_HASH_N };
-	if (rows <= EXACT_ROWS_MAX)
-		count_to_middle(n, g, rows, out);
-	else
+	if (rows > EXACT_ROWS_MAX || !count_to_middle(n, g, rows, out))
 		halve(&first, &last, out);
 	if (bytes_cmp(view(out), view(&behind)) < 0)
 		*out = behind;
-	return find_hash(n, g, view(out), false, out) ? NULL : "the partition has too few keys";
+	return find_hash(n, g, view(out), false, out, hidden) ? NULL : "the partition has too few keys";
 }
 
 /* --- the request -------------------------------------------------------------------------------------------------- */
@@ -281,10 +300,13 @@ static void try_split(struct node *n, struct group *g, const struct msg_group_sp
                       struct bytes body)
 {
 	struct split_point point;
-	const char *why = choose_point(n, g, m->key, &point);
+	bool hidden = false;
+	const char *why = choose_point(n, g, m->key, &point, &hidden);
 	uint64_t slot;
 
-	if (why != NULL)
+	if (hidden)
+		refuse(n, conn, rid, RESULT_NOT_READY, "the search for the middle is passing many deleted items");
+	else if (why != NULL)
 		refuse(n, conn, rid, RESULT_INVALID, why);
 	else if (group_has_log_replica(g))
 		refuse(n, conn, rid, RESULT_NOT_READY, "a node with a replica of the partition is down");

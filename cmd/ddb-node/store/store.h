@@ -25,6 +25,9 @@
 #define STORE_BATCH_ROWS 2000
 #define STORE_BATCH_BYTES (2u << 20)
 
+#define STORE_STEP_TOMBSTONES 16 /* store_ops.step comes back with one tombstone of so many */
+#define STORE_STEP_BYTES 512     /* passing them costs about as much as copying so many bytes of rows */
+
 struct store_was {      /* the row that a new row replaces */
 	bool known;     /* false: not looked up yet */
 	bool item;      /* it counts as an item (store_row_worth) */
@@ -97,9 +100,9 @@ struct store_cursor; /* over one group, in key order; sees a consistent state un
 struct store_wait;
 
 struct store_attempt {
-	uint64_t table;  /* tables take turns at the disk */
-	bool background; /* no client waits: the fetches go last, and the cache does not keep what they bring */
-	bool missed;     /* out */
+	uint64_t table;          /* tables take turns at the disk */
+	bool background;         /* no client waits: the fetches go last, and the cache does not keep what they bring */
+	bool missed;             /* out */
 	struct store_wait *wait; /* in: of an earlier attempt, or NULL.  A miss creates it if needed */
 };
 
@@ -133,6 +136,12 @@ struct store_ops {
 	 * was, and a later attempt may go on with it.  Seeking never misses; the first call of next does it instead.
 	 */
 	bool (*next)(struct store_cursor *c, struct bytes *key, struct bytes *row);
+	/*
+	 * next passes any number of tombstones, which deletes have left.  step is the same, but it also comes back with
+	 * some of them: row.n = 0, and key is how far the cursor has got.  A caller that counts these as rows does
+	 * bounded work.  Replicas differ in the tombstones that they have.
+	 */
+	bool (*step)(struct store_cursor *c, struct bytes *key, struct bytes *row);
 	void (*close)(struct store_cursor *c);
 	/*
 	 * Calls each(arg, key, row) for every applied row that has a lock, in key order.  It does not scan the runs.  If

@@ -96,6 +96,12 @@ static inline struct system_key system_row_backfill(uint32_t index)
 	return k;
 }
 
+/* Where a cursor over the rows of a kind should end.  Without an end it would pass the deleted items behind them. */
+static inline struct system_key system_row_end(enum system_row_kind kind)
+{
+	return (struct system_key){ { 0, (uint8_t)(kind + 1) }, 2 };
+}
+
 static inline struct bytes system_row_view(const struct system_key *k)
 {
 	return (struct bytes){ k->p, k->n };

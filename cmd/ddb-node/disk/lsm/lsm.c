@@ -204,6 +204,13 @@ void lsm_freeze(struct lsm *s)
 	freeze(s, &s->active);
 }
 
+void lsm_flush_soon(struct lsm *s)
+{
+	if (!s->checkpoint_wanted)
+		lsm_submit(s, lsm_job_new(LSM_JOB_WAKE));
+	s->checkpoint_wanted = true;
+}
+
 /* --- applying ----------------------------------------------------------------------------------------------------- */
 
 /* Finds in memory what the rows of a batch replace.  False: the worker must search the runs for some of them. */
@@ -336,9 +343,8 @@ static void checkpoint(void *ctx, uint64_t group)
 	} else if (k->dirty && change_log_id_group(group) > 0) {
 		s->change_log_wanted = true;
 		checkpoint_change_logs(s);
-	} else if (k->dirty && !s->checkpoint_wanted) { /* else a flush that is under way reports it */
-		lsm_submit(s, lsm_job_new(LSM_JOB_WAKE));
-		s->checkpoint_wanted = true;
+	} else if (k->dirty) { /* else a flush that is under way reports it */
+		lsm_flush_soon(s);
 	}
 }
 
@@ -633,6 +639,8 @@ struct lsm *lsm_open(const struct lsm_options *o)
 	s->dir = mem_str(o->dir);
 	s->o.dir = s->dir;
 	s->drops = 1;
+	s->tombstones.state = 1;
+	empty_ranges_init(&s->tombstones.empty);
 	TAILQ_INIT(&s->dirty);
 	s->loop_jobs_end = &s->loop_jobs;
 	s->active = lsm_memtable_new();
@@ -681,6 +689,7 @@ void lsm_close(struct lsm *s)
 	}
 	buf_fini(&s->major_from);
 	buf_fini(&s->key);
+	empty_ranges_fini(&s->tombstones.empty);
 	free(s->dir);
 	free(s);
 }
@@ -731,6 +740,7 @@ struct store lsm_store(struct lsm *s)
 		.get = lsm_get,
 		.seek = lsm_seek,
 		.next = lsm_next,
+		.step = lsm_step,
 		.close = lsm_cursor_close,
 		.locks = lsm_locks,
 		.apply = apply,

@@ -65,4 +65,11 @@ struct lsm_blob_totals {
 };
 struct lsm_blob_totals lsm_blob_totals(const struct lsm *s);
 
+struct lsm_tombstone_totals { /* since the start */
+	uint64_t passed;      /* by cursors, one by one */
+	uint64_t seeks;       /* past a range that was known to have only tombstones */
+	uint64_t flushes;     /* that reads have asked for */
+};
+struct lsm_tombstone_totals lsm_tombstones_totals(const struct lsm *s);
+
 #endif

@@ -16,6 +16,7 @@
 #include <uthash.h>
 
 #include "disk/lsm/lsm.h"
+#include "disk/lsm/lsm_tombstones.h"
 #include "disk/lsm/worker_thread.h"
 
 #define LSM_DEAD_DIVISOR 16       /* a file is purged if this fraction of it is dead */
@@ -75,6 +76,8 @@ struct lsm {
 	bool blobs_allowed;
 	bool collecting; /* blob files have had too much garbage, and purges reduce it to the target */
 
+	struct lsm_tombstones tombstones;
+
 	struct lsm_salvage *salvage; /* NULL: no group has lost its rows, or no remains were saved */
 
 	struct buf key; /* scratch for run_key */
@@ -90,6 +93,7 @@ void lsm_unshare_memtable(struct lsm *s, uint64_t group);
 void lsm_submit(struct lsm *s, struct lsm_job *job);
 void lsm_abandon_space(struct lsm *s, struct lsm_group *k); /* its rows there are dead from now on */
 void lsm_freeze(struct lsm *s);                             /* freezes both memtables and submits their flush */
+void lsm_flush_soon(struct lsm *s);                         /* does that within lsm_options.wake_us */
 
 /* Makes a copy of v the current view.  The caller keeps v and its arrays. */
 void lsm_set_view(struct lsm *s, const struct lsm_view *v);
@@ -101,6 +105,7 @@ bool lsm_get_memtable(struct lsm *s, uint64_t group, uint32_t space, struct byte
 int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row);
 struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse);
 bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row);
+bool lsm_step(struct store_cursor *c, struct bytes *key, struct bytes *row);
 void lsm_cursor_close(struct store_cursor *c);
 void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row), void *arg);
 struct store_cursor *lsm_snapshot(void *ctx, uint64_t group, struct store_meta *meta);

@@ -13,6 +13,7 @@ struct store_cursor {
 	struct lsm_layers layers; /* of the view */
 	struct lsm_memtable *active;
 	struct merge_iter rows;
+	struct lsm_passed passed;
 	struct buf from, until;
 	struct buf large; /* the current row, if it is from a blob file */
 	uint32_t space;
@@ -101,6 +102,17 @@ static struct store_cursor *cursor_new(struct lsm *s, struct lsm_view *view, str
 	return c;
 }
 
+/* Begins to read at c->from. */
+static void begin_merge(struct store_cursor *c, uint32_t space)
+{
+	merge_iter_init(&c->rows, c->tolerant ? c->store->scrub_pool : c->store->pool, buf_view(&c->from),
+	                buf_view(&c->until), c->reverse);
+	c->damaged = add_sources(c, space) != 0;
+	c->begun = true;
+	if (c->damaged && !c->tolerant)
+		lsm_failed(c->store);
+}
+
 /* Begins to read the rows of a space in low <= key < high (n = 0: to the end).  until: as in store_ops.seek. */
 static void begin_part(struct store_cursor *c, uint32_t space, struct bytes low, struct bytes high, struct bytes from,
                        struct bytes until)
@@ -116,12 +128,7 @@ static void begin_part(struct store_cursor *c, uint32_t space, struct bytes low,
 	/* Forward, a space ends where the next one begins; backward it is the other way round. */
 	run_key(&c->from, space + (reverse && from.n == 0), from);
 	run_key(&c->until, space + (!reverse && high.n == 0), reverse ? low : high);
-	merge_iter_init(&c->rows, c->tolerant ? c->store->scrub_pool : c->store->pool, buf_view(&c->from),
-	                buf_view(&c->until), reverse);
-	c->damaged = add_sources(c, space) != 0;
-	c->begun = true;
-	if (c->damaged && !c->tolerant)
-		lsm_failed(c->store);
+	begin_merge(c, space);
 }
 
 /* If a group has its system rows in another space, they sort before all its other keys. */
@@ -165,11 +172,24 @@ struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, stru
 		return c;
 	}
 	c = cursor_new(s, s->view, layers_of(s, group), *lsm_active(s, group), k->space, k->share, false);
+	c->passed.state = s->tombstones.state;
 	begin(c, from, until, reverse);
 	return c;
 }
 
-bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
+/* True: the cursor comes back with this tombstone. */
+static bool stops_at(struct store_cursor *c, struct bytes key)
+{
+	enum lsm_tombstone_action action = lsm_tombstones_meet(c->store, &c->passed, key, c->reverse, &c->from);
+
+	if (action == LSM_TOMBSTONE_SEEK) {
+		merge_iter_fini(&c->rows);
+		begin_merge(c, run_space(buf_view(&c->from)));
+	}
+	return action == LSM_TOMBSTONE_REPORT;
+}
+
+bool lsm_step(struct store_cursor *c, struct bytes *key, struct bytes *row)
 {
 	int r = 0;
 
@@ -182,10 +202,12 @@ bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
 		r = merge_iter_next(&c->rows, key, row);
 		if (r == 0 && c->parts_left > 0)
 			begin_next(c);
-		else if (r <= 0 || row->n > 0)
+		else if (r <= 0 || row->n > 0 || stops_at(c, *key))
 			break;
 	}
-	if (r > 0 && blob_resolve(c->store->dir, row, c->tolerant || c->store->o.look, &c->large) != 0)
+	if (r > 0 && row->n > 0)
+		lsm_tombstones_row(&c->passed);
+	if (r > 0 && row->n > 0 && blob_resolve(c->store->dir, row, c->tolerant || c->store->o.look, &c->large) != 0)
 		r = -1;
 	if (r < 0 && !c->tolerant)
 		lsm_failed(c->store);
@@ -195,10 +217,19 @@ bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
 	return r > 0;
 }
 
+bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
+{
+	while (lsm_step(c, key, row))
+		if (row->n > 0)
+			return true;
+	return false;
+}
+
 void lsm_cursor_close(struct store_cursor *c)
 {
 	if (c == NULL)
 		return;
+	lsm_tombstones_close(c->store, &c->passed);
 	merge_iter_fini(&c->rows);
 	if (c->view != NULL)
 		lsm_release_view(c->store, c->view);

@@ -13,6 +13,13 @@ static void push_row(struct store_batch *b, struct bytes key, struct bytes row)
 	MEM_PUSH(b->rows, b->n, (struct store_row){ .key = key, .row = row });
 }
 
+/* All rows reach a memtable this way. */
+static void add_rows(struct lsm *s, struct lsm_memtable *to, uint32_t space, struct store_batch *b)
+{
+	lsm_tombstones_add(s, space, b);
+	memtable_add(to->rows, space, b);
+}
+
 /* b->memory has each key and its row, one after the other.  It no longer grows, so the rows can point into it now. */
 static void add_to_memtable(struct lsm *s, uint32_t space, struct store_batch *b)
 {
@@ -26,7 +33,7 @@ static void add_to_memtable(struct lsm *s, uint32_t space, struct store_batch *b
 		p += r->key.n + r->row.n;
 	}
 	if (b->n > 0)
-		memtable_add(s->active->rows, space, b);
+		add_rows(s, s->active, space, b);
 	free(b->rows);
 	buf_fini(&b->memory);
 }
@@ -37,7 +44,7 @@ void lsm_add(struct lsm *s, const struct lsm_group *k, struct store_batch *b)
 	size_t n = 0, kept = 0;
 
 	if (k->share == NULL || k->share->system_space == k->space) {
-		memtable_add((*lsm_active(s, k->group))->rows, k->space, b);
+		add_rows(s, *lsm_active(s, k->group), k->space, b);
 		return;
 	}
 	for (; n < b->n; n++) {
@@ -53,7 +60,7 @@ void lsm_add(struct lsm *s, const struct lsm_group *k, struct store_batch *b)
 	}
 	b->n = kept;
 	add_to_memtable(s, k->share->system_space, &system);
-	memtable_add(s->active->rows, k->space, b);
+	add_rows(s, s->active, k->space, b);
 }
 
 /*
@@ -62,7 +69,8 @@ void lsm_add(struct lsm *s, const struct lsm_group *k, struct store_batch *b)
  */
 static void copy_kind(struct lsm *s, const struct lsm_group *k, struct system_key first, struct store_batch *to)
 {
-	struct store_cursor *c = lsm_seek(s, k->group, system_row_view(&first), BYTES_NONE, false);
+	struct system_key end = system_row_end((enum system_row_kind)first.p[1]);
+	struct store_cursor *c = lsm_seek(s, k->group, system_row_view(&first), system_row_view(&end), false);
 	struct bytes key, row;
 	uint64_t of;
 

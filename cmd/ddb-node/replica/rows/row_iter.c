@@ -26,7 +26,7 @@ static void step(struct row_iter *m)
 	if (m->use_recent)
 		m->have_recent = m->have_recent && overlay_next(&m->recent, &m->recent_key, &m->version);
 	if (m->use_stored)
-		m->have_stored = m->have_stored && m->ops->next(m->stored, &m->stored_key, &m->row);
+		m->have_stored = m->have_stored && m->ops->step(m->stored, &m->stored_key, &m->row);
 	if (m->have_recent && m->have_stored) {
 		c = bytes_cmp(m->recent_key, m->stored_key);
 		m->use_recent = m->reverse ? c >= 0 : c <= 0;
@@ -42,12 +42,17 @@ bool row_iter_next_or_tombstone(struct row_iter *m)
 	struct image *im = &m->image;
 
 	for (step(m); m->use_recent || m->use_stored; step(m)) {
-		if (!(m->use_recent ? image_of_overlay(&m->version, im) : image_of_row(m->row, im))) {
+		bool reached = !m->use_recent && m->row.n == 0; /* the store has passed many tombstones */
+
+		if (!reached && !(m->use_recent ? image_of_overlay(&m->version, im) : image_of_row(m->row, im))) {
 			m->bad = true;
 			return false;
 		}
-		if (!im->found && !im->item_version.deleted)
+		m->deleted = reached || (!im->found && !im->item_version.deleted);
+		if (m->deleted && !reached && ++m->deletes % STORE_STEP_TOMBSTONES != 0)
 			continue;
+		if (m->deleted)
+			*im = (struct image){ .found = false };
 		m->key = m->use_recent ? m->recent_key : m->stored_key;
 		m->item = im->found ? im->item : BYTES_NONE;
 		return true;

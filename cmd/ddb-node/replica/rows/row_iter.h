@@ -27,7 +27,9 @@ struct row_iter {
 	bool reverse, have_recent, have_stored, use_recent, use_stored;
 	struct bytes recent_key, stored_key, row;
 	struct overlay_version version;
-	bool bad;               /* it stopped at a malformed row */
+	unsigned deletes; /* of the overlay, that it has passed */
+	bool bad;         /* it stopped at a malformed row */
+	bool deleted; /* key has no row, not even a global table's tombstone: it only says how far the iterator is */
 	struct bytes key, item; /* valid until the next call; item.n = 0: a tombstone */
 	struct image image;     /* all about that row; it has nothing to free */
 };
@@ -39,7 +41,10 @@ struct row_iter {
 void row_iter_open(struct row_iter *m, struct node *n, struct group *g, struct bytes from, struct bytes until,
                    bool reverse, uint64_t upto);
 bool row_iter_next(struct row_iter *m); /* skips the rows without an item */
-/* The same, but it stops at tombstones, too.  A caller that must bound its work needs that: there may be millions. */
+/*
+ * The same, but it stops at the tombstones of global tables, too.  It also stops at one of STORE_STEP_TOMBSTONES keys
+ * that were deleted, and sets `deleted`.  A caller that must bound its work needs that: there may be millions.
+ */
 bool row_iter_next_or_tombstone(struct row_iter *m);
 void row_iter_close(struct row_iter *m);
 

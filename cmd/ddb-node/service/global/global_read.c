@@ -178,14 +178,15 @@ static bool scan_rows(const struct global_request *q, const struct msg_global_sc
 	while (row_iter_next_or_tombstone(&it) && !is_past(it.key, m->to) && !is_past(it.key, group_high(q->g))) {
 		struct item_version v = it.image.item_version;
 
-		if (key_is_system(it.key))
+		if (key_is_system(it.key) && !it.deleted)
 			continue;
-		if (count++ == ROWS_MAX || bytes >= bytes_max) {
+		if (count >= ROWS_MAX || bytes >= bytes_max) {
 			buf_bytes(next, it.key);
 			break;
 		}
+		count += it.deleted ? STORE_STEP_TOMBSTONES : 1;
 		bytes += it.key.n + it.item.n;
-		if (key_local(it.key) == 0 && passes(m, v))
+		if (!it.deleted && key_local(it.key) == 0 && passes(m, v))
 			MSG_LIST_PUT(rows, global_row,
 			             (&(struct msg_global_row){ it.key, it.item, v.time, v.region, it.image.time }),
 			             MSG_VERSION);

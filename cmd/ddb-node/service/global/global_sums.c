@@ -58,14 +58,14 @@ static bool read_slice(const struct global_request *q, struct summing *s)
 
 	row_iter_open(&it, q->n, q->g, q->m.key, end, false, group_chosen(q->g));
 	while (row_iter_next_or_tombstone(&it) && (end.n == 0 || bytes_cmp(it.key, end) < 0)) {
-		if (key_is_system(it.key))
+		if (key_is_system(it.key) && !it.deleted)
 			continue;
 		if (work >= work_max) {
 			buf_bytes(&s->next, it.key);
 			break;
 		}
 		work += ROW_BYTES + it.key.n + it.item.n;
-		if (key_local(it.key) == 0)
+		if (!it.deleted && key_local(it.key) == 0)
 			add_row(s, it.key, it.item, it.image.item_version);
 	}
 	row_iter_close(&it);

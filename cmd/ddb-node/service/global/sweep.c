@@ -58,7 +58,7 @@ static void scan_slice(struct mutation *c, struct sweep *s, struct slice *out)
 			break;
 		}
 		bytes += m.item.n;
-		if (m.image.found || m.image.locked)
+		if (m.deleted || m.image.found || m.image.locked)
 			continue;
 		if (m.image.time <= horizon) {
 			mutation_sweep(c, m.key);

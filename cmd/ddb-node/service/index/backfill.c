@@ -62,7 +62,7 @@ static void delete_stale_progress(struct node *n, struct group *g, struct mutati
 
 	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, OVERLAY_NEWEST);
 	while (row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0)
-		if (system_row_kind(m.key, &id) == SYSTEM_ROW_BACKFILL && !is_wanted(c->set, id))
+		if (!m.deleted && system_row_kind(m.key, &id) == SYSTEM_ROW_BACKFILL && !is_wanted(c->set, id))
 			mutation_row(c, m.key, BYTES_NONE);
 	row_iter_close(&m);
 }

@@ -10,9 +10,10 @@
 #include "service/service_impl.h"
 #include "store/system_row.h"
 
-#define TRIES_MAX 3    /* the interval between retries doubles this many times */
-#define MARK_US 1000u  /* an outbox row's age is known to within that, */
-#define MARK_PARTS 32u /* or to within this part of the oldest row's */
+#define TRIES_MAX 3        /* the interval between retries doubles this many times */
+#define MARK_US 1000u      /* an outbox row's age is known to within that, */
+#define MARK_PARTS 32u     /* or to within this part of the oldest row's */
+#define DELETED_MAX 16000u /* outbox rows that one search for a batch passes */
 #define MARKS_MAX 1024u
 
 struct index_stream *index_stream_new(void)
@@ -253,12 +254,16 @@ static bool has_room(const struct batch *b, size_t bytes)
 	                     b->bytes + bytes <= INDEX_STREAM_BYTES_MAX);
 }
 
-/* Fill the batch with the oldest outbox rows that are chosen. */
+/*
+ * Fill the batch with the oldest outbox rows that are chosen.  A new leader first passes those that were deleted; after
+ * too many of them the batch is full, although it is empty.
+ */
 static void read_outbox(struct node *n, struct group *g, struct index_stream *f, const struct index_set *set)
 {
 	struct system_key from = system_row_outbox(f->done + 1), to = system_row_outbox(group_clock(g) + 1);
 	uint64_t upto = group_chosen(g), time;
 	struct batch *b = f->batch;
+	unsigned deleted = 0;
 	struct row_iter m;
 
 	/* Without an end, the store would pass all deleted items to find the row that follows the outbox. */
@@ -266,9 +271,14 @@ static void read_outbox(struct node *n, struct group *g, struct index_stream *f,
 	while (row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&to)) < 0) {
 		if (system_row_kind(m.key, &time) != SYSTEM_ROW_OUTBOX)
 			continue; /* not an outbox row */
-		b->full = !has_room(b, m.item.n);
+		if (m.deleted && b->n == 0)
+			f->done = time;
+		deleted += m.deleted ? STORE_STEP_TOMBSTONES : 0;
+		b->full = deleted > DELETED_MAX || !has_room(b, m.item.n);
 		if (b->full)
 			break;
+		if (m.deleted)
+			continue;
 		b->time[b->n++] = time;
 		if (!add_changes(f, set, time, m.item))
 			log_err("group %llu: the outbox row of time %llu is malformed", (unsigned long long)group_id(g),
@@ -369,9 +379,11 @@ static void start_batch(struct node *n, struct group *g, struct index_stream *f)
 	read_outbox(n, g, f, indexes_of(n, g));
 	f->due = turn_now(n) + batch_delay_us(n, f->batch);
 	if (f->batch->n == 0) {
+		if (!f->batch->full) {
+			f->some = f->written > group_chosen(g);
+			f->looked = group_chosen(g);
+		}
 		drop_batch(f);
-		f->some = f->written > group_chosen(g);
-		f->looked = group_chosen(g);
 		f->since = turn_now(n);
 		return;
 	}

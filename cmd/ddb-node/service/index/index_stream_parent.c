@@ -30,7 +30,7 @@ static void load_parents(struct node *n, struct group *g, struct index_stream *f
 	while (row_iter_next_or_tombstone(&m) && system_row_kind(m.key, &id) == SYSTEM_ROW_PARENT) {
 		uint64_t time = system_row_parent_time(m.item);
 
-		if (id == group_id(g) || time == 0)
+		if (m.deleted || id == group_id(g) || time == 0)
 			continue;
 		MEM_PUSH(f->parents, f->nparents, (struct parent){ id, time, false });
 	}

@@ -29,7 +29,10 @@ void tx_session_put(struct mutation *c, uint64_t session, const struct msg_tx_at
 	buf_fini(&row);
 }
 
-/* Sessions are random numbers, so the keys of items may lie among theirs.  False: the pass has reached its end. */
+/*
+ * Sessions are random numbers, so the keys of items may lie among theirs.  Such a key ends the slice, and the next one
+ * begins behind all keys with its first bytes.  False: the pass has reached its end.
+ */
 static bool sweep_slice(struct mutation *c, struct tx_session_sweep *s)
 {
 	struct system_key from = system_row_session(s->from), last = system_row_session(UINT64_MAX);
@@ -39,10 +42,16 @@ static bool sweep_slice(struct mutation *c, struct tx_session_sweep *s)
 
 	row_iter_open(&m, c->n, c->g, system_row_view(&from), BYTES_NONE, false, OVERLAY_NEWEST);
 	while (!more && row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&last)) <= 0) {
-		if (system_row_kind(m.key, &s->from) != SYSTEM_ROW_SESSION)
+		uint64_t session;
+
+		if (system_row_kind(m.key, &session) != SYSTEM_ROW_SESSION) {
+			more = m.key.n > from.n;
+			s->from = more ? load_be64(m.key.p + 2) + 1 : s->from;
 			continue;
+		}
+		s->from = session;
 		more = rows++ == SLICE_ROWS;
-		if (!more && m.image.version <= s->slot)
+		if (!more && !m.deleted && m.image.version <= s->slot)
 			mutation_row(c, m.key, BYTES_NONE);
 	}
 	row_iter_close(&m);

@@ -20,7 +20,7 @@ static size_t tombstones(uint64_t group)
 
 	row_iter_open(&m, leader(group)->n, g, BYTES_NONE, BYTES_NONE, false, group_chosen(g));
 	while (row_iter_next_or_tombstone(&m))
-		n += !m.image.found;
+		n += !m.image.found && !m.deleted;
 	row_iter_close(&m);
 	return n;
 }
@@ -109,6 +109,7 @@ TEST(a_tombstone_that_is_written_behind_a_pass_goes_with_the_next)
 	run(SECOND_US);
 	CHECK(tombstones(BASE) == 1 && rests());
 	sweep_up_to(wall_us());
+	run(2 * SECOND_US); /* the rows that the first pass has deleted count in the slices of this one */
 	CHECK(tombstones(BASE) == 0 && rests());
 	stop();
 }
