@@ -46,6 +46,32 @@ says() {
 	post Scan '{"TableName":"only","Select":"COUNT","ConsistentRead":true}' | jq -e '.Count == 100'
 }
 
+@test "bench: --batch loads every item, and --compressible ones shrink to about a half" {
+	local packed
+	ddb bench --table halves --load --batch --compressible --items 260 --indexes 1 --duration 0
+	ddb scan halves | jq -j .v >"$BATS_TEST_TMPDIR/values"
+	assert_equal "$(ddb scan halves --count)" 260
+	packed=$((100 * $(zstd -c "$BATS_TEST_TMPDIR/values" | wc -c) / $(wc -c <"$BATS_TEST_TMPDIR/values")))
+	assert [ "$packed" -ge 43 ]
+	assert [ "$packed" -le 52 ]
+	run -0 ddb bench --table halves --compressible --items 260 --indexes 1 --workload a --verify --rate 500 --warmup 0 --duration 200ms --json
+	says '.compressible and .requests == 100 and .errors_total == 0 and .missing == 0 and .wrong == 0'
+	run -2 ddb bench --table halves --batch
+	assert_output --partial '--batch needs --load'
+}
+
+@test "bench: a batch with unprocessed items is sent again" {
+	(
+		unset TEMP                                   # of the cluster
+		endpoint_start
+		trap endpoint_stop EXIT
+		answers '200 {"Table":{"TableStatus":"ACTIVE","KeySchema":[{"AttributeName":"pk","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"pk","AttributeType":"S"}]}}' \
+			'200 {"UnprocessedItems":{"bench":[{"PutRequest":{"Item":{}}}]}}' '200 {"UnprocessedItems":{}}'
+		run -0 ddb bench --load --batch --items 30 --connections 1 --duration 0
+		assert_equal "$(jq -cs '.[1:] | map(.body | fromjson | .RequestItems.bench | length)' "$TEMP/seen")" '[25,25,5]'
+	)
+}
+
 @test "bench: an open loop sends as many as it was told" {
 	run -0 ddb bench --table open --rate 200 --warmup 0 --duration 1s --workload w --json
 	says '.requests == 200 and .overruns == 0 and .rate == 200'

@@ -66,6 +66,8 @@ static void read_options(struct job *j, int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_STR('t', "table", "TABLE", "table to use; created if it is missing (bench)", &j->table),
 		BENCH_OPTS(*o),
+		OPT_FLAG(0, "batch", "--load writes with BatchWriteItem, which is faster", &o->batch),
+		OPT_FLAG(0, "compressible", "write items that compress to about a half", &o->compressible),
 		OPT_FLAG(0, "sweep", "latency from 10 % to 70 % of the sustainable rate, which --rate may give",
 		         &o->sweep),
 		OPT_STR(0, "chart", "FILE", "where --sweep writes its chart (" CHART_DEFAULT ")", &o->chart),
@@ -89,6 +91,8 @@ static void read_options(struct job *j, int argc, char **argv)
 
 	opt_parse(&usage, argc, argv);
 	check_sweep(&usage, o, no_chart);
+	if (o->batch && !o->load)
+		opt_fail(&usage, "--batch needs --load; the measured requests are for one item each");
 	o->timeout_ms = j->client.timeout_ms;
 	o->indexes = (unsigned)indexes;
 	if (update || j->audit_path != NULL)
@@ -119,6 +123,7 @@ static int run_dynamo(const struct job *j, struct client *c, const char *key_nam
 		.key = client_key(c),
 		.consistent = j->run.consistent,
 		.verify = j->verify,
+		.compressible = j->run.compressible,
 		.indexes = j->run.indexes,
 		.size = j->run.size,
 		.audit = j->audit,

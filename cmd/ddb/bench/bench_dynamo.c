@@ -11,6 +11,7 @@
 
 #define DEPTH_MAX 16
 #define HEADERS_MAX 4
+#define BATCH BENCH_PLAN_OPS /* in head and target: a batch of puts */
 
 struct bench_dynamo {
 	struct bench_dynamo_opts o;
@@ -20,8 +21,9 @@ struct bench_dynamo {
 	struct buf body, auth;
 	/* The constant parts, between which the key, the value, the date, the signature and the length go. */
 	struct buf front[BENCH_PLAN_OPS], middle[BENCH_PLAN_OPS], end[BENCH_PLAN_OPS];
-	struct buf head[BENCH_PLAN_OPS], head_end;
-	struct bytes target[BENCH_PLAN_OPS];
+	struct buf batch_front, batch_item;
+	struct buf head[BATCH + 1], head_end;
+	struct bytes target[BATCH + 1];
 	size_t value_n;
 	int64_t date_s; /* the time that date holds */
 	char date[SIGV4_DATE_BYTES];
@@ -45,22 +47,42 @@ static bool is_audited(const struct bench_dynamo *d, enum bench_op op)
 	return d->o.audit != NULL && is_update(op);
 }
 
-static void put_body(struct bench_dynamo *d, const struct bench_work *w)
+static size_t head_of(const struct bench_work *w)
+{
+	return w->batch > 0 ? BATCH : w->op;
+}
+
+static void put_item(struct bench_dynamo *d, const struct buf *front, const struct bench_work *w, uint64_t number)
 {
 	char key[BENCH_PLAN_KEY_BYTES];
 
-	buf_clear(&d->body);
-	bench_plan_key(w->key, key);
-	buf_bytes(&d->body, buf_view(&d->front[w->op]));
+	bench_plan_key(number, key);
+	buf_bytes(&d->body, buf_view(front));
 	buf_put(&d->body, key, sizeof key);
 	for (unsigned i = 1; i <= d->o.indexes && is_put(w->op); i++) {
 		buf_fmt(&d->body, "\"},\"g%u\":{\"S\":\"", i);
 		buf_put(&d->body, key, sizeof key);
 	}
 	buf_bytes(&d->body, buf_view(&d->middle[w->op]));
-	if (w->op != BENCH_PLAN_GET)
-		bench_plan_value(&d->body, d->pool, w->key, w->version, d->value_n);
+	if (w->op != BENCH_PLAN_GET && d->o.compressible)
+		bench_plan_compressible_value(&d->body, number, w->version, d->value_n);
+	else if (w->op != BENCH_PLAN_GET)
+		bench_plan_value(&d->body, d->pool, number, w->version, d->value_n);
 	buf_bytes(&d->body, buf_view(&d->end[w->op]));
+}
+
+static void put_body(struct bench_dynamo *d, const struct bench_work *w)
+{
+	buf_clear(&d->body);
+	if (w->batch == 0) {
+		put_item(d, &d->front[w->op], w, w->key);
+		return;
+	}
+	buf_bytes(&d->body, buf_view(&d->batch_front));
+	for (unsigned i = 0; i < w->batch; i++) {
+		put_item(d, &d->batch_item, w, w->key + i);
+		buf_str(&d->body, i + 1 < w->batch ? "}," : "}]}}");
+	}
 }
 
 static void sign_request(struct bench_dynamo *d, const struct bench_work *w)
@@ -69,7 +91,7 @@ static void sign_request(struct bench_dynamo *d, const struct bench_work *w)
 	struct httpmsg_header headers[HEADERS_MAX] = {
 		{ BYTES_LIT("host"), bytes_str(d->o.authority) },
 		{ BYTES_LIT("x-amz-date"), { (const uint8_t *)d->date, sizeof d->date - 1 } },
-		{ BYTES_LIT("x-amz-target"), d->target[w->op] },
+		{ BYTES_LIT("x-amz-target"), d->target[head_of(w)] },
 		{ BYTES_LIT("x-amz-security-token"), d->o.key->token },
 	};
 	struct sigv4_req r = {
@@ -104,7 +126,7 @@ static void write_request(void *arg, const struct bench_work *w, struct buf *out
 	}
 	put_body(d, w);
 	sign_request(d, w);
-	buf_bytes(out, buf_view(&d->head[w->op]));
+	buf_bytes(out, buf_view(&d->head[head_of(w)]));
 	buf_put(out, d->date, sizeof d->date - 1);
 	buf_bytes(out, buf_view(&d->head_end));
 	buf_bytes(out, buf_view(&d->auth));
@@ -192,6 +214,24 @@ static bool is_expected_item(struct bench_dynamo *d, uint64_t key, struct bytes 
 	       bench_plan_belongs(d->pool, key, got_value);
 }
 
+/* Does the answer to a batch name a table under UnprocessedItems? */
+static bool has_unprocessed(struct bench_dynamo *d, struct bytes body)
+{
+	struct json_read *r = &d->json;
+
+	json_read_reset(r, body);
+	if (json_read_next(r) != JSON_OBJECT)
+		return false;
+	while (json_read_next(r) == JSON_KEY) {
+		bool found = bytes_is(r->str, "UnprocessedItems");
+
+		if (json_read_next(r) == JSON_OBJECT && found)
+			return json_read_next(r) == JSON_KEY;
+		json_read_skip(r);
+	}
+	return false;
+}
+
 static void note_acknowledged(struct bench_dynamo *d, uint64_t key)
 {
 	char name[BENCH_PLAN_KEY_BYTES];
@@ -207,6 +247,10 @@ static enum bench_verdict classify_answer(void *arg, const struct bench_work *w,
 
 	if (status != 200) {
 		read_type(d, body, type);
+		return BENCH_ENGINE_ERROR;
+	}
+	if (w->batch > 0 && has_unprocessed(d, body)) {
+		snprintf(type, BENCH_ENGINE_TYPE_MAX, "unprocessed items");
 		return BENCH_ENGINE_ERROR;
 	}
 	if (is_audited(d, w->op))
@@ -251,6 +295,8 @@ static void template_body(struct bench_dynamo *d)
 			buf_fmt(&d->end[op], "\"}}%s}", d->o.consistent ? ",\"ConsistentRead\":true" : "");
 		}
 	}
+	buf_fmt(&d->batch_front, "{\"RequestItems\":{%.*s:[", BYTES_ARG(name));
+	buf_fmt(&d->batch_item, "{\"PutRequest\":{\"Item\":{%.*s:{\"S\":\"", BYTES_ARG(key));
 	buf_fini(&name);
 	buf_fini(&key);
 }
@@ -260,7 +306,8 @@ static void template_head(struct bench_dynamo *d)
 	d->target[BENCH_PLAN_GET] = BYTES_LIT("DynamoDB_20120810.GetItem");
 	d->target[BENCH_PLAN_PUT] = d->target[BENCH_PLAN_PUT_IF] = BYTES_LIT("DynamoDB_20120810.PutItem");
 	d->target[BENCH_PLAN_UPDATE] = d->target[BENCH_PLAN_UPDATE_IF] = BYTES_LIT("DynamoDB_20120810.UpdateItem");
-	for (int i = 0; i < BENCH_PLAN_OPS; i++)
+	d->target[BATCH] = BYTES_LIT("DynamoDB_20120810.BatchWriteItem");
+	for (size_t i = 0; i < ARRAY_LEN(d->head); i++)
 		buf_fmt(&d->head[i],
 		        "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/x-amz-json-1.0\r\n"
 		        "X-Amz-Target: %.*s\r\nX-Amz-Date: ",
@@ -300,7 +347,10 @@ void bench_dynamo_free(struct bench_dynamo *d)
 		buf_fini(&d->middle[i]);
 		buf_fini(&d->end[i]);
 	}
+	buf_fini(&d->head[BATCH]);
 	buf_fini(&d->head_end);
+	buf_fini(&d->batch_front);
+	buf_fini(&d->batch_item);
 	buf_fini(&d->body);
 	buf_fini(&d->auth);
 	free(d);

@@ -37,17 +37,20 @@ int bench_go_find(const char *host, const char *port, struct sockaddr_storage *a
 
 struct progress {
 	const char *what;
-	uint64_t start_us, wanted; /* wanted: answers expected; 0: unknown */
+	uint64_t start_us, wanted; /* wanted: items expected; 0: unknown */
+	uint64_t batch;            /* if items are expected: how many a request puts */
 };
 
 static void show_progress(void *arg, const struct bench_stats *s)
 {
 	struct progress *p = arg;
 	double seconds = (double)(clock_us() - p->start_us) * 1e-6;
+	uint64_t items = s->answered_in_time * p->batch;
 
 	if (p->wanted > 0)
-		log_progress("%s: %llu of %llu items, %.0f/s", p->what, (unsigned long long)s->answered_in_time,
-		             (unsigned long long)p->wanted, (double)s->answered_in_time / seconds);
+		log_progress("%s: %llu of %llu items, %.0f/s", p->what,
+		             (unsigned long long)(items < p->wanted ? items : p->wanted), (unsigned long long)p->wanted,
+		             (double)items / seconds);
 	else
 		log_progress("%s: %.0f s, %llu answers, %llu errors", p->what, seconds,
 		             (unsigned long long)s->answered_in_time, (unsigned long long)s->errors);
@@ -80,15 +83,17 @@ static int run_plan(const struct bench_opts *o, const struct bench_target *t, st
 static int load(const struct bench_opts *o, const struct bench_target *t, struct bench_stats *s)
 {
 	struct bench_plan plan;
+	uint64_t batch = o->batch ? BENCH_PLAN_BATCH_MAX : 1;
 
 	bench_plan_init(&plan, BENCH_PLAN_LOAD, (enum bench_keys)o->keys, o->items, o->seed + 1);
-	if (run_plan(o, t, &plan, 0, (struct progress){ "loading", clock_us(), o->items }, s) != 0)
+	plan.batches = o->batch;
+	if (run_plan(o, t, &plan, 0, (struct progress){ "loading", clock_us(), o->items, batch }, s) != 0)
 		return DDB_EXIT_UNAVAILABLE;
 	if (s->interrupted)
 		return DDB_EXIT_INCOMPLETE;
 	if (isatty(STDERR_FILENO))
 		fprintf(stderr, "loaded %llu items, %.0f/s\n", (unsigned long long)o->items,
-		        bench_engine_throughput(s));
+		        bench_engine_throughput(s) * (double)batch);
 	return DDB_EXIT_DONE;
 }
 
@@ -123,7 +128,7 @@ static int measure(const struct bench_opts *o, const struct bench_target *t, str
 	int code;
 
 	plan_workload(o, &plan);
-	if (run_plan(o, t, &plan, o->rate, (struct progress){ "measuring", clock_us(), 0 }, s) != 0)
+	if (run_plan(o, t, &plan, o->rate, (struct progress){ "measuring", clock_us(), 0, 0 }, s) != 0)
 		return DDB_EXIT_IO;
 	if (o->json)
 		bench_report_json(o, t, s, &out);
@@ -142,7 +147,7 @@ static int find_sustainable(const struct bench_opts *o, const struct bench_targe
 	uint64_t rate;
 	int code;
 
-	if (run_plan(o, t, plan, 0, (struct progress){ "finding the sustainable rate", clock_us(), 0 }, s) != 0)
+	if (run_plan(o, t, plan, 0, (struct progress){ "finding the sustainable rate", clock_us(), 0, 0 }, s) != 0)
 		return DDB_EXIT_IO;
 	code = exit_code(t, s);
 	if (code == DDB_EXIT_NEGATIVE)
@@ -170,7 +175,7 @@ static int run_step(const struct bench_opts *o, const struct bench_target *t, st
 
 	snprintf(what, sizeof what, "step %zu of %d, %llu requests/s", w->n + 1, BENCH_SWEEP_STEPS,
 	         (unsigned long long)rate);
-	if (run_plan(o, t, plan, rate, (struct progress){ what, clock_us(), 0 }, s) != 0)
+	if (run_plan(o, t, plan, rate, (struct progress){ what, clock_us(), 0, 0 }, s) != 0)
 		return DDB_EXIT_IO;
 	code = exit_code(t, s);
 	if (!s->interrupted && code != DDB_EXIT_UNAVAILABLE)

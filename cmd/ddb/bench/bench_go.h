@@ -11,6 +11,8 @@
 struct bench_opts {
 	int workload, keys; /* enum bench_workload, enum bench_keys */
 	bool consistent, load, json;
+	bool batch;        /* the load puts its items in batches, which the dialect must know */
+	bool compressible; /* the items are so, for the report */
 	bool sweep; /* then rate is the sustainable one, or 0 to find it, and each step takes warmup_ms + duration_ms */
 	const char *chart; /* the file for the chart of a sweep; NULL: none */
 	enum bench_op write;

@@ -6,6 +6,11 @@
 
 #define POOL_SEED 0x6464622d62656e63ull
 #define ZETA_EXACT 10000 /* terms that are summed one by one */
+#define MARK_PLAIN ':'
+#define MARK_COMPRESSIBLE ';'
+/* LZ4 saves only the repeated part of a stretch, and leaves 0.56.  zstd packs the characters, too, and leaves 0.46. */
+#define STRETCH_BYTES 136
+#define STRETCH_RANDOM_BYTES 72
 
 /* --- numbers ------------------------------------------------------------------------------------------------------ */
 
@@ -99,10 +104,14 @@ bool bench_plan_next(struct bench_plan *p, struct bench_work *w)
 
 	w->op = is_read(p->workload, dice >> 32) ? BENCH_PLAN_GET : p->write;
 	w->version = dice;
+	w->batch = 0;
 	if (p->workload == BENCH_PLAN_LOAD) {
 		if (p->at == p->items)
 			return false;
 		w->key = p->at;
+		if (p->batches)
+			w->batch = p->items - p->at < BENCH_PLAN_BATCH_MAX ? (unsigned)(p->items - p->at)
+			                                                   : BENCH_PLAN_BATCH_MAX;
 	} else if (p->hot.share > 0 && next_random(&p->dice) % 100 < p->hot.share) {
 		w->key = p->hot.keys[next_random(&p->dice) % p->hot.n];
 	} else if (p->keys == BENCH_PLAN_UNIFORM) {
@@ -111,7 +120,7 @@ bool bench_plan_next(struct bench_plan *p, struct bench_work *w)
 		/* Scramble the ranks, so that popular keys are spread over the key space. */
 		w->key = mix(bench_plan_zipf(p, fraction(next_random(&p->dice))) + 1) % p->items;
 	}
-	p->at++;
+	p->at += w->batch > 0 ? w->batch : 1;
 	return true;
 }
 
@@ -139,20 +148,26 @@ static size_t filler_at(uint64_t key, uint64_t version)
 	return mix(key * 31 + version) % BENCH_PLAN_POOL_BYTES;
 }
 
-void bench_plan_value(struct buf *b, const char *pool, uint64_t key, uint64_t version, size_t n)
+static void put_head(struct buf *b, uint64_t key, uint64_t version, char mark)
 {
 	static const char digits[] = "0123456789abcdef";
 	char head[BENCH_PLAN_VALUE_BYTES_MIN], *hex = head + BENCH_PLAN_KEY_BYTES + 1;
-	size_t at = filler_at(key, version), step;
 
-	assert(n >= sizeof head);
 	bench_plan_key(key, head);
 	head[BENCH_PLAN_KEY_BYTES] = ':';
 	for (unsigned i = 0; i < 16; i++)
 		hex[i] = digits[version >> (60 - 4 * i) & 15];
-	hex[16] = ':';
+	hex[16] = mark;
 	buf_put(b, head, sizeof head);
-	for (n -= sizeof head; n > 0; n -= step) {
+}
+
+void bench_plan_value(struct buf *b, const char *pool, uint64_t key, uint64_t version, size_t n)
+{
+	size_t at = filler_at(key, version), step;
+
+	assert(n >= BENCH_PLAN_VALUE_BYTES_MIN);
+	put_head(b, key, version, MARK_PLAIN);
+	for (n -= BENCH_PLAN_VALUE_BYTES_MIN; n > 0; n -= step) {
 		step = BENCH_PLAN_POOL_BYTES - at;
 		if (step > n)
 			step = n;
@@ -161,28 +176,53 @@ void bench_plan_value(struct buf *b, const char *pool, uint64_t key, uint64_t ve
 	}
 }
 
+/* Random characters that need no JSON escapes, and then most of them again. */
+static void next_stretch(uint64_t *dice, uint8_t out[STRETCH_BYTES])
+{
+	for (size_t i = 0; i < STRETCH_RANDOM_BYTES; i += 8) {
+		uint64_t x = next_random(dice);
+
+		for (size_t k = 0; k < 8; k++, x >>= 8) {
+			unsigned c = '#' + ((unsigned)(x & 255) * ('~' - '#') >> 8);
+
+			out[i + k] = (uint8_t)(c + (c >= '\\'));
+		}
+	}
+	memcpy(out + STRETCH_RANDOM_BYTES, out, STRETCH_BYTES - STRETCH_RANDOM_BYTES);
+}
+
+void bench_plan_compressible_value(struct buf *b, uint64_t key, uint64_t version, size_t n)
+{
+	uint64_t dice = mix(mix(key) + version);
+	uint8_t stretch[STRETCH_BYTES];
+	size_t step;
+
+	assert(n >= BENCH_PLAN_VALUE_BYTES_MIN);
+	put_head(b, key, version, MARK_COMPRESSIBLE);
+	for (n -= BENCH_PLAN_VALUE_BYTES_MIN; n > 0; n -= step) {
+		step = n < sizeof stretch ? n : sizeof stretch;
+		next_stretch(&dice, stretch);
+		buf_put(b, stretch, step);
+	}
+}
+
 bool bench_plan_belongs(const char *pool, uint64_t key, struct bytes v)
 {
-	char head[BENCH_PLAN_KEY_BYTES];
+	struct buf wanted = { 0 };
 	uint8_t raw[8];
 	uint64_t version = 0;
-	size_t at, step;
+	bool same;
 
-	bench_plan_key(key, head);
-	if (v.n < BENCH_PLAN_VALUE_BYTES_MIN || memcmp(v.p, head, sizeof head) != 0 || v.p[sizeof head] != ':' ||
-	    v.p[BENCH_PLAN_VALUE_BYTES_MIN - 1] != ':' ||
-	    !bytes_hex((struct bytes){ v.p + sizeof head + 1, 16 }, raw, sizeof raw))
+	if (v.n < BENCH_PLAN_VALUE_BYTES_MIN ||
+	    !bytes_hex((struct bytes){ v.p + BENCH_PLAN_KEY_BYTES + 1, 16 }, raw, sizeof raw))
 		return false;
 	for (size_t i = 0; i < sizeof raw; i++)
 		version = version << 8 | raw[i];
-	at = filler_at(key, version);
-	for (v.p += BENCH_PLAN_VALUE_BYTES_MIN, v.n -= BENCH_PLAN_VALUE_BYTES_MIN; v.n > 0; v.p += step, v.n -= step) {
-		step = BENCH_PLAN_POOL_BYTES - at;
-		if (step > v.n)
-			step = v.n;
-		if (memcmp(v.p, pool + at, step) != 0)
-			return false;
-		at = 0;
-	}
-	return true;
+	if (v.p[BENCH_PLAN_VALUE_BYTES_MIN - 1] == MARK_COMPRESSIBLE)
+		bench_plan_compressible_value(&wanted, key, version, v.n);
+	else
+		bench_plan_value(&wanted, pool, key, version, v.n);
+	same = bytes_eq(v, buf_view(&wanted));
+	buf_fini(&wanted);
+	return same;
 }

@@ -28,6 +28,7 @@ struct bench_work {
 	enum bench_op op;
 	uint64_t key;     /* 0..items-1 */
 	uint64_t version; /* of the value written; unique within a plan */
+	unsigned batch;   /* if not 0: one request puts so many items, from key on */
 };
 
 enum bench_workload {
@@ -42,15 +43,17 @@ enum bench_keys { BENCH_PLAN_UNIFORM, BENCH_PLAN_ZIPF };
 
 #define BENCH_PLAN_ITEMS_MAX 1000000000000ull /* a key's 12 digits */
 #define BENCH_PLAN_ZIPF_THETA 0.99
+#define BENCH_PLAN_BATCH_MAX 25u /* BatchWriteItem's limit */
 
 struct bench_plan {
 	enum bench_workload workload;
 	enum bench_keys keys;
 	enum bench_op write;  /* the operation of writes; PUT after init */
 	struct bench_hot hot; /* borrowed; none after init.  If it has a share, it has keys */
+	bool batches;         /* a load puts its items in batches; false after init */
 	uint64_t items;
 	uint64_t dice;      /* state of the random generator */
-	uint64_t at;        /* requests so far */
+	uint64_t at;        /* keys so far */
 	double zeta_n, eta; /* of the Zipf distribution */
 };
 
@@ -71,7 +74,12 @@ void bench_plan_pool(char pool[BENCH_PLAN_POOL_BYTES]);
 void bench_plan_key(uint64_t key, char out[BENCH_PLAN_KEY_BYTES]);
 /* Append the value of key in that version: key:version:filler, n >= BENCH_PLAN_VALUE_BYTES_MIN bytes in all. */
 void bench_plan_value(struct buf *b, const char *pool, uint64_t key, uint64_t version, size_t n);
-/* Is v a value that bench_plan_value makes for key, in any version? */
+/*
+ * The same, as key:version;filler, with a filler that LZ4 and zstd compress to about a half.  Values share nothing, so a
+ * larger window or a dictionary gains no more.
+ */
+void bench_plan_compressible_value(struct buf *b, uint64_t key, uint64_t version, size_t n);
+/* Is v a value that one of the two makes for key, in any version? */
 bool bench_plan_belongs(const char *pool, uint64_t key, struct bytes v);
 
 #endif

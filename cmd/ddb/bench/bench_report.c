@@ -34,6 +34,8 @@ void bench_report_workload(const struct bench_opts *o, struct buf *out)
 	buf_fmt(out, "workload %s%s, %s keys, %llu items of %llu bytes, %llu connections",
 	        bench_go_workloads[o->workload], o->consistent ? " with strong reads" : "", bench_go_keys[o->keys],
 	        (unsigned long long)o->items, (unsigned long long)o->size, (unsigned long long)o->connections);
+	if (o->compressible)
+		buf_str(out, ", compressible items");
 	if (o->indexes > 0)
 		buf_fmt(out, ", %u global index%s", o->indexes, o->indexes > 1 ? "es" : "");
 	if (o->hot.share > 0)
@@ -176,6 +178,7 @@ static void json_run(struct json_write *w, const struct bench_opts *o, const str
 	name_bool(w, "consistent", o->consistent);
 	name_u64(w, "items", o->items);
 	name_u64(w, "size", o->size);
+	name_bool(w, "compressible", o->compressible);
 	name_str(w, "write", ops[o->write]);
 	name_u64(w, "indexes", o->indexes);
 	name_u64(w, "connections", o->connections);

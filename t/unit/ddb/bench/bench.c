@@ -3,6 +3,7 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <zstd.h>
 
 #include "cmd/ddb/bench/bench_hist.h"
 #include "cmd/ddb/bench/bench_http.h"
@@ -115,6 +116,24 @@ TEST(a_load_writes_every_key_once)
 	CHECK(!bench_plan_next(&p, &w));
 }
 
+TEST(batches_have_every_key_once)
+{
+	struct bench_plan p;
+	struct bench_work w;
+
+	for (uint64_t items = 1; items <= 3 * BENCH_PLAN_BATCH_MAX; items++) {
+		uint64_t at = 0;
+
+		bench_plan_init(&p, BENCH_PLAN_LOAD, BENCH_PLAN_UNIFORM, items, 1);
+		p.batches = true;
+		for (; bench_plan_next(&p, &w); at += w.batch) {
+			CHECK(w.op == BENCH_PLAN_PUT && w.key == at);
+			CHECK(w.batch == BENCH_PLAN_BATCH_MAX || (w.batch < BENCH_PLAN_BATCH_MAX && at + w.batch == items));
+		}
+		CHECK_INT(at, items);
+	}
+}
+
 /* Against the definition: rank i, from 1, has the share i^-0.99 / zeta. */
 TEST(zipf_has_its_shares)
 {
@@ -188,6 +207,43 @@ TEST(values_belong_to_their_keys_only)
 	}
 	CHECK(!bench_plan_belongs(pool, 42, BYTES_LIT("user000000000042")));
 	CHECK(!bench_plan_belongs(pool, 42, BYTES_NONE));
+}
+
+TEST(compressible_values_belong_to_their_keys_and_need_no_escapes)
+{
+	static char pool[BENCH_PLAN_POOL_BYTES];
+
+	bench_plan_pool(pool);
+	for (size_t n = BENCH_PLAN_VALUE_BYTES_MIN; n < 400; n++) {
+		struct buf b = { 0 };
+
+		bench_plan_compressible_value(&b, 42, n, n);
+		CHECK_INT(b.n, n);
+		for (size_t i = 0; i < n; i++)
+			CHECK(b.p[i] > '"' && b.p[i] <= '~' && b.p[i] != '\\');
+		CHECK(bench_plan_belongs(pool, 42, buf_view(&b)));
+		CHECK(!bench_plan_belongs(pool, 43, buf_view(&b)));
+		b.p[n - 1] ^= 2;
+		CHECK(!bench_plan_belongs(pool, 42, buf_view(&b)));
+		buf_fini(&b);
+	}
+}
+
+/* The items of a batch have one version. */
+TEST(compressible_values_shrink_to_a_half_in_blocks_of_any_size)
+{
+	for (uint64_t items = 4; items <= 1024; items *= 4) {
+		struct buf b = { 0 };
+		void *packed = mem_new(items * 1000);
+		double share;
+
+		for (uint64_t key = 0; key < items; key++)
+			bench_plan_compressible_value(&b, key, 7, 1000);
+		share = (double)ZSTD_compress(packed, b.n, b.p, b.n, 3) / (double)b.n;
+		CHECK(share > 0.43 && share < 0.52);
+		free(packed);
+		buf_fini(&b);
+	}
 }
 
 /* --- answers ------------------------------------------------------------------------------------------------------ */
@@ -279,4 +335,5 @@ CHECK_MAIN(X(percentiles_are_close_and_never_too_low) X(small_values_are_exact_a
            X(every_value_is_within_its_bucket) X(mixes_have_their_shares) X(same_seed_same_requests)
            X(a_load_writes_every_key_once) X(zipf_has_its_shares) X(zipf_of_few_and_of_many)
            X(values_belong_to_their_keys_only) X(answers_are_read_however_they_come) X(bad_answers_are_refused)
-           X(endless_heads_are_refused))
+           X(endless_heads_are_refused) X(batches_have_every_key_once) X(compressible_values_belong_to_their_keys_and_need_no_escapes)
+           X(compressible_values_shrink_to_a_half_in_blocks_of_any_size))
