@@ -1,4 +1,4 @@
-# parts.bash: the parts of t/bench/run, except those of large.bash.  A part notes one line for each measurement:
+# parts.bash: the parts of t/bench/run, except those of million.bash.  A part notes one line for each measurement:
 # {system, op, round, ...}.
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154  # what stands in single quotes is jq; the files share variables
 

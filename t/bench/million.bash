@@ -1,4 +1,4 @@
-# large.bash: the parts million and partitions of t/bench/run.  LARGE_ITEMS=N takes the place of the million.
+# million.bash: the parts million and partitions of t/bench/run.  LARGE_ITEMS=N takes the place of the million.
 # Two clusters take turns: ddb with ten thousand items of 1 KB, and ddb-million.
 # shellcheck shell=bash disable=SC2016,SC2154  # what stands in single quotes is jq
 
