@@ -343,7 +343,8 @@ static void check_held(struct machine *m, struct group *g, unsigned i)
 	uint64_t hash;
 
 	while (barrier_next(m->node, c, &key, &row))
-		digest_add_row(h, &sum, key, row, NULL);
+		if (row.n > 0)
+			digest_add_row(h, &sum, key, row, NULL);
 	barrier_end(m->node, c);
 	digest_hasher_free(h);
 	hash = dice_hash(1, &sum, sizeof sum) | 1;
