@@ -407,7 +407,7 @@ $(build)/t/unit/kill/lin: $(call objects,t/kill/lin*.c t/kill/hist.c)
 $(build)/t/unit/kill/ser: $(call objects,t/kill/ser.c t/kill/lin*.c t/kill/hist.c)
 # Nodes without a disk.
 $(filter $(addprefix $(build)/t/unit/,sim/% ddb-node/replica/% ddb-node/service/%),$(units)): \
-	$(call objects,t/lib/store_mem.c t/lib/store_mem_read.c t/lib/rowtree.c)
+	$(call objects,t/lib/store_mem*.c t/lib/dice.c t/lib/rowtree.c)
 
 # The node's system calls are watched.
 $(build)/t/crash/crash: LDFLAGS += $(foreach f,openat pwrite posix_fallocate renameat unlinkat mkdir fsync fdatasync,-Wl,--wrap=$(f))

@@ -56,6 +56,11 @@ static int64_t queued(void *arg)
 	return (int64_t)node_queued(((struct node_metrics *)arg)->node);
 }
 
+static int64_t waiting_for_disk(void *arg)
+{
+	return (int64_t)service_waiting_for_disk(((struct node_metrics *)arg)->node);
+}
+
 static int64_t unapplied(void *arg)
 {
 	return (int64_t)replica_unapplied(((struct node_metrics *)arg)->node);
@@ -105,6 +110,13 @@ void node_metrics_print(void *arg, struct buf *out)
 		              "requests that were queued to wait for their turn", &s->queued[0]),
 		METRICS_COUNT("ddb_node_queued_total", "kind=\"background\"", NULL, &s->queued[1]),
 		METRICS_CALL("ddb_node_queued", NULL, "requests that wait for their turn", queued, m),
+		METRICS_COUNT("ddb_node_disk_waits_total", NULL, "requests that had to wait for a read from the disk",
+		              &s->disk_waited),
+		METRICS_CALL("ddb_node_disk_waiting", NULL, "requests that wait for a read from the disk",
+		             waiting_for_disk, m),
+		METRICS_COUNT("ddb_node_disk_refused_total", NULL,
+		              "requests refused because too many waited for the disk, or for too long",
+		              &s->disk_refused),
 		METRICS_COUNT("ddb_node_yielded_total", "work=\"backfill\"",
 		              "slices of background work that were put off because the node was saturated",
 		              &s->backfill_yielded),

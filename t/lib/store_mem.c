@@ -516,6 +516,7 @@ struct store_mem *store_mem_new(void)
 	m->queue.end = &m->queue.first;
 	m->done.end = &m->done.first;
 	TAILQ_INIT(&m->wanted);
+	TAILQ_INIT(&m->waits);
 	return m;
 }
 
@@ -584,6 +585,7 @@ void store_mem_crash(struct store_mem *m, unsigned (*keep)(void *arg, uint64_t g
 		g->life++;
 	}
 	free(all);
+	store_mem_miss_crash(m);
 	m->queued = 0;
 	m->fail_next = m->dead = false;
 	m->events = (struct store_events){ 0 };

@@ -10,7 +10,9 @@
  * path that changes), so that keeping one, a snapshot and a crash cost next to nothing.  An installation or a drop
  * that was carried out is durable at once.
  * Histories (change_log_id.h) and the group that they are of lose what came last, as if they were one.
- * Does not: read a clock, roll dice, call the simulator back but for events.
+ * Reads within an attempt miss at random, if the simulator asks for that.  The store has no cache: a row that no wait
+ * holds in memory may miss again at once.
+ * Does not: read a clock, roll the simulator's dice, call the simulator back but for events.
  */
 #ifndef LIB_STORE_MEM_H
 #define LIB_STORE_MEM_H
@@ -36,8 +38,19 @@ void store_mem_poll(struct store_mem *m);                /* report everything ca
 size_t store_mem_waiting(const struct store_mem *m);     /* submitted and not carried out */
 size_t store_mem_unreported(const struct store_mem *m);  /* carried out and not reported */
 
+/* From now on so many reads in a thousand miss, unless a wait holds their rows.  At first none does. */
+void store_mem_miss(struct store_mem *m, unsigned permille, uint64_t seed);
+/* End the fetches of one wait that is awaited, chosen at random, and call its `ready`.  False: there is none. */
+bool store_mem_fetch(struct store_mem *m);
+struct store_mem_reads {
+	uint64_t missed;
+	uint64_t blocking;                       /* reads outside an attempt, but for those of a damaged store's remains */
+	size_t waits, awaited;                   /* that are not released; of these, those that store_mem_fetch can end */
+};
+const struct store_mem_reads *store_mem_reads(const struct store_mem *m);
+
 /*
- * The node is gone: jobs, reports and installations under way are forgotten.  keep is asked for each group, in the
+ * The node is gone: jobs, waits, reports and installations under way are forgotten.  keep is asked for each group, in the
  * order of their ids, how many of the n transactions since the checkpoint survive, 0..n; NULL: all, as after a kill
  * -9.  It is not asked for histories.  Close cursors before or after.
  */

@@ -7,6 +7,7 @@
 #include <sys/queue.h>
 #include <uthash.h>
 
+#include "dice.h"
 #include "rowtree.h"
 
 struct job;
@@ -61,6 +62,12 @@ struct store_mem {
 	struct store_events events;
 	void (*failed)(void *arg);
 	void *failed_arg;
+	struct store_attempt *attempt;           /* NULL: reads do not miss */
+	unsigned miss_permille;
+	struct dice dice;
+	TAILQ_HEAD(, store_wait) waits;
+	struct pin *pins;
+	struct store_mem_reads reads;
 };
 
 struct group *store_mem_find(const struct store_mem *m, uint64_t group);         /* NULL: it was never named */
@@ -70,6 +77,14 @@ static inline struct state *store_mem_last(struct group *g)
 {
 	return &g->states[g->n - 1];
 }
+
+/* store_mem_miss.c.  True: the read misses.  rest: the rows that the cursor has yet to return. */
+bool store_mem_miss_get(struct store_mem *m, uint64_t group, struct bytes key);
+bool store_mem_miss_next(struct store_mem *m, uint64_t group, const struct rowtree_walk *rest);
+void store_mem_miss_attempt(void *ctx, struct store_attempt *a);
+void store_mem_miss_await(struct store_wait *w, void (*ready)(void *arg), void *arg);
+void store_mem_miss_release(struct store_wait *w);
+void store_mem_miss_crash(struct store_mem *m);
 
 /* The members of struct store_ops that read. */
 extern const struct store_ops store_mem_readers;

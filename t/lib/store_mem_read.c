@@ -11,6 +11,7 @@ struct store_cursor {
 	struct rowtree_walk walk;
 	struct bytes until;                      /* owned */
 	bool reverse;
+	uint64_t group;                          /* 0: it reads remains, and never misses */
 	struct rowtree *deleted;                 /* the group's, when it was opened */
 	struct rowtree_walk deleted_walk;
 	struct bytes tombstone;                  /* the next key of that walk; n = 0: there is none */
@@ -49,6 +50,8 @@ static int get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 {
 	const struct rowtree *at = rowtree_find(visible(store_mem_find(ctx, group)).root, key);
 
+	if (store_mem_miss_get(ctx, group, key))
+		return -1;
 	if (at == NULL)
 		return 0;
 	buf_bytes(row, rowtree_row(at));
@@ -89,13 +92,19 @@ static struct store_cursor *seek(void *ctx, uint64_t group, struct bytes from, s
 
 	c->until = bytes_copy(until);
 	c->reverse = reverse;
+	c->group = group;
 	return c;
+}
+
+static bool misses(const struct store_cursor *c)
+{
+	return c->group != 0 && store_mem_miss_next(c->m, c->group, &c->walk);
 }
 
 /* Rows that may be missing are. */
 static bool next(struct store_cursor *c, struct bytes *key, struct bytes *row)
 {
-	return rowtree_next(&c->walk, key, row) &&
+	return !misses(c) && rowtree_next(&c->walk, key, row) &&
 	       (c->until.n == 0 || (c->reverse ? bytes_cmp(*key, c->until) >= 0 : bytes_cmp(*key, c->until) < 0));
 }
 
@@ -107,6 +116,8 @@ static bool step(struct store_cursor *c, struct bytes *key, struct bytes *row)
 
 	if (c->tombstone.n == 0)
 		return next(c, key, row);
+	if (misses(c))
+		return false;
 	ahead = c->walk;
 	order = !rowtree_next(&ahead, key, row) ? -1 : c->reverse ? bytes_cmp(*key, c->tombstone) : bytes_cmp(c->tombstone, *key);
 	*key = c->tombstone;
@@ -141,7 +152,7 @@ static void locks(void *ctx, uint64_t group, void (*each)(void *arg, struct byte
 
 	rowtree_seek(root, BYTES_NONE, false, &walk);
 	while (rowtree_next(&walk, &key, &row))
-		if (store_row_worth(key, row).locked)
+		if (store_row_worth(key, row).locked && !store_mem_miss_get(ctx, group, key))
 			each(arg, key, row);
 }
 
@@ -156,6 +167,7 @@ static struct store_cursor *snapshot(void *ctx, uint64_t group, struct store_met
 	*out = g->behind ? g->before.meta : store_mem_last(g)->meta;      /* of the rows, which may be ahead of what was reported */
 	c = with_tombstones(cursor_new(m, visible(g).root, BYTES_NONE, false), g->deleted, BYTES_NONE);
 	c->g = g;
+	c->group = group;
 	g->snapshots++;
 	m->snapshots++;
 	return c;
@@ -163,7 +175,10 @@ static struct store_cursor *snapshot(void *ctx, uint64_t group, struct store_met
 
 static struct store_cursor *look(struct store_cursor *snapshot, struct bytes from)
 {
-	return with_tombstones(cursor_new(snapshot->m, snapshot->root, from, false), snapshot->deleted, from);
+	struct store_cursor *c = with_tombstones(cursor_new(snapshot->m, snapshot->root, from, false), snapshot->deleted, from);
+
+	c->group = snapshot->group;
+	return c;
 }
 
 static bool damaged(const struct store_cursor *c)
@@ -192,6 +207,9 @@ static void left(void *ctx, uint64_t group, struct bytes from, struct store_left
 const struct store_ops store_mem_readers = {
 	.scan_all = scan_all,
 	.meta = meta,
+	.attempt = store_mem_miss_attempt,
+	.await = store_mem_miss_await,
+	.release = store_mem_miss_release,
 	.get = get,
 	.seek = seek,
 	.next = next,

@@ -42,6 +42,7 @@ const struct store_meta *barrier_find(struct node *n, struct group *g, uint64_t 
 
 struct store_cursor *barrier_look(struct node *n, struct group *g, struct bytes from)
 {
+	attempt_reads(n, g);
 	return n->store.ops->look(g->barrier.rows, from);
 }
 

@@ -24,7 +24,7 @@ struct group;
 const struct store_meta *barrier_find(struct node *n, struct group *g, uint64_t slot, bool *applied);
 /* Open a cursor on the kept rows, at the first key >= from. */
 struct store_cursor *barrier_look(struct node *n, struct group *g, struct bytes from);
-/* As store_ops.step: row->n = 0 only says how far c has got. */
+/* As store_ops.step: row->n = 0 only says how far c has got.  It may miss (attempt_missed). */
 bool barrier_next(struct node *n, struct store_cursor *c, struct bytes *key, struct bytes *row);
 bool barrier_end(struct node *n, struct store_cursor *c); /* closes c.  False: it stopped at damaged rows */
 void barrier_release(struct node *n, struct group *g);

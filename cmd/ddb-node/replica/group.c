@@ -52,7 +52,7 @@ void group_free(struct node *n, struct group *g)
 	HASH_DEL(n->groups, g);
 	n->creating -= g->start != NULL;
 	n->installs -= g->install.end > 0;
-	buf_fini(&g->install.last);
+	snap_forget_rows(g);
 	log_replica_free(n, g);
 	free(g->start);
 	drop_staged(g);
@@ -60,6 +60,7 @@ void group_free(struct node *n, struct group *g)
 	change_log_fini(n, g);
 	glog_fini(&g->log);
 	overlay_free(g->overlay);
+	resident_fini(&g->resident);
 	lock_table_fini(&g->locks);
 	split_fini(g);
 	free((void *)g->low.p);
@@ -420,8 +421,10 @@ static enum result result_of(enum px_verdict v)
 static enum result propose(struct node *n, struct group *g, struct bytes entry, const struct px_config *config,
                            uint64_t *slot)
 {
-	enum px_verdict v = px_propose(&g->px, config, n->now, slot, &n->actions);
+	enum px_verdict v;
 
+	attempt_acts(n);
+	v = px_propose(&g->px, config, n->now, slot, &n->actions);
 	if (v == PX_OK)
 		stage(g, *slot, entry, true);
 	group_act(n, g, NULL);

@@ -506,6 +506,7 @@ static void start_group(struct recovery *r, struct found *f)
 	g->chosen = f->committed;
 	g->overlay_top = f->committed;
 	if (!g->rowless) {
+		resident_load(&g->resident, &n->store, g->id);
 		rows_load_locks(n, g);
 		rows_load(n, g, g->submitted.slot + 1, f->committed);
 		g->apply_since = f->committed > g->submitted.slot ? n->now : 0;

@@ -58,6 +58,7 @@ struct node *replica_new(const struct node_env *env, const struct replica_option
 	turn_init(n);
 	STAILQ_INIT(&n->dropped);
 	LIST_INIT(&n->snaps);
+	LIST_INIT(&n->ready_slices);
 	LIST_INIT(&n->unnoted);
 	TAILQ_INIT(&n->listed);
 	TAILQ_INIT(&n->awake);
@@ -249,9 +250,6 @@ bool replica_message(struct node *n, unsigned type, struct bytes body)
 	case MSG_rows_left:
 		repair_on_left(n, body);
 		return true;
-	case MSG_history_want:
-		change_log_copy_on_want(n, body);
-		return true;
 	case MSG_history_part:
 		if (!n->hung_disk.stalled)
 			change_log_copy_on_part(n, body);
@@ -391,6 +389,7 @@ void replica_tick(struct node *n, bool round)
 {
 	standing_tick(n);
 	marks_tick(n);
+	attempt_tick(n);
 	if (!standing_is_suspended(n))
 		tick_replicas(n, round);
 	if (n->stopping > 0)

@@ -22,6 +22,7 @@
 #include "replica/fresh.h"
 #include "replica/copies/marks.h"
 #include "replica/reply.h"
+#include "replica/rows/attempt.h"
 #include "replica/rows/image.h"
 #include "replica/rows/lock_table.h"
 #include "replica/rows/past_rows.h"

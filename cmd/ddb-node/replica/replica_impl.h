@@ -11,6 +11,7 @@
 #include "replica/glog.h"
 #include "replica/replica.h"
 #include "replica/rows/overlay.h"
+#include "replica/rows/resident.h"
 
 #define REPLICA_PEERS_MAX 256         /* other nodes a node holds leases with */
 #define REPLICA_LEFT_MAX 4096         /* groups that the node has left whose promises are kept one by one */
@@ -50,6 +51,9 @@ struct install {
 	bool complete; /* received, but not durable in the store yet; the replica does not vote meanwhile */
 	uint64_t end;  /* of the INSTALLED record: the store switches over when it is durable; 0: it was told to */
 	struct store_meta meta;
+	/* of the rows received, so that none has to be read back from the disk */
+	struct resident resident;
+	struct buf locks; /* a list: a key, the id of its transaction, the next key */
 };
 
 /* The rows as of a barrier (barrier.c). */
@@ -70,10 +74,7 @@ struct split_child {
 struct split {
 	struct split_child *children; /* by slot */
 	size_t n;
-	bool known;        /* children were loaded from the store */
-	uint64_t *parents; /* if parents_known: groups that once had some of its keys, and itself if it was split */
-	size_t nparents;
-	bool parents_known;
+	bool known;         /* children were loaded from the store */
 	uint64_t next;      /* slot of the first split entry that is not carried out yet; 0: none */
 	uint64_t ours;      /* slot of the split that we have proposed */
 	uint64_t last;      /* slot of the last split chosen since the node started */
@@ -155,9 +156,10 @@ struct group {
 
 	/* rows */
 	struct overlay *overlay;
-	uint64_t overlay_top;    /* slots up to here are in the overlay (or in the store) */
-	struct lock_table locks; /* keys that transactions may have locked */
-	uint64_t chosen;         /* px's committed, as far as its actions were carried out */
+	struct resident resident; /* as of the last batch that was given to the store */
+	uint64_t overlay_top;     /* slots up to here are in the overlay (or in the store) */
+	struct lock_table locks;  /* keys that transactions may have locked */
+	uint64_t chosen;          /* px's committed, as far as its actions were carried out */
 	struct fresh fresh;
 	uint64_t clock;         /* highest timestamp seen in this log */
 	uint64_t promised_time; /* the last answer of group_reached while no entry was in flight */
@@ -179,6 +181,8 @@ struct group {
 	struct batch *batch;    /* the next batch for the store (rows/apply.c); NULL: none */
 	size_t batch_bytes;     /* size of the previous batch, as a hint for allocation */
 	struct submitted submitted;
+	struct attempt old_images; /* for the entries after `submitted`, */
+	uint64_t old_images_upto;  /* which has fetched those up to this slot if it is ready */
 	bool applying;             /* a batch is in flight, */
 	uint64_t applying_barrier; /* which ends with a barrier at this slot; 0: it does not */
 	bool applying_split;       /* or with a split, */
@@ -314,6 +318,8 @@ struct node {
 	struct px_options px_options;
 	struct wal *wal;
 	struct store store;
+	struct attempt *attempt; /* the one under way; NULL: none */
+	LIST_HEAD(, attempt) ready_slices;
 	uint32_t self; /* our incarnation */
 	uint64_t now;
 	uint64_t silent_until;
@@ -456,7 +462,7 @@ void split_orphan_children(struct node *n, const struct group *g); /* g goes bef
 void split_installed(struct node *n, struct group *g);             /* a snapshot has replaced all rows */
 void split_heard(struct node *n, struct group *g, uint32_t from);  /* a member has accepted something */
 void split_fini(struct group *g);
-bool split_was_born_at(struct node *n, const struct group *g, uint64_t time); /* by its store */
+bool split_was_born_at(const struct group *g, uint64_t time); /* by its store */
 
 /* --- reply.c */
 void reply_release(struct node *n, struct group *g);  /* send the answers that are due */
@@ -585,6 +591,7 @@ void snap_on_got(struct node *n, struct bytes body);
 void snap_tick(struct node *n);
 void snap_durable(struct node *n); /* more of the log is durable */
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta);
+void snap_forget_rows(struct group *g);                   /* free what was noted of the rows received */
 void snap_fini(struct node *n, const struct group *only); /* end the transfers of one group; NULL: of all */
 
 #endif

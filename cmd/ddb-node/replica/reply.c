@@ -22,6 +22,7 @@ static void send_refusal(struct node *n, struct bytes where, uint64_t conn, uint
 {
 	struct buf b = { 0 };
 
+	attempt_acts(n);
 	switch (type) {
 	case MSG_got:
 		msg_put_got(&b, &(struct msg_got){ .result = (uint16_t)r, .text = why, .partition = where },
@@ -77,6 +78,9 @@ static void send_refusal(struct node *n, struct bytes where, uint64_t conn, uint
 			&b, &(struct msg_search_found){ .result = (uint16_t)r, .text = why, .partition = where },
 			MSG_VERSION);
 		break;
+	case MSG_group_parted:
+		msg_put_group_parted(&b, &(struct msg_group_parted){ .result = (uint16_t)r, .text = why }, MSG_VERSION);
+		break;
 	default:
 		msg_put_done(&b, &(struct msg_done){ .result = (uint16_t)r, .text = why, .partition = where },
 		             MSG_VERSION);
@@ -125,8 +129,8 @@ void reply_refuse_key(struct node *n, struct group *g, struct bytes key, uint64_
 	struct buf partition = { 0 };
 
 	split_partition(n, g, key, &partition);
-	refuse(n, buf_view(&partition), conn, rid, type,
-	       split_has_left(n, g, key) ? RESULT_NOT_LEADER : RESULT_NO_GROUP, BYTES_NONE);
+	refuse(n, buf_view(&partition), conn, rid, type, split_has_left(g, key) ? RESULT_NOT_LEADER : RESULT_NO_GROUP,
+	       BYTES_NONE);
 	buf_fini(&partition);
 }
 
@@ -159,12 +163,14 @@ static void add_waiter(struct node *n, struct group *g, enum waiter_kind kind, u
 void reply_when_chosen(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
                        struct bytes body)
 {
+	attempt_acts(n);
 	add_waiter(n, g, WAIT_WRITE, slot, conn, rid, type, body);
 }
 
 void reply_when_leased(struct node *n, struct group *g, uint64_t slot, uint64_t conn, uint64_t rid, unsigned type,
                        struct bytes body)
 {
+	attempt_acts(n);
 	if (slot <= g->chosen && px_may_serve(&g->px, n->now))
 		n->env.answer(n->env.ctx, conn, rid, type, body);
 	else

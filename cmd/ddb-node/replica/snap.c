@@ -23,6 +23,9 @@ struct snap_out {
 	uint64_t group, transfer;
 	uint32_t replica;
 	struct store_cursor *cursor;
+	struct attempt attempt;
+	struct buf rows; /* of the next chunk, as far as it is read */
+	size_t passed;   /* what the tombstones among them have cost, in bytes */
 	struct store_meta meta;
 	uint32_t sent, acked; /* chunks */
 	bool done;
@@ -33,16 +36,51 @@ struct snap_out {
 
 static void end_out(struct node *n, struct snap_out *s)
 {
+	attempt_fini(&s->attempt);
 	n->store.ops->close(s->cursor);
+	buf_fini(&s->rows);
 	LIST_REMOVE(s, next);
 	free(s);
 }
 
+static void on_fetched(struct node *n, void *arg);
+
+static void read_rows(struct node *n, struct snap_out *s)
+{
+	struct bytes key, value;
+
+	while (s->rows.n + s->passed < (s->gentle ? n->opt.snapshot_bytes / GENTLE : n->opt.snapshot_bytes)) {
+		if (!n->store.ops->step(s->cursor, &key, &value)) {
+			s->done = !attempt_missed(n);
+			break;
+		}
+		if (value.n == 0) {
+			s->passed += STORE_STEP_BYTES;
+			continue;
+		}
+		MSG_LIST_PUT(&s->rows, row, (&(struct msg_row){ key, value }), MSG_VERSION);
+	}
+}
+
+/* False: the chunk waits for the disk.  The cursor keeps its place, so each attempt releases what the last one held. */
+static bool fill_chunk(struct node *n, struct snap_out *s)
+{
+	struct store_wait *fetched = s->attempt.store.wait;
+
+	if (!attempt_begin(n, &s->attempt, ATTEMPT_BACKGROUND))
+		return false;
+	s->attempt.store.wait = NULL;
+	attempt_reads(n, replica_find(n, s->group));
+	read_rows(n, s);
+	if (!attempt_end(n, &s->attempt))
+		attempt_await(&s->attempt, on_fetched, s);
+	n->store.ops->release(fetched);
+	return !attempt_waits(&s->attempt);
+}
+
 static void send_chunk(struct node *n, struct snap_out *s)
 {
-	struct buf rows = { 0 }, b = { 0 };
-	struct bytes key, value;
-	size_t passed = 0;
+	struct buf b = { 0 };
 	struct msg_snap_rows m = {
 		.group = s->group,
 		.from = n->self,
@@ -51,18 +89,7 @@ static void send_chunk(struct node *n, struct snap_out *s)
 		.seq = s->sent++,
 	};
 
-	while (rows.n + passed < (s->gentle ? n->opt.snapshot_bytes / GENTLE : n->opt.snapshot_bytes)) {
-		if (!n->store.ops->step(s->cursor, &key, &value)) {
-			s->done = true;
-			break;
-		}
-		if (value.n == 0) {
-			passed += STORE_STEP_BYTES;
-			continue;
-		}
-		MSG_LIST_PUT(&rows, row, (&(struct msg_row){ key, value }), MSG_VERSION);
-	}
-	m.rows = buf_view(&rows);
+	m.rows = buf_view(&s->rows);
 	if (s->done) {
 		m.done = 1;
 		m.slot = s->meta.applied;
@@ -74,18 +101,25 @@ static void send_chunk(struct node *n, struct snap_out *s)
 	}
 	msg_put_snap_rows(&b, &m, MSG_VERSION);
 	turn_send(n, s->replica, MSG_snap_rows, buf_view(&b), 0);
-	buf_fini(&rows);
+	buf_clear(&s->rows);
+	s->passed = 0;
 	buf_fini(&b);
 }
 
 static void send_window(struct node *n, struct snap_out *s)
 {
-	while (!s->gentle && !s->done && s->sent - s->acked < SNAP_WINDOW)
+	while (!s->gentle && !s->done && s->sent - s->acked < SNAP_WINDOW && fill_chunk(n, s))
 		send_chunk(n, s);
-	if (s->allowed > 0 && !s->done && s->sent == s->acked) {
+	if (s->allowed > 0 && !s->done && s->sent == s->acked && fill_chunk(n, s)) {
 		s->allowed--;
 		send_chunk(n, s);
 	}
+}
+
+static void on_fetched(struct node *n, void *arg)
+{
+	if (!replica_is_over(n) && !standing_is_suspended(n))
+		send_window(n, arg);
 }
 
 /*
@@ -218,11 +252,18 @@ static void ack_chunk(struct node *n, const struct msg_snap_rows *m, bool ok)
 	buf_fini(&b);
 }
 
+void snap_forget_rows(struct group *g)
+{
+	buf_fini(&g->install.last);
+	buf_fini(&g->install.locks);
+	resident_fini(&g->install.resident);
+}
+
 static void stop_install(struct node *n, struct group *g)
 {
 	n->store.ops->install_abort(n->store.ctx, g->id);
 	g->install.transfer = 0;
-	buf_fini(&g->install.last);
+	snap_forget_rows(g);
 }
 
 /* Does this chunk belong to the transfer under way, or may it begin a new one? */
@@ -242,7 +283,8 @@ static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_r
 	g->install.from = m->from;
 	g->install.seq = 0;
 	g->install.newest = 0;
-	buf_clear(&g->install.last);
+	snap_forget_rows(g);
+	g->install.locks.max = SIZE_MAX; /* no lock may be lost; the sender's leader has bounded their number */
 	n->store.ops->install_begin(n->store.ctx, g->id);
 	return true;
 }
@@ -259,13 +301,21 @@ static bool is_next(struct group *g, const struct msg_row *r)
 	return true;
 }
 
-static void track_newest(struct group *g, struct bytes row)
+static void note_row(struct group *g, const struct msg_row *r)
 {
-	struct cur c = cur_of(row);
+	struct cur c = cur_of(r->value);
 	struct item_head h;
+	struct tx_lock lock;
 
-	if (item_head_get(&c, &h) && h.time_us > g->install.newest)
+	resident_put(&g->install.resident, r->key, r->value);
+	if (!item_head_get(&c, &h))
+		return;
+	if (h.time_us > g->install.newest)
 		g->install.newest = h.time_us;
+	if (h.lock.n > 0 && tx_lock_get(h.lock, &lock)) {
+		buf_lenbytes(&g->install.locks, r->key);
+		buf_lenbytes(&g->install.locks, lock.txid);
+	}
 }
 
 static bool install_rows(struct node *n, struct group *g, struct bytes list)
@@ -289,7 +339,7 @@ static bool install_rows(struct node *n, struct group *g, struct bytes list)
 			b->rows = mem_resize(b->rows, cap * sizeof *b->rows);
 		}
 		b->rows[at++] = (struct store_row){ .key = r.key, .row = r.value };
-		track_newest(g, r.value);
+		note_row(g, &r);
 	}
 	b->n = at;
 	if (ok && rest.n == 0) {
@@ -390,6 +440,18 @@ static void regain_rows(struct node *n, struct group *g)
 	g->apply_since = g->chosen > g->meta.applied ? n->now : 0;
 }
 
+static void adopt_noted_rows(struct node *n, struct group *g)
+{
+	struct bytes locks = buf_view(&g->install.locks), key, txid;
+
+	while (msg_list_next(&locks, &key) && msg_list_next(&locks, &txid))
+		lock_table_add(&g->locks, key, txid, n->now);
+	resident_fini(&g->resident);
+	g->resident = g->install.resident;
+	g->install.resident = (struct resident){ .n = 0 };
+	snap_forget_rows(g);
+}
+
 /* The store has the snapshot.  Log entries up to its slot do not count. */
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta)
 {
@@ -398,7 +460,6 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 
 	g->install.complete = false;
 	g->install.transfer = 0;
-	buf_fini(&g->install.last);
 	if (!wire_config_of_entry((struct bytes){ meta->config, meta->config_bytes }, meta->config_slot, &c))
 		return; /* checked by finish_transfer */
 	metrics_add(&n->metrics.snapshots_got, 1);
@@ -416,7 +477,7 @@ void snap_installed(struct node *n, struct group *g, const struct store_meta *me
 	if (meta->clock > g->clock)
 		g->clock = meta->clock;
 	overlay_applied(g->overlay, meta->applied);
-	rows_load_locks(n, g);
+	adopt_noted_rows(n, g);
 	split_installed(n, g);
 	create_durable(n);
 	n->events.store_changed(n, g);
@@ -477,6 +538,9 @@ void snap_tick(struct node *n)
 		next = LIST_NEXT(s, next);
 		if (n->now - s->heard > SNAP_PATIENCE_US) {
 			end_out(n, s);
+		} else if (s->rows.n + s->passed > 0 && s->sent == s->acked &&
+		           n->now - s->heard > SNAP_PATIENCE_US / 4) {
+			send_chunk(n, s); /* the disk is slow, and the receiver must not give up */
 		} else if (s->gentle) {
 			keep_log_for(n, s);
 			s->allowed = chunks_a_tick(n, s);

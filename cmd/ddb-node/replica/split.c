@@ -17,7 +17,6 @@
 #include "replica/replica_impl.h"
 #include "store/system_row.h"
 
-#define LOOKUPS_MAX 20u    /* groups whose parents one call may load from the store */
 #define RECENT_US 1000000u /* a split counts as recent for this long */
 
 /* --- children ----------------------------------------------------------------------------------------------------- */
@@ -37,10 +36,6 @@ static void forget_children(struct group *g)
 	g->split.children = NULL;
 	g->split.n = 0;
 	g->split.known = false;
-	free(g->split.parents);
-	g->split.parents = NULL;
-	g->split.nparents = 0;
-	g->split.parents_known = false;
 }
 
 static void add_child(struct group *g, uint64_t slot, uint64_t time, struct bytes partition)
@@ -55,32 +50,24 @@ static void add_child(struct group *g, uint64_t slot, uint64_t time, struct byte
 }
 
 /* Load the children that the store knows.  execute_split adds those that are chosen but not applied. */
-static void load_children(struct node *n, struct group *g)
+static void load_children(struct group *g)
 {
-	struct system_key from = system_row_split(0), end = system_row_end(SYSTEM_ROW_SPLIT);
-	struct store_cursor *c;
-	struct bytes key, row;
-	uint64_t slot;
+	struct image im = { 0 };
 
 	if (g->split.known)
 		return;
 	g->split.known = true;
-	c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), system_row_view(&end), false);
-	while (c != NULL && n->store.ops->next(c, &key, &row) && system_row_kind(key, &slot) == SYSTEM_ROW_SPLIT) {
-		struct image im = { 0 };
-
-		if (image_of_row(row, &im))
-			add_child(g, slot, im.time, im.item);
-	}
-	n->store.ops->close(c);
+	for (size_t i = 0; i < g->resident.n; i++)
+		if (g->resident.v[i].kind == SYSTEM_ROW_SPLIT && image_of_row(g->resident.v[i].row, &im))
+			add_child(g, g->resident.v[i].of, im.time, im.item);
 }
 
 /* key.n = 0: the end of all keys. */
-static const struct split_child *child_of(struct node *n, struct group *g, struct bytes key)
+static const struct split_child *child_of(struct group *g, struct bytes key)
 {
 	if (g->high.n == 0 || (key.n > 0 && bytes_cmp(key, g->high) < 0))
 		return NULL;
-	load_children(n, g);
+	load_children(g);
 	for (size_t i = 0; i < g->split.n; i++) {
 		const struct split_child *h = &g->split.children[i];
 
@@ -91,14 +78,14 @@ static const struct split_child *child_of(struct node *n, struct group *g, struc
 	return NULL;
 }
 
-bool split_has_left(struct node *n, struct group *g, struct bytes key)
+bool split_has_left(struct group *g, struct bytes key)
 {
-	return child_of(n, g, key) != NULL;
+	return child_of(g, key) != NULL;
 }
 
 void split_partition(struct node *n, struct group *g, struct bytes key, struct buf *out)
 {
-	const struct split_child *h = child_of(n, g, key);
+	const struct split_child *h = child_of(g, key);
 	struct group *child = h != NULL ? replica_find(n, h->group) : NULL;
 
 	if (h == NULL)
@@ -111,7 +98,7 @@ void split_partition(struct node *n, struct group *g, struct bytes key, struct b
 
 bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time, uint64_t *slot, struct buf *partition)
 {
-	load_children(n, g);
+	load_children(g);
 	for (size_t i = 0; i < g->split.n; i++)
 		if (g->split.children[i].group == child) {
 			*time = g->split.children[i].time;
@@ -124,60 +111,31 @@ bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time,
 
 /* --- parents ------------------------------------------------------------------------------------------------------ */
 
-static void load_parents(struct node *n, struct group *g)
+bool split_was_born_at(const struct group *g, uint64_t time)
 {
-	struct system_key from = system_row_parent(0), end = system_row_end(SYSTEM_ROW_PARENT);
-	struct store_cursor *c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), system_row_view(&end),
-	                                            false);
-	struct bytes key, row;
-	uint64_t id;
-
-	g->split.parents_known = true;
-	while (c != NULL && n->store.ops->next(c, &key, &row) && system_row_kind(key, &id) == SYSTEM_ROW_PARENT) {
-		MEM_PUSH(g->split.parents, g->split.nparents, id);
-	}
-	n->store.ops->close(c);
-}
-
-bool split_was_born_at(struct node *n, const struct group *g, uint64_t time)
-{
-	struct system_key from = system_row_parent(0), end = system_row_end(SYSTEM_ROW_PARENT);
-	struct store_cursor *c = n->store.ops->seek(n->store.ctx, g->id, system_row_view(&from), system_row_view(&end),
-	                                            false);
 	struct image im = { 0 };
-	struct bytes key, row;
-	bool born = false;
-	uint64_t id;
 
-	while (c != NULL && n->store.ops->next(c, &key, &row) && system_row_kind(key, &id) == SYSTEM_ROW_PARENT)
-		born |= id != g->id && image_of_row(row, &im) && system_row_parent_time(im.item) == time;
-	n->store.ops->close(c);
-	return born;
-}
+	for (size_t i = 0; i < g->resident.n; i++) {
+		const struct resident_row *r = &g->resident.v[i];
 
-static bool descends_from(const struct group *g, uint64_t id)
-{
-	for (size_t i = 0; i < g->split.nparents; i++)
-		if (g->split.parents[i] == id)
+		if (r->kind == SYSTEM_ROW_PARENT && r->of != g->id && image_of_row(r->row, &im) &&
+		    system_row_parent_time(im.item) == time)
 			return true;
-	return g->id == id;
+	}
+	return false;
 }
 
 struct group *split_successor(struct node *n, uint64_t id, struct bytes key)
 {
+	struct system_key parent = system_row_parent(id);
 	struct group *g = replica_find(n, id);
-	unsigned looks = 0;
 
 	if (g != NULL && group_in_range(g, key))
 		return group_leads(g) ? g : NULL;
-	for (g = n->groups; g != NULL; g = g->hh.next) {
-		if (!group_leads(g) || g->rowless || !group_in_range(g, key))
-			continue;
-		if (!g->split.parents_known && looks++ < LOOKUPS_MAX)
-			load_parents(n, g);
-		if (descends_from(g, id))
+	for (g = n->groups; g != NULL; g = g->hh.next)
+		if (group_leads(g) && group_in_range(g, key) &&
+		    resident_get(&g->resident, system_row_view(&parent)).n > 0)
 			return g;
-	}
 	return NULL;
 }
 
@@ -311,11 +269,11 @@ static bool is_narrow(const struct group *g, struct bytes low)
 	return g->high.n > 0 && bytes_cmp(g->high, low) <= 0;
 }
 
-static void remember_child(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
+static void remember_child(struct group *g, uint64_t slot, const struct entry *e)
 {
 	struct buf members = { 0 }, partition = { 0 };
 
-	load_children(n, g);
+	load_children(g);
 	for (size_t i = 0; i < g->split.n; i++)
 		if (g->split.children[i].slot == slot)
 			return;
@@ -342,7 +300,7 @@ static void execute_split(struct node *n, struct group *g, uint64_t slot, const 
 {
 	struct buf b = { 0 };
 
-	remember_child(n, g, slot, e);
+	remember_child(g, slot, e);
 	g->split.last = slot;
 	if (g->split.end <= wal_durable(n->wal))
 		g->split.from = slot;
@@ -453,6 +411,7 @@ static void start_child(struct node *n, struct group *g, struct group *c)
 	c->split.unborn = false;
 	c->split.born = n->now;
 	split_mark_recent(n);
+	resident_inherit(&c->resident, &g->resident);
 	change_log_forget(c);
 	change_log_load(n, c);
 	n->events.store_changed(n, c);
@@ -496,7 +455,7 @@ void split_orphan_children(struct node *n, const struct group *g)
 void split_installed(struct node *n, struct group *g)
 {
 	forget_children(g);
-	load_children(n, g);
+	load_children(g);
 	for (size_t i = 0; i < g->split.n; i++) {
 		struct group *c = unborn_child(n, g, g->split.children[i].group);
 

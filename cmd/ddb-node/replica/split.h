@@ -19,7 +19,7 @@ enum result split_propose(struct node *n, struct group *g, uint64_t child, struc
 bool split_is_proposed(const struct group *g); /* and not chosen yet */
 
 /* Has a split moved this key out of g?  key.n = 0 stands for the end of all keys. */
-bool split_has_left(struct node *n, struct group *g, struct bytes key);
+bool split_has_left(struct group *g, struct bytes key);
 /* Append a `partition` message for the group that has the key, as far as g knows: g itself or a descendant. */
 void split_partition(struct node *n, struct group *g, struct bytes key, struct buf *out);
 /* Is `child` a child of g?  Then append its partition, and return the time and slot of the split. */
@@ -28,10 +28,7 @@ bool split_find(struct node *n, struct group *g, uint64_t child, uint64_t *time,
 /* The group from which g was split; 0: none, or the split was complete before the node started. */
 uint64_t split_parent(const struct group *g);
 
-/*
- * The group that now has a key that was once in group `id`, if this node leads it.  NULL also if that is not known yet:
- * the caller must try again later.
- */
+/* The group that now has a key that was once in group `id`, if this node leads it; else NULL. */
 struct group *split_successor(struct node *n, uint64_t id, struct bytes key);
 
 /*

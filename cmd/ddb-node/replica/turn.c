@@ -1,5 +1,6 @@
 #include "replica/turn.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -131,6 +132,7 @@ static struct pending *hold_answer(struct node *n, uint64_t conn, uint64_t rid, 
 
 void turn_send(struct node *n, uint32_t replica, unsigned type, struct bytes body, uint64_t end)
 {
+	assert(!attempt_missed(n));
 	if (end <= wal_durable(n->wal))
 		send_now(n, replica, type, body);
 	else if (may_hold(n))
@@ -139,12 +141,14 @@ void turn_send(struct node *n, uint32_t replica, unsigned type, struct bytes bod
 
 void turn_send_all(struct node *n, unsigned type, struct bytes body)
 {
+	assert(!attempt_missed(n));
 	n->env.send(n->env.ctx, 0, type, body);
 	send_now(n, n->self, type, body);
 }
 
 void turn_answer(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t end)
 {
+	attempt_acts(n);
 	if (end <= wal_durable(n->wal))
 		n->env.answer(n->env.ctx, conn, rid, type, body);
 	else if (may_hold(n))

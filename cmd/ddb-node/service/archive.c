@@ -53,6 +53,8 @@ void archive_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body
 	part.first = m.from > group_log_begins(g) ? m.from : group_log_begins(g);
 	part.chosen = group_chosen(g);
 	part.time = m.consistent ? complete_until(n, g) : 0;
+	if (attempt_missed(n))
+		return;
 	part.text = wall_note_put(wall, turn_wall_us(n));
 	read_entries(n, g, m.bytes_max < BYTES_MAX ? m.bytes_max : BYTES_MAX, &part, &entries);
 	group_partition(g, &partition);

@@ -116,6 +116,7 @@ void caps_charge(struct node *n, struct group *g, enum caps_kind kind, uint32_t 
 	struct caps *c = &service_group(g)->caps;
 	struct token_bucket *b;
 
+	attempt_acts(n);
 	if (cap == 0)
 		return;
 	b = bucket_of(n, g, kind, cap);

@@ -70,10 +70,8 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	}
 	service_admit(n, g, m.consistent ? HEAT_LEADING : HEAT_READING);
 	heat_touch(n, m.key);
-	metrics_add(&service_of(n)->metrics.gets, 1);
-	if (!read_item(n, g, m.key, how, &im)) {
-		reply_refuse(n, g, conn, rid, MSG_got, RESULT_INTERNAL, "a stored row is malformed");
-	} else {
+	service_count(n, &service_of(n)->metrics.gets, 1);
+	if (read_item(n, g, m.key, how, &im) && !attempt_missed(n)) {
 		caps_charge(n, g, CAPS_READ, m.cap,
 		            capacity_read_halves(im.found ? item_size(im.item) : 0, m.consistent), m.key);
 		put_answer(&m, &im, &out);
@@ -81,6 +79,8 @@ void exec_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 			reply_when_leased(n, g, 0, conn, rid, MSG_got, buf_view(&out));
 		else
 			turn_answer(n, conn, rid, MSG_got, buf_view(&out), 0);
+	} else if (!attempt_missed(n)) {
+		reply_refuse(n, g, conn, rid, MSG_got, RESULT_INTERNAL, "a stored row is malformed");
 	}
 	buf_fini(&out);
 	buf_fini(&im.row);
@@ -256,11 +256,12 @@ static bool one_op(struct writing *w, uint32_t i, const struct msg_op *op, bool 
 
 	if (!is_blind_put(w, op) && !image_get(w->n, w->g, op->key, OVERLAY_NEWEST, &old)) {
 		buf_fini(&old.row);
-		return refuse(w, i, RESULT_INTERNAL, bytes_str("a stored row is malformed"));
+		/* After a miss the other ops are read, too, so that their fetches overlap. */
+		return attempt_missed(w->n) || refuse(w, i, RESULT_INTERNAL, bytes_str("a stored row is malformed"));
 	}
 	if (old.slot > w->depends)
 		w->depends = old.slot;
-	metrics_add(&service_of(w->n)->metrics.tx_conflicts, old.locked);
+	service_count(w->n, &service_of(w->n)->metrics.tx_conflicts, old.locked);
 	if (!old.locked)
 		r = restores ? compute_effect(op, &old, &e, &text) : exec_effect(op, &old, w->mutation.set, &e, &text);
 	if (r == RESULT_OK && exec_grows(&e, &old) && collection_is_full(w->n, w->g, w->mutation.set, op->key))
@@ -365,13 +366,16 @@ static bool indexes_allow(struct writing *w)
 
 static void run_write(struct writing *w, uint64_t conn, uint64_t rid, struct bytes ops)
 {
+	bool decided = decide(w, ops);
 	enum result r;
 
+	if (attempt_missed(w->n))
+		return;
 	/*
 	 * A refusal, or a write without effect, may depend on an entry that is not chosen yet.  The answer waits for
 	 * it.
 	 */
-	if (!decide(w, ops) || !mutation_any(&w->mutation) || !indexes_allow(w)) {
+	if (!decided || !mutation_any(&w->mutation) || !indexes_allow(w)) {
 		answer_write(w, conn, rid, false, w->depends);
 		return;
 	}
@@ -414,14 +418,14 @@ void exec_write(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		return;
 	if (!service_may_write(n, w.g, conn, rid, MSG_written))
 		return;
-	metrics_add(&service_of(n)->metrics.writes, 1);
+	service_count(n, &service_of(n)->metrics.writes, 1);
 	for (rest = m.ops; w.nops_max < ENTRY_OPS_MAX && msg_list_next(&rest, &part);)
 		w.nops_max++;
 	w.key = mem_new(w.nops_max * sizeof *w.key);
 	mutation_begin(&w.mutation, n, w.g);
 	w.cap = m.cap;
 	run_write(&w, conn, rid, m.ops);
-	if (w.nops > 0 && w.result != RESULT_THROTTLED)
+	if (w.nops > 0 && w.result != RESULT_THROTTLED && !attempt_missed(n))
 		caps_charge(n, w.g, CAPS_WRITE, m.cap, cost_of(&w), w.key[0]);
 	mutation_fini(&w.mutation);
 	free(w.key);

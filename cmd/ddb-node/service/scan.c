@@ -8,9 +8,10 @@
 
 #define SCAN_ITEMS_MAX 100000u    /* most rows that a page reads */
 #define SCAN_BYTES_MAX (1u << 20) /* most bytes of items, as the API counts */
-#define SCAN_PAUSE 4000u /* unwanted rows or tombstones after which a page ends early, because other requests wait */
-#define SCAN_HURRY 64u   /* deletes in the overlay at which they are applied at once: the store passes them faster */
-#define SCAN_STEPS 8u    /* unwanted rows that are skipped one by one; then a seek to their end is cheaper */
+#define SCAN_PAUSE 4000u  /* unwanted rows or tombstones after which a page ends early, because other requests wait */
+#define SCAN_HURRY 64u    /* deletes in the overlay at which they are applied at once: the store passes them faster */
+#define SCAN_STEPS 8u     /* unwanted rows that are skipped one by one; then a seek to their end is cheaper */
+#define SCAN_PREFETCH 32u /* items of index rows that are fetched from the disk at once */
 #define UNIT_BYTES 4096u
 
 /* --- which rows --------------------------------------------------------------------------------------------------- */
@@ -28,6 +29,7 @@ struct scanning {
 	uint64_t fetched_bytes;
 	unsigned passed; /* unwanted rows since the last wanted one, or the last seek */
 	unsigned passed_all;
+	unsigned prefetched; /* items of index rows that have missed */
 	bool bad;
 	bool first_version; /* of the request */
 };
@@ -75,7 +77,7 @@ static bool pauses(struct scanning *s, struct bytes key)
 	s->passed_all += s->iter.deleted ? STORE_STEP_TOMBSTONES : 1;
 	if (s->passed_all <= SCAN_PAUSE)
 		return false;
-	metrics_add(&service_of(s->n)->metrics.pauses, 1);
+	service_count(s->n, &service_of(s->n)->metrics.pauses, 1);
 	/* ddb-autoadmin and old releases of ddb-archive would take a pause for the end.  They use the first version. */
 	if (s->first_version && s->iter.deleted && s->m.index == 0) {
 		buf_set(&s->last, key);
@@ -135,7 +137,7 @@ static bool add_item(struct scanning *s, struct bytes key, struct bytes item)
 	s->page.scanned++;
 	s->page.read_bytes += item_size(item);
 	if (m->fetch && !fetch(s, key, &item))
-		return false;
+		return attempt_missed(s->n) && ++s->prefetched < SCAN_PREFETCH;
 	if (m->filter.n > 0 && expr_eval_condition(m->filter, item) != EXPR_TRUE)
 		return true;
 	s->page.count++;
@@ -237,8 +239,7 @@ static void fini(struct scanning *s)
 	buf_fini(&s->base.row);
 }
 
-bool scan_is_outdated(struct node *n, struct group *g, struct bytes from, struct bytes to, bool reverse,
-                      struct bytes *key)
+bool scan_is_outdated(struct group *g, struct bytes from, struct bytes to, bool reverse, struct bytes *key)
 {
 	struct bytes high = group_high(g), last = reverse ? from : to;
 
@@ -247,7 +248,7 @@ bool scan_is_outdated(struct node *n, struct group *g, struct bytes from, struct
 		return false;
 	if (bytes_cmp(from, high) >= 0)
 		*key = from;
-	return split_has_left(n, g, *key);
+	return split_has_left(g, *key);
 }
 
 /* An index that the group does not maintain has no rows here: the page is empty. */
@@ -268,7 +269,7 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	s.g = service_route(n, conn, rid, MSG_page, m->group, m->table, m->schema);
 	if (s.g == NULL)
 		return;
-	if (scan_is_outdated(n, s.g, m->from, m->to, m->reverse, &left)) {
+	if (scan_is_outdated(s.g, m->from, m->to, m->reverse, &left)) {
 		reply_refuse_key(n, s.g, left, conn, rid, MSG_page);
 		return;
 	}
@@ -280,11 +281,15 @@ void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		return;
 	}
 	service_admit(n, s.g, m->consistent ? HEAT_LEADING : HEAT_READING);
-	metrics_add(&service_of(n)->metrics.scans, 1);
 	s.set = indexes_of(n, s.g);
 	s.index = m->index > 0 ? index_set_of(s.set, m->index) : NULL;
 	if (m->index == 0 || (s.index != NULL && s.index->local))
 		scan_rows(&s, how);
+	if (attempt_missed(n)) {
+		fini(&s);
+		return;
+	}
+	metrics_add(&service_of(n)->metrics.scans, 1);
 	reached = s.last.n > 0 ? buf_view(&s.last) : m->from;
 	if (group_in_range(s.g, reached))
 		heat_touch(n, reached);

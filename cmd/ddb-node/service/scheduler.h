@@ -25,6 +25,8 @@ struct scheduler_request {
 	uint64_t conn, rid;
 	unsigned type;
 	struct bytes body;
+	bool background, is_message; /* is_message: from another node; it has no conn, and gets no answer */
+	struct disk_request *waited; /* not NULL: it has waited for the disk, and is that request (disk_queue.h) */
 };
 
 struct scheduler {

@@ -84,7 +84,7 @@ static void add_row(struct summing *s, struct bytes key, struct bytes row)
 		MSG_LIST_PUT(&s->rows, row, (&(struct msg_row){ key, row }), MSG_VERSION);
 }
 
-/* False: the rows are damaged. */
+/* False: the rows are damaged, or a read has missed. */
 static bool read_some(struct node *n, struct group *g, struct summing *s)
 {
 	struct store_cursor *c = barrier_look(n, g, s->m->from);
@@ -102,7 +102,7 @@ static bool read_some(struct node *n, struct group *g, struct summing *s)
 			add_row(s, key, row);
 	}
 	end_bucket(s);
-	return barrier_end(n, c);
+	return barrier_end(n, c) && !attempt_missed(n);
 }
 
 static void send_digests(struct node *n, struct group *g, uint64_t conn, uint64_t rid, const struct msg_sums_read *m,
@@ -125,7 +125,7 @@ static void send_digests(struct node *n, struct group *g, uint64_t conn, uint64_
 		part.rows = buf_view(&s.rows);
 		msg_put_sums_part(&out, &part, MSG_VERSION);
 		turn_answer(n, conn, rid, MSG_sums_part, buf_view(&out), 0);
-	} else {
+	} else if (!attempt_missed(n)) {
 		reply_refuse(n, NULL, conn, rid, MSG_sums_part, RESULT_INTERNAL, "damaged");
 	}
 	buf_fini(&out);

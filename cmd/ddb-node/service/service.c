@@ -1,5 +1,6 @@
 #include "service/service.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/fault.h"
@@ -39,6 +40,7 @@ struct service *service_new(const struct service_options *o)
 	s->hasher = key_hasher_new();
 	STAILQ_INIT(&s->parked);
 	scheduler_init(&s->scheduler);
+	disk_queue_init(&s->disk_queue);
 	vector_search_init(&s->searches);
 	vector_cache_init(&s->vector_pool);
 	heat_init(&s->meter);
@@ -51,6 +53,7 @@ void service_free(struct service *s)
 		return;
 	split_request_fini(s);
 	scheduler_fini(&s->scheduler);
+	disk_queue_fini(&s->disk_queue);
 	vector_search_fini(&s->searches);
 	vector_cache_fini(&s->vector_pool);
 	heat_fini(&s->meter);
@@ -99,6 +102,9 @@ static void closed(struct node *n, struct group *g)
 	vector_cache_drop(n, g);
 	index_set_fini(&s->indexes);
 	index_stream_free(s->stream);
+	attempt_fini(&s->backfilling);
+	attempt_fini(&s->checking_locks);
+	attempt_fini(&s->sweeping_sessions);
 	ttl_fini(&s->ttl);
 	sweep_fini(&s->sweep);
 	caps_fini(&s->caps);
@@ -209,7 +215,7 @@ bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t r
 	if (fresh_is(n, g))
 		return true;
 	if (last_resort && fresh_is_last_resort(n, g)) {
-		metrics_add(&replica_metrics(n)->last_resorts, 1);
+		service_count(n, &replica_metrics(n)->last_resorts, 1);
 		return true;
 	}
 	reply_pass_on(n, g, conn, rid, type);
@@ -278,22 +284,81 @@ static void handle_request(struct node *n, uint64_t conn, uint64_t rid, unsigned
 	}
 }
 
-uint64_t service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+/* The messages that read rows.  Each may be handled twice, so it may have had effects before a miss. */
+static void handle_message(struct node *n, unsigned type, struct bytes body)
 {
-	handle_request(n, conn, rid, type, body);
-	return heat_charge(n);
+	if (replica_is_over(n) || standing_is_suspended(n))
+		return; /* since the message came */
+	if (type == MSG_tx_ask)
+		tx_ask(n, body);
+	else if (type == MSG_tx_told)
+		tx_told(n, body);
+	else if (type == MSG_index_batch)
+		index_stream_on_batch(n, body);
+	else
+		change_log_copy_on_want(n, body);
 }
 
-static void serve(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+void service_count(struct node *n, struct metrics_count *counter, uint64_t by)
 {
-	bool parked = split_is_recent(n) && split_request_parks(n, conn, rid, type, body);
+	struct service *s = service_of(n);
+	size_t i = 0;
 
-	scheduler_charge(&service_of(n)->scheduler, parked ? 0 : service_dispatch(n, conn, rid, type, body));
+	metrics_add(counter, by);
+	while (i < s->ncounted && s->counted[i].counter != counter)
+		i++;
+	assert(i < SERVICE_COUNTED_MAX);
+	if (i == s->ncounted) {
+		s->counted[s->ncounted++].counter = counter;
+		s->counted[i].by = 0;
+	}
+	s->counted[i].by += by;
+}
+
+/* Each attempt begins at the very start, so it checks leadership, leases, locks and splits as they are now. */
+static void attempt_request(struct node *n, const struct scheduler_request *r)
+{
+	struct attempt first = { .state = ATTEMPT_IDLE }, *a = r->waited != NULL ? &r->waited->attempt : &first;
+	struct service *s = service_of(n);
+
+	if (disk_queue_holds_back(n, r))
+		return;
+	s->ncounted = 0;
+	attempt_begin(n, a, r->background ? ATTEMPT_BACKGROUND : ATTEMPT_CLIENT);
+	if (r->is_message)
+		handle_message(n, r->type, r->body);
+	else
+		handle_request(n, r->conn, r->rid, r->type, r->body);
+	if (!attempt_end(n, a)) {
+		assert(r->is_message || !a->acted);
+		for (size_t i = 0; i < s->ncounted; i++)
+			metrics_add(s->counted[i].counter, -s->counted[i].by);
+		disk_queue_add(n, r, a);
+	} else if (r->waited != NULL) {
+		disk_queue_remove(n, r->waited);
+	}
+}
+
+void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+{
+	attempt_request(n, &(struct scheduler_request){ .conn = conn, .rid = rid, .type = type, .body = body });
+	heat_charge(n);
+}
+
+static void serve(struct node *n, const struct scheduler_request *r)
+{
+	bool parked = split_is_recent(n) && split_request_parks(n, r->conn, r->rid, r->type, r->body);
+
+	if (!parked)
+		attempt_request(n, r);
+	else if (r->waited != NULL)
+		disk_queue_remove(n, r->waited);
+	scheduler_charge(&service_of(n)->scheduler, parked ? 0 : heat_charge(n));
 }
 
 static void serve_taken(struct node *n, struct scheduler_request *r)
 {
-	serve(n, r->conn, r->rid, r->type, r->body);
+	serve(n, r->waited != NULL ? &r->waited->request : r);
 	free(r);
 }
 
@@ -302,8 +367,13 @@ static void serve_overdue(struct node *n)
 {
 	struct scheduler *s = &service_of(n)->scheduler;
 
-	while (scheduler_is_full(s) || (replica_is_over(n) && scheduler_waiting(s) > 0))
+	while (scheduler_is_full(s))
 		serve_taken(n, scheduler_take(s));
+	while (replica_is_over(n) && scheduler_waiting(s) + service_of(n)->disk_queue.n > 0) {
+		while (scheduler_waiting(s) > 0)
+			serve_taken(n, scheduler_take(s));
+		disk_queue_expire(n);
+	}
 }
 
 /* Each of these requests begins with its group and its table. */
@@ -342,17 +412,18 @@ static void enqueue(struct node *n, bool background, const struct scheduler_requ
 void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, bool background)
 {
 	struct scheduler *s = &service_of(n)->scheduler;
+	struct scheduler_request r = { .conn = conn, .rid = rid, .type = type, .body = body };
 	bool may_wait = takes_turns(type, body);
 
 	if (type == MSG_global_ask)
 		background = global_ask_is_background(body);
+	r.background = background;
 	if (may_wait)
 		scheduler_note(s, load_u64(body.p + 8), turn_now(n));
 	if (!may_wait || (!background && scheduler_admit(s)))
-		serve(n, conn, rid, type, body);
+		serve(n, &r);
 	else
-		enqueue(n, background,
-		        &(struct scheduler_request){ .conn = conn, .rid = rid, .type = type, .body = body });
+		enqueue(n, background, &r);
 }
 
 void service_serve_queued(struct node *n)
@@ -363,6 +434,8 @@ void service_serve_queued(struct node *n)
 	while ((r = scheduler_next(&s->scheduler)) != NULL)
 		serve_taken(n, r);
 	serve_overdue(n);
+	if (s->searches.nwaiting > 0 && replica_is_over(n))
+		vector_search_tick(n);
 	if (s->searches.queue.n > 0)
 		vector_search_run(n, scheduler_search_us(&s->scheduler));
 }
@@ -372,17 +445,22 @@ size_t service_queued(const struct node *n)
 	return scheduler_waiting(&service_of(n)->scheduler) + service_of(n)->searches.queue.n;
 }
 
+size_t service_waiting_for_disk(const struct node *n)
+{
+	return service_of(n)->disk_queue.n + service_of(n)->searches.nwaiting;
+}
+
 bool service_message(struct node *n, unsigned type, struct bytes body)
 {
 	switch (type) {
 	case MSG_tx_ask:
-		tx_ask(n, body);
-		return true;
 	case MSG_tx_told:
-		tx_told(n, body);
-		return true;
 	case MSG_index_batch:
-		index_stream_on_batch(n, body);
+	case MSG_history_want:
+		attempt_request(n, &(struct scheduler_request){ .type = type,
+		                                                .body = body,
+		                                                .background = type == MSG_history_want,
+		                                                .is_message = true });
 		return true;
 	case MSG_index_cost:
 		index_stream_on_cost(n, body);
@@ -413,6 +491,8 @@ void service_tick(struct node *n)
 	struct service *s = service_of(n);
 	bool yields = scheduler_round_yields(&s->scheduler, s->busy);
 
+	disk_queue_expire(n);
+	vector_search_tick(n);
 	vector_cache_tick(n);
 	ttl_tick(n, yields);
 	backfill_tick(n, yields);
@@ -437,7 +517,7 @@ bool service_rests(struct node *n, struct group *g)
 
 bool service_waits(const struct node *n)
 {
-	return service_of(n)->nparked > 0;
+	return service_of(n)->nparked > 0 || service_waiting_for_disk(n) > 0;
 }
 
 void service_flush(struct node *n)
@@ -451,5 +531,9 @@ void service_flush_group(struct node *n, struct group *g)
 	if (service_group(g)->vectors != NULL)
 		vector_cache_follow(n, g);
 	caps_lead(n, g);
+	if (attempt_is_ready(&service_group(g)->backfilling))
+		backfill_resume(n, g);
+	if (attempt_is_ready(&service_group(g)->sweeping_sessions) && group_leads(g))
+		tx_session_sweep(n, g);
 	index_stream_run(n, g);
 }

@@ -43,6 +43,7 @@ struct service_metrics {
 	struct metrics_count replicated, obsolete, swept;      /* rows of peers, applied and not; tombstones */
 	struct metrics_count pauses;                           /* of scans, among rows that they do not want */
 	struct metrics_count searches;
+	struct metrics_count disk_waited, disk_refused; /* requests that have missed; those refused for the wait */
 	struct metrics_count vector_read[2]; /* bytes of records that they have read: from the store, from the cache */
 	struct metrics_count vector_unkept;  /* those from the store for which the cache had no room */
 	struct metrics_hist index_lag_us, split_pause_us;
@@ -62,8 +63,9 @@ void service_set_busy(struct node *n, bool busy);
 
 /* Serve a request now, or queue it.  background: it yields to the requests of clients. */
 void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, bool background);
-void service_serve_queued(struct node *n);   /* once a turn: as many requests as the turn has time for */
-size_t service_queued(const struct node *n); /* vector searches in progress count, too */
+void service_serve_queued(struct node *n);             /* once a turn: as many requests as the turn has time for */
+size_t service_queued(const struct node *n);           /* vector searches in progress count, too */
+size_t service_waiting_for_disk(const struct node *n); /* requests, searches included */
 /* Handle a message from another node.  False: its type is not for service/. */
 bool service_message(struct node *n, unsigned type, struct bytes body);
 void service_tick(struct node *n); /* the node's part of a tick, once a round */

@@ -9,6 +9,7 @@
 #include "data/key.h"
 #include "proto/msg.h"
 #include "service/caps.h"
+#include "service/disk_queue.h"
 #include "service/global/horizon.h"
 #include "service/global/sweep.h"
 #include "service/index/backfill.h"
@@ -22,6 +23,8 @@
 struct parked; /* a request that waits for a moment, because its group is being split */
 STAILQ_HEAD(parked_list, parked);
 
+#define SERVICE_COUNTED_MAX 8
+
 struct service { /* of a node */
 	struct parked_list parked;
 	size_t nparked;
@@ -29,6 +32,12 @@ struct service { /* of a node */
 	bool busy;               /* service_set_busy */
 	struct heat_meter meter;
 	struct scheduler scheduler;
+	struct disk_queue disk_queue;
+	struct {
+		struct metrics_count *counter;
+		uint64_t by;
+	} counted[SERVICE_COUNTED_MAX]; /* by service_count, in the present attempt of a request */
+	size_t ncounted;
 	struct vector_searches searches;
 	struct vector_pool vector_pool;
 	struct service_options opt;
@@ -45,6 +54,7 @@ struct service_group {            /* what the service keeps of a group */
 	bool indexes_known;
 	struct index_stream *stream; /* owned (index_stream.h) */
 	struct backfill backfill;
+	struct attempt backfilling, checking_locks, sweeping_sessions;
 	struct ttl ttl;
 	struct horizon horizon; /* as of the newest proposed state, if horizon_known (horizon_of) */
 	bool horizon_known;
@@ -81,8 +91,13 @@ static inline uint32_t service_limit(uint32_t wanted, uint32_t max)
 }
 
 /* --- service.c */
-/* Carry out a request now, without waiting for a split, and charge its time.  Returns that, in microseconds. */
-uint64_t service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
+/*
+ * Attempt a request now, without waiting for a split, and charge its time.  A handler whose read has missed returns
+ * without any effect, and is called again later.
+ */
+void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
+/* As metrics_add, for a request that may yet miss: the count is taken back if it does. */
+void service_count(struct node *n, struct metrics_count *counter, uint64_t by);
 /* The group that a request is for.  NULL: it cannot serve the request, and this has refused it. */
 struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
                             uint32_t schema);
@@ -123,8 +138,7 @@ bool collection_is_full(struct node *n, struct group *g, const struct index_set 
  * Does a request for these keys (messages.def, scan) reach beyond the group's range, because the router has not heard
  * of a split?  It would continue after the old end, and miss the child's items.  *key: a key that has moved.
  */
-bool scan_is_outdated(struct node *n, struct group *g, struct bytes from, struct bytes to, bool reverse,
-                      struct bytes *key);
+bool scan_is_outdated(struct group *g, struct bytes from, struct bytes to, bool reverse, struct bytes *key);
 void scan_run(struct node *n, uint64_t conn, uint64_t rid, struct bytes body);
 
 /* --- archive.c */

@@ -219,7 +219,7 @@ static void halve(const struct split_point *a, const struct split_point *b, stru
 	}
 }
 
-/* Returns NULL with the split point in *out, or why there is none.  hidden: as find_hash's. */
+/* Returns NULL with the split point in *out, or why there is none.  hidden: as find_hash's.  It may miss. */
 static const char *choose_point(struct node *n, struct group *g, struct bytes wanted, struct split_point *out,
                                 bool *hidden)
 {
@@ -241,6 +241,8 @@ static const char *choose_point(struct node *n, struct group *g, struct bytes wa
 		behind = (struct split_point){ { 1 }, KEY_HASH_N };
 	if (rows > EXACT_ROWS_MAX || !count_to_middle(n, g, rows, out))
 		halve(&first, &last, out);
+	if (attempt_missed(n))
+		return NULL;
 	if (bytes_cmp(view(out), view(&behind)) < 0)
 		*out = behind;
 	return find_hash(n, g, view(out), false, out, hidden) ? NULL : "the partition has too few keys";
@@ -304,6 +306,8 @@ static void try_split(struct node *n, struct group *g, const struct msg_group_sp
 	const char *why = choose_point(n, g, m->key, &point, &hidden);
 	uint64_t slot;
 
+	if (attempt_missed(n))
+		return;
 	if (hidden)
 		refuse(n, conn, rid, RESULT_NOT_READY, "the search for the middle is passing many deleted items");
 	else if (why != NULL)

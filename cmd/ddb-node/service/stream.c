@@ -66,6 +66,17 @@ static bool is_fresh(struct node *n, struct group *g)
 	return fresh_is(n, g);
 }
 
+static void answer_reader(struct node *n, struct group *g, uint64_t conn, uint64_t rid, const struct msg_changes *m,
+                          const struct change_log_page *p)
+{
+	if (is_news(m, p) || is_fresh(n, g)) {
+		heat_claim(n, g, HEAT_READING);
+		send_page(n, g, conn, rid, p);
+	} else {
+		reply_pass_on(n, g, conn, rid, MSG_changes_page);
+	}
+}
+
 /* Such a router would let TRIM_HORIZON pass over missing changes.  So it gets a refusal, or is sent elsewhere. */
 void stream_put_earlier_page(struct buf *out, struct bytes page)
 {
@@ -103,10 +114,7 @@ void stream_read(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 					  service_limit(m.bytes_max, BYTES_MAX), CHANGE_LOG_FOR_STREAM },
 	                          &page))
 		reply_refuse(n, g, conn, rid, MSG_changes_page, RESULT_NOT_READY, "the stream has not begun here");
-	else if (is_news(&m, &page) || is_fresh(n, g)) {
-		heat_claim(n, g, HEAT_READING);
-		send_page(n, g, conn, rid, &page);
-	} else
-		reply_pass_on(n, g, conn, rid, MSG_changes_page);
+	else if (!attempt_missed(n))
+		answer_reader(n, g, conn, rid, &m, &page);
 	buf_fini(&page.changes);
 }

@@ -323,7 +323,7 @@ void change_log_load(struct node *n, struct group *g)
 		               (struct change_log_segment){ .stream = h->latest,
 		                                            .begin = h->reached,
 		                                            .ended = h->on == 0 ? h->reached : 0,
-		                                            .is_short = !split_was_born_at(n, g, h->reached) });
+		                                            .is_short = !split_was_born_at(g, h->reached) });
 	} else if (h->on != 0 && last(h)->ended != 0) {
 		open_segment(n, g, h->on, g->submitted.clock);
 	}
@@ -508,6 +508,7 @@ bool change_log_read_segment(struct node *n, const struct group *g, const struct
 	struct bytes key, row;
 	bool more = true;
 
+	attempt_reads(n, g);
 	while (more && n->store.ops->next(rows, &key, &row)) {
 		struct cur in = cur_of(row);
 		struct item_head head;
@@ -525,7 +526,7 @@ bool change_log_read_segment(struct node *n, const struct group *g, const struct
 		change_log_position(key, &out->next_time, &out->next_n);
 	}
 	n->store.ops->close(rows);
-	return more;
+	return more && !attempt_missed(n);
 }
 
 uint64_t change_log_stream(struct node *n, struct group *g)

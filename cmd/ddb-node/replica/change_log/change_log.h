@@ -47,7 +47,9 @@ struct change_log_page {
 
 /* The label of the stream that is on, as of the entries that are being applied; 0: none is. */
 uint64_t change_log_stream(struct node *n, struct group *g);
-/* Read a page of changes.  False: the stream has not begun on this replica. */
+/* Read a page of changes.  False: the stream has not begun on this replica.  It may miss (attempt_missed). */
 bool change_log_read(struct node *n, struct group *g, const struct change_log_query *q, struct change_log_page *out);
+/* MSG_history_want: send a page to a replica that copies the change log, unless a read misses. */
+void change_log_copy_on_want(struct node *n, struct bytes body);
 
 #endif

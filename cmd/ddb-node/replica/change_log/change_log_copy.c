@@ -288,12 +288,13 @@ void change_log_copy_on_want(struct node *n, struct bytes body)
 	page.next_time = m.after_time;
 	page.next_n = m.after_n;
 	page.more = !change_log_read_segment(n, g, c, &query, &count, &page);
-	send_page(n, &m,
-	          &(struct msg_history_part){ .begin = c->begin,
-	                                      .stream = c->stream,
-	                                      .ended = c->ended,
-	                                      .changes = buf_view(&page.changes),
-	                                      .whole = !page.more });
+	if (!attempt_missed(n))
+		send_page(n, &m,
+		          &(struct msg_history_part){ .begin = c->begin,
+		                                      .stream = c->stream,
+		                                      .ended = c->ended,
+		                                      .changes = buf_view(&page.changes),
+		                                      .whole = !page.more });
 	buf_fini(&page.changes);
 }
 

@@ -57,6 +57,11 @@ struct change_log_entry { /* an entry on its way to the store */
 	bool had;         /* a replay: its changes were recorded before the restart */
 	uint16_t ordinal; /* of the item recorded last */
 	bool switches;    /* it turns the stream on or off, so it must end its batch */
+	struct {
+		size_t rows, bytes;
+		uint64_t newest, on, latest, switched;
+		uint8_t newest_n;
+	} before; /* the change log without this entry */
 };
 
 struct change_log {
@@ -94,6 +99,9 @@ void change_log_rows_clear(struct change_log_rows *r);
 struct change_log_entry change_log_record_entry(const struct group *g, uint64_t slot, const struct entry *e);
 struct store_was change_log_record_row(struct node *n, struct group *g, struct change_log_entry *h,
                                        const struct entry_row *row);
+void change_log_record_undo(struct group *g, const struct change_log_entry *h); /* a read of that entry has missed */
+/* Have the store fetch the old images that a later entry will need.  Returns their number. */
+size_t change_log_record_prefetch(struct node *n, struct group *g, uint64_t slot, const struct entry *e);
 
 /* --- change_log.c */
 /* Recovery has found this segment in the store. */
@@ -121,7 +129,7 @@ void change_log_report(struct node *n, struct group *g, struct msg_group_state *
 /* Store its description and more rows.  Takes ownership of rows->memory. */
 void change_log_write(struct node *n, const struct group *g, struct change_log_segment *c,
                       struct change_log_rows *rows);
-/* Append the segment's changes after the position in *out.  False: the page is full. */
+/* Append the segment's changes after the position in *out.  False: the page is full, or a read has missed. */
 bool change_log_read_segment(struct node *n, const struct group *g, const struct change_log_segment *c,
                              const struct change_log_query *q, uint32_t *count, struct change_log_page *out);
 /* Does the group have its rows, with no snapshot about to replace them?  If so, this loads the change log. */
@@ -129,7 +137,6 @@ bool change_log_is_ready(struct node *n, struct group *g);
 
 /* --- change_log_copy.c */
 void change_log_copy_tick(struct node *n);
-void change_log_copy_on_want(struct node *n, struct bytes body);
 void change_log_copy_on_part(struct node *n, struct bytes body);
 void change_log_copy_applied(struct group *g, uint32_t segment); /* the store has applied a batch of that segment */
 uint64_t change_log_copy_bytes(const struct group *g);           /* received, and not readable yet */

@@ -138,7 +138,42 @@ static struct store_was record_change(struct node *n, struct group *g, const str
 
 struct change_log_entry change_log_record_entry(const struct group *g, uint64_t slot, const struct entry *e)
 {
-	return (struct change_log_entry){ .slot = slot, .e = e, .had = e->timestamp <= g->change_log.reached };
+	const struct change_log *c = &g->change_log;
+
+	return (struct change_log_entry){
+		.slot = slot,
+		.e = e,
+		.had = e->timestamp <= c->reached,
+		.before = { c->rows.n, c->rows.memory.n, c->rows.newest, c->on, c->latest, c->switched,
+		            c->rows.newest_n },
+	};
+}
+
+void change_log_record_undo(struct group *g, const struct change_log_entry *h)
+{
+	struct change_log *c = &g->change_log;
+
+	c->rows.n = h->before.rows;
+	c->rows.memory.n = h->before.bytes;
+	c->rows.newest = h->before.newest;
+	c->rows.newest_n = h->before.newest_n;
+	c->on = h->before.on;
+	c->latest = h->before.latest;
+	c->switched = h->before.switched;
+}
+
+size_t change_log_record_prefetch(struct node *n, struct group *g, uint64_t slot, const struct entry *e)
+{
+	struct bytes rest = e->rows;
+	struct entry_row row;
+	size_t count = 0;
+
+	while (e->type == ENTRY_WRITE && g->change_log.on != 0 && entry_row_next(&rest, &row))
+		if (entry_row_is_item(&row) && row.lock.n == 0) {
+			image_prefetch(n, g, row.key, slot - 1);
+			count++;
+		}
+	return count;
 }
 
 struct store_was change_log_record_row(struct node *n, struct group *g, struct change_log_entry *h,

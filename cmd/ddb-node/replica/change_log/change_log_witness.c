@@ -42,7 +42,8 @@ struct global_witness change_log_witness_at(struct node *n, const struct group *
 	const struct change_log *h = &g->change_log;
 	struct global_witness found = { 0 };
 
-	for (size_t i = h->n; i-- > 0 && found.time == 0;)
+	attempt_reads(n, g);
+	for (size_t i = h->n; i-- > 0 && found.time == 0 && !attempt_missed(n);)
 		if (h->v[i].stream == h->on && h->v[i].begin <= time)
 			found = last_of_segment(n, change_log_id(g->id, h->v[i].number), system_row_view(&position));
 	return found;

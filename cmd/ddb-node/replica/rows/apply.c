@@ -10,6 +10,7 @@
 #include "store/system_row.h"
 
 #define SLICE_SLOTS 128                 /* most slots that a turn adds to a batch */
+#define PREFETCH_ROWS 64                /* old images that are fetched from the disk at once */
 #define CACHE_BYTES_MAX (16u << 20)     /* of entries that a group keeps in memory for replicas that lag */
 #define CACHE_ALL_BYTES_MAX (64u << 20) /* of all groups: when a node is down, most groups have a replica that lags */
 
@@ -135,9 +136,12 @@ static void add_split(struct node *n, struct group *g, struct batch *t, uint64_t
 	buf_bytes(&t->b->memory, e->low);
 }
 
-static void add_rows(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
+/* False: an old image has missed, and nothing is added. */
+static bool add_rows(struct node *n, struct group *g, struct batch *t, uint64_t slot, const struct entry *e)
 {
 	struct change_log_entry h = change_log_record_entry(g, slot, e);
+	uint64_t deleted_clock = t->b->meta.deleted_clock;
+	size_t rows = t->n, bytes = t->b->memory.n;
 	struct bytes rest = e->rows;
 	struct entry_row row;
 
@@ -146,7 +150,36 @@ static void add_rows(struct node *n, struct group *g, struct batch *t, uint64_t 
 
 		add_row(t, slot, e, &row, was);
 	}
+	if (attempt_missed(n)) {
+		change_log_record_undo(g, &h);
+		t->n = rows;
+		t->b->memory.n = bytes;
+		t->b->meta.deleted_clock = deleted_clock;
+		return false;
+	}
 	t->ends = h.switches;
+	return true;
+}
+
+/*
+ * The entry after `submitted` has missed.  The next ones probably will, too, so their fetches overlap with its own.
+ * Returns the last slot that it has covered.  As a rule old images are as large as new ones, which bounds their memory.
+ */
+static uint64_t prefetch(struct node *n, struct group *g, uint64_t last)
+{
+	uint64_t slot = g->submitted.slot + 1;
+	struct buf scratch = { 0 };
+	size_t rows = 0, bytes = 0;
+	struct bytes raw;
+	struct entry e;
+
+	while (slot < last && rows < PREFETCH_ROWS && bytes < STORE_BATCH_BYTES &&
+	       wire_entry(n, g, slot + 1, &scratch, &raw) && entry_get(raw, &e)) {
+		rows += change_log_record_prefetch(n, g, ++slot, &e);
+		bytes += raw.n;
+	}
+	buf_fini(&scratch);
+	return slot;
 }
 
 static void add_entries(struct node *n, struct group *g, struct batch *t, uint64_t last)
@@ -165,8 +198,8 @@ static void add_entries(struct node *n, struct group *g, struct batch *t, uint64
 			break; /* it gets a batch of its own */
 		if (e.type == ENTRY_SPLIT)
 			add_split(n, g, t, slot, &e);
-		if (e.type == ENTRY_WRITE)
-			add_rows(n, g, t, slot, &e);
+		if (e.type == ENTRY_WRITE && !add_rows(n, g, t, slot, &e))
+			break;
 		if (e.type == ENTRY_CONFIG)
 			wire_config_of_entry(raw, slot, &g->submitted.config);
 		if (e.type == ENTRY_BARRIER)
@@ -230,19 +263,27 @@ static bool is_full(const struct group *g)
 
 static void grow_batch(struct node *n, struct group *g)
 {
+	bool resumes = attempt_is_ready(&g->old_images);
 	uint64_t last = g->chosen;
 
 	if (g->batch != NULL && is_full(g))
 		return;
 	if (last > g->submitted.slot + SLICE_SLOTS)
 		last = g->submitted.slot + SLICE_SLOTS;
+	if (resumes && last > g->old_images_upto)
+		last = g->old_images_upto; /* or a busy group would never release what it has fetched */
 	last = durable_upto(n, g, last);
-	if (last == g->submitted.slot)
+	if (last == g->submitted.slot || !attempt_begin(n, &g->old_images, ATTEMPT_CLIENT))
 		return;
 	change_log_load(n, g); /* before any entry: a missing change log begins at the time of the store */
 	if (g->batch == NULL)
 		g->batch = new_batch(g);
-	add_entries(n, g, g->batch, last);
+	if (n->past == NULL || past_rows_complete(n, g, last))
+		add_entries(n, g, g->batch, last);
+	if (attempt_missed(n))
+		g->old_images_upto = prefetch(n, g, last);
+	if (attempt_end_slice(n, &g->old_images, g) && resumes && g->submitted.slot < g->chosen)
+		turn_changed(n, g);
 	assert(!g->batch->b->memory.over);
 	g->apply_since = g->submitted.slot < g->chosen ? n->now : 0;
 }
@@ -292,7 +333,7 @@ void apply_run(struct node *n, struct group *g)
 	grow_batch(n, g);
 	t = g->batch;
 	/* A stalled store would pile up memtables.  The overlays have a limit. */
-	if (t == NULL || g->applying || !is_due(n, g) || n->hung_disk.stalled)
+	if (t == NULL || t->before == g->submitted.slot || g->applying || !is_due(n, g) || n->hung_disk.stalled)
 		return;
 	g->batch = NULL;
 	g->deleted_clock = t->b->meta.deleted_clock;
@@ -301,6 +342,8 @@ void apply_run(struct node *n, struct group *g)
 	finish_rows(t);
 	finish_meta(g, &t->b->meta);
 	finish_split(t);
+	for (size_t i = 0; i < t->b->n; i++)
+		resident_put(&g->resident, t->b->rows[i].key, t->b->rows[i].row);
 	t->b->urgent = split_is_near(g);
 	g->applying_split = t->low_n > 0;
 	g->applying_child = t->b->child;
@@ -315,6 +358,7 @@ void apply_run(struct node *n, struct group *g)
 
 void apply_forget(struct group *g)
 {
+	attempt_fini(&g->old_images);
 	if (g->batch == NULL)
 		return;
 	buf_fini(&g->batch->b->memory);

@@ -1,6 +1,7 @@
 /*
  * apply: gives chosen entries to the store, in large batches ordered by key.  The applied slot and the state hash
  * change atomically with the rows.  A group has at most one batch in flight.
+ * A stream needs the old image of each item.  If that misses, the batch stops growing until the disk has answered.
  * Source: DESIGN, D6.
  */
 #ifndef NODE_REPLICA_ROWS_APPLY_H

@@ -56,11 +56,19 @@ static void set_absent(const struct group *g, struct image *im)
 static bool read_image(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im)
 {
 	struct overlay_version v;
+	struct bytes row;
+	int found;
 
 	if (overlay_get(g->overlay, key, upto, &v))
 		return image_of_overlay(&v, im);
 	set_absent(g, im);
-	return !n->store.ops->get(n->store.ctx, g->id, key, &im->row) || image_of_row(buf_view(&im->row), im);
+	if (resident_is(key)) {
+		row = resident_get(&g->resident, key);
+		return row.n == 0 || image_of_row(row, im);
+	}
+	attempt_reads(n, g);
+	found = n->store.ops->get(n->store.ctx, g->id, key, &im->row);
+	return found == 0 || (found > 0 && image_of_row(buf_view(&im->row), im));
 }
 
 /* The overlay and the store may still have keys that the group has lost by a split. */
@@ -70,6 +78,14 @@ bool image_get(struct node *n, struct group *g, struct bytes key, uint64_t upto,
 		return read_image(n, g, key, upto, im);
 	set_absent(g, im);
 	return true;
+}
+
+void image_prefetch(struct node *n, struct group *g, struct bytes key, uint64_t upto)
+{
+	struct image im = { 0 };
+
+	read_image(n, g, key, upto, &im);
+	buf_fini(&im.row);
 }
 
 bool image_before(struct node *n, struct group *g, struct bytes key, uint64_t slot, struct image *im)

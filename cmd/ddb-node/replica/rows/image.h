@@ -15,7 +15,7 @@ struct image {
 	uint64_t slot;     /* the entry that wrote it, if that is in the overlay; 0: it is in the store */
 	uint64_t version;  /* equal version and found in two reads: the key was not written in between */
 	uint64_t time;     /* of the entry that wrote or deleted it; for a missing key it may be later */
-	struct bytes item; /* points into the overlay or into row, as lock does */
+	struct bytes item; /* points into the group's memory or into row, as lock does */
 	/*
 	 * Of the item, which has ITEM_VERSION_OLDEST if its row has none, or of its tombstone.  Time 0: there is
 	 * neither.
@@ -25,8 +25,13 @@ struct image {
 	struct buf row; /* the caller frees it */
 };
 
-/* The image of key as of slot `upto`.  False: the stored row is malformed. */
+/*
+ * The image of key as of slot `upto`.  False: there is no telling, because the read has missed (attempt_missed) or the
+ * stored row is malformed.  The system rows of resident.h never miss.
+ */
 bool image_get(struct node *n, struct group *g, struct bytes key, uint64_t upto, struct image *im);
+/* After a miss: have this key fetched, too, because the next attempt will read it. */
+void image_prefetch(struct node *n, struct group *g, struct bytes key, uint64_t upto);
 /*
  * The image before the entry at `slot`, which is not applied yet.  Works also if a later split has given the key away.
  */

@@ -10,9 +10,12 @@
 /* A row as it was until the entry at `slot`.  It names its table and not its group, so that a split changes nothing. */
 struct past_row {
 	TAILQ_ENTRY(past_row) next;
+	TAILQ_ENTRY(past_row) next_unread;
 	uint64_t table, slot, replaced_us;
-	size_t key_n, item_n; /* item_n = 0: there was no item */
-	uint8_t bytes[];      /* the key, then the item */
+	uint64_t unread;   /* the item is yet to be read from the store of this group; 0: it is known */
+	struct bytes item; /* owned; n = 0: there was none */
+	size_t key_n;
+	uint8_t key[];
 };
 TAILQ_HEAD(past_row_list, past_row);
 
@@ -21,7 +24,7 @@ struct past_view {
 };
 
 struct past_rows {
-	struct past_row_list rows; /* the oldest first */
+	struct past_row_list rows, unread; /* the oldest first */
 	size_t n, bytes;
 	struct past_view view[MSG_PAST_VIEWS];
 	uint64_t until_us;       /* the end of the last view */
@@ -37,6 +40,7 @@ void past_rows_renew(struct node *n, const struct msg_past_view *m)
 	if (n->past == NULL) {
 		n->past = mem_new(sizeof *n->past);
 		TAILQ_INIT(&n->past->rows);
+		TAILQ_INIT(&n->past->unread);
 	}
 	v = &n->past->view[m->view];
 	if (v->id != m->id || v->until_us <= n->now)
@@ -54,7 +58,7 @@ void past_rows_tick(struct node *n)
 
 static struct bytes key_of(const struct past_row *r)
 {
-	return (struct bytes){ r->bytes, r->key_n };
+	return (struct bytes){ r->key, r->key_n };
 }
 
 static bool is_of(const struct past_row *r, const struct group *g)
@@ -65,8 +69,11 @@ static bool is_of(const struct past_row *r, const struct group *g)
 static void drop_row(struct past_rows *p, struct past_row *r)
 {
 	TAILQ_REMOVE(&p->rows, r, next);
+	if (r->unread != 0)
+		TAILQ_REMOVE(&p->unread, r, next_unread);
 	p->n--;
-	p->bytes -= r->key_n + r->item_n;
+	p->bytes -= r->key_n + r->item.n;
+	free((void *)r->item.p);
 	free(r);
 }
 
@@ -80,38 +87,75 @@ static void drop_oldest_entry(struct past_rows *p)
 		drop_row(p, r);
 }
 
-static void add_row(struct node *n, const struct group *g, uint64_t slot, struct bytes key, struct bytes item)
+static void trim(struct past_rows *p)
 {
-	struct past_row *r = mem_new(sizeof *r + key.n + item.n);
-	struct past_rows *p = n->past;
-
-	*r = (struct past_row){
-		.table = group_table(g), .slot = slot, .replaced_us = n->now, .key_n = key.n, .item_n = item.n
-	};
-	memcpy(r->bytes, key.p, key.n);
-	if (item.n > 0)
-		memcpy(r->bytes + key.n, item.p, item.n);
-	TAILQ_INSERT_TAIL(&p->rows, r, next);
-	p->n++;
-	p->bytes += key.n + item.n;
 	while (p->n > PAST_ROWS_MAX || p->bytes > PAST_BYTES_MAX)
 		drop_oldest_entry(p);
 }
 
+static void set_item(struct past_rows *p, struct past_row *r, struct bytes item)
+{
+	r->item = bytes_copy(item);
+	p->bytes += item.n;
+}
+
+/* Entries cannot wait for the disk.  But the store keeps the row until the entry is applied, so there is no hurry. */
 void past_rows_note(struct node *n, struct group *g, uint64_t slot, struct bytes key)
 {
+	struct past_rows *p = n->past;
+	struct overlay_version before;
+	struct past_row *r;
+
+	if (system_row_is(key) || !group_has_rows(g))
+		return;
+	r = mem_new(sizeof *r + key.n);
+	*r = (struct past_row){ .table = group_table(g), .slot = slot, .replaced_us = n->now, .key_n = key.n };
+	memcpy(r->key, key.p, key.n);
+	TAILQ_INSERT_TAIL(&p->rows, r, next);
+	p->n++;
+	p->bytes += key.n;
+	if (overlay_get(g->overlay, key, slot - 1, &before)) {
+		set_item(p, r, before.deleted ? BYTES_NONE : before.image);
+	} else {
+		r->unread = g->id;
+		TAILQ_INSERT_TAIL(&p->unread, r, next_unread);
+	}
+	trim(p);
+}
+
+/* Read what g's entries up to a slot have replaced.  only: the key that matters; empty: all do. */
+static void read_items(struct node *n, struct group *g, uint64_t upto, struct bytes only)
+{
+	struct past_rows *p = n->past;
 	struct image before = { 0 };
 
-	if (!system_row_is(key) && group_has_rows(g) && image_before(n, g, key, slot, &before))
-		add_row(n, g, slot, key, before.found ? before.item : BYTES_NONE);
+	for (struct past_row *r = TAILQ_FIRST(&p->unread), *next; r != NULL; r = next) {
+		next = TAILQ_NEXT(r, next_unread);
+		if (r->unread != g->id || r->slot > upto || (only.n > 0 && !bytes_eq(key_of(r), only)))
+			continue;
+		if (image_before(n, g, key_of(r), r->slot, &before)) {
+			set_item(p, r, before.found ? before.item : BYTES_NONE);
+			r->unread = 0;
+			TAILQ_REMOVE(&p->unread, r, next_unread);
+		} else if (!attempt_missed(n)) {
+			drop_row(p, r);
+		}
+	}
 	buf_fini(&before.row);
+	trim(p);
+}
+
+bool past_rows_complete(struct node *n, struct group *g, uint64_t upto)
+{
+	read_items(n, g, upto, BYTES_NONE);
+	return !attempt_missed(n);
 }
 
 void past_rows_forget(struct node *n, const struct group *g, uint64_t after)
 {
 	for (struct past_row *r = TAILQ_FIRST(&n->past->rows), *next; r != NULL; r = next) {
 		next = TAILQ_NEXT(r, next);
-		if (r->slot > after && is_of(r, g))
+		if (r->slot > after && (is_of(r, g) || r->unread == g->id))
 			drop_row(n->past, r);
 	}
 }
@@ -156,15 +200,15 @@ void past_rows_enter(struct node *n, struct group *g, unsigned view, struct byte
 
 	if (p == NULL)
 		return;
+	read_items(n, g, g->chosen, key);
 	p->present = g->overlay;
 	g->overlay = copy_chosen(g, key);
 	TAILQ_FOREACH_REVERSE(r, &p->rows, past_row_list, next) {
 		if (!hides(&p->view[view], r, n->now))
 			break;
-		if (r->slot <= g->chosen && is_of(r, g) && (key.n == 0 || bytes_eq(key_of(r), key)))
+		if (r->slot <= g->chosen && r->unread == 0 && is_of(r, g) && (key.n == 0 || bytes_eq(key_of(r), key)))
 			overlay_put(g->overlay, key_of(r),
-			            &(struct overlay_version){ .deleted = r->item_n == 0,
-			                                       .image = { r->bytes + r->key_n, r->item_n } });
+			            &(struct overlay_version){ .deleted = r->item.n == 0, .image = r->item });
 	}
 }
 

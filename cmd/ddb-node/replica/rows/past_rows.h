@@ -19,7 +19,7 @@ struct group;
 void past_rows_renew(struct node *n, const struct msg_past_view *m); /* m->view is below MSG_PAST_VIEWS */
 /*
  * Until past_rows_leave, image_get and row_iter read g as the view shows it.  An unknown view shows the present.
- * Nothing else may happen to g meanwhile.
+ * Nothing else may happen to g meanwhile.  It reads the store, and may miss.
  *   key  the only key that will be read; empty: any
  */
 void past_rows_enter(struct node *n, struct group *g, unsigned view, struct bytes key);
@@ -27,8 +27,10 @@ void past_rows_leave(struct node *n, struct group *g);
 
 /* For replica/, while n->past is set. */
 void past_rows_note(struct node *n, struct group *g, uint64_t slot, struct bytes key); /* that entry writes key */
-void past_rows_forget(struct node *n, const struct group *g, uint64_t after);          /* g's entries after this slot */
-void past_rows_tick(struct node *n); /* frees all when no view is left */
+/* Read the rows that entries up to this slot replace, before the store gets these.  False: a read has missed. */
+bool past_rows_complete(struct node *n, struct group *g, uint64_t upto);
+void past_rows_forget(struct node *n, const struct group *g, uint64_t after); /* g's entries after this slot */
+void past_rows_tick(struct node *n);                                          /* frees all when no view is left */
 void past_rows_fini(struct node *n);
 
 #endif

@@ -5,7 +5,10 @@
 void row_iter_open(struct row_iter *m, struct node *n, struct group *g, struct bytes from, struct bytes until,
                    bool reverse, uint64_t upto)
 {
-	*m = (struct row_iter){ .ops = n->store.ops, .reverse = reverse, .use_recent = true, .use_stored = true };
+	*m = (struct row_iter){
+		.n = n, .ops = n->store.ops, .reverse = reverse, .use_recent = true, .use_stored = true
+	};
+	attempt_reads(n, g);
 	overlay_seek(g->overlay, from, reverse, upto, &m->recent);
 	m->stored = m->ops->seek(n->store.ctx, g->id, from, until, reverse);
 	m->have_stored = m->stored != NULL;
@@ -25,8 +28,10 @@ static void step(struct row_iter *m)
 
 	if (m->use_recent)
 		m->have_recent = m->have_recent && overlay_next(&m->recent, &m->recent_key, &m->version);
-	if (m->use_stored)
-		m->have_stored = m->have_stored && m->ops->step(m->stored, &m->stored_key, &m->row);
+	if (m->use_stored && m->have_stored && !m->ops->step(m->stored, &m->stored_key, &m->row)) {
+		m->have_stored = false;
+		m->have_recent &= !attempt_missed(m->n); /* the store may have rows before the overlay's next one */
+	}
 	if (m->have_recent && m->have_stored) {
 		c = bytes_cmp(m->recent_key, m->stored_key);
 		m->use_recent = m->reverse ? c >= 0 : c <= 0;

@@ -7,7 +7,8 @@
  *           use(m.key, m.item);
  *   row_iter_close(&m);
  *
- * Neither overlay nor store may change while it is open.
+ * Neither overlay nor store may change while it is open.  A miss ends the iteration: the rows so far are right, but
+ * only attempt_missed tells whether they were all.
  * Does not: stop at the end of the group's range, tell items from other rows.
  */
 #ifndef NODE_REPLICA_ROWS_ROW_ITER_H
@@ -21,6 +22,7 @@ struct node;
 struct group;
 
 struct row_iter {
+	struct node *n;
 	const struct store_ops *ops;
 	struct store_cursor *stored; /* NULL: no store */
 	struct overlay_cursor recent;

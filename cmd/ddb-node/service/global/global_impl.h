@@ -7,7 +7,8 @@
 
 /*
  * A request that its group may serve: the group is global, has m.key, and its IndexVersion fits.  The node leads it,
- * unless the request is global_changes or global_follow.  A handler decodes m.body, and answers exactly once.
+ * unless the request is global_changes or global_follow.  A handler decodes m.body, and answers exactly once,
+ * unless a read misses.
  */
 struct global_request {
 	struct node *n;

@@ -75,12 +75,14 @@ static void send_witnessed(struct global_request q, const struct change_log_quer
 	bool has_moved = p->next_time != query->after_time || p->next_n != query->after_n;
 	struct global_witness next = { 0 };
 
-	if (is_forked(&q, query, p->oldest)) {
+	if (is_forked(&q, query, p->oldest) && !attempt_missed(q.n)) {
 		global_ask_refuse(&q, RESULT_CONFLICT, NULL);
 		return;
 	}
 	if (has_moved || q.witness.time == 0)
 		next = change_log_witness_at(q.n, q.g, p->next_time, p->next_n);
+	if (attempt_missed(q.n))
+		return;
 	if (next.time != 0)
 		q.witness = next;
 	send_changes(&q, query, p);
@@ -103,9 +105,9 @@ static void read_changes(const struct global_request *q, const struct msg_global
 		global_ask_refuse(q, RESULT_NOT_READY, "the stream has not begun here");
 	else if (!is_before(&query, page.oldest))
 		send_witnessed(*q, &query, &page);
-	else if (page.copying)
+	else if (page.copying && !attempt_missed(q->n))
 		global_ask_refuse(q, RESULT_NOT_READY, "this replica is still copying the change log");
-	else
+	else if (!attempt_missed(q->n))
 		global_ask_refuse(q, RESULT_TRIMMED, NULL);
 	buf_fini(&page.changes);
 }
@@ -166,7 +168,7 @@ static bool is_past(struct bytes key, struct bytes end)
 	return end.n > 0 && bytes_cmp(key, end) >= 0;
 }
 
-/* False: a stored row is malformed.  next stays empty at the end of the range. */
+/* False: a stored row is malformed, or a read has missed.  next stays empty at the end of the range. */
 static bool scan_rows(const struct global_request *q, const struct msg_global_scan *m, struct buf *rows,
                       struct buf *next)
 {
@@ -192,7 +194,7 @@ static bool scan_rows(const struct global_request *q, const struct msg_global_sc
 			             MSG_VERSION);
 	}
 	row_iter_close(&it);
-	return !it.bad;
+	return !it.bad && !attempt_missed(q->n);
 }
 
 void global_read_scan(const struct global_request *q)
@@ -210,7 +212,7 @@ void global_read_scan(const struct global_request *q)
 		send_page(q, GLOBAL_WHEN_LEASED,
 		          &(struct msg_global_page){
 				  .rows = buf_view(&rows), .more = next.n > 0, .next_key = buf_view(&next) });
-	else
+	else if (!attempt_missed(q->n))
 		global_ask_refuse(q, RESULT_INTERNAL, "a stored row is malformed");
 	buf_fini(&rows);
 	buf_fini(&next);

@@ -47,7 +47,7 @@ static void add_row(struct summing *s, struct bytes key, struct bytes item, stru
 		MSG_LIST_PUT(&s->marks, global_mark, &mark, MSG_VERSION);
 }
 
-/* False: a stored row is malformed. */
+/* False: a stored row is malformed, or a read has missed. */
 static bool read_slice(const struct global_request *q, struct summing *s)
 {
 	size_t work = 0, work_max = service_limit(s->m.bytes_max, BYTES_MAX);
@@ -71,7 +71,7 @@ static bool read_slice(const struct global_request *q, struct summing *s)
 	row_iter_close(&it);
 	if (goes_on && s->next.n == 0)
 		buf_bytes(&s->next, high);
-	return !it.bad;
+	return !it.bad && !attempt_missed(q->n);
 }
 
 static void send_slice(const struct global_request *q, const struct summing *s)
@@ -103,7 +103,7 @@ void global_sums_read(const struct global_request *q)
 	s.hasher = service->sums;
 	if (read_slice(q, &s))
 		send_slice(q, &s);
-	else
+	else if (!attempt_missed(q->n))
 		global_ask_refuse(q, RESULT_INTERNAL, "a stored row is malformed");
 	buf_fini(&s.marks);
 	buf_fini(&s.next);

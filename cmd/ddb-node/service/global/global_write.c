@@ -23,6 +23,7 @@ struct incoming { /* a row of the request */
 	struct item_version version;
 	uint64_t written;
 	size_t at; /* its place in the request */
+	struct image old;
 };
 
 struct replicating {
@@ -38,7 +39,6 @@ struct replicating {
 	uint64_t depends;                       /* the newest slot that an outcome depends on */
 	uint64_t after;                         /* the entries must be later */
 	uint64_t units, index_units[INDEX_MAX]; /* the latter as mutation.set->v */
-	struct image old;
 	struct buf scratch;
 	struct item_build key_item;
 };
@@ -86,7 +86,11 @@ static const char *read_rows(struct replicating *w, struct bytes list)
 		if (!key_fits(w, m.key, m.item))
 			return "a key does not fit its item, or the table's key schema";
 		w->row[w->n] = (struct incoming){
-			m.key, m.item, { m.time, m.region, m.item.n == 0 }, later(m.written, m.time), w->n,
+			.key = m.key,
+			.item = m.item,
+			.version = { m.time, m.region, m.item.n == 0 },
+			.written = later(m.written, m.time),
+			.at = w->n,
 		};
 	}
 	if (list.n > 0 || w->n == 0)
@@ -114,14 +118,14 @@ static bool is_ahead(const struct replicating *w, uint64_t time)
  */
 static enum msg_row_outcome judge(struct replicating *w, const struct incoming *row)
 {
-	struct item_version have = w->old.item_version;
+	struct item_version have = row->old.item_version;
 
 	if (have.time > 0 ? item_version_cmp(row->version, have) <= 0
 	                  : !w->repair && row->version.time <= w->horizon.time) {
-		w->depends = later(w->depends, later(w->old.slot, have.time > 0 ? 0 : w->horizon.slot));
+		w->depends = later(w->depends, later(row->old.slot, have.time > 0 ? 0 : w->horizon.slot));
 		return MSG_ROW_OBSOLETE;
 	}
-	if (w->old.locked)
+	if (row->old.locked)
 		return MSG_ROW_LOCKED;
 	return is_ahead(w, row->written) ? MSG_ROW_AHEAD : MSG_ROW_APPLIED;
 }
@@ -150,7 +154,7 @@ static void apply(struct replicating *w, const struct incoming *row)
 {
 	struct mutation_item item = {
 		.key = row->key,
-		.old = w->old.found ? w->old.item : BYTES_NONE,
+		.old = row->old.found ? row->old.item : BYTES_NONE,
 		.new = row->item,
 		.version = &row->version,
 	};
@@ -160,8 +164,17 @@ static void apply(struct replicating *w, const struct incoming *row)
 	w->after = later(w->after, row->written);
 }
 
-/* False: a stored row is malformed. */
-static bool decide(struct replicating *w)
+/* All are read before any is charged.  False: a stored row is malformed, or a read has missed. */
+static bool read_old_images(struct replicating *w)
+{
+	bool good = true;
+
+	for (struct incoming *row = w->row; row < w->row + w->n; row++)
+		good &= image_get(w->q->n, w->q->g, row->key, OVERLAY_NEWEST, &row->old);
+	return good;
+}
+
+static void decide(struct replicating *w)
 {
 	struct bytes applied = BYTES_NONE; /* the last key that was; an entry may write a key only once */
 
@@ -173,15 +186,12 @@ static bool decide(struct replicating *w)
 			continue;
 		}
 		heat_touch(w->q->n, row->key);
-		if (!image_get(w->q->n, w->q->g, row->key, OVERLAY_NEWEST, &w->old))
-			return false;
 		*outcome = bytes_eq(row->key, applied) ? MSG_ROW_OBSOLETE : (uint8_t)judge(w, row);
 		if (*outcome == MSG_ROW_APPLIED) {
 			apply(w, row);
 			applied = row->key;
 		}
 	}
-	return true;
 }
 
 /* --- all rows ----------------------------------------------------------------------------------------------------- */
@@ -235,11 +245,17 @@ static void replicate(struct replicating *w, struct bytes rows)
 {
 	const char *why = read_rows(w, rows);
 
-	if (why != NULL)
+	if (why != NULL) {
 		global_ask_refuse(w->q, RESULT_INVALID, why);
-	else if (!decide(w))
-		global_ask_refuse(w->q, RESULT_INTERNAL, "a stored row is malformed");
-	else if (mutation_too_large(&w->mutation))
+		return;
+	}
+	if (!read_old_images(w)) {
+		if (!attempt_missed(w->q->n))
+			global_ask_refuse(w->q, RESULT_INTERNAL, "a stored row is malformed");
+		return;
+	}
+	decide(w);
+	if (mutation_too_large(&w->mutation))
 		global_ask_refuse(w->q, RESULT_INVALID, ITEM_TOO_LARGE);
 	else
 		propose(w);
@@ -261,7 +277,8 @@ static void write_rows(const struct global_request *q, struct bytes rows, bool r
 	replicate(&w, rows);
 	mutation_fini(&w.mutation);
 	item_build_fini(&w.key_item);
-	buf_fini(&w.old.row);
+	for (size_t i = 0; i < w.n; i++)
+		buf_fini(&w.row[i].old.row);
 	buf_fini(&w.scratch);
 }
 

@@ -56,12 +56,12 @@ static bool is_wanted(const struct index_set *set, uint64_t id)
 /* Delete the progress rows of indexes that are not being backfilled. */
 static void delete_stale_progress(struct node *n, struct group *g, struct mutation *c)
 {
-	struct system_key from = system_row_backfill(0), to = system_row_backfill(BACKFILL_IDS_MAX);
+	struct system_key from = system_row_backfill(0), to = system_row_backfill(BACKFILL_IDS_MAX + 1);
 	struct row_iter m;
 	uint64_t id;
 
-	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, OVERLAY_NEWEST);
-	while (row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&to)) <= 0)
+	row_iter_open(&m, n, g, system_row_view(&from), system_row_view(&to), false, OVERLAY_NEWEST);
+	while (row_iter_next_or_tombstone(&m) && bytes_cmp(m.key, system_row_view(&to)) < 0)
 		if (!m.deleted && system_row_kind(m.key, &id) == SYSTEM_ROW_BACKFILL && !is_wanted(c->set, id))
 			mutation_row(c, m.key, BYTES_NONE);
 	row_iter_close(&m);
@@ -142,8 +142,10 @@ static void backfill_group(struct node *n, struct group *g)
 	const struct index *x;
 	struct mutation c;
 	uint64_t slot;
+	bool is_read;
 
 	service_group(g)->backfill.at = turn_now(n);
+	attempt_begin(n, &service_group(g)->backfilling, ATTEMPT_BACKGROUND);
 	mutation_begin(&c, n, g);
 	delete_stale_progress(n, g, &c);
 	x = next_index(n, g, c.set, &p);
@@ -151,11 +153,12 @@ static void backfill_group(struct node *n, struct group *g)
 		service_group(g)->backfill.time = p.time; /* a former leader proposed that slice */
 	else if (x != NULL)
 		copy_slice(n, g, &c, x, &p);
-	if (!service_group(g)->backfill.over && mutation_any(&c)) {
+	is_read = attempt_end_slice(n, &service_group(g)->backfilling, g);
+	if (is_read && !service_group(g)->backfill.over && mutation_any(&c)) {
 		assert(!mutation_too_large(&c));
 		if (mutation_propose(&c, 0, &slot) == RESULT_OK && x != NULL)
 			service_group(g)->backfill.time = c.timestamp;
-	} else if (x == NULL) {
+	} else if (is_read && x == NULL) {
 		service_group(g)->backfill.over = true;
 	}
 	mutation_fini(&c);
@@ -166,7 +169,7 @@ static bool is_due(struct node *n, struct group *g)
 {
 	const struct index_set *set;
 
-	if (!group_leads(g))
+	if (!group_leads(g) || attempt_waits(&service_group(g)->backfilling))
 		return false;
 	set = indexes_of(n, g);
 	if (service_group(g)->backfill.ballot != group_ballot(g) || service_group(g)->backfill.version != set->version)
@@ -195,6 +198,12 @@ void backfill_tick(struct node *n, bool yields)
 		metrics_add(&service_of(n)->metrics.backfill_yielded, 1);
 	else if (due != NULL)
 		backfill_group(n, due);
+}
+
+void backfill_resume(struct node *n, struct group *g)
+{
+	if (is_due(n, g))
+		backfill_group(n, g);
 }
 
 void backfill_done(struct node *n, struct group *g, struct buf *ids)

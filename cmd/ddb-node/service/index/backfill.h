@@ -29,8 +29,9 @@ struct backfill {
 	bool over;     /* all new indexes have all items */
 };
 
-void backfill_tick(struct node *n, bool yields);      /* reads a slice of one group, if one is due and need not yield */
-bool backfill_rests(struct node *n, struct group *g); /* of a leader: there is nothing to read */
+void backfill_tick(struct node *n, bool yields); /* reads a slice of one group, if one is due and need not yield */
+void backfill_resume(struct node *n, struct group *g); /* the disk has answered a slice */
+bool backfill_rests(struct node *n, struct group *g);  /* of a leader: there is nothing to read */
 /* Append the ids, u32 each, of the global indexes that certainly have every item of the group. */
 void backfill_done(struct node *n, struct group *g, struct buf *ids);
 

@@ -55,6 +55,7 @@ static void forget_leadership(struct index_stream *f)
 	free(f->mark);
 	f->mark = NULL;
 	f->nmarks = 0;
+	attempt_fini(&f->reading);
 	drop_batch(f);
 	drop_targets(f);
 	index_stream_apply_forget(f);
@@ -375,8 +376,14 @@ static uint64_t batch_delay_us(const struct node *n, const struct batch *b)
 
 static void start_batch(struct node *n, struct group *g, struct index_stream *f)
 {
+	if (!attempt_begin(n, &f->reading, ATTEMPT_CLIENT)) /* writes are refused if the indexes lag */
+		return;
 	f->batch = mem_new(sizeof *f->batch);
 	read_outbox(n, g, f, indexes_of(n, g));
+	if (!attempt_end_slice(n, &f->reading, g)) {
+		drop_batch(f);
+		return;
+	}
 	f->due = turn_now(n) + batch_delay_us(n, f->batch);
 	if (f->batch->n == 0) {
 		if (!f->batch->full) {

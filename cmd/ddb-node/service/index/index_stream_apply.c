@@ -145,7 +145,7 @@ static bool redirect(struct node *n, struct group *g, const struct msg_index_bat
 	bool moved = false;
 
 	while (!moved && msg_list_next(&rest, &raw) && msg_get_index_row(raw, &r, MSG_VERSION))
-		moved = !key_is_system(r.key) && split_has_left(n, g, r.key);
+		moved = !key_is_system(r.key) && split_has_left(g, r.key);
 	if (!moved)
 		return false;
 	split_partition(n, g, r.key, &partition);
@@ -164,6 +164,8 @@ static void apply_batch(struct node *n, struct group *g, struct index_stream *f,
 	size_t nrows = 0;
 
 	read_source_progress(n, g, m->source, &upto, &slot);
+	if (attempt_missed(n))
+		return;
 	if (!read_rows(g, m, &v, &nrows)) {
 		replica_bad_message(n);
 	} else if (m->upto <= upto) {

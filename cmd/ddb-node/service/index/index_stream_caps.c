@@ -38,7 +38,7 @@ uint32_t index_stream_throttled(struct node *n, struct group *g, struct bytes ch
 		return 0;
 	while (next_move(&it, &m))
 		if (is_spent(n, f, m.index, m.old_key) || is_spent(n, f, m.index, m.new_key)) {
-			metrics_add(&service_of(n)->metrics.index_throttled, 1);
+			service_count(n, &service_of(n)->metrics.index_throttled, 1);
 			return m.index;
 		}
 	return 0;

@@ -2,6 +2,7 @@
 #ifndef NODE_SERVICE_INDEX_INDEX_STREAM_IMPL_H
 #define NODE_SERVICE_INDEX_INDEX_STREAM_IMPL_H
 
+#include "replica/replica.h"
 #include "service/index/index_stream.h"
 
 struct target { /* an index group, as the source sees it */
@@ -58,13 +59,14 @@ struct index_stream {
 	uint64_t led, since; /* when the leadership began; since when the oldest outbox row has been waiting */
 	struct mark *mark;   /* ascending */
 	size_t nmarks;
-	uint64_t due;          /* when the next batch may begin */
-	uint64_t looked;       /* the outbox was empty as of this slot */
-	uint64_t end_due;      /* when to try again to delete the outbox rows of this batch */
-	uint64_t done;         /* outbox rows up to this time are acknowledged, and their deletion is proposed */
-	struct batch *batch;   /* the one that is being sent; NULL: none */
-	uint64_t version;      /* of the indexes to which the targets belong */
-	struct target *target; /* ordered by index, then by low */
+	uint64_t due;           /* when the next batch may begin */
+	uint64_t looked;        /* the outbox was empty as of this slot */
+	uint64_t end_due;       /* when to try again to delete the outbox rows of this batch */
+	uint64_t done;          /* outbox rows up to this time are acknowledged, and their deletion is proposed */
+	struct attempt reading; /* of the outbox, or of the parents' rows */
+	struct batch *batch;    /* the one that is being sent; NULL: none */
+	uint64_t version;       /* of the indexes to which the targets belong */
+	struct target *target;  /* ordered by index, then by low */
 	size_t ntargets;
 	uint64_t spent_until;     /* the latest of the targets' */
 	STAILQ_HEAD(, owed) owed; /* by slot */

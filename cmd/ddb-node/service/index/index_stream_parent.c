@@ -19,14 +19,16 @@ void index_stream_parent_forget(struct index_stream *f)
 	f->parents_asked = 0;
 }
 
-static void load_parents(struct node *n, struct group *g, struct index_stream *f)
+/* False: it waits for the disk. */
+static bool load_parents(struct node *n, struct group *g, struct index_stream *f)
 {
-	struct system_key from = system_row_parent(0);
+	struct system_key from = system_row_parent(0), end = system_row_end(SYSTEM_ROW_PARENT);
 	struct row_iter m;
 	uint64_t id;
 
-	f->parents_known = true;
-	row_iter_open(&m, n, g, system_row_view(&from), BYTES_NONE, false, group_chosen(g));
+	if (!attempt_begin(n, &f->reading, ATTEMPT_CLIENT))
+		return false;
+	row_iter_open(&m, n, g, system_row_view(&from), system_row_view(&end), false, group_chosen(g));
 	while (row_iter_next_or_tombstone(&m) && system_row_kind(m.key, &id) == SYSTEM_ROW_PARENT) {
 		uint64_t time = system_row_parent_time(m.item);
 
@@ -35,6 +37,10 @@ static void load_parents(struct node *n, struct group *g, struct index_stream *f
 		MEM_PUSH(f->parents, f->nparents, (struct parent){ id, time, false });
 	}
 	row_iter_close(&m);
+	f->parents_known = attempt_end_slice(n, &f->reading, g);
+	if (!f->parents_known)
+		index_stream_parent_forget(f);
+	return f->parents_known;
 }
 
 /* Spare the next leader the queries.  If this entry is lost, it just makes them again. */
@@ -66,8 +72,8 @@ static void query_parent(struct node *n, struct group *g, const struct parent *e
 
 bool index_stream_parents_done(struct node *n, struct group *g, struct index_stream *f)
 {
-	if (!f->parents_known)
-		load_parents(n, g, f);
+	if (!f->parents_known && !load_parents(n, g, f))
+		return false;
 	if (f->nparents == 0)
 		return true;
 	if (f->done_parents == f->nparents) {

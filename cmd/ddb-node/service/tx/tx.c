@@ -35,7 +35,7 @@ bool tx_finish_one(struct tx_finishing *f, struct bytes key)
 		mutation_item(&f->mutation, &item);
 	}
 	buf_fini(&im.row);
-	return good;
+	return good || attempt_missed(f->n);
 }
 
 /*
@@ -107,6 +107,10 @@ void tx_finish(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	service_admit(n, g, HEAT_LEADING);
 	tx_finishing_init(&f, n, g, m.txid, m.commit != 0, m.time);
 	r = finish_keys(&f, m.keys, &elsewhere);
+	if (attempt_missed(n)) {
+		tx_finishing_fini(&f);
+		return;
+	}
 	any = r == RESULT_OK && mutation_any(&f.mutation);
 	v = any ? tx_finish_propose(&f) : RESULT_OK;
 	if (r == RESULT_NO_GROUP) {
@@ -152,7 +156,7 @@ static enum result get_one(struct node *n, struct group *g, const struct msg_tx_
 	if (!group_in_range(g, k->key)) {
 		r = RESULT_NO_GROUP;
 	} else if (!image_get(n, g, k->key, group_chosen(g), &im)) {
-		r = RESULT_INTERNAL;
+		r = attempt_missed(n) ? RESULT_OK : RESULT_INTERNAL; /* go on, so that the fetches overlap */
 	} else {
 		a.found = im.found;
 		a.locked = im.locked;
@@ -231,8 +235,12 @@ void tx_get(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 		return;
 	}
 	service_admit(n, g, HEAT_LEADING);
-	metrics_add(&service_of(n)->metrics.gets, 1);
 	r = get_all(n, g, m.gets, &results, &elsewhere);
+	if (attempt_missed(n)) {
+		buf_fini(&results);
+		return;
+	}
+	metrics_add(&service_of(n)->metrics.gets, 1);
 	if (r == RESULT_OK && !caps_allow(n, g, CAPS_READ, m.cap))
 		r = RESULT_THROTTLED;
 	else if (m.cap > 0)

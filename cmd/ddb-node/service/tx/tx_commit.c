@@ -86,7 +86,7 @@ void tx_commit(struct node *n, uint64_t conn, uint64_t rid, struct bytes body)
 	if (g == NULL || !service_may_write(n, g, conn, rid, MSG_tx_prepared))
 		return;
 	r = has_level(n) ? check_attempt(n, g, &m) : RESULT_NOT_SUPPORTED;
-	if (r != RESULT_OK) {
+	if (r != RESULT_OK && !attempt_missed(n)) {
 		reply_refuse(n, g, conn, rid, MSG_tx_prepared, r, r == RESULT_INTERNAL ? damaged : NULL);
 		return;
 	}
@@ -131,8 +131,13 @@ static void cancel_and_tell(struct node *n, struct group *g, const struct msg_tx
 static void answer_inquiry(struct node *n, struct group *g, const struct msg_tx_inquire *m, uint64_t conn, uint64_t rid)
 {
 	struct tx_session s;
+	bool good = tx_session_get(n, g, m->session, &s);
 
-	if (!tx_session_get(n, g, m->session, &s))
+	if (attempt_missed(n)) {
+		tx_session_fini(&s);
+		return;
+	}
+	if (!good)
 		reply_refuse(n, g, conn, rid, MSG_tx_prepared, RESULT_INTERNAL, damaged);
 	else if (s.last.attempt == m->attempt && s.last.state == MSG_TX_COMMITTED)
 		tell(n, g, s.row.slot, (struct msg_tx_prepared){ .result = RESULT_OK, .results = s.last.results }, conn,

@@ -21,7 +21,7 @@ void tx_finishing_init(struct tx_finishing *f, struct node *n, struct group *g, 
 void tx_finishing_fini(struct tx_finishing *f);
 /*
  * Finish one key.  A key without a lock of this transaction is left alone: it is finished, or was never prepared.
- * False: its row cannot be read.
+ * False: its row is malformed.  After a miss the caller goes on with the other keys, and proposes nothing.
  */
 bool tx_finish_one(struct tx_finishing *f, struct bytes key);
 enum result tx_finish_propose(struct tx_finishing *f);

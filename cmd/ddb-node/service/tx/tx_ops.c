@@ -175,7 +175,7 @@ static void evaluate_one(struct tx_ops *p, struct tx_op *t)
 		a->attributes = t->old.item;
 		p->attributes += t->old.item.n;
 	}
-	metrics_add(&service_of(p->n)->metrics.tx_conflicts, r == RESULT_CONFLICT);
+	service_count(p->n, &service_of(p->n)->metrics.tx_conflicts, r == RESULT_CONFLICT);
 	if (r != RESULT_OK && p->result == RESULT_OK)
 		refuse(p, r, a->text);
 }
@@ -222,6 +222,11 @@ bool tx_ops_evaluate(struct tx_ops *p, struct bytes ops, uint64_t conn, uint64_t
 	struct bytes elsewhere = BYTES_NONE;
 
 	p->evaluated = read_ops(p, ops, &elsewhere);
+	if (attempt_missed(p->n)) { /* the row of a commit's session has missed */
+		for (uint32_t i = 0; i < p->nops; i++)
+			image_prefetch(p->n, p->g, p->op[i].op.key, OVERLAY_NEWEST);
+		return false;
+	}
 	if (p->result == RESULT_NO_GROUP) {
 		reply_refuse_key(p->n, p->g, elsewhere, conn, rid, MSG_tx_prepared);
 		return false;
@@ -236,7 +241,7 @@ bool tx_ops_evaluate(struct tx_ops *p, struct bytes ops, uint64_t conn, uint64_t
 		heat_touch(p->n, p->op[i].op.key);
 		evaluate_one(p, &p->op[i]);
 	}
-	return true;
+	return !attempt_missed(p->n);
 }
 
 /* Transactions cost twice as much as other requests.  A repeated one costs nothing. */

@@ -42,7 +42,7 @@ struct tx_ops {
 
 void tx_ops_init(struct tx_ops *p, struct node *n, struct group *g, uint32_t cap, const struct tx_lock *lock);
 void tx_ops_fini(struct tx_ops *p);
-/* ops: a list of op.  False: the request is for other keys, or throttled, and this has refused it. */
+/* ops: a list of op.  False: a read has missed; or the request is for other keys or throttled, and is refused. */
 bool tx_ops_evaluate(struct tx_ops *p, struct bytes ops, uint64_t conn, uint64_t rid);
 void tx_ops_charge(const struct tx_ops *p);                   /* to the caps of the partition and of its indexes */
 void tx_ops_results(const struct tx_ops *p, struct buf *out); /* appends a list of tx_result */

@@ -23,14 +23,21 @@ static void query_ledger(struct node *n, const struct tx_lock *l)
 	buf_fini(&b);
 }
 
+/* The key k has missed.  Those that follow it are due soon, and are fetched with it. */
+static void prefetch_after(struct node *n, struct group *g, const struct lock_table_key *k)
+{
+	for (unsigned i = 0; i < ASKS_MAX && (k = TAILQ_NEXT(k, next)) != NULL; i++)
+		image_prefetch(n, g, (struct bytes){ k->key, k->n }, OVERLAY_NEWEST);
+}
+
 /* The keys of a transaction mostly follow one another.  One question is enough for all of them. */
-void tx_tick(struct node *n, struct group *g)
+static void check_locks(struct node *n, struct group *g)
 {
 	uint8_t last[TX_LOCK_TXID_N] = { 0 };
 	unsigned looked = 0;
 	struct lock_table_key *k;
 
-	while (group_leads(g) && looked < ASKS_MAX &&
+	while (!attempt_missed(n) && looked < ASKS_MAX &&
 	       (k = lock_table_due(group_locks(g), turn_now(n), service_of(n)->opt.lock_us, replica_retry_us(n))) !=
 	               NULL) {
 		struct bytes key = { k->key, k->n };
@@ -55,12 +62,24 @@ void tx_tick(struct node *n, struct group *g)
 			ok = ok && image_get(n, g, key, group_chosen(g), &im) && !im.locked;
 			if (ok)
 				lock_table_free(group_locks(g), k);
+			else if (attempt_missed(n))
+				prefetch_after(n, g, k);
 			else
 				lock_table_ask(group_locks(g), k, (struct bytes){ k->txid, TX_LOCK_TXID_N },
 				               turn_now(n));
 		}
 		buf_fini(&im.row);
 	}
+}
+
+void tx_tick(struct node *n, struct group *g)
+{
+	struct attempt *a = &service_group(g)->checking_locks;
+
+	if (!group_leads(g) || !attempt_begin(n, a, ATTEMPT_CLIENT)) /* writers wait for these locks */
+		return;
+	check_locks(n, g);
+	attempt_end_slice(n, a, g);
 }
 
 /* --- the ledger's side -------------------------------------------------------------------------------------------- */
@@ -181,7 +200,7 @@ static void finish_in_group(struct node *n, struct group *g, const struct msg_tx
 	TAILQ_FOREACH(k, &group_locks(g)->asked, next)
 		if (ok && f.keys < ENTRY_OPS_MAX && memcmp(k->txid, m->txid.p, TX_LOCK_TXID_N) == 0)
 			ok = tx_finish_one(&f, (struct bytes){ k->key, k->n });
-	if (mutation_any(&f.mutation) && tx_finish_propose(&f) == RESULT_OK)
+	if (!attempt_missed(n) && mutation_any(&f.mutation) && tx_finish_propose(&f) == RESULT_OK)
 		metrics_add(&service_of(n)->metrics.tx_recovered, 1);
 	tx_finishing_fini(&f);
 }

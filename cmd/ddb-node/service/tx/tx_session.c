@@ -62,17 +62,24 @@ static bool sweep_slice(struct mutation *c, struct tx_session_sweep *s)
 void tx_session_sweep(struct node *n, struct group *g)
 {
 	struct tx_session_sweep *s = &service_group(g)->sessions;
+	struct attempt *a = &service_group(g)->sweeping_sessions;
+	uint64_t slot, from = s->from;
 	struct mutation c;
-	uint64_t slot;
+	bool more;
 
 	if (s->at == 0)
 		*s = (struct tx_session_sweep){ .at = turn_now(n) + TX_SESSION_KEEP_US, .slot = group_chosen(g) };
-	if (turn_now(n) < s->at)
+	if (turn_now(n) < s->at || !attempt_begin(n, a, ATTEMPT_BACKGROUND))
 		return;
 	mutation_begin(&c, n, g);
-	if (!sweep_slice(&c, s))
-		s->at = 0;
-	if (mutation_any(&c))
-		mutation_propose(&c, 0, &slot);
+	more = sweep_slice(&c, s);
+	if (attempt_end_slice(n, a, g)) {
+		if (!more)
+			s->at = 0;
+		if (mutation_any(&c))
+			mutation_propose(&c, 0, &slot);
+	} else {
+		s->from = from;
+	}
 	mutation_fini(&c);
 }

@@ -27,7 +27,7 @@ struct tx_session {
 	struct image row;
 };
 
-/* As of the newest proposed state.  False: the row is malformed.  Call tx_session_fini in either case. */
+/* As of the newest proposed state.  False: as image_get.  Call tx_session_fini in either case. */
 bool tx_session_get(struct node *n, struct group *g, uint64_t session, struct tx_session *out);
 void tx_session_fini(struct tx_session *s);
 void tx_session_put(struct mutation *c, uint64_t session, const struct msg_tx_attempt *last);

@@ -217,24 +217,20 @@ static void replace(struct vector_pool *pool, struct vector_page *p, struct byte
 }
 
 /* A page that has grown too large is dropped.  The next search reads its range again, as several pages. */
-static void refresh(struct node *n, struct group *g, struct bytes key)
+static void refresh(struct node *n, struct group *g, const struct entry_row *row)
 {
 	struct vector_cache *c = service_group(g)->vectors;
-	struct vector_page *p = system_row_is(key) ? NULL : page_of(c, key);
+	struct vector_page *p = system_row_is(row->key) ? NULL : page_of(c, row->key);
 	struct buf *record = &pool_of(n)->records;
-	struct image im = { 0 };
-	bool ok;
 
-	if (p == NULL)
+	if (p == NULL || row->lock.n > 0) /* a lock does not change the item */
 		return;
 	buf_clear(record);
-	ok = image_get(n, g, key, group_chosen(g), &im);
-	if (ok && im.found)
-		vector_record_put(record, &c->shape, key, im.item);
-	replace(pool_of(n), p, key, buf_view(record));
-	if (!ok || p->size > 2 * VECTOR_CACHE_PAGE_BYTES || p->rows > 2 * VECTOR_CACHE_PAGE_ROWS)
+	if (!(row->flags & ENTRY_ROW_DELETE))
+		vector_record_put(record, &c->shape, row->key, row->image);
+	replace(pool_of(n), p, row->key, buf_view(record));
+	if (p->size > 2 * VECTOR_CACHE_PAGE_BYTES || p->rows > 2 * VECTOR_CACHE_PAGE_ROWS)
 		drop_page(n, p);
-	buf_fini(&im.row);
 }
 
 /* False: the log lacks the entry, or that may have changed rows that it does not list. */
@@ -248,7 +244,7 @@ static bool follow_entry(struct node *n, struct group *g, uint64_t slot)
 
 	if (ok && e.type == ENTRY_WRITE)
 		while (entry_row_next(&e.rows, &row))
-			refresh(n, g, row.key);
+			refresh(n, g, &row);
 	else
 		ok = ok && (e.type == ENTRY_NOOP || e.type == ENTRY_CONFIG || e.type == ENTRY_BARRIER);
 	buf_fini(&scratch);
@@ -268,7 +264,10 @@ void vector_cache_follow(struct node *n, struct group *g)
 
 /* --- for searches ------------------------------------------------------------------------------------------------- */
 
-/* Rows without a record count as well, so that the work is bounded.  Returns the number of records; -1: a bad row. */
+/*
+ * Rows without a record count as well, so that the work is bounded.  Returns the number of records; -1: a bad row, or a
+ * miss.
+ */
 static long read_page(struct node *n, struct group *g, const struct vector_shape *shape, struct bytes from,
                       struct bytes to, struct vector_view *out)
 {
@@ -293,7 +292,7 @@ static long read_page(struct node *n, struct group *g, const struct vector_shape
 	buf_bytes(&pool->high, to);
 	row_iter_close(&it);
 	*out = (struct vector_view){ buf_view(&pool->records), buf_view(&pool->high), false };
-	return it.bad ? -1 : rows;
+	return it.bad || attempt_missed(n) ? -1 : rows;
 }
 
 static bool same_shape(const struct vector_shape *a, const struct vector_shape *b)

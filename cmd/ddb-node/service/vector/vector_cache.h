@@ -43,7 +43,7 @@ void vector_cache_fini(struct vector_pool *pool); /* after vector_cache_drop for
 
 /*
  * The page that has the key `from`, as of the newest chosen entry; valid until the next call.  `to` is where the search
- * ends, within the group's range; a cached page may reach beyond both keys.  False: a stored row is malformed.
+ * ends, within the group's range; a cached page may reach beyond both keys.  False: as image_get.
  */
 bool vector_cache_get(struct node *n, struct group *g, const struct vector_shape *shape, struct bytes from,
                       struct bytes to, struct vector_view *out);

@@ -13,6 +13,7 @@
 
 #define REQUEST_BYTES_MAX ((size_t)4 << 20) /* of all its parts, the filter's values are the largest */
 #define SPARE_HITS 16u                      /* beyond TopK; they stand in for hits that are deleted meanwhile */
+#define PREFETCH_HITS 16u                   /* whose items are fetched from the disk at once */
 
 /* Work is counted in bytes of cached records.  A slice takes some 25 us, or reads one page from the store. */
 #define SLICE_WORK ((size_t)256 << 10)
@@ -22,6 +23,9 @@
 
 struct search {
 	struct fair_item queued;
+	struct attempt attempt;
+	TAILQ_ENTRY(search) waiting;
+	uint64_t waits_since; /* its last miss; 0: it has had none */
 	uint64_t conn, rid, began;
 	uint64_t ballot;   /* of the leader, if the search is strongly consistent */
 	struct bytes body; /* owned; m and shape point into it */
@@ -41,6 +45,7 @@ struct search {
 
 static void search_free(struct vector_searches *all, struct search *s)
 {
+	attempt_fini(&s->attempt);
 	all->held_bytes -= s->item_bytes;
 	vector_best_fini(&s->best);
 	buf_fini(&s->at);
@@ -52,13 +57,23 @@ static void search_free(struct vector_searches *all, struct search *s)
 void vector_search_init(struct vector_searches *all)
 {
 	fair_queue_init(&all->queue);
-	all->held_bytes = 0;
+	TAILQ_INIT(&all->waiting);
+	all->nwaiting = all->held_bytes = 0;
+}
+
+static struct search *stop_waiting(struct vector_searches *all, struct search *s)
+{
+	TAILQ_REMOVE(&all->waiting, s, waiting);
+	all->nwaiting--;
+	return s;
 }
 
 void vector_search_fini(struct vector_searches *all)
 {
 	while (all->queue.n > 0)
 		search_free(all, (struct search *)fair_queue_pop(&all->queue));
+	while (all->nwaiting > 0)
+		search_free(all, stop_waiting(all, TAILQ_FIRST(&all->waiting)));
 	fair_queue_fini(&all->queue);
 }
 
@@ -158,7 +173,7 @@ static bool scan_page(struct node *n, struct group *g, struct search *s)
 		return true;
 	}
 	if (!vector_cache_get(n, g, &s->shape, buf_view(&s->at), to, &page))
-		return refuse(n, g, s, RESULT_INTERNAL, "a stored row is malformed");
+		return attempt_missed(n) || refuse(n, g, s, RESULT_INTERNAL, "a stored row is malformed");
 	metrics_add(&service_of(n)->metrics.vector_read[page.cached], page.records.n);
 	last = page.high.n == 0 || !vector_cache_below(page.high, to);
 	if (scan_records(s, page.records, last ? to : BYTES_NONE)) {
@@ -192,6 +207,14 @@ static void set_item(struct node *n, struct search *s, struct vector_hit *h, str
 	buf_fini(&rest);
 }
 
+/* The next hit has missed, and those after it probably will, too. */
+static void prefetch_hits(struct node *n, struct group *g, const struct search *s)
+{
+	for (size_t i = s->fetched + 1; i < s->best.n && i < s->m.top_k && i < s->fetched + PREFETCH_HITS; i++)
+		if (s->best.v[i].item.n == 0)
+			image_prefetch(n, g, s->best.v[i].key, group_chosen(g));
+}
+
 /* The row may have changed since the scan met it.  Then it takes its new place, or none.  False: it is malformed. */
 static bool fetch_hit(struct node *n, struct group *g, struct search *s)
 {
@@ -200,8 +223,11 @@ static bool fetch_hit(struct node *n, struct group *g, struct search *s)
 	struct image im = { 0 };
 	bool ok = image_get(n, g, h->key, group_chosen(g), &im);
 
-	if (ok && im.found && vector_record_put(&record, &s->shape, h->key, im.item) &&
-	    passes(s, vector_record_at(buf_view(&record), 0))) {
+	if (attempt_missed(n)) {
+		prefetch_hits(n, g, s);
+		ok = true;
+	} else if (ok && im.found && vector_record_put(&record, &s->shape, h->key, im.item) &&
+	           passes(s, vector_record_at(buf_view(&record), 0))) {
 		const struct vector_record *r = vector_record_at(buf_view(&record), 0);
 		double rank = rank_of(s, r);
 
@@ -257,7 +283,7 @@ static struct group *route(struct node *n, const struct search *s)
 	struct group *g = service_route(n, s->conn, s->rid, MSG_search_found, s->m.group, s->m.table, s->m.schema);
 	struct bytes moved;
 
-	if (g == NULL || !scan_is_outdated(n, g, s->m.from, s->m.to, false, &moved))
+	if (g == NULL || !scan_is_outdated(g, s->m.from, s->m.to, false, &moved))
 		return g;
 	reply_refuse_key(n, g, moved, s->conn, s->rid, MSG_search_found);
 	return NULL;
@@ -293,10 +319,42 @@ static bool run_slice(struct node *n, struct search *s)
 	heat_claim(n, g, s->m.consistent ? HEAT_LEADING : HEAT_READING);
 	if (s->scan == SCANNING && group_in_range(g, buf_view(&s->at)))
 		heat_touch(n, buf_view(&s->at));
-	for (s->work = 0; s->work < SLICE_WORK;)
+	for (s->work = 0; s->work < SLICE_WORK && !attempt_missed(n);)
 		if (!step(n, g, s))
 			return false;
 	return true;
+}
+
+static void on_fetched(struct node *n, void *arg)
+{
+	struct vector_searches *all = &service_of(n)->searches;
+	struct search *s = stop_waiting(all, arg);
+
+	fair_queue_push(&all->queue, s->m.table, &s->queued);
+}
+
+static void wait_for_disk(struct node *n, struct search *s)
+{
+	struct vector_searches *all = &service_of(n)->searches;
+
+	metrics_add(&service_of(n)->metrics.disk_waited, s->waits_since == 0);
+	s->waits_since = turn_now(n);
+	TAILQ_INSERT_TAIL(&all->waiting, s, waiting);
+	all->nwaiting++;
+	attempt_await(&s->attempt, on_fetched, s);
+}
+
+void vector_search_tick(struct node *n)
+{
+	struct vector_searches *all = &service_of(n)->searches;
+	struct search *s;
+
+	while ((s = TAILQ_FIRST(&all->waiting)) != NULL &&
+	       (replica_is_over(n) || turn_now(n) >= s->waits_since + DISK_QUEUE_WAIT_US_MAX)) {
+		metrics_add(&service_of(n)->metrics.disk_refused, 1);
+		refuse(n, NULL, s, RESULT_NOT_READY, NULL);
+		search_free(all, stop_waiting(all, s));
+	}
 }
 
 void vector_search_run(struct node *n, uint64_t us)
@@ -305,10 +363,15 @@ void vector_search_run(struct node *n, uint64_t us)
 
 	for (uint64_t spent_us = 0; all->queue.n > 0 && (spent_us < us || replica_is_over(n));) {
 		struct search *s = (struct search *)fair_queue_pop(&all->queue);
-		bool goes_on = run_slice(n, s);
-		uint64_t cost_us = heat_charge(n);
+		uint64_t cost_us;
+		bool goes_on;
 
-		if (goes_on)
+		attempt_begin(n, &s->attempt, ATTEMPT_CLIENT);
+		goes_on = run_slice(n, s);
+		cost_us = heat_charge(n);
+		if (!attempt_end(n, &s->attempt))
+			wait_for_disk(n, s);
+		else if (goes_on)
 			fair_queue_push(&all->queue, s->m.table, &s->queued);
 		else
 			search_free(all, s);
@@ -358,7 +421,7 @@ static bool admit(struct node *n, struct search *s, struct bytes body)
 	g = route(n, s);
 	if (g == NULL || !service_may_read(n, g, s->conn, s->rid, MSG_search_found, &s->m.consistent))
 		return false;
-	if (service_of(n)->searches.queue.n == VECTOR_SEARCH_RUNNING_MAX)
+	if (service_of(n)->searches.queue.n + service_of(n)->searches.nwaiting == VECTOR_SEARCH_RUNNING_MAX)
 		return refuse(n, g, s, RESULT_OVERLOADED, "too many vector searches are in progress");
 	service_admit(n, g, s->m.consistent ? HEAT_LEADING : HEAT_READING);
 	s->ballot = group_ballot(g);

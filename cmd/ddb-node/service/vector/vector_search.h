@@ -15,9 +15,12 @@
 #define VECTOR_SEARCH_PAUSE_US 300000u /* then a search answers with what it has, long before the router gives up */
 
 struct node;
+TAILQ_HEAD(search_list, search);
 
-struct vector_searches {         /* those in progress on a node */
-	struct fair_queue queue; /* by table */
+struct vector_searches {            /* those in progress on a node */
+	struct fair_queue queue;    /* by table */
+	struct search_list waiting; /* for the disk, the oldest wait first */
+	size_t nwaiting;
 	size_t held_bytes;
 };
 
@@ -27,5 +30,7 @@ void vector_search_fini(struct vector_searches *all); /* answers none */
 void vector_search_begin(struct node *n, uint64_t conn, uint64_t rid, struct bytes body); /* MSG_search */
 /* Run slices until they have taken `us`, or no search is left.  A node that is about to end refuses all of them. */
 void vector_search_run(struct node *n, uint64_t us);
+/* Refuse the searches that have waited too long for the disk; all that wait, if the node is about to end. */
+void vector_search_tick(struct node *n);
 
 #endif
