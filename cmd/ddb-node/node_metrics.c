@@ -137,6 +137,8 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_COUNT("ddb_node_throttled_total", "kind=\"index_write\"", NULL, &s->index_throttled),
 		METRICS_COUNT("ddb_node_expired_items_total", NULL, "items deleted because their time to live expired",
 		              &s->expired),
+		METRICS_COUNT("ddb_node_expiry_rows_total", NULL, "rows read in search of expired items",
+		              &s->expiry_rows),
 		METRICS_COUNT("ddb_node_transactions_total", "what=\"prepared\"",
 		              "transactions in which a partition of this node took part, by step", &s->tx_prepared),
 		METRICS_COUNT("ddb_node_transactions_total", "what=\"committed\"", "", &s->tx_committed),

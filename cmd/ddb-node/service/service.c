@@ -20,6 +20,7 @@ void service_options_default(struct service_options *o)
 		.ttl_pass_us = 10000000,
 		.ttl_rows = 64,
 		.ttl_bytes = 256u << 10,
+		.ttl_small_rows = 50000,
 		.index_batch_us = 10000,
 		.index_batch_rows = 16,
 		.index_lag_max_us = 10000000,
@@ -127,26 +128,27 @@ static void row(struct node *n, struct group *g, uint64_t slot, const struct ent
 			index_stream_row(n, g, slot, of);
 		break;
 	default:
-		break;
+		ttl_row(n, g, row);
 	}
 }
 
-static void forget_system_rows(struct node *n, struct group *g)
+static void forget_rows(struct node *n, struct group *g)
 {
 	(void)n;
 	service_group(g)->indexes_known = service_group(g)->horizon_known = false;
+	ttl_forget(g);
 }
 
 static void store_changed(struct node *n, struct group *g)
 {
-	forget_system_rows(n, g);
+	forget_rows(n, g);
 	vector_cache_drop(n, g);
 }
 
 const struct replica_events service_events = {
 	.opened = opened,
 	.row = row,
-	.retracted = forget_system_rows,
+	.retracted = forget_rows,
 	.store_changed = store_changed,
 	.split = heat_split,
 	.closed = closed,
@@ -504,14 +506,13 @@ void service_tick_group(struct node *n, struct group *g)
 {
 	if (lock_table_count(group_locks(g)) > 0)
 		tx_tick(n, g);
+	ttl_tick_group(n, g);
 	index_stream_run(n, g);
 }
 
 bool service_rests(struct node *n, struct group *g)
 {
-	const struct service_group *s = service_group(g);
-
-	return !group_is_leader(g) || (lock_table_count(group_locks(g)) == 0 && s->ttl.attribute.n == 0 &&
+	return !group_is_leader(g) || (lock_table_count(group_locks(g)) == 0 && ttl_rests(n, g) &&
 	                               index_stream_rests(g) && backfill_rests(n, g) && sweep_rests(n, g));
 }
 
@@ -535,5 +536,7 @@ void service_flush_group(struct node *n, struct group *g)
 		backfill_resume(n, g);
 	if (attempt_is_ready(&service_group(g)->sweeping_sessions) && group_leads(g))
 		tx_session_sweep(n, g);
+	ttl_flush_group(n, g);
+	sweep_flush_group(n, g);
 	index_stream_run(n, g);
 }

@@ -19,6 +19,8 @@ struct service_options {
 	uint64_t ttl_pass_us;
 	uint32_t ttl_rows;  /* rows read in one slice of a pass; 64 */
 	uint32_t ttl_bytes; /* bytes in a slice; the last row may exceed it; 256 KB */
+	/* in a group with more rows, a pass that deletes little is followed by a pause; 50,000 */
+	uint64_t ttl_small_rows;
 	/* pause after a batch for global indexes that has index_batch_rows or more; 10 ms */
 	uint64_t index_batch_us;
 	uint32_t index_batch_rows; /* a smaller batch is followed by a shorter pause; 16 */
@@ -41,6 +43,7 @@ struct service_metrics {
 	struct metrics_count queued[2];                        /* requests of clients, background requests */
 	struct metrics_count expiry_yielded, backfill_yielded; /* slices that were due, and were put off */
 	struct metrics_count replicated, obsolete, swept;      /* rows of peers, applied and not; tombstones */
+	struct metrics_count expiry_rows;                      /* read in search of expired items */
 	struct metrics_count pauses;                           /* of scans, among rows that they do not want */
 	struct metrics_count searches;
 	struct metrics_count disk_waited, disk_refused; /* requests that have missed; those refused for the wait */

@@ -38,6 +38,7 @@ struct service { /* of a node */
 		uint64_t by;
 	} counted[SERVICE_COUNTED_MAX]; /* by service_count, in the present attempt of a request */
 	size_t ncounted;
+	struct ttl_alarm ttl_alarm;
 	struct vector_searches searches;
 	struct vector_pool vector_pool;
 	struct service_options opt;

@@ -20,6 +20,20 @@
 #define EARLY_US 15000000u /* more than the clocks of nodes and regions may differ */
 #define MUCH 8u            /* many: at least one row in this many */
 
+#define WEIGHT_BYTES 4096u               /* a row weighs 1, and 1 more for so many bytes */
+#define RANGE_SLICES 4u                  /* a range weighs as much as the rows of so many slices, at least */
+#define WEIGHT_PER_DELETE 64u            /* reading so much is worth it, if that deletes an item */
+#define PAUSE_US_PER_WEIGHT 2000u        /* for the rest, the next pass waits six times as long as it took */
+#define PAUSE_US_MAX (6 * 3600000000ull) /* ddb-node(8) promises that */
+
+void ttl_forget(struct group *g)
+{
+	struct ttl *t = &service_group(g)->ttl;
+
+	ttl_ranges_fini(&t->ranges);
+	t->ballot = t->at = 0;
+}
+
 void ttl_set(struct group *g, struct bytes attribute)
 {
 	struct ttl *t = &service_group(g)->ttl;
@@ -29,14 +43,15 @@ void ttl_set(struct group *g, struct bytes attribute)
 		return;
 	t->attribute = bytes_copy(attribute);
 	free((void *)old.p);
-	buf_clear(&t->from);
-	t->at = 0;
+	ttl_forget(g);
 }
 
 void ttl_fini(struct ttl *t)
 {
+	attempt_fini(&t->attempt);
 	free((void *)t->attribute.p);
-	buf_fini(&t->from);
+	ttl_ranges_fini(&t->ranges);
+	buf_fini(&t->pass.from);
 }
 
 bool ttl_was_early(struct node *n, struct group *g)
@@ -44,123 +59,326 @@ bool ttl_was_early(struct node *n, struct group *g)
 	return service_group(g)->ttl.attribute.n > 0 && group_stored(g)->deleted_clock > turn_wall_us(n) + EARLY_US;
 }
 
-static bool is_past_expiry(struct bytes attribute, struct bytes item, uint64_t now_s)
-{
-	struct num end, now = num_of_u64(now_s), oldest = num_of_u64(now_s > AGE_S_MAX ? now_s - AGE_S_MAX : 0);
-	struct value v;
+/* --- when items expire -------------------------------------------------------------------------------------------- */
 
-	return item_get(item, attribute, &v) && item_value_num(v, &end) && num_cmp(&end, &now) <= 0 &&
-	       num_cmp(&end, &oldest) > 0;
+static uint64_t wall_s(const struct node *n)
+{
+	return turn_wall_us(n) / 1000000;
 }
 
-/* An item that a transaction may have locked stays until the next pass. */
-static bool has_expired(struct group *g, struct bytes key, struct bytes item, uint64_t now_s)
+static bool is_too_old(uint64_t end_s, uint64_t now_s)
 {
-	return !system_row_is(key) && key_local(key) == 0 &&
-	       is_past_expiry(service_group(g)->ttl.attribute, item, now_s) && !lock_table_has(group_locks(g), key);
+	return end_s <= (now_s > AGE_S_MAX ? now_s - AGE_S_MAX : 0);
+}
+
+/* The first whole second that is not before `end`. */
+static uint64_t round_up(struct num end)
+{
+	uint64_t whole;
+
+	if (end.negative || end.exponent >= 0)
+		return num_to_u64(&end, &whole) ? whole : TTL_NEVER;
+	for (; end.exponent < 0 && end.digits > 0; end.exponent++)
+		end.digits /= 10;
+	return end.digits < TTL_NEVER ? (uint64_t)end.digits + 1 : TTL_NEVER; /* the last digit of a number is not 0 */
+}
+
+/* When a row expires, or TTL_NEVER.  If it is too old for that, t notes the time: the clock may be set back. */
+static uint64_t end_of(struct ttl *t, struct bytes key, struct bytes item, uint64_t now_s)
+{
+	struct value v;
+	struct num end;
+	uint64_t end_s;
+
+	if (item.n == 0 || system_row_is(key) || key_local(key) != 0 || !item_get(item, t->attribute, &v) ||
+	    !item_value_num(v, &end))
+		return TTL_NEVER;
+	end_s = round_up(end);
+	if (!is_too_old(end_s, now_s))
+		return end_s;
+	if (end_s > t->too_old_s)
+		t->too_old_s = end_s;
+	return TTL_NEVER;
+}
+
+/* The time of the last tick is good enough, and spares each write a reading of the clock. */
+void ttl_row(struct node *n, struct group *g, const struct entry_row *row)
+{
+	struct ttl *t = &service_group(g)->ttl;
+	uint64_t end_s;
+
+	if (t->ballot == 0)
+		return;
+	end_s = end_of(t, row->key, row->image, service_of(n)->ttl_alarm.seen_s);
+	if (end_s < t->earliest_s)
+		t->earliest_s = end_s;
+	if (end_s != TTL_NEVER)
+		ttl_ranges_lower(&t->ranges, row->key, end_s);
+}
+
+/* Do the ranges hold?  They leave out what another leader has written, and the items that were too old. */
+static bool knows_ranges(const struct group *g, uint64_t now_s)
+{
+	const struct ttl *t = &service_group(g)->ttl;
+
+	return t->ballot != 0 && t->ballot == group_ballot(g) && is_too_old(t->too_old_s, now_s);
+}
+
+static bool is_due(const struct node *n, const struct group *g, uint64_t now_s)
+{
+	const struct ttl *t = &service_group(g)->ttl;
+
+	return t->attribute.n > 0 &&
+	       (!knows_ranges(g, now_s) || (t->at <= turn_now(n) && (t->pass.under_way || t->earliest_s <= now_s)));
+}
+
+/* --- a pass ------------------------------------------------------------------------------------------------------- */
+
+static void begin_pass(struct node *n, struct group *g, uint64_t now_s)
+{
+	struct ttl *t = &service_group(g)->ttl;
+	bool first = !knows_ranges(g, now_s);
+
+	if (first) {
+		ttl_forget(g);
+		ttl_ranges_init(&t->ranges);
+		t->ballot = group_ballot(g);
+		t->too_old_s = 0;
+	}
+	t->pass = (struct ttl_pass){ .under_way = true, .first = first, .from = t->pass.from, .began = turn_now(n) };
+	buf_clear(&t->pass.from);
+}
+
+static uint64_t weight_of(const struct group *g)
+{
+	return group_stored(g)->rows + group_stored(g)->bytes / WEIGHT_BYTES;
+}
+
+/* In a large group, a pass that has read much and deleted little lets the next one wait until more has expired. */
+static void end_pass(struct node *n, struct group *g)
+{
+	const struct service_options *o = &service_of(n)->opt;
+	struct ttl *t = &service_group(g)->ttl;
+	uint64_t worth = t->pass.deleted * WEIGHT_PER_DELETE, pause_us = 0;
+
+	if (!t->pass.first && t->pass.kept > worth && weight_of(g) > o->ttl_small_rows)
+		pause_us = (t->pass.kept - worth) * PAUSE_US_PER_WEIGHT;
+	t->at = turn_now(n) + (pause_us < PAUSE_US_MAX ? pause_us : PAUSE_US_MAX);
+	if (t->at < t->pass.began + o->ttl_pass_us)
+		t->at = t->pass.began + o->ttl_pass_us;
+	t->earliest_s = ttl_ranges_earliest_s(&t->ranges);
+	t->pass.under_way = false;
 }
 
 struct slice {
-	struct buf keys, last; /* of the expired items; the last key looked at */
-	uint32_t n;            /* expired items */
-	size_t rows;           /* rows read */
-	bool end;              /* of the pass */
+	struct mutation deletes;
+	uint32_t expired;      /* items in that */
+	size_t rows;           /* read */
+	struct ttl_range kept; /* what is known of the others */
+	struct buf next;       /* the key where the slice ends; empty: at the end of the group */
 };
 
+static void add_delete(struct slice *s, const struct row_iter *m)
+{
+	struct mutation_item item = { .key = m->key, .expired = true, .version = &m->image.item_version };
+
+	item.old = m->item;
+	mutation_item(&s->deletes, &item);
+	s->expired++;
+}
+
+/* An item that a transaction may have locked stays, and so its range stays due. */
+static void visit(struct group *g, struct slice *s, const struct row_iter *m, uint64_t now_s)
+{
+	uint64_t end_s = end_of(&service_group(g)->ttl, m->key, m->item, now_s);
+
+	if (end_s <= now_s && !lock_table_has(group_locks(g), m->key)) {
+		add_delete(s, m);
+		return;
+	}
+	if (end_s < s->kept.earliest_s)
+		s->kept.earliest_s = end_s;
+	s->kept.weight += m->deleted ? 0 : 1 + m->item.n / WEIGHT_BYTES;
+}
+
 /* The newest proposed images decide, as for any write (DESIGN, D5). */
-static void scan_slice(struct node *n, struct group *g, struct slice *s)
+static void scan_slice(struct node *n, struct group *g, struct ttl_span span, uint64_t now_s, struct slice *s)
 {
 	const struct service_options *o = &service_of(n)->opt;
-	const struct ttl *t = &service_group(g)->ttl;
-	uint64_t now_s = turn_wall_us(n) / 1000000, upto = OVERLAY_NEWEST;
-	struct bytes high = group_high(g);
+	bool last = span.high.n == 0 || !group_in_range(g, span.high), end = false;
+	struct bytes low = bytes_cmp(span.low, group_low(g)) > 0 ? span.low : group_low(g);
+	struct bytes high = last ? group_high(g) : span.high;
+	uint64_t upto = OVERLAY_NEWEST;
 	size_t bytes = 0;
 	struct row_iter m;
 
-	row_iter_open(&m, n, g, t->from.n > 0 ? buf_view(&t->from) : group_low(g), BYTES_NONE, false, upto);
-	while (s->n < ENTRY_KEYS_MAX && s->rows < o->ttl_rows && bytes < o->ttl_bytes) {
-		s->end = !row_iter_next_or_tombstone(&m) || (high.n > 0 && bytes_cmp(m.key, high) >= 0);
-		if (s->end)
+	row_iter_open(&m, n, g, low, high, false, upto);
+	while (s->expired < ENTRY_KEYS_MAX && s->rows < o->ttl_rows && bytes < o->ttl_bytes) {
+		end = !row_iter_next_or_tombstone(&m) || (high.n > 0 && bytes_cmp(m.key, high) >= 0);
+		if (end)
 			break;
 		s->rows++;
 		bytes += m.item.n;
-		buf_clear(&s->last);
-		buf_bytes(&s->last, m.key);
-		if (m.image.found && has_expired(g, m.key, m.item, now_s)) {
-			buf_lenbytes(&s->keys, m.key);
-			s->n++;
-		}
+		buf_set(&s->next, m.key);
+		visit(g, s, &m, now_s);
 	}
 	row_iter_close(&m);
+	if (end)
+		buf_set(&s->next, last ? BYTES_NONE : high);
+	else
+		buf_u8(&s->next, 0); /* the smallest key after it */
 }
 
-/* The old image is needed only if there are indexes that must lose their rows, or for its version. */
-static bool add_delete(struct mutation *c, struct bytes key)
+static bool expire(struct node *n, struct slice *s)
 {
-	struct image im = { 0 };
-	struct mutation_item item = { .key = key, .expired = true, .version = &im.item_version };
-	bool ok = (c->set->n == 0 && c->set->region == 0) || image_get(c->n, c->g, key, OVERLAY_NEWEST, &im);
-
-	if (ok && im.found)
-		item.old = im.item;
-	if (ok)
-		mutation_item(c, &item);
-	buf_fini(&im.row);
-	return ok;
-}
-
-static bool expire(struct node *n, struct group *g, const struct slice *s)
-{
-	struct cur keys = cur_of(buf_view(&s->keys));
-	struct mutation c;
 	uint64_t slot;
-	bool ok = true;
 
-	mutation_begin(&c, n, g);
-	c.apart = true;
-	for (uint32_t i = 0; i < s->n && ok; i++)
-		ok = add_delete(&c, cur_lenbytes(&keys));
-	ok = ok && !mutation_too_large(&c) && mutation_propose(&c, 0, &slot) == RESULT_OK;
-	mutation_fini(&c);
-	if (ok)
-		metrics_add(&service_of(n)->metrics.expired, s->n);
-	return ok;
+	if (s->expired > 0 && (mutation_too_large(&s->deletes) || mutation_propose(&s->deletes, 0, &slot) != RESULT_OK))
+		return false;
+	metrics_add(&service_of(n)->metrics.expired, s->expired);
+	return true;
+}
+
+/* False: the pass is over. */
+static bool note_slice(struct node *n, struct group *g, struct slice *s, uint64_t now_s)
+{
+	struct ttl *t = &service_group(g)->ttl;
+	uint64_t least = (uint64_t)RANGE_SLICES * service_of(n)->opt.ttl_rows,
+		 share = weight_of(g) / (TTL_RANGES_MAX / 2);
+	struct ttl_span span;
+
+	s->kept.low = buf_view(&t->pass.from);
+	ttl_ranges_note(&t->ranges, &s->kept, buf_view(&s->next), share > least ? share : least);
+	t->pass.kept += s->kept.weight;
+	t->pass.deleted += s->expired;
+	buf_set(&t->pass.from, buf_view(&s->next));
+	return s->next.n > 0 && ttl_ranges_due(&t->ranges, buf_view(&s->next), now_s, &span);
 }
 
 /*
- * A slice whose deletes could not be proposed is read again.  True: the next slice probably has many expired items,
- * too.
+ * A slice that has missed, or whose deletes could not be proposed, is read again.  True: the next slice probably has
+ * many expired items, too.
  */
-static bool delete_slice(struct node *n, struct group *g)
+static bool delete_slice(struct node *n, struct group *g, struct ttl_span span, uint64_t now_s)
 {
 	struct ttl *t = &service_group(g)->ttl;
-	struct slice s = { .n = 0 };
-	bool more = false;
+	struct slice s = { .kept.earliest_s = TTL_NEVER };
+	bool done;
 
-	if (t->from.n == 0)
-		t->began = turn_now(n);
+	if (!attempt_begin(n, &t->attempt, ATTEMPT_BACKGROUND))
+		return false;
+	mutation_begin(&s.deletes, n, g);
+	s.deletes.apart = true;
+	scan_slice(n, g, span, now_s, &s);
+	done = attempt_end_slice(n, &t->attempt, g) && expire(n, &s);
+	if (done) {
+		metrics_add(&service_of(n)->metrics.expiry_rows, s.rows);
+		if (!note_slice(n, g, &s, now_s))
+			end_pass(n, g);
+	}
+	mutation_fini(&s.deletes);
+	buf_fini(&s.next);
+	return done && t->pass.under_way && s.expired * MUCH >= s.rows;
+}
+
+/* True: another slice should follow at once. */
+static bool advance(struct node *n, struct group *g, uint64_t now_s)
+{
+	struct ttl *t = &service_group(g)->ttl;
+	struct ttl_span span;
+
+	if (!t->pass.under_way || !knows_ranges(g, now_s))
+		begin_pass(n, g, now_s);
 	t->at = turn_now(n);
 	t->slot = group_chosen(g);
-	scan_slice(n, g, &s);
-	if (s.n == 0 || expire(n, g, &s)) {
-		buf_clear(&t->from);
-		if (s.end) {
-			t->at = t->began + service_of(n)->opt.ttl_pass_us;
-		} else {
-			buf_bytes(&t->from, buf_view(&s.last));
-			buf_u8(&t->from, 0); /* the smallest key after it */
-			more = s.n * MUCH >= s.rows;
-		}
+	if (!ttl_ranges_due(&t->ranges, buf_view(&t->pass.from), now_s, &span)) {
+		end_pass(n, g);
+		return false;
 	}
-	buf_fini(&s.keys);
-	buf_fini(&s.last);
-	return more;
+	if (!bytes_eq(span.low, buf_view(&t->pass.from)))
+		buf_set(&t->pass.from, span.low);
+	return delete_slice(n, g, span, now_s);
 }
+
+/* --- which group, and when ---------------------------------------------------------------------------------------- */
 
 static bool may_delete(struct node *n, struct group *g)
 {
 	return group_may_serve(n, g) && replica_room(n) == RESULT_OK && !index_stream_behind(n, g) &&
 	       replica_clocks(n)->latest != MSG_CLOCK_FAR && !indexes_fenced(n, g);
+}
+
+/*
+ * One slice a tick keeps the cost low and even.  But items may expire as fast as they are written, as the ledger's do.
+ * So while many of the rows read have expired, several slices follow at once.
+ */
+static void read_slices(struct node *n, struct group *g)
+{
+	struct ttl *t = &service_group(g)->ttl;
+	uint64_t now_s = wall_s(n);
+
+	while (is_due(n, g, now_s) && may_delete(n, g) && advance(n, g, now_s) && t->slices > 0)
+		t->slices--;
+}
+
+void ttl_flush_group(struct node *n, struct group *g)
+{
+	if (attempt_is_ready(&service_group(g)->ttl.attempt))
+		read_slices(n, g);
+}
+
+static void set_earlier(uint64_t *alarm, uint64_t time)
+{
+	if (*alarm == 0 || time < *alarm)
+		*alarm = time;
+}
+
+/* A group that is due stays awake, and needs no alarm. */
+static void set_alarm(struct node *n, const struct group *g, uint64_t now_s)
+{
+	const struct ttl *t = &service_group(g)->ttl;
+	struct ttl_alarm *alarm = &service_of(n)->ttl_alarm;
+
+	if (t->at > turn_now(n) && t->earliest_s <= now_s)
+		set_earlier(&alarm->at, t->at);
+	else if (t->earliest_s > now_s)
+		set_earlier(&alarm->wall_s, t->earliest_s);
+}
+
+void ttl_tick_group(struct node *n, struct group *g)
+{
+	if (service_group(g)->ttl.ballot == 0)
+		return;
+	if (group_leads(g))
+		set_alarm(n, g, service_of(n)->ttl_alarm.seen_s);
+	else
+		ttl_forget(g);
+}
+
+bool ttl_rests(struct node *n, struct group *g)
+{
+	return !is_due(n, g, service_of(n)->ttl_alarm.seen_s);
+}
+
+/* A clock that is set back may make old items expire. */
+static void check_alarm(struct node *n, uint64_t now_s)
+{
+	struct ttl_alarm *alarm = &service_of(n)->ttl_alarm;
+	bool rings = (alarm->at != 0 && alarm->at <= turn_now(n)) || (alarm->wall_s != 0 && alarm->wall_s <= now_s) ||
+	             now_s < alarm->seen_s;
+
+	alarm->seen_s = now_s;
+	if (!rings)
+		return;
+	alarm->at = alarm->wall_s = 0;
+	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;) {
+		if (service_group(g)->ttl.ballot == 0)
+			continue;
+		if (is_due(n, g, now_s))
+			awake_add(n, g);
+		else
+			set_alarm(n, g, now_s);
+	}
 }
 
 /*
@@ -172,20 +390,17 @@ static bool is_being_filled(struct group *g)
 	return group_chosen(g) >= service_group(g)->ttl.slot + ENTRY_KEYS_MAX;
 }
 
-/*
- * One slice a tick keeps the cost low and even.  But items may expire as fast as they are written, as the ledger's do.
- * So while many of the rows read have expired, several slices follow at once.
- */
 void ttl_tick(struct node *n, bool yields)
 {
+	uint64_t now_s = wall_s(n);
 	struct group *due = NULL;
-	unsigned left = SLICES_MAX;
 	bool put_off = false;
 
+	check_alarm(n, now_s);
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;) {
 		const struct ttl *t = &service_group(g)->ttl;
 
-		if (t->attribute.n == 0 || t->at > turn_now(n) ||
+		if (!is_due(n, g, now_s) || attempt_waits(&t->attempt) ||
 		    (due != NULL && t->at >= service_group(due)->ttl.at) || !may_delete(n, g))
 			continue;
 		if (yields && !is_being_filled(g))
@@ -194,6 +409,8 @@ void ttl_tick(struct node *n, bool yields)
 			due = g;
 	}
 	metrics_add(&service_of(n)->metrics.expiry_yielded, put_off && due == NULL);
-	while (due != NULL && may_delete(n, due) && delete_slice(n, due) && --left > 0)
-		continue;
+	if (due == NULL)
+		return;
+	service_group(due)->ttl.slices = SLICES_MAX - 1;
+	read_slices(n, due);
 }

@@ -7,6 +7,7 @@
 
 void sweep_fini(struct sweep *s)
 {
+	attempt_fini(&s->attempt);
 	buf_fini(&s->from);
 }
 
@@ -83,7 +84,10 @@ static void note_pass(struct mutation *c, const struct sweep *s)
 		horizon_put(c, &h);
 }
 
-/* A slice whose entry could not be proposed is read again.  True: it has removed tombstones, and the pass goes on. */
+/*
+ * A slice that has missed, or whose entry could not be proposed, is read again.  True: it has removed tombstones, and the
+ * pass goes on.
+ */
 static bool sweep_slice(struct node *n, struct group *g)
 {
 	struct sweep *s = &service_group(g)->sweep;
@@ -92,16 +96,19 @@ static bool sweep_slice(struct node *n, struct group *g)
 	uint64_t slot;
 	bool done, ends;
 
+	if (!attempt_begin(n, &s->attempt, ATTEMPT_BACKGROUND))
+		return false;
 	if (s->ballot != group_ballot(g))
 		begin_pass(n, g, s);
 	s->at = turn_now(n);
 	mutation_begin(&c, n, g);
 	c.upkeep = true;
 	scan_slice(&c, s, &slice);
+	done = attempt_end_slice(n, &s->attempt, g);
 	ends = slice.next.n == 0;
-	if (ends && !slice.bad)
+	if (done && ends && !slice.bad)
 		note_pass(&c, s);
-	done = !mutation_any(&c) || mutation_propose(&c, 0, &slot) == RESULT_OK;
+	done = done && (!mutation_any(&c) || mutation_propose(&c, 0, &slot) == RESULT_OK);
 	mutation_fini(&c);
 	if (done) {
 		metrics_add(&service_of(n)->metrics.swept, slice.removed);
@@ -119,17 +126,33 @@ static bool sweep_slice(struct node *n, struct group *g)
 static bool is_due(struct node *n, struct group *g)
 {
 	return group_leads(g) && !sweep_rests(n, g) && service_group(g)->sweep.at <= turn_now(n) &&
-	       group_may_serve(n, g) && replica_room(n) == RESULT_OK;
+	       !attempt_waits(&service_group(g)->sweep.attempt) && group_may_serve(n, g) &&
+	       replica_room(n) == RESULT_OK;
+}
+
+static void read_slices(struct node *n, struct group *g)
+{
+	struct sweep *s = &service_group(g)->sweep;
+
+	while (is_due(n, g) && sweep_slice(n, g) && s->slices > 0)
+		s->slices--;
+}
+
+void sweep_flush_group(struct node *n, struct group *g)
+{
+	if (attempt_is_ready(&service_group(g)->sweep.attempt))
+		read_slices(n, g);
 }
 
 void sweep_tick(struct node *n)
 {
 	struct group *due = NULL;
-	unsigned left = SLICES_MAX;
 
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;)
 		if (is_due(n, g) && (due == NULL || service_group(g)->sweep.at < service_group(due)->sweep.at))
 			due = g;
-	while (due != NULL && sweep_slice(n, due) && --left > 0 && is_due(n, due))
-		continue;
+	if (due == NULL)
+		return;
+	service_group(due)->sweep.slices = SLICES_MAX - 1;
+	read_slices(n, due);
 }

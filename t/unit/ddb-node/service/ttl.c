@@ -133,13 +133,14 @@ static void stop(void)
 
 /* --- items */
 
-enum kind { NUMBER, TEXT, NONE };
+enum kind { NUMBER, AND_A_HALF, TEXT, NONE };
 
 static void send_put(const char *key, enum kind kind, uint64_t end)
 {
 	struct buf b = { 0 }, ops = { 0 };
 	char text[32];
-	int n = snprintf(text, sizeof text, "%llu", (unsigned long long)end);
+	int n = snprintf(text, sizeof text, "%llu%s", (unsigned long long)end, kind == AND_A_HALF ? ".5" : "");
+	struct num exact;
 
 	item_build_reset(&w.build);
 	item_build_item(&w.build);
@@ -148,6 +149,8 @@ static void send_put(const char *key, enum kind kind, uint64_t end)
 		item_build_name(&w.build, BYTES_LIT("end"));
 	if (kind == NUMBER)
 		item_build_u64(&w.build, end);
+	else if (kind == AND_A_HALF && num_parse(&exact, bytes_str(text)) == NUM_OK)
+		item_build_n(&w.build, &exact);
 	else if (kind == TEXT)
 		item_build_s(&w.build, (struct bytes){ (uint8_t *)text, (size_t)n });
 	item_build_close(&w.build);
@@ -439,7 +442,7 @@ TEST(passes_begin_at_intervals)
 	put("a", NUMBER, WALL_S - 1);
 	tick(9);
 	CHECK(has("a"));
-	tick(1);
+	tick((unsigned)(o.replica.heartbeat_us / TICK_US));      /* a node at rest has no more ticks than that */
 	CHECK(!has("a"));
 	stop();
 }
@@ -501,6 +504,177 @@ TEST(a_node_that_leaves_deletes_nothing)
 	stop();
 }
 
+/* --- how much is read */
+
+#define SECOND (1000000 / TICK_US)
+
+/* Since the last call. */
+static uint64_t rows_read(void)
+{
+	uint64_t n = service_metrics(w.n)->expiry_rows.v;
+
+	service_metrics(w.n)->expiry_rows.v = 0;
+	return n;
+}
+
+static bool rests(void)
+{
+	return awake_next(w.n, NULL) == NULL;
+}
+
+/* 2,000 items, of which item i expires after i + 1000 s, and the first pass over them. */
+static void start_idle(const struct node_options *o)
+{
+	start(o);
+	for (unsigned i = 0; i < 2000; i++)
+		put_one(i, WALL_S + 1000 + i);
+	tick(1);
+	ttl("end", 1, G, 1);
+	tick(SECOND);
+	CHECK_INT(rows_read(), 2000);
+}
+
+TEST(an_idle_table_is_read_once_and_then_rests)
+{
+	struct node_options o = eager();
+
+	start_idle(&o);
+	w.wall_s += 999;
+	tick(30 * SECOND);
+	CHECK(rests() && rows_read() == 0);
+	put_one(1500, WALL_S + 5000);
+	put("none", NONE, 0);
+	put("ancient", NUMBER, 1);
+	tick(SECOND);
+	CHECK(rests() && rows_read() == 0);
+	stop();
+}
+
+TEST(an_expiry_costs_the_rows_of_one_range)
+{
+	struct node_options o = eager();
+
+	start_idle(&o);
+	w.wall_s += 1000;
+	tick(SECOND);
+	CHECK(gone() == 1 && rests());
+	CHECK_INT(rows_read(), 256);
+	put_one(1500, w.wall_s + 1);
+	put("z", AND_A_HALF, w.wall_s + 1);
+	w.wall_s++;
+	tick(SECOND);
+	CHECK(gone() == 3 && !has("k01500") && has("z"));
+	CHECK_INT(rows_read(), 2 * 256);
+	w.wall_s++;
+	tick(SECOND);
+	CHECK(gone() == 5 && !has("z"));
+	stop();
+}
+
+TEST(another_attribute_or_leadership_reads_all_again)
+{
+	struct node_options o = eager();
+	struct node_env env = { &w.disk, env_send, env_answer, env_changed, fake_random, env_wall, env_healthy, env_full };
+
+	start_idle(&o);
+	ttl("end", 1, G, 1);
+	tick(SECOND);
+	CHECK_INT(rows_read(), 0);
+	ttl("other", 1, G, 1);
+	put_one(7, WALL_S - 1);
+	tick(SECOND);
+	CHECK(rows_read() == 2000 && gone() == 0);
+	ttl("end", 1, G, 1);
+	tick(SECOND);
+	CHECK(rows_read() == 2000 && gone() == 1);
+	put_one(8, WALL_S - 1);
+	node_free(w.n);
+	store_mem_crash(w.store, NULL, NULL);
+	w.n = boot_node(&env, &o, 1, w.now, &w.disk, w.store);
+	settle();
+	ttl("end", 1, G, 1);
+	tick(5 * SECOND);
+	CHECK_INT(rows_read(), 2000);            /* one is a tombstone */
+	CHECK(gone() == 1 && !has("k00008") && rests());
+	stop();
+}
+
+/* By the wrong clock all items are more than five years old. */
+TEST(items_expire_after_a_clock_was_far_ahead)
+{
+	struct node_options o = eager();
+
+	start(&o);
+	put_many(100, WALL_S + 10);
+	w.wall_s += 2 * YEARS_5;
+	ttl("end", 1, G, 1);
+	tick(SECOND);
+	CHECK(rows_read() == 100 && gone() == 0 && rests());
+	w.wall_s = WALL_S;
+	tick(SECOND);
+	CHECK(rows_read() == 100 && gone() == 0 && rests());
+	w.wall_s += 10;
+	tick(SECOND);
+	CHECK_INT(gone(), 100);
+	stop();
+}
+
+/* One item in each of the 8 ranges expires, twice.  Returns the ticks until the second ones have gone. */
+static unsigned ticks_between_passes(uint64_t small_rows, unsigned items)
+{
+	struct node_options o = eager();
+	unsigned ticks = 0;
+
+	o.service.ttl_small_rows = small_rows;
+	start_idle(&o);
+	for (unsigned round = 1; round <= 2; round++) {
+		for (unsigned i = 0; i < 8 * items; i++)
+			put_one(i % 8 * 256 + round * 50 + i / 8, WALL_S);
+		for (ticks = 0; ticks < 60 * SECOND && gone() < round * 8 * items; ticks++)
+			tick(1);
+		tick(10);
+	}
+	stop();
+	return ticks;
+}
+
+/* The first of these passes keeps 1,992 rows, of which 8 * 64 were worth reading.  So the pause has 3 s. */
+TEST(a_pass_that_deletes_little_delays_the_next_one_in_a_large_table)
+{
+	unsigned ticks = ticks_between_passes(1000, 1);
+
+	CHECK(ticks > 3 * SECOND && ticks < 4 * SECOND);
+	CHECK(ticks_between_passes(1000, 4) < SECOND);
+	CHECK(ticks_between_passes(50000, 1) < SECOND);
+}
+
+TEST(a_slice_that_has_missed_goes_on_when_the_disk_answers)
+{
+	struct node_options o = eager();
+	uint64_t blocking;
+
+	start(&o);
+	put_many(200, WALL_S - 1);
+	put("later", NUMBER, WALL_S + 1);
+	tick(1);
+	blocking = store_mem_reads(w.store)->blocking;
+	store_mem_miss(w.store, 200, 1);
+	ttl("end", 1, G, 1);
+	for (unsigned ticks = 0; ticks < 3; ticks++) {
+		w.now += TICK_US;
+		node_tick(w.n, w.now);
+		do
+			settle();
+		while (store_mem_fetch(w.store));
+		CHECK_INT(gone(), ticks == 0 ? 100 : 200);
+	}
+	CHECK(store_mem_reads(w.store)->missed > 0 && store_mem_reads(w.store)->waits == 0);
+	CHECK_INT(store_mem_reads(w.store)->blocking, blocking);
+	store_mem_miss(w.store, 0, 1);
+	CHECK(has("later"));
+	stop();
+}
+
 /* --- who is told what */
 
 TEST(only_the_present_autoadmin_is_heard_and_the_status_shows_it)
@@ -556,6 +730,9 @@ X(nothing_goes_unless_it_is_told_to)
 X(an_entry_has_25_at_most) X(where_much_has_expired_more_is_looked_at)
 X(a_slice_is_bounded_in_rows_and_bytes)
 X(passes_begin_at_intervals)
+X(an_idle_table_is_read_once_and_then_rests) X(an_expiry_costs_the_rows_of_one_range) X(another_attribute_or_leadership_reads_all_again)
+X(items_expire_after_a_clock_was_far_ahead) X(a_pass_that_deletes_little_delays_the_next_one_in_a_large_table)
+X(a_slice_that_has_missed_goes_on_when_the_disk_answers)
 X(what_is_full_is_left_alone)
 X(who_outruns_the_store_is_slowed_down_and_then_refused)
 X(a_node_that_leaves_deletes_nothing)

@@ -114,6 +114,28 @@ TEST(a_tombstone_that_is_written_behind_a_pass_goes_with_the_next)
 	stop();
 }
 
+TEST(a_pass_goes_on_after_reads_that_miss)
+{
+	struct store_mem *store;
+
+	start_prompt(1);
+	delete_many(200);
+	advance(0, wall_us());
+	store = leader(BASE)->store;
+	store_mem_miss(store, 300, 1);
+	for (unsigned i = 0; i < 1000 && !rests(); i++) {
+		uint64_t blocking = store_mem_reads(store)->blocking;
+
+		run(STEP_US);
+		while (store_mem_fetch(store))
+			turn(leader(BASE));
+		CHECK_INT(store_mem_reads(store)->blocking, blocking);
+	}
+	CHECK(store_mem_reads(store)->missed > 20 && store_mem_reads(store)->waits == 0);
+	CHECK(tombstones(BASE) == 0 && rests());
+	stop();
+}
+
 TEST(a_locked_tombstone_stays_until_its_transaction_ends)
 {
 	start_prompt(1);
@@ -172,6 +194,7 @@ TEST(a_group_that_is_global_again_during_a_pass_keeps_its_new_tombstones)
 
 CHECK_MAIN(X(tombstones_go_when_the_horizon_has_reached_their_entry) X(no_leader_searches_while_no_tombstone_may_go)
            X(the_next_leader_completes_a_pass) X(a_tombstone_that_is_written_behind_a_pass_goes_with_the_next)
+           X(a_pass_goes_on_after_reads_that_miss)
            X(a_locked_tombstone_stays_until_its_transaction_ends) X(both_parts_of_a_split_sweep)
            X(a_group_that_is_no_longer_global_becomes_plain)
            X(a_group_that_is_global_again_during_a_pass_keeps_its_new_tombstones))
