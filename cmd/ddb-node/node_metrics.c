@@ -61,6 +61,21 @@ static int64_t waiting_for_disk(void *arg)
 	return (int64_t)service_waiting_for_disk(((struct node_metrics *)arg)->node);
 }
 
+static int64_t held_bytes(void *arg)
+{
+	return (int64_t)backpressure_window(((struct node_metrics *)arg)->node)->waiting_bytes;
+}
+
+static int64_t window_bytes(void *arg)
+{
+	return (int64_t)backpressure_window(((struct node_metrics *)arg)->node)->bytes;
+}
+
+static int64_t backlog(void *arg)
+{
+	return (int64_t)backpressure_highest_level(((struct node_metrics *)arg)->node) * 1000;
+}
+
 static int64_t unapplied(void *arg)
 {
 	return (int64_t)replica_unapplied(((struct node_metrics *)arg)->node);
@@ -117,6 +132,18 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_COUNT("ddb_node_disk_refused_total", NULL,
 		              "requests refused because too many waited for the disk, or for too long",
 		              &s->disk_refused),
+		METRICS_COUNT("ddb_node_held_writes_total", NULL, "writes that backpressure has held", &s->held),
+		METRICS_COUNT("ddb_node_held_refused_total", NULL,
+		              "writes refused because they were held too long, or too many were", &s->held_refused),
+		METRICS_HIST("ddb_node_held_seconds", NULL, "time for which backpressure has held a write", &s->held_us,
+		             METRICS_US),
+		METRICS_CALL("ddb_node_held_bytes", NULL, "size of the writes that backpressure holds now", held_bytes,
+		             m),
+		METRICS_CALL("ddb_node_write_window_bytes", NULL, "how much busy tables may have in flight",
+		             window_bytes, m),
+		RATIO("ddb_node_backlog_ratio", NULL,
+		      "how far the store is behind, from 0 to 1; above 0.25 the busiest tables are slowed down",
+		      backlog, m),
 		METRICS_COUNT("ddb_node_yielded_total", "work=\"backfill\"",
 		              "slices of background work that were put off because the node was saturated",
 		              &s->backfill_yielded),

@@ -126,7 +126,7 @@ static void prepare(void *ctx, uint64_t seq, uint64_t bytes)
 		d->host.failed(d->host.ctx);
 }
 
-static void submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n, uint64_t rest_us)
+static void submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n)
 {
 	struct disk *d = ctx;
 	struct disk_file *f = find(d, seq);
@@ -138,7 +138,6 @@ static void submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t 
 	d->job.off = off;
 	d->job.p = p;
 	d->job.n = n;
-	d->job.rest_us = rest_us;
 	f->fresh = false;
 	if (f->used < off + n)
 		f->used = off + n;

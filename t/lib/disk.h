@@ -39,7 +39,7 @@ struct disk { /* zeroed but for host, it is empty */
 	size_t spare_n;
 	struct {
 		bool there;
-		uint64_t seq, off, rest_us;
+		uint64_t seq, off;
 		const uint8_t *p;
 		size_t n;
 	} job;

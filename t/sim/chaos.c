@@ -64,6 +64,7 @@ void chaos_roll(struct sim *s)
 	o->replica.watermark_bytes = o->replica.trim_bytes + (world_below(s, 300) << 10);
 	o->replica.snapshot_bytes = 200 + up_to(s, world_chance(s, 500) ? 1500 : 100000);
 	o->replica.waiter_us = 500 * MS + world_below(s, 3 * SEC);
+	o->service.hold_us = o->replica.waiter_us / 2;
 	o->replica.barrier_us = 20 * MS + world_lot(s, 7) % (400 * MS);
 	o->service.ttl_pass_us = 20 * MS + world_lot(s, 1) % (500 * MS);
 	o->service.index_batch_us = 1 * MS + world_lot(s, 3) % (20 * MS);
@@ -73,6 +74,8 @@ void chaos_roll(struct sim *s)
 	o->service.ttl_rows = (uint32_t)(1 + world_lot(s, 2) % SIM_KEYS);
 	if (world_lot(s, 342) % 4 == 0)
 		o->replica.overlay_bytes_max = (32 + world_lot(s, 343) % 64) << 10;
+	if (world_lot(s, 5261) % 3 == 0) /* items are small, so a write must cost more to fill the window */
+		o->replica.write_cost_bytes = (uint32_t)(32 + world_lot(s, 5262) % 224) << 10;
 	s->segment_bytes = (4 + world_below(s, 24)) * 4 * WAL_SEGMENT_BLOCK;
 	s->first_bytes = world_chance(s, 500) ? 2 * WAL_SEGMENT_BLOCK : 4 * WAL_SEGMENT_BLOCK;
 	s->checkpoint_every = world_chance(s, 500) ? 0 : 1 + up_to(s, 20);

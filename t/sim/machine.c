@@ -306,6 +306,7 @@ void machine_bury(struct machine *m)
 	s->count.snapshots += replica_metrics(m->node)->snapshots_got.v;
 	s->count.tx_recovered += service_metrics(m->node)->tx_recovered.v;
 	s->count.queued += service_metrics(m->node)->queued[0].v;
+	s->count.held_writes += service_metrics(m->node)->held.v;
 	s->count.background += service_metrics(m->node)->queued[1].v;
 	node_free(m->node);
 	m->node = NULL;
@@ -353,8 +354,8 @@ static void rest(struct machine *m)
 {
 	struct sim *s = m->s;
 
-	if (m->disk.job.rest_us > 0 || world_chance(s, 200))
-		later(m, m->disk.job.rest_us + world_spread(s, s->k.sync_us), SIM_RESTED);
+	if (world_chance(s, 200))
+		later(m, world_spread(s, s->k.sync_us), SIM_RESTED);
 	else
 		wal_ready(replica_wal(m->node));
 }

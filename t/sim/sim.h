@@ -83,7 +83,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(epochs) X(admin_deaths) X(admin_pauses) X(stalls) X(resets) X(fenced) X(memds_restarts) X(pushes) X(joins)   \
 	X(tables_created) X(tables_deleted) X(indexes_filled) X(indexes_deleted) X(streams_kept) X(moves)              \
 	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost) X(grown) X(placed_on_dead) \
-	X(queued) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
+	X(queued) X(held_writes) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
 	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms) X(archived) X(complete_checks)
 
 struct sim_counts {

@@ -45,7 +45,6 @@ struct wal {
 	uint8_t *header;
 	enum flight flight;
 	bool wanted; /* flushed while something was in flight */
-	uint64_t rest_us;
 	bool lost, torn;
 };
 
@@ -278,7 +277,7 @@ static void submit_header(struct wal *w)
 	memcpy(h.cluster, w->options.cluster, sizeof h.cluster);
 	wal_segment_header_put(w->header, &h);
 	w->flight = FLIGHT_HEADER;
-	w->io.submit(w->io.ctx, s->seq, 0, w->header, WAL_SEGMENT_HEADER_BYTES, 0);
+	w->io.submit(w->io.ctx, s->seq, 0, w->header, WAL_SEGMENT_HEADER_BYTES);
 }
 
 static void advance(struct wal *w)
@@ -307,7 +306,7 @@ static void advance(struct wal *w)
 	w->waiting -= b->bytes.n;
 	w->flight = FLIGHT_BATCH;
 	w->wanted = TAILQ_NEXT(b, link) != NULL;
-	w->io.submit(w->io.ctx, active(w)->seq, w->used, b->bytes.p, b->bytes.n, w->rest_us);
+	w->io.submit(w->io.ctx, active(w)->seq, w->used, b->bytes.p, b->bytes.n);
 }
 
 void wal_flush(struct wal *w)
@@ -348,11 +347,6 @@ void wal_ready(struct wal *w)
 	w->flight = FLIGHT_NONE;
 	if (w->wanted)
 		advance(w);
-}
-
-void wal_ease(struct wal *w, uint64_t rest_us)
-{
-	w->rest_us = rest_us >= WAL_REST_US_MIN ? rest_us : 0;
 }
 
 bool wal_late(const struct wal *w)

@@ -18,7 +18,6 @@
 #define WAL_WAITING_BYTES_MAX (32u << 20) /* appended and not yet handed to it */
 #define WAL_SEGMENT_BYTES_MAX (64u << 20)
 #define WAL_SEGMENTS_MAX 65536
-#define WAL_REST_US_MIN 50u /* a shorter pause is not worth a timer */
 
 /*
  * What a disk does.  list, read, sync and shorten are synchronous: used at start, or for single reads.  The others
@@ -42,11 +41,10 @@ struct wal_io {
 	void (*prepare)(void *ctx, uint64_t seq, uint64_t bytes);
 	/*
 	 * Write p at offset off of segment seq, and sync it.  The io later calls wal_written() on the loop; p stays
-	 * valid until then.  After a pause of at least rest_us it calls wal_ready(), and only then comes the next
-	 * submit.
+	 * valid until then.  Then, perhaps after a pause, it calls wal_ready(), and only then comes the next submit.
 	 * The first submit to a segment is its header alone.
 	 */
-	void (*submit)(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n, uint64_t rest_us);
+	void (*submit)(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n);
 	/*
 	 * Segment seq is no longer needed: keep it as a spare, or remove it.  Segments must disappear durably in order.
 	 */
@@ -97,10 +95,8 @@ uint64_t wal_append(struct wal *w, uint8_t kind, uint64_t group, uint64_t ballot
 bool wal_late(const struct wal *w); /* a whole batch waits for the disk: writers should wait, too */
 bool wal_full(const struct wal *w); /* WAL_WAITING_BYTES_MAX are waiting: refuse new work */
 void wal_flush(struct wal *w); /* hand all that was appended to the disk, behind the batch in flight if there is one */
-void wal_written(struct wal *w); /* the submitted batch is on disk (called by the io) */
-void wal_ready(struct wal *w);   /* after that: the next one may come (called by the io) */
-/* Backpressure: from now on pause for this long between batches, if it is at least WAL_REST_US_MIN. */
-void wal_ease(struct wal *w, uint64_t rest_us);
+void wal_written(struct wal *w);           /* the submitted batch is on disk (called by the io) */
+void wal_ready(struct wal *w);             /* after that: the next one may come (called by the io) */
 uint64_t wal_durable(const struct wal *w); /* every position below is synced */
 /* Every position below is synced, and a later batch proves it: damage there cannot pass for a torn tail. */
 uint64_t wal_proven(const struct wal *w);

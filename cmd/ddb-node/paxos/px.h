@@ -117,7 +117,7 @@ struct px_msg {
 	uint64_t base;
 	/*
 	 * PROMISE: highest slot the sender has accepted.  ACCEPT: the end of the leader's log; PX_TOP_UNKNOWN from a
-	 * candidate, 0 from an older version
+	 * candidate, 0 from an older version.  ACCEPTED: the caller's, for backpressure
 	 */
 	uint64_t top;
 	uint64_t unknown_first, unknown_last; /* PROMISE: slots the sender lost to corruption; none if first > last */

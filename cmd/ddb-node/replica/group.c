@@ -40,6 +40,7 @@ static void drop_staged(struct group *g)
 void group_free(struct node *n, struct group *g)
 {
 	reply_fail_all(n, g);
+	backpressure_forget(n, g);
 	snap_fini(n, g);
 	repair_free(g);
 	barrier_release(n, g);
@@ -287,6 +288,7 @@ static void on_chosen(struct node *n, struct group *g, uint64_t last)
 			rows_load(n, g, g->overlay_top + 1, last);
 		g->overlay_top = last;
 	}
+	backpressure_chosen(n, g, last);
 	g->chosen = last;
 	fresh_chosen(n, g);
 	slow_disk_chosen(n, g);
@@ -306,6 +308,7 @@ static void on_follow(struct node *n, struct group *g, const struct px_action *a
 	rows_retract(n, g);
 	reply_fail_all(n, g);
 	drop_staged(g);
+	backpressure_forget(n, g);
 	g->split.ours = 0;
 	n->env.changed(n->env.ctx, g->id);
 	metrics_add(&n->metrics.stepdowns, 1);
@@ -425,8 +428,10 @@ static enum result propose(struct node *n, struct group *g, struct bytes entry, 
 
 	attempt_acts(n);
 	v = px_propose(&g->px, config, n->now, slot, &n->actions);
-	if (v == PX_OK)
+	if (v == PX_OK) {
 		stage(g, *slot, entry, true);
+		backpressure_proposed(n, g, *slot, entry.n);
+	}
 	group_act(n, g, NULL);
 	return result_of(v);
 }

@@ -116,8 +116,6 @@ void hung_disk_tick(struct node *n)
 	h->round_at = n->now + n->opt.heartbeat_us;
 	if (++h->rounds == 2)
 		log_warn("the disk hangs; transferring leadership; see the log of this host's kernel");
-	if (hung_disk_is_log(n))
-		turn_release_paced(n);
 	tell_peers(n);
 	hand_over(n);
 }

@@ -9,7 +9,6 @@
 #include "store/change_log_id.h"
 
 #define TICK_US 20000u
-#define REST_US_MAX 500000u   /* the longest pause between syncs of the WAL (update_backpressure) */
 #define CAMPAIGNS_MAX 256u    /* elections that this node runs at the same time */
 #define STOP_GRACE_US 150000u /* peers' releases may still be on their way */
 
@@ -25,6 +24,7 @@ void replica_options_default(struct replica_options *o)
 		.apply_rows = STORE_BATCH_ROWS,
 		.apply_bytes = STORE_BATCH_BYTES,
 		.overlay_bytes_max = 128u << 20,
+		.write_cost_bytes = FAIR_WINDOW_WRITE_BYTES,
 		.trim_bytes = 48u << 20,
 		.watermark_bytes = 256u << 20,
 		.archive_bytes = (uint64_t)1 << 30,
@@ -56,6 +56,7 @@ struct node *replica_new(const struct node_env *env, const struct replica_option
 	n->now = now;
 	n->leases.v = n->lease;
 	turn_init(n);
+	backpressure_init(n);
 	STAILQ_INIT(&n->dropped);
 	LIST_INIT(&n->snaps);
 	LIST_INIT(&n->ready_slices);
@@ -80,6 +81,7 @@ void replica_free(struct node *n)
 	while (n->groups != NULL)
 		group_free(n, n->groups);
 	turn_fini(n);
+	backpressure_fini(n);
 	drop_fini(n);
 	heartbeat_fini(n);
 	marks_fini(n);
@@ -153,15 +155,15 @@ struct store_events replica_store_events(struct node *n)
 /* --- messages ----------------------------------------------------------------------------------------------------- */
 
 /*
- * While the overlays are over their limit, drop new entries.  The leader sends them again, and a quorum can do without
- * us.  Memory is freed as the store applies the chosen entries that we have.
+ * While the overlays have no room for a table, drop its entries.  The leader sends them again, and a quorum can do
+ * without us.  Memory is freed as the store applies the chosen entries that we have.
  * A log that hangs and is full takes nothing at all: each election would add a promise.
  */
-static bool must_drop(const struct node *n, const struct px_msg *m)
+static bool must_drop(const struct node *n, const struct group *g, const struct px_msg *m)
 {
 	if (hung_disk_is_log(n) && wal_full(n->wal))
 		return true;
-	return m->type == PX_ACCEPT && m->last >= m->first && n->behind > n->opt.overlay_bytes_max;
+	return m->type == PX_ACCEPT && m->last >= m->first && g != NULL && !backpressure_has_room(n, g);
 }
 
 static void on_px(struct node *n, struct bytes body)
@@ -178,7 +180,9 @@ static void on_px(struct node *n, struct bytes body)
 			return;
 		if (g != NULL && in->m.type == PX_ACCEPT)
 			fresh_heard(n, g, in->m.committed);
-		if (must_drop(n, &in->m))
+		if (g != NULL)
+			backpressure_heard(n, g, &in->m, in->note);
+		if (must_drop(n, g, &in->m))
 			return;
 		if (in->m.type == PX_RELEASE && (n->stopping > 0 || hung_disk_is_ours(n)))
 			in->m.target = 0; /* let another member lead */
@@ -277,21 +281,13 @@ void replica_written(struct node *n)
 	log_trim_durable(n);
 }
 
-/*
- * Backpressure.  No request waits for the store, so writers could outrun it.  The WAL therefore pauses between syncs as
- * the overlays grow: 2 ms at a quarter of their limit, 30 ms at half, and REST_US_MAX just before writes are refused.
- */
-static void update_backpressure(struct node *n)
+static void sum_memory(struct node *n)
 {
-	uint64_t u; /* the overlays, per mille of their limit */
-
 	n->cached = n->behind = 0;
 	for (const struct group *g = NULL; (g = awake_next(n, g)) != NULL;) {
 		n->cached += g->log.cached;
 		n->behind += overlay_bytes(g->overlay);
 	}
-	u = n->behind < n->opt.overlay_bytes_max ? n->behind * 1000 / n->opt.overlay_bytes_max : 1000;
-	wal_ease(n->wal, u * u * u * u / 1000000 * REST_US_MAX / 1000000);
 }
 
 /* An election that has lasted long, perhaps for lack of a quorum, no longer counts against CAMPAIGNS_MAX. */
@@ -373,7 +369,8 @@ static void tick_replicas(struct node *n, bool round)
 	if (round) {
 		n->campaigns = n->campaigns_seen;
 		n->campaigns_seen = 0;
-		update_backpressure(n);
+		sum_memory(n);
+		backpressure_tick(n);
 		snap_tick(n);
 		log_replica_tick(n);
 		barrier_tick(n);
@@ -457,6 +454,11 @@ static void stop_tick(struct node *n)
 	wal_flush(n->wal);
 }
 
+bool replica_is_stopping(const struct node *n)
+{
+	return n->stopping > 0;
+}
+
 bool replica_is_over(const struct node *n)
 {
 	return n->clean_end > 0;
@@ -506,6 +508,13 @@ enum result replica_room(const struct node *n)
 	if (n->stopping > 0)
 		return RESULT_NOT_READY;
 	return wal_full(n->wal) || n->behind > n->opt.overlay_bytes_max ? RESULT_OVERLOADED : RESULT_OK;
+}
+
+enum result replica_room_for(const struct node *n, const struct group *g)
+{
+	if (n->stopping > 0)
+		return RESULT_NOT_READY;
+	return backpressure_has_room(n, g) ? RESULT_OK : RESULT_OVERLOADED;
 }
 
 uint64_t replica_retry_us(const struct node *n)

@@ -15,6 +15,7 @@
 #include "proto/paxos.h"
 #include "proto/result.h"
 #include "replica/awake.h"
+#include "replica/backpressure/backpressure.h"
 #include "replica/barrier.h"
 #include "replica/change_log/change_log.h"
 #include "replica/change_log/change_log_witness.h"
@@ -60,17 +61,18 @@ struct replica_options {
 	uint64_t heartbeat_us;            /* 200 ms */
 	uint64_t apply_delay_us;          /* a chosen entry waits at most this long for a fuller batch; 100 ms */
 	uint32_t apply_rows, apply_bytes; /* what makes a batch full */
-	/* of all groups: above this, writes are refused as OVERLOADED; they slow down long before */
+	/* of all groups: above this, only tables with a small part of it may write; the others slow down long before */
 	uint64_t overlay_bytes_max;
-	uint64_t trim_bytes;      /* the log is trimmed when it is longer than this */
-	uint64_t watermark_bytes; /* a leader keeps entries for lagging members until the log is this long */
-	uint64_t archive_bytes;   /* entries that the archive has yet to read are kept until the log is this long, */
-	uint64_t archive_us;      /* and for this long after its last read; 1 h */
-	uint32_t snapshot_bytes;  /* rows in one message of a snapshot; 256 KB */
-	uint64_t waiter_us;       /* a request that waits longer is answered UNKNOWN or NOT_READY; 10 s */
-	uint64_t barrier_us;      /* the rows as of a barrier are kept for so long after they were last read; 30 s */
-	uint64_t stream_us;       /* retention of change logs; 24 h */
-	uint64_t stream_bytes;    /* of all change logs: above this, the oldest segments are dropped early */
+	uint32_t write_cost_bytes; /* what a write takes of the window, beyond its size; FAIR_WINDOW_WRITE_BYTES */
+	uint64_t trim_bytes;       /* the log is trimmed when it is longer than this */
+	uint64_t watermark_bytes;  /* a leader keeps entries for lagging members until the log is this long */
+	uint64_t archive_bytes;    /* entries that the archive has yet to read are kept until the log is this long, */
+	uint64_t archive_us;       /* and for this long after its last read; 1 h */
+	uint32_t snapshot_bytes;   /* rows in one message of a snapshot; 256 KB */
+	uint64_t waiter_us;        /* a request that waits longer is answered UNKNOWN or NOT_READY; 10 s */
+	uint64_t barrier_us;       /* the rows as of a barrier are kept for so long after they were last read; 30 s */
+	uint64_t stream_us;        /* retention of change logs; 24 h */
+	uint64_t stream_bytes;     /* of all change logs: above this, the oldest segments are dropped early */
 	const char *boot_id;
 };
 void replica_options_default(struct replica_options *o);
@@ -124,6 +126,7 @@ bool replica_rests(const struct node *n, const struct group *g);
 void replica_flush_group(struct node *n, struct group *g); /* at the end of a turn that has changed it */
 void replica_flush(struct node *n);                        /* at the end of a turn */
 void replica_stop(struct node *n); /* transfer leaderships, release leases, write the clean mark */
+bool replica_is_stopping(const struct node *n);
 bool replica_stopped(const struct node *n);
 void replica_check(const struct node *n); /* asserts the invariants */
 
@@ -133,6 +136,8 @@ uint32_t replica_self(const struct node *n); /* this node's incarnation, which i
 
 /* OK: a leader may propose.  Else the node is stopping, or its log or its stores are too far behind. */
 enum result replica_room(const struct node *n);
+/* The same for the writes that backpressure paces, and the catalogue's: the backlog of others stops them last. */
+enum result replica_room_for(const struct node *n, const struct group *g);
 /*
  * Check the fencing epoch of a command.  True: it is lower than the highest one seen.  A higher one is written to the
  * log.

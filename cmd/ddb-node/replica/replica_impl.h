@@ -7,6 +7,7 @@
 
 #include "paxos/px.h"
 #include "proto/msg.h"
+#include "replica/backpressure/backpressure_impl.h"
 #include "replica/change_log/change_log_impl.h"
 #include "replica/glog.h"
 #include "replica/replica.h"
@@ -146,6 +147,7 @@ struct group {
 	uint64_t last_end;              /* end of the last record this group appended */
 	uint64_t logged_bytes;          /* group_logged_bytes */
 	uint64_t state_position;        /* WAL position of its newest description, which has its promise */
+	struct backpressure_group backpressure;
 
 	/* leases (heartbeat.c) */
 	uint32_t covered_by;    /* the leader whose list covers this group; 0 = none */
@@ -303,6 +305,7 @@ struct inbound {
 	uint64_t ballots[REPLICA_PAGE_SLOTS];
 	struct bytes entry[REPLICA_PAGE_SLOTS]; /* by slot - m.first */
 	struct px_config config;
+	struct backpressure_note note;
 };
 
 struct snap_out;
@@ -375,6 +378,7 @@ struct node {
 	bool change_log_short;                         /* some group may have to copy older changes */
 
 	struct past_rows *past; /* NULL: no test asks for stale reads */
+	struct backpressure backpressure;
 	struct slow_disk slow_disk;
 	struct hung_disk hung_disk;
 	struct marks marks;
@@ -402,9 +406,6 @@ static inline unsigned replica_hash(uint64_t group) /* cheap, because every mess
 }
 
 /* --- turn.c */
-/* As turn_answer, for an answer that waits only so that writers do not outrun the log. */
-void turn_answer_paced(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t end);
-void turn_release_paced(struct node *n); /* send all of these now */
 void turn_init(struct node *n);
 void turn_fini(struct node *n);
 /* Call px_persisted with the token once the log is durable up to end. */

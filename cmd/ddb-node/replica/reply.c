@@ -11,7 +11,6 @@ struct waiter {
 	STAILQ_ENTRY(waiter) next;
 	enum waiter_kind kind;
 	uint64_t slot;
-	uint64_t end; /* WAIT_WRITE: the WAL position after the entry */
 	uint64_t conn, rid, since;
 	unsigned type;     /* of the answer */
 	struct bytes body; /* owned */
@@ -146,7 +145,6 @@ static void add_waiter(struct node *n, struct group *g, enum waiter_kind kind, u
 	w = mem_new(sizeof *w);
 	*w = (struct waiter){ .kind = kind,
 		              .slot = slot,
-		              .end = g->last_end,
 		              .conn = conn,
 		              .rid = rid,
 		              .since = n->now,
@@ -189,12 +187,8 @@ void reply_release(struct node *n, struct group *g)
 {
 	struct waiter *w;
 
-	/*
-	 * The other two members are a quorum without us.  But if our own log lags by a whole batch, the answer waits
-	 * for it all the same.  Otherwise writers would outrun our disk.
-	 */
 	while ((w = STAILQ_FIRST(&g->writes)) != NULL && w->slot <= g->chosen) {
-		turn_answer_paced(n, w->conn, w->rid, w->type, w->body, wal_late(n->wal) ? w->end : 0);
+		n->env.answer(n->env.ctx, w->conn, w->rid, w->type, w->body);
 		remove_first(n, &g->writes, w);
 	}
 	/* A read is valid only if the lease still holds afterwards (DESIGN, D4). */

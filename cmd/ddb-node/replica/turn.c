@@ -14,7 +14,6 @@ struct pending {
 	STAILQ_ENTRY(pending) next;
 	uint64_t end;
 	bool answer; /* to conn, rid; else to replica */
-	bool paced;  /* by turn_answer_paced */
 	uint32_t replica;
 	uint64_t conn, rid;
 	unsigned type;
@@ -119,15 +118,13 @@ static struct pending *hold(struct node *n, unsigned type, struct bytes body, ui
 	return append(&n->pending, type, body, end);
 }
 
-static struct pending *hold_answer(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body,
-                                   uint64_t end)
+static void hold_answer(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t end)
 {
 	struct pending *p = hold(n, type, body, end);
 
 	p->answer = true;
 	p->conn = conn;
 	p->rid = rid;
-	return p;
 }
 
 void turn_send(struct node *n, uint32_t replica, unsigned type, struct bytes body, uint64_t end)
@@ -155,14 +152,6 @@ void turn_answer(struct node *n, uint64_t conn, uint64_t rid, unsigned type, str
 		hold_answer(n, conn, rid, type, body, end);
 }
 
-void turn_answer_paced(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body, uint64_t end)
-{
-	if (end <= wal_durable(n->wal) || hung_disk_is_log(n))
-		n->env.answer(n->env.ctx, conn, rid, type, body);
-	else
-		hold_answer(n, conn, rid, type, body, end)->paced = true;
-}
-
 static void release(struct node *n, struct pending *p)
 {
 	n->pending_bytes -= sizeof *p + p->bytes;
@@ -171,21 +160,6 @@ static void release(struct node *n, struct pending *p)
 	else
 		send_now(n, p->replica, p->type, (struct bytes){ p->body, p->bytes });
 	free(p);
-}
-
-void turn_release_paced(struct node *n)
-{
-	struct pendings all = STAILQ_HEAD_INITIALIZER(all);
-	struct pending *p;
-
-	STAILQ_CONCAT(&all, &n->pending);
-	while ((p = STAILQ_FIRST(&all)) != NULL) {
-		STAILQ_REMOVE_HEAD(&all, next);
-		if (p->paced)
-			release(n, p);
-		else
-			STAILQ_INSERT_TAIL(&n->pending, p, next);
-	}
 }
 
 /* First in, first out.  A message may thus wait longer than its own `end` demands, but never less. */

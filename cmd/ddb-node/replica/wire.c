@@ -5,7 +5,15 @@
 
 #define HEAD_BYTES 256 /* rough size of a message without its entries */
 
-enum { FLAG_OK = 1, FLAG_HEALTHY = 2, FLAG_GAP = 4, FLAG_FORGETFUL = 8, FLAG_SERVING = 16, FLAG_REFUTES = 32 };
+enum {
+	FLAG_OK = 1,
+	FLAG_HEALTHY = 2,
+	FLAG_GAP = 4,
+	FLAG_FORGETFUL = 8,
+	FLAG_SERVING = 16,
+	FLAG_REFUTES = 32,
+	FLAG_QUIET = 64,
+};
 
 bool wire_config_of_entry(struct bytes raw, uint64_t slot, struct px_config *out)
 {
@@ -75,6 +83,7 @@ bool wire_get(struct bytes body, uint64_t *group, struct inbound *in)
 	if (!msg_get_px(body, &w, MSG_VERSION) || w.type < PX_INQUIRE || w.type > PX_RELEASE)
 		return false;
 	*group = w.group;
+	in->note = (struct backpressure_note){ w.flags & FLAG_QUIET, w.type == PX_ACCEPTED ? w.top : 0 };
 	in->m = (struct px_msg){
 		.type = w.type,
 		.from = w.from,
@@ -132,6 +141,7 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 {
 	/* A member that drops our entries is soon probed with an empty ACCEPT, so only those need to say it. */
 	bool serving = m->type == PX_ACCEPT && m->last < m->first && px_may_serve(&g->px, n->now);
+	struct backpressure_note note = backpressure_tell(n, g, m->type);
 	struct buf b = { 0 };
 
 	buf_room(&b, entries.n + HEAD_BYTES);
@@ -141,7 +151,8 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 			   .type = (uint8_t)m->type,
 			   .flags = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->healthy ? FLAG_HEALTHY : 0) |
 	                                      (m->gap ? FLAG_GAP : 0) | (m->forgetful ? FLAG_FORGETFUL : 0) |
-	                                      (serving ? FLAG_SERVING : 0) | (m->refutes ? FLAG_REFUTES : 0)),
+	                                      (serving ? FLAG_SERVING : 0) | (m->refutes ? FLAG_REFUTES : 0) |
+	                                      (note.quiet ? FLAG_QUIET : 0)),
 			   .from = m->from,
 			   .to = m->to,
 			   .ballot = m->ballot,
@@ -151,7 +162,7 @@ static void send_one(struct node *n, struct group *g, const struct px_msg *m, st
 			   .match = m->match,
 			   .committed = m->committed,
 			   .base = m->base,
-			   .top = m->top,
+			   .top = m->type == PX_ACCEPTED ? note.level : m->top,
 			   .unknown_first = m->unknown_first,
 			   .unknown_last = m->unknown_last,
 			   .target = m->type == PX_RELEASE ? m->target : standing_fingerprint(g, m),

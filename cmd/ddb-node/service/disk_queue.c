@@ -106,44 +106,12 @@ void disk_queue_fini(struct disk_queue *q)
 		drop_table(q, q->tables);
 }
 
-static unsigned answer_type(unsigned request)
-{
-	switch (request) {
-	case MSG_get:
-		return MSG_got;
-	case MSG_write:
-		return MSG_written;
-	case MSG_scan:
-		return MSG_page;
-	case MSG_log_read:
-		return MSG_log_part;
-	case MSG_changes:
-		return MSG_changes_page;
-	case MSG_sums_read:
-		return MSG_sums_part;
-	case MSG_tx_prepare:
-	case MSG_tx_commit:
-	case MSG_tx_inquire:
-		return MSG_tx_prepared;
-	case MSG_tx_finish:
-		return MSG_tx_finished;
-	case MSG_tx_get:
-		return MSG_tx_got;
-	case MSG_global_ask:
-		return MSG_global_told;
-	case MSG_group_split:
-		return MSG_group_parted;
-	default:
-		return MSG_done;
-	}
-}
-
 static void refuse(struct node *n, const struct scheduler_request *r, enum result why, const char *text)
 {
 	if (r->is_message)
 		return; /* its sender repeats it */
 	metrics_add(&service_of(n)->metrics.disk_refused, 1);
-	reply_refuse(n, NULL, r->conn, r->rid, answer_type(r->type), why, text);
+	reply_refuse(n, NULL, r->conn, r->rid, service_answer_type(r->type), why, text);
 }
 
 /* NULL: it is refused. */

@@ -16,6 +16,7 @@ void service_options_default(struct service_options *o)
 {
 	*o = (struct service_options){
 		.level = FORMAT_LEVEL_LAST,
+		.hold_us = 5000000,
 		.lock_us = 2000000,
 		.ttl_pass_us = 10000000,
 		.ttl_rows = 64,
@@ -41,6 +42,7 @@ struct service *service_new(const struct service_options *o)
 	s->hasher = key_hasher_new();
 	STAILQ_INIT(&s->parked);
 	scheduler_init(&s->scheduler);
+	TAILQ_INIT(&s->held);
 	disk_queue_init(&s->disk_queue);
 	vector_search_init(&s->searches);
 	vector_cache_init(&s->vector_pool);
@@ -54,6 +56,7 @@ void service_free(struct service *s)
 		return;
 	split_request_fini(s);
 	scheduler_fini(&s->scheduler);
+	held_writes_fini(&s->held);
 	disk_queue_fini(&s->disk_queue);
 	vector_search_fini(&s->searches);
 	vector_cache_fini(&s->vector_pool);
@@ -190,7 +193,7 @@ void service_admit(struct node *n, struct group *g, enum heat_part part)
 /* A prepared transaction may always finish, because other writes wait for its locks. */
 bool service_may_write(struct node *n, struct group *g, uint64_t conn, uint64_t rid, unsigned type)
 {
-	enum result r = group_leads(g) ? replica_room(n) : RESULT_NOT_LEADER;
+	enum result r = group_leads(g) ? replica_room_for(n, g) : RESULT_NOT_LEADER;
 
 	if (r == RESULT_OK && type != MSG_tx_finished && type != MSG_global_told && indexes_fenced(n, g))
 		r = RESULT_NO_TABLE;
@@ -222,6 +225,38 @@ bool service_may_read(struct node *n, struct group *g, uint64_t conn, uint64_t r
 	}
 	reply_pass_on(n, g, conn, rid, type);
 	return false;
+}
+
+unsigned service_answer_type(unsigned request)
+{
+	switch (request) {
+	case MSG_get:
+		return MSG_got;
+	case MSG_write:
+		return MSG_written;
+	case MSG_scan:
+		return MSG_page;
+	case MSG_log_read:
+		return MSG_log_part;
+	case MSG_changes:
+		return MSG_changes_page;
+	case MSG_sums_read:
+		return MSG_sums_part;
+	case MSG_tx_prepare:
+	case MSG_tx_commit:
+	case MSG_tx_inquire:
+		return MSG_tx_prepared;
+	case MSG_tx_finish:
+		return MSG_tx_finished;
+	case MSG_tx_get:
+		return MSG_tx_got;
+	case MSG_global_ask:
+		return MSG_global_told;
+	case MSG_group_split:
+		return MSG_group_parted;
+	default:
+		return MSG_done;
+	}
 }
 
 static void handle_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
@@ -347,7 +382,7 @@ void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type
 	heat_charge(n);
 }
 
-static void serve(struct node *n, const struct scheduler_request *r)
+static void serve_now(struct node *n, const struct scheduler_request *r)
 {
 	bool parked = split_is_recent(n) && split_request_parks(n, r->conn, r->rid, r->type, r->body);
 
@@ -356,6 +391,14 @@ static void serve(struct node *n, const struct scheduler_request *r)
 	else if (r->waited != NULL)
 		disk_queue_remove(n, r->waited);
 	scheduler_charge(&service_of(n)->scheduler, parked ? 0 : heat_charge(n));
+}
+
+static void serve(struct node *n, const struct scheduler_request *r)
+{
+	if (held_writes_take(n, r))
+		scheduler_charge(&service_of(n)->scheduler, heat_charge(n));
+	else
+		serve_now(n, r);
 }
 
 static void serve_taken(struct node *n, struct scheduler_request *r)
@@ -371,6 +414,8 @@ static void serve_overdue(struct node *n)
 
 	while (scheduler_is_full(s))
 		serve_taken(n, scheduler_take(s));
+	if (replica_is_stopping(n))
+		held_writes_tick(n, serve_now);
 	while (replica_is_over(n) && scheduler_waiting(s) + service_of(n)->disk_queue.n > 0) {
 		while (scheduler_waiting(s) > 0)
 			serve_taken(n, scheduler_take(s));
@@ -422,6 +467,8 @@ void service_request(struct node *n, uint64_t conn, uint64_t rid, unsigned type,
 	r.background = background;
 	if (may_wait)
 		scheduler_note(s, load_u64(body.p + 8), turn_now(n));
+	if (may_wait && !background)
+		backpressure_note_request(n, load_u64(body.p));
 	if (!may_wait || (!background && scheduler_admit(s)))
 		serve(n, &r);
 	else
@@ -433,6 +480,7 @@ void service_serve_queued(struct node *n)
 	struct service *s = service_of(n);
 	struct scheduler_request *r;
 
+	held_writes_release(n, serve_now);
 	while ((r = scheduler_next(&s->scheduler)) != NULL)
 		serve_taken(n, r);
 	serve_overdue(n);
@@ -454,15 +502,17 @@ size_t service_waiting_for_disk(const struct node *n)
 
 bool service_message(struct node *n, unsigned type, struct bytes body)
 {
+	const struct scheduler_request r = {
+		.type = type, .body = body, .background = type == MSG_history_want, .is_message = true
+	};
+
 	switch (type) {
 	case MSG_tx_ask:
 	case MSG_tx_told:
 	case MSG_index_batch:
 	case MSG_history_want:
-		attempt_request(n, &(struct scheduler_request){ .type = type,
-		                                                .body = body,
-		                                                .background = type == MSG_history_want,
-		                                                .is_message = true });
+		if (!held_writes_take(n, &r))
+			attempt_request(n, &r);
 		return true;
 	case MSG_index_cost:
 		index_stream_on_cost(n, body);
@@ -493,6 +543,7 @@ void service_tick(struct node *n)
 	struct service *s = service_of(n);
 	bool yields = scheduler_round_yields(&s->scheduler, s->busy);
 
+	held_writes_tick(n, serve_now);
 	disk_queue_expire(n);
 	vector_search_tick(n);
 	vector_cache_tick(n);
@@ -518,7 +569,7 @@ bool service_rests(struct node *n, struct group *g)
 
 bool service_waits(const struct node *n)
 {
-	return service_of(n)->nparked > 0 || service_waiting_for_disk(n) > 0;
+	return service_of(n)->nparked > 0 || service_waiting_for_disk(n) > 0 || !TAILQ_EMPTY(&service_of(n)->held);
 }
 
 void service_flush(struct node *n)

@@ -14,6 +14,7 @@
 
 struct service_options {
 	uint32_t level;   /* the cluster's format level (proto/format_level.h) */
+	uint64_t hold_us; /* a write that backpressure has held for so long is refused; 5 s */
 	uint64_t lock_us; /* the ledger is queried about locks older than this; 2 s */
 	/* least interval between two passes over a group for expired items, or for tombstones; 10 s */
 	uint64_t ttl_pass_us;
@@ -49,7 +50,8 @@ struct service_metrics {
 	struct metrics_count disk_waited, disk_refused; /* requests that have missed; those refused for the wait */
 	struct metrics_count vector_read[2]; /* bytes of records that they have read: from the store, from the cache */
 	struct metrics_count vector_unkept;  /* those from the store for which the cache had no room */
-	struct metrics_hist index_lag_us, split_pause_us;
+	struct metrics_count held, held_refused; /* writes, by backpressure */
+	struct metrics_hist index_lag_us, split_pause_us, held_us;
 };
 
 struct service *service_new(const struct service_options *o);

@@ -12,6 +12,7 @@
 #include "service/disk_queue.h"
 #include "service/global/horizon.h"
 #include "service/global/sweep.h"
+#include "service/held_writes.h"
 #include "service/index/backfill.h"
 #include "service/scheduler.h"
 #include "service/service.h"
@@ -39,6 +40,7 @@ struct service { /* of a node */
 	} counted[SERVICE_COUNTED_MAX]; /* by service_count, in the present attempt of a request */
 	size_t ncounted;
 	struct ttl_alarm ttl_alarm;
+	struct held_writes held;
 	struct vector_searches searches;
 	struct vector_pool vector_pool;
 	struct service_options opt;
@@ -99,6 +101,7 @@ static inline uint32_t service_limit(uint32_t wanted, uint32_t max)
 void service_dispatch(struct node *n, uint64_t conn, uint64_t rid, unsigned type, struct bytes body);
 /* As metrics_add, for a request that may yet miss: the count is taken back if it does. */
 void service_count(struct node *n, struct metrics_count *counter, uint64_t by);
+unsigned service_answer_type(unsigned request); /* of the message that answers one of this type */
 /* The group that a request is for.  NULL: it cannot serve the request, and this has refused it. */
 struct group *service_route(struct node *n, uint64_t conn, uint64_t rid, unsigned type, uint64_t id, uint64_t table,
                             uint32_t schema);

@@ -145,7 +145,7 @@ static bool only_reads(enum api_op_kind kind)
 	       kind == API_OP_SEARCH || kind == API_OP_STREAMS || kind == API_OP_LIST;
 }
 
-void api_handle(struct http_req *http, void *arg)
+static void handle(struct http_req *http, void *arg)
 {
 	struct httpmsg *m = http_msg(http);
 	const struct api_op *op;
@@ -189,6 +189,11 @@ void api_handle(struct http_req *http, void *arg)
 		inject_enter(q);
 	else
 		api_queue_run(a->r->queue, q);
+}
+
+void api_handle(struct http_req *http, void *arg)
+{
+	api_queue_parse(((struct api *)arg)->r->queue, http, handle, arg);
 }
 
 /* --- lifetime ----------------------------------------------------------------------------------------------------- */
@@ -334,6 +339,10 @@ void api_metrics(struct api *a, struct buf *out)
 		METRICS_COUNT("ddb_router_unknown_total", NULL, "writes whose outcome is unknown", &m->unknown),
 		METRICS_COUNT("ddb_router_queued_total", NULL, "requests that were queued to wait for their turn",
 		              &m->queued),
+		METRICS_COUNT("ddb_router_held_writes_total", NULL,
+		              "writes that have waited because their node had many unanswered ones", &m->held),
+		METRICS_COUNT("ddb_router_held_refused_total", NULL, "writes refused because they have waited too long",
+		              &m->held_refused),
 		METRICS_COUNT("ddb_router_hung_total", NULL, "times that a node was found to hang", &m->hung),
 		METRICS_COUNT("ddb_router_avoided_total", NULL, "times that a read has passed over a slow replica",
 		              &m->avoided),

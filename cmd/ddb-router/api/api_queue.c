@@ -9,10 +9,19 @@
 
 #define REQUEST_US (FAIR_QUEUE_QUANTUM_US / 2) /* all count alike: most of the cost comes later, with the answer */
 
+struct unparsed {
+	STAILQ_ENTRY(unparsed) next;
+	struct http_req *http;
+	void (*handle)(struct http_req *http, void *arg);
+	void *arg;
+};
+
 struct api_queue {
 	uv_idle_t awake; /* must be first; active while requests wait, so that the loop polls without waiting */
 	struct fair_queue waiting;
-	unsigned begun; /* in this turn */
+	STAILQ_HEAD(, unparsed) large; /* their tables are not known yet */
+	unsigned begun;                /* in this turn */
+	size_t parsed_bytes;           /* of large bodies, in this turn */
 };
 
 struct api_queue *api_queue_open(uv_loop_t *loop)
@@ -21,6 +30,7 @@ struct api_queue *api_queue_open(uv_loop_t *loop)
 
 	uv_idle_init(loop, &w->awake);
 	fair_queue_init(&w->waiting);
+	STAILQ_INIT(&w->large);
 	return w;
 }
 
@@ -29,8 +39,19 @@ static void on_closed(uv_handle_t *awake)
 	free(awake);
 }
 
+static struct unparsed take_large(struct api_queue *w)
+{
+	struct unparsed *first = STAILQ_FIRST(&w->large), u = *first;
+
+	STAILQ_REMOVE_HEAD(&w->large, next);
+	free(first);
+	return u;
+}
+
 void api_queue_close(struct api_queue *w)
 {
+	while (!STAILQ_EMPTY(&w->large))
+		take_large(w);
 	while (w->waiting.n > 0)
 		api_req_free((struct api_req *)fair_queue_pop(&w->waiting));
 	fair_queue_fini(&w->waiting);
@@ -56,6 +77,39 @@ static void on_awake(uv_idle_t *awake)
 	(void)awake;
 }
 
+static bool turn_may_parse(const struct api_queue *w)
+{
+	return !w->waiting.contended || w->parsed_bytes < API_QUEUE_TURN_BYTES;
+}
+
+static void parse_large(struct api_queue *w, struct unparsed u)
+{
+	w->parsed_bytes += httpmsg_body_got(http_msg(u.http));
+	u.handle(u.http, u.arg);
+}
+
+/* The server counts the memory of a compressed body when the handler returns, and a GET may need http_last. */
+static bool may_wait(const struct httpmsg *m)
+{
+	return httpmsg_body_got(m) > API_QUEUE_LARGE_BYTES && !httpmsg_is_packed(m) && bytes_is(m->method, "POST");
+}
+
+void api_queue_parse(struct api_queue *w, struct http_req *http, void (*handle)(struct http_req *http, void *arg),
+                     void *arg)
+{
+	struct unparsed u = { .http = http, .handle = handle, .arg = arg }, *copy;
+
+	if (w == NULL || !may_wait(http_msg(http))) {
+		handle(http, arg);
+	} else if (STAILQ_EMPTY(&w->large) && turn_may_parse(w)) {
+		parse_large(w, u);
+	} else {
+		copy = mem_copy(&u, sizeof u);
+		STAILQ_INSERT_TAIL(&w->large, copy, next);
+		uv_idle_start(&w->awake, on_awake);
+	}
+}
+
 void api_queue_run(struct api_queue *w, struct api_req *q)
 {
 	uint64_t flow;
@@ -78,6 +132,8 @@ void api_queue_run(struct api_queue *w, struct api_req *q)
 
 void api_queue_end_turn(struct api_queue *w)
 {
+	while (!STAILQ_EMPTY(&w->large) && turn_may_parse(w))
+		parse_large(w, take_large(w));
 	for (; w->waiting.n > 0 && turn_has_room(w); w->begun++) {
 		struct api_req *q = (struct api_req *)fair_queue_pop(&w->waiting);
 
@@ -85,6 +141,7 @@ void api_queue_end_turn(struct api_queue *w)
 		gate_enter(q);
 	}
 	w->begun = 0;
-	if (w->waiting.n == 0)
+	w->parsed_bytes = 0;
+	if (w->waiting.n == 0 && STAILQ_EMPTY(&w->large))
 		uv_idle_stop(&w->awake);
 }

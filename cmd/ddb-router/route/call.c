@@ -9,6 +9,8 @@
  * A replica that may be more than a second behind refuses an eventually consistent read: it "passes it on"
  * (cmd/ddb-node/replica/DESIGN, Eventually consistent reads).  The read then makes a round without pauses: the leader,
  * the other replicas, and as the last resort the replica with the highest slot.
+ *
+ * A write may have to wait for the window of its node (call_window.h).  It is encoded only when it is sent.
  */
 #include <stdlib.h>
 
@@ -19,6 +21,7 @@
 #include "net/net_timer.h"
 #include "proto/msg.h"
 #include "route/call.h"
+#include "route/call_window.h"
 #include "route/hot_keys.h"
 #include "route/pause.h"
 #include "route/slow_nodes.h"
@@ -31,7 +34,8 @@
 #define READ_ATTEMPT_MS 2000 /* after that a read is sent to another replica */
 #define HANG_CHECK_MS 250    /* how often a waiting call checks its node */
 #define DEPOSED_MS 2000
-#define RARE_MS 100 /* a partition that was not read for so long has no load to spread */
+#define HELD_PARTS 3 /* a held write is refused when it has waited so many times as long as it has left */
+#define RARE_MS 100  /* a partition that was not read for so long has no load to spread */
 
 /* The replicas that a read has been sent to. */
 struct round {
@@ -43,7 +47,7 @@ struct round {
 };
 
 struct call {
-	struct net_timer hang_check; /* must be first; set while the call waits for an answer */
+	struct net_timer hang_check; /* must be first; set while the call waits for an answer, or for the window */
 	struct router *r;
 	struct route_table *t; /* held */
 	struct call_request q; /* key owned */
@@ -56,10 +60,14 @@ struct call {
 	uint64_t began_ms, sent_ms; /* of the first attempt, and of the last */
 	unsigned deposed;           /* checks in a row that have found a later leader than that of the last attempt */
 	bool abandoned;             /* `done` was called, and the last attempt has yet to end */
+	struct fair_window *window; /* of the node of the last attempt, if that is a write; else NULL */
+	size_t sent_bytes;          /* that it has in the window */
+	struct fair_window_item held;
 };
 
 static void next_attempt(void *call);
 static void send_to_one(struct call *c);
+static void release_held(struct fair_window *w);
 
 /* Refusals for load or for the request's own fault say nothing about the router. */
 static void note_outcome(const struct call *c, enum result result)
@@ -186,6 +194,10 @@ static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct
 	struct bytes text, partition;
 	enum result result;
 
+	if (c->window != NULL)
+		fair_window_end(c->window, c->t->table.id, c->sent_bytes, clock_us());
+	if (c->window != NULL && outcome == NET_ANSWERED) /* else the connection may be going down: see on_held_check */
+		release_held(c->window);
 	if (c->abandoned) {
 		free_call(c);
 		return;
@@ -384,33 +396,30 @@ static void finish_split(void *call)
 	finish(call, RESULT_NO_GROUP, BYTES_NONE);
 }
 
-static void send_to_one(struct call *c)
+/* The partition of the next attempt.  NULL: there is no attempt now, and the call goes on by itself. */
+static struct route_part *find_part(struct call *c)
 {
 	struct route_part *p = route_part(c->t, c->q.key);
-	uint64_t now = clock_ms(), by = now + READ_ATTEMPT_MS;
-	struct net_peer *peer;
-	struct buf *b;
 
-	c->sent_ms = now;
-	if (c->began_ms == 0)
-		c->began_ms = now;
-	if (c->q.kind == CALL_WRITE || by > c->q.deadline_ms)
-		by = c->q.deadline_ms;
 	if (p == NULL) {
 		refetch(c);
-		return;
-	}
-	if (c->q.whole != NULL && !c->q.whole(c->q.arg, p)) {
+	} else if (c->q.whole != NULL && !c->q.whole(c->q.arg, p)) {
 		pause_for(c->r->loop, 0, finish_split, c);
-		return;
+		return NULL;
 	}
-	count_hot_key(c, p);
-	c->tried = c->q.kind == CALL_READ_ANY ? choose_any(c, p) : choose_leader(c, p);
-	if (c->round.last_resort && c->q.type == MSG_changes) {
-		finish(c, RESULT_NOT_READY, BYTES_NONE); /* no replica has anything new */
-		return;
-	}
-	peer = c->tried != 0 ? route_peer(c->r, c->tried) : NULL;
+	return p;
+}
+
+/* To the replica c->tried. */
+static void transmit(struct call *c, const struct route_part *p)
+{
+	struct net_peer *peer = c->tried != 0 ? route_peer(c->r, c->tried) : NULL;
+	uint64_t by = c->sent_ms + READ_ATTEMPT_MS;
+	struct buf *b;
+	size_t before;
+
+	if (c->q.kind == CALL_WRITE || by > c->q.deadline_ms)
+		by = c->q.deadline_ms;
 	b = peer != NULL ? net_request(peer, c->q.type, by, on_answer, c) : NULL;
 	if (b == NULL) {
 		if (is_refetch_due(c, RESULT_UNAVAILABLE))
@@ -419,18 +428,88 @@ static void send_to_one(struct call *c)
 			retry_or_finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
 		return;
 	}
+	before = b->n;
 	if (c->round.last_resort)
 		encode_last_resort(c, p, net_peer_version(peer), b);
 	else
 		c->q.encode(c->q.arg, c->t, p, net_peer_version(peer), b);
+	c->sent_bytes = b->n - before + FAIR_WINDOW_WRITE_BYTES;
+	if (c->window != NULL)
+		fair_window_begin(c->window, c->t->table.id, c->sent_bytes, 0, c->sent_ms * 1000);
 	if (c->q.kind != CALL_WRITE)
 		net_repeatable(peer);
 	net_requested(peer);
 	if (shows_latency(c))
-		slow_nodes_sent(c->r, c->tried, now);
+		slow_nodes_sent(c->r, c->tried, c->sent_ms);
 	c->ballot = p->ballot;
 	c->deposed = 0;
-	net_set_timer(c->r->net, &c->hang_check, now + HANG_CHECK_MS, on_hang_check);
+	net_set_timer(c->r->net, &c->hang_check, c->sent_ms + HANG_CHECK_MS, on_hang_check);
+}
+
+static void release_held(struct fair_window *w)
+{
+	struct fair_window_item *item;
+
+	while (w->waiting > 0 && (item = fair_window_pop(w, clock_us())) != NULL) {
+		struct call *c = (struct call *)((char *)item - offsetof(struct call, held));
+		const struct route_part *p;
+
+		net_unset_timer(c->r->net, &c->hang_check);
+		c->sent_ms = clock_ms();
+		if ((p = find_part(c)) != NULL)
+			transmit(c, p);
+	}
+}
+
+/* A write that was sent at the last moment would end with an unknown outcome.  So it is refused before that. */
+static void on_held_check(struct net_timer *timer)
+{
+	struct call *c = (struct call *)timer;
+	uint64_t now = clock_ms();
+
+	if (route_peer(c->r, c->tried) == NULL) {
+		fair_window_remove(c->window, &c->held);
+		retry_or_finish(c, RESULT_UNAVAILABLE, BYTES_NONE);
+	} else if (now + (now - c->began_ms) / HELD_PARTS >= c->q.deadline_ms) {
+		fair_window_remove(c->window, &c->held);
+		metrics_add(&c->r->metrics.held_refused, 1);
+		finish(c, RESULT_OVERLOADED, BYTES_NONE);
+	} else {
+		net_set_timer(c->r->net, &c->hang_check, now + HANG_CHECK_MS, on_held_check);
+		release_held(c->window);
+	}
+}
+
+/* Other writes wait for the locks that the finish or the inquiry of a transaction removes, so these never wait. */
+static bool hold(struct call *c)
+{
+	bool counts = c->q.type == MSG_write || c->q.type == MSG_tx_prepare || c->q.type == MSG_tx_commit;
+
+	c->window = counts && c->tried != 0 ? call_window_of(c->r, c->tried) : NULL;
+	if (c->window == NULL || fair_window_admits(c->window, c->t->table.id, 0, c->sent_ms * 1000))
+		return false;
+	metrics_add(&c->r->metrics.held, 1);
+	fair_window_push(c->window, c->t->table.id, &c->held, c->sent_ms * 1000);
+	net_set_timer(c->r->net, &c->hang_check, c->sent_ms + HANG_CHECK_MS, on_held_check);
+	return true;
+}
+
+static void send_to_one(struct call *c)
+{
+	struct route_part *p;
+
+	c->sent_ms = clock_ms();
+	if (c->began_ms == 0)
+		c->began_ms = c->sent_ms;
+	p = find_part(c);
+	if (p == NULL)
+		return;
+	count_hot_key(c, p);
+	c->tried = c->q.kind == CALL_READ_ANY ? choose_any(c, p) : choose_leader(c, p);
+	if (c->round.last_resort && c->q.type == MSG_changes)
+		finish(c, RESULT_NOT_READY, BYTES_NONE); /* no replica has anything new */
+	else if (!hold(c))
+		transmit(c, p);
 }
 
 static void next_attempt(void *call)

@@ -13,6 +13,7 @@
 #include "data/global.h"
 #include "data/table_policy.h"
 #include "iam/iam_policy.h"
+#include "route/call_window.h"
 #include "route/pause.h"
 #include "route/route.h"
 
@@ -428,6 +429,7 @@ void route_fini(struct router *r)
 		evict_table(r, t);
 	for (size_t i = 0; i < r->nnodes; i++)
 		free(r->node[i].addr);
+	call_window_free_all(r);
 	key_hasher_free(r->hasher);
 	buf_fini(&r->tx_sessions);
 }

@@ -24,6 +24,7 @@ struct api;
 struct api_queue;
 struct audit;
 struct budget;
+struct call_window;
 struct hot_keys;
 struct inject;
 struct op_stream_queue;
@@ -36,6 +37,7 @@ struct trace_ring;
 
 struct router_metrics {
 	struct metrics_count requests, lookups, lookups_missed, misroutes, retries, unknown, hung, queued, avoided;
+	struct metrics_count held, held_refused; /* writes that have waited for the window of a node */
 	struct metrics_count memory_delayed, memory_shortened, memory_refused;
 	struct metrics_count tx_committed, tx_cancelled, tx_repeated;
 	struct metrics_count unused_definitions; /* of attributes, which --like-local has ignored */
@@ -71,9 +73,10 @@ struct router {
 	struct route_node node[CLUSTER_NODES_MAX];
 	size_t nnodes;
 	uint64_t nodes_version;
-	uint64_t doubt_ms;    /* since when memds has said that its map may be out of date; 0: it does not */
-	uint32_t round_robin; /* a counter for choosing replicas */
-	bool ignores_latency; /* that choice does not depend on time, for tests */
+	struct call_window *windows; /* route/call_window.h */
+	uint64_t doubt_ms;           /* since when memds has said that its map may be out of date; 0: it does not */
+	uint32_t round_robin;        /* a counter for choosing replicas */
+	bool ignores_latency;        /* that choice does not depend on time, for tests */
 	struct outcomes outcomes;
 	struct key_hasher *hasher;
 	const char *region, *account;

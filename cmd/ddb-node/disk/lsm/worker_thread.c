@@ -253,8 +253,8 @@ static int do_piece(struct worker_thread *t)
 }
 
 /*
- * A write stall: compacts so many bytes before the next job.  Batches wait meanwhile, and the node then slows down its
- * WAL (DESIGN, D6).
+ * A write stall: compacts so many bytes before the next job.  Batches wait meanwhile, and the node then slows down
+ * writers (DESIGN, D6).
  */
 static int catch_up(struct worker_thread *t, uint64_t bytes)
 {

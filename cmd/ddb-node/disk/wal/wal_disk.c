@@ -201,15 +201,15 @@ static bool suits_loop(const struct wal_disk *d, const struct wal_disk_job *j, u
 {
 	bool offered = d->offer == WAL_DISK_ANY_BATCH || (d->offer == WAL_DISK_UNSHARED_BATCH && !j->shared);
 
-	if (!d->asleep || d->recycles > 0 || j->seq != d->fd_seq || j->rest_us > 0)
+	if (!d->asleep || d->recycles > 0 || j->seq != d->fd_seq)
 		return false;
 	return d->never_sync || (offered && wal_pace_is_quick(&d->pace, j->n, now_us));
 }
 
-static void disk_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n, uint64_t rest_us)
+static void disk_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n)
 {
 	struct wal_disk *d = ctx;
-	struct wal_disk_job j = { seq, off, p, n, rest_us, !d->never_sync && wal_pace_is_shared(&d->pace) };
+	struct wal_disk_job j = { seq, off, p, n, !d->never_sync && wal_pace_is_shared(&d->pace) };
 	uint64_t now = clock_us();
 
 	pthread_mutex_lock(&d->lock);

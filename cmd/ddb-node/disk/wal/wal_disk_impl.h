@@ -22,8 +22,7 @@ struct wal_disk_job {
 	uint64_t seq, off;
 	const void *p;
 	size_t n;
-	uint64_t rest_us;
-	bool shared; /* pause afterwards, even if rest_us is 0 */
+	bool shared; /* pause afterwards */
 };
 
 struct wal_disk {

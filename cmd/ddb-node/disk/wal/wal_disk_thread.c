@@ -119,8 +119,8 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 	return errno == 0 || errno == EOPNOTSUPP ? 0 : wal_disk_fail(d, name, "allocate");
 }
 
-/* Fill a slice of the next segment, or all that is left of it; when it is full it gets its name. */
-static int next_fill(struct wal_disk *d, bool all)
+/* Fill so many slices of the next segment, at least one, with a single sync.  When it is full it gets its name. */
+static int next_fill(struct wal_disk *d, uint64_t slices)
 {
 	static const uint8_t zeros[WAL_DISK_SLICE_BYTES];
 	char name[WAL_DISK_NAME_BYTES];
@@ -133,7 +133,7 @@ static int next_fill(struct wal_disk *d, bool all)
 			return -1;
 		metrics_add(&d->metrics.zeroed, n);
 		d->next.filled += n;
-	} while (all && d->next.filled < d->next.bytes);
+	} while (slices-- > 1 && d->next.filled < d->next.bytes);
 	if (wal_disk_sync_file(d, d->next.fd, WAL_DISK_TEMPORARY) != 0)
 		return -1;
 	if (d->next.filled < d->next.bytes)
@@ -167,7 +167,7 @@ static int do_job(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *to
 {
 	char name[WAL_DISK_NAME_BYTES];
 
-	if (d->next.seq != 0 && d->next.seq <= j->seq && next_fill(d, true) != 0)
+	if (d->next.seq != 0 && d->next.seq <= j->seq && next_fill(d, UINT64_MAX) != 0)
 		return -1;
 	if (d->fd < 0 || d->fd_seq != j->seq) {
 		wal_disk_segment_name(name, j->seq);
@@ -238,13 +238,13 @@ static bool may_write(const struct wal_disk *d)
 /* Does j, tells the loop, and begins the pause if one is due. */
 static int run_job(struct wal_disk *d, const struct wal_disk_job *j)
 {
-	uint64_t took_us, rest_us = j->rest_us;
+	uint64_t took_us, rest_us = 0;
 
 	if (do_job(d, j, &took_us) != 0)
 		return -1;
 	atomic_store(&d->since_us, 0);
 	if (j->shared)
-		rest_us += took_us < WAL_DISK_REST_US_MAX ? took_us : WAL_DISK_REST_US_MAX;
+		rest_us = took_us < WAL_DISK_REST_US_MAX ? took_us : WAL_DISK_REST_US_MAX;
 	d->rest_until = rest_us > 0 ? clock_us() + rest_us : 0;
 	pthread_mutex_lock(&d->lock);
 	d->submitted = false;
@@ -289,9 +289,11 @@ static int work(struct wal_disk *d)
 		do_probe(d);
 		r = 0;
 	} else {
+		uint64_t slices = d->owed / WAL_DISK_SLICE_BYTES;
+
 		pthread_mutex_unlock(&d->lock);
-		d->owed -= d->owed < WAL_DISK_SLICE_BYTES ? d->owed : WAL_DISK_SLICE_BYTES;
-		r = next_fill(d, false);
+		d->owed = slices > 0 ? d->owed % WAL_DISK_SLICE_BYTES : 0;
+		r = next_fill(d, slices);
 	}
 	pthread_mutex_lock(&d->lock);
 	return r;

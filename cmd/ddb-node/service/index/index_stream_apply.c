@@ -195,6 +195,6 @@ void index_stream_on_batch(struct node *n, struct bytes body)
 	}
 	g = replica_find(n, m.group);
 	f = g != NULL ? index_stream_leading(n, g) : NULL;
-	if (f != NULL && group_may_serve(n, g) && replica_room(n) == RESULT_OK && !redirect(n, g, &m))
+	if (f != NULL && group_may_serve(n, g) && replica_room_for(n, g) == RESULT_OK && !redirect(n, g, &m))
 		apply_batch(n, g, f, &m);
 }

@@ -125,11 +125,8 @@ TEST(batches_group_while_the_disk_rests)
 
 	put(w, 1, 10);
 	settle(&f, w);
-	CHECK_INT(f.job.rest_us, 0);
-	wal_ease(w, 70);
 	put(w, 2, 10);
 	wal_flush(w);
-	CHECK_INT(f.job.rest_us, 70);
 	fake_write(&f, w);
 	CHECK(wal_idle(w));
 	for (uint64_t i = 3; i < 20; i++) {

@@ -21,7 +21,7 @@ struct fake_file {
 
 struct fake {
 	struct fake_file file[FAKE_FILES];
-	struct { uint64_t seq, off; const uint8_t *p; size_t n; uint64_t rest_us; bool there; } job;
+	struct { uint64_t seq, off; const uint8_t *p; size_t n; bool there; } job;
 	int syncs, prepares, recycles;
 	uint64_t random;
 	bool keep_old;                   /* a new segment takes over the bytes of a recycled one */
@@ -114,7 +114,7 @@ static void fake_prepare(void *ctx, uint64_t seq, uint64_t bytes)
 	}
 }
 
-static void fake_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n, uint64_t rest_us)
+static void fake_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n)
 {
 	struct fake *f = ctx;
 
@@ -123,7 +123,6 @@ static void fake_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, si
 	f->job.off = off;
 	f->job.p = p;
 	f->job.n = n;
-	f->job.rest_us = rest_us;
 	f->job.there = true;
 }
 

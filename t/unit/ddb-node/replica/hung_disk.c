@@ -158,7 +158,7 @@ TEST(if_all_stores_stall_the_group_keeps_its_leader_or_elects_one)
 	stop();
 }
 
-TEST(a_write_that_waits_for_the_hung_log_of_its_leader_is_answered)
+TEST(a_chosen_write_does_not_wait_for_the_hung_log_of_its_leader)
 {
 	start(3);
 	hang_log(1);
@@ -166,8 +166,8 @@ TEST(a_write_that_waits_for_the_hung_log_of_its_leader_is_answered)
 		send_put("k", "v", NULL, 300000);
 	CHECK(wal_late(replica_wal(up(1)->n)));
 	run(SECOND / 4);
-	CHECK_INT(w.type, 0);
-	run(SECOND);
+	CHECK_INT(w.type, MSG_written);
+	CHECK(TAILQ_EMPTY(&service_of(up(1)->n)->held));
 	CHECK_INT(answered(), RESULT_OK);
 	stop();
 }
@@ -202,4 +202,4 @@ CHECK_MAIN(X(a_leader_whose_log_hangs_hands_over_before_its_leases_end) X(a_shor
 	X(a_leader_whose_store_stalls_hands_over_and_gives_the_store_nothing)
 	X(a_leader_that_stops_hands_over_to_the_member_whose_disk_works) X(a_stalled_node_wins_no_election_that_another_can_win)
 	X(if_all_stores_stall_the_group_keeps_its_leader_or_elects_one)
-	X(a_write_that_waits_for_the_hung_log_of_its_leader_is_answered) X(the_messages_that_wait_for_a_hung_log_have_a_limit))
+	X(a_chosen_write_does_not_wait_for_the_hung_log_of_its_leader) X(the_messages_that_wait_for_a_hung_log_have_a_limit))

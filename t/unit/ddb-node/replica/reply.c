@@ -94,24 +94,26 @@ TEST(a_quorum_is_enough)
 	end();
 }
 
-TEST(a_late_log_is_waited_for)
+TEST(a_late_log_narrows_the_window_and_holds_no_answer)
 {
 	struct group *g = start();
 
 	chosen_behind(g, WAL_BATCH_BYTES_MAX);
-	CHECK_INT(w.answers, 0);
-	CHECK_INT(replica_room(w.n), RESULT_OK);
-	settle_alone(w.n, SECOND, &w.disk, w.store);
 	CHECK_INT(w.answers, 1);
+	CHECK_INT(backpressure_window(w.n)->bytes, WRITE_LIMIT_SHARED_BYTES_MIN);
+	settle_alone(w.n, SECOND, &w.disk, w.store);
+	CHECK_INT(backpressure_window(w.n)->bytes, WRITE_LIMIT_ALONE_BYTES);
 	end();
 }
 
-TEST(a_full_log_refuses)
+TEST(a_full_log_takes_only_the_writes_of_light_tables)
 {
 	struct group *g = start();
 
 	chosen_behind(g, WAL_WAITING_BYTES_MAX);
 	CHECK_INT(replica_room(w.n), RESULT_OVERLOADED);
+	CHECK_INT(backpressure_window(w.n)->bytes, 0);
+	CHECK_INT(replica_room_for(w.n, g), RESULT_OK);
 	settle_alone(w.n, SECOND, &w.disk, w.store);
 	CHECK_INT(replica_room(w.n), RESULT_OK);
 	end();
@@ -160,5 +162,5 @@ TEST(who_leads_says_so_once_the_group_takes_requests)
 	end();
 }
 
-CHECK_MAIN(X(a_quorum_is_enough) X(a_late_log_is_waited_for) X(a_full_log_refuses)
+CHECK_MAIN(X(a_quorum_is_enough) X(a_late_log_narrows_the_window_and_holds_no_answer) X(a_full_log_takes_only_the_writes_of_light_tables)
 X(who_follows_says_that_a_group_is_created_once_that_is_durable) X(who_leads_says_so_once_the_group_takes_requests))

@@ -365,7 +365,7 @@ TEST(a_promise_passes_over_nothing_that_cannot_be_read)
 TEST(a_follower_takes_nothing_while_its_stores_are_too_far_behind)
 {
 	first_start();
-	w.n->behind = w.n->opt.overlay_bytes_max + 1;
+	w.n->behind = 2 * w.n->opt.overlay_bytes_max;
 	accept_upto(3);
 	CHECK_INT(glog_top(&replica_find(w.n, G)->log), 0);
 	w.now += TICK_US;

@@ -466,30 +466,6 @@ TEST(what_is_full_is_left_alone)
 	stop();
 }
 
-TEST(who_outruns_the_store_is_slowed_down_and_then_refused)
-{
-	struct node_options o = eager();
-	uint64_t rest = 0, half = 0;
-
-	o.replica.overlay_bytes_max = 10000;
-	o.replica.apply_delay_us = 3600 * 1000000u;              /* nothing is applied */
-	start(&o);
-	for (unsigned i = 0; w.n->behind <= o.replica.overlay_bytes_max; i++) {
-		put_one(i, WALL_S + 1);
-		CHECK(w.disk.job.rest_us >= rest);
-		rest = w.disk.job.rest_us;
-		if (w.n->behind <= o.replica.overlay_bytes_max / 2)
-			half = rest;
-		tick(1);
-	}
-	CHECK(half > 0 && half < 50000);
-	CHECK(rest > 400000);
-	send_put("one more", NONE, 0);
-	settle();
-	CHECK_INT(written(), RESULT_OVERLOADED);
-	stop();
-}
-
 TEST(a_node_that_leaves_deletes_nothing)
 {
 	struct node_options o = eager();
@@ -734,6 +710,6 @@ X(an_idle_table_is_read_once_and_then_rests) X(an_expiry_costs_the_rows_of_one_r
 X(items_expire_after_a_clock_was_far_ahead) X(a_pass_that_deletes_little_delays_the_next_one_in_a_large_table)
 X(a_slice_that_has_missed_goes_on_when_the_disk_answers)
 X(what_is_full_is_left_alone)
-X(who_outruns_the_store_is_slowed_down_and_then_refused)
+
 X(a_node_that_leaves_deletes_nothing)
 X(only_the_present_autoadmin_is_heard_and_the_status_shows_it))

@@ -91,6 +91,36 @@ TEST(competing_tables_make_turns_short_and_the_quiet_one_goes_first)
 	stop();
 }
 
+static void send_large(size_t n)
+{
+	char *body = mem_fmt("{\"TableName\":\"tab\",\"Item\":{\"pk\":{\"S\":\"a\"},\"v\":{\"S\":\"%0*d\"}}}",
+	                     (int)API_QUEUE_TURN_BYTES / 2, 0);
+
+	for (size_t i = 0; i < n; i++)
+		ask(&f, &flood[i], "PutItem", body);
+	free(body);
+}
+
+TEST(while_tables_compete_a_turn_parses_few_large_bodies)
+{
+	start();
+	send_large(MANY);
+	CHECK_INT(ended(), MANY);
+	for (size_t i = 0; i < MANY; i++)
+		done(&flood[i]);
+	api_queue_end_turn(f.r.queue);
+	ask_and_answer("GetItem", QUIET);
+	api_queue_end_turn(f.r.queue);
+
+	send_large(MANY);
+	ask_and_answer("GetItem", QUIET);
+	for (size_t turns = 1; turns <= MANY / 2; turns++) {
+		api_queue_end_turn(f.r.queue);
+		CHECK_INT(ended(), 2 * turns);
+	}
+	stop();
+}
+
 static unsigned runs;
 
 static void count_run(struct api_req *q)
@@ -122,4 +152,4 @@ TEST(tables_cease_to_compete_when_one_is_left)
 
 CHECK_MAIN(X(the_requests_of_a_single_table_never_wait)
            X(competing_tables_make_turns_short_and_the_quiet_one_goes_first)
-           X(tables_cease_to_compete_when_one_is_left))
+           X(while_tables_compete_a_turn_parses_few_large_bodies) X(tables_cease_to_compete_when_one_is_left))

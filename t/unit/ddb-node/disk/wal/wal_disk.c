@@ -310,26 +310,6 @@ TEST(a_slow_disk_is_not_healthy)
 	fault_arm(NULL);
 }
 
-TEST(the_disk_rests_after_a_batch)
-{
-	struct wal_disk *d;
-	enum wal_verdict v;
-	uint64_t start = 0;
-	struct wal *w;
-
-	fresh();
-	w = begin(&d, &v);
-	wal_ease(w, 20000);
-	for (int i = 0; i < 3; i++) {
-		if (i == 1)
-			start = clock_us();              /* before the second: the whole rest behind that one counts */
-		wal_append(w, WAL_SEGMENT_NODE, 0, 0, 0, BYTES_LIT("x"));
-		CHECK(settle(d, w));
-	}
-	CHECK(clock_us() - start >= 20000);
-	end(d, w);
-}
-
 static void append(struct wal *w, int records)
 {
 	for (int i = 0; i < records; i++)
@@ -423,17 +403,6 @@ TEST(a_shared_batch_needs_a_wider_offer)
 	wal_disk_offer(d, WAL_DISK_ANY_BATCH);
 	CHECK(next_is_left(d, w) && settle(d, w));
 	wal_disk_offer(d, WAL_DISK_UNSHARED_BATCH);
-	CHECK(!next_is_left(d, w) && settle(d, w));
-	end(d, w);
-}
-
-TEST(backpressure_holds_for_a_lone_writer)
-{
-	struct wal_disk *d;
-	struct wal *w = begin_quick(&d);
-
-	wal_disk_offer(d, WAL_DISK_UNSHARED_BATCH);
-	wal_ease(w, 1000);
 	CHECK(!next_is_left(d, w) && settle(d, w));
 	end(d, w);
 }
@@ -571,11 +540,9 @@ int main(int argc, char **argv)
 		X(every_disk_error_is_final)
 		X(a_full_disk_is_waited_for)
 		X(a_slow_disk_is_not_healthy)
-		X(the_disk_rests_after_a_batch)
 		X(a_lone_writer_gets_no_pause_and_many_writers_get_one)
 		X(the_loop_writes_a_batch_only_if_it_has_offered_to)
 		X(a_shared_batch_needs_a_wider_offer)
-		X(backpressure_holds_for_a_lone_writer)
 		X(a_disk_that_stalls_holds_up_the_loop_once)
 		X(an_error_on_the_loop_is_final)
 		X(an_unusable_directory_is_refused)

@@ -1,0 +1,153 @@
+#include "replica/backpressure/write_limit.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define PROBE_US 500000u   /* between two probes, */
+#define PROBE_LATENCIES 16 /* and so many latencies more: a probe costs the flood about two */
+#define STUCK_US 50000u
+#define STUCK_LATENCIES 4
+#define STUCK_ALONE_US 1000000u
+#define DOUBLING_LEVELS 40u
+#define RESERVE_PARTS 4 /* of the limit */
+
+/* --- the window --------------------------------------------------------------------------------------------------- */
+
+void write_limit_note_quiet(struct write_limit *l, uint64_t table, uint64_t now_us)
+{
+	if (l->quiet[0].table != table)
+		l->quiet[1] = l->quiet[0];
+	l->quiet[0].table = table;
+	l->quiet[0].until_us = now_us + WRITE_LIMIT_QUIET_US;
+}
+
+bool write_limit_has_neighbour(const struct write_limit *l, uint64_t table, uint64_t now_us)
+{
+	return now_us < l->quiet[l->quiet[0].table == table].until_us;
+}
+
+void write_limit_share(struct write_limit *l, uint64_t now_us)
+{
+	l->shared_until_us = now_us + WRITE_LIMIT_SHARED_US;
+}
+
+static bool is_shared(const struct write_limit *l, uint64_t now_us)
+{
+	return now_us < l->shared_until_us;
+}
+
+static uint64_t least(uint64_t known_us, uint64_t took_us)
+{
+	return known_us == 0 ? took_us : MIN(known_us, took_us);
+}
+
+/*
+ * The window's own queue lengthens every latency, and a longer latency would widen the window.  So the latency may rise
+ * only when a probe has drained that queue.
+ */
+void write_limit_measured(struct write_limit *l, uint64_t took_us, bool unqueued, uint64_t now_us)
+{
+	l->latency_us = least(l->latency_us, took_us + 1);
+	l->next_latency_us = least(l->next_latency_us, took_us + 1);
+	if (!unqueued || now_us < l->probe_at_us)
+		return;
+	l->latency_us = l->next_latency_us;
+	l->next_latency_us = 0;
+	l->probe_at_us = now_us + PROBE_US + PROBE_LATENCIES * l->latency_us;
+}
+
+bool write_limit_is_probing(const struct write_limit *l, uint64_t now_us)
+{
+	return is_shared(l, now_us) && now_us >= l->probe_at_us;
+}
+
+size_t write_limit_window(const struct write_limit *l, uint64_t now_us)
+{
+	uint64_t bytes = write_limit_is_probing(l, now_us) ? 0 : l->latency_us * WRITE_LIMIT_SHARED_BYTES_PER_US;
+
+	if (!is_shared(l, now_us))
+		return WRITE_LIMIT_ALONE_BYTES;
+	return MIN(MAX(bytes, WRITE_LIMIT_SHARED_BYTES_MIN), WRITE_LIMIT_SHARED_BYTES_MAX);
+}
+
+uint64_t write_limit_stuck_us(const struct write_limit *l, uint64_t now_us)
+{
+	return (is_shared(l, now_us) ? STUCK_US : STUCK_ALONE_US) + STUCK_LATENCIES * l->latency_us;
+}
+
+/* --- the backlog -------------------------------------------------------------------------------------------------- */
+
+static int by_table(const void *pa, const void *pb)
+{
+	const struct write_limit_backlog *a = pa, *b = pb;
+
+	return (a->table > b->table) - (a->table < b->table);
+}
+
+static int by_bytes(const void *pa, const void *pb)
+{
+	const struct write_limit_backlog *a = pa, *b = pb;
+
+	return (a->bytes > b->bytes) - (a->bytes < b->bytes);
+}
+
+static size_t sum_by_table(struct write_limit_backlog *v, size_t n)
+{
+	size_t tables = 0;
+
+	qsort(v, n, sizeof *v, by_table);
+	for (size_t i = 0; i < n; i++)
+		if (tables > 0 && v[tables - 1].table == v[i].table)
+			v[tables - 1].bytes += v[i].bytes;
+		else
+			v[tables++] = v[i];
+	return tables;
+}
+
+/* Max-min fairness: the largest backlog answers for the whole, and a small one for little more than itself. */
+size_t write_limit_rank(struct write_limit_backlog *v, size_t n, uint64_t limit_bytes)
+{
+	uint64_t smaller_bytes = 0;
+
+	if (n == 0)
+		return 0;
+	n = sum_by_table(v, n);
+	qsort(v, n, sizeof *v, by_bytes);
+	for (size_t i = 0; i < n; i++) {
+		uint64_t bytes = MIN(smaller_bytes + (n - i) * v[i].bytes, limit_bytes);
+
+		v[i].level = (unsigned)(bytes * WRITE_LIMIT_LEVEL_FULL / limit_bytes);
+		smaller_bytes += v[i].bytes;
+	}
+	qsort(v, n, sizeof *v, by_table);
+	return n;
+}
+
+unsigned write_limit_level(const struct write_limit_backlog *v, size_t n, uint64_t table)
+{
+	const struct write_limit_backlog key = { .table = table };
+	const struct write_limit_backlog *found = n > 0 ? bsearch(&key, v, n, sizeof *v, by_table) : NULL;
+
+	return found != NULL ? found->level : 0;
+}
+
+bool write_limit_has_room(unsigned level, uint64_t total_bytes, uint64_t limit_bytes)
+{
+	return total_bytes <= limit_bytes + (level <= WRITE_LIMIT_LEVEL_LIGHT ? limit_bytes / RESERVE_PARTS : 0);
+}
+
+/*
+ * The rate begins at 1 GB/s, and halves again and again.  So a store of any speed finds its level below the limit:
+ * 128 MB/s at 37 %, 16 MB/s at 49 %, 1 MB/s at 65 %.
+ */
+uint64_t write_limit_delay_us(unsigned level, size_t bytes)
+{
+	unsigned over = MIN(level, WRITE_LIMIT_LEVEL_FULL) - WRITE_LIMIT_LEVEL_SLOW;
+	uint64_t us;
+
+	if (level <= WRITE_LIMIT_LEVEL_SLOW)
+		return 0;
+	us = ((uint64_t)bytes << over / DOUBLING_LEVELS) * (DOUBLING_LEVELS + over % DOUBLING_LEVELS) /
+	     DOUBLING_LEVELS / 1024;
+	return MIN(us, WRITE_LIMIT_DELAY_US_MAX);
+}

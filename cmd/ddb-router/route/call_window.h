@@ -1,0 +1,18 @@
+/*
+ * call_window: for each node, the window that limits the bytes of this router's unanswered writes.
+ * Source: cmd/ddb-router/DESIGN, Fair queueing.
+ */
+#ifndef ROUTER_ROUTE_CALL_WINDOW_H
+#define ROUTER_ROUTE_CALL_WINDOW_H
+
+#include "data/fair_window.h"
+#include "route/router.h"
+
+#define CALL_WINDOW_BYTES ((size_t)16 << 20) /* as much as a node takes from a table that is alone */
+#define CALL_WINDOW_STUCK_US 1000000u
+
+/* Valid until call_window_free_all. */
+struct fair_window *call_window_of(struct router *r, uint32_t incarnation);
+void call_window_free_all(struct router *r);
+
+#endif

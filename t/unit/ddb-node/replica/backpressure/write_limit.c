@@ -1,0 +1,107 @@
+/* write_limit: the size of the window, and how a backlog slows down each table. */
+#include "cmd/ddb-node/replica/backpressure/write_limit.h"
+
+#include "base/mem.h"
+#include "check.h"
+
+#define SECOND 1000000u
+#define MB ((uint64_t)1 << 20)
+#define LIMIT (128 * MB)
+
+TEST(only_another_table_is_a_neighbour_and_only_for_a_while)
+{
+	struct write_limit l = { 0 };
+
+	write_limit_note_quiet(&l, 1, SECOND);
+	CHECK(!write_limit_has_neighbour(&l, 1, SECOND) && write_limit_has_neighbour(&l, 2, SECOND));
+	write_limit_note_quiet(&l, 2, 2 * SECOND);
+	write_limit_note_quiet(&l, 2, 3 * SECOND);
+	CHECK(write_limit_has_neighbour(&l, 2, WRITE_LIMIT_QUIET_US));
+	CHECK(!write_limit_has_neighbour(&l, 2, SECOND + WRITE_LIMIT_QUIET_US));
+	CHECK(write_limit_has_neighbour(&l, 1, SECOND + WRITE_LIMIT_QUIET_US));
+}
+
+/* A disk with this latency and speed is kept as busy as the window allows, for a minute.  Returns the largest window. */
+static size_t flood(struct write_limit *l, uint64_t *now, uint64_t latency_us, uint64_t bytes_per_us)
+{
+	size_t most = 0;
+
+	for (uint64_t end = *now + 60 * SECOND; *now < end;) {
+		size_t window;
+		uint64_t took_us;
+
+		write_limit_share(l, *now);
+		window = write_limit_window(l, *now);
+		took_us = latency_us + window / bytes_per_us;
+		*now += took_us;
+		write_limit_measured(l, took_us, window <= WRITE_LIMIT_SHARED_BYTES_MIN, *now);
+		if (*now > end - 30 * SECOND && window > most)
+			most = window;
+	}
+	return most;
+}
+
+TEST(the_shared_window_follows_the_latency_and_not_its_own_queue)
+{
+	struct write_limit l = { 0 };
+	uint64_t now = SECOND;
+
+	CHECK_INT(write_limit_window(&l, now), WRITE_LIMIT_ALONE_BYTES);
+	CHECK_INT(flood(&l, &now, 500, 1000), WRITE_LIMIT_SHARED_BYTES_MIN);
+	CHECK_INT(flood(&l, &now, 100000, 1000), WRITE_LIMIT_SHARED_BYTES_MAX);
+	CHECK(flood(&l, &now, 500, 32) < 2 * MB);
+	CHECK_INT(flood(&l, &now, 500, 1000), WRITE_LIMIT_SHARED_BYTES_MIN);
+	CHECK_INT(write_limit_window(&l, now + WRITE_LIMIT_SHARED_US), WRITE_LIMIT_ALONE_BYTES);
+}
+
+TEST(the_largest_backlog_answers_for_the_whole)
+{
+	struct write_limit_backlog v[] = { { 3, 30 * MB, 0 }, { 9, 1024, 0 }, { 5, 16 * MB, 0 }, { 3, 18 * MB, 0 } };
+	size_t n = write_limit_rank(v, ARRAY_LEN(v), LIMIT);
+
+	CHECK_INT(n, 3);
+	CHECK_INT(write_limit_level(v, n, 3), 500);
+	CHECK_INT(write_limit_level(v, n, 5), 250);
+	CHECK_INT(write_limit_level(v, n, 9), 0);
+	CHECK_INT(write_limit_level(v, n, 4), 0);
+	CHECK_INT(write_limit_level(NULL, write_limit_rank(NULL, 0, LIMIT), 3), 0);
+}
+
+TEST(many_small_backlogs_count_together)
+{
+	struct write_limit_backlog v[200];
+
+	for (size_t i = 0; i < ARRAY_LEN(v); i++)
+		v[i] = (struct write_limit_backlog){ i, MB, 0 };
+	CHECK_INT(write_limit_level(v, write_limit_rank(v, ARRAY_LEN(v), LIMIT), 77), WRITE_LIMIT_LEVEL_FULL);
+}
+
+TEST(only_small_backlogs_get_the_reserve)
+{
+	CHECK(write_limit_has_room(WRITE_LIMIT_LEVEL_FULL, LIMIT, LIMIT));
+	CHECK(!write_limit_has_room(WRITE_LIMIT_LEVEL_FULL, LIMIT + 1, LIMIT));
+	CHECK(write_limit_has_room(0, LIMIT + 32 * MB, LIMIT));
+	CHECK(!write_limit_has_room(0, LIMIT + 32 * MB + 1, LIMIT));
+}
+
+TEST(a_store_of_any_speed_is_kept_busy_and_below_the_limit)
+{
+	for (uint64_t speed = MB / 16; speed <= 512 * MB; speed *= 2) {
+		uint64_t backlog = 0, level = 0, size = speed < 8 * MB ? 2048 : 300000;
+
+		for (unsigned i = 0; i < 100000; i++) {
+			uint64_t applied = write_limit_delay_us((unsigned)level, size) * speed / SECOND;
+
+			backlog += size - (applied < backlog ? applied : backlog);
+			level = backlog * WRITE_LIMIT_LEVEL_FULL / LIMIT;
+		}
+		CHECK(level > WRITE_LIMIT_LEVEL_SLOW && level < 850);
+	}
+	CHECK_INT(write_limit_delay_us(WRITE_LIMIT_LEVEL_SLOW, 4 * MB), 0);
+	CHECK_INT(write_limit_delay_us(UINT32_MAX, 4 * MB), WRITE_LIMIT_DELAY_US_MAX);
+}
+
+CHECK_MAIN(X(only_another_table_is_a_neighbour_and_only_for_a_while)
+           X(the_shared_window_follows_the_latency_and_not_its_own_queue) X(the_largest_backlog_answers_for_the_whole)
+           X(many_small_backlogs_count_together) X(only_small_backlogs_get_the_reserve)
+           X(a_store_of_any_speed_is_kept_busy_and_below_the_limit))
