@@ -25,10 +25,11 @@ load helpers
 }
 
 # A router skips its lookups while it dials the next memds.  How long that takes is a speed, which only the benchmark judges.
+# Lookups leave in batches, so the last few of a phase may not have arrived when they are counted.
 # bats test_tags=long
 @test "lookups: once a request also through a restart of all routers, and through the death of another memds" {
 	run "$DDB_ROOT/t/bench/memds" --tables 8 --rate 500 --seconds 2
-	assert_line --regexp '^warm caches +1000 +5[0-4][0-9] +5[0-4][0-9] '
+	assert_line --regexp '^warm caches +1000 +(4[89]|5[0-4])[0-9] +(4[89]|5[0-4])[0-9] '
 	assert_line --regexp '^routers restart +1000 +(4[5-9]|5[0-4])[0-9] +(4[5-9]|5[0-4])[0-9] '
 	assert_line --regexp '^memds-2 dies +1000 +([6-9][0-9]|10[0-4])[0-9] +0 '
 }
