@@ -135,6 +135,14 @@ int fault_arm(const char *spec)
 	return 0;
 }
 
+bool fault_is_armed(const char *name)
+{
+	for (size_t i = 0; i < faults_n; i++)
+		if (strcmp(faults[i].name, name) == 0)
+			return true;
+	return false;
+}
+
 int fault_strike(const char *name)
 {
 	for (size_t i = 0; i < faults_n; i++) {

@@ -23,7 +23,8 @@ extern bool fault_armed; /* written by fault_arm alone */
  */
 int fault_arm(const char *spec);
 
-int fault_strike(const char *name); /* fault_hit without the branch */
+int fault_strike(const char *name);    /* fault_hit without the branch */
+bool fault_is_armed(const char *name); /* that is no hit */
 
 /* Returns 0, or the errno with which the caller must fail the operation instead of trying it. */
 static inline int fault_hit(const char *name)

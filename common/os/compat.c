@@ -9,6 +9,7 @@
 #include <sys/epoll.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -31,6 +32,7 @@
 #endif
 
 #define NOREPLACE 1 /* RENAME_NOREPLACE */
+#define NOWAIT 8    /* RWF_NOWAIT */
 #define POLL_MS 5
 #define FDS_MAX (1 << 20) /* the default of fs.nr_open */
 
@@ -180,6 +182,16 @@ int compat_epoll_wait_us(int epoll, struct epoll_event *events, int events_max, 
 int compat_rename_noreplace(int dir, const char *from, const char *to)
 {
 	return (int)syscall(SYS_renameat2, dir, from, dir, to, NOREPLACE);
+}
+
+/* The kernel takes the offset as two longs, of which a 64-bit one ignores the second. */
+ssize_t compat_pread_cached(int fd, void *to, size_t n, uint64_t at)
+{
+	long r = syscall(SYS_preadv2, fd, &(struct iovec){ to, n }, 1, (long)at, (long)(at >> 32), NOWAIT);
+
+	if (is_refused(r))
+		errno = EOPNOTSUPP;
+	return r;
 }
 
 pid_t compat_gettid(void)

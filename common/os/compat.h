@@ -37,6 +37,11 @@ void compat_close_from(int first);
 int compat_epoll_wait_us(int epoll, struct epoll_event *events, int events_max, uint64_t limit_us);
 /* Rename within a directory; EEXIST if `to` exists (renameat2).  There is no atomic fallback, so it has none. */
 int compat_rename_noreplace(int dir, const char *from, const char *to);
+/*
+ * pread of what the page cache has (RWF_NOWAIT, Linux 4.14); EAGAIN if that is nothing.  EOPNOTSUPP: the kernel or the
+ * file system cannot tell, and the caller must read in a way that may wait.
+ */
+ssize_t compat_pread_cached(int fd, void *to, size_t n, uint64_t at);
 pid_t compat_gettid(void);
 /* When a file was made (statx, Linux 4.11), since the epoch.  The fallback is its last change.  0: unknown. */
 uint64_t compat_birth_s(const char *path);

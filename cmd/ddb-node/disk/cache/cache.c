@@ -1,0 +1,196 @@
+#include "disk/cache/cache.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+
+#define BUCKET_BYTES 4096u /* the limit has about so many bytes for each bucket */
+#define BUCKETS_MAX (1u << 26)
+#define BLOCKS_DIVISOR 8u      /* filters and indexes leave this fraction of the limit to blocks */
+#define PROBATION_DIVISOR 8u   /* hot blocks leave this fraction of the blocks' memory to new ones */
+#define SECOND_CHANCES_MAX 64u /* in one eviction, which must not walk the whole cache */
+#define MALLOC_OVERHEAD_BYTES 16u
+
+enum queue_name { INDEXES, PROBATION, HOT, QUEUES };
+
+struct queue {
+	TAILQ_HEAD(, cache_item) items; /* the oldest first */
+	uint64_t bytes;
+};
+
+struct cache {
+	uint64_t bytes_max, charged;
+	struct queue queue[QUEUES];
+	struct cache_item **bucket; /* sized by the limit, so that no read waits for the table to grow */
+	size_t buckets;
+	uint64_t hits, misses;
+};
+
+struct cache *cache_new(uint64_t bytes_max)
+{
+	struct cache *c = mem_new(sizeof *c);
+
+	c->bytes_max = bytes_max;
+	for (c->buckets = 1; c->buckets < bytes_max / BUCKET_BYTES && c->buckets < BUCKETS_MAX;)
+		c->buckets *= 2;
+	c->bucket = mem_new(c->buckets * sizeof *c->bucket);
+	for (int i = 0; i < QUEUES; i++)
+		TAILQ_INIT(&c->queue[i].items);
+	return c;
+}
+
+void cache_free(struct cache *c)
+{
+	if (c == NULL)
+		return;
+	assert(c->queue[INDEXES].bytes + c->queue[PROBATION].bytes + c->queue[HOT].bytes + c->charged == 0);
+	free(c->bucket);
+	free(c);
+}
+
+struct cache_totals cache_totals(const struct cache *c)
+{
+	return (struct cache_totals){
+		.index_bytes = c->queue[INDEXES].bytes + c->charged,
+		.block_bytes = c->queue[PROBATION].bytes + c->queue[HOT].bytes,
+		.hits = c->hits,
+		.misses = c->misses,
+	};
+}
+
+struct cache_item *cache_item_new(size_t n)
+{
+	struct cache_item *item = mem_resize(NULL, sizeof *item + n);
+
+	assert(n <= UINT32_MAX);
+	*item = (struct cache_item){ .n = (uint32_t)n, .refs = 1 };
+	return item;
+}
+
+void cache_item_release(struct cache_item *item)
+{
+	if (item != NULL && --item->refs == 0)
+		free(item);
+}
+
+static uint64_t cost_of(const struct cache_item *item)
+{
+	return sizeof *item + item->n + MALLOC_OVERHEAD_BYTES;
+}
+
+static struct cache_item **bucket_of(const struct cache *c, const struct cache_owner *owner, uint64_t at)
+{
+	uint64_t h = ((uintptr_t)owner * 0x9e3779b97f4a7c15u + at) * 0xbf58476d1ce4e5b9u;
+
+	return &c->bucket[h >> 32 & (c->buckets - 1)];
+}
+
+static void enqueue(struct cache *c, struct cache_item *item, enum queue_name name)
+{
+	item->queue = (uint8_t)name;
+	item->used = false;
+	TAILQ_INSERT_TAIL(&c->queue[name].items, item, order);
+	c->queue[name].bytes += cost_of(item);
+}
+
+static void dequeue(struct cache *c, struct cache_item *item)
+{
+	TAILQ_REMOVE(&c->queue[item->queue].items, item, order);
+	c->queue[item->queue].bytes -= cost_of(item);
+}
+
+static void evict(struct cache *c, struct cache_item *item)
+{
+	struct cache_item **link = item->shortcut != NULL ? item->shortcut : bucket_of(c, item->owner, item->at);
+
+	while (*link != item)
+		link = &(*link)->next;
+	*link = item->next;
+	dequeue(c, item);
+	LIST_REMOVE(item, sibling);
+	item->owner = NULL;
+	cache_item_release(item);
+}
+
+/* The item that is next in line for eviction.  NULL: the cache is empty. */
+static struct cache_item *oldest(const struct cache *c)
+{
+	uint64_t probation = c->queue[PROBATION].bytes, blocks = probation + c->queue[HOT].bytes;
+
+	if (blocks <= c->bytes_max / BLOCKS_DIVISOR && c->queue[INDEXES].bytes > 0)
+		return TAILQ_FIRST(&c->queue[INDEXES].items);
+	return TAILQ_FIRST(&c->queue[probation > blocks / PROBATION_DIVISOR ? PROBATION : HOT].items);
+}
+
+static bool is_over(const struct cache *c)
+{
+	return c->queue[INDEXES].bytes + c->queue[PROBATION].bytes + c->queue[HOT].bytes + c->charged > c->bytes_max;
+}
+
+static void make_room(struct cache *c)
+{
+	unsigned chances = SECOND_CHANCES_MAX;
+
+	for (struct cache_item *item; is_over(c) && (item = oldest(c)) != NULL;) {
+		if (item->used && chances > 0) {
+			chances--;
+			dequeue(c, item);
+			enqueue(c, item, item->queue == INDEXES ? INDEXES : HOT);
+		} else {
+			evict(c, item);
+		}
+	}
+}
+
+void cache_charge(struct cache *c, int64_t bytes)
+{
+	c->charged += (uint64_t)bytes;
+	make_room(c);
+}
+
+void cache_add(struct cache *c, struct cache_owner *owner, uint64_t at, enum cache_class class, struct cache_item *item,
+               struct cache_item **shortcut)
+{
+	struct cache_item **link = shortcut != NULL ? shortcut : bucket_of(c, owner, at);
+
+	assert(item->owner == NULL && (shortcut == NULL || *shortcut == NULL));
+	item->owner = owner;
+	item->at = at;
+	item->shortcut = shortcut;
+	item->refs++;
+	item->next = *link;
+	*link = item;
+	LIST_INSERT_HEAD(&owner->items, item, sibling);
+	enqueue(c, item, class == CACHE_INDEX ? INDEXES : PROBATION);
+	make_room(c);
+}
+
+struct cache_item *cache_find(struct cache *c, const struct cache_owner *owner, uint64_t at, bool counts)
+{
+	struct cache_item *item = *bucket_of(c, owner, at);
+
+	while (item != NULL && (item->owner != owner || item->at != at))
+		item = item->next;
+	if (item == NULL) {
+		c->misses++;
+		return NULL;
+	}
+	c->hits++;
+	item->refs++;
+	if (counts && item->queue == PROBATION) {
+		dequeue(c, item);
+		enqueue(c, item, HOT);
+	} else if (counts) {
+		item->used = true;
+	}
+	return item;
+}
+
+void cache_leave(struct cache *c, struct cache_owner *owner)
+{
+	for (struct cache_item *item = LIST_FIRST(&owner->items), *next; item != NULL; item = next) {
+		next = LIST_NEXT(item, sibling);
+		evict(c, item);
+	}
+}
