@@ -112,6 +112,10 @@ static int check_one(const char *path, uint64_t bytes_per_s)
 	json_write_array(&c.part);
 	json_write_array(&c.key);
 	r = run_sums_check(path, number, bytes_per_s, add_part, &c, &size);
+	if (r == RUN_SUMS_NONE && run_is_sst(path)) { /* an SST never lacks its checksums */
+		add_part(&c, 0, size);
+		r = RUN_SUMS_DAMAGED;
+	}
 	if (r == RUN_SUMS_ERROR)
 		log_err("%s: %m", path);
 	if ((r == RUN_SUMS_DAMAGED || r == RUN_SUMS_NONE) && blob_number(name) != 0)

@@ -36,7 +36,8 @@
 #define TICK_MS_MAX 1000u /* the supervisor takes a loop that sleeps much longer for one that is blocked */
 #define REST_MIN 5        /* per cent of the time; a loop that is idle for less is busy */
 #define OWED 3            /* pending writes count thrice: all three replicas may share one disk */
-#define FILES_OURS 64     /* descriptors for everything but stores */
+#define STORE_FILES_MAX 65536u
+#define FILES_OURS 64 /* descriptors for everything but stores */
 
 _Static_assert(FILES_OURS + 2 <= DAEMON_FILES_MIN, "both threads can always open a run");
 
@@ -445,6 +446,8 @@ static void allow_formats(struct host *h, uint32_t level)
 {
 	if (level >= FORMAT_LEVEL_LARGE_ROWS)
 		lsm_blob_allow(h->stores);
+	if (level >= FORMAT_LEVEL_SST)
+		lsm_sst_allow(h->stores);
 }
 
 static void on_level(struct host *h, uint64_t conn, uint64_t rid, struct bytes body)
@@ -523,14 +526,16 @@ static void on_progress(void *arg, uint64_t queued_bytes)
 
 /* --- lifecycle ---------------------------------------------------------------------------------------------------- */
 
-/* How many runs the loop and the store's thread may each have open. */
-static unsigned runs_max(void)
+/* How many files the loop and the store's worker may each have open.  A high limit leaves half to connections. */
+static unsigned store_files_max(void)
 {
 	struct rlimit files;
 
-	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= FILES_OURS + LSM_FILES)
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0)
 		return LSM_FILES / 2;
-	return ((unsigned)files.rlim_cur - FILES_OURS) / 2;
+	if (files.rlim_cur < FILES_OURS + LSM_FILES)
+		return ((unsigned)files.rlim_cur - FILES_OURS) / 2;
+	return (unsigned)MIN(MAX(files.rlim_cur / 4, LSM_FILES / 2), STORE_FILES_MAX);
 }
 
 /*
@@ -542,15 +547,16 @@ static uint64_t flush_bytes(uint32_t incarnation)
 	return (uint64_t)(29 + incarnation * 3 % 7) << 20;
 }
 
-static bool open_storage(struct host *h, const char *dir, uint64_t stream_bytes)
+static bool open_storage(struct host *h, const char *dir, const struct host_options *o)
 {
 	char *wal = mem_fmt("%s/wal", dir), *store = mem_fmt("%s/store", dir);
 
 	reserve_open(&h->reserve, dir);
 	h->disk = wal_disk_open(wal, wake_wal, failed, h);
 	h->stores = lsm_open(&(struct lsm_options){ .dir = store,
-	                                            .change_log_bytes = stream_bytes,
-	                                            .open_max = runs_max(),
+	                                            .change_log_bytes = o->node.replica.stream_bytes,
+	                                            .memory_bytes = o->memory_bytes,
+	                                            .open_max = store_files_max(),
 	                                            .flush_bytes = flush_bytes(h->incarnation),
 	                                            .notify = wake_store,
 	                                            .failed = failed,
@@ -657,7 +663,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	if (!wakeup_open(&h->wal_done, &h->d->loop, on_wal, h) ||
 	    !wakeup_open(&h->store_done, &h->d->loop, on_store, h))
 		return DDB_EXIT_IO;
-	if (!open_storage(h, id->dir, o->node.replica.stream_bytes))
+	if (!open_storage(h, id->dir, o))
 		return DDB_EXIT_IO;
 	memcpy(wal.cluster, h->d->cluster.id, 16);
 	update_merging_gauge(h);
@@ -687,6 +693,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	net_set_incarnation(h->d->net, id->incarnation);
 	h->metrics.node = h->node;
 	h->metrics.disk = h->disk;
+	h->metrics.store = h->stores;
 	h->metrics.reserve = &h->reserve;
 	net_on_metrics(h->d->net, node_metrics_print, &h->metrics);
 	notices_open(&h->notices, id->dir, self->name, h->node);

@@ -12,6 +12,7 @@
 struct host_options {
 	struct node_options node;
 	uint64_t first_segment_bytes, segment_bytes;
+	uint64_t memory_bytes; /* as in lsm_options */
 };
 
 struct host;

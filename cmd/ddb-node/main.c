@@ -16,7 +16,8 @@
 #define SEGMENT_BYTES_MIN (8u << 20)
 #define SEGMENT_BYTES (16u << 20)
 #define MEMORY_TRIM_BYTES (16u << 20)
-#define VECTOR_MEMORY_PART 8u /* `ddb up` runs three nodes on a host */
+/* Each cache gets this part of the host's memory: `ddb up` runs three nodes there, and the page cache needs some. */
+#define MEMORY_PART 8u
 
 static struct daemon d = DAEMON_INIT;
 static const char *name, *rows, *check, *kernel;
@@ -24,7 +25,7 @@ static bool first_life;
 static struct node_options node;
 static uint64_t lease_ms, heartbeat_ms, election_ms, ttl_pass_ms, lock_ms, ahead_ms; /* as in node, in milliseconds */
 static uint64_t trim_bytes, segment_bytes;                                           /* 0: not given */
-static uint64_t check_rate;
+static uint64_t check_rate, memory_bytes;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
@@ -49,6 +50,9 @@ static const struct opt opts[] = {
 	       10, 3600000),
 	OPT_SIZE(0, "collection-size", "BYTES", "size limit of an item collection in a table with local indexes",
 	         &node.service.collection_bytes, 1024, 1ull << 50),
+	OPT_SIZE(0, "memory", "BYTES",
+	         "memory for filters, indexes and cached blocks; default: an eighth of the host's", &memory_bytes,
+	         64u << 10, 1ull << 50),
 	OPT_SIZE(0, "vector-memory", "BYTES",
 	         "memory for the vectors of searched indexes; default: an eighth of the host's",
 	         &node.service.vector_bytes, 0, 1ull << 50),
@@ -65,9 +69,8 @@ static const struct opt_usage usage = {
 	.opts = opts,
 };
 
-static uint64_t default_vector_bytes(void)
+static uint64_t default_vector_bytes(uint64_t bytes)
 {
-	uint64_t bytes = resources_available("").memory_bytes / VECTOR_MEMORY_PART;
 	const char *wanted = getenv("DDB_VECTOR_MEMORY");
 
 	if (wanted != NULL && *wanted != '\0' && !opt_size(wanted, &bytes))
@@ -78,7 +81,8 @@ static uint64_t default_vector_bytes(void)
 static void set_defaults(void)
 {
 	node_options_default(&node);
-	node.service.vector_bytes = default_vector_bytes();
+	memory_bytes = resources_available("").memory_bytes / MEMORY_PART;
+	node.service.vector_bytes = default_vector_bytes(memory_bytes);
 	lease_ms = node.replica.lease_us / 1000;
 	heartbeat_ms = node.replica.heartbeat_us / 1000;
 	election_ms = node.replica.election_us / 1000;
@@ -112,7 +116,7 @@ static int retire(struct identity *id, enum msg_standing why)
 
 static int serve(const struct cluster_node *self, struct identity *id)
 {
-	struct host_options o = { .node = node };
+	struct host_options o = { .node = node, .memory_bytes = memory_bytes };
 	enum msg_standing retired;
 	struct host *h;
 	int code;

@@ -1,6 +1,7 @@
 #include "node_metrics.h"
 
 #include "base/mem.h"
+#include "disk/lsm/lsm.h"
 #include "disk/wal/wal_disk.h"
 #include "node.h"
 
@@ -112,6 +113,9 @@ void node_metrics_print(void *arg, struct buf *out)
 	struct replica_metrics *r = replica_metrics(m->node);
 	struct service_metrics *s = service_metrics(m->node);
 	struct wal_disk_metrics *w = wal_disk_metrics(m->disk);
+	struct lsm_read_totals t = lsm_read_totals(m->store);
+	struct metrics_gauge cached[] = { { (int64_t)t.index_bytes }, { (int64_t)t.block_bytes } };
+	struct metrics_count reads[] = { { t.hits }, { t.misses }, { t.fetches }, { t.fetched_bytes } };
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"get\"", "requests served", &s->gets),
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"write\"", "", &s->writes),
@@ -218,6 +222,15 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_GAUGE("ddb_store_merging", NULL,
 		              "1 while runs of the store are being merged, or searched for the rows of dropped groups",
 		              &m->merging),
+		METRICS_GAUGE("ddb_store_cache_bytes", "kind=\"index\"",
+		              "filters and indexes, and blocks, in the cache of reads", &cached[0]),
+		METRICS_GAUGE("ddb_store_cache_bytes", "kind=\"block\"", NULL, &cached[1]),
+		METRICS_COUNT("ddb_store_cache_reads_total", "result=\"hit\"", "blocks looked for in that cache",
+		              &reads[0]),
+		METRICS_COUNT("ddb_store_cache_reads_total", "result=\"miss\"", NULL, &reads[1]),
+		METRICS_COUNT("ddb_store_fetches_total", NULL,
+		              "reads that went to a reader thread, because the page cache lacked them, too", &reads[2]),
+		METRICS_COUNT("ddb_store_fetched_bytes_total", NULL, "bytes of those reads", &reads[3]),
 		METRICS_GAUGE("ddb_store_blob_bytes", NULL, "size of the blob files, which have the large rows",
 		              &m->blob_bytes),
 		METRICS_GAUGE("ddb_store_blob_garbage_bytes", NULL,

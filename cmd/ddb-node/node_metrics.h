@@ -11,6 +11,7 @@
 struct node_metrics {
 	struct node *node;
 	struct wal_disk *disk;
+	const struct lsm *store;
 	const struct reserve *reserve;
 	struct metrics_gauge store_queued; /* bytes given to the stores and not yet applied */
 	struct metrics_gauge merging;      /* 1: a compaction is running */

@@ -31,6 +31,7 @@
 #define FORMAT_LEVEL_NAMESPACES 8u
 /* the token of a session with 50 tags has its time of issue, too; an earlier router would refuse it */
 #define FORMAT_LEVEL_TOKEN_TIME 9u
+#define FORMAT_LEVEL_SST 9u /* runs in format 2, with compressed blocks */
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

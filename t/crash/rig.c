@@ -106,6 +106,8 @@ static bool open_store(struct rig *h, const char *dir)
 	h->store = lsm_open(&o);
 	if (h->store != NULL && rig_random(h) % 4 > 0)
 		lsm_blob_allow(h->store);
+	if (h->store != NULL && rig_random(h) % 4 > 0)
+		lsm_sst_allow(h->store);
 	free(path);
 	return h->store != NULL;
 }

@@ -221,6 +221,8 @@ uint64_t lsm_unflushed_bytes(const struct lsm *l) { return 0; }
 void lsm_flush(struct lsm *l) {}
 void lsm_reclaim(struct lsm *l, bool disk_full) {}
 void lsm_blob_allow(struct lsm *l) {}
+void lsm_sst_allow(struct lsm *l) {}
+struct lsm_read_totals lsm_read_totals(const struct lsm *l) { return (struct lsm_read_totals){ 0 }; }
 struct lsm_blob_totals lsm_blob_totals(const struct lsm *l) { return (struct lsm_blob_totals){ 0 }; }
 void reserve_open(struct reserve *r, const char *dir) { r->room = (struct diskfree){ DISK_BYTES, 0, DISK_BYTES }; }
 bool reserve_check(struct reserve *r, uint64_t owed) { return false; }

@@ -20,6 +20,8 @@
 /* A replica of at least this size, with items of at least this average size, needs blob files (ddb-store(5)). */
 #define LARGE_REPLICA_BYTES (8u << 20)
 #define LARGE_ITEM_BYTES (16u << 10)
+/* A node with so many bytes of items needs runs in format 2.  That is before its first memtable is full. */
+#define LARGE_STORE_BYTES (16u << 20)
 
 /* A process that is stopped, or whose disk hangs, keeps its connections.  Its last report may be outdated. */
 static void note_responsive(struct aa_node *n, bool answered)
@@ -32,14 +34,20 @@ static void note_responsive(struct aa_node *n, bool answered)
 	log_info("node %s %s", n->name, answered ? "answers again" : "does not answer");
 }
 
-static bool has_large_items(const struct aa_node *n)
+/* The format level that the node's store would profit from. */
+static unsigned level_for_store(const struct aa_node *n)
 {
 	const struct replica_report *s;
+	bool large_items = false;
+	uint64_t bytes = 0;
 
-	LIST_FOREACH(s, &n->reports, of_node)
-		if (s->bytes >= LARGE_REPLICA_BYTES && s->bytes / LARGE_ITEM_BYTES >= s->rows)
-			return true;
-	return false;
+	LIST_FOREACH(s, &n->reports, of_node) {
+		bytes += s->bytes;
+		large_items |= s->bytes >= LARGE_REPLICA_BYTES && s->bytes / LARGE_ITEM_BYTES >= s->rows;
+	}
+	if (bytes >= LARGE_STORE_BYTES && level_reach(n->a) >= FORMAT_LEVEL_SST)
+		return FORMAT_LEVEL_SST;
+	return large_items ? FORMAT_LEVEL_LARGE_ROWS : FORMAT_LEVEL_FIRST;
 }
 
 static void note_standing(struct aa_node *n, const struct msg_node_state *m)
@@ -75,8 +83,8 @@ static void on_node_state(void *arg, enum core_outcome outcome, unsigned type, s
 	n->stream_cut = m.stream_cut;
 	note_standing(n, &m);
 	replicas_reported(n, m.groups);
-	if (n->a->level->current < FORMAT_LEVEL_LARGE_ROWS && lease_active(n->a) && has_large_items(n))
-		level_may(n->a, FORMAT_LEVEL_LARGE_ROWS);
+	if (n->a->level->current < FORMAT_LEVEL_SST && lease_active(n->a))
+		level_may(n->a, level_for_store(n));
 	n->known = true;
 	n->poll.status_at = n->poll.asked_at;
 	if (n->poll.asked_clean)

@@ -242,6 +242,7 @@ struct up_child *up_add_node(struct up *u, const char *node)
 	up_child_arg(c, node);
 	up_child_time(c, "--sweep", u->sweep_ms);
 	up_child_bytes(c, "--collection-size", u->collection_bytes);
+	up_child_bytes(c, "--memory", u->memory_bytes);
 	up_child_arg(c, "--log-level");
 	up_child_arg(c, u->log_level);
 	free(name);
@@ -496,6 +497,7 @@ void up_init(struct up *u)
 		          .split_bytes = UP_UNSET,
 		          .split_hot_ms = UP_UNSET,
 		          .collection_bytes = UP_UNSET,
+		          .memory_bytes = UP_UNSET,
 		          .replace_ms = UP_UNSET,
 		          .table_wait_ms = UP_UNSET,
 		          .scrub_ms = 7 * 86400000u };
@@ -676,6 +678,9 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 		OPT_SIZE(0, "collection-size", "BYTES",
 		         "size limit of an item collection, in tables with local indexes (10G)", &u->collection_bytes,
 		         1024, 1ull << 50),
+		OPT_SIZE(0, "memory", "BYTES",
+		         "each node's cache of filters, indexes and blocks (an eighth of the host's)", &u->memory_bytes,
+		         64u << 10, 1ull << 50),
 		OPT_MS(0, "replace-after", "TIME",
 		       "rebuild a node's replicas on other nodes of its zone after it is down for this long",
 		       &u->replace_ms, 1000, 30 * 86400000ull),

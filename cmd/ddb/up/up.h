@@ -99,7 +99,7 @@ struct up {
 	bool audit_all;
 	bool throttle, no_throttle; /* throttle: in this and all later runs; no_throttle: in this run */
 	const char *log_level;
-	uint64_t collection_bytes;                                       /* or UP_UNSET */
+	uint64_t collection_bytes, memory_bytes;                         /* or UP_UNSET */
 	uint64_t drain_wait_ms;                                          /* of the router */
 	uint64_t archive_wait_ms;                                        /* the limit of UP_FLUSH */
 	uint64_t sweep_ms, ttl_change_ms, replace_ms, table_wait_ms;     /* UP_UNSET: the daemons' defaults */

@@ -14,7 +14,6 @@
 #include "store/system_row.h"
 
 #define CHANGE_LOG_FLUSH_DIVISOR 2 /* change logs are flushed earlier: no read looks up their rows by key */
-#define SCRUB_RUNS_MAX 16          /* runs open for store_ops.look */
 #define URGENT_ROWS_MAX 1000       /* the loop looks up so many rows of an urgent batch itself, in a few milliseconds */
 
 _Noreturn void lsm_failed(struct lsm *s)
@@ -59,8 +58,7 @@ static void remove_file(void *arg, const struct manifest_run *run)
 	struct lsm *s = arg;
 	struct lsm_job *job = lsm_job_new(LSM_JOB_REMOVE);
 
-	run_pool_close(s->pool, run->number);
-	run_pool_close(s->scrub_pool, run->number);
+	lsm_pools_close(&s->pools, run->number);
 	job->run = (struct manifest_run){ .number = run->number, .file = mem_str(run->file) };
 	worker_thread_submit(s->thread, job);
 	lsm_blob_release(s, &run->blobs);
@@ -112,6 +110,7 @@ static void add_newest(struct lsm *s, struct lsm_memtable *frozen, struct lsm_ru
 
 void lsm_submit(struct lsm *s, struct lsm_job *job)
 {
+	job->sst = s->ssts_allowed;
 	job->large_bytes = s->blobs_allowed ? s->o.large_bytes : 0;
 	job->blob_file_bytes = s->o.flush_bytes + s->o.flush_bytes / 4; /* a memtable may exceed its size by a batch */
 	worker_thread_submit(s->thread, job);
@@ -233,7 +232,7 @@ static bool lookup_on_loop(struct lsm *s, const struct lsm_group *k, struct lsm_
 		else
 			r->was.known = nothing;
 		/* Clients wait for an urgent batch, and the worker may be busy. */
-		if (urgent && lsm_search_replaced(s->view, s->pool, k->space, r, &s->key) != 0)
+		if (urgent && lsm_search_replaced_at_hand(s->view, s->pools.loop, k->space, r, &s->key) != 0)
 			lsm_failed(s);
 		all &= r->was.known;
 	}
@@ -588,9 +587,12 @@ static void finish_jobs(struct lsm *s, struct lsm_job *job)
 
 void lsm_poll(struct lsm *s)
 {
+	struct lsm_job *done, *loop_jobs;
 	uint64_t queued;
-	struct lsm_job *done = worker_thread_done(s->thread, &queued), *loop_jobs = s->loop_jobs;
 
+	fetch_poll(s->pools.fetcher);
+	done = worker_thread_done(s->thread, &queued);
+	loop_jobs = s->loop_jobs;
 	if (done == NULL && loop_jobs == NULL)
 		return;
 	s->loop_jobs = NULL;
@@ -613,6 +615,8 @@ static void set_defaults(struct lsm_options *o)
 		o->change_log_bytes = (uint64_t)8 << 30;
 	if (o->large_bytes == 0)
 		o->large_bytes = 16u << 10;
+	if (o->memory_bytes == 0)
+		o->memory_bytes = 64u << 20;
 	if (o->wake_us == 0)
 		o->wake_us = 5000000;
 	if (o->open_max == 0)
@@ -645,13 +649,12 @@ struct lsm *lsm_open(const struct lsm_options *o)
 	s->loop_jobs_end = &s->loop_jobs;
 	s->active = lsm_memtable_new();
 	s->change_log = lsm_memtable_new();
-	s->pool = run_pool_new(s->dir, s->o.open_max, s->o.look);
-	s->scrub_pool = run_pool_new(s->dir, SCRUB_RUNS_MAX, true);
+	lsm_pools_init(&s->pools, &s->o);
 	s->view = lsm_view_new(&(struct lsm_view){ 0 });
 	if (lsm_load(s, &m, &next) == 0) {
 		lsm_salvage_open(s);
 		s->next_space = next.space;
-		s->thread = worker_thread_new(s->dir, m, next, s->o.open_max, s->o.wake_us, o->notify, o->arg);
+		s->thread = worker_thread_new(s->dir, m, next, s->pools.worker, s->o.wake_us, o->notify, o->arg);
 		if (worker_thread_start(s->thread) == 0)
 			return s;
 	}
@@ -676,8 +679,7 @@ void lsm_close(struct lsm *s)
 	}
 	lsm_salvage_close(s);
 	lsm_blob_close(s);
-	run_pool_free(s->pool);
-	run_pool_free(s->scrub_pool);
+	lsm_pools_fini(&s->pools);
 	lsm_view_drop(s->view, NULL, NULL);
 	lsm_memtable_drop(s->active);
 	lsm_memtable_drop(s->change_log);
@@ -705,7 +707,15 @@ uint64_t lsm_unflushed_bytes(const struct lsm *s)
 
 uint64_t lsm_stalled_us(struct lsm *s, uint64_t now_us)
 {
-	return worker_thread_stalled_us(s->thread, now_us);
+	uint64_t worker_us = worker_thread_stalled_us(s->thread, now_us),
+		 readers_us = fetch_stalled_us(s->pools.fetcher, now_us);
+
+	return worker_us > readers_us ? worker_us : readers_us;
+}
+
+void lsm_sst_allow(struct lsm *s)
+{
+	s->ssts_allowed = true;
 }
 
 void lsm_flush(struct lsm *s)
@@ -719,24 +729,14 @@ void lsm_events(struct lsm *s, const struct store_events *e)
 	s->events = *e;
 }
 
-static void attempt(void *ctx, struct store_attempt *a)
-{
-	(void)ctx;
-	(void)a;
-}
-
-static void release(struct store_wait *w)
-{
-	(void)w;
-}
-
 struct store lsm_store(struct lsm *s)
 {
 	static const struct store_ops ops = {
 		.scan_all = scan_all,
 		.meta = meta,
-		.attempt = attempt,
-		.release = release,
+		.attempt = lsm_attempt,
+		.await = fetch_await,
+		.release = fetch_release,
 		.get = lsm_get,
 		.seek = lsm_seek,
 		.next = lsm_next,

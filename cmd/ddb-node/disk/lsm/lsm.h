@@ -4,7 +4,7 @@
  * Source: cmd/ddb-node/disk/DESIGN.  Files: ddb-store(5).
  *
  * A worker thread writes.  The event loop reads through descriptors of its own, so a read never waits for the worker.
- * lsm_poll, on the loop, reports what the worker has done.
+ * Reader threads fetch what the loop has missed.  lsm_poll, on the loop, reports what the threads have done.
  * Any error of SQLite or of the disk is logged once, with the file's name, then `failed` is called on the loop.
  * Does not: retry, repair, know what is in a row beyond its size.
  */
@@ -20,11 +20,12 @@ struct lsm_options {
 	uint64_t flush_bytes;      /* size of a full memtable, and the unit of compaction; 0 = 32 MiB */
 	uint64_t change_log_bytes; /* expected size of all change logs, at most; 0 = 8 GiB */
 	uint64_t large_bytes;      /* rows of this size go to blob files (lsm_blob_allow); 0 = 16 KiB */
+	uint64_t memory_bytes;     /* for filters, indexes and cached blocks; 0 = 64 MiB */
 	uint64_t wake_us;          /* delay of a requested checkpoint, at most; 0 = 5 s */
 	/* read-only: the store must exist, and no file in the directory is renamed, removed or taken over */
 	bool look;
-	unsigned open_max; /* open runs of the loop, and as many of the worker; 0 = LSM_FILES / 2 */
-	/* Called by the worker or on the loop: the caller is to call lsm_poll on the loop soon. */
+	unsigned open_max; /* descriptors of the loop, and as many of the worker; 0 = LSM_FILES / 2 */
+	/* Called by any thread: the caller is to call lsm_poll on the loop soon. */
 	void (*notify)(void *arg);
 	/* On the loop, after the error was logged: end the process (exit code 9).  Must not return. */
 	void (*failed)(void *arg);
@@ -47,7 +48,7 @@ void lsm_poll(struct lsm *s);                                 /* deliver events;
 void lsm_close(struct lsm *s);
 bool lsm_is_compacting(const struct lsm *s);
 uint64_t lsm_unflushed_bytes(const struct lsm *s);       /* bytes in memtables */
-uint64_t lsm_stalled_us(struct lsm *s, uint64_t now_us); /* of the worker, as stall_look (disk/stall.h) */
+uint64_t lsm_stalled_us(struct lsm *s, uint64_t now_us); /* of its threads, as stall_look (disk/stall.h) */
 void lsm_flush(struct lsm *s);                           /* begin to flush the memtables */
 /*
  * Begins to purge the runs in which dropped groups have left many rows, and to collect garbage in blob files, as far as
@@ -57,6 +58,16 @@ void lsm_reclaim(struct lsm *s, bool disk_full);
 
 /* From now on large rows are written to blob files, which versions below FORMAT_LEVEL_LARGE_ROWS cannot read. */
 void lsm_blob_allow(struct lsm *s);
+
+/* From now on runs are written in format 2, which versions below FORMAT_LEVEL_SST cannot read. */
+void lsm_sst_allow(struct lsm *s);
+
+struct lsm_read_totals {                   /* of the loop */
+	uint64_t index_bytes, block_bytes; /* in its cache */
+	uint64_t hits, misses;             /* of blocks there */
+	uint64_t fetches, fetched_bytes;   /* by reader threads */
+};
+struct lsm_read_totals lsm_read_totals(const struct lsm *s);
 
 struct lsm_blob_totals {
 	size_t files;

@@ -93,6 +93,7 @@ void lsm_blob_release(struct lsm *s, const struct blob_uses *u)
 
 		if (--b->runs > 0)
 			continue;
+		lsm_pools_close(&s->pools, b->file);
 		job = lsm_job_new(LSM_JOB_REMOVE);
 		job->run = (struct manifest_run){ .number = b->file, .file = blob_name(b->file) };
 		lsm_submit(s, job);

@@ -16,6 +16,7 @@
 #include <uthash.h>
 
 #include "disk/lsm/lsm.h"
+#include "disk/lsm/lsm_pools.h"
 #include "disk/lsm/lsm_tombstones.h"
 #include "disk/lsm/worker_thread.h"
 
@@ -46,8 +47,8 @@ struct lsm {
 	char *dir;
 	struct store_events events;
 	struct worker_thread *thread;
-	struct run_pool *pool;
-	struct run_pool *scrub_pool; /* for store_ops.look */
+	struct lsm_pools pools;
+	bool ssts_allowed;
 	struct lsm_group *groups;
 	TAILQ_HEAD(, lsm_group) dirty;
 	uint32_t next_space;
@@ -102,6 +103,7 @@ void lsm_release_view(struct lsm *s, struct lsm_view *v);
 /* --- lsm_read.c */
 /* Searches the active and the frozen memtables.  row->n = 0: a tombstone. */
 bool lsm_get_memtable(struct lsm *s, uint64_t group, uint32_t space, struct bytes key, struct bytes *row);
+void lsm_attempt(void *ctx, struct store_attempt *a);
 int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row);
 struct store_cursor *lsm_seek(void *ctx, uint64_t group, struct bytes from, struct bytes until, bool reverse);
 bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row);

@@ -58,6 +58,7 @@ struct lsm_job {
 	uint32_t next_space;
 	struct share **share; /* the ranges that groups own in shared spaces, by space and key */
 	size_t nshares;
+	bool sst;                  /* set by submit: new runs are in format 2 */
 	uint64_t large_bytes;      /* set by submit: rows of this size go to blob files; 0: none do */
 	uint64_t blob_file_bytes;  /* set by submit: a blob file ends at this size */
 	struct blob_uses victims;  /* COMPACT: the rows in these blob files are copied */

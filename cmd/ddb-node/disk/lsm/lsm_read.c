@@ -1,4 +1,5 @@
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
@@ -6,6 +7,10 @@
 #include "disk/lsm/merge_iter.h"
 #include "disk/run/blob.h"
 #include "store/change_log_id.h"
+
+/* A cursor whose blob misses fetches the next ones, too: so many times what it has read, and up to a page. */
+#define BLOBS_AHEAD_FACTOR 3u
+#define BLOBS_AHEAD_BYTES_MAX (1u << 20)
 
 struct store_cursor {
 	struct lsm *store;
@@ -15,7 +20,10 @@ struct store_cursor {
 	struct merge_iter rows;
 	struct lsm_passed passed;
 	struct buf from, until;
-	struct buf large; /* the current row, if it is from a blob file */
+	struct buf large;      /* the current row, if it is from a blob file */
+	uint64_t large_bytes;  /* of all such rows so far */
+	struct bytes key, row; /* the current one; if `pending`, the read of its blob has missed */
+	bool pending;
 	uint32_t space;
 	struct share *share;
 	bool reverse;
@@ -43,7 +51,27 @@ static int resolve(const struct lsm *s, struct buf *row, size_t at)
 	if (row->n == at || !blob_ref_get((struct bytes){ row->p + at, row->n - at }, &ref))
 		return 0;
 	row->n = at;
-	return blob_read(s->dir, &ref, s->o.look, row);
+	return run_pool_read_blob(s->pools.loop, &ref, row);
+}
+
+void lsm_attempt(void *ctx, struct store_attempt *a)
+{
+	fetch_attempt(((struct lsm *)ctx)->pools.fetcher, a);
+}
+
+struct lsm_read_totals lsm_read_totals(const struct lsm *s)
+{
+	struct cache_totals cache = run_pool_totals(s->pools.loop);
+	struct fetch_totals fetched = fetch_totals(s->pools.fetcher);
+
+	return (struct lsm_read_totals){
+		.index_bytes = cache.index_bytes,
+		.block_bytes = cache.block_bytes,
+		.hits = cache.hits,
+		.misses = cache.misses,
+		.fetches = fetched.reads,
+		.fetched_bytes = fetched.bytes,
+	};
 }
 
 int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
@@ -53,6 +81,7 @@ int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 	uint32_t space = k != NULL && k->space != 0 ? share_space_of(k->share, k->space, key) : 0;
 	size_t before = row->n;
 	struct bytes in_memory;
+	int r;
 
 	worker_thread_served(s->thread);
 	if (space == 0)
@@ -62,14 +91,19 @@ int lsm_get(void *ctx, uint64_t group, struct bytes key, struct buf *row)
 		return in_memory.n > 0;
 	}
 	run_key(&s->key, space, key);
-	if (lsm_search_get(layers_of(s, group), s->pool, buf_view(&s->key), row) < 0 || resolve(s, row, before) != 0)
+	r = lsm_search_get(layers_of(s, group), s->pools.loop, buf_view(&s->key), row);
+	if (r > 0)
+		r = resolve(s, row, before);
+	if (r == RUN_MISSED)
+		return -1;
+	if (r < 0)
 		lsm_failed(s);
 	return row->n > before;
 }
 
 /* --- cursors ------------------------------------------------------------------------------------------------------ */
 
-static int add_sources(struct store_cursor *c, uint32_t space)
+static void add_sources(struct store_cursor *c, uint32_t space)
 {
 	const struct lsm_view *v = c->view;
 
@@ -77,9 +111,7 @@ static int add_sources(struct store_cursor *c, uint32_t space)
 	for (size_t i = 0; i < v->nfrozen; i++)
 		merge_iter_add_memtable(&c->rows, v->frozen[i]->rows, space);
 	for (size_t i = 0; i < c->layers.n; i++)
-		if (merge_iter_add_layer(&c->rows, &c->layers.layer[i]) != 0)
-			return -1;
-	return 0;
+		merge_iter_add_layer(&c->rows, &c->layers.layer[i]);
 }
 
 /* The cursor holds an immutable state, so begin can be called at any later time. */
@@ -105,12 +137,10 @@ static struct store_cursor *cursor_new(struct lsm *s, struct lsm_view *view, str
 /* Begins to read at c->from. */
 static void begin_merge(struct store_cursor *c, uint32_t space)
 {
-	merge_iter_init(&c->rows, c->tolerant ? c->store->scrub_pool : c->store->pool, buf_view(&c->from),
+	merge_iter_init(&c->rows, c->tolerant ? c->store->pools.scrub : c->store->pools.loop, buf_view(&c->from),
 	                buf_view(&c->until), c->reverse);
-	c->damaged = add_sources(c, space) != 0;
+	add_sources(c, space);
 	c->begun = true;
-	if (c->damaged && !c->tolerant)
-		lsm_failed(c->store);
 }
 
 /* Begins to read the rows of a space in low <= key < high (n = 0: to the end).  until: as in store_ops.seek. */
@@ -189,32 +219,63 @@ static bool stops_at(struct store_cursor *c, struct bytes key)
 	return action == LSM_TOMBSTONE_REPORT;
 }
 
-bool lsm_step(struct store_cursor *c, struct bytes *key, struct bytes *row)
+/* Moves c->key and c->row on.  Returns as merge_iter_next. */
+static int next_row(struct store_cursor *c)
 {
 	int r = 0;
+
+	while (!c->damaged) {
+		r = merge_iter_next(&c->rows, &c->key, &c->row);
+		if (r == 0 && c->parts_left > 0)
+			begin_next(c);
+		else if (r <= 0 || c->row.n > 0 || stops_at(c, c->key))
+			break;
+	}
+	if (r > 0 && c->row.n > 0)
+		lsm_tombstones_row(&c->passed);
+	return r;
+}
+
+/* If c->row is a reference, its row replaces it.  Returns as merge_iter_next. */
+static int read_large(struct store_cursor *c)
+{
+	struct blob_ref ref;
+	int r;
+
+	if (!blob_ref_get(c->row, &ref))
+		return 1;
+	buf_clear(&c->large);
+	r = run_pool_read_blob(c->rows.pool, &ref, &c->large);
+	c->pending = r == RUN_MISSED;
+	if (c->pending)
+		merge_iter_blobs_ahead(&c->rows, MIN(BLOBS_AHEAD_FACTOR * c->large_bytes, BLOBS_AHEAD_BYTES_MAX));
+	if (r != 0)
+		return r;
+	c->large_bytes += ref.n;
+	c->row = buf_view(&c->large);
+	return 1;
+}
+
+bool lsm_step(struct store_cursor *c, struct bytes *key, struct bytes *row)
+{
+	int r;
 
 	if (c->view == NULL)
 		return false;
 	worker_thread_served(c->store->thread);
 	if (!c->begun)
 		begin(c, BYTES_NONE, BYTES_NONE, false);
-	while (!c->damaged) {
-		r = merge_iter_next(&c->rows, key, row);
-		if (r == 0 && c->parts_left > 0)
-			begin_next(c);
-		else if (r <= 0 || row->n > 0 || stops_at(c, *key))
-			break;
-	}
-	if (r > 0 && row->n > 0)
-		lsm_tombstones_row(&c->passed);
-	if (r > 0 && row->n > 0 && blob_resolve(c->store->dir, row, c->tolerant || c->store->o.look, &c->large) != 0)
-		r = -1;
-	if (r < 0 && !c->tolerant)
-		lsm_failed(c->store);
-	c->damaged |= r < 0;
+	r = c->pending ? 1 : next_row(c);
 	if (r > 0)
-		*key = (struct bytes){ key->p + RUN_SPACE_BYTES, key->n - RUN_SPACE_BYTES };
-	return r > 0;
+		r = read_large(c);
+	if (r == -1 && !c->tolerant)
+		lsm_failed(c->store);
+	c->damaged |= r == -1;
+	if (r <= 0)
+		return false;
+	*key = (struct bytes){ c->key.p + RUN_SPACE_BYTES, c->key.n - RUN_SPACE_BYTES };
+	*row = c->row;
+	return true;
 }
 
 bool lsm_next(struct store_cursor *c, struct bytes *key, struct bytes *row)
@@ -297,8 +358,8 @@ static void add_of_run(struct lsm *s, const struct lsm_run *f, struct candidates
 
 	if (f->info.locked == 0)
 		return;
-	r = run_pool_open(s->pool, &f->info);
-	if (r == NULL || run_locked(r, add_candidate, c) != 0)
+	r = run_pool_open(s->pools.loop, &f->info);
+	if (r == NULL || run_locked(r, add_candidate, c) == -1)
 		lsm_failed(s);
 }
 
@@ -356,7 +417,7 @@ void lsm_locks(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes k
 	for (size_t i = 0; i < c.n; i++) {
 		buf_clear(&row);
 		/* lsm_get does not find the keys of other groups that share the space. */
-		if ((i == 0 || !bytes_eq(c.key[i], c.key[i - 1])) && lsm_get(s, group, c.key[i], &row) &&
+		if ((i == 0 || !bytes_eq(c.key[i], c.key[i - 1])) && lsm_get(s, group, c.key[i], &row) > 0 &&
 		    store_row_worth(c.key[i], buf_view(&row)).locked)
 			each(arg, c.key[i], buf_view(&row));
 	}

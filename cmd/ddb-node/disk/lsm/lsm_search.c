@@ -10,44 +10,66 @@ bool lsm_search_frozen(const struct lsm_view *v, uint32_t space, struct bytes ke
 	return false;
 }
 
+struct search {
+	struct bytes key;
+	uint64_t hash;
+	struct buf *row; /* NULL: it is for `worth` */
+	struct store_worth worth;
+	bool missed; /* a filter was not at hand */
+};
+
 /*
- * Searches the runs that may have key, newest first, until one has it.  Their Bloom filters are seldom in the
+ * 0: go on with older runs.  The search also goes on after a filter has missed, because such a run seldom has the key.
+ * So all that it needs is fetched at once.
+ */
+static int search_run(struct search *s, struct run *r)
+{
+	int may = r != NULL ? run_may_have_key(r, s->hash) : -1;
+
+	s->missed |= may == RUN_MISSED;
+	if (may <= 0)
+		return may == RUN_MISSED ? 0 : may;
+	return s->row != NULL ? run_get(r, s->key, s->hash, s->row) : run_worth(r, s->key, s->hash, &s->worth);
+}
+
+/*
+ * Searches the runs that may have the key, newest first, until one has it.  Their Bloom filters are seldom in the
  * processor's cache.  Without the prefetch, a search would wait for each of them in turn.
  */
-static int search_runs(struct lsm_layers in, struct run_pool *p, struct bytes key, struct buf *row,
-                       struct store_worth *worth)
+static int search_runs(struct lsm_layers in, struct run_pool *p, struct search *s)
 {
-	uint64_t hash = run_hash(key);
 	int found = 0;
 
+	s->hash = run_hash(s->key);
 	for (size_t next = 0; next < in.n && found == 0;) {
 		const struct lsm_run *run[AT_ONCE];
 		size_t n = 0;
 
 		while (next < in.n && n < AT_ONCE)
-			if ((run[n] = lsm_layer_find(&in.layer[next++], key)) != NULL)
-				run_pool_prefetch(p, run[n++]->info.number, hash);
-		for (size_t i = 0; i < n && found == 0; i++) {
-			struct run *r = run_pool_open(p, &run[i]->info);
-
-			if (r == NULL)
-				return -1;
-			found = row != NULL ? run_get(r, key, hash, row) : run_worth(r, key, hash, worth);
-		}
+			if ((run[n] = lsm_layer_find(&in.layer[next++], s->key)) != NULL)
+				run_pool_prefetch(p, run[n++]->info.number, s->hash);
+		for (size_t i = 0; i < n && found == 0; i++)
+			found = search_run(s, run_pool_open(p, &run[i]->info));
 	}
-	return found;
+	return s->missed && found >= 0 ? RUN_MISSED : found;
 }
 
 int lsm_search_get(struct lsm_layers in, struct run_pool *p, struct bytes key, struct buf *row)
 {
-	return search_runs(in, p, key, row, NULL);
+	size_t before = row->n;
+	int found = search_runs(in, p, &(struct search){ .key = key, .row = row });
+
+	if (found < 0)
+		row->n = before;
+	return found;
 }
 
 int lsm_search_replaced(const struct lsm_view *v, struct run_pool *p, uint32_t space, struct store_row *row,
                         struct buf *key)
 {
-	struct store_worth worth = { 0 };
+	struct search s = { .row = NULL };
 	struct bytes replaced;
+	int found;
 
 	if (row->was.known)
 		return 0;
@@ -56,8 +78,21 @@ int lsm_search_replaced(const struct lsm_view *v, struct run_pool *p, uint32_t s
 		return 0;
 	}
 	run_key(key, space, row->key);
-	if (search_runs(lsm_view_layers(v, false), p, buf_view(key), NULL, &worth) < 0)
-		return -1;
-	row->was = (struct store_was){ .known = true, .item = worth.rows > 0, .bytes = (uint32_t)worth.bytes };
-	return 0;
+	s.key = buf_view(key);
+	found = search_runs(lsm_view_layers(v, false), p, &s);
+	if (found >= 0)
+		row->was =
+			(struct store_was){ .known = true, .item = s.worth.rows > 0, .bytes = (uint32_t)s.worth.bytes };
+	return found >= 0 || found == RUN_MISSED ? 0 : -1;
+}
+
+int lsm_search_replaced_at_hand(const struct lsm_view *v, struct run_pool *p, uint32_t space, struct store_row *row,
+                                struct buf *key)
+{
+	int r;
+
+	fetch_probe(run_pool_fetcher(p), true);
+	r = lsm_search_replaced(v, p, space, row, key);
+	fetch_probe(run_pool_fetcher(p), false);
+	return r;
 }

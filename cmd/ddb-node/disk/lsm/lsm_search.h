@@ -6,10 +6,16 @@
 
 /* Searches the frozen memtables.  row->n = 0: a tombstone.  False: they do not have key. */
 bool lsm_search_frozen(const struct lsm_view *v, uint32_t space, struct bytes key, struct bytes *row);
-/* Searches the runs.  1: found, and appended to row (a tombstone appends nothing).  0: not found.  -1: an error. */
+/*
+ * Searches the runs.  1: found, and appended to row (a tombstone appends nothing).  0: not found.  -1: an error.  Or
+ * RUN_MISSED.
+ */
 int lsm_search_get(struct lsm_layers in, struct run_pool *p, struct bytes key, struct buf *row);
 /* Sets row->was, unless it is known.  A new key costs only probes of Bloom filters.  key: scratch.  -1 on failure. */
 int lsm_search_replaced(const struct lsm_view *v, struct run_pool *p, uint32_t space, struct store_row *row,
                         struct buf *key);
+/* The same if it need not wait for the disk (fetch_probe); else row->was stays unknown. */
+int lsm_search_replaced_at_hand(const struct lsm_view *v, struct run_pool *p, uint32_t space, struct store_row *row,
+                                struct buf *key);
 
 #endif

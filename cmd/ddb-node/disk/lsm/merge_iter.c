@@ -4,25 +4,33 @@
 
 #include "base/mem.h"
 #include "disk/run/blob.h"
+#include "store/block.h"
+#include "store/system_row.h"
 
 struct merge_iter_source {
 	struct bytes key, row;
 	uint64_t head; /* bytes_head of key: keys begin with a hash, so it decides most comparisons */
-	bool valid;
 	/* A source is either a memtable, */
 	struct memtable_walk memtable;
 	uint32_t space;
 	struct buf with_space;
 	/* or a sequence of disjoint runs. */
 	struct lsm_run *const *run;
-	size_t nruns, at;
+	size_t nruns, at; /* of those that it has not begun */
 	struct run_walk *walk;
 };
+
+static bool is_system(struct bytes key)
+{
+	return key.n > RUN_SPACE_BYTES &&
+	       system_row_is((struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES });
+}
 
 void merge_iter_init(struct merge_iter *m, struct run_pool *pool, struct bytes from, struct bytes until, bool reverse)
 {
 	*m = (struct merge_iter){ .pool = pool, .from = from, .until = until, .reverse = reverse };
 	m->single = run_collection_of(from, until, &m->collection);
+	m->narrow = m->single || is_system(from);
 }
 
 void merge_iter_fini(struct merge_iter *m)
@@ -32,75 +40,24 @@ void merge_iter_fini(struct merge_iter *m)
 		buf_fini(&m->source[i].with_space);
 	}
 	free(m->source);
+	free(m->heap);
+	free(m->due);
 	*m = (struct merge_iter){ 0 };
 }
+
+/* --- sources ------------------------------------------------------------------------------------------------------ */
 
 static struct merge_iter_source *add_source(struct merge_iter *m)
 {
 	if (m->n == m->cap) {
-		m->cap = m->cap > 0 ? 2 * m->cap : 8;
+		m->cap = m->cap > 0 ? 2 * m->cap : 16;
 		m->source = mem_resize(m->source, m->cap * sizeof *m->source);
+		m->heap = mem_resize(m->heap, m->cap * sizeof *m->heap);
+		m->due = mem_resize(m->due, m->cap * sizeof *m->due);
 	}
 	m->source[m->n] = (struct merge_iter_source){ 0 };
-	m->last = ++m->n;
-	return &m->source[m->n - 1];
-}
-
-static bool is_in_range(const struct merge_iter *m, struct bytes key)
-{
-	int c = m->until.n > 0 ? bytes_cmp(key, m->until) : -1;
-
-	return m->reverse ? m->until.n == 0 || c >= 0 : c < 0;
-}
-
-/* The next run of a source, if the range reaches it. */
-static int next_run(struct merge_iter *m, struct merge_iter_source *s)
-{
-	const struct lsm_run *f;
-	struct run *r;
-
-	run_end(s->walk);
-	s->walk = NULL;
-	do {
-		if (s->nruns == 0)
-			return 0;
-		f = s->run[s->at];
-		if (!m->reverse && !is_in_range(m, f->info.low)) {
-			s->nruns = 0;
-			return 0;
-		}
-		s->nruns--;
-		s->at += m->reverse ? (size_t)-1 : 1;
-		r = run_pool_open(m->pool, &f->info);
-		if (r == NULL)
-			return -1;
-	} while (m->single && !run_may_have(r, &m->collection));
-	s->walk = run_seek(r, m->from, m->reverse);
-	return s->walk != NULL ? 1 : -1;
-}
-
-static int advance(struct merge_iter *m, struct merge_iter_source *s)
-{
-	int r = 0;
-
-	s->valid = false;
-	if (s->space != 0) {
-		struct bytes key;
-
-		if (!memtable_next(&s->memtable, &key, &s->row))
-			return 0;
-		run_key(&s->with_space, s->space, key);
-		s->key = buf_view(&s->with_space);
-		s->head = bytes_head(s->key);
-		s->valid = is_in_range(m, s->key);
-		return 0;
-	}
-	while (s->walk != NULL && (r = run_next(s->walk, &s->key, &s->row)) == 0)
-		if (next_run(m, s) < 0)
-			return -1;
-	s->valid = r > 0 && is_in_range(m, s->key);
-	s->head = s->valid ? bytes_head(s->key) : 0;
-	return r < 0 ? -1 : 0;
+	m->due[m->ndue++] = m->n;
+	return &m->source[m->n++];
 }
 
 void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, uint32_t space)
@@ -113,7 +70,6 @@ void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, 
 		from = (struct bytes){ from.p + RUN_SPACE_BYTES, from.n - RUN_SPACE_BYTES };
 	s->space = space;
 	s->memtable = memtable_seek(rows, space, from, m->reverse);
-	advance(m, s);
 }
 
 int merge_iter_add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t n)
@@ -126,7 +82,7 @@ int merge_iter_add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t
 	s->run = run;
 	s->at = m->reverse ? n - 1 : 0;
 	s->nruns = n;
-	return next_run(m, s) < 0 ? -1 : advance(m, s);
+	return 0;
 }
 
 int merge_iter_add_layer(struct merge_iter *m, const struct lsm_layer *l)
@@ -137,6 +93,70 @@ int merge_iter_add_layer(struct merge_iter *m, const struct lsm_layer *l)
 	return merge_iter_add_runs(m, part.run, part.n);
 }
 
+static bool is_in_range(const struct merge_iter *m, struct bytes key)
+{
+	int c = m->until.n > 0 ? bytes_cmp(key, m->until) : -1;
+
+	return m->reverse ? m->until.n == 0 || c >= 0 : c < 0;
+}
+
+/* Begins the next run that may have rows of the range.  0: there is none. */
+static int begin_run(struct merge_iter *m, struct merge_iter_source *s)
+{
+	while (s->nruns > 0 && (m->reverse || is_in_range(m, s->run[s->at]->info.low))) {
+		struct run *r = run_pool_open(m->pool, &s->run[s->at]->info);
+		int may = r == NULL ? -1 : m->single ? run_may_have(r, &m->collection) : 1;
+
+		if (may < 0)
+			return may;
+		s->nruns--;
+		s->at += m->reverse ? (size_t)-1 : 1;
+		if (may > 0) {
+			s->walk = run_seek_range(r, m->from, m->until, m->reverse, m->narrow);
+			return s->walk != NULL ? 1 : -1;
+		}
+	}
+	return 0;
+}
+
+static int next_of_runs(struct merge_iter *m, struct merge_iter_source *s)
+{
+	int r;
+
+	while (s->walk == NULL || (r = run_next(s->walk, &s->key, &s->row)) == 0) {
+		run_end(s->walk);
+		s->walk = NULL;
+		r = begin_run(m, s);
+		if (r <= 0)
+			break;
+	}
+	return r;
+}
+
+static int next_of_memtable(struct merge_iter_source *s)
+{
+	struct bytes key;
+
+	if (!memtable_next(&s->memtable, &key, &s->row))
+		return 0;
+	run_key(&s->with_space, s->space, key);
+	s->key = buf_view(&s->with_space);
+	return 1;
+}
+
+/* 1: the source has a row; 0: it is exhausted. */
+static int advance(struct merge_iter *m, struct merge_iter_source *s)
+{
+	int r = s->space != 0 ? next_of_memtable(s) : next_of_runs(m, s);
+
+	if (r <= 0)
+		return r;
+	s->head = bytes_head(s->key);
+	return is_in_range(m, s->key);
+}
+
+/* --- the heap ----------------------------------------------------------------------------------------------------- */
+
 static int compare(const struct merge_iter_source *a, const struct merge_iter_source *b)
 {
 	if (a->head != b->head)
@@ -144,46 +164,100 @@ static int compare(const struct merge_iter_source *a, const struct merge_iter_so
 	return bytes_cmp(a->key, b->key);
 }
 
-/* The source with the next key, the newest if several have it; m->n: all are exhausted. */
-static size_t next_source(const struct merge_iter *m)
+/* Of equal keys, that of the newer source goes first. */
+static bool goes_before(const struct merge_iter *m, size_t a, size_t b)
 {
-	size_t at = m->n;
+	int c = compare(&m->source[a], &m->source[b]);
 
-	for (size_t i = 0; i < m->n; i++) {
-		int c;
+	return c == 0 ? a < b : m->reverse ? c > 0 : c < 0;
+}
 
-		if (!m->source[i].valid)
-			continue;
-		c = at < m->n ? compare(&m->source[i], &m->source[at]) : 0;
-		if (at == m->n || (m->reverse ? c > 0 : c < 0))
-			at = i;
+static void push(struct merge_iter *m, size_t source)
+{
+	size_t at = m->nheap++;
+
+	for (; at > 0 && goes_before(m, source, m->heap[(at - 1) / 2]); at = (at - 1) / 2)
+		m->heap[at] = m->heap[(at - 1) / 2];
+	m->heap[at] = source;
+}
+
+static size_t pop(struct merge_iter *m)
+{
+	size_t first = m->heap[0], last = m->heap[--m->nheap], at = 0;
+
+	for (size_t child; (child = 2 * at + 1) < m->nheap; at = child) {
+		child += child + 1 < m->nheap && goes_before(m, m->heap[child + 1], m->heap[child]);
+		if (!goes_before(m, m->heap[child], last))
+			break;
+		m->heap[at] = m->heap[child];
 	}
-	return at;
+	m->heap[at] = last;
+	return first;
+}
+
+/* --- merging ------------------------------------------------------------------------------------------------------ */
+
+/* The source of the last row is due, and so are those whose rows it hides. */
+static void leave_key(struct merge_iter *m)
+{
+	const struct merge_iter_source *last = &m->source[m->heap[0]];
+
+	m->due[m->ndue++] = pop(m);
+	while (m->nheap > 0 && compare(&m->source[m->heap[0]], last) == 0) {
+		const struct merge_iter_source *hidden = &m->source[m->heap[0]];
+
+		m->hidden_bytes += hidden->key.n + blob_row_bytes(hidden->row);
+		m->due[m->ndue++] = pop(m);
+	}
+	m->given = false;
+}
+
+/* The sources that miss stay due. */
+static int advance_due(struct merge_iter *m)
+{
+	size_t missed = 0;
+
+	for (size_t i = 0; i < m->ndue; i++) {
+		int r = advance(m, &m->source[m->due[i]]);
+
+		if (r == RUN_MISSED)
+			m->due[missed++] = m->due[i];
+		else if (r < 0)
+			return -1;
+		else if (r > 0)
+			push(m, m->due[i]);
+	}
+	m->ndue = missed;
+	return missed > 0 ? RUN_MISSED : 0;
 }
 
 int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row)
 {
-	size_t at;
+	int r;
 
-	if (m->last < m->n) {
-		struct merge_iter_source *last = &m->source[m->last];
-
-		for (size_t i = 0; i < m->n; i++) {
-			struct merge_iter_source *s = &m->source[i];
-
-			if (i == m->last || !s->valid || compare(s, last) != 0)
-				continue;
-			m->hidden_bytes += s->key.n + blob_row_bytes(s->row);
-			if (advance(m, s) != 0)
-				return -1;
-		}
-		if (advance(m, last) != 0)
-			return -1;
-	}
-	m->last = at = next_source(m);
-	if (at == m->n)
-		return 0;
-	*key = m->source[at].key;
-	*row = m->source[at].row;
+	if (m->given)
+		leave_key(m);
+	r = advance_due(m);
+	/* Otherwise each of the other sources would soon miss in its turn. */
+	for (size_t i = 0; r == RUN_MISSED && !m->single && i < m->nheap; i++)
+		if (m->source[m->heap[i]].walk != NULL)
+			run_ahead(m->source[m->heap[i]].walk);
+	if (r != 0 || m->nheap == 0)
+		return r;
+	m->given = true;
+	*key = m->source[m->heap[0]].key;
+	*row = m->source[m->heap[0]].row;
 	return 1;
+}
+
+void merge_iter_blobs_ahead(struct merge_iter *m, uint64_t bytes)
+{
+	struct bytes rest = run_rest(m->source[m->heap[0]].walk), key, row;
+	struct blob_ref ref;
+
+	for (uint64_t sum = 0; sum < bytes && block_next(&rest, &key, &row) && is_in_range(m, key);)
+		if (blob_ref_get(row, &ref)) {
+			run_pool_blob_ahead(m->pool, &ref);
+			sum += ref.n;
+		}
 }

@@ -6,7 +6,7 @@
  * 	while (merge_iter_next(&m, &key, &row) > 0) ...      -- row.n = 0: a tombstone
  * 	merge_iter_fini(&m);
  *
- * Every -1 has been logged; the process must then end.
+ * Every -1 has been logged; the process must then end.  Only merge_iter_next reads runs.
  */
 #ifndef NODE_DISK_LSM_MERGE_ITER_H
 #define NODE_DISK_LSM_MERGE_ITER_H
@@ -21,11 +21,13 @@ struct merge_iter {
 	bool reverse;
 	bool single; /* all keys of the range are in `collection` */
 	struct run_collection collection;
+	bool narrow; /* as for run_seek_range */
 	struct merge_iter_source *source;
 	size_t n, cap;
-	size_t last; /* the source of the row given out last; n: none */
-	uint64_t
-		hidden_bytes; /* keys and rows that newer ones have hidden so far; compaction weighs its output by it */
+	size_t *heap, nheap;   /* the sources that have a row; the first has the next one */
+	size_t *due, ndue;     /* the sources that must advance first */
+	bool given;            /* the first row of the heap was given out */
+	uint64_t hidden_bytes; /* keys and rows that newer ones have hidden; compaction weighs its output by it */
 };
 
 /*
@@ -42,7 +44,9 @@ int merge_iter_add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t
 int merge_iter_add_layer(struct merge_iter *m,
                          const struct lsm_layer *l); /* those of its runs that the range reaches */
 
-/* 1, valid until the next call; 0 at the end */
+/* 1, valid until the next call; 0 at the end.  RUN_MISSED: all sources have asked for what they need; try again. */
 int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row);
+/* Call it after a read of the last row's blob has missed.  Fetches so many bytes of those that are likely to follow. */
+void merge_iter_blobs_ahead(struct merge_iter *m, uint64_t bytes);
 
 #endif

@@ -43,6 +43,9 @@ static int look_up_batch(struct worker *w, struct lsm_job *job)
 	struct buf key = { 0 };
 	int r = 0;
 
+	/* The first pass makes the kernel begin all reads from the disk, so that they overlap. */
+	for (size_t i = 0; i < job->batch->n && r == 0; i++)
+		r = lsm_search_replaced_at_hand(job->view, w->pool, job->space, &job->batch->rows[i], &key);
 	for (size_t i = 0; i < job->batch->n && r == 0; i++)
 		r = lsm_search_replaced(job->view, w->pool, job->space, &job->batch->rows[i], &key);
 	buf_fini(&key);
@@ -211,7 +214,6 @@ void worker_close(struct worker *w)
 	worker_compact_free(w);
 	while (w->installs != NULL)
 		end_install(w, w->installs);
-	run_pool_free(w->pool);
 	manifest_close(w->manifest);
 	if (w->fd >= 0)
 		close(w->fd);

@@ -96,14 +96,17 @@ static int separate(struct worker *w, struct worker_output *r, struct bytes key,
 int worker_output_begin(struct worker *w, struct worker_output *r, const struct lsm_job *job, uint64_t bytes,
                         size_t row_bytes)
 {
-	char *path;
+	char *name, *path;
 
 	r->large_bytes = job->large_bytes;
 	r->blob_file_bytes = job->blob_file_bytes;
-	r->info = (struct manifest_run){ .number = w->next.run++, .level = job->level };
+	r->info = (struct manifest_run){ .number = w->next.run++, .level = job->level, .sst = job->sst };
 	r->info.file = mem_fmt("%016" PRIx64 ".run", r->info.number);
-	path = mem_fmt("%s/%s" SUFFIX_NEW, w->dir, r->info.file);
-	r->writer = run_create(path, r->info.number, bytes, row_bytes);
+	name = mem_fmt("%s" SUFFIX_NEW, r->info.file);
+	path = mem_fmt("%s/%s", w->dir, name);
+	r->writer = job->sst ? run_create_sst(w->dir, w->fd, name, r->info.number)
+	                     : run_create(path, r->info.number, bytes, row_bytes);
+	free(name);
 	free(path);
 	return r->writer != NULL ? 0 : -1;
 }

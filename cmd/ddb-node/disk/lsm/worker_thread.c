@@ -101,7 +101,7 @@ static void deliver(void *arg, struct lsm_job *job)
 }
 
 struct worker_thread *worker_thread_new(const char *dir, struct manifest *manifest, struct manifest_next next,
-                                        unsigned open_max, uint64_t wake_us, void (*notify)(void *arg), void *arg)
+                                        struct run_pool *pool, uint64_t wake_us, void (*notify)(void *arg), void *arg)
 {
 	struct worker_thread *t = mem_new(sizeof *t);
 
@@ -110,10 +110,10 @@ struct worker_thread *worker_thread_new(const char *dir, struct manifest *manife
 		.fd = -1,
 		.manifest = manifest,
 		.next = next,
+		.pool = pool,
 		.deliver = deliver,
 		.arg = t,
 	};
-	t->work.pool = run_pool_new(t->work.dir, open_max, false);
 	t->wake_us = wake_us;
 	t->notify = notify;
 	t->arg = arg;

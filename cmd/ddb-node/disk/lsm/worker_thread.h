@@ -10,8 +10,9 @@
 
 struct worker_thread;
 
+/* pool: only the thread uses it, until worker_thread_free. */
 struct worker_thread *worker_thread_new(const char *dir, struct manifest *manifest, struct manifest_next next,
-                                        unsigned open_max, uint64_t wake_us, void (*notify)(void *arg), void *arg);
+                                        struct run_pool *pool, uint64_t wake_us, void (*notify)(void *arg), void *arg);
 int worker_thread_start(struct worker_thread *t);
 /* sets the pace of compaction, also of the one under way */
 void worker_thread_pace(struct worker_thread *t, struct compaction_plan_pace pace);

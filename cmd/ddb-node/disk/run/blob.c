@@ -1,19 +1,16 @@
 #include "disk/run/blob.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/fault.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/key.h"
-#include "disk/reserve.h"
+#include "disk/run/append_file.h"
 #include "disk/run/crc.h"
 #include "disk/run/run.h"
 #include "disk/run/run_sums.h"
@@ -101,41 +98,36 @@ uint64_t blob_bytes(const char *dir, uint64_t file)
 	return n;
 }
 
-/* Returns fewer than n bytes only at the end of the file. */
-static ssize_t read_at(const char *path, uint8_t *to, size_t n, uint64_t at)
+int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, bool read_only, struct buf *out)
 {
-	int fd = (errno = fault_hit("store.read")) == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-	ssize_t got = fd >= 0 ? 1 : -1;
-	size_t done = 0;
+	struct fetch_range row = { ref->at, ref->n }, got;
+	uint8_t *to = buf_room(out, ref->n);
+	enum fetch_result r;
 
-	while (fd >= 0 && done < n && (got > 0 || (got < 0 && errno == EINTR))) {
-		got = pread(fd, to + done, n - done, (off_t)(at + done));
-		done += got > 0 ? (size_t)got : 0;
+	if (to == NULL)
+		return 0; /* out->over tells the caller, as after buf_put */
+	r = (errno = fault_hit("store.read")) == 0 ? fetch_read(file, row, row, to, &got) : FETCH_FAILED;
+	if (r == FETCH_MISSED)
+		return RUN_MISSED;
+	if (r == FETCH_FAILED) {
+		log_err("%s: read: %m", fetch_path(file));
+		return -1;
 	}
-	if (got < 0)
-		log_err("%s: read: %m", path);
-	if (fd >= 0)
-		close(fd);
-	return got < 0 ? -1 : (ssize_t)done;
+	if (r == FETCH_SHORT || crc_add(0, (struct bytes){ to, ref->n }) != ref->sum)
+		return run_damaged(fetch_path(file), "a row", read_only);
+	out->n += ref->n;
+	return 0;
 }
 
 int blob_read(const char *dir, const struct blob_ref *ref, bool read_only, struct buf *out)
 {
-	uint8_t *to = buf_room(out, ref->n);
-	char *path;
-	ssize_t got;
-	int r = 0;
+	char *path = blob_path(dir, ref->file);
+	struct fetcher *f = fetch_new(1, NULL, NULL);
+	struct fetch_file *file = fetch_open(f, path);
+	int r = blob_fetch(file, ref, read_only, out);
 
-	if (to == NULL)
-		return 0; /* out->over tells the caller, as after buf_put */
-	path = blob_path(dir, ref->file);
-	got = read_at(path, to, ref->n, ref->at);
-	if (got < 0)
-		r = -1;
-	else if ((size_t)got < ref->n || crc_add(0, (struct bytes){ to, ref->n }) != ref->sum)
-		r = run_damaged(path, "a row", read_only);
-	else
-		out->n += ref->n;
+	fetch_close(file);
+	fetch_free(f);
 	free(path);
 	return r;
 }
@@ -156,76 +148,41 @@ int blob_resolve(const char *dir, struct bytes *row, bool read_only, struct buf 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
 struct blob_writer {
-	char *path;
-	int fd;
+	struct append_file out;
 	uint64_t file;
-	uint64_t written, synced;
-	struct run_sums_writer sums;
 };
-
-static int fail(const struct blob_writer *w, const char *what)
-{
-	log_err("%s: %s: %m", w->path, what);
-	return -1;
-}
 
 struct blob_writer *blob_create(const char *dir, int dir_fd, const char *name, uint64_t file)
 {
 	struct blob_writer *w = mem_new(sizeof *w);
 
-	w->path = mem_fmt("%s/%s", dir, name);
 	w->file = file;
-	do
-		w->fd = openat(dir_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	while (w->fd < 0 && errno == ENOSPC && reserve_spend());
-	if (w->fd >= 0)
+	if (append_file_open(&w->out, dir, dir_fd, name) == 0)
 		return w;
-	fail(w, "create");
 	blob_abort(w);
 	return NULL;
-}
-
-static int append(struct blob_writer *w, struct bytes v)
-{
-	while (v.n > 0) {
-		ssize_t n = pwrite(w->fd, v.p, v.n, (off_t)w->written);
-
-		if (n < 0 && (errno == EINTR || (errno == ENOSPC && reserve_spend())))
-			continue;
-		if (n <= 0)
-			return fail(w, "write");
-		v = (struct bytes){ v.p + n, v.n - (size_t)n };
-		w->written += (uint64_t)n;
-	}
-	return 0;
 }
 
 int blob_add(struct blob_writer *w, struct bytes key, struct bytes row, struct blob_ref *out)
 {
 	*out = (struct blob_ref){
 		.file = w->file,
-		.at = w->written,
+		.at = w->out.written,
 		.n = (uint32_t)row.n,
 		.sum = crc_add(0, row),
 		.size = (uint32_t)store_row_worth(key, row).bytes,
 	};
-	run_sums_add(&w->sums, row);
-	if (append(w, row) != 0)
-		return -1;
-	if (w->written - w->synced < PART_BYTES)
-		return 0;
-	w->synced = w->written;
-	return file_sync_fd(w->fd) == 0 ? 0 : fail(w, "fsync");
+	return append_file_add(&w->out, row, PART_BYTES);
 }
 
 uint64_t blob_written(const struct blob_writer *w)
 {
-	return w->written;
+	return w->out.written;
 }
 
 int blob_finish(struct blob_writer *w)
 {
-	int r = append(w, run_sums_end(&w->sums, w->file));
+	int r = append_file_end(&w->out, w->file);
 
 	blob_abort(w);
 	return r;
@@ -235,9 +192,6 @@ void blob_abort(struct blob_writer *w)
 {
 	if (w == NULL)
 		return;
-	if (w->fd >= 0)
-		close(w->fd);
-	buf_fini(&w->sums.out);
-	free(w->path);
+	append_file_close(&w->out);
 	free(w);
 }

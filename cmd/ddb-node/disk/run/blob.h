@@ -3,13 +3,13 @@
  * Source: Lu et al., "WiscKey: Separating Keys from Values", FAST 2016.  Format: ddb-store(5).
  *
  * A reference takes the place of its row in the run.  It has the row's checksum, so a wrong file counts as damaged.
- * Errors and read_only are as in run.h.  A file is open only during a read, so any thread may read.
+ * Errors and read_only are as in run.h.
  * Fault point: store.read.
  */
 #ifndef NODE_DISK_RUN_BLOB_H
 #define NODE_DISK_RUN_BLOB_H
 
-#include "store/store.h"
+#include "disk/cache/fetch.h"
 
 #define BLOB_SUFFIX ".blob"
 #define BLOB_REF_BYTES 29
@@ -38,7 +38,10 @@ char *blob_path(const char *dir, uint64_t file);     /* to be freed */
 uint64_t blob_number(const char *name);              /* 0: this is not the name of a blob file */
 uint64_t blob_bytes(const char *dir, uint64_t file); /* of all its rows; 0: the file is missing */
 
-int blob_read(const char *dir, const struct blob_ref *ref, bool read_only, struct buf *out); /* appends the row */
+/* Appends the row, or returns RUN_MISSED. */
+int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, bool read_only, struct buf *out);
+/* The same for any thread: it opens the file only for this read, and waits for the disk. */
+int blob_read(const char *dir, const struct blob_ref *ref, bool read_only, struct buf *out);
 /* If *row is a reference, reads the row into scratch and points *row to it. */
 int blob_resolve(const char *dir, struct bytes *row, bool read_only, struct buf *scratch);
 

@@ -17,7 +17,10 @@
 #define FORMAT 5
 #define FORMAT_SHARED 6 /* written only after the first split, so that other nodes can still be downgraded */
 #define FORMAT_BLOBS 7  /* written only with the first blob file; it has the tables of FORMAT_SHARED, too */
+#define FORMAT_SST 8    /* written only with the first SST; it has the tables of FORMAT_BLOBS */
 #define BLOBS_COLUMN 10
+
+enum run_format { RUN_SQL = 0, RUN_OLD_STORE = 1, RUN_SST = 2 }; /* the column old_format */
 
 enum statement {
 	NEXT_PUT,
@@ -57,7 +60,7 @@ struct manifest {
 	sqlite3 *db;
 	char *path;
 	bool read_only;
-	bool shares, blobs; /* the format is at least FORMAT_SHARED; FORMAT_BLOBS */
+	bool shares, blobs, ssts; /* the format is at least FORMAT_SHARED; FORMAT_BLOBS; FORMAT_SST */
 	sqlite3_stmt *statement[STATEMENTS];
 };
 
@@ -137,7 +140,8 @@ static int set_up(struct manifest *m, bool *fresh)
 	*fresh = id == 0 && version == 0;
 	if (*fresh)
 		return create(m);
-	m->blobs = version == FORMAT_BLOBS;
+	m->ssts = version == FORMAT_SST;
+	m->blobs = version == FORMAT_BLOBS || m->ssts;
 	m->shares = version == FORMAT_SHARED || m->blobs;
 	if (id == APPLICATION_ID && (version == FORMAT || m->shares))
 		return 0;
@@ -145,7 +149,7 @@ static int set_up(struct manifest *m, bool *fresh)
 		log_err("%s: not a store of ddb (application id %lld)", m->path, (long long)id);
 	else
 		log_err("%s: store format %lld, this program knows %d: it was written by a newer ddb", m->path,
-		        (long long)version, FORMAT_BLOBS);
+		        (long long)version, FORMAT_SST);
 	return -1;
 }
 
@@ -215,7 +219,7 @@ static uint32_t run_sum(const struct manifest_run *run, struct bytes blobs)
 	store_u64(fixed + 8, run->age);
 	store_u64(fixed + 16, run->bytes);
 	store_u64(fixed + 24, run->locked);
-	store_u64(fixed + 32, (uint64_t)run->level << 1 | run->old_format);
+	store_u64(fixed + 32, (uint64_t)run->sst << 2 | (uint64_t)run->level << 1 | run->old_format);
 	store_u64(fixed + 40, run->low.n);
 	sum = crc_add(crc_add(0, (struct bytes){ fixed, sizeof fixed }), bytes_str(run->file));
 	return crc_add(crc_add(crc_add(sum, run->low), run->high), blobs);
@@ -279,7 +283,8 @@ int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_ru
 			                    .bytes = (uint64_t)sqlite3_column_int64(s, 2),
 			                    .locked = (uint64_t)sqlite3_column_int64(s, 3),
 			                    .level = sqlite3_column_int(s, 4) != 0 ? MANIFEST_L1 : MANIFEST_L0,
-			                    .old_format = sqlite3_column_int(s, 5) != 0,
+			                    .old_format = sqlite3_column_int(s, 5) == RUN_OLD_STORE,
+			                    .sst = sqlite3_column_int(s, 5) == RUN_SST,
 			                    .file = mem_fmt("%s", (const char *)sqlite3_column_text(s, 6)),
 			                    .low = bytes_copy(sql_column(s, 7)),
 			                    .high = bytes_copy(sql_column(s, 8)) };
@@ -369,6 +374,15 @@ static int begin_blobs(struct manifest *m)
 	return change_format(m, FORMAT_BLOBS, "ALTER TABLE run ADD COLUMN blobs BLOB NOT NULL DEFAULT x''");
 }
 
+/* Earlier versions would take an SST for a damaged run, and delete it. */
+static int begin_ssts(struct manifest *m)
+{
+	if (!m->blobs && begin_blobs(m) != 0)
+		return -1;
+	m->ssts = true;
+	return change_format(m, FORMAT_SST, "");
+}
+
 int manifest_put_run(struct manifest *m, const struct manifest_run *run)
 {
 	struct buf blobs = { 0 };
@@ -376,6 +390,8 @@ int manifest_put_run(struct manifest *m, const struct manifest_run *run)
 	int r;
 
 	if (run->blobs.n > 0 && !m->blobs && begin_blobs(m) != 0)
+		return -1;
+	if (run->sst && !m->ssts && begin_ssts(m) != 0)
 		return -1;
 	s = prepared(m, m->blobs ? RUN_PUT_BLOBS : RUN_PUT);
 	if (s == NULL)
@@ -386,7 +402,7 @@ int manifest_put_run(struct manifest *m, const struct manifest_run *run)
 	sqlite3_bind_int64(s, 3, (int64_t)run->bytes);
 	sqlite3_bind_int64(s, 4, (int64_t)run->locked);
 	sqlite3_bind_int(s, 5, (int)run->level);
-	sqlite3_bind_int(s, 6, run->old_format);
+	sqlite3_bind_int(s, 6, run->sst ? RUN_SST : run->old_format ? RUN_OLD_STORE : RUN_SQL);
 	sqlite3_bind_text(s, 7, run->file, -1, SQLITE_STATIC);
 	sql_bind(s, 8, run->low);
 	sql_bind(s, 9, run->high);

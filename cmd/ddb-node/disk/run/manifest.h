@@ -36,6 +36,7 @@ struct manifest_run {
 	uint64_t bytes; /* its weight: the size of its rows or of those that they replaced, whichever is more */
 	enum manifest_level level;
 	bool old_format; /* a store of an earlier version: its keys have no space */
+	bool sst;        /* in format 2 */
 	char *file;      /* its name; owned */
 	/* owned; its lowest and highest key.  An L1 run covers all keys from low to the next run's low */
 	struct bytes low, high;

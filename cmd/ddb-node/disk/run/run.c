@@ -2,63 +2,40 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <sqlite3.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/key.h"
-#include "disk/run/blob.h"
-#include "disk/run/old_store.h"
-#include "disk/run/run_fences.h"
 #include "disk/run/run_format.h"
-#include "disk/run/run_map.h"
-#include "disk/run/sql.h"
+#include "disk/run/run_sums.h"
+#include "disk/run/sql_run.h"
+#include "disk/sst/sst.h"
+#include "disk/sst/sst_part.h"
 #include "store/block.h"
 
-#define MMAP_BYTES (1ull << 30)
-#define CACHE_KB 64
-#define SPARES_MAX 4
-/* One transaction lasts as long as the run is open, because each new one would copy the first page. */
-#define STAY "BEGIN; SELECT 1 FROM sqlite_schema"
+#define OWN_CACHE_BYTES (1u << 20) /* of an SST that is opened by itself */
 
-struct run {
-	char *path;
-	bool read_only;
-	uint64_t number;
+_Static_assert(RUN_MISSED == SST_MISSED, "a miss is passed on as it is");
+
+struct run { /* it has either sst or sql */
+	struct sst *sst;
+	struct sql_run *sql;
 	unsigned walks;
-	struct old_store *old; /* NULL: a run */
-	uint32_t space;        /* of old */
-
-	sqlite3 *db;
-	sqlite3_stmt *find;
-	sqlite3_stmt *spare[SPARES_MAX]; /* prepared statements of finished walks */
-	unsigned spares;
-	uint64_t blocks;
-	struct bytes filter, locked; /* owned */
-	struct bytes collections;    /* owned; the Bloom filter of partition keys; n = 0: the run has none */
-	sqlite3_blob *worths;        /* opened on first use */
-	struct run_fences *fences;   /* opened on first use */
-	struct run_map *map;         /* NULL if read_only */
+	char *path; /* of sst */
+	bool read_only;
+	struct sst_context *own; /* NULL: the context is the caller's */
 };
 
 struct run_walk {
 	struct run *run;
-	bool reverse;
-	struct buf from; /* the walk skips the rows before it (reverse: after it) */
-	struct old_store_walk *old;
-	struct buf key; /* of old, with its space */
-
-	sqlite3_stmt *read; /* positioned at the current block */
-	uint64_t next;      /* number of the next block; 0: none */
-	struct bytes rows;  /* what remains of the current block */
-	struct {
-		struct bytes key, row;
-	} *back; /* reverse: those that are left, the next one last */
-	size_t nback, cap;
+	struct sst_walk *sst;
+	struct sql_run_walk *sql;
 };
 
 void run_key(struct buf *out, uint32_t space, struct bytes key)
@@ -76,11 +53,6 @@ uint32_t run_space(struct bytes key)
 	return key.n < RUN_SPACE_BYTES
 	               ? 0
 	               : (uint32_t)key.p[0] << 24 | (uint32_t)key.p[1] << 16 | (uint32_t)key.p[2] << 8 | key.p[3];
-}
-
-static struct bytes without_space(struct bytes key)
-{
-	return key.n > 0 ? (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES } : key;
 }
 
 /* --- errors ------------------------------------------------------------------------------------------------------- */
@@ -101,130 +73,82 @@ int run_damaged(const char *path, const char *what, bool read_only)
 	return -1;
 }
 
-static int damaged(const struct run *r, const char *what)
+/* Logs a trouble of the SST, other than a miss. */
+static int result_of(const struct run *r, int rc)
 {
-	return run_damaged(r->path, what, r->read_only);
+	if (rc == SST_DAMAGED)
+		return run_damaged(r->path, sst_damage(r->sst), r->read_only);
+	if (rc == SST_FAILED)
+		log_err("%s: read: %m", r->path);
+	return rc;
 }
 
-static int fail(const struct run *r, const char *what)
+static bool is_struck(const char *fault)
 {
-	int err = r->db != NULL ? sqlite3_system_errno(r->db) : 0,
-	    code = r->db != NULL ? sqlite3_errcode(r->db) : SQLITE_NOMEM;
-
-	/* Our statements are valid, so SQLITE_ERROR means a damaged schema. */
-	if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
-		return damaged(r, what);
-	log_err("%s: %s: %s%s%s", r->path, what, sqlite3_errstr(code), err != 0 ? ": " : "",
-	        err != 0 ? strerror(err) : "");
-	return -1;
-}
-
-static int fail_fault(const struct run *r, const char *what, int err)
-{
-	log_err("%s: %s: %s", r->path, what, strerror(err));
-	return -1;
+	return fault_armed && (errno = fault_hit(fault)) != 0;
 }
 
 /* --- opening ------------------------------------------------------------------------------------------------------ */
 
-static sqlite3_stmt *prepare(const struct run *r, const char *text)
+static bool has_magic(int fd, uint64_t at)
 {
-	sqlite3_stmt *s = NULL;
+	char magic[SST_MAGIC_BYTES];
 
-	if (sqlite3_prepare_v3(r->db, text, -1, SQLITE_PREPARE_PERSISTENT, &s, NULL) != SQLITE_OK)
-		fail(r, "the schema");
-	return s;
+	return pread(fd, magic, sizeof magic, (off_t)at) == sizeof magic && memcmp(magic, SST_MAGIC, sizeof magic) == 0;
 }
 
-static int load_summary(struct run *r)
+bool run_is_sst(const char *path)
 {
-	sqlite3_stmt *s = prepare(r, "SELECT blocks, filter, locked, sum FROM summary");
-	int rc = s != NULL ? sqlite3_step(s) : SQLITE_ERROR, ok = -1;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct stat st;
+	bool is;
 
-	if (rc == SQLITE_ROW) {
-		r->blocks = (uint64_t)sqlite3_column_int64(s, 0);
-		r->filter = bytes_copy(sql_column(s, 1));
-		r->locked = bytes_copy(sql_column(s, 2));
-		ok = run_summary_sum(r->number, r->blocks, r->filter, r->locked) ==
-		                             (uint32_t)sqlite3_column_int64(s, 3) &&
-		                     r->filter.n > 0
-		             ? 0
-		             : damaged(r, "the summary");
-	} else if (s != NULL) {
-		ok = rc == SQLITE_DONE ? damaged(r, "the summary") : fail(r, "the summary");
-	}
-	sqlite3_finalize(s);
-	return ok;
+	if (fd < 0)
+		return false;
+	is = has_magic(fd, 0) ||
+	     (fstat(fd, &st) == 0 && has_magic(fd, run_sums_covered((uint64_t)st.st_size) - SST_MAGIC_BYTES));
+	close(fd);
+	return is;
 }
 
-/* Runs of earlier versions lack this table. */
-static int load_collections(struct run *r)
+static struct run *of_sql(struct sql_run *sql)
 {
-	sqlite3_stmt *s;
-	int rc, ok = -1;
-
-	if (sqlite3_table_column_metadata(r->db, NULL, "collection", NULL, NULL, NULL, NULL, NULL, NULL) != SQLITE_OK)
-		return 0;
-	s = prepare(r, "SELECT filter, sum FROM collection");
-	rc = s != NULL ? sqlite3_step(s) : SQLITE_ERROR;
-	if (rc == SQLITE_ROW) {
-		r->collections = bytes_copy(sql_column(s, 0));
-		ok = run_collections_sum(r->number, r->collections) == (uint32_t)sqlite3_column_int64(s, 1) &&
-		                     r->collections.n > 0
-		             ? 0
-		             : damaged(r, "the filter of partition keys");
-	} else if (s != NULL) {
-		ok = rc == SQLITE_DONE ? damaged(r, "the filter of partition keys")
-		                       : fail(r, "the filter of partition keys");
-	}
-	sqlite3_finalize(s);
-	return ok;
+	return sql != NULL ? mem_copy(&(struct run){ .sql = sql }, sizeof(struct run)) : NULL;
 }
 
-static int set_up(struct run *r)
+struct run *run_open_sql(const char *path, uint64_t number, bool read_only)
 {
-	int rc = sql_open(r->path, SQL_IMMUTABLE, &r->db);
-	char text[128];
-
-	/* Without mmap, a disk error fails a read instead of raising SIGBUS. */
-	sqlite3_snprintf(sizeof text, text, "PRAGMA mmap_size=%llu; PRAGMA cache_size=-%d",
-	                 r->read_only ? 0 : MMAP_BYTES, CACHE_KB);
-	if (rc != SQLITE_OK || sqlite3_exec(r->db, text, NULL, NULL, NULL) != SQLITE_OK ||
-	    sqlite3_exec(r->db, STAY, NULL, NULL, NULL) != SQLITE_OK)
-		return fail(r, "the header");
-	r->find = prepare(r, "SELECT number, data FROM block WHERE number = "
-	                     "(SELECT number FROM place WHERE first <= ?1 ORDER BY first DESC LIMIT 1)");
-	if (r->find == NULL || load_summary(r) != 0)
-		return -1;
-	r->map = r->read_only ? NULL : run_map_open(r->path, r->blocks);
-	return load_collections(r);
-}
-
-struct run *run_open(const char *path, uint64_t number, bool read_only)
-{
-	struct run *r = mem_new(sizeof *r);
-	int err = fault_hit("store.open");
-
-	r->path = mem_str(path);
-	r->read_only = read_only;
-	r->number = number;
-	if ((err != 0 ? fail_fault(r, "open", err) : set_up(r)) == 0)
-		return r;
-	run_close(r);
-	return NULL;
+	return of_sql(sql_run_open(path, number, read_only));
 }
 
 struct run *run_open_old(const char *path, uint32_t space, bool read_only)
 {
-	struct run *r = mem_new(sizeof *r);
+	return of_sql(sql_run_open_old(path, space, read_only));
+}
 
+struct run *run_open_sst(const char *path, uint64_t number, bool read_only, struct sst_context *context)
+{
+	struct run *r;
+
+	if (is_struck("store.open")) {
+		log_err("%s: open: %m", path);
+		return NULL;
+	}
+	r = mem_new(sizeof *r);
+	if (context == NULL) {
+		context = r->own = mem_new(sizeof *r->own);
+		context->fetcher = fetch_new(1, NULL, NULL);
+		context->cache = cache_new(OWN_CACHE_BYTES);
+	}
+	r->sst = sst_open(context, path, number);
 	r->path = mem_str(path);
-	r->space = space;
-	r->old = old_store_open(path, read_only);
-	if (r->old != NULL)
-		return r;
-	run_close(r);
-	return NULL;
+	r->read_only = read_only;
+	return r;
+}
+
+struct run *run_open(const char *path, uint64_t number, bool read_only)
+{
+	return run_is_sst(path) ? run_open_sst(path, number, read_only, NULL) : run_open_sql(path, number, read_only);
 }
 
 void run_close(struct run *r)
@@ -232,17 +156,14 @@ void run_close(struct run *r)
 	if (r == NULL)
 		return;
 	assert(r->walks == 0);
-	for (unsigned i = 0; i < r->spares; i++)
-		sqlite3_finalize(r->spare[i]);
-	sqlite3_finalize(r->find);
-	sqlite3_blob_close(r->worths);
-	run_fences_close(r->fences);
-	run_map_close(r->map);
-	sqlite3_close(r->db);
-	old_store_close(r->old);
-	free((void *)r->filter.p);
-	free((void *)r->locked.p);
-	free((void *)r->collections.p);
+	sql_run_close(r->sql);
+	sst_close(r->sst);
+	if (r->own != NULL) {
+		sst_context_fini(r->own);
+		cache_free(r->own->cache);
+		fetch_free(r->own->fetcher);
+	}
+	free(r->own);
 	free(r->path);
 	free(r);
 }
@@ -254,55 +175,6 @@ bool run_is_busy(const struct run *r)
 
 /* --- getting ------------------------------------------------------------------------------------------------------ */
 
-/*
- * A damaged index may lead to the wrong block, and the key would seem absent.  So the block itself must confirm that
- * its range includes key.
- */
-static bool belongs(struct bytes key, const struct block *b, uint64_t number)
-{
-	struct bytes rest = b->rows, first, row;
-
-	if (b->until.n > 0 && bytes_cmp(key, b->until) >= 0)
-		return false;
-	return number == 1 || (block_next(&rest, &first, &row) && bytes_cmp(first, key) <= 0);
-}
-
-/* The block in which key lies, if it is anywhere. */
-static int find_block(struct run *r, struct bytes key, uint64_t *number, struct block *out)
-{
-	int rc;
-
-	sql_bind(r->find, 1, key);
-	rc = sqlite3_step(r->find);
-	if (rc != SQLITE_ROW)
-		return rc == SQLITE_DONE ? damaged(r, "the index") : fail(r, "the index");
-	*number = (uint64_t)sqlite3_column_int64(r->find, 0);
-	if (!block_open(sql_column(r->find, 1), r->number, *number, out))
-		return damaged(r, "a block");
-	return belongs(key, out, *number) ? 0 : damaged(r, "the index");
-}
-
-static bool open_mapped(struct run *r, uint64_t number, struct block *out)
-{
-	return block_open(run_map_block(r->map, number), r->number, number, out);
-}
-
-/* As find_block, but faster; out may point into room.  False: use find_block. */
-static bool find_by_fences(struct run *r, struct bytes key, uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX], struct block *out)
-{
-	uint64_t number;
-
-	if (r->fences == NULL)
-		r->fences = run_fences_open(r->db, r->blocks);
-	number = run_fences_find(r->fences, key);
-	if (number == 0)
-		return false;
-	if (!open_mapped(r, number, out) &&
-	    !block_open(run_fences_read(r->fences, number, room), r->number, number, out))
-		return false;
-	return belongs(key, out, number);
-}
-
 uint64_t run_hash(struct bytes key)
 {
 	return run_filter_hash(key);
@@ -310,91 +182,43 @@ uint64_t run_hash(struct bytes key)
 
 void run_prefetch(const struct run *r, uint64_t hash)
 {
-	if (r->old == NULL)
-		run_filter_prefetch(r->filter, hash);
+	if (r->sql != NULL)
+		sql_run_prefetch(r->sql, hash);
+	else
+		sst_prefetch(r->sst, hash);
+}
+
+int run_may_have_key(struct run *r, uint64_t hash)
+{
+	return r->sql != NULL ? sql_run_may_have_key(r->sql, hash) : result_of(r, sst_may_have(r->sst, hash));
 }
 
 int run_get(struct run *r, struct bytes key, uint64_t hash, struct buf *row)
 {
-	int err = fault_hit("store.read"), c = -1, found;
-	uint8_t room[RUN_FENCES_BLOCK_BYTES_MAX];
-	struct bytes k, v;
-	struct block b;
-	uint64_t number;
-
-	if (err != 0)
-		return fail_fault(r, "read", err);
-	if (r->old != NULL)
-		return run_space(key) == r->space ? old_store_get(r->old, without_space(key), row) : 0;
-	if (!run_filter_has(r->filter, hash))
-		return 0;
-	found = find_by_fences(r, key, room, &b) ? 0 : find_block(r, key, &number, &b);
-	while (found == 0 && c < 0 && block_next(&b.rows, &k, &v))
-		c = bytes_cmp(k, key);
-	if (found == 0 && c == 0) {
-		buf_bytes(row, v);
-		found = 1;
-	}
-	sqlite3_reset(r->find);
-	return found;
+	if (r->sql != NULL)
+		return sql_run_get(r->sql, key, hash, row);
+	return result_of(r, is_struck("store.read") ? SST_FAILED : sst_get(r->sst, key, row));
 }
-
-static int read_worth(struct run *r, struct bytes key, uint64_t hash, struct store_worth *out)
-{
-	struct buf row = { 0 };
-	int found = run_get(r, key, hash, &row);
-
-	if (found > 0)
-		*out = blob_row_worth(without_space(key), buf_view(&row));
-	buf_fini(&row);
-	return found;
-}
-
-/* Slots that are likely to be looked at are read together. */
-#define SLOTS 6
 
 int run_worth(struct run *r, struct bytes key, uint64_t hash, struct store_worth *out)
 {
-	uint64_t slots, at;
-	uint8_t slot[SLOTS * RUN_WORTH_BYTES];
+	uint32_t size;
+	int found;
 
-	if (r->old == NULL && !run_filter_has(r->filter, hash))
-		return 0;
-	if (r->old == NULL && r->worths == NULL &&
-	    sqlite3_blob_open(r->db, "main", "worth", "slots", 1, 0, &r->worths) != SQLITE_OK)
-		return fail(r, "the table of sizes");
-	slots = r->old == NULL ? (uint64_t)sqlite3_blob_bytes(r->worths) / RUN_WORTH_BYTES : 0;
-	if (slots == 0)
-		return read_worth(r, key, hash, out);
-	at = run_worth_slot(hash, slots);
-	for (uint64_t seen = 0; seen < slots;) {
-		uint64_t n = slots - at < SLOTS ? slots - at : SLOTS;
-
-		if (sqlite3_blob_read(r->worths, slot, (int)(n * RUN_WORTH_BYTES), (int)(at * RUN_WORTH_BYTES)) !=
-		    SQLITE_OK)
-			return fail(r, "the table of sizes");
-		for (uint64_t i = 0; i < n; i++) {
-			uint32_t tag = load_u32(slot + i * RUN_WORTH_BYTES),
-				 worth = load_u32(slot + i * RUN_WORTH_BYTES + 4);
-
-			if (tag == 0)
-				return 0;
-			if (tag != run_worth_tag(hash))
-				continue;
-			out->rows = worth > 0;
-			out->bytes = worth > 0 ? worth - 1 : 0;
-			return 1;
-		}
-		seen += n;
-		at = (at + n) % slots;
+	if (r->sql != NULL)
+		return sql_run_worth(r->sql, key, hash, out);
+	found = result_of(r, sst_size(r->sst, hash, &size));
+	if (found > 0) {
+		out->rows = size > 0;
+		out->bytes = size > 0 ? size - 1 : 0;
 	}
-	return 0;
+	return found;
 }
 
 bool run_collection_of(struct bytes from, struct bytes until, struct run_collection *out)
 {
 	struct bytes low = bytes_cmp(from, until) <= 0 ? from : until;
-	size_t n = low.n > RUN_COLLECTION_BYTES ? key_partition_n(without_space(low)) : 0;
+	size_t n = low.n > RUN_COLLECTION_BYTES ? key_partition_n(run_short_key(low)) : 0;
 
 	if (n == 0 || from.n < RUN_COLLECTION_BYTES || until.n < RUN_COLLECTION_BYTES ||
 	    memcmp(from.p, until.p, RUN_COLLECTION_BYTES) != 0)
@@ -404,227 +228,122 @@ bool run_collection_of(struct bytes from, struct bytes until, struct run_collect
 	return true;
 }
 
-bool run_may_have(const struct run *r, const struct run_collection *c)
+int run_may_have(struct run *r, const struct run_collection *c)
 {
-	return r->collections.n == 0 || run_filter_has(r->collections, c->hash) || run_filter_has(r->filter, c->item);
-}
+	int collection, item;
 
-/* --- walking ------------------------------------------------------------------------------------------------------ */
-
-struct run_walk *run_seek(struct run *r, struct bytes from, bool reverse)
-{
-	struct run_walk *w = mem_new(sizeof *w);
-	struct block b;
-	int found = 0;
-
-	w->run = r;
-	w->reverse = reverse;
-	r->walks++;
-	buf_bytes(&w->from, from);
-	if (r->old != NULL) {
-		uint32_t space = from.n > 0 ? run_space(from) : r->space;
-		bool beyond = reverse ? space < r->space : space > r->space;
-
-		/* A key of another space sorts before or after all rows of this file. */
-		w->old = beyond ? NULL
-		                : old_store_seek(r->old, space == r->space ? without_space(from) : BYTES_NONE, reverse);
-		found = beyond || w->old != NULL ? 0 : -1;
-	} else {
-		w->read = r->spares > 0 ? r->spare[--r->spares]
-		                        : prepare(r, "SELECT data FROM block WHERE number = ?1");
-		w->next = reverse ? r->blocks : 1;
-		if (w->read != NULL && from.n > 0) {
-			found = find_block(r, from, &w->next, &b);
-			sqlite3_reset(r->find);
-		}
-		if (w->read == NULL)
-			found = -1;
-	}
-	if (found == 0)
-		return w;
-	run_end(w);
-	return NULL;
-}
-
-/* The rows of a block that a reverse walk may give out, in order. */
-static void reverse_block(struct run_walk *w)
-{
-	struct bytes key, row;
-
-	while (block_next(&w->rows, &key, &row) && (w->from.n == 0 || bytes_cmp(key, buf_view(&w->from)) <= 0)) {
-		if (w->nback == w->cap) {
-			w->cap = w->cap > 0 ? 2 * w->cap : 64;
-			w->back = mem_resize(w->back, w->cap * sizeof *w->back);
-		}
-		w->back[w->nback].key = key;
-		w->back[w->nback++].row = row;
-	}
-	w->rows = BYTES_NONE;
-}
-
-static bool next_here(struct run_walk *w, struct bytes *key, struct bytes *row)
-{
-	if (!w->reverse) {
-		while (block_next(&w->rows, key, row))
-			if (w->from.n == 0 || bytes_cmp(*key, buf_view(&w->from)) >= 0) {
-				buf_clear(&w->from); /* the following rows need no comparison */
-				return true;
-			}
-		return false;
-	}
-	if (w->nback == 0)
-		return false;
-	*key = w->back[--w->nback].key;
-	*row = w->back[w->nback].row;
-	return true;
-}
-
-static int select_block(struct run_walk *w, struct block *out)
-{
-	struct run *r = w->run;
-	int rc;
-
-	sqlite3_reset(w->read);
-	sqlite3_bind_int64(w->read, 1, (int64_t)w->next);
-	rc = sqlite3_step(w->read);
-	if (rc != SQLITE_ROW)
-		return rc == SQLITE_DONE ? damaged(r, "the table of blocks") : fail(r, "the table of blocks");
-	return block_open(sql_column(w->read, 0), r->number, w->next, out) ? 0 : damaged(r, "a block");
-}
-
-static int next_block(struct run_walk *w)
-{
-	struct run *r = w->run;
-	struct block b;
-
-	if (!open_mapped(r, w->next, &b) && select_block(w, &b) != 0)
-		return -1;
-	w->rows = b.rows;
-	if (w->reverse)
-		reverse_block(w);
-	if (w->reverse)
-		w->next--;
-	else
-		w->next = w->next < r->blocks ? w->next + 1 : 0;
-	return 0;
-}
-
-static int next_old(struct run_walk *w, struct bytes *key, struct bytes *row)
-{
-	struct bytes k;
-	int r = w->old != NULL ? old_store_next(w->old, &k, row) : 0;
-
-	if (r <= 0)
-		return r;
-	run_key(&w->key, w->run->space, k);
-	*key = buf_view(&w->key);
-	return 1;
-}
-
-int run_next(struct run_walk *w, struct bytes *key, struct bytes *row)
-{
-	int err = fault_hit("store.read");
-
-	if (err != 0)
-		return fail_fault(w->run, "read", err);
-	if (w->run->old != NULL)
-		return next_old(w, key, row);
-	while (!next_here(w, key, row)) {
-		if (w->next == 0)
-			return 0;
-		if (next_block(w) != 0)
-			return -1;
-	}
-	return 1;
-}
-
-void run_end(struct run_walk *w)
-{
-	struct run *r = w != NULL ? w->run : NULL;
-
-	if (w == NULL)
-		return;
-	r->walks--;
-	if (w->read != NULL)
-		sqlite3_reset(w->read);
-	if (w->read != NULL && r->spares < SPARES_MAX)
-		r->spare[r->spares++] = w->read;
-	else
-		sqlite3_finalize(w->read);
-	old_store_end(w->old);
-	buf_fini(&w->from);
-	buf_fini(&w->key);
-	free(w->back);
-	free(w);
-}
-
-/* --- locks -------------------------------------------------------------------------------------------------------- */
-
-struct with_space {
-	uint32_t space;
-	void (*each)(void *arg, struct bytes key);
-	void *arg;
-	struct buf key;
-};
-
-static void add_space(void *arg, struct bytes key)
-{
-	struct with_space *a = arg;
-
-	run_key(&a->key, a->space, key);
-	a->each(a->arg, buf_view(&a->key));
+	if (r->sql != NULL)
+		return sql_run_may_have(r->sql, c);
+	collection = run_may_have_key(r, c->hash);
+	if (collection != 0 && collection != RUN_MISSED)
+		return collection;
+	item = run_may_have_key(r, c->item);
+	return item != 0 ? item : collection;
 }
 
 int run_locked(struct run *r, void (*each)(void *arg, struct bytes key), void *arg)
 {
-	struct cur c = cur_of(r->locked);
+	struct bytes keys;
+	int rc;
 
-	if (r->old != NULL) {
-		struct with_space a = { .space = r->space, .each = each, .arg = arg };
-		int rc = old_store_locked(r->old, add_space, &a);
-
-		buf_fini(&a.key);
-		return rc;
-	}
-	while (!c.bad && !cur_done(&c))
+	if (r->sql != NULL)
+		return sql_run_locked(r->sql, each, arg);
+	rc = result_of(r, sst_locked(r->sst, &keys));
+	for (struct cur c = cur_of(keys); !c.bad && !cur_done(&c);)
 		each(arg, cur_lenbytes(&c));
-	return 0;
+	return rc;
+}
+
+/* --- walking ------------------------------------------------------------------------------------------------------ */
+
+struct run_walk *run_seek_range(struct run *r, struct bytes from, struct bytes until, bool reverse, bool narrow)
+{
+	struct run_walk w = { .run = r };
+
+	if (r->sst != NULL)
+		w.sst = sst_walk_new(r->sst, from, until, reverse, narrow);
+	else if ((w.sql = sql_run_seek(r->sql, from, reverse)) == NULL)
+		return NULL;
+	r->walks++;
+	return mem_copy(&w, sizeof w);
+}
+
+struct run_walk *run_seek(struct run *r, struct bytes from, bool reverse)
+{
+	return run_seek_range(r, from, BYTES_NONE, reverse, false);
+}
+
+int run_next(struct run_walk *w, struct bytes *key, struct bytes *row)
+{
+	if (w->sql != NULL)
+		return sql_run_next(w->sql, key, row);
+	return result_of(w->run, is_struck("store.read") ? SST_FAILED : sst_walk_next(w->sst, key, row));
+}
+
+void run_ahead(struct run_walk *w)
+{
+	if (w->sst != NULL)
+		sst_walk_ahead(w->sst);
+}
+
+struct bytes run_rest(const struct run_walk *w)
+{
+	return w->sst != NULL ? sst_walk_rest(w->sst) : BYTES_NONE;
+}
+
+void run_end(struct run_walk *w)
+{
+	if (w == NULL)
+		return;
+	w->run->walks--;
+	sql_run_end(w->sql);
+	sst_walk_free(w->sst);
+	free(w);
 }
 
 /* --- checking ----------------------------------------------------------------------------------------------------- */
 
+struct search {
+	const struct run_remains *to;
+	struct buf after; /* the least key above the last sound row */
+	bool lost;
+};
+
+static void note_loss(void *arg)
+{
+	((struct search *)arg)->lost = true;
+}
+
+static int pass_rows_on(void *arg, struct bytes rows)
+{
+	struct search *s = arg;
+	struct bytes key, row;
+	int rc = 0;
+
+	while (rc == 0 && block_next(&rows, &key, &row)) {
+		if (s->lost)
+			s->to->lost(s->to->arg, buf_view(&s->after), key);
+		s->lost = false;
+		buf_set(&s->after, key);
+		buf_u8(&s->after, 0);
+		rc = s->to->row != NULL ? s->to->row(s->to->arg, key, row) : 0;
+	}
+	return rc;
+}
+
+int run_find_remains(struct run *r, const struct run_remains *to)
+{
+	struct search s = { .to = to };
+	int rc = sst_salvage(r->sst, &(struct sst_salvage){ pass_rows_on, note_loss, &s });
+
+	if (rc == 0 && s.lost)
+		to->lost(to->arg, buf_view(&s.after), BYTES_NONE);
+	buf_fini(&s.after);
+	return rc;
+}
+
 int run_check(struct run *r, void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
 {
-	struct run_walk *w = run_seek(r, BYTES_NONE, false);
-	struct buf from = { 0 };
-	bool damaged = false;
-	struct bytes key, row;
-	int rc = w != NULL ? 0 : -1;
-
-	while (r->old != NULL && rc == 0 && (rc = run_next(w, &key, &row)) > 0)
-		rc = 0;
-	for (uint64_t number = 1; r->old == NULL && rc == 0 && number <= r->blocks; number++) {
-		struct block b;
-
-		sqlite3_reset(w->read);
-		sqlite3_bind_int64(w->read, 1, (int64_t)number);
-		if (sqlite3_step(w->read) != SQLITE_ROW) {
-			rc = fail(r, "the table of blocks");
-		} else if (!block_open(sql_column(w->read, 0), r->number, number, &b)) {
-			damaged = true; /* up to the first key of the next good one */
-		} else {
-			struct bytes rows = b.rows;
-
-			if (damaged && block_next(&rows, &key, &row))
-				each(arg, buf_view(&from), key);
-			damaged = false;
-			buf_clear(&from);
-			buf_bytes(&from, b.until);
-		}
-	}
-	if (rc == 0 && damaged)
-		each(arg, buf_view(&from), BYTES_NONE);
-	run_end(w);
-	buf_fini(&from);
-	return rc;
+	return r->sql != NULL ? sql_run_check(r->sql, each, arg)
+	                      : run_find_remains(r, &(struct run_remains){ .lost = each, .arg = arg });
 }

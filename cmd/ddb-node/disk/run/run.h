@@ -1,12 +1,13 @@
 /*
- * run: a sorted run: an immutable file of rows in key order.  It is an SQLite database of blocks (store/block.h), with
- * a Bloom filter of its keys.  Format: ddb-store(5).
+ * run: a sorted run: an immutable file of rows in key order, with a Bloom filter of its keys.  It is an SST
+ * (disk/sst/sst.h), or in format 1 an SQLite database (sql_run.h).  Formats: ddb-store(5).
  *
  * A key here begins with the number of its space, RUN_SPACE_BYTES, big-endian.  A row with n = 0 is a tombstone.
  * A row may be a reference to a blob file (blob.h); readers get the reference.
  * Functions that return int return -1 after logging an error, with the file's name; the process must then end.  A run
  * that turns out to be damaged is renamed (run_damaged), so that the next start does without it.  A run that was opened
  * read_only keeps its name.  A reader belongs to one thread.
+ * The reads of an SST may also return RUN_MISSED (disk/cache/fetch.h), and can be repeated then.
  * Fault points: store.open, store.read.
  */
 #ifndef NODE_DISK_RUN_RUN_H
@@ -15,6 +16,7 @@
 #include "store/store.h"
 
 #define RUN_SPACE_BYTES 4
+#define RUN_MISSED (-2)
 
 /* logs it, renames the file unless read_only, returns -1 */
 int run_damaged(const char *path, const char *what, bool read_only);
@@ -26,7 +28,9 @@ uint32_t run_space(struct bytes key);
 
 struct run_writer;
 
-/* bytes and row_bytes: the expected size of the run and of one row.  They decide the page size. */
+/* name: of the new file in dir, which is open as dir_fd. */
+struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name, uint64_t number);
+/* In format 1.  bytes and row_bytes: the expected size of the run and of one row.  They decide the page size. */
 struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes, size_t row_bytes);
 int run_add(struct run_writer *w, struct bytes key, struct bytes row); /* keys ascend */
 uint64_t run_written(const struct run_writer *w);                      /* bytes of rows so far */
@@ -39,7 +43,13 @@ void run_abort(struct run_writer *w); /* the file stays, unusable */
 
 struct run;
 
-struct run *run_open(const char *path, uint64_t number, bool read_only);
+struct sst_context;
+
+bool run_is_sst(const char *path);                                       /* by the file itself, also if it is damaged */
+struct run *run_open(const char *path, uint64_t number, bool read_only); /* in either format */
+struct run *run_open_sql(const char *path, uint64_t number, bool read_only);
+/* Does no I/O.  context = NULL: it gets one of its own, whose reads wait for the disk. */
+struct run *run_open_sst(const char *path, uint64_t number, bool read_only, struct sst_context *context);
 /* a store of an earlier version: all its keys are of one space */
 struct run *run_open_old(const char *path, uint32_t space, bool read_only);
 void run_close(struct run *r);         /* no walk may be open */
@@ -47,8 +57,9 @@ bool run_is_busy(const struct run *r); /* a walk is open */
 
 /* The hash that run_get and run_worth need.  It is the same for all runs, so a read computes it once. */
 uint64_t run_hash(struct bytes key);
-/* Makes a later run_get or run_worth with this hash faster, if there is other work to do in between. */
+/* Makes a later run_may_have_key with this hash faster, if there is other work to do in between. */
 void run_prefetch(const struct run *r, uint64_t hash);
+int run_may_have_key(struct run *r, uint64_t hash); /* asks the filter.  0: the key is not in this run; else 1 */
 /* 1: found, and appended to row (a tombstone appends nothing).  0: not in this run. */
 int run_get(struct run *r, struct bytes key, uint64_t hash, struct buf *row);
 
@@ -62,12 +73,16 @@ struct run_collection {
 };
 /* False: the keys in from <= key <= until may have several partition keys. */
 bool run_collection_of(struct bytes from, struct bytes until, struct run_collection *out);
-bool run_may_have(const struct run *r, const struct run_collection *c); /* false: none of its rows is in c */
+int run_may_have(struct run *r, const struct run_collection *c); /* 0: none of its rows is in c; else 1 */
 
 struct run_walk;
 /* From the first key >= from, reverse: from the last <= from; from.n = 0: all. */
 struct run_walk *run_seek(struct run *r, struct bytes from, bool reverse);
+/* until and narrow: hints, as for sst_walk_new. */
+struct run_walk *run_seek_range(struct run *r, struct bytes from, struct bytes until, bool reverse, bool narrow);
 int run_next(struct run_walk *w, struct bytes *key, struct bytes *row); /* 1, valid until the next call; 0 at the end */
+void run_ahead(struct run_walk *w);                                     /* as sst_walk_ahead */
+struct bytes run_rest(const struct run_walk *w);                        /* as sst_walk_rest */
 void run_end(struct run_walk *w);
 
 /*
@@ -75,6 +90,15 @@ void run_end(struct run_walk *w);
  * damage is not limited to blocks.  Only for a run that was opened read_only.
  */
 int run_check(struct run *r, void (*each)(void *arg, struct bytes from, struct bytes until), void *arg);
+
+struct run_remains {
+	int (*row)(void *arg, struct bytes key, struct bytes row);      /* may be NULL; other than 0 ends the search */
+	void (*lost)(void *arg, struct bytes from, struct bytes until); /* as `each` of run_check */
+	void *arg;
+};
+
+/* Goes through the sound rows and the lost key ranges of an SST, in order.  Returns 0, or the result of `row`. */
+int run_find_remains(struct run *r, const struct run_remains *to);
 
 /* Calls each with every key that is locked here, in order. */
 int run_locked(struct run *r, void (*each)(void *arg, struct bytes key), void *arg);

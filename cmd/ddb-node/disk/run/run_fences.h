@@ -1,6 +1,6 @@
 /*
  * run_fences: fence pointers.  They find the likely block of a key in memory, and read it without an SQL statement.
- * Private to run.c.
+ * Private to sql_run.c.
  * Does not: check a block, report errors.  If the fences fail or mislead, the caller uses the run's index, and meets
  * any damage there.
  */

@@ -1,4 +1,4 @@
-/* run_format: what the writer of runs (run_write.c) and the reader (run.c) must agree on.  Private to them. */
+/* run_format: what the writers and the readers of runs must agree on, most of it for format 1.  Private to them. */
 #ifndef NODE_DISK_RUN_RUN_FORMAT_H
 #define NODE_DISK_RUN_RUN_FORMAT_H
 
@@ -13,6 +13,11 @@
 
 #define RUN_FILTER_BITS 10  /* per key: about 1 % false positives */
 #define RUN_FILTER_PROBES 6 /* an even number */
+
+static inline struct bytes run_short_key(struct bytes key) /* without its space */
+{
+	return key.n > 0 ? (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES } : key;
+}
 
 /* Mixes 8 bytes at a time (splitmix64). */
 static inline uint64_t run_filter_hash(struct bytes key)

@@ -1,7 +1,7 @@
 /*
  * run_map: finds the blocks of a run in a memory mapping of its file, and remembers where they are.  SQLite would
  * search a B-tree for each block and copy it; in a large store each step of that search misses the processor's cache.
- * Private to run.c.  Source: https://www.sqlite.org/fileformat2.html, B-tree Pages.
+ * Private to sql_run.c.  Source: https://www.sqlite.org/fileformat2.html, B-tree Pages.
  * Does not: check a block, report errors, follow overflow pages.  If the map fails or misleads, the caller asks SQLite,
  * and meets any damage there.  A disk error raises SIGBUS (sql_sigbus.h).
  */

@@ -4,49 +4,93 @@
 #include <uthash.h>
 
 #include "base/mem.h"
+#include "disk/sst/sst.h"
 
-#define CACHE_SLOTS 128 /* a power of two */
+#define RECENT_SLOTS 1024 /* a power of two */
 
-struct pooled {
-	UT_hash_handle hh;
-	uint64_t number, used; /* used: the pool's time of the last use */
+struct pooled { /* a run, or a blob file */
+	uint64_t number;
 	struct run *run;
+	struct fetch_file *blob;
+	bool sql;
+	TAILQ_ENTRY(pooled) link; /* in run_pool.sql */
+	UT_hash_handle hh;
 };
 
 struct run_pool {
-	const char *dir;
-	unsigned max;
-	bool read_only;
-	uint64_t time;
+	struct run_pool_options o;
+	struct sst_context context;
 	struct pooled *all;
+	TAILQ_HEAD(, pooled) sql; /* the least recently used first */
+	unsigned nsql;
 	/*
 	 * A direct-mapped cache in front of `all`, because one read visits a dozen runs.  A slot may be NULL or have
 	 * another run.
 	 */
-	struct pooled *cache[CACHE_SLOTS];
+	struct pooled *recent[RECENT_SLOTS];
 };
 
-struct run_pool *run_pool_new(const char *dir, unsigned max, bool read_only)
+struct run_pool *run_pool_new(const struct run_pool_options *o)
 {
 	struct run_pool *p = mem_new(sizeof *p);
 
-	p->dir = dir;
-	p->max = max;
-	p->read_only = read_only;
+	p->o = *o;
+	p->context = (struct sst_context){ .fetcher = o->fetcher, .cache = cache_new(o->cache_bytes) };
+	TAILQ_INIT(&p->sql);
 	return p;
 }
 
-static struct pooled **cache_slot(struct run_pool *p, uint64_t number)
+struct fetcher *run_pool_fetcher(const struct run_pool *p)
 {
-	return &p->cache[number % CACHE_SLOTS];
+	return p->o.fetcher;
+}
+
+struct cache_totals run_pool_totals(const struct run_pool *p)
+{
+	return cache_totals(p->context.cache);
+}
+
+static struct pooled **recent_slot(struct run_pool *p, uint64_t number)
+{
+	return &p->recent[number % RECENT_SLOTS];
+}
+
+static struct pooled *find(struct run_pool *p, uint64_t number)
+{
+	struct pooled *e = *recent_slot(p, number);
+
+	if (e != NULL && e->number == number)
+		return e;
+	HASH_FIND(hh, p->all, &number, sizeof number, e);
+	*recent_slot(p, number) = e;
+	return e;
+}
+
+static struct pooled *add(struct run_pool *p, const struct pooled *of)
+{
+	struct pooled *e = mem_copy(of, sizeof *e);
+
+	HASH_ADD(hh, p->all, number, sizeof e->number, e);
+	if (e->sql) {
+		TAILQ_INSERT_TAIL(&p->sql, e, link);
+		p->nsql++;
+		fetch_lend_files(p->o.fetcher, 1);
+	}
+	return e;
 }
 
 static void close_entry(struct run_pool *p, struct pooled *e)
 {
-	if (*cache_slot(p, e->number) == e)
-		*cache_slot(p, e->number) = NULL;
+	if (*recent_slot(p, e->number) == e)
+		*recent_slot(p, e->number) = NULL;
 	HASH_DEL(p->all, e);
+	if (e->sql) {
+		TAILQ_REMOVE(&p->sql, e, link);
+		p->nsql--;
+		fetch_lend_files(p->o.fetcher, -1);
+	}
 	run_close(e->run);
+	fetch_close(e->blob);
 	free(e);
 }
 
@@ -56,76 +100,86 @@ void run_pool_free(struct run_pool *p)
 		return;
 	while (p->all != NULL)
 		close_entry(p, p->all);
+	sst_context_fini(&p->context);
+	cache_free(p->context.cache);
 	free(p);
 }
 
-static struct pooled *least_recently_used(const struct run_pool *p)
+void run_pool_close(struct run_pool *p, uint64_t number)
 {
-	struct pooled *least = NULL;
+	struct pooled *e = find(p, number);
 
-	for (struct pooled *e = p->all; e != NULL; e = e->hh.next)
-		if (!run_is_busy(e->run) && (least == NULL || e->used < least->used))
-			least = e;
-	return least;
+	if (e != NULL)
+		close_entry(p, e);
 }
 
-static void make_room(struct run_pool *p)
-{
-	struct pooled *e;
+/* --- runs --------------------------------------------------------------------------------------------------------- */
 
-	while (HASH_COUNT(p->all) >= p->max && (e = least_recently_used(p)) != NULL)
-		close_entry(p, e);
+static void make_room_for_sql(struct run_pool *p)
+{
+	for (struct pooled *e = TAILQ_FIRST(&p->sql), *next; e != NULL && p->nsql >= p->o.sql_max; e = next) {
+		next = TAILQ_NEXT(e, link);
+		if (!run_is_busy(e->run))
+			close_entry(p, e);
+	}
 }
 
 static struct pooled *open_entry(struct run_pool *p, const struct manifest_run *of)
 {
-	struct pooled *e;
+	char *path = mem_fmt("%s/%s", p->o.dir, of->file);
 	struct run *r;
-	char *path;
 
-	make_room(p);
-	path = mem_fmt("%s/%s", p->dir, of->file);
-	r = of->old_format ? run_open_old(path, run_space(of->low), p->read_only)
-	                   : run_open(path, of->number, p->read_only);
+	if (!of->sst)
+		make_room_for_sql(p);
+	r = of->sst          ? run_open_sst(path, of->number, p->o.read_only, &p->context)
+	    : of->old_format ? run_open_old(path, run_space(of->low), p->o.read_only)
+	                     : run_open_sql(path, of->number, p->o.read_only);
 	free(path);
-	if (r == NULL)
-		return NULL;
-	e = mem_new(sizeof *e);
-	e->number = of->number;
-	e->run = r;
-	HASH_ADD(hh, p->all, number, sizeof e->number, e);
-	return e;
+	return r != NULL ? add(p, &(struct pooled){ .number = of->number, .run = r, .sql = !of->sst }) : NULL;
 }
 
 struct run *run_pool_open(struct run_pool *p, const struct manifest_run *of)
 {
-	struct pooled *e = *cache_slot(p, of->number);
+	struct pooled *e = find(p, of->number);
 
-	if (e == NULL || e->number != of->number) {
-		HASH_FIND(hh, p->all, &of->number, sizeof of->number, e);
-		if (e == NULL)
-			e = open_entry(p, of);
-		if (e == NULL)
-			return NULL;
-		*cache_slot(p, of->number) = e;
+	if (e == NULL) {
+		e = open_entry(p, of);
+	} else if (e->sql) {
+		TAILQ_REMOVE(&p->sql, e, link);
+		TAILQ_INSERT_TAIL(&p->sql, e, link);
 	}
-	e->used = ++p->time;
-	return e->run;
+	return e != NULL ? e->run : NULL;
 }
 
 void run_pool_prefetch(struct run_pool *p, uint64_t number, uint64_t hash)
 {
-	const struct pooled *e = *cache_slot(p, number);
+	const struct pooled *e = *recent_slot(p, number);
 
 	if (e != NULL && e->number == number)
 		run_prefetch(e->run, hash);
 }
 
-void run_pool_close(struct run_pool *p, uint64_t number)
-{
-	struct pooled *e;
+/* --- blob files --------------------------------------------------------------------------------------------------- */
 
-	HASH_FIND(hh, p->all, &number, sizeof number, e);
+static struct fetch_file *blob_of(struct run_pool *p, uint64_t number)
+{
+	struct pooled *e = find(p, number);
+	char *path;
+
 	if (e != NULL)
-		close_entry(p, e);
+		return e->blob;
+	path = blob_path(p->o.dir, number);
+	e = add(p, &(struct pooled){ .number = number, .blob = fetch_open(p->o.fetcher, path) });
+	free(path);
+	return e->blob;
+}
+
+int run_pool_read_blob(struct run_pool *p, const struct blob_ref *ref, struct buf *out)
+{
+	return blob_fetch(blob_of(p, ref->file), ref, p->o.read_only, out);
+}
+
+void run_pool_blob_ahead(struct run_pool *p, const struct blob_ref *ref)
+{
+	fetch_ahead(blob_of(p, ref->file), (struct fetch_range){ ref->at, ref->n });
 }

@@ -1,8 +1,12 @@
 #include "disk/run/run_salvage.h"
 
+#include <fcntl.h>
 #include <sqlite3.h>
+#include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "disk/run/blob.h"
 #include "disk/run/run.h"
@@ -74,27 +78,42 @@ bool run_salvage_has_blobs(const char *dir, const char *path, uint64_t number)
 	return more == 0;
 }
 
-static void lose_key(struct bytes key, void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
-{
-	struct buf next = { 0 };
+struct copy {
+	const char *dir;
+	struct run_writer *to;
+	void (*each)(void *arg, struct bytes from, struct bytes until);
+	void *arg;
+};
 
-	buf_bytes(&next, key);
-	buf_u8(&next, 0);
-	each(arg, key, buf_view(&next));
-	buf_fini(&next);
+static void lose_range(void *arg, struct bytes from, struct bytes until)
+{
+	struct copy *c = arg;
+
+	c->each(c->arg, from, until);
 }
 
-int run_salvage(const char *dir, const char *from, const char *to, const struct manifest_run *run,
-                void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
+static int copy_row(void *arg, struct bytes key, struct bytes row)
 {
-	struct run_writer *w = run_create(to, run->number, run->bytes, 0);
-	struct salvage s = { .run = run->number };
+	struct copy *c = arg;
+	struct buf next = { 0 };
+
+	if (is_readable(c->dir, row))
+		return run_add(c->to, key, row);
+	buf_bytes(&next, key);
+	buf_u8(&next, 0);
+	lose_range(c, key, buf_view(&next));
+	buf_fini(&next);
+	return 0;
+}
+
+static int copy_sql(struct copy *c, const char *from, uint64_t run)
+{
+	struct salvage s = { .run = run };
 	struct buf until = { 0 }; /* the first key after the last sound block */
 	bool lost = false, end = false;
-	int r = w != NULL ? 0 : -1;
+	int r = 0;
 
-	if (r == 0)
-		open_run(&s, from);
+	open_run(&s, from);
 	for (uint64_t number = 1; number <= s.blocks && !end && r == 0; number++) {
 		struct bytes key, row;
 		struct block b;
@@ -105,25 +124,52 @@ int run_salvage(const char *dir, const char *from, const char *to, const struct 
 		}
 		while (r == 0 && block_next(&b.rows, &key, &row)) {
 			if (lost)
-				each(arg, buf_view(&until), key);
+				lose_range(c, buf_view(&until), key);
 			lost = false;
-			if (is_readable(dir, row))
-				r = run_add(w, key, row);
-			else
-				lose_key(key, each, arg);
+			r = copy_row(c, key, row);
 		}
 		end = b.until.n == 0;
-		buf_clear(&until);
-		buf_bytes(&until, b.until);
+		buf_set(&until, b.until);
 	}
 	if (!end)
-		each(arg, buf_view(&until), BYTES_NONE);
-	if (r == 0)
-		r = run_finish(w);
-	else
-		run_abort(w);
+		lose_range(c, buf_view(&until), BYTES_NONE);
 	sqlite3_finalize(s.read);
 	sqlite3_close(s.db);
 	buf_fini(&until);
 	return r;
+}
+
+static int copy_sst(struct copy *c, const char *from, uint64_t run)
+{
+	struct run *r = run_open_sst(from, run, true, NULL);
+	int rc = r != NULL ? run_find_remains(r, &(struct run_remains){ copy_row, lose_range, c }) : -1;
+
+	run_close(r);
+	return rc;
+}
+
+static struct run_writer *create_sst(const char *dir, const char *path, uint64_t number)
+{
+	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct run_writer *w;
+
+	if (fd < 0) {
+		log_err("%s: %m", dir);
+		return NULL;
+	}
+	w = run_create_sst(dir, fd, strrchr(path, '/') + 1, number);
+	close(fd);
+	return w;
+}
+
+int run_salvage(const char *dir, const char *from, const char *to, const struct manifest_run *run,
+                void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
+{
+	struct copy c = { .dir = dir, .each = each, .arg = arg };
+
+	c.to = run->sst ? create_sst(dir, to, run->number) : run_create(to, run->number, run->bytes, 0);
+	if (c.to != NULL && (run->sst ? copy_sst : copy_sql)(&c, from, run->number) == 0)
+		return run_finish(c.to);
+	run_abort(c.to);
+	return -1;
 }

@@ -7,7 +7,7 @@
 /*
  * Copies the sound blocks of the file `from` to the new file `to`, and calls each with every lost key range, from <=
  * key < until (n = 0: unbounded).  Returns -1 after logging why nothing could be written.  The new file is not synced.
- * A row is also lost if it cannot be read from its blob file in dir.
+ * Both are paths of files in dir.  A row is also lost if it cannot be read from its blob file there.
  */
 int run_salvage(const char *dir, const char *from, const char *to, const struct manifest_run *run,
                 void (*each)(void *arg, struct bytes from, struct bytes until), void *arg);

@@ -1,116 +1,42 @@
-#include <errno.h>
-#include <sqlite3.h>
+/* Writes a run in either format.  This file knows what keys and rows mean; the writers of the formats do not. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "base/log.h"
 #include "base/mem.h"
+#include "disk/run/append_file.h"
 #include "disk/run/blob.h"
-#include "disk/run/run.h"
 #include "disk/run/run_format.h"
-#include "disk/run/run_sums.h"
-#include "disk/run/sql.h"
-#include "store/block.h"
-#include "store/store.h"
+#include "disk/run/sql_run.h"
+#include "disk/run/sql_vfs.h"
+#include "store/system_row.h"
 
-#define PAGE_BYTES 65536u
-#define PAGE_BYTES_SMALL 4096u
-#define LARGE_ROW_BYTES 16384u
-#define LARGE_ROW_PAGES 6u
-#define SMALL_RUN_BYTES (1u << 20)
+#define WRITE_BYTES (64u << 10) /* of an SST at once */
 
-#define CACHE_KB 2048 /* with less, pages are written again and again before they are full */
-
-struct run_writer {
-	sqlite3 *db;
-	char *path;
-	uint64_t number;
-	sqlite3_stmt *put_block, *put_place;
-	uint64_t blocks, rows, bytes, nlocked;
-	struct buf block, first; /* the one under construction, and its first key */
-	struct buf locked, fences;
-	uint64_t *hashes;      /* of all keys */
-	uint64_t *collections; /* of the partition keys that the second filter has */
-	size_t ncollections, cap_collections;
-	uint8_t collection[RUN_COLLECTION_BYTES]; /* the last of them */
-	uint32_t *worths;                         /* of all rows, as in the table */
-	size_t cap;
+struct run_writer { /* it has either sql, or sst and file */
+	struct sql_run_writer *sql;
+	struct sst_write *sst;
+	struct append_file file;
+	uint64_t number, bytes, locked;
+	bool in_collection;
+	uint8_t collection[RUN_COLLECTION_BYTES]; /* the last one that the filter has got */
 };
-
-static int fail(const struct run_writer *w, const char *what)
-{
-	errno = sqlite3_errcode(w->db) == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(w->db);
-	log_err("%s: %s: %s%s%s", w->path, what, sqlite3_errmsg(w->db), errno != 0 ? ": " : "",
-	        errno != 0 ? strerror(errno) : "");
-	return -1;
-}
-
-static int exec(struct run_writer *w, const char *text)
-{
-	return sqlite3_exec(w->db, text, NULL, NULL, NULL) == SQLITE_OK ? 0 : fail(w, "write");
-}
-
-static sqlite3_stmt *prepare(struct run_writer *w, const char *text)
-{
-	sqlite3_stmt *s = NULL;
-
-	if (sqlite3_prepare_v3(w->db, text, -1, SQLITE_PREPARE_PERSISTENT, &s, NULL) != SQLITE_OK)
-		fail(w, "write");
-	return s;
-}
-
-static int step(struct run_writer *w, sqlite3_stmt *s)
-{
-	int rc = sqlite3_step(s);
-
-	sqlite3_reset(s);
-	return rc == SQLITE_DONE ? 0 : fail(w, "write");
-}
-
-/*
- * Several blocks fill a large page well, but a row that takes most of a page wastes the rest.  With smaller pages such
- * a row goes to overflow pages, and only the last of those is partly empty.  SQLite writes each page separately, so
- * pages are no smaller than needed.  Small runs get the smallest pages, because each of their six tables takes at least
- * one.
- */
-static unsigned page_bytes(uint64_t bytes, size_t row_bytes)
-{
-	unsigned page = PAGE_BYTES;
-
-	if (bytes < SMALL_RUN_BYTES)
-		return PAGE_BYTES_SMALL;
-	while (row_bytes > LARGE_ROW_BYTES && page > PAGE_BYTES_SMALL && page * LARGE_ROW_PAGES > row_bytes)
-		page /= 2;
-	return page;
-}
 
 struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes, size_t row_bytes)
 {
-	struct run_writer *w = mem_new(sizeof *w);
-	char text[256];
+	struct run_writer w = { .sql = sql_run_create(path, number, bytes, row_bytes) };
 
-	w->path = mem_str(path);
+	return w.sql != NULL ? mem_copy(&w, sizeof w) : NULL;
+}
+
+struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name, uint64_t number)
+{
+	struct run_writer *w = mem_new(sizeof *w);
+
+	w->sst = sst_write_new(number);
 	w->number = number;
-	sqlite3_snprintf(sizeof text, text,
-	                 "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; PRAGMA locking_mode=EXCLUSIVE;"
-	                 "PRAGMA page_size=%d; PRAGMA application_id=%d; PRAGMA user_version=%d; PRAGMA cache_size=-%d",
-	                 (int)page_bytes(bytes, row_bytes), RUN_APPLICATION_ID, RUN_VERSION, CACHE_KB);
-	if (sql_open(path, SQL_CREATE, &w->db) != SQLITE_OK) {
-		fail(w, "create");
-	} else if (exec(w, text) == 0 &&
-	           exec(w, "BEGIN;"
-	                   "CREATE TABLE block (number INTEGER PRIMARY KEY, data BLOB NOT NULL);"
-	                   "CREATE TABLE place (first BLOB PRIMARY KEY, number INTEGER NOT NULL) WITHOUT ROWID;"
-	                   "CREATE TABLE fence (keys BLOB NOT NULL);"
-	                   "CREATE TABLE worth (slots BLOB NOT NULL);"
-	                   "CREATE TABLE collection (filter BLOB NOT NULL, sum INTEGER NOT NULL);"
-	                   "CREATE TABLE summary (blocks INTEGER NOT NULL, filter BLOB NOT NULL, locked BLOB NOT NULL,"
-	                   " sum INTEGER NOT NULL);") == 0) {
-		w->put_block = prepare(w, "INSERT INTO block VALUES (?1, ?2)");
-		w->put_place = prepare(w, "INSERT INTO place VALUES (?1, ?2)");
-		if (w->put_block != NULL && w->put_place != NULL)
-			return w;
-	}
+	if (append_file_open(&w->file, dir, dir_fd, name) == 0)
+		return w;
 	run_abort(w);
 	return NULL;
 }
@@ -119,94 +45,64 @@ void run_abort(struct run_writer *w)
 {
 	if (w == NULL)
 		return;
-	sqlite3_finalize(w->put_block);
-	sqlite3_finalize(w->put_place);
-	sqlite3_close(w->db);
-	buf_fini(&w->block);
-	buf_fini(&w->first);
-	buf_fini(&w->locked);
-	buf_fini(&w->fences);
-	free(w->hashes);
-	free(w->collections);
-	free(w->worths);
-	free(w->path);
+	sql_run_abort(w->sql);
+	if (w->sst != NULL)
+		append_file_close(&w->file);
+	sst_write_free(w->sst);
 	free(w);
 }
 
-/* until: the first key of the next block; nothing: this is the last one. */
-static int end_block(struct run_writer *w, struct bytes until)
+/* The end of a large run comes at once, and is written in parts like the rest. */
+static int write_output(struct run_writer *w)
 {
-	block_seal(&w->block, w->number, ++w->blocks, until);
-	sqlite3_bind_int64(w->put_block, 1, (int64_t)w->blocks);
-	sql_bind(w->put_block, 2, buf_view(&w->block));
-	/* The first block is indexed under the empty key, so that every key maps to a block. */
-	sql_bind(w->put_place, 1, w->blocks > 1 ? buf_view(&w->first) : BYTES_NONE);
-	sqlite3_bind_int64(w->put_place, 2, (int64_t)w->blocks);
-	return step(w, w->put_block) == 0 ? step(w, w->put_place) : -1;
-}
+	struct buf *out = sst_write_output(w->sst);
+	size_t part = sql_vfs_part_bytes();
+	int r = 0;
 
-static void begin_block(struct run_writer *w, struct bytes key)
-{
-	uint8_t fence[RUN_FENCE_BYTES];
-
-	store_be64(fence, bytes_head(key));
-	if (w->blocks < RUN_FENCES_MAX)
-		buf_put(&w->fences, fence, sizeof fence);
-	block_begin(&w->block);
-	buf_clear(&w->first);
-	buf_bytes(&w->first, key);
+	for (size_t at = 0; at < out->n && r == 0; at += part)
+		r = append_file_add(&w->file, (struct bytes){ out->p + at, MIN(out->n - at, part) }, part);
+	buf_clear(out);
+	return r;
 }
 
 /* Keys come in order, so those of one partition key come together. */
 static void add_collection(struct run_writer *w, struct bytes key)
 {
-	struct bytes short_key = { key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
+	struct bytes short_key = run_short_key(key);
+	uint64_t hash;
 
 	if (key.n <= RUN_COLLECTION_BYTES ||
-	    (w->ncollections > 0 && memcmp(key.p, w->collection, RUN_COLLECTION_BYTES) == 0) ||
+	    (w->in_collection && memcmp(key.p, w->collection, RUN_COLLECTION_BYTES) == 0) ||
 	    key_partition_n(short_key) == short_key.n)
 		return;
-	if (w->ncollections == w->cap_collections) {
-		w->cap_collections = w->cap_collections > 0 ? 2 * w->cap_collections : 256;
-		w->collections = mem_resize(w->collections, w->cap_collections * sizeof *w->collections);
-	}
 	memcpy(w->collection, key.p, RUN_COLLECTION_BYTES);
-	w->collections[w->ncollections++] = run_filter_hash((struct bytes){ key.p, RUN_COLLECTION_BYTES });
-}
-
-/* Items are looked up one by one.  System rows, above all those of change logs, are read in order. */
-static size_t block_bytes(struct bytes short_key)
-{
-	return key_is_system(short_key) ? BLOCK_BYTES_IN_ORDER : BLOCK_BYTES;
+	w->in_collection = true;
+	hash = run_filter_hash((struct bytes){ key.p, RUN_COLLECTION_BYTES });
+	if (w->sql != NULL)
+		sql_run_add_collection(w->sql, hash);
+	else
+		sst_write_add_hash(w->sst, hash);
 }
 
 int run_add(struct run_writer *w, struct bytes key, struct bytes row)
 {
-	struct bytes short_key = { key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
-	struct store_worth worth = blob_row_worth(short_key, row);
+	struct store_worth worth = blob_row_worth(run_short_key(key), row);
+	struct sst_write_row r = {
+		.key = key,
+		.row = row,
+		.hash = run_filter_hash(key),
+		.in_order = system_row_is(run_short_key(key)), /* above all, those of change logs */
+		.size = worth.rows > 0 ? (uint32_t)worth.bytes + 1 : 0,
+		.locked = worth.locked,
+	};
 
-	if (w->rows > 0 && w->block.n + key.n + row.n > block_bytes(short_key)) {
-		if (end_block(w, key) != 0)
-			return -1;
-		begin_block(w, key);
-	} else if (w->rows == 0) {
-		begin_block(w, key);
-	}
-	block_add(&w->block, key, row);
-	if (w->rows == w->cap) {
-		w->cap = w->cap > 0 ? 2 * w->cap : 1024;
-		w->hashes = mem_resize(w->hashes, w->cap * sizeof *w->hashes);
-		w->worths = mem_resize(w->worths, w->cap * sizeof *w->worths);
-	}
-	w->worths[w->rows] = worth.rows > 0 ? (uint32_t)worth.bytes + 1 : 0;
-	w->hashes[w->rows++] = run_filter_hash(key);
 	w->bytes += key.n + row.n;
+	w->locked += worth.locked;
 	add_collection(w, key);
-	if (worth.locked) {
-		buf_lenbytes(&w->locked, key);
-		w->nlocked++;
-	}
-	return 0;
+	if (w->sql != NULL)
+		return sql_run_add(w->sql, &r);
+	sst_write_add(w->sst, &r);
+	return sst_write_output(w->sst)->n >= WRITE_BYTES ? write_output(w) : 0;
 }
 
 uint64_t run_written(const struct run_writer *w)
@@ -216,113 +112,20 @@ uint64_t run_written(const struct run_writer *w)
 
 uint64_t run_written_locked(const struct run_writer *w)
 {
-	return w->nlocked;
-}
-
-static void filter_add(uint8_t *bits, uint64_t nbits, uint64_t h)
-{
-	uint64_t d = h >> 17 | 1;
-
-	for (int i = 0; i < RUN_FILTER_PROBES; i++, h += d)
-		bits[h % nbits / 8] |= (uint8_t)(1u << (h % nbits % 8));
-}
-
-static int put_blob(struct run_writer *w, const char *insert, struct bytes blob)
-{
-	sqlite3_stmt *s = prepare(w, insert);
-	int r;
-
-	if (s == NULL)
-		return -1;
-	sql_bind(s, 1, blob);
-	r = step(w, s);
-	sqlite3_finalize(s);
-	return r;
-}
-
-static int put_fences(struct run_writer *w)
-{
-	return w->blocks <= RUN_FENCES_MAX ? put_blob(w, "INSERT INTO fence VALUES (?1)", buf_view(&w->fences)) : 0;
-}
-
-static int put_worths(struct run_writer *w)
-{
-	uint64_t slots = run_worth_slots(w->rows), at;
-	struct bytes all = { NULL, w->rows <= RUN_WORTH_ROWS_MAX ? (size_t)slots * RUN_WORTH_BYTES : 0 };
-	uint8_t *slot = mem_new(all.n);
-	int r;
-
-	for (uint64_t i = 0; i < w->rows && all.n > 0; i++) {
-		at = run_worth_slot(w->hashes[i], slots);
-		while (load_u32(slot + at * RUN_WORTH_BYTES) != 0)
-			at = (at + 1) % slots;
-		store_u32(slot + at * RUN_WORTH_BYTES, run_worth_tag(w->hashes[i]));
-		store_u32(slot + at * RUN_WORTH_BYTES + 4, w->worths[i]);
-	}
-	all.p = slot;
-	r = put_blob(w, "INSERT INTO worth VALUES (?1)", all);
-	free(slot);
-	return r;
-}
-
-/* To be freed. */
-static struct bytes filter_of(const uint64_t *hashes, uint64_t n)
-{
-	struct bytes filter = { NULL, (size_t)(n * RUN_FILTER_BITS / 8 + 8) };
-	uint8_t *bits = mem_new(filter.n);
-
-	for (uint64_t i = 0; i < n; i++)
-		filter_add(bits, filter.n * 8, hashes[i]);
-	filter.p = bits;
-	return filter;
-}
-
-static int put_collections(struct run_writer *w)
-{
-	struct bytes filter = filter_of(w->collections, w->ncollections);
-	sqlite3_stmt *s = prepare(w, "INSERT INTO collection VALUES (?1, ?2)");
-	int r = -1;
-
-	if (s != NULL) {
-		sql_bind(s, 1, filter);
-		sqlite3_bind_int64(s, 2, run_collections_sum(w->number, filter));
-		r = step(w, s);
-		sqlite3_finalize(s);
-	}
-	free((void *)filter.p);
-	return r;
-}
-
-static int put_summary(struct run_writer *w)
-{
-	struct bytes filter = filter_of(w->hashes, w->rows);
-	sqlite3_stmt *s = prepare(w, "INSERT INTO summary VALUES (?1, ?2, ?3, ?4)");
-	int r = -1;
-
-	if (s != NULL) {
-		sqlite3_bind_int64(s, 1, (int64_t)w->blocks);
-		sql_bind(s, 2, filter);
-		sql_bind(s, 3, buf_view(&w->locked));
-		sqlite3_bind_int64(s, 4, run_summary_sum(w->number, w->blocks, filter, buf_view(&w->locked)));
-		r = step(w, s);
-		sqlite3_finalize(s);
-	}
-	free((void *)filter.p);
-	return r;
+	return w->locked;
 }
 
 int run_finish(struct run_writer *w)
 {
 	int r;
 
-	if (w->rows == 0)
-		begin_block(w, BYTES_NONE);
-	r = end_block(w, BYTES_NONE) == 0 && put_fences(w) == 0 && put_worths(w) == 0 && put_collections(w) == 0 &&
-	                    put_summary(w) == 0
-	            ? exec(w, "COMMIT")
-	            : -1;
-	if (r == 0 && run_sums_put(w->db, w->number) != SQLITE_OK)
-		r = fail(w, "checksums");
+	if (w->sql != NULL) {
+		r = sql_run_finish(w->sql);
+		w->sql = NULL;
+	} else {
+		sst_write_end(w->sst);
+		r = write_output(w) == 0 ? append_file_end(&w->file, w->number) : -1;
+	}
 	run_abort(w);
 	return r;
 }

@@ -26,6 +26,11 @@ void sql_vfs_hurry(bool yes)
 	part_bytes = yes ? SQL_VFS_PART_BYTES_LARGE : SQL_VFS_PART_BYTES;
 }
 
+size_t sql_vfs_part_bytes(void)
+{
+	return part_bytes;
+}
+
 static struct tail *tail_of(sqlite3_file *f)
 {
 	return (struct tail *)((char *)f->pMethods - offsetof(struct tail, ours));

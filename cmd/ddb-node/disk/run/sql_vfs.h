@@ -9,6 +9,7 @@
 #define NODE_DISK_RUN_SQL_VFS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #define SQL_VFS_PART_BYTES (256u << 10)
 #define SQL_VFS_PART_BYTES_LARGE (2u << 20)
@@ -17,5 +18,6 @@
 void sql_vfs_register(void);
 /* yes: the calling thread syncs in large parts.  It then writes faster, and the syncs of others wait longer. */
 void sql_vfs_hurry(bool yes);
+size_t sql_vfs_part_bytes(void); /* of the calling thread, for the files that it writes without SQLite */
 
 #endif

@@ -178,6 +178,8 @@ static void restart(struct run *r)
 	                                                       .open_max = 3 + (unsigned)roll(r, 20) }));
 	if (roll(r, 4) > 0)
 		lsm_blob_allow(r->b.s);
+	if (roll(r, 3) > 0)
+		lsm_sst_allow(r->b.s);
 }
 
 TEST(a_store_has_what_was_applied_last)

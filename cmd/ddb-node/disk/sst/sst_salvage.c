@@ -1,0 +1,83 @@
+/*
+ * Finds the sound blocks of a damaged SST.  Blocks follow one another from the magic on, and each says how long it is.
+ * After damage the search tries every offset.  A checksum covers its offset, so nothing else passes for a block.
+ */
+#include <sys/param.h>
+
+#include "disk/sst/sst_impl.h"
+
+#define WINDOW_BYTES (256u << 10)
+#define SECTOR_BYTES 4096u
+
+struct search {
+	struct sst *sst;
+	uint64_t size;
+	struct buf window;
+	struct fetch_range valid;
+};
+
+static bool read_window(struct search *s, struct fetch_range need, size_t n)
+{
+	struct fetch_range want = { need.at, MAX(n, need.n) };
+
+	if (fetch_read(s->sst->file, need, want, buf_room(&s->window, want.n), &s->valid) == FETCH_OK)
+		return true;
+	s->valid = (struct fetch_range){ 0 };
+	return false;
+}
+
+/* NULL: the disk cannot read them.  A bad sector further on must not hide these bytes. */
+static const uint8_t *bytes_at(struct search *s, struct fetch_range r)
+{
+	if (!fetch_covers(s->valid, r) && !read_window(s, r, WINDOW_BYTES) && !read_window(s, r, r.n))
+		return NULL;
+	return s->window.p + (r.at - s->valid.at);
+}
+
+/* The sound part at this offset, or NULL.  *n: how far to go on. */
+static struct cache_item *part_at(struct search *s, uint64_t at, size_t *n, enum sst_part_kind *kind)
+{
+	const uint8_t *p = bytes_at(s, (struct fetch_range){ at, SST_PART_HEAD_BYTES });
+	size_t length = p != NULL ? sst_part_length(p) : 0;
+	struct cache_item *item;
+
+	*n = p != NULL ? 1 : SECTOR_BYTES - (size_t)(at % SECTOR_BYTES);
+	if (length == 0 || length > s->size - at)
+		return NULL;
+	p = bytes_at(s, (struct fetch_range){ at, length });
+	item = p != NULL ? sst_unpack(s->sst, (struct bytes){ p, length }, at, kind) : NULL;
+	if (item != NULL)
+		*n = length;
+	return item;
+}
+
+int sst_salvage(struct sst *t, const struct sst_salvage *to)
+{
+	struct search s = { .sst = t, .window.max = SST_PART_BYTES_MAX };
+	enum sst_part_kind kind = SST_PART_BLOCK;
+	bool lost = false;
+	int rc = 0;
+	size_t n;
+
+	if (fetch_size(t->file, &s.size) != FETCH_OK)
+		s.size = 0;
+	for (uint64_t at = SST_MAGIC_BYTES; rc == 0 && kind == SST_PART_BLOCK && at + SST_PART_HEAD_BYTES <= s.size;
+	     at += n) {
+		struct cache_item *part = part_at(&s, at, &n, &kind);
+
+		if (part == NULL) {
+			kind = SST_PART_BLOCK;
+			lost = true;
+		} else if (kind <= SST_PART_LAST_BLOCK) {
+			if (lost)
+				to->lost(to->arg);
+			lost = false;
+			rc = to->block(to->arg, cache_item_bytes(part));
+		}
+		cache_item_release(part);
+	}
+	if (rc == 0 && kind != SST_PART_LAST_BLOCK)
+		to->lost(to->arg);
+	buf_fini(&s.window);
+	return rc;
+}
