@@ -47,13 +47,18 @@ struct readers {
 
 /* --- one read ----------------------------------------------------------------------------------------------------- */
 
-/* The kernel's read-ahead would multiply a small read.  Those who read in order ask for more themselves. */
+/*
+ * The kernel's read-ahead would multiply a small read; those who read in order ask for more themselves.  An update of
+ * the access time could wait for the file system's journal.  Only a file's owner may turn that off.
+ */
 static int open_file(const char *path, struct readers_file *out)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC), error;
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOATIME), error;
 	struct statfs fs;
 	struct stat st;
 
+	if (fd < 0 && errno == EPERM)
+		fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return errno;
 	if (fstat(fd, &st) != 0) {
