@@ -13,6 +13,8 @@ struct host {
 	struct node *core;
 	struct disk disk, disk_copy;
 	struct store_mem *store, *store_copy;
+	struct dice fetch_dice; /* for misses, and the time that they take */
+	size_t fetches_due;
 	uint32_t level;
 	unsigned boots;
 	char boot_id[2];
@@ -123,6 +125,15 @@ static void on_store(struct world *w, const struct event *e)
 	store_mem_poll(h->store);
 }
 
+static void on_fetched(struct world *w, const struct event *e)
+{
+	struct host *h = (struct host *)e->to;
+
+	(void)w;
+	h->fetches_due--;
+	store_mem_fetch(h->store);
+}
+
 static void on_store_failed(void *ctx)
 {
 	const struct process *p = ctx;
@@ -187,6 +198,8 @@ static void start(struct process *p)
 	events.progress = on_progress;
 	store_mem_events(h->store, &events, on_store_failed, h);
 	store_mem_checkpoint_every(h->store, 4);
+	store_mem_miss(h->store, (unsigned[]){ 0, 0, 30, 300 }[p->w->seed % 4], dice_roll(&h->fetch_dice));
+	h->fetches_due = 0;
 	h->store_due = false;
 	if (replica_find(h->core, CATALOGUE_GROUP) == NULL)
 		create_catalogue(h);
@@ -199,6 +212,8 @@ static void end(struct process *p, enum crash how)
 	disk_crash(&h->disk, how);
 	node_free(h->core);
 	h->core = NULL;
+	if (store_mem_reads(h->store)->waits > 0)
+		world_fail("%s: node %u has not released a wait of its store", p->region->name, p->index);
 	h->boots += how == CRASH_POWER;
 	store_mem_crash(h->store, how == CRASH_POWER ? survivors : NULL, p->w);
 }
@@ -281,6 +296,8 @@ static uint64_t flush(struct process *p)
 		h->store_due = true;
 		world_at(w, w->now + 100 + world_below(w, 5 * MS), (struct event){ .happen = on_store, .to = p });
 	}
+	for (; h->fetches_due < store_mem_reads(h->store)->awaited; h->fetches_due++)
+		world_at(w, w->now + dice_spread(&h->fetch_dice, 500), (struct event){ .happen = on_fetched, .to = p });
 	return node_queued(h->core) > 0 ? w->now : node_tick_at(h->core);
 }
 
@@ -293,6 +310,7 @@ void node_host_add(struct world *w, struct region *r)
 	r->node[r->nodes++] = &h->p;
 	h->disk.host = (struct disk_host){ .ctx = h, .dice = &w->dice, .submitted = on_submitted };
 	h->store = store_mem_new();
+	dice_init(&h->fetch_dice, w->seed * 8 + r->nodes);
 	h->level = FORMAT_LEVEL_FIRST;
 	cluster_add_node(&r->cluster, r->nodes, name, name, addr, r->nodes);
 	free(addr);

@@ -106,8 +106,8 @@ struct write {
 	uint32_t made, reached;
 	uint32_t owed; /* it was ACTIVE or being deleted when it made the write, so it may not leave with it */
 	uint32_t copied, forgotten; /* it had the write when its region was copied; it has lost it by being put back */
-	bool swept;    /* a member has dropped its tombstone */
-	bool is_void;  /* it is none of the global table's, or a later plain write has replaced it */
+	bool swept;                 /* a member has dropped its tombstone */
+	bool is_void;               /* it is none of the global table's, or a later plain write has replaced it */
 };
 
 /* One key in one replica. */
@@ -164,7 +164,7 @@ struct knobs {                 /* rolled for each seed */
 };
 
 struct world {
-	uint64_t now, steps, hash;
+	uint64_t seed, now, steps, hash;
 	bool trace, over;
 	struct dice dice;
 	struct agenda agenda;

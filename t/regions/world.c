@@ -185,6 +185,7 @@ static void init(struct world *w, uint64_t seed)
 {
 	static const char *const names[REGIONS] = { "east", "north", "west" };
 
+	w->seed = seed;
 	dice_init(&w->dice, seed);
 	w->now = SEC;
 	w->agenda.event_bytes = sizeof(struct event);

@@ -26,9 +26,9 @@
 #define SEC UINT64_C(1000000)
 #define NEVER UINT64_MAX
 
-#define NODES 3u           /* these hosts have all four programs */
-#define ROUTERS 4u         /* the fourth host has only a router */
-#define OUTSIDE ROUTERS    /* the host of the clients; its links never fail */
+#define NODES 3u        /* these hosts have all four programs */
+#define ROUTERS 4u      /* the fourth host has only a router */
+#define OUTSIDE ROUTERS /* the host of the clients; its links never fail */
 #define HOSTS (ROUTERS + 1)
 #define PROCESSES_MAX 32u
 #define HTTP_PORT 8000
@@ -47,7 +47,7 @@
 /* clang-format on */
 
 /* Defines a function that the linker puts in place of `name`.  The Makefile finds these lines. */
-#define WRAP(type, name, ...)             \
+#define WRAP(type, name, ...)            \
 	type __wrap_##name(__VA_ARGS__); \
 	type __wrap_##name(__VA_ARGS__)
 
@@ -72,9 +72,9 @@ struct process {
 	struct bytes statics, statics_at_start; /* the variables of its main.c */
 	bool up, woken, terminated, signalled;
 	unsigned paused, kept_down; /* by so many faults */
-	uint64_t turn_us;   /* it waits for the CPU so long at most */
-	uint64_t wake_at;   /* when it runs next */
-	uint64_t stalled_at; /* when it was last paused or not running */
+	uint64_t turn_us;           /* it waits for the CPU so long at most */
+	uint64_t wake_at;           /* when it runs next */
+	uint64_t stalled_at;        /* when it was last paused or not running */
 	uint64_t idle_us;
 	int64_t heap_bytes;
 	unsigned sockets;
@@ -86,7 +86,7 @@ struct process {
 	void *stack;
 };
 
-struct link { /* one direction */
+struct link {                  /* one direction */
 	unsigned cuts, losses; /* so many faults make it drop all packets, or some */
 	uint64_t delay_us;
 };
@@ -99,13 +99,13 @@ struct host {
 	struct link to[HOSTS];
 	struct storage *storage;
 	unsigned disk_hangs, overloads; /* by so many faults */
-	uint64_t sync_us;    /* a sync takes so long at most */
+	uint64_t sync_us;               /* a sync takes so long at most */
 };
 
 struct world {
 	struct dice dice;
 	struct agenda agenda;
-	uint64_t now, steps, hash;
+	uint64_t seed, now, steps, hash;
 	bool trace, over;
 	const char *dir; /* for the homes */
 	struct host host[HOSTS];
@@ -131,7 +131,8 @@ uint64_t world_below(uint64_t n);
 uint64_t world_between(uint64_t low, uint64_t high);
 bool world_chance(unsigned permille);
 void world_say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-void world_fail(const char *fmt, ...) __attribute__((format(printf, 1, 2), noreturn)); /* begins with the check's name */
+void world_fail(const char *fmt, ...)
+	__attribute__((format(printf, 1, 2), noreturn)); /* begins with the check's name */
 
 /* --- process.c */
 
@@ -140,12 +141,12 @@ void process_start(struct process *p);
 void process_resume(struct process *p); /* until it waits or ends */
 void process_wake(struct process *p);
 void process_kill(struct process *p, enum crash how);
-void process_terminate(struct process *p); /* SIGTERM */
+void process_terminate(struct process *p);  /* SIGTERM */
 bool process_runs(const struct process *p); /* it exists, is up, and is not paused */
 /* For the running process: */
 void process_wait(uint64_t until); /* or until it is woken */
 void process_sleep(uint64_t until);
-void process_preempt(void);        /* stop here if it has been paused or killed in this turn */
+void process_preempt(void); /* stop here if it has been paused or killed in this turn */
 uint64_t process_clock_us(void);
 
 /* --- loop.c */
@@ -231,7 +232,7 @@ struct sdk;
 enum need { NEED_ITEMS, NEED_LOCKS, NEED_TABLES, NEEDS };
 
 void liveness_begin(void);
-void liveness_changed(void); /* a fault has begun or ended */
+void liveness_changed(void);                                            /* a fault has begun or ended */
 void liveness_transfer(const struct host *from, const struct host *to); /* of a leadership */
 /* By when a request that began at `from` must be answered, as things are now.  NEVER: the router cannot serve. */
 uint64_t liveness_due(const struct host *router, enum need need, uint64_t from);

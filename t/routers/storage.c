@@ -16,7 +16,7 @@
 #define HUNG_LOOK_US (20 * MS)
 #define DISK_BYTES (UINT64_C(1) << 40)
 
-struct wal_disk { /* of one life of the node */
+struct wal_disk {                /* of one life of the node */
 	struct storage *storage; /* NULL: the life is over */
 	void (*notify)(void *arg);
 	void *arg;
@@ -125,11 +125,16 @@ static void on_store(void *arg)
 		l->o.notify(l->o.arg);
 }
 
+static bool has_work(const struct storage *s)
+{
+	return store_mem_waiting(s->store) > 0 || store_mem_reads(s->store)->awaited > 0;
+}
+
 void storage_turn_ends(struct host *h)
 {
 	struct storage *s = h->storage;
 
-	if (s->lsm == NULL || s->lsm->storage == NULL || s->lsm->due || store_mem_waiting(s->store) == 0)
+	if (s->lsm == NULL || s->lsm->storage == NULL || s->lsm->due || !has_work(s))
 		return;
 	s->lsm->due = true;
 	world_at(world.now + world_between(MS, 10 * MS), on_store, s->lsm);
@@ -158,11 +163,13 @@ void lsm_poll(struct lsm *l)
 	while (store_mem_step(l->storage->store))
 		continue;
 	store_mem_poll(l->storage->store);
+	for (size_t n = store_mem_reads(l->storage->store)->awaited; n > 0; n--)
+		store_mem_fetch(l->storage->store);
 }
 
 uint64_t lsm_stalled_us(struct lsm *l, uint64_t now_us)
 {
-	if (l->storage->host->disk_hangs == 0 || store_mem_waiting(l->storage->store) == 0)
+	if (l->storage->host->disk_hangs == 0 || !has_work(l->storage))
 		l->stalled_at = 0;
 	else if (l->stalled_at == 0)
 		l->stalled_at = now_us;
@@ -186,6 +193,7 @@ void storage_init(struct host *h)
 	s->disk.host = (struct disk_host){ .ctx = s, .dice = &world.dice, .submitted = on_submitted };
 	s->store = store_mem_new();
 	store_mem_checkpoint_every(s->store, 4);
+	store_mem_miss(s->store, world.seed % 2 == 0 ? 100 : 0, world.seed);
 }
 
 static unsigned survivors(void *arg, uint64_t group, unsigned n)

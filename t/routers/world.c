@@ -55,6 +55,7 @@ void world_at(uint64_t at, void (*happen)(void *arg), void *arg)
 
 static void init(uint64_t seed, const char *dir)
 {
+	world.seed = seed;
 	dice_init(&world.dice, seed);
 	world.dir = dir;
 	world.agenda.event_bytes = sizeof(struct event);

@@ -39,11 +39,23 @@ static void roll_faults(struct sim *s)
 	k->doom_permille = world_chance(s, 300) ? 0 : up_to(s, 500);
 }
 
+/* In a third of the seeds all rows are in memory. */
+static void roll_misses(struct sim *s)
+{
+	static const unsigned permille[] = { 0, 0, 0, 10, 50, 150, 300, 600, 1000 };
+	static const uint64_t fetch_us[] = { 0, 100, MS, 5 * MS, 20 * MS };
+
+	s->k.miss_permille = permille[world_lot(s, 951) % ARRAY_LEN(permille)];
+	s->k.fetch_us = fetch_us[world_lot(s, 952) % ARRAY_LEN(fetch_us)];
+	s->k.stuck_permille = world_lot(s, 953) % 3 == 0 ? 5 : 0;
+}
+
 void chaos_roll(struct sim *s)
 {
 	struct node_options *o = &s->options;
 
 	roll_faults(s);
+	roll_misses(s);
 	if (world_lot(s, 340) % 4 == 0)
 		world_at(s, s->now + 2 * SEC, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_LULL });
 	s->k.think_us = 5 * MS + world_below(s, 30 * MS);
@@ -544,6 +556,8 @@ void chaos_heal(struct sim *s)
 	s->k.loss_permille = s->k.duplicate_permille = s->k.client_loss_permille = s->k.far_permille = 0;
 	s->k.reset_permille = s->k.doom_permille = 0;
 	s->k.sync_us = s->k.store_us = s->k.delay_us = MS;
+	s->k.fetch_us = s->k.fetch_us < 100 ? s->k.fetch_us : 100; /* reads go on missing */
+	s->k.stuck_permille = 0;
 	admin_heal(s);
 	for (uint32_t i = 0; i < s->nmachines; i++) {
 		struct machine *m = &s->machine[i];
@@ -561,6 +575,7 @@ void chaos_heal(struct sim *s)
 void chaos_unleash(struct sim *s)
 {
 	roll_faults(s);
+	roll_misses(s);
 	if (world_lot(s, 341) % 4 == 0)
 		world_at(s, s->now + SEC, (struct sim_event){ .kind = SIM_FAULT, .a = CHAOS_LULL });
 }
@@ -581,4 +596,5 @@ void chaos_calm(struct sim *s, unsigned degree)
 	s->k.calm = degree;
 	s->k.fault_us *= 2;
 	s->k.loss_permille /= 2;
+	s->k.fetch_us /= 2;
 }

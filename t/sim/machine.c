@@ -244,6 +244,7 @@ void machine_start(struct machine *m)
 	m->stopping = m->rots = false;
 	m->sends_left = SIM_NEVER;
 	m->turn_due = m->store_due = m->report_due = false;
+	m->fetches_due = 0;
 	memset(m->seen_chosen, 0, sizeof m->seen_chosen);
 	memset(m->seen_submitted, 0, sizeof m->seen_submitted);
 	memset(m->led, 0, sizeof m->led);
@@ -264,6 +265,7 @@ void machine_start(struct machine *m)
 	events.progress = no_matter;
 	store_mem_events(m->store, &events, store_failed, m);
 	store_mem_checkpoint_every(m->store, s->checkpoint_every);
+	store_mem_miss(m->store, s->k.miss_permille, dice_roll(&s->fetch_dice));
 	m->up = m->disk.recovered = true;
 	costs_started(m);
 	stale_started(m, m->flipped || copies_in_use(m));
@@ -308,8 +310,14 @@ void machine_bury(struct machine *m)
 	s->count.queued += service_metrics(m->node)->queued[0].v;
 	s->count.held_writes += service_metrics(m->node)->held.v;
 	s->count.background += service_metrics(m->node)->queued[1].v;
+	s->count.missed += service_metrics(m->node)->disk_waited.v;
+	s->count.disk_refused += service_metrics(m->node)->disk_refused.v;
+	if (node_stopped(m->node) && service_waiting_for_disk(m->node) > 0)
+		world_fail(s, "machine %u has stopped without answering requests that wait for the disk", m->index);
 	node_free(m->node);
 	m->node = NULL;
+	if (store_mem_reads(m->store)->waits > 0)
+		world_fail(s, "machine %u has not released a wait of its store", m->index);
 	store_mem_crash(m->store, m->dying == CRASH_POWER ? survivors : NULL, s);
 	m->up = false;
 	if (copy != 0)
@@ -394,6 +402,10 @@ static void dispatch(struct machine *m, struct sim_event *e)
 		m->report_due = false;
 		store_mem_poll(m->store);
 		break;
+	case SIM_FETCH:
+		m->fetches_due--;
+		store_mem_fetch(m->store);
+		break;
 	case SIM_TICK:
 		on_tick(m);
 		break;
@@ -434,6 +446,8 @@ static void schedule(struct machine *m)
 		m->report_due = true;
 		later(m, world_below(s, 500), SIM_REPORT);
 	}
+	for (; m->fetches_due < store_mem_reads(m->store)->awaited; m->fetches_due++)
+		later(m, dice_spread(&s->fetch_dice, dice_chance(&s->fetch_dice, s->k.stuck_permille) ? SEC : s->k.fetch_us), SIM_FETCH);
 }
 
 /* What is for this process and not for the next one. */
@@ -488,9 +502,13 @@ void machine_event(struct machine *m, struct sim_event *e)
 		m->store_due = false;
 		store_mem_step(m->store);
 	} else if (copies_admit(m, e)) {
+		uint64_t blocking = store_mem_reads(m->store)->blocking;
+
 		dispatch(m, e);
 		if (m->dying == CRASH_NONE)
 			end_turn(m, e->kind == SIM_TURN);
+		if (store_mem_reads(m->store)->blocking != blocking)
+			world_fail(s, "machine %u has read its store outside an attempt, so its loop would wait for the disk", m->index);
 		judge_step(m);
 	}
 	settle(m);

@@ -13,8 +13,9 @@
  *   copies.c   disks that are put back from a copy
  * The disk, the store, the queue of events and the running of many seeds are in t/lib.
  *
- * Everything that happens follows from the seed: there is one queue of events and one stream of random numbers, and no
- * decision depends on a pointer or a real clock.  Times are microseconds of true time, except for those of a machine's clock.
+ * Everything that happens follows from the seed: there is one queue of events and one stream of random numbers (misses
+ * have their own), and no decision depends on a pointer or a real clock.
+ * Times are microseconds of true time, except for those of a machine's clock.
  */
 #ifndef SIM_SIM_H
 #define SIM_SIM_H
@@ -83,6 +84,7 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(epochs) X(admin_deaths) X(admin_pauses) X(stalls) X(resets) X(fenced) X(memds_restarts) X(pushes) X(joins)   \
 	X(tables_created) X(tables_deleted) X(indexes_filled) X(indexes_deleted) X(streams_kept) X(moves)              \
 	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost) X(grown) X(placed_on_dead) \
+	X(missed) X(disk_refused) \
 	X(queued) X(held_writes) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
 	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms) X(archived) X(complete_checks)
 
@@ -104,6 +106,7 @@ enum sim_event_kind {
 	SIM_RESTED,                  /* the disk takes the next one */
 	SIM_STORE,                   /* the store's thread does something */
 	SIM_REPORT,                  /* and the loop hears of it */
+	SIM_FETCH,                   /* the disk has answered the reads of one wait */
 	SIM_TICK,
 	SIM_TURN,                    /* end of a turn of the loop */
 	SIM_RESUME,                  /* end of a pause */
@@ -184,6 +187,7 @@ struct machine {
 	struct sim_event *backlog;               /* what came while it was paused */
 	size_t nbacklog, cap_backlog;
 	bool turn_due, store_due, report_due;
+	size_t fetches_due;
 
 	uint64_t boot_at, clock_at_boot, rate;   /* per mille */
 	uint32_t boots;
@@ -401,6 +405,8 @@ struct knobs {                                   /* rolled for each seed */
 	unsigned loss_permille, duplicate_permille, far_permille, client_loss_permille;
 	uint64_t delay_us, far_us;
 	uint64_t sync_us, store_us;
+	unsigned miss_permille, stuck_permille;  /* reads of stores that miss; fetches that take seconds */
+	uint64_t fetch_us;
 	unsigned turn_permille;                  /* a turn takes in more than one event */
 	uint64_t fault_us;                       /* between faults, on average */
 	unsigned calm;
@@ -427,7 +433,7 @@ struct programs {
 
 struct sim {
 	uint64_t seed, now, steps, hash;
-	struct dice dice;
+	struct dice dice, fetch_dice;
 	enum phase phase;
 	uint64_t phase_at, phase_steps;
 	bool trace;

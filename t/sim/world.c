@@ -135,6 +135,7 @@ static void init(struct sim *s)
 	s->nshelves = s->nfirst + (s->indexed && world_lot(s, 207) % 2 == 0);
 	s->ngroups = s->nbases + s->nshelves;
 	s->nclients = 4 + (uint32_t)world_below(s, 8);
+	dice_init(&s->fetch_dice, world_lot(s, 950));
 	chaos_roll(s);
 	if (s->k.burst_us > 0)
 		s->nclients = 16 + (uint32_t)world_below(s, SIM_CLIENTS_MAX - 16);
@@ -304,6 +305,7 @@ static void one(struct sim *s, struct sim_event *e)
 	case SIM_RESTED:
 	case SIM_STORE:
 	case SIM_REPORT:
+	case SIM_FETCH:
 	case SIM_TICK:
 	case SIM_TURN:
 	case SIM_RESUME:

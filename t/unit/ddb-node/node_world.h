@@ -44,6 +44,7 @@ struct peer {
 	uint64_t sync_us, sync_at;               /* what a write to the log takes; when the present one began, 0: there is none */
 	int64_t wall_off;                        /* of its own clock, from the world's */
 	struct store_mem *store;
+	bool fetches_hang;                       /* else the reads that have missed are there after a step */
 	struct node *n;                          /* NULL: down */
 };
 
@@ -59,6 +60,7 @@ static struct world {
 	enum fate (*fate)(const struct packet *p);
 	unsigned type;                           /* of the last answer */
 	struct buf answer;
+	unsigned answers;
 	unsigned feeds;                          /* delivered, as are: */
 	struct msg_index_batch feed;                    /* the last one; without rows */
 	size_t index_batch_rows, feed_bytes;
@@ -105,6 +107,7 @@ static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, st
 {
 	(void)ctx, (void)conn, (void)rid;
 	w.type = type;
+	w.answers++;
 	buf_clear(&w.answer);
 	buf_bytes(&w.answer, body);
 }
@@ -185,6 +188,8 @@ static void run(uint64_t us)
 		for (uint32_t id = 1; id <= w.nodes; id++)
 			if (up(id) != NULL) {
 				node_tick(up(id)->n, w.now);
+				for (size_t n = store_mem_reads(up(id)->store)->awaited; n > 0 && !up(id)->fetches_hang; n--)
+					store_mem_fetch(up(id)->store);
 				turn(up(id));
 				replica_check(up(id)->n);
 			}

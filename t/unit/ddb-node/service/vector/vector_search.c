@@ -100,7 +100,8 @@ static void write_row(unsigned i, struct bytes vector, size_t filler)
 
 static void store_row(unsigned i)
 {
-	write_row(i, rows[i].there ? packed(rows[i].v) : BYTES_NONE, i % 2 * 500); /* only small items are cached whole */
+	write_row(i, rows[i].there ? packed(rows[i].v) : BYTES_NONE,
+	          i % 2 * 500); /* only small items are cached whole */
 }
 
 static void change(unsigned i, bool there)
@@ -118,8 +119,14 @@ static void change(unsigned i, bool there)
 
 static struct msg_search plain(uint32_t top_k)
 {
-	return (struct msg_search){ .group = BASE, .table = TABLE, .schema = 1, .attribute = BYTES_LIT("v"), .distance = VECTOR_EUCLIDEAN,
-				    .vector = packed(query), .top_k = top_k, .filterable = buf_view(&filterable) };
+	return (struct msg_search){ .group = BASE,
+		                    .table = TABLE,
+		                    .schema = 1,
+		                    .attribute = BYTES_LIT("v"),
+		                    .distance = VECTOR_EUCLIDEAN,
+		                    .vector = packed(query),
+		                    .top_k = top_k,
+		                    .filterable = buf_view(&filterable) };
 }
 
 static void note_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
@@ -228,7 +235,8 @@ static unsigned check_found(const struct msg_search *m, struct msg_search_found 
 		CHECK(msg_get_search_hit(part, &h, MSG_VERSION));
 		memcpy(&score, &h.score, sizeof score);
 		i = row_of(h.item);
-		CHECK(!seen[i] && bytes_eq(h.key, buf_view(&rows[i].key)) && item_get(h.item, BYTES_LIT("v"), &v) == m->with_vector);
+		CHECK(!seen[i] && bytes_eq(h.key, buf_view(&rows[i].key)) &&
+		      item_get(h.item, BYTES_LIT("v"), &v) == m->with_vector);
 		CHECK(rows[i].touched || (is_wanted(m, &rows[i]) && score == score_of(m, &rows[i])));
 		CHECK(m->projection.n > 0 || item_get(h.item, BYTES_LIT("filler"), &v));
 		CHECK(n == 0 || is_before(m, last, last_key, score, h.key));
@@ -239,7 +247,8 @@ static unsigned check_found(const struct msg_search *m, struct msg_search_found 
 		quiet &= !rows[i].touched;
 		looked_at += in_range(m, &rows[i]);
 		if (!seen[i] && !rows[i].touched && is_wanted(m, &rows[i]))
-			CHECK(n == m->top_k && is_before(m, last, last_key, score_of(m, &rows[i]), buf_view(&rows[i].key)));
+			CHECK(n == m->top_k &&
+			      is_before(m, last, last_key, score_of(m, &rows[i]), buf_view(&rows[i].key)));
 	}
 	CHECK(!quiet || f.read_bytes == looked_at * sizeof query);
 	return n;
@@ -480,7 +489,7 @@ TEST(hits_that_change_before_their_items_are_read_take_their_new_places)
 	unsigned best;
 
 	m.to = BYTES_LIT("\x10"); /* one page, which the first slice reads from the store */
-	m.with_vector = 1; /* so the items are not taken from the page */
+	m.with_vector = 1;        /* so the items are not taken from the page */
 	set_memory(p, 0);
 	best = best_row(search(p, m));
 
@@ -640,6 +649,30 @@ TEST(a_filter_sees_the_attributes_that_this_search_names)
 	end();
 }
 
+TEST(a_search_waits_for_rows_that_miss_and_is_refused_if_they_never_come)
+{
+	struct peer *p = begin(1, 200);
+	uint64_t blocking = store_mem_reads(p->store)->blocking;
+	struct msg_search m = plain(40);
+
+	run(10 * STEP_US);
+	store_mem_miss(p->store, 1000, 1);
+	ask(p, &m);
+	for (slices(p, FOREVER); store_mem_fetch(p->store); slices(p, FOREVER))
+		CHECK_INT(found.n, 0);
+	CHECK_INT(check_found(&m, finish(p)), 40);
+	CHECK_INT(service_metrics(p->n)->disk_waited.v, 1);
+
+	p->fetches_hang = true;
+	ask(p, &m);
+	run(DISK_QUEUE_WAIT_US_MAX / 2);
+	CHECK(found.n == 0 && service_waiting_for_disk(p->n) == 1);
+	run(DISK_QUEUE_WAIT_US_MAX);
+	CHECK_INT(finish(p).result, RESULT_NOT_READY);
+	CHECK(store_mem_reads(p->store)->waits == 0 && store_mem_reads(p->store)->blocking == blocking);
+	end();
+}
+
 TEST(malformed_requests_are_refused)
 {
 	static const float zeros[VECTOR_DIMENSIONS_MAX + 1], infinite = INFINITY;
@@ -663,17 +696,17 @@ TEST(malformed_requests_are_refused)
 	end();
 }
 
-CHECK_MAIN(X(results_are_right_with_any_cache_under_writes_deletes_evictions_and_a_split)
-	   X(writes_update_the_cache_of_leader_and_follower)
-	   X(a_write_that_is_not_chosen_is_never_found)
-	   X(a_snapshot_replaces_what_is_cached)
-	   X(a_cache_that_is_too_small_keeps_its_pages_until_they_are_idle)
-	   X(hits_that_change_before_their_items_are_read_take_their_new_places)
-	   X(a_long_search_pauses_and_another_one_goes_on)
-	   X(a_search_is_refused_when_its_group_is_split_or_dropped_meanwhile)
-	   X(searches_in_progress_are_bounded_and_a_node_that_stops_refuses_them)
-	   X(only_the_leader_answers_a_strongly_consistent_search)
-	   X(zeros_and_huge_values_have_finite_scores_and_rows_without_a_vector_are_passed_over)
-	   X(items_are_projected_and_bounded_in_size)
-	   X(a_filter_sees_the_attributes_that_this_search_names)
-	   X(malformed_requests_are_refused))
+CHECK_MAIN(
+	X(results_are_right_with_any_cache_under_writes_deletes_evictions_and_a_split) X(
+		writes_update_the_cache_of_leader_and_follower) X(a_write_that_is_not_chosen_is_never_found)
+		X(a_snapshot_replaces_what_is_cached) X(a_cache_that_is_too_small_keeps_its_pages_until_they_are_idle) X(
+			hits_that_change_before_their_items_are_read_take_their_new_places)
+			X(a_long_search_pauses_and_another_one_goes_on) X(
+				a_search_is_refused_when_its_group_is_split_or_dropped_meanwhile)
+				X(searches_in_progress_are_bounded_and_a_node_that_stops_refuses_them) X(
+					only_the_leader_answers_a_strongly_consistent_search)
+					X(zeros_and_huge_values_have_finite_scores_and_rows_without_a_vector_are_passed_over)
+						X(items_are_projected_and_bounded_in_size) X(
+							a_filter_sees_the_attributes_that_this_search_names)
+							X(a_search_waits_for_rows_that_miss_and_is_refused_if_they_never_come)
+								X(malformed_requests_are_refused))
