@@ -1,7 +1,7 @@
 /*
  * lease_reconf: the leader has a lease, and its group gets another member.
  *
- * Describes: cmd/ddb-node/paxos/px_lead.c (lease_from, px_lease_until) and cmd/ddb-node/replica/heartbeat.c (update_list, put_uncovered).
+ * Describes: cmd/ddb-node/paxos/px_lead.c (lease_from, px_lease_until) and cmd/ddb-node/replica/heartbeat.c (update_lists, withdraw, put_uncovered).
  * Shown: when another replica leads, the former leader has no lease any more.  So one replica at most answers reads.
  * Left out: clocks that drift (lease.pml), and what is written (reconf.pml).
  *
@@ -84,8 +84,11 @@ inline tick()
 	r = 0
 }
 
+/* Heartbeats name the group only to its members.  One that is withdrawn still honours the lease that it has granted. */
+#define LISTED(r) (r == 1 || (r == 2 && !chosen) || (r == 3 && proposed))
+
 #define MEMBER(r)                                                                                                      \
-	:: d_step { leads && beat[r] == 0 && (r != 3 || proposed) -> beat[r] = ASKED }                                 \
+	:: d_step { leads && beat[r] == 0 && LISTED(r) -> beat[r] = ASKED }                                            \
 	:: d_step { leads && beat[r] == ANSWERED ->                                                                    \
 		held[r] = (LEASE - age[r] > held[r] -> LEASE - age[r] : held[r]);                                      \
 		beat[r] = 0;                                                                                           \

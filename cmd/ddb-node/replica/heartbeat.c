@@ -1,10 +1,14 @@
 /*
  * Heartbeats renew leases per pair of nodes, however many groups the two share.  Source: DESIGN, D4.
  *
- * Each node keeps a list of the groups that it leads, with their ballots, and numbers the changes of that list.  A
- * heartbeat carries the changes that the peer has not confirmed.  The answer grants a lease that covers the whole list
- * up to a given change, except for the groups that it names: those in which the peer's promise is another ballot.  So
- * trouble in one group never costs another group its lease.
+ * For each peer a node keeps a list of the groups that it leads and of which that peer is a member, chosen or proposed.
+ * It numbers the changes of these lists.  A heartbeat carries the changes that the peer has not confirmed.  The answer
+ * grants a lease that covers the peer's whole list up to a given change, except for the groups that it names: those in
+ * which the peer's promise is another ballot.  So trouble in one group never costs another group its lease.  A peer
+ * whose list is empty gets no heartbeats.
+ *
+ * A node before protocol version 9 lists all its leaderships for each peer.  The answers to it name those of which we
+ * have no replica, because it would otherwise count them as covered.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -13,10 +17,12 @@
 #include "base/mem.h"
 #include "replica/replica_impl.h"
 
+#define WITHDRAWN_MAX 1024 /* unconfirmed withdrawals; beyond that the peer gets its whole list instead */
+
 static struct heartbeat_peer *find_peer(struct node *n, uint32_t replica)
 {
 	for (uint32_t i = 0; i < n->leases.n; i++)
-		if (n->peer[i].replica == replica)
+		if (n->lease[i].replica == replica)
 			return &n->peer[i];
 	return NULL;
 }
@@ -26,16 +32,28 @@ static struct px_lease *lease_of(struct node *n, const struct heartbeat_peer *p)
 	return &n->lease[p - n->peer];
 }
 
+/* In the present configuration, or in a proposed one. */
+static bool has_member(const struct px *px, uint32_t replica)
+{
+	for (uint32_t i = 0; i < px->nconfig; i++)
+		if (px_is_member(&px->config[i], replica))
+			return true;
+	return false;
+}
+
 bool heartbeat_is_member(const struct node *n, uint32_t replica)
 {
-	for (const struct group *g = n->groups; g != NULL; g = g->hh.next) {
-		if (px_is_member(&g->config, replica))
+	for (const struct group *g = n->groups; g != NULL; g = g->hh.next)
+		if (px_is_member(&g->config, replica) || has_member(&g->px, replica))
 			return true;
-		for (uint32_t i = 0; i < g->px.nconfig; i++)
-			if (px_is_member(&g->px.config[i], replica))
-				return true;
-	}
 	return false;
+}
+
+static void unlist(struct heartbeat_peer *p, struct listing *l)
+{
+	p->nlisted -= l->ballot != 0;
+	HASH_DEL(p->listings, l);
+	free(l);
 }
 
 static void unclaim(struct heartbeat_peer *p, struct claim *c)
@@ -50,6 +68,8 @@ static void free_peer(struct heartbeat_peer *p)
 
 	HASH_ITER(hh, p->claims, c, next)
 		unclaim(p, c);
+	while (p->listings != NULL)
+		unlist(p, p->listings);
 	free(p->uncovered);
 }
 
@@ -97,43 +117,104 @@ static bool next_cover(struct bytes *rest, struct msg_cover *c, bool *ok)
 	return *ok;
 }
 
-/* --- our list ----------------------------------------------------------------------------------------------------- */
+/* --- our lists ---------------------------------------------------------------------------------------------------- */
 
-static void update_list(struct node *n, struct group *g)
+static struct listing *find_listing(const struct heartbeat_peer *p, uint64_t group)
 {
-	uint64_t ballot = g->px.state == PX_LEADER ? g->px.ballot : 0;
-	/* A new configuration is a change, too: a new member must confirm that it covers the group. */
-	uint64_t config = ballot != 0 ? g->px.config[g->px.nconfig - 1].slot : 0;
+	struct listing *l;
 
-	if (ballot == g->listed && config == g->listed_config)
+	HASH_FIND(hh, p->listings, &group, sizeof group, l);
+	return l;
+}
+
+/* The change that was made last; hh.prev leads to the earlier ones. */
+static struct listing *last_listing(const struct heartbeat_peer *p)
+{
+	return p->listings != NULL ? ELMT_FROM_HH(p->listings->hh.tbl, p->listings->hh.tbl->tail) : NULL;
+}
+
+/* ballot 0 withdraws the group. */
+static void change_listing(struct node *n, struct heartbeat_peer *p, uint64_t group, uint64_t ballot)
+{
+	struct listing *l = find_listing(p, group);
+
+	if (l != NULL)
+		unlist(p, l);
+	l = mem_new(sizeof *l);
+	*l = (struct listing){ .group = group, .ballot = ballot, .at = ++n->list_upto };
+	HASH_ADD(hh, p->listings, group, sizeof l->group, l);
+	p->nlisted += ballot != 0;
+	p->changed = l->at;
+}
+
+/*
+ * The next heartbeat has the whole list, which withdraws all that it lacks.  The answer to an earlier heartbeat must
+ * not count any more: it would confirm a list with groups that nothing withdraws.
+ */
+static void list_anew(struct heartbeat_peer *p)
+{
+	struct listing *l, *next;
+
+	HASH_ITER(hh, p->listings, l, next)
+		if (l->ballot == 0)
+			unlist(p, l);
+	p->taken = p->sent = p->nonce = 0;
+}
+
+/* From now on the peer's leases do not count for g, because it stops honouring them there when it hears of this. */
+static void withdraw(struct node *n, struct heartbeat_peer *p, struct group *g)
+{
+	const struct listing *l = find_listing(p, g->id);
+
+	if (l == NULL || l->ballot == 0)
 		return;
+	px_member_covers(&g->px, p->replica, false);
+	change_listing(n, p, g->id, 0);
+	if (p->nlisted == 0 || HASH_COUNT(p->listings) - p->nlisted > WITHDRAWN_MAX)
+		list_anew(p);
+}
+
+/* Put g into the lists of its members, and take it out of all others.  ballot 0: we do not lead it. */
+static void list_group(struct node *n, struct group *g, uint64_t ballot)
+{
 	n->list_n += ballot != 0;
 	n->list_n -= g->listed != 0;
 	g->listed = ballot;
-	g->listed_config = config;
-	if (g->listed_at != 0)
-		TAILQ_REMOVE(&n->listed, g, listed_next);
-	g->listed_at = ++n->list_upto;
-	TAILQ_INSERT_TAIL(&n->listed, g, listed_next);
+	for (uint32_t i = 0; ballot != 0 && i < g->px.nconfig; i++)
+		heartbeat_members(n, &g->px.config[i]);
+	for (struct heartbeat_peer *p = n->peer; p < n->peer + n->leases.n; p++)
+		if (ballot != 0 && has_member(&g->px, p->replica))
+			change_listing(n, p, g->id, ballot);
+		else
+			withdraw(n, p, g);
+}
+
+/* Members come when a configuration is proposed, and go when it is chosen. */
+static void update_lists(struct node *n, struct group *g)
+{
+	uint64_t ballot = g->px.state == PX_LEADER ? g->px.ballot : 0;
+	uint64_t oldest = ballot != 0 ? g->px.config[0].slot : 0;
+	uint64_t newest = ballot != 0 ? g->px.config[g->px.nconfig - 1].slot : 0;
+
+	if (ballot == g->listed && oldest == g->listed_oldest && newest == g->listed_newest)
+		return;
+	g->listed_oldest = oldest;
+	g->listed_newest = newest;
+	list_group(n, g, ballot);
 }
 
 void heartbeat_list_again(struct node *n, struct group *g)
 {
-	if (g->listed == 0)
-		return;
-	TAILQ_REMOVE(&n->listed, g, listed_next);
-	g->listed_at = ++n->list_upto;
-	TAILQ_INSERT_TAIL(&n->listed, g, listed_next);
+	list_group(n, g, g->listed);
 }
 
 static void send_heartbeat(struct node *n, struct heartbeat_peer *p)
 {
 	struct buf b = { 0 }, changes = { 0 };
 
-	for (struct group *g = TAILQ_LAST(&n->listed, listed); g != NULL && g->listed_at > p->taken;
-	     g = TAILQ_PREV(g, listed, listed_next))
-		if (g->listed != 0 || p->taken != 0)
-			MSG_LIST_PUT(&changes, cover, (&(struct msg_cover){ g->id, g->listed }), MSG_VERSION);
+	for (const struct listing *l = last_listing(p); l != NULL && l->at > p->taken; l = l->hh.prev)
+		if (l->ballot != 0 || p->taken != 0)
+			MSG_LIST_PUT(&changes, cover, (&(struct msg_cover){ l->group, l->ballot }), MSG_VERSION);
 	p->nonce = n->env.random(n->env.ctx) | 1;
 	p->nonce_at = n->now;
 	p->sent = n->list_upto;
@@ -164,7 +245,8 @@ void heartbeat_tick(struct node *n)
 		return;
 	n->heartbeat_at = n->now + n->opt.heartbeat_us;
 	for (uint32_t i = 0; i < n->leases.n; i++)
-		send_heartbeat(n, &n->peer[i]);
+		if (n->peer[i].nlisted > 0)
+			send_heartbeat(n, &n->peer[i]);
 }
 
 /*
@@ -176,35 +258,47 @@ void heartbeat_flush(struct node *n)
 	for (uint32_t i = 0; i < n->leases.n; i++) {
 		struct heartbeat_peer *p = &n->peer[i];
 
-		if (p->nonce == 0 && p->sent < n->list_upto && may_beat(n))
+		if (p->sent < p->changed && p->nonce == 0 && p->nlisted > 0 && may_beat(n))
 			send_heartbeat(n, p);
 	}
 }
 
-static void set_covers(struct node *n, const struct heartbeat_peer *p, uint64_t group, uint64_t upto, bool covers)
+static void set_covers(struct node *n, const struct heartbeat_peer *p, uint64_t group, bool covers)
 {
 	struct group *g = replica_find(n, group);
 
-	if (g == NULL || g->listed_at > upto)
+	if (g == NULL)
 		return;
 	px_member_covers(&g->px, p->replica, covers);
 	awake_add(n, g);
 }
 
-/* The peer covers our list up to change upto, except for the groups in `uncovered`. */
+/* The peer has its list up to change upto.  Its answer says nothing of a group that was not in the list then. */
+static void confirm(struct node *n, struct heartbeat_peer *p, struct listing *l, uint64_t upto)
+{
+	if (l == NULL || l->at > upto)
+		return;
+	if (l->ballot != 0)
+		set_covers(n, p, l->group, true);
+	else
+		unlist(p, l);
+}
+
+/* The peer covers its list up to change upto, except for the groups in `uncovered`. */
 static bool apply_ack(struct node *n, struct heartbeat_peer *p, uint64_t upto, struct bytes uncovered)
 {
 	struct msg_cover c;
 	bool ok;
 
-	for (struct group *g = TAILQ_LAST(&n->listed, listed); g != NULL && g->listed_at > p->taken;
-	     g = TAILQ_PREV(g, listed, listed_next))
-		set_covers(n, p, g->id, upto, true);
+	for (struct listing *l = last_listing(p), *before; l != NULL && l->at > p->taken; l = before) {
+		before = l->hh.prev;
+		confirm(n, p, l, upto);
+	}
 	for (size_t i = 0; i < p->nuncovered; i++)
-		set_covers(n, p, p->uncovered[i], upto, true);
+		confirm(n, p, find_listing(p, p->uncovered[i]), upto);
 	p->nuncovered = 0;
 	while (next_cover(&uncovered, &c, &ok)) {
-		set_covers(n, p, c.group, UINT64_MAX, false);
+		set_covers(n, p, c.group, false);
 		if ((p->nuncovered & (p->nuncovered + 1)) == 0) /* the array doubles at sizes 2^n - 1 */
 			p->uncovered = mem_resize(p->uncovered, 2 * (p->nuncovered + 1) * sizeof *p->uncovered);
 		p->uncovered[p->nuncovered++] = c.group;
@@ -233,7 +327,7 @@ void heartbeat_on_ack(struct node *n, struct bytes body)
 	if (!apply_ack(n, p, m.upto, m.uncovered)) {
 		replica_bad_message(n);
 		for (struct group *g = n->groups; g != NULL; g = g->hh.next)
-			set_covers(n, p, g->id, UINT64_MAX, false);
+			set_covers(n, p, g->id, false);
 		p->taken = 0;
 		return;
 	}
@@ -408,7 +502,7 @@ void heartbeat_moved(struct node *n, struct group *g)
 {
 	struct heartbeat_peer *p;
 
-	update_list(n, g);
+	update_lists(n, g);
 	if (g->covered_by == 0 || g->px.covered == g->px.promised)
 		return;
 	p = find_peer(n, g->covered_by);
@@ -421,18 +515,8 @@ void heartbeat_forget(struct node *n, struct group *g)
 {
 	if (g->covered_by != 0 && find_peer(n, g->covered_by) != NULL)
 		claim(find_peer(n, g->covered_by), g->id, 0);
-	if (g->listed_at == 0)
-		return;
-	for (uint32_t i = 0; i < n->leases.n; i++) {
-		struct heartbeat_peer *p = &n->peer[i];
-
-		if (p->taken != 0 && (g->listed != 0 || p->taken < g->listed_at))
-			/* the group is freed, so its removal cannot be sent as a change: send the whole list */
-			p->taken = p->sent = p->nonce = 0;
-	}
-	n->list_n -= g->listed != 0;
-	n->list_upto += g->listed != 0;
-	TAILQ_REMOVE(&n->listed, g, listed_next);
+	if (g->listed != 0)
+		list_group(n, g, 0);
 }
 
 void heartbeat_fini(struct node *n)

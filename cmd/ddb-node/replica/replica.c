@@ -61,7 +61,6 @@ struct node *replica_new(const struct node_env *env, const struct replica_option
 	LIST_INIT(&n->snaps);
 	LIST_INIT(&n->ready_slices);
 	LIST_INIT(&n->unnoted);
-	TAILQ_INIT(&n->listed);
 	TAILQ_INIT(&n->awake);
 	TAILQ_INIT(&n->barriers);
 	n->list_life = env->random(env->ctx) | 1;

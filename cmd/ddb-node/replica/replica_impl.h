@@ -14,7 +14,7 @@
 #include "replica/rows/overlay.h"
 #include "replica/rows/resident.h"
 
-#define REPLICA_PEERS_MAX 256         /* other nodes a node holds leases with */
+#define REPLICA_PEERS_MAX 2000        /* incarnations that a node knows: two for each node of the largest cluster */
 #define REPLICA_LEFT_MAX 4096         /* groups that the node has left whose promises are kept one by one */
 #define REPLICA_PAGE_SLOTS 1024       /* entries in one replication message */
 #define REPLICA_PAGE_BYTES (1u << 20) /* of entries in one replication message; the first entry may exceed it */
@@ -151,10 +151,9 @@ struct group {
 
 	/* leases (heartbeat.c) */
 	uint32_t covered_by;    /* the leader whose list covers this group; 0 = none */
-	uint64_t listed;        /* the ballot with which it is in our list of leaderships; 0: it is not */
-	uint64_t listed_config; /* the slot of its newest configuration then */
-	uint64_t listed_at;     /* number of its last change in that list; 0: it was never there */
-	TAILQ_ENTRY(group) listed_next;
+	uint64_t listed;        /* the ballot with which it is in our lists for its members; 0: it is not */
+	uint64_t listed_oldest; /* the slots of its configurations then; they differ while a change is proposed */
+	uint64_t listed_newest;
 
 	/* rows */
 	struct overlay *overlay;
@@ -228,12 +227,20 @@ struct claim {
 	uint64_t group, ballot; /* ballot 0: we have promised a higher one */
 };
 
-/*
- * What this node knows of another node (heartbeat.c).  Each has a list of its leaderships, whose changes are numbered.
- */
+/* One of our leaderships in our list for a peer. */
+struct listing {
+	UT_hash_handle hh;
+	uint64_t group, ballot; /* ballot 0: it is withdrawn, and the peer has not confirmed that */
+	uint64_t at;            /* the number of this change */
+};
+
+/* What this node knows of another node (heartbeat.c).  Each lists the leaderships in which the other is a member. */
 struct heartbeat_peer {
 	uint32_t replica;
 	/* our list */
+	struct listing *listings; /* uthash by group, in the order of the changes */
+	size_t nlisted;           /* those that are not withdrawn */
+	uint64_t changed;         /* the last change */
 	uint64_t nonce, nonce_at; /* our last heartbeat; nonce 0: answered */
 	uint64_t sent, taken;     /* last change sent to it, and confirmed by it; taken 0: it needs the whole list */
 	uint64_t *uncovered;      /* groups for which its last answer granted nothing */
@@ -348,9 +355,8 @@ struct node {
 	struct px_leases leases;
 	struct px_lease lease[REPLICA_PEERS_MAX];
 	struct heartbeat_peer peer[REPLICA_PEERS_MAX];
-	TAILQ_HEAD(listed, group) listed; /* groups that are or were in our list of leaderships, by their last change */
-	uint64_t list_life, list_upto;    /* a random number for this process; the newest change of the list */
-	size_t list_n;                    /* groups we lead */
+	uint64_t list_life, list_upto; /* a random number for this process; the newest change of any list */
+	size_t list_n;                 /* groups we lead */
 	uint64_t heartbeat_at;
 
 	size_t cached;            /* bytes of entries that all groups had in memory at the last tick */

@@ -20,7 +20,9 @@
 #include "base/mem.h"
 #include "node_stubs.h"
 
+#ifndef NODES                                    /* a test with more defines it before */
 #define NODES 4
+#endif
 #define BASE 10u
 #define TABLE 7u
 #define STEP_US 5000u

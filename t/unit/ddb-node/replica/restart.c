@@ -6,6 +6,7 @@
 
 #include "check.h"
 #include "base/mem.h"
+#include "cluster/cluster.h"
 #include "t/unit/ddb-node/node_stubs.h"
 
 #define G 5u
@@ -294,15 +295,15 @@ TEST(who_is_no_member_any_more_makes_room)
 }
 
 /* Replicas are spread over all nodes of the other zones. */
-TEST(a_node_has_room_for_its_peers_among_300)
+TEST(a_node_has_room_for_all_nodes_of_the_largest_cluster)
 {
 	uint32_t before;
 
 	first_start();
 	before = w.n->leases.n;
-	for (uint32_t replica = 100; replica < 300; replica++)
+	for (uint32_t replica = 100; replica < 100 + CLUSTER_NODES_MAX; replica++)
 		heartbeat_members(w.n, &(struct px_config){ .n = 2, .m = { { SELF, PX_STORAGE }, { replica, PX_STORAGE } } });
-	CHECK_INT(w.n->leases.n, before + 200);
+	CHECK_INT(w.n->leases.n, before + CLUSTER_NODES_MAX);
 	end();
 }
 
@@ -484,7 +485,7 @@ TEST(a_node_whose_groups_sleep_hardly_wakes)
 	X(a_clean_stop_remembers_leases_of_a_former_list)                                                              \
 	X(nobody_gets_a_longer_lease_than_is_granted_here)                                                             \
 	X(a_lease_outlives_an_option_that_shortens_it)                                                                 \
-	X(who_is_no_member_any_more_makes_room) X(a_node_has_room_for_its_peers_among_300)                                                                        \
+	X(who_is_no_member_any_more_makes_room) X(a_node_has_room_for_all_nodes_of_the_largest_cluster)                                                                        \
 	X(a_promise_passes_over_nothing_that_cannot_be_read)                                                           \
 	X(a_follower_takes_nothing_while_its_stores_are_too_far_behind)                                                \
 	X(one_heartbeat_serves_all_groups_of_two_nodes)                                                                \
