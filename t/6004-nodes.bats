@@ -99,6 +99,11 @@ ended() { # NODE
 	run -2 ddb node add 'd d' --zone zone-a
 	run -2 ddb node list --lost
 	cmp "$DDB_HOME/cluster" "$TEMP/cluster"
+	mkdir "$TEMP/full"
+	ln -s "$DDB_HOME/run" "$TEMP/full"
+	seq 4 1000 | awk '{ print "node", $1, "n" $1, "zone z addr unix:n" $1, "incarnation", $1 }' | cat "$TEMP/cluster" - >"$TEMP/full/cluster"
+	run -1 ddb node add d --zone zone-a --home "$TEMP/full"
+	assert_output --partial 'its limit of nodes, which is 1000'
 	nodes 'length == 3 and all(.wanted == "active")'
 	# A zone of its own can take over for any other one.
 	ddb node add d --zone zone-d

@@ -50,7 +50,7 @@ static bool add_new(struct cluster *c, struct bytes list)
 		     *addr = mem_copy(m.addr.p, m.addr.n);
 
 		if (cluster_node(c, name) == NULL && c->nodes_n < CLUSTER_NODES_MAX && cluster_is_name(name) &&
-		    cluster_is_name(zone) && cluster_is_addr(addr)) {
+		    cluster_is_name(zone) && cluster_is_addr(addr) && m.number > 0 && m.incarnation > 0) {
 			cluster_add_node(c, m.number, name, zone, addr, m.incarnation);
 			log_info("node %s is new, at %s", name, addr);
 			added = true;

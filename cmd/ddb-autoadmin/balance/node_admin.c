@@ -59,6 +59,7 @@ static void answer_node(struct aa *a, struct node_change *w, const struct aa_nod
 static bool build_add(struct aa *a, struct node_change *w, struct catalogue_write *write)
 {
 	struct aa_node *old = nodes_by_name(a, bytes_str(w->like.name));
+	const char *limit = nodes_limit(a, NULL, a->changes->next.incarnation);
 
 	if (a->options.cluster->hosts_n > 0)
 		return refuse_change(a, w, RESULT_INVALID,
@@ -75,8 +76,8 @@ static bool build_add(struct aa *a, struct node_change *w, struct catalogue_writ
 	for (size_t i = 0; i < a->nodes->n; i++)
 		if (strcmp(a->nodes->v[i]->addr, w->like.addr) == 0)
 			return refuse_change(a, w, RESULT_IN_USE, "another node has this address");
-	if (a->nodes->n == CLUSTER_NODES_MAX || a->changes->next.incarnation >= NODE_INCARNATION_MAX)
-		return refuse_change(a, w, RESULT_LIMIT, "the cluster has reached its limit of nodes");
+	if (limit != NULL)
+		return refuse_change(a, w, RESULT_LIMIT, limit);
 	w->like.attempt = NODE_NEVER_JOINED;
 	w->like.number = a->nodes->highest_number + 1;
 	w->like.incarnation = (uint32_t)++a->changes->next.incarnation;

@@ -28,6 +28,7 @@ static bool build_join(struct aa *a, void *arg, struct catalogue_write *w)
 {
 	struct joining *j = arg;
 	struct aa_node *old = nodes_by_number(a, j->like.number);
+	const char *limit = nodes_limit(a, old, a->changes->next.incarnation);
 
 	if (old != NULL && old->attempt == j->like.attempt) { /* it asked twice */
 		reply_join(a, j->conn, j->rid, RESULT_OK, "", old->incarnation);
@@ -39,8 +40,8 @@ static bool build_join(struct aa *a, void *arg, struct catalogue_write *w)
 		free_joining(j);
 		return false;
 	}
-	if ((old == NULL && a->nodes->n == CLUSTER_NODES_MAX) || a->changes->next.incarnation >= NODE_INCARNATION_MAX) {
-		reply_join(a, j->conn, j->rid, RESULT_LIMIT, "the cluster has reached its limit of nodes", 0);
+	if (limit != NULL) {
+		reply_join(a, j->conn, j->rid, RESULT_LIMIT, limit, 0);
 		free_joining(j);
 		return false;
 	}

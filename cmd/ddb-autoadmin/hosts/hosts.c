@@ -209,14 +209,15 @@ static bool plan_return(struct aa *a, struct admission *d, const struct aa_node 
 static bool plan_newcomer(struct aa *a, struct admission *d, struct catalogue_write *w)
 {
 	const struct aa_node *taken = d->like.name != NULL ? nodes_by_name(a, bytes_str(d->like.name)) : NULL;
+	const char *limit = nodes_limit(a, NULL, a->changes->next.incarnation);
 
 	if (taken != NULL)
 		return refuse(
 			a, d, RESULT_IN_USE,
 			"the name %s belongs to the host at %s; give another with --name, or remove that host first",
 			taken->name, taken->addr);
-	if (a->nodes->n == CLUSTER_NODES_MAX || a->changes->next.incarnation >= NODE_INCARNATION_MAX)
-		return refuse(a, d, RESULT_LIMIT, "the cluster has reached its limit of nodes");
+	if (limit != NULL)
+		return refuse(a, d, RESULT_LIMIT, "%s", limit);
 	if (d->like.name == NULL)
 		d->like.name = choose_name(a, d->like.zone);
 	d->like.attempt = NODE_NEVER_JOINED;

@@ -56,6 +56,18 @@ size_t nodes_count_zones(const struct aa *a, bool (*counts)(const struct aa_node
 	return zones;
 }
 
+_Static_assert(CLUSTER_NODES_MAX == 1000, "the refusal names the limit");
+
+const char *nodes_limit(const struct aa *a, const struct aa_node *old, uint64_t last)
+{
+	if (old == NULL && a->nodes->n == CLUSTER_NODES_MAX)
+		return "the cluster has reached its limit of nodes, which is 1000; remove one first with `ddb node "
+		       "remove`";
+	if (last >= NODE_INCARNATION_MAX)
+		return "the cluster has given out all its incarnations; move the tables to a new cluster";
+	return NULL;
+}
+
 const char *nodes_wanted_name(enum node_wanted wanted)
 {
 	static const char *const names[] = { "active", "draining", "lost" };

@@ -39,6 +39,11 @@ struct aa_node *nodes_by_name(const struct aa *a, struct bytes name);
 bool nodes_all_known(const struct aa *a); /* every node that is up has reported its groups */
 /* How many zones have a node that counts, up to `most`, which is at most PX_MEMBERS_MAX. */
 size_t nodes_count_zones(const struct aa *a, bool (*counts)(const struct aa_node *n), size_t most);
+/*
+ * Why there can be no further node, or no new incarnation of `old`, for people.  NULL: there can.
+ *   last  the last incarnation that was given out
+ */
+const char *nodes_limit(const struct aa *a, const struct aa_node *old, uint64_t last);
 const char *nodes_wanted_name(enum node_wanted wanted);
 
 #endif

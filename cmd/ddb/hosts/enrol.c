@@ -29,6 +29,9 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 
 	if (self != NULL)
 		buf_fmt(out, "This is host %s in zone %s, at %s.\n", self->name, e->zone, self->addr);
+	if (!u->router)
+		buf_fmt(out, "It stores data, but has no router: a cluster has at most %d, on its oldest hosts.\n",
+		        CLUSTER_ADDRS_MAX);
 	if (missing > 0)
 		buf_fmt(out, "The data has one replica until hosts of %zu more zone%s have joined.\n", missing,
 		        missing == 1 ? "" : "s");

@@ -114,6 +114,16 @@ static int mark_new(const struct job *j)
 	return fd < 0 ? DDB_EXIT_IO : 0;
 }
 
+/* The file may have lines of nodes that autoadmin does not count. */
+static int check_room(const struct job *j)
+{
+	if (j->cluster.nodes_n < CLUSTER_NODES_MAX || cluster_node(&j->cluster, j->name) != NULL)
+		return 0;
+	log_err("%s: %s/cluster has reached its limit of nodes, which is %d; remove one first with `ddb node remove`",
+	        j->name, j->home, CLUSTER_NODES_MAX);
+	return DDB_EXIT_NEGATIVE;
+}
+
 static int add_to_cluster_file(struct job *j, const struct msg_node *m)
 {
 	int lock = cluster_lock(j->home, &j->cluster), code = 0;
@@ -121,7 +131,9 @@ static int add_to_cluster_file(struct job *j, const struct msg_node *m)
 	if (lock < 0)
 		return DDB_EXIT_IO;
 	if (cluster_node(&j->cluster, j->name) == NULL) {
-		code = mark_new(j);
+		code = check_room(j);
+		if (code == 0)
+			code = mark_new(j);
 		if (code == 0) {
 			cluster_add_node(&j->cluster, m->number, j->name, j->zone, j->addr, m->incarnation);
 			code = cluster_save(j->home, &j->cluster) == 0 ? 0 : DDB_EXIT_IO;
@@ -224,8 +236,12 @@ static int add_node(struct job *j)
 	bool up = false;
 	struct msg_admin_done done;
 	struct msg_node m;
-	int code;
+	int code = check_room(j);
 
+	if (code != 0) {
+		free(addr);
+		return code;
+	}
 	if (addr != NULL)
 		j->addr = addr;
 	if (strncmp(j->addr, "tcp:", 4) == 0)
@@ -237,8 +253,12 @@ static int add_node(struct job *j)
 	item_build_close(&b);
 	call_autoadmin(j, "node-add", item_build_view(&b), &answer, &done);
 	code = check_answer(j, &done);
+	if (code == 0 && !(msg_get_node(done.body, &m, MSG_VERSION) && m.number > 0 && m.incarnation > 0)) {
+		log_err("%s: the answer of autoadmin is malformed; try again", j->name);
+		code = DDB_EXIT_UNAVAILABLE;
+	}
 	if (code == 0)
-		code = msg_get_node(done.body, &m, MSG_VERSION) ? add_to_cluster_file(j, &m) : DDB_EXIT_UNAVAILABLE;
+		code = add_to_cluster_file(j, &m);
 	while (code == 0 && !j->no_wait && (code = poll_node(j, &up)) == 0 && !up) {
 		if (!rpc_retry(j->rpc, &w)) {
 			log_err("%s: not up after %d s; its log is %s/log/node-%s.log", j->name, START_MS_MAX / 1000,

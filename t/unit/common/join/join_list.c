@@ -13,7 +13,7 @@ static void make_list(const char *zones, struct buf *out)
 {
 	for (uint32_t i = 1; i <= strlen(zones); i++) {
 		char *name = mem_fmt("h%u", i), *addr = mem_fmt("tls:%s:7001", name);
-		uint8_t key[CLUSTER_KEY_BYTES] = { (uint8_t)i };
+		uint8_t key[CLUSTER_KEY_BYTES] = { (uint8_t)i, (uint8_t)(i >> 8) };
 		const struct msg_host h = { i, i, bytes_str(name), { (const uint8_t *)zones + i - 1, 1 }, bytes_str(addr), { key, sizeof key } };
 
 		if (zones[i - 1] != '-')
@@ -47,6 +47,23 @@ TEST(the_first_host_of_three_zones_has_the_roles_until_it_is_removed)
 	check_autoadmins("abcad", "123");
 	check_autoadmins("-bcad", "234");
 	check_autoadmins("a-cad", "135");
+}
+
+TEST(a_thousand_hosts_have_nodes_and_the_first_64_routers)
+{
+	struct cluster c = { .level = FORMAT_LEVEL_HOSTS };
+	char zones[CLUSTER_NODES_MAX + 2] = "";
+	struct buf list = { 0 };
+
+	for (size_t n = CLUSTER_NODES_MAX; n <= CLUSTER_NODES_MAX + 1; n++) {
+		memset(zones, 'a', n);
+		make_list(zones, &list);
+		CHECK_INT(join_list_apply(buf_view(&list), &c), n == CLUSTER_NODES_MAX);
+		CHECK(c.nodes_n == 1000 && c.router.n == 64);
+		buf_fini(&list);
+	}
+	CHECK_STR(c.router.v[63], "tls:h64:7004");
+	cluster_fini(&c);
 }
 
 TEST(a_bad_list_changes_nothing)
@@ -125,4 +142,5 @@ TEST(addresses)
 }
 
 CHECK_MAIN(X(the_first_host_of_three_zones_has_the_roles_until_it_is_removed) X(a_bad_list_changes_nothing)
+           X(a_thousand_hosts_have_nodes_and_the_first_64_routers)
            X(the_stored_list_of_level_7_is_read) X(addresses) X(a_late_list_does_not_bring_back_a_host_that_came_and_went))

@@ -84,6 +84,25 @@ TEST(of_two_joins_at_once_one_gets_the_last_use)
 	fake_stop(&host);
 }
 
+TEST(the_1001st_node_is_refused_and_costs_no_use)
+{
+	start();
+	CHECK_INT(add_token(1, 2, 0), RESULT_OK);
+	for (uint32_t i = 2; i < CLUSTER_NODES_MAX; i++) {
+		char *name = mem_fmt("n%u", i), *addr = mem_fmt("tls:n%u:7001", i);
+
+		nodes_add(a, &(struct aa_node){ .number = i, .incarnation = i, .name = name, .zone = name, .addr = addr });
+		free(name);
+		free(addr);
+	}
+	a->changes->counters.incarnation = CLUSTER_NODES_MAX;
+	CHECK_INT(join(1, 1, "", "tls:x:7001"), RESULT_OK);
+	CHECK_INT(join(1, 2, "", "tls:y:7001"), RESULT_LIMIT);
+	CHECK(strstr(host.why, "which is 1000; remove one") != NULL && a->nodes->n == 1000 && a->tokens->v[0].used == 1);
+	CHECK_INT(join(1, 3, "b", "tls:x:7001"), RESULT_OK); /* after the loss of its disk */
+	fake_stop(&host);
+}
+
 TEST(a_write_that_fails_uses_nothing)
 {
 	start();
@@ -149,4 +168,4 @@ TEST(a_removal_revokes_the_earlier_tokens_that_expire)
 
 CHECK_MAIN(X(of_two_joins_at_once_one_gets_the_last_use) X(a_write_that_fails_uses_nothing)
            X(a_host_gets_a_new_key_only_while_its_node_is_down) X(only_an_invalid_token_makes_room)
-           X(a_removal_revokes_the_earlier_tokens_that_expire))
+           X(a_removal_revokes_the_earlier_tokens_that_expire) X(the_1001st_node_is_refused_and_costs_no_use))
