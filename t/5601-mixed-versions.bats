@@ -2,7 +2,9 @@
 # The programs of commit 97854d98 and today's, in one cluster and as peers.  The load and its judge are t/kill's.
 # prepare: t/tools/earlier --all 97854d98
 load helpers
+load bank
 load keys
+load ledger
 load load
 load versions
 
@@ -137,6 +139,18 @@ drains() { # [OPTION]
 	expect_faults
 	start "$NEW" "$OLD" ddb ddb-{router,archive}
 	drains
+}
+
+# bats test_tags=long
+@test "mixed with 97854d98: its nodes and router go on when today's autoadmin splits the ledger" {
+	install_all "$OLD"
+	install_from "$NEW" ddb-autoadmin
+	with "$OLD" cluster_start
+	wait_for "$OLD/ddb" upgrade finish
+	cluster_stop
+	rm -r "$TEMP/with-options"
+	PATH=$TEMP/bin:$PATH
+	ledger_survives_splits
 }
 
 # bats test_tags=long

@@ -98,20 +98,32 @@ static bool has_rows(const struct group_view *g, const struct aa_node *n)
 	return s != NULL && s->applied > 0 && s->role != PX_LOG;
 }
 
-static void advance(struct aa *a, struct growth_pass *pass, struct group_view *g)
+static bool are_within_budget(struct aa_node *const *nodes, uint32_t n)
 {
-	struct aa_node *joiner[PARTITION_REPLICAS];
-	uint32_t n = may_grow(a, g) ? choose_joiners(a, g, joiner) : 0, ready = 0;
+	for (uint32_t i = 0; i < n; i++)
+		if (nodes[i] != NULL && nodes[i]->load.growing >= REPLICAS_COPY_BUDGET)
+			return false;
+	return true;
+}
+
+/* n: the number of joiners; 0 stops the growth.  Any member may be the one that sends the snapshots. */
+static void advance(struct aa *a, struct growth_pass *pass, struct group_view *g, struct aa_node *const *joiner,
+                    uint32_t n)
+{
+	size_t weight = replicas_copy_weight(a, g->p->group);
+	uint32_t ready = 0;
 
 	g->p->growth.n = n;
 	if (n == 0)
 		return;
 	g->p->growth.spreads = g->n == 1;
 	pass->groups++;
-	pass->weight += replicas_copy_weight(a, g->p->group);
+	for (uint32_t i = 0; i < g->n; i++)
+		g->node[i]->load.growing += weight;
 	for (uint32_t i = 0; i < n; i++) {
 		g->p->growth.joiner[i] = joiner[i]->incarnation;
 		joiner[i]->load.replicas++;
+		joiner[i]->load.growing += weight;
 		ready += has_rows(g, joiner[i]);
 	}
 	if (ready == n)
@@ -136,8 +148,10 @@ static void spread_leadership(struct aa *a, struct group_view *g)
 
 void growth_continue(struct aa *a, struct growth_pass *pass, struct group_view *g)
 {
+	struct aa_node *joiner[PARTITION_REPLICAS];
+
 	if (growth_is_under_way(g))
-		advance(a, pass, g);
+		advance(a, pass, g, joiner, may_grow(a, g) ? choose_joiners(a, g, joiner) : 0);
 	if (g->p->growth.spreads && g->n == PARTITION_REPLICAS)
 		spread_leadership(a, g);
 }
@@ -153,7 +167,16 @@ static bool has_other_replicas(const struct aa *a, const struct group_view *g)
 /* Replicas that are no members do not wait for the budget: they would have to leave meanwhile. */
 void growth_begin(struct aa *a, struct growth_pass *pass, struct group_view *g)
 {
-	if (g->n < PARTITION_REPLICAS && !growth_is_under_way(g) &&
-	    (pass->weight < REPLICAS_COPY_BUDGET || has_other_replicas(a, g)))
-		advance(a, pass, g);
+	struct aa_node *joiner[PARTITION_REPLICAS];
+	bool resumes;
+	uint32_t n;
+
+	if (growth_is_under_way(g) || !may_grow(a, g))
+		return;
+	resumes = has_other_replicas(a, g);
+	if (!resumes && !are_within_budget(g->node, g->n))
+		return;
+	n = choose_joiners(a, g, joiner);
+	if (resumes || are_within_budget(joiner, n))
+		advance(a, pass, g, joiner, n);
 }

@@ -15,12 +15,11 @@
 /* What one pass over all groups has found. */
 struct growth_pass {
 	size_t groups; /* that are growing */
-	size_t weight; /* the sum of their replicas_copy_weight */
 };
 
 /* Go on with a group that is growing, or stop if it cannot any more. */
 void growth_continue(struct aa *a, struct growth_pass *pass, struct group_view *g);
-/* After that was done for all groups: begin, if g can grow and the budget allows. */
+/* After that was done for all groups: begin, if g can grow and the budgets of its nodes allow. */
 void growth_begin(struct aa *a, struct growth_pass *pass, struct group_view *g);
 
 bool growth_is_under_way(const struct group_view *g);

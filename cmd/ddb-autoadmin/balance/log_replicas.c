@@ -1,7 +1,9 @@
 #include "balance/log_replicas.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "catalog/lease.h"
 #include "catalog/state.h"
 #include "control/groups.h"
@@ -19,8 +21,9 @@
 #define IDLE_REST 100 /* the same while all nodes are up and there is no log replica */
 
 struct pass {
-	size_t logs, changing;    /* log replicas; changes that are under way */
-	size_t filling, promoted; /* by weight: members that have no rows yet; log replicas promoted in this pass */
+	size_t logs, changing;         /* log replicas; changes that are under way */
+	struct aa_partition **waiting; /* their log replicas wait for a turn to become storage replicas */
+	size_t nwaiting;
 };
 
 static bool is_away(const struct aa_node *n)
@@ -144,7 +147,42 @@ static bool is_awaited(struct aa *a, const struct replica_report *s, uint32_t at
 	return false;
 }
 
-static void reconcile_log_member(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t,
+/* The leader sends the rows. */
+static void count_filling(struct aa *a, struct pass *pass, uint64_t group, struct aa_node *target)
+{
+	struct aa_node *leader = replicas_leader(a, group);
+	size_t weight = replicas_copy_weight(a, group);
+
+	target->filling += weight;
+	if (leader != NULL)
+		leader->filling += weight;
+	pass->changing++;
+}
+
+/* The log replica keeps its turn until the reports show the new configuration. */
+static void promote(struct aa *a, struct pass *pass, struct aa_partition *p, const struct replica_report *s)
+{
+	uint32_t at = replicas_log_member(s);
+	struct aa_node *log = nodes_find(a, s->member[at]);
+
+	p->promoted = true;
+	count_filling(a, pass, p->group, log);
+	groups_replace(a, p, s, at, log, PX_STORAGE);
+}
+
+static void promote_waiting(struct aa *a, struct pass *pass)
+{
+	for (size_t i = 0; i < pass->nwaiting; i++) {
+		const struct replica_report *s = replicas_newest(a, pass->waiting[i]->group);
+
+		if (nodes_find(a, s->member[replicas_log_member(s)])->filling < REPLICAS_COPY_BUDGET &&
+		    replicas_leader(a, s->group)->filling < REPLICAS_COPY_BUDGET)
+			promote(a, pass, pass->waiting[i], s);
+	}
+}
+
+/* True: the log replica is to become a storage replica, and can. */
+static bool reconcile_log_member(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t,
                                  const struct replica_report *s, uint32_t at)
 {
 	struct aa_node *log = nodes_find(a, s->member[at]), *n = returned_node(a, s, at);
@@ -157,43 +195,46 @@ static void reconcile_log_member(struct aa *a, struct pass *pass, struct aa_part
 		add_log_replica(a, pass, p, t, s, at);
 	} else if (replicas_on(log, s->group) == NULL) {
 		pass->changing++; /* it is being created */
-	} else if (node_can_take_replica(log) && !is_awaited(a, s, at) &&
-	           a->log_replicas->filling + pass->promoted < REPLICAS_COPY_BUDGET) {
-		pass->promoted += replicas_copy_weight(a, s->group);
-		pass->changing++;
-		groups_replace(a, p, s, at, log, PX_STORAGE);
+	} else {
+		return node_can_take_replica(log) && replicas_leader(a, s->group) != NULL && !is_awaited(a, s, at);
 	}
+	return false;
 }
 
-static void count_filling(struct aa *a, struct pass *pass, const struct replica_report *s)
+static void reconcile_storage_members(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t,
+                                      const struct replica_report *s)
 {
+	uint32_t at = away_member(a, s);
+
 	for (uint32_t i = 0; i < s->nmembers; i++) {
-		const struct aa_node *n = nodes_find(a, s->member[i]);
+		struct aa_node *n = nodes_find(a, s->member[i]);
 		const struct replica_report *has = n != NULL ? replicas_on(n, s->group) : NULL;
 
-		if (has == NULL || has->role != PX_LOG || !node_is_up(n))
-			continue;
-		pass->filling += replicas_copy_weight(a, s->group);
-		pass->changing++;
+		if (has != NULL && has->role == PX_LOG && node_is_up(n))
+			count_filling(a, pass, s->group, n);
 	}
+	if (at < s->nmembers)
+		add_log_replica(a, pass, p, t, s, at);
 }
 
 static void check_group(struct aa *a, struct pass *pass, struct aa_partition *p, const struct aa_table *t)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
+	bool had_turn = p->promoted;
 	uint32_t at;
 
+	p->promoted = false;
 	if (s == NULL)
 		return;
 	at = replicas_log_member(s);
-	if (at < s->nmembers) {
-		reconcile_log_member(a, pass, p, t, s, at);
+	if (at == s->nmembers)
+		reconcile_storage_members(a, pass, p, t, s);
+	else if (!reconcile_log_member(a, pass, p, t, s, at))
 		return;
-	}
-	count_filling(a, pass, s);
-	at = away_member(a, s);
-	if (at < s->nmembers)
-		add_log_replica(a, pass, p, t, s, at);
+	else if (had_turn)
+		promote(a, pass, p, s);
+	else
+		MEM_PUSH(pass->waiting, pass->nwaiting, p);
 }
 
 /* Passes go on while all nodes are up: a log replica may be chosen long after it was proposed. */
@@ -210,13 +251,16 @@ void log_replicas_tick(struct aa *a)
 		level_may(a, FORMAT_LEVEL_LOG_REPLICAS); /* early: when a node is away, every moment counts */
 	if (!lease_active(a) || !nodes_all_known(a) || a->now < a->log_replicas->next_at)
 		return;
+	for (size_t i = 0; i < a->nodes->n; i++)
+		a->nodes->v[i]->filling = 0;
 	check_group(a, &pass, &a->state->catalogue, NULL);
 	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		for (size_t i = 0; i < t->nparts; i++)
 			check_group(a, &pass, &t->part[i], t);
+	promote_waiting(a, &pass);
+	free(pass.waiting);
 	a->log_replicas->count = pass.logs;
 	a->log_replicas->changing = pass.changing;
-	a->log_replicas->filling = pass.filling + pass.promoted;
 	took = aa_cpu_ms(a) - began;
 	a->log_replicas->next_at = a->now + (pass.changing > 0 ? PASS_MS : IDLE_MS) +
 	                           aa_rest_ms(took, away || pass.logs > 0 ? PASS_REST : IDLE_REST);

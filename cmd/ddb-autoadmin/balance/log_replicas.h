@@ -6,6 +6,7 @@
  *     proposes the configuration with that replica instead of the absent one.
  *  2. A node that is no member has the group with its rows, because it is back or joining: it replaces the log replica.
  *  3. No node will come back: the log replica becomes a storage replica.  It gets the rows, and votes meanwhile.
+ *     It waits for its turn at its own node and at the leader's, which sends the rows (REPLICAS_COPY_BUDGET).
  *  4. A log replica that is no longer a member leaves when all members have their rows (rebalance.h).
  */
 #ifndef AUTOADMIN_LOG_REPLICAS_H
@@ -19,7 +20,6 @@ struct log_replicas {
 	/* As of the last pass over all groups. */
 	size_t count;    /* log replicas that are members */
 	size_t changing; /* changes under way */
-	size_t filling;  /* former log replicas that are getting their rows, by replicas_copy_weight */
 };
 
 void log_replicas_tick(struct aa *a);

@@ -66,14 +66,15 @@ static void recount_load(struct aa *a)
 		struct aa_node *n = a->nodes->v[i];
 
 		n->load.replicas = n->load.leads = n->load.moves = n->load.drains = n->load.transfers = 0;
+		n->load.growing = 0;
 	}
 	group_view_each(a, count_load, NULL);
 }
 
-static void count_move(struct mover_pass *pass, struct aa_node *from, struct aa_node *to, bool drains)
+static void count_move(struct mover_pass *pass, const struct group_view *g, struct aa_node *from, struct aa_node *to,
+                       bool drains)
 {
-	pass->drains += drains;
-	from->load.drains += drains;
+	from->load.drains += drains && g->n == 1;
 	to->load.drains += drains;
 	pass->moves++;
 	from->load.replicas--;
@@ -89,10 +90,12 @@ static bool is_within_budget(const struct aa *a, const struct mover_pass *pass, 
 
 /*
  * A drain may be what restores redundancy, and the snapshot of another move may take minutes.  So those do not count.
+ * The drained node counts only where it is the only member.  Otherwise the joiner asks one member after the other, and
+ * each limits the snapshots that it sends (cmd/ddb-node/replica/snap.c).
  */
-static bool is_within_drain_budget(const struct aa *a, const struct mover_pass *pass, const struct aa_node *n)
+static bool is_within_drain_budget(const struct aa_node *n)
 {
-	return pass->drains < planner_moves_max(a->nodes->n) && n->load.drains < PLANNER_MOVES_OF_NODE;
+	return n->load.drains < PLANNER_MOVES_OF_NODE;
 }
 
 /* --- leaderships -------------------------------------------------------------------------------------------------- */
@@ -262,7 +265,7 @@ static struct aa_node *continue_move(struct aa *a, struct mover_pass *pass, stru
 	enum completeness rest = without_member(a, g, from, s);
 
 	/* A drain that only waits for the archive loads no disk, and lets the next one begin. */
-	count_move(pass, from, to, m->move.reason == PLANNER_DRAIN && (g->n > 1 || rest != LACKS_LOG));
+	count_move(pass, g, from, to, m->move.reason == PLANNER_DRAIN && (g->n > 1 || rest != LACKS_LOG));
 	if (!g->whole || !may_move_to(g, to, at))
 		return NULL;
 	if (s == NULL && may_ask(a, g))
@@ -357,7 +360,7 @@ static void drain_group(struct aa *a, void *arg, struct group_view *g)
 	uint32_t from = group_view_leaving(g);
 	struct aa_node *to;
 
-	if (from == g->n || !g->whole || !is_within_drain_budget(a, arg, g->node[from]) ||
+	if (from == g->n || !g->whole || !is_within_drain_budget(g->node[from]) ||
 	    moves_is_active(moves_of(a, g->p->group)))
 		return;
 	if (g->n > 1 && !completeness_suffices(a, g, without_member(a, g, g->node[from], NULL)))
@@ -366,7 +369,7 @@ static void drain_group(struct aa *a, void *arg, struct group_view *g)
 		if (!is_member(g, s->node))
 			return;
 	to = choose_target(a, g, from);
-	if (to != NULL && is_within_drain_budget(a, arg, to))
+	if (to != NULL && is_within_drain_budget(to))
 		begin_move(a, arg, g, want_drain(a, g, from, to));
 }
 

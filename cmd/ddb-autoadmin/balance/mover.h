@@ -19,7 +19,6 @@
 /* What one pass has found. */
 struct mover_pass {
 	size_t moves;     /* of replicas, begun */
-	size_t drains;    /* those of them that drain a node */
 	size_t waiting;   /* for their turn */
 	size_t transfers; /* of leaderships */
 	size_t leaving;   /* replicas that wait for their leader's word before they leave */

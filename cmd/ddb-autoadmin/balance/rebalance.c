@@ -104,7 +104,9 @@ void rebalance_adopt(struct aa *a, const struct survey *s)
 		struct moving *m;
 
 		if (step->action == PLANNER_SPLIT) {
-			begin_split(a, of, &move);
+			/* Earlier steps of the plan may have taken the turns of its table or nodes. */
+			if (splits_may(a, of->t, of->p->group, SPLIT_HEAT))
+				begin_split(a, of, &move);
 			continue;
 		}
 		m = moves_want(a, of->p->group, &move);

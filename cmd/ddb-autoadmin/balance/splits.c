@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "balance/moves.h"
+#include "balance/split_turns.h"
 #include "base/fault.h"
 #include "base/log.h"
 #include "catalog/catalogue.h"
@@ -11,7 +12,6 @@
 #include "catalog/lease.h"
 #include "control/node_poll.h"
 #include "control/push.h"
-#include "data/ledger.h"
 #include "data/lineage.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -75,13 +75,22 @@ static const struct aa_split *split_of(const struct aa *a, uint64_t group)
 struct beginning {
 	uint64_t conn, rid; /* 0: autoadmin has begun the split itself */
 	struct bytes about; /* owned */
-	struct aa_split *s; /* owned until it has begun.  Group 0: the partition with s->key, or the largest */
+	struct aa_split *s; /* in split_rows.queued.  Group 0: the partition with s->key, or the largest */
 };
 
-static void free_beginning(struct beginning *b)
+static struct aa_split **find_queued(struct aa *a, const struct aa_split *s)
+{
+	struct aa_split **at = &a->split_rows->queued;
+
+	while (*at != s)
+		at = &(*at)->next;
+	return at;
+}
+
+static void free_beginning(struct aa *a, struct beginning *b)
 {
 	if (b->s != NULL)
-		split_rows_unlink(&b->s);
+		split_rows_unlink(find_queued(a, b->s));
 	free((void *)b->about.p);
 	free(b);
 }
@@ -90,7 +99,7 @@ static void free_beginning(struct beginning *b)
 static bool refuse_split(struct aa *a, struct beginning *b, enum result r, const char *text)
 {
 	reply_result(a, b->conn, b->rid, r, text);
-	free_beginning(b);
+	free_beginning(a, b);
 	return false;
 }
 
@@ -122,6 +131,15 @@ static size_t partition_with_key(const struct aa_table *t, struct bytes key)
 	return i;
 }
 
+static size_t count_pending(const struct aa *a, const struct aa_table *t)
+{
+	size_t n = 0;
+
+	for (const struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next)
+		n += s->table == t->t.id;
+	return n;
+}
+
 static bool has_room(struct aa *a, const struct aa_partition *p)
 {
 	const struct replica_report *s = replicas_newest(a, p->group);
@@ -129,7 +147,7 @@ static bool has_room(struct aa *a, const struct aa_partition *p)
 	for (uint32_t i = 0; s != NULL && i < s->nmembers; i++) {
 		const struct aa_node *n = nodes_find(a, s->member[i]);
 
-		if (n != NULL && n->nreports + split_rows_count(a->split_rows->pending) >= NODE_GROUPS_MAX)
+		if (n != NULL && n->nreports + SPLIT_TURNS_OF_NODE > NODE_GROUPS_MAX)
 			return false;
 	}
 	return true;
@@ -172,20 +190,20 @@ static bool build_begin(struct aa *a, void *arg, struct catalogue_write *w)
 		return refuse_split(a, b, RESULT_NO_TABLE, "there is no such table");
 	if (child_of_token(a, t, s->token) != 0) {
 		answer_child(a, b->conn, b->rid, child_of_token(a, t, s->token), NULL, true);
-		free_beginning(b);
+		free_beginning(a, b);
 		return false;
 	}
 	if (!t->serving || t->t.restoring)
 		return refuse_split(a, b, RESULT_IN_USE, "it is being created");
-	if (split_rows_count(a->split_rows->pending) >= CHANGES_SPLITS_MAX)
-		return refuse_split(a, b, RESULT_NOT_READY, "other partitions are being split");
-	if (t->nparts + split_rows_count(a->split_rows->pending) >= PARTITIONS_PER_TABLE_MAX)
+	if (t->nparts + count_pending(a, t) >= PARTITIONS_PER_TABLE_MAX)
 		return refuse_split(a, b, RESULT_LIMIT, "it has as many partitions as a table can have");
 	at = s->group != 0  ? partition_index(t, s->group)
 	     : s->key.n > 0 ? partition_with_key(t, s->key)
 	                    : largest_partition(a, t);
 	if (at == t->nparts || split_of(a, t->part[at].group) != NULL)
 		return refuse_split(a, b, RESULT_NOT_READY, "the partition is being split already");
+	if (!split_turns_may_begin(a, t, t->part[at].group))
+		return refuse_split(a, b, RESULT_NOT_READY, "other partitions are being split");
 	if (s->key.n > 0 && bytes_eq(s->key, t->part[at].low))
 		return refuse_split(a, b, RESULT_IN_USE, "a partition begins at that key already");
 	if (!has_room(a, &t->part[at]))
@@ -209,11 +227,12 @@ static void on_begun(struct aa *a, void *arg, enum result r)
 	log_info("table %.*s: partition %llu is to be split; the new one is %llu", BYTES_ARG(s->name),
 	         (unsigned long long)s->group, (unsigned long long)s->child);
 	fault_hit("autoadmin.split.noted");
+	*find_queued(a, s) = s->next;
 	split_rows_append(&a->split_rows->pending, s);
 	b->s = NULL;
 	if (b->conn != 0)
 		answer_child(a, b->conn, b->rid, s->child, NULL, true);
-	free_beginning(b);
+	free_beginning(a, b);
 	splits_tick(a);
 }
 
@@ -233,6 +252,7 @@ static void begin_split(struct aa *a, uint64_t conn, uint64_t rid, struct bytes 
 		                   .token = like->token,
 		                   .reason = like->reason,
 		                   .key = like->key.n > 0 ? bytes_copy(like->key) : BYTES_NONE };
+	split_rows_append(&a->split_rows->queued, b->s);
 	if (!changes_queue(a, &(struct change){ .about = b->about, .build = build_begin, .done = on_begun, .arg = b }))
 		refuse_split(a, b, RESULT_OVERLOADED, "too many changes are queued; try again");
 }
@@ -526,24 +546,23 @@ static bool is_too_large(struct aa *a, const struct aa_table *t, const struct aa
 {
 	uint64_t bytes = bytes_of(a, p), now = a->now;
 
+	if (bytes <= a->options.split_bytes || bytes <= p->stuck_bytes + p->stuck_bytes / 4)
+		return false;
 	for (size_t i = 0; i < t->nparts; i++) /* the sizes of both parts are known only a while after a split */
 		if ((t->part[i].parent == p->group || t->part[i].group == p->group) && t->part[i].parent != 0 &&
 		    now < t->part[i].split_at + REST_MS)
 			return false;
-	return bytes > a->options.split_bytes && bytes > p->stuck_bytes + p->stuck_bytes / 4 &&
-	       split_of(a, p->group) == NULL;
+	return true;
 }
 
-static bool may_split_unasked(const struct aa_table *t)
+/* A leader does not split while a member is a log replica, and the split would hold its turns for as long. */
+bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group, enum split_reason reason)
 {
+	const struct replica_report *s = replicas_newest(a, group);
+
 	return t->serving && !t->deleted && !t->t.restoring && !state_indexes_changing(t) &&
-	       !bytes_is(t->t.name, LEDGER_TABLE) && t->nparts < PARTITIONS_PER_TABLE_MAX;
-}
-
-bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group)
-{
-	return may_split_unasked(t) && split_rows_count(a->split_rows->pending) < CHANGES_SPLITS_MAX &&
-	       split_of(a, group) == NULL;
+	       t->nparts < PARTITIONS_PER_TABLE_MAX && (s == NULL || replicas_log_member(s) == s->nmembers) &&
+	       split_turns_may_queue(a, t, group, reason);
 }
 
 bool splits_is_pending(const struct aa *a, uint64_t group)
@@ -558,18 +577,11 @@ void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes 
 
 static void split_large_partitions(struct aa *a)
 {
-	size_t begun = split_rows_count(a->split_rows->pending);
-
 	a->splits->sizes_at = a->now + SIZES_MS;
-	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next) {
-		if (!may_split_unasked(t))
-			continue;
-		for (size_t i = 0; i < t->nparts && begun < CHANGES_SPLITS_MAX; i++)
-			if (is_too_large(a, t, &t->part[i])) {
+	for (struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
+		for (size_t i = 0; i < t->nparts; i++)
+			if (is_too_large(a, t, &t->part[i]) && splits_may(a, t, t->part[i].group, SPLIT_SIZE))
 				splits_begin(a, t->t.name, t->part[i].group, BYTES_NONE, SPLIT_SIZE);
-				begun++;
-			}
-	}
 }
 
 void splits_tick(struct aa *a)

@@ -18,7 +18,8 @@ struct splits {
 
 void splits_tick(struct aa *a);
 void splits_clear(struct aa *a);
-bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group); /* may autoadmin split it unasked? */
+/* May autoadmin split it unasked, and now? */
+bool splits_may(const struct aa *a, const struct aa_table *t, uint64_t group, enum split_reason reason);
 bool splits_is_pending(const struct aa *a, uint64_t group);
 /* key: n = 0 lets the leader choose the middle. */
 void splits_begin(struct aa *a, struct bytes name, uint64_t group, struct bytes key, enum split_reason reason);

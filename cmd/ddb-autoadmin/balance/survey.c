@@ -8,8 +8,8 @@
 #include "balance/completeness.h"
 #include "balance/growth.h"
 #include "balance/hot_splits.h"
+#include "balance/split_turns.h"
 #include "balance/splits.h"
-#include "catalog/changes.h"
 #include "nodes/nodes.h"
 #include "proto/hot.h"
 
@@ -184,7 +184,7 @@ static void describe_partition(struct aa *a, void *arg, struct group_view *g)
 	                bytes_cmp((struct bytes){ hottest->key, sizeof hottest->key }, g->p->low) > 0 &&
 	                (g->p->high.n == 0 ||
 	                 bytes_cmp((struct bytes){ hottest->key, sizeof hottest->key }, g->p->high) < 0) &&
-	                splits_may(a, g->t, g->p->group);
+	                splits_may(a, g->t, g->p->group, SPLIT_HEAT);
 	if (m != NULL)
 		describe_history(a, &s->c, g, m, x);
 	s->of[s->c.npartitions++] = (struct surveyed){ g->p, g->t, hottest };
@@ -196,13 +196,14 @@ void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *mem
 {
 	size_t max = scope != SURVEY_NO_STEPS ? STEPS_MAX : 0;
 	size_t groups = 1, pending = split_rows_count(a->split_rows->pending);
-	bool may_split = a->options.split_hot_ms > 0 && pending < CHANGES_SPLITS_MAX;
+	size_t turns = MAX(a->nodes->n, PARTITION_REPLICAS) * SPLIT_TURNS_OF_NODE / PARTITION_REPLICAS;
+	bool may_split = a->options.split_hot_ms > 0 && pending < turns;
 
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		groups += t->nparts;
 	*s = (struct survey){
 		.c = { .partition = mem_new(groups * sizeof *s->c.partition),
-		       .splits = may_split ? (uint32_t)(CHANGES_SPLITS_MAX - pending) : 0,
+		       .splits = may_split ? (uint32_t)(turns - pending) : 0,
 		       .split_ms = hot_splits_patience_ms(a),
 		       .only_parts = scope == SURVEY_OFF,
 		       .at_once = scope == SURVEY_AT_ONCE,

@@ -12,8 +12,7 @@
 #include "tables/tables_update.h"
 #include "tables/tables_warm.h"
 
-#define UNDER_WAY_MAX (CHANGES_SPLITS_MAX / 2) /* hot and large partitions need not wait for hundreds of these */
-#define PASS_REST 50                           /* the pause after a pass, in multiples of its CPU time */
+#define PASS_REST 50 /* the pause after a pass, in multiples of its CPU time */
 
 /* A table, or one of its global indexes, with splits pending. */
 struct warming {
@@ -43,24 +42,23 @@ static bool is_done(const struct warming *w)
 	return true;
 }
 
-/* Begin at most *room splits, and subtract them.  All pieces are about as wide, so the widest partition has most. */
-static void split_widest(struct aa *a, const struct warming *w, size_t *room)
+/* Begin as many splits as there are turns.  All pieces are about as wide, so the widest partition has most. */
+static void split_widest(struct aa *a, const struct warming *w)
 {
 	uint64_t most = 0;
 
 	for (size_t i = 0; i < w->rows->nparts; i++)
-		if (pieces_of(w, i) > most && splits_may(a, w->rows, w->rows->part[i].group))
+		if (pieces_of(w, i) > most && splits_may(a, w->rows, w->rows->part[i].group, SPLIT_WARM))
 			most = pieces_of(w, i);
-	for (size_t i = 0; i < w->rows->nparts && most > 1 && *room > 0; i++) {
+	for (size_t i = 0; i < w->rows->nparts && most > 1; i++) {
 		const struct aa_partition *p = &w->rows->part[i];
 		struct buf key = { 0 };
 
-		if (pieces_of(w, i) != most || !splits_may(a, w->rows, p->group))
+		if (pieces_of(w, i) != most || !splits_may(a, w->rows, p->group, SPLIT_WARM))
 			continue;
 		placement_cut(p, w->shares, &key);
 		splits_begin(a, w->rows->t.name, p->group, buf_view(&key), SPLIT_WARM);
 		buf_fini(&key);
-		--*room;
 	}
 }
 
@@ -101,12 +99,12 @@ static void remove_entry(struct aa *a, const struct aa_table *t, uint32_t index)
 }
 
 /* True: it has ended, so a change of the table's definition is queued. */
-static bool advance(struct aa *a, const struct warming *w, size_t *room)
+static bool advance(struct aa *a, const struct warming *w)
 {
 	const struct aa_split *refusal = *find_refusal(a, w);
 
 	if (refusal == NULL && !is_done(w)) {
-		split_widest(a, w, room);
+		split_widest(a, w);
 		return false;
 	}
 	if (has_splits(a->split_rows->pending, w->rows))
@@ -118,13 +116,13 @@ static bool advance(struct aa *a, const struct warming *w, size_t *room)
 	return true;
 }
 
-static void advance_table(struct aa *a, const struct aa_table *t, size_t *room)
+static void advance_table(struct aa *a, const struct aa_table *t)
 {
 	struct warming w = { t, NULL, t, warm_shares(t->t.definition, WARM_TABLE) };
 	bool any = w.shares > 0;
 
 	/* A backfill holds up the splits of the table, and each split of an index would hold up the backfill. */
-	if (!t->serving || t->t.restoring || state_indexes_changing(t) || (any && advance(a, &w, room)))
+	if (!t->serving || t->t.restoring || state_indexes_changing(t) || (any && advance(a, &w)))
 		return;
 	for (size_t i = 0; i < t->indexes.n; i++) {
 		const struct index *x = &t->indexes.v[i];
@@ -133,7 +131,7 @@ static void advance_table(struct aa *a, const struct aa_table *t, size_t *room)
 			              warm_shares(t->t.definition, x->id) };
 		if (w.shares == 0 || w.rows == NULL)
 			continue;
-		if (advance(a, &w, room))
+		if (advance(a, &w))
 			return;
 		any = true;
 	}
@@ -141,21 +139,11 @@ static void advance_table(struct aa *a, const struct aa_table *t, size_t *room)
 		remove_entry(a, t, WARM_TABLE);
 }
 
-static size_t count_room(const struct aa *a)
-{
-	size_t room = UNDER_WAY_MAX;
-
-	for (const struct aa_split *s = a->split_rows->pending; s != NULL && room > 0; s = s->next)
-		room -= s->reason == SPLIT_WARM || s->reason == SPLIT_UNKNOWN;
-	return room;
-}
-
 void warm_splits_tick(struct aa *a)
 {
 	struct warm_splits *ws = a->warm_splits;
 	bool idle = true;
 	uint64_t began;
-	size_t room;
 
 	if (!lease_active(a) || a->now < ws->next_at || ws->idle_version == a->changes->counters.version)
 		return;
@@ -163,10 +151,9 @@ void warm_splits_tick(struct aa *a)
 	if (a->changes->writing || a->changes->nwaiting > 0)
 		return;
 	began = aa_cpu_ms(a);
-	room = count_room(a);
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (warm_is_pending(t->t.definition)) {
-			advance_table(a, t, &room);
+			advance_table(a, t);
 			idle = false;
 		}
 	if (idle)

@@ -11,7 +11,7 @@
 #include "data/index.h"
 
 #define CHANGES_WAITING_MAX 1024
-#define CHANGES_SPLITS_MAX 4 /* splits that may be under way, and so may end with one table */
+#define CHANGES_SPLITS_MAX 4 /* splits of a table and its indexes that may be under way, and so end with it */
 /* Of one change: a table, its old and new index tables, the list of dropped groups, and the splits that end. */
 #define CHANGES_OPS_MAX (2 + 2 * INDEX_TABLES_MAX + CHANGES_SPLITS_MAX)
 

@@ -25,6 +25,7 @@ struct aa_split {
 
 struct split_rows {
 	struct aa_split *pending; /* oldest first */
+	struct aa_split *queued;  /* their rows are not written yet; one has a child once it is in a write */
 };
 
 /* Lists of splits. */

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "catalog/lease.h"
@@ -361,7 +362,7 @@ void groups_extend(struct aa *a, struct aa_partition *p, const struct replica_re
 		         next.nmembers);
 }
 
-void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
+bool groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
                     struct aa_node *successor, uint8_t role)
 {
 	struct replica_report next = *s;
@@ -369,14 +370,21 @@ void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_r
 	next.member[at] = successor->incarnation;
 	next.roles[at] = role;
 	if (!may_reconfigure(a, p) || !may_get_vote(successor, p) || !send_config(a, p, &next))
-		return;
+		return false;
 	metrics_add(&a->groups->replaced, 1);
 	events_watch_replaced(a, p, s, at, successor, role);
 	log_info("group %llu: %s replica %u replaces %u", (unsigned long long)p->group,
 	         role == PX_LOG ? "log" : "storage", successor->incarnation, s->member[at]);
+	return true;
 }
 
 /* --- deciding ----------------------------------------------------------------------------------------------------- */
+
+/* A node reports a replica only some time after a configuration has named it. */
+static uint64_t groups_of(const struct aa_node *n)
+{
+	return MAX(n->nreports, n->load.replicas);
+}
 
 /*
  * The node that replaces a retired incarnation, usually the new incarnation of the same node.  Old incarnations are not
@@ -396,7 +404,7 @@ static struct aa_node *choose_successor(struct aa *a, const struct replica_repor
 
 			used |= s->member[j] == n->incarnation || (m != NULL && strcmp(m->zone, n->zone) == 0);
 		}
-		if (!used && node_can_take_replica(n) && (best == NULL || n->nreports < best->nreports))
+		if (!used && node_can_take_replica(n) && (best == NULL || groups_of(n) < groups_of(best)))
 			best = n;
 	}
 	return best;
@@ -457,8 +465,9 @@ unsigned groups_reconcile(struct aa *a, struct aa_partition *p, const struct aa_
 		if (node == NULL) {
 			struct aa_node *next = s != NULL ? choose_successor(a, s) : NULL;
 
-			if (next != NULL)
-				groups_replace(a, p, s, i, next, s->roles[i]);
+			/* The next group then chooses another node; mover.c counts anew. */
+			if (next != NULL && groups_replace(a, p, s, i, next, s->roles[i]))
+				next->load.replicas = groups_of(next) + 1;
 		} else if (replicas_on(node, p->group) != NULL) {
 			sent += reconcile_ttl(a, node, p->group, t != NULL ? t->t.ttl : BYTES_NONE);
 		} else if (a->now >= p->create_at[i] + CREATE_EVERY_MS && node_is_up(node) && node->known &&

@@ -34,8 +34,11 @@ bool groups_join_log(struct aa *a, struct aa_node *n, const struct aa_partition 
 /* n drops its replica.  It must be no member, and no proposed one (proposed_is_none). */
 void groups_leave(struct aa *a, struct aa_node *n, struct aa_partition *p);
 void groups_hand_over(struct aa *a, struct aa_node *leader, uint64_t group, const struct aa_node *to);
-/* Ask the leader to replace member `at` of the configuration s by `successor` in that role; at most once a second. */
-void groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
+/*
+ * Ask the leader to replace member `at` of the configuration s by `successor` in that role; at most once a second.
+ * False: not sent.
+ */
+bool groups_replace(struct aa *a, struct aa_partition *p, const struct replica_report *s, uint32_t at,
                     struct aa_node *successor, uint8_t role);
 /* The same to add n storage replicas to the configuration s. */
 void groups_extend(struct aa *a, struct aa_partition *p, const struct replica_report *s, struct aa_node *const *joiner,

@@ -88,13 +88,16 @@ struct aa_node {
 	} noted; /* what the last events said (events_watch.c) */
 	struct {
 		uint64_t replicas, leads; /* moves that are under way count as done */
-		unsigned moves, drains;   /* of replicas to it or from it; those of them that drain a node */
+		unsigned moves;           /* of replicas to it or from it */
+		unsigned drains;          /* snapshots of drains that it receives, or that only it can send */
+		size_t growing;           /* groups that grow from it or to it, by replicas_copy_weight */
 		unsigned transfers;       /* of leaderships that it gives up in this pass */
 		uint64_t surplus;         /* replicas that are to move elsewhere */
 		unsigned shunned;         /* why new replicas should avoid it: enum planner_shuns */
 		uint16_t index;           /* among the planner's nodes */
 	} load;                           /* as of the last pass of balancing */
 	uint64_t healthy_at;              /* when it was last up with a working disk (log_replicas.c) */
+	size_t filling;                   /* as load.growing, of log replicas that get their rows (log_replicas.c) */
 	uint64_t up_at;                   /* when it was last up, as far as this epoch knows (node_admin.c) */
 	uint64_t left_at;                 /* when its connection broke; 0: it is connected, or never was */
 	bool kept;                        /* the host was given it for the cluster file (discovery.c) */

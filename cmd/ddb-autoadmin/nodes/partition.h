@@ -46,6 +46,7 @@ struct aa_partition {
 		bool spreads;                           /* afterwards it may get another leader */
 	} growth;                                       /* by growth.c */
 
+	bool promoted;        /* its log replica has got its turn to become a storage replica (log_replicas.c) */
 	uint64_t running_at;  /* when redundancy.c first saw that the group takes writes; 0: not yet */
 	uint64_t split_at;    /* when this autoadmin learned of the split from parent */
 	uint64_t stuck_bytes; /* its size when the leader said that it cannot be split */

@@ -58,8 +58,8 @@ struct aa_node *replicas_leader(const struct aa *a, uint64_t group);            
 const struct replica_heat *replicas_heat(const struct replica_report *s);           /* if it has any at present */
 
 /*
- * Many small replicas can be copied at a time, but only two large ones, because each of these loads two disks for long.
- * So copies begin while the sum of their weights is below the budget.
+ * A node can send or receive many small replicas at a time, but only two large ones, because each of these loads two
+ * disks for long.  So a copy begins while the weights of those at its source, and at its target, are below the budget.
  */
 #define REPLICAS_COPY_BUDGET 32
 size_t replicas_copy_weight(const struct aa *a, uint64_t group);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/prng.h"
 #include "plan/planner.h"
 
 #define ON_DEMAND_PARTITIONS 4u
@@ -137,6 +138,21 @@ static bool is_better_home(const struct placement_node *n, const struct placemen
 }
 
 /*
+ * One of the nodes of a zone that are as good as `best`, the first of them.  Taken in their order, the nodes would
+ * form fixed triples, and only two could send the replicas of a lost one.
+ */
+static size_t scatter(const struct placement_node *nodes, size_t n, size_t best, uint64_t *dice)
+{
+	size_t drawn = best, equals = 1;
+
+	for (size_t i = best + 1; i < n; i++)
+		if (!is_better_home(&nodes[best], &nodes[i]) && strcmp(nodes[i].zone, nodes[best].zone) == 0 &&
+		    prng_below(dice, ++equals) == 0)
+			drawn = i;
+	return drawn;
+}
+
+/*
  * A hot node counts as leading more groups than any other can, but fewer than one with a wrong clock (tables_make.c).
  */
 static bool is_better_leader(const struct placement_node *n, const struct placement_node *than)
@@ -150,6 +166,7 @@ static bool is_better_leader(const struct placement_node *n, const struct placem
 size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out)
 {
 	size_t chosen[PX_MEMBERS_MAX], got = 0, first;
+	uint64_t dice = prng_seed(turn);
 
 	while (got < want && got < PX_MEMBERS_MAX) {
 		size_t best = n;
@@ -160,6 +177,8 @@ size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size
 				best = i;
 		if (best == n)
 			break;
+		if (got > 0)
+			best = scatter(nodes, n, best, &dice);
 		chosen[got++] = best;
 		nodes[best].load++;
 	}

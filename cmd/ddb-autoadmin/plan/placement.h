@@ -38,7 +38,8 @@ void placement_cut(const struct aa_partition *p, uint64_t shares, struct buf *ke
 size_t placement_zones(const struct placement_node *nodes, size_t n); /* how many there are */
 /*
  * A node of each of at most `want` zones: one that is up and neither full nor hot if there is one, and of those the
- * least loaded.  out[0] is the first leader.  Returns how many.
+ * least loaded.  `turn` decides among equal nodes, so that each comes to share groups with many others.
+ * out[0] is the first leader.  Returns how many.
  */
 size_t placement_group(struct placement_node *nodes, size_t n, size_t want, size_t turn, uint32_t *out);
 

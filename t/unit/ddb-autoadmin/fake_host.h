@@ -11,7 +11,9 @@
 #include "cmd/ddb-autoadmin/catalog/lease.h"
 #include "cmd/ddb-autoadmin/core.h"
 
+#ifndef FAKE_NODES_MAX /* a test with more defines it before */
 #define FAKE_NODES_MAX 5
+#endif
 #define FAKE_START_MS 1000
 
 struct fake_call {
@@ -86,7 +88,7 @@ static inline uint64_t fake_cpu_ms(void *ctx)
 	return 0;
 }
 
-/* zones: a letter for each node.  All are connected. */
+/* zones: a letter for each node.  The nodes are named a to z, a1 to z1, and so on.  All are connected. */
 static inline struct aa *fake_start(struct fake_host *h, const char *zones)
 {
 	const struct core_env env = { .ctx = h, .dial = fake_dial, .call = fake_keep_call, .reply = fake_keep_reply,
@@ -98,9 +100,11 @@ static inline struct aa *fake_start(struct fake_host *h, const char *zones)
 	*h = (struct fake_host){ .now = FAKE_START_MS, .region = "here" };
 	h->cluster = (struct cluster){ .region = h->region, .nodes = h->nodes, .nodes_n = n };
 	for (uint32_t i = 0; i < n; i++) {
-		snprintf(h->text[i][0], sizeof h->text[i][0], "%c", 'a' + (int)i);
+		char *name = h->text[i][0];
+
+		snprintf(name, 9, "%c%.0u", 'a' + (int)(i % 26), i / 26 % 1000);
 		snprintf(h->text[i][1], sizeof h->text[i][1], "%c", zones[i]);
-		snprintf(h->text[i][2], sizeof h->text[i][2], "unix:/%c", 'a' + (int)i);
+		stpcpy(stpcpy(h->text[i][2], "unix:/"), name);
 		h->nodes[i] = (struct cluster_node){ i + 1, i + 1, h->text[i][0], h->text[i][1], h->text[i][2] };
 	}
 	core_options_default(&o);

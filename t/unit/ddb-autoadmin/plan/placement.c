@@ -237,7 +237,7 @@ TEST(leaders_take_turns_and_loads_are_even)
 	}
 	for (size_t i = 0; i < 9; i++) {
 		CHECK_INT(nodes[i].load, 300);
-		CHECK_INT(led[i + 1], 100);
+		CHECK(led[i + 1] >= 99 && led[i + 1] <= 101);
 	}
 }
 
@@ -269,6 +269,24 @@ TEST(an_empty_node_is_filled_first)
 	CHECK_INT(placement_group(nodes, 0, 3, 0, m), 0);
 }
 
+/* They are the ones that can send its replicas when it is lost. */
+TEST(a_node_shares_groups_with_all_nodes_of_the_other_zones)
+{
+	static const char *const zones[] = { "a", "b", "c" };
+	struct placement_node nodes[24];
+	uint32_t m[PX_MEMBERS_MAX], shares[24] = { 0 };
+
+	for (uint32_t i = 0; i < 24; i++)
+		nodes[i] = (struct placement_node){ .incarnation = i, .zone = zones[i % 3] };
+	for (size_t turn = 0; turn < 8 * 100; turn++) {
+		placement_group(nodes, 24, 3, turn, m);
+		for (size_t i = 0; i < 3; i++)
+			shares[m[i]] |= 1u << m[(i + 1) % 3] | 1u << m[(i + 2) % 3];
+	}
+	for (size_t i = 0; i < 24; i++)
+		CHECK(__builtin_popcount(shares[i]) == 16 && nodes[i].load == 100);
+}
+
 TEST(new_partitions_avoid_hot_and_full_nodes)
 {
 	struct placement_node nodes[] = {
@@ -291,4 +309,4 @@ CHECK_MAIN(X(after_warming_no_partition_is_much_wider_than_in_a_new_table) X(eno
 	   X(warming_stays_even_at_the_limit_of_partitions)
 	   X(ranges_cover_everything_once) X(ranges_are_even) X(partitions_follow_throughput) X(among_many_tables_a_new_one_is_small) X(no_two_replicas_in_a_zone)
 	   X(leaders_take_turns_and_loads_are_even) X(three_nodes_lead_a_third_each) X(an_empty_node_is_filled_first)
-	   X(new_partitions_avoid_hot_and_full_nodes))
+	   X(new_partitions_avoid_hot_and_full_nodes) X(a_node_shares_groups_with_all_nodes_of_the_other_zones))
