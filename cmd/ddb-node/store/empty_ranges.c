@@ -33,6 +33,13 @@ static bool begins_by(const struct empty_ranges *e, size_t at, uint32_t space, s
 	return at < e->n && e->sorted[at]->space == space && bytes_cmp(buf_view(&e->sorted[at]->low), key) <= 0;
 }
 
+const struct empty_range *empty_ranges_find(const struct empty_ranges *e, uint32_t space, struct bytes key)
+{
+	size_t at = search(e, space, key);
+
+	return begins_by(e, at, space, key) ? e->sorted[at] : NULL;
+}
+
 /* Takes ownership of r's keys.  The caller puts the result into the list. */
 static struct empty_range *insert_at(struct empty_ranges *e, size_t at, const struct empty_range *r)
 {
@@ -60,7 +67,6 @@ void empty_ranges_fini(struct empty_ranges *e)
 	free(e->sorted);
 }
 
-/* Two keys are far smaller than the limit, so the most recently used range stays. */
 static void evict(struct empty_ranges *e)
 {
 	while (e->n > EMPTY_RANGES_MAX || e->bytes > EMPTY_RANGES_BYTES_MAX) {
@@ -94,8 +100,7 @@ static void join(struct empty_ranges *e, size_t at)
 	}
 }
 
-const struct empty_range *empty_ranges_add(struct empty_ranges *e, uint32_t space, struct bytes first,
-                                           struct bytes last)
+void empty_ranges_add(struct empty_ranges *e, uint32_t space, struct bytes first, struct bytes last)
 {
 	size_t at = search(e, space, first);
 	struct empty_range *r;
@@ -115,7 +120,6 @@ const struct empty_range *empty_ranges_add(struct empty_ranges *e, uint32_t spac
 		set_key(e, &r->high, last, true);
 	join(e, at);
 	evict(e);
-	return r;
 }
 
 /* Takes the keys from first to last out of the range at `at`, which has both.  What remains is as old as it was. */

@@ -28,12 +28,10 @@ struct empty_ranges {
 void empty_ranges_init(struct empty_ranges *e);
 void empty_ranges_fini(struct empty_ranges *e);
 
-/*
- * Notes that a space has no row from the key `first` to the key `last`, both included.  Returns the range that has
- * these keys now, which may be wider; it is valid until the next call.
- */
-const struct empty_range *empty_ranges_add(struct empty_ranges *e, uint32_t space, struct bytes first,
-                                           struct bytes last);
+/* The range that has key, valid until the ranges change; NULL: none has. */
+const struct empty_range *empty_ranges_find(const struct empty_ranges *e, uint32_t space, struct bytes key);
+/* Notes that a space has no row from the key `first` to the key `last`, both included.  That counts as a use. */
+void empty_ranges_add(struct empty_ranges *e, uint32_t space, struct bytes first, struct bytes last);
 /* Takes the keys of new rows out of the ranges.  rows: sorted by key; tombstones among them change nothing. */
 void empty_ranges_fill(struct empty_ranges *e, uint32_t space, const struct store_row *rows, size_t n);
 

@@ -485,6 +485,11 @@ bool fetch_is_background(const struct fetcher *f)
 	return f->readers == NULL || (f->attempt != NULL && f->attempt->background);
 }
 
+bool fetch_has_missed(const struct fetcher *f)
+{
+	return f->attempt != NULL && f->attempt->missed;
+}
+
 struct fetch_totals fetch_totals(const struct fetcher *f)
 {
 	return f->totals;

@@ -68,6 +68,7 @@ void fetch_release(struct store_wait *w);
  */
 void fetch_probe(struct fetcher *f, bool yes);
 bool fetch_is_background(const struct fetcher *f); /* the attempt is, or the fetcher has no threads */
+bool fetch_has_missed(const struct fetcher *f);    /* the attempt has */
 bool fetch_waits(const struct fetcher *f);         /* reads wait for the disk now */
 
 /* --- its files ---------------------------------------------------------------------------------------------------- */

@@ -290,7 +290,7 @@ void lsm_cursor_close(struct store_cursor *c)
 {
 	if (c == NULL)
 		return;
-	lsm_tombstones_close(c->store, &c->passed);
+	lsm_tombstones_close(c->store, &c->passed, fetch_has_missed(c->store->pools.fetcher));
 	merge_iter_fini(&c->rows);
 	if (c->view != NULL)
 		lsm_release_view(c->store, c->view);

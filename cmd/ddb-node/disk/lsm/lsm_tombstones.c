@@ -2,9 +2,10 @@
 
 #include "disk/lsm/lsm_impl.h"
 
-#define STREAK 32u        /* tombstones in a row that cost about as much as a seek */
-#define SAMPLE 32u        /* one of so many is looked up in the memtables */
-#define SLOW 500u         /* a read is slow if it passes so many tombstones, and more of them than rows */
+#define STREAK 32u                    /* tombstones in a row that cost about as much as a seek */
+#define SAMPLE 32u                    /* one of so many is looked up in the memtables */
+#define SLOW 500u                     /* a read is slow if it passes so many tombstones, and more of them than rows */
+#define STREAKS_BYTES_MAX (64u << 10) /* that one cursor notes */
 #define FLUSH_DIVISOR 256 /* slow reads pay for a flush by passing one tombstone for so many bytes of a unit */
 
 static struct bytes without_space(struct bytes key)
@@ -28,15 +29,27 @@ static void sample(const struct lsm *s, struct lsm_passed *p, struct bytes key)
 	}
 }
 
-/* Remembers the cursor's streak, which has reached key.  True: the keys beyond it are known to have no rows either. */
-static bool find_end(struct lsm *s, const struct lsm_passed *p, struct bytes key, bool reverse, struct buf *to)
+static void end_streak(struct lsm_passed *p)
 {
-	struct bytes first = without_space(buf_view(&p->first)), last = without_space(key);
-	const struct empty_range *r = empty_ranges_add(&s->tombstones.empty, run_space(key), reverse ? last : first,
-	                                               reverse ? first : last);
-	struct bytes end = buf_view(reverse ? &r->low : &r->high);
+	if (p->last.n > 0 && p->streaks.n < STREAKS_BYTES_MAX) {
+		buf_lenbytes(&p->streaks, buf_view(&p->first));
+		buf_lenbytes(&p->streaks, buf_view(&p->last));
+	}
+	buf_clear(&p->last);
+	p->streak = 0;
+}
 
-	if (reverse ? bytes_eq(end, last) : end.n == last.n + 1 && bytes_starts(end, last) && end.p[last.n] == 0)
+/* Notes that the streak has reached key.  True: it is known to go on up to `to`. */
+static bool find_end(const struct lsm *s, struct lsm_passed *p, struct bytes key, bool reverse, struct buf *to)
+{
+	struct bytes here = without_space(key), end;
+	const struct empty_range *r = empty_ranges_find(&s->tombstones.empty, run_space(key), here);
+
+	buf_set(&p->last, key);
+	if (r == NULL)
+		return false;
+	end = buf_view(reverse ? &r->low : &r->high);
+	if (reverse ? bytes_eq(end, here) : end.n == here.n + 1 && bytes_starts(end, here) && end.p[here.n] == 0)
 		return false;
 	run_key(to, r->space, end);
 	return true;
@@ -53,8 +66,8 @@ enum lsm_tombstone_action lsm_tombstones_meet(struct lsm *s, struct lsm_passed *
 		if (++p->tombstones % SAMPLE == 0)
 			sample(s, p, key);
 		if (p->streak == 0 || run_space(key) != run_space(buf_view(&p->first))) {
+			end_streak(p);
 			buf_set(&p->first, key);
-			p->streak = 0;
 		}
 		if (++p->streak % STREAK == 0 && find_end(s, p, key, reverse, to)) {
 			t->totals.seeks++;
@@ -84,11 +97,35 @@ static void after_slow_read(struct lsm *s, struct lsm_passed *p)
 	}
 }
 
-void lsm_tombstones_close(struct lsm *s, struct lsm_passed *p)
+static void add_ranges(struct lsm *s, struct lsm_passed *p)
 {
-	if (p->tombstones >= SLOW && p->tombstones > p->rows && !s->o.look)
+	struct cur list;
+
+	end_streak(p);
+	for (list = cur_of(buf_view(&p->streaks)); cur_rest(&list).n > 0;) {
+		struct bytes first = cur_lenbytes(&list), last = cur_lenbytes(&list);
+		bool reverse = bytes_cmp(first, last) > 0;
+
+		empty_ranges_add(&s->tombstones.empty, run_space(first), without_space(reverse ? last : first),
+		                 without_space(reverse ? first : last));
+	}
+}
+
+/*
+ * A read that is repeated must pass the same tombstones again.  If it skipped them, its caller would never count enough
+ * of them to pause, and its wait would hold ever more blocks in memory.
+ */
+void lsm_tombstones_close(struct lsm *s, struct lsm_passed *p, bool missed)
+{
+	if (p->tombstones == 0)
+		return;
+	if (!missed && p->state == s->tombstones.state)
+		add_ranges(s, p);
+	if (!missed && p->tombstones >= SLOW && p->tombstones > p->rows && !s->o.look)
 		after_slow_read(s, p);
 	buf_fini(&p->first);
+	buf_fini(&p->last);
+	buf_fini(&p->streaks);
 	buf_fini(&p->low);
 	buf_fini(&p->high);
 }

@@ -23,8 +23,10 @@ struct lsm_passed { /* what one cursor has passed; zeroed at first */
 	uint64_t state;
 	uint64_t rows, tombstones;
 	unsigned unreported; /* tombstones since it last came back with one */
-	unsigned streak;     /* tombstones since the last row, */
-	struct buf first;    /* and the key of the first one, with its space */
+	unsigned streak;     /* tombstones since the last row */
+	/* Keys with their space: the first one of the latest streak, and how far it is noted; last.n = 0: not at all. */
+	struct buf first, last;
+	struct buf streaks; /* the earlier ones: a list of these two keys */
 	/* Estimates, from a sample: */
 	uint64_t in_memtable, in_runs;
 	struct buf low, high; /* the keys between which those in runs lie, with their spaces */
@@ -46,7 +48,8 @@ static inline void lsm_tombstones_row(struct lsm_passed *p) /* it has met a row 
 	p->streak = 0;
 }
 
-void lsm_tombstones_close(struct lsm *s, struct lsm_passed *p);                      /* it is being closed */
+/* The cursor is being closed.  missed: within an attempt that has missed, so the read will be repeated. */
+void lsm_tombstones_close(struct lsm *s, struct lsm_passed *p, bool missed);
 void lsm_tombstones_add(struct lsm *s, uint32_t space, const struct store_batch *b); /* the memtable gets these rows */
 
 #endif

@@ -22,7 +22,8 @@ static const char *text_of(const struct empty_range *r)
 
 static const char *add(uint32_t space, const char *first, const char *last)
 {
-	return text_of(empty_ranges_add(&e, space, bytes_str(first), bytes_str(last)));
+	empty_ranges_add(&e, space, bytes_str(first), bytes_str(last));
+	return text_of(empty_ranges_find(&e, space, bytes_str(first)));
 }
 
 /* A key for each letter; a capital one is deleted. */
@@ -74,6 +75,7 @@ TEST(rows_cut_ranges_and_tombstones_do_not)
 	CHECK_STR(all(), "1:c-m+ 1:p-t+ 2:a-z+");
 	fill(1, "efhp");
 	CHECK_STR(all(), "1:c-e 1:h+-m+ 1:p+-t+ 2:a-z+");
+	CHECK(empty_ranges_find(&e, 1, BYTES_LIT("e")) == NULL && empty_ranges_find(&e, 3, BYTES_LIT("d")) == NULL);
 	fill(2, "az");
 	fill(1, "m");
 	CHECK_STR(all(), "1:c-e 1:h+-m 1:p+-t+");
@@ -120,8 +122,10 @@ TEST(no_range_has_the_key_of_a_row)
 		while (last < 'z' && !there[space][last + 1 - 'a'] && prng_roll(&dice) % 8 > 0)
 			last++;
 		if (!there[space][first - 'a']) {
-			const struct empty_range *r = empty_ranges_add(&e, space, (struct bytes){ &first, 1 }, (struct bytes){ &last, 1 });
+			const struct empty_range *r;
 
+			empty_ranges_add(&e, space, (struct bytes){ &first, 1 }, (struct bytes){ &last, 1 });
+			r = empty_ranges_find(&e, space, (struct bytes){ &first, 1 });
 			CHECK(r->space == space && bytes_cmp(buf_view(&r->low), (struct bytes){ &first, 1 }) <= 0 &&
 			      bytes_cmp(buf_view(&r->high), (struct bytes){ &last, 1 }) > 0);
 		}

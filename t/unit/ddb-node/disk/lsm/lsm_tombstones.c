@@ -1,6 +1,7 @@
 /* lsm_tombstones: how many tombstones a cursor passes, and that it skips nothing else. */
 #include "cmd/ddb-node/disk/lsm/lsm_impl.h"
 
+#include "base/fault.h"
 #include "base/prng.h"
 #include "store_bench.h"
 
@@ -253,6 +254,64 @@ TEST(scattered_tombstones_of_runs_are_compacted)
 	stop(&b);
 }
 
+static void note_ready(void *arg)
+{
+	*(bool *)arg = true;
+}
+
+/* As a Query does: it is repeated after a miss, and pauses after 250 steps.  *from: the key that it has reached.  True: that has a row. */
+static bool read_page(unsigned *from, unsigned *misses)
+{
+	struct store_attempt a = { 0 };
+
+	for (;;) {
+		struct store_cursor *c;
+		struct bytes key, row = BYTES_NONE;
+		unsigned reached = *from;
+		bool ready = false;
+
+		b.store.ops->attempt(b.store.ctx, &a);
+		c = b.store.ops->seek(b.store.ctx, G, bytes_str(key_of(*from)), BYTES_NONE, false);
+		for (unsigned steps = 0; steps < 250 && row.n == 0 && b.store.ops->step(c, &key, &row); steps++)
+			reached = number_of(key);
+		b.store.ops->close(c);
+		b.store.ops->attempt(b.store.ctx, NULL);
+		if (!a.missed) {
+			b.store.ops->release(a.wait);
+			*from = reached;
+			return row.n > 0;
+		}
+		++*misses;
+		b.store.ops->await(a.wait, note_ready, &ready);
+		WAIT(&b, ready);
+		a.missed = false;
+	}
+}
+
+/* The first page asks for a compaction, so only its length is certain. */
+TEST(a_page_that_misses_among_tombstones_still_pauses)
+{
+	unsigned from = 0, misses = 0;
+
+	CHECK_INT(fault_arm("store.fetch:EIO:1000000000"), 0); /* armed, and never due: nothing is in the page cache */
+	start(&b);
+	lsm_sst_allow(b.s);
+	write_rows(0, 20001, "v");
+	flush();
+	write_rows(0, 20000, NULL);
+	flush();
+	CHECK(reopen(&b));
+	CHECK(!read_page(&from, &misses));
+	CHECK_INT(from, 250 * STORE_STEP_TOMBSTONES - 1);
+	CHECK(misses > 2);
+	for (unsigned pages = 0; pages < 10 && !read_page(&from, &misses); pages++)
+		continue;
+	CHECK_INT(from, 20000);
+	CHECK(check_head(false, 20000) < FEW);
+	stop(&b);
+}
+
 CHECK_MAIN(X(the_head_of_a_queue_costs_its_tombstones_once) X(a_queue_in_use_costs_few_tombstones_and_no_flush)
 	X(a_cursor_comes_back_after_a_few_tombstones) X(an_older_state_neither_uses_nor_adds_ranges) X(cursors_find_every_row_among_ranges)
-	X(scattered_tombstones_of_the_memtable_are_flushed) X(scattered_tombstones_of_runs_are_compacted))
+	X(scattered_tombstones_of_the_memtable_are_flushed) X(scattered_tombstones_of_runs_are_compacted)
+	X(a_page_that_misses_among_tombstones_still_pauses))
