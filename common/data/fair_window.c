@@ -237,11 +237,6 @@ void fair_window_end(struct fair_window *w, uint64_t table, size_t bytes, uint64
 	update_busy(w, f);
 }
 
-size_t fair_window_used(const struct fair_window *w, uint64_t now_us)
-{
-	return take_census(w, now_us).used_bytes;
-}
-
 bool fair_window_is_quiet(const struct fair_window *w, uint64_t table)
 {
 	const struct fair_window_flow *f = TAILQ_EMPTY(&w->busy) ? NULL : find_flow(w, table);

@@ -58,7 +58,6 @@ void fair_window_remove(struct fair_window *w, struct fair_window_item *item);
 void fair_window_begin(struct fair_window *w, uint64_t table, size_t bytes, uint64_t delay_us, uint64_t now_us);
 void fair_window_end(struct fair_window *w, uint64_t table, size_t bytes, uint64_t now_us);
 
-size_t fair_window_used(const struct fair_window *w, uint64_t now_us); /* the bytes that count against the window */
 /* Has the table little in flight and waiting: no more than a light one, or than an eighth of what all tables have? */
 bool fair_window_is_quiet(const struct fair_window *w, uint64_t table);
 

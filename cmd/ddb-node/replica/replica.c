@@ -271,6 +271,7 @@ void replica_bad_message(struct node *n)
 void replica_written(struct node *n)
 {
 	slow_disk_written(n);
+	backpressure_written(n);
 	turn_durable(n);
 	drop_durable(n);
 	create_durable(n);
@@ -409,6 +410,7 @@ void replica_flush(struct node *n)
 	fresh_flush(n);
 	marks_flush(n);
 	wal_flush(n->wal);
+	backpressure_flushed(n);
 }
 
 /* --- stopping ----------------------------------------------------------------------------------------------------- */

@@ -54,6 +54,29 @@ bool backpressure_has_slots(const struct group *g)
 	return g->px.next_slot + SPARE_SLOTS <= g->px.committed + PX_WINDOW;
 }
 
+/* Only what was appended to an idle WAL is timed: anything else may be in a sync that began earlier. */
+void backpressure_flushed(struct node *n)
+{
+	struct backpressure *b = &n->backpressure;
+
+	if (b->syncing.end != 0 || wal_idle(n->wal))
+		return;
+	b->syncing.end = wal_end(n->wal);
+	b->syncing.at = n->now;
+}
+
+void backpressure_written(struct node *n)
+{
+	struct backpressure *b = &n->backpressure;
+
+	if (b->syncing.end == 0 || wal_durable(n->wal) < b->syncing.end)
+		return;
+	if (b->syncing.at > 0)
+		write_limit_synced(&b->limit, n->now - b->syncing.at);
+	b->syncing.end = wal_idle(n->wal) ? 0 : wal_end(n->wal);
+	b->syncing.at = 0;
+}
+
 /* --- the backlog of the store ------------------------------------------------------------------------------------- */
 
 void backpressure_tick(struct node *n)
@@ -144,19 +167,6 @@ static struct backpressure_note sum_of_reports(const struct node *n, const struc
 
 /* --- entries in flight -------------------------------------------------------------------------------------------- */
 
-static void begin_timing(struct node *n, const struct group *g, uint64_t slot)
-{
-	struct backpressure *b = &n->backpressure;
-	bool unqueued = fair_window_used(&b->window, n->now) <= WRITE_LIMIT_SHARED_BYTES_MIN;
-
-	if (!unqueued && write_limit_is_probing(&b->limit, n->now))
-		return;
-	b->timed.g = g;
-	b->timed.slot = slot;
-	b->timed.at = n->now;
-	b->timed.unqueued = unqueued;
-}
-
 void backpressure_proposed(struct node *n, struct group *g, uint64_t slot, size_t bytes)
 {
 	struct backpressure *b = &n->backpressure;
@@ -167,8 +177,11 @@ void backpressure_proposed(struct node *n, struct group *g, uint64_t slot, size_
 		return;
 	if (followers.quiet || write_limit_has_neighbour(&b->limit, g->table, n->now))
 		write_limit_share(&b->limit, n->now);
-	if (b->timed.g == NULL)
-		begin_timing(n, g, slot);
+	if (b->timed.g == NULL) {
+		b->timed.g = g;
+		b->timed.slot = slot;
+		b->timed.at = n->now;
+	}
 	g->backpressure.in_flight_bytes += backpressure_cost(n, bytes);
 	g->backpressure.last_slot = slot;
 	fair_window_begin(&b->window, g->table, backpressure_cost(n, bytes),
@@ -189,7 +202,7 @@ void backpressure_chosen(struct node *n, struct group *g, uint64_t last)
 	size_t bytes = 0;
 
 	if (b->timed.g == g && last >= b->timed.slot) {
-		write_limit_measured(&b->limit, n->now - b->timed.at, b->timed.unqueued, n->now);
+		write_limit_chosen(&b->limit, n->now - b->timed.at);
 		b->timed.g = NULL;
 	}
 	if (last >= g->backpressure.last_slot) {

@@ -15,8 +15,10 @@ struct backpressure { /* of a node */
 	struct {
 		const struct group *g; /* NULL: no entry is being timed */
 		uint64_t slot, at;
-		bool unqueued;
 	} timed;
+	struct {
+		uint64_t end, at; /* end 0: the WAL was idle.  at 0: the records up to `end` are not timed */
+	} syncing;
 };
 
 struct backpressure_report { /* of a follower, in its last ACCEPTED */
@@ -35,7 +37,9 @@ struct backpressure_group {
 
 void backpressure_init(struct node *n);
 void backpressure_fini(struct node *n);
-void backpressure_tick(struct node *n); /* once a round, when node.behind is up to date */
+void backpressure_tick(struct node *n);    /* once a round, when node.behind is up to date */
+void backpressure_flushed(struct node *n); /* after wal_flush */
+void backpressure_written(struct node *n); /* more of the log is durable */
 
 void backpressure_proposed(struct node *n, struct group *g, uint64_t slot, size_t bytes);
 void backpressure_chosen(struct node *n, struct group *g, uint64_t last); /* before group.chosen moves there */

@@ -3,8 +3,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define PROBE_US 500000u   /* between two probes, */
-#define PROBE_LATENCIES 16 /* and so many latencies more: a probe costs the flood about two */
+#define SYNC_BYTES_PER_US 128u
+#define LATENCY_BYTES_PER_US 8u
+#define LATENCY_WEIGHT 4 /* the newest entry makes up one part in so many of the average */
 #define STUCK_US 50000u
 #define STUCK_LATENCIES 4
 #define STUCK_ALONE_US 1000000u
@@ -36,34 +37,24 @@ static bool is_shared(const struct write_limit *l, uint64_t now_us)
 	return now_us < l->shared_until_us;
 }
 
-static uint64_t least(uint64_t known_us, uint64_t took_us)
+void write_limit_synced(struct write_limit *l, uint64_t took_us)
 {
-	return known_us == 0 ? took_us : MIN(known_us, took_us);
+	if (l->sync_us == 0 || took_us < l->sync_us)
+		l->sync_us = took_us + 1;
+}
+
+void write_limit_chosen(struct write_limit *l, uint64_t took_us)
+{
+	l->latency_us = (l->latency_us * (LATENCY_WEIGHT - 1) + took_us) / LATENCY_WEIGHT;
 }
 
 /*
- * The window's own queue lengthens every latency, and a longer latency would widen the window.  So the latency may rise
- * only when a probe has drained that queue.
+ * The queues of all leaders lengthen the latency, so a window that followed it at a high rate would widen itself.  The
+ * fastest sync has no queue in it.  The latency only guarantees a low rate, for when disks or links have become slow.
  */
-void write_limit_measured(struct write_limit *l, uint64_t took_us, bool unqueued, uint64_t now_us)
-{
-	l->latency_us = least(l->latency_us, took_us + 1);
-	l->next_latency_us = least(l->next_latency_us, took_us + 1);
-	if (!unqueued || now_us < l->probe_at_us)
-		return;
-	l->latency_us = l->next_latency_us;
-	l->next_latency_us = 0;
-	l->probe_at_us = now_us + PROBE_US + PROBE_LATENCIES * l->latency_us;
-}
-
-bool write_limit_is_probing(const struct write_limit *l, uint64_t now_us)
-{
-	return is_shared(l, now_us) && now_us >= l->probe_at_us;
-}
-
 size_t write_limit_window(const struct write_limit *l, uint64_t now_us)
 {
-	uint64_t bytes = write_limit_is_probing(l, now_us) ? 0 : l->latency_us * WRITE_LIMIT_SHARED_BYTES_PER_US;
+	uint64_t bytes = MAX(l->sync_us * SYNC_BYTES_PER_US, l->latency_us * LATENCY_BYTES_PER_US);
 
 	if (!is_shared(l, now_us))
 		return WRITE_LIMIT_ALONE_BYTES;

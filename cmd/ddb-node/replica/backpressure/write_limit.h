@@ -1,6 +1,6 @@
 /*
  * write_limit: decides how many bytes a leader may have in flight, and how much a store's backlog slows down each table.
- * Source: cmd/ddb-node/DESIGN, Backpressure.  The least latency is measured as in BBR (Cardwell et al., ACM Queue 2016).
+ * Source: cmd/ddb-node/DESIGN, Backpressure.
  * Does not: know groups or requests, read a clock.
  */
 #ifndef NODE_REPLICA_BACKPRESSURE_WRITE_LIMIT_H
@@ -15,7 +15,6 @@
 #define WRITE_LIMIT_ALONE_BYTES ((size_t)16 << 20) /* two batches of the WAL: one is synced while the other fills */
 #define WRITE_LIMIT_SHARED_BYTES_MIN ((size_t)256 << 10)
 #define WRITE_LIMIT_SHARED_BYTES_MAX ((size_t)6 << 20) /* less than a batch, so a quiet table is in the next one */
-#define WRITE_LIMIT_SHARED_BYTES_PER_US 128u           /* of the least latency */
 #define WRITE_LIMIT_QUIET_US 5000000u                  /* after a request of a quiet table, more are expected */
 #define WRITE_LIMIT_SHARED_US 1000000u
 
@@ -24,18 +23,16 @@ struct write_limit { /* zeroed at first */
 		uint64_t table, until_us;
 	} quiet[2]; /* the last two different ones, the newest first */
 	uint64_t shared_until_us;
-	uint64_t latency_us;      /* the least time from a proposal until it was chosen, lately; 0: unknown */
-	uint64_t next_latency_us; /* the same since the last probe */
-	uint64_t probe_at_us;
+	uint64_t sync_us;    /* the fastest sync of the WAL so far; 0: unknown */
+	uint64_t latency_us; /* from a proposal until it is chosen: a moving average */
 };
 
 void write_limit_note_quiet(struct write_limit *l, uint64_t table, uint64_t now_us);          /* it has had a request */
 bool write_limit_has_neighbour(const struct write_limit *l, uint64_t table, uint64_t now_us); /* another quiet table */
 /* A table that writes has a quiet neighbour, here or at a follower: the window shrinks for WRITE_LIMIT_SHARED_US. */
 void write_limit_share(struct write_limit *l, uint64_t now_us);
-/* An entry was chosen after took_us.  unqueued: at most WRITE_LIMIT_SHARED_BYTES_MIN were in flight before it. */
-void write_limit_measured(struct write_limit *l, uint64_t took_us, bool unqueued, uint64_t now_us);
-bool write_limit_is_probing(const struct write_limit *l, uint64_t now_us); /* it waits for an unqueued entry */
+void write_limit_synced(struct write_limit *l, uint64_t took_us); /* a record became durable after so long */
+void write_limit_chosen(struct write_limit *l, uint64_t took_us); /* an entry was chosen after so long */
 size_t write_limit_window(const struct write_limit *l, uint64_t now_us);
 uint64_t write_limit_stuck_us(const struct write_limit *l, uint64_t now_us); /* for fair_window.stuck_us */
 

@@ -21,37 +21,31 @@ TEST(only_another_table_is_a_neighbour_and_only_for_a_while)
 	CHECK(write_limit_has_neighbour(&l, 1, SECOND + WRITE_LIMIT_QUIET_US));
 }
 
-/* A disk with this latency and speed is kept as busy as the window allows, for a minute.  Returns the largest window. */
-static size_t flood(struct write_limit *l, uint64_t *now, uint64_t latency_us, uint64_t bytes_per_us)
+/* Three leaders fill their windows, on disks with this latency and speed.  Returns the size at which a window settles. */
+static size_t settled(struct write_limit *l, uint64_t latency_us, uint64_t bytes_per_us)
 {
-	size_t most = 0;
+	write_limit_synced(l, latency_us);
+	write_limit_share(l, SECOND);
+	for (unsigned i = 0; i < 1000; i++) {
+		uint64_t took_us = latency_us + 3 * write_limit_window(l, SECOND) / bytes_per_us;
 
-	for (uint64_t end = *now + 60 * SECOND; *now < end;) {
-		size_t window;
-		uint64_t took_us;
-
-		write_limit_share(l, *now);
-		window = write_limit_window(l, *now);
-		took_us = latency_us + window / bytes_per_us;
-		*now += took_us;
-		write_limit_measured(l, took_us, window <= WRITE_LIMIT_SHARED_BYTES_MIN, *now);
-		if (*now > end - 30 * SECOND && window > most)
-			most = window;
+		write_limit_synced(l, took_us);
+		write_limit_chosen(l, took_us);
 	}
-	return most;
+	return write_limit_window(l, SECOND);
 }
 
-TEST(the_shared_window_follows_the_latency_and_not_its_own_queue)
+TEST(the_shared_window_follows_the_disk_and_not_the_queues)
 {
 	struct write_limit l = { 0 };
-	uint64_t now = SECOND;
 
-	CHECK_INT(write_limit_window(&l, now), WRITE_LIMIT_ALONE_BYTES);
-	CHECK_INT(flood(&l, &now, 500, 1000), WRITE_LIMIT_SHARED_BYTES_MIN);
-	CHECK_INT(flood(&l, &now, 100000, 1000), WRITE_LIMIT_SHARED_BYTES_MAX);
-	CHECK(flood(&l, &now, 500, 32) < 2 * MB);
-	CHECK_INT(flood(&l, &now, 500, 1000), WRITE_LIMIT_SHARED_BYTES_MIN);
-	CHECK_INT(write_limit_window(&l, now + WRITE_LIMIT_SHARED_US), WRITE_LIMIT_ALONE_BYTES);
+	CHECK_INT(write_limit_window(&l, SECOND), WRITE_LIMIT_ALONE_BYTES);
+	CHECK_INT(settled(&l, 100000, 1000), WRITE_LIMIT_SHARED_BYTES_MAX);
+	CHECK_INT(settled(&l, 500, 1000), WRITE_LIMIT_SHARED_BYTES_MIN);
+	CHECK_INT(settled(&l, 500, 30), WRITE_LIMIT_SHARED_BYTES_MIN);
+	CHECK(settled(&l, 200000, 1000) > 8 * 200000); /* the disk has become slow */
+	CHECK_INT(settled(&l, 500, 1000), WRITE_LIMIT_SHARED_BYTES_MIN);
+	CHECK_INT(write_limit_window(&l, SECOND + WRITE_LIMIT_SHARED_US), WRITE_LIMIT_ALONE_BYTES);
 }
 
 TEST(the_largest_backlog_answers_for_the_whole)
@@ -102,6 +96,6 @@ TEST(a_store_of_any_speed_is_kept_busy_and_below_the_limit)
 }
 
 CHECK_MAIN(X(only_another_table_is_a_neighbour_and_only_for_a_while)
-           X(the_shared_window_follows_the_latency_and_not_its_own_queue) X(the_largest_backlog_answers_for_the_whole)
+           X(the_shared_window_follows_the_disk_and_not_the_queues) X(the_largest_backlog_answers_for_the_whole)
            X(many_small_backlogs_count_together) X(only_small_backlogs_get_the_reserve)
            X(a_store_of_any_speed_is_kept_busy_and_below_the_limit))
