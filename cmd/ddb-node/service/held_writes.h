@@ -3,8 +3,8 @@
  * Source: cmd/ddb-node/DESIGN, Backpressure.
  *
  * A write is checked only when it is released.  The finish and the inquiry of a transaction are never held, because
- * other writes wait for their locks.  Nor are the catalogue's writes.  A write that comes back from the disk may be held
- * again, and then keeps what it has fetched.
+ * other writes wait for their locks.  Nor are the catalogue's writes.  A write that comes back from the disk may be
+ * held again, and then keeps what it has fetched.
  * Does not: decide whose turn it is (data/fair_window.h), read a clock.
  */
 #ifndef NODE_SERVICE_HELD_WRITES_H

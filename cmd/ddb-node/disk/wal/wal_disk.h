@@ -4,8 +4,8 @@
  * and for a moment probe.tmp.
  *
  * The thread's priorities are: recycle segments, write batches, fill the next segment with zeros.  It fills a slice
- * whenever no batch waits.  To stay ahead, it fills twice the size of each batch before the next, with one sync.  If the
- * disk has no room for the next segment, the thread retries; the WAL stalls only when the current segment is full.
+ * whenever no batch waits.  To stay ahead, it fills twice the size of each batch before the next, with one sync.
+ * Without room on the disk for the next segment, the thread retries; the WAL stalls only when the current one is full.
  * After a batch that many writers share, the thread pauses for as long as the batch took, at most WAL_DISK_REST_US_MAX.
  * Without this group commit, a third of the full load would keep the disk busy with syncs, and leave no time for the
  * store.  A batch needs neither thread nor pause if the loop has time to write it (wal_disk_offer).

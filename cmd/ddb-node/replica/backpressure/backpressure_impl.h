@@ -47,7 +47,7 @@ void backpressure_forget(struct node *n, struct group *g);                /* its
 
 /* What a message of Paxos carries for this module.  Nodes before version 9 send zeros, and ignore both. */
 struct backpressure_note {
-	/* The flag.  ACCEPT: the group's table is quiet, and has clients.  ACCEPTED: the sender has another such table */
+	/* In ACCEPT: the group's table is quiet, and has clients.  In ACCEPTED: the sender has another such table. */
 	bool quiet;
 	uint64_t level; /* ACCEPTED, in the field `top`: of the table's backlog at the sender */
 };

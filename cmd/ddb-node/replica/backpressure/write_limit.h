@@ -1,5 +1,5 @@
 /*
- * write_limit: decides how many bytes a leader may have in flight, and how much a store's backlog slows down each table.
+ * write_limit: decides how many bytes a leader may have in flight, and how much a backlog slows down each table.
  * Source: cmd/ddb-node/DESIGN, Backpressure.
  * Does not: know groups or requests, read a clock.
  */
