@@ -229,6 +229,7 @@ uint64_t lsm_unflushed_bytes(const struct lsm *l) { return 0; }
 void lsm_flush(struct lsm *l) {}
 void lsm_reclaim(struct lsm *l, bool disk_full) {}
 void lsm_blob_allow(struct lsm *l) {}
+struct lsm_tombstone_totals lsm_tombstones_totals(const struct lsm *l) { return (struct lsm_tombstone_totals){ 0 }; }
 void lsm_sst_allow(struct lsm *l) {}
 struct lsm_read_totals lsm_read_totals(const struct lsm *l) { return (struct lsm_read_totals){ 0 }; }
 struct lsm_blob_totals lsm_blob_totals(const struct lsm *l) { return (struct lsm_blob_totals){ 0 }; }
