@@ -227,7 +227,7 @@ soak:
 	contrib/install-deps build check check-all
 	SOAK=1 t/run-checks $(ONLY)
 
-bench: all tools
+bench: all tools $(build)/t/unit/ddb-node/store/compaction_plan_random
 	t/bench/run $(ARGS)
 
 bench-cost: all

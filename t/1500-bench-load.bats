@@ -293,6 +293,31 @@ says() {
 	[[ $stderr == "lone: strict: CreateTable: HTTP 400: "* ]]
 }
 
+@test "large: a wrong step and too little disk are refused before anything is loaded" {
+	run -2 "$DDB_ROOT/t/bench/large" --dir "$BATS_TEST_TMPDIR/large" --steps cold,warm
+	assert_output --partial 'there is no step "warm"'
+	run -2 "$DDB_ROOT/t/bench/large" --dir "$BATS_TEST_TMPDIR/large" --items 1000000000000
+	assert_line --index 0 --regexp 'need about [0-9.]+ GB .* GB are free$'
+	assert_line --index 1 --partial 'that is too little'
+	assert_equal "$(ls -A "$BATS_TEST_TMPDIR/large")" ''
+}
+
+# bats test_tags=long
+@test "large: a kept home is used again, and the page shows each target of the steps" {
+	local large=("$DDB_ROOT/t/bench/large" --items 4000 --rounds 1 --seconds 0.2 --json --dir "$TEMP/large")
+	run -0 --separate-stderr "${large[@]}" --keep --steps restart
+	[[ $stderr == *'loading 4,000 items'* ]]
+	run -0 --separate-stderr "${large[@]}" --steps orders,overwrites --sustained 0.4
+	[[ $stderr != *loading* ]]
+	assert_dir_exists "$TEMP/large/home-1x4000"
+	assert_dir_not_exists "$TEMP/large/home-1x1000"
+	printf '%s\n' '{"machine": {"version": "1", "busy": 0, "memory": 0}}' "$output" '{"took_s": 1}' >"$BATS_TEST_TMPDIR/large.jsonl"
+	run -0 jq -nr -f "$DDB_ROOT/t/bench/report.jq" "$BATS_TEST_TMPDIR/large.jsonl"
+	assert_line --regexp '^\| runs of orders .* \| <= 0.7 \| 0\.[5-7][0-9] \| (PASS|FAIL) \|$'
+	assert_line --regexp '^\| sustained overwrites .* \| >= 0.6 \| [0-9.]+ \| (PASS|FAIL) \|$'
+	assert_line --regexp '^\| requests that failed.* \| 0.00 \| PASS \|$'
+}
+
 @test "make bench: a target is judged by the median of the ratios within rounds, and never passes unmeasured" {
 	local results=$BATS_TEST_TMPDIR/reads.jsonl
 	jq -nc '{machine: {version: "1", busy: 0, memory: 0}},

@@ -240,3 +240,8 @@ part_faults() {
 	[ -s "$dir/faults.jsonl" ] || note '{left_out: "the cluster of three hosts"}'
 	jq -c '{system: "ddb", op: "fault"} + .' "$dir/faults.jsonl" >>"$dir/raw.jsonl"
 }
+
+part_large() {
+	t/bench/large --json --rounds "$rounds" --connections "$connections" ${seconds:+--seconds "$seconds"} ${quick:+--items 100000} \
+		"${large_options[@]}" >>"$dir/raw.jsonl"
+}

@@ -154,6 +154,12 @@ def faults: of("ddb"; "fault")
 	  table(["fault", "items, s", "table operations, s", "archive's lag, s", "requests for items that failed"];
 		.[] | [.what, (.items_ms, .tables_ms, .lag_ms | over(1000) | fixed(1)), "\(.failed | count) of \(.requests | count)"]);
 
+def large:
+	"[LARGE.md](LARGE.md) describes the steps.",
+	table(["", "wanted", "is", ""]; .[] | select(.relation)
+		| if .relation == ">=" then at_least(.what; .wanted; .value) else at_most(.what; .wanted; .value) end),
+	table(["step", "", "is"]; .[] | select(.step) | [.step, (.what | sub("^  "; "- ")), (.value | if . >= 1000 then count else short end)]);
+
 def errors: [to_entries[] | .key as $part | .value[]
 	| (select(.left_out) | "- \($part): \(.left_out) did not start, and is left out"),
 	  (select(.errors) | "- \($part), \(.system), \(.op | op_name), round \(.round): \(.errors | to_entries | map("\(.value) \(.key)") | join(", "))")]
@@ -166,7 +172,7 @@ def runs: table(["part", "began (UTC)", "version", "rounds", "minutes", "other w
 	   (.value | map(.stolen) | median | if . then "\(.) %" else "" end),
 	   "\($m.cores) cores (\($m.cpu)), \($m.memory / 1048576 | round) GB, \($m.kernel), \($m.fs)"]);
 
-reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: []};
+reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], million: [], partitions: [], failover: [], faults: [], large: []};
 	.[input_filename | sub(".*/"; "") | rtrimstr(".jsonl")] += [$line])
 | "# How fast ddb is, beside others", "",
   "Written by `make bench`, from the latest run of each part (see [Runs](#runs)). The load generator shares the cores with the servers.",
@@ -184,6 +190,7 @@ reduce inputs as $line ({lone: [], start: [], kinds: [], reads: [], writes: [], 
   (.reads | section("Reads, \(.[0].machine.connections) connections"; reads)),
   (.writes | section("Sustained writes, \(.[0].machine.connections) connections"; writes)),
   (.million | section("A million items, \(.[0].machine.connections) connections"; million)),
+  (.large | section("More data than memory"; large)),
   (.failover | section("Failover"; failover)),
   (.faults | section("Hangs and broken links"; faults)),
   "", "## Errors", "", errors,

@@ -1,0 +1,165 @@
+"""The steps of t/bench/large that make their own data."""
+import contextlib
+import json
+import os
+import re
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+from large_cluster import GETS, ITEM_BYTES, PUTS, Cluster, Table, failures
+from large_disk import cache, data_bytes, device_reads, evicting
+from large_items import Queue, orders
+from large_report import QUEUE_DELETES
+from large_steps import FIO_DEPTH, Bench, median_ratio
+from large_system import ROOT, TOOLS, Failure, Unavailable, need, proc_field, run, wait_for
+
+FULL_ITEMS = 10_000_000  # with fewer, all numbers of items shrink alike
+ORDERS = 200_000
+KEY_BYTES = 16
+SIMULATION = TOOLS / "unit/ddb-node/store/compaction_plan_random"
+KINDS = ("get", "query", "scan", "batch-get", "put", "update", "transaction", "batch-write")
+
+
+def scaled(b: Bench, count: int) -> int:
+    return max(count * min(b.items, FULL_ITEMS) // FULL_ITEMS, 100)
+
+
+def rocksdb(b: Bench) -> None:
+    need("db_bench", "rocksdb-tools")
+
+    def db_bench(benchmarks: str, *options: str) -> tuple[float, float, float]:
+        """Operations a second, and the bytes read and written for one.  A process counts the I/O of its ended children as its own."""
+        before = [proc_field(os.getpid(), "io", field) for field in ("read_bytes", "wchar")]
+        report = run("db_bench", f"--db={db}", f"--benchmarks={benchmarks}", f"--num={b.items}", f"--key_size={KEY_BYTES}",
+                     f"--value_size={ITEM_BYTES - KEY_BYTES}", "--compression_type=lz4", "--compression_ratio=0.5", f"--cache_size={b.memory}",
+                     "--cache_index_and_filter_blocks", "--partition_index_and_filters", "--bloom_bits=10",
+                     "--level_compaction_dynamic_level_bytes", "--progress_reports=false", *options)
+        found = re.search(r"(\d+) ops/sec [\d.]+ seconds (\d+) operations", report)
+        if not found:
+            raise Failure(f"db_bench has printed no rate: {report[-500:]}")
+        read, written = (proc_field(os.getpid(), "io", field) - then for field, then in zip(("read_bytes", "wchar"), before))
+        counts.append(int(found[2]))
+        return float(found[1]), read / counts[-1], written / counts[-1]
+
+    def timed(seconds: float) -> tuple[str, str]:
+        return "--use_existing_db", f"--duration={max(round(seconds), 1)}"
+
+    counts: list[int] = []
+    with b.scratch("rocksdb") as db:
+        db_bench("filluniquerandom,flush,waitforcompaction", "--disable_wal")
+        b.report.figure("files / the items' size", data_bytes(db) / (b.items * ITEM_BYTES))
+        cache(db)
+        b.note_rate("RocksDB: gets in the page cache", db_bench("readrandom", "--threads=1", *timed(b.rounds * b.seconds))[0])
+        with evicting(db):
+            before = device_reads(db)
+            rate, read, _ = db_bench("readrandom", f"--threads={FIO_DEPTH}", *timed(b.rounds * b.seconds))
+            share = (device_reads(db) - before) / counts[-1]
+        b.note_rate("RocksDB: gets not cached", rate)
+        b.report.figure("  reads of the disk for 100 gets", 100 * share)
+        b.report.figure("  KB read for a get", read / 1024)
+        rate, _, written = db_bench("overwrite", *timed(b.sustained / 2))
+        b.note_rate("RocksDB: overwrites", rate)
+        b.report.figure("  bytes written for a byte", written / ITEM_BYTES)
+
+
+def order_runs(b: Bench) -> None:
+    count = max(scaled(b, ORDERS), ORDERS // 10)
+    with b.scratch("orders") as folder:
+        folder.mkdir()
+        with (folder / "orders.json").open("w") as file:
+            file.writelines(f"{json.dumps(order)}\n" for order in orders(count))
+        with Cluster(folder / "home", 1, "--memory", b.memory) as cluster:
+            def partitions_sum(member: str) -> int:
+                return sum(p[member] for t in cluster.status().get("tables", []) if t["name"] == "orders" for p in t["partitions"])
+
+            cluster.ddb("create", "orders", "--key", "customer", "--sort", "order")
+            cluster.ddb("load", "orders", folder / "orders.json")
+            cluster.flush()
+            wait_for("the table has all orders", lambda: partitions_sum("items") == count, 120)
+            size = partitions_sum("bytes")
+        b.report.figure(f"{count:,} orders: bytes of an item", size / count)
+        b.report.judge("orders", data_bytes(cluster.home) / size)
+
+
+def queue(b: Bench) -> None:
+    for place, deletes in enumerate(scaled(b, count) for count in QUEUE_DELETES):
+        with b.scratch("queue") as home, Cluster(home, 3, "--memory", b.memory) as cluster:
+            cluster.ddb("create", "jobs", "--key", "queue", "--sort", "job:N")
+            jobs = Queue(cluster.port, "jobs")
+            jobs.put(deletes + 1)
+            cluster.settle()
+            before, _ = jobs.poll_head(0, b.seconds)
+            jobs.delete(deletes)
+            after, longest = jobs.poll_head(deletes, b.seconds)
+        b.report.figure(f"head of a queue of {deletes:,} jobs, ms", before)
+        b.report.figure("  after their deletion", after)
+        b.report.figure("  the longest then", longest)
+        b.report.judge(f"queue {place}", after / before, f"head of a queue after {deletes:,} deletes / before")
+
+
+def simulation(b: Bench) -> None:
+    if not SIMULATION.exists():
+        raise Unavailable(f"needs `make {SIMULATION.relative_to(ROOT)}`")
+    found = dict(re.findall(r"^# (\d+) GB, overwrites +written +([\d.]+)", run(SIMULATION, "overwrites"), re.MULTILINE))
+    if "1024" not in found:
+        raise Failure(f"{SIMULATION} has printed no figure for 1024 GB")
+    for gb, written in found.items():
+        b.report.figure(f"{gb} GB: bytes written for a byte", float(written))
+    b.report.judge("simulated", float(found["1024"]))
+
+
+def earlier_programs(against: str) -> Path:
+    if Path(against, "ddb").is_file():
+        return Path(against).resolve()
+    try:
+        return Path(run(ROOT / "t/tools/earlier", "--to-measure", against).strip())
+    except Failure as failure:
+        raise Unavailable(f"--against {against} is neither a directory with ddb's programs nor a commit that builds: {failure}") from None
+
+
+def earlier(b: Bench) -> None:
+    """The rates of RESULTS.md, of this version and an earlier one in turns.  Both have three replicas and the default memory."""
+    ratios: list[float] = []
+
+    def compare(name: str, rate: Callable[[Cluster], float], writes: bool) -> None:
+        rates: list[list[float]] = [[], []]
+        for _ in range(b.rounds):
+            for cluster, its_rates in zip(clusters, rates):
+                its_rates.append(rate(cluster))
+                if writes:
+                    cluster.settle()
+        ratios.append(median_ratio(*rates))
+        b.report.figure(f"{name} / {Path(b.against).name}", ratios[-1])
+
+    def kinds(kind: str, cluster: Cluster, *options: object) -> str:
+        return run(TOOLS / "bench/kinds", "--kind", kind, "--json", "--connections", 32, "--warmup", 0, *options, "127.0.0.1", cluster.port)
+
+    def kind_rate(kind: str, cluster: Cluster) -> float:
+        result = json.loads(kinds(kind, cluster, "--duration", f"{round(b.seconds * 1000)}ms"))
+        b.report.count_failures(failures(result))
+        return float(result["throughput"])
+
+    def compare_table(name: str, table: Table, *connections: int) -> None:
+        for cluster in clusters:
+            cluster.load(table)
+            cluster.settle()
+        for kind, options in (("gets", GETS), ("puts", PUTS)):
+            for count in connections:
+                compare(f"{kind}, {name}, {count} at once", lambda c: b.rate(c, table, *options, "--connections", count), kind == "puts")
+
+    programs = earlier_programs(b.against)
+    with b.scratch("earlier") as folder, contextlib.ExitStack() as stack:
+        folder.mkdir()
+        clusters = [stack.enter_context(Cluster(folder / "this", 3)), stack.enter_context(Cluster(folder / "that", 3, programs=programs))]
+        compare_table("1 KB", Table("small", 10_000, compressible=False), 1, b.connections)
+        for cluster in clusters:
+            cluster.ddb("create", "kinds", "--key", "p:S", "--sort", "s:N")
+            kinds("batch-write", cluster, "--load", "--duration", 0)
+            cluster.settle()
+        for place, kind in enumerate(KINDS):
+            compare(f"kinds: {kind}", partial(kind_rate, kind), place >= KINDS.index("put"))
+        compare_table("100 KB", Table("wide", scaled(b, 1000), 102_400, compressible=False), b.connections)
+        many = Table("many", scaled(b, 1_000_000), compressible=False)
+        compare_table(f"{many.items:,} items", many, b.connections)
+    b.report.judge("earlier", min(ratios))
