@@ -371,6 +371,19 @@ applied() {
 		any(.[]; .role == "leader") and length == 3 and (map(.committed, .applied) | unique | length == 1))'
 }
 
+# restart_with_runs [OPTION...]: restarts the cluster, whose rows then lie in runs, and in no node's memory.  OPTIONs go to ddb up.
+restart_with_runs() {
+	wait_for stores_have_all
+	ddb down
+	cluster_start "$@"
+	wait_for ddb status -q
+}
+
+# A node that stops flushes only what it has applied.
+stores_have_all() {
+	applied && ddb metrics | awk '/^ddb_(node_unapplied_entries|store_queued_bytes)/ { n++; s += $2 } END { exit n == 0 || s > 0 }'
+}
+
 # held_port [ADDRESS]: a port that is this test's until it ends.  Connections are refused until a daemon of the test listens there.
 held_port() {
 	"$DDB_ROOT/build/rel/t/tools/ports" $$ "${1:-127.0.0.1}"
