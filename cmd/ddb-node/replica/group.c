@@ -430,7 +430,7 @@ static enum result propose(struct node *n, struct group *g, struct bytes entry, 
 	v = px_propose(&g->px, config, n->now, slot, &n->actions);
 	if (v == PX_OK) {
 		stage(g, *slot, entry, true);
-		backpressure_proposed(n, g, *slot, entry.n);
+		backpressure_proposed(n, g, *slot, entry);
 	}
 	group_act(n, g, NULL);
 	return result_of(v);

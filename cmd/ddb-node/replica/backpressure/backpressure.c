@@ -167,25 +167,37 @@ static struct backpressure_note sum_of_reports(const struct node *n, const struc
 
 /* --- entries in flight -------------------------------------------------------------------------------------------- */
 
-void backpressure_proposed(struct node *n, struct group *g, uint64_t slot, size_t bytes)
+static uint64_t spacing_us(const struct node *n, struct bytes raw)
+{
+	struct entry e;
+
+	if (raw.n < WRITE_LIMIT_LARGE_ROW_BYTES || !entry_get(raw, &e))
+		return 0;
+	return write_limit_spacing_us(&n->backpressure.limit, raw.n, e.nrows, n->now);
+}
+
+void backpressure_proposed(struct node *n, struct group *g, uint64_t slot, struct bytes entry)
 {
 	struct backpressure *b = &n->backpressure;
 	struct backpressure_note followers = sum_of_reports(n, g);
 	unsigned level = MAX(own_level(n, g), (unsigned)followers.level);
+	uint64_t delay_us = write_limit_delay_us(level, entry.n + FAIR_WINDOW_WRITE_BYTES);
+	size_t cost = backpressure_cost(n, entry.n);
 
 	if (g->id == CATALOGUE_GROUP)
 		return;
-	if (followers.quiet || write_limit_has_neighbour(&b->limit, g->table, n->now))
+	if (followers.quiet || write_limit_has_neighbour(&b->limit, g->table, n->now)) {
 		write_limit_share(&b->limit, n->now);
+		delay_us = MAX(delay_us, spacing_us(n, entry));
+	}
 	if (b->timed.g == NULL) {
 		b->timed.g = g;
 		b->timed.slot = slot;
 		b->timed.at = n->now;
 	}
-	g->backpressure.in_flight_bytes += backpressure_cost(n, bytes);
+	g->backpressure.in_flight_bytes += cost;
 	g->backpressure.last_slot = slot;
-	fair_window_begin(&b->window, g->table, backpressure_cost(n, bytes),
-	                  write_limit_delay_us(level, bytes + FAIR_WINDOW_WRITE_BYTES), n->now);
+	fair_window_begin(&b->window, g->table, cost, delay_us, n->now);
 }
 
 static void end_flight(struct node *n, struct group *g, size_t bytes)

@@ -2,6 +2,7 @@
 #ifndef NODE_REPLICA_BACKPRESSURE_BACKPRESSURE_IMPL_H
 #define NODE_REPLICA_BACKPRESSURE_BACKPRESSURE_IMPL_H
 
+#include "base/bytes.h"
 #include "paxos/px.h"
 #include "replica/backpressure/backpressure.h"
 #include "replica/backpressure/write_limit.h"
@@ -41,7 +42,7 @@ void backpressure_tick(struct node *n);    /* once a round, when node.behind is 
 void backpressure_flushed(struct node *n); /* after wal_flush */
 void backpressure_written(struct node *n); /* more of the log is durable */
 
-void backpressure_proposed(struct node *n, struct group *g, uint64_t slot, size_t bytes);
+void backpressure_proposed(struct node *n, struct group *g, uint64_t slot, struct bytes entry);
 void backpressure_chosen(struct node *n, struct group *g, uint64_t last); /* before group.chosen moves there */
 void backpressure_forget(struct node *n, struct group *g);                /* its leadership has ended */
 

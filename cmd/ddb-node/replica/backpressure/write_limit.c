@@ -4,8 +4,9 @@
 #include <sys/param.h>
 
 #define SYNC_BYTES_PER_US 128u
-#define LATENCY_BYTES_PER_US 8u
-#define LATENCY_WEIGHT 4 /* the newest entry makes up one part in so many of the average */
+#define LEAST_BYTES_PER_US 8u /* a flood may always have this rate */
+#define SPACING_TIMES 6u      /* so the floods of three leaders seldom overlap */
+#define LATENCY_WEIGHT 4      /* the newest entry makes up one part in so many of the average */
 #define STUCK_US 50000u
 #define STUCK_LATENCIES 4
 #define STUCK_ALONE_US 1000000u
@@ -54,11 +55,21 @@ void write_limit_chosen(struct write_limit *l, uint64_t took_us)
  */
 size_t write_limit_window(const struct write_limit *l, uint64_t now_us)
 {
-	uint64_t bytes = MAX(l->sync_us * SYNC_BYTES_PER_US, l->latency_us * LATENCY_BYTES_PER_US);
+	uint64_t bytes = MAX(l->sync_us * SYNC_BYTES_PER_US, l->latency_us * LEAST_BYTES_PER_US);
 
 	if (!is_shared(l, now_us))
 		return WRITE_LIMIT_ALONE_BYTES;
 	return MIN(MAX(bytes, WRITE_LIMIT_SHARED_BYTES_MIN), WRITE_LIMIT_SHARED_BYTES_MAX);
+}
+
+/* An entry waits for the sync that is under way, and for its own.  The rest of its latency is work, or a queue. */
+uint64_t write_limit_spacing_us(const struct write_limit *l, size_t bytes, size_t rows, uint64_t now_us)
+{
+	uint64_t work_us = l->latency_us - MIN(l->latency_us, 2 * l->sync_us);
+
+	if (!is_shared(l, now_us) || bytes < rows * WRITE_LIMIT_LARGE_ROW_BYTES)
+		return 0;
+	return MIN(SPACING_TIMES * work_us * bytes / write_limit_window(l, now_us), bytes / LEAST_BYTES_PER_US);
 }
 
 uint64_t write_limit_stuck_us(const struct write_limit *l, uint64_t now_us)

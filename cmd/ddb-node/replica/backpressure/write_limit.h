@@ -15,6 +15,7 @@
 #define WRITE_LIMIT_ALONE_BYTES ((size_t)16 << 20) /* two batches of the WAL: one is synced while the other fills */
 #define WRITE_LIMIT_SHARED_BYTES_MIN ((size_t)256 << 10)
 #define WRITE_LIMIT_SHARED_BYTES_MAX ((size_t)6 << 20) /* less than a batch, so a quiet table is in the next one */
+#define WRITE_LIMIT_LARGE_ROW_BYTES ((size_t)16 << 10) /* smaller rows are not spaced out */
 #define WRITE_LIMIT_QUIET_US 5000000u                  /* after a request of a quiet table, more are expected */
 #define WRITE_LIMIT_SHARED_US 1000000u
 
@@ -34,6 +35,8 @@ void write_limit_share(struct write_limit *l, uint64_t now_us);
 void write_limit_synced(struct write_limit *l, uint64_t took_us); /* a record became durable after so long */
 void write_limit_chosen(struct write_limit *l, uint64_t took_us); /* an entry was chosen after so long */
 size_t write_limit_window(const struct write_limit *l, uint64_t now_us);
+/* How long a table waits after an entry with so many bytes and rows, so that the event loops are mostly free. */
+uint64_t write_limit_spacing_us(const struct write_limit *l, size_t bytes, size_t rows, uint64_t now_us);
 uint64_t write_limit_stuck_us(const struct write_limit *l, uint64_t now_us); /* for fair_window.stuck_us */
 
 /* --- the backlog: rows that the store does not have yet.  A level is in thousandths of the limit of all backlogs */

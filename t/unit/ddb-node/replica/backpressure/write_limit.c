@@ -48,6 +48,26 @@ TEST(the_shared_window_follows_the_disk_and_not_the_queues)
 	CHECK_INT(write_limit_window(&l, SECOND + WRITE_LIMIT_SHARED_US), WRITE_LIMIT_ALONE_BYTES);
 }
 
+static uint64_t spacing_us(uint64_t sync_us, uint64_t latency_us, size_t rows, uint64_t now_us)
+{
+	struct write_limit l = { 0 };
+
+	write_limit_share(&l, SECOND);
+	write_limit_synced(&l, sync_us - 1);
+	for (unsigned i = 0; i < 100; i++)
+		write_limit_chosen(&l, latency_us);
+	return write_limit_spacing_us(&l, WRITE_LIMIT_SHARED_BYTES_MIN, rows, now_us);
+}
+
+TEST(large_rows_are_spaced_out_by_their_work_and_not_by_the_syncs)
+{
+	CHECK_INT((spacing_us(500, 3000, 1, SECOND) + 500) / 1000, 12);
+	CHECK_INT(spacing_us(500, 30000, 1, SECOND), WRITE_LIMIT_SHARED_BYTES_MIN / 8);
+	CHECK_INT(spacing_us(100000, 200000, 1, SECOND), 0);
+	CHECK_INT(spacing_us(500, 3000, 100, SECOND), 0);
+	CHECK_INT(spacing_us(500, 3000, 1, SECOND + WRITE_LIMIT_SHARED_US), 0);
+}
+
 TEST(the_largest_backlog_answers_for_the_whole)
 {
 	struct write_limit_backlog v[] = { { 3, 30 * MB, 0 }, { 9, 1024, 0 }, { 5, 16 * MB, 0 }, { 3, 18 * MB, 0 } };
@@ -97,5 +117,6 @@ TEST(a_store_of_any_speed_is_kept_busy_and_below_the_limit)
 
 CHECK_MAIN(X(only_another_table_is_a_neighbour_and_only_for_a_while)
            X(the_shared_window_follows_the_disk_and_not_the_queues) X(the_largest_backlog_answers_for_the_whole)
+           X(large_rows_are_spaced_out_by_their_work_and_not_by_the_syncs)
            X(many_small_backlogs_count_together) X(only_small_backlogs_get_the_reserve)
            X(a_store_of_any_speed_is_kept_busy_and_below_the_limit))
