@@ -1,118 +1,516 @@
 #include "store/compaction_plan.h"
 
-/* During a major compaction, a minor one makes no run of more than this fraction of L0's budget. */
-#define MINOR_DIVISOR 4
+#include <math.h>
+#include <stdlib.h>
+#include <sys/param.h>
 
-static uint64_t sum_of(const struct compaction_plan_run *run, size_t n)
+#include "base/mem.h"
+
+/* The simulation in t/unit/ddb-node/store shows what these numbers cost. */
+#define RUNS_WANTED 8192 /* runs grow when L1 would have more */
+#define RUN_UNITS_MAX 8
+#define JOB_RUNS 12       /* the size of a compaction, in ordinary runs */
+#define DEPTH_MIN 11      /* minor compactions begin above it */
+#define L0_PERCENT 35     /* of the base: major compactions begin above it, */
+#define L0_PERCENT_MAX 45 /* and writes stall */
+#define RIPE_PERCENT 80   /* of the base of one subtree */
+#define MAJOR_UNITS_MIN 6 /* less of L0 is not worth a major compaction */
+#define URGENT 0.6        /* pressure */
+#define FANOUT 8          /* into so many parts a subtree falls when it is pushed down, at most */
+#define PARTS_MAX 16      /* of a minor compaction, unless they would be too large */
+#define DEEPER_GAIN 0.3   /* a path is preferred by so much for each run more in its depth */
+#define PATH_RUNS_MAX 64  /* of a minor compaction that reduces the depth */
+#define SMALL_DIVISOR 8   /* a run is small below this fraction of a unit */
+#define SMALL_RUNS_MAX 16 /* so many small neighbours are merged */
+/* a larger run of change logs is not compacted; it goes when all its segments have expired */
+#define CHANGE_LOG_RUN_UNITS_MAX 4
+
+/* --- limits and pace ---------------------------------------------------------------------------------------------- */
+
+struct compaction_limits compaction_plan_limits(const struct overlap_tree *t, uint64_t unit, uint64_t room_bytes)
 {
-	uint64_t sum = 0;
+	struct compaction_limits l = { .unit = unit, .room_bytes = room_bytes };
+	uint64_t base = t->base_bytes;
 
-	for (size_t i = 0; i < n; i++)
-		sum += run[i].bytes;
-	return sum;
+	l.run_bytes = MIN(MAX(base / RUNS_WANTED, unit), RUN_UNITS_MAX * unit);
+	/* Three nodes may share the disk. */
+	l.job_bytes = MIN(JOB_RUNS * l.run_bytes, MAX(room_bytes / 4, 3 * l.run_bytes));
+	/* Each time that the store doubles, a row must double its density once more.  Two more runs make that cheap. */
+	l.depth = (uint32_t)MAX(DEPTH_MIN, 2 * log2(1 + (double)base / (double)unit) - 8);
+	l.depth_max = l.depth + MAX(4, l.depth / 3);
+	l.l0_bytes = MAX(base / 100 * L0_PERCENT, MAJOR_UNITS_MIN * unit);
+	l.l0_bytes_max = MAX(base / 100 * L0_PERCENT_MAX + 4 * unit, 2 * MAJOR_UNITS_MIN * unit);
+	return l;
 }
 
-/*
- * Files are a tenth larger than their rows, so with L0 at 45 % all runs take 1.6 times the size of L1's rows, and a few
- * units.  A small store gets more: its major compactions begin only at COMPACTION_PLAN_MAJOR_UNITS_MIN, and would stall
- * writes to save very little.
- */
-uint64_t compaction_plan_l0_bytes_max(uint64_t l1_bytes, uint64_t unit)
+/* 0 at the limit where compaction begins, and 1 where writes stall. */
+static double pressure(uint64_t is, uint64_t begin, uint64_t stall)
 {
-	uint64_t share = l1_bytes / 20 * 9 + unit, least = 2 * COMPACTION_PLAN_MAJOR_UNITS_MIN * unit;
-
-	return share > least ? share : least;
+	return is > begin ? (double)(is - begin) / (double)(stall - begin) : 0;
 }
 
-/*
- * How many of the newest runs a minor compaction may take.  Its output stays as long as the newest of them would.  So
- * during a major compaction it leaves out the oldest runs, and the large ones that existed before that began.
- */
-static size_t fresh_runs(const struct compaction_plan_tree *t)
+static double depth_pressure(const struct overlap_tree *t, const struct compaction_limits *l)
 {
-	uint64_t most = compaction_plan_l0_bytes_max(t->l1_bytes, t->unit) / MINOR_DIVISOR, sum = 0;
+	return pressure(t->depth, l->depth, l->depth_max);
+}
 
-	for (size_t i = 0; t->in_major && i < t->n; i++) {
-		sum += t->l0[i].bytes;
-		if (sum > most || (i >= t->since_major && t->l0[i].bytes >= 2 * t->unit))
-			return i;
+static double space_pressure(const struct overlap_tree *t, const struct compaction_limits *l)
+{
+	return pressure(t->l0_bytes, l->l0_bytes, l->l0_bytes_max);
+}
+
+/* The highest ratio is two to three times what steady overwrites need. */
+static struct compaction_plan_pace pace_at(double urgency, const struct compaction_limits *l)
+{
+	return (struct compaction_plan_pace){ .ratio = MIN(urgency, 1) * (l->depth + 6),
+		                              .urgent = urgency > URGENT,
+		                              .stall = urgency >= 1 };
+}
+
+struct compaction_plan_pace compaction_plan_pace(const struct overlap_tree *t, const struct compaction_limits *l)
+{
+	return pace_at(MAX(depth_pressure(t, l), space_pressure(t, l)), l);
+}
+
+/* --- the input of a compaction ------------------------------------------------------------------------------------ */
+
+struct planner {
+	const struct overlap_tree *t;
+	const struct overlap_node *node;
+	const struct compaction_limits *l;
+	uint64_t base_bytes_max; /* of a major compaction */
+};
+
+struct list {
+	uint32_t *v;
+	size_t n, cap;
+};
+
+static void push(struct list *l, uint32_t i)
+{
+	if (l->n == l->cap) {
+		l->cap = MAX(2 * l->cap, 32);
+		l->v = mem_resize(l->v, l->cap * sizeof *l->v);
 	}
-	return t->n;
+	l->v[l->n++] = i;
 }
 
-/* How many of the newest runs to compact.  The cost is their size, so an older run that outweighs them is left out. */
-static size_t minor_run_count(const struct compaction_plan_run *l0, size_t n)
+static uint64_t total_of(const struct overlap_node *x)
 {
-	uint64_t sum = l0[0].bytes;
-	size_t i = 1;
+	return x->l0_bytes + x->base_bytes;
+}
 
-	while (i < n && (i < COMPACTION_PLAN_L0_MAX / 2 || l0[i].bytes <= sum))
-		sum += l0[i++].bytes;
+static int by_layer(const void *a, const void *b)
+{
+	const struct overlap_node *x = *(const struct overlap_node *const *)a,
+				  *y = *(const struct overlap_node *const *)b;
+
+	return x->height != y->height ? (x->height > y->height ? -1 : 1) : x < y ? -1 : x > y;
+}
+
+/* Frees the list.  The plan is empty if the disk has no room for a copy of the input. */
+static struct compaction_plan plan_of(const struct planner *p, struct list *input, uint64_t age)
+{
+	const struct overlap_node **sorted = mem_new(input->n * sizeof *sorted);
+	struct compaction_plan plan = { .age = age };
+	uint64_t file_bytes = 0;
+
+	for (size_t i = 0; i < input->n; i++) {
+		sorted[i] = &p->node[input->v[i]];
+		file_bytes += sorted[i]->run->file_bytes;
+	}
+	qsort(sorted, input->n, sizeof *sorted, by_layer);
+	if (file_bytes <= p->l->room_bytes)
+		plan.input = mem_new(input->n * sizeof *plan.input);
+	for (; plan.input != NULL && plan.n < input->n; plan.n++)
+		plan.input[plan.n] = sorted[plan.n]->run;
+	free(sorted);
+	free(input->v);
+	return plan;
+}
+
+void compaction_plan_fini(struct compaction_plan *p)
+{
+	free(p->input);
+	compaction_cuts_fini(&p->cuts);
+	*p = (struct compaction_plan){ 0 };
+}
+
+/* Can one major compaction take the whole subtree? */
+static bool fits(const struct planner *p, const struct overlap_node *x)
+{
+	return total_of(x) <= p->l->job_bytes && x->base_bytes <= p->base_bytes_max &&
+	       x->file_bytes <= p->l->room_bytes;
+}
+
+/* Merges n siblings, with their subtrees, into L1.  Its runs tend to end with a space, so that a drop frees whole runs. */
+static struct compaction_plan major(const struct planner *p, uint32_t first, size_t n)
+{
+	struct list input = { 0 };
+	struct compaction_plan plan;
+
+	for (uint32_t i = first; input.n < n; i = p->node[i].sibling)
+		push(&input, i);
+	for (size_t k = 0; k < input.n; k++)
+		for (uint32_t i = p->node[input.v[k]].child; i != OVERLAP_NONE; i = p->node[i].sibling)
+			push(&input, i);
+	plan = plan_of(p, &input, OVERLAP_AGE_L1);
+	plan.cuts.anywhere_bytes = p->l->run_bytes;
+	plan.cuts.at_space_bytes = p->l->unit / SMALL_DIVISOR + 1;
+	return plan;
+}
+
+/* The output of a minor compaction gets the age of its top.  A parent of that same age might share keys with it. */
+static bool may_be_top(const struct planner *p, const struct overlap_node *x)
+{
+	return x->parent == OVERLAP_NONE || p->node[x->parent].age != x->age;
+}
+
+/* The subtrees that hang on a path, in key order.  path: from the bottom up. */
+static struct list below(const struct planner *p, const struct list *path)
+{
+	struct list all = { 0 };
+
+	for (size_t k = path->n; k-- > 0;)
+		for (uint32_t i = p->node[path->v[k]].child; i != (k > 0 ? path->v[k - 1] : OVERLAP_NONE);
+		     i = p->node[i].sibling)
+			push(&all, i);
+	for (size_t k = 0; k + 1 < path->n; k++)
+		for (uint32_t i = p->node[path->v[k]].sibling; i != OVERLAP_NONE; i = p->node[i].sibling)
+			push(&all, i);
+	return all;
+}
+
+/* Wide runs are few, so they keep the size of a unit.  Their jobs are then short, and cut them into many parts. */
+static uint64_t part_bytes(const struct planner *p, uint32_t top)
+{
+	uint64_t times = p->t->base_bytes / (p->node[top].base_bytes + 1) / FANOUT;
+
+	return MAX(MIN(times, p->l->run_bytes / p->l->unit), 1) * p->l->unit;
+}
+
+/* Merges the path from `bottom` up to its ancestor `top`, and cuts the output into at least so many parts. */
+static struct compaction_plan minor(const struct planner *p, uint32_t top, uint32_t bottom, uint64_t parts)
+{
+	struct list path = { 0 }, subtrees;
+	struct compaction_plan plan;
+	uint64_t bytes = 0, run_bytes = part_bytes(p, top);
+
+	for (uint32_t i = bottom; i != p->node[top].parent; i = p->node[i].parent) {
+		push(&path, i);
+		bytes += p->node[i].bytes;
+	}
+	subtrees = below(p, &path);
+	plan = plan_of(p, &path, p->node[top].age);
+	parts = MAX(parts, MIN((bytes + run_bytes * 3 / 4) / run_bytes, PARTS_MAX));
+	if (plan.n > 0)
+		compaction_cuts_divide(&plan.cuts, p->t, subtrees.v, subtrees.n, MAX(parts, 1));
+	plan.cuts.at_cut_bytes = 2 * run_bytes;
+	plan.cuts.anywhere_bytes = 4 * run_bytes;
+	free(subtrees.v);
+	return plan;
+}
+
+/* --- towards L1 --------------------------------------------------------------------------------------------------- */
+
+/* A stack is a path of L0 runs of about the same key range. */
+static bool is_stacked(const struct overlap_node *parent, const struct overlap_node *child)
+{
+	return !overlap_is_base(child) && 3 * child->base_bytes >= 2 * parent->base_bytes;
+}
+
+static uint32_t bottom_of_stack(const struct planner *p, uint32_t at)
+{
+	for (uint32_t i = p->node[at].child; i != OVERLAP_NONE;) {
+		if (is_stacked(&p->node[at], &p->node[i]))
+			i = p->node[at = i].child;
+		else
+			i = p->node[i].sibling;
+	}
+	return at;
+}
+
+static uint32_t highest_that_fits(const struct planner *p, uint32_t i)
+{
+	while (p->node[i].parent != OVERLAP_NONE && fits(p, &p->node[p->node[i].parent]))
+		i = p->node[i].parent;
 	return i;
 }
 
-struct compaction_plan compaction_plan_next(const struct compaction_plan_tree *t)
+/*
+ * One step in merging a subtree that does not fit into L1: the lowest runs of its stack are cut, so that it falls apart.
+ * A stack on a single base run cannot be cut.
+ */
+static struct compaction_plan push_down(const struct planner *p, uint32_t root)
 {
-	size_t fresh = fresh_runs(t);
-	bool many = fresh > COMPACTION_PLAN_L0_MAX ||
-	            (t->n > 2 * COMPACTION_PLAN_L0_MAX && fresh > COMPACTION_PLAN_L0_MAX / 2);
-	size_t minor_n = many ? minor_run_count(t->l0, fresh) : 0;
-	uint64_t sum = sum_of(t->l0, t->n);
-	/* During a minor compaction, its rows are on the disk twice. */
-	bool no_room = sum + sum_of(t->l0, minor_n) > compaction_plan_l0_bytes_max(t->l1_bytes, t->unit);
+	uint32_t bottom = bottom_of_stack(p, root), top = bottom, child = p->node[bottom].child;
+	uint64_t bytes = p->node[bottom].bytes, parts;
 
-	if (!t->in_major && sum >= COMPACTION_PLAN_MAJOR_UNITS_MIN * t->unit &&
-	    (sum >= t->l1_bytes / 10 * 3 || no_room))
-		return (struct compaction_plan){ .kind = COMPACTION_PLAN_MAJOR };
-	/* A minor compaction goes first: each step of a major one reads all L0 runs, and so may a client's read. */
-	if (minor_n > 0)
-		return (struct compaction_plan){ .kind = COMPACTION_PLAN_MINOR, .n = minor_n };
-	return (struct compaction_plan){ .kind = t->in_major ? COMPACTION_PLAN_MAJOR : COMPACTION_PLAN_NONE };
+	if (child == OVERLAP_NONE || p->node[child].sibling == OVERLAP_NONE)
+		return major(p, highest_that_fits(p, bottom), 1);
+	while (top != root && (bytes += p->node[p->node[top].parent].bytes) <= p->l->job_bytes)
+		top = p->node[top].parent;
+	while (!may_be_top(p, &p->node[top]))
+		top = p->node[top].parent;
+	parts = 2 * total_of(&p->node[top]) / p->l->job_bytes + 1;
+	return minor(p, top, bottom, MIN(MAX(parts, 2), FANOUT));
+}
+
+/* About how many bytes are written for each byte of the subtree's L0 until it is in L1. */
+static double major_cost(const struct planner *p, const struct overlap_node *x)
+{
+	double cost = ((double)x->base_bytes + (double)p->l->unit / SMALL_DIVISOR) / (double)(x->l0_bytes + 1);
+
+	if (fits(p, x))
+		return cost;
+	for (uint64_t bytes = total_of(x); bytes > p->l->job_bytes; bytes /= FANOUT)
+		cost++;
+	return cost;
+}
+
+/* So much of L0 is merged into L1 even if the whole store is within its budget: waiting would save little. */
+static bool is_ripe(const struct planner *p, const struct overlap_node *x)
+{
+	return x->l0_bytes >= MAJOR_UNITS_MIN * p->l->unit && x->l0_bytes >= x->base_bytes / 100 * RIPE_PERCENT;
+}
+
+/* The cheapest subtree to merge into L1: any if L0 exceeds its budget, else one within a ripe subtree. */
+static uint32_t cheapest(const struct planner *p, bool must_fit)
+{
+	bool *due = mem_new(p->t->n * sizeof *due), all = space_pressure(p->t, p->l) > 0;
+	uint32_t best = OVERLAP_NONE;
+	double least = INFINITY;
+
+	for (uint32_t k = 0; k < p->t->l0_n; k++) {
+		uint32_t i = p->t->l0[k];
+		const struct overlap_node *x = &p->node[i];
+
+		due[i] = all || is_ripe(p, x) || (x->parent != OVERLAP_NONE && due[x->parent]);
+		if (due[i] && !overlap_is_base(x) && (!must_fit || fits(p, x)) && major_cost(p, x) <= least) {
+			least = major_cost(p, x);
+			best = i;
+		}
+	}
+	free(due);
+	return best;
+}
+
+static struct compaction_plan reduce_space(const struct planner *p)
+{
+	uint32_t best = cheapest(p, false);
+	struct compaction_plan plan = { 0 };
+
+	if (best != OVERLAP_NONE && !fits(p, &p->node[best])) {
+		plan = push_down(p, best);
+		if (plan.n > 0)
+			return plan;
+		best = cheapest(p, true); /* a smaller compaction may have room */
+	}
+	return best != OVERLAP_NONE ? major(p, best, 1) : plan;
+}
+
+/* --- less depth --------------------------------------------------------------------------------------------------- */
+
+struct path {
+	uint32_t top, bottom;
+	double gain;
+};
+
+static uint32_t highest_child(const struct planner *p, uint32_t parent)
+{
+	uint32_t best = p->node[parent].child;
+
+	for (uint32_t i = best; i != OVERLAP_NONE; i = p->node[i].sibling) {
+		const struct overlap_node *x = &p->node[i], *y = &p->node[best];
+
+		if (x->height > y->height || (x->height == y->height && total_of(x) > total_of(y)))
+			best = i;
+	}
+	return best;
+}
+
+static double x_log_x(double x)
+{
+	return x > 0 ? x * log2(x) : 0;
+}
+
+/* The part of a path's output that lies on one subtree cannot be cut.  A large part would make later jobs too large. */
+static bool can_cut(const struct planner *p, uint32_t top, const struct overlap_node *bottom, uint64_t bytes)
+{
+	uint64_t widest = 0;
+
+	for (uint32_t i = bottom->child; i != OVERLAP_NONE; i = p->node[i].sibling)
+		widest = MAX(widest, p->node[i].base_bytes);
+	return (double)bytes * (double)widest <= 3 * (double)part_bytes(p, top) * (double)p->node[top].base_bytes;
 }
 
 /*
- * The least ratio at which steps delete every run before L0 has more than `most` bytes.  Runs are deleted oldest first,
- * so until a run is deleted, L0 has that run, the newer ones, and all that are flushed meanwhile.
+ * On its way to L1 a row must get into ever denser runs.  The gain of a merge is how often it doubles the density of its
+ * average byte: the entropy of its input.  A run's width is the weight of the base below it.
  */
-static double ratio_to_stay_within(const struct compaction_plan_tree *t, uint64_t most)
+static void try_paths(const struct planner *p, uint32_t top, struct path *best)
 {
-	double input = (double)t->l1_bytes + (double)sum_of(t->l0, t->n), ratio = 0;
-	uint64_t kept = 0;
+	double density = 0, gain = 0, bonus = DEEPER_GAIN * (p->node[top].above + p->node[top].height);
+	uint64_t bytes = 0, file_bytes = 0;
+	unsigned ages = 0, n = 0;
 
-	for (size_t i = 0; i < t->n; i++) {
-		double needed;
+	for (uint32_t i = top; i != OVERLAP_NONE && !overlap_is_base(&p->node[i]);) {
+		const struct overlap_node *x = &p->node[i];
+		double width = (double)(x->base_bytes + p->l->unit), own = 0;
 
-		kept += t->l0[i].bytes;
-		needed = input * t->l0[i].unmerged / (kept < most ? (double)(most - kept) : 1);
-		ratio = needed > ratio ? needed : ratio;
+		if (x->base_bytes < p->node[top].base_bytes / 4)
+			return; /* the parts of the output would be too unequal */
+		for (ages++; i != OVERLAP_NONE && p->node[i].age == x->age && !overlap_is_base(&p->node[i]); n++) {
+			x = &p->node[i];
+			own += (double)(x->bytes + 1) / width;
+			bytes += x->bytes + 1;
+			file_bytes += x->run->file_bytes;
+			i = x->height > 0 ? highest_child(p, i) : OVERLAP_NONE;
+		}
+		if (bytes > p->l->job_bytes || file_bytes > p->l->room_bytes || n > PATH_RUNS_MAX)
+			return;
+		gain += width * (x_log_x(density + own) - x_log_x(density) - x_log_x(own));
+		density += own;
+		if (ages > 1 && gain / (double)bytes + bonus > best->gain && can_cut(p, top, x, bytes))
+			*best = (struct path){ top, (uint32_t)(x - p->node), gain / (double)bytes + bonus };
 	}
-	return ratio;
 }
 
-struct compaction_plan_pace compaction_plan_pace(const struct compaction_plan_tree *t)
+static struct compaction_plan reduce_depth(const struct planner *p)
 {
-	const struct compaction_plan_pace fastest = { .ratio = COMPACTION_PLAN_STALL_RATIO };
-	uint64_t budget = compaction_plan_l0_bytes_max(t->l1_bytes, t->unit);
-	size_t fresh = fresh_runs(t);
-	double ratio;
+	struct path best = { .top = OVERLAP_NONE };
+	uint32_t deep = OVERLAP_NONE;
+	const struct overlap_node *x;
 
-	if (fresh > 2 * COMPACTION_PLAN_L0_MAX || (t->in_major && ratio_to_stay_within(t, budget) > fastest.ratio))
-		return (struct compaction_plan_pace){ .ratio = fastest.ratio, .stall = true };
-	if (fresh > COMPACTION_PLAN_L0_MAX + COMPACTION_PLAN_L0_MAX / 4)
-		return fastest;
-	if (!t->in_major)
-		return (struct compaction_plan_pace){ 0 };
-	/* One unit is held back, so that a small delay does not stall writes. */
-	ratio = ratio_to_stay_within(t, budget - t->unit);
-	return ratio < fastest.ratio ? (struct compaction_plan_pace){ .ratio = ratio } : fastest;
+	for (uint32_t k = 0; k < p->t->l0_n && p->t->depth > p->l->depth; k++) {
+		x = &p->node[p->t->l0[k]];
+		if (x->above + x->height < p->l->depth || overlap_is_base(x) || !may_be_top(p, x))
+			continue;
+		deep = deep == OVERLAP_NONE ? p->t->l0[k] : deep;
+		try_paths(p, p->t->l0[k], &best);
+	}
+	if (deep == OVERLAP_NONE)
+		return (struct compaction_plan){ 0 };
+	if (best.top == OVERLAP_NONE) /* the runs are too heavy to be merged */
+		return push_down(p, deep);
+	/* A minor compaction now and a major one later would cost more. */
+	x = &p->node[best.top];
+	if (fits(p, x) && x->l0_bytes >= x->base_bytes / 100 * L0_PERCENT)
+		return major(p, best.top, 1);
+	return minor(p, best.top, best.bottom, 1);
 }
 
-size_t compaction_plan_step_runs(const uint64_t *l1, size_t n, uint64_t unit)
-{
-	uint64_t sum = 0;
-	size_t i = 0;
+/* --- fewer files -------------------------------------------------------------------------------------------------- */
 
-	while (i < n && (i == 0 || sum + l1[i] <= unit))
-		sum += l1[i++];
-	return i;
+/* Looks for many small siblings in a row, from `first` on.  Snapshots and flushes of small tables leave them. */
+static struct compaction_plan merge_small(const struct planner *p, uint32_t first)
+{
+	uint64_t bytes = 0;
+	size_t n = 0;
+
+	for (uint32_t i = first; i != OVERLAP_NONE; i = p->node[i].sibling) {
+		bool small = total_of(&p->node[i]) < p->l->unit / SMALL_DIVISOR;
+
+		if (n >= SMALL_RUNS_MAX && (!small || bytes >= p->l->unit || n == PATH_RUNS_MAX))
+			break;
+		first = n == 0 ? i : first;
+		n = small ? n + 1 : 0;
+		bytes = small ? bytes + total_of(&p->node[i]) : 0;
+	}
+	return n >= SMALL_RUNS_MAX ? major(p, first, n) : (struct compaction_plan){ 0 };
+}
+
+static struct compaction_plan reduce_files(const struct planner *p)
+{
+	struct compaction_plan plan = merge_small(p, p->t->n > 0 ? p->t->root : OVERLAP_NONE);
+
+	for (uint32_t k = 0; k < p->t->l0_n && plan.n == 0; k++)
+		plan = merge_small(p, p->node[p->t->l0[k]].child);
+	return plan;
+}
+
+/* --- plans -------------------------------------------------------------------------------------------------------- */
+
+struct compaction_plan compaction_plan_next(const struct overlap_tree *t, const struct compaction_limits *l)
+{
+	const struct planner p = { t, t->node, l, UINT64_MAX };
+	bool depth_first = depth_pressure(t, l) > space_pressure(t, l);
+	struct compaction_plan plan = depth_first ? reduce_depth(&p) : reduce_space(&p);
+
+	if (plan.n == 0)
+		plan = depth_first ? reduce_space(&p) : reduce_depth(&p);
+	return plan.n > 0 ? plan : reduce_files(&p);
+}
+
+static bool is_in(const struct overlap_run *r, struct bytes from, struct bytes until)
+{
+	return bytes_cmp(r->high, from) >= 0 && (until.n == 0 || bytes_cmp(r->low, until) < 0);
+}
+
+/* The oldest run goes first, so that the range is a subtree of its own when the newer runs are cut. */
+struct compaction_plan compaction_plan_range(const struct overlap_tree *t, const struct compaction_limits *l,
+                                             struct bytes from, struct bytes until, uint64_t age)
+{
+	struct planner p = { t, t->node, l, 2 * l->run_bytes };
+	uint64_t from_head = bytes_head(from), until_head = until.n > 0 ? bytes_head(until) : UINT64_MAX;
+	uint32_t at = OVERLAP_NONE;
+	struct compaction_plan plan;
+
+	for (uint32_t i = 0; i < t->n && t->node[i].low_head <= until_head; i++) {
+		const struct overlap_node *x = &t->node[i];
+
+		if (x->high_head < from_head || x->age > age || !is_in(x->run, from, until))
+			continue;
+		if (overlap_is_base(x))
+			p.base_bytes_max += x->bytes;
+		else if (at == OVERLAP_NONE || x->age < t->node[at].age)
+			at = i;
+	}
+	if (at == OVERLAP_NONE)
+		return (struct compaction_plan){ 0 };
+	if (fits(&p, &t->node[at]))
+		return major(&p, highest_that_fits(&p, at), 1);
+	while (t->node[at].parent != OVERLAP_NONE && is_stacked(&t->node[t->node[at].parent], &t->node[at]))
+		at = t->node[at].parent;
+	plan = push_down(&p, at);
+	compaction_cuts_isolate(&plan.cuts, from, until);
+	return plan;
+}
+
+/* How many of the newest runs are small, up to the number at which writes stall. */
+static uint32_t small_change_logs(const struct overlap_tree *t, const struct compaction_limits *l)
+{
+	uint32_t n = 0;
+
+	while (n < t->l0_n && n < 2 * COMPACTION_PLAN_CHANGE_LOGS_MAX &&
+	       t->node[t->l0[n]].bytes < CHANGE_LOG_RUN_UNITS_MAX * l->unit)
+		n++;
+	return n;
+}
+
+/* The cost is the size of the runs, so an older run that outweighs the newer ones is left out. */
+struct compaction_plan compaction_plan_change_logs(const struct overlap_tree *t, const struct compaction_limits *l)
+{
+	const struct planner p = { t, t->node, l, 0 };
+	uint32_t n = small_change_logs(t, l);
+	struct list input = { 0 };
+	uint64_t bytes = 0;
+
+	if (n <= COMPACTION_PLAN_CHANGE_LOGS_MAX)
+		return (struct compaction_plan){ 0 };
+	for (uint32_t k = 0; k < n && bytes < JOB_RUNS * l->unit; k++) {
+		if (k >= COMPACTION_PLAN_CHANGE_LOGS_MAX / 2 && t->node[t->l0[k]].bytes > bytes)
+			break;
+		push(&input, t->l0[k]);
+		bytes += t->node[t->l0[k]].bytes;
+	}
+	return plan_of(&p, &input, t->node[t->l0[0]].age);
+}
+
+struct compaction_plan_pace compaction_plan_change_logs_pace(const struct overlap_tree *t,
+                                                             const struct compaction_limits *l)
+{
+	return pace_at(pressure(small_change_logs(t, l), COMPACTION_PLAN_CHANGE_LOGS_MAX,
+	                        2 * COMPACTION_PLAN_CHANGE_LOGS_MAX),
+	               l);
 }

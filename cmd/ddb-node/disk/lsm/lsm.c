@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <sqlite3.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
@@ -69,41 +68,14 @@ void lsm_release_view(struct lsm *s, struct lsm_view *v)
 	lsm_view_drop(v, remove_file, s);
 }
 
-void lsm_set_view(struct lsm *s, const struct lsm_view *v)
+void lsm_change_view(struct lsm *s, const struct lsm_change *c)
 {
 	struct lsm_view *before = s->view;
 
-	s->view = lsm_view_new(v);
-	lsm_blob_recount(s, before);
+	s->view = lsm_view_new(before, c);
+	s->settled = false;
+	lsm_blob_count(s, c);
 	lsm_release_view(s, before);
-}
-
-/* Adds a frozen memtable or an L0 run to the view, in the order of age. */
-static void add_newest(struct lsm *s, struct lsm_memtable *frozen, struct lsm_run *run)
-{
-	struct lsm_view v = *s->view;
-	struct lsm_memtable **rows = mem_new((v.nfrozen + 1) * sizeof *rows);
-	struct lsm_run **l0 = mem_new((v.l0_n + 1) * sizeof *l0);
-	bool change_log = run != NULL && run->change_log;
-	size_t i = change_log ? v.l0_n - v.change_log_n : 0, end = change_log ? v.l0_n : v.l0_n - v.change_log_n;
-
-	memcpy(rows + (frozen != NULL), v.frozen, v.nfrozen * sizeof *rows);
-	v.frozen = rows;
-	if (frozen != NULL) {
-		rows[0] = frozen;
-		v.nfrozen++;
-	}
-	while (run != NULL && i < end && v.l0[i]->info.age > run->info.age)
-		i++;
-	memcpy(l0, v.l0, i * sizeof *l0);
-	l0[i] = run;
-	memcpy(l0 + i + (run != NULL), v.l0 + i, (v.l0_n - i) * sizeof *l0);
-	v.l0 = l0;
-	v.l0_n += run != NULL;
-	v.change_log_n += change_log;
-	lsm_set_view(s, &v);
-	free(rows);
-	free(l0);
 }
 
 /* --- submitting --------------------------------------------------------------------------------------------------- */
@@ -178,7 +150,7 @@ static void freeze(struct lsm *s, struct lsm_memtable **active)
 		lsm_set_dirty(s, k, false);
 	}
 	f->next_space = s->next_space;
-	add_newest(s, f, NULL);
+	lsm_change_view(s, &(struct lsm_change){ .frozen = f });
 	lsm_memtable_drop(f); /* the view holds it now */
 	job = lsm_job_new(LSM_JOB_FLUSH);
 	job->frozen = f;
@@ -216,7 +188,7 @@ void lsm_flush_soon(struct lsm *s)
 static bool lookup_on_loop(struct lsm *s, const struct lsm_group *k, struct lsm_job *job)
 {
 	const struct memtable *rows = (*lsm_active(s, k->group))->rows;
-	bool nothing = k->space == 0 || s->view->nfrozen + s->view->l0_n + s->view->l1_n == 0, all = true;
+	bool nothing = k->space == 0 || s->view->nfrozen + lsm_view_count(s->view) == 0, all = true;
 	bool urgent = job->batch->urgent && job->batch->n <= URGENT_ROWS_MAX && k->jobs == 0;
 
 	for (size_t i = 0; i < job->batch->n; i++) {
@@ -362,6 +334,7 @@ static void install_rows(void *ctx, struct store_batch *b)
 	struct lsm_job *job = lsm_job_new(LSM_JOB_INSTALL_ROWS);
 
 	job->batch = b;
+	job->cuts.anywhere_bytes = lsm_run_bytes(ctx);
 	submit_for(ctx, lsm_group_get(ctx, b->group), job);
 }
 
@@ -392,11 +365,13 @@ void lsm_abandon_space(struct lsm *s, struct lsm_group *k)
 
 	if (active->refs == 1 && k->share == NULL)
 		memtable_drop(active->rows, k->space);
+	lsm_note_dropped(s, k->space);
+	if (k->share != NULL)
+		lsm_note_dropped(s, k->share->system_space);
 	share_drop(k->share); /* compaction drops the rows that no group owns */
 	k->share = NULL;
 	free(k->baseline);
 	k->baseline = NULL;
-	s->dropped = true;
 	/* Segments of change logs expire all the time, and whole runs soon follow.  They are not worth a purge. */
 	s->drops += change_log_id_group(k->group) == 0;
 	lsm_set_dirty(s, k, false);
@@ -457,18 +432,11 @@ static int meta(void *ctx, uint64_t group, struct store_meta *out)
 static void finish_flush(struct lsm *s, struct lsm_job *job)
 {
 	struct lsm_memtable *f = job->frozen;
-	struct lsm_view v = *s->view, *held = s->view;
+	struct lsm_view *held = s->view;
 
 	held->refs++; /* keeps f alive until its groups are reported */
-	assert(v.frozen[v.nfrozen - 1] == f);
-	v.nfrozen--;
-	lsm_set_view(s, &v);
-	if (job->nmade > 0) {
-		struct lsm_run *run = lsm_run_new(&job->made[0]);
-
-		run->change_log = f->change_log;
-		add_newest(s, NULL, run);
-	}
+	assert(held->frozen[held->nfrozen - 1] == f);
+	lsm_replace(s, job);
 	for (size_t i = 0; i < f->ngroups; i++) {
 		const struct manifest_group *g = &f->groups[i];
 		struct lsm_group *k = lsm_group_find(s, g->group);
@@ -496,8 +464,8 @@ static void finish_group_job(struct lsm *s, struct lsm_job *job)
 	k->jobs--;
 	k->on_loop -= job->on_loop;
 	job->on_loop = false;
-	if (job->kind == LSM_JOB_INSTALL_END && job->nmade > 0)
-		add_newest(s, NULL, lsm_run_new(&job->made[0]));
+	if (job->kind == LSM_JOB_INSTALL_END)
+		lsm_replace(s, job);
 	if (current && job->kind == LSM_JOB_LOOKUP && job->space != k->space && job->view != NULL) {
 		lsm_release_view(s, job->view); /* the group has moved to another space: look up again */
 		job->view = NULL;
@@ -511,7 +479,7 @@ static void finish_group_job(struct lsm *s, struct lsm_job *job)
 	else if (current && job->kind == LSM_JOB_INSTALL_END)
 		finish_install(s, k, job);
 	else if (job->kind == LSM_JOB_INSTALL_END)
-		s->dropped = true; /* the group was dropped, so the new run is dead */
+		lsm_note_dropped(s, job->space); /* the group was dropped, so the new runs are dead */
 	else if (current && job->kind == LSM_JOB_ECHO)
 		s->events.checkpointed(s->events.arg, k->group, k->durable);
 	release_job(s, job);
@@ -548,20 +516,15 @@ static void finish_job(struct lsm *s, struct lsm_job *job)
 		finish_flush(s, job);
 		break;
 	case LSM_JOB_COMPACT:
-		if (job->no_room)
-			s->compacting = s->reclaiming = false;
-		else
-			lsm_compacted(s, job);
+	case LSM_JOB_FORGET:
+		lsm_compacted(s, job);
 		break;
 	case LSM_JOB_MEASURE:
-		lsm_job_run(job)->dead = job->dead;
+		job->input[0]->dead = job->dead;
 		s->compacting = false;
 		break;
 	case LSM_JOB_COUNT:
 		lsm_counted(s, job);
-		break;
-	case LSM_JOB_FORGET:
-		lsm_forgotten(s, job);
 		break;
 	case LSM_JOB_WAKE:
 		if (s->checkpoint_wanted)
@@ -650,7 +613,7 @@ struct lsm *lsm_open(const struct lsm_options *o)
 	s->active = lsm_memtable_new();
 	s->change_log = lsm_memtable_new();
 	lsm_pools_init(&s->pools, &s->o);
-	s->view = lsm_view_new(&(struct lsm_view){ 0 });
+	s->view = lsm_view_new(NULL, &(struct lsm_change){ 0 });
 	if (lsm_load(s, &m, &next) == 0) {
 		lsm_salvage_open(s);
 		s->next_space = next.space;
@@ -689,7 +652,7 @@ void lsm_close(struct lsm *s)
 		free(k->baseline);
 		free(k);
 	}
-	buf_fini(&s->major_from);
+	lsm_compaction_close(s);
 	buf_fini(&s->key);
 	empty_ranges_fini(&s->tombstones.empty);
 	free(s->dir);

@@ -16,12 +16,13 @@
 #define GARBAGE_SLACK_UNITS 8 /* purges begin at twice that garbage, plus so many units */
 #define SMALL_DIVISOR 32      /* files below this fraction of a unit are merged by every compaction */
 #define ROOM_DIVISOR 4        /* victims may need this fraction of the free space: three nodes may share the disk */
+#define CHOICE_FILES 256      /* a choice sorts all files, so it lasts for one major compaction for each so many */
 
 struct lsm_blob {
 	UT_hash_handle hh;
 	uint64_t file;
 	uint64_t bytes;   /* of all its rows */
-	uint64_t used;    /* by the current view; during a major compaction a row may count in both levels */
+	uint64_t used;    /* by the current view */
 	uint64_t dropped; /* the part of its garbage that belonged to dropped groups, since the start */
 	unsigned runs;    /* that use it, in any view */
 	bool victim;
@@ -64,19 +65,12 @@ static void subtract_uses(struct lsm *s, const struct blob_uses *u)
 		find(s, u->v[i].file)->used -= u->v[i].bytes;
 }
 
-void lsm_blob_recount(struct lsm *s, const struct lsm_view *before)
+void lsm_blob_count(struct lsm *s, const struct lsm_change *c)
 {
-	s->views++;
-	for (size_t i = 0; i < s->view->l0_n + s->view->l1_n; i++) {
-		struct lsm_run *f = lsm_view_run(s->view, i);
-
-		if (f->last_view == 0)
-			add_uses(s, &f->info.blobs);
-		f->last_view = s->views;
-	}
-	for (size_t i = 0; i < before->l0_n + before->l1_n; i++)
-		if (lsm_view_run(before, i)->last_view != s->views)
-			subtract_uses(s, &lsm_view_run(before, i)->info.blobs);
+	for (size_t i = 0; i < c->added_n; i++)
+		add_uses(s, &c->added[i]->info.blobs);
+	for (size_t i = 0; i < c->gone_n; i++)
+		subtract_uses(s, &c->gone[i]->info.blobs);
 }
 
 void lsm_blob_dropped(struct lsm *s, const struct blob_uses *before, const struct blob_uses *after)
@@ -201,12 +195,24 @@ static uint64_t excess_of(const struct lsm_blob_totals *t)
 	return t->garbage > garbage_target(t) ? t->garbage - garbage_target(t) : 0;
 }
 
+/* Earlier victims have lost rows, so they are the emptiest files and are chosen again. */
 void lsm_blob_choose_for_major(struct lsm *s)
 {
-	struct lsm_blob_totals t = totals_in_use(s);
+	struct lsm_blob_totals t;
 
-	s->collecting = false;
+	if (++s->victims_age <= HASH_COUNT(s->blobs) / CHOICE_FILES)
+		return;
+	s->victims_age = 0;
+	t = totals_in_use(s);
 	choose(s, excess_of(&t));
+}
+
+static bool is_any_awaited(const struct lsm *s)
+{
+	for (const struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next)
+		if (b->used > 0 && is_awaited(s, b))
+			return true;
+	return false;
 }
 
 bool lsm_blob_choose_for_purges(struct lsm *s)
@@ -217,7 +223,7 @@ bool lsm_blob_choose_for_purges(struct lsm *s)
 		s->collecting = true;
 	else if (excess_of(&t) == 0)
 		s->collecting = false;
-	return choose(s, s->collecting ? excess_of(&t) : 0);
+	return (s->collecting || is_any_awaited(s)) && choose(s, s->collecting ? excess_of(&t) : 0);
 }
 
 void lsm_blob_list_victims(const struct lsm *s, const struct lsm_run *f, bool small_too, struct blob_uses *out)

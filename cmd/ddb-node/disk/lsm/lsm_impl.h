@@ -42,6 +42,20 @@ struct lsm_group {
 	TAILQ_ENTRY(lsm_group) next; /* in lsm.dirty */
 };
 
+#define LSM_RANGES_MAX 16 /* further requests are ignored */
+
+struct lsm_range {
+	struct buf from, until;
+	size_t flushes; /* that it waits for */
+	uint64_t age;   /* of the newest run when its compaction began; 0: that has not begun */
+};
+
+struct lsm_ranges { /* the requests of lsm_compact_range, the oldest first */
+	struct lsm_range range[LSM_RANGES_MAX];
+	size_t n;
+	uint64_t debt_bytes; /* what they have cost, less what time and writes have paid for */
+};
+
 struct lsm {
 	struct lsm_options o;
 	char *dir;
@@ -61,19 +75,18 @@ struct lsm {
 	bool checkpoint_wanted;                     /* a WAKE job is under way */
 	struct lsm_job *loop_jobs, **loop_jobs_end; /* queue of the jobs that need no worker */
 
-	size_t uncounted;           /* about how many groups have estimated row counts */
-	bool compacting;            /* a COMPACT, COUNT, MEASURE or FORGET job is under way */
-	bool dropped;               /* a group has left its space since the last search for dead runs */
+	size_t uncounted; /* about how many groups have estimated row counts */
+	bool compacting;  /* a COMPACT, COUNT, MEASURE or FORGET job is under way */
+	/* the spaces that groups have left since the last search for dead runs lie between these; 0: there are none */
+	uint32_t dropped_low, dropped_high;
 	bool emptied;               /* a group was emptied, and the flush that records it is not submitted yet */
 	uint64_t drops;             /* 1 + the number of spaces that groups of tables have left since the start */
 	bool reclaiming, disk_full; /* reclaiming: since lsm_reclaim, there may be runs to measure or purge */
-	bool major_wanted;          /* by lsm_compact_range */
-	uint64_t majors;            /* major compactions that have begun since the start */
-	uint64_t major_age;         /* of the newest L0 run when the current one began; 0: none is under way */
-	struct buf major_from;      /* the key at which its next step begins */
+	bool settled;               /* the plan has found nothing to do, and nothing has changed since */
+	struct lsm_ranges ranges;
 
 	struct lsm_blob *blobs; /* uthash: the blob files that the runs of any view use */
-	uint64_t views;         /* how often the current view has changed */
+	size_t victims_age;     /* major compactions since victims were chosen */
 	bool blobs_allowed;
 	bool collecting; /* blob files have had too much garbage, and purges reduce it to the target */
 
@@ -96,8 +109,7 @@ void lsm_abandon_space(struct lsm *s, struct lsm_group *k); /* its rows there ar
 void lsm_freeze(struct lsm *s);                             /* freezes both memtables and submits their flush */
 void lsm_flush_soon(struct lsm *s);                         /* does that within lsm_options.wake_us */
 
-/* Makes a copy of v the current view.  The caller keeps v and its arrays. */
-void lsm_set_view(struct lsm *s, const struct lsm_view *v);
+void lsm_change_view(struct lsm *s, const struct lsm_change *c);
 void lsm_release_view(struct lsm *s, struct lsm_view *v);
 
 /* --- lsm_read.c */
@@ -134,21 +146,25 @@ void lsm_plan(struct lsm *s); /* begins a compaction if one is due and none is u
  */
 void lsm_compact_range(struct lsm *s, struct bytes from, struct bytes until);
 void lsm_list_live(const struct lsm *s, struct lsm_job *job); /* tells the job which spaces and ranges are in use */
-void lsm_compacted(struct lsm *s, struct lsm_job *job);
-void lsm_forgotten(struct lsm *s, struct lsm_job *job);
+uint64_t lsm_run_bytes(const struct lsm *s);                  /* the size of an ordinary run */
+void lsm_note_dropped(struct lsm *s, uint32_t space);         /* some of its rows, or all, are dead from now on */
+/* The job's output replaces its input, and for a flush the oldest frozen memtable. */
+void lsm_replace(struct lsm *s, struct lsm_job *job);
+void lsm_compacted(struct lsm *s, struct lsm_job *job); /* a COMPACT or FORGET job is back */
+void lsm_compaction_close(struct lsm *s);
 
 /* --- lsm_purge.c */
 /* the next job that measures or purges a run, without its view; NULL: none is due */
 struct lsm_job *lsm_purge(struct lsm *s);
 
 /* --- lsm_blob.c */
-void lsm_blob_recount(struct lsm *s, const struct lsm_view *before); /* the current view has replaced `before` */
+void lsm_blob_count(struct lsm *s, const struct lsm_change *c); /* of the current view */
 /* A run of the current view is about to lose its dead rows, and then uses `after`. */
 void lsm_blob_dropped(struct lsm *s, const struct blob_uses *before, const struct blob_uses *after);
 void lsm_blob_release(struct lsm *s, const struct blob_uses *u); /* their run is in no view any more */
 void lsm_blob_close(struct lsm *s);
 /* Each choice of victims replaces the last one. */
-void lsm_blob_choose_for_major(struct lsm *s);
+void lsm_blob_choose_for_major(struct lsm *s);  /* call it before each major compaction */
 bool lsm_blob_choose_for_purges(struct lsm *s); /* false: none is needed, or the disk has no room */
 /* Adds to out what the run uses of victims, and if small_too, of very small files. */
 void lsm_blob_list_victims(const struct lsm *s, const struct lsm_run *f, bool small_too, struct blob_uses *out);

@@ -24,6 +24,8 @@ void lsm_job_free(struct lsm_job *job)
 	for (size_t i = 0; i < job->nmade; i++)
 		manifest_run_fini(&job->made[i]);
 	free(job->made);
+	free(job->input);
+	compaction_cuts_fini(&job->cuts);
 	manifest_run_fini(&job->run);
 	lsm_view_drop(job->view, NULL, NULL);
 	blob_uses_fini(&job->victims);
@@ -34,6 +36,17 @@ void lsm_job_free(struct lsm_job *job)
 	free((void *)job->from.p);
 	free((void *)job->until.p);
 	free(job);
+}
+
+void lsm_job_add_layers(struct lsm_job *job, struct lsm_layers in, struct bytes low, struct bytes high)
+{
+	for (size_t i = 0; i < in.n; i++) {
+		struct lsm_layer part = lsm_layer_slice(&in.layer[i], low, high);
+
+		job->input = mem_resize(job->input, (job->ninput + part.n + 1) * sizeof *job->input);
+		for (size_t k = 0; k < part.n; k++)
+			job->input[job->ninput++] = part.run[k];
+	}
 }
 
 static struct bytes without_space(struct bytes key)

@@ -7,6 +7,7 @@
 #define NODE_DISK_LSM_LSM_JOB_H
 
 #include "disk/lsm/lsm_view.h"
+#include "store/compaction_cuts.h"
 
 #define LSM_PURGE_HEADROOM_BYTES (6u << 20) /* free space that a purge leaves to the WAL and to flushes */
 
@@ -35,25 +36,24 @@ struct lsm_job {
 	uint32_t space, generation;  /* generation: of the group, when the job was submitted */
 	bool on_loop;                /* it completes without the worker */
 	size_t bytes;                /* set by submit */
-	struct lsm_view *view;       /* LOOKUP, COMPACT, COUNT, MEASURE: the loop holds the reference */
+	struct lsm_view *view;       /* LOOKUP, and jobs with input: the loop holds the reference */
 	struct store_batch *batch;   /* LOOKUP: the worker sets `was` of each row.  INSTALL_ROWS */
 	bool late;                   /* LOOKUP: other jobs of the group were under way when it was submitted */
 	struct lsm_memtable *frozen; /* FLUSH */
 	struct store_meta meta;      /* INSTALL_END: in, and out with its counts.  COUNT: out, the counts only */
 	struct store_meta baseline;  /* COUNT: not used by the worker */
-	/*
-	 * The input of COMPACT, COUNT and MEASURE: l0_n runs of view->l0 from index l0 on, and likewise of view->l1.
-	 * COMPACT writes runs of `level`.
-	 */
-	size_t l0, l0_n, l1, l1_n;
-	struct bytes from, until; /* owned; keys in from <= key < until; n = 0: to the end */
-	enum manifest_level level;
-	uint64_t part_bytes;  /* an L1 run ends at this size */
-	size_t l0_done;       /* so many L0 runs of the input, the oldest ones, are removed afterwards */
-	bool purge;           /* COMPACT: rewrites one run to reclaim space; not a step of a major compaction */
-	bool no_room;         /* out: a purge was aborted because the disk filled up; nothing has changed */
-	struct lsm_dead dead; /* MEASURE: out.  Of a purge: as measured */
-	uint32_t *live;       /* spaces that are in use, ascending; and all from next_space on */
+	/* COMPACT, COUNT, MEASURE, FORGET: runs of the view.  Of two that overlap, the newer one comes first. */
+	struct lsm_run **input;
+	size_t ninput;
+	struct bytes from, until;    /* COUNT: owned; keys in from <= key < until */
+	enum manifest_level level;   /* COMPACT: of the output, which replaces all the input, */
+	uint64_t age;                /* and its age */
+	struct compaction_cuts cuts; /* COMPACT, INSTALL_ROWS: where a run of the output ends */
+	bool purge;                  /* COMPACT: rewrites one run to reclaim space */
+	bool awaited;                /* somebody waits for it, so it pauses less */
+	bool no_room;                /* out: it was aborted because the disk filled up; nothing has changed */
+	struct lsm_dead dead;        /* MEASURE: out */
+	uint32_t *live;              /* spaces that are in use, ascending; and all from next_space on */
 	size_t nlive;
 	uint32_t next_space;
 	struct share **share; /* the ranges that groups own in shared spaces, by space and key */
@@ -63,18 +63,15 @@ struct lsm_job {
 	uint64_t blob_file_bytes;  /* set by submit: a blob file ends at this size */
 	struct blob_uses victims;  /* COMPACT: the rows in these blob files are copied */
 	struct manifest_run run;   /* REMOVE: number and file */
-	struct manifest_run *made; /* out: the new runs.  FORGET: in, the runs to remove */
+	struct manifest_run *made; /* out: the new runs */
 	size_t nmade;
 };
 
 struct lsm_job *lsm_job_new(enum lsm_job_kind kind);
 void lsm_job_free(struct lsm_job *job); /* on the loop */
 
-/* The run of a job that has only one. */
-static inline struct lsm_run *lsm_job_run(const struct lsm_job *job)
-{
-	return job->l0_n > 0 ? job->view->l0[job->l0] : job->view->l1[job->l1];
-}
+/* Adds to the input those runs of the layers that may have keys in low <= key <= high. */
+void lsm_job_add_layers(struct lsm_job *job, struct lsm_layers in, struct bytes low, struct bytes high);
 
 /* The first space from `space` on that is in use. */
 static inline uint32_t lsm_job_live_from(const struct lsm_job *job, uint32_t space)

@@ -52,7 +52,7 @@ static void found_run(void *arg, struct manifest_run *run)
 		l->cap = l->cap > 0 ? 2 * l->cap : 64;
 		l->run = mem_resize(l->run, l->cap * sizeof *l->run);
 	}
-	l->run[l->n++] = lsm_run_new(run);
+	l->run[l->n++] = lsm_run_new(l->s->dir, run);
 }
 
 /* --- names -------------------------------------------------------------------------------------------------------- */
@@ -340,43 +340,60 @@ static int remove_orphans(const struct load *l)
 
 /* --- loading ------------------------------------------------------------------------------------------------------ */
 
-/* The manifest does not mark the runs of change logs.  A run is one if no other group has a space in its key range. */
-static bool has_only_change_logs(const struct lsm *s, const struct manifest_run *run)
-{
-	bool change_log = false;
+struct spaces {
+	uint32_t *v; /* ascending */
+	size_t n;
+};
 
-	for (const struct lsm_group *k = s->groups; k != NULL; k = k->hh.next) {
-		if (!may_have_space(run, k->space) &&
-		    (k->share == NULL || !may_have_space(run, k->share->system_space)))
-			continue;
-		if (change_log_id_group(k->group) == 0)
-			return false;
-		change_log = true;
-	}
-	return change_log;
+static int by_space(const void *a, const void *b)
+{
+	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return x < y ? -1 : x > y;
 }
 
+/* Those of change logs, or those of the other groups. */
+static struct spaces spaces_of(const struct lsm *s, bool change_log)
+{
+	struct spaces all = { .v = mem_new(2 * HASH_COUNT(s->groups) * sizeof *all.v) };
+
+	for (const struct lsm_group *k = s->groups; k != NULL; k = k->hh.next) {
+		if ((change_log_id_group(k->group) > 0) != change_log)
+			continue;
+		all.v[all.n++] = k->space;
+		if (k->share != NULL)
+			all.v[all.n++] = k->share->system_space;
+	}
+	qsort(all.v, all.n, sizeof *all.v, by_space);
+	return all;
+}
+
+static int within_run(const void *run, const void *space)
+{
+	const struct manifest_run *r = run;
+
+	return *(const uint32_t *)space > run_space(r->high) ? -1 : *(const uint32_t *)space < run_space(r->low);
+}
+
+static bool may_have_any(const struct manifest_run *run, const struct spaces *all)
+{
+	return bsearch(run, all->v, all->n, sizeof *all->v, within_run) != NULL;
+}
+
+/* The manifest does not mark the runs of change logs.  A run is one if no other group has a space in its key range. */
 static void build_view(const struct load *l)
 {
-	struct lsm_run **run = mem_new(l->n * sizeof *run);
-	struct lsm_view v = { .l0 = run };
-	size_t n = 0;
+	struct spaces logs = spaces_of(l->s, true), others = spaces_of(l->s, false);
 
-	for (; v.l0_n < l->n && l->run[v.l0_n]->info.level == MANIFEST_L0; v.l0_n++) {
-		struct lsm_run *f = l->run[v.l0_n];
+	for (size_t i = 0; i < l->n; i++) {
+		const struct manifest_run *run = &l->run[i]->info;
 
-		f->change_log = has_only_change_logs(l->s, &f->info);
-		v.change_log_n += f->change_log;
-		if (!f->change_log)
-			run[n++] = f;
+		l->run[i]->change_log = run->level == MANIFEST_L0 && may_have_any(run, &logs) &&
+		                        !may_have_any(run, &others);
 	}
-	for (size_t i = 0; i < v.l0_n; i++)
-		if (l->run[i]->change_log)
-			run[n++] = l->run[i];
-	v.l1 = l->run + v.l0_n;
-	v.l1_n = l->n - v.l0_n;
-	lsm_set_view(l->s, &v);
-	free(run);
+	lsm_change_view(l->s, &(struct lsm_change){ .added = l->run, .added_n = l->n });
+	free(logs.v);
+	free(others.v);
 }
 
 static int read_manifest(struct load *l, struct manifest_next *next)

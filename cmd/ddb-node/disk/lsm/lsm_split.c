@@ -197,7 +197,6 @@ bool lsm_count(struct lsm *s)
 	struct lsm_group *k = s->groups;
 	struct buf from = { 0 }, until = { 0 };
 	struct lsm_job *job;
-	size_t last;
 
 	while (k != NULL && (!is_uncounted(k) || k->baseline == NULL))
 		k = k->hh.next;
@@ -215,11 +214,7 @@ bool lsm_count(struct lsm *s)
 	job->until = bytes_copy(buf_view(&until));
 	buf_fini(&from);
 	buf_fini(&until);
-	job->l0_n = v->l0_n;
-	job->l1 = lsm_view_l1_of(v, job->from);
-	job->l1 = job->l1 < v->l1_n ? job->l1 : 0;
-	last = lsm_view_l1_of(v, job->until);
-	job->l1_n = last < v->l1_n ? last + 1 - job->l1 : 0;
+	lsm_job_add_layers(job, lsm_view_layers(v, false), job->from, job->until);
 	job->view = s->view;
 	job->view->refs++;
 	s->compacting = true;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 
 #include "base/mem.h"
 #include "data/key.h"
@@ -20,14 +21,24 @@ static void cover_space(struct manifest_run *run)
 	buf_fini(&high);
 }
 
-struct lsm_run *lsm_run_new(struct manifest_run *run)
+struct lsm_run *lsm_run_new(const char *dir, struct manifest_run *run)
 {
 	struct lsm_run *f = mem_new(sizeof *f);
+	char *path = mem_fmt("%s/%s", dir, run->file);
+	struct stat st;
 
 	f->info = *run;
 	*run = (struct manifest_run){ 0 };
 	if (f->info.old_format)
 		cover_space(&f->info);
+	f->shape = (struct overlap_run){
+		.low = f->info.low,
+		.high = f->info.high,
+		.age = f->info.level == MANIFEST_L1 ? OVERLAP_AGE_L1 : f->info.age,
+		.bytes = f->info.bytes,
+		.file_bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : f->info.bytes,
+	};
+	free(path);
 	return f;
 }
 
@@ -71,38 +82,114 @@ static void drop_run(struct lsm_run *f, lsm_run_gone *gone, void *arg)
 	if (gone != NULL)
 		gone(arg, &f->info);
 	manifest_run_fini(&f->info);
-	free((void *)f->joined_at.p);
 	free(f);
 }
 
-/* Each L0 run is a layer, and L1 is the last one. */
-static void make_layers(struct lsm_view *v)
+/* --- the runs of a view ------------------------------------------------------------------------------------------- */
+
+static void make_layers(struct lsm_runs *r)
 {
-	v->layer = mem_new((v->l0_n + 1) * sizeof *v->layer);
-	v->head = mem_new((v->l0_n + v->l1_n) * sizeof *v->head);
-	for (size_t i = 0; i < v->l0_n + v->l1_n; i++)
-		v->head[i] = bytes_head(lsm_view_run(v, i)->info.high);
-	for (size_t i = 0; i < v->l0_n; i++)
-		v->layer[(i + v->change_log_n) % v->l0_n] = (struct lsm_layer){ v->l0 + i, v->head + i, 1 };
-	v->layer[v->l0_n] = (struct lsm_layer){ v->l1, v->head + v->l0_n, v->l1_n };
+	const struct overlap_tree *t = &r->tree;
+	size_t *next = mem_new(t->depth * sizeof *next), at = 0;
+
+	r->layer = mem_new(t->depth * sizeof *r->layer);
+	r->run = mem_new(t->n * sizeof *r->run);
+	r->head = mem_new(t->n * sizeof *r->head);
+	for (uint32_t i = 0; i < t->n; i++)
+		next[t->node[i].height]++;
+	for (uint32_t i = 0, height = t->depth; height-- > 0; at += r->layer[i++].n) {
+		r->layer[i] = (struct lsm_layer){ r->run + at, r->head + at, next[height] };
+		next[height] = at;
+	}
+	for (uint32_t i = 0; i < t->n; i++) {
+		at = next[t->node[i].height]++;
+		r->run[at] = lsm_run_of(t->node[i].run);
+		r->run[at]->refs++;
+		r->head[at] = t->node[i].high_head;
+	}
+	free(next);
 }
 
-struct lsm_view *lsm_view_new(const struct lsm_view *of)
+/* The shapes of those runs that are of change logs, or of the others. */
+static struct overlap_run **shapes_of(struct lsm_run *const *run, size_t n, bool change_log, size_t *found)
 {
+	struct overlap_run **shape = mem_new(n * sizeof *shape);
+
+	for (size_t i = 0; i < n; i++)
+		if (run[i]->change_log == change_log)
+			shape[(*found)++] = &run[i]->shape;
+	return shape;
+}
+
+/* of: may be NULL */
+static struct lsm_runs *runs_after(struct lsm_runs *of, const struct lsm_change *c, bool change_log)
+{
+	size_t gone_n = 0, added_n = 0;
+	struct overlap_run **gone = shapes_of(c->gone, c->gone_n, change_log, &gone_n),
+			   **added = shapes_of(c->added, c->added_n, change_log, &added_n);
+	struct lsm_runs *r = of;
+
+	if (of == NULL || gone_n + added_n > 0) {
+		r = mem_new(sizeof *r);
+		overlap_tree_init(&r->tree, of != NULL ? &of->tree : &(struct overlap_tree){ 0 },
+		                  &(struct overlap_change){ gone, added, gone_n, added_n });
+		make_layers(r);
+	}
+	r->refs++;
+	free(gone);
+	free(added);
+	return r;
+}
+
+static void drop_runs(struct lsm_runs *r, lsm_run_gone *gone, void *arg)
+{
+	if (--r->refs > 0)
+		return;
+	for (uint32_t i = 0; i < r->tree.n; i++)
+		drop_run(r->run[i], gone, arg);
+	overlap_tree_fini(&r->tree);
+	free(r->layer);
+	free(r->run);
+	free(r->head);
+	free(r);
+}
+
+/* --- views -------------------------------------------------------------------------------------------------------- */
+
+static void set_runs(struct lsm_view *v, const struct lsm_view *of, struct lsm_change c)
+{
+	size_t n = 0;
+
+	if (c.mix) {
+		c.added = of->change_logs->run;
+		c.added_n = of->change_logs->tree.n;
+		for (size_t i = 0; i < c.added_n; i++)
+			c.added[i]->change_log = false;
+	}
+	v->items = runs_after(of->items, &c, false);
+	v->change_logs = runs_after(c.mix ? NULL : of->change_logs, &c, true);
+	v->layer = mem_new((v->change_logs->tree.depth + v->items->tree.depth) * sizeof *v->layer);
+	for (uint32_t i = 0; i < v->change_logs->tree.depth; i++)
+		v->layer[n++] = v->change_logs->layer[i];
+	for (uint32_t i = 0; i < v->items->tree.depth; i++)
+		v->layer[n++] = v->items->layer[i];
+}
+
+struct lsm_view *lsm_view_new(const struct lsm_view *of, const struct lsm_change *c)
+{
+	const struct lsm_view empty = { 0 };
 	struct lsm_view *v = mem_new(sizeof *v);
 
-	*v = *of;
+	of = of != NULL ? of : &empty;
 	v->refs = 1;
-	v->frozen = mem_copy(of->frozen, of->nfrozen * sizeof *v->frozen);
-	v->l0 = mem_copy(of->l0, of->l0_n * sizeof *v->l0);
-	v->l1 = mem_copy(of->l1, of->l1_n * sizeof *v->l1);
+	v->frozen = mem_new((of->nfrozen + 1) * sizeof *v->frozen);
+	if (c->frozen != NULL)
+		v->frozen[v->nfrozen++] = c->frozen;
+	for (size_t i = 0; i + c->flushed < of->nfrozen; i++)
+		v->frozen[v->nfrozen++] = of->frozen[i];
 	for (size_t i = 0; i < v->nfrozen; i++)
 		v->frozen[i]->refs++;
-	for (size_t i = 0; i < v->l0_n; i++)
-		v->l0[i]->refs++;
-	for (size_t i = 0; i < v->l1_n; i++)
-		v->l1[i]->refs++;
-	make_layers(v);
+	set_runs(v, of, *c);
 	return v;
 }
 
@@ -112,38 +199,20 @@ void lsm_view_drop(struct lsm_view *v, lsm_run_gone *gone, void *arg)
 		return;
 	for (size_t i = 0; i < v->nfrozen; i++)
 		lsm_memtable_drop(v->frozen[i]);
-	for (size_t i = 0; i < v->l0_n; i++)
-		drop_run(v->l0[i], gone, arg);
-	for (size_t i = 0; i < v->l1_n; i++)
-		drop_run(v->l1[i], gone, arg);
+	drop_runs(v->items, gone, arg);
+	drop_runs(v->change_logs, gone, arg);
 	free(v->frozen);
-	free(v->l0);
-	free(v->l1);
 	free(v->layer);
-	free(v->head);
 	free(v);
 }
 
-size_t lsm_view_l1_of(const struct lsm_view *v, struct bytes key)
-{
-	size_t low = 0, high = v->l1_n;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (bytes_cmp(v->l1[mid]->info.low, key) <= 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low > 0 ? low - 1 : v->l1_n;
-}
+/* --- layers ------------------------------------------------------------------------------------------------------- */
 
 struct lsm_layers lsm_view_layers(const struct lsm_view *v, bool change_log)
 {
-	size_t skipped = change_log ? 0 : v->change_log_n;
+	size_t skipped = change_log ? 0 : v->change_logs->tree.depth;
 
-	return (struct lsm_layers){ v->layer + skipped, v->l0_n + 1 - skipped };
+	return (struct lsm_layers){ v->layer + skipped, v->change_logs->tree.depth + v->items->tree.depth - skipped };
 }
 
 /* The index of the first run whose highest key is not below key. */

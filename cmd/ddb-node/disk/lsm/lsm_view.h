@@ -9,21 +9,19 @@
 #include "disk/run/manifest.h"
 #include "disk/run/run_pool.h"
 #include "store/memtable.h"
+#include "store/overlap_tree.h"
 
 struct lsm_dead { /* the rows of a run that no group owns any more */
-	uint64_t bytes, file_bytes;
+	uint64_t bytes;
 	uint64_t drops; /* lsm.drops when the run was measured; 0: it never was */
 };
 
 struct lsm_run {
-	struct manifest_run info; /* owned */
-	struct lsm_dead dead;     /* used only by the loop */
-	uint64_t last_view;       /* lsm.views when the current view last had it; 0: it never had */
-	/* L0, used only by the loop: the first step that has read the run began at this key of this major compaction */
-	uint64_t joined_major;  /* 0: no step has */
-	struct bytes joined_at; /* owned */
+	struct overlap_run shape; /* what compaction knows of it */
 	unsigned refs;
-	bool change_log; /* it has only rows of change logs */
+	bool change_log;          /* it has only rows of change logs */
+	struct lsm_dead dead;     /* used only by the loop */
+	struct manifest_run info; /* owned */
 };
 
 struct lsm_memtable { /* once it is in a view it is frozen: no row is added, and it is being flushed */
@@ -46,36 +44,58 @@ struct lsm_layers {
 	size_t n;
 };
 
+struct lsm_runs { /* views share them until one changes */
+	unsigned refs;
+	struct overlap_tree tree;
+	struct lsm_layer *layer; /* one for each height of the tree, the highest first */
+	struct lsm_run **run;    /* of all layers */
+	uint64_t *head;
+};
+
 struct lsm_view {
 	unsigned refs;
 	struct lsm_memtable **frozen; /* newest first */
-	struct lsm_run **l0; /* the runs of items, newest first; then change_log_n runs of change logs, newest first */
-	struct lsm_run **l1; /* by low */
-	size_t nfrozen, l0_n, change_log_n, l1_n;
-	struct lsm_layer *layer; /* set by lsm_view_new: those of change logs, then those of items */
-	uint64_t *head;
+	size_t nfrozen;
+	struct lsm_runs *items, *change_logs;
+	struct lsm_layer *layer; /* those of change logs, then those of items */
+};
+
+struct lsm_change {                  /* from one view to the next */
+	struct lsm_memtable *frozen; /* a new one */
+	bool flushed;                /* the oldest frozen memtable goes */
+	struct lsm_run *const *gone, *const *added;
+	size_t gone_n, added_n;
+	bool mix; /* all runs of change logs become runs of items; no other run changes */
 };
 
 /* Called with each run whose last reference is dropped, before it is freed. */
 typedef void lsm_run_gone(void *arg, const struct manifest_run *run);
 
-struct lsm_run *lsm_run_new(struct manifest_run *run);                 /* takes over what run points to; refs = 0 */
+/* Takes over what run points to; refs = 0.  Its file is in dir. */
+struct lsm_run *lsm_run_new(const char *dir, struct manifest_run *run);
 struct blob_uses lsm_runs_blobs(struct lsm_run *const *run, size_t n); /* what they use together; to be finished */
 struct lsm_memtable *lsm_memtable_new(void);                           /* without rows; refs = 1 */
 void lsm_memtable_drop(struct lsm_memtable *f);
 
-/* A copy of `of` and its arrays, with one reference. */
-struct lsm_view *lsm_view_new(const struct lsm_view *of);
+/* The view that follows `of` (NULL: an empty one), with one reference. */
+struct lsm_view *lsm_view_new(const struct lsm_view *of, const struct lsm_change *c);
 void lsm_view_drop(struct lsm_view *v, lsm_run_gone *gone, void *arg);
 
-/* The L0 runs, then the L1 runs. */
-static inline struct lsm_run *lsm_view_run(const struct lsm_view *v, size_t i)
+static inline struct lsm_run *lsm_run_of(struct overlap_run *shape)
 {
-	return i < v->l0_n ? v->l0[i] : v->l1[i - v->l0_n];
+	return (struct lsm_run *)shape;
 }
 
-/* The index of the only L1 run that may have key; l1_n: there is none. */
-size_t lsm_view_l1_of(const struct lsm_view *v, struct bytes key);
+static inline size_t lsm_view_count(const struct lsm_view *v)
+{
+	return v->items->tree.n + v->change_logs->tree.n;
+}
+
+/* The runs of items, the highest layer first; then those of change logs. */
+static inline struct lsm_run *lsm_view_run(const struct lsm_view *v, size_t i)
+{
+	return i < v->items->tree.n ? v->items->run[i] : v->change_logs->run[i - v->items->tree.n];
+}
 
 /*
  * The layers that a read must search, newest first: of two runs that have the same key, the newer one is in the earlier

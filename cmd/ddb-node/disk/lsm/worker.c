@@ -10,11 +10,14 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm_search.h"
+#include "disk/run/blob.h"
 
 struct worker_install { /* a snapshot of a group that is being received */
 	UT_hash_handle hh;
 	uint64_t group;
 	uint32_t space;
+	struct manifest_run *made; /* the complete runs */
+	size_t nmade;
 	struct worker_output run;
 	struct store_meta meta; /* counts */
 };
@@ -34,6 +37,26 @@ int worker_open(struct worker *w)
 int worker_unlink(const struct worker *w, const char *name)
 {
 	return unlinkat(w->fd, name, 0) == 0 || errno == ENOENT ? 0 : worker_fail(w, name, "unlink");
+}
+
+/* Files are numbered as they are begun, so a blob file with a lower number belongs to other runs. */
+void worker_discard(const struct worker *w, struct manifest_run **made, size_t *n)
+{
+	uint64_t first = *n > 0 ? (*made)->number : 0;
+
+	for (struct manifest_run *run = *made; *n > 0; --*n, run++) {
+		worker_unlink(w, run->file);
+		for (size_t i = 0; i < run->blobs.n; i++) {
+			char *name = blob_name(run->blobs.v[i].file);
+
+			if (run->blobs.v[i].file > first)
+				worker_unlink(w, name);
+			free(name);
+		}
+		manifest_run_fini(run);
+	}
+	free(*made);
+	*made = NULL;
 }
 
 /* --- lookups ------------------------------------------------------------------------------------------------------ */
@@ -67,6 +90,7 @@ static void end_install(struct worker *w, struct worker_install *i)
 	if (i == NULL)
 		return;
 	worker_output_abort(w, &i->run);
+	worker_discard(w, &i->made, &i->nmade);
 	HASH_DEL(w->installs, i);
 	free(i);
 }
@@ -83,7 +107,22 @@ static int install_begin(struct worker *w, struct lsm_job *job)
 	return 0;
 }
 
-/* The size of the first batch predicts the size of the run: a large snapshot comes in large batches. */
+static int end_install_run(struct worker *w, struct worker_install *i)
+{
+	struct manifest_run made = { 0 };
+
+	if (i->run.writer == NULL)
+		return 0;
+	if (worker_output_end(w, &i->run, &made) != 0) {
+		manifest_run_fini(&made);
+		return -1;
+	}
+	made.age = OVERLAP_AGE_SNAPSHOT;
+	MEM_PUSH(i->made, i->nmade, made);
+	return 0;
+}
+
+/* The size of a batch predicts the size of the run: a large snapshot comes in large batches. */
 static int install_rows(struct worker *w, struct lsm_job *job)
 {
 	struct worker_install *i = install_of(w, job->group);
@@ -93,14 +132,17 @@ static int install_rows(struct worker *w, struct lsm_job *job)
 
 	if (i == NULL || b->n == 0)
 		return 0;
-	if (i->run.writer == NULL)
-		r = worker_output_begin(w, &i->run, job, 16 * b->memory.n, b->memory.n / b->n);
 	for (size_t k = 0; k < b->n && r == 0; k++) {
 		struct store_worth worth = store_row_worth(b->rows[k].key, b->rows[k].row),
 				   none = { .local = worth.local };
 
 		run_key(&key, i->space, b->rows[k].key);
-		r = worker_output_add(w, &i->run, buf_view(&key), b->rows[k].row);
+		if (i->run.writer == NULL)
+			r = worker_output_begin(w, &i->run, job, 16 * b->memory.n, b->memory.n / b->n);
+		if (r == 0)
+			r = worker_output_add(w, &i->run, buf_view(&key), b->rows[k].row);
+		if (r == 0 && worker_output_weight(&i->run) >= job->cuts.anywhere_bytes)
+			r = end_install_run(w, i);
 		store_count(&i->meta, &worth, &none);
 	}
 	buf_fini(&key);
@@ -117,18 +159,19 @@ static int install_end(struct worker *w, struct lsm_job *job)
 		return 0; /* its group was dropped */
 	store_counted(&job->meta, &i->meta);
 	g.meta = job->meta;
-	if (i->run.writer != NULL) {
-		job->made = mem_new(sizeof *job->made);
-		job->nmade = 1;
-		r = worker_output_end(w, &i->run, job->made);
-		job->made->age = w->next.run++; /* not its number: other runs were written since it was begun */
-	}
+	r = end_install_run(w, i);
+	job->made = i->made;
+	job->nmade = i->nmade;
+	i->made = NULL;
+	i->nmade = 0;
 	end_install(w, i);
 	if (job->space >= w->next.space)
 		w->next.space = job->space + 1;
-	if (r != 0 || manifest_begin(w->manifest) != 0 ||
-	    (job->nmade > 0 && manifest_put_run(w->manifest, job->made) != 0) ||
-	    manifest_put_group(w->manifest, &g) != 0 || manifest_put_next(w->manifest, &w->next) != 0)
+	if (r == 0)
+		r = manifest_begin(w->manifest);
+	for (size_t k = 0; k < job->nmade && r == 0; k++)
+		r = manifest_put_run(w->manifest, &job->made[k]);
+	if (r != 0 || manifest_put_group(w->manifest, &g) != 0 || manifest_put_next(w->manifest, &w->next) != 0)
 		return -1;
 	return manifest_commit(w->manifest);
 }
@@ -147,8 +190,8 @@ static int forget_runs(struct worker *w, const struct lsm_job *job)
 {
 	int r = manifest_begin(w->manifest);
 
-	for (size_t i = 0; i < job->nmade && r == 0; i++)
-		r = manifest_remove_run(w->manifest, job->made[i].number);
+	for (size_t i = 0; i < job->ninput && r == 0; i++)
+		r = manifest_remove_run(w->manifest, job->input[i]->info.number);
 	return r == 0 ? manifest_commit(w->manifest) : -1;
 }
 

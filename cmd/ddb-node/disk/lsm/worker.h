@@ -29,6 +29,8 @@ int worker_open(struct worker *w);
 void worker_close(struct worker *w);
 int worker_fail(const struct worker *w, const char *name, const char *what); /* logs errno for that file; returns -1 */
 int worker_unlink(const struct worker *w, const char *name);                 /* a missing file is no error */
+/* Deletes and frees complete runs that no manifest names, the first being the oldest, and their new blob files. */
+void worker_discard(const struct worker *w, struct manifest_run **made, size_t *n);
 /* takes ownership; FLUSH, COMPACT, COUNT and MEASURE only begin here */
 int worker_run_job(struct worker *w, struct lsm_job *job);
 
@@ -43,8 +45,7 @@ void worker_flush_free(struct worker *w);
 /* --- a compaction, count or measurement (worker_compact.c) */
 int worker_compact_begin(struct worker *w, struct lsm_job *job);
 int worker_compact_piece(struct worker *w, size_t *bytes); /* of the one under way; *bytes: how much it has read */
-/* a purge or a measurement: somebody waits for space */
-bool worker_compact_is_reclaiming(const struct worker *w);
+bool worker_compact_is_awaited(const struct worker *w);    /* lsm_job.awaited */
 void worker_compact_free(struct worker *w);
 
 /*

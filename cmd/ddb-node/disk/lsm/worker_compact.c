@@ -1,6 +1,6 @@
 #include <assert.h>
 #include <stdlib.h>
-#include <sys/stat.h>
+#include <sys/param.h>
 
 #include "os/diskfree.h"
 #include "base/mem.h"
@@ -9,29 +9,40 @@
 #include "disk/run/blob.h"
 
 #define SEEK_BYTES (16u << 10) /* a seek takes as long as reading so much */
+#define SURPLUS_DIVISOR 16     /* a surplus below this fraction of the weight is none */
 
 struct worker_compaction {
 	struct lsm_job *job;
 	struct merge_iter rows;
 	struct worker_output to;
-	uint64_t expected; /* bytes that are still to come, at most */
-	struct buf from;   /* MEASURE: the key of the last seek */
-	struct buf large;  /* a row that is copied out of a victim */
+	uint64_t expected;                   /* bytes that are still to come, at most */
+	uint64_t read;                       /* the weight of the rows that `rows` has given out */
+	uint64_t tombstones, *tombstones_by; /* written so far; and by the end of each run of job->made */
+	struct buf from;                     /* MEASURE: the key of the last seek */
+	struct buf large;                    /* a row that is copied out of a victim */
 };
 
+/* Runs that follow one another in key order are one source. */
 static int add_sources(struct worker_compaction *m)
 {
-	const struct lsm_job *job = m->job;
-	const struct lsm_view *v = job->view;
+	struct lsm_run *const *run = m->job->input;
 
-	for (size_t i = job->l0; i < job->l0 + job->l0_n; i++) {
-		m->expected += v->l0[i]->info.bytes;
-		if (merge_iter_add_runs(&m->rows, &v->l0[i], 1) != 0)
+	for (size_t first = 0, end = 1; first < m->job->ninput; first = end++) {
+		while (end < m->job->ninput && bytes_cmp(run[end - 1]->info.high, run[end]->info.low) < 0)
+			end++;
+		if (merge_iter_add_runs(&m->rows, run + first, end - first) != 0)
 			return -1;
 	}
-	for (size_t i = job->l1; i < job->l1 + job->l1_n; i++)
-		m->expected += v->l1[i]->info.bytes;
-	return merge_iter_add_runs(&m->rows, &v->l1[job->l1], job->l1_n);
+	return 0;
+}
+
+static uint64_t input_weight(const struct lsm_job *job)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < job->ninput; i++)
+		sum += job->input[i]->info.bytes;
+	return sum;
 }
 
 int worker_compact_begin(struct worker *w, struct lsm_job *job)
@@ -41,6 +52,7 @@ int worker_compact_begin(struct worker *w, struct lsm_job *job)
 	assert(w->compaction == NULL);
 	w->compaction = m;
 	m->job = job;
+	m->expected = input_weight(job);
 	merge_iter_init(&m->rows, w->pool, job->from, job->until, false);
 	return add_sources(m);
 }
@@ -54,6 +66,7 @@ static struct lsm_job *end_compaction(struct worker *w)
 	worker_output_abort(w, &m->to);
 	buf_fini(&m->from);
 	buf_fini(&m->large);
+	free(m->tombstones_by);
 	free(m);
 	w->compaction = NULL;
 	return job;
@@ -72,18 +85,16 @@ static int end_run(struct worker *w, struct worker_compaction *m)
 	if (m->to.writer == NULL)
 		return 0;
 	job->made = mem_resize(job->made, (job->nmade + 1) * sizeof *job->made);
+	m->tombstones_by = mem_resize(m->tombstones_by, (job->nmade + 1) * sizeof *m->tombstones_by);
+	m->tombstones_by[job->nmade] = m->tombstones;
 	job->made[job->nmade] = (struct manifest_run){ 0 };
 	return worker_output_end(w, &m->to, &job->made[job->nmade++]);
 }
 
-/* An L1 run ends at its full size, or earlier where a new space begins, so that dropping a table frees whole runs. */
-static bool is_full(const struct worker_compaction *m, struct bytes key)
+static bool ends_before(struct worker_compaction *m, struct bytes key)
 {
-	uint64_t bytes = worker_output_weight(&m->to);
-
-	return m->job->level == MANIFEST_L1 &&
-	       (bytes >= m->job->part_bytes ||
-	        (bytes >= m->job->part_bytes / 8 && run_space(key) != run_space(buf_view(&m->to.last))));
+	return compaction_cuts_before(&m->job->cuts, key, m->to.writer != NULL ? worker_output_weight(&m->to) : 0,
+	                              run_space(key) != run_space(buf_view(&m->to.last)));
 }
 
 static void count_row(struct lsm_job *job, struct bytes key, struct bytes row)
@@ -112,55 +123,51 @@ static int write_row(struct worker *w, struct worker_compaction *m, struct bytes
 			return -1;
 		*bytes += row.n;
 	}
-	if (m->to.writer != NULL && is_full(m, key) && end_run(w, m) != 0)
+	if (ends_before(m, key) && end_run(w, m) != 0)
 		return -1;
 	if (m->to.writer == NULL && worker_output_begin(w, &m->to, job, m->expected, row.n) != 0)
 		return -1;
+	m->tombstones += row.n == 0;
 	return worker_output_add(w, &m->to, key, row);
 }
 
-/* The output in L0 keeps the weight of its input, because the rows that the input replaced are still in L1. */
-static uint64_t replaced_bytes(const struct lsm_job *job)
+/*
+ * The input may weigh more than its rows, because it has replaced larger ones that are still in L1.  Output in L0 keeps
+ * this surplus.  It goes to the runs that have the tombstones, if there are any.
+ */
+static void add_surplus(struct worker_compaction *m)
 {
-	uint64_t sum = 0;
+	struct lsm_job *job = m->job;
+	uint64_t weight = input_weight(job), surplus = weight - MIN(weight, m->read + m->rows.hidden_bytes);
 
-	for (size_t i = job->l0; i < job->l0 + job->l0_n; i++)
-		sum += job->view->l0[i]->info.bytes;
-	return sum > job->dead.bytes ? sum - job->dead.bytes : 0;
+	for (size_t i = 0; i < job->nmade && surplus > weight / SURPLUS_DIVISOR; i++) {
+		uint64_t own = m->tombstones_by[i] - (i > 0 ? m->tombstones_by[i - 1] : 0);
+		double share = m->tombstones > 0 ? (double)own / (double)m->tombstones : 1 / (double)job->nmade;
+
+		job->made[i].bytes += (uint64_t)(share * (double)surplus);
+	}
 }
 
-static int commit(struct worker *w, struct lsm_job *job)
+static int commit(struct worker *w, struct worker_compaction *m)
 {
-	const struct lsm_view *v = job->view;
+	struct lsm_job *job = m->job;
 	int r = manifest_begin(w->manifest);
 
+	if (job->level == MANIFEST_L0)
+		add_surplus(m);
 	for (size_t i = 0; i < job->nmade && r == 0; i++) {
-		struct manifest_run *made = &job->made[i];
-
-		made->age = job->level == MANIFEST_L0 ? v->l0[job->l0]->info.age : 0;
-		if (job->level == MANIFEST_L0)
-			made->bytes = replaced_bytes(job);
-		if (job->level == MANIFEST_L1 && i == 0) { /* it covers all keys from the beginning of this step on */
-			free((void *)made->low.p);
-			made->low = bytes_copy(job->from);
-		}
-		r = manifest_put_run(w->manifest, made);
+		job->made[i].age = job->age;
+		r = manifest_put_run(w->manifest, &job->made[i]);
 	}
-	for (size_t i = job->l1; i < job->l1 + job->l1_n && r == 0; i++)
-		r = manifest_remove_run(w->manifest, v->l1[i]->info.number);
-	for (size_t i = job->l0 + job->l0_n - job->l0_done; i < job->l0 + job->l0_n && r == 0; i++)
-		r = manifest_remove_run(w->manifest, v->l0[i]->info.number);
+	for (size_t i = 0; i < job->ninput && r == 0; i++)
+		r = manifest_remove_run(w->manifest, job->input[i]->info.number);
 	if (r == 0)
 		r = manifest_put_next(w->manifest, &w->next);
 	return r == 0 ? manifest_commit(w->manifest) : -1;
 }
 
-static int measured(struct worker *w, const struct manifest_run *run)
+static int deliver(struct worker *w)
 {
-	struct stat st;
-
-	w->compaction->job->dead.file_bytes = fstatat(w->fd, run->file, &st, 0) == 0 ? (uint64_t)st.st_size
-	                                                                             : run->bytes;
 	w->deliver(w->arg, end_compaction(w));
 	return 0;
 }
@@ -170,21 +177,21 @@ static int measure_piece(struct worker *w, size_t *bytes)
 {
 	struct worker_compaction *m = w->compaction;
 	struct lsm_job *job = m->job;
-	const struct manifest_run *run = &lsm_job_run(job)->info;
+	const struct manifest_run *run = &job->input[0]->info;
 	struct bytes key, row;
 
 	while (*bytes < WORKER_PIECE_BYTES) {
 		int r = merge_iter_next(&m->rows, &key, &row);
 
 		if (r <= 0)
-			return r < 0 ? -1 : measured(w, run);
+			return r < 0 ? -1 : deliver(w);
 		if (!lsm_job_is_live(job, key)) {
 			job->dead.bytes += key.n + blob_row_bytes(row);
 			*bytes += key.n + row.n;
 			continue;
 		}
 		if (!lsm_job_next_dead(job, key, run->high, &m->from))
-			return measured(w, run);
+			return deliver(w);
 		merge_iter_fini(&m->rows);
 		merge_iter_init(&m->rows, w->pool, buf_view(&m->from), BYTES_NONE, false);
 		if (add_sources(m) != 0)
@@ -195,19 +202,21 @@ static int measure_piece(struct worker *w, size_t *bytes)
 }
 
 /*
- * Nodes that share a disk all purge at the same time, and each has counted on the same free space.  A write that finds
- * no room would end the process.
+ * Nodes that share a disk all compact at the same time, and each has counted on the same free space.  A write that
+ * finds no room would end the process.
  */
 static bool must_abort(const struct worker *w)
 {
+	const struct lsm_job *job = w->compaction->job;
 	struct diskfree room;
 
-	return w->compaction->job->purge && diskfree_of(w->dir, &room) && room.free < LSM_PURGE_HEADROOM_BYTES;
+	return job->kind == LSM_JOB_COMPACT && diskfree_of(w->dir, &room) &&
+	       room.free < (job->purge ? LSM_PURGE_HEADROOM_BYTES : room.floor / 4);
 }
 
-bool worker_compact_is_reclaiming(const struct worker *w)
+bool worker_compact_is_awaited(const struct worker *w)
 {
-	return w->compaction->job->purge || w->compaction->job->kind == LSM_JOB_MEASURE;
+	return w->compaction->job->awaited;
 }
 
 int worker_compact_piece(struct worker *w, size_t *bytes)
@@ -221,19 +230,19 @@ int worker_compact_piece(struct worker *w, size_t *bytes)
 		return measure_piece(w, bytes);
 	if (must_abort(w)) {
 		m->job->no_room = true;
-		w->deliver(w->arg, end_compaction(w));
-		return 0;
+		worker_discard(w, &m->job->made, &m->job->nmade);
+		return deliver(w);
 	}
 	while (*bytes < WORKER_PIECE_BYTES && (r = merge_iter_next(&m->rows, &key, &row)) > 0) {
 		*bytes += key.n + row.n;
+		m->read += key.n + blob_row_bytes(row);
 		if (write_row(w, m, key, row, bytes) != 0)
 			return -1;
 	}
 	m->expected -= m->expected < *bytes ? m->expected : *bytes;
 	if (r != 0)
 		return r < 0 ? -1 : 0;
-	if (m->job->kind == LSM_JOB_COMPACT && (end_run(w, m) != 0 || commit(w, m->job) != 0))
+	if (m->job->kind == LSM_JOB_COMPACT && (end_run(w, m) != 0 || commit(w, m) != 0))
 		return -1;
-	w->deliver(w->arg, end_compaction(w));
-	return 0;
+	return deliver(w);
 }

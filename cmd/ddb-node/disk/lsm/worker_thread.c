@@ -160,7 +160,7 @@ static uint64_t next_piece(struct worker_thread *t, uint64_t now)
 		return t->flush_at;
 	if (t->work.compaction == NULL)
 		return UINT64_MAX;
-	return is_idle(t, now) || t->credit > 0 ? 0 : t->compact_at;
+	return is_idle(t, now) || t->credit > 0 || t->pace.stall ? 0 : t->compact_at;
 }
 
 static void record_flush(struct worker_thread *t)
@@ -228,12 +228,12 @@ static int flush_piece(struct worker_thread *t)
 }
 
 /*
- * A compaction pauses longer than a flush, unless it reclaims the space of dropped groups.  Pieces on credit count
- * towards its share of the time, so that it does not get ahead of its pace: the later a step, the more it merges.
+ * A compaction pauses longer than a flush, unless somebody waits for it.  Pieces on credit count
+ * towards its share of the time, so that it does not get ahead of its pace: the later it runs, the more it merges.
  */
 static int compact_piece(struct worker_thread *t)
 {
-	uint64_t began = clock_us(), factor = worker_compact_is_reclaiming(&t->work) ? 1 : THROTTLE_PAUSE_FACTOR;
+	uint64_t began = clock_us(), factor = worker_compact_is_awaited(&t->work) ? 1 : THROTTLE_PAUSE_FACTOR;
 	uint64_t skipped = t->compact_at > began ? t->compact_at - began : 0, now;
 	size_t bytes;
 	int r = worker_compact_piece(&t->work, &bytes);
@@ -289,11 +289,12 @@ static void *thread_main(void *arg)
 	while (r == 0) {
 		struct lsm_job *job;
 		uint64_t owed;
-		bool over, stall;
+		double stall_ratio;
+		bool over;
 
 		pthread_mutex_lock(&t->lock);
 		job = wait_for_work(t);
-		stall = t->pace.stall;
+		stall_ratio = t->pace.stall ? t->pace.ratio : 0;
 		over = job == NULL && t->stop;
 		pthread_mutex_unlock(&t->lock);
 		stall_step(&t->stall);
@@ -301,7 +302,7 @@ static void *thread_main(void *arg)
 			return NULL;
 		if (job != NULL && job->kind == LSM_JOB_FLUSH)
 			record_flush(t);
-		owed = job != NULL && stall ? job->bytes * COMPACTION_PLAN_STALL_RATIO : 0;
+		owed = job != NULL ? (uint64_t)((double)job->bytes * stall_ratio) : 0;
 		if (job != NULL)
 			r = worker_run_job(&t->work, job);
 		else

@@ -1,170 +1,211 @@
-/* plan: which runs are merged next, and that this keeps up with writing. */
-#include "cmd/ddb-node/store/compaction_plan.h"
+/* compaction_plan: what it promises, on simulated stores of up to 10 GB.  compaction_plan_random has larger ones. */
+#include "compaction_sim.h"
+#include "seed.h"
 
-#include "check.h"
-
-#define UNIT 32u
-#define RUNS_MAX 200
-
-/* in_major: so many of the runs, the oldest, existed when a major compaction began; it has passed `done` bytes of L1.  The others are new. */
-static struct compaction_plan_tree tree_of(const uint64_t *young, size_t n, size_t in_major, uint64_t done, uint64_t old,
-	struct compaction_plan_run l0[RUNS_MAX])
+static void begin(struct sim *s, uint32_t keys)
 {
-	for (size_t i = 0; i < n; i++)
-		l0[i] = (struct compaction_plan_run){ young[i], i < n - in_major ? 1 : 1 - (double)done / (double)old };
-	return (struct compaction_plan_tree){ l0, n, old, UNIT, in_major > 0, n - in_major };
+	sim_init(s, keys, keys, 1);
+	sim_fill(s, 0, keys, OVERLAP_AGE_L1, UNIT_ROWS);
 }
 
-static struct compaction_plan next(const uint64_t *young, size_t n, size_t in_major, uint64_t old)
+/* The bytes of the runs of that age within first <= key < until. */
+static uint64_t bytes_of_age(const struct sim *s, uint64_t age, uint32_t first, uint32_t until)
 {
-	struct compaction_plan_run l0[RUNS_MAX];
-	struct compaction_plan_tree t = tree_of(young, n, in_major, 0, old, l0);
+	uint64_t sum = 0;
 
-	return compaction_plan_next(&t);
-}
+	for (uint32_t i = 0; i < s->tree.n; i++) {
+		const struct run *r = (const struct run *)s->tree.node[i].run;
 
-#define STALL (-1)
-
-/* The whole part of the ratio, for n runs of one unit. */
-static int pace(size_t n, size_t in_major, uint64_t done, uint64_t old)
-{
-	struct compaction_plan_run l0[RUNS_MAX];
-	struct compaction_plan_tree t;
-	struct compaction_plan_pace p;
-	uint64_t young[RUNS_MAX];
-
-	for (size_t i = 0; i < n; i++)
-		young[i] = UNIT;
-	t = tree_of(young, n, in_major, done, old, l0);
-	p = compaction_plan_pace(&t);
-	return p.stall ? STALL : (int)p.ratio;
-}
-
-TEST(few_runs_rest)
-{
-	const uint64_t young[] = { UNIT, UNIT, UNIT };
-
-	CHECK_INT(next(young, 0, 0, 0).kind, COMPACTION_PLAN_NONE);
-	CHECK_INT(next(young, 3, 0, 0).kind, COMPACTION_PLAN_NONE);
-	CHECK_INT(next(young, 3, 0, 1000 * UNIT).kind, COMPACTION_PLAN_NONE);
-}
-
-TEST(a_sweep_waits_until_it_is_worth_it)
-{
-	uint64_t young[8];
-
-	for (int i = 0; i < 8; i++)
-		young[i] = UNIT;
-	CHECK_INT(next(young, 5, 0, 0).kind, COMPACTION_PLAN_NONE);
-	CHECK_INT(next(young, 6, 0, 0).kind, COMPACTION_PLAN_MAJOR);
-	CHECK_INT(next(young, 8, 0, 27 * UNIT).kind, COMPACTION_PLAN_NONE);
-	CHECK_INT(next(young, 8, 0, 26 * UNIT).kind, COMPACTION_PLAN_MAJOR);
-	CHECK_INT(next(young, 8, 1, 1000 * UNIT).kind, COMPACTION_PLAN_MAJOR);   /* begun, so it goes on */
-}
-
-TEST(many_young_runs_become_one)
-{
-	uint64_t young[80] = { 0 };
-	struct compaction_plan p;
-
-	for (int i = 0; i < 80; i++)
-		young[i] = i == 21 ? 100 * UNIT : UNIT;
-	CHECK_INT(next(young, COMPACTION_PLAN_L0_MAX, 0, 1000 * UNIT).kind, COMPACTION_PLAN_NONE);
-	p = next(young, 22, 0, 1000 * UNIT);
-	CHECK_INT(p.kind, COMPACTION_PLAN_MINOR);
-	CHECK_INT(p.n, 21);                      /* the large one is left out */
-	p = next(young, 50, 23, 1000 * UNIT);
-	CHECK_INT(p.kind, COMPACTION_PLAN_MINOR);         /* a sweep does not keep those apart that came since */
-	CHECK(p.n <= 27);
-}
-
-TEST(young_runs_are_swept_if_there_is_no_room_to_merge_them)
-{
-	uint64_t young[21];
-
-	for (int i = 0; i < 21; i++)
-		young[i] = UNIT;
-	CHECK_INT(next(young, 21, 0, 95 * UNIT).kind, COMPACTION_PLAN_MINOR);  /* 42 units, of 43 */
-	CHECK_INT(next(young, 21, 0, 80 * UNIT).kind, COMPACTION_PLAN_MAJOR);    /* of 37 */
-}
-
-TEST(parts_are_bounded)
-{
-	const uint64_t old[] = { 10, 10, 10, 10, 500, 1 };
-
-	CHECK_INT(compaction_plan_step_runs(old, 6, UNIT), 3);
-	CHECK_INT(compaction_plan_step_runs(old + 4, 2, UNIT), 1);
-	CHECK_INT(compaction_plan_step_runs(old + 5, 1, UNIT), 1);
-	CHECK_INT(compaction_plan_step_runs(old, 0, UNIT), 0);
-}
-
-TEST(merges_are_gentle_while_they_keep_up)
-{
-	const uint64_t old = 100 * UNIT;         /* L0 may have 46 units */
-
-	CHECK_INT(pace(21, 0, 0, old), 0);       /* nothing is swept, and few are merged */
-	CHECK_INT(pace(26, 0, 0, old), COMPACTION_PLAN_STALL_RATIO);
-	CHECK_INT(pace(41, 0, 0, old), STALL);
-	CHECK_INT(pace(30, 30, 0, old), 8);      /* 130 units while 15 come */
-	CHECK_INT(pace(30, 30, old / 2, old), 4);
-	CHECK_INT(pace(38, 30, old / 2, old), 9);
-	CHECK_INT(pace(40, 30, old / 2, old), COMPACTION_PLAN_STALL_RATIO);
-	CHECK_INT(pace(41, 30, old / 2, old), STALL);
-}
-
-TEST(runs_that_came_during_a_sweep_set_its_pace_too)
-{
-	CHECK_INT(pace(30, 10, 99 * UNIT, 100 * UNIT), 5);     /* 130 units while 25 come */
-}
-
-TEST(a_sweep_of_a_small_store_does_not_hold_back_the_first_runs)
-{
-	CHECK_INT(pace(10, 6, 0, 3 * UNIT), COMPACTION_PLAN_STALL_RATIO);
-	CHECK_INT(pace(11, 6, 0, 3 * UNIT), STALL);
-}
-
-/* So it is after a restart in the middle of a sweep. */
-TEST(a_sweep_of_more_than_there_is_space_for_stalls_writes)
-{
-	CHECK_INT(pace(70, 70, 0, 120 * UNIT), STALL);
-}
-
-/* What all this writes for new rows, and how many runs a read asks, while rows come and go at random. */
-TEST(merging_costs_little)
-{
-	uint64_t young[RUNS_MAX] = { 0 }, old = 0, written = 0, rows = 1000 * UNIT;
-	size_t n = 0, most = 0;
-
-	for (int flush = 0; flush < 20000; flush++) {
-		struct compaction_plan p;
-
-		memmove(young + 1, young, n++ * sizeof *young);
-		young[0] = UNIT;
-		written += UNIT;
-		most = n > most ? n : most;
-		while ((p = next(young, n, 0, old)).kind != COMPACTION_PLAN_NONE) {
-			uint64_t sum = 0;
-
-			for (size_t i = 0; i < (p.kind == COMPACTION_PLAN_MAJOR ? n : p.n); i++)
-				sum += young[i];
-			if (p.kind == COMPACTION_PLAN_MAJOR) {
-				old = old + sum > rows ? rows : old + sum;
-				written += old;
-				n = 0;
-			} else {
-				memmove(young + 1, young + p.n, (n - p.n) * sizeof *young);
-				young[0] = sum;
-				written += sum;
-				n -= p.n - 1;
-			}
-		}
+		sum += r->o.age == age && r->row[0].key >= first && r->row[r->n - 1].key < until ? r->o.bytes : 0;
 	}
-	CHECK(written < 20000 * UNIT * 7);
-	CHECK(most <= COMPACTION_PLAN_L0_MAX + 1);
+	return sum;
 }
 
-CHECK_MAIN(X(few_runs_rest) X(a_sweep_waits_until_it_is_worth_it) X(many_young_runs_become_one)
-	X(young_runs_are_swept_if_there_is_no_room_to_merge_them) X(merges_are_gentle_while_they_keep_up)
-	X(a_sweep_of_a_small_store_does_not_hold_back_the_first_runs)
-	X(a_sweep_of_more_than_there_is_space_for_stalls_writes) X(runs_that_came_during_a_sweep_set_its_pace_too)
-	X(parts_are_bounded) X(merging_costs_little))
+TEST(overwrites_of_10_gb_cost_less_than_8_bytes_for_a_byte)
+{
+	struct load l = { .keys = 10 * GB };
+	struct sim s;
+
+	begin(&s, l.keys);
+	sim_warm(&s, &l, 160);
+	sim_play(&s, &l, 600);
+	CHECK(s.f.job_bytes_max <= 14 * UNIT);
+	sim_check(&s, "10 GB, overwrites", &(struct bounds){ 7, 1.45, 16 });
+	l.restart = 15;
+	sim_play(&s, &l, 400);
+	sim_check(&s, "10 GB, a restart every 15 flushes", &(struct bounds){ 7.5, 1.45, 16 });
+	sim_fini(&s);
+}
+
+TEST(a_small_store_waits_for_six_units)
+{
+	const struct load l = { .keys = 100 * GB, .spare = 100 };
+	struct sim s;
+
+	sim_init(&s, l.keys, l.keys, 1);
+	sim_play(&s, &l, 5);
+	CHECK_INT(s.tree.l0_n, 5);
+	sim_play(&s, &l, 1);
+	CHECK_INT(s.tree.l0_n, 0);
+	sim_fini(&s);
+}
+
+/* A snapshot's runs keep their age until they are rewritten.  The hot tables lie on both sides of the cold one. */
+TEST(a_cold_table_between_hot_ones_is_never_rewritten)
+{
+	const struct load left = { .keys = GB / 2 }, right = { .first = 5 * GB, .keys = GB / 2 };
+	struct sim s;
+
+	sim_init(&s, 6 * GB, GB, 1);
+	sim_fill(&s, GB, 5 * GB, OVERLAP_AGE_SNAPSHOT, UNIT_ROWS);
+	for (unsigned i = 0; i < 300; i++)
+		sim_play(&s, i % 2 == 0 ? &left : &right, 1);
+	sim_play(&s, &(struct load){ .first = GB / 2, .keys = GB, .skip = { GB, 4 * GB } }, 300);
+	CHECK_INT(bytes_of_age(&s, OVERLAP_AGE_SNAPSHOT, GB, 5 * GB), 4 * GB * ROW_BYTES);
+	sim_check(&s, "4 GB cold, between hot tables", &(struct bounds){ 4, 1.4, 15 });
+	sim_fini(&s);
+}
+
+TEST(deletes_give_their_space_back)
+{
+	struct sim s;
+
+	begin(&s, 4 * GB);
+	sim_play(&s, &(struct load){ .keys = 4 * GB, .in_order = true, .deletes = 100 }, 8);
+	sim_settle(&s);
+	CHECK_INT(s.live, 0);
+	CHECK(s.disk_bytes <= 7 * UNIT);
+	sim_fini(&s);
+}
+
+TEST(the_runs_of_many_small_tables_are_merged)
+{
+	struct sim s;
+
+	sim_init(&s, 1000, 1, 1);
+	for (uint32_t key = 0; key < 1000; key++) {
+		sim_fill(&s, key, key + 1, OVERLAP_AGE_SNAPSHOT, 1);
+		sim_settle(&s);
+	}
+	CHECK(s.f.runs_max < 100);
+	CHECK(s.f.written < 3 * 1000 * ROW_BYTES);
+	sim_fini(&s);
+}
+
+/* Earlier versions left L0 runs of many units over all keys, and one run for a whole snapshot. */
+TEST(huge_runs_are_worked_off)
+{
+	const struct load l = { .keys = 6 * GB };
+	struct sim s;
+
+	sim_init(&s, l.keys, GB, 1);
+	sim_fill(&s, 0, 4 * GB, OVERLAP_AGE_L1, UNIT_ROWS);
+	sim_fill(&s, 4 * GB, 6 * GB, ++s.age, 2 * GB);
+	for (unsigned units = 32; units > 0; units /= 2)
+		sim_flush(&s, &l, units * UNIT_ROWS);
+	for (unsigned i = 0; i < 20; i++)
+		sim_flush(&s, &l, UNIT_ROWS);
+	sim_warm(&s, &l, 150);
+	for (uint32_t i = 0; i < s.tree.n; i++)
+		CHECK(s.tree.node[i].bytes <= 4 * UNIT);
+	sim_play(&s, &l, 150);
+	sim_check(&s, "6 GB, after huge runs", &(struct bounds){ 7, 1.45, 16 });
+	sim_fini(&s);
+}
+
+/* sim_finish checks the room. */
+TEST(little_room_makes_compactions_small)
+{
+	const struct load l = { .keys = 4 * GB };
+	struct sim s;
+
+	begin(&s, l.keys);
+	s.room_bytes = 4 * UNIT;
+	sim_play(&s, &l, 200);
+	sim_check(&s, "4 GB, with room for 128 MB", &(struct bounds){ 14, 1.5, 17 });
+	sim_fini(&s);
+}
+
+TEST(a_range_loses_its_tombstones_at_little_cost)
+{
+	const struct load queue = { .first = 7 * GB, .keys = 200, .in_order = true, .deletes = 100 };
+	uint8_t from[8], until[8];
+	uint64_t age;
+	struct sim s;
+
+	begin(&s, 10 * GB);
+	sim_play(&s, &(struct load){ .keys = 10 * GB }, 100);
+	sim_flush(&s, &queue, queue.keys);
+	sim_play(&s, &(struct load){ .keys = 10 * GB }, 5);
+	sim_settle(&s);
+	s.f.written = 0;
+	for (age = s.age;; sim_finish(&s)) {
+		struct compaction_limits l = sim_limits(&s);
+
+		s.plan = compaction_plan_range(&s.tree, &l, sim_key(&s, queue.first, from),
+		                               sim_key(&s, queue.first + queue.keys, until), age);
+		if (s.plan.n == 0)
+			break;
+	}
+	for (uint32_t i = 0; i < s.tree.n; i++)
+		CHECK_INT(((const struct run *)s.tree.node[i].run)->tombstones, 0);
+	printf("# %llu MB were written\n", (unsigned long long)(s.f.written >> 20));
+	CHECK(s.f.written <= 30 * UNIT);
+	sim_fini(&s);
+}
+
+TEST(the_newest_small_runs_of_change_logs_become_one)
+{
+	const struct load l = { .keys = 10 * GB };
+	struct compaction_limits limits;
+	struct sim s;
+
+	sim_init(&s, l.keys, l.keys, 1);
+	limits = sim_limits(&s);
+	sim_flush(&s, &l, 5 * UNIT_ROWS);
+	for (unsigned i = 0; i <= COMPACTION_PLAN_CHANGE_LOGS_MAX; i++) {
+		CHECK_INT(compaction_plan_change_logs(&s.tree, &limits).n, 0);
+		CHECK(compaction_plan_change_logs_pace(&s.tree, &limits).ratio == 0);
+		sim_flush(&s, &l, UNIT_ROWS / 2);
+	}
+	CHECK(compaction_plan_change_logs_pace(&s.tree, &limits).ratio > 0);
+	s.plan = compaction_plan_change_logs(&s.tree, &limits);
+	CHECK_INT(s.plan.age, s.age);
+	sim_finish(&s);
+	CHECK_INT(s.tree.n, 2);
+	sim_fini(&s);
+}
+
+/* sim_settle fails if plans make no progress. */
+TEST(loads_that_change_lose_no_row)
+{
+	uint64_t seed = seed_get();
+	struct sim s;
+
+	sim_init(&s, 4 * GB, 1u << seed / 2 % 15, seed);
+	sim_fill(&s, 0, (uint32_t)prng_below(&s.dice, s.keys), seed / 32 % 2, UNIT_ROWS);
+	for (unsigned i = 0; i < CHECK_ROUNDS(40) && check_failures == 0; i++) {
+		struct load l = sim_any_load(&s);
+
+		sim_play(&s, &l, 1 + (unsigned)prng_below(&s.dice, 30));
+		if (prng_below(&s.dice, 4) == 0) {
+			sim_settle(&s);
+			CHECK(s.tree.depth <= sim_limits(&s).depth && s.tree.l0_bytes <= sim_limits(&s).l0_bytes);
+		}
+		CHECK(sim_is_right(&s));
+	}
+	sim_fini(&s);
+	if (check_failures > 0)
+		printf("# SEED=%llu\n", (unsigned long long)seed);
+}
+
+CHECK_MAIN(X(overwrites_of_10_gb_cost_less_than_8_bytes_for_a_byte)
+	X(a_small_store_waits_for_six_units)
+	X(a_cold_table_between_hot_ones_is_never_rewritten)
+	X(deletes_give_their_space_back)
+	X(the_runs_of_many_small_tables_are_merged)
+	X(huge_runs_are_worked_off)
+	X(little_room_makes_compactions_small)
+	X(a_range_loses_its_tombstones_at_little_cost)
+	X(the_newest_small_runs_of_change_logs_become_one)
+	X(loads_that_change_lose_no_row))

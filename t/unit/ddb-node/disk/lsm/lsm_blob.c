@@ -96,10 +96,12 @@ TEST(no_blob_file_is_written_before_that_is_allowed)
 	fill(&b, G, 40);
 	settle(&b, false);
 	CHECK_INT(files(&b, BLOB_SUFFIX), 0);
-	/* The next major compaction moves the old rows, too. */
+	/* The next major compaction of their range moves the old rows, too. */
 	lsm_blob_allow(b.s);
-	for (unsigned i = 40; i < 300; i++)
+	for (unsigned i = 40; i < 300; i++) {
 		put(&b, G, key_of(i), large(i + 1));
+		put(&b, G, "!", "below all keys");
+	}
 	settle(&b, false);
 	CHECK(disk_bytes(&b) > 299 * (ROW_BYTES - 5));
 	check_rows(&b, G, 0, 1, 300);
@@ -197,17 +199,19 @@ TEST(the_format_is_golden)
 
 TEST(compaction_copies_no_row_of_a_file_without_garbage)
 {
+	const struct manifest_run *lowest;
 	struct bench b;
 	uint64_t first;
 
 	begin(&b);
 	fill(&b, G, 32);
 	settle(&b, false);
-	first = b.s->view->l0[0]->info.blobs.v[0].file;
+	first = lsm_view_run(b.s->view, 0)->info.blobs.v[0].file;
 	for (unsigned i = 32; i < 600; i++)
 		put(&b, G, key_of(i), large(i + 1));
 	settle(&b, false);
-	CHECK(b.s->view->l1_n > 0 && blob_uses_of(&b.s->view->l1[0]->info.blobs, first) > 0);
+	lowest = &lsm_run_of(b.s->view->items->tree.node[0].run)->info;
+	CHECK(lowest->level == MANIFEST_L1 && blob_uses_of(&lowest->blobs, first) > 0);
 	CHECK_INT(lsm_blob_totals(b.s).garbage, 0);
 	check_rows(&b, G, 0, 1, 600);
 	stop(&b);
@@ -248,7 +252,8 @@ TEST(an_idle_store_collects_what_deletes_have_left)
 	apply(&b, t);
 	WAIT(&b, b.slot == 1001);
 	settle(&b, false);
-	CHECK(disk_bytes(&b) <= 100 * ROW_BYTES * 12 / 10);
+	/* L0 may keep tombstones for 6 units. */
+	CHECK(disk_bytes(&b) <= (100 * ROW_BYTES + 6 * UNIT) * 12 / 10);
 	restart(&b);
 	check_rows(&b, G, 0, 10, 1000);
 	CHECK_STR(get(&b, G, key_of(1)), "-");

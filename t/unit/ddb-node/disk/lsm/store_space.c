@@ -14,15 +14,6 @@
 #define BATCH_ROWS 4u
 #define UNDER_WAY 4u                             /* batches: the store's thread always has one to look at */
 
-static uint64_t bytes_of(struct lsm_run *const *run, size_t n)
-{
-	uint64_t sum = 0;
-
-	for (size_t i = 0; i < n; i++)
-		sum += run[i]->info.bytes;
-	return sum;
-}
-
 /* Rows with neighbouring keys, from `first` on. */
 static void write_rows(struct bench *b, uint64_t slot, unsigned first)
 {
@@ -64,8 +55,8 @@ TEST(young_runs_stay_within_their_space)
 		uint64_t young, old;
 
 		write_rows(&b, ++slot, (unsigned)(prng_roll(&dice) % (KEYS - BATCH_ROWS)));
-		young = bytes_of(b.s->view->l0, b.s->view->l0_n);
-		old = bytes_of(b.s->view->l1, b.s->view->l1_n);
+		young = b.s->view->items->tree.l0_bytes;
+		old = b.s->view->items->tree.base_bytes;
 		young_most = young > young_most ? young : young_most;
 		old_most = old > old_most ? old : old_most;
 	}
@@ -73,7 +64,7 @@ TEST(young_runs_stay_within_their_space)
 	CHECK_INT(b.rows, KEYS);
 	CHECK(old_most > KEYS * ROW_BYTES * 9 / 10);
 	/* The plan hears of a run only when the run is written.  By then the next one may be under way. */
-	CHECK(young_most <= compaction_plan_l0_bytes_max(old_most, UNIT) + 3 * UNIT);
+	CHECK(young_most <= compaction_plan_limits(&(struct overlap_tree){ .base_bytes = old_most }, UNIT, UINT64_MAX).l0_bytes_max + 3 * UNIT);
 	stop(&b);
 }
 
@@ -105,29 +96,35 @@ static unsigned wrong_rows(struct bench *b, const unsigned value[KEYS])
 	return wrong;
 }
 
-/* The oldest L0 run has joined in the middle of an earlier major compaction. */
-static bool has_leftover(const struct lsm *s)
+/* A minor compaction has cut its output: two runs of L0 have one age. */
+static bool has_parts(const struct lsm *s)
 {
-	const struct lsm_run *oldest = s->view->l0_n > 0 ? s->view->l0[s->view->l0_n - 1] : NULL;
+	const struct overlap_tree *t = &s->view->items->tree;
 
-	return oldest != NULL && oldest->joined_at.n > 0 && oldest->joined_major < s->majors;
+	for (uint32_t i = 1; i < t->l0_n; i++)
+		if (t->node[t->l0[i]].age == t->node[t->l0[i - 1]].age)
+			return true;
+	return false;
 }
 
-TEST(a_run_that_joins_a_major_compaction_late_stays_until_all_its_rows_are_merged)
+TEST(runs_that_are_cut_by_key_keep_the_newest_rows_across_restarts)
 {
 	static unsigned value[KEYS];
+	const struct lsm_options o = { .flush_bytes = UNIT / 2 };
 	uint64_t dice = prng_seed(1), slot = 0;
-	unsigned leftovers = 0;
+	unsigned with_parts = 0;
 	struct bench b;
 
-	start_with(&b, &(struct lsm_options){ .flush_bytes = UNIT });
-	while (leftovers < 100 && slot < 2000) {
+	start_with(&b, &o);
+	while (with_parts < 200 && slot < 2000) {
 		change_rows(&b, ++slot, &dice, value);
-		leftovers += has_leftover(b.s);
+		with_parts += has_parts(b.s);
+		if (slot % 70 == 0) {
+			CHECK_INT(wrong_rows(&b, value), 0);
+			CHECK(reopen_with(&b, &o));
+		}
 	}
-	CHECK_INT(leftovers, 100);
-	CHECK_INT(wrong_rows(&b, value), 0);
-	CHECK(reopen(&b));
+	CHECK_INT(with_parts, 200);
 	CHECK_INT(wrong_rows(&b, value), 0);
 	stop(&b);
 }
@@ -142,8 +139,8 @@ static uint64_t file_bytes(struct bench *b)
 	const struct lsm_view *v = b->s->view;
 	uint64_t sum = 0;
 
-	for (size_t i = 0; i < v->l0_n + v->l1_n; i++) {
-		char *path = mem_fmt("%s/%s", b->dir, (i < v->l0_n ? v->l0[i] : v->l1[i - v->l0_n])->info.file);
+	for (size_t i = 0; i < lsm_view_count(v); i++) {
+		char *path = mem_fmt("%s/%s", b->dir, lsm_view_run(v, i)->info.file);
 		struct stat st;
 
 		CHECK_INT(stat(path, &st), 0);
@@ -221,7 +218,7 @@ TEST(an_idle_store_gives_back_the_space_of_a_dropped_group)
 		struct bench b;
 		uint64_t before = fill(&b, unit);
 
-		CHECK_INT(b.s->view->l1_n > 0, i % 2);
+		CHECK_INT(b.s->view->items->tree.base_bytes > 0, i % 2);
 		b.store.ops->drop(b.store.ctx, change_log_id(G, 1));
 		b.store.ops->drop(b.store.ctx, G);
 		if (i >= 2)
@@ -248,5 +245,5 @@ TEST(a_few_dead_rows_are_not_worth_writing_a_run_anew)
 }
 
 CHECK_MAIN(X(young_runs_stay_within_their_space) X(an_idle_store_gives_back_the_space_of_a_dropped_group)
-X(a_run_that_joins_a_major_compaction_late_stays_until_all_its_rows_are_merged)
+X(runs_that_are_cut_by_key_keep_the_newest_rows_across_restarts)
 X(a_few_dead_rows_are_not_worth_writing_a_run_anew))

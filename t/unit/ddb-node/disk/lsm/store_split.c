@@ -220,8 +220,8 @@ static uint64_t run_bytes(struct bench *b)
 {
 	const struct lsm_view *v = b->s->view;
 
-	CHECK(v->l0_n == 1 && v->l1_n == 0);
-	return v->l0[0]->info.bytes;
+	CHECK(lsm_view_count(v) == 1);
+	return lsm_view_run(v, 0)->info.bytes;
 }
 
 static void tidy(struct bench *b)
@@ -247,7 +247,7 @@ TEST(a_dropped_part_is_purged_from_the_run_that_all_share)
 	split_at(&b, H, 4, BYTES_LIT("m"), H + 1);
 	b.store.ops->drop(b.store.ctx, H);
 	tidy(&b);
-	CHECK(b.s->view->l0[b.s->view->l0_n - 1]->info.bytes + sizeof large < before);
+	CHECK(lsm_view_run(b.s->view, lsm_view_count(b.s->view) - 1)->info.bytes + sizeof large < before);
 	CHECK(reopen(&b));
 	CHECK_STR(walk_of(&b, G, "a", false), "a=1 b=2");
 	CHECK_STR(walk_of(&b, H + 1, "a", false), "p=4 q=5");

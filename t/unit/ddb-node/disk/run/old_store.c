@@ -177,25 +177,30 @@ TEST(the_higher_generation_counts)
 	stop(&b);
 }
 
-/* New rows lie over old ones, deletes too, until a merge has replaced the old store. */
+/* New rows lie over old ones, deletes too, until they weigh enough for a merge that replaces the old store. */
 TEST(merging_replaces_them)
 {
 	struct store_batch *t = rows_of(KEYS, "old", false);
+	char large[700] = "";
 	struct bench b;
 
+	memset(large, 'v', sizeof large - 1);
 	start(&b);
 	close_store(&b);
 	make(&b, G, 1, 4, t);
 	make(&b, 9, 1, 3, t);
 	free_rows(t);
 	CHECK(reopen_with(&b, &small));
-	for (uint64_t slot = 31; slot < 1000000 && files(&b, ".db") > 1; slot++) {
-		char key[16];
+	for (uint64_t slot = 31; slot < 2000 && files(&b, ".db") > 1; slot++) {
+		char key[16], other[16];
 
 		snprintf(key, sizeof key, "k%03d", (int)(slot % 100));
 		b.applied = 0;
 		apply_one(&b, G, slot, key, slot % 2 == 0 ? NULL : "new");
-		WAIT(&b, b.applied == 1);
+		snprintf(other, sizeof other, "k%03d", 160 + (int)(slot % 40));
+		apply_one(&b, G, slot, other, large);
+		apply_one(&b, 9, slot, other, large);
+		WAIT(&b, b.applied == 3);
 		lsm_poll(b.s);
 		CHECK_STR(get(&b, G, "k150"), "old");
 		CHECK_STR(get(&b, G, key), slot % 2 == 0 ? "-" : "new");
