@@ -1,5 +1,5 @@
 /*
- * ttl_ranges: divides the keys of a group into ranges, and knows for each a time before which none of its items expires.
+ * ttl_ranges: divides a group's keys into ranges, and knows for each a time before which none of its items expires.
  * Source: cmd/ddb-node/service/DESIGN, Time to live.  Does not: read rows or a clock.
  */
 #ifndef NODE_SERVICE_TTL_RANGES_H

@@ -24,7 +24,7 @@ struct lsm_passed { /* what one cursor has passed; zeroed at first */
 	uint64_t rows, tombstones;
 	unsigned unreported; /* tombstones since it last came back with one */
 	unsigned streak;     /* tombstones since the last row */
-	/* Keys with their space: the first one of the latest streak, and how far it is noted; last.n = 0: not at all. */
+	/* The keys, with their space, between which the latest streak is noted; last.n = 0: it is too short. */
 	struct buf first, last;
 	struct buf streaks; /* the earlier ones: a list of these two keys */
 	/* Estimates, from a sample: */

@@ -85,8 +85,8 @@ static void note_pass(struct mutation *c, const struct sweep *s)
 }
 
 /*
- * A slice that has missed, or whose entry could not be proposed, is read again.  True: it has removed tombstones, and the
- * pass goes on.
+ * A slice that has missed, or whose entry could not be proposed, is read again.  True: it has removed tombstones, and
+ * the pass goes on.
  */
 static bool sweep_slice(struct node *n, struct group *g)
 {
