@@ -191,6 +191,14 @@ static struct lsm_job *next_purge(struct lsm *s)
 	return job;
 }
 
+static struct lsm_job *next_conversion(struct lsm *s)
+{
+	struct lsm_job *job = s->converting ? lsm_purge_old_format(s) : NULL;
+
+	s->converting = job != NULL;
+	return job;
+}
+
 /* --- ranges with many tombstones ---------------------------------------------------------------------------------- */
 
 static bool ends_by(struct bytes until, struct bytes key)
@@ -290,13 +298,14 @@ void lsm_plan(struct lsm *s)
 	job = job != NULL ? job : next_purge(s);
 	job = job != NULL ? job : next_of_range(s);
 	job = job != NULL ? job : next_compaction(s, logs.ratio > items.ratio);
+	job = job != NULL ? job : next_conversion(s);
 	if (job != NULL)
 		submit(s, job);
 }
 
 void lsm_reclaim(struct lsm *s, bool disk_full)
 {
-	s->reclaiming = true;
+	s->reclaiming = s->converting = true;
 	s->settled = false; /* the disk may have more room */
 	s->disk_full = disk_full;
 	pay_for_ranges(s, s->o.flush_bytes / RANGE_SECONDS_PER_UNIT);

@@ -63,6 +63,7 @@ struct lsm {
 	struct worker_thread *thread;
 	struct lsm_pools pools;
 	bool ssts_allowed;
+	bool converting; /* since lsm_reclaim, there may be runs that are to become SSTs */
 	struct lsm_group *groups;
 	TAILQ_HEAD(, lsm_group) dirty;
 	uint32_t next_space;
@@ -156,6 +157,7 @@ void lsm_compaction_close(struct lsm *s);
 /* --- lsm_purge.c */
 /* the next job that measures or purges a run, without its view; NULL: none is due */
 struct lsm_job *lsm_purge(struct lsm *s);
+struct lsm_job *lsm_purge_old_format(struct lsm *s); /* the same for a run that is to become an SST */
 
 /* --- lsm_blob.c */
 void lsm_blob_count(struct lsm *s, const struct lsm_change *c); /* of the current view */

@@ -3,6 +3,7 @@
  * an idle store does not compact.  So after a drop, each run that may have dead rows is measured.  If it has enough of
  * them, it is purged: rewritten by itself, without them.  That needs room only for the live rows of this one run.
  * Purges also empty the blob files that lsm_blob.c has chosen as victims, if major compactions are too slow at that.
+ * And they rewrite the runs of earlier formats, which the loop cannot read without waiting for the disk.
  */
 #include <sys/param.h>
 
@@ -141,4 +142,20 @@ struct lsm_job *lsm_purge(struct lsm *s)
 	if (job == NULL)
 		job = next_measure(s);
 	return job != NULL ? job : next_collection(s);
+}
+
+/* The newest runs go first, because every get probes them.  Nobody waits for the space, so the job has no hurry. */
+struct lsm_job *lsm_purge_old_format(struct lsm *s)
+{
+	for (size_t i = 0; i < lsm_view_count(s->view) && s->ssts_allowed && !s->disk_full; i++) {
+		const struct lsm_run *f = lsm_view_run(s->view, i);
+
+		if (!f->info.sst && has_room(s, 2 * f->shape.file_bytes)) {
+			struct lsm_job *job = purge_new(s, i);
+
+			job->awaited = false;
+			return job;
+		}
+	}
+	return NULL;
 }

@@ -72,25 +72,24 @@ void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, 
 	s->memtable = memtable_seek(rows, space, from, m->reverse);
 }
 
-int merge_iter_add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t n)
+void merge_iter_add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t n)
 {
 	struct merge_iter_source *s;
 
 	if (n == 0)
-		return 0;
+		return;
 	s = add_source(m);
 	s->run = run;
 	s->at = m->reverse ? n - 1 : 0;
 	s->nruns = n;
-	return 0;
 }
 
-int merge_iter_add_layer(struct merge_iter *m, const struct lsm_layer *l)
+void merge_iter_add_layer(struct merge_iter *m, const struct lsm_layer *l)
 {
 	struct lsm_layer part = m->reverse ? lsm_layer_slice(l, m->until, m->from)
 	                                   : lsm_layer_slice(l, m->from, m->until);
 
-	return merge_iter_add_runs(m, part.run, part.n);
+	merge_iter_add_runs(m, part.run, part.n);
 }
 
 static bool is_in_range(const struct merge_iter *m, struct bytes key)

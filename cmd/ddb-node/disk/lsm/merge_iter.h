@@ -40,9 +40,9 @@ void merge_iter_fini(struct merge_iter *m);
 /* Adds the rows that a memtable has in one space.  from and until must lie in that space. */
 void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, uint32_t space);
 /* Adds disjoint runs in key order as one source.  The array must stay. */
-int merge_iter_add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t n);
-int merge_iter_add_layer(struct merge_iter *m,
-                         const struct lsm_layer *l); /* those of its runs that the range reaches */
+void merge_iter_add_runs(struct merge_iter *m, struct lsm_run *const *run, size_t n);
+/* Adds those of its runs that the range reaches. */
+void merge_iter_add_layer(struct merge_iter *m, const struct lsm_layer *l);
 
 /* 1, valid until the next call; 0 at the end.  RUN_MISSED: all sources have asked for what they need; try again. */
 int merge_iter_next(struct merge_iter *m, struct bytes *key, struct bytes *row);

@@ -243,8 +243,10 @@ int worker_run_job(struct worker *w, struct lsm_job *job)
 		return -1;
 	if (job->kind == LSM_JOB_FLUSH)
 		return worker_flush_begin(w, job);
-	if (job->kind == LSM_JOB_COMPACT || job->kind == LSM_JOB_COUNT || job->kind == LSM_JOB_MEASURE)
-		return worker_compact_begin(w, job);
+	if (job->kind == LSM_JOB_COMPACT || job->kind == LSM_JOB_COUNT || job->kind == LSM_JOB_MEASURE) {
+		worker_compact_begin(w, job);
+		return 0;
+	}
 	if (run_short_job(w, job) != 0)
 		return -1; /* the job is not freed: only the loop may release its view */
 	w->deliver(w->arg, job);

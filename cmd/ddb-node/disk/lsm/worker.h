@@ -43,7 +43,7 @@ int worker_flush_finish(struct worker *w); /* all remaining pieces */
 void worker_flush_free(struct worker *w);
 
 /* --- a compaction, count or measurement (worker_compact.c) */
-int worker_compact_begin(struct worker *w, struct lsm_job *job);
+void worker_compact_begin(struct worker *w, struct lsm_job *job);
 int worker_compact_piece(struct worker *w, size_t *bytes); /* of the one under way; *bytes: how much it has read */
 bool worker_compact_is_awaited(const struct worker *w);    /* lsm_job.awaited */
 void worker_compact_free(struct worker *w);

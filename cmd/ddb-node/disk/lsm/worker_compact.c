@@ -23,17 +23,15 @@ struct worker_compaction {
 };
 
 /* Runs that follow one another in key order are one source. */
-static int add_sources(struct worker_compaction *m)
+static void add_sources(struct worker_compaction *m)
 {
 	struct lsm_run *const *run = m->job->input;
 
 	for (size_t first = 0, end = 1; first < m->job->ninput; first = end++) {
 		while (end < m->job->ninput && bytes_cmp(run[end - 1]->info.high, run[end]->info.low) < 0)
 			end++;
-		if (merge_iter_add_runs(&m->rows, run + first, end - first) != 0)
-			return -1;
+		merge_iter_add_runs(&m->rows, run + first, end - first);
 	}
-	return 0;
 }
 
 static uint64_t input_weight(const struct lsm_job *job)
@@ -45,7 +43,7 @@ static uint64_t input_weight(const struct lsm_job *job)
 	return sum;
 }
 
-int worker_compact_begin(struct worker *w, struct lsm_job *job)
+void worker_compact_begin(struct worker *w, struct lsm_job *job)
 {
 	struct worker_compaction *m = mem_new(sizeof *m);
 
@@ -54,7 +52,7 @@ int worker_compact_begin(struct worker *w, struct lsm_job *job)
 	m->job = job;
 	m->expected = input_weight(job);
 	merge_iter_init(&m->rows, w->pool, job->from, job->until, false);
-	return add_sources(m);
+	add_sources(m);
 }
 
 static struct lsm_job *end_compaction(struct worker *w)
@@ -119,8 +117,10 @@ static int write_row(struct worker *w, struct worker_compaction *m, struct bytes
 	if ((row.n == 0 && job->level == MANIFEST_L1) || !lsm_job_is_live(job, key))
 		return 0;
 	if (blob_ref_get(row, &ref) && blob_uses_of(&job->victims, ref.file) > 0) {
-		if (blob_resolve(w->dir, &row, false, &m->large) != 0)
+		buf_clear(&m->large);
+		if (run_pool_read_blob(w->pool, &ref, &m->large) != 0)
 			return -1;
+		row = buf_view(&m->large);
 		*bytes += row.n;
 	}
 	if (ends_before(m, key) && end_run(w, m) != 0)
@@ -194,8 +194,7 @@ static int measure_piece(struct worker *w, size_t *bytes)
 			return deliver(w);
 		merge_iter_fini(&m->rows);
 		merge_iter_init(&m->rows, w->pool, buf_view(&m->from), BYTES_NONE, false);
-		if (add_sources(m) != 0)
-			return -1;
+		add_sources(m);
 		*bytes += SEEK_BYTES;
 	}
 	return 0;

@@ -119,7 +119,7 @@ int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, bool read_on
 	return 0;
 }
 
-int blob_read(const char *dir, const struct blob_ref *ref, bool read_only, struct buf *out)
+static int read_once(const char *dir, const struct blob_ref *ref, bool read_only, struct buf *out)
 {
 	char *path = blob_path(dir, ref->file);
 	struct fetcher *f = fetch_new(1, NULL, NULL);
@@ -139,7 +139,7 @@ int blob_resolve(const char *dir, struct bytes *row, bool read_only, struct buf 
 	if (!blob_ref_get(*row, &ref))
 		return 0;
 	buf_clear(scratch);
-	if (blob_read(dir, &ref, read_only, scratch) != 0)
+	if (read_once(dir, &ref, read_only, scratch) != 0)
 		return -1;
 	*row = buf_view(scratch);
 	return 0;

@@ -40,9 +40,7 @@ uint64_t blob_bytes(const char *dir, uint64_t file); /* of all its rows; 0: the 
 
 /* Appends the row, or returns RUN_MISSED. */
 int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, bool read_only, struct buf *out);
-/* The same for any thread: it opens the file only for this read, and waits for the disk. */
-int blob_read(const char *dir, const struct blob_ref *ref, bool read_only, struct buf *out);
-/* If *row is a reference, reads the row into scratch and points *row to it. */
+/* If *row is a reference, reads the row into scratch and points *row to it.  It opens the file only for that. */
 int blob_resolve(const char *dir, struct bytes *row, bool read_only, struct buf *scratch);
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */

@@ -1,5 +1,6 @@
 /* old_store: stores of earlier versions are taken over, whole, and merged into runs in time. */
 #include "cmd/ddb-node/disk/run/old_store.h"
+#include "cmd/ddb-node/disk/run/run.h"
 
 #include <libdeflate.h>
 #include <sqlite3.h>
@@ -212,6 +213,40 @@ TEST(merging_replaces_them)
 	stop(&b);
 }
 
+TEST(they_become_ssts_and_so_do_runs_in_format_1)
+{
+	struct store_batch *t = rows_of(KEYS, "old", true);
+	unsigned locks = 0;
+	struct bench b;
+	char path[512];
+
+	start(&b);
+	close_store(&b);
+	make(&b, G, 1, 4, t);
+	free_rows(t);
+	CHECK(reopen(&b));
+	apply_one(&b, G, 31, "k001", NULL);
+	apply_one(&b, G, 32, "k002", "new");
+	WAIT(&b, b.applied == 2);
+	CHECK(reopen(&b));
+	file_name(&b, ".run", path, sizeof path);
+	CHECK(!run_is_sst(path));
+	lsm_sst_allow(b.s);
+	lsm_reclaim(b.s, false);
+	WAIT(&b, !lsm_is_compacting(b.s) && files(&b, ".db") == 1 && access(path, F_OK) != 0);
+	CHECK(reopen(&b));
+	CHECK_INT(files(&b, ".run"), 2);
+	file_name(&b, ".run", path, sizeof path);
+	CHECK(run_is_sst(path));
+	CHECK_STR(get(&b, G, "k001"), "-");
+	CHECK_STR(get(&b, G, "k002"), "new");
+	CHECK_STR(get(&b, G, "k150"), "old");
+	CHECK_INT(count(&b, G), meta_of(&b, G).rows);
+	b.store.ops->locks(b.store.ctx, G, add_lock, &locks);
+	CHECK_INT(locks, 1);
+	stop(&b);
+}
+
 TEST(a_damaged_one_is_put_aside)
 {
 	struct store_batch *t = rows_of(KEYS, "old", false);
@@ -239,4 +274,4 @@ TEST(a_damaged_one_is_put_aside)
 	stop(&b);
 }
 
-CHECK_MAIN(X(stores_of_all_versions_are_taken_over) X(the_higher_generation_counts) X(merging_replaces_them) X(a_damaged_one_is_put_aside))
+CHECK_MAIN(X(stores_of_all_versions_are_taken_over) X(the_higher_generation_counts) X(merging_replaces_them) X(they_become_ssts_and_so_do_runs_in_format_1) X(a_damaged_one_is_put_aside))
