@@ -116,6 +116,7 @@ batch_get() { # TABLE FIRST: a hundred items, of which the last few may not exis
 	has 'if .s % 25 == 0 or .s % 97 == 0 then .n += 1 else . end' ddb scan transacted
 }
 
+# bats test_tags=long
 @test "cold tables: indexes lose the rows of old images, and a new one gets all items" {
 	local changed='select(.s != 31) | if .s % 20 == 0 then .n += 5000 | .g = "moved" else . end'
 	items 'select(.s % 20 == 0) | .n += 5000 | .g = "moved"' | ddb load indexed
@@ -132,6 +133,7 @@ images() { # EVENT New|Old
 	ddb tail streamed --from start --once --plain | jq -c --arg event "$1" "select(.eventName == \$event).$2Image"
 }
 
+# bats test_tags=long
 @test "cold tables: a stream has its old records, and new ones have the old images" {
 	items 'select(.s % 25 == 0) | .n = -1' | ddb load streamed
 	ddb del streamed p9 999
@@ -145,6 +147,7 @@ expired() { # ITEMS
 	[ "$(ddb metrics | awk '/^ddb_node_expired_items_total/ { n += $2 } END { print n }')" -ge "$1" ]
 }
 
+# bats test_tags=long
 @test "cold tables: expiry deletes the expired items, and no others" {
 	ddb ttl expiring ends
 	wait_for expired $((ITEMS / 3))
@@ -156,6 +159,7 @@ partitions() { # TABLE FILTER
 	ddb status --json | jq -e --arg table "$1" '.cluster.tables[] | select(.name == $table).partitions | '"$2"
 }
 
+# bats test_tags=long
 @test "cold tables: a split keeps every item, and counts them" {
 	local before
 	before=$(partitions divided length)
@@ -165,6 +169,7 @@ partitions() { # TABLE FILTER
 	was_cold
 }
 
+# bats test_tags=long
 @test "cold tables: a backup has every item" {
 	local arn
 	arn=$(ddb backup saved)

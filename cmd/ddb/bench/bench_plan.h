@@ -75,8 +75,8 @@ void bench_plan_key(uint64_t key, char out[BENCH_PLAN_KEY_BYTES]);
 /* Append the value of key in that version: key:version:filler, n >= BENCH_PLAN_VALUE_BYTES_MIN bytes in all. */
 void bench_plan_value(struct buf *b, const char *pool, uint64_t key, uint64_t version, size_t n);
 /*
- * The same, as key:version;filler, with a filler that LZ4 and zstd compress to about a half.  Values share nothing, so a
- * larger window or a dictionary gains no more.
+ * The same, as key:version;filler, with a filler that LZ4 and zstd compress to about a half.  Values share nothing, so
+ * a larger window or a dictionary gains no more.
  */
 void bench_plan_compressible_value(struct buf *b, uint64_t key, uint64_t version, size_t n);
 /* Is v a value that one of the two makes for key, in any version? */
