@@ -10,7 +10,9 @@
 #define STUCK_US 50000u
 #define STUCK_LATENCIES 4
 #define STUCK_ALONE_US 1000000u
-#define DOUBLING_LEVELS 40u
+#define HALVING_STEPS 40u
+#define PLATEAU_BEGINS (WRITE_LIMIT_LEVEL_SLOW + 8 * HALVING_STEPS)
+#define PLATEAU_ENDS 900u
 #define RESERVE_PARTS 4 /* of the limit */
 
 /* --- the window --------------------------------------------------------------------------------------------------- */
@@ -139,17 +141,22 @@ bool write_limit_has_room(unsigned level, uint64_t total_bytes, uint64_t limit_b
 }
 
 /*
- * The rate begins at 1 GB/s, and halves again and again.  So a store of any speed finds its level below the limit:
- * 128 MB/s at 37 %, 16 MB/s at 49 %, 1 MB/s at 65 %.
+ * The rate begins at 1 GB/s, and halves again and again: 128 MB/s at 37 %, 16 MB/s at 49 %.  So a store of any speed
+ * finds its level below the limit.  On the plateau the rate stays at 4 MB/s, which serves a router's window before any
+ * write is too old.  So a store may stand still for ten seconds, and nothing is refused.
  */
 uint64_t write_limit_delay_us(unsigned level, size_t bytes)
 {
-	unsigned over = MIN(level, WRITE_LIMIT_LEVEL_FULL) - WRITE_LIMIT_LEVEL_SLOW;
+	unsigned steps;
 	uint64_t us;
 
 	if (level <= WRITE_LIMIT_LEVEL_SLOW)
 		return 0;
-	us = ((uint64_t)bytes << over / DOUBLING_LEVELS) * (DOUBLING_LEVELS + over % DOUBLING_LEVELS) /
-	     DOUBLING_LEVELS / 1024;
+	level = MIN(level, WRITE_LIMIT_LEVEL_FULL);
+	steps = MIN(level, PLATEAU_BEGINS) - WRITE_LIMIT_LEVEL_SLOW;
+	if (level > PLATEAU_ENDS)
+		steps += 3 * (level - PLATEAU_ENDS);
+	us = ((uint64_t)bytes << steps / HALVING_STEPS) * (HALVING_STEPS + steps % HALVING_STEPS) / HALVING_STEPS /
+	     1024;
 	return MIN(us, WRITE_LIMIT_DELAY_US_MAX);
 }

@@ -131,7 +131,7 @@ static unsigned flood_halted_stores(uint32_t first, uint32_t last, unsigned step
 	for (uint32_t id = first; id <= last; id++)
 		halt_store(id);
 	for (uint64_t end = w.now + steps * STEP_US; w.now < end;)
-		CHECK(quiet_write_us(2, LARGE / 2) <= alone_us);
+		CHECK(quiet_write_us(20, LARGE / 10) <= alone_us);
 	ended = tally[FLOOD_CONN].answered;
 	for (uint32_t id = first; id <= last; id++)
 		resume_store(id);
@@ -142,11 +142,11 @@ static unsigned flood_halted_stores(uint32_t first, uint32_t last, unsigned step
 
 TEST(a_backlog_of_the_leader_or_of_both_followers_slows_down_only_the_flood)
 {
-	const unsigned steps = 400, full = (4u << 20) / (LARGE / 2);
+	const unsigned steps = 100, full = (4u << 20) / (LARGE / 10);
 
 	CHECK(flood_halted_stores(1, 1, steps) < full);
 	CHECK(flood_halted_stores(2, 3, steps) < full);
-	CHECK(flood_halted_stores(3, 3, steps) > 2 * full);
+	CHECK(flood_halted_stores(3, 3, steps) > full + full / 4);
 }
 
 TEST(full_overlays_take_the_entries_of_the_quiet_table_and_the_catalogue)

@@ -109,14 +109,25 @@ TEST(a_store_of_any_speed_is_kept_busy_and_below_the_limit)
 			backlog += size - (applied < backlog ? applied : backlog);
 			level = backlog * WRITE_LIMIT_LEVEL_FULL / LIMIT;
 		}
-		CHECK(level > WRITE_LIMIT_LEVEL_SLOW && level < 850);
+		CHECK(level > WRITE_LIMIT_LEVEL_SLOW && level < 990);
 	}
 	CHECK_INT(write_limit_delay_us(WRITE_LIMIT_LEVEL_SLOW, 4 * MB), 0);
 	CHECK_INT(write_limit_delay_us(UINT32_MAX, 4 * MB), WRITE_LIMIT_DELAY_US_MAX);
+}
+
+TEST(a_store_that_stands_still_for_ten_seconds_leaves_writers_4_MB_a_second)
+{
+	for (uint64_t backlog = 0, now = 0; now < 10 * SECOND; backlog += MB) {
+		uint64_t us = write_limit_delay_us((unsigned)(backlog * WRITE_LIMIT_LEVEL_FULL / LIMIT), MB);
+
+		CHECK(us < SECOND * 3 / 10);
+		now += us;
+	}
 }
 
 CHECK_MAIN(X(only_another_table_is_a_neighbour_and_only_for_a_while)
            X(the_shared_window_follows_the_disk_and_not_the_queues) X(the_largest_backlog_answers_for_the_whole)
            X(large_rows_are_spaced_out_by_their_work_and_not_by_the_syncs)
            X(many_small_backlogs_count_together) X(only_small_backlogs_get_the_reserve)
-           X(a_store_of_any_speed_is_kept_busy_and_below_the_limit))
+           X(a_store_of_any_speed_is_kept_busy_and_below_the_limit)
+           X(a_store_that_stands_still_for_ten_seconds_leaves_writers_4_MB_a_second))
