@@ -52,7 +52,7 @@ void disk_queue_fini(struct disk_queue *q); /* answers none */
 
 /* The attempt a of r has missed.  Takes over its wait, and copies r unless that has waited before.  It may refuse r. */
 void disk_queue_add(struct node *n, const struct scheduler_request *r, struct attempt *a);
-/* Is r the finish of a transaction whose prepare waits here?  Then this holds it until that is served, or refuses it. */
+/* Is r the finish of a transaction whose prepare waits here?  Then r waits behind that, or is refused. */
 bool disk_queue_holds_back(struct node *n, const struct scheduler_request *r);
 void disk_queue_remove(struct node *n, struct disk_request *w); /* it was served; frees it */
 /* Refuse the requests that have waited too long; all, if the node is about to end.  The scheduler keeps what it has. */
