@@ -22,7 +22,8 @@ teardown() {
 # Each node sleeps 20 ms for a request.  A transaction in one partition that is repeated with its token reaches only the ledger.
 # bats test_tags=long
 @test "ledger: it is split for its heat, and its parts get different leaders" {
-	local token tokens i TABLES=even
+	local token tokens i
+	export TABLES=even
 	expect_faults
 	daemon_options ddb-node --lease 10s
 	DDB_FAULT=node.request:delay=20ms cluster_start --split-hot 4s
