@@ -88,7 +88,7 @@ TEST(tombstones_locks_slices_and_splits_do_not)
 	CHECK_INT(sum(), whole);
 	finish("new", false);
 	CHECK_INT(sum_up((struct msg_global_sums){ .bytes_max = 1 }).sum, whole);
-	CHECK_INT(sum_up((struct msg_global_sums){ .bytes_max = 1 }).answers, 43);
+	CHECK_INT(sum_up((struct msg_global_sums){ .bytes_max = 1 }).answers, 44); /* one is of a deleted row */
 	split_in_half();
 	CHECK_INT(sum(), whole);
 
