@@ -229,7 +229,7 @@ void node_metrics_print(void *arg, struct buf *out)
 		              &reads[0]),
 		METRICS_COUNT("ddb_store_cache_reads_total", "result=\"miss\"", NULL, &reads[1]),
 		METRICS_COUNT("ddb_store_fetches_total", NULL,
-		              "reads that went to a reader thread, because the page cache lacked them, too", &reads[2]),
+		              "reads that went to the disk, because the page cache lacked them, too", &reads[2]),
 		METRICS_COUNT("ddb_store_fetched_bytes_total", NULL, "bytes of those reads", &reads[3]),
 		METRICS_GAUGE("ddb_store_blob_bytes", NULL, "size of the blob files, which have the large rows",
 		              &m->blob_bytes),

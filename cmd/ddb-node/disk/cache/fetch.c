@@ -14,16 +14,21 @@
 #include "os/compat.h"
 
 #define THREADS_DIVISOR 4 /* this fraction of the descriptors is for threads, each of which may open a file */
+#define LOOKS_MAX 4       /* into the page cache, before a thread waits for the bytes */
 
 struct span {                   /* bytes of a file that waits hold.  One without bytes fetches the file's size */
 	struct readers_job job; /* the thread's until `done` */
 	struct fetch_file *file;
 	LIST_ENTRY(span) link;
 	bool done, borrowed; /* borrowed: the job uses the file's descriptor */
+	unsigned looks;
+	STAILQ_ENTRY(span) in_begun;
 	struct store_wait **wait;
 	size_t waits;
 	uint8_t data[];
 };
+
+STAILQ_HEAD(spans, span);
 
 struct store_wait {
 	struct fetcher *fetcher;
@@ -57,6 +62,7 @@ struct fetcher {
 	int files, files_max;
 	TAILQ_HEAD(, fetch_file) open; /* the least recently used first */
 	TAILQ_HEAD(, store_wait) over; /* ready is yet to be called */
+	struct spans begun;            /* the kernel reads them, and no thread has them yet */
 	size_t under_way;
 	struct fetch_totals totals;
 };
@@ -198,8 +204,14 @@ static struct span *begin_span(struct fetch_file *file, struct fetch_range r)
 	f->totals.reads++;
 	f->totals.bytes += r.n;
 	f->totals.held_bytes += r.n;
-	readers_submit(f->readers, &s->job);
 	return s;
+}
+
+static void look_again_soon(struct fetcher *f, struct span *s)
+{
+	if (STAILQ_EMPTY(&f->begun))
+		f->notify(f->arg);
+	STAILQ_INSERT_TAIL(&f->begun, s, in_begun);
 }
 
 static void free_span_if_unused(struct span *s)
@@ -274,6 +286,35 @@ static void end_spans(struct readers_job *job)
 	}
 }
 
+/*
+ * A thread costs two switches of context, and a busy loop's turn takes as long as a read from a fast disk.  So the loop
+ * looks again itself, and goes on with that as long as it finds some.
+ */
+static void look_again(struct fetcher *f)
+{
+	struct spans left = STAILQ_HEAD_INITIALIZER(left);
+	bool found = false;
+	struct span *s;
+
+	while ((s = STAILQ_FIRST(&f->begun)) != NULL) {
+		STAILQ_REMOVE_HEAD(&f->begun, in_begun);
+		if (compat_pread_cached(s->job.file.fd, s->data, s->job.n, s->job.at) == (ssize_t)s->job.n) {
+			s->job.got = s->job.n;
+			found = true;
+			end_span(s);
+		} else {
+			STAILQ_INSERT_TAIL(&left, s, in_begun);
+		}
+	}
+	while ((s = STAILQ_FIRST(&left)) != NULL) {
+		STAILQ_REMOVE_HEAD(&left, in_begun);
+		if (found && ++s->looks < LOOKS_MAX)
+			look_again_soon(f, s);
+		else
+			readers_submit(f->readers, &s->job);
+	}
+}
+
 void fetch_await(struct store_wait *w, void (*ready)(void *arg), void *arg)
 {
 	w->ready = ready;
@@ -303,6 +344,7 @@ void fetch_release(struct store_wait *w)
 
 void fetch_poll(struct fetcher *f)
 {
+	look_again(f);
 	if (f->under_way > 0)
 		end_spans(readers_done(f->readers));
 	for (struct store_wait *w; (w = TAILQ_FIRST(&f->over)) != NULL;) {
@@ -350,13 +392,18 @@ static enum fetch_result read_span(const struct span *s, struct fetch_range need
 	return FETCH_OK;
 }
 
+static bool can_probe(const struct fetch_file *file)
+{
+	return file->open.fd >= 0 && !file->no_probe && !file->fetcher->cold;
+}
+
 /* Any failure is left to a thread, which meets it again if it is real. */
 static bool read_page_cache(struct fetch_file *file, struct fetch_range need, struct fetch_range want, uint8_t *to,
                             struct fetch_range *got)
 {
 	ssize_t n;
 
-	if (file->open.fd < 0 || file->no_probe || file->fetcher->cold)
+	if (!can_probe(file))
 		return false;
 	mark_used(file);
 	n = file->open.in_memory ? pread(file->open.fd, to, want.n, (off_t)want.at)
@@ -382,8 +429,13 @@ static enum fetch_result miss(struct fetch_file *file, struct span *under_way, s
 		advise(file, want);
 	if (f->probing)
 		return FETCH_MISSED;
-	if (under_way == NULL)
+	if (under_way == NULL) {
 		under_way = begin_span(file, f->totals.held_bytes < FETCH_AHEAD_BYTES_MAX ? want : need);
+		if (can_probe(file))
+			look_again_soon(f, under_way);
+		else
+			readers_submit(f->readers, &under_way->job);
+	}
 	hold(f, under_way);
 	f->attempt->missed = true;
 	return FETCH_MISSED;
@@ -431,8 +483,12 @@ void fetch_ahead(struct fetch_file *file, struct fetch_range r)
 	if (f->attempt == NULL || f->probing || !f->attempt->missed || r.n == 0)
 		return;
 	s = find_span(file, r);
-	if (s != NULL || f->totals.held_bytes < FETCH_AHEAD_BYTES_MAX)
-		hold(f, s != NULL ? s : begin_span(file, r));
+	if (s == NULL && f->totals.held_bytes < FETCH_AHEAD_BYTES_MAX) {
+		s = begin_span(file, r);
+		readers_submit(f->readers, &s->job);
+	}
+	if (s != NULL)
+		hold(f, s);
 }
 
 uint64_t fetch_held_until(const struct fetch_file *file, uint64_t at)
@@ -456,6 +512,7 @@ struct fetcher *fetch_new(unsigned files_max, void (*notify)(void *arg), void *a
 	f->files_max = (int)files_max - (int)threads;
 	TAILQ_INIT(&f->open);
 	TAILQ_INIT(&f->over);
+	STAILQ_INIT(&f->begun);
 	return f;
 }
 
@@ -463,6 +520,8 @@ void fetch_free(struct fetcher *f)
 {
 	if (f == NULL)
 		return;
+	while (!STAILQ_EMPTY(&f->begun))
+		look_again(f);
 	if (f->readers != NULL)
 		end_spans(readers_free(f->readers));
 	assert(f->files == 0 && f->totals.held_bytes == 0);

@@ -38,7 +38,7 @@ static inline bool fetch_covers(struct fetch_range outer, struct fetch_range inn
 }
 
 struct fetch_totals {
-	uint64_t reads, bytes; /* by reader threads */
+	uint64_t reads, bytes; /* fetched for waits */
 	uint64_t held_bytes;   /* for waits, now */
 };
 

@@ -65,7 +65,7 @@ void lsm_sst_allow(struct lsm *s);
 struct lsm_read_totals {                   /* of the loop */
 	uint64_t index_bytes, block_bytes; /* in its cache */
 	uint64_t hits, misses;             /* of blocks there */
-	uint64_t fetches, fetched_bytes;   /* by reader threads */
+	uint64_t fetches, fetched_bytes;   /* of what the page cache lacked, too */
 };
 struct lsm_read_totals lsm_read_totals(const struct lsm *s);
 

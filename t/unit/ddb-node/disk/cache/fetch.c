@@ -144,6 +144,36 @@ TEST(the_page_cache_serves_an_open_file_without_a_thread)
 	fetch_free(f);
 }
 
+TEST(what_has_left_the_page_cache_is_fetched_from_the_disk)
+{
+	enum { READS = 50 };
+	struct fetcher *f = begin(NULL, 16);
+	struct fetch_file *file = fetch_open(f, path);
+	struct store_attempt a[READS] = { { 0 } };
+	unsigned missed = 0, ready = 0;
+	int fd = open(path, O_RDONLY);
+
+	CHECK_INT(read_twice(f, file, 0), FETCH_OK);
+	CHECK(fsync(fd) == 0 && posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0);
+	for (unsigned i = 0; i < READS; i++)
+		if (read_word(f, file, &a[i], 16384 * i) == FETCH_MISSED) {
+			fetch_await(a[i].wait, count_ready, &ready);
+			missed++;
+		}
+	run_until(f, &ready, missed);
+	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	for (unsigned i = 0; i < READS; i++)
+		CHECK(a[i].wait == NULL || read_word(f, file, &a[i], 16384 * i) == FETCH_OK);
+	for (unsigned i = 0; i < READS; i++) { /* these are never polled */
+		read_word(f, file, &a[i], 16384 * i + 8192);
+		fetch_release(a[i].wait);
+	}
+	printf("# %u of %u reads have missed\n", missed, READS);
+	close(fd);
+	fetch_close(file);
+	fetch_free(f);
+}
+
 TEST(errors_reach_the_reader)
 {
 	struct fetcher *f = begin("store.fetch:EIO:1", 16);
@@ -252,6 +282,7 @@ int main(int argc, char **argv)
 	make_file();
 	X(a_miss_is_fetched_and_stays_until_its_wait_is_released)
 	X(the_page_cache_serves_an_open_file_without_a_thread)
+	X(what_has_left_the_page_cache_is_fetched_from_the_disk)
 	X(errors_reach_the_reader)
 	X(a_probe_leaves_the_attempt_alone)
 	X(many_files_share_few_descriptors_and_may_be_closed_while_they_are_read)
