@@ -92,51 +92,43 @@ static void update_busy(struct fair_window *w, struct fair_window_flow *f)
 {
 	bool busy = !is_light(f, 0) || !TAILQ_EMPTY(&f->items);
 
-	if (busy && !f->busy)
+	if (busy && !f->busy) {
 		TAILQ_INSERT_TAIL(&w->busy, f, link);
-	else if (!busy && f->busy)
+		w->busy_n++;
+	} else if (!busy && f->busy) {
 		TAILQ_REMOVE(&w->busy, f, link);
+		w->busy_n--;
+	}
 	f->busy = busy;
 }
 
 /* --- whose turn it is --------------------------------------------------------------------------------------------- */
 
-struct census {
-	size_t busy, used_bytes;
-};
+static bool fits_share(const struct fair_window *w, const struct fair_window_flow *f, size_t bytes)
+{
+	return is_light(f, 0) || f->in_flight_bytes + bytes <= w->bytes / w->busy_n;
+}
 
-static struct census take_census(const struct fair_window *w, uint64_t now_us)
+static bool fits_window(const struct fair_window *w, size_t bytes, uint64_t now_us)
 {
 	const struct fair_window_flow *f;
-	struct census c = { 0 };
+	size_t used = 0;
 
-	TAILQ_FOREACH(f, &w->busy, link) {
-		c.busy++;
+	TAILQ_FOREACH(f, &w->busy, link)
 		if (!is_light(f, 0) && now_us < f->moved_us + w->stuck_us)
-			c.used_bytes += f->in_flight_bytes;
-	}
-	return c;
-}
-
-static bool fits_share(const struct fair_window *w, struct census c, const struct fair_window_flow *f, size_t bytes)
-{
-	return is_light(f, 0) || f->in_flight_bytes + bytes <= w->bytes / c.busy;
-}
-
-static bool fits_window(const struct fair_window *w, struct census c, size_t bytes)
-{
-	return w->bytes > 0 && (c.used_bytes == 0 || c.used_bytes + bytes <= w->bytes);
+			used += f->in_flight_bytes;
+	return w->bytes > 0 && (used == 0 || used + bytes <= w->bytes);
 }
 
 /* A flow whose first item is light, or else the one that is next for the window.  NULL: no item could begin. */
-static struct fair_window_flow *next_flow(const struct fair_window *w, struct census c, uint64_t now_us)
+static struct fair_window_flow *next_flow(const struct fair_window *w, uint64_t now_us)
 {
 	struct fair_window_flow *f, *best = NULL;
 
 	TAILQ_FOREACH(f, &w->busy, link) {
 		const struct fair_window_item *first = TAILQ_FIRST(&f->items);
 
-		if (first == NULL || now_us < f->not_before_us || !fits_share(w, c, f, first->bytes) ||
+		if (first == NULL || now_us < f->not_before_us || !fits_share(w, f, first->bytes) ||
 		    (w->is_blocked != NULL && w->is_blocked(w->arg, first)))
 			continue;
 		if (is_light(f, first->bytes))
@@ -150,14 +142,12 @@ static struct fair_window_flow *next_flow(const struct fair_window *w, struct ce
 bool fair_window_admits(struct fair_window *w, uint64_t table, size_t bytes, uint64_t now_us)
 {
 	const struct fair_window_flow *f = get_flow(w, table, now_us);
-	struct census c;
 
 	if (!TAILQ_EMPTY(&f->items) || now_us < f->not_before_us)
 		return false;
 	if (is_light(f, bytes))
 		return true;
-	c = take_census(w, now_us);
-	return fits_share(w, c, f, bytes) && fits_window(w, c, bytes) && next_flow(w, c, now_us) == NULL;
+	return fits_share(w, f, bytes) && fits_window(w, bytes, now_us) && next_flow(w, now_us) == NULL;
 }
 
 void fair_window_push(struct fair_window *w, uint64_t table, struct fair_window_item *item, uint64_t now_us)
@@ -189,17 +179,15 @@ struct fair_window_item *fair_window_pop(struct fair_window *w, uint64_t now_us)
 {
 	struct fair_window_flow *f;
 	struct fair_window_item *item;
-	struct census c;
 
 	if (w->waiting == 0)
 		return NULL;
-	c = take_census(w, now_us);
-	f = next_flow(w, c, now_us);
+	f = next_flow(w, now_us);
 	if (f == NULL)
 		return NULL;
 	item = TAILQ_FIRST(&f->items);
 	if (!is_light(f, item->bytes)) {
-		if (!fits_window(w, c, item->bytes))
+		if (!fits_window(w, item->bytes, now_us))
 			return NULL;
 		w->virtual_time = MAX(w->virtual_time, f->virtual_time);
 	}

@@ -36,10 +36,11 @@ struct fair_window {
 	void *arg;
 
 	size_t in_flight_bytes, waiting_bytes, waiting; /* of all tables */
+	size_t busy_n;                                  /* tables that have items, or are not light */
 
 	/* private */
 	struct fair_window_flow *by_table;
-	TAILQ_HEAD(, fair_window_flow) busy; /* tables that have items, or are not light */
+	TAILQ_HEAD(, fair_window_flow) busy;
 	uint64_t virtual_time;
 	size_t sweep_at; /* idle flows are freed when there are so many flows */
 };

@@ -173,7 +173,7 @@ static uint64_t spacing_us(const struct node *n, struct bytes raw)
 
 	if (raw.n < WRITE_LIMIT_LARGE_ROW_BYTES || !entry_get(raw, &e))
 		return 0;
-	return write_limit_spacing_us(&n->backpressure.limit, raw.n, e.nrows, n->now);
+	return write_limit_spacing_us(&n->backpressure.limit, raw.n, e.nrows, n->backpressure.window.busy_n, n->now);
 }
 
 void backpressure_proposed(struct node *n, struct group *g, uint64_t slot, struct bytes entry)

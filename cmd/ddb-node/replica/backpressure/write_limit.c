@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #define SYNC_BYTES_PER_US 128u
-#define LEAST_BYTES_PER_US 8u /* a flood may always have this rate */
+#define LEAST_BYTES_PER_US 8u /* a node's floods may always have this rate */
 #define SPACING_TIMES 6u      /* so the floods of three leaders seldom overlap */
 #define LATENCY_WEIGHT 4      /* the newest entry makes up one part in so many of the average */
 #define STUCK_US 50000u
@@ -65,13 +65,14 @@ size_t write_limit_window(const struct write_limit *l, uint64_t now_us)
 }
 
 /* An entry waits for the sync that is under way, and for its own.  The rest of its latency is work, or a queue. */
-uint64_t write_limit_spacing_us(const struct write_limit *l, size_t bytes, size_t rows, uint64_t now_us)
+uint64_t write_limit_spacing_us(const struct write_limit *l, size_t bytes, size_t rows, size_t tables, uint64_t now_us)
 {
-	uint64_t work_us = l->latency_us - MIN(l->latency_us, 2 * l->sync_us);
+	uint64_t work_us = l->latency_us - MIN(l->latency_us, 2 * l->sync_us), us;
 
 	if (!is_shared(l, now_us) || bytes < rows * WRITE_LIMIT_LARGE_ROW_BYTES)
 		return 0;
-	return MIN(SPACING_TIMES * work_us * bytes / write_limit_window(l, now_us), bytes / LEAST_BYTES_PER_US);
+	us = MIN(SPACING_TIMES * work_us * bytes / write_limit_window(l, now_us), bytes / LEAST_BYTES_PER_US);
+	return MIN(us * MAX(tables, 1), WRITE_LIMIT_DELAY_US_MAX);
 }
 
 uint64_t write_limit_stuck_us(const struct write_limit *l, uint64_t now_us)

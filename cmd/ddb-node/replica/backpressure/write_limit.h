@@ -35,8 +35,11 @@ void write_limit_share(struct write_limit *l, uint64_t now_us);
 void write_limit_synced(struct write_limit *l, uint64_t took_us); /* a record became durable after so long */
 void write_limit_chosen(struct write_limit *l, uint64_t took_us); /* an entry was chosen after so long */
 size_t write_limit_window(const struct write_limit *l, uint64_t now_us);
-/* How long a table waits after an entry with so many bytes and rows, so that the event loops are mostly free. */
-uint64_t write_limit_spacing_us(const struct write_limit *l, size_t bytes, size_t rows, uint64_t now_us);
+/*
+ * How long a table waits after an entry with so many bytes and rows, so that the event loops are mostly free.  So many
+ * busy tables share the rate.
+ */
+uint64_t write_limit_spacing_us(const struct write_limit *l, size_t bytes, size_t rows, size_t tables, uint64_t now_us);
 uint64_t write_limit_stuck_us(const struct write_limit *l, uint64_t now_us); /* for fair_window.stuck_us */
 
 /* --- the backlog: rows that the store does not have yet.  A level is in thousandths of the limit of all backlogs */

@@ -56,7 +56,8 @@ static uint64_t spacing_us(uint64_t sync_us, uint64_t latency_us, size_t rows, u
 	write_limit_synced(&l, sync_us - 1);
 	for (unsigned i = 0; i < 100; i++)
 		write_limit_chosen(&l, latency_us);
-	return write_limit_spacing_us(&l, WRITE_LIMIT_SHARED_BYTES_MIN, rows, now_us);
+	CHECK_INT(write_limit_spacing_us(&l, MB / 4, rows, 3, now_us), 3 * write_limit_spacing_us(&l, MB / 4, rows, 0, now_us));
+	return write_limit_spacing_us(&l, WRITE_LIMIT_SHARED_BYTES_MIN, rows, 1, now_us);
 }
 
 TEST(large_rows_are_spaced_out_by_their_work_and_not_by_the_syncs)
