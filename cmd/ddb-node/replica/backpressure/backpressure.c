@@ -25,11 +25,14 @@ void backpressure_fini(struct node *n)
 /* The followers are a quorum without us, so the window alone would let writers outrun our own disk. */
 struct fair_window *backpressure_window(struct node *n)
 {
+	uint64_t unsynced = wal_end(n->wal) - wal_durable(n->wal);
 	struct backpressure *b = &n->backpressure;
 
-	b->window.bytes = wal_full(n->wal)   ? 0
-	                  : wal_late(n->wal) ? WRITE_LIMIT_SHARED_BYTES_MIN
-	                                     : write_limit_window(&b->limit, n->now);
+	if (wal_late(n->wal))
+		b->window.bytes = wal_full(n->wal) ? 0 : WRITE_LIMIT_SHARED_BYTES_MIN;
+	else
+		b->window.bytes = write_limit_window(&b->limit, unsynced - MIN(unsynced, b->window.in_flight_bytes),
+		                                     n->now);
 	b->window.stuck_us = write_limit_stuck_us(&b->limit, n->now);
 	return &b->window;
 }

@@ -7,6 +7,7 @@
 #define LEAST_BYTES_PER_US 8u /* a node's floods may always have this rate */
 #define SPACING_TIMES 6u      /* so the floods of three leaders seldom overlap */
 #define LATENCY_WEIGHT 4      /* the newest entry makes up one part in so many of the average */
+#define LEADERS 3             /* that fill one WAL, as a rule */
 #define STUCK_US 50000u
 #define STUCK_LATENCIES 4
 #define STUCK_ALONE_US 1000000u
@@ -55,13 +56,20 @@ void write_limit_chosen(struct write_limit *l, uint64_t took_us)
  * The queues of all leaders lengthen the latency, so a window that followed it at a high rate would widen itself.  The
  * fastest sync has no queue in it.  The latency only guarantees a low rate, for when disks or links have become slow.
  */
-size_t write_limit_window(const struct write_limit *l, uint64_t now_us)
+static size_t shared_bytes(const struct write_limit *l)
 {
 	uint64_t bytes = MAX(l->sync_us * SYNC_BYTES_PER_US, l->latency_us * LEAST_BYTES_PER_US);
 
+	return MIN(MAX(bytes, WRITE_LIMIT_SHARED_BYTES_MIN), WRITE_LIMIT_SHARED_BYTES_MAX);
+}
+
+size_t write_limit_window(const struct write_limit *l, uint64_t others_bytes, uint64_t now_us)
+{
+	size_t all = shared_bytes(l), least = MAX(all / LEADERS, WRITE_LIMIT_SHARED_BYTES_MIN);
+
 	if (!is_shared(l, now_us))
 		return WRITE_LIMIT_ALONE_BYTES;
-	return MIN(MAX(bytes, WRITE_LIMIT_SHARED_BYTES_MIN), WRITE_LIMIT_SHARED_BYTES_MAX);
+	return others_bytes < all - least ? all - others_bytes : least;
 }
 
 /* An entry waits for the sync that is under way, and for its own.  The rest of its latency is work, or a queue. */
@@ -71,7 +79,7 @@ uint64_t write_limit_spacing_us(const struct write_limit *l, size_t bytes, size_
 
 	if (!is_shared(l, now_us) || bytes < rows * WRITE_LIMIT_LARGE_ROW_BYTES)
 		return 0;
-	us = MIN(SPACING_TIMES * work_us * bytes / write_limit_window(l, now_us), bytes / LEAST_BYTES_PER_US);
+	us = MIN(SPACING_TIMES * work_us * bytes / shared_bytes(l), bytes / LEAST_BYTES_PER_US);
 	return MIN(us * MAX(tables, 1), WRITE_LIMIT_DELAY_US_MAX);
 }
 

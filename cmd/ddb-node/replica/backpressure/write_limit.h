@@ -34,7 +34,8 @@ bool write_limit_has_neighbour(const struct write_limit *l, uint64_t table, uint
 void write_limit_share(struct write_limit *l, uint64_t now_us);
 void write_limit_synced(struct write_limit *l, uint64_t took_us); /* a record became durable after so long */
 void write_limit_chosen(struct write_limit *l, uint64_t took_us); /* an entry was chosen after so long */
-size_t write_limit_window(const struct write_limit *l, uint64_t now_us);
+/* others_bytes: what other leaders have in flight in this node's WAL */
+size_t write_limit_window(const struct write_limit *l, uint64_t others_bytes, uint64_t now_us);
 /*
  * How long a table waits after an entry with so many bytes and rows, so that the event loops are mostly free.  So many
  * busy tables share the rate.

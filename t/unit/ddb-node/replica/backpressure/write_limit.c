@@ -27,25 +27,27 @@ static size_t settled(struct write_limit *l, uint64_t latency_us, uint64_t bytes
 	write_limit_synced(l, latency_us);
 	write_limit_share(l, SECOND);
 	for (unsigned i = 0; i < 1000; i++) {
-		uint64_t took_us = latency_us + 3 * write_limit_window(l, SECOND) / bytes_per_us;
+		uint64_t took_us = latency_us + 3 * write_limit_window(l, 0, SECOND) / bytes_per_us;
 
 		write_limit_synced(l, took_us);
 		write_limit_chosen(l, took_us);
 	}
-	return write_limit_window(l, SECOND);
+	return write_limit_window(l, 0, SECOND);
 }
 
 TEST(the_shared_window_follows_the_disk_and_not_the_queues)
 {
 	struct write_limit l = { 0 };
 
-	CHECK_INT(write_limit_window(&l, SECOND), WRITE_LIMIT_ALONE_BYTES);
+	CHECK_INT(write_limit_window(&l, 0, SECOND), WRITE_LIMIT_ALONE_BYTES);
 	CHECK_INT(settled(&l, 100000, 1000), WRITE_LIMIT_SHARED_BYTES_MAX);
+	CHECK_INT(write_limit_window(&l, MB, SECOND), WRITE_LIMIT_SHARED_BYTES_MAX - MB);
+	CHECK_INT(write_limit_window(&l, 20 * MB, SECOND), WRITE_LIMIT_SHARED_BYTES_MAX / 3);
 	CHECK_INT(settled(&l, 500, 1000), WRITE_LIMIT_SHARED_BYTES_MIN);
 	CHECK_INT(settled(&l, 500, 30), WRITE_LIMIT_SHARED_BYTES_MIN);
 	CHECK(settled(&l, 200000, 1000) > 8 * 200000); /* the disk has become slow */
 	CHECK_INT(settled(&l, 500, 1000), WRITE_LIMIT_SHARED_BYTES_MIN);
-	CHECK_INT(write_limit_window(&l, SECOND + WRITE_LIMIT_SHARED_US), WRITE_LIMIT_ALONE_BYTES);
+	CHECK_INT(write_limit_window(&l, 0, SECOND + WRITE_LIMIT_SHARED_US), WRITE_LIMIT_ALONE_BYTES);
 }
 
 static uint64_t spacing_us(uint64_t sync_us, uint64_t latency_us, size_t rows, uint64_t now_us)
