@@ -18,6 +18,7 @@
 #define URGENT 0.6        /* pressure */
 #define FANOUT 8          /* into so many parts a subtree falls when it is pushed down, at most */
 #define PARTS_MAX 16      /* of a minor compaction, unless they would be too large */
+#define BLOCKED_GAIN 1    /* what a path loses if it needs another compaction first */
 #define DEEPER_GAIN 0.3   /* a path is preferred by so much for each run more in its depth */
 #define PATH_RUNS_MAX 64  /* of a minor compaction that reduces the depth */
 #define SMALL_DIVISOR 8   /* a run is small below this fraction of a unit */
@@ -59,10 +60,10 @@ static double space_pressure(const struct overlap_tree *t, const struct compacti
 	return pressure(t->l0_bytes, l->l0_bytes, l->l0_bytes_max);
 }
 
-/* The highest ratio is two to three times what steady overwrites need. */
+/* The ratio at which a stall begins is two to three times what steady overwrites need. */
 static struct compaction_plan_pace pace_at(double urgency, const struct compaction_limits *l)
 {
-	return (struct compaction_plan_pace){ .ratio = MIN(urgency, 1) * (l->depth + 6),
+	return (struct compaction_plan_pace){ .ratio = MIN(urgency, 2) * (l->depth + 6),
 		                              .urgent = urgency > URGENT,
 		                              .stall = urgency >= 1 };
 }
@@ -143,7 +144,7 @@ static bool fits(const struct planner *p, const struct overlap_node *x)
 	       x->file_bytes <= p->l->room_bytes;
 }
 
-/* Merges n siblings, with their subtrees, into L1.  Its runs tend to end with a space, so that a drop frees whole runs. */
+/* Merges n siblings and their subtrees into L1.  Runs tend to end with a space, so that a drop frees whole runs. */
 static struct compaction_plan major(const struct planner *p, uint32_t first, size_t n)
 {
 	struct list input = { 0 };
@@ -237,21 +238,33 @@ static uint32_t highest_that_fits(const struct planner *p, uint32_t i)
 	return i;
 }
 
+/* How far a minor compaction goes up from `bottom` towards `root`.  It takes all runs of the first age in any case. */
+static uint32_t top_of_job(const struct planner *p, uint32_t bottom, uint32_t root)
+{
+	uint32_t top = OVERLAP_NONE;
+	uint64_t bytes = 0;
+
+	for (uint32_t i = bottom; i != OVERLAP_NONE && p->node[i].age <= p->node[root].age; i = p->node[i].parent) {
+		bytes += p->node[i].bytes;
+		if (top != OVERLAP_NONE && bytes > p->l->job_bytes)
+			break;
+		top = may_be_top(p, &p->node[i]) ? i : top;
+	}
+	return top;
+}
+
 /*
- * One step in merging a subtree that does not fit into L1: the lowest runs of its stack are cut, so that it falls apart.
- * A stack on a single base run cannot be cut.
+ * One step in merging a subtree that does not fit into L1: the lowest runs of its stack are cut, so that it falls
+ * apart.  A stack on a single base run cannot be cut.
  */
 static struct compaction_plan push_down(const struct planner *p, uint32_t root)
 {
-	uint32_t bottom = bottom_of_stack(p, root), top = bottom, child = p->node[bottom].child;
-	uint64_t bytes = p->node[bottom].bytes, parts;
+	uint32_t bottom = bottom_of_stack(p, root), child = p->node[bottom].child, top;
+	uint64_t parts;
 
 	if (child == OVERLAP_NONE || p->node[child].sibling == OVERLAP_NONE)
 		return major(p, highest_that_fits(p, bottom), 1);
-	while (top != root && (bytes += p->node[p->node[top].parent].bytes) <= p->l->job_bytes)
-		top = p->node[top].parent;
-	while (!may_be_top(p, &p->node[top]))
-		top = p->node[top].parent;
+	top = top_of_job(p, bottom, root);
 	parts = 2 * total_of(&p->node[top]) / p->l->job_bytes + 1;
 	return minor(p, top, bottom, MIN(MAX(parts, 2), FANOUT));
 }
@@ -313,6 +326,7 @@ static struct compaction_plan reduce_space(const struct planner *p)
 
 struct path {
 	uint32_t top, bottom;
+	bool blocked; /* the runs below it must be cut first */
 	double gain;
 };
 
@@ -344,13 +358,23 @@ static bool can_cut(const struct planner *p, uint32_t top, const struct overlap_
 	return (double)bytes * (double)widest <= 3 * (double)part_bytes(p, top) * (double)p->node[top].base_bytes;
 }
 
+/* Deep paths go first.  In a stall wide ones do, too: many narrow ones would have to be merged to lower the depth. */
+static double bonus_of(const struct planner *p, const struct overlap_node *top)
+{
+	double excess = MAX(p->t->depth + 1.0 - p->l->depth_max, 0);
+
+	return DEEPER_GAIN *
+	       (top->above + top->height + excess * (double)top->base_bytes / (double)(p->t->base_bytes + 1));
+}
+
 /*
- * On its way to L1 a row must get into ever denser runs.  The gain of a merge is how often it doubles the density of its
- * average byte: the entropy of its input.  A run's width is the weight of the base below it.
+ * On its way to L1 a row must get into ever denser runs.  The gain of a merge is how often it doubles the density of
+ * its average byte: the entropy of its input.  A run's width is the weight of the base below it.
  */
 static void try_paths(const struct planner *p, uint32_t top, struct path *best)
 {
-	double density = 0, gain = 0, bonus = DEEPER_GAIN * (p->node[top].above + p->node[top].height);
+	double density = 0, gain = 0, bonus = bonus_of(p, &p->node[top]);
+	struct path path = { .top = top };
 	uint64_t bytes = 0, file_bytes = 0;
 	unsigned ages = 0, n = 0;
 
@@ -371,14 +395,19 @@ static void try_paths(const struct planner *p, uint32_t top, struct path *best)
 			return;
 		gain += width * (x_log_x(density + own) - x_log_x(density) - x_log_x(own));
 		density += own;
-		if (ages > 1 && gain / (double)bytes + bonus > best->gain && can_cut(p, top, x, bytes))
-			*best = (struct path){ top, (uint32_t)(x - p->node), gain / (double)bytes + bonus };
+		path.gain = gain / (double)bytes + bonus;
+		if (ages < 2 || path.gain <= best->gain)
+			continue;
+		path.bottom = (uint32_t)(x - p->node);
+		path.blocked = !can_cut(p, top, x, bytes);
+		path.gain -= path.blocked ? BLOCKED_GAIN : 0;
+		*best = path.gain > best->gain ? path : *best;
 	}
 }
 
 static struct compaction_plan reduce_depth(const struct planner *p)
 {
-	struct path best = { .top = OVERLAP_NONE };
+	struct path best = { .top = OVERLAP_NONE, .gain = -INFINITY };
 	uint32_t deep = OVERLAP_NONE;
 	const struct overlap_node *x;
 
@@ -397,7 +426,7 @@ static struct compaction_plan reduce_depth(const struct planner *p)
 	x = &p->node[best.top];
 	if (fits(p, x) && x->l0_bytes >= x->base_bytes / 100 * L0_PERCENT)
 		return major(p, best.top, 1);
-	return minor(p, best.top, best.bottom, 1);
+	return best.blocked ? push_down(p, best.top) : minor(p, best.top, best.bottom, 1);
 }
 
 /* --- fewer files -------------------------------------------------------------------------------------------------- */
@@ -434,7 +463,7 @@ static struct compaction_plan reduce_files(const struct planner *p)
 struct compaction_plan compaction_plan_next(const struct overlap_tree *t, const struct compaction_limits *l)
 {
 	const struct planner p = { t, t->node, l, UINT64_MAX };
-	bool depth_first = depth_pressure(t, l) > space_pressure(t, l);
+	bool depth_first = depth_pressure(t, l) > MIN(space_pressure(t, l), URGENT);
 	struct compaction_plan plan = depth_first ? reduce_depth(&p) : reduce_space(&p);
 
 	if (plan.n == 0)

@@ -143,7 +143,7 @@ void lsm_count_baseline(struct lsm *s); /* call when the memtable of items is fr
 void lsm_plan(struct lsm *s); /* begins a compaction if one is due and none is under way */
 /*
  * Reads pass many tombstones in from <= key < until (keys with their space; until.n = 0: to the end).  Compaction soon
- * drops those that are in runs or frozen memtables now.  The call is cheap and may be repeated: the work is rate-limited.
+ * drops those that are in runs or frozen memtables now.  The call may be repeated: the work is rate-limited.
  */
 void lsm_compact_range(struct lsm *s, struct bytes from, struct bytes until);
 void lsm_list_live(const struct lsm *s, struct lsm_job *job); /* tells the job which spaces and ranges are in use */

@@ -122,7 +122,7 @@ TEST(little_room_makes_compactions_small)
 	begin(&s, l.keys);
 	s.room_bytes = 4 * UNIT;
 	sim_play(&s, &l, 200);
-	sim_check(&s, "4 GB, with room for 128 MB", &(struct bounds){ 14, 1.5, 17 });
+	sim_check(&s, "4 GB, with room for 128 MB", &(struct bounds){ 16, 1.55, 17 });
 	sim_fini(&s);
 }
 
