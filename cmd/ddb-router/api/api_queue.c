@@ -1,13 +1,14 @@
 #include "api/api_queue.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "api/api_impl.h"
 #include "api/api_namespace.h"
 #include "base/mem.h"
 #include "gate/gate.h"
 
-#define REQUEST_US (FAIR_QUEUE_QUANTUM_US / 2) /* all count alike: most of the cost comes later, with the answer */
+#define REQUEST_US (FAIR_QUEUE_QUANTUM_US / 2) /* an estimate: most of the cost comes later, with the answer */
 
 struct unparsed {
 	STAILQ_ENTRY(unparsed) next;
@@ -65,6 +66,14 @@ static uint64_t flow_of(const struct api_req *q)
 	const struct route_table *t = name->given ? api_namespace_cached(q, name->s) : NULL;
 
 	return t != NULL ? t->table.id : UINT64_MAX - (uint64_t)(q->op - q->api->ops.op);
+}
+
+/* As how many requests it counts.  A large body has had its turn already, and leaves room for small requests. */
+static unsigned weight_of(const struct api_req *q)
+{
+	size_t bytes = q->http != NULL ? httpmsg_body_got(http_msg(q->http)) : 0;
+
+	return 1 + (unsigned)(MIN(bytes, API_QUEUE_LARGE_BYTES) / API_QUEUE_REQUEST_BYTES);
 }
 
 static bool turn_has_room(const struct api_queue *w)
@@ -126,7 +135,7 @@ void api_queue_run(struct api_queue *w, struct api_req *q)
 		uv_idle_start(&w->awake, on_awake);
 		return;
 	}
-	w->begun++;
+	w->begun += weight_of(q);
 	gate_enter(q);
 }
 
@@ -134,10 +143,11 @@ void api_queue_end_turn(struct api_queue *w)
 {
 	while (!STAILQ_EMPTY(&w->large) && turn_may_parse(w))
 		parse_large(w, take_large(w));
-	for (; w->waiting.n > 0 && turn_has_room(w); w->begun++) {
+	while (w->waiting.n > 0 && turn_has_room(w)) {
 		struct api_req *q = (struct api_req *)fair_queue_pop(&w->waiting);
 
-		fair_queue_charge(&w->waiting, REQUEST_US);
+		w->begun += weight_of(q);
+		fair_queue_charge(&w->waiting, (uint64_t)REQUEST_US * weight_of(q));
 		gate_enter(q);
 	}
 	w->begun = 0;

@@ -10,9 +10,10 @@
 
 #include "api/api_req.h"
 
-#define API_QUEUE_TURN_REQUESTS 32               /* that a turn begins while tables compete */
-#define API_QUEUE_LARGE_BYTES ((size_t)16 << 10) /* a body beyond this is large */
-#define API_QUEUE_TURN_BYTES ((size_t)256 << 10) /* of large bodies, after which a turn parses no other */
+#define API_QUEUE_TURN_REQUESTS 32                /* that a turn begins while tables compete */
+#define API_QUEUE_REQUEST_BYTES ((size_t)2 << 10) /* of a body, which count as one request more */
+#define API_QUEUE_LARGE_BYTES ((size_t)16 << 10)  /* a body beyond this is large */
+#define API_QUEUE_TURN_BYTES ((size_t)64 << 10)   /* of large bodies, after which a turn parses no other */
 
 struct api_queue;
 

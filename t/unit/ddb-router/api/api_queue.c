@@ -91,12 +91,12 @@ TEST(competing_tables_make_turns_short_and_the_quiet_one_goes_first)
 	stop();
 }
 
-static void send_large(size_t n)
+static void send_large(size_t bytes)
 {
 	char *body = mem_fmt("{\"TableName\":\"tab\",\"Item\":{\"pk\":{\"S\":\"a\"},\"v\":{\"S\":\"%0*d\"}}}",
-	                     (int)API_QUEUE_TURN_BYTES / 2, 0);
+	                     (int)bytes, 0);
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < MANY; i++)
 		ask(&f, &flood[i], "PutItem", body);
 	free(body);
 }
@@ -104,7 +104,7 @@ static void send_large(size_t n)
 TEST(while_tables_compete_a_turn_parses_few_large_bodies)
 {
 	start();
-	send_large(MANY);
+	send_large(API_QUEUE_TURN_BYTES / 2);
 	CHECK_INT(ended(), MANY);
 	for (size_t i = 0; i < MANY; i++)
 		done(&flood[i]);
@@ -112,11 +112,24 @@ TEST(while_tables_compete_a_turn_parses_few_large_bodies)
 	ask_and_answer("GetItem", QUIET);
 	api_queue_end_turn(f.r.queue);
 
-	send_large(MANY);
+	send_large(API_QUEUE_TURN_BYTES / 2);
 	ask_and_answer("GetItem", QUIET);
 	for (size_t turns = 1; turns <= MANY / 2; turns++) {
 		api_queue_end_turn(f.r.queue);
 		CHECK_INT(ended(), 2 * turns);
+	}
+	stop();
+}
+
+TEST(a_request_counts_by_the_size_of_its_body)
+{
+	start();
+	ask_and_answer("GetItem", QUIET);
+	api_queue_end_turn(f.r.queue);
+	send_large(3 * API_QUEUE_REQUEST_BYTES);
+	for (size_t turns = 1; turns <= MANY * 4 / API_QUEUE_TURN_REQUESTS; turns++) {
+		api_queue_end_turn(f.r.queue);
+		CHECK_INT(ended(), turns * API_QUEUE_TURN_REQUESTS / 4);
 	}
 	stop();
 }
@@ -152,4 +165,5 @@ TEST(tables_cease_to_compete_when_one_is_left)
 
 CHECK_MAIN(X(the_requests_of_a_single_table_never_wait)
            X(competing_tables_make_turns_short_and_the_quiet_one_goes_first)
+           X(a_request_counts_by_the_size_of_its_body)
            X(while_tables_compete_a_turn_parses_few_large_bodies) X(tables_cease_to_compete_when_one_is_left))
