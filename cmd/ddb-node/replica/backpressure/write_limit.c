@@ -7,6 +7,7 @@
 #define LEAST_BYTES_PER_US 8u /* a node's floods may always have this rate */
 #define SPACING_TIMES 6u      /* so the floods of three leaders seldom overlap */
 #define LATENCY_WEIGHT 4      /* the newest entry makes up one part in so many of the average */
+#define SPACING_PARTS 4u      /* smaller entries share a pause, up to one such part of the window */
 #define LEADERS 3             /* that fill one WAL, as a rule */
 #define STUCK_US 50000u
 #define STUCK_LATENCIES 4
@@ -79,7 +80,8 @@ uint64_t write_limit_spacing_us(const struct write_limit *l, size_t bytes, size_
 
 	if (!is_shared(l, now_us) || bytes < rows * WRITE_LIMIT_LARGE_ROW_BYTES)
 		return 0;
-	us = MIN(SPACING_TIMES * work_us * bytes / shared_bytes(l), bytes / LEAST_BYTES_PER_US);
+	us = SPACING_TIMES * work_us * bytes / MAX(bytes, shared_bytes(l) / SPACING_PARTS);
+	us = MIN(us, bytes / LEAST_BYTES_PER_US);
 	return MIN(us * MAX(tables, 1), WRITE_LIMIT_DELAY_US_MAX);
 }
 
