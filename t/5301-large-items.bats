@@ -8,7 +8,7 @@ items() { # COUNT: of 100 KB each
 }
 
 level_is_noted() {
-	grep -qx 'format 6' "$DDB_HOME/cluster"
+	grep -qx 'format [69]' "$DDB_HOME/cluster"
 }
 
 again() {

@@ -144,8 +144,8 @@ struct store_ops {
 	bool (*step)(struct store_cursor *c, struct bytes *key, struct bytes *row);
 	void (*close)(struct store_cursor *c);
 	/*
-	 * Calls each(arg, key, row) for every applied row that has a lock, in key order.  It does not scan the runs.  If
-	 * it misses, it has left out some.
+	 * Calls each(arg, key, row) for every applied row that has a lock, in key order.  It does not scan the runs.
+	 * If it misses, it has left out some.
 	 */
 	void (*locks)(void *ctx, uint64_t group, void (*each)(void *arg, struct bytes key, struct bytes row),
 	              void *arg);
