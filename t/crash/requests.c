@@ -26,6 +26,7 @@
 struct write {
 	uint64_t id;
 	size_t submitted, acknowledged;
+	uint64_t rank;                           /* among the acknowledgements, which come in the order of the log */
 	bool refused, answered;
 };
 
@@ -127,7 +128,7 @@ static void took(struct requests *l, int f, uint16_t result)
 	switch (result) {
 	case RESULT_OK:
 		w->acknowledged = now;
-		l->counts.acknowledged++;
+		w->rank = ++l->counts.acknowledged;
 		break;
 	case RESULT_UNKNOWN:
 	case RESULT_INTERNAL:
@@ -458,21 +459,24 @@ static bool check_changes(struct requests *l, struct rig *h, int g, size_t momen
 	return false;
 }
 
+/* A write that waits for the disk may be overtaken, so the order of submission says nothing. */
 static bool may_hold(const struct key *k, uint64_t seen, size_t moment)
 {
 	size_t from = 0;
 	bool certain = false;
 
 	for (size_t i = 0; i < k->n; i++) {
-		if (k->w[i].acknowledged <= moment && k->w[i].acknowledged != NEVER) {
+		if (k->w[i].acknowledged <= moment && k->w[i].acknowledged != NEVER &&
+		    (!certain || k->w[i].rank > k->w[from].rank)) {
 			from = i;
 			certain = true;
 		}
 	}
 	if (!certain && seen == k->first)
 		return true;
-	for (size_t i = from; i < k->n; i++)
-		if (!k->w[i].refused && k->w[i].submitted < moment && k->w[i].id == seen)
+	for (size_t i = 0; i < k->n; i++)
+		if (!k->w[i].refused && k->w[i].submitted < moment && k->w[i].id == seen &&
+		    (!certain || k->w[i].acknowledged == NEVER || k->w[i].rank > k->w[from].rank))
 			return true;
 	return certain && k->w[from].id == seen;
 }
