@@ -7,7 +7,7 @@
 #define POOL_SEED 0x6464622d62656e63ull
 #define ZETA_EXACT 10000 /* terms that are summed one by one */
 #define MARK_PLAIN ':'
-#define MARK_COMPRESSIBLE ';'
+#define MARK_COMPRESSIBLE '=' /* no flipped bit turns one into the other */
 /* LZ4 saves only the repeated part of a stretch, and leaves 0.56.  zstd packs the characters, too, and leaves 0.46. */
 #define STRETCH_BYTES 136
 #define STRETCH_RANDOM_BYTES 72
