@@ -19,10 +19,15 @@ struct queue {
 	uint64_t bytes;
 };
 
+struct bucket {
+	struct cache_item *first;
+	uint32_t turned_away; /* the tag of the last block that was */
+};
+
 struct cache {
 	uint64_t bytes_max, charged;
 	struct queue queue[QUEUES];
-	struct cache_item **bucket; /* sized by the limit, so that no read waits for the table to grow */
+	struct bucket *bucket; /* sized by the limit, so that no read waits for the table to grow */
 	size_t buckets;
 	uint64_t hits, misses;
 };
@@ -79,11 +84,14 @@ static uint64_t cost_of(const struct cache_item *item)
 	return sizeof *item + item->n + MALLOC_OVERHEAD_BYTES;
 }
 
-static struct cache_item **bucket_of(const struct cache *c, const struct cache_owner *owner, uint64_t at)
+static uint64_t hash_of(const struct cache_owner *owner, uint64_t at)
 {
-	uint64_t h = ((uintptr_t)owner * 0x9e3779b97f4a7c15u + at) * 0xbf58476d1ce4e5b9u;
+	return ((uintptr_t)owner * 0x9e3779b97f4a7c15u + at) * 0xbf58476d1ce4e5b9u;
+}
 
-	return &c->bucket[h >> 32 & (c->buckets - 1)];
+static struct bucket *bucket_of(const struct cache *c, const struct cache_owner *owner, uint64_t at)
+{
+	return &c->bucket[hash_of(owner, at) >> 32 & (c->buckets - 1)];
 }
 
 static void enqueue(struct cache *c, struct cache_item *item, enum queue_name name)
@@ -102,7 +110,8 @@ static void dequeue(struct cache *c, struct cache_item *item)
 
 static void evict(struct cache *c, struct cache_item *item)
 {
-	struct cache_item **link = item->shortcut != NULL ? item->shortcut : bucket_of(c, item->owner, item->at);
+	struct cache_item **link = item->shortcut != NULL ? item->shortcut
+	                                                  : &bucket_of(c, item->owner, item->at)->first;
 
 	while (*link != item)
 		link = &(*link)->next;
@@ -123,16 +132,16 @@ static struct cache_item *oldest(const struct cache *c)
 	return TAILQ_FIRST(&c->queue[probation > blocks / PROBATION_DIVISOR ? PROBATION : HOT].items);
 }
 
-static bool is_over(const struct cache *c)
+static uint64_t used_bytes(const struct cache *c)
 {
-	return c->queue[INDEXES].bytes + c->queue[PROBATION].bytes + c->queue[HOT].bytes + c->charged > c->bytes_max;
+	return c->queue[INDEXES].bytes + c->queue[PROBATION].bytes + c->queue[HOT].bytes + c->charged;
 }
 
 static void make_room(struct cache *c)
 {
 	unsigned chances = SECOND_CHANCES_MAX;
 
-	for (struct cache_item *item; is_over(c) && (item = oldest(c)) != NULL;) {
+	for (struct cache_item *item; used_bytes(c) > c->bytes_max && (item = oldest(c)) != NULL;) {
 		if (item->used && chances > 0) {
 			chances--;
 			dequeue(c, item);
@@ -149,12 +158,29 @@ void cache_charge(struct cache *c, int64_t bytes)
 	make_room(c);
 }
 
+/*
+ * A full cache takes a block only the second time (the doorkeeper of TinyLFU).  Most blocks do not come back soon, and
+ * evicting another one for them costs a sixth of a get.
+ */
+static bool admits(struct cache *c, const struct cache_owner *owner, uint64_t at, const struct cache_item *item)
+{
+	struct bucket *b = bucket_of(c, owner, at);
+	uint32_t tag = (uint32_t)hash_of(owner, at) | 1;
+
+	if (used_bytes(c) + cost_of(item) <= c->bytes_max || b->turned_away == tag)
+		return true;
+	b->turned_away = tag;
+	return false;
+}
+
 void cache_add(struct cache *c, struct cache_owner *owner, uint64_t at, enum cache_class class, struct cache_item *item,
                struct cache_item **shortcut)
 {
-	struct cache_item **link = shortcut != NULL ? shortcut : bucket_of(c, owner, at);
+	struct cache_item **link = shortcut != NULL ? shortcut : &bucket_of(c, owner, at)->first;
 
 	assert(item->owner == NULL && (shortcut == NULL || *shortcut == NULL));
+	if (class == CACHE_BLOCK && shortcut == NULL && !admits(c, owner, at, item))
+		return;
 	item->owner = owner;
 	item->at = at;
 	item->shortcut = shortcut;
@@ -168,7 +194,7 @@ void cache_add(struct cache *c, struct cache_owner *owner, uint64_t at, enum cac
 
 struct cache_item *cache_find(struct cache *c, const struct cache_owner *owner, uint64_t at, bool counts)
 {
-	struct cache_item *item = *bucket_of(c, owner, at);
+	struct cache_item *item = bucket_of(c, owner, at)->first;
 
 	while (item != NULL && (item->owner != owner || item->at != at))
 		item = item->next;

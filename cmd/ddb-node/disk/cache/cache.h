@@ -62,6 +62,7 @@ static inline struct cache_item *cache_item_use(struct cache_item *item)
 
 /*
  * Adds an item under a key that the cache does not have, and evicts others, or this one.  The caller still holds it.
+ * A full cache turns a block without a shortcut away, unless it has done so lately.
  *   shortcut  if not NULL, it points to the item until that is evicted, and is NULL afterwards.  cache_find does not
  *             find such an item
  */

@@ -46,8 +46,9 @@ static int search_runs(struct lsm_layers in, struct run_pool *p, struct search *
 		size_t n = 0;
 
 		while (next < in.n && n < AT_ONCE)
-			if ((run[n] = lsm_layer_find(&in.layer[next++], s->key)) != NULL)
-				run_pool_prefetch(p, run[n++]->info.number, s->hash);
+			n += (run[n] = lsm_layer_find(&in.layer[next++], s->key)) != NULL;
+		for (size_t i = 0; i < n; i++)
+			run_pool_prefetch(p, run[i]->info.number, s->hash);
 		for (size_t i = 0; i < n && found == 0; i++)
 			found = search_run(s, run_pool_open(p, &run[i]->info));
 	}

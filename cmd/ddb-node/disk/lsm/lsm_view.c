@@ -105,7 +105,7 @@ static void make_layers(struct lsm_runs *r)
 		at = next[t->node[i].height]++;
 		r->run[at] = lsm_run_of(t->node[i].run);
 		r->run[at]->refs++;
-		r->head[at] = t->node[i].high_head;
+		r->head[at] = (struct lsm_heads){ t->node[i].low_head, t->node[i].high_head };
 	}
 	free(next);
 }
@@ -224,7 +224,7 @@ static size_t first_reaching(const struct lsm_layer *l, struct bytes key)
 	while (low < high) {
 		size_t mid = low + (high - low) / 2;
 
-		if (l->head[mid] != head ? l->head[mid] < head : bytes_cmp(l->run[mid]->info.high, key) < 0)
+		if (l->head[mid].high != head ? l->head[mid].high < head : bytes_cmp(l->run[mid]->info.high, key) < 0)
 			low = mid + 1;
 		else
 			high = mid;
@@ -234,7 +234,11 @@ static size_t first_reaching(const struct lsm_layer *l, struct bytes key)
 
 static bool begins_by(const struct lsm_layer *l, size_t i, struct bytes key)
 {
-	return i < l->n && bytes_cmp(l->run[i]->info.low, key) <= 0;
+	uint64_t head = bytes_head(key);
+
+	if (i == l->n)
+		return false;
+	return l->head[i].low != head ? l->head[i].low < head : bytes_cmp(l->run[i]->info.low, key) <= 0;
 }
 
 struct lsm_run *lsm_layer_find(const struct lsm_layer *l, struct bytes key)

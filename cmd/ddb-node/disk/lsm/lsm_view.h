@@ -33,9 +33,13 @@ struct lsm_memtable { /* once it is in a view it is frozen: no row is added, and
 	bool change_log; /* it has only rows of change logs */
 };
 
+struct lsm_heads { /* bytes_head of a run's lowest and highest key, which decides most comparisons */
+	uint64_t low, high;
+};
+
 struct lsm_layer { /* disjoint runs in key order */
 	struct lsm_run *const *run;
-	const uint64_t *head; /* bytes_head of each run's highest key, which decides most comparisons */
+	const struct lsm_heads *head; /* of each run */
 	size_t n;
 };
 
@@ -49,7 +53,7 @@ struct lsm_runs { /* views share them until one changes */
 	struct overlap_tree tree;
 	struct lsm_layer *layer; /* one for each height of the tree, the highest first */
 	struct lsm_run **run;    /* of all layers */
-	uint64_t *head;
+	struct lsm_heads *head;
 };
 
 struct lsm_view {

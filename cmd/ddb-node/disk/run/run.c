@@ -202,7 +202,7 @@ int run_get(struct run *r, struct bytes key, uint64_t hash, struct buf *row)
 
 int run_worth(struct run *r, struct bytes key, uint64_t hash, struct store_worth *out)
 {
-	uint32_t size;
+	uint32_t size = 0;
 	int found;
 
 	if (r->sql != NULL)

@@ -11,7 +11,9 @@
 #include "disk/sst/sst_impl.h"
 #include "store/block.h"
 
-#define TAIL_BYTES 4096u             /* read with the trailer; the summary is usually among them */
+#define TAIL_BYTES 4096u /* read with the trailer; the summary is usually among them */
+#define INDEX_PREFETCH_BYTES 4096u
+#define CACHE_LINE_BYTES 64u
 #define STORED_BYTES_KEPT (1u << 20) /* a larger buffer is freed after its use */
 
 static const char *const names[] = {
@@ -149,6 +151,9 @@ int sst_index_page(struct sst *t, uint32_t number, struct cache_item **item, str
 {
 	int rc = get_page(t, &t->index, number, SST_PART_INDEX, item);
 
+	/* A binary search would wait for one line after the other. */
+	for (size_t at = 0; rc == 0 && at < INDEX_PREFETCH_BYTES; at += CACHE_LINE_BYTES)
+		__builtin_prefetch((const void *)((uintptr_t)(*item)->data + at));
 	if (rc != 0 || sst_index_open(cache_item_bytes(*item), page))
 		return rc;
 	cache_item_release(*item);

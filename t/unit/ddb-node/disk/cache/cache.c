@@ -20,6 +20,18 @@ static void add(struct cache *c, struct cache_owner *owner, uint64_t at, enum ca
 	cache_item_release(item);
 }
 
+/* A full cache takes it the second time. */
+static void add_block(struct cache *c, uint64_t at)
+{
+	struct cache_item *item;
+
+	add(c, &file, at, CACHE_BLOCK, NULL);
+	item = cache_find(c, &file, at, false);
+	if (item == NULL)
+		add(c, &file, at, CACHE_BLOCK, NULL);
+	cache_item_release(item);
+}
+
 static bool has(struct cache *c, uint64_t at, bool counts)
 {
 	struct cache_item *item = cache_find(c, &file, at, counts);
@@ -57,15 +69,17 @@ TEST(blocks_that_are_read_once_do_not_push_out_hot_ones)
 	struct cache *c = cache_new(LIMIT);
 
 	for (unsigned i = 0; i < BLOCKS * 3 / 4; i++) {
-		add(c, &file, i, CACHE_BLOCK, NULL);
+		add_block(c, i);
 		CHECK(has(c, i, true));
 	}
 	for (unsigned i = 1000; i < 1000 + 20 * BLOCKS; i++) {
-		add(c, &file, i, CACHE_BLOCK, NULL);
+		add_block(c, i);
 		CHECK(has(c, i, false));
 		CHECK(bytes(c) <= LIMIT);
 	}
 	CHECK_INT(count(c, 0, BLOCKS * 3 / 4), BLOCKS * 3 / 4);
+	add(c, &file, 999, CACHE_BLOCK, NULL);
+	CHECK(!has(c, 999, false));
 	end(c);
 }
 
@@ -74,7 +88,7 @@ TEST(new_hot_blocks_replace_old_ones)
 	struct cache *c = cache_new(LIMIT);
 
 	for (unsigned i = 0; i < 3 * BLOCKS; i++) {
-		add(c, &file, i, CACHE_BLOCK, NULL);
+		add_block(c, i);
 		CHECK(has(c, i, true));
 	}
 	CHECK_INT(count(c, 0, BLOCKS), 0);
@@ -91,7 +105,7 @@ TEST(indexes_outlast_blocks_but_leave_them_some_room)
 	for (unsigned i = 0; i < BLOCKS / 2; i++)
 		add(c, &other, i, CACHE_INDEX, &page[i]);
 	for (unsigned i = 0; i < 10 * BLOCKS; i++) {
-		add(c, &file, i, CACHE_BLOCK, NULL);
+		add_block(c, i);
 		has(c, i, true);
 	}
 	for (unsigned i = 0; i < BLOCKS / 2; i++)
