@@ -180,6 +180,9 @@ TEST(a_cold_get_is_one_small_read_and_a_hot_one_none)
 	CHECK(after.fetches - before.fetches <= GETS + 3 && after.fetches - before.fetches > GETS * 3 / 4);
 	CHECK(after.fetched_bytes - before.fetched_bytes < (GETS + 3) * 5000);
 	CHECK(after.index_bytes + after.block_bytes <= 600u << 10);
+	for (unsigned i = 0; i < 2 * GETS; i++) /* the cache is full, and takes a block at its second miss */
+		get_one(&b, 1 + i / 2 * 53, true);
+	after = lsm_read_totals(b.s);
 	for (unsigned i = 0; i < GETS; i++)
 		get_one(&b, 1 + i * 53, true);
 	get_one(&b, KEYS + 1, false);
