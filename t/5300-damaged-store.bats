@@ -124,3 +124,9 @@ a_meets_damage() {
 	wait_for ddb-archive restore --offline items --as again
 	assert_equal "$(ddb scan again | grep -c '"GOODVALUE 9 ')" "$ITEMS"
 }
+
+@test "a check of a directory that is no store fails, and says what to name" {
+	run ddb-node --check "$BATS_TEST_TMPDIR"
+	assert_failure 2
+	assert_output --partial 'is no store, so nothing was checked'
+}

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/run/blob.h"
+#include "disk/run/manifest.h"
 #include "disk/run/run.h"
 #include "disk/run/run_sums.h"
 #include "json/json.h"
@@ -144,6 +145,15 @@ static int is_wanted(const struct dirent *e)
 	       (n == 28 && strcmp(e->d_name + 25, ".db") == 0 && strncmp(e->d_name, "0000000000000000.", 17) != 0);
 }
 
+static bool has_manifest(const char *dir)
+{
+	char *path = mem_fmt("%s/" MANIFEST_FILE, dir);
+	bool has = access(path, F_OK) == 0;
+
+	free(path);
+	return has;
+}
+
 int check_files(const char *path, uint64_t bytes_per_s)
 {
 	struct dirent **all = NULL;
@@ -157,6 +167,10 @@ int check_files(const char *path, uint64_t bytes_per_s)
 	if (!S_ISDIR(st.st_mode))
 		return check_one(path, bytes_per_s);
 	n = scandir(path, &all, is_wanted, alphasort);
+	if (n <= 0 && !has_manifest(path)) {
+		log_err("%s is no store, so nothing was checked; name the directory node-NAME/store of a home", path);
+		code = DDB_EXIT_USAGE;
+	}
 	for (int i = 0; i < n; i++) {
 		char *whole = mem_fmt("%s/%s", path, all[i]->d_name);
 		int one = code == DDB_EXIT_IO ? 0 : check_one(whole, bytes_per_s);
