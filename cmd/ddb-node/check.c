@@ -54,7 +54,7 @@ static void put_key(struct json_write *w, struct bytes key)
 
 	/* Without the number of the space. */
 	if (key.n > RUN_SPACE_BYTES)
-		buf_hex(&hex, (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES });
+		buf_hex(&hex, run_short_key(key));
 	json_write_string(w, buf_view(&hex));
 	buf_fini(&hex);
 }

@@ -125,8 +125,7 @@ static int show_run(const char *path)
 	while (code == 0 && (more = run_next(w, &key, &row)) > 0)
 		code = blob_resolve(dir, &row, true, &large) != 0
 		               ? DDB_EXIT_IO
-		               : print("space", run_space(key),
-		                       (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES }, row);
+		               : print("space", run_space(key), run_short_key(key), row);
 	run_end(w);
 	run_close(r);
 	buf_fini(&large);

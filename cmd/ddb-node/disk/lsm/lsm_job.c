@@ -49,11 +49,6 @@ void lsm_job_add_layers(struct lsm_job *job, struct lsm_layers in, struct bytes 
 	}
 }
 
-static struct bytes without_space(struct bytes key)
-{
-	return (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
-}
-
 /* The index of the first share that begins after key. */
 static size_t share_after(const struct lsm_job *job, uint32_t space, struct bytes key)
 {
@@ -79,7 +74,7 @@ static bool is_share_of(const struct lsm_job *job, size_t i, uint32_t space)
 bool lsm_job_is_live(const struct lsm_job *job, struct bytes key)
 {
 	uint32_t space = run_space(key);
-	struct bytes rest = without_space(key);
+	struct bytes rest = run_short_key(key);
 	size_t at;
 
 	if (lsm_job_live_from(job, space) != space)
@@ -92,10 +87,10 @@ bool lsm_job_is_live(const struct lsm_job *job, struct bytes key)
 
 bool lsm_job_next_dead(const struct lsm_job *job, struct bytes from, struct bytes last, struct buf *out)
 {
-	run_key(out, run_space(from), from.n > RUN_SPACE_BYTES ? without_space(from) : BYTES_NONE);
+	run_key(out, run_space(from), from.n > RUN_SPACE_BYTES ? run_short_key(from) : BYTES_NONE);
 	while (bytes_cmp(buf_view(out), last) <= 0) {
 		uint32_t space = run_space(buf_view(out));
-		size_t at = share_after(job, space, without_space(buf_view(out)));
+		size_t at = share_after(job, space, run_short_key(buf_view(out)));
 		struct bytes high = at > 0 && is_share_of(job, at - 1, space) ? job->share[at - 1]->high : BYTES_NONE;
 
 		if (!lsm_job_is_live(job, buf_view(out)))
@@ -114,8 +109,8 @@ static bool has_live_keys(const struct lsm_job *job, uint32_t space, const struc
 	for (at -= at > 0 && is_share_of(job, at - 1, space); is_share_of(job, at, space); at++) {
 		const struct share *s = job->share[at];
 
-		if ((run_space(run->high) > space || bytes_cmp(without_space(run->high), s->low) >= 0) &&
-		    (run_space(run->low) < space || s->high.n == 0 || bytes_cmp(without_space(run->low), s->high) < 0))
+		if ((run_space(run->high) > space || bytes_cmp(run_short_key(run->high), s->low) >= 0) &&
+		    (run_space(run->low) < space || s->high.n == 0 || bytes_cmp(run_short_key(run->low), s->high) < 0))
 			return true;
 	}
 	return !shared;

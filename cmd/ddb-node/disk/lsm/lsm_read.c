@@ -273,7 +273,7 @@ bool lsm_step(struct store_cursor *c, struct bytes *key, struct bytes *row)
 	c->damaged |= r == -1;
 	if (r <= 0)
 		return false;
-	*key = (struct bytes){ c->key.p + RUN_SPACE_BYTES, c->key.n - RUN_SPACE_BYTES };
+	*key = run_short_key(c->key);
 	*row = c->row;
 	return true;
 }
@@ -349,7 +349,7 @@ static void add_candidate(void *arg, struct bytes key)
 		c->cap = c->cap > 0 ? 2 * c->cap : 16;
 		c->key = mem_resize(c->key, c->cap * sizeof *c->key);
 	}
-	c->key[c->n++] = bytes_copy((struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES });
+	c->key[c->n++] = bytes_copy(run_short_key(key));
 }
 
 static void add_of_run(struct lsm *s, const struct lsm_run *f, struct candidates *c)

@@ -323,7 +323,7 @@ static void seek_saved(struct lsm_salvage *l, struct saved_store *k, uint64_t gr
 	run_key(&l->until, space + 1, BYTES_NONE);
 	lost = is_lost(k, buf_view(&key), &l->until);
 	if (run_space(buf_view(&l->until)) == space)
-		out->until = (struct bytes){ l->until.p + RUN_SPACE_BYTES, l->until.n - RUN_SPACE_BYTES };
+		out->until = run_short_key(buf_view(&l->until));
 	else if (system)
 		out->until = share->low;
 	out->rows = lost ? NULL : store.ops->seek(store.ctx, group, from, BYTES_NONE, false);

@@ -8,17 +8,12 @@
 #define STREAKS_BYTES_MAX (64u << 10) /* that one cursor notes */
 #define FLUSH_DIVISOR 256 /* slow reads pay for a flush by passing one tombstone for so many bytes of a unit */
 
-static struct bytes without_space(struct bytes key)
-{
-	return (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
-}
-
 /* A frozen memtable counts as the run that it is about to be. */
 static void sample(const struct lsm *s, struct lsm_passed *p, struct bytes key)
 {
 	struct bytes row;
 
-	if (memtable_get(s->active->rows, run_space(key), without_space(key), &row)) {
+	if (memtable_get(s->active->rows, run_space(key), run_short_key(key), &row)) {
 		p->in_memtable += SAMPLE;
 	} else {
 		if (p->in_runs == 0 || bytes_cmp(key, buf_view(&p->low)) < 0)
@@ -42,7 +37,7 @@ static void end_streak(struct lsm_passed *p)
 /* Notes that the streak has reached key.  True: it is known to go on up to `to`. */
 static bool find_end(const struct lsm *s, struct lsm_passed *p, struct bytes key, bool reverse, struct buf *to)
 {
-	struct bytes here = without_space(key), end;
+	struct bytes here = run_short_key(key), end;
 	const struct empty_range *r = empty_ranges_find(&s->tombstones.empty, run_space(key), here);
 
 	buf_set(&p->last, key);
@@ -106,8 +101,8 @@ static void add_ranges(struct lsm *s, struct lsm_passed *p)
 		struct bytes first = cur_lenbytes(&list), last = cur_lenbytes(&list);
 		bool reverse = bytes_cmp(first, last) > 0;
 
-		empty_ranges_add(&s->tombstones.empty, run_space(first), without_space(reverse ? last : first),
-		                 without_space(reverse ? first : last));
+		empty_ranges_add(&s->tombstones.empty, run_space(first), run_short_key(reverse ? last : first),
+		                 run_short_key(reverse ? first : last));
 	}
 }
 

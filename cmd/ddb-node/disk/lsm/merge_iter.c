@@ -22,8 +22,7 @@ struct merge_iter_source {
 
 static bool is_system(struct bytes key)
 {
-	return key.n > RUN_SPACE_BYTES &&
-	       system_row_is((struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES });
+	return key.n > RUN_SPACE_BYTES && system_row_is(run_short_key(key));
 }
 
 void merge_iter_init(struct merge_iter *m, struct run_pool *pool, struct bytes from, struct bytes until, bool reverse)
@@ -63,11 +62,8 @@ static struct merge_iter_source *add_source(struct merge_iter *m)
 void merge_iter_add_memtable(struct merge_iter *m, const struct memtable *rows, uint32_t space)
 {
 	struct merge_iter_source *s = add_source(m);
-	struct bytes from = m->from;
+	struct bytes from = run_short_key(m->from); /* empty for a bare space, which is before all its keys */
 
-	/* `from` may be the bare space, which is before all its keys. */
-	if (from.n > 0)
-		from = (struct bytes){ from.p + RUN_SPACE_BYTES, from.n - RUN_SPACE_BYTES };
 	s->space = space;
 	s->memtable = memtable_seek(rows, space, from, m->reverse);
 }

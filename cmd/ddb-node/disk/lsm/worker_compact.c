@@ -97,7 +97,7 @@ static bool ends_before(struct worker_compaction *m, struct bytes key)
 
 static void count_row(struct lsm_job *job, struct bytes key, struct bytes row)
 {
-	struct bytes rest = { key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
+	struct bytes rest = run_short_key(key);
 	struct store_worth worth = blob_row_worth(rest, row), none = { .local = worth.local };
 
 	store_count(&job->meta, &worth, &none);

@@ -78,7 +78,7 @@ static bool is_large(const struct worker_output *r, size_t row_bytes)
 /* Moves a large row to a blob file, and points *row to its reference. */
 static int separate(struct worker *w, struct worker_output *r, struct bytes key, struct bytes *row)
 {
-	struct bytes short_key = { key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES };
+	struct bytes short_key = run_short_key(key);
 	struct blob_ref ref;
 
 	if (!is_large(r, row->n) || blob_ref_get(*row, &ref) || !blob_may_hold(short_key, *row))

@@ -24,6 +24,11 @@ int run_damaged(const char *path, const char *what, bool read_only);
 void run_key(struct buf *out, uint32_t space, struct bytes key); /* clears out */
 uint32_t run_space(struct bytes key);
 
+static inline struct bytes run_short_key(struct bytes key) /* without its space */
+{
+	return key.n > 0 ? (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES } : key;
+}
+
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
 struct run_writer;

@@ -14,11 +14,6 @@
 #define RUN_FILTER_BITS 10  /* per key: about 1 % false positives */
 #define RUN_FILTER_PROBES 6 /* an even number */
 
-static inline struct bytes run_short_key(struct bytes key) /* without its space */
-{
-	return key.n > 0 ? (struct bytes){ key.p + RUN_SPACE_BYTES, key.n - RUN_SPACE_BYTES } : key;
-}
-
 /* Mixes 8 bytes at a time (splitmix64). */
 static inline uint64_t run_filter_hash(struct bytes key)
 {
