@@ -282,15 +282,6 @@ static void update_blob_gauges(struct host *h)
 	metrics_set(&h->metrics.blob_garbage, (int64_t)t.garbage);
 }
 
-static void update_tombstone_counts(struct host *h)
-{
-	struct lsm_tombstone_totals t = lsm_tombstones_totals(h->stores);
-
-	h->metrics.tombstones_passed.v = t.passed;
-	h->metrics.tombstone_seeks.v = t.seeks;
-	h->metrics.tombstone_flushes.v = t.flushes;
-}
-
 /* Gives back the space of dropped groups. */
 static void reclaim_space(struct host *h, uint64_t now)
 {
@@ -299,7 +290,6 @@ static void reclaim_space(struct host *h, uint64_t now)
 	h->tidy_at = now + TIDY_EVERY_US;
 	lsm_reclaim(h->stores, h->disk_full);
 	update_blob_gauges(h);
-	update_tombstone_counts(h);
 	update_merging_gauge(h);
 	if (h->shrinks != log_trim_shrinks(h->node))
 		wal_disk_shed(h->disk);

@@ -116,6 +116,8 @@ void node_metrics_print(void *arg, struct buf *out)
 	struct lsm_read_totals t = lsm_read_totals(m->store);
 	struct metrics_gauge cached[] = { { (int64_t)t.index_bytes }, { (int64_t)t.block_bytes } };
 	struct metrics_count reads[] = { { t.hits }, { t.misses }, { t.fetches }, { t.fetched_bytes } };
+	struct lsm_tombstone_totals d = lsm_tombstones_totals(m->store);
+	struct metrics_count tombstones[] = { { d.passed }, { d.seeks }, { d.flushes } };
 	const struct metrics_row rows[] = {
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"get\"", "requests served", &s->gets),
 		METRICS_COUNT("ddb_node_requests_total", "kind=\"write\"", "", &s->writes),
@@ -236,13 +238,12 @@ void node_metrics_print(void *arg, struct buf *out)
 		METRICS_GAUGE("ddb_store_blob_garbage_bytes", NULL,
 		              "bytes of the blob files that compaction has found unused", &m->blob_garbage),
 		METRICS_COUNT("ddb_store_tombstones_passed_total", NULL,
-		              "tombstones of deleted rows that reads have passed one by one", &m->tombstones_passed),
+		              "tombstones of deleted rows that reads have passed one by one", &tombstones[0]),
 		METRICS_COUNT("ddb_store_tombstone_seeks_total", NULL,
-		              "times that a read skipped a range of keys that has only tombstones",
-		              &m->tombstone_seeks),
+		              "times that a read skipped a range of keys that has only tombstones", &tombstones[1]),
 		METRICS_COUNT("ddb_store_tombstone_flushes_total", NULL,
 		              "early flushes of the memtable, because reads passed many of its tombstones",
-		              &m->tombstone_flushes),
+		              &tombstones[2]),
 		METRICS_CALL("ddb_node_log_bytes", NULL, "size of the log", log_bytes, m),
 		METRICS_CALL("ddb_node_log_torn_tail", NULL, "1: the start has cut a torn tail off the log", torn_tail,
 		             m),

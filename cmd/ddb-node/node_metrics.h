@@ -16,7 +16,6 @@ struct node_metrics {
 	struct metrics_gauge store_queued; /* bytes given to the stores and not yet applied */
 	struct metrics_gauge merging;      /* 1: a compaction is running */
 	struct metrics_gauge blob_bytes, blob_garbage;
-	struct metrics_count tombstones_passed, tombstone_seeks, tombstone_flushes;
 	struct metrics_gauge disk_full, busy; /* 1: yes */
 };
 
