@@ -6,6 +6,7 @@
 #include <uthash.h>
 
 #include "base/mem.h"
+#include "store/compare.h"
 #include "store/linear_hash.h"
 
 /*
@@ -304,13 +305,6 @@ bool memtable_next(struct memtable_walk *w, struct bytes *key, struct bytes *row
 	return true;
 }
 
-static int by_number(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 size_t memtable_spaces(const struct memtable *r, uint32_t **out)
 {
 	size_t n = 0;
@@ -319,6 +313,6 @@ size_t memtable_spaces(const struct memtable *r, uint32_t **out)
 	for (const struct space *s = r->spaces; s != NULL; s = s->hh.next)
 		(*out)[n++] = s->number;
 	if (n > 0)
-		qsort(*out, n, sizeof **out, by_number);
+		qsort(*out, n, sizeof **out, compare_u32);
 	return n;
 }

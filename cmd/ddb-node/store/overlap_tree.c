@@ -5,19 +5,13 @@
 #include <sys/param.h>
 
 #include "base/mem.h"
+#include "store/compare.h"
 
 /* --- the nodes, by lowest key ------------------------------------------------------------------------------------- */
 
 static int by_low(const void *a, const void *b)
 {
 	return bytes_cmp((*(struct overlap_run *const *)a)->low, (*(struct overlap_run *const *)b)->low);
-}
-
-static int by_index(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
 }
 
 /* The first node whose lowest key is not below key. */
@@ -48,7 +42,7 @@ static uint32_t *find_gone(const struct overlap_tree *of, const struct overlap_c
 		assert(gone[i] < of->n);
 	}
 	gone[c->gone_n] = OVERLAP_NONE;
-	qsort(gone, c->gone_n, sizeof *gone, by_index);
+	qsort(gone, c->gone_n, sizeof *gone, compare_u32);
 	return gone;
 }
 

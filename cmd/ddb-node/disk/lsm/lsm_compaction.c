@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "disk/lsm/lsm_impl.h"
 #include "store/compaction_plan.h"
+#include "store/compare.h"
 
 #define CHANGE_LOG_SLACK_UNITS 16 /* runs of change logs may exceed their limit by a quarter and by so many units */
 /* The compaction of a range begins only while the debt is small.  Each second and each new byte pay a part of it. */
@@ -13,13 +14,6 @@
 #define RANGE_DEBT_UNITS_MAX 256
 #define RANGE_SECONDS_PER_UNIT 4
 #define RANGE_NEW_BYTES_PER_BYTE 2
-
-static int by_number(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
-}
 
 static int by_space_and_key(const void *a, const void *b)
 {
@@ -44,7 +38,7 @@ void lsm_list_live(const struct lsm *s, struct lsm_job *job)
 			job->live[job->nlive++] = k->install_space;
 	}
 	if (job->nlive > 0)
-		qsort(job->live, job->nlive, sizeof *job->live, by_number);
+		qsort(job->live, job->nlive, sizeof *job->live, compare_u32);
 	if (job->nshares > 0)
 		qsort(job->share, job->nshares, sizeof *job->share, by_space_and_key);
 	job->next_space = s->next_space;

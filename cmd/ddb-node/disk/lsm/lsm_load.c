@@ -13,6 +13,7 @@
 #include "disk/run/blob.h"
 #include "disk/run/old_store.h"
 #include "store/change_log_id.h"
+#include "store/compare.h"
 
 struct load {
 	struct lsm *s;
@@ -345,13 +346,6 @@ struct spaces {
 	size_t n;
 };
 
-static int by_space(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 /* Those of change logs, or those of the other groups. */
 static struct spaces spaces_of(const struct lsm *s, bool change_log)
 {
@@ -364,7 +358,7 @@ static struct spaces spaces_of(const struct lsm *s, bool change_log)
 		if (k->share != NULL)
 			all.v[all.n++] = k->share->system_space;
 	}
-	qsort(all.v, all.n, sizeof *all.v, by_space);
+	qsort(all.v, all.n, sizeof *all.v, compare_u32);
 	return all;
 }
 
