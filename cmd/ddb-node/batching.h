@@ -3,7 +3,7 @@
  * that wakes it.  A router on the same host then finishes its turn first, and the node gets more requests in each of
  * its own.  Under light load the loop has the usual policy, so that a request does not wait for another process's time
  * slice.
- * Does not: change a policy that the node was started with, or that of the threads for log and store.
+ * Does not: change a policy that the node was started with, or that of its other threads.
  */
 #ifndef NODE_BATCHING_H
 #define NODE_BATCHING_H

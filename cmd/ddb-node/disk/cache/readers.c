@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <sched.h>
 #include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -34,6 +35,7 @@ struct readers {
 	void *arg;
 	struct reader reader[READERS_MAX];
 	unsigned n, max; /* the loop's own */
+	int policy; /* of scheduling, that the process began with.  The loop's changes with its load (batching.h) */
 
 	pthread_mutex_t lock; /* of the rest */
 	/* A stack: the thread that has rested least still has its memory in the processor's cache. */
@@ -153,6 +155,8 @@ static void *thread_main(void *arg)
 	struct reader *t = arg;
 
 	pthread_setname_np(pthread_self(), "ddb-node read");
+	if (sched_getscheduler(0) != t->all->policy)
+		sched_setscheduler(0, t->all->policy, &(struct sched_param){ 0 }); /* a failure is harmless */
 	for (struct readers_job *job = t->job; job != NULL; job = finish_and_take(t, job)) {
 		stall_step(&t->stall);
 		job->error = fault_hit("store.fetch");
@@ -247,6 +251,7 @@ struct readers *readers_new(unsigned threads_max, void (*notify)(void *arg), voi
 	r->notify = notify;
 	r->arg = arg;
 	r->max = threads_max;
+	r->policy = sched_getscheduler(0);
 	r->done_end = &r->done;
 	pthread_mutex_init(&r->lock, NULL);
 	fair_queue_init(&r->clients);
