@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from large_disk import cache
 from large_system import ROOT, Failure, Json, cpu_seconds, descendants, proc_field, repeating, run, wait_for, words
 
 ITEM_BYTES = 1024
@@ -129,6 +130,13 @@ class Cluster:
     def bench(self, table: Table, seconds: float, *options: object) -> Json:
         report: Json = json.loads(run(*self.bench_command(table, "--duration", f"{round(seconds * 1000)}ms", *options)))
         return report
+
+    def warm(self, table: Table) -> None:
+        """Brings a table that fits into the nodes' caches there.  Few blocks escape two gets for each item."""
+        cache(self.home)
+        gets = 0
+        while gets < 2 * table.items:
+            gets += self.bench(table, 0.5, *GETS, "--connections", 64)["requests"]
 
     @contextlib.contextmanager
     def flooding(self, table: Table, *options: object) -> Iterator[Json]:

@@ -74,8 +74,9 @@ def device_reads(folder: Path) -> int:
         raise Unavailable(f"{folder} is not on a block device whose reads can be counted; give --dir on ext4 or XFS") from None
 
 
-def fio_rate(folder: Path, depth: int, seconds: float) -> float:
-    """Random direct reads of 4 KB a second, from the very files of the folder."""
+@contextlib.contextmanager
+def fio_command(folder: Path, depth: int) -> Iterator[tuple[str, ...]]:
+    """For random direct reads of 4 KB, from the very files of the folder."""
     need("fio", "fio")
     links = folder.with_name("fio")
     shutil.rmtree(links, ignore_errors=True)
@@ -85,12 +86,31 @@ def fio_rate(folder: Path, depth: int, seconds: float) -> float:
             if size >= FIO_FILE_BYTES_MIN:
                 with contextlib.suppress(FileNotFoundError):
                     os.link(path, links / str(number))
-        report = run("fio", "--readonly", "--output-format=json", "--name=reads", f"--opendir={links}", "--rw=randread", "--bs=4k", "--direct=1",
-                     "--ioengine=libaio", f"--iodepth={depth}", "--file_service_type=random", "--norandommap", "--randrepeat=0",
-                     "--invalidate=0", "--time_based", f"--runtime={round(seconds * 1000)}ms")
+        yield ("fio", "--readonly", "--output-format=json", "--name=reads", f"--opendir={links}", "--rw=randread", "--bs=4k", "--direct=1",
+               "--ioengine=libaio", f"--iodepth={depth}", "--file_service_type=random", "--norandommap", "--randrepeat=0", "--invalidate=0",
+               "--time_based")
     finally:
         shutil.rmtree(links)
+
+
+def fio_rate(folder: Path, depth: int, seconds: float) -> float:
+    """Reads a second."""
+    with fio_command(folder, depth) as command:
+        report = run(*command, f"--runtime={round(seconds * 1000)}ms")
     return float(json.loads(report[report.index("{"):])["jobs"][0]["read"]["iops"])
+
+
+@contextlib.contextmanager
+def fio_reading(folder: Path, depth: int, rate: float) -> Iterator[None]:
+    """Keeps the disk busy with so many reads a second."""
+    with fio_command(folder, depth) as command, \
+         subprocess.Popen((*command, "--thread", "--runtime=24h", f"--rate_iops={max(round(rate), 1)}"), stdout=subprocess.DEVNULL) as fio:
+        try:
+            yield
+            if fio.poll() is not None:
+                raise Failure(f"fio has ended early, with exit status {fio.returncode}")
+        finally:
+            fio.terminate()
 
 
 @contextlib.contextmanager

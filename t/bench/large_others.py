@@ -144,6 +144,8 @@ def earlier(b: Bench) -> None:
         for cluster in clusters:
             cluster.load(table)
             cluster.settle()
+        for cluster in clusters:
+            cluster.warm(table)
         for kind, options in (("gets", GETS), ("puts", PUTS)):
             for count in connections:
                 compare(f"{kind}, {name}, {count} at once", lambda c: b.rate(c, table, *options, "--connections", count), kind == "puts")

@@ -9,9 +9,9 @@ from pathlib import Path
 from statistics import median
 
 from large_cluster import GETS, ITEM_BYTES, PATIENCE, PUTS, Cluster, Table, failures
-from large_disk import cache, data_bytes, device_reads, evict, evicting, fio_rate, slow_disk
+from large_disk import cache, data_bytes, device_reads, evict, evicting, fio_rate, fio_reading, slow_disk
 from large_report import NEIGHBOURS, Report
-from large_system import MB, Effort, Failure, Json, repeating, run, wait_for
+from large_system import MB, Effort, Failure, Json, Unavailable, repeating, run, wait_for
 
 SMALL = Table("small", 10_000)
 QUIET = Table("quiet", 200)
@@ -115,11 +115,15 @@ def warm_up(b: Bench, cluster: Cluster, table: Table) -> None:
 
 
 def cached(b: Bench, cluster: Cluster, table: Table) -> None:
+    turns = []
     with cluster, b.small_cluster() as small:
         cluster.settle()
         cache(cluster.home)
         warm_up(b, cluster, table)
-        turns = [(measure_gets(b, small, SMALL), measure_gets(b, cluster, table)) for _ in range(b.rounds)]
+        for _ in range(b.rounds):
+            few = measure_gets(b, small, SMALL)
+            cache(cluster.home)  # some systems reclaim idle pages
+            turns.append((few, measure_gets(b, cluster, table)))
     note_gets(b, "gets of a small table", [few for few, _ in turns])
     note_gets(b, "gets in the page cache", [many for _, many in turns])
     b.report.judge("cached", median(many.rate / few.rate for few, many in turns))
@@ -213,6 +217,9 @@ def quiet_round(b: Bench, cluster: Cluster, table: Table) -> dict[str, float]:
         with cluster.scanning(table, SCAN_SEGMENTS):
             measure("a cold scan", "gets")
         figures["a cold scan: MB of the disk a second"] = (cluster.node_io("read_bytes") - before) / MB / (time.monotonic() - began)
+    # A virtual disk takes CPU from the machine.  This shows what the same reads cost when ddb has no part in them.
+    with contextlib.suppress(Unavailable), fio_reading(cluster.home, FIO_DEPTH, figures["cold gets: requests a second"]):
+        beside_flood("a cached flood and fio", SMALL, gets, "gets")
     beside_flood("large writers", WIDE, (*PUTS, "--connections", WIDE_WRITERS), "gets", "puts")
     return figures
 

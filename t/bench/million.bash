@@ -83,6 +83,8 @@ part_million() {
 	say 'million: waiting for the end of compaction'
 	settle ddb-million >/dev/null
 	sync -f "$dir"
+	cat "$data"/ddb-million/node-?/store/*.run >/dev/null # some systems reclaim idle pages of the page cache
+	generate ddb-million get 1024 "$((15 * turn_s))" >/dev/null # fills the nodes' caches
 	for ((round = 1; round <= rounds; round++)); do
 		measure ddb get 1024 "$turn_s"
 		measure ddb-million get 1024 "$turn_s"
