@@ -177,19 +177,12 @@ static struct lsm_job *next_compaction(struct lsm *s, bool change_logs_first)
 	return job_of(s, p, &l);
 }
 
-static struct lsm_job *next_purge(struct lsm *s)
+/* A search that finds no job clears *due, until lsm_reclaim sets it again. */
+static struct lsm_job *next_while(struct lsm *s, bool *due, struct lsm_job *(*search)(struct lsm *s))
 {
-	struct lsm_job *job = s->reclaiming ? lsm_purge(s) : NULL;
+	struct lsm_job *job = *due ? search(s) : NULL;
 
-	s->reclaiming = job != NULL;
-	return job;
-}
-
-static struct lsm_job *next_conversion(struct lsm *s)
-{
-	struct lsm_job *job = s->converting ? lsm_purge_old_format(s) : NULL;
-
-	s->converting = job != NULL;
+	*due = job != NULL;
 	return job;
 }
 
@@ -289,10 +282,10 @@ void lsm_plan(struct lsm *s)
 		return;
 	if (items.urgent || logs.urgent)
 		job = next_compaction(s, logs.ratio > items.ratio);
-	job = job != NULL ? job : next_purge(s);
+	job = job != NULL ? job : next_while(s, &s->reclaiming, lsm_purge);
 	job = job != NULL ? job : next_of_range(s);
 	job = job != NULL ? job : next_compaction(s, logs.ratio > items.ratio);
-	job = job != NULL ? job : next_conversion(s);
+	job = job != NULL ? job : next_while(s, &s->converting, lsm_purge_old_format);
 	if (job != NULL)
 		submit(s, job);
 }
