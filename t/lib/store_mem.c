@@ -190,7 +190,13 @@ static void install_begin(void *ctx, uint64_t group)
 
 static void install_rows(void *ctx, struct store_batch *b)
 {
+	((struct store_mem *)ctx)->install_bytes += b->memory.n;
 	submit_batch(ctx, INSTALL_ROWS, b);
+}
+
+static uint64_t install_backlog(void *ctx)
+{
+	return ((struct store_mem *)ctx)->install_bytes;
 }
 
 static void install_end(void *ctx, uint64_t group, const struct store_meta *to)
@@ -431,6 +437,8 @@ bool store_mem_step(struct store_mem *m)
 	job = pop(&m->queue);
 	if (job == NULL)
 		return step_wanted(m);
+	if (job->kind == INSTALL_ROWS)
+		m->install_bytes -= job->batch->memory.n;
 	if (m->fail_next) {
 		m->fail_next = false;
 		m->dead = true;
@@ -586,7 +594,7 @@ void store_mem_crash(struct store_mem *m, unsigned (*keep)(void *arg, uint64_t g
 	}
 	free(all);
 	store_mem_miss_crash(m);
-	m->queued = 0;
+	m->queued = m->install_bytes = 0;
 	m->fail_next = m->dead = false;
 	m->events = (struct store_events){ 0 };
 }
@@ -679,6 +687,7 @@ struct store store_mem_store(struct store_mem *m)
 	ops.checkpoint = checkpoint;
 	ops.install_begin = install_begin;
 	ops.install_rows = install_rows;
+	ops.install_backlog = install_backlog;
 	ops.install_end = install_end;
 	ops.install_abort = install_abort;
 	ops.drop = drop;

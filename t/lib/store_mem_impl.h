@@ -56,7 +56,7 @@ struct store_mem {
 	struct group *groups;
 	struct job_list queue, done;
 	TAILQ_HEAD(, group) wanted;
-	uint64_t queued, transactions;
+	uint64_t queued, install_bytes, transactions;
 	unsigned cursors, snapshots, checkpoint_every;
 	bool fail_next, dead;
 	struct store_events events;

@@ -193,6 +193,8 @@ bool repair_tick(struct node *n, struct group *g)
 		return false;
 	}
 	g->install.heard = n->now;
+	if (snap_store_is_behind(n))
+		return false;
 	taken = read_left(n, g, a->meta.applied, buf_view(&a->at), &own) && !own.lost;
 	if (taken)
 		install_part(n, g, &own);

@@ -409,6 +409,7 @@ void replica_flush(struct node *n)
 	heartbeat_flush(n);
 	fresh_flush(n);
 	marks_flush(n);
+	snap_flush(n);
 	wal_flush(n->wal);
 	backpressure_flushed(n);
 }

@@ -45,8 +45,10 @@ struct submitted {
 struct install {
 	uint64_t transfer; /* 0 = none */
 	uint32_t from, seq;
+	uint32_t acked; /* chunks; fewer than seq while the store is behind */
 	uint64_t heard;
-	struct buf last; /* the last key received: rows must come in order */
+	uint64_t acked_at, answered_at; /* when `acked` last grew; when it was last sent */
+	struct buf last;                /* the last key received: rows must come in order */
 	/* the newest row's time; after a repair it may be later than meta.clock */
 	uint64_t newest;
 	bool complete; /* received, but not durable in the store yet; the replica does not vote meanwhile */
@@ -366,6 +368,7 @@ struct node {
 	size_t log_only;          /* groups with a log_only */
 	size_t beginning;         /* groups with a log_only.end */
 	size_t installs;          /* groups with an install.end */
+	bool holds_chunk_acks;    /* a snapshot may wait for the store */
 	struct droppeds dropped;  /* dropped groups whose stores still exist */
 	struct msg_cover *left;   /* groups that this node has left, with its last promises; the oldest first */
 	size_t nleft;
@@ -596,7 +599,9 @@ void snap_on_want(struct node *n, struct bytes body);
 void snap_on_rows(struct node *n, struct bytes body);
 void snap_on_got(struct node *n, struct bytes body);
 void snap_tick(struct node *n);
-void snap_durable(struct node *n); /* more of the log is durable */
+void snap_flush(struct node *n);
+bool snap_store_is_behind(const struct node *n); /* it is to get no more rows of snapshots for now */
+void snap_durable(struct node *n);               /* more of the log is durable */
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta);
 void snap_forget_rows(struct group *g);                   /* free what was noted of the rows received */
 void snap_fini(struct node *n, const struct group *only); /* end the transfers of one group; NULL: of all */

@@ -15,8 +15,10 @@
 #define GENTLE_TICKS 1500u
 #define GENTLE_CHUNKS_MAX 16u
 #define SNAP_PATIENCE_US 3000000u
-#define JOIN_US 60000000u /* after its snapshot, a future member is named in a configuration within this time */
-#define REPAIR_PARTS 4u   /* parts that repairs read in one tick */
+#define BACKLOG_CHUNKS_MAX 16u   /* that wait for the store; beyond that, senders get no acknowledgements */
+#define BACKLOG_US_MAX 60000000u /* then the sender is not kept waiting, because its cursor holds disk space */
+#define JOIN_US 60000000u        /* after its snapshot, a future member is named in a configuration within this time */
+#define REPAIR_PARTS 4u          /* parts that repairs read in one tick */
 
 struct snap_out {
 	LIST_ENTRY(snap_out) next;
@@ -242,14 +244,53 @@ void snap_on_want(struct node *n, struct bytes body)
 		snap_start(n, g, m.from);
 }
 
-static void ack_chunk(struct node *n, const struct msg_snap_rows *m, bool ok)
+static void send_got(struct node *n, const struct msg_snap_got *m)
 {
 	struct buf b = { 0 };
 
-	msg_put_snap_got(&b, &(struct msg_snap_got){ m->group, n->self, m->from, m->transfer, m->seq, ok },
-	                 MSG_VERSION);
-	turn_send(n, m->from, MSG_snap_got, buf_view(&b), 0);
+	msg_put_snap_got(&b, m, MSG_VERSION);
+	turn_send(n, m->to, MSG_snap_got, buf_view(&b), 0);
 	buf_fini(&b);
+}
+
+static void refuse_chunk(struct node *n, const struct msg_snap_rows *m)
+{
+	send_got(n, &(struct msg_snap_got){ m->group, n->self, m->from, m->transfer, m->seq, false });
+}
+
+static void send_ack(struct node *n, struct group *g)
+{
+	struct install *i = &g->install;
+
+	i->answered_at = n->now;
+	send_got(n, &(struct msg_snap_got){ g->id, n->self, i->from, i->transfer, i->acked - 1, true });
+}
+
+static void ack_chunks(struct node *n, struct group *g)
+{
+	g->install.acked = g->install.seq;
+	g->install.acked_at = n->now;
+	send_ack(n, g);
+}
+
+bool snap_store_is_behind(const struct node *n)
+{
+	return n->store.ops->install_backlog(n->store.ctx) > (uint64_t)BACKLOG_CHUNKS_MAX * n->opt.snapshot_bytes;
+}
+
+static bool waits_for_store(const struct group *g)
+{
+	return g->install.transfer != 0 && g->install.acked < g->install.seq;
+}
+
+void snap_flush(struct node *n)
+{
+	if (!n->holds_chunk_acks || snap_store_is_behind(n))
+		return;
+	n->holds_chunk_acks = false;
+	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;)
+		if (waits_for_store(g))
+			ack_chunks(n, g);
 }
 
 void snap_forget_rows(struct group *g)
@@ -281,7 +322,7 @@ static bool admit_chunk(struct node *n, struct group *g, const struct msg_snap_r
 	g->install.transfer = m->transfer;
 	awake_add(n, g);
 	g->install.from = m->from;
-	g->install.seq = 0;
+	g->install.seq = g->install.acked = 0;
 	g->install.newest = 0;
 	snap_forget_rows(g);
 	g->install.locks.max = SIZE_MAX; /* no lock may be lost; the sender's leader has bounded their number */
@@ -414,17 +455,21 @@ void snap_on_rows(struct node *n, struct bytes body)
 		return;
 	g = replica_find(n, m.group);
 	if (g == NULL || !g->ready || !admit_chunk(n, g, &m)) {
-		ack_chunk(n, &m, false);
+		refuse_chunk(n, &m);
 		return;
 	}
 	g->install.heard = n->now;
 	g->install.seq = m.seq + 1;
 	if (!install_rows(n, g, m.rows) || (m.done && !finish_transfer(n, g, &m))) {
 		stop_install(n, g);
-		ack_chunk(n, &m, false);
+		refuse_chunk(n, &m);
 		return;
 	}
-	ack_chunk(n, &m, true);
+	/* The first acknowledgement is the one that tick_install repeats.  A repair paces itself. */
+	if (m.seq == 0 || m.done || m.from == n->self || !snap_store_is_behind(n))
+		ack_chunks(n, g);
+	else
+		n->holds_chunk_acks = true;
 }
 
 /* A replica without rows has got them.  Its log still has what was chosen since the snapshot. */
@@ -528,6 +573,20 @@ static void ask_for_rows(struct node *n, struct group *g)
 	snap_ask(n, g, from);
 }
 
+/* While the store is behind, the last acknowledgement is repeated, so that the sender does not give up. */
+static void tick_install(struct node *n, struct group *g)
+{
+	struct install *i = &g->install;
+
+	if (waits_for_store(g) && n->now - i->acked_at <= BACKLOG_US_MAX) {
+		i->heard = n->now;
+		if (n->now - i->answered_at > SNAP_PATIENCE_US / 4)
+			send_ack(n, g);
+	}
+	if (n->now - i->heard > SNAP_PATIENCE_US)
+		stop_install(n, g);
+}
+
 void snap_tick(struct node *n)
 {
 	struct snap_out *s, *next;
@@ -548,8 +607,8 @@ void snap_tick(struct node *n)
 		}
 	}
 	for (struct group *g = NULL; (g = awake_next(n, g)) != NULL;) {
-		if (g->install.transfer != 0 && !g->install.complete && n->now - g->install.heard > SNAP_PATIENCE_US)
-			stop_install(n, g);
+		if (g->install.transfer != 0 && !g->install.complete)
+			tick_install(n, g);
 		if (g->ready && snap_is_due(n, g))
 			ask_for_rows(n, g);
 		if (g->ready && parts < REPAIR_PARTS)

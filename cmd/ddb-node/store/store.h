@@ -181,6 +181,7 @@ struct store_ops {
 	void (*install_begin)(void *ctx, uint64_t group); /* aborts one that is under way */
 	/* takes ownership; keys ascend over all batches; meta is ignored */
 	void (*install_rows)(void *ctx, struct store_batch *b);
+	uint64_t (*install_backlog)(void *ctx); /* the bytes of such batches, of all groups, that are not written yet */
 	void (*install_end)(void *ctx, uint64_t group, const struct store_meta *meta);
 	void (*install_abort)(void *ctx, uint64_t group);
 	/* Remove the store, its files and its installation.  Readers see none from now on. */

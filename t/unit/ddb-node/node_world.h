@@ -47,6 +47,7 @@ struct peer {
 	int64_t wall_off;                        /* of its own clock, from the world's */
 	struct store_mem *store;
 	bool fetches_hang;                       /* else the reads that have missed are there after a step */
+	bool store_hangs;                        /* else it carries out its jobs in each turn */
 	struct node *n;                          /* NULL: down */
 };
 
@@ -150,7 +151,7 @@ static void turn(struct peer *p)
 		node_written(p->n, w.now);
 		node_flush(p->n, w.now);
 	}
-	while (store_mem_step(p->store))
+	while (!p->store_hangs && store_mem_step(p->store))
 		;
 	store_mem_poll(p->store);
 }

@@ -331,11 +331,18 @@ static void install_begin(void *ctx, uint64_t group)
 
 static void install_rows(void *ctx, struct store_batch *b)
 {
+	struct lsm *s = ctx;
 	struct lsm_job *job = lsm_job_new(LSM_JOB_INSTALL_ROWS);
 
 	job->batch = b;
-	job->cuts.anywhere_bytes = lsm_run_bytes(ctx);
-	submit_for(ctx, lsm_group_get(ctx, b->group), job);
+	job->cuts.anywhere_bytes = lsm_run_bytes(s);
+	s->install_bytes += b->memory.n;
+	submit_for(s, lsm_group_get(s, b->group), job);
+}
+
+static uint64_t install_backlog(void *ctx)
+{
+	return ((const struct lsm *)ctx)->install_bytes;
 }
 
 static void install_end(void *ctx, uint64_t group, const struct store_meta *to)
@@ -464,6 +471,8 @@ static void finish_group_job(struct lsm *s, struct lsm_job *job)
 	k->jobs--;
 	k->on_loop -= job->on_loop;
 	job->on_loop = false;
+	if (job->kind == LSM_JOB_INSTALL_ROWS)
+		s->install_bytes -= job->batch->memory.n;
 	if (job->kind == LSM_JOB_INSTALL_END)
 		lsm_replace(s, job);
 	if (current && job->kind == LSM_JOB_LOOKUP && job->space != k->space && job->view != NULL) {
@@ -714,6 +723,7 @@ struct store lsm_store(struct lsm *s)
 		.left = lsm_salvage_read,
 		.install_begin = install_begin,
 		.install_rows = install_rows,
+		.install_backlog = install_backlog,
 		.install_end = install_end,
 		.install_abort = install_abort,
 		.drop = drop,

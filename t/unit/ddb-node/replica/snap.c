@@ -1,4 +1,4 @@
-/* snap: how fast a replica that is no member yet gets its snapshot, and the log that is kept for it. */
+/* snap: how fast a replica gets its snapshot, and the log that is kept for it. */
 #include "t/unit/ddb-node/node_world.h"
 
 #define ITEMS 40
@@ -89,5 +89,67 @@ TEST(the_only_replica_keeps_the_log_behind_a_snapshot_for_a_while)
 	stop();
 }
 
-CHECK_MAIN(X(the_only_replica_keeps_the_log_behind_a_snapshot_for_a_while)
+static uint64_t backlog_of(const struct peer *p)
+{
+	return p->n->store.ops->install_backlog(p->n->store.ctx);
+}
+
+/* The joiner asks for a snapshot of 400 chunks, and its store writes none. */
+static struct peer *begin_with_hung_store(void)
+{
+	struct entry_member members[] = { { 1, PX_STORAGE }, { 2, PX_STORAGE }, { 3, PX_STORAGE } };
+	struct buf config = { 0 };
+	struct peer *to;
+	char key[16];
+
+	start_with(4, 3);
+	for (unsigned i = 0; i < 400; i++) {
+		snprintf(key, sizeof key, "k%u", i);
+		send_put(key, "a", NULL, 1000);
+		CHECK_INT(answered(), RESULT_OK);
+	}
+	run(100 * STEP_US);
+	for (uint32_t id = 1; id <= JOINER; id++)
+		up(id)->n->opt.snapshot_bytes = 1000;
+	to = up(JOINER);
+	to->store_hangs = true;
+	entry_put_config(&config, 0, members, 3);
+	CHECK_INT(node_bootstrap(to->n,
+	                         &(struct msg_group_create){ .group = BASE, .table = TABLE, .schema = 1, .incarnation = JOINER,
+	                                                     .config = buf_view(&config) },
+	                         w.now), 0);
+	buf_fini(&config);
+	return to;
+}
+
+static uint64_t snapshots_sent(void)
+{
+	return up(1)->n->metrics.snapshots_sent.v + up(2)->n->metrics.snapshots_sent.v + up(3)->n->metrics.snapshots_sent.v;
+}
+
+TEST(the_sender_waits_for_a_slow_store_and_goes_on)
+{
+	struct peer *to = begin_with_hung_store();
+
+	run(30000000);
+	CHECK(backlog_of(to) > 16000 && backlog_of(to) < 20000);
+	to->store_hangs = false;
+	run(30000000);
+	CHECK_INT(store_mem_digest(to->store, BASE), store_mem_digest(leader(BASE)->store, BASE));
+	CHECK_INT(snapshots_sent(), 1);
+	stop();
+}
+
+TEST(it_waits_for_a_minute_at_most)
+{
+	struct peer *to = begin_with_hung_store();
+
+	run(70000000);
+	CHECK_INT(snapshots_sent(), 2);
+	CHECK(backlog_of(to) < 25000);
+	stop();
+}
+
+CHECK_MAIN(X(the_sender_waits_for_a_slow_store_and_goes_on) X(it_waits_for_a_minute_at_most)
+           X(the_only_replica_keeps_the_log_behind_a_snapshot_for_a_while)
            X(a_small_snapshot_gets_one_chunk_a_tick) X(a_larger_one_gets_more_up_to_a_limit))

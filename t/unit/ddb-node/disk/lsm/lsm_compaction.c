@@ -70,8 +70,10 @@ static void receive(struct bench *b, unsigned n, unsigned bytes)
 static void install_rows(struct bench *b, unsigned n, unsigned bytes)
 {
 	receive(b, n, bytes);
+	CHECK(b->store.ops->install_backlog(b->store.ctx) > n * (bytes - 30));
 	b->store.ops->install_end(b->store.ctx, G, &(struct store_meta){ .applied = 9 });
 	WAIT(b, b->installed == 1);
+	CHECK_INT(b->store.ops->install_backlog(b->store.ctx), 0);
 }
 
 TEST(a_snapshot_is_cut_into_ordinary_runs_that_stay)
