@@ -136,7 +136,7 @@ notes_are() { # IDS
 
 kill_cluster() {
 	local pid pids
-	mapfile -t pids < <(cat "$DDB_HOME/ddb.pid" "$DDB_HOME"/regions/*/ddb.pid && pgrep -f -- "--home $DDB_HOME")
+	mapfile -t pids < <(find "$DDB_HOME" -name ddb.pid -exec cat {} + && pgrep -f -- "--home $DDB_HOME")
 	kill -KILL "${pids[@]}" 2>/dev/null || :
 	for pid in "${pids[@]}"; do
 		wait_for is_dead "$pid"
@@ -208,6 +208,61 @@ kill_cluster() {
 	restores 2
 	ddb put notes '{"id":"nine"}'
 	wait_for notes_are 'new nine'
+}
+
+runs_in_format() { # 1|2: prints their number
+	local magic=('' SQLite ddbrun2)
+	find "$DDB_HOME"/node-?/store -name '*.run' -exec head -qc 7 {} + 2>/dev/null | grep -ao "${magic[$1]}" | wc -l
+}
+
+has_runs_in_format() {
+	[ "$(runs_in_format "$1")" -gt 0 ]
+}
+
+all_are_rewritten() {
+	! has_runs_in_format 1
+}
+
+counts() { # TABLE ITEMS
+	ddb status --json | jq -e --arg table "$1" --argjson n "$2" '[.cluster.tables[] | select(.name == $table).partitions[].items] | add == $n'
+}
+
+sums_of_tables() {
+	local table
+	for table in small large; do
+		ddb scan $table --consistent | cksum
+	done
+}
+
+# The old runs overlap, and have overwritten rows, tombstones and references to blob files.
+# bats test_tags=long
+@test "a home of 97854d98: its runs are rewritten in format 2, also through a kill, and keep every item" {
+	local small=(--table small --items 120000 --warmup 0) key
+	with "$OLD" cluster_start
+	wait_for "$OLD/ddb" upgrade finish
+	ddb bench "${small[@]}" --load --batch --connections 8 --duration 0
+	ddb bench --table large --items 100 --size 50000 --load --connections 4 --duration 0
+	with "$OLD" restart_with_runs
+	ddb bench "${small[@]}" --workload w --duration 1s
+	for key in $(seq -f 'user%012g' 0 5000 119999); do
+		ddb del small "$key"
+	done
+	sums_of_tables >sums
+	wait_for stores_have_all
+	with "$OLD" ddb down
+
+	up
+	assert [ "$(runs_in_format 1)" -ge 12 ]
+	refute has_runs_in_format 2
+	wait_for ddb upgrade finish
+	wait_for has_runs_in_format 2
+	kill_cluster
+	up
+	sums_of_tables | diff sums -
+	wait_for all_are_rewritten
+	sums_of_tables | diff sums -
+	wait_for counts small $((120000 - 24))
+	run -0 ddb-scrub run --level disk --limit-rate 10G
 }
 
 # bats test_tags=long
