@@ -299,7 +299,7 @@ endif
 common := $(obj)/libcommon.a $(build)/linked
 link_with = $(CC) $(werror) $(cflags) $(if $(fat),$(if $(and $(LTO),$(filter $(whole:%=$(bin)/%),$@)),-flto=$(LTO),-fno-lto)) $(1) $(LDFLAGS) -o $@.$$$$ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(libs)
 # For some sizes of sections, mold 1.10 never ends its layout.  The usual linker then takes over.
-link = $(call quiet,ld)$(folder) { $(if $(ld),(ulimit -t 5; $(call link_with,$(ld))) ||) $(call link_with); } && mv $@.$$$$ $@
+link = $(call quiet,ld)$(folder) $(if $(ld),(ulimit -t 5; $(call link_with,$(ld))) || )$(call link_with) && mv $@.$$$$ $@
 
 # Programs say which version they are of.  The tests, which are linked with the common/base/version.o of the library, need not be linked anew for that.
 $(obj)/version.o: common/base/version.c $(obj)/flags $(build)/version.txt
