@@ -2,6 +2,12 @@
 
 #include "replica/replica_impl.h"
 
+/* After a repair (repair.c), the store has rows and deletes of later entries, until the log has been replayed. */
+static bool has_later_rows(const struct group *g, const struct store_meta *meta)
+{
+	return g->install.newest > meta->clock || meta->deleted_clock > meta->clock;
+}
+
 void barrier_take(struct node *n, struct group *g, uint64_t slot)
 {
 	struct barrier *h = &g->barrier;
@@ -13,7 +19,7 @@ void barrier_take(struct node *n, struct group *g, uint64_t slot)
 	TAILQ_INSERT_TAIL(&n->barriers, g, barrier_link);
 	n->nbarriers++;
 	h->until = n->now + n->opt.barrier_us;
-	if (h->meta.applied != slot)
+	if (h->meta.applied != slot || has_later_rows(g, &h->meta))
 		barrier_release(n, g);
 	else if (n->nbarriers > BARRIER_MAX)
 		barrier_release(n, TAILQ_FIRST(&n->barriers));

@@ -173,5 +173,22 @@ TEST(a_replica_that_was_down_keeps_nothing_old)
 	stop();
 }
 
+/* A repair has left it a row of an entry that it has yet to replay. */
+TEST(a_replica_with_later_rows_keeps_nothing)
+{
+	struct peer *other;
+	uint64_t slot;
+
+	start(3);
+	put("{'pk':'p','sk':'a'}");
+	other = up(leader()->id % 3 + 1);
+	replica_find(other->n, G)->install.newest = WALL_US + 3600000000u;
+	slot = barrier();
+	run(500000);
+	CHECK_INT(ask(leader(), (struct msg_sums_read){ .slot = slot }).result, RESULT_OK);
+	CHECK(ask(other, (struct msg_sums_read){ .slot = slot }).result != RESULT_OK);
+	stop();
+}
+
 CHECK_MAIN(X(all_replicas_have_the_same_sums_while_writes_go_on) X(rows_are_kept_until_they_are_released_or_forgotten)
-	X(rows_of_a_range_are_told_when_asked_for) X(a_replica_that_was_down_keeps_nothing_old))
+	X(rows_of_a_range_are_told_when_asked_for) X(a_replica_that_was_down_keeps_nothing_old) X(a_replica_with_later_rows_keeps_nothing))
