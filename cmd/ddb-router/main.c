@@ -149,6 +149,8 @@ static void on_started(void)
 static void on_probe(void *arg, enum result result, struct route_table *t)
 {
 	(void)t;
+	if (router.stopped)
+		return;
 	if (result == RESULT_UNAVAILABLE) {
 		log_warn("memds does not answer yet");
 		route_fetch(&router, BYTES_LIT("ready?"), BYTES_NONE, on_probe, arg);
@@ -356,6 +358,7 @@ static int serve(void)
 	uv_timer_start(&tick, on_tick, RELOAD_MS, RELOAD_MS);
 	route_fetch(&router, BYTES_LIT("ready?"), BYTES_NONE, on_probe, NULL);
 	code = daemon_run(&d, drain, NULL);
+	route_stop(&router);
 	forward_stop(forward);
 	principals_feed_close(feed);
 	cluster_watch_close(&cluster_file);

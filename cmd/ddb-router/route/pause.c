@@ -23,7 +23,7 @@ static void on_end(uv_timer_t *t)
 	p->then(p->arg);
 }
 
-void pause_for(uv_loop_t *loop, uint64_t ms, void (*then)(void *arg), void *arg)
+struct pause *pause_for(uv_loop_t *loop, uint64_t ms, void (*then)(void *arg), void *arg)
 {
 	struct pause *p = mem_new(sizeof *p);
 
@@ -32,4 +32,10 @@ void pause_for(uv_loop_t *loop, uint64_t ms, void (*then)(void *arg), void *arg)
 	uv_timer_init(loop, &p->timer);
 	p->timer.data = p;
 	uv_timer_start(&p->timer, on_end, ms, 0);
+	return p;
+}
+
+void pause_cancel(struct pause *p)
+{
+	uv_close((uv_handle_t *)&p->timer, on_closed);
 }

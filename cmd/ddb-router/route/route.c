@@ -267,6 +267,8 @@ struct lookup {
 	uint32_t changes;                                            /* as in struct route_table */
 	void (*done)(void *arg, enum result, struct route_table *t); /* may be NULL */
 	void *arg;
+	struct pause *pause;     /* before its next try */
+	LIST_ENTRY(lookup) link; /* in paused_lookups, meanwhile */
 };
 
 static void send_lookup(void *lookup);
@@ -280,13 +282,31 @@ static void finish(struct lookup *a, enum result result, struct route_table *t)
 	free(a);
 }
 
+static void retry(void *lookup)
+{
+	LIST_REMOVE((struct lookup *)lookup, link);
+	send_lookup(lookup);
+}
+
 static void retry_or_give_up(struct lookup *a)
 {
-	if (clock_ms() >= a->deadline_ms) {
+	if (a->r->stopped || clock_ms() >= a->deadline_ms) {
 		finish(a, RESULT_UNAVAILABLE, NULL);
 		return;
 	}
-	pause_for(a->r->loop, wait_backoff(MISS_RETRY_MS_MIN, MISS_RETRY_MS_MAX, a->retries++ / 3), send_lookup, a);
+	a->pause = pause_for(a->r->loop, wait_backoff(MISS_RETRY_MS_MIN, MISS_RETRY_MS_MAX, a->retries++ / 3), retry,
+	                     a);
+	LIST_INSERT_HEAD(&a->r->paused_lookups, a, link);
+}
+
+void route_stop(struct router *r)
+{
+	r->stopped = true;
+	for (struct lookup *a; (a = LIST_FIRST(&r->paused_lookups)) != NULL;) {
+		LIST_REMOVE(a, link);
+		pause_cancel(a->pause);
+		finish(a, RESULT_UNAVAILABLE, NULL);
+	}
 }
 
 /* A table that is new may be missing from a map that is out of date. */

@@ -2,6 +2,7 @@
 #ifndef ROUTER_ROUTE_ROUTER_H
 #define ROUTER_ROUTE_ROUTER_H
 
+#include <sys/queue.h>
 #include <uv.h>
 
 #include "base/metrics.h"
@@ -75,8 +76,10 @@ struct router {
 	uint64_t nodes_version;
 	struct call_window *windows; /* route/call_window.h */
 	uint64_t doubt_ms;           /* since when memds has said that its map may be out of date; 0: it does not */
-	uint32_t round_robin;        /* a counter for choosing replicas */
-	bool ignores_latency;        /* that choice does not depend on time, for tests */
+	LIST_HEAD(, lookup) paused_lookups;
+	bool stopped;         /* by route_stop */
+	uint32_t round_robin; /* a counter for choosing replicas */
+	bool ignores_latency; /* that choice does not depend on time, for tests */
 	struct outcomes outcomes;
 	struct key_hasher *hasher;
 	const char *region, *account;
