@@ -8,9 +8,9 @@
 
 /*
  * A relay may hold so much, however long it cannot write or reach a peer.  The table has few partitions, and each of
- * them may have some pages under way.
+ * them may have some pages under way.  Half of HEAP_BYTES is for the 64 small pages that may wait for locked items.
  */
-#define HEAP_BYTES (64 << 10)
+#define HEAP_BYTES (128 << 10)
 #define HEAP_PAGES 24
 
 struct host {
