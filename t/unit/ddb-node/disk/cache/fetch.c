@@ -168,7 +168,7 @@ TEST(what_has_left_the_page_cache_is_fetched_from_the_disk)
 		read_word(f, file, &a[i], 16384 * i + 8192);
 		fetch_release(a[i].wait);
 	}
-	printf("# %u of %u reads have missed\n", missed, READS);
+	printf("# %u of %d reads have missed\n", missed, READS);
 	close(fd);
 	fetch_close(file);
 	fetch_free(f);

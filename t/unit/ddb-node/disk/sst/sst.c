@@ -84,7 +84,7 @@ static int judge(struct run *r, unsigned i)
 	struct buf got = { 0 };
 	int may = run_may_have_key(r, run_hash(key)), found = may < 0 ? -1 : run_get(r, key, run_hash(key), &got);
 	int sized = found < 0 ? -1 : run_worth(r, key, run_hash(key), &worth);
-	bool right = found == row[i].there && sized == found &&
+	bool right = (found > 0) == row[i].there && sized == found &&
 	             (!found ||
 	              (may && bytes_eq(buf_view(&got), value) && worth.bytes == real.bytes && worth.rows == real.rows));
 
