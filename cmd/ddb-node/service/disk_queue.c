@@ -120,6 +120,10 @@ static struct disk_request *admit(struct node *n, uint64_t table, const struct s
 	struct disk_queue *q = queue_of(n);
 	struct disk_table *t = find_table(q, table);
 
+	if (replica_is_over(n)) {
+		refuse(n, r, RESULT_NOT_READY, NULL);
+		return NULL;
+	}
 	if (!has_room(q, t, r->body.n)) {
 		refuse(n, r, RESULT_OVERLOADED, "too many requests wait for the disk");
 		return NULL;
