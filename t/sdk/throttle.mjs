@@ -2,7 +2,7 @@
 // Prints one "ok ..." line a step.  The table must have used up its burst.
 import assert from "node:assert/strict";
 import {
-  BatchWriteItemCommand, DynamoDBClient, ProvisionedThroughputExceededException, PutItemCommand, ScanCommand, TransactionCanceledException,
+  BatchWriteItemCommand, DynamoDBClient, paginateScan, ProvisionedThroughputExceededException, PutItemCommand, TransactionCanceledException,
   TransactWriteItemsCommand,
 } from "@aws-sdk/client-dynamodb";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -53,8 +53,11 @@ for (let i = 0; i < 10 || cancelled === 0; i++) {
 }
 console.log("ok transactions");
 
-const { Items } = await client.send(new ScanCommand({ TableName, ConsistentRead: true, ProjectionExpression: "k" }));
-const keys = new Set(Items.map((i) => i.k.S));
+// The items that have used up the burst may fill a page.
+const keys = new Set();
+for await (const { Items } of paginateScan({ client }, { TableName, ConsistentRead: true, ProjectionExpression: "k" })) {
+  for (const { k } of Items) keys.add(k.S);
+}
 for (let i = 0; i < 20; i++) assert(keys.has(`put-${i}`));
 for (let i = 0; i < 10; i++) assert(keys.has(`tx-${i}-a`) && keys.has(`tx-${i}-b`));
 for (let i = 0; i < 25; i++) assert(keys.has(`batch-${i}`));
