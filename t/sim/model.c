@@ -700,6 +700,7 @@ void model_page(struct sim *s, struct op *op, uint32_t id, const struct msg_page
 	struct bytes rest = m->items, item;
 	unsigned count = 0, last = 0, at;
 	uint64_t slot, floor = op->floor;
+	bool whole = !m->more && m->paused.n == 0; /* a router would go on after a pause among tombstones */
 
 	for (; msg_list_next(&rest, &item); count++) {
 		unsigned key = key_in_item(s, g, item);
@@ -718,9 +719,9 @@ void model_page(struct sim *s, struct op *op, uint32_t id, const struct msg_page
 		wrong(s, g, 0, id, "a page of another length than it says");
 	for (unsigned k = 0; k < SIM_KEYS; k++)
 		if (op->local)
-			p->covered[k] |= !m->more && k / SIM_COLLECTION == op->key[0] / SIM_COLLECTION;
+			p->covered[k] |= whole && k / SIM_COLLECTION == op->key[0] / SIM_COLLECTION;
 		else
-			p->covered[k] = !m->more || (op->reverse ? k >= last : k <= last);
+			p->covered[k] = whole || (count > 0 && (op->reverse ? k >= last : k <= last));
 	slot = find_page(g, p, floor);
 	if (slot == SIM_NEVER)
 		wrong(s, g, 0, id, "a page that fits no state");
