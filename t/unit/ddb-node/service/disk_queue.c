@@ -181,7 +181,7 @@ TEST(a_node_that_stops_answers_all_that_wait)
 		run(STEP_US);
 	CHECK(w.answers == count && w.now < sent + DISK_QUEUE_WAIT_US_MAX);
 	send_get(p, (struct msg_get){ .consistent = 0 }, "late");
-	CHECK(w.answers == count + 1 && counted()->disk_waited.v == count);
+	CHECK(w.answers == count + 1 && service_metrics(p->n)->disk_waited.v == count);
 	CHECK_INT(store_mem_reads(p->store)->waits, 0);
 	stop();
 }
