@@ -600,7 +600,7 @@ void snap_on_rows(struct node *n, struct bytes body);
 void snap_on_got(struct node *n, struct bytes body);
 void snap_tick(struct node *n);
 void snap_flush(struct node *n);
-bool snap_store_is_behind(const struct node *n); /* it is to get no more rows of snapshots for now */
+bool snap_store_is_behind(const struct node *n); /* too many rows of snapshots wait for the store */
 void snap_durable(struct node *n);               /* more of the log is durable */
 void snap_installed(struct node *n, struct group *g, const struct store_meta *meta);
 void snap_forget_rows(struct group *g);                   /* free what was noted of the rows received */

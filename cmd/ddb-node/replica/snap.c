@@ -16,7 +16,7 @@
 #define GENTLE_CHUNKS_MAX 16u
 #define SNAP_PATIENCE_US 3000000u
 #define BACKLOG_CHUNKS_MAX 16u   /* that wait for the store; beyond that, senders get no acknowledgements */
-#define BACKLOG_US_MAX 60000000u /* then the sender is not kept waiting, because its cursor holds disk space */
+#define BACKLOG_US_MAX 60000000u /* a sender waits so long at most, because its cursor holds disk space */
 #define JOIN_US 60000000u        /* after its snapshot, a future member is named in a configuration within this time */
 #define REPAIR_PARTS 4u          /* parts that repairs read in one tick */
 

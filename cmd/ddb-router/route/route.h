@@ -88,7 +88,7 @@ struct net_peer *route_peer(const struct router *r, uint32_t replica); /* NULL i
  */
 bool route_read_answer(struct router *r, unsigned type, struct bytes body, struct msg_route *m);
 void route_init(struct router *r);
-void route_stop(struct router *r); /* before the connections close: lookups fail now instead of being retried */
+void route_stop(struct router *r); /* call it before the connections close; route_fetch then retries no lookup */
 void route_fini(struct router *r);
 
 /* --- route_whole.c ------------------------------------------------------------------------------------------------ */

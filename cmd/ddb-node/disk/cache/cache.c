@@ -21,7 +21,7 @@ struct queue {
 
 struct bucket {
 	struct cache_item *first;
-	uint32_t turned_away; /* the tag of the last block that was */
+	uint32_t turned_away; /* the tag of the last block that `admits` has refused */
 };
 
 struct cache {

@@ -35,7 +35,7 @@ struct readers {
 	void *arg;
 	struct reader reader[READERS_MAX];
 	unsigned n, max; /* the loop's own */
-	int policy; /* of scheduling, that the process began with.  The loop's changes with its load (batching.h) */
+	int policy;      /* the threads' scheduling policy; they must not inherit the loop's SCHED_BATCH (batching.h) */
 
 	pthread_mutex_t lock; /* of the rest */
 	/* A stack: the thread that has rested least still has its memory in the processor's cache. */

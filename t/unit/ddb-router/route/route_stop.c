@@ -1,4 +1,4 @@
-/* route_stop: no lookup outlasts the router's connections. */
+/* route_stop: no lookup of route_fetch outlasts the router's connections. */
 #include "t/unit/ddb-router/api_fixture.h"
 
 static struct fixture f;
