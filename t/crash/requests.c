@@ -26,7 +26,7 @@
 struct write {
 	uint64_t id;
 	size_t submitted, acknowledged;
-	uint64_t rank;                           /* among the acknowledgements, which come in the order of the log */
+	uint64_t rank;                           /* its place among the acknowledged writes; see took */
 	bool refused, answered;
 };
 
@@ -111,7 +111,11 @@ static struct bytes key_name(int k, char out[16])
 
 /* --- answers ---------------------------------------------------------------------------------------------------------- */
 
-static void took(struct requests *l, int f, uint16_t result)
+/*
+ * Entries are acknowledged in the order of the log, and get even ranks.  A delete that finds no item has no slot, and may be
+ * answered after later entries.  It keeps the odd rank of its submission, behind all that was acknowledged by then.
+ */
+static void took(struct requests *l, int f, uint16_t result, uint64_t slot)
 {
 	struct group_model *g = &l->group[l->flight[f].group];
 	size_t now = l->moment(l->moment_arg);
@@ -128,7 +132,9 @@ static void took(struct requests *l, int f, uint16_t result)
 	switch (result) {
 	case RESULT_OK:
 		w->acknowledged = now;
-		w->rank = ++l->counts.acknowledged;
+		l->counts.acknowledged++;
+		if (slot > 0)
+			w->rank = 2 * l->counts.acknowledged;
 		break;
 	case RESULT_UNKNOWN:
 	case RESULT_INTERNAL:
@@ -215,9 +221,9 @@ static void answered(void *arg, uint64_t rid, unsigned type, struct bytes body)
 		if (l->flight[f].rid != rid)
 			continue;
 		if (type == MSG_written && msg_get_written(body, &w, MSG_VERSION))
-			took(l, f, w.result);
+			took(l, f, w.result, w.slot);
 		else if (type == MSG_done && msg_get_done(body, &d, MSG_VERSION))
-			took(l, f, d.result);
+			took(l, f, d.result, 0);
 		else
 			assert(!"an answer of another kind");
 		return;
@@ -286,7 +292,8 @@ static void write_one(struct requests *l, struct rig *h, int g, int k)
 	int f;
 
 	key->w = mem_resize(key->w, (key->n + 1) * sizeof *key->w);
-	key->w[key->n] = (struct write){ .id = delete ? 0 : ++l->ids, .submitted = l->moment(l->moment_arg), .acknowledged = NEVER };
+	key->w[key->n] = (struct write){ .id = delete ? 0 : ++l->ids, .submitted = l->moment(l->moment_arg), .acknowledged = NEVER,
+	                                 .rank = 2 * l->counts.acknowledged + 1 };
 	name = key_name(k, text);
 	key_begin(&at, l->hasher, (struct value){ .tag = ITEM_S, .body = name });
 	op.key = buf_view(&at);
