@@ -175,7 +175,7 @@ static int loop(struct server *s, const struct cluster *c, int ready_fd, int lif
 		log_err("cannot make an event loop: %m");
 		return DDB_EXIT_IO;
 	}
-	net = host_watch_answer(&s->loop, s->h->home, c, HOST_WATCH_HOSTD);
+	net = host_watch_answer(&s->loop, s->h->home, c, CLUSTER_HOSTD);
 	net_on_metrics(net, stats_print, s->h->stats);
 	uv_timer_init(&s->loop, &s->second);
 	s->second.data = s->h->stats;

@@ -14,6 +14,7 @@
 #include "budget/budget.h"
 #include "cluster/cluster_watch.h"
 #include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home_memory.h"
 #include "forward.h"
 #include "full.h"
@@ -329,7 +330,7 @@ static int serve(void)
 	router.principals = principals_new(router.account);
 	router.memds = listen_dial(&d, &d.cluster.memds, NET_MEMDS, "memds");
 	router.autoadmin = listen_dial(&d, &d.cluster.autoadmin, NET_AUTOADMIN, "autoadmin");
-	router.no_archive = d.cluster.archive.url == NULL && daemon_spans_hosts(d.home, &d.cluster);
+	router.no_archive = d.cluster.archive.url == NULL && here_lacks_some(d.home, &d.cluster);
 	router.archive = listen_dial(&d, &archive, NET_TOOL, "archive");
 	if (router.memds == NULL || router.autoadmin == NULL || router.archive == NULL || !open_api())
 		return DDB_EXIT_USAGE;

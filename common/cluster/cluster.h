@@ -35,6 +35,8 @@
 #define CLUSTER_ROUTER "DDB_ROUTER"             /* in ddb-archive's environment: the URL of its host's router */
 #define CLUSTER_RELAY "unix:run/relay.sock"     /* where ddb-relay answers ddb-router and tools, in every home */
 #define CLUSTER_GAC "unix:run/gac.sock"
+#define CLUSTER_HOSTD "unix:run/hostd.sock"
+#define CLUSTER_SUPERVISOR "unix:run/supervisor.sock"
 #define CLUSTER_THROTTLE "throttle" /* this empty file in the home is equivalent to the line "gac " CLUSTER_GAC */
 
 struct cluster_host {

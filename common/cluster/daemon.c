@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/log_queue.h"
 #include "base/mem.h"
+#include "cluster/here.h"
 #include "cluster/host_cert.h"
 #include "cluster/host_watch.h"
 #include "net/net_addr.h"
@@ -151,7 +152,7 @@ static size_t own_index(const struct daemon *d, const struct cluster_addrs *a)
 {
 	if (a->n > 1)
 		for (size_t i = 0; i < a->n; i++)
-			if (daemon_is_here(d->home, a->v[i]))
+			if (here_has_addr(d->home, a->v[i]))
 				return i;
 	return 0;
 }
@@ -328,34 +329,6 @@ char *daemon_addr(const struct daemon *d, const char *addr)
 	return cluster_addr(d->home, addr);
 }
 
-static bool can_listen(const char *home, const char *addr)
-{
-	char *whole = cluster_addr(home, addr);
-	struct net_addr a;
-	bool here = net_addr_init(&a, whole) == 0 && net_addr_is_here(&a);
-
-	net_addr_fini(&a);
-	free(whole);
-	return here;
-}
-
-bool daemon_is_here(const char *home, const char *addr)
-{
-	char *own = strncmp(addr, "tls:", 4) == 0 ? host_cert_addr(home) : NULL;
-	bool here = own != NULL ? cluster_is_at(addr, own) : can_listen(home, addr);
-
-	free(own);
-	return here;
-}
-
-bool daemon_has_relay(const char *home, const struct cluster *c)
-{
-	for (size_t i = 0; c->peers_n > 0 && i < c->router.n; i++)
-		if (daemon_is_here(home, c->router.v[i]))
-			return true;
-	return false;
-}
-
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a)
 {
 	return a->n > 0 ? a->v[own_index(d, a)] : NULL;
@@ -391,22 +364,6 @@ struct net_peer *daemon_dial(const struct daemon *d, const struct cluster_addrs 
 struct net_peer *daemon_dial_gac(const struct daemon *d)
 {
 	return dial_all(d, &daemon_cluster(d)->gac, NET_GAC, true);
-}
-
-bool daemon_spans_hosts(const char *home, const struct cluster *c)
-{
-	const struct cluster_addrs *kinds[] = { &c->memds, &c->autoadmin, &c->router, &c->gac };
-
-	if (c->hosts_n > 0)
-		return true;
-	for (size_t i = 0; i < c->nodes_n; i++)
-		if (!daemon_is_here(home, c->nodes[i].addr))
-			return true;
-	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-		for (size_t k = 0; k < kinds[i]->n; k++)
-			if (!daemon_is_here(home, kinds[i]->v[k]))
-				return true;
-	return false;
 }
 
 /* --- links */

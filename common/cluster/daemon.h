@@ -102,15 +102,6 @@ void daemon_follow(struct daemon *d, void (*follow)(void *arg), void *arg);
 
 /* An address of the cluster file, made absolute; to be freed. */
 char *daemon_addr(const struct daemon *d, const char *addr);
-/*
- * Can a process of this host listen at this address of the cluster file?  If its host name cannot be resolved, logs
- * that and returns false.  A host that is listed by its key looks nothing up: its certificate has its address.
- */
-bool daemon_is_here(const char *home, const char *addr);
-/* Does the cluster have an address on another host?  One that lists its hosts may get one at any time, so it counts. */
-bool daemon_spans_hosts(const char *home, const struct cluster *c);
-/* Does a relay belong on this host?  One runs beside each router of a cluster with peers. */
-bool daemon_has_relay(const char *home, const struct cluster *c);
 /* The first of these addresses at which this host can listen, else the first of all; NULL if there is none. */
 const char *daemon_own(const struct daemon *d, const struct cluster_addrs *a);
 /*

@@ -21,7 +21,7 @@
 #include "base/opt.h"
 #include "base/wait.h"
 #include "cli/quote.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home_memory.h"
 
 #define PID_FILE "ddb.pid"
@@ -345,7 +345,7 @@ static bool has_lost(const char *home, const struct cluster_node *n)
 
 	free(identity);
 	free(mark);
-	return lost && daemon_is_here(home, n->addr);
+	return lost && here_has_addr(home, n->addr);
 }
 
 /* Is this the first node of its zone, and have all nodes of the zone lost their identity? */

@@ -17,8 +17,8 @@ static const struct {
 } locals[] = {
 	{ "archive", CLUSTER_ARCHIVE, false },
 	{ "relay", CLUSTER_RELAY, false },
-	{ "hostd", HOST_WATCH_HOSTD, true },
-	{ "supervisor", HOST_WATCH_SUPERVISOR, true },
+	{ "hostd", CLUSTER_HOSTD, true },
+	{ "supervisor", CLUSTER_SUPERVISOR, true },
 };
 
 struct host_watch {

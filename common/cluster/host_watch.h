@@ -9,9 +9,6 @@
 #include "cluster/cluster.h"
 #include "net/net.h"
 
-#define HOST_WATCH_HOSTD "unix:run/hostd.sock"
-#define HOST_WATCH_SUPERVISOR "unix:run/supervisor.sock"
-
 struct daemon;
 struct host_watch;
 

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "base/opt.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home.h"
 #include "net/port_share.h"
 
@@ -64,7 +64,7 @@ char *routers_addr(const char *home, const struct cluster *c, unsigned number)
 	if (number > 1 && stands_for_all(c))
 		return further_addr(number);
 	for (size_t i = 0; i < c->router.n; i++)
-		if (daemon_is_here(home, c->router.v[i]) && --number == 0)
+		if (here_has_addr(home, c->router.v[i]) && --number == 0)
 			return mem_str(c->router.v[i]);
 	return NULL;
 }

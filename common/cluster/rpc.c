@@ -102,7 +102,7 @@ void rpc_wait(struct rpc *l, size_t most)
 
 /* --- peers */
 
-/* Unlike daemon_is_here it looks up no name, because a name server may hang, too. */
+/* Unlike here_has_addr it looks up no name, because a name server may hang, too. */
 static bool is_here(const struct rpc *l, const char *addr)
 {
 	char *own = strncmp(addr, "tls:", 4) == 0 ? host_cert_addr(l->home) : NULL;

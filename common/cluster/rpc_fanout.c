@@ -7,9 +7,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home.h"
-#include "cluster/host_watch.h"
 #include "cluster/routers.h"
 #include "cluster/rpc_admin.h"
 #include "cluster/rpc_impl.h"
@@ -113,10 +112,10 @@ struct rpc_fanout *rpc_fanout_everyone(const char *home, const struct cluster *c
 	for (size_t i = 0; i < c->gac.n; i++)
 		if (has_gac(home, c->gac.v[i]))
 			init_numbered(&asks[k++], home, "gac", i, c->gac.n, c->gac.v[i], type);
-	if (daemon_has_relay(home, c)) /* those of other hosts cannot be asked */
+	if (here_has_relay(home, c)) /* those of other hosts cannot be asked */
 		init_numbered(&asks[k++], home, "relay", 0, 1, CLUSTER_RELAY, type);
-	if (c->hosts_n > 0 && home_has(home, &HOST_WATCH_HOSTD[strlen("unix:")]))
-		init_numbered(&asks[k++], home, "hostd", 0, 1, HOST_WATCH_HOSTD, type);
+	if (c->hosts_n > 0 && home_has(home, &CLUSTER_HOSTD[strlen("unix:")]))
+		init_numbered(&asks[k++], home, "hostd", 0, 1, CLUSTER_HOSTD, type);
 	for (size_t i = 0; i < routers; i++)
 		asks[k++] = last[i];
 	free(last);

@@ -12,7 +12,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/locate.h"
 
 #define CONFLICTS_MS 10000 /* how long a plan is run again while other commands change its records */
@@ -256,7 +256,7 @@ static int create_seal(const struct records *r)
 		log_err("%s", why);
 		return DDB_EXIT_IO;
 	}
-	if (created > 0 && daemon_spans_hosts(r->home, &r->cluster))
+	if (created > 0 && here_lacks_some(r->home, &r->cluster))
 		log_warn("created %s/" ACCESS_SEAL_FILE ": copy it into the home of each other host (`scp -p`); until "
 		         "then their routers accept only root keys",
 		         r->home);

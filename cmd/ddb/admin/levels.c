@@ -8,7 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home.h"
 #include "cluster/routers.h"
 #include "cluster/rpc_admin.h"
@@ -80,7 +80,7 @@ int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct 
 			            rpc_level(l, others[k].a->v[i]));
 	routers_fini(&routers);
 	/* The relay and archive of another host cannot be asked, and have the version of that host's router. */
-	if (daemon_has_relay(home, c))
+	if (here_has_relay(home, c))
 		add_process(out, mem_str("relay " CLUSTER_RELAY), rpc_level(l, CLUSTER_RELAY));
 	if (has_archive(home))
 		add_process(out, mem_str("archive " CLUSTER_ARCHIVE), rpc_level(l, CLUSTER_ARCHIVE));

@@ -20,7 +20,7 @@
 #include "base/out.h"
 #include "base/spawn.h"
 #include "cli/quote.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home_region.h"
 #include "cluster/routers.h"
 #include "cluster/rpc.h"
@@ -170,7 +170,7 @@ static const char *listed_address(const struct job *j, const char *name)
 
 	for (size_t k = 0; k < ARRAY_LEN(kinds); k++)
 		for (size_t i = 0; strcmp(name, kinds[k].name) == 0 && i < kinds[k].a->n; i++)
-			if (daemon_is_here(j->home, kinds[k].a->v[i]))
+			if (here_has_addr(j->home, kinds[k].a->v[i]))
 				return kinds[k].a->v[i];
 	if (strcmp(name, "relay") == 0)
 		return CLUSTER_RELAY;

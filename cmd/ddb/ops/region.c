@@ -15,7 +15,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cli/report.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home_region.h"
 #include "cluster/locate.h"
 #include "cluster/rpc_admin.h"
@@ -58,7 +58,7 @@ static int edit_file(const struct job *j, const char *home, bool (*change)(const
 
 static void mention_other_hosts(const struct job *j)
 {
-	if (daemon_spans_hosts(j->home, &j->cluster))
+	if (here_lacks_some(j->home, &j->cluster))
 		log_info("note: this has changed only %s/cluster; run the same command on each other host of the "
 		         "cluster",
 		         j->home);
@@ -228,7 +228,7 @@ static int add(struct job *j)
 	cluster_fini(&j->cluster);
 	if (cluster_load(j->home, &j->cluster) != 0)
 		return DDB_EXIT_IO;
-	if (!stopped && daemon_has_relay(j->home, &j->cluster))
+	if (!stopped && here_has_relay(j->home, &j->cluster))
 		return test_peer(j);
 	log_info("note: no relay runs on this host, so the peer was not tested");
 	return DDB_EXIT_DONE;

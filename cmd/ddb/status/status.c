@@ -15,7 +15,7 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "base/wait.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "cluster/host_watch.h"
@@ -123,7 +123,7 @@ static bool are_only_dead_left(void *arg)
 /* Daemons may run without a supervisor, and that of an earlier version has no socket. */
 static struct rpc_fanout *add_supervisor(const struct status *s, struct rpc_fanout *asks, size_t *n)
 {
-	char *addr = cluster_addr(s->home, HOST_WATCH_SUPERVISOR);
+	char *addr = cluster_addr(s->home, CLUSTER_SUPERVISOR);
 
 	if (status_ports_accepts(addr))
 		MEM_PUSH(asks, *n,
@@ -150,7 +150,7 @@ static void add_process(struct status *s, const struct rpc_fanout *ask)
 	s->up++;
 	read_process(p, m.text);
 	link_faults_read(&s->links, p->name, m.text);
-	p->here = s->links.n > links_before && p->host != NULL && daemon_is_here(s->home, p->host);
+	p->here = s->links.n > links_before && p->host != NULL && here_has_addr(s->home, p->host);
 }
 
 static void set_apart(struct status *s, const char *kind, struct status_process *to)

@@ -9,7 +9,7 @@
 
 #include "admin/children.h"
 #include "base/clock.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "net/net_addr.h"
 #include "status/status.h"
 
@@ -78,7 +78,7 @@ static void find_pids(struct status *s)
 
 		if (p->up || p->host == NULL || p->absence == STATUS_UNREACHABLE)
 			continue;
-		p->here = daemon_is_here(s->home, p->host);
+		p->here = here_has_addr(s->home, p->host);
 		if (!p->here || p->absence != STATUS_HANGS || s->supervisor == 0)
 			continue;
 		if (all.n == 0)

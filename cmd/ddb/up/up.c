@@ -23,6 +23,7 @@
 #include "base/spawn.h"
 #include "client/client.h"
 #include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home_memory.h"
 #include "cluster/home_region.h"
 #include "cluster/rpc_admin.h"
@@ -369,7 +370,7 @@ static void add_children(struct up *u)
 	if (up_wants_relay(u))
 		up_add_relay(u);
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
-		if (daemon_is_here(u->home, u->cluster.nodes[i].addr))
+		if (here_has_addr(u->home, u->cluster.nodes[i].addr))
 			up_add_node(u, u->cluster.nodes[i].name);
 }
 

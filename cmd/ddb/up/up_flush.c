@@ -11,7 +11,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home.h"
 #include "os/compat.h"
 #include "up/up.h"
@@ -46,7 +46,7 @@ int up_flush_report(const char *home)
 
 	if (!home_has(home, NOTE))
 		return DDB_EXIT_DONE;
-	hosts = cluster_load(home, &c) == 0 && daemon_spans_hosts(home, &c) && c.hosts_n != 1;
+	hosts = cluster_load(home, &c) == 0 && here_lacks_some(home, &c) && c.hosts_n != 1;
 	cluster_fini(&c);
 	if (hosts) {
 		log_warn(

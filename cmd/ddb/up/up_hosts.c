@@ -1,7 +1,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home.h"
 #include "cluster/rpc_admin.h"
 #include "join/join_file.h"
@@ -14,7 +14,7 @@ static size_t count_here(const struct up *u, const struct cluster_addrs *a)
 	size_t here = 0;
 
 	for (size_t i = 0; i < a->n; i++)
-		here += daemon_is_here(u->home, a->v[i]);
+		here += here_has_addr(u->home, a->v[i]);
 	return here;
 }
 
@@ -30,10 +30,10 @@ int up_hosts_find(struct up *u)
 	size_t here = 0;
 
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
-		here += daemon_is_here(u->home, u->cluster.nodes[i].addr);
+		here += here_has_addr(u->home, u->cluster.nodes[i].addr);
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		here += count_here(u, kinds[i]);
-	u->hosts = daemon_spans_hosts(u->home, &u->cluster);
+	u->hosts = here_lacks_some(u->home, &u->cluster);
 	u->router = up_hosts_here(u, &u->cluster.router);
 	if (here > 0)
 		return 0;

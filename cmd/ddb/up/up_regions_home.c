@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "client/client_libcurl.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home_region.h"
 #include "up/up_regions.h"
 
@@ -107,7 +107,7 @@ int up_regions_admit(const struct up *u)
 		log_err("%s/cluster needs the line \"region NAME\" for several regions", u->home);
 	else if (u->regions.n > 0 && strcmp(c.region, u->regions.v[0]) != 0)
 		log_err("--regions must begin with %s, which is the region of %s", c.region, u->home);
-	else if (daemon_spans_hosts(u->home, &c))
+	else if (here_lacks_some(u->home, &c))
 		log_err("the cluster of %s spans several hosts; add its peers with `ddb region add`", u->home);
 	else
 		code = c.level < FORMAT_LEVEL_GLOBAL_TABLES && home_has(u->home, "started") ? raise_level(u) : 0;

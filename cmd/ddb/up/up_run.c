@@ -16,7 +16,7 @@
 #include "base/wait.h"
 #include "client/client.h"
 #include "client/client_http.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home.h"
 #include "cluster/host_watch.h"
 #include "cluster/rpc_admin.h"
@@ -325,7 +325,7 @@ static void follow_cluster(struct up *u)
 	cluster_fini(&u->cluster);
 	u->cluster = now;
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
-		if (daemon_is_here(u->home, u->cluster.nodes[i].addr))
+		if (here_has_addr(u->home, u->cluster.nodes[i].addr))
 			follow_node(u, u->cluster.nodes[i].name);
 	for (enum up_control k = UP_CONTROL_MEMDS; u->cluster.hosts_n > 0 && k < UP_CONTROLS; k++)
 		if (up_wants_control(u, k) && !revive(u, up_control_name(k))) {
@@ -480,7 +480,7 @@ static void start_watchers(struct up *u)
 
 static int supervise(struct up *u)
 {
-	struct net *net = host_watch_answer(&u->loop, u->home, &u->cluster, HOST_WATCH_SUPERVISOR);
+	struct net *net = host_watch_answer(&u->loop, u->home, &u->cluster, CLUSTER_SUPERVISOR);
 
 	u->start_ms = clock_ms();
 	start_watchers(u);

@@ -7,7 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 #include "cluster/home.h"
 #include "os/compat.h"
 #include "up/up.h"
@@ -59,7 +59,7 @@ static void on_timer(uv_timer_t *t)
 {
 	struct up *u = t->data;
 
-	if (u->cluster.nodes_n > 0 && daemon_is_here(u->home, u->cluster.nodes[0].addr))
+	if (u->cluster.nodes_n > 0 && here_has_addr(u->home, u->cluster.nodes[0].addr))
 		start(u, false);
 }
 

@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "../net/net_world.h"
-#include "cluster/daemon.h"
+#include "cluster/here.h"
 
 #define DAY_S 86400
 
@@ -94,7 +94,7 @@ TEST(the_key_stays_and_names_the_host)
 	CHECK(host_cert_self(h.dir, &h.c) == h.c.hosts);
 	CHECK(stat(path_of(&h, HOST_CERT_OWN), &st) == 0 && (st.st_mode & 0777) == 0600);
 	addr = mem_fmt("tls:%s:1", own_host());
-	CHECK(daemon_is_here(h.dir, addr) && !daemon_is_here(h.dir, "tls:127.0.0.1:1"));
+	CHECK(here_has_addr(h.dir, addr) && !here_has_addr(h.dir, "tls:127.0.0.1:1"));
 	free(addr);
 	home_fini(&h);
 }
