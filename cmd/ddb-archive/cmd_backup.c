@@ -8,7 +8,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/out.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "cmd.h"
 #include "data/namespace.h"
 #include "format/backup.h"

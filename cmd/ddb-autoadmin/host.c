@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "cluster/trouble.h"
+#include "calls/trouble.h"
 #include "host_nodes.h"
 
 struct host_peer {

@@ -2,7 +2,7 @@
 #ifndef AUTOADMIN_HOST_H
 #define AUTOADMIN_HOST_H
 
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "core.h"
 
 struct host;

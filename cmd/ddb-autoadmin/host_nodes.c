@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 
 static bool next_listed(struct bytes *rest, struct msg_node *n)
 {

@@ -12,7 +12,7 @@
 #ifndef CANARY_ACKED_H
 #define CANARY_ACKED_H
 
-#include "cluster/availability.h"
+#include "home/availability.h"
 #include "probe.h"
 
 #define ACKED_KEYS (PROBE_KEYS + 1)

@@ -14,7 +14,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "beacon.h"
-#include "cluster/canaries.h"
+#include "home/canaries.h"
 
 #define BEAT_US 1000000u
 #define DEADLINE_MS 900 /* a later answer counts as a failure, so the next probe is on time */

@@ -12,7 +12,7 @@
 #include "base/out.h"
 #include "base/wait.h"
 #include "client/client.h"
-#include "cluster/home.h"
+#include "home/home.h"
 #include "json/json.h"
 
 struct check {

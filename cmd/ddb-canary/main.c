@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "canary.h"
 #include "check.h"
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "os/reaper.h"
 #include "page.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cluster/home.h"
+#include "home/home.h"
 
 #define CLIENT_USES 60 /* then a new connection is made */
 

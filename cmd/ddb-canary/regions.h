@@ -6,7 +6,7 @@
 #define CANARY_REGIONS_H
 
 #include "client/client.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "failover.h"
 
 struct regions_options {

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
-#include "cluster/metrics_merge.h"
+#include "calls/metrics_merge.h"
 
 #define EVERY_US 5000000u
 #define WAIT_MS 1000

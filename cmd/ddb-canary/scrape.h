@@ -6,7 +6,7 @@
 #define CANARY_SCRAPE_H
 
 #include "canary.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 
 struct scrape {
 	struct canary *canary;

@@ -5,7 +5,7 @@
 #ifndef CANARY_SUMMARY_H
 #define CANARY_SUMMARY_H
 
-#include "cluster/availability.h"
+#include "home/availability.h"
 
 #define SUMMARY_DAYS 90
 #define SUMMARY_SLOTS (AVAILABILITY_DAY_SECONDS / AVAILABILITY_SECONDS)

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "cluster/availability.h"
+#include "home/availability.h"
 
 enum tally_op { TALLY_PUT, TALLY_GET, TALLY_CONDITION, TALLY_EVENTUAL, TALLY_QUERY, TALLY_TRANSACT, TALLY_OPS };
 enum tally_verdict { TALLY_OK, TALLY_FAILED, TALLY_WRONG, TALLY_REFUSED, TALLY_VERDICTS };

@@ -3,7 +3,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "gac.h"
 
 static struct daemon d = DAEMON_INIT;

@@ -8,9 +8,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "cluster/home.h"
-#include "cluster/host_cert.h"
-#include "cluster/rpc_admin.h"
+#include "home/home.h"
+#include "home/host_cert.h"
+#include "calls/rpc_admin.h"
 #include "join/join_file.h"
 #include "join/join_token.h"
 

@@ -7,8 +7,8 @@
 #include "base/mem.h"
 #include "os/file_watch.h"
 #include "base/wait.h"
-#include "cluster/home.h"
-#include "cluster/rpc_admin.h"
+#include "home/home.h"
+#include "calls/rpc_admin.h"
 #include "join/join_file.h"
 
 #define ANSWER_MS 1000

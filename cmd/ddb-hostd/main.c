@@ -6,9 +6,9 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "cluster/daemon.h"
-#include "cluster/home.h"
-#include "cluster/host_cert.h"
+#include "daemon/daemon.h"
+#include "home/home.h"
+#include "home/host_cert.h"
 #include "join/join_file.h"
 #include "serve.h"
 

@@ -9,7 +9,7 @@
 
 /*
  * Returns an exit code: at SIGTERM or SIGINT, when life_fd closes, or when this host has been removed.
- * ready_fd, life_fd: as in cluster/daemon.h; -1: none.
+ * ready_fd, life_fd: as in daemon/daemon.h; -1: none.
  */
 int serve_run(const struct hostd *h, const struct cluster *c, const char *addr, int ready_fd, int life_fd);
 

@@ -7,7 +7,7 @@
 #ifndef MEMDS_ANTI_ENTROPY_H
 #define MEMDS_ANTI_ENTROPY_H
 
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "memds.h"
 
 struct anti_entropy;

@@ -6,7 +6,7 @@
 #ifndef MEMDS_BOOTSTRAP_H
 #define MEMDS_BOOTSTRAP_H
 
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "memds.h"
 
 struct bootstrap;

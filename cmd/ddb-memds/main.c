@@ -5,7 +5,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "bootstrap.h"
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "memds.h"
 
 static struct daemon d = DAEMON_INIT;

@@ -5,7 +5,7 @@
 #ifndef NODE_HOST_H
 #define NODE_HOST_H
 
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "identity.h"
 #include "node.h"
 

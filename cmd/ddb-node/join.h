@@ -2,7 +2,7 @@
 #ifndef NODE_JOIN_H
 #define NODE_JOIN_H
 
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "identity.h"
 
 /* The cluster never started: take the incarnation that the cluster file gives.  0 or an exit code. */

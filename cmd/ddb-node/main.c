@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "check.h"
-#include "cluster/home_memory.h"
+#include "home/home_memory.h"
 #include "host.h"
 #include "join.h"
 #include "notices.h"

@@ -5,7 +5,7 @@
 #ifndef NODE_MAP_PUSH_H
 #define NODE_MAP_PUSH_H
 
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "node.h"
 
 struct map_push { /* zeroed at first */

@@ -6,7 +6,7 @@
 
 #include "base/file.h"
 #include "base/mem.h"
-#include "cluster/home.h"
+#include "home/home.h"
 
 #define LOOK_EVERY_US 500000u
 #define RESUME "resume"

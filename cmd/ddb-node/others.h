@@ -5,7 +5,7 @@
 #ifndef NODE_OTHERS_H
 #define NODE_OTHERS_H
 
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "net/net.h"
 #include "replica/replica.h"
 

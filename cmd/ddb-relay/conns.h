@@ -11,7 +11,7 @@
 #define RELAY_CONNS_H
 
 #include "calls/env.h"
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "outcome.h"
 
 #define CONNS_WAIT_MS 500

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
-#include "cluster/cluster_watch.h"
+#include "home/cluster_watch.h"
 #include "conns.h"
 #include "diagnose.h"
 #include "held.h"

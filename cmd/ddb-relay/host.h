@@ -5,7 +5,7 @@
 #ifndef RELAY_HOST_H
 #define RELAY_HOST_H
 
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "core/relay.h"
 
 struct host;

@@ -4,7 +4,7 @@
 #include "base/exit.h"
 #include "base/fault.h"
 #include "base/log.h"
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "cmd.h"
 #include "host.h"
 

@@ -8,7 +8,7 @@
 #include <uv.h>
 
 #include "calls/env.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "outcome.h"
 
 struct remote;

@@ -5,7 +5,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "cluster/locate.h"
+#include "calls/locate.h"
 
 int tool_open(struct tool *t)
 {

@@ -3,8 +3,8 @@
 #define RELAY_TOOL_H
 
 #include "base/signals.h"
-#include "cluster/home_region.h"
-#include "cluster/rpc_relay.h"
+#include "home/home_region.h"
+#include "calls/rpc_relay.h"
 
 #define TOOL_PATIENCE_MS 30000
 

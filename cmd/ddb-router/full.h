@@ -1,11 +1,11 @@
 /*
  * full: notices that the router is short of connections or of memory for its clients.  It logs that, and reports it to
- * autoadmin as a trouble (cluster/trouble.h) and in metrics.
+ * autoadmin as a trouble (calls/trouble.h) and in metrics.
  */
 #ifndef ROUTER_FULL_H
 #define ROUTER_FULL_H
 
-#include "cluster/trouble.h"
+#include "calls/trouble.h"
 #include "listen.h"
 
 #define FULL_CALM_MS 6000 /* a shortage is over when no client has had to give way for so long */

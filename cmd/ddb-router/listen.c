@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/metrics.h"
-#include "cluster/routers.h"
+#include "home/routers.h"
 #include "route/hot_keys.h"
 #include "trace/trace.h"
 

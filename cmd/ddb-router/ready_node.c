@@ -6,8 +6,8 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "cluster/host_cert.h"
-#include "cluster/rpc_admin.h"
+#include "home/host_cert.h"
+#include "calls/rpc_admin.h"
 #include "route/route.h"
 
 #define ANSWER_MS 2000

@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
-#include "cluster/home.h"
+#include "home/home.h"
 #include "cmd.h"
 #include "json/json.h"
 #include "progress.h"

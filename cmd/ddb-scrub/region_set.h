@@ -5,7 +5,7 @@
 #ifndef SCRUB_REGION_SET_H
 #define SCRUB_REGION_SET_H
 
-#include "cluster/rpc_relay.h"
+#include "calls/rpc_relay.h"
 #include "region_judge.h"
 #include "scrub.h"
 

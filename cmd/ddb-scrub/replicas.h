@@ -9,7 +9,7 @@
 #ifndef SCRUB_REPLICAS_H
 #define SCRUB_REPLICAS_H
 
-#include "cluster/locate.h"
+#include "calls/locate.h"
 #include "judge.h"
 #include "scrub.h"
 

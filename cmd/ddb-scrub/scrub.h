@@ -4,9 +4,9 @@
 
 #include "base/opt.h"
 #include "base/signals.h"
-#include "cluster/cluster.h"
-#include "cluster/home_region.h"
-#include "cluster/rpc.h"
+#include "home/cluster.h"
+#include "home/home_region.h"
+#include "calls/rpc.h"
 #include "state.h"
 
 struct scrub_options {

@@ -3,7 +3,7 @@
 #define DDB_TRIGGER_SERVE_H
 
 #include "base/endpoint.h"
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "trigger.h"
 
 int serve(struct daemon *d, const struct trigger_opts *o, const struct endpoint *metrics); /* metrics may be NULL */

@@ -15,7 +15,7 @@
 #include "base/spawn.h"
 #include "bench/bench.h"
 #include "call.h"
-#include "cluster/home_region.h"
+#include "home/home_region.h"
 #include "data/backup/commands.h"
 #include "data/bulk/commands.h"
 #include "data/item/commands.h"

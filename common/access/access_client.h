@@ -3,7 +3,7 @@
 #define COMMON_ACCESS_ACCESS_CLIENT_H
 
 #include "access/access_set.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 
 /*
  * Bring set up to date; the first time that reads all records.  A cluster of an earlier version has none.

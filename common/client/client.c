@@ -18,7 +18,7 @@
 #include "client/client_error.h"
 #include "client/client_find.h"
 #include "client/client_http.h"
-#include "cluster/home.h"
+#include "home/home.h"
 
 #define ATTEMPT_MS_MAX 15000 /* a router gives up after 10 s */
 #define REFUSED_MS_MAX 3000  /* how long to retry while the connection is refused */

@@ -13,7 +13,7 @@
 #include <uv.h>
 
 #include "client/client_http.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 
 #define CLIENT_ASYNC_HEADERS_MAX (HTTPMSG_HEADERS_MAX + 2)
 #define CLIENT_ASYNC_CONNECT_MS 3000 /* for the name, TCP and TLS of one URL */

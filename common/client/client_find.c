@@ -9,8 +9,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/cluster.h"
-#include "cluster/home_region.h"
+#include "home/cluster.h"
+#include "home/home_region.h"
 
 static const char *env(const char *name)
 {

@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/home.h"
+#include "home/home.h"
 
 #define REMOVED "this host was removed from the cluster, or another has joined in its place"
 

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "cluster/host_cert.h"
+#include "home/host_cert.h"
 #include "tls/cert.h"
 
 #define HEAD_BYTES 6

@@ -9,7 +9,7 @@
 #define COMMON_JOIN_JOIN_LINK_H
 
 #include "base/endpoint.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "tls/tls.h"
 
 #define JOIN_LINK_REQUEST_BYTES_MAX 4096

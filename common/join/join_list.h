@@ -8,7 +8,7 @@
 #define COMMON_JOIN_JOIN_LIST_H
 
 #include "base/endpoint.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "proto/msg.h"
 
 #define JOIN_LIST_PORT 7000 /* a host's first port, by default */

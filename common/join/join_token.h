@@ -19,7 +19,7 @@
 #define COMMON_JOIN_JOIN_TOKEN_H
 
 #include "base/endpoint.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 
 #define JOIN_TOKEN_PREFIX "ddb1-"
 #define JOIN_TOKEN_PIN_BYTES 16

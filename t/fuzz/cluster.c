@@ -1,5 +1,5 @@
 /* cluster: any text as the file `cluster` of a home is refused with the reason, or comes out the same when printed and read again. */
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 
 #include <assert.h>
 

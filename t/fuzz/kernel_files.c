@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
-#include "cluster/home.h"
+#include "home/home.h"
 #include "os/proc.h"
 #include "os/resources.h"
 

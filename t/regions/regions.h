@@ -17,7 +17,7 @@
 
 #include <inttypes.h>
 
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "cmd/ddb-node/node.h"
 #include "data/global.h"
 #include "data/item_version.h"

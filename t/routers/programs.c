@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/mem.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "cmd/ddb-autoadmin/core.h"
 #include "cmd/ddb-node/node.h"
 #include "cmd/ddb-node/replica/replica_impl.h"

@@ -16,7 +16,7 @@
 #ifndef SIM_CONTROL_H
 #define SIM_CONTROL_H
 
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "sim.h"
 
 /* Connections, as a node or an autoadmin sees them; those of clients are their indexes. */

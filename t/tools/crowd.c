@@ -9,7 +9,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "base/log.h"
 #include "net/net.h"
 

@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "net/net.h"

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/spawn.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "run/control_plane.h"
 
 #define POLL_MS 2000 /* between polls for the tables to archive or to fill */

@@ -65,7 +65,7 @@
 #ifndef ARCHIVE_AGENT_AGENT_H
 #define ARCHIVE_AGENT_AGENT_H
 
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "format/archive.h"
 
 struct agent_options {

@@ -12,7 +12,7 @@
 #include <uthash.h>
 
 #include "agent/agent.h"
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "format/archive.h"
 #include "format/job_state.h"
 #include "pitr/pitr.h"

@@ -9,7 +9,7 @@
 #include "agent/agent_impl.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "export/export.h"
 #include "format/backup.h"
 #include "format/object.h"

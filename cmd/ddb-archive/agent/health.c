@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "os/diskfree.h"
 #include "base/mem.h"
-#include "cluster/trouble.h"
+#include "calls/trouble.h"
 #include "format/health_pipe.h"
 #include "run/cron.h"
 #include "run/sentinel.h"

@@ -14,7 +14,7 @@
 #include "bulk/bulk_report.h"
 #include "bulk/bulk_round.h"
 #include "bulk/bulk_usage.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "format/object.h"
 #include "import/import.h"
 #include "import/import_file.h"

@@ -7,7 +7,7 @@
 #ifndef ARCHIVE_BULK_BULK_ROUND_H
 #define ARCHIVE_BULK_BULK_ROUND_H
 
-#include "cluster/locate.h"
+#include "calls/locate.h"
 #include "data/index.h"
 #include "format/job_state.h"
 

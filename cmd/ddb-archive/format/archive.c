@@ -8,9 +8,9 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/home.h"
-#include "cluster/home_memory.h"
-#include "cluster/rpc_admin.h"
+#include "home/home.h"
+#include "home/home_memory.h"
+#include "calls/rpc_admin.h"
 #include "format/health_pipe.h"
 #include "format/object.h"
 

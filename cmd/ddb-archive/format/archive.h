@@ -20,8 +20,8 @@
 #define ARCHIVE_FORMAT_ARCHIVE_H
 
 #include "base/opt.h"
-#include "cluster/cluster.h"
-#include "cluster/rpc.h"
+#include "home/cluster.h"
+#include "calls/rpc.h"
 #include "repo/repo.h"
 
 struct item_build;

@@ -9,7 +9,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "data/index.h"
 #include "format/object.h"
 #include "import/import_file.h"

@@ -6,7 +6,7 @@
 #include "base/exit.h"
 #include "base/fault.h"
 #include "base/mem.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "format/inventory.h"
 #include "format/watermark.h"
 #include "pitr/pitr.h"

@@ -14,7 +14,7 @@
 #include "base/signals.h"
 #include "base/spawn.h"
 #include "base/timestamp.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "format/gap.h"
 #include "format/health_pipe.h"
 #include "format/watermark.h"

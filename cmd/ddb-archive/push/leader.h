@@ -6,7 +6,7 @@
 #ifndef ARCHIVE_PUSH_LEADER_H
 #define ARCHIVE_PUSH_LEADER_H
 
-#include "cluster/locate.h"
+#include "calls/locate.h"
 
 #define LEADER_LOCK_MS 60000 /* a lock that is held longer waits for an unavailable ledger */
 

@@ -2,7 +2,7 @@
 #ifndef ARCHIVE_PUSH_PUSH_H
 #define ARCHIVE_PUSH_PUSH_H
 
-#include "cluster/locate.h"
+#include "calls/locate.h"
 #include "format/chain.h"
 #include "push/leap.h"
 #include "push/push_progress.h"

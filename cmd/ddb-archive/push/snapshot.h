@@ -6,7 +6,7 @@
 #ifndef ARCHIVE_PUSH_SNAPSHOT_H
 #define ARCHIVE_PUSH_SNAPSHOT_H
 
-#include "cluster/locate.h"
+#include "calls/locate.h"
 #include "format/chain.h"
 
 #define SNAPSHOT_TAKEN (-1) /* another process is taking one at the same slot */

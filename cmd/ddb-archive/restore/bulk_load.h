@@ -5,7 +5,7 @@
 #ifndef ARCHIVE_RESTORE_BULK_LOAD_H
 #define ARCHIVE_RESTORE_BULK_LOAD_H
 
-#include "cluster/locate.h"
+#include "calls/locate.h"
 
 struct bulk_load;
 

@@ -7,8 +7,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
-#include "cluster/rpc_admin.h"
-#include "cluster/rpc_relay.h"
+#include "calls/rpc_admin.h"
+#include "calls/rpc_relay.h"
 #include "data/global.h"
 #include "data/table_policy.h"
 

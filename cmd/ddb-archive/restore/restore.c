@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "format/ahead_range.h"
 #include "format/intent.h"
 #include "format/object.h"

@@ -5,8 +5,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/locate.h"
-#include "cluster/rpc_admin.h"
+#include "calls/locate.h"
+#include "calls/rpc_admin.h"
 
 bool control_plane_is_up(struct archive *a)
 {

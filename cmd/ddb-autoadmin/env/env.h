@@ -2,7 +2,7 @@
 #ifndef AUTOADMIN_ENV_H
 #define AUTOADMIN_ENV_H
 
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "proto/throughput_limits.h"
 
 #define CORE_STREAM_MS_MAX (24u * 3600000) /* a stream can be read for this long after it has ended */

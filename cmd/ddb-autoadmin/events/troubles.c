@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "catalog/lease.h"
-#include "cluster/trouble.h"
+#include "calls/trouble.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "json/json.h"

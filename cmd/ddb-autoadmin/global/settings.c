@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "catalog/attrs.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "data/warm.h"
 
 #define SERVICE_KEY "alias/aws/dynamodb"

@@ -5,7 +5,7 @@
 
 #include "catalog/lease.h"
 #include "catalog/state.h"
-#include "cluster/trouble.h"
+#include "calls/trouble.h"
 #include "events/troubles.h"
 #include "global/shared.h"
 #include "json/json.h"

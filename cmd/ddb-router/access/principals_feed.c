@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "base/metrics.h"
 #include "base/wait.h"
-#include "cluster/rpc_admin.h"
-#include "cluster/trouble.h"
+#include "calls/rpc_admin.h"
+#include "calls/trouble.h"
 #include "route/route_renew.h"
 
 #define READ_MS 10000

@@ -8,7 +8,7 @@
 #define ROUTER_ACCESS_PRINCIPALS_FEED_H
 
 #include "access/principals.h"
-#include "cluster/daemon.h"
+#include "daemon/daemon.h"
 #include "route/router.h"
 
 #define PRINCIPALS_FEED_STALE_MS 3600000

@@ -7,7 +7,7 @@
 #include "api/api_namespace.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "data/attr.h"
 #include "gate/gate.h"
 

@@ -5,7 +5,7 @@
 #include "api/api_op.h"
 #include "base/fair_queue.h"
 #include "caller/caller.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "data/capacity.h"
 #include "data/namespace.h"
 #include "expr/expr.h"

@@ -6,7 +6,7 @@
 #include <uv.h>
 
 #include "base/metrics.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "data/key.h"
 #include "http/http.h"
 #include "http/origin_check.h"

@@ -2,7 +2,7 @@
 #ifndef DDB_ACCESS_CHECK_H
 #define DDB_ACCESS_CHECK_H
 
-#include "cluster/home_region.h"
+#include "home/home_region.h"
 
 struct check_opts {
 	const char *caller, *file; /* exactly one of them */

@@ -6,7 +6,7 @@
 #define DDB_ACCESS_DOCUMENT_H
 
 #include "access/access_record.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "iam/iam_policy.h"
 #include "json/json.h"
 

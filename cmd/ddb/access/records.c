@@ -12,8 +12,8 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/here.h"
-#include "cluster/locate.h"
+#include "home/here.h"
+#include "calls/locate.h"
 
 #define CONFLICTS_MS 10000 /* how long a plan is run again while other commands change its records */
 

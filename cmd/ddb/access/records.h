@@ -10,8 +10,8 @@
 #include "access/access_seal.h"
 #include "access/access_set.h"
 #include "aws/cred.h"
-#include "cluster/home_region.h"
-#include "cluster/rpc.h"
+#include "home/home_region.h"
+#include "calls/rpc.h"
 
 struct records_key {
 	struct bytes user, id;

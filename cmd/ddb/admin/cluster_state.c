@@ -7,7 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 
 #define PATIENCE_MS 10000
 

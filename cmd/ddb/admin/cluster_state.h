@@ -5,7 +5,7 @@
 #ifndef DDB_ADMIN_CLUSTER_STATE_H
 #define DDB_ADMIN_CLUSTER_STATE_H
 
-#include "cluster/rpc.h"
+#include "calls/rpc.h"
 
 #define CLUSTER_STATE_DEPTH_MAX 64 /* of the JSON */
 
@@ -38,7 +38,7 @@ struct cluster_state_drain { /* one that does not get on */
 };
 
 struct cluster_state_trouble {
-	char *kind, *source, *text; /* as in cluster/trouble.h */
+	char *kind, *source, *text; /* as in calls/trouble.h */
 };
 
 struct cluster_state {     /* zeroed is empty; all strings and arrays are owned */

@@ -2,7 +2,7 @@
 #ifndef DDB_ADMIN_HOT_KEYS_H
 #define DDB_ADMIN_HOT_KEYS_H
 
-#include "cluster/rpc_fanout.h"
+#include "calls/rpc_fanout.h"
 
 struct hot_keys_entry {                /* a key or a partition */
 	struct bytes key;              /* points into an answer; empty: a partition */

@@ -8,10 +8,10 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/here.h"
-#include "cluster/home.h"
-#include "cluster/routers.h"
-#include "cluster/rpc_admin.h"
+#include "home/here.h"
+#include "home/home.h"
+#include "home/routers.h"
+#include "calls/rpc_admin.h"
 #include "item/item_build.h"
 
 #define NODES_MS 10000 /* in which autoadmin hears from all nodes of a cluster that has just started */

@@ -4,8 +4,8 @@
 #ifndef DDB_ADMIN_LEVELS_H
 #define DDB_ADMIN_LEVELS_H
 
-#include "cluster/cluster.h"
-#include "cluster/rpc.h"
+#include "home/cluster.h"
+#include "calls/rpc.h"
 
 struct levels_process {
 	char *name;     /* "node a", "router tls:10.77.0.3:7004" */

@@ -6,7 +6,7 @@
 #include "admin/link_faults.h"
 #include "admin/node_safe.h"
 #include "base/mem.h"
-#include "cluster/rpc_fanout.h"
+#include "calls/rpc_fanout.h"
 
 #define ANSWER_MS 3000
 #define DOWN_ANSWER_MS 100 /* for nodes that autoadmin does not hear either */

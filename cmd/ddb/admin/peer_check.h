@@ -6,7 +6,7 @@
 #ifndef DDB_ADMIN_PEER_CHECK_H
 #define DDB_ADMIN_PEER_CHECK_H
 
-#include "cluster/rpc.h"
+#include "calls/rpc.h"
 
 struct peer_check { /* zeroed: not asked */
 	bool asked;

@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "cluster/canaries.h"
-#include "cluster/rpc_fanout.h"
+#include "home/canaries.h"
+#include "calls/rpc_fanout.h"
 
 #define LOOK_MS 1000
 #define FAILED_MIN 3      /* requests; fewer failures prove nothing */

@@ -9,8 +9,8 @@
 #define DDB_DEPLOY_DEPLOY_WATCH_H
 
 #include "admin/latency.h"
-#include "cluster/cluster.h"
-#include "cluster/rpc.h"
+#include "home/cluster.h"
+#include "calls/rpc.h"
 
 struct deploy_watch;
 

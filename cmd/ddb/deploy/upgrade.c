@@ -12,8 +12,8 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "cli/report.h"
-#include "cluster/home_region.h"
-#include "cluster/locate.h"
+#include "home/home_region.h"
+#include "calls/locate.h"
 #include "deploy/commands.h"
 #include "json/json.h"
 

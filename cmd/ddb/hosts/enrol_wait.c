@@ -6,7 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/host_cert.h"
+#include "home/host_cert.h"
 #include "hosts/enrol.h"
 #include "join/join_list.h"
 

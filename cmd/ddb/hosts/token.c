@@ -15,9 +15,9 @@
 #include "base/out.h"
 #include "base/text.h"
 #include "cli/report.h"
-#include "cluster/home_region.h"
-#include "cluster/host_cert.h"
-#include "cluster/rpc_admin.h"
+#include "home/home_region.h"
+#include "home/host_cert.h"
+#include "calls/rpc_admin.h"
 #include "hosts/commands.h"
 #include "join/join_file.h"
 

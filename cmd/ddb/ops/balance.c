@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cli/report.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "item/item_build.h"
 
 #define PATIENCE_MS 10000 /* for an active autoadmin */

@@ -2,7 +2,7 @@
 #ifndef DDB_OPS_BALANCE_H
 #define DDB_OPS_BALANCE_H
 
-#include "cluster/rpc.h"
+#include "calls/rpc.h"
 
 /* action: "plan", "run", "on" or "off".  Prints the answer, and returns an exit code. */
 int balance_run(struct rpc *l, const struct cluster *c, const char *action, bool json);

@@ -10,8 +10,8 @@
 #include "base/opt.h"
 #include "base/timestamp.h"
 #include "cli/report.h"
-#include "cluster/availability.h"
-#include "cluster/home_region.h"
+#include "home/availability.h"
+#include "home/home_region.h"
 #include "status/commands.h"
 
 struct sums {

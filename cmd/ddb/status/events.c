@@ -15,9 +15,9 @@
 #include "base/signals.h"
 #include "base/timestamp.h"
 #include "base/wait.h"
-#include "cluster/home_region.h"
-#include "cluster/locate.h"
-#include "cluster/rpc_admin.h"
+#include "home/home_region.h"
+#include "calls/locate.h"
+#include "calls/rpc_admin.h"
 #include "json/json.h"
 #include "status/commands.h"
 

@@ -5,8 +5,8 @@
 #ifndef DDB_STATUS_EVENTS_H
 #define DDB_STATUS_EVENTS_H
 
-#include "cluster/rpc.h"
-#include "cluster/rpc_fanout.h"
+#include "calls/rpc.h"
+#include "calls/rpc_fanout.h"
 
 /*
  * Prepare one request for each autoadmin, for the newest `most` events (0: all) with a number above `after`.

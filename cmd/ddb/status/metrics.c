@@ -4,8 +4,8 @@
 #include "base/exit.h"
 #include "base/opt.h"
 #include "base/out.h"
-#include "cluster/home_region.h"
-#include "cluster/metrics_merge.h"
+#include "home/home_region.h"
+#include "calls/metrics_merge.h"
 #include "status/commands.h"
 
 #define WAIT_MS 3000

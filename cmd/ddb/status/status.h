@@ -12,7 +12,7 @@
 #include "admin/cluster_state.h"
 #include "admin/link_faults.h"
 #include "base/bytes.h"
-#include "cluster/rpc_fanout.h"
+#include "calls/rpc_fanout.h"
 
 #define STATUS_UNHEARD "autoadmin does not hear from node %s; see `ddb events`"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cluster/host_watch.h"
+#include "daemon/host_watch.h"
 #include "status/status.h"
 
 #define PAIRS_MAX 256 /* of each kind; more are not shown */

@@ -9,7 +9,7 @@
 
 #include "admin/children.h"
 #include "base/clock.h"
-#include "cluster/here.h"
+#include "home/here.h"
 #include "net/net_addr.h"
 #include "status/status.h"
 

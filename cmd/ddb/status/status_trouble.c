@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cluster/home.h"
-#include "cluster/host_cert.h"
-#include "cluster/trouble.h"
+#include "home/home.h"
+#include "home/host_cert.h"
+#include "calls/trouble.h"
 #include "join/join_link.h"
 #include "join/join_list.h"
 #include "status/status.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "cluster/host_watch.h"
+#include "daemon/host_watch.h"
 #include "status/status.h"
 
 static const struct cluster_state_node *first_node_down(const struct status *s)

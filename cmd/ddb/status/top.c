@@ -16,7 +16,7 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "base/signals.h"
-#include "cluster/home_region.h"
+#include "home/home_region.h"
 #include "status/commands.h"
 
 #define WAIT_MS 1000 /* for processes that hang */

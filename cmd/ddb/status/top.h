@@ -5,7 +5,7 @@
 #ifndef DDB_STATUS_TOP_H
 #define DDB_STATUS_TOP_H
 
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 
 #define TOP_EVENTS 5
 #define TOP_HOT_TABLES 3 /* the partitions of so many of the busiest tables are shown */

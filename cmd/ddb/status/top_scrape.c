@@ -6,7 +6,7 @@
 #include "admin/metrics_parse.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "cluster/locate.h"
+#include "calls/locate.h"
 #include "data/namespace.h"
 #include "status/events.h"
 #include "status/top.h"

@@ -9,8 +9,8 @@
 #include "base/out.h"
 #include "base/text.h"
 #include "client/client.h"
-#include "cluster/home_memory.h"
-#include "cluster/home_region.h"
+#include "home/home_memory.h"
+#include "home/home_region.h"
 #include "up/commands.h"
 
 int env_with_settings(const char *home, void (*use)(const struct shell_settings *s, void *arg), void *arg)

@@ -3,7 +3,7 @@
 #define DDB_UP_ENV_H
 
 #include "admin/shell.h"
-#include "cluster/home_region.h"
+#include "home/home_region.h"
 
 /* Call `use` with the settings, which are valid until it returns.  0, or an exit code after saying why. */
 int env_with_settings(const char *home, void (*use)(const struct shell_settings *s, void *arg), void *arg);

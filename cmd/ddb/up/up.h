@@ -7,7 +7,7 @@
 #include <sys/types.h>
 #include <uv.h>
 
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "net/port_share.h"
 #include "http/origin_check.h"
 #include "proto/throughput_limits.h"

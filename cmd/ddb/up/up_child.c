@@ -17,7 +17,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/wait.h"
-#include "cluster/home.h"
+#include "home/home.h"
 #include "os/compat.h"
 #include "up/up.h"
 

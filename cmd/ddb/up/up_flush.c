@@ -11,8 +11,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/here.h"
-#include "cluster/home.h"
+#include "home/here.h"
+#include "home/home.h"
 #include "os/compat.h"
 #include "up/up.h"
 

@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/home.h"
+#include "home/home.h"
 #include "os/secret.h"
 #include "up/up.h"
 

@@ -1,9 +1,9 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/here.h"
-#include "cluster/home.h"
-#include "cluster/rpc_admin.h"
+#include "home/here.h"
+#include "home/home.h"
+#include "calls/rpc_admin.h"
 #include "join/join_file.h"
 #include "up/up.h"
 

@@ -8,8 +8,8 @@
 #include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "cluster/home.h"
-#include "cluster/home_memory.h"
+#include "home/home.h"
+#include "home/home_memory.h"
 #include "os/compat.h"
 #include "up/up.h"
 

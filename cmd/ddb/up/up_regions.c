@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
-#include "cluster/home_region.h"
+#include "home/home_region.h"
 #include "os/compat.h"
 #include "os/unix_socket.h"
 

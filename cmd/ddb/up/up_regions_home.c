@@ -12,8 +12,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "client/client_libcurl.h"
-#include "cluster/here.h"
-#include "cluster/home_region.h"
+#include "home/here.h"
+#include "home/home_region.h"
 #include "up/up_regions.h"
 
 #define LOOPBACK "127.0.0.1"

@@ -4,7 +4,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/routers.h"
+#include "home/routers.h"
 #include "up/up.h"
 
 /* Tools must reach every router, so on several hosts each needs its own address in the cluster file. */

@@ -12,7 +12,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/home.h"
+#include "home/home.h"
 #include "data/bulk/data_seed.h"
 #include "up/up.h"
 

@@ -2,7 +2,7 @@
 #include "t/unit/ddb-router/api_fixture.h"
 #include "check.h"
 #include "cmd/ddb-router/ready.h"
-#include "cluster/host_cert.h"
+#include "home/host_cert.h"
 #include "data/catalogue.h"
 
 static struct fixture f;

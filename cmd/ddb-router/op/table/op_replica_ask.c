@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/rpc_admin.h"
+#include "calls/rpc_admin.h"
 #include "gate/gate_peer.h"
 #include "route/pause.h"
 

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
-#include "cluster/home.h"
+#include "home/home.h"
 #include "data/backup/commands.h"
 #include "data/backup/data_job.h"
 #include "data/bulk/commands.h"

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 
 #define WHY "each access key and region has its own tables here"
 

@@ -6,7 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "data/core/data_settings.h"
 #include "data/table.h"
 

@@ -7,8 +7,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/home_region.h"
-#include "cluster/rpc_admin.h"
+#include "home/home_region.h"
+#include "calls/rpc_admin.h"
 
 #define ANSWER_MS 2000 /* for what is only shown */
 #define EVENTS_MAX 100 /* the newest ones, among which the reason is looked for */

@@ -5,7 +5,7 @@
 #ifndef DDB_DATA_TABLE_DATA_LINKS_H
 #define DDB_DATA_TABLE_DATA_LINKS_H
 
-#include "cluster/rpc.h"
+#include "calls/rpc.h"
 #include "data/core/data.h"
 
 #define DATA_LINKS_QUIET_MS 4000 /* a longer wait for other regions is explained */

@@ -1,5 +1,5 @@
 /* cluster: the file that says which cluster a home belongs to. */
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>

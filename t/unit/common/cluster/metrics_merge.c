@@ -3,7 +3,7 @@
 
 #include "check.h"
 #include "client/client_find.h"
-#include "cluster/metrics_merge.h"
+#include "calls/metrics_merge.h"
 #include "cli/quote.h"
 
 static const char *text_of(struct buf *b)

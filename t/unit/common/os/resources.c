@@ -8,7 +8,7 @@
 
 #include "base/file.h"
 #include "check.h"
-#include "cluster/home.h"
+#include "home/home.h"
 
 static char root[32];
 

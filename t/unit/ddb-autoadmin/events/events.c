@@ -9,7 +9,7 @@
 #include "check.h"
 #include "golden.h"
 #include "base/mem.h"
-#include "cluster/trouble.h"
+#include "calls/trouble.h"
 
 /* --- the catalogue ------------------------------------------------------------------------------------------------ */
 

@@ -6,7 +6,7 @@
 
 #include "check.h"
 #include "base/mem.h"
-#include "cluster/cluster.h"
+#include "home/cluster.h"
 #include "t/unit/ddb-node/node_stubs.h"
 
 #define G 5u

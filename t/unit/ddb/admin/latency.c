@@ -1,13 +1,13 @@
-/* cmd/ddb/admin/latency.c and common/cluster/canaries.c: what tells whether a deployment does harm. */
+/* cmd/ddb/admin/latency.c and common/home/canaries.c: what tells whether a deployment does harm. */
 #include "cmd/ddb/admin/latency.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster/canaries.h"
+#include "home/canaries.h"
 #include "check.h"
-#include "cluster/home.h"
+#include "home/home.h"
 #include "base/metrics.h"
 
 struct router {                                          /* what one counts */

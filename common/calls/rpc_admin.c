@@ -1,0 +1,148 @@
+#include "calls/rpc_admin.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "json/json.h"
+
+#define REPORT_DEPTH_MAX 64
+#define ASYNC_RETRY_MS 25
+
+static bool report_says_active(struct bytes report)
+{
+	struct json_read r;
+	bool active = false;
+
+	json_read_init(&r, report, REPORT_DEPTH_MAX);
+	if (json_read_next(&r) == JSON_OBJECT)
+		while (!active && json_read_next(&r) == JSON_KEY) {
+			bool is_flag = bytes_is(r.str, "active");
+
+			json_read_next(&r);
+			active = is_flag && r.token == JSON_TRUE;
+			json_read_skip(&r);
+		}
+	json_read_fini(&r);
+	return active;
+}
+
+bool rpc_admin_decode(const char *verb, struct bytes body, struct msg_admin_done *out)
+{
+	if (!msg_get_admin_done(body, out, MSG_VERSION))
+		return false;
+	if (out->result >= RESULT_COUNT)
+		out->result = RESULT_INTERNAL;
+	else if (out->result == RESULT_OK && strcmp(verb, "status") == 0 && !report_says_active(out->body))
+		out->result = RESULT_NOT_READY;
+	return true;
+}
+
+bool rpc_admin_is_read(const char *verb)
+{
+	static const char *const reads[] = {
+		"access-read",   "archived", "describe", "events",  "hosts",  "list",
+		"restored-from", "status",   "stream",   "streams", "tokens", "trouble",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(reads); i++)
+		if (strcmp(verb, reads[i]) == 0)
+			return true;
+	return false;
+}
+
+/* --- from an event loop ------------------------------------------------------------------------------------------- */
+
+struct pending {
+	struct rpc_admin_async q; /* owns name, body and by */
+	void (*done)(void *arg, enum result result, const struct msg_admin_done *m);
+	void *arg;
+	uv_timer_t timer; /* initialized at the first retry; data is NULL until then */
+};
+
+static void send_request(struct pending *p);
+
+static void on_timer_closed(uv_handle_t *timer)
+{
+	free(timer->data);
+}
+
+static void finish(struct pending *p, enum result result, const struct msg_admin_done *m)
+{
+	p->done(p->arg, result, m);
+	free((void *)p->q.name.p);
+	free((void *)p->q.body.p);
+	free((void *)p->q.by.p);
+	if (p->timer.data != NULL)
+		uv_close((uv_handle_t *)&p->timer, on_timer_closed);
+	else
+		free(p);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+	send_request(timer->data);
+}
+
+static void retry_or_finish(struct pending *p, enum result result)
+{
+	if (clock_ms() + ASYNC_RETRY_MS >= p->q.retry_until_ms) {
+		finish(p, result, NULL);
+		return;
+	}
+	if (p->timer.data == NULL) {
+		uv_timer_init(p->q.loop, &p->timer);
+		p->timer.data = p;
+	}
+	uv_timer_start(&p->timer, on_timer, ASYNC_RETRY_MS, 0);
+}
+
+static void on_answer(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
+{
+	struct pending *p = arg;
+	struct msg_admin_done m;
+
+	if (outcome == NET_LOST && !rpc_admin_is_read(p->q.verb)) {
+		finish(p, RESULT_UNKNOWN, NULL);
+	} else if (outcome != NET_ANSWERED) {
+		retry_or_finish(p, RESULT_UNAVAILABLE);
+	} else if (type != MSG_admin_done || !rpc_admin_decode(p->q.verb, body, &m)) {
+		finish(p, RESULT_INTERNAL, NULL);
+	} else if (m.result == RESULT_NOT_READY) {
+		net_elsewhere(p->q.peer);
+		retry_or_finish(p, RESULT_NOT_READY);
+	} else {
+		finish(p, (enum result)m.result, &m);
+	}
+}
+
+static void send_request(struct pending *p)
+{
+	const struct rpc_admin_async *q = &p->q;
+	struct buf *b = net_request(q->peer, MSG_admin, q->deadline_ms, on_answer, p);
+
+	if (b == NULL) {
+		retry_or_finish(p, RESULT_UNAVAILABLE);
+		return;
+	}
+	msg_put_admin(b, &(struct msg_admin){ bytes_str(q->verb), q->name, q->body, q->limit, q->by, q->table },
+	              net_peer_version(q->peer));
+	if (rpc_admin_is_read(q->verb))
+		net_repeatable(q->peer);
+	net_requested(q->peer);
+}
+
+void rpc_admin_send(const struct rpc_admin_async *q,
+                    void (*done)(void *arg, enum result result, const struct msg_admin_done *m), void *arg)
+{
+	struct pending *p = mem_new(sizeof *p);
+
+	p->q = *q;
+	p->q.name = bytes_copy(q->name);
+	p->q.body = bytes_copy(q->body);
+	p->q.by = bytes_copy(q->by);
+	p->done = done;
+	p->arg = arg;
+	send_request(p);
+}

@@ -1,0 +1,115 @@
+#include "calls/trouble.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "calls/rpc_admin.h"
+
+#define ASK_MS 5000
+#define FINDING ".json" /* the suffix of a finding's file (cmd/ddb-scrub/finding.h) */
+
+char *trouble_source(const char *home)
+{
+	char host[HOST_NAME_MAX + 1] = "", *real = realpath(home, NULL), *source;
+
+	gethostname(host, sizeof host - 1);
+	source = mem_fmt("%s:%s", host, real != NULL ? real : home);
+	free(real);
+	return source;
+}
+
+char *trouble_of_scrub(const char *home)
+{
+	char *path = mem_fmt("%s/scrub/findings", home), *source, *text;
+	DIR *d = opendir(path);
+	struct dirent *e;
+	size_t n = 0;
+
+	free(path);
+	if (d == NULL)
+		return NULL;
+	while ((e = readdir(d)) != NULL) {
+		const char *dot = strrchr(e->d_name, '.');
+
+		n += dot != NULL && strcmp(dot, FINDING) == 0;
+	}
+	closedir(d);
+	if (n == 0)
+		return NULL;
+	source = trouble_source(home);
+	text = mem_fmt(
+		"the scrub has %zu open finding%s in %s: some data is damaged, or differs between nodes or regions; "
+		"see `ddb-scrub findings`; after a repair from another region, run `ddb-scrub --level regions` here",
+		n, n == 1 ? "" : "s", source);
+	free(source);
+	return text;
+}
+
+static void on_told(void *arg, enum result result, const struct msg_admin_done *m)
+{
+	struct trouble *t = arg;
+
+	(void)result;
+	t->asking = false;
+	if (m != NULL && t->ending)
+		t->known = false;
+}
+
+/* Paths and the answers of servers may have any length and encoding, but events are JSON. */
+static void put_text(struct buf *b, const char *text)
+{
+	size_t n = strnlen(text, TROUBLE_TEXT_MAX);
+	uint8_t *copy = mem_copy(text, n);
+	bool utf8 = bytes_utf8((struct bytes){ copy, n });
+
+	for (size_t i = 0; i < n; i++)
+		if (copy[i] < ' ' || (copy[i] > '~' && !utf8))
+			copy[i] = '?';
+	buf_lenbytes(b, (struct bytes){ copy, n });
+	free(copy);
+}
+
+static char *source_of(const struct trouble *t)
+{
+	char *home = trouble_source(t->home), *source;
+
+	if (t->process == NULL)
+		return home;
+	source = mem_fmt("%s of %s", t->process, home);
+	free(home);
+	return source;
+}
+
+void trouble_put(struct buf *body, const char *kind, const char *source, const char *text)
+{
+	put_text(body, kind);
+	put_text(body, source);
+	put_text(body, text != NULL ? text : "");
+}
+
+void trouble_tell(struct trouble *t, struct net_peer *autoadmin, const char *text)
+{
+	struct buf body = { 0 };
+	char *source;
+
+	if (t->asking || (text == NULL && !t->known))
+		return;
+	if (!net_is_up(autoadmin))
+		return;
+	t->asking = t->known = true;
+	t->ending = text == NULL;
+	source = source_of(t);
+	trouble_put(&body, t->kind, source, text);
+	rpc_admin_send(&(struct rpc_admin_async){ .peer = autoadmin,
+	                                          .verb = "trouble",
+	                                          .body = buf_view(&body),
+	                                          .deadline_ms = clock_ms() + ASK_MS },
+	               on_told, t);
+	buf_fini(&body);
+	free(source);
+}

@@ -1,0 +1,428 @@
+#include "home/home.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "os/diskfree.h"
+#include "base/endpoint.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/opt.h"
+#include "base/wait.h"
+#include "cli/quote.h"
+#include "home/here.h"
+#include "home/home_memory.h"
+
+#define PID_FILE "ddb.pid"
+#define OPEN_DIRS_MAX 16
+#define LOCK_MS 100
+#define ROOM_MB_MIN 64 /* enough for a WAL segment of each node, and a margin */
+
+char *home_find(const char *wanted)
+{
+	const char *user = getenv("HOME");
+	char cwd[PATH_MAX];
+
+	if (wanted == NULL || wanted[0] == '\0')
+		wanted = getenv("DDB_HOME");
+	if (wanted == NULL || wanted[0] == '\0') {
+		if (user == NULL || user[0] != '/') {
+			log_err("no home: give --home, or set DDB_HOME or HOME");
+			return NULL;
+		}
+		return mem_fmt("%s/.ddb", strcmp(user, "/") == 0 ? "" : user);
+	}
+	if (wanted[0] == '/')
+		return mem_str(wanted);
+	if (getcwd(cwd, sizeof cwd) == NULL) {
+		log_err("the current directory: %m");
+		return NULL;
+	}
+	return mem_fmt("%s/%s", strcmp(cwd, "/") == 0 ? "" : cwd, wanted);
+}
+
+char *home_option(const char *home)
+{
+	const char *set = getenv("DDB_HOME"), *user = getenv("HOME");
+	char *usual = mem_fmt("%s/.ddb", user == NULL || strcmp(user, "/") == 0 ? "" : user);
+	bool found = (set == NULL || set[0] == '\0') && strcmp(usual, home) == 0;
+	struct buf b = { 0 };
+
+	free(usual);
+	if (!found) {
+		buf_str(&b, " --home ");
+		quote_sh(&b, home);
+	}
+	buf_u8(&b, 0);
+	return (char *)b.p;
+}
+
+char *home_program(void)
+{
+	struct buf b = { 0 };
+
+	quote_sh(&b, program_invocation_name);
+	buf_u8(&b, 0);
+	return (char *)b.p;
+}
+
+static int make_dir(const char *path)
+{
+	struct stat st;
+
+	if (mkdir(path, 0700) == 0)
+		return 0;
+	if (errno == EEXIST && stat(path, &st) == 0) {
+		if (S_ISDIR(st.st_mode))
+			return 0;
+		errno = ENOTDIR;
+	}
+	return -1;
+}
+
+static int make_parents(char *path)
+{
+	for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+		struct stat st;
+		int rc;
+
+		*slash = '\0';
+		/* If the directory exists, it does not matter that its parent cannot be written. */
+		rc = stat(path, &st) == 0 && S_ISDIR(st.st_mode) ? 0 : make_dir(path);
+		if (rc != 0)
+			return -1;
+		*slash = '/';
+	}
+	return make_dir(path);
+}
+
+int home_make(const char *home)
+{
+	static const char *const inside[] = { "run", "log" };
+	char *path = mem_str(home);
+	int rc = make_parents(path);
+
+	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(inside); i++) {
+		free(path);
+		path = mem_fmt("%s/%s", home, inside[i]);
+		rc = make_dir(path);
+	}
+	if (rc != 0)
+		log_err("cannot make the home %s: %s: %m", home, path);
+	free(path);
+	return rc == 0 ? 0 : DDB_EXIT_IO;
+}
+
+static bool exists(const char *home, const char *name)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	bool there = access(path, F_OK) == 0;
+
+	free(path);
+	return there;
+}
+
+bool home_exists(const char *home)
+{
+	return exists(home, "cluster");
+}
+
+bool home_has_regions(const char *home)
+{
+	return exists(home, HOME_REGIONS);
+}
+
+static const char *supervisor_file(const char *home)
+{
+	return home_has_regions(home) ? HOME_REGIONS "/first.pid" : PID_FILE;
+}
+
+static int lock_file(const char *home, const char *name, int *code)
+{
+	char *path = mem_fmt("%s/%s", home, name), *option = home_option(home);
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	pid_t other;
+
+	*code = DDB_EXIT_IO;
+	if (fd < 0) {
+		log_err("the home cannot be written: %s: %m", path);
+		goto out;
+	}
+	/* Try again for a while: home_running holds a shared lock for an instant. */
+	for (struct wait w = wait_begin(LOCK_MS, WAIT_LOCAL); flock(fd, LOCK_EX | LOCK_NB) != 0;) {
+		if (errno != EWOULDBLOCK)
+			goto bad;
+		if (!wait_more(&w)) {
+			*code = DDB_EXIT_BUSY;
+			if (pidfile_read(path, &other) == PIDFILE_HELD)
+				log_err("%s is in use: process %d runs it; `ddb down%s` ends that", home, (int)other,
+				        option);
+			else
+				log_err("%s is in use by another process, perhaps in another container", home);
+			close(fd);
+			fd = -1;
+			goto out;
+		}
+	}
+	if (pidfile_write(fd) == 0)
+		goto out;
+bad:
+	log_err("%s: %m", path);
+	close(fd);
+	fd = -1;
+out:
+	free(option);
+	free(path);
+	return fd;
+}
+
+int home_lock(const char *home, int *code)
+{
+	return lock_file(home, supervisor_file(home), code);
+}
+
+int home_lock_all(const char *home, int *code)
+{
+	return lock_file(home, PID_FILE, code);
+}
+
+void home_unlock(int fd)
+{
+	/* Do not remove the file: another process may have it open and wait for the lock. */
+	if (ftruncate(fd, 0) != 0)
+		log_warn("ddb.pid: %m");
+	close(fd);
+}
+
+enum pidfile_state home_supervisor(const char *home, bool all, pid_t *pid)
+{
+	char *path = mem_fmt("%s/%s", home, all ? PID_FILE : supervisor_file(home));
+	enum pidfile_state state = pidfile_read(path, pid);
+	int error = errno;
+
+	free(path);
+	errno = error;
+	return state;
+}
+
+bool home_running(const char *home, pid_t *pid)
+{
+	return home_supervisor(home, false, pid) != PIDFILE_FREE;
+}
+
+int home_say_unreadable(const char *home)
+{
+	log_err("%s: %m, so it is unknown whether its cluster runs%s", home,
+	        errno == EACCES ? "; run this command as the owner of " PID_FILE " there" : "");
+	return DDB_EXIT_USAGE;
+}
+
+int home_say_away(const char *home)
+{
+	char *option = home_option(home);
+	int code = DDB_EXIT_UNAVAILABLE;
+	pid_t pid;
+	enum pidfile_state state = home_supervisor(home, false, &pid);
+
+	if (state == PIDFILE_UNREADABLE) {
+		code = home_say_unreadable(home);
+	} else if (state == PIDFILE_FOREIGN && exists(home, "port")) {
+		log_err("the cluster of %s runs in another container, and does not answer here; run this command there",
+		        home);
+	} else if (state != PIDFILE_FREE) {
+		log_err("the cluster of %s is not ready yet", home);
+	} else if (home_memory_is(home) && !home_exists(home)) {
+		log_err("the cluster of %s was in memory, and has ended; `ddb up --in-memory` starts a new one", home);
+		code = DDB_EXIT_USAGE;
+	} else if (home_exists(home)) {
+		log_err("the cluster of %s is not running; `ddb up%s` starts it", home, option);
+	} else {
+		if (errno == ENOENT)
+			log_err("%s: no cluster here; `ddb up%s` makes one", home, option);
+		else
+			log_err("%s: %m", home);
+		code = DDB_EXIT_USAGE;
+	}
+	if (state == PIDFILE_FREE)
+		home_memory_mention(home);
+	free(option);
+	return code;
+}
+
+int home_open(const char *wanted, char **home, struct cluster *c)
+{
+	int code;
+
+	*c = (struct cluster){ 0 };
+	*home = home_find(wanted);
+	if (*home == NULL)
+		return DDB_EXIT_USAGE;
+	code = cluster_load(*home, c);
+	return code == 1 ? home_say_away(*home) : code != 0 ? DDB_EXIT_USAGE : 0;
+}
+
+bool home_read_line(const char *home, const char *name, char *line, size_t size)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t n = fd >= 0 ? read(fd, line, size - 1) : -1;
+
+	free(path);
+	if (fd >= 0)
+		close(fd);
+	line[n > 0 ? n : 0] = '\0';
+	line[strcspn(line, "\n")] = '\0';
+	return line[0] != '\0';
+}
+
+int home_write_line(const char *home, const char *name, const char *line)
+{
+	char *path = mem_fmt("%s/%s", home, name), *text = line != NULL ? mem_fmt("%s\n", line) : NULL;
+	int rc = 0;
+
+	if (text != NULL) {
+		rc = file_replace(path, bytes_str(text), FILE_SECRET);
+	} else if (unlink(path) != 0 && errno != ENOENT) {
+		log_err("%s: %m", path);
+		rc = -1;
+	}
+	free(text);
+	free(path);
+	return rc;
+}
+
+char *home_endpoint(const char *home)
+{
+	char port[16], host[ENDPOINT_HOST_BYTES], *at, *url;
+	uint64_t number;
+
+	if (!home_read_line(home, "port", port, sizeof port) || !opt_u64(port, &number) || number == 0 ||
+	    number > 65535)
+		return NULL;
+	at = endpoint_text(home_read_line(home, "host", host, sizeof host) ? host : "127.0.0.1", (int)number);
+	url = mem_fmt("http://%s", at);
+	free(at);
+	return url;
+}
+
+int home_set_port(const char *home, int port)
+{
+	char line[16];
+
+	snprintf(line, sizeof line, "%d", port);
+	return home_write_line(home, "port", port != 0 ? line : NULL);
+}
+
+int home_set_host(const char *home, const char *host)
+{
+	return home_write_line(home, "host", strcmp(host, "127.0.0.1") != 0 ? host : NULL);
+}
+
+bool home_has(const char *home, const char *name)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	bool has = access(path, F_OK) == 0 || errno != ENOENT;
+
+	free(path);
+	return has;
+}
+
+static bool has_lost(const char *home, const struct cluster_node *n)
+{
+	char *identity = mem_fmt("node-%s/identity", n->name), *mark = mem_fmt("node-%s/" HOME_NEW, n->name);
+	bool lost = !home_has(home, identity) && !home_has(home, mark);
+
+	free(identity);
+	free(mark);
+	return lost && here_has_addr(home, n->addr);
+}
+
+/* Is this the first node of its zone, and have all nodes of the zone lost their identity? */
+static bool is_zone_lost(const char *home, const struct cluster *c, size_t first, bool *counts)
+{
+	bool lost = true;
+
+	*counts = true;
+	for (size_t i = 0; i < c->nodes_n; i++)
+		if (strcmp(c->nodes[i].zone, c->nodes[first].zone) == 0) {
+			*counts = *counts && i >= first;
+			lost = lost && has_lost(home, &c->nodes[i]);
+		}
+	return *counts && lost;
+}
+
+bool home_say_lost(const char *home, const struct cluster *c)
+{
+	size_t lost = 0, zones = 0, quorum;
+	struct buf who = { 0 };
+
+	for (size_t i = 0; i < c->nodes_n; i++) {
+		bool counts;
+
+		lost += is_zone_lost(home, c, i, &counts);
+		zones += counts;
+		if (has_lost(home, &c->nodes[i]))
+			buf_fmt(&who, "%snode-%s", who.n > 0 ? ", " : "", c->nodes[i].name);
+	}
+	quorum = zones / 2 + 1;
+	if (zones - lost >= quorum || !home_has(home, "started")) {
+		buf_fini(&who);
+		return false;
+	}
+	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes nobody can tell what was acknowledged, "
+	        "so the cluster cannot serve",
+	        BYTES_ARG(who), quorum, zones);
+	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1)",
+	        home);
+	buf_fini(&who);
+	return true;
+}
+
+char *home_notice(const char *home, const struct cluster *c)
+{
+	char line[512] = "";
+
+	for (size_t i = 0; i < c->nodes_n && line[0] == '\0'; i++) {
+		char *name = mem_fmt("node-%s/" HOME_NOTICE, c->nodes[i].name);
+
+		home_read_line(home, name, line, sizeof line);
+		free(name);
+	}
+	return line[0] != '\0' ? mem_str(line) : NULL;
+}
+
+long home_room(const char *home)
+{
+	struct diskfree r;
+
+	if (!diskfree_of(home, &r))
+		return -1;
+	return diskfree_is_full(&r) || r.free >> 20 < ROOM_MB_MIN ? (long)(r.free >> 20) : -1;
+}
+
+static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+	(void)st;
+	(void)type;
+	(void)at;
+	if (remove(path) == 0 || errno == ENOENT)
+		return 0;
+	log_err("%s: cannot remove: %m", path);
+	return -1;
+}
+
+int home_remove(const char *home)
+{
+	return nftw(home, remove_one, OPEN_DIRS_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0 ? 0 : -1;
+}

@@ -1,0 +1,36 @@
+/*
+ * home_memory: the home of `ddb up --in-memory`.  It is a temporary directory, ddb-in-memory-XXXXXX, in which nothing
+ * is synced.  The empty file in-memory marks it, and the supervisor holds a flock on that file.
+ * The home lives as long as that lock.  Without it the home is abandoned: a power cut may have left anything of its
+ * files, so nobody may open it again, and anybody may remove it.
+ */
+#ifndef COMMON_HOME_HOME_MEMORY_H
+#define COMMON_HOME_HOME_MEMORY_H
+
+#include <stdbool.h>
+
+/*
+ * Make such a home in TMPDIR; without that variable, in a memory file system if one has room.  Returns its absolute
+ * path, to be freed, and in *lock the descriptor to keep open.  NULL after logging why.
+ */
+char *home_memory_make(int *lock);
+
+/* Is this such a home, or that of one of its regions?  One that has been removed is known by its name. */
+bool home_memory_is(const char *home);
+
+/*
+ * For a process that writes to the home: if the home is in memory, the process syncs nothing from now on.  Call it
+ * before threads start.  Returns 0, or an exit code after logging that the home is abandoned.
+ */
+int home_memory_enter(const char *home);
+
+/* Remove this user's abandoned homes, from all directories in which home_memory_make may make one. */
+void home_memory_sweep(void);
+/* Wait until the home is abandoned, and remove it.  The caller must not have the descriptor of the lock. */
+void home_memory_outlive(const char *home);
+
+/* The home of this user that is not abandoned, to be freed; NULL if there is none, or more than one. */
+char *home_memory_only(void);
+void home_memory_mention(const char *wrong); /* after an error about the home `wrong`: log that one as a hint */
+
+#endif
