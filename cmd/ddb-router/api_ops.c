@@ -1,7 +1,7 @@
 #include "api_ops.h"
 
 #include "base/mem.h"
-#include "needs/needs.h"
+#include "auth/needs/needs.h"
 #include "op/backup/op_backup.h"
 #include "op/backup/op_bulk.h"
 #include "op/backup/op_export.h"
@@ -26,7 +26,7 @@
 #include "op/vector/op_search.h"
 
 /*
- * The column after the name says which actions and resources policies must allow: a function of needs/needs.h.
+ * The column after the name says which actions and resources policies must allow: a function of auth/needs/needs.h.
  * BUILT   has a function op_OP, and a list op_OP_members
  * READS   also reads members of kind OWN
  * CHECKS  also validates them

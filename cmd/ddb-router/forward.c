@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "budget/budget.h"
-#include "caller/vouch.h"
+#include "auth/caller/vouch.h"
 #include "client/client_peers.h"
 
 struct forward {

@@ -1,7 +1,7 @@
 /*
  * forward: passes a request that is signed for a peer's region on to a router of that region, and the answer back.
  * The request goes to another URL of the peer only if it has certainly not left.
- * Does not: authenticate (api/auth.h), read the request or the answer, heed `cut` and `delay`.
+ * Does not: authenticate (auth/auth.h), read the request or the answer, heed `cut` and `delay`.
  */
 #ifndef ROUTER_FORWARD_H
 #define ROUTER_FORWARD_H

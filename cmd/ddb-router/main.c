@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "access/principals_feed.h"
+#include "auth/caller/principals_feed.h"
 #include "api/api.h"
 #include "api/api_queue.h"
 #include "api_ops.h"
@@ -28,7 +28,7 @@
 #include "relay_call.h"
 #include "route/hot_keys.h"
 #include "share.h"
-#include "sts/sts.h"
+#include "auth/sts/sts.h"
 #include "throttle/throttle.h"
 #include "trace/trace.h"
 #include "trace/trace_ring.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "access/principals.h"
+#include "auth/caller/principals.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"

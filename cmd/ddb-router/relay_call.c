@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "gate/gate_peer.h"
+#include "auth/gate_peer.h"
 #include "route/pause.h"
 
 #define CONNECT_MS 1200 /* a relay that has just started is dialled within a second */

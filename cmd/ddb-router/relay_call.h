@@ -1,7 +1,7 @@
 /*
  * relay_call: hands the body of ddb_Regions.Call to this host's ddb-relay, and its answer back (ddb-protocol(5)).  If
  * the relay cannot be asked, the answer is a region_answer that says why.
- * The router itself answers the calls of gate/gate_peer.h.
+ * The router itself answers the calls of auth/gate_peer.h.
  */
 #ifndef ROUTER_RELAY_CALL_H
 #define ROUTER_RELAY_CALL_H

@@ -1,7 +1,7 @@
 /* access: any bytes as a record, as a change, as a sealed secret, and as a page for a router.  What is accepted can be written again. */
 #include <assert.h>
 
-#include "cmd/ddb-router/access/principals.h"
+#include "cmd/ddb-router/auth/caller/principals.h"
 
 static const struct access_seal seal = { "0123456789abcdef0123456789abcde" };
 

@@ -3,7 +3,7 @@
  * Each body is sent by root, by a user whose policy asks for every condition key, and by a user without rights, who must reach nothing.
  */
 #include "cmd/ddb-router/api/api.h"
-#include "t/unit/ddb-router/sts/sts_fixture.h"
+#include "t/unit/ddb-router/auth/sts/sts_fixture.h"
 
 static const char *const ops[] = {
 	"PutItem", "GetItem", "UpdateItem", "DeleteItem", "Query", "Scan", "BatchGetItem", "BatchWriteItem", "CreateTable", "DescribeTable",

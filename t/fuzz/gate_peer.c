@@ -1,7 +1,7 @@
 /* fuzz: any bytes as a peer's call, as each text of a question or notice in one, and as each text of a peer's answer. */
-#include "cmd/ddb-router/gate/gate_peer.h"
+#include "cmd/ddb-router/auth/gate_peer.h"
 
-#include "t/unit/ddb-router/sts/sts_fixture.h"
+#include "t/unit/ddb-router/auth/sts/sts_fixture.h"
 
 static void serve(struct router *r, struct bytes call)
 {

@@ -2,8 +2,8 @@
  * sts: any form gets one answer in UTF-8, and a session that it begins is one that works.  The same bytes are refused as a token, and as a
  * peer's word for where a request comes from.
  */
-#include "cmd/ddb-router/caller/vouch.h"
-#include "t/unit/ddb-router/sts/sts_fixture.h"
+#include "cmd/ddb-router/auth/caller/vouch.h"
+#include "t/unit/ddb-router/auth/sts/sts_fixture.h"
 
 static void read_as_token(struct bytes in)
 {

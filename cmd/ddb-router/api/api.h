@@ -10,7 +10,7 @@
 
 #include "api/api_impl.h"
 #include "api/api_op.h"
-#include "api/auth.h"
+#include "auth/auth.h"
 #include "route/router.h"
 
 #define API_INFLIGHT_DEFAULT 8192

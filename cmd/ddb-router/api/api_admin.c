@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
-#include "gate/gate.h"
+#include "auth/gate.h"
 
 #define KEY_SHOWN_MAX 128
 #define ARCHIVE_MS 2000 /* time that ddb-archive may need to restart */

@@ -7,7 +7,7 @@
 #include "api/api_audit.h"
 #include "api/api_impl.h"
 #include "budget/budget.h"
-#include "gate/gate.h"
+#include "auth/gate.h"
 #include "inject/inject.h"
 #include "trace/trace.h"
 

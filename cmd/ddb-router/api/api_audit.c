@@ -1,6 +1,6 @@
 #include "api/api_audit.h"
 
-#include "api/auth.h"
+#include "auth/auth.h"
 #include "audit/audit.h"
 #include "base/mem.h"
 #include "data/table.h"

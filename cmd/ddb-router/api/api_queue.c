@@ -6,7 +6,7 @@
 #include "api/api_impl.h"
 #include "api/api_namespace.h"
 #include "base/mem.h"
-#include "gate/gate.h"
+#include "auth/gate.h"
 
 #define REQUEST_US (FAIR_QUEUE_QUANTUM_US / 2) /* an estimate: most of the cost comes later, with the answer */
 

@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "budget/budget.h"
-#include "gate/gate.h"
+#include "auth/gate.h"
 #include "inject/inject.h"
 #include "trace/trace.h"
 

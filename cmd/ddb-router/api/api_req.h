@@ -4,7 +4,7 @@
 
 #include "api/api_op.h"
 #include "base/fair_queue.h"
-#include "caller/caller.h"
+#include "auth/caller/caller.h"
 #include "home/cluster.h"
 #include "data/capacity.h"
 #include "data/namespace.h"

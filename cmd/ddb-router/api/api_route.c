@@ -5,7 +5,7 @@
 #include "api/api_namespace.h"
 #include "api/api_route.h"
 #include "base/clock.h"
-#include "gate/gate.h"
+#include "auth/gate.h"
 
 /*
  * Key conditions and filters are checked against the key of the table or index that is read.  An unknown index is

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cmd/ddb-router/access/principals.h"
+#include "cmd/ddb-router/auth/caller/principals.h"
 #include "cmd/ddb-router/api/api.h"
 #include "cmd/ddb-router/api/api_impl.h"
 #include "cmd/ddb-router/api_ops.h"

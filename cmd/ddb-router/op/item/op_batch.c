@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "gate/gate.h"
+#include "auth/gate.h"
 #include "inject/inject.h"
 #include "op/item/op_batch_read.h"
 #include "proto/msg.h"

@@ -13,7 +13,7 @@
 #include "expr/expr_code.h"
 #include "expr/expr_compile.h"
 #include "expr/expr_lex.h"
-#include "gate/gate.h"
+#include "auth/gate.h"
 #include "op/item/op_query_index.h"
 #include "op/partiql/op_partiql.h"
 #include "throttle/throttle.h"

@@ -8,7 +8,7 @@
 #include "api/api_arn.h"
 #include "base/clock.h"
 #include "data/table_policy.h"
-#include "gate/gate.h"
+#include "auth/gate.h"
 #include "op/stream/op_stream.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_policy.h"

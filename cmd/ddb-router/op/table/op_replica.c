@@ -8,7 +8,7 @@
 #include "api/api_answer.h"
 #include "api/api_words.h"
 #include "data/global.h"
-#include "gate/gate_peer.h"
+#include "auth/gate_peer.h"
 #include "op/table/op_replica_ask.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_settings.h"

@@ -1,11 +1,11 @@
 #include "op/table/op_replica_access.h"
 
-#include "access/principals.h"
+#include "auth/caller/principals.h"
 #include "api/api_answer.h"
 #include "api/api_audit.h"
 #include "api/api_words.h"
 #include "data/global.h"
-#include "gate/gate_peer.h"
+#include "auth/gate_peer.h"
 #include "op/table/op_replica_ask.h"
 #include "op/table/op_table.h"
 

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
-#include "gate/gate_peer.h"
+#include "auth/gate_peer.h"
 #include "route/pause.h"
 
 #define RESERVE_MS 3000 /* of the request's time, for the change that follows the questions to peers */

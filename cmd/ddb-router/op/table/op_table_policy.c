@@ -1,6 +1,6 @@
 #include "op/table/op_table_policy.h"
 
-#include "access/principals.h"
+#include "auth/caller/principals.h"
 #include "iam/iam_policy.h"
 #include "proto/format_level.h"
 

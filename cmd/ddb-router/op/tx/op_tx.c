@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "gate/gate.h"
+#include "auth/gate.h"
 #include "inject/inject.h"
 #include "route/hot_keys.h"
 

@@ -12,7 +12,7 @@
 #include "cmd/ddb-router/api/api_route.h"
 #include "cmd/ddb-router/api/api_validate.h"
 #include "cmd/ddb-router/route/call.h"
-#include "cmd/ddb-router/gate/gate.h"
+#include "cmd/ddb-router/auth/gate.h"
 #include "cmd/ddb-router/op/item/op_batch.h"
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"

@@ -5,7 +5,7 @@
 #include "t/unit/ddb-router/op/table/op_table_admin.h"
 
 #include "data/table_policy.h"
-#include "t/unit/ddb-router/sts/sts_fixture.h"
+#include "t/unit/ddb-router/auth/sts/sts_fixture.h"
 
 #define DOCUMENT "{\\\"Statement\\\":{\\\"Effect\\\":\\\"Deny\\\",\\\"Principal\\\":\\\"*\\\",\\\"Action\\\":\\\"dynamodb:%s\\\",\\\"Resource\\\":\\\"*\\\"}}"
 #define STREAM(n) ARN "/stream/2020-01-01T00:00:00.00" #n

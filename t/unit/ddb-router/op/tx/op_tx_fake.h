@@ -12,7 +12,7 @@
 #include "cmd/ddb-router/api/api_admin.h"
 #include "cmd/ddb-router/api/api_answer.h"
 #include "cmd/ddb-router/route/call.h"
-#include "cmd/ddb-router/gate/gate.h"
+#include "cmd/ddb-router/auth/gate.h"
 #include "cmd/ddb-router/op/tx/op_tx.h"
 #include "expr/expr_eval.h"
 #include "t/unit/common/data/index_fixture.h"
