@@ -17,7 +17,7 @@
 #include "call.h"
 #include "home/home_region.h"
 #include "data/backup/commands.h"
-#include "data/bulk/commands.h"
+#include "data/dump/commands.h"
 #include "data/item/commands.h"
 #include "data/stream/data_tail.h"
 #include "data/table/commands.h"

@@ -16,7 +16,7 @@
 #include "import/import_manifest.h"
 #include "import/import_source.h"
 #include "pitr/last_version.h"
-#include "restore/bulk_load.h"
+#include "restore/table_fill.h"
 #include "restore/restore.h"
 #include "restore/restore_schema.h"
 
@@ -185,7 +185,7 @@ static int put_step(struct import *m)
 
 static int write_piece(struct import *m)
 {
-	struct bulk_load *f = bulk_load_begin(m->r->a->link, &m->to);
+	struct table_fill *f = table_fill_begin(m->r->a->link, &m->to);
 	struct cur c = cur_of(buf_view(&m->piece));
 	int code = 0, ended;
 
@@ -193,9 +193,9 @@ static int write_piece(struct import *m)
 		struct bytes key = cur_lenbytes(&c), item = cur_lenbytes(&c);
 
 		if (last_version_of(m->newest, key) == i)
-			code = bulk_load_item(f, item);
+			code = table_fill_item(f, item);
 	}
-	ended = bulk_load_end(f);
+	ended = table_fill_end(f);
 	last_version_free(m->newest);
 	m->newest = last_version_new();
 	m->number = 0;

@@ -16,7 +16,7 @@
 #include "format/object.h"
 #include "push/push.h"
 #include "push/repair.h"
-#include "restore/bulk_load.h"
+#include "restore/table_fill.h"
 #include "restore/restore_schema.h"
 #include "run/control_plane.h"
 
@@ -103,7 +103,7 @@ static int lock_table(struct archive *a, const char *name, int *fd)
 }
 
 struct filling {
-	struct bulk_load *load;
+	struct table_fill *load;
 	uint64_t items;
 	int code; /* of writing */
 };
@@ -114,7 +114,7 @@ static int load_item(void *arg, struct bytes item)
 
 	if (++f->items % 1000 == 0)
 		log_progress("%llu items", (unsigned long long)f->items);
-	return f->code = bulk_load_item(f->load, item);
+	return f->code = table_fill_item(f->load, item);
 }
 
 /* The ids and names of another cluster's tables mean other tables here. */
@@ -173,13 +173,13 @@ static int fill_from(struct archive *a, const struct location *to, struct bytes 
 	if (code == 0) {
 		fault_hit("restore.fill");
 		p.any_time = object_bytes(restore, "Backup").n == 0;
-		f.load = bulk_load_begin(a->link, to);
+		f.load = table_fill_begin(a->link, to);
 		for (size_t i = 0; i < p.groups && code == 0; i++)
 			code = pitr_items(&from, &p, i, object_u64(restore, "Time"), load_item, &f);
 		if (code == 0)
-			code = f.code = bulk_load_end(f.load);
+			code = f.code = table_fill_end(f.load);
 		else
-			bulk_load_abandon(f.load);
+			table_fill_abandon(f.load);
 		log_progress("%s", "");
 	}
 	*damaged = f.code == 0 && (code == DDB_EXIT_NEGATIVE || code == DDB_EXIT_WINDOW || code == DDB_EXIT_IO) &&

@@ -4,7 +4,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "data/bulk/data_seed.h"
+#include "data/dump/data_seed.h"
 #include "data/table.h"
 #include "testing/commands.h"
 

@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/home.h"
-#include "data/bulk/data_seed.h"
+#include "data/dump/data_seed.h"
 #include "up/up.h"
 
 #define PORT_FILE "run/seed.port"

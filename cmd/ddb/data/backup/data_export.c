@@ -11,7 +11,7 @@
 #include "home/home.h"
 #include "data/backup/commands.h"
 #include "data/backup/data_job.h"
-#include "data/bulk/commands.h"
+#include "data/dump/commands.h"
 
 static const struct data_job_kind exports = {
 	.name = "export",

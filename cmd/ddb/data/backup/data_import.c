@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "data/backup/commands.h"
 #include "data/backup/data_job.h"
-#include "data/bulk/commands.h"
+#include "data/dump/commands.h"
 #include "data/core/data_spec.h"
 #include "data/table/data_create.h"
 

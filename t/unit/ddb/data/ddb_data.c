@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb/data/bulk/data_batch.h"
+#include "cmd/ddb/data/dump/data_batch.h"
 #include "cmd/ddb/data/core/data_expr.h"
 #include "cmd/ddb/data/core/data_range.h"
 

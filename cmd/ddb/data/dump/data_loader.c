@@ -1,4 +1,4 @@
-#include "data/bulk/data_loader.h"
+#include "data/dump/data_loader.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
-#include "data/bulk/data_change.h"
+#include "data/dump/data_change.h"
 #include "data/core/data_dir.h"
 #include "data/table/data_create.h"
 #include "json/djson.h"

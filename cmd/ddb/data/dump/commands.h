@@ -2,8 +2,8 @@
  * commands: the commands that dump and load whole tables.
  * Each parses its own argv and returns an exit code.
  */
-#ifndef DDB_DATA_BULK_COMMANDS_H
-#define DDB_DATA_BULK_COMMANDS_H
+#ifndef DDB_DATA_DUMP_COMMANDS_H
+#define DDB_DATA_DUMP_COMMANDS_H
 
 int data_dump_run(int argc, char **argv);
 int data_load_run(int argc, char **argv);

@@ -1,4 +1,4 @@
-#include "data/bulk/data_keys.h"
+#include "data/dump/data_keys.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /* data_load: loads files as `ddb load` does.  Each function returns 0, or an exit code after logging why. */
-#ifndef DDB_DATA_BULK_DATA_LOAD_H
-#define DDB_DATA_BULK_DATA_LOAD_H
+#ifndef DDB_DATA_DUMP_DATA_LOAD_H
+#define DDB_DATA_DUMP_DATA_LOAD_H
 
-#include "data/bulk/data_loader.h"
+#include "data/dump/data_loader.h"
 
 /* The argument `given` has only options, and begins like this. */
 #define DATA_LOAD_INIT { .d = DATA_INIT, .parallel = 4, .patience_ms = 300000, .rejects_fd = -1, .stop.fd = -1 }

@@ -1,4 +1,4 @@
-#include "data/bulk/data_seed.h"
+#include "data/dump/data_seed.h"
 
 #include <dirent.h>
 #include <fnmatch.h>
@@ -9,8 +9,8 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/bulk/data_load.h"
-#include "data/bulk/data_manifest.h"
+#include "data/dump/data_load.h"
+#include "data/dump/data_manifest.h"
 #include "data/table.h"
 #include "data/table/data_create.h"
 

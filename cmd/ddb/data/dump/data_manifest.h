@@ -5,8 +5,8 @@
  *
  * Does not: compare checksums; gzip has its own.
  */
-#ifndef DDB_DATA_BULK_DATA_MANIFEST_H
-#define DDB_DATA_BULK_DATA_MANIFEST_H
+#ifndef DDB_DATA_DUMP_DATA_MANIFEST_H
+#define DDB_DATA_DUMP_DATA_MANIFEST_H
 
 #include "data/core/data_dir.h"
 

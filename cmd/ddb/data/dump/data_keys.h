@@ -4,8 +4,8 @@
  * It remembers the hashes of up to a million keys, and newer ones replace older ones.  So it misses some duplicates in
  * a long input, and once in four billion times it reports a false one.
  */
-#ifndef DDB_DATA_BULK_DATA_KEYS_H
-#define DDB_DATA_BULK_DATA_KEYS_H
+#ifndef DDB_DATA_DUMP_DATA_KEYS_H
+#define DDB_DATA_DUMP_DATA_KEYS_H
 
 #include <stdbool.h>
 #include <stdint.h>

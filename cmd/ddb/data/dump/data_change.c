@@ -1,4 +1,4 @@
-#include "data/bulk/data_change.h"
+#include "data/dump/data_change.h"
 
 #include <stdio.h>
 

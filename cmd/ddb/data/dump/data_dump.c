@@ -7,7 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/bulk/commands.h"
+#include "data/dump/commands.h"
 #include "data/core/data_dir.h"
 #include "data/core/data_guard.h"
 #include "data/core/data_page.h"

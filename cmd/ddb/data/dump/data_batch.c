@@ -1,4 +1,4 @@
-#include "data/bulk/data_batch.h"
+#include "data/dump/data_batch.h"
 
 #include "base/wait.h"
 #include "data/core/data.h"

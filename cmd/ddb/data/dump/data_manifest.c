@@ -1,4 +1,4 @@
-#include "data/bulk/data_manifest.h"
+#include "data/dump/data_manifest.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  * data_change: what a record of DynamoDB Streams, as `ddb tail` prints it, does to a copy of the table.
  * Does not: send anything.
  */
-#ifndef DDB_DATA_BULK_DATA_CHANGE_H
-#define DDB_DATA_BULK_DATA_CHANGE_H
+#ifndef DDB_DATA_DUMP_DATA_CHANGE_H
+#define DDB_DATA_DUMP_DATA_CHANGE_H
 
 #include "item/item_build.h"
 

@@ -5,8 +5,8 @@
  * grows.  A batch that the server refuses is sent again line by line, so that one bad item does not stop the others.
  * Does not: send, read a clock, draw random numbers.
  */
-#ifndef DDB_DATA_BULK_DATA_BATCH_H
-#define DDB_DATA_BULK_DATA_BATCH_H
+#ifndef DDB_DATA_DUMP_DATA_BATCH_H
+#define DDB_DATA_DUMP_DATA_BATCH_H
 
 #include "base/bytes.h"
 #include "json/json.h"

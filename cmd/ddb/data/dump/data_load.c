@@ -6,9 +6,9 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "data/bulk/commands.h"
-#include "data/bulk/data_load.h"
-#include "data/bulk/data_manifest.h"
+#include "data/dump/commands.h"
+#include "data/dump/data_load.h"
+#include "data/dump/data_manifest.h"
 #include "data/core/data_dir.h"
 
 int data_load_part(const struct data_loader *given, const struct data_source *s, const struct data_source_table *table,

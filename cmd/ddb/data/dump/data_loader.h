@@ -1,10 +1,10 @@
 /* data_loader: writes the items or changes of one input to one table, in parallel batches. */
-#ifndef DDB_DATA_BULK_DATA_LOADER_H
-#define DDB_DATA_BULK_DATA_LOADER_H
+#ifndef DDB_DATA_DUMP_DATA_LOADER_H
+#define DDB_DATA_DUMP_DATA_LOADER_H
 
 #include "base/signals.h"
-#include "data/bulk/data_batch.h"
-#include "data/bulk/data_keys.h"
+#include "data/dump/data_batch.h"
+#include "data/dump/data_keys.h"
 #include "data/core/data.h"
 #include "data/core/data_input.h"
 #include "data/core/data_pool.h"

@@ -1,4 +1,4 @@
-#include "restore/bulk_load.h"
+#include "restore/table_fill.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 #define AT_ONCE 12 /* batches in flight */
 
 struct batch {
-	struct bulk_load *load;
+	struct table_fill *load;
 	struct location_part *part;
 	struct buf ops; /* a list of op; once sent, the whole request */
 	size_t n;
@@ -23,7 +23,7 @@ struct batch {
 	struct batch *next; /* in the list of failed batches */
 };
 
-struct bulk_load {
+struct table_fill {
 	struct rpc *link;
 	const struct location *to;
 	struct batch **open; /* one per partition; NULL: none */
@@ -33,9 +33,9 @@ struct bulk_load {
 	struct buf key, why;
 };
 
-struct bulk_load *bulk_load_begin(struct rpc *l, const struct location *to)
+struct table_fill *table_fill_begin(struct rpc *l, const struct location *to)
 {
-	struct bulk_load *f = mem_new(sizeof *f);
+	struct table_fill *f = mem_new(sizeof *f);
 
 	f->link = l;
 	f->to = to;
@@ -71,7 +71,7 @@ static bool is_final(enum result r)
 	return r == RESULT_INVALID || r == RESULT_INTERNAL || r == RESULT_COLLECTION_FULL;
 }
 
-static int send_again(struct bulk_load *f)
+static int send_again(struct table_fill *f)
 {
 	struct buf answer = { 0 };
 	struct msg_written m;
@@ -105,7 +105,7 @@ static int send_again(struct bulk_load *f)
 	return code;
 }
 
-static int send_batch(struct bulk_load *f, struct batch *b)
+static int send_batch(struct table_fill *f, struct batch *b)
 {
 	struct buf request = { 0 };
 
@@ -123,13 +123,13 @@ static int send_batch(struct bulk_load *f, struct batch *b)
 }
 
 /* An item that is older than an index may not fit its key.  All others are plain puts, which older nodes know. */
-static uint8_t kind_for(struct bulk_load *f, struct bytes item)
+static uint8_t kind_for(struct table_fill *f, struct bytes item)
 {
 	buf_clear(&f->why);
 	return index_check(&f->indexes, item, &f->why) ? MSG_OP_PUT : MSG_OP_RESTORE;
 }
 
-int bulk_load_item(struct bulk_load *f, struct bytes item)
+int table_fill_item(struct table_fill *f, struct bytes item)
 {
 	struct msg_op op = { .kind = kind_for(f, item), .item = item };
 	struct batch **at, *b;
@@ -159,7 +159,7 @@ int bulk_load_item(struct bulk_load *f, struct bytes item)
 }
 
 /* If code is not 0, send nothing more. */
-static int finish_load(struct bulk_load *f, int code)
+static int finish_load(struct table_fill *f, int code)
 {
 	for (size_t i = 0; i < f->to->parts; i++) {
 		struct batch *b = f->open[i];
@@ -187,12 +187,12 @@ static int finish_load(struct bulk_load *f, int code)
 	return code;
 }
 
-int bulk_load_end(struct bulk_load *f)
+int table_fill_end(struct table_fill *f)
 {
 	return finish_load(f, 0);
 }
 
-void bulk_load_abandon(struct bulk_load *f)
+void table_fill_abandon(struct table_fill *f)
 {
 	finish_load(f, DDB_EXIT_INCOMPLETE);
 }

@@ -9,10 +9,10 @@
  *
  * Functions that return int return 0, or an exit code after logging why.
  */
-#ifndef DDB_DATA_BULK_DATA_SEED_H
-#define DDB_DATA_BULK_DATA_SEED_H
+#ifndef DDB_DATA_DUMP_DATA_SEED_H
+#define DDB_DATA_DUMP_DATA_SEED_H
 
-#include "data/bulk/data_loader.h"
+#include "data/dump/data_loader.h"
 
 #define DATA_SEED_FILES_MAX 10000
 
