@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The build and the conventions that every program keeps.
-load helpers
+load bash/helpers
 
 teardown() {
 	temp_remove

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The tools that judge the others: the driver of make check, and the fuzz driver.
-load helpers
+load bash/helpers
 
 teardown() {
 	temp_remove
@@ -191,7 +191,7 @@ runs_again() { # FAMILIES
 
 @test "tests that disturb a shared cluster, repeat without a cause, or assert by ! or && are found" {
 	temp_dir
-	cp "$DDB_ROOT/t/helpers.bash" "$TEMP"
+	cp "$DDB_ROOT/t/bash/helpers.bash" "$TEMP"
 	sed 's/^|//; s/NOT/!/; s/AND/\&\&/' >"$TEMP/1000-some.bats" <<-'END'
 		|load helpers
 		|shared_cluster
@@ -344,10 +344,10 @@ house() {
 	run -0 env -u DDB_TESTS DDB_HOME=/callers BATS_TEST_DIRNAME="$BATS_TEST_DIRNAME" bash -c '
 		bats_require_minimum_version() { :; }
 		bats_load_library() { :; }
-		. "$DDB_ROOT/t/helpers.bash"
+		. "$DDB_ROOT/t/bash/helpers.bash"
 		echo "${DDB_HOME-none}"
 		export DDB_HOME=/ours
-		. "$DDB_ROOT/t/helpers.bash"
+		. "$DDB_ROOT/t/bash/helpers.bash"
 		echo "$DDB_HOME"'
 	assert_output $'none\n/ours'
 }

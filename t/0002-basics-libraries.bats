@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Other systems' libraries: musl, the oldest versions that INSTALL names, and no libcurl at all.
 # prepare: oldest=$(t/tools/oldest-libraries) && t/tools/compile-with-musl "$oldest/include"; make -s build/rel/t/unit/common/client/client_async
-load helpers
+load bash/helpers
 
 ADVICE='install the package libcurl4 (apt) or libcurl (dnf, apk)'
 

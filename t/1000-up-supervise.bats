@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb up and down as a supervisor, with daemons (t/fakes/daemon) that do nothing but what it can see.
-load helpers
+load bash/helpers
 
 setup() {
 	temp_dir

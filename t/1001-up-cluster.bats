@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb up with the real daemons: fresh and second starts, deaths, wiped disks.
-load helpers
+load bash/helpers
 
 SCHEMA='"KeySchema":[{"AttributeName":"pk","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"pk","AttributeType":"S"}],"BillingMode":"PAY_PER_REQUEST"'
 

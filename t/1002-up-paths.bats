@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A home may have any path: its characters mean nothing to SQLite's URIs, shells, formats, globs or the lines of files.
-load helpers
+load bash/helpers
 
 ODD=$'C# what?a=b&c %2F%s%n \'"\\$x`y`*[é]\tline\nbreak'
 

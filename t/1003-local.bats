@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb local: DynamoDB Local's arguments, and what programs expect of it.  Its container is in 9000-packages.bats.
-load helpers
-load local
+load bash/helpers
+load bash/local
 shared_cluster
 
 setup_file() {

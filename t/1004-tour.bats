@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The tour of README.md, with the programs of the checkout.
-load helpers
-load tour
+load bash/helpers
+load bash/tour
 
 @test "tour: every line of README.md works" {
 	THROTTLE=yes cluster_start

@@ -1,9 +1,9 @@
 #!/usr/bin/env bats
 # ddb local: where it keeps its data, and @shelf/jest-dynamodb as npm has it.
 # bats file_tags=long
-load helpers
-load hosts
-load local
+load bash/helpers
+load bash/hosts
+load bash/local
 
 setup() {
 	temp_dir

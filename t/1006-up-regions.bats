@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb up --regions: several regions in one home, and the option --region of the other commands.
 # prepare: t/tools/earlier 8781f6b
-load helpers
+load bash/helpers
 
 A=us-east-1 B=eu-west-1 C=ap-south-1
 

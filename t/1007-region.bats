@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb region, and what the operator's commands show of links.
-load helpers
+load bash/helpers
 
 A=us-east-1 B=eu-west-1
 

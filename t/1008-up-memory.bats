@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb up --in-memory: nothing is synced, nothing is left behind, and it says so.
-load helpers
+load bash/helpers
 
 setup() {
 	temp_dir

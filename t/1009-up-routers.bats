@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb up --routers and --nodes: several routers behind one port, and several nodes in a zone.
-load helpers
-load hosts
+load bash/helpers
+load bash/hosts
 
 setup() {
 	CLIENTS=()

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb run: a command with a temporary cluster.
 # shellcheck disable=SC2016 # the command expands its own variables
-load helpers
+load bash/helpers
 
 setup() {
 	temp_dir

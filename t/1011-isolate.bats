@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Tables by access key and region: `ddb up --isolate`, and `ddb local` without -sharedDb.
-load helpers
-load local
+load bash/helpers
+load bash/local
 
 setup() {
 	temp_dir

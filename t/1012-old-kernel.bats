@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A cluster and its commands, without the system calls of Linux 5.1 and later.
-load helpers
+load bash/helpers
 
 old() { # COMMAND...
 	"$DDB_ROOT/build/rel/t/tools/old_kernel" "$refusal" "$@"

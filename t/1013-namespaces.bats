@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # What ddb meets in containers: it is process 1, its home is shared between PID namespaces and users, and Kubernetes sets the modes of files.
 # t/9000-packages.bats runs the image.
-load helpers
-load kubelet
+load bash/helpers
+load bash/kubelet
 
 setup() {
 	temp_dir

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The launchers and interfaces of contrib/npm and contrib/python, with the programs of the checkout.
-load helpers
-load dist
+load bash/helpers
+load bash/dist
 
 setup() {
 	need node nodejs

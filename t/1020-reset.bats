@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # ddb reset, its POST, and seeds.
-load helpers
-load local
-load keys
+load bash/helpers
+load bash/local
+load bash/keys
 
 setup() {
 	temp_dir

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb trace.  t/1020-reset.bats runs the example of its page.
-load helpers
+load bash/helpers
 
 teardown() {
 	[ -z "${TRACER:-}" ] || kill -KILL "$TRACER" 2>/dev/null || :

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Faults on demand: ddb-fault(1).
-load helpers
+load bash/helpers
 
 door() { # VERB BODY [QUERY]
 	curl -sS "http://127.0.0.1:$DDB_PORT/_ddb/faults/$1${3:-}" --data-binary "$2"

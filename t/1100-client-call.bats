@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What every command for data does at the wire: where it goes, how it signs, when it tries again, what it exits with.
 # The server (t/fakes/endpoint) answers from a script and writes down what it was asked.
-load helpers
+load bash/helpers
 
 setup() {
 	endpoint_start

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb env: what a shell gets, in every shell that is here; and ddb itself: commands, help, completion.
-load helpers
+load bash/helpers
 
 setup() {
 	temp_dir

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The commands for tables and items, on a cluster that all tests here share.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What the commands for items ask for, and what they make of answers that a healthy server seldom gives.
 # The server (t/fakes/endpoint) answers from a script and writes down what it was asked.
-load helpers
+load bash/helpers
 
 TABLE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"KeyType":"RANGE","AttributeName":"size"},{"AttributeName":"pk","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"size","AttributeType":"N"},{"AttributeName":"pk","AttributeType":"S"},{"AttributeName":"g","AttributeType":"B"}],"GlobalSecondaryIndexes":[{"IndexName":"by-g","KeySchema":[{"AttributeName":"g","KeyType":"HASH"}],"Projection":{"ProjectionType":"ALL"},"IndexStatus":"ACTIVE","IndexSizeBytes":1}],"LocalSecondaryIndexes":[{"IndexName":"local","KeySchema":[{"AttributeName":"pk","KeyType":"HASH"},{"AttributeName":"g","KeyType":"RANGE"}],"Projection":{"ProjectionType":"KEYS_ONLY"}}],"BillingModeSummary":{"BillingMode":"PAY_PER_REQUEST"},"ItemCount":3}}'
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb tag, ddb ttl, and tables with their settings from templates and models, on a cluster that all tests here share.
-load helpers
+load bash/helpers
 shared_cluster
 
 SCHEMA='{"DumpVersion":1,"KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}'

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # load and put take items in the forms in which people have them, and say where they stopped.
 # The server (t/fakes/endpoint) answers from a script and writes down what it was asked.  t/unit/ddb/data/ddb_input.c has the forms in detail.
-load helpers
+load bash/helpers
 
 TABLE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}}'
 ITEMS='[{"active":{"BOOL":true},"id":{"S":"1"},"name":{"S":"Zoë"},"score":{"N":"12.5"}},{"active":{"BOOL":false},"id":{"S":"2"},"name":{"S":"Bob \"Bo\" Lee"},"score":{"N":"12345678901234567890123456789012345678"}}]'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb dump, and what ddb load makes of it, on a cluster that all tests here share.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # What others have written, on a terminal: names and values with control characters, on a cluster that all tests here share.
-load helpers
+load bash/helpers
 shared_cluster
 
 ESC=$'\e]0;title\a'                  # would rename the window

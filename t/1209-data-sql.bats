@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Statements of PartiQL: ddb sql, and the AWS CLI.  What the language means is in t/sdk/conformance/cases/partiql and t/diff/partiql.mjs.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup() {

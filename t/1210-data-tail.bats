@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb tail, and ddb load --changes behind it, on a cluster that all tests here share.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # How often ddb tail asks.  The router counts the requests of all tables together, so nobody else may read a stream of this cluster.
-load helpers
+load bash/helpers
 shared_cluster
 
 teardown() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb replica and ddb get against a scripted server: what they send, and when they stop waiting.  t/4602-api-replicas.bats has real regions.
-load helpers
+load bash/helpers
 
 setup() {
 	endpoint_start

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Vector indexes from the command line: ddb search, and the commands that make, show and copy such indexes.
-load helpers
+load bash/helpers
 shared_cluster
 
 # With --any-key a write returns when the indexes have it.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb hot: what requests are for.
-load helpers
+load bash/helpers
 shared_cluster
 
 @test "hot: the hottest keys and partitions come first, however they are read and written" {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb top: what a cluster does at this moment.
-load helpers
+load bash/helpers
 shared_cluster
 
 # Reports of ddb top while somebody puts items into a table, and tries one of them again under a condition.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb key, ddb user, ddb role and ddb policy, on a running cluster.  Each test has users and tables of its own.
-load helpers
-load keys
+load bash/helpers
+load bash/keys
 shared_cluster
 
 setup_file() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What ddb-access(7) tells its readers to type, word for word, and ddb's own commands with narrow keys.
-load helpers
-load keys
+load bash/helpers
+load bash/keys
 
 setup() {
 	temp_dir

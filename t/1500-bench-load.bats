@@ -1,5 +1,5 @@
 # ddb bench: on a cluster, and on servers that misbehave (t/bench/fake-server).  With --rate it sends the same number of requests on any machine.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup() {

@@ -1,5 +1,5 @@
 # ddb cert: the authority of a cluster, and certificates of its hosts.
-load helpers
+load bash/helpers
 
 setup() {
 	temp_dir

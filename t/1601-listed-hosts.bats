@@ -1,6 +1,6 @@
 # A cluster file with lines `host`: who is admitted, what running daemons follow, and the renewal of certificates.
 # The test writes the files, in place of ddb-hostd.  The hosts a, b and c are 127.0.0.1, 127.0.0.2 and 127.0.0.3.
-load helpers
+load bash/helpers
 
 declare -gA ADDR=([a]=127.0.0.1 [b]=127.0.0.2 [c]=127.0.0.3) AT=() PID=()
 HEAD=('format 7' 'cluster 000102030405060708090a0b0c0d0e0f' 'region us-east-1')

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb-canary and ddb availability.
-load helpers
+load bash/helpers
 
 teardown() {
 	[ -z "${CANARY_PID:-}" ] || kill "$CANARY_PID" 2>/dev/null || :

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # What contrib/ has for Prometheus and Grafana, held against the metrics that there are.
-load helpers
+load bash/helpers
 
 RULES=contrib/prometheus/ddb.rules.yml
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # What ddb-operate(7) tells its readers to type.
-load helpers
+load bash/helpers
 
 # The page's commands, a line each.  A test cannot wait for ten minutes, have port 8000, or be asked whether it is sure.
 commands() {

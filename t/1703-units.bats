@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The units of contrib/systemd that run each process by itself.  systemd is not needed: their commands are typed here.
-load helpers
+load bash/helpers
 
 units=("$DDB_ROOT"/contrib/systemd/ddb-{memds,autoadmin,gac,hostd,node@,relay,router}.service)
 

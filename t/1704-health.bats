@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What is wrong with a cluster whose processes all run: GET /ready, the verdict of ddb status, events and metrics.
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # GET /ready at the start, and on hosts with a node of their own.  1704-health.bats has more, as does t/unit/ddb-router/ready.c.
-load helpers
-load hosts
+load bash/helpers
+load bash/hosts
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
 

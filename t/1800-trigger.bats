@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # ddb-trigger, on a cluster that all tests here share.
-load helpers
+load bash/helpers
 shared_cluster
-load trigger
+load bash/trigger
 
 # With one shard, the changes of different items have an order, too.
 setup_file() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb-trigger while its cluster fails, splits, or drops changes.
-load helpers
-load trigger
+load bash/helpers
+load bash/trigger
 
 export OWN_CLUSTER=yes
 

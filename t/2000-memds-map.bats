@@ -1,5 +1,5 @@
 # ddb-memds: the routing map, spoken to over its socket by t/tools/say.
-load helpers
+load bash/helpers
 
 setup() {
 	temp_dir

@@ -1,5 +1,5 @@
 # ddb-wal cat and verify, on logs made by t/tools/walgen.
-load helpers
+load bash/helpers
 
 setup() {
 	temp_dir

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What one ddb-node process is like.
 
-load helpers
+load bash/helpers
 
 node_pids() {
 	pgrep -f "ddb-node --home $DDB_HOME "

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What a real ddb-node says of its pressure, and of the heat of its partitions.
 
-load helpers
+load bash/helpers
 
 # Sets pressure to that of a node, and heat to the sum over its replicas, both in millionths; told is its answer.
 ask() { # NODE

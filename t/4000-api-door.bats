@@ -1,5 +1,5 @@
 # What the router lets in, and how it turns the rest away.
-load helpers
+load bash/helpers
 shared_cluster
 
 # A request of our own signing, for what curl would not do: sign.py TARGET BODY KEY=VALUE...

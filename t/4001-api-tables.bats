@@ -1,5 +1,5 @@
 # CreateTable, DescribeTable, ListTables, DeleteTable, and what is asked right after them.
-load helpers
+load bash/helpers
 shared_cluster
 
 # create NAME KEYS REST: KEYS as pk:S,sk:N; REST are further members, with a comma in front

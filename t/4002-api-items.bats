@@ -1,5 +1,5 @@
 # PutItem, GetItem, UpdateItem, DeleteItem.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

@@ -1,5 +1,5 @@
 # The load on memds follows the requests, never the misses (DESIGN, D9).
-load helpers
+load bash/helpers
 
 # bats test_tags=long
 @test "lookups: memds is asked once a request, be its table cached, new, absent, or the request refused" {

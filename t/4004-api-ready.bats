@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A table can be used as soon as CreateTable answers, and is gone as soon as DeleteTable does.  cluster_start lets answers wait for
 # longer than the usual second, so that this holds on a busy machine, too.
-load helpers
+load bash/helpers
 shared_cluster
 
 KEYS='"KeySchema":[{"AttributeName":"pk","KeyType":"HASH"}],"BillingMode":"PAY_PER_REQUEST"'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Clients that send nothing, or do not read.  t/unit/common/http/http_budget.c has the order in which they give way.
-load helpers
+load bash/helpers
 
 teardown() {
 	[ -z "${HANGING:-}" ] || kill -KILL "$HANGING" 2>/dev/null || true

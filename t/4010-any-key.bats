@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A cluster for tests that were written for emulators: any key, any region, any signature or none; but not any web page.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

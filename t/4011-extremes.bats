@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Every operation with the longest, emptiest and deepest members that the service's model allows, and with more.
-load helpers
+load bash/helpers
 
 # bats test_tags=long
 @test "extremes: no request ends a process, or gets another status than 200 and 400" {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A router passes a request that is signed for a peer's region on to that region: once, unchanged, and within bounds.
-load helpers
-load peers
+load bash/helpers
+load bash/peers
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs

@@ -1,6 +1,6 @@
 # ddb-router enforces policies: t/sdk/access.
-load helpers
-load peers
+load bash/helpers
+load bash/peers
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs

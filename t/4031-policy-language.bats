@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The language of policies, without a cluster: t/tools/decide asks common/iam.
-load helpers
+load bash/helpers
 
 DECIDE=$DDB_ROOT/build/rel/t/tools/decide
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The audit log: ddb-audit(5).
-load helpers
-load keys
+load bash/helpers
+load bash/keys
 
 logged() { # FILTER: of jq, for one line
 	jq -se "any(.[]; $1)" "$DDB_HOME/log/audit.jsonl"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Who may read and write which bucket: BUCKETS in ddb-policy(5).
-load helpers
-load keys
+load bash/helpers
+load bash/keys
 
 statement() { # EFFECT ACTION OBJECTS
 	echo "{\"Statement\":{\"Effect\":\"$1\",\"Action\":\"s3:$2\",\"Resource\":\"arn:aws:s3:::$3\"}}"

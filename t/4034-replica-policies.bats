@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Requests that touch a replica are judged by the policies of both regions, and logged in both.
-load helpers
-load keys
+load bash/helpers
+load bash/keys
 
 THERE=eu-west-1
 

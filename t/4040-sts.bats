@@ -1,7 +1,7 @@
 # Sessions of roles, as clients get and use them, and keys and sessions in other regions.  t/unit/ddb-router/sts has the rules.
 # prepare: t/tools/packages awscli awscli=2
-load helpers
-load peers
+load bash/helpers
+load bash/peers
 
 ROLES=arn:aws:iam::000000000000:role
 

@@ -1,6 +1,6 @@
 # Resource policies in backups and archives.  t/sdk/conformance has their operations, and t/sdk/access what they allow.
 # bats file_tags=long
-load helpers
+load bash/helpers
 
 T=arn:aws:dynamodb:us-east-1:000000000000:table
 

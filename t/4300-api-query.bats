@@ -1,5 +1,5 @@
 # Query and Scan: ranges, order, pages, segments, and what is refused.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

@@ -1,5 +1,5 @@
 # BatchGetItem and BatchWriteItem: many rows of several tables, and what is refused.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

@@ -1,5 +1,5 @@
 # The parameters that came before expressions, from the request to the stored item.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

@@ -1,5 +1,5 @@
 # UpdateTable, and what DescribeTable says afterwards.
-load helpers
+load bash/helpers
 shared_cluster
 
 provisioned='"BillingMode":"PROVISIONED","ProvisionedThroughput":{"ReadCapacityUnits":5,"WriteCapacityUnits":5}'

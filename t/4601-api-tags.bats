@@ -1,5 +1,5 @@
 # TagResource, UntagResource, ListTagsOfResource; and ARNs of other tables than ours.
-load helpers
+load bash/helpers
 shared_cluster
 
 ARN=arn:aws:dynamodb:us-east-1:000000000000:table/

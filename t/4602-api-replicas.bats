@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Global tables as clients see them: the AWS CLI and ddb replica, with two regions behind one port.
-load helpers
+load bash/helpers
 shared_cluster
 
 HERE=eu-west-1

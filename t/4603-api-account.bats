@@ -1,5 +1,5 @@
 # An account id that is set with `ddb up --account`.
-load helpers
+load bash/helpers
 
 ID=123456789012
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Time to live: what has expired goes, on a cluster that looks for it every moment and lets the setting change at any time.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The kernels of a vector search that this processor lacks, and the options of ddb-node for searches.
-load helpers
+load bash/helpers
 
 teardown() {
 	temp_remove

@@ -1,5 +1,5 @@
 # What the API must answer, a case a rule: t/sdk/conformance.
-load helpers
+load bash/helpers
 shared_cluster
 
 conforms() { # DIRECTORY...

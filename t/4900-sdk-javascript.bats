@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The unmodified AWS SDK for JavaScript.
 
-load helpers
+load bash/helpers
 
 @test "the AWS SDK for JavaScript creates, writes, reads, queries and scans over 4 partitions" {
 	need_npm @aws-sdk

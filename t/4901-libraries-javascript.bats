@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What people use above the AWS SDK for JavaScript, as its own documentation shows it: t/sdk/libraries.
 # bats file_tags=long
-load helpers
+load bash/helpers
 shared_cluster
 
 # Such programs read at once what they have written, and most ask for no consistent reads.

@@ -2,7 +2,7 @@
 # What people use above boto3, as its own documentation shows it: t/sdk/python.  The packages come from conda-forge, 100 MB.
 # prepare: t/tools/packages python boto3 aioboto3=15 pynamodb=6 celery=5 cachelib=0.13 pytest
 # bats file_tags=long
-load helpers
+load bash/helpers
 shared_cluster
 
 # Such programs read at once what they have written, and most ask for no consistent reads.

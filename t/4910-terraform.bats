@@ -4,7 +4,7 @@
 # The programs come from conda-forge, 330 MB, and stay in build/conda/terraform, where they take 1.4 GB.
 # prepare: t/tools/packages terraform terraform=1.15 terraform-provider-aws=6.46
 # bats file_tags=long
-load helpers
+load bash/helpers
 
 setup_file() {
 	get_programs || return 0

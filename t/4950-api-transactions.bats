@@ -1,7 +1,7 @@
 # TransactWriteItems and TransactGetItems: several items of several tables, all or none, and what is refused.
 # Where a message could not be confirmed against the service, the line says so.
-load helpers
-load bank
+load bash/helpers
+load bash/bank
 shared_cluster
 
 setup_file() {

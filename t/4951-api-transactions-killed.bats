@@ -1,6 +1,6 @@
 # Transactions whose coordinator, or whose partitions' leaders, die: all or nothing all the same, and no lock stays.
-load helpers
-load bank
+load bash/helpers
+load bash/bank
 
 plain() { # TABLE KEY: a plain write to an item
 	post UpdateItem "{\"TableName\":\"$1\",\"Key\":{\"pk\":{\"S\":\"$2\"}},\"UpdateExpression\":\"SET touched = :t\",

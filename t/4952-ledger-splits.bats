@@ -1,7 +1,7 @@
 # The ledger splits like any table, and transactions go on.  5601-mixed-versions.bats has the same with an earlier version.
-load helpers
-load bank
-load ledger
+load bash/helpers
+load bash/bank
+load bash/ledger
 
 teardown() {
 	[ -z "${PAYERS[*]}" ] || kill "${PAYERS[@]}"

@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # Secondary indexes: they are what the items say, however these were written; they come and go while others write; and
 # nobody sees the tables that hold their rows.
-load helpers
-load indexes
+load bash/helpers
+load bash/indexes
 shared_cluster
 
 setup_file() {

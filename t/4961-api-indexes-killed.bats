@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Secondary indexes that come and go while those who make them die: they come and go all the same, and are what the items say.
-load helpers
-load indexes
+load bash/helpers
+load bash/indexes
 
 FILLED=(--pks 120 --sks 100)
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Vector indexes have the rows that follow from their table, whatever happens to it.  t/tools/vector_rows.mjs compares them.
-load helpers
-load indexes
+load bash/helpers
+load bash/indexes
 
 teardown() {
 	[ -z "${WRITER:-}" ] || kill -KILL "$WRITER" 2>/dev/null || :

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Queries of secondary indexes: they find what follows from the items.
-load helpers
-load indexes
+load bash/helpers
+load bash/indexes
 shared_cluster
 
 # bats test_tags=long

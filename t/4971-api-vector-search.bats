@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SearchVectors through the SDK finds what a plain computation finds: t/sdk/vectors.mjs.
-load helpers
+load bash/helpers
 
 setup() {
 	need_npm @aws-sdk

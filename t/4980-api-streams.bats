@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # DynamoDB Streams as clients use it: the AWS CLI, and readers that follow KCL's rules.  What the API must answer is in
 # t/sdk/conformance/cases/stream.
-load helpers
+load bash/helpers
 shared_cluster
 
 # bats test_tags=long

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The stream of a deleted table stays for a day, and nothing else of the table does.  Checkpoints outlive upgrades and trimming.
-load helpers
+load bash/helpers
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Tables with provisioned throughput are held to it, by the service's words, and SDKs get through by backing off.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

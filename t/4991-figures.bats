@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The figures of DescribeLimits are options.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

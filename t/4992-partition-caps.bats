@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # One partition of a table with provisioned throughput gets no more than its cap, however much the table has left.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Partitions that use all they may are split where that halves their load, and are left alone where it would not help.
-load helpers
+load bash/helpers
 shared_cluster
 
 setup_file() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Where the cluster file names two ddb-gac, the second one takes over, also from one that is silent and keeps its connections.
-load helpers
+load bash/helpers
 
 gac_pids() {
 	pgrep -f "ddb-gac --home $DDB_HOME "

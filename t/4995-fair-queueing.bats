@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # On saturated nodes tables take turns, and background work yields.  t/bench/neighbour measures the latencies.
-load helpers
+load bash/helpers
 
 CONNECTIONS=200
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # How soon a cluster serves: a strong write and a strong read of it work, counted from the start of `ddb up`.
 # Each is measured ROUNDS times.
-load helpers
+load bash/helpers
 
 ROUNDS=${ROUNDS:-3}
 LEASE_MS=1000                                # ddb-node's default

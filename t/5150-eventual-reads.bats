@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Reads without ConsistentRead lack no old items while nodes die and start again.
-load helpers
+load bash/helpers
 
 setup() {
 	expect_faults

@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # A node that loses its disk, or part of it, while a cluster is under load: it must come back as somebody else, catch up,
 # and nobody may miss anything.  The load and its judge are t/kill's.
-load helpers
-load load
+load bash/helpers
+load bash/load
 
 # About 1 KB each, in a table of their own.
 fill() { # ITEMS

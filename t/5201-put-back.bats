@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Nodes and homes that are put back from older copies, and histories that have diverged.
-load helpers
-load versions
+load bash/helpers
+load bash/versions
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
 

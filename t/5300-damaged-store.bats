@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Stores are damaged while the cluster is stopped.  The cluster must start, never answer with changed bytes, and mend each store from the
 # other nodes.
-load helpers
+load bash/helpers
 
 ITEMS=1500
 

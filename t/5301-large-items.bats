@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Large items in blob files: the level that they need, the tools that read them, and their repair.
-load helpers
+load bash/helpers
 
 items() { # COUNT: of 100 KB each
 	seq "$1" | awk -v text="$(printf '%01000d' 0)" '{ printf "{\"id\":%d,\"text\":\"mark%d-", $1, $1

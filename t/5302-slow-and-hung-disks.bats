@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Node b is slow, or its disk hangs for good.  The other two go on without it.
-load helpers
+load bash/helpers
 
 # Node b takes its DDB_FAULT from $TEMP/fault at each start.
 setup() {

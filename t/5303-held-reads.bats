@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The nodes' reads of their runs are held up for good.  What a node has cached is served all the same, by the same leaders.
-load helpers
+load bash/helpers
 
 # So many reads of a node pass.  That is enough for its start and the table `hot`, and a fraction of the table `cold`.
 READS_THAT_PASS=150

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Tables that lie in runs, on nodes with hardly any memory.  Each read that the node has not cached goes to a reader thread, and the
 # request is tried again.  Every test has a table that nobody has read since the nodes started.
-load helpers
+load bash/helpers
 shared_cluster
 
 ITEMS=1500

@@ -2,7 +2,7 @@
 # Homes that commit 843bfbd made open whole, with the transactions that were under way: t/golden/make-home says how they came about, and
 # t/golden/home-v1.json what is in them.
 # prepare: t/tools/earlier 843bfbd
-load helpers
+load bash/helpers
 
 WHAT=$DDB_ROOT/t/golden/home-v1.json
 

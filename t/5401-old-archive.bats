@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A home that commit 8781f6b made opens, and its archive restores.  t/golden/make-home-v2 says how they came about.
-load helpers
+load bash/helpers
 
 AT_BACKUP='a99 b101 c100 d100 e100 f100 g100 h100'
 BETWEEN='a99 b101 c98 d102 e100 f100 g100 h100'

@@ -1,9 +1,9 @@
 #!/usr/bin/env bats
 # The programs of commit 97854d98 make a home with all that they can store.  Today's open it, and its archive.
 # prepare: t/tools/earlier --all 97854d98
-load helpers
-load keys
-load versions
+load bash/helpers
+load bash/keys
+load bash/versions
 
 B=eu-west-1
 

@@ -3,8 +3,8 @@
 # How long it takes until each new write is on three disks again is measured for ROUNDS deaths.  20 times, with 20,000 items beside the load:
 #
 #	ROUNDS=20 ITEMS=20000 bats -f "three disks" t/5500-log-replicas.bats
-load helpers
-load load
+load bash/helpers
+load bash/load
 
 ITEMS=${ITEMS:-0}                                # of 1 KB, in a table of their own
 LIMIT_MS=${LIMIT_MS:-5000}

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Partitions get another leader without waiting for the leases of the old one.
-load helpers
-load load
+load bash/helpers
+load bash/load
 
 # The partitions, with their leaders where there is one.
 leaders() { # FILTER

@@ -1,9 +1,9 @@
 #!/usr/bin/env bats
 # From one version to the next and back, one process after the other, while clients go on.  The load and its judge are t/kill's.
 # prepare: t/tools/earlier 6ad2515 && t/tools/earlier 8781f6b
-load helpers
-load load
-load versions
+load bash/helpers
+load bash/load
+load bash/versions
 
 EARLIER=6ad2515                                  # the last version of level 1
 RELEASED=8781f6b                                 # 0.1.1027, of level 2

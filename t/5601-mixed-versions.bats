@@ -1,12 +1,12 @@
 #!/usr/bin/env bats
 # The programs of commit 97854d98 and today's, in one cluster and as peers.  The load and its judge are t/kill's.
 # prepare: t/tools/earlier --all 97854d98
-load helpers
-load bank
-load keys
-load ledger
-load load
-load versions
+load bash/helpers
+load bash/bank
+load bash/keys
+load bash/ledger
+load bash/load
+load bash/versions
 
 A=us-east-1 B=eu-west-1
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb deploy: a running cluster gets the programs of another version, and goes back by itself when they are bad.  The load and its judge are t/kill's.
-load helpers
-load load
+load bash/helpers
+load bash/load
 
 setup() {
 	BESIDE=()

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The space of a dropped table comes back within a minute, on nodes that have nothing else to do.
-load helpers
+load bash/helpers
 
 stream_goes_while_filling() {
 	fallocate -l $(($(df -B1 --output=avail "$DDB_HOME" | tail -1) - (30 << 20))) "$(mktemp "$DDB_HOME/filler.XXXXXX")" || :

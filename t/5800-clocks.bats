@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Nodes whose wall clocks differ: who leads, what expires, and what the operator sees.
-load helpers
+load bash/helpers
 
 status() { # JQ-FILTER
 	ddb status --json | jq -e "$@" >/dev/null

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A global table when the clocks of one region are ahead for a while.
-load helpers
+load bash/helpers
 
 a() { DDB_HOME=$TEMP/a ddb "$@"; }
 b() { DDB_HOME=$TEMP/b TEST_CLOCK=b ddb "$@"; }

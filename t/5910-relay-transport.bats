@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # How relays reach each other: HTTPS, keys, failover, cut and delay.  Each failure has a message that names its cause.
-load helpers
-load peers
+load bash/helpers
+load bash/peers
 
 A=us-east-1 B=eu-west-1
 

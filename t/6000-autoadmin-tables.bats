@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb-autoadmin: tables that come and go while something dies.
-load helpers
-load autoadmin
+load bash/helpers
+load bash/autoadmin
 
 [ -z "${DDB_BIN:-}" ] || export PATH="$DDB_BIN:$PATH"
 SCHEMA='"KeySchema":[{"AttributeName":"pk","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"pk","AttributeType":"S"}],"BillingMode":"PAY_PER_REQUEST"'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb-autoadmin: one is active, whoever is deposed changes nothing.
-load helpers
+load bash/helpers
 
 [ -z "${DDB_BIN:-}" ] || export PATH="$DDB_BIN:$PATH"
 SCHEMA='"KeySchema":[{"AttributeName":"pk","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"pk","AttributeType":"S"}],"BillingMode":"PAY_PER_REQUEST"'

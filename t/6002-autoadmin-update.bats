@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb-autoadmin: a definition that changes while it dies is the old one or the new one.
 # bats file_tags=long
-load helpers
+load bash/helpers
 
 [ -z "${DDB_BIN:-}" ] || export PATH="$DDB_BIN:$PATH"
 

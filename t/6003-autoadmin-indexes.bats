@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb-autoadmin: secondary indexes that come and go while something dies.
-load helpers
-load autoadmin
+load bash/helpers
+load bash/autoadmin
 
 [ -z "${DDB_BIN:-}" ] || export PATH="$DDB_BIN:$PATH"
 ATTRIBUTES='"AttributeDefinitions":[{"AttributeName":"pk","AttributeType":"S"},{"AttributeName":"sk","AttributeType":"S"},{"AttributeName":"ls","AttributeType":"S"},{"AttributeName":"gp","AttributeType":"S"}]'

@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # Storage nodes come and go while a cluster is under load (t/kill): no request fails, no write is lost, and at the end every partition has
 # three replicas in three zones.
-load helpers
-load load
+load bash/helpers
+load bash/load
 
 status() {
 	ddb status --json 9>&- | jq -e "$@" >/dev/null

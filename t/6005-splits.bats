@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Partitions that are split while clients use their table.  t/tools/splits.mjs writes, and knows what each item must be.
-load helpers
+load bash/helpers
 
 teardown() {
 	[ -z "${LOAD:-}" ] || kill -KILL "$LOAD" 2>/dev/null || :

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb events: what has happened in a cluster, as autoadmin notes it in the catalogue.
-load helpers
+load bash/helpers
 
 events() { # FILTER: of jq, over all events as a list
 	ddb events --since 1d --json | jq -se "$1"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Moves and changes of members that faults have left half done come to an end.  The tests make these states by giving orders as autoadmin.
-load helpers
+load bash/helpers
 
 # Nodes a to c have the incarnations 1 to 3.  Node d has a zone of its own, so no replica moves there by itself.
 setup() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A higher warm throughput splits a table, or a global index, ahead of its load.
-load helpers
+load bash/helpers
 
 teardown() {
 	[ -z "${LOAD:-}" ] || kill -KILL "$LOAD" 2>/dev/null || :

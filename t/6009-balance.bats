@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The data follows the traffic.  Each node sleeps 2 ms for a request, so a few hundred requests a second saturate it on any machine.
-load helpers
-load bank
+load bash/helpers
+load bash/bank
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || { ddb node balance --dry-run; ddb events; cluster_logs; } || :

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Global tables from autoadmin's side: settings that two regions change at once, and what the archive makes of a replica.
-load helpers
+load bash/helpers
 
 A=us-east-1 B=eu-west-1
 

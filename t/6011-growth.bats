@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # Partitions get their three replicas: when a cluster of one node gets further zones, and when a node has died for good.
-load helpers
-load load
-load autoadmin
+load bash/helpers
+load bash/load
+load bash/autoadmin
 
 report() { # FILTER
 	ddb status --json 9>&- | jq -e "$@" >/dev/null

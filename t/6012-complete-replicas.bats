@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Nodes are replaced and restarted, and neither streams nor the archive lose anything.
 # prepare: t/tools/earlier 97854d98
-load helpers
+load bash/helpers
 
 teardown() {
 	[ -z "${FOLLOWER:-}" ] || kill -CONT "$FOLLOWER" 2>/dev/null || :

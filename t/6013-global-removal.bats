@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Removing replicas of a global table: the last copy, the last writes, and the final backup.
-load helpers
+load bash/helpers
 
 A=us-east-1 B=eu-west-1
 

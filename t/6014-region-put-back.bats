@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A region that is put back from an older copy of its home.
-load helpers
+load bash/helpers
 
 A=us-east-1 B=eu-west-1 C=ap-south-1
 

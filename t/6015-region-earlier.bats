@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A peer whose programs are from before format level 9.
 # prepare: t/tools/earlier --all 97854d98
-load helpers
+load bash/helpers
 
 A=us-east-1 B=eu-west-1
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Every replica of a table is replaced, each test in another way.  Its stream, its global index and its archive stay whole.
-load helpers
-load autoadmin
+load bash/helpers
+load bash/autoadmin
 
 teardown() {
 	[ -z "${HELD:-}" ] || node_back

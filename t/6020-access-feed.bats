@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Users, roles and keys get from the catalogue to every router, also when autoadmin fails.
-load helpers
-load access_feed
+load bash/helpers
+load bash/access_feed
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || { cluster_logs; tail -n 20 "$TEMP"/*.log; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # cmd/ddb-archive/repo: the same tests over a directory and over a real S3 server (t/tools/s3-server), which S3_SERVER names.
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 setup_file() {
 	s3_start_unless_quick

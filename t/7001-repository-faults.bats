@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # cmd/ddb-archive/repo against an S3 server that fails as it is told (t/fakes/s3).
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 # Results of the tool (enum repo_result).
 EXISTS=1 ABSENT=2 REFUSED=3 UNAVAILABLE=4 FAILED=5

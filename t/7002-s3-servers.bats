@@ -3,8 +3,8 @@
 # installed, its test is skipped.  `make soak ONLY=s3` runs all other tests with a bucket over each of them, too.
 # prepare: t/tools/conda minio-server minio && t/tools/conda garage garage && t/tools/conda seaweedfs weed
 # bats file_tags=long
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs

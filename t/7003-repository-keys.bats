@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # Where the credentials for a bucket come from, and how they are renewed (t/fakes/s3, t/fakes/roles).
 # The environment of every test points all three kinds of roles at the fake, so none of them can reach its default address.
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 REFUSED=3
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # ddb-archive's commands for operators.  Most tests use a copy of the archive that setup_file makes, in a home of their own without a
 # cluster.  So the archive does not change by itself, and the damage that one test does cannot affect another.
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 shared_cluster
 
 setup_file() {

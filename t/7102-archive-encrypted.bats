@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # An encrypted archive: with the keys everything works as usual; without them nobody can read it or write to it.
-load helpers
+load bash/helpers
 
 archive() { # SONG: put it, and archive it
 	ddb put music "{\"artist\":\"Bach\",\"song\":\"$1\"}"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb-archive push and restore: restores to any time, while clients write and nodes die.  t/tools/past.mjs records each write.
-load helpers
-load indexes
+load bash/helpers
+load bash/indexes
 
 TURNS=${TURNS:-${SOAK:+600}}
 TURNS=${TURNS:-16}

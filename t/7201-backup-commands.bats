@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb backup, ddb recovery and ddb restore, as ddb-backup(1) describes them.
-load helpers
+load bash/helpers
 shared_cluster
 
 table_with_item() { # TABLE

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Objects are damaged or missing, or the archive is unusable: what is repaired, and what clients and operators are told.
-load helpers
+load bash/helpers
 shared_cluster
 
 # Sets TABLE, and DIR to its directory in the archive.  Its item 1 has v = 0 in a snapshot, and ARN is a backup of that.

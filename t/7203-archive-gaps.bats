@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # bats file_tags=long
 # Gaps in the archive of a table with recovery: what stays restorable, and what operators are told.
-load helpers
+load bash/helpers
 
 teardown() {
 	[ -z "${FOLLOWER:-}" ] || kill -CONT "$FOLLOWER" 2>/dev/null || :

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb down archives the last writes, or says that it could not.
-load helpers
+load bash/helpers
 
 followed() { # TABLE...
 	local table

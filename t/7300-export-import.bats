@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # ddb-archive export and import: with the archive and the buckets in directories, and on a real S3 server (t/tools/s3-server).
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 setup_file() {
 	cluster_start

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Exports and imports of a cluster whose file says `archive s3://`, against a server that records its requests (t/fakes/s3).
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 setup_file() {
 	BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR fake_start

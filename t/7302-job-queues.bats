@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # bats file_tags=long
 # The agent's queues of backups, restores, exports and imports: their order, their limits, and jobs that keep dying.
-load helpers
+load bash/helpers
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs

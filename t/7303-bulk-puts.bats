@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Bulk puts: StartBulkPutItems and ddb bulk, with buckets in directories and on a real S3 server (t/tools/s3-server).
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs

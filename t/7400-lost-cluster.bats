@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # All disks of a cluster are lost, and only its archive survives.
-load helpers
+load bash/helpers
 
 setup() {
 	temp_dir

@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # One line in the cluster file moves the archive to an object store, and everything is archived there.
 # bats file_tags=long
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 setup_file() {
 	s3_start

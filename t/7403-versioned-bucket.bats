@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # A cluster whose file alone names a bucket of a real S3 server: Ceph's, with versioning, and with session tokens that last for seconds.
 # bats file_tags=long
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 # admin SERVICE METHOD PATH [BODY]: a request with the key of the bucket's owner.
 admin() (

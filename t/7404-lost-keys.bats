@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The archive brings back the users, roles and keys of a lost cluster.
-load helpers
-load access_feed
+load bash/helpers
+load bash/access_feed
 
 keyring() {
 	echo "$DDB_HOME"/archive/*/access/*

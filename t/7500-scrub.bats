@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb-scrub: what is planted is found, with the right verdict, and nothing else is.  SOAK=1 flips 1,000 bits, and writes for a minute.
-load helpers
+load bash/helpers
 
 plant_row() { # NODE OLD NEW
 	"$DDB_ROOT/build/rel/t/tools/plant_row" "$DDB_HOME/node-$1/store" "$2" "$3"

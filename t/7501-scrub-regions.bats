@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb-scrub --level regions: what is planted in one region is found, explained and repaired, and nothing else is found.
-load helpers
+load bash/helpers
 
 A=us-east-1 B=eu-west-1 C=ap-south-1
 

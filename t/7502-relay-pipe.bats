@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # ddb-relay pull and push: the rows of a global table as lines of JSON.
-load helpers
+load bash/helpers
 
 A=us-east-1 B=eu-west-1
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The tombstones of a global table: no client, backup or scrub takes them for items, and they go in the end.
-load helpers
+load bash/helpers
 
 A=us-east-1 B=eu-west-1
 

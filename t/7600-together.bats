@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # All features together, each process with its own clock: t/together/run.mjs.  SEED=n: another plan; BIN=DIR: other programs.
 # The test that is tagged soak lasts TOGETHER_MINUTES (30) with SOAK=1.
-load helpers
+load bash/helpers
 
 SEED=${SEED:-${SOAK:+$RANDOM}}
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Backups and transactions when one clock is far from the others, or all clocks step.
-load helpers
+load bash/helpers
 
 begin() { # [OPTION...]
 	own_clocks

@@ -1,6 +1,6 @@
 # A cluster of three hosts: network namespaces with addresses of their own, between which only tls: goes.
-load helpers
-load hosts
+load bash/helpers
+load bash/hosts
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 20 "${TEMP:-/nowhere}"/?/log/* 2>/dev/null || true

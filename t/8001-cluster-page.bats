@@ -1,6 +1,6 @@
 # What ddb-cluster(7) tells its readers to type, word for word, on hosts that are network namespaces.
-load helpers
-load hosts
+load bash/helpers
+load bash/hosts
 
 setup() {
 	hosts_start

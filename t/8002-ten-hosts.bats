@@ -3,8 +3,8 @@
 #
 #	TABLES=1500 bats t/8002-ten-hosts.bats
 # bats file_tags=long
-load helpers
-load hosts
+load bash/helpers
+load bash/hosts
 
 TABLES=${TABLES:-60}
 HOSTS=(a b c d e f g h i j)

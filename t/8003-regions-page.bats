@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What README.md and ddb-regions(7) tell their readers to type, word for word, on hosts that are network namespaces.
-load helpers
-load hosts
+load bash/helpers
+load bash/hosts
 
 setup() {
 	hosts_start a b

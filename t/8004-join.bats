@@ -1,5 +1,5 @@
 # ddb init, join and token.  The hosts are loopback addresses of this machine; 8001-cluster-page.bats has real ones.
-load helpers
+load bash/helpers
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5 [old]=3)
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What ddb status, ddb node safe and ddb events say of links, and of other hosts.  The hosts are network namespaces.
-load helpers
-load hosts
+load bash/helpers
+load bash/hosts
 
 setup() {
 	local token host

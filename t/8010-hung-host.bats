@@ -1,6 +1,6 @@
 # Commands, table operations and the archive while a host or a process hangs.  The hosts are loopback addresses of this machine.
-load helpers
-load s3
+load bash/helpers
+load bash/s3
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4)
 

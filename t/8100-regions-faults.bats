@@ -1,9 +1,9 @@
 #!/usr/bin/env bats
 # Three regions take writes to the same keys, while links are cut, partitions split, and relays and nodes are killed.
 # SOAK=1: each cut lasts two minutes.  CUT_SECONDS, RATE (requests a second) and SEED set these one by one.
-load helpers
-load hosts
-load sites
+load bash/helpers
+load bash/hosts
+load bash/sites
 
 if [ -n "${SOAK:-}" ]; then
 	CUT_SECONDS=${CUT_SECONDS:-120} RATE=${RATE:-30} SEED=${SEED:-$RANDOM}

@@ -1,9 +1,9 @@
 #!/usr/bin/env bats
 # The game day of regions: the preferred region of a client is lost in three ways, and returns each time.
 # SOAK=1: 200,000 requests, and longer outages.  REQUESTS, RATE and DOWN_SECONDS set these one by one.
-load helpers
-load hosts
-load sites
+load bash/helpers
+load bash/hosts
+load bash/sites
 
 if [ -n "${SOAK:-}" ]; then
 	REQUESTS=${REQUESTS:-200000} RATE=${RATE:-450} DOWN_SECONDS=${DOWN_SECONDS:-60}

@@ -2,9 +2,9 @@
 # The Debian packages, and the container image that is made of them.  Nothing is installed on this machine:
 # dpkg installs the packages under a directory, and t/tools/container runs the services of compose files with runc.
 # bats file_tags=long
-load helpers
-load hosts
-load kubelet
+load bash/helpers
+load bash/hosts
+load bash/kubelet
 
 setup_file() {
 	"$DDB_ROOT/contrib/install-deps" package

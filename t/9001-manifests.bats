@@ -2,8 +2,8 @@
 # The compose file and the Kubernetes manifests of contrib, as the real programs read them.  No container runs here; t/9000-packages.bats
 # runs their commands.  The programs are conda-forge's, and the control plane has a network namespace of its own.
 # bats file_tags=long
-load helpers
-load hosts
+load bash/helpers
+load bash/hosts
 
 teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || [ -z "${bin:-}" ] || { tail -n 5 "$TEMP"/*.log; kube get pods,pvc,events -o wide; } || true

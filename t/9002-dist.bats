@@ -3,10 +3,10 @@
 # They are built without optimization.  DIST=build/dist/out tests those of `make dist` instead.
 # bats file_tags=long
 # prepare: OPT=quick CFLAGS=-O0 LTO= contrib/dist/make --dir build/dist/test; t/tools/packages libcurl-old libcurl=7.76 openssl=1.1.1 && t/tools/packages libcurl-new libcurl
-load helpers
-load dist
-load s3
-load tour
+load bash/helpers
+load bash/dist
+load bash/s3
+load bash/tour
 
 setup_file() {
 	command -v micromamba >/dev/null || skip 'needs micromamba on PATH; see INSTALL'

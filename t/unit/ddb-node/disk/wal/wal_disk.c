@@ -202,7 +202,7 @@ TEST(a_fresh_log_is_ready_at_once)
 	wal_append(w, WAL_SEGMENT_NODE, 0, 0, 0, BYTES_LIT("x"));
 	CHECK(settle(d, w));
 	printf("# first record durable after %llu us\n", (unsigned long long)(clock_us() - start));
-	/* As `figure` in t/helpers.bash judges times: exactly with SOAK=1, for the machine may be slow. */
+	/* As `figure` in t/bash/helpers.bash judges times: exactly with SOAK=1, for the machine may be slow. */
 	CHECK(clock_us() - start < (getenv("SOAK") != NULL ? 1000000 : 50000000));
 	end(d, w);
 }

@@ -1,9 +1,9 @@
 # sites.bash: three regions on the hosts a, b and c of hosts.bash, each a whole cluster.  They talk to each other over HTTPS.
 # Host d is for clients, which use plain HTTP.  It has a copy of the cluster file and the keys of a.
 #
-#	load helpers
-#	load hosts
-#	load sites
+#	load bash/helpers
+#	load bash/hosts
+#	load bash/sites
 #
 # After own_clocks, all processes of a region share a clock, which has the name of their host.
 

@@ -1,11 +1,11 @@
 # helpers.bash: what the bats files share.  A file begins with
 #
-#	load helpers
+#	load bash/helpers
 #
 # and a test that wants a cluster calls cluster_start; teardown below stops it and removes the directory.  A file whose
 # tests share one says
 #
-#	load helpers
+#	load bash/helpers
 #	shared_cluster
 #
 # and each of them uses tables of its own.  A test there that stops or signals a process of the cluster calls own_cluster first.  A test that

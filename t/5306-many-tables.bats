@@ -1,10 +1,10 @@
 #!/usr/bin/env bats
 # A cluster with many tables comes back from a clean stop and from kill -9.  DynamoDB's own limit, with an index each:
 #
-#	TABLES=2500 INDEXES=1 ROUNDS=10 bats t/5300-many-tables.bats
+#	TABLES=2500 INDEXES=1 ROUNDS=10 bats t/5306-many-tables.bats
 #
 # prints how long each restart took until a put on the first, the middle and the last table had worked.
-load helpers
+load bash/helpers
 
 TABLES=${TABLES:-600}
 INDEXES=${INDEXES:-0}

@@ -1,5 +1,5 @@
 # A node that hangs: it keeps its connections and what it was asked, while another one leads its partitions soon.
-load helpers
+load bash/helpers
 
 # bats test_tags=figure
 @test "requests to a leader that hangs are taken back, and all are answered while it still hangs" {

@@ -1,7 +1,7 @@
 # hosts.bash: some hosts for a test, network namespaces with an address each, held by a process each.
 #
-#	load helpers
-#	load hosts
+#	load bash/helpers
+#	load bash/hosts
 #
 # hosts_start [HOST...] makes the hosts a, b, c and d, or those named, at 10.77.0.1 and so on; none reaches anything else.
 # on HOST COMMAND... runs a command there, with $TEMP/HOST as its home.  run_on HOST PROGRAM OPTION... starts a daemon there and waits until it is ready.

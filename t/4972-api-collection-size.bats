@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The items of one partition key have a limit where a table has local indexes.
-load helpers
+load bash/helpers
 
 call() { # OPERATION JSON
 	ddb call "$1" "$2"
