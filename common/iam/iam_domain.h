@@ -1,6 +1,6 @@
 /*
  * iam_domain: the values that a condition key can have in the requests of one action, from one type of caller.
- * A domain may have values that no request has, but it lacks none.  It follows needs/ and gate/ of ddb-router.
+ * A domain may have values that no request has, but it lacks none.  It follows auth/ of ddb-router.
  */
 #ifndef COMMON_IAM_IAM_DOMAIN_H
 #define COMMON_IAM_IAM_DOMAIN_H

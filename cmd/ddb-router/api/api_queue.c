@@ -6,7 +6,6 @@
 #include "api/api_impl.h"
 #include "api/api_namespace.h"
 #include "base/mem.h"
-#include "auth/gate.h"
 
 #define REQUEST_US (FAIR_QUEUE_QUANTUM_US / 2) /* an estimate: most of the cost comes later, with the answer */
 
@@ -119,24 +118,25 @@ void api_queue_parse(struct api_queue *w, struct http_req *http, void (*handle)(
 	}
 }
 
-void api_queue_run(struct api_queue *w, struct api_req *q)
+void api_queue_run(struct api_queue *w, struct api_req *q, void (*next_stage)(struct api_req *q))
 {
 	uint64_t flow;
 
 	if (w == NULL) {
-		gate_enter(q);
+		next_stage(q);
 		return;
 	}
 	flow = flow_of(q);
 	fair_queue_note(&w->waiting, flow, q->start_us);
 	if (w->waiting.n > 0 || !turn_has_room(w)) {
 		metrics_add(&q->r->metrics.queued, 1);
+		q->next_stage = next_stage;
 		fair_queue_push(&w->waiting, flow, &q->queued);
 		uv_idle_start(&w->awake, on_awake);
 		return;
 	}
 	w->begun += weight_of(q);
-	gate_enter(q);
+	next_stage(q);
 }
 
 void api_queue_end_turn(struct api_queue *w)
@@ -148,7 +148,7 @@ void api_queue_end_turn(struct api_queue *w)
 
 		w->begun += weight_of(q);
 		fair_queue_charge(&w->waiting, (uint64_t)REQUEST_US * weight_of(q));
-		gate_enter(q);
+		q->next_stage(q);
 	}
 	w->begun = 0;
 	w->parsed_bytes = 0;

@@ -22,8 +22,8 @@ void api_queue_close(struct api_queue *w); /* drops what waits; the loop must ru
 /* Call handle, which checks and parses the request, now or in a later turn.  w = NULL: now. */
 void api_queue_parse(struct api_queue *w, struct http_req *http, void (*handle)(struct http_req *http, void *arg),
                      void *arg);
-/* Run a parsed request's operation, now or in a later turn.  w = NULL: now. */
-void api_queue_run(struct api_queue *w, struct api_req *q);
+/* Call next_stage for a parsed request, now or in a later turn.  w = NULL: now. */
+void api_queue_run(struct api_queue *w, struct api_req *q, void (*next_stage)(struct api_req *q));
 void api_queue_end_turn(struct api_queue *w); /* when a turn has read its input: runs what it has room for */
 
 #endif

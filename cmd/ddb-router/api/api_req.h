@@ -44,7 +44,8 @@ struct api_throttled {
 };
 
 struct api_req {
-	struct fair_item queued; /* must be first (api_queue.h) */
+	struct fair_item queued;               /* must be first (api_queue.h) */
+	void (*next_stage)(struct api_req *q); /* while it is queued */
 	struct api *api;
 	struct router *r;
 	struct http_req *http;
@@ -106,7 +107,7 @@ struct api_req {
 	struct buf failed, invalid;
 	/* the result for `invalid`, if that takes precedence over all other errors; else RESULT_OK */
 	enum result invalid_as;
-	struct gate *gate;    /* or NULL; belongs to gate/ */
+	struct gate *gate;    /* or NULL; belongs to auth/gate.c */
 	struct api_req *next; /* in the pool */
 	bool refresh_due;
 	bool gated; /* `gate` is in use */

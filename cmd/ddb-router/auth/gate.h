@@ -5,7 +5,7 @@
  * gate_enter calls op->needs.  That function calls gate_need for each pair of action and resource, and then one of the
  * gate_judge functions, now or later.  If the request is malformed, it may refuse it instead.  The gate finds the
  * tables, judges each need, and calls op->run or refuses the request.
- * Does not: know operations (needs/), or the rules of policies (common/iam).
+ * Does not: know operations (auth/needs/), or the rules of policies (common/iam).
  */
 #ifndef ROUTER_AUTH_GATE_H
 #define ROUTER_AUTH_GATE_H

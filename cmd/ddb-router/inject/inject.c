@@ -4,7 +4,6 @@
 #include <sys/queue.h>
 
 #include "api/api_answer.h"
-#include "api/api_queue.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "net/net_timer.h"
@@ -17,6 +16,7 @@ struct inject_req {
 	LIST_ENTRY(inject_req) next;
 	uint64_t delayed_by; /* the rule's id */
 	struct api_req *q;   /* the client's request, which owns this */
+	void (*next_stage)(struct api_req *q);
 	struct inject_target target;
 	struct bytes table[API_TABLES_MAX]; /* owned, like target.index */
 };
@@ -67,7 +67,7 @@ static void run_or_refuse(struct api_req *q)
 	else if (!inject_rule_is_for_items(q->op) && inject_hits(q, INJECT_THROTTLE) != NULL)
 		api_refuse_rate(q);
 	else
-		api_queue_run(q->r->queue, q);
+		q->inject->next_stage(q);
 }
 
 /* The request runs even if its client has left: a timeout does not take a write back from DynamoDB either. */
@@ -105,17 +105,18 @@ static void end_delays(struct inject *in, uint64_t rule)
 			net_set_timer(in->r->net, &i->delay, clock_ms(), on_delay_over);
 }
 
-void inject_enter(struct api_req *q)
+void inject_enter(struct api_req *q, void (*next_stage)(struct api_req *q))
 {
 	struct inject *in = q->r->inject;
 	const struct inject_rule *rule;
 
 	if (in->rules.n == 0) {
-		api_queue_run(q->r->queue, q);
+		next_stage(q);
 		return;
 	}
 	q->inject = mem_new(sizeof *q->inject);
 	q->inject->q = q;
+	q->inject->next_stage = next_stage;
 	q->inject->target = (struct inject_target){ .ns = q->ns, .op = q->op, .table = q->inject->table };
 	in->describe(q);
 	rule = in->stopped ? NULL : inject_hits(q, INJECT_DELAY);

@@ -28,7 +28,8 @@ void inject_name(struct api_req *q, struct bytes table, struct bytes index, bool
 
 /* --- for api/ ----------------------------------------------------------------------------------------------------- */
 
-void inject_enter(struct api_req *q);        /* instead of api_queue_run */
+/* Call next_stage, now or after a delay, unless a rule refuses the request. */
+void inject_enter(struct api_req *q, void (*next_stage)(struct api_req *q));
 bool inject_loses_answer(struct api_req *q); /* of a request that has succeeded */
 void inject_end(struct api_req *q);
 

@@ -155,7 +155,7 @@ TEST(tables_cease_to_compete_when_one_is_left)
 		q[i] = (struct api_req){ .api = f.r.api, .r = &f.r, .op = &counted, .caller = &root };
 		q[i].m[API_TABLE_NAME] = (struct api_value){ .given = true, .s = BYTES_LIT("second") };
 		q[i].start_us = i < MANY - 1 ? 1 : 1 + FAIR_QUEUE_CONTENDED_US;
-		api_queue_run(f.r.queue, &q[i]);
+		api_queue_run(f.r.queue, &q[i], count_run);
 	}
 	CHECK_INT(runs, API_QUEUE_TURN_REQUESTS);
 	api_queue_end_turn(f.r.queue);
