@@ -284,7 +284,7 @@ recovered() {
 }
 
 # bats test_tags=long
-@test "clocks: a recovery has all or nothing of a transaction that commits before the watermark of one of its tables" {
+@test "clocks: a recovery has all or nothing of a transaction that commits before the restorable time of one of its tables" {
 	local follower
 	begin --replicas 1
 	ddb create other --key id

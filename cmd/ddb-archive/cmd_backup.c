@@ -75,7 +75,7 @@ static int finish_at_fixed_time(struct archive *a, struct job_state *r, const ch
 /* Archive all writes so far, and repair what is not readable. */
 static int finish_at_present(struct archive *a, struct job_state *r, const char *table)
 {
-	struct push p = { .watermark = 0 };
+	struct push p = { .restorable_time = 0 };
 	uint64_t time = 0;
 	int code = push_begin(a, table, &p);
 

@@ -19,9 +19,9 @@ struct drill {
 	struct archive a;
 	struct cron cron;
 	uint64_t seed, prng;
-	uint64_t table;            /* the chosen one */
-	size_t tables;             /* restorable tables seen so far */
-	uint64_t floor, watermark; /* of the one that is chosen */
+	uint64_t table;                  /* the chosen one */
+	size_t tables;                   /* restorable tables seen so far */
+	uint64_t floor, restorable_time; /* of the one that is chosen */
 	uint64_t time;
 	struct naive_restore_tally restored;
 };
@@ -31,11 +31,11 @@ static int sample_table(void *arg, struct inventory *i)
 {
 	struct drill *d = arg;
 
-	if (i->floor == 0 || i->watermark < i->floor || prng_roll(&d->prng) % ++d->tables != 0)
+	if (i->floor == 0 || i->restorable_time < i->floor || prng_roll(&d->prng) % ++d->tables != 0)
 		return 0;
 	d->table = i->table;
 	d->floor = i->floor;
-	d->watermark = i->watermark;
+	d->restorable_time = i->restorable_time;
 	return 0;
 }
 
@@ -83,7 +83,7 @@ static int run_drill(struct drill *d, char *const *tables, size_t n)
 
 	if (code != 0 || d->tables == 0)
 		return code; /* nothing is archived, so nothing can be wrong */
-	d->time = d->floor + prng_roll(&d->prng) % (d->watermark - d->floor + 1);
+	d->time = d->floor + prng_roll(&d->prng) % (d->restorable_time - d->floor + 1);
 	code = inventory_read(&d->a, d->table, &i);
 	if (code == 0)
 		code = inventory_times(&d->a, &i);

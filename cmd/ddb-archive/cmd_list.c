@@ -22,7 +22,7 @@ struct list {
 
 static int show_table(struct list *l, const struct inventory *i)
 {
-	uint64_t to = i->floor > 0 ? i->watermark : 0;
+	uint64_t to = i->floor > 0 ? i->restorable_time : 0;
 	int code = intent_limit(&l->a, i->table, &to);
 	size_t snapshots = 0;
 

@@ -16,7 +16,7 @@
 
 static int push_one(struct archive *a, const char *table)
 {
-	struct push p = { .watermark = 0 };
+	struct push p = { .restorable_time = 0 };
 	int lock = job_is_child() ? push_lock(a, table) : -1, code = push_begin(a, table, &p);
 
 	if (code == 0)

@@ -18,7 +18,7 @@
 #include "format/inventory.h"
 #include "format/object.h"
 #include "format/retention.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 #include "restore/recover_keyring.h"
 #include "restore/recover_plan.h"
 #include "restore/rejoin.h"
@@ -82,7 +82,7 @@ static int add_table(void *arg, struct inventory *i)
 	                                .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
 	                                .begins = inventory_created(i),
 	                                .floor = i->floor,
-	                                .watermark = ended ? 0 : i->watermark,
+	                                .restorable_time = ended ? 0 : i->restorable_time,
 	                                .dropped = ended,
 	                                .plain = rejoin_was_plain(i->definition),
 	                                .recovery = recovery,
@@ -138,20 +138,21 @@ static bool add_backup(void *arg, const char *id)
 static int read_followed(struct recover *r)
 {
 	char *prefix = mem_fmt("%s/reach/", r->old.id), *there = NULL;
-	struct watermark *watermark;
+	struct restorable_time *restorable_time;
 	size_t n;
-	int code = watermark_get(&r->old, &watermark, &n);
+	int code = restorable_time_get(&r->old, &restorable_time, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		struct recover_plan *s = find_table(r, watermark[i].table);
+		struct recover_plan *s = find_table(r, restorable_time[i].table);
 
 		if (s != NULL) {
 			s->listed = true;
-			/* The watermarks are not rewritten when recovery is turned off for the last table. */
-			s->followed = watermark[i].followed && !s->dropped && (s->recovery || r->old.archives_all);
-		} else if (watermark[i].followed && r->names_n == 0) {
+			/* The restorable times are not rewritten when recovery is turned off for the last table. */
+			s->followed = restorable_time[i].followed && !s->dropped &&
+			              (s->recovery || r->old.archives_all);
+		} else if (restorable_time[i].followed && r->names_n == 0) {
 			log_err("table %" PRIu64 " was archived continuously, but all its objects are missing",
-			        watermark[i].table);
+			        restorable_time[i].table);
 			r->incomplete = true;
 		}
 	}
@@ -163,7 +164,7 @@ static int read_followed(struct recover *r)
 	}
 	free(there);
 	free(prefix);
-	free(watermark);
+	free(restorable_time);
 	return code;
 }
 
@@ -178,8 +179,8 @@ static int read_intents(struct recover *r)
 		struct intent whole = intent_merge(v, n, s->id);
 
 		s->common = whole.common;
-		if (whole.own < s->watermark)
-			s->watermark = whole.own;
+		if (whole.own < s->restorable_time)
+			s->restorable_time = whole.own;
 	}
 	free(v);
 	return code;
@@ -286,8 +287,9 @@ static int show_table(struct report *report, const struct recover_plan *s, const
 	           { "state", .text = s->dropped || s->earlier ? "dropped"
 	                              : s->followed            ? "followed"
 	                                                       : "not followed" },
-	           { "from", REPORT_TIME, .number = s->watermark > 0 ? s->floor : 0 },
-	           { "to", REPORT_TIME, .number = s->watermark }, { "backups", REPORT_NUMBER, .number = s->backups },
+	           { "from", REPORT_TIME, .number = s->restorable_time > 0 ? s->floor : 0 },
+	           { "to", REPORT_TIME, .number = s->restorable_time },
+	           { "backups", REPORT_NUMBER, .number = s->backups },
 	           { "as", .text = s->time > 0 || s->how == RECOVER_PLAN_PEERS ? s->as : "-" },
 	           { "time", REPORT_TIME, .number = s->time }, { "source", .text = source },
 	           { "result", .text = result });
@@ -325,7 +327,7 @@ static int choose_period(struct recover *r, struct recover_plan *s, uint64_t tim
 	if (n > 0 && (time <= v[n - 1].from || named))
 		s->floor = v[n - 1].floor;
 	if (n > 0 && time > v[n - 1].from && named) {
-		s->watermark = v[n - 1].from < s->watermark ? v[n - 1].from : s->watermark;
+		s->restorable_time = v[n - 1].from < s->restorable_time ? v[n - 1].from : s->restorable_time;
 		log_warn("table %s: that time lies in a gap of its archive, so an earlier one is taken", s->name);
 	}
 	free(v);

@@ -91,8 +91,8 @@ static int choose_table(void *arg, struct inventory *i)
 	return 0;
 }
 
-/* watermark: a final time of the table that has the name now; 0: there is none. */
-static int find_table(struct restore *r, char *name, uint64_t watermark)
+/* restorable_time: a final time of the table that has the name now; 0: there is none. */
+static int find_table(struct restore *r, char *name, uint64_t restorable_time)
 {
 	struct choice c = { .time = r->time };
 	int code = inventory_each(&r->a, &name, 1, choose_table, &c);
@@ -102,10 +102,10 @@ static int find_table(struct restore *r, char *name, uint64_t watermark)
 	code = pitr_table(&r->a, c.table, &r->pitr);
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %s: its definition in the archive is damaged", name);
-	if (watermark > 0 && c.table == c.last)
-		r->pitr.watermark = watermark;
+	if (restorable_time > 0 && c.table == c.last)
+		r->pitr.restorable_time = restorable_time;
 	else if (code == 0 && !r->inexact)
-		code = intent_limit(&r->a, c.table, &r->pitr.watermark);
+		code = intent_limit(&r->a, c.table, &r->pitr.restorable_time);
 	return code;
 }
 
@@ -116,10 +116,10 @@ static int choose_time(struct restore *r, const char *text)
 
 	r->pitr.any_time = r->time != 0;
 	if (r->time == 0)
-		r->time = r->pitr.watermark;
-	if (r->time <= r->pitr.watermark)
+		r->time = r->pitr.restorable_time;
+	if (r->time <= r->pitr.restorable_time)
 		return 0;
-	timestamp_print(&end, r->pitr.watermark);
+	timestamp_print(&end, r->pitr.restorable_time);
 	log_err("--to-time %s: the archive ends at %.*s", text, BYTES_ARG(end));
 	buf_fini(&end);
 	return DDB_EXIT_WINDOW;
@@ -166,7 +166,7 @@ int cmd_restore(int argc, char **argv)
 		.operands_max = 1,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
-	uint64_t watermark = 0;
+	uint64_t restorable_time = 0;
 
 	if ((as != NULL) + print + fill != 1)
 		opt_fail(&usage, "give either --as or --print");
@@ -185,9 +185,9 @@ int cmd_restore(int argc, char **argv)
 		return code;
 	}
 	if (code == 0 && !offline)
-		watermark = push_now(&r.a, argv[i]);
+		restorable_time = push_now(&r.a, argv[i]);
 	if (code == 0)
-		code = find_table(&r, argv[i], watermark);
+		code = find_table(&r, argv[i], restorable_time);
 	if (code == 0 && !r.inexact)
 		code = ahead_range_check(&r.a, r.pitr.table.id, r.pitr.table.name, r.time);
 	if (code == 0)

@@ -18,7 +18,7 @@
 
 struct row {
 	char *name;
-	uint64_t table, floor, watermark, bytes;
+	uint64_t table, floor, restorable_time, bytes;
 	bool recovery;
 };
 
@@ -48,7 +48,7 @@ static int add_archived(void *arg, struct inventory *i)
 
 	r->table = i->table;
 	r->floor = i->floor;
-	r->watermark = i->watermark;
+	r->restorable_time = i->restorable_time;
 	r->bytes = i->bytes;
 	r->recovery = table_init(&t, i->definition) && t.recovery;
 	table_fini(&t);
@@ -62,7 +62,7 @@ static int add_live(void *arg, const char *name, uint64_t id)
 	struct row *r = row_for(s, name);
 
 	if (r->table != id)
-		r->floor = r->watermark = r->bytes = 0; /* these belonged to an older table of that name */
+		r->floor = r->restorable_time = r->bytes = 0; /* these belonged to an older table of that name */
 	r->recovery = true;
 	return 0;
 }
@@ -78,7 +78,7 @@ static int ask_cluster(struct status *s)
 
 static uint64_t lag_us(const struct status *s, const struct row *r)
 {
-	return s->now > r->watermark ? s->now - r->watermark : 0;
+	return s->now > r->restorable_time ? s->now - r->restorable_time : 0;
 }
 
 static int show_rows(struct status *s, bool json)
@@ -90,8 +90,9 @@ static int show_rows(struct status *s, bool json)
 		const struct row *r = &s->row[k];
 
 		REPORT_ROW(&report, { "table", .text = r->name }, { "recovery", .text = r->recovery ? "on" : "off" },
-		           { "lag", REPORT_SECONDS, .number = lag_us(s, r) / 1000000, .none = r->watermark == 0 },
-		           { "from", REPORT_TIME, .number = r->floor }, { "to", REPORT_TIME, .number = r->watermark },
+		           { "lag", REPORT_SECONDS, .number = lag_us(s, r) / 1000000, .none = r->restorable_time == 0 },
+		           { "from", REPORT_TIME, .number = r->floor },
+		           { "to", REPORT_TIME, .number = r->restorable_time },
 		           { "size", REPORT_BYTES, .number = r->bytes });
 	}
 	report_sort(&report);
@@ -129,7 +130,7 @@ static int check_lag(const struct status *s)
 
 		if (!r->recovery || lag_us(s, r) <= s->max_lag_ms * 1000)
 			continue;
-		if (r->watermark == 0)
+		if (r->restorable_time == 0)
 			log_err("table %s: it has point-in-time recovery, and nothing is archived", r->name);
 		else
 			log_err("table %s: the archive lags by %" PRIu64 " s, and %" PRIu64 " s are allowed", r->name,
@@ -156,7 +157,7 @@ static void put_table_metric(const struct status *s, struct buf *out, const char
 		const struct row *r = &s->row[k];
 		uint64_t v = what == LAG      ? lag_us(s, r)
 		             : what == OLDEST ? r->floor
-		             : what == NEWEST ? r->watermark
+		             : what == NEWEST ? r->restorable_time
 		                              : r->bytes;
 
 		if (what == SIZE)

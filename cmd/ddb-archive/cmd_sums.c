@@ -75,7 +75,7 @@ static int print_digest(struct summing *s)
  */
 static int push_up_to(struct archive *a, const char *table, uint64_t partition, uint64_t *time)
 {
-	struct push p = { .watermark = 0 };
+	struct push p = { .restorable_time = 0 };
 	int code = push_begin(a, table, &p);
 
 	if (code == 0)

@@ -113,9 +113,9 @@ void agent_window(const struct agent_caller *q, const struct msg_admin *m)
 	item_build_reset(&g->build);
 	item_build_item(&g->build);
 	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && pitr_earliest(&g->a, &p, &begins) == 0 &&
-	    begins <= p.watermark) {
+	    begins <= p.restorable_time) {
 		object_put_u64(&g->build, "Earliest", begins);
-		object_put_u64(&g->build, "Latest", p.watermark);
+		object_put_u64(&g->build, "Latest", p.restorable_time);
 		put_earlier_periods(g, p.table.id, begins);
 	}
 	item_build_close(&g->build);
@@ -235,7 +235,7 @@ static bool is_in_window(struct archive *a, const struct pitr *p, uint64_t time)
 {
 	uint64_t floor;
 
-	if (time > p->watermark || pitr_earliest(a, p, &floor) != 0)
+	if (time > p->restorable_time || pitr_earliest(a, p, &floor) != 0)
 		return false;
 	return time >= floor || (gap_floor_at(a, p->table.id, time, &floor) == 0 && floor > 0);
 }
@@ -292,7 +292,7 @@ static bool find_source(const struct agent_caller *q, struct bytes name, struct 
 	if (!is_exact(q, p, *time))
 		return false;
 	if (*time == 0)
-		*time = p->watermark;
+		*time = p->restorable_time;
 	if (!is_in_window(&g->a, p, *time)) {
 		agent_answer(q, RESULT_RESTORE_TIME,
 		             BYTES_LIT("The restore time is not within the window of the table's archive"), BYTES_NONE,

@@ -97,8 +97,8 @@ static int fix_times(struct export *e, const char *table)
 	e->from = object_u64(e->r->asked, "From");
 	e->time = object_u64(e->r->asked, e->changes ? "To" : "Time");
 	if (e->time == 0)
-		e->time = e->pitr.watermark;
-	if (e->time > e->pitr.watermark || e->from > e->time)
+		e->time = e->pitr.restorable_time;
+	if (e->time > e->pitr.restorable_time || e->from > e->time)
 		return job_state_fail(e->r, DDB_EXIT_WINDOW, "ExportTimeOutOfRange",
 		                      "table %s: the requested time is after the latest restorable time", table);
 	item_build_init(&b);
@@ -415,7 +415,7 @@ static int match_source(void *arg, struct inventory *i)
 }
 
 /* While the export was queued, its table may have been dropped and the name reused. */
-static int find_source(struct export *e, char *table, uint64_t *watermark)
+static int find_source(struct export *e, char *table, uint64_t *restorable_time)
 {
 	struct source s = { .uuid = object_bytes(e->r->asked, "TableId") };
 	int code = pitr_find(e->r->a, table, &e->pitr);
@@ -424,16 +424,16 @@ static int find_source(struct export *e, char *table, uint64_t *watermark)
 		return code;
 	pitr_fini(&e->pitr);
 	e->pitr = (struct pitr){ .groups = 0 };
-	*watermark = 0;
+	*restorable_time = 0;
 	code = inventory_each(e->r->a, &table, 1, match_source, &s);
 	return code != 0 ? code : s.table == 0 ? DDB_EXIT_NEGATIVE : pitr_table(e->r->a, s.table, &e->pitr);
 }
 
 /*
- * Sets *watermark, unless the archive just ends earlier.  A client's export of the present must have all acknowledged
- * writes, so it waits for the cluster.  An operator's also works while the cluster is stopped.
+ * Sets *restorable_time, unless the archive just ends earlier.  A client's export of the present must have all
+ * acknowledged writes, so it waits for the cluster.  An operator's also works while the cluster is stopped.
  */
-static int archive_last_writes(struct export *e, const char *table, uint64_t *watermark)
+static int archive_last_writes(struct export *e, const char *table, uint64_t *restorable_time)
 {
 	struct push p;
 	uint64_t time, id;
@@ -441,14 +441,14 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *wa
 	int code;
 
 	if (!job_is_child()) {
-		*watermark = push_now(e->r->a, table);
+		*restorable_time = push_now(e->r->a, table);
 		return 0;
 	}
 	code = capture_table(e->r->a, table, 0, &p, &time);
 	id = p.chain != NULL ? p.location.table.id : 0;
 	push_end(&p);
 	if (code == 0)
-		*watermark = time;
+		*restorable_time = time;
 	if (code == 0 || object_u64(e->r->asked, e->changes ? "To" : "Time") > 0)
 		return 0;
 	if (code != DDB_EXIT_NEGATIVE)
@@ -463,19 +463,19 @@ static int archive_last_writes(struct export *e, const char *table, uint64_t *wa
 
 static int run_export(struct export *e, const struct archive_options *o, char *table)
 {
-	uint64_t watermark = 0;
-	int code = e->r->steps == 0 ? archive_last_writes(e, table, &watermark) : 0;
+	uint64_t restorable_time = 0;
+	int code = e->r->steps == 0 ? archive_last_writes(e, table, &restorable_time) : 0;
 
 	if (code != 0)
 		return code;
-	code = find_source(e, table, &watermark);
+	code = find_source(e, table, &restorable_time);
 	if (code == DDB_EXIT_NEGATIVE)
 		return job_state_fail(e->r, code, "TableNotFound", "table %s: the archive has no table of this name",
 		                      table);
-	if (watermark > 0)
-		e->pitr.watermark = watermark;
+	if (restorable_time > 0)
+		e->pitr.restorable_time = restorable_time;
 	else if (code == 0 && object_u64(e->r->asked, "Inexact") == 0)
-		code = intent_limit(e->r->a, e->pitr.table.id, &e->pitr.watermark);
+		code = intent_limit(e->r->a, e->pitr.table.id, &e->pitr.restorable_time);
 	if (code == 0 && !read_filter(e))
 		code = job_state_fail(e->r, DDB_EXIT_NEGATIVE, "InvalidFilter",
 		                      "table %s: the filter was compiled by another version of ddb", table);

@@ -1,10 +1,10 @@
 /*
  * archive: opens a cluster's home and its repository, and names the objects there (ddb-archive(5)).
  *
- *	CLUSTER/reach/TIME                        watermarks of the continuously archived tables (watermark.h)
+ *	CLUSTER/reach/TIME                        restorable times of the followed tables (restorable_time.h)
  *	CLUSTER/t/TABLE/def/VERSION               a table's definition and partitions
- *	CLUSTER/t/TABLE/reach/TIME                the table's own watermark: its latest restorable time
- *	CLUSTER/t/TABLE/floor/TIME                its floor: it is restorable from then up to the watermark
+ *	CLUSTER/t/TABLE/reach/TIME                the table's own restorable time
+ *	CLUSTER/t/TABLE/floor/TIME                its floor: it is restorable from then up to the restorable time
  *	CLUSTER/t/TABLE/g/GROUP/log/SLOT          a segment: the log entries from that slot on
  *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/NUMBER  a part of a snapshot; replay starts at that slot
  *	CLUSTER/t/TABLE/g/GROUP/snap/SLOT/end     marks the snapshot as complete

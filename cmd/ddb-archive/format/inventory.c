@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "data/table.h"
 #include "format/chain.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 
 #define NUMBER_DIGITS 16
 #define PART_DIGITS 8
@@ -144,7 +144,7 @@ static bool add_table_object(struct inventory *i, const char *s, uint64_t bytes)
 	const struct {
 		const char *dir;
 		uint64_t *to;
-	} times[] = { { "floor/", &i->floor }, { "pruned/", &i->pruned }, { "reach/", &i->own_watermark } };
+	} times[] = { { "floor/", &i->floor }, { "pruned/", &i->pruned }, { "reach/", &i->own_restorable_time } };
 	uint64_t v;
 
 	if (strncmp(s, "g/", 2) == 0)
@@ -366,23 +366,25 @@ int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(
                    void *arg)
 {
 	bool *found = mem_new(n + 1);
-	struct watermark *watermark = NULL;
+	struct restorable_time *restorable_time = NULL;
 	uint64_t *table;
-	size_t tables, watermarks = 0;
+	size_t tables, restorable_times = 0;
 	int code = inventory_tables(a, &table, &tables);
 
 	if (code == 0)
-		code = watermark_get(a, &watermark, &watermarks);
+		code = restorable_time_get(a, &restorable_time, &restorable_times);
 
 	for (size_t t = 0; t < tables && code == 0; t++) {
 		struct inventory i = { .table = table[t] };
 
 		code = inventory_read(a, table[t], &i);
-		i.watermark = i.own_watermark;
-		for (size_t k = 0; k < watermarks; k++)
-			if (watermark[k].table == table[t]) {
-				i.watermark = watermark[k].time > i.watermark ? watermark[k].time : i.watermark;
-				i.slots = watermark[k].slots;
+		i.restorable_time = i.own_restorable_time;
+		for (size_t k = 0; k < restorable_times; k++)
+			if (restorable_time[k].table == table[t]) {
+				i.restorable_time = restorable_time[k].time > i.restorable_time
+				                            ? restorable_time[k].time
+				                            : i.restorable_time;
+				i.slots = restorable_time[k].slots;
 			}
 		if (code == 0 && is_wanted(i.name, names, n, found))
 			code = each(arg, &i);
@@ -393,7 +395,7 @@ int inventory_each(struct archive *a, char *const *names, size_t n, int (*each)(
 			log_err("table %s: the archive has no table of this name", names[k]);
 			code = DDB_EXIT_NEGATIVE;
 		}
-	free(watermark);
+	free(restorable_time);
 	free(table);
 	free(found);
 	return code;

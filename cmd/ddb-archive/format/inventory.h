@@ -41,10 +41,10 @@ struct inventory {
 	struct bytes definition; /* that definition; owned; empty if there is none */
 	uint64_t *version;       /* of its definitions */
 	size_t versions;
-	uint64_t floor, watermark; /* the restorable window; 0: none.  inventory_each sets watermark */
-	uint64_t own_watermark;    /* from the table's own object; 0: there is none */
-	uint64_t slots;            /* as in struct watermark, set by inventory_each; 0: unknown */
-	uint64_t pruned;           /* time of the last prune; 0: never */
+	uint64_t floor, restorable_time; /* the restorable window; 0: none.  inventory_each sets restorable_time */
+	uint64_t own_restorable_time;    /* from the table's own object; 0: there is none */
+	uint64_t slots;                  /* as in struct restorable_time, set by inventory_each; 0: unknown */
+	uint64_t pruned;                 /* time of the last prune; 0: never */
 	struct inventory_group *group;
 	size_t groups;
 	uint64_t objects, bytes;

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "format/backup.h"
 #include "format/object.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 
 void retention_fini(struct retention *k)
 {
@@ -141,8 +141,8 @@ bool retention_is_pruned(struct archive *a, uint64_t table, uint64_t group, uint
 	struct retention k = { .n = 0 };
 	const struct retention_range *range;
 	uint64_t time;
-	bool pruned = watermark_pruned(a, table, &time) == 0 && time > 0 && retention_load(a, table, time, &k) == 0 &&
-	              retention_any(&k, group);
+	bool pruned = restorable_time_pruned(a, table, &time) == 0 && time > 0 &&
+	              retention_load(a, table, time, &k) == 0 && retention_any(&k, group);
 
 	range = retention_of(&k, group, slot);
 	pruned &= range == NULL || range->next == slot; /* a range may hold only a snapshot */

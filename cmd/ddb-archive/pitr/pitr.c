@@ -14,7 +14,7 @@
 #include "format/chain.h"
 #include "format/gap.h"
 #include "format/inventory.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 #include "pitr/last_version.h"
 #include "pitr/replay.h"
 #include "pitr/tx_outcome.h"
@@ -73,9 +73,9 @@ static int read_definition(struct archive *a, const char *dir, const char *name,
 	return code;
 }
 
-static int read_watermark(struct archive *a, struct pitr *p)
+static int read_restorable_time(struct archive *a, struct pitr *p)
 {
-	return watermark_of(a, p->table.id, &p->watermark);
+	return restorable_time_of(a, p->table.id, &p->restorable_time);
 }
 
 int pitr_find(struct archive *a, const char *name, struct pitr *out)
@@ -95,7 +95,7 @@ int pitr_find(struct archive *a, const char *name, struct pitr *out)
 	free(table);
 	if (code == 0 && out->groups == 0)
 		return DDB_EXIT_NEGATIVE;
-	return code == 0 ? read_watermark(a, out) : code;
+	return code == 0 ? read_restorable_time(a, out) : code;
 }
 
 int pitr_table(struct archive *a, uint64_t table, struct pitr *out)
@@ -109,14 +109,14 @@ int pitr_table(struct archive *a, uint64_t table, struct pitr *out)
 	if (code == 0 && !there)
 		code = DDB_EXIT_NEGATIVE;
 	free(dir);
-	return code == 0 ? read_watermark(a, out) : code;
+	return code == 0 ? read_restorable_time(a, out) : code;
 }
 
 int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
 {
 	char *dir = archive_table(a, p->table.id), *name = mem_fmt("%s/def/%016" PRIx64, dir, version);
 	enum repo_result r = REPO_OK;
-	uint64_t watermark = p->watermark;
+	uint64_t restorable_time = p->restorable_time;
 	struct buf raw = { 0 };
 	struct bytes head;
 	int code = 0;
@@ -129,7 +129,7 @@ int pitr_version(struct archive *a, uint64_t version, struct pitr *p)
 		log_err("%s is damaged", name);
 		code = DDB_EXIT_NEGATIVE;
 	}
-	p->watermark = watermark;
+	p->restorable_time = restorable_time;
 	buf_fini(&raw);
 	free(name);
 	free(dir);
@@ -180,7 +180,7 @@ static int first_snapshot(struct archive *a, const struct pitr *p, uint64_t *tim
 
 int pitr_earliest(struct archive *a, const struct pitr *p, uint64_t *time)
 {
-	int code = watermark_floor(a, p->table.id, time);
+	int code = restorable_time_floor(a, p->table.id, time);
 
 	return code == 0 && *time == 0 ? first_snapshot(a, p, time) : code;
 }

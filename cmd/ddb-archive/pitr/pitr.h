@@ -16,9 +16,9 @@ struct pitr {
 	struct bytes *low, *high; /* their key ranges */
 	size_t groups;
 	struct tx_outcome *committed; /* transactions, as of the last time asked for */
-	bool alone;         /* set by the caller: give items as the partition had them, even in mid-transaction */
-	bool any_time;      /* set by the caller: the user chose the time, so it may be before the earliest */
-	uint64_t watermark; /* the latest restorable time */
+	bool alone;    /* set by the caller: give items as the partition had them, even in mid-transaction */
+	bool any_time; /* set by the caller: the user chose the time, so it may be before the earliest */
+	uint64_t restorable_time;
 };
 
 /*

@@ -10,7 +10,7 @@
 #include "data/key.h"
 #include "format/chain.h"
 #include "format/retention.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 
 bool replay_has(const struct replay *r, struct bytes key)
 {
@@ -251,13 +251,14 @@ static void check_later_snapshot(struct replay *r, uint64_t of, const char *grou
 }
 
 /*
- * The log has ended.  If the watermark names a later slot, the last segments are missing, or were written a moment ago.
+ * The log has ended.  If the restorable time names a later slot, the last segments are missing, or were written a
+ * moment ago.
  */
-static void check_watermark(struct replay *r, uint64_t of, const char *group, uint64_t since)
+static void check_restorable_time(struct replay *r, uint64_t of, const char *group, uint64_t since)
 {
 	uint64_t expected;
 
-	r->code = watermark_next(r->a, r->table, of, &expected);
+	r->code = restorable_time_next(r->a, r->table, of, &expected);
 	if (r->code != 0 || expected <= r->next)
 		return;
 	replay_segments(r, group, r->next);
@@ -286,7 +287,7 @@ static void replay_group(struct replay *r, uint64_t of, uint64_t slot, uint64_t 
 	if (r->code == 0 && !r->over)
 		replay_overlapping(r, group, slot, since);
 	if (r->code == 0 && !r->over && !r->missing)
-		check_watermark(r, of, group, since);
+		check_restorable_time(r, of, group, since);
 	if (r->code == 0 && r->missing)
 		handle_gap(r, of, r->known);
 	else if (r->code == 0 && !r->over)

@@ -17,7 +17,7 @@
 #include "format/keyring.h"
 #include "format/object.h"
 #include "format/retention.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 #include "prune/prune_plan.h"
 #include "prune/purge.h"
 #include "prune/steady_file.h"
@@ -202,7 +202,7 @@ static int prune_table(void *arg, struct inventory *i)
 {
 	struct prune *p = arg;
 	uint64_t created, within = retention_us(p, i, &created), limit = p->present > within ? p->present - within : 0;
-	uint64_t end = i->watermark > 0 ? i->watermark : created;
+	uint64_t end = i->restorable_time > 0 ? i->restorable_time : created;
 	int code;
 
 	p->plan = (struct prune_plan){
@@ -303,13 +303,13 @@ static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t m
 	return code;
 }
 
-/* A clock that is weeks ahead would expire everything.  While the cluster runs, the watermarks show the nodes' time. */
+/* A clock that is weeks ahead would expire everything.  In a running cluster, restorable times show the nodes' time. */
 static int find_present(struct prune *p)
 {
-	struct watermark *all;
+	struct restorable_time *all;
 	uint64_t end = 0;
 	size_t n;
-	int code = watermark_get(p->a, &all, &n);
+	int code = restorable_time_get(p->a, &all, &n);
 
 	for (size_t i = 0; i < n; i++)
 		end = all[i].followed && all[i].time > end ? all[i].time : end;
@@ -322,7 +322,7 @@ static int find_present(struct prune *p)
 	return code;
 }
 
-/* The watermarks do not help if all clocks are ahead. */
+/* The restorable times do not help if all clocks are ahead. */
 static void leave_out_leap(struct prune *p, uint64_t steady)
 {
 	p->leap = p->present > steady ? p->present - steady : 0;
@@ -371,7 +371,7 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 	if (code == 0 && !p.dry && n == 0)
 		code = prune_keys(a);
 	if (code == 0 && !p.dry)
-		code = purge_watermarks(a, cron, &p.left);
+		code = purge_restorable_times(a, cron, &p.left);
 	if (code == 0 && !p.dry)
 		code = purge_intents(a, cron, &p.left);
 	if (code == 0)

@@ -188,7 +188,7 @@ static void list_table_objects(struct prune_plan *p)
 	const struct {
 		const char *dir;
 		uint64_t time;
-	} times[] = { { "reach", p->i->own_watermark }, { "floor", p->i->floor }, { "pruned", p->now } };
+	} times[] = { { "reach", p->i->own_restorable_time }, { "floor", p->i->floor }, { "pruned", p->now } };
 	char *dir = archive_table(p->a, p->i->table);
 
 	for (size_t k = 0; k < ARRAY_LEN(times); k++)

@@ -28,7 +28,7 @@ static bool is_pruned(const struct purge *p, const char *name)
 	const struct {
 		const char *dir;
 		uint64_t newest;
-	} times[] = { { "floor/", p->i->floor }, { "pruned/", p->i->pruned }, { "reach/", p->i->own_watermark } };
+	} times[] = { { "floor/", p->i->floor }, { "pruned/", p->i->pruned }, { "reach/", p->i->own_restorable_time } };
 	uint64_t group, number;
 
 	for (size_t k = 0; k < ARRAY_LEN(times); k++)
@@ -40,7 +40,7 @@ static bool is_pruned(const struct purge *p, const char *name)
 	return retention_any(&p->keep, group) && retention_of(&p->keep, group, number) == NULL;
 }
 
-static bool is_old_watermark(const struct purge *p, const char *name)
+static bool is_old_restorable_time(const struct purge *p, const char *name)
 {
 	uint64_t time;
 
@@ -106,10 +106,10 @@ static bool parse_time(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-int purge_watermarks(struct archive *a, struct cron *cron, uint64_t *left)
+int purge_restorable_times(struct archive *a, struct cron *cron, uint64_t *left)
 {
 	char *prefix = mem_fmt("%s/reach/", a->id);
-	struct purge p = { .a = a, .cron = cron, .left = left, .is_outdated = is_old_watermark };
+	struct purge p = { .a = a, .cron = cron, .left = left, .is_outdated = is_old_restorable_time };
 	enum repo_result r = repo_list(a->repo, prefix, NULL, parse_time, &p.newest);
 	int code = r == REPO_OK ? purge_prefix(&p, prefix) : archive_failed(a, prefix, r);
 

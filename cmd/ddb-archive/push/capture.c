@@ -13,7 +13,7 @@ static int begin(struct archive *a, const char *table, uint64_t id, struct push 
 {
 	int code;
 
-	*p = (struct push){ .watermark = 0 };
+	*p = (struct push){ .restorable_time = 0 };
 	code = push_begin(a, table, p);
 	if (code != 0 || id == 0 || p->location.table.id == id)
 		return code;
@@ -70,7 +70,7 @@ int capture_finalize(struct archive *a, struct push *p, uint64_t *time)
 {
 	int code = push_finalize(a, p, time);
 
-	return code == 0 ? push_publish_watermark(a, p) : code;
+	return code == 0 ? push_publish_restorable_time(a, p) : code;
 }
 
 int capture_table(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time)

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "format/inventory.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 #include "pitr/pitr.h"
 #include "push/capture.h"
 #include "push/push_keyring.h"
@@ -77,7 +77,7 @@ static void archive_tables(struct flush *f)
 	for (t = f->v; t < end; t++) {
 		t->code = capture_log(f->a, t->name, t->id, &t->p);
 		if (t->code == 0)
-			t->code = push_publish_watermark(f->a, &t->p);
+			t->code = push_publish_restorable_time(f->a, &t->p);
 	}
 	for (t = f->v; t < end; t++) {
 		if (t->code == 0)
@@ -108,23 +108,23 @@ static int resolve_intents(const struct flush *f)
 }
 
 /* A table that has just been dropped, or has lost its recovery, must not hold the common time of the others back. */
-static int publish_watermarks(const struct flush *f)
+static int publish_restorable_times(const struct flush *f)
 {
-	struct watermark *all;
+	struct restorable_time *all;
 	size_t n;
-	int code = watermark_get(f->a, &all, &n);
+	int code = restorable_time_get(f->a, &all, &n);
 
 	for (size_t i = 0; i < n; i++)
 		all[i].followed = false;
 	for (const struct flushed *t = f->v; t < f->v + f->n; t++) {
 		if (t->code == 0)
-			*watermark_entry(&all, &n, t->id) = (struct watermark){ t->id, t->p.watermark, true,
-				                                                push_slots(&t->p) };
+			*restorable_time_entry(&all, &n, t->id) = (struct restorable_time){ t->id, t->p.restorable_time,
+				                                                            true, push_slots(&t->p) };
 		for (size_t i = 0; i < n; i++)
 			all[i].followed |= all[i].table == t->id && !t->gone;
 	}
 	if (code == 0)
-		code = watermark_put(f->a, all, n);
+		code = restorable_time_put(f->a, all, n);
 	free(all);
 	return code;
 }
@@ -139,7 +139,7 @@ static int flush_tables(struct flush *f)
 	archive_tables(f);
 	code = resolve_intents(f);
 	if (code == 0)
-		code = publish_watermarks(f);
+		code = publish_restorable_times(f);
 	if (code == 0)
 		sentinel_advance(f->a);
 	for (const struct flushed *t = f->v; t < f->v + f->n && code == 0; t++)
@@ -159,7 +159,7 @@ static bool is_followed(const struct flush *f, uint64_t id)
 /* A table that cannot be read in the archive, or does not continue it, would fail every later shutdown. */
 static int flush_former_table(struct archive *a, uint64_t id)
 {
-	struct push p = { .watermark = 0 };
+	struct push p = { .restorable_time = 0 };
 	struct pitr archived;
 	int code = 0;
 

@@ -17,7 +17,7 @@
 #include "calls/rpc_admin.h"
 #include "format/gap.h"
 #include "format/health_pipe.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 #include "push/push.h"
 #include "push/push_keyring.h"
 #include "push/resolve.h"
@@ -34,15 +34,15 @@ struct followed {
 	UT_hash_handle hh;
 	char *name;
 	struct push p;
-	bool begun;                       /* p is initialized */
-	bool wanted;                      /* autoadmin's last list had the table */
-	unsigned failures;                /* consecutive failed rounds */
-	uint64_t failing_ms;              /* when the first of them began */
-	struct spawn snapshot;            /* the child that takes a snapshot */
-	bool confirmed;                   /* by all its leaders, in this round */
-	bool outdated;                    /* it was confirmed, but the process has stood still since */
-	uint64_t table, watermark, slots; /* as in struct watermark; 0 until known */
-	uint64_t since;                   /* from gap_matters_since; likewise */
+	bool begun;                             /* p is initialized */
+	bool wanted;                            /* autoadmin's last list had the table */
+	unsigned failures;                      /* consecutive failed rounds */
+	uint64_t failing_ms;                    /* when the first of them began */
+	struct spawn snapshot;                  /* the child that takes a snapshot */
+	bool confirmed;                         /* by all its leaders, in this round */
+	bool outdated;                          /* it was confirmed, but the process has stood still since */
+	uint64_t table, restorable_time, slots; /* as in struct restorable_time; 0 until known */
+	uint64_t since;                         /* from gap_matters_since; likewise */
 };
 
 static struct followed *find_or_add(struct followed **all, struct bytes name)
@@ -92,7 +92,7 @@ static bool read_list(struct archive *a, struct followed **all)
 		f->wanted = true;
 		if (f->table != t.id) { /* the name belongs to a new table */
 			end_push(f);
-			f->watermark = 0;
+			f->restorable_time = 0;
 			f->p.ahead = (struct push_ahead){ .wall = 0 };
 			f->p.leap = (struct leap){ .offset = 0 };
 		}
@@ -105,37 +105,37 @@ static bool read_list(struct archive *a, struct followed **all)
 	return ok;
 }
 
-/* --- watermarks --------------------------------------------------------------------------------------------------- */
+/* --- restorable times --------------------------------------------------------------------------------------------- */
 
-struct watermarks {
-	struct watermark *v; /* includes tables that are no longer followed */
+struct restorable_times {
+	struct restorable_time *v; /* includes tables that are no longer followed */
 	size_t n;
 	uint64_t slots;                  /* of all followed tables, when the sentinel last advanced */
 	char sentinel[JOB_STATE_ID_MAX]; /* the sentinel of the archive that these belong to */
 	bool stale;                      /* the process has stood still since it read or wrote them */
 };
 
-static void raise_watermark(struct watermark *w, const struct followed *f)
+static void raise_restorable_time(struct restorable_time *w, const struct followed *f)
 {
-	if (w->time == 0 || (f->confirmed && f->watermark >= w->time)) {
-		w->time = f->watermark;
+	if (w->time == 0 || (f->confirmed && f->restorable_time >= w->time)) {
+		w->time = f->restorable_time;
 		w->slots = f->slots;
 	}
 	w->followed = true;
 }
 
-/* A watermark that this round has not confirmed may have been retracted by another process. */
-static bool reload_if_retracted(struct archive *a, struct followed *tables, struct watermarks *all)
+/* A restorable time that this round has not confirmed may have been retracted by another process. */
+static bool reload_if_retracted(struct archive *a, struct followed *tables, struct restorable_times *all)
 {
 	const struct followed *doubted = tables;
-	struct watermark *v;
+	struct restorable_time *v;
 	size_t n;
 
-	while (doubted != NULL && !doubted->p.retracted && (doubted->confirmed || doubted->watermark == 0))
+	while (doubted != NULL && !doubted->p.retracted && (doubted->confirmed || doubted->restorable_time == 0))
 		doubted = doubted->hh.next;
 	if (doubted == NULL && !all->stale)
 		return true;
-	if (watermark_get(a, &v, &n) != 0)
+	if (restorable_time_get(a, &v, &n) != 0)
 		return false;
 	free(all->v);
 	all->v = v;
@@ -146,7 +146,7 @@ static bool reload_if_retracted(struct archive *a, struct followed *tables, stru
 	return true;
 }
 
-static void publish_watermarks(struct archive *a, struct followed *tables, struct watermarks *all)
+static void publish_restorable_times(struct archive *a, struct followed *tables, struct restorable_times *all)
 {
 	uint64_t now = clock_wall_us(), slots = 0;
 	size_t n = 0;
@@ -160,10 +160,10 @@ static void publish_watermarks(struct archive *a, struct followed *tables, struc
 	for (size_t i = 0; i < n; i++)
 		all->v[i].followed = false;
 	for (const struct followed *f = tables; f != NULL; f = f->hh.next)
-		if (f->watermark > 0)
-			raise_watermark(watermark_entry(&all->v, &all->n, f->table), f);
+		if (f->restorable_time > 0)
+			raise_restorable_time(restorable_time_entry(&all->v, &all->n, f->table), f);
 	if (all->n > 0)
-		watermark_put(a, all->v, all->n);
+		restorable_time_put(a, all->v, all->n);
 	for (const struct followed *f = tables; f != NULL; f = f->hh.next)
 		slots += f->slots;
 	if (slots != all->slots)
@@ -172,19 +172,19 @@ static void publish_watermarks(struct archive *a, struct followed *tables, struc
 }
 
 /* If the archive was replaced, forget all state about the old one.  Returns false if the new one is unreadable. */
-static bool check_sentinel(struct archive *a, struct followed *tables, struct watermarks *all)
+static bool check_sentinel(struct archive *a, struct followed *tables, struct restorable_times *all)
 {
-	struct watermarks now = { .n = 0 };
+	struct restorable_times now = { .n = 0 };
 
 	strcpy(now.sentinel, all->sentinel);
 	sentinel_ensure(a, now.sentinel);
 	if (strcmp(now.sentinel, all->sentinel) == 0)
 		return true;
-	if (watermark_get(a, &now.v, &now.n) != 0)
+	if (restorable_time_get(a, &now.v, &now.n) != 0)
 		return false;
 	for (struct followed *f = tables; f != NULL; f = f->hh.next) {
 		end_push(f);
-		f->watermark = 0;
+		f->restorable_time = 0;
 	}
 	free(all->v);
 	*all = now;
@@ -271,7 +271,7 @@ static void bring_up_to_date(struct archive *a, struct followed *f, uint64_t new
 	if (!f->confirmed)
 		return;
 	f->table = f->p.location.table.id;
-	f->watermark = f->p.watermark;
+	f->restorable_time = f->p.restorable_time;
 	f->slots = push_slots(&f->p);
 }
 
@@ -374,12 +374,13 @@ static void report_gaps(struct archive *a, const struct followed *all)
 }
 
 /* After a standstill, what the process knows would set the restorable times back, or bring back a retracted one. */
-static void note_progress(struct followed *all, struct watermarks *watermarks, struct push_progress *progress)
+static void note_progress(struct followed *all, struct restorable_times *restorable_times,
+                          struct push_progress *progress)
 {
 	if (push_progress_note(progress))
 		return;
 	progress->stood_still = false;
-	watermarks->stale = true;
+	restorable_times->stale = true;
 	for (struct followed *f = all; f != NULL; f = f->hh.next) {
 		end_push(f);
 		f->outdated |= f->confirmed;
@@ -388,14 +389,14 @@ static void note_progress(struct followed *all, struct watermarks *watermarks, s
 }
 
 /* The wait for a partition without a leader is a standstill, too.  It must not hold back the tables before it. */
-static void push_tables(struct archive *a, struct followed *all, struct watermarks *watermarks,
+static void push_tables(struct archive *a, struct followed *all, struct restorable_times *restorable_times,
                         struct push_progress *progress, char *const *options, struct signals *stop)
 {
 	uint64_t newest = newest_of_all(all);
 
 	for (int pass = 0; pass < 2; pass++)
 		for (struct followed *f = all; f != NULL && !signals_asked(stop); f = f->hh.next) {
-			note_progress(all, watermarks, progress);
+			note_progress(all, restorable_times, progress);
 			f->p.progress = progress;
 			if (pass == 0 || f->outdated)
 				bring_up_to_date(a, f, newest, options);
@@ -427,7 +428,7 @@ int follow_run(struct archive *a, char *const *options)
 	struct signals stop;
 	int code;
 	struct followed *all = NULL, *f, *next;
-	struct watermarks watermarks = { .n = 0 };
+	struct restorable_times restorable_times = { .n = 0 };
 	struct followed_keys keys = { .failures = 0 };
 	struct push_progress progress = { .noted_ms = clock_ms() };
 
@@ -435,24 +436,24 @@ int follow_run(struct archive *a, char *const *options)
 	code = signals_open(&stop, signals);
 	if (code != 0)
 		return code;
-	if (watermark_get(a, &watermarks.v, &watermarks.n) != 0)
+	if (restorable_time_get(a, &restorable_times.v, &restorable_times.n) != 0)
 		return DDB_EXIT_UNAVAILABLE;
 	while (!signals_asked(&stop)) {
 		uint64_t until = clock_ms() + ROUND_MS;
-		bool known = check_sentinel(a, all, &watermarks);
+		bool known = check_sentinel(a, all, &restorable_times);
 
 		for (f = all; f != NULL; f = f->hh.next)
 			f->confirmed = false;
 		if (known && read_list(a, &all)) {
-			follow_keys(a, &keys, watermarks.sentinel);
-			push_tables(a, all, &watermarks, &progress, options, &stop);
+			follow_keys(a, &keys, restorable_times.sentinel);
+			push_tables(a, all, &restorable_times, &progress, options, &stop);
 			resolve_intents(a, all);
 			report_gaps(a, all);
 			report_leap(a, all);
 		}
-		note_progress(all, &watermarks, &progress);
+		note_progress(all, &restorable_times, &progress);
 		if (known)
-			publish_watermarks(a, all, &watermarks);
+			publish_restorable_times(a, all, &restorable_times);
 		report_health(all, keys.failures);
 		await_round(a, all, until, &stop);
 	}
@@ -462,7 +463,7 @@ int follow_run(struct archive *a, char *const *options)
 		remove_table(&all, f);
 	}
 	push_keyring_fini(&keys.keyring);
-	free(watermarks.v);
+	free(restorable_times.v);
 	signals_close(&stop);
 	return DDB_EXIT_DONE;
 }

@@ -12,7 +12,7 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "data/lineage.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 #include "pitr/pitr.h"
 #include "proto/wall_note.h"
 #include "push/leader.h"
@@ -219,7 +219,7 @@ static int load_chains(struct archive *a, struct push *p, const struct chain *ol
 /* p->location must be set. */
 static int load_state(struct archive *a, struct push *p)
 {
-	int code = watermark_of(a, p->location.table.id, &p->announced);
+	int code = restorable_time_of(a, p->location.table.id, &p->announced);
 
 	if (code == 0)
 		code = load_chains(a, p, NULL, 0);
@@ -233,7 +233,7 @@ int push_begin(struct archive *a, const char *table, struct push *p)
 	enum result r = locate_table(a->link, &a->cluster, table, &p->location);
 
 	p->chain = NULL;
-	p->version = p->watermark = p->confirmed = p->published = p->floor = 0;
+	p->version = p->restorable_time = p->confirmed = p->published = p->floor = 0;
 	if (r == RESULT_OK)
 		return load_state(a, p);
 	log_err("table %s: %s", table, r == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
@@ -281,19 +281,19 @@ static void inherit_gap(struct push *p, struct chain *child)
 			                 (c->whole > c->snapshot && !chain_continues_parent(c));
 }
 
-/* Push every partition once.  *watermark is the earliest of their times. */
-static int push_parts(struct archive *a, struct push *p, uint64_t *watermark)
+/* Push every partition once.  *restorable_time is the earliest of their times. */
+static int push_parts(struct archive *a, struct push *p, uint64_t *restorable_time)
 {
 	struct push_ahead_pass pass = { .table = p->location.table.id, .floor = p->floor, .announced = p->announced };
 	int code = 0, recorded;
 
-	*watermark = UINT64_MAX;
+	*restorable_time = UINT64_MAX;
 	for (size_t i = 0; i < p->location.parts && code == 0; i++) {
 		uint64_t one = 0;
 
 		inherit_gap(p, &p->chain[i]);
 		code = push_part_run(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i] }, &one);
-		*watermark = one < *watermark ? one : *watermark;
+		*restorable_time = one < *restorable_time ? one : *restorable_time;
 	}
 	pass.newest = push_newest(p);
 	recorded = push_ahead_record(a, &p->ahead, &pass);
@@ -324,28 +324,28 @@ static uint64_t earliest_time(const struct push *p)
 }
 
 /* While timestamps are ahead, the writes of seconds lie within microseconds. */
-static bool lags(const struct push *p, uint64_t watermark)
+static bool lags(const struct push *p, uint64_t restorable_time)
 {
-	return watermark + (p->ahead.range.to > 0 ? 0 : LAG_US) < p->wanted;
+	return restorable_time + (p->ahead.range.to > 0 ? 0 : LAG_US) < p->wanted;
 }
 
-/* Was the watermark promised by clocks that have been set back since? */
+/* Was the restorable time promised by clocks that have been set back since? */
 static bool has_lapsed(const struct push *p, uint64_t announced)
 {
 	return wall_note_is_ahead(announced, p->ahead.wall) && announced > push_newest(p) && announced > p->confirmed;
 }
 
-/* Lower all watermarks of the table to `time`. */
+/* Lower all restorable times of the table to `time`. */
 static int retract(struct archive *a, struct push *p, uint64_t time)
 {
 	int code = newest_time(a, p, "reach", &p->published);
 
 	p->retracted = true;
-	p->watermark = time < p->watermark ? time : p->watermark;
+	p->restorable_time = time < p->restorable_time ? time : p->restorable_time;
 	if (code == 0 && p->published > time)
 		code = put_time(a, p, "reach", time, &p->published);
 	if (code == 0)
-		code = watermark_lower(a, p->location.table.id, time);
+		code = restorable_time_lower(a, p->location.table.id, time);
 	if (code == 0)
 		p->announced = time;
 	return code;
@@ -354,7 +354,7 @@ static int retract(struct archive *a, struct push *p, uint64_t time)
 static int run_once(struct archive *a, struct push *p)
 {
 	int code = p->version > 0 ? relocate(a, p) : 0;
-	uint64_t watermark = 0, announced = p->announced;
+	uint64_t restorable_time = 0, announced = p->announced;
 
 	if (code == 0 && p->version != p->location.table.version)
 		code = put_definition(a, p);
@@ -364,25 +364,25 @@ static int run_once(struct archive *a, struct push *p)
 	 * Snapshots take a while, and clocks differ.  So after one pass some partitions may be complete only up to a
 	 * time before the entries of others.  Further passes let them catch up.
 	 */
-	for (int pass = 0;
-	     pass < 3 && code == 0 && !p->due && (pass == 0 || watermark < earliest_time(p) || lags(p, watermark));
+	for (int pass = 0; pass < 3 && code == 0 && !p->due &&
+	                   (pass == 0 || restorable_time < earliest_time(p) || lags(p, restorable_time));
 	     pass++) {
-		code = push_parts(a, p, &watermark);
+		code = push_parts(a, p, &restorable_time);
 		if (push_newest(p) > p->wanted && !p->final)
 			p->wanted = push_newest(p);
 	}
-	if (code != 0 || watermark < earliest_time(p))
+	if (code != 0 || restorable_time < earliest_time(p))
 		return code;
-	p->confirmed = watermark;
-	if (watermark > p->watermark)
-		p->watermark = watermark;
+	p->confirmed = restorable_time;
+	if (restorable_time > p->restorable_time)
+		p->restorable_time = restorable_time;
 	if (has_lapsed(p, announced))
-		code = retract(a, p, watermark);
-	if (p->watermark > p->announced)
-		p->announced = p->watermark;
-	/* Publish the watermark before the floor, so that an archive with a floor always has a watermark. */
+		code = retract(a, p, restorable_time);
+	if (p->restorable_time > p->announced)
+		p->announced = p->restorable_time;
+	/* Publish the restorable time before the floor, so that an archive with a floor always has both. */
 	if (code == 0 && (!p->log_only || p->published == 0))
-		code = push_publish_watermark(a, p);
+		code = push_publish_restorable_time(a, p);
 	return code == 0 ? publish_floor(a, p) : code;
 }
 
@@ -421,7 +421,7 @@ int push_last_writes(struct archive *a, struct push *p)
 		p->log_only = log_only;
 		fault_hit("push.last");
 		if (code == 0)
-			code = push_publish_watermark(a, p);
+			code = push_publish_restorable_time(a, p);
 		if (code == 0)
 			code = put_definition(a, p);
 	}
@@ -429,11 +429,13 @@ int push_last_writes(struct archive *a, struct push *p)
 	return code;
 }
 
-int push_publish_watermark(struct archive *a, struct push *p)
+int push_publish_restorable_time(struct archive *a, struct push *p)
 {
 	int code = resolve_within(a, p);
 
-	return code == 0 && p->watermark > p->published ? put_time(a, p, "reach", p->watermark, &p->published) : code;
+	return code == 0 && p->restorable_time > p->published
+	               ? put_time(a, p, "reach", p->restorable_time, &p->published)
+	               : code;
 }
 
 int push_publish_floor(struct archive *a, struct push *p, uint64_t time)
@@ -513,8 +515,8 @@ int push_present(struct archive *a, struct push *p, uint64_t *time)
 	int code = run_until(a, p, true);
 
 	if (code == 0)
-		code = watermark_of(a, p->location.table.id, time);
-	*time = p->watermark > *time ? p->watermark : *time;
+		code = restorable_time_of(a, p->location.table.id, time);
+	*time = p->restorable_time > *time ? p->restorable_time : *time;
 	*time = push_newest(p) > *time ? push_newest(p) : *time;
 	return code;
 }
@@ -538,7 +540,7 @@ int push_finalize(struct archive *a, struct push *p, uint64_t *time)
 uint64_t push_until(struct archive *a, struct bytes table, uint64_t id, uint64_t time)
 {
 	char *name = mem_fmt("%.*s", BYTES_ARG(table));
-	struct push p = { .watermark = 0 };
+	struct push p = { .restorable_time = 0 };
 	bool done = locate_is_reached(a->link, &a->cluster) &&
 	            locate_table(a->link, &a->cluster, name, &p.location) == RESULT_OK &&
 	            (id == 0 || p.location.table.id == id) && load_state(a, &p) == 0 &&

@@ -10,21 +10,21 @@
 
 struct push { /* may be run repeatedly */
 	struct location location;
-	struct chain *chain;            /* one per partition */
-	uint64_t version;               /* of the archived definition */
-	uint64_t watermark;             /* all partitions are archived up to this time */
-	uint64_t confirmed;             /* the same, as confirmed in the last push_run; 0: not by all leaders */
-	uint64_t wanted;                /* advance partitions that are behind this time; the caller may raise it */
-	bool final;                     /* also advance those whose log has no entry that late */
-	uint64_t published;             /* the watermark that the archive has */
-	uint64_t floor;                 /* the archive has no gap since this time */
-	bool snapshot;                  /* set by the caller: snapshot each partition that has changed */
-	bool log_only;                  /* set by the caller, who takes snapshots and publishes watermarks itself */
-	bool due;                       /* with log_only: a snapshot is due */
-	uint64_t announced;             /* the highest watermark that any process is known to have published */
-	bool retracted;                 /* the watermark has gone back; the caller clears it */
-	struct push_ahead ahead;        /* push_begin keeps it */
-	struct leap leap;               /* and this */
+	struct chain *chain;      /* one per partition */
+	uint64_t version;         /* of the archived definition */
+	uint64_t restorable_time; /* all partitions are archived up to this time */
+	uint64_t confirmed;       /* the same, as confirmed in the last push_run; 0: not by all leaders */
+	uint64_t wanted;          /* advance partitions that are behind this time; the caller may raise it */
+	bool final;               /* also advance those whose log has no entry that late */
+	uint64_t published;       /* the restorable time that the archive has */
+	uint64_t floor;           /* the archive has no gap since this time */
+	bool snapshot;            /* set by the caller: snapshot each partition that has changed */
+	bool log_only;            /* set by the caller, who takes snapshots and publishes restorable times itself */
+	bool due;                 /* with log_only: a snapshot is due */
+	uint64_t announced;       /* the highest restorable time that any process is known to have published */
+	bool retracted;           /* the restorable time has gone back; the caller clears it */
+	struct push_ahead ahead;  /* push_begin keeps it */
+	struct leap leap;         /* and this */
 	struct push_progress *progress; /* set by a caller that reports to the agent; else NULL */
 };
 
@@ -33,13 +33,14 @@ int push_begin(struct archive *a, const char *table, struct push *p);
 int push_run(struct archive *a, struct push *p); /* archive all earlier writes, and take due snapshots */
 /* If the table's recovery is off, but on by the archive: archive its log, and then that setting. */
 int push_last_writes(struct archive *a, struct push *p);
-/* Store the watermark, or the floor, if it has advanced.  The first also resolves the intents within the table. */
-int push_publish_watermark(struct archive *a, struct push *p);
+/* Store the restorable time, or the floor, if it has advanced.  The first also resolves the intents within the table.
+*/
+int push_publish_restorable_time(struct archive *a, struct push *p);
 int push_publish_floor(struct archive *a, struct push *p, uint64_t time);
 void push_end(struct push *p);
 
 uint64_t push_newest(const struct push *p); /* no archived entry or snapshot is later */
-uint64_t push_slots(const struct push *p);  /* as in struct watermark */
+uint64_t push_slots(const struct push *p);  /* as in struct restorable_time */
 
 /*
  * Serialize the processes of one home that take snapshots of a table.  Otherwise a second initial snapshot could move a

@@ -24,13 +24,13 @@ void push_ahead_told(struct push_ahead *k, uint64_t group, uint64_t time, uint64
 
 struct push_ahead_pass {
 	uint64_t table, floor;
-	uint64_t announced; /* the table's watermark before the pass */
+	uint64_t announced; /* the table's restorable time before the pass */
 	uint64_t newest;    /* the time of its latest entry */
 };
 
 /*
- * Call this after each pass over the partitions, also a failed one, and before a watermark is published.  Returns 0, or
- * an exit code after logging why.
+ * Call this after each pass over the partitions, also a failed one, and before a restorable time is published.  Returns
+ * 0, or an exit code after logging why.
  */
 int push_ahead_record(struct archive *a, struct push_ahead *k, const struct push_ahead_pass *pass);
 

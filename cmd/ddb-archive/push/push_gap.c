@@ -5,7 +5,7 @@
 
 #include "base/timestamp.h"
 #include "format/gap.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 #include "proto/wall_note.h"
 
 static void report_event(const struct push_part *o, uint64_t from)
@@ -25,25 +25,25 @@ static void report_event(const struct push_part *o, uint64_t from)
 int push_gap_in_log(const struct push_part *o, uint64_t slot)
 {
 	struct gap g = { .table = o->c->table };
-	uint64_t watermark = 0, next = o->c->next;
+	uint64_t restorable_time = 0, next = o->c->next;
 	bool adopted = false, news;
-	int code = watermark_of(o->a, g.table, &watermark);
+	int code = restorable_time_of(o->a, g.table, &restorable_time);
 
 	if (code == 0)
-		code = watermark_floor(o->a, g.table, &g.floor);
+		code = restorable_time_floor(o->a, g.table, &g.floor);
 	if (code == 0) /* if another process has stored the entries, the nodes were right to delete them */
 		code = chain_adopt(o->a, o->c, BYTES_NONE, &adopted);
 	if (code != 0 || adopted)
 		return code;
-	watermark = MAX(watermark, o->p->watermark);
-	if (wall_note_is_ahead(watermark, o->p->ahead.wall)) /* that promise has lapsed */
-		watermark = MIN(watermark, o->c->time);
-	g.from = MAX(watermark, g.floor);
+	restorable_time = MAX(restorable_time, o->p->restorable_time);
+	if (wall_note_is_ahead(restorable_time, o->p->ahead.wall)) /* that promise has lapsed */
+		restorable_time = MIN(restorable_time, o->c->time);
+	g.from = MAX(restorable_time, g.floor);
 	news = g.floor > 0 && g.from >= gap_matters_since(&o->p->location.table);
 	if (news)
 		code = gap_put(o->a, &g);
 	if (code == 0)
-		code = chain_append_gap(o->a, o->c, slot, watermark);
+		code = chain_append_gap(o->a, o->c, slot, restorable_time);
 	if (code != 0 || !news)
 		return code;
 	if (o->c->whole <= next) /* another process has stored the entries just now */

@@ -293,8 +293,8 @@ static int gap_is_uncertain(const struct push_part *o)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
-/* Archive all chosen entries.  The log is then complete up to *watermark, which is 0 (unknown) after a split. */
-static int push_log(const struct push_part *o, bool advanced, uint64_t *watermark)
+/* Archive all chosen entries.  The log is then complete up to *restorable_time, which is 0 (unknown) after a split. */
+static int push_log(const struct push_part *o, bool advanced, uint64_t *restorable_time)
 {
 	struct reading r = { .advanced = advanced };
 	int code;
@@ -306,7 +306,7 @@ static int push_log(const struct push_part *o, bool advanced, uint64_t *watermar
 		else if (code == 0 && r.lost > 0)
 			code = push_progress_note(o->p->progress) ? push_gap_in_log(o, r.lost) : gap_is_uncertain(o);
 	} while (code == 0 && o->c->next <= r.upto);
-	*watermark = r.split ? 0 : r.time;
+	*restorable_time = r.split ? 0 : r.time;
 	buf_fini(&r.entries);
 	return code;
 }
@@ -349,18 +349,18 @@ int push_part_check(const struct push_part *o)
  * Until its log has an entry as late as p->wanted, the partition may still get an earlier one, from a new leader whose
  * clock is behind.
  */
-static bool is_behind(const struct push_part *o, uint64_t watermark)
+static bool is_behind(const struct push_part *o, uint64_t restorable_time)
 {
-	return o->c->time < o->p->wanted && (o->p->final || watermark < o->p->wanted);
+	return o->c->time < o->p->wanted && (o->p->final || restorable_time < o->p->wanted);
 }
 
-static int advance(const struct push_part *o, uint64_t *watermark)
+static int advance(const struct push_part *o, uint64_t *restorable_time)
 {
 	uint64_t newest;
 	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->location.table.id, o->at }, o->p->wanted,
 	                               &newest);
 
-	return r == RESULT_OK ? push_log(o, true, watermark) : no_answer(o, r);
+	return r == RESULT_OK ? push_log(o, true, restorable_time) : no_answer(o, r);
 }
 
 /* --- snapshots ---------------------------------------------------------------------------------------------------- */
@@ -379,8 +379,8 @@ static bool is_due(const struct push_part *o, uint64_t now)
 static int push_meanwhile(void *arg)
 {
 	const struct push_part *o = arg;
-	uint64_t watermark;
-	int code = push_log(o, false, &watermark);
+	uint64_t restorable_time;
+	int code = push_log(o, false, &restorable_time);
 
 	if (code == 0)
 		keep_logs(o);
@@ -426,24 +426,24 @@ static int take_snapshot(const struct push_part *o, bool fresh)
 	return 0;
 }
 
-int push_part_run(const struct push_part *o, uint64_t *watermark)
+int push_part_run(const struct push_part *o, uint64_t *restorable_time)
 {
 	bool fresh = o->c->next == 0;
 	int code = 0;
 
-	*watermark = 0;
+	*restorable_time = 0;
 	if (fresh && !o->p->log_only)
 		code = begin_chain(o, &fresh);
 	if (code == 0 && !fresh)
-		code = push_log(o, false, watermark);
-	if (code == 0 && !fresh && is_behind(o, *watermark))
-		code = advance(o, watermark);
-	if (code == 0 && is_due(o, *watermark) && o->p->log_only) {
+		code = push_log(o, false, restorable_time);
+	if (code == 0 && !fresh && is_behind(o, *restorable_time))
+		code = advance(o, restorable_time);
+	if (code == 0 && is_due(o, *restorable_time) && o->p->log_only) {
 		o->p->due = true;
-	} else if (code == 0 && is_due(o, *watermark)) {
+	} else if (code == 0 && is_due(o, *restorable_time)) {
 		code = take_snapshot(o, fresh);
 		if (code == 0)
-			code = push_log(o, false, watermark);
+			code = push_log(o, false, restorable_time);
 	}
 	if (code == 0 && o->c->next > 0)
 		keep_logs(o);

@@ -18,10 +18,10 @@ struct push_part {
  */
 int push_part_check(const struct push_part *o);
 /*
- * Archive all chosen entries, and take a snapshot if one is due.  The partition is then complete up to *watermark.
- * SNAPSHOT_SPLIT: try again when the new partitions are known.
+ * Archive all chosen entries, and take a snapshot if one is due.  The partition is then complete up to
+ * *restorable_time.  SNAPSHOT_SPLIT: try again when the new partitions are known.
  */
-int push_part_run(const struct push_part *o, uint64_t *watermark);
+int push_part_run(const struct push_part *o, uint64_t *restorable_time);
 /*
  * Of the transactions that have committed by now, the archive has this partition's part up to the returned commit
  * timestamp, which is at most `wanted`.  0: that is unknown.

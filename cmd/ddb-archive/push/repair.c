@@ -297,7 +297,7 @@ int repair_table(struct archive *a, struct push *p, uint64_t *time, uint64_t rea
 
 int repair_by_name(struct archive *a, const char *name)
 {
-	struct push p = { .watermark = 0 };
+	struct push p = { .restorable_time = 0 };
 	int lock = push_lock(a, name), code = push_begin(a, name, &p);
 
 	if (code == 0)

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "format/gap.h"
 #include "format/intent.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 #include "push/push_part.h"
 #include "run/control_plane.h"
 
@@ -123,7 +123,7 @@ static bool is_restorable(struct archive *a, uint64_t table)
 {
 	uint64_t floor;
 
-	return watermark_floor(a, table, &floor) != 0 || floor > 0;
+	return restorable_time_floor(a, table, &floor) != 0 || floor > 0;
 }
 
 static int prove_and_shorten(struct resolve *r, const struct resolve_table *followed, size_t n, uint64_t wanted)

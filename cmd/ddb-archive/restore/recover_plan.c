@@ -15,11 +15,11 @@ uint64_t recover_plan_common_time(const struct recover_plan *v, size_t n)
 	size_t followed = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		if (!v[i].followed || v[i].watermark == 0)
+		if (!v[i].followed || v[i].restorable_time == 0)
 			continue;
 		followed++;
-		if (v[i].watermark < time)
-			time = v[i].watermark;
+		if (v[i].restorable_time < time)
+			time = v[i].restorable_time;
 		if (v[i].common > 0 && v[i].common < common)
 			common = v[i].common;
 	}
@@ -29,7 +29,7 @@ uint64_t recover_plan_common_time(const struct recover_plan *v, size_t n)
 /* Recovery may have been turned on after the last round.  If it was turned off again, the table holds no other back. */
 static bool shares_time(const struct recover_plan *s)
 {
-	return s->followed || (s->recovery && !s->listed && !s->dropped && s->watermark > 0);
+	return s->followed || (s->recovery && !s->listed && !s->dropped && s->restorable_time > 0);
 }
 
 static bool begins_after(const struct recover_plan *s, uint64_t common)
@@ -44,9 +44,9 @@ static uint64_t later_common_time(const struct recover_plan *v, size_t n, const 
 	size_t tables = 0;
 
 	for (const struct recover_plan *o = v; o < v + n; o++) {
-		uint64_t whole = o->common > 0 && o->common < o->watermark ? o->common : o->watermark;
+		uint64_t whole = o->common > 0 && o->common < o->restorable_time ? o->common : o->restorable_time;
 
-		if (begins_after(o, common) && whole >= s->floor && o->floor <= s->watermark) {
+		if (begins_after(o, common) && whole >= s->floor && o->floor <= s->restorable_time) {
 			time = whole < time ? whole : time;
 			tables++;
 		}
@@ -72,12 +72,12 @@ static uint64_t backup_at(const struct recover_plan *s, uint64_t time)
 /* most: the latest time that may be chosen.  common: 0 if there is none. */
 static void choose_time(struct recover_plan *s, uint64_t most, uint64_t common)
 {
-	uint64_t latest = s->watermark < most ? s->watermark : most, backup = backup_at(s, most);
+	uint64_t latest = s->restorable_time < most ? s->restorable_time : most, backup = backup_at(s, most);
 
 	s->time = 0;
 	if (s->name == NULL) {
 		s->how = RECOVER_PLAN_NONE;
-	} else if (common > 0 && s->floor <= common && common <= s->watermark) {
+	} else if (common > 0 && s->floor <= common && common <= s->restorable_time) {
 		s->how = RECOVER_PLAN_COMMON_TIME;
 		s->time = common;
 	} else if (latest > 0 && latest >= s->floor && latest > backup) {

@@ -26,19 +26,19 @@ enum recover_plan_source {
 
 struct recover_plan { /* for one table; times are microseconds since 1970 */
 	uint64_t id;
-	char *name;                /* owned; NULL: its definition is damaged or missing */
-	uint64_t begins;           /* when it was created */
-	uint64_t floor, watermark; /* its restorable window; watermark 0: none */
-	uint64_t *backup;          /* owned: the times of its backups, ascending */
+	char *name;                      /* owned; NULL: its definition is damaged or missing */
+	uint64_t begins;                 /* when it was created */
+	uint64_t floor, restorable_time; /* its restorable window; restorable_time 0: none */
+	uint64_t *backup;                /* owned: the times of its backups, ascending */
 	size_t backups;
 	bool recovery;   /* its newest definition has point-in-time recovery */
 	bool followed;   /* it was archived continuously until the cluster was lost */
-	bool listed;     /* a round of continuous archiving has stored its watermark at some time */
+	bool listed;     /* a round of continuous archiving has stored its restorable time at some time */
 	bool plain;      /* by its newest definition it is no member of a global table */
 	bool dropped;    /* it is known to have been dropped */
 	bool global;     /* its newest definition is that of a replica which other regions can fill */
 	bool partial;    /* that replica was still being filled */
-	uint64_t common; /* the latest time at which its transactions with other tables are whole; 0: the watermark */
+	uint64_t common; /* the latest time at which its transactions with other tables are whole; 0: any */
 	/* Set by recover_plan_make: */
 	enum recover_plan_source how;
 	uint64_t time;

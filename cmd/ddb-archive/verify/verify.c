@@ -16,17 +16,17 @@
 #include "format/chain.h"
 #include "format/object.h"
 #include "format/retention.h"
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 #include "proto/entry.h"
 #include "verify/verify_count.h"
 
 #define FLOOR_WAIT_MS 3000
-#define FLOOR_RECENT_US 60000000u /* with an older watermark, no push is in progress */
+#define FLOOR_RECENT_US 60000000u /* with an older restorable time, no push is in progress */
 
 #define FINDINGS_MAX 1000 /* lines in the log */
 #define READ_MIN 2        /* objects to read even when out of time: a segment and its successor */
 
-struct expected {                /* what the table's watermark object says about a partition; 0: nothing */
+struct expected {                /* what the table's object `reach` says about a partition; 0: nothing */
 	uint64_t next, snapshot; /* all slots before next, and this snapshot, must exist */
 };
 
@@ -450,7 +450,7 @@ static int check_definitions(struct verify *c, const struct inventory *i)
 			else if (t.version != i->version[k])
 				report_finding(c, "table %s: %s has version %" PRIu64 " of the definition", i->name,
 				               name, t.version);
-			else if (k + 1 == i->versions && i->watermark > 0 && i->pruned == 0)
+			else if (k + 1 == i->versions && i->restorable_time > 0 && i->pruned == 0)
 				for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 					if (inventory_group(i, object_u64(one.body, "Group")) == NULL)
 						report_finding(c,
@@ -485,37 +485,37 @@ static int read_time(struct verify *c, const struct inventory *i, const char *wh
 	return code;
 }
 
-/* A push publishes the watermark first, and the floor right after it.  We may have listed the objects in between. */
+/* A push publishes the restorable time first, and then the floor.  We may have listed the objects in between. */
 static int await_floor(struct verify *c, const struct inventory *i, uint64_t *floor)
 {
 	struct wait w = wait_begin(FLOOR_WAIT_MS, WAIT_CLUSTER);
 	int code = 0;
 
 	while (code == 0 && *floor == 0 && wait_more(&w))
-		code = watermark_floor(c->a, i->table, floor);
+		code = restorable_time_floor(c->a, i->table, floor);
 	return code;
 }
 
-/* Check the floor and the watermark, and read how far each partition was archived. */
+/* Check the floor and the restorable time, and read how far each partition was archived. */
 static int read_times(struct verify *c, const struct inventory *i, struct expected *expected)
 {
-	uint64_t watermark = i->watermark, floor = i->floor;
+	uint64_t restorable_time = i->restorable_time, floor = i->floor;
 	struct buf raw = { 0 };
 	struct value parts, one;
 	struct bytes head;
 	int code;
 
-	/* The watermark was read before the table's objects were listed. */
-	code = floor > 0 && watermark == 0 ? watermark_of(c->a, i->table, &watermark) : 0;
-	if (code == 0 && floor == 0 && watermark + FLOOR_RECENT_US > clock_wall_us())
+	/* The restorable time was read before the table's objects were listed. */
+	code = floor > 0 && restorable_time == 0 ? restorable_time_of(c->a, i->table, &restorable_time) : 0;
+	if (code == 0 && floor == 0 && restorable_time + FLOOR_RECENT_US > clock_wall_us())
 		code = await_floor(c, i, &floor);
-	if (code == 0 && (floor == 0) != (watermark == 0))
+	if (code == 0 && (floor == 0) != (restorable_time == 0))
 		report_finding(c, "table %s: the record of its %s restorable time is missing", i->name,
 		               floor == 0 ? "earliest" : "latest");
 	if (code == 0)
 		code = read_time(c, i, "floor", floor, &raw, &head);
 	if (code == 0)
-		code = read_time(c, i, "reach", i->own_watermark, &raw, &head);
+		code = read_time(c, i, "reach", i->own_restorable_time, &raw, &head);
 	if (code == 0 && item_get(head, BYTES_LIT("Partitions"), &parts))
 		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 			for (size_t g = 0; g < i->groups; g++)

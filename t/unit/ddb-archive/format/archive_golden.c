@@ -101,7 +101,7 @@ TEST(tables_are_restored)
 	CHECK_INT(pitr_find(&bench, "music", &p), 0);
 	CHECK(bytes_is(p.table.name, "music") && p.table.key.n == 2);
 	check_items(&p, time_between, between, 2);
-	check_items(&p, p.watermark, last, 3);
+	check_items(&p, p.restorable_time, last, 3);
 	pitr_fini(&p);
 	bench_close();
 }

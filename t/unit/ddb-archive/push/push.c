@@ -8,7 +8,7 @@
 #include "cmd/ddb-archive/format/health_pipe.h"
 #include "cmd/ddb-archive/format/intent.h"
 #include "cmd/ddb-archive/format/inventory.h"
-#include "cmd/ddb-archive/format/watermark.h"
+#include "cmd/ddb-archive/format/restorable_time.h"
 #include "proto/wall_note.h"
 
 #define NOW 1800000000000000u
@@ -180,7 +180,7 @@ static void start_unarchived(struct push *p)
 		fake[i] = (struct leader_fake){ .wall = NOW };
 		append(&fake[i], 0);
 	}
-	*p = (struct push){ .watermark = 0 };
+	*p = (struct push){ .restorable_time = 0 };
 	CHECK_INT(push_begin(&bench, "t", p), 0);
 }
 
@@ -206,7 +206,7 @@ TEST(an_idle_table_is_complete_until_now_without_an_entry)
 	for (int i = 0; i < 3; i++) {
 		fake[0].wall = (fake[1].wall += 10000000) + 2000000;
 		CHECK_INT(push_run(&bench, &p), 0);
-		CHECK_INT(p.watermark, fake[1].wall);
+		CHECK_INT(p.restorable_time, fake[1].wall);
 	}
 	CHECK_INT(fake[0].chosen + fake[1].chosen, 2);
 	stop(&p);
@@ -221,7 +221,7 @@ TEST(a_backup_is_as_late_as_the_latest_write_of_any_partition)
 	written = append(&fake[1], NOW + 50000);
 	CHECK_INT(push_finalize(&bench, &p, &time), 0);
 	CHECK(time >= written);
-	CHECK(p.watermark >= time);
+	CHECK(p.restorable_time >= time);
 	stop(&p);
 }
 
@@ -264,7 +264,7 @@ TEST(a_write_from_when_clocks_were_ahead_can_be_restored_at_once)
 	start(&p);
 	written = append(&fake[0], NOW + HOUR);
 	CHECK_INT(push_run(&bench, &p), 0);
-	CHECK(p.watermark >= written);
+	CHECK(p.restorable_time >= written);
 	CHECK_INT(push_run(&bench, &p), 0);
 	CHECK_INT(fake[0].chosen + fake[1].chosen, 4);           /* one no-op in all */
 	stop(&p);
@@ -281,7 +281,7 @@ TEST(no_time_behind_a_lock_is_complete)
 	fake[0].wall = fake[1].wall = NOW + 2000;
 	append(&fake[0], 0);
 	CHECK_INT(push_run(&bench, &p), 0);
-	CHECK_INT(p.watermark, fake[0].locked - 1);
+	CHECK_INT(p.restorable_time, fake[0].locked - 1);
 	CHECK_INT(push_finalize(&bench, &p, &time), 0);
 	CHECK(time >= NOW + 2000);
 	CHECK(fake[0].finished > 0 && p.chain[0].next > fake[0].finished);
@@ -354,7 +354,7 @@ static void check_unbroken(uint64_t end)
 
 TEST(a_first_push_that_is_overtaken_continues_the_other_one)
 {
-	struct push fast, slow = { .watermark = 0 };
+	struct push fast, slow = { .restorable_time = 0 };
 	uint64_t end;
 
 	start_unarchived(&fast);
@@ -374,7 +374,7 @@ TEST(a_first_push_that_is_overtaken_continues_the_other_one)
 
 TEST(a_push_that_many_others_have_overtaken_reads_each_entry_once)
 {
-	struct push slow, fast = { .watermark = 0 };
+	struct push slow, fast = { .restorable_time = 0 };
 
 	start(&slow);
 	CHECK_INT(push_begin(&bench, "t", &fast), 0);
@@ -405,7 +405,7 @@ TEST(a_push_continues_the_log_of_a_first_snapshot_that_failed)
 	push_end(&p);
 	append(&fake[0], 0);
 	end = fake[0].chosen + 1;
-	p = (struct push){ .watermark = 0 };
+	p = (struct push){ .restorable_time = 0 };
 	CHECK_INT(push_begin(&bench, "t", &p), 0);
 	CHECK_INT(push_run(&bench, &p), 0);
 	check_unbroken(end);
@@ -451,7 +451,7 @@ static void push_at(struct push *p, uint64_t wall)
 static void begin_anew(struct push *p)
 {
 	push_end(p);
-	*p = (struct push){ .watermark = 0 };
+	*p = (struct push){ .restorable_time = 0 };
 	CHECK_INT(push_begin(&bench, "t", p), 0);
 }
 
@@ -459,7 +459,7 @@ static uint64_t announced(void)
 {
 	uint64_t time;
 
-	CHECK_INT(watermark_of(&bench, TABLE, &time), 0);
+	CHECK_INT(restorable_time_of(&bench, TABLE, &time), 0);
 	return time;
 }
 
@@ -471,7 +471,7 @@ static bool is_refused(uint64_t time)
 	return r.to > 0;
 }
 
-TEST(the_watermark_of_an_idle_table_comes_back_with_the_clocks)
+TEST(the_restorable_time_of_an_idle_table_comes_back_with_the_clocks)
 {
 	struct push p;
 
@@ -486,7 +486,7 @@ TEST(the_watermark_of_an_idle_table_comes_back_with_the_clocks)
 }
 
 /* A sweep of tombstones gets the time of the previous entry, however old that is. */
-TEST(an_entry_from_before_the_watermark_costs_no_restorable_time)
+TEST(an_entry_from_before_the_restorable_time_costs_no_restorable_time)
 {
 	struct push p;
 
@@ -529,7 +529,7 @@ static uint64_t restorable(void)
 
 TEST(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction)
 {
-	struct push slow, other = { .watermark = 0 };
+	struct push slow, other = { .restorable_time = 0 };
 	uint64_t commit;
 
 	start(&slow);
@@ -540,7 +540,7 @@ TEST(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction)
 	CHECK_INT(push_begin(&bench, "t", &other), 0);
 	down = true;
 	CHECK(push_run(&bench, &other) != 0);
-	CHECK_INT(push_publish_watermark(&bench, &slow), 0);
+	CHECK_INT(push_publish_restorable_time(&bench, &slow), 0);
 	CHECK(announced() > commit && restorable() < commit);
 
 	down = false;
@@ -560,7 +560,7 @@ TEST(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction)
 TEST(a_slow_process_brings_no_resolved_intent_back)
 {
 	for (int across = 0; across < 2; across++) {
-		struct push slow, fast = { .watermark = 0 };
+		struct push slow, fast = { .restorable_time = 0 };
 		uint64_t commit;
 
 		start(&slow);
@@ -633,15 +633,15 @@ TEST(a_push_that_has_stood_still_records_no_gap_before_it_has_read_the_archive_a
 	stop(&p);
 }
 
-TEST(the_watermarks_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
+TEST(the_restorable_times_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
 {
 	char *name;
 
 	bench_open();
 	name = mem_fmt("%s/reach/7000000000000000", bench.id);
-	CHECK_INT(watermark_put(&bench, &(struct watermark){ .table = TABLE, .time = 1 }, 1), 0);
+	CHECK_INT(restorable_time_put(&bench, &(struct restorable_time){ .table = TABLE, .time = 1 }, 1), 0);
 	CHECK_INT(archive_put_marker(&bench, name), 0);
-	CHECK_INT(watermark_put(&bench, &(struct watermark){ .table = TABLE, .time = 2 }, 1), 0);
+	CHECK_INT(restorable_time_put(&bench, &(struct restorable_time){ .table = TABLE, .time = 2 }, 1), 0);
 	CHECK_INT(announced(), 2);
 	free(name);
 	bench_close();
@@ -717,11 +717,11 @@ TEST(a_leap_forward_that_corrects_no_known_one_is_told_once)
 
 CHECK_MAIN(X(a_push_that_many_others_have_overtaken_reads_each_entry_once)
 	   X(a_leap_forward_that_corrects_no_known_one_is_told_once) X(times_after_a_write_by_clocks_that_were_behind_are_refused)
-	   X(the_watermark_of_an_idle_table_comes_back_with_the_clocks) X(an_entry_from_before_the_watermark_costs_no_restorable_time)
+	   X(the_restorable_time_of_an_idle_table_comes_back_with_the_clocks) X(an_entry_from_before_the_restorable_time_costs_no_restorable_time)
 	   X(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction) X(a_slow_process_brings_no_resolved_intent_back)
 	   X(a_push_that_has_stood_still_records_no_gap_before_it_has_read_the_archive_again)
 	   X(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
-	   X(the_watermarks_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
+	   X(the_restorable_times_of_an_agent_whose_clock_was_ahead_hide_no_later_ones)
 	   X(the_times_at_which_timestamps_were_ahead_are_refused)
 	   X(clocks_that_were_set_back_by_mistake_cost_only_the_times_that_they_showed)
 	   X(a_first_push_that_is_overtaken_continues_the_other_one) X(a_push_continues_the_log_of_a_first_snapshot_that_failed)

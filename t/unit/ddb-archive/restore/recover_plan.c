@@ -88,7 +88,7 @@ TEST(a_global_table_comes_from_its_peers_unless_it_was_dropped_or_is_to_be_plain
 
 TEST(a_promise_that_no_round_has_confirmed_for_all_tables_is_no_common_time)
 {
-	const struct recover_plan v[] = { { .watermark = 100, .common = 95, .followed = true }, { .watermark = 200, .followed = true } };
+	const struct recover_plan v[] = { { .restorable_time = 100, .common = 95, .followed = true }, { .restorable_time = 200, .followed = true } };
 
 	CHECK_INT(recover_plan_common_time(v, 2), 95);
 	CHECK_INT(recover_plan_common_time(v, 1), 100);

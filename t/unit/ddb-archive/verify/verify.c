@@ -3,7 +3,7 @@
 #include "cmd/ddb-archive/verify/verify.h"
 #include "cmd/ddb-archive/cmd.h"
 #include "cmd/ddb-archive/format/retention.h"
-#include "cmd/ddb-archive/format/watermark.h"
+#include "cmd/ddb-archive/format/restorable_time.h"
 
 static void check_ranges(const struct retention *k, const char *wanted)
 {
@@ -74,7 +74,7 @@ static uint64_t findings(uint64_t slots)
 {
 	uint64_t n = 0;
 
-	CHECK_INT(watermark_put(&bench, &(struct watermark){ .table = TABLE, .time = 3000, .followed = true, .slots = slots }, 1), 0);
+	CHECK_INT(restorable_time_put(&bench, &(struct restorable_time){ .table = TABLE, .time = 3000, .followed = true, .slots = slots }, 1), 0);
 	CHECK_INT(inventory_each(&bench, NULL, 0, count, &n), 0);
 	return n;
 }

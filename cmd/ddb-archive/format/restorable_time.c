@@ -1,4 +1,4 @@
-#include "format/watermark.h"
+#include "format/restorable_time.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -10,12 +10,12 @@
 #define NAME "%s/reach/%016" PRIx64
 #define NAME_TRIES_MAX 16 /* other writers may choose the same name */
 
-struct watermark *watermark_entry(struct watermark **v, size_t *n, uint64_t table)
+struct restorable_time *restorable_time_entry(struct restorable_time **v, size_t *n, uint64_t table)
 {
 	for (size_t i = 0; i < *n; i++)
 		if ((*v)[i].table == table)
 			return &(*v)[i];
-	MEM_PUSH(*v, *n, (struct watermark){ .table = table });
+	MEM_PUSH(*v, *n, (struct restorable_time){ .table = table });
 	return &(*v)[*n - 1];
 }
 
@@ -62,7 +62,7 @@ static int replace_shared(struct archive *a, struct bytes raw)
 	return code;
 }
 
-int watermark_put(struct archive *a, const struct watermark *r, size_t n)
+int restorable_time_put(struct archive *a, const struct restorable_time *r, size_t n)
 {
 	struct item_build head;
 	struct buf raw = { 0 };
@@ -88,7 +88,7 @@ int watermark_put(struct archive *a, const struct watermark *r, size_t n)
 	return code;
 }
 
-int watermark_get(struct archive *a, struct watermark **out, size_t *n)
+int restorable_time_get(struct archive *a, struct restorable_time **out, size_t *n)
 {
 	char *prefix = mem_fmt("%s/reach/", a->id), *last = NULL;
 	enum repo_result r = repo_last(a->repo, prefix, &last);
@@ -103,7 +103,7 @@ int watermark_get(struct archive *a, struct watermark **out, size_t *n)
 	if (r == REPO_OK && last != NULL)
 		r = repo_get(a->repo, last, &raw);
 	if (r == REPO_ABSENT)
-		code = watermark_get(a, out, n); /* it was replaced meanwhile */
+		code = restorable_time_get(a, out, n); /* it was replaced meanwhile */
 	else if (r != REPO_OK)
 		code = archive_failed(a, last != NULL ? last : prefix, r);
 	else if (last != NULL && object_open(buf_view(&raw), &head, NULL) &&
@@ -113,9 +113,9 @@ int watermark_get(struct archive *a, struct watermark **out, size_t *n)
 			if (v.tag == ITEM_M) {
 				bool followed = item_get(v.body, BYTES_LIT("Followed"), &list) && list.tag == ITEM_TRUE;
 
-				(*out)[(*n)++] = (struct watermark){ object_u64(v.body, "Table"),
-					                             object_u64(v.body, "Time"), followed,
-					                             object_u64(v.body, "Slots") };
+				(*out)[(*n)++] = (struct restorable_time){ object_u64(v.body, "Table"),
+					                                   object_u64(v.body, "Time"), followed,
+					                                   object_u64(v.body, "Slots") };
 			}
 	}
 	free(last);
@@ -124,11 +124,11 @@ int watermark_get(struct archive *a, struct watermark **out, size_t *n)
 	return code;
 }
 
-int watermark_lower(struct archive *a, uint64_t table, uint64_t time)
+int restorable_time_lower(struct archive *a, uint64_t table, uint64_t time)
 {
-	struct watermark *all;
+	struct restorable_time *all;
 	size_t n;
-	int code = watermark_get(a, &all, &n);
+	int code = restorable_time_get(a, &all, &n);
 	bool lowered = false;
 
 	for (size_t i = 0; i < n; i++) {
@@ -138,7 +138,7 @@ int watermark_lower(struct archive *a, uint64_t table, uint64_t time)
 		}
 	}
 	if (lowered)
-		code = watermark_put(a, all, n);
+		code = restorable_time_put(a, all, n);
 	free(all);
 	return code;
 }
@@ -165,17 +165,17 @@ static int newest_time(struct archive *a, uint64_t table, const char *what, uint
 	return code;
 }
 
-int watermark_floor(struct archive *a, uint64_t table, uint64_t *time)
+int restorable_time_floor(struct archive *a, uint64_t table, uint64_t *time)
 {
 	return newest_time(a, table, "floor", time);
 }
 
-int watermark_pruned(struct archive *a, uint64_t table, uint64_t *time)
+int restorable_time_pruned(struct archive *a, uint64_t table, uint64_t *time)
 {
 	return newest_time(a, table, "pruned", time);
 }
 
-int watermark_next(struct archive *a, uint64_t table, uint64_t group, uint64_t *slot)
+int restorable_time_next(struct archive *a, uint64_t table, uint64_t group, uint64_t *slot)
 {
 	uint64_t time;
 	int code = newest_time(a, table, "reach", &time);
@@ -197,14 +197,14 @@ int watermark_next(struct archive *a, uint64_t table, uint64_t group, uint64_t *
 	return code;
 }
 
-int watermark_of(struct archive *a, uint64_t table, uint64_t *time)
+int restorable_time_of(struct archive *a, uint64_t table, uint64_t *time)
 {
-	struct watermark *all;
+	struct restorable_time *all;
 	size_t n;
 	int code = newest_time(a, table, "reach", time);
 
 	if (code == 0) {
-		code = watermark_get(a, &all, &n);
+		code = restorable_time_get(a, &all, &n);
 		for (size_t i = 0; i < n; i++)
 			if (all[i].table == table && all[i].time > *time)
 				*time = all[i].time;
