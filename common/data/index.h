@@ -1,6 +1,6 @@
 /*
  * index: the secondary indexes of a table, and the rows that an item has in them.  Source: the developer guide, "Local
- * secondary indexes", "Global secondary indexes"; cmd/ddb-node/service/DESIGN, Indexes.
+ * secondary indexes", "Global secondary indexes"; cmd/ddb-node/service/index/DESIGN, Indexes.
  *
  * Indexes are read from an item: a table's definition (table.h), or the system row of a group that names its indexes
  * (ddb-stream(5)).  LocalSecondaryIndexes and GlobalSecondaryIndexes are lists of maps, as in the API's

@@ -1,5 +1,5 @@
 /*
- * ledger: the table that records the outcome of each transaction (cmd/ddb-router/DESIGN, Transactions).
+ * ledger: the table that records the outcome of each transaction (cmd/ddb-router/op/DESIGN, Transactions).
  * The attributes of its items:
  *   pk      S   the partition key: the client's token, or a random id
  *   id      B   the attempt's id, never reused: 16 random bytes, or a session and the attempt's number there

@@ -1,6 +1,6 @@
 /*
  * http_budget: the memory and the connections that all HTTP servers of a process share, and who gives way when they
- * run short.  Source: common/DESIGN, HTTP.
+ * run short.  Source: common/http/DESIGN, HTTP.
  *
  * A server cannot refuse an answer, because it does not know what the request has done.  So it only drops clients, and
  * the handler keeps to the marks below.

@@ -49,7 +49,7 @@ enum entry_type {
 	ENTRY_PREPARE = 7, /* reserved; transactions prepare by a WRITE of rows with locks */
 	ENTRY_COMMIT = 8,  /* reserved; they commit by a WRITE of the new images, without locks */
 	ENTRY_ABORT = 9,   /* reserved; they cancel by a WRITE of the old images */
-	ENTRY_INDEX = 10,  /* reserved; changes of indexes are rows of a WRITE (cmd/ddb-node/service/DESIGN, Indexes) */
+	ENTRY_INDEX = 10,  /* reserved; changes of indexes are rows of a WRITE (cmd/ddb-node/service/index/DESIGN) */
 };
 
 /*

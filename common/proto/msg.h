@@ -72,7 +72,7 @@ enum msg_clock_verdict {
 	MSG_CLOCK_NO_MAJORITY,
 	MSG_CLOCK_UNSETTLED, /* only in clock_state: the verdict may be about to change */
 };
-/* Whether a node's files are the newest that it has had (cmd/ddb-node/replica/DESIGN, Copies of a node). */
+/* Whether a node's files are the newest that it has had (cmd/ddb-node/replica/copies/DESIGN, Copies of a node). */
 enum msg_standing {
 	MSG_STANDING_SOUND,
 	MSG_STANDING_PUT_BACK, /* they are an older copy, so it does not vote */

@@ -11,7 +11,7 @@
  * appends that nobody ever saw stand behind all others.  An order exists if and only if there is no cycle; the
  * reduction of the last rule to a line of time keeps their number linear.
  * A plain read is exempt because it is served whatever holds the item: of a transaction whose coordinator died it may show
- * one list as before, when another was seen as after (cmd/ddb-node/service/DESIGN, Transactions).  lin holds it to the order of its own list.
+ * one list as before, when another was seen as after (cmd/ddb-node/service/tx/DESIGN, Transactions).  lin holds it to the order of its own list.
  * Source: Kingsbury and Alvaro, "Elle: inferring isolation anomalies from experimental observations", VLDB 2020.
  *
  * What may have happened (HIST_MAYBE) did, all of it, if somebody saw a part of it; else it did not.

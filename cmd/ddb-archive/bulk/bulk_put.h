@@ -1,6 +1,6 @@
 /*
  * bulk_put: the job of StartBulkPutItems, which writes the records of files in a bucket to a live table.
- * Source: cmd/ddb-archive/DESIGN, Bulk puts.
+ * Source: cmd/ddb-archive/bulk/DESIGN, Bulk puts.
  * Fault point: bulk.step, between a report's files and the step that counts them.
  */
 #ifndef ARCHIVE_BULK_BULK_PUT_H

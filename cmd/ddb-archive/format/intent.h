@@ -1,7 +1,7 @@
 /*
- * intent: a record that the archive may have only a part of some transactions.  Source: cmd/ddb-archive/DESIGN, Clocks.
- * It is the object CLUSTER/intent/TABLE-COMMON-OWN-LAST-NONCE, whose name says all.  Times are commit timestamps.
- * Functions that return int return 0, or an exit code after logging why.
+ * intent: a record that the archive may have only a part of some transactions.  Source: cmd/ddb-archive/pitr/DESIGN,
+ * Clocks.  It is the object CLUSTER/intent/TABLE-COMMON-OWN-LAST-NONCE, whose name says all.  Times are commit
+ * timestamps.  Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_FORMAT_INTENT_H
 #define ARCHIVE_FORMAT_INTENT_H

@@ -2,9 +2,9 @@
  * tx_outcome: decides which transactions were committed as of a given time.
  *
  * A transaction first locks its items.  After the commit, each partition installs the new images on its own
- * (cmd/ddb-node/service/DESIGN, Transactions).  So at some times one item is already new, while another still has its
- * old image and a lock.  The entry that releases the lock carries the commit timestamp.  That timestamp alone decides,
- * so all partitions of all tables agree.
+ * (cmd/ddb-node/service/tx/DESIGN, Transactions).  So at some times one item is already new, while another still has
+ * its old image and a lock.  The entry that releases the lock carries the commit timestamp.  That timestamp alone
+ * decides, so all partitions of all tables agree.
  * Entries written below FORMAT_LEVEL_COMMIT_TIMES have no commit timestamp.  Such a transaction counts as committed if
  * one of its items is new.
  * Does not: read the ledger, which is not archived.

@@ -1,6 +1,6 @@
 /*
  * push_ahead: notices that a table's timestamps are ahead of its leaders' clocks, and records the times that cannot be
- * restored.  Source: cmd/ddb-archive/DESIGN, Clocks.
+ * restored.  Source: cmd/ddb-archive/pitr/DESIGN, Clocks.
  * Does not: read this host's wall clock.
  */
 #ifndef ARCHIVE_PUSH_PUSH_AHEAD_H

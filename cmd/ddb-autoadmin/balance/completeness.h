@@ -1,7 +1,7 @@
 /*
  * completeness: whether a replica could stand for its group alone.  It is complete if it has, durably, its rows, its
  * change log, and the entries that the archive has yet to store.
- * Source: cmd/ddb-autoadmin/DESIGN, Complete replicas.  In all functions t is NULL for the catalogue's group.
+ * Source: cmd/ddb-autoadmin/balance/DESIGN, Complete replicas.  In all functions t is NULL for the catalogue's group.
  */
 #ifndef AUTOADMIN_COMPLETENESS_H
 #define AUTOADMIN_COMPLETENESS_H

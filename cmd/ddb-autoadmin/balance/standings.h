@@ -1,6 +1,6 @@
 /*
  * standings: reports the nodes that run from an older copy or have another history, and tells each when its groups can
- * do without it.  Source: cmd/ddb-node/replica/DESIGN, Copies of a node.
+ * do without it.  Source: cmd/ddb-node/replica/copies/DESIGN, Copies of a node.
  */
 #ifndef AUTOADMIN_STANDINGS_H
 #define AUTOADMIN_STANDINGS_H

@@ -1,7 +1,7 @@
 /*
  * planner: decides which leaderships and replicas move, and which partitions are split for their heat.  It is a pure
  * function of a description of the cluster, so a simulation of a thousand nodes runs all of the policy.
- * Source: cmd/ddb-autoadmin/DESIGN, Balancing.
+ * Source: cmd/ddb-autoadmin/balance/DESIGN, Balancing.
  * Does not: drain nodes, heal groups, or carry out a step (balance/).
  *
  * Pressure and heat are in millionths of a saturated node.  Times are monotonic milliseconds, and more than 0.

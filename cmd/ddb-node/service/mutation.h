@@ -1,6 +1,6 @@
 /*
  * mutation: builds and proposes the entries that write rows: items, their rows in indexes, and system rows.
- * No other module makes such entries.  Source: cmd/ddb-node/service/DESIGN, Indexes.
+ * No other module makes such entries.  Source: cmd/ddb-node/service/index/DESIGN, Indexes.
  *
  *   mutation_begin(&c, n, g);
  *   mutation_item(&c, &(struct mutation_item){ .key = key, .old = old, .new = new });

@@ -1,6 +1,6 @@
 /*
  * system_row: the keys of the rows that a group writes for its own use, among the rows of its items.
- * Source: cmd/ddb-node/service/DESIGN, Indexes.  What is in the rows: ddb-stream(5).
+ * Source: cmd/ddb-node/service/index/DESIGN, Indexes.  What is in the rows: ddb-stream(5).
  *
  *   00 'i'              the indexes that the group maintains
  *   00 'g'              in a global table: the horizon, and how far tombstones are swept

@@ -1,6 +1,6 @@
 /*
  * gate: judges a request by the policies of its caller and of its resources, before its operation runs.
- * cmd/ddb-router/DESIGN, Access, has the reasons; ddb-router(8), Actions and resources, has what users see.
+ * cmd/ddb-router/auth/DESIGN, Access, has the reasons; ddb-router(8), Actions and resources, has what users see.
  *
  * gate_enter calls op->needs.  That function calls gate_need for each pair of action and resource, and then one of the
  * gate_judge functions, now or later.  If the request is malformed, it may refuse it instead.  The gate finds the

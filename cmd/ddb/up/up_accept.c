@@ -1,4 +1,4 @@
-/* With several routers the supervisor accepts the connections.  See cmd/ddb/DESIGN, Several routers. */
+/* With several routers the supervisor accepts the connections.  See cmd/ddb/up/DESIGN, Several routers. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>

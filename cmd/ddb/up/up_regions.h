@@ -1,6 +1,6 @@
 /*
  * up_regions: `ddb up --regions`: one process that runs a supervisor for each region of a home.
- * cmd/ddb/DESIGN, Several regions, describes it.  Functions that return an int give 0, or an exit code after logging
+ * cmd/ddb/up/DESIGN, Several regions, describes it.  Functions that return an int give 0, or an exit code after logging
  * why.
  */
 #ifndef DDB_UP_UP_REGIONS_H

@@ -1,7 +1,7 @@
 /*
  * marks: nodes tell each other how far their logs have come, and remember it.  A node whose log lacks a mark that it
  * once told runs from an older copy of its files; standing.h says what follows from that.
- * Source: cmd/ddb-node/replica/DESIGN, Copies of a node; ddb-wal(5).
+ * Source: cmd/ddb-node/replica/copies/DESIGN, Copies of a node; ddb-wal(5).
  */
 #ifndef NODE_REPLICA_COPIES_MARKS_H
 #define NODE_REPLICA_COPIES_MARKS_H

@@ -1,6 +1,6 @@
 /*
  * standing: what a node does when its files are an older copy (marks.h), or when its history has diverged from that of
- * its leaders.  Source: cmd/ddb-node/replica/DESIGN, Copies of a node.
+ * its leaders.  Source: cmd/ddb-node/replica/copies/DESIGN, Copies of a node.
  * Does not: touch files.  The host puts them aside once the node is retired.
  */
 #ifndef NODE_REPLICA_COPIES_STANDING_H

@@ -1,6 +1,6 @@
 /*
  * lock_table: the keys of a group that transactions may have locked, and when to query the ledger about them.
- * Source: cmd/ddb-node/service/DESIGN, Transactions.
+ * Source: cmd/ddb-node/service/tx/DESIGN, Transactions.
  *
  * Every key whose newest or chosen row is locked is in the table.  The reverse does not hold: only the row can tell.
  * So a write must read the row only if its key is here, and a leader finds old locks without scanning all rows.

@@ -1,6 +1,6 @@
 /*
  * backfill: copies the existing items of a table into a new global index.
- * Source: cmd/ddb-node/service/DESIGN, Indexes.
+ * Source: cmd/ddb-node/service/index/DESIGN, Indexes.
  *
  * The leader of each group of the table reads its items, a slice at a time.  It puts each slice into the outbox as if
  * the items had just been written, so slices and writes reach the index in one order (index_stream.h).  The same entry

@@ -1,6 +1,6 @@
 /*
  * index_stream: propagates the changes of a table's groups to the groups of its global indexes, in the order of the
- * log.  It has nothing to do with the table's stream.  Source: cmd/ddb-node/service/DESIGN, Indexes.
+ * log.  It has nothing to do with the table's stream.  Source: cmd/ddb-node/service/index/DESIGN, Indexes.
  *
  * The leader of a table's group, the source, takes the oldest chosen outbox rows as a batch.  It sends each index group
  * its part until that group acknowledges, and then deletes the outbox rows.  The leader of an index group writes the

@@ -1,7 +1,7 @@
 /*
  * A group's part in transactions: commits, cancels and reads.  A prepared item is a row with a lock; preparing,
- * committing and cancelling are ordinary writes.  Source: cmd/ddb-node/service/DESIGN, Transactions; Idziorek et al.,
- * "Distributed Transactions at Scale in Amazon DynamoDB", ATC'23, section 4.
+ * committing and cancelling are ordinary writes.  Source: cmd/ddb-node/service/tx/DESIGN, Transactions; Idziorek et
+ * al., "Distributed Transactions at Scale in Amazon DynamoDB", ATC'23, section 4.
  */
 #include <stdlib.h>
 

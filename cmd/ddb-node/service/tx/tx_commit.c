@@ -1,6 +1,6 @@
 /*
  * Commits a transaction whose items are all in one group, in one entry and without locks, and tells later what has
- * become of it.  Source: cmd/ddb-node/service/DESIGN, Transactions.
+ * become of it.  Source: cmd/ddb-node/service/tx/DESIGN, Transactions.
  */
 #include "service/index/index_stream.h"
 #include "service/index/indexes.h"

@@ -1,7 +1,7 @@
 /*
  * tx_session: the system rows by which a group knows which transactions it has committed in one phase.
- * Source: cmd/ddb-node/service/DESIGN, Transactions; the sessions of Ongaro, "Consensus: Bridging Theory and Practice",
- * section 6.3.
+ * Source: cmd/ddb-node/service/tx/DESIGN, Transactions; the sessions of Ongaro, "Consensus: Bridging Theory and
+ * Practice", section 6.3.
  *
  * A router's session has one attempt at a time, and goes on only when nobody needs the last one's record any more.  So
  * one row for each session is enough, however many transactions there are.

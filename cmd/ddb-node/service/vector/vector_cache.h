@@ -1,6 +1,6 @@
 /*
  * vector_cache: gives searches the records of a group (vector_record.h) a page at a time, and keeps pages in memory.
- * Source: cmd/ddb-node/service/DESIGN, Vector search.
+ * Source: cmd/ddb-node/service/vector/DESIGN, Vector search.
  *
  * A page has all records of a range of keys.  The cached pages of a group do not overlap, and may leave gaps.  They
  * follow the group's log, so a cached page is equal to one that is read from the store.

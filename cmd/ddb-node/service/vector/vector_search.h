@@ -1,6 +1,6 @@
 /*
  * vector_search: serves the message `search`, in slices.  It sees chosen entries only (DESIGN, D5).
- * Source: cmd/ddb-node/service/DESIGN, Vector search.
+ * Source: cmd/ddb-node/service/vector/DESIGN, Vector search.
  */
 #ifndef NODE_SERVICE_VECTOR_VECTOR_SEARCH_H
 #define NODE_SERVICE_VECTOR_VECTOR_SEARCH_H

@@ -1,5 +1,5 @@
 /*
- * op_stream: DynamoDB Streams.  Source: its API reference; cmd/ddb-router/DESIGN, Streams.
+ * op_stream: DynamoDB Streams.  Source: its API reference; cmd/ddb-router/op/DESIGN, Streams.
  *
  * A shard has the changes of one partition between two times.  It begins with the stream, or with a split of which the
  * partition is the parent or the child.  It ends with the partition's next split, or with the stream.  Shards are not

@@ -158,7 +158,7 @@ static void on_oldest(struct api_req *q, enum result result, const struct msg_ch
 
 /*
  * Flink abandons a shard if GetShardIterator refuses.  If GetRecords refuses, it continues with the remaining changes
- * (cmd/ddb-router/DESIGN, Streams).
+ * (cmd/ddb-router/op/DESIGN, Streams).
  */
 static bool is_flink(const struct api_req *q)
 {

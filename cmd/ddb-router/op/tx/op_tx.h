@@ -1,6 +1,6 @@
 /*
  * op_tx: TransactWriteItems and TransactGetItems.  This router is the coordinator; the messages tx_* in messages.def
- * say what nodes do.  The steps are in cmd/ddb-router/DESIGN, Transactions.
+ * say what nodes do.  The steps are in cmd/ddb-router/op/DESIGN, Transactions.
  *
  * Whoever first changes the ledger row's state P decides the outcome: this router, or a node that has waited too long.
  * The router repeats a step whose outcome is unknown; after a commit in one phase it asks for the outcome instead.

@@ -1,6 +1,6 @@
 /*
- * A transaction whose items are all in one partition.  Source: cmd/ddb-router/DESIGN, Transactions.  The functions of
- * an attempt stand in reverse order: the last step is first.
+ * A transaction whose items are all in one partition.  Source: cmd/ddb-router/op/DESIGN, Transactions.  The functions
+ * of an attempt stand in reverse order: the last step is first.
  */
 #include <string.h>
 

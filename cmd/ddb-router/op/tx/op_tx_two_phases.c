@@ -242,7 +242,7 @@ static bool is_too_large(struct op_tx *tx)
 
 /*
  * The commit timestamp is later than every lock, by the groups' own clocks.  So no group has reported its log complete
- * up to that time, which restores rely on (cmd/ddb-router/DESIGN, Transactions).
+ * up to that time, which restores rely on (cmd/ddb-router/op/DESIGN, Transactions).
  */
 static uint64_t commit_time(const struct op_tx *tx)
 {
