@@ -36,7 +36,7 @@ void survey_plan(struct survey *s, struct aa *a, const struct survey_memory *mem
 struct move survey_move(const struct survey *s, const struct planner_step *step);
 /* Is partition i very hot, though a split would not help?  Then *why is set, for hot_why (proto/hot.h). */
 bool survey_is_unsplit(const struct survey *s, size_t i, struct msg_hot_group *why);
-/* Carry the planner's memory over to the next plan.  A plan of which nothing is remembered has changed nothing. */
+/* Carry the planner's memory over to the next plan.  A dry run does not call this, and so affects no later plan. */
 void survey_remember(const struct survey *s, struct survey_memory *memory);
 void survey_fini(struct survey *s);
 void survey_forget(struct survey_memory *memory);

@@ -218,7 +218,7 @@ static int newest_first(const void *a, const void *b)
 	return x->label != y->label ? (x->label < y->label) - (x->label > y->label) : bytes_cmp(x->table, y->table);
 }
 
-/* Those of one table, or of all that are in the namespace if nothing follows it in name; owned. */
+/* The streams of the table `name`; if name is only a namespace, those of all its tables.  The caller frees them. */
 static struct found *collect_streams(const struct aa *a, struct bytes name, size_t *n)
 {
 	struct bytes ns = namespace_of(name);

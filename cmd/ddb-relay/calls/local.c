@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "base/wait.h"
+#include "base/backoff.h"
 
 /* A peer's other requests wait for the slowest one of their call, so patience is short.  The asker tries again. */
 #define PATIENCE_MS 1000

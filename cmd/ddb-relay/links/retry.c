@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "base/wait.h"
+#include "base/backoff.h"
 #include "proto/result.h"
 
 #define PAUSE_MS_MIN 20
