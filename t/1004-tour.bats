@@ -1,11 +1,18 @@
 #!/usr/bin/env bats
-# The tour of README.md, with the programs of the checkout.
+# The tours of README.md and ddb-tour(7), with the programs of the checkout.
 load bash/helpers
 load bash/tour
 
-@test "tour: every line of README.md works" {
+setup() {
 	THROTTLE=yes cluster_start
-	cd "$BATS_TEST_TMPDIR"
+	cd "$BATS_TEST_TMPDIR" || return
 	ln -s "$DDB_ROOT/bin" bin
-	tour
+}
+
+@test "tour: every line of README.md works" {
+	tour readme_lines
+}
+
+@test "tour: every line of ddb-tour(7) about a table and its cluster works" {
+	QUICK=1 tour
 }

@@ -1,7 +1,8 @@
 #!/usr/bin/env bats
-# What README.md and ddb-regions(7) tell their readers to type, word for word, on hosts that are network namespaces.
+# What ddb-tour(7) and ddb-regions(7) tell their readers to type, word for word, on hosts that are network namespaces.
 load bash/helpers
 load bash/hosts
+load bash/tour
 
 setup() {
 	hosts_start a b
@@ -53,9 +54,9 @@ ids_at() { # HOST
 	typed "$1" 'ddb scan notes --consistent' | jq -r .id | sort | xargs
 }
 
-@test "README.md: the lines about global tables work" {
+@test "ddb-tour(7): the lines about global tables work" {
 	local line lines
-	mapfile -t lines < <(sed -n '/^## Global tables/,/^## /s/^    //p' "$DDB_ROOT/README.md")
+	mapfile -t lines < <(page_lines 'Global tables')
 	assert_equal "${#lines[@]}" 5
 	for line in "${lines[@]}"; do
 		typed_slowly a "$line" >"$TEMP/out"

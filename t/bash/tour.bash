@@ -1,7 +1,14 @@
-# tour.bash: the tour of README.md: its lines as they stand there, in their order, in one shell.
+# tour.bash: the tours of README.md and ddb-tour(7): their lines as they stand there, in their order, in one shell.
 
-tour_lines() {
+readme_lines() {
 	sed -n '/^## A tour/,/^## /s/^    //p' "$DDB_ROOT/README.md"
+}
+
+# A comment before a command goes behind it.
+page_lines() { # SECTION
+	awk -v s=".Ss $1" '/^\.S[sh]/ { here = $0 == s } /^\.Ed/ { on = 0 }
+		on && /^#/ { comment = " " $0; next } on { print $0 comment; comment = "" }
+		here && /^\.Bd/ { on = 1 }' "$DDB_ROOT/man/ddb-tour.7"
 }
 
 # What the line has printed, for a line that runs until the user ends it.  A write gives it something to print.
@@ -23,12 +30,13 @@ play() { # LINE
 }
 
 # The current directory has bin/ddb, and the cluster of DDB_HOME is running.
-tour() {
+tour() { # [COMMAND that prints the lines]
 	local line lines out=$BATS_TEST_TMPDIR/out
 	unset "${!AWS_@}"
 	export AWS_PAGER=
-	mapfile -t lines < <(tour_lines)
-	[ "${#lines[@]}" -gt 20 ]
+	[ $# -gt 0 ] || set -- page_lines 'A table and its cluster'
+	mapfile -t lines < <("$@")
+	[ "${#lines[@]}" -gt 10 ]
 	for line in "${lines[@]}"; do
 		[ -z "${QUICK:-}" ] || line=${line/--duration 10s/--duration 200ms --items 100}
 		echo "\$ $line"
