@@ -136,6 +136,24 @@ bool bytes_hex(struct bytes hex, uint8_t *out, size_t n)
 	return true;
 }
 
+bool bytes_u64(struct bytes digits, uint64_t max, uint64_t *out)
+{
+	uint64_t v = 0;
+
+	*out = 0;
+	for (size_t i = 0; i < digits.n; i++) {
+		unsigned digit = (unsigned)digits.p[i] - '0';
+
+		if (digit > 9 || v > UINT64_MAX / 10 || v * 10 > UINT64_MAX - digit)
+			return false;
+		v = v * 10 + digit;
+	}
+	if (digits.n == 0 || v > max)
+		return false;
+	*out = v;
+	return true;
+}
+
 void buf_init(struct buf *b, size_t max)
 {
 	*b = (struct buf){ .max = max };

@@ -32,6 +32,8 @@ bool bytes_utf8(struct bytes a);                          /* well-formed UTF-8 (
 size_t bytes_char(struct bytes a);                        /* length of the first character of a; 0: it is not UTF-8 */
 uint64_t bytes_fnv(uint64_t hash, struct bytes a);        /* FNV-1a; hash: BYTES_FNV, or that of what comes before */
 bool bytes_hex(struct bytes hex, uint8_t *out, size_t n); /* exactly 2n lower or upper digits -> n bytes */
+/* One or more decimal digits and nothing else, with a value of at most max.  If not: false, and *out is 0. */
+bool bytes_u64(struct bytes digits, uint64_t max, uint64_t *out);
 
 /*
  * A growable buffer.  Invariant: n <= cap <= max.  A put that would pass max sets over and changes nothing, and so does

@@ -90,3 +90,45 @@ bool attr_key(struct bytes item, struct bytes definitions, struct key_schema *ou
 	}
 	return out->hash_n > 0;
 }
+
+void attr_put_s(struct item_build *b, const char *name, struct bytes s)
+{
+	item_build_name(b, bytes_str(name));
+	item_build_s(b, s);
+}
+
+void attr_put_str(struct item_build *b, const char *name, const char *s)
+{
+	item_build_name(b, bytes_str(name));
+	item_build_s(b, bytes_str(s));
+}
+
+void attr_put_u64(struct item_build *b, const char *name, uint64_t v)
+{
+	item_build_name(b, bytes_str(name));
+	item_build_u64(b, v);
+}
+
+void attr_put_bool(struct item_build *b, const char *name, bool v)
+{
+	item_build_name(b, bytes_str(name));
+	item_build_bool(b, v);
+}
+
+void attr_put_null(struct item_build *b, const char *name)
+{
+	item_build_name(b, bytes_str(name));
+	item_build_null(b);
+}
+
+void attr_put_raw(struct item_build *b, const char *name, struct bytes raw)
+{
+	item_build_name(b, bytes_str(name));
+	item_build_raw(b, raw);
+}
+
+void attr_put_open(struct item_build *b, const char *name, uint8_t tag)
+{
+	item_build_name(b, bytes_str(name));
+	item_build_open(b, tag);
+}

@@ -1,12 +1,12 @@
 /*
- * attr: reads typed attributes of an item, or of a map in it.  The parsers of definitions (table.h, index.h) share it.
+ * attr: reads and writes typed attributes of an item, or of a map in it.
  * Does not: decide which attributes are required.
  */
 #ifndef COMMON_DATA_ATTR_H
 #define COMMON_DATA_ATTR_H
 
 #include "data/key.h"
-#include "item/item.h"
+#include "item/item_build.h"
 
 #define ATTR_NAME_MAX 255 /* bytes in the name of a key attribute */
 
@@ -24,5 +24,14 @@ bool attr_key_part(struct bytes map, struct bytes definitions, struct key_part *
  * RANGE, at most KEY_PARTS_MAX.  False: it is missing or is no such schema.
  */
 bool attr_key(struct bytes item, struct bytes definitions, struct key_schema *out);
+
+/* Each of these adds an attribute to the item or map that is open. */
+void attr_put_s(struct item_build *b, const char *name, struct bytes s);
+void attr_put_str(struct item_build *b, const char *name, const char *s);
+void attr_put_u64(struct item_build *b, const char *name, uint64_t v);
+void attr_put_bool(struct item_build *b, const char *name, bool v);
+void attr_put_null(struct item_build *b, const char *name);
+void attr_put_raw(struct item_build *b, const char *name, struct bytes raw); /* a valid encoded value */
+void attr_put_open(struct item_build *b, const char *name, uint8_t tag);     /* item_build_close ends it */
 
 #endif

@@ -111,6 +111,17 @@ void json_write_base64(struct json_write *w, struct bytes v); /* a string */
 /* a whole value, or several with commas between them, verbatim */
 void json_write_raw(struct json_write *w, struct bytes json);
 
+/* A member of the open object: json_write_name, and then the json_write_* of the same name. */
+void json_put_object(struct json_write *w, const char *name);
+void json_put_array(struct json_write *w, const char *name);
+void json_put_string(struct json_write *w, const char *name, struct bytes s);
+void json_put_str(struct json_write *w, const char *name, const char *s);
+void json_put_u64(struct json_write *w, const char *name, uint64_t v);
+void json_put_double(struct json_write *w, const char *name, double v, unsigned decimals);
+void json_put_bool(struct json_write *w, const char *name, bool v);
+void json_put_null(struct json_write *w, const char *name);
+void json_put_raw(struct json_write *w, const char *name, struct bytes json);
+
 /* Strict base64 (RFC 4648, padded, no spaces, zero trailing bits). */
 size_t json_base64_size(struct bytes text); /* bytes that a well-formed text decodes to, at most */
 bool json_base64_decode(struct bytes text, uint8_t *out, size_t *n); /* out has room for json_base64_size */

@@ -156,6 +156,62 @@ void json_write_null(struct json_write *w)
 	json_write_raw(w, BYTES_LIT("null"));
 }
 
+/* --- members ------------------------------------------------------------------------------------------------------ */
+
+void json_put_object(struct json_write *w, const char *name)
+{
+	json_write_name(w, name);
+	json_write_object(w);
+}
+
+void json_put_array(struct json_write *w, const char *name)
+{
+	json_write_name(w, name);
+	json_write_array(w);
+}
+
+void json_put_string(struct json_write *w, const char *name, struct bytes s)
+{
+	json_write_name(w, name);
+	json_write_string(w, s);
+}
+
+void json_put_str(struct json_write *w, const char *name, const char *s)
+{
+	json_write_name(w, name);
+	json_write_str(w, s);
+}
+
+void json_put_u64(struct json_write *w, const char *name, uint64_t v)
+{
+	json_write_name(w, name);
+	json_write_u64(w, v);
+}
+
+void json_put_double(struct json_write *w, const char *name, double v, unsigned decimals)
+{
+	json_write_name(w, name);
+	json_write_double(w, v, decimals);
+}
+
+void json_put_bool(struct json_write *w, const char *name, bool v)
+{
+	json_write_name(w, name);
+	json_write_bool(w, v);
+}
+
+void json_put_null(struct json_write *w, const char *name)
+{
+	json_write_name(w, name);
+	json_write_null(w);
+}
+
+void json_put_raw(struct json_write *w, const char *name, struct bytes json)
+{
+	json_write_name(w, name);
+	json_write_raw(w, json);
+}
+
 /* --- base64 ------------------------------------------------------------------------------------------------------- */
 
 static const char base64_digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";

@@ -201,6 +201,24 @@ TEST(memory_is_zeroed_and_terminated)
 	free((void *)c.p);
 }
 
+TEST(decimal_numbers_are_bounded)
+{
+	static const char *const bad[] = { "", " 1", "1 ", "+1", "-1", "1.0", "1e3", "0x1", "/", ":",
+		"18446744073709551616", "18446744073709551620", "184467440737095516150" };
+	uint64_t v;
+
+	CHECK(bytes_u64(BYTES_LIT("0"), 0, &v) && v == 0);
+	CHECK(bytes_u64(BYTES_LIT("000000000000000000000255"), 255, &v) && v == 255);
+	CHECK(!bytes_u64(BYTES_LIT("256"), 255, &v) && v == 0);
+	CHECK(bytes_u64(BYTES_LIT("18446744073709551615"), UINT64_MAX, &v) && v == UINT64_MAX);
+	CHECK(bytes_u64((struct bytes){ (const uint8_t *)"123", 2 }, 99, &v) && v == 12);
+	for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+		v = 1;
+		CHECK(!bytes_u64(bytes_str(bad[i]), UINT64_MAX, &v) && v == 0);
+	}
+}
+
 CHECK_MAIN(X(views_compare_as_memcmp) X(utf8_is_rfc_3629) X(hex_is_exact) X(fnv_is_fnv_1a) X(puts_and_gets_agree)
 	   X(integers_are_little_endian) X(varints_have_one_form) X(a_failed_read_sticks)
-	   X(a_full_buffer_refuses_everything_after) X(buffers_grow_shrink_and_format) X(memory_is_zeroed_and_terminated))
+	   X(a_full_buffer_refuses_everything_after) X(buffers_grow_shrink_and_format) X(memory_is_zeroed_and_terminated)
+	   X(decimal_numbers_are_bounded))

@@ -333,7 +333,30 @@ TEST(base64_is_strict)
 	}
 }
 
+TEST(puts_members)
+{
+	struct buf b = { .p = NULL };
+	struct json_write w = { .b = &b };
+
+	json_write_object(&w);
+	json_put_object(&w, "o");
+	json_put_string(&w, "s", BYTES_LIT("\""));
+	json_put_str(&w, "t", "");
+	json_write_object_end(&w);
+	json_put_array(&w, "a");
+	json_write_array_end(&w);
+	json_put_u64(&w, "u", 7);
+	json_put_double(&w, "d", 0.5, 2);
+	json_put_bool(&w, "b", false);
+	json_put_null(&w, "n");
+	json_put_raw(&w, "r", BYTES_LIT("[1]"));
+	json_write_object_end(&w);
+	CHECK(bytes_is(buf_view(&b),
+	    "{\"o\":{\"s\":\"\\\"\",\"t\":\"\"},\"a\":[],\"u\":7,\"d\":0.50,\"b\":false,\"n\":null,\"r\":[1]}"));
+	buf_fini(&b);
+}
+
 CHECK_MAIN(X(accepts_what_is_json) X(refuses_what_is_not) X(agrees_with_jansson_on_damage) X(gives_tokens_and_views)
            X(nul_is_a_character)
            X(skips_and_cuts_out_values) X(errors_say_where) X(depth_is_capped) X(finds_duplicates_among_many) X(writes)
-           X(strings_round_trip) X(base64_is_strict))
+           X(strings_round_trip) X(base64_is_strict) X(puts_members))
