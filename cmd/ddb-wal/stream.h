@@ -13,7 +13,6 @@
 #include "proto/wal_segment.h"
 
 #define STREAM_VERSION 1u
-#define STREAM_FRAME_BYTES_MAX (WAL_SEGMENT_BODY_BYTES_MAX + 64)
 
 void stream_put_head(struct buf *b);
 void stream_put_record(struct buf *b, const struct wal_segment_record *r, struct bytes body);

@@ -12,11 +12,6 @@
 
 static const char *const distances[] = { "COSINE", "EUCLIDEAN", "DOT_PRODUCT" };
 
-const char *vector_distance_name(enum vector_distance d)
-{
-	return distances[d];
-}
-
 bool vector_distance_of(struct bytes name, enum vector_distance *out)
 {
 	for (*out = VECTOR_COSINE; *out <= VECTOR_DOT_PRODUCT; ++*out)

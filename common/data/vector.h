@@ -23,7 +23,6 @@ enum vector_result {
 	VECTOR_OUT_OF_RANGE, /* an element is too large for a float.  One that is too small becomes 0 */
 };
 
-const char *vector_distance_name(enum vector_distance d);              /* "COSINE" */
 bool vector_distance_of(struct bytes name, enum vector_distance *out); /* false: there is none of this name */
 
 /* Is v a vector of these dimensions?  If an element is at fault, *at is its position. */

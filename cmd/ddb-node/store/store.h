@@ -18,7 +18,6 @@
 #include "base/bytes.h"
 #include "proto/entry.h"
 
-#define STORE_META_BYTES_MAX 4096
 #define STORE_LOCALS_MAX 5 /* local indexes of a table: INDEX_LOCAL_MAX */
 
 /* The preferred size of a batch, not a limit. */

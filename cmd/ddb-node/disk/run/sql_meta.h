@@ -9,7 +9,6 @@
 
 #include "store/store.h"
 
-#define SQL_META_COLUMNS 9
 #define SQL_META_LOCALS_BYTES 100
 
 /* Binds parameters first .. first + 8; scratch must live until the statement has run. */
