@@ -43,7 +43,7 @@ struct table {
 	uint64_t created_ms;              /* since 1970 */
 	uint64_t read_units, write_units; /* provisioned */
 	uint64_t warm_read, warm_write;   /* WarmThroughput; 0: not set */
-	/* OnDemandThroughput; 0: no limit.  table_build takes them from definition */
+	/* OnDemandThroughput; 0: no limit */
 	uint64_t max_read, max_write;
 	struct bytes arn;
 	struct bytes ttl; /* the time to live attribute; empty: items do not expire */
@@ -56,12 +56,6 @@ struct table {
 /* Parse a definition, which may be invalid.  The views of t point into a copy of it.  False leaves t zeroed. */
 bool table_init(struct table *t, struct bytes definition);
 void table_fini(struct table *t);
-
-/*
- * Make the item of t: its fields, then whatever t->definition holds beside them.  AttributeDefinitions of the
- * definition are kept if there are any.  The result is item_build_view(b), valid if item_build_ok(b).
- */
-void table_build(struct item_build *b, const struct table *t);
 
 bool table_name_ok(struct bytes name);              /* as the API wants it: 3..255 characters */
 const char *table_status_name(enum table_status s); /* "ACTIVE" */

@@ -423,19 +423,6 @@ void cluster_print(const struct cluster *c, struct buf *out)
 		print_peer(&c->peers[i], out);
 }
 
-bool cluster_equal(const struct cluster *a, const struct cluster *b)
-{
-	struct buf x = { 0 }, y = { 0 };
-	bool equal;
-
-	cluster_print(a, &x);
-	cluster_print(b, &y);
-	equal = bytes_eq(buf_view(&x), buf_view(&y));
-	buf_fini(&x);
-	buf_fini(&y);
-	return equal;
-}
-
 size_t cluster_replicas(const struct cluster *c)
 {
 	size_t zones = 0;

@@ -115,7 +115,6 @@ void cluster_remove_peer(struct cluster *c, const char *region); /* the peer mus
 /* Strict.  False leaves *c empty and says in why, as "line 7: ...", what is wrong. */
 bool cluster_parse(struct bytes text, struct cluster *c, struct buf *why);
 void cluster_print(const struct cluster *c, struct buf *out);
-bool cluster_equal(const struct cluster *a, const struct cluster *b); /* would they be printed alike? */
 
 /*
  * Read HOME/cluster.  Returns 0; 1, without logging, if there is no such file; or -1 after logging why.

@@ -7,6 +7,7 @@
 
 #include "join/join_list.h"
 #include "join/join_token.h"
+#include "t/lib/cluster_equal.h"
 
 static void as_token(struct bytes input)
 {

@@ -16,6 +16,7 @@
 #include "data/item_version.h"
 #include "data/table.h"
 #include "proto/global_note.h"
+#include "t/lib/table_build.h"
 
 #define FAKE_CHANGES_MAX 64
 #define FAKE_TABLE 5

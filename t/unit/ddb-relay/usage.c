@@ -5,6 +5,7 @@
 
 #include "cmd/ddb-gac/shares.h"
 #include "data/token_bucket.h"
+#include "t/lib/table_build.h"
 #include "t/unit/common/data/index_fixture.h"
 
 #define UNITS(n) ",\"ProvisionedThroughput\":" INDEX_MAP("\"ReadCapacityUnits\":{\"N\":\"1\"},\"WriteCapacityUnits\":{\"N\":\"" n "\"}")

@@ -13,6 +13,7 @@
 #include "cmd/ddb-router/api/api.h"
 #include "cmd/ddb-router/api/api_impl.h"
 #include "cmd/ddb-router/api_ops.h"
+#include "t/lib/table_build.h"
 #include "t/unit/common/data/index_fixture.h"
 #include "base/mem.h"
 #include "net/net_timer.h"

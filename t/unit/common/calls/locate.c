@@ -2,6 +2,7 @@
 #include "calls/locate.h"
 
 #include "rpc_world.h"
+#include "t/lib/table_build.h"
 
 #define GROUP 7
 

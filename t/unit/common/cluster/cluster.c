@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "golden.h"
 #include "base/mem.h"
+#include "t/lib/cluster_equal.h"
 
 static const char good[] = "# a comment\n"
 			   "format 1\n"

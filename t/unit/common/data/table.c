@@ -7,6 +7,7 @@
 #include "golden.h"
 #include "base/mem.h"
 #include "data/namespace.h"
+#include "t/lib/table_build.h"
 
 static struct table sample(void)
 {

@@ -6,6 +6,7 @@
 #include "cmd/ddb-autoadmin/nodes/nodes.h"
 #include "data/catalogue.h"
 #include "ddb-autoadmin/fake_host.h"
+#include "t/lib/table_build.h"
 
 #define TABLE_GROUP 1000
 #define D 4       /* the incarnation of d */

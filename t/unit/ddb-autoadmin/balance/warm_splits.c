@@ -6,6 +6,7 @@
 #include "data/catalogue.h"
 #include "data/warm.h"
 #include "ddb-autoadmin/fake_host.h"
+#include "t/lib/table_build.h"
 
 #define FIRST_GROUP 1000
 #define ENOUGH_MS 60000

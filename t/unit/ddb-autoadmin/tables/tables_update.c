@@ -1,6 +1,7 @@
 /* cmd/ddb-autoadmin/tables/tables_update.c: what a change makes of a definition. */
 #include "check.h"
 #include "cmd/ddb-autoadmin/tables/tables_update.h"
+#include "t/lib/table_build.h"
 
 struct fixture {
 	struct item_build old, change, b;

@@ -2,6 +2,7 @@
 #include "cmd/ddb-router/auth/gate.h"
 
 #include "check.h"
+#include "t/lib/table_build.h"
 #include "t/unit/ddb-router/auth/sts/sts_fixture.h"
 
 #define TAB "arn:aws:dynamodb:us-east-1:000000000000:table/tab"

@@ -5,6 +5,7 @@
 #include "cmd/ddb-router/op/table/op_table_change.h"
 #include "cmd/ddb-router/op/table/op_table_units.h"
 #include "base/mem.h"
+#include "t/lib/table_build.h"
 
 #define HOUR_MS 3600000u
 #define NOW 1764000000000u                       /* 2025-11-24 16:00 UTC */

@@ -2,6 +2,7 @@
 #include "check.h"
 #include "cmd/ddb-router/trace/trace_ring.h"
 #include "op_testing_fixture.h"
+#include "t/lib/table_build.h"
 
 static struct fixture f;
 static struct http_req req;
