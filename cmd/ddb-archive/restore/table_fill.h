@@ -1,6 +1,6 @@
 /*
- * table_fill: writes items directly to the nodes, in concurrent batches and in any order.  A failed batch is sent again,
- * which is safe because each key occurs only once.
+ * table_fill: writes items directly to the nodes, in concurrent batches and in any order.  A failed batch is sent
+ * again, which is safe because each key occurs only once.
  */
 #ifndef ARCHIVE_RESTORE_TABLE_FILL_H
 #define ARCHIVE_RESTORE_TABLE_FILL_H
