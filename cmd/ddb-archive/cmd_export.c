@@ -9,6 +9,7 @@
 #include "base/out.h"
 #include "base/timestamp.h"
 #include "cmd.h"
+#include "data/attr.h"
 #include "data/table.h"
 #include "export/export.h"
 #include "format/ahead_range.h"
@@ -33,7 +34,7 @@ static bool put_time(struct item_build *b, const char *name, const char *text, u
 		log_err("%s: write 2026-12-23T16:00:00Z, seconds since 1970, or \"10 minutes ago\"", text);
 		return false;
 	}
-	object_put_u64(b, name, time);
+	attr_put_u64(b, name, time);
 	return true;
 }
 
@@ -49,7 +50,7 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 	buf_fmt(&arn, "/" EXPORT_KIND "/%s", id);
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT("ExportArn")), item_build_s(&b, buf_view(&arn));
+	attr_put_s(&b, "ExportArn", buf_view(&arn));
 	object_put_str(&b, "TableName", q->table);
 	object_put_str(&b, "Type", q->from != NULL ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
 	object_put_str(&b, "Format", formats[q->format]);
@@ -58,8 +59,8 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 	if (q->from != NULL)
 		object_put_str(&b, "View", views[q->view]);
 	if (q->inexact)
-		object_put_u64(&b, "Inexact", 1);
-	object_put_u64(&b, "Started", now / 1000);
+		attr_put_u64(&b, "Inexact", 1);
+	attr_put_u64(&b, "Started", now / 1000);
 	if (!put_time(&b, "From", q->from, now) || !put_time(&b, q->from != NULL ? "To" : "Time", q->time, now))
 		code = DDB_EXIT_USAGE;
 	item_build_close(&b);

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "cmd.h"
+#include "data/attr.h"
 #include "data/table.h"
 #include "format/object.h"
 #include "import/import.h"
@@ -57,7 +58,7 @@ static bool read_definition(const char *path, struct item_build *b)
 /* a,b,c */
 static void put_headers(struct item_build *b, const char *headers)
 {
-	item_build_name(b, BYTES_LIT("Headers")), item_build_open(b, ITEM_L);
+	attr_put_open(b, "Headers", ITEM_L);
 	for (const char *at = headers; at != NULL; at = strchr(at, ',') != NULL ? strchr(at, ',') + 1 : NULL)
 		item_build_s(b, (struct bytes){ (const uint8_t *)at, strcspn(at, ",") });
 	item_build_close(b);
@@ -79,7 +80,7 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 		          object_bytes(item_build_view(&definition), "TableName"));
 		buf_fmt(&arn, "/" IMPORT_KIND "/%s", id);
 		item_build_item(&b);
-		item_build_name(&b, BYTES_LIT("ImportArn")), item_build_s(&b, buf_view(&arn));
+		attr_put_s(&b, "ImportArn", buf_view(&arn));
 		item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, item_build_view(&definition));
 		object_put_str(&b, "Format", formats[q->format]);
 		object_put_str(&b, "Compression", compressions[q->compression]);
@@ -89,8 +90,8 @@ static int create_record(struct archive *a, const struct asked *q, const char *i
 		object_put_str(&b, "Encoding", q->encoding);
 		if (q->headers != NULL)
 			put_headers(&b, q->headers);
-		item_build_name(&b, BYTES_LIT("FilesNeeded")), item_build_bool(&b, true);
-		object_put_u64(&b, "Started", clock_wall_us() / 1000);
+		attr_put_bool(&b, "FilesNeeded", true);
+		attr_put_u64(&b, "Started", clock_wall_us() / 1000);
 		item_build_close(&b);
 		code = job_state_create(a, IMPORT_KIND, id, &b);
 	}

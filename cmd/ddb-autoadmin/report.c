@@ -20,12 +20,6 @@
 #include "regions/relays.h"
 #include "tables/tables.h"
 
-static void put_u64(struct json_write *w, const char *name, uint64_t v)
-{
-	json_write_name(w, name);
-	json_write_u64(w, v);
-}
-
 static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n)
 {
 	uint64_t leading = 0;
@@ -33,33 +27,29 @@ static void put_node(struct aa *a, struct json_write *w, const struct aa_node *n
 	for (const struct replica_report *s = LIST_FIRST(&n->reports); s != NULL; s = LIST_NEXT(s, of_node))
 		leading += replicas_leader(a, s->group) == n;
 	json_write_object(w);
-	reply_put_str(w, "name", n->name);
-	reply_put_str(w, "zone", n->zone);
-	put_u64(w, "incarnation", n->incarnation);
-	json_write_name(w, "up");
-	json_write_bool(w, node_is_up(n));
-	put_u64(w, "groups", n->nreports);
-	put_u64(w, "leading", leading);
-	reply_put_str(w, "wanted", nodes_wanted_name(n->wanted));
+	json_put_str(w, "name", n->name);
+	json_put_str(w, "zone", n->zone);
+	json_put_u64(w, "incarnation", n->incarnation);
+	json_put_bool(w, "up", node_is_up(n));
+	json_put_u64(w, "groups", n->nreports);
+	json_put_u64(w, "leading", leading);
+	json_put_str(w, "wanted", nodes_wanted_name(n->wanted));
 	/* A node that has not reported yet must not look empty. */
-	put_u64(w, "to_move",
-	        n->wanted == NODE_ACTIVE ? n->load.surplus
-	        : n->known               ? n->nreports
-	                                 : n->load.surplus + 1);
-	put_u64(w, "log_bytes", n->log_bytes);
-	put_u64(w, "level", node_is_up(n) ? peer_version(n->peer) : 0);
+	json_put_u64(w, "to_move",
+	             n->wanted == NODE_ACTIVE ? n->load.surplus
+	             : n->known               ? n->nreports
+	                                      : n->load.surplus + 1);
+	json_put_u64(w, "log_bytes", n->log_bytes);
+	json_put_u64(w, "level", node_is_up(n) ? peer_version(n->peer) : 0);
 	if (node_is_up(n) && n->clock.known) {
-		reply_put_str(w, "clock",
-		              n->clock.verdict == MSG_CLOCK_FAR    ? "far"
-		              : n->clock.verdict == MSG_CLOCK_GOOD ? "good"
-		                                                   : "disputed");
-		json_write_name(w, "seconds_ahead");
-		json_write_double(w, (double)(n->clock.ahead_us / 1000) / 1000, 3);
+		json_put_str(w, "clock",
+		             n->clock.verdict == MSG_CLOCK_FAR    ? "far"
+		             : n->clock.verdict == MSG_CLOCK_GOOD ? "good"
+		                                                  : "disputed");
+		json_put_double(w, "seconds_ahead", (double)(n->clock.ahead_us / 1000) / 1000, 3);
 	}
-	if (node_has_pressure(n)) {
-		json_write_name(w, "pressure");
-		json_write_double(w, 100.0 * n->pressure.now / MSG_PRESSURE_FULL, 1);
-	}
+	if (node_has_pressure(n))
+		json_put_double(w, "pressure", 100.0 * n->pressure.now / MSG_PRESSURE_FULL, 1);
 	json_write_object_end(w);
 }
 
@@ -79,34 +69,32 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_ta
 	const struct replica_report *fresh = replicas_freshest(a, p->group);
 
 	json_write_object(w);
-	put_u64(w, "group", p->group);
+	json_put_u64(w, "group", p->group);
 	if (p->parent != 0)
-		put_u64(w, "parent", p->parent);
-	put_u64(w, "items", fresh != NULL ? fresh->rows : 0);
-	put_u64(w, "bytes", fresh != NULL ? fresh->bytes : 0);
+		json_put_u64(w, "parent", p->parent);
+	json_put_u64(w, "items", fresh != NULL ? fresh->rows : 0);
+	json_put_u64(w, "bytes", fresh != NULL ? fresh->bytes : 0);
 	if (newest != NULL)
-		put_u64(w, "members", newest->nmembers);
-	json_write_name(w, "replicas");
-	json_write_array(w);
+		json_put_u64(w, "members", newest->nmembers);
+	json_put_array(w, "replicas");
 	for (const struct replica_report *s = replicas_of(a, p->group); s != NULL; s = s->next) {
 		const char *lack = completeness_lack(completeness_of(a, t, p, s));
 
 		json_write_object(w);
-		reply_put_str(w, "node", s->node->name);
-		put_u64(w, "incarnation", s->node->incarnation);
-		json_write_name(w, "up");
-		json_write_bool(w, node_is_up(s->node));
-		reply_put_str(w, "role",
-		              s->node != leader ? role_name(newest, s->node->incarnation, s)
-		              : s->leading == 2 ? "leader"
-		                                : "elected");
-		put_u64(w, "committed", s->committed);
-		put_u64(w, "applied", s->applied);
-		put_u64(w, "config_slot", s->config_slot);
+		json_put_str(w, "node", s->node->name);
+		json_put_u64(w, "incarnation", s->node->incarnation);
+		json_put_bool(w, "up", node_is_up(s->node));
+		json_put_str(w, "role",
+		             s->node != leader ? role_name(newest, s->node->incarnation, s)
+		             : s->leading == 2 ? "leader"
+		                               : "elected");
+		json_put_u64(w, "committed", s->committed);
+		json_put_u64(w, "applied", s->applied);
+		json_put_u64(w, "config_slot", s->config_slot);
 		if (!replicas_has_member(newest, s->node->incarnation))
-			json_write_name(w, "voting"), json_write_bool(w, false);
+			json_put_bool(w, "voting", false);
 		if (lack != NULL)
-			reply_put_str(w, "lacks", lack);
+			json_put_str(w, "lacks", lack);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -115,8 +103,7 @@ static void put_partition(struct aa *a, struct json_write *w, const struct aa_ta
 
 static void put_partitions(struct aa *a, struct json_write *w, const struct aa_table *t)
 {
-	json_write_name(w, "partitions");
-	json_write_array(w);
+	json_put_array(w, "partitions");
 	for (size_t i = 0; t != NULL && i < t->nparts; i++)
 		put_partition(a, w, t, &t->part[i]);
 	json_write_array_end(w);
@@ -125,9 +112,8 @@ static void put_partitions(struct aa *a, struct json_write *w, const struct aa_t
 static void put_index(struct aa *a, struct json_write *w, const struct index *x)
 {
 	json_write_object(w);
-	json_write_name(w, "name");
-	json_write_string(w, x->name);
-	reply_put_str(w, "status", index_status_name(x->status));
+	json_put_string(w, "name", x->name);
+	json_put_str(w, "status", index_status_name(x->status));
 	put_partitions(a, w, state_table(a, x->table));
 	json_write_object_end(w);
 }
@@ -135,15 +121,13 @@ static void put_index(struct aa *a, struct json_write *w, const struct index *x)
 static void put_table(struct aa *a, struct json_write *w, const struct aa_table *t)
 {
 	json_write_object(w);
-	json_write_name(w, "name");
-	json_write_string(w, t->t.name);
-	reply_put_str(w, "status", table_status_name(tables_status(t)));
+	json_put_string(w, "name", t->t.name);
+	json_put_str(w, "status", table_status_name(tables_status(t)));
 	if (!state_is_hidden(t->t.name))
-		put_u64(w, "indexes", t->indexes.n);
+		json_put_u64(w, "indexes", t->indexes.n);
 	put_partitions(a, w, t);
 	if (t->indexes.n > t->indexes.locals) {
-		json_write_name(w, "global_indexes");
-		json_write_array(w);
+		json_put_array(w, "global_indexes");
 		for (size_t i = 0; i < t->indexes.n; i++)
 			if (!t->indexes.v[i].local)
 				put_index(a, w, &t->indexes.v[i]);
@@ -154,15 +138,13 @@ static void put_table(struct aa *a, struct json_write *w, const struct aa_table 
 
 static void put_splits(const struct aa *a, struct json_write *w)
 {
-	json_write_name(w, "splits");
-	json_write_array(w);
+	json_put_array(w, "splits");
 	for (const struct aa_split *s = a->split_rows->pending; s != NULL; s = s->next) {
 		json_write_object(w);
-		json_write_name(w, "table");
-		json_write_string(w, s->name);
-		put_u64(w, "partition", s->group);
-		put_u64(w, "new", s->child);
-		reply_put_str(w, "state", s->result != RESULT_OK ? s->text : "splitting");
+		json_put_string(w, "table", s->name);
+		json_put_u64(w, "partition", s->group);
+		json_put_u64(w, "new", s->child);
+		json_put_str(w, "state", s->result != RESULT_OK ? s->text : "splitting");
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -179,13 +161,11 @@ static void put_drains(struct aa *a, struct json_write *w)
 
 		if (why == NULL)
 			continue;
-		if (stalled++ == 0) {
-			json_write_name(w, "stalled_drains");
-			json_write_array(w);
-		}
+		if (stalled++ == 0)
+			json_put_array(w, "stalled_drains");
 		json_write_object(w);
-		reply_put_str(w, "node", n->name);
-		reply_put_str(w, "why", why);
+		json_put_str(w, "node", n->name);
+		json_put_str(w, "why", why);
 		json_write_object_end(w);
 	}
 	if (stalled > 0)
@@ -196,11 +176,10 @@ static void put_lost(const struct aa *a, struct json_write *w)
 {
 	if (a->nodes->nlost == 0)
 		return;
-	json_write_name(w, "lost_nodes");
-	json_write_array(w);
+	json_put_array(w, "lost_nodes");
 	for (size_t i = 0; i < a->nodes->nlost; i++) {
 		json_write_object(w);
-		reply_put_str(w, "addr", a->nodes->lost[i]);
+		json_put_str(w, "addr", a->nodes->lost[i]);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -220,12 +199,11 @@ static void put_deleted_tables(struct aa *a, struct json_write *w)
 {
 	if (a->state->deleted == 0)
 		return;
-	json_write_name(w, "deleted_tables");
-	json_write_array(w);
+	json_put_array(w, "deleted_tables");
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (t->deleted) {
 			json_write_object(w);
-			put_u64(w, "id", t->t.id);
+			json_put_u64(w, "id", t->t.id);
 			put_partitions(a, w, t);
 			json_write_object_end(w);
 		}
@@ -239,9 +217,9 @@ static void put_losses(const struct aa *a, struct json_write *w)
 
 	if (count == 0)
 		return;
-	json_write_name(w, "last_loss"), json_write_raw(w, bytes_str(event));
-	json_write_name(w, "losses"), json_write_object(w);
-	json_write_name(w, "count"), json_write_u64(w, count);
+	json_put_raw(w, "last_loss", bytes_str(event));
+	json_put_object(w, "losses");
+	json_put_u64(w, "count", count);
 	json_write_object_end(w);
 }
 
@@ -252,10 +230,8 @@ static void put_policy_mode(const struct aa *a, struct json_write *w)
 	struct access_record mode;
 	char why[ACCESS_WHY_MAX];
 
-	if (stored != NULL && access_record_decode(stored->item, &mode, why)) {
-		json_write_name(w, "policy_mode");
-		json_write_string(w, mode.value);
-	}
+	if (stored != NULL && access_record_decode(stored->item, &mode, why))
+		json_put_string(w, "policy_mode", mode.value);
 }
 
 static void write_report(struct aa *a, struct buf *out)
@@ -265,22 +241,18 @@ static void write_report(struct aa *a, struct buf *out)
 
 	buf_hex(&id, (struct bytes){ a->options.cluster->id, 16 });
 	json_write_object(&w);
-	json_write_name(&w, "cluster");
-	json_write_string(&w, buf_view(&id));
-	reply_put_str(&w, "region", a->options.cluster->region);
-	json_write_name(&w, "active");
-	json_write_bool(&w, lease_active(a));
-	put_u64(&w, "epoch", a->lease->epoch);
-	put_u64(&w, "level", a->level->current);
-	json_write_name(&w, "nodes");
-	json_write_array(&w);
+	json_put_string(&w, "cluster", buf_view(&id));
+	json_put_str(&w, "region", a->options.cluster->region);
+	json_put_bool(&w, "active", lease_active(a));
+	json_put_u64(&w, "epoch", a->lease->epoch);
+	json_put_u64(&w, "level", a->level->current);
+	json_put_array(&w, "nodes");
 	for (size_t i = 0; i < a->nodes->n; i++)
 		put_node(a, &w, a->nodes->v[i]);
 	json_write_array_end(&w);
 	json_write_name(&w, "catalogue");
 	put_partition(a, &w, NULL, &a->state->catalogue);
-	json_write_name(&w, "tables");
-	json_write_array(&w);
+	json_put_array(&w, "tables");
 	for (const struct aa_table *t = a->state->tables; t != NULL; t = t->hh.next)
 		if (!is_left_out(t))
 			put_table(a, &w, t);
@@ -293,8 +265,7 @@ static void write_report(struct aa *a, struct buf *out)
 	put_lost(a, &w);
 	put_losses(a, &w);
 	troubles_write(a, &w);
-	json_write_name(&w, "balancing");
-	json_write_bool(&w, !a->rebalance->off);
+	json_put_bool(&w, "balancing", !a->rebalance->off);
 	put_policy_mode(a, &w);
 	links_write(a, &w, relays_active(a));
 	json_write_object_end(&w);

@@ -47,12 +47,12 @@ static void put_details(struct buf *out, const char *zone, enum tally_state stat
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	json_write_name(&w, "zone"), json_write_str(&w, zone);
-	json_write_name(&w, "state"), json_write_str(&w, alarm_states[state]);
-	json_write_name(&w, "sent"), json_write_u64(&w, m.sent);
-	json_write_name(&w, "failed"), json_write_u64(&w, m.failed);
-	json_write_name(&w, "wrong"), json_write_u64(&w, m.wrong);
-	json_write_name(&w, "last"), json_write_string(&w, why);
+	json_put_str(&w, "zone", zone);
+	json_put_str(&w, "state", alarm_states[state]);
+	json_put_u64(&w, "sent", m.sent);
+	json_put_u64(&w, "failed", m.failed);
+	json_put_u64(&w, "wrong", m.wrong);
+	json_put_string(&w, "last", why);
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }

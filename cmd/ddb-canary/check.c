@@ -44,10 +44,10 @@ static void add_lost(struct check *c, unsigned key, char half, uint64_t found)
 		struct json_write w = { .b = &c->out };
 
 		json_write_object(&w);
-		json_write_name(&w, "table"), json_write_str(&w, c->acked.table);
-		json_write_name(&w, "item"), json_write_string(&w, buf_view(&id));
-		json_write_name(&w, "acknowledged"), json_write_u64(&w, acked);
-		json_write_name(&w, "found"), json_write_u64(&w, found);
+		json_put_str(&w, "table", c->acked.table);
+		json_put_string(&w, "item", buf_view(&id));
+		json_put_u64(&w, "acknowledged", acked);
+		json_put_u64(&w, "found", found);
 		json_write_object_end(&w);
 		buf_str(&c->out, "\n");
 	} else if (found == 0) {

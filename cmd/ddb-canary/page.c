@@ -55,11 +55,10 @@ static void view_free(struct page_view *v)
 
 static void put_sum(struct json_write *w, const char *name, struct tally_sum s)
 {
-	json_write_name(w, name);
-	json_write_object(w);
-	json_write_name(w, "sent"), json_write_u64(w, s.sent);
-	json_write_name(w, "failed"), json_write_u64(w, s.failed);
-	json_write_name(w, "wrong"), json_write_u64(w, s.wrong);
+	json_put_object(w, name);
+	json_put_u64(w, "sent", s.sent);
+	json_put_u64(w, "failed", s.failed);
+	json_put_u64(w, "wrong", s.wrong);
 	json_write_object_end(w);
 }
 
@@ -67,15 +66,14 @@ static void put_days(struct json_write *w, const struct summary *p)
 {
 	char date[AVAILABILITY_DATE_BYTES];
 
-	json_write_name(w, "days");
-	json_write_array(w);
+	json_put_array(w, "days");
 	for (size_t i = 0; i < SUMMARY_DAYS; i++) {
 		if (p->day[i].sent == 0)
 			continue;
 		availability_date(summary_day_begin(p, i), date);
 		json_write_object(w);
-		json_write_name(w, "day"), json_write_str(w, date);
-		json_write_name(w, "percent"), json_write_double(w, summary_percent(&p->day[i]), 4);
+		json_put_str(w, "day", date);
+		json_put_double(w, "percent", summary_percent(&p->day[i]), 4);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -83,14 +81,13 @@ static void put_days(struct json_write *w, const struct summary *p)
 
 static void put_regions(struct json_write *w, const struct page_view *v)
 {
-	json_write_name(w, "failovers"), json_write_u64(w, v->failover.failovers);
-	json_write_name(w, "regions");
-	json_write_array(w);
+	json_put_u64(w, "failovers", v->failover.failovers);
+	json_put_array(w, "regions");
 	for (unsigned r = 0; r < v->failover.n; r++) {
 		json_write_object(w);
-		json_write_name(w, "region"), json_write_str(w, v->regions->v[r].name);
-		json_write_name(w, "healthy"), json_write_bool(w, failover_is_healthy(&v->failover, r));
-		json_write_name(w, "served"), json_write_u64(w, v->failover.region[r].served);
+		json_put_str(w, "region", v->regions->v[r].name);
+		json_put_bool(w, "healthy", failover_is_healthy(&v->failover, r));
+		json_put_u64(w, "served", v->failover.region[r].served);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -101,10 +98,10 @@ static void put_json(const struct page_view *v, struct buf *out)
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	json_write_name(&w, "state"), json_write_str(&w, alarm_states[v->state]);
-	json_write_name(&w, "zone"), json_write_str(&w, v->zone);
-	json_write_name(&w, "cluster"), json_write_str(&w, v->cluster);
-	json_write_name(&w, "time"), json_write_u64(&w, v->now);
+	json_put_str(&w, "state", alarm_states[v->state]);
+	json_put_str(&w, "zone", v->zone);
+	json_put_str(&w, "cluster", v->cluster);
+	json_put_u64(&w, "time", v->now);
 	put_sum(&w, "five_minutes", v->minutes);
 	put_sum(&w, "hour", v->hour);
 	put_days(&w, &v->summary);

@@ -86,10 +86,10 @@ static int print(const struct checking *c, uint64_t size)
 	int code;
 
 	json_write_object(&w);
-	json_write_name(&w, "file"), json_write_str(&w, c->path);
-	json_write_name(&w, "bytes"), json_write_u64(&w, size);
-	json_write_name(&w, "damaged"), json_write_raw(&w, buf_view(&c->parts));
-	json_write_name(&w, "keys"), json_write_raw(&w, buf_view(&c->keys));
+	json_put_str(&w, "file", c->path);
+	json_put_u64(&w, "bytes", size);
+	json_put_raw(&w, "damaged", buf_view(&c->parts));
+	json_put_raw(&w, "keys", buf_view(&c->keys));
 	json_write_object_end(&w);
 	buf_str(&out, "\n");
 	code = fwrite(out.p, 1, out.n, stdout) == out.n && fflush(stdout) == 0 ? 0 : DDB_EXIT_IO;

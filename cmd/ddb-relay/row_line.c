@@ -16,7 +16,7 @@ static struct json_write open_line(struct buf *out, const char *member, const st
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	json_write_name(&w, member), json_write_string(&w, t->name);
+	json_put_string(&w, member, t->name);
 	return w;
 }
 
@@ -30,7 +30,7 @@ void row_line_put_begin(struct buf *out, const struct table *t, const struct glo
 {
 	struct json_write w = open_line(out, "begin", t);
 
-	json_write_name(&w, "region"), json_write_string(&w, g->region);
+	json_put_string(&w, "region", g->region);
 	close_line(&w);
 }
 
@@ -39,7 +39,7 @@ static void put_time(struct json_write *w, const char *member, uint64_t us)
 	struct buf time = { 0 };
 
 	timestamp_print(&time, us);
-	json_write_name(w, member), json_write_string(w, buf_view(&time));
+	json_put_string(w, member, buf_view(&time));
 	buf_fini(&time);
 }
 
@@ -65,7 +65,7 @@ void row_line_put_end(struct buf *out, const struct table *t, uint64_t rows, uin
 {
 	struct json_write w = open_line(out, "end", t);
 
-	json_write_name(&w, "rows"), json_write_u64(&w, rows);
+	json_put_u64(&w, "rows", rows);
 	put_time(&w, "until", until);
 	close_line(&w);
 }

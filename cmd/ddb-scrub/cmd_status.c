@@ -44,8 +44,8 @@ static void put_json(const struct progress *r, const struct scrub *s, uint64_t f
 
 	json_write_object(&w);
 	for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
-		json_write_name(&w, numbers[i].name), json_write_u64(&w, numbers[i].v);
-	json_write_name(&w, "paused"), json_write_bool(&w, r->paused);
+		json_put_u64(&w, numbers[i].name, numbers[i].v);
+	json_put_bool(&w, "paused", r->paused);
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }

@@ -158,22 +158,14 @@ static void put_text(struct json_write *w, const char *name, const char *text)
 {
 	if (text == NULL)
 		return;
-	json_write_name(w, name);
-	json_write_str(w, text);
-}
-
-static void put_number(struct json_write *w, const char *name, uint64_t v)
-{
-	json_write_name(w, name);
-	json_write_u64(w, v);
+	json_put_str(w, name, text);
 }
 
 static void put_raw(struct json_write *w, const char *name, struct bytes json)
 {
 	if (json.n == 0)
 		return;
-	json_write_name(w, name);
-	json_write_raw(w, json);
+	json_put_raw(w, name, json);
 }
 
 static void print(const struct finding *f, const char *id, uint64_t first, uint64_t now, struct buf *out)
@@ -185,15 +177,15 @@ static void print(const struct finding *f, const char *id, uint64_t first, uint6
 	put_text(&w, "id", id);
 	put_text(&w, "verdict", judge_name(f->verdict));
 	put_text(&w, "scope", f->scope);
-	put_number(&w, "first_us", first);
-	put_number(&w, "last_us", now);
+	json_put_u64(&w, "first_us", first);
+	json_put_u64(&w, "last_us", now);
 	put_text(&w, "node", f->node);
 	put_text(&w, "table", f->table);
 	put_text(&w, "region", f->region);
 	if (f->table != NULL)
-		put_number(&w, "partition", f->partition);
+		json_put_u64(&w, "partition", f->partition);
 	if (f->table != NULL && f->region == NULL)
-		put_number(&w, "slot", f->slot);
+		json_put_u64(&w, "slot", f->slot);
 	if (f->key.n > 0) {
 		buf_hex(&hex, f->key);
 		buf_u8(&hex, 0);
@@ -203,8 +195,8 @@ static void print(const struct finding *f, const char *id, uint64_t first, uint6
 	put_raw(&w, "values", f->values);
 	put_text(&w, "file", f->file);
 	if (f->file != NULL) {
-		put_number(&w, "from", f->from);
-		put_number(&w, "to", f->to);
+		json_put_u64(&w, "from", f->from);
+		json_put_u64(&w, "to", f->to);
 	}
 	put_raw(&w, "stored_keys", f->keys);
 	json_write_object_end(&w);

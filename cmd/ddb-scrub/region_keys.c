@@ -51,11 +51,11 @@ static int put_values(struct region_set *r, struct bytes key, struct buf *out)
 	json_write_array(&w);
 	for (size_t i = 0; i < r->n && (code = region_set_read(r, i, key, &r->request[0], &row)) == 0; i++) {
 		json_write_object(&w);
-		json_write_name(&w, "region"), json_write_str(&w, r->name[i]);
+		json_put_str(&w, "region", r->name[i]);
 		if (row.time > 0)
 			global_json_row(&w, &r->replica[0].global, row.item, rpc_relay_version(&row));
 		else
-			json_write_name(&w, "item"), json_write_null(&w);
+			json_put_null(&w, "item");
 		json_write_object_end(&w);
 	}
 	json_write_array_end(&w);

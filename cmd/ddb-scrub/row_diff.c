@@ -72,8 +72,7 @@ static void show_key(const struct replicas *c, struct bytes key, struct buf *out
 static void begin_value(struct details *t, const char *name, const char *of)
 {
 	json_write_object(&t->w);
-	json_write_name(&t->w, name);
-	json_write_str(&t->w, of);
+	json_put_str(&t->w, name, of);
 }
 
 static void put_item(struct details *t, struct bytes item)
@@ -94,11 +93,11 @@ static void put_row(void *arg, struct bytes key, struct bytes row)
 	struct bytes item;
 
 	if (item_head_get(&c, &head)) {
-		json_write_name(&t->w, "slot"), json_write_u64(&t->w, head.slot);
-		json_write_name(&t->w, "time_us"), json_write_u64(&t->w, head.time_us);
+		json_put_u64(&t->w, "slot", head.slot);
+		json_put_u64(&t->w, "time_us", head.time_us);
 		if (head.flags & ITEM_HEAD_VERSIONED) {
-			json_write_name(&t->w, "version_us"), json_write_u64(&t->w, head.version_us);
-			json_write_name(&t->w, "region"), json_write_u64(&t->w, head.region);
+			json_put_u64(&t->w, "version_us", head.version_us);
+			json_put_u64(&t->w, "region", head.region);
 		}
 	}
 	if (digest_item(key, row, &item) && item_check(item)) {
@@ -106,8 +105,7 @@ static void put_row(void *arg, struct bytes key, struct bytes row)
 		return;
 	}
 	buf_hex(&hex, row);
-	json_write_name(&t->w, "row");
-	json_write_string(&t->w, buf_view(&hex));
+	json_put_string(&t->w, "row", buf_view(&hex));
 	buf_fini(&hex);
 }
 

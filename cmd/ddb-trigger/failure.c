@@ -21,7 +21,7 @@ static void write_time(struct json_write *w, const char *name, uint64_t us)
 	struct buf text = { 0 };
 
 	timestamp_print_seconds(&text, us);
-	json_write_name(w, name), json_write_string(w, buf_view(&text));
+	json_put_string(w, name, buf_view(&text));
 	buf_fini(&text);
 }
 
@@ -31,7 +31,7 @@ static void write_escaped(struct json_write *w, const char *name, const char *s)
 	struct buf text = { 0 };
 
 	escape_put(&text, bytes_str(s), "");
-	json_write_name(w, name), json_write_string(w, buf_view(&text));
+	json_put_string(w, name, buf_view(&text));
 	buf_fini(&text);
 }
 
@@ -43,24 +43,21 @@ static void write_request(struct json_write *w, const struct failure *f, struct 
 
 	hash_sha256(payload, hash);
 	buf_hex(&id, (struct bytes){ hash, ID_BYTES });
-	json_write_name(w, "requestContext");
-	json_write_object(w);
-	json_write_name(w, "requestId"), json_write_string(w, buf_view(&id));
+	json_put_object(w, "requestContext");
+	json_put_string(w, "requestId", buf_view(&id));
 	write_escaped(w, "functionArn", f->function);
-	json_write_name(w, "condition"),
-		json_write_str(w, f->why != NULL ? "RetryAttemptsExhausted" : "RecordAgeExceeded");
-	json_write_name(w, "approximateInvokeCount"), json_write_u64(w, f->calls);
+	json_put_str(w, "condition", f->why != NULL ? "RetryAttemptsExhausted" : "RecordAgeExceeded");
+	json_put_u64(w, "approximateInvokeCount", f->calls);
 	json_write_object_end(w);
 	buf_fini(&id);
 }
 
 static void write_response(struct json_write *w, const char *why)
 {
-	json_write_name(w, "responseContext");
-	json_write_object(w);
-	json_write_name(w, "statusCode"), json_write_u64(w, 200);
-	json_write_name(w, "executedVersion"), json_write_str(w, "$LATEST");
-	json_write_name(w, "functionError"), json_write_str(w, "Unhandled");
+	json_put_object(w, "responseContext");
+	json_put_u64(w, "statusCode", 200);
+	json_put_str(w, "executedVersion", "$LATEST");
+	json_put_str(w, "functionError", "Unhandled");
 	write_escaped(w, "errorMessage", why);
 	json_write_object_end(w);
 }
@@ -69,15 +66,14 @@ static void write_batch(struct json_write *w, const struct failure *f)
 {
 	const struct event_record *first = f->batch.v[0], *last = f->batch.v[f->batch.n - 1];
 
-	json_write_name(w, "DDBStreamBatchInfo");
-	json_write_object(w);
-	json_write_name(w, "shardId"), json_write_str(w, f->shard_id);
-	json_write_name(w, "startSequenceNumber"), json_write_str(w, first->sequence);
-	json_write_name(w, "endSequenceNumber"), json_write_str(w, last->sequence);
+	json_put_object(w, "DDBStreamBatchInfo");
+	json_put_str(w, "shardId", f->shard_id);
+	json_put_str(w, "startSequenceNumber", first->sequence);
+	json_put_str(w, "endSequenceNumber", last->sequence);
 	write_time(w, "approximateArrivalOfFirstRecord", first->time_ms * 1000);
 	write_time(w, "approximateArrivalOfLastRecord", last->time_ms * 1000);
-	json_write_name(w, "batchSize"), json_write_u64(w, f->batch.n);
-	json_write_name(w, "streamArn"), json_write_str(w, f->stream_arn);
+	json_put_u64(w, "batchSize", f->batch.n);
+	json_put_str(w, "streamArn", f->stream_arn);
 	json_write_object_end(w);
 }
 
@@ -92,10 +88,10 @@ static void write_line(struct buf *out, const struct failure *f)
 	write_request(&w, f, buf_view(&payload));
 	if (f->why != NULL)
 		write_response(&w, f->why);
-	json_write_name(&w, "version"), json_write_str(&w, "1.0");
+	json_put_str(&w, "version", "1.0");
 	write_time(&w, "timestamp", clock_wall_us());
 	write_batch(&w, f);
-	json_write_name(&w, "payload"), json_write_string(&w, buf_view(&payload));
+	json_put_string(&w, "payload", buf_view(&payload));
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 	buf_fini(&payload);

@@ -36,7 +36,7 @@ static struct json_write begin(struct source *s)
 static void put(struct json_write *w, const char *name, const char *value)
 {
 	if (value != NULL)
-		json_write_name(w, name), json_write_str(w, value);
+		json_put_str(w, name, value);
 }
 
 static bool has_failed_with(const struct source *s, const char *type)

@@ -31,17 +31,12 @@ static void put_json(const struct scan_finding *f, struct buf *out)
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	json_write_name(&w, "file");
-	json_write_str(&w, f->file);
-	json_write_name(&w, "position");
-	json_write_u64(&w, f->position);
-	json_write_name(&w, "what");
-	json_write_str(&w, f->what);
+	json_put_str(&w, "file", f->file);
+	json_put_u64(&w, "position", f->position);
+	json_put_str(&w, "what", f->what);
 	if (f->record != NULL) {
-		json_write_name(&w, "group");
-		json_write_u64(&w, f->record->group);
-		json_write_name(&w, "slot");
-		json_write_u64(&w, f->record->slot);
+		json_put_u64(&w, "group", f->record->group);
+		json_put_u64(&w, "slot", f->record->slot);
 	}
 	json_write_object_end(&w);
 }

@@ -6,6 +6,7 @@
 
 #include "access/access_seal.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "item/item_build.h"
 #include "os/entropy.h"
 
@@ -167,21 +168,11 @@ static bool check_record(const struct access_record *r, char *why)
 
 /* --- encoding ----------------------------------------------------------------------------------------------------- */
 
-static void put_text(struct item_build *b, const char *name, struct bytes v)
-{
-	item_build_name(b, bytes_str(name)), item_build_s(b, v);
-}
-
-static void put_number(struct item_build *b, const char *name, uint64_t v)
-{
-	item_build_name(b, bytes_str(name)), item_build_u64(b, v);
-}
-
 static void put_pairs(struct item_build *b, const char *name, const struct access_pair *v, size_t n)
 {
 	if (n == 0)
 		return;
-	item_build_name(b, bytes_str(name)), item_build_open(b, ITEM_M);
+	attr_put_open(b, name, ITEM_M);
 	for (size_t i = 0; i < n; i++)
 		item_build_name(b, v[i].name), item_build_s(b, v[i].value);
 	item_build_close(b);
@@ -190,27 +181,27 @@ static void put_pairs(struct item_build *b, const char *name, const struct acces
 static void put_record(struct item_build *b, const struct access_record *r)
 {
 	item_build_item(b);
-	put_text(b, "Kind", bytes_str(access_record_kind_name(r->kind)));
-	put_text(b, "Name", r->name);
-	put_number(b, "Version", r->version);
-	put_number(b, "Created", r->created_ms);
+	attr_put_str(b, "Kind", access_record_kind_name(r->kind));
+	attr_put_s(b, "Name", r->name);
+	attr_put_u64(b, "Version", r->version);
+	attr_put_u64(b, "Created", r->created_ms);
 	if (r->kind == ACCESS_USER || r->kind == ACCESS_ROLE) {
-		put_text(b, "Id", r->id);
+		attr_put_s(b, "Id", r->id);
 		put_pairs(b, "Tags", r->tags, r->ntags);
 		put_pairs(b, "Policies", r->policies, r->npolicies);
 	}
 	if (r->kind == ACCESS_ROLE) {
-		put_text(b, "Trust", r->trust);
-		put_number(b, "Session", r->session_s);
+		attr_put_s(b, "Trust", r->trust);
+		attr_put_u64(b, "Session", r->session_s);
 	}
 	if (r->kind == ACCESS_KEY) {
-		put_text(b, "User", r->user);
+		attr_put_s(b, "User", r->user);
 		item_build_name(b, BYTES_LIT("Secret")), item_build_b(b, r->sealed);
 		if (r->expires_ms != 0)
-			put_number(b, "Expires", r->expires_ms);
+			attr_put_u64(b, "Expires", r->expires_ms);
 	}
 	if (r->kind == ACCESS_SETTING)
-		put_text(b, "Value", r->value);
+		attr_put_s(b, "Value", r->value);
 	item_build_close(b);
 }
 

@@ -44,8 +44,7 @@ void audit_line_put(struct buf *out, const struct audit_line *line, uint64_t wal
 	write_member(&w, "operation", line->operation);
 	write_member(&w, "action", line->action);
 	if (line->resources.n > 0) {
-		json_write_name(&w, "resources");
-		json_write_array(&w);
+		json_put_array(&w, "resources");
 		for (struct cur c = cur_of(line->resources); cur_rest(&c).n > 0;)
 			write_text(&w, cur_lenbytes(&c));
 		json_write_array_end(&w);
@@ -53,7 +52,7 @@ void audit_line_put(struct buf *out, const struct audit_line *line, uint64_t wal
 	write_member(&w, "outcome", line->outcome);
 	write_member(&w, "detail", line->detail);
 	if (line->count > 0)
-		json_write_name(&w, "count"), json_write_u64(&w, line->count);
+		json_put_u64(&w, "count", line->count);
 	json_write_object_end(&w);
 	buf_u8(out, '\n');
 	buf_fini(&when);

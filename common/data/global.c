@@ -39,7 +39,7 @@ static uint64_t optional_number(struct bytes map, const char *name)
 static void put_optional_number(struct item_build *b, const char *name, uint64_t n)
 {
 	if (n != 0)
-		item_build_name(b, bytes_str(name)), item_build_u64(b, n);
+		attr_put_u64(b, name, n);
 }
 
 static bool read_member(struct bytes region, struct value v, struct global_member *m)
@@ -86,19 +86,19 @@ bool global_init(struct global *out, struct bytes definition)
 
 void global_put(struct item_build *b, const struct global *g)
 {
-	item_build_name(b, BYTES_LIT("Global")), item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, g->id);
-	item_build_name(b, BYTES_LIT("Region")), item_build_s(b, g->region);
+	attr_put_open(b, "Global", ITEM_M);
+	attr_put_u64(b, "Id", g->id);
+	attr_put_s(b, "Region", g->region);
 	if (g->last)
-		item_build_name(b, BYTES_LIT("Last")), item_build_bool(b, true);
+		attr_put_bool(b, "Last", true);
 	put_optional_number(b, "Resync", g->resync);
-	item_build_name(b, BYTES_LIT("Members")), item_build_open(b, ITEM_M);
+	attr_put_open(b, "Members", ITEM_M);
 	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {
 		item_build_name(b, m->region), item_build_open(b, ITEM_M);
-		item_build_name(b, BYTES_LIT("Joined")), item_build_u64(b, m->joined);
-		item_build_name(b, BYTES_LIT("State")), item_build_s(b, bytes_str(state_names[m->state]));
+		attr_put_u64(b, "Joined", m->joined);
+		attr_put_str(b, "State", state_names[m->state]);
 		if (m->state == GLOBAL_DROPPED)
-			item_build_name(b, BYTES_LIT("Dropped")), item_build_bool(b, true);
+			attr_put_bool(b, "Dropped", true);
 		put_optional_number(b, "PutBack", m->put_back);
 		put_optional_number(b, "Synced", m->synced);
 		item_build_close(b);

@@ -32,12 +32,12 @@ void global_json_row(struct json_write *w, const struct global *g, struct bytes 
 	struct buf time = { 0 };
 
 	if (version.deleted)
-		json_write_name(w, "deleted"), json_write_bool(w, true);
+		json_put_bool(w, "deleted", true);
 	else
 		json_write_name(w, "item"), item_json_item(w, item, true);
 	timestamp_print(&time, version.time);
-	json_write_name(w, "version"), json_write_object(w);
-	json_write_name(w, "time"), json_write_string(w, buf_view(&time));
+	json_put_object(w, "version");
+	json_put_string(w, "time", buf_view(&time));
 	json_write_name(w, "region"), put_region(w, g, version.region);
 	json_write_object_end(w);
 	buf_fini(&time);

@@ -36,12 +36,12 @@ bool lineage_of(struct bytes definition, uint64_t group, struct lineage *out)
 static void put_one(struct item_build *b, const struct lineage *l)
 {
 	item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("Group")), item_build_u64(b, l->group);
-	item_build_name(b, BYTES_LIT("Parent")), item_build_u64(b, l->parent);
-	item_build_name(b, BYTES_LIT("Time")), item_build_u64(b, l->time);
-	item_build_name(b, BYTES_LIT("Slot")), item_build_u64(b, l->slot);
+	attr_put_u64(b, "Group", l->group);
+	attr_put_u64(b, "Parent", l->parent);
+	attr_put_u64(b, "Time", l->time);
+	attr_put_u64(b, "Slot", l->slot);
 	if (l->token != 0)
-		item_build_name(b, BYTES_LIT("Token")), item_build_u64(b, l->token);
+		attr_put_u64(b, "Token", l->token);
 	item_build_close(b);
 }
 
@@ -50,7 +50,7 @@ void lineage_put(struct item_build *b, struct bytes definition, const struct lin
 	struct item_iter it = lineage_begin(definition);
 	struct lineage l;
 
-	item_build_name(b, BYTES_LIT(NAME)), item_build_open(b, ITEM_L);
+	attr_put_open(b, NAME, ITEM_L);
 	while (lineage_next(&it, &l))
 		put_one(b, &l);
 	put_one(b, more);

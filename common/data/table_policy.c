@@ -45,8 +45,8 @@ void table_policy_put(struct item_build *b, const struct table_policy *p)
 {
 	item_build_open(b, ITEM_M);
 	if (p->stream != TABLE_POLICY_OF_TABLE)
-		item_build_name(b, BYTES_LIT("Stream")), item_build_u64(b, p->stream);
-	item_build_name(b, BYTES_LIT("Policy")), item_build_s(b, p->text);
-	item_build_name(b, BYTES_LIT("Revision")), item_build_u64(b, p->revision);
+		attr_put_u64(b, "Stream", p->stream);
+	attr_put_s(b, "Policy", p->text);
+	attr_put_u64(b, "Revision", p->revision);
 	item_build_close(b);
 }

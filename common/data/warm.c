@@ -63,5 +63,5 @@ void warm_put_shares(struct item_build *b, uint32_t index, uint64_t n)
 {
 	char text[ID_TEXT_MAX];
 
-	item_build_name(b, bytes_str(id_text(text, index))), item_build_u64(b, n);
+	attr_put_u64(b, id_text(text, index), n);
 }

@@ -59,12 +59,10 @@ void iam_canonical_print(struct buf *out, const struct iam_node *document)
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	json_write_name(&w, "Version");
-	json_write_string(&w, version != NULL ? version->text : BYTES_LIT("2008-10-17"));
+	json_put_string(&w, "Version", version != NULL ? version->text : BYTES_LIT("2008-10-17"));
 	if (id != NULL)
 		print_member(&w, id, false);
-	json_write_name(&w, "Statement");
-	json_write_array(&w);
+	json_put_array(&w, "Statement");
 	for (const struct iam_node *v = iam_source_first(list); v != NULL; v = iam_source_next(list, v))
 		print_statement(&w, v);
 	json_write_array_end(&w);

@@ -9,6 +9,7 @@
 #include "cmd/ddb-autoadmin/global/settings.h"
 #include "cmd/ddb-autoadmin/tables/tables_index.h"
 #include "cmd/ddb-autoadmin/tables/tables_update.h"
+#include "data/attr.h"
 
 #define WALL_US 1798041600000000u
 
@@ -25,10 +26,10 @@ static void complete(struct bytes asked, struct table *t)
 	item_build_init(&b);
 	item_build_item(&b);
 	attrs_copy_all_but(&b, asked, NULL, 0);
-	attrs_put_u64(&b, "Id", 2);
-	attrs_put_u64(&b, "Version", 2);
-	attrs_put_u64(&b, "Schema", 1);
-	attrs_put_s(&b, "TableStatus", BYTES_LIT("ACTIVE"));
+	attr_put_u64(&b, "Id", 2);
+	attr_put_u64(&b, "Version", 2);
+	attr_put_u64(&b, "Schema", 1);
+	attr_put_str(&b, "TableStatus", "ACTIVE");
 	assert(item_build_close(&b) && table_init(t, item_build_view(&b)));
 	assert(tables_index_number(t, BYTES_NONE, FORMAT_LEVEL_LAST, WALL_US / 1000));
 	item_build_fini(&b);
@@ -81,8 +82,8 @@ static void make_replica(struct table *t)
 	shared_enter(&shared, &(struct shared_setting){ .name.kind = SHARED_ON_DEMAND, .value.number = 1 });
 	item_build_init(&b);
 	item_build_item(&b);
-	attrs_put_s(&b, "TableName", BYTES_LIT("notes"));
-	attrs_put_s(&b, "BillingMode", BYTES_LIT("PAY_PER_REQUEST"));
+	attr_put_str(&b, "TableName", "notes");
+	attr_put_str(&b, "BillingMode", "PAY_PER_REQUEST");
 	attrs_put_schema(&b, &key);
 	attrs_put_types(&b, key.part, key.n);
 	global_put(&b, &g);

@@ -6,6 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/namespace.h"
 #include "format/ahead_range.h"
 #include "format/backup.h"
@@ -78,13 +79,13 @@ static void put_earlier_periods(struct agent *g, uint64_t table, uint64_t floor)
 	size_t n;
 
 	if (gap_list(&g->a, table, &v, &n) == 0 && n > 0) {
-		item_build_name(b, BYTES_LIT("Earlier")), item_build_open(b, ITEM_L);
+		attr_put_open(b, "Earlier", ITEM_L);
 		for (size_t i = n > PERIODS_MAX ? n - PERIODS_MAX : 0; i < n; i++) {
 			if (v[i].floor == v[i].from || v[i].from >= floor)
 				continue;
 			item_build_open(b, ITEM_M);
-			object_put_u64(b, "From", v[i].floor);
-			object_put_u64(b, "To", v[i].from);
+			attr_put_u64(b, "From", v[i].floor);
+			attr_put_u64(b, "To", v[i].from);
 			item_build_close(b);
 		}
 		item_build_close(b);
@@ -114,8 +115,8 @@ void agent_window(const struct agent_caller *q, const struct msg_admin *m)
 	item_build_item(&g->build);
 	if (find_table(g, m->name, object_u64(body, "Table"), &p) == 0 && pitr_earliest(&g->a, &p, &begins) == 0 &&
 	    begins <= p.restorable_time) {
-		object_put_u64(&g->build, "Earliest", begins);
-		object_put_u64(&g->build, "Latest", p.restorable_time);
+		attr_put_u64(&g->build, "Earliest", begins);
+		attr_put_u64(&g->build, "Latest", p.restorable_time);
 		put_earlier_periods(g, p.table.id, begins);
 	}
 	item_build_close(&g->build);

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/namespace.h"
 #include "format/object.h"
 #include "restore/restore_schema.h"
@@ -119,11 +120,11 @@ static int create_record(struct agent *g, const struct kind *k, struct bytes tab
 	item_build_item(&b);
 	while (item_next_pair(&it, &name, &v))
 		item_build_name(&b, name), item_build_raw(&b, v.raw);
-	item_build_name(&b, bytes_str(k->arn)), item_build_s(&b, buf_view(&arn));
-	item_build_name(&b, BYTES_LIT("TableName")), item_build_s(&b, table);
+	attr_put_s(&b, k->arn, buf_view(&arn));
+	attr_put_s(&b, "TableName", table);
 	if (k == &bulk_puts)
 		item_build_name(&b, BYTES_LIT("By")), item_build_b(&b, by);
-	object_put_u64(&b, "Started", clock_wall_us() / 1000);
+	attr_put_u64(&b, "Started", clock_wall_us() / 1000);
 	item_build_close(&b);
 	code = job_state_create(&g->a, k->name, id, &b);
 	item_build_fini(&b);

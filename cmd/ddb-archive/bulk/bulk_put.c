@@ -15,6 +15,7 @@
 #include "bulk/bulk_round.h"
 #include "bulk/bulk_usage.h"
 #include "calls/rpc_admin.h"
+#include "data/attr.h"
 #include "format/object.h"
 #include "import/import.h"
 #include "import/import_file.h"
@@ -86,12 +87,12 @@ static void tell_event(const struct bulk_put *m, bool loss, const char *what, st
 
 static void put_counters(const struct bulk_put *m, struct item_build *b)
 {
-	object_put_u64(b, "Read", m->read);
-	object_put_u64(b, "Items", m->read - m->errors - m->conditions_failed);
-	object_put_u64(b, "Errors", m->errors);
-	object_put_u64(b, "Bytes", bytes_of(&m->from, m->file) + m->fetched);
+	attr_put_u64(b, "Read", m->read);
+	attr_put_u64(b, "Items", m->read - m->errors - m->conditions_failed);
+	attr_put_u64(b, "Errors", m->errors);
+	attr_put_u64(b, "Bytes", bytes_of(&m->from, m->file) + m->fetched);
 	if (m->from.n > 0)
-		object_put_u64(b, "Total", bytes_of(&m->from, m->from.n));
+		attr_put_u64(b, "Total", bytes_of(&m->from, m->from.n));
 	item_build_name(b, BYTES_LIT("Usage")), bulk_usage_put(&m->usage, b);
 }
 
@@ -103,17 +104,17 @@ static int put_step(struct bulk_put *m)
 	item_build_init(&b);
 	item_build_item(&b);
 	put_counters(m, &b);
-	object_put_u64(&b, "Files", m->file);
-	object_put_u64(&b, "Records", m->records);
-	object_put_u64(&b, "Line", m->line);
-	object_put_u64(&b, "Listing", m->listing);
-	object_put_u64(&b, "ErrorFiles", m->report.of[BULK_REPORT_ERRORS].files);
-	object_put_u64(&b, "ConditionFiles", m->report.of[BULK_REPORT_CONDITIONS].files);
+	attr_put_u64(&b, "Files", m->file);
+	attr_put_u64(&b, "Records", m->records);
+	attr_put_u64(&b, "Line", m->line);
+	attr_put_u64(&b, "Listing", m->listing);
+	attr_put_u64(&b, "ErrorFiles", m->report.of[BULK_REPORT_ERRORS].files);
+	attr_put_u64(&b, "ConditionFiles", m->report.of[BULK_REPORT_CONDITIONS].files);
 	item_build_name(&b, BYTES_LIT("Broken")), item_build_b(&b, buf_view(&m->broken));
 	if (m->stopping && m->read >= m->repeated_until)
-		object_put_u64(&b, "Stopped", 1);
-	object_put_u64(&b, "Worker", m->worker);
-	object_put_u64(&b, "Time", clock_wall_us() / 1000);
+		attr_put_u64(&b, "Stopped", 1);
+	attr_put_u64(&b, "Worker", m->worker);
+	attr_put_u64(&b, "Time", clock_wall_us() / 1000);
 	item_build_close(&b);
 	code = job_state_step(m->r, &b);
 	item_build_fini(&b);

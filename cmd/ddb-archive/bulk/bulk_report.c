@@ -106,7 +106,7 @@ static void write_text(struct json_write *w, const char *name, struct bytes text
 	struct buf escaped = { 0 };
 
 	escape_put(&escaped, text, "");
-	json_write_name(w, name), json_write_string(w, buf_view(&escaped));
+	json_put_string(w, name, buf_view(&escaped));
 	buf_fini(&escaped);
 }
 
@@ -133,7 +133,7 @@ static void add_record(struct bulk_report_lines *to, const struct bulk_report_re
 	if (!to->wanted)
 		return;
 	w = begin_line(&to->text, x->file);
-	json_write_name(&w, "line"), json_write_u64(&w, x->line);
+	json_put_u64(&w, "line", x->line);
 	if (why.n > 0)
 		write_text(&w, "errorMessage", why);
 	if (x->item.n > 0)
@@ -192,16 +192,15 @@ static void list_source(struct buf *out, const struct import_source *s, uint64_t
 {
 	struct json_write w = begin_line(out, s->name);
 
-	json_write_name(&w, "status");
-	json_write_str(&w, lines == BULK_REPORT_ALL ? "PROCESSED"
-	                   : lines > 0              ? "PARTIALLY_PROCESSED"
-	                                            : "NOT_PROCESSED");
+	json_put_str(&w, "status",
+	             lines == BULK_REPORT_ALL ? "PROCESSED"
+	             : lines > 0              ? "PARTIALLY_PROCESSED"
+	                                      : "NOT_PROCESSED");
 	if (lines > 0 && lines < BULK_REPORT_ALL) {
-		json_write_name(&w, "processedRanges");
-		json_write_array(&w);
+		json_put_array(&w, "processedRanges");
 		json_write_object(&w);
-		json_write_name(&w, "firstLine"), json_write_u64(&w, 1);
-		json_write_name(&w, "lastLine"), json_write_u64(&w, lines);
+		json_put_u64(&w, "firstLine", 1);
+		json_put_u64(&w, "lastLine", lines);
 		json_write_object_end(&w);
 		json_write_array_end(&w);
 	}
@@ -214,7 +213,7 @@ static void list_outputs(struct buf *out, const struct bulk_report *p, size_t ki
 		char *name = name_of(p, kind, i);
 		struct json_write w = begin_line(out, name);
 
-		json_write_name(&w, "outputType"), json_write_str(&w, kinds[kind].type);
+		json_put_str(&w, "outputType", kinds[kind].type);
 		end_line(&w);
 		free(name);
 	}

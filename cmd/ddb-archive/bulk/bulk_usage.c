@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/capacity.h"
 #include "format/object.h"
 
@@ -46,7 +47,7 @@ uint64_t bulk_usage_add(struct bulk_usage *u, const struct index_set *set, const
 static void put_counter(struct item_build *b, struct bytes name, const char *counter, uint64_t bytes)
 {
 	item_build_name(b, name), item_build_open(b, ITEM_M);
-	object_put_u64(b, counter, bytes);
+	attr_put_u64(b, counter, bytes);
 	item_build_close(b);
 }
 
@@ -60,7 +61,7 @@ static uint64_t put_list(const struct bulk_usage *u, size_t list, struct item_bu
 		if (u->index[i].list != lists[list])
 			continue;
 		if (!opened)
-			item_build_name(b, bytes_str(lists[list])), item_build_open(b, ITEM_M);
+			attr_put_open(b, lists[list], ITEM_M);
 		opened = true;
 		put_counter(b, u->index[i].name, counters[list], u->index[i].bytes);
 		sum += u->index[i].bytes;
@@ -79,7 +80,7 @@ void bulk_usage_put(const struct bulk_usage *u, struct item_build *b)
 	total += put_list(u, LOCAL, b);
 	total += put_list(u, GLOBAL, b);
 	put_list(u, VECTOR, b);
-	object_put_u64(b, "BulkPutBytes", total);
+	attr_put_u64(b, "BulkPutBytes", total);
 	item_build_close(b);
 }
 

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "data/attr.h"
 #include "export/export_changes.h"
 #include "export/export_file.h"
 #include "export/export_ion.h"
@@ -103,9 +104,9 @@ static int fix_times(struct export *e, const char *table)
 		                      "table %s: the requested time is after the latest restorable time", table);
 	item_build_init(&b);
 	item_build_item(&b);
-	object_put_u64(&b, "From", e->from);
-	object_put_u64(&b, "Time", e->time);
-	object_put_u64(&b, "Version", e->pitr.table.version);
+	attr_put_u64(&b, "From", e->from);
+	attr_put_u64(&b, "Time", e->time);
+	attr_put_u64(&b, "Version", e->pitr.table.version);
 	item_build_close(&b);
 	code = job_state_step(e->r, &b);
 	item_build_fini(&b);
@@ -181,7 +182,7 @@ static int add_change(void *arg, const struct export_change *c)
 	buf_str(text, e->ion ? "$ion_1_0 {Record:{" : "{");
 	item_build_reset(b);
 	item_build_item(b);
-	object_put_u64(b, "WriteTimestampMicros", c->time);
+	attr_put_u64(b, "WriteTimestampMicros", c->time);
 	item_build_close(b);
 	put_item(e, "Metadata", item_build_view(b));
 	item_build_reset(b);
@@ -213,7 +214,7 @@ static int export_part(struct export *e, size_t i)
 	e->items = e->bytes = 0;
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT("Files")), item_build_open(&b, ITEM_L);
+	attr_put_open(&b, "Files", ITEM_L);
 	code = export_file_begin(&e->file, e->r, e->bucket.repo, stem, e->ion, &b);
 	if (code == 0)
 		code = e->changes ? export_changes_read(e->r->a, &e->pitr, i, e->from, e->time, add_change, e)
@@ -222,10 +223,10 @@ static int export_part(struct export *e, size_t i)
 		code = export_file_end(&e->file);
 	export_file_fini(&e->file);
 	item_build_close(&b);
-	object_put_u64(&b, "Group", group);
-	object_put_u64(&b, "Items", e->items);
-	object_put_u64(&b, "Bytes", e->bytes);
-	object_put_u64(&b, "Ended", clock_wall_us() / 1000);
+	attr_put_u64(&b, "Group", group);
+	attr_put_u64(&b, "Items", e->items);
+	attr_put_u64(&b, "Bytes", e->bytes);
+	attr_put_u64(&b, "Ended", clock_wall_us() / 1000);
 	item_build_close(&b);
 	if (code == 0)
 		code = job_state_step(e->r, &b);
@@ -244,10 +245,10 @@ static void add_file(struct buf *out, struct bytes file)
 
 	buf_hex(&hex, md5);
 	json_write_object(&w);
-	json_write_name(&w, "itemCount"), json_write_u64(&w, object_u64(file, "Items"));
+	json_put_u64(&w, "itemCount", object_u64(file, "Items"));
 	json_write_name(&w, "md5Checksum"), json_write_base64(&w, md5);
-	json_write_name(&w, "etag"), json_write_string(&w, buf_view(&hex));
-	json_write_name(&w, "dataFileS3Key"), json_write_string(&w, object_bytes(file, "Key"));
+	json_put_string(&w, "etag", buf_view(&hex));
+	json_put_string(&w, "dataFileS3Key", object_bytes(file, "Key"));
 	json_write_object_end(&w);
 	buf_u8(out, '\n');
 	buf_fini(&hex);
@@ -278,7 +279,7 @@ static void put_time(struct json_write *w, const char *name, uint64_t us)
 	timestamp_print(&text, us);
 	text.n -= 4; /* drop the microseconds and the Z */
 	buf_u8(&text, 'Z');
-	json_write_name(w, name), json_write_string(w, buf_view(&text));
+	json_put_string(w, name, buf_view(&text));
 	buf_fini(&text);
 }
 
@@ -297,7 +298,7 @@ static void summarize(const struct export *e, const char *files, struct buf *out
 	struct bytes asked = e->r->asked;
 
 	json_write_object(&w);
-	json_write_name(&w, "version"), json_write_str(&w, e->changes ? "2023-08-01" : "2020-06-30");
+	json_put_str(&w, "version", e->changes ? "2023-08-01" : "2020-06-30");
 	put_string(&w, "exportArn", object_bytes(asked, "ExportArn"));
 	put_time(&w, "startTime", object_u64(asked, "Started") * 1000);
 	put_time(&w, "endTime", e->ended * 1000);
@@ -314,13 +315,12 @@ static void summarize(const struct export *e, const char *files, struct buf *out
 	put_string(&w, "s3SseAlgorithm", object_bytes(asked, "SseAlgorithm"));
 	put_string(&w, "s3SseKmsKeyId", object_bytes(asked, "SseKey"));
 	put_string(&w, "manifestFilesS3Key", bytes_str(files));
-	json_write_name(&w, "billedSizeBytes"), json_write_u64(&w, e->bytes);
-	json_write_name(&w, "itemCount"), json_write_u64(&w, e->items);
-	json_write_name(&w, "outputFormat"), json_write_str(&w, e->ion ? "ION" : "DYNAMODB_JSON");
+	json_put_u64(&w, "billedSizeBytes", e->bytes);
+	json_put_u64(&w, "itemCount", e->items);
+	json_put_str(&w, "outputFormat", e->ion ? "ION" : "DYNAMODB_JSON");
 	if (e->changes)
-		json_write_name(&w, "outputView"),
-			json_write_str(&w, e->old_images ? "NEW_AND_OLD_IMAGES" : "NEW_IMAGE");
-	json_write_name(&w, "exportType"), json_write_str(&w, e->changes ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
+		json_put_str(&w, "outputView", e->old_images ? "NEW_AND_OLD_IMAGES" : "NEW_IMAGE");
+	json_put_str(&w, "exportType", e->changes ? "INCREMENTAL_EXPORT" : "FULL_EXPORT");
 	json_write_object_end(&w);
 	buf_u8(out, '\n');
 }
@@ -507,10 +507,10 @@ int export_run(struct job_state *r, const struct archive_options *o, bool time_o
 	item_build_item(&end);
 	if (code == 0 && !time_only) {
 		manifest = mem_fmt("%s/manifest-summary.json", e.dir);
-		object_put_u64(&end, e.changes ? "To" : "Time", e.time);
-		object_put_u64(&end, "Items", e.items);
-		object_put_u64(&end, "Bytes", e.bytes);
-		item_build_name(&end, BYTES_LIT("Manifest")), item_build_s(&end, bytes_str(manifest));
+		attr_put_u64(&end, e.changes ? "To" : "Time", e.time);
+		attr_put_u64(&end, "Items", e.items);
+		attr_put_u64(&end, "Bytes", e.bytes);
+		attr_put_str(&end, "Manifest", manifest);
 		free(manifest);
 	}
 	if (code != 0 || !time_only)

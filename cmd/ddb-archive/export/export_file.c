@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "data/attr.h"
 #include "format/object.h"
 
 #define TEXT_BYTES (24u << 20) /* start a new file at this size; one more line adds at most 3 MB */
@@ -85,8 +86,8 @@ static int write_file(struct export_file *f)
 	export_file_md5(buf_view(&zipped), md5);
 	code = export_file_put(f->record, f->bucket, name, buf_view(&zipped));
 	item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("Key")), item_build_s(b, bytes_str(name));
-	object_put_u64(b, "Items", f->items);
+	attr_put_str(b, "Key", name);
+	attr_put_u64(b, "Items", f->items);
 	item_build_name(b, BYTES_LIT("Md5")), item_build_b(b, (struct bytes){ md5, sizeof md5 });
 	item_build_close(b);
 	f->files++;

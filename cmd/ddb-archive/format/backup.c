@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "data/attr.h"
 #include "format/object.h"
 
 #define LOST_KIND "lost"
@@ -10,10 +11,8 @@ static void copy_attribute(struct item_build *b, struct bytes from, const char *
 {
 	struct value v;
 
-	if (item_get(from, bytes_str(name), &v)) {
-		item_build_name(b, bytes_str(as));
-		item_build_raw(b, v.raw);
-	}
+	if (item_get(from, bytes_str(name), &v))
+		attr_put_raw(b, as, v.raw);
 }
 
 int backup_create(struct archive *a, struct bytes name, struct bytes definition, const char *type,
@@ -28,10 +27,10 @@ int backup_create(struct archive *a, struct bytes name, struct bytes definition,
 	buf_fmt(&arn, "/" BACKUP_KIND "/%s", id);
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT("BackupArn")), item_build_s(&b, buf_view(&arn));
-	item_build_name(&b, BYTES_LIT("BackupName")), item_build_s(&b, name);
-	item_build_name(&b, BYTES_LIT("Type")), item_build_s(&b, bytes_str(type));
-	object_put_u64(&b, "Created", clock_wall_us() / 1000);
+	attr_put_s(&b, "BackupArn", buf_view(&arn));
+	attr_put_s(&b, "BackupName", name);
+	attr_put_str(&b, "Type", type);
+	attr_put_u64(&b, "Created", clock_wall_us() / 1000);
 	copy_attribute(&b, definition, "Id", "Table");
 	copy_attribute(&b, definition, "TableName", "TableName");
 	copy_attribute(&b, definition, "ItemCount", "Items");
@@ -49,8 +48,8 @@ static void build_times(struct item_build *b, uint64_t time, uint64_t finished)
 {
 	item_build_init(b);
 	item_build_item(b);
-	object_put_u64(b, "Time", time);
-	object_put_u64(b, "Finished", finished);
+	attr_put_u64(b, "Time", time);
+	attr_put_u64(b, "Finished", finished);
 }
 
 int backup_fix_time(struct job_state *r, uint64_t time, uint64_t finished)
@@ -134,12 +133,11 @@ static void describe(struct item_build *out, struct bytes record, struct bytes l
 		if (!bytes_is(name, "Status"))
 			item_build_name(out, name), item_build_raw(out, v.raw);
 	if (lost.n > 0)
-		item_build_name(out, BYTES_LIT("Lost")),
-			item_build_s(out, bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
-	item_build_name(out, BYTES_LIT("Status"));
-	item_build_s(out, bytes_str(deleted || lost.n > 0            ? "DELETED"
-	                            : object_u64(record, "Time") > 0 ? "AVAILABLE"
-	                                                             : "CREATING"));
+		attr_put_s(out, "Lost", bytes_utf8(lost) ? lost : BYTES_LIT("the archive is damaged"));
+	attr_put_str(out, "Status",
+	             deleted || lost.n > 0            ? "DELETED"
+	             : object_u64(record, "Time") > 0 ? "AVAILABLE"
+	                                              : "CREATING");
 	item_build_close(out);
 }
 

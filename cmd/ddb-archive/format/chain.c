@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "proto/entry.h"
 
 /* --- loading ------------------------------------------------------------------------------------------------------ */
@@ -234,16 +235,16 @@ static void encode_segment(const struct chain *c, const struct segment *s, struc
 
 	item_build_init(&head);
 	item_build_item(&head);
-	object_put_u64(&head, "Table", c->table);
-	object_put_u64(&head, "Group", c->group);
-	object_put_u64(&head, "First", c->next);
-	object_put_u64(&head, "Last", s->last);
-	object_put_u64(&head, "Whole", s->whole);
-	object_put_u64(&head, "FirstTime", s->first_time);
-	object_put_u64(&head, "LastTime", s->last_time);
-	object_put_u64(&head, "Number", c->number + 1);
+	attr_put_u64(&head, "Table", c->table);
+	attr_put_u64(&head, "Group", c->group);
+	attr_put_u64(&head, "First", c->next);
+	attr_put_u64(&head, "Last", s->last);
+	attr_put_u64(&head, "Whole", s->whole);
+	attr_put_u64(&head, "FirstTime", s->first_time);
+	attr_put_u64(&head, "LastTime", s->last_time);
+	attr_put_u64(&head, "Number", c->number + 1);
 	if (s->quiet > 0)
-		object_put_u64(&head, "Quiet", s->quiet);
+		attr_put_u64(&head, "Quiet", s->quiet);
 	item_build_name(&head, BYTES_LIT("Before")), item_build_b(&head, (struct bytes){ c->before, sizeof c->before });
 	item_build_close(&head);
 	object_make(&head, s->entries, out);

@@ -15,6 +15,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "format/object.h"
 #include "os/entropy.h"
 
@@ -150,7 +151,7 @@ static void merge(struct item_build *out, struct bytes asked, struct bytes end)
 		if (!item_get(end, name, &other))
 			item_build_name(out, name), item_build_raw(out, v.raw);
 	if (!item_get(end, BYTES_LIT("Status"), &v))
-		item_build_name(out, BYTES_LIT("Status")), item_build_s(out, BYTES_LIT("IN_PROGRESS"));
+		attr_put_str(out, "Status", "IN_PROGRESS");
 	item_build_close(out);
 }
 
@@ -167,7 +168,7 @@ static void read_progress(struct archive *a, const char *dir, struct item_build 
 	    get_head(a, dir, last + strlen(dir) + 1, &raw, &head) == 0 && item_get(head, BYTES_LIT("Read"), &v))
 		for (size_t i = 0; i < ARRAY_LEN(told); i++)
 			if (item_get(head, bytes_str(told[i]), &v))
-				item_build_name(b, bytes_str(told[i])), item_build_raw(b, v.raw);
+				attr_put_raw(b, told[i], v.raw);
 	buf_fini(&raw);
 	free(last);
 	free(prefix);
@@ -434,16 +435,15 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 
 	if (exit == DDB_EXIT_UNAVAILABLE || exit == DDB_EXIT_BUSY || exit == DDB_EXIT_INCOMPLETE)
 		return exit;
-	object_put_u64(more, "Ended", clock_wall_us() / 1000);
-	item_build_name(more, BYTES_LIT("Status")), item_build_s(more, bytes_str(worked ? "COMPLETED" : "FAILED"));
+	attr_put_u64(more, "Ended", clock_wall_us() / 1000);
+	attr_put_str(more, "Status", worked ? "COMPLETED" : "FAILED");
 	if (!worked) {
-		item_build_name(more, BYTES_LIT("FailureCode")),
-			item_build_s(more, bytes_str(r->code[0] != '\0' ? r->code : "InternalError"));
-		item_build_name(more, BYTES_LIT("FailureMessage"));
-		item_build_s(more, r->why.n > 0 ? buf_view(&r->why)
-		                                : bytes_str(said[0] != '\0'   ? said
-		                                            : meaning != NULL ? meaning
-		                                                              : "unknown"));
+		attr_put_str(more, "FailureCode", r->code[0] != '\0' ? r->code : "InternalError");
+		attr_put_s(more, "FailureMessage",
+		           r->why.n > 0 ? buf_view(&r->why)
+		                        : bytes_str(said[0] != '\0'   ? said
+		                                    : meaning != NULL ? meaning
+		                                                      : "unknown"));
 	}
 	item_build_close(more);
 	code = put_head(r->a, r->dir, DONE, more);

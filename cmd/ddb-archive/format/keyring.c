@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "data/attr.h"
 #include "format/object.h"
 
 #define GETS_MAX 5 /* a writer may replace the object between the listing and the get */
@@ -84,9 +85,9 @@ static void make_object(const struct archive *a, struct access_set *set, struct 
 		buf_lenbytes(&records, e->item);
 	item_build_init(&head);
 	item_build_item(&head);
-	object_put_u64(&head, "Version", access_set_version(set));
-	object_put_u64(&head, "Records", access_set_count(set));
-	item_build_name(&head, BYTES_LIT("Fingerprint")), item_build_s(&head, access_set_fingerprint(set));
+	attr_put_u64(&head, "Version", access_set_version(set));
+	attr_put_u64(&head, "Records", access_set_count(set));
+	attr_put_s(&head, "Fingerprint", access_set_fingerprint(set));
 	object_put_str(&head, "Account", cluster_account(&a->cluster));
 	object_put_str(&head, "Region", a->cluster.region);
 	item_build_close(&head);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/timestamp.h"
+#include "data/attr.h"
 #include "format/job_state.h"
 #include "format/object.h"
 
@@ -31,10 +32,10 @@ int lost_range_record(struct archive *a, struct bytes table_name, const struct l
 	job_state_id(id);
 	item_build_init(&b);
 	item_build_item(&b);
-	object_put_u64(&b, "Table", l->table);
-	object_put_u64(&b, "Group", l->group);
-	object_put_u64(&b, "From", l->from);
-	object_put_u64(&b, "To", l->to);
+	attr_put_u64(&b, "Table", l->table);
+	attr_put_u64(&b, "Group", l->group);
+	attr_put_u64(&b, "From", l->from);
+	attr_put_u64(&b, "To", l->to);
 	item_build_name(&b, BYTES_LIT("Why")), item_build_b(&b, l->why);
 	item_build_close(&b);
 	code = job_state_create(a, KIND, id, &b);

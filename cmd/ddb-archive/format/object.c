@@ -5,6 +5,8 @@
 #include <openssl/evp.h>
 #include <string.h>
 
+#include "data/attr.h"
+
 #define MAGIC "ddb archive 1\n"
 #define MAGIC_BYTES (sizeof MAGIC - 1)
 #define LEVEL 4 /* of compression: 100 MB a second on one core */
@@ -127,16 +129,10 @@ struct bytes object_sum(struct bytes raw)
 	return (struct bytes){ raw.p + raw.n - OBJECT_SUM_BYTES, OBJECT_SUM_BYTES };
 }
 
-void object_put_u64(struct item_build *head, const char *name, uint64_t v)
-{
-	item_build_name(head, bytes_str(name));
-	item_build_u64(head, v);
-}
-
 void object_put_str(struct item_build *head, const char *name, const char *s)
 {
 	if (s != NULL)
-		item_build_name(head, bytes_str(name)), item_build_s(head, bytes_str(s));
+		attr_put_str(head, name, s);
 }
 
 uint64_t object_u64(struct bytes head, const char *name)

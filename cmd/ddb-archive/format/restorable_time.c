@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "format/object.h"
 
 #define NAME "%s/reach/%016" PRIx64
@@ -70,13 +71,13 @@ int restorable_time_put(struct archive *a, const struct restorable_time *r, size
 
 	item_build_init(&head);
 	item_build_item(&head);
-	item_build_name(&head, BYTES_LIT("Tables")), item_build_open(&head, ITEM_L);
+	attr_put_open(&head, "Tables", ITEM_L);
 	for (size_t i = 0; i < n; i++) {
 		item_build_open(&head, ITEM_M);
-		object_put_u64(&head, "Table", r[i].table);
-		object_put_u64(&head, "Time", r[i].time);
-		object_put_u64(&head, "Slots", r[i].slots);
-		item_build_name(&head, BYTES_LIT("Followed")), item_build_bool(&head, r[i].followed);
+		attr_put_u64(&head, "Table", r[i].table);
+		attr_put_u64(&head, "Time", r[i].time);
+		attr_put_u64(&head, "Slots", r[i].slots);
+		attr_put_bool(&head, "Followed", r[i].followed);
 		item_build_close(&head);
 	}
 	item_build_close(&head);

@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "format/backup.h"
 #include "format/object.h"
 #include "format/restorable_time.h"
@@ -160,13 +161,13 @@ int retention_save(struct archive *a, uint64_t table, uint64_t time, const struc
 
 	item_build_init(&head);
 	item_build_item(&head);
-	object_put_u64(&head, "Table", table);
-	item_build_name(&head, BYTES_LIT("Kept")), item_build_open(&head, ITEM_L);
+	attr_put_u64(&head, "Table", table);
+	attr_put_open(&head, "Kept", ITEM_L);
 	for (size_t i = 0; i < k->n; i++) {
 		item_build_open(&head, ITEM_M);
-		object_put_u64(&head, "Group", k->v[i].group);
-		object_put_u64(&head, "From", k->v[i].from);
-		object_put_u64(&head, "Next", k->v[i].next);
+		attr_put_u64(&head, "Group", k->v[i].group);
+		attr_put_u64(&head, "From", k->v[i].from);
+		attr_put_u64(&head, "Next", k->v[i].next);
 		item_build_close(&head);
 	}
 	item_build_close(&head);

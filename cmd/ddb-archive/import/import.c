@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "data/attr.h"
 #include "data/index.h"
 #include "format/object.h"
 #include "import/import_file.h"
@@ -121,7 +122,7 @@ static int open_table(struct import *m, struct item_build *end)
 
 	item_build_init(&change);
 	item_build_item(&change);
-	item_build_name(&change, BYTES_LIT("Restore")), item_build_null(&change);
+	attr_put_null(&change, "Restore");
 	item_build_close(&change);
 	if (is_ours(m)) {
 		result = ask_admin(m, "update", &change, &answer, &done);
@@ -166,15 +167,15 @@ static int put_step(struct import *m)
 
 	item_build_init(&b);
 	item_build_item(&b);
-	object_put_u64(&b, "Files", m->file);
-	object_put_u64(&b, "Records", m->records);
-	object_put_u64(&b, "Read", m->read);
-	object_put_u64(&b, "Items", m->read - m->errors);
-	object_put_u64(&b, "Errors", m->errors);
-	object_put_u64(&b, "Bytes", m->bytes);
-	object_put_u64(&b, "Over", m->over);
+	attr_put_u64(&b, "Files", m->file);
+	attr_put_u64(&b, "Records", m->records);
+	attr_put_u64(&b, "Read", m->read);
+	attr_put_u64(&b, "Items", m->read - m->errors);
+	attr_put_u64(&b, "Errors", m->errors);
+	attr_put_u64(&b, "Bytes", m->bytes);
+	attr_put_u64(&b, "Over", m->over);
 	if (m->first != NULL)
-		item_build_name(&b, BYTES_LIT("First")), item_build_s(&b, bytes_str(m->first));
+		attr_put_str(&b, "First", m->first);
 	item_build_close(&b);
 	code = job_state_step(m->r, &b);
 	item_build_fini(&b);
@@ -403,10 +404,10 @@ int import_run(struct job_state *r, const struct archive_options *o)
 		opened = open_table(&m, &end);
 		code = opened != 0 ? opened : code;
 	}
-	object_put_u64(&end, "Read", m.read);
-	object_put_u64(&end, "Items", m.read - m.errors);
-	object_put_u64(&end, "Errors", m.errors);
-	object_put_u64(&end, "Bytes", m.bytes);
+	attr_put_u64(&end, "Read", m.read);
+	attr_put_u64(&end, "Items", m.read - m.errors);
+	attr_put_u64(&end, "Errors", m.errors);
+	attr_put_u64(&end, "Bytes", m.bytes);
 	code = job_state_done(r, code, &end);
 	import_source_close(&m.from);
 	index_set_fini(&m.indexes);

@@ -1,5 +1,6 @@
 /* import_define: builds the definition of an imported table from a description in JSON. */
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/index.h"
 #include "data/namespace.h"
 #include "data/table.h"
@@ -30,12 +31,11 @@ static void put_throughput(struct item_build *b, struct bytes asked)
 		read = object_u64(v.body, "ReadCapacityUnits");
 		write = object_u64(v.body, "WriteCapacityUnits");
 	}
-	item_build_name(b, BYTES_LIT("BillingMode"));
-	item_build_s(b, bytes_str(read > 0 && write > 0 ? "PROVISIONED" : "PAY_PER_REQUEST"));
-	item_build_name(b, BYTES_LIT("ProvisionedThroughput")), item_build_open(b, ITEM_M);
-	object_put_u64(b, "ReadCapacityUnits", read);
-	object_put_u64(b, "WriteCapacityUnits", write);
-	object_put_u64(b, "NumberOfDecreasesToday", 0);
+	attr_put_str(b, "BillingMode", read > 0 && write > 0 ? "PROVISIONED" : "PAY_PER_REQUEST");
+	attr_put_open(b, "ProvisionedThroughput", ITEM_M);
+	attr_put_u64(b, "ReadCapacityUnits", read);
+	attr_put_u64(b, "WriteCapacityUnits", write);
+	attr_put_u64(b, "NumberOfDecreasesToday", 0);
 	item_build_close(b);
 }
 
@@ -51,11 +51,11 @@ static void build(struct item_build *b, struct bytes asked, bool known)
 	while (item_next_pair(&it, &name, &v))
 		if (is_kept(name))
 			item_build_name(b, name), item_build_raw(b, v.raw);
-	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, object_bytes(asked, "TableName"));
+	attr_put_s(b, "TableName", object_bytes(asked, "TableName"));
 	put_throughput(b, asked);
 	if (known) {
-		object_put_u64(b, "Id", 1), object_put_u64(b, "Version", 1), object_put_u64(b, "Schema", 1);
-		item_build_name(b, BYTES_LIT("TableStatus")), item_build_s(b, BYTES_LIT("ACTIVE"));
+		attr_put_u64(b, "Id", 1), attr_put_u64(b, "Version", 1), attr_put_u64(b, "Schema", 1);
+		attr_put_str(b, "TableStatus", "ACTIVE");
 	}
 	item_build_close(b);
 }

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cli/report.h"
+#include "data/attr.h"
 #include "data/table.h"
 #include "format/backup.h"
 #include "format/gap.h"
@@ -69,8 +70,8 @@ static int save_retention(struct prune *p)
 	if (code == 0 && p->plan.floor > p->plan.i->floor) {
 		item_build_init(&head);
 		item_build_item(&head);
-		object_put_u64(&head, "Table", p->plan.i->table);
-		object_put_u64(&head, "Time", p->plan.floor);
+		attr_put_u64(&head, "Table", p->plan.i->table);
+		attr_put_u64(&head, "Time", p->plan.floor);
 		item_build_close(&head);
 		object_make(&head, BYTES_NONE, &raw);
 		r = repo_put(p->a->repo, floor, buf_view(&raw));

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "data/attr.h"
 #include "format/object.h"
 #include "os/compat.h"
 #include "prune/steady.h"
@@ -16,10 +17,10 @@ static void save(const char *path, const struct steady *s, const char *boot, uin
 
 	item_build_init(&head);
 	item_build_item(&head);
-	object_put_u64(&head, "Time", s->time);
-	object_put_u64(&head, "Leap", s->leap);
-	object_put_u64(&head, "Waited", s->waited);
-	object_put_u64(&head, "Uptime", uptime);
+	attr_put_u64(&head, "Time", s->time);
+	attr_put_u64(&head, "Leap", s->leap);
+	attr_put_u64(&head, "Waited", s->waited);
+	attr_put_u64(&head, "Uptime", uptime);
 	item_build_name(&head, BYTES_LIT("Boot")), item_build_b(&head, bytes_str(boot));
 	item_build_close(&head);
 	object_make(&head, BYTES_NONE, &raw);

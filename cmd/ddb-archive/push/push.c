@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "data/attr.h"
 #include "data/lineage.h"
 #include "format/restorable_time.h"
 #include "pitr/pitr.h"
@@ -26,10 +27,10 @@
 
 static void put_partitions(const struct location *p, struct item_build *b)
 {
-	item_build_name(b, BYTES_LIT("Partitions")), item_build_open(b, ITEM_L);
+	attr_put_open(b, "Partitions", ITEM_L);
 	for (size_t i = 0; i < p->parts; i++) {
 		item_build_open(b, ITEM_M);
-		object_put_u64(b, "Group", p->part[i].group);
+		attr_put_u64(b, "Group", p->part[i].group);
 		item_build_name(b, BYTES_LIT("Low")), item_build_b(b, p->part[i].low);
 		item_build_name(b, BYTES_LIT("High")), item_build_b(b, p->part[i].high);
 		item_build_close(b);
@@ -61,9 +62,9 @@ static int put_definition(struct archive *a, struct push *p)
 
 	item_build_init(&head);
 	item_build_item(&head);
-	item_build_name(&head, BYTES_LIT("TableName")), item_build_s(&head, t->name);
+	attr_put_s(&head, "TableName", t->name);
 	item_build_name(&head, BYTES_LIT("Definition")), item_build_b(&head, t->definition);
-	object_put_u64(&head, "Table", t->id);
+	attr_put_u64(&head, "Table", t->id);
 	put_partitions(&p->location, &head);
 	item_build_close(&head);
 	object_make(&head, BYTES_NONE, &raw);
@@ -90,14 +91,14 @@ static int put_time(struct archive *a, struct push *p, const char *what, uint64_
 
 	item_build_init(&head);
 	item_build_item(&head);
-	object_put_u64(&head, "Table", p->location.table.id);
-	object_put_u64(&head, "Time", time);
-	item_build_name(&head, BYTES_LIT("Partitions")), item_build_open(&head, ITEM_L);
+	attr_put_u64(&head, "Table", p->location.table.id);
+	attr_put_u64(&head, "Time", time);
+	attr_put_open(&head, "Partitions", ITEM_L);
 	for (size_t i = 0; i < p->location.parts; i++) {
 		item_build_open(&head, ITEM_M);
-		object_put_u64(&head, "Group", p->chain[i].group);
-		object_put_u64(&head, "Next", p->chain[i].next);
-		object_put_u64(&head, "Snapshot", p->chain[i].snapshot);
+		attr_put_u64(&head, "Group", p->chain[i].group);
+		attr_put_u64(&head, "Next", p->chain[i].next);
+		attr_put_u64(&head, "Snapshot", p->chain[i].snapshot);
 		item_build_close(&head);
 	}
 	item_build_close(&head);

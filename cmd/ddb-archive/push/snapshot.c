@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "format/intent.h"
 #include "push/leader.h"
 
@@ -59,9 +60,9 @@ static int put_object(struct taking *t, const char *name, const struct item_buil
 /* Each object names its table, group and slot, so that verify detects one stored under a wrong name. */
 static void put_identity(const struct taking *t, struct item_build *head)
 {
-	object_put_u64(head, "Table", t->p->table.id);
-	object_put_u64(head, "Group", t->part->group);
-	object_put_u64(head, "Slot", t->slot);
+	attr_put_u64(head, "Table", t->p->table.id);
+	attr_put_u64(head, "Group", t->part->group);
+	attr_put_u64(head, "Slot", t->slot);
 }
 
 static int put_items(struct taking *t)
@@ -74,7 +75,7 @@ static int put_items(struct taking *t)
 	item_build_init(&head);
 	item_build_item(&head);
 	put_identity(t, &head);
-	object_put_u64(&head, "Number", t->parts);
+	attr_put_u64(&head, "Number", t->parts);
 	item_build_close(&head);
 	code = put_object(t, name, &head);
 	item_build_fini(&head);
@@ -171,14 +172,14 @@ static int put_end(struct taking *t, uint64_t *time)
 	item_build_init(&head);
 	item_build_item(&head);
 	put_identity(t, &head);
-	object_put_u64(&head, "Begins", t->begins);
+	attr_put_u64(&head, "Begins", t->begins);
 	item_build_name(&head, BYTES_LIT("Before")), item_build_b(&head, (struct bytes){ t->before, sizeof t->before });
-	object_put_u64(&head, "Number", t->number);
-	object_put_u64(&head, "Time", *time);
-	object_put_u64(&head, "Previous", t->previous);
-	object_put_u64(&head, "Parts", t->parts);
-	object_put_u64(&head, "Items", t->count);
-	object_put_u64(&head, "Bytes", t->bytes);
+	attr_put_u64(&head, "Number", t->number);
+	attr_put_u64(&head, "Time", *time);
+	attr_put_u64(&head, "Previous", t->previous);
+	attr_put_u64(&head, "Parts", t->parts);
+	attr_put_u64(&head, "Items", t->count);
+	attr_put_u64(&head, "Bytes", t->bytes);
 	item_build_close(&head);
 	code = put_object(t, "end", &head);
 	item_build_fini(&head);

@@ -9,6 +9,7 @@
 #include "base/wait.h"
 #include "calls/rpc_admin.h"
 #include "calls/rpc_relay.h"
+#include "data/attr.h"
 #include "data/global.h"
 #include "data/table_policy.h"
 
@@ -170,7 +171,7 @@ static void build_regional(struct item_build *b, struct bytes definition)
 	item_build_item(b);
 	for (size_t i = 0; i < ARRAY_LEN(regional); i++)
 		if (item_get(definition, bytes_str(regional[i]), &v))
-			item_build_name(b, bytes_str(regional[i])), item_build_raw(b, v.raw);
+			attr_put_raw(b, regional[i], v.raw);
 	item_build_close(b);
 }
 

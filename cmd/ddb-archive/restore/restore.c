@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "calls/rpc_admin.h"
+#include "data/attr.h"
 #include "format/ahead_range.h"
 #include "format/intent.h"
 #include "format/object.h"
@@ -69,8 +70,8 @@ static int open_or_delete(struct archive *a, const char *name, const struct tabl
 		return code != 0 ? code : DDB_EXIT_UNAVAILABLE;
 	item_build_init(&change);
 	item_build_item(&change);
-	item_build_name(&change, BYTES_LIT("Restore")), item_build_null(&change);
-	object_put_u64(&change, "Version", t->version);
+	attr_put_null(&change, "Restore");
+	attr_put_u64(&change, "Version", t->version);
 	if (code != 0)
 		item_build_name(&change, BYTES_LIT("Failure")), item_build_b(&change, bytes_str(why));
 	item_build_close(&change);

@@ -1,5 +1,6 @@
 #include "restore/restore_schema.h"
 
+#include "data/attr.h"
 #include "data/index.h"
 #include "data/table.h"
 #include "data/table_policy.h"
@@ -43,7 +44,7 @@ static void put_indexes(struct item_build *b, struct bytes list, bool global, bo
 			if (is_one_of(name, kept) || (whole && bytes_is(name, TABLE_INSIGHTS)))
 				item_build_name(b, name), item_build_raw(b, v.raw);
 		if (global)
-			item_build_name(b, BYTES_LIT("IndexStatus")), item_build_s(b, BYTES_LIT("ACTIVE"));
+			attr_put_str(b, "IndexStatus", "ACTIVE");
 		item_build_close(b);
 	}
 	item_build_close(b);
@@ -68,7 +69,7 @@ void restore_schema_copy(struct item_build *b, struct bytes definition, struct b
 
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, name);
+	attr_put_s(b, "TableName", name);
 	while (item_next_pair(&it, &attribute, &v)) {
 		bool global = bytes_is(attribute, "GlobalSecondaryIndexes") || bytes_is(attribute, "VectorIndexes");
 
@@ -94,7 +95,7 @@ static void begin_restore_attribute(struct item_build *b, struct bytes definitio
 	item_build_item(b);
 	while (item_next_pair(&it, &name, &v))
 		item_build_name(b, name), item_build_raw(b, v.raw);
-	item_build_name(b, BYTES_LIT("Restore")), item_build_open(b, ITEM_M);
+	attr_put_open(b, "Restore", ITEM_M);
 	if (by.n > 0)
 		item_build_name(b, BYTES_LIT("By")), item_build_b(b, by);
 }
@@ -102,7 +103,7 @@ static void begin_restore_attribute(struct item_build *b, struct bytes definitio
 void restore_schema_for_import(struct item_build *b, struct bytes definition, const char *id, struct bytes by)
 {
 	begin_restore_attribute(b, definition, by);
-	item_build_name(b, BYTES_LIT("Import")), item_build_s(b, bytes_str(id));
+	attr_put_str(b, "Import", id);
 	item_build_close(b);
 	item_build_close(b);
 }
@@ -110,15 +111,15 @@ void restore_schema_for_import(struct item_build *b, struct bytes definition, co
 void restore_schema_for_restore(struct item_build *b, struct bytes definition, const struct restore_schema_source *from)
 {
 	begin_restore_attribute(b, definition, from->by);
-	item_build_name(b, BYTES_LIT("Backup")), item_build_s(b, from->backup);
-	item_build_name(b, BYTES_LIT("Source")), item_build_s(b, from->table->name);
-	item_build_name(b, BYTES_LIT("SourceArn")), item_build_s(b, from->table->arn);
+	attr_put_s(b, "Backup", from->backup);
+	attr_put_s(b, "Source", from->table->name);
+	attr_put_s(b, "SourceArn", from->table->arn);
 	if (from->cluster != NULL)
-		item_build_name(b, BYTES_LIT("Cluster")), item_build_s(b, bytes_str(from->cluster));
-	object_put_u64(b, "Table", from->table->id);
-	object_put_u64(b, "Time", from->time);
+		attr_put_str(b, "Cluster", from->cluster);
+	attr_put_u64(b, "Table", from->table->id);
+	attr_put_u64(b, "Time", from->time);
 	if (from->exact)
-		object_put_u64(b, "Exact", 1);
+		attr_put_u64(b, "Exact", 1);
 	item_build_close(b);
 	item_build_close(b);
 }

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "catalog/attrs.h"
+#include "data/attr.h"
 
 #define PK "access"
 #define STATE_SK "state"
@@ -103,8 +104,8 @@ void records_write_state(struct aa *a, struct catalogue_write *w, const struct r
 
 	for (size_t i = 0; i < RECORDS_TOKENS_MAX && state->tokens[i] != 0; i++)
 		buf_u64(&tokens, state->tokens[i]);
-	attrs_put_u64(b, "version", state->version);
-	attrs_put_s(b, "fingerprint", bytes_str(state->fingerprint));
+	attr_put_u64(b, "version", state->version);
+	attr_put_str(b, "fingerprint", state->fingerprint);
 	item_build_name(b, BYTES_LIT("tokens")), item_build_b(b, buf_view(&tokens));
 	catalogue_put(a, w, NULL);
 	buf_fini(&tokens);

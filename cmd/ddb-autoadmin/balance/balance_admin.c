@@ -4,6 +4,7 @@
 
 #include "balance/rebalance.h"
 #include "catalog/changes.h"
+#include "data/attr.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "json/json.h"
@@ -14,8 +15,7 @@
 
 static void put_percent(struct json_write *w, const char *name, uint32_t pressure)
 {
-	json_write_name(w, name);
-	json_write_double(w, 100.0 * pressure / MSG_PRESSURE_FULL, 1);
+	json_put_double(w, name, 100.0 * pressure / MSG_PRESSURE_FULL, 1);
 }
 
 static void put_node_name(struct aa *a, struct json_write *w, const char *name, uint32_t incarnation)
@@ -23,20 +23,20 @@ static void put_node_name(struct aa *a, struct json_write *w, const char *name, 
 	const struct aa_node *n = nodes_find(a, incarnation);
 
 	if (n != NULL)
-		reply_put_str(w, name, n->name);
+		json_put_str(w, name, n->name);
 }
 
 static void put_node(struct json_write *w, const struct aa_node *n, const struct planner_node *planned)
 {
 	json_write_object(w);
-	reply_put_str(w, "node", n->name);
-	reply_put_str(w, "zone", n->zone);
+	json_put_str(w, "node", n->name);
+	json_put_str(w, "zone", n->zone);
 	if (planned->measured) {
 		put_percent(w, "pressure", planned->pressure_before);
 		put_percent(w, "planned", planned->pressure);
 	}
-	json_write_name(w, "replicas"), json_write_u64(w, planned->replicas);
-	json_write_name(w, "leads"), json_write_u64(w, planned->leads);
+	json_put_u64(w, "replicas", planned->replicas);
+	json_put_u64(w, "leads", planned->leads);
 	json_write_object_end(w);
 }
 
@@ -46,10 +46,10 @@ static void put_partition(struct aa *a, struct json_write *w, const struct surve
 	const struct aa_table *owner = of->t != NULL ? state_owner(a, of->t, &index) : NULL;
 
 	if (of->t != NULL)
-		json_write_name(w, "table"), json_write_string(w, (owner != NULL ? owner : of->t)->t.name);
+		json_put_string(w, "table", (owner != NULL ? owner : of->t)->t.name);
 	if (owner != NULL)
-		json_write_name(w, "index"), json_write_string(w, index->name);
-	json_write_name(w, "partition"), json_write_u64(w, of->p->group);
+		json_put_string(w, "index", index->name);
+	json_put_u64(w, "partition", of->p->group);
 }
 
 static void put_step(struct aa *a, struct json_write *w, const struct surveyed *of, const struct move *m,
@@ -67,15 +67,15 @@ static void put_step(struct aa *a, struct json_write *w, const struct surveyed *
 	struct buf why = { 0 };
 
 	json_write_object(w);
-	reply_put_str(w, "action", actions[m->action]);
+	json_put_str(w, "action", actions[m->action]);
 	put_partition(a, w, of);
 	put_node_name(a, w, "from", m->from);
 	put_node_name(a, w, "to", m->to);
-	json_write_name(w, "leads"), json_write_bool(w, m->leads);
-	reply_put_str(w, "reason", reasons[m->reason]);
+	json_put_bool(w, "leads", m->leads);
+	json_put_str(w, "reason", reasons[m->reason]);
 	moves_why(a, m, &why);
-	json_write_name(w, "why"), json_write_string(w, buf_view(&why));
-	reply_put_str(w, "state", state);
+	json_put_string(w, "why", buf_view(&why));
+	json_put_str(w, "state", state);
 	json_write_object_end(w);
 	buf_fini(&why);
 }
@@ -85,7 +85,7 @@ static void put_unsplit(struct aa *a, struct json_write *w, const struct survey 
 	struct msg_hot_group m;
 	struct buf why = { 0 };
 
-	json_write_name(w, "unsplit"), json_write_array(w);
+	json_put_array(w, "unsplit");
 	for (size_t i = 0; i < s->c.npartitions; i++) {
 		if (!survey_is_unsplit(s, i, &m))
 			continue;
@@ -94,7 +94,7 @@ static void put_unsplit(struct aa *a, struct json_write *w, const struct survey 
 		json_write_object(w);
 		put_partition(a, w, &s->of[i]);
 		put_percent(w, "heat", s->c.partition[i].leader_heat);
-		json_write_name(w, "why"), json_write_string(w, buf_view(&why));
+		json_put_string(w, "why", buf_view(&why));
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -106,13 +106,13 @@ static void write_plan(struct aa *a, const struct survey *s, struct buf *out)
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	json_write_name(&w, "enabled"), json_write_bool(&w, !a->rebalance->off);
+	json_put_bool(&w, "enabled", !a->rebalance->off);
 	put_percent(&w, "mean", s->c.mean);
-	json_write_name(&w, "nodes"), json_write_array(&w);
+	json_put_array(&w, "nodes");
 	for (size_t i = 0; i < s->c.nnodes; i++)
 		put_node(&w, a->nodes->v[i], &s->c.node[i]);
 	json_write_array_end(&w);
-	json_write_name(&w, "steps"), json_write_array(&w);
+	json_put_array(&w, "steps");
 	for (size_t i = 0; i < s->c.npartitions; i++) {
 		const struct moving *m = moves_of(a, s->of[i].p->group);
 
@@ -172,7 +172,7 @@ static bool build_switch(struct aa *a, void *arg, struct catalogue_write *w)
 	const struct switching *s = arg;
 	struct item_build *b = catalogue_row(a, "balance", BYTES_LIT("cluster"));
 
-	item_build_name(b, BYTES_LIT("state")), item_build_s(b, bytes_str(s->off ? "off" : "on"));
+	attr_put_str(b, "state", s->off ? "off" : "on");
 	catalogue_put(a, w, NULL);
 	return true;
 }

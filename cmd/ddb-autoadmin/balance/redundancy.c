@@ -160,13 +160,12 @@ void redundancy_write(struct aa *a, struct json_write *w)
 	c = update_trouble(a);
 	if (!is_trouble(&c))
 		explain_remark(a, &c, &remark);
-	json_write_name(w, "redundancy");
-	json_write_object(w);
-	json_write_name(w, "replicas"), json_write_u64(w, c.fewest);
-	json_write_name(w, "partitions"), json_write_u64(w, c.partitions);
-	json_write_name(w, "short"), json_write_u64(w, c.lacking + c.away);
+	json_put_object(w, "redundancy");
+	json_put_u64(w, "replicas", c.fewest);
+	json_put_u64(w, "partitions", c.partitions);
+	json_put_u64(w, "short", c.lacking + c.away);
 	if (remark.n > 0)
-		json_write_name(w, "remark"), json_write_string(w, buf_view(&remark));
+		json_put_string(w, "remark", buf_view(&remark));
 	json_write_object_end(w);
 	buf_fini(&remark);
 }

@@ -12,6 +12,7 @@
 #include "catalog/lease.h"
 #include "control/node_poll.h"
 #include "control/push.h"
+#include "data/attr.h"
 #include "data/lineage.h"
 #include "env/reply.h"
 #include "events/events.h"
@@ -159,7 +160,7 @@ static void answer_child(struct aa *a, uint64_t conn, uint64_t rid, uint64_t chi
 
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("Group")), item_build_u64(b, child);
+	attr_put_u64(b, "Group", child);
 	item_build_close(b);
 	reply_admin(a, conn, rid, RESULT_OK, text, item_build_view(b), more);
 }

@@ -52,26 +52,6 @@ bool attrs_is_among(struct bytes name, const char *const *names, size_t n)
 
 /* --- writing ------------------------------------------------------------------------------------------------------ */
 
-void attrs_put_s(struct item_build *b, const char *name, struct bytes s)
-{
-	item_build_name(b, bytes_str(name)), item_build_s(b, s);
-}
-
-void attrs_put_u64(struct item_build *b, const char *name, uint64_t v)
-{
-	item_build_name(b, bytes_str(name)), item_build_u64(b, v);
-}
-
-void attrs_put_bool(struct item_build *b, const char *name, bool v)
-{
-	item_build_name(b, bytes_str(name)), item_build_bool(b, v);
-}
-
-void attrs_put_null(struct item_build *b, const char *name)
-{
-	item_build_name(b, bytes_str(name)), item_build_null(b);
-}
-
 void attrs_put_time(struct item_build *b, const char *name, uint64_t ms)
 {
 	char text[32];
@@ -82,18 +62,13 @@ void attrs_put_time(struct item_build *b, const char *name, uint64_t ms)
 	item_build_name(b, bytes_str(name)), item_build_n(b, &seconds);
 }
 
-void attrs_open(struct item_build *b, const char *name, uint8_t tag)
-{
-	item_build_name(b, bytes_str(name)), item_build_open(b, tag);
-}
-
 void attrs_put_schema(struct item_build *b, const struct key_schema *key)
 {
-	attrs_open(b, "KeySchema", ITEM_L);
+	attr_put_open(b, "KeySchema", ITEM_L);
 	for (size_t i = 0; i < key->n; i++) {
 		item_build_open(b, ITEM_M);
-		attrs_put_s(b, "AttributeName", key->part[i].name);
-		attrs_put_s(b, "KeyType", bytes_str(i < key->hash_n ? "HASH" : "RANGE"));
+		attr_put_s(b, "AttributeName", key->part[i].name);
+		attr_put_str(b, "KeyType", i < key->hash_n ? "HASH" : "RANGE");
 		item_build_close(b);
 	}
 	item_build_close(b);
@@ -101,11 +76,11 @@ void attrs_put_schema(struct item_build *b, const struct key_schema *key)
 
 void attrs_put_types(struct item_build *b, const struct key_part *attributes, size_t n)
 {
-	attrs_open(b, "AttributeDefinitions", ITEM_L);
+	attr_put_open(b, "AttributeDefinitions", ITEM_L);
 	for (size_t i = 0; i < n; i++) {
 		item_build_open(b, ITEM_M);
-		attrs_put_s(b, "AttributeName", attributes[i].name);
-		attrs_put_s(b, "AttributeType", bytes_str(item_type_name(attributes[i].tag)));
+		attr_put_s(b, "AttributeName", attributes[i].name);
+		attr_put_str(b, "AttributeType", item_type_name(attributes[i].tag));
 		item_build_close(b);
 	}
 	item_build_close(b);
@@ -116,7 +91,7 @@ void attrs_copy(struct item_build *b, struct bytes item, const char *name)
 	struct value v;
 
 	if (item_get(item, bytes_str(name), &v))
-		item_build_name(b, bytes_str(name)), item_build_raw(b, v.raw);
+		attr_put_raw(b, name, v.raw);
 }
 
 void attrs_copy_all_but(struct item_build *b, struct bytes item, const char *const *but, size_t n)

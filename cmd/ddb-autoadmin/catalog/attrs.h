@@ -13,12 +13,7 @@ bool attrs_is(struct bytes item, const char *name, uint8_t tag);   /* ITEM_TRUE:
 bool attrs_same(struct bytes a, struct bytes b, const char *name); /* have two items the same value, or both none? */
 bool attrs_is_among(struct bytes name, const char *const *names, size_t n);
 
-void attrs_put_s(struct item_build *b, const char *name, struct bytes s);
-void attrs_put_u64(struct item_build *b, const char *name, uint64_t v);
-void attrs_put_bool(struct item_build *b, const char *name, bool v);
-void attrs_put_null(struct item_build *b, const char *name);
 void attrs_put_time(struct item_build *b, const char *name, uint64_t ms);  /* as seconds, with three decimals */
-void attrs_open(struct item_build *b, const char *name, uint8_t tag);      /* item_build_close ends it */
 void attrs_put_schema(struct item_build *b, const struct key_schema *key); /* KeySchema */
 void attrs_put_types(struct item_build *b, const struct key_part *attributes, size_t n); /* AttributeDefinitions */
 

@@ -4,6 +4,7 @@
 #include <sys/queue.h>
 
 #include "base/log.h"
+#include "data/attr.h"
 #include "data/catalogue.h"
 #include "expr/expr.h"
 #include "nodes/nodes.h"
@@ -253,8 +254,8 @@ struct item_build *catalogue_row(struct aa *a, const char *pk, struct bytes sk)
 
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("pk")), item_build_s(b, bytes_str(pk));
-	item_build_name(b, BYTES_LIT("sk")), item_build_s(b, sk);
+	attr_put_str(b, "pk", pk);
+	attr_put_s(b, "sk", sk);
 	return b;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "catalog/lease.h"
+#include "data/attr.h"
 #include "data/catalogue.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
@@ -45,10 +46,10 @@ static void put_counters(struct aa *a, struct catalogue_write *w, const struct a
 {
 	struct item_build *b = catalogue_row(a, "meta", BYTES_LIT("counters"));
 
-	item_build_name(b, BYTES_LIT("table")), item_build_u64(b, c->table);
-	item_build_name(b, BYTES_LIT("group")), item_build_u64(b, c->group);
-	item_build_name(b, BYTES_LIT("incarnation")), item_build_u64(b, c->incarnation);
-	item_build_name(b, BYTES_LIT("version")), item_build_u64(b, c->version);
+	attr_put_u64(b, "table", c->table);
+	attr_put_u64(b, "group", c->group);
+	attr_put_u64(b, "incarnation", c->incarnation);
+	attr_put_u64(b, "version", c->version);
 	catalogue_put(a, w, NULL);
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "catalog/changes.h"
+#include "data/attr.h"
 #include "nodes/nodes.h"
 
 void node_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_node *n, bool retired)
@@ -12,16 +13,16 @@ void node_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_node
 
 	snprintf(sk, sizeof sk, "%010u", n->incarnation);
 	b = catalogue_row(a, "node", bytes_str(sk));
-	item_build_name(b, BYTES_LIT("number")), item_build_u64(b, n->number);
-	item_build_name(b, BYTES_LIT("name")), item_build_s(b, bytes_str(n->name));
-	item_build_name(b, BYTES_LIT("zone")), item_build_s(b, bytes_str(n->zone));
-	item_build_name(b, BYTES_LIT("addr")), item_build_s(b, bytes_str(n->addr));
-	item_build_name(b, BYTES_LIT("attempt")), item_build_u64(b, n->attempt);
-	item_build_name(b, BYTES_LIT("retired")), item_build_bool(b, retired);
+	attr_put_u64(b, "number", n->number);
+	attr_put_str(b, "name", n->name);
+	attr_put_str(b, "zone", n->zone);
+	attr_put_str(b, "addr", n->addr);
+	attr_put_u64(b, "attempt", n->attempt);
+	attr_put_bool(b, "retired", retired);
 	if (n->wanted != NODE_ACTIVE)
-		item_build_name(b, BYTES_LIT("wanted")), item_build_s(b, bytes_str(nodes_wanted_name(n->wanted)));
+		attr_put_str(b, "wanted", nodes_wanted_name(n->wanted));
 	if (n->forced)
-		item_build_name(b, BYTES_LIT("forced")), item_build_bool(b, true);
+		attr_put_bool(b, "forced", true);
 	catalogue_put(a, w, NULL);
 }
 

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "data/attr.h"
+
 struct aa_split **split_rows_find(struct aa_split **at, uint64_t child)
 {
 	while (*at != NULL && (*at)->child != child)
@@ -51,10 +53,10 @@ void split_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_spl
 
 	sort_key(s->child, sk);
 	b = catalogue_row(a, "split", bytes_str(sk));
-	item_build_name(b, BYTES_LIT("table")), item_build_s(b, s->name);
-	item_build_name(b, BYTES_LIT("id")), item_build_u64(b, s->table);
-	item_build_name(b, BYTES_LIT("group")), item_build_u64(b, s->group);
-	item_build_name(b, BYTES_LIT("token")), item_build_u64(b, s->token);
+	attr_put_s(b, "table", s->name);
+	attr_put_u64(b, "id", s->table);
+	attr_put_u64(b, "group", s->group);
+	attr_put_u64(b, "token", s->token);
 	if (s->key.n > 0)
 		item_build_name(b, BYTES_LIT("key")), item_build_b(b, s->key);
 	catalogue_put(a, w, NULL);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "catalog/changes.h"
 #include "catalog/lease.h"
+#include "data/attr.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "nodes/nodes.h"
@@ -16,8 +17,8 @@ static void put_level_row(struct aa *a, struct catalogue_write *w, unsigned leve
 {
 	struct item_build *b = catalogue_row(a, "level", BYTES_LIT("cluster"));
 
-	item_build_name(b, BYTES_LIT("level")), item_build_u64(b, level);
-	item_build_name(b, BYTES_LIT("born")), item_build_u64(b, born);
+	attr_put_u64(b, "level", level);
+	attr_put_u64(b, "born", born);
 	catalogue_put(a, w, NULL);
 }
 

@@ -1,7 +1,5 @@
 #include "env/reply.h"
 
-#include "json/json.h"
-
 static void send_reply(struct aa *a, uint64_t conn, uint64_t rid, unsigned type, struct buf *message)
 {
 	if (conn != 0 && !a->stopping)
@@ -33,12 +31,6 @@ void reply_refusal(struct aa *a, uint64_t conn, uint64_t rid, enum result r, str
 void reply_ok(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body)
 {
 	reply_admin(a, conn, rid, RESULT_OK, NULL, body, false);
-}
-
-void reply_put_str(struct json_write *w, const char *name, const char *v)
-{
-	json_write_name(w, name);
-	json_write_str(w, v);
 }
 
 void reply_join(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text, uint32_t incarnation)

@@ -5,16 +5,12 @@
 #include "env/aa.h"
 #include "proto/result.h"
 
-struct json_write;
-
 /* Answer MSG_admin.  text: for people, or NULL.  more: the client should ask again for the rest. */
 void reply_admin(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text, struct bytes body,
                  bool more);
 void reply_result(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text); /* without a body */
 void reply_refusal(struct aa *a, uint64_t conn, uint64_t rid, enum result r, struct buf *why); /* ends why with a 0 */
 void reply_ok(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body);
-
-void reply_put_str(struct json_write *w, const char *name, const char *v); /* a member of an answer in JSON */
 
 /* Answer MSG_join. */
 void reply_join(struct aa *a, uint64_t conn, uint64_t rid, enum result r, const char *text, uint32_t incarnation);

@@ -11,6 +11,7 @@
 #include "catalog/catalogue.h"
 #include "catalog/lease.h"
 #include "catalog/state.h"
+#include "data/attr.h"
 #include "env/reply.h"
 #include "json/json.h"
 
@@ -221,14 +222,13 @@ static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
 	put_named(w, &text);
 	buf_str(&text, w->behind);
 	json_write_object(&j);
-	json_write_name(&j, "time"), json_write_string(&j, buf_view(&when));
-	json_write_name(&j, "number"), json_write_u64(&j, number);
-	json_write_name(&j, "kind"), json_write_str(&j, w->kind);
+	json_put_string(&j, "time", buf_view(&when));
+	json_put_u64(&j, "number", number);
+	json_put_str(&j, "kind", w->kind);
 	if (w->node != NULL)
-		json_write_name(&j, "node"), json_write_str(&j, w->node);
+		json_put_str(&j, "node", w->node);
 	if (w->of != EVENTS_OF_NOTHING) {
-		json_write_name(&j, w->of == EVENTS_OF_TABLES ? "tables" : "partitions");
-		json_write_array(&j);
+		json_put_array(&j, w->of == EVENTS_OF_TABLES ? "tables" : "partitions");
 		for (size_t i = 0; i < w->n && i < NAMED_MAX; i++)
 			if (w->of == EVENTS_OF_TABLES)
 				json_write_str(&j, w->named[i]);
@@ -236,11 +236,11 @@ static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
 				json_write_number(&j, bytes_str(w->named[i]));
 		json_write_array_end(&j);
 	}
-	json_write_name(&j, "text"), json_write_string(&j, buf_view(&text));
+	json_put_string(&j, "text", buf_view(&text));
 	if (w->lost != NULL)
-		json_write_name(&j, "lost"), json_write_str(&j, w->lost);
+		json_put_str(&j, "lost", w->lost);
 	if (w->by != NULL)
-		json_write_name(&j, "by"), json_write_str(&j, w->by);
+		json_put_str(&j, "by", w->by);
 	json_write_object_end(&j);
 	buf_fini(&text);
 	buf_fini(&when);
@@ -277,8 +277,8 @@ static void put_event_row(struct aa *a, struct catalogue_write *w, uint64_t numb
 
 	snprintf(sk, sizeof sk, "%04u", (unsigned)(number % EVENTS_MAX));
 	b = catalogue_row(a, "event", bytes_str(sk));
-	item_build_name(b, BYTES_LIT("number")), item_build_u64(b, number);
-	item_build_name(b, BYTES_LIT("event")), item_build_s(b, line);
+	attr_put_u64(b, "number", number);
+	attr_put_s(b, "event", line);
 	catalogue_put(a, w, NULL);
 }
 

@@ -169,14 +169,12 @@ static bool disk_hangs(const struct aa_node *n)
 
 static void put_trouble(struct json_write *w, size_t *n, const char *kind, const char *source, const char *text)
 {
-	if ((*n)++ == 0) {
-		json_write_name(w, "troubles");
-		json_write_array(w);
-	}
+	if ((*n)++ == 0)
+		json_put_array(w, "troubles");
 	json_write_object(w);
-	json_write_name(w, "kind"), json_write_str(w, kind);
-	json_write_name(w, "source"), json_write_str(w, source);
-	json_write_name(w, "text"), json_write_str(w, text);
+	json_put_str(w, "kind", kind);
+	json_put_str(w, "source", source);
+	json_put_str(w, "text", text);
 	json_write_object_end(w);
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "catalog/attrs.h"
+#include "data/attr.h"
 #include "global/members.h"
 #include "global/settings_change.h"
 
@@ -80,7 +81,7 @@ void offer_define(const struct offer *o, struct bytes region, uint64_t wall_ms, 
 	ours.last = false;
 	settings_of_shared(&settings, &o->shared, o->t.definition, region);
 	item_build_item(b);
-	attrs_put_s(b, "TableName", o->t.name);
+	attr_put_s(b, "TableName", o->t.name);
 	settings_change_first(b, o->t.definition, &settings, region, wall_ms);
 	settings_change_stream(b, BYTES_NONE, o->view, wall_ms);
 	if (global_is(&o->global) && global_is(&ours)) {

@@ -1,6 +1,7 @@
 #include "global/overrides.h"
 
 #include "catalog/attrs.h"
+#include "data/attr.h"
 
 /* --- requests ----------------------------------------------------------------------------------------------------- */
 
@@ -73,13 +74,13 @@ static void describe_reads(struct item_build *b, const struct settings_part *the
 	struct num none;
 
 	if (units != ours->value[SHARED_READ].number) {
-		attrs_open(b, "ProvisionedThroughputOverride", ITEM_M);
-		attrs_put_u64(b, "ReadCapacityUnits", units);
+		attr_put_open(b, "ProvisionedThroughputOverride", ITEM_M);
+		attr_put_u64(b, "ReadCapacityUnits", units);
 		item_build_close(b);
 	}
 	if (limit == ours->value[SHARED_MAX_READ].number)
 		return;
-	attrs_open(b, "OnDemandThroughputOverride", ITEM_M);
+	attr_put_open(b, "OnDemandThroughputOverride", ITEM_M);
 	item_build_name(b, BYTES_LIT("MaxReadRequestUnits"));
 	if (limit > 0)
 		item_build_u64(b, limit);
@@ -102,22 +103,22 @@ static void describe_settings(struct item_build *b, const struct settings *their
 
 	describe_reads(b, &theirs->part[0], &ours->part[0]);
 	if (settings_has_own_key(theirs))
-		attrs_put_s(b, "KMSMasterKeyId", theirs->part[0].value[SHARED_KEY].text);
+		attr_put_s(b, "KMSMasterKeyId", theirs->part[0].value[SHARED_KEY].text);
 	if (!bytes_eq(class_of(theirs), class_of(ours))) {
-		attrs_open(b, "ReplicaTableClassSummary", ITEM_M);
-		attrs_put_s(b, "TableClass", class_of(theirs));
+		attr_put_open(b, "ReplicaTableClassSummary", ITEM_M);
+		attr_put_s(b, "TableClass", class_of(theirs));
 		item_build_close(b);
 	}
 	for (size_t i = 1; i < theirs->n; i++)
 		any |= theirs->part[i].shape.dimensions == 0;
 	if (!any)
 		return;
-	attrs_open(b, "GlobalSecondaryIndexes", ITEM_L);
+	attr_put_open(b, "GlobalSecondaryIndexes", ITEM_L);
 	for (size_t i = 1; i < theirs->n; i++) {
 		if (theirs->part[i].shape.dimensions > 0)
 			continue;
 		item_build_open(b, ITEM_M);
-		attrs_put_s(b, "IndexName", theirs->part[i].index);
+		attr_put_s(b, "IndexName", theirs->part[i].index);
 		describe_reads(b, &theirs->part[i], &ours->part[i]);
 		item_build_close(b);
 	}
@@ -131,18 +132,18 @@ void overrides_describe(struct item_build *b, struct bytes definition, const str
 
 	shared_init(&shared, definition);
 	settings_of_shared(&ours, &shared, definition, g->region);
-	attrs_put_s(b, "GlobalTableVersion", BYTES_LIT("2019.11.21"));
-	attrs_put_s(b, "GlobalTableSettingsReplicationMode", BYTES_LIT("ENABLED_WITH_OVERRIDES"));
+	attr_put_str(b, "GlobalTableVersion", "2019.11.21");
+	attr_put_str(b, "GlobalTableSettingsReplicationMode", "ENABLED_WITH_OVERRIDES");
 	if (!attrs_has(definition, "DisassociationProtectionEnabled"))
-		attrs_put_bool(b, "DisassociationProtectionEnabled", true);
-	attrs_open(b, "Replicas", ITEM_L);
+		attr_put_bool(b, "DisassociationProtectionEnabled", true);
+	attr_put_open(b, "Replicas", ITEM_L);
 	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {
 		if (!global_is_peer(g, m))
 			continue;
 		item_build_open(b, ITEM_M);
-		attrs_put_s(b, "RegionName", m->region);
-		attrs_put_s(b, "ReplicaStatus",
-		            bytes_str(global_state_name(m->state == GLOBAL_DETACHING ? GLOBAL_DELETING : m->state)));
+		attr_put_s(b, "RegionName", m->region);
+		attr_put_str(b, "ReplicaStatus",
+		             global_state_name(m->state == GLOBAL_DETACHING ? GLOBAL_DELETING : m->state));
 		settings_of_shared(&theirs, &shared, definition, m->region);
 		describe_settings(b, &theirs, &ours);
 		item_build_close(b);

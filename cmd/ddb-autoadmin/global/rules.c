@@ -1,6 +1,7 @@
 #include "global/rules.h"
 
 #include "catalog/attrs.h"
+#include "data/attr.h"
 #include "global/members.h"
 #include "global/overrides.h"
 #include "global/settings_change.h"
@@ -83,8 +84,8 @@ static void end_membership(const struct rules_case *c, struct rules_verdict *v)
 		members_advance(&v->global, c->region, GLOBAL_GONE);
 	if (was == GLOBAL_CREATING || was == GLOBAL_DROPPED)
 		delete_unless_protected(c, v);
-	attrs_put_null(&v->item, SHARED_ATTRIBUTE);
-	attrs_put_null(&v->item, RULES_PROTECTION);
+	attr_put_null(&v->item, SHARED_ATTRIBUTE);
+	attr_put_null(&v->item, RULES_PROTECTION);
 }
 
 /* Turns v->global into the effect, and v->shared if it is not empty. */

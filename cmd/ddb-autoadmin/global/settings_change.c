@@ -26,7 +26,7 @@ static bool differs(const struct changing *c, enum shared_kind kind)
 static void put_absent(const struct changing *c, const char *name)
 {
 	if (attrs_has(c->old, name))
-		attrs_put_null(c->b, name);
+		attr_put_null(c->b, name);
 }
 
 /* --- capacity ----------------------------------------------------------------------------------------------------- */
@@ -35,10 +35,10 @@ static void put_absent(const struct changing *c, const char *name)
 static void put_figures(struct item_build *b, const char *name, const char *const names[2],
                         const struct shared_value *v)
 {
-	attrs_open(b, name, ITEM_M);
+	attr_put_open(b, name, ITEM_M);
 	for (size_t i = 0; i < 2; i++)
 		if (v[i].number > 0)
-			attrs_put_u64(b, names[i], v[i].number);
+			attr_put_u64(b, names[i], v[i].number);
 	item_build_close(b);
 }
 
@@ -57,10 +57,10 @@ static void put_capacity(const struct changing *c, struct bytes old, const struc
 
 	if (c->wanted->part[0].value[SHARED_ON_DEMAND].number)
 		unasked = (struct warm){ WARM_READ_DEFAULT, WARM_WRITE_DEFAULT };
-	attrs_open(c->b, "ProvisionedThroughput", ITEM_M);
+	attr_put_open(c->b, "ProvisionedThroughput", ITEM_M);
 	attrs_copy_all_but(c->b, attrs_body(old, "ProvisionedThroughput", ITEM_M), units, ARRAY_LEN(units));
-	attrs_put_u64(c->b, units[0], v[SHARED_READ].number);
-	attrs_put_u64(c->b, units[1], v[SHARED_WRITE].number);
+	attr_put_u64(c->b, units[0], v[SHARED_READ].number);
+	attr_put_u64(c->b, units[1], v[SHARED_WRITE].number);
 	item_build_close(c->b);
 	if (has_limits(v))
 		put_figures(c->b, "OnDemandThroughput", limits, &v[SHARED_MAX_READ]);
@@ -76,13 +76,13 @@ static void put_billing(const struct changing *c, bool on_demand)
 	static const char since[] = "LastUpdateToPayPerRequestDateTime";
 	struct value created;
 
-	attrs_put_s(c->b, "BillingMode", bytes_str(on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
+	attr_put_str(c->b, "BillingMode", on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
 	if (!item_get(c->old, BYTES_LIT("CreationDateTime"), &created))
 		return;
 	if (on_demand)
 		attrs_put_time(c->b, since, c->wall_ms);
 	else if (!attrs_has(c->old, since))
-		item_build_name(c->b, bytes_str(since)), item_build_raw(c->b, created.raw);
+		attr_put_raw(c->b, since, created.raw);
 }
 
 static void put_ttl(const struct changing *c, struct bytes attribute)
@@ -91,9 +91,9 @@ static void put_ttl(const struct changing *c, struct bytes attribute)
 		put_absent(c, "TimeToLive");
 		return;
 	}
-	attrs_open(c->b, "TimeToLive", ITEM_M);
-	attrs_put_s(c->b, "AttributeName", attribute);
-	attrs_put_bool(c->b, "Enabled", true);
+	attr_put_open(c->b, "TimeToLive", ITEM_M);
+	attr_put_s(c->b, "AttributeName", attribute);
+	attr_put_bool(c->b, "Enabled", true);
 	item_build_close(c->b);
 }
 
@@ -103,7 +103,7 @@ static void put_class(const struct changing *c, struct bytes class)
 		put_absent(c, "TableClass");
 		return;
 	}
-	attrs_put_s(c->b, "TableClass", class);
+	attr_put_s(c->b, "TableClass", class);
 	if (c->old.n > 0)
 		attrs_put_time(c->b, "TableClassDateTime", c->wall_ms);
 }
@@ -120,10 +120,10 @@ static void put_encryption(const struct changing *c, const struct shared_value *
 		buf_bytes(&arn, v[SHARED_KEY].text);
 	else
 		settings_key_arn(c->wanted, &arn, BYTES_NONE, c->region);
-	attrs_open(c->b, "SSEDescription", ITEM_M);
-	attrs_put_s(c->b, "Status", BYTES_LIT("ENABLED"));
-	attrs_put_s(c->b, "SSEType", BYTES_LIT("KMS"));
-	attrs_put_s(c->b, "KMSMasterKeyArn", buf_view(&arn));
+	attr_put_open(c->b, "SSEDescription", ITEM_M);
+	attr_put_str(c->b, "Status", "ENABLED");
+	attr_put_str(c->b, "SSEType", "KMS");
+	attr_put_s(c->b, "KMSMasterKeyArn", buf_view(&arn));
 	item_build_close(c->b);
 	buf_fini(&arn);
 }
@@ -198,7 +198,7 @@ static void put_old_index(const struct changing *c, struct bytes entry)
 			put_capacity(c, entry, wanted->value);
 	} else {
 		attrs_copy_all_but(c->b, entry, status, ARRAY_LEN(status));
-		attrs_put_s(c->b, "IndexStatus", BYTES_LIT("DELETING"));
+		attr_put_str(c->b, "IndexStatus", "DELETING");
 	}
 	item_build_close(c->b);
 }
@@ -214,7 +214,7 @@ static void put_list(const struct changing *c, bool vectors, const struct settin
 		any |= (new[i].shape.dimensions > 0) == vectors;
 	if (!any)
 		return;
-	attrs_open(c->b, name, ITEM_L);
+	attr_put_open(c->b, name, ITEM_L);
 	while (item_next_value(&it, &entry))
 		put_old_index(c, entry.body);
 	for (const struct settings_part *p = new; n > 0; p++, n--) {
@@ -296,7 +296,7 @@ static void put_local_indexes(struct item_build *b, struct bytes source)
 
 	if (it.left == 0)
 		return;
-	attrs_open(b, "LocalSecondaryIndexes", ITEM_L);
+	attr_put_open(b, "LocalSecondaryIndexes", ITEM_L);
 	while (item_next_value(&it, &entry)) {
 		shape_of_entry(&shape, entry.body, source);
 		item_build_open(b, ITEM_M);
@@ -332,10 +332,10 @@ void settings_change_stream(struct item_build *b, struct bytes definition, struc
 		wall_ms = us / 1000 + 1;
 	timestamp_print(&label, wall_ms * 1000);
 	label.n -= sizeof "000Z" - 1;
-	attrs_put_s(b, "LatestStreamLabel", buf_view(&label));
-	attrs_open(b, "StreamSpecification", ITEM_M);
-	attrs_put_bool(b, "StreamEnabled", true);
-	attrs_put_s(b, "StreamViewType", view);
+	attr_put_s(b, "LatestStreamLabel", buf_view(&label));
+	attr_put_open(b, "StreamSpecification", ITEM_M);
+	attr_put_bool(b, "StreamEnabled", true);
+	attr_put_s(b, "StreamViewType", view);
 	item_build_close(b);
 	buf_fini(&label);
 }

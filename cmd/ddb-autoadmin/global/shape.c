@@ -97,7 +97,7 @@ static void put_shape(struct item_build *b, const struct shape *s)
 		attrs_put_schema(b, &s->key);
 	for (size_t i = 0; i < ARRAY_LEN(vector_members); i++)
 		attrs_copy(b, s->entry, vector_members[i]);
-	attrs_open(b, "Projection", ITEM_M);
+	attr_put_open(b, "Projection", ITEM_M);
 	attrs_copy_all_but(b, s->projection, NULL, 0);
 	item_build_close(b);
 }
@@ -114,7 +114,7 @@ void shape_build_item(struct item_build *b, const struct shape *s)
 
 void shape_put_entry(struct item_build *b, struct bytes name, const struct shape *s)
 {
-	attrs_put_s(b, "IndexName", name);
+	attr_put_s(b, "IndexName", name);
 	put_shape(b, s);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "catalog/attrs.h"
+#include "data/attr.h"
 #include "data/global.h"
 #include "data/table.h"
 #include "global/shape.h"
@@ -297,7 +298,7 @@ static void put_setting(struct item_build *b, const struct shared_setting *x)
 
 void shared_put(struct item_build *b, const struct shared *s)
 {
-	attrs_open(b, SHARED_ATTRIBUTE, ITEM_M);
+	attr_put_open(b, SHARED_ATTRIBUTE, ITEM_M);
 	for (size_t i = 0; i < s->n; i++)
 		put_setting(b, &s->v[i]);
 	item_build_close(b);

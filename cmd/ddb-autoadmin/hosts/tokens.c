@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "catalog/attrs.h"
 #include "catalog/changes.h"
+#include "data/attr.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "hosts/hosts.h"
@@ -43,11 +44,11 @@ void tokens_put(struct aa *a, struct catalogue_write *w, const struct token *t)
 	struct item_build *b = catalogue_row(a, "token", bytes_str(t->id));
 
 	item_build_name(b, BYTES_LIT("verifier")), item_build_b(b, (struct bytes){ t->verifier, sizeof t->verifier });
-	attrs_put_u64(b, "uses", t->uses);
-	attrs_put_u64(b, "used", t->used);
-	attrs_put_u64(b, "removals", t->removals);
-	attrs_put_u64(b, "expires_ms", t->expires_ms);
-	attrs_put_bool(b, "revoked", t->revoked);
+	attr_put_u64(b, "uses", t->uses);
+	attr_put_u64(b, "used", t->used);
+	attr_put_u64(b, "removals", t->removals);
+	attr_put_u64(b, "expires_ms", t->expires_ms);
+	attr_put_bool(b, "revoked", t->revoked);
 	catalogue_put(a, w, NULL);
 }
 

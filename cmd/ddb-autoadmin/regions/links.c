@@ -297,26 +297,24 @@ void links_write(const struct aa *a, struct json_write *w, bool relayed)
 
 	if (a->state->globals == NULL)
 		return;
-	json_write_name(w, "relay"), json_write_bool(w, relayed);
-	json_write_name(w, "links"), json_write_array(w);
+	json_put_bool(w, "relay", relayed);
+	json_put_array(w, "links");
 	for (x.all = true; next_link(&x);) {
 		json_write_object(w);
-		json_write_name(w, "table"), json_write_string(w, x.t->t.name);
-		json_write_name(w, "from"), json_write_string(w, x.link.region);
-		json_write_name(w, "state"),
-			json_write_str(w, relayed && !x.reported ? "unknown" : states[x.link.state]);
+		json_put_string(w, "table", x.t->t.name);
+		json_put_string(w, "from", x.link.region);
+		json_put_str(w, "state", relayed && !x.reported ? "unknown" : states[x.link.state]);
 		json_write_name(w, "lag_ms");
 		if (x.reported)
 			json_write_u64(w, x.link.lag_ms);
 		else
 			json_write_null(w);
 		if (x.link.state == MSG_LINK_FILLING)
-			json_write_name(w, "percent"), json_write_u64(w, x.link.percent);
+			json_put_u64(w, "percent", x.link.percent);
 		if (x.link.state == MSG_LINK_FAILING)
-			json_write_name(w, "error"), json_write_string(w, x.link.text);
+			json_put_string(w, "error", x.link.text);
 		if (x.link.percent == MSG_LINK_SILENT || x.link.percent == MSG_LINK_EARLIER)
-			json_write_name(w, x.link.percent == MSG_LINK_SILENT ? "silent" : "earlier"),
-				json_write_bool(w, true);
+			json_put_bool(w, x.link.percent == MSG_LINK_SILENT ? "silent" : "earlier", true);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);

@@ -6,6 +6,7 @@
 #include "catalog/changes.h"
 #include "catalog/lease.h"
 #include "catalog/state.h"
+#include "data/attr.h"
 #include "env/reply.h"
 #include "regions/links.h"
 #include "regions/progress.h"
@@ -83,8 +84,8 @@ static void put_lease(struct aa *a, struct catalogue_write *w, uint64_t epoch, u
 {
 	struct item_build *b = catalogue_row(a, "relay", BYTES_LIT("lease"));
 
-	attrs_put_u64(b, "epoch", epoch);
-	attrs_put_u64(b, "holder", holder);
+	attr_put_u64(b, "epoch", epoch);
+	attr_put_u64(b, "holder", holder);
 	catalogue_put(a, w, NULL);
 }
 

@@ -7,6 +7,7 @@
 #include "catalog/split_rows.h"
 #include "control/level.h"
 #include "control/push.h"
+#include "data/attr.h"
 #include "data/table_policy.h"
 #include "env/reply.h"
 #include "tables/tables.h"
@@ -46,11 +47,11 @@ void deleted_put(struct aa *a, struct catalogue_write *w, const struct aa_table 
 	item_build_item(b);
 	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
 		if (item_get(t->t.definition, bytes_str(kept[i]), &v))
-			item_build_name(b, bytes_str(kept[i])), item_build_raw(b, v.raw);
-	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, bytes_str(name));
-	item_build_name(b, BYTES_LIT("DeletedTable")), item_build_s(b, t->t.name);
-	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, a->changes->next.version);
-	item_build_name(b, BYTES_LIT("IndexVersion")), item_build_u64(b, a->changes->next.version);
+			attr_put_raw(b, kept[i], v.raw);
+	attr_put_str(b, "TableName", name);
+	attr_put_s(b, "DeletedTable", t->t.name);
+	attr_put_u64(b, "Version", a->changes->next.version);
+	attr_put_u64(b, "IndexVersion", a->changes->next.version);
 	tables_stream_list(b, ITEM_EMPTY, t->t.definition, a->level->current, aa_wall_ms(a));
 	ok = item_build_close(b) && item_build_ok(b) && table_init(rest, item_build_view(b));
 	assert(ok);

@@ -9,8 +9,8 @@
 
 static void put_attribute(struct item_build *b, const char *kind, const char *value)
 {
-	item_build_name(b, BYTES_LIT("AttributeName")), item_build_s(b, BYTES_LIT(LEDGER_PK));
-	item_build_name(b, bytes_str(kind)), item_build_s(b, bytes_str(value));
+	attr_put_str(b, "AttributeName", LEDGER_PK);
+	attr_put_str(b, kind, value);
 	item_build_close(b);
 }
 
@@ -21,20 +21,20 @@ static void put_attribute(struct item_build *b, const char *kind, const char *va
 static void define_ledger(struct item_build *b, unsigned level)
 {
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT(LEDGER_LEVEL)), item_build_u64(b, level);
-	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, BYTES_LIT(LEDGER_TABLE));
-	item_build_name(b, BYTES_LIT("BillingMode")), item_build_s(b, BYTES_LIT("PAY_PER_REQUEST"));
-	item_build_name(b, BYTES_LIT("KeySchema")), item_build_open(b, ITEM_L);
+	attr_put_u64(b, LEDGER_LEVEL, level);
+	attr_put_str(b, "TableName", LEDGER_TABLE);
+	attr_put_str(b, "BillingMode", "PAY_PER_REQUEST");
+	attr_put_open(b, "KeySchema", ITEM_L);
 	item_build_open(b, ITEM_M);
 	put_attribute(b, "KeyType", "HASH");
 	item_build_close(b);
-	item_build_name(b, BYTES_LIT("AttributeDefinitions")), item_build_open(b, ITEM_L);
+	attr_put_open(b, "AttributeDefinitions", ITEM_L);
 	item_build_open(b, ITEM_M);
 	put_attribute(b, "AttributeType", "S");
 	item_build_close(b);
-	item_build_name(b, BYTES_LIT("TimeToLive")), item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("AttributeName")), item_build_s(b, BYTES_LIT(LEDGER_UNTIL));
-	item_build_name(b, BYTES_LIT("Enabled")), item_build_bool(b, true);
+	attr_put_open(b, "TimeToLive", ITEM_M);
+	attr_put_str(b, "AttributeName", LEDGER_UNTIL);
+	attr_put_bool(b, "Enabled", true);
 	item_build_close(b);
 	item_build_close(b);
 }
@@ -66,7 +66,7 @@ void ledger_table_follow_level(struct aa *a, struct aa_table *t)
 		return;
 	item_build_init(&change);
 	item_build_item(&change);
-	item_build_name(&change, BYTES_LIT(LEDGER_LEVEL)), item_build_u64(&change, a->level->current);
+	attr_put_u64(&change, LEDGER_LEVEL, a->level->current);
 	item_build_close(&change);
 	t->stepped_at = a->now;
 	tables_update(a, t->t.name, item_build_view(&change));

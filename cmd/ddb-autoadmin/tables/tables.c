@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "data/attr.h"
 #include "data/namespace.h"
 #include "env/reply.h"
 #include "events/failures.h"
@@ -35,9 +36,9 @@ void tables_describe(struct aa *a, const struct aa_table *t, enum table_status s
 		item_build_name(b, name);
 		item_build_raw(b, v.raw);
 	}
-	item_build_name(b, BYTES_LIT("TableStatus")), item_build_s(b, bytes_str(table_status_name(status)));
-	item_build_name(b, BYTES_LIT("ItemCount")), item_build_u64(b, rows);
-	item_build_name(b, BYTES_LIT("TableSizeBytes")), item_build_u64(b, bytes);
+	attr_put_str(b, "TableStatus", table_status_name(status));
+	attr_put_u64(b, "ItemCount", rows);
+	attr_put_u64(b, "TableSizeBytes", bytes);
 	tables_index_describe(a, t, b);
 	tables_stream_describe(t, b);
 	if (t->global != NULL)

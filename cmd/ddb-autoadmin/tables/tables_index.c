@@ -4,6 +4,7 @@
 
 #include "catalog/attrs.h"
 #include "control/level.h"
+#include "data/attr.h"
 #include "nodes/replicas.h"
 #include "tables/tables_stream.h"
 
@@ -68,14 +69,13 @@ static void put_new_index(struct numbering *x, int which, struct bytes map)
 	buf_bytes(&arn, x->t->arn);
 	buf_str(&arn, "/index/");
 	buf_bytes(&arn, name.body);
-	item_build_name(x->b, BYTES_LIT("Id")), item_build_u64(x->b, ++x->next);
-	item_build_name(x->b, BYTES_LIT("IndexArn")), item_build_s(x->b, buf_view(&arn));
+	attr_put_u64(x->b, "Id", ++x->next);
+	attr_put_s(x->b, "IndexArn", buf_view(&arn));
 	if (which != LOCAL) {
 		/* A new table has no items, so its indexes need no backfill. */
-		item_build_name(x->b, BYTES_LIT("IndexStatus"));
-		item_build_s(x->b, bytes_str(index_status_name(x->old.n > 0 ? INDEX_CREATING : INDEX_ACTIVE)));
+		attr_put_str(x->b, "IndexStatus", index_status_name(x->old.n > 0 ? INDEX_CREATING : INDEX_ACTIVE));
 		snprintf(text, sizeof text, "#%llu.%llu", (unsigned long long)x->t->id, (unsigned long long)x->next);
-		item_build_name(x->b, BYTES_LIT("Table")), item_build_s(x->b, bytes_str(text));
+		attr_put_str(x->b, "Table", text);
 	}
 	x->changed = true;
 	x->bad |= which == LOCAL && x->old.n > 0; /* local indexes can only be created with the table */
@@ -93,8 +93,7 @@ static void put_list(struct numbering *x, int which)
 	if (!has && !had)
 		return;
 	it = item_iter(list);
-	item_build_name(x->b, bytes_str(lists[which]));
-	item_build_open(x->b, ITEM_L);
+	attr_put_open(x->b, lists[which], ITEM_L);
 	while (item_next_value(&it, &v)) {
 		uint64_t id = v.tag == ITEM_M ? attrs_number(v.body, "Id") : 0;
 
@@ -156,9 +155,8 @@ bool tables_index_number(struct table *t, struct bytes old, unsigned level, uint
 	put_list(&x, VECTOR);
 	if (tables_stream_any(t->definition) || tables_stream_any(old))
 		x.changed |= tables_stream_list(&b, t->definition, old, level, wall_ms);
-	item_build_name(&b, BYTES_LIT("NextIndex")), item_build_u64(&b, x.next);
-	item_build_name(&b, BYTES_LIT("IndexVersion")),
-		item_build_u64(&b, x.changed ? t->version : attrs_number(old, "IndexVersion"));
+	attr_put_u64(&b, "NextIndex", x.next);
+	attr_put_u64(&b, "IndexVersion", x.changed ? t->version : attrs_number(old, "IndexVersion"));
 	ok = !x.bad && item_build_close(&b) && item_build_ok(&b) && index_set_init(&set, item_build_view(&b));
 	ok = ok && table_init(&new, set.definition);
 	if (ok) {
@@ -188,7 +186,7 @@ void tables_index_define(struct item_build *b, const struct table *t, const stru
 	struct bytes map = tables_index_entry(t->definition, x->id);
 
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, x->table);
+	attr_put_s(b, "TableName", x->table);
 	attrs_put_schema(b, &x->key);
 	attrs_copy(b, t->definition, "AttributeDefinitions");
 	attrs_copy(b, t->definition, "BillingMode");
@@ -209,11 +207,11 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 	attrs_copy(b, t->t.definition, "IndexVersion");
 	tables_stream_for_groups(t->t.definition, b);
 	if (t->global != NULL)
-		attrs_put_u64(b, "Region", global_region_id(t->global->region));
+		attr_put_u64(b, "Region", global_region_id(t->global->region));
 	if (t->global != NULL && global_is_fenced(t->global))
-		attrs_put_bool(b, "Fenced", true);
+		attr_put_bool(b, "Fenced", true);
 	for (int which = LOCAL; which <= last; which++) {
-		item_build_name(b, bytes_str(lists[which])), item_build_open(b, ITEM_L);
+		attr_put_open(b, lists[which], ITEM_L);
 		for (size_t i = 0; i < t->indexes.n; i++) {
 			const struct index *x = &t->indexes.v[i];
 			const struct aa_table *rows = x->local ? NULL : state_table(a, x->table);
@@ -277,10 +275,10 @@ static void describe_one(struct aa *a, const struct aa_table *t, int which, stru
 		state_count(a, of, &rows, &bytes);
 	else if (which == LOCAL && x != NULL)
 		count_local(a, t, x->id, &rows, &bytes);
-	item_build_name(b, BYTES_LIT("ItemCount")), item_build_u64(b, rows);
-	item_build_name(b, BYTES_LIT("IndexSizeBytes")), item_build_u64(b, bytes);
+	attr_put_u64(b, "ItemCount", rows);
+	attr_put_u64(b, "IndexSizeBytes", bytes);
 	if (x != NULL && !x->local && x->status == INDEX_CREATING)
-		item_build_name(b, BYTES_LIT("Backfilling")), item_build_bool(b, t->told);
+		attr_put_bool(b, "Backfilling", t->told);
 }
 
 void tables_index_describe(struct aa *a, const struct aa_table *t, struct item_build *b)
@@ -293,7 +291,7 @@ void tables_index_describe(struct aa *a, const struct aa_table *t, struct item_b
 		if (!list_of(t->t.definition, which, &list))
 			continue;
 		it = item_iter(list);
-		item_build_name(b, bytes_str(lists[which])), item_build_open(b, ITEM_L);
+		attr_put_open(b, lists[which], ITEM_L);
 		while (item_next_value(&it, &v)) {
 			item_build_open(b, ITEM_M);
 			describe_one(a, t, which, v.body, b);
@@ -346,7 +344,7 @@ void tables_index_step(const struct aa_table *t, const struct index *x, struct i
 	item_build_item(b);
 	attrs_copy(b, t->t.definition, "Version");
 	list_of(t->t.definition, kind_of(x), &list);
-	item_build_name(b, bytes_str(lists[kind_of(x)])), item_build_open(b, ITEM_L);
+	attr_put_open(b, lists[kind_of(x)], ITEM_L);
 	for (it = item_iter(list); item_next_value(&it, &v);) {
 		bool it_is = attrs_number(v.body, "Id") == x->id;
 
@@ -355,7 +353,7 @@ void tables_index_step(const struct aa_table *t, const struct index *x, struct i
 		item_build_open(b, ITEM_M);
 		attrs_copy_all_but(b, v.body, but, it_is);
 		if (it_is)
-			item_build_name(b, BYTES_LIT("IndexStatus")), item_build_s(b, BYTES_LIT("ACTIVE"));
+			attr_put_str(b, "IndexStatus", "ACTIVE");
 		item_build_close(b);
 	}
 	item_build_close(b);

@@ -8,6 +8,7 @@
 #include "catalog/attrs.h"
 #include "catalog/state.h"
 #include "control/level.h"
+#include "data/attr.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
 #include "plan/placement.h"
@@ -44,18 +45,17 @@ static bool complete_definition(struct aa *a, struct bytes asked, struct bytes n
 	item_build_item(b);
 	attrs_copy_all_but(b, asked, given, ARRAY_LEN(given));
 	table_arn(&arn, a->options.cluster->region, cluster_account(a->options.cluster), name);
-	item_build_name(b, BYTES_LIT("Id")), item_build_u64(b, a->changes->next.table);
-	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, a->changes->next.version);
-	item_build_name(b, BYTES_LIT("Schema")), item_build_u64(b, 1);
+	attr_put_u64(b, "Id", a->changes->next.table);
+	attr_put_u64(b, "Version", a->changes->next.version);
+	attr_put_u64(b, "Schema", 1);
 	/*
 	 * A table with indexes stays CREATING, and takes no items, until its groups maintain the indexes.  This holds
 	 * for the next autoadmin, too.
 	 */
-	item_build_name(b, BYTES_LIT("TableStatus"));
-	item_build_s(b, bytes_str(table_status_name(tables_index_any(asked) ? TABLE_CREATING : TABLE_ACTIVE)));
-	item_build_name(b, BYTES_LIT("TableArn")), item_build_s(b, buf_view(&arn));
+	attr_put_str(b, "TableStatus", table_status_name(tables_index_any(asked) ? TABLE_CREATING : TABLE_ACTIVE));
+	attr_put_s(b, "TableArn", buf_view(&arn));
 	table_uuid(text, a->options.cluster->id, a->changes->next.table);
-	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, bytes_str(text));
+	attr_put_str(b, "TableId", text);
 	attrs_put_time(b, "CreationDateTime", aa_wall_ms(a));
 	ok = item_build_close(b) && item_build_ok(b) && table_init(out, item_build_view(b));
 	buf_fini(&arn);

@@ -5,6 +5,7 @@
 
 #include "base/timestamp.h"
 #include "catalog/catalogue.h"
+#include "data/attr.h"
 #include "data/lineage.h"
 #include "data/namespace.h"
 #include "env/reply.h"
@@ -74,14 +75,14 @@ static struct stream newest_stream(struct bytes definition)
 static void put_stream(struct item_build *b, const struct stream *s)
 {
 	item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("Label")), item_build_u64(b, s->label);
-	item_build_name(b, BYTES_LIT("View")), item_build_s(b, s->view);
+	attr_put_u64(b, "Label", s->label);
+	attr_put_s(b, "View", s->view);
 	if (s->ended > 0)
-		item_build_name(b, BYTES_LIT("Ended")), item_build_u64(b, s->ended);
+		attr_put_u64(b, "Ended", s->ended);
 	if (s->first_split > 0)
-		item_build_name(b, BYTES_LIT("FirstSplit")), item_build_u64(b, s->first_split);
+		attr_put_u64(b, "FirstSplit", s->first_split);
 	if (s->ids_in_ms)
-		item_build_name(b, BYTES_LIT("IdsInMs")), item_build_bool(b, true);
+		attr_put_bool(b, "IdsInMs", true);
 	item_build_close(b);
 }
 
@@ -133,7 +134,7 @@ bool tables_stream_list(struct item_build *b, struct bytes definition, struct by
 	struct item_iter it = iterate_streams(old);
 	bool changed = false, found = false;
 
-	item_build_name(b, BYTES_LIT("Streams")), item_build_open(b, ITEM_L);
+	attr_put_open(b, "Streams", ITEM_L);
 	while (next_stream(&it, &s)) {
 		found |= s.label == now.label;
 		if (s.ended == 0 && s.label != now.label) {
@@ -159,11 +160,11 @@ void tables_stream_for_groups(struct bytes definition, struct item_build *b)
 
 	if (s.label == 0)
 		return;
-	item_build_name(b, BYTES_LIT("Stream")), item_build_u64(b, s.label);
+	attr_put_u64(b, "Stream", s.label);
 	if (s.ended > 0)
-		item_build_name(b, BYTES_LIT("StreamEnded")), item_build_bool(b, true);
+		attr_put_bool(b, "StreamEnded", true);
 	if (state_deleted_name(definition).n > 0)
-		item_build_name(b, BYTES_LIT("Deleted")), item_build_bool(b, true);
+		attr_put_bool(b, "Deleted", true);
 }
 
 static uint64_t readable_until(const struct aa *a, const struct aa_table *t, const struct stream *s)

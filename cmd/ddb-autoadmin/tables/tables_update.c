@@ -10,6 +10,7 @@
 #include "control/await.h"
 #include "control/level.h"
 #include "control/push.h"
+#include "data/attr.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "global/rules.h"
@@ -77,7 +78,7 @@ enum result tables_update_apply(struct item_build *b, struct bytes old, struct b
 
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, version);
+	attr_put_u64(b, "Version", version);
 	while (item_next_pair(&it, &name, &v)) {
 		if (bytes_is(name, "Version")) {
 			if (!is_version(old, v))

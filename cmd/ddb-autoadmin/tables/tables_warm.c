@@ -1,5 +1,6 @@
 #include "tables/tables_warm.h"
 
+#include "data/attr.h"
 #include "data/warm.h"
 #include "plan/placement.h"
 #include "tables/tables_index.h"
@@ -114,7 +115,7 @@ void tables_warm_end(const struct aa_table *t, uint32_t index, struct item_build
 		if (t->indexes.v[i].id != index)
 			add_pending(&p, t->indexes.v[i].id, warm_shares(t->t.definition, t->indexes.v[i].id));
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("Version")), item_build_u64(b, t->t.version);
+	attr_put_u64(b, "Version", t->t.version);
 	put_pending(b, &p);
 	item_build_close(b);
 }

@@ -40,9 +40,9 @@ static void give_up(struct exchange *x, struct bytes why, bool is_loss)
 	item_build_init(&b);
 	item_build_item(&b);
 	if (why.n > 0 && bytes_utf8(why))
-		item_build_name(&b, BYTES_LIT("Why")), item_build_s(&b, why);
+		attr_put_s(&b, "Why", why);
 	if (is_loss)
-		item_build_name(&b, BYTES_LIT("Loss")), item_build_bool(&b, true);
+		attr_put_bool(&b, "Loss", true);
 	item_build_close(&b);
 	edit.body = item_build_view(&b);
 	x->merging = 0;

@@ -26,8 +26,8 @@ static void build_request(struct final_backup *b, struct bytes description)
 
 	item_build_init(&item);
 	item_build_item(&item);
-	item_build_name(&item, BYTES_LIT("BackupName")), item_build_s(&item, bytes_str(name));
-	item_build_name(&item, BYTES_LIT("Type")), item_build_s(&item, BYTES_LIT("SYSTEM"));
+	attr_put_str(&item, "BackupName", name);
+	attr_put_str(&item, "Type", "SYSTEM");
 	item_build_name(&item, BYTES_LIT("Definition")), item_build_b(&item, description);
 	item_build_close(&item);
 	buf_set(&b->request, item_build_view(&item));

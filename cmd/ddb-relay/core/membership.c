@@ -2,6 +2,7 @@
 
 #include "core/progress.h"
 #include "core/replication.h"
+#include "data/attr.h"
 
 /* The earliest saved watermark in all regions; 0 while one of them has other members. */
 static uint64_t horizon_of(const struct replication *r)
@@ -70,7 +71,7 @@ static void move_on(struct membership *m, enum msg_global_action action)
 		return;
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT("IndexVersion")), item_build_u64(&b, r->sink.indexes);
+	attr_put_u64(&b, "IndexVersion", r->sink.indexes);
 	item_build_close(&b);
 	replication_edit(r, &m->ask,
 	                 &(struct msg_global_edit){ action, r->global.region, r->sink.joined, item_build_view(&b) });

@@ -1,6 +1,7 @@
 #include "core/resync.h"
 
 #include "core/replication.h"
+#include "data/attr.h"
 
 /* --- telling autoadmin -------------------------------------------------------------------------------------------- */
 
@@ -36,8 +37,8 @@ static bool tell(struct resync *s, enum msg_global_action action, const struct g
 	s->gap = CURSORS_NO_GAP;
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT("Epoch")), item_build_u64(&b, r->sink.shared->epoch);
-	item_build_name(&b, BYTES_LIT("Resync")), item_build_u64(&b, r->global.resync);
+	attr_put_u64(&b, "Epoch", r->sink.shared->epoch);
+	attr_put_u64(&b, "Resync", r->global.resync);
 	item_build_close(&b);
 	replication_edit(r, &s->ask,
 	                 &(struct msg_global_edit){ action, m != NULL ? m->region : BYTES_NONE,

@@ -55,8 +55,7 @@ static void write_error(struct api *a, const char *space, const char *type, cons
 
 	a->error = type;
 	snprintf(whole, sizeof whole, "%s%s", space, type);
-	json_write_name(w, "__type");
-	json_write_str(w, whole);
+	json_put_str(w, "__type", whole);
 	if (message != NULL) {
 		json_write_name(w, name);
 		write_text(w, message);
@@ -188,13 +187,10 @@ static void write_throttled(struct api *a, const struct api_throttled *t, const 
 	snprintf(reason, sizeof reason, "%s%s%s", t->index ? "Index" : "Table", t->write ? "Write" : "Read",
 	         limits[t->limit].why);
 	write_error(a, limits[t->limit].space, limits[t->limit].type, "message", text);
-	json_write_name(w, limits[t->limit].reasons);
-	json_write_array(w);
+	json_put_array(w, limits[t->limit].reasons);
 	json_write_object(w);
-	json_write_name(w, "reason");
-	json_write_str(w, reason);
-	json_write_name(w, "resource");
-	json_write_string(w, buf_view(&t->resource));
+	json_put_str(w, "reason", reason);
+	json_put_string(w, "resource", buf_view(&t->resource));
 	json_write_object_end(w);
 	json_write_array_end(w);
 }

@@ -45,12 +45,10 @@ bool api_wants_capacity(const struct api_req *q)
 
 static void write_units(struct json_write *w, uint64_t half_units, const char *kind)
 {
-	json_write_name(w, "CapacityUnits");
-	json_write_double(w, (double)half_units / 2, 1);
+	json_put_double(w, "CapacityUnits", (double)half_units / 2, 1);
 	if (kind == NULL)
 		return;
-	json_write_name(w, kind);
-	json_write_double(w, (double)half_units / 2, 1);
+	json_put_double(w, kind, (double)half_units / 2, 1);
 }
 
 /* "LocalSecondaryIndexes" or "GlobalSecondaryIndexes", with the indexes that the request used. */
@@ -62,10 +60,8 @@ static void write_indexes(struct json_write *w, const struct index_set *s, const
 	for (size_t i = 0; i < s->n; i++) {
 		if (s->v[i].local != local || s->v[i].dimensions > 0 || u->index[i] == 0)
 			continue;
-		if (!any) {
-			json_write_name(w, local ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
-			json_write_object(w);
-		}
+		if (!any)
+			json_put_object(w, local ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
 		any = true;
 		json_write_key(w, s->v[i].name);
 		json_write_object(w);
@@ -84,15 +80,12 @@ static void write_vectors(struct json_write *w, const struct index_set *s, const
 	for (size_t i = 0; i < s->n; i++) {
 		if (s->v[i].dimensions == 0 || u->index[i] == 0)
 			continue;
-		if (!any) {
-			json_write_name(w, "VectorIndexes");
-			json_write_object(w);
-		}
+		if (!any)
+			json_put_object(w, "VectorIndexes");
 		any = true;
 		json_write_key(w, s->v[i].name);
 		json_write_object(w);
-		json_write_name(w, "VectorWriteRequestBytes");
-		json_write_double(w, (double)u->index[i] / 2, 1);
+		json_put_double(w, "VectorWriteRequestBytes", (double)u->index[i] / 2, 1);
 		json_write_object_end(w);
 	}
 	if (any)
@@ -107,12 +100,10 @@ void api_consumed_value(struct json_write *w, const struct api_req *q, struct by
 	for (size_t i = 0; u->index != NULL && i < s->n; i++)
 		total += s->v[i].dimensions == 0 ? u->index[i] : 0;
 	json_write_object(w);
-	json_write_name(w, "TableName");
-	json_write_string(w, table);
+	json_put_string(w, "TableName", table);
 	write_units(w, total, kind);
 	if (api_is(q, API_RETURN_CONSUMED_CAPACITY, "INDEXES")) {
-		json_write_name(w, "Table");
-		json_write_object(w);
+		json_put_object(w, "Table");
 		write_units(w, u->table, kind);
 		json_write_object_end(w);
 		if (u->index != NULL) {
@@ -148,14 +139,12 @@ void api_collection(struct json_write *w, const struct route_table *t, struct by
 
 	json_write_object(w);
 	if (item_get(item, name, &v)) {
-		json_write_name(w, "ItemCollectionKey");
-		json_write_object(w);
+		json_put_object(w, "ItemCollectionKey");
 		json_write_key(w, name);
 		djson_write_value(w, v);
 		json_write_object_end(w);
 	}
-	json_write_name(w, "SizeEstimateRangeGB");
-	json_write_array(w);
+	json_put_array(w, "SizeEstimateRangeGB");
 	json_write_double(w, 0, 1);
 	json_write_double(w, (double)gb, 1);
 	json_write_array_end(w);

@@ -257,14 +257,7 @@ static void write_text(struct json_write *w, const char *name, const char *text)
 {
 	if (text[0] == '\0')
 		return;
-	json_write_name(w, name);
-	json_write_str(w, text);
-}
-
-static void write_number(struct json_write *w, const char *name, uint64_t v)
-{
-	json_write_name(w, name);
-	json_write_u64(w, v);
+	json_put_str(w, name, text);
 }
 
 void inject_rule_write(struct json_write *w, const struct inject_rule *rule)
@@ -274,20 +267,19 @@ void inject_rule_write(struct json_write *w, const struct inject_rule *rule)
 	for (uint32_t rest = rule->share; decimals > 0 && rest % 10 == 0; rest /= 10)
 		decimals--;
 	json_write_object(w);
-	write_number(w, "Id", rule->id);
+	json_put_u64(w, "Id", rule->id);
 	write_text(w, "Kind", kinds[rule->kind].name);
 	if (rule->ms > 0)
-		write_number(w, "Milliseconds", rule->ms);
+		json_put_u64(w, "Milliseconds", rule->ms);
 	write_text(w, "TableName", rule->table);
 	write_text(w, "IndexName", rule->index);
 	write_text(w, "Operation", rule->op != NULL ? rule->op->name : "");
-	json_write_name(w, "Share");
-	json_write_double(w, (double)rule->share / INJECT_SHARE_ALL, decimals);
-	write_number(w, "Seed", rule->seed);
+	json_put_double(w, "Share", (double)rule->share / INJECT_SHARE_ALL, decimals);
+	json_put_u64(w, "Seed", rule->seed);
 	if (rule->count > 0)
-		write_number(w, "Count", rule->count);
-	write_number(w, "Matched", rule->matched);
-	write_number(w, "Hits", rule->hits);
+		json_put_u64(w, "Count", rule->count);
+	json_put_u64(w, "Matched", rule->matched);
+	json_put_u64(w, "Hits", rule->hits);
 	json_write_object_end(w);
 }
 

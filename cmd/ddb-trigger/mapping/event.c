@@ -27,8 +27,7 @@ static void copy_member(struct json_write *w, struct bytes object, const char *f
 
 	if (!json_member(object, from, &raw))
 		return;
-	json_write_name(w, to);
-	json_write_raw(w, raw);
+	json_put_raw(w, to, raw);
 }
 
 static void write_identity(struct json_write *w, struct bytes identity)
@@ -62,7 +61,7 @@ static uint64_t write_record(struct json_write *w, struct bytes text, const char
 		if (bytes_is(name, "dynamodb"))
 			item = hash_key(value);
 	}
-	json_write_name(w, "eventSourceARN"), json_write_str(w, stream_arn);
+	json_put_str(w, "eventSourceARN", stream_arn);
 	json_write_object_end(w);
 	json_read_fini(&r);
 	return item;
@@ -88,8 +87,7 @@ void event_write(struct buf *out, struct event_batch b)
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	json_write_name(&w, "Records");
-	json_write_array(&w);
+	json_put_array(&w, "Records");
 	for (size_t i = 0; i < b.n; i++)
 		json_write_raw(&w, b.v[i]->text);
 	json_write_array_end(&w);

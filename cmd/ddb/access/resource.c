@@ -47,8 +47,7 @@ int resource_get_policy(struct data *d, const char *arn, struct buf *out, bool *
 int resource_put_policy(struct data *d, const char *arn, struct bytes policy)
 {
 	data_settings_begin(d, arn);
-	json_write_name(&d->w, "Policy");
-	json_write_string(&d->w, policy);
+	json_put_string(&d->w, "Policy", policy);
 	return data_call(d, "PutResourcePolicy");
 }
 

@@ -90,17 +90,13 @@ static void write_statement(struct json_write *w, const char *sid, const enum ia
                             const struct tables *t)
 {
 	json_write_object(w);
-	json_write_name(w, "Sid");
-	json_write_str(w, sid);
-	json_write_name(w, "Effect");
-	json_write_str(w, "Allow");
-	json_write_name(w, "Action");
-	json_write_array(w);
+	json_put_str(w, "Sid", sid);
+	json_put_str(w, "Effect", "Allow");
+	json_put_array(w, "Action");
 	for (const enum iam_action *a = actions; *a != IAM_NO_ACTION; a++)
 		json_write_str(w, iam_action_name(*a));
 	json_write_array_end(w);
-	json_write_name(w, "Resource");
-	json_write_array(w);
+	json_put_array(w, "Resource");
 	for (size_t i = 0; i < t->n; i++) {
 		if (i > 0 && strcmp(t->v[i], t->v[i - 1]) == 0)
 			continue;
@@ -120,10 +116,8 @@ static int write_policy(const struct rights *r, struct buf *out)
 	if (!add_tables(&writable, &r->write) || !add_tables(&readable, &r->read) || !add_tables(&readable, &r->write))
 		return DDB_EXIT_USAGE;
 	json_write_object(&w);
-	json_write_name(&w, "Version");
-	json_write_str(&w, "2012-10-17");
-	json_write_name(&w, "Statement");
-	json_write_array(&w);
+	json_put_str(&w, "Version", "2012-10-17");
+	json_put_array(&w, "Statement");
 	write_statement(&w, "Read", reading, &readable);
 	if (writable.n > 0)
 		write_statement(&w, "Write", writing, &writable);

@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "home/routers.h"
@@ -114,8 +115,8 @@ static int raise_level(struct rpc *l, const struct cluster *c, unsigned level, b
 	item_build_init(&b);
 	item_build_item(&b);
 	if (automatic)
-		item_build_name(&b, BYTES_LIT("Automatic")), item_build_u64(&b, 1);
-	item_build_name(&b, BYTES_LIT("Level")), item_build_u64(&b, level);
+		attr_put_u64(&b, "Automatic", 1);
+	attr_put_u64(&b, "Level", level);
 	item_build_close(&b);
 	r = rpc_admin_ask(l, c, "level", BYTES_NONE, item_build_view(&b), &answer, &m);
 	if (r != RESULT_OK)

@@ -135,67 +135,42 @@ void bench_report_sweep_text(const struct bench_opts *o, const struct bench_targ
 
 /* --- JSON --------------------------------------------------------------------------------------------------------- */
 
-static void name_u64(struct json_write *w, const char *name, uint64_t v)
-{
-	json_write_name(w, name);
-	json_write_u64(w, v);
-}
-
-static void name_double(struct json_write *w, const char *name, double v, unsigned decimals)
-{
-	json_write_name(w, name);
-	json_write_double(w, v, decimals);
-}
-
-static void name_str(struct json_write *w, const char *name, const char *v)
-{
-	json_write_name(w, name);
-	json_write_str(w, v);
-}
-
-static void name_bool(struct json_write *w, const char *name, bool v)
-{
-	json_write_name(w, name);
-	json_write_bool(w, v);
-}
-
 static void json_hist(struct json_write *w, const struct bench_hist *h)
 {
-	name_double(w, "mean_us", bench_hist_mean(h), 1);
-	name_u64(w, "p50_us", bench_hist_at(h, 0.5));
-	name_u64(w, "p90_us", bench_hist_at(h, 0.9));
-	name_u64(w, "p99_us", bench_hist_at(h, 0.99));
-	name_u64(w, "p999_us", bench_hist_at(h, 0.999));
-	name_u64(w, "max_us", h->max);
+	json_put_double(w, "mean_us", bench_hist_mean(h), 1);
+	json_put_u64(w, "p50_us", bench_hist_at(h, 0.5));
+	json_put_u64(w, "p90_us", bench_hist_at(h, 0.9));
+	json_put_u64(w, "p99_us", bench_hist_at(h, 0.99));
+	json_put_u64(w, "p999_us", bench_hist_at(h, 0.999));
+	json_put_u64(w, "max_us", h->max);
 }
 
 static void json_run(struct json_write *w, const struct bench_opts *o, const struct bench_target *t)
 {
-	name_str(w, "endpoint", t->endpoint);
-	name_str(w, "table", t->table);
-	name_str(w, "workload", bench_go_workloads[o->workload]);
-	name_str(w, "keys", bench_go_keys[o->keys]);
-	name_bool(w, "consistent", o->consistent);
-	name_u64(w, "items", o->items);
-	name_u64(w, "size", o->size);
-	name_bool(w, "compressible", o->compressible);
-	name_str(w, "write", ops[o->write]);
-	name_u64(w, "indexes", o->indexes);
-	name_u64(w, "connections", o->connections);
+	json_put_str(w, "endpoint", t->endpoint);
+	json_put_str(w, "table", t->table);
+	json_put_str(w, "workload", bench_go_workloads[o->workload]);
+	json_put_str(w, "keys", bench_go_keys[o->keys]);
+	json_put_bool(w, "consistent", o->consistent);
+	json_put_u64(w, "items", o->items);
+	json_put_u64(w, "size", o->size);
+	json_put_bool(w, "compressible", o->compressible);
+	json_put_str(w, "write", ops[o->write]);
+	json_put_u64(w, "indexes", o->indexes);
+	json_put_u64(w, "connections", o->connections);
 	json_write_name(w, "rate");
 	if (o->rate > 0)
 		json_write_u64(w, o->rate);
 	else
 		json_write_null(w);
-	name_u64(w, "seed", o->seed);
+	json_put_u64(w, "seed", o->seed);
 	if (o->hot.share == 0)
 		return;
-	json_write_name(w, "hot");
-	json_write_object(w);
-	name_u64(w, "from", o->hot.from);
-	name_u64(w, "to", o->hot.to);
-	name_u64(w, "share", o->hot.share);
-	name_u64(w, "keys", o->hot.n);
+	json_put_object(w, "hot");
+	json_put_u64(w, "from", o->hot.from);
+	json_put_u64(w, "to", o->hot.to);
+	json_put_u64(w, "share", o->hot.share);
+	json_put_u64(w, "keys", o->hot.n);
 	json_write_object_end(w);
 }
 
@@ -208,37 +183,34 @@ void bench_report_json(const struct bench_opts *o, const struct bench_target *t,
 	bench_engine_latency(s, &h);
 	json_write_object(&w);
 	json_run(&w, o, t);
-	name_double(&w, "seconds", s->seconds, 3);
-	name_u64(&w, "requests", s->requests);
-	name_double(&w, "throughput", bench_engine_throughput(s), 1);
+	json_put_double(&w, "seconds", s->seconds, 3);
+	json_put_u64(&w, "requests", s->requests);
+	json_put_double(&w, "throughput", bench_engine_throughput(s), 1);
 	json_hist(&w, &h);
-	json_write_name(&w, "operations");
-	json_write_object(&w);
+	json_put_object(&w, "operations");
 	for (int i = 0; i < BENCH_PLAN_OPS; i++) {
 		if (s->latency[i].n == 0)
 			continue;
-		json_write_name(&w, ops[i]);
-		json_write_object(&w);
-		name_u64(&w, "requests", s->latency[i].n);
+		json_put_object(&w, ops[i]);
+		json_put_u64(&w, "requests", s->latency[i].n);
 		json_hist(&w, &s->latency[i]);
 		json_write_object_end(&w);
 	}
 	json_write_object_end(&w);
-	json_write_name(&w, "errors");
-	json_write_object(&w);
+	json_put_object(&w, "errors");
 	for (size_t i = 0; i < s->types_n; i++) {
 		json_write_key(&w, bytes_str(s->types[i].name));
 		json_write_u64(&w, s->types[i].n);
 	}
 	json_write_object_end(&w);
-	name_u64(&w, "errors_total", s->errors);
-	name_u64(&w, "missing", s->missing);
-	name_u64(&w, "wrong", s->wrong);
-	name_u64(&w, "overruns", s->overruns);
-	name_u64(&w, "late_max", s->late_max);
-	name_double(&w, "cpu_us", s->cpu_us, 2);
-	name_bool(&w, "interrupted", s->interrupted);
-	name_u64(&w, "lag_p99_us", bench_hist_at(&s->lag, 0.99));
+	json_put_u64(&w, "errors_total", s->errors);
+	json_put_u64(&w, "missing", s->missing);
+	json_put_u64(&w, "wrong", s->wrong);
+	json_put_u64(&w, "overruns", s->overruns);
+	json_put_u64(&w, "late_max", s->late_max);
+	json_put_double(&w, "cpu_us", s->cpu_us, 2);
+	json_put_bool(&w, "interrupted", s->interrupted);
+	json_put_u64(&w, "lag_p99_us", bench_hist_at(&s->lag, 0.99));
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }
@@ -248,17 +220,17 @@ static void json_step(struct json_write *w, const struct bench_step *s)
 	static const char *const names[BENCH_SWEEP_QUANTILES] = { "p50_us", "p90_us", "p99_us", "p999_us" };
 
 	json_write_object(w);
-	name_u64(w, "percent", s->percent);
-	name_u64(w, "rate", s->offered);
-	name_double(w, "throughput", s->achieved, 1);
-	name_u64(w, "requests", s->requests);
+	json_put_u64(w, "percent", s->percent);
+	json_put_u64(w, "rate", s->offered);
+	json_put_double(w, "throughput", s->achieved, 1);
+	json_put_u64(w, "requests", s->requests);
 	for (size_t q = 0; q < BENCH_SWEEP_QUANTILES; q++)
-		name_u64(w, names[q], s->latency_us[q]);
-	name_u64(w, "lag_p99_us", s->lag_p99_us);
-	name_u64(w, "errors_total", s->errors);
-	name_u64(w, "missing", s->missing);
-	name_u64(w, "wrong", s->wrong);
-	name_u64(w, "overruns", s->overruns);
+		json_put_u64(w, names[q], s->latency_us[q]);
+	json_put_u64(w, "lag_p99_us", s->lag_p99_us);
+	json_put_u64(w, "errors_total", s->errors);
+	json_put_u64(w, "missing", s->missing);
+	json_put_u64(w, "wrong", s->wrong);
+	json_put_u64(w, "overruns", s->overruns);
 	json_write_object_end(w);
 }
 
@@ -281,14 +253,13 @@ void bench_report_sweep_json(const struct bench_opts *o, const struct bench_targ
 	json_write_object(&w);
 	json_run(&w, o, t);
 	name_double_or_null(&w, "sustainable", sweep->sustainable > 0 ? (double)sweep->sustainable : NAN, 0);
-	json_write_name(&w, "steps");
-	json_write_array(&w);
+	json_put_array(&w, "steps");
 	for (size_t i = 0; i < sweep->n; i++)
 		json_step(&w, &sweep->steps[i]);
 	json_write_array_end(&w);
 	for (enum bench_quantile q = 0; q < BENCH_SWEEP_QUANTILES; q++)
 		name_double_or_null(&w, ratios[q], bench_sweep_ratio(sweep, q), 2);
-	name_bool(&w, "interrupted", sweep->interrupted);
+	json_put_bool(&w, "interrupted", sweep->interrupted);
 	json_write_object_end(&w);
 	buf_str(out, "\n");
 }

@@ -34,14 +34,13 @@ static int show_json(const struct job *j)
 	int code;
 
 	json_write_object(&w);
-	json_write_name(&w, "level"), json_write_u64(&w, j->levels.cluster);
-	json_write_name(&w, "possible"), json_write_u64(&w, FORMAT_LEVEL_LAST);
-	json_write_name(&w, "safe"), json_write_bool(&w, levels_all_support(&j->levels, FORMAT_LEVEL_LAST));
-	json_write_name(&w, "processes");
-	json_write_array(&w);
+	json_put_u64(&w, "level", j->levels.cluster);
+	json_put_u64(&w, "possible", FORMAT_LEVEL_LAST);
+	json_put_bool(&w, "safe", levels_all_support(&j->levels, FORMAT_LEVEL_LAST));
+	json_put_array(&w, "processes");
 	for (size_t i = 0; i < j->levels.n; i++) {
 		json_write_object(&w);
-		json_write_name(&w, "name"), json_write_str(&w, j->levels.process[i].name);
+		json_put_str(&w, "name", j->levels.process[i].name);
 		json_write_name(&w, "level");
 		if (j->levels.process[i].level > 0)
 			json_write_u64(&w, j->levels.process[i].level);

@@ -12,6 +12,7 @@
 #include "base/out.h"
 #include "cli/report.h"
 #include "calls/rpc_admin.h"
+#include "data/attr.h"
 #include "item/item_build.h"
 
 #define PATIENCE_MS 10000 /* for an active autoadmin */
@@ -214,7 +215,7 @@ int balance_run(struct rpc *l, const struct cluster *c, const char *action, bool
 
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT("Action")), item_build_s(&b, bytes_str(action));
+	attr_put_str(&b, "Action", action);
 	item_build_close(&b);
 	q.body = item_build_view(&b);
 	q.once = strcmp(action, "run") == 0;

@@ -274,8 +274,7 @@ static void add_row(struct report *r, const char *file, const struct cert *x)
 
 static void add_words(struct json_write *w, const char *name, struct bytes words)
 {
-	json_write_name(w, name);
-	json_write_array(w);
+	json_put_array(w, name);
 	while (words.n > 0) {
 		const uint8_t *end = memchr(words.p, ' ', words.n);
 		size_t n = end != NULL ? (size_t)(end - words.p) : words.n;
@@ -290,10 +289,8 @@ static void add_words(struct json_write *w, const char *name, struct bytes words
 static void add_object(struct json_write *w, const char *file, const struct cert *x)
 {
 	json_write_object(w);
-	json_write_name(w, "file");
-	json_write_str(w, file);
-	json_write_name(w, "ends");
-	json_write_u64(w, x->until > 0 ? (uint64_t)x->until : 0);
+	json_put_str(w, "file", file);
+	json_put_u64(w, "ends", x->until > 0 ? (uint64_t)x->until : 0);
 	add_words(w, "hosts", buf_view(&x->names));
 	add_words(w, "processes", buf_view(&x->roles));
 	json_write_object_end(w);

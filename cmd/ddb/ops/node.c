@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "cli/report.h"
+#include "data/attr.h"
 #include "home/home_region.h"
 #include "calls/rpc_admin.h"
 #include "item/item_build.h"
@@ -248,8 +249,8 @@ static int add_node(struct job *j)
 		log_warn("%s: " NET_TCP_WARNING, j->addr);
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT("zone")), item_build_s(&b, bytes_str(j->zone));
-	item_build_name(&b, BYTES_LIT("addr")), item_build_s(&b, bytes_str(j->addr));
+	attr_put_str(&b, "zone", j->zone);
+	attr_put_str(&b, "addr", j->addr);
 	item_build_close(&b);
 	call_autoadmin(j, "node-add", item_build_view(&b), &answer, &done);
 	code = check_answer(j, &done);

@@ -5,6 +5,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/opt.h"
+#include "data/attr.h"
 #include "home/home_region.h"
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
@@ -97,9 +98,9 @@ static int request_split(struct job *j, uint64_t *group, struct bytes key, bool 
 	item_build_init(&b);
 	item_build_item(&b);
 	if (*group != 0)
-		item_build_name(&b, BYTES_LIT("Group")), item_build_u64(&b, *group);
+		attr_put_u64(&b, "Group", *group);
 	else
-		item_build_name(&b, BYTES_LIT("Token")), item_build_u64(&b, j->token);
+		attr_put_u64(&b, "Token", j->token);
 	if (*group == 0 && key.n > 0)
 		item_build_name(&b, BYTES_LIT("Key")), item_build_b(&b, key);
 	item_build_close(&b);

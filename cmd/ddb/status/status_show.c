@@ -30,15 +30,14 @@ static const char *const absences[] = {
 
 static void write_regions(const struct status *s, struct json_write *w)
 {
-	json_write_name(w, "regions");
-	json_write_array(w);
+	json_put_array(w, "regions");
 	for (const struct status_region *r = s->regions; r < s->regions + s->regions_n; r++) {
 		json_write_object(w);
-		json_write_name(w, "region"), json_write_str(w, r->name);
-		json_write_name(w, "state"), json_write_str(w, r->state);
+		json_put_str(w, "region", r->name);
+		json_put_str(w, "state", r->state);
 		if (r->endpoint != NULL)
-			json_write_name(w, "endpoint"), json_write_str(w, r->endpoint);
-		json_write_name(w, "home"), json_write_str(w, r->home);
+			json_put_str(w, "endpoint", r->endpoint);
+		json_put_str(w, "home", r->home);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);
@@ -49,7 +48,7 @@ static void write_verdict(const struct status *s, struct json_write *w)
 	struct buf line = { 0 };
 
 	status_verdict(s, &line);
-	json_write_name(w, "verdict"), json_write_string(w, buf_view(&line));
+	json_put_string(w, "verdict", buf_view(&line));
 	buf_fini(&line);
 }
 
@@ -58,53 +57,43 @@ void status_show_json(const struct status *s, struct buf *out)
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	json_write_name(&w, "home");
-	json_write_str(&w, s->home);
+	json_put_str(&w, "home", s->home);
 	json_write_name(&w, "endpoint");
 	if (s->endpoint != NULL)
 		json_write_str(&w, s->endpoint);
 	else
 		json_write_null(&w);
-	json_write_name(&w, "any_key");
-	json_write_bool(&w, takes_any_key(s));
-	json_write_name(&w, "in_memory");
-	json_write_bool(&w, s->in_memory);
+	json_put_bool(&w, "any_key", takes_any_key(s));
+	json_put_bool(&w, "in_memory", s->in_memory);
 	json_write_name(&w, "supervisor");
 	if (s->supervisor != 0)
 		json_write_u64(&w, (uint64_t)s->supervisor);
 	else
 		json_write_null(&w);
-	json_write_name(&w, "processes");
-	json_write_array(&w);
+	json_put_array(&w, "processes");
 	for (size_t i = 0; i < s->processes_n; i++) {
 		const struct status_process *p = &s->processes[i];
 
 		json_write_object(&w);
-		json_write_name(&w, "name");
-		json_write_str(&w, p->name);
-		json_write_name(&w, "up");
-		json_write_bool(&w, p->up);
+		json_put_str(&w, "name", p->name);
+		json_put_bool(&w, "up", p->up);
 		if (p->up) {
-			json_write_name(&w, "cpu_seconds");
-			json_write_double(&w, p->cpu_s, 3);
-			json_write_name(&w, "resident_bytes");
-			json_write_u64(&w, (uint64_t)p->rss_bytes);
-			json_write_name(&w, "started");
-			json_write_double(&w, p->start_s, 2);
+			json_put_double(&w, "cpu_seconds", p->cpu_s, 3);
+			json_put_u64(&w, "resident_bytes", (uint64_t)p->rss_bytes);
+			json_put_double(&w, "started", p->start_s, 2);
 			if (p->version != NULL)
-				json_write_name(&w, "version"), json_write_str(&w, p->version);
+				json_put_str(&w, "version", p->version);
 		} else {
-			json_write_name(&w, "state"), json_write_str(&w, absences[p->absence]);
+			json_put_str(&w, "state", absences[p->absence]);
 		}
 		json_write_object_end(&w);
 	}
 	json_write_array_end(&w);
-	json_write_name(&w, "troubles");
-	json_write_array(&w);
+	json_put_array(&w, "troubles");
 	for (size_t i = 0; i < s->troubles_n; i++) {
 		json_write_object(&w);
-		json_write_name(&w, "kind"), json_write_str(&w, s->troubles[i].kind);
-		json_write_name(&w, "text"), json_write_str(&w, s->troubles[i].text);
+		json_put_str(&w, "kind", s->troubles[i].kind);
+		json_put_str(&w, "text", s->troubles[i].text);
 		json_write_object_end(&w);
 	}
 	json_write_array_end(&w);

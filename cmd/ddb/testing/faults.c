@@ -128,16 +128,14 @@ static void put_text(struct json_write *w, const char *name, const char *text)
 {
 	if (text == NULL)
 		return;
-	json_write_name(w, name);
-	json_write_str(w, text);
+	json_put_str(w, name, text);
 }
 
 static void put_number(struct json_write *w, const char *name, uint64_t v, uint64_t none)
 {
 	if (v == none)
 		return;
-	json_write_name(w, name);
-	json_write_u64(w, v);
+	json_put_u64(w, name, v);
 }
 
 static int add(struct job *j, const struct kind *k, double share, uint64_t ms)
@@ -152,8 +150,7 @@ static int add(struct job *j, const struct kind *k, double share, uint64_t ms)
 	put_text(w, "TableName", j->table.v[0]);
 	put_text(w, "IndexName", j->index.v[0]);
 	put_text(w, "Operation", j->op.v[0]);
-	json_write_name(w, "Share");
-	json_write_double(w, share, 6);
+	json_put_double(w, "Share", share, 6);
 	put_number(w, "Seed", j->seed, UNSET);
 	put_number(w, "Count", j->count, 0);
 	code = data_call(&j->d, "ddb_Testing.AddFault");

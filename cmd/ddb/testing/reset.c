@@ -39,14 +39,12 @@ static int send_reset(struct reset *r, bool may_lack)
 
 	data_begin(d);
 	if (r->n > 0) {
-		json_write_name(&d->w, "TableNames");
-		json_write_array(&d->w);
+		json_put_array(&d->w, "TableNames");
 		for (size_t i = 0; i < r->n; i++)
 			json_write_str(&d->w, r->names[i]);
 		json_write_array_end(&d->w);
 	}
-	json_write_name(&d->w, "Drop");
-	json_write_bool(&d->w, r->drop);
+	json_put_bool(&d->w, "Drop", r->drop);
 	client_once(d->client); /* the server has retried what can be */
 	if (data_try(d, "ddb_Testing.Reset") == 200) {
 		report(r);

@@ -123,18 +123,14 @@ static void write_count(struct json_write *w, const char *name, uint32_t one_mor
 {
 	if (one_more == 0)
 		return;
-	json_write_name(w, name);
-	json_write_u64(w, one_more - 1);
+	json_put_u64(w, name, one_more - 1);
 }
 
 static void write_figures(struct json_write *w, const struct msg_traced *m)
 {
-	json_write_name(w, "ms");
-	json_write_double(w, (double)m->took / 1000, 3);
-	if (m->half_units > 0) {
-		json_write_name(w, "units");
-		json_write_double(w, (double)(m->half_units - 1) / 2, 1);
-	}
+	json_put_double(w, "ms", (double)m->took / 1000, 3);
+	if (m->half_units > 0)
+		json_put_double(w, "units", (double)(m->half_units - 1) / 2, 1);
 	write_count(w, "read", m->read);
 	write_count(w, "returned", m->returned);
 	write_count(w, "written", m->written);
@@ -151,8 +147,7 @@ void trace_line_json(struct buf *out, const struct msg_traced *m)
 	json_write_object(&w);
 	write_text(&w, "time", buf_view(&time));
 	write_text(&w, "operation", m->operation);
-	json_write_name(&w, "tables");
-	json_write_array(&w);
+	json_put_array(&w, "tables");
 	while (msg_list_next(&rest, &name))
 		write_string(&w, name);
 	json_write_array_end(&w);
@@ -162,8 +157,7 @@ void trace_line_json(struct buf *out, const struct msg_traced *m)
 		pjson_write_item(&w, m->key);
 	}
 	write_text(&w, "statement", m->statement);
-	json_write_name(&w, "status");
-	json_write_u64(&w, m->status);
+	json_put_u64(&w, "status", m->status);
 	write_text(&w, "outcome", m->error.n > 0 ? m->error : BYTES_LIT("ok"));
 	write_text(&w, "message", m->message);
 	write_text(&w, "fault", m->fault);

@@ -15,6 +15,7 @@
 #include "cmd/ddb-archive/format/chain.h"
 #include "cmd/ddb-archive/pitr/tx_outcome.h"
 #include "cmd/ddb-archive/pitr/pitr.h"
+#include "data/attr.h"
 #include "proto/entry.h"
 #include "base/file.h"
 #include "json/item_json.h"
@@ -66,8 +67,8 @@ static inline void item_of(struct item_build *b, const char *key, uint64_t v)
 {
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("pk")), item_build_s(b, bytes_str(key));
-	object_put_u64(b, "v", v);
+	attr_put_str(b, "pk", key);
+	attr_put_u64(b, "v", v);
 	item_build_close(b);
 }
 
@@ -126,11 +127,11 @@ static inline void put_snapshot(uint64_t slot, uint64_t time, const char *key, u
 	}
 	item_build_reset(&b);
 	item_build_item(&b);
-	object_put_u64(&b, "Slot", slot);
-	object_put_u64(&b, "Time", time);
-	object_put_u64(&b, "Parts", key != NULL);
-	object_put_u64(&b, "Begins", bench_begins);
-	object_put_u64(&b, "Previous", bench_previous);
+	attr_put_u64(&b, "Slot", slot);
+	attr_put_u64(&b, "Time", time);
+	attr_put_u64(&b, "Parts", key != NULL);
+	attr_put_u64(&b, "Begins", bench_begins);
+	attr_put_u64(&b, "Previous", bench_previous);
 	item_build_close(&b);
 	object_make(&b, buf_view(&items), &raw);
 	if (key != NULL)

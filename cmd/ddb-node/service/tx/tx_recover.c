@@ -117,9 +117,8 @@ static void add_fence(struct mutation *c, struct bytes key)
 
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT(LEDGER_STATE)), item_build_s(&b, BYTES_LIT(LEDGER_CANCELLED));
-	item_build_name(&b, BYTES_LIT(LEDGER_UNTIL)),
-		item_build_u64(&b, group_timestamp(c->n, c->g) / 1000000 + FENCE_S);
+	attr_put_str(&b, LEDGER_STATE, LEDGER_CANCELLED);
+	attr_put_u64(&b, LEDGER_UNTIL, group_timestamp(c->n, c->g) / 1000000 + FENCE_S);
 	item_build_close(&b);
 	mutation_item(c, &(struct mutation_item){ .key = key, .new = item_build_view(&b) });
 	item_build_fini(&b);

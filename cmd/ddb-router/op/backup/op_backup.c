@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "data/attr.h"
 #include "json/pjson.h"
 #include "op/backup/op_job.h"
 #include "op/table/op_table_settings.h"
@@ -41,18 +42,11 @@ struct bytes op_backup_definition(struct bytes backup)
 
 /* --- parts of a description --------------------------------------------------------------------------------------- */
 
-static void write_u64(struct json_write *w, const char *name, uint64_t v)
-{
-	json_write_name(w, name);
-	json_write_u64(w, v);
-}
-
 static void write_table(struct json_write *w, struct bytes backup)
 {
 	pjson_write_member(w, backup, "TableName", "TableName");
 	pjson_write_member(w, op_backup_definition(backup), "TableId", "TableId");
-	json_write_name(w, "TableArn");
-	json_write_string(w, op_recovery_table_arn(api_admin_string(backup, "BackupArn")));
+	json_put_string(w, "TableArn", op_recovery_table_arn(api_admin_string(backup, "BackupArn")));
 }
 
 static void write_details(struct json_write *w, struct bytes backup)
@@ -61,7 +55,7 @@ static void write_details(struct json_write *w, struct bytes backup)
 
 	pjson_write_member(w, backup, "BackupArn", "BackupArn");
 	pjson_write_member(w, backup, "BackupName", "BackupName");
-	write_u64(w, "BackupSizeBytes", api_admin_u64(backup, "Bytes"));
+	json_put_u64(w, "BackupSizeBytes", api_admin_u64(backup, "Bytes"));
 	pjson_write_member(w, backup, "Status", "BackupStatus");
 	pjson_write_member(w, backup, "Type", "BackupType");
 	pjson_write_member(w, backup, "Lost", "FailureMessage");
@@ -72,10 +66,9 @@ static void write_details(struct json_write *w, struct bytes backup)
 
 static void write_units(struct json_write *w, const struct op_table_settings *t)
 {
-	json_write_name(w, "ProvisionedThroughput");
-	json_write_object(w);
-	write_u64(w, "ReadCapacityUnits", t->read);
-	write_u64(w, "WriteCapacityUnits", t->write);
+	json_put_object(w, "ProvisionedThroughput");
+	json_put_u64(w, "ReadCapacityUnits", t->read);
+	json_put_u64(w, "WriteCapacityUnits", t->write);
 	json_write_object_end(w);
 }
 
@@ -86,8 +79,7 @@ void op_backup_write_throughput(struct json_write *w, struct bytes d, bool zeros
 	if (zeros || !t.on_demand)
 		write_units(w, &t);
 	pjson_write_member(w, d, "OnDemandThroughput", "OnDemandThroughput");
-	json_write_name(w, "BillingMode");
-	json_write_str(w, t.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
+	json_put_str(w, "BillingMode", t.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
 }
 
 static void write_source(struct json_write *w, struct bytes backup)
@@ -95,8 +87,8 @@ static void write_source(struct json_write *w, struct bytes backup)
 	struct bytes d = op_backup_definition(backup);
 
 	write_table(w, backup);
-	write_u64(w, "TableSizeBytes", api_admin_u64(backup, "Bytes"));
-	write_u64(w, "ItemCount", api_admin_u64(backup, "Items"));
+	json_put_u64(w, "TableSizeBytes", api_admin_u64(backup, "Bytes"));
+	json_put_u64(w, "ItemCount", api_admin_u64(backup, "Items"));
 	pjson_write_member(w, d, "KeySchema", "KeySchema");
 	pjson_write_member(w, d, "CreationDateTime", "TableCreationDateTime");
 	op_backup_write_throughput(w, d, true);
@@ -109,8 +101,7 @@ void op_backup_write_indexes(struct json_write *w, struct bytes d, const char *n
 
 	if (!item_get(d, bytes_str(name), &list) || list.tag != ITEM_L || item_count(list.body) == 0)
 		return;
-	json_write_name(w, name);
-	json_write_array(w);
+	json_put_array(w, name);
 	for (it = item_iter(list.body); item_next_value(&it, &v);) {
 		struct op_table_settings t = op_table_settings_of_index(d, v.body, clock_wall_us() / 1000);
 
@@ -140,10 +131,8 @@ static void write_features(struct json_write *w, struct bytes d)
 	if (!item_get(d, BYTES_LIT("TimeToLive"), &ttl) || !item_get(ttl.body, BYTES_LIT("Enabled"), &enabled) ||
 	    enabled.tag != ITEM_TRUE)
 		return;
-	json_write_name(w, "TimeToLiveDescription");
-	json_write_object(w);
-	json_write_name(w, "TimeToLiveStatus");
-	json_write_str(w, "ENABLED");
+	json_put_object(w, "TimeToLiveDescription");
+	json_put_str(w, "TimeToLiveStatus", "ENABLED");
 	pjson_write_member(w, ttl.body, "AttributeName", "AttributeName");
 	json_write_object_end(w);
 }
@@ -157,8 +146,7 @@ static void on_created(struct api_req *q, enum result result, const struct msg_a
 	if (!api_archive_ok(q, result, m))
 		return;
 	w = api_begin(q);
-	json_write_name(w, "BackupDetails");
-	json_write_object(w);
+	json_put_object(w, "BackupDetails");
 	write_details(w, m->body);
 	json_write_object_end(w);
 	api_end(q);
@@ -175,7 +163,7 @@ static void create_backup(struct api_req *q, enum result result, const struct ms
 		return;
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("BackupName")), item_build_s(b, q->m[API_BACKUP_NAME].s);
+	attr_put_s(b, "BackupName", q->m[API_BACKUP_NAME].s);
 	item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, m->body);
 	item_build_close(b);
 	api_archive(q, "backup-create", name, item_build_view(b), 0, on_created);
@@ -195,18 +183,14 @@ static void answer_description(struct api_req *q, enum result result, const stru
 	if (!api_archive_ok(q, result, m))
 		return;
 	w = api_begin(q);
-	json_write_name(w, "BackupDescription");
-	json_write_object(w);
-	json_write_name(w, "BackupDetails");
-	json_write_object(w);
+	json_put_object(w, "BackupDescription");
+	json_put_object(w, "BackupDetails");
 	write_details(w, m->body);
 	json_write_object_end(w);
-	json_write_name(w, "SourceTableDetails");
-	json_write_object(w);
+	json_put_object(w, "SourceTableDetails");
 	write_source(w, m->body);
 	json_write_object_end(w);
-	json_write_name(w, "SourceTableFeatureDetails");
-	json_write_object(w);
+	json_put_object(w, "SourceTableFeatureDetails");
 	write_features(w, op_backup_definition(m->body));
 	json_write_object_end(w);
 	json_write_object_end(w);
@@ -262,10 +246,8 @@ static void answer_list(struct api_req *q, enum result result, const struct msg_
 	}
 	w = api_begin(q);
 	last = op_job_write_list(w, "BackupSummaries", m->body, "BackupArn", write_summary);
-	if (m->more && last.n > 0) {
-		json_write_name(w, "LastEvaluatedBackupArn");
-		json_write_string(w, last);
-	}
+	if (m->more && last.n > 0)
+		json_put_string(w, "LastEvaluatedBackupArn", last);
 	api_end(q);
 }
 
@@ -275,7 +257,7 @@ static void put_bound(struct api_req *q, enum api_member m, const char *name)
 	uint64_t ms = ((uint64_t)q->m[m].i + 999) / 1000;
 
 	if (q->m[m].given)
-		item_build_name(&q->item, bytes_str(name)), item_build_u64(&q->item, ms > 0 ? ms : 1);
+		attr_put_u64(&q->item, name, ms > 0 ? ms : 1);
 }
 
 void op_backup_list(struct api_req *q)
@@ -290,10 +272,9 @@ void op_backup_list(struct api_req *q)
 	}
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("Type")),
-		item_build_s(b, q->m[API_BACKUP_TYPE].given ? q->m[API_BACKUP_TYPE].s : BYTES_LIT("USER"));
+	attr_put_s(b, "Type", q->m[API_BACKUP_TYPE].given ? q->m[API_BACKUP_TYPE].s : BYTES_LIT("USER"));
 	if (table.n > 0)
-		item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, table);
+		attr_put_s(b, "TableName", table);
 	put_bound(q, API_TIME_LOWER, "From");
 	put_bound(q, API_TIME_UPPER, "Until");
 	item_build_close(b);

@@ -11,6 +11,7 @@
 #include "api/api_read.h"
 #include "api/api_validate.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "data/global.h"
 #include "data/index.h"
 #include "json/pjson.h"
@@ -201,7 +202,7 @@ static void write_summary(struct json_write *w, struct bytes job)
 	};
 
 	op_job_write(w, job, members, ARRAY_LEN(members));
-	json_write_name(w, "BulkOperationStatus"), json_write_str(w, status_of(job));
+	json_put_str(w, "BulkOperationStatus", status_of(job));
 }
 
 static void write_configuration(struct json_write *w, struct bytes job, const char *from, const char *as)
@@ -220,8 +221,7 @@ static void write_configuration(struct json_write *w, struct bytes job, const ch
 
 	if (!item_get(job, bytes_str(from), &v) || v.tag != ITEM_M)
 		return;
-	json_write_name(w, as);
-	json_write_object(w);
+	json_put_object(w, as);
 	op_job_write(w, v.body, members, ARRAY_LEN(members));
 	json_write_object_end(w);
 }
@@ -232,8 +232,7 @@ static void write_table(struct json_write *w, const char *as, struct bytes job, 
 	struct bytes name;
 	struct value v;
 
-	json_write_name(w, as);
-	json_write_array(w);
+	json_put_array(w, as);
 	json_write_object(w);
 	pjson_write_member(w, job, "TableName", "TableName");
 	if (more.n == 0)
@@ -261,9 +260,9 @@ static void write_description(struct json_write *w, struct bytes job)
 	write_configuration(w, job, "Output", "OutputS3Configuration");
 	if (api_admin_u64(job, "MaxUnits") > 0)
 		pjson_write_member(w, job, "MaxUnits", "MaxWriteRequestUnits");
-	json_write_name(w, "ProcessedItemCount"), json_write_u64(w, api_admin_u64(job, "Read"));
-	json_write_name(w, "FailedItemCount"), json_write_u64(w, api_admin_u64(job, "Errors"));
-	json_write_name(w, "ProcessedInputBytes"), json_write_u64(w, api_admin_u64(job, "Bytes"));
+	json_put_u64(w, "ProcessedItemCount", api_admin_u64(job, "Read"));
+	json_put_u64(w, "FailedItemCount", api_admin_u64(job, "Errors"));
+	json_put_u64(w, "ProcessedInputBytes", api_admin_u64(job, "Bytes"));
 	if (item_get(job, BYTES_LIT("Usage"), &usage) && usage.tag == ITEM_M)
 		write_table(w, "BulkOperationUsage", job, usage.body);
 }
@@ -290,8 +289,7 @@ static void answer_description(struct api_req *q, enum result result, const stru
 	if (!is_answered(q, result, m))
 		return;
 	w = api_begin(q);
-	json_write_name(w, "BulkOperationDescription");
-	json_write_object(w);
+	json_put_object(w, "BulkOperationDescription");
 	write_description(w, m->body);
 	json_write_object_end(w);
 	api_end(q);
@@ -313,7 +311,7 @@ static void answer_cancellation(struct api_req *q, enum result result, const str
 		return;
 	w = api_begin(q);
 	pjson_write_member(w, m->body, "BulkOperationArn", "BulkOperationArn");
-	json_write_name(w, "BulkOperationStatus"), json_write_str(w, "CANCELLING");
+	json_put_str(w, "BulkOperationStatus", "CANCELLING");
 	api_end(q);
 }
 
@@ -341,7 +339,7 @@ void op_bulk_list(struct api_req *q)
 
 static void open_configuration(struct api_req *q, struct item_build *b, const char *name)
 {
-	item_build_name(b, bytes_str(name)), item_build_open(b, ITEM_M);
+	attr_put_open(b, name, ITEM_M);
 	op_job_put(q, b, API_S3_OWNER, "BucketOwner");
 	op_job_put(q, b, API_S3_BUCKET, "Bucket");
 	op_job_put(q, b, API_S3_KEY_PREFIX, "Prefix");
@@ -350,7 +348,7 @@ static void open_configuration(struct api_req *q, struct item_build *b, const ch
 static void put_or_default(struct api_req *q, struct item_build *b, enum api_member m, const char *name,
                            const char *otherwise)
 {
-	item_build_name(b, bytes_str(name)), item_build_s(b, q->m[m].given ? q->m[m].s : bytes_str(otherwise));
+	attr_put_s(b, name, q->m[m].given ? q->m[m].s : bytes_str(otherwise));
 }
 
 /* Beside the token, every attribute is always there.  So a repeated token cannot pass with fewer parameters. */
@@ -360,9 +358,9 @@ static void build_request(struct api_req *q, struct item_build *b, struct bytes 
 	item_build_item(b);
 	op_job_put(q, b, API_CLIENT_TOKEN, "ClientToken");
 	put_or_default(q, b, API_PERFORMANCE_TIER, "Tier", "STANDARD");
-	item_build_name(b, BYTES_LIT("MaxUnits")), item_build_u64(b, (uint64_t)q->m[API_BULK_UNITS].i);
-	item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, api_admin_u64(definition, "Id"));
-	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, api_admin_string(definition, "TableId"));
+	attr_put_u64(b, "MaxUnits", (uint64_t)q->m[API_BULK_UNITS].i);
+	attr_put_u64(b, "Table", api_admin_u64(definition, "Id"));
+	attr_put_s(b, "TableId", api_admin_string(definition, "TableId"));
 
 	open_configuration(q, b, "Input");
 	op_job_put(q, b, API_INPUT_FORMAT, "Format");
@@ -374,7 +372,7 @@ static void build_request(struct api_req *q, struct item_build *b, struct bytes 
 	swap_buckets(q);
 	op_job_put(q, b, API_S3_ALGORITHM, "SseAlgorithm");
 	op_job_put(q, b, API_S3_KEY, "SseKey");
-	item_build_name(b, BYTES_LIT("Types")), item_build_open(b, ITEM_L);
+	attr_put_open(b, "Types", ITEM_L);
 	for (size_t i = 0; i < TYPES; i++)
 		if (bulk_of(q)->has[i])
 			item_build_s(b, bytes_str(types[i]));

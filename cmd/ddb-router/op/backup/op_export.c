@@ -70,8 +70,7 @@ static void write_changes(struct json_write *w, struct bytes export)
 
 	if (!bytes_is(api_admin_string(export, "Type"), "INCREMENTAL_EXPORT"))
 		return;
-	json_write_name(w, "IncrementalExportSpecification");
-	json_write_object(w);
+	json_put_object(w, "IncrementalExportSpecification");
 	op_job_write(w, export, members, ARRAY_LEN(members));
 	json_write_object_end(w);
 }
@@ -82,7 +81,7 @@ static void write_filter(struct json_write *w, struct bytes export)
 	struct bytes text = api_admin_string(export, "FilterSpecification");
 
 	if (text.n > 0)
-		json_write_name(w, "FilterSpecification"), json_write_raw(w, text);
+		json_put_raw(w, "FilterSpecification", text);
 }
 
 /*
@@ -96,8 +95,7 @@ static void write_defaults(struct json_write *w, struct bytes export)
 	if (!item_get(export, BYTES_LIT("Time"), &v) && !item_get(export, BYTES_LIT("From"), &v))
 		op_job_write(w, export, &(struct op_job_member){ "Started", "ExportTime", OP_JOB_MS }, 1);
 	if (!item_get(export, BYTES_LIT("SseAlgorithm"), &v))
-		json_write_name(w, "S3SseAlgorithm"),
-			json_write_str(w, api_admin_string(export, "SseKey").n > 0 ? "KMS" : "AES256");
+		json_put_str(w, "S3SseAlgorithm", api_admin_string(export, "SseKey").n > 0 ? "KMS" : "AES256");
 }
 
 static void answer_description(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -128,8 +126,7 @@ static void answer_description(struct api_req *q, enum result result, const stru
 	if (!api_archive_ok(q, result, m))
 		return;
 	w = api_begin(q);
-	json_write_name(w, "ExportDescription");
-	json_write_object(w);
+	json_put_object(w, "ExportDescription");
 	op_job_write(w, m->body, members, ARRAY_LEN(members));
 	op_job_write_table(w, api_admin_string(m->body, "ExportArn"));
 	write_defaults(w, m->body);
@@ -155,7 +152,7 @@ static void write_summary(struct json_write *w, struct bytes export)
 
 	op_job_write(w, export, members, ARRAY_LEN(members));
 	if (api_admin_string(export, "Type").n == 0)
-		json_write_name(w, "ExportType"), json_write_str(w, "FULL_EXPORT");
+		json_put_str(w, "ExportType", "FULL_EXPORT");
 }
 
 static void answer_list(struct api_req *q, enum result result, const struct msg_admin_done *m)
@@ -207,17 +204,14 @@ static void start_export(struct api_req *q, struct bytes definition)
 	op_job_put_time(q, b, API_EXPORT_FROM, "From");
 	op_job_put_time(q, b, API_EXPORT_TO, "To");
 	op_job_put(q, b, API_EXPORT_TYPE, "Type");
-	item_build_name(b, BYTES_LIT("Format"));
-	item_build_s(b, q->m[API_EXPORT_FORMAT].given ? q->m[API_EXPORT_FORMAT].s : BYTES_LIT("DYNAMODB_JSON"));
-	if (is_incremental(q)) {
-		item_build_name(b, BYTES_LIT("View"));
-		item_build_s(b,
-		             q->m[API_EXPORT_VIEW].given ? q->m[API_EXPORT_VIEW].s : BYTES_LIT("NEW_AND_OLD_IMAGES"));
-	}
+	attr_put_s(b, "Format", q->m[API_EXPORT_FORMAT].given ? q->m[API_EXPORT_FORMAT].s : BYTES_LIT("DYNAMODB_JSON"));
+	if (is_incremental(q))
+		attr_put_s(b, "View",
+		           q->m[API_EXPORT_VIEW].given ? q->m[API_EXPORT_VIEW].s : BYTES_LIT("NEW_AND_OLD_IMAGES"));
 	for (size_t i = 0; i < ARRAY_LEN(programs); i++)
 		if (q->prog[programs[i].prog].n > 0)
 			item_build_name(b, bytes_str(programs[i].name)), item_build_b(b, q->prog[programs[i].prog]);
-	item_build_name(b, BYTES_LIT("TableId")), item_build_s(b, api_admin_string(definition, "TableId"));
+	attr_put_s(b, "TableId", api_admin_string(definition, "TableId"));
 	item_build_close(b);
 	api_archive(q, "export-create", op_table_spec_of(q)->name, item_build_view(b), 0, answer_description);
 }

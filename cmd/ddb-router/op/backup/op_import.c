@@ -12,6 +12,7 @@
 #include "api/api_read.h"
 #include "api/api_validate.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "json/pjson.h"
 #include "op/backup/op_backup.h"
 #include "op/backup/op_import.h"
@@ -153,8 +154,7 @@ static void write_bucket(struct json_write *w, struct bytes import)
 		{ "Prefix", "S3KeyPrefix", OP_JOB_VALUE },
 	};
 
-	json_write_name(w, "S3BucketSource");
-	json_write_object(w);
+	json_put_object(w, "S3BucketSource");
 	op_job_write(w, import, members, ARRAY_LEN(members));
 	json_write_object_end(w);
 }
@@ -169,10 +169,8 @@ static void write_options(struct json_write *w, struct bytes import)
 
 	if (!item_get(import, BYTES_LIT("Delimiter"), &v) && !item_get(import, BYTES_LIT("Headers"), &v))
 		return;
-	json_write_name(w, "InputFormatOptions");
-	json_write_object(w);
-	json_write_name(w, "Csv");
-	json_write_object(w);
+	json_put_object(w, "InputFormatOptions");
+	json_put_object(w, "Csv");
 	op_job_write(w, import, members, ARRAY_LEN(members));
 	json_write_object_end(w);
 	json_write_object_end(w);
@@ -191,15 +189,12 @@ static void write_creation(struct json_write *w, struct bytes d)
 	};
 	struct value v;
 
-	json_write_name(w, "TableCreationParameters");
-	json_write_object(w);
+	json_put_object(w, "TableCreationParameters");
 	op_job_write(w, d, members, ARRAY_LEN(members));
 	op_backup_write_throughput(w, d, false);
 	if (item_get(d, BYTES_LIT("SSEDescription"), &v) && v.tag == ITEM_M) {
-		json_write_name(w, "SSESpecification");
-		json_write_object(w);
-		json_write_name(w, "Enabled");
-		json_write_bool(w, true);
+		json_put_object(w, "SSESpecification");
+		json_put_bool(w, "Enabled", true);
 		op_job_write(w, v.body, encryption, ARRAY_LEN(encryption));
 		json_write_object_end(w);
 	}
@@ -216,7 +211,7 @@ static void write_zeros(struct json_write *w, struct bytes import)
 	struct value v;
 
 	for (size_t i = 0; i < ARRAY_LEN(counters) && !item_get(import, BYTES_LIT("Read"), &v); i++)
-		json_write_name(w, counters[i]), json_write_u64(w, 0);
+		json_put_u64(w, counters[i], 0);
 }
 
 /* table: the table's definition, if the import's record lacks the TableId so far. */
@@ -240,8 +235,7 @@ static void answer_import(struct api_req *q, struct bytes import, struct bytes t
 	struct bytes d = op_backup_definition(import);
 	struct json_write *w = api_begin(q);
 
-	json_write_name(w, "ImportTableDescription");
-	json_write_object(w);
+	json_put_object(w, "ImportTableDescription");
 	op_job_write(w, import, members, ARRAY_LEN(members));
 	op_job_write_table(w, api_admin_string(import, "ImportArn"));
 	pjson_write_member(w, table.n > 0 ? table : d, "TableId", "TableId");
@@ -326,10 +320,10 @@ static void start_import(struct api_req *q)
 	item_build_item(&b);
 	for (size_t i = 0; i < ARRAY_LEN(given); i++)
 		op_job_put(q, &b, given[i].m, given[i].name);
-	item_build_name(&b, BYTES_LIT("Compression"));
-	item_build_s(&b, q->m[API_INPUT_COMPRESSION].given ? q->m[API_INPUT_COMPRESSION].s : BYTES_LIT("NONE"));
+	attr_put_s(&b, "Compression",
+	           q->m[API_INPUT_COMPRESSION].given ? q->m[API_INPUT_COMPRESSION].s : BYTES_LIT("NONE"));
 	if (q->m[API_HEADERS].given)
-		item_build_name(&b, BYTES_LIT("Headers")), item_build_raw(&b, item_build_view(&q->value));
+		attr_put_raw(&b, "Headers", item_build_view(&q->value));
 	item_build_name(&b, BYTES_LIT("Definition")), item_build_b(&b, item_build_view(&q->item));
 	item_build_close(&b);
 	api_archive(q, "import-create", q->m[API_TABLE_NAME].s, item_build_view(&b), 0, on_import_record);
@@ -367,7 +361,7 @@ static void on_table_checked(struct api_req *q, enum result result, const struct
 	} else if (op_table_definition_ok(q, result, m)) {
 		item_build_reset(b);
 		item_build_item(b);
-		item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, q->m[API_TABLE_NAME].s);
+		attr_put_s(b, "TableName", q->m[API_TABLE_NAME].s);
 		item_build_close(b);
 		api_archive(q, "import-list", BYTES_NONE, item_build_view(b), AGAIN_MAX, find_repeated_request);
 	}

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "data/attr.h"
 #include "json/pjson.h"
 #include "op/backup/op_backup.h"
 
@@ -36,20 +37,19 @@ void op_job_write(struct json_write *w, struct bytes job, const struct op_job_me
 
 void op_job_write_table(struct json_write *w, struct bytes arn)
 {
-	json_write_name(w, "TableArn");
-	json_write_string(w, op_recovery_table_arn(arn));
+	json_put_string(w, "TableArn", op_recovery_table_arn(arn));
 }
 
 void op_job_put(struct api_req *q, struct item_build *b, enum api_member m, const char *name)
 {
 	if (q->m[m].given)
-		item_build_name(b, bytes_str(name)), item_build_s(b, q->m[m].s);
+		attr_put_s(b, name, q->m[m].s);
 }
 
 void op_job_put_time(struct api_req *q, struct item_build *b, enum api_member m, const char *name)
 {
 	if (q->m[m].given)
-		item_build_name(b, bytes_str(name)), item_build_u64(b, (uint64_t)q->m[m].i);
+		attr_put_u64(b, name, (uint64_t)q->m[m].i);
 }
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
@@ -151,7 +151,7 @@ void op_job_list(struct api_req *q, const char *verb, enum api_member limit,
 	item_build_reset(b);
 	item_build_item(b);
 	if (q->m[API_TABLE_ARN].given)
-		item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, api_table_name(table));
+		attr_put_s(b, "TableName", api_table_name(table));
 	item_build_close(b);
 	api_archive(q, verb, (struct bytes){ arn, n }, item_build_view(b),
 	            q->m[limit].given ? (uint32_t)q->m[limit].i : LIST_MAX, listed);
@@ -163,8 +163,7 @@ struct bytes op_job_write_list(struct json_write *w, const char *name, struct by
 	struct cur c = cur_of(list);
 	struct bytes last = BYTES_NONE;
 
-	json_write_name(w, name);
-	json_write_array(w);
+	json_put_array(w, name);
 	while (!cur_done(&c)) {
 		struct bytes job = cur_lenbytes(&c);
 
@@ -194,8 +193,7 @@ void op_job_listed(struct api_req *q, enum result result, const struct msg_admin
 	last = op_job_write_list(w, name, m->body, arn, each);
 	if (m->more && last.n > 0) {
 		put_token(&token, last);
-		json_write_name(w, "NextToken");
-		json_write_string(w, buf_view(&token));
+		json_put_string(w, "NextToken", buf_view(&token));
 		buf_fini(&token);
 	}
 	api_end(q);

@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/timestamp.h"
+#include "data/attr.h"
 #include "op/table/op_table_settings.h"
 #include "route/pause.h"
 
@@ -110,9 +111,9 @@ void op_recovery_ask(struct api_req *q, struct bytes definition, const char *fir
 
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, api_admin_u64(definition, "Id"));
+	attr_put_u64(b, "Table", api_admin_u64(definition, "Id"));
 	if (first != NULL)
-		item_build_name(b, BYTES_LIT("First")), item_build_s(b, bytes_str(first));
+		attr_put_str(b, "First", first);
 	item_build_close(b);
 	api_archive(q, "window", api_admin_string(definition, "TableName"), item_build_view(b), 0, done);
 }
@@ -142,8 +143,7 @@ static void write_gaps(struct json_write *w, const struct op_recovery_window *wi
 
 	if (!next_gap(window, window->earliest, &g))
 		return;
-	json_write_name(w, "Gaps");
-	json_write_array(w);
+	json_put_array(w, "Gaps");
 	do {
 		json_write_object(w);
 		api_answer_time(w, "FromDateTime", g.from);
@@ -158,18 +158,12 @@ static void answer_description(struct api_req *q, const struct op_table_pitr *r,
 {
 	struct json_write *w = api_begin(q);
 
-	json_write_name(w, "ContinuousBackupsDescription");
-	json_write_object(w);
-	json_write_name(w, "ContinuousBackupsStatus");
-	json_write_str(w, "ENABLED");
-	json_write_name(w, "PointInTimeRecoveryDescription");
-	json_write_object(w);
-	json_write_name(w, "PointInTimeRecoveryStatus");
-	json_write_str(w, r->enabled ? "ENABLED" : "DISABLED");
-	if (r->enabled) {
-		json_write_name(w, "RecoveryPeriodInDays");
-		json_write_u64(w, r->days);
-	}
+	json_put_object(w, "ContinuousBackupsDescription");
+	json_put_str(w, "ContinuousBackupsStatus", "ENABLED");
+	json_put_object(w, "PointInTimeRecoveryDescription");
+	json_put_str(w, "PointInTimeRecoveryStatus", r->enabled ? "ENABLED" : "DISABLED");
+	if (r->enabled)
+		json_put_u64(w, "RecoveryPeriodInDays", r->days);
 	if (window != NULL) {
 		api_answer_time(w, "EarliestRestorableDateTime", window->earliest);
 		api_answer_time(w, "LatestRestorableDateTime", window->latest);
@@ -250,13 +244,11 @@ static enum result change_definition(struct api_req *q, struct bytes definition)
 	struct item_build *b = &q->item;
 
 	op_table_settings_begin(b, definition);
-	item_build_name(b, BYTES_LIT("Recovery")), item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("Enabled")), item_build_bool(b, s->recovery);
+	attr_put_open(b, "Recovery", ITEM_M);
+	attr_put_bool(b, "Enabled", s->recovery);
 	if (s->recovery) {
-		item_build_name(b, BYTES_LIT("Days"));
-		item_build_u64(b, s->recovery_days.given ? (uint64_t)s->recovery_days.v : OP_RECOVERY_DAYS_MAX);
-		item_build_name(b, BYTES_LIT("Since")),
-			item_build_u64(b, (old.enabled ? old.since : clock_wall_us()) / 1000);
+		attr_put_u64(b, "Days", s->recovery_days.given ? (uint64_t)s->recovery_days.v : OP_RECOVERY_DAYS_MAX);
+		attr_put_u64(b, "Since", (old.enabled ? old.since : clock_wall_us()) / 1000);
 	}
 	item_build_close(b);
 	item_build_close(b);

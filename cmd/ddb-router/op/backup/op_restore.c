@@ -8,6 +8,7 @@
 #include "op/backup/op_restore.h"
 
 #include "base/clock.h"
+#include "data/attr.h"
 #include "op/table/op_table_settings.h"
 
 #define OVERRIDES                                                                                               \
@@ -72,11 +73,11 @@ static void start_restore(struct api_req *q, struct bytes source, const char *fr
 		item_build_reset(b);
 		item_build_item(b);
 		item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, item_build_view(&definition));
-		item_build_name(b, bytes_str(from)), item_build_s(b, name);
+		attr_put_s(b, from, name);
 		if (!q->m[API_BACKUP_ARN].given)
-			item_build_name(b, BYTES_LIT("Table")), item_build_u64(b, api_admin_u64(source, "Id"));
+			attr_put_u64(b, "Table", api_admin_u64(source, "Id"));
 		if (time > 0)
-			item_build_name(b, BYTES_LIT("Time")), item_build_u64(b, time);
+			attr_put_u64(b, "Time", time);
 		item_build_close(b);
 		api_archive(q, "restore", q->m[API_TARGET_TABLE].s, item_build_view(b), 0, on_restore_started);
 	}

@@ -6,6 +6,7 @@
 #include "op/backup/op_restore.h"
 
 #include "base/clock.h"
+#include "data/attr.h"
 #include "op/table/op_index.h"
 #include "op/table/op_table_change.h"
 #include "op/table/op_vector.h"
@@ -25,7 +26,7 @@ static void copy_attribute(struct item_build *b, struct bytes from, const char *
 	struct value v;
 
 	if (item_get(from, bytes_str(name), &v))
-		item_build_name(b, bytes_str(name)), item_build_raw(b, v.raw);
+		attr_put_raw(b, name, v.raw);
 }
 
 static struct op_table_number number(uint64_t v)
@@ -188,7 +189,7 @@ static void put_global(const struct define *d, struct bytes index, const struct 
 		x.t = merge_throughput(d, &x.t, &was);
 	if (d->err->n == 0)
 		op_index_validate_throughput(&x, d->on_demand, d->err);
-	item_build_name(d->b, BYTES_LIT("IndexStatus")), item_build_s(d->b, BYTES_LIT("ACTIVE"));
+	attr_put_str(d->b, "IndexStatus", "ACTIVE");
 	put_throughput(d, &x.t, &was);
 }
 
@@ -200,7 +201,7 @@ static void put_vector(const struct define *d, struct bytes index)
 		op_vector_validate_count(1, d->on_demand, d->err);
 	for (size_t i = 0; i < ARRAY_LEN(members); i++)
 		copy_attribute(d->b, index, members[i]);
-	item_build_name(d->b, BYTES_LIT("IndexStatus")), item_build_s(d->b, BYTES_LIT("ACTIVE"));
+	attr_put_str(d->b, "IndexStatus", "ACTIVE");
 }
 
 /* asked: NULL if the index stays as it is. */
@@ -208,8 +209,7 @@ static void put_index(const struct define *d, struct bytes index, const struct o
                       enum api_member override)
 {
 	item_build_open(d->b, ITEM_M);
-	item_build_name(d->b, BYTES_LIT("IndexName")),
-		item_build_s(d->b, asked != NULL ? asked->name : api_admin_string(index, "IndexName"));
+	attr_put_s(d->b, "IndexName", asked != NULL ? asked->name : api_admin_string(index, "IndexName"));
 	copy_attribute(d->b, index, "KeySchema");
 	copy_attribute(d->b, index, "Projection");
 	if (override == API_GLOBAL_OVERRIDE)
@@ -235,7 +235,7 @@ static void put_indexes(const struct define *d, const char *name, enum api_membe
 		if (!chosen && bytes_is(api_admin_string(index, "IndexStatus"), "DELETING"))
 			continue;
 		if (!any)
-			item_build_name(d->b, bytes_str(name)), item_build_open(d->b, ITEM_L);
+			attr_put_open(d->b, name, ITEM_L);
 		any = true;
 		put_index(d, index, chosen ? &asked->v[i] : NULL, override);
 	}
@@ -284,11 +284,10 @@ enum result op_restore_define(struct api_req *q, struct bytes source, struct ite
 	if (err->n == 0)
 		op_table_change_validate_sse(d.s, err);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, q->m[API_TARGET_TABLE].s);
+	attr_put_s(b, "TableName", q->m[API_TARGET_TABLE].s);
 	copy_attribute(b, source, "AttributeDefinitions");
 	copy_attribute(b, source, "KeySchema");
-	item_build_name(b, BYTES_LIT("BillingMode")),
-		item_build_s(b, bytes_str(d.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
+	attr_put_str(b, "BillingMode", d.on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
 	put_throughput(&d, &t, &was);
 	put_indexes(&d, "LocalSecondaryIndexes", API_LOCAL_OVERRIDE, &d.s->local);
 	put_indexes(&d, "GlobalSecondaryIndexes", API_GLOBAL_OVERRIDE, &d.s->global);

@@ -333,8 +333,7 @@ void op_batch_put_unprocessed(const struct op_batch *b, struct json_write *w, co
                               void (*row)(struct json_write *w, const struct op_batch_row *row),
                               void (*close)(struct json_write *w, const struct op_batch_table *t))
 {
-	json_write_name(w, name);
-	json_write_object(w);
+	json_put_object(w, name);
 	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++) {
 		bool any = false;
 
@@ -358,8 +357,7 @@ void op_batch_consumed(const struct op_batch *b, struct json_write *w)
 {
 	if (!api_wants_capacity(b->q))
 		return;
-	json_write_name(w, "ConsumedCapacity");
-	json_write_array(w);
+	json_put_array(w, "ConsumedCapacity");
 	for (size_t i = 0; i < b->ntables; i++)
 		api_consumed_value(w, b->q, b->table[i].name, &b->table[i].table->indexes, &b->table[i].units, NULL);
 	json_write_array_end(w);

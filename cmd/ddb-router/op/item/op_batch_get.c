@@ -83,8 +83,7 @@ static void write_item(struct json_write *w, struct op_batch_row *row)
 
 static void write_responses(struct json_write *w, struct op_batch *b)
 {
-	json_write_name(w, "Responses");
-	json_write_object(w);
+	json_put_object(w, "Responses");
 	for (size_t i = 0; i < b->ntables; i++) {
 		json_write_key(w, b->table[i].given);
 		json_write_array(w);
@@ -102,17 +101,12 @@ static void write_responses(struct json_write *w, struct op_batch *b)
 /* Repeat the other members of the table's entry in the request. */
 static void write_parameters(struct json_write *w, const struct op_batch_table *t)
 {
-	if (t->consistent_given) {
-		json_write_name(w, "ConsistentRead");
-		json_write_bool(w, t->consistent);
-	}
-	if (t->projection_given) {
-		json_write_name(w, "ProjectionExpression");
-		json_write_string(w, t->projection);
-	}
+	if (t->consistent_given)
+		json_put_bool(w, "ConsistentRead", t->consistent);
+	if (t->projection_given)
+		json_put_string(w, "ProjectionExpression", t->projection);
 	if (t->names_given) {
-		json_write_name(w, "ExpressionAttributeNames");
-		json_write_object(w);
+		json_put_object(w, "ExpressionAttributeNames");
 		for (size_t i = 0; i < t->names.names_n; i++) {
 			json_write_key(w, t->names.names[i].alias);
 			json_write_string(w, t->names.names[i].to);
@@ -120,8 +114,7 @@ static void write_parameters(struct json_write *w, const struct op_batch_table *
 		json_write_object_end(w);
 	}
 	if (t->attributes_n > 0) {
-		json_write_name(w, "AttributesToGet");
-		json_write_array(w);
+		json_put_array(w, "AttributesToGet");
 		for (size_t i = 0; i < t->attributes_n; i++)
 			json_write_string(w, t->attributes[i]);
 		json_write_array_end(w);
@@ -131,8 +124,7 @@ static void write_parameters(struct json_write *w, const struct op_batch_table *
 static void unprocessed_open(struct json_write *w)
 {
 	json_write_object(w);
-	json_write_name(w, "Keys");
-	json_write_array(w);
+	json_put_array(w, "Keys");
 }
 
 static void unprocessed_row(struct json_write *w, const struct op_batch_row *row)

@@ -13,8 +13,7 @@ const uint16_t op_batch_write_members[] = {
 static void unprocessed_row(struct json_write *w, const struct op_batch_row *row)
 {
 	json_write_object(w);
-	json_write_name(w, row->put ? "PutRequest" : "DeleteRequest");
-	json_write_object(w);
+	json_put_object(w, row->put ? "PutRequest" : "DeleteRequest");
 	json_write_name(w, row->put ? "Item" : "Key");
 	djson_write_item(w, op_batch_item(row));
 	json_write_object_end(w);
@@ -52,10 +51,8 @@ static void write_collections(const struct op_batch *b, struct json_write *w)
 	for (const struct op_batch_table *t = b->table; t < b->table + b->ntables; t++) {
 		if (!api_wants_collection(b->q, t->table))
 			continue;
-		if (!any) {
-			json_write_name(w, "ItemCollectionMetrics");
-			json_write_object(w);
-		}
+		if (!any)
+			json_put_object(w, "ItemCollectionMetrics");
 		any = true;
 		json_write_key(w, t->name);
 		json_write_array(w);

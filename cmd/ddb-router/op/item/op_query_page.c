@@ -249,11 +249,9 @@ static void answer(struct op_query_page *p, struct bytes items, bool more)
 		return;
 	}
 	w = api_begin(q);
-	json_write_name(w, "Count");
-	json_write_u64(w, p->count);
+	json_put_u64(w, "Count", p->count);
 	if (!p->count_only) {
-		json_write_name(w, "Items");
-		json_write_array(w);
+		json_put_array(w, "Items");
 		write_items(w, buf_view(&p->items));
 		write_items(w, items);
 		json_write_array_end(w);
@@ -263,8 +261,7 @@ static void answer(struct op_query_page *p, struct bytes items, bool more)
 		json_write_name(w, "LastEvaluatedKey");
 		djson_write_item(w, last);
 	}
-	json_write_name(w, "ScannedCount");
-	json_write_u64(w, p->scanned);
+	json_put_u64(w, "ScannedCount", p->scanned);
 	write_consumed(w, p);
 	api_end(q);
 }

@@ -75,8 +75,7 @@ static void write_items(struct json_write *w, struct bytes items)
 {
 	struct cur c = cur_of(items);
 
-	json_write_name(w, "Items");
-	json_write_array(w);
+	json_put_array(w, "Items");
 	while (c.p < c.end && !c.bad) {
 		struct bytes item = cur_lenbytes(&c);
 

@@ -39,12 +39,9 @@ static const char *code_of(const struct op_partiql_run *r)
 /* Leaves the object open. */
 static void begin_error(struct json_write *w, const char *code, struct bytes message)
 {
-	json_write_name(w, "Error");
-	json_write_object(w);
-	json_write_name(w, "Code");
-	json_write_str(w, code);
-	json_write_name(w, "Message");
-	json_write_string(w, message);
+	json_put_object(w, "Error");
+	json_put_str(w, "Code", code);
+	json_put_string(w, "Message", message);
 }
 
 static struct bytes message_of(const struct op_partiql_run *r)
@@ -74,10 +71,8 @@ static void write_response(struct json_write *w, const struct op_partiql_run *r,
 	}
 	if (failed || lost)
 		json_write_object_end(w);
-	if (r->table != NULL && r->result != RESULT_INVALID) {
-		json_write_name(w, "TableName");
-		json_write_string(w, r->table_name);
-	}
+	if (r->table != NULL && r->result != RESULT_INVALID)
+		json_put_string(w, "TableName", r->table_name);
 	json_write_object_end(w);
 }
 
@@ -125,14 +120,12 @@ static void on_executed(struct op_partiql *all)
 	struct api_req *q = all->q;
 	struct json_write *w = api_begin(q);
 
-	json_write_name(w, "Responses");
-	json_write_array(w);
+	json_put_array(w, "Responses");
 	for (size_t i = 0; i < all->n; i++)
 		add_response(w, &all->run[i]);
 	json_write_array_end(w);
 	if (api_wants_capacity(q)) {
-		json_write_name(w, "ConsumedCapacity");
-		json_write_array(w);
+		json_put_array(w, "ConsumedCapacity");
 		for (const struct op_partiql_run *r = all->run; r < all->run + all->n; r++)
 			if (r->result == RESULT_OK)
 				write_consumed(w, all, r);

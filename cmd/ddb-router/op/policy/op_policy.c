@@ -76,8 +76,7 @@ static void write_revision(struct json_write *w, const struct table_policy *p)
 {
 	char text[REVISION_BYTES];
 
-	json_write_name(w, "RevisionId");
-	json_write_string(w, revision_of(p, text));
+	json_put_string(w, "RevisionId", revision_of(p, text));
 }
 
 /* NULL if the text is empty, or if a later version has stored what this one cannot compile. */
@@ -95,8 +94,7 @@ static void answer_policy(struct api_req *q, const struct table_policy *p)
 	struct iam_policy *compiled = compile(p->text);
 	struct json_write *w = api_begin(q);
 
-	json_write_name(w, "Policy");
-	json_write_string(w, compiled != NULL ? iam_policy_canonical(compiled) : p->text);
+	json_put_string(w, "Policy", compiled != NULL ? iam_policy_canonical(compiled) : p->text);
 	write_revision(w, p);
 	api_end(q);
 	iam_policy_free(compiled);

@@ -17,8 +17,7 @@ const uint16_t op_stream_describe_members[] = { API_STREAM_ARN, API_LIMIT, API_E
 
 static void write_text(struct json_write *w, const char *name, struct buf *text)
 {
-	json_write_name(w, name);
-	json_write_string(w, buf_view(text));
+	json_put_string(w, name, buf_view(text));
 	buf_clear(text);
 }
 
@@ -45,8 +44,7 @@ static void answer_list(struct api_req *q, enum result result, const struct msg_
 		return;
 	}
 	w = api_begin(q);
-	json_write_name(w, "Streams");
-	json_write_array(w);
+	json_put_array(w, "Streams");
 	for (; !cur_done(&c) && !c.bad; n++) {
 		uint64_t ms = cur_u64(&c);
 		struct bytes table = cur_lenbytes(&c);
@@ -55,10 +53,8 @@ static void answer_list(struct api_req *q, enum result result, const struct msg_
 		op_stream_arn(&arn, api_arn_own(q), table, ms);
 		op_stream_label(&label, ms);
 		json_write_object(w);
-		json_write_name(w, "StreamArn");
-		json_write_string(w, buf_view(&arn));
-		json_write_name(w, "TableName");
-		json_write_string(w, table);
+		json_put_string(w, "StreamArn", buf_view(&arn));
+		json_put_string(w, "TableName", table);
 		write_text(w, "StreamLabel", &label);
 		json_write_object_end(w);
 	}
@@ -120,8 +116,7 @@ static void write_range(struct json_write *w, const struct op_stream_shard *s, c
 {
 	struct buf text = { 0 };
 
-	json_write_name(w, "SequenceNumberRange");
-	json_write_object(w);
+	json_put_object(w, "SequenceNumberRange");
 	op_stream_sequence(&text, op_stream_first(s->after, stream));
 	write_text(w, "StartingSequenceNumber", &text);
 	if (s->upto > 0) {
@@ -170,8 +165,7 @@ static void write_shards(struct json_write *w, const struct api_req *q, const st
 	size_t n = 0;
 
 	op_stream_shards(t, stream, clock_wall_us() / 1000, &all);
-	json_write_name(w, "Shards");
-	json_write_array(w);
+	json_put_array(w, "Shards");
 	for (size_t i = 0; i < all.n && !more; i++) {
 		if (!is_wanted(q, &all.v[i], stream))
 			continue;
@@ -196,8 +190,7 @@ static void write_key(struct json_write *w, struct bytes definition)
 	struct value v;
 
 	item_get(definition, BYTES_LIT("KeySchema"), &v);
-	json_write_name(w, "KeySchema");
-	json_write_array(w);
+	json_put_array(w, "KeySchema");
 	for (struct item_iter it = item_iter(v.body); item_next_value(&it, &v);) {
 		static const char *const names[] = { "AttributeName", "KeyType" };
 
@@ -206,8 +199,7 @@ static void write_key(struct json_write *w, struct bytes definition)
 			struct bytes s;
 
 			attr_s(v.body, names[i], &s);
-			json_write_name(w, names[i]);
-			json_write_string(w, s);
+			json_put_string(w, names[i], s);
 		}
 		json_write_object_end(w);
 	}
@@ -232,19 +224,14 @@ static void answer_description(struct api_req *q, enum result result, const stru
 		return;
 	}
 	w = api_begin(q);
-	json_write_name(w, "StreamDescription");
-	json_write_object(w);
-	json_write_name(w, "StreamArn");
-	json_write_string(w, arn);
+	json_put_object(w, "StreamDescription");
+	json_put_string(w, "StreamArn", arn);
 	op_stream_label(&label, s->label_ms);
 	write_text(w, "StreamLabel", &label);
-	json_write_name(w, "StreamStatus");
-	json_write_str(w, s->ended_ms > 0 ? "DISABLED" : "ENABLED");
-	json_write_name(w, "StreamViewType");
-	json_write_string(w, s->view);
+	json_put_str(w, "StreamStatus", s->ended_ms > 0 ? "DISABLED" : "ENABLED");
+	json_put_string(w, "StreamViewType", s->view);
 	api_answer_time(w, "CreationRequestDateTime", s->label_ms * 1000);
-	json_write_name(w, "TableName");
-	json_write_string(w, at.table);
+	json_put_string(w, "TableName", at.table);
 	write_key(w, t->definition);
 	write_shards(w, q, t, s);
 	json_write_object_end(w);

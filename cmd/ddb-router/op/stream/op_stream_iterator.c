@@ -72,8 +72,7 @@ static void answer(struct api_req *q, struct op_stream_iterator *i)
 	i->arn = q->m[API_STREAM_ARN].s;
 	i->issued_ms = clock_wall_us() / 1000;
 	op_stream_iterator_put(&text, i);
-	json_write_name(w, "ShardIterator");
-	json_write_string(w, buf_view(&text));
+	json_put_string(w, "ShardIterator", buf_view(&text));
 	buf_fini(&text);
 	api_end(q);
 }

@@ -3,19 +3,12 @@
 
 #include "op/stream/op_stream.h"
 
-static void write_str(struct json_write *w, const char *name, const char *text)
-{
-	json_write_name(w, name);
-	json_write_str(w, text);
-}
-
 /* The attributes of the item's key; returns their size. */
 static uint64_t write_keys(const struct op_stream_writer *x, struct bytes item)
 {
 	uint64_t size = 0;
 
-	json_write_name(x->w, "Keys");
-	json_write_object(x->w);
+	json_put_object(x->w, "Keys");
 	for (size_t i = 0; i < x->key->n; i++) {
 		struct bytes name = x->key->part[i].name;
 		struct value v;
@@ -44,8 +37,7 @@ static void write_sequence(const struct op_stream_writer *x, const struct msg_ch
 	struct buf text = { 0 };
 
 	op_stream_sequence(&text, (struct op_stream_at){ c->time, c->n });
-	json_write_name(x->w, "SequenceNumber");
-	json_write_string(x->w, buf_view(&text));
+	json_put_string(x->w, "SequenceNumber", buf_view(&text));
 	buf_fini(&text);
 }
 
@@ -55,17 +47,15 @@ static void write_id(const struct op_stream_writer *x, const struct msg_change *
 	struct buf text = { 0 };
 
 	buf_fmt(&text, "%012" PRIx64 "%016" PRIx64 "%04x", x->group, c->time, (unsigned)c->n);
-	json_write_name(x->w, "eventID");
-	json_write_string(x->w, buf_view(&text));
+	json_put_string(x->w, "eventID", buf_view(&text));
 	buf_fini(&text);
 }
 
 static void write_expiry(struct json_write *w)
 {
-	json_write_name(w, "userIdentity");
-	json_write_object(w);
-	write_str(w, "Type", "Service");
-	write_str(w, "PrincipalId", "dynamodb.amazonaws.com");
+	json_put_object(w, "userIdentity");
+	json_put_str(w, "Type", "Service");
+	json_put_str(w, "PrincipalId", "dynamodb.amazonaws.com");
 	json_write_object_end(w);
 }
 
@@ -76,25 +66,21 @@ uint64_t op_stream_record(const struct op_stream_writer *x, const struct msg_cha
 
 	json_write_object(w);
 	write_id(x, c);
-	write_str(w, "eventName",
-	          c->kind == MSG_CHANGE_INSERT   ? "INSERT"
-	          : c->kind == MSG_CHANGE_REMOVE ? "REMOVE"
-	                                         : "MODIFY");
-	write_str(w, "eventVersion", "1.1");
-	write_str(w, "eventSource", "aws:dynamodb");
-	write_str(w, "awsRegion", x->region);
-	json_write_name(w, "dynamodb");
-	json_write_object(w);
-	json_write_name(w, "ApproximateCreationDateTime");
-	json_write_u64(w, c->time / 1000000);
+	json_put_str(w, "eventName",
+	             c->kind == MSG_CHANGE_INSERT   ? "INSERT"
+	             : c->kind == MSG_CHANGE_REMOVE ? "REMOVE"
+	                                            : "MODIFY");
+	json_put_str(w, "eventVersion", "1.1");
+	json_put_str(w, "eventSource", "aws:dynamodb");
+	json_put_str(w, "awsRegion", x->region);
+	json_put_object(w, "dynamodb");
+	json_put_u64(w, "ApproximateCreationDateTime", c->time / 1000000);
 	size = write_keys(x, c->new.n > 0 ? c->new : c->old);
 	size += write_image(x, "NewImage", c->new, "NEW_IMAGE");
 	size += write_image(x, "OldImage", c->old, "OLD_IMAGE");
 	write_sequence(x, c);
-	json_write_name(w, "SizeBytes");
-	json_write_u64(w, size);
-	json_write_name(w, "StreamViewType");
-	json_write_string(w, x->view);
+	json_put_u64(w, "SizeBytes", size);
+	json_put_string(w, "StreamViewType", x->view);
 	json_write_object_end(w);
 	if (c->expired)
 		write_expiry(w);

@@ -80,8 +80,7 @@ static void answer(struct api_req *q, bool more)
 	if (more) {
 		x->i.issued_ms = clock_wall_us() / 1000;
 		op_stream_iterator_put(&iterator, &x->i);
-		json_write_name(&x->w, "NextShardIterator");
-		json_write_string(&x->w, buf_view(&iterator));
+		json_put_string(&x->w, "NextShardIterator", buf_view(&iterator));
 		buf_fini(&iterator);
 	}
 	json_write_object_end(&x->w);
@@ -410,8 +409,7 @@ void op_stream_records(struct api_req *q)
 
 	x->w = (struct json_write){ .b = &x->text };
 	json_write_object(&x->w);
-	json_write_name(&x->w, "Records");
-	json_write_array(&x->w);
+	json_put_array(&x->w, "Records");
 	q->own = x;
 	q->own_free = free_reading;
 	if (q->m[API_LIMIT].given && q->m[API_LIMIT].i > RECORDS_MAX) {

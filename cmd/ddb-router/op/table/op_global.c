@@ -47,14 +47,10 @@ static void write_replica(struct json_write *w, struct bytes region, struct byte
 	const struct bytes off = BYTES_LIT("{\"AutoScalingDisabled\":true,\"ScalingPolicies\":[]}");
 
 	json_write_object(w);
-	json_write_name(w, "RegionName");
-	json_write_string(w, region);
-	json_write_name(w, "ReplicaStatus");
-	json_write_string(w, status);
-	json_write_name(w, "ReplicaProvisionedReadCapacityAutoScalingSettings");
-	json_write_raw(w, off);
-	json_write_name(w, "ReplicaProvisionedWriteCapacityAutoScalingSettings");
-	json_write_raw(w, off);
+	json_put_string(w, "RegionName", region);
+	json_put_string(w, "ReplicaStatus", status);
+	json_put_raw(w, "ReplicaProvisionedReadCapacityAutoScalingSettings", off);
+	json_put_raw(w, "ReplicaProvisionedWriteCapacityAutoScalingSettings", off);
 	json_write_object_end(w);
 }
 
@@ -67,12 +63,10 @@ static void answer_scaling(struct api_req *q, enum result result, const struct m
 	if (!replicas_ok(q, result, m, &replicas))
 		return;
 	w = api_begin(q);
-	json_write_name(w, "TableAutoScalingDescription");
-	json_write_object(w);
+	json_put_object(w, "TableAutoScalingDescription");
 	pjson_write_member(w, m->body, "TableName", "TableName");
 	pjson_write_member(w, m->body, "TableStatus", "TableStatus");
-	json_write_name(w, "Replicas");
-	json_write_array(w);
+	json_put_array(w, "Replicas");
 	write_replica(w, bytes_str(q->region), api_admin_string(m->body, "TableStatus"));
 	for (struct item_iter it = item_iter(replicas); item_next_value(&it, &v);)
 		write_replica(w, api_admin_string(v.body, "RegionName"), api_admin_string(v.body, "ReplicaStatus"));

@@ -1,6 +1,7 @@
 #include "op/table/op_index.h"
 
 #include "base/log.h"
+#include "data/attr.h"
 #include "op/table/op_vector.h"
 
 static const char *const lists[] = { "LocalSecondaryIndexes", "GlobalSecondaryIndexes", "VectorIndexes" };
@@ -332,12 +333,11 @@ void op_index_validate(const struct op_table_spec *s, bool on_demand, struct buf
 void op_index_put_pairs(struct item_build *b, const char *name, const struct op_table_pair *p, size_t n,
                         const char *first, const char *second)
 {
-	item_build_name(b, bytes_str(name));
-	item_build_open(b, ITEM_L);
+	attr_put_open(b, name, ITEM_L);
 	for (size_t i = 0; i < n; i++) {
 		item_build_open(b, ITEM_M);
-		item_build_name(b, bytes_str(first)), item_build_s(b, p[i].a);
-		item_build_name(b, bytes_str(second)), item_build_s(b, p[i].b);
+		attr_put_s(b, first, p[i].a);
+		attr_put_s(b, second, p[i].b);
 		item_build_close(b);
 	}
 	item_build_close(b);
@@ -345,17 +345,15 @@ void op_index_put_pairs(struct item_build *b, const char *name, const struct op_
 
 static void put_index(struct item_build *b, const struct op_index_spec *x)
 {
-	item_build_name(b, BYTES_LIT("IndexName")), item_build_s(b, x->name);
+	attr_put_s(b, "IndexName", x->name);
 	if (x->vector)
 		op_vector_put(b, x);
 	else
 		op_index_put_pairs(b, "KeySchema", x->schema, x->schemas, "AttributeName", "KeyType");
-	item_build_name(b, BYTES_LIT("Projection"));
-	item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("ProjectionType")), item_build_s(b, x->projection);
+	attr_put_open(b, "Projection", ITEM_M);
+	attr_put_s(b, "ProjectionType", x->projection);
 	if (x->included_given) {
-		item_build_name(b, BYTES_LIT("NonKeyAttributes"));
-		item_build_open(b, ITEM_L);
+		attr_put_open(b, "NonKeyAttributes", ITEM_L);
 		for (size_t i = 0; i < x->nincluded; i++)
 			item_build_s(b, x->included[i]);
 		item_build_close(b);
@@ -369,9 +367,9 @@ void op_index_put_global(struct item_build *b, const struct op_index_spec *x, bo
 
 	item_build_open(b, ITEM_M);
 	put_index(b, x);
-	item_build_name(b, BYTES_LIT("IndexStatus")), item_build_s(b, bytes_str(creating ? "CREATING" : "ACTIVE"));
+	attr_put_str(b, "IndexStatus", creating ? "CREATING" : "ACTIVE");
 	if (creating)
-		item_build_name(b, BYTES_LIT("Backfilling")), item_build_bool(b, false);
+		attr_put_bool(b, "Backfilling", false);
 	if (!x->vector)
 		op_table_settings_put_throughput(b, &t);
 	if (x->t.warm_given)
@@ -385,8 +383,7 @@ static void put_globals(struct item_build *b, const char *name, const struct op_
 {
 	if (list->kept == 0)
 		return;
-	item_build_name(b, bytes_str(name));
-	item_build_open(b, ITEM_L);
+	attr_put_open(b, name, ITEM_L);
 	for (size_t i = 0; i < list->kept; i++)
 		op_index_put_global(b, &list->v[i], on_demand, false);
 	item_build_close(b);
@@ -395,8 +392,7 @@ static void put_globals(struct item_build *b, const char *name, const struct op_
 void op_index_put(struct item_build *b, const struct op_table_spec *s, bool on_demand)
 {
 	if (s->local.kept > 0) {
-		item_build_name(b, BYTES_LIT("LocalSecondaryIndexes"));
-		item_build_open(b, ITEM_L);
+		attr_put_open(b, "LocalSecondaryIndexes", ITEM_L);
 		for (size_t i = 0; i < s->local.kept; i++) {
 			item_build_open(b, ITEM_M);
 			put_index(b, &s->local.v[i]);

@@ -1,5 +1,6 @@
 #include "op/table/op_index_change.h"
 
+#include "data/attr.h"
 #include "op/table/op_vector.h"
 
 struct change {
@@ -296,8 +297,7 @@ static enum result put_attributes(struct change *c, const struct op_index_spec *
 	struct item_iter it = iterate_list(c->old, "AttributeDefinitions");
 	struct value v, name, type;
 
-	item_build_name(c->b, BYTES_LIT("AttributeDefinitions"));
-	item_build_open(c->b, ITEM_L);
+	attr_put_open(c->b, "AttributeDefinitions", ITEM_L);
 	while (item_next_value(&it, &v))
 		if (item_get(v.body, BYTES_LIT("AttributeName"), &name) && op_index_uses(c->old, name.body))
 			item_build_raw(c->b, v.raw);
@@ -313,8 +313,8 @@ static enum result put_attributes(struct change *c, const struct op_index_spec *
 			return RESULT_INVALID;
 		}
 		item_build_open(c->b, ITEM_M);
-		item_build_name(c->b, BYTES_LIT("AttributeName")), item_build_s(c->b, p->a);
-		item_build_name(c->b, BYTES_LIT("AttributeType")), item_build_s(c->b, p->b);
+		attr_put_s(c->b, "AttributeName", p->a);
+		attr_put_s(c->b, "AttributeType", p->b);
 		item_build_close(c->b);
 	}
 	item_build_close(c->b);
@@ -382,8 +382,7 @@ static enum result put_indexes(struct change *c)
 	enum result r = RESULT_OK;
 	struct value v;
 
-	item_build_name(c->b, BYTES_LIT("GlobalSecondaryIndexes"));
-	item_build_open(c->b, ITEM_L);
+	attr_put_open(c->b, "GlobalSecondaryIndexes", ITEM_L);
 	while (r == RESULT_OK && item_next_value(&it, &v))
 		r = put_old(c, v.body);
 	for (size_t i = 0; i < c->s->updates.kept; i++)
@@ -400,8 +399,7 @@ static void put_vectors(struct change *c, const struct op_index_spec *x)
 	struct value index, v;
 	struct bytes name;
 
-	item_build_name(c->b, BYTES_LIT("VectorIndexes"));
-	item_build_open(c->b, ITEM_L);
+	attr_put_open(c->b, "VectorIndexes", ITEM_L);
 	while (item_next_value(&it, &index)) {
 		item_build_open(c->b, ITEM_M);
 		for (struct item_iter pairs = item_iter(index.body); item_next_pair(&pairs, &name, &v);) {

@@ -15,13 +15,10 @@ void op_info_endpoints(struct api_req *q)
 	struct bytes host = httpmsg_header(http_msg(q->http), "host", NULL);
 	struct json_write *w = api_begin(q);
 
-	json_write_name(w, "Endpoints");
-	json_write_array(w);
+	json_put_array(w, "Endpoints");
 	json_write_object(w);
-	json_write_name(w, "Address");
-	json_write_string(w, bytes_utf8(host) ? host : BYTES_NONE);
-	json_write_name(w, "CachePeriodInMinutes");
-	json_write_u64(w, 1440);
+	json_put_string(w, "Address", bytes_utf8(host) ? host : BYTES_NONE);
+	json_put_u64(w, "CachePeriodInMinutes", 1440);
 	json_write_object_end(w);
 	json_write_array_end(w);
 	api_end(q);
@@ -36,10 +33,8 @@ void op_info_limits(struct api_req *q)
 	const uint64_t given[] = { f->account_read, f->account_write, f->table_read, f->table_write };
 	struct json_write *w = api_begin(q);
 
-	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-		json_write_name(w, names[i]);
-		json_write_u64(w, given[i] > 0 ? given[i] : usual[i]);
-	}
+	for (size_t i = 0; i < ARRAY_LEN(names); i++)
+		json_put_u64(w, names[i], given[i] > 0 ? given[i] : usual[i]);
 	api_end(q);
 }
 
@@ -49,8 +44,7 @@ void op_info_none(struct api_req *q)
 {
 	struct json_write *w = api_begin(q);
 
-	json_write_name(w, q->op->list);
-	json_write_array(w);
+	json_put_array(w, q->op->list);
 	json_write_array_end(w);
 	api_end(q);
 }
@@ -62,10 +56,8 @@ static void answer_kinesis(struct api_req *q, enum result result, const struct m
 	if (!op_table_definition_ok(q, result, m))
 		return;
 	w = api_begin(q);
-	json_write_name(w, "TableName");
-	json_write_string(w, q->m[API_TABLE_NAME].s);
-	json_write_name(w, "KinesisDataStreamDestinations");
-	json_write_array(w);
+	json_put_string(w, "TableName", q->m[API_TABLE_NAME].s);
+	json_put_array(w, "KinesisDataStreamDestinations");
 	json_write_array_end(w);
 	api_end(q);
 }

@@ -49,11 +49,9 @@ static bool is_enabled(struct bytes owner)
 /* The members that all three operations have. */
 static void write_summary(struct json_write *w, struct bytes table, struct bytes owner, const char *status)
 {
-	json_write_name(w, "TableName");
-	json_write_string(w, table);
+	json_put_string(w, "TableName", table);
 	pjson_write_member(w, owner, "IndexName", "IndexName");
-	json_write_name(w, "ContributorInsightsStatus");
-	json_write_str(w, status);
+	json_put_str(w, "ContributorInsightsStatus", status);
 	pjson_write_member(w, switch_of(owner), "Mode", "ContributorInsightsMode");
 }
 
@@ -81,8 +79,7 @@ static void write_rules(struct api_req *q, struct json_write *w, struct bytes ow
 	bool sort_keys = has_sort_key(owner), accesses = bytes_is(api_admin_string(switch_of(owner), "Mode"), ALL_KEYS);
 	struct buf rule = { 0 };
 
-	json_write_name(w, "ContributorInsightsRuleList");
-	json_write_array(w);
+	json_put_array(w, "ContributorInsightsRuleList");
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
 		if ((kinds[i].of_sort_keys && !sort_keys) || (kinds[i].of_accesses && !accesses))
 			continue;
@@ -135,9 +132,9 @@ static void put_switch(struct item_build *b, const struct api_req *q, struct byt
 
 	if (!q->m[API_INSIGHTS_MODE].given && !enables(q))
 		mode = api_admin_string(switch_of(owner), "Mode");
-	item_build_name(b, BYTES_LIT(TABLE_INSIGHTS)), item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("Enabled")), item_build_bool(b, enables(q));
-	item_build_name(b, BYTES_LIT("Mode")), item_build_s(b, mode.n > 0 ? mode : BYTES_LIT(ALL_KEYS));
+	attr_put_open(b, TABLE_INSIGHTS, ITEM_M);
+	attr_put_bool(b, "Enabled", enables(q));
+	attr_put_s(b, "Mode", mode.n > 0 ? mode : BYTES_LIT(ALL_KEYS));
 	op_table_settings_put_time(b, "Changed", clock_wall_us() / 1000);
 	item_build_close(b);
 }
@@ -149,7 +146,7 @@ static void put_indexes(struct item_build *b, const struct api_req *q, struct by
 	struct value index, v;
 
 	attr_list(definition, GLOBAL_INDEXES, &list);
-	item_build_name(b, BYTES_LIT(GLOBAL_INDEXES)), item_build_open(b, ITEM_L);
+	attr_put_open(b, GLOBAL_INDEXES, ITEM_L);
 	for (struct item_iter indexes = item_iter(list); item_next_value(&indexes, &index);) {
 		if (!bytes_eq(api_admin_string(index.body, "IndexName"), q->m[API_INDEX_NAME].s)) {
 			item_build_raw(b, index.raw);
@@ -249,8 +246,7 @@ static void answer_page(struct api_req *q, bool more)
 	struct json_write *w = api_begin(q);
 	struct buf token = { 0 };
 
-	json_write_name(w, "ContributorInsightsSummaries");
-	json_write_array(w);
+	json_put_array(w, "ContributorInsightsSummaries");
 	for (struct cur c = cur_of(buf_view(&l->found)); !cur_done(&c);) {
 		struct bytes table = cur_lenbytes(&c), owner = cur_lenbytes(&c);
 
@@ -261,8 +257,7 @@ static void answer_page(struct api_req *q, bool more)
 	json_write_array_end(w);
 	if (more) {
 		buf_fmt(&token, "%.*s/%" PRIu64, BYTES_ARG(l->at.table), l->at.id);
-		json_write_name(w, "NextToken");
-		json_write_string(w, buf_view(&token));
+		json_put_string(w, "NextToken", buf_view(&token));
 	}
 	buf_fini(&token);
 	api_end(q);

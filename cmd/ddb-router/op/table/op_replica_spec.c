@@ -6,6 +6,7 @@
 
 #include "api/api_validate.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "op/table/op_table_units.h"
 
 #define PREFIX_MAX 100 /* "replicaUpdates.1.member.create.globalSecondaryIndexes.1.member" */
@@ -175,7 +176,7 @@ static void put_number(struct item_build *b, const char *map, const char *name, 
 		return;
 	snprintf(text, sizeof text, "%" PRId64, v.v); /* may be -1 */
 	num_parse(&n, bytes_str(text));
-	item_build_name(b, bytes_str(map)), item_build_open(b, ITEM_M);
+	attr_put_open(b, map, ITEM_M);
 	item_build_name(b, bytes_str(name)), item_build_n(b, &n);
 	item_build_close(b);
 }
@@ -191,15 +192,15 @@ void op_replica_spec_overrides(const struct op_replica_spec *x, struct item_buil
 	item_build_reset(b);
 	item_build_item(b);
 	if (x->kms_key.p != NULL)
-		item_build_name(b, BYTES_LIT("KMSMasterKeyId")), item_build_s(b, x->kms_key);
+		attr_put_s(b, "KMSMasterKeyId", x->kms_key);
 	if (x->table_class.p != NULL)
-		item_build_name(b, BYTES_LIT("TableClassOverride")), item_build_s(b, x->table_class);
+		attr_put_s(b, "TableClassOverride", x->table_class);
 	put_throughput(b, &x->t);
 	if (x->indexes > 0) {
-		item_build_name(b, BYTES_LIT("GlobalSecondaryIndexes")), item_build_open(b, ITEM_L);
+		attr_put_open(b, "GlobalSecondaryIndexes", ITEM_L);
 		for (size_t i = 0; i < indexes_kept(x); i++) {
 			item_build_open(b, ITEM_M);
-			item_build_name(b, BYTES_LIT("IndexName")), item_build_s(b, x->index[i].name);
+			attr_put_s(b, "IndexName", x->index[i].name);
 			put_throughput(b, &x->index[i].t);
 			item_build_close(b);
 		}

@@ -191,8 +191,7 @@ static void answer_list(struct api_req *q, enum result result, const struct msg_
 		return;
 	}
 	w = api_begin(q);
-	json_write_name(w, "TableNames");
-	json_write_array(w);
+	json_put_array(w, "TableNames");
 	while (!cur_done(&c)) {
 		struct bytes next = cur_lenbytes(&c);
 
@@ -202,10 +201,8 @@ static void answer_list(struct api_req *q, enum result result, const struct msg_
 		json_write_string(w, name);
 	}
 	json_write_array_end(w);
-	if (m->more && name.n > 0) {
-		json_write_name(w, "LastEvaluatedTableName");
-		json_write_string(w, name);
-	}
+	if (m->more && name.n > 0)
+		json_put_string(w, "LastEvaluatedTableName", name);
 	api_end(q);
 }
 

@@ -144,16 +144,6 @@ void op_table_change_validate_sse(const struct op_table_spec *s, struct buf *err
 
 /* --- changes ------------------------------------------------------------------------------------------------------ */
 
-static void put_s(struct item_build *b, const char *name, struct bytes s)
-{
-	item_build_name(b, bytes_str(name)), item_build_s(b, s);
-}
-
-static void put_null(struct item_build *b, const char *name)
-{
-	item_build_name(b, bytes_str(name)), item_build_null(b);
-}
-
 static enum result invalid(const struct change *c, const char *text)
 {
 	buf_str(c->err, text);
@@ -169,7 +159,7 @@ static enum result to_on_demand(struct change *c)
 	if (c->now.on_demand)
 		return RESULT_OK;
 	op_table_units_end(&c->now);
-	put_s(c->b, "BillingMode", BYTES_LIT("PAY_PER_REQUEST"));
+	attr_put_str(c->b, "BillingMode", "PAY_PER_REQUEST");
 	op_table_settings_put_time(c->b, "LastUpdateToPayPerRequestDateTime", c->now_ms);
 	op_table_settings_put_throughput(c->b, &c->now);
 	op_table_settings_put_warm(c->b, &c->now);
@@ -184,12 +174,12 @@ static enum result to_provisioned(struct change *c)
 
 	if (r != RESULT_OK)
 		return r;
-	put_s(c->b, "BillingMode", BYTES_LIT("PROVISIONED"));
+	attr_put_str(c->b, "BillingMode", "PROVISIONED");
 	if (on_demand) {
 		since = op_table_settings_time(c->old, "LastUpdateToPayPerRequestDateTime");
 		op_table_settings_put_time(c->b, "LastUpdateToPayPerRequestDateTime",
 		                           since > 0 ? since : op_table_settings_time(c->old, "CreationDateTime"));
-		put_null(c->b, "OnDemandThroughput");
+		attr_put_null(c->b, "OnDemandThroughput");
 	}
 	op_table_settings_put_throughput(c->b, &c->now);
 	op_table_settings_put_warm(c->b, &c->now);
@@ -203,7 +193,7 @@ static enum result change_limits(struct change *c)
 	if (r != RESULT_OK)
 		return r;
 	if (c->now.max_read == 0 && c->now.max_write == 0)
-		put_null(c->b, "OnDemandThroughput");
+		attr_put_null(c->b, "OnDemandThroughput");
 	else
 		op_table_settings_put_limits(c->b, &c->now);
 	return RESULT_OK;
@@ -244,7 +234,7 @@ static enum result change_stream(struct change *c)
 		return RESULT_INVALID;
 	}
 	if (enabled)
-		put_null(c->b, "StreamSpecification");
+		attr_put_null(c->b, "StreamSpecification");
 	else
 		op_table_settings_put_stream(c->b, c->s, next_label_ms(c));
 	return RESULT_OK;
@@ -267,7 +257,7 @@ static enum result change_encryption(struct change *c)
 	}
 	if (!encrypted)
 		return invalid(c, DJSON_PREFIX "Table is already encrypted by default");
-	put_null(c->b, "SSEDescription");
+	attr_put_null(c->b, "SSEDescription");
 	return RESULT_OK;
 }
 
@@ -280,7 +270,7 @@ static void change_class(struct change *c)
 
 	if (same)
 		return;
-	put_s(c->b, "TableClass", wanted);
+	attr_put_s(c->b, "TableClass", wanted);
 	op_table_settings_put_time(c->b, "TableClassDateTime", c->now_ms);
 }
 
@@ -290,8 +280,7 @@ static enum result change_disassociation(struct change *c)
 
 	if (!item_get(c->old, BYTES_LIT("Replicas"), &v))
 		return invalid(c, DJSON_PREFIX "DisassociationProtectionEnabled can only be set for a global table");
-	item_build_name(c->b, BYTES_LIT("DisassociationProtectionEnabled")),
-		item_build_bool(c->b, c->q->m[API_DISASSOCIATION_PROTECTION].i != 0);
+	attr_put_bool(c->b, "DisassociationProtectionEnabled", c->q->m[API_DISASSOCIATION_PROTECTION].i != 0);
 	return RESULT_OK;
 }
 
@@ -382,7 +371,6 @@ enum result op_table_change(struct api_req *q, struct bytes old, uint64_t now_ms
 	if (r == RESULT_OK && given(q, API_DISASSOCIATION_PROTECTION))
 		r = change_disassociation(&c);
 	if (r == RESULT_OK && given(q, API_DELETION_PROTECTION))
-		item_build_name(b, BYTES_LIT("DeletionProtectionEnabled")),
-			item_build_bool(b, q->m[API_DELETION_PROTECTION].i != 0);
+		attr_put_bool(b, "DeletionProtectionEnabled", q->m[API_DELETION_PROTECTION].i != 0);
 	return r == RESULT_OK && item_build_close(b) ? RESULT_OK : r;
 }

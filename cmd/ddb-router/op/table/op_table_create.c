@@ -6,6 +6,7 @@
 #include "api/api_answer.h"
 #include "api/api_namespace.h"
 #include "base/clock.h"
+#include "data/attr.h"
 #include "data/table_policy.h"
 #include "op/table/op_index.h"
 #include "op/table/op_table.h"
@@ -82,7 +83,7 @@ static void check_keys(const struct op_table_spec *c, struct buf *err)
 
 static void put_policy(struct item_build *b, struct bytes text)
 {
-	item_build_name(b, BYTES_LIT(TABLE_POLICY_ATTRIBUTE)), item_build_open(b, ITEM_L);
+	attr_put_open(b, TABLE_POLICY_ATTRIBUTE, ITEM_L);
 	table_policy_put(b, &(struct table_policy){ TABLE_POLICY_OF_TABLE, text, clock_wall_us() / 1000 });
 	item_build_close(b);
 }
@@ -95,11 +96,10 @@ static void build_definition(struct api_req *q, const struct op_table_spec *c)
 
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("TableName")), item_build_s(b, q->m[API_TABLE_NAME].s);
+	attr_put_s(b, "TableName", q->m[API_TABLE_NAME].s);
 	op_index_put_pairs(b, "AttributeDefinitions", c->definition, c->definitions, "AttributeName", "AttributeType");
 	op_index_put_pairs(b, "KeySchema", c->schema, c->schemas, "AttributeName", "KeyType");
-	item_build_name(b, BYTES_LIT("BillingMode")),
-		item_build_s(b, bytes_str(on_demand ? "PAY_PER_REQUEST" : "PROVISIONED"));
+	attr_put_str(b, "BillingMode", on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
 	op_index_put(b, c, on_demand);
 	op_table_settings_put_throughput(b, &t);
 	if (c->t.warm_given)
@@ -111,9 +111,9 @@ static void build_definition(struct api_req *q, const struct op_table_spec *c)
 	if (op_table_change_encrypts(c))
 		op_table_settings_put_sse(b, c, api_arn_own(q));
 	if (api_true(q, API_DELETION_PROTECTION, false))
-		item_build_name(b, BYTES_LIT("DeletionProtectionEnabled")), item_build_bool(b, true);
+		attr_put_bool(b, "DeletionProtectionEnabled", true);
 	if (q->m[API_TABLE_CLASS].given)
-		item_build_name(b, BYTES_LIT("TableClass")), item_build_s(b, q->m[API_TABLE_CLASS].s);
+		attr_put_s(b, "TableClass", q->m[API_TABLE_CLASS].s);
 	if (c->tags > 0)
 		op_index_put_pairs(b, "Tags", c->tag, c->tags, "Key", "Value");
 	if (q->m[API_RESOURCE_POLICY].given)

@@ -9,6 +9,7 @@
 #include "api/api_answer.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "data/attr.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_settings.h"
 #include "route/pause.h"
@@ -126,8 +127,8 @@ static void back_up(struct api_req *q, struct bytes definition)
 	buf_str(&name, "$DeletedTableBackup");
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT("BackupName")), item_build_s(b, buf_view(&name));
-	item_build_name(b, BYTES_LIT("Type")), item_build_s(b, BYTES_LIT("SYSTEM"));
+	attr_put_s(b, "BackupName", buf_view(&name));
+	attr_put_str(b, "Type", "SYSTEM");
 	item_build_name(b, BYTES_LIT("Definition")), item_build_b(b, definition);
 	item_build_close(b);
 	buf_fini(&name);

@@ -1,4 +1,5 @@
 #include "api/api_admin.h"
+#include "data/attr.h"
 #include "op/table/op_table_settings.h"
 
 #include <inttypes.h>
@@ -92,16 +93,6 @@ struct op_table_settings op_table_settings_of_index(struct bytes d, struct bytes
 
 /* --- writing one -------------------------------------------------------------------------------------------------- */
 
-static void put_u64(struct item_build *b, const char *name, uint64_t v)
-{
-	item_build_name(b, bytes_str(name)), item_build_u64(b, v);
-}
-
-static void put_s(struct item_build *b, const char *name, struct bytes s)
-{
-	item_build_name(b, bytes_str(name)), item_build_s(b, s);
-}
-
 void op_table_settings_begin(struct item_build *b, struct bytes old)
 {
 	struct value version;
@@ -109,7 +100,7 @@ void op_table_settings_begin(struct item_build *b, struct bytes old)
 	item_build_reset(b);
 	item_build_item(b);
 	if (item_get(old, BYTES_LIT("Version"), &version))
-		item_build_name(b, BYTES_LIT("Version")), item_build_raw(b, version.raw);
+		attr_put_raw(b, "Version", version.raw);
 }
 
 void op_table_settings_put_time(struct item_build *b, const char *name, uint64_t ms)
@@ -128,24 +119,22 @@ void op_table_settings_put_time(struct item_build *b, const char *name, uint64_t
 static void put_pair(struct item_build *b, const char *name, const char *first, uint64_t a, const char *second,
                      uint64_t c)
 {
-	item_build_name(b, bytes_str(name));
-	item_build_open(b, ITEM_M);
+	attr_put_open(b, name, ITEM_M);
 	if (a > 0)
-		put_u64(b, first, a);
+		attr_put_u64(b, first, a);
 	if (c > 0)
-		put_u64(b, second, c);
+		attr_put_u64(b, second, c);
 	item_build_close(b);
 }
 
 void op_table_settings_put_throughput(struct item_build *b, const struct op_table_settings *t)
 {
-	item_build_name(b, BYTES_LIT("ProvisionedThroughput"));
-	item_build_open(b, ITEM_M);
-	put_u64(b, "ReadCapacityUnits", t->read);
-	put_u64(b, "WriteCapacityUnits", t->write);
+	attr_put_open(b, "ProvisionedThroughput", ITEM_M);
+	attr_put_u64(b, "ReadCapacityUnits", t->read);
+	attr_put_u64(b, "WriteCapacityUnits", t->write);
 	op_table_settings_put_time(b, "LastIncreaseDateTime", t->increased_ms);
 	op_table_settings_put_time(b, "LastDecreaseDateTime", t->decreased_ms);
-	put_u64(b, "NumberOfDecreasesToday", t->decreases);
+	attr_put_u64(b, "NumberOfDecreasesToday", t->decreases);
 	item_build_close(b);
 }
 
@@ -167,12 +156,11 @@ void op_table_settings_put_stream(struct item_build *b, const struct op_table_sp
 
 	strftime(label, sizeof label, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &tm));
 	snprintf(text, sizeof text, "%s.%03u", label, (unsigned)(now_ms % 1000));
-	item_build_name(b, BYTES_LIT("StreamSpecification"));
-	item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("StreamEnabled")), item_build_bool(b, true);
-	put_s(b, "StreamViewType", s->view);
+	attr_put_open(b, "StreamSpecification", ITEM_M);
+	attr_put_bool(b, "StreamEnabled", true);
+	attr_put_s(b, "StreamViewType", s->view);
 	item_build_close(b);
-	put_s(b, "LatestStreamLabel", bytes_str(text));
+	attr_put_str(b, "LatestStreamLabel", text);
 }
 
 /* The key's ARN, as far as it can be derived without KMS. */
@@ -191,11 +179,10 @@ void op_table_settings_put_sse(struct item_build *b, const struct op_table_spec 
 	struct buf arn = { 0 };
 
 	key_arn(s, scope, &arn);
-	item_build_name(b, BYTES_LIT("SSEDescription"));
-	item_build_open(b, ITEM_M);
-	put_s(b, "Status", BYTES_LIT("ENABLED"));
-	put_s(b, "SSEType", BYTES_LIT("KMS"));
-	put_s(b, "KMSMasterKeyArn", buf_view(&arn));
+	attr_put_open(b, "SSEDescription", ITEM_M);
+	attr_put_str(b, "Status", "ENABLED");
+	attr_put_str(b, "SSEType", "KMS");
+	attr_put_s(b, "KMSMasterKeyArn", buf_view(&arn));
 	item_build_close(b);
 	buf_fini(&arn);
 }

@@ -22,18 +22,14 @@ static void write_throughput(struct json_write *w, struct bytes d, const struct 
 	const struct op_table_settings *u = !t->on_demand && was->read > 0 ? was : t;
 	struct value v;
 
-	json_write_name(w, "ProvisionedThroughput");
-	json_write_object(w);
+	json_put_object(w, "ProvisionedThroughput");
 	if (item_get(d, BYTES_LIT("ProvisionedThroughput"), &v) && v.tag == ITEM_M) {
 		copy_member(w, v.body, "LastIncreaseDateTime");
 		copy_member(w, v.body, "LastDecreaseDateTime");
 	}
-	json_write_name(w, "NumberOfDecreasesToday");
-	json_write_u64(w, u->decreases);
-	json_write_name(w, "ReadCapacityUnits");
-	json_write_u64(w, u->read);
-	json_write_name(w, "WriteCapacityUnits");
-	json_write_u64(w, u->write);
+	json_put_u64(w, "NumberOfDecreasesToday", u->decreases);
+	json_put_u64(w, "ReadCapacityUnits", u->read);
+	json_put_u64(w, "WriteCapacityUnits", u->write);
 	json_write_object_end(w);
 }
 
@@ -48,10 +44,8 @@ static void write_billing(struct json_write *w, struct bytes d, const struct op_
 
 	if (!t->on_demand && !changed)
 		return;
-	json_write_name(w, "BillingModeSummary");
-	json_write_object(w);
-	json_write_name(w, "BillingMode");
-	json_write_str(w, t->on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
+	json_put_object(w, "BillingModeSummary");
+	json_put_str(w, "BillingMode", t->on_demand ? "PAY_PER_REQUEST" : "PROVISIONED");
 	if (changed || !creating)
 		pjson_write_member(w, d, changed ? "LastUpdateToPayPerRequestDateTime" : "CreationDateTime",
 		                   "LastUpdateToPayPerRequestDateTime");
@@ -64,14 +58,10 @@ static void write_warm(struct json_write *w, const struct op_table_settings *t, 
 {
 	bool raised = t->warm_read != was->warm_read || t->warm_write != was->warm_write;
 
-	json_write_name(w, "WarmThroughput");
-	json_write_object(w);
-	json_write_name(w, "ReadUnitsPerSecond");
-	json_write_u64(w, t->warm_read);
-	json_write_name(w, "WriteUnitsPerSecond");
-	json_write_u64(w, t->warm_write);
-	json_write_name(w, "Status");
-	json_write_str(w, raised || splitting ? "UPDATING" : "ACTIVE");
+	json_put_object(w, "WarmThroughput");
+	json_put_u64(w, "ReadUnitsPerSecond", t->warm_read);
+	json_put_u64(w, "WriteUnitsPerSecond", t->warm_write);
+	json_put_str(w, "Status", raised || splitting ? "UPDATING" : "ACTIVE");
 	json_write_object_end(w);
 }
 
@@ -87,8 +77,7 @@ static void write_arn(struct json_write *w, const char *name, struct bytes d, st
 	table_arn(&arn, scope.region, scope.account, table.body);
 	buf_str(&arn, kind);
 	buf_bytes(&arn, which);
-	json_write_name(w, name);
-	json_write_string(w, buf_view(&arn));
+	json_put_string(w, name, buf_view(&arn));
 	buf_fini(&arn);
 }
 
@@ -109,10 +98,8 @@ static void write_class(struct json_write *w, struct bytes d)
 
 	if (!item_get(d, BYTES_LIT("TableClass"), &v))
 		return;
-	json_write_name(w, "TableClassSummary");
-	json_write_object(w);
-	json_write_name(w, "TableClass");
-	json_write_string(w, v.body);
+	json_put_object(w, "TableClassSummary");
+	json_put_string(w, "TableClass", v.body);
 	pjson_write_member(w, d, "TableClassDateTime", "LastUpdateDateTime");
 	json_write_object_end(w);
 }
@@ -124,8 +111,7 @@ static void write_size(struct json_write *w, struct bytes d, const char *name)
 	if (item_get(d, bytes_str(name), &v)) {
 		copy_member(w, d, name);
 	} else {
-		json_write_name(w, name);
-		json_write_u64(w, 0);
+		json_put_u64(w, name, 0);
 	}
 }
 
@@ -151,8 +137,7 @@ static void write_attributes(struct json_write *w, struct bytes d)
 	for (it = item_iter(list.body); n < OP_TABLE_DEFINITIONS_MAX && item_next_value(&it, &v[n]);)
 		n += item_get(v[n].body, BYTES_LIT("AttributeName"), &name) && op_index_uses(d, name.body);
 	qsort(v, n, sizeof *v, by_name);
-	json_write_name(w, "AttributeDefinitions");
-	json_write_array(w);
+	json_put_array(w, "AttributeDefinitions");
 	for (size_t i = 0; i < n; i++)
 		pjson_write_value(w, v[i]);
 	json_write_array_end(w);
@@ -222,8 +207,7 @@ static void write_indexes(struct json_write *w, struct bytes d, const char *name
 
 	if (!item_get(d, bytes_str(name), &list) || list.tag != ITEM_L || item_count(list.body) == 0)
 		return;
-	json_write_name(w, name);
-	json_write_array(w);
+	json_put_array(w, name);
 	for (it = item_iter(list.body); item_next_value(&it, &v);) {
 		json_write_object(w);
 		copy_member(w, v.body, "IndexName");
@@ -250,14 +234,12 @@ static void write_sse(struct json_write *w, struct bytes d, struct bytes old)
 		copy_member(w, d, "SSEDescription");
 		return;
 	}
-	json_write_name(w, "SSEDescription");
-	json_write_raw(w, BYTES_LIT("{\"Status\":\"UPDATING\"}"));
+	json_put_raw(w, "SSEDescription", BYTES_LIT("{\"Status\":\"UPDATING\"}"));
 }
 
 static void write_status(struct json_write *w, struct bytes status)
 {
-	json_write_name(w, "TableStatus");
-	json_write_string(w, status);
+	json_put_string(w, "TableStatus", status);
 }
 
 /* While the table is being restored. */
@@ -269,22 +251,17 @@ static void write_restore(struct json_write *w, struct bytes d, struct api_arn_s
 
 	if (!item_get(d, BYTES_LIT("Restore"), &v) || v.tag != ITEM_M)
 		return;
-	json_write_name(w, "RestoreSummary");
-	json_write_object(w);
-	if (item_get(v.body, BYTES_LIT("Backup"), &from) && from.body.n > 0) {
-		json_write_name(w, "SourceBackupArn");
-		json_write_string(w, from.body);
-	}
+	json_put_object(w, "RestoreSummary");
+	if (item_get(v.body, BYTES_LIT("Backup"), &from) && from.body.n > 0)
+		json_put_string(w, "SourceBackupArn", from.body);
 	if (item_get(v.body, BYTES_LIT("Source"), &from)) {
 		table_arn(&arn, scope.region, scope.account, from.body);
-		json_write_name(w, "SourceTableArn");
-		json_write_string(w, buf_view(&arn));
+		json_put_string(w, "SourceTableArn", buf_view(&arn));
 		buf_fini(&arn);
 	}
 	if (attr_u64(v.body, "Time", UINT64_MAX, &time))
 		api_answer_time(w, "RestoreDateTime", time);
-	json_write_name(w, "RestoreInProgress");
-	json_write_bool(w, true);
+	json_put_bool(w, "RestoreInProgress", true);
 	json_write_object_end(w);
 }
 
@@ -302,8 +279,7 @@ static void write_counts(struct json_write *w, struct bytes d, const struct op_t
 
 static void write_protection(struct json_write *w, struct bytes d)
 {
-	json_write_name(w, "DeletionProtectionEnabled");
-	json_write_bool(w, op_table_settings_protected(d));
+	json_put_bool(w, "DeletionProtectionEnabled", op_table_settings_protected(d));
 }
 
 /* autoadmin adds these members, in the API's form, while the table is global. */

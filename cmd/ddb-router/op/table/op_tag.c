@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "data/attr.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_settings.h"
 
@@ -107,8 +108,8 @@ static bool is_in_request(const struct op_table_spec *s, struct bytes key)
 static void put_tag(struct item_build *b, struct bytes key, struct bytes value)
 {
 	item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("Key")), item_build_s(b, key);
-	item_build_name(b, BYTES_LIT("Value")), item_build_s(b, value);
+	attr_put_s(b, "Key", key);
+	attr_put_s(b, "Value", value);
 	item_build_close(b);
 }
 
@@ -122,8 +123,7 @@ static enum result change_definition(struct api_req *q, struct bytes old)
 	size_t n = values ? s->tags : 0;
 
 	op_table_settings_begin(b, old);
-	item_build_name(b, BYTES_LIT("Tags"));
-	item_build_open(b, ITEM_L);
+	attr_put_open(b, "Tags", ITEM_L);
 	if (item_get(old, BYTES_LIT("Tags"), &list) && list.tag == ITEM_L)
 		for (struct item_iter it = item_iter(list.body); item_next_value(&it, &tag);) {
 			if (tag.tag != ITEM_M || !item_get(tag.body, BYTES_LIT("Key"), &key) ||
@@ -182,8 +182,7 @@ static void write_tag(struct json_write *w, struct bytes tag)
 	for (size_t i = 0; i < 2; i++) {
 		if (!item_get(tag, bytes_str(names[i]), &v))
 			continue;
-		json_write_name(w, names[i]);
-		json_write_string(w, v.body);
+		json_put_string(w, names[i], v.body);
 	}
 	json_write_object_end(w);
 }
@@ -197,8 +196,7 @@ static void answer_list(struct api_req *q, enum result result, const struct msg_
 	if (!op_table_definition_ok(q, result, m))
 		return;
 	w = api_begin(q);
-	json_write_name(w, "Tags");
-	json_write_array(w);
+	json_put_array(w, "Tags");
 	if (item_get(m->body, BYTES_LIT("Tags"), &list) && list.tag == ITEM_L)
 		for (it = item_iter(list.body); item_next_value(&it, &tag);)
 			write_tag(w, tag.body);

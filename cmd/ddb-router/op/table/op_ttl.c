@@ -6,6 +6,7 @@
 #include "api/api_answer.h"
 #include "api/api_validate.h"
 #include "base/clock.h"
+#include "data/attr.h"
 #include "data/table.h"
 #include "op/table/op_table.h"
 #include "op/table/op_table_settings.h"
@@ -48,14 +49,10 @@ static void answer_description(struct api_req *q, enum result result, const stru
 		return;
 	s = ttl_of(m->body);
 	w = api_begin(q);
-	json_write_name(w, "TimeToLiveDescription");
-	json_write_object(w);
-	json_write_name(w, "TimeToLiveStatus");
-	json_write_str(w, s.enabled ? "ENABLED" : "DISABLED");
-	if (s.enabled) {
-		json_write_name(w, "AttributeName");
-		json_write_string(w, s.name);
-	}
+	json_put_object(w, "TimeToLiveDescription");
+	json_put_str(w, "TimeToLiveStatus", s.enabled ? "ENABLED" : "DISABLED");
+	if (s.enabled)
+		json_put_string(w, "AttributeName", s.name);
 	json_write_object_end(w);
 	api_end(q);
 }
@@ -110,10 +107,10 @@ static enum result change_definition(struct api_req *q, struct bytes definition)
 	if (check_change(q, s, &old, now_ms) != RESULT_OK)
 		return RESULT_INVALID;
 	op_table_settings_begin(b, definition);
-	item_build_name(b, BYTES_LIT("TimeToLive")), item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("AttributeName")), item_build_s(b, s->ttl_attribute);
-	item_build_name(b, BYTES_LIT("Enabled")), item_build_bool(b, s->ttl);
-	item_build_name(b, BYTES_LIT("Changed")), item_build_u64(b, now_ms);
+	attr_put_open(b, "TimeToLive", ITEM_M);
+	attr_put_s(b, "AttributeName", s->ttl_attribute);
+	attr_put_bool(b, "Enabled", s->ttl);
+	attr_put_u64(b, "Changed", now_ms);
 	item_build_close(b);
 	item_build_close(b);
 	return RESULT_OK;
@@ -125,12 +122,9 @@ static void on_changed(struct api_req *q, struct bytes definition)
 	struct json_write *w = api_begin(q);
 
 	op_replica_access_audit(q, definition, true);
-	json_write_name(w, "TimeToLiveSpecification");
-	json_write_object(w);
-	json_write_name(w, "AttributeName");
-	json_write_string(w, s->ttl_attribute);
-	json_write_name(w, "Enabled");
-	json_write_bool(w, s->ttl);
+	json_put_object(w, "TimeToLiveSpecification");
+	json_put_string(w, "AttributeName", s->ttl_attribute);
+	json_put_bool(w, "Enabled", s->ttl);
 	json_write_object_end(w);
 	api_end(q);
 }

@@ -113,11 +113,11 @@ size_t op_vector_projected_in(struct bytes index)
 
 void op_vector_put(struct item_build *b, const struct op_index_spec *x)
 {
-	item_build_name(b, BYTES_LIT("VectorAttribute")), item_build_open(b, ITEM_M);
-	item_build_name(b, BYTES_LIT("AttributeName")), item_build_s(b, x->attribute);
+	attr_put_open(b, "VectorAttribute", ITEM_M);
+	attr_put_s(b, "AttributeName", x->attribute);
 	item_build_close(b);
-	item_build_name(b, BYTES_LIT("Dimensions")), item_build_u64(b, (uint64_t)x->dimensions.v);
-	item_build_name(b, BYTES_LIT("DistanceFunction")), item_build_s(b, x->distance);
+	attr_put_u64(b, "Dimensions", (uint64_t)x->dimensions.v);
+	attr_put_s(b, "DistanceFunction", x->distance);
 	if (x->schemas > 0)
 		op_index_put_pairs(b, "SearchSchema", x->schema, x->schemas, "AttributeName",
 		                   "SearchSchemaElementType");

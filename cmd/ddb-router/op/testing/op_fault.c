@@ -116,10 +116,8 @@ static void answer_added(struct api_req *q, const struct adding *a)
 
 	json_write_name(w, "Fault");
 	inject_rule_write(w, &a->rule);
-	if (a->warning != NULL) {
-		json_write_name(w, "Warning");
-		json_write_str(w, a->warning);
-	}
+	if (a->warning != NULL)
+		json_put_str(w, "Warning", a->warning);
 	api_end(q);
 }
 
@@ -228,8 +226,7 @@ static void answer_rules(struct api_req *q, uint64_t id, bool remove)
 	struct inject_rules *s = q->r->inject != NULL ? inject_rules_of(q->r->inject) : NULL;
 	struct json_write *w = api_begin(q);
 
-	json_write_name(w, "Faults");
-	json_write_array(w);
+	json_put_array(w, "Faults");
 	for (size_t i = 0; s != NULL && i < s->n;) {
 		bool meant = bytes_is(q->ns, s->v[i].ns) && (id == 0 || s->v[i].id == id);
 

@@ -208,16 +208,13 @@ static void answer(struct reset *r)
 {
 	struct json_write *w = api_begin(r->q);
 
-	json_write_name(w, "TableNames");
-	json_write_array(w);
+	json_put_array(w, "TableNames");
 	for (size_t i = 0; i < r->n; i++)
 		if (!r->table[i].gone)
 			json_write_string(w, r->table[i].name);
 	json_write_array_end(w);
-	if (!r->drop) {
-		json_write_name(w, "DeletedItems");
-		json_write_u64(w, r->deleted);
-	}
+	if (!r->drop)
+		json_put_u64(w, "DeletedItems", r->deleted);
 	api_end(r->q);
 }
 

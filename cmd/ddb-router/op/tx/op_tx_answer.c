@@ -45,10 +45,8 @@ static void write_old_item(struct json_write *w, struct bytes item)
 	struct buf json = { 0 };
 
 	djson_write_item(&(struct json_write){ .b = &json }, item);
-	if (!json.over && w->b->n + json.n <= WITH_ITEMS_BYTES_MAX) {
-		json_write_name(w, "Item");
-		json_write_raw(w, buf_view(&json));
-	}
+	if (!json.over && w->b->n + json.n <= WITH_ITEMS_BYTES_MAX)
+		json_put_raw(w, "Item", buf_view(&json));
 	buf_fini(&json);
 }
 
@@ -57,8 +55,7 @@ static void write_reason(struct json_write *w, const struct op_tx_item *i)
 	const char *code = code_of(i);
 
 	json_write_object(w);
-	json_write_name(w, "Code");
-	json_write_str(w, code);
+	json_put_str(w, "Code", code);
 	if (strcmp(code, "None") != 0) {
 		json_write_name(w, "Message");
 		if (i->text.n > 0 && bytes_utf8(buf_view(&i->text)))
@@ -81,8 +78,7 @@ void op_tx_cancelled(struct op_tx *tx)
 		buf_fmt(&tx->why, "%s%s", i > 0 ? ", " : "", code_of(&tx->item[i]));
 	buf_str(&tx->why, "]");
 	w = api_begin_error(tx->q, "TransactionCanceledException", buf_view(&tx->why));
-	json_write_name(w, "CancellationReasons");
-	json_write_array(w);
+	json_put_array(w, "CancellationReasons");
 	for (size_t i = 0; i < tx->nitems; i++)
 		write_reason(w, &tx->item[i]);
 	json_write_array_end(w);
@@ -93,8 +89,7 @@ void op_tx_consumed(const struct op_tx *tx, struct json_write *w, const char *ki
 {
 	if (!api_wants_capacity(tx->q))
 		return;
-	json_write_name(w, "ConsumedCapacity");
-	json_write_array(w);
+	json_put_array(w, "ConsumedCapacity");
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++)
 		api_consumed_value(w, tx->q, t->name, &t->route->indexes, &t->units, kind);
 	json_write_array_end(w);
@@ -147,10 +142,8 @@ void op_tx_collections(const struct op_tx *tx, struct json_write *w)
 	for (const struct op_tx_table *t = tx->table; t < tx->table + tx->ntables; t++) {
 		if (!api_wants_collection(tx->q, t->route) || !has_writes(tx, t))
 			continue;
-		if (!any) {
-			json_write_name(w, "ItemCollectionMetrics");
-			json_write_object(w);
-		}
+		if (!any)
+			json_put_object(w, "ItemCollectionMetrics");
 		any = true;
 		write_collections(tx, t, w);
 	}

@@ -120,8 +120,7 @@ static void answer(struct op_tx *tx)
 	add_read_units(tx);
 	op_tx_settle_units(tx, THROTTLE_READ);
 	w = api_begin(q);
-	json_write_name(w, "Responses");
-	json_write_array(w);
+	json_put_array(w, "Responses");
 	for (size_t i = 0; i < tx->nitems; i++) {
 		if (tx->statements != NULL && tx->item[i].found)
 			tx->statements->show(tx, &tx->item[i]);

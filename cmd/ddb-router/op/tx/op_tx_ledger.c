@@ -30,7 +30,7 @@ static void compute_row_key(struct op_tx *tx)
 
 	item_build_init(&b);
 	item_build_item(&b);
-	item_build_name(&b, BYTES_LIT(LEDGER_PK)), item_build_s(&b, buf_view(&tx->ledger.pk));
+	attr_put_s(&b, LEDGER_PK, buf_view(&tx->ledger.pk));
 	item_build_close(&b);
 	buf_clear(&tx->ledger.key);
 	key_of_exact(&tx->ledger.key, tx->r->hasher, &tx->ledger.route->table.key, item_build_view(&b), &part);
@@ -199,14 +199,14 @@ static void whole_row(const struct op_tx *tx, const char *state, struct item_bui
 {
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT(LEDGER_PK)), item_build_s(b, buf_view(&tx->ledger.pk));
+	attr_put_s(b, LEDGER_PK, buf_view(&tx->ledger.pk));
 	item_build_name(b, BYTES_LIT(LEDGER_ID)), item_build_b(b, id_of(tx));
-	item_build_name(b, BYTES_LIT(LEDGER_STATE)), item_build_s(b, bytes_str(state));
+	attr_put_str(b, LEDGER_STATE, state);
 	item_build_name(b, BYTES_LIT(LEDGER_HASH)), item_build_b(b, (struct bytes){ tx->hash, sizeof tx->hash });
-	item_build_name(b, BYTES_LIT(LEDGER_UNTIL)), item_build_u64(b, tx->ledger.until_s);
-	item_build_name(b, BYTES_LIT(LEDGER_TIME)), item_build_u64(b, clock_wall_us());
+	attr_put_u64(b, LEDGER_UNTIL, tx->ledger.until_s);
+	attr_put_u64(b, LEDGER_TIME, clock_wall_us());
 	if (tx->ledger.step == OP_TX_DEFER) {
-		item_build_name(b, BYTES_LIT(LEDGER_TABLE_ID)), item_build_u64(b, tx->table->route->table.id);
+		attr_put_u64(b, LEDGER_TABLE_ID, tx->table->route->table.id);
 		item_build_name(b, BYTES_LIT(LEDGER_LOW)), item_build_b(b, buf_view(&tx->low));
 	} else if (tx->ledger.step == OP_TX_SETTLE) {
 		item_build_name(b, BYTES_LIT(LEDGER_READS)), item_build_b(b, buf_view(&tx->ledger.reads));
@@ -335,7 +335,7 @@ static void key_item(const struct op_tx *tx, struct item_build *b)
 {
 	item_build_reset(b);
 	item_build_item(b);
-	item_build_name(b, BYTES_LIT(LEDGER_PK)), item_build_s(b, buf_view(&tx->ledger.pk));
+	attr_put_s(b, LEDGER_PK, buf_view(&tx->ledger.pk));
 	item_build_close(b);
 }
 

@@ -120,8 +120,7 @@ static void answer(struct op_tx *tx, bool repeated, enum op_tx_step step, void (
 	struct json_write *w = api_begin(q);
 
 	if (tx->statements != NULL) { /* ExecuteTransaction answers writes with an empty list */
-		json_write_name(w, "Responses");
-		json_write_array(w);
+		json_put_array(w, "Responses");
 		json_write_array_end(w);
 	}
 	op_tx_consumed(tx, w, repeated ? "ReadCapacityUnits" : "WriteCapacityUnits");

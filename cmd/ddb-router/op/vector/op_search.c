@@ -163,14 +163,12 @@ static void answer(struct api_req *q, const struct search *s)
 	struct json_write *w = api_begin(q);
 
 	if (api_wants_capacity(q)) {
-		json_write_name(w, "ConsumedCapacity");
-		json_write_object(w);
-		json_write_name(w, "VectorSearchRequestBytes");
-		json_write_u64(w, f->read_bytes > INDEX_VECTOR_BYTES_MIN ? f->read_bytes : INDEX_VECTOR_BYTES_MIN);
+		json_put_object(w, "ConsumedCapacity");
+		json_put_u64(w, "VectorSearchRequestBytes",
+		             f->read_bytes > INDEX_VECTOR_BYTES_MIN ? f->read_bytes : INDEX_VECTOR_BYTES_MIN);
 		json_write_object_end(w);
 	}
-	json_write_name(w, "SearchResults");
-	json_write_array(w);
+	json_put_array(w, "SearchResults");
 	for (const struct op_search_hit *h = f->hit; h < f->hit + f->n; h++)
 		write_result(w, f->search.with_vector ? unpack_row(q, s->x, h->item) : h->item, h->score);
 	json_write_array_end(w);

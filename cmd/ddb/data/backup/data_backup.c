@@ -49,8 +49,7 @@ static int call_with_arn(struct data *d, const char *op, const char *arn)
 
 	d->table = NULL;
 	data_begin(d);
-	json_write_name(&d->w, "BackupArn");
-	json_write_str(&d->w, arn);
+	json_put_str(&d->w, "BackupArn", arn);
 	code = data_call(d, op);
 	d->table = table;
 	return code;
@@ -93,8 +92,7 @@ static int create_backup(struct data *d, const char *name, bool wait)
 	int code;
 
 	data_begin(d);
-	json_write_name(&d->w, "BackupName");
-	json_write_str(&d->w, name);
+	json_put_str(&d->w, "BackupName", name);
 	code = data_call(d, "CreateBackup");
 	if (code != 0)
 		return code;
@@ -135,14 +133,10 @@ static int list_page(struct data *d, const char *type, char **last, void (*each)
 	int code;
 
 	data_begin(d);
-	if (type != NULL) {
-		json_write_name(&d->w, "BackupType");
-		json_write_str(&d->w, type);
-	}
-	if (*last != NULL) {
-		json_write_name(&d->w, "ExclusiveStartBackupArn");
-		json_write_str(&d->w, *last);
-	}
+	if (type != NULL)
+		json_put_str(&d->w, "BackupType", type);
+	if (*last != NULL)
+		json_put_str(&d->w, "ExclusiveStartBackupArn", *last);
 	free(*last);
 	*last = NULL;
 	code = data_call(d, "ListBackups");
@@ -259,14 +253,10 @@ int data_backup_run(int argc, char **argv)
 static int switch_recovery(struct data *d, bool on, uint64_t days)
 {
 	data_begin(d);
-	json_write_name(&d->w, "PointInTimeRecoverySpecification");
-	json_write_object(&d->w);
-	json_write_name(&d->w, "PointInTimeRecoveryEnabled");
-	json_write_bool(&d->w, on);
-	if (on && days > 0) {
-		json_write_name(&d->w, "RecoveryPeriodInDays");
-		json_write_u64(&d->w, days);
-	}
+	json_put_object(&d->w, "PointInTimeRecoverySpecification");
+	json_put_bool(&d->w, "PointInTimeRecoveryEnabled", on);
+	if (on && days > 0)
+		json_put_u64(&d->w, "RecoveryPeriodInDays", days);
 	json_write_object_end(&d->w);
 	return data_call(d, "UpdateContinuousBackups");
 }

@@ -32,8 +32,7 @@ struct bulk {
 
 static void open_place(struct data *d, const char *name, const struct data_job_place *p)
 {
-	json_write_name(&d->w, name);
-	json_write_object(&d->w);
+	json_put_object(&d->w, name);
 	data_job_put(d, "S3Bucket", p->bucket);
 	data_job_put(d, "S3KeyPrefix", p->prefix);
 }
@@ -56,11 +55,10 @@ static int start_bulk_put(struct data *d, struct bulk *m, const char *table)
 	json_write_object_end(&d->w);
 	open_place(d, "OutputS3Configuration",
 	           m->report_url != NULL ? &m->report : &(struct data_job_place){ .bucket = m->from.bucket });
-	json_write_name(&d->w, "OutputType");
-	json_write_raw(&d->w, BYTES_LIT("[\"ERROR\",\"CONDITION_CHECK_FAILURE\"]"));
+	json_put_raw(&d->w, "OutputType", BYTES_LIT("[\"ERROR\",\"CONDITION_CHECK_FAILURE\"]"));
 	json_write_object_end(&d->w);
 	if (m->rate > 0)
-		json_write_name(&d->w, "MaxWriteRequestUnits"), json_write_u64(&d->w, m->rate);
+		json_put_u64(&d->w, "MaxWriteRequestUnits", m->rate);
 	return data_call(d, "StartBulkPutItems");
 }
 

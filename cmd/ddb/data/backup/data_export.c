@@ -36,7 +36,7 @@ struct export
 static void put_time(struct data *d, const char *name, uint64_t us)
 {
 	if (us > 0)
-		json_write_name(&d->w, name), json_write_double(&d->w, (double)us / 1e6, 6);
+		json_put_double(&d->w, name, (double)us / 1e6, 6);
 }
 
 static void put_request(struct data *d, const struct export *e, const char *arn)
@@ -51,8 +51,7 @@ static void put_request(struct data *d, const struct export *e, const char *arn)
 		return;
 	}
 	data_job_put(d, "ExportType", "INCREMENTAL_EXPORT");
-	json_write_name(&d->w, "IncrementalExportSpecification");
-	json_write_object(&d->w);
+	json_put_object(&d->w, "IncrementalExportSpecification");
 	put_time(d, "ExportFromTime", e->from_us);
 	put_time(d, "ExportToTime", e->to_us);
 	data_job_put(d, "ExportViewType", e->view);

@@ -51,14 +51,11 @@ static void infer_format(struct import *m)
 
 static void put_csv(struct data *d, const struct import *m)
 {
-	json_write_name(&d->w, "InputFormatOptions");
-	json_write_object(&d->w);
-	json_write_name(&d->w, "Csv");
-	json_write_object(&d->w);
+	json_put_object(&d->w, "InputFormatOptions");
+	json_put_object(&d->w, "Csv");
 	data_job_put(d, "Delimiter", m->delimiter);
 	if (m->header != NULL) {
-		json_write_name(&d->w, "HeaderList");
-		json_write_array(&d->w);
+		json_put_array(&d->w, "HeaderList");
 		for (const char *at = m->header; at != NULL; at = strchr(at, ',') != NULL ? strchr(at, ',') + 1 : NULL)
 			json_write_string(&d->w, (struct bytes){ (const uint8_t *)at, strcspn(at, ",") });
 		json_write_array_end(&d->w);
@@ -69,8 +66,7 @@ static void put_csv(struct data *d, const struct import *m)
 
 static void put_source(struct data *d, const struct import *m)
 {
-	json_write_name(&d->w, "S3BucketSource");
-	json_write_object(&d->w);
+	json_put_object(&d->w, "S3BucketSource");
 	data_job_put(d, "S3Bucket", m->from.bucket);
 	data_job_put(d, "S3KeyPrefix", m->from.prefix);
 	json_write_object_end(&d->w);
@@ -95,8 +91,7 @@ static int put_table(struct data *d, const struct import *m)
 	ok = data_spec_attribute(&spec, bytes_str(m->key), &hash) &&
 	     (m->sort == NULL || data_spec_attribute(&spec, bytes_str(m->sort), &sort));
 	if (m->globals.n > 0) {
-		json_write_name(&d->w, "GlobalSecondaryIndexes");
-		json_write_array(&d->w);
+		json_put_array(&d->w, "GlobalSecondaryIndexes");
 		for (size_t i = 0; ok && i < m->globals.n; i++)
 			ok = data_spec_index(&spec, m->globals.v[i], NULL, &d->w);
 		if (ok)
@@ -123,8 +118,7 @@ static int start_import(struct data *d, struct import *m)
 	infer_format(m);
 	data_job_begin(d);
 	put_source(d, m);
-	json_write_name(&d->w, "TableCreationParameters");
-	json_write_object(&d->w);
+	json_put_object(&d->w, "TableCreationParameters");
 	data_job_put(d, "TableName", m->table);
 	code = put_table(d, m);
 	if (code != 0)

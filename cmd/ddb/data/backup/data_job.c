@@ -161,7 +161,7 @@ void data_job_place_fini(struct data_job_place *p)
 void data_job_put(struct data *d, const char *name, const char *text)
 {
 	if (text != NULL && text[0] != '\0')
-		json_write_name(&d->w, name), json_write_str(&d->w, text);
+		json_put_str(&d->w, name, text);
 }
 
 void data_job_begin(struct data *d)

@@ -16,10 +16,8 @@ static int from_backup(struct data *d, const char *arn, const char *as)
 {
 	d->table = NULL;
 	data_begin(d);
-	json_write_name(&d->w, "BackupArn");
-	json_write_str(&d->w, arn);
-	json_write_name(&d->w, "TargetTableName");
-	json_write_str(&d->w, as);
+	json_put_str(&d->w, "BackupArn", arn);
+	json_put_str(&d->w, "TargetTableName", as);
 	return data_call(d, "RestoreTableFromBackup");
 }
 
@@ -28,16 +26,12 @@ static int to_time(struct data *d, const char *source, const char *as, uint64_t 
 {
 	d->table = NULL;
 	data_begin(d);
-	json_write_name(&d->w, "SourceTableName");
-	json_write_str(&d->w, source);
-	json_write_name(&d->w, "TargetTableName");
-	json_write_str(&d->w, as);
+	json_put_str(&d->w, "SourceTableName", source);
+	json_put_str(&d->w, "TargetTableName", as);
 	if (us == 0) {
-		json_write_name(&d->w, "UseLatestRestorableTime");
-		json_write_bool(&d->w, true);
+		json_put_bool(&d->w, "UseLatestRestorableTime", true);
 	} else {
-		json_write_name(&d->w, "RestoreDateTime");
-		json_write_double(&d->w, (double)us / 1e6, 3);
+		json_put_double(&d->w, "RestoreDateTime", (double)us / 1e6, 3);
 	}
 	return data_try(d, "RestoreTableToPointInTime");
 }

@@ -48,10 +48,8 @@ void data_begin(struct data *d)
 	buf_clear(&d->body);
 	d->w = (struct json_write){ .b = &d->body };
 	json_write_object(&d->w);
-	if (d->table != NULL) {
-		json_write_name(&d->w, "TableName");
-		json_write_str(&d->w, d->table);
-	}
+	if (d->table != NULL)
+		json_put_str(&d->w, "TableName", d->table);
 }
 
 /*
@@ -183,8 +181,7 @@ int data_put_key(struct data *d, char **text, size_t n)
 		        key->n > 1 ? "two values" : "one value");
 		return DDB_EXIT_USAGE;
 	}
-	json_write_name(&d->w, "Key");
-	json_write_object(&d->w);
+	json_put_object(&d->w, "Key");
 	for (size_t i = 0; i < n; i++) {
 		int code = data_key_value(d, &key->part[i], text[i], &v);
 

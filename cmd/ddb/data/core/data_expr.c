@@ -42,8 +42,7 @@ void data_expr_name(struct data_expr *x, struct bytes name, struct buf *out)
 	char alias[32];
 
 	snprintf(alias, sizeof alias, "#_%zu", x->names_n++);
-	json_write_name(&x->names_w, alias);
-	json_write_string(&x->names_w, name);
+	json_put_string(&x->names_w, alias, name);
 	buf_str(out, alias);
 }
 
@@ -518,14 +517,12 @@ bool data_expr_assign(struct data_expr *x, struct bytes text, bool typed, struct
 void data_expr_write(const struct data_expr *x, struct json_write *w)
 {
 	if (x->names_n > 0) {
-		json_write_name(w, "ExpressionAttributeNames");
-		json_write_object(w);
+		json_put_object(w, "ExpressionAttributeNames");
 		json_write_raw(w, buf_view(&x->names));
 		json_write_object_end(w);
 	}
 	if (x->values_n > 0) {
-		json_write_name(w, "ExpressionAttributeValues");
-		json_write_object(w);
+		json_put_object(w, "ExpressionAttributeValues");
 		json_write_raw(w, buf_view(&x->values));
 		json_write_object_end(w);
 	}

@@ -41,19 +41,13 @@ static int request_page(struct run *r, unsigned i)
 	if (r->job->fixed.n > 0)
 		json_write_raw(w, r->job->fixed);
 	if (r->job->segments > 1) {
-		json_write_name(w, "Segment");
-		json_write_u64(w, i);
-		json_write_name(w, "TotalSegments");
-		json_write_u64(w, r->job->segments);
+		json_put_u64(w, "Segment", i);
+		json_put_u64(w, "TotalSegments", r->job->segments);
 	}
-	if (r->job->limit > 0 && !r->job->filtered) {
-		json_write_name(w, "Limit");
-		json_write_u64(w, most < LIMIT_MAX ? most : LIMIT_MAX);
-	}
-	if (s->from.n > 0) {
-		json_write_name(w, "ExclusiveStartKey");
-		json_write_raw(w, buf_view(&s->from));
-	}
+	if (r->job->limit > 0 && !r->job->filtered)
+		json_put_u64(w, "Limit", most < LIMIT_MAX ? most : LIMIT_MAX);
+	if (s->from.n > 0)
+		json_put_raw(w, "ExclusiveStartKey", buf_view(&s->from));
 	json_write_object_end(w);
 	return data_pool_submit(r->pool, i, r->job->op, buf_view(&r->d->body)) == 0 ? 0 : DDB_EXIT_UNAVAILABLE;
 }

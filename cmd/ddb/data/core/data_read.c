@@ -57,11 +57,9 @@ int data_read_begin(struct data_read *r, struct data *d, bool want_key)
 			log_err("%s: no index named \"%s\"", d->table, r->index);
 			return DDB_EXIT_USAGE;
 		}
-		json_write_name(&r->w, "IndexName");
-		json_write_str(&r->w, r->index);
+		json_put_str(&r->w, "IndexName", r->index);
 	}
-	json_write_name(&r->w, "ConsistentRead");
-	json_write_bool(&r->w, r->consistent || (!r->eventual && !global));
+	json_put_bool(&r->w, "ConsistentRead", r->consistent || (!r->eventual && !global));
 	return 0;
 }
 
@@ -71,10 +69,8 @@ int data_read_end(struct data_read *r)
 
 	if (code == 0 && !r->count)
 		code = data_words_put(&r->words, &r->w, "ProjectionExpression", DATA_EXPR_PATHS, r->select);
-	if (r->count) {
-		json_write_name(&r->w, "Select");
-		json_write_str(&r->w, "COUNT");
-	}
+	if (r->count)
+		json_put_str(&r->w, "Select", "COUNT");
 	data_words_end(&r->words, &r->w);
 	return code;
 }

@@ -228,8 +228,7 @@ static void copy_member(struct json_write *w, struct bytes from, const char *nam
 
 	if (!data_member(from, name, &raw))
 		return;
-	json_write_name(w, name);
-	json_write_raw(w, raw);
+	json_put_raw(w, name, raw);
 }
 
 /* Copy only two members of the object from.name: a description has members that a request may not have. */
@@ -239,8 +238,7 @@ static void copy_pair(struct json_write *w, struct bytes from, const char *name,
 
 	if (!data_member(from, name, &raw))
 		return;
-	json_write_name(w, name);
-	json_write_object(w);
+	json_put_object(w, name);
 	copy_member(w, raw, first);
 	copy_member(w, raw, second);
 	json_write_object_end(w);
@@ -290,8 +288,7 @@ static void copy_indexes(struct json_write *w, const struct data_schema *s, cons
 
 	if (!data_member(buf_view(&s->text), name, &list))
 		return;
-	json_write_name(w, name);
-	json_write_array(w);
+	json_put_array(w, name);
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	if (json_read_next(&r) == JSON_ARRAY) {
 		while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &index)) {
@@ -309,8 +306,7 @@ static void copy_indexes(struct json_write *w, const struct data_schema *s, cons
 
 static void put_flag(struct json_write *w, const char *name)
 {
-	json_write_name(w, name);
-	json_write_bool(w, true);
+	json_put_bool(w, name, true);
 }
 
 /* Copy the settings that are off by default. */
@@ -323,15 +319,12 @@ static void copy_settings(struct json_write *w, struct bytes table)
 	char *encrypted = data_member(table, "SSEDescription", &part) ? data_schema_text(part, "Status") : mem_str("");
 
 	copy_member(w, table, "StreamSpecification");
-	if (class[0] != '\0' && strcmp(class, "STANDARD") != 0) {
-		json_write_name(w, "TableClass");
-		json_write_str(w, class);
-	}
+	if (class[0] != '\0' && strcmp(class, "STANDARD") != 0)
+		json_put_str(w, "TableClass", class);
 	if (strcmp(protected, "true") == 0)
 		put_flag(w, "DeletionProtectionEnabled");
 	if (strcmp(encrypted, "ENABLED") == 0) { /* without the KMS key, which another account could not use */
-		json_write_name(w, "SSESpecification");
-		json_write_object(w);
+		json_put_object(w, "SSESpecification");
 		put_flag(w, "Enabled");
 		json_write_object_end(w);
 	}
@@ -353,10 +346,8 @@ static void put_tags(struct json_write *w, struct bytes tags)
 			char *key = data_schema_text(tag, "Key");
 
 			if (strncmp(key, "aws:", 4) != 0) {
-				if (!any) {
-					json_write_name(w, "Tags");
-					json_write_array(w);
-				}
+				if (!any)
+					json_put_array(w, "Tags");
 				any = true;
 				json_write_raw(w, tag);
 			}
@@ -370,12 +361,9 @@ static void put_tags(struct json_write *w, struct bytes tags)
 
 void data_schema_put_ttl(struct json_write *w, const char *attribute, bool on)
 {
-	json_write_name(w, "TimeToLiveSpecification");
-	json_write_object(w);
-	json_write_name(w, "AttributeName");
-	json_write_str(w, attribute);
-	json_write_name(w, "Enabled");
-	json_write_bool(w, on);
+	json_put_object(w, "TimeToLiveSpecification");
+	json_put_str(w, "AttributeName", attribute);
+	json_put_bool(w, "Enabled", on);
 	json_write_object_end(w);
 }
 
@@ -392,15 +380,12 @@ void data_schema_line(const struct data_schema *s, bool typed, struct buf *out)
 	                   number_of(units, "ReadCapacityUnits") > 0;
 
 	json_write_object(&w);
-	json_write_name(&w, "DumpVersion");
-	json_write_u64(&w, DATA_SCHEMA_DUMP_VERSION);
-	json_write_name(&w, "Items");
-	json_write_str(&w, typed ? "typed" : "plain");
+	json_put_u64(&w, "DumpVersion", DATA_SCHEMA_DUMP_VERSION);
+	json_put_str(&w, "Items", typed ? "typed" : "plain");
 	copy_member(&w, table, "TableName");
 	copy_member(&w, table, "AttributeDefinitions");
 	copy_member(&w, table, "KeySchema");
-	json_write_name(&w, "BillingMode");
-	json_write_str(&w, provisioned ? "PROVISIONED" : "PAY_PER_REQUEST");
+	json_put_str(&w, "BillingMode", provisioned ? "PROVISIONED" : "PAY_PER_REQUEST");
 	copy_throughput(&w, table, provisioned, s->warm);
 	copy_indexes(&w, s, "LocalSecondaryIndexes", false, provisioned);
 	copy_indexes(&w, s, "GlobalSecondaryIndexes", true, provisioned);
@@ -524,10 +509,8 @@ bool data_schema_members(struct json_write *w, struct bytes line, const char *un
 		snprintf(message, DATA_SCHEMA_MESSAGE_MAX, "byte %zu: %s", r.error_at, r.error);
 	}
 	json_read_fini(&r);
-	if (ok && !has_billing && units == NULL) {
-		json_write_name(w, "BillingMode");
-		json_write_str(w, "PAY_PER_REQUEST");
-	}
+	if (ok && !has_billing && units == NULL)
+		json_put_str(w, "BillingMode", "PAY_PER_REQUEST");
 	return ok;
 }
 

@@ -71,8 +71,7 @@ void data_settings_begin(struct data *d, const char *arn)
 	d->table = NULL;
 	data_begin(d);
 	d->table = table;
-	json_write_name(&d->w, "ResourceArn");
-	json_write_str(&d->w, arn);
+	json_put_str(&d->w, "ResourceArn", arn);
 }
 
 static bool read_tags(const struct data *d, struct buf *tags)
@@ -103,10 +102,8 @@ static bool fetch_tags(struct data *d, const char *arn, struct buf *tags)
 	buf_str(tags, "[");
 	do {
 		data_settings_begin(d, arn);
-		if (next != NULL) {
-			json_write_name(&d->w, "NextToken");
-			json_write_str(&d->w, next);
-		}
+		if (next != NULL)
+			json_put_str(&d->w, "NextToken", next);
 		free(next);
 		next = NULL;
 		ok = data_try(d, "ListTagsOfResource") == 200 && read_tags(d, tags);

@@ -69,17 +69,14 @@ bool data_spec_attribute(struct data_spec *s, struct bytes text, const char **na
 static void put_pair(struct json_write *w, const char *name, const char *second, struct bytes value)
 {
 	json_write_object(w);
-	json_write_name(w, "AttributeName");
-	json_write_str(w, name);
-	json_write_name(w, second);
-	json_write_string(w, value);
+	json_put_str(w, "AttributeName", name);
+	json_put_string(w, second, value);
 	json_write_object_end(w);
 }
 
 void data_spec_keys(struct json_write *w, const char *hash, const char *sort)
 {
-	json_write_name(w, "KeySchema");
-	json_write_array(w);
+	json_put_array(w, "KeySchema");
 	put_pair(w, hash, "KeyType", BYTES_LIT("HASH"));
 	if (sort != NULL)
 		put_pair(w, sort, "KeyType", BYTES_LIT("RANGE"));
@@ -88,8 +85,7 @@ void data_spec_keys(struct json_write *w, const char *hash, const char *sort)
 
 void data_spec_definitions(const struct data_spec *s, struct json_write *w)
 {
-	json_write_name(w, "AttributeDefinitions");
-	json_write_array(w);
+	json_put_array(w, "AttributeDefinitions");
 	for (size_t i = 0; i < s->n; i++) {
 		uint8_t type = s->attribute[i].type != 0 ? (uint8_t)s->attribute[i].type : 'S';
 
@@ -133,13 +129,13 @@ static bool put_projection(struct data_spec *s, struct bytes text, struct json_w
 {
 	bool include = text.p != NULL && !bytes_is(text, "all") && !bytes_is(text, "keys");
 
-	json_write_name(w, "Projection");
-	json_write_object(w);
-	json_write_name(w, "ProjectionType");
-	json_write_str(w, include ? "INCLUDE" : text.p != NULL && bytes_is(text, "keys") ? "KEYS_ONLY" : "ALL");
+	json_put_object(w, "Projection");
+	json_put_str(w, "ProjectionType",
+	             include                                    ? "INCLUDE"
+	             : text.p != NULL && bytes_is(text, "keys") ? "KEYS_ONLY"
+	                                                        : "ALL");
 	if (include) {
-		json_write_name(w, "NonKeyAttributes");
-		json_write_array(w);
+		json_put_array(w, "NonKeyAttributes");
 		do {
 			struct bytes one = split_at(text, ',', &text);
 
@@ -169,10 +165,8 @@ bool data_spec_index(struct data_spec *s, const char *text, const char *hash, st
 		return false;
 	}
 	json_write_object(w);
-	json_write_name(w, "IndexName");
-	json_write_string(w, name);
-	json_write_name(w, "KeySchema");
-	json_write_array(w);
+	json_put_string(w, "IndexName", name);
+	json_put_array(w, "KeySchema");
 	if (hash != NULL)
 		put_pair(w, hash, "KeyType", BYTES_LIT("HASH"));
 	if (!put_parts(s, first, "KeyType", hash != NULL ? "RANGE" : "HASH", w) ||
@@ -206,8 +200,7 @@ static bool put_search_schema(struct data_spec *s, const struct data_spec_vector
 	const char *member = "SearchSchemaElementType";
 	bool ok;
 
-	json_write_name(w, "SearchSchema");
-	json_write_array(w);
+	json_put_array(w, "SearchSchema");
 	ok = v->hash == NULL || put_parts(s, bytes_str(v->hash), member, "HASH", w);
 	for (size_t i = 0; ok && i < v->filters.n; i++)
 		ok = put_parts(s, bytes_str(v->filters.v[i]), member, "INLINE_FILTER", w);
@@ -221,17 +214,12 @@ bool data_spec_vector(struct data_spec *s, const char *text, const struct data_s
 	bool ok;
 
 	json_write_object(w);
-	json_write_name(w, "IndexName");
-	json_write_string(w, name);
-	json_write_name(w, "VectorAttribute");
-	json_write_object(w);
-	json_write_name(w, "AttributeName");
-	json_write_string(w, split_at(rest, '=', &projection));
+	json_put_string(w, "IndexName", name);
+	json_put_object(w, "VectorAttribute");
+	json_put_string(w, "AttributeName", split_at(rest, '=', &projection));
 	json_write_object_end(w);
-	json_write_name(w, "Dimensions");
-	json_write_u64(w, v->dimensions);
-	json_write_name(w, "DistanceFunction");
-	json_write_str(w, v->distance);
+	json_put_u64(w, "Dimensions", v->dimensions);
+	json_put_str(w, "DistanceFunction", v->distance);
 	ok = ((v->hash == NULL && v->filters.n == 0) || put_search_schema(s, v, w)) && put_projection(s, projection, w);
 	json_write_object_end(w);
 	return ok;

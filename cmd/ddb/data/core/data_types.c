@@ -57,24 +57,18 @@ static int scan_page(struct data *d, const struct data_types *t, size_t n, struc
 		buf_fmt(&filter, "%sattribute_exists(#a%zu)", i > 0 ? " OR " : "", i);
 	}
 	data_begin(d);
-	json_write_name(&d->w, "ProjectionExpression");
-	json_write_string(&d->w, buf_view(&paths));
-	json_write_name(&d->w, "FilterExpression");
-	json_write_string(&d->w, buf_view(&filter));
-	json_write_name(&d->w, "ExpressionAttributeNames");
-	json_write_object(&d->w);
+	json_put_string(&d->w, "ProjectionExpression", buf_view(&paths));
+	json_put_string(&d->w, "FilterExpression", buf_view(&filter));
+	json_put_object(&d->w, "ExpressionAttributeNames");
 	for (size_t i = 0; i < n; i++) {
 		char alias[24];
 
 		snprintf(alias, sizeof alias, "#a%zu", i);
-		json_write_name(&d->w, alias);
-		json_write_str(&d->w, t[i].name);
+		json_put_str(&d->w, alias, t[i].name);
 	}
 	json_write_object_end(&d->w);
-	if (from.n > 0) {
-		json_write_name(&d->w, "ExclusiveStartKey");
-		json_write_raw(&d->w, from);
-	}
+	if (from.n > 0)
+		json_put_raw(&d->w, "ExclusiveStartKey", from);
 	code = data_call(d, "Scan");
 	buf_fini(&paths);
 	buf_fini(&filter);

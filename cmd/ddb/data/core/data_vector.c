@@ -86,8 +86,7 @@ static const char *write_number(struct json_write *w, struct bytes word)
 		return "is too large for a 32-bit float";
 	snprintf(digits, sizeof digits, "%.*g", FLT_DECIMAL_DIG, (double)f);
 	json_write_object(w);
-	json_write_name(w, "N");
-	json_write_str(w, digits);
+	json_put_str(w, "N", digits);
 	json_write_object_end(w);
 	return NULL;
 }

@@ -27,8 +27,7 @@ int data_words_put(struct data_words *words, struct json_write *w, const char *m
 	if (text == NULL)
 		return 0;
 	if (data_expr_add(&words->x, kind, bytes_str(text), &out)) {
-		json_write_name(w, member);
-		json_write_string(w, buf_view(&out));
+		json_put_string(w, member, buf_view(&out));
 	} else {
 		log_err("%s", words->x.message);
 		code = DDB_EXIT_USAGE;

@@ -60,14 +60,12 @@ void data_batch_write(const struct data_batch *b, struct json_write *w, const ch
 		return;
 	}
 	json_write_object(w);
-	json_write_name(w, table);
-	json_write_array(w);
+	json_put_array(w, table);
 	for (size_t i = b->at; i < b->at + b->width; i++) {
 		json_write_object(w);
-		json_write_name(w, b->lines[i].gone ? "DeleteRequest" : "PutRequest");
-		json_write_object(w);
-		json_write_name(w, b->lines[i].gone ? "Key" : "Item");
-		json_write_raw(w, (struct bytes){ b->items.p + b->lines[i].item_at, b->lines[i].item_n });
+		json_put_object(w, b->lines[i].gone ? "DeleteRequest" : "PutRequest");
+		json_put_raw(w, b->lines[i].gone ? "Key" : "Item",
+		             (struct bytes){ b->items.p + b->lines[i].item_at, b->lines[i].item_n });
 		json_write_object_end(w);
 		json_write_object_end(w);
 	}

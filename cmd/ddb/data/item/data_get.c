@@ -11,8 +11,7 @@
 
 static void put_flag(struct data *d, const char *member, bool on)
 {
-	json_write_name(&d->w, member);
-	json_write_bool(&d->w, on);
+	json_put_bool(&d->w, member, on);
 }
 
 /* Begin a request for the item that the operands name: a table and a key.  Returns 0, or an exit code. */
@@ -114,8 +113,7 @@ int data_del_run(int argc, char **argv)
 		code = data_words_put(&words, &d.w, "ConditionExpression", DATA_EXPR_CONDITION, condition);
 	if (code == 0) {
 		data_words_end(&words, &d.w);
-		json_write_name(&d.w, "ReturnValues");
-		json_write_str(&d.w, want ? "ALL_OLD" : "NONE");
+		json_put_str(&d.w, "ReturnValues", want ? "ALL_OLD" : "NONE");
 		code = data_call(&d, "DeleteItem");
 	}
 	if (code == 0 && want)

@@ -99,8 +99,7 @@ static int put_condition(struct data_read *r, struct data *d, char **operands, s
 
 	if (code == 0)
 		code = put_sort(r, d, operands + r->key.hash_n, n - r->key.hash_n, &out);
-	json_write_name(&r->w, "KeyConditionExpression");
-	json_write_string(&r->w, buf_view(&out));
+	json_put_string(&r->w, "KeyConditionExpression", buf_view(&out));
 	buf_fini(&out);
 	return code;
 }
@@ -132,10 +131,8 @@ int data_query_run(int argc, char **argv)
 		code = data_read_begin(&r, &d, true);
 	if (code == 0)
 		code = put_condition(&r, &d, argv + i + 1, (size_t)(argc - i - 1));
-	if (code == 0 && reverse) {
-		json_write_name(&r.w, "ScanIndexForward");
-		json_write_bool(&r.w, false);
-	}
+	if (code == 0 && reverse)
+		json_put_bool(&r.w, "ScanIndexForward", false);
 	if (code == 0)
 		code = data_read_end(&r);
 	if (code == 0) {

@@ -88,8 +88,7 @@ static int put_index(struct search *s)
 		if (s->index != NULL && !data_schema_says(index, "IndexName", s->index))
 			continue;
 		s->description = index;
-		json_write_name(&s->r.w, "IndexName");
-		json_write_raw(&s->r.w, name);
+		json_put_raw(&s->r.w, "IndexName", name);
 		fitting++;
 	}
 	if (names.n == 0)
@@ -155,10 +154,8 @@ static int put_condition(struct search *s)
 		buf_fmt(&out, is_enclosed(buf_view(&filter)) ? " AND %.*s" : " AND (%.*s)", BYTES_ARG(filter));
 	else
 		buf_bytes(&out, buf_view(&filter));
-	if (code == 0 && (s->hash != NULL || s->r.filter != NULL)) {
-		json_write_name(&s->r.w, "SearchConditionExpression");
-		json_write_string(&s->r.w, buf_view(&out));
-	}
+	if (code == 0 && (s->hash != NULL || s->r.filter != NULL))
+		json_put_string(&s->r.w, "SearchConditionExpression", buf_view(&out));
 	buf_fini(&out);
 	buf_fini(&filter);
 	return code;
@@ -272,8 +269,7 @@ static int send_search(struct search *s)
 	data_words_end(&s->r.words, &s->r.w);
 	data_begin(&s->d);
 	json_write_raw(&s->d.w, buf_view(&s->r.fixed));
-	json_write_name(&s->d.w, "TopK");
-	json_write_u64(&s->d.w, s->top);
+	json_put_u64(&s->d.w, "TopK", s->top);
 	return data_call(&s->d, "SearchVectors");
 }
 

@@ -75,20 +75,13 @@ static int execute_statement(struct sql *s)
 	struct json_write *w = &s->d.w;
 
 	data_begin(&s->d);
-	json_write_name(w, "Statement");
-	json_write_string(w, buf_view(&s->text));
-	if (s->parameters.n > 0) {
-		json_write_name(w, "Parameters");
-		json_write_raw(w, buf_view(&s->parameters));
-	}
-	if (s->strong) {
-		json_write_name(w, "ConsistentRead");
-		json_write_bool(w, true);
-	}
-	if (s->token.n > 0) {
-		json_write_name(w, "NextToken");
-		json_write_raw(w, buf_view(&s->token));
-	}
+	json_put_string(w, "Statement", buf_view(&s->text));
+	if (s->parameters.n > 0)
+		json_put_raw(w, "Parameters", buf_view(&s->parameters));
+	if (s->strong)
+		json_put_bool(w, "ConsistentRead", true);
+	if (s->token.n > 0)
+		json_put_raw(w, "NextToken", buf_view(&s->token));
 	return data_try(&s->d, "ExecuteStatement");
 }
 

@@ -166,10 +166,8 @@ static int write_action(struct transact *t, const struct action *a)
 	if (!data_input_item(&t->in, a->verb == PUT ? a->item : a->key, t->d.typed, &t->d.build))
 		return refuse_line(t, t->in.message);
 	json_write_object(w);
-	json_write_name(w, verbs[a->verb].action);
-	json_write_object(w);
-	json_write_name(w, "TableName");
-	json_write_str(w, a->table);
+	json_put_object(w, verbs[a->verb].action);
+	json_put_str(w, "TableName", a->table);
 	json_write_name(w, a->verb == PUT ? "Item" : "Key");
 	djson_write_item(w, item_build_view(&t->d.build));
 	code = data_words_begin(&words, t->d.typed);
@@ -311,10 +309,8 @@ static int send_transaction(struct transact *t, const char *token)
 	/* Always send a token, so that a second attempt after a lost answer does not write twice. */
 	if (token == NULL && getrandom(dice, sizeof dice, 0) == (ssize_t)sizeof dice)
 		buf_hex(&hex, (struct bytes){ dice, sizeof dice });
-	if (token != NULL || hex.n > 0) {
-		json_write_name(&d->w, "ClientRequestToken");
-		json_write_string(&d->w, token != NULL ? bytes_str(token) : buf_view(&hex));
-	}
+	if (token != NULL || hex.n > 0)
+		json_put_string(&d->w, "ClientRequestToken", token != NULL ? bytes_str(token) : buf_view(&hex));
 	buf_fini(&hex);
 	code = data_call(d, "TransactWriteItems");
 	if (code != 0)
@@ -346,8 +342,7 @@ int data_transact_run(int argc, char **argv)
 	if (code == 0)
 		code = data_open(&t.d, NULL);
 	data_begin(&t.d);
-	json_write_name(&t.d.w, "TransactItems");
-	json_write_array(&t.d.w);
+	json_put_array(&t.d.w, "TransactItems");
 	if (code == 0)
 		code = read_all(&t);
 	if (code == 0)

@@ -40,10 +40,8 @@ static int put_expression(struct data_words *words, struct data *d, const char *
 		buf_str(&all, " ");
 		buf_bytes(&all, buf_view(&own));
 	}
-	if (ok) {
-		json_write_name(&d->w, "UpdateExpression");
-		json_write_string(&d->w, buf_view(&all));
-	}
+	if (ok)
+		json_put_string(&d->w, "UpdateExpression", buf_view(&all));
 	buf_fini(&own);
 	buf_fini(&more);
 	buf_fini(&all);
@@ -98,8 +96,7 @@ int data_update_run(int argc, char **argv)
 		code = data_words_put(&words, &d.w, "ConditionExpression", DATA_EXPR_CONDITION, condition);
 	if (code == 0) {
 		data_words_end(&words, &d.w);
-		json_write_name(&d.w, "ReturnValues");
-		json_write_str(&d.w, want ? "ALL_NEW" : "NONE");
+		json_put_str(&d.w, "ReturnValues", want ? "ALL_NEW" : "NONE");
 		if (once)
 			client_once(d.client);
 		code = data_call(&d, "UpdateItem");

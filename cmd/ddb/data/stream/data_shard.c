@@ -29,8 +29,7 @@ void data_shard_begin(struct data *d, const char *name, const char *value)
 	d->table = NULL;
 	data_begin(d);
 	d->table = table;
-	json_write_name(&d->w, name);
-	json_write_str(&d->w, value);
+	json_put_str(&d->w, name, value);
 }
 
 static int malformed_answer(const char *op)
@@ -58,10 +57,8 @@ static int fail(const struct data *d)
 static void begin_iterator(const struct data_stream_shard *x, struct data *d, const char *arn, const char *type)
 {
 	data_shard_begin(d, "StreamArn", arn);
-	json_write_name(&d->w, "ShardId");
-	json_write_str(&d->w, x->id);
-	json_write_name(&d->w, "ShardIteratorType");
-	json_write_str(&d->w, type);
+	json_put_str(&d->w, "ShardId", x->id);
+	json_put_str(&d->w, "ShardIteratorType", type);
 }
 
 static bool read_iterator(const struct data *d, char **out)
@@ -82,11 +79,9 @@ int data_shard_iterator(struct data_stream_shard *x, struct data *d, const char 
 
 	begin_iterator(x, d, arn, type);
 	if (x->last != NULL) {
-		json_write_name(&d->w, "SequenceNumber");
-		json_write_str(&d->w, x->last);
+		json_put_str(&d->w, "SequenceNumber", x->last);
 	} else if (!x->latest && x->from_ms > 0) {
-		json_write_name(&d->w, "Timestamp");
-		json_write_double(&d->w, (double)x->from_ms / 1000, 3);
+		json_put_double(&d->w, "Timestamp", (double)x->from_ms / 1000, 3);
 	}
 	x->latest = false;
 	if (data_try(d, CLIENT_STREAM_OP("GetShardIterator")) != 200)
@@ -97,10 +92,8 @@ int data_shard_iterator(struct data_stream_shard *x, struct data *d, const char 
 static int get_records(struct data *d, const char *iterator, unsigned limit)
 {
 	data_shard_begin(d, "ShardIterator", iterator);
-	if (limit > 0) {
-		json_write_name(&d->w, "Limit");
-		json_write_u64(&d->w, limit);
-	}
+	if (limit > 0)
+		json_put_u64(&d->w, "Limit", limit);
 	return data_try(d, CLIENT_STREAM_OP("GetRecords"));
 }
 
@@ -152,8 +145,7 @@ int data_shard_has(struct data_stream_shard *x, struct data *d, const char *arn,
 	int code = 0;
 
 	begin_iterator(x, d, arn, "AT_SEQUENCE_NUMBER");
-	json_write_name(&d->w, "SequenceNumber");
-	json_write_str(&d->w, sequence);
+	json_put_str(&d->w, "SequenceNumber", sequence);
 	if (data_try(d, CLIENT_STREAM_OP("GetShardIterator")) != 200)
 		/* a number of another shard */
 		return strcmp(d->answer.type, "ValidationException") == 0 || is_trimmed(d) ? 0 : data_fail(d);
@@ -197,17 +189,13 @@ void data_shard_pass(struct data_stream_shard *x)
 void data_shard_state(const struct data_stream_shard *x, struct json_write *w)
 {
 	json_write_object(w);
-	json_write_name(w, "ShardId");
-	json_write_str(w, x->id);
+	json_put_str(w, "ShardId", x->id);
 	if (x->done) {
-		json_write_name(w, "Done");
-		json_write_bool(w, true);
+		json_put_bool(w, "Done", true);
 	} else if (x->last != NULL) {
-		json_write_name(w, "SequenceNumber");
-		json_write_str(w, x->last);
+		json_put_str(w, "SequenceNumber", x->last);
 	} else if (x->from_ms > 0) {
-		json_write_name(w, "Timestamp");
-		json_write_u64(w, x->from_ms);
+		json_put_u64(w, "Timestamp", x->from_ms);
 	}
 	json_write_object_end(w);
 }

@@ -74,10 +74,8 @@ static int list_shards(struct data_stream *s)
 		s->v[i]->listed = false;
 	do {
 		data_shard_begin(s->d, "StreamArn", s->arn);
-		if (l.after != NULL) {
-			json_write_name(&s->d->w, "ExclusiveStartShardId");
-			json_write_str(&s->d->w, l.after);
-		}
+		if (l.after != NULL)
+			json_put_str(&s->d->w, "ExclusiveStartShardId", l.after);
 		code = data_call(s->d, CLIENT_STREAM_OP("DescribeStream"));
 		if (code == 0 && !client_stream_listing_read(&l, buf_view(&s->d->answer.body)))
 			code = malformed_answer("DescribeStream");
@@ -203,10 +201,8 @@ void data_stream_state(const struct data_stream *s, struct buf *out)
 	struct json_write w = { .b = out };
 
 	json_write_object(&w);
-	json_write_name(&w, "StreamArn");
-	json_write_str(&w, s->arn);
-	json_write_name(&w, "Shards");
-	json_write_array(&w);
+	json_put_str(&w, "StreamArn", s->arn);
+	json_put_array(&w, "Shards");
 	for (size_t i = 0; i < s->n; i++)
 		data_shard_state(s->v[i], &w);
 	json_write_array_end(&w);

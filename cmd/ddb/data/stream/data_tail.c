@@ -47,8 +47,8 @@ static int enable_stream(struct tail *t)
 	                  data_member(table, "StreamSpecification", &raw)))
 		return code;
 	data_begin(d);
-	json_write_name(&d->w, "StreamSpecification");
-	json_write_raw(&d->w, BYTES_LIT("{\"StreamEnabled\":true,\"StreamViewType\":\"NEW_AND_OLD_IMAGES\"}"));
+	json_put_raw(&d->w, "StreamSpecification",
+	             BYTES_LIT("{\"StreamEnabled\":true,\"StreamViewType\":\"NEW_AND_OLD_IMAGES\"}"));
 	code = data_call(d, "UpdateTable");
 	if (code != 0)
 		return code;
@@ -129,12 +129,10 @@ static bool put_line(struct tail *t, const struct client_stream_record *record)
 	if (!data_member(record->text, "dynamodb", &change) || !data_member(record->text, "eventName", &raw))
 		return false;
 	json_write_object(&w);
-	json_write_name(&w, "eventName");
-	json_write_raw(&w, raw);
+	json_put_raw(&w, "eventName", raw);
 	ok = put_plain(&t->d, &w, change, "Keys") && put_plain(&t->d, &w, change, "NewImage") &&
 	     put_plain(&t->d, &w, change, "OldImage");
-	json_write_name(&w, "SequenceNumber");
-	json_write_str(&w, record->sequence);
+	json_put_str(&w, "SequenceNumber", record->sequence);
 	json_write_object_end(&w);
 	buf_str(&t->d.out, "\n");
 	return ok;

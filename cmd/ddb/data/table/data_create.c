@@ -92,16 +92,11 @@ struct create {
 
 void data_create_put_warm(struct json_write *w, uint64_t read, uint64_t write)
 {
-	json_write_name(w, "WarmThroughput");
-	json_write_object(w);
-	if (read > 0) {
-		json_write_name(w, "ReadUnitsPerSecond");
-		json_write_u64(w, read);
-	}
-	if (write > 0) {
-		json_write_name(w, "WriteUnitsPerSecond");
-		json_write_u64(w, write);
-	}
+	json_put_object(w, "WarmThroughput");
+	if (read > 0)
+		json_put_u64(w, "ReadUnitsPerSecond", read);
+	if (write > 0)
+		json_put_u64(w, "WriteUnitsPerSecond", write);
 	json_write_object_end(w);
 }
 
@@ -131,10 +126,8 @@ int data_create_units(const char *text, char **member)
 
 static void put_throughput(struct data *d, const struct create *o, bool has_own)
 {
-	if (o->units != NULL || !has_own) {
-		json_write_name(&d->w, "BillingMode");
-		json_write_str(&d->w, o->units != NULL ? "PROVISIONED" : "PAY_PER_REQUEST");
-	}
+	if (o->units != NULL || !has_own)
+		json_put_str(&d->w, "BillingMode", o->units != NULL ? "PROVISIONED" : "PAY_PER_REQUEST");
 	if (o->units != NULL)
 		json_write_raw(&d->w, bytes_str(o->units));
 	if (o->warm_read > 0 || o->warm_write > 0)
@@ -148,8 +141,7 @@ static bool put_indexes(struct json_write *w, struct data_spec *spec, const stru
 
 	if (texts->n == 0)
 		return true;
-	json_write_name(w, hash != NULL ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
-	json_write_array(w);
+	json_put_array(w, hash != NULL ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
 	for (size_t i = 0; ok && i < texts->n; i++)
 		ok = data_spec_index(spec, texts->v[i], hash, w);
 	json_write_array_end(w);
@@ -206,8 +198,7 @@ static int set_recovery(struct data *d, struct bytes specification)
 
 	for (;;) {
 		data_begin(d);
-		json_write_name(&d->w, DATA_SCHEMA_RECOVERY);
-		json_write_raw(&d->w, specification);
+		json_put_raw(&d->w, DATA_SCHEMA_RECOVERY, specification);
 		if (data_try(d, "UpdateContinuousBackups") == 200)
 			return 0;
 		if (strstr(d->answer.message, "retry later") == NULL || !wait_more(&w))

@@ -303,8 +303,7 @@ static int find_dimensions(struct data *d, const char *attribute, uint64_t *dime
 static void begin_update(struct data *d, bool vector, const char *action)
 {
 	data_begin(d);
-	json_write_name(&d->w, vector ? "VectorIndexUpdates" : "GlobalSecondaryIndexUpdates");
-	json_write_array(&d->w);
+	json_put_array(&d->w, vector ? "VectorIndexUpdates" : "GlobalSecondaryIndexUpdates");
 	json_write_object(&d->w);
 	json_write_name(&d->w, action);
 }
@@ -402,8 +401,7 @@ static int drop_index(struct data *d, const char *name, bool vector, bool wait)
 {
 	begin_update(d, vector || is_vector_index(d, name), "Delete");
 	json_write_object(&d->w);
-	json_write_name(&d->w, "IndexName");
-	json_write_str(&d->w, name);
+	json_put_str(&d->w, "IndexName", name);
 	json_write_object_end(&d->w);
 	json_write_object_end(&d->w);
 	json_write_array_end(&d->w);

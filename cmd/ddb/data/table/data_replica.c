@@ -194,17 +194,12 @@ static int wait_until_served(const struct data *d, const char *region)
 static int update_replica(struct data *d, const char *action, const char *region)
 {
 	data_begin(d);
-	json_write_name(&d->w, "ReplicaUpdates");
-	json_write_array(&d->w);
+	json_put_array(&d->w, "ReplicaUpdates");
 	json_write_object(&d->w);
-	json_write_name(&d->w, action);
-	json_write_object(&d->w);
-	json_write_name(&d->w, "RegionName");
-	json_write_str(&d->w, region);
-	if (strcmp(action, "Disassociate") == 0) {
-		json_write_name(&d->w, "DisassociationMode");
-		json_write_str(&d->w, "WAIT_FOR_REPLICATION");
-	}
+	json_put_object(&d->w, action);
+	json_put_str(&d->w, "RegionName", region);
+	if (strcmp(action, "Disassociate") == 0)
+		json_put_str(&d->w, "DisassociationMode", "WAIT_FOR_REPLICATION");
 	json_write_object_end(&d->w);
 	json_write_object_end(&d->w);
 	json_write_array_end(&d->w);
@@ -269,8 +264,7 @@ static int disassociate(struct data *d, const char *region, bool wait)
 	int code;
 
 	data_begin(d);
-	json_write_name(&d->w, "DisassociationProtectionEnabled");
-	json_write_bool(&d->w, false);
+	json_put_bool(&d->w, "DisassociationProtectionEnabled", false);
 	code = data_call(d, "UpdateTable");
 	if (code == 0 && (code = update_replica(d, "Disassociate", region)) != 0)
 		log_info("%s: DisassociationProtectionEnabled stays off in %s; UpdateTable turns it on again", d->table,

@@ -264,10 +264,8 @@ int data_tables_list(struct data *d, struct data_tables_names *names)
 
 	do {
 		data_begin(d);
-		if (last != NULL) {
-			json_write_name(&d->w, "ExclusiveStartTableName");
-			json_write_str(&d->w, last);
-		}
+		if (last != NULL)
+			json_put_str(&d->w, "ExclusiveStartTableName", last);
 		code = data_call(d, "ListTables");
 		if (code == 0 && !read_page(d, names, &last)) {
 			log_err("ListTables: malformed response from the server");

@@ -23,8 +23,7 @@ static void show_line(struct buf *out, const char *name, const char *between, co
 static int put_tags(struct data *d, const char *arn, char **pair, size_t n)
 {
 	data_settings_begin(d, arn);
-	json_write_name(&d->w, "Tags");
-	json_write_array(&d->w);
+	json_put_array(&d->w, "Tags");
 	for (size_t i = 0; i < n; i++) {
 		const char *equals = strchr(pair[i], '=');
 
@@ -33,10 +32,8 @@ static int put_tags(struct data *d, const char *arn, char **pair, size_t n)
 			return DDB_EXIT_USAGE;
 		}
 		json_write_object(&d->w);
-		json_write_name(&d->w, "Key");
-		json_write_string(&d->w, (struct bytes){ (const uint8_t *)pair[i], (size_t)(equals - pair[i]) });
-		json_write_name(&d->w, "Value");
-		json_write_str(&d->w, equals + 1);
+		json_put_string(&d->w, "Key", (struct bytes){ (const uint8_t *)pair[i], (size_t)(equals - pair[i]) });
+		json_put_str(&d->w, "Value", equals + 1);
 		json_write_object_end(&d->w);
 	}
 	json_write_array_end(&d->w);
@@ -46,8 +43,7 @@ static int put_tags(struct data *d, const char *arn, char **pair, size_t n)
 static int remove_tags(struct data *d, const char *arn, const struct opt_list *keys)
 {
 	data_settings_begin(d, arn);
-	json_write_name(&d->w, "TagKeys");
-	json_write_array(&d->w);
+	json_put_array(&d->w, "TagKeys");
 	for (size_t i = 0; i < keys->n; i++)
 		json_write_str(&d->w, keys->v[i]);
 	json_write_array_end(&d->w);

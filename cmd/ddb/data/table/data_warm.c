@@ -71,13 +71,10 @@ static int raise_warm(struct data *d, const char *index, uint64_t read, uint64_t
 		return code;
 	data_begin(d);
 	if (index != NULL) {
-		json_write_name(&d->w, "GlobalSecondaryIndexUpdates");
-		json_write_array(&d->w);
+		json_put_array(&d->w, "GlobalSecondaryIndexUpdates");
 		json_write_object(&d->w);
-		json_write_name(&d->w, "Update");
-		json_write_object(&d->w);
-		json_write_name(&d->w, "IndexName");
-		json_write_str(&d->w, index);
+		json_put_object(&d->w, "Update");
+		json_put_str(&d->w, "IndexName", index);
 	}
 	data_create_put_warm(&d->w, read, write);
 	if (index != NULL) {

@@ -4,6 +4,7 @@
 #include "check.h"
 #include "cmd/ddb-archive/format/object.h"
 #include "base/mem.h"
+#include "data/attr.h"
 
 static void make(struct buf *out, struct bytes data)
 {
@@ -11,8 +12,8 @@ static void make(struct buf *out, struct bytes data)
 
 	item_build_init(&head);
 	item_build_item(&head);
-	object_put_u64(&head, "Most", UINT64_MAX);
-	item_build_name(&head, BYTES_LIT("Name")), item_build_s(&head, BYTES_LIT("x"));
+	attr_put_u64(&head, "Most", UINT64_MAX);
+	attr_put_str(&head, "Name", "x");
 	item_build_name(&head, BYTES_LIT("Bytes")), item_build_b(&head, BYTES_LIT("\1\2"));
 	item_build_close(&head);
 	object_make(&head, data, out);
@@ -81,7 +82,7 @@ TEST(a_string_that_is_not_utf8_is_mended_but_damage_is_not)
 	item_build_init(&b);
 	item_build_item(&b);
 	item_build_name(&b, BYTES_LIT("Bytes")), item_build_b(&b, BYTES_LIT("\xff"));
-	item_build_name(&b, BYTES_LIT("Why")), item_build_s(&b, BYTES_LIT("Gr\xf6sse \xc3\xa9\xe2\x82"));
+	attr_put_str(&b, "Why", "Gr\xf6sse \xc3\xa9\xe2\x82");
 	item_build_close(&b);
 	object_make(&b, BYTES_NONE, &raw);
 	CHECK(object_is_whole(buf_view(&raw)) && !object_open(buf_view(&raw), &head, NULL));

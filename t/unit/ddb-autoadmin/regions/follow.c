@@ -1,5 +1,6 @@
 /* cmd/ddb-autoadmin/regions/follow.c and global/settings*.c: a change in one region reaches the definitions of all. */
 #include "cmd/ddb-autoadmin/global/settings.h"
+#include "data/attr.h"
 #include "ddb-autoadmin/fake_region.h"
 #include "golden.h"
 #include "seed.h"
@@ -38,7 +39,7 @@ static enum result update_indexes(struct region *r, const char *table, const cha
 	item_build_init(&b);
 	item_build_item(&b);
 	put_json(&b, item_of(table));
-	attrs_open(&b, "GlobalSecondaryIndexes", ITEM_L);
+	attr_put_open(&b, "GlobalSecondaryIndexes", ITEM_L);
 	for (struct item_iter it = item_iter(attrs_body(old, "GlobalSecondaryIndexes", ITEM_L)); item_next_value(&it, &v);) {
 		bool meant = name == NULL || bytes_is(attrs_body(v.body, "IndexName", ITEM_S), name);
 
@@ -52,7 +53,7 @@ static enum result update_indexes(struct region *r, const char *table, const cha
 	if (new != NULL)
 		item_build_open(&b, ITEM_M), put_json(&b, item_of(new)), item_build_close(&b);
 	item_build_close(&b);
-	attrs_open(&b, "AttributeDefinitions", ITEM_L);
+	attr_put_open(&b, "AttributeDefinitions", ITEM_L);
 	for (struct item_iter it = item_iter(attrs_body(old, "AttributeDefinitions", ITEM_L)); item_next_value(&it, &v);)
 		item_build_raw(&b, v.raw);
 	if (type != NULL)
