@@ -7,7 +7,7 @@
 
 #include "access/records.h"
 #include "access/rights.h"
-#include "access/verb.h"
+#include "grammar/verb.h"
 
 struct wish {
 	struct rights rights;

@@ -1,4 +1,4 @@
-#include "access/verb.h"
+#include "grammar/verb.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
  * verb: the second word of a command, as in `ddb key create`.  The command has one table of options, so that --help
  * shows them all, and each verb says which of them it takes.
  */
-#ifndef DDB_ACCESS_VERB_H
-#define DDB_ACCESS_VERB_H
+#ifndef DDB_GRAMMAR_VERB_H
+#define DDB_GRAMMAR_VERB_H
 
 #include "base/opt.h"
 
