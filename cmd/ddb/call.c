@@ -9,6 +9,7 @@
 #include "call.h"
 #include "client/client.h"
 #include "data/core/data_isolation.h"
+#include "grammar/command.h"
 
 #define BODY_BYTES_MAX ((size_t)16 << 20) /* as the API's own bound */
 #define OPERATION_MAX 128
@@ -53,12 +54,11 @@ int call_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb call",
 		.operands = "OPERATION [JSON | -]",
-		.what = "send one raw request of the DynamoDB API, and print the response",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv), code = 0;
+	int i = command_parse(&usage, argc, argv), code = 0;
 	struct client_answer a = { 0 };
 	struct client *c = NULL;
 	struct buf body;

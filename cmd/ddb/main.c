@@ -1,5 +1,4 @@
 /* ddb: runs and operates a cluster, and is a client for any DynamoDB.  See ddb(1).  main.c finds the command. */
-#include <assert.h>
 #include <errno.h>
 #include <locale.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "base/spawn.h"
+#include "base/version.h"
 #include "bench/bench.h"
 #include "call.h"
 #include "home/home_region.h"
@@ -29,79 +29,12 @@
 #include "testing/commands.h"
 #include "up/commands.h"
 
+/* A row without a function is the title of a group. */
 static const struct opt_command commands[] = {
-	{ "availability", "show the availability that canaries have measured", availability_run },
-	{ "backup", "create, list or delete on-demand backups", data_backup_run },
-	{ "bench", "put load on a server, and measure throughput and latency", bench_run },
-	{ "bulk", "write files in an S3 bucket to a table that exists", data_bulk_run },
-	{ "call", "send one raw request of the DynamoDB API", call_run },
-	{ "cert", "create TLS certificates for a cluster on several hosts", certs_run },
-	{ "create", "create a table, or the tables of a template", data_create_run },
-	{ "del", "delete an item", data_del_run },
-	{ "deploy", "replace the programs of a running cluster, one process at a time", deploy_run },
-	{ "desc", "describe a table", data_desc_run },
-	{ "down", "stop the cluster", down_run },
-	{ "drop", "delete a table", data_drop_run },
-	{ "dump", "write a whole table to a file, for ddb load", data_dump_run },
-	{ "env", "print the settings that AWS tools and SDKs need, for eval in a shell", env_run },
-	{ "events", "show the cluster's event log: leader changes, splits, full disks", events_run },
-	{ "export", "export a table to an S3 bucket", data_export_run },
-	{ "fault", "make requests fail on demand, to test an application's retries", faults_run },
-	{ "get", "print an item", data_get_run },
-	{ "hot", "show the hot keys and hot partitions of a table", hot_run },
-	{ "import", "create a table from files in an S3 bucket", data_import_run },
-	{ "index", "list, add or drop secondary indexes and vector indexes", data_index_run },
-	{ "init", "start a cluster for several hosts, and print a token for the others", enrol_init_run },
-	{ "join", "make this machine a host of a cluster", enrol_join_run },
-	{ "key", "create, list, rotate, revoke, export or import access keys", keys_run },
-	{ "limits", "show the provisioned capacity units of tables, and how many are consumed", limits_run },
-	{ "load", "bulk load items from a dump, JSON lines or CSV", data_load_run },
-	{ "local", "run in place of DynamoDB Local, with its arguments", up_local_run },
-	{ "metrics", "print the metrics of all processes in Prometheus' format", metrics_run },
-	{ "node", "list, add, drain, remove or balance storage nodes", node_run },
-	{ "policy", "manage IAM policies, or check whether they allow a request", policy_run },
-	{ "put", "write items", data_put_run },
-	{ "query", "print the items of a partition key", data_query_run },
-	{ "recovery", "turn point-in-time recovery (PITR) on or off", data_recovery_run },
-	{ "region", "list, add or remove the other regions, the peers of this one", region_run },
-	{ "replica", "list, add or remove the replicas of a table in other regions", data_replica_run },
-	{ "reset", "empty or drop the tables of a cluster for tests, and seed them", reset_run },
-	{ "restore", "restore a table from a backup, or to a point in time", data_restore_run },
-	{ "role", "manage the roles, which users assume for temporary keys", holder_role_run },
-	{ "run", "run a command, such as a test suite, with a temporary cluster", run_run },
-	{ "scan", "print all items of a table", data_scan_run },
-	{ "search", "print the items that are nearest to a vector", data_search_run },
-	{ "split", "split a partition in two", split_run },
-	{ "sql", "run a PartiQL statement", data_sql_run },
-	{ "status", "say whether the cluster is healthy, and show its processes, nodes and tables", status_run },
-	{ "tables", "list the tables", data_tables_run },
-	{ "tag", "set, remove or list the tags of a table", data_tag_run },
-	{ "tail", "follow a table's stream: print the changes of its items as they happen", data_tail_run },
-	{ "token", "create, list or revoke the tokens with which hosts join", token_run },
-	{ "top", "show the busiest tables, partitions and nodes, live", top_run },
-	{ "trace", "print the requests that the cluster answers, live", trace_run },
-	{ "transact", "write or read several items in one transaction", data_transact_run },
-	{ "ttl", "set the time to live (TTL), so that items expire", data_ttl_run },
-	{ "up", "run a cluster of three zones on this machine", up_run },
-	{ "update", "update an item", data_update_run },
-	{ "upgrade", "check that all processes are upgraded, and finish the upgrade", upgrade_run },
-	{ "user", "manage the users, to whom access keys belong", holder_user_run },
-	{ "warm", "show or raise the warm throughput of a table", data_warm_run },
+#define GROUP(title) { title, NULL, NULL },
+#define COMMAND(name, run, summary) { name, summary, run },
+#include "grammar/commands.def"
 	{ NULL, NULL, NULL },
-};
-
-/* For --help.  Each command is in exactly one group. */
-static const struct {
-	const char *title, *names[12];
-} groups[] = {
-	{ "Run a cluster", { "up", "down", "env", "local", "init", "join", "token" } },
-	{ "Tables", { "tables", "create", "desc", "drop", "index", "ttl", "tag", "warm", "replica" } },
-	{ "Items", { "get", "put", "update", "del", "query", "scan", "search", "transact", "sql", "tail", "call" } },
-	{ "Backups and bulk data", { "backup", "recovery", "restore", "dump", "load", "export", "import", "bulk" } },
-	{ "Test an application", { "run", "reset", "fault", "trace" } },
-	{ "Access control", { "key", "user", "role", "policy" } },
-	{ "Monitor a cluster", { "status", "top", "events", "limits", "hot", "availability", "metrics", "bench" } },
-	{ "Change a cluster", { "node", "split", "region", "deploy", "upgrade", "cert" } },
 };
 
 static const char *home, *endpoint, *region, *profile;
@@ -124,18 +57,33 @@ static const struct opt_usage usage = {
 	.stop = true,
 };
 
+static const struct opt_command *find(const char *word)
+{
+	const char *name = strcmp(word, "describe") == 0 ? "desc" : strcmp(word, "delete") == 0 ? "del" : word;
+
+	for (const struct opt_command *c = commands; c->name != NULL; c++)
+		if (c->run != NULL && strcmp(c->name, name) == 0)
+			return c;
+	return NULL;
+}
+
 static void put_help(struct buf *out)
 {
-	size_t listed = 0;
-
 	opt_help(&usage, out);
-	buf_str(out, "\nCommands, each with its own --help.  Any other COMMAND runs the program ddb-COMMAND.\n");
-	for (size_t i = 0; i < ARRAY_LEN(groups); i++) {
-		buf_fmt(out, "\n%s:\n", groups[i].title);
-		for (const char *const *name = groups[i].names; *name != NULL; name++, listed++)
-			buf_fmt(out, "  %-12s  %s\n", *name, opt_command(commands, *name)->what);
-	}
-	assert(listed == ARRAY_LEN(commands) - 1);
+	buf_str(out, "\nA first cluster, table and item:\n"
+	             "  ddb up -d && eval \"$(ddb env)\"\n"
+	             "  ddb create music --key song\n"
+	             "  ddb put music '{\"song\": \"Help\", \"year\": 1965}'\n"
+	             "  ddb get music Help\n"
+	             "\nCommands, each with its own --help.  Those that list or show something take -j or --json.\n");
+	for (const struct opt_command *c = commands; c->name != NULL; c++)
+		if (c->run == NULL)
+			buf_fmt(out, "\n%s:\n", c->name);
+		else
+			buf_fmt(out, "  %-12s  %s\n", c->name, c->what);
+	buf_str(out, "\nAny other COMMAND runs the program ddb-COMMAND.  `ddb archive` looks after the archive, and\n"
+	             "recovers a lost cluster from it.  `ddb scrub` verifies the stored data.  `ddb trigger` calls\n"
+	             "a function with the changes of a table.\n");
 }
 
 /*
@@ -210,16 +158,25 @@ static int print_and_free(struct buf *text)
 static int help(int argc, char **argv)
 {
 	char option[] = "--help", *words[] = { argc > 1 ? argv[1] : NULL, option, NULL };
-	const struct opt_command *c = argc > 1 ? opt_command(commands, argv[1]) : NULL;
+	const struct opt_command *c = argc > 1 ? find(argv[1]) : NULL;
 	struct buf text = { 0 };
 
 	if (c != NULL)
 		return c->run(2, words);
-	if (argc > 1) {
+	if (argc > 1 && strcmp(argv[1], "help") != 0 && strcmp(argv[1], "version") != 0) {
 		exec_external(words);
 		opt_fail(&usage, "unknown command \"%s\"", argv[1]);
 	}
 	put_help(&text);
+	return print_and_free(&text);
+}
+
+static int version(int argc, char **argv)
+{
+	struct buf text = { 0 };
+
+	opt_parse(&(struct opt_usage){ .program = "ddb version", .what = "print the version" }, argc, argv);
+	buf_fmt(&text, "ddb %s\n", version_text);
 	return print_and_free(&text);
 }
 
@@ -244,7 +201,9 @@ int main(int argc, char **argv)
 	set_globals();
 	if (strcmp(argv[i], "help") == 0)
 		return help(argc - i, argv + i);
-	c = opt_command(commands, argv[i]);
+	if (strcmp(argv[i], "version") == 0)
+		return version(argc - i, argv + i);
+	c = find(argv[i]);
 	if (c != NULL)
 		return c->run(argc - i, argv + i);
 	export_region_home();

@@ -247,12 +247,11 @@ static const struct verb verbs[] = {
 	HOME_OPTS((j).where)
 /* clang-format on */
 
-static int run(struct job *j, const char *program, const char *what, const struct opt *opts, int argc, char **argv)
+static int run(struct job *j, const char *program, const struct opt *opts, int argc, char **argv)
 {
 	const struct opt_usage usage = {
 		.program = program,
 		.operands = "[list | show NAME | create NAME | update NAME | remove NAME]",
-		.what = what,
 		.opts = opts,
 		.operands_max = -1,
 	};
@@ -268,7 +267,7 @@ int holder_user_run(int argc, char **argv)
 	struct job j = { .kind = ACCESS_USER, .wish = WISH_INIT };
 	const struct opt opts[] = { HOLDER_OPTS(j), OPT_END };
 
-	return run(&j, "ddb user", "manage the users, to whom access keys belong", opts, argc, argv);
+	return run(&j, "ddb user", opts, argc, argv);
 }
 
 int holder_role_run(int argc, char **argv)
@@ -283,5 +282,5 @@ int holder_role_run(int argc, char **argv)
 		OPT_END,
 	};
 
-	return run(&j, "ddb role", "manage the roles, which users assume for temporary keys", opts, argc, argv);
+	return run(&j, "ddb role", opts, argc, argv);
 }

@@ -365,7 +365,7 @@ int keys_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb key",
 		.operands = "[list [USER] | create USER | rotate KEY | revoke KEY | export | import [FILE] | new-seal]",
-		.what = "manage access keys: eval \"$(ddb key create app --read music --write orders)\"",
+		.what = "example: eval \"$(ddb key create app --read music --write orders)\"",
 		.opts = opts,
 		.operands_max = -1,
 	};

@@ -328,7 +328,7 @@ int policy_run(int argc, char **argv)
 		.program = "ddb policy",
 		.operands = "[list [HOLDER] | show|put|remove HOLDER [NAME] | check CALLER ACTION [RESOURCE] | mode "
 			    "[MODE]]",
-		.what = "manage the policies of user/NAME, role/NAME or table/NAME, or check a request against them",
+		.what = "a HOLDER is user/NAME, role/NAME or table/NAME",
 		.opts = opts,
 		.operands_max = -1,
 	};

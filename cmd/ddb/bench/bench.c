@@ -13,6 +13,7 @@
 #include "bench/bench_table.h"
 #include "client/client.h"
 #include "client/client_find.h"
+#include "grammar/command.h"
 
 #define INDEXES_MAX 20 /* DynamoDB's limit */
 #define CHART_DEFAULT "ddb-sweep.svg"
@@ -85,11 +86,10 @@ static void read_options(struct job *j, int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb bench",
-		.what = "put load on a server and measure it",
 		.opts = opts,
 	};
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	check_sweep(&usage, o, no_chart);
 	if (o->batch && !o->load)
 		opt_fail(&usage, "--batch needs --load; the measured requests are for one item each");

@@ -27,6 +27,7 @@
 #include "deploy/commands.h"
 #include "deploy/deploy_note.h"
 #include "deploy/deploy_watch.h"
+#include "grammar/command.h"
 #include "status/events.h"
 
 #define PACKAGES "/usr/lib/ddb" /* where Debian's packages have a directory for each version */
@@ -440,11 +441,10 @@ int deploy_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb deploy",
 		.operands = "[VERSION | DIR]",
-		.what = "replace the programs of this host's processes, one process at a time",
 		.opts = opts,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 
 	log_limit(LOG_LEVEL_WARN); /* processes are expected to be down for a moment */
 	j.dir = find_programs(i < argc ? argv[i] : NULL);

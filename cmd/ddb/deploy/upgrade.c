@@ -15,6 +15,7 @@
 #include "home/home_region.h"
 #include "calls/locate.h"
 #include "deploy/commands.h"
+#include "grammar/command.h"
 #include "json/json.h"
 
 struct job {
@@ -152,12 +153,11 @@ int upgrade_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb upgrade",
 		.operands = "check | finish",
-		.what = "check that all processes are upgraded, and raise the cluster's format level",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 	bool finishes = strcmp(argv[i], "finish") == 0;
 
 	if (!finishes && strcmp(argv[i], "check") != 0)

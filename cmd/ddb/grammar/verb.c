@@ -1,3 +1,4 @@
+#include "grammar/command.h"
 #include "grammar/verb.h"
 
 #include <string.h>
@@ -43,7 +44,7 @@ static const struct verb *find(const struct opt_usage *usage, const struct verb 
 const struct verb *verb_parse(const struct opt_usage *usage, const struct verb *verbs, int argc, char **argv,
                               struct verb_line *out)
 {
-	int i = opt_parse(usage, argc, argv);
+	int i = command_parse(usage, argc, argv);
 	const struct verb *v = i < argc ? find(usage, verbs, argv[i++]) : verbs;
 
 	*out = (struct verb_line){ usage, argv + i, (size_t)(argc - i) };

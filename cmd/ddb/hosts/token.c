@@ -18,6 +18,7 @@
 #include "home/home_region.h"
 #include "home/host_cert.h"
 #include "calls/rpc_admin.h"
+#include "grammar/command.h"
 #include "hosts/commands.h"
 #include "join/join_file.h"
 
@@ -268,11 +269,10 @@ int token_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb token",
 		.operands = "[create | list | revoke ID]",
-		.what = "create, list or revoke the tokens with which hosts join",
 		.opts = opts,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 	const char *verb = i < argc ? argv[i] : "create";
 	bool creates = strcmp(verb, "create") == 0, lists = strcmp(verb, "list") == 0;
 

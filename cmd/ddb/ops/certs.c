@@ -19,6 +19,7 @@
 #include "base/out.h"
 #include "base/text.h"
 #include "cli/report.h"
+#include "grammar/command.h"
 #include "home/home_region.h"
 #include "home/host_cert.h"
 #include "json/json.h"
@@ -432,11 +433,10 @@ int certs_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb cert",
 		.operands = "[host NAME...]",
-		.what = "create TLS certificates for a cluster on several hosts",
 		.opts = opts,
 		.operands_max = -1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 
 	check_arguments(&usage, &c, argc, argv, i);
 	c.home = home_region_find(&where);

@@ -20,6 +20,7 @@
 #include "data/attr.h"
 #include "home/home_region.h"
 #include "calls/rpc_admin.h"
+#include "grammar/command.h"
 #include "item/item_build.h"
 #include "join/join_file.h"
 #include "ops/balance.h"
@@ -508,11 +509,10 @@ int node_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb node",
 		.operands = "[list | add NAME | drain NAME | remove NAME | safe NAME | balance [on|off]]",
-		.what = "list, add, drain, remove or balance storage nodes",
 		.opts = opts,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 	const struct command *c = read_command(&j, &usage, argc - i, argv + i);
 
 	check_usage(&j, &usage, c);

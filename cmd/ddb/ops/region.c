@@ -20,6 +20,7 @@
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
 #include "data/global.h"
+#include "grammar/command.h"
 #include "json/json.h"
 #include "ops/commands.h"
 #include "os/secret.h"
@@ -464,11 +465,10 @@ int region_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb region",
 		.operands = "[list | add REGION URL[,URL..] | remove REGION | cut REGION | mend REGION]",
-		.what = "list, add or remove the peers of this region, or cut and mend the link to one",
 		.opts = opts,
 		.operands_max = 3,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 	const struct command *c = read_command(&j, &usage, argc - i, argv + i);
 	char cacert[PATH_MAX];
 

@@ -12,6 +12,7 @@
 #include "data/core/data.h"
 #include "data/key.h"
 #include "data/namespace.h"
+#include "grammar/command.h"
 #include "ops/commands.h"
 #include "os/entropy.h"
 
@@ -148,12 +149,11 @@ int split_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb split",
 		.operands = "TABLE",
-		.what = "split a partition in two",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 
 	j.table = argv[i];
 	while (j.token == 0)

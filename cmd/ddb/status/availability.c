@@ -10,6 +10,7 @@
 #include "base/opt.h"
 #include "base/timestamp.h"
 #include "cli/report.h"
+#include "grammar/command.h"
 #include "home/availability.h"
 #include "home/home_region.h"
 #include "status/commands.h"
@@ -121,7 +122,6 @@ int availability_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb availability",
-		.what = "show the availability that canaries have measured",
 		.opts = opts,
 	};
 	struct sums sums = { NULL, 0, 0 };
@@ -129,7 +129,7 @@ int availability_run(int argc, char **argv)
 	char *home, *stop = NULL;
 	int code = 0;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	if (!read_day(last, now, &day))
 		opt_fail(&usage, "--day: \"%s\" is not a day; write it as 2026-12-23, yesterday or today", last);
 	if (below != NULL)

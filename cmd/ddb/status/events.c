@@ -18,6 +18,7 @@
 #include "home/home_region.h"
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
+#include "grammar/command.h"
 #include "json/json.h"
 #include "status/commands.h"
 
@@ -253,12 +254,11 @@ int events_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb events",
-		.what = "show the cluster's event log",
 		.opts = opts,
 	};
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	if (since != NULL && !read_since(since, &j.since_us))
 		opt_fail(&usage, "--since %s: write 2026-12-23T16:00:00Z, or 2h", since);
 	if (since != NULL && j.most == LAST_DEFAULT)

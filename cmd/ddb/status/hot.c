@@ -15,6 +15,7 @@
 #include "calls/locate.h"
 #include "calls/rpc_fanout.h"
 #include "data/namespace.h"
+#include "grammar/command.h"
 #include "json/json.h"
 #include "json/pjson.h"
 #include "proto/hot.h"
@@ -216,12 +217,11 @@ int hot_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb hot",
 		.operands = "TABLE",
-		.what = "show the hot keys and hot partitions of a table",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 
 	if (!namespace_name_ok(bytes_str(argv[i])))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);

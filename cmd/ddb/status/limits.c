@@ -14,6 +14,7 @@
 #include "data/index.h"
 #include "data/namespace.h"
 #include "data/token_bucket.h"
+#include "grammar/command.h"
 #include "status/commands.h"
 
 struct job {
@@ -179,11 +180,10 @@ int limits_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb limits",
 		.operands = "[TABLE]",
-		.what = "show the provisioned capacity units of tables, and how many are consumed",
 		.opts = opts,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 
 	if (i < argc && !namespace_name_ok(bytes_str(argv[i])))
 		opt_fail(&usage, "\"%s\": a table's name has 3 to 255 letters, digits and . - _", argv[i]);

@@ -6,6 +6,7 @@
 #include "base/out.h"
 #include "home/home_region.h"
 #include "calls/metrics_merge.h"
+#include "grammar/command.h"
 #include "status/commands.h"
 
 #define WAIT_MS 3000
@@ -35,14 +36,13 @@ int metrics_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb metrics",
-		.what = "print the metrics of all processes in Prometheus' format",
 		.opts = opts,
 	};
 	struct cluster cluster;
 	char *home;
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	code = home_region_open(&where, &home, &cluster);
 	if (code == 0)
 		code = print_all(home, &cluster);

@@ -20,6 +20,7 @@
 #include "home/home_region.h"
 #include "daemon/host_watch.h"
 #include "data/ledger.h"
+#include "grammar/command.h"
 #include "proto/result.h"
 #include "status/commands.h"
 
@@ -448,13 +449,12 @@ int status_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb status",
-		.what = "say whether the cluster is healthy, and show its processes, nodes and tables",
 		.opts = opts,
 	};
 	struct status s = { 0 };
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	if (json && quiet)
 		opt_fail(&usage, "--json cannot be combined with --quiet");
 	s.home = home_region_find(&where);

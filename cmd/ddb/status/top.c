@@ -16,6 +16,7 @@
 #include "base/opt.h"
 #include "base/out.h"
 #include "base/signals.h"
+#include "grammar/command.h"
 #include "home/home_region.h"
 #include "status/commands.h"
 
@@ -204,14 +205,13 @@ int top_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb top",
-		.what = "show the busiest tables, partitions and nodes, live",
 		.opts = opts,
 	};
 	struct cluster cluster;
 	char *home;
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	code = home_region_open(&where, &home, &cluster);
 	if (code == 0)
 		code = signals_open(&j.stop, (const int[]){ SIGINT, SIGTERM, SIGHUP, 0 });

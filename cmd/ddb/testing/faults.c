@@ -10,6 +10,7 @@
 #include "cli/report.h"
 #include "data/core/data.h"
 #include "data/core/data_isolation.h"
+#include "grammar/command.h"
 
 #define UNSET UINT64_MAX
 
@@ -261,12 +262,11 @@ int faults_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb fault",
 		.operands = "[list | add | clear [ID]]",
-		.what = "make requests fail on demand, to test retries: ddb fault add --table T --op PutItem "
-			"--throttle 0.2",
+		.what = "example: ddb fault add --table T --op PutItem --throttle 0.2",
 		.opts = opts,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 
 	return run(&j, &usage, i < argc ? argv[i] : "list", i + 1 < argc ? argv[i + 1] : NULL);
 }

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "data/dump/data_seed.h"
 #include "data/table.h"
+#include "grammar/command.h"
 #include "testing/commands.h"
 
 #define TIMEOUT_MS 3600000 /* the server answers when it has deleted all items, and limits each of its steps */
@@ -142,14 +143,14 @@ int reset_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb reset",
 		.operands = "[TABLE...]",
-		.what = "for tests: delete all items of these tables, or of all",
+		.what = "without a TABLE, all tables",
 		.opts = opts,
 		.operands_max = -1,
 	};
 	int first, code;
 
 	r.d.where.timeout_ms = TIMEOUT_MS;
-	first = opt_parse(&usage, argc, argv);
+	first = command_parse(&usage, argc, argv);
 	r.names = argv + first;
 	r.n = (size_t)(argc - first);
 	for (size_t i = 0; i < r.n; i++)

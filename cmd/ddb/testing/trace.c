@@ -12,6 +12,7 @@
 #include "base/signals.h"
 #include "home/home_region.h"
 #include "calls/rpc_fanout.h"
+#include "grammar/command.h"
 #include "testing/commands.h"
 #include "testing/trace_line.h"
 #include "up/env.h"
@@ -208,14 +209,13 @@ int trace_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb trace",
-		.what = "print the requests that the cluster answers, live",
 		.opts = opts,
 	};
 	struct cluster cluster = { 0 };
 	char *found, *home = NULL;
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	found = env_find_home(where);
 	code = found != NULL ? home_open(found, &home, &cluster) : DDB_EXIT_USAGE;
 	if (code == 0)

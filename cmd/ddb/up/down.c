@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/opt.h"
 #include "base/wait.h"
+#include "grammar/command.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "os/compat.h"
@@ -137,13 +138,13 @@ int down_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb down",
-		.what = "stop the cluster of a home: all its regions, or with --region one of them",
+		.what = "that is all regions of the home, or with --region one of them",
 		.opts = opts,
 	};
 	char *home;
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	home = home_region_find(&where);
 	if (home == NULL)
 		return DDB_EXIT_USAGE;

@@ -9,6 +9,7 @@
 #include "base/out.h"
 #include "base/text.h"
 #include "client/client.h"
+#include "grammar/command.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "up/commands.h"
@@ -74,14 +75,14 @@ int env_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb env",
-		.what = "print settings for clients: eval \"$(ddb env)\"",
+		.what = "example: eval \"$(ddb env)\"",
 		.opts = opts,
 	};
 	struct script script = { 0 };
 	char *home;
 	int code = 0;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	if (sh && fish)
 		opt_fail(&usage, "give either --sh or --fish");
 	script.shell = fish ? SHELL_FISH : SHELL_SH;

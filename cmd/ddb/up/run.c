@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
+#include "grammar/command.h"
 #include "up/commands.h"
 #include "up/env.h"
 #include "up/up.h"
@@ -187,14 +188,13 @@ int run_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb run",
 		.operands = "[--] COMMAND [ARGUMENT...]",
-		.what = "run a command, such as a test suite, with a temporary cluster",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,
 		.stop = true,
 	};
 	struct child supervisor = { 0 }, command = { 0 };
-	int first = opt_parse(&usage, argc, argv), code;
+	int first = command_parse(&usage, argc, argv), code;
 
 	signal(SIGCHLD, SIG_DFL); /* if it were ignored, the children's exit codes would be lost */
 	code = start_cluster(&w, &supervisor);

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
+#include "grammar/command.h"
 #include "up/commands.h"
 #include "up/up.h"
 #include "up/up_local_args.h"
@@ -177,7 +178,7 @@ int up_local_run(int argc, char **argv)
 	const struct opt opts[] = { OPT_TABLE(theirs), OPT_TABLE(ours), OPT_END };
 	const struct opt_usage usage = {
 		.program = "ddb local",
-		.what = "run in place of DynamoDB Local; options take one dash or two",
+		.what = "options take one dash or two",
 		.opts = opts,
 	};
 	struct up_local_args args;
@@ -186,7 +187,7 @@ int up_local_run(int argc, char **argv)
 
 	up_init(&u);
 	up_local_args_init(&args, theirs, ours, argc, argv);
-	opt_parse(&usage, (int)args.words_n, args.words);
+	command_parse(&usage, (int)args.words_n, args.words);
 	for (size_t i = 0; i < args.warnings_n; i++)
 		log_warn("%s", args.warnings[i]);
 	l.db_path = db_path = find_db_path(l.db_path);

@@ -15,6 +15,7 @@
 #include "base/wait.h"
 #include "cli/report.h"
 #include "data/backup/commands.h"
+#include "grammar/command.h"
 
 bool data_backup_is_arn(const char *text)
 {
@@ -227,11 +228,10 @@ int data_backup_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb backup",
 		.operands = "[TABLE | ARN]",
-		.what = "create, list or delete on-demand backups",
 		.opts = opts,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 	const char *what = i < argc ? argv[i] : NULL;
 
 	if (system && !show)
@@ -323,12 +323,11 @@ int data_recovery_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb recovery",
 		.operands = "TABLE [on | off]",
-		.what = "turn point-in-time recovery on or off, or show its status",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 	const char *wanted = argc - i > 1 ? argv[i + 1] : NULL;
 
 	if (wanted != NULL && strcmp(wanted, "on") != 0 && strcmp(wanted, "off") != 0)

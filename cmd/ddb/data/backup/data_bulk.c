@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "data/backup/commands.h"
 #include "data/backup/data_job.h"
+#include "grammar/command.h"
 
 #define RATE_MIN 1024 /* the API's */
 
@@ -166,11 +167,10 @@ int data_bulk_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb bulk",
 		.operands = "TABLE s3://BUCKET[/PREFIX] | ARN",
-		.what = "have the server write the files of a bucket to a table that exists",
 		.opts = opts,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 
 	if (argc - i == 2 && access(argv[i + 1], F_OK) == 0 && strstr(argv[i], DATA_JOB_S3) == NULL)
 		opt_fail(&usage, "the server reads only s3://BUCKET[/PREFIX]; for a local file use `ddb load %s %s`",

@@ -12,6 +12,7 @@
 #include "data/backup/commands.h"
 #include "data/backup/data_job.h"
 #include "data/dump/commands.h"
+#include "grammar/command.h"
 
 static const struct data_job_kind exports = {
 	.name = "export",
@@ -173,7 +174,7 @@ int data_export_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb export",
 		.operands = "TABLE s3://BUCKET[/PREFIX] | ARN",
-		.what = "write a table to a bucket; without s3:// this is ddb dump",
+		.what = "without s3:// this is ddb dump",
 		.opts = opts,
 		.operands_max = 2,
 	};
@@ -181,7 +182,7 @@ int data_export_run(int argc, char **argv)
 
 	if (!data_job_is_meant(argc, argv))
 		return dump_locally(argc, argv);
-	i = opt_parse(&usage, argc, argv);
+	i = command_parse(&usage, argc, argv);
 	e = (struct export){ .table = argv[i],
 		             .format = read_format(&usage, format),
 		             .view = new_image ? "NEW_IMAGE" : NULL,

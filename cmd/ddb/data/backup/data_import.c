@@ -12,6 +12,7 @@
 #include "data/dump/commands.h"
 #include "data/core/data_spec.h"
 #include "data/table/data_create.h"
+#include "grammar/command.h"
 
 static const struct data_job_kind imports = {
 	.name = "import",
@@ -217,7 +218,7 @@ int data_import_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb import",
 		.operands = "TABLE s3://BUCKET[/PREFIX] | ARN",
-		.what = "create a table from files in a bucket; without s3:// this is ddb load",
+		.what = "without s3:// this is ddb load",
 		.opts = opts,
 		.operands_max = 2,
 	};
@@ -230,7 +231,7 @@ int data_import_run(int argc, char **argv)
 		log_info("without s3://BUCKET this is ddb load");
 		return data_load_run(argc, argv);
 	}
-	i = opt_parse(&usage, argc, argv);
+	i = command_parse(&usage, argc, argv);
 	m.table = argv[i];
 	data_job_operands(&usage, &imports, list, argc - i, argv + i, &m.from);
 	check_options(&usage, &m);

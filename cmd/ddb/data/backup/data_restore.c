@@ -9,6 +9,7 @@
 #include "base/wait.h"
 #include "data/backup/commands.h"
 #include "data/backup/data_backup.h"
+#include "grammar/command.h"
 
 #define STALLED_MS 30000 /* warn when a restore adds no items for this long */
 
@@ -156,12 +157,11 @@ int data_restore_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb restore",
 		.operands = "TABLE | ARN",
-		.what = "restore a table from a backup, or to a point in time",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 
 	arn = data_backup_is_arn(argv[i]);
 	if (as == NULL)

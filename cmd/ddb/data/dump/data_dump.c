@@ -15,6 +15,7 @@
 #include "data/core/data_settings.h"
 #include "data/table/data_create.h"
 #include "data/table/data_tables.h"
+#include "grammar/command.h"
 
 struct dump {
 	struct data d;
@@ -177,12 +178,11 @@ int data_dump_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb dump",
 		.operands = "TABLE [FILE | -] | --all DIRECTORY",
-		.what = "write the schema and items of a table, or of all, for ddb load",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 
 	if (plain && o.d.typed)
 		opt_fail(&usage, "--plain or --typed, not both");

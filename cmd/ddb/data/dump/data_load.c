@@ -10,6 +10,7 @@
 #include "data/dump/data_load.h"
 #include "data/dump/data_manifest.h"
 #include "data/core/data_dir.h"
+#include "grammar/command.h"
 
 int data_load_part(const struct data_loader *given, const struct data_source *s, const struct data_source_table *table,
                    size_t i)
@@ -157,12 +158,11 @@ int data_load_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb load",
 		.operands = "TABLE [FILE... | -] | --all DIRECTORY | --all FILE",
-		.what = "write many items: JSON, CSV or TSV",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,
 	};
-	int i = opt_parse(&usage, argc, argv), code = 0;
+	int i = command_parse(&usage, argc, argv), code = 0;
 	const char *table = all ? NULL : argv[i++];
 	struct data_dir_files files = { NULL, 0 };
 

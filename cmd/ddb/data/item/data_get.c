@@ -5,6 +5,7 @@
 #include "data/core/data.h"
 #include "data/core/data_words.h"
 #include "data/item/commands.h"
+#include "grammar/command.h"
 
 #define REPLICA_WAIT_MS 1000 /* a write in another region usually arrives sooner */
 #define WAIT_UNSET UINT64_MAX
@@ -65,12 +66,11 @@ int data_get_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb get",
 		.operands = "TABLE KEY [SORT]",
-		.what = "print one item",
 		.opts = opts,
 		.operands_min = 2,
 		.operands_max = 3,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 	int code = begin_request(&d, &words, argv + i, (size_t)(argc - i));
 
 	if (code == 0)
@@ -101,12 +101,11 @@ int data_del_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb del",
 		.operands = "TABLE KEY [SORT]",
-		.what = "delete one item",
 		.opts = opts,
 		.operands_min = 2,
 		.operands_max = 3,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 	int code = begin_request(&d, &words, argv + i, (size_t)(argc - i));
 
 	if (code == 0)

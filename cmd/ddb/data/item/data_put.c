@@ -8,6 +8,7 @@
 #include "data/core/data_input.h"
 #include "data/core/data_words.h"
 #include "data/item/commands.h"
+#include "grammar/command.h"
 #include "json/djson.h"
 
 struct put {
@@ -91,12 +92,11 @@ int data_put_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb put",
 		.operands = "TABLE [FILE | - | JSON]",
-		.what = "write items, one request each",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 	struct buf fixed = { 0 };
 	struct json_write w = { .b = &fixed };
 

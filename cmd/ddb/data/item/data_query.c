@@ -6,6 +6,7 @@
 #include "data/core/data_range.h"
 #include "data/core/data_read.h"
 #include "data/item/commands.h"
+#include "grammar/command.h"
 
 static int put_value(struct data_read *r, struct data *d, const struct key_part *part, const char *text,
                      struct buf *out)
@@ -119,12 +120,11 @@ int data_query_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb query",
 		.operands = "TABLE KEY... [SORT | '> SORT' | begins_with TEXT | between A B]",
-		.what = "print the items of one partition key, one a line",
 		.opts = opts,
 		.operands_min = 2,
 		.operands_max = -1,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 	int code = data_open(&d, argv[i]);
 
 	if (code == 0)

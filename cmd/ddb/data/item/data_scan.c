@@ -2,6 +2,7 @@
 #include "data/core/data_pool.h"
 #include "data/core/data_read.h"
 #include "data/item/commands.h"
+#include "grammar/command.h"
 
 int data_scan_run(int argc, char **argv)
 {
@@ -18,12 +19,11 @@ int data_scan_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb scan",
 		.operands = "TABLE",
-		.what = "print the items of a table, one a line",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 	int code = data_open(&d, argv[i]);
 
 	if (code == 0)

@@ -11,6 +11,7 @@
 #include "data/core/data_read.h"
 #include "data/core/data_vector.h"
 #include "data/item/commands.h"
+#include "grammar/command.h"
 #include "json/djson.h"
 
 #define TOP_MAX 100
@@ -312,12 +313,11 @@ int data_search_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb search",
 		.operands = "TABLE [VECTOR | FILE | -]",
-		.what = "print the items that are nearest to a vector, one a line",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 
 	if (argc - i == 1 && isatty(STDIN_FILENO))
 		opt_fail(&usage, "the vector is missing: give its numbers or a file, or pipe it in");

@@ -12,6 +12,7 @@
 #include "data/core/data.h"
 #include "data/core/data_expr.h"
 #include "data/item/commands.h"
+#include "grammar/command.h"
 #include "json/djson.h"
 
 #define TEXT_MAX ((size_t)64 << 10) /* the server enforces a lower limit */
@@ -186,12 +187,11 @@ int data_sql_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb sql",
 		.operands = "STATEMENT | - [PARAMETER...]",
-		.what = "run a PartiQL statement and print its items",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 	int code = read_text(&s, argv[i]);
 
 	if (code == 0)

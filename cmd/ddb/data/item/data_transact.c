@@ -11,6 +11,7 @@
 #include "data/core/data_input.h"
 #include "data/core/data_words.h"
 #include "data/item/commands.h"
+#include "grammar/command.h"
 #include "json/djson.h"
 
 #define ACTIONS_MAX 100 /* DynamoDB's limit */
@@ -331,12 +332,11 @@ int data_transact_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb transact",
 		.operands = "[FILE | -]",
-		.what = "write or read up to 100 items in one transaction; one action a line, as "
-			"{\"put\":\"t\",\"item\":{...}}",
+		.what = "up to 100 actions, one a line, as {\"put\":\"t\",\"item\":{...}}",
 		.opts = opts,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 	int code = data_input_open(&t.in, argc > i ? argv[i] : "-", NULL);
 
 	if (code == 0)

@@ -4,6 +4,7 @@
 #include "data/core/data.h"
 #include "data/core/data_words.h"
 #include "data/item/commands.h"
+#include "grammar/command.h"
 
 /* The actions of --set, with commas between. */
 static bool put_sets(struct data_words *words, const struct opt_list *sets, bool typed, struct buf *out)
@@ -68,12 +69,11 @@ int data_update_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb update",
 		.operands = "TABLE KEY [SORT] [EXPRESSION]",
-		.what = "update one item, or create it",
 		.opts = opts,
 		.operands_min = 2,
 		.operands_max = 4,
 	};
-	int i = opt_parse(&usage, argc, argv), operands;
+	int i = command_parse(&usage, argc, argv), operands;
 	int code = data_open(&d, argv[i]);
 
 	if (code == 0)

@@ -14,6 +14,7 @@
 #include "data/stream/data_stream.h"
 #include "data/stream/data_tail.h"
 #include "data/table/data_create.h"
+#include "grammar/command.h"
 #include "json/djson.h"
 #include "json/pjson.h"
 
@@ -236,12 +237,11 @@ int data_tail_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb tail",
 		.operands = "TABLE",
-		.what = "print the changes of a table's items, a line each, as they happen",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 	int code = data_open(&t.d, argv[i]);
 
 	if (code == 0)

@@ -14,6 +14,7 @@
 #include "data/core/data_spec.h"
 #include "data/table/commands.h"
 #include "data/table/data_links.h"
+#include "grammar/command.h"
 
 #define WAIT_MS_MAX 600000 /* AWS takes seconds, and minutes with many indexes */
 #define RECOVERY_MS_MAX 60000
@@ -330,12 +331,11 @@ int data_create_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb create",
 		.operands = "TABLE [FILE | -] | [--all] FILE",
-		.what = "create a table with the given keys, or the tables of a template, a model or a dump",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 	bool alone = argc - i == 1, path = data_dir_is_file(argv[i]) || data_dir_is_directory(argv[i]) ||
 	                                   strcmp(argv[i], "-") == 0 || argv[i][0] == '/';
 	const char *from = !alone ? argv[i + 1] : o.all || (o.key == NULL && path) ? argv[i] : NULL;

@@ -17,6 +17,7 @@
 #include "data/table/commands.h"
 #include "data/table/data_create.h"
 #include "data/vector.h"
+#include "grammar/command.h"
 
 #define WAIT_MS_MAX 86400000 /* the backfill of a large table takes hours */
 #define BEGIN_MS_MAX 30000   /* some servers accept such requests and do nothing */
@@ -433,12 +434,11 @@ int data_index_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb index",
 		.operands = "TABLE [add NAME=KEY:TYPE/SORT:TYPE | drop NAME]",
-		.what = "list the indexes of a table, add or drop a global or vector index",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 3,
 	};
-	int i = opt_parse(&usage, argc, argv), n = argc - i, code;
+	int i = command_parse(&usage, argc, argv), n = argc - i, code;
 	bool adds = n > 1 && strcmp(argv[i + 1], "add") == 0;
 
 	if (n == 2 || (n == 3 && !adds && strcmp(argv[i + 1], "drop") != 0))

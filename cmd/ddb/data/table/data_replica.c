@@ -11,6 +11,7 @@
 #include "cli/report.h"
 #include "data/table/commands.h"
 #include "data/table/data_links.h"
+#include "grammar/command.h"
 
 #define WAIT_MS_MAX 86400000 /* a large table takes hours to fill */
 #define BEGIN_MS_MAX 60000   /* AWS lists a new replica after some seconds; other servers never do */
@@ -331,12 +332,11 @@ int data_replica_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb replica",
 		.operands = "TABLE [list | add REGION | remove REGION]",
-		.what = "list, add or remove the replicas of a table in other regions",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 3,
 	};
-	int i = opt_parse(&usage, argc, argv), n = argc - i, code;
+	int i = command_parse(&usage, argc, argv), n = argc - i, code;
 	const char *verb = n > 1 ? argv[i + 1] : "list", *region = n > 2 ? argv[i + 2] : NULL;
 	bool adds = strcmp(verb, "add") == 0, removes = strcmp(verb, "remove") == 0;
 

@@ -6,7 +6,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/escape.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -17,8 +16,8 @@
 #include "data/table/commands.h"
 #include "data/table/data_create.h"
 #include "data/table/data_tables.h"
+#include "grammar/command.h"
 
-#define ANSWER_MAX 16
 #define TIME_MAX 64
 
 static char *key_of(const struct key_schema *key)
@@ -214,12 +213,11 @@ int data_desc_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb desc",
 		.operands = "TABLE",
-		.what = "describe a table",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 	int code = data_open(&d, argv[i]);
 
 	if (code == 0)
@@ -353,12 +351,11 @@ int data_tables_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb tables",
-		.what = "list the tables, one a line",
 		.opts = opts,
 	};
 	int code;
 
-	opt_parse(&usage, argc, argv);
+	command_parse(&usage, argc, argv);
 	code = data_open(&d, NULL);
 	if (code == 0)
 		code = data_tables_list(&d, &names);
@@ -378,19 +375,6 @@ int data_tables_run(int argc, char **argv)
 
 /* --- drop */
 
-static bool confirm_drop(const char *table)
-{
-	char answer[ANSWER_MAX] = "";
-	struct buf question = { 0 };
-
-	buf_str(&question, "Delete the table ");
-	escape_put(&question, bytes_str(table), "");
-	buf_str(&question, " and all its items? [y/N] ");
-	out_to(STDERR_FILENO, "standard error", buf_view(&question));
-	buf_fini(&question);
-	return fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
-}
-
 int data_drop_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
@@ -404,16 +388,15 @@ int data_drop_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb drop",
 		.operands = "TABLE",
-		.what = "delete a table",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 
 	if (!yes && !isatty(STDIN_FILENO))
 		opt_fail(&usage, "standard input is not a terminal: confirm with --yes");
-	if (!yes && !confirm_drop(argv[i]))
+	if (!yes && !command_confirm("Delete the table %s and all its items?", argv[i]))
 		return DDB_EXIT_NEGATIVE;
 	code = data_open(&d, argv[i]);
 	data_begin(&d);

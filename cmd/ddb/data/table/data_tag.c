@@ -9,6 +9,7 @@
 #include "base/out.h"
 #include "data/core/data_settings.h"
 #include "data/table/commands.h"
+#include "grammar/command.h"
 
 static void show_line(struct buf *out, const char *name, const char *between, const char *value)
 {
@@ -103,12 +104,11 @@ int data_tag_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb tag",
 		.operands = "TABLE [KEY=VALUE...]",
-		.what = "set, remove or list the tags of a table",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,
 	};
-	int i = opt_parse(&usage, argc, argv);
+	int i = command_parse(&usage, argc, argv);
 	int code = data_open(&d, argv[i]);
 	char *arn = code == 0 ? data_settings_arn(&d, &code) : NULL;
 
@@ -136,12 +136,12 @@ int data_ttl_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb ttl",
 		.operands = "TABLE [ATTRIBUTE | --off]",
-		.what = "set or show the time to live attribute (seconds since 1970)",
+		.what = "the attribute holds the time of expiry, in seconds since 1970",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 2,
 	};
-	int i = opt_parse(&usage, argc, argv), code;
+	int i = command_parse(&usage, argc, argv), code;
 	char *now = NULL;
 
 	if (off && argc - i > 1)

@@ -6,6 +6,7 @@
 #include "cli/report.h"
 #include "data/table/commands.h"
 #include "data/table/data_create.h"
+#include "grammar/command.h"
 
 #define WAIT_MS_MAX 86400000 /* AWS may take hours */
 
@@ -128,12 +129,12 @@ int data_warm_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb warm",
 		.operands = "TABLE",
-		.what = "show or raise the warm throughput of a table, so that it is split before the load comes",
+		.what = "the table is then split before the load comes",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = 1,
 	};
-	int i = opt_parse(&usage, argc, argv), code = data_open(&d, argv[i]);
+	int i = command_parse(&usage, argc, argv), code = data_open(&d, argv[i]);
 	bool raises = read > 0 || write > 0;
 
 	if (code == 0 && raises)
