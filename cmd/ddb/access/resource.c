@@ -6,18 +6,12 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "data/core/data_settings.h"
+#include "json/json_member.h"
 
 int resource_open(struct data *d, const char *home)
 {
 	d->where.home = home;
 	return data_open(d, NULL);
-}
-
-static char *text_of(struct bytes object, const char *name)
-{
-	struct bytes raw;
-
-	return data_member(object, name, &raw) ? data_text(raw) : NULL;
 }
 
 int resource_get_policy(struct data *d, const char *arn, struct buf *out, bool *exists)
@@ -34,7 +28,7 @@ int resource_get_policy(struct data *d, const char *arn, struct buf *out, bool *
 		return (is_missing && exists != NULL) || strcmp(d->answer.type, "PolicyNotFoundException") == 0
 		               ? 0
 		               : data_fail(d);
-	policy = text_of(buf_view(&d->answer.body), "Policy");
+	policy = json_member_text(buf_view(&d->answer.body), "Policy");
 	if (policy == NULL) {
 		log_err("GetResourcePolicy: malformed response from the server");
 		return DDB_EXIT_UNAVAILABLE;
@@ -68,7 +62,7 @@ int resource_tags(struct data *d, const char *arn, void (*each)(void *arg, const
 	json_read_init(&r, buf_view(&tags), DATA_DEPTH_MAX);
 	json_read_next(&r);
 	while (code == 0 && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &tag)) {
-		char *key = text_of(tag, "Key"), *value = text_of(tag, "Value");
+		char *key = json_member_text(tag, "Key"), *value = json_member_text(tag, "Value");
 
 		if (key != NULL && value != NULL)
 			each(arg, key, value);

@@ -11,6 +11,7 @@
 #include "data/core/data.h"
 #include "data/core/data_isolation.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 #define UNSET UINT64_MAX
 
@@ -100,9 +101,9 @@ static const char *text_of(struct report *r, struct bytes fault, const char *nam
 {
 	struct bytes raw;
 
-	if (!data_member(fault, name, &raw))
+	if (!json_member(fault, name, &raw))
 		return NULL;
-	return raw.p[0] == '"' ? report_keep(r, data_text(raw)) : report_fmt(r, "%.*s", BYTES_ARG(raw));
+	return raw.p[0] == '"' ? report_keep(r, json_member_decode(raw)) : report_fmt(r, "%.*s", BYTES_ARG(raw));
 }
 
 static struct report_value cell(struct report *r, struct bytes fault, const char *member, const char *name,
@@ -157,10 +158,10 @@ static int add(struct job *j, const struct kind *k, double share, uint64_t ms)
 	code = data_call(&j->d, "ddb_Testing.AddFault");
 	if (code != 0)
 		return code;
-	if (data_member(buf_view(&j->d.answer.body), "Fault", &fault) && data_member(fault, "Id", &id))
+	if (json_member(buf_view(&j->d.answer.body), "Fault", &fault) && json_member(fault, "Id", &id))
 		buf_fmt(&j->d.out, "%.*s\n", BYTES_ARG(id));
-	if (data_member(buf_view(&j->d.answer.body), "Warning", &raw)) {
-		char *warning = data_text(raw);
+	if (json_member(buf_view(&j->d.answer.body), "Warning", &raw)) {
+		char *warning = json_member_decode(raw);
 
 		if (warning != NULL)
 			log_warn("%s", warning);
@@ -179,7 +180,7 @@ static int list(struct job *j)
 
 	data_begin(&j->d);
 	code = data_call(&j->d, "ddb_Testing.ListFaults");
-	if (code != 0 || !data_member(buf_view(&j->d.answer.body), "Faults", &faults))
+	if (code != 0 || !json_member(buf_view(&j->d.answer.body), "Faults", &faults))
 		return code;
 	report_begin(&r, j->json);
 	json_read_init(&json, faults, DATA_DEPTH_MAX);

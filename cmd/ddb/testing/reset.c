@@ -7,6 +7,7 @@
 #include "data/dump/data_seed.h"
 #include "data/table.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 #include "testing/commands.h"
 
 #define TIMEOUT_MS 3600000 /* the server answers when it has deleted all items, and limits each of its steps */
@@ -27,7 +28,7 @@ static void report(struct reset *r)
 
 	if (r->json)
 		buf_fmt(&d->out, "%.*s\n", BYTES_ARG(d->answer.body));
-	else if (r->seed == NULL && data_member(buf_view(&d->answer.body), "TableNames", &names) &&
+	else if (r->seed == NULL && json_member(buf_view(&d->answer.body), "TableNames", &names) &&
 	         bytes_is(names, "[]"))
 		log_info("the access key %.*s has no tables in %s", BYTES_ARG(client_key(d->client)->id),
 		         client_region(d->client));

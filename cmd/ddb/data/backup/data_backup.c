@@ -16,6 +16,7 @@
 #include "cli/report.h"
 #include "data/backup/commands.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 bool data_backup_is_arn(const char *text)
 {
@@ -36,8 +37,8 @@ static char *member_text(struct bytes object, const char *first, const char *sec
 	struct bytes raw;
 	char *text = NULL;
 
-	if (data_member(object, first, &raw) && (second == NULL || data_member(raw, second, &raw)))
-		text = raw.n > 0 && raw.p[0] == '"' ? data_text(raw) : mem_fmt("%.*s", BYTES_ARG(raw));
+	if (json_member(object, first, &raw) && (second == NULL || json_member(raw, second, &raw)))
+		text = raw.n > 0 && raw.p[0] == '"' ? json_member_decode(raw) : mem_fmt("%.*s", BYTES_ARG(raw));
 	return text != NULL ? text : mem_str("");
 }
 
@@ -67,7 +68,7 @@ static int wait_for_backup(struct data *d, const char *arn)
 		char *status;
 
 		code = call_with_arn(d, "DescribeBackup", arn);
-		data_member(buf_view(&d->answer.body), "BackupDescription", &description);
+		json_member(buf_view(&d->answer.body), "BackupDescription", &description);
 		status = member_text(description, "BackupDetails", "BackupStatus");
 		made = strcmp(status, "CREATING") != 0;
 		if (code == 0 && strcmp(status, "DELETED") == 0) {
@@ -141,15 +142,15 @@ static int list_page(struct data *d, const char *type, char **last, void (*each)
 	free(*last);
 	*last = NULL;
 	code = data_call(d, "ListBackups");
-	if (code != 0 || !data_member(buf_view(&d->answer.body), "BackupSummaries", &list))
+	if (code != 0 || !json_member(buf_view(&d->answer.body), "BackupSummaries", &list))
 		return code;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	json_read_next(&r);
 	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &summary))
 		each(arg, summary);
 	json_read_fini(&r);
-	if (data_member(buf_view(&d->answer.body), "LastEvaluatedBackupArn", &list))
-		*last = data_text(list);
+	if (json_member(buf_view(&d->answer.body), "LastEvaluatedBackupArn", &list))
+		*last = json_member_decode(list);
 	return 0;
 }
 
@@ -267,12 +268,12 @@ static void warn_of_gaps(struct bytes recovery)
 	struct buf text = { 0 };
 	struct json_read r;
 
-	if (!data_member(recovery, "Gaps", &list))
+	if (!json_member(recovery, "Gaps", &list))
 		return;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	json_read_next(&r);
 	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &gap) &&
-	       data_member(gap, "FromDateTime", &from) && data_member(gap, "ToDateTime", &to)) {
+	       json_member(gap, "FromDateTime", &from) && json_member(gap, "ToDateTime", &to)) {
 		buf_clear(&text);
 		data_backup_put_time(&text, from);
 		buf_str(&text, " and ");
@@ -294,12 +295,12 @@ static int show_recovery(struct data *d)
 	code = data_call(d, "DescribeContinuousBackups");
 	if (code != 0)
 		return code;
-	data_member(buf_view(&d->answer.body), "ContinuousBackupsDescription", &description);
-	data_member(description, "PointInTimeRecoveryDescription", &recovery);
+	json_member(buf_view(&d->answer.body), "ContinuousBackupsDescription", &description);
+	json_member(description, "PointInTimeRecoveryDescription", &recovery);
 	status = member_text(recovery, "PointInTimeRecoveryStatus", NULL);
 	buf_str(&d->out, strcmp(status, "ENABLED") == 0 ? "on" : "off");
-	if (data_member(recovery, "EarliestRestorableDateTime", &first) &&
-	    data_member(recovery, "LatestRestorableDateTime", &last)) {
+	if (json_member(recovery, "EarliestRestorableDateTime", &first) &&
+	    json_member(recovery, "LatestRestorableDateTime", &last)) {
 		buf_str(&d->out, " ");
 		data_backup_put_time(&d->out, first);
 		buf_str(&d->out, " ");

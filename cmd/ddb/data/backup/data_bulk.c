@@ -8,6 +8,7 @@
 #include "data/backup/commands.h"
 #include "data/backup/data_job.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 #define RATE_MIN 1024 /* the API's */
 
@@ -80,7 +81,7 @@ static void log_report(struct bytes description)
 	char *arn = data_schema_text(description, bulk_puts.arn), *mark = strstr(arn, bulk_puts.mark), *bucket, *prefix;
 	size_t n;
 
-	data_member(description, "OutputS3Configuration", &output);
+	json_member(description, "OutputS3Configuration", &output);
 	bucket = data_schema_text(output, "S3Bucket");
 	prefix = data_schema_text(output, "S3KeyPrefix");
 	for (n = strlen(prefix); n > 0 && prefix[n - 1] == '/';)
@@ -101,7 +102,7 @@ static void explain_form(struct bytes description)
 {
 	struct bytes input = BYTES_LIT("{}");
 
-	data_member(description, "InputS3Configuration", &input);
+	json_member(description, "InputS3Configuration", &input);
 	log_info("note: all were refused.  They were read as %s; `ddb load` reads plain items, dumps and CSV",
 	         data_schema_says(input, "InputFormat", "ION")
 	                 ? "Ion, as in {Item:{id:\"a\"}}"

@@ -13,6 +13,7 @@
 #include "base/out.h"
 #include "base/wait.h"
 #include "cli/report.h"
+#include "json/json_member.h"
 
 bool data_job_is_meant(int argc, char **argv)
 {
@@ -184,7 +185,7 @@ struct bytes data_job_description(const struct data *d, const struct data_job_ki
 {
 	struct bytes description;
 
-	return data_member(buf_view(&d->answer.body), k->description, &description) ? description : BYTES_LIT("{}");
+	return json_member(buf_view(&d->answer.body), k->description, &description) ? description : BYTES_LIT("{}");
 }
 
 /* --- waiting ------------------------------------------------------------------------------------------------------ */
@@ -302,15 +303,15 @@ static int list_page(struct data *d, struct listing *l)
 	free(l->token);
 	l->token = NULL;
 	code = data_call(d, l->kind->list);
-	if (code != 0 || !data_member(buf_view(&d->answer.body), l->kind->summaries, &raw))
+	if (code != 0 || !json_member(buf_view(&d->answer.body), l->kind->summaries, &raw))
 		return code;
 	json_read_init(&r, raw, DATA_DEPTH_MAX);
 	json_read_next(&r);
 	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &summary))
 		add_summary(d, l, summary);
 	json_read_fini(&r);
-	if (data_member(buf_view(&d->answer.body), "NextToken", &raw))
-		l->token = data_text(raw);
+	if (json_member(buf_view(&d->answer.body), "NextToken", &raw))
+		l->token = json_member_decode(raw);
 	return 0;
 }
 

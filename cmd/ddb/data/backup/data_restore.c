@@ -10,6 +10,7 @@
 #include "data/backup/commands.h"
 #include "data/backup/data_backup.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 #define STALLED_MS 30000 /* warn when a restore adds no items for this long */
 
@@ -79,12 +80,12 @@ static void put_source(struct buf *out, struct bytes answer, const char *source)
 	struct bytes table = BYTES_NONE, summary = BYTES_NONE, raw;
 	char *backup;
 
-	data_member(answer, "TableDescription", &table);
-	data_member(table, "RestoreSummary", &summary);
-	backup = data_member(summary, "SourceBackupArn", &raw) ? data_text(raw) : NULL;
+	json_member(answer, "TableDescription", &table);
+	json_member(table, "RestoreSummary", &summary);
+	backup = json_member_text(summary, "SourceBackupArn");
 	buf_fmt(out, "from %s %s", backup != NULL || data_backup_is_arn(source) ? "the backup" : "table",
 	        backup != NULL ? backup : source);
-	if (data_member(summary, "RestoreDateTime", &raw)) {
+	if (json_member(summary, "RestoreDateTime", &raw)) {
 		buf_str(out, ", as of ");
 		data_backup_put_time(out, raw);
 	}
@@ -118,9 +119,9 @@ static int wait_until_restored(struct data *d)
 			log_progress("%s", "");
 			return log_failure(d);
 		}
-		active = data_member(buf_view(&d->answer.body), "Table", &table) &&
+		active = json_member(buf_view(&d->answer.body), "Table", &table) &&
 		         data_schema_read(&d->schema, table) && data_schema_is(&d->schema, "ACTIVE");
-		data_member(table, "ItemCount", &items);
+		json_member(table, "ItemCount", &items);
 		log_progress(active ? "%.0s" : "%s: %.*s items", d->table, BYTES_ARG(items));
 		if (active)
 			return 0;

@@ -122,7 +122,7 @@ int data_describe(struct data *d)
 		log_info("note: this command needs dynamodb:DescribeTable; `ddb sql` and `ddb call` do not");
 	if (code != 0)
 		return code;
-	if (data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table))
+	if (json_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table))
 		return 0;
 	log_err("DescribeTable: malformed response from the server");
 	return DDB_EXIT_UNAVAILABLE;
@@ -213,7 +213,7 @@ int data_show_member(struct data *d, const char *name, bool *found)
 	struct json_read r;
 	struct bytes raw;
 
-	*found = data_member(buf_view(&d->answer.body), name, &raw);
+	*found = json_member(buf_view(&d->answer.body), name, &raw);
 	if (!*found)
 		return 0;
 	json_read_init(&r, raw, DATA_DEPTH_MAX);
@@ -239,14 +239,4 @@ int data_write(int fd, const char *name, struct buf *out)
 int data_flush(struct data *d)
 {
 	return data_write(STDOUT_FILENO, "standard output", &d->out);
-}
-
-bool data_member(struct bytes object, const char *name, struct bytes *raw)
-{
-	return json_member(object, name, raw);
-}
-
-char *data_text(struct bytes raw)
-{
-	return json_member_decode(raw);
 }

@@ -83,8 +83,4 @@ int data_show_member(struct data *d, const char *name, bool *found);
 int data_flush(struct data *d);                            /* writes d->out to standard output, with out.h */
 int data_write(int fd, const char *name, struct buf *out); /* the same to any descriptor; empties out */
 
-/* The raw text of a member of a JSON object; false if object is not one, or has none of that name. */
-bool data_member(struct bytes object, const char *name, struct bytes *raw);
-char *data_text(struct bytes raw); /* decodes a JSON string, to be freed; NULL if raw is not one */
-
 #endif

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "data/core/data.h"
 #include "json/djson.h"
+#include "json/json_member.h"
 #include "json/pjson.h"
 
 #define SHOWN_MAX 60 /* bytes of a cell in a message */
@@ -85,14 +86,14 @@ static struct attributes read_attributes(const struct data_schema *schema)
 	bool global;
 
 	for (size_t i = 0; data_schema_index(schema, i, &element, &global); i++) {
-		char *name = data_member(element, "VectorAttribute", &vector)
+		char *name = json_member(element, "VectorAttribute", &vector)
 		                     ? data_schema_text(vector, "AttributeName")
 		                     : NULL;
 
 		if (name != NULL)
 			MEM_PUSH(a.v, a.n, (struct data_column){ .name = bytes_str(name), .tag = ITEM_L });
 	}
-	if (!data_member(buf_view(&schema->text), "AttributeDefinitions", &list))
+	if (!json_member(buf_view(&schema->text), "AttributeDefinitions", &list))
 		return a;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	json_read_next(&r);

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "data/core/data.h"
 #include "data/warm.h"
+#include "json/json_member.h"
 
 /* --- reading */
 
@@ -30,9 +31,8 @@ static uint8_t type_of(struct bytes definitions, const char *name)
 	json_read_init(&r, definitions, DATA_DEPTH_MAX);
 	if (json_read_next(&r) == JSON_ARRAY) {
 		while (tag == ITEM_NONE && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &raw)) {
-			struct bytes a, b;
-			char *n = data_member(raw, "AttributeName", &a) ? data_text(a) : NULL;
-			char *t = data_member(raw, "AttributeType", &b) ? data_text(b) : NULL;
+			char *n = json_member_text(raw, "AttributeName");
+			char *t = json_member_text(raw, "AttributeType");
 
 			if (n != NULL && t != NULL && strcmp(n, name) == 0)
 				tag = tag_of(t);
@@ -99,7 +99,7 @@ bool data_schema_read(struct data_schema *s, struct bytes table)
 
 	data_schema_fini(s);
 	buf_bytes(&s->text, table);
-	return data_member(table, "KeySchema", &schema) && data_member(table, "AttributeDefinitions", &definitions) &&
+	return json_member(table, "KeySchema", &schema) && json_member(table, "AttributeDefinitions", &definitions) &&
 	       read_key(&s->key, schema, definitions) && s->key.hash_n == 1 && s->key.n <= 2;
 }
 
@@ -117,9 +117,9 @@ char *data_schema_text(struct bytes object, const char *name)
 	struct bytes raw;
 	char *text;
 
-	if (!data_member(object, name, &raw))
+	if (!json_member(object, name, &raw))
 		return mem_str("");
-	text = data_text(raw);
+	text = json_member_decode(raw);
 	return text != NULL ? text : mem_copy(raw.p, raw.n);
 }
 
@@ -136,7 +136,7 @@ uint8_t data_schema_type(const struct data_schema *s, const char *attribute)
 {
 	struct bytes definitions;
 
-	return data_member(buf_view(&s->text), "AttributeDefinitions", &definitions) ? type_of(definitions, attribute)
+	return json_member(buf_view(&s->text), "AttributeDefinitions", &definitions) ? type_of(definitions, attribute)
 	                                                                             : ITEM_NONE;
 }
 
@@ -159,12 +159,12 @@ bool data_schema_index(const struct data_schema *s, size_t i, struct bytes *inde
 	struct bytes table = buf_view(&s->text), list;
 
 	*global = false;
-	if (data_member(table, "LocalSecondaryIndexes", &list) && list_at(list, &i, index))
+	if (json_member(table, "LocalSecondaryIndexes", &list) && list_at(list, &i, index))
 		return true;
 	*global = true;
-	if (data_member(table, "GlobalSecondaryIndexes", &list) && list_at(list, &i, index))
+	if (json_member(table, "GlobalSecondaryIndexes", &list) && list_at(list, &i, index))
 		return true;
-	return data_member(table, "VectorIndexes", &list) && list_at(list, &i, index);
+	return json_member(table, "VectorIndexes", &list) && list_at(list, &i, index);
 }
 
 bool data_schema_find(const struct data_schema *s, const char *name, struct bytes *index, bool *global)
@@ -179,15 +179,15 @@ bool data_schema_replica(const struct data_schema *s, size_t i, struct bytes *re
 {
 	struct bytes list;
 
-	return data_member(buf_view(&s->text), "Replicas", &list) && list_at(list, &i, replica);
+	return json_member(buf_view(&s->text), "Replicas", &list) && list_at(list, &i, replica);
 }
 
 bool data_schema_index_key(const struct data_schema *s, struct bytes index, struct key_schema *key)
 {
 	struct bytes schema, definitions;
 
-	return data_member(index, "KeySchema", &schema) &&
-	       data_member(buf_view(&s->text), "AttributeDefinitions", &definitions) &&
+	return json_member(index, "KeySchema", &schema) &&
+	       json_member(buf_view(&s->text), "AttributeDefinitions", &definitions) &&
 	       read_key(key, schema, definitions);
 }
 
@@ -195,14 +195,14 @@ bool data_schema_is_vector(struct bytes index)
 {
 	struct bytes attribute;
 
-	return data_member(index, "VectorAttribute", &attribute);
+	return json_member(index, "VectorAttribute", &attribute);
 }
 
 char *data_schema_search_attribute(struct bytes index, const char *type, size_t i)
 {
 	struct bytes list, element;
 
-	if (!data_member(index, "SearchSchema", &list))
+	if (!json_member(index, "SearchSchema", &list))
 		return NULL;
 	for (size_t k = 0; list_at(list, &(size_t){ k }, &element); k++)
 		if (data_schema_says(element, "SearchSchemaElementType", type) && i-- == 0)
@@ -212,8 +212,7 @@ char *data_schema_search_attribute(struct bytes index, const char *type, size_t 
 
 bool data_schema_is(const struct data_schema *s, const char *status)
 {
-	struct bytes raw;
-	char *text = data_member(buf_view(&s->text), "TableStatus", &raw) ? data_text(raw) : NULL;
+	char *text = json_member_text(buf_view(&s->text), "TableStatus");
 	bool is = text != NULL && strcmp(text, status) == 0;
 
 	free(text);
@@ -226,7 +225,7 @@ static void copy_member(struct json_write *w, struct bytes from, const char *nam
 {
 	struct bytes raw;
 
-	if (!data_member(from, name, &raw))
+	if (!json_member(from, name, &raw))
 		return;
 	json_put_raw(w, name, raw);
 }
@@ -236,7 +235,7 @@ static void copy_pair(struct json_write *w, struct bytes from, const char *name,
 {
 	struct bytes raw;
 
-	if (!data_member(from, name, &raw))
+	if (!json_member(from, name, &raw))
 		return;
 	json_put_object(w, name);
 	copy_member(w, raw, first);
@@ -258,9 +257,9 @@ static bool is_warmer(struct bytes from, bool provisioned)
 {
 	struct bytes warm, units = BYTES_LIT("{}");
 
-	if (!data_member(from, "WarmThroughput", &warm))
+	if (!json_member(from, "WarmThroughput", &warm))
 		return false;
-	data_member(from, "ProvisionedThroughput", &units);
+	json_member(from, "ProvisionedThroughput", &units);
 	return number_of(warm, "ReadUnitsPerSecond") >
 	               (provisioned ? number_of(units, "ReadCapacityUnits") : WARM_READ_DEFAULT) ||
 	       number_of(warm, "WriteUnitsPerSecond") >
@@ -286,7 +285,7 @@ static void copy_indexes(struct json_write *w, const struct data_schema *s, cons
 	struct json_read r;
 	struct bytes list, index;
 
-	if (!data_member(buf_view(&s->text), name, &list))
+	if (!json_member(buf_view(&s->text), name, &list))
 		return;
 	json_put_array(w, name);
 	json_read_init(&r, list, DATA_DEPTH_MAX);
@@ -313,10 +312,10 @@ static void put_flag(struct json_write *w, const char *name)
 static void copy_settings(struct json_write *w, struct bytes table)
 {
 	struct bytes part;
-	char *class = data_member(table, "TableClassSummary", &part) ? data_schema_text(part, "TableClass")
+	char *class = json_member(table, "TableClassSummary", &part) ? data_schema_text(part, "TableClass")
 	                                                             : mem_str("");
 	char *protected = data_schema_text(table, "DeletionProtectionEnabled");
-	char *encrypted = data_member(table, "SSEDescription", &part) ? data_schema_text(part, "Status") : mem_str("");
+	char *encrypted = json_member(table, "SSEDescription", &part) ? data_schema_text(part, "Status") : mem_str("");
 
 	copy_member(w, table, "StreamSpecification");
 	if (class[0] != '\0' && strcmp(class, "STANDARD") != 0)
@@ -371,12 +370,12 @@ void data_schema_line(const struct data_schema *s, bool typed, struct buf *out)
 {
 	struct bytes table = buf_view(&s->text), summary;
 	struct json_write w = { .b = out };
-	char *billing = data_member(table, "BillingModeSummary", &summary) ? data_schema_text(summary, "BillingMode")
+	char *billing = json_member(table, "BillingModeSummary", &summary) ? data_schema_text(summary, "BillingMode")
 	                                                                   : mem_str("");
 	struct bytes units;
 	/* Some servers give no BillingModeSummary for an on-demand table, only 0 capacity units. */
 	bool provisioned = strcmp(billing, "PAY_PER_REQUEST") != 0 &&
-	                   data_member(table, "ProvisionedThroughput", &units) &&
+	                   json_member(table, "ProvisionedThroughput", &units) &&
 	                   number_of(units, "ReadCapacityUnits") > 0;
 
 	json_write_object(&w);
@@ -404,11 +403,11 @@ char *data_schema_line_ttl(struct bytes line)
 	struct bytes ttl, name;
 	char *on, *attribute = NULL;
 
-	if (!data_member(line, "TimeToLiveSpecification", &ttl))
+	if (!json_member(line, "TimeToLiveSpecification", &ttl))
 		return NULL;
 	on = data_schema_text(ttl, "Enabled");
-	if (strcmp(on, "true") == 0 && data_member(ttl, "AttributeName", &name))
-		attribute = data_text(name);
+	if (strcmp(on, "true") == 0 && json_member(ttl, "AttributeName", &name))
+		attribute = json_member_decode(name);
 	free(on);
 	return attribute;
 }
@@ -417,18 +416,17 @@ static bool is_array(struct bytes line, const char *member)
 {
 	struct bytes raw;
 
-	return data_member(line, member, &raw) && raw.n > 0 && raw.p[0] == '[';
+	return json_member(line, member, &raw) && raw.n > 0 && raw.p[0] == '[';
 }
 
 bool data_schema_is_line(struct bytes line, bool *typed)
 {
-	struct bytes raw;
 	char *items;
 
 	*typed = false;
 	if (!is_array(line, "KeySchema") || !is_array(line, "AttributeDefinitions"))
 		return false;
-	items = data_member(line, "Items", &raw) ? data_text(raw) : NULL;
+	items = json_member_text(line, "Items");
 	*typed = items != NULL && strcmp(items, "typed") == 0;
 	free(items);
 	return true;
@@ -452,7 +450,7 @@ static void put_provisioned(struct json_write *w, struct bytes list, const char 
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	json_read_next(&r);
 	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &index)) {
-		if (data_member(index, "ProvisionedThroughput", &own)) {
+		if (json_member(index, "ProvisionedThroughput", &own)) {
 			json_write_raw(w, index);
 			continue;
 		}
@@ -539,7 +537,7 @@ void data_schema_index_text(const struct data_schema *s, struct bytes index, str
 	struct key_schema key;
 	struct bytes vector;
 
-	if (data_member(index, "VectorAttribute", &vector)) {
+	if (json_member(index, "VectorAttribute", &vector)) {
 		char *name = data_schema_text(vector, "AttributeName"),
 		     *distance = data_schema_text(index, "DistanceFunction");
 
@@ -566,10 +564,10 @@ void data_schema_projection_text(struct bytes index, struct buf *out)
 	char *type;
 	const char *comma = "";
 
-	if (!data_member(index, "Projection", &projection))
+	if (!json_member(index, "Projection", &projection))
 		return;
 	type = data_schema_text(projection, "ProjectionType");
-	if (strcmp(type, "INCLUDE") == 0 && data_member(projection, "NonKeyAttributes", &list)) {
+	if (strcmp(type, "INCLUDE") == 0 && json_member(projection, "NonKeyAttributes", &list)) {
 		json_read_init(&r, list, DATA_DEPTH_MAX);
 		json_read_next(&r);
 		for (; json_read_next(&r) == JSON_STRING; comma = ",") {

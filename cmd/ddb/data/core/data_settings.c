@@ -5,6 +5,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "json/json_member.h"
 
 /* Log why the request in d failed, and return the exit code. */
 static int fail(const struct data *d, const char *op)
@@ -25,12 +26,12 @@ bool data_settings_try_ttl(struct data *d, char **attribute)
 	*attribute = NULL;
 	data_begin(d);
 	if (data_try(d, "DescribeTimeToLive") != 200 ||
-	    !data_member(buf_view(&d->answer.body), "TimeToLiveDescription", &ttl))
+	    !json_member(buf_view(&d->answer.body), "TimeToLiveDescription", &ttl))
 		return false;
 	status = data_schema_text(ttl, "TimeToLiveStatus");
 	if ((strcmp(status, "ENABLED") == 0 || strcmp(status, "ENABLING") == 0) &&
-	    data_member(ttl, "AttributeName", &raw))
-		*attribute = data_text(raw);
+	    json_member(ttl, "AttributeName", &raw))
+		*attribute = json_member_decode(raw);
 	free(status);
 	return true;
 }
@@ -55,8 +56,8 @@ char *data_settings_arn(struct data *d, int *code)
 	char *arn = NULL;
 
 	*code = data_describe(d);
-	if (*code == 0 && data_member(buf_view(&d->schema.text), "TableArn", &raw))
-		arn = data_text(raw);
+	if (*code == 0 && json_member(buf_view(&d->schema.text), "TableArn", &raw))
+		arn = json_member_decode(raw);
 	if (*code == 0 && arn == NULL) {
 		log_err("DescribeTable: no TableArn in the answer");
 		*code = DDB_EXIT_UNAVAILABLE;
@@ -80,7 +81,7 @@ static bool read_tags(const struct data *d, struct buf *tags)
 	struct json_read r;
 	bool ok;
 
-	if (!data_member(buf_view(&d->answer.body), "Tags", &list))
+	if (!json_member(buf_view(&d->answer.body), "Tags", &list))
 		return false;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	ok = json_read_next(&r) == JSON_ARRAY;
@@ -107,8 +108,8 @@ static bool fetch_tags(struct data *d, const char *arn, struct buf *tags)
 		free(next);
 		next = NULL;
 		ok = data_try(d, "ListTagsOfResource") == 200 && read_tags(d, tags);
-		if (ok && data_member(buf_view(&d->answer.body), "NextToken", &raw))
-			next = data_text(raw);
+		if (ok && json_member(buf_view(&d->answer.body), "NextToken", &raw))
+			next = json_member_decode(raw);
 	} while (next != NULL);
 	buf_str(tags, "]");
 	return ok;

@@ -9,6 +9,7 @@
 #include "home/cluster.h"
 #include "data/core/data_settings.h"
 #include "data/table.h"
+#include "json/json_member.h"
 
 #define LISTED_BYTES_MAX 1000 /* of the names of tables in a message */
 
@@ -147,7 +148,7 @@ static void read_schemas(struct data_input *in, struct buf *text)
 	while (!dump && !text->over && data_input_schema(in, &line, &typed)) {
 		buf_bytes(text, line);
 		buf_u8(text, '\n');
-		dump = data_member(line, "DumpVersion", &version);
+		dump = json_member(line, "DumpVersion", &version);
 		free((void *)(uintptr_t)line.p);
 	}
 }

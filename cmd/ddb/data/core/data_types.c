@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "json/djson.h"
+#include "json/json_member.h"
 
 #define ENOUGH 500 /* sample size for each attribute */
 
@@ -82,7 +83,7 @@ static bool count_items(struct data *d, struct data_types *t, size_t n, uint64_t
 	struct value v;
 	bool ok;
 
-	if (!data_member(buf_view(&d->answer.body), "Items", &list))
+	if (!json_member(buf_view(&d->answer.body), "Items", &list))
 		return false;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	ok = json_read_next(&r) == JSON_ARRAY;
@@ -131,7 +132,7 @@ int data_types_look(struct data *d, struct data_types *t, size_t n, uint64_t *to
 			log_err("Scan: malformed response from the server");
 			code = DDB_EXIT_UNAVAILABLE;
 		}
-		more = code == 0 && data_member(buf_view(&d->answer.body), "LastEvaluatedKey", &last);
+		more = code == 0 && json_member(buf_view(&d->answer.body), "LastEvaluatedKey", &last);
 		buf_clear(&from);
 		if (more)
 			buf_bytes(&from, last);

@@ -2,6 +2,7 @@
 
 #include "base/wait.h"
 #include "data/core/data.h"
+#include "json/json_member.h"
 
 void data_batch_fini(struct data_batch *b)
 {
@@ -112,7 +113,7 @@ enum data_batch_result data_batch_answered(struct data_batch *b, struct bytes an
 	struct bytes raw;
 
 	*written = 0;
-	if (data_member(answer, "UnprocessedItems", &raw)) {
+	if (json_member(answer, "UnprocessedItems", &raw)) {
 		if (!count_unprocessed(raw, &n) || n > before)
 			return DATA_BATCH_NONSENSE;
 	}

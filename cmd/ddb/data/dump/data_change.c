@@ -4,6 +4,7 @@
 
 #include "data/core/data.h"
 #include "json/djson.h"
+#include "json/json_member.h"
 
 static bool refuse(char *message, const char *why)
 {
@@ -18,10 +19,10 @@ bool data_change_read(struct bytes record, struct item_build *b, bool *gone, cha
 	struct json_read r;
 
 	*gone = false;
-	if (!data_member(record, "eventName", &name) || !data_member(record, "dynamodb", &change))
+	if (!json_member(record, "eventName", &name) || !json_member(record, "dynamodb", &change))
 		return refuse(message, "not a stream record, as `ddb tail` prints it without --plain");
 	*gone = bytes_is(name, "\"REMOVE\"");
-	if (!data_member(change, *gone ? "Keys" : "NewImage", &image))
+	if (!json_member(change, *gone ? "Keys" : "NewImage", &image))
 		return refuse(message, "no new image: the stream's view must be NEW_IMAGE or NEW_AND_OLD_IMAGES");
 	json_read_init(&r, image, DATA_DEPTH_MAX);
 	json_read_next(&r);

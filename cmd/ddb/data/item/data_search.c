@@ -13,6 +13,7 @@
 #include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
+#include "json/json_member.h"
 
 #define TOP_MAX 100
 
@@ -83,7 +84,7 @@ static int put_index(struct search *s)
 	bool global;
 
 	for (size_t i = 0; data_schema_index(&s->d.schema, i, &index, &global); i++) {
-		if (!data_schema_is_vector(index) || !data_member(index, "IndexName", &name))
+		if (!data_schema_is_vector(index) || !json_member(index, "IndexName", &name))
 			continue;
 		buf_fmt(&names, "%s%.*s", names.n > 0 ? ", " : "", BYTES_ARG(name));
 		if (s->index != NULL && !data_schema_says(index, "IndexName", s->index))
@@ -204,7 +205,7 @@ static int read_result(struct search *s, struct bytes result)
 	struct num score;
 	bool ok;
 
-	if (!data_member(result, "Item", &item) || !data_member(result, "Score", &digits) ||
+	if (!json_member(result, "Item", &item) || !json_member(result, "Score", &digits) ||
 	    num_parse(&score, digits) != NUM_OK)
 		return malformed();
 	json_read_init(&r, item, DATA_DEPTH_MAX);
@@ -220,7 +221,7 @@ static int read_results(struct search *s)
 	struct json_read r;
 	int code = 0;
 
-	data_member(buf_view(&s->d.answer.body), "SearchResults", &list);
+	json_member(buf_view(&s->d.answer.body), "SearchResults", &list);
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	if (json_read_next(&r) == JSON_ARRAY)
 		while (code == 0 && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &result))

@@ -14,6 +14,7 @@
 #include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
+#include "json/json_member.h"
 
 #define TEXT_MAX ((size_t)64 << 10) /* the server enforces a lower limit */
 #define MALFORMED "Statement wasn't well formed"
@@ -92,7 +93,7 @@ static bool print_items(struct sql *s)
 	struct json_read r;
 	struct djson_error e;
 	struct bytes items;
-	bool ok = data_member(buf_view(&s->d.answer.body), "Items", &items);
+	bool ok = json_member(buf_view(&s->d.answer.body), "Items", &items);
 
 	if (!ok)
 		return false;
@@ -162,7 +163,7 @@ static int read_all_pages(struct sql *s)
 			return DDB_EXIT_UNAVAILABLE;
 		}
 		buf_clear(&s->token);
-		if (data_member(buf_view(&s->d.answer.body), "NextToken", &token))
+		if (json_member(buf_view(&s->d.answer.body), "NextToken", &token))
 			buf_bytes(&s->token, token);
 		code = data_flush(&s->d);
 	} while (code == 0 && s->token.n > 0 && (s->limit == 0 || s->shown < s->limit));

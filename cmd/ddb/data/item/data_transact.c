@@ -13,6 +13,7 @@
 #include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
+#include "json/json_member.h"
 
 #define ACTIONS_MAX 100 /* DynamoDB's limit */
 #define TOKEN_BYTES 16
@@ -239,16 +240,16 @@ static int read_all(struct transact *t)
 /* Print the lines that made the transaction fail.  The reasons come in the order of the actions. */
 static void show_reasons(const struct transact *t)
 {
-	struct bytes list, reason, raw;
+	struct bytes list, reason;
 	struct json_read r;
 
-	if (!data_member(buf_view(&t->d.answer.body), "CancellationReasons", &list))
+	if (!json_member(buf_view(&t->d.answer.body), "CancellationReasons", &list))
 		return;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	json_read_next(&r);
 	for (size_t i = 0; i < t->n && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &reason); i++) {
-		char *why = data_member(reason, "Code", &raw) ? data_text(raw) : NULL;
-		char *message = data_member(reason, "Message", &raw) ? data_text(raw) : NULL;
+		char *why = json_member_text(reason, "Code");
+		char *message = json_member_text(reason, "Message");
 
 		if (why != NULL && strcmp(why, "None") != 0)
 			log_err("%s: line %" PRIu64 ": %s%s%s", t->in.name, t->line[i], why,
@@ -265,7 +266,7 @@ static int show_items(struct transact *t)
 	struct bytes list, response, raw;
 	struct json_read r, item;
 	struct djson_error e;
-	bool ok = data_member(buf_view(&t->d.answer.body), "Responses", &list);
+	bool ok = json_member(buf_view(&t->d.answer.body), "Responses", &list);
 	size_t n = 0;
 
 	json_read_init(&r, list, DATA_DEPTH_MAX);
@@ -273,7 +274,7 @@ static int show_items(struct transact *t)
 	ok = ok && json_read_next(&r) == JSON_ARRAY;
 	for (; ok && json_read_next(&r) == JSON_OBJECT; n++) {
 		ok = json_read_raw(&r, &response);
-		if (!ok || !data_member(response, "Item", &raw)) {
+		if (!ok || !json_member(response, "Item", &raw)) {
 			buf_str(&t->d.out, "null\n");
 			continue;
 		}

@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "json/json_member.h"
 
 void data_shard_free(struct data_stream_shard *x)
 {
@@ -63,10 +64,8 @@ static void begin_iterator(const struct data_stream_shard *x, struct data *d, co
 
 static bool read_iterator(const struct data *d, char **out)
 {
-	struct bytes raw;
-
 	free(*out);
-	*out = data_member(buf_view(&d->answer.body), "ShardIterator", &raw) ? data_text(raw) : NULL;
+	*out = json_member_text(buf_view(&d->answer.body), "ShardIterator");
 	return *out != NULL;
 }
 
@@ -205,13 +204,13 @@ bool data_shard_resume(struct data_stream_shard *x, struct bytes state)
 	struct bytes raw;
 	char text[24];
 
-	x->done = data_member(state, "Done", &raw) && bytes_is(raw, "true");
-	if (data_member(state, "Timestamp", &raw)) {
+	x->done = json_member(state, "Done", &raw) && bytes_is(raw, "true");
+	if (json_member(state, "Timestamp", &raw)) {
 		snprintf(text, sizeof text, "%.*s", (int)(raw.n < sizeof text ? raw.n : 0), (const char *)raw.p);
 		x->from_ms = strtoull(text, NULL, 10);
 	}
-	if (!data_member(state, "SequenceNumber", &raw))
+	if (!json_member(state, "SequenceNumber", &raw))
 		return true;
-	x->last = data_text(raw);
+	x->last = json_member_decode(raw);
 	return x->last != NULL;
 }

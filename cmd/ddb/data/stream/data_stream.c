@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/stream/data_shard.h"
+#include "json/json_member.h"
 
 #define LIST_MS 10000    /* how often to list the shards; they are also listed when one ends */
 #define EARLIER_MS 10000 /* when starting after a sequence number, the other shards start this much earlier */
@@ -101,12 +102,12 @@ static char *deleted_table_stream(struct data *d)
 
 	data_begin(d);
 	if (data_try(d, CLIENT_STREAM_OP("ListStreams")) != 200 ||
-	    !data_member(buf_view(&d->answer.body), "Streams", &list))
+	    !json_member(buf_view(&d->answer.body), "Streams", &list))
 		return NULL;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	if (json_read_next(&r) == JSON_ARRAY && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &first) &&
-	    data_member(first, "StreamArn", &raw))
-		arn = data_text(raw);
+	    json_member(first, "StreamArn", &raw))
+		arn = json_member_decode(raw);
 	json_read_fini(&r);
 	return arn;
 }
@@ -130,10 +131,10 @@ static int find_stream(struct data_stream *s, struct data *d)
 	}
 	if (code != 0)
 		return code;
-	if (!data_member(buf_view(&d->answer.body), "Table", &table))
+	if (!json_member(buf_view(&d->answer.body), "Table", &table))
 		return malformed_answer("DescribeTable");
-	if (data_member(table, "StreamSpecification", &raw) && data_member(table, "LatestStreamArn", &raw))
-		s->arn = data_text(raw);
+	if (json_member(table, "StreamSpecification", &raw) && json_member(table, "LatestStreamArn", &raw))
+		s->arn = json_member_decode(raw);
 	if (s->arn != NULL)
 		return 0;
 	log_err("%s has no stream; --enable gives it one", d->table);
@@ -214,7 +215,7 @@ static bool read_state(struct data_stream *s, struct bytes text)
 {
 	struct bytes list, shard, raw;
 	struct json_read r;
-	bool ok = data_member(text, "Shards", &list);
+	bool ok = json_member(text, "Shards", &list);
 
 	if (!ok)
 		return false;
@@ -223,8 +224,8 @@ static bool read_state(struct data_stream *s, struct bytes text)
 	while (ok && json_read_next(&r) == JSON_OBJECT) {
 		char *id;
 
-		ok = json_read_raw(&r, &shard) && data_member(shard, "ShardId", &raw);
-		id = ok ? data_text(raw) : NULL;
+		ok = json_read_raw(&r, &shard) && json_member(shard, "ShardId", &raw);
+		id = ok ? json_member_decode(raw) : NULL;
 		ok = id != NULL && data_shard_resume(add_shard(s, id), shard);
 	}
 	ok = ok && r.token == JSON_ARRAY_END;
@@ -235,12 +236,11 @@ static bool read_state(struct data_stream *s, struct bytes text)
 int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text, const char *name)
 {
 	int code = find_stream(s, d);
-	struct bytes raw;
 	char *arn;
 
 	if (code != 0)
 		return code;
-	arn = data_member(text, "StreamArn", &raw) ? data_text(raw) : NULL;
+	arn = json_member_text(text, "StreamArn");
 	if (arn == NULL || !read_state(s, text)) {
 		log_err("%s: not a file that --state has written", name);
 		code = DDB_EXIT_USAGE;

@@ -16,6 +16,7 @@
 #include "data/table/data_create.h"
 #include "grammar/command.h"
 #include "json/djson.h"
+#include "json/json_member.h"
 #include "json/pjson.h"
 
 #define STATE_MS 5000 /* how often the state is written */
@@ -44,8 +45,8 @@ static int enable_stream(struct tail *t)
 
 	data_begin(d);
 	code = data_call(d, "DescribeTable");
-	if (code != 0 || (data_member(buf_view(&d->answer.body), "Table", &table) &&
-	                  data_member(table, "StreamSpecification", &raw)))
+	if (code != 0 || (json_member(buf_view(&d->answer.body), "Table", &table) &&
+	                  json_member(table, "StreamSpecification", &raw)))
 		return code;
 	data_begin(d);
 	json_put_raw(&d->w, "StreamSpecification",
@@ -103,7 +104,7 @@ static bool put_plain(struct data *d, struct json_write *w, struct bytes object,
 	struct json_read r;
 	struct bytes raw;
 
-	if (!data_member(object, name, &raw))
+	if (!json_member(object, name, &raw))
 		return true;
 	json_read_init(&r, raw, DATA_DEPTH_MAX);
 	json_read_next(&r);
@@ -127,7 +128,7 @@ static bool put_line(struct tail *t, const struct client_stream_record *record)
 		buf_str(&t->d.out, "\n");
 		return true;
 	}
-	if (!data_member(record->text, "dynamodb", &change) || !data_member(record->text, "eventName", &raw))
+	if (!json_member(record->text, "dynamodb", &change) || !json_member(record->text, "eventName", &raw))
 		return false;
 	json_write_object(&w);
 	json_put_raw(&w, "eventName", raw);

@@ -15,6 +15,7 @@
 #include "data/table/commands.h"
 #include "data/table/data_links.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 #define WAIT_MS_MAX 600000 /* AWS takes seconds, and minutes with many indexes */
 #define RECOVERY_MS_MAX 60000
@@ -28,7 +29,7 @@ static bool read_answer(struct data *d)
 {
 	struct bytes table;
 
-	return data_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table);
+	return json_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table);
 }
 
 /* Can the table be read and written?  It can also while an index is created or deleted. */
@@ -188,8 +189,8 @@ static bool wants_recovery(struct bytes line, struct bytes *specification)
 {
 	struct bytes on;
 
-	return data_member(line, DATA_SCHEMA_RECOVERY, specification) &&
-	       data_member(*specification, "PointInTimeRecoveryEnabled", &on) && bytes_is(on, "true");
+	return json_member(line, DATA_SCHEMA_RECOVERY, specification) &&
+	       json_member(*specification, "PointInTimeRecoveryEnabled", &on) && bytes_is(on, "true");
 }
 
 /* AWS refuses this for some seconds after a table has become ACTIVE. */

@@ -18,6 +18,7 @@
 #include "data/table/data_create.h"
 #include "data/vector.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 #define WAIT_MS_MAX 86400000 /* the backfill of a large table takes hours */
 #define BEGIN_MS_MAX 30000   /* some servers accept such requests and do nothing */
@@ -146,7 +147,7 @@ static char *units_of(const struct data_schema *s)
 	struct bytes part;
 	char *read, *write, *text = NULL;
 
-	if (!data_member(buf_view(&s->text), "ProvisionedThroughput", &part))
+	if (!json_member(buf_view(&s->text), "ProvisionedThroughput", &part))
 		return NULL;
 	read = data_schema_text(part, "ReadCapacityUnits");
 	write = data_schema_text(part, "WriteCapacityUnits");
@@ -393,7 +394,7 @@ static bool is_vector_index(struct data *d, const char *name)
 	bool global;
 
 	data_begin(d);
-	return data_try(d, "DescribeTable") == 200 && data_member(buf_view(&d->answer.body), "Table", &table) &&
+	return data_try(d, "DescribeTable") == 200 && json_member(buf_view(&d->answer.body), "Table", &table) &&
 	       data_schema_read(&d->schema, table) && data_schema_find(&d->schema, name, &index, &global) &&
 	       data_schema_is_vector(index);
 }

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "home/home_region.h"
 #include "calls/rpc_admin.h"
+#include "json/json_member.h"
 
 #define ANSWER_MS 2000 /* for what is only shown */
 #define EVENTS_MAX 100 /* the newest ones, among which the reason is looked for */
@@ -73,7 +74,7 @@ static struct bytes ask_once(struct data_links *l, const char *verb, struct byte
 
 void data_links_fetch(struct data_links *l)
 {
-	data_member(ask_once(l, "status", BYTES_NONE), "links", &l->list);
+	json_member(ask_once(l, "status", BYTES_NONE), "links", &l->list);
 }
 
 bool data_links_find(const struct data_links *l, const char *from, struct bytes *link)
@@ -127,7 +128,7 @@ static bool explain_failing(const struct data *d)
 		if (data_links_find(&l, region, &link) && data_schema_says(link, "state", "failing")) {
 			char *error = data_schema_text(link, "error");
 
-			if (!data_member(link, "silent", &flag))
+			if (!json_member(link, "silent", &flag))
 				log_info("%s: waiting for region %s: %s", d->table, region, error);
 			else
 				log_info("%s: waiting for region %s: %s; if it is lost for good, run `ddb replica %s "
@@ -159,7 +160,7 @@ void data_links_warn_of_earlier(const struct data *d, const char *region)
 
 	data_links_open(&l, d, client_region(d->client));
 	data_links_fetch(&l);
-	if (data_links_find(&l, region, &link) && data_member(link, "earlier", &flag))
+	if (data_links_find(&l, region, &link) && json_member(link, "earlier", &flag))
 		log_warn("%s: region %s has programs from before format level 9, so writes that it takes during its "
 		         "removal may be lost; "
 		         "stop its clients, or upgrade a region before you remove it",

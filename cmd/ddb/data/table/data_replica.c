@@ -12,6 +12,7 @@
 #include "data/table/commands.h"
 #include "data/table/data_links.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 #define WAIT_MS_MAX 86400000 /* a large table takes hours to fill */
 #define BEGIN_MS_MAX 60000   /* AWS lists a new replica after some seconds; other servers never do */
@@ -174,7 +175,7 @@ static bool is_creating(struct data *d)
 	struct bytes table;
 
 	data_begin(d);
-	return data_try(d, "DescribeTable") == 200 && data_member(buf_view(&d->answer.body), "Table", &table) &&
+	return data_try(d, "DescribeTable") == 200 && json_member(buf_view(&d->answer.body), "Table", &table) &&
 	       data_schema_says(table, "TableStatus", "CREATING");
 }
 
@@ -236,7 +237,7 @@ static int add_replica(struct data *d, const char *region, bool wait)
 		explain_existing(d, region);
 	if (code != 0 || !wait)
 		return code;
-	listed = data_member(buf_view(&d->answer.body), "TableDescription", &table) &&
+	listed = json_member(buf_view(&d->answer.body), "TableDescription", &table) &&
 	         data_schema_read(&d->schema, table) && find_replica(&d->schema, region, &replica);
 	code = wait_for_replica(d, region, false, listed);
 	return code == 0 ? wait_until_served(d, region) : code;

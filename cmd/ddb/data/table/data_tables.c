@@ -17,6 +17,7 @@
 #include "data/table/data_create.h"
 #include "data/table/data_tables.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 #define TIME_MAX 64
 
@@ -34,11 +35,11 @@ static char *key_of(const struct key_schema *key)
 static char *billing_of(struct bytes table)
 {
 	struct bytes part;
-	char *mode = data_member(table, "BillingModeSummary", &part) ? data_schema_text(part, "BillingMode")
+	char *mode = json_member(table, "BillingModeSummary", &part) ? data_schema_text(part, "BillingMode")
 	                                                             : mem_str("");
 	char *read, *write, *text;
 
-	if (strcmp(mode, "PAY_PER_REQUEST") == 0 || !data_member(table, "ProvisionedThroughput", &part)) {
+	if (strcmp(mode, "PAY_PER_REQUEST") == 0 || !json_member(table, "ProvisionedThroughput", &part)) {
 		free(mode);
 		return mem_str("on demand");
 	}
@@ -117,7 +118,7 @@ static char *stream_of(struct bytes table)
 	struct bytes stream, on;
 	char *view, *arn, *text;
 
-	if (!data_member(table, "StreamSpecification", &stream) || !data_member(stream, "StreamEnabled", &on) ||
+	if (!json_member(table, "StreamSpecification", &stream) || !json_member(stream, "StreamEnabled", &on) ||
 	    !bytes_is(on, "true"))
 		return mem_str("off");
 	view = data_schema_text(stream, "StreamViewType");
@@ -132,7 +133,7 @@ static char *deletion_of(struct bytes table)
 {
 	struct bytes on;
 
-	return mem_str(data_member(table, "DeletionProtectionEnabled", &on) && bytes_is(on, "true") ? "protected"
+	return mem_str(json_member(table, "DeletionProtectionEnabled", &on) && bytes_is(on, "true") ? "protected"
 	                                                                                            : "allowed");
 }
 
@@ -157,8 +158,8 @@ static char *recovery_of(struct data *d)
 
 	data_begin(d);
 	if (data_try(d, "DescribeContinuousBackups") != 200 ||
-	    !data_member(buf_view(&d->answer.body), "ContinuousBackupsDescription", &backups) ||
-	    !data_member(backups, "PointInTimeRecoveryDescription", &recovery))
+	    !json_member(buf_view(&d->answer.body), "ContinuousBackupsDescription", &backups) ||
+	    !json_member(backups, "PointInTimeRecoveryDescription", &recovery))
 		return mem_str("");
 	status = data_schema_text(recovery, "PointInTimeRecoveryStatus");
 	days = data_schema_text(recovery, "RecoveryPeriodInDays");
@@ -238,10 +239,10 @@ int data_desc_run(int argc, char **argv)
 static bool read_page(struct data *d, struct data_tables_names *names, char **last)
 {
 	struct json_read r;
-	struct bytes list, raw;
+	struct bytes list;
 	bool ok;
 
-	if (!data_member(buf_view(&d->answer.body), "TableNames", &list))
+	if (!json_member(buf_view(&d->answer.body), "TableNames", &list))
 		return false;
 	json_read_init(&r, list, DATA_DEPTH_MAX);
 	ok = json_read_next(&r) == JSON_ARRAY;
@@ -251,7 +252,7 @@ static bool read_page(struct data *d, struct data_tables_names *names, char **la
 	ok = ok && r.token == JSON_ARRAY_END;
 	json_read_fini(&r);
 	free(*last);
-	*last = data_member(buf_view(&d->answer.body), "LastEvaluatedTableName", &raw) ? data_text(raw) : NULL;
+	*last = json_member_text(buf_view(&d->answer.body), "LastEvaluatedTableName");
 	return ok;
 }
 

@@ -10,6 +10,7 @@
 #include "data/core/data_settings.h"
 #include "data/table/commands.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 static void show_line(struct buf *out, const char *name, const char *between, const char *value)
 {
@@ -63,10 +64,10 @@ static bool show_tags(struct data *d, struct bytes list)
 		char *key = NULL, *value = NULL;
 
 		ok = json_read_raw(&r, &tag);
-		if (ok && data_member(tag, "Key", &raw))
-			key = data_text(raw);
-		if (ok && data_member(tag, "Value", &raw))
-			value = data_text(raw);
+		if (ok && json_member(tag, "Key", &raw))
+			key = json_member_decode(raw);
+		if (ok && json_member(tag, "Value", &raw))
+			value = json_member_decode(raw);
 		ok = key != NULL && value != NULL;
 		if (ok)
 			show_line(&d->out, key, "=", value);

@@ -7,6 +7,7 @@
 #include "data/table/commands.h"
 #include "data/table/data_create.h"
 #include "grammar/command.h"
+#include "json/json_member.h"
 
 #define WAIT_MS_MAX 86400000 /* AWS may take hours */
 
@@ -35,7 +36,7 @@ static int describe_warm(struct data *d, const char *index, struct bytes *warm)
 	struct bytes of;
 	int code = describe(d, index, &of);
 
-	if (code != 0 || data_member(of, "WarmThroughput", warm))
+	if (code != 0 || json_member(of, "WarmThroughput", warm))
 		return code;
 	log_err("%s: the server does not report a warm throughput", d->table);
 	return DDB_EXIT_NEGATIVE;
@@ -98,7 +99,7 @@ static int await_warm(struct data *d, const char *index, struct signals *stop)
 	do {
 		code = describe_warm(d, index, &warm);
 
-		if (code != 0 || (data_member(warm, "Status", &status) && bytes_is(status, "\"ACTIVE\"")))
+		if (code != 0 || (json_member(warm, "Status", &status) && bytes_is(status, "\"ACTIVE\"")))
 			return code;
 	} while (wait_more(&w));
 	if (signals_asked(stop)) {
