@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/members.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "json/json_fields.h"
 
 #define PATIENCE_MS 10000
 
@@ -16,7 +16,7 @@ static void add_node(struct json_read *r, void *arg)
 	struct cluster_state *s = arg;
 	struct cluster_state_node n = { 0 };
 	/* clang-format off */
-	const struct member m[] = {
+	const struct json_field m[] = {
 		{ "name", .text = &n.name },         { "zone", .text = &n.zone },
 		{ "wanted", .text = &n.wanted },     { "up", .flag = &n.up },
 		{ "groups", .number = &n.replicas }, { "leading", .number = &n.leaders },
@@ -24,7 +24,7 @@ static void add_node(struct json_read *r, void *arg)
 	};
 	/* clang-format on */
 
-	members_read_object(r, m, ARRAY_LEN(m));
+	json_fields_object(r, m, ARRAY_LEN(m));
 	MEM_PUSH(s->nodes, s->nodes_n, n);
 }
 
@@ -32,11 +32,11 @@ static void add_trouble(struct json_read *r, void *arg)
 {
 	struct cluster_state *s = arg;
 	struct cluster_state_trouble t = { 0 };
-	const struct member m[] = { { "kind", .text = &t.kind },
-		                    { "source", .text = &t.source },
-		                    { "text", .text = &t.text } };
+	const struct json_field m[] = { { "kind", .text = &t.kind },
+		                        { "source", .text = &t.source },
+		                        { "text", .text = &t.text } };
 
-	members_read_object(r, m, ARRAY_LEN(m));
+	json_fields_object(r, m, ARRAY_LEN(m));
 	MEM_PUSH(s->troubles, s->troubles_n, t);
 }
 
@@ -44,9 +44,9 @@ static void add_stalled(struct json_read *r, void *arg)
 {
 	struct cluster_state *s = arg;
 	struct cluster_state_drain d = { 0 };
-	const struct member m[] = { { "node", .text = &d.node }, { "why", .text = &d.why } };
+	const struct json_field m[] = { { "node", .text = &d.node }, { "why", .text = &d.why } };
 
-	members_read_object(r, m, ARRAY_LEN(m));
+	json_fields_object(r, m, ARRAY_LEN(m));
 	MEM_PUSH(s->stalled, s->stalled_n, d);
 }
 
@@ -55,13 +55,13 @@ static void add_lost(struct json_read *r, void *arg)
 	struct cluster_state *s = arg;
 	char *addr = NULL;
 
-	members_read_object(r, &(struct member){ "addr", .text = &addr }, 1);
+	json_fields_object(r, &(struct json_field){ "addr", .text = &addr }, 1);
 	MEM_PUSH(s->lost, s->lost_n, addr);
 }
 
 static void read_redundancy(struct json_read *r, struct cluster_state *s)
 {
-	members_read_object(r, &(struct member){ "remark", .text = &s->redundancy }, 1);
+	json_fields_object(r, &(struct json_field){ "remark", .text = &s->redundancy }, 1);
 	if (strcmp(s->redundancy, "-") == 0) {
 		free(s->redundancy);
 		s->redundancy = NULL;
@@ -70,9 +70,9 @@ static void read_redundancy(struct json_read *r, struct cluster_state *s)
 
 static void read_loss(struct json_read *r, struct cluster_state *s)
 {
-	const struct member m[] = { { "time", .text = &s->loss_time }, { "text", .text = &s->loss } };
+	const struct json_field m[] = { { "time", .text = &s->loss_time }, { "text", .text = &s->loss } };
 
-	members_read_object(r, m, ARRAY_LEN(m));
+	json_fields_object(r, m, ARRAY_LEN(m));
 }
 
 static void add_replica(struct json_read *r, void *arg)
@@ -81,11 +81,11 @@ static void add_replica(struct json_read *r, void *arg)
 	struct cluster_state_partition *p = &s->partitions[s->partitions_n - 1];
 	struct cluster_state_replica x = { .voting = true };
 	char *role = NULL;
-	const struct member m[] = { { "node", .text = &x.node },     { "role", .text = &role },
-		                    { "lacks", .text = &x.lacks },   { "up", .flag = &x.up },
-		                    { "voting", .flag = &x.voting }, { "committed", .number = &x.committed } };
+	const struct json_field m[] = { { "node", .text = &x.node },     { "role", .text = &role },
+		                        { "lacks", .text = &x.lacks },   { "up", .flag = &x.up },
+		                        { "voting", .flag = &x.voting }, { "committed", .number = &x.committed } };
 
-	members_read_object(r, m, ARRAY_LEN(m));
+	json_fields_object(r, m, ARRAY_LEN(m));
 	x.leads = role != NULL && strcmp(role, "leader") == 0;
 	free(role);
 	MEM_PUSH(p->replicas, p->replicas_n, x);
@@ -97,7 +97,7 @@ static void find_partitions(struct json_read *r, void *arg)
 	struct cluster_state *s = arg;
 
 	if (r->token == JSON_ARRAY) {
-		members_read_list(r, find_partitions, s);
+		json_fields_list(r, find_partitions, s);
 	} else if (r->token == JSON_OBJECT) {
 		uint64_t members = 0;
 
@@ -107,9 +107,9 @@ static void find_partitions(struct json_read *r, void *arg)
 			if (json_read_next(r) == JSON_ARRAY && replicas) {
 				MEM_PUSH(s->partitions, s->partitions_n,
 				         (struct cluster_state_partition){ .members = members });
-				members_read_list(r, add_replica, s);
+				json_fields_list(r, add_replica, s);
 			} else if (counts && r->token == JSON_NUMBER) {
-				members_read_value(r, &(struct member){ .number = &members });
+				json_fields_value(r, &(struct json_field){ .number = &members });
 			} else {
 				find_partitions(r, s);
 			}
@@ -139,29 +139,29 @@ static void read_cluster(struct json_read *r, struct cluster_state *s)
 		bool list = json_read_next(r) == JSON_ARRAY;
 
 		if (bytes_is(name, "active"))
-			members_read_value(r, &(struct member){ .flag = &s->active });
+			json_fields_value(r, &(struct json_field){ .flag = &s->active });
 		else if (bytes_is(name, "policy_mode"))
-			members_read_value(r, &(struct member){ .text = &s->policy_mode });
+			json_fields_value(r, &(struct json_field){ .text = &s->policy_mode });
 		else if (bytes_is(name, "balancing"))
-			members_read_value(r, &(struct member){ .flag = &s->balancing });
+			json_fields_value(r, &(struct json_field){ .flag = &s->balancing });
 		else if (bytes_is(name, "level"))
-			members_read_value(r, &(struct member){ .number = &s->level });
+			json_fields_value(r, &(struct json_field){ .number = &s->level });
 		if (list && bytes_is(name, "nodes"))
-			members_read_list(r, add_node, s);
+			json_fields_list(r, add_node, s);
 		else if (list && bytes_is(name, "troubles"))
-			members_read_list(r, add_trouble, s);
+			json_fields_list(r, add_trouble, s);
 		else if (list && bytes_is(name, "tables"))
-			members_read_list(r, add_table, s);
+			json_fields_list(r, add_table, s);
 		else if (list && bytes_is(name, "stalled_drains"))
-			members_read_list(r, add_stalled, s);
+			json_fields_list(r, add_stalled, s);
 		else if (list && bytes_is(name, "lost_nodes"))
-			members_read_list(r, add_lost, s);
+			json_fields_list(r, add_lost, s);
 		else if (r->token == JSON_OBJECT && bytes_is(name, "redundancy"))
 			read_redundancy(r, s);
 		else if (r->token == JSON_OBJECT && bytes_is(name, "last_loss"))
 			read_loss(r, s);
 		else if (r->token == JSON_OBJECT && bytes_is(name, "losses"))
-			members_read_object(r, &(struct member){ "count", .number = &s->losses }, 1);
+			json_fields_object(r, &(struct json_field){ "count", .number = &s->losses }, 1);
 		else
 			find_partitions(r, s);
 	}

@@ -1,7 +1,6 @@
 #include <inttypes.h>
 
 #include "admin/cluster_state.h"
-#include "admin/members.h"
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -9,6 +8,7 @@
 #include "home/host_cert.h"
 #include "hosts/enrol.h"
 #include "join/join_list.h"
+#include "json/json_fields.h"
 
 #define REACHED_MS 15000 /* for autoadmin to connect to this host's node */
 #define DOWN_MS 3000     /* a host that joins at the same time is up by then */
@@ -21,9 +21,9 @@ struct redundancy {
 static struct redundancy read_redundancy(const struct cluster_state *s)
 {
 	struct redundancy x = { 0 };
-	const struct member m[] = { { "replicas", .number = &x.replicas },
-		                    { "partitions", .number = &x.partitions },
-		                    { "short", .number = &x.lacking } };
+	const struct json_field m[] = { { "replicas", .number = &x.replicas },
+		                        { "partitions", .number = &x.partitions },
+		                        { "short", .number = &x.lacking } };
 	struct json_read r;
 
 	json_read_init(&r, buf_view(&s->json), CLUSTER_STATE_DEPTH_MAX);
@@ -32,7 +32,7 @@ static struct redundancy read_redundancy(const struct cluster_state *s)
 		bool wanted = bytes_is(r.str, "redundancy");
 
 		if (json_read_next(&r) == JSON_OBJECT && wanted)
-			members_read_object(&r, m, ARRAY_LEN(m));
+			json_fields_object(&r, m, ARRAY_LEN(m));
 		else
 			json_read_skip(&r);
 	}

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "admin/cluster_state.h"
-#include "admin/members.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -14,6 +13,7 @@
 #include "calls/rpc_admin.h"
 #include "data/attr.h"
 #include "item/item_build.h"
+#include "json/json_fields.h"
 
 #define PATIENCE_MS 10000 /* for an active autoadmin */
 #define UNKNOWN (-1.0)    /* the pressure of a node that does not report it */
@@ -41,12 +41,12 @@ static void add_node(struct json_read *r, void *arg)
 	char *node = NULL, *zone = NULL;
 	double pressure = UNKNOWN, planned = UNKNOWN;
 	uint64_t replicas = 0, leads = 0;
-	const struct member m[] = {
+	const struct json_field m[] = {
 		{ "node", .text = &node },       { "zone", .text = &zone },           { "pressure", .real = &pressure },
 		{ "planned", .real = &planned }, { "replicas", .number = &replicas }, { "leads", .number = &leads },
 	};
 
-	members_read_object(r, m, ARRAY_LEN(m));
+	json_fields_object(r, m, ARRAY_LEN(m));
 	if (pressure >= BUSY && planned >= pressure)
 		buf_fmt(&p->remarks, "Node %s stays at %.0f %%: the plan has no move that relieves it.\n", node,
 		        planned);
@@ -71,14 +71,14 @@ static void add_step(struct json_read *r, void *arg)
 	uint64_t partition = 0;
 	bool leads = false;
 	/* clang-format off */
-	const struct member m[] = {
+	const struct json_field m[] = {
 		{ "action", .text = &action }, { "table", .text = &table }, { "partition", .number = &partition },
 		{ "from", .text = &from },     { "to", .text = &to },       { "state", .text = &state },
 		{ "why", .text = &why },       { "index", .text = &index }, { "leads", .flag = &leads },
 	};
 	/* clang-format on */
 
-	members_read_object(r, m, ARRAY_LEN(m));
+	json_fields_object(r, m, ARRAY_LEN(m));
 	assert(action != NULL && index != NULL); /* a missing text is "-" */
 	report_keep(t, action);
 	REPORT_ROW(t, { "step", .text = leads && strcmp(action, "move") == 0 ? "move+lead" : action },
@@ -95,12 +95,12 @@ static void add_unsplit(struct json_read *r, void *arg)
 	char *table = NULL, *index = NULL, *why = NULL;
 	uint64_t partition = 0;
 	double heat = 0;
-	const struct member m[] = {
+	const struct json_field m[] = {
 		{ "table", .text = &table }, { "index", .text = &index }, { "partition", .number = &partition },
 		{ "heat", .real = &heat },   { "why", .text = &why },
 	};
 
-	members_read_object(r, m, ARRAY_LEN(m));
+	json_fields_object(r, m, ARRAY_LEN(m));
 	assert(index != NULL);
 	buf_fmt(&p->remarks, "Partition %llu of %s takes %.0f %% of a node.  A split would not help: %s.\n",
 	        (unsigned long long)partition, table_and_index(&p->steps, table, index), heat, why);
@@ -114,15 +114,15 @@ static void read_plan(struct json_read *r, struct plan *p)
 		bool list = json_read_next(r) == JSON_ARRAY;
 
 		if (bytes_is(name, "enabled"))
-			members_read_value(r, &(struct member){ .flag = &p->enabled });
+			json_fields_value(r, &(struct json_field){ .flag = &p->enabled });
 		else if (bytes_is(name, "mean"))
-			members_read_value(r, &(struct member){ .real = &p->mean });
+			json_fields_value(r, &(struct json_field){ .real = &p->mean });
 		if (list && bytes_is(name, "nodes"))
-			members_read_list(r, add_node, p);
+			json_fields_list(r, add_node, p);
 		else if (list && bytes_is(name, "steps"))
-			members_read_list(r, add_step, p);
+			json_fields_list(r, add_step, p);
 		else if (list && bytes_is(name, "unsplit"))
-			members_read_list(r, add_unsplit, p);
+			json_fields_list(r, add_unsplit, p);
 		else
 			json_read_skip(r);
 	}

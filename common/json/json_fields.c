@@ -1,10 +1,10 @@
-#include "admin/members.h"
+#include "json/json_fields.h"
 
 #include <stdlib.h>
 
 #include "base/mem.h"
 
-void members_read_value(const struct json_read *r, const struct member *m)
+void json_fields_value(const struct json_read *r, const struct json_field *m)
 {
 	if (m->text != NULL && r->token == JSON_STRING) {
 		*m->text = mem_copy(r->str.p, r->str.n); /* the reader refuses duplicate keys */
@@ -21,7 +21,7 @@ void members_read_value(const struct json_read *r, const struct member *m)
 	}
 }
 
-void members_read_object(struct json_read *r, const struct member *m, size_t n)
+void json_fields_object(struct json_read *r, const struct json_field *m, size_t n)
 {
 	while (json_read_next(r) == JSON_KEY) {
 		struct bytes name = r->str;
@@ -29,7 +29,7 @@ void members_read_object(struct json_read *r, const struct member *m, size_t n)
 		json_read_next(r);
 		for (size_t i = 0; i < n; i++)
 			if (bytes_is(name, m[i].name))
-				members_read_value(r, &m[i]);
+				json_fields_value(r, &m[i]);
 		json_read_skip(r);
 	}
 	for (size_t i = 0; i < n; i++)
@@ -37,7 +37,7 @@ void members_read_object(struct json_read *r, const struct member *m, size_t n)
 			*m[i].text = mem_str("-");
 }
 
-void members_read_list(struct json_read *r, void (*add)(struct json_read *r, void *arg), void *arg)
+void json_fields_list(struct json_read *r, void (*add)(struct json_read *r, void *arg), void *arg)
 {
 	while (json_read_next(r) != JSON_ARRAY_END && r->token != JSON_ERROR)
 		if (r->token == JSON_OBJECT)

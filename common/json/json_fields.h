@@ -1,0 +1,25 @@
+/*
+ * json_fields: reads the members of JSON objects into variables, by a table.
+ * The writer may be of another version.  So an unknown member is ignored, and so is a value of an unexpected type.
+ */
+#ifndef COMMON_JSON_JSON_FIELDS_H
+#define COMMON_JSON_JSON_FIELDS_H
+
+#include "json/json.h"
+
+struct json_field { /* exactly one of the pointers is set */
+	const char *name;
+	char **text; /* starts as NULL; the caller frees it */
+	uint64_t *number;
+	double *real;
+	bool *flag;
+};
+
+/* In all three, r->token is the first token of the value. */
+void json_fields_value(const struct json_read *r, const struct json_field *m);
+/* A missing text becomes "-".  Other missing members keep their values. */
+void json_fields_object(struct json_read *r, const struct json_field *m, size_t n);
+/* Call add at each object of a list; add consumes the object. */
+void json_fields_list(struct json_read *r, void (*add)(struct json_read *r, void *arg), void *arg);
+
+#endif
