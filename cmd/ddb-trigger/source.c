@@ -6,6 +6,7 @@
 
 #include "base/exit.h"
 #include "base/mem.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 int source_open(struct source *s, const struct client_opts *o)
@@ -76,13 +77,11 @@ static bool is_better(const char *arn, const char *best, const char *after)
 static bool choose_stream(struct bytes answer, const char *after, char **best)
 {
 	struct bytes stream;
-	struct json_read r;
-	bool ok;
+	struct json_list l = json_list_in(answer, "Streams");
+	bool ok = true;
 
-	json_read_init(&r, json_member_find(answer, BYTES_LIT("Streams")), JSON_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_ARRAY;
-	while (ok && json_read_next(&r) != JSON_ARRAY_END) {
-		char *arn = json_read_raw(&r, &stream) ? json_member_text(stream, "StreamArn") : NULL;
+	while (ok && json_list_next(&l, &stream)) {
+		char *arn = json_member_text(stream, "StreamArn");
 
 		ok = arn != NULL && shards_is_word(bytes_str(arn));
 		if (ok && is_better(arn, *best, after)) {
@@ -92,8 +91,7 @@ static bool choose_stream(struct bytes answer, const char *after, char **best)
 			free(arn);
 		}
 	}
-	json_read_fini(&r);
-	return ok;
+	return l.whole;
 }
 
 bool source_find(struct source *s, const char *table, const char *after, char **arn)

@@ -5,27 +5,13 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "json/json.h"
+#include "json/json_member.h"
 
-#define REPORT_DEPTH_MAX 64
 #define ASYNC_RETRY_MS 25
 
 static bool report_says_active(struct bytes report)
 {
-	struct json_read r;
-	bool active = false;
-
-	json_read_init(&r, report, REPORT_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_OBJECT)
-		while (!active && json_read_next(&r) == JSON_KEY) {
-			bool is_flag = bytes_is(r.str, "active");
-
-			json_read_next(&r);
-			active = is_flag && r.token == JSON_TRUE;
-			json_read_skip(&r);
-		}
-	json_read_fini(&r);
-	return active;
+	return bytes_is(json_member_find(report, BYTES_LIT("active")), "true");
 }
 
 bool rpc_admin_decode(const char *verb, struct bytes body, struct msg_admin_done *out)

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "data/table.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 /*
@@ -129,9 +130,9 @@ static bool read_shard(struct client_stream_listing *l, struct bytes text)
 bool client_stream_listing_read(struct client_stream_listing *l, struct bytes answer)
 {
 	struct bytes stream, list, shard;
-	struct json_read r;
+	struct json_list shards;
 	char *status;
-	bool ok;
+	bool ok = true;
 
 	if (!json_member(answer, "StreamDescription", &stream) || !json_member(stream, "Shards", &list))
 		return false;
@@ -139,15 +140,11 @@ bool client_stream_listing_read(struct client_stream_listing *l, struct bytes an
 	l->enabled = status != NULL && strncmp(status, "ENABL", 5) == 0;
 	l->disabled = status != NULL && strcmp(status, "DISABLED") == 0;
 	free(status);
-	json_read_init(&r, list, JSON_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_ARRAY;
-	while (ok && json_read_next(&r) == JSON_OBJECT)
-		ok = l->n < CLIENT_STREAM_SHARDS_MAX && json_read_raw(&r, &shard) && read_shard(l, shard);
-	ok = ok && r.token == JSON_ARRAY_END;
-	json_read_fini(&r);
+	for (shards = json_list_of(list); ok && json_list_next(&shards, &shard);)
+		ok = l->n < CLIENT_STREAM_SHARDS_MAX && read_shard(l, shard);
 	free(l->after);
 	l->after = json_member_text(stream, "LastEvaluatedShardId");
-	return ok;
+	return shards.whole;
 }
 
 void client_stream_listing_fini(struct client_stream_listing *l)

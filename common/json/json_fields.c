@@ -7,7 +7,8 @@
 void json_fields_value(const struct json_read *r, const struct json_field *m)
 {
 	if (m->text != NULL && r->token == JSON_STRING) {
-		*m->text = mem_copy(r->str.p, r->str.n); /* the reader refuses duplicate keys */
+		free(*m->text); /* two names may share it */
+		*m->text = mem_copy(r->str.p, r->str.n);
 	} else if (m->flag != NULL) {
 		*m->flag = r->token == JSON_TRUE;
 	} else if (r->token == JSON_NUMBER) {
@@ -21,17 +22,40 @@ void json_fields_value(const struct json_read *r, const struct json_field *m)
 	}
 }
 
-void json_fields_object(struct json_read *r, const struct json_field *m, size_t n)
+static void read_members(struct json_read *r, const struct json_field *m, size_t n)
 {
 	while (json_read_next(r) == JSON_KEY) {
-		struct bytes name = r->str;
+		size_t i = 0;
 
-		json_read_next(r);
-		for (size_t i = 0; i < n; i++)
-			if (bytes_is(name, m[i].name))
-				json_fields_value(r, &m[i]);
+		while (i < n && !bytes_is(r->str, m[i].name))
+			i++;
+		if (json_read_next(r) == JSON_ARRAY && i < n && m[i].each != NULL) {
+			json_fields_list(r, m[i].each, m[i].arg);
+			continue;
+		}
+		if (i < n)
+			json_fields_value(r, &m[i]);
 		json_read_skip(r);
 	}
+}
+
+bool json_fields_parse(struct bytes text, const struct json_field *m, size_t n)
+{
+	struct json_read r;
+	bool ok;
+
+	json_read_init(&r, text, JSON_DEPTH_MAX);
+	ok = json_read_next(&r) == JSON_OBJECT;
+	if (ok)
+		read_members(&r, m, n);
+	ok = ok && json_read_finish(&r);
+	json_read_fini(&r);
+	return ok;
+}
+
+void json_fields_object(struct json_read *r, const struct json_field *m, size_t n)
+{
+	read_members(r, m, n);
 	for (size_t i = 0; i < n; i++)
 		if (m[i].text != NULL && *m[i].text == NULL)
 			*m[i].text = mem_str("-");

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "json/json.h"
+#include "json/json_list.h"
 
 /* The tokens of text, written again; false if text is refused. */
 static bool rewrite(struct json_read *r, struct buf *out)
@@ -65,6 +66,22 @@ static void check_base64(struct bytes text)
 	buf_fini(&b);
 }
 
+/* json_list finds the objects that the reader finds. */
+static void check_list(struct bytes text)
+{
+	struct json_list l = json_list_of(text);
+	struct bytes expected, object;
+	struct json_read r;
+	bool is_list;
+
+	json_read_init(&r, text, JSON_DEPTH_MAX + 1);
+	is_list = json_read_next(&r) == JSON_ARRAY;
+	while (is_list && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &expected))
+		assert(json_list_next(&l, &object) && object.p == expected.p && object.n == expected.n);
+	assert(!json_list_next(&l, &object) && l.whole == (is_list && r.token == JSON_ARRAY_END));
+	json_read_fini(&r);
+}
+
 static bool limits_differ(const struct json_read *r, json_error_t *error)
 {
 	if (r->error != NULL)
@@ -97,5 +114,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	buf_fini(&once);
 	buf_fini(&twice);
 	check_base64(text);
+	check_list(text);
 	return 0;
 }

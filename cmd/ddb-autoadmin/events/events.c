@@ -13,7 +13,7 @@
 #include "catalog/state.h"
 #include "data/attr.h"
 #include "env/reply.h"
-#include "json/json.h"
+#include "json/json_member.h"
 
 #define WRITE_MS 500
 #define WRITE_EVENTS 50      /* of one write */
@@ -248,24 +248,13 @@ static void put_line(const struct waiting *w, uint64_t number, struct buf *line)
 
 bool events_member(const char *line, const char *name, struct buf *out)
 {
-	struct json_read r;
-	bool found = false;
+	char *text = json_member_text(bytes_str(line), name);
 
-	json_read_init(&r, bytes_str(line), JSON_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_OBJECT)
-		while (!found && json_read_next(&r) == JSON_KEY) {
-			bool wanted = bytes_is(r.str, name);
-
-			json_read_next(&r);
-			if (wanted && r.token == JSON_STRING) {
-				buf_clear(out);
-				buf_bytes(out, r.str);
-				found = true;
-			}
-			json_read_skip(&r);
-		}
-	json_read_fini(&r);
-	return found;
+	if (text == NULL)
+		return false;
+	buf_set(out, bytes_str(text));
+	free(text);
+	return true;
 }
 
 /* --- the catalogue ------------------------------------------------------------------------------------------------ */

@@ -6,6 +6,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "data/core/data_settings.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 int resource_open(struct data *d, const char *home)
@@ -55,13 +56,10 @@ int resource_tags(struct data *d, const char *arn, void (*each)(void *arg, const
                   void *arg)
 {
 	struct buf tags = { 0 };
-	struct json_read r;
 	struct bytes tag;
 	int code = data_settings_tags(d, arn, &tags);
 
-	json_read_init(&r, buf_view(&tags), DATA_DEPTH_MAX);
-	json_read_next(&r);
-	while (code == 0 && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &tag)) {
+	for (struct json_list l = json_list_of(buf_view(&tags)); code == 0 && json_list_next(&l, &tag);) {
 		char *key = json_member_text(tag, "Key"), *value = json_member_text(tag, "Value");
 
 		if (key != NULL && value != NULL)
@@ -69,7 +67,6 @@ int resource_tags(struct data *d, const char *arn, void (*each)(void *arg, const
 		free(key);
 		free(value);
 	}
-	json_read_fini(&r);
 	buf_fini(&tags);
 	return code;
 }

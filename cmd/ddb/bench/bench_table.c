@@ -7,9 +7,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
-#include "json/json.h"
-
-#define DEPTH_MAX 32
+#include "json/json_list.h"
+#include "json/json_member.h"
 
 /* The parts of DescribeTable's answer that we check. */
 struct table {
@@ -17,119 +16,36 @@ struct table {
 	bool hash_only;
 	unsigned indexes; /* global ones */
 	char *key_name;
-	char *key_type; /* "S" */
+	bool key_is_string;
 };
 
-static void table_fini(struct table *t)
+static bool says(struct bytes object, const char *name, const char *text)
 {
-	free(t->key_name);
-	free(t->key_type);
-}
+	char *own = json_member_text(object, name);
+	bool same = own != NULL && strcmp(own, text) == 0;
 
-static char *copy_text(struct bytes v)
-{
-	return mem_copy(v.p, v.n);
-}
-
-/* [{"AttributeName": .., second: ..}, ..]: calls each for every pair. */
-static void read_pairs(struct json_read *r, const char *second, struct table *t,
-                       void (*each)(struct table *t, struct bytes name, struct bytes value))
-{
-	if (r->token != JSON_ARRAY) {
-		json_read_skip(r);
-		return;
-	}
-	while (json_read_next(r) == JSON_OBJECT) {
-		struct bytes name = BYTES_NONE, value = BYTES_NONE;
-
-		while (json_read_next(r) == JSON_KEY) {
-			bool is_name = bytes_is(r->str, "AttributeName"), is_value = bytes_is(r->str, second);
-
-			if (json_read_next(r) == JSON_STRING && is_name)
-				name = r->str;
-			else if (r->token == JSON_STRING && is_value)
-				value = r->str;
-			else
-				json_read_skip(r);
-		}
-		each(t, name, value);
-	}
-}
-
-static void on_key_element(struct table *t, struct bytes name, struct bytes value)
-{
-	if (!bytes_is(value, "HASH"))
-		t->hash_only = false;
-	else if (t->key_name == NULL)
-		t->key_name = copy_text(name);
-}
-
-/* The definitions may come before the key is known, so all of them are kept, "name=type" a line. */
-static void on_definition(struct table *t, struct bytes name, struct bytes value)
-{
-	char *all = mem_fmt("%s%.*s=%.*s\n", t->key_type != NULL ? t->key_type : "\n", BYTES_ARG(name),
-	                    BYTES_ARG(value));
-
-	free(t->key_type);
-	t->key_type = all;
-}
-
-static bool is_string(const struct table *t)
-{
-	char *wanted = mem_fmt("\n%s=S\n", t->key_name);
-	bool found = t->key_type != NULL && strstr(t->key_type, wanted) != NULL;
-
-	free(wanted);
-	return found;
-}
-
-static unsigned count_elements(struct json_read *r)
-{
-	unsigned n = 0;
-
-	if (r->token != JSON_ARRAY) {
-		json_read_skip(r);
-		return 0;
-	}
-	for (; json_read_next(r) != JSON_ARRAY_END && r->token != JSON_ERROR; n++)
-		json_read_skip(r);
-	return n;
+	free(own);
+	return same;
 }
 
 static bool read_table(struct bytes body, struct table *t)
 {
-	struct json_read r;
-	bool ok;
+	struct bytes table = json_member_find(body, BYTES_LIT("Table")), x;
 
 	*t = (struct table){ .hash_only = true };
-	json_read_init(&r, body, DEPTH_MAX);
-	json_read_next(&r);
-	while (r.token != JSON_ERROR && json_read_next(&r) == JSON_KEY) {
-		bool mine = bytes_is(r.str, "Table");
-
-		if (json_read_next(&r) != JSON_OBJECT || !mine) {
-			json_read_skip(&r);
-			continue;
-		}
-		while (json_read_next(&r) == JSON_KEY) {
-			struct bytes name = r.str;
-
-			json_read_next(&r);
-			if (bytes_is(name, "TableStatus") && r.token == JSON_STRING)
-				t->active = bytes_is(r.str, "ACTIVE") || bytes_is(r.str, "UPDATING");
-			else if (bytes_is(name, "KeySchema"))
-				read_pairs(&r, "KeyType", t, on_key_element);
-			else if (bytes_is(name, "AttributeDefinitions"))
-				read_pairs(&r, "AttributeType", t, on_definition);
-			else if (bytes_is(name, "GlobalSecondaryIndexes"))
-				t->indexes = count_elements(&r);
-			else
-				json_read_skip(&r);
-		}
-	}
-	ok = json_read_finish(&r) && t->key_name != NULL;
-	json_read_fini(&r);
-	return ok;
+	t->active = says(table, "TableStatus", "ACTIVE") || says(table, "TableStatus", "UPDATING");
+	for (struct json_list l = json_list_in(table, "KeySchema"); json_list_next(&l, &x);)
+		if (!says(x, "KeyType", "HASH"))
+			t->hash_only = false;
+		else if (t->key_name == NULL)
+			t->key_name = json_member_text(x, "AttributeName");
+	if (t->key_name == NULL)
+		return false;
+	for (struct json_list l = json_list_in(table, "AttributeDefinitions"); json_list_next(&l, &x);)
+		t->key_is_string |= says(x, "AttributeName", t->key_name) && says(x, "AttributeType", "S");
+	for (struct json_list l = json_list_in(table, "GlobalSecondaryIndexes"); json_list_next(&l, &x);)
+		t->indexes++;
+	return true;
 }
 
 static int create_table(struct client *c, struct bytes name, unsigned indexes, struct client_answer *a)
@@ -180,7 +96,7 @@ static int check_table(struct client *c, const char *table, struct bytes name, u
 	if (!read_table(buf_view(&a->body), &t)) {
 		log_err("%s: malformed response to DescribeTable", table);
 		code = DDB_EXIT_UNAVAILABLE;
-	} else if (!t.hash_only || !is_string(&t)) {
+	} else if (!t.hash_only || !t.key_is_string) {
 		log_err("%s: the table's key must be one attribute, a string", table);
 		code = DDB_EXIT_USAGE;
 	} else if (t.indexes != indexes) {
@@ -190,7 +106,7 @@ static int check_table(struct client *c, const char *table, struct bytes name, u
 		*active = true;
 		*key_name = mem_str(t.key_name);
 	}
-	table_fini(&t);
+	free(t.key_name);
 	return code;
 }
 

@@ -9,6 +9,7 @@
 #include "hosts/enrol.h"
 #include "join/join_list.h"
 #include "json/json_fields.h"
+#include "json/json_member.h"
 
 #define REACHED_MS 15000 /* for autoadmin to connect to this host's node */
 #define DOWN_MS 3000     /* a host that joins at the same time is up by then */
@@ -24,19 +25,8 @@ static struct redundancy read_redundancy(const struct cluster_state *s)
 	const struct json_field m[] = { { "replicas", .number = &x.replicas },
 		                        { "partitions", .number = &x.partitions },
 		                        { "short", .number = &x.lacking } };
-	struct json_read r;
 
-	json_read_init(&r, buf_view(&s->json), CLUSTER_STATE_DEPTH_MAX);
-	json_read_next(&r);
-	while (json_read_next(&r) == JSON_KEY) {
-		bool wanted = bytes_is(r.str, "redundancy");
-
-		if (json_read_next(&r) == JSON_OBJECT && wanted)
-			json_fields_object(&r, m, ARRAY_LEN(m));
-		else
-			json_read_skip(&r);
-	}
-	json_read_fini(&r);
+	json_fields_parse(json_member_find(buf_view(&s->json), BYTES_LIT("redundancy")), m, ARRAY_LEN(m));
 	return x;
 }
 

@@ -107,27 +107,6 @@ static void add_unsplit(struct json_read *r, void *arg)
 	free(why);
 }
 
-static void read_plan(struct json_read *r, struct plan *p)
-{
-	while (json_read_next(r) == JSON_KEY) {
-		struct bytes name = r->str;
-		bool list = json_read_next(r) == JSON_ARRAY;
-
-		if (bytes_is(name, "enabled"))
-			json_fields_value(r, &(struct json_field){ .flag = &p->enabled });
-		else if (bytes_is(name, "mean"))
-			json_fields_value(r, &(struct json_field){ .real = &p->mean });
-		if (list && bytes_is(name, "nodes"))
-			json_fields_list(r, add_node, p);
-		else if (list && bytes_is(name, "steps"))
-			json_fields_list(r, add_step, p);
-		else if (list && bytes_is(name, "unsplit"))
-			json_fields_list(r, add_unsplit, p);
-		else
-			json_read_skip(r);
-	}
-}
-
 static void put_plan(struct plan *p, bool begun, struct buf *out)
 {
 	report_end_in(&p->nodes, out);
@@ -149,19 +128,20 @@ static void put_plan(struct plan *p, bool begun, struct buf *out)
 bool balance_show(struct bytes json, bool begun, struct buf *out)
 {
 	struct plan p = { 0 };
-	struct json_read r;
+	const struct json_field m[] = {
+		{ "enabled", .flag = &p.enabled },
+		{ "mean", .real = &p.mean },
+		{ "nodes", .each = add_node, .arg = &p },
+		{ "steps", .each = add_step, .arg = &p },
+		{ "unsplit", .each = add_unsplit, .arg = &p },
+	};
 	bool good;
 
 	report_begin(&p.nodes, false);
 	report_begin(&p.steps, false);
-	json_read_init(&r, json, CLUSTER_STATE_DEPTH_MAX);
-	good = json_read_next(&r) == JSON_OBJECT;
-	if (good)
-		read_plan(&r, &p);
-	good = good && json_read_finish(&r);
+	good = json_fields_parse(json, m, ARRAY_LEN(m));
 	if (good)
 		put_plan(&p, begun, out);
-	json_read_fini(&r);
 	report_fini(&p.nodes);
 	report_fini(&p.steps);
 	buf_fini(&p.remarks);

@@ -20,6 +20,7 @@
 #include "calls/rpc_admin.h"
 #include "grammar/command.h"
 #include "json/json.h"
+#include "json/json_fields.h"
 #include "status/commands.h"
 
 #define LAST_DEFAULT 40
@@ -28,7 +29,6 @@
 #define RECORD_MS 1000
 #define HOST_MAX 256
 #define PATIENCE_MS 8000 /* until another autoadmin is active */
-#define DEPTH_MAX 16
 
 /* --- lines -------------------------------------------------------------------------------------------------------- */
 
@@ -62,35 +62,14 @@ void events_record_deploy(struct rpc *l, const struct cluster *c, const char *pr
 	free(text);
 }
 
-static void read_member(struct json_read *r, struct events_line *e)
-{
-	bool number = bytes_is(r->str, "number"), when = bytes_is(r->str, "time"), kind = bytes_is(r->str, "kind"),
-	     text = bytes_is(r->str, "text"), by = bytes_is(r->str, "by");
-	char *value;
-
-	json_read_next(r);
-	if (r->token != JSON_STRING && r->token != JSON_NUMBER) {
-		json_read_skip(r);
-		return;
-	}
-	value = mem_copy(r->str.p, r->str.n);
-	if (number)
-		opt_u64(value, &e->number);
-	if (when)
-		timestamp_parse(value, 0, &e->us);
-	if (kind && e->kind == NULL)
-		e->kind = mem_str(value);
-	if (text && e->text == NULL)
-		e->text = mem_str(value);
-	if (by && e->by == NULL)
-		e->by = mem_str(value);
-	free(value);
-}
-
 bool events_next(struct bytes *lines, struct events_line *e)
 {
 	const uint8_t *end = lines->n > 0 ? memchr(lines->p, '\n', lines->n) : NULL;
-	struct json_read r;
+	char *when = NULL;
+	const struct json_field m[] = {
+		{ "number", .number = &e->number }, { "time", .text = &when }, { "kind", .text = &e->kind },
+		{ "text", .text = &e->text },       { "by", .text = &e->by },
+	};
 
 	*e = (struct events_line){ .number = 0 };
 	if (end == NULL)
@@ -98,13 +77,11 @@ bool events_next(struct bytes *lines, struct events_line *e)
 	e->json = (struct bytes){ lines->p, (size_t)(end - lines->p) };
 	lines->n -= e->json.n + 1;
 	lines->p = end + 1;
-	json_read_init(&r, e->json, DEPTH_MAX);
-	if (json_read_next(&r) == JSON_OBJECT)
-		while (json_read_next(&r) == JSON_KEY)
-			read_member(&r, e);
-	if (!json_read_finish(&r) || e->kind == NULL || e->text == NULL)
+	if (!json_fields_parse(e->json, m, ARRAY_LEN(m)) || e->kind == NULL || e->text == NULL)
 		e->number = 0;
-	json_read_fini(&r);
+	if (when != NULL)
+		timestamp_parse(when, 0, &e->us);
+	free(when);
 	return true;
 }
 

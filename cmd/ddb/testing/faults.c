@@ -11,6 +11,7 @@
 #include "data/core/data.h"
 #include "data/core/data_isolation.h"
 #include "grammar/command.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 #define UNSET UINT64_MAX
@@ -174,7 +175,6 @@ static int add(struct job *j, const struct kind *k, double share, uint64_t ms)
 static int list(struct job *j)
 {
 	struct bytes faults, fault;
-	struct json_read json;
 	struct report r;
 	int code;
 
@@ -183,11 +183,8 @@ static int list(struct job *j)
 	if (code != 0 || !json_member(buf_view(&j->d.answer.body), "Faults", &faults))
 		return code;
 	report_begin(&r, j->json);
-	json_read_init(&json, faults, DATA_DEPTH_MAX);
-	json_read_next(&json);
-	while (json_read_next(&json) == JSON_OBJECT && json_read_raw(&json, &fault))
+	for (struct json_list l = json_list_of(faults); json_list_next(&l, &fault);)
 		add_row(&r, fault);
-	json_read_fini(&json);
 	return report_end(&r);
 }
 

@@ -16,6 +16,7 @@
 #include "cli/report.h"
 #include "data/backup/commands.h"
 #include "grammar/command.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 bool data_backup_is_arn(const char *text)
@@ -131,7 +132,6 @@ static int list_page(struct data *d, const char *type, char **last, void (*each)
                      void *arg)
 {
 	struct bytes list, summary;
-	struct json_read r;
 	int code;
 
 	data_begin(d);
@@ -144,13 +144,9 @@ static int list_page(struct data *d, const char *type, char **last, void (*each)
 	code = data_call(d, "ListBackups");
 	if (code != 0 || !json_member(buf_view(&d->answer.body), "BackupSummaries", &list))
 		return code;
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	json_read_next(&r);
-	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &summary))
+	for (struct json_list l = json_list_of(list); json_list_next(&l, &summary);)
 		each(arg, summary);
-	json_read_fini(&r);
-	if (json_member(buf_view(&d->answer.body), "LastEvaluatedBackupArn", &list))
-		*last = json_member_decode(list);
+	*last = json_member_text(buf_view(&d->answer.body), "LastEvaluatedBackupArn");
 	return 0;
 }
 
@@ -264,23 +260,18 @@ static int switch_recovery(struct data *d, bool on, uint64_t days)
 
 static void warn_of_gaps(struct bytes recovery)
 {
-	struct bytes list, gap, from, to;
+	struct json_list l = json_list_in(recovery, "Gaps");
+	struct bytes gap, from, to;
 	struct buf text = { 0 };
-	struct json_read r;
 
-	if (!json_member(recovery, "Gaps", &list))
-		return;
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	json_read_next(&r);
-	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &gap) &&
-	       json_member(gap, "FromDateTime", &from) && json_member(gap, "ToDateTime", &to)) {
+	while (json_list_next(&l, &gap) && json_member(gap, "FromDateTime", &from) &&
+	       json_member(gap, "ToDateTime", &to)) {
 		buf_clear(&text);
 		data_backup_put_time(&text, from);
 		buf_str(&text, " and ");
 		data_backup_put_time(&text, to);
 		log_warn("the archive has a gap: the times between %.*s cannot be restored", BYTES_ARG(text));
 	}
-	json_read_fini(&r);
 	buf_fini(&text);
 }
 

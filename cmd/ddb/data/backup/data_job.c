@@ -13,6 +13,7 @@
 #include "base/out.h"
 #include "base/wait.h"
 #include "cli/report.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 bool data_job_is_meant(int argc, char **argv)
@@ -295,7 +296,6 @@ static void add_summary(struct data *d, const struct listing *l, struct bytes su
 static int list_page(struct data *d, struct listing *l)
 {
 	struct bytes raw, summary;
-	struct json_read r;
 	int code;
 
 	data_begin(d);
@@ -305,13 +305,9 @@ static int list_page(struct data *d, struct listing *l)
 	code = data_call(d, l->kind->list);
 	if (code != 0 || !json_member(buf_view(&d->answer.body), l->kind->summaries, &raw))
 		return code;
-	json_read_init(&r, raw, DATA_DEPTH_MAX);
-	json_read_next(&r);
-	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &summary))
+	for (struct json_list all = json_list_of(raw); json_list_next(&all, &summary);)
 		add_summary(d, l, summary);
-	json_read_fini(&r);
-	if (json_member(buf_view(&d->answer.body), "NextToken", &raw))
-		l->token = json_member_decode(raw);
+	l->token = json_member_text(buf_view(&d->answer.body), "NextToken");
 	return 0;
 }
 

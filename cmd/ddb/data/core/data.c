@@ -207,20 +207,32 @@ void data_put_item(const struct data *d, struct buf *out, struct bytes item)
 	buf_str(out, "\n");
 }
 
+static bool decode(struct data *d, struct bytes raw, struct djson_error *e)
+{
+	struct json_read r;
+	bool ok;
+
+	json_read_init(&r, raw, DATA_DEPTH_MAX);
+	json_read_next(&r);
+	ok = djson_stored(&r, &d->build, e) == DJSON_OK;
+	json_read_fini(&r);
+	return ok;
+}
+
+bool data_decode(struct data *d, struct bytes raw)
+{
+	return decode(d, raw, &(struct djson_error){ .result = DJSON_OK });
+}
+
 int data_show_member(struct data *d, const char *name, bool *found)
 {
 	struct djson_error e = { .result = DJSON_OK };
-	struct json_read r;
 	struct bytes raw;
 
 	*found = json_member(buf_view(&d->answer.body), name, &raw);
 	if (!*found)
 		return 0;
-	json_read_init(&r, raw, DATA_DEPTH_MAX);
-	json_read_next(&r);
-	e.result = djson_stored(&r, &d->build, &e);
-	json_read_fini(&r);
-	if (e.result != DJSON_OK) {
+	if (!decode(d, raw, &e)) {
 		log_err("malformed %s in the response: %s", name, e.message);
 		return DDB_EXIT_UNAVAILABLE;
 	}

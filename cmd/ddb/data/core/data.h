@@ -82,5 +82,6 @@ int data_show_member(struct data *d, const char *name, bool *found);
 
 int data_flush(struct data *d);                            /* writes d->out to standard output, with out.h */
 int data_write(int fd, const char *name, struct buf *out); /* the same to any descriptor; empties out */
+bool data_decode(struct data *d, struct bytes raw);        /* an item of an answer, into d->build; false: malformed */
 
 #endif

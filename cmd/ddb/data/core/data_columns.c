@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "data/core/data.h"
 #include "json/djson.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 #include "json/pjson.h"
 
@@ -81,8 +82,7 @@ struct attributes {
 static struct attributes read_attributes(const struct data_schema *schema)
 {
 	struct attributes a = { NULL, 0 };
-	struct bytes list, element, vector;
-	struct json_read r;
+	struct bytes element, vector;
 	bool global;
 
 	for (size_t i = 0; data_schema_index(schema, i, &element, &global); i++) {
@@ -93,17 +93,13 @@ static struct attributes read_attributes(const struct data_schema *schema)
 		if (name != NULL)
 			MEM_PUSH(a.v, a.n, (struct data_column){ .name = bytes_str(name), .tag = ITEM_L });
 	}
-	if (!json_member(buf_view(&schema->text), "AttributeDefinitions", &list))
-		return a;
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	json_read_next(&r);
-	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &element)) {
+	for (struct json_list l = json_list_in(buf_view(&schema->text), "AttributeDefinitions");
+	     json_list_next(&l, &element);) {
 		char *name = data_schema_text(element, "AttributeName");
 
 		MEM_PUSH(a.v, a.n,
 		         (struct data_column){ .name = bytes_str(name), .tag = data_schema_type(schema, name) });
 	}
-	json_read_fini(&r);
 	return a;
 }
 

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "data/core/data.h"
 #include "data/warm.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 /* --- reading */
@@ -24,36 +25,28 @@ static uint8_t tag_of(const char *type)
 /* [{"AttributeName":..,"AttributeType":..}]: the type of name. */
 static uint8_t type_of(struct bytes definitions, const char *name)
 {
-	struct json_read r;
 	struct bytes raw;
 	uint8_t tag = ITEM_NONE;
 
-	json_read_init(&r, definitions, DATA_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_ARRAY) {
-		while (tag == ITEM_NONE && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &raw)) {
-			char *n = json_member_text(raw, "AttributeName");
-			char *t = json_member_text(raw, "AttributeType");
+	for (struct json_list l = json_list_of(definitions); tag == ITEM_NONE && json_list_next(&l, &raw);) {
+		char *n = json_member_text(raw, "AttributeName"), *t = json_member_text(raw, "AttributeType");
 
-			if (n != NULL && t != NULL && strcmp(n, name) == 0)
-				tag = tag_of(t);
-			free(n);
-			free(t);
-		}
+		if (n != NULL && t != NULL && strcmp(n, name) == 0)
+			tag = tag_of(t);
+		free(n);
+		free(t);
 	}
-	json_read_fini(&r);
 	return tag;
 }
 
 /* The elements of a KeySchema that are of a type, HASH or RANGE, in their order. */
 static bool read_parts(struct key_schema *key, struct bytes schema, struct bytes definitions, const char *wanted)
 {
-	struct json_read r;
+	struct json_list l = json_list_of(schema);
 	struct bytes element;
-	bool ok;
+	bool ok = true;
 
-	json_read_init(&r, schema, DATA_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_ARRAY;
-	while (ok && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &element)) {
+	while (ok && json_list_next(&l, &element)) {
 		char *name = data_schema_text(element, "AttributeName"), *type = data_schema_text(element, "KeyType");
 
 		if (strcmp(type, wanted) == 0) {
@@ -67,9 +60,7 @@ static bool read_parts(struct key_schema *key, struct bytes schema, struct bytes
 		free(name);
 		free(type);
 	}
-	ok = ok && r.token == JSON_ARRAY_END;
-	json_read_fini(&r);
-	return ok;
+	return ok && l.whole;
 }
 
 /* Put the partition key first, whatever the order in the KeySchema. */
@@ -143,15 +134,10 @@ uint8_t data_schema_type(const struct data_schema *s, const char *attribute)
 /* Element *i of a list.  If the list is shorter, subtracts its length from *i. */
 static bool list_at(struct bytes list, size_t *i, struct bytes *element)
 {
-	struct json_read r;
-	bool found = false;
-
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_ARRAY)
-		while (!found && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, element))
-			found = (*i)-- == 0;
-	json_read_fini(&r);
-	return found;
+	for (struct json_list l = json_list_of(list); json_list_next(&l, element);)
+		if ((*i)-- == 0)
+			return true;
+	return false;
 }
 
 bool data_schema_index(const struct data_schema *s, size_t i, struct bytes *index, bool *global)
@@ -282,24 +268,19 @@ static void copy_indexes(struct json_write *w, const struct data_schema *s, cons
 {
 	static const char *const members[] = { "IndexName",        "KeySchema",    "VectorAttribute", "Dimensions",
 		                               "DistanceFunction", "SearchSchema", "Projection" };
-	struct json_read r;
 	struct bytes list, index;
 
 	if (!json_member(buf_view(&s->text), name, &list))
 		return;
 	json_put_array(w, name);
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_ARRAY) {
-		while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &index)) {
-			json_write_object(w);
-			for (size_t i = 0; i < ARRAY_LEN(members); i++)
-				copy_member(w, index, members[i]);
-			if (global)
-				copy_throughput(w, index, provisioned, s->warm);
-			json_write_object_end(w);
-		}
+	for (struct json_list l = json_list_of(list); json_list_next(&l, &index);) {
+		json_write_object(w);
+		for (size_t i = 0; i < ARRAY_LEN(members); i++)
+			copy_member(w, index, members[i]);
+		if (global)
+			copy_throughput(w, index, provisioned, s->warm);
+		json_write_object_end(w);
 	}
-	json_read_fini(&r);
 	json_write_array_end(w);
 }
 
@@ -335,27 +316,22 @@ static void copy_settings(struct json_write *w, struct bytes table)
 /* Tags whose keys begin with aws: are reserved, and a request with them is refused. */
 static void put_tags(struct json_write *w, struct bytes tags)
 {
-	struct json_read r;
 	struct bytes tag;
 	bool any = false;
 
-	json_read_init(&r, tags, DATA_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_ARRAY) {
-		while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &tag)) {
-			char *key = data_schema_text(tag, "Key");
+	for (struct json_list l = json_list_of(tags); json_list_next(&l, &tag);) {
+		char *key = data_schema_text(tag, "Key");
 
-			if (strncmp(key, "aws:", 4) != 0) {
-				if (!any)
-					json_put_array(w, "Tags");
-				any = true;
-				json_write_raw(w, tag);
-			}
-			free(key);
+		if (strncmp(key, "aws:", 4) != 0) {
+			if (!any)
+				json_put_array(w, "Tags");
+			any = true;
+			json_write_raw(w, tag);
 		}
+		free(key);
 	}
 	if (any)
 		json_write_array_end(w);
-	json_read_fini(&r);
 }
 
 void data_schema_put_ttl(struct json_write *w, const char *attribute, bool on)
@@ -443,13 +419,10 @@ static bool is_one_of(struct bytes name, const char *const *names)
 /* Write a list of global indexes; those without provisioned throughput get units. */
 static void put_provisioned(struct json_write *w, struct bytes list, const char *units)
 {
-	struct json_read r;
 	struct bytes index, own;
 
 	json_write_array(w);
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	json_read_next(&r);
-	while (json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &index)) {
+	for (struct json_list l = json_list_of(list); json_list_next(&l, &index);) {
 		if (json_member(index, "ProvisionedThroughput", &own)) {
 			json_write_raw(w, index);
 			continue;
@@ -462,7 +435,6 @@ static void put_provisioned(struct json_write *w, struct bytes list, const char 
 		json_write_raw(w, bytes_str(units));
 		json_write_object_end(w);
 	}
-	json_read_fini(&r);
 	json_write_array_end(w);
 }
 

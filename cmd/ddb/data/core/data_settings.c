@@ -5,6 +5,7 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 /* Log why the request in d failed, and return the exit code. */
@@ -77,21 +78,14 @@ void data_settings_begin(struct data *d, const char *arn)
 
 static bool read_tags(const struct data *d, struct buf *tags)
 {
-	struct bytes list, tag;
-	struct json_read r;
-	bool ok;
+	struct json_list l = json_list_in(buf_view(&d->answer.body), "Tags");
+	struct bytes tag;
 
-	if (!json_member(buf_view(&d->answer.body), "Tags", &list))
-		return false;
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_ARRAY;
-	while (ok && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &tag)) {
+	while (json_list_next(&l, &tag)) {
 		buf_str(tags, tags->p[tags->n - 1] != '[' ? "," : "");
 		buf_bytes(tags, tag);
 	}
-	ok = ok && r.token == JSON_ARRAY_END;
-	json_read_fini(&r);
-	return ok;
+	return l.whole;
 }
 
 static bool fetch_tags(struct data *d, const char *arn, struct buf *tags)

@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "json/djson.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 #define ENOUGH 500 /* sample size for each attribute */
@@ -78,25 +79,14 @@ static int scan_page(struct data *d, const struct data_types *t, size_t n, struc
 
 static bool count_items(struct data *d, struct data_types *t, size_t n, uint64_t *together)
 {
-	struct bytes list, raw;
-	struct json_read r;
+	struct json_list l = json_list_in(buf_view(&d->answer.body), "Items");
+	struct bytes raw;
 	struct value v;
-	bool ok;
 
-	if (!json_member(buf_view(&d->answer.body), "Items", &list))
-		return false;
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_ARRAY;
-	while (ok && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &raw)) {
-		struct json_read one;
-		struct djson_error e;
+	while (json_list_next(&l, &raw) && data_decode(d, raw)) {
 		size_t has = 0;
 
-		json_read_init(&one, raw, DATA_DEPTH_MAX);
-		json_read_next(&one);
-		ok = djson_stored(&one, &d->build, &e) == DJSON_OK;
-		json_read_fini(&one);
-		for (size_t i = 0; ok && i < n; i++) {
+		for (size_t i = 0; i < n; i++) {
 			if (item_get(item_build_view(&d->build), bytes_str(t[i].name), &v)) {
 				count_type(&t[i], v);
 				has++;
@@ -104,9 +94,7 @@ static bool count_items(struct data *d, struct data_types *t, size_t n, uint64_t
 		}
 		*together += has == n;
 	}
-	ok = ok && r.token == JSON_ARRAY_END;
-	json_read_fini(&r);
-	return ok;
+	return l.whole;
 }
 
 static bool is_enough(const struct data_types *t, size_t n)

@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "data/vector.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 #define WORD_SHOWN_MAX 40
@@ -52,22 +53,19 @@ static bool untype(struct bytes text, struct buf *out)
 {
 	struct bytes element;
 	struct json_read r;
+	struct json_list l = json_list_of(json_member(text, "L", &element) ? element : text);
 	bool ok;
 
 	json_read_init(&r, text, JSON_DEPTH_MAX);
 	ok = json_read_finish(&r);
 	json_read_fini(&r);
-	json_read_init(&r, json_member(text, "L", &element) ? element : text, JSON_DEPTH_MAX);
-	ok = ok && json_read_next(&r) == JSON_ARRAY;
-	while (ok && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &element)) {
+	while (ok && json_list_next(&l, &element)) {
 		struct bytes number;
 
 		buf_bytes(out, json_member(element, "N", &number) ? number : element);
 		buf_str(out, " ");
 	}
-	ok = ok && r.token == JSON_ARRAY_END && !out->over;
-	json_read_fini(&r);
-	return ok;
+	return l.whole && !out->over;
 }
 
 /* Returns what is wrong with the word, or NULL.  It may have more digits than the API takes. */

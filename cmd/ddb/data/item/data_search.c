@@ -13,6 +13,7 @@
 #include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 #define TOP_MAX 100
@@ -199,37 +200,24 @@ static int add_scored(struct search *s, struct bytes item, const struct num *sco
 
 static int read_result(struct search *s, struct bytes result)
 {
-	struct djson_error e;
-	struct json_read r;
 	struct bytes item, digits;
 	struct num score;
-	bool ok;
 
 	if (!json_member(result, "Item", &item) || !json_member(result, "Score", &digits) ||
-	    num_parse(&score, digits) != NUM_OK)
+	    num_parse(&score, digits) != NUM_OK || !data_decode(&s->d, item))
 		return malformed();
-	json_read_init(&r, item, DATA_DEPTH_MAX);
-	json_read_next(&r);
-	ok = djson_stored(&r, &s->d.build, &e) == DJSON_OK;
-	json_read_fini(&r);
-	return ok ? add_scored(s, item_build_view(&s->d.build), &score) : malformed();
+	return add_scored(s, item_build_view(&s->d.build), &score);
 }
 
 static int read_results(struct search *s)
 {
-	struct bytes list, result;
-	struct json_read r;
+	struct json_list l = json_list_in(buf_view(&s->d.answer.body), "SearchResults");
+	struct bytes result;
 	int code = 0;
 
-	json_member(buf_view(&s->d.answer.body), "SearchResults", &list);
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_ARRAY)
-		while (code == 0 && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &result))
-			code = read_result(s, result);
-	if (code == 0 && r.token != JSON_ARRAY_END)
-		code = malformed();
-	json_read_fini(&r);
-	return code;
+	while (code == 0 && json_list_next(&l, &result))
+		code = read_result(s, result);
+	return code != 0 || l.whole ? code : malformed();
 }
 
 static void show_rows(struct search *s)

@@ -13,6 +13,7 @@
 #include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 #define ACTIONS_MAX 100 /* DynamoDB's limit */
@@ -240,14 +241,10 @@ static int read_all(struct transact *t)
 /* Print the lines that made the transaction fail.  The reasons come in the order of the actions. */
 static void show_reasons(const struct transact *t)
 {
-	struct bytes list, reason;
-	struct json_read r;
+	struct json_list l = json_list_in(buf_view(&t->d.answer.body), "CancellationReasons");
+	struct bytes reason;
 
-	if (!json_member(buf_view(&t->d.answer.body), "CancellationReasons", &list))
-		return;
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	json_read_next(&r);
-	for (size_t i = 0; i < t->n && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &reason); i++) {
+	for (size_t i = 0; i < t->n && json_list_next(&l, &reason); i++) {
 		char *why = json_member_text(reason, "Code");
 		char *message = json_member_text(reason, "Message");
 
@@ -257,35 +254,22 @@ static void show_reasons(const struct transact *t)
 		free(why);
 		free(message);
 	}
-	json_read_fini(&r);
 }
 
 /* An item a line, null where there is none. */
 static int show_items(struct transact *t)
 {
-	struct bytes list, response, raw;
-	struct json_read r, item;
-	struct djson_error e;
-	bool ok = json_member(buf_view(&t->d.answer.body), "Responses", &list);
+	struct json_list l = json_list_in(buf_view(&t->d.answer.body), "Responses");
+	struct bytes response, raw;
+	bool ok = true;
 	size_t n = 0;
 
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	json_read_init(&item, BYTES_LIT(""), DATA_DEPTH_MAX);
-	ok = ok && json_read_next(&r) == JSON_ARRAY;
-	for (; ok && json_read_next(&r) == JSON_OBJECT; n++) {
-		ok = json_read_raw(&r, &response);
-		if (!ok || !json_member(response, "Item", &raw)) {
+	for (; ok && json_list_next(&l, &response); n++) {
+		if (!json_member(response, "Item", &raw))
 			buf_str(&t->d.out, "null\n");
-			continue;
-		}
-		json_read_reset(&item, raw);
-		json_read_next(&item);
-		ok = djson_stored(&item, &t->d.build, &e) == DJSON_OK;
-		if (ok)
+		else if ((ok = data_decode(&t->d, raw)))
 			data_put_item(&t->d, &t->d.out, item_build_view(&t->d.build));
 	}
-	json_read_fini(&item);
-	json_read_fini(&r);
 	if (ok && n == t->n)
 		return 0;
 	log_err("TransactGetItems: malformed response from the server");

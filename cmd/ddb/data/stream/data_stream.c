@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/stream/data_shard.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 #define LIST_MS 10000    /* how often to list the shards; they are also listed when one ends */
@@ -96,20 +97,14 @@ static int list_shards(struct data_stream *s)
 /* The newest stream of a table that was deleted; NULL: none is left. */
 static char *deleted_table_stream(struct data *d)
 {
-	struct bytes list, first, raw;
-	struct json_read r;
-	char *arn = NULL;
+	struct json_list l;
+	struct bytes first;
 
 	data_begin(d);
-	if (data_try(d, CLIENT_STREAM_OP("ListStreams")) != 200 ||
-	    !json_member(buf_view(&d->answer.body), "Streams", &list))
+	if (data_try(d, CLIENT_STREAM_OP("ListStreams")) != 200)
 		return NULL;
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_ARRAY && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, &first) &&
-	    json_member(first, "StreamArn", &raw))
-		arn = json_member_decode(raw);
-	json_read_fini(&r);
-	return arn;
+	l = json_list_in(buf_view(&d->answer.body), "Streams");
+	return json_list_next(&l, &first) ? json_member_text(first, "StreamArn") : NULL;
 }
 
 static int find_stream(struct data_stream *s, struct data *d)
@@ -213,24 +208,16 @@ void data_stream_state(const struct data_stream *s, struct buf *out)
 
 static bool read_state(struct data_stream *s, struct bytes text)
 {
-	struct bytes list, shard, raw;
-	struct json_read r;
-	bool ok = json_member(text, "Shards", &list);
+	struct json_list l = json_list_in(text, "Shards");
+	struct bytes shard;
 
-	if (!ok)
-		return false;
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_ARRAY;
-	while (ok && json_read_next(&r) == JSON_OBJECT) {
-		char *id;
+	while (json_list_next(&l, &shard)) {
+		char *id = json_member_text(shard, "ShardId");
 
-		ok = json_read_raw(&r, &shard) && json_member(shard, "ShardId", &raw);
-		id = ok ? json_member_decode(raw) : NULL;
-		ok = id != NULL && data_shard_resume(add_shard(s, id), shard);
+		if (id == NULL || !data_shard_resume(add_shard(s, id), shard))
+			return false;
 	}
-	ok = ok && r.token == JSON_ARRAY_END;
-	json_read_fini(&r);
-	return ok;
+	return l.whole;
 }
 
 int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text, const char *name)

@@ -100,17 +100,11 @@ static int open_stream(struct tail *t)
 /* An attribute map with types, as plain JSON. */
 static bool put_plain(struct data *d, struct json_write *w, struct bytes object, const char *name)
 {
-	struct djson_error e = { .result = DJSON_OK };
-	struct json_read r;
 	struct bytes raw;
 
 	if (!json_member(object, name, &raw))
 		return true;
-	json_read_init(&r, raw, DATA_DEPTH_MAX);
-	json_read_next(&r);
-	e.result = djson_stored(&r, &d->build, &e);
-	json_read_fini(&r);
-	if (e.result != DJSON_OK)
+	if (!data_decode(d, raw))
 		return false;
 	json_write_name(w, name);
 	pjson_write_item(w, item_build_view(&d->build));

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "home/home_region.h"
 #include "calls/rpc_admin.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 #define ANSWER_MS 2000 /* for what is only shown */
@@ -79,15 +80,10 @@ void data_links_fetch(struct data_links *l)
 
 bool data_links_find(const struct data_links *l, const char *from, struct bytes *link)
 {
-	struct json_read r;
-	bool found = false;
-
-	json_read_init(&r, l->list, DATA_DEPTH_MAX);
-	if (json_read_next(&r) == JSON_ARRAY)
-		while (!found && json_read_next(&r) == JSON_OBJECT && json_read_raw(&r, link))
-			found = data_schema_says(*link, "table", l->table) && data_schema_says(*link, "from", from);
-	json_read_fini(&r);
-	return found;
+	for (struct json_list all = json_list_of(l->list); json_list_next(&all, link);)
+		if (data_schema_says(*link, "table", l->table) && data_schema_says(*link, "from", from))
+			return true;
+	return false;
 }
 
 char *data_links_event(struct data_links *l, const char *region)

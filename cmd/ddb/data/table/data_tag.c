@@ -10,6 +10,7 @@
 #include "data/core/data_settings.h"
 #include "data/table/commands.h"
 #include "grammar/command.h"
+#include "json/json_list.h"
 #include "json/json_member.h"
 
 static void show_line(struct buf *out, const char *name, const char *between, const char *value)
@@ -54,29 +55,20 @@ static int remove_tags(struct data *d, const char *arn, const struct opt_list *k
 
 static bool show_tags(struct data *d, struct bytes list)
 {
-	struct json_read r;
-	struct bytes tag, raw;
-	bool ok;
+	struct json_list l = json_list_of(list);
+	struct bytes tag;
+	bool ok = true;
 
-	json_read_init(&r, list, DATA_DEPTH_MAX);
-	ok = json_read_next(&r) == JSON_ARRAY;
-	while (ok && json_read_next(&r) == JSON_OBJECT) {
-		char *key = NULL, *value = NULL;
+	while (ok && json_list_next(&l, &tag)) {
+		char *key = json_member_text(tag, "Key"), *value = json_member_text(tag, "Value");
 
-		ok = json_read_raw(&r, &tag);
-		if (ok && json_member(tag, "Key", &raw))
-			key = json_member_decode(raw);
-		if (ok && json_member(tag, "Value", &raw))
-			value = json_member_decode(raw);
 		ok = key != NULL && value != NULL;
 		if (ok)
 			show_line(&d->out, key, "=", value);
 		free(key);
 		free(value);
 	}
-	ok = ok && r.token == JSON_ARRAY_END;
-	json_read_fini(&r);
-	return ok;
+	return l.whole;
 }
 
 static int list_tags(struct data *d, const char *arn)
