@@ -33,14 +33,12 @@ static const struct unit units_none[] = { { "", 1 }, { NULL, 0 } };
 
 static bool read_number(const char *s, const struct unit *units, uint64_t *v)
 {
-	uint64_t n = 0;
+	struct bytes digits = { (const uint8_t *)s, strspn(s, "0123456789") };
+	uint64_t n;
 
-	if (!isdigit((unsigned char)*s))
+	if (!bytes_u64(digits, UINT64_MAX, &n))
 		return false;
-	for (; isdigit((unsigned char)*s); s++)
-		if (__builtin_mul_overflow(n, 10, &n) || __builtin_add_overflow(n, (uint64_t)(*s - '0'), &n))
-			return false;
-	while (units->name != NULL && strcmp(units->name, s) != 0)
+	while (units->name != NULL && strcmp(units->name, s + digits.n) != 0)
 		units++;
 	if (units->name == NULL || __builtin_mul_overflow(n, units->times, &n))
 		return false;

@@ -11,15 +11,11 @@
 
 static bool get_number(struct bytes v, uint32_t *out)
 {
-	uint64_t n = 0;
+	uint64_t n;
+	bool ok = bytes_u64(v, UINT32_MAX, &n) && v.p[0] != '0';
 
-	for (size_t i = 0; i < v.n && n <= UINT32_MAX; i++) {
-		if (v.p[i] < '0' || v.p[i] > '9')
-			return false;
-		n = n * 10 + (uint64_t)(v.p[i] - '0');
-	}
 	*out = (uint32_t)n;
-	return v.n > 0 && v.p[0] != '0' && n <= UINT32_MAX;
+	return ok;
 }
 
 static char *text_of(struct bytes v)

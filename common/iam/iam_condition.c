@@ -57,12 +57,7 @@ static bool to_string(char out[SCALAR_BYTES_MAX], struct bytes v)
 /* At most `digits` of them, and nothing else. */
 static bool read_digits(const char *s, size_t digits, uint64_t *out)
 {
-	size_t n = strspn(s, "0123456789");
-
-	*out = 0;
-	for (size_t i = 0; i < n && i < digits; i++)
-		*out = *out * 10 + (uint64_t)(s[i] - '0');
-	return n > 0 && n <= digits && s[n] == '\0';
+	return bytes_u64(bytes_str(s), UINT64_MAX, out) && strlen(s) <= digits;
 }
 
 /* Seconds since 1970, or ISO 8601.  A time without an offset is UTC, so that all hosts agree. */

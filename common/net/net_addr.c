@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/endpoint.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -80,10 +81,10 @@ static int init_host(struct net_addr *a, bool tls, bool lazily)
 	char host[256];
 	const char *from = a->text + strlen("tcp:"), *colon = strrchr(from, ':');
 	size_t n = colon != NULL ? (size_t)(colon - from) : 0;
-	unsigned long port = colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
+	uint64_t port;
 
-	if (colon == NULL || n == 0 || n >= sizeof host || colon[1] == '\0' ||
-	    strspn(colon + 1, "0123456789") != strlen(colon + 1) || strlen(colon + 1) > 5 || port > 65535)
+	if (colon == NULL || n == 0 || n >= sizeof host || strlen(colon + 1) > 5 ||
+	    !bytes_u64(bytes_str(colon + 1), UINT16_MAX, &port))
 		return fail(a, tls ? "not of the form tls:HOST:PORT" : "not of the form tcp:HOST:PORT");
 	if (from[0] == '[' && from[n - 1] == ']') {
 		from++;

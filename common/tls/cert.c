@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 
 #define EARLY_S 86400 /* certificates are backdated by a day, because clocks differ */
 #define DAY_S 86400
@@ -380,15 +381,11 @@ void cert_fini(struct cert *c)
 /* "node/NUMBER/NAME" */
 static bool is_node(struct bytes role, const char *name, uint32_t *number)
 {
-	uint64_t n = 0;
-	size_t i = strlen("node/");
+	struct bytes rest = role, kind = text_take_until(&rest, '/'), digits = text_take_until(&rest, '/');
+	uint64_t n;
 
-	if (!bytes_starts(role, BYTES_LIT("node/")))
-		return false;
-	for (; i < role.n && role.p[i] >= '0' && role.p[i] <= '9' && n <= UINT32_MAX; i++)
-		n = n * 10 + (uint64_t)(role.p[i] - '0');
-	if (n == 0 || n > UINT32_MAX || i >= role.n || role.p[i] != '/' ||
-	    (name != NULL && !bytes_is((struct bytes){ role.p + i + 1, role.n - i - 1 }, name)))
+	if (!bytes_is(kind, "node") || !bytes_u64(digits, UINT32_MAX, &n) || n == 0 ||
+	    digits.p + digits.n == role.p + role.n || (name != NULL && !bytes_is(rest, name)))
 		return false;
 	if (number != NULL)
 		*number = (uint32_t)n;

@@ -112,13 +112,7 @@ static int quoted_n(struct bytes text)
 
 bool inject_rule_number(const struct json_read *r, uint64_t *out)
 {
-	*out = 0;
-	for (size_t i = 0; r->token == JSON_NUMBER && i < r->str.n; i++) {
-		if (r->str.p[i] < '0' || r->str.p[i] > '9' || *out > NUMBER_MAX)
-			return false;
-		*out = *out * 10 + (uint64_t)(r->str.p[i] - '0');
-	}
-	return r->token == JSON_NUMBER && *out <= NUMBER_MAX;
+	return bytes_u64(r->token == JSON_NUMBER ? r->str : BYTES_NONE, NUMBER_MAX, out);
 }
 
 static bool read_number(const struct json_read *r, const char *member, uint64_t min, uint64_t *out, struct buf *why)

@@ -174,12 +174,11 @@ static void refetch(struct call *c)
 static bool note_passed_on(struct call *c, struct bytes text)
 {
 	struct bytes head = BYTES_LIT(MSG_PASSED_ON);
-	uint64_t slot = 0;
+	uint64_t slot;
 
 	if (c->q.kind != CALL_READ_ANY || !bytes_starts(text, head))
 		return false;
-	for (size_t i = head.n; i < text.n; i++)
-		slot = slot * 10 + (uint64_t)(text.p[i] - '0');
+	bytes_u64((struct bytes){ text.p + head.n, text.n - head.n }, UINT64_MAX, &slot);
 	if (c->round.best == 0 || slot > c->round.best_slot) {
 		c->round.best = c->tried;
 		c->round.best_slot = slot;

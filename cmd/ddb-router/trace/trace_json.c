@@ -1,5 +1,7 @@
 #include "trace/trace_json.h"
 
+#include "base/text.h"
+
 /* Read the next member of an object up to the first token of its value. */
 static bool next_member(struct json_read *j, struct bytes *name)
 {
@@ -118,14 +120,11 @@ void trace_json_request_fini(struct trace_json_request *r)
 /* Twice a number that this router has written: digits, and perhaps ".0" or ".5". */
 static uint64_t read_halves(struct json_read *j)
 {
-	uint64_t whole = 0;
-	size_t i = 0;
+	struct bytes rest = enter(j, JSON_NUMBER) ? j->str : BYTES_LIT("0");
+	uint64_t whole;
 
-	if (!enter(j, JSON_NUMBER))
-		return 0;
-	for (; i < j->str.n && j->str.p[i] >= '0' && j->str.p[i] <= '9'; i++)
-		whole = whole * 10 + (uint64_t)(j->str.p[i] - '0');
-	return 2 * whole + (i + 1 < j->str.n && j->str.p[i + 1] == '5');
+	bytes_u64(text_take_until(&rest, '.'), UINT64_MAX / 2, &whole);
+	return 2 * whole + bytes_starts(rest, BYTES_LIT("5"));
 }
 
 /* A ConsumedCapacity, or a list of them. */

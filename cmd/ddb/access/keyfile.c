@@ -177,11 +177,7 @@ static bool read_string(struct json_read *r, struct bytes *out)
 
 static bool read_number(struct json_read *r, uint64_t *out)
 {
-	char *digits = json_read_next(r) == JSON_NUMBER ? mem_copy(r->str.p, r->str.n) : NULL;
-	bool ok = digits != NULL && opt_u64(digits, out);
-
-	free(digits);
-	return ok;
+	return json_read_next(r) == JSON_NUMBER && bytes_u64(r->str, UINT64_MAX, out);
 }
 
 /* Only a time in UTC, or null.  0 stands for null, so no time may come to that. */

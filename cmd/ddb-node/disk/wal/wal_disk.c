@@ -68,15 +68,10 @@ int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name)
 
 static bool parse_name(const char *name, const char *suffix, uint64_t *out)
 {
-	uint64_t v = 0;
-	size_t i;
+	struct bytes digits = { (const uint8_t *)name, strspn(name, "0123456789") };
 
-	for (i = 0; i < 19 && name[i] >= '0' && name[i] <= '9'; i++)
-		v = v * 10 + (uint64_t)(name[i] - '0');
-	if (i < 12 || v == 0 || strcmp(name + i, suffix) != 0)
-		return false;
-	*out = v;
-	return true;
+	return digits.n >= 12 && digits.n <= 19 && strcmp(name + digits.n, suffix) == 0 &&
+	       bytes_u64(digits, UINT64_MAX, out) && *out > 0;
 }
 
 static int by_number(const void *a, const void *b)

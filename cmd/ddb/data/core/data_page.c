@@ -135,15 +135,14 @@ static bool read_page(struct run *r, struct segment *s, struct bytes answer)
 		bool items = bytes_is(j.str, "Items"), count = bytes_is(j.str, "Count");
 		bool last = bytes_is(j.str, "LastEvaluatedKey");
 		struct bytes raw;
-		uint64_t n = 0;
+		uint64_t n;
 
 		json_read_next(&j);
 		if (items && !r->job->count) {
 			ok = show_items(r, &j);
 		} else if (count) {
-			ok = json_read_raw(&j, &raw);
-			for (size_t k = 0; k < raw.n; k++)
-				n = n * 10 + (raw.p[k] - '0') % 10;
+			bytes_u64(j.token == JSON_NUMBER ? j.str : BYTES_NONE, UINT64_MAX, &n);
+			ok = json_read_skip(&j);
 			r->counted += n;
 		} else if (last && j.token == JSON_OBJECT) {
 			ok = json_read_raw(&j, &raw);

@@ -202,13 +202,10 @@ void data_shard_state(const struct data_stream_shard *x, struct json_write *w)
 bool data_shard_resume(struct data_stream_shard *x, struct bytes state)
 {
 	struct bytes raw;
-	char text[24];
 
 	x->done = json_member(state, "Done", &raw) && bytes_is(raw, "true");
-	if (json_member(state, "Timestamp", &raw)) {
-		snprintf(text, sizeof text, "%.*s", (int)(raw.n < sizeof text ? raw.n : 0), (const char *)raw.p);
-		x->from_ms = strtoull(text, NULL, 10);
-	}
+	if (json_member(state, "Timestamp", &raw))
+		bytes_u64(raw, UINT64_MAX, &x->from_ms);
 	if (!json_member(state, "SequenceNumber", &raw))
 		return true;
 	x->last = json_member_decode(raw);
