@@ -166,14 +166,12 @@ static struct curl_slist *list_headers(struct request *q)
 	return list;
 }
 
-static void set_connection(const struct client_async *c, CURL *easy)
+static void set_connection(const struct client_async *c, CURL *easy, const char *url)
 {
 	const struct client_libcurl *curl = &c->curl;
 
-	client_libcurl_only_http(curl, easy);
-	curl->setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	client_libcurl_prepare(curl, easy, url, c->cacert);
 	curl->setopt(easy, CURLOPT_PROXY, "");
-	curl->setopt(easy, CURLOPT_NOSIGNAL, 1L);
 	curl->setopt(easy, CURLOPT_BUFFERSIZE, READ_BYTES);
 	curl->setopt(easy, CURLOPT_MAXAGE_CONN, IDLE_S);
 	curl->setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
@@ -182,8 +180,6 @@ static void set_connection(const struct client_async *c, CURL *easy)
 	/* or a timeout would block the loop until the name server answers */
 	curl->setopt(easy, CURLOPT_QUICK_EXIT, 1L);
 	curl->setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, CACERT_S);
-	if (c->cacert != NULL)
-		curl->setopt(easy, CURLOPT_CAINFO, c->cacert);
 	/* With a directory of authorities besides the file, libcurl would parse the file for every connection. */
 	if (c->cacert != NULL || curl->version_info(CURLVERSION_NOW)->cainfo != NULL)
 		curl->setopt(easy, CURLOPT_CAPATH, NULL);
@@ -201,8 +197,7 @@ static void begin_attempt(struct request *q, size_t url)
 	q->attempts++;
 	q->at = (struct attempt){ .easy = easy, .url = mem_str(c->urls.v[url]), .start_ms = clock_ms() };
 	q->at.headers = list_headers(q);
-	set_connection(c, easy);
-	curl->setopt(easy, CURLOPT_URL, q->at.url);
+	set_connection(c, easy, q->at.url);
 	curl->setopt(easy, CURLOPT_REQUEST_TARGET, q->r.target);
 	curl->setopt(easy, CURLOPT_HTTPHEADER, q->at.headers);
 	curl->setopt(easy, CURLOPT_POSTFIELDS, q->r.body.n > 0 ? (const char *)q->r.body.p : "");

@@ -62,16 +62,11 @@ struct client_curl *client_curl_new(const char *url, const char *cacert)
 		log_err("cannot initialize libcurl");
 		goto bad;
 	}
-	c->curl.setopt(c->easy, CURLOPT_URL, c->url);
-	c->curl.setopt(c->easy, CURLOPT_NOSIGNAL, 1L);
-	client_libcurl_only_http(&c->curl, c->easy);
-	c->curl.setopt(c->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	client_libcurl_prepare(&c->curl, c->easy, c->url, bundle != NULL && bundle[0] != '\0' ? bundle : NULL);
 	c->curl.setopt(c->easy, CURLOPT_ERRORBUFFER, c->error);
 	c->curl.setopt(c->easy, CURLOPT_READFUNCTION, on_send);
 	c->curl.setopt(c->easy, CURLOPT_WRITEFUNCTION, on_body);
 	c->curl.setopt(c->easy, CURLOPT_HEADERFUNCTION, client_headers_add);
-	if (bundle != NULL && bundle[0] != '\0')
-		c->curl.setopt(c->easy, CURLOPT_CAINFO, bundle);
 	return c;
 bad:
 	client_curl_free(c);

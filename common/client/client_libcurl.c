@@ -76,9 +76,14 @@ bool client_libcurl_load(struct client_libcurl *lib)
 	return true;
 }
 
-void client_libcurl_only_http(const struct client_libcurl *lib, CURL *easy)
+void client_libcurl_prepare(const struct client_libcurl *lib, CURL *easy, const char *url, const char *cacert)
 {
+	lib->setopt(easy, CURLOPT_URL, url);
 	lib->setopt(easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+	lib->setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	lib->setopt(easy, CURLOPT_NOSIGNAL, 1L);
+	if (cacert != NULL)
+		lib->setopt(easy, CURLOPT_CAINFO, cacert);
 }
 
 bool client_libcurl_blames_certificate(CURLcode code)

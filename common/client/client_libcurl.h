@@ -46,8 +46,8 @@ struct client_libcurl {
  * only the first call of a process is slow.
  */
 bool client_libcurl_load(struct client_libcurl *lib);
-/* Let easy speak HTTP and HTTPS alone. */
-void client_libcurl_only_http(const struct client_libcurl *lib, CURL *easy);
+/* What every request needs: HTTP/1.1 or HTTPS alone, and no signals.  cacert: NULL for the system's authorities. */
+void client_libcurl_prepare(const struct client_libcurl *lib, CURL *easy, const char *url, const char *cacert);
 bool client_libcurl_blames_certificate(CURLcode code);
 
 #endif

@@ -371,11 +371,8 @@ static void configure_curl(struct s3_http *h, const struct s3_http_request *r, s
 	CURL *c = h->curl;
 
 	h->lib.reset(c);
-	h->lib.setopt(c, CURLOPT_URL, url);
 	h->lib.setopt(c, CURLOPT_PATH_AS_IS, 1L);
-	client_libcurl_only_http(&h->lib, c);
-	h->lib.setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-	h->lib.setopt(c, CURLOPT_NOSIGNAL, 1L);
+	client_libcurl_prepare(&h->lib, c, url, h->cacert);
 	h->lib.setopt(c, CURLOPT_HTTPHEADER, headers);
 	h->lib.setopt(c, CURLOPT_ERRORBUFFER, h->curl_error);
 	h->lib.setopt(c, CURLOPT_HEADERFUNCTION, client_headers_add);
@@ -385,8 +382,6 @@ static void configure_curl(struct s3_http *h, const struct s3_http_request *r, s
 	h->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)MIN(MAX(h->retry_ms, CONNECT_MS_MIN), CONNECT_MS_MAX));
 	h->lib.setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	h->lib.setopt(c, CURLOPT_LOW_SPEED_TIME, (long)(silence_s < SILENCE_S_MAX ? silence_s : SILENCE_S_MAX));
-	if (h->cacert != NULL)
-		h->lib.setopt(c, CURLOPT_CAINFO, h->cacert);
 	if (h->bytes_per_s > 0) {
 		h->lib.setopt(c, CURLOPT_MAX_SEND_SPEED_LARGE, (curl_off_t)h->bytes_per_s);
 		h->lib.setopt(c, CURLOPT_MAX_RECV_SPEED_LARGE, (curl_off_t)h->bytes_per_s);

@@ -86,17 +86,13 @@ static enum repo_result send_request(struct fetch *a, struct request r)
 
 	buf_clear(&a->answer);
 	if (c != NULL) {
-		a->lib.setopt(c, CURLOPT_URL, r.url);
-		client_libcurl_only_http(&a->lib, c);
-		a->lib.setopt(c, CURLOPT_NOSIGNAL, 1L);
+		client_libcurl_prepare(&a->lib, c, r.url, a->o->cacert);
 		a->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
 		a->lib.setopt(c, CURLOPT_TIMEOUT_MS, (long)ANSWER_MS);
 		a->lib.setopt(c, CURLOPT_HTTPHEADER, headers);
 		a->lib.setopt(c, CURLOPT_WRITEFUNCTION, on_body);
 		a->lib.setopt(c, CURLOPT_WRITEDATA, &a->answer);
 		a->lib.setopt(c, CURLOPT_CUSTOMREQUEST, r.method);
-		if (a->o->cacert != NULL)
-			a->lib.setopt(c, CURLOPT_CAINFO, a->o->cacert);
 		if (strcmp(r.method, "GET") != 0)
 			a->lib.setopt(c, CURLOPT_POSTFIELDS, r.form != NULL ? r.form : "");
 		if (r.form == NULL)
