@@ -22,7 +22,7 @@
 #define OP_TX_ROUNDS_MAX 8      /* rounds of reading, or of preparing with a later timestamp */
 #define OP_TX_WINDOW_S 600      /* how long a repeated token gets the outcome of its transaction */
 #define OP_TX_STALE_US 3000000u /* a pending row older than this is taken to have a dead coordinator */
-#define OP_TX_TOKEN_MAX 36      /* characters; keys of rows without a token are longer */
+#define OP_TX_TOKEN_MAX 36      /* characters, as api_validate.c allows; keys of rows without a token are longer */
 #define OP_TX_HASH_N 32
 
 /* The operations, for the table in api_ops.c; api_op.h has their contracts. */

@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "os/entropy.h"
 
-#define RANDOM_KEY_N 20 /* bytes; in hexadecimal longer than any token */
+#define RANDOM_KEY_N 20 /* bytes */
 
 const uint16_t op_tx_write_members[] = {
 	API_TRANSACT_ITEMS | API_REQUIRED,
@@ -254,6 +254,7 @@ static void start_tx(struct op_tx *tx)
 	const struct api_value *token = &tx->q->m[API_CLIENT_REQUEST_TOKEN];
 	uint8_t random[RANDOM_KEY_N];
 
+	_Static_assert(2 * RANDOM_KEY_N > OP_TX_TOKEN_MAX, "no token may equal a random key, which is hexadecimal");
 	if (!op_tx_admit(tx, THROTTLE_WRITE))
 		return;
 	buf_clear(&tx->ledger.pk);
