@@ -1,6 +1,7 @@
 /*
  * bench_http: reads one HTTP/1.1 answer from the bytes that have come so far.  It knows as little of HTTP as a load
- * generator needs, and refuses an answer that it does not understand.
+ * generator needs, and refuses an answer that it does not understand.  llhttp would need a fifth more
+ * instructions for an answer of the router (2,750 for 2,290), on cores that the generator may share with the cluster.
  * Does not: I/O; content codings; answers that end where the connection does.
  */
 #ifndef DDB_BENCH_BENCH_HTTP_H
