@@ -228,6 +228,11 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 	return a;
 }
 
+void core_set_options(struct aa *a, const struct core_options *options)
+{
+	a->options = *options;
+}
+
 void core_stop(struct aa *a, uint64_t now)
 {
 	a->now = now;

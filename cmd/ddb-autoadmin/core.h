@@ -23,6 +23,8 @@ void core_options_default(struct core_options *o); /* all but cluster, home and 
 
 /* Copies env and options, and dials the nodes, memds and gac. */
 struct aa *core_new(const struct core_env *env, const struct core_options *options, uint64_t now);
+/* Between any two calls.  Only the members that are live settings may differ from those of core_new. */
+void core_set_options(struct aa *a, const struct core_options *options);
 /* Refuse the changes that have not begun, so that their clients can ask another autoadmin.  core_free follows. */
 void core_stop(struct aa *a, uint64_t now);
 /* Between any two calls.  Sends nothing and hangs nothing up; the host forgets the peers and outstanding calls. */

@@ -245,6 +245,11 @@ struct host *host_new(struct daemon *d, const char *addr, const struct core_opti
 	return h;
 }
 
+void host_set_options(struct host *h, const struct core_options *options)
+{
+	core_set_options(h->core, options);
+}
+
 void host_stop(struct host *h)
 {
 	if (h == NULL)

@@ -81,7 +81,7 @@ static void read_options(int argc, char **argv)
 {
 	char *end = NULL;
 
-	opt_parse(&usage, argc, argv);
+	daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
 	if (!is_name(o.zone))
 		opt_fail(&usage, "--zone: \"%s\" must have 1 to 63 letters, digits, -, _ or .", o.zone);
 	if (!is_name(o.table))

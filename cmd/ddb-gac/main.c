@@ -54,7 +54,7 @@ int main(int argc, char **argv)
 	int code;
 
 	log_open("ddb-gac");
-	opt_parse(&usage, argc, argv);
+	daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
 	code = daemon_open(&d, "ddb-gac", NET_GAC, NULL);
 	if (code == 0)
 		code = serve();

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "os/file_watch.h"
 #include "base/wait.h"
+#include "daemon/daemon.h"
 #include "home/home.h"
 #include "calls/rpc_admin.h"
 #include "join/join_file.h"
@@ -114,6 +115,7 @@ void follow_run(const struct hostd *h)
 
 	for (; !home_has(h->home, JOIN_FILE_REMOVED); rest(&f)) {
 		metrics_add(&h->stats->rounds, 1);
+		daemon_reload(h->daemon, false);
 		if (has_file_changed(&f) || clock_ms() >= f.reopen_ms)
 			reopen(&f);
 		if (f.rpc == NULL || f.cluster.hosts_n == 0)

@@ -56,20 +56,22 @@ static int run(struct hostd *h, const struct cluster *c)
 
 int main(int argc, char **argv)
 {
-	static const enum log_level levels[] = { LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
 	struct cluster c = { 0 };
-	struct hostd h = { 0 };
+	struct hostd h = { .daemon = &d };
 	int code;
 
 	log_open("ddb-hostd");
-	opt_parse(&usage, argc, argv);
-	log_limit(levels[d.log_level]);
+	daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
 	umask(077);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
 	code = home_open(d.home_wanted, &h.home, &c);
+	if (code == 0 && !settings_state_open(&d.settings, h.home))
+		code = DDB_EXIT_USAGE;
+	daemon_limit_log(&d);
 	if (code == 0)
 		code = run(&h, &c);
+	settings_state_fini(&d.settings);
 	cluster_fini(&c);
 	free(h.home);
 	return code;

@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/home.h"
+#include "daemon/daemon.h"
 #include "daemon/host_watch.h"
 #include "follow.h"
 #include "join/join_file.h"
@@ -132,7 +133,11 @@ static void on_ready(uv_poll_t *p, int status, int events)
 	struct signalfd_siginfo signal;
 
 	(void)status, (void)events;
-	if (p == &s->on_life || (read(s->signals, &signal, sizeof signal) > 0 && signal.ssi_signo != SIGCHLD)) {
+	if (read(s->signals, &signal, sizeof signal) <= 0)
+		signal.ssi_signo = 0;
+	if (signal.ssi_signo == SIGHUP)
+		daemon_reload(s->h->daemon, true);
+	if (p == &s->on_life || signal.ssi_signo == SIGTERM || signal.ssi_signo == SIGINT) {
 		s->code = DDB_EXIT_DONE;
 		uv_stop(&s->loop);
 		return;
@@ -157,7 +162,10 @@ static bool watch(struct server *s, uv_poll_t *p, int fd)
 
 static void on_second(uv_timer_t *t)
 {
-	stats_second(t->data);
+	const struct server *s = t->data;
+
+	stats_second(s->h->stats);
+	daemon_reload(s->h->daemon, false);
 }
 
 static void close_handle(uv_handle_t *handle, void *arg)
@@ -177,8 +185,9 @@ static int loop(struct server *s, const struct cluster *c, int ready_fd, int lif
 	}
 	net = host_watch_answer(&s->loop, s->h->home, c, CLUSTER_HOSTD);
 	net_on_metrics(net, stats_print, s->h->stats);
+	net_on_common_metrics(net, daemon_print_settings, s->h->daemon);
 	uv_timer_init(&s->loop, &s->second);
-	s->second.data = s->h->stats;
+	s->second.data = s;
 	uv_timer_start(&s->second, on_second, 1000, 1000);
 	s->code = DDB_EXIT_USAGE;
 	if (watch(s, &s->on_listener, s->listener) && watch(s, &s->on_signals, s->signals) &&
@@ -202,6 +211,7 @@ static int open_signals(void)
 	sigemptyset(&set);
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGHUP);
 	sigaddset(&set, SIGCHLD);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	fd = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);

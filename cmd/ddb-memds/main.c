@@ -61,7 +61,7 @@ int main(int argc, char **argv)
 	int code;
 
 	log_open("ddb-memds");
-	opt_parse(&usage, argc, argv);
+	daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
 	code = daemon_open(&d, "ddb-memds", NET_MEMDS, NULL);
 	if (code == 0) {
 		memds_init(&memds, d.net);

@@ -23,39 +23,12 @@ static struct daemon d = DAEMON_INIT;
 static const char *name, *rows, *check, *kernel;
 static bool first_life;
 static struct node_options node;
-static uint64_t lease_ms, heartbeat_ms, election_ms, ttl_pass_ms, lock_ms, ahead_ms; /* as in node, in milliseconds */
-static uint64_t trim_bytes, segment_bytes;                                           /* 0: not given */
-static uint64_t check_rate, memory_bytes;
+static uint64_t check_rate;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
 	OPT_STR(0, "node", "NAME", "this node's name in the cluster file", &name),
 	OPT_FLAG(0, "first-life", "first start of a cluster: take the incarnation from the cluster file", &first_life),
-	OPT_MS(0, "lease", "TIME", "length of a leader's lease", &lease_ms, 50, 60000),
-	OPT_MS(0, "heartbeat", "TIME", "how often leases are renewed", &heartbeat_ms, 10, 20000),
-	OPT_MS(0, "election", "TIME", "election timeout", &election_ms, 10, 60000),
-	OPT_SIZE(0, "collect", "BYTES", "trim the log when it is longer than this", &trim_bytes, 1u << 20, 1ull << 40),
-	OPT_SIZE(0, "watermark", "BYTES", "keep log for a lagging replica up to this size; then it gets a snapshot",
-	         &node.replica.watermark_bytes, 1u << 20, 1ull << 40),
-	OPT_SIZE(0, "keep-unarchived", "BYTES", "keep log for the archive up to this size; then it has a gap",
-	         &node.replica.archive_bytes, 1u << 20, 1ull << 40),
-	OPT_SIZE(0, "stream-bytes", "BYTES", "space for the change logs of all streams on this node",
-	         &node.replica.stream_bytes, 1u << 20, 1ull << 50),
-	OPT_MS(0, "lock", "TIME", "ask the ledger about transaction locks older than this", &lock_ms, 10, 600000),
-	OPT_SIZE(0, "segment", "BYTES", "size of a WAL segment", &segment_bytes, SEGMENT_BYTES_MIN,
-	         WAL_SEGMENT_BYTES_MAX),
-	OPT_MS(0, "sweep", "TIME", "search a partition for expired items and tombstones at most this often",
-	       &ttl_pass_ms, 10, 86400000),
-	OPT_MS(0, "ahead", "TIME", "a write of another region waits while it is further ahead of the clock", &ahead_ms,
-	       10, 3600000),
-	OPT_SIZE(0, "collection-size", "BYTES", "size limit of an item collection in a table with local indexes",
-	         &node.service.collection_bytes, 1024, 1ull << 50),
-	OPT_SIZE(0, "memory", "BYTES",
-	         "memory for filters, indexes and cached blocks; default: an eighth of the host's", &memory_bytes,
-	         64u << 10, 1ull << 50),
-	OPT_SIZE(0, "vector-memory", "BYTES",
-	         "memory for the vectors of searched indexes; default: an eighth of the host's",
-	         &node.service.vector_bytes, 0, 1ull << 50),
 	OPT_STR(0, "vector-kernel", "NAME", "search vectors with avx2, neon or plain; default: the fastest", &kernel),
 	OPT_STR(0, "rows", "PATH", "print the rows of a stopped node's store or log, or of one run, and exit", &rows),
 	OPT_STR(0, "check", "PATH", "verify the checksums of a store or of one run, and exit", &check),
@@ -69,8 +42,14 @@ static const struct opt_usage usage = {
 	.opts = opts,
 };
 
-static uint64_t default_vector_bytes(uint64_t bytes)
+static uint64_t default_memory_bytes(void)
 {
+	return resources_available("").memory_bytes / MEMORY_PART;
+}
+
+static uint64_t default_vector_bytes(void)
+{
+	uint64_t bytes = default_memory_bytes();
 	const char *wanted = getenv("DDB_VECTOR_MEMORY");
 
 	if (wanted != NULL && *wanted != '\0' && !opt_size(wanted, &bytes))
@@ -78,22 +57,32 @@ static uint64_t default_vector_bytes(uint64_t bytes)
 	return bytes;
 }
 
-static void set_defaults(void)
+static uint64_t setting(enum setting id)
 {
-	node_options_default(&node);
-	memory_bytes = resources_available("").memory_bytes / MEMORY_PART;
-	node.service.vector_bytes = default_vector_bytes(memory_bytes);
-	lease_ms = node.replica.lease_us / 1000;
-	heartbeat_ms = node.replica.heartbeat_us / 1000;
-	election_ms = node.replica.election_us / 1000;
-	ttl_pass_ms = node.service.ttl_pass_us / 1000;
-	lock_ms = node.service.lock_us / 1000;
-	ahead_ms = node.service.ahead_us_max / 1000;
+	return settings_state_number(&d.settings, id);
+}
+
+static void read_settings(struct host_options *o)
+{
+	o->memory_bytes = setting(SETTING_MEMORY) != 0 ? setting(SETTING_MEMORY) : default_memory_bytes();
+	if (settings_state_text(&d.settings, SETTING_VECTOR_MEMORY) != NULL)
+		o->node.service.vector_bytes = setting(SETTING_VECTOR_MEMORY);
+	o->node.replica.lease_us = setting(SETTING_LEASE) * 1000;
+	o->node.replica.heartbeat_us = setting(SETTING_HEARTBEAT) * 1000;
+	o->node.replica.election_us = setting(SETTING_ELECTION) * 1000;
+	o->node.replica.watermark_bytes = setting(SETTING_WATERMARK);
+	o->node.replica.archive_bytes = setting(SETTING_KEEP_UNARCHIVED);
+	o->node.replica.stream_bytes = setting(SETTING_STREAM_BYTES);
+	o->node.service.ttl_pass_us = setting(SETTING_SWEEP) * 1000;
+	o->node.service.lock_us = setting(SETTING_LOCK) * 1000;
+	o->node.service.ahead_us_max = setting(SETTING_AHEAD) * 1000;
+	o->node.service.collection_bytes = setting(SETTING_COLLECTION_SIZE);
 }
 
 /* In memory the log competes with the tables for room. */
 static void choose_log_sizes(struct host_options *o)
 {
+	uint64_t segment_bytes = setting(SETTING_SEGMENT), trim_bytes = setting(SETTING_COLLECT); /* 0: not given */
 	bool in_memory = !file_is_syncing();
 
 	o->first_segment_bytes = SEGMENT_BYTES_MIN;
@@ -116,18 +105,13 @@ static int retire(struct identity *id, enum msg_standing why)
 
 static int serve(const struct cluster_node *self, struct identity *id)
 {
-	struct host_options o = { .node = node, .memory_bytes = memory_bytes };
+	struct host_options o = { .node = node };
 	enum msg_standing retired;
 	struct host *h;
 	int code;
 
 	choose_log_sizes(&o);
-	o.node.replica.lease_us = lease_ms * 1000;
-	o.node.replica.heartbeat_us = heartbeat_ms * 1000;
-	o.node.replica.election_us = election_ms * 1000;
-	o.node.service.ttl_pass_us = ttl_pass_ms * 1000;
-	o.node.service.lock_us = lock_ms * 1000;
-	o.node.service.ahead_us_max = ahead_ms * 1000;
+	read_settings(&o);
 	h = host_new(&d, self, id, &o, &code);
 	if (h == NULL)
 		return code;
@@ -148,16 +132,15 @@ int main(int argc, char **argv)
 
 	mem_keep((size_t)128 << 20); /* batches of entries */
 	log_open("ddb-node");
-	set_defaults();
-	opt_parse(&usage, argc, argv);
+	node_options_default(&node);
+	node.service.vector_bytes = default_vector_bytes();
+	daemon_parse(&d, SETTING_BY_NODE, &usage, argc, argv);
 	if (rows != NULL)
 		return show_rows(rows);
 	if (check != NULL)
 		return check_files(check, check_rate);
 	if (name == NULL)
 		opt_fail(&usage, "--node is missing");
-	if (segment_bytes % WAL_SEGMENT_BLOCK != 0)
-		opt_fail(&usage, "--segment must be a multiple of 4K");
 	node.service.vector_kernel = vector_kernel_find(kernel);
 	if (node.service.vector_kernel == NULL)
 		opt_fail(&usage,

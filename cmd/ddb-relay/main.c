@@ -16,16 +16,10 @@ static const struct opt_command commands[] = {
 
 static struct daemon d = DAEMON_INIT;
 static struct relay_options options;
-static uint64_t page_bytes;
 static bool no_throttle;
 
 static const struct opt opts[] = {
 	DAEMON_OPTS(d),
-	OPT_MS(0, "poll", "TIME", "how often an idle partition of a peer is asked for changes (250ms)",
-	       &options.poll_ms, 10, 60000),
-	OPT_MS(0, "horizon", "TIME", "how often the partitions learn which tombstones may go (5m)", &options.horizon_ms,
-	       100, 86400000),
-	OPT_SIZE(0, "page", "SIZE", "changes in one request to a peer (256K)", &page_bytes, 1024, 1 << 20),
 	OPT_FLAG(0, "no-throttle", "do not report the capacity of replicated writes to ddb-gac", &no_throttle),
 	OPT_END,
 };
@@ -43,10 +37,11 @@ static int serve(int argc, char **argv)
 
 	log_open("ddb-relay");
 	relay_options_default(&options);
-	page_bytes = options.page_bytes;
-	opt_parse(&usage, argc, argv);
-	options.page_bytes = (uint32_t)page_bytes;
+	daemon_parse(&d, SETTING_BY_RELAY, &usage, argc, argv);
 	code = daemon_open(&d, "ddb-relay", NET_TOOL, NULL);
+	options.poll_ms = settings_state_number(&d.settings, SETTING_RELAY_POLL);
+	options.horizon_ms = settings_state_number(&d.settings, SETTING_HORIZON);
+	options.page_bytes = (uint32_t)settings_state_number(&d.settings, SETTING_RELAY_PAGE);
 	if (code == 0 && (h = host_open(&d, &options, !no_throttle)) == NULL)
 		code = DDB_EXIT_USAGE;
 	if (code == 0) {

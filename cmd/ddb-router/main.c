@@ -35,18 +35,12 @@
 
 #define RELOAD_MS 2000 /* interval for reloading the credentials and expiring idle stream tails */
 #define FORWARD_DRAIN_MS (DAEMON_DRAIN_MS_MAX - 2000) /* how long a drain waits for peers */
-#define CLIENT_MEMORY_MIN ((uint64_t)64 << 20)        /* the largest answer must fit above HTTP_BUDGET_BATCHES */
-#define CLIENT_MEMORY_MAX (SIZE_MAX / 2)
 
 static struct daemon d = DAEMON_INIT;
 static struct router router;
 static const char *where = "127.0.0.1:8000", *port_file, *credentials, *region;
 static const char *tls_where, *tls_cert, *tls_key, *tls_password;
-static uint64_t connections = HTTP_CONNECTIONS_DEFAULT, inflight = API_INFLIGHT_DEFAULT, ttl_change_ms = 3600000,
-		drain_wait_ms;
-static uint64_t number = 1, share_fd = DAEMON_FD_NONE, access_stale_ms = PRINCIPALS_FEED_STALE_MS;
-static uint64_t answer_memory = HTTP_BUDGET_ANSWERS_DEFAULT, request_memory = HTTP_BUDGET_REQUESTS_DEFAULT;
-
+static uint64_t number = 1, share_fd = DAEMON_FD_NONE;
 static bool no_throttle, shared_db;
 
 static const struct opt opts[] = {
@@ -59,24 +53,10 @@ static const struct opt opts[] = {
 	ORIGIN_CHECK_LOCAL_OPTS(router.origin_check),
 	OPT_FLAG(0, "shared-db", "in a home that isolates, give all keys and regions the same tables", &shared_db),
 	OPT_FLAG(0, "no-throttle", "do not enforce the throughput limits of tables", &no_throttle),
-	OPT_FLAG(0, "audit-all", "put every request into the audit log, also those for items", &router.audit_all),
-	THROUGHPUT_LIMITS_OPTS(router.limits),
 	OPT_STR(0, "tls-listen", "HOST:PORT", "serve HTTPS there, and plain HTTP at --listen", &tls_where),
 	OPT_STR(0, "tls-cert", "FILE", "certificate chain, PEM", &tls_cert),
 	OPT_STR(0, "tls-key", "FILE", "private key of the certificate, PEM", &tls_key),
 	OPT_STR(0, "tls-password", "FILE", "password of the private key, in the first line", &tls_password),
-	OPT_U64(0, "connections", "N", "maximum number of client connections (4096)", &connections, 1, 1 << 20),
-	OPT_U64(0, "inflight", "N", "maximum number of requests in progress (8192)", &inflight, 1, 1 << 20),
-	OPT_SIZE(0, "answer-memory", "SIZE", "memory for answers that clients have not read yet (256M)", &answer_memory,
-	         CLIENT_MEMORY_MIN, CLIENT_MEMORY_MAX),
-	OPT_SIZE(0, "request-memory", "SIZE", "memory for the bodies of requests (512M)", &request_memory,
-	         CLIENT_MEMORY_MIN, CLIENT_MEMORY_MAX),
-	OPT_MS(0, "drain-wait", "TIME", "after SIGTERM, keep serving this long while GET /ready fails (0)",
-	       &drain_wait_ms, 0, 30000),
-	OPT_MS(0, "ttl-change", "TIME", "minimum time between changes of a table's time to live (1h)", &ttl_change_ms,
-	       0, 86400000),
-	OPT_MS(0, "access-stale", "TIME", "how long users' keys still work while no autoadmin answers (1h)",
-	       &access_stale_ms, PRINCIPALS_FEED_STALE_MS_MIN, (uint64_t)365 * 86400000),
 	OPT_U64(0, "number", "N", "which of this host's routers this is (1)", &number, 1, PORT_SHARE_ROUTERS_MAX),
 	OPT_U64(0, "share-fd", "FD", "do not listen; `ddb up` passes connections over this descriptor", &share_fd, 0,
 	        1 << 20),
@@ -97,18 +77,25 @@ static struct forward *forward;
 static struct ready *ready;
 static struct principals_feed *feed;
 static uv_check_t input_read;
-static uv_signal_t hup;
 static uv_timer_t tick, linger;
 
-static void reload(void)
+static uint64_t setting(enum setting id)
 {
-	api_reload(router.api);
+	return settings_state_number(&d.settings, id);
+}
+
+static void on_settings(void *arg)
+{
+	(void)arg;
+	router.audit_all = setting(SETTING_AUDIT_ALL) != 0;
+	router.ttl_change_ms = setting(SETTING_TTL_CHANGE);
+	router.limits = settings_state_limits(&d.settings);
 }
 
 static void on_tick(uv_timer_t *t)
 {
 	(void)t;
-	reload();
+	api_reload(router.api);
 	audit_tick(router.audit);
 	full_tick(&full, clock_ms());
 	trace_tick(&router);
@@ -118,11 +105,10 @@ static void on_tick(uv_timer_t *t)
 	op_stream_tails_tick(router.tails, clock_ms());
 }
 
-static void on_hup(uv_signal_t *s, int signum)
+static void on_hup(void *arg)
 {
-	(void)s;
-	(void)signum;
-	reload();
+	(void)arg;
+	api_reload(router.api);
 	listen_reload(&servers);
 }
 
@@ -186,7 +172,6 @@ static void give_up_peers(uv_timer_t *t)
 static void stop_serving(uv_timer_t *t)
 {
 	uv_timer_start(t, give_up_peers, FORWARD_DRAIN_MS, 0);
-	uv_close((uv_handle_t *)&hup, NULL);
 	uv_close((uv_handle_t *)&tick, NULL);
 	throttle_stop(router.throttle);
 	inject_stop(router.inject);
@@ -205,6 +190,8 @@ static void on_all_passed(void)
  */
 static void drain(void *arg)
 {
+	uint64_t drain_wait_ms = setting(SETTING_DRAIN_WAIT);
+
 	(void)arg;
 	if (share.board != NULL && !atomic_load(&share.board->stopping)) {
 		share_leave(&share, on_all_passed);
@@ -244,7 +231,7 @@ static bool open_api(void)
 {
 	struct api_options o = { .ops = &api_ops,
 		                 .credentials = in_home(credentials, "credentials"),
-		                 .inflight_max = (unsigned)inflight,
+		                 .inflight_max = (unsigned)setting(SETTING_INFLIGHT),
 		                 .ready = on_ready,
 		                 .sts = sts_answer,
 		                 .forward = on_forward,
@@ -260,8 +247,8 @@ static bool open_api(void)
 static void open_budget(void)
 {
 	http_budget_init(&budget);
-	budget.answers_max = answer_memory;
-	budget.requests_max = request_memory;
+	budget.answers_max = setting(SETTING_ANSWER_MEMORY);
+	budget.requests_max = setting(SETTING_REQUEST_MEMORY);
 	budget.assembling = &router.held_bytes;
 	router.budget = budget_new(&d.loop, &budget);
 	router.readers = op_stream_queue_new(&d.loop, &budget);
@@ -276,7 +263,7 @@ static bool open_server(void)
 		                    .tls_cert = tls_cert,
 		                    .tls_key = tls_key,
 		                    .tls_password = tls_password,
-		                    .connections = (unsigned)connections,
+		                    .connections = (unsigned)setting(SETTING_CONNECTIONS),
 		                    .budget = &budget,
 		                    .guard = &router.origin_check,
 		                    .pass = share.board != NULL ? share_pass : NULL,
@@ -323,7 +310,7 @@ static int serve(void)
 	router.account = cluster_account(&d.cluster);
 	router.sharing = !d.cluster.isolated ? ROUTER_SHARED : shared_db ? ROUTER_ONE_NAMESPACE : ROUTER_ISOLATED;
 	router.peers = &cluster_file.now;
-	router.ttl_change_ms = ttl_change_ms;
+	daemon_on_settings(&d, on_settings, NULL);
 	router.audit = audit_open(d.home);
 	route_init(&router);
 	open_budget();
@@ -337,7 +324,7 @@ static int serve(void)
 	if (!cluster_watch_open(&cluster_file, &d.loop, d.home, follow_peers, NULL) || !open_server())
 		return DDB_EXIT_IO;
 	feed = principals_feed_open(&(struct principals_feed_options){
-		.router = &router, .daemon = &d, .stale_ms = access_stale_ms, .reports = number == 1 });
+		.router = &router, .daemon = &d, .stale_ms = setting(SETTING_ACCESS_STALE), .reports = number == 1 });
 	forward = forward_new(&router, d.home);
 	follow_peers(NULL);
 	if (d.cluster.gac.n > 0 && !no_throttle && !router.origin_check.any_key)
@@ -352,8 +339,7 @@ static int serve(void)
 	listen_control(&d, &router, (unsigned)number);
 	if (share.board != NULL)
 		share_start(&share, &d.loop, &servers);
-	uv_signal_init(&d.loop, &hup);
-	uv_signal_start(&hup, on_hup, SIGHUP);
+	daemon_on_hup(&d, on_hup, NULL);
 	uv_timer_init(&d.loop, &linger);
 	uv_timer_init(&d.loop, &tick);
 	uv_timer_start(&tick, on_tick, RELOAD_MS, RELOAD_MS);
@@ -386,7 +372,7 @@ int main(int argc, char **argv)
 
 	mem_keep((size_t)32 << 20); /* keep freed memory for large answers */
 	log_open("ddb-router");
-	opt_parse(&usage, argc, argv);
+	daemon_parse(&d, SETTING_BY_ROUTER, &usage, argc, argv);
 	if ((tls_cert == NULL) != (tls_key == NULL))
 		opt_fail(&usage, "--tls-cert and --tls-key must be given together");
 	if (tls_password != NULL && tls_key == NULL)

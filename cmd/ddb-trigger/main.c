@@ -78,7 +78,7 @@ int main(int argc, char **argv)
 
 	log_open("ddb-trigger");
 	reaper_start(argv);
-	i = opt_parse(&usage, argc, argv);
+	i = daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
 	daemon_limit_log(&d);
 	o.table = argv[i];
 	o.function.command = (const char *const *)&argv[i + 1];

@@ -66,8 +66,7 @@ static const struct unit *units_of(enum opt_type type)
 	return type == OPT_TYPE_MS ? units_ms : type == OPT_TYPE_SIZE ? units_size : units_none;
 }
 
-/* Print in the largest unit that leaves no remainder. */
-static void put_number(struct buf *out, enum opt_type type, uint64_t v)
+void opt_put_number(struct buf *out, enum opt_type type, uint64_t v)
 {
 	const struct unit *best = NULL;
 
@@ -93,6 +92,8 @@ static const struct opt *find(const struct opt *o, const char *name, size_t n, c
 		if (o->type == OPT_TYPE_TABLE) {
 			if ((f = find(o->to.table, name, n, letter)) != NULL)
 				return f;
+		} else if (o->type == OPT_TYPE_HEADING) {
+			continue;
 		} else if (name != NULL ? strlen(o->name) == n && memcmp(o->name, name, n) == 0 : o->letter == letter) {
 			return o;
 		}
@@ -107,7 +108,7 @@ static void find_near(const struct opt *o, const char *name, const char **best, 
 
 		if (o->type == OPT_TYPE_TABLE) {
 			find_near(o->to.table, name, best, best_d);
-		} else if (o->help != NULL && (d = text_distance(name, o->name)) < *best_d) {
+		} else if (o->name != NULL && o->help != NULL && (d = text_distance(name, o->name)) < *best_d) {
 			*best = o->name;
 			*best_d = d;
 		}
@@ -140,9 +141,9 @@ static int set_number(const struct opt *o, const char *value, struct buf *say)
 	        o->type == OPT_TYPE_MS     ? "time"
 	        : o->type == OPT_TYPE_SIZE ? "size"
 	                                   : "number");
-	put_number(say, o->type, o->min);
+	opt_put_number(say, o->type, o->min);
 	buf_str(say, " to ");
-	put_number(say, o->type, o->max);
+	opt_put_number(say, o->type, o->max);
 	return OPT_BAD;
 }
 
@@ -178,6 +179,7 @@ static int set(const struct opt *o, const char *value, struct buf *say)
 		return OPT_BAD;
 	case OPT_TYPE_END:
 	case OPT_TYPE_TABLE:
+	case OPT_TYPE_HEADING:
 		break;
 	}
 	assert(!"a row of an option table has no type");
@@ -327,7 +329,9 @@ static size_t rows(const struct opt *o, struct buf *out, size_t column)
 			column = rows(o->to.table, out, column);
 			continue;
 		}
-		if (o->help == NULL)
+		if (o->type == OPT_TYPE_HEADING && out != NULL)
+			buf_fmt(out, "\n%s:\n", o->help);
+		if (o->help == NULL || o->type == OPT_TYPE_HEADING)
 			continue;
 		left_of(o, left, sizeof left);
 		if (out != NULL)

@@ -51,6 +51,7 @@ enum opt_type {
 	OPT_TYPE_SIZE,
 	OPT_TYPE_CHOICE,
 	OPT_TYPE_TABLE,
+	OPT_TYPE_HEADING,
 };
 
 /* One row.  Write rows with the macros below: they check the target's type. */
@@ -90,6 +91,8 @@ struct opt {
 	{ OPT_TYPE_CHOICE, letter, name, arg, help, { .choice = target }, 0, 0, choices }
 /* All rows of another table, so that programs share some. */
 #define OPT_TABLE(more) { OPT_TYPE_TABLE, 0, NULL, NULL, NULL, { .table = more }, 0, 0, NULL }
+/* In --help, an empty line and this title precede the following rows. */
+#define OPT_HEADING(title) { OPT_TYPE_HEADING, 0, NULL, NULL, title, { NULL }, 0, 0, NULL }
 #define OPT_END { OPT_TYPE_END, 0, NULL, NULL, NULL, { NULL }, 0, 0, NULL }
 
 struct opt_usage {
@@ -124,6 +127,8 @@ void opt_fail(const struct opt_usage *u, const char *fmt, ...) /* says it as opt
 bool opt_u64(const char *s, uint64_t *v);
 bool opt_ms(const char *s, uint64_t *v);
 bool opt_size(const char *s, uint64_t *v);
+/* The reverse, in the largest unit that leaves no remainder. */
+void opt_put_number(struct buf *out, enum opt_type type, uint64_t v);
 
 /* Sub-commands.  A table is sorted by name (asserted) and ends with a NULL name. */
 struct opt_command {

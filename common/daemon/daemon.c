@@ -20,12 +20,11 @@
 #include "home/host_cert.h"
 #include "daemon/host_watch.h"
 #include "net/net_addr.h"
+#include "settings/settings_opts.h"
 
 #define CLOSING_TURNS_MAX 1000
 #define RENEWAL_MS 60000 /* between looks at the certificate; the wall clock may jump */
 #define RENEWAL_FAILED_MS 3600000
-
-const char *const daemon_log_levels[] = { "err", "warn", "info", "debug", NULL };
 
 static int find_home(struct daemon *d)
 {
@@ -111,6 +110,104 @@ static void on_life(uv_poll_t *p, int status, int events)
 	begin_drain(d, "the parent process has exited");
 }
 
+/* --- settings */
+
+int daemon_parse(struct daemon *d, enum setting_program program, const struct opt_usage *usage, int argc, char **argv)
+{
+	struct settings_opts *settings = settings_opts_new(program);
+	const struct opt opts[] = { OPT_TABLE(usage->opts), OPT_TABLE(settings_opts_all(settings)), OPT_END };
+	struct opt_usage all = *usage;
+	int first;
+
+	all.opts = opts;
+	first = opt_parse(&all, argc, argv);
+	d->settings.program = program;
+	settings_opts_take(settings, usage, &d->settings);
+	settings_state_inherit(&d->settings);
+	settings_opts_free(settings);
+	return first;
+}
+
+void daemon_limit_log(const struct daemon *d)
+{
+	log_limit((enum log_level)settings_state_number(&d->settings, SETTING_LOG_LEVEL));
+}
+
+void daemon_on_settings(struct daemon *d, void (*changed)(void *arg), void *arg)
+{
+	d->on_settings = changed;
+	d->settings_arg = arg;
+	changed(arg);
+}
+
+void daemon_on_hup(struct daemon *d, void (*reload)(void *arg), void *arg)
+{
+	d->on_hup = reload;
+	d->hup_arg = arg;
+}
+
+/* A program that rotates logs has renamed the file. */
+static void reopen_log(void)
+{
+	const char *path = getenv(DAEMON_ENV_LOG);
+	int fd = path != NULL ? open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600) : -1;
+
+	if (fd >= 0) {
+		dup2(fd, STDOUT_FILENO);
+		dup2(fd, STDERR_FILENO);
+		close(fd);
+	} else if (path != NULL) {
+		log_err("%s: %m", path);
+	}
+}
+
+/* Has another process that shares the log file made a new one? */
+static bool is_log_replaced(void)
+{
+	const char *path = getenv(DAEMON_ENV_LOG);
+	struct stat named, ours;
+
+	return path != NULL && stat(path, &named) == 0 && fstat(STDERR_FILENO, &ours) == 0 &&
+	       named.st_ino != ours.st_ino && access(path, W_OK) == 0;
+}
+
+void daemon_reload(struct daemon *d, bool after_hup)
+{
+	if (d->ended)
+		return;
+	if (after_hup || is_log_replaced())
+		reopen_log();
+	if (after_hup)
+		log_info("reloading: SIGHUP");
+	if (settings_state_refresh(&d->settings, after_hup)) {
+		daemon_limit_log(d);
+		if (d->on_settings != NULL)
+			d->on_settings(d->settings_arg);
+	}
+	if (after_hup && d->on_hup != NULL && !d->draining)
+		d->on_hup(d->hup_arg);
+}
+
+static void on_hup(uv_signal_t *s, int number)
+{
+	(void)number;
+	daemon_reload(s->data, true);
+}
+
+static void on_settings_timer(uv_timer_t *t)
+{
+	daemon_reload(t->data, false);
+}
+
+/* Whoever has changed a setting, and asks whether it is in force, need not wait for the timer. */
+void daemon_print_settings(void *daemon, struct buf *out)
+{
+	struct daemon *d = daemon;
+
+	daemon_reload(d, false);
+	settings_state_metrics(&d->settings, out);
+}
+
 static int watch(struct daemon *d)
 {
 	int fd = (int)d->life_fd;
@@ -119,6 +216,9 @@ static int watch(struct daemon *d)
 	uv_signal_init(&d->loop, &d->intr);
 	uv_timer_init(&d->loop, &d->patience);
 	uv_timer_init(&d->loop, &d->renewal);
+	uv_signal_init(&d->loop, &d->hup);
+	uv_timer_init(&d->loop, &d->settings_timer);
+	d->hup.data = d->settings_timer.data = d;
 	d->renewal.data = d->term.data = d->intr.data = d->patience.data = d->life.data = d;
 	uv_signal_start(&d->term, on_signal, SIGTERM);
 	uv_signal_start(&d->intr, on_signal, SIGINT);
@@ -208,13 +308,6 @@ static void follow_hosts(struct daemon *d)
 
 /* --- start and end */
 
-void daemon_limit_log(const struct daemon *d)
-{
-	static const enum log_level levels[] = { LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
-
-	log_limit(levels[d->log_level]);
-}
-
 static int open_process(const struct daemon *d, const char *program)
 {
 	log_open(program);
@@ -254,6 +347,9 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 		log_queue_open();
 	if (code == 0)
 		code = find_home(d);
+	if (code == 0 && !settings_state_open(&d->settings, d->home))
+		code = DDB_EXIT_USAGE;
+	daemon_limit_log(d);
 	if (code == 0)
 		code = open_loop(d);
 	if (code != 0)
@@ -263,6 +359,9 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 	id.tls = tls;
 	d->net = net_new(&d->loop, &id);
 	free(tls);
+	net_on_common_metrics(d->net, daemon_print_settings, d);
+	uv_signal_start(&d->hup, on_hup, SIGHUP);
+	uv_timer_start(&d->settings_timer, on_settings_timer, SETTINGS_STATE_POLL_MS, SETTINGS_STATE_POLL_MS);
 	follow_hosts(d);
 	if (role == NET_NODE || role == NET_ROUTER)
 		d->host_watch = host_watch_open(d, id.name);
@@ -304,6 +403,9 @@ void daemon_close(struct daemon *d)
 		host_watch_close(d->host_watch);
 		admission_close(&d->admission);
 		uv_close((uv_handle_t *)&d->renewal, NULL);
+		uv_close((uv_handle_t *)&d->settings_timer, NULL);
+		uv_close((uv_handle_t *)&d->hup, NULL);
+		signal(SIGHUP, SIG_IGN); /* libuv has restored the default */
 		uv_close((uv_handle_t *)&d->term, NULL);
 		uv_close((uv_handle_t *)&d->intr, NULL);
 		uv_close((uv_handle_t *)&d->patience, NULL);
@@ -318,6 +420,7 @@ void daemon_close(struct daemon *d)
 	d->net = NULL;
 	d->open = false;
 	cluster_fini(&d->cluster);
+	settings_state_fini(&d->settings);
 	free(d->home);
 	d->home = NULL;
 }

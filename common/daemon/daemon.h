@@ -4,7 +4,7 @@
  *	static struct daemon d = DAEMON_INIT;
  *	static const struct opt opts[] = { DAEMON_OPTS(d), ..., OPT_END };
  *	...
- *	opt_parse(&usage, argc, argv);
+ *	daemon_parse(&d, SETTING_BY_OTHER, &usage, argc, argv);
  *	code = daemon_open(&d, "ddb-memds", NET_MEMDS, NULL);      // cluster file, limits, signals, loop, net
  *	if (code == 0) {
  *		... net_listen(d.net, ...), whatever the program is ...
@@ -16,7 +16,8 @@
  *
  * SIGTERM, SIGINT, and the closing of what --life-fd names (a pipe that the parent holds) call drain once, from the
  * loop.  The program then finishes what it has begun and calls daemon_end; after DAEMON_DRAIN_MS_MAX, or at a second
- * signal, it is ended anyway.  SIGPIPE and SIGHUP are ignored.  DDB_HOME stands in for --home.  DDB_FAULT is armed.
+ * signal, it is ended anyway.  SIGPIPE is ignored.  DDB_HOME stands in for --home.  DDB_FAULT is armed.
+ * The daemon follows the settings of its home.  SIGHUP reads them at once, and reopens the supervisor's log file.
  * If the cluster file has lines `host`, the daemon follows it (admission.h), and renews the host's certificate.
  * On several hosts, nodes and routers watch their host (host_watch.h).
  * Does not: fork, change directory, write other files.
@@ -30,16 +31,18 @@
 #include "home/admission.h"
 #include "home/cluster.h"
 #include "net/net.h"
+#include "settings/settings_state.h"
 
 #define DAEMON_DRAIN_MS_MAX 10000
 #define DAEMON_FILES_MIN 128 /* the fewest descriptors with which a daemon starts */
 #define DAEMON_FD_NONE UINT64_MAX
+#define DAEMON_ENV_LOG "DDB_LOG_FILE" /* from the supervisor: the path of the file that is standard error */
 
 struct daemon {
 	/* options */
 	const char *home_wanted;
 	uint64_t ready_fd, life_fd;
-	int log_level; /* index: err, warn, info, debug */
+	struct settings_state settings; /* the stored ones from daemon_open on */
 	/* from daemon_open on */
 	char *home;             /* absolute */
 	struct cluster cluster; /* as it was at the start; see daemon_cluster */
@@ -50,17 +53,19 @@ struct daemon {
 	int code;
 	void (*drain)(void *arg);
 	void *arg;
-	uv_signal_t term, intr;
+	uv_signal_t term, intr, hup;
 	uv_poll_t life;
 	bool has_life;
-	uv_timer_t patience, renewal;
+	uv_timer_t patience, renewal, settings_timer;
 	struct admission admission;
 	struct host_watch *host_watch;
 	void (*follow)(void *arg);
 	void *follow_arg;
+	void (*on_settings)(void *arg), (*on_hup)(void *arg);
+	void *settings_arg, *hup_arg;
 };
 
-#define DAEMON_INIT { .ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE, .log_level = 2 }
+#define DAEMON_INIT { .ready_fd = DAEMON_FD_NONE, .life_fd = DAEMON_FD_NONE }
 
 /* clang-format off */
 #define DAEMON_OPTS(d) \
@@ -68,11 +73,11 @@ struct daemon {
 	DAEMON_ALONE_OPTS(d)
 #define DAEMON_ALONE_OPTS(d) \
 	OPT_U64(0, "ready-fd", "FD", "write a newline to this descriptor when ready", &(d).ready_fd, 0, 1 << 20), \
-	OPT_U64(0, "life-fd", "FD", "shut down when this descriptor closes", &(d).life_fd, 0, 1 << 20), \
-	OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug", &(d).log_level, daemon_log_levels)
+	OPT_U64(0, "life-fd", "FD", "shut down when this descriptor closes", &(d).life_fd, 0, 1 << 20)
 /* clang-format on */
 
-extern const char *const daemon_log_levels[];
+/* As opt_parse, with the settings of this program as further options. */
+int daemon_parse(struct daemon *d, enum setting_program program, const struct opt_usage *usage, int argc, char **argv);
 
 /*
  * Open the daemon.  Returns 0, or an exit code after logging why; call daemon_close in either case.
@@ -83,6 +88,12 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 /* The same for a program that belongs to no cluster: it has no home and no net, and keeps its umask. */
 int daemon_open_alone(struct daemon *d, const char *program);
 void daemon_limit_log(const struct daemon *d); /* apply --log-level to what is logged before the daemon is open */
+/* Call changed now, and from the loop whenever a live setting of the program has changed, until daemon_end. */
+void daemon_on_settings(struct daemon *d, void (*changed)(void *arg), void *arg);
+void daemon_on_hup(struct daemon *d, void (*reload)(void *arg), void *arg); /* until the shutdown begins */
+/* For a daemon with a loop of its own: follow d->settings, every SETTINGS_STATE_POLL_MS and after SIGHUP. */
+void daemon_reload(struct daemon *d, bool after_hup);
+void daemon_print_settings(void *daemon, struct buf *out); /* for its net_on_common_metrics */
 void daemon_ready(struct daemon *d);
 /* Runs the loop until daemon_end.  Returns the exit code given there. */
 int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg);

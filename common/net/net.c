@@ -220,6 +220,12 @@ void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out), vo
 	n->metrics_arg = arg;
 }
 
+void net_on_common_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg)
+{
+	n->common_metrics = print;
+	n->common_metrics_arg = arg;
+}
+
 /* The certificate may have been renewed since the last connection began. */
 static int64_t certificate_end(struct net *n)
 {

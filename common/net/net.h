@@ -61,6 +61,8 @@ void net_set_incarnation(struct net *n, uint32_t incarnation); /* for later hell
  * net_metrics appends only those of the connections.
  */
 void net_on_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg);
+/* The same for what all programs have in common, such as their settings. */
+void net_on_common_metrics(struct net *n, void (*print)(void *arg, struct buf *out), void *arg);
 void net_metrics(struct net *n, struct buf *out);
 
 void net_flush(struct net *n); /* send now what would leave at the end of the turn; not from a callback of n */

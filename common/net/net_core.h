@@ -205,6 +205,8 @@ struct net {
 	LIST_HEAD(, net_server) servers;
 	void (*metrics)(void *arg, struct buf *out);
 	void *metrics_arg;
+	void (*common_metrics)(void *arg, struct buf *out);
+	void *common_metrics_arg;
 	struct net_stream_totals totals;
 	size_t calls; /* outstanding */
 	uint64_t accepted, bad, lost, unsent, late, oversized, overflows, refused, silences;

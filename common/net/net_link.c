@@ -365,6 +365,8 @@ static void answer_metrics(struct net_conn *c, uint64_t rid)
 
 	if (n->metrics != NULL)
 		n->metrics(n->metrics_arg, &text);
+	if (n->common_metrics != NULL)
+		n->common_metrics(n->common_metrics_arg, &text);
 	net_metrics(n, &text);
 	metrics_print_process(&text);
 	b = net_link_begin(c, rid, MSG_metrics_text);

@@ -1,14 +1,12 @@
 /*
- * throughput_limits: the quotas that DescribeLimits returns, and the limits of a partition, as options.  Values are
- * capacity units a second; 0 means that the option is not given.  All processes of a cluster should get the same
- * values.
+ * throughput_limits: the quotas that DescribeLimits returns, and the limits of a partition.  They come from
+ * the cluster's settings.  Values are capacity units a second; 0 means that the setting has no value.
  */
 #ifndef COMMON_PROTO_THROUGHPUT_LIMITS_H
 #define COMMON_PROTO_THROUGHPUT_LIMITS_H
 
+#include <stdbool.h>
 #include <stdint.h>
-
-#include "base/opt.h"
 
 #define THROUGHPUT_LIMITS_MAX 1000000000000
 
@@ -26,19 +24,5 @@ static inline uint64_t throughput_limits_partition(const struct throughput_limit
 
 	return given > 0 ? given : write ? 1000 : 3000;
 }
-
-/* clang-format off */
-#define THROUGHPUT_LIMITS_OPTS(f) \
-	OPT_U64(0, "account-read-units", "N", "quota of provisioned read capacity units for all tables together", \
-	        &(f).account_read, 1, THROUGHPUT_LIMITS_MAX), \
-	OPT_U64(0, "account-write-units", "N", "the same for writes", &(f).account_write, 1, THROUGHPUT_LIMITS_MAX), \
-	OPT_U64(0, "table-read-units", "N", "quota of read capacity units for one table, provisioned or on demand", \
-	        &(f).table_read, 1, THROUGHPUT_LIMITS_MAX), \
-	OPT_U64(0, "table-write-units", "N", "the same for writes", &(f).table_write, 1, THROUGHPUT_LIMITS_MAX), \
-	OPT_U64(0, "partition-read-units", "N", "read capacity units of one partition of a provisioned table (3000)", \
-	        &(f).partition_read, 1, THROUGHPUT_LIMITS_MAX), \
-	OPT_U64(0, "partition-write-units", "N", "the same for writes (1000)", \
-	        &(f).partition_write, 1, THROUGHPUT_LIMITS_MAX)
-/* clang-format on */
 
 #endif

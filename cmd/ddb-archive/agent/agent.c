@@ -161,7 +161,6 @@ static int serve(struct agent *g, const struct archive_options *o)
 
 static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 {
-	static const enum log_level levels[] = { LOG_LEVEL_ERR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
 	struct archive_options o = *wanted;
 	int code;
 
@@ -169,7 +168,7 @@ static int open_and_serve(struct agent *g, const struct archive_options *wanted)
 	o.retry_ms = REPO_RETRY_MS;
 	item_build_init(&g->build);
 	code = archive_open(&g->a, &o);
-	log_limit(levels[g->d.log_level]); /* archive_open has set the level of a command */
+	daemon_limit_log(&g->d); /* archive_open has set the level of a command */
 	if (code == 0)
 		code = serve(g, &o);
 	if (g->jobs != NULL) {
@@ -190,10 +189,10 @@ int agent_run(const struct agent_options *o)
 	int code;
 
 	g->d = o->daemon;
-	g->repair_ms = o->repair_ms;
-	g->at_once = o->jobs;
-	g->max_bytes = o->max_bytes;
 	code = daemon_open(&g->d, "ddb-archive", NET_TOOL, NULL);
+	g->repair_ms = settings_state_number(&g->d.settings, SETTING_MEND_EVERY);
+	g->at_once = settings_state_number(&g->d.settings, SETTING_ARCHIVE_JOBS);
+	g->max_bytes = settings_state_number(&g->d.settings, SETTING_ARCHIVE_BYTES);
 	if (code == 0)
 		code = open_and_serve(g, &o->archive);
 	daemon_close(&g->d);

@@ -71,9 +71,6 @@
 struct agent_options {
 	struct daemon daemon; /* not yet opened */
 	struct archive_options archive;
-	uint64_t max_bytes; /* size limit of the archive; 0: none */
-	uint64_t jobs;      /* how many jobs of each queue run at once */
-	uint64_t repair_ms; /* interval between runs of `ddb-archive mend` */
 };
 
 /* Serve until the daemon is told to stop.  Returns an exit code. */

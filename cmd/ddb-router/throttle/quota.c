@@ -98,10 +98,10 @@ static struct limit *limit_of(struct quota *l, const struct quota_of *of, uint64
 		x->left = -1;
 		x->alone = true;
 		HASH_ADD(hh, l->all, key, sizeof x->key, x);
-	} else if (x->version < of->version) {
+	} else if (x->version < of->version || (x->version == of->version && x->units != of->units)) {
 		double times = (double)token_bucket_rate(of->units) / (double)token_bucket_rate(x->units);
 
-		/* Keep the same fraction of the new limit, until ddb-gac answers. */
+		/* A quota changes without a new version.  Keep the same fraction of it until ddb-gac answers. */
 		token_bucket_change(&x->bucket, (uint64_t)((double)x->bucket.rate * times), now_ms);
 		x->share = (uint64_t)((double)x->share * times);
 		x->version = of->version;

@@ -610,6 +610,7 @@ static void keep_for_host(const struct opt *all, struct opt *kept)
 int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, const char **home, const char **region)
 {
 	static const char *const replica_choices[] = { "1", "3", NULL };
+	static const char *const daemon_log_levels[] = { "err", "warn", "info", "debug", NULL };
 	const char *listen = NULL, *regions = NULL;
 	uint64_t port = UP_UNSET, routers = 0;
 	int replicas = -1, level = -1, first;
@@ -653,7 +654,18 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 		         &u->no_throttle),
 		OPT_FLAG(0, "throttle", "enforce provisioned capacity from now on, in a home of an earlier version",
 		         &u->throttle),
-		THROUGHPUT_LIMITS_OPTS(u->limits),
+		OPT_U64(0, "account-read-units", "N", "limit of capacity units", &u->limits.account_read, 1,
+		        THROUGHPUT_LIMITS_MAX),
+		OPT_U64(0, "account-write-units", "N", "limit of capacity units", &u->limits.account_write, 1,
+		        THROUGHPUT_LIMITS_MAX),
+		OPT_U64(0, "table-read-units", "N", "limit of capacity units", &u->limits.table_read, 1,
+		        THROUGHPUT_LIMITS_MAX),
+		OPT_U64(0, "table-write-units", "N", "limit of capacity units", &u->limits.table_write, 1,
+		        THROUGHPUT_LIMITS_MAX),
+		OPT_U64(0, "partition-read-units", "N", "limit of capacity units", &u->limits.partition_read, 1,
+		        THROUGHPUT_LIMITS_MAX),
+		OPT_U64(0, "partition-write-units", "N", "limit of capacity units", &u->limits.partition_write, 1,
+		        THROUGHPUT_LIMITS_MAX),
 		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u->wait_ms, 100, 86400000),
 		OPT_MS(0, "sweep", "TIME", "least time between two scans of a partition for expired items (10s)",
 		       &u->sweep_ms, 10, 86400000),

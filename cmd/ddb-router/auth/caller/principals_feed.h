@@ -11,9 +11,6 @@
 #include "daemon/daemon.h"
 #include "route/router.h"
 
-#define PRINCIPALS_FEED_STALE_MS 3600000
-#define PRINCIPALS_FEED_STALE_MS_MIN 2000
-
 struct principals_feed_options {
 	struct router *router; /* for its autoadmin, principals and cached tables, and the level in its cluster file */
 	struct daemon *daemon;
