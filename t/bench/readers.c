@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "t/unit/ddb-archive/import/import_fixture.h"
-#include "cmd/ddb-archive/repo/s3_xml.h"
+#include "aws/s3_xml.h"
 #include "cmd/ddb/data/core/data_input.h"
 #include "base/log.h"
 

@@ -1,5 +1,5 @@
 /* s3_xml: any bytes are XML or refused; parents end after what is in them, and no text is longer than it may be. */
-#include "cmd/ddb-archive/repo/s3_xml.h"
+#include "aws/s3_xml.h"
 
 #include <assert.h>
 #include <string.h>

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "aws/s3_xml.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "repo/repo_impl.h"
 #include "repo/s3_http.h"
 #include "repo/s3_versions.h"
-#include "repo/s3_xml.h"
 
 #define IDLE_PAGES_MAX 100 /* consecutive pages without a new name */
 

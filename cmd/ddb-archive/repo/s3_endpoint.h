@@ -1,7 +1,6 @@
 /*
  * s3_endpoint: resolves a bucket's server and region, and whether its name goes into the host name or the path.
  * Settings that the options leave open are resolved as AWS's tools do.
- * Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
  * Does not: use the network.
  */
 #ifndef ARCHIVE_REPO_S3_ENDPOINT_H
@@ -33,12 +32,5 @@ void s3_endpoint_fini(struct s3_endpoint *p);
  * unchanged.
  */
 bool s3_endpoint_change_region(struct s3_endpoint *p, const char *region);
-
-/*
- * The endpoint that the environment or the profile sets for the service "s3" or "sts", or NULL; the caller frees it.
- * An endpoint for all services is ignored if it is DynamoDB's: AWS_ENDPOINT_URL_DYNAMODB, or o->router.
- */
-char *s3_endpoint_configured(const struct repo_options *o, const char *service);
-char *s3_endpoint_of_aws(const char *service, const char *region); /* the caller frees it */
 
 #endif

@@ -8,15 +8,15 @@
 #include <sys/param.h>
 
 #include "aws/profile.h"
+#include "aws/s3_xml.h"
 #include "aws/sigv4.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/wait.h"
 #include "client/client_headers.h"
 #include "client/client_libcurl.h"
-#include "repo/s3_credentials.h"
+#include "provider/provider.h"
 #include "repo/s3_endpoint.h"
-#include "repo/s3_xml.h"
 
 #define RETRY_MS 30000
 #define PAUSE_MS 100 /* the longest pause after the first attempt; it doubles with each */
@@ -34,7 +34,7 @@ struct s3_http {
 	CURL *curl;
 	struct sigv4 *sigv4;
 	struct s3_endpoint endpoint;
-	struct s3_credentials *key;
+	struct provider *key;
 	char *cacert;
 	char *owner, *encryption, *kms_key;      /* NULL: the header is not sent */
 	uint64_t retry_ms, bytes_per_s, free_ms; /* free_ms: when the rate limit allows the next request */
@@ -63,7 +63,6 @@ static bool is_header_value(const char *s)
 struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, struct buf *why)
 {
 	struct s3_http *h = mem_new(sizeof *h);
-	struct repo_options found = *o;
 
 	if (!client_libcurl_load(&h->lib) || (h->curl = h->lib.init()) == NULL) {
 		buf_str(why, CLIENT_LIBCURL_ADVICE);
@@ -81,9 +80,15 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	h->encryption = copy_or_null(o->encryption);
 	h->kms_key = copy_or_null(o->kms_key);
 	h->sigv4 = sigv4_new();
-	found.region = h->endpoint.region;
-	found.cacert = h->cacert;
-	h->key = s3_credentials_new(&found);
+	h->key = provider_new(&(struct provider_opts){
+		.profile = o->profile,
+		.role = o->role,
+		.region = h->endpoint.region,
+		.cacert = h->cacert,
+		.router = o->router,
+		.session = "ddb-archive",
+		.opt_in = "the archive line of the cluster file says: role web-identity",
+	});
 	h->retry_ms = o->retry_ms != 0 ? o->retry_ms : RETRY_MS;
 	h->bytes_per_s = o->bytes_per_s;
 	buf_init(&h->error, ERROR_BYTES_MAX);
@@ -99,7 +104,7 @@ void s3_http_free(struct s3_http *h)
 		return;
 	h->lib.cleanup(h->curl);
 	sigv4_free(h->sigv4);
-	s3_credentials_free(h->key);
+	provider_free(h->key);
 	client_headers_fini(&h->head);
 	buf_fini(&h->error);
 	s3_endpoint_fini(&h->endpoint);
@@ -268,12 +273,12 @@ static int64_t clock_skew_s(struct s3_http *h)
 
 void s3_http_describe(struct s3_http *h, struct buf *out)
 {
-	const struct cred_key *key = s3_credentials_get(h->key, server_us(h));
+	const struct cred_key *key = provider_get(h->key, server_us(h));
 	const char *why;
 	int64_t ahead_s = client_headers_get(&h->head, "Date") != NULL ? clock_skew_s(h) + h->ahead_s : 0;
 
 	buf_fmt(out, "server %s%s, region %s\n", h->endpoint.server, h->endpoint.root, h->endpoint.region);
-	s3_credentials_error(h->key, &why);
+	provider_error(h->key, &why);
 	if (key == NULL)
 		buf_fmt(out, "no key: %s\n", why);
 	else
@@ -457,13 +462,13 @@ static enum next fail_without_credentials(struct s3_http *h, bool refused, enum 
 {
 	size_t n = refused ? strlen(h->why) : 0;
 	const char *why;
-	enum repo_result trouble = s3_credentials_error(h->key, &why);
+	enum provider_result trouble = provider_error(h->key, &why);
 
-	if (trouble == REPO_OK)
+	if (trouble == PROVIDER_OK)
 		return DONE;
 	snprintf(h->why + n, sizeof h->why - n, "%s%s", refused ? "; there is no new key: " : "", why);
-	*result = trouble;
-	return trouble == REPO_UNAVAILABLE ? AGAIN : DONE;
+	*result = trouble == PROVIDER_UNAVAILABLE ? REPO_UNAVAILABLE : REPO_REFUSED;
+	return trouble == PROVIDER_UNAVAILABLE ? AGAIN : DONE;
 }
 
 /* Try each remedy at most once.  Returns DONE or AGAIN. */
@@ -474,7 +479,7 @@ static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_r
 	size_t n = out->n;
 
 	for (;;) {
-		const struct cred_key *key = s3_credentials_get(h->key, server_us(h));
+		const struct cred_key *key = provider_get(h->key, server_us(h));
 		enum next next;
 
 		if (key == NULL)
@@ -486,7 +491,7 @@ static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_r
 		if (tried & 1u << next)
 			return DONE;
 		tried |= 1u << next;
-		if (next == AGAIN_WITH_A_NEW_KEY && !s3_credentials_renew(h->key, server_us(h)))
+		if (next == AGAIN_WITH_A_NEW_KEY && !provider_renew(h->key, server_us(h)))
 			return fail_without_credentials(h, true, result);
 	}
 }

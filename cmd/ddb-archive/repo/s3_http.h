@@ -3,7 +3,7 @@
  * A request is signed anew and retried, with exponential backoff and jitter, if it gets no response, a 5xx, 408, 409 or
  * 429, or a listing that is not XML.  A refusal is final except in three cases, each of which gets one immediate retry:
  *   - the response's Date shows that our clock is wrong;
- *   - newer credentials are available (s3_credentials.h);
+ *   - newer credentials are available (provider.h);
  *   - the response names another region (s3_endpoint.h).
  * Does not: follow a Location header, interpret 2xx responses.
  */

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "aws/s3_xml.h"
 #include "base/mem.h"
-#include "repo/s3_xml.h"
 
 #define PURGE_PAGES_MAX 100 /* for one key; the next run deletes the rest */
 

@@ -2,7 +2,8 @@
 #include "cmd/ddb-archive/repo/s3_endpoint.h"
 
 #include "base/mem.h"
-#include "s3_fixture.h"
+#include "aws_fixture.h"
+#include "provider/service_url.h"
 
 /* moved: the region that the server names, or NULL. */
 static void check_place(struct repo_options o, const char *bucket, const char *moved, const char *wanted)
@@ -67,7 +68,7 @@ TEST(the_clusters_own_endpoint_is_not_taken_for_s3)
 	check_place((struct repo_options){ .router = "http://127.0.0.1:8001" }, "abc", NULL, "http://abc.localhost:8000 us-east-1");
 	setenv("AWS_ENDPOINT_URL_DYNAMODB", "http://localhost:8000", 1);
 	check_place(AT(NULL), "abc", NULL, "https://abc.s3.us-east-1.amazonaws.com us-east-1");
-	CHECK(s3_endpoint_configured(&AT(NULL), "sts") == NULL);
+	CHECK(service_url_configured("sts", NULL, NULL) == NULL);
 	aws_end(&a);
 }
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "check.h"
-#include "cmd/ddb-archive/repo/s3_xml.h"
+#include "aws/s3_xml.h"
 #include "base/mem.h"
 
 static void add(void *arg, const char *parent, const char *name, const char *text)

@@ -1,6 +1,6 @@
-/* s3_fixture: a home directory with AWS's files, in an environment that has nothing else. */
-#ifndef T_S3_FIXTURE_H
-#define T_S3_FIXTURE_H
+/* aws_fixture: a home directory with AWS's files, in an environment that has nothing else. */
+#ifndef T_AWS_FIXTURE_H
+#define T_AWS_FIXTURE_H
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "repo/s3_process.h"
+#include "provider/provider_process.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -10,8 +10,8 @@
 #include "base/spawn.h"
 #include "base/text.h"
 
-enum repo_result s3_process_run(const char *profile, const char *command, uint64_t most_ms, struct s3_grant *out,
-                                char *error)
+enum provider_result provider_process_run(const char *profile, const char *command, uint64_t most_ms,
+                                          struct provider_grant *out, char *error)
 {
 	const struct spawn_opts how = {
 		.args = SPAWN_SHELL(command),
@@ -20,13 +20,13 @@ enum repo_result s3_process_run(const char *profile, const char *command, uint64
 		.own_group = true,
 	};
 	char *from = mem_fmt("credential_process of the profile %.100s", profile);
-	struct buf text = { .max = S3_GRANT_BYTES_MAX };
-	enum repo_result result = REPO_REFUSED;
+	struct buf text = { .max = PROVIDER_GRANT_BYTES_MAX };
+	enum provider_result result = PROVIDER_REFUSED;
 	int status = 0, failure = spawn_run(&how, most_ms, &text, &status) == 0 ? 0 : errno;
 
 	if (failure == ETIMEDOUT) {
 		snprintf(error, CRED_ERROR_MAX, "%s: the command timed out", from);
-		result = REPO_UNAVAILABLE;
+		result = PROVIDER_UNAVAILABLE;
 	} else if (failure == EFBIG) {
 		snprintf(error, CRED_ERROR_MAX, "%s: the command prints far more than a key", from);
 	} else if (failure != 0) {
@@ -35,8 +35,8 @@ enum repo_result s3_process_run(const char *profile, const char *command, uint64
 		snprintf(error, CRED_ERROR_MAX, "%s: the command ended with %s %d", from,
 		         WIFEXITED(status) ? "code" : "signal",
 		         WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
-	} else if (s3_grant_read(buf_view(&text), S3_GRANT_PROCESS, from, out, error)) {
-		result = REPO_OK;
+	} else if (provider_grant_read(buf_view(&text), PROVIDER_GRANT_PROCESS, from, out, error)) {
+		result = PROVIDER_OK;
 	}
 	text_forget(&text);
 	free(from);

@@ -1,4 +1,4 @@
-#include "repo/s3_xml.h"
+#include "aws/s3_xml.h"
 
 #include <expat.h>
 #include <limits.h>

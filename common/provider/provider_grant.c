@@ -1,13 +1,13 @@
-#include "repo/s3_grant.h"
+#include "provider/provider_grant.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "aws/s3_xml.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "json/json.h"
-#include "repo/s3_xml.h"
 
 enum field { ID, SECRET, TOKEN, EXPIRATION, VERSION, FIELDS };
 
@@ -65,15 +65,16 @@ static bool read_time(struct buf *text, uint64_t *us)
 	       timestamp_parse((const char *)text->p, 0, us);
 }
 
-bool s3_grant_read(struct bytes text, enum s3_grant_form form, const char *from, struct s3_grant *out, char *error)
+bool provider_grant_read(struct bytes text, enum provider_grant_form form, const char *from, struct provider_grant *out,
+                         char *error)
 {
 	struct buf field[FIELDS] = { { 0 } };
 	const char *wrong = NULL;
 
-	*out = (struct s3_grant){ .cred = NULL };
-	if (form == S3_GRANT_STS ? !s3_xml_read(text, on_value, field) : !read_json(text, field))
-		wrong = form == S3_GRANT_STS ? "the answer is not XML" : "the answer is not a JSON object";
-	else if (form == S3_GRANT_PROCESS && !bytes_is(buf_view(&field[VERSION]), "1"))
+	*out = (struct provider_grant){ .cred = NULL };
+	if (form == PROVIDER_GRANT_STS ? !s3_xml_read(text, on_value, field) : !read_json(text, field))
+		wrong = form == PROVIDER_GRANT_STS ? "the answer is not XML" : "the answer is not a JSON object";
+	else if (form == PROVIDER_GRANT_PROCESS && !bytes_is(buf_view(&field[VERSION]), "1"))
 		wrong = "the answer must have \"Version\": 1";
 	else if (field[ID].n == 0 || field[SECRET].n == 0)
 		wrong = "the answer has no AccessKeyId or no SecretAccessKey";

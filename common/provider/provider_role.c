@@ -1,4 +1,4 @@
-#include "repo/s3_role.h"
+#include "provider/provider_role.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -9,13 +9,13 @@
 #include <strings.h>
 
 #include "aws/profile.h"
+#include "aws/s3_xml.h"
 #include "aws/sigv4.h"
 #include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "client/client_libcurl.h"
-#include "repo/s3_endpoint.h"
-#include "repo/s3_xml.h"
+#include "provider/service_url.h"
 
 #define CONNECT_MS 2000
 #define ANSWER_MS 10000
@@ -24,7 +24,7 @@
 #define ROLES "/latest/meta-data/iam/security-credentials/"
 
 struct fetch {
-	const struct repo_options *o;
+	const struct provider_opts *o;
 	struct client_libcurl lib;
 	char *error;
 	struct buf token, answer; /* token: authenticates us; NUL-terminated */
@@ -36,10 +36,10 @@ struct request {
 	const char *form;           /* NULL: no body, and the server is local or link-local */
 };
 
-static enum repo_result fail(struct fetch *a, enum repo_result result, const char *fmt, ...)
+static enum provider_result fail(struct fetch *a, enum provider_result result, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
-static enum repo_result fail(struct fetch *a, enum repo_result result, const char *fmt, ...)
+static enum provider_result fail(struct fetch *a, enum provider_result result, const char *fmt, ...)
 {
 	int n = snprintf(a->error, CRED_ERROR_MAX, "role %.20s: ", a->o->role);
 	va_list ap;
@@ -60,23 +60,23 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 	return b->over ? 0 : one * n;
 }
 
-static enum repo_result classify_status(struct fetch *a, const char *url, long status)
+static enum provider_result classify_status(struct fetch *a, const char *url, long status)
 {
 	struct s3_xml_error e;
 
 	if (status == 200)
-		return REPO_OK;
+		return PROVIDER_OK;
 	s3_xml_error(buf_view(&a->answer), &e);
 	return fail(a,
 	            status >= 500 || status == 429 || strcmp(e.code, "IDPCommunicationError") == 0 ||
 	                            strcmp(e.code, "Throttling") == 0
-	                    ? REPO_UNAVAILABLE
-	                    : REPO_REFUSED,
+	                    ? PROVIDER_UNAVAILABLE
+	                    : PROVIDER_REFUSED,
 	            "%.150s: %ld%s%s%s%s", url, status, e.code[0] != '\0' ? " " : "", e.code,
 	            e.message[0] != '\0' ? ": " : "", e.message);
 }
 
-static enum repo_result send_request(struct fetch *a, struct request r)
+static enum provider_result send_request(struct fetch *a, struct request r)
 {
 	char *line = r.value != NULL ? mem_fmt("%s: %s", r.header, r.value) : NULL;
 	struct curl_slist *headers = line != NULL ? a->lib.append(NULL, line) : NULL;
@@ -108,8 +108,8 @@ static enum repo_result send_request(struct fetch *a, struct request r)
 	return fail(a,
 	            code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_URL_MALFORMAT ||
 	                            code == CURLE_UNSUPPORTED_PROTOCOL
-	                    ? REPO_REFUSED
-	                    : REPO_UNAVAILABLE,
+	                    ? PROVIDER_REFUSED
+	                    : PROVIDER_UNAVAILABLE,
 	            "%.150s: %s", r.url, a->lib.strerror(code));
 }
 
@@ -126,28 +126,33 @@ static bool make_line(struct buf *text)
 }
 
 /* Read the file for each request, because the container runtime rotates it. */
-static enum repo_result read_token(struct fetch *a, const char *path)
+static enum provider_result read_token(struct fetch *a, const char *path)
 {
 	if (file_read(path, &a->token) != 0)
-		return fail(a, REPO_REFUSED, "%.300s: %s", path, strerror(errno));
-	return make_line(&a->token) ? REPO_OK : fail(a, REPO_REFUSED, "%.300s: a token is one line of text", path);
+		return fail(a, PROVIDER_REFUSED, "%.300s: %s", path, strerror(errno));
+	return make_line(&a->token) ? PROVIDER_OK
+	                            : fail(a, PROVIDER_REFUSED, "%.300s: a token is one line of text", path);
 }
 
 /* --- web identity */
 
-static enum repo_result call_sts(struct fetch *a, const char *arn)
+static enum provider_result call_sts(struct fetch *a, const char *arn)
 {
 	char *session = profile_env_or("AWS_ROLE_SESSION_NAME", a->o->profile, "role_session_name"),
-	     *url = s3_endpoint_configured(a->o, "sts");
+	     *url = service_url_configured("sts", a->o->profile, a->o->router);
 	struct buf form = { 0 };
-	enum repo_result result;
+	enum provider_result result;
 
 	if (url == NULL)
-		url = s3_endpoint_of_aws("sts", a->o->region);
+		url = service_url_of_aws("sts", a->o->region);
 	buf_str(&form, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=");
 	sigv4_encode(&form, bytes_str(arn), false);
 	buf_str(&form, "&RoleSessionName=");
-	sigv4_encode(&form, bytes_str(session != NULL ? session : "ddb-archive"), false);
+	sigv4_encode(&form,
+	             bytes_str(session != NULL         ? session
+	                       : a->o->session != NULL ? a->o->session
+	                                               : "ddb"),
+	             false);
 	buf_str(&form, "&WebIdentityToken=");
 	sigv4_encode(&form, bytes_str((const char *)a->token.p), false);
 	buf_u8(&form, 0);
@@ -158,17 +163,17 @@ static enum repo_result call_sts(struct fetch *a, const char *arn)
 	return result;
 }
 
-static enum repo_result web_identity(struct fetch *a)
+static enum provider_result web_identity(struct fetch *a)
 {
 	char *path = profile_env_or("AWS_WEB_IDENTITY_TOKEN_FILE", a->o->profile, "web_identity_token_file");
 	char *arn = profile_env_or("AWS_ROLE_ARN", a->o->profile, "role_arn");
-	enum repo_result result = REPO_REFUSED;
+	enum provider_result result = PROVIDER_REFUSED;
 
 	if (path == NULL || arn == NULL)
 		fail(a, result,
 		     "set AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or web_identity_token_file and role_arn in the "
 		     "profile");
-	else if (read_token(a, path) == REPO_OK)
+	else if (read_token(a, path) == PROVIDER_OK)
 		result = call_sts(a, arn);
 	free(path);
 	free(arn);
@@ -177,7 +182,7 @@ static enum repo_result web_identity(struct fetch *a)
 
 /* --- container */
 
-bool s3_role_is_agent(const char *url)
+bool provider_role_is_agent(const char *url)
 {
 	static const char *const hosts[] = { "localhost", "[::1]", ECS_AGENT, "169.254.170.23", "[fd00:ec2::23]" };
 	char *scheme = NULL, *host = NULL;
@@ -203,7 +208,7 @@ bool s3_role_is_agent(const char *url)
 	return is;
 }
 
-static enum repo_result read_containers_token(struct fetch *a)
+static enum provider_result read_containers_token(struct fetch *a)
 {
 	const char *path = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
 		   *token = profile_env("AWS_CONTAINER_AUTHORIZATION_TOKEN");
@@ -211,18 +216,18 @@ static enum repo_result read_containers_token(struct fetch *a)
 	if (path != NULL)
 		return read_token(a, path);
 	if (token == NULL)
-		return REPO_OK;
+		return PROVIDER_OK;
 	buf_str(&a->token, token);
 	return make_line(&a->token)
-	               ? REPO_OK
-	               : fail(a, REPO_REFUSED, "AWS_CONTAINER_AUTHORIZATION_TOKEN: a token is one line of text");
+	               ? PROVIDER_OK
+	               : fail(a, PROVIDER_REFUSED, "AWS_CONTAINER_AUTHORIZATION_TOKEN: a token is one line of text");
 }
 
-static enum repo_result container(struct fetch *a)
+static enum provider_result container(struct fetch *a)
 {
 	const char *relative = profile_env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"),
 		   *full = profile_env("AWS_CONTAINER_CREDENTIALS_FULL_URI");
-	enum repo_result result = REPO_REFUSED;
+	enum provider_result result = PROVIDER_REFUSED;
 	char *url;
 
 	if (relative == NULL && full == NULL)
@@ -230,11 +235,11 @@ static enum repo_result container(struct fetch *a)
 			a, result,
 			"neither AWS_CONTAINER_CREDENTIALS_RELATIVE_URI nor AWS_CONTAINER_CREDENTIALS_FULL_URI is set");
 	url = relative != NULL ? mem_fmt("http://" ECS_AGENT "%s", relative) : mem_str(full);
-	if (!s3_role_is_agent(url))
+	if (!provider_role_is_agent(url))
 		fail(a, result,
 		     "%.200s: the URL must begin with https://, or name a loopback address or the agent of ECS or EKS",
 		     url);
-	else if (read_containers_token(a) == REPO_OK)
+	else if (read_containers_token(a) == PROVIDER_OK)
 		result = send_request(a,
 		                      (struct request){ "GET", url, "Authorization", (const char *)a->token.p, NULL });
 	free(url);
@@ -243,10 +248,10 @@ static enum repo_result container(struct fetch *a)
 
 /* --- instance */
 
-static enum repo_result call_metadata(struct fetch *a, struct bytes service, const char *path)
+static enum provider_result call_metadata(struct fetch *a, struct bytes service, const char *path)
 {
 	char *url = mem_fmt("%.*s%s", BYTES_ARG(service), path);
-	enum repo_result result = send_request(
+	enum provider_result result = send_request(
 		a, a->token.n == 0 ? (struct request){ "PUT", url, "X-aws-ec2-metadata-token-ttl-seconds", "60", NULL }
 				   : (struct request){ "GET", url, "X-aws-ec2-metadata-token", (const char *)a->token.p,
 	                                               NULL });
@@ -256,21 +261,21 @@ static enum repo_result call_metadata(struct fetch *a, struct bytes service, con
 }
 
 /* Three requests: a session token, the name of the instance's role, and the role's credentials. */
-static enum repo_result fetch_instance_role(struct fetch *a, struct bytes service)
+static enum provider_result fetch_instance_role(struct fetch *a, struct bytes service)
 {
-	enum repo_result result = call_metadata(a, service, "/latest/api/token");
+	enum provider_result result = call_metadata(a, service, "/latest/api/token");
 	struct buf path = { 0 };
 
-	if (result != REPO_OK)
+	if (result != PROVIDER_OK)
 		return result;
 	buf_bytes(&a->token, buf_view(&a->answer));
 	if (!make_line(&a->token))
-		return fail(a, REPO_UNAVAILABLE, "the metadata service gave no token");
+		return fail(a, PROVIDER_UNAVAILABLE, "the metadata service gave no token");
 	result = call_metadata(a, service, ROLES);
-	if (result != REPO_OK)
+	if (result != PROVIDER_OK)
 		return result;
 	if (!make_line(&a->answer))
-		return fail(a, REPO_REFUSED, "the metadata service names no role; attach one to the instance");
+		return fail(a, PROVIDER_REFUSED, "the metadata service names no role; attach one to the instance");
 	buf_fmt(&path, ROLES "%s", (const char *)a->answer.p);
 	buf_u8(&path, 0);
 	result = call_metadata(a, service, (const char *)path.p);
@@ -278,15 +283,15 @@ static enum repo_result fetch_instance_role(struct fetch *a, struct bytes servic
 	return result;
 }
 
-static enum repo_result instance(struct fetch *a)
+static enum provider_result instance(struct fetch *a)
 {
 	const char *disabled = profile_env("AWS_EC2_METADATA_DISABLED");
-	enum repo_result result;
+	enum provider_result result;
 	struct bytes service;
 	char *given;
 
 	if (disabled != NULL && strcasecmp(disabled, "true") == 0)
-		return fail(a, REPO_REFUSED,
+		return fail(a, PROVIDER_REFUSED,
 		            "AWS_EC2_METADATA_DISABLED is true, as `ddb env` sets it; unset it for ddb-archive and "
 		            "`ddb up`");
 	given = profile_env_or("AWS_EC2_METADATA_SERVICE_ENDPOINT", a->o->profile, "ec2_metadata_service_endpoint");
@@ -297,25 +302,29 @@ static enum repo_result instance(struct fetch *a)
 	return result;
 }
 
-enum repo_result s3_role_fetch(const struct repo_options *o, struct s3_grant *out, char *error)
+enum provider_result provider_role_fetch(const struct provider_opts *o, struct provider_grant *out, char *error)
 {
 	static const struct {
 		const char *name;
-		enum repo_result (*ask)(struct fetch *a);
-		enum s3_grant_form form;
-	} roles[] = { { "web-identity", web_identity, S3_GRANT_STS },
-		      { "container", container, S3_GRANT_METADATA },
-		      { "instance", instance, S3_GRANT_METADATA } };
-	struct fetch a = { .o = o, .error = error, .token.max = S3_GRANT_BYTES_MAX, .answer.max = S3_GRANT_BYTES_MAX };
-	enum repo_result result = fail(&a, REPO_REFUSED, "the role must be web-identity, container or instance");
+		enum provider_result (*ask)(struct fetch *a);
+		enum provider_grant_form form;
+	} roles[] = { { "web-identity", web_identity, PROVIDER_GRANT_STS },
+		      { "container", container, PROVIDER_GRANT_METADATA },
+		      { "instance", instance, PROVIDER_GRANT_METADATA } };
+	struct fetch a = {
+		.o = o, .error = error, .token.max = PROVIDER_GRANT_BYTES_MAX, .answer.max = PROVIDER_GRANT_BYTES_MAX
+	};
+	enum provider_result result = fail(&a, PROVIDER_REFUSED,
+	                                   "the role must be web-identity, container or instance");
 	char *from = mem_fmt("role %s", o->role);
 
 	for (size_t i = 0; i < ARRAY_LEN(roles); i++) {
 		if (strcmp(o->role, roles[i].name) != 0)
 			continue;
-		result = client_libcurl_load(&a.lib) ? roles[i].ask(&a) : fail(&a, REPO_REFUSED, CLIENT_LIBCURL_ADVICE);
-		if (result == REPO_OK && !s3_grant_read(buf_view(&a.answer), roles[i].form, from, out, error))
-			result = REPO_UNAVAILABLE;
+		result = client_libcurl_load(&a.lib) ? roles[i].ask(&a)
+		                                     : fail(&a, PROVIDER_REFUSED, CLIENT_LIBCURL_ADVICE);
+		if (result == PROVIDER_OK && !provider_grant_read(buf_view(&a.answer), roles[i].form, from, out, error))
+			result = PROVIDER_UNAVAILABLE;
 	}
 	text_forget(&a.token);
 	text_forget(&a.answer);

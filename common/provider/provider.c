@@ -1,4 +1,4 @@
-#include "repo/s3_credentials.h"
+#include "provider/provider.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,19 +6,20 @@
 #include "aws/profile.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "repo/s3_process.h"
-#include "repo/s3_role.h"
+#include "provider/provider_process.h"
+#include "provider/provider_role.h"
 
 #define RENEW_EARLY_MS 600000
 #define FILES_MS 60000
 #define RETRY_MS 10000 /* after a search that found no key, or an expired one */
 #define PROCESS_MS_MAX 30000
 
-struct s3_credentials {
-	char *profile, *role, *region, *cacert, *router; /* as in repo_options */
-	struct cred *cred;                               /* NULL: none was found so far */
-	uint64_t due_ms; /* when to search again; monotonic, because the wall clock may step */
-	enum repo_result trouble;
+struct provider {
+	char *profile, *role, *region, *cacert, *router; /* as in provider_opts */
+	const char *session, *opt_in;
+	struct cred *cred; /* NULL: none was found so far */
+	uint64_t due_ms;   /* when to search again; monotonic, because the wall clock may step */
+	enum provider_result trouble;
 	char why[CRED_ERROR_MAX];
 };
 
@@ -27,19 +28,21 @@ static char *copy_or_null(const char *s)
 	return s != NULL ? mem_str(s) : NULL;
 }
 
-struct s3_credentials *s3_credentials_new(const struct repo_options *o)
+struct provider *provider_new(const struct provider_opts *o)
 {
-	struct s3_credentials *k = mem_new(sizeof *k);
+	struct provider *k = mem_new(sizeof *k);
 
-	*k = (struct s3_credentials){ .profile = copy_or_null(o->profile),
-		                      .role = copy_or_null(o->role),
-		                      .region = copy_or_null(o->region),
-		                      .cacert = copy_or_null(o->cacert),
-		                      .router = copy_or_null(o->router) };
+	*k = (struct provider){ .profile = copy_or_null(o->profile),
+		                .role = copy_or_null(o->role),
+		                .region = copy_or_null(o->region),
+		                .cacert = copy_or_null(o->cacert),
+		                .session = o->session,
+		                .opt_in = o->opt_in,
+		                .router = copy_or_null(o->router) };
 	return k;
 }
 
-void s3_credentials_free(struct s3_credentials *k)
+void provider_free(struct provider *k)
 {
 	if (k == NULL)
 		return;
@@ -52,7 +55,7 @@ void s3_credentials_free(struct s3_credentials *k)
 	free(k);
 }
 
-static bool profile_has(const struct s3_credentials *k, const char *setting)
+static bool profile_has(const struct provider *k, const char *setting)
 {
 	char *value = profile_get(k->profile, setting);
 	bool there = value != NULL;
@@ -62,15 +65,14 @@ static bool profile_has(const struct s3_credentials *k, const char *setting)
 }
 
 /* The profile has no key.  If it names a provider that is opt-in or unsupported, tell the user what to do. */
-static void explain_missing_key(struct s3_credentials *k)
+static void explain_missing_key(struct provider *k)
 {
 	const char *name = profile_name(k->profile);
 
-	if (profile_has(k, "web_identity_token_file") || profile_env("AWS_WEB_IDENTITY_TOKEN_FILE") != NULL)
-		snprintf(k->why, sizeof k->why,
-		         "the profile %.100s has no key; a web identity is used only if the archive line of the "
-		         "cluster file says: role web-identity",
-		         name);
+	if (k->opt_in != NULL &&
+	    (profile_has(k, "web_identity_token_file") || profile_env("AWS_WEB_IDENTITY_TOKEN_FILE") != NULL))
+		snprintf(k->why, sizeof k->why, "the profile %.100s has no key; a web identity is used only if %s",
+		         name, k->opt_in);
 	else if (profile_has(k, "role_arn") || profile_has(k, "sso_session") || profile_has(k, "sso_start_url"))
 		snprintf(k->why, sizeof k->why,
 		         "the profile %.100s needs AssumeRole or single sign-on; name another profile that has: "
@@ -79,32 +81,33 @@ static void explain_missing_key(struct s3_credentials *k)
 }
 
 /* *lasts_ms: how long to use a key that has no expiry time. */
-static enum repo_result search_providers(struct s3_credentials *k, struct s3_grant *g, uint64_t *lasts_ms)
+static enum provider_result search_providers(struct provider *k, struct provider_grant *g, uint64_t *lasts_ms)
 {
 	char *command, unused[CRED_ERROR_MAX];
-	enum repo_result result;
+	enum provider_result result;
 
 	if (k->role != NULL)
-		return s3_role_fetch(&(struct repo_options){ .profile = k->profile,
-		                                             .role = k->role,
-		                                             .region = k->region,
-		                                             .cacert = k->cacert,
-		                                             .router = k->router },
-		                     g, k->why);
+		return provider_role_fetch(&(struct provider_opts){ .profile = k->profile,
+		                                                    .role = k->role,
+		                                                    .region = k->region,
+		                                                    .cacert = k->cacert,
+		                                                    .router = k->router,
+		                                                    .session = k->session },
+		                           g, k->why);
 	g->cred = cred_client(k->profile, k->why);
 	if (g->cred != NULL || cred_is_in_env(k->profile))
-		return g->cred != NULL ? REPO_OK : REPO_REFUSED;
+		return g->cred != NULL ? PROVIDER_OK : PROVIDER_REFUSED;
 	command = profile_get(k->profile, "credential_process");
 	if (command != NULL) {
 		*lasts_ms = UINT64_MAX / 2;
-		result = s3_process_run(profile_name(k->profile), command, PROCESS_MS_MAX, g, k->why);
+		result = provider_process_run(profile_name(k->profile), command, PROCESS_MS_MAX, g, k->why);
 		free(command);
 		return result;
 	}
 	g->cred = cred_from(PROFILE_CONFIG, k->profile, unused);
 	if (g->cred == NULL)
 		explain_missing_key(k);
-	return g->cred != NULL ? REPO_OK : REPO_REFUSED;
+	return g->cred != NULL ? PROVIDER_OK : PROVIDER_REFUSED;
 }
 
 static bool is_same(const struct cred_key *a, const struct cred_key *b)
@@ -112,14 +115,14 @@ static bool is_same(const struct cred_key *a, const struct cred_key *b)
 	return bytes_eq(a->id, b->id) && bytes_eq(a->secret, b->secret) && bytes_eq(a->token, b->token);
 }
 
-bool s3_credentials_renew(struct s3_credentials *k, uint64_t wall_us)
+bool provider_renew(struct provider *k, uint64_t wall_us)
 {
-	struct s3_grant g = { .cred = NULL };
+	struct provider_grant g = { .cred = NULL };
 	uint64_t lasts_ms = FILES_MS, began_ms = clock_ms();
 	bool other;
 
 	k->trouble = search_providers(k, &g, &lasts_ms);
-	if (k->trouble != REPO_OK) {
+	if (k->trouble != PROVIDER_OK) {
 		k->due_ms = clock_ms() + RETRY_MS;
 		return false;
 	}
@@ -137,14 +140,14 @@ bool s3_credentials_renew(struct s3_credentials *k, uint64_t wall_us)
 	return other;
 }
 
-const struct cred_key *s3_credentials_get(struct s3_credentials *k, uint64_t wall_us)
+const struct cred_key *provider_get(struct provider *k, uint64_t wall_us)
 {
 	if (k->cred == NULL || clock_ms() >= k->due_ms)
-		s3_credentials_renew(k, wall_us);
+		provider_renew(k, wall_us);
 	return k->cred != NULL ? cred_first(k->cred) : NULL;
 }
 
-enum repo_result s3_credentials_error(const struct s3_credentials *k, const char **why)
+enum provider_result provider_error(const struct provider *k, const char **why)
 {
 	*why = k->why;
 	return k->trouble;

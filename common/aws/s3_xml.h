@@ -2,8 +2,8 @@
  * s3_xml: extracts values from S3's XML responses.
  * Does not: accept a DTD, interpret elements.
  */
-#ifndef ARCHIVE_REPO_S3_XML_H
-#define ARCHIVE_REPO_S3_XML_H
+#ifndef COMMON_AWS_S3_XML_H
+#define COMMON_AWS_S3_XML_H
 
 #include <stdbool.h>
 

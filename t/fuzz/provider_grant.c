@@ -1,5 +1,5 @@
-/* s3_grant: any bytes are refused with a reason, or are a key that can stand in a header. */
-#include "cmd/ddb-archive/repo/s3_grant.h"
+/* provider_grant: any bytes are refused with a reason, or are a key that can stand in a header. */
+#include "provider/provider_grant.h"
 
 #include <assert.h>
 
@@ -15,11 +15,11 @@ static bool is_plain(struct bytes v)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-	for (enum s3_grant_form form = S3_GRANT_PROCESS; form <= S3_GRANT_STS; form++) {
+	for (enum provider_grant_form form = PROVIDER_GRANT_PROCESS; form <= PROVIDER_GRANT_STS; form++) {
 		char error[CRED_ERROR_MAX] = "";
-		struct s3_grant g;
+		struct provider_grant g;
 
-		if (s3_grant_read((struct bytes){ data, n }, form, "fuzz", &g, error)) {
+		if (provider_grant_read((struct bytes){ data, n }, form, "fuzz", &g, error)) {
 			const struct cred_key *k = cred_first(g.cred);
 
 			assert(k->id.n > 0 && k->secret.n > 0 && is_plain(k->id) && is_plain(k->token) && g.expires_us <= TIMESTAMP_MAX);

@@ -1,0 +1,44 @@
+/*
+ * provider: finds and renews an access key, as AWS's tools do.
+ *
+ * If the options name a role, the key is that role's (provider_role.h).  Otherwise it comes from the first of:
+ *   - the environment, unless the options name a profile;
+ *   - the profile in the credentials file;
+ *   - the profile's credential_process;
+ *   - the profile in the config file.
+ * A key is renewed ten minutes before it expires, or after half its lifetime if that is later.  Files are read again
+ * every minute.  If renewal fails, the old key stays in use, because only the server knows whether it has expired.
+ */
+#ifndef COMMON_PROVIDER_PROVIDER_H
+#define COMMON_PROVIDER_PROVIDER_H
+
+#include "aws/cred.h"
+
+enum provider_result { PROVIDER_OK, PROVIDER_REFUSED, PROVIDER_UNAVAILABLE /* a retry may work */ };
+
+struct provider_opts {       /* all but the region may be NULL */
+	const char *profile; /* overrides the key in the environment */
+	const char *role;    /* web-identity, container or instance */
+	const char *region, *cacert;
+	const char *router; /* the URL of DynamoDB, which is never taken for that of STS */
+	/* These are not copied. */
+	const char *session; /* the default name of a web identity's session */
+	const char *opt_in;  /* completes "a web identity is used only if " */
+};
+
+struct provider;
+
+struct provider *provider_new(const struct provider_opts *o); /* loads no key yet */
+void provider_free(struct provider *k);                       /* NULL is fine */
+
+/*
+ * The key, renewed if that is due; valid until the next call.  NULL: there is none, see provider_error.  wall_us:
+ * our best estimate of the server's time.
+ */
+const struct cred_key *provider_get(struct provider *k, uint64_t wall_us);
+/* Call this after the server has refused the key.  Returns true if a different key was found. */
+bool provider_renew(struct provider *k, uint64_t wall_us);
+/* The result of the last search.  Sets *why. */
+enum provider_result provider_error(const struct provider *k, const char **why);
+
+#endif
