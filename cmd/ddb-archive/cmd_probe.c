@@ -41,6 +41,7 @@ int cmd_probe(int argc, char **argv)
 	bool for_agent = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
+		OPT_STR(0, "role", "KIND", "use the key of a role: web-identity, container or instance", &o.role),
 		OPT_FLAG(0, "for-agent", "only test a write, and report to the agent that started this process",
 		         &for_agent),
 		OPT_END,

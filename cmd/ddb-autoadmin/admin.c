@@ -8,6 +8,8 @@
 #include "balance/splits.h"
 #include "catalog/lease.h"
 #include "catalog/state.h"
+#include "config/config_drift.h"
+#include "config/config_row.h"
 #include "control/level.h"
 #include "data/namespace.h"
 #include "env/reply.h"
@@ -65,6 +67,9 @@ static const struct verb verbs[] = {
 	{ "relay",            relays_request,               0 },
 	{ "restore-event",    failures_request,             0 },
 	{ "restored-from",    tables_restored_from_request, 0 },
+	{ "settings",         config_drift_read_request,    0 },
+	{ "settings-change",  config_row_change_request,    0 },
+	{ "settings-hosts",   config_drift_hosts_request,   0 },
 	{ "split",            splits_request,               OF_TABLES },
 	{ "status",           report_request,               ON_STANDBY },
 	{ "stream",           deleted_request,              OF_TABLES },

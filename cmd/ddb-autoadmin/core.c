@@ -22,6 +22,8 @@
 #include "catalog/node_rows.h"
 #include "catalog/split_rows.h"
 #include "catalog/state.h"
+#include "config/config_drift.h"
+#include "config/config_row.h"
 #include "control/await.h"
 #include "control/discovery.h"
 #include "control/groups.h"
@@ -78,6 +80,8 @@ struct core {
 	struct relays relays;
 	struct hosts hosts;
 	struct tokens tokens;
+	struct config_row config_row;
+	struct config_drift config_drift;
 };
 
 /* clang-format off */
@@ -93,6 +97,7 @@ static const struct row_kind row_kinds[] = {
 	{ "node",     node_rows_load,     NULL,               node_rows_first },
 	{ "progress", progress_load,      progress_clear,     NULL },
 	{ "relay",    relays_load,        relays_clear,       NULL },
+	{ "settings", config_row_load,    config_row_clear,   NULL },
 	{ "split",    split_rows_load,    splits_clear,       NULL },
 	{ "table",    state_load_table,   state_clear_tables, NULL },
 	{ "token",    tokens_load,        tokens_clear,       NULL },
@@ -131,6 +136,7 @@ static void on_lease_lost(struct aa *a)
 	loader_clear(a, row_kinds);
 	hot_splits_clear(a);
 	links_clear(a);
+	config_drift_clear(a);
 	changes_abandon(a);
 }
 
@@ -212,6 +218,8 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.relays = &c->relays,
 		.hosts = &c->hosts,
 		.tokens = &c->tokens,
+		.config_row = &c->config_row,
+		.config_drift = &c->config_drift,
 	};
 	c->tick_at = now;
 	c->lease = (struct lease){ .acquired = on_lease_acquired, .lost = on_lease_lost };
@@ -326,6 +334,7 @@ void core_tick(struct aa *a, uint64_t now)
 	discovery_tick(a);
 	changes_run(a);
 	readers_tick(a);
+	config_drift_tick(a);
 	troubles_tick(a);
 	events_watch_tick(a);
 	events_limits_tick(a);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "check.h"
+#include "config/config_follow.h"
 #include "home/home_memory.h"
 #include "host.h"
 #include "join.h"
@@ -103,6 +104,8 @@ static int retire(struct identity *id, enum msg_standing why)
 	return DDB_EXIT_IO;
 }
 
+static struct config_follow *config;
+
 static int serve(const struct cluster_node *self, struct identity *id)
 {
 	struct host_options o = { .node = node };
@@ -117,7 +120,9 @@ static int serve(const struct cluster_node *self, struct identity *id)
 		return code;
 	daemon_ready(&d);
 	log_info("serves as incarnation %u", id->incarnation);
+	config = config_follow_open_node(&d, self->name);
 	code = daemon_run(&d, host_stop, h);
+	config_follow_close(config);
 	retired = host_retired_as(h);
 	host_free(h);
 	return retired != MSG_STANDING_SOUND ? retire(id, retired) : code;
@@ -167,5 +172,6 @@ int main(int argc, char **argv)
 		code = serve(self, &id);
 	identity_close(&id);
 	daemon_close(&d);
+	config_follow_free(config);
 	return code;
 }

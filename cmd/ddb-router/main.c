@@ -12,6 +12,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "budget/budget.h"
+#include "config/config_copy.h"
+#include "config/config_follow.h"
 #include "home/cluster_watch.h"
 #include "daemon/daemon.h"
 #include "home/here.h"
@@ -41,6 +43,8 @@ static struct router router;
 static const char *where = "127.0.0.1:8000", *port_file, *credentials, *region;
 static const char *tls_where, *tls_cert, *tls_key, *tls_password;
 static uint64_t number = 1, share_fd = DAEMON_FD_NONE;
+static struct config_follow *config;
+static bool spans_hosts;
 static bool no_throttle, shared_db;
 
 static const struct opt opts[] = {
@@ -122,6 +126,7 @@ static void print_metrics(void *arg, struct buf *out)
 	forward_metrics(forward, out);
 	throttle_metrics(&router, out);
 	principals_feed_metrics(feed, out);
+	config_follow_metrics(config, out);
 }
 
 static void on_started(void)
@@ -282,9 +287,29 @@ static void follow_peers(void *arg)
 	char addr[] = CLUSTER_RELAY;
 
 	(void)arg;
+	router.no_archive = spans_hosts && router.peers->archive.url == NULL;
 	if (router.relay == NULL && router.peers->peers_n > 0)
 		router.relay = daemon_dial(&d, &(struct cluster_addrs){ .v = (char *[]){ addr }, .n = 1 }, NET_TOOL);
 	forward_follow(forward);
+}
+
+static void on_config(void)
+{
+	daemon_reload(&d, false);
+	api_reload(router.api);
+	cluster_watch_look(&cluster_file);
+}
+
+static void follow_config(void)
+{
+	char *name = mem_fmt("router-%u", (unsigned)number);
+
+	config = config_follow_open(&(struct config_follow_options){ .daemon = &d,
+	                                                             .autoadmin = router.autoadmin,
+	                                                             .process = name,
+	                                                             .credentials = credentials,
+	                                                             .reload = on_config });
+	free(name);
 }
 
 /* Send new requests to the nodes before writing answers to clients, so that the nodes work meanwhile. */
@@ -317,7 +342,7 @@ static int serve(void)
 	router.principals = principals_new(router.account);
 	router.memds = listen_dial(&d, &d.cluster.memds, NET_MEMDS, "memds");
 	router.autoadmin = listen_dial(&d, &d.cluster.autoadmin, NET_AUTOADMIN, "autoadmin");
-	router.no_archive = d.cluster.archive.url == NULL && here_lacks_some(d.home, &d.cluster);
+	spans_hosts = here_lacks_some(d.home, &d.cluster);
 	router.archive = listen_dial(&d, &archive, NET_TOOL, "archive");
 	if (router.memds == NULL || router.autoadmin == NULL || router.archive == NULL || !open_api())
 		return DDB_EXIT_USAGE;
@@ -327,6 +352,7 @@ static int serve(void)
 		.router = &router, .daemon = &d, .stale_ms = setting(SETTING_ACCESS_STALE), .reports = number == 1 });
 	forward = forward_new(&router, d.home);
 	follow_peers(NULL);
+	follow_config();
 	if (d.cluster.gac.n > 0 && !no_throttle && !router.origin_check.any_key)
 		throttle_open(&router, daemon_dial_gac(&d));
 	net_on_metrics(d.net, print_metrics, NULL);
@@ -348,6 +374,7 @@ static int serve(void)
 	route_stop(&router);
 	forward_stop(forward);
 	principals_feed_close(feed);
+	config_follow_close(config);
 	cluster_watch_close(&cluster_file);
 	uv_close((uv_handle_t *)&linger, NULL);
 	uv_close((uv_handle_t *)&input_read, NULL);
@@ -385,6 +412,10 @@ int main(int argc, char **argv)
 	code = daemon_open(&d, "ddb-router", NET_ROUTER, NULL);
 	if (code == 0)
 		code = home_memory_enter(d.home);
+	if (code == 0 && d.life_fd == DAEMON_FD_NONE) { /* a supervisor has done this already */
+		code = config_copy_fetch(d.home, &d.cluster, credentials != NULL, 0) ? 0 : DDB_EXIT_USAGE;
+		daemon_reload(&d, false);
+	}
 	if (code == 0)
 		code = serve();
 	daemon_close(&d);
@@ -395,6 +426,7 @@ int main(int argc, char **argv)
 	forward_free(forward);
 	ready_free(ready);
 	principals_feed_free(feed);
+	config_follow_free(config);
 	principals_free(router.principals);
 	throttle_free(router.throttle);
 	inject_free(router.inject);

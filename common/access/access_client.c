@@ -50,7 +50,7 @@ enum result access_client_read(struct rpc *l, const struct cluster *c, uint64_t 
 	return r;
 }
 
-static struct bytes own_name(char out[ACCESS_BY_MAX + 1])
+struct bytes access_client_own_name(char out[ACCESS_BY_MAX + 1])
 {
 	const struct passwd *user = getpwuid(getuid());
 	char host[HOST_NAME_MAX + 1] = "";
@@ -114,7 +114,7 @@ void access_client_audit_command(const char *home, const char *operation, const 
 	char by[ACCESS_BY_MAX + 1];
 
 	buf_lenbytes(&resources, bytes_str(resource));
-	line.caller = own_name(by);
+	line.caller = access_client_own_name(by);
 	line.resources = buf_view(&resources);
 	audit_line_put(&text, &line, clock_wall_us());
 	if (!append_changes(home, buf_view(&text)))
@@ -164,7 +164,7 @@ enum result access_client_change(struct rpc *l, const struct cluster *c, const s
 	entropy_fill(&signed_change.token, sizeof change->token);
 	signed_change.token |= 1;
 	if (change->by.n == 0)
-		signed_change.by = own_name(by);
+		signed_change.by = access_client_own_name(by);
 	access_msg_put_change(&body, &signed_change);
 	/* The token makes it safe to repeat a change whose outcome autoadmin does not know. */
 	for (unsigned tries = 0; tries < CHANGE_TRIES_MAX && (r == RESULT_UNKNOWN || r == RESULT_OVERLOADED); tries++)

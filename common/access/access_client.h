@@ -20,6 +20,8 @@ enum result access_client_read(struct rpc *l, const struct cluster *c, uint64_t 
 enum result access_client_change(struct rpc *l, const struct cluster *c, const struct access_set *before,
                                  const struct access_change *change, char why[ACCESS_WHY_MAX]);
 
+struct bytes access_client_own_name(char out[ACCESS_BY_MAX + 1]); /* USER@HOST of this process */
+
 /* Note in the audit log what this command does, other than access_client_change.  A failure is a warning. */
 void access_client_audit_command(const char *home, const char *operation, const char *resource, const char *detail);
 

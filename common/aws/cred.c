@@ -238,6 +238,22 @@ struct cred *cred_open(const char *path, bool own, char *error)
 	return c;
 }
 
+struct cred *cred_parse(struct bytes text, const char *name, char *error)
+{
+	struct cred *c = mem_new(sizeof *c);
+	int rc;
+
+	c->path = mem_str(name); /* only for the errors */
+	buf_bytes(&c->text, text);
+	rc = parse(c, error);
+	free(c->path);
+	c->path = NULL;
+	if (rc == 0)
+		return c;
+	cred_free(c);
+	return NULL;
+}
+
 int cred_reload(struct cred *c, char *error)
 {
 	bool changed = c->path != NULL && file_watch_has_changed(&c->watch, c->path);

@@ -40,6 +40,7 @@ struct cred; /* a set of keys */
  * Returns NULL with error set.  A key id with two secrets, a section with half a key, or no key at all is an error.
  */
 struct cred *cred_open(const char *path, bool own, char *error);
+struct cred *cred_parse(struct bytes text, const char *name, char *error); /* the same for such a text */
 
 /*
  * Create path, mode 0600, with one fresh key in [default], unless it is there already.

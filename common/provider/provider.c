@@ -15,7 +15,7 @@
 #define PROCESS_MS_MAX 30000
 
 struct provider {
-	char *profile, *role, *region, *cacert, *router; /* as in provider_opts */
+	char *profile, *role, *region, *cacert, *router, *credentials; /* as in provider_opts */
 	const char *session, *opt_in;
 	struct cred *cred; /* NULL: none was found so far */
 	uint64_t due_ms;   /* when to search again; monotonic, because the wall clock may step */
@@ -37,6 +37,7 @@ struct provider *provider_new(const struct provider_opts *o)
 		                .region = copy_or_null(o->region),
 		                .cacert = copy_or_null(o->cacert),
 		                .session = o->session,
+		                .credentials = copy_or_null(o->credentials),
 		                .opt_in = o->opt_in,
 		                .router = copy_or_null(o->router) };
 	return k;
@@ -52,6 +53,7 @@ void provider_free(struct provider *k)
 	free(k->region);
 	free(k->cacert);
 	free(k->router);
+	free(k->credentials);
 	free(k);
 }
 
@@ -94,8 +96,8 @@ static enum provider_result search_providers(struct provider *k, struct provider
 		                                                    .router = k->router,
 		                                                    .session = k->session },
 		                           g, k->why);
-	g->cred = cred_client(k->profile, k->why);
-	if (g->cred != NULL || cred_is_in_env(k->profile))
+	g->cred = k->credentials != NULL ? cred_open(k->credentials, true, k->why) : cred_client(k->profile, k->why);
+	if (g->cred != NULL || k->credentials != NULL || cred_is_in_env(k->profile))
 		return g->cred != NULL ? PROVIDER_OK : PROVIDER_REFUSED;
 	command = profile_get(k->profile, "credential_process");
 	if (command != NULL) {

@@ -16,9 +16,10 @@
 
 enum provider_result { PROVIDER_OK, PROVIDER_REFUSED, PROVIDER_UNAVAILABLE /* a retry may work */ };
 
-struct provider_opts {       /* all but the region may be NULL */
-	const char *profile; /* overrides the key in the environment */
-	const char *role;    /* web-identity, container or instance */
+struct provider_opts {           /* all but the region may be NULL */
+	const char *profile;     /* overrides the key in the environment */
+	const char *role;        /* web-identity, container or instance */
+	const char *credentials; /* a file in AWS's format, whose first key is used in place of the profile's */
 	const char *region, *cacert;
 	const char *router; /* the URL of DynamoDB, which is never taken for that of STS */
 	/* These are not copied. */

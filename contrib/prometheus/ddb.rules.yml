@@ -128,6 +128,14 @@ groups:
           summary: "the archive cannot be written, or some times cannot be restored"
           action: "`ddb status` says why; `ddb-archive probe` tries it."
 
+      - alert: DdbSettingsDrift
+        expr: ddb_autoadmin_troubles{kind="settings"} > 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "hosts differ in their archive, peers or root keys, one lacks a setting, or no host archives"
+          action: "`ddb status` names the hosts, and the command that mends it."
+
       - alert: DdbStreamRecordsLost
         expr: ddb_autoadmin_troubles{kind="stream"} > 0
         labels: { severity: page }

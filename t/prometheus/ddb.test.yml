@@ -20,6 +20,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '0x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '0x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="settings"}', values: '0x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '1x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
       - { series: 'ddb_up{instance="archive"}', values: '1x107 0x2 1x9' }
@@ -135,6 +136,7 @@ tests:
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="stream"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="history"}', values: '1x120' }
       - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="scrub"}', values: '1x120' }
+      - { series: 'ddb_autoadmin_troubles{instance="autoadmin-1",kind="settings"}', values: '1x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-1"}', values: '0x120' }
       - { series: 'ddb_autoadmin_active{instance="autoadmin-2"}', values: '0x120' }
       - { series: 'ddb_up{instance="archive"}', values: '0x120' }
@@ -183,6 +185,7 @@ tests:
           - { labels: '{alertname="DdbDiskHangs"}', value: 1 }
           - { labels: '{alertname="DdbNoLeader"}', value: 1 }
           - { labels: '{alertname="DdbNoControlPlane"}', value: 1 }
+          - { labels: '{alertname="DdbSettingsDrift"}', value: 1 }
           - { labels: '{alertname="DdbArchiveFails"}', value: 1 }
           - { labels: '{alertname="DdbStreamRecordsLost"}', value: 1 }
           - { labels: '{alertname="DdbNodeHistory"}', value: 1 }

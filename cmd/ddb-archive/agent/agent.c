@@ -1,5 +1,6 @@
 /* The agent's startup, shutdown and timers. */
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
 
 #include "access/access_msg.h"
@@ -11,6 +12,8 @@
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "calls/rpc_admin.h"
+#include "config/config_copy.h"
+#include "home/home.h"
 #include "run/control_plane.h"
 
 #define POLL_MS 2000 /* between polls for the tables to archive or to fill */
@@ -132,10 +135,33 @@ static void drain(void *arg)
 	uv_prepare_start(&g->end, on_end);
 }
 
+static void describe_archive(const struct agent *g, const struct cluster *c, struct buf *out)
+{
+	cluster_print(&(struct cluster){ .archive = c->archive }, out);
+	buf_u8(out, home_has(g->d.home, CONFIG_COPY_DIR CONFIG_COPY_ARCHIVE_KEY));
+}
+
+/* All that the agent knows belongs to one repository.  So it ends, and whoever runs it starts it again. */
+static void on_cluster_file(void *arg)
+{
+	struct agent *g = arg;
+	struct buf now = { 0 };
+
+	describe_archive(g, &g->file.now, &now);
+	if (g->archive.n > 0 && !bytes_eq(buf_view(&now), buf_view(&g->archive)) &&
+	    home_has(g->d.home, CONFIG_COPY_DOCUMENT) && uv_is_active((uv_handle_t *)&g->poll)) {
+		log_info("the cluster's archive has changed; the agent ends, to start anew with it");
+		buf_clear(&g->archive);
+		raise(SIGTERM);
+	}
+	buf_fini(&now);
+}
+
 static int serve(struct agent *g, const struct archive_options *o)
 {
 	char *addr = daemon_addr(&g->d, CLUSTER_ARCHIVE);
 	struct net_server *s = net_listen(g->d.net, addr, agent_handle, g);
+	int code;
 
 	g->autoadmin = daemon_dial(&g->d, &g->d.cluster.autoadmin, NET_AUTOADMIN);
 	free(addr);
@@ -155,8 +181,16 @@ static int serve(struct agent *g, const struct archive_options *o)
 	if (g->health == NULL)
 		return DDB_EXIT_IO;
 	agent_resume_jobs(g);
+	if (!cluster_watch_open(&g->file, &g->d.loop, g->d.home, on_cluster_file, g))
+		return DDB_EXIT_USAGE;
+	if (o->repo == NULL)
+		describe_archive(g, &g->d.cluster, &g->archive);
+	on_cluster_file(g);
 	daemon_ready(&g->d);
-	return daemon_run(&g->d, drain, g);
+	code = daemon_run(&g->d, drain, g);
+	cluster_watch_close(&g->file);
+	buf_fini(&g->archive);
+	return code;
 }
 
 static int open_and_serve(struct agent *g, const struct archive_options *wanted)

@@ -15,6 +15,7 @@
 #include "daemon/daemon.h"
 #include "format/archive.h"
 #include "format/job_state.h"
+#include "home/cluster_watch.h"
 #include "pitr/pitr.h"
 #include "proto/result.h"
 #include "run/job.h"
@@ -28,6 +29,8 @@ struct agent_table {
 struct agent {
 	struct daemon d;
 	struct archive a;
+	struct cluster_watch file;
+	struct buf archive; /* as describe_archive gave it at the start */
 	struct net_peer *autoadmin;
 	struct jobs *jobs;
 	struct health *health;

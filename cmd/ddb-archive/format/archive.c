@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "config/config_copy.h"
 #include "home/home.h"
 #include "home/home_memory.h"
 #include "calls/rpc_admin.h"
@@ -35,7 +36,10 @@ struct repo_options archive_repo_options(const struct archive *a, const struct a
 		.endpoint = o->endpoint != NULL ? o->endpoint : c->endpoint,
 		.region = o->region != NULL ? o->region : c->region,
 		.profile = o->profile != NULL ? o->profile : c->profile,
-		.role = o->profile == NULL ? c->role : NULL,
+		.role = o->role != NULL      ? o->role
+		        : o->profile == NULL ? c->role
+		                             : NULL,
+		.credentials = o->repo == NULL && o->profile == NULL ? a->bucket_key : NULL,
 		.router = a->router,
 		.cacert = o->cacert != NULL ? o->cacert : c->cacert,
 		.path_style = o->path_style || c->path_style,
@@ -83,6 +87,17 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	return a->repo != NULL ? 0 : DDB_EXIT_USAGE;
 }
 
+static void find_settings_files(struct archive *a)
+{
+	char *cacert = a->cluster.archive.cacert;
+
+	a->bucket_key = config_copy_path(a->home, "", CONFIG_COPY_ARCHIVE_KEY);
+	if (cacert != NULL && config_msg_after(cacert, CONFIG_COPY_DIR) != NULL) {
+		a->cluster.archive.cacert = mem_fmt("%s/%s", a->home, cacert);
+		free(cacert);
+	}
+}
+
 int archive_open(struct archive *a, const struct archive_options *o)
 {
 	struct buf hex = { 0 };
@@ -101,6 +116,7 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	default:
 		return DDB_EXIT_USAGE;
 	}
+	find_settings_files(a);
 	/* A repository elsewhere outlives a home in memory, so it is synced. */
 	if (archive_repo_options(a, o).url == NULL && home_memory_enter(a->home) != 0)
 		return DDB_EXIT_USAGE;
@@ -120,6 +136,7 @@ void archive_close(struct archive *a)
 	rpc_close(a->link);
 	repo_close(a->repo);
 	cluster_fini(&a->cluster);
+	free(a->bucket_key);
 	free(a->dir);
 	free(a->router);
 	free(a->home);

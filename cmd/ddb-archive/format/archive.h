@@ -27,7 +27,7 @@
 struct item_build;
 
 struct archive_options {
-	const char *home, *repo, *endpoint, *region, *profile, *cacert, *key_file;
+	const char *home, *repo, *endpoint, *region, *profile, *cacert, *key_file, *role;
 	bool path_style, quiet, verbose;
 	uint64_t bytes_per_s;
 	uint64_t retry_ms; /* 0: the repository's default */
@@ -58,6 +58,7 @@ struct archive {
 	char *home;
 	char *router; /* its URL; NULL: none is running */
 	struct cluster cluster;
+	char *bucket_key; /* the file with the key that the cluster's settings have for its archive; NULL: none */
 	struct rpc *link;
 	struct repo *repo;
 	char *dir;          /* path of the repository; NULL: it is a bucket */

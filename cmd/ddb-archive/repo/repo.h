@@ -45,10 +45,11 @@ struct repo_options {
 	 * For S3 only.  A setting that is NULL is resolved as AWS's tools do: from the environment, then from ~/.aws,
 	 * then AWS's default.
 	 */
-	const char *endpoint; /* https://HOST[:PORT]; see s3_endpoint.h */
-	const char *router;   /* the cluster's own URL, never to be used as S3's; NULL: unknown */
-	const char *profile;  /* overrides the credentials in the environment, which `ddb env` sets */
-	const char *role;     /* web-identity, container or instance; NULL: use no role */
+	const char *endpoint;    /* https://HOST[:PORT]; see s3_endpoint.h */
+	const char *router;      /* the cluster's own URL, never to be used as S3's; NULL: unknown */
+	const char *profile;     /* overrides the credentials in the environment, which `ddb env` sets */
+	const char *role;        /* web-identity, container or instance; NULL: use no role */
+	const char *credentials; /* a file in AWS's format, whose first key is used in place of the profile's */
 	const char *region;
 	const char *cacert; /* PEM file; AWS_CA_BUNDLE */
 	const char *owner;  /* the account that must own the bucket */

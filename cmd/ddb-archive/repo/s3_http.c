@@ -83,6 +83,7 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 	h->key = provider_new(&(struct provider_opts){
 		.profile = o->profile,
 		.role = o->role,
+		.credentials = o->credentials,
 		.region = h->endpoint.region,
 		.cacert = h->cacert,
 		.router = o->router,

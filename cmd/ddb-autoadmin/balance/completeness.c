@@ -3,12 +3,13 @@
 #include <sys/param.h>
 
 #include "catalog/lease.h"
+#include "config/config_row.h"
 #include "tables/tables_stream.h"
 
 /* The cluster file names a bucket even while ddb-archive cannot run. */
 bool completeness_is_archived(const struct aa *a, const struct aa_table *t)
 {
-	bool all = a->state->archives_all || cluster_archives_all(a->options.cluster);
+	bool all = config_row_archives_all(a);
 
 	return t != NULL && state_is_archived(t, all) && !state_is_hidden(t->t.name) && !t->t.restoring &&
 	       !state_is_filling(t);

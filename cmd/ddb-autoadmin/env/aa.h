@@ -49,6 +49,8 @@ struct aa {
 	struct relays *relays;
 	struct hosts *hosts;
 	struct tokens *tokens;
+	struct config_row *config_row;
+	struct config_drift *config_drift;
 };
 
 static inline uint64_t aa_wall_ms(const struct aa *a)

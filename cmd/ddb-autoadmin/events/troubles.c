@@ -38,6 +38,7 @@ static const struct {
 	[TROUBLES_STREAM] = { "stream", "kind=\"stream\"", "no lost record is missed any more in the stream of ",
 	                      NULL },
 	[TROUBLES_LINK] = { "link", "kind=\"link\"", "the links to other hosts work again for ", NULL },
+	[TROUBLES_SETTINGS] = { "settings", "kind=\"settings\"", "the settings are in order again for ", "changed: " },
 };
 
 static void forget_trouble(struct aa_trouble **at)

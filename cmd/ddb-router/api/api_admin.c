@@ -18,8 +18,7 @@
 	"Its log, log/archive.log in the home, says why"
 #define ARCHIVE_NONE                                                                                   \
 	"This cluster has no archive. Point-in-time recovery, backups, exports and imports need one: " \
-	"add the line \"archive s3://BUCKET\" to the cluster file of each host, and restart ddb; "     \
-	"see ddb-archive(8)"
+	"run `ddb config set archive s3://BUCKET` on one host; see ddb-archive(8)"
 
 struct admin {
 	struct api_req *q;

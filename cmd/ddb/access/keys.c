@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/text.h"
+#include "catalogue/config_keys.h"
 #include "cli/report.h"
 
 #define DAY_MS ((uint64_t)24 * 3600 * 1000)
@@ -24,7 +25,7 @@ struct job {
 	struct transfer_opts transfer;
 	const char *out;
 	uint64_t life_ms, grace_ms; /* or VERB_UNSET */
-	bool sh, fish, json;
+	bool sh, fish, json, root;
 	struct records records;
 
 	/* of the key that is being made */
@@ -99,8 +100,8 @@ static int print_fresh(const struct job *j, const char *endpoint)
 
 	if (j->json) {
 		report_begin(&r, true);
-		REPORT_ROW(&r, { "user", .text = j->user }, { "access_key_id", .text = s.key_id },
-		           { "secret_access_key", .text = s.secret },
+		REPORT_ROW(&r, { "user", .text = j->user != NULL ? j->user : "", .none = j->user == NULL },
+		           { "access_key_id", .text = s.key_id }, { "secret_access_key", .text = s.secret },
 		           { "expires", REPORT_TIME, .number = j->expires_ms * 1000 },
 		           { "endpoint", .text = endpoint, .none = endpoint == NULL }, { "region", .text = s.region });
 		report_end_in(&r, &text);
@@ -114,7 +115,20 @@ static int print_fresh(const struct job *j, const char *endpoint)
 	return code;
 }
 
-/* Runs a plan that calls queue_fresh, and prints the key. */
+/* A key that the catalogue has is printed even if some host lacks it. */
+static int issue_root(struct job *j, const char *endpoint)
+{
+	struct config_edit e;
+	int code, printed;
+
+	config_edit_open(&e, j->records.home, &j->records.cluster);
+	code = config_keys_add(&e, &j->fresh);
+	printed = e.changed ? print_fresh(j, endpoint) : 0;
+	config_edit_close(&e);
+	return code != 0 ? code : printed;
+}
+
+/* Runs a plan that calls queue_fresh, and prints the key.  Without a plan it is a root key. */
 static int issue(struct job *j, int (*plan)(void *job))
 {
 	char *endpoint;
@@ -138,8 +152,8 @@ static int issue(struct job *j, int (*plan)(void *job))
 		code = DDB_EXIT_IO;
 	}
 	if (code == 0)
-		code = records_change(&j->records, plan, j);
-	if (code == 0)
+		code = plan != NULL ? records_change(&j->records, plan, j) : issue_root(j, endpoint);
+	if (code == 0 && plan != NULL)
 		code = print_fresh(j, endpoint);
 	free(endpoint);
 	return code;
@@ -154,12 +168,29 @@ static int plan_create(void *job)
 	return code != 0 ? code : queue_fresh(j, user);
 }
 
+static int create_root(struct job *j)
+{
+	const struct rights *r = &j->wish.rights;
+
+	if (j->line.operands > 0 || r->read.n + r->write.n + j->wish.tags.n > 0 || r->file != NULL ||
+	    j->life_ms != VERB_UNSET)
+		opt_fail(j->line.usage,
+		         "a root key has no user, policy, tags or expiry: it may do everything, until it "
+		         "is revoked");
+	return issue(j, NULL);
+}
+
 static int create(void *job)
 {
 	struct job *j = job;
 	struct access_record old;
-	int code = issue(j, plan_create);
+	int code;
 
+	if (j->root)
+		return create_root(j);
+	if (j->line.operands == 0)
+		opt_fail(j->line.usage, "create takes USER, or --root");
+	code = issue(j, plan_create);
 	if (code == 0 && j->wish.policy.n == 0 &&
 	    (!records_find(&j->records, ACCESS_USER, bytes_str(j->user), &old) || old.npolicies == 0))
 		log_info("note: user %s has no policy; `ddb policy put %s --read TABLE` gives it one", j->user,
@@ -182,8 +213,8 @@ static int find_keys(const struct job *j, const struct records_key **keys, size_
 		return 0;
 	}
 	if (records_is_root(&j->records, word)) {
-		log_err("%.*s is a root key; to replace or revoke it, edit %s/credentials on each host",
-		        BYTES_ARG(word), j->records.home);
+		log_err("%.*s is a root key; to replace it, run `ddb key create --root`, and then revoke it",
+		        BYTES_ARG(word));
 		return DDB_EXIT_USAGE;
 	}
 	if (!records_find(&j->records, ACCESS_USER, word, &found)) {
@@ -287,9 +318,33 @@ static int plan_revoke(void *job)
 static int revoke_keys(void *job)
 {
 	struct job *j = job;
+	struct bytes word = bytes_str(j->line.operand[0]);
+	struct access_record key;
+	struct config_edit e;
 	int code = records_open(&j->records, &j->where);
 
-	return code != 0 ? code : records_change(&j->records, plan_revoke, j);
+	if (code != 0)
+		return code;
+	if (!records_is_root(&j->records, word) || records_find(&j->records, ACCESS_KEY, word, &key))
+		return records_change(&j->records, plan_revoke, j);
+	config_edit_open(&e, j->records.home, &j->records.cluster);
+	code = config_keys_revoke(&e, j->line.operand[0]);
+	config_edit_close(&e);
+	return code;
+}
+
+static int adopt(void *job)
+{
+	struct job *j = job;
+	struct config_edit e;
+	int code = records_open(&j->records, &j->where);
+
+	if (code != 0)
+		return code;
+	config_edit_open(&e, j->records.home, &j->records.cluster);
+	code = config_keys_adopt(&e);
+	config_edit_close(&e);
+	return code;
 }
 
 /* --- new-seal */
@@ -333,12 +388,13 @@ static int import(void *job)
 
 static const struct verb verbs[] = {
 	{ "list", "at most one USER", 0, 1, "json", list },
-	{ "create", "USER", 1, 1, "read write policy tag expires sh fish json", create },
+	{ "create", "USER, or --root", 0, 1, "root read write policy tag expires sh fish json", create },
 	{ "rotate", "KEY-ID or USER", 1, 1, "grace expires sh fish json", rotate },
 	{ "revoke", "KEY-ID or USER", 1, 1, "", revoke_keys },
 	{ "export", "no operands", 0, 0, "out", export },
 	{ "import", "at most one FILE; secrets are never operands", 0, 1, "user section read write policy tag replace",
 	  import },
+	{ "adopt", "no operands", 0, 0, "", adopt },
 	{ "new-seal", "no operands", 0, 0, "", new_seal },
 	{ 0 },
 };
@@ -349,6 +405,7 @@ int keys_run(int argc, char **argv)
 	const struct opt opts[] = {
 		RIGHTS_OPTS(j.wish.rights),
 		WISH_TAG_OPT(j.wish),
+		OPT_FLAG(0, "root", "create: a root key, for all hosts, in place of a user's", &j.root),
 		OPT_MS(0, "expires", "TIME", "create, rotate: the new key works for so long (0: for ever)", &j.life_ms,
 		       0, LIFE_MS_MAX),
 		OPT_MS(0, "grace", "TIME", "rotate: the old key works for so long (24h)", &j.grace_ms, 0, LIFE_MS_MAX),
@@ -364,7 +421,8 @@ int keys_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb key",
-		.operands = "[list [USER] | create USER | rotate KEY | revoke KEY | export | import [FILE] | new-seal]",
+		.operands = "[list [USER] | create USER | rotate KEY | revoke KEY | export | import [FILE] | adopt | "
+			    "new-seal]",
 		.what = "example: eval \"$(ddb key create app --read music --write orders)\"",
 		.opts = opts,
 		.operands_max = -1,

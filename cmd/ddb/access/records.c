@@ -3,16 +3,13 @@
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "access/access_client.h"
+#include "access/access_home.h"
 #include "base/clock.h"
 #include "base/exit.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "home/here.h"
 #include "calls/locate.h"
 
 #define CONFLICTS_MS 10000 /* how long a plan is run again while other commands change its records */
@@ -221,62 +218,14 @@ char *records_arn(const struct records *r, const struct access_record *holder)
 
 /* --- access.key */
 
-/* The regions of one home share the file, so that a session of one is valid in the others. */
-static bool share_seal(const char *home)
-{
-	char *ours = mem_fmt("%s/" ACCESS_SEAL_FILE, home);
-	struct home_regions regions = { 0 };
-	bool shared = false;
-
-	home_region_list(home, &regions);
-	for (size_t i = 0; i < regions.n && !shared; i++) {
-		char *theirs = mem_fmt("%s/" ACCESS_SEAL_FILE, regions.v[i].home);
-
-		shared = link(theirs, ours) == 0 && file_sync_parent(ours) == 0;
-		free(theirs);
-	}
-	home_region_fini(&regions);
-	free(ours);
-	return shared;
-}
-
-static int create_seal(const struct records *r)
-{
-	char why[ACCESS_WHY_MAX];
-	struct stat st;
-	int created;
-
-	/* The routers could not read a file that `sudo ddb` has made. */
-	if (stat(r->home, &st) == 0 && st.st_uid != geteuid() && geteuid() == 0) {
-		log_err("%s belongs to uid %u; run this command as that user", r->home, (unsigned)st.st_uid);
-		return DDB_EXIT_USAGE;
-	}
-	created = share_seal(r->home) ? 1 : access_seal_create(r->home, why);
-	if (created < 0) {
-		log_err("%s", why);
-		return DDB_EXIT_IO;
-	}
-	if (created > 0 && here_lacks_some(r->home, &r->cluster))
-		log_warn("created %s/" ACCESS_SEAL_FILE ": copy it into the home of each other host (`scp -p`); until "
-		         "then their routers accept only root keys",
-		         r->home);
-	return 0;
-}
-
 /* fingerprint: the one that the file must have; empty if any will do. */
 static int read_seal(struct records *r, struct bytes fingerprint)
 {
-	char why[ACCESS_WHY_MAX];
-	int code = fingerprint.n == 0 && !home_has(r->home, ACCESS_SEAL_FILE) ? create_seal(r) : 0;
+	int code = access_home_seal(r->home, &r->cluster, fingerprint, &r->seal);
 
-	if (code != 0)
-		return code;
-	if (access_seal_read_for(r->home, fingerprint, &r->seal, why) != 1) {
-		log_err("%s", why);
-		return DDB_EXIT_USAGE;
-	}
-	access_seal_fingerprint(&r->seal, r->fingerprint);
-	return 0;
+	if (code == 0)
+		access_seal_fingerprint(&r->seal, r->fingerprint);
+	return code;
 }
 
 int records_seal(struct records *r)

@@ -1,6 +1,6 @@
 /*
- * ddb region: lists, adds and removes the peers of a cluster, and cuts and mends the links to them.  It edits the
- * cluster file, which the router, the relay and `ddb up` follow.
+ * ddb region: lists, adds and removes the peers of a cluster, and cuts and mends the links to them.  It changes the
+ * cluster's settings, or else this host's cluster file.  The router, the relay and `ddb up` follow that file.
  */
 #include <limits.h>
 #include <stdlib.h>
@@ -14,7 +14,10 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/config_hosts.h"
+#include "catalogue/config_travel.h"
 #include "cli/report.h"
+#include "config/config_copy.h"
 #include "home/here.h"
 #include "home/home_region.h"
 #include "calls/locate.h"
@@ -26,6 +29,7 @@
 #include "os/secret.h"
 
 #define RELAY_START_MS 10000
+#define CATALOGUE_MS 10000
 #define NOTICE_MS 2000 /* in which a relay follows the cluster file */
 
 struct job {
@@ -57,12 +61,74 @@ static int edit_file(const struct job *j, const char *home, bool (*change)(const
 	return code;
 }
 
-static void mention_other_hosts(const struct job *j)
+/* --- the catalogue */
+
+struct plan {
+	const struct job *j;
+	bool (*change)(const struct job *j, struct cluster *c);
+};
+
+static int plan_peers(struct config_edit *e, void *arg)
 {
-	if (here_lacks_some(j->home, &j->cluster))
-		log_info("note: this has changed only %s/cluster; run the same command on each other host of the "
-		         "cluster",
-		         j->home);
+	const struct plan *p = arg;
+	char *name = mem_fmt(CONFIG_PEER "%s", p->j->peer);
+	struct cluster c = { 0 };
+	int code = config_travel_load(e, &c);
+
+	if (!config_msg_keeps(&e->doc, CONFIG_PART_PEERS) && config_hosts_differ(e->rpc, e->cluster, CONFIG_PART_PEERS))
+		log_warn("the hosts differ in their peers; all get those of this host");
+	if (code == 0 && !p->change(p->j, &c))
+		code = DDB_EXIT_USAGE;
+	if (code == 0)
+		code = config_travel_peers(e, &c, p->j->urls != NULL ? p->j->peer : NULL);
+	if (config_msg_find(&e->doc, name) != NULL)
+		buf_fmt(&e->event, "%s = %.*s", name, BYTES_ARG(*config_msg_find(&e->doc, name)));
+	else
+		buf_fmt(&e->event, "%s was removed", name);
+	cluster_fini(&c);
+	free(name);
+	return code;
+}
+
+/*
+ * `ddb up --regions` writes the peers of its homes at each start.  One host alone has no use for a higher format level,
+ * which would end its way back.
+ */
+static bool uses_catalogue(struct config_edit *e)
+{
+	char *first = home_region_first(e->home);
+	bool regions = home_has_regions(first);
+
+	free(first);
+	if (config_copy_load(e->home, &e->doc) && config_msg_keeps(&e->doc, CONFIG_PART_PEERS))
+		return true;
+	if (regions || (e->cluster->level < FORMAT_LEVEL_SETTINGS && !here_lacks_some(e->home, e->cluster)))
+		return false;
+	return config_edit_try_read(e, CATALOGUE_MS) == RESULT_OK && config_edit_reach_level(e);
+}
+
+/* Change the peers of this region: on all its hosts, if that is possible. */
+static int edit_peers(const struct job *j, bool (*change)(const struct job *j, struct cluster *c))
+{
+	char *name = mem_fmt(CONFIG_PEER "%s", j->peer);
+	struct config_edit e;
+	int code;
+
+	config_edit_open(&e, j->home, &j->cluster);
+	if (uses_catalogue(&e)) {
+		code = config_edit_run(&e, name, plan_peers, &(struct plan){ j, change });
+	} else {
+		code = edit_file(j, j->home, change);
+		if (code == 0 && here_lacks_some(j->home, &j->cluster))
+			log_info("note: this has changed only %s/cluster; run the same command on each other host of "
+			         "the "
+			         "cluster.  One host is enough while the cluster runs at format level 9; see "
+			         "ddb-upgrade(1)",
+			         j->home);
+	}
+	config_edit_close(&e);
+	free(name);
+	return code;
 }
 
 static bool is_stopped(const struct job *j)
@@ -222,10 +288,9 @@ static int add(struct job *j)
 	else if (j->cluster.level < FORMAT_LEVEL_GLOBAL_TABLES)
 		code = home_say_away(j->home);
 	if (code == 0)
-		code = edit_file(j, j->home, enter_peer);
+		code = edit_peers(j, enter_peer);
 	if (code != 0)
 		return code;
-	mention_other_hosts(j);
 	cluster_fini(&j->cluster);
 	if (cluster_load(j->home, &j->cluster) != 0)
 		return DDB_EXIT_IO;
@@ -293,11 +358,7 @@ static int remove_peer(struct job *j)
 {
 	int code = is_stopped(j) ? home_say_away(j->home) : refuse_replicas(j);
 
-	if (code == 0)
-		code = edit_file(j, j->home, drop_peer);
-	if (code == 0)
-		mention_other_hosts(j);
-	return code;
+	return code != 0 ? code : edit_peers(j, drop_peer);
 }
 
 /* --- cut and mend */
@@ -331,12 +392,10 @@ static bool mark_mended(const struct job *j, struct cluster *c)
 static int edit_both(const struct job *j, bool (*change)(const struct job *j, struct cluster *c))
 {
 	char *other = home_region_of(j->home, j->peer);
-	int code = edit_file(j, j->home, change);
+	int code = edit_peers(j, change);
 
 	if (code == 0 && other != NULL)
 		code = edit_file(j, other, change);
-	if (code == 0)
-		mention_other_hosts(j);
 	free(other);
 	return code;
 }

@@ -41,6 +41,17 @@ static char *version_of(struct bytes metrics)
 	return NULL;
 }
 
+static void read_flags(struct bytes metrics, struct buf *out)
+{
+	struct metrics_parse_sample s;
+
+	while (metrics_parse_next(&metrics, &s))
+		if (bytes_is(s.name, "ddb_setting_info") && bytes_is(metrics_parse_label(&s, "source"), "flag")) {
+			buf_lenbytes(out, metrics_parse_label(&s, "name"));
+			buf_lenbytes(out, metrics_parse_label(&s, "value"));
+		}
+}
+
 static void read_process(struct status_process *p, struct bytes metrics)
 {
 	p->cpu_s = metrics_parse_value(metrics, "process_cpu_seconds_total");
@@ -63,6 +74,7 @@ static void read_process(struct status_process *p, struct bytes metrics)
 	p->unused_definitions = metrics_parse_value(metrics, "ddb_router_unused_definitions_total");
 	p->stalled_s = metrics_parse_value(metrics, "ddb_hostd_stalled_seconds");
 	p->version = version_of(metrics);
+	read_flags(metrics, &p->flags);
 }
 
 static void read_answer(struct status *s, bool answered, struct bytes answer)
@@ -202,6 +214,7 @@ static void free_process(struct status_process *p)
 	free(p->name);
 	free(p->host);
 	free(p->version);
+	buf_fini(&p->flags);
 	*p = (struct status_process){ 0 };
 }
 

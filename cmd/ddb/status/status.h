@@ -32,8 +32,9 @@ struct status_process {
 	char *version;                    /* of ddb; NULL: not known */
 	bool clock_far;                   /* a node whose clock agrees with no majority */
 	double clock_ahead_s, clock_spread_s;
-	bool any_key;    /* a router that checks no signatures */
-	bool keys_stale; /* a router that cannot use the changed file of root keys */
+	struct buf flags; /* the samples ddb_setting_info whose source is a flag: name and value, as buf_lenbytes */
+	bool any_key;     /* a router that checks no signatures */
+	bool keys_stale;  /* a router that cannot use the changed file of root keys */
 	bool audit_failing, audit_after_crash;
 	double audit_lost, access_records, access_age_s;
 	bool torn_tail; /* a node that has cut off the end of its log at its start */

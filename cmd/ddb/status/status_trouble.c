@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "config/config_copy.h"
 #include "home/home.h"
 #include "home/host_cert.h"
 #include "calls/trouble.h"
@@ -84,6 +85,34 @@ static void find_access(struct status *s)
 	}
 }
 
+/* autoadmin compares the archive, the peers and the root keys.  The flags for other settings are in the metrics. */
+static void find_overrides(struct status *s, const struct status_process *p, const struct config_doc *doc)
+{
+	for (struct cur c = cur_of(buf_view(&p->flags)); cur_rest(&c).n > 0;) {
+		struct bytes flag = cur_lenbytes(&c), value = cur_lenbytes(&c);
+		char *name = mem_copy(flag.p, flag.n);
+		const struct bytes *wanted = config_msg_find(doc, name);
+
+		if (wanted != NULL && !bytes_eq(*wanted, value))
+			status_trouble(
+				s, "settings",
+				"a flag gives %s the setting %s = %.*s, but the cluster's is %.*s; start it without "
+				"that flag, or run `ddb config set %s %.*s`",
+				p->name, name, BYTES_ARG(value), BYTES_ARG(*wanted), name, BYTES_ARG(value));
+		free(name);
+	}
+}
+
+static void find_settings(struct status *s)
+{
+	struct config_doc doc;
+
+	config_copy_load(s->home, &doc);
+	for (size_t i = 0; i < s->processes_n; i++)
+		find_overrides(s, &s->processes[i], &doc);
+	config_msg_fini(&doc);
+}
+
 /* The ddb-hostd of an earlier version has no socket.  A handshake shows that it serves. */
 static void try_hostd_port(struct status *s)
 {
@@ -154,6 +183,7 @@ void status_find_troubles(struct status *s)
 	find_clocks(s);
 	find_stale_keys(s);
 	find_access(s);
+	find_settings(s);
 	find_hostd(s);
 	find_supervisor(s);
 	copy_troubles(s);

@@ -261,7 +261,16 @@ static void add_autoadmin_args(const struct up *u, struct up_child *c)
 	up_child_limits(c, &u->limits);
 }
 
-static void add_archive(struct up *u)
+/*
+ * A router uses the archive agent of its own host.  On several hosts that needs a shared repository: a directory in the
+ * home would have only the backups that this host's router was asked for.
+ */
+bool up_wants_archive(const struct up *u)
+{
+	return u->router && (!u->hosts || u->cluster.archive.url != NULL);
+}
+
+struct up_child *up_add_archive(struct up *u)
 {
 	struct up_child *c = up_child_add(u, UP_ARCHIVE, "archive", "ddb-archive");
 	char *at = endpoint_text(u->at.host, u->at.port), *url = mem_fmt("http://%s", at);
@@ -273,6 +282,7 @@ static void add_archive(struct up *u)
 	up_child_command(c, "agent");
 	up_child_bytes(c, "--archive-bytes", u->archive_bytes);
 	up_child_bytes(c, "--jobs", u->archive_jobs);
+	return c;
 }
 
 static bool throttles(const struct up *u)
@@ -304,6 +314,12 @@ static void add_router(struct up *u, unsigned number)
 	if (u->no_throttle)
 		up_child_arg(c, "--no-throttle");
 	free(listen);
+	if (u->credentials != NULL) { /* so that the router does not replace the link by one to the cluster's keys */
+		char *link = mem_fmt("%s/credentials", u->home);
+
+		up_child_text(c, "--credentials", link);
+		free(link);
+	}
 }
 
 bool up_wants_relay(const struct up *u)
@@ -357,12 +373,8 @@ static void add_children(struct up *u)
 	first = u->children_n;
 	if (u->cluster.hosts_n > 0)
 		up_child_add(u, UP_AUTOADMIN, "hostd", "ddb-hostd");
-	/*
-	 * A router uses the archive agent of its own host.  On several hosts that needs a shared object store: a local
-	 * directory would have only the backups that this host's router was asked for.
-	 */
-	if (u->router && (!u->hosts || u->cluster.archive.url != NULL))
-		add_archive(u);
+	if (up_wants_archive(u))
+		up_add_archive(u);
 	for (unsigned number = 1; u->router && number <= u->routers; number++)
 		add_router(u, number);
 	for (size_t i = first; i < u->children_n; i++)

@@ -314,6 +314,8 @@ struct up_child *up_add_relay(struct up *u);
 const char *up_control_name(enum up_control control); /* of its child */
 bool up_wants_control(const struct up *u, enum up_control control);
 struct up_child *up_add_control(struct up *u, enum up_control control);
+bool up_wants_archive(const struct up *u);
+struct up_child *up_add_archive(struct up *u);
 bool up_wants_relay(const struct up *u);
 void up_report(struct up *u, int code); /* tells the process that waits for our start, if there is one */
 void up_announce(struct up *u);         /* tells the user, the home and the first process that the cluster is ready */

@@ -88,8 +88,8 @@ static void start(struct up *u, const char *command)
 
 void up_flush_begin(struct up *u)
 {
-	if (u->agent == NULL || !u->ready || u->code != 0 || u->ephemeral || u->role == UP_LEVEL_ONLY ||
-	    u->archive_wait_ms == 0)
+	if (u->agent == NULL || u->agent->removed || !u->ready || u->code != 0 || u->ephemeral ||
+	    u->role == UP_LEVEL_ONLY || u->archive_wait_ms == 0)
 		return;
 	create_note(u);
 	if (u->signals_n < 2)

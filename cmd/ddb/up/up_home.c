@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "aws/cred.h"
+#include "config/config_copy.h"
 #include "os/diskfree.h"
 #include "base/exit.h"
 #include "base/file.h"
@@ -17,6 +18,8 @@
 #include "home/home.h"
 #include "os/secret.h"
 #include "up/up.h"
+
+#define JOIN_MS 3000 /* how long a new host waits for the cluster's settings */
 
 static const char *const node_names[] = { "a", "b", "c" };
 
@@ -275,6 +278,14 @@ static void warn_of_region(const struct up *u)
 		         u->home, u->cluster.region);
 }
 
+/* The other hosts need a moment to learn of one that has just joined. */
+static int fetch_settings(struct up *u)
+{
+	bool joins = u->cluster.hosts_n > 1 && !home_has(u->home, "started");
+
+	return config_copy_fetch(u->home, &u->cluster, u->credentials != NULL, joins ? JOIN_MS : 0) ? 0 : DDB_EXIT_IO;
+}
+
 int up_home_prepare(struct up *u)
 {
 	bool is_new = false;
@@ -329,6 +340,8 @@ int up_home_prepare(struct up *u)
 		code = up_hosts_first_life(u, u->new_cluster);
 	if (code == 0 && home_say_lost(u->home, &u->cluster))
 		code = DDB_EXIT_UNAVAILABLE;
+	if (code == 0)
+		code = fetch_settings(u);
 	if (code == 0) {
 		warn_of_conversion(u);
 		warn_of_region(u);

@@ -305,6 +305,8 @@ static bool is_gone(const struct up *u, const struct up_child *c)
 {
 	if (c->phase == UP_RELAY)
 		return !up_wants_relay(u);
+	if (c->phase == UP_ARCHIVE)
+		return !up_wants_archive(u);
 	if (c->control != UP_CONTROL_NONE)
 		return u->cluster.hosts_n > 0 && !up_wants_control(u, c->control);
 	return c->node != NULL && cluster_node(&u->cluster, c->node) == NULL;
@@ -332,6 +334,10 @@ static void follow_cluster(struct up *u)
 			log_info("this host runs %s from now on", up_control_name(k));
 			up_child_start(up_add_control(u, k));
 		}
+	if (up_wants_archive(u) && !revive(u, "archive")) {
+		log_info("the cluster has an archive now, so its agent starts");
+		up_child_start(up_add_archive(u));
+	}
 	if (up_wants_relay(u) && !revive(u, "relay")) {
 		log_info("the cluster has a peer now, so the relay starts");
 		up_child_start(up_add_relay(u));
