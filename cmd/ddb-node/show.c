@@ -1,13 +1,12 @@
 #include "show.h"
 
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/exit.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/lsm/lsm.h"
@@ -15,7 +14,7 @@
 #include "disk/run/run.h"
 #include "item/item.h"
 #include "json/item_json.h"
-#include "proto/wal_segment.h"
+#include "show_log.h"
 #include "store/system_row.h"
 
 static void put_content(struct buf *out, struct bytes key, const struct item_head *h, struct bytes content)
@@ -36,33 +35,51 @@ static void put_content(struct buf *out, struct bytes key, const struct item_hea
 		buf_fmt(out, ",\"version_us\":%llu,\"region\":%u", (unsigned long long)h->version_us, h->region);
 }
 
-/* name: "group" in a store, "space" in a run.  Returns 0, or an exit code. */
-static int print(const char *name, uint64_t of, struct bytes key, struct bytes row)
+struct line {
+	const char *name; /* "group" in a store, "space" in a run */
+	uint64_t of;
+	struct bytes key;
+	const struct item_head *head; /* NULL: content is empty for a delete, or else a malformed row */
+	struct bytes content;
+	bool unconfirmed;
+};
+
+/* Returns 0, or an exit code. */
+static int print_line(const struct line *l)
 {
 	struct buf out = { 0 };
-	struct cur c = cur_of(row);
-	struct item_head h;
 	int r;
 
-	buf_fmt(&out, "{\"%s\":%llu,\"key\":\"", name, (unsigned long long)of);
-	buf_hex(&out, key);
-	if (row.n == 0) {
+	buf_fmt(&out, "{\"%s\":%llu,\"key\":\"", l->name, (unsigned long long)l->of);
+	buf_hex(&out, l->key);
+	if (l->head != NULL) {
+		buf_fmt(&out, "\",\"slot\":%llu,\"time_us\":%llu,", (unsigned long long)l->head->slot,
+		        (unsigned long long)l->head->time_us);
+		put_content(&out, l->key, l->head, l->content);
+		buf_str(&out, l->unconfirmed ? ",\"unconfirmed\":true}\n" : "}\n");
+	} else if (l->content.n == 0) {
 		buf_str(&out, "\",\"deleted\":true}\n");
-	} else if (!item_head_get(&c, &h)) {
-		buf_str(&out, "\",\"row\":\"");
-		buf_hex(&out, row);
-		buf_str(&out, "\"}\n");
 	} else {
-		buf_fmt(&out, "\",\"slot\":%llu,\"time_us\":%llu,", (unsigned long long)h.slot,
-		        (unsigned long long)h.time_us);
-		put_content(&out, key, &h, cur_rest(&c));
-		buf_str(&out, "}\n");
+		buf_str(&out, "\",\"row\":\"");
+		buf_hex(&out, l->content);
+		buf_str(&out, "\"}\n");
 	}
 	r = fwrite(out.p, 1, out.n, stdout) == out.n ? 0 : DDB_EXIT_IO;
 	if (r != 0)
 		log_err("standard output: %m");
 	buf_fini(&out);
 	return r;
+}
+
+/* row: as a store has it. */
+static int print(const char *name, uint64_t of, struct bytes key, struct bytes row, bool unconfirmed)
+{
+	struct cur c = cur_of(row);
+	struct item_head h;
+	bool has_head = row.n > 0 && item_head_get(&c, &h);
+
+	return print_line(
+		&(struct line){ name, of, key, has_head ? &h : NULL, has_head ? cur_rest(&c) : row, unconfirmed });
 }
 
 /* --- a whole store ------------------------------------------------------------------------------------------------ */
@@ -80,68 +97,186 @@ static void failed(void *arg)
 
 struct show {
 	struct store store;
+	struct show_log log;
+	bool *done; /* for each row of the log: it is printed, or deleted */
+	uint64_t *losses;
 	int code;
 };
 
+static void show_logged(struct show *s, size_t i)
+{
+	const struct show_log_row *r = &s->log.row[i];
+
+	if (s->code == 0 && !s->done[i] && r->row.n > 0)
+		s->code = print("group", show_log_group(&s->log, r->holder, r->key), r->key, r->row, r->unconfirmed);
+	s->done[i] = true;
+}
+
+static size_t first_logged(const struct show_log *l, uint64_t group)
+{
+	size_t low = 0, high = l->rows;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (l->row[middle].holder < group)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+/* Merges the rows of the store with those of the log, which are newer. */
 static void show_group(void *arg, uint64_t group, const struct store_meta *meta)
 {
 	struct show *s = arg;
 	struct store_cursor *c = s->store.ops->seek(s->store.ctx, group, BYTES_NONE, BYTES_NONE, false);
+	size_t at = first_logged(&s->log, group), end = first_logged(&s->log, group + 1);
 	struct bytes key, row;
 
-	if (meta->damaged)
-		log_warn("group %llu has lost its rows here", (unsigned long long)group);
-	while (s->code == 0 && s->store.ops->next(c, &key, &row))
-		s->code = print("group", group, key, row);
+	if (meta->damaged) {
+		log_err("group %llu has lost its rows here", (unsigned long long)group);
+		++*s->losses;
+	}
+	while (s->code == 0 && s->store.ops->next(c, &key, &row)) {
+		bool replaced = false;
+
+		for (; at < end && bytes_cmp(s->log.row[at].key, key) <= 0; at++) {
+			replaced = bytes_eq(s->log.row[at].key, key);
+			show_logged(s, at);
+		}
+		if (s->code == 0 && !replaced)
+			s->code = print("group", show_log_group(&s->log, group, key), key, row, false);
+	}
+	while (at < end)
+		show_logged(s, at++);
 	s->store.ops->close(c);
 }
 
-static int show_store(const char *dir)
+/* The log of NODE/store is NODE/wal, and that of NODE/lost-1-store is NODE/lost-1-wal.  NULL: it has none. */
+static char *find_log(const char *store)
 {
-	struct lsm *runs = lsm_open(
-		&(struct lsm_options){ .dir = dir, .look = true, .notify = notify, .failed = failed });
-	struct show s = { .code = 0 };
+	char *real = realpath(store, NULL), *log = NULL;
+	size_t n = real != NULL ? strlen(real) : 0, suffix = strlen("store");
+
+	if (n > suffix && strcmp(real + n - suffix, "store") == 0)
+		log = mem_fmt("%.*swal", (int)(n - suffix), real);
+	free(real);
+	if (log != NULL && access(log, F_OK) == 0)
+		return log;
+	free(log);
+	return NULL;
+}
+
+/* of_node: the user has named the node's directory, so a missing log is a loss. */
+static int show_store(const char *dir, bool of_node, uint64_t *losses)
+{
+	struct lsm *runs = lsm_open(&(struct lsm_options){
+		.dir = dir, .look = true, .losses = losses, .notify = notify, .failed = failed });
+	struct show s = { .losses = losses };
+	char *log;
 
 	if (runs == NULL)
 		return DDB_EXIT_IO;
 	s.store = lsm_store(runs);
+	log = find_log(dir);
+	if (log != NULL)
+		show_log_read(log, &s.store, &s.log, losses);
+	else
+		log_warn("%s has no log beside it, so the newest writes may be missing", dir);
+	*losses += log == NULL && of_node;
+	s.done = mem_new(s.log.rows + 1);
 	s.store.ops->scan_all(s.store.ctx, show_group, &s);
+	for (size_t i = 0; i < s.log.rows; i++) /* of groups that have no store yet */
+		show_logged(&s, i);
+	show_log_fini(&s.log);
 	lsm_close(runs);
+	free(s.done);
+	free(log);
 	return s.code;
 }
 
 /* --- one run ------------------------------------------------------------------------------------------------------ */
 
-static int show_run(const char *path)
+struct run_rows {
+	const char *path;
+	char *dir;
+	struct buf large;
+	uint64_t *losses;
+};
+
+static int show_run_row(void *arg, struct bytes key, struct bytes row)
+{
+	struct run_rows *s = arg;
+
+	if (blob_resolve(s->dir, &row, true, &s->large) == 0)
+		return print("space", run_space(key), run_short_key(key), row, false);
+	++*s->losses;
+	return 0;
+}
+
+static void note_lost_block(void *arg, struct bytes from, struct bytes until)
+{
+	struct run_rows *s = arg;
+
+	(void)from, (void)until;
+	run_damaged(s->path, "a block", true);
+	++*s->losses;
+}
+
+static int show_sql_run(struct run *r, struct run_rows *s)
+{
+	struct run_walk *w = run_seek(r, BYTES_NONE, false);
+	struct buf at = { 0 };
+	struct bytes key, row;
+	int code = w != NULL ? 0 : DDB_EXIT_IO, more;
+
+	while (code == 0 && w != NULL && (more = run_next(w, &key, &row)) != 0) {
+		if (more > 0) {
+			buf_clear(&at);
+			buf_bytes(&at, key);
+			code = show_run_row(s, key, row);
+		} else {
+			++*s->losses;
+			run_end(w);
+			w = run_seek_past_damage(r, &at);
+		}
+	}
+	run_end(w);
+	buf_fini(&at);
+	return code;
+}
+
+/* The blocks of an SST are found without its index, which may be damaged, too. */
+static int show_run(const char *path, uint64_t *losses)
 {
 	const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
-	char *dir = name > path ? mem_copy(path, (size_t)(name - path) - 1) : mem_str(".");
-	struct run *r = run_open(path, strtoull(name, NULL, 16), true);
-	struct run_walk *w = r != NULL ? run_seek(r, BYTES_NONE, false) : NULL;
-	struct buf large = { 0 };
-	struct bytes key, row;
-	int code = w != NULL ? 0 : DDB_EXIT_IO, more = 1;
+	struct run_rows s = { .path = path,
+		              .dir = name > path ? mem_copy(path, (size_t)(name - path) - 1) : mem_str("."),
+		              .losses = losses };
+	uint64_t number = strtoull(name, NULL, 16);
+	bool sst = run_is_sst(path);
+	struct run *r = sst ? run_open_sst(path, number, true, NULL) : run_open(path, number, true);
+	int code = r == NULL ? DDB_EXIT_IO
+	           : sst     ? run_find_remains(r, &(struct run_remains){ show_run_row, note_lost_block, &s })
+	                     : show_sql_run(r, &s);
 
-	while (code == 0 && (more = run_next(w, &key, &row)) > 0)
-		code = blob_resolve(dir, &row, true, &large) != 0
-		               ? DDB_EXIT_IO
-		               : print("space", run_space(key), run_short_key(key), row);
-	run_end(w);
 	run_close(r);
-	buf_fini(&large);
-	free(dir);
-	return more < 0 ? DDB_EXIT_IO : code;
+	buf_fini(&s.large);
+	free(s.dir);
+	return code < 0 ? DDB_EXIT_IO : code;
 }
 
 /* --- a log -------------------------------------------------------------------------------------------------------- */
 
-static int print_entry(const struct wal_segment_record *r, struct bytes body)
+static int print_entry(void *arg, const struct wal_segment_record *r, struct bytes body)
 {
-	struct buf stored = { 0 };
 	struct entry_row row;
 	struct entry e;
 	int code = 0;
 
+	(void)arg;
 	if (r->kind != WAL_SEGMENT_ENTRY || !entry_get(body, &e) || e.type != ENTRY_WRITE)
 		return 0;
 	for (struct bytes rest = e.rows; code == 0 && entry_row_next(&rest, &row);) {
@@ -151,72 +286,26 @@ static int print_entry(const struct wal_segment_record *r, struct bytes body)
 
 		if (!entry_row_is_item(&row) || row.lock.n > 0) /* a lock leaves the item as it is */
 			continue;
-		buf_clear(&stored);
-		item_head_put(&stored, &h);
-		buf_bytes(&stored, row.image);
-		code = print("group", r->group, row.key, buf_view(&stored));
+		code = print_line(&(struct line){ "group", r->group, row.key, &h, row.image, false });
 	}
-	buf_fini(&stored);
 	return code;
 }
 
-/* A segment without a header was never used. */
-static int show_segment(const char *path)
+/* A directory with segments is a log, and one with a directory `store` is a node's.  Any other is a store. */
+static int show_directory(const char *dir, uint64_t *losses)
 {
-	struct wal_segment_header h;
-	struct wal_segment_record r;
-	struct wal_segment_walk w;
-	enum wal_segment_verdict v = WAL_SEGMENT_SHORT;
-	struct buf image = { 0 };
-	struct bytes body;
-	int code = file_read(path, &image) == 0 ? 0 : DDB_EXIT_IO;
+	char *store = mem_fmt("%s/store", dir);
+	bool of_node = access(store, F_OK) == 0;
+	int code = show_log_is(dir) ? show_log_each(dir, print_entry, NULL, losses)
+	                            : show_store(of_node ? store : dir, of_node, losses);
 
-	if (code != 0) {
-		log_err("%s: %m", path);
-	} else if (wal_segment_header_get(buf_view(&image), &h) == WAL_SEGMENT_OK) {
-		wal_segment_walk_init(&w, buf_view(&image), &h);
-		v = WAL_SEGMENT_OK;
-	}
-	while (code == 0 && v != WAL_SEGMENT_SHORT) {
-		v = wal_segment_walk_next(&w, &r, &body);
-		if (v == WAL_SEGMENT_OK)
-			code = print_entry(&r, body);
-		else if (v == WAL_SEGMENT_BAD_HEADER && !wal_segment_walk_skip(&w))
-			break;
-		else if (v != WAL_SEGMENT_SHORT)
-			log_warn("%s: a damaged record is left out", path);
-	}
-	buf_fini(&image);
-	return code;
-}
-
-static int is_segment(const struct dirent *e)
-{
-	const char *dot = strrchr(e->d_name, '.');
-
-	return dot != NULL && strcmp(dot, ".seg") == 0;
-}
-
-/* A directory with segments is a log; any other is a store. */
-static int show_directory(const char *dir)
-{
-	struct dirent **names = NULL;
-	int n = scandir(dir, &names, is_segment, alphasort), code = n > 0 ? 0 : show_store(dir);
-
-	for (int i = 0; i < n; i++) {
-		char *path = mem_fmt("%s/%s", dir, names[i]->d_name);
-
-		if (code == 0)
-			code = show_segment(path);
-		free(path);
-		free(names[i]);
-	}
-	free(names);
+	free(store);
 	return code;
 }
 
 int show_rows(const char *path)
 {
+	uint64_t losses = 0;
 	struct stat st;
 	int code;
 
@@ -224,10 +313,15 @@ int show_rows(const char *path)
 		log_err("%s: %m", path);
 		return DDB_EXIT_USAGE;
 	}
-	code = S_ISDIR(st.st_mode) ? show_directory(path) : show_run(path);
+	code = S_ISDIR(st.st_mode) ? show_directory(path, &losses) : show_run(path, &losses);
 	if (fflush(stdout) != 0 && code == 0) {
 		log_err("standard output: %m");
 		code = DDB_EXIT_IO;
 	}
-	return code;
+	if (code != 0 || losses == 0)
+		return code;
+	log_err("%s: the output is incomplete: rows are missing, and some may be outdated or deleted ones; the other "
+	        "replicas may have the rest",
+	        path);
+	return DDB_EXIT_IO;
 }

@@ -1,7 +1,8 @@
-/* show: ddb-node --rows, which prints the rows of a stopped node's store, or of one run, as lines of JSON. */
+/* show: ddb-node --rows, which prints the rows of a stopped node, of its log, or of one run, as lines of JSON. */
 #ifndef NODE_SHOW_H
 #define NODE_SHOW_H
 
-int show_rows(const char *path); /* a directory `store`, or a file .run; returns the process's exit code */
+/* path: the directory of a node, its store, its log, or a file .run.  Returns the process's exit code. */
+int show_rows(const char *path);
 
 #endif

@@ -27,6 +27,20 @@ struct store_worth store_row_worth(struct bytes key, struct bytes row)
 	return w;
 }
 
+void store_row_put(struct buf *out, uint64_t slot, const struct entry *e, const struct entry_row *row)
+{
+	struct item_version v = entry_row_version(e, row);
+	struct item_head h = { .flags = (v.time > 0 ? ITEM_HEAD_VERSIONED : 0) | (v.deleted ? ITEM_HEAD_TOMBSTONE : 0),
+		               .time_us = e->timestamp,
+		               .slot = slot,
+		               .lock = row->lock,
+		               .version_us = v.time,
+		               .region = v.region };
+
+	item_head_put(out, &h);
+	buf_bytes(out, v.deleted ? ITEM_EMPTY : row->image);
+}
+
 struct store_was store_row_was(struct bytes key, struct bytes row)
 {
 	struct store_worth w = store_row_worth(key, row);

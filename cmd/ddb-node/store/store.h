@@ -207,6 +207,9 @@ struct store {
 	void *ctx;
 };
 
+/* Append what a store keeps for a row of the entry e: an item, or the tombstone of a global table. */
+void store_row_put(struct buf *out, uint64_t slot, const struct entry *e, const struct entry_row *row);
+
 /*
  * What a row adds to store_meta: one item, or one row of a local index, and its size as the API counts it (if it is
  * malformed, its length).  System rows, tombstones, rows that only lock a missing item, and row.n = 0 add nothing.

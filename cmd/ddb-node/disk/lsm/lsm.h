@@ -24,6 +24,8 @@ struct lsm_options {
 	uint64_t wake_us;          /* delay of a requested checkpoint, at most; 0 = 5 s */
 	/* read-only: the store must exist, and no file in the directory is renamed, removed or taken over */
 	bool look;
+	/* NULL, or with `look`: forward cursors go on past damage, and each loss is logged and counted here */
+	uint64_t *losses;
 	unsigned open_max; /* descriptors of the loop, and as many of the worker; 0 = LSM_FILES / 2 */
 	/* Called by any thread: the caller is to call lsm_poll on the loop soon. */
 	void (*notify)(void *arg);

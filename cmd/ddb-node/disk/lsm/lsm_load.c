@@ -281,6 +281,8 @@ static int find_lost(struct load *l)
 		lsm_salvage_keep(l->s, l->m, l->run, l->n);
 	for (size_t i = 0; i < l->n; i++) {
 		if (is_lost(l, &l->run[i]->info, &missing)) {
+			if (l->s->o.losses != NULL)
+				++*l->s->o.losses;
 			if (l->s->o.look)
 				log_warn("%s/%s is missing; its rows are left out", l->s->dir, l->run[i]->info.file);
 			else if (r == 0)

@@ -139,6 +139,7 @@ static void begin_merge(struct store_cursor *c, uint32_t space)
 {
 	merge_iter_init(&c->rows, c->tolerant ? c->store->pools.scrub : c->store->pools.loop, buf_view(&c->from),
 	                buf_view(&c->until), c->reverse);
+	c->rows.losses = c->store->o.losses;
 	add_sources(c, space);
 	c->begun = true;
 }
@@ -268,6 +269,12 @@ bool lsm_step(struct store_cursor *c, struct bytes *key, struct bytes *row)
 	r = c->pending ? 1 : next_row(c);
 	if (r > 0)
 		r = read_large(c);
+	while (r == -1 && c->store->o.losses != NULL) { /* the row's blob is damaged */
+		++*c->store->o.losses;
+		r = next_row(c);
+		if (r > 0)
+			r = read_large(c);
+	}
 	if (r == -1 && !c->tolerant)
 		lsm_failed(c->store);
 	c->damaged |= r == -1;

@@ -18,6 +18,7 @@ struct merge_iter_source {
 	struct lsm_run *const *run;
 	size_t nruns, at; /* of those that it has not begun */
 	struct run_walk *walk;
+	struct buf last, resumed; /* with `losses`: the last key that was read; where the walk began after damage */
 };
 
 static bool is_system(struct bytes key)
@@ -37,6 +38,8 @@ void merge_iter_fini(struct merge_iter *m)
 	for (size_t i = 0; i < m->n; i++) {
 		run_end(m->source[i].walk);
 		buf_fini(&m->source[i].with_space);
+		buf_fini(&m->source[i].last);
+		buf_fini(&m->source[i].resumed);
 	}
 	free(m->source);
 	free(m->heap);
@@ -102,10 +105,12 @@ static int begin_run(struct merge_iter *m, struct merge_iter_source *s)
 		struct run *r = run_pool_open(m->pool, &s->run[s->at]->info);
 		int may = r == NULL ? -1 : m->single ? run_may_have(r, &m->collection) : 1;
 
-		if (may < 0)
+		if (may < 0 && m->losses == NULL)
 			return may;
 		s->nruns--;
 		s->at += m->reverse ? (size_t)-1 : 1;
+		if (may < 0)
+			return may;
 		if (may > 0) {
 			s->walk = run_seek_range(r, m->from, m->until, m->reverse, m->narrow);
 			return s->walk != NULL ? 1 : -1;
@@ -128,6 +133,33 @@ static int next_of_runs(struct merge_iter *m, struct merge_iter_source *s)
 	return r;
 }
 
+/* If the walk has failed, go on after the damaged blocks.  If a run cannot be opened, go on with the next one. */
+static int next_past_damage(struct merge_iter *m, struct merge_iter_source *s)
+{
+	int r;
+
+	if (s->last.n == 0)
+		buf_bytes(&s->last, m->from);
+	while ((r = next_of_runs(m, s)) == -1) {
+		bool begun = s->walk != NULL;
+		struct run *run = begun ? run_pool_open(m->pool, &s->run[s->at - 1]->info) : NULL;
+
+		++*m->losses;
+		run_end(s->walk);
+		buf_clear(&s->resumed);
+		buf_bytes(&s->resumed, buf_view(&s->last));
+		s->walk = run != NULL ? run_seek_past_damage(run, &s->resumed) : NULL;
+		if (s->walk != NULL) {
+			buf_clear(&s->last);
+			buf_bytes(&s->last, buf_view(&s->resumed));
+		}
+	}
+	buf_clear(&s->last);
+	if (r > 0)
+		buf_bytes(&s->last, s->key);
+	return r;
+}
+
 static int next_of_memtable(struct merge_iter_source *s)
 {
 	struct bytes key;
@@ -142,7 +174,7 @@ static int next_of_memtable(struct merge_iter_source *s)
 /* 1: the source has a row; 0: it is exhausted. */
 static int advance(struct merge_iter *m, struct merge_iter_source *s)
 {
-	int r = s->space != 0 ? next_of_memtable(s) : next_of_runs(m, s);
+	int r = s->space != 0 ? next_of_memtable(s) : m->losses != NULL ? next_past_damage(m, s) : next_of_runs(m, s);
 
 	if (r <= 0)
 		return r;

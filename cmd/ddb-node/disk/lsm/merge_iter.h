@@ -19,7 +19,8 @@ struct merge_iter {
 	struct run_pool *pool;
 	struct bytes from, until; /* the caller's */
 	bool reverse;
-	bool single; /* all keys of the range are in `collection` */
+	uint64_t *losses; /* set by the caller, as in lsm_options; older rows may then show in place of lost ones */
+	bool single;      /* all keys of the range are in `collection` */
 	struct run_collection collection;
 	bool narrow; /* as for run_seek_range */
 	struct merge_iter_source *source;

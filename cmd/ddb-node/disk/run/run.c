@@ -347,3 +347,27 @@ int run_check(struct run *r, void (*each)(void *arg, struct bytes from, struct b
 	return r->sql != NULL ? sql_run_check(r->sql, each, arg)
 	                      : run_find_remains(r, &(struct run_remains){ .lost = each, .arg = arg });
 }
+
+struct resumption {
+	struct bytes after;
+	struct buf at; /* empty: not found yet */
+};
+
+static void find_resumption(void *arg, struct bytes from, struct bytes until)
+{
+	struct resumption *s = arg;
+
+	(void)from;
+	if (s->at.n == 0 && bytes_cmp(until, s->after) > 0)
+		buf_bytes(&s->at, until);
+}
+
+struct run_walk *run_seek_past_damage(struct run *r, struct buf *at)
+{
+	struct resumption s = { .after = buf_view(at) };
+
+	run_check(r, find_resumption, &s);
+	buf_fini(at);
+	*at = s.at;
+	return at->n > 0 ? run_seek(r, buf_view(at), false) : NULL;
+}

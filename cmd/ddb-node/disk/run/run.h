@@ -96,6 +96,13 @@ void run_end(struct run_walk *w);
  */
 int run_check(struct run *r, void (*each)(void *arg, struct bytes from, struct bytes until), void *arg);
 
+/*
+ * After a walk has failed: a walk from the end of the next damaged key range.  at: the last key that was read, or the
+ * one that was sought; it becomes the new walk's, and must outlive it.  NULL: nothing more can be read.  Only for a run
+ * that was opened read_only.
+ */
+struct run_walk *run_seek_past_damage(struct run *r, struct buf *at);
+
 struct run_remains {
 	int (*row)(void *arg, struct bytes key, struct bytes row);      /* may be NULL; other than 0 ends the search */
 	void (*lost)(void *arg, struct bytes from, struct bytes until); /* as `each` of run_check */

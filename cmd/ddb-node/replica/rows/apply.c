@@ -36,20 +36,6 @@ struct batch {
 	size_t low, low_n;
 };
 
-static void put_stored_row(struct buf *out, uint64_t slot, const struct entry *e, const struct entry_row *row)
-{
-	struct item_version v = entry_row_version(e, row);
-	struct item_head h = { .flags = (v.time > 0 ? ITEM_HEAD_VERSIONED : 0) | (v.deleted ? ITEM_HEAD_TOMBSTONE : 0),
-		               .time_us = e->timestamp,
-		               .slot = slot,
-		               .lock = row->lock,
-		               .version_us = v.time,
-		               .region = v.region };
-
-	item_head_put(out, &h);
-	buf_bytes(out, v.deleted ? ITEM_EMPTY : row->image);
-}
-
 /* The delete that left a tombstone has counted already when the tombstone is swept. */
 static bool deletes_item(const struct entry_row *row)
 {
@@ -71,7 +57,7 @@ static void add_row(struct batch *t, uint64_t slot, const struct entry *e, const
 	buf_bytes(&t->b->memory, row->key);
 	p->row = t->b->memory.n;
 	if (row->flags & (ENTRY_ROW_PUT | ENTRY_ROW_VERSIONED))
-		put_stored_row(&t->b->memory, slot, e, row);
+		store_row_put(&t->b->memory, slot, e, row);
 	if (deletes_item(row) && e->timestamp > t->b->meta.deleted_clock)
 		t->b->meta.deleted_clock = e->timestamp;
 	p->row_n = t->b->memory.n - p->row;

@@ -1,0 +1,45 @@
+/*
+ * show_log: reads the log of a stopped node for --rows, and finds the rows that its store lacks.  It goes on past
+ * damage, which recovery (log/wal_recover.h) must not.
+ * Does not: write, or print rows.
+ */
+#ifndef NODE_SHOW_LOG_H
+#define NODE_SHOW_LOG_H
+
+#include "proto/wal_segment.h"
+#include "store/store.h"
+
+bool show_log_is(const char *dir); /* does the directory have segments? */
+/*
+ * Call each for the sound records, oldest first, until it returns an exit code.  Returns that code, or 0.  Each damaged
+ * place is logged, and counted in *losses.
+ */
+int show_log_each(const char *dir, int (*each)(void *arg, const struct wal_segment_record *r, struct bytes body),
+                  void *arg, uint64_t *losses);
+
+struct show_log_row {
+	uint64_t holder;       /* the group whose store has the key; it may not have applied its splits yet */
+	struct bytes key, row; /* row: as a store has it; n = 0: it is deleted */
+	uint64_t slot;
+	bool unconfirmed; /* the node does not know whether the entry was chosen */
+};
+
+struct show_log_split {
+	uint64_t parent, child, slot;
+	struct bytes low, high;
+};
+
+struct show_log {                 /* what the store has not applied; owns everything */
+	struct show_log_row *row; /* the last version of each key, ascending by holder and key */
+	size_t rows;
+	struct show_log_split *split; /* ascending by slot */
+	size_t splits;
+};
+
+/* Each damaged place, and each group that lacks entries or rows here, is logged and counted in *losses. */
+void show_log_read(const char *dir, const struct store *store, struct show_log *out, uint64_t *losses);
+void show_log_fini(struct show_log *l);
+/* The group that has a key of the holder's store after the splits in the log. */
+uint64_t show_log_group(const struct show_log *l, uint64_t holder, struct bytes key);
+
+#endif
