@@ -12,7 +12,8 @@
 #include "auth/gate.h"
 
 #define KEY_SHOWN_MAX 128
-#define ARCHIVE_MS 2000 /* time that ddb-archive may need to restart */
+#define CATALOGUE_MS 1000 /* after this long the routing map stands in, if the request allows that */
+#define ARCHIVE_MS 2000   /* time that ddb-archive may need to restart */
 #define ARCHIVE_DOWN                                                                                    \
 	"Backups, restores, exports and imports are unavailable, because ddb-archive does not answer. " \
 	"Its log, log/archive.log in the home, says why"
@@ -26,6 +27,7 @@ struct admin {
 	enum result unreachable; /* the result if the peer never gets the request */
 	const char *text;        /* its message; empty: the one from result.def */
 	const char *verb;
+	struct bytes mapped; /* owned: the table that the routing map describes if autoadmin does not; or empty */
 };
 
 static void finish(struct admin *x, enum result result, const struct msg_admin_done *m)
@@ -61,6 +63,27 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 	buf_fini(&body);
 }
 
+static void on_mapped(void *arg, enum result result, struct route_table *t)
+{
+	struct msg_admin_done m = { .result = RESULT_OK, .more = true };
+
+	if (t != NULL)
+		m.body = t->table.definition;
+	on_answer(arg, result, t != NULL ? &m : NULL);
+}
+
+static void on_answer_or_silence(void *arg, enum result result, const struct msg_admin_done *m)
+{
+	struct admin *x = arg;
+	struct bytes name = x->mapped;
+
+	if (result == RESULT_OK || result == RESULT_NO_TABLE || result == RESULT_ACCESS_DENIED)
+		on_answer(x, result, m);
+	else
+		api_namespace_fetch(x->q, name, BYTES_NONE, on_mapped, x);
+	free((void *)name.p);
+}
+
 static void send_request(struct rpc_admin_async *request, struct admin x)
 {
 	struct buf by = { 0 }, name = { 0 }, body = { 0 };
@@ -76,9 +99,11 @@ static void send_request(struct rpc_admin_async *request, struct admin x)
 	request->by = buf_view(&by);
 	request->loop = x.q->r->loop;
 	request->deadline_ms = x.q->deadline_ms;
+	if (x.mapped.n > 0 && clock_ms() + CATALOGUE_MS < request->deadline_ms)
+		request->deadline_ms = clock_ms() + CATALOGUE_MS;
 	if (request->retry_until_ms > request->deadline_ms)
 		request->retry_until_ms = request->deadline_ms;
-	rpc_admin_send(request, on_answer, mem_copy(&x, sizeof x));
+	rpc_admin_send(request, x.mapped.n > 0 ? on_answer_or_silence : on_answer, mem_copy(&x, sizeof x));
 	buf_fini(&by);
 	buf_fini(&name);
 	buf_fini(&body);
@@ -110,7 +135,21 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 		                           .limit = limit,
 		                           .retry_until_ms = q->deadline_ms };
 
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", verb });
+	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", verb, BYTES_NONE });
+}
+
+void api_admin_describe(struct api_req *q, struct bytes name,
+                        void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
+{
+	struct rpc_admin_async request = { .peer = q->r->autoadmin,
+		                           .verb = "describe",
+		                           .name = name,
+		                           .table = gate_judged_id(q),
+		                           .retry_until_ms = q->deadline_ms };
+	bool eventual = !api_true(q, API_CONSISTENT_READ, true) && name.n > 0;
+
+	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", request.verb,
+	                                       eventual ? bytes_copy(name) : BYTES_NONE });
 }
 
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
@@ -125,11 +164,11 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
 	};
 
 	if (q->r->no_archive) { /* one attempt: somebody may have started an agent by hand */
-		send_request(&request, (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE, verb });
+		send_request(&request, (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE, verb, BYTES_NONE });
 		return;
 	}
 	request.retry_until_ms = clock_ms() + ARCHIVE_MS;
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, verb });
+	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, verb, BYTES_NONE });
 }
 
 uint64_t api_admin_u64(struct bytes item, const char *name)

@@ -16,7 +16,8 @@
 const uint16_t op_tag_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_TAGS | API_REQUIRED, API_NO_MEMBER };
 const uint16_t op_tag_remove_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_TAG_KEYS | API_REQUIRED,
 	                                   API_NO_MEMBER };
-const uint16_t op_tag_list_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_NEXT_TOKEN, API_NO_MEMBER };
+const uint16_t op_tag_list_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_NEXT_TOKEN, API_CONSISTENT_READ,
+	                                 API_NO_MEMBER };
 
 /* --- what a tag may be -------------------------------------------------------------------------------------------- */
 
@@ -214,5 +215,5 @@ void op_tag_list(struct api_req *q)
 	if (q->m[API_NEXT_TOKEN].given)
 		api_refuse(q, RESULT_INVALID, "Invalid NextToken");
 	else
-		api_admin(q, "describe", name, BYTES_NONE, 0, answer_list);
+		api_admin_describe(q, name, answer_list);
 }

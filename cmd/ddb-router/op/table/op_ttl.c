@@ -12,7 +12,7 @@
 #include "op/table/op_table_settings.h"
 #include "op/table/op_ttl.h"
 
-const uint16_t op_ttl_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
+const uint16_t op_ttl_describe_members[] = { API_TABLE_NAME, API_CONSISTENT_READ, API_NO_MEMBER };
 const uint16_t op_ttl_update_members[] = { API_TABLE_NAME, API_TIME_TO_LIVE | API_REQUIRED, API_NO_MEMBER };
 
 struct setting {
@@ -59,7 +59,7 @@ static void answer_description(struct api_req *q, enum result result, const stru
 
 void op_ttl_describe(struct api_req *q)
 {
-	api_admin(q, "describe", q->m[API_TABLE_NAME].s, BYTES_NONE, 0, answer_description);
+	api_admin_describe(q, q->m[API_TABLE_NAME].s, answer_description);
 }
 
 /* --- update ------------------------------------------------------------------------------------------------------- */

@@ -109,6 +109,14 @@ int data_fail(const struct data *d)
 	return client_exit(&d->answer);
 }
 
+/* The member is ddb's own.  AWS would ignore it. */
+void data_put_eventual(struct data *d)
+{
+	if (!d->eventual || strstr(client_endpoint(d->client), ".amazonaws.com") != NULL)
+		return;
+	json_put_bool(&d->w, "ConsistentRead", false);
+}
+
 int data_describe(struct data *d)
 {
 	struct bytes table;
@@ -117,11 +125,17 @@ int data_describe(struct data *d)
 	if (d->schema.key.n > 0)
 		return 0;
 	data_begin(d);
+	data_put_eventual(d);
 	code = data_call(d, "DescribeTable");
 	if (code != 0 && strcmp(d->answer.type, "AccessDeniedException") == 0)
 		log_info("note: this command needs dynamodb:DescribeTable; `ddb sql` and `ddb call` do not");
 	if (code != 0)
 		return code;
+	if (json_member(buf_view(&d->answer.body), "FromRoutingMap", &table))
+		log_warn(
+			"%s: the cluster's catalogue does not answer, so the schema is the routing map's, and may lack "
+			"the last change; without a quorum the items may lack the last acknowledged writes, too",
+			d->table);
 	if (json_member(buf_view(&d->answer.body), "Table", &table) && data_schema_read(&d->schema, table))
 		return 0;
 	log_err("DescribeTable: malformed response from the server");

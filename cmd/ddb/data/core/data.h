@@ -28,6 +28,7 @@
 struct data {
 	struct client_opts where;
 	bool typed;
+	bool eventual;    /* a description may come from the routing map, if the catalogue does not answer */
 	bool key_checked; /* data_open has warned of an unexpected key, if need be: once a command is enough */
 	const char *table;
 	struct client *client;
@@ -55,6 +56,8 @@ int data_close(struct data *d, int code);
 
 /* Fill d->schema, with one DescribeTable; later calls do nothing. */
 int data_describe(struct data *d);
+/* Add to the open body of a request for a description what d->eventual asks for. */
+void data_put_eventual(struct data *d);
 
 /* Begin a request's body: "{", and TableName if d has a table. */
 void data_begin(struct data *d);

@@ -22,6 +22,7 @@ int data_read_prepare(struct data_read *r, struct data *d, bool want_key)
 	bool rows;
 	int code = data_words_begin(&r->words, d->typed);
 
+	d->eventual = r->eventual && !r->consistent;
 	r->csv |= r->csv_raw;
 	rows = r->csv || r->tsv;
 	r->w = (struct json_write){ .b = &r->fixed };

@@ -26,6 +26,7 @@ bool data_settings_try_ttl(struct data *d, char **attribute)
 
 	*attribute = NULL;
 	data_begin(d);
+	data_put_eventual(d);
 	if (data_try(d, "DescribeTimeToLive") != 200 ||
 	    !json_member(buf_view(&d->answer.body), "TimeToLiveDescription", &ttl))
 		return false;
@@ -97,6 +98,7 @@ static bool fetch_tags(struct data *d, const char *arn, struct buf *tags)
 	buf_str(tags, "[");
 	do {
 		data_settings_begin(d, arn);
+		data_put_eventual(d);
 		if (next != NULL)
 			json_put_str(&d->w, "NextToken", next);
 		free(next);

@@ -19,7 +19,7 @@
 
 struct dump {
 	struct data d;
-	bool no_schema, eventual, gzip;
+	bool no_schema, gzip;
 	uint64_t segments;
 	const char *table; /* NULL: all */
 	struct data_file file;
@@ -46,7 +46,7 @@ static int dump_table(struct dump *o, const char *what)
 		code = data_file_open(&o->file);
 	if (code == 0) {
 		job.progress = !isatty(o->file.fd);
-		buf_fmt(&fixed, "\"ConsistentRead\":%s", o->eventual ? "false" : "true");
+		buf_fmt(&fixed, "\"ConsistentRead\":%s", d->eventual ? "false" : "true");
 		job.fixed = buf_view(&fixed);
 		if (!o->no_schema)
 			data_schema_line(&d->schema, d->typed, &d->out);
@@ -58,6 +58,24 @@ static int dump_table(struct dump *o, const char *what)
 	return data_file_close(&o->file, code);
 }
 
+/* Say what else can be tried if a ddb cluster runs, but is unavailable.  Returns code. */
+static int advise(const struct dump *o, int code)
+{
+	bool runs = o->d.answer.status != 0 || strstr(o->d.answer.message, "no answer in time") != NULL;
+
+	if (code != DDB_EXIT_UNAVAILABLE || !runs || client_home(o->d.client) == NULL)
+		return code;
+	if (o->table == NULL || !o->d.eventual)
+		log_info("note: if the cluster has lost its quorum, `ddb dump --eventual TABLE` reads one table from "
+		         "the "
+		         "nodes that are left; do not restart them before that");
+	else
+		log_info("note: without a quorum a restarted host has no routing map, and a partition may have no "
+		         "replica "
+		         "left; see LOST NODES in ddb-up(1)");
+	return code;
+}
+
 /* --- one table */
 
 static int work_one(void *arg)
@@ -66,7 +84,7 @@ static int work_one(void *arg)
 	int code = data_open(&o->d, o->table);
 
 	if (code == 0)
-		code = dump_table(o, NULL);
+		code = advise(o, dump_table(o, NULL));
 	if (code == 0 && o->file.path != NULL && isatty(STDERR_FILENO))
 		log_info("%s: %" PRIu64 " items written to %s", o->table, o->items, o->file.name);
 	return data_close(&o->d, code);
@@ -126,7 +144,7 @@ static int work_all(void *arg)
 	int code = data_open(&o->d, NULL);
 
 	if (code == 0)
-		code = data_tables_list(&o->d, &names);
+		code = advise(o, data_tables_list(&o->d, &names));
 	for (size_t i = 0; code == 0 && i < names.n; i++) {
 		code = dump_next(o, names.v[i], i, names.n);
 		if (is_gone(&o->d, code)) {
@@ -171,7 +189,7 @@ int data_dump_run(int argc, char **argv)
 		OPT_FLAG(0, "no-schema", "items only", &o.no_schema),
 		OPT_U64(0, "segments", "N", "scan N segments in parallel (1)", &o.segments, 1, DATA_POOL_MAX),
 		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",
-		         &o.eventual),
+		         &o.d.eventual),
 		DATA_OPTS(o.d),
 		OPT_END,
 	};
