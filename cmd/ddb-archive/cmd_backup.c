@@ -13,6 +13,7 @@
 #include "data/namespace.h"
 #include "format/backup.h"
 #include "format/object.h"
+#include "home/here.h"
 #include "push/capture.h"
 #include "push/repair.h"
 #include "restore/rejoin.h"
@@ -187,6 +188,9 @@ int cmd_backup(int argc, char **argv)
 	code = archive_open(&a, &o);
 	if (code == 0)
 		sentinel_ensure(&a, sentinel);
+	if (code == 0 && wanted == NULL && a.repo_hash == 0 && here_lacks_some(a.home, &a.cluster))
+		log_warn("this cluster has no archive, so the backup is only in this host's home, and the API does not "
+		         "list it; give the cluster an archive that all hosts reach, as in ddb-archive(8)");
 	if (code == 0 && wanted == NULL)
 		code = request_backup(&a, argv[i], name, id);
 	if (code == 0)

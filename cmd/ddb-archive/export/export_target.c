@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "format/object.h"
+#include "home/here.h"
 #include "repo/s3_endpoint.h"
 
 #define NO_BUCKET "S3NoSuchBucket"
@@ -63,15 +64,18 @@ bool export_target_is_in_archive(const struct export_target *b, const char *name
 {
 	char *inner = normalize_path(name), *archive = normalize_path(b->archive);
 	char *paths[] = { mem_fmt("%s%s", b->path, name), mem_fmt("%s%s", b->path, inner) };
-	bool is = bytes_starts(bytes_str(paths[0]), bytes_str(archive));
+	char *own = normalize_path(b->path);
+	bool is = !b->shared && bytes_starts(bytes_str(paths[0]), bytes_str(archive));
 
 	for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
 		char *resolved = normalize_path(paths[i]);
 
-		is |= bytes_starts(bytes_str(resolved), bytes_str(archive));
+		is |= bytes_starts(bytes_str(resolved), bytes_str(archive)) &&
+		      !(b->shared && bytes_starts(bytes_str(resolved), bytes_str(own)));
 		free(resolved);
 		free(paths[i]);
 	}
+	free(own);
 	free(inner);
 	free(archive);
 	return is;
@@ -87,23 +91,74 @@ static char *real_folder(const char *path)
 	return folder;
 }
 
-/* archive: the URL of a directory, or NULL. */
-static int find_directory(struct job_state *r, const char *archive, const char *name, bool make,
-                          struct export_target *b)
+static int make_bucket(const char *parent, const char *path)
 {
-	char *all = mem_fmt("%s/buckets", r->a->home), *path = mem_fmt("%s/%s", all, name),
-	     *here = mem_fmt("%s/archive", r->a->home);
+	char *all = mem_fmt("%s/buckets", parent);
+	int r = mkdir(all, 0700) == 0 || errno == EEXIST ? 0 : -1;
+
+	free(all);
+	return r == 0 && (path == NULL || mkdir(path, 0700) == 0 || errno == EEXIST) ? 0 : -1;
+}
+
+static bool has_prefix(const char *path, const char *prefix)
+{
+	char *url = mem_fmt(DIR "%s", path), *first = NULL;
+	struct buf why = { 0 };
+	struct repo *bucket = repo_open(&(struct repo_options){ .url = url, .any_name = true }, &why);
+	bool has = bucket != NULL && repo_first(bucket, prefix, NULL, &first) == REPO_OK && first != NULL;
+
+	repo_close(bucket);
+	buf_fini(&why);
+	free(first);
+	free(url);
+	return has;
+}
+
+struct wanted {
+	const char *name, *prefix;
+	bool write;
+};
+
+/*
+ * On several hosts a bucket that this home has of its own stays in use, because scripts expect files there.  A reader
+ * takes it only if it has the prefix, or if there is no shared one.
+ */
+static bool is_local(const struct wanted *w, const char *local, const char *shared)
+{
+	if (access(local, X_OK) != 0)
+		return false;
+	return w->write || access(shared, X_OK) != 0 || has_prefix(local, w->prefix);
+}
+
+/* archive: the URL of a directory, or NULL. */
+static int find_directory(struct job_state *r, const char *archive, const struct wanted *w, struct export_target *b)
+{
+	char *here = mem_fmt("%s/archive", r->a->home),
+	     *root = real_folder(archive != NULL ? archive + strlen(DIR) : here);
+	char *local = mem_fmt("%s/buckets/%s", r->a->home, w->name), *shared = mem_fmt("%sbuckets/%s/", root, w->name);
+	bool hosts = here_lacks_some(r->a->home, &r->a->cluster);
+	bool share = hosts && archive != NULL && !is_local(w, local, shared);
+	const char *path = share ? shared : local;
 	int code = 0;
 
-	if (make && ((mkdir(all, 0700) != 0 && errno != EEXIST) || (mkdir(path, 0700) != 0 && errno != EEXIST)))
+	if (w->write && make_bucket(share ? root : r->a->home, path) != 0)
 		code = job_state_fail(r, DDB_EXIT_IO, "S3Error", "%s: %s", path, strerror(errno));
 	else if (access(path, X_OK) != 0)
-		code = job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%s: %s", path, strerror(errno));
+		code = job_state_fail(r, DDB_EXIT_NEGATIVE, NO_BUCKET, "%s: %s%s", path, strerror(errno),
+		                      share ? "; if another host has this bucket in its home, move it there" : "");
+	if (code == 0 && share && w->write && (make_bucket(r->a->home, NULL) != 0 || symlink(shared, local) != 0) &&
+	    errno != EEXIST)
+		log_warn("%s: cannot make a link to %s: %m", local, shared);
 	b->path = real_folder(path);
-	b->archive = real_folder(archive != NULL ? archive + strlen(DIR) : here);
+	b->archive = root;
+	b->shared = strcmp(b->path, shared) == 0;
+	if (code == 0 && hosts && w->write && !b->shared)
+		log_warn("%s is a directory in this host's home, so other hosts may not find these files; %s%s", local,
+		         archive != NULL ? "move it to " : "give the cluster an archive that all hosts reach",
+		         archive != NULL ? shared : "");
 	free(here);
-	free(path);
-	free(all);
+	free(local);
+	free(shared);
 	return code;
 }
 
@@ -156,7 +211,7 @@ int export_target_open(struct job_state *r, const struct archive_options *o, str
 		out->path = mem_fmt("%s/", name);
 		out->archive = mem_fmt("%s/", archive.url + strlen(S3));
 	} else {
-		code = find_directory(r, archive.url, name, write, out);
+		code = find_directory(r, archive.url, &(struct wanted){ name, prefix, write }, out);
 	}
 	if (code == 0 && export_target_is_in_archive(out, prefix))
 		code = job_state_fail(r, DDB_EXIT_REFUSED, DENIED,

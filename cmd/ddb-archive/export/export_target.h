@@ -1,6 +1,7 @@
 /*
- * export_target: the bucket that an export writes or an import reads.  It is at the archive's S3 endpoint; if the
- * archive is in a directory, it is the directory HOME/buckets/NAME.
+ * export_target: the bucket that an export writes or an import reads.  It is at the archive's S3 endpoint.  If the
+ * archive is in a directory, it is the directory HOME/buckets/NAME, or on several hosts ARCHIVE/buckets/NAME, which all
+ * of them reach.
  * Requests are signed with the archive's credentials, and any client of the API may name a bucket.  So access to the
  * archive's own prefix is denied.
  */
@@ -12,6 +13,7 @@
 struct export_target {
 	struct repo *repo;
 	char *path, *archive; /* of the bucket and of the archive; both end with a slash */
+	bool shared;          /* it is ARCHIVE/buckets/NAME, which is no part of the archive */
 };
 
 /*

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/timestamp.h"
+#include "home/here.h"
 #include "home/home.h"
 #include "data/backup/commands.h"
 #include "data/backup/data_job.h"
@@ -87,10 +88,22 @@ static void log_local_bucket(const struct data *d, const char *bucket, const cha
 	char *home = d->where.home != NULL || getenv("DDB_HOME") != NULL || getenv("HOME") != NULL
 	                     ? home_find(d->where.home)
 	                     : NULL;
-	char *name = mem_fmt("buckets/%s/%s", bucket, manifest);
+	char *name = mem_fmt("buckets/%s/%s", bucket, manifest), *path = NULL, *real = NULL;
+	struct cluster c = { .level = 0 };
+	struct stat st;
 
 	if (home != NULL && home_exists(home) && home_has(home, name))
-		log_info("the bucket is the directory %s/buckets/%s", home, bucket);
+		path = mem_fmt("%s/buckets/%s", home, bucket);
+	if (path != NULL && lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
+		real = realpath(path, NULL);
+	if (path != NULL)
+		log_info("the bucket is the directory %s", real != NULL ? real : path);
+	if (path != NULL && real == NULL && cluster_load(home, &c) == 0 && here_lacks_some(home, &c))
+		log_warn("only this host has that directory; for the other hosts, move it into the folder `buckets` of "
+		         "the archive's directory");
+	cluster_fini(&c);
+	free(real);
+	free(path);
 	free(name);
 	free(home);
 }
