@@ -7,6 +7,7 @@
 #include "base/opt.h"
 
 int cmd_acknowledge(int argc, char **argv);
+int cmd_adopt(int argc, char **argv);
 int cmd_agent(int argc, char **argv);
 int cmd_backup(int argc, char **argv);
 int cmd_bulk(int argc, char **argv);

@@ -11,6 +11,7 @@
 #include "format/inventory.h"
 #include "format/lost_range.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 
 #define GAP_BYTES_MAX 1024
 
@@ -148,9 +149,12 @@ int cmd_list(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	struct list l = { .segments = false };
+	const char *cluster = NULL;
 	bool json = false;
+	struct archive a;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
+		CLUSTERS_OPT(&cluster),
 		OPT_FLAG(0, "segments", "list the segments of the log", &l.segments),
 		OPT_FLAG(0, "snapshots", "list the snapshots", &l.snapshots),
 		OPT_FLAG(0, "gaps", "list the times to which a partition cannot be restored", &l.gaps),
@@ -168,14 +172,16 @@ int cmd_list(int argc, char **argv)
 
 	if (l.segments + l.snapshots + l.gaps > 1)
 		opt_fail(&usage, "give one of --segments, --snapshots and --gaps");
-	code = archive_open(&l.a, &o);
+	clusters_check_id(&usage, cluster);
+	code = archive_open(&a, &o);
+	l.a = cluster != NULL ? predecessor_view(&a, cluster) : a;
 	report_begin(&l.report, json);
 	if (code == 0)
-		code = clusters_need_own(&l.a, &o);
+		code = cluster != NULL ? clusters_need_other(&l.a) : clusters_need_own(&l.a, &o);
 	if (code == 0)
 		code = inventory_each(&l.a, argv + i, (size_t)(argc - i), list_table, &l);
 	report_sort(&l.report);
 	ended = report_end(&l.report);
-	archive_close(&l.a);
+	archive_close(&a);
 	return code != 0 ? code : ended;
 }

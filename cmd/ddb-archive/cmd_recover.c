@@ -17,8 +17,10 @@
 #include "format/intent.h"
 #include "format/inventory.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 #include "format/retention.h"
 #include "format/restorable_time.h"
+#include "restore/adopt.h"
 #include "restore/recover_keyring.h"
 #include "restore/recover_plan.h"
 #include "restore/rejoin.h"
@@ -28,6 +30,7 @@
 
 struct recover {
 	struct archive old;         /* this cluster, with the lost one's id */
+	struct archive *own;        /* gets the links to the lost cluster; NULL: it cannot be written */
 	struct recover_plan *table; /* ascending by id */
 	size_t tables;
 	char **names; /* of the tables to recover; none: all */
@@ -239,6 +242,29 @@ static int rejoin_one(struct recover *r, const struct recover_plan *s)
 	return code;
 }
 
+/* The tables matter more than the links, so a failure is only a warning. */
+static void warn_unlinked(struct recover *r)
+{
+	log_warn("this cluster's archive cannot be written, so it lacks the backups and earlier times of the lost one; "
+	         "when `ddb-archive probe` succeeds, run: ddb-archive adopt --cluster %s",
+	         r->old.id);
+	r->own = NULL;
+}
+
+static void link_cluster(struct recover *r)
+{
+	if (!r->dry && (r->own == NULL || predecessor_link(r->own, &r->old) != 0))
+		warn_unlinked(r);
+}
+
+static void link_table(struct recover *r, const struct recover_plan *s)
+{
+	if (r->dry || r->own == NULL || (s->time == 0 && s->how != RECOVER_PLAN_PEERS))
+		return;
+	if (adopt_table(r->own, &r->old, s->id, s->as) != 0)
+		warn_unlinked(r);
+}
+
 /* Returns the text for the column `result`.  If the archive is damaged, fall back to an earlier backup. */
 static const char *recover_table(struct recover *r, struct recover_plan *s)
 {
@@ -370,10 +396,12 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 	if (code != 0 || r->tables == 0)
 		return code;
 	recover_plan_make(r->table, r->tables, options);
+	link_cluster(r);
 	report_begin(&report, json);
 	for (struct recover_plan *s = r->table; s < r->table + r->tables && code == 0; s++) {
 		const char *result = recover_table(r, s);
 
+		link_table(r, s);
 		if (s->recovery && !s->dropped && !s->earlier && s->time > 0 && common != UINT64_MAX &&
 		    s->how != RECOVER_PLAN_COMMON_TIME && !options->apart)
 			log_warn("table %s does not have the common time, so its transactions with other tables may be "
@@ -391,6 +419,55 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 	return code != 0 ? code : ended != 0 ? ended : r->incomplete ? DDB_EXIT_INCOMPLETE : 0;
 }
 
+/* A table that a recovered cluster never archived is still in the archive of the cluster before it. */
+static void warn_of_older_tables(struct recover *r)
+{
+	struct predecessor_origin *origin = NULL;
+	struct predecessor *older = NULL;
+	size_t origins = 0, n = 0;
+
+	if (predecessor_origins(&r->old, &origin, &origins) == 0)
+		predecessor_list(&r->old, &older, &n);
+	for (size_t p = 0; p < n; p++) {
+		size_t missing = 0;
+
+		for (size_t i = 0; i < origins; i++)
+			missing += strcmp(origin[i].id, older[p].id) == 0 && find_table(r, origin[i].table) == NULL;
+		if (missing > 0)
+			log_warn("the lost cluster had recovered %zu table%s that its own archive lacks; to see what "
+			         "can "
+			         "be had, repeat this command with --cluster %s --dry-run",
+			         missing, missing == 1 ? "" : "s", older[p].id);
+	}
+	free(origin);
+	free(older);
+}
+
+/* a: opened with o, which may name another repository or key than the agent uses. */
+static int recover_cluster(struct recover *r, struct archive *a, const struct archive_options *o,
+                           const struct recover_plan_options *options, bool json)
+{
+	struct archive_options usual = { .home = o->home, .quiet = o->quiet, .verbose = o->verbose };
+	struct archive own;
+	bool opened;
+	int code = read_archive(r);
+
+	if (!r->no_tables && r->names_n == 0 && (code == 0 || code == DDB_EXIT_NEGATIVE))
+		warn_of_older_tables(r);
+	for (size_t t = 0; t < r->tables && code == 0 && !r->inexact; t++)
+		if (r->table[t].name != NULL)
+			code = ahead_range_check(&r->old, r->table[t].id, bytes_str(r->table[t].name), options->time);
+	if (code != 0)
+		return code;
+	opened = archive_open(&own, &usual) == 0;
+	r->own = o->repo == NULL || (opened && own.repo_hash == a->repo_hash) ? a : opened ? &own : NULL;
+	code = recover_all(r, options, json);
+	if (opened && r->tables > 0 && (code == 0 || code == DDB_EXIT_INCOMPLETE))
+		adopt_warn(&own, &r->old, o->repo != NULL ? o->repo : "the repository");
+	archive_close(&own);
+	return code;
+}
+
 int cmd_recover(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
@@ -400,8 +477,7 @@ int cmd_recover(int argc, char **argv)
 	bool json = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
-		OPT_STR(0, "cluster", "ID", "id of the lost cluster, 32 digits (the only other one in the repository)",
-		        &cluster),
+		CLUSTERS_OPT(&cluster),
 		OPT_STR(0, "to-time", "TIME", "restore to TIME (the latest time common to the tables with recovery)",
 		        &when),
 		AHEAD_RANGE_OPT(&r.inexact),
@@ -431,9 +507,7 @@ int cmd_recover(int argc, char **argv)
 	char id[CLUSTERS_ID_DIGITS + 1] = "";
 	struct archive a;
 
-	if (cluster != NULL &&
-	    (strlen(cluster) != CLUSTERS_ID_DIGITS || strspn(cluster, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
-		opt_fail(&usage, "--cluster %s: an id has 32 hexadecimal digits", cluster);
+	clusters_check_id(&usage, cluster);
 	if (i < argc && (r.no_tables || r.merge || r.access_key != NULL))
 		opt_fail(&usage,
 		         "with TABLE only that table is restored; leave out --no-tables, --merge and --access-key");
@@ -446,20 +520,10 @@ int cmd_recover(int argc, char **argv)
 	item_build_init(&r.build);
 	code = archive_open(&a, &o);
 	if (code == 0)
-		code = clusters_need_repo(&a, &o);
-	if (code == 0 && cluster != NULL)
-		memcpy(id, cluster, CLUSTERS_ID_DIGITS);
-	else if (code == 0)
-		code = clusters_find_other(&a, &o, id);
-	r.old = a;
-	memcpy(r.old.id, id, sizeof id);
+		code = clusters_find_lost(&a, &o, cluster, id);
+	r.old = predecessor_view(&a, id);
 	if (code == 0)
-		code = read_archive(&r);
-	for (size_t t = 0; t < r.tables && code == 0 && !r.inexact; t++)
-		if (r.table[t].name != NULL)
-			code = ahead_range_check(&r.old, r.table[t].id, bytes_str(r.table[t].name), options.time);
-	if (code == 0)
-		code = recover_all(&r, &options, json);
+		code = recover_cluster(&r, &a, &o, &options, json);
 	keyring_fini(&r.keyring);
 	recover_plan_free(r.table, r.tables);
 	item_build_fini(&r.build);

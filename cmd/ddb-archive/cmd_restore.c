@@ -1,4 +1,7 @@
 /* ddb-archive restore: restores a table to a point in time, or prints the items that it had then. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
@@ -7,10 +10,13 @@
 #include "cmd.h"
 #include "data/namespace.h"
 #include "format/ahead_range.h"
+#include "format/clusters.h"
 #include "format/intent.h"
 #include "format/inventory.h"
+#include "format/predecessor.h"
 #include "import/import.h"
 #include "json/item_json.h"
+#include "pitr/history.h"
 #include "pitr/pitr.h"
 #include "push/push.h"
 #include "restore/restore.h"
@@ -18,7 +24,7 @@
 #define OUT_BYTES (256u << 10)
 
 struct restore {
-	struct archive a;
+	struct archive a; /* a view of the archive that has the table */
 	struct pitr pitr;
 	uint64_t time;
 	bool inexact;
@@ -78,6 +84,9 @@ static int resume(struct archive *a, const struct archive_options *o, const char
 struct choice {        /* among the tables that have had one name, oldest first */
 	uint64_t time; /* 0: the latest */
 	uint64_t table, last;
+	const char *name;
+	struct archive *at, of; /* the archive that is being read, and the one that has `table` */
+	uint64_t created;       /* of `table` */
 };
 
 /* Choose the last table that existed at that time, or else the first. */
@@ -91,18 +100,60 @@ static int choose_table(void *arg, struct inventory *i)
 	return 0;
 }
 
+/* The same across several archives, which are not read in the order of time. */
+static int choose_inherited(void *arg, struct inventory *i)
+{
+	struct choice *c = arg;
+	uint64_t created = inventory_created(i), until = c->time > 0 ? c->time : UINT64_MAX - 1;
+
+	if (strcmp(i->name, c->name) != 0)
+		return 0;
+	if (c->table == 0 || (c->created > until ? created < c->created : created > c->created && created <= until)) {
+		c->table = i->table;
+		c->of = *c->at;
+		c->created = created;
+	}
+	return 0;
+}
+
+/* Choose among the tables of the archive and of its predecessors.  c->table stays 0 if it has no predecessor. */
+static int find_inherited(struct archive *a, struct choice *c)
+{
+	struct predecessor *older;
+	size_t n;
+	int code = predecessor_list(a, &older, &n);
+
+	for (size_t i = 0; n > 0 && i <= n && code == 0; i++) {
+		struct archive view = i < n ? predecessor_view(a, older[i].id) : *a;
+
+		c->at = &view;
+		code = inventory_each(&view, NULL, 0, choose_inherited, c);
+	}
+	c->at = NULL;
+	free(older);
+	return code;
+}
+
 /* restorable_time: a final time of the table that has the name now; 0: there is none. */
 static int find_table(struct restore *r, char *name, uint64_t restorable_time)
 {
-	struct choice c = { .time = r->time };
-	int code = inventory_each(&r->a, &name, 1, choose_table, &c);
+	struct choice c = { .time = r->time, .name = name };
+	int code = restorable_time == 0 || r->time > 0 ? find_inherited(&r->a, &c) : 0;
 
+	if (code == 0 && c.table != 0 && strcmp(c.of.id, r->a.id) != 0) {
+		r->a = c.of;
+	} else if (code == 0) {
+		c.table = 0;
+		code = inventory_each(&r->a, &name, 1, choose_table, &c);
+	}
+	if (code == 0 && r->time > 0)
+		code = history_find(&r->a, &c.table, r->time);
 	if (code != 0)
 		return code;
 	code = pitr_table(&r->a, c.table, &r->pitr);
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %s: its definition in the archive is damaged", name);
-	if (restorable_time > 0 && c.table == c.last)
+	if (restorable_time > 0 && c.table == c.last && !predecessor_is_view(&r->a))
 		r->pitr.restorable_time = restorable_time;
 	else if (code == 0 && !r->inexact)
 		code = intent_limit(&r->a, c.table, &r->pitr.restorable_time);
@@ -142,7 +193,7 @@ static int make_table(struct restore *r, const char *name, bool quiet)
 int cmd_restore(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	const char *text = NULL, *as = NULL, *give_up = NULL;
+	const char *text = NULL, *as = NULL, *give_up = NULL, *cluster = NULL;
 	bool print = false, offline = false, fill = false;
 	struct restore r = { .time = 0 };
 	const struct opt opts[] = {
@@ -150,6 +201,7 @@ int cmd_restore(int argc, char **argv)
 		OPT_STR(0, "to-time", "TIME",
 		        "restore to TIME, such as \"10 minutes ago\" (the latest restorable time)", &text),
 		AHEAD_RANGE_OPT(&r.inexact),
+		CLUSTERS_OPT(&cluster),
 		OPT_STR(0, "as", "NAME", "name of the new table", &as),
 		OPT_FLAG(0, "print", "print the items for ddb load, and create no table", &print),
 		OPT_FLAG(0, "fill", NULL, &fill),
@@ -167,7 +219,9 @@ int cmd_restore(int argc, char **argv)
 	};
 	int i = opt_parse(&usage, argc, argv), code;
 	uint64_t restorable_time = 0;
+	struct archive a;
 
+	clusters_check_id(&usage, cluster);
 	if ((as != NULL) + print + fill != 1)
 		opt_fail(&usage, "give either --as or --print");
 	if (as != NULL && !namespace_name_ok(bytes_str(as)))
@@ -176,15 +230,17 @@ int cmd_restore(int argc, char **argv)
 		r.time = cmd_time(&usage, "--to-time", text, clock_wall_us());
 	if (text != NULL && r.time == 0)
 		r.time = 1; /* 0 would mean the latest */
-	code = archive_open(&r.a, &o);
+	code = archive_open(&a, &o);
 	if (fill) {
 		if (code == 0)
-			code = resume(&r.a, &o, argv[i], give_up);
-		pitr_fini(&r.pitr);
-		archive_close(&r.a);
+			code = resume(&a, &o, argv[i], give_up);
+		archive_close(&a);
 		return code;
 	}
-	if (code == 0 && !offline)
+	r.a = cluster != NULL ? predecessor_view(&a, cluster) : a;
+	if (code == 0 && cluster != NULL)
+		code = clusters_need_other(&r.a);
+	else if (code == 0 && !offline)
 		restorable_time = push_now(&r.a, argv[i]);
 	if (code == 0)
 		code = find_table(&r, argv[i], restorable_time);
@@ -195,6 +251,6 @@ int cmd_restore(int argc, char **argv)
 	if (code == 0)
 		code = print ? print_items(&r) : make_table(&r, as, o.quiet);
 	pitr_fini(&r.pitr);
-	archive_close(&r.a);
+	archive_close(&a);
 	return code;
 }

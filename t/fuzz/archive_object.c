@@ -2,11 +2,13 @@
 #include <assert.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "cmd/ddb-archive/format/gap.h"
 #include "cmd/ddb-archive/format/intent.h"
 #include "cmd/ddb-archive/format/object.h"
+#include "cmd/ddb-archive/format/predecessor.h"
 
 /* The name of a gap's record, or of an intent, is its content. */
 static void try_as_name(const uint8_t *data, size_t n)
@@ -14,11 +16,17 @@ static void try_as_name(const uint8_t *data, size_t n)
 	char *name = mem_copy(data, n);
 	struct intent i;
 	struct gap g;
+	struct predecessor p;
+	struct predecessor_origin o;
 
 	if (intent_parse(name, &i))
 		assert(intent_merge(&i, 1, i.table).common < i.last);
 	if (gap_parse(name, &g))
 		assert(g.floor <= g.from);
+	if (predecessor_parse(name, &p))
+		assert(strlen(p.id) == PREDECESSOR_ID_DIGITS);
+	if (predecessor_parse_origin(name, &o))
+		assert(strlen(o.id) == PREDECESSOR_ID_DIGITS);
 	free(name);
 }
 

@@ -8,7 +8,8 @@
  *
  *	window TABLE           Table (its id) and First, both optional.  First "probe" tests writing; "push" starts
  *	                       archiving the table.  Answers Earliest and Latest, or neither if nothing is restorable.
- *	                       After gaps also Earlier: the periods before them, oldest first, as maps of From and To.
+ *	                       After gaps and recoveries also Earlier: the periods before them, oldest first, as maps
+ *	                       of From and To.
  *	backup-create TABLE    BackupName, Definition, Type (default USER).  Answers a backup.
  *	backup-get ARN         Answers a backup.
  *	backup-delete ARN      Answers a backup with the status DELETED.

@@ -11,7 +11,10 @@
 #include "format/ahead_range.h"
 #include "format/backup.h"
 #include "format/gap.h"
+#include "format/intent.h"
 #include "format/object.h"
+#include "format/predecessor.h"
+#include "pitr/history.h"
 #include "restore/restore_schema.h"
 
 #define PERIODS_MAX 1000 /* in one answer; the newest */
@@ -71,21 +74,33 @@ static int try_writing(struct archive *a)
 	return code;
 }
 
-/* Until a snapshot has moved the floor, the period before the last gap is the window itself. */
+bool agent_is_before_recovery(struct agent *g, struct bytes table, uint64_t time)
+{
+	struct predecessor *older;
+	struct archive of = g->a;
+	struct pitr p = { .groups = 0 };
+	size_t n;
+
+	if (predecessor_list(&g->a, &older, &n) == 0 && n > 0 && find_table(g, table, 0, &p) == 0)
+		history_find(&of, &(uint64_t){ p.table.id }, time);
+	pitr_fini(&p);
+	free(older);
+	return predecessor_is_view(&of);
+}
+
 static void put_earlier_periods(struct agent *g, uint64_t table, uint64_t floor)
 {
 	struct item_build *b = &g->build;
-	struct gap *v;
+	struct history_period *v;
 	size_t n;
 
-	if (gap_list(&g->a, table, &v, &n) == 0 && n > 0) {
+	history_before(&g->a, table, floor, &v, &n); /* after a failure the periods found so far still hold */
+	if (n > 0) {
 		attr_put_open(b, "Earlier", ITEM_L);
 		for (size_t i = n > PERIODS_MAX ? n - PERIODS_MAX : 0; i < n; i++) {
-			if (v[i].floor == v[i].from || v[i].from >= floor)
-				continue;
 			item_build_open(b, ITEM_M);
-			attr_put_u64(b, "From", v[i].floor);
-			attr_put_u64(b, "To", v[i].from);
+			attr_put_u64(b, "From", v[i].from);
+			attr_put_u64(b, "To", v[i].to);
 			item_build_close(b);
 		}
 		item_build_close(b);
@@ -150,13 +165,31 @@ static void create_backup(const struct agent_caller *q, struct bytes body)
 	agent_start(q->g, last ? JOB_SYSTEM_BACKUP : JOB_BACKUP, id, object_bytes(definition, "TableName"));
 }
 
+/* As backup_get, in this cluster's archive or in a predecessor's.  *of: the one that has it. */
+static int get_backup(struct agent *g, const char *id, bool deleted, struct archive *of)
+{
+	struct predecessor *older = NULL;
+	size_t n = 0;
+	int code = backup_get(&g->a, id, deleted, &g->build), listed = 0;
+
+	*of = g->a;
+	if (code == DDB_EXIT_NEGATIVE)
+		listed = predecessor_list(&g->a, &older, &n);
+	for (size_t i = 0; i < n && code == DDB_EXIT_NEGATIVE; i++) {
+		*of = predecessor_view(&g->a, older[i].id);
+		code = backup_get(of, id, deleted, &g->build);
+	}
+	free(older);
+	return listed != 0 ? listed : code;
+}
+
 /* Build the backup with this ARN in g->build.  Returns false after refusing the request.  name: agent_may_see. */
-static bool find_backup(const struct agent_caller *q, struct bytes name, struct bytes arn, bool deleted)
+static bool find_backup(const struct agent_caller *q, struct bytes name, struct bytes arn, bool deleted,
+                        struct archive *of)
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
-	int code = agent_id_of(arn, BACKUP_KIND, id) != NULL ? backup_get(&g->a, id, deleted, &g->build)
-	                                                     : DDB_EXIT_NEGATIVE;
+	int code = agent_id_of(arn, BACKUP_KIND, id) != NULL ? get_backup(g, id, deleted, of) : DDB_EXIT_NEGATIVE;
 
 	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), "BackupArn"), arn) &&
 	    agent_may_see(name, item_build_view(&g->build)))
@@ -172,11 +205,12 @@ static void delete_backup(const struct agent_caller *q, struct bytes name)
 {
 	struct bytes arn = namespace_strip(name);
 	char id[JOB_STATE_ID_MAX];
+	struct archive of;
 	int code;
 
-	if (!find_backup(q, name, arn, true))
+	if (!find_backup(q, name, arn, true, &of))
 		return;
-	code = backup_delete(&q->g->a, agent_id_of(arn, BACKUP_KIND, id));
+	code = backup_delete(&of, agent_id_of(arn, BACKUP_KIND, id));
 	if (code != 0) {
 		agent_fail(q, code);
 		return;
@@ -185,24 +219,27 @@ static void delete_backup(const struct agent_caller *q, struct bytes name)
 	agent_answer_built(q);
 }
 
-static bool is_wanted(struct agent *g, const char *id, void *arg)
+static bool is_wanted(struct bytes wanted, struct bytes backup)
 {
-	struct bytes wanted = *(struct bytes *)arg, table = object_bytes(wanted, "TableName"),
-		     type = object_bytes(wanted, "Type"), is;
-	uint64_t until = object_u64(wanted, "Until"), on_table_created;
+	struct bytes table = object_bytes(wanted, "TableName"), type = object_bytes(wanted, "Type");
+	uint64_t until = object_u64(wanted, "Until"), created = object_u64(backup, "Created");
 
-	if (backup_get(&g->a, id, false, &g->build) != 0)
-		return false;
-	is = item_build_view(&g->build);
-	on_table_created = object_u64(is, "Created");
-	return (table.n == 0 || bytes_eq(object_bytes(is, "TableName"), table)) &&
-	       (type.n == 0 || bytes_is(type, "ALL") || bytes_eq(object_bytes(is, "Type"), type)) &&
-	       on_table_created >= object_u64(wanted, "From") && (until == 0 || on_table_created < until);
+	return (table.n == 0 || bytes_eq(object_bytes(backup, "TableName"), table)) &&
+	       (type.n == 0 || bytes_is(type, "ALL") || bytes_eq(object_bytes(backup, "Type"), type)) &&
+	       created >= object_u64(wanted, "From") && (until == 0 || created < until);
+}
+
+static int get_if_wanted(struct agent *g, struct archive *of, const char *id, void *arg)
+{
+	int code = backup_get(of, id, false, &g->build);
+
+	return code == 0 && !is_wanted(*(struct bytes *)arg, item_build_view(&g->build)) ? DDB_EXIT_NEGATIVE : code;
 }
 
 void agent_backup(const struct agent_caller *q, const struct msg_admin *m)
 {
 	struct bytes wanted = item_check(m->body) ? m->body : ITEM_EMPTY;
+	struct archive of;
 
 	if (bytes_is(m->verb, "backup-create"))
 		create_backup(q, wanted);
@@ -215,9 +252,10 @@ void agent_backup(const struct agent_caller *q, const struct msg_admin *m)
 		agent_list(q, &(struct agent_list){ .kind = BACKUP_KIND,
 		                                    .after = m->name,
 		                                    .limit = m->limit,
-		                                    .get = is_wanted,
+		                                    .inherit = true,
+		                                    .get = get_if_wanted,
 		                                    .arg = &wanted });
-	else if (find_backup(q, m->name, namespace_strip(m->name), false))
+	else if (find_backup(q, m->name, namespace_strip(m->name), false, &of))
 		agent_answer_built(q);
 }
 
@@ -242,9 +280,9 @@ static bool is_in_window(struct archive *a, const struct pitr *p, uint64_t time)
 }
 
 /* Returns false after refusing the request.  time 0: the latest. */
-static bool is_exact(const struct agent_caller *q, const struct pitr *p, uint64_t time)
+static bool is_exact(const struct agent_caller *q, struct archive *of, const struct pitr *p, uint64_t time)
 {
-	int code = ahead_range_check(&q->g->a, p->table.id, p->table.name, time);
+	int code = ahead_range_check(of, p->table.id, p->table.name, time);
 
 	if (code == DDB_EXIT_WINDOW)
 		agent_answer(q, RESULT_RESTORE_TIME, bytes_str(log_last_error()), BYTES_NONE, false);
@@ -253,16 +291,32 @@ static bool is_exact(const struct agent_caller *q, const struct pitr *p, uint64_
 	return code == 0;
 }
 
-/* Find the source table and the time of a restore.  Returns false after refusing the request. */
-static bool find_source(const struct agent_caller *q, struct bytes name, struct bytes body, struct pitr *p,
-                        uint64_t *time)
+/* The table that has this time: the one that the request names, or one that it continues.  time 0: the latest. */
+static int find_table_at(struct agent *g, struct bytes body, uint64_t time, struct archive *of, struct pitr *p)
+{
+	int code = find_table(g, object_bytes(body, "Source"), object_u64(body, "Table"), p);
+	uint64_t table = p->table.id;
+
+	*of = g->a;
+	if (code == 0 && time > 0)
+		code = history_find(of, &table, time);
+	if (code != 0 || !predecessor_is_view(of))
+		return code;
+	pitr_fini(p);
+	code = pitr_table(of, table, p);
+	return code == 0 ? intent_limit(of, table, &p->restorable_time) : code;
+}
+
+/* Find the source table, its archive, and the time of a restore.  Returns false after refusing the request. */
+static bool find_source(const struct agent_caller *q, struct bytes name, struct bytes body, struct archive *of,
+                        struct pitr *p, uint64_t *time)
 {
 	struct bytes backup = object_bytes(body, "Backup"), is;
 	struct agent *g = q->g;
 	int code;
 
 	if (backup.n > 0) {
-		if (!find_backup(q, name, backup, false))
+		if (!find_backup(q, name, backup, false, of))
 			return false;
 		is = item_build_view(&g->build);
 		*time = object_u64(is, "Time");
@@ -274,10 +328,10 @@ static bool find_source(const struct agent_caller *q, struct bytes name, struct 
 			agent_refuse(q, RESULT_BACKUP_IN_USE, "Backup is being created", backup);
 			return false;
 		}
-		code = pitr_table(&g->a, object_u64(is, "Table"), p);
+		code = pitr_table(of, object_u64(is, "Table"), p);
 	} else {
 		*time = object_u64(body, "Time");
-		code = find_table(g, object_bytes(body, "Source"), object_u64(body, "Table"), p);
+		code = find_table_at(g, body, *time, of, p);
 	}
 	if (code == DDB_EXIT_NEGATIVE)
 		agent_answer(q, backup.n > 0 ? RESULT_NO_BACKUP : RESULT_RESTORE_TIME,
@@ -290,11 +344,11 @@ static bool find_source(const struct agent_caller *q, struct bytes name, struct 
 		return false;
 	if (backup.n > 0)
 		return true; /* prune keeps a backup, however old it is */
-	if (!is_exact(q, p, *time))
+	if (!is_exact(q, of, p, *time))
 		return false;
 	if (*time == 0)
 		*time = p->restorable_time;
-	if (!is_in_window(&g->a, p, *time)) {
+	if (!is_in_window(of, p, *time)) {
 		agent_answer(q, RESULT_RESTORE_TIME,
 		             BYTES_LIT("The restore time is not within the window of the table's archive"), BYTES_NONE,
 		             false);
@@ -308,16 +362,19 @@ void agent_restore(const struct agent_caller *q, const struct msg_admin *m)
 	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY, definition = object_bytes(body, "Definition");
 	struct pitr p = { .groups = 0 };
 	struct agent *g = q->g;
+	struct archive of;
 	uint64_t time;
 
 	if (!item_check(definition)) {
 		agent_answer(q, RESULT_INTERNAL, BYTES_LIT("malformed"), BYTES_NONE, false);
 		return;
 	}
-	if (agent_has_room(q, JOB_RESTORE) && find_source(q, m->name, body, &p, &time)) {
+	if (agent_has_room(q, JOB_RESTORE) && find_source(q, m->name, body, &of, &p, &time)) {
+		const char *cluster = predecessor_is_view(&of) ? of.id : NULL;
+
 		restore_schema_for_restore(&g->build, definition,
 		                           &(struct restore_schema_source){ &p.table, object_bytes(body, "Backup"),
-		                                                            time, NULL, m->by,
+		                                                            time, cluster, m->by,
 		                                                            object_u64(body, "Time") > 0 });
 		agent_create(q, JOB_RESTORE, item_build_view(&g->build), on_table_created, "");
 	}

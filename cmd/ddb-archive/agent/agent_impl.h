@@ -76,15 +76,16 @@ const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID
 
 /*
  * Answer with a list of records.
- *   get     builds a record in g->build; returns false to leave it out
+ *   get     builds a record of the archive `of` in g->build; returns DDB_EXIT_NEGATIVE to leave it out
+ *   inherit list the records of the predecessors, too
  *   newest  list the newest first
  */
 struct agent_list {
 	const char *kind;
 	struct bytes after; /* the namespace, and an ARN; without an ARN: from the beginning */
 	uint32_t limit;
-	bool newest;
-	bool (*get)(struct agent *g, const char *id, void *arg);
+	bool newest, inherit;
+	int (*get)(struct agent *g, struct archive *of, const char *id, void *arg);
 	void *arg;
 };
 void agent_list(const struct agent_caller *q, const struct agent_list *l);
@@ -114,6 +115,8 @@ void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n)
 /* --- agent_backup.c */
 void agent_remember_table(struct agent *g, uint64_t table, struct bytes name);
 void agent_forget_tables(struct agent *g);
+/* Does this time of the table lie in the archive of a predecessor? */
+bool agent_is_before_recovery(struct agent *g, struct bytes table, uint64_t time);
 void agent_window(const struct agent_caller *q, const struct msg_admin *m);
 void agent_backup(const struct agent_caller *q, const struct msg_admin *m); /* verbs backup-* */
 void agent_restore(const struct agent_caller *q, const struct msg_admin *m);

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "data/namespace.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 
 #define LIST_MAX 100
 
@@ -72,40 +73,73 @@ const char *agent_id_of(struct bytes arn, const char *kind, char id[JOB_STATE_ID
 	return job_state_is_id(id) ? id : NULL;
 }
 
-struct ids {
-	char (*v)[JOB_STATE_ID_MAX];
-	size_t n, cap;
+struct record {
+	char id[JOB_STATE_ID_MAX];
+	char cluster[PREDECESSOR_ID_DIGITS + 1];
 };
 
-static bool add_id(void *arg, const char *id)
-{
-	struct ids *l = arg;
+struct records {
+	struct record *v; /* ascending by id */
+	size_t n;
+	const char *cluster; /* that is being listed */
+};
 
-	if (l->n == l->cap) {
-		l->cap = l->cap > 0 ? 2 * l->cap : 64;
-		l->v = mem_resize(l->v, l->cap * sizeof *l->v);
-	}
-	snprintf(l->v[l->n++], JOB_STATE_ID_MAX, "%s", id);
+static bool add_record(void *arg, const char *id)
+{
+	struct records *l = arg;
+	struct record r;
+
+	snprintf(r.id, sizeof r.id, "%s", id);
+	snprintf(r.cluster, sizeof r.cluster, "%s", l->cluster);
+	MEM_PUSH(l->v, l->n, r);
 	return true;
 }
 
+static int by_id(const void *a, const void *b)
+{
+	return strcmp(((const struct record *)a)->id, ((const struct record *)b)->id);
+}
+
+static int find_records(struct archive *a, const struct agent_list *l, struct records *out)
+{
+	struct predecessor *older = NULL;
+	size_t n = 0;
+	int code = l->inherit ? predecessor_list(a, &older, &n) : 0;
+
+	for (size_t i = 0; i <= n && code == 0; i++) {
+		struct archive of = i < n ? predecessor_view(a, older[i].id) : *a;
+
+		out->cluster = of.id;
+		code = job_state_list(&of, l->kind, add_record, out);
+	}
+	out->cluster = NULL;
+	if (n > 0 && out->n > 0)
+		qsort(out->v, out->n, sizeof *out->v, by_id);
+	free(older);
+	return code;
+}
+
+/* A damaged record is left out.  If the repository fails, or this host lacks a key, so does the whole request. */
 void agent_list(const struct agent_caller *q, const struct agent_list *l)
 {
 	uint32_t limit = l->limit > 0 && l->limit < LIST_MAX ? l->limit : LIST_MAX, n = 0;
 	char after[JOB_STATE_ID_MAX] = "";
+	struct records all = { .n = 0 };
 	struct buf list = { 0 };
-	struct ids ids = { 0 };
 	bool more = false;
-	int code = job_state_list(&q->g->a, l->kind, add_id, &ids);
+	int code = find_records(&q->g->a, l, &all);
 
 	if (l->after.n > 0)
 		agent_id_of(l->after, l->kind, after);
-	for (size_t i = 0; i < ids.n && !more; i++) {
-		const char *id = ids.v[l->newest ? ids.n - 1 - i : i];
-		int order = after[0] != '\0' ? strcmp(id, after) : l->newest ? -1 : 1;
+	for (size_t i = 0; i < all.n && !more && code == 0; i++) {
+		const struct record *r = &all.v[l->newest ? all.n - 1 - i : i];
+		struct archive of = predecessor_view(&q->g->a, r->cluster);
+		int order = after[0] != '\0' ? strcmp(r->id, after) : l->newest ? -1 : 1;
+		int got = (l->newest ? order >= 0 : order <= 0) ? DDB_EXIT_NEGATIVE : l->get(q->g, &of, r->id, l->arg);
 
-		if ((l->newest ? order >= 0 : order <= 0) || !l->get(q->g, id, l->arg) ||
-		    !agent_may_see(l->after, item_build_view(&q->g->build)))
+		if (got == DDB_EXIT_REFUSED || got == DDB_EXIT_UNAVAILABLE)
+			code = got;
+		if (got != 0 || !agent_may_see(l->after, item_build_view(&q->g->build)))
 			continue;
 		more = n == limit;
 		if (more)
@@ -118,7 +152,7 @@ void agent_list(const struct agent_caller *q, const struct agent_list *l)
 	else
 		agent_fail(q, code);
 	buf_fini(&list);
-	free(ids.v);
+	free(all.v);
 }
 
 /* --- dispatch ----------------------------------------------------------------------------------------------------- */

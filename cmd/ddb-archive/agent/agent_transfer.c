@@ -209,6 +209,21 @@ static bool is_table_free(const struct agent_caller *q, struct bytes asked)
 	return code == 0 && !x.found;
 }
 
+/* An export reads only this cluster's archive.  If the time is not in that, this refuses the request. */
+static bool can_export(const struct agent_caller *q, struct bytes table, struct bytes asked)
+{
+	uint64_t time = object_u64(asked, "From") > 0 ? object_u64(asked, "From") : object_u64(asked, "Time");
+
+	if (time == 0 || !agent_is_before_recovery(q->g, table, time))
+		return true;
+	agent_answer(q, RESULT_EXPORT_TIME,
+	             BYTES_LIT(
+			     "That time is from before the table was recovered into this cluster. Restore the table to "
+			     "that time, and export the new table"),
+	             BYTES_NONE, false);
+	return false;
+}
+
 static void handle_create(const struct agent_caller *q, const struct kind *k, struct bytes table, struct bytes asked,
                           struct bytes by)
 {
@@ -221,7 +236,8 @@ static void handle_create(const struct agent_caller *q, const struct kind *k, st
 		agent_answer(q, k->conflict, bytes_str(k->mismatch), BYTES_NONE, false);
 	else if (t.id[0] != '\0')
 		answer_record(q, k, t.id);
-	else if (agent_has_room(q, k->queue) && (k != &bulk_puts || is_table_free(q, asked)))
+	else if (agent_has_room(q, k->queue) && (k != &bulk_puts || is_table_free(q, asked)) &&
+	         (k != &exports || can_export(q, table, asked)))
 		accept_request(q, k, table, asked, by);
 }
 
@@ -274,12 +290,14 @@ struct wanted {
 	struct bytes table;
 };
 
-static bool is_wanted(struct agent *g, const char *id, void *arg)
+static int get_if_wanted(struct agent *g, struct archive *of, const char *id, void *arg)
 {
 	const struct wanted *w = arg;
+	int code = job_state_get(of, w->kind->name, id, &g->build);
 
-	return job_state_get(&g->a, w->kind->name, id, &g->build) == 0 &&
-	       (w->table.n == 0 || bytes_eq(object_bytes(item_build_view(&g->build), "TableName"), w->table));
+	if (code == 0 && w->table.n > 0 && !bytes_eq(object_bytes(item_build_view(&g->build), "TableName"), w->table))
+		return DDB_EXIT_NEGATIVE;
+	return code;
 }
 
 static void handle(const struct agent_caller *q, const struct kind *k, const struct msg_admin *m)
@@ -297,7 +315,7 @@ static void handle(const struct agent_caller *q, const struct kind *k, const str
 		                                    .after = m->name,
 		                                    .limit = m->limit,
 		                                    .newest = true,
-		                                    .get = is_wanted,
+		                                    .get = get_if_wanted,
 		                                    .arg = &w });
 	else if (bytes_is(verb, "cancel") && k == &bulk_puts)
 		handle_cancel(q, m->name);

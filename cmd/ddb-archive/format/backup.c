@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "data/attr.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 
 #define LOST_KIND "lost"
 
@@ -152,6 +153,8 @@ int backup_get(struct archive *a, const char *id, bool deleted, struct item_buil
 	code = job_state_get(a, BACKUP_KIND, id, &b);
 	if (code == 0 && job_state_get(a, LOST_KIND, id, &mark) == 0)
 		lost = backup_why_lost(item_build_view(&mark));
+	else if (code == 0 && object_u64(item_build_view(&b), "Time") == 0 && predecessor_is_view(a))
+		lost = BYTES_LIT("its cluster was lost before it was finished");
 	if (code == 0)
 		describe(out, item_build_view(&b), lost, deleted);
 	item_build_fini(&b);

@@ -7,6 +7,9 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "format/predecessor.h"
+
+#define LISTED_BYTES (CLUSTERS_ID_DIGITS + 2) /* an id, a comma and a space */
 
 struct clusters {
 	bool own;
@@ -42,6 +45,12 @@ static int list_clusters(struct archive *a, struct clusters *c)
 	return r == REPO_OK ? 0 : archive_failed(a, "the repository", r);
 }
 
+void clusters_check_id(const struct opt_usage *usage, const char *id)
+{
+	if (id != NULL && (strlen(id) != CLUSTERS_ID_DIGITS || strspn(id, "0123456789abcdef") != CLUSTERS_ID_DIGITS))
+		opt_fail(usage, "--cluster %s: an id has 32 hexadecimal digits", id);
+}
+
 int clusters_need_repo(const struct archive *a, const struct archive_options *o)
 {
 	if (o->repo == NULL || a->dir == NULL || access(a->dir, F_OK) == 0)
@@ -67,11 +76,81 @@ int clusters_need_own(struct archive *a, const struct archive_options *o)
 	return code;
 }
 
-int clusters_find_other(struct archive *a, const struct archive_options *o, char id[CLUSTERS_ID_DIGITS + 1])
+int clusters_need_other(struct archive *view)
+{
+	char *prefix = mem_fmt("%s/", view->id), *first = NULL;
+	enum repo_result r = repo_first(view->repo, prefix, NULL, &first);
+	int code = r == REPO_OK ? 0 : archive_failed(view, prefix, r);
+
+	if (code == 0 && !predecessor_is_view(view)) {
+		log_err("--cluster %s: that is this cluster; name a lost one, or leave the option out", view->id);
+		code = DDB_EXIT_USAGE;
+	} else if (code == 0 && first == NULL) {
+		log_err("the repository has no archive of cluster %s; name the one that has it with --repo", view->id);
+		code = DDB_EXIT_NEGATIVE;
+	}
+	free(first);
+	free(prefix);
+	return code;
+}
+
+static const char *listed_id(const struct clusters *c, size_t i)
+{
+	return (const char *)c->ids.p + i * LISTED_BYTES;
+}
+
+/* Set replaced[k] for each listed cluster that was recovered into the i-th, and has not written since. */
+static int find_replaced(struct archive *a, const struct clusters *c, size_t i, bool *replaced)
+{
+	struct archive view = predecessor_view(a, listed_id(c, i));
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(&view, &v, &n);
+
+	for (size_t p = 0; p < n && code == 0; p++) {
+		bool alive;
+
+		code = predecessor_is_alive(a, &v[p], &alive);
+		for (size_t k = 0; k < c->others && !alive; k++)
+			replaced[k] |= memcmp(listed_id(c, k), v[p].id, CLUSTERS_ID_DIGITS) == 0;
+	}
+	free(v);
+	return code;
+}
+
+static int leave_out_replaced(struct archive *a, struct clusters *c)
+{
+	bool *replaced = mem_new(c->others + 1);
+	struct clusters left = { .own = c->own };
+	int code = 0;
+
+	for (size_t i = 0; i < c->others && code == 0; i++)
+		code = find_replaced(a, c, i, replaced);
+	for (size_t i = 0; i < c->others; i++)
+		if (!replaced[i])
+			buf_fmt(&left.ids, "%s%.*s", left.others++ > 0 ? ", " : "", CLUSTERS_ID_DIGITS,
+			        listed_id(c, i));
+	buf_fini(left.others > 0 ? &c->ids : &left.ids);
+	if (left.others > 0)
+		*c = left;
+	free(replaced);
+	return code;
+}
+
+int clusters_find_lost(struct archive *a, const struct archive_options *o, const char *named,
+                       char id[CLUSTERS_ID_DIGITS + 1])
 {
 	struct clusters c = { .own = false };
-	int code = list_clusters(a, &c);
+	int code = clusters_need_repo(a, o);
 
+	if (named != NULL) {
+		memcpy(id, named, CLUSTERS_ID_DIGITS);
+		return code;
+	}
+	if (code == 0)
+		code = list_clusters(a, &c);
+	if (code == 0 && c.others > 1)
+		code = leave_out_replaced(a, &c);
 	if (code == 0 && c.others == 0) {
 		if (o->repo != NULL)
 			log_err("--repo %s has no archive of another cluster; a repository has a folder whose name is "

@@ -5,6 +5,9 @@
 #include "format/archive.h"
 
 #define CLUSTERS_ID_DIGITS 32
+#define CLUSTERS_OPT(to) OPT_STR(0, "cluster", "ID", "id of a lost cluster in the repository, 32 digits", to)
+
+void clusters_check_id(const struct opt_usage *usage, const char *id); /* of that option, or NULL; exits if malformed */
 
 /* Each function returns 0, or an exit code after logging why. */
 
@@ -12,7 +15,13 @@
 int clusters_need_repo(const struct archive *a, const struct archive_options *o);
 /* The same, and fail if the repository holds only other clusters' archives.  An empty repository is fine. */
 int clusters_need_own(struct archive *a, const struct archive_options *o);
-/* Find the one cluster in the repository other than the home's.  Fails if there is none, or several. */
-int clusters_find_other(struct archive *a, const struct archive_options *o, char id[CLUSTERS_ID_DIGITS + 1]);
+/* Fail if this view (predecessor.h) is of the home's own cluster, or of one that has no objects in the repository. */
+int clusters_need_other(struct archive *view);
+/*
+ * Set id to `named`, or if that is NULL to the one cluster in the repository other than the home's.  One that was lost
+ * and recovered into another of them does not count.  Fails if there is none, or several.
+ */
+int clusters_find_lost(struct archive *a, const struct archive_options *o, const char *named,
+                       char id[CLUSTERS_ID_DIGITS + 1]);
 
 #endif

@@ -17,6 +17,7 @@
 #include "format/inventory.h"
 #include "format/keyring.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 #include "format/retention.h"
 #include "format/restorable_time.h"
 #include "prune/prune_plan.h"
@@ -30,7 +31,11 @@
 #define RETENTION_DAYS 35 /* of system backups, and of tables that set no period */
 
 struct prune {
-	struct archive *a;
+	struct archive *a;           /* the one that is being pruned: the own one, or one of `older` */
+	struct archive *own, *older; /* older: views of the predecessors that no longer write */
+	size_t olders;
+	struct predecessor_origin *origin; /* of the tables of all these */
+	size_t origins;
 	struct cron *cron;
 	uint64_t now;
 	uint64_t present;   /* retention counts back from here: now, unless this host's clock is suspect */
@@ -199,6 +204,17 @@ static uint64_t retention_us(const struct prune *p, const struct inventory *i, u
 	return p->within_ms > 0 ? p->within_ms * 1000 : days * PRUNE_PLAN_DAY_US;
 }
 
+/* A predecessor's table that no cluster has recovered may be the only copy, so its last state stays. */
+static bool is_gone(const struct prune *p, const struct inventory *i)
+{
+	if (p->a == p->own)
+		return control_plane_table(p->a, i->name, i->table) == CONTROL_PLANE_GONE;
+	for (size_t k = 0; k < p->origins; k++)
+		if (p->origin[k].from == i->table && strcmp(p->origin[k].id, p->a->id) == 0)
+			return true;
+	return false;
+}
+
 static int prune_table(void *arg, struct inventory *i)
 {
 	struct prune *p = arg;
@@ -212,7 +228,7 @@ static int prune_table(void *arg, struct inventory *i)
 		.now = p->now,
 		.present = p->present,
 		.limit = limit,
-		.expired = end < limit && control_plane_table(p->a, i->name, i->table) == CONTROL_PLANE_GONE,
+		.expired = end < limit && is_gone(p, i),
 		.check = !p->dry,
 	};
 	code = p->dry ? 0 : purge_table(p->a, p->cron, i, &p->left);
@@ -223,6 +239,47 @@ static int prune_table(void *arg, struct inventory *i)
 	prune_plan_fini(&p->plan);
 	p->refused |= code == DDB_EXIT_NEGATIVE;
 	return code == DDB_EXIT_NEGATIVE ? 0 : code; /* the other tables are still pruned */
+}
+
+/* A name that matches no table is an error, so named tables are pruned only in this cluster's own archive. */
+static int each_table(struct prune *p, char *const *names, size_t n, int (*each)(void *arg, struct inventory *i),
+                      void *arg)
+{
+	int code = inventory_each(p->own, names, n, each, arg);
+
+	for (size_t k = 0; k < p->olders && n == 0 && code == 0; k++) {
+		p->a = &p->older[k];
+		code = inventory_each(p->a, NULL, 0, each, arg);
+	}
+	p->a = p->own;
+	return code;
+}
+
+/* A predecessor that has written since it was linked is running, and prunes its archive itself. */
+static int find_predecessors(struct prune *p)
+{
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(p->own, &v, &n);
+
+	if (n > 0)
+		code = predecessor_origins(p->own, &p->origin, &p->origins);
+	for (size_t i = 0; i < n && code == 0; i++) {
+		struct archive view = predecessor_view(p->own, v[i].id);
+		bool alive;
+
+		code = predecessor_is_alive(p->own, &v[i], &alive);
+		if (code == 0 && alive)
+			log_warn("prune: cluster %s has written to its archive since it was recovered, so that is not "
+			         "pruned; when that cluster is gone, run: ddb-archive adopt --cluster %s",
+			         view.id, view.id);
+		if (code != 0 || alive)
+			continue;
+		MEM_PUSH(p->older, p->olders, view);
+		code = predecessor_origins(&view, &p->origin, &p->origins);
+	}
+	free(v);
+	return code;
 }
 
 static void warn_of_versions(const struct prune *p)
@@ -268,6 +325,18 @@ static bool expire_system_backup(void *arg, const char *id)
 	return true;
 }
 
+static int expire_system_backups(struct prune *p)
+{
+	int code = 0;
+
+	for (size_t k = 0; k <= p->olders && code == 0; k++) {
+		p->a = k < p->olders ? &p->older[k] : p->own;
+		code = job_state_list(p->a, BACKUP_KIND, expire_system_backup, p);
+	}
+	p->a = p->own;
+	return code;
+}
+
 static int add_bytes(void *arg, struct inventory *i)
 {
 	*(uint64_t *)arg += i->bytes;
@@ -278,7 +347,7 @@ static int add_bytes(void *arg, struct inventory *i)
 static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t most)
 {
 	uint64_t within = RETENTION_DAYS * PRUNE_PLAN_DAY_US / 1000, bytes = 0;
-	int code = inventory_each(p->a, NULL, 0, add_bytes, &bytes);
+	int code = each_table(p, NULL, 0, add_bytes, &bytes);
 
 	while (code == 0 && bytes > most && (within > HOUR_MS || p->leap > 0)) {
 		if (within == HOUR_MS) { /* the size limit holds after a downtime too */
@@ -289,10 +358,10 @@ static int shrink(struct prune *p, char *const *table, size_t tables, uint64_t m
 		}
 		within = within / 2 > HOUR_MS ? within / 2 : HOUR_MS;
 		p->within_ms = within;
-		code = inventory_each(p->a, table, tables, prune_table, p);
+		code = each_table(p, table, tables, prune_table, p);
 		bytes = 0;
 		if (code == 0)
-			code = inventory_each(p->a, NULL, 0, add_bytes, &bytes);
+			code = each_table(p, NULL, 0, add_bytes, &bytes);
 	}
 	if (code == 0 && p->within_ms > 0 && bytes <= most)
 		log_warn("tables can be restored to the last %.1f days only: the archive may have no more than %" PRIu64
@@ -350,6 +419,7 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 {
 	struct prune p = {
 		.a = a,
+		.own = a,
 		.cron = cron,
 		.now = clock_wall_us(),
 		.within_ms = o->within_ms,
@@ -361,12 +431,14 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 	int code = find_present(&p);
 
 	leave_out_leap(&p, steady);
+	if (code == 0)
+		code = find_predecessors(&p);
 	if (code == 0 && !p.dry)
-		code = job_state_list(a, BACKUP_KIND, expire_system_backup, &p);
+		code = expire_system_backups(&p);
 	if (code == 0 && !p.dry && n == 0)
 		code = job_state_list(a, JOB_STATE_BULK, expire_bulk_put, &p);
 	if (code == 0)
-		code = inventory_each(a, names, n, prune_table, &p);
+		code = each_table(&p, names, n, prune_table, &p);
 	if (code == 0 && o->max_bytes > 0 && !p.dry)
 		code = shrink(&p, names, n, o->max_bytes);
 	if (code == 0 && !p.dry && n == 0)
@@ -377,5 +449,7 @@ int prune_run(struct archive *a, struct cron *cron, const struct prune_options *
 		code = purge_intents(a, cron, &p.left);
 	if (code == 0)
 		warn_of_versions(&p);
+	free(p.older);
+	free(p.origin);
 	return code == 0 && p.refused ? DDB_EXIT_NEGATIVE : code;
 }

@@ -15,6 +15,7 @@
 #include "format/ahead_range.h"
 #include "format/intent.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 #include "push/push.h"
 #include "push/repair.h"
 #include "restore/table_fill.h"
@@ -126,6 +127,13 @@ static bool is_from_here(const struct archive *a, struct bytes restore)
 	return cluster.n == 0 || bytes_is(cluster, a->id);
 }
 
+static struct archive source_archive(const struct archive *a, struct bytes restore)
+{
+	struct bytes cluster = object_bytes(restore, "Cluster");
+
+	return cluster.n == PREDECESSOR_ID_DIGITS ? predecessor_view(a, (const char *)cluster.p) : *a;
+}
+
 static int check_whole(struct archive *a, const struct table *t, uint64_t time)
 {
 	struct buf end = { 0 };
@@ -159,15 +167,11 @@ static int finalize_time(struct archive *a, struct bytes restore)
 /* restore: the attribute of the table's definition.  *damaged: the archive is damaged or unreadable. */
 static int fill_from(struct archive *a, const struct location *to, struct bytes restore, bool *damaged)
 {
-	struct bytes cluster = object_bytes(restore, "Cluster");
+	struct archive from = source_archive(a, restore);
 	struct filling f = { .items = 0 };
-	struct archive from = *a;
 	struct pitr p;
-	int code;
+	int code = pitr_table(&from, object_u64(restore, "Table"), &p);
 
-	if (cluster.n == sizeof from.id - 1)
-		memcpy(from.id, cluster.p, cluster.n);
-	code = pitr_table(&from, object_u64(restore, "Table"), &p);
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("table %.*s: the definition of its source in the archive is damaged or missing",
 		        BYTES_ARG(to->table.name));
@@ -197,11 +201,12 @@ static int fill_table(struct archive *a, const char *name, const struct location
 	char *source_name = mem_copy(source.p, source.n), *backup = mem_copy(arn.p, arn.n), *id = strrchr(backup, '/');
 	uint64_t named = object_u64(restore, "Exact") > 0 ? object_u64(restore, "Time") : 0;
 	int code = for_agent ? finalize_time(a, restore) : 0;
+	struct archive from = source_archive(a, restore);
 	bool damaged = false;
 	char *why;
 
 	if (code == 0)
-		code = ahead_range_check(a, object_u64(restore, "Table"), source, named);
+		code = ahead_range_check(&from, object_u64(restore, "Table"), source, named);
 	if (code == 0)
 		code = fill_from(a, to, restore, &damaged);
 	why = mem_str(log_last_error());

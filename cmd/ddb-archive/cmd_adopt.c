@@ -1,0 +1,44 @@
+/* ddb-archive adopt: takes over the backups and earlier times of a lost cluster, as recover does. */
+#include "base/exit.h"
+#include "base/log.h"
+#include "cmd.h"
+#include "format/clusters.h"
+#include "format/predecessor.h"
+#include "restore/adopt.h"
+
+int cmd_adopt(int argc, char **argv)
+{
+	struct archive_options o = { .home = NULL };
+	const char *cluster = NULL;
+	const struct opt opts[] = {
+		ARCHIVE_OPTS(o),
+		CLUSTERS_OPT(&cluster),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb-archive adopt",
+		.what = "take over the backups and earlier times of a lost cluster",
+		.opts = opts,
+	};
+	char id[CLUSTERS_ID_DIGITS + 1] = "";
+	struct archive a, old;
+	size_t tables = 0;
+	int code;
+
+	opt_parse(&usage, argc, argv);
+	clusters_check_id(&usage, cluster);
+	code = archive_open(&a, &o);
+	if (code == 0)
+		code = clusters_find_lost(&a, &o, cluster, id);
+	old = predecessor_view(&a, id);
+	if (code == 0)
+		code = clusters_need_other(&old);
+	if (code == 0)
+		code = adopt_cluster(&a, &old, &tables);
+	log_limit(o.quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
+	if (code == 0)
+		log_info("this cluster has the backups of cluster %s, and the earlier times of %zu table%s", id, tables,
+		         tables == 1 ? "" : "s");
+	archive_close(&a);
+	return code;
+}

@@ -1,0 +1,50 @@
+/*
+ * predecessor: the links from a cluster to the lost ones whose tables it has got.  Their archives stay under their own
+ * ids in the same repository.  The cluster serves their backups, restores to their times, and prunes them.
+ *
+ *	CLUSTER/predecessor/OLD-END     OLD is a predecessor, or one of a predecessor.  END: when it had last written
+ *	CLUSTER/origin/TABLE-OLD-FROM   the table continues the table FROM of the cluster OLD
+ *
+ * The names say all.  Times are microseconds since 1970.  Functions that return int return 0, or an exit code after
+ * logging why.
+ */
+#ifndef ARCHIVE_FORMAT_PREDECESSOR_H
+#define ARCHIVE_FORMAT_PREDECESSOR_H
+
+#include "format/archive.h"
+
+#define PREDECESSOR_ID_DIGITS 32
+#define PREDECESSOR_DEPTH_MAX 64 /* origins that are followed from one table */
+
+struct predecessor {
+	char id[PREDECESSOR_ID_DIGITS + 1];
+	uint64_t end;
+};
+
+struct predecessor_origin {
+	uint64_t table, from;
+	char id[PREDECESSOR_ID_DIGITS + 1];
+};
+
+/* Each takes the last part of an object's name, and returns false if it is no such link. */
+bool predecessor_parse(const char *name, struct predecessor *out);
+bool predecessor_parse_origin(const char *name, struct predecessor_origin *out);
+
+/* The archive of another cluster in a's repository.  It borrows everything from a, and is not closed. */
+struct archive predecessor_view(const struct archive *a, const char *id);
+bool predecessor_is_view(const struct archive *a); /* is it another cluster's archive than the home's? */
+
+/* Ascending by id, each once.  The caller frees *out. */
+int predecessor_list(struct archive *a, struct predecessor **out, size_t *n);
+/* Make old, and all its predecessors, predecessors of a.  old may be in another repository. */
+int predecessor_link(struct archive *a, struct archive *old);
+/* Has the cluster archived writes or made a backup since it was linked?  Then it was not lost after all. */
+int predecessor_is_alive(struct archive *a, const struct predecessor *p, bool *alive);
+
+int predecessor_link_table(struct archive *a, const struct predecessor_origin *o);
+/* Append the origins of all tables to *v, which has *n elements and is to be freed. */
+int predecessor_origins(struct archive *a, struct predecessor_origin **v, size_t *n);
+/* Replace *a and *table by the view and the table that it continues.  *found is false if it has no origin. */
+int predecessor_step_back(struct archive *a, uint64_t *table, bool *found);
+
+#endif

@@ -1,0 +1,150 @@
+#include "restore/adopt.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "calls/rpc_admin.h"
+#include "format/backup.h"
+#include "format/gap.h"
+#include "format/inventory.h"
+#include "format/object.h"
+#include "format/predecessor.h"
+#include "home/here.h"
+
+/* Returns DDB_EXIT_NEGATIVE, without logging, if this cluster has no such table. */
+static int describe(struct archive *own, const char *name, struct buf *answer, struct table *out)
+{
+	struct msg_admin_done m;
+	enum result r = rpc_admin_ask(own->link, &own->cluster, "describe", bytes_str(name), BYTES_NONE, answer, &m);
+
+	if (r == RESULT_OK && table_init(out, m.body))
+		return 0;
+	if (r == RESULT_NO_TABLE)
+		return DDB_EXIT_NEGATIVE;
+	log_err("table %s: the cluster does not answer", name);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+static int link_table(struct archive *own, uint64_t table, const struct archive *old, uint64_t from)
+{
+	struct predecessor_origin o = { .table = table, .from = from };
+
+	memcpy(o.id, old->id, sizeof o.id);
+	return predecessor_link_table(own, &o);
+}
+
+int adopt_table(struct archive *own, const struct archive *old, uint64_t from, const char *name)
+{
+	struct buf answer = { 0 };
+	struct table t;
+	int code = describe(own, name, &answer, &t);
+
+	if (code == 0) {
+		code = link_table(own, t.id, old, from);
+		table_fini(&t);
+	}
+	buf_fini(&answer);
+	return code;
+}
+
+static bool continues(const struct table *t, struct bytes definition)
+{
+	struct bytes id = object_bytes(definition, "TableId");
+	struct table was;
+	bool same;
+
+	if (!table_init(&was, definition))
+		return false;
+	same = (id.n > 0 && bytes_eq(id, object_bytes(t->definition, "TableId"))) ||
+	       (gap_matters_since(&was) != UINT64_MAX && gap_matters_since(&was) == gap_matters_since(t));
+	table_fini(&was);
+	return same;
+}
+
+struct adoption {
+	struct archive *own, *old;
+	size_t *tables;
+};
+
+static int link_if_continued(void *arg, struct inventory *i)
+{
+	const struct adoption *x = arg;
+	struct buf answer = { 0 };
+	struct table t;
+	int code = i->definition.n > 0 ? describe(x->own, i->name, &answer, &t) : DDB_EXIT_NEGATIVE;
+
+	if (code == 0) {
+		if (continues(&t, i->definition)) {
+			code = link_table(x->own, t.id, x->old, i->table);
+			++*x->tables;
+		}
+		table_fini(&t);
+	}
+	buf_fini(&answer);
+	return code == DDB_EXIT_NEGATIVE ? 0 : code;
+}
+
+int adopt_cluster(struct archive *own, struct archive *old, size_t *tables)
+{
+	int code = inventory_each(old, NULL, 0, link_if_continued, &(struct adoption){ own, old, tables });
+
+	return code == 0 ? predecessor_link(own, old) : code;
+}
+
+/* --- what stays behind -------------------------------------------------------------------------------------------- */
+
+static bool count_backup(void *arg, const char *id)
+{
+	(void)id;
+	++*(size_t *)arg;
+	return true;
+}
+
+static void warn_of_cluster(struct archive *own, struct archive *old, const char *repo)
+{
+	char *prefix = mem_fmt("%s/t/", old->id), *first = NULL;
+	enum repo_result r = repo_first(old->repo, prefix, NULL, &first);
+	struct buf raw = { 0 };
+	size_t backups = 0;
+
+	if (r == REPO_OK && first != NULL)
+		r = repo_get(own->repo, first, &raw);
+	if (r == REPO_ABSENT && job_state_list(old, BACKUP_KIND, count_backup, &backups) == 0)
+		log_warn("this cluster has another archive, so %zu backup%s and the earlier times of cluster %s stay "
+		         "behind in %s.  To use them here, copy the folder %s from there into this cluster's archive.  "
+		         "Or restore one table: ddb-archive restore --repo %s --cluster %s --to-time TIME --as NAME "
+		         "TABLE",
+		         backups, backups == 1 ? "" : "s", old->id, repo, old->id, repo, old->id);
+	else if (r == REPO_NO_KEY)
+		log_warn("this cluster lacks the key for the backups and earlier times of cluster %s; append the lines "
+		         "of that cluster's " ARCHIVE_KEY " to %s/" ARCHIVE_KEY ", on each host",
+		         old->id, own->home);
+	buf_fini(&raw);
+	free(first);
+	free(prefix);
+}
+
+void adopt_warn(struct archive *own, struct archive *old, const char *repo)
+{
+	struct predecessor *v;
+	size_t n;
+
+	if (own->repo_hash == 0 && here_lacks_some(own->home, &own->cluster)) {
+		log_warn("this cluster has no archive, so the backups and earlier times of cluster %s stay behind in "
+		         "%s.  "
+		         "To use them, make that this cluster's archive, and run: ddb-archive adopt --cluster %s",
+		         old->id, repo, old->id);
+		return;
+	}
+	warn_of_cluster(own, old, repo);
+	predecessor_list(old, &v, &n);
+	for (size_t i = 0; i < n; i++) {
+		struct archive older = predecessor_view(old, v[i].id);
+
+		warn_of_cluster(own, &older, repo);
+	}
+	free(v);
+}
