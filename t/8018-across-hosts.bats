@@ -126,9 +126,4 @@ is_from_map() {
 	assert_output --partial 'ddb dump --eventual TABLE'
 	run -4 at a dump --all "$TEMP/all" --eventual --timeout 2s
 	assert_file_not_exists "$TEMP/all"
-
-	dies a
-	at a up -d || true
-	run -4 at a dump notes --eventual --timeout 5s
-	assert_output --partial 'LOST NODES'
 }

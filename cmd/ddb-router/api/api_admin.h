@@ -21,7 +21,7 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 void api_admin_describe(struct api_req *q, struct bytes name,
                         void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 /*
- * As api_admin, for ddb-archive (cmd/ddb-archive/agent/agent.h).  If it is unreachable for 2 s, the result is UNAVAILABLE.
+ * api_admin for ddb-archive (cmd/ddb-archive/agent/agent.h).  If it is unreachable for 2 s, the result is UNAVAILABLE.
  * In a cluster without an archive the result is NO_BACKUPS, at once.  In both cases m->text tells the user what to do.
  */
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
