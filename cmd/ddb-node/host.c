@@ -10,6 +10,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "daemon/host_watch.h"
 #include "batching.h"
 #include "data/catalogue.h"
 #include "disk/lsm/lsm.h"
@@ -627,6 +628,14 @@ static void init_handles(struct host *h)
 	clock_boot_id(h->boot_id);
 }
 
+static void print_metrics(void *arg, struct buf *out)
+{
+	struct host *h = arg;
+
+	node_metrics_print(&h->metrics, out);
+	host_watch_print(h->d->host_watch, out);
+}
+
 /* Only autoadmin's list takes nodes away (on_map_nodes).  The file adds them even while no autoadmin is active. */
 static void dial_peers(void *arg)
 {
@@ -685,7 +694,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	h->metrics.disk = h->disk;
 	h->metrics.store = h->stores;
 	h->metrics.reserve = &h->reserve;
-	net_on_metrics(h->d->net, node_metrics_print, &h->metrics);
+	net_on_metrics(h->d->net, print_metrics, h);
 	notices_open(&h->notices, id->dir, self->name, h->node);
 	others_init(&h->others, h->d->net, h->node, daemon_addr(h->d, self->addr));
 	h->server = net_listen(h->d->net, h->others.self, on_message, h);

@@ -9,6 +9,8 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "home/home.h"
+#include "home/supervisor.h"
 
 #define ASK_MS 5000
 #define FINDING ".json" /* the suffix of a finding's file (cmd/ddb-scrub/finding.h) */
@@ -23,7 +25,20 @@ char *trouble_source(const char *home)
 	return source;
 }
 
-char *trouble_of_scrub(const char *home)
+static char *scrub_failure(const char *home)
+{
+	char how[200], *source, *text;
+
+	if (!home_read_line(home, SUPERVISOR_SCRUB_FAILED, how, sizeof how))
+		return NULL;
+	source = trouble_source(home);
+	text = mem_fmt("no data is verified: ddb-scrub %s in %s; see log/scrub.log there, or the output of `ddb up`",
+	               how, source);
+	free(source);
+	return text;
+}
+
+static char *scrub_findings(const char *home)
 {
 	char *path = mem_fmt("%s/scrub/findings", home), *source, *text;
 	DIR *d = opendir(path);
@@ -48,6 +63,13 @@ char *trouble_of_scrub(const char *home)
 		n, n == 1 ? "" : "s", source);
 	free(source);
 	return text;
+}
+
+char *trouble_of_scrub(const char *home)
+{
+	char *findings = scrub_findings(home);
+
+	return findings != NULL ? findings : scrub_failure(home);
 }
 
 static void on_told(void *arg, enum result result, const struct msg_admin_done *m)

@@ -5,8 +5,10 @@
 
 #include "base/endpoint.h"
 #include "base/mem.h"
+#include "base/metrics.h"
 #include "daemon/daemon.h"
 #include "home/home.h"
+#include "home/supervisor.h"
 #include "calls/trouble.h"
 #include "net/net_report.h"
 
@@ -26,6 +28,7 @@ struct host_watch {
 	struct daemon *d;
 	struct net_peer *local[ARRAY_LEN(locals)]; /* NULL while it has no socket */
 	char *host;                                /* its name, if this process tells of the links; else NULL */
+	struct metrics_gauge supervisor_level;
 	struct trouble links;
 	struct net_peer *autoadmin; /* NULL: there was nothing to tell yet */
 };
@@ -130,8 +133,22 @@ static void on_timer(uv_timer_t *t)
 	struct host_watch *w = (struct host_watch *)t;
 
 	follow_sockets(w);
-	if (w->host != NULL)
-		tell_links(w);
+	if (w->host == NULL)
+		return;
+	tell_links(w);
+	metrics_set(&w->supervisor_level, supervisor_level(w->d->home));
+}
+
+void host_watch_print(const struct host_watch *w, struct buf *out)
+{
+	if (w != NULL && w->host != NULL) {
+		const struct metrics_row row =
+			METRICS_GAUGE(HOST_WATCH_SUPERVISOR_LEVEL, NULL,
+		                      "Highest format level that the supervisor of this host can read; 0: none runs.",
+		                      &w->supervisor_level);
+
+		metrics_print(&row, 1, out);
+	}
 }
 
 /* The name of the host, if the process is the first node there. */
@@ -161,6 +178,7 @@ struct host_watch *host_watch_open(struct daemon *d, const char *name)
 	w->d = d;
 	w->host = host_of_first(&d->cluster, name);
 	w->links = (struct trouble){ .kind = "link", .home = d->home };
+	metrics_set(&w->supervisor_level, supervisor_level(d->home));
 	uv_timer_init(&d->loop, &w->timer);
 	uv_timer_start(&w->timer, on_timer, TROUBLE_TELL_MS, TROUBLE_TELL_MS);
 	return w;

@@ -79,8 +79,7 @@ static char *name_of(pid_t pid)
 	return name;
 }
 
-/* The directory of its program.  The file itself may have been replaced or deleted. */
-static char *dir_of(pid_t pid)
+char *children_dir(pid_t pid)
 {
 	char *link = mem_fmt("/proc/%d/exe", (int)pid), path[PATH_MAX];
 	ssize_t n = readlink(link, path, sizeof path - 1);
@@ -111,7 +110,7 @@ void children_list(pid_t supervisor, struct children *out)
 
 		if (name == NULL)
 			continue;
-		MEM_PUSH(out->v, out->n, (struct children_entry){ pid, name, dir_of(pid) });
+		MEM_PUSH(out->v, out->n, (struct children_entry){ pid, name, children_dir(pid) });
 	}
 	if (d != NULL)
 		closedir(d);

@@ -5,13 +5,16 @@
 #include <unistd.h>
 
 #include "admin/cluster_state.h"
+#include "admin/metrics_parse.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "daemon/host_watch.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "home/routers.h"
+#include "home/supervisor.h"
 #include "calls/rpc_admin.h"
 #include "item/item_build.h"
 
@@ -27,6 +30,9 @@ void levels_fini(struct levels *v)
 	for (size_t i = 0; i < v->n; i++)
 		free(v->process[i].name);
 	free(v->process);
+	for (size_t i = 0; i < v->supervisors_n; i++)
+		free(v->supervisor[i].name);
+	free(v->supervisor);
 	*v = (struct levels){ 0 };
 }
 
@@ -46,6 +52,37 @@ static bool has_archive(const char *home)
 
 	free(addr);
 	return has;
+}
+
+static void add_supervisor(struct levels *v, const char *host, unsigned level)
+{
+	char *name = host != NULL ? mem_fmt("supervisor of host %s", host) : mem_str("supervisor of this host");
+
+	if (level > SUPERVISOR_LEVEL_UNTOLD && level < FORMAT_LEVEL_LAST)
+		add_process(v, mem_str(name), level);
+	if (level > 0)
+		MEM_PUSH(v->supervisor, v->supervisors_n, (struct levels_process){ name, level });
+	else
+		free(name);
+}
+
+/* The first node of each other host has the level in its metrics. */
+static void add_supervisors(struct rpc *l, const char *home, const struct cluster *c, struct levels *v)
+{
+	add_supervisor(v, NULL, supervisor_level(home));
+	for (const struct cluster_node *n = c->nodes; n < c->nodes + c->nodes_n; n++) {
+		struct buf answer = { 0 };
+		struct msg_metrics_text m;
+
+		if (!here_has_addr(home, n->addr) && rpc_ask(l, n->addr, MSG_metrics, BYTES_NONE, &answer) &&
+		    msg_get_metrics_text(buf_view(&answer), &m, MSG_VERSION)) {
+			char *host = host_watch_name(c, n->addr);
+
+			add_supervisor(v, host, (unsigned)metrics_parse_value(m.text, HOST_WATCH_SUPERVISOR_LEVEL));
+			free(host);
+		}
+		buf_fini(&answer);
+	}
 }
 
 int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct levels *out)
@@ -85,6 +122,7 @@ int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct 
 		add_process(out, mem_str("relay " CLUSTER_RELAY), rpc_level(l, CLUSTER_RELAY));
 	if (has_archive(home))
 		add_process(out, mem_str("archive " CLUSTER_ARCHIVE), rpc_level(l, CLUSTER_ARCHIVE));
+	add_supervisors(l, home, c, out);
 	return 0;
 }
 

@@ -16,6 +16,9 @@ struct levels {
 	unsigned cluster;
 	struct levels_process *process; /* nodes first */
 	size_t n;
+	/* Those that run.  One that `ddb deploy` can replace is among the processes as well, if its level is too low. */
+	struct levels_process *supervisor;
+	size_t supervisors_n;
 };
 
 /* 0, or an exit code after logging that no autoadmin is active.  Call levels_fini in either case. */

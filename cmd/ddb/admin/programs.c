@@ -75,6 +75,21 @@ char *programs_dir(const char *home, const char *process)
 	return found;
 }
 
+char *programs_latest(const char *home)
+{
+	struct bytes rest, name, dir, last = BYTES_NONE;
+	struct buf text;
+	char *found;
+
+	read_all(home, &text);
+	rest = buf_view(&text);
+	while (next_line(&rest, &name, &dir))
+		last = dir;
+	found = last.n > 0 ? mem_copy(last.p, last.n) : NULL;
+	buf_fini(&text);
+	return found;
+}
+
 bool programs_other(const char *home, const char *dir, const struct children *c, struct children_entry *out)
 {
 	struct bytes rest, name, its;

@@ -26,11 +26,14 @@
 #include "calls/rpc.h"
 #include "deploy/commands.h"
 #include "deploy/deploy_note.h"
+#include "deploy/deploy_supervisor.h"
 #include "deploy/deploy_watch.h"
+#include "handover/handover_exec.h"
 #include "grammar/command.h"
 #include "status/events.h"
 
 #define PACKAGES "/usr/lib/ddb" /* where Debian's packages have a directory for each version */
+#define FORCED_WAIT_MS 10000
 
 struct job {
 	char *home, *dir;
@@ -40,7 +43,7 @@ struct job {
 	struct deploy_watch *watch;
 	uint64_t watch_ms, wait_ms;
 	struct deploy_note note; /* note.from is NULL if there is nothing to replace */
-	bool force, stay;
+	bool force, stay, formats;
 	bool back; /* rolling back: dir has the previous programs */
 	size_t replaced;
 };
@@ -411,7 +414,7 @@ static int run(struct job *j)
 		        j->dir);
 		return DDB_EXIT_USAGE;
 	}
-	if (!can_run(j) || !can_share_port(j))
+	if (!can_run(j) || !can_share_port(j) || (!j->force && !deploy_supervisor_check(j->home, j->dir)))
 		return DDB_EXIT_USAGE;
 	if (!may_stop_nodes(j))
 		return DDB_EXIT_NEGATIVE;
@@ -420,6 +423,18 @@ static int run(struct job *j)
 	code = deploy(j);
 	deploy_watch_close(j->watch);
 	rpc_close(j->rpc);
+	/* It comes last, so a rollback never has to undo it.  A cluster that does not work may never finish its start. */
+	return code == 0 ? deploy_supervisor_replace(j->home, j->dir, j->force ? FORCED_WAIT_MS : j->wait_ms) : code;
+}
+
+static int print_formats(void)
+{
+	struct buf line = { 0 };
+	int code;
+
+	buf_fmt(&line, "%d\n", HANDOVER_FORMAT);
+	code = out_write(buf_view(&line));
+	buf_fini(&line);
 	return code;
 }
 
@@ -435,6 +450,7 @@ int deploy_run(int argc, char **argv)
 		       &j.wait_ms, 1000, 86400000),
 		OPT_FLAG(0, "stay", "do not roll back when something goes wrong", &j.stay),
 		OPT_FLAG(0, "force", "skip the safety checks, for a cluster that does not work", &j.force),
+		OPT_FLAG(0, HANDOVER_EXEC_OPTION, NULL, &j.formats),
 		HOME_OPTS(where),
 		OPT_END,
 	};
@@ -446,6 +462,8 @@ int deploy_run(int argc, char **argv)
 	};
 	int i = command_parse(&usage, argc, argv), code;
 
+	if (j.formats)
+		return print_formats();
 	log_limit(LOG_LEVEL_WARN); /* processes are expected to be down for a moment */
 	j.dir = find_programs(i < argc ? argv[i] : NULL);
 	code = j.dir != NULL ? home_region_open(&where, &j.home, &j.cluster) : DDB_EXIT_USAGE;

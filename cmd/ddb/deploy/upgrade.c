@@ -13,6 +13,7 @@
 #include "base/out.h"
 #include "cli/report.h"
 #include "home/home_region.h"
+#include "home/supervisor.h"
 #include "calls/locate.h"
 #include "deploy/commands.h"
 #include "grammar/command.h"
@@ -25,6 +26,16 @@ struct job {
 	struct levels levels;
 	bool json;
 };
+
+/* It does not keep the upgrade from being finished; handover/DESIGN says why. */
+static bool stays_behind(const struct levels_process *supervisor)
+{
+	return supervisor->level <= SUPERVISOR_LEVEL_UNTOLD;
+}
+
+#define STAYS_BEHIND                                                                                                 \
+	"is of an earlier version, which `ddb deploy` cannot replace.  At format level %u it starts no scrub, no new " \
+	"node and no relay, and `ddb status` fails; " SUPERVISOR_RESTART
 
 /* --- check */
 
@@ -50,6 +61,14 @@ static int show_json(const struct job *j)
 		json_write_object_end(&w);
 	}
 	json_write_array_end(&w);
+	json_put_array(&w, "supervisors");
+	for (size_t i = 0; i < j->levels.supervisors_n; i++) {
+		json_write_object(&w);
+		json_put_str(&w, "name", j->levels.supervisor[i].name);
+		json_put_u64(&w, "level", j->levels.supervisor[i].level);
+		json_write_object_end(&w);
+	}
+	json_write_array_end(&w);
 	json_write_object_end(&w);
 	buf_str(&out, "\n");
 	code = out_write(buf_view(&out));
@@ -72,6 +91,9 @@ static int show_text(const struct job *j)
 	for (const struct levels_process *p = j->levels.process; p < j->levels.process + j->levels.n; p++)
 		if (p->level == 0)
 			buf_fmt(&out, "%s is down or does not answer, so it cannot be checked.\n", p->name);
+	for (size_t i = 0; i < j->levels.supervisors_n; i++)
+		if (stays_behind(&j->levels.supervisor[i]))
+			buf_fmt(&out, "The %s " STAYS_BEHIND ".\n", j->levels.supervisor[i].name, FORMAT_LEVEL_LAST);
 	if (j->levels.cluster >= FORMAT_LEVEL_LAST)
 		buf_fmt(&out, "The cluster is at format level %u, the highest that this version supports.\n",
 		        j->levels.cluster);
@@ -122,9 +144,15 @@ static int log_obstacles(const struct job *j)
 
 static int finish(struct job *j)
 {
+	int code;
+
 	if (!levels_all_support(&j->levels, FORMAT_LEVEL_LAST))
 		return log_obstacles(j);
-	return levels_finish(j->rpc, j->home, &j->cluster);
+	code = levels_finish(j->rpc, j->home, &j->cluster);
+	for (size_t i = 0; code == 0 && i < j->levels.supervisors_n; i++)
+		if (stays_behind(&j->levels.supervisor[i]))
+			log_warn("the %s " STAYS_BEHIND, j->levels.supervisor[i].name, FORMAT_LEVEL_LAST);
+	return code;
 }
 
 static int run(struct job *j, bool finishes)

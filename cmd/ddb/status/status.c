@@ -73,6 +73,7 @@ static void read_process(struct status_process *p, struct bytes metrics)
 	p->clock_spread_s = metrics_parse_value(metrics, "ddb_node_clock_spread_seconds");
 	p->unused_definitions = metrics_parse_value(metrics, "ddb_router_unused_definitions_total");
 	p->stalled_s = metrics_parse_value(metrics, "ddb_hostd_stalled_seconds");
+	p->supervisor_level = metrics_parse_value(metrics, HOST_WATCH_SUPERVISOR_LEVEL);
 	p->version = version_of(metrics);
 	read_flags(metrics, &p->flags);
 }
@@ -350,6 +351,7 @@ static void log_notes(const struct status *s)
 			         "ddb-audit(5)",
 			         p->name, p->audit_lost);
 	log_crash_notes(s);
+	status_note_supervisors(s);
 	log_level_note(&s->state);
 	if (s->state.redundancy != NULL && !s->in_memory)
 		log_info("note: %s", s->state.redundancy);

@@ -37,8 +37,9 @@ struct status_process {
 	bool keys_stale;  /* a router that cannot use the changed file of root keys */
 	bool audit_failing, audit_after_crash;
 	double audit_lost, access_records, access_age_s;
-	bool torn_tail; /* a node that has cut off the end of its log at its start */
-	bool disk_full; /* a node that refuses writes because its disk is full */
+	double supervisor_level; /* from the first node of a host, if there are several hosts; else 0 */
+	bool torn_tail;          /* a node that has cut off the end of its log at its start */
+	bool disk_full;          /* a node that refuses writes because its disk is full */
 	double disk_free_bytes;
 	double index_gaps; /* how many batches a node's indexes have refused, because earlier ones are missing */
 	double unused_definitions; /* how many attribute definitions a router of `ddb local` has ignored */
@@ -80,7 +81,8 @@ struct status {
  * what follows from it.
  */
 void status_trouble(struct status *s, const char *kind, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-void status_find_troubles(struct status *s); /* from the metrics, autoadmin's state and the home's files */
+void status_find_troubles(struct status *s);          /* from the metrics, autoadmin's state and the home's files */
+void status_note_supervisors(const struct status *s); /* logs those that are old, but still do their job */
 void status_free_troubles(struct status *s);
 
 bool status_hosts_is_same(const char *addr, const char *other); /* are both tls: addresses of one host? */

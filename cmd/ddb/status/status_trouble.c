@@ -4,10 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "config/config_copy.h"
+#include "daemon/host_watch.h"
+#include "home/here.h"
 #include "home/home.h"
 #include "home/host_cert.h"
+#include "home/supervisor.h"
 #include "calls/trouble.h"
 #include "join/join_link.h"
 #include "join/join_list.h"
@@ -154,6 +158,58 @@ static void find_supervisor(struct status *s)
 	               s->home);
 }
 
+/* The level of the supervisor on the host of p, if that is another host; with p NULL, on this one.  0: not known. */
+static unsigned level_on(const struct status *s, const struct status_process *p)
+{
+	if (p == NULL)
+		return s->up > 0 ? supervisor_level(s->home) : 0; /* it tells its level before it starts a process */
+	if (p->supervisor_level < 1 || p->host == NULL || here_has_addr(s->home, p->host))
+		return 0;
+	return (unsigned)p->supervisor_level;
+}
+
+/* "the supervisor of host b", if its level is known and below this one; to be freed.  Else NULL. */
+static char *supervisor_below(const struct status *s, size_t i, unsigned level)
+{
+	const struct status_process *p = i < s->processes_n ? &s->processes[i] : NULL;
+	unsigned its = level_on(s, p);
+	char *host, *name;
+
+	if (its == 0 || its >= level)
+		return NULL;
+	host = p != NULL ? host_watch_name(&s->cluster, p->host) : NULL;
+	name = host != NULL ? mem_fmt("the supervisor of host %s", host) : mem_str("the supervisor of this host");
+	free(host);
+	return name;
+}
+
+static void find_old_supervisors(struct status *s)
+{
+	for (size_t i = 0; i <= s->processes_n; i++) {
+		char *name = supervisor_below(s, i, s->cluster.level);
+
+		if (name != NULL)
+			status_trouble(s, "version",
+			               "%s is of an earlier version and cannot read the cluster file, so it starts no "
+			               "scrub, no new node and no relay; " SUPERVISOR_RESTART,
+			               name);
+		free(name);
+	}
+}
+
+void status_note_supervisors(const struct status *s)
+{
+	for (size_t i = 0; i <= s->processes_n && s->cluster.level <= SUPERVISOR_LEVEL_UNTOLD; i++) {
+		char *name = supervisor_below(s, i, SUPERVISOR_LEVEL_UNTOLD + 1);
+
+		if (name != NULL)
+			log_info("note: %s is of an earlier version, which `ddb deploy` cannot replace; before `ddb "
+			         "upgrade finish`, " SUPERVISOR_RESTART,
+			         name);
+		free(name);
+	}
+}
+
 /* Without a quorum autoadmin reports nothing, but this host's nodes may know why there is none. */
 static void find_notice(struct status *s)
 {
@@ -186,6 +242,7 @@ void status_find_troubles(struct status *s)
 	find_settings(s);
 	find_hostd(s);
 	find_supervisor(s);
+	find_old_supervisors(s);
 	copy_troubles(s);
 	if (findings != NULL)
 		status_trouble(s, "scrub", "%s", findings);

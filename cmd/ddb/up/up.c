@@ -23,6 +23,7 @@
 #include "base/spawn.h"
 #include "client/client.h"
 #include "daemon/daemon.h"
+#include "handover/handover_exec.h"
 #include "home/here.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
@@ -390,13 +391,14 @@ static int run_children(struct up *u)
 {
 	int code;
 
-	if (pipe2(u->life, O_CLOEXEC) != 0 || uv_loop_init(&u->loop) != 0) {
+	if ((u->taken == NULL && pipe2(u->life, O_CLOEXEC) != 0) || uv_loop_init(&u->loop) != 0) {
 		log_err("pipe: %m");
 		return DDB_EXIT_IO;
 	}
 	add_children(u);
 	up_seed_begin(u);
-	u->run_lock = up_leftovers_lock(u->home);
+	if (u->taken == NULL)
+		u->run_lock = up_leftovers_lock(u->home);
 	code = up_run_loop(u);
 	up_leftovers_unlock(u->run_lock);
 	home_set_port(u->home, 0);
@@ -442,14 +444,30 @@ int up_serve(struct up *u)
 	return code;
 }
 
+/* Go on where the last program of this process has stopped. */
+static int resume(struct up *u)
+{
+	int code;
+
+	if (u->taken->role == HANDOVER_ALL_REGIONS)
+		return up_regions_resume(u);
+	code = run_children(u);
+	home_unlock(u->lock);
+	if (u->role == UP_REGION)
+		_exit(code); /* the home belongs to its parent */
+	return code;
+}
+
 /* Run the home, in the process that stays. */
 static int run_home(struct up *u)
 {
-	int code = u->in_memory ? up_memory_begin(u) : u->ephemeral ? up_home_ephemeral(u) : 0;
+	int code = u->taken != NULL ? 0 : u->in_memory ? up_memory_begin(u) : u->ephemeral ? up_home_ephemeral(u) : 0;
 
 	if (code != 0)
 		return code;
-	if (u->regions.n > 1 || home_has_regions(u->home)) {
+	if (u->taken != NULL) {
+		code = resume(u);
+	} else if (u->regions.n > 1 || home_has_regions(u->home)) {
 		code = up_regions_serve(u);
 	} else if (u->region_delay_ms != UP_UNSET) {
 		log_err("--region-delay needs --regions; for other peers, `ddb region add` has --delay");
@@ -518,8 +536,10 @@ void up_init(struct up *u)
 
 int up_start(struct up *u, const char *home, const char *region)
 {
-	int code;
+	int code = up_handover_take(u);
 
+	if (code >= 0)
+		exit(code);
 	if (u->in_memory) {
 		u->ephemeral = u->one_partition = true;
 		u->replicas = 1;
@@ -534,6 +554,8 @@ int up_start(struct up *u, const char *home, const char *region)
 	u->bin = spawn_own_dir();
 	if (u->bin == NULL)
 		log_err(SPAWN_SELF ": %m");
+	if (u->bin != NULL && u->taken != NULL)
+		exit(run_home(u));
 	if (u->bin == NULL || (!u->ephemeral && !find_home(u, home, region)))
 		return DDB_EXIT_USAGE;
 	unsetenv(HOME_REGION_OPTION); /* our children are told their homes */
@@ -554,6 +576,7 @@ int up_start(struct up *u, const char *home, const char *region)
 		up_report(u, code);
 	}
 	cluster_fini(&u->cluster);
+	up_handover_forget(u);
 	free(u->only);
 	free(u->home);
 	free(u->bin);
@@ -741,6 +764,9 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 	if (level >= 0)
 		u->log_level = daemon_log_levels[level];
 	*region = regions == NULL ? home_region_wanted(*region) : NULL;
+	up_handover_remember(u, first, argv);
+	if (handover_exec_is_due())
+		exit(up_start(u, *home, *region)); /* the command has done the rest of its work already */
 	return first;
 }
 

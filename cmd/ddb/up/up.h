@@ -7,6 +7,7 @@
 #include <sys/types.h>
 #include <uv.h>
 
+#include "handover/handover.h"
 #include "home/cluster.h"
 #include "net/port_share.h"
 #include "http/origin_check.h"
@@ -25,6 +26,7 @@
 struct client;
 struct up;
 struct up_accept;
+struct up_handover;
 
 /*
  * Children stop in this order, those of one phase together.  The router goes first, so that no new requests come.  The
@@ -55,6 +57,7 @@ struct up_child {
 	pid_t pid;       /* 0: not running */
 	bool ready;      /* has reported that it is ready since its last start */
 	bool removed;    /* it is no longer in the cluster file, and is not restarted */
+	bool late;       /* it was added after the start */
 	uint64_t started_ms, restart_ms, restart_at;
 	char *dir;      /* owned: its directory in HOME/programs at the last start, or NULL */
 	uv_poll_t poll; /* of the readiness pipe */
@@ -119,6 +122,9 @@ struct up {
 	int exit_pipe;   /* it carries the exit code of our start to the process that waits for it; -1: nobody waits */
 	int memory_lock; /* descriptor, with in_memory: the home lives as long as it is open */
 	pid_t janitor;   /* with in_memory */
+	char **words, *cwd; /* of the command line, for the program that takes over */
+	struct handover *taken;       /* from the last program, until all of it is adopted; else NULL */
+	struct up_handover *handover; /* while the loop runs */
 	struct cluster cluster;
 	bool hosts;               /* some processes of the cluster run on other hosts */
 	bool router;              /* a router runs on this host */
@@ -223,6 +229,10 @@ int up_accept_open(struct up *u); /* listens, and sets u->accept; 0, or an exit 
 /* The router is about to start.  Returns its end of a new channel, which stays ours; or -1 with errno. */
 int up_accept_attach(struct up_accept *a, const struct up_child *router);
 void up_accept_detach(struct up_accept *a, const struct up_child *router); /* it has ended, or did not start */
+/* For a hand-over.  up_accept_open takes the ports from u->taken. */
+void up_accept_describe(const struct up_accept *a, struct handover *h);
+void up_accept_describe_channel(const struct up_accept *a, const struct up_child *router, struct handover_child *out);
+void up_accept_adopt_channel(struct up_accept *a, const struct up_child *router, const struct handover_child *its);
 /* NULL is harmless for these three. */
 void up_accept_stopping(struct up_accept *a); /* all routers are about to be stopped */
 void up_accept_end(struct up_accept *a);      /* they have ended: close the ports */
@@ -247,6 +257,7 @@ void up_child_limits(struct up_child *c, const struct throughput_limits *f);
  */
 pid_t up_child_fork(void);
 void up_child_start(struct up_child *c);
+void up_child_adopt(struct up_child *c, const struct handover_child *its); /* in place of a start */
 void up_child_ended(struct up_child *c, int status);     /* status: from waitpid */
 void up_child_signal(struct up_child *c, int number);    /* does nothing if it does not run */
 void up_child_log(const struct up *u, const char *name); /* from now on stdout and stderr go to that log */
@@ -259,6 +270,18 @@ int up_run_loop(struct up *u);
 void up_run_child_ready(struct up_child *c);
 /* A child has ended and must not be started again: stop all others, and exit with code. */
 void up_run_give_up(struct up *u, int code);
+
+/* --- up_handover.c */
+
+/* Call it before up_start.  argv: the command and its flags, without operands. */
+void up_handover_remember(struct up *u, int argc, char **argv);
+void up_handover_forget(struct up *u);
+/* If this program replaces a supervisor, set u->taken, u->home and the state.  -1: go on; else an exit code. */
+int up_handover_take(struct up *u);
+void up_handover_confirm(struct up *u); /* all of u->taken is adopted */
+void up_handover_describe(const struct up *u, enum handover_role role, struct handover *h); /* what all roles have */
+void up_handover_begin(struct up *u); /* when signals are watched, before the children start; adopts those that run */
+void up_handover_end(struct up *u);   /* when the loop runs no more */
 
 /* --- up_flush.c */
 
@@ -281,6 +304,7 @@ void up_disks_end(struct up *u);
 
 void up_scrub_begin(struct up *u);
 void up_scrub_reap(struct up *u); /* call it when any child has ended */
+void up_scrub_interrupt(struct up *u); /* ends the run that is under way */
 void up_scrub_end(struct up *u);
 
 /* --- up_seed.c: those that return a code return 0, or an exit code after saying why. */

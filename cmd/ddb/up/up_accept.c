@@ -226,10 +226,19 @@ static void on_balance(uv_timer_t *t)
 
 /* --- routers that start and end */
 
+static void open_channel(struct up_accept *a, const struct up_child *router, int ours, int theirs)
+{
+	struct channel *c = &a->channel[router->number - 1];
+
+	*c = (struct channel){ .a = a, .router = router, .ours = ours, .theirs = theirs };
+	uv_poll_init(a->loop, &c->poll, c->ours);
+	c->poll.data = c;
+	uv_poll_start(&c->poll, UV_READABLE, on_returned);
+}
+
 int up_accept_attach(struct up_accept *a, const struct up_child *router)
 {
 	struct port_share_router *counts = &a->board->router[router->number - 1];
-	struct channel *c = &a->channel[router->number - 1];
 	int fds[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0)
@@ -241,11 +250,8 @@ int up_accept_attach(struct up_accept *a, const struct up_child *router)
 	}
 	atomic_store(&counts->turns, 0);
 	atomic_store(&counts->closed, 0);
-	*c = (struct channel){ .a = a, .router = router, .ours = fds[0], .theirs = fds[1] };
-	uv_poll_init(a->loop, &c->poll, c->ours);
-	c->poll.data = c;
-	uv_poll_start(&c->poll, UV_READABLE, on_returned);
-	return c->theirs;
+	open_channel(a, router, fds[0], fds[1]);
+	return fds[1];
 }
 
 void up_accept_detach(struct up_accept *a, const struct up_child *router)
@@ -265,10 +271,19 @@ void up_accept_detach(struct up_accept *a, const struct up_child *router)
 
 /* --- the ports */
 
+static void watch_listener(struct up_accept *a, int fd, unsigned port)
+{
+	struct listener *l = &a->listener[a->listeners++];
+
+	*l = (struct listener){ .a = a, .fd = fd, .port = port };
+	uv_poll_init(a->loop, &l->poll, fd); /* which makes it non-blocking */
+	l->poll.data = l;
+	uv_poll_start(&l->poll, UV_READABLE, on_acceptable);
+}
+
 /* False with errno. */
 static bool add_listener(struct up_accept *a, struct endpoint at, unsigned port)
 {
-	struct listener *l = &a->listener[a->listeners];
 	int fd = up_listen_bind(&at), error;
 
 	if (fd < 0)
@@ -279,11 +294,7 @@ static bool add_listener(struct up_accept *a, struct endpoint at, unsigned port)
 		errno = error;
 		return false;
 	}
-	*l = (struct listener){ .a = a, .fd = fd, .port = port };
-	uv_poll_init(a->loop, &l->poll, fd); /* which makes it non-blocking */
-	l->poll.data = l;
-	uv_poll_start(&l->poll, UV_READABLE, on_acceptable);
-	a->listeners++;
+	watch_listener(a, fd, port);
 	return true;
 }
 
@@ -297,6 +308,51 @@ static int open_port(struct up_accept *a, const struct endpoint *at, unsigned po
 		log_warn("another program serves at [::1]:%d, so clients of localhost may reach it instead", at->port);
 	return 0;
 }
+
+/* --- a hand-over */
+
+void up_accept_describe(const struct up_accept *a, struct handover *h)
+{
+	const struct waiting *w;
+
+	h->fd[HANDOVER_BOARD] = a->board_fd;
+	for (const struct listener *l = a->listener; l < a->listener + a->listeners; l++)
+		MEM_PUSH(h->sockets, h->sockets_n, (struct handover_socket){ l->fd, (int)l->port, true });
+	for (w = STAILQ_FIRST(&a->waiting); w != NULL; w = STAILQ_NEXT(w, link))
+		MEM_PUSH(h->sockets, h->sockets_n,
+		         (struct handover_socket){ w->connection.fd, (int)w->connection.value, false });
+}
+
+void up_accept_describe_channel(const struct up_accept *a, const struct up_child *router, struct handover_child *out)
+{
+	const struct channel *c = &a->channel[router->number - 1];
+
+	out->ours = c->ours;
+	out->theirs = c->theirs;
+	out->sent_low = (int)(c->sent & UINT16_MAX);
+	out->sent_high = (int)(c->sent >> 16);
+}
+
+void up_accept_adopt_channel(struct up_accept *a, const struct up_child *router, const struct handover_child *its)
+{
+	open_channel(a, router, its->ours, its->theirs);
+	a->channel[router->number - 1].sent = (uint32_t)its->sent_high << 16 | (uint32_t)its->sent_low;
+}
+
+/* No channel is adopted yet, so the connections wait for the first retry. */
+static void adopt_sockets(struct up_accept *a, const struct handover *h)
+{
+	for (size_t i = 0; i < h->sockets_n; i++) {
+		const struct handover_socket *s = &h->sockets[i];
+
+		if (!s->listens)
+			pass_or_keep(a, (struct port_share_msg){ PORT_SHARE_CONNECTION, (uint32_t)s->port, s->fd });
+		else if (a->listeners < LISTENERS_MAX)
+			watch_listener(a, s->fd, (unsigned)s->port);
+	}
+}
+
+/* --- the start and the end */
 
 /* While all routers restart, their connections wait here. */
 static void allow_many_files(void)
@@ -322,7 +378,7 @@ int up_accept_open(struct up *u)
 	uv_timer_init(a->loop, &a->retry);
 	uv_timer_init(a->loop, &a->balance);
 	a->retry.data = a->balance.data = a;
-	a->board_fd = port_share_board_new();
+	a->board_fd = u->taken != NULL ? u->taken->fd[HANDOVER_BOARD] : port_share_board_new();
 	a->board = a->board_fd >= 0 ? port_share_board_open(a->board_fd) : NULL;
 	if (a->board == NULL) {
 		log_err("shared memory for the routers: %m");
@@ -331,6 +387,10 @@ int up_accept_open(struct up *u)
 	allow_many_files();
 	a->waiting_max = descriptors_available().clients;
 	uv_timer_start(&a->balance, on_balance, BALANCE_MS, BALANCE_MS);
+	if (u->taken != NULL) {
+		adopt_sockets(a, u->taken);
+		return 0;
+	}
 	code = open_port(a, &u->at, 0);
 	if (code == 0 && u->tls.listen != NULL && endpoint_parse(u->tls.listen, &tls))
 		code = open_port(a, &tls, 1);

@@ -40,6 +40,7 @@ struct up_child *up_child_add(struct up *u, enum up_phase phase, const char *nam
 	c->name = mem_str(name);
 	c->program = mem_fmt("%s/%s", u->bin, program);
 	c->ready_fd = -1;
+	c->late = u->ready && u->taken == NULL;
 	c->restart_ms = UP_RESTART_MS;
 	uv_timer_init(&u->loop, &c->restart);
 	c->restart.data = c;
@@ -251,13 +252,13 @@ static void on_ready(uv_poll_t *p, int status, int events)
 	}
 }
 
-/* To be freed; NULL: beside the supervisor.  A relay that comes after a deployment gets the router's version. */
+/* To be freed; NULL: beside the supervisor.  A daemon that comes after a deployment gets its version. */
 static char *deployed_dir(const struct up_child *c)
 {
 	char *dir = programs_dir(c->up->home, c->name);
 
-	if (dir == NULL && c->phase == UP_RELAY)
-		dir = programs_dir(c->up->home, c->up->routers > 1 ? "router-1" : "router");
+	if (dir == NULL && (c->late || c->phase == UP_RELAY))
+		dir = programs_latest(c->up->home);
 	return dir;
 }
 
@@ -304,6 +305,24 @@ static void fail_start(struct up_child *c, const char *call)
 	schedule_restart(c);
 }
 
+static void await_ready(struct up_child *c, int fd)
+{
+	c->ready_fd = fd;
+	uv_poll_init(&c->up->loop, &c->poll, c->ready_fd);
+	c->poll.data = c;
+	uv_poll_start(&c->poll, UV_READABLE | UV_DISCONNECT, on_ready);
+}
+
+void up_child_adopt(struct up_child *c, const struct handover_child *its)
+{
+	c->pid = its->pid;
+	c->ready = its->ready;
+	c->dir = its->dir[0] != '\0' ? mem_str(its->dir) : NULL;
+	c->started_ms = clock_ms();
+	if (its->ready_fd >= 0)
+		await_ready(c, its->ready_fd);
+}
+
 void up_child_start(struct up_child *c)
 {
 	int fds[2], share_fd = -1;
@@ -337,10 +356,7 @@ void up_child_start(struct up_child *c)
 	}
 	c->ready = false;
 	c->started_ms = clock_ms();
-	c->ready_fd = fds[0];
-	uv_poll_init(&c->up->loop, &c->poll, c->ready_fd);
-	c->poll.data = c;
-	uv_poll_start(&c->poll, UV_READABLE | UV_DISCONNECT, on_ready);
+	await_ready(c, fds[0]);
 }
 
 /* How a child ended.  If the disk is full, say so here, because the child could not write it to its log. */

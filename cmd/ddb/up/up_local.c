@@ -186,6 +186,7 @@ int up_local_run(int argc, char **argv)
 	int code;
 
 	up_init(&u);
+	up_handover_remember(&u, argc, argv);
 	up_local_args_init(&args, theirs, ours, argc, argv);
 	command_parse(&usage, (int)args.words_n, args.words);
 	for (size_t i = 0; i < args.warnings_n; i++)

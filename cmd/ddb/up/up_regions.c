@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "handover/handover_exec.h"
 #include "home/home_region.h"
 #include "os/compat.h"
 #include "os/unix_socket.h"
@@ -47,7 +48,7 @@ static void supervise(const struct up_regions *r, const struct up_region *region
 	u.home = region->home;
 	u.at = region->at;
 	u.exit_pipe = REPORT_FD;
-	u.reserved = -1;
+	u.lock = u.reserved = -1;
 	u.cluster = (struct cluster){ 0 };
 	/* up_regions_prepare has dealt with these. */
 	u.credentials = NULL;
@@ -210,6 +211,42 @@ static void on_request(struct up_regions *r)
 	close(fd);
 }
 
+static void describe(const struct up_regions *r, int asker, struct handover *h)
+{
+	up_handover_describe(r->up, HANDOVER_ALL_REGIONS, h);
+	h->fd[HANDOVER_REQUESTS] = r->requests;
+	h->fd[HANDOVER_LISTENER] = r->handover;
+	h->fd[HANDOVER_ASKER] = asker;
+	for (const struct up_region *x = r->v; x < r->v + r->n; x++)
+		MEM_PUSH(h->regions, h->regions_n,
+		         (struct handover_region){ mem_str(x->name), mem_str(x->home), mem_str(x->at.host), x->at.port,
+		                                   x->reserved, x->pid });
+}
+
+/* The signals are blocked already, and stay pending for the next program. */
+static void on_handover(struct up_regions *r)
+{
+	enum handover_answer a = HANDOVER_AGAIN;
+	struct handover_request q;
+	struct buf why = { 0 };
+	struct handover h;
+
+	if (!handover_socket_accept(r->handover, &q))
+		return;
+	describe(r, q.fd, &h);
+	if (q.trial || (r->up->ready && !r->stopping))
+		a = handover_exec_try(&h, q.dir, r->up->words, &why);
+	else
+		buf_str(&why, "it is starting or stopping");
+	if (a == HANDOVER_DONE && !q.trial) {
+		handover_exec(&h, q.dir, r->up->words, &why);
+		a = HANDOVER_REFUSED;
+	}
+	handover_socket_answer(q.fd, a, buf_view(&why));
+	handover_fini(&h);
+	buf_fini(&why);
+}
+
 static void on_signal(struct up_regions *r)
 {
 	struct signalfd_siginfo info;
@@ -230,12 +267,15 @@ static void run_loop(struct up_regions *r)
 			{ .fd = r->signals, .events = POLLIN },
 			{ .fd = awaited != NULL ? awaited->report : -1, .events = POLLIN },
 			{ .fd = awaited == NULL && !r->stopping ? r->requests : -1, .events = POLLIN },
+			{ .fd = r->handover, .events = POLLIN },
 		};
 
 		if (poll(p, ARRAY_LEN(p), -1) < 0)
 			continue;
 		if (p[0].revents != 0)
 			on_signal(r);
+		else if (p[3].revents != 0)
+			on_handover(r);
 		else if (awaited != NULL)
 			on_report(r, awaited);
 		else
@@ -243,9 +283,8 @@ static void run_loop(struct up_regions *r)
 	}
 }
 
-static int run_regions(struct up_regions *r)
+static int open_signals(void)
 {
-	char *path = mem_fmt("%s/" SOCKET, r->up->home);
 	sigset_t set;
 
 	sigemptyset(&set);
@@ -255,40 +294,79 @@ static int run_regions(struct up_regions *r)
 	sigaddset(&set, SIGHUP);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	signal(SIGCHLD, SIG_DFL); /* if it is ignored, it is never sent */
-	r->signals = signalfd(-1, &set, SFD_CLOEXEC);
+	return signalfd(-1, &set, SFD_CLOEXEC);
+}
+
+static void run_and_close(struct up_regions *r)
+{
+	run_loop(r);
+	handover_socket_close(r->handover, r->up->home, true);
+	home_write_line(r->up->home, SOCKET, NULL);
+}
+
+static int run_regions(struct up_regions *r)
+{
+	char *path = mem_fmt("%s/" SOCKET, r->up->home);
+
+	r->signals = open_signals();
 	r->requests = r->signals >= 0 ? socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0) : -1;
 	if (r->requests < 0 || (unlink(path) != 0 && errno != ENOENT) || unix_socket_bind(r->requests, path) != 0 ||
 	    listen(r->requests, UP_REGIONS_MAX) != 0) {
 		log_err("%s: %m", path);
 		r->code = DDB_EXIT_IO;
 	} else {
+		r->handover = handover_socket_listen(r->up->home, true);
 		start_all(r);
-		run_loop(r);
-		unlink(path);
+		run_and_close(r);
 	}
 	free(path);
 	return r->code;
 }
 
+static void release(struct up_regions *r)
+{
+	for (size_t i = 0; i < r->n; i++) {
+		free(r->v[i].name);
+		free(r->v[i].home);
+	}
+	home_unlock(r->up->lock);
+}
+
+int up_regions_resume(struct up *u)
+{
+	const struct handover *h = u->taken;
+	struct up_regions r = { .up = u, .requests = h->fd[HANDOVER_REQUESTS], .handover = h->fd[HANDOVER_LISTENER] };
+
+	for (; r.n < h->regions_n; r.n++) {
+		const struct handover_region *x = &h->regions[r.n];
+
+		r.v[r.n] = (struct up_region){ mem_str(x->name), mem_str(x->home), { .port = x->port },
+			                       x->reserved,      x->pid,           -1 };
+		strcpy(r.v[r.n].at.host, x->host);
+	}
+	r.signals = open_signals(); /* in place of the one that exec has closed */
+	up_handover_confirm(u);
+	reap(&r);
+	run_and_close(&r);
+	release(&r);
+	return r.code;
+}
+
 int up_regions_serve(struct up *u)
 {
 	struct up_regions r = { .up = u };
-	int code = up_regions_admit(u), lock = -1;
+	int code = up_regions_admit(u);
 
 	if (code == 0)
 		code = home_make(u->home);
 	if (code == 0)
-		lock = home_lock_all(u->home, &code);
-	if (lock < 0)
+		u->lock = home_lock_all(u->home, &code);
+	if (u->lock < 0)
 		return code;
 	code = up_regions_prepare(&r);
 	if (code == 0)
 		code = run_regions(&r);
-	for (size_t i = 0; i < r.n; i++) {
-		free(r.v[i].name);
-		free(r.v[i].home);
-	}
-	home_unlock(lock);
+	release(&r);
 	return code;
 }
 

@@ -23,6 +23,7 @@ struct up_regions {
 	struct up_region v[UP_REGIONS_MAX];
 	size_t n;
 	int signals, requests; /* a signalfd; the socket at which later runs of `ddb up` ask for a region */
+	int handover;          /* of handover_socket_listen */
 	bool stopping;
 	int code;
 };
@@ -43,6 +44,7 @@ int up_regions_prepare(struct up_regions *r);
 
 /* Run the regions of the home until a signal comes. */
 int up_regions_serve(struct up *u);
+int up_regions_resume(struct up *u); /* the same, from u->taken */
 /* Have the process that runs the home start u->only, or all regions that are down.  -1: there is nothing to ask for. */
 int up_regions_request(const struct up *u);
 

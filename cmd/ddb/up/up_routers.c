@@ -23,8 +23,11 @@ static bool have_addresses(const struct up *u)
 
 int up_routers_begin(struct up *u)
 {
-	int code = u->routers == 1 ? 0 : have_addresses(u) ? up_accept_open(u) : DDB_EXIT_USAGE;
+	int code;
 
+	if (u->taken != NULL)
+		return u->routers == 1 ? 0 : up_accept_open(u);
+	code = u->routers == 1 ? 0 : have_addresses(u) ? up_accept_open(u) : DDB_EXIT_USAGE;
 	return code == 0 && routers_note(u->home, (unsigned)u->routers) != 0 ? DDB_EXIT_IO : code;
 }
 

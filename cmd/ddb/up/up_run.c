@@ -492,12 +492,16 @@ static int supervise(struct up *u)
 	start_watchers(u);
 	up_scrub_begin(u);
 	up_disks_begin(u);
+	up_handover_begin(u);
 	for (size_t i = 0; i < u->children_n && !u->stopping; i++)
-		if (!u->children[i].removed)
+		if (!u->children[i].removed && u->children[i].pid == 0)
 			up_child_start(&u->children[i]);
+	if (u->ready)
+		follow_cluster(u); /* nobody has watched it during the hand-over */
 	uv_run(&u->loop, UV_RUN_DEFAULT);
 	net_free(net);
 	uv_run(&u->loop, UV_RUN_NOWAIT);
+	up_handover_end(u);
 	return u->code;
 }
 

@@ -1,25 +1,71 @@
 /* Runs ddb-scrub periodically on a part of the data, so that all data is verified once in scrub_ms. */
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/programs.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/here.h"
 #include "home/home.h"
+#include "home/supervisor.h"
 #include "os/compat.h"
 #include "up/up.h"
 
 #define RUNS 168 /* runs in scrub_ms: one an hour, if that is a week */
 #define PERIOD_MS_MIN 1000
+#define RETRY_MS 10000       /* after a run that has failed */
 #define INTERVAL_MS_MIN 1000 /* of ddb-scrub */
+
+static void on_timer(uv_timer_t *t);
+
+static void retry_within(struct up *u, uint64_t ms)
+{
+	uint64_t period_ms = uv_timer_get_repeat(&u->scrub_timer);
+
+	if (period_ms > ms)
+		uv_timer_start(&u->scrub_timer, on_timer, ms, period_ms);
+}
+
+/* `ddb status` fails while the note exists.  Takes ownership of how. */
+static void note_failure(struct up *u, char *how)
+{
+	if (!home_has(u->home, SUPERVISOR_SCRUB_FAILED))
+		log_err("ddb-scrub %s, so no data is verified", how);
+	home_write_line(u->home, SUPERVISOR_SCRUB_FAILED, how);
+	free(how);
+	retry_within(u, RETRY_MS);
+}
+
+static void forget_failure(const struct up *u)
+{
+	if (home_has(u->home, SUPERVISOR_SCRUB_FAILED))
+		home_write_line(u->home, SUPERVISOR_SCRUB_FAILED, NULL);
+}
+
+/* These four codes come from a scrub that works; ddb-scrub(8) explains them.  False: it has failed. */
+static bool judge(struct up *u, int status)
+{
+	int code = WEXITSTATUS(status);
+
+	if (WIFSIGNALED(status))
+		note_failure(u, mem_fmt("was killed by signal %d (%s)", WTERMSIG(status), strsignal(WTERMSIG(status))));
+	else if (code != 0 && code != DDB_EXIT_NEGATIVE && code != DDB_EXIT_INCOMPLETE &&
+	         code != DDB_EXIT_UNAVAILABLE && code != DDB_EXIT_BUSY)
+		note_failure(u, mem_fmt("could not start, or has failed, with code %d", code));
+	else
+		return true;
+	return false;
+}
 
 /* In the new process; does not return. */
 static void exec_scrub(const struct up *u, bool regions)
 {
-	char *program = mem_fmt("%s/ddb-scrub", u->bin),
+	char *dir = programs_latest(u->home), *program = mem_fmt("%s/ddb-scrub", dir != NULL ? dir : u->bin),
 	     *interval = mem_fmt("%llums",
 	                         (unsigned long long)(u->scrub_ms > INTERVAL_MS_MIN ? u->scrub_ms : INTERVAL_MS_MIN));
 	char *args[] = { (char *)"ddb-scrub",
@@ -49,7 +95,7 @@ static void start(struct up *u, bool regions)
 	if (u->scrub == 0)
 		exec_scrub(u, regions);
 	if (u->scrub < 0) {
-		log_err("fork: %m");
+		note_failure(u, mem_fmt("could not start: fork: %s", strerror(errno)));
 		u->scrub = 0;
 	}
 }
@@ -61,6 +107,8 @@ static void on_timer(uv_timer_t *t)
 
 	if (u->cluster.nodes_n > 0 && here_has_addr(u->home, u->cluster.nodes[0].addr))
 		start(u, false);
+	else
+		forget_failure(u);
 }
 
 /* Peers come and go while the supervisor runs, so the file is read anew. */
@@ -81,6 +129,10 @@ void up_scrub_begin(struct up *u)
 	u->scrub_timer.data = u;
 	if (u->scrub_ms > 0)
 		uv_timer_start(&u->scrub_timer, on_timer, period_ms, period_ms);
+	if (u->taken == NULL || u->scrub_ms == 0)
+		forget_failure(u);
+	else if (home_has(u->home, SUPERVISOR_SCRUB_FAILED))
+		retry_within(u, 0);
 }
 
 void up_scrub_reap(struct up *u)
@@ -90,6 +142,8 @@ void up_scrub_reap(struct up *u)
 	if (u->scrub <= 0 || waitpid(u->scrub, &status, WNOHANG) != u->scrub)
 		return;
 	u->scrub = 0;
+	if (!judge(u, status))
+		return;
 	if (WIFEXITED(status) && WEXITSTATUS(status) == DDB_EXIT_NEGATIVE) {
 		char *option = home_option(u->home);
 
@@ -99,14 +153,22 @@ void up_scrub_reap(struct up *u)
 	}
 	if (!u->scrub_regions && has_peers(u))
 		start(u, true); /* the levels share a lock, so they take turns */
+	else
+		forget_failure(u);
 }
 
 /* ddb-scrub saves its progress, so it may be killed at any moment. */
-void up_scrub_end(struct up *u)
+void up_scrub_interrupt(struct up *u)
 {
 	if (u->scrub <= 0)
 		return;
 	kill(u->scrub, SIGKILL);
 	waitpid(u->scrub, NULL, 0);
 	u->scrub = 0;
+}
+
+void up_scrub_end(struct up *u)
+{
+	up_scrub_interrupt(u);
+	forget_failure(u);
 }
