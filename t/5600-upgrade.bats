@@ -164,6 +164,8 @@ commit_timestamps() {
 	ddb create music --key id:S
 	ddb-archive push music
 	level '.level == 1'
+	run -0 ddb upgrade check
+	assert_output --partial 'It has no upgrade to finish'
 	exec {lock}<"$DDB_HOME"
 	flock "$lock"
 	transact_and_restore 1

@@ -246,6 +246,7 @@ static void write_report(struct aa *a, struct buf *out)
 	json_put_bool(&w, "active", lease_active(a));
 	json_put_u64(&w, "epoch", a->lease->epoch);
 	json_put_u64(&w, "level", a->level->current);
+	json_put_u64(&w, "creator_level", a->level->born);
 	json_put_array(&w, "nodes");
 	for (size_t i = 0; i < a->nodes->n; i++)
 		put_node(a, &w, a->nodes->v[i]);

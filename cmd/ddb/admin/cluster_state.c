@@ -144,6 +144,8 @@ static void read_cluster(struct json_read *r, struct cluster_state *s)
 			json_fields_value(r, &(struct json_field){ .text = &s->policy_mode });
 		else if (bytes_is(name, "balancing"))
 			json_fields_value(r, &(struct json_field){ .flag = &s->balancing });
+		else if (bytes_is(name, "creator_level"))
+			json_fields_value(r, &(struct json_field){ .number = &s->creator_level });
 		else if (bytes_is(name, "level"))
 			json_fields_value(r, &(struct json_field){ .number = &s->level });
 		if (list && bytes_is(name, "nodes"))

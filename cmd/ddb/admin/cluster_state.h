@@ -41,12 +41,13 @@ struct cluster_state_trouble {
 	char *kind, *source, *text; /* as in calls/trouble.h */
 };
 
-struct cluster_state {     /* zeroed is empty; all strings and arrays are owned */
-	struct buf json;   /* what was parsed */
-	bool active;       /* false: the answer is from a standby, which knows only its cluster file */
-	bool balancing;    /* false: it was switched off; true if autoadmin does not say */
-	uint64_t level;    /* the cluster's format level; 0: autoadmin is older than format levels */
-	char *policy_mode; /* "enforce" or "log"; NULL: it was never set */
+struct cluster_state {          /* zeroed is empty; all strings and arrays are owned */
+	struct buf json;        /* what was parsed */
+	bool active;            /* false: the answer is from a standby, which knows only its cluster file */
+	bool balancing;         /* false: it was switched off; true if autoadmin does not say */
+	uint64_t level;         /* the cluster's format level; 0: autoadmin is older than format levels */
+	uint64_t creator_level; /* that of the version which has made the cluster; 0: not known */
+	char *policy_mode;      /* "enforce" or "log"; NULL: it was never set */
 	struct cluster_state_node *nodes;
 	struct cluster_state_partition *partitions;
 	struct cluster_state_trouble *troubles;

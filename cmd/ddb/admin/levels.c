@@ -103,6 +103,7 @@ int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct 
 	*out = (struct levels){ .cluster = s.level > 0 ? (unsigned)s.level : FORMAT_LEVEL_FIRST };
 	if (code != 0)
 		return code;
+	out->creator = (unsigned)s.creator_level;
 	/* An autoadmin of level 1 does not report the levels of nodes, so each node whose address we know is asked. */
 	for (size_t i = 0; i < s.nodes_n; i++) {
 		const struct cluster_node *known = cluster_node(c, s.nodes[i].name);

@@ -14,6 +14,7 @@ struct levels_process {
 
 struct levels {
 	unsigned cluster;
+	unsigned creator;               /* the level of the version that has made the cluster; 0: not known */
 	struct levels_process *process; /* nodes first */
 	size_t n;
 	/* Those that run.  One that `ddb deploy` can replace is among the processes as well, if its level is too low. */

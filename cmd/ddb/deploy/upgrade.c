@@ -33,7 +33,7 @@ static bool stays_behind(const struct levels_process *supervisor)
 	return supervisor->level <= SUPERVISOR_LEVEL_UNTOLD;
 }
 
-#define STAYS_BEHIND                                                                                                 \
+#define STAYS_BEHIND                                                                                                   \
 	"is of an earlier version, which `ddb deploy` cannot replace.  At format level %u it starts no scrub, no new " \
 	"node and no relay, and `ddb status` fails; " SUPERVISOR_RESTART
 
@@ -97,6 +97,12 @@ static int show_text(const struct job *j)
 	if (j->levels.cluster >= FORMAT_LEVEL_LAST)
 		buf_fmt(&out, "The cluster is at format level %u, the highest that this version supports.\n",
 		        j->levels.cluster);
+	else if (levels_all_support(&j->levels, FORMAT_LEVEL_LAST) && j->levels.creator >= FORMAT_LEVEL_LAST)
+		buf_fmt(&out,
+		        "The cluster is at format level %u.  It has no upgrade to finish: its level rises by itself, "
+		        "up to "
+		        "%u, when a feature needs that.\n",
+		        j->levels.cluster, FORMAT_LEVEL_LAST);
 	else if (levels_all_support(&j->levels, FORMAT_LEVEL_LAST))
 		buf_fmt(&out,
 		        "The cluster is at format level %u.  `ddb upgrade finish` raises it to %u; after that there is "
