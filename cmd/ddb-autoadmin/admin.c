@@ -16,6 +16,7 @@
 #include "events/events.h"
 #include "events/failures.h"
 #include "events/troubles.h"
+#include "hosts/addresses.h"
 #include "hosts/hosts.h"
 #include "hosts/tokens.h"
 #include "regions/edits.h"
@@ -53,6 +54,8 @@ static const struct verb verbs[] = {
 	{ "events",           events_request,               0 },
 	{ "global",           edits_request,                OF_TABLES },
 	{ "host-add",         hosts_add_request,            0 },
+	{ "host-move",        addresses_move_request,       0 },
+	{ "host-move-check",  addresses_check_request,      0 },
 	{ "hosts",            hosts_list_request,           0 },
 	{ "ledger",           ledger_table_request,         OF_TABLES },
 	{ "level",            level_request,                0 },

@@ -36,6 +36,7 @@
 #include "events/events_watch.h"
 #include "events/failures.h"
 #include "events/troubles.h"
+#include "hosts/addresses.h"
 #include "hosts/hosts.h"
 #include "hosts/tokens.h"
 #include "nodes/nodes.h"
@@ -176,6 +177,7 @@ void core_follow(struct aa *a, const struct cluster *c, uint64_t now)
 	events_limits_follow(a, &c->gac);
 	if (!a->lease->held)
 		add_first_nodes(a, c);
+	addresses_follow(a, c);
 	push_follow(a, &c->memds);
 }
 

@@ -10,9 +10,11 @@
 #include "daemon/daemon.h"
 #include "home/home.h"
 #include "calls/rpc_admin.h"
+#include "join/join_address.h"
 #include "join/join_file.h"
 
 #define ANSWER_MS 1000
+#define TELL_MS 5000
 #define REOPEN_MS 10000 /* while no autoadmin answers, their names are looked up again so often */
 
 struct follower {
@@ -22,6 +24,7 @@ struct follower {
 	struct rpc *rpc;        /* NULL: the file cannot be read */
 	uint64_t reopen_ms;
 	uint64_t version; /* of the catalogue, when it was last read */
+	uint64_t tell_ms; /* the earliest time to tell a new address again */
 	size_t turn;      /* the host to ask next */
 };
 
@@ -63,6 +66,23 @@ static bool ask_autoadmin(struct follower *f)
 	buf_fini(&answer);
 	metrics_add(answered ? &f->h->stats->answered : &f->h->stats->unanswered, 1);
 	return answered;
+}
+
+/* `ddb address` has left that to us, if the cluster could not be asked or the command was killed. */
+static void tell_address(struct follower *f)
+{
+	const struct cluster_host *self = cluster_host_with(&f->cluster, f->h->key);
+	struct buf why = { 0 };
+	const char *addr;
+
+	if (self == NULL || clock_ms() < f->tell_ms || !join_address_is_untold(f->h->home, &f->cluster, self))
+		return;
+	addr = cluster_node(&f->cluster, self->name)->addr;
+	if (join_address_tell(f->rpc, &f->cluster, self, addr, false, 0, &why) != RESULT_OK && why.n > 0) {
+		log_warn("the cluster does not take %s as the address of this host: %.*s", addr, BYTES_ARG(why));
+		f->tell_ms = clock_ms() + TELL_MS;
+	}
+	buf_fini(&why);
 }
 
 /* A list that lacks this host counts only if it is later than ours: else it is from before we joined. */
@@ -120,6 +140,7 @@ void follow_run(const struct hostd *h)
 			reopen(&f);
 		if (f.rpc == NULL || f.cluster.hosts_n == 0)
 			continue;
+		tell_address(&f);
 		if (ask_autoadmin(&f))
 			f.reopen_ms = clock_ms() + REOPEN_MS;
 		else

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/home.h"
+#include "join/join_address.h"
 
 #define REMOVED "this host was removed from the cluster, or another has joined in its place"
 
@@ -44,11 +45,15 @@ static bool is_well_formed(struct bytes list, struct msg_host_list *out)
 
 static bool follow(const char *home, const uint8_t own[CLUSTER_KEY_BYTES], struct bytes hosts, struct cluster *c)
 {
-	struct buf before = { 0 }, after = { 0 };
+	struct buf before = { 0 }, after = { 0 }, moved = { 0 };
 	bool ok;
 
+	if (!join_address_apply(home, hosts, own, &moved)) {
+		buf_fini(&moved);
+		return false;
+	}
 	cluster_print(c, &before);
-	ok = join_list_apply(hosts, c);
+	ok = join_list_apply(buf_view(&moved), c);
 	cluster_print(c, &after);
 	if (!ok) {
 		log_err("%s/" JOIN_FILE_HOSTS " is damaged; delete it, and it is fetched again", home);
@@ -60,6 +65,7 @@ static bool follow(const char *home, const uint8_t own[CLUSTER_KEY_BYTES], struc
 	}
 	buf_fini(&before);
 	buf_fini(&after);
+	buf_fini(&moved);
 	return ok;
 }
 

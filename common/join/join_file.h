@@ -2,6 +2,7 @@
  * join_file: the list of hosts in a home.
  *   hosts     the newest msg_host_list that this host has seen.  It is written before the cluster file, which follows
  *             from it, so a crash between the two is mended by the next join_file_update
+ *   addresses new addresses of hosts, which count before those of that list (join_address.h)
  *   removed   one line for people; it exists once this host has learnt that it is no longer listed
  */
 #ifndef COMMON_JOIN_JOIN_FILE_H

@@ -1,11 +1,12 @@
 /*
- * join: any bytes as a token, as addresses, as a request to ddb-hostd and as a list of hosts.  A token that is accepted
- * can be printed again, and a list that is accepted gives a cluster file that can be read.
+ * join: any bytes as a token, as addresses, as a request to ddb-hostd, as a list of hosts and as their moves.
+ * A token that is accepted can be printed again, and a list that is accepted gives a cluster file that can be read.
  */
 #include <assert.h>
 #include <string.h>
 
 #include "join/join_list.h"
+#include "join/join_moves.h"
 #include "join/join_token.h"
 #include "t/lib/cluster_equal.h"
 
@@ -61,6 +62,20 @@ static void as_request(struct bytes input)
 	buf_fini(&hosts);
 }
 
+static void as_moves(struct bytes input)
+{
+	struct join_moves m = { 0 }, again = { 0 };
+	struct buf text = { 0 };
+
+	if (!join_moves_parse(input, &m))
+		return;
+	join_moves_print(&m, &text);
+	assert(join_moves_parse(buf_view(&text), &again) && again.n == m.n);
+	join_moves_fini(&again);
+	join_moves_fini(&m);
+	buf_fini(&text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	const struct bytes input = { data, n };
@@ -68,6 +83,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 
 	as_token(input);
 	as_request(input);
+	as_moves(input);
 	if (msg_get_host_list(input, &list, MSG_VERSION))
 		as_hosts(list.hosts, false);
 	return 0;

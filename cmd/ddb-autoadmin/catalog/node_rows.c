@@ -16,7 +16,7 @@ void node_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_node
 	attr_put_u64(b, "number", n->number);
 	attr_put_str(b, "name", n->name);
 	attr_put_str(b, "zone", n->zone);
-	attr_put_str(b, "addr", n->addr);
+	attr_put_str(b, "addr", node_row_addr(n));
 	attr_put_u64(b, "attempt", n->attempt);
 	attr_put_bool(b, "retired", retired);
 	if (n->wanted != NODE_ACTIVE)
@@ -47,6 +47,8 @@ static void add_incarnation(struct aa *a, const struct aa_node *like, bool retir
 			n->wanted = like->wanted;
 			n->forced = like->forced;
 			n->attempt = like->attempt; /* discovery.c does not know it */
+			if (a->options.cluster->hosts_n > 0)
+				nodes_set_row_addr(n, like->addr);
 		}
 		return;
 	}

@@ -89,7 +89,7 @@ uint32_t hosts_count_removed(const struct aa *a)
 	return n;
 }
 
-static void reply_list(struct aa *a, uint64_t conn, uint64_t rid)
+void hosts_reply_list(struct aa *a, uint64_t conn, uint64_t rid)
 {
 	struct buf hosts = { 0 }, list = { 0 };
 
@@ -99,7 +99,7 @@ static void reply_list(struct aa *a, uint64_t conn, uint64_t rid)
 		if (n != NULL)
 			MSG_LIST_PUT(&hosts, host,
 			             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name),
-			                                  bytes_str(n->zone), bytes_str(n->addr),
+			                                  bytes_str(n->zone), bytes_str(node_row_addr(n)),
 			                                  (struct bytes){ k->key, sizeof k->key } }),
 			             MSG_VERSION);
 	}
@@ -117,7 +117,7 @@ void hosts_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct 
 	else if (m->body.n == sizeof(uint64_t) && load_u64(m->body.p) == a->changes->counters.version)
 		reply_ok(a, conn, rid, BYTES_NONE);
 	else
-		reply_list(a, conn, rid);
+		hosts_reply_list(a, conn, rid);
 }
 
 /* --- admission */
@@ -153,9 +153,9 @@ __attribute__((format(printf, 4, 5))) static bool refuse(struct aa *a, struct ad
 	return false;
 }
 
-static const struct aa_node *node_with_key(const struct aa *a, const uint8_t key[CLUSTER_KEY_BYTES])
+struct aa_node *hosts_node_with_key(const struct aa *a, const uint8_t key[CLUSTER_KEY_BYTES])
 {
-	const struct aa_node *n = NULL;
+	struct aa_node *n = NULL;
 
 	for (size_t i = 0; n == NULL && i < a->hosts->n; i++)
 		if (memcmp(a->hosts->v[i].key, key, CLUSTER_KEY_BYTES) == 0)
@@ -236,7 +236,7 @@ static bool repeat_answer(struct aa *a, struct admission *d, const struct aa_nod
 			"this home has begun to join as host %s in zone %s (%s); repeat that, or first run `ddb node "
 			"remove %s` on another host",
 			n->name, n->zone, n->addr, n->name);
-	reply_list(a, d->conn, d->rid);
+	hosts_reply_list(a, d->conn, d->rid);
 	free_admission(d);
 	return false;
 }
@@ -245,7 +245,7 @@ static bool build_admission(struct aa *a, void *arg, struct catalogue_write *w)
 {
 	struct admission *d = arg;
 	const struct token *t = tokens_find(a, bytes_str(d->token));
-	const struct aa_node *listed = node_with_key(a, d->key), *old = node_at(a, d->host.host);
+	const struct aa_node *listed = hosts_node_with_key(a, d->key), *old = node_at(a, d->host.host);
 	enum join_token_state state = t != NULL ? tokens_state(a, t) : JOIN_TOKEN_EXPIRED;
 	struct token after;
 
@@ -283,7 +283,7 @@ static void on_admitted(struct aa *a, void *arg, enum result r)
 	log_info("host %s was admitted%s at %s", d->like.name, how, d->host.host);
 	events_say(a, "node", d->like.name, "host %s was admitted%s at %s in zone %s, by token %s", d->like.name, how,
 	           d->host.host, d->like.zone, d->token);
-	reply_list(a, d->conn, d->rid);
+	hosts_reply_list(a, d->conn, d->rid);
 	free_admission(d);
 }
 

@@ -22,6 +22,8 @@ void hosts_first(struct aa *a, struct catalogue_write *w); /* of a new cluster: 
 bool hosts_load(struct aa *a, struct bytes row);
 void hosts_clear(struct aa *a);
 uint32_t hosts_count_removed(const struct aa *a); /* never falls, because their rows stay */
+struct aa_node *hosts_node_with_key(const struct aa *a, const uint8_t key[CLUSTER_KEY_BYTES]); /* NULL: not listed */
+void hosts_reply_list(struct aa *a, uint64_t conn, uint64_t rid); /* with a msg_host_list */
 
 /* The body is a u64, the version that the client has.  The answer is a msg_host_list, or empty if that is the same. */
 void hosts_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);

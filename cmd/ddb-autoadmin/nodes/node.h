@@ -28,6 +28,7 @@ struct aa_node {
 	enum node_wanted wanted;
 	bool forced; /* its drain does not wait for the archive */
 	char *name, *zone, *addr;
+	char *row_addr; /* if not NULL, the catalogue has this, and addr is where the node is dialled (addresses.h) */
 
 	/* From its last status. */
 	bool known;            /* it has sent one since it connected, so its reports are complete */
@@ -103,6 +104,11 @@ struct aa_node {
 	bool kept;                        /* the host was given it for the cluster file (discovery.c) */
 	bool marking;                     /* autoadmin's own change of `wanted` is on its way to the catalogue */
 };
+
+static inline const char *node_row_addr(const struct aa_node *n)
+{
+	return n->row_addr != NULL ? n->row_addr : n->addr;
+}
 
 static inline bool node_has_joined(const struct aa_node *n)
 {

@@ -80,6 +80,7 @@ void nodes_free_names(struct aa_node *n)
 	free(n->name);
 	free(n->zone);
 	free(n->addr);
+	free(n->row_addr);
 }
 
 static void on_connection_changed(void *arg, bool up)
@@ -132,6 +133,28 @@ struct aa_node *nodes_add(struct aa *a, const struct aa_node *like)
 	HASH_ADD(hh, a->nodes->by_incarnation, incarnation, sizeof n->incarnation, n);
 	n->peer = peer_dial(a, CORE_NODE, &n->addr, 1, on_connection_changed, n);
 	return n;
+}
+
+void nodes_set_row_addr(struct aa_node *n, const char *addr)
+{
+	free(n->row_addr);
+	n->row_addr = mem_str(addr);
+}
+
+bool nodes_redial(struct aa *a, struct aa_node *n, const char *addr)
+{
+	if (strcmp(n->addr, addr) == 0)
+		return false;
+	if (peer_is_up(n->peer))
+		on_connection_changed(n, false);
+	peer_hangup(n->peer);
+	if (n->row_addr == NULL)
+		nodes_set_row_addr(n, n->addr);
+	free(n->addr);
+	n->addr = mem_str(addr);
+	n->peer = peer_dial(a, CORE_NODE, &n->addr, 1, on_connection_changed, n);
+	a->nodes->list_version++;
+	return true;
 }
 
 /* Calls to the node may still end, so its memory stays. */

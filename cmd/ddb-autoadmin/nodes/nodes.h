@@ -27,9 +27,11 @@ struct nodes {
  */
 struct aa_node *nodes_add(struct aa *a, const struct aa_node *like);
 void nodes_remove(struct aa *a, struct aa_node *n);
+bool nodes_redial(struct aa *a, struct aa_node *n, const char *addr); /* false: it is dialled there already */
+void nodes_set_row_addr(struct aa_node *n, const char *addr);
 void nodes_note_lost(struct aa *a, const char *addr);
 void nodes_fini(struct aa *a);
-void nodes_free_names(struct aa_node *n); /* name, zone and addr */
+void nodes_free_names(struct aa_node *n); /* name, zone and addresses */
 
 /* NULL: there is none.  A retired incarnation is not found. */
 struct aa_node *nodes_find(const struct aa *a, uint32_t incarnation);

@@ -184,7 +184,10 @@ static void add_node(struct router *r, const struct msg_node *m)
 		};
 }
 
-/* The list is complete.  A node that is not in it, such as the old incarnation of a wiped node, is retired. */
+/*
+ * The list is complete.  A node that is not in it, such as the old incarnation of a wiped node, is retired.  One with a
+ * new address is dialled again.
+ */
 static void learn_nodes(struct router *r, uint64_t version, struct bytes list)
 {
 	struct bytes rest = list, part;
@@ -192,7 +195,7 @@ static void learn_nodes(struct router *r, uint64_t version, struct bytes list)
 
 	r->nodes_version = version;
 	for (size_t i = r->nnodes; i-- > 0;) {
-		if (route_list_addr(list, r->node[i].incarnation).n > 0)
+		if (bytes_is(route_list_addr(list, r->node[i].incarnation), r->node[i].addr))
 			continue;
 		net_hangup(r->node[i].peer);
 		free(r->node[i].addr);

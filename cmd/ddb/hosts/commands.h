@@ -5,6 +5,7 @@
 #ifndef DDB_HOSTS_COMMANDS_H
 #define DDB_HOSTS_COMMANDS_H
 
+int address_run(int argc, char **argv);
 int enrol_init_run(int argc, char **argv);
 int enrol_join_run(int argc, char **argv);
 int token_run(int argc, char **argv);

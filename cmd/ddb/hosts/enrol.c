@@ -13,6 +13,7 @@
 #include "home/host_cert.h"
 #include "hosts/commands.h"
 #include "net/net.h"
+#include "join/join_address.h"
 #include "join/join_list.h"
 
 #define TOKEN_VARIABLE "DDB_TOKEN"
@@ -98,7 +99,7 @@ static int prepare_home(struct enrol *e)
 
 	if (lock < 0)
 		return code;
-	code = home_exists(e->home) ? 0 : make_home(e);
+	code = !home_exists(e->home) ? make_home(e) : join_address_complete(e->home) ? 0 : DDB_EXIT_IO;
 	if (code == 0)
 		code = cluster_load(e->home, &c) == 0 ? enrol_home_check(e, &c) : DDB_EXIT_USAGE;
 	if (code == 0)

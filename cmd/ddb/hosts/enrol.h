@@ -39,6 +39,7 @@ int enrol_home_check(struct enrol *e, const struct cluster *c);      /* is it th
 bool enrol_home_is_loopback(const struct endpoint *host); /* as a machine's own name often is, in /etc/hosts */
 /* Wait until the name of host is known, and belongs to this machine.  all_free: its ports must be free, too. */
 int enrol_home_await_addr(struct enrol *e, const struct endpoint *host, bool all_free);
+int enrol_home_check_addr(const struct endpoint *host); /* the same with all_free, for ddb address */
 
 /* --- enrol_ask.c */
 

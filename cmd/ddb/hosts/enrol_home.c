@@ -50,9 +50,8 @@ bool enrol_home_is_loopback(const struct endpoint *host)
 }
 
 /* A container's name may be unknown at first, or still lead to its predecessor. */
-int enrol_home_await_addr(struct enrol *e, const struct endpoint *host, bool all_free)
+static int await_addr(const struct endpoint *host, bool all_free, struct wait w, bool explains)
 {
-	struct wait w = enrol_ask_wait(e, NAME_MS);
 	struct sockaddr_storage addr;
 	const char *why = "this machine has no such address";
 	bool said = false;
@@ -66,19 +65,29 @@ int enrol_home_await_addr(struct enrol *e, const struct endpoint *host, bool all
 			        why);
 			return DDB_EXIT_USAGE;
 		}
-		if (!said && e->foreground)
+		if (!said && explains)
 			log_warn("%s: %s; waiting", host->host, why);
 		said = true;
 	}
 	for (int port = host->port; all_free && port < host->port + JOIN_LIST_PORTS; port++) {
 		errno = try_port(&addr, n, port);
 		if (errno != 0) {
-			log_err("%s, port %d: %m; a host needs %d free ports, and --addr HOST:PORT names the first",
+			log_err("%s, port %d: %m; a host needs %d free ports, and HOST:PORT names the first",
 			        host->host, port, JOIN_LIST_PORTS);
 			return DDB_EXIT_USAGE;
 		}
 	}
 	return 0;
+}
+
+int enrol_home_await_addr(struct enrol *e, const struct endpoint *host, bool all_free)
+{
+	return await_addr(host, all_free, enrol_ask_wait(e, NAME_MS), e->foreground);
+}
+
+int enrol_home_check_addr(const struct endpoint *host)
+{
+	return await_addr(host, true, wait_begin(NAME_MS, WAIT_CLUSTER), false);
 }
 
 /* --- a new home */
@@ -215,9 +224,10 @@ int enrol_home_check(struct enrol *e, const struct cluster *c)
 	}
 	if ((e->name != NULL && strcmp(e->name, n->name) != 0) || strcmp(e->zone, n->zone) != 0 ||
 	    (e->addr.port != 0 && (!cluster_is_at(n->addr, e->addr.host) || e->addr.port != at.port))) {
-		log_err("%s is host %s in zone %s at %s, port %d, and that cannot change; `ddb up -d` starts it",
+		log_err("%s is host %s in zone %s at %s, port %d; `ddb up -d` starts it, and `ddb address` changes "
+		        "its address, but nothing changes its name or zone",
 		        e->home, n->name, n->zone, at.host, at.port);
 		return DDB_EXIT_USAGE;
 	}
-	return enrol_home_await_addr(e, &at, false);
+	return up_hosts_check_address(e->home, c) ? enrol_home_await_addr(e, &at, false) : DDB_EXIT_USAGE;
 }

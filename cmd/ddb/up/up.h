@@ -122,7 +122,7 @@ struct up {
 	int exit_pipe;   /* it carries the exit code of our start to the process that waits for it; -1: nobody waits */
 	int memory_lock; /* descriptor, with in_memory: the home lives as long as it is open */
 	pid_t janitor;   /* with in_memory */
-	char **words, *cwd; /* of the command line, for the program that takes over */
+	char **words, *cwd;           /* of the command line, for the program that takes over */
 	struct handover *taken;       /* from the last program, until all of it is adopted; else NULL */
 	struct up_handover *handover; /* while the loop runs */
 	struct cluster cluster;
@@ -179,6 +179,8 @@ void up_memory_end(struct up *u); /* after the home was removed */
 
 /* Sets hosts and router.  If no process runs on this host: an exit code, after logging that. */
 int up_hosts_find(struct up *u);
+/* False, after logging what to do, if c lists this host at an IP address that the machine does not have. */
+bool up_hosts_check_address(const char *home, const struct cluster *c);
 int up_hosts_check_listed(const struct up *u); /* for a cluster that lists its hosts: may this one start so? */
 /* Does one of these addresses belong to this host?  True if there are none. */
 bool up_hosts_here(const struct up *u, const struct cluster_addrs *a);
@@ -258,8 +260,8 @@ void up_child_limits(struct up_child *c, const struct throughput_limits *f);
 pid_t up_child_fork(void);
 void up_child_start(struct up_child *c);
 void up_child_adopt(struct up_child *c, const struct handover_child *its); /* in place of a start */
-void up_child_ended(struct up_child *c, int status);     /* status: from waitpid */
-void up_child_signal(struct up_child *c, int number);    /* does nothing if it does not run */
+void up_child_ended(struct up_child *c, int status);                       /* status: from waitpid */
+void up_child_signal(struct up_child *c, int number);                      /* does nothing if it does not run */
 void up_child_log(const struct up *u, const char *name); /* from now on stdout and stderr go to that log */
 void up_child_fini(struct up_child *c);
 
@@ -303,7 +305,7 @@ void up_disks_end(struct up *u);
 /* --- up_scrub.c */
 
 void up_scrub_begin(struct up *u);
-void up_scrub_reap(struct up *u); /* call it when any child has ended */
+void up_scrub_reap(struct up *u);      /* call it when any child has ended */
 void up_scrub_interrupt(struct up *u); /* ends the run that is under way */
 void up_scrub_end(struct up *u);
 

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/home.h"
+#include "join/join_address.h"
 #include "os/secret.h"
 #include "up/up.h"
 
@@ -291,6 +292,8 @@ int up_home_prepare(struct up *u)
 	bool is_new = false;
 	int code = 0;
 
+	if (!join_address_complete(u->home))
+		return DDB_EXIT_IO;
 	switch (cluster_load(u->home, &u->cluster)) {
 	case 0:
 		break;

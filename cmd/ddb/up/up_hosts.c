@@ -1,10 +1,14 @@
+#include <stdlib.h>
+
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/here.h"
 #include "home/home.h"
+#include "home/host_cert.h"
 #include "calls/rpc_admin.h"
 #include "join/join_file.h"
+#include "net/net_addr.h"
 #include "up/up.h"
 
 #define ASK_MS 3000
@@ -23,12 +27,37 @@ bool up_hosts_here(const struct up *u, const struct cluster_addrs *a)
 	return a->n == 0 || count_here(u, a) > 0;
 }
 
+/* A name is left to the daemons, which wait for it. */
+bool up_hosts_check_address(const char *home, const struct cluster *c)
+{
+	const struct cluster_host *self = host_cert_self(home, c);
+	const struct cluster_node *node = self != NULL ? cluster_node(c, self->name) : NULL;
+	struct net_addr addr;
+	char *option;
+	bool here;
+
+	if (node == NULL || !endpoint_is_address(self->addr) || home_has(home, JOIN_FILE_REMOVED) ||
+	    net_addr_init(&addr, node->addr) != 0)
+		return true;
+	here = net_addr_is_here(&addr);
+	net_addr_fini(&addr);
+	option = home_option(home);
+	if (!here)
+		log_err("host %s has the address %s, but this machine has no such address; if it has a new one, `ddb "
+		        "address%s NEW` moves the host there with its data",
+		        self->name, self->addr, option);
+	free(option);
+	return here;
+}
+
 int up_hosts_find(struct up *u)
 {
 	const struct cluster_addrs *kinds[] = { &u->cluster.memds, &u->cluster.autoadmin, &u->cluster.router,
 		                                &u->cluster.gac };
 	size_t here = 0;
 
+	if (!up_hosts_check_address(u->home, &u->cluster))
+		return DDB_EXIT_USAGE;
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
 		here += here_has_addr(u->home, u->cluster.nodes[i].addr);
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)

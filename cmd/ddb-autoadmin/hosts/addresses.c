@@ -1,0 +1,162 @@
+#include "hosts/addresses.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "catalog/changes.h"
+#include "catalog/lease.h"
+#include "catalog/node_rows.h"
+#include "control/push.h"
+#include "env/reply.h"
+#include "events/events.h"
+#include "hosts/hosts.h"
+#include "join/join_list.h"
+#include "nodes/nodes.h"
+
+#define VERSION_MIN 9 /* an earlier router or autoadmin would keep the old address */
+
+struct move {
+	uint64_t conn, rid;
+	uint8_t key[CLUSTER_KEY_BYTES];
+	char *addr;
+	struct endpoint host;
+	bool check_only;
+};
+
+static void free_move(struct move *m)
+{
+	free(m->addr);
+	free(m);
+}
+
+/* Takes ownership of text.  Returns false, for build functions. */
+static bool refuse(struct aa *a, struct move *m, enum result r, char *text)
+{
+	reply_result(a, m->conn, m->rid, r, text);
+	free(text);
+	free_move(m);
+	return false;
+}
+
+/* If the cluster file has n there already, the other host is leaving that address. */
+static bool is_in_the_way(const struct aa_node *other, const struct aa_node *n, const struct move *m)
+{
+	return other != n && (cluster_is_at(other->addr, m->host.host) ||
+	                      (strcmp(n->addr, m->addr) != 0 && cluster_is_at(node_row_addr(other), m->host.host)));
+}
+
+static bool may_move(struct aa *a, struct move *m, const struct aa_node *n)
+{
+	if (n == NULL)
+		return refuse(a, m, RESULT_ACCESS_DENIED, mem_str("the cluster has no host with this key"));
+	for (size_t i = 0; i < a->nodes->n; i++) {
+		const struct aa_node *other = a->nodes->v[i];
+
+		if (is_in_the_way(other, n, m))
+			return refuse(a, m, RESULT_IN_USE,
+			              mem_fmt("%s is the address of host %s", m->host.host, other->name));
+		if (node_is_up(other) && peer_version(other->peer) < VERSION_MIN)
+			return refuse(a, m, RESULT_NOT_SUPPORTED,
+			              mem_fmt("host %s runs an earlier version of ddb", other->name));
+	}
+	if (node_is_up(n) && strcmp(n->addr, m->addr) != 0)
+		return refuse(a, m, RESULT_NOT_READY, mem_fmt("host %s is still up at %s", n->name, n->addr));
+	return true;
+}
+
+static bool build_move(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	struct move *m = arg;
+	const struct aa_node *n = hosts_node_with_key(a, m->key);
+	struct aa_node after;
+
+	if (!may_move(a, m, n))
+		return false;
+	if (m->check_only || strcmp(node_row_addr(n), m->addr) == 0) {
+		hosts_reply_list(a, m->conn, m->rid);
+		free_move(m);
+		return false;
+	}
+	after = *n;
+	after.row_addr = m->addr;
+	node_rows_put(a, w, &after, false);
+	a->changes->next.version++;
+	return true;
+}
+
+static void on_moved(struct aa *a, void *arg, enum result r)
+{
+	struct move *m = arg;
+	struct aa_node *n = r == RESULT_OK ? hosts_node_with_key(a, m->key) : NULL;
+
+	if (n == NULL) {
+		refuse(a, m, r == RESULT_OK ? RESULT_UNAVAILABLE : r,
+		       mem_str("the change could not be written to the catalogue"));
+		return;
+	}
+	log_info("host %s has moved from %s to %s", n->name, node_row_addr(n), m->addr);
+	events_say(a, "node", n->name, "host %s has moved from %s to %s", n->name, node_row_addr(n), m->addr);
+	nodes_set_row_addr(n, m->addr);
+	nodes_redial(a, n, m->addr);
+	push_nodes(a);
+	hosts_reply_list(a, m->conn, m->rid);
+	free_move(m);
+}
+
+static void request(struct aa *a, uint64_t conn, uint64_t rid, struct bytes body, bool check_only)
+{
+	struct move *m = mem_copy(&(struct move){ .conn = conn, .rid = rid, .check_only = check_only }, sizeof *m);
+	struct msg_host h;
+
+	if (!msg_get_host(body, &h, MSG_VERSION) || !join_list_is_host(&h) || !join_list_host_of(h.addr, &m->host)) {
+		refuse(a, m, RESULT_INVALID, mem_str("the address of the host is malformed"));
+		return;
+	}
+	memcpy(m->key, h.key.p, h.key.n);
+	m->addr = mem_copy(h.addr.p, h.addr.n);
+	if (!changes_queue(a, &(struct change){ .build = build_move, .done = on_moved, .arg = m }))
+		refuse(a, m, RESULT_OVERLOADED, mem_str("too many changes are queued"));
+}
+
+void addresses_move_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	request(a, conn, rid, m->body, false);
+}
+
+void addresses_check_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	request(a, conn, rid, m->body, true);
+}
+
+/* --- following the cluster file */
+
+/* Routers take a list of nodes only if it has a new version. */
+static bool build_version(struct aa *a, void *arg, struct catalogue_write *w)
+{
+	(void)arg, (void)w;
+	a->changes->next.version++;
+	return true;
+}
+
+static void on_version(struct aa *a, void *arg, enum result r)
+{
+	(void)arg;
+	if (r == RESULT_OK)
+		push_nodes(a);
+}
+
+void addresses_follow(struct aa *a, const struct cluster *c)
+{
+	bool changed = false;
+
+	for (size_t i = 0; c->hosts_n > 0 && i < c->nodes_n; i++) {
+		struct aa_node *n = nodes_by_number(a, c->nodes[i].number);
+
+		if (n != NULL)
+			changed |= nodes_redial(a, n, c->nodes[i].addr);
+	}
+	if (changed && a->lease->held)
+		changes_queue(a, &(struct change){ .build = build_version, .done = on_version });
+}

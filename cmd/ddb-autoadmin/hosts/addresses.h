@@ -1,0 +1,17 @@
+/*
+ * addresses: hosts that get a new address.  cmd/ddb-hostd/DESIGN describes all steps.
+ * The list of hosts has the addresses of the catalogue.  Nodes are dialled, and announced to routers and other nodes,
+ * at those of this host's cluster file.  That file follows the list, and is ahead of it when all hosts have moved.
+ */
+#ifndef AUTOADMIN_ADDRESSES_H
+#define AUTOADMIN_ADDRESSES_H
+
+#include "catalog/catalogue.h"
+
+/* The body is a msg_host with the key of a listed host, and its new address.  The answer is a msg_host_list. */
+void addresses_move_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void addresses_check_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m); /* writes nothing */
+
+void addresses_follow(struct aa *a, const struct cluster *c); /* the cluster file has changed */
+
+#endif
