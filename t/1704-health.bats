@@ -237,3 +237,16 @@ ready_is() { # STATUS TEXT
 	ddb put things '{"id":"1","spare":1}'
 	wait_for eval "ddb status 2>&1 | grep 'note: a global index has missed changes since node-a started'"
 }
+
+@test "status: names the processes that have DDB_FAULT, and stays healthy" {
+	expect_faults
+	DDB_FAULT=index.gap:EIO cluster_start --replicas 1
+	run -0 ddb status
+	assert_line --regexp 'note: DDB_FAULT injects faults into .*node-a.*router'
+	ddb status --json | jq -e '.processes | all(.faults_armed)'
+	ddb down
+	cluster_start --replicas 1
+	run -0 ddb status
+	refute_output --partial DDB_FAULT
+	ddb status --json | jq -e '.processes | any(has("faults_armed")) | not'
+}

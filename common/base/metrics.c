@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/fault.h"
 #include "base/version.h"
 
 static size_t bucket_of(uint64_t v)
@@ -209,6 +210,10 @@ void metrics_print_process(struct buf *out)
 		      (double)(ru.ru_utime.tv_usec + ru.ru_stime.tv_usec) / 1e6;
 	print_head(out, "ddb_build_info", "gauge", "1, and the version of ddb as a label");
 	buf_fmt(out, "ddb_build_info{version=\"%s\"} 1\n", version_text);
+	if (fault_armed) {
+		print_head(out, "ddb_faults_armed", "gauge", "1 if DDB_FAULT injects faults into the process");
+		buf_str(out, "ddb_faults_armed 1\n");
+	}
 	print_head(out, "process_cpu_seconds_total", "counter", "user and system CPU time spent");
 	buf_fmt(out, "process_cpu_seconds_total %.6f\n", cpu);
 	print_head(out, "process_resident_memory_bytes", "gauge", "memory in use that is not swapped out");

@@ -57,6 +57,7 @@ static void read_process(struct status_process *p, struct bytes metrics)
 	p->cpu_s = metrics_parse_value(metrics, "process_cpu_seconds_total");
 	p->rss_bytes = metrics_parse_value(metrics, "process_resident_memory_bytes");
 	p->start_s = metrics_parse_value(metrics, "process_start_time_seconds");
+	p->faults = metrics_parse_value(metrics, "ddb_faults_armed") != 0;
 	p->any_key = metrics_parse_value(metrics, "ddb_router_any_key") != 0;
 	p->keys_stale = metrics_parse_value(metrics, "ddb_router_credentials_stale") != 0;
 	p->audit_failing = metrics_parse_value(metrics, "ddb_router_audit_failing") != 0;
@@ -328,6 +329,22 @@ static void log_crash_notes(const struct status *s)
 	}
 }
 
+static void log_fault_note(const struct status *s)
+{
+	struct buf names = { 0 };
+
+	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++)
+		if (p->faults)
+			buf_fmt(&names, ", %s", p->name);
+	if (s->hostd.faults)
+		buf_str(&names, ", hostd");
+	if (names.n > 0)
+		log_info("note: DDB_FAULT injects faults into %.*s; unless this is a test, restart them without that "
+		         "variable",
+		         (int)names.n - 2, (const char *)names.p + 2);
+	buf_fini(&names);
+}
+
 /* The first transaction creates the ledger. */
 static void log_level_note(const struct cluster_state *state)
 {
@@ -352,6 +369,7 @@ static void log_notes(const struct status *s)
 			         p->name, p->audit_lost);
 	log_crash_notes(s);
 	status_note_supervisors(s);
+	log_fault_note(s);
 	log_level_note(&s->state);
 	if (s->state.redundancy != NULL && !s->in_memory)
 		log_info("note: %s", s->state.redundancy);

@@ -35,6 +35,7 @@ struct status_process {
 	struct buf flags; /* the samples ddb_setting_info whose source is a flag: name and value, as buf_lenbytes */
 	bool any_key;     /* a router that checks no signatures */
 	bool keys_stale;  /* a router that cannot use the changed file of root keys */
+	bool faults;      /* DDB_FAULT is set for it */
 	bool audit_failing, audit_after_crash;
 	double audit_lost, access_records, access_age_s;
 	double supervisor_level; /* from the first node of a host, if there are several hosts; else 0 */

@@ -81,6 +81,8 @@ void status_show_json(const struct status *s, struct buf *out)
 			json_put_double(&w, "cpu_seconds", p->cpu_s, 3);
 			json_put_u64(&w, "resident_bytes", (uint64_t)p->rss_bytes);
 			json_put_double(&w, "started", p->start_s, 2);
+			if (p->faults)
+				json_put_bool(&w, "faults_armed", true);
 			if (p->version != NULL)
 				json_put_str(&w, "version", p->version);
 		} else {
