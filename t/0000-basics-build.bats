@@ -68,7 +68,8 @@ small_tree() {
 
 @test "every option of --help is in the program's manual page, and the other way round" {
 	for p in $(programs); do
-		page=$(echo "$DDB_ROOT"/man/"$p".[18])
+		page=$DDB_ROOT/man/$p.8
+		[ -f "$page" ] || page=$DDB_ROOT/man/$p.1
 		[ -f "$page" ] || continue
 		{
 			"$p" --help

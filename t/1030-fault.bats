@@ -93,9 +93,9 @@ tables_for_sdks() {
 		add --stale 0s|a whole number and its unit
 		add --error 1 --op PutItem --op GetItem|add a fault for each
 		add --error 1 --table abc --table def|add a fault for each
-		clear --table abc|only for `ddb fault add`
+		clear --table abc|--table does not apply to clear; --table is for add
 		clear abc|the number of a fault
-		remove|none of add, list and clear
+		mend|must be list, add or clear
 	END
 	run ! ddb fault clear 9
 	assert_output --partial 'There is no fault 9'

@@ -175,7 +175,6 @@ in_shell() { # SHELL TEXT
 # bats test_tags=long
 @test "ddb: every command has a manual page, with its options and no others" {
 	ddb help | awk '/^Commands/ { on = 1; next } on && /^ / { print $1 }' | while read -r c; do
-		[ "$c" != node ] || c=nodes              # ddb-node(8) is the program
 		assert_file_exists "$DDB_ROOT/man/ddb-$c.1"
 	done
 	for page in "$DDB_ROOT"/man/ddb-*.1; do
@@ -222,6 +221,10 @@ in_shell() { # SHELL TEXT
 	assert_output down
 	run -0 complete_line ddb index music a
 	assert_output add
+	run -0 complete_line ddb tag music rem
+	assert_output remove
+	run -0 complete_line ddb archive recov
+	assert_output recover
 	run -0 complete_line ddb key rot
 	assert_output rotate
 	run -0 complete_line ddb policy mode enf

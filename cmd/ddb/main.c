@@ -70,12 +70,13 @@ static const struct opt_command *find(const char *word)
 static void put_help(struct buf *out)
 {
 	opt_help(&usage, out);
-	buf_str(out, "\nA first cluster, table and item:\n"
-	             "  ddb up -d && eval \"$(ddb env)\"\n"
-	             "  ddb create music --key song\n"
-	             "  ddb put music '{\"song\": \"Help\", \"year\": 1965}'\n"
-	             "  ddb get music Help\n"
-	             "\nCommands, each with its own --help.  Those that list or show something take -j or --json.\n");
+	buf_str(out,
+	        "\nA first cluster, table and item:\n"
+	        "  ddb up -d && eval \"$(ddb env)\"\n"
+	        "  ddb create music --key song\n"
+	        "  ddb put music '{\"song\": \"Help\", \"year\": 1965}'\n"
+	        "  ddb get music Help\n"
+	        "\nCommands, each with its own --help.  Lists and states are printed as JSON with -j or --json.\n");
 	for (const struct opt_command *c = commands; c->name != NULL; c++)
 		if (c->run == NULL)
 			buf_fmt(out, "\n%s:\n", c->name);

@@ -253,8 +253,7 @@ int enrol_init_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb init",
-		.what = "start a cluster for several hosts, and print a token for the others; also takes options of "
-			"ddb up",
+		.what = "it also takes options of ddb up",
 		.opts = opts,
 	};
 
@@ -277,7 +276,7 @@ int enrol_join_run(int argc, char **argv)
 	const struct opt_usage usage = {
 		.program = "ddb join",
 		.operands = "[TOKEN | -]",
-		.what = "make this machine a host of a cluster; also takes options of ddb up",
+		.what = "it also takes options of ddb up",
 		.opts = opts,
 		.operands_max = 1,
 	};

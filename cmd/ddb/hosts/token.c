@@ -18,7 +18,7 @@
 #include "home/home_region.h"
 #include "home/host_cert.h"
 #include "calls/rpc_admin.h"
-#include "grammar/command.h"
+#include "grammar/verb.h"
 #include "hosts/commands.h"
 #include "join/join_file.h"
 
@@ -257,6 +257,13 @@ static int open_home(struct job *j, const struct home_opts *where)
 
 int token_run(int argc, char **argv)
 {
+	enum { CREATE, LIST, REVOKE };
+	static const struct verb verbs[] = {
+		[CREATE] = { "create", "no operands", 0, 0, "uses ttl secret-file", NULL },
+		[LIST] = { "list", "no operands", 0, 0, "json", NULL },
+		[REVOKE] = { "revoke", "ID", 1, 1, "", NULL },
+		{ 0 },
+	};
 	struct job j = { .limits = TOKEN_LIMITS_INIT };
 	struct home_opts where = { 0 };
 	const struct opt opts[] = {
@@ -270,20 +277,14 @@ int token_run(int argc, char **argv)
 		.program = "ddb token",
 		.operands = "[create | list | revoke ID]",
 		.opts = opts,
-		.operands_max = 2,
+		.operands_max = -1,
 	};
-	int i = command_parse(&usage, argc, argv), code;
-	const char *verb = i < argc ? argv[i] : "create";
-	bool creates = strcmp(verb, "create") == 0, lists = strcmp(verb, "list") == 0;
+	struct verb_line line;
+	ptrdiff_t verb = verb_parse(&usage, verbs, argc, argv, &line) - verbs;
+	int code = open_home(&j, &where);
 
-	if (creates || lists ? argc - i > 1 : strcmp(verb, "revoke") != 0 || argc - i != 2)
-		opt_fail(&usage, "the command must be create, list or revoke ID");
-	if ((j.json && !lists) ||
-	    (!creates && (j.limits.uses != TOKEN_UNSET || j.limits.ttl_ms != TOKEN_UNSET || j.secret_file != NULL)))
-		opt_fail(&usage, "--uses, --ttl and --secret-file are for create, --json for list");
-	code = open_home(&j, &where);
 	if (code == 0)
-		code = creates ? create(&j) : lists ? list(&j) : revoke_one(&j, argv[i + 1]);
+		code = verb == CREATE ? create(&j) : verb == LIST ? list(&j) : revoke_one(&j, line.operand[0]);
 	cluster_fini(&j.cluster);
 	free(j.home);
 	return code;

@@ -19,7 +19,7 @@
 #include "base/out.h"
 #include "base/text.h"
 #include "cli/report.h"
-#include "grammar/command.h"
+#include "grammar/verb.h"
 #include "home/home_region.h"
 #include "home/host_cert.h"
 #include "json/json.h"
@@ -369,21 +369,22 @@ static int list(const char *home, bool json)
 
 /* --- the command -------------------------------------------------------------------------------------------------- */
 
-static void check_arguments(const struct opt_usage *usage, const struct certs *c, int argc, char **argv, int i)
+static const struct verb verbs[] = {
+	{ "authority", "no operands", 0, 0, "list", NULL },
+	{ "list", "no operands", 0, 0, "list", NULL },
+	{ "host", "NAME...", 1, SIZE_MAX, "out role", NULL },
+	{ 0 },
+};
+
+static void check_arguments(const struct opt_usage *usage, const struct certs *c, char **names, size_t n)
 {
 	static const char *const roles[] = { "memds", "autoadmin", "router", "gac" };
 
-	if (i == argc && (c->out != NULL || c->roles.n > 0))
-		opt_fail(usage, "--out and --role are for `ddb cert host NAME`");
-	if (i < argc && (strcmp(argv[i], "host") != 0 || i + 1 == argc))
-		opt_fail(usage, "to create a certificate, use `ddb cert host NAME...`");
-	if (i < argc && c->list)
-		opt_fail(usage, "--list takes no operands, and does not create certificates");
-	if (argc - i - 1 > NAMES_MAX)
+	if (n > NAMES_MAX)
 		opt_fail(usage, "a host has %d names at most", NAMES_MAX);
-	for (int k = i + 1; k < argc; k++)
-		if (!cert_name_ok(argv[k]))
-			opt_fail(usage, "%s: neither an IP address nor the name of a host", argv[k]);
+	for (size_t k = 0; k < n; k++)
+		if (!cert_name_ok(names[k]))
+			opt_fail(usage, "%s: neither an IP address nor the name of a host", names[k]);
 	for (size_t r = 0; r < c->roles.n; r++) {
 		size_t k = 0;
 
@@ -432,18 +433,23 @@ int certs_run(int argc, char **argv)
 	};
 	const struct opt_usage usage = {
 		.program = "ddb cert",
-		.operands = "[host NAME...]",
+		.operands = "[authority | list | host NAME...]",
 		.opts = opts,
 		.operands_max = -1,
 	};
-	int i = command_parse(&usage, argc, argv), code;
+	struct verb_line line;
+	const struct verb *v = verb_parse(&usage, verbs, argc, argv, &line);
+	int code;
 
-	check_arguments(&usage, &c, argc, argv, i);
+	c.list |= strcmp(v->name, "list") == 0;
+	check_arguments(&usage, &c, line.operand, line.operands);
+	if (line.operands > 0 && !verb_confirm_name(line.operand[0], "the name of a host, which gets a certificate"))
+		return DDB_EXIT_NEGATIVE;
 	c.home = home_region_find(&where);
 	if (c.home == NULL)
 		return DDB_EXIT_USAGE;
 	umask(077);
-	code = run(&c, argv + i + 1, i < argc ? (size_t)(argc - i - 1) : 0);
+	code = run(&c, line.operand, line.operands);
 	free(c.home);
 	return code;
 }

@@ -20,7 +20,7 @@
 #include "data/attr.h"
 #include "home/home_region.h"
 #include "calls/rpc_admin.h"
-#include "grammar/command.h"
+#include "grammar/verb.h"
 #include "item/item_build.h"
 #include "join/join_file.h"
 #include "ops/balance.h"
@@ -179,8 +179,9 @@ static int remove_from_cluster_file(struct job *j)
 
 /* --- the commands */
 
-static int list(struct job *j)
+static int list(void *job)
 {
+	struct job *j = job;
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 	struct report r;
@@ -214,8 +215,9 @@ static int refuse_if_needed(struct job *j, const struct cluster_state *s)
 	return unsafe > 0 ? DDB_EXIT_NEGATIVE : 0;
 }
 
-static int check_safe(struct job *j)
+static int check_safe(void *job)
 {
+	struct job *j = job;
 	struct cluster_state s = { 0 };
 	int code = cluster_state_fetch(&s, j->rpc, &j->cluster);
 
@@ -229,8 +231,9 @@ static int check_safe(struct job *j)
 	return code;
 }
 
-static int add_node(struct job *j)
+static int add_node(void *job)
 {
+	struct job *j = job;
 	struct buf answer = { 0 };
 	struct wait w = wait_begin(START_MS_MAX, WAIT_CLUSTER);
 	char *addr = j->addr == NULL ? mem_fmt("unix:run/node-%s.sock", j->name) : NULL;
@@ -366,8 +369,9 @@ static int check_drain(struct job *j)
 	                 : refuse_if_listed(j, "archived", bytes_str(all ? "all" : ""), "a table has an archive");
 }
 
-static int drain_node(struct job *j)
+static int drain_node(void *job)
 {
+	struct job *j = job;
 	struct buf answer = { 0 };
 	struct msg_admin_done done;
 	int code = check_drain(j);
@@ -425,63 +429,41 @@ static int remove_checked(struct job *j)
 	return code;
 }
 
-static int remove_node(struct job *j)
+static int remove_node(void *job)
 {
+	struct job *j = job;
 	int code = j->lost ? 0 : check_removal(j);
 
 	return code != 0 ? code : remove_checked(j);
 }
 
-static int balance(struct job *j)
+static int balance(void *job)
 {
+	struct job *j = job;
+
 	return balance_run(j->rpc, &j->cluster, j->state != NULL ? j->state : j->dry_run ? "plan" : "run", j->json);
 }
 
-struct command {
-	const char *name;
-	int (*run)(struct job *j);
-	bool of_node; /* its operand is the name of a node */
+static const struct verb verbs[] = {
+	{ "list", "no operands", 0, 0, "json", list },
+	{ "add", "NAME", 1, 1, "zone addr", add_node },
+	{ "drain", "NAME", 1, 1, "cancel force", drain_node },
+	{ "remove", "NAME", 1, 1, "lost", remove_node },
+	{ "safe", "NAME", 1, 1, "", check_safe },
+	{ "balance", "on, off, or no operand", 0, 1, "dry-run json", balance },
+	{ 0 },
 };
 
-/* clang-format off */
-static const struct command commands[] = {
-	{ "add", add_node, true }, { "balance", balance, false },   { "drain", drain_node, true },
-	{ "list", list, false },   { "remove", remove_node, true }, { "safe", check_safe, true },
-};
-/* clang-format on */
-
-/* Exits if the operands make no command. */
-static const struct command *read_command(struct job *j, const struct opt_usage *usage, int n, char **operands)
+/* Exits if the options and the operand do not suit each other. */
+static void check_usage(const struct job *j, const struct opt_usage *usage, bool adds)
 {
-	const char *name = n > 0 ? operands[0] : "list", *operand = n > 1 ? operands[1] : NULL;
-	const struct command *c = NULL;
-
-	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
-		if (strcmp(name, commands[i].name) == 0)
-			c = &commands[i];
-	if (c == NULL || (c->run != balance && c->of_node != (operand != NULL)))
-		opt_fail(usage, "the command must be list, add NAME, drain NAME, remove NAME, safe NAME or balance");
-	if (c->of_node)
-		j->name = operand;
-	else
-		j->state = operand;
-	return c;
-}
-
-/* Exits if an option or the operand does not suit the command. */
-static void check_usage(const struct job *j, const struct opt_usage *usage, const struct command *c)
-{
-	bool adds = c->run == add_node;
-
-	if ((j->zone != NULL || j->addr != NULL) != adds || (adds && j->zone == NULL))
-		opt_fail(usage, adds ? "add needs --zone" : "--zone and --addr are for add");
-	if ((j->cancel && c->run != drain_node) || (j->lost && c->run != remove_node) || (j->json && c->of_node))
-		opt_fail(usage, "--cancel is for drain, --lost for remove, --json for list and balance");
-	if (j->force && (c->run != drain_node || j->cancel))
+	if (adds && j->zone == NULL)
+		opt_fail(usage, "add needs --zone");
+	if (j->force && j->cancel)
 		opt_fail(usage, "--force is for drain, without --cancel");
 	if (j->state != NULL && strcmp(j->state, "on") != 0 && strcmp(j->state, "off") != 0)
 		opt_fail(usage, "\"%s\": balance takes on, off, or no operand", j->state);
-	if (j->dry_run && (c->run != balance || j->state != NULL))
+	if (j->dry_run && j->state != NULL)
 		opt_fail(usage, "--dry-run is for balance, without on or off");
 	if (j->name != NULL && !cluster_is_name(j->name))
 		opt_fail(usage, "\"%s\": a name has 1 to 64 letters, digits and . - _", j->name);
@@ -510,16 +492,21 @@ int node_run(int argc, char **argv)
 		.program = "ddb node",
 		.operands = "[list | add NAME | drain NAME | remove NAME | safe NAME | balance [on|off]]",
 		.opts = opts,
-		.operands_max = 2,
+		.operands_max = -1,
 	};
-	int i = command_parse(&usage, argc, argv), code;
-	const struct command *c = read_command(&j, &usage, argc - i, argv + i);
+	struct verb_line line;
+	const struct verb *v = verb_parse(&usage, verbs, argc, argv, &line);
+	int code;
 
-	check_usage(&j, &usage, c);
+	if (v->run == balance)
+		j.state = line.operand[0];
+	else
+		j.name = line.operand[0];
+	check_usage(&j, &usage, v->run == add_node);
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);
-		code = rpc_admin_is_reached(j.rpc, &j.cluster) ? c->run(&j) : home_say_away(j.home);
+		code = rpc_admin_is_reached(j.rpc, &j.cluster) ? v->run(&j) : home_say_away(j.home);
 		rpc_close(j.rpc);
 	}
 	cluster_fini(&j.cluster);

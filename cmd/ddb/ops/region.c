@@ -23,7 +23,7 @@
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
 #include "data/global.h"
-#include "grammar/command.h"
+#include "grammar/verb.h"
 #include "json/json.h"
 #include "ops/commands.h"
 #include "os/secret.h"
@@ -175,8 +175,9 @@ static void put_peer(struct report *r, const struct cluster_peer *p, const struc
 	           { "error", .text = check->why, .absent = !fails, .hidden = true });
 }
 
-static int list(struct job *j)
+static int list(void *job)
 {
+	struct job *j = job;
 	const struct cluster *c = &j->cluster;
 	struct peer_check *checks = mem_new(c->peers_n * sizeof *checks);
 	struct report r;
@@ -275,8 +276,9 @@ static int test_peer(const struct job *j)
 	return code;
 }
 
-static int add(struct job *j)
+static int add(void *job)
 {
+	struct job *j = job;
 	bool stopped;
 	int code = 0;
 
@@ -354,8 +356,9 @@ static int refuse_replicas(const struct job *j)
 	return code;
 }
 
-static int remove_peer(struct job *j)
+static int remove_peer(void *job)
 {
+	struct job *j = job;
 	int code = is_stopped(j) ? home_say_away(j->home) : refuse_replicas(j);
 
 	return code != 0 ? code : edit_peers(j, drop_peer);
@@ -401,8 +404,9 @@ static int edit_both(const struct job *j, bool (*change)(const struct job *j, st
 }
 
 /* Returns when the relay has noticed, so that a write which follows does not get across. */
-static int cut(struct job *j)
+static int cut(void *job)
 {
+	struct job *j = job;
 	struct wait w = wait_begin(NOTICE_MS, WAIT_CLUSTER);
 	struct peer_check check = { 0 };
 	int code = edit_both(j, mark_cut);
@@ -416,8 +420,9 @@ static int cut(struct job *j)
 	return code;
 }
 
-static int mend(struct job *j)
+static int mend(void *job)
 {
+	struct job *j = job;
 	char *other = home_region_of(j->home, j->peer);
 
 	if (other == NULL && !cluster_peer(&j->cluster, j->peer)->cut)
@@ -429,31 +434,14 @@ static int mend(struct job *j)
 
 /* --- the command line */
 
-static const struct command {
-	const char *name, *operands;
-	int n;
-	int (*run)(struct job *j);
-} commands[] = {
-	{ "list", "no operands", 0, list },     { "add", "REGION URL[,URL..]", 2, add },
-	{ "remove", "REGION", 1, remove_peer }, { "cut", "REGION", 1, cut },
-	{ "mend", "REGION", 1, mend },
+static const struct verb verbs[] = {
+	{ "list", "no operands", 0, 0, "json", list },
+	{ "add", "REGION URL[,URL..]", 2, 2, "profile cacert delay", add },
+	{ "remove", "REGION", 1, 1, "", remove_peer },
+	{ "cut", "REGION", 1, 1, "", cut },
+	{ "mend", "REGION", 1, 1, "", mend },
+	{ 0 },
 };
-
-static const struct command *read_command(struct job *j, const struct opt_usage *usage, int n, char **words)
-{
-	const struct command *c = commands;
-
-	if (n == 0)
-		return c;
-	while (strcmp(c->name, words[0]) != 0)
-		if (++c == commands + ARRAY_LEN(commands))
-			opt_fail(usage, "the command must be list, add, remove, cut or mend");
-	if (n - 1 != c->n)
-		opt_fail(usage, "%s takes %s", c->name, c->operands);
-	j->peer = n > 1 ? words[1] : NULL;
-	j->urls = n > 2 ? words[2] : NULL;
-	return c;
-}
 
 static bool fits_file(const char *word)
 {
@@ -479,12 +467,8 @@ static void check_cacert(const struct opt_usage *usage, const char *path)
 }
 
 /* In the cluster file a relative path begins at the home, so j->cacert becomes an absolute one, in path. */
-static void check_options(struct job *j, const struct opt_usage *usage, const struct command *c, char path[PATH_MAX])
+static void check_options(struct job *j, const struct opt_usage *usage, char path[PATH_MAX])
 {
-	if (c->run != add && (j->profile != NULL || j->cacert != NULL || j->delay_ms != 0))
-		opt_fail(usage, "--profile, --cacert and --delay apply only to add");
-	if (c->run != list && j->json)
-		opt_fail(usage, "--json applies only to list");
 	if (j->cacert != NULL && (j->cacert = secret_path(j->cacert, path)) == NULL)
 		opt_fail(usage, "--cacert: %m");
 	if (!fits_file(j->profile) || !fits_file(j->cacert))
@@ -493,16 +477,16 @@ static void check_options(struct job *j, const struct opt_usage *usage, const st
 		check_cacert(usage, j->cacert);
 }
 
-static int run(struct job *j, const struct command *c)
+static int run(struct job *j, const struct verb *v)
 {
 	int code;
 
-	if (c->n == 1 && cluster_peer(&j->cluster, j->peer) == NULL) {
+	if (v->operands_max == 1 && cluster_peer(&j->cluster, j->peer) == NULL) {
 		log_err("region %s is not a peer of this cluster; `ddb region list` shows the peers", j->peer);
 		return DDB_EXIT_NEGATIVE;
 	}
 	j->rpc = rpc_open(j->home, &j->cluster);
-	code = c->run(j);
+	code = v->run(j);
 	rpc_close(j->rpc);
 	return code;
 }
@@ -525,16 +509,19 @@ int region_run(int argc, char **argv)
 		.program = "ddb region",
 		.operands = "[list | add REGION URL[,URL..] | remove REGION | cut REGION | mend REGION]",
 		.opts = opts,
-		.operands_max = 3,
+		.operands_max = -1,
 	};
-	int i = command_parse(&usage, argc, argv), code;
-	const struct command *c = read_command(&j, &usage, argc - i, argv + i);
+	struct verb_line line;
+	const struct verb *v = verb_parse(&usage, verbs, argc, argv, &line);
 	char cacert[PATH_MAX];
+	int code;
 
-	check_options(&j, &usage, c, cacert);
+	j.peer = line.operand[0];
+	j.urls = line.operands > 1 ? line.operand[1] : NULL;
+	check_options(&j, &usage, cacert);
 	code = home_region_open(&where, &j.home, &j.cluster);
 	if (code == 0)
-		code = run(&j, c);
+		code = run(&j, v);
 	cluster_fini(&j.cluster);
 	free(j.home);
 	return code;

@@ -10,7 +10,7 @@
 #include "cli/report.h"
 #include "data/core/data.h"
 #include "data/core/data_isolation.h"
-#include "grammar/command.h"
+#include "grammar/verb.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
 
@@ -38,14 +38,6 @@ struct job {
 static bool is_given(const struct kind *k)
 {
 	return k->share != NULL || k->time != NULL;
-}
-
-static bool describes_fault(const struct job *j)
-{
-	for (const struct kind *k = j->kind; k < j->kind + KINDS; k++)
-		if (is_given(k))
-			return true;
-	return j->table.n > 0 || j->index.n > 0 || j->op.n > 0 || j->share != NULL || j->count > 0 || j->seed != UNSET;
 }
 
 static const struct kind *only_kind(const struct opt_usage *usage, const struct job *j)
@@ -196,6 +188,16 @@ static int clear(struct job *j, uint64_t id)
 	return data_call(&j->d, "ddb_Testing.ClearFaults");
 }
 
+#define FAULT_OPTIONS \
+	"throttle error unavailable lose-answer unprocessed conflict delay stale share table index op count seed"
+
+static const struct verb verbs[] = {
+	{ "list", "no operands", 0, 0, "json", NULL },
+	{ "add", "no operands", 0, 0, FAULT_OPTIONS, NULL },
+	{ "clear", "at most the number of a fault", 0, 1, "", NULL },
+	{ 0 },
+};
+
 static int run(struct job *j, const struct opt_usage *usage, const char *verb, const char *operand)
 {
 	bool adds = strcmp(verb, "add") == 0, clears = strcmp(verb, "clear") == 0;
@@ -204,13 +206,7 @@ static int run(struct job *j, const struct opt_usage *usage, const char *verb, c
 	uint64_t ms = adds ? ms_of(usage, k) : 0, id = 0;
 	int code;
 
-	if (!adds && !clears && strcmp(verb, "list") != 0)
-		opt_fail(usage, "\"%s\" is none of add, list and clear", verb);
-	if (!adds && describes_fault(j))
-		opt_fail(usage, "the options that describe a fault are only for `ddb fault add`");
-	if (j->json && (adds || clears))
-		opt_fail(usage, "--json is only for `ddb fault list`");
-	if (operand != NULL && (!clears || !opt_u64(operand, &id) || id == 0))
+	if (operand != NULL && (!opt_u64(operand, &id) || id == 0))
 		opt_fail(usage, "\"%s\": the only operand is the number of a fault, after clear", operand);
 	code = data_open(&j->d, NULL);
 	if (code == 0)
@@ -262,9 +258,10 @@ int faults_run(int argc, char **argv)
 		.operands = "[list | add | clear [ID]]",
 		.what = "example: ddb fault add --table T --op PutItem --throttle 0.2",
 		.opts = opts,
-		.operands_max = 2,
+		.operands_max = -1,
 	};
-	int i = command_parse(&usage, argc, argv);
+	struct verb_line line;
+	const struct verb *v = verb_parse(&usage, verbs, argc, argv, &line);
 
-	return run(&j, &usage, i < argc ? argv[i] : "list", i + 1 < argc ? argv[i + 1] : NULL);
+	return run(&j, &usage, v->name, line.operand[0]);
 }

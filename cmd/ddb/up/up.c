@@ -28,6 +28,7 @@
 #include "home/home_memory.h"
 #include "home/home_region.h"
 #include "calls/rpc_admin.h"
+#include "grammar/command.h"
 #include "os/compat.h"
 #include "up/commands.h"
 #include "up/up_cores.h"
@@ -748,7 +749,7 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 	*home = *region = NULL;
 	keep_for_host(opts, kept);
 	usage.opts = own->opts != NULL ? both : opts;
-	first = opt_parse(&usage, argc, argv);
+	first = command_parse(&usage, argc, argv);
 	if (own->opts == NULL)
 		log_open("ddb"); /* from here on this is a daemon */
 	if (replicas >= 0)
@@ -772,7 +773,7 @@ int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, c
 
 int up_run(int argc, char **argv)
 {
-	const struct opt_usage usage = { .program = "ddb up", .what = "run a cluster of three zones on this machine" };
+	const struct opt_usage usage = { .program = "ddb up" };
 	const char *home, *region;
 	struct up u;
 

@@ -43,6 +43,15 @@ static char *member_text(struct bytes object, const char *first, const char *sec
 	return text != NULL ? text : mem_str("");
 }
 
+/* Print this member of the last answer, if it has one. */
+static void put_member(struct data *d, const char *name)
+{
+	struct bytes raw;
+
+	if (json_member(buf_view(&d->answer.body), name, &raw))
+		data_put_json(d, raw);
+}
+
 /* --- one backup --------------------------------------------------------------------------------------------------- */
 
 static int call_with_arn(struct data *d, const char *op, const char *arn)
@@ -89,7 +98,7 @@ static int wait_for_backup(struct data *d, const char *arn)
 	return code;
 }
 
-static int create_backup(struct data *d, const char *name, bool wait)
+static int create_backup(struct data *d, const char *name, bool wait, bool json)
 {
 	char *arn;
 	int code;
@@ -102,8 +111,14 @@ static int create_backup(struct data *d, const char *name, bool wait)
 	arn = member_text(buf_view(&d->answer.body), "BackupDetails", "BackupArn");
 	if (wait)
 		code = wait_for_backup(d, arn);
-	out_text(&d->out, bytes_str(arn));
-	buf_str(&d->out, "\n");
+	if (json && code == 0 && !wait)
+		code = call_with_arn(d, "DescribeBackup", arn);
+	if (json) {
+		put_member(d, "BackupDescription");
+	} else {
+		out_text(&d->out, bytes_str(arn));
+		buf_str(&d->out, "\n");
+	}
 	free(arn);
 	return code;
 }
@@ -125,6 +140,11 @@ static void add_row(void *report, struct bytes summary)
 	           { "arn", .text = report_keep(r, member_text(summary, "BackupArn", NULL)) });
 	buf_fini(&time);
 	free(created);
+}
+
+static void add_line(void *data, struct bytes summary)
+{
+	data_put_json(data, summary);
 }
 
 /* List one page.  *last: the ARN after which the next page begins, to be freed; NULL: there is none. */
@@ -197,11 +217,13 @@ int data_backup_newest(struct data *d, char **arn)
 	return code;
 }
 
-static int list_backups(struct data *d, bool system)
+static int list_backups(struct data *d, bool system, bool json)
 {
 	struct report r;
 	int code;
 
+	if (json)
+		return list_all(d, system ? "ALL" : NULL, add_line, d);
 	report_begin(&r, false);
 	code = list_all(d, system ? "ALL" : NULL, add_row, &r);
 	report_end_in(&r, &d->out);
@@ -212,13 +234,14 @@ int data_backup_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
 	const char *name = NULL;
-	bool show = false, system = false, delete = false, no_wait = false;
+	bool show = false, system = false, delete = false, no_wait = false, json = false;
 	const struct opt opts[] = {
 		OPT_STR('n', "name", "NAME", "name of the backup (the table's name)", &name),
 		OPT_FLAG('l', "list", "show the backups, of one table or of all", &show),
 		OPT_FLAG('s', "system", "with --list: include the system backups of dropped tables", &system),
 		OPT_FLAG(0, "delete", "delete the backup with this ARN", &delete),
 		OPT_FLAG(0, "no-wait", "do not wait until the backup is AVAILABLE", &no_wait),
+		OPT_FLAG('j', "json", "print the API's description of each backup, as a line", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
@@ -240,8 +263,10 @@ int data_backup_run(int argc, char **argv)
 	code = data_open(&d, delete ? NULL : what);
 	if (code == 0)
 		code = delete ? call_with_arn(&d, "DeleteBackup", what)
-		       : show ? list_backups(&d, system)
-		              : create_backup(&d, name != NULL ? name : what, !no_wait);
+		       : show ? list_backups(&d, system, json)
+		              : create_backup(&d, name != NULL ? name : what, !no_wait, json);
+	if (code == 0 && delete && json)
+		put_member(&d, "BackupDescription");
 	return data_close(&d, code);
 }
 
@@ -276,7 +301,7 @@ static void warn_of_gaps(struct bytes recovery)
 }
 
 /* Prints "on FIRST LAST" or "off". */
-static int show_recovery(struct data *d)
+static int show_recovery(struct data *d, bool json)
 {
 	struct bytes description = BYTES_NONE, recovery = BYTES_NONE, first, last;
 	char *status;
@@ -288,6 +313,10 @@ static int show_recovery(struct data *d)
 		return code;
 	json_member(buf_view(&d->answer.body), "ContinuousBackupsDescription", &description);
 	json_member(description, "PointInTimeRecoveryDescription", &recovery);
+	if (json) {
+		put_member(d, "ContinuousBackupsDescription");
+		return 0;
+	}
 	status = member_text(recovery, "PointInTimeRecoveryStatus", NULL);
 	buf_str(&d->out, strcmp(status, "ENABLED") == 0 ? "on" : "off");
 	if (json_member(recovery, "EarliestRestorableDateTime", &first) &&
@@ -307,8 +336,10 @@ int data_recovery_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
 	uint64_t days = 0;
+	bool json = false;
 	const struct opt opts[] = {
 		OPT_U64(0, "days", "N", "recovery period in days (35)", &days, 1, 35),
+		OPT_FLAG('j', "json", "print the API's description, also after a change", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
@@ -327,7 +358,9 @@ int data_recovery_run(int argc, char **argv)
 	if (days > 0 && (wanted == NULL || strcmp(wanted, "on") != 0))
 		opt_fail(&usage, "--days needs `on`");
 	code = data_open(&d, argv[i]);
-	if (code == 0)
-		code = wanted != NULL ? switch_recovery(&d, strcmp(wanted, "on") == 0, days) : show_recovery(&d);
+	if (code == 0 && wanted != NULL)
+		code = switch_recovery(&d, strcmp(wanted, "on") == 0, days);
+	if (code == 0 && (wanted == NULL || json))
+		code = show_recovery(&d, json);
 	return data_close(&d, code);
 }

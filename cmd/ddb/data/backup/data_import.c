@@ -207,6 +207,7 @@ int data_import_run(int argc, char **argv)
 		OPT_STR('f', "format", "FORMAT", "json, ion or csv (by the end of PREFIX, or json)", &m.format),
 		OPT_STR(0, "compression", "NAME", "gzip, zstd or none (by the end of PREFIX)", &m.compression),
 		OPT_STR(0, "delimiter", "CHAR", "CSV delimiter, or the word tab (,)", &m.delimiter),
+		OPT_STR(0, "separator", "CHAR", "the same as --delimiter", &m.delimiter),
 		OPT_STR(0, "header", "NAMES", "CSV column names, separated by commas; by default the first row",
 		        &m.header),
 		OPT_FLAG('l', "list", "show the imports, of one table or of all", &list),
@@ -228,7 +229,8 @@ int data_import_run(int argc, char **argv)
 	if (!data_job_is_meant(argc, argv)) {
 		if (data_job_peek(&usage, argc, argv, operand) && m.key != NULL)
 			return create_and_load(&d, &usage, &m, operand[0], operand[1]);
-		log_info("without s3://BUCKET this is ddb load");
+		log_info("without s3://BUCKET this is ddb load%s",
+		         strcmp(argv[1], "list") == 0 ? ", into the table \"list\"; --list shows the imports" : "");
 		return data_load_run(argc, argv);
 	}
 	i = command_parse(&usage, argc, argv);

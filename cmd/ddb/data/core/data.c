@@ -106,6 +106,9 @@ int data_fail(const struct data *d)
 		client_fail(d->client, &d->answer);
 	if (d->table != NULL && strcmp(d->answer.type, "ResourceNotFoundException") == 0)
 		data_isolation_note(d->client, "was used");
+	if (d->table != NULL && strcmp(d->table, "list") == 0 && strstr(d->answer.type, "NotFoundException") != NULL)
+		log_info("note: \"list\" was taken for the name of a table; ddb backup and ddb export take --list, and "
+		         "`ddb tables` lists the tables");
 	return client_exit(&d->answer);
 }
 
@@ -236,6 +239,12 @@ static bool decode(struct data *d, struct bytes raw, struct djson_error *e)
 bool data_decode(struct data *d, struct bytes raw)
 {
 	return decode(d, raw, &(struct djson_error){ .result = DJSON_OK });
+}
+
+void data_put_json(struct data *d, struct bytes json)
+{
+	buf_bytes(&d->out, json);
+	buf_str(&d->out, "\n");
 }
 
 int data_show_member(struct data *d, const char *name, bool *found)

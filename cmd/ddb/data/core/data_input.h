@@ -33,6 +33,7 @@ extern const char *const data_input_formats[];
 #define DATA_INPUT_OPTS(o)                                                                                           \
 	OPT_CHOICE(0, "format", "FORM", "json, csv or tsv; detected by default", &(o).format, data_input_formats),   \
 		OPT_STR(0, "separator", "CHAR", "column separator: one character, or the word tab", &(o).separator), \
+		OPT_STR(0, "delimiter", "CHAR", "the same as --separator", &(o).separator),                          \
 		OPT_STR(0, "encoding", "NAME", "character encoding, such as cp1252; UTF-8 and UTF-16 are detected",  \
 	                &(o).encoding),                                                                              \
 		OPT_FLAG(0, "decimal-comma", "numbers in rows are written 1.234,5", &(o).decimal_comma),             \

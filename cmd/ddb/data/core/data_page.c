@@ -65,12 +65,7 @@ static void show_item(struct run *r, struct bytes item)
 
 static void add_columns(struct run *r, struct bytes item)
 {
-	struct item_iter it = item_iter(item);
-	struct bytes name;
-	struct value v;
-
-	while (item_next_pair(&it, &name, &v))
-		data_rows_column(r->job->rows, name);
+	data_rows_columns_of(r->job->rows, item);
 	r->columned++;
 }
 
@@ -217,12 +212,8 @@ int data_page_run(struct data *d, const struct data_page_job *job)
 		data_rows_head(job->rows, &d->out);
 	if (code == 0)
 		code = write_out(d, job);
-	if (code == 0 && job->rows != NULL && job->rows->lost > 0) {
-		log_warn("%" PRIu64 " values have no column, their attributes came after the first page: %.*s; name "
-		         "the columns with --select",
-		         job->rows->lost, BYTES_ARG(job->rows->lost_names));
-		code = DDB_EXIT_INCOMPLETE;
-	}
+	if (code == 0 && job->rows != NULL)
+		code = data_rows_check(job->rows, "with --select");
 	data_pool_free(r.pool);
 	for (unsigned i = 0; i < job->segments; i++)
 		buf_fini(&r.segments[i].from);

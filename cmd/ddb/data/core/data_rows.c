@@ -1,9 +1,12 @@
 #include "data/core/data_rows.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/escape.h"
+#include "base/exit.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "json/item_json.h"
 
@@ -195,4 +198,24 @@ void data_rows_put(struct data_rows *r, struct bytes item, struct buf *out)
 	while (item_next_pair(&it, &name, &v))
 		if (!has_column(r, name))
 			count_lost(r, name);
+}
+
+void data_rows_columns_of(struct data_rows *r, struct bytes item)
+{
+	struct item_iter it = item_iter(item);
+	struct bytes name;
+	struct value v;
+
+	while (item_next_pair(&it, &name, &v))
+		data_rows_column(r, name);
+}
+
+int data_rows_check(const struct data_rows *r, const char *how)
+{
+	if (r->lost == 0)
+		return 0;
+	log_warn("%" PRIu64 " values have no column, their attributes came after the first page: %.*s; name the "
+	         "columns %s",
+	         r->lost, BYTES_ARG(r->lost_names), how);
+	return DDB_EXIT_INCOMPLETE;
 }

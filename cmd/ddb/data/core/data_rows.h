@@ -36,9 +36,12 @@ struct data_rows {
 void data_rows_fini(struct data_rows *r);
 /* adds a column, once; beyond the limit it is left out */
 void data_rows_column(struct data_rows *r, struct bytes name);
+void data_rows_columns_of(struct data_rows *r, struct bytes item); /* a column for each attribute */
 /* Columns from paths as --select has them: the attributes that they begin with.  aliases: "#NAME=ATTR" each. */
 void data_rows_paths(struct data_rows *r, const char *paths, const struct opt_list *aliases);
 void data_rows_head(struct data_rows *r, struct buf *out); /* the line of names; after it no column can be added */
 void data_rows_put(struct data_rows *r, struct bytes item, struct buf *out);
+/* 0, or an exit code after a warning if values were left out.  how: the way to name columns, "with --select". */
+int data_rows_check(const struct data_rows *r, const char *how);
 
 #endif

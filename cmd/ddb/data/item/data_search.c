@@ -288,6 +288,7 @@ int data_search_run(int argc, char **argv)
 	const struct opt opts[] = {
 		OPT_STR('i', "index", "NAME", "the vector index, if the table has several", &s.index),
 		OPT_U64('n', "top", "N", "print the N nearest items (10)", &s.top, 1, TOP_MAX),
+		OPT_U64(0, "limit", "N", "the same as --top", &s.top, 1, TOP_MAX),
 		OPT_STR(0, "hash", "VALUE", "the value of the index's HASH attribute", &s.hash),
 		OPT_STR('f', "filter", "CONDITION", "only items that match, by the index's filter attributes",
 		        &s.r.filter),

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "base/exit.h"
 #include "base/file.h"
@@ -11,6 +12,7 @@
 #include "base/mem.h"
 #include "data/core/data.h"
 #include "data/core/data_expr.h"
+#include "data/core/data_read.h"
 #include "data/item/commands.h"
 #include "grammar/command.h"
 #include "json/djson.h"
@@ -22,6 +24,8 @@
 #define NOT_CONSISTENT "Strongly consistent read is not supported on Global Secondary Indexes"
 /* the text of older routers */
 #define NOT_CONSISTENT_EARLIER "Consistent reads are not supported on global secondary indexes"
+/* A bare or a quoted name, and then a comma or FROM. */
+#define SELECTED_NAME "^[[:space:]]*(([[:alnum:]_]+)|\"([^\"]+)\")[[:space:]]*(,|from[[:space:]\"])"
 
 struct sql {
 	struct data d;
@@ -29,6 +33,8 @@ struct sql {
 	bool eventual, consistent;          /* the options */
 	bool strong;                        /* the ConsistentRead that is sent */
 	uint64_t limit, shown;
+	bool csv, csv_raw, tsv, as_rows;
+	struct data_rows rows;
 };
 
 static int read_text(struct sql *s, const char *text)
@@ -87,8 +93,52 @@ static int execute_statement(struct sql *s)
 	return data_try(&s->d, "ExecuteStatement");
 }
 
-/* Print the items of the answer. */
-static bool print_items(struct sql *s)
+/* The plain names at the start of a SELECT are the first columns.  If it names nothing else, they are all columns. */
+static void begin_rows(struct sql *s)
+{
+	char *text = mem_copy(s->text.p, s->text.n), *at = text;
+	bool all = false;
+	regmatch_t m[5];
+	regex_t next;
+
+	s->rows = (struct data_rows){ .form = s->tsv ? DATA_ROWS_TSV : DATA_ROWS_CSV,
+		                      .raw = s->csv_raw,
+		                      .terminal = isatty(STDOUT_FILENO) };
+	if (is_select(s) && regcomp(&next, SELECTED_NAME, REG_EXTENDED | REG_ICASE) == 0) {
+		at += strspn(at, " \t\r\n") + strlen("select");
+		for (; !all && regexec(&next, at, ARRAY_LEN(m), m, 0) == 0; at += m[0].rm_eo) {
+			regmatch_t name = m[2].rm_so >= 0 ? m[2] : m[3];
+
+			data_rows_column(&s->rows, (struct bytes){ (uint8_t *)at + name.rm_so,
+			                                           (size_t)(name.rm_eo - name.rm_so) });
+			all = at[m[4].rm_so] != ',';
+		}
+		regfree(&next);
+	}
+	if (all)
+		data_rows_head(&s->rows, &s->d.out);
+	free(text);
+}
+
+static void add_columns(struct sql *s, struct bytes item)
+{
+	data_rows_columns_of(&s->rows, item);
+}
+
+static void print_item(struct sql *s, struct bytes item)
+{
+	if (s->limit > 0 && s->shown++ >= s->limit)
+		return;
+	if (s->as_rows && !s->rows.fixed)
+		data_rows_head(&s->rows, &s->d.out);
+	if (s->as_rows)
+		data_rows_put(&s->rows, item, &s->d.out);
+	else
+		data_put_item(&s->d, &s->d.out, item);
+}
+
+/* Pass each item of the answer to take. */
+static bool each_item(struct sql *s, void (*take)(struct sql *s, struct bytes item))
 {
 	struct json_read r;
 	struct djson_error e;
@@ -101,8 +151,8 @@ static bool print_items(struct sql *s)
 	ok = json_read_next(&r) == JSON_ARRAY;
 	while (ok && json_read_next(&r) == JSON_OBJECT) {
 		ok = djson_stored(&r, &s->d.build, &e) == DJSON_OK;
-		if (ok && (s->limit == 0 || s->shown++ < s->limit))
-			data_put_item(&s->d, &s->d.out, item_build_view(&s->d.build));
+		if (ok)
+			take(s, item_build_view(&s->d.build));
 	}
 	ok = ok && r.token == JSON_ARRAY_END;
 	json_read_fini(&r);
@@ -158,7 +208,9 @@ static int read_all_pages(struct sql *s)
 		}
 		if (code != 200)
 			return fail(s);
-		if (!print_items(s)) {
+		if (s->as_rows && s->token.n == 0)
+			begin_rows(s);
+		if ((s->as_rows && !s->rows.fixed && !each_item(s, add_columns)) || !each_item(s, print_item)) {
 			log_err("ExecuteStatement: malformed response from the server");
 			return DDB_EXIT_UNAVAILABLE;
 		}
@@ -176,6 +228,7 @@ int data_sql_run(int argc, char **argv)
 	bool once = false;
 	const struct opt opts[] = {
 		OPT_U64('n', "limit", "N", "print at most N items", &s.limit, 1, UINT64_MAX),
+		DATA_READ_ROWS_OPTS(s),
 		OPT_FLAG(0, "eventual", "eventually consistent reads: half the price, may miss the latest writes",
 		         &s.eventual),
 		OPT_FLAG(0, "consistent", "strongly consistent reads (the default, except on a global index)",
@@ -193,8 +246,12 @@ int data_sql_run(int argc, char **argv)
 		.operands_max = -1,
 	};
 	int i = command_parse(&usage, argc, argv);
-	int code = read_text(&s, argv[i]);
+	int code;
 
+	if ((s.csv || s.csv_raw) + s.tsv + s.d.typed > 1)
+		opt_fail(&usage, "give only one of --csv, --tsv and --typed");
+	s.as_rows = s.csv || s.csv_raw || s.tsv;
+	code = read_text(&s, argv[i]);
 	if (code == 0)
 		code = read_parameters(&s, argv + i + 1, (size_t)(argc - i - 1));
 	if (code == 0)
@@ -206,6 +263,9 @@ int data_sql_run(int argc, char **argv)
 		code = read_all_pages(&s);
 	if (code == 0 && !is_select(&s))
 		data_warn_if_repeated(&s.d);
+	if (code == 0)
+		code = data_rows_check(&s.rows, "after SELECT");
+	data_rows_fini(&s.rows);
 	buf_fini(&s.text);
 	buf_fini(&s.parameters);
 	buf_fini(&s.token);

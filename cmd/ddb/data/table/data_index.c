@@ -17,7 +17,7 @@
 #include "data/table/commands.h"
 #include "data/table/data_create.h"
 #include "data/vector.h"
-#include "grammar/command.h"
+#include "grammar/verb.h"
 #include "json/json_member.h"
 
 #define WAIT_MS_MAX 86400000 /* the backfill of a large table takes hours */
@@ -70,8 +70,7 @@ static int list_indexes(struct data *d, bool json)
 	report_begin(&r, false);
 	for (size_t n = 0; data_schema_index(&d->schema, n, &index, &global); n++) {
 		if (json) {
-			buf_bytes(&d->out, index);
-			buf_str(&d->out, "\n");
+			data_put_json(d, index);
 		} else {
 			add_row(&r, &d->schema, index, global);
 		}
@@ -410,6 +409,13 @@ static int drop_index(struct data *d, const char *name, bool vector, bool wait)
 	return send_update(d, name, true, wait);
 }
 
+static const struct verb verbs[] = {
+	{ "list", "no operands", 0, 0, "", NULL },
+	{ "add", "NAME=KEY", 1, 1, "vector provisioned", NULL },
+	{ "drop", "NAME", 1, 1, "vector", NULL },
+	{ 0 },
+};
+
 int data_index_run(int argc, char **argv)
 {
 	static const char *const distances[] = { "cosine", "euclidean", "dot-product", NULL };
@@ -428,37 +434,34 @@ int data_index_run(int argc, char **argv)
 		OPT_LIST(0, "filter", "ATTR:TYPE", "searches can have conditions on this attribute", &v.filters),
 		OPT_STR(0, "provisioned", "R:W", "provisioned capacity units (those of the table)", &provisioned),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used, or is gone", &no_wait),
-		OPT_FLAG(0, "json", "print each index's description as a line of JSON", &json),
+		OPT_FLAG('j', "json", "print each index's description as a line of JSON", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb index",
-		.operands = "TABLE [add NAME=KEY:TYPE/SORT:TYPE | drop NAME]",
+		.operands = "TABLE [list | add NAME=KEY:TYPE/SORT:TYPE | drop NAME]",
 		.opts = opts,
 		.operands_min = 1,
-		.operands_max = 3,
+		.operands_max = -1,
 	};
-	int i = command_parse(&usage, argc, argv), n = argc - i, code;
-	bool adds = n > 1 && strcmp(argv[i + 1], "add") == 0;
+	struct verb_line line;
+	bool adds = strcmp(verb_parse_after_table(&usage, verbs, argc, argv, &line)->name, "add") == 0;
+	int code;
 
-	if (n == 2 || (n == 3 && !adds && strcmp(argv[i + 1], "drop") != 0))
-		opt_fail(&usage, "after the table, give add NAME=KEY, drop NAME, or nothing");
-	if (provisioned != NULL && !adds)
-		opt_fail(&usage, "--provisioned applies only to add");
-	if (vector && (n == 1 || provisioned != NULL))
-		opt_fail(&usage, "--vector applies only to add and drop, and takes no --provisioned");
+	if (vector && provisioned != NULL)
+		opt_fail(&usage, "a vector index takes no --provisioned");
 	if (!(vector && adds) && (v.dimensions > 0 || distance >= 0 || v.hash != NULL || v.filters.n > 0))
 		opt_fail(&usage, "--dimensions, --distance, --hash and --filter apply only to add with --vector");
 	v.distance = functions[distance >= 0 ? distance : 0];
-	code = data_open(&d, argv[i]);
-	if (code == 0 && n == 1)
+	code = data_open(&d, line.table);
+	if (code == 0 && line.operands == 0)
 		code = list_indexes(&d, json);
 	else if (code == 0 && !adds)
-		code = drop_index(&d, argv[i + 2], vector, !no_wait);
+		code = drop_index(&d, line.operand[0], vector, !no_wait);
 	else if (code == 0 && vector)
-		code = add_vector_index(&d, argv[i + 2], &v, !no_wait);
+		code = add_vector_index(&d, line.operand[0], &v, !no_wait);
 	else if (code == 0)
-		code = add_index(&d, argv[i + 2], provisioned, !no_wait);
+		code = add_index(&d, line.operand[0], provisioned, !no_wait);
 	return data_close(&d, code);
 }

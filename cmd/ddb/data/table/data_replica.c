@@ -11,7 +11,7 @@
 #include "cli/report.h"
 #include "data/table/commands.h"
 #include "data/table/data_links.h"
-#include "grammar/command.h"
+#include "grammar/verb.h"
 #include "json/json_member.h"
 
 #define WAIT_MS_MAX 86400000 /* a large table takes hours to fill */
@@ -318,6 +318,13 @@ static int refuse_own_region(const struct data *d, const char *region)
 	return DDB_EXIT_USAGE;
 }
 
+static const struct verb verbs[] = {
+	{ "list", "no operands", 0, 0, "", NULL },
+	{ "add", "REGION", 1, 1, "", NULL },
+	{ "remove", "REGION", 1, 1, "keep lost", NULL },
+	{ 0 },
+};
+
 int data_replica_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
@@ -326,7 +333,7 @@ int data_replica_run(int argc, char **argv)
 		OPT_FLAG(0, "keep", "remove: leave the replica as a plain table, with its items", &keep),
 		OPT_FLAG(0, "lost", "remove: the region is lost for good, so do not wait for its last writes", &lost),
 		OPT_FLAG(0, "no-wait", "do not wait until it can be used, or is gone", &no_wait),
-		OPT_FLAG(0, "json", "list each replica as a line of JSON", &json),
+		OPT_FLAG('j', "json", "list each replica as a line of JSON", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
@@ -335,17 +342,16 @@ int data_replica_run(int argc, char **argv)
 		.operands = "TABLE [list | add REGION | remove REGION]",
 		.opts = opts,
 		.operands_min = 1,
-		.operands_max = 3,
+		.operands_max = -1,
 	};
-	int i = command_parse(&usage, argc, argv), n = argc - i, code;
-	const char *verb = n > 1 ? argv[i + 1] : "list", *region = n > 2 ? argv[i + 2] : NULL;
+	struct verb_line line;
+	const char *verb = verb_parse_after_table(&usage, verbs, argc, argv, &line)->name, *region = line.operand[0];
 	bool adds = strcmp(verb, "add") == 0, removes = strcmp(verb, "remove") == 0;
+	int code;
 
-	if (region != NULL ? !adds && !removes : strcmp(verb, "list") != 0)
-		opt_fail(&usage, "after the table, give list, add REGION, remove REGION, or nothing");
-	if ((keep || lost) && (!removes || keep == lost))
-		opt_fail(&usage, "--keep and --lost apply only to remove, and exclude each other");
-	code = data_open(&d, argv[i]);
+	if (keep && lost)
+		opt_fail(&usage, "--keep and --lost exclude each other");
+	code = data_open(&d, line.table);
 	if (code == 0 && removes && !keep && strcmp(region, client_region(d.client)) == 0)
 		code = refuse_own_region(&d, region);
 	if (code == 0 && adds)

@@ -206,7 +206,7 @@ int data_desc_run(int argc, char **argv)
 	struct data d = DATA_INIT;
 	bool json = false, schema = false;
 	const struct opt opts[] = {
-		OPT_FLAG(0, "json", "print the whole description as JSON", &json),
+		OPT_FLAG('j', "json", "print the whole description as JSON", &json),
 		OPT_FLAG(0, "schema", "print the schema, as input for `ddb create TABLE -`", &schema),
 		DATA_OPTS(d),
 		OPT_END,
@@ -226,8 +226,7 @@ int data_desc_run(int argc, char **argv)
 	if (code == 0 && schema) {
 		data_schema_line(&d.schema, true, &d.out);
 	} else if (code == 0 && json) {
-		buf_bytes(&d.out, buf_view(&d.schema.text));
-		buf_str(&d.out, "\n");
+		data_put_json(&d, buf_view(&d.schema.text));
 	} else if (code == 0) {
 		show_table(&d);
 	}
@@ -317,8 +316,7 @@ static int describe_all(struct data *d, const struct data_tables_names *names, s
 			add_row(r, d);
 			continue;
 		}
-		buf_bytes(&d->out, buf_view(&d->schema.text));
-		buf_str(&d->out, "\n");
+		data_put_json(d, buf_view(&d->schema.text));
 		code = data_flush(d);
 		if (code != 0)
 			return code;
@@ -346,7 +344,7 @@ int data_tables_run(int argc, char **argv)
 	bool wide = false, json = false;
 	const struct opt opts[] = {
 		OPT_FLAG('l', "long", "with state, keys and size", &wide),
-		OPT_FLAG(0, "json", "print each table's description as a line of JSON", &json),
+		OPT_FLAG('j', "json", "print each table's description as a line of JSON", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};

@@ -10,6 +10,7 @@
 #include "data/core/data_settings.h"
 #include "data/table/commands.h"
 #include "grammar/command.h"
+#include "grammar/verb.h"
 #include "json/json_list.h"
 #include "json/json_member.h"
 
@@ -53,7 +54,7 @@ static int remove_tags(struct data *d, const char *arn, const struct opt_list *k
 	return data_call(d, "UntagResource");
 }
 
-static bool show_tags(struct data *d, struct bytes list)
+static bool show_tags(struct data *d, struct bytes list, bool json)
 {
 	struct json_list l = json_list_of(list);
 	struct bytes tag;
@@ -63,7 +64,9 @@ static bool show_tags(struct data *d, struct bytes list)
 		char *key = json_member_text(tag, "Key"), *value = json_member_text(tag, "Value");
 
 		ok = key != NULL && value != NULL;
-		if (ok)
+		if (ok && json)
+			data_put_json(d, tag);
+		else if (ok)
 			show_line(&d->out, key, "=", value);
 		free(key);
 		free(value);
@@ -71,13 +74,13 @@ static bool show_tags(struct data *d, struct bytes list)
 	return l.whole;
 }
 
-static int list_tags(struct data *d, const char *arn)
+static int list_tags(struct data *d, const char *arn, bool json)
 {
 	struct buf tags = { 0 };
 	int code;
 
 	code = data_settings_tags(d, arn, &tags);
-	if (code == 0 && !show_tags(d, buf_view(&tags))) {
+	if (code == 0 && !show_tags(d, buf_view(&tags), json)) {
 		log_err("ListTagsOfResource: malformed response from the server");
 		code = DDB_EXIT_UNAVAILABLE;
 	}
@@ -89,40 +92,76 @@ int data_tag_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
 	struct opt_list removed = { 0 };
+	bool json = false;
 	const struct opt opts[] = {
 		OPT_LIST('r', "remove", "KEY", "remove this tag", &removed),
+		OPT_FLAG('j', "json", "list each tag as a line of JSON, also after a change", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
 		.program = "ddb tag",
-		.operands = "TABLE [KEY=VALUE...]",
+		.operands = "TABLE [list | [add] KEY=VALUE... | remove KEY...]",
 		.opts = opts,
 		.operands_min = 1,
 		.operands_max = -1,
 	};
-	int i = command_parse(&usage, argc, argv);
-	int code = data_open(&d, argv[i]);
-	char *arn = code == 0 ? data_settings_arn(&d, &code) : NULL;
+	int i = command_parse(&usage, argc, argv), code;
+	const char *table = argv[i++], *verb = i < argc ? argv[i] : "";
+	bool lists = verb_means(verb, "list"), removes = verb_means(verb, "remove");
+	char *arn;
 
+	if (lists || removes || verb_means(verb, "add")) {
+		if (lists != (++i == argc))
+			opt_fail(&usage, "%s takes %s", verb,
+			         lists     ? "no operands"
+			         : removes ? "KEY..."
+			                   : "KEY=VALUE...");
+		for (; removes && i < argc; i++) {
+			if (removed.n == OPT_LIST_MAX)
+				opt_fail(&usage, "%s takes at most %d keys", verb, OPT_LIST_MAX);
+			removed.v[removed.n++] = argv[i];
+		}
+	}
+	code = data_open(&d, table);
+	arn = code == 0 ? data_settings_arn(&d, &code) : NULL;
 	if (code == 0 && removed.n > 0)
 		code = remove_tags(&d, arn, &removed);
-	if (code == 0 && argc - i > 1)
-		code = put_tags(&d, arn, argv + i + 1, (size_t)(argc - i - 1));
-	if (code == 0 && removed.n == 0 && argc - i == 1)
-		code = list_tags(&d, arn);
+	if (code == 0 && i < argc)
+		code = put_tags(&d, arn, argv + i, (size_t)(argc - i));
+	if (code == 0 && (json || lists || (removed.n == 0 && i == argc)))
+		code = list_tags(&d, arn, json);
 	free(arn);
 	return data_close(&d, code);
 }
 
 /* --- ddb ttl */
 
+#define TTL_TAKEN_FOR "the name of an attribute, and turns time to live ON; --off turns it off, and no operand shows it"
+
+/* *on: time to live is on. */
+static int show_ttl(struct data *d, bool json, bool *on)
+{
+	char *now = NULL;
+	int code = data_settings_ttl(d, &now);
+
+	if (code == 0 && json)
+		data_put_json(d, json_member_find(buf_view(&d->answer.body), BYTES_LIT("TimeToLiveDescription")));
+	else if (now != NULL)
+		show_line(&d->out, now, "", "");
+	*on = now != NULL;
+	free(now);
+	return code;
+}
+
 int data_ttl_run(int argc, char **argv)
 {
 	struct data d = DATA_INIT;
-	bool off = false;
+	bool off = false, yes = false, json = false;
 	const struct opt opts[] = {
 		OPT_FLAG(0, "off", "turn time to live off", &off),
+		OPT_FLAG('y', "yes", "ATTRIBUTE is meant, even if it is a word such as off", &yes),
+		OPT_FLAG('j', "json", "print the API's description, also after a change", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
@@ -135,22 +174,21 @@ int data_ttl_run(int argc, char **argv)
 		.operands_max = 2,
 	};
 	int i = command_parse(&usage, argc, argv), code;
+	const char *attribute = argc - i > 1 ? argv[i + 1] : NULL;
+	bool changes = off || attribute != NULL, on = true;
 	char *now = NULL;
 
-	if (off && argc - i > 1)
+	if (off && attribute != NULL)
 		opt_fail(&usage, "give ATTRIBUTE or --off, not both");
+	if (attribute != NULL && !yes && !verb_confirm_name(attribute, TTL_TAKEN_FOR))
+		return DDB_EXIT_NEGATIVE;
 	code = data_open(&d, argv[i]);
-	if (code == 0 && argc - i > 1) {
-		code = data_settings_set_ttl(&d, argv[i + 1], true);
-	} else if (code == 0) {
+	if (code == 0 && off)
 		code = data_settings_ttl(&d, &now);
-		if (code == 0 && off && now != NULL)
-			code = data_settings_set_ttl(&d, now, false);
-		else if (code == 0 && !off && now != NULL)
-			show_line(&d.out, now, "", "");
-		else if (code == 0 && !off)
-			code = DDB_EXIT_NEGATIVE;
-	}
+	if (code == 0 && (attribute != NULL || now != NULL))
+		code = data_settings_set_ttl(&d, off ? now : attribute, !off);
+	if (code == 0 && (json || !changes))
+		code = show_ttl(&d, json, &on);
 	free(now);
-	return data_close(&d, code);
+	return data_close(&d, code == 0 && !changes && !on ? DDB_EXIT_NEGATIVE : code);
 }

@@ -51,8 +51,7 @@ static int show_warm(struct data *d, const char *index, bool json)
 	if (code != 0)
 		return code;
 	if (json) {
-		buf_bytes(&d->out, warm);
-		buf_str(&d->out, "\n");
+		data_put_json(d, warm);
 		return 0;
 	}
 	report_begin(&r, false);
@@ -123,7 +122,7 @@ int data_warm_run(int argc, char **argv)
 		OPT_U64(0, "read", "N", "raise it to N read units a second", &read, 1, DATA_CREATE_UNITS_MAX),
 		OPT_U64(0, "write", "N", "raise it to N write units a second", &write, 1, DATA_CREATE_UNITS_MAX),
 		OPT_FLAG(0, "no-wait", "do not wait until the partitions are split", &no_wait),
-		OPT_FLAG(0, "json", "print the warm throughput as JSON", &json),
+		OPT_FLAG('j', "json", "print the warm throughput as JSON", &json),
 		DATA_OPTS(d),
 		OPT_END,
 	};
