@@ -158,3 +158,35 @@ all_are_up() {
 	assert_output --partial 'note: tls:10.77.0.2:7002 was removed from the cluster'
 	on c ddb status --json | jq -e '.cluster.redundancy | .replicas == 3 and .short == 0'
 }
+
+# bats test_tags=long
+@test "hosts: settings reach hosts without a supervisor or a router, and secrets do once they have access.key" {
+	local host id
+	hosts_start
+	describe_cluster
+	sed -i '/^router .*\.3:/d' "$TEMP"/[abc]/cluster
+	for host in a b c; do
+		run_on "$host" ddb-node --node "$host" --first-life
+	done
+	for host in a b; do
+		run_on "$host" ddb-memds
+		run_on "$host" ddb-autoadmin --lease 1s
+	done
+	for host in a b; do
+		run_on "$host" ddb-router --listen 127.0.0.1:8000
+	done
+	on c ddb region add eu-west-1 https://10.77.0.4:8443
+	assert_equal "$(cat "$TEMP"/[abc]/cluster | grep -c '^peer eu-west-1 ')" 3
+	on a ddb region remove eu-west-1
+	run -1 grep ^peer "$TEMP"/[abc]/cluster
+
+	run -3 --separate-stderr on a ddb key create --root --json
+	id=$(jq -r .access_key_id <<<"$output")
+	run -1 on b ddb status
+	assert_output --regexp 'host 10.77.0.[23] lacks a setting.*copy access.key'
+	on b ddb tables
+	cp -p "$TEMP/a/access.key" "$TEMP/b"
+	cp -p "$TEMP/a/access.key" "$TEMP/c"
+	wait_for on b ddb status
+	grep "$id" "$TEMP/b/credentials"
+}

@@ -4,12 +4,11 @@ load bash/helpers
 load bash/s3
 
 setup() {
-	local host n=0
+	local host n=1
 	temp_dir
 	cd "$TEMP" || return
 	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
 	at a init --addr "$NET.1" --zone a --port 0 >token
-	n=1
 	for host in b c; do
 		at "$host" join --token-file token --addr "$NET.$((++n))" --zone "$host" --port 0
 	done
@@ -18,7 +17,7 @@ setup() {
 
 teardown() {
 	local host
-	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/?/log/{ddb,router,archive}.log "$TEMP/status" || true
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/?/log/{ddb,router,archive}.log "$TEMP/said" || true
 	for host in a b c; do
 		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
 	done
@@ -31,7 +30,7 @@ at() { # HOST ARG...
 }
 
 fails_with() { # HOST PATTERN
-	! at "$1" status >status && grep -e "$2" status
+	! at "$1" status >said && grep -e "$2" said
 }
 
 # bats test_tags=long

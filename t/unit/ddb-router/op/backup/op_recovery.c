@@ -172,7 +172,7 @@ TEST(without_ddb_archive_recovery_cannot_be_enabled)
 	done(&req);
 	uv_run(&f.loop, UV_RUN_NOWAIT);
 	f.r.no_archive = true;
-	told(&f, "UpdateContinuousBackups", ON, 400, "ContinuousBackupsUnavailableException", "add the line", NULL);
+	told(&f, "UpdateContinuousBackups", ON, 400, "ContinuousBackupsUnavailableException", "ddb config set archive", NULL);
 	/* It can be disabled, and described without the times. */
 	told(&f, "UpdateContinuousBackups", OFF, 200, IS("\"DISABLED\""), NULL);
 	cluster.archive.up = true;
