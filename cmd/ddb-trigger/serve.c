@@ -125,10 +125,10 @@ int serve(struct daemon *d, const struct trigger_opts *o, const struct endpoint 
 	int code = 0;
 
 	while (code == 0 && s.workers_n < o->workers)
-		code = worker_open(&s.workers[s.workers_n++], &s.t, o);
+		code = worker_open(&s.workers[s.workers_n++], &s.t, o, s.workers[0].source.client);
 	/* The start may wait for long, and a signal may end it at any point.  So the handlers come after it. */
 	if (code == 0)
-		code = trigger_open(&s.t, o);
+		code = trigger_open(&s.t, o, s.workers[0].source.client);
 	if (code == 0)
 		code = daemon_open_alone(d, "ddb-trigger");
 	if (code == 0 && metrics != NULL)

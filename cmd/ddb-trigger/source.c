@@ -9,10 +9,10 @@
 #include "json/json_list.h"
 #include "json/json_member.h"
 
-int source_open(struct source *s, const struct client_opts *o)
+int source_open(struct source *s, const struct client *first, const struct client_opts *o)
 {
 	*s = (struct source){ 0 };
-	return client_open(o, &s->client);
+	return client_open_beside(first, o, &s->client);
 }
 
 void source_close(struct source *s)

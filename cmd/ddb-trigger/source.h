@@ -20,7 +20,8 @@ struct source {
 	char why[CLIENT_URL_MAX + CLIENT_MESSAGE_MAX];
 };
 
-int source_open(struct source *s, const struct client_opts *o); /* 0, or an exit code.  Close it in either case */
+/* As client_open_beside.  Close it in either case. */
+int source_open(struct source *s, const struct client *first, const struct client_opts *o);
 void source_close(struct source *s);
 
 /* *arn: the table's stream that follows `after`, or its newest if that is NULL; to be freed.  NULL: there is none. */

@@ -162,7 +162,7 @@ static bool is_stream_unknown(struct trigger *t)
 	struct source s;
 	bool unknown = false;
 
-	if (source_open(&s, &t->o->where) == 0) {
+	if (source_open(&s, t->source.client, &t->o->where) == 0) {
 		client_once(s.client);
 		unknown = !source_list(&s, t->shards.arn, &l) && s.code == DDB_EXIT_NEGATIVE;
 	}
@@ -228,7 +228,7 @@ static int load(struct trigger *t)
 	return code;
 }
 
-int trigger_open(struct trigger *t, const struct trigger_opts *o)
+int trigger_open(struct trigger *t, const struct trigger_opts *o, const struct client *first)
 {
 	int code;
 
@@ -238,7 +238,7 @@ int trigger_open(struct trigger *t, const struct trigger_opts *o)
 	pthread_mutex_init(&t->output, NULL);
 	condvar_init(&t->work);
 	condvar_init(&t->news);
-	code = source_open(&t->source, &o->where);
+	code = source_open(&t->source, first, &o->where);
 	if (code == 0)
 		code = place_checkpoint(t);
 	if (code == 0)
@@ -304,7 +304,7 @@ void trigger_stop(struct trigger *t, int code)
 	pthread_mutex_unlock(&t->mutex);
 }
 
-/* A key is read only at the start, so only a restart helps if it stays refused. */
+/* The client has renewed a refused key if it can, so only a restart helps if the key stays refused. */
 void trigger_endure(struct trigger *t, uint64_t *since_ms, int code, const char *what, const char *why)
 {
 	uint64_t now_ms = clock_ms();

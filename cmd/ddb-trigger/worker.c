@@ -14,14 +14,14 @@
 
 #define IDLE_MS_MAX 60000
 
-int worker_open(struct worker *w, struct trigger *t, const struct trigger_opts *o)
+int worker_open(struct worker *w, struct trigger *t, const struct trigger_opts *o, const struct client *first)
 {
 	int code;
 
 	*w = (struct worker){ .t = t };
 	code = function_open(&w->function, &o->function);
 	if (code == 0)
-		code = source_open(&w->source, &o->where);
+		code = source_open(&w->source, first, &o->where);
 	if (code == 0)
 		client_once(w->source.client); /* a shard that waits for its retry needs no worker */
 	return code;

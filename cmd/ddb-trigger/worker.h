@@ -12,7 +12,7 @@ struct worker {
 };
 
 /* 0, or an exit code after logging why; close it in either case.  t need not be open yet. */
-int worker_open(struct worker *w, struct trigger *t, const struct trigger_opts *o);
+int worker_open(struct worker *w, struct trigger *t, const struct trigger_opts *o, const struct client *first);
 void worker_close(struct worker *w);
 void *worker_run(void *worker); /* until the trigger stops */
 

@@ -111,8 +111,10 @@ static void set_globals(void)
 	}
 	if (region != NULL && endpoint != NULL)
 		unsetenv("AWS_ENDPOINT_URL"); /* with it, the endpoint would pass for one that `ddb env` has set */
-	if (profile != NULL)
+	if (profile != NULL) {
 		setenv("AWS_PROFILE", profile, 1);
+		unsetenv("DDB_AWS_ROLE"); /* it would win over the profile */
+	}
 }
 
 /* An external program may know only DDB_HOME, and must not work on the first region when another one is named. */

@@ -40,8 +40,13 @@ struct client {
 
 int client_open(const struct client_opts *o, struct client **out)
 {
+	return client_open_beside(NULL, o, out);
+}
+
+int client_open_beside(const struct client *first, const struct client_opts *o, struct client **out)
+{
 	struct client *c = mem_new(sizeof *c);
-	int code = client_find(o, &c->place);
+	int code = client_find(o, first != NULL ? first->place.provider : NULL, &c->place);
 
 	if (code != 0)
 		goto bad;
@@ -183,6 +188,30 @@ static void fill_answer(struct client *c, enum client_http_end end, bool tls, st
 	a->unknown = a->status >= 500 && strcmp(a->type, "ServiceUnavailable") != 0;
 }
 
+/* --- keys that expire */
+
+static bool blames_key(const struct client_answer *a)
+{
+	return strcmp(a->type, "ExpiredTokenException") == 0 || strcmp(a->type, "UnrecognizedClientException") == 0 ||
+	       strcmp(a->type, "InvalidSignatureException") == 0;
+}
+
+/* refusal: an answer that blames the key, or NULL.  It gets the reason if there is no new key.  True: there is one. */
+static bool renew_key(struct client *c, struct client_answer *refusal)
+{
+	char why[CRED_ERROR_MAX];
+	bool changed = false;
+
+	if (c->place.provider != NULL &&
+	    provider_update(c->place.provider, &c->place.cred, refusal != NULL, &changed, why) != PROVIDER_OK &&
+	    refusal != NULL && !changed) {
+		size_t n = strlen(refusal->message);
+
+		snprintf(refusal->message + n, sizeof refusal->message - n, "; there is no new key: %s", why);
+	}
+	return changed;
+}
+
 /* --- retries */
 
 bool client_throttled(const struct client_answer *a)
@@ -253,9 +282,13 @@ static bool is_read(const char *target)
 
 int client_call(struct client *c, const char *op, struct bytes body, struct client_answer *a)
 {
-	uint64_t start = clock_ms(), end = start + c->timeout_ms;
 	char target[TARGET_MAX];
+	bool renewed = false;
+	uint64_t start, end;
 
+	renew_key(c, NULL);
+	start = clock_ms();
+	end = start + c->timeout_ms;
 	snprintf(target, sizeof target, "%s%s", strchr(op, '.') != NULL ? "" : "DynamoDB_20120810.", op);
 	a->repeated = false;
 	for (a->attempts = 1;; a->attempts++) {
@@ -266,6 +299,12 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 
 		fill_answer(c, how, tls, a);
 		a->unknown = (a->unknown && !is_read(op)) || (a->repeated && a->status != 200);
+		/* The server has carried out nothing, so this is safe after client_once, too. */
+		if (!renewed && blames_key(a) && renew_key(c, a)) {
+			renewed = true;
+			end += clock_ms() - began;
+			continue;
+		}
 		if (a->status == 200 || !may_retry(c, a))
 			break;
 		now = clock_ms();

@@ -16,7 +16,8 @@
  * AWS_ENDPOINT_URL; the router of DDB_HOME; the router of ~/.ddb, if there is a cluster; AWS's own endpoint of the
  * region.  The access key is that of --profile.  Without --profile, if --home is given or the router was found through
  * its home, it is the first key of HOME/credentials.  Otherwise it is the one that AWS's tools would use (cred_client),
- * or else, if there is none, that of DDB_HOME or ~/.ddb.
+ * or else, if neither a profile nor a role is named, that of DDB_HOME or ~/.ddb, or else one that provider.h finds.
+ * Only the last kind is renewed: before a call when that is due, and once in a call whose key is refused.
  * The region is --region; else the cluster's, if router or key were found through its home; else AWS_REGION,
  * AWS_DEFAULT_REGION or us-east-1.  If --region names a region that has a home beside that one (home_region.h), its
  * router takes the place of the home's, also of one that `ddb env` has put into the environment.
@@ -62,12 +63,14 @@ struct client;
 
 /* 0, or an exit code after logging why. */
 int client_open(const struct client_opts *o, struct client **out);
+/* The same with the options of `first`, which may be NULL.  The two share a provider, so it is asked once for both. */
+int client_open_beside(const struct client *first, const struct client_opts *o, struct client **out);
 void client_close(struct client *c); /* NULL is harmless */
 
 const char *client_endpoint(const struct client *c); /* "http://127.0.0.1:8000" */
 const char *client_region(const struct client *c);
-const char *client_home(const struct client *c); /* in which the router was found, or NULL */
-const struct cred_key *client_key(const struct client *c);
+const char *client_home(const struct client *c);           /* in which the router was found, or NULL */
+const struct cred_key *client_key(const struct client *c); /* valid until the next call */
 
 void client_once(struct client *c);                     /* disable retries */
 void client_set_timeout(struct client *c, uint64_t ms); /* of the next calls */

@@ -219,35 +219,72 @@ static bool keeps_own_key(const struct client_opts *o)
 	return keeps;
 }
 
-static int find_key(const struct client_opts *o, struct client_place *p)
+/* The role that the user has opted into, or NULL; to be freed. */
+static char *wanted_role(const struct client_opts *o)
 {
-	char error[CRED_ERROR_MAX], unused[CRED_ERROR_MAX], *home = NULL;
-	int code = 0;
+	return o->profile != NULL ? profile_get(o->profile, "ddb_aws_role")
+	                          : profile_env_or("DDB_AWS_ROLE", NULL, "ddb_aws_role");
+}
 
-	if (o->profile == NULL && (p->home != NULL || o->home != NULL) && !keeps_own_key(o)) {
+static int use_provider(const struct client_opts *o, struct provider *shared, const char *role, struct client_place *p)
+{
+	char error[CRED_ERROR_MAX];
+	enum provider_result result;
+	bool changed;
+
+	if (p->region == NULL)
+		p->region = cred_client_region(o->profile);
+	if (!check_region(p)) /* it goes into the host name of STS */
+		return DDB_EXIT_USAGE;
+	if (shared != NULL)
+		p->provider = provider_share(shared);
+	else
+		p->provider = provider_new(&(struct provider_opts){
+			.profile = o->profile,
+			.role = role,
+			.region = p->region,
+			.cacert = o->cacert != NULL ? o->cacert : env("AWS_CA_BUNDLE"),
+			.router = p->url,
+			.opt_in = "the profile has ddb_aws_role = web-identity, or DDB_AWS_ROLE is web-identity",
+		});
+	result = provider_update(p->provider, &p->cred, false, &changed, error);
+	if (p->cred != NULL)
+		return 0;
+	log_err("%s", error);
+	return result == PROVIDER_UNAVAILABLE ? DDB_EXIT_UNAVAILABLE : DDB_EXIT_REFUSED;
+}
+
+static int find_key(const struct client_opts *o, struct provider *provider, struct client_place *p)
+{
+	char error[CRED_ERROR_MAX], unused[CRED_ERROR_MAX], *home = NULL, *role = NULL;
+	bool of_home = o->profile == NULL && (p->home != NULL || o->home != NULL) && !keeps_own_key(o);
+	int code = DDB_EXIT_REFUSED;
+
+	if (of_home) {
 		home = p->home != NULL ? mem_str(p->home) : home_find(o->home);
 		if (home != NULL)
 			p->cred = home_cred(home, error);
-	} else {
-		p->cred = cred_client(o->profile, error);
-		home = p->cred == NULL && o->profile == NULL && env("AWS_PROFILE") == NULL ? home_find(NULL) : NULL;
+	} else if ((p->cred = cred_client(o->profile, error)) == NULL) {
+		role = wanted_role(o);
+		home = role == NULL && o->profile == NULL && env("AWS_PROFILE") == NULL ? home_find(NULL) : NULL;
 		/* A signature does not reveal the key, so it may be used for another server. */
 		if (home != NULL && home_exists(home))
 			p->cred = home_cred(home, unused);
 	}
-	/* The key of a home is valid for the region of its cluster only. */
-	if (p->cred != NULL && home != NULL)
-		code = use_home_region(p, home);
-	free(home);
-	if (p->cred != NULL)
-		return code;
-	log_err("%s", error);
-	if (p->https && o->endpoint == NULL && o->home == NULL && o->profile == NULL)
+	if (p->cred != NULL) /* the key of a home is valid for the region of its cluster only */
+		code = home != NULL ? use_home_region(p, home) : 0;
+	else if (of_home || cred_is_in_env(o->profile))
+		log_err("%s", error);
+	else
+		code = use_provider(o, provider, role, p);
+	if (code == DDB_EXIT_REFUSED && p->https && o->endpoint == NULL && o->home == NULL && o->profile == NULL)
 		log_err("there is no cluster in ~/.ddb either; `ddb up` makes one");
-	return DDB_EXIT_REFUSED;
+	free(home);
+	free(role);
+	return code;
 }
 
-int client_find(const struct client_opts *o, struct client_place *p)
+int client_find(const struct client_opts *o, struct provider *provider, struct client_place *p)
 {
 	int code;
 
@@ -256,7 +293,7 @@ int client_find(const struct client_opts *o, struct client_place *p)
 		p->region = mem_str(o->region);
 	code = find_endpoint(o, p);
 	if (code == 0)
-		code = find_key(o, p);
+		code = find_key(o, provider, p);
 	if (p->region == NULL)
 		p->region = cred_client_region(o->profile);
 	return code == 0 && !check_region(p) ? DDB_EXIT_USAGE : code;
@@ -272,5 +309,6 @@ void client_find_fini(struct client_place *p)
 	free(p->home);
 	free(p->region);
 	cred_free(p->cred);
+	provider_free(p->provider);
 	*p = (struct client_place){ 0 };
 }

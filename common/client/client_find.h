@@ -5,6 +5,7 @@
 #define COMMON_CLIENT_CLIENT_FIND_H
 
 #include "client/client.h"
+#include "provider/provider.h"
 
 struct client_place {
 	char *url;         /* scheme://host[:port], and the path if there is one */
@@ -15,10 +16,14 @@ struct client_place {
 	char *home; /* if the router was found through its home, else NULL */
 	char *region;
 	struct cred *cred;
+	struct provider *provider; /* renews cred; NULL: the key is fixed */
 };
 
-/* 0, or an exit code after logging why.  Call client_find_fini in either case. */
-int client_find(const struct client_opts *o, struct client_place *p);
+/*
+ * 0, or an exit code after logging why.  Call client_find_fini in either case.  provider: that of a place with the same
+ * options, to be shared; or NULL.
+ */
+int client_find(const struct client_opts *o, struct provider *provider, struct client_place *p);
 void client_find_fini(struct client_place *p);
 
 /* Parse an http or https URL that has no user and no query.  False: url is no such URL. */

@@ -1,7 +1,10 @@
 #include "provider/provider.h"
 
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "aws/profile.h"
 #include "base/clock.h"
@@ -21,6 +24,8 @@ struct provider {
 	uint64_t due_ms;   /* when to search again; monotonic, because the wall clock may step */
 	enum provider_result trouble;
 	char why[CRED_ERROR_MAX];
+	pthread_mutex_t mutex; /* of provider_update */
+	atomic_uint sharers;
 };
 
 static char *copy_or_null(const char *s)
@@ -40,13 +45,21 @@ struct provider *provider_new(const struct provider_opts *o)
 		                .credentials = copy_or_null(o->credentials),
 		                .opt_in = o->opt_in,
 		                .router = copy_or_null(o->router) };
+	pthread_mutex_init(&k->mutex, NULL);
+	return k;
+}
+
+struct provider *provider_share(struct provider *k)
+{
+	atomic_fetch_add(&k->sharers, 1);
 	return k;
 }
 
 void provider_free(struct provider *k)
 {
-	if (k == NULL)
+	if (k == NULL || atomic_fetch_sub(&k->sharers, 1) > 0)
 		return;
+	pthread_mutex_destroy(&k->mutex);
 	cred_free(k->cred);
 	free(k->profile);
 	free(k->role);
@@ -153,4 +166,30 @@ enum provider_result provider_error(const struct provider *k, const char **why)
 {
 	*why = k->why;
 	return k->trouble;
+}
+
+enum provider_result provider_update(struct provider *k, struct cred **own, bool refused, bool *changed, char *why)
+{
+	uint64_t wall_us = clock_wall_us();
+	enum provider_result result;
+	const struct cred_key *key;
+
+	pthread_mutex_lock(&k->mutex);
+	/* If the keys differ, another thread has met the refusal first. */
+	if (refused && is_same(cred_first(*own), cred_first(k->cred))) {
+		provider_renew(k, wall_us);
+		key = cred_first(k->cred);
+	} else {
+		key = provider_get(k, wall_us);
+	}
+	*changed = key != NULL && (*own == NULL || !is_same(cred_first(*own), key));
+	if (*changed) {
+		cred_free(*own);
+		*own = cred_of(*key);
+	}
+	result = k->trouble;
+	if (result != PROVIDER_OK)
+		strcpy(why, k->why);
+	pthread_mutex_unlock(&k->mutex);
+	return result;
 }

@@ -292,8 +292,8 @@ static enum provider_result instance(struct fetch *a)
 
 	if (disabled != NULL && strcasecmp(disabled, "true") == 0)
 		return fail(a, PROVIDER_REFUSED,
-		            "AWS_EC2_METADATA_DISABLED is true, as `ddb env` sets it; unset it for ddb-archive and "
-		            "`ddb up`");
+		            "AWS_EC2_METADATA_DISABLED is true, as `ddb env` sets it; unset it where this program or "
+		            "`ddb up` is started");
 	given = profile_env_or("AWS_EC2_METADATA_SERVICE_ENDPOINT", a->o->profile, "ec2_metadata_service_endpoint");
 	service = bytes_str(given != NULL ? given : METADATA_SERVICE);
 	service.n -= service.n > 0 && service.p[service.n - 1] == '/';

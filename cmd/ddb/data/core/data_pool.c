@@ -68,13 +68,13 @@ static bool write_all(int fd, const void *from, size_t n)
 }
 
 /* The main loop of a worker; runs until its socket closes. */
-static void worker_main(int fd, const struct client_opts *o)
+static void worker_main(int fd, const struct client *first, const struct client_opts *o)
 {
 	struct client_answer a = { 0 };
 	struct client *c;
 	struct question q;
 	struct buf body;
-	int code = client_open(o, &c);
+	int code = client_open_beside(first, o, &c);
 
 	if (code != 0)
 		_exit(code);
@@ -113,7 +113,7 @@ static int start_worker(struct data_pool *p, unsigned i, const struct client_opt
 		for (unsigned k = 0; k < i; k++)
 			close(p->workers[k].fd);
 		close(fds[0]);
-		worker_main(fds[1], o);
+		worker_main(fds[1], p->client, o);
 	}
 	close(fds[1]);
 	w->fd = fds[0];

@@ -52,6 +52,29 @@ TEST(files_are_read_again_after_a_refusal)
 	aws_end(&a);
 }
 
+TEST(sharers_get_a_renewed_key_without_asking_again)
+{
+	struct provider *k = provider_new(&(struct provider_opts){ .region = "here" });
+	struct cred *mine = NULL, *yours = NULL;
+	char why[CRED_ERROR_MAX];
+	struct aws a;
+	bool changed;
+
+	aws_begin(&a);
+	aws_config(&a, FILED("ONE"));
+	CHECK(provider_update(k, &mine, false, &changed, why) == PROVIDER_OK && changed);
+	CHECK(provider_update(provider_share(k), &yours, false, &changed, why) == PROVIDER_OK && changed);
+	aws_config(&a, FILED("TWO"));
+	CHECK(provider_update(k, &mine, true, &changed, why) == PROVIDER_OK && changed);
+	provider_free(k);
+	aws_config(&a, FILED("THREE"));
+	CHECK(provider_update(k, &yours, true, &changed, why) == PROVIDER_OK && bytes_is(cred_first(yours)->id, "TWO"));
+	provider_free(k);
+	cred_free(mine);
+	cred_free(yours);
+	aws_end(&a);
+}
+
 TEST(a_process_that_hangs_or_babbles_is_ended)
 {
 	char error[CRED_ERROR_MAX];
@@ -87,5 +110,6 @@ TEST(a_containers_token_goes_only_to_its_agent_or_over_tls)
 	CHECK(!provider_role_is_agent("http://127.0.0.1@agent.test/") && !provider_role_is_agent("ftp://127.0.0.1/") && !provider_role_is_agent(""));
 }
 
-CHECK_MAIN(X(a_key_is_renewed_when_its_time_is_nearly_over) X(files_are_read_again_after_a_refusal) X(a_process_that_hangs_or_babbles_is_ended)
+CHECK_MAIN(X(a_key_is_renewed_when_its_time_is_nearly_over) X(files_are_read_again_after_a_refusal)
+           X(sharers_get_a_renewed_key_without_asking_again) X(a_process_that_hangs_or_babbles_is_ended)
            X(wrong_answers_are_refused_without_showing_them) X(a_containers_token_goes_only_to_its_agent_or_over_tls))

@@ -1,0 +1,104 @@
+#!/usr/bin/env bats
+# Keys of a credential_process and of roles, for ddb and ddb-trigger (t/fakes/endpoint, t/fakes/roles).
+# The environment of every test points all three kinds of roles at the fake, so none of them can reach its default address.
+load bash/helpers
+
+EXPIRED='400 {"__type":"x#ExpiredTokenException","message":"expired"}'
+
+setup() {
+	local roles
+	endpoint_start
+	unset AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY DDB_AWS_ROLE
+	cd "$HOME" || return
+	mkdir .aws roles
+	"$DDB_ROOT/t/fakes/roles" roles 3>&- &
+	ROLES_PID=$!
+	wait_for test -s roles/port
+	roles=http://127.0.0.1:$(<roles/port)
+	echo proof+1 >token
+	export AWS_ENDPOINT_URL_STS=$roles AWS_ROLE_ARN=arn:aws:iam::1:role/app AWS_WEB_IDENTITY_TOKEN_FILE=$HOME/token
+	export AWS_CONTAINER_CREDENTIALS_FULL_URI=$roles/container AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=$HOME/token
+	export AWS_EC2_METADATA_SERVICE_ENDPOINT=$roles/
+	answers '200 {}'
+	cat >process <<-'END'
+		echo >>runs
+		printf '{"Version":1,"AccessKeyId":"PROCESS%d","SecretAccessKey":"s","SessionToken":"t"}' "$(wc -l <runs)"
+	END
+}
+
+teardown() {
+	kill "$ROLES_PID"
+	cd / && endpoint_stop
+}
+
+keys() { # of all requests since the last call
+	grep -oP '(?<=Credential=)[^/]*' seen | xargs
+	: >seen
+}
+
+@test "keys: a process and the file config count only where nothing else has a key" {
+	printf '[default]\naws_access_key_id = CONFIG\naws_secret_access_key = s\n' >.aws/config
+	ddb call ListTables
+	echo 'credential_process = sh process' >>.aws/config
+	ddb call ListTables
+	mkdir -m 700 .ddb
+	printf 'format 1\ncluster %032d\n' 1 >.ddb/cluster
+	(umask 077 && printf '[default]\naws_access_key_id = HOME\naws_secret_access_key = s\n' >.ddb/credentials)
+	ddb call ListTables
+	AWS_PROFILE=default ddb call ListTables
+	printf '[default]\naws_access_key_id = FILE\naws_secret_access_key = s\n' >.aws/credentials
+	ddb --profile default call ListTables
+	AWS_ACCESS_KEY_ID=ENVIRONMENT AWS_SECRET_ACCESS_KEY=s DDB_AWS_ROLE=container ddb call ListTables
+	assert_equal "$(keys)" 'CONFIG PROCESS1 HOME PROCESS2 FILE ENVIRONMENT'
+}
+
+@test "keys: a refused key is renewed once for a request, and a failure names its cause" {
+	printf '[default]\ncredential_process = sh process\n' >.aws/config
+	answers "$EXPIRED" '200 {}'
+	run -0 ddb call ListTables
+	assert_equal "$(keys)" 'PROCESS1 PROCESS2'
+	answers "$EXPIRED"
+	run -5 ddb call ListTables
+	assert_equal "$(keys)" 'PROCESS3 PROCESS4'
+	answers '400 {"__type":"x#AccessDeniedException"}'
+	run -5 ddb call ListTables
+	assert_equal "$(keys)" 'PROCESS5'
+	printf '[default]\ncredential_process = test -e process && sh process && rm process\n' >.aws/config
+	answers "$EXPIRED"
+	run -5 ddb call ListTables
+	assert_output --partial 'expired; there is no new key: credential_process of the profile default: the command ended with code 1'
+	run -5 ddb call ListTables
+	assert_output --partial ': credential_process of the profile default: the command ended with code 1'
+	assert_equal "$(keys)" 'PROCESS6'
+}
+
+@test "keys: a role is used only on request" {
+	local role
+	run -5 ddb call ListTables
+	assert_output --partial 'only if the profile has ddb_aws_role = web-identity'
+	AWS_WEB_IDENTITY_TOKEN_FILE='' run -5 ddb call ListTables
+	DDB_AWS_ROLE=container run -5 ddb --profile other call ListTables
+	DDB_AWS_ROLE=other run -5 ddb call ListTables
+	assert_output --partial 'the role must be web-identity, container or instance'
+	assert_file_not_exists roles/seen
+	for role in web-identity container instance; do
+		DDB_AWS_ROLE=$role ddb call ListTables
+		printf '[profile app]\nddb_aws_role = %s\n' $role >.aws/config
+		ddb --profile app call ListTables
+	done
+	assert_equal "$(keys)" 'ROLE1 ROLE2 ROLE3 ROLE4 ROLE5 ROLE6'
+	touch roles/busy
+	DDB_AWS_ROLE=container run -4 ddb call ListTables
+	assert_output --partial 503
+}
+
+@test "keys: the threads of ddb-trigger share a key, and its renewal" {
+	local stream='"Streams":[{"StreamArn":"arn:table/tab/stream/1"}],"StreamDescription":{"StreamStatus":"ENABLED","Shards":[{"ShardId":"a"}]}'
+	local all="200 {$stream,\"ShardIterator\":\"i\",\"Records\":[],\"NextShardIterator\":\"i\"}"
+	printf '[profile app]\ncredential_process = sh process\n' >.aws/config
+	answers "$all" "$all" "$all" "$EXPIRED" "$all"
+	run -0 ddb-trigger tab --profile app --checkpoint checkpoint --starting-position TRIM_HORIZON --once -- cat
+	refute_output --partial expired
+	assert_equal "$(wc -l <runs)" 2
+	assert_regex "$(keys)" '^PROCESS1 .* PROCESS2$'
+}
