@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/children.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "config/config_copy.h"
@@ -158,11 +159,25 @@ static void find_supervisor(struct status *s)
 	               s->home);
 }
 
+/* A supervisor tells its level before it starts a daemon.  So one that has no daemon yet is not old. */
+static unsigned level_here(const struct status *s)
+{
+	unsigned level = s->up > 0 ? supervisor_level(s->home) : 0;
+	struct children all;
+
+	if (level != SUPERVISOR_LEVEL_UNTOLD || s->supervisor == 0 || !children_are_visible(s->supervisor))
+		return level;
+	children_list(s->supervisor, &all);
+	level = all.n > 0 ? level : 0;
+	children_fini(&all);
+	return level;
+}
+
 /* The level of the supervisor on the host of p, if that is another host; with p NULL, on this one.  0: not known. */
 static unsigned level_on(const struct status *s, const struct status_process *p)
 {
 	if (p == NULL)
-		return s->up > 0 ? supervisor_level(s->home) : 0; /* it tells its level before it starts a process */
+		return level_here(s);
 	if (p->supervisor_level < 1 || p->host == NULL || here_has_addr(s->home, p->host))
 		return 0;
 	return (unsigned)p->supervisor_level;
