@@ -51,6 +51,12 @@ is_listed() { # HOST NODE-ADDRESS
 	grep -qaF "tls:$2" "$TEMP/$1/hosts"
 }
 
+# A router gets the list of nodes with the route of a table.
+router_reaches() { # HOST NODE-ADDRESS
+	at "$1" get later x || true
+	ss -Htnp state established dst "$2" | grep -q "pid=$(pgrep -P "$(<"$TEMP/$1/ddb.pid")" ddb-router),"
+}
+
 serves() { # HOST
 	wait_for at "$1" put music "{\"id\":\"$1\"}"
 	wait_for at "$1" get music before --consistent
@@ -113,6 +119,8 @@ state() { # HOST
 	wait_for knows c b "$NEW.2:7001"
 	up b
 	wait_for at a status
+	at a create later --key id
+	wait_for router_reaches a "$NEW.2:7001"
 	at c down
 	at d down
 	run -0 at d address "$NEW.4:7200"
@@ -123,7 +131,7 @@ state() { # HOST
 	wait_for at c status
 	wait_for sh -c "ddb events --home '$TEMP/c' | grep -F 'host b has moved from tls:$OLD.2:7001 to tls:$NEW.2:7001'"
 
-	# The router of c has not restarted, and needs b and a new autoadmin now.
+	# Another autoadmin takes over.
 	at a down
 	serves c
 	serves b
@@ -151,4 +159,28 @@ state() { # HOST
 	at d join "$(at b token)" --addr "$NEW.4" --zone d --port 0 --archive-wait 0
 	knows d a "$OLD.2:7001"
 	serves d
+}
+
+# bats test_tags=long
+@test "address: a host that stays up is told of another's move, and a mistake is corrected" {
+	hosts b
+	at b down
+	run -0 at a address "b=$NEW.9"
+	knows a b "$NEW.9:7001"
+	at a address "b=$NEW.2"
+	at b address "b=$NEW.2"
+	up b
+	wait_for is_listed a "$NEW.2:7001"
+	wait_for test ! -e "$TEMP/a/addresses"
+	at a create later --key id
+	wait_for router_reaches a "$NEW.2:7001"
+	wait_for at a status
+
+	# The only replica moves, so b cannot learn it from the cluster.
+	at a down
+	at a address "a=$NEW.1"
+	at b address "a=$NEW.1"
+	up a
+	serves b
+	wait_for at b status
 }
