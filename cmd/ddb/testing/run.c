@@ -15,7 +15,7 @@
 #include "base/mem.h"
 #include "base/opt.h"
 #include "grammar/command.h"
-#include "up/commands.h"
+#include "testing/commands.h"
 #include "up/env.h"
 #include "up/up.h"
 
