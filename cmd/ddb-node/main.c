@@ -12,6 +12,7 @@
 #include "join.h"
 #include "notices.h"
 #include "os/resources.h"
+#include "rescue/rescue.h"
 #include "show.h"
 
 #define SEGMENT_BYTES_MIN (8u << 20)
@@ -22,7 +23,7 @@
 
 static struct daemon d = DAEMON_INIT;
 static const char *name, *rows, *check, *kernel;
-static bool first_life;
+static bool first_life, rescue;
 static struct node_options node;
 static uint64_t check_rate;
 
@@ -35,6 +36,7 @@ static const struct opt opts[] = {
 	OPT_STR(0, "check", "PATH", "verify the checksums of a store or of one run, and exit", &check),
 	OPT_SIZE(0, "check-rate", "BYTES", "with --check: read at most this much a second", &check_rate, 4096,
 	         1ull << 40),
+	OPT_FLAG(0, "rescue", NULL, &rescue),
 	OPT_END,
 };
 static const struct opt_usage usage = {
@@ -144,6 +146,8 @@ int main(int argc, char **argv)
 		return show_rows(rows);
 	if (check != NULL)
 		return check_files(check, check_rate);
+	if (rescue && d.home_wanted != NULL)
+		return rescue_run(d.home_wanted);
 	if (name == NULL)
 		opt_fail(&usage, "--node is missing");
 	node.service.vector_kernel = vector_kernel_find(kernel);

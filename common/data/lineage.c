@@ -56,3 +56,11 @@ void lineage_put(struct item_build *b, struct bytes definition, const struct lin
 	put_one(b, more);
 	item_build_close(b);
 }
+
+void lineage_put_all(struct item_build *b, const struct lineage *all, size_t n)
+{
+	attr_put_open(b, NAME, ITEM_L);
+	for (size_t i = 0; i < n; i++)
+		put_one(b, &all[i]);
+	item_build_close(b);
+}

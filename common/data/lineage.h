@@ -28,5 +28,6 @@ bool lineage_of(struct bytes definition, uint64_t group, struct lineage *out); /
 
 /* Add the attribute Splits to an item under construction: the splits of definition, and one more. */
 void lineage_put(struct item_build *b, struct bytes definition, const struct lineage *more);
+void lineage_put_all(struct item_build *b, const struct lineage *all, size_t n); /* the same, with these splits */
 
 #endif

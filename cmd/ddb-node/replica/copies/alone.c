@@ -1,0 +1,138 @@
+#include "replica/copies/alone.h"
+
+#include "base/log.h"
+#include "replica/replica_impl.h"
+
+struct tail { /* the last entry that was written */
+	uint64_t slot, time;
+	uint64_t origin; /* 0: unknown */
+};
+
+bool alone_has_rows(const struct group *g)
+{
+	return !g->rowless && glog_top(&g->log) > 0 && glog_top(&g->log) >= g->config.slot;
+}
+
+bool alone_has_quorum(const struct group *g, struct alone_nodes nodes)
+{
+	uint32_t members = 0;
+
+	for (size_t i = 0; i < nodes.n; i++)
+		members += px_is_member(&g->config, nodes.v[i]->self);
+	return members > g->config.n / 2;
+}
+
+static void append(const struct alone_log *out, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot,
+                   struct bytes body)
+{
+	out->drain(out->arg);
+	wal_append(out->wal, kind, group, ballot, slot, body);
+}
+
+/* A no-op and the configuration, in a new ballot, and then the description that says that they are chosen. */
+static void write_end(const struct alone_log *out, uint64_t group, struct msg_group_desc d, struct tail t)
+{
+	const struct entry_member self = { out->self, PX_STORAGE };
+	uint64_t ballot = PX_BALLOT(PX_BALLOT_ROUND(d.promised) + 1, out->self);
+	struct buf entry = { 0 }, desc = { 0 };
+
+	entry_put_noop(&entry, t.time + 1);
+	entry_stamp(&entry, ballot, t.origin);
+	append(out, WAL_SEGMENT_ENTRY, group, ballot, t.slot + 1, buf_view(&entry));
+	buf_clear(&entry);
+	entry_put_config(&entry, t.time + 2, &self, 1);
+	entry_stamp(&entry, ballot, ballot);
+	append(out, WAL_SEGMENT_ENTRY, group, ballot, t.slot + 2, buf_view(&entry));
+	d.promised = ballot;
+	d.committed = d.config_slot = t.slot + 2;
+	d.config = buf_view(&entry);
+	msg_put_group_desc(&desc, &d, 1);
+	append(out, WAL_SEGMENT_STATE, group, ballot, d.committed, buf_view(&desc));
+	buf_fini(&entry);
+	buf_fini(&desc);
+}
+
+void alone_write_empty(const struct alone_log *out, uint64_t group, const struct msg_group_desc *d, uint64_t time)
+{
+	write_end(out, group,
+	          (struct msg_group_desc){ .table = d->table, .schema = d->schema, .low = d->low, .high = d->high },
+	          (struct tail){ .time = time });
+}
+
+/* As in phase 1: a chosen entry, else the one with the highest ballot.  Returns its ballot; 0: nobody has one. */
+static uint64_t best_entry(struct alone_nodes nodes, uint64_t group, uint64_t slot, struct buf *out)
+{
+	uint64_t best = 0, ballot = 0;
+	struct buf scratch = { 0 };
+	struct bytes raw;
+
+	for (size_t i = 0; i < nodes.n; i++) {
+		struct group *g = replica_find(nodes.v[i], group);
+		const struct glog_slot *at = g != NULL ? glog_at(&g->log, slot) : NULL;
+		uint64_t rank = at == NULL ? 0 : slot <= g->chosen ? UINT64_MAX : at->ballot;
+
+		if (rank > best && wire_entry(nodes.v[i], g, slot, &scratch, &raw)) {
+			best = rank;
+			ballot = at->ballot;
+			buf_set(out, raw);
+		}
+	}
+	buf_fini(&scratch);
+	return ballot;
+}
+
+/* The child gets the rows of a split only on its members. */
+static void make_split_ours(struct buf *raw, const struct entry *e, uint32_t self)
+{
+	struct buf ours = { 0 };
+
+	entry_put_split(&ours, e->timestamp, e->child, e->low, e->high, &(struct entry_member){ self, PX_STORAGE }, 1);
+	entry_stamp(&ours, e->origin, e->before);
+	buf_fini(raw);
+	*raw = ours;
+}
+
+/* The state before the log's first entry.  That of a child whose rows are still its parent's is in the parent. */
+static struct tail first_tail(struct node *n, struct group *g)
+{
+	struct tail t = { g->log.base - 1, g->submitted.clock, g->submitted.origin };
+	struct group *parent = g->split.unborn ? replica_find(n, g->split.parent) : NULL;
+	struct buf partition = { 0 };
+	uint64_t slot;
+
+	if (parent != NULL)
+		split_find(n, parent, g->id, &t.time, &slot, &partition);
+	buf_fini(&partition);
+	return t;
+}
+
+bool alone_write(const struct alone_log *out, struct node *n, struct group *g, struct alone_nodes nodes)
+{
+	struct msg_group_desc d = { g->table, g->schema, g->low, g->high, .promised = g->px.promised };
+	struct tail t = first_tail(n, g);
+	struct buf raw = { 0 };
+	uint64_t ballot;
+	struct entry e;
+
+	while ((ballot = best_entry(nodes, g->id, t.slot + 1, &raw)) != 0 && entry_get(buf_view(&raw), &e)) {
+		bool is_known = t.slot < g->chosen;
+
+		/* An entry whose predecessor was lost was never chosen (persist_own in group.c). */
+		if (!is_known && t.origin != 0 && e.before != t.origin && e.type != ENTRY_CONFIG)
+			break;
+		t = (struct tail){ t.slot + 1, e.timestamp, e.origin };
+		if (!is_known && e.type == ENTRY_SPLIT)
+			make_split_ours(&raw, &e, out->self);
+		if (ballot > d.promised)
+			d.promised = ballot;
+		append(out, WAL_SEGMENT_ENTRY, g->id, ballot, t.slot, buf_view(&raw));
+	}
+	buf_fini(&raw);
+	if (t.slot < g->chosen) {
+		log_err("group %llu: the chosen entry of slot %llu cannot be read from the log",
+		        (unsigned long long)g->id, (unsigned long long)t.slot + 1);
+		return false;
+	}
+	write_end(out, g->id, d, t);
+	return true;
+}

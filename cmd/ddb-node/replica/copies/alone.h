@@ -1,0 +1,32 @@
+/*
+ * alone: writes a new log in which a replica is the only member of its group, and all that it has accepted is chosen.
+ * That breaks consensus.  It is only for the working copy of a rescue (cmd/ddb-node/rescue/DESIGN).
+ */
+#ifndef NODE_REPLICA_COPIES_ALONE_H
+#define NODE_REPLICA_COPIES_ALONE_H
+
+#include "replica/replica.h"
+
+struct alone_log {
+	struct wal *wal;
+	uint32_t self;            /* the incarnation that it belongs to */
+	void (*drain)(void *arg); /* called before each record; returns when the log has room */
+	void *arg;
+};
+
+struct alone_nodes { /* the nodes whose files are at hand */
+	struct node **v;
+	size_t n;
+};
+
+/* False for a log replica, and for one whose store was damaged or whose first snapshot has not come. */
+bool alone_has_rows(const struct group *g);
+bool alone_has_quorum(const struct group *g, struct alone_nodes nodes); /* are these a quorum of its members? */
+
+/* Write g, a replica of n that has rows, and the entries that `nodes` have beyond it.  False after logging why. */
+bool alone_write(const struct alone_log *out, struct node *n, struct group *g, struct alone_nodes nodes);
+/* Write a new group without rows.  Of d only table, schema, low and high count. */
+struct msg_group_desc;
+void alone_write_empty(const struct alone_log *out, uint64_t group, const struct msg_group_desc *d, uint64_t time);
+
+#endif

@@ -1,0 +1,268 @@
+#include "rescue/rescue.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "data/catalogue.h"
+#include "home/home.h"
+#include "home/home_rescue.h"
+#include "rescue/rescue_impl.h"
+
+#define LOG_FOUND "wal.found" /* the logs of a working copy: as the node has left it; */
+#define LOG_ALONE "wal.alone" /* with each replica alone in its group; */
+#define LOG_NEW "wal"         /* with only the groups that are kept */
+
+/* --- 1. the logs as they were found */
+
+static void close_survivor(struct survivor *s)
+{
+	survivor_close(s);
+	identity_close(&s->id);
+	free(s->dir);
+}
+
+/* A node that is of no use leaves the new cluster file. */
+static int open_survivor(struct rescue *r, const char *home, const struct cluster_node *line)
+{
+	struct survivor *s = &r->survivor[r->nsurvivors];
+	int code = identity_open(&s->id, home, line->name, r->old.id);
+	bool lost = !s->id.used || s->id.number != line->number;
+
+	s->name = line->name;
+	s->dir = mem_fmt("%s/" HOME_RESCUE, s->id.dir);
+	if (code == 0 && !lost && !(survivor_copy(s, LOG_FOUND) && survivor_open(s, LOG_FOUND, &r->old, &lost)) &&
+	    !lost)
+		code = DDB_EXIT_IO;
+	if (code == 0 && !lost) {
+		r->nsurvivors++;
+		return 0;
+	}
+	if (code == 0) {
+		log_warn("node %s is left out: its log is missing, or has lost records", line->name);
+		cluster_remove_node(&r->new, line->name);
+	}
+	close_survivor(s);
+	*s = (struct survivor){ 0 };
+	return code;
+}
+
+static bool has_quorum(uint64_t group, struct alone_nodes nodes)
+{
+	for (size_t i = 0; i < nodes.n; i++) {
+		const struct group *g = replica_find(nodes.v[i], group);
+
+		if (g != NULL && alone_has_quorum(g, nodes))
+			return true;
+	}
+	return false;
+}
+
+/* *quorum: the survivors are a quorum of each group of which they have rows. */
+static bool write_alone_logs(struct rescue *r, bool *quorum)
+{
+	struct alone_nodes nodes = { 0 };
+	bool ok = true;
+
+	*quorum = true;
+	for (size_t i = 0; i < r->nsurvivors; i++)
+		MEM_PUSH(nodes.v, nodes.n, r->survivor[i].node);
+	for (struct survivor *s = r->survivor; ok && s < r->survivor + r->nsurvivors; s++) {
+		const struct alone_log *out = survivor_begin_log(s, LOG_ALONE, r->new.id);
+
+		ok = out != NULL;
+		for (struct group *g = NULL; ok && (g = replica_next(s->node, g)) != NULL;)
+			if (alone_has_rows(g)) {
+				*quorum &= has_quorum(group_id(g), nodes);
+				ok = alone_write(out, s->node, g, nodes);
+			}
+		if (out != NULL)
+			survivor_end_log(s);
+	}
+	free(nodes.v);
+	return ok;
+}
+
+/* --- 2. each replica alone */
+
+static struct rescue_group *find_group(const struct rescue *r, uint64_t id)
+{
+	for (size_t i = 0; i < r->ngroups; i++)
+		if (r->group[i].id == id)
+			return &r->group[i];
+	return NULL;
+}
+
+/* better: a replica replaces one of its group that is less advanced. */
+static void note_groups(struct rescue *r, struct survivor *s, bool better)
+{
+	for (struct group *g = NULL; (g = replica_next(s->node, g)) != NULL;) {
+		const struct rescue_group ours = { group_id(g), s, NULL, group_chosen(g), group_clock(g), false };
+		struct rescue_group *known = find_group(r, ours.id);
+
+		if (known == NULL)
+			MEM_PUSH(r->group, r->ngroups, ours);
+		else if (better && ours.slot > known->slot)
+			*known = ours;
+	}
+}
+
+static int by_id(const void *a, const void *b)
+{
+	const struct rescue_group *x = a, *y = b;
+
+	return (x->id > y->id) - (x->id < y->id);
+}
+
+/* The groups are noted before they run, and write entries of their own.  Running may still carry out a split. */
+static bool run_alone(struct rescue *r)
+{
+	bool lost;
+
+	for (struct survivor *s = r->survivor; s < r->survivor + r->nsurvivors; s++) {
+		survivor_close(s);
+		if (!survivor_remove(s, LOG_FOUND) || !survivor_open(s, LOG_ALONE, &r->new, &lost))
+			return false;
+		note_groups(r, s, true);
+	}
+	for (struct survivor *s = r->survivor; s < r->survivor + r->nsurvivors; s++) {
+		if (!survivor_settle(s))
+			return false;
+		note_groups(r, s, false);
+	}
+	if (r->ngroups > 0)
+		qsort(r->group, r->ngroups, sizeof *r->group, by_id);
+	for (struct rescue_group *g = r->group; g < r->group + r->ngroups; g++) {
+		g->g = replica_find(g->on->node, g->id);
+		r->time = g->time > r->time ? g->time : r->time;
+	}
+	r->catalogue = find_group(r, CATALOGUE_GROUP);
+	return true;
+}
+
+/* --- 3. the new files */
+
+static void write_empty_groups(const struct rescue *r, const struct alone_log *out)
+{
+	for (const struct rescue_table *t = r->table; t < r->table + r->ntables; t++)
+		for (const struct rescue_range *p = t->range; p < t->range + t->nranges; p++)
+			if (p->from == NULL)
+				alone_write_empty(out, p->group,
+				                  &(struct msg_group_desc){ .table = t->t.id,
+				                                            .schema = t->t.schema,
+				                                            .low = p->low,
+				                                            .high = p->high },
+				                  r->time);
+}
+
+/* At its start the node drops the rows of the groups that its log lacks. */
+static bool write_new_log(struct rescue *r, struct survivor *s)
+{
+	const struct alone_log *out = survivor_settle(s) ? survivor_begin_log(s, LOG_NEW, r->new.id) : NULL;
+	bool ok = out != NULL;
+
+	for (const struct rescue_group *g = r->group; ok && g < r->group + r->ngroups; g++)
+		if (g->kept && g->on == s)
+			ok = alone_write(out, s->node, g->g, (struct alone_nodes){ &s->node, 1 });
+	if (ok && s == r->catalogue->on)
+		write_empty_groups(r, out);
+	if (out != NULL)
+		survivor_end_log(s);
+	return ok;
+}
+
+static bool finish_copy(struct rescue *r, struct survivor *s)
+{
+	struct identity id = s->id;
+
+	survivor_close(s);
+	id.dir = s->dir;
+	memcpy(id.cluster, r->new.id, sizeof id.cluster);
+	return survivor_remove(s, LOG_ALONE) && identity_save(&id) == 0;
+}
+
+static bool write_files(struct rescue *r, const char *stage)
+{
+	bool ok = rescue_tx_settle(r) && rescue_catalogue_rewrite(r);
+
+	for (size_t i = 0; ok && i < r->nsurvivors; i++)
+		ok = write_new_log(r, &r->survivor[i]);
+	for (size_t i = 0; ok && i < r->nsurvivors; i++)
+		ok = finish_copy(r, &r->survivor[i]);
+	return ok && cluster_save(stage, &r->new) == 0 && rescue_report_save(r, stage);
+}
+
+static int open_survivors(struct rescue *r, const char *home)
+{
+	int code = 0;
+
+	r->survivor = mem_new(r->old.nodes_n * sizeof *r->survivor);
+	for (size_t i = 0; code == 0 && i < r->old.nodes_n; i++)
+		if (cluster_node(&r->new, r->old.nodes[i].name) != NULL)
+			code = open_survivor(r, home, &r->old.nodes[i]);
+	/* Both are in the order of the old file. */
+	for (size_t i = 0; code == 0 && i < r->nsurvivors; i++)
+		r->new.nodes[i].incarnation = r->survivor[i].id.incarnation;
+	return code;
+}
+
+static int run(struct rescue *r, const char *home, const char *stage)
+{
+	int code = open_survivors(r, home);
+	bool quorum;
+
+	if (code != 0)
+		return code;
+	if (!write_alone_logs(r, &quorum) || !run_alone(r))
+		return DDB_EXIT_IO;
+	if (r->catalogue == NULL) {
+		log_err("no node of %s has an intact replica of the catalogue, which defines the tables; rescue "
+		        "another "
+		        "host, or see `ddb-archive recover`",
+		        home);
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	if (!rescue_plan_make(r))
+		return DDB_EXIT_UNAVAILABLE;
+	if (quorum && r->report.lost.n == 0) {
+		log_err("the nodes of %s are a quorum of every partition, so nothing needs a rescue; start them with "
+		        "`ddb up`",
+		        home);
+		return DDB_EXIT_NEGATIVE;
+	}
+	if (!write_files(r, stage))
+		return DDB_EXIT_IO;
+	return r->report.lost.n + r->report.unlisted.n > 0 ? DDB_EXIT_INCOMPLETE : DDB_EXIT_DONE;
+}
+
+int rescue_run(const char *home)
+{
+	char *stage = mem_fmt("%s/" HOME_RESCUE, home);
+	struct rescue r = { 0 };
+	int code = DDB_EXIT_USAGE;
+
+	log_limit(LOG_LEVEL_WARN);
+	if (cluster_load(home, &r.old) == 0 && cluster_load(stage, &r.new) == 0)
+		code = run(&r, home, stage);
+	else
+		log_err("%s: --rescue is a step of `ddb rescue`; run that", stage);
+	for (size_t i = 0; i < r.nsurvivors; i++)
+		close_survivor(&r.survivor[i]);
+	for (size_t i = 0; i < r.ntables; i++) {
+		table_fini(&r.table[i].t);
+		free((void *)r.table[i].partitions.p);
+		free(r.table[i].range);
+	}
+	free(r.survivor);
+	free(r.group);
+	free(r.table);
+	rescue_report_fini(&r.report);
+	cluster_fini(&r.old);
+	cluster_fini(&r.new);
+	free(stage);
+	return code;
+}

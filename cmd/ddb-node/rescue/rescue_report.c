@@ -1,0 +1,247 @@
+/* The report of a rescue, for people and as JSON.  Source: ddb-rescue(1), THE REPORT. */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/file.h"
+#include "base/mem.h"
+#include "base/timestamp.h"
+#include "data/index.h"
+#include "home/home_rescue.h"
+#include "json/item_json.h"
+#include "rescue/rescue_impl.h"
+
+#define TX_LINES_MAX 20 /* of each kind, for people */
+#define REPORT_BYTES_MAX ((size_t)1 << 40)
+
+static struct json_write begin_entry(struct rescue_list *l)
+{
+	struct json_write w = { .b = &l->json, .comma = l->n++ > 0 };
+
+	l->json.max = REPORT_BYTES_MAX;
+	json_write_object(&w);
+	return w;
+}
+
+static void put_time(struct json_write *w, const char *name, uint64_t us, struct buf *line)
+{
+	size_t at = line->n;
+
+	timestamp_print(line, us);
+	json_put_string(w, name, (struct bytes){ line->p + at, line->n - at });
+}
+
+/* An empty bound is the beginning or the end of all keys. */
+static void put_bound(struct json_write *w, const char *name, struct bytes key, const char *none, struct buf *line)
+{
+	size_t at = line->n;
+
+	if (key.n == 0) {
+		buf_str(line, none);
+		json_put_null(w, name);
+		return;
+	}
+	buf_hex(line, key);
+	json_put_string(w, name, (struct bytes){ line->p + at, line->n - at });
+}
+
+static void put_lost(struct rescue_list *l, const struct rescue_table *t, const struct rescue_range *p)
+{
+	struct json_write w = begin_entry(l);
+
+	json_put_string(&w, "table", t->t.name);
+	buf_fmt(&l->text, "  table %.*s: the keys whose hashes are from ", BYTES_ARG(t->t.name));
+	put_bound(&w, "low", p->low, "the beginning", &l->text);
+	buf_str(&l->text, " to ");
+	put_bound(&w, "high", p->high, "the end", &l->text);
+	buf_u8(&l->text, '\n');
+	json_write_object_end(&w);
+}
+
+static void put_indexes(struct json_write *w, const struct rescue_table *t, struct buf *line)
+{
+	const char *lead = "; indexes to be rebuilt:";
+	struct index_set set;
+
+	index_set_init(&set, t->t.definition);
+	json_put_array(w, "rebuilt");
+	for (const struct index *x = set.v; x < set.v + set.n; x++)
+		if (!x->local && x->status != INDEX_DELETING) {
+			json_write_string(w, x->name);
+			buf_fmt(line, "%s %.*s", lead, BYTES_ARG(x->name));
+			lead = ",";
+		}
+	json_write_array_end(w);
+	index_set_fini(&set);
+}
+
+void rescue_report_table(struct rescue *r, const struct rescue_table *t)
+{
+	struct rescue_list *l = &r->report.tables;
+	uint64_t items = 0, until = UINT64_MAX;
+	struct json_write w;
+
+	for (const struct rescue_range *p = t->range; p < t->range + t->nranges; p++) {
+		if (p->from == NULL) {
+			put_lost(&r->report.lost, t, p);
+			continue;
+		}
+		items += group_stored(p->from->g)->rows;
+		until = MIN(until, p->from->time);
+	}
+	if (t->kind != RESCUE_TABLE)
+		return;
+	w = begin_entry(l);
+	json_put_string(&w, "name", t->t.name);
+	json_put_u64(&w, "items", items);
+	json_put_bool(&w, "whole", !t->has_gaps);
+	buf_fmt(&l->text, "  %.*s: %s%llu items", BYTES_ARG(t->t.name), t->has_gaps ? "INCOMPLETE, " : "",
+	        (unsigned long long)items);
+	if (until != UINT64_MAX) {
+		buf_str(&l->text, ", may lack writes after ");
+		put_time(&w, "until", until, &l->text);
+	}
+	put_indexes(&w, t, &l->text);
+	buf_u8(&l->text, '\n');
+	json_write_object_end(&w);
+}
+
+void rescue_report_unlisted(struct rescue *r, const struct rescue_group *g)
+{
+	struct rescue_list *l = &r->report.unlisted;
+	struct json_write w = begin_entry(l);
+
+	json_put_str(&w, "node", g->on->name);
+	json_put_u64(&w, "partition", g->id);
+	json_put_u64(&w, "items", group_stored(g->g)->rows);
+	json_write_object_end(&w);
+	buf_fmt(&l->text, "  partition %llu on node %s: %llu items\n", (unsigned long long)g->id, g->on->name,
+	        (unsigned long long)group_stored(g->g)->rows);
+}
+
+static void put_item(struct json_write *w, const struct rescue_item *i, struct buf *line)
+{
+	struct buf key = { 0 };
+	struct item_build b;
+	bool fits;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	fits = key_attributes(&b, &i->table->t.key, i->key) && item_build_close(&b);
+	item_json_item(&(struct json_write){ .b = &key }, fits ? item_build_view(&b) : ITEM_EMPTY, true);
+	json_write_object(w);
+	json_put_string(w, "table", i->table->t.name);
+	json_put_raw(w, "key", buf_view(&key));
+	json_write_object_end(w);
+	buf_fmt(line, "      %.*s %.*s\n", BYTES_ARG(i->table->t.name), BYTES_ARG(key));
+	item_build_fini(&b);
+	buf_fini(&key);
+}
+
+void rescue_report_tx(struct rescue_list *l, const char *state, struct bytes ledger_key, uint64_t time,
+                      const struct rescue_item *items, size_t n)
+{
+	struct buf scratch = { 0 }, line = { 0 };
+	struct json_write w = begin_entry(l);
+	struct value token = { 0 };
+
+	key_decode(ledger_key, &scratch, &token, 1);
+	json_put_str(&w, "state", state);
+	json_put_string(&w, "token", token.body);
+	buf_fmt(&line, "  %.*s at ", BYTES_ARG(token.body));
+	put_time(&w, "time", time, &line);
+	buf_u8(&line, '\n');
+	json_put_array(&w, "items");
+	for (size_t i = 0; i < n; i++)
+		put_item(&w, &items[i], &line);
+	json_write_array_end(&w);
+	json_write_object_end(&w);
+	if (l->n <= TX_LINES_MAX)
+		buf_bytes(&l->text, buf_view(&line));
+	else if (l->n == TX_LINES_MAX + 1)
+		buf_str(&l->text, "  and more, which the report in JSON has\n");
+	buf_fini(&scratch);
+	buf_fini(&line);
+}
+
+static void put_lists(struct json_write *w, const char *name, const struct rescue_list *const *lists, size_t n)
+{
+	json_put_array(w, name);
+	for (size_t i = 0; i < n; i++)
+		if (lists[i]->n > 0)
+			json_write_raw(w, buf_view(&lists[i]->json));
+	json_write_array_end(w);
+}
+
+static void put_section(struct buf *text, const char *title, const struct rescue_list *l)
+{
+	if (l->n > 0)
+		buf_fmt(text, "\n%s (%zu):\n%.*s", title, l->n, BYTES_ARG(l->text));
+}
+
+static void put_head(const struct rescue *r, struct json_write *w, struct buf *text)
+{
+	buf_str(text, "Cluster ");
+	put_bound(w, "old_cluster", (struct bytes){ r->old.id, sizeof r->old.id }, "", text);
+	buf_str(text, " becomes cluster ");
+	put_bound(w, "cluster", (struct bytes){ r->new.id, sizeof r->new.id }, "", text);
+	buf_str(text, ".\nSurviving nodes:");
+	json_put_array(w, "nodes");
+	for (size_t i = 0; i < r->nsurvivors; i++) {
+		json_write_str(w, r->survivor[i].name);
+		buf_fmt(text, " %s", r->survivor[i].name);
+	}
+	json_write_array_end(w);
+	buf_str(text, ".  Their newest entry is of ");
+	put_time(w, "time", r->time, text);
+	buf_str(text, ".\nAcknowledged writes that only the other nodes had are lost.  No program can list them.\n");
+}
+
+static bool save(const char *dir, const char *name, const struct buf *text)
+{
+	char *path = mem_fmt("%s/%s", dir, name);
+	bool ok = file_replace(path, buf_view(text), FILE_DURABLE | FILE_SECRET) == 0;
+
+	free(path);
+	return ok;
+}
+
+bool rescue_report_save(const struct rescue *r, const char *dir)
+{
+	const struct rescue_report *p = &r->report;
+	const struct rescue_list *const lists[] = { &p->tables, &p->lost,     &p->unlisted,
+		                                    &p->torn,   &p->unproven, &p->cancelled };
+	struct buf json = { .max = REPORT_BYTES_MAX }, text = { .max = REPORT_BYTES_MAX };
+	struct json_write w = { .b = &json };
+	bool ok;
+
+	json_write_object(&w);
+	put_head(r, &w, &text);
+	put_lists(&w, "tables", lists, 1);
+	put_lists(&w, "lost", lists + 1, 1);
+	put_lists(&w, "unlisted", lists + 2, 1);
+	put_lists(&w, "transactions", lists + 3, 3);
+	json_put_u64(&w, "committed", p->committed);
+	json_write_object_end(&w);
+	buf_u8(&json, '\n');
+	put_section(&text, "Tables", &p->tables);
+	put_section(&text, "LOST key ranges, of which no surviving node has the items", &p->lost);
+	put_section(&text, "LOST partitions of tables that are newer than the surviving catalogue", &p->unlisted);
+	put_section(&text, "TORN transactions: only these of their items are written", &p->torn);
+	put_section(&text, "Unproven transactions: these items are written, and others may be missing", &p->unproven);
+	put_section(&text, "Cancelled transactions, which the lost nodes may have committed", &p->cancelled);
+	buf_fmt(&text, "\nOpen transactions that are committed whole: %zu.\n", p->committed);
+	ok = save(dir, HOME_RESCUE_JSON, &json) && save(dir, HOME_RESCUE_TEXT, &text);
+	buf_fini(&json);
+	buf_fini(&text);
+	return ok;
+}
+
+void rescue_report_fini(struct rescue_report *p)
+{
+	struct rescue_list *lists[] = { &p->tables, &p->lost, &p->unlisted, &p->torn, &p->unproven, &p->cancelled };
+
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+		buf_fini(&lists[i]->json);
+		buf_fini(&lists[i]->text);
+	}
+}

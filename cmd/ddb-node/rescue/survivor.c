@@ -1,0 +1,389 @@
+#include "rescue/survivor.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/wait.h"
+#include "home/home.h"
+#include "os/entropy.h"
+
+#define MANIFEST "0000000000000000.00000000.db" /* with its journals, the only file of a store that changes */
+#define SEGMENT_BYTES (16u << 20)
+#define CHUNK_BYTES (1u << 20)
+#define TURN_US 200
+#define STEP_MS 3600000    /* guards against hanging */
+#define NEVER (1ull << 50) /* as bytes or microseconds */
+
+/* --- files */
+
+static bool copy_file(const char *from, const char *to)
+{
+	int in = open(from, O_RDONLY | O_CLOEXEC);
+	int out = in >= 0 ? open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+	uint8_t *chunk = mem_new(CHUNK_BYTES);
+	bool ok = out >= 0;
+	ssize_t n = 0;
+
+	while (ok && (n = read(in, chunk, CHUNK_BYTES)) > 0)
+		ok = file_write_all(out, (struct bytes){ chunk, (size_t)n }) == 0;
+	ok = ok && n == 0 && file_sync_fd(out) == 0;
+	if (!ok)
+		log_err("cannot copy %s to %s: %m", from, to);
+	free(chunk);
+	if (in >= 0)
+		close(in);
+	if (out >= 0)
+		close(out);
+	return ok;
+}
+
+static bool copy_dir(const char *from, const char *to, bool links)
+{
+	DIR *d = mkdir(to, 0700) == 0 ? opendir(from) : NULL;
+	bool ok = d != NULL;
+	struct dirent *e;
+
+	if (!ok)
+		log_err("cannot copy %s to %s: %m", from, to);
+	while (ok && (errno = 0, e = readdir(d)) != NULL) {
+		char *a = mem_fmt("%s/%s", from, e->d_name), *b = mem_fmt("%s/%s", to, e->d_name);
+		bool may_link = links && strncmp(e->d_name, MANIFEST, strlen(MANIFEST)) != 0;
+		struct stat st;
+
+		if (stat(a, &st) != 0 || !S_ISDIR(st.st_mode))
+			ok = (may_link && link(a, b) == 0) || copy_file(a, b);
+		else if (e->d_name[0] != '.')
+			ok = copy_dir(a, b, links);
+		free(a);
+		free(b);
+	}
+	if (ok && (errno != 0 || file_sync(to) != 0)) {
+		log_err("cannot copy %s to %s: %m", from, to);
+		ok = false;
+	}
+	if (d != NULL)
+		closedir(d);
+	return ok;
+}
+
+static bool copy_part(const struct survivor *s, const char *name, const char *as, bool links)
+{
+	char *from = mem_fmt("%s/%s", s->id.dir, name), *to = mem_fmt("%s/%s", s->dir, as);
+	bool ok = !home_has(s->id.dir, name) || copy_dir(from, to, links);
+
+	free(from);
+	free(to);
+	return ok;
+}
+
+bool survivor_remove(const struct survivor *s, const char *name)
+{
+	char *path = mem_fmt("%s/%s", s->dir, name);
+	bool ok = !home_has(s->dir, name) || home_remove(path) == 0;
+
+	free(path);
+	return ok;
+}
+
+bool survivor_copy(struct survivor *s, const char *wal)
+{
+	if (!survivor_remove(s, ""))
+		return false;
+	if (mkdir(s->dir, 0700) != 0 || file_sync_parent(s->dir) != 0) {
+		log_err("%s: %m", s->dir);
+		return false;
+	}
+	/* A store without a manifest is of an old format, and is converted in place. */
+	return copy_part(s, "wal", wal, false) &&
+	       copy_part(s, "store", "store", home_has(s->id.dir, "store/" MANIFEST));
+}
+
+/* --- what the core needs */
+
+static void ignore(void *arg)
+{
+	(void)arg;
+}
+
+static void no_progress(void *arg, uint64_t queued_bytes)
+{
+	(void)arg, (void)queued_bytes;
+}
+
+static void failed(void *arg)
+{
+	(void)arg;
+	_exit(DDB_EXIT_IO);
+}
+
+static void env_send(void *ctx, uint32_t replica, unsigned type, struct bytes body)
+{
+	(void)ctx, (void)replica, (void)type, (void)body;
+}
+
+/* Each answer begins with its result. */
+static void env_answer(void *ctx, uint64_t conn, uint64_t rid, unsigned type, struct bytes body)
+{
+	struct survivor *s = ctx;
+	struct cur c = cur_of(body);
+
+	(void)conn, (void)rid, (void)type;
+	s->answered = true;
+	s->answer = cur_u16(&c);
+}
+
+static void env_changed(void *ctx, uint64_t group)
+{
+	(void)ctx, (void)group;
+}
+
+static uint64_t env_random(void *ctx)
+{
+	uint64_t v;
+
+	(void)ctx;
+	entropy_fill(&v, sizeof v);
+	return v;
+}
+
+static uint64_t env_wall(void *ctx)
+{
+	(void)ctx;
+	return clock_wall_us();
+}
+
+static bool env_healthy(void *ctx)
+{
+	return ctx != NULL;
+}
+
+static bool env_full(void *ctx)
+{
+	return ctx == NULL;
+}
+
+static struct wal_options log_options(const struct survivor *s, const uint8_t cluster[16])
+{
+	struct wal_options o = { .first_bytes = SEGMENT_BYTES,
+		                 .segment_bytes = SEGMENT_BYTES,
+		                 .node = s->id.number,
+		                 .incarnation = s->id.incarnation,
+		                 .random = env_random };
+
+	memcpy(o.cluster, cluster, sizeof o.cluster);
+	return o;
+}
+
+static struct wal_disk *open_disk(const struct survivor *s, const char *name)
+{
+	char *path = mem_fmt("%s/%s", s->dir, name);
+	struct wal_disk *d = wal_disk_open(path, ignore, failed, NULL);
+
+	free(path);
+	return d;
+}
+
+bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c, bool *lost)
+{
+	const struct node_env env = {
+		s, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full
+	};
+	const struct wal_options log = log_options(s, c->id);
+	char *dir = mem_fmt("%s/store", s->dir);
+	struct store_events events;
+	struct node_options o;
+	struct store store;
+	struct wal_io io;
+
+	*lost = false;
+	s->disk = open_disk(s, wal);
+	s->store = lsm_open(&(struct lsm_options){ .dir = dir, .wake_us = 1000, .notify = ignore, .failed = failed });
+	free(dir);
+	if (s->disk == NULL || s->store == NULL)
+		return false;
+	if (c->level >= FORMAT_LEVEL_LARGE_ROWS)
+		lsm_blob_allow(s->store);
+	if (c->level >= FORMAT_LEVEL_SST)
+		lsm_sst_allow(s->store);
+	node_options_default(&o);
+	o.service.level = c->level;
+	o.service.lock_us = NEVER; /* rescue_tx.c knows more than the ledger */
+	o.replica.trim_bytes = o.replica.watermark_bytes = o.replica.archive_bytes = NEVER;
+	o.replica.stream_bytes = o.replica.stream_us = NEVER; /* the node's own limits apply when it starts */
+	o.replica.boot_id = "";
+	io = wal_disk_io(s->disk);
+	store = lsm_store(s->store);
+	s->node = node_new(&env, &o, &io, &log, &store, clock_us(), lost);
+	if (s->node == NULL || *lost)
+		return false;
+	events = node_store_events(s->node);
+	events.progress = no_progress;
+	lsm_events(s->store, &events);
+	return true;
+}
+
+void survivor_close(struct survivor *s)
+{
+	if (s->disk != NULL)
+		wal_disk_close(s->disk);
+	node_free(s->node);
+	lsm_close(s->store);
+	s->disk = NULL;
+	s->node = NULL;
+	s->store = NULL;
+}
+
+/* --- running it */
+
+static void poll_log(struct wal_disk *d, struct wal *w)
+{
+	if (wal_disk_is_left(d))
+		wal_disk_write(d, w);
+	else
+		wait_sleep_us(TURN_US);
+	wal_disk_poll(d, w);
+}
+
+void survivor_turn(struct survivor *s)
+{
+	node_flush(s->node, clock_us());
+	poll_log(s->disk, replica_wal(s->node));
+	node_written(s->node, clock_us());
+	lsm_poll(s->store);
+	node_tick(s->node, clock_us());
+}
+
+/* One more turn.  False, after logging it, when the time is over. */
+static bool turn_until(struct survivor *s, uint64_t end_ms, const char *what)
+{
+	survivor_turn(s);
+	if (clock_ms() < end_ms)
+		return true;
+	log_err("node %s has not %s within %d minutes", s->name, what, STEP_MS / 60000);
+	return false;
+}
+
+/* Only after a checkpoint can a child do without the log of its parent. */
+static bool is_settled(struct node *n)
+{
+	bool all = true;
+
+	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;) {
+		if (group_is_ready(g))
+			group_hurry(n, g);
+		all &= group_leads(g) && group_may_serve(n, g) && !split_needs_checkpoint(n, g) &&
+		       group_stored(g)->applied == group_chosen(g);
+	}
+	return all;
+}
+
+static bool is_counted(struct node *n)
+{
+	bool all = true;
+
+	for (struct group *g = NULL; (g = replica_next(n, g)) != NULL;) {
+		group_recount(n, g);
+		all &= !group_stored(g)->estimated;
+	}
+	return all;
+}
+
+bool survivor_settle(struct survivor *s)
+{
+	uint64_t end_ms = clock_ms() + STEP_MS;
+
+	while (!is_settled(s->node))
+		if (!turn_until(s, end_ms, "applied its log"))
+			return false;
+	if (!is_counted(s->node))
+		lsm_flush(s->store); /* the store counts the items of a split in its runs */
+	while (!is_counted(s->node) || !is_settled(s->node))
+		if (!turn_until(s, end_ms, "counted its items"))
+			return false;
+	return true;
+}
+
+bool survivor_write(struct survivor *s, struct group *g, const struct entry_row *row)
+{
+	uint64_t end_ms = clock_ms() + STEP_MS, slot = 0;
+	struct buf entry = { 0 };
+	bool ok = true, proposed = false;
+
+	while (ok && (!proposed || group_chosen(g) < slot)) {
+		if (!proposed) {
+			buf_clear(&entry);
+			entry_put_write(&entry, group_clock(g) + 1, 1);
+			entry_put_row(&entry, row);
+			proposed = group_propose(s->node, g, buf_view(&entry), &slot) == RESULT_OK;
+		}
+		ok = turn_until(s, end_ms, "written a row");
+	}
+	buf_fini(&entry);
+	return ok;
+}
+
+bool survivor_ask(struct survivor *s, unsigned type, struct bytes request)
+{
+	uint64_t end_ms = clock_ms() + STEP_MS;
+
+	s->answered = false;
+	node_request(s->node, 1, 1, type, request, clock_us());
+	while (!s->answered)
+		if (!turn_until(s, end_ms, "answered a request"))
+			return false;
+	if (s->answer != RESULT_OK)
+		log_err("node %s has refused a request: %s", s->name, result_info(s->answer)->name);
+	return s->answer == RESULT_OK;
+}
+
+/* --- a new log */
+
+static void no_record(void *arg, const struct wal_record *r)
+{
+	(void)arg, (void)r;
+}
+
+static void drain(void *arg)
+{
+	struct survivor *s = arg;
+
+	while (wal_late(s->out.wal)) {
+		wal_flush(s->out.wal);
+		poll_log(s->out_disk, s->out.wal);
+	}
+}
+
+const struct alone_log *survivor_begin_log(struct survivor *s, const char *wal, const uint8_t cluster[16])
+{
+	const struct wal_options o = log_options(s, cluster);
+	enum wal_verdict verdict;
+	struct wal_io io;
+
+	s->out_disk = open_disk(s, wal);
+	if (s->out_disk == NULL)
+		return NULL;
+	io = wal_disk_io(s->out_disk);
+	s->out = (struct alone_log){ wal_open(&io, &o, no_record, NULL, &verdict), s->id.incarnation, drain, s };
+	if (s->out.wal != NULL)
+		return &s->out;
+	wal_disk_close(s->out_disk);
+	return NULL;
+}
+
+void survivor_end_log(struct survivor *s)
+{
+	for (wal_flush(s->out.wal); !wal_idle(s->out.wal); wal_flush(s->out.wal))
+		poll_log(s->out_disk, s->out.wal);
+	wal_disk_close(s->out_disk);
+	wal_free(s->out.wal);
+}

@@ -1,0 +1,45 @@
+/*
+ * survivor: a working copy of one node's files, and the node's core on that copy, without a network.
+ * The copy is HOME/node-NAME/rescue.new.  The node's own files are only read.  A disk error ends the process.
+ */
+#ifndef NODE_RESCUE_SURVIVOR_H
+#define NODE_RESCUE_SURVIVOR_H
+
+#include "disk/lsm/lsm.h"
+#include "disk/wal/wal_disk.h"
+#include "home/cluster.h"
+#include "identity.h"
+#include "node.h"
+#include "replica/copies/alone.h"
+
+struct survivor {
+	const char *name;
+	struct identity id;
+	char *dir;         /* of the copy */
+	struct node *node; /* NULL: the copy is not open */
+	/* private */
+	struct wal_disk *disk, *out_disk;
+	struct lsm *store;
+	struct alone_log out;
+	bool answered;
+	enum result answer;
+};
+
+/* Copy the log to `wal` and the store; runs become hard links.  These functions return false after logging why. */
+bool survivor_copy(struct survivor *s, const char *wal);
+/* Recover from the copy's log of that name.  *lost: the log has lost records, so the node is of no use. */
+bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c, bool *lost);
+void survivor_close(struct survivor *s);
+bool survivor_remove(const struct survivor *s, const char *name); /* a directory of the copy; "": all of it */
+
+void survivor_turn(struct survivor *s);   /* one turn of the core */
+bool survivor_settle(struct survivor *s); /* turns, until all groups lead and the store has what they have chosen */
+/* Write a row, as an entry of a group that the node leads, and wait until that is chosen. */
+bool survivor_write(struct survivor *s, struct group *g, const struct entry_row *row);
+bool survivor_ask(struct survivor *s, unsigned type, struct bytes request); /* and wait for the answer OK */
+
+/* A new log of that name in the copy, for the cluster with that id; NULL after logging why.  One at a time. */
+const struct alone_log *survivor_begin_log(struct survivor *s, const char *wal, const uint8_t cluster[16]);
+void survivor_end_log(struct survivor *s); /* waits until it is durable */
+
+#endif
