@@ -4,15 +4,19 @@
 #include "cmd.h"
 #include "format/clusters.h"
 #include "format/predecessor.h"
+#include "home/home.h"
+#include "home/home_rescue.h"
 #include "restore/adopt.h"
 
 int cmd_adopt(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	const char *cluster = NULL;
+	bool rescued = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		CLUSTERS_OPT(&cluster),
+		OPT_FLAG(0, "rescued", NULL, &rescued),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -39,6 +43,8 @@ int cmd_adopt(int argc, char **argv)
 	if (code == 0)
 		log_info("this cluster has the backups of cluster %s, and the earlier times of %zu table%s", id, tables,
 		         tables == 1 ? "" : "s");
+	if (rescued && (code == 0 || code == DDB_EXIT_NEGATIVE)) /* the old cluster may have archived nothing */
+		code = home_write_line(a.home, HOME_RESCUE_PREDECESSOR, NULL) == 0 ? 0 : DDB_EXIT_IO;
 	archive_close(&a);
 	return code;
 }

@@ -16,13 +16,14 @@
 #define ANSWER_MS 1000
 #define TELL_MS 5000
 #define REOPEN_MS 10000 /* while no autoadmin answers, their names are looked up again so often */
+#define OTHERS_MS 5000  /* while autoadmin answers, another host is asked so often */
 
 struct follower {
 	const struct hostd *h;
 	struct cluster cluster;
 	struct file_watch file; /* of the cluster file */
 	struct rpc *rpc;        /* NULL: the file cannot be read */
-	uint64_t reopen_ms;
+	uint64_t reopen_ms, others_ms;
 	uint64_t version; /* of the catalogue, when it was last read */
 	uint64_t tell_ms; /* the earliest time to tell a new address again */
 	size_t turn;      /* the host to ask next */
@@ -99,7 +100,10 @@ static void take_news(const struct hostd *h, const struct msg_hosts_told *m)
 	buf_fini(&raw);
 }
 
-/* The active autoadmin may be on a host that we have not heard of, or may no longer admit us. */
+/*
+ * The active autoadmin may be on a host that we have not heard of, or may no longer admit us.  Or it is that of hosts
+ * which were lost, and have come back after `ddb rescue` has made another cluster of the survivor.
+ */
 static void ask_next_host(struct follower *f)
 {
 	const struct cluster_host *other = &f->cluster.hosts[f->turn++ % f->cluster.hosts_n];
@@ -131,7 +135,8 @@ static void rest(struct follower *f)
 
 void follow_run(const struct hostd *h)
 {
-	struct follower f = { .h = h };
+	struct follower f = { .h = h, .others_ms = clock_ms() + OTHERS_MS };
+	bool answered;
 
 	for (; !home_has(h->home, JOIN_FILE_REMOVED); rest(&f)) {
 		metrics_add(&h->stats->rounds, 1);
@@ -141,10 +146,13 @@ void follow_run(const struct hostd *h)
 		if (f.rpc == NULL || f.cluster.hosts_n == 0)
 			continue;
 		tell_address(&f);
-		if (ask_autoadmin(&f))
+		answered = ask_autoadmin(&f);
+		if (answered)
 			f.reopen_ms = clock_ms() + REOPEN_MS;
-		else
+		if (!answered || clock_ms() >= f.others_ms) {
 			ask_next_host(&f);
+			f.others_ms = clock_ms() + OTHERS_MS;
+		}
 	}
 	rpc_close(f.rpc);
 	cluster_fini(&f.cluster);

@@ -25,6 +25,7 @@
 #include "hosts/commands.h"
 #include "ops/commands.h"
 #include "os/reaper.h"
+#include "rescue/commands.h"
 #include "status/commands.h"
 #include "testing/commands.h"
 #include "up/commands.h"

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/cluster.h"
+#include "home/home_rescue.h"
 
 int cluster_load(const char *home, struct cluster *c)
 {
@@ -23,6 +24,8 @@ int cluster_load(const char *home, struct cluster *c)
 		rc = errno == ENOENT ? 1 : -1;
 		if (rc < 0)
 			log_err("%s: %m", path);
+	} else if (bytes_is(buf_view(&text), HOME_RESCUE_UNFINISHED)) {
+		log_err("%s: a rescue was interrupted; run `ddb rescue` again to finish it", home);
 	} else if (cluster_parse(buf_view(&text), c, &why)) {
 		rc = 0;
 		if (c->gac.n == 0 && access(throttle, F_OK) == 0)

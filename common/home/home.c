@@ -383,7 +383,8 @@ bool home_say_lost(const char *home, const struct cluster *c)
 	log_err("%.*s: the log was damaged or wiped; without %zu of %zu nodes nobody can tell what was acknowledged, "
 	        "so the cluster cannot serve",
 	        BYTES_ARG(who), quorum, zones);
-	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1)",
+	log_err("ddb has deleted nothing: copy %s before you do anything else, then read LOST NODES in ddb-up(1); "
+	        "if the files are lost for good, `ddb rescue` makes a cluster of what is left",
 	        home);
 	buf_fini(&who);
 	return true;

@@ -9,7 +9,8 @@
 #include "home/home.h"
 #include "join/join_address.h"
 
-#define REMOVED "this host was removed from the cluster, or another has joined in its place"
+#define REMOVED \
+	"this host was removed from the cluster, or another has joined in its place, or a rescue has shut it out"
 
 void join_file_read(const char *home, struct buf *raw, struct msg_host_list *out)
 {

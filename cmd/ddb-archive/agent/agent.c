@@ -14,6 +14,7 @@
 #include "calls/rpc_admin.h"
 #include "config/config_copy.h"
 #include "home/home.h"
+#include "home/home_rescue.h"
 #include "run/control_plane.h"
 
 #define POLL_MS 2000 /* between polls for the tables to archive or to fill */
@@ -24,6 +25,16 @@
 #define REPO_RETRY_MS 2000 /* short, because a client is waiting */
 
 /* --- timers ------------------------------------------------------------------------------------------------------- */
+
+/* The job is repeated until it succeeds, and then deletes the file. */
+static void adopt_after_rescue(struct agent *g)
+{
+	char id[sizeof g->a.id + 1];
+
+	if (!g->has_adopted && home_read_line(g->a.home, HOME_RESCUE_PREDECESSOR, id, sizeof id))
+		job_start(g->jobs, (const char *const[]){ "adopt", "--rescued", "--cluster", id, NULL });
+	g->has_adopted = true;
+}
 
 static void on_table_list(void *arg, enum result result, const struct msg_admin_done *m)
 {
@@ -36,6 +47,7 @@ static void on_table_list(void *arg, enum result result, const struct msg_admin_
 
 	if (result != RESULT_OK)
 		return;
+	adopt_after_rescue(g);
 	agent_forget_tables(g);
 	for (struct cur c = cur_of(m->body); control_plane_next_listed(&c, &t);) {
 		if (t.restoring)

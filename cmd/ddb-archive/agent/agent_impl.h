@@ -44,6 +44,7 @@ struct agent {
 	uint64_t max_bytes;          /* of the archive; 0: no limit */
 	struct agent_table *tables;  /* uthash by name: those with point-in-time recovery */
 	bool has_keys;               /* the cluster has had users, roles or keys */
+	bool has_adopted;            /* it has looked for the predecessor of a rescued cluster */
 	struct item_build build;     /* scratch */
 };
 

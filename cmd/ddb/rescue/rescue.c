@@ -1,0 +1,273 @@
+/* ddb rescue.  Source: ddb-rescue(1), cmd/ddb/rescue/DESIGN. */
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/fault.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/out.h"
+#include "base/spawn.h"
+#include "grammar/command.h"
+#include "home/home_region.h"
+#include "home/home_rescue.h"
+#include "join/join_file.h"
+#include "join/join_link.h"
+#include "rescue/commands.h"
+#include "rescue/rescue_home.h"
+
+#define CONNECT_MS 3000
+#define REPORT_BYTES_MAX ((size_t)1 << 40)
+
+struct rescue {
+	char *home;
+	struct cluster cluster;
+	bool dry_run, json, yes, accept_loss;
+	int lock;
+};
+
+/* --- refusals */
+
+/* A connection that is under way; -1: the node cannot be reached. */
+static int dial(const char *addr)
+{
+	struct sockaddr_storage to;
+	struct endpoint e;
+	const char *why;
+	socklen_t n = strncmp(addr, "tls:", 4) == 0 && endpoint_parse(addr + 4, &e) ? join_link_resolve(&e, &to, &why)
+	                                                                            : 0;
+	int fd = n > 0 ? socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0) : -1;
+
+	if (fd >= 0 && connect(fd, (struct sockaddr *)&to, n) != 0 && errno != EINPROGRESS) {
+		close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+static bool is_connected(int fd, uint64_t end_ms)
+{
+	struct pollfd p = { .fd = fd, .events = POLLOUT };
+	uint64_t now_ms = clock_ms();
+
+	return poll(&p, 1, end_ms > now_ms ? (int)(end_ms - now_ms) : 0) == 1 && p.revents == POLLOUT;
+}
+
+/* A node that only accepts the connection counts: it may hang now, and vote again later. */
+static bool others_answer(const struct rescue *r)
+{
+	const struct cluster *c = &r->cluster;
+	int *fd = mem_new(c->nodes_n * sizeof *fd);
+	bool any = false;
+	uint64_t end_ms;
+
+	for (size_t i = 0; i < c->nodes_n; i++)
+		fd[i] = rescue_home_has_node(r->home, &c->nodes[i]) ? -1 : dial(c->nodes[i].addr);
+	end_ms = clock_ms() + CONNECT_MS;
+	for (size_t i = 0; i < c->nodes_n; i++) {
+		if (fd[i] >= 0 && is_connected(fd[i], end_ms)) {
+			log_err("node %s answers at %s", c->nodes[i].name, c->nodes[i].addr);
+			any = true;
+		}
+		if (fd[i] >= 0)
+			close(fd[i]);
+	}
+	free(fd);
+	return any;
+}
+
+static int check(const struct rescue *r)
+{
+	bool has_node = false;
+
+	if (join_file_say_removed(r->home))
+		return DDB_EXIT_FENCED;
+	for (size_t i = 0; i < r->cluster.nodes_n; i++)
+		has_node |= rescue_home_has_node(r->home, &r->cluster.nodes[i]);
+	if (!has_node) {
+		log_err("%s has no node with its files; rescue another host, or see `ddb-archive recover`", r->home);
+		return DDB_EXIT_UNAVAILABLE;
+	}
+	if (others_answer(r)) {
+		log_err("a rescue is for hosts that are lost for good, and drops what only they have; start this host "
+		        "with `ddb up`, or if the cluster has no quorum even then, stop the others first");
+		return DDB_EXIT_NEGATIVE;
+	}
+	return 0;
+}
+
+/* --- steps */
+
+/* ddb-node keeps the home's lock, so no second rescue begins while one that has lost its parent still writes. */
+static int prepare_nodes(const struct rescue *r)
+{
+	char *dir = spawn_own_dir(), *program = mem_fmt("%s/ddb-node", dir != NULL ? dir : ".");
+	const char *const args[] = { program, "--home", r->home, "--rescue", NULL };
+	int status, code = DDB_EXIT_IO;
+
+	if (spawn_run(&(struct spawn_opts){ .args = args, .keep = { r->lock } }, WAIT_FOREVER, NULL, &status) != 0)
+		log_err("%s: %m", program);
+	else if (!WIFEXITED(status))
+		log_err("%s was killed; nothing has changed", program);
+	else
+		code = WEXITSTATUS(status);
+	free(program);
+	free(dir);
+	return code;
+}
+
+static int print_report(const struct rescue *r, const char *dir)
+{
+	char *path = mem_fmt("%s/%s", dir, r->json ? HOME_RESCUE_JSON : HOME_RESCUE_TEXT);
+	struct buf text = { .max = REPORT_BYTES_MAX };
+	int code = DDB_EXIT_IO;
+
+	if (file_read(path, &text) == 0)
+		code = out_write(buf_view(&text));
+	else
+		log_err("%s: %m", path);
+	buf_fini(&text);
+	free(path);
+	return code;
+}
+
+static int confirm(const struct rescue *r, bool has_losses)
+{
+	if (has_losses && !r->accept_loss) {
+		log_err("this host lacks parts of tables, which the report names; rescue a host that has them, or go "
+		        "on "
+		        "without them by --accept-loss");
+		return DDB_EXIT_INCOMPLETE;
+	}
+	if (r->yes || r->dry_run)
+		return 0;
+	if (!isatty(STDIN_FILENO)) {
+		log_err("nothing has changed: a rescue needs a confirmation; give --yes, or run it on a terminal");
+		return DDB_EXIT_USAGE;
+	}
+	if (command_confirm("Accept these losses, and shut the other nodes out for good?"))
+		return 0;
+	log_err("not confirmed; nothing has changed");
+	return DDB_EXIT_NEGATIVE;
+}
+
+static int finish(const struct rescue *r, bool reports)
+{
+	char *saved = rescue_home_finish(r->home), *option;
+	int code;
+
+	if (saved == NULL) {
+		log_err("the rescue is unfinished; remove the cause, and run `ddb rescue` again");
+		return DDB_EXIT_IO;
+	}
+	code = reports ? print_report(r, saved) : 0;
+	option = home_option(r->home);
+	log_info("rescued; the report and the old files are in %s, and in the directory of that name of each node",
+	         saved);
+	log_info("start the cluster with `ddb up%s`.  Its items have one replica, so add nodes in two more zones at "
+	         "once: see AFTERWARDS in ddb-rescue(1)",
+	         option);
+	free(option);
+	free(saved);
+	return code;
+}
+
+static int resume(const struct rescue *r)
+{
+	if (!r->dry_run) {
+		log_info("finishing a rescue that was confirmed, and then interrupted");
+		return finish(r, true);
+	}
+	log_err("a rescue was confirmed, and then interrupted; run `ddb rescue` without --dry-run to finish it");
+	return DDB_EXIT_USAGE;
+}
+
+static int prepare(const struct rescue *r)
+{
+	char *stage = mem_fmt("%s/" HOME_RESCUE, r->home);
+	int made = rescue_home_prepare(r->home, &r->cluster) ? prepare_nodes(r) : DDB_EXIT_IO;
+	int code = made == 0 || made == DDB_EXIT_INCOMPLETE ? print_report(r, stage) : made;
+
+	free(stage);
+	if (code == 0)
+		code = confirm(r, made == DDB_EXIT_INCOMPLETE);
+	/* The operator may have taken long, and a host may have come back meanwhile. */
+	return code == 0 && !r->dry_run && !r->yes ? check(r) : code;
+}
+
+static int run(struct rescue *r)
+{
+	int code;
+
+	if (rescue_home_is_committed(r->home))
+		return resume(r);
+	if (cluster_load(r->home, &r->cluster) != 0)
+		return DDB_EXIT_USAGE;
+	code = check(r);
+	if (code != 0)
+		return code;
+	code = prepare(r);
+	if (code == 0 && !r->dry_run && !rescue_home_commit(r->home))
+		code = DDB_EXIT_IO;
+	if (rescue_home_is_committed(r->home))
+		return finish(r, false);
+	rescue_home_discard(r->home, &r->cluster);
+	return code;
+}
+
+static int run_locked(struct rescue *r)
+{
+	int code;
+	pid_t pid;
+
+	if (!home_exists(r->home))
+		return home_say_away(r->home);
+	if (home_running(r->home, &pid)) {
+		log_err("%s is in use; if its cluster has lost its quorum for good, stop it with `ddb down` first",
+		        r->home);
+		return DDB_EXIT_BUSY;
+	}
+	r->lock = home_lock(r->home, &code);
+	if (r->lock < 0)
+		return code;
+	code = run(r);
+	home_unlock(r->lock);
+	return code;
+}
+
+int rescue_run(int argc, char **argv)
+{
+	struct rescue r = { 0 };
+	struct home_opts where = { 0 };
+	const struct opt opts[] = {
+		HOME_OPTS(where),
+		OPT_FLAG('n', "dry-run", "print the report, and change nothing", &r.dry_run),
+		OPT_FLAG('j', "json", "print the report as JSON", &r.json),
+		OPT_FLAG('y', "yes", "do not ask for a confirmation", &r.yes),
+		OPT_FLAG(0, "accept-loss", "go on although this host lacks key ranges; they become empty",
+		         &r.accept_loss),
+		OPT_END,
+	};
+	const struct opt_usage usage = {
+		.program = "ddb rescue",
+		.opts = opts,
+	};
+	int code;
+
+	command_parse(&usage, argc, argv);
+	if (fault_arm(getenv("DDB_FAULT")) != 0 || (r.home = home_region_find(&where)) == NULL)
+		return DDB_EXIT_USAGE;
+	umask(077);
+	code = run_locked(&r);
+	cluster_fini(&r.cluster);
+	free(r.home);
+	return code;
+}

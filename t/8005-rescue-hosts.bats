@@ -1,0 +1,184 @@
+# ddb rescue on the host that is left of three.  The hosts are loopback addresses of this machine, or network namespaces.
+load bash/helpers
+load bash/bank
+load bash/hosts
+
+declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5)
+
+setup() {
+	expect_faults
+	temp_dir
+	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
+	unset DDB_TOKEN DDB_SECRET
+}
+
+teardown() {
+	local host
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/?/log/{ddb,hostd,autoadmin,node-*}.log || true
+	touch "$TEMP/stop"
+	for host in "${!NUMBER[@]}"; do
+		dies "$host"
+	done
+	hosts_stop
+	temp_remove
+}
+
+at() { # HOST ARG...
+	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
+}
+
+enrol() { # HOST init|join ARG...
+	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
+}
+
+dies() { # HOST
+	local pid pids
+	mapfile -t pids < <(cat "$TEMP/$1/ddb.pid" 2>/dev/null; pgrep -f -- "--home $TEMP/$1( |\$)")
+	kill -KILL "${pids[@]}" 2>/dev/null || :
+	for pid in "${pids[@]}"; do
+		wait_for is_dead "$pid"
+	done
+}
+
+talk_to() { # HOST
+	DDB_PORT=$(<"$TEMP/$1/port")
+	export DDB_PORT
+	eval "$(at "$1" env)"
+}
+
+is_whole() { # HOST
+	at "$1" status --json | jq -e '.cluster.redundancy | .replicas == 3 and .short == 0' && at "$1" status
+}
+
+# Until the file `stop` is there.  Prints the token of each transfer that was acknowledged.
+transfers() { # NAME
+	local i from
+	for ((i = 0; ; i++)); do
+		[ ! -e "$TEMP/stop" ] || return 0
+		from=$((RANDOM % ACCOUNTS))
+		if WAIT_SECONDS=0 transferred $from $(((from + 1) % ACCOUNTS)) 1 "$1-$i"; then echo "$1-$i"; fi
+	done
+}
+
+has_lines() { # FILE N
+	[ "$(wc -l <"$1")" -ge "$2" ]
+}
+
+has_children() { # HOST
+	[ "$(grep -c 'made by the split of group' "$TEMP/$1/log/node-$1.log")" -ge 2 ]
+}
+
+index_is_table() { # HOST TABLE
+	diff <(at "$1" scan "$2" --consistent | jq -Sc . | sort) <(at "$1" scan "$2" --index by-v | jq -Sc . | sort)
+}
+
+# bats test_tags=long
+@test "rescue: two hosts die under transfers; two others join the survivor, and the old ones stop when they return" {
+	local token host total payments acknowledged pids=()
+	token=$(enrol a init)
+	enrol b join "$token"
+	enrol c join "$token"
+	wait_for is_whole c
+	talk_to c
+	bank_open
+	at c index even add by-v=v:N
+	at c index odd add by-v=v:N
+	for host in 1 2 3; do
+		transfers "client$host" >>"$TEMP/acknowledged" 3>&- &
+		pids+=($!)
+	done
+	wait_for has_lines "$TEMP/acknowledged" 10
+
+	# What was acknowledged so far is on the survivor when that has seen the later splits.
+	acknowledged=$(wc -l <"$TEMP/acknowledged")
+	at c split even
+	at c split odd
+	wait_for has_children c
+	wait_for has_lines "$TEMP/acknowledged" $((acknowledged + 40))
+	dies a
+	dies b
+	touch "$TEMP/stop"
+	dies c
+	kill "${pids[@]}" 2>/dev/null || :
+
+	at c rescue --yes --json >"$TEMP/report"
+	at c up -d --port 0
+	run -5 enrol d join "$token" --via "$NET.3"
+	token=$(at c token)
+	enrol d join "$token"
+	enrol e join "$token"
+	wait_for is_whole d
+	talk_to e
+	read -r total payments < <(bank_read)
+	[ "$payments" -ge "$acknowledged" ]
+	# A transfer moves 1, so each that is listed with one item explains a difference of 1.
+	[ $(((total - ACCOUNTS * START) ** 2)) -le $(($(jq '[.transactions[] | select(.state != "cancelled" and (.items | length) == 1)] | length' "$TEMP/report") ** 2)) ]
+	wait_for index_is_table d even
+	wait_for index_is_table d odd
+
+	cp "$TEMP/c/cluster" "$TEMP/cluster"
+	for host in a b; do
+		at $host up -d --port 0 >/dev/null 2>&1 &
+	done
+	for host in a b; do
+		wait_for grep -q 'a rescue has shut it out' "$TEMP/$host/removed"
+		wait_for test ! -s "$TEMP/$host/ddb.pid"
+		run -7 at $host up -d --port 0
+		assert_output --partial 'a rescue has shut it out'
+	done
+	run -7 at a rescue --yes
+	cmp "$TEMP/c/cluster" "$TEMP/cluster"
+	assert_equal "$(bank_read)" "$total $payments"
+	transferred 0 1 1 afterwards
+	wait_for is_whole c
+}
+
+# bats test_tags=long
+@test "rescue: a host of a hand-written cluster, without memds and autoadmin, is refused while another answers" {
+	local host pids=()
+	hosts_start a b c
+	mkdir -p "$TEMP/a/log"
+	cat >"$TEMP/a/cluster" <<-'END'
+		format 1
+		cluster 5e0c4d1b8a0f4f0c9a51e2a7d3f1b604
+		region eu-central-1
+		node 1 a zone a addr tls:10.77.0.1:7001 incarnation 1
+		node 2 b zone b addr tls:10.77.0.2:7001 incarnation 2
+		node 3 c zone c addr tls:10.77.0.3:7001 incarnation 3
+		memds tls:10.77.0.1:7002
+		autoadmin tls:10.77.0.1:7003
+		router tls:10.77.0.1:7004
+		router tls:10.77.0.3:7004
+	END
+	ddb cert host 10.77.0.1 --home "$TEMP/a"
+	ddb cert host 10.77.0.2 --home "$TEMP/a" --out "$TEMP/b"
+	ddb cert host 10.77.0.3 --home "$TEMP/a" --out "$TEMP/c"
+	for host in a b c; do
+		on $host ddb up -d --new-cluster 3>&- &
+		pids+=($!)
+	done
+	wait "${pids[@]}"
+	on c ddb create notes --key id
+	on c ddb put notes '{"id":"1"}'
+	wait_for on c bash -c "$(declare -f applied); applied"
+	dies a
+	dies c
+	run -1 on c ddb rescue --yes
+	assert_line --partial 'node b answers at tls:10.77.0.2:7001'
+	dies b
+	on c ddb rescue --yes
+	on c ddb up -d 3>&-
+	on c ddb get notes 1 --consistent
+
+	# The two are a quorum of the old cluster, and can do nothing to the new one.
+	pids=()
+	for host in a b; do
+		on $host ddb up -d 3>&- &
+		pids+=($!)
+	done
+	wait "${pids[@]}"
+	wait_for on a ddb del notes 1
+	wait_for grep -rq 'of another cluster' "$TEMP/a/log"
+	on c ddb get notes 1 --consistent
+	wait_for on c ddb status
+}
