@@ -16,6 +16,7 @@
 #include "bench/bench.h"
 #include "call.h"
 #include "home/home_region.h"
+#include "config/config.h"
 #include "data/backup/commands.h"
 #include "data/dump/commands.h"
 #include "data/item/commands.h"

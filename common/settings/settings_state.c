@@ -126,6 +126,14 @@ static void keep(struct settings_state *s, enum setting_scope scope, const struc
 	}
 }
 
+void settings_state_assume(struct settings_state *s, const struct settings_list *stored)
+{
+	keep(s, SETTING_OF_HOST, stored);
+	keep(s, SETTING_OF_CLUSTER, stored);
+	for (enum setting id = 0; id < SETTINGS_N; id++)
+		take(s, id);
+}
+
 void settings_state_inherit(struct settings_state *s)
 {
 	const char *text = getenv(SETTINGS_STATE_ENV_STORED);
@@ -140,8 +148,7 @@ void settings_state_inherit(struct settings_state *s)
 		if (flag != NULL && strcmp(flag, passed.v[i].value) == 0)
 			settings_list_unset(&s->flags, passed.v[i].name);
 	}
-	keep(s, SETTING_OF_HOST, &passed);
-	keep(s, SETTING_OF_CLUSTER, &passed);
+	settings_state_assume(s, &passed);
 	settings_list_fini(&passed);
 	buf_fini(&why);
 }
@@ -153,6 +160,7 @@ static bool load(struct settings_state *s, enum setting_scope scope, bool tell, 
 	struct settings_list all;
 	struct buf why = { 0 };
 
+	s->loads++;
 	f->failed = settings_file_read(s->home, files[scope], &all, &why) < 0;
 	if (f->failed && tell)
 		log_err("%.*s%s", BYTES_ARG(why), consequence);

@@ -26,6 +26,7 @@ struct settings_state {
 	enum setting_program program;
 	bool quiet;                 /* the default of log-level is warn */
 	struct settings_list flags; /* canonical values */
+	uint64_t loads;             /* counts how often a file was read */
 	/* private */
 	char *home;
 	bool inherited; /* the supervisor has passed the stored values */
@@ -50,6 +51,8 @@ void settings_state_inherit(struct settings_state *s); /* in a daemon, after the
  * supervisor's values stand in for it.
  */
 bool settings_state_open(struct settings_state *s, const char *home);
+/* Put all values in force as if the files had these. */
+void settings_state_assume(struct settings_state *s, const struct settings_list *stored);
 /* From now on follow the files of this home, and take their live values. */
 void settings_state_move(struct settings_state *s, const char *home);
 /* Read the files again if they have changed, or in any case.  Logs what changes.  True if a live value has. */

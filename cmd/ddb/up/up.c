@@ -22,8 +22,6 @@
 #include "base/out.h"
 #include "base/spawn.h"
 #include "client/client.h"
-#include "daemon/daemon.h"
-#include "handover/handover_exec.h"
 #include "home/here.h"
 #include "home/home_memory.h"
 #include "home/home_region.h"
@@ -35,7 +33,6 @@
 #include "up/up_regions.h"
 
 #define DETACHED_WAIT_MS 60000
-#define ARCHIVE_WAIT_MS 20000
 #define REPLICAS_MS 1000 /* for autoadmin to say how many there are */
 
 static const struct {
@@ -196,6 +193,7 @@ static void greet_user(const struct up *u, const char *home, const struct endpoi
 	if (u->result != NULL)
 		out_to(STDERR_FILENO, "standard error", buf_view(&b));
 	out_write(u->result != NULL ? bytes_str(u->result) : buf_view(&b));
+	up_settings_record_flags(u);
 	buf_fini(&b);
 	free(option);
 	free(me);
@@ -243,24 +241,8 @@ struct up_child *up_add_node(struct up *u, const char *node)
 	c->node = mem_str(node);
 	up_child_arg(c, "--node");
 	up_child_arg(c, node);
-	up_child_time(c, "--sweep", u->sweep_ms);
-	up_child_bytes(c, "--collection-size", u->collection_bytes);
-	up_child_bytes(c, "--memory", u->memory_bytes);
-	up_child_arg(c, "--log-level");
-	up_child_arg(c, u->log_level);
 	free(name);
 	return c;
-}
-
-static void add_autoadmin_args(const struct up *u, struct up_child *c)
-{
-	up_child_time(c, "--replace-after", u->replace_ms);
-	up_child_bytes(c, "--split-bytes", u->split_bytes);
-	up_child_time(c, "--split-hot", u->split_hot_ms);
-	up_child_time(c, "--table-wait", u->table_wait_ms);
-	if (u->one_partition)
-		up_child_arg(c, "--one-partition");
-	up_child_limits(c, &u->limits);
 }
 
 /*
@@ -282,8 +264,6 @@ struct up_child *up_add_archive(struct up *u)
 	free(at);
 	u->agent = c;
 	up_child_command(c, "agent");
-	up_child_bytes(c, "--archive-bytes", u->archive_bytes);
-	up_child_bytes(c, "--jobs", u->archive_jobs);
 	return c;
 }
 
@@ -305,14 +285,9 @@ static void add_router(struct up *u, unsigned number)
 		up_child_text(c, "--tls-key", u->tls.key);
 		up_child_text(c, "--tls-password", u->tls.password);
 	}
-	up_child_time(c, "--ttl-change", u->ttl_change_ms);
 	if (u->cluster.isolated && u->shared_db)
 		up_child_arg(c, "--shared-db");
-	if (u->audit_all)
-		up_child_arg(c, "--audit-all");
-	up_child_time(c, "--drain-wait", u->drain_wait_ms);
 	up_child_guard(c, &u->guard);
-	up_child_limits(c, &u->limits);
 	if (u->no_throttle)
 		up_child_arg(c, "--no-throttle");
 	free(listen);
@@ -333,8 +308,6 @@ struct up_child *up_add_relay(struct up *u)
 {
 	struct up_child *c = up_child_add(u, UP_RELAY, "relay", "ddb-relay");
 
-	up_child_arg(c, "--log-level");
-	up_child_arg(c, u->log_level);
 	if (!throttles(u))
 		up_child_arg(c, "--no-throttle");
 	return c;
@@ -358,29 +331,23 @@ struct up_child *up_add_control(struct up *u, enum up_control control)
 	                                  controls[control].program);
 
 	c->control = control;
-	if (control == UP_CONTROL_AUTOADMIN)
-		add_autoadmin_args(u, c);
-	up_child_text(c, "--log-level", u->log_level);
+	if (control == UP_CONTROL_AUTOADMIN && u->one_partition)
+		up_child_arg(c, "--one-partition");
 	return c;
 }
 
 static void add_children(struct up *u)
 {
-	size_t first;
-
 	u->children = mem_new(UP_CHILDREN_MAX * sizeof *u->children); /* nodes may come later */
 	for (enum up_control k = UP_CONTROL_MEMDS; k < UP_CONTROLS; k++)
 		if (up_wants_control(u, k))
 			up_add_control(u, k);
-	first = u->children_n;
 	if (u->cluster.hosts_n > 0)
 		up_child_add(u, UP_AUTOADMIN, "hostd", "ddb-hostd");
 	if (up_wants_archive(u))
 		up_add_archive(u);
 	for (unsigned number = 1; u->router && number <= u->routers; number++)
 		add_router(u, number);
-	for (size_t i = first; i < u->children_n; i++)
-		up_child_text(&u->children[i], "--log-level", u->log_level);
 	if (up_wants_relay(u))
 		up_add_relay(u);
 	for (size_t i = 0; i < u->cluster.nodes_n; i++)
@@ -521,18 +488,8 @@ void up_init(struct up *u)
 		          .born_ms = uv_hrtime() / 1000000,
 		          .region = cred_region(),
 		          .region_delay_ms = UP_UNSET,
-		          .sweep_ms = UP_UNSET,
-		          .ttl_change_ms = UP_UNSET,
-		          .archive_bytes = UP_UNSET,
-		          .archive_jobs = UP_UNSET,
-		          .archive_wait_ms = ARCHIVE_WAIT_MS,
-		          .split_bytes = UP_UNSET,
-		          .split_hot_ms = UP_UNSET,
-		          .collection_bytes = UP_UNSET,
-		          .memory_bytes = UP_UNSET,
-		          .replace_ms = UP_UNSET,
-		          .table_wait_ms = UP_UNSET,
-		          .scrub_ms = 7 * 86400000u };
+		          .settings.program = SETTING_BY_UP };
+	up_settings_take_live(u);
 }
 
 int up_start(struct up *u, const char *home, const char *region)
@@ -545,9 +502,11 @@ int up_start(struct up *u, const char *home, const char *region)
 		u->ephemeral = u->one_partition = true;
 		u->replicas = 1;
 	}
-	/* A log file gets more detail than a terminal. */
-	if (u->log_level == NULL)
-		u->log_level = u->detach ? "info" : "warn";
+	u->settings.quiet = !u->detach; /* a log file gets more detail than a terminal */
+	if (u->detach)
+		u->hangup = UP_HANGUP_RELOADS;
+	if (u->hangup == UP_HANGUP_RELOADS)
+		signal(SIGHUP, SIG_IGN); /* until the loop runs */
 	if (u->detach && u->wait_ms == 0)
 		u->wait_ms = DETACHED_WAIT_MS;
 	umask(077);
@@ -578,197 +537,11 @@ int up_start(struct up *u, const char *home, const char *region)
 	}
 	cluster_fini(&u->cluster);
 	up_handover_forget(u);
+	settings_state_fini(&u->settings);
 	free(u->only);
 	free(u->home);
 	free(u->bin);
 	return code;
-}
-
-/* --- options */
-
-static void choose_regions(const struct opt_usage *usage, struct up *u, const char *region, const char *list)
-{
-	struct buf why = { 0 };
-
-	if (region != NULL && list != NULL)
-		opt_fail(usage, "--regions names all regions; it cannot be combined with --region");
-	if (list != NULL && u->isolate)
-		opt_fail(usage, "--regions is for global tables; it cannot be combined with --isolate");
-	if (list != NULL && !up_regions_parse(u, list, &why))
-		opt_fail(usage, "%.*s", BYTES_ARG(why));
-	u->region_given = region != NULL;
-	if (region != NULL || list != NULL)
-		u->region = region != NULL ? region : u->regions.v[0];
-}
-
-static void check_options(const struct opt_usage *usage, const struct up *u, const char *home)
-{
-	if ((u->ephemeral || u->in_memory) && home != NULL)
-		opt_fail(usage, "%s makes a home of its own; it cannot be combined with --home",
-		         u->in_memory ? "--in-memory" : "--ephemeral");
-	if (u->in_memory && u->replicas > 1)
-		opt_fail(usage, "--in-memory has one replica; for three in a temporary home, use --ephemeral");
-	if (u->in_memory && u->new_cluster)
-		opt_fail(usage, "--in-memory runs on one host; it cannot be combined with --new-cluster");
-	if (u->isolate && u->new_cluster)
-		opt_fail(usage, "--isolate runs on one host; it cannot be combined with --new-cluster");
-	if (u->seed != NULL && u->isolate)
-		opt_fail(usage, "--seed makes tables for all keys; it cannot be combined with --isolate.  Run "
-		                "`ddb reset --seed DIR` with each key instead");
-	if (u->seed != NULL && !u->guard.any_key)
-		opt_fail(usage,
-		         "--seed is for tests, and needs --any-key; `ddb create` and `ddb load` fill any cluster");
-	if (u->throttle && (u->no_throttle || u->guard.any_key))
-		opt_fail(usage, "--throttle cannot be combined with --no-throttle or --any-key");
-}
-
-/* Copy the rows of `all` that suit one host of several, hidden from --help, and end them as a table. */
-static void keep_for_host(const struct opt *all, struct opt *kept)
-{
-	static const char *const others[] = { "ephemeral", "in-memory", "replicas",     "nodes",
-		                              "routers",   "regions",   "region-delay", "new-cluster",
-		                              "throttle",  "isolate",   "seed" };
-
-	for (; all->type != OPT_TYPE_END; all++) {
-		size_t i = 0;
-
-		while (i < ARRAY_LEN(others) && (all->name == NULL || strcmp(all->name, others[i]) != 0))
-			i++;
-		if (i < ARRAY_LEN(others))
-			continue;
-		*kept = *all;
-		kept++->help = NULL;
-	}
-	*kept = *all;
-}
-
-/* `ddb up` itself has no options in its usage. */
-int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, const char **home, const char **region)
-{
-	static const char *const replica_choices[] = { "1", "3", NULL };
-	static const char *const daemon_log_levels[] = { "err", "warn", "info", "debug", NULL };
-	const char *listen = NULL, *regions = NULL;
-	uint64_t port = UP_UNSET, routers = 0;
-	int replicas = -1, level = -1, first;
-	struct buf why = { 0 };
-	const struct opt opts[] = {
-		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", home),
-		OPT_U64('p', "port", "PORT", "listen at this port of 127.0.0.1; 0: at any free one (8000)", &port, 0,
-		        65535),
-		OPT_STR('l', "listen", "HOST:PORT", "listen there instead; HOST is an address, 0.0.0.0 for all",
-		        &listen),
-		OPT_STR(0, "tls-listen", "HOST:PORT", "also serve HTTPS there, for peers and clients of other machines",
-		        &u->tls.listen),
-		OPT_STR(0, "tls-cert", "FILE", "certificate chain of that port, PEM", &u->tls.cert),
-		OPT_STR(0, "tls-key", "FILE", "private key of the certificate, PEM", &u->tls.key),
-		OPT_STR(0, "tls-password", "FILE", "password of the private key, in the first line", &u->tls.password),
-		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u->detach),
-		OPT_FLAG(0, "ephemeral", "use a temporary home, and remove it at the end", &u->ephemeral),
-		OPT_FLAG(0, "in-memory", "for tests: the same with one replica, and nothing is synced", &u->in_memory),
-		OPT_CHOICE(0, "replicas", "1|3", "replicas of each item, one in each zone (first start only; 3)",
-		           &replicas, replica_choices),
-		OPT_U64(0, "nodes", "N", "nodes in each zone (first start only; 1)", &u->nodes, 1, UP_CORES_NODES_MAX),
-		OPT_U64(0, "routers", "N", "routers that share the port; each can use one core (1)", &routers, 1,
-		        PORT_SHARE_ROUTERS_MAX),
-		OPT_STR(0, "region", "NAME",
-		        "region of a new cluster (AWS_REGION, us-east-1); of several, start only this one", region),
-		OPT_STR(0, "regions", "A,B,...", "run several regions behind one port, for global tables", &regions),
-		OPT_MS(0, "region-delay", "TIME", "delay replication between these regions by so much, from now on",
-		       &u->region_delay_ms, 0, CLUSTER_DELAY_MS_MAX),
-		OPT_STR(0, "account", "ID", "account id in ARNs, 12 digits (first start only; " CLUSTER_ACCOUNT ")",
-		        &u->account),
-		OPT_STR(0, "credentials", "FILE",
-		        "access keys that clients sign with, in the format of ~/.aws/credentials", &u->credentials),
-		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served (first start only)",
-		         &u->new_cluster),
-		ORIGIN_CHECK_OPTS(u->guard),
-		OPT_STR(0, "seed", "DIR", "with --any-key: first create the tables and items of these files", &u->seed),
-		OPT_FLAG(0, "isolate",
-		         "for tests: --any-key, and each key and region has its own tables (first start only)",
-		         &u->isolate),
-		OPT_FLAG(0, "no-throttle", "do not enforce provisioned capacity; --any-key implies this",
-		         &u->no_throttle),
-		OPT_FLAG(0, "throttle", "enforce provisioned capacity from now on, in a home of an earlier version",
-		         &u->throttle),
-		OPT_U64(0, "account-read-units", "N", "limit of capacity units", &u->limits.account_read, 1,
-		        THROUGHPUT_LIMITS_MAX),
-		OPT_U64(0, "account-write-units", "N", "limit of capacity units", &u->limits.account_write, 1,
-		        THROUGHPUT_LIMITS_MAX),
-		OPT_U64(0, "table-read-units", "N", "limit of capacity units", &u->limits.table_read, 1,
-		        THROUGHPUT_LIMITS_MAX),
-		OPT_U64(0, "table-write-units", "N", "limit of capacity units", &u->limits.table_write, 1,
-		        THROUGHPUT_LIMITS_MAX),
-		OPT_U64(0, "partition-read-units", "N", "limit of capacity units", &u->limits.partition_read, 1,
-		        THROUGHPUT_LIMITS_MAX),
-		OPT_U64(0, "partition-write-units", "N", "limit of capacity units", &u->limits.partition_write, 1,
-		        THROUGHPUT_LIMITS_MAX),
-		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u->wait_ms, 100, 86400000),
-		OPT_MS(0, "sweep", "TIME", "least time between two scans of a partition for expired items (10s)",
-		       &u->sweep_ms, 10, 86400000),
-		OPT_MS(0, "table-wait", "TIME",
-		       "how long a change of a table waits for it to be ready before it is answered (1s)",
-		       &u->table_wait_ms, 0, 8000),
-		OPT_MS(0, "drain-wait", "TIME",
-		       "at shutdown, fail health checks for this long before refusing requests (0)", &u->drain_wait_ms,
-		       0, 30000),
-		OPT_FLAG(0, "audit-all", "put every request into the audit log, also those for items", &u->audit_all),
-		OPT_MS(0, "ttl-change", "TIME", "least time between two changes of a table's time to live (1h)",
-		       &u->ttl_change_ms, 0, 86400000),
-		OPT_MS(0, "scrub", "TIME", "verify all data once in this time, in small steps; 0: never (7d)",
-		       &u->scrub_ms, 0, UINT64_MAX / 4),
-		OPT_U64(0, "archive-jobs", "N",
-		        "most backups, restores, exports and imports of each kind that run at once (2)",
-		        &u->archive_jobs, 1, 500),
-		OPT_MS(0, "archive-wait", "TIME", "at shutdown, archive the last writes for at most this long (20s)",
-		       &u->archive_wait_ms, 0, 86400000),
-		OPT_SIZE(0, "archive-bytes", "BYTES",
-		         "size limit of the archive; at the limit the recovery window shrinks", &u->archive_bytes,
-		         1u << 20, 1ull << 50),
-		OPT_SIZE(0, "collection-size", "BYTES",
-		         "size limit of an item collection, in tables with local indexes (10G)", &u->collection_bytes,
-		         1024, 1ull << 50),
-		OPT_SIZE(0, "memory", "BYTES",
-		         "each node's cache of filters, indexes and blocks (an eighth of the host's)", &u->memory_bytes,
-		         64u << 10, 1ull << 50),
-		OPT_MS(0, "replace-after", "TIME",
-		       "rebuild a node's replicas on other nodes of its zone after it is down for this long",
-		       &u->replace_ms, 1000, 30 * 86400000ull),
-		OPT_SIZE(0, "split-bytes", "BYTES", "split partitions that grow beyond this size; 0: never (10G)",
-		         &u->split_bytes, 0, 1ull << 50),
-		OPT_MS(0, "split-hot", "TIME", "split partitions that stay hot for this long; 0: never (1m)",
-		       &u->split_hot_ms, 0, 86400000),
-		OPT_CHOICE(0, "log-level", "LEVEL", "err, warn, info or debug (warn; with -d: info)", &level,
-		           daemon_log_levels),
-		OPT_END,
-	};
-	struct opt kept[ARRAY_LEN(opts)];
-	const struct opt both[] = { OPT_TABLE(own->opts), OPT_TABLE(kept), OPT_END };
-	struct opt_usage usage = *own;
-
-	up_init(u);
-	*home = *region = NULL;
-	keep_for_host(opts, kept);
-	usage.opts = own->opts != NULL ? both : opts;
-	first = command_parse(&usage, argc, argv);
-	if (own->opts == NULL)
-		log_open("ddb"); /* from here on this is a daemon */
-	if (replicas >= 0)
-		u->replicas = replicas == 0 ? 1 : 3;
-	if (routers > 0)
-		u->routers = routers;
-	u->suggests = routers == 0 && !u->in_memory && !u->ephemeral;
-	u->guard.any_key |= u->isolate;
-	check_options(&usage, u, *home);
-	if (!up_listen_choose(u, listen, port, &why) || !up_listen_check_tls(u, &why))
-		opt_fail(&usage, "%.*s", BYTES_ARG(why));
-	choose_regions(&usage, u, *region, regions);
-	if (level >= 0)
-		u->log_level = daemon_log_levels[level];
-	*region = regions == NULL ? home_region_wanted(*region) : NULL;
-	up_handover_remember(u, first, argv);
-	if (handover_exec_is_due())
-		exit(up_start(u, *home, *region)); /* the command has done the rest of its work already */
-	return first;
 }
 
 int up_run(int argc, char **argv)

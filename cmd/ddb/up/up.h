@@ -11,7 +11,7 @@
 #include "home/cluster.h"
 #include "net/port_share.h"
 #include "http/origin_check.h"
-#include "proto/throughput_limits.h"
+#include "settings/settings_state.h"
 
 #define UP_PORT 8000 /* by default */
 #define UP_CHILDREN_MAX (7 + PORT_SHARE_ROUTERS_MAX + CLUSTER_NODES_MAX)
@@ -22,8 +22,10 @@
 #define UP_LOG_BYTES_MAX (16 << 20) /* at a start, a longer log is rotated to NAME.log.1 */
 
 #define UP_UNSET UINT64_MAX
+#define UP_HANGUP_MS 5000 /* a shell passes its SIGHUP on before it exits, so the terminal may go this much later */
 
 struct client;
+struct net;
 struct up;
 struct up_accept;
 struct up_handover;
@@ -42,6 +44,12 @@ enum up_role {
 	UP_ALONE,
 	UP_REGION,     /* it supervises one of the regions of a home, and reports its start only to exit_pipe */
 	UP_LEVEL_ONLY, /* it raises the format level for peers, and stops */
+};
+
+enum up_hangup { /* what SIGHUP does */
+	         UP_HANGUP_RELOADS,
+	         UP_HANGUP_ASKS,  /* it stops the cluster if the terminal has gone, and else reloads */
+	         UP_HANGUP_STOPS, /* a temporary cluster in the foreground must not outlive its session */
 };
 
 struct up_child {
@@ -98,18 +106,12 @@ struct up {
 	int (*finish)(const struct up *u, const void *arg);
 	const void *greet_arg; /* for both */
 	const char *result;    /* if not NULL, only this goes to standard output, and the greeting to standard error */
-	struct throughput_limits limits; /* 0: not given */
-	bool audit_all;
-	bool throttle, no_throttle; /* throttle: in this and all later runs; no_throttle: in this run */
-	const char *log_level;
-	uint64_t collection_bytes, memory_bytes;                         /* or UP_UNSET */
-	uint64_t drain_wait_ms;                                          /* of the router */
-	uint64_t archive_wait_ms;                                        /* the limit of UP_FLUSH */
-	uint64_t sweep_ms, ttl_change_ms, replace_ms, table_wait_ms;     /* UP_UNSET: the daemons' defaults */
-	uint64_t archive_bytes, archive_jobs, split_bytes, split_hot_ms; /* the same */
-	uint64_t scrub_ms;         /* all data is verified once in this time; 0: never */
-	struct endpoint at;        /* where the router listens; the port is known once it is reserved */
-	struct origin_check guard; /* the router's */
+	struct settings_state settings;          /* the flags, and the stored values */
+	bool throttle, no_throttle;              /* throttle: in this and all later runs; no_throttle: in this run */
+	uint64_t drain_wait_ms, archive_wait_ms; /* of the router; the limit of UP_FLUSH */
+	uint64_t scrub_ms;                       /* all data is verified once in this time; 0: never */
+	struct endpoint at;                      /* where the router listens; the port is known once it is reserved */
+	struct origin_check guard;               /* the router's */
 	struct {
 		const char *listen, *cert, *key, *password; /* listen is NULL: the router has no port for HTTPS */
 	} tls;
@@ -131,8 +133,11 @@ struct up {
 	struct up_accept *accept; /* NULL unless there are several */
 	uv_loop_t loop;
 	uv_signal_t signals[4];
-	uv_timer_t patience;
-	uv_fs_event_t changes; /* watches the cluster file, for nodes and peers that are added or removed */
+	uv_timer_t patience, settings_timer;
+	enum up_hangup hangup;
+	uint64_t hup_ms;           /* when the last SIGHUP came, or 0 */
+	uint64_t bequeathed_loads; /* settings.loads at the last up_settings_bequeath */
+	uv_fs_event_t changes;     /* watches the cluster file, for nodes and peers that are added or removed */
 	struct up_child *children;
 	size_t children_n;
 	pid_t probe;                  /* of the process that asks whether the cluster answers */
@@ -207,9 +212,7 @@ void up_leftovers_unlock(int fd);        /* when all of them have ended */
  * line.
  */
 bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct buf *why);
-/*
- * Checks u->tls in the same way, and makes its paths absolute, because a router may be restarted in another directory.
- */
+/* Checks u->tls in the same way. */
 bool up_listen_check_tls(struct up *u, struct buf *why);
 /*
  * Keep the port for the router, now and when it is started again.  Port 0 is replaced by a free one.  Returns the
@@ -249,9 +252,8 @@ void up_child_arg(struct up_child *c, const char *arg);   /* copied */
 void up_child_share(struct up_child *c, unsigned number); /* this router shares the port with others */
 void up_child_guard(struct up_child *c, const struct origin_check *g);
 void up_child_text(struct up_child *c, const char *option, const char *text); /* does nothing if text is NULL */
-void up_child_time(struct up_child *c, const char *option, uint64_t ms);      /* does nothing if ms is UP_UNSET */
-void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes);  /* the same */
-void up_child_limits(struct up_child *c, const struct throughput_limits *f);
+void up_child_time(struct up_child *c, const char *option, uint64_t ms);
+void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes);
 /*
  * fork(), for every process of the supervisor.  The new one dies with the supervisor, and has all signals at their
  * defaults.  It has its own process group, so ^C reaches only the supervisor, which stops its children in order.
@@ -305,6 +307,7 @@ void up_disks_end(struct up *u);
 /* --- up_scrub.c */
 
 void up_scrub_begin(struct up *u);
+void up_scrub_schedule(struct up *u);  /* scrub_ms has changed */
 void up_scrub_reap(struct up *u);      /* call it when any child has ended */
 void up_scrub_interrupt(struct up *u); /* ends the run that is under way */
 void up_scrub_end(struct up *u);
@@ -318,15 +321,34 @@ int up_seed_apply(const struct up *u, struct client *c); /* in the probe; c is a
 void up_seed_done(struct up *u);                         /* the probe has succeeded */
 void up_seed_reap(struct up *u);                         /* call it when any child has ended; starts the routers */
 
-/* --- up.c */
+/* --- up_settings.c */
 
-void up_init(struct up *u); /* as if no option was given */
+/* After the flags: read the settings of this home (as home_find takes it), and choose.  Exits after a mistake. */
+void up_settings_load(struct up *u, const struct opt_usage *usage, const char *home);
+/* Set at, tls, routers and the like from u->settings.  If they do not fit together, why gets one line. */
+bool up_settings_choose(struct up *u, struct buf *why);
+void up_settings_take_live(struct up *u);              /* the part of that which may change during a run */
+void up_settings_begin(struct up *u, struct net *net); /* follow the files of u->home; before anything starts */
+/* Leave the stored values to a program that replaces this process, so that it depends on no file. */
+void up_settings_bequeath(const struct up *u);
+void up_settings_pass(struct up_child *c); /* in the new process: add its settings to arguments and environment */
+void up_settings_on_hup(uv_signal_t *s, int number);
+bool up_settings_has_hung_up(const struct up *u); /* must the SIGHUP at hup_ms stop the cluster? */
+/* The start is ready: name the flags that only the last one had, and record those of this one. */
+void up_settings_record_flags(const struct up *u);
+
+/* --- up_options.c */
+
 /*
  * For `ddb init` and `ddb join`: as opt_parse, with the options of usage and, unlisted, those of `ddb up` that suit one
  * host of several.  Initializes u.  *home and *region are for up_start.
  */
 int up_parse(struct up *u, const struct opt_usage *usage, int argc, char **argv, const char **home,
              const char **region);
+
+/* --- up.c */
+
+void up_init(struct up *u); /* as if no option was given */
 /*
  * Run the cluster that the options in u describe, at u->at.  Returns an exit code when it has ended or, with detach, is
  * ready.

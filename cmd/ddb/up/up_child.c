@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/wait.h"
+#include "daemon/daemon.h"
 #include "home/home.h"
 #include "os/compat.h"
 #include "up/up.h"
@@ -111,7 +112,7 @@ void up_child_time(struct up_child *c, const char *option, uint64_t ms)
 {
 	char *text = mem_fmt("%" PRIu64 "ms", ms);
 
-	up_child_text(c, option, ms != UP_UNSET ? text : NULL);
+	up_child_text(c, option, text);
 	free(text);
 }
 
@@ -119,18 +120,8 @@ void up_child_bytes(struct up_child *c, const char *option, uint64_t bytes)
 {
 	char *text = mem_fmt("%" PRIu64, bytes);
 
-	up_child_text(c, option, bytes != UP_UNSET ? text : NULL);
+	up_child_text(c, option, text);
 	free(text);
-}
-
-void up_child_limits(struct up_child *c, const struct throughput_limits *f)
-{
-	up_child_bytes(c, "--account-read-units", f->account_read > 0 ? f->account_read : UP_UNSET);
-	up_child_bytes(c, "--account-write-units", f->account_write > 0 ? f->account_write : UP_UNSET);
-	up_child_bytes(c, "--table-read-units", f->table_read > 0 ? f->table_read : UP_UNSET);
-	up_child_bytes(c, "--table-write-units", f->table_write > 0 ? f->table_write : UP_UNSET);
-	up_child_bytes(c, "--partition-read-units", f->partition_read > 0 ? f->partition_read : UP_UNSET);
-	up_child_bytes(c, "--partition-write-units", f->partition_write > 0 ? f->partition_write : UP_UNSET);
 }
 
 void up_child_fini(struct up_child *c)
@@ -159,6 +150,7 @@ void up_child_log(const struct up *u, const char *name)
 		dup2(fd, STDOUT_FILENO);
 		dup2(fd, STDERR_FILENO);
 		close(fd);
+		setenv(DAEMON_ENV_LOG, path, 1);
 	}
 	free(old);
 	free(path);
@@ -212,11 +204,13 @@ static void exec_child(struct up_child *c, int ready_fd, int share_fd)
 
 	null = open("/dev/null", O_RDONLY);
 	dup2(null, STDIN_FILENO);
+	unsetenv(DAEMON_ENV_LOG);
 	if (c->up->detach)
 		up_child_log(c->up, c->name);
 	else
 		dup2(STDERR_FILENO, STDOUT_FILENO);
 	inherit(fds + READY_FD, RUN_LOCK_FD + 1 - READY_FD);
+	up_settings_pass(c);
 	if (c->phase == UP_NODE && c->up->first_life)
 		up_child_arg(c, "--first-life");
 	program = c->dir != NULL ? mem_fmt("%s%s", c->dir, strrchr(c->program, '/')) : c->program;

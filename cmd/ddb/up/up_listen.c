@@ -1,53 +1,39 @@
 #include <arpa/inet.h>
 #include <errno.h>
-#include <limits.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/exit.h"
 #include "base/log.h"
-#include "base/mem.h"
 #include "up/up.h"
 
 #define HOST_DEFAULT "localhost"
 
 bool up_listen_choose(struct up *u, const char *listen, uint64_t port, struct buf *why)
 {
-	struct sockaddr_storage a;
-
 	if (listen == NULL) {
 		strcpy(u->at.host, HOST_DEFAULT);
 		u->at.port = port != UP_UNSET ? (int)port : UP_PORT;
 	} else if (port != UP_UNSET) {
 		buf_str(why, "--listen names a port already; it cannot be combined with --port");
 		return false;
-	} else if (!endpoint_parse(listen, &u->at) || endpoint_addr(&u->at, &a) == 0) {
-		buf_fmt(why, "--listen %s: not of the form HOST:PORT, with an address or localhost as HOST", listen);
-		return false;
+	} else {
+		endpoint_parse(listen, &u->at); /* settings_check has accepted it */
 	}
 	return origin_check_validate(&u->guard, &u->at, why);
 }
 
-/* Links stay, because tools that renew certificates replace them.  The new path is never freed. */
-static bool make_absolute(const char **path, struct buf *why)
+static bool is_readable(const char *path, struct buf *why)
 {
-	char cwd[PATH_MAX];
-
-	if (*path == NULL)
+	if (path == NULL || access(path, R_OK) == 0)
 		return true;
-	if (access(*path, R_OK) != 0 || ((*path)[0] != '/' && getcwd(cwd, sizeof cwd) == NULL)) {
-		buf_fmt(why, "%s: %s", *path, strerror(errno));
-		return false;
-	}
-	if ((*path)[0] != '/')
-		*path = mem_fmt("%s/%s", cwd, *path);
-	return true;
+	buf_fmt(why, "%s: %s", path, strerror(errno));
+	return false;
 }
 
 bool up_listen_check_tls(struct up *u, struct buf *why)
 {
-	struct sockaddr_storage a;
 	struct endpoint at;
 
 	if (u->tls.listen == NULL && u->tls.cert == NULL && u->tls.key == NULL && u->tls.password == NULL)
@@ -56,14 +42,9 @@ bool up_listen_check_tls(struct up *u, struct buf *why)
 		buf_str(why, "HTTPS needs all of --tls-listen, --tls-cert and --tls-key");
 		return false;
 	}
-	if (!endpoint_parse(u->tls.listen, &at) || endpoint_addr(&at, &a) == 0 || at.port == 0) {
-		buf_fmt(why,
-		        "--tls-listen %s: not of the form HOST:PORT, with an address as HOST and a port other than 0",
-		        u->tls.listen);
-		return false;
-	}
-	return origin_check_validate(&u->guard, &at, why) && make_absolute(&u->tls.cert, why) &&
-	       make_absolute(&u->tls.key, why) && make_absolute(&u->tls.password, why);
+	endpoint_parse(u->tls.listen, &at);
+	return origin_check_validate(&u->guard, &at, why) && is_readable(u->tls.cert, why) &&
+	       is_readable(u->tls.key, why) && is_readable(u->tls.password, why);
 }
 
 int up_listen_bind(struct endpoint *at)

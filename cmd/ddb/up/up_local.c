@@ -17,7 +17,6 @@
 #include "up/up_local_args.h"
 
 #define HOME_NAME "ddb-local" /* in the directory of -dbPath; contrib/container/enter knows it, too */
-#define TABLE_WAIT_MS 8000    /* the maximum, because programs use a table as soon as CreateTable is answered */
 
 struct local {
 	const char *db_path, *cors, *jar;
@@ -115,11 +114,23 @@ static void greet(const struct up *u, const void *arg, struct buf *out)
 		log_info("warnings about requests that DynamoDB would refuse go to %s/log/router.log", u->home);
 }
 
+static void set_flags(const struct local *l, struct up *u)
+{
+	char *listen = endpoint_text(u->guard.open ? "0.0.0.0" : "localhost", (int)l->port);
+
+	settings_state_flag(&u->settings, SETTING_LISTEN, listen);
+	settings_state_flag(&u->settings, SETTING_SPLIT_BYTES, "0");
+	settings_state_flag(&u->settings, SETTING_SPLIT_HOT, "0");
+	settings_state_flag(&u->settings, SETTING_TTL_CHANGE, "0");
+	/* The maximum, because programs use a table as soon as CreateTable is answered. */
+	settings_state_flag(&u->settings, SETTING_TABLE_WAIT, "8s");
+	free(listen);
+}
+
 static int start(const struct opt_usage *usage, const struct local *l, struct up *u)
 {
 	const char *dir = l->db_path != NULL ? l->db_path : ".";
-	struct buf why = { 0 };
-	char *home;
+	char *home = l->db_path != NULL ? mem_fmt("%s/" HOME_NAME, dir) : mem_str(HOME_NAME);
 	int code;
 
 	u->guard.any_key = u->guard.like_local = true;
@@ -130,18 +141,13 @@ static int start(const struct opt_usage *usage, const struct local *l, struct up
 	u->greet_arg = l;
 	u->replicas = 1;
 	u->one_partition = true;
-	u->split_bytes = u->split_hot_ms = u->ttl_change_ms = 0;
-	u->table_wait_ms = TABLE_WAIT_MS;
-	u->at = (struct endpoint){ .port = (int)l->port };
-	strcpy(u->at.host, u->guard.open ? "0.0.0.0" : "localhost");
-	if (!origin_check_validate(&u->guard, &u->at, &why))
-		opt_fail(usage, "%.*s", BYTES_ARG(why));
+	set_flags(l, u);
+	up_settings_load(u, usage, home);
 	log_open("ddb"); /* from here on this is a daemon */
 	if (u->guard.any_origin)
 		log_warn("-cors *: every web page that is open in a browser can read and drop all tables");
 	if (!l->in_memory)
 		warn_of_local_db_files(dir);
-	home = l->db_path != NULL ? mem_fmt("%s/" HOME_NAME, dir) : mem_str(HOME_NAME);
 	code = up_start(u, home, NULL);
 	free(home);
 	return code;

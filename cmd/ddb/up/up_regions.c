@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -43,6 +44,8 @@ static void supervise(const struct up_regions *r, const struct up_region *region
 	compat_close_from(REPORT_FD + 1);
 	unsetenv("NOTIFY_SOCKET"); /* systemd waits for all regions */
 	log_open(mem_fmt("ddb-%s", region->name));
+	signal(SIGHUP, SIG_IGN); /* until its loop runs */
+	u.hangup = UP_HANGUP_RELOADS;
 	u.role = UP_REGION;
 	u.ready = false;
 	u.home = region->home;
@@ -247,6 +250,19 @@ static void on_handover(struct up_regions *r)
 	buf_fini(&why);
 }
 
+static void on_hup(struct up_regions *r)
+{
+	r->up->hup_ms = clock_ms();
+	if (r->stopping || up_settings_has_hung_up(r->up))
+		return;
+	if (r->up->detach && r->up->ready)
+		up_child_log(r->up, "regions");
+	log_info("reloading: SIGHUP");
+	for (size_t i = 0; i < r->n; i++)
+		if (r->v[i].pid > 0)
+			kill(r->v[i].pid, SIGHUP);
+}
+
 static void on_signal(struct up_regions *r)
 {
 	struct signalfd_siginfo info;
@@ -255,12 +271,15 @@ static void on_signal(struct up_regions *r)
 		return;
 	if (info.ssi_signo == SIGCHLD)
 		reap(r);
+	else if (info.ssi_signo == SIGHUP)
+		on_hup(r);
 	else
 		stop(r);
 }
 
 static void run_loop(struct up_regions *r)
 {
+	up_settings_bequeath(r->up);
 	while (!r->stopping || any_runs(r)) {
 		struct up_region *awaited = starting(r);
 		struct pollfd p[] = {
@@ -270,7 +289,9 @@ static void run_loop(struct up_regions *r)
 			{ .fd = r->handover, .events = POLLIN },
 		};
 
-		if (poll(p, ARRAY_LEN(p), -1) < 0)
+		if (!r->stopping && up_settings_has_hung_up(r->up))
+			stop(r);
+		if (poll(p, ARRAY_LEN(p), SETTINGS_STATE_POLL_MS) <= 0)
 			continue;
 		if (p[0].revents != 0)
 			on_signal(r);

@@ -60,7 +60,7 @@ static int raise_level(const struct up *u)
 		alone.role = UP_LEVEL_ONLY;
 		alone.at = (struct endpoint){ .host = LOOPBACK };
 		alone.tls.listen = NULL;
-		alone.drain_wait_ms = 0;
+		settings_state_flag(&alone.settings, SETTING_DRAIN_WAIT, "0");
 		_exit(up_serve(&alone));
 	}
 	if (pid < 0 || waitpid(pid, &status, 0) != pid) {

@@ -374,7 +374,7 @@ static void on_stop(uv_signal_t *s, int number)
 	case 1:
 		if (u->stopping)
 			break;
-		log_info("stopping: %s", number == SIGTERM ? "SIGTERM" : number == SIGINT ? "SIGINT" : "SIGHUP");
+		log_info("stopping: %s", number == SIGTERM ? "SIGTERM" : "SIGINT");
 		begin_stopping(u);
 		break;
 	case 2:
@@ -467,12 +467,12 @@ static void on_slow_start(uv_timer_t *t)
 static void start_watchers(struct up *u)
 {
 	static const int numbers[] = { SIGCHLD, SIGTERM, SIGINT, SIGHUP };
+	static const uv_signal_cb handlers[] = { on_child, on_stop, on_stop, up_settings_on_hup };
 
 	for (size_t i = 0; i < ARRAY_LEN(numbers); i++) {
 		uv_signal_init(&u->loop, &u->signals[i]);
 		u->signals[i].data = u;
-		if (numbers[i] != SIGHUP || !u->detach)
-			uv_signal_start(&u->signals[i], numbers[i] == SIGCHLD ? on_child : on_stop, numbers[i]);
+		uv_signal_start(&u->signals[i], handlers[i], numbers[i]);
 	}
 	uv_fs_event_init(&u->loop, &u->changes);
 	u->changes.data = u;
@@ -489,6 +489,7 @@ static int supervise(struct up *u)
 	struct net *net = host_watch_answer(&u->loop, u->home, &u->cluster, CLUSTER_SUPERVISOR);
 
 	u->start_ms = clock_ms();
+	up_settings_begin(u, net);
 	start_watchers(u);
 	up_scrub_begin(u);
 	up_disks_begin(u);

@@ -121,15 +121,24 @@ static bool has_peers(const struct up *u)
 	return has;
 }
 
-void up_scrub_begin(struct up *u)
+void up_scrub_schedule(struct up *u)
 {
 	uint64_t period_ms = u->scrub_ms / RUNS > PERIOD_MS_MIN ? u->scrub_ms / RUNS : PERIOD_MS_MIN;
 
-	uv_timer_init(&u->loop, &u->scrub_timer);
-	u->scrub_timer.data = u;
+	uv_timer_stop(&u->scrub_timer);
+	uv_timer_set_repeat(&u->scrub_timer, 0);
 	if (u->scrub_ms > 0)
 		uv_timer_start(&u->scrub_timer, on_timer, period_ms, period_ms);
-	if (u->taken == NULL || u->scrub_ms == 0)
+	else
+		forget_failure(u);
+}
+
+void up_scrub_begin(struct up *u)
+{
+	uv_timer_init(&u->loop, &u->scrub_timer);
+	u->scrub_timer.data = u;
+	up_scrub_schedule(u);
+	if (u->taken == NULL)
 		forget_failure(u);
 	else if (home_has(u->home, SUPERVISOR_SCRUB_FAILED))
 		retry_within(u, 0);

@@ -56,9 +56,7 @@ void up_seed_begin(struct up *u)
 	c = u->seed_router = up_child_add(u, UP_ROUTER, "seed-router", "ddb-router");
 	up_child_text(c, "--listen", "127.0.0.1:0");
 	up_child_text(c, "--port-file", port_file);
-	up_child_text(c, "--log-level", u->log_level);
 	up_child_arg(c, "--any-key");
-	up_child_limits(c, &u->limits);
 	if (u->cluster.isolated)
 		up_child_arg(c, "--shared-db");
 	set_routers_aside(u, true);

@@ -1,0 +1,202 @@
+#include "config/config_home.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "home/home_region.h"
+#include "home/routers.h"
+#include "settings/settings_file.h"
+#include "tls/tls.h"
+#include "up/up.h"
+
+/* --- what the next start would refuse */
+
+static bool is_own_address(const char *name, struct endpoint at, struct buf *why)
+{
+	int fd;
+
+	at.port = 0; /* this cluster itself may hold the port */
+	fd = up_listen_bind(&at);
+	if (fd >= 0)
+		close(fd);
+	else
+		buf_fmt(why, "%s: this host cannot listen at %s: %s", name, at.host, strerror(errno));
+	return fd >= 0;
+}
+
+static bool do_collide(const struct endpoint *a, const struct endpoint *b)
+{
+	bool any = strcmp(endpoint_local(a->host), a->host) != 0 && strcmp(a->host, "localhost") != 0;
+
+	return a->port == b->port && (any || strcmp(endpoint_local(a->host), endpoint_local(b->host)) == 0);
+}
+
+static bool check_tls(const struct up *u, struct buf *why)
+{
+	struct tls_ctx *tls;
+	struct endpoint at;
+
+	if (u->tls.listen == NULL)
+		return true;
+	endpoint_parse(u->tls.listen, &at);
+	if (do_collide(&at, &u->at) || do_collide(&u->at, &at)) {
+		buf_fmt(why, "tls-listen: port %d serves plain HTTP; choose another", at.port);
+		return false;
+	}
+	if (!is_own_address("tls-listen", at, why))
+		return false;
+	tls = tls_ctx_new(u->tls.cert, u->tls.key, u->tls.password);
+	if (tls == NULL) {
+		buf_str(why, "the router could not use this certificate and key");
+		return false;
+	}
+	tls_ctx_free(tls);
+	return true;
+}
+
+static bool check_home(const struct up *u, const char *home, const struct cluster *c, struct buf *why)
+{
+	char *first = home_region_first(home);
+	char *last = c != NULL && u->routers > 1 ? routers_addr(home, c, (unsigned)u->routers) : NULL;
+
+	if (home_has_regions(first) && !endpoint_is_loopback(endpoint_local(u->at.host)))
+		buf_fmt(why,
+		        "listen: the regions of a home reach each other over loopback, so give 0.0.0.0 instead of %s",
+		        u->at.host);
+	else if (c != NULL && u->routers > 1 && c->hosts_n > 0)
+		buf_str(why, "routers: a host of `ddb init` or `ddb join` has one router");
+	else if (c != NULL && u->routers > 1 && last == NULL)
+		buf_str(why, "routers: the cluster file has too few routers on this host; see ddb-cluster(5)");
+	free(last);
+	free(first);
+	return why->n == 0;
+}
+
+static bool would_start(const char *home, const struct cluster *c, const struct settings_list *stored, struct buf *why)
+{
+	struct up u;
+	bool ok;
+
+	up_init(&u);
+	settings_state_assume(&u.settings, stored);
+	ok = up_settings_choose(&u, why) && is_own_address("listen", u.at, why) && check_tls(&u, why) &&
+	     check_home(&u, home, c, why);
+	settings_state_fini(&u.settings);
+	return ok;
+}
+
+/* Only these depend on each other and on the machine.  A certificate that has gone must not block other changes. */
+static bool has_one_of_start(const struct settings_list *l)
+{
+	for (size_t i = 0; i < l->n; i++) {
+		const struct setting_info *s = settings_find(bytes_str(l->v[i].name));
+
+		if (s != NULL && s->restart && s->programs == SETTING_BY_UP && s->id != SETTING_NO_THROTTLE)
+			return true;
+	}
+	return false;
+}
+
+/* --- the file */
+
+static int read_text(const char *path, struct buf *text)
+{
+	text->max = SETTINGS_FILE_BYTES_MAX;
+	if (file_read_text(path, text) == 0 || errno == ENOENT)
+		return 0;
+	log_err("%s: %m", path);
+	return DDB_EXIT_IO;
+}
+
+static bool edit(struct buf *text, const char *name, const char *value)
+{
+	struct buf edited = { 0 };
+	bool found = settings_list_edit(buf_view(text), name, value, &edited);
+
+	buf_fini(text);
+	*text = edited;
+	return found;
+}
+
+bool config_home_has_line(const char *home, const char *name)
+{
+	char *path = settings_file_path(home, SETTINGS_FILE_HOST);
+	struct buf text = { 0 };
+	bool found = read_text(path, &text) == 0 && edit(&text, name, NULL);
+
+	buf_fini(&text);
+	free(path);
+	return found;
+}
+
+static int make_text(const char *home, const struct cluster *c, const struct config_home_changes *changes,
+                     struct buf *text)
+{
+	char *path = settings_file_path(home, SETTINGS_FILE_HOST);
+	struct settings_list stored = { 0 };
+	struct buf why = { 0 };
+	int code = read_text(path, text);
+
+	for (size_t i = 0; i < changes->set.n; i++)
+		edit(text, changes->set.v[i].name, changes->set.v[i].value);
+	for (size_t i = 0; i < changes->unset.n; i++)
+		edit(text, changes->unset.v[i].name, NULL);
+	if (code == 0 && !settings_list_parse_host(buf_view(text), &stored, &why)) {
+		/* The file as it is has the line numbers that the user sees. */
+		if (changes->unset.n == 0 || settings_file_load(home, SETTINGS_FILE_HOST, &stored) >= 0)
+			log_err("%s, %.*s", path, BYTES_ARG(why));
+		log_err("nothing was changed; mend the file first");
+		code = DDB_EXIT_USAGE;
+	}
+	if (code == 0 && (has_one_of_start(&changes->set) || has_one_of_start(&changes->unset)) &&
+	    !would_start(home, c, &stored, &why)) {
+		log_err("nothing was changed, because the next start would fail: %.*s.  One command can set or unset "
+		        "several settings",
+		        BYTES_ARG(why));
+		code = DDB_EXIT_USAGE;
+	}
+	settings_list_fini(&stored);
+	buf_fini(&why);
+	free(path);
+	return code;
+}
+
+int config_home_check(const char *home, const struct cluster *c, const struct config_home_changes *changes)
+{
+	struct buf text = { 0 };
+	int code = make_text(home, c, changes, &text);
+
+	buf_fini(&text);
+	return code;
+}
+
+/* The lock is that of the directory, as for the cluster file. */
+int config_home_change(const char *home, const struct cluster *c, const struct config_home_changes *changes)
+{
+	char *first = home_region_first(home);
+	int code = access(first, F_OK) == 0 ? 0 : home_make(first);
+	int lock = code == 0 ? open(first, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+	struct buf text = { 0 };
+
+	if (code == 0 && (lock < 0 || flock(lock, LOCK_EX) != 0)) {
+		log_err("%s: %m", first);
+		code = DDB_EXIT_IO;
+	}
+	if (code == 0)
+		code = make_text(home, c, changes, &text);
+	if (code == 0 && settings_file_write(home, SETTINGS_FILE_HOST, buf_view(&text)) != 0)
+		code = DDB_EXIT_IO;
+	if (lock >= 0)
+		close(lock);
+	buf_fini(&text);
+	free(first);
+	return code;
+}

@@ -1,0 +1,154 @@
+#include "config/config_running.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/metrics_parse.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "calls/rpc_fanout.h"
+#include "home/here.h"
+
+#define WAIT_MS 3000
+
+static enum setting_program program_of(const char *kind)
+{
+	static const struct {
+		const char *kind;
+		enum setting_program program;
+	} kinds[] = {
+		{ "supervisor", SETTING_BY_UP }, { "router", SETTING_BY_ROUTER },
+		{ "node", SETTING_BY_NODE },     { "autoadmin", SETTING_BY_AUTOADMIN },
+		{ "relay", SETTING_BY_RELAY },   { "archive", SETTING_BY_ARCHIVE },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		if (strcmp(kinds[i].kind, kind) == 0)
+			return kinds[i].program;
+	return SETTING_BY_OTHER;
+}
+
+/* Unlike metrics_parse_label this undoes escapes, which a path may need.  To be freed. */
+static char *label_of(const struct metrics_parse_sample *s, const char *start)
+{
+	const uint8_t *p = memmem(s->labels.p, s->labels.n, start, strlen(start)), *end = s->labels.p + s->labels.n;
+	char *text = mem_new(s->labels.n + 1), *to = text;
+
+	for (p = p != NULL ? p + strlen(start) : end; p < end && *p != '"'; p++) {
+		p += *p == '\\' && p + 1 < end;
+		*to++ = (char)*p;
+	}
+	return text;
+}
+
+/* False if the process knows no settings. */
+static bool read_metrics(struct bytes text, struct config_process *p)
+{
+	struct metrics_parse_sample s;
+	bool knows = false;
+
+	while (metrics_parse_next(&text, &s)) {
+		char *name, *value, *source;
+
+		knows |= bytes_is(s.name, "ddb_settings_version");
+		if (!bytes_is(s.name, "ddb_setting_info") || s.labels.n == 0)
+			continue;
+		name = label_of(&s, "name=\"");
+		value = label_of(&s, "\",value=\"");
+		source = label_of(&s, "\",source=\"");
+		settings_list_set(strcmp(source, "flag") == 0 ? &p->flags : &p->stored, name, value);
+		free(source);
+		free(value);
+		free(name);
+	}
+	return knows;
+}
+
+/* The supervisor first, then the daemons of this host. */
+static struct rpc_fanout *list_own(const char *home, const struct cluster *c, size_t *n)
+{
+	size_t all_n;
+	struct rpc_fanout *all = rpc_fanout_everyone(home, c, MSG_metrics, &all_n), *own = NULL;
+
+	*n = 0;
+	MEM_PUSH(own, *n,
+	         (struct rpc_fanout){ .name = mem_str("the supervisor"),
+	                              .kind = "supervisor",
+	                              .addr = cluster_addr(home, CLUSTER_SUPERVISOR),
+	                              .type = MSG_metrics });
+	for (size_t i = 0; i < all_n; i++)
+		if (here_has_addr(home, all[i].addr)) {
+			MEM_PUSH(own, *n, all[i]);
+			all[i] = (struct rpc_fanout){ 0 };
+		}
+	rpc_fanout_free(all, all_n);
+	return own;
+}
+
+void config_running_ask(const char *home, const struct cluster *c, struct config_running *out)
+{
+	size_t n;
+	struct rpc_fanout *asks = list_own(home, c, &n);
+	struct buf earlier = { 0 };
+
+	*out = (struct config_running){ 0 };
+	rpc_fanout_all(home, c, asks, n, WAIT_MS);
+	for (const struct rpc_fanout *a = asks; a < asks + n; a++) {
+		struct config_process p = { .program = program_of(a->kind) };
+		struct msg_metrics_text m;
+
+		if (!a->answered || a->answer_type != MSG_metrics_text ||
+		    !msg_get_metrics_text(buf_view(&a->answer), &m, MSG_VERSION))
+			continue;
+		if (read_metrics(m.text, &p)) {
+			p.name = mem_str(a->name);
+			MEM_PUSH(out->v, out->n, p);
+			continue;
+		}
+		buf_fmt(&earlier, "%s%s", earlier.n > 0 ? ", " : "", a->name);
+		settings_list_fini(&p.flags);
+		settings_list_fini(&p.stored);
+	}
+	if (earlier.n > 0)
+		log_warn("these processes are of an earlier version, and keep the settings of their start: %.*s",
+		         BYTES_ARG(earlier));
+	buf_fini(&earlier);
+	rpc_fanout_free(asks, n);
+}
+
+void config_running_fini(struct config_running *r)
+{
+	for (size_t i = 0; i < r->n; i++) {
+		free(r->v[i].name);
+		settings_list_fini(&r->v[i].flags);
+		settings_list_fini(&r->v[i].stored);
+	}
+	free(r->v);
+	*r = (struct config_running){ 0 };
+}
+
+const char *config_running_flag(const struct config_running *r, const struct setting_info *s)
+{
+	const char *value = NULL;
+
+	for (size_t i = 0; i < r->n && value == NULL; i++)
+		value = settings_list_get(&r->v[i].flags, s->name);
+	return value;
+}
+
+const struct config_process *config_running_behind(const struct config_running *r, const struct setting_info *s,
+                                                   const char *stored, const char **value)
+{
+	const char *wanted = stored != NULL ? stored : s->fallback;
+
+	for (const struct config_process *p = r->v; p < r->v + r->n; p++) {
+		const char *own = settings_list_get(&p->stored, s->name);
+
+		if ((s->programs & p->program) == 0 || settings_list_get(&p->flags, s->name) != NULL)
+			continue;
+		*value = own != NULL ? own : s->fallback;
+		if (*value != NULL && wanted != NULL ? strcmp(*value, wanted) != 0 : *value != wanted)
+			return p;
+	}
+	return NULL;
+}

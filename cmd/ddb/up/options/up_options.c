@@ -1,0 +1,181 @@
+/* The command line of `ddb up`, `ddb init` and `ddb join`.  Most options are settings (settings/settings.def). */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "grammar/command.h"
+#include "handover/handover_exec.h"
+#include "home/home_region.h"
+#include "settings/settings_opts.h"
+#include "up/up.h"
+#include "up/up_cores.h"
+#include "up/up_regions.h"
+
+static void choose_regions(const struct opt_usage *usage, struct up *u, const char *region, const char *list)
+{
+	struct buf why = { 0 };
+
+	if (region != NULL && list != NULL)
+		opt_fail(usage, "--regions names all regions; it cannot be combined with --region");
+	if (list != NULL && u->isolate)
+		opt_fail(usage, "--regions is for global tables; it cannot be combined with --isolate");
+	if (list != NULL && !up_regions_parse(u, list, &why))
+		opt_fail(usage, "%.*s", BYTES_ARG(why));
+	u->region_given = region != NULL;
+	if (region != NULL || list != NULL)
+		u->region = region != NULL ? region : u->regions.v[0];
+}
+
+static void check_options(const struct opt_usage *usage, const struct up *u, const char *home)
+{
+	if ((u->ephemeral || u->in_memory) && home != NULL)
+		opt_fail(usage, "%s makes a home of its own; it cannot be combined with --home",
+		         u->in_memory ? "--in-memory" : "--ephemeral");
+	if (u->in_memory && u->replicas > 1)
+		opt_fail(usage, "--in-memory has one replica; for three in a temporary home, use --ephemeral");
+	if (u->in_memory && u->new_cluster)
+		opt_fail(usage, "--in-memory runs on one host; it cannot be combined with --new-cluster");
+	if (u->isolate && u->new_cluster)
+		opt_fail(usage, "--isolate runs on one host; it cannot be combined with --new-cluster");
+	if (u->seed != NULL && u->isolate)
+		opt_fail(usage, "--seed makes tables for all keys; it cannot be combined with --isolate.  Run "
+		                "`ddb reset --seed DIR` with each key instead");
+	if (u->seed != NULL && !u->guard.any_key)
+		opt_fail(usage,
+		         "--seed is for tests, and needs --any-key; `ddb create` and `ddb load` fill any cluster");
+	if (u->throttle && (settings_state_number(&u->settings, SETTING_NO_THROTTLE) != 0 || u->guard.any_key))
+		opt_fail(usage, "--throttle cannot be combined with --no-throttle or --any-key");
+}
+
+/* Append the rows of `all` that suit one host of several, hidden from --help. */
+static void keep_for_host(const struct opt *all, struct opt **kept, size_t *n)
+{
+	static const char *const others[] = { "ephemeral", "in-memory", "replicas",     "nodes",
+		                              "routers",   "regions",   "region-delay", "new-cluster",
+		                              "throttle",  "isolate",   "seed" };
+
+	for (; all->type != OPT_TYPE_END; all++) {
+		bool suits = all->name != NULL;
+
+		if (all->type == OPT_TYPE_TABLE)
+			keep_for_host(all->to.table, kept, n);
+		for (size_t i = 0; suits && i < ARRAY_LEN(others); i++)
+			suits = strcmp(all->name, others[i]) != 0;
+		if (suits) {
+			MEM_PUSH(*kept, *n, *all);
+			(*kept)[*n - 1].help = NULL;
+		}
+	}
+}
+
+/* `ddb up` itself has no options in its usage. */
+static int parse(const struct opt_usage *own, const struct opt *of_up, int argc, char **argv)
+{
+	struct opt_usage usage = *own;
+	struct opt *both = NULL;
+	size_t n = 0;
+	int first;
+
+	if (own->opts != NULL) {
+		MEM_PUSH(both, n, (struct opt)OPT_TABLE(own->opts));
+		keep_for_host(of_up, &both, &n);
+		MEM_PUSH(both, n, (struct opt)OPT_END);
+	}
+	usage.opts = both != NULL ? both : of_up;
+	first = command_parse(&usage, argc, argv);
+	free(both);
+	return first;
+}
+
+struct given {
+	const char *home, *region, *regions;
+	int replicas;
+};
+
+#define SETTINGS(group) OPT_TABLE(settings_opts_group(settings, SETTING_IN_##group))
+
+static int read_options(struct up *u, struct given *g, const struct opt_usage *own, int argc, char **argv)
+{
+	static const char *const replica_choices[] = { "1", "3", NULL };
+	struct settings_opts *settings = settings_opts_new(SETTING_BY_UP);
+	const struct opt any_key[] = { ORIGIN_CHECK_OPTS(u->guard), OPT_END };
+	const struct opt opts[] = {
+		OPT_FLAG('d', "detach", "go into the background once the cluster is ready", &u->detach),
+		OPT_STR(0, "home", "DIR", "directory of the cluster (DDB_HOME, ~/.ddb)", &g->home),
+		SETTINGS(COMMON),
+		OPT_CHOICE(0, "replicas", "1|3", "replicas of each item, one in each zone (first start only; 3)",
+		           &g->replicas, replica_choices),
+		OPT_STR(0, "region", "NAME",
+		        "region of a new cluster (AWS_REGION, us-east-1); of several, start only this one", &g->region),
+		OPT_STR(0, "credentials", "FILE",
+		        "access keys that clients sign with, in the format of ~/.aws/credentials", &u->credentials),
+		OPT_FLAG(0, "in-memory", "for tests: a temporary home with one replica, in which nothing is synced",
+		         &u->in_memory),
+		any_key[0],
+		OPT_HEADING("Tests"),
+		OPT_FLAG(0, "ephemeral", "use a temporary home on a disk, and remove it at the end", &u->ephemeral),
+		OPT_FLAG(0, "isolate", "--any-key, and each key and region has its own tables (first start only)",
+		         &u->isolate),
+		OPT_STR(0, "seed", "DIR", "with --any-key: first create the tables and items of these files", &u->seed),
+		OPT_TABLE(any_key + 1),
+		OPT_HEADING("The first start"),
+		OPT_U64(0, "nodes", "N", "nodes in each zone (1)", &u->nodes, 1, UP_CORES_NODES_MAX),
+		OPT_STR(0, "account", "ID", "account id in ARNs, 12 digits (" CLUSTER_ACCOUNT ")", &u->account),
+		OPT_FLAG(0, "new-cluster", "on several hosts: none of them has ever served", &u->new_cluster),
+		OPT_HEADING("Clients"),
+		SETTINGS(CLIENTS),
+		OPT_HEADING("Throughput"),
+		SETTINGS(THROUGHPUT),
+		OPT_FLAG(0, "throttle", "enforce provisioned capacity from now on, in a home of an earlier version",
+		         &u->throttle),
+		OPT_HEADING("Tables"),
+		SETTINGS(TABLES),
+		OPT_HEADING("Memory and disk"),
+		SETTINGS(SPACE),
+		OPT_HEADING("Archive and verification"),
+		SETTINGS(ARCHIVE),
+		OPT_HEADING("Failover"),
+		SETTINGS(FAILOVER),
+		OPT_HEADING("Several regions"),
+		OPT_STR(0, "regions", "A,B,...", "run several regions behind one port, for global tables", &g->regions),
+		OPT_MS(0, "region-delay", "TIME", "delay replication between these regions by so much, from now on",
+		       &u->region_delay_ms, 0, CLUSTER_DELAY_MS_MAX),
+		SETTINGS(REGIONS),
+		OPT_HEADING("This command"),
+		OPT_MS(0, "wait", "TIME", "give up if not ready by then (with -d: 60s)", &u->wait_ms, 100, 86400000),
+		OPT_END,
+	};
+	int first = parse(own, opts, argc, argv);
+
+	settings_opts_take(settings, own, &u->settings);
+	settings_opts_free(settings);
+	return first;
+}
+
+int up_parse(struct up *u, const struct opt_usage *own, int argc, char **argv, const char **home, const char **region)
+{
+	struct given g = { .replicas = -1 };
+	int first;
+
+	up_init(u);
+	first = read_options(u, &g, own, argc, argv);
+	if (g.replicas >= 0)
+		u->replicas = g.replicas == 0 ? 1 : 3;
+	u->guard.any_key |= u->isolate;
+	check_options(own, u, g.home);
+	choose_regions(own, u, g.region, g.regions);
+	up_settings_load(u, own, g.home);
+	if (own->opts == NULL)
+		log_open("ddb"); /* from here on this is a daemon */
+	else if (u->routers > 1)
+		opt_fail(own, "a host of several has one router; run `ddb config unset routers` first");
+	u->suggests = settings_state_source(&u->settings, SETTING_ROUTERS) == SETTING_FROM_DEFAULT && !u->in_memory &&
+	              !u->ephemeral;
+	*home = g.home;
+	*region = g.regions == NULL ? home_region_wanted(g.region) : NULL;
+	up_handover_remember(u, first, argv);
+	if (handover_exec_is_due())
+		exit(up_start(u, *home, *region)); /* the command has done the rest of its work already */
+	return first;
+}
