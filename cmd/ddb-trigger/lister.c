@@ -126,7 +126,7 @@ static void refresh(struct lister *l)
 
 	pthread_mutex_lock(&t->mutex);
 	t->changes += l->failing_ms == 0;
-	oldest_ms = shards_oldest_wall_ms(&t->shards);
+	oldest_ms = tasks_oldest_wall_ms(&t->shards);
 	pthread_mutex_unlock(&t->mutex);
 	if (oldest_ms < clock_wall_us() / 1000 - SOURCE_KEPT_MS)
 		trigger_report_gap(t,

@@ -232,7 +232,7 @@ int trigger_open(struct trigger *t, const struct trigger_opts *o, const struct c
 {
 	int code;
 
-	*t = (struct trigger){ .o = o, .shards.rules = &o->rules, .lock = LOCK_INIT, .changes = 1 };
+	*t = (struct trigger){ .o = o, .shards = tasks_shards(&o->rules), .lock = LOCK_INIT, .changes = 1 };
 	pthread_mutex_init(&t->mutex, NULL);
 	pthread_mutex_init(&t->files, NULL);
 	pthread_mutex_init(&t->output, NULL);
@@ -340,7 +340,7 @@ static int64_t iterator_age_us(void *arg)
 	uint64_t now_ms = clock_wall_us() / 1000, oldest_ms;
 
 	pthread_mutex_lock(&t->mutex);
-	oldest_ms = shards_oldest_wall_ms(&t->shards);
+	oldest_ms = tasks_oldest_wall_ms(&t->shards);
 	pthread_mutex_unlock(&t->mutex);
 	return oldest_ms < now_ms ? (int64_t)(now_ms - oldest_ms) * 1000 : 0;
 }

@@ -8,10 +8,11 @@
 #include <pthread.h>
 
 #include "base/metrics.h"
+#include "follow/source.h"
 #include "function.h"
 #include "lock.h"
 #include "mapping/filter.h"
-#include "source.h"
+#include "mapping/tasks.h"
 
 #define TRIGGER_WORKERS_MAX 256
 

@@ -77,7 +77,7 @@ static void read_page(struct worker *w, struct shard *x)
 	now_ms = clock_ms();
 	pthread_mutex_lock(&t->mutex);
 	for (size_t i = 0; i < n; i++)
-		queue_add(&x->queue, kept[i], now_ms);
+		queue_add(x->queue, kept[i], now_ms);
 	shards_read(&t->shards, x, p, now_ms);
 	t->changes += p->n > 0 || p->iterator == NULL;
 	if (p->iterator == NULL)
@@ -181,7 +181,7 @@ static struct outcome deliver(struct worker *w, struct event_batch b)
 }
 
 /* The records stay in the queue, and so before the checkpoint, until the file has them. */
-static void give_up(struct trigger *t, struct shards_task task, struct event_batch b, unsigned calls, const char *why)
+static void give_up(struct trigger *t, struct task task, struct event_batch b, unsigned calls, const char *why)
 {
 	const struct failure f = { function_name(&t->o->function), t->shards.arn, task.shard->id, b, calls, why };
 	const char *path = t->o->on_failure;
@@ -200,16 +200,16 @@ static void give_up(struct trigger *t, struct shards_task task, struct event_bat
 	        path != NULL ? path : "");
 	metrics_add(&t->counts.given_up, b.n);
 	pthread_mutex_lock(&t->mutex);
-	queue_pass(&task.shard->queue, task.lane, b.n);
+	queue_pass(task.shard->queue, task.lane, b.n);
 	t->changes++;
 	pthread_mutex_unlock(&t->mutex);
 }
 
-static void try_batch(struct worker *w, struct shards_task task, const struct queue_batch *b)
+static void try_batch(struct worker *w, struct task task, const struct queue_batch *b)
 {
 	struct outcome o = deliver(w, b->records);
 	struct event_batch rest = { b->records.v + o.successes, b->records.n - o.successes };
-	struct queue *q = &task.shard->queue;
+	struct queue *q = task.shard->queue;
 	struct trigger *t = w->t;
 	bool exhausted = false;
 
@@ -226,7 +226,7 @@ static void try_batch(struct worker *w, struct shards_task task, const struct qu
 }
 
 /* The lane gets its next batch only when the checkpoint has this one, so a crash repeats at most one. */
-static void do_batch(struct worker *w, struct shards_task task, struct queue_batch b)
+static void do_batch(struct worker *w, struct task task, struct queue_batch b)
 {
 	struct trigger *t = w->t;
 
@@ -237,7 +237,7 @@ static void do_batch(struct worker *w, struct shards_task task, struct queue_bat
 	free(b.records.v);
 	trigger_save(t);
 	pthread_mutex_lock(&t->mutex);
-	queue_release(&task.shard->queue, task.lane, clock_ms());
+	queue_release(task.shard->queue, task.lane, clock_ms());
 	pthread_mutex_unlock(&t->mutex);
 }
 
@@ -250,7 +250,7 @@ void *worker_run(void *worker)
 
 	pthread_mutex_lock(&t->mutex);
 	while (!t->stopping) {
-		struct shards_task task = shards_next(&t->shards);
+		struct task task = tasks_next(&t->shards);
 		uint64_t now_ms = clock_ms();
 		struct queue_batch b = { 0 };
 
@@ -265,7 +265,7 @@ void *worker_run(void *worker)
 		if (task.read)
 			task.shard->reading = true;
 		else
-			b = queue_take(&task.shard->queue, task.lane, clock_wall_us() / 1000);
+			b = queue_take(task.shard->queue, task.lane, clock_wall_us() / 1000);
 		pthread_cond_signal(&t->work); /* another worker must look after the next task */
 		pthread_mutex_unlock(&t->mutex);
 		if (task.read)

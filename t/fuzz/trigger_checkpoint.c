@@ -7,13 +7,13 @@
 static bool copy(struct bytes text, struct buf *out)
 {
 	static const struct queue_rules rules = { .batch_size = 1, .lanes = 1 };
-	struct shards s = { .rules = &rules };
+	struct shards s = tasks_shards(&rules);
 	uint64_t ms;
 
 	if (checkpoint_read(text, &s, &ms) != NULL)
 		return false;
 	checkpoint_write(out, &s, ms);
-	shards_next(&s);
+	tasks_next(&s);
 	shards_merge(&s, &(struct client_stream_listing){ 0 });
 	shards_clear(&s);
 	return true;

@@ -28,7 +28,7 @@ void checkpoint_write(struct buf *out, const struct shards *s, uint64_t wall_ms)
 	buf_fmt(out, MAGIC " " VERSION "\nstream %s\nwritten %" PRIu64 "\n", s->arn, wall_ms);
 	for (size_t i = 0; i < s->n; i++) {
 		const struct shard *x = s->v[i];
-		struct shards_position p = shards_resume_at(x);
+		struct shards_position p = tasks_resume_at(x);
 
 		buf_fmt(out, "shard %s %s %s", x->id, x->parent_id != NULL ? x->parent_id : "-", places[p.place]);
 		if (has_number(p.place))

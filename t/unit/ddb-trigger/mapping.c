@@ -1,4 +1,4 @@
-/* The modules of cmd/ddb-trigger/mapping, and the readers of client_stream that feed them. */
+/* The modules of cmd/ddb-trigger/mapping, with follow/shards and the readers of client_stream that feed them. */
 #include <stdlib.h>
 
 #include "base/file.h"
@@ -392,31 +392,31 @@ static void read_next(struct shards *s, const char *id, unsigned n, bool ends, u
 {
 	struct client_stream_record r = { .time = n };
 	struct client_stream_page p = { .v = &r, .n = n > 0, .iterator = ends ? NULL : (char *)"more" };
-	struct shards_task task = shards_next(s);
+	struct task task = tasks_next(s);
 
 	CHECK(task.read);
 	CHECK_STR(task.shard->id, id);
 	snprintf(r.sequence, sizeof r.sequence, "%u", n);
 	if (n > 0)
-		queue_add(&task.shard->queue, record(n, 0, 10), now);
+		queue_add(task.shard->queue, record(n, 0, 10), now);
 	shards_read(s, task.shard, &p, now);
 }
 
 TEST(children_wait_until_their_parent_is_delivered)
 {
-	struct shards s = { .rules = &plain };
+	struct shards s = tasks_shards(&plain);
 	struct queue_batch b;
 
 	merge(&s, "dcBA");
 	read_next(&s, "a", 1, true, 10);
-	CHECK(!shards_next(&s).read && shards_resume_at(s.v[0]).place == SHARDS_AT);
-	b = queue_take(&s.v[0]->queue, 0, 0);
-	queue_pass(&s.v[0]->queue, 0, 1);
-	CHECK(shards_next(&s).due_ms == QUEUE_NEVER && shards_resume_at(s.v[0]).place == SHARDS_DONE);
-	queue_release(&s.v[0]->queue, 0, 10);
+	CHECK(!tasks_next(&s).read && tasks_resume_at(s.v[0]).place == SHARDS_AT);
+	b = queue_take(s.v[0]->queue, 0, 0);
+	queue_pass(s.v[0]->queue, 0, 1);
+	CHECK(tasks_next(&s).due_ms == QUEUE_NEVER && tasks_resume_at(s.v[0]).place == SHARDS_DONE);
+	queue_release(s.v[0]->queue, 0, 10);
 	read_next(&s, "b", 0, false, 20);
 	read_next(&s, "c", 0, false, 30);
-	CHECK_INT(shards_next(&s).due_ms, 20 + CLIENT_STREAM_POLL_MS);
+	CHECK_INT(tasks_next(&s).due_ms, 20 + CLIENT_STREAM_POLL_MS);
 	read_next(&s, "b", 0, true, 300);
 	read_next(&s, "d", 0, true, 300);
 	CHECK(shards_lack_children(&s) && !shards_are_done(&s));
@@ -426,7 +426,7 @@ TEST(children_wait_until_their_parent_is_delivered)
 
 TEST(a_stale_listing_loses_no_shard)
 {
-	struct shards s = { .rules = &plain };
+	struct shards s = tasks_shards(&plain);
 
 	merge(&s, "ABcd");
 	CHECK_INT(merge(&s, "a"), 0);
@@ -436,14 +436,14 @@ TEST(a_stale_listing_loses_no_shard)
 
 TEST(a_trimmed_shard_counts_as_lost_once_and_what_was_read_still_comes_first)
 {
-	struct shards s = { .rules = &plain };
+	struct shards s = tasks_shards(&plain);
 
 	merge(&s, "ABCd");
 	read_next(&s, "a", 1, false, 10);
 	CHECK_INT(merge(&s, "d"), 3);
 	CHECK_INT(merge(&s, "d"), 0);
-	CHECK(!shards_next(&s).read);
-	deliver(&s.v[0]->queue, 0);
+	CHECK(!tasks_next(&s).read);
+	deliver(s.v[0]->queue, 0);
 	read_next(&s, "d", 0, false, 20);
 	merge(&s, "d");
 	CHECK_INT(s.n, 2);
@@ -454,20 +454,21 @@ TEST(a_trimmed_shard_counts_as_lost_once_and_what_was_read_still_comes_first)
 
 TEST(a_shard_has_caught_up_after_empty_pages_or_a_later_change)
 {
-	struct shards s = { .rules = &plain, .goal_wall_ms = 5000 };
+	struct shards s = tasks_shards(&plain);
 
+	s.goal_wall_ms = 5000;
 	merge(&s, "a");
 	for (int i = 0; i < SHARDS_EMPTY_PAGES; i++) {
 		CHECK(!shards_are_caught_up(&s));
 		read_next(&s, "a", 0, false, 0);
 	}
-	CHECK(shards_are_caught_up(&s) && shards_next(&s).due_ms == QUEUE_NEVER);
+	CHECK(shards_are_caught_up(&s) && tasks_next(&s).due_ms == QUEUE_NEVER);
 	merge(&s, "Ab");
 	CHECK(!shards_are_caught_up(&s));
 	read_next(&s, "a", 0, true, 0);
 	read_next(&s, "b", 6, false, 0);
-	CHECK(!shards_are_caught_up(&s) && shards_oldest_wall_ms(&s) == 6000);
-	deliver(&s.v[1]->queue, 0);
+	CHECK(!shards_are_caught_up(&s) && tasks_oldest_wall_ms(&s) == 6000);
+	deliver(s.v[1]->queue, 0);
 	CHECK(shards_are_caught_up(&s));
 	shards_clear(&s);
 }
@@ -480,7 +481,7 @@ TEST(the_checkpoint_of_version_1_is_read_and_written)
 		{ SHARDS_DONE, "" }, { SHARDS_AT, "100179837640000000100001" }, { SHARDS_AFTER, "100179837640000000200001" },
 		{ SHARDS_OLDEST, "" }, { SHARDS_SINCE, "1798376340" },
 	};
-	struct shards s = { .rules = &plain };
+	struct shards s = tasks_shards(&plain);
 	struct buf text = { 0 }, again = { 0 };
 	uint64_t ms = 0;
 
@@ -498,7 +499,7 @@ TEST(the_checkpoint_of_version_1_is_read_and_written)
 
 TEST(a_damaged_checkpoint_is_refused)
 {
-	struct shards s = { .rules = &plain };
+	struct shards s = tasks_shards(&plain);
 	struct buf text = { 0 };
 	uint64_t ms;
 

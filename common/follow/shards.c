@@ -1,14 +1,14 @@
-#include "mapping/shards.h"
+#include "follow/shards.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/mem.h"
 #include "base/backoff.h"
+#include "base/mem.h"
 
-static void free_shard(struct shard *x)
+static void free_shard(const struct shards *s, struct shard *x)
 {
-	queue_fini(&x->queue);
+	s->consumer->free(x->queue);
 	free(x->id);
 	free(x->parent_id);
 	free(x->iterator);
@@ -18,7 +18,7 @@ static void free_shard(struct shard *x)
 void shards_clear(struct shards *s)
 {
 	while (s->n > 0)
-		free_shard(s->v[--s->n]);
+		free_shard(s, s->v[--s->n]);
 	free(s->v);
 	free(s->arn);
 	s->v = NULL;
@@ -30,18 +30,18 @@ static bool has_ended(const struct shard *x)
 	return x->unread.place == SHARDS_DONE;
 }
 
-static bool is_done(const struct shard *x)
+bool shards_is_done(const struct shards *s, const struct shard *x)
 {
-	return has_ended(x) && queue_is_idle(&x->queue);
+	return has_ended(x) && s->consumer->is_idle(x->queue);
 }
 
-/* Is an ancestor unfinished?  A shard that was trimmed unread is done although its parent may not be. */
-static bool is_waiting(const struct shards *s, const struct shard *x)
+/* A shard that was trimmed unread is done although its parent may not be. */
+bool shards_is_waiting(const struct shards *s, const struct shard *x)
 {
 	size_t steps = 0;
 
 	for (x = x->parent; x != NULL && steps++ < s->n; x = x->listed ? NULL : x->parent)
-		if (!is_done(x))
+		if (!shards_is_done(s, x))
 			return true;
 	return false;
 }
@@ -82,7 +82,7 @@ struct shard *shards_add(struct shards *s, struct bytes id, struct bytes parent)
 	x = mem_new(sizeof *x);
 	x->id = mem_copy(id.p, id.n);
 	x->parent_id = parent.n > 0 ? mem_copy(parent.p, parent.n) : NULL;
-	queue_init(&x->queue, s->rules);
+	x->queue = s->consumer->new(s->arg);
 	MEM_PUSH(s->v, s->n, x);
 	memmove(&s->v[at + 1], &s->v[at], (s->n - 1 - at) * sizeof *s->v);
 	return s->v[at] = x;
@@ -117,7 +117,7 @@ static void forget_trimmed(struct shards *s)
 			s->v[i]->parent->forget = false;
 	for (size_t i = 0; i < s->n; i++) {
 		if (s->v[i]->forget)
-			free_shard(s->v[i]);
+			free_shard(s, s->v[i]);
 		else
 			s->v[n++] = s->v[i];
 	}
@@ -149,7 +149,7 @@ size_t shards_merge(struct shards *s, const struct client_stream_listing *l)
 			x->unread.place = SHARDS_DONE;
 			unread++;
 		}
-		x->forget = trimmed && is_done(x) && !is_waiting(s, x);
+		x->forget = trimmed && shards_is_done(s, x) && !shards_is_waiting(s, x);
 	}
 	forget_trimmed(s);
 	return unread;
@@ -157,21 +157,10 @@ size_t shards_merge(struct shards *s, const struct client_stream_listing *l)
 
 /* --- progress */
 
-struct shards_position shards_resume_at(const struct shard *x)
-{
-	const struct event_record *first = queue_first(&x->queue);
-	struct shards_position p = { .place = SHARDS_AT };
-
-	if (first == NULL)
-		return x->unread;
-	strcpy(p.number, first->sequence);
-	return p;
-}
-
 bool shards_are_done(const struct shards *s)
 {
 	for (size_t i = 0; i < s->n; i++)
-		if (!is_done(s->v[i]))
+		if (!shards_is_done(s, s->v[i]))
 			return false;
 	return true;
 }
@@ -184,7 +173,7 @@ bool shards_lack_children(const struct shards *s)
 	return false;
 }
 
-static bool is_read_out(const struct shards *s, const struct shard *x)
+bool shards_is_read_out(const struct shards *s, const struct shard *x)
 {
 	bool caught_up = s->goal_wall_ms != 0 && (x->past_goal || x->empty_pages >= SHARDS_EMPTY_PAGES);
 
@@ -194,46 +183,18 @@ static bool is_read_out(const struct shards *s, const struct shard *x)
 bool shards_are_caught_up(const struct shards *s)
 {
 	for (size_t i = 0; i < s->n; i++)
-		if (!is_read_out(s, s->v[i]) || !queue_is_idle(&s->v[i]->queue))
+		if (!shards_is_read_out(s, s->v[i]) || !s->consumer->is_idle(s->v[i]->queue))
 			return false;
 	return true;
 }
 
-uint64_t shards_oldest_wall_ms(const struct shards *s)
+/* --- reading */
+
+uint64_t shards_read_due(const struct shards *s, const struct shard *x)
 {
-	uint64_t oldest = QUEUE_NEVER;
+	bool may = !x->reading && !shards_is_waiting(s, x) && !shards_is_read_out(s, x);
 
-	for (size_t i = 0; i < s->n; i++) {
-		const struct event_record *first = queue_first(&s->v[i]->queue);
-
-		if (first != NULL && first->time_ms < oldest)
-			oldest = first->time_ms;
-	}
-	return oldest;
-}
-
-/* --- tasks */
-
-struct shards_task shards_next(const struct shards *s)
-{
-	struct shards_task best = { .due_ms = QUEUE_NEVER };
-
-	for (size_t i = 0; i < s->n; i++) {
-		struct shard *x = s->v[i];
-		bool read_out = is_read_out(s, x);
-
-		if (is_waiting(s, x))
-			continue;
-		for (unsigned lane = 0; x->queue.n > 0 && lane < s->rules->lanes; lane++) {
-			uint64_t due_ms = queue_due(&x->queue, lane, read_out);
-
-			if (due_ms < best.due_ms)
-				best = (struct shards_task){ .shard = x, .lane = lane, .due_ms = due_ms };
-		}
-		if (!read_out && !x->reading && queue_has_room(&x->queue) && x->read_due_ms < best.due_ms)
-			best = (struct shards_task){ .shard = x, .read = true, .due_ms = x->read_due_ms };
-	}
-	return best;
+	return may && s->consumer->has_room(x->queue) ? x->read_due_ms : SHARDS_NEVER;
 }
 
 void shards_read(const struct shards *s, struct shard *x, const struct client_stream_page *p, uint64_t now_ms)

@@ -2,11 +2,11 @@
  * source: one thread's requests to DynamoDB Streams.
  * A function that returns false has set s->code and s->why.  Only source_open logs.
  */
-#ifndef DDB_TRIGGER_SOURCE_H
-#define DDB_TRIGGER_SOURCE_H
+#ifndef COMMON_FOLLOW_SOURCE_H
+#define COMMON_FOLLOW_SOURCE_H
 
 #include "client/client.h"
-#include "mapping/shards.h"
+#include "follow/shards.h"
 
 #define SOURCE_KEPT_MS 86400000 /* how long a stream keeps a change */
 #define SOURCE_PAGES_MAX 10000  /* of one listing */

@@ -1,4 +1,4 @@
-#include "source.h"
+#include "follow/source.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,0 +1,20 @@
+/* tasks: the shards with their queues.  It decides whether a read or a call is next, and where a shard would resume. */
+#ifndef DDB_TRIGGER_MAPPING_TASKS_H
+#define DDB_TRIGGER_MAPPING_TASKS_H
+
+#include "follow/shards.h"
+#include "mapping/queue.h"
+
+struct task {
+	struct shard *shard;
+	bool read; /* or else call the function for the lane */
+	unsigned lane;
+	uint64_t due_ms; /* QUEUE_NEVER: there is no task */
+};
+
+struct shards tasks_shards(const struct queue_rules *rules); /* none yet; each gets a struct queue */
+struct task tasks_next(const struct shards *s);              /* the task that is due first */
+struct shards_position tasks_resume_at(const struct shard *x);
+uint64_t tasks_oldest_wall_ms(const struct shards *s); /* of the records in the queues; QUEUE_NEVER if there is none */
+
+#endif
