@@ -7,7 +7,6 @@
 #include "base/exit.h"
 #include "base/log.h"
 
-#define LIST_MS 10000
 #define LIST_SOON_MS 250 /* while something waits for a listing.  DynamoDB allows ten requests a second */
 #define TICK_MS 1000     /* records that were filtered out reach the checkpoint within this time */
 
@@ -115,7 +114,7 @@ static uint64_t list_due_ms(const struct lister *l)
 		return l->listed_ms + TICK_MS;
 	if (shards_are_caught_up(s) || (!l->ended && shards_lack_children(s)))
 		return l->listed_ms + LIST_SOON_MS;
-	return l->listed_ms + LIST_MS;
+	return l->listed_ms + SHARDS_LIST_MS;
 }
 
 /* A shard that has not been read yet has no position, so the server cannot tell us that it has lost records. */

@@ -58,7 +58,10 @@ struct trigger {
 	pthread_mutex_t output; /* for standard output */
 };
 
-/* Takes the lock, and reads the checkpoint or makes the first.  Close it in either case.  o is not copied.  first: as for client_open_beside. */
+/*
+ * Takes the lock, and reads the checkpoint or makes the first.  Close it in either case.  o is not copied.
+ * first: as for client_open_beside.
+ */
 int trigger_open(struct trigger *t, const struct trigger_opts *o, const struct client *first);
 void trigger_close(struct trigger *t);
 

@@ -137,6 +137,8 @@ size_t shards_merge(struct shards *s, const struct client_stream_listing *l)
 
 		if (x == NULL)
 			x = shards_add(s, id, l->v[i].parent != NULL ? bytes_str(l->v[i].parent) : BYTES_NONE);
+		else if (x->parent_id == NULL && l->v[i].parent != NULL) /* a stored position may lack it */
+			x->parent_id = mem_str(l->v[i].parent);
 		x->listed = true;
 		x->closed = l->v[i].closed;
 	}
@@ -145,7 +147,7 @@ size_t shards_merge(struct shards *s, const struct client_stream_listing *l)
 		struct shard *x = s->v[i];
 		bool trimmed = !x->reading && is_trimmed(s, x);
 
-		if (trimmed && !has_ended(x)) {
+		if (trimmed && !has_ended(x) && !s->reads_unlisted) {
 			x->unread.place = SHARDS_DONE;
 			unread++;
 		}

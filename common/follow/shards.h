@@ -12,11 +12,13 @@
 
 #define SHARDS_NEVER UINT64_MAX
 #define SHARDS_WORD_MAX 1024
+#define SHARDS_LIST_MS 10000     /* between two listings, unless a shard has ended */
 #define SHARDS_PAUSE_MS_MAX 5000 /* after reads that have failed */
 /* An empty page proves little: a change takes a moment to appear, and DynamoDB has empty pages between others. */
 #define SHARDS_EMPTY_PAGES 3
 
-enum shards_place { SHARDS_OLDEST, SHARDS_SINCE, SHARDS_AT, SHARDS_AFTER, SHARDS_DONE };
+/* LATEST is only for source_seek, because it cannot be stored. */
+enum shards_place { SHARDS_OLDEST, SHARDS_SINCE, SHARDS_AT, SHARDS_AFTER, SHARDS_DONE, SHARDS_LATEST };
 
 struct shards_position {
 	enum shards_place place;
@@ -50,6 +52,7 @@ struct shards_consumer {
 struct shards {
 	const struct shards_consumer *consumer;
 	const void *arg;
+	bool reads_unlisted;   /* the server, not a listing, says that an unread shard was trimmed */
 	uint64_t goal_wall_ms; /* unless 0, an open shard is read only until it has caught up with this time */
 	char *arn;             /* owned, as are the shards */
 	struct shard **v;      /* sorted by id */

@@ -11,7 +11,7 @@
 
 int source_open(struct source *s, const struct client *first, const struct client_opts *o)
 {
-	*s = (struct source){ 0 };
+	*s = (struct source){ .may_rewind = true };
 	return client_open_beside(first, o, &s->client);
 }
 
@@ -142,13 +142,12 @@ bool source_list(struct source *s, const char *arn, struct client_stream_listing
 
 /* --- records */
 
-static bool get_iterator(struct source *s, const char *arn, struct shard *x, enum shards_place place)
+bool source_seek(struct source *s, const char *arn, struct shard *x, enum shards_place place)
 {
 	static const char *const types[] = {
-		[SHARDS_OLDEST] = "TRIM_HORIZON",
-		[SHARDS_SINCE] = "AT_TIMESTAMP",
-		[SHARDS_AT] = "AT_SEQUENCE_NUMBER",
-		[SHARDS_AFTER] = "AFTER_SEQUENCE_NUMBER",
+		[SHARDS_OLDEST] = "TRIM_HORIZON",   [SHARDS_SINCE] = "AT_TIMESTAMP",
+		[SHARDS_AT] = "AT_SEQUENCE_NUMBER", [SHARDS_AFTER] = "AFTER_SEQUENCE_NUMBER",
+		[SHARDS_LATEST] = "LATEST",
 	};
 	struct json_write w = begin(s);
 
@@ -157,11 +156,12 @@ static bool get_iterator(struct source *s, const char *arn, struct shard *x, enu
 	put(&w, "ShardIteratorType", types[place]);
 	if (place == SHARDS_SINCE)
 		json_write_name(&w, "Timestamp"), json_write_number(&w, bytes_str(x->unread.number));
-	else if (place != SHARDS_OLDEST)
+	else if (place == SHARDS_AT || place == SHARDS_AFTER)
 		put(&w, "SequenceNumber", x->unread.number);
 	if (!call(s, &w, CLIENT_STREAM_OP("GetShardIterator")))
 		/* Not every server knows AT_TIMESTAMP. */
-		return place == SHARDS_SINCE && s->code == DDB_EXIT_USAGE && get_iterator(s, arn, x, SHARDS_OLDEST);
+		return place == SHARDS_SINCE && s->may_rewind && s->code == DDB_EXIT_USAGE &&
+		       source_seek(s, arn, x, SHARDS_OLDEST);
 	x->iterator = json_member_text(buf_view(&s->answer.body), "ShardIterator");
 	return x->iterator != NULL || malformed(s, "GetShardIterator");
 }
@@ -170,7 +170,7 @@ static bool get_records(struct source *s, const char *arn, struct shard *x)
 {
 	struct json_write w;
 
-	if (x->iterator == NULL && !get_iterator(s, arn, x, x->unread.place))
+	if (x->iterator == NULL && !source_seek(s, arn, x, x->unread.place))
 		return false;
 	w = begin(s);
 	put(&w, "ShardIterator", x->iterator);

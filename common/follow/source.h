@@ -13,6 +13,7 @@
 
 struct source {
 	struct client *client;
+	bool may_rewind; /* if the server refuses AT_TIMESTAMP, begin at the oldest record.  source_open sets it */
 	struct client_answer answer;
 	struct buf request;
 	struct client_stream_page page; /* of the last source_read */
@@ -28,6 +29,8 @@ void source_close(struct source *s);
 bool source_find(struct source *s, const char *table, const char *after, char **arn);
 /* Fill an empty listing.  DDB_EXIT_NEGATIVE: the stream does not exist. */
 bool source_list(struct source *s, const char *arn, struct client_stream_listing *l);
+/* Get x->iterator, which is NULL, for this place and the number of x->unread. */
+bool source_seek(struct source *s, const char *arn, struct shard *x, enum shards_place place);
 /* Read the page at x->unread, and move x->iterator behind it. */
 bool source_read(struct source *s, const char *arn, struct shard *x);
 

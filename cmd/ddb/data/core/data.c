@@ -120,6 +120,16 @@ void data_put_eventual(struct data *d)
 	json_put_bool(&d->w, "ConsistentRead", false);
 }
 
+int data_fail_with(struct data *d, struct client_answer *a)
+{
+	struct client_answer own = d->answer;
+
+	d->answer = *a;
+	*a = own;
+	drop_count(d->answer.message);
+	return data_fail(d);
+}
+
 int data_describe(struct data *d)
 {
 	struct bytes table;

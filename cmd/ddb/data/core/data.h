@@ -66,6 +66,7 @@ int data_call(struct data *d, const char *op);
 int data_try(struct data *d, const char *op);
 /* Log the error in d->answer, with the table's name if the error is about the table.  Returns the exit code. */
 int data_fail(const struct data *d);
+int data_fail_with(struct data *d, struct client_answer *a); /* the same for a, which it swaps with d->answer */
 /* After a write that must not count twice has succeeded: warn if it may have.  The command has the option --once. */
 void data_warn_if_repeated(const struct data *d);
 

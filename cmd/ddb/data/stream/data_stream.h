@@ -8,8 +8,8 @@
  *	}
  *	data_stream_fini(&s);
  *
- * A shard is read when its parent was read to the end, so the changes of an item come in their order.  Changes of
- * several shards come by their time, as far as they are known.  Expired iterators are replaced.
+ * The changes of an item come in their order (shards.h).  Those of several shards come by their time, as far as they
+ * are known.
  * Source: the developer guide, "Change data capture for DynamoDB Streams".
  * Functions that return int return 0, or an exit code after logging why.
  * Does not: wait, write to standard output, keep state in a file.
@@ -17,19 +17,15 @@
 #ifndef DDB_DATA_STREAM_DATA_STREAM_H
 #define DDB_DATA_STREAM_DATA_STREAM_H
 
-#include "client/client_stream.h"
 #include "data/core/data.h"
-
-struct data_stream_shard;
+#include "follow/source.h"
 
 struct data_stream {
 	struct data *d;
-	char *arn; /* owned, as is v */
-	struct data_stream_shard **v;
-	size_t n;
+	struct source source; /* it borrows the client of d */
+	struct shards shards;
 	bool enabled;       /* as of the last DescribeStream */
 	uint64_t listed_ms; /* when the shards were listed last; 0: they must be listed now */
-	uint64_t begun_ms;  /* wall clock */
 };
 
 enum data_stream_start { DATA_STREAM_NOW, DATA_STREAM_OLDEST, DATA_STREAM_BEHIND };
@@ -45,11 +41,7 @@ int data_stream_resume(struct data_stream *s, struct data *d, struct bytes text,
 void data_stream_state(const struct data_stream *s, struct buf *out);
 void data_stream_fini(struct data_stream *s);
 
-/*
- * Read the shards that have no records buffered, each at most every CLIENT_STREAM_POLL_MS unless its last page was
- * full.
- */
-int data_stream_fill(struct data_stream *s);
+int data_stream_fill(struct data_stream *s); /* reads the shards that are due, and have no records buffered */
 /* The next change, valid until the next data_stream_fill; false: fill first. */
 bool data_stream_next(struct data_stream *s, struct client_stream_record *out);
 bool data_stream_ended(const struct data_stream *s); /* the stream was disabled, and all of it was read */

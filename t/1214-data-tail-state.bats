@@ -1,0 +1,74 @@
+#!/usr/bin/env bats
+# The file of ddb tail --state, and the requests that follow from it.  The server (t/fakes/endpoint) answers from a script.
+load bash/helpers
+
+ARN=arn:aws:dynamodb:eu-central-1:1:table/tab/stream/1
+TABLE="200 {\"Table\":{\"StreamSpecification\":{},\"LatestStreamArn\":\"$ARN\"}}"
+ITERATOR='200 {"ShardIterator":"i"}'
+EMPTY='200 {"Records":[],"NextShardIterator":"i"}'
+
+setup() {
+	endpoint_start
+	cd "$TEMP" || return
+}
+
+teardown() {
+	cd / && endpoint_stop
+}
+
+listing() { # STATUS SHARDS
+	echo "200 {\"StreamDescription\":{\"StreamStatus\":\"$1\",\"Shards\":[$2]}}"
+}
+
+last_page() { # SEQUENCE-NUMBER
+	echo "200 {\"Records\":[{\"dynamodb\":{\"SequenceNumber\":\"$1\"}}]}"
+}
+
+state_of() { # SHARDS
+	echo "{\"StreamArn\":\"$ARN\",\"Shards\":[$1]}"
+}
+
+iterators() { # that were asked for
+	jq -r '.body | fromjson | select(.ShardId) | [.ShardId, .ShardIteratorType, .SequenceNumber // .Timestamp // empty] | join(" ")' seen
+}
+
+@test "tail: each kind of position is resumed, and written as it was" {
+	local shards='{"ShardId":"a","Done":true},{"ShardId":"b","SequenceNumber":"7"},{"ShardId":"c","Timestamp":1798376340025},{"ShardId":"d"}'
+	state_of "$shards" >state
+	answers "$TABLE" "$(listing ENABLED '{"ShardId":"a"},{"ShardId":"b"},{"ShardId":"c"},{"ShardId":"d"}')" \
+		"$ITERATOR" "$EMPTY" "$ITERATOR" "$EMPTY" "$ITERATOR" "$EMPTY"
+	run -0 ddb tail tab --state state --once
+	assert_equal "$(iterators)" $'b AFTER_SEQUENCE_NUMBER 7\nc AT_TIMESTAMP 1798376340.025\nd TRIM_HORIZON'
+	assert_equal "$(<state)" "$(state_of "$shards")"
+}
+
+@test "tail: a child of the state waits for its parent, and an expired iterator is replaced" {
+	local shards
+	shards=$(listing DISABLED '{"ShardId":"a","ParentShardId":"b"},{"ShardId":"b"}')
+	state_of '{"ShardId":"a"},{"ShardId":"b","SequenceNumber":"1"}' >state
+	answers "$TABLE" "$shards" "$ITERATOR" '400 {"__type":"x#ExpiredIteratorException"}' "$ITERATOR" "$(last_page 2)" \
+		"$shards" "$ITERATOR" "$(last_page 3)" "$shards"
+	run -0 ddb tail tab --state state --quiet
+	assert_equal "$(jq -r .dynamodb.SequenceNumber <<<"$output" | xargs)" '2 3'
+	assert_equal "$(iterators)" $'b AFTER_SEQUENCE_NUMBER 1\nb AFTER_SEQUENCE_NUMBER 1\na TRIM_HORIZON'
+	assert_equal "$(<state)" "$(state_of '{"ShardId":"a","Done":true},{"ShardId":"b","Done":true}')"
+}
+
+@test "tail: a position that the server cannot give is an error, and stays in the state" {
+	local shard='{"ShardId":"a","Timestamp":1000}'
+	state_of "$shard" >state
+	answers "$TABLE" "$(listing ENABLED '')" '400 {"__type":"x#ResourceNotFoundException","message":"Shard does not exist"}'
+	run -8 ddb tail tab --state state
+	assert_output --partial 'the stream no longer has the changes to resume from'
+	answers "$TABLE" "$(listing ENABLED '{"ShardId":"a"}')" '400 {"__type":"x#ValidationException","message":"no such type"}' "$ITERATOR"
+	run -2 ddb tail tab --state state
+	assert_output --partial 'no such type'
+	answers "$TABLE" "$(listing ENABLED '{"ShardId":"a"}')" "$ITERATOR" '200 {}'
+	run -4 ddb tail tab --state state
+	assert_output --partial 'GetRecords: malformed response'
+	assert_equal "$(<state)" "$(state_of "$shard")"
+	state_of '{"ShardId":"a","SequenceNumber":7}' >state
+	answers "$TABLE"
+	run -2 ddb tail tab --state state
+	assert_output --partial 'not a file that --state has written'
+}
