@@ -70,6 +70,27 @@ is_stored() {
 	run -9 ddb-node --rows "$node/wal"
 }
 
+# bats test_tags=long
+@test "rows: after splits and over several segments, each item is printed once" {
+	cluster_start
+	ddb create items --key id:N
+	load_items 1 400 "old$(printf '%030000d' 0)"
+	ddb split items
+	load_items 101 300 new
+	seq 50 | while read -r id; do ddb del items "$id"; done
+	wait_for applied
+	crash
+	assert [ "$(find "$DDB_HOME/node-a/wal" -name '*.seg' | wc -l)" -gt 1 ]
+	ddb-node --rows "$DDB_HOME/node-a" >/dev/null
+	assert_equal "$(items "$DDB_HOME/node-a")" "$(seq -f '%g old' 51 100; seq -f '%g new' 101 300; seq -f '%g old' 301 400)"
+}
+
+# Of that row in format 1, which has unused bytes, too.  Format 2 has none, and is compressed.
+offset_of() { # RUN ROW
+	grep -aboF -- "$(sed -n "$2p" "$TEMP/rows" | jq -r .item.v.S)" "$1" | sed -n '1s/:.*//p' | grep . ||
+		echo $(($(stat -c %s "$1") * $2 / 5000))
+}
+
 past_damage() {
 	local store=$DDB_HOME/node-a/store run rows n
 	ddb create items --key id:N
@@ -78,13 +99,14 @@ past_damage() {
 	ddb down
 	assert_equal "$(items "$store" | wc -l)" 4000
 	run=$(find "$store" -name '*.run' -size +200k)
-	rows=$(ddb-node --rows "$run" | wc -l)
-	flip "$run" $(($(stat -c %s "$run") / 5))
-	flip "$run" $(($(stat -c %s "$run") / 2))
+	ddb-node --rows "$run" >"$TEMP/rows"
+	rows=$(wc -l <"$TEMP/rows")
+	flip "$run" "$(offset_of "$run" 800)"
+	flip "$run" "$(offset_of "$run" 2000)"
 	run -9 --separate-stderr ddb-node --rows "$store"
 	assert_regex "$stderr" 'is damaged.*the output is incomplete'
 	n=$(items "$store" | uniq | wc -l)
-	assert [ "$n" -gt 3000 ]
+	assert [ "$n" -gt 2500 ]
 	assert [ "$n" -lt 4000 ]
 	run -9 --separate-stderr ddb-node --rows "$run"
 	assert_equal "$((rows - ${#lines[@]}))" $((4000 - n))

@@ -75,3 +75,24 @@ is_followed() {
 	ddb restore "$(ddb backup things)" --as copy
 	assert_equal "$(ddb get copy 1 --consistent)" '{"id":"1","v":1}'
 }
+
+@test "archive: a cluster that is recovered from its own bucket has the backups of the lost one" {
+	local home arn
+	for home in lost new; do
+		export DDB_HOME=$BATS_TEST_TMPDIR/$home
+		ddb up -d --port 0 --replicas 1 >/dev/null
+		ddb down
+		echo "archive s3://test/both endpoint http://127.0.0.1:$(<"$S3/port") path-style" >>"$DDB_HOME/cluster"
+		ddb up -d --port 0 >/dev/null
+		[ $home = lost ] || break
+		ddb create things --key id
+		ddb put things '{"id":"1"}'
+		arn=$(ddb backup things)
+		ddb del things 1
+		ddb down
+	done
+	ddb-archive recover
+	ddb-archive prune --keep-within 1ms
+	ddb restore "$arn" --as copy
+	assert_equal "$(ddb scan things -c) $(ddb scan copy -c)" '0 1'
+}
