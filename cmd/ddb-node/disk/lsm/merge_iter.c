@@ -133,7 +133,7 @@ static int next_of_runs(struct merge_iter *m, struct merge_iter_source *s)
 	return r;
 }
 
-/* If the walk has failed, go on after the damaged blocks.  If a run cannot be opened, go on with the next one. */
+/* If a seek or a read has failed, go on after the damaged blocks.  If a run cannot be opened, go on with the next one. */
 static int next_past_damage(struct merge_iter *m, struct merge_iter_source *s)
 {
 	int r;
@@ -141,8 +141,7 @@ static int next_past_damage(struct merge_iter *m, struct merge_iter_source *s)
 	if (s->last.n == 0)
 		buf_bytes(&s->last, m->from);
 	while ((r = next_of_runs(m, s)) == -1) {
-		bool begun = s->walk != NULL;
-		struct run *run = begun ? run_pool_open(m->pool, &s->run[s->at - 1]->info) : NULL;
+		struct run *run = run_pool_open(m->pool, &s->run[s->at - 1]->info);
 
 		++*m->losses;
 		run_end(s->walk);
