@@ -17,7 +17,7 @@ struct levels {
 	unsigned creator;               /* the level of the version that has made the cluster; 0: not known */
 	struct levels_process *process; /* nodes first */
 	size_t n;
-	/* Those that run.  One that `ddb deploy` can replace is among the processes as well, if its level is too low. */
+	/* Those that run.  One whose level is too low is also a process, if `ddb deploy` can replace it. */
 	struct levels_process *supervisor;
 	size_t supervisors_n;
 };

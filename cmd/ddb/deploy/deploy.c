@@ -423,7 +423,7 @@ static int run(struct job *j)
 	code = deploy(j);
 	deploy_watch_close(j->watch);
 	rpc_close(j->rpc);
-	/* It comes last, so a rollback never has to undo it.  A cluster that does not work may never finish its start. */
+	/* It comes last, so no rollback has to undo it.  A cluster that does not work may never finish its start. */
 	return code == 0 ? deploy_supervisor_replace(j->home, j->dir, j->force ? FORCED_WAIT_MS : j->wait_ms) : code;
 }
 
