@@ -30,7 +30,7 @@ at() { # HOST ARG...
 }
 
 fails_with() { # HOST PATTERN
-	! at "$1" status >said && grep -e "$2" said
+	! at "$1" status >said 2>&1 && grep -e "$2" said
 }
 
 # bats test_tags=long
@@ -71,10 +71,12 @@ fails_with() { # HOST PATTERN
 	assert_output --partial 'the host of node c is away'
 	at b key revoke "$old"
 	at b config set scrub 2d
-	at c up -d --port 0 --scrub 3d
+	at b config set audit-all off
+	at c up -d --port 0 --scrub 3d --audit-all
 	run -1 grep "$old" c/credentials
 	wait_for fails_with a 'scrub = 3d, but the cluster.s is 2d'
-	at a config set scrub 3d
+	fails_with a 'audit-all = on, but the cluster.s is off'
+	at a config set scrub 3d audit-all on
 	wait_for at a status
 
 	mv c/access.key right
