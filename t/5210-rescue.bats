@@ -338,6 +338,43 @@ ids() { # TABLE
 	assert_equal "$(ddb scan "new$i" --count)" 0
 }
 
+has_log_replicas() { # TABLE
+	ddb status --json | jq -e --arg t "$1" '[.cluster.tables[] | select(.name == $t) | .partitions[].replicas |
+		select(any(.[]; .node == "a")) | any(.[]; .role == "log")] | length > 0 and all'
+}
+
+# bats test_tags=long
+@test "rescue: the writes that only a log replica has are kept, or reported if a local index rules that out" {
+	local i
+	cluster_start --nodes 2
+	ddb node balance off
+	ddb create notes --key id
+	ddb create music --key id --sort n:N --local by-year=year
+	wait_for applied
+	remember a
+	up
+	put_many notes 1 30 # after the end of node a, and before the beginning of the log replicas
+	put_many music 1 30
+	kill -STOP "$(pid_of ddb-node a)"
+	wait_for has_log_replicas notes
+	wait_for has_log_replicas music
+	put_many notes 101 130
+	put_many music 101 130
+	for i in {101..130}; do
+		wait_for has_logged a2 "y$i" 3 # the item of each table, and the row of the index
+	done
+	crash
+	lose a b c b2 c2
+	mv older "$DDB_HOME/node-a"
+	run -3 ddb rescue --yes
+	assert_line --partial 'LOST entries that only a log replica has'
+	assert_equal "$(ddb rescue --yes --accept-loss --json | jq -c '[.left_out[].table] | unique')" '["music"]'
+	up
+	assert_equal "$(ddb scan notes --consistent | jq -s 'map(select(.n > 100)) | length')" 30
+	items music --consistent >music
+	has_items music music --index by-year --consistent
+}
+
 # bats test_tags=long
 @test "rescue: without the catalogue it refuses; key ranges that are missing are named, and must be accepted" {
 	local kept

@@ -9,9 +9,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/catalogue.h"
+#include "data/index.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "rescue/rescue_impl.h"
+#include "store/system_row.h"
 
 #define LOG_FOUND "wal.found" /* the logs of a working copy: as the node has left it; */
 #define LOG_ALONE "wal.alone" /* with each replica alone in its group; */
@@ -62,6 +64,33 @@ static bool has_quorum(uint64_t group, struct alone_nodes nodes)
 	return false;
 }
 
+/* An entry has whole items, so it can do without earlier ones.  But it has only the changes of their local indexes. */
+static bool has_local_indexes(struct node *n, struct group *g)
+{
+	const struct system_key key = system_row_indexes();
+	struct index_set set = { 0 };
+	struct image im = { 0 };
+	bool has;
+
+	if (image_get(n, g, system_row_view(&key), group_chosen(g), &im) && im.found)
+		index_set_init(&set, im.item);
+	has = set.locals > 0;
+	index_set_fini(&set);
+	buf_fini(&im.row);
+	return has;
+}
+
+static bool write_alone(struct rescue *r, struct survivor *s, const struct alone_log *out, struct group *g,
+                        struct alone_nodes nodes)
+{
+	struct alone_gap gap = { .may_skip = !has_local_indexes(s->node, g) };
+	bool ok = alone_write(out, s->node, g, nodes, &gap);
+
+	if (gap.entries > 0)
+		MEM_PUSH(r->gap, r->ngaps, (struct rescue_gap){ group_id(g), gap });
+	return ok;
+}
+
 /* *quorum: the survivors are a quorum of each group of which they have rows. */
 static bool write_alone_logs(struct rescue *r, bool *quorum)
 {
@@ -78,7 +107,7 @@ static bool write_alone_logs(struct rescue *r, bool *quorum)
 		for (struct group *g = NULL; ok && (g = replica_next(s->node, g)) != NULL;)
 			if (alone_has_rows(g)) {
 				*quorum &= has_quorum(group_id(g), nodes);
-				ok = alone_write(out, s->node, g, nodes);
+				ok = write_alone(r, s, out, g, nodes);
 			}
 		if (out != NULL)
 			survivor_end_log(s);
@@ -101,7 +130,7 @@ static struct rescue_group *find_group(const struct rescue *r, uint64_t id)
 static void note_groups(struct rescue *r, struct survivor *s, bool better)
 {
 	for (struct group *g = NULL; (g = replica_next(s->node, g)) != NULL;) {
-		const struct rescue_group ours = { group_id(g), s, NULL, group_chosen(g), group_clock(g), false };
+		const struct rescue_group ours = { group_id(g), s, NULL, group_chosen(g), group_clock(g), 0, false };
 		struct rescue_group *known = find_group(r, ours.id);
 
 		if (known == NULL)
@@ -140,6 +169,12 @@ static bool run_alone(struct rescue *r)
 		g->g = replica_find(g->on->node, g->id);
 		r->time = g->time > r->time ? g->time : r->time;
 	}
+	for (const struct rescue_gap *p = r->gap; p < r->gap + r->ngaps; p++) {
+		struct rescue_group *g = find_group(r, p->group);
+
+		g->time = p->is.time;
+		g->left_out = p->is.may_skip ? 0 : p->is.entries;
+	}
 	r->catalogue = find_group(r, CATALOGUE_GROUP);
 	return true;
 }
@@ -167,7 +202,8 @@ static bool write_new_log(struct rescue *r, struct survivor *s)
 
 	for (const struct rescue_group *g = r->group; ok && g < r->group + r->ngroups; g++)
 		if (g->kept && g->on == s)
-			ok = alone_write(out, s->node, g->g, (struct alone_nodes){ &s->node, 1 });
+			ok = alone_write(out, s->node, g->g, (struct alone_nodes){ &s->node, 1 },
+			                 &(struct alone_gap){ 0 });
 	if (ok && s == r->catalogue->on)
 		write_empty_groups(r, out);
 	if (out != NULL)
@@ -236,7 +272,7 @@ static int run(struct rescue *r, const char *home, const char *stage)
 	}
 	if (!write_files(r, stage))
 		return DDB_EXIT_IO;
-	return r->report.lost.n + r->report.unlisted.n > 0 ? DDB_EXIT_INCOMPLETE : DDB_EXIT_DONE;
+	return r->report.lost.n + r->report.unlisted.n + r->report.left_out.n > 0 ? DDB_EXIT_INCOMPLETE : DDB_EXIT_DONE;
 }
 
 int rescue_run(const char *home)
@@ -259,6 +295,7 @@ int rescue_run(const char *home)
 	}
 	free(r.survivor);
 	free(r.group);
+	free(r.gap);
 	free(r.table);
 	rescue_report_fini(&r.report);
 	cluster_fini(&r.old);

@@ -9,10 +9,16 @@
 struct rescue_group { /* the most advanced replica of a group */
 	uint64_t id;
 	struct survivor *on;
-	struct group *g; /* NULL until the survivor has settled */
-	uint64_t slot;   /* of the last entry that the survivor had, */
-	uint64_t time;   /* and its timestamp */
-	bool kept;       /* it is a partition of the new cluster */
+	struct group *g;   /* NULL until the survivor has settled */
+	uint64_t slot;     /* of the last entry that the survivor had, */
+	uint64_t time;     /* and the time up to which it has all entries */
+	uint64_t left_out; /* entries of a log replica that cannot be applied to it */
+	bool kept;         /* it is a partition of the new cluster */
+};
+
+struct rescue_gap {
+	uint64_t group;
+	struct alone_gap is;
 };
 
 struct rescue_range { /* a partition of the new cluster */
@@ -38,7 +44,7 @@ struct rescue_report { /* each list as JSON values with commas between them, and
 	struct rescue_list {
 		struct buf json, text;
 		size_t n;
-	} tables, lost, unlisted, torn, unproven, cancelled;
+	} tables, lost, unlisted, left_out, torn, unproven, cancelled;
 	size_t committed; /* open transactions that were finished whole */
 };
 
@@ -48,6 +54,8 @@ struct rescue {
 	size_t nsurvivors;
 	struct rescue_group *group; /* ascending by id */
 	size_t ngroups;
+	struct rescue_gap *gap;
+	size_t ngaps;
 	struct rescue_group *catalogue;
 	struct rescue_table *table;
 	size_t ntables;

@@ -57,6 +57,18 @@ static void put_lost(struct rescue_list *l, const struct rescue_table *t, const 
 	json_write_object_end(&w);
 }
 
+static void put_left_out(struct rescue_list *l, const struct rescue_table *t, const struct rescue_group *g)
+{
+	struct json_write w = begin_entry(l);
+
+	json_put_string(&w, "table", t->t.name);
+	json_put_u64(&w, "partition", g->id);
+	json_put_u64(&w, "entries", g->left_out);
+	json_write_object_end(&w);
+	buf_fmt(&l->text, "  table %.*s, partition %llu: %llu entries\n", BYTES_ARG(t->t.name),
+	        (unsigned long long)g->id, (unsigned long long)g->left_out);
+}
+
 static void put_indexes(struct json_write *w, const struct rescue_table *t, struct buf *line)
 {
 	const char *lead = "; indexes to be rebuilt:";
@@ -85,6 +97,8 @@ void rescue_report_table(struct rescue *r, const struct rescue_table *t)
 			put_lost(&r->report.lost, t, p);
 			continue;
 		}
+		if (p->from->left_out > 0)
+			put_left_out(&r->report.left_out, t, p->from);
 		items += group_stored(p->from->g)->rows;
 		until = MIN(until, p->from->time);
 	}
@@ -208,7 +222,7 @@ static bool save(const char *dir, const char *name, const struct buf *text)
 bool rescue_report_save(const struct rescue *r, const char *dir)
 {
 	const struct rescue_report *p = &r->report;
-	const struct rescue_list *const lists[] = { &p->tables, &p->lost,     &p->unlisted,
+	const struct rescue_list *const lists[] = { &p->tables, &p->lost,     &p->unlisted, &p->left_out,
 		                                    &p->torn,   &p->unproven, &p->cancelled };
 	struct buf json = { .max = REPORT_BYTES_MAX }, text = { .max = REPORT_BYTES_MAX };
 	struct json_write w = { .b = &json };
@@ -219,13 +233,15 @@ bool rescue_report_save(const struct rescue *r, const char *dir)
 	put_lists(&w, "tables", lists, 1);
 	put_lists(&w, "lost", lists + 1, 1);
 	put_lists(&w, "unlisted", lists + 2, 1);
-	put_lists(&w, "transactions", lists + 3, 3);
+	put_lists(&w, "left_out", lists + 3, 1);
+	put_lists(&w, "transactions", lists + 4, 3);
 	json_put_u64(&w, "committed", p->committed);
 	json_write_object_end(&w);
 	buf_u8(&json, '\n');
 	put_section(&text, "Tables", &p->tables);
 	put_section(&text, "LOST key ranges, of which no surviving node has the items", &p->lost);
 	put_section(&text, "LOST partitions of tables that are newer than the surviving catalogue", &p->unlisted);
+	put_section(&text, "LOST entries that only a log replica has", &p->left_out);
 	put_section(&text, "TORN transactions: only these of their items are written", &p->torn);
 	put_section(&text, "Unproven transactions: these items are written, and others may be missing", &p->unproven);
 	put_section(&text, "Cancelled transactions, which the lost nodes may have committed", &p->cancelled);
@@ -238,7 +254,8 @@ bool rescue_report_save(const struct rescue *r, const char *dir)
 
 void rescue_report_fini(struct rescue_report *p)
 {
-	struct rescue_list *lists[] = { &p->tables, &p->lost, &p->unlisted, &p->torn, &p->unproven, &p->cancelled };
+	struct rescue_list *lists[] = { &p->tables, &p->lost,     &p->unlisted, &p->left_out,
+		                        &p->torn,   &p->unproven, &p->cancelled };
 
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
 		buf_fini(&lists[i]->json);

@@ -1,11 +1,14 @@
 #include "replica/copies/alone.h"
 
+#include <sys/param.h>
+
 #include "base/log.h"
 #include "replica/replica_impl.h"
 
 struct tail { /* the last entry that was written */
 	uint64_t slot, time;
-	uint64_t origin; /* 0: unknown */
+	uint64_t origin;   /* 0: unknown */
+	uint64_t promised; /* the highest ballot so far */
 };
 
 bool alone_has_rows(const struct group *g)
@@ -33,7 +36,7 @@ static void append(const struct alone_log *out, uint8_t kind, uint64_t group, ui
 static void write_end(const struct alone_log *out, uint64_t group, struct msg_group_desc d, struct tail t)
 {
 	const struct entry_member self = { out->self, PX_STORAGE };
-	uint64_t ballot = PX_BALLOT(PX_BALLOT_ROUND(d.promised) + 1, out->self);
+	uint64_t ballot = PX_BALLOT(PX_BALLOT_ROUND(t.promised) + 1, out->self);
 	struct buf entry = { 0 }, desc = { 0 };
 
 	entry_put_noop(&entry, t.time + 1);
@@ -95,7 +98,7 @@ static void make_split_ours(struct buf *raw, const struct entry *e, uint32_t sel
 /* The state before the log's first entry.  That of a child whose rows are still its parent's is in the parent. */
 static struct tail first_tail(struct node *n, struct group *g)
 {
-	struct tail t = { g->log.base - 1, g->submitted.clock, g->submitted.origin };
+	struct tail t = { g->log.base - 1, g->submitted.clock, g->submitted.origin, g->px.promised };
 	struct group *parent = g->split.unborn ? replica_find(n, g->split.parent) : NULL;
 	struct buf partition = { 0 };
 	uint64_t slot;
@@ -106,33 +109,69 @@ static struct tail first_tail(struct node *n, struct group *g)
 	return t;
 }
 
-bool alone_write(const struct alone_log *out, struct node *n, struct group *g, struct alone_nodes nodes)
+/* Append the entries from slot `from` on behind t, for as long as they follow one another. */
+static void write_entries(const struct alone_log *out, const struct group *g, struct alone_nodes nodes, uint64_t from,
+                          struct tail *t)
 {
-	struct msg_group_desc d = { g->table, g->schema, g->low, g->high, .promised = g->px.promised };
-	struct tail t = first_tail(n, g);
 	struct buf raw = { 0 };
 	uint64_t ballot;
 	struct entry e;
 
-	while ((ballot = best_entry(nodes, g->id, t.slot + 1, &raw)) != 0 && entry_get(buf_view(&raw), &e)) {
-		bool is_known = t.slot < g->chosen;
+	for (; (ballot = best_entry(nodes, g->id, from, &raw)) != 0 && entry_get(buf_view(&raw), &e); from++) {
+		bool is_known = from <= g->chosen;
 
 		/* An entry whose predecessor was lost was never chosen (persist_own in group.c). */
-		if (!is_known && t.origin != 0 && e.before != t.origin && e.type != ENTRY_CONFIG)
+		if (!is_known && t->origin != 0 && e.before != t->origin && e.type != ENTRY_CONFIG)
 			break;
-		t = (struct tail){ t.slot + 1, e.timestamp, e.origin };
+		*t = (struct tail){ t->slot + 1, e.timestamp, e.origin, MAX(t->promised, ballot) };
 		if (!is_known && e.type == ENTRY_SPLIT)
 			make_split_ours(&raw, &e, out->self);
-		if (ballot > d.promised)
-			d.promised = ballot;
-		append(out, WAL_SEGMENT_ENTRY, g->id, ballot, t.slot, buf_view(&raw));
+		append(out, WAL_SEGMENT_ENTRY, g->id, ballot, t->slot, buf_view(&raw));
 	}
 	buf_fini(&raw);
+}
+
+/* A replica without rows that has chosen entries after `slot`.  NULL also if one with rows has some: that one counts. */
+static const struct group *later_log(struct alone_nodes nodes, uint64_t group, uint64_t slot)
+{
+	const struct group *later = NULL;
+
+	for (size_t i = 0; i < nodes.n; i++) {
+		const struct group *g = replica_find(nodes.v[i], group);
+
+		if (g == NULL || g->chosen <= slot)
+			continue;
+		if (alone_has_rows(g))
+			return NULL;
+		if (g->log.n > 0 && (later == NULL || g->chosen > later->chosen))
+			later = g;
+	}
+	return later;
+}
+
+bool alone_write(const struct alone_log *out, struct node *n, struct group *g, struct alone_nodes nodes,
+                 struct alone_gap *gap)
+{
+	struct tail t = first_tail(n, g);
+	const struct group *later;
+
+	write_entries(out, g, nodes, t.slot + 1, &t);
 	if (t.slot < g->chosen) {
 		log_err("group %llu: the chosen entry of slot %llu cannot be read from the log",
 		        (unsigned long long)g->id, (unsigned long long)t.slot + 1);
 		return false;
 	}
-	write_end(out, g->id, d, t);
+	later = later_log(nodes, g->id, t.slot);
+	if (later != NULL) {
+		uint64_t from = MAX(later->log.base, t.slot + 1);
+
+		gap->entries = glog_top(&later->log) + 1 - from;
+		gap->time = t.time;
+		t.origin = 0;
+		if (gap->may_skip)
+			write_entries(out, g, nodes, from, &t);
+	}
+	write_end(out, g->id,
+	          (struct msg_group_desc){ .table = g->table, .schema = g->schema, .low = g->low, .high = g->high }, t);
 	return true;
 }

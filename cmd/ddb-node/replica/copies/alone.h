@@ -23,8 +23,15 @@ struct alone_nodes { /* the nodes whose files are at hand */
 bool alone_has_rows(const struct group *g);
 bool alone_has_quorum(const struct group *g, struct alone_nodes nodes); /* are these a quorum of its members? */
 
+struct alone_gap {        /* between the end of a replica and the entries of a later one that has no rows */
+	bool may_skip;    /* in: write those entries, although the ones before them are missing */
+	uint64_t entries; /* out: their number; 0: there is no gap */
+	uint64_t time;    /* out: of the last entry before it */
+};
+
 /* Write g, a replica of n that has rows, and the entries that `nodes` have beyond it.  False after logging why. */
-bool alone_write(const struct alone_log *out, struct node *n, struct group *g, struct alone_nodes nodes);
+bool alone_write(const struct alone_log *out, struct node *n, struct group *g, struct alone_nodes nodes,
+                 struct alone_gap *gap);
 /* Write a new group without rows.  Of d only table, schema, low and high count. */
 struct msg_group_desc;
 void alone_write_empty(const struct alone_log *out, uint64_t group, const struct msg_group_desc *d, uint64_t time);
