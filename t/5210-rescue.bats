@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# ddb rescue in one home, whose zones b and c are lost.  8005-rescue-hosts.bats has several hosts.
+# ddb rescue in one home, whose zones b and c are lost.  8007-rescue-hosts.bats has several hosts.
 # prepare: t/tools/earlier --all 97854d98
 load bash/helpers
 load bash/keys
@@ -256,8 +256,9 @@ ids() { # TABLE
 
 # bats test_tags=long
 @test "rescue: entries that only the survivor has accepted are kept, as are large items and the streams of deleted tables" {
-	local i
+	local i leader others
 	daemon_options ddb-node --lease 20s
+	daemon_options ddb-autoadmin --one-partition
 	cluster_start
 	ddb upgrade finish
 	ddb create notes --key id
@@ -270,19 +271,23 @@ ids() { # TABLE
 	ddb drop gone --yes
 	restart_with_runs --no-throttle
 	wait_for ddb status
-	kill -STOP "$(pid_of ddb-node b)" "$(pid_of ddb-node c)"
+	ddb get notes large --consistent | cmp - large
+	wait_for applied
+	leader=$(ddb status --json | jq -r '.cluster.tables[] | select(.name == "notes") | .partitions[0].replicas[] | select(.role == "leader") | .node')
+	mapfile -t others < <(printf '%s\n' a b c | grep -vx "$leader")
+	kill -STOP "$(pid_of ddb-node "${others[0]}")" "$(pid_of ddb-node "${others[1]}")"
 	for i in {1..20}; do
 		ddb put notes "{\"id\":\"unacknowledged-$i\"}" >/dev/null 2>&1 3>&- &
 		echo $! >>clients
 	done
-	wait_for has_logged a unacknowledged
+	wait_for has_logged "$leader" unacknowledged
 	crash
 	xargs kill <clients || :
-	lose b c
+	lose "${others[@]}"
 	ddb rescue --yes
 	up
 	assert_equal "$(ids notes | grep -o 'unacknowledged-[0-9]*' | sort)" \
-		"$(cat "$DDB_HOME"/node-a/before-rescue-*/wal/*.seg | grep -ao 'unacknowledged-[0-9]*' | sort -u)"
+		"$(cat "$DDB_HOME/node-$leader"/before-rescue-*/wal/*.seg | grep -ao 'unacknowledged-[0-9]*' | sort -u)"
 	ddb get notes large --consistent | cmp - large
 	ddb call DynamoDBStreams_20120810.DescribeStream "{\"StreamArn\":\"$(<arn)\"}" | jq -e '.StreamDescription.Shards | length > 0'
 }

@@ -131,7 +131,7 @@ static void write_entries(const struct alone_log *out, const struct group *g, st
 	buf_fini(&raw);
 }
 
-/* A replica without rows that has chosen entries after `slot`.  NULL also if one with rows has some: that one counts. */
+/* A replica without rows that has chosen entries after `slot`.  NULL also if one with rows has some. */
 static const struct group *later_log(struct alone_nodes nodes, uint64_t group, uint64_t slot)
 {
 	const struct group *later = NULL;
