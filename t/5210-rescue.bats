@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# ddb rescue in one home, whose zones b and c are lost.  8007-rescue-hosts.bats has several hosts.
+# ddb rescue in one home, whose zones b and c are lost.  8005-rescue-hosts.bats has several hosts.
 # prepare: t/tools/earlier --all 97854d98
 load bash/helpers
 load bash/keys
