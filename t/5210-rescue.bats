@@ -208,8 +208,8 @@ ids() { # TABLE
 	ddb rescue --yes --json >report
 	cmp report "$DDB_HOME"/before-rescue-*/report.json
 	assert_equal "$(jq -r '.transactions[] | select(.token == "undecided") | .state' report)" cancelled
-	assert_equal "$(jq -c '.transactions[] | select(.token | startswith("half")) | [.state != "cancelled", .items]' report | xargs)" \
-		"[true,[{table:$has,key:{id:{S:half-open}}}]] [true,[{table:$has,key:{id:{S:half-done}}}]]"
+	assert_equal "$(jq -c '.transactions | sort_by(.token)[] | select(.token | startswith("half")) | [.state != "cancelled", .items]' report | xargs)" \
+		"[true,[{table:$has,key:{id:{S:half-done}}}]] [true,[{table:$has,key:{id:{S:half-open}}}]]"
 	grep -q 'half-open at' "$DDB_HOME"/before-rescue-*/report.txt
 	up
 	assert_equal "$(printf '%s\n' "$(ids "$A")" "$(ids "$A2")" | sort | paste -sd,)" 'decided first,decided first half-done half-open'
