@@ -182,8 +182,7 @@ ready_is() { # STATUS TEXT
 @test "health: a control plane that has lost its lease is a trouble" {
 	local a b
 	expect_faults
-	daemon_options ddb-autoadmin --lease 1s
-	cluster_start
+	cluster_start --autoadmin-lease 1s
 	a=$(pid_of ddb-node a) b=$(pid_of ddb-node b)
 	kill -STOP "$a" "$b"
 	is_inactive() {

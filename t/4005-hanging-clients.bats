@@ -74,10 +74,7 @@ peak_mb() {
 }
 
 @test "hanging: unread answers stay within --answer-memory, while small and then large reads are served" {
-	daemon_options ddb-node --lease 10s
-	daemon_options ddb-autoadmin --table-wait 8s
-	daemon_options ddb-router --answer-memory 64M
-	start
+	start --answer-memory 64M
 	hang batch --clients 40
 	wait_for has_risen ddb_http_evicted_total answers
 	wait_for status_says 'short of memory for answers'
@@ -121,9 +118,7 @@ both_are_full() {
 @test "hanging: each of several routers makes room and reports, and they restart while they are full" {
 	local before
 	expect_faults
-	daemon_options ddb-autoadmin --table-wait 8s
-	daemon_options ddb-router --connections 50
-	start --routers 2
+	start --routers 2 --connections 50 --table-wait 8s
 	hang silent --clients 600 --alone
 	wait_for both_are_full
 	run -0 ddb get large small

@@ -25,8 +25,7 @@ teardown() {
 	local token tokens i
 	export TABLES=even
 	expect_faults
-	daemon_options ddb-node --lease 10s
-	DDB_FAULT=node.request:delay=20ms cluster_start --split-hot 4s
+	DDB_FAULT=node.request:delay=20ms cluster_start --lease 10s --split-hot 4s
 	table_make even
 	table_make odd
 	read -ra tokens < <(tokens_within token 0 63 32)

@@ -106,8 +106,6 @@ replicas_are() { # COUNT: on each node
 @test "a deleted table: a router that has not heard of it writes to the new table, and all goes when the time is over" {
 	local old port
 	temp_dir
-	daemon_options ddb-node --lease 10s
-	daemon_options ddb-autoadmin --table-wait 8s
 	cluster_start --replicas 1
 	with_stream songs
 	ddb-router --home "$DDB_HOME" --listen 127.0.0.1:0 --port-file "$PWD/port" 3>&- 2>router.log &
@@ -126,8 +124,7 @@ replicas_are() { # COUNT: on each node
 	kill "$OTHER"
 
 	ddb down
-	daemon_options ddb-autoadmin --stream 1ms
-	cluster_start
+	cluster_start --stream-retention 1ms
 	wait_for replicas_are 5
 	assert_equal "$(arns songs)" ''
 	run ! streams DescribeStream "{\"StreamArn\":\"$old\"}"

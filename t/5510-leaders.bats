@@ -55,8 +55,7 @@ restarted() { # NODE PID
 # bats test_tags=long
 @test "leaders: a killed node releases its leases when it starts again, and what clients see is linearizable" {
 	expect_faults
-	daemon_options ddb-node --lease 60s
-	cluster_start
+	cluster_start --lease 60s
 	load_begin
 	wait_for leaders 'any(. == "a")'
 	kill -KILL "$(pid_of ddb-node a)"
@@ -66,8 +65,7 @@ restarted() { # NODE PID
 
 @test "leaders: the only replica, killed, serves again before a lease has passed" {
 	expect_faults
-	daemon_options ddb-node --lease 60s
-	cluster_start --replicas 1
+	cluster_start --lease 60s --replicas 1
 	ddb create kept --key pk
 	ddb put kept '{"pk":"k","v":1}'
 	local pid

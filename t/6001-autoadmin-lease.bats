@@ -64,8 +64,7 @@ renewed() { # TIMES, since RENEWALS was set
 @test "autoadmin: one whose clock is an hour ahead neither takes the lease early nor keeps it after its death" {
 	expect_faults
 	own_clocks
-	daemon_options ddb-autoadmin --lease 3s
-	cluster_start
+	cluster_start --autoadmin-lease 3s
 	FIRST=$(pid_of ddb-autoadmin)
 	clock_set second +1h
 	TEST_CLOCK=second "${DDB_BIN:-$DDB_ROOT/bin}/ddb-autoadmin" --home "$DDB_HOME" --listen unix:run/second.sock --lease 1s \

@@ -12,8 +12,8 @@ teardown() {
 # A cluster of slow nodes, and its table `bench` of four partitions.
 slow_cluster() { # [UP-OPTION...]
 	expect_faults
-	daemon_options ddb-node --lease 10s              # a machine that stands still must move no leadership
-	DDB_FAULT=node.request:delay=2ms cluster_start "$@"
+	# A machine that stands still must move no leadership.
+	DDB_FAULT=node.request:delay=2ms cluster_start --lease 10s "$@"
 	ddb create bench --key pk:S ${INDEX:+--global "$INDEX"}
 }
 

@@ -176,8 +176,7 @@ lose_records() { # [COMMAND...], which runs before
 @test "complete replicas: records that are trimmed for lack of space are an event and a note" {
 	temp_dir
 	expect_faults
-	daemon_options ddb-node --stream-bytes 1M
-	cluster_start --replicas 1
+	cluster_start --stream-bytes 1M --replicas 1
 	ddb create notes --key id
 	ddb tail notes --enable --once
 	write 10

@@ -134,6 +134,8 @@ expect_faults() {
 }
 
 # daemon_options PROGRAM OPTION...: this daemon of the test's clusters gets these options, too, from its next start on.
+# Prefer an option of cluster_start, or `ddb config set`.  This is for options that are no settings, for programs of earlier
+# versions, and for all homes of a test at once.
 # `ddb up` starts the programs that lie beside it, so PATH then begins with a directory of such programs.  They stand for those that PATH had.
 daemon_options() {
 	temp_dir || return 1

@@ -1,4 +1,4 @@
-/* The supervisor's side of common/settings: its own values, those of its children, SIGHUP, and the last start's flags. */
+/* The supervisor's side of common/settings: its values and its children's, SIGHUP, and the flags of the last start. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
