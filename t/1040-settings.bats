@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Settings: ddb config, the file of a host, and the flags of a start.
 load bash/helpers
+load bash/versions
 
 setup() {
 	temp_dir
@@ -18,11 +19,6 @@ member() { # SETTING MEMBER...
 
 in_force() { # PROCESS SETTING VALUE SOURCE
 	ddb metrics 2>/dev/null | grep '^ddb_setting_info' | grep -F "instance=\"$1\"" | grep -qF "name=\"$2\",value=\"$3\",source=\"$4\""
-}
-
-is_another() { # PID PROGRAM
-	local now
-	now=$(pid_of "$2") && [ "$now" != "$1" ]
 }
 
 certificate() { # NAME
@@ -66,6 +62,10 @@ for r in map(json.loads, sys.stdin):
 	run -2 ddb config set lease 2s audit-all on
 	assert_output --partial 'start the cluster'
 	run -2 ddb config set port 1 listen 127.0.0.1:2
+	assert_output --partial 'only one of port and listen'
+	run -2 ddb config set lease 100ms
+	assert_output --partial 'heartbeat (200ms) must be shorter than lease (100ms)'
+	run -2 ddb up --heartbeat 1s
 	run -2 ddb config set tls-cert one.pem
 	assert_output --partial 'HTTPS needs all of'
 	run -2 ddb config set tls-listen 127.0.0.1:8443 tls-cert one.pem tls-key two.key
@@ -90,7 +90,7 @@ for r in map(json.loads, sys.stdin):
 
 @test "settings: commands that run at once lose nothing" {
 	local name pids=()
-	for name in sweep lease heartbeat election lock ahead horizon drain-wait archive-wait mend-every; do
+	for name in sweep lease access-stale election lock ahead horizon drain-wait archive-wait mend-every; do
 		ddb config set "$name" 7s 3>&- &
 		pids+=($!)
 	done
@@ -173,4 +173,32 @@ for r in map(json.loads, sys.stdin):
 	up --port 0 --audit-all=off
 	in_force router audit-all off flag
 	in_force router table-write-units 9 cluster
+}
+
+# bats test_tags=long
+@test "settings: a deployment keeps the ports of the start, and daemons of 97854d98 get the stored values" {
+	need_release
+	certificate one
+	mkdir two
+	cp "$NEW"/ddb* two
+	tls=127.0.0.1:$(held_port)
+	ddb config set port 0 inflight 100 tls-listen "$tls" tls-cert one.pem tls-key one.key
+	up
+	ddb config set audit-all on
+	ddb config unset tls-listen tls-cert tls-key
+	ddb deploy --force "$TEMP/two"
+	assert_equal "$(readlink "/proc/$(<"$DDB_HOME/ddb.pid")/exe")" "$(pwd -P)/two/ddb"
+	assert_equal "$(member tls-listen pending in_force)" "True $tls"
+	restart ddb-router
+	run -0 ps -ww -o args= "$(pid_of ddb-router)"
+	assert_output --partial "--tls-listen $tls "
+	ddb down
+	install_all "$NEW"
+	with "$TEMP/bin" up
+	replace "$OLD" ddb-router
+	wait_for ddb tables
+	run -0 ps -ww -o args= "$(pid_of ddb-router)"
+	assert_output --regexp ' --inflight 100 .*--audit-all'
+	run -0 ddb config get inflight
+	assert_line --partial 'earlier version, and keep the settings of their start: router'
 }

@@ -173,6 +173,8 @@ static bool check_number(const struct setting_info *s, const char *text, struct 
 		settings_put_number(s, s->min, why);
 		buf_str(why, " to ");
 		settings_put_number(s, s->max, why);
+		if (s->type != SETTING_IS_NUMBER && !read_number(s, text, &v))
+			buf_fmt(why, ", such as %s", s->type == SETTING_IS_TIME ? "500ms or 10s" : "512M or 2G");
 		return false;
 	}
 	if (s->id == SETTING_SEGMENT && v % WAL_SEGMENT_BLOCK != 0) {

@@ -80,20 +80,7 @@ static bool check_home(const struct up *u, const char *home, const struct cluste
 	return why->n == 0;
 }
 
-static bool would_start(const char *home, const struct cluster *c, const struct settings_list *stored, struct buf *why)
-{
-	struct up u;
-	bool ok;
-
-	up_init(&u);
-	settings_state_assume(&u.settings, stored);
-	ok = up_settings_choose(&u, why) && is_own_address("listen", u.at, why) && check_tls(&u, why) &&
-	     check_home(&u, home, c, why);
-	settings_state_fini(&u.settings);
-	return ok;
-}
-
-/* Only these depend on each other and on the machine.  A certificate that has gone must not block other changes. */
+/* Only these depend on the machine.  A certificate that has gone must not block other changes. */
 static bool has_one_of_start(const struct settings_list *l)
 {
 	for (size_t i = 0; i < l->n; i++) {
@@ -103,6 +90,27 @@ static bool has_one_of_start(const struct settings_list *l)
 			return true;
 	}
 	return false;
+}
+
+static bool would_start(const char *home, const struct cluster *c, const struct config_home_changes *changes,
+                        const struct settings_list *stored, struct buf *why)
+{
+	struct up u;
+	bool ok;
+
+	if (settings_list_get(stored, "port") != NULL && settings_list_get(stored, "listen") != NULL) {
+		buf_str(why, "listen names a port, too, so only one of port and listen can be stored; unset the other "
+		             "first");
+		return false;
+	}
+	up_init(&u);
+	settings_state_assume(&u.settings, stored);
+	ok = up_settings_check_lease(&u.settings, why);
+	if (ok && (has_one_of_start(&changes->set) || has_one_of_start(&changes->unset)))
+		ok = up_settings_choose(&u, why) && is_own_address("listen", u.at, why) && check_tls(&u, why) &&
+		     check_home(&u, home, c, why);
+	settings_state_fini(&u.settings);
+	return ok;
 }
 
 /* --- the file */
@@ -156,8 +164,7 @@ static int make_text(const char *home, const struct cluster *c, const struct con
 		log_err("nothing was changed; mend the file first");
 		code = DDB_EXIT_USAGE;
 	}
-	if (code == 0 && (has_one_of_start(&changes->set) || has_one_of_start(&changes->unset)) &&
-	    !would_start(home, c, &stored, &why)) {
+	if (code == 0 && !would_start(home, c, changes, &stored, &why)) {
 		log_err("nothing was changed, because the next start would fail: %.*s.  One command can set or unset "
 		        "several settings",
 		        BYTES_ARG(why));

@@ -327,6 +327,7 @@ void up_seed_reap(struct up *u);                         /* call it when any chi
 void up_settings_load(struct up *u, const struct opt_usage *usage, const char *home);
 /* Set at, tls, routers and the like from u->settings.  If they do not fit together, why gets one line. */
 bool up_settings_choose(struct up *u, struct buf *why);
+bool up_settings_check_lease(const struct settings_state *s, struct buf *why); /* one of its checks */
 void up_settings_take_live(struct up *u);              /* the part of that which may change during a run */
 void up_settings_begin(struct up *u, struct net *net); /* follow the files of u->home; before anything starts */
 /* Leave the stored values to a program that replaces this process, so that it depends on no file. */

@@ -29,6 +29,15 @@ void up_settings_take_live(struct up *u)
 	u->scrub_ms = settings_state_number(&u->settings, SETTING_SCRUB);
 }
 
+bool up_settings_check_lease(const struct settings_state *s, struct buf *why)
+{
+	if (settings_state_number(s, SETTING_HEARTBEAT) < settings_state_number(s, SETTING_LEASE))
+		return true;
+	buf_fmt(why, "heartbeat (%s) must be shorter than lease (%s), or leaders lose their leases all the time",
+	        settings_state_text(s, SETTING_HEARTBEAT), settings_state_text(s, SETTING_LEASE));
+	return false;
+}
+
 bool up_settings_choose(struct up *u, struct buf *why)
 {
 	const struct settings_state *s = &u->settings;
@@ -43,7 +52,7 @@ bool up_settings_choose(struct up *u, struct buf *why)
 	up_settings_take_live(u);
 	return up_listen_choose(u, settings_state_text(s, SETTING_LISTEN),
 	                        has_port ? settings_state_number(s, SETTING_PORT) : UP_UNSET, why) &&
-	       up_listen_check_tls(u, why);
+	       up_listen_check_tls(u, why) && up_settings_check_lease(s, why);
 }
 
 static bool has_terminal(void)
