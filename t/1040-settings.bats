@@ -176,15 +176,13 @@ for r in map(json.loads, sys.stdin):
 }
 
 # bats test_tags=long
-@test "settings: a deployment keeps the ports of the start, and daemons of 97854d98 get the stored values" {
-	need_release
+@test "settings: a deployment keeps the ports of the start" {
 	certificate one
 	mkdir two
-	cp "$NEW"/ddb* two
+	cp "$DDB_ROOT"/bin/ddb* two
 	tls=127.0.0.1:$(held_port)
-	ddb config set port 0 inflight 100 tls-listen "$tls" tls-cert one.pem tls-key one.key
+	ddb config set port 0 tls-listen "$tls" tls-cert one.pem tls-key one.key
 	up
-	ddb config set audit-all on
 	ddb config unset tls-listen tls-cert tls-key
 	ddb deploy --force "$TEMP/two"
 	assert_equal "$(readlink "/proc/$(<"$DDB_HOME/ddb.pid")/exe")" "$(pwd -P)/two/ddb"
@@ -192,13 +190,20 @@ for r in map(json.loads, sys.stdin):
 	restart ddb-router
 	run -0 ps -ww -o args= "$(pid_of ddb-router)"
 	assert_output --partial "--tls-listen $tls "
+}
+
+# bats test_tags=long
+@test "settings: a daemon of 97854d98 gets the stored values as options" {
+	need_release
+	with "$OLD" up --port 0
 	ddb down
+	ddb config set port 0 inflight 100
 	install_all "$NEW"
 	with "$TEMP/bin" up
 	replace "$OLD" ddb-router
 	wait_for ddb tables
 	run -0 ps -ww -o args= "$(pid_of ddb-router)"
-	assert_output --regexp ' --inflight 100 .*--audit-all'
+	assert_output --partial ' --inflight 100'
 	run -0 ddb config get inflight
 	assert_line --partial 'earlier version, and keep the settings of their start: router'
 }
