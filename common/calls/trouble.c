@@ -17,12 +17,10 @@
 
 char *trouble_source(const char *home)
 {
-	char host[HOST_NAME_MAX + 1] = "", *real = realpath(home, NULL), *source;
+	char host[HOST_NAME_MAX + 1] = "", real[PATH_MAX];
 
 	gethostname(host, sizeof host - 1);
-	source = mem_fmt("%s:%s", host, real != NULL ? real : home);
-	free(real);
-	return source;
+	return mem_fmt("%s:%s", host, realpath(home, real) != NULL ? real : home);
 }
 
 static char *scrub_failure(const char *home)

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <signal.h>
 
+#include "base/mem.h"
 #include "routers.h"
 
 #define HANDLES_MAX 512 /* of one kind that are due in one turn */
@@ -14,7 +15,13 @@ static_assert(offsetof(struct handle, type) == offsetof(uv_handle_t, type), "the
 
 static struct loop *own(void)
 {
-	return &world.running->loop;
+	return &world.running->loop[world.running->loops - 1];
+}
+
+/* Only the first loop watches signals. */
+static bool has_signal(const struct process *p)
+{
+	return p->signalled && p->loops == 1;
 }
 
 /* --- handles */
@@ -252,7 +259,7 @@ static uint64_t wait_until(struct loop *l, uv_run_mode mode)
 	struct handle *due[HANDLES_MAX];
 
 	if (mode == UV_RUN_NOWAIT || l->stop || l->alive == 0 || !TAILQ_EMPTY(&l->idles) || !TAILQ_EMPTY(&l->closing) ||
-	    p->signalled || p->errand != NULL || find_ready(l, due) > 0)
+	    has_signal(p) || p->errand != NULL || find_ready(l, due) > 0)
 		return world.now;
 	return timer != NULL ? timer->at_ms * MS - p->host->clock_us : NEVER;
 }
@@ -276,7 +283,7 @@ static void run_poll(struct loop *l, uv_run_mode mode)
 	p->errand = NULL;
 	if (errand != NULL && p->core != NULL && !p->terminated)
 		errand(p);
-	if (p->signalled) {
+	if (has_signal(p)) {
 		p->signalled = false;
 		run_watchers(&l->signals);
 	}
@@ -325,9 +332,10 @@ int uv_run(uv_loop_t *loop, uv_run_mode mode)
 
 int uv_loop_init(uv_loop_t *loop)
 {
-	struct loop *l = own();
+	struct loop *l = &world.running->loop[world.running->loops++];
 	struct handles *lists[] = { &l->timers, &l->polls, &l->idles, &l->prepares, &l->checks, &l->signals, &l->closing };
 
+	assert(world.running->loops <= ARRAY_LEN(world.running->loop));
 	*l = (struct loop){ 0 };
 	for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
 		TAILQ_INIT(lists[i]);
@@ -338,7 +346,10 @@ int uv_loop_init(uv_loop_t *loop)
 int uv_loop_close(uv_loop_t *loop)
 {
 	(void)loop;
-	return is_alive(own()) ? UV_EBUSY : 0;
+	if (is_alive(own()))
+		return UV_EBUSY;
+	world.running->loops--;
+	return 0;
 }
 
 int uv_loop_configure(uv_loop_t *loop, uv_loop_option option, ...)

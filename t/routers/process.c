@@ -88,6 +88,7 @@ void process_start(struct process *p)
 	p->up = true;
 	p->terminated = p->signalled = false;
 	p->heap_bytes = 0;
+	p->loops = 0;
 	p->idle_us = 0;
 	p->wake_at = p->stalled_at = world.now;
 	ASAN_UNPOISON_MEMORY_REGION(p->stack, STACK_BYTES);

@@ -56,7 +56,7 @@ enum program { ROUTER, NODE, MEMDS, AUTOADMIN, PROGRAMS, CLIENT = PROGRAMS };
 struct handle;
 TAILQ_HEAD(handles, handle);
 
-struct loop { /* a process has one */
+struct loop {
 	struct handles timers, polls, idles, prepares, checks, signals, closing;
 	uint64_t now_ms;
 	unsigned alive; /* handles that keep it running */
@@ -81,7 +81,8 @@ struct process {
 	void (*errand)(struct process *p); /* runs in its next turn */
 	void *core;                        /* of a node or an autoadmin, once it has one */
 	const struct socket *heard;        /* whose bytes it has received last */
-	struct loop loop;
+	struct loop loop[2]; /* its own, and that of a blocking call, during which the first stands still */
+	unsigned loops;      /* that are open */
 	ucontext_t context;
 	void *stack;
 };
