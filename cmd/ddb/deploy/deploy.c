@@ -371,6 +371,15 @@ static int watch_last(struct job *j)
 	return pid == 0 || watch_process(j, j->note.watching, pid) ? 0 : DDB_EXIT_NEGATIVE;
 }
 
+static int say_unchanged(const struct job *j)
+{
+	char *line = mem_fmt("all processes of this host run the programs in %s already\n", j->dir);
+	int code = out_write(bytes_str(line));
+
+	free(line);
+	return code;
+}
+
 static int deploy(struct job *j)
 {
 	bool resumed = deploy_note_read(j->home, j->dir, &j->note), rolls_back;
@@ -379,7 +388,7 @@ static int deploy(struct job *j)
 	if (!resumed)
 		j->note = (struct deploy_note){ .to = mem_str(j->dir), .from = find_old(j) };
 	if (j->note.from == NULL)
-		return 0;
+		return deploy_supervisor_runs_from(j->home, j->dir) ? say_unchanged(j) : 0;
 	if (!resumed && !j->force)
 		deploy_watch_before(j->watch, &j->note.before);
 	if (resumed && !j->force)

@@ -41,6 +41,16 @@ static size_t find_targets(const char *home, const char *dir, struct target out[
 	return n;
 }
 
+bool deploy_supervisor_runs_from(const char *home, const char *dir)
+{
+	struct target v[2];
+	size_t n = find_targets(home, dir, v);
+
+	for (size_t i = 0; i < n; i++)
+		free(v[i].home);
+	return n == 0;
+}
+
 bool deploy_supervisor_check(const char *home, const char *dir)
 {
 	struct target v[2];

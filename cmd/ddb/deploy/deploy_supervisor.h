@@ -8,7 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-bool deploy_supervisor_check(const char *home, const char *dir); /* changes nothing; false after logging why */
+bool deploy_supervisor_runs_from(const char *home, const char *dir); /* is there nothing to replace? */
+bool deploy_supervisor_check(const char *home, const char *dir);     /* changes nothing; false after logging why */
 /* 0, or an exit code after logging why.  It warns of a supervisor that stays. */
 int deploy_supervisor_replace(const char *home, const char *dir, uint64_t wait_ms);
 
