@@ -102,6 +102,20 @@ state() { # HOST
 	wait_for at a status
 }
 
+@test "address: it names the settings and flags that have the old address, and no start advises that" {
+	at a init --addr "$OLD.1" --zone a --listen "$OLD.1:17108" --archive-wait 0
+	at a down
+	echo "tls-listen = $OLD.1:17109" >>"$TEMP/a/settings"
+	run -0 at a address "$NEW.1"
+	assert_line --regexp "the last start had --listen $OLD.1:17108, .* config set.* listen $NEW.1:17108\$"
+	assert_line --regexp "the settings have tls-listen $OLD.1:17109, .* config set.* tls-listen $NEW.1:17109\$"
+	rm "$TEMP/a/settings"
+	at a config set listen "$NEW.1:17108"
+	run -0 at a up -d --archive-wait 0
+	refute_output --partial "$OLD.1"
+	assert_output --partial "$NEW.1:17108"
+}
+
 # bats test_tags=long
 @test "address: one host moves while the others serve, and one that is down follows later" {
 	local before

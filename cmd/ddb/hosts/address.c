@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "cli/quote.h"
 #include "grammar/command.h"
 #include "home/home.h"
 #include "home/host_cert.h"
@@ -15,6 +16,7 @@
 #include "hosts/enrol.h"
 #include "join/join_address.h"
 #include "join/join_file.h"
+#include "settings/settings_file.h"
 
 struct job {
 	char *home;
@@ -220,6 +222,62 @@ static int move_self(const struct job *j, const struct join_move *own)
 	return code;
 }
 
+/* --- the router's addresses */
+
+/* If the setting is at the host's old address, return its value for the new one, which is to be freed. */
+static char *moved_value(const char *value, const struct join_move *own)
+{
+	struct endpoint at, from, to;
+
+	if (value == NULL || !endpoint_parse(value, &at) || !join_list_host_of(bytes_str(own->from), &from) ||
+	    !join_list_host_of(bytes_str(own->to), &to) || strcmp(at.host, from.host) != 0 ||
+	    strcmp(from.host, to.host) == 0)
+		return NULL;
+	return endpoint_text(endpoint_is_address(to.host) ? to.host : "ADDRESS", at.port); /* a router takes no name */
+}
+
+static void advise(const struct job *j, const char *name, const char *old, const char *value, bool stored)
+{
+	char *option = home_option(j->home), *me = home_program();
+	struct buf word = { 0 };
+
+	quote_sh(&word, value);
+	log_warn("%s%s %s, which is this host's old address; to serve clients at the new one: %s config set%s %s %.*s",
+	         stored ? "the settings have " : "the last start had --", name, old, me, option, name, BYTES_ARG(word));
+	buf_fini(&word);
+	free(option);
+	free(me);
+}
+
+/*
+ * The clients may still need the old address, so a stored setting stays.  A flag is forgotten, because the next start
+ * would advise to store it.
+ */
+static void check_listeners(const struct job *j, const struct join_move *own, bool stored)
+{
+	static const enum setting ids[] = { SETTING_LISTEN, SETTING_TLS_LISTEN };
+	const char *file = stored ? SETTINGS_FILE_HOST : SETTINGS_FILE_FLAGS;
+	struct settings_list l;
+	bool forgot = false;
+
+	settings_file_load(j->home, file, &l);
+	for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+		const char *name = settings_info(ids[i])->name, *old = settings_list_get(&l, name);
+		char *value = moved_value(old, own);
+
+		if (value != NULL)
+			advise(j, name, old, value, stored);
+		if (value != NULL && !stored)
+			forgot |= settings_list_unset(&l, name);
+		free(value);
+	}
+	if (forgot)
+		settings_file_save(j->home, file, &l);
+	settings_list_fini(&l);
+}
+
+/* --- the command */
+
 static int report(const struct job *j, bool starts)
 {
 	char *option = home_option(j->home), *me = home_program();
@@ -263,6 +321,10 @@ static int run(struct job *j, char **operands, int n)
 	own = join_moves_find(&j->wanted, bytes_str(j->self->name));
 	runs = home_running(j->home, &pid);
 	code = own == NULL || (runs && strcmp(own->from, own->to) == 0) ? store(j) : move_self(j, own);
+	if (own != NULL && (code == 0 || code == DDB_EXIT_INCOMPLETE)) {
+		check_listeners(j, own, true);
+		check_listeners(j, own, false);
+	}
 	return code == 0 ? report(j, !runs) : code;
 }
 
