@@ -106,7 +106,8 @@ first_life() {
 	lose_cluster
 	new_cluster c "$TEMP/repo"
 	run -0 ddb-archive recover
-	assert_output --partial "recovered 1 table that its own archive lacks; to see what can be had, repeat this command with --cluster $OLD"
+	assert_output --partial "table idle: the lost cluster never archived it, so it comes from the archive of cluster $OLD"
+	assert_line --regexp "table unrecovered is only in the archive of an earlier cluster.* --cluster $OLD unrecovered"
 	assert_equal "$(ids notes) / $(backups)" '3 4 / first second'
 	run -0 ddb call ListBackups "{\"ExclusiveStartBackupArn\":\"$ARN\"}"
 	assert_equal "$(jq -r '.BackupSummaries[].BackupArn' <<<"$output")" "$second"
@@ -179,4 +180,111 @@ first_life() {
 	run -0 ddb-archive prune --keep-within 1ms
 	assert_output --partial "cluster $OLD has written to its archive since it was recovered"
 	assert_equal "$(find "$TEMP/repo/$OLD" -type f | sort)" "$before"
+}
+
+@test "predecessor: a table whose only backup is two clusters old is recovered, or the exit status tells" {
+	local name
+	new_cluster a "$TEMP/repo"
+	ddb create plain --key id
+	ddb put plain '{"id":"1"}'
+	ddb backup plain --name only
+	OLD=$(cluster_id)
+	lose_cluster
+	new_cluster b "$TEMP/repo"
+	ddb-archive recover
+	ddb create newer --key id
+	ddb backup newer
+	lose_cluster
+	for name in c d; do
+		new_cluster "$name" "$TEMP/repo"
+		mv "$TEMP/repo/$OLD" "$TEMP/away"
+		run -3 ddb-archive recover --dry-run
+		assert_output --partial "only cluster $OLD has archived them"
+		mv "$TEMP/away" "$TEMP/repo/$OLD"
+		run -0 ddb-archive recover --dry-run plain
+		run -1 ddb-archive recover --dry-run absent
+		run -0 ddb-archive recover
+		assert_output --partial "table plain: the lost cluster never archived it"
+		assert_equal "$(ids plain) / $(ids newer)" '1 / '
+		lose_cluster
+	done
+}
+
+# bats test_tags=long
+@test "predecessor: one that has written again is listed with its successor, and its later times are a gap" {
+	local new lost
+	new_cluster a "$TEMP/repo"
+	first_life
+	ddb down
+	lost=$EPOCHREALTIME
+	new_cluster b "$TEMP/repo"
+	ddb-archive recover
+	wait_for has_gaps 1
+	new=$(cluster_id)
+	ddb down
+	new_cluster a
+	ddb put notes '{"id":"stale"}'
+	ddb down
+	new_cluster b
+	ddb call DescribeContinuousBackups '{"TableName":"notes"}' |
+		jq -e "[.. | .Gaps? // empty | .[]] | length == 1 and .[0].FromDateTime <= $lost and .[0].ToDateTime > $lost"
+	run -2 ddb restore notes --to-time "$lost" --as never
+	lose_cluster
+	new_cluster c "$TEMP/repo"
+	run -2 ddb-archive recover --dry-run
+	assert_line --regexp "$OLD: last archived 20[-0-9T:]+Z\$"
+	assert_line --regexp "$new: last archived 20[-0-9T:]+Z; successor of $OLD\$"
+	run -0 ddb-archive recover --dry-run --cluster "$OLD"
+	assert_output --partial "has a successor, whose writes it lacks; to get those, give --cluster $new"
+	run -0 --separate-stderr ddb-archive recover --cluster "$new"
+	assert_equal "$stderr / $(ids notes)" ' / 2 3'
+}
+
+# bats test_tags=long
+@test "predecessor: the order of ddb-operate(7) and the other one both give the old backups and exports" {
+	local export
+	new_cluster a "$TEMP/repo"
+	first_life
+	ddb export notes s3://exports/one
+	export=$(ddb call ListExports '{}' | jq -er '.ExportSummaries[0].ExportArn')
+	mv "$DDB_HOME/buckets" "$TEMP/repo" # where a cluster on several hosts has them
+	lose_cluster
+
+	new_cluster b
+	run -0 ddb-archive recover --repo "dir:$TEMP/repo"
+	assert_output --partial "ddb-archive adopt --cluster $OLD"
+	run -0 ddb config set archive "dir:$TEMP/repo"
+	assert_output --partial '`ddb-archive adopt` takes over its backups'
+	ddb-archive adopt
+	assert_equal "$(backups)" first
+	lose_cluster
+
+	new_cluster c
+	run -0 bash -e < <(sed -n '/^\.Ss All nodes/,/^\.Ed/s/^n\$ //p' "$DDB_ROOT/man/ddb-operate.7" | sed "s,/mnt/archive,$TEMP/repo,")
+	assert_output --partial "$ARN"
+	assert_equal "$(ddb call ListExports '{}' | jq -r '.ExportSummaries[].ExportArn')" "$export"
+	assert_equal "$(ddb call DescribeExport "{\"ExportArn\":\"$export\"}" | jq -r .ExportDescription.ExportStatus)" COMPLETED
+	ddb import imported "s3://exports/one/AWSDynamoDB/${export##*/}/data/" --key id --compression gzip
+	assert_equal "$(ids imported)" '2 3'
+}
+
+# bats test_tags=long
+@test "predecessor: a table whose only backup is from before a recovery and a rescue is recovered" {
+	new_cluster a "$TEMP/repo"
+	ddb create plain --key id
+	ddb put plain '{"id":"1"}'
+	ddb backup plain
+	lose_cluster
+	DDB_HOME_WANTED=$TEMP/b cluster_start
+	ddb config set archive "dir:$TEMP/repo"
+	ddb-archive recover
+	ddb down
+	rm -r "$DDB_HOME"/node-{b,c}
+	ddb rescue --yes
+	DDB_HOME_WANTED=$TEMP/b cluster_start
+	wait_for test ! -e "$DDB_HOME/predecessor"
+	lose_cluster
+	new_cluster c "$TEMP/repo"
+	ddb-archive recover
+	assert_equal "$(ids plain)" 1
 }

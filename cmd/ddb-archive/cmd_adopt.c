@@ -39,6 +39,8 @@ int cmd_adopt(int argc, char **argv)
 		code = clusters_need_other(&old);
 	if (code == 0)
 		code = adopt_cluster(&a, &old, &tables);
+	if (code == 0 && rescued)
+		code = adopt_inherited(&a, &old);
 	log_limit(o.quiet ? LOG_LEVEL_ERR : LOG_LEVEL_INFO);
 	if (code == 0)
 		log_info("this cluster has the backups of cluster %s, and the earlier times of %zu table%s", id, tables,

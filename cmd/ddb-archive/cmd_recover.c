@@ -11,22 +11,16 @@
 #include "cli/report.h"
 #include "cmd.h"
 #include "format/ahead_range.h"
-#include "format/backup.h"
 #include "format/clusters.h"
 #include "format/gap.h"
-#include "format/intent.h"
-#include "format/inventory.h"
-#include "format/object.h"
 #include "format/predecessor.h"
-#include "format/retention.h"
-#include "format/restorable_time.h"
 #include "restore/adopt.h"
 #include "restore/recover_keyring.h"
 #include "restore/recover_plan.h"
+#include "restore/recover_read.h"
 #include "restore/rejoin.h"
 #include "restore/restore.h"
 #include "run/control_plane.h"
-#include "verify/verify.h"
 
 struct recover {
 	struct archive old;         /* this cluster, with the lost one's id */
@@ -35,176 +29,15 @@ struct recover {
 	size_t tables;
 	char **names; /* of the tables to recover; none: all */
 	size_t names_n;
-	struct item_build build;
 	struct keyring keyring;
 	const char *access_key;
 	bool dry, no_tables, merge, inexact, incomplete;
 };
 
-/* --- what the archive has ----------------------------------------------------------------------------------------- */
-
-static struct recover_plan *find_table(struct recover *r, uint64_t id)
-{
-	for (size_t i = 0; i < r->tables; i++)
-		if (r->table[i].id == id)
-			return &r->table[i];
-	return NULL;
-}
-
-/* Of a table that was dropped long ago, prune has kept only what its backups need. */
-static bool has_only_backups(struct archive *a, const struct inventory *i)
-{
-	struct retention keep = { .n = 0 };
-	bool only = i->pruned > 0 && retention_load(a, i->table, i->pruned, &keep) == 0;
-
-	for (size_t g = 0; g < i->groups && only; g++)
-		only = retention_any(&keep, i->group[g].group) &&
-		       retention_of(&keep, i->group[g].group, UINT64_MAX - 1) == NULL;
-	retention_fini(&keep);
-	return only;
-}
-
-static int add_table(void *arg, struct inventory *i)
-{
-	struct recover *r = arg;
-	bool ended = has_only_backups(&r->old, i), recovery = false;
-	struct table t;
-
-	if (i->definition.n > 0 && table_init(&t, i->definition)) {
-		recovery = t.recovery;
-		table_fini(&t);
-	}
-	if (!ended && verify_missing_tail(&r->old, i) > 0) {
-		log_err("table %s: its newest segments are missing, so it may lack writes from before the time that is "
-		        "listed",
-		        i->name);
-		r->incomplete = true;
-	}
-	MEM_PUSH(r->table, r->tables,
-	         (struct recover_plan){ .id = i->table,
-	                                .name = i->definition.n > 0 ? mem_str(i->name) : NULL,
-	                                .begins = inventory_created(i),
-	                                .floor = i->floor,
-	                                .restorable_time = ended ? 0 : i->restorable_time,
-	                                .dropped = ended,
-	                                .plain = rejoin_was_plain(i->definition),
-	                                .recovery = recovery,
-	                                .global = rejoin_is_wanted(i->definition),
-	                                .partial = rejoin_was_filling(i->definition) });
-	return 0;
-}
-
-static int by_time(const void *pa, const void *pb)
-{
-	const uint64_t *a = pa, *b = pb;
-
-	return *a < *b ? -1 : *a > *b;
-}
-
-static bool is_wanted(const struct recover *r, struct bytes name)
-{
-	for (size_t i = 0; i < r->names_n; i++)
-		if (bytes_is(name, r->names[i]))
-			return true;
-	return r->names_n == 0;
-}
-
-/* Include backups that are marked as lost, because this repository may be an intact copy. */
-static bool add_backup(void *arg, const char *id)
-{
-	struct recover *r = arg;
-	struct bytes is, name;
-	struct recover_plan *s;
-
-	if (backup_get(&r->old, id, false, &r->build) != 0) {
-		r->incomplete = true;
-		return true;
-	}
-	is = item_build_view(&r->build);
-	name = object_bytes(is, "TableName");
-	s = find_table(r, object_u64(is, "Table"));
-	if (object_u64(is, "Time") == 0 || !is_wanted(r, name))
-		return true;
-	if (s == NULL || s->name == NULL) {
-		log_err("table %.*s has the backup %s, but its definition is damaged or missing", BYTES_ARG(name), id);
-		r->incomplete = true;
-		return true;
-	}
-	MEM_PUSH(s->backup, s->backups, object_u64(is, "Time"));
-	qsort(s->backup, s->backups, sizeof *s->backup, by_time);
-	/* A replica may have been kept as the last copy after its final backup. */
-	if (!s->plain || !rejoin_was_removed(object_bytes(is, "Definition")))
-		s->dropped |= bytes_is(object_bytes(is, "Type"), "SYSTEM");
-	return true;
-}
-
-static int read_followed(struct recover *r)
-{
-	char *prefix = mem_fmt("%s/reach/", r->old.id), *there = NULL;
-	struct restorable_time *restorable_time;
-	size_t n;
-	int code = restorable_time_get(&r->old, &restorable_time, &n);
-
-	for (size_t i = 0; i < n; i++) {
-		struct recover_plan *s = find_table(r, restorable_time[i].table);
-
-		if (s != NULL) {
-			s->listed = true;
-			/* The restorable times are not rewritten when recovery is turned off for the last table. */
-			s->followed = restorable_time[i].followed && !s->dropped &&
-			              (s->recovery || r->old.archives_all);
-		} else if (restorable_time[i].followed && r->names_n == 0) {
-			log_err("table %" PRIu64 " was archived continuously, but all its objects are missing",
-			        restorable_time[i].table);
-			r->incomplete = true;
-		}
-	}
-	if (code == 0 && n == 0 && repo_first(r->old.repo, prefix, NULL, &there) == REPO_OK && there != NULL) {
-		log_err("%s is damaged: tables may be restored to earlier times than possible, and not to a common "
-		        "time",
-		        there);
-		r->incomplete = true;
-	}
-	free(there);
-	free(prefix);
-	free(restorable_time);
-	return code;
-}
-
-static int read_intents(struct recover *r)
-{
-	struct intent *v;
-	size_t n;
-	int code = intent_list(&r->old, &v, &n);
-
-	for (size_t i = 0; i < r->tables; i++) {
-		struct recover_plan *s = &r->table[i];
-		struct intent whole = intent_merge(v, n, s->id);
-
-		s->common = whole.common;
-		if (whole.own < s->restorable_time)
-			s->restorable_time = whole.own;
-	}
-	free(v);
-	return code;
-}
-
-static int read_tables(struct recover *r)
-{
-	int code = inventory_each(&r->old, r->names, r->names_n, add_table, r);
-
-	if (code == 0)
-		code = job_state_list(&r->old, BACKUP_KIND, add_backup, r);
-	if (code == 0)
-		code = read_followed(r);
-	if (code == 0 && !r->inexact)
-		code = read_intents(r);
-	return code;
-}
-
 static int read_archive(struct recover *r)
 {
-	int code = r->no_tables ? 0 : read_tables(r);
+	const struct recover_read_options o = { r->names, r->names_n, r->inexact };
+	int code = r->no_tables ? 0 : recover_read(&r->old, &o, &r->table, &r->tables, &r->incomplete);
 
 	if (code == 0 && r->names_n == 0)
 		code = keyring_get(&r->old, &r->keyring);
@@ -220,19 +53,21 @@ static int read_archive(struct recover *r)
 
 static int restore_one(struct recover *r, const struct recover_plan *s)
 {
+	struct archive of = predecessor_view(&r->old, s->cluster);
 	struct pitr p;
-	int code = pitr_table(&r->old, s->id, &p);
+	int code = pitr_table(&of, s->from, &p);
 
 	if (code == 0)
-		code = restore_table(&r->old, &p, s->time, s->as, !s->earlier);
+		code = restore_table(&of, &p, s->time, s->as, !s->earlier);
 	pitr_fini(&p);
 	return code;
 }
 
 static int rejoin_one(struct recover *r, const struct recover_plan *s)
 {
+	struct archive of = predecessor_view(&r->old, s->cluster);
 	struct pitr p;
-	int code = pitr_table(&r->old, s->id, &p);
+	int code = pitr_table(&of, s->from, &p);
 
 	if (code == 0)
 		code = rejoin_check(&r->old, &p.table);
@@ -259,9 +94,11 @@ static void link_cluster(struct recover *r)
 
 static void link_table(struct recover *r, const struct recover_plan *s)
 {
+	struct archive of = predecessor_view(&r->old, s->cluster);
+
 	if (r->dry || r->own == NULL || (s->time == 0 && s->how != RECOVER_PLAN_PEERS))
 		return;
-	if (adopt_table(r->own, &r->old, s->id, s->as) != 0)
+	if (adopt_table(r->own, &of, s->from, s->as) != 0)
 		warn_unlinked(r);
 }
 
@@ -344,9 +181,10 @@ static int recover_access(struct recover *r)
  */
 static int choose_period(struct recover *r, struct recover_plan *s, uint64_t time, bool named)
 {
+	struct archive of = predecessor_view(&r->old, s->cluster);
 	struct gap *v = NULL;
 	size_t n = 0;
-	int code = s->name != NULL && time < s->floor ? gap_list(&r->old, s->id, &v, &n) : 0;
+	int code = s->name != NULL && time < s->floor ? gap_list(&of, s->from, &v, &n) : 0;
 
 	while (n > 0 && (v[n - 1].floor > time || v[n - 1].floor == v[n - 1].from))
 		n--;
@@ -402,6 +240,11 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 		const char *result = recover_table(r, s);
 
 		link_table(r, s);
+		if (s->time > 0 && strcmp(s->cluster, r->old.id) != 0)
+			log_warn(
+				"table %s: the lost cluster never archived it, so it comes from the archive of cluster "
+				"%s, and lacks all later writes",
+				s->name, s->cluster);
 		if (s->recovery && !s->dropped && !s->earlier && s->time > 0 && common != UINT64_MAX &&
 		    s->how != RECOVER_PLAN_COMMON_TIME && !options->apart)
 			log_warn("table %s does not have the common time, so its transactions with other tables may be "
@@ -419,30 +262,6 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 	return code != 0 ? code : ended != 0 ? ended : r->incomplete ? DDB_EXIT_INCOMPLETE : 0;
 }
 
-/* A table that a recovered cluster never archived is still in the archive of the cluster before it. */
-static void warn_of_older_tables(struct recover *r)
-{
-	struct predecessor_origin *origin = NULL;
-	struct predecessor *older = NULL;
-	size_t origins = 0, n = 0;
-
-	if (predecessor_origins(&r->old, &origin, &origins) == 0)
-		predecessor_list(&r->old, &older, &n);
-	for (size_t p = 0; p < n; p++) {
-		size_t missing = 0;
-
-		for (size_t i = 0; i < origins; i++)
-			missing += strcmp(origin[i].id, older[p].id) == 0 && find_table(r, origin[i].table) == NULL;
-		if (missing > 0)
-			log_warn("the lost cluster had recovered %zu table%s that its own archive lacks; to see what "
-			         "can "
-			         "be had, repeat this command with --cluster %s --dry-run",
-			         missing, missing == 1 ? "" : "s", older[p].id);
-	}
-	free(origin);
-	free(older);
-}
-
 /* a: opened with o, which may name another repository or key than the agent uses. */
 static int recover_cluster(struct recover *r, struct archive *a, const struct archive_options *o,
                            const struct recover_plan_options *options, bool json)
@@ -452,11 +271,13 @@ static int recover_cluster(struct recover *r, struct archive *a, const struct ar
 	bool opened;
 	int code = read_archive(r);
 
-	if (!r->no_tables && r->names_n == 0 && (code == 0 || code == DDB_EXIT_NEGATIVE))
-		warn_of_older_tables(r);
-	for (size_t t = 0; t < r->tables && code == 0 && !r->inexact; t++)
-		if (r->table[t].name != NULL)
-			code = ahead_range_check(&r->old, r->table[t].id, bytes_str(r->table[t].name), options->time);
+	for (size_t t = 0; t < r->tables && code == 0 && !r->inexact; t++) {
+		const struct recover_plan *s = &r->table[t];
+		struct archive of = predecessor_view(&r->old, s->cluster);
+
+		if (s->name != NULL)
+			code = ahead_range_check(&of, s->from, bytes_str(s->name), options->time);
+	}
 	if (code != 0)
 		return code;
 	opened = archive_open(&own, &usual) == 0;
@@ -517,16 +338,16 @@ int cmd_recover(int argc, char **argv)
 		options.time = 1; /* 0 would mean the latest */
 	r.names = argv + i;
 	r.names_n = (size_t)(argc - i);
-	item_build_init(&r.build);
 	code = archive_open(&a, &o);
 	if (code == 0)
 		code = clusters_find_lost(&a, &o, cluster, id);
+	if (code == 0 && cluster != NULL)
+		code = clusters_warn_of_successors(&a, id);
 	r.old = predecessor_view(&a, id);
 	if (code == 0)
 		code = recover_cluster(&r, &a, &o, &options, json);
 	keyring_fini(&r.keyring);
 	recover_plan_free(r.table, r.tables);
-	item_build_fini(&r.build);
 	archive_close(&a);
 	return code;
 }

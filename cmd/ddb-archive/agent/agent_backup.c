@@ -165,22 +165,9 @@ static void create_backup(const struct agent_caller *q, struct bytes body)
 	agent_start(q->g, last ? JOB_SYSTEM_BACKUP : JOB_BACKUP, id, object_bytes(definition, "TableName"));
 }
 
-/* As backup_get, in this cluster's archive or in a predecessor's.  *of: the one that has it. */
-static int get_backup(struct agent *g, const char *id, bool deleted, struct archive *of)
+static int get_backup(struct agent *g, struct archive *of, const char *id, void *deleted)
 {
-	struct predecessor *older = NULL;
-	size_t n = 0;
-	int code = backup_get(&g->a, id, deleted, &g->build), listed = 0;
-
-	*of = g->a;
-	if (code == DDB_EXIT_NEGATIVE)
-		listed = predecessor_list(&g->a, &older, &n);
-	for (size_t i = 0; i < n && code == DDB_EXIT_NEGATIVE; i++) {
-		*of = predecessor_view(&g->a, older[i].id);
-		code = backup_get(of, id, deleted, &g->build);
-	}
-	free(older);
-	return listed != 0 ? listed : code;
+	return backup_get(of, id, *(bool *)deleted, &g->build);
 }
 
 /* Build the backup with this ARN in g->build.  Returns false after refusing the request.  name: agent_may_see. */
@@ -189,7 +176,8 @@ static bool find_backup(const struct agent_caller *q, struct bytes name, struct 
 {
 	struct agent *g = q->g;
 	char id[JOB_STATE_ID_MAX];
-	int code = agent_id_of(arn, BACKUP_KIND, id) != NULL ? get_backup(g, id, deleted, of) : DDB_EXIT_NEGATIVE;
+	const struct agent_list how = { .inherit = true, .get = get_backup, .arg = &deleted };
+	int code = agent_id_of(arn, BACKUP_KIND, id) != NULL ? agent_get(g, &how, id, of) : DDB_EXIT_NEGATIVE;
 
 	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), "BackupArn"), arn) &&
 	    agent_may_see(name, item_build_view(&g->build)))

@@ -90,6 +90,8 @@ struct agent_list {
 	void *arg;
 };
 void agent_list(const struct agent_caller *q, const struct agent_list *l);
+/* Call l->get for one record, in this cluster's archive and then as l->inherit says.  *of: the one that has it. */
+int agent_get(struct agent *g, const struct agent_list *l, const char *id, struct archive *of);
 
 /* --- agent_queue.c */
 bool agent_has_room(const struct agent_caller *q, enum job_queue queue); /* if not, it refuses the request */

@@ -119,6 +119,23 @@ static int find_records(struct archive *a, const struct agent_list *l, struct re
 	return code;
 }
 
+int agent_get(struct agent *g, const struct agent_list *l, const char *id, struct archive *of)
+{
+	struct predecessor *older = NULL;
+	size_t n = 0;
+	int code = l->get(g, &g->a, id, l->arg), listed = 0;
+
+	*of = g->a;
+	if (code == DDB_EXIT_NEGATIVE && l->inherit)
+		listed = predecessor_list(&g->a, &older, &n);
+	for (size_t i = 0; i < n && code == DDB_EXIT_NEGATIVE; i++) {
+		*of = predecessor_view(&g->a, older[i].id);
+		code = l->get(g, of, id, l->arg);
+	}
+	free(older);
+	return listed != 0 ? listed : code;
+}
+
 /* A damaged record is left out.  If the repository fails, or this host lacks a key, so does the whole request. */
 void agent_list(const struct agent_caller *q, const struct agent_list *l)
 {

@@ -11,6 +11,7 @@
 #include "data/attr.h"
 #include "data/namespace.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 #include "restore/restore_schema.h"
 
 #define TOKEN_MS (8 * 3600000u) /* how long a client token makes a request idempotent */
@@ -243,14 +244,34 @@ static void handle_create(const struct agent_caller *q, const struct kind *k, st
 
 /* --- describing and listing --------------------------------------------------------------------------------------- */
 
+struct wanted {
+	const struct kind *kind;
+	struct bytes table;
+};
+
+/* Nobody will finish the job of a predecessor, so it counts only if it has ended. */
+static int get_if_wanted(struct agent *g, struct archive *of, const char *id, void *arg)
+{
+	const struct wanted *w = arg;
+	int code = job_state_get(of, w->kind->name, id, &g->build);
+
+	if (code == 0 && w->table.n > 0 && !bytes_eq(object_bytes(item_build_view(&g->build), "TableName"), w->table))
+		return DDB_EXIT_NEGATIVE;
+	if (code == 0 && predecessor_is_view(of) && object_u64(item_build_view(&g->build), "Ended") == 0)
+		return DDB_EXIT_NEGATIVE;
+	return code;
+}
+
 /* Build the record in g->build.  Returns false after refusing the request. */
 static bool find_record(const struct agent_caller *q, const struct kind *k, struct bytes name,
                         char id[JOB_STATE_ID_MAX])
 {
 	struct bytes arn = namespace_strip(name);
 	struct agent *g = q->g;
-	int code = agent_id_of(arn, k->name, id) != NULL ? job_state_get(&g->a, k->name, id, &g->build)
-	                                                 : DDB_EXIT_NEGATIVE;
+	struct wanted w = { .kind = k };
+	const struct agent_list how = { .inherit = true, .get = get_if_wanted, .arg = &w };
+	struct archive of;
+	int code = agent_id_of(arn, k->name, id) != NULL ? agent_get(g, &how, id, &of) : DDB_EXIT_NEGATIVE;
 
 	if (code == 0 && bytes_eq(object_bytes(item_build_view(&g->build), k->arn), arn) &&
 	    agent_may_see(name, item_build_view(&g->build)))
@@ -285,21 +306,6 @@ static void handle_cancel(const struct agent_caller *q, struct bytes name)
 	agent_hurry_bulk(g, id, object_bytes(item_build_view(&g->build), "TableName"));
 }
 
-struct wanted {
-	const struct kind *kind;
-	struct bytes table;
-};
-
-static int get_if_wanted(struct agent *g, struct archive *of, const char *id, void *arg)
-{
-	const struct wanted *w = arg;
-	int code = job_state_get(of, w->kind->name, id, &g->build);
-
-	if (code == 0 && w->table.n > 0 && !bytes_eq(object_bytes(item_build_view(&g->build), "TableName"), w->table))
-		return DDB_EXIT_NEGATIVE;
-	return code;
-}
-
 static void handle(const struct agent_caller *q, const struct kind *k, const struct msg_admin *m)
 {
 	struct bytes body = item_check(m->body) ? m->body : ITEM_EMPTY;
@@ -315,6 +321,7 @@ static void handle(const struct agent_caller *q, const struct kind *k, const str
 		                                    .after = m->name,
 		                                    .limit = m->limit,
 		                                    .newest = true,
+		                                    .inherit = true,
 		                                    .get = get_if_wanted,
 		                                    .arg = &w });
 	else if (bytes_is(verb, "cancel") && k == &bulk_puts)

@@ -137,7 +137,9 @@ static int find_directory(struct job_state *r, const char *archive, const struct
 	     *root = real_folder(archive != NULL ? archive + strlen(DIR) : here);
 	char *local = mem_fmt("%s/buckets/%s", r->a->home, w->name), *shared = mem_fmt("%sbuckets/%s/", root, w->name);
 	bool hosts = here_lacks_some(r->a->home, &r->a->cluster);
-	bool share = hosts && archive != NULL && !is_local(w, local, shared);
+	/* A cluster on one machine may have been recovered from one on several hosts, and reads its exports. */
+	bool share = archive != NULL && (hosts || (!w->write && access(shared, X_OK) == 0)) &&
+	             !is_local(w, local, shared);
 	const char *path = share ? shared : local;
 	int code = 0;
 

@@ -7,6 +7,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/timestamp.h"
 #include "format/predecessor.h"
 
 #define LISTED_BYTES (CLUSTERS_ID_DIGITS + 2) /* an id, a comma and a space */
@@ -137,6 +138,67 @@ static int leave_out_replaced(struct archive *a, struct clusters *c)
 	return code;
 }
 
+/* Append the i-th cluster's id, its last time, and its predecessors.  *follows: `id` is one of those. */
+static int describe(struct archive *a, const struct clusters *c, size_t i, const char *id, struct buf *out,
+                    bool *follows)
+{
+	struct archive view = predecessor_view(a, listed_id(c, i));
+	struct predecessor *v;
+	uint64_t end = 0;
+	size_t n;
+	int code = predecessor_list(&view, &v, &n);
+
+	if (code == 0)
+		code = predecessor_last_written(&view, &end);
+	buf_fmt(out, "%s: %s", view.id, end > 0 ? "last archived " : "no backup, and no continuous archiving");
+	if (end > 0)
+		timestamp_print_seconds(out, end);
+	*follows = false;
+	for (size_t p = 0; p < n; p++) {
+		buf_fmt(out, "%s%s", p == 0 ? "; successor of " : ", ", v[p].id);
+		*follows |= strcmp(v[p].id, id) == 0;
+	}
+	free(v);
+	return code;
+}
+
+static int ask_for_one(struct archive *a, const struct clusters *c)
+{
+	struct buf line = { 0 };
+	bool follows;
+	int code = 0;
+
+	log_err("the repository has several clusters: name one with --cluster");
+	for (size_t i = 0; i < c->others && code == 0; i++) {
+		buf_clear(&line);
+		code = describe(a, c, i, "", &line, &follows);
+		if (code == 0)
+			log_err("%.*s", BYTES_ARG(line));
+	}
+	buf_fini(&line);
+	return code != 0 ? code : DDB_EXIT_USAGE;
+}
+
+int clusters_warn_of_successors(struct archive *a, const char *id)
+{
+	struct clusters c = { .own = false };
+	struct buf line = { 0 };
+	int code = list_clusters(a, &c);
+
+	for (size_t i = 0; i < c.others && code == 0; i++) {
+		bool follows;
+
+		buf_clear(&line);
+		code = describe(a, &c, i, id, &line, &follows);
+		if (code == 0 && follows)
+			log_warn("cluster %s has a successor, whose writes it lacks; to get those, give --cluster %.*s",
+			         id, BYTES_ARG(line));
+	}
+	buf_fini(&line);
+	buf_fini(&c.ids);
+	return code;
+}
+
 int clusters_find_lost(struct archive *a, const struct archive_options *o, const char *named,
                        char id[CLUSTERS_ID_DIGITS + 1])
 {
@@ -160,8 +222,7 @@ int clusters_find_lost(struct archive *a, const struct archive_options *o, const
 			log_err("the repository has no other cluster's archive: name the lost one's with --repo");
 		code = DDB_EXIT_NEGATIVE;
 	} else if (code == 0 && c.others > 1) {
-		log_err("the repository has several clusters: name one with --cluster: %.*s", BYTES_ARG(c.ids));
-		code = DDB_EXIT_USAGE;
+		code = ask_for_one(a, &c);
 	} else if (code == 0) {
 		memcpy(id, c.ids.p, CLUSTERS_ID_DIGITS);
 	}

@@ -115,7 +115,7 @@ static bool note_backup(void *arg, const char *id)
 }
 
 /* Both times are by the cluster's own clocks, and are compared only with each other. */
-static int last_written(struct archive *a, uint64_t *end)
+int predecessor_last_written(struct archive *a, uint64_t *end)
 {
 	int code;
 
@@ -144,7 +144,7 @@ int predecessor_link(struct archive *a, struct archive *old)
 		code = put_link(a, v[i].id, v[i].end);
 	free(v);
 	if (code == 0)
-		code = last_written(old, &end);
+		code = predecessor_last_written(old, &end);
 	return code == 0 ? put_link(a, old->id, end) : code;
 }
 
@@ -152,9 +152,27 @@ int predecessor_is_alive(struct archive *a, const struct predecessor *p, bool *a
 {
 	struct archive view = predecessor_view(a, p->id);
 	uint64_t end;
-	int code = last_written(&view, &end);
+	int code = predecessor_last_written(&view, &end);
 
 	*alive = end > p->end;
+	return code;
+}
+
+int predecessor_limit(struct archive *a, const char *id, uint64_t *time)
+{
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(a, &v, &n);
+
+	for (size_t i = 0; i < n && code == 0; i++) {
+		bool alive = false;
+
+		if (strcmp(v[i].id, id) == 0 && v[i].end < *time)
+			code = predecessor_is_alive(a, &v[i], &alive);
+		if (code == 0 && alive)
+			*time = v[i].end;
+	}
+	free(v);
 	return code;
 }
 

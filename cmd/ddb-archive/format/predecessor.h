@@ -40,6 +40,10 @@ int predecessor_list(struct archive *a, struct predecessor **out, size_t *n);
 int predecessor_link(struct archive *a, struct archive *old);
 /* Has the cluster archived writes or made a backup since it was linked?  Then it was not lost after all. */
 int predecessor_is_alive(struct archive *a, const struct predecessor *p, bool *alive);
+/* If the predecessor `id` has written since it was linked, lower *time to the link's end. */
+int predecessor_limit(struct archive *a, const char *id, uint64_t *time);
+/* When the cluster has last archived continuously, or begun a backup; 0: never. */
+int predecessor_last_written(struct archive *a, uint64_t *end);
 
 int predecessor_link_table(struct archive *a, const struct predecessor_origin *o);
 /* Append the origins of all tables to *v, which has *n elements and is to be freed. */

@@ -13,7 +13,7 @@
 struct periods {
 	struct history_period *v; /* newest first */
 	size_t n;
-	uint64_t before; /* where the oldest one begins */
+	uint64_t before; /* no further period ends later */
 };
 
 /* A period that reaches into a newer one is cut: the newer cluster's history counts. */
@@ -21,7 +21,7 @@ static void add_period(struct periods *l, uint64_t from, uint64_t to)
 {
 	if (from >= l->before || from > to)
 		return;
-	MEM_PUSH(l->v, l->n, (struct history_period){ from, to < l->before ? to : l->before - 1 });
+	MEM_PUSH(l->v, l->n, (struct history_period){ from, to < l->before ? to : l->before });
 	l->before = from;
 }
 
@@ -90,6 +90,8 @@ int history_before(struct archive *a, uint64_t table, uint64_t floor, struct his
 	for (unsigned i = 0; i < PREDECESSOR_DEPTH_MAX && code == 0 && found; i++) {
 		code = predecessor_step_back(&of, &table, &found);
 		if (found)
+			code = predecessor_limit(a, of.id, &l.before);
+		if (found && code == 0)
 			code = add_table(&of, table, &l);
 	}
 	*out = mem_new((l.n + 1) * sizeof **out);

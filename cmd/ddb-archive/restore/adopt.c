@@ -94,6 +94,18 @@ int adopt_cluster(struct archive *own, struct archive *old, size_t *tables)
 	return code == 0 ? predecessor_link(own, old) : code;
 }
 
+int adopt_inherited(struct archive *own, struct archive *old)
+{
+	struct predecessor_origin *v = NULL;
+	size_t n = 0;
+	int code = predecessor_origins(old, &v, &n);
+
+	for (size_t i = 0; i < n && code == 0; i++)
+		code = link_table(own, v[i].table, old, v[i].table);
+	free(v);
+	return code;
+}
+
 /* --- what stays behind -------------------------------------------------------------------------------------------- */
 
 static bool count_backup(void *arg, const char *id)
@@ -115,9 +127,11 @@ static void warn_of_cluster(struct archive *own, struct archive *old, const char
 	if (r == REPO_ABSENT && job_state_list(old, BACKUP_KIND, count_backup, &backups) == 0)
 		log_warn("this cluster has another archive, so %zu backup%s and the earlier times of cluster %s stay "
 		         "behind in %s.  To use them here, copy the folder %s from there into this cluster's archive.  "
+		         "Or make that this cluster's archive with `ddb config set archive`, and then run "
+		         "`ddb-archive adopt --cluster %s`.  "
 		         "Or restore one table: ddb-archive restore --repo %s --cluster %s --to-time TIME --as NAME "
 		         "TABLE",
-		         backups, backups == 1 ? "" : "s", old->id, repo, old->id, repo, old->id);
+		         backups, backups == 1 ? "" : "s", old->id, repo, old->id, old->id, repo, old->id);
 	else if (r == REPO_NO_KEY)
 		log_warn("this cluster lacks the key for the backups and earlier times of cluster %s; append the lines "
 		         "of that cluster's " ARCHIVE_KEY " to %s/" ARCHIVE_KEY ", on each host",

@@ -15,6 +15,8 @@ int adopt_table(struct archive *own, const struct archive *old, uint64_t from, c
  * beginning of its point-in-time recovery.  *tables: their number.
  */
 int adopt_cluster(struct archive *own, struct archive *old, size_t *tables);
+/* A rescue keeps the ids of the tables.  So link those, too, that old has taken over and may never have archived. */
+int adopt_inherited(struct archive *own, struct archive *old);
 
 /*
  * Warn if own, which the agent uses, has no objects of old or of one of its predecessors, or lacks their key.  The

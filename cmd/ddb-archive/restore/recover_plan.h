@@ -15,6 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "format/predecessor.h"
+
 enum recover_plan_source {
 	RECOVER_PLAN_COMMON_TIME,   /* restore to the common time */
 	RECOVER_PLAN_OWN_TIME,      /* to a time of its own */
@@ -39,6 +41,9 @@ struct recover_plan { /* for one table; times are microseconds since 1970 */
 	bool global;     /* its newest definition is that of a replica which other regions can fill */
 	bool partial;    /* that replica was still being filled */
 	uint64_t common; /* the latest time at which its transactions with other tables are whole; 0: any */
+	/* The table whose archive is read: this one, or one that it continues in a predecessor's archive. */
+	uint64_t from;
+	char cluster[PREDECESSOR_ID_DIGITS + 1];
 	/* Set by recover_plan_make: */
 	enum recover_plan_source how;
 	uint64_t time;
