@@ -1,6 +1,6 @@
 /*
- * provider_grant: parses the credentials that a credential_process, a container's agent, the instance metadata service or STS
- * returns.
+ * provider_grant: parses the credentials that a credential_process, a container's agent, the instance metadata service
+ * or STS returns.
  * Sources: AWS SDKs and Tools Reference Guide, "Process credential provider"; STS API Reference,
  * AssumeRoleWithWebIdentity.
  * Does not: do I/O, or quote the text in an error, because it may contain a secret.

@@ -9,8 +9,8 @@
 #include "provider/provider_grant.h"
 
 /*
- * Returns PROVIDER_OK, PROVIDER_UNAVAILABLE if the command did not end within most_ms, or PROVIDER_REFUSED.  After a failure, error
- * has the reason, in CRED_ERROR_MAX bytes.
+ * Returns PROVIDER_OK, PROVIDER_UNAVAILABLE if the command did not end within most_ms, or PROVIDER_REFUSED.  After a
+ * failure, error has the reason, in CRED_ERROR_MAX bytes.
  */
 enum provider_result provider_process_run(const char *profile, const char *command, uint64_t most_ms,
                                           struct provider_grant *out, char *error);

@@ -133,7 +133,7 @@ static int next_of_runs(struct merge_iter *m, struct merge_iter_source *s)
 	return r;
 }
 
-/* If a seek or a read has failed, go on after the damaged blocks.  If a run cannot be opened, go on with the next one. */
+/* After a failed seek or read, go on behind the damaged blocks.  If a run cannot be opened, take the next one. */
 static int next_past_damage(struct merge_iter *m, struct merge_iter_source *s)
 {
 	int r;
