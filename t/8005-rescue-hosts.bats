@@ -133,6 +133,77 @@ index_is_table() { # HOST TABLE
 	wait_for is_whole c
 }
 
+status_says() { # TEXT COMMAND...
+	{ "${@:2}" status 2>&1 || :; } | grep -- "$1"
+}
+
+objects() { # FOLDER
+	find "$1" -type f -not -path '*/_tmp/*' | sort
+}
+
+# bats test_tags=long
+@test "rescue: old hosts leave the archive alone, stop when they reach the survivor, and do not start while they can" {
+	local token host old before hostd pids=()
+	token=$(enrol a init)
+	enrol b join "$token"
+	enrol c join "$token"
+	wait_for is_whole c
+	mkdir "$TEMP/repo"
+	at a config set archive "dir:$TEMP/repo"
+	at a create notes --key id
+	at a recovery notes on
+	at a put notes '{"id":"1"}'
+	old=$(awk '$1 == "cluster" { print $2 }' "$TEMP/a/cluster")
+	wait_for test -d "$TEMP/repo/$old/reach"
+	wait_for is_whole c
+	dies c
+	before=$(date -u +%FT%T.999999Z)
+	dies a
+	dies b
+
+	run -0 at c rescue --dry-run
+	assert_output --partial 'a key that was revoked since then WORKS AGAIN'
+	at c rescue --yes --json >"$TEMP/report"
+	jq -e --arg before "$before" '.catalogue_until | . > "2020" and .[:19] <= $before[:19]' "$TEMP/report"
+	at c up -d --port 0
+	at c events --json | jq -se --arg old "$old" --slurpfile report "$TEMP/report" '
+		map(select(.kind == "rescue")) | length == 1 and (.[0].text | contains($old) and contains($report[0].catalogue_until))'
+	wait_for test ! -e "$TEMP/c/predecessor"
+	objects "$TEMP/repo/$old" >"$TEMP/objects"
+	grep -x "$TEMP/repo/$old/fenced" "$TEMP/objects"
+
+	# While the survivor's ddb-hostd hangs, the two start, and serve.
+	mapfile -t hostd < <(pgrep -f -- "ddb-hostd .*--home $TEMP/c( |\$)")
+	kill -STOP "${hostd[@]}"
+	for host in a b; do
+		at $host up -d --port 0 &
+		pids+=($!)
+	done
+	wait "${pids[@]}"
+	wait_for at a put notes '{"id":"zombie"}'
+	wait_for status_says 'has fenced its archive' at a
+	wait_for status_says 'host c belongs to another cluster' at a
+	run ! ddb-archive push --home "$TEMP/a" notes
+	assert_output --partial 'has fenced its archive'
+
+	kill -CONT "${hostd[@]}"
+	for host in a b; do
+		wait_for test ! -s "$TEMP/$host/ddb.pid"
+		grep 'a rescue has shut it out, so it serves no more' "$TEMP/$host/log/ddb.log"
+	done
+	diff "$TEMP/objects" <(objects "$TEMP/repo/$old")
+
+	# Without its mark a home is one that has not heard of the rescue.
+	for host in a b; do
+		rm -r "$TEMP/$host/removed" "$TEMP/$host"/log/*
+		run -7 at $host up -d --port 0
+		assert_output --partial 'a rescue has shut it out, so it serves no more'
+		run ! ls "$TEMP/$host/log/node-$host.log"
+	done
+	at c put notes '{"id":"2"}'
+	ddb-archive push --home "$TEMP/c" notes
+}
+
 # bats test_tags=long
 @test "rescue: a host of a hand-written cluster, without memds and autoadmin, is refused while another answers" {
 	local host pids=()
@@ -179,6 +250,8 @@ index_is_table() { # HOST TABLE
 	wait "${pids[@]}"
 	wait_for on a ddb del notes 1
 	wait_for grep -rq 'of another cluster' "$TEMP/a/log"
+	wait_for status_says 'belongs to another cluster.*ddb rescue' on a ddb
+	run -1 status_says hangs on a ddb
 	on c ddb get notes 1 --consistent
 	wait_for on c ddb status
 }

@@ -37,6 +37,8 @@ int cmd_adopt(int argc, char **argv)
 	old = predecessor_view(&a, id);
 	if (code == 0)
 		code = clusters_need_other(&old);
+	if (code == 0 && rescued)
+		code = archive_fence(&old);
 	if (code == 0)
 		code = adopt_cluster(&a, &old, &tables);
 	if (code == 0 && rescued)

@@ -12,18 +12,19 @@
 #include "calls/rpc_admin.h"
 #include "join/join_address.h"
 #include "join/join_file.h"
+#include "join/join_watch.h"
 
 #define ANSWER_MS 1000
 #define TELL_MS 5000
 #define REOPEN_MS 10000 /* while no autoadmin answers, their names are looked up again so often */
-#define OTHERS_MS 5000  /* while autoadmin answers, another host is asked so often */
 
 struct follower {
 	const struct hostd *h;
 	struct cluster cluster;
 	struct file_watch file; /* of the cluster file */
 	struct rpc *rpc;        /* NULL: the file cannot be read */
-	uint64_t reopen_ms, others_ms;
+	uint64_t reopen_ms;
+	struct join_watch others;
 	uint64_t version; /* of the catalogue, when it was last read */
 	uint64_t tell_ms; /* the earliest time to tell a new address again */
 	size_t turn;      /* the host to ask next */
@@ -86,43 +87,17 @@ static void tell_address(struct follower *f)
 	buf_fini(&why);
 }
 
-/* A list that lacks this host counts only if it is later than ours: else it is from before we joined. */
-static void take_news(const struct hostd *h, const struct msg_hosts_told *m)
-{
-	struct msg_host_list ours;
-	struct buf raw;
-
-	join_file_read(h->home, &raw, &ours);
-	if (m->version > ours.version && m->list.n > 0)
-		join_file_update(h->home, h->key, m->list);
-	else if (m->version > ours.version && ours.version > 0)
-		join_file_mark_removed(h->home);
-	buf_fini(&raw);
-}
-
-/*
- * The active autoadmin may be on a host that we have not heard of, or may no longer admit us.  Or it is that of hosts
- * which were lost, and have come back after `ddb rescue` has made another cluster of the survivor.
- */
+/* The active autoadmin may be on a host that we have not heard of, or may no longer admit us. */
 static void ask_next_host(struct follower *f)
 {
 	const struct cluster_host *other = &f->cluster.hosts[f->turn++ % f->cluster.hosts_n];
-	const struct cluster_node *node = cluster_node(&f->cluster, other->name);
-	struct msg_hosts_told m;
-	struct endpoint at;
-	struct join_link l;
-	struct bytes body;
-	unsigned type;
+	struct buf list = { 0 };
 
-	if (other == cluster_host_with(&f->cluster, f->h->key) || node == NULL ||
-	    !join_list_host_of(bytes_str(node->addr), &at))
-		return;
-	if (join_link_dial_within(&l, f->h->tls, &at, ANSWER_MS) && cluster_host_with(&f->cluster, l.peer) == other &&
-	    join_link_send(&l, MSG_hosts_ask, BYTES_NONE, ANSWER_MS) &&
-	    join_link_receive(&l, JOIN_LINK_ANSWER_BYTES_MAX, ANSWER_MS, &type, &body) && type == MSG_hosts_told &&
-	    msg_get_hosts_told(body, &m, MSG_VERSION))
-		take_news(f->h, &m);
-	join_link_close(&l);
+	if (other != cluster_host_with(&f->cluster, f->h->key))
+		join_watch_mark(f->h->home, join_watch_ask(f->h->home, f->h->tls, &f->cluster, other, &list));
+	if (list.n > 0)
+		join_file_update(f->h->home, f->h->key, buf_view(&list));
+	buf_fini(&list);
 }
 
 static void rest(struct follower *f)
@@ -135,8 +110,7 @@ static void rest(struct follower *f)
 
 void follow_run(const struct hostd *h)
 {
-	struct follower f = { .h = h, .others_ms = clock_ms() + OTHERS_MS };
-	bool answered;
+	struct follower f = { .h = h };
 
 	for (; !home_has(h->home, JOIN_FILE_REMOVED); rest(&f)) {
 		metrics_add(&h->stats->rounds, 1);
@@ -145,15 +119,17 @@ void follow_run(const struct hostd *h)
 			reopen(&f);
 		if (f.rpc == NULL || f.cluster.hosts_n == 0)
 			continue;
+		/* An autoadmin that answers may be that of old hosts, which have come back after a rescue. */
+		join_watch_step(&f.others, h->home, &f.cluster, cluster_host_with(&f.cluster, h->key));
+		if (home_has(h->home, JOIN_FILE_REMOVED))
+			break;
 		tell_address(&f);
-		answered = ask_autoadmin(&f);
-		if (answered)
+		if (ask_autoadmin(&f))
 			f.reopen_ms = clock_ms() + REOPEN_MS;
-		if (!answered || clock_ms() >= f.others_ms) {
+		else
 			ask_next_host(&f);
-			f.others_ms = clock_ms() + OTHERS_MS;
-		}
 	}
+	join_watch_fini(&f.others);
 	rpc_close(f.rpc);
 	cluster_fini(&f.cluster);
 }

@@ -9,5 +9,7 @@
 #define HOME_RESCUE_UNFINISHED "unfinished-rescue # run `ddb rescue` again\n"
 /* In a rescued home: the old cluster's id, one line, until `ddb-archive adopt` has taken over its backups. */
 #define HOME_RESCUE_PREDECESSOR "predecessor"
+/* The rescued catalogue's versions are beyond all that the lost hosts have given out, and will if they return. */
+#define HOME_RESCUE_VERSION_LEAP (1ull << 32)
 
 #endif

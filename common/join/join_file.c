@@ -1,6 +1,7 @@
 #include "join/join_file.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -11,6 +12,7 @@
 
 #define REMOVED \
 	"this host was removed from the cluster, or another has joined in its place, or a rescue has shut it out"
+#define SHUT_OUT "another host has become a new cluster while this host was away: a rescue has shut it out"
 
 void join_file_read(const char *home, struct buf *raw, struct msg_host_list *out)
 {
@@ -99,10 +101,28 @@ bool join_file_mark_removed(const char *home)
 	return home_has(home, JOIN_FILE_REMOVED) || home_write_line(home, JOIN_FILE_REMOVED, REMOVED) == 0;
 }
 
+bool join_file_mark_shut_out(const char *home)
+{
+	return home_has(home, JOIN_FILE_REMOVED) || home_write_line(home, JOIN_FILE_REMOVED, SHUT_OUT) == 0;
+}
+
+bool join_file_is_shut_out(const char *home)
+{
+	char line[2 * sizeof SHUT_OUT];
+
+	return home_read_line(home, JOIN_FILE_REMOVED, line, sizeof line) && strcmp(line, SHUT_OUT) == 0;
+}
+
 bool join_file_say_removed(const char *home)
 {
 	if (!home_has(home, JOIN_FILE_REMOVED))
 		return false;
-	log_err(REMOVED "; to join as a new host, delete %s and run `ddb join`", home);
+	if (join_file_is_shut_out(home))
+		log_err(SHUT_OUT ", so it serves no more.  Send its clients to the new cluster.  To join that, move %s "
+		                 "away, and run `ddb join` with a new token; the old files may have writes that the "
+		                 "survivor lacked (ddb-rescue(1))",
+		        home);
+	else
+		log_err(REMOVED "; to join as a new host, delete %s and run `ddb join`", home);
 	return true;
 }

@@ -24,7 +24,9 @@ bool join_file_write(const char *home, struct bytes list); /* false after loggin
  */
 bool join_file_update(const char *home, const uint8_t own[CLUSTER_KEY_BYTES], struct bytes list);
 
-bool join_file_mark_removed(const char *home); /* false after logging why */
-bool join_file_say_removed(const char *home);  /* if the home is so marked, log that and what to do */
+bool join_file_mark_removed(const char *home);  /* false after logging why */
+bool join_file_mark_shut_out(const char *home); /* the same, if a rescue is known to be the cause */
+bool join_file_is_shut_out(const char *home);
+bool join_file_say_removed(const char *home); /* if the home is so marked, log that and what to do */
 
 #endif

@@ -58,16 +58,33 @@ static bool is_on_one_host(const struct cluster *c)
 	return true;
 }
 
+/* Only hosts that share a repository can come back to it after a rescue.  NULL: this archive has no fence. */
+static char *fence_name(const struct archive *a)
+{
+	return a->repo_hash != 0 && !is_on_one_host(&a->cluster) ? mem_fmt("%s/fenced", a->id) : NULL;
+}
+
+int archive_fence(const struct archive *a)
+{
+	char *name = fence_name(a);
+	int code = name != NULL ? archive_put_marker(a, name) : 0;
+
+	free(name);
+	return code;
+}
+
 static int open_repo(struct archive *a, const struct archive_options *o)
 {
 	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" ARCHIVE_KEY, a->home);
 	char *write_lock = is_on_one_host(&a->cluster) ? mem_fmt("%s/" ARCHIVE_WRITE_LOCK, a->home) : mem_str("");
 	struct repo_options r = archive_repo_options(a, o);
 	struct buf why = { 0 };
+	char *fence;
 
 	a->repo_hash = r.url != NULL ? bytes_fnv(BYTES_FNV, bytes_str(r.url)) : 0;
 	if (r.url == NULL)
 		r.url = here;
+	r.fence = fence = fence_name(a);
 	r.check_encryption = true;
 	r.key_file = o->key_file != NULL ? o->key_file : key;
 	r.key_optional = o->key_file == NULL;
@@ -84,6 +101,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	free(here);
 	free(key);
 	free(write_lock);
+	free(fence);
 	return a->repo != NULL ? 0 : DDB_EXIT_USAGE;
 }
 

@@ -12,6 +12,7 @@
  *	CLUSTER/gap/TABLE-FLOOR-FROM              the restorable period before a gap (gap.h)
  *	CLUSTER/mark/ID/asked                     a home's sentinel (sentinel.h)
  *	CLUSTER/access/VERSION                    the users, roles and keys (keyring.h)
+ *	CLUSTER/fenced                            a rescue has replaced the cluster, which may change nothing more
  *	key/KEY                                   new objects are encrypted with that key
  *
  * CLUSTER has 32 hexadecimal digits, NUMBER has 8, and the other numbers have 16.
@@ -97,6 +98,8 @@ int archive_lock_file(const struct archive *a, const char *kind, const char *tab
  */
 int archive_put_marker(const struct archive *a, const char *name);
 int archive_delete(const struct archive *a, const char *name);
+/* Keep the hosts of the cluster a->id from changing the repository.  Returns likewise. */
+int archive_fence(const struct archive *a);
 
 /* Log a warning about what can be restored, and make it an event of the cluster. */
 void archive_event(struct archive *a, struct bytes text);

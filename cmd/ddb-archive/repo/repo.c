@@ -9,6 +9,7 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "repo/repo_impl.h"
 
@@ -107,6 +108,7 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 				return NULL;
 			r->kind = kinds[i];
 			r->any_name = o->any_name;
+			r->fence = o->fence != NULL ? mem_str(o->fence) : NULL;
 			r->write_lock = o->write_lock != NULL ? write_lock_new(o->write_lock) : NULL;
 			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL,
 				                      .optional = o->key_optional,
@@ -128,6 +130,7 @@ void repo_close(struct repo *r)
 		return;
 	encrypt_close(r->keys.encryption);
 	free(r->keys.path);
+	free(r->fence);
 	write_lock_free(r->write_lock);
 	r->kind->close(r);
 }
@@ -145,6 +148,29 @@ const char *repo_why(const struct repo *r)
 static enum repo_result bad_name(struct repo *r, const char *name)
 {
 	return repo_fail(r, REPO_FAILED, "%.100s: invalid object name", name);
+}
+
+/* REPO_OK if the repository may be changed. */
+static enum repo_result check_fence(struct repo *r)
+{
+	uint64_t now_ms = r->fence != NULL ? clock_ms() : 0;
+	struct buf raw = { 0 };
+	enum repo_result result;
+
+	if (r->fence == NULL || now_ms < r->unfenced_until_ms)
+		return REPO_OK;
+	result = r->kind->get(r, r->fence, 0, 0, &raw);
+	buf_fini(&raw);
+	if (result == REPO_OK)
+		return repo_fail(
+			r, REPO_REFUSED,
+			"`ddb rescue` has replaced this cluster by a new one, which has fenced its archive (%s); "
+			"stop this host, because the new cluster gets none of its writes",
+			r->fence);
+	if (result != REPO_ABSENT)
+		return result;
+	r->unfenced_until_ms = now_ms + REPO_FENCE_MS;
+	return REPO_OK;
 }
 
 static enum repo_result decryption_result(struct repo *r, const char *name, enum encrypt_result result,
@@ -286,7 +312,9 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 
 	if (!repo_accepts_name(r, name))
 		return bad_name(r, name);
-	result = reload_keys(r);
+	result = check_fence(r);
+	if (result == REPO_OK)
+		result = reload_keys(r);
 	if (result == REPO_OK && r->keys.encryption == NULL && r->keys.check_encryption)
 		result = check_not_encrypted(r);
 	if (result != REPO_OK)
@@ -320,12 +348,16 @@ enum repo_result repo_erase(struct repo *r, const char *name)
 
 enum repo_result repo_delete(struct repo *r, const char *name)
 {
-	return repo_accepts_name(r, name) ? repo_erase(r, name) : bad_name(r, name);
+	enum repo_result result = repo_accepts_name(r, name) ? check_fence(r) : bad_name(r, name);
+
+	return result == REPO_OK ? repo_erase(r, name) : result;
 }
 
 enum repo_result repo_discard(struct repo *r, const char *name)
 {
-	return repo_accepts_name(r, name) ? r->kind->delete(r, name) : bad_name(r, name);
+	enum repo_result result = repo_accepts_name(r, name) ? check_fence(r) : bad_name(r, name);
+
+	return result == REPO_OK ? r->kind->delete(r, name) : result;
 }
 
 enum repo_result repo_list(struct repo *r, const char *prefix, const char *after,
@@ -393,9 +425,9 @@ enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*ea
 
 enum repo_result repo_purge(struct repo *r, const char *name)
 {
-	return !repo_accepts_name(r, name) ? bad_name(r, name)
-	       : r->kind->purge != NULL    ? r->kind->purge(r, name)
-	                                   : REPO_OK;
+	enum repo_result result = repo_accepts_name(r, name) ? check_fence(r) : bad_name(r, name);
+
+	return result == REPO_OK && r->kind->purge != NULL ? r->kind->purge(r, name) : result;
 }
 
 /* --- probe */

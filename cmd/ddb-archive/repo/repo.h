@@ -25,6 +25,7 @@
 #define REPO_OBJECT_BYTES_MAX ((size_t)64 << 20)
 #define REPO_NAME_BYTES_MAX 1024
 #define REPO_PART_BYTES_MAX 255
+#define REPO_FENCE_MS 1000 /* for so long a writer relies on having found no fence */
 
 enum repo_result {
 	REPO_OK,
@@ -65,6 +66,8 @@ struct repo_options {
 	 */
 	const char *key_file;
 	bool key_optional;
+	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: there is no fence. */
+	const char *fence;
 	bool any_name;         /* the objects are not ours: accept every name that the storage allows */
 	bool check_encryption; /* refuse to write plaintext into an encrypted archive (repo_announce_key) */
 };

@@ -15,7 +15,9 @@ struct repo {
 	bool marked;   /* the last delete has created a delete marker */
 	uint64_t kept; /* repo_kept */
 	char kept_why[REPO_WHY_BYTES_MAX];
-	bool any_name;                           /* repo_options */
+	bool any_name; /* repo_options */
+	char *fence;   /* repo_options; private to repo.c */
+	uint64_t unfenced_until_ms;
 	struct write_lock *write_lock;           /* private to repo.c; NULL: not needed */
 	struct repo_keys {                       /* private to repo.c */
 		struct encrypt_keys *encryption; /* NULL: there is no key */

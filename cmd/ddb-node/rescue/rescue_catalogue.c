@@ -7,15 +7,17 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/timestamp.h"
 #include "data/attr.h"
 #include "data/global.h"
 #include "data/index.h"
 #include "data/lineage.h"
+#include "home/home_rescue.h"
+#include "json/json.h"
 #include "rescue/rescue_impl.h"
 #include "store/system_row.h"
 
-/* The new versions are beyond all that the lost hosts have given out, and will if they return. */
-#define VERSION_LEAP (1ull << 32)
+#define EVENT_ROWS 10000 /* the ring of cmd/ddb-autoadmin/events/events.h */
 #define HIDDEN_NAME_BYTES 48
 
 struct rewrite {
@@ -112,6 +114,59 @@ static void put_counters(struct rewrite *w)
 	attr_put_u64(&w->row, "incarnation", w->r->last.incarnation);
 	attr_put_u64(&w->row, "version", w->r->last.version);
 	put_row(w);
+}
+
+static uint64_t last_event(const struct rescue_group *c)
+{
+	uint64_t last = 0, number;
+	struct row_iter m;
+	struct bytes pk;
+
+	row_iter_open(&m, c->on->node, c->g, BYTES_NONE, BYTES_NONE, false, group_chosen(c->g));
+	while (row_iter_next(&m))
+		if (!key_is_system(m.key) && attr_s(m.item, "pk", &pk) && bytes_is(pk, "event") &&
+		    attr_u64(m.item, "number", UINT64_MAX, &number))
+			last = MAX(last, number);
+	row_iter_close(&m);
+	return last;
+}
+
+static void describe_rescue(const struct rescue *r, struct buf *text)
+{
+	buf_str(text, "`ddb rescue` has made this cluster of node");
+	for (size_t i = 0; i < r->nsurvivors; i++)
+		buf_fmt(text, "%s %s", i > 0 ? "," : r->nsurvivors > 1 ? "s" : "", r->survivor[i].name);
+	buf_str(text, " of cluster ");
+	buf_hex(text, (struct bytes){ r->old.id, sizeof r->old.id });
+	buf_str(text, "; writes that only other nodes had are lost, and so are changes of tables, keys, policies and "
+	              "settings after ");
+	timestamp_print(text, r->catalogue->time);
+}
+
+/* As a row, the event exists exactly if the rescue does. */
+static void put_event(struct rewrite *w)
+{
+	const uint64_t number = last_event(w->r->catalogue) + 1;
+	struct buf line = { 0 }, when = { 0 }, text = { 0 };
+	struct json_write j = { .b = &line };
+	char sk[16];
+
+	timestamp_print(&when, clock_wall_us());
+	describe_rescue(w->r, &text);
+	json_write_object(&j);
+	json_put_string(&j, "time", buf_view(&when));
+	json_put_u64(&j, "number", number);
+	json_put_str(&j, "kind", "rescue");
+	json_put_string(&j, "text", buf_view(&text));
+	json_write_object_end(&j);
+	snprintf(sk, sizeof sk, "%04u", (unsigned)(number % EVENT_ROWS));
+	begin_row(w, "event", bytes_str(sk));
+	attr_put_u64(&w->row, "number", number);
+	attr_put_s(&w->row, "event", buf_view(&line));
+	put_row(w);
+	buf_fini(&line);
+	buf_fini(&when);
+	buf_fini(&text);
 }
 
 /* --- definitions */
@@ -342,7 +397,7 @@ bool rescue_catalogue_rewrite(struct rescue *r)
 
 	item_build_init(&w.row);
 	item_build_init(&w.definition);
-	r->last.version += VERSION_LEAP;
+	r->last.version += HOME_RESCUE_VERSION_LEAP;
 	delete_rows(&w);
 	put_nodes(&w);
 	for (const struct rescue_table *t = r->table; t < r->table + r->ntables; t++) {
@@ -352,6 +407,7 @@ bool rescue_catalogue_rewrite(struct rescue *r)
 			if (t->range[i].from != NULL)
 				release_child(&w, t->range[i].from);
 	}
+	put_event(&w);
 	put_counters(&w);
 	item_build_fini(&w.row);
 	item_build_fini(&w.definition);

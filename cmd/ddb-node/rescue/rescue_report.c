@@ -208,6 +208,12 @@ static void put_head(const struct rescue *r, struct json_write *w, struct buf *t
 	buf_str(text, ".  Their newest entry is of ");
 	put_time(w, "time", r->time, text);
 	buf_str(text, ".\nAcknowledged writes that only the other nodes had are lost.  No program can list them.\n");
+	buf_str(text, "The catalogue is that of ");
+	put_time(w, "catalogue_until", r->catalogue->time, text);
+	buf_str(text,
+	        ".  Later changes of tables, users, keys, policies and settings are undone:\n"
+	        "a key that was revoked since then WORKS AGAIN.  Check keys, policies and settings before clients "
+	        "connect.\n");
 }
 
 static bool save(const char *dir, const char *name, const struct buf *text)

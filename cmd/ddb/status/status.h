@@ -16,7 +16,7 @@
 
 #define STATUS_UNHEARD "autoadmin does not hear from node %s; see `ddb events`"
 
-enum status_absence { STATUS_DOWN, STATUS_HANGS, STATUS_UNREACHABLE };
+enum status_absence { STATUS_DOWN, STATUS_HANGS, STATUS_UNREACHABLE, STATUS_FOREIGN /* of another cluster */ };
 
 struct status_process {
 	char *name;       /* "node-a" */

@@ -1,15 +1,19 @@
 /*
  * Why does a process not answer?  The kernel accepts connections for one that hangs, and refuses them if none listens.
- * A host that is down or cut off does neither.
+ * A host that is down or cut off does neither.  One of another cluster accepts them, and shows its certificate.
  */
 #include <errno.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "admin/children.h"
 #include "base/clock.h"
+#include "base/mem.h"
 #include "home/here.h"
+#include "home/host_cert.h"
+#include "join/join_link.h"
 #include "net/net_addr.h"
 #include "status/status.h"
 
@@ -89,6 +93,49 @@ static void find_pids(struct status *s)
 	children_fini(&all);
 }
 
+static bool is_foreign(struct tls_ctx *tls, const char *addr)
+{
+	struct endpoint at;
+	struct join_link l;
+	bool is;
+
+	if (strncmp(addr, "tls:", 4) != 0 || !endpoint_parse(addr + 4, &at))
+		return false;
+	is = !join_link_dial_within(&l, tls, &at, CONNECT_MS) && strstr(l.why, "of another cluster") != NULL;
+	join_link_close(&l);
+	return is;
+}
+
+/* A host that really hangs costs one wait: only its first process is tried. */
+static bool is_worth_a_handshake(const struct status *s, const struct status_process *p)
+{
+	if (p->up || p->host == NULL || p->here || p->absence != STATUS_HANGS)
+		return false;
+	for (const struct status_process *x = s->processes; x < p; x++)
+		if (x->host != NULL && status_hosts_is_same(x->host, p->host) && (x->up || x->absence == STATUS_HANGS))
+			return false;
+	return true;
+}
+
+static void find_foreign(struct status *s)
+{
+	char *authority = mem_fmt("%s/" HOST_CERT_AUTHORITY, s->home), *own = mem_fmt("%s/" HOST_CERT_OWN, s->home);
+	struct tls_ctx *tls = NULL;
+
+	for (struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
+		if (!is_worth_a_handshake(s, p))
+			continue;
+		if (tls == NULL && (tls = tls_ctx_mutual(authority, own)) == NULL)
+			break;
+		if (is_foreign(tls, p->host))
+			p->absence = STATUS_FOREIGN;
+	}
+	if (tls != NULL)
+		tls_ctx_free(tls);
+	free(authority);
+	free(own);
+}
+
 void status_ports_try(struct status *s, const struct rpc_fanout *asks)
 {
 	struct status_process *v[AT_ONCE];
@@ -108,6 +155,7 @@ void status_ports_try(struct status *s, const struct rpc_fanout *asks)
 		}
 	}
 	find_pids(s);
+	find_foreign(s);
 }
 
 bool status_ports_accepts(const char *unix_addr)

@@ -26,6 +26,7 @@ static const char *const absences[] = {
 	[STATUS_DOWN] = "down",
 	[STATUS_HANGS] = "hangs",
 	[STATUS_UNREACHABLE] = "unreachable",
+	[STATUS_FOREIGN] = "foreign",
 };
 
 static void write_regions(const struct status *s, struct json_write *w)
@@ -146,7 +147,7 @@ static void show_processes(const struct status *s, double now_s, struct buf *out
 
 	report_begin(&r, false);
 	for (const struct status_process *p = s->processes; p < s->processes + s->processes_n; p++) {
-		const char *state = p->up ? "up" : p->absence == STATUS_HANGS ? "hangs" : "down";
+		const char *state = p->up ? "up" : p->absence == STATUS_UNREACHABLE ? "down" : absences[p->absence];
 
 		REPORT_ROW(&r, { "process", .text = p->name, .colour = p->up ? NULL : "red" },
 		           { "state", .text = state },

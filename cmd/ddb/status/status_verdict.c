@@ -5,6 +5,10 @@
 #include "daemon/host_watch.h"
 #include "status/status.h"
 
+#define IF_RESCUED                                                                                                   \
+	"if `ddb rescue` was run there, stop this host, because the new cluster gets none of its writes; otherwise " \
+	"give that host a certificate of this cluster"
+
 static const struct cluster_state_node *first_node_down(const struct status *s)
 {
 	for (size_t i = 0; i < s->state.nodes_n; i++)
@@ -51,6 +55,7 @@ static char *text_of_host(const struct status *s, const struct status_process *f
 		[STATUS_DOWN] = { "does not run ddb", "start it there with `ddb up`" },
 		[STATUS_HANGS] = { "hangs", "check that machine, or restart it" },
 		[STATUS_UNREACHABLE] = { "is down or cut off", "check that machine and its network" },
+		[STATUS_FOREIGN] = { "belongs to another cluster", IF_RESCUED },
 	};
 	char *host = host_watch_name(&s->cluster, first->host), *text;
 	struct buf others = { 0 };
@@ -71,6 +76,7 @@ static char *text_of_process(const struct status *s, const struct status_process
 		[STATUS_DOWN] = "does not run",
 		[STATUS_HANGS] = "hangs",
 		[STATUS_UNREACHABLE] = "cannot be reached",
+		[STATUS_FOREIGN] = "belongs to another cluster",
 	};
 	struct buf line = { 0 };
 	char *text;
@@ -80,6 +86,8 @@ static char *text_of_process(const struct status *s, const struct status_process
 		buf_fmt(&line, " at %s: it %s", p->host, says[p->absence]);
 	if (p->hangs != 0)
 		buf_fmt(&line, "; `kill -9 %d` restarts it", (int)p->hangs);
+	else if (p->absence == STATUS_FOREIGN)
+		buf_str(&line, "; " IF_RESCUED);
 	else if (p->host != NULL && !p->here)
 		buf_str(&line, "; run `ddb status` on that host");
 	else if (p->absence == STATUS_HANGS)

@@ -8,10 +8,12 @@
 #include "home/host_cert.h"
 #include "calls/rpc_admin.h"
 #include "join/join_file.h"
+#include "join/join_watch.h"
 #include "net/net_addr.h"
 #include "up/up.h"
 
 #define ASK_MS 3000
+#define OTHERS_MS 500 /* how long a start waits for hosts that hang, or are cut off */
 
 static size_t count_here(const struct up *u, const struct cluster_addrs *a)
 {
@@ -74,6 +76,9 @@ int up_hosts_check_listed(const struct up *u)
 {
 	const char *option = u->new_cluster ? "--new-cluster" : u->routers > 1 ? "--routers" : NULL;
 
+	/* Before any process starts, because two hosts that a rescue has shut out are a quorum of the old cluster. */
+	if (home_has(u->home, "started") && !home_has(u->home, JOIN_FILE_REMOVED))
+		join_watch_once(u->home, &u->cluster, host_cert_self(u->home, &u->cluster), OTHERS_MS);
 	if (join_file_say_removed(u->home))
 		return DDB_EXIT_FENCED;
 	if (option == NULL)

@@ -397,8 +397,11 @@ static void on_child(uv_signal_t *s, int number)
 
 	(void)number;
 	/* ddb-hostd ends when it has learnt that. */
-	if (!u->stopping && u->cluster.hosts_n > 0 && join_file_say_removed(u->home))
+	if (!u->stopping && u->cluster.hosts_n > 0 && join_file_say_removed(u->home)) {
 		up_run_give_up(u, DDB_EXIT_FENCED);
+		if (join_file_is_shut_out(u->home)) /* a write that is acknowledged while the router drains is lost */
+			signal_all(u, UP_ROUTER, UP_PHASES - 1, SIGTERM);
+	}
 	/* Wait for each by its pid, because the process may have other children. */
 	if (u->probe > 0 && waitpid(u->probe, &status, WNOHANG) == u->probe)
 		probe_ended(u, status);
