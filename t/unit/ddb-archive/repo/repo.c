@@ -417,6 +417,31 @@ TEST(probe_knows_who_keeps_the_rules)
 	CHECK(strstr(repo_why(&keeps.repo), "still there") != NULL);
 }
 
+static void test_a_fence_ends_all_changes(void)
+{
+	char *url = mem_fmt("dir:%s/fenced", home);
+	struct buf why = { 0 };
+	struct repo *old = repo_open(&(struct repo_options){ .url = url, .fence = "c/fenced" }, &why);
+	struct repo *successor = open_dir("fenced");
+
+	CHECK_INT(repo_put(old, "c/a", BYTES_LIT("a")), REPO_OK);
+	CHECK_INT(repo_put(successor, "c/fenced", BYTES_LIT("x")), REPO_OK);
+	old->unfenced_until_ms -= REPO_FENCE_MS; /* so much time passes */
+	CHECK_INT(repo_put(old, "c/b", BYTES_LIT("b")), REPO_REFUSED);
+	CHECK(strstr(repo_why(old), "ddb rescue") != NULL);
+	CHECK_INT(repo_delete(old, "c/a"), REPO_REFUSED);
+	CHECK_INT(repo_discard(old, "c/a"), REPO_REFUSED);
+	CHECK_INT(repo_purge(old, "c/a"), REPO_REFUSED);
+	CHECK_INT(repo_delete(old, "c/fenced"), REPO_REFUSED);
+	CHECK(holds(old, "c/a", "a"));
+	CHECK_INT(get(old, "c/b"), REPO_ABSENT);
+	CHECK_INT(repo_delete(successor, "c/fenced"), REPO_OK);
+	CHECK_INT(repo_delete(old, "c/a"), REPO_OK);
+	repo_close(old);
+	repo_close(successor);
+	free(url);
+}
+
 #define TESTS                                                                                                          \
 	X(names)                                                                                                       \
 	X(an_object_is_written_once)                                                                                   \
@@ -427,6 +452,7 @@ TEST(probe_knows_who_keeps_the_rules)
 	X(a_killed_put_leaves_all_or_nothing)                                                                          \
 	X(disk_errors_are_told_and_leave_nothing)                                                                      \
 	X(one_of_many_writers_wins)                                                                                    \
+	X(a_fence_ends_all_changes)                                                                                    \
 	X(what_cannot_be_opened)                                                                                       \
 	X(probe_knows_who_keeps_the_rules)
 
