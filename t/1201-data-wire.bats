@@ -176,7 +176,7 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	run -0 ddb scan t --eventual
 	answers "200 $TABLE" '200 {"Items":[],"Count":0}'
 	run -0 ddb dump t --eventual
-	assert_equal "$(jq -cs 'map(.body | fromjson | .ConsistentRead | select(. != null))' "$TEMP/seen")" '[false,false,false]'
+	assert_equal "$(jq -cs 'map(.body | fromjson | .ConsistentRead | select(. != null))' "$TEMP/seen")" '[false,false,false,false,false,false]' # three are for the dump's schema
 }
 
 @test "wire: an index that makes no sense is refused before anything is asked" {

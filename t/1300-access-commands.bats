@@ -77,7 +77,7 @@ setup() {
 		eval "run -2 ddb $words </dev/null"
 		assert_output --partial "$why"
 	done <<-'END'
-		key make x|must be list, create, rotate, revoke, export, import or new-seal
+		key make x|must be list, create, rotate, revoke, export, import, adopt or new-seal
 		key create|create takes USER
 		key create 'n o'|is not the name of a user
 		key create no --read a,b|repeat the option
