@@ -84,7 +84,9 @@ status_says() { # TEXT
 	run -6 ddb up -d
 	ddb put music '{"id":"a"}'
 	run -0 ddb deploy "$TEMP/two"
-	assert_output "all processes of this host run the programs in $TEMP/two already"
+	assert_output ''
+	run -0 script -qefc "'$TEMP/two/ddb' deploy --watch 0" /dev/null </dev/null
+	assert_output --partial "all processes of this host run the programs in $TEMP/two already"
 	ddb down
 	wait_for is_dead "$pid"
 	assert_equal "$(find "$DDB_HOME/run" -name '*.sock')" ''

@@ -66,7 +66,7 @@ struct repo_options {
 	 */
 	const char *key_file;
 	bool key_optional;
-	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: there is no fence. */
+	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: no fence. */
 	const char *fence;
 	bool any_name;         /* the objects are not ours: accept every name that the storage allows */
 	bool check_encryption; /* refuse to write plaintext into an encrypted archive (repo_announce_key) */

@@ -371,6 +371,7 @@ static int watch_last(struct job *j)
 	return pid == 0 || watch_process(j, j->note.watching, pid) ? 0 : DDB_EXIT_NEGATIVE;
 }
 
+/* Only for a terminal: scripts take an empty output for "nothing was replaced". */
 static int say_unchanged(const struct job *j)
 {
 	char *line = mem_fmt("all processes of this host run the programs in %s already\n", j->dir);
@@ -388,7 +389,7 @@ static int deploy(struct job *j)
 	if (!resumed)
 		j->note = (struct deploy_note){ .to = mem_str(j->dir), .from = find_old(j) };
 	if (j->note.from == NULL)
-		return deploy_supervisor_runs_from(j->home, j->dir) ? say_unchanged(j) : 0;
+		return isatty(STDOUT_FILENO) && deploy_supervisor_runs_from(j->home, j->dir) ? say_unchanged(j) : 0;
 	if (!resumed && !j->force)
 		deploy_watch_before(j->watch, &j->note.before);
 	if (resumed && !j->force)
