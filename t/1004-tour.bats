@@ -13,6 +13,7 @@ setup() {
 	tour readme_lines
 }
 
+# bats test_tags=long
 @test "tour: every line of ddb-tour(7) about a table and its cluster works" {
 	QUICK=1 tour
 }

@@ -182,6 +182,7 @@ first_life() {
 	assert_equal "$(find "$TEMP/repo/$OLD" -type f | sort)" "$before"
 }
 
+# bats test_tags=long
 @test "predecessor: a table whose only backup is two clusters old is recovered, or the exit status tells" {
 	local name
 	new_cluster a "$TEMP/repo"

@@ -102,6 +102,7 @@ state() { # HOST
 	wait_for at a status
 }
 
+# bats test_tags=long
 @test "address: it names the settings and flags that have the old address, and no start advises that" {
 	at a init --addr "$OLD.1" --zone a --listen "$OLD.1:17108" --archive-wait 0
 	at a down
