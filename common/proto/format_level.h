@@ -32,6 +32,8 @@
 /* the token of a session with 50 tags has its time of issue, too; an earlier router would refuse it */
 #define FORMAT_LEVEL_TOKEN_TIME 9u
 #define FORMAT_LEVEL_SST 9u /* runs in format 2, with compressed blocks */
+/* settings in the catalogue; an earlier router would not learn that a root key is revoked */
+#define FORMAT_LEVEL_SETTINGS 9u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

@@ -27,6 +27,7 @@
 #include "json/json.h"
 #include "ops/commands.h"
 #include "os/secret.h"
+#include "proto/format_level.h"
 
 #define RELAY_START_MS 10000
 #define CATALOGUE_MS 10000
