@@ -11,8 +11,8 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/text.h"
-#include "catalogue/config_keys.h"
 #include "cli/report.h"
+#include "config/config_keys.h"
 
 #define DAY_MS ((uint64_t)24 * 3600 * 1000)
 #define GRACE_MS DAY_MS

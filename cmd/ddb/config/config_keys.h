@@ -2,11 +2,11 @@
  * config_keys: changes the root keys of all hosts.  Until the cluster's settings keep them, they are those of this
  * host's file `credentials`.  Each function returns 0, or an exit code after logging why; see also e->changed.
  */
-#ifndef DDB_CATALOGUE_CONFIG_KEYS_H
-#define DDB_CATALOGUE_CONFIG_KEYS_H
+#ifndef DDB_CONFIG_CONFIG_KEYS_H
+#define DDB_CONFIG_CONFIG_KEYS_H
 
 #include "aws/cred.h"
-#include "catalogue/config_edit.h"
+#include "config/config_edit.h"
 
 int config_keys_add(struct config_edit *e, const struct cred_fresh *key);
 int config_keys_revoke(struct config_edit *e, const char *id); /* refuses the last one */

@@ -1,4 +1,4 @@
-#include "catalogue/config_hosts.h"
+#include "config/config_hosts.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* config_hosts: what the hosts tell autoadmin about the cluster's settings. */
-#ifndef DDB_CATALOGUE_CONFIG_HOSTS_H
-#define DDB_CATALOGUE_CONFIG_HOSTS_H
+#ifndef DDB_CONFIG_CONFIG_HOSTS_H
+#define DDB_CONFIG_CONFIG_HOSTS_H
 
 #include "calls/rpc.h"
 #include "config/config_msg.h"

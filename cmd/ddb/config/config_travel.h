@@ -2,11 +2,11 @@
  * config_travel: puts the archive or the peers into the cluster's settings, with the certificates and keys that each
  * host needs for them.  These are for the plans of config_edit.h.
  */
-#ifndef DDB_CATALOGUE_CONFIG_TRAVEL_H
-#define DDB_CATALOGUE_CONFIG_TRAVEL_H
+#ifndef DDB_CONFIG_CONFIG_TRAVEL_H
+#define DDB_CONFIG_CONFIG_TRAVEL_H
 
 #include "aws/cred.h"
-#include "catalogue/config_edit.h"
+#include "config/config_edit.h"
 
 /* Read the home's cluster file into *out, with the archive and the peers that e->doc has. */
 int config_travel_load(struct config_edit *e, struct cluster *out);

@@ -1,4 +1,4 @@
-#include "catalogue/config_travel.h"
+#include "config/config_travel.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * A plan changes e->doc, and describes that in e->event.  If another command was faster, it runs again on the new
  * document.  Functions that return int return 0, or an exit code after logging why.
  */
-#ifndef DDB_CATALOGUE_CONFIG_EDIT_H
-#define DDB_CATALOGUE_CONFIG_EDIT_H
+#ifndef DDB_CONFIG_CONFIG_EDIT_H
+#define DDB_CONFIG_CONFIG_EDIT_H
 
 #include "access/access_seal.h"
 #include "calls/rpc.h"

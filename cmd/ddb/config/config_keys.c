@@ -1,4 +1,4 @@
-#include "catalogue/config_keys.h"
+#include "config/config_keys.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,9 +7,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "catalogue/config_hosts.h"
-#include "catalogue/config_travel.h"
 #include "config/config_copy.h"
+#include "config/config_hosts.h"
+#include "config/config_travel.h"
 #include "home/home_region.h"
 
 #define KEYS_MAX 500

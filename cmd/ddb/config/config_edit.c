@@ -1,4 +1,4 @@
-#include "catalogue/config_edit.h"
+#include "config/config_edit.h"
 
 #include <stdlib.h>
 
@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
-#include "catalogue/config_hosts.h"
 #include "config/config_copy.h"
+#include "config/config_hosts.h"
 #include "home/home.h"
 #include "os/entropy.h"
 
