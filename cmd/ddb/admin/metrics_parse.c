@@ -22,11 +22,11 @@ static double parse_number(struct bytes v)
 	return strtod(text, NULL);
 }
 
-/* name{labels} value, or name value.  No label of ours has a quoted brace. */
+/* name{labels} value, or name value.  A label may have a brace, but the value has none. */
 static bool read_line(struct bytes line, struct metrics_parse_sample *s)
 {
 	const uint8_t *open = memchr(line.p, '{', line.n),
-		      *close = open != NULL ? memchr(open, '}', line.n - (size_t)(open - line.p)) : NULL;
+		      *close = open != NULL ? memrchr(open, '}', line.n - (size_t)(open - line.p)) : NULL;
 	const uint8_t *end = line.p + line.n, *blank = close != NULL ? close + 1 : memchr(line.p, ' ', line.n);
 
 	if (blank == NULL || blank >= end || *blank != ' ' || (open != NULL && close == NULL))
@@ -62,8 +62,9 @@ struct bytes metrics_parse_label(const struct metrics_parse_sample *s, const cha
 
 		if (equals == NULL || end - equals < 2)
 			break;
-		close = memchr(equals + 2, '"', (size_t)(end - equals - 2));
-		if (close == NULL)
+		for (close = equals + 2; close < end && *close != '"'; close++)
+			close += *close == '\\' && close + 1 < end;
+		if (close == end)
 			break;
 		if ((size_t)(equals - rest.p) == n && memcmp(rest.p, label, n) == 0)
 			return (struct bytes){ equals + 2, (size_t)(close - equals - 2) };
@@ -71,6 +72,20 @@ struct bytes metrics_parse_label(const struct metrics_parse_sample *s, const cha
 		rest.n = (size_t)(end - rest.p);
 	}
 	return BYTES_NONE;
+}
+
+char *metrics_parse_label_text(const struct metrics_parse_sample *s, const char *label)
+{
+	struct bytes v = metrics_parse_label(s, label);
+	char *text = mem_new(v.n + 1), *to = text;
+
+	for (size_t i = 0; i < v.n; i++) {
+		bool escaped = v.p[i] == '\\' && i + 1 < v.n;
+
+		i += escaped;
+		*to++ = (char)(escaped && v.p[i] == 'n' ? '\n' : v.p[i]);
+	}
+	return text;
 }
 
 double metrics_parse_value(struct bytes text, const char *name)

@@ -17,6 +17,7 @@ struct metrics_parse_sample {      /* a line, as ddb_requests_total{op="PutItem"
 bool metrics_parse_next(struct bytes *text, struct metrics_parse_sample *s);
 /* The value of a label; empty if the sample does not have it. */
 struct bytes metrics_parse_label(const struct metrics_parse_sample *s, const char *label);
+char *metrics_parse_label_text(const struct metrics_parse_sample *s, const char *label); /* unescaped; to be freed */
 /* The value of the first sample with this name and no labels; 0 if there is none. */
 double metrics_parse_value(struct bytes text, const char *name);
 

@@ -28,19 +28,6 @@ static enum setting_program program_of(const char *kind)
 	return SETTING_BY_OTHER;
 }
 
-/* Unlike metrics_parse_label this undoes escapes, which a path may need.  To be freed. */
-static char *label_of(const struct metrics_parse_sample *s, const char *start)
-{
-	const uint8_t *p = memmem(s->labels.p, s->labels.n, start, strlen(start)), *end = s->labels.p + s->labels.n;
-	char *text = mem_new(s->labels.n + 1), *to = text;
-
-	for (p = p != NULL ? p + strlen(start) : end; p < end && *p != '"'; p++) {
-		p += *p == '\\' && p + 1 < end;
-		*to++ = (char)*p;
-	}
-	return text;
-}
-
 /* False if the process knows no settings. */
 static bool read_metrics(struct bytes text, struct config_process *p)
 {
@@ -48,16 +35,15 @@ static bool read_metrics(struct bytes text, struct config_process *p)
 	bool knows = false;
 
 	while (metrics_parse_next(&text, &s)) {
-		char *name, *value, *source;
+		char *name, *value;
 
 		knows |= bytes_is(s.name, "ddb_settings_version");
 		if (!bytes_is(s.name, "ddb_setting_info") || s.labels.n == 0)
 			continue;
-		name = label_of(&s, "name=\"");
-		value = label_of(&s, "\",value=\"");
-		source = label_of(&s, "\",source=\"");
-		settings_list_set(strcmp(source, "flag") == 0 ? &p->flags : &p->stored, name, value);
-		free(source);
+		name = metrics_parse_label_text(&s, "name");
+		value = metrics_parse_label_text(&s, "value");
+		settings_list_set(bytes_is(metrics_parse_label(&s, "source"), "flag") ? &p->flags : &p->stored, name,
+		                  value);
 		free(value);
 		free(name);
 	}

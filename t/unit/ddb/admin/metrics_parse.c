@@ -7,6 +7,20 @@
 static const char text[] = "# HELP ddb_requests_total requests\n# TYPE ddb_requests_total counter\n"
 			   "ddb_requests_total{op=\"GetItem\",status=\"2xx\"} 5\nnonsense\nbroken{op=\"x\" 1\n\nprocess_open_fds 12\n";
 
+TEST(a_label_may_have_quotes_backslashes_and_braces)
+{
+	struct bytes rest = BYTES_LIT("x{value=\"/a}\\\",source=\\\"b\\n\\\\\",source=\"flag\"} 1\nx{a=\"b\\} 1\n");
+	struct metrics_parse_sample s;
+	char *value;
+
+	CHECK(metrics_parse_next(&rest, &s) && s.value == 1);
+	value = metrics_parse_label_text(&s, "value");
+	CHECK(bytes_is(bytes_str(value), "/a}\",source=\"b\n\\"));
+	CHECK(bytes_is(metrics_parse_label(&s, "source"), "flag"));
+	free(value);
+	CHECK(metrics_parse_next(&rest, &s) && metrics_parse_label(&s, "a").n == 0);
+}
+
 TEST(samples_have_names_labels_and_values)
 {
 	struct bytes rest = bytes_str(text);
@@ -85,4 +99,5 @@ TEST(times_are_those_since_the_last_look)
 	CHECK(metrics_parse_times_at(&now, &before, 0.99) > 65 && metrics_parse_times_at(&now, &before, 0.99) <= 131.1);
 }
 
-CHECK_MAIN(X(samples_have_names_labels_and_values) X(counters_gain_from_look_to_look) X(times_are_those_since_the_last_look))
+CHECK_MAIN(X(a_label_may_have_quotes_backslashes_and_braces)
+           X(samples_have_names_labels_and_values) X(counters_gain_from_look_to_look) X(times_are_those_since_the_last_look))
