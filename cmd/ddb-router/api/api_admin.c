@@ -28,6 +28,7 @@ struct admin {
 	const char *text;        /* its message; empty: the one from result.def */
 	const char *verb;
 	struct bytes mapped; /* owned: the table that the routing map describes if autoadmin does not; or empty */
+	void (*from_map)(struct api_req *q, enum result result, const struct msg_admin_done *m);
 };
 
 static void finish(struct admin *x, enum result result, const struct msg_admin_done *m)
@@ -65,11 +66,13 @@ static void on_answer(void *arg, enum result result, const struct msg_admin_done
 
 static void on_mapped(void *arg, enum result result, struct route_table *t)
 {
-	struct msg_admin_done m = { .result = RESULT_OK, .more = true };
+	struct msg_admin_done m = { .result = RESULT_OK };
+	struct admin *x = arg;
 
+	x->done = x->from_map;
 	if (t != NULL)
 		m.body = t->table.definition;
-	on_answer(arg, result, t != NULL ? &m : NULL);
+	on_answer(x, result, t != NULL ? &m : NULL);
 }
 
 static void on_answer_or_silence(void *arg, enum result result, const struct msg_admin_done *m)
@@ -135,11 +138,12 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
 		                           .limit = limit,
 		                           .retry_until_ms = q->deadline_ms };
 
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", verb, BYTES_NONE });
+	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", verb, BYTES_NONE, NULL });
 }
 
 void api_admin_describe(struct api_req *q, struct bytes name,
-                        void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
+                        void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m),
+                        void (*from_map)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
 	struct rpc_admin_async request = { .peer = q->r->autoadmin,
 		                           .verb = "describe",
@@ -149,7 +153,7 @@ void api_admin_describe(struct api_req *q, struct bytes name,
 	bool eventual = !api_true(q, API_CONSISTENT_READ, true) && name.n > 0;
 
 	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", request.verb,
-	                                       eventual ? bytes_copy(name) : BYTES_NONE });
+	                                       eventual ? bytes_copy(name) : BYTES_NONE, from_map });
 }
 
 void api_archive(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
@@ -164,11 +168,12 @@ void api_archive(struct api_req *q, const char *verb, struct bytes name, struct 
 	};
 
 	if (q->r->no_archive) { /* one attempt: somebody may have started an agent by hand */
-		send_request(&request, (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE, verb, BYTES_NONE });
+		send_request(&request,
+		             (struct admin){ q, done, RESULT_NO_BACKUPS, ARCHIVE_NONE, verb, BYTES_NONE, NULL });
 		return;
 	}
 	request.retry_until_ms = clock_ms() + ARCHIVE_MS;
-	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, verb, BYTES_NONE });
+	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, ARCHIVE_DOWN, verb, BYTES_NONE, NULL });
 }
 
 uint64_t api_admin_u64(struct bytes item, const char *name)

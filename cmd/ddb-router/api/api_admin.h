@@ -16,10 +16,11 @@ void api_admin(struct api_req *q, const char *verb, struct bytes name, struct by
                void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 /*
  * The verb "describe".  If the request has "ConsistentRead": false, which is no member in DynamoDB, and autoadmin does
- * not answer within a second, the definition comes from the routing map.  m->more is then true.
+ * not answer within a second, the definition comes from the routing map.  Then from_map is called in place of done.
  */
 void api_admin_describe(struct api_req *q, struct bytes name,
-                        void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
+                        void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m),
+                        void (*from_map)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 /*
  * api_admin for ddb-archive (cmd/ddb-archive/agent/agent.h).  If it is unreachable for 2 s, the result is UNAVAILABLE.
  * In a cluster without an archive the result is NO_BACKUPS, at once.  In both cases m->text tells the user what to do.

@@ -109,12 +109,15 @@ static void on_table_fetched(void *arg, enum result result, struct route_table *
 	                                     .map = waits ? &t->indexes : NULL });
 }
 
-static void answer_from_map(struct api_req *q, struct bytes definition)
+static void answer_from_map(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
-	struct json_write *w = api_begin(q);
+	struct json_write *w;
 
+	if (!op_table_definition_ok(q, result, m))
+		return;
+	w = api_begin(q);
 	json_write_name(w, "Table");
-	op_table_write(w, definition, (struct op_table_view){ .scope = api_arn_own(q) });
+	op_table_write(w, m->body, (struct op_table_view){ .scope = api_arn_own(q) });
 	json_put_bool(w, "FromRoutingMap", true);
 	api_end(q);
 }
@@ -125,10 +128,6 @@ static void on_table_described(struct api_req *q, enum result result, const stru
 
 	if (!op_table_definition_ok(q, result, m))
 		return;
-	if (m->more) {
-		answer_from_map(q, m->body);
-		return;
-	}
 	if (!item_get(m->body, BYTES_LIT("TableStatus"), &status) || !bytes_is(status.body, "ACTIVE")) {
 		answer_table(q, m->body, (struct op_table_view){ .status = NULL });
 		return;
@@ -139,7 +138,7 @@ static void on_table_described(struct api_req *q, enum result result, const stru
 
 void op_table_describe(struct api_req *q)
 {
-	api_admin_describe(q, q->m[API_TABLE_NAME].s, on_table_described);
+	api_admin_describe(q, q->m[API_TABLE_NAME].s, on_table_described, answer_from_map);
 }
 
 /* --- change ------------------------------------------------------------------------------------------------------- */

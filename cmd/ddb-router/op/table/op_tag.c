@@ -215,5 +215,5 @@ void op_tag_list(struct api_req *q)
 	if (q->m[API_NEXT_TOKEN].given)
 		api_refuse(q, RESULT_INVALID, "Invalid NextToken");
 	else
-		api_admin_describe(q, name, answer_list);
+		api_admin_describe(q, name, answer_list, answer_list);
 }

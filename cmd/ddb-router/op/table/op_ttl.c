@@ -59,7 +59,7 @@ static void answer_description(struct api_req *q, enum result result, const stru
 
 void op_ttl_describe(struct api_req *q)
 {
-	api_admin_describe(q, q->m[API_TABLE_NAME].s, answer_description);
+	api_admin_describe(q, q->m[API_TABLE_NAME].s, answer_description, answer_description);
 }
 
 /* --- update ------------------------------------------------------------------------------------------------------- */
