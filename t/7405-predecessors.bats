@@ -141,6 +141,9 @@ first_life() {
 	run -0 ddb-archive recover --repo "dir:$TEMP/repo" --key-file "$TEMP/old.key"
 	assert_output --partial "so 1 backup and the earlier times of cluster $OLD stay behind in dir:$TEMP/repo"
 	ddb-archive restore --repo "dir:$TEMP/repo" --key-file "$TEMP/old.key" --cluster "$OLD" --to-time "$EARLIER" --as earlier notes
+	run -0 ddb-archive cat --repo "dir:$TEMP/repo" --key-file "$TEMP/old.key" --cluster "$OLD" notes
+	assert_line --regexp 'put.*"id"'
+	run -2 ddb-archive cat --cluster 12 notes
 	assert_equal "$(ids earlier) / $(backups)" '1 2 / '
 	run -1 ddb-archive adopt --cluster "$OLD"
 	run -2 ddb-archive adopt --cluster "$(cluster_id)"

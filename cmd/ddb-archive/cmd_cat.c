@@ -13,8 +13,10 @@
 #include "data/key.h"
 #include "data/table.h"
 #include "format/chain.h"
+#include "format/clusters.h"
 #include "format/inventory.h"
 #include "format/object.h"
+#include "format/predecessor.h"
 #include "json/item_json.h"
 #include "proto/entry.h"
 
@@ -161,9 +163,11 @@ int cmd_cat(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
 	struct cat c = { .to = UINT64_MAX };
-	const char *from = NULL, *to = NULL;
+	const char *from = NULL, *to = NULL, *cluster = NULL;
+	struct archive a;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
+		CLUSTERS_OPT(&cluster),
 		OPT_STR(0, "from-time", "TIME", "omit writes before TIME", &from),
 		OPT_STR(0, "to-time", "TIME", "omit writes after TIME", &to),
 		OPT_FLAG('j', "json", "print whole log entries, one JSON object per line", &c.json),
@@ -180,16 +184,20 @@ int cmd_cat(int argc, char **argv)
 	int i = opt_parse(&usage, argc, argv), code;
 	uint64_t now = clock_wall_us();
 
+	clusters_check_id(&usage, cluster);
 	if (from != NULL)
 		c.from = cmd_time(&usage, "--from-time", from, now);
 	if (to != NULL)
 		c.to = cmd_time(&usage, "--to-time", to, now);
 	item_build_init(&c.key);
-	code = archive_open(&c.a, &o);
+	code = archive_open(&a, &o);
+	c.a = cluster != NULL ? predecessor_view(&a, cluster) : a;
+	if (code == 0 && cluster != NULL)
+		code = clusters_need_other(&c.a);
 	if (code == 0)
 		code = inventory_each(&c.a, argv + i, 1, cat_table, &c);
 	item_build_fini(&c.key);
 	buf_fini(&c.out);
-	archive_close(&c.a);
+	archive_close(&a);
 	return code == 0 && c.has_gap ? DDB_EXIT_INCOMPLETE : code;
 }
