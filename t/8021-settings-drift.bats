@@ -18,7 +18,7 @@ setup() {
 teardown() {
 	local host
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/?/log/{ddb,router,archive}.log "$TEMP/said" || true
-	for host in a b c; do
+	for host in a b c d; do
 		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
 	done
 	s3_stop
@@ -56,9 +56,73 @@ fails_with() { # HOST PATTERN
 
 	at a create notes --key id
 	at b recovery notes on
-	at c config unset archive
-	wait_for fails_with a 'table notes has point-in-time recovery, but no host has an archive'
+	run -1 at c config unset archive
+	assert_output --partial 'table notes has point-in-time recovery'
+	assert_equal "$(at a config get archive)" "dir:$TEMP/repo"
+	at c config unset archive --force
+	fails_with a 'table notes has point-in-time recovery, but no host has an archive'
 	at c config set archive "dir:$TEMP/repo"
+	wait_for at a status
+	at b recovery notes off
+	at c config unset archive
+	wait_for at a status
+}
+
+# bats test_tags=long
+@test "a directory that one host does not share is named by the command, and fails the status" {
+	mkdir repo own
+	unshare -m mount --bind own repo 2>/dev/null || skip 'mount namespaces are for root'
+	at c down
+	DDB_HOME=$TEMP/c unshare -m sh -c 'mount --bind own repo && ddb up -d --port 0' 3>&-
+	wait_for at c status
+	run -3 at a config set archive "dir:$TEMP/repo"
+	assert_output --regexp 'hosts (. and c|c and .) see different directories'
+	wait_for fails_with b 'see different directories'
+
+	at c down
+	at c up -d --port 0
+	wait_for fails_with b 'the archive has vanished or was replaced'
+	rm c/archive-state/vanished-*
+	wait_for at b status
+}
+
+# bats test_tags=long
+@test "the keys of an encrypted archive go to all hosts, no host loses one, and a difference fails the status" {
+	local host first
+	mkdir repo
+	DDB_HOME=$TEMP/a ddb-archive key
+	first=$(<a/archive.key)
+	run -0 at a config set archive "dir:$TEMP/repo"
+	assert_output --partial 'keep a copy outside the cluster'
+	DDB_HOME=$TEMP/b ddb-archive key
+	at d join --token-file token --addr "$NET.4" --zone a --name d --port 0
+	wait_for test -s d/archive.key
+	for host in a c d; do
+		cmp b/archive.key "$host/archive.key"
+		assert_equal "$(stat -c %a "$host/archive.key") $(sed 1d "$host/archive.key")" "600 $first"
+	done
+	assert_equal "$(grep -rlaF "$first" a b c d repo | xargs)" "$(echo {a,b,c,d}/archive.key)"
+	at c create notes --key id
+	at c put notes '{"id":"1"}'
+	at d restore "$(at c backup notes)" --as copy
+	assert_equal "$(at a scan copy | jq -r .id)" 1
+	assert_equal "$(grep -rLa '^ddb sealed 1$' repo)" ''
+
+	rm c/archive.key
+	wait_for fails_with a 'differ in their archive.key.*ddb key adopt --archive'
+	run -2 at c key adopt --archive
+	echo nonsense >c/archive.key
+	run -3 at a key adopt --archive
+	assert_output --partial 'c/archive.key must have 64 hexadecimal digits a line'
+	assert_equal "$(<c/archive.key)" nonsense
+	printf '%064d\r\n' 7 >c/archive.key
+	wait_for grep -q "$first" c/archive.key
+	at c key adopt --archive
+	assert_equal "$(cat {a,b,c,d}/archive.key | sort | uniq -c | awk '{ print $1 }' | xargs)" '4 4 4'
+
+	sed -i '/^0*7$/d' {a,b,c,d}/archive.key
+	at b key adopt --archive
+	run -1 grep -x '0*7' {a,b,c,d}/archive.key
 	wait_for at a status
 }
 
@@ -88,12 +152,20 @@ fails_with() { # HOST PATTERN
 }
 
 # bats test_tags=long
-@test "the key of a bucket goes to hosts that have none" {
+@test "the key of a bucket goes to hosts that have none, and one imports what another has exported" {
 	s3_start
 	at a config set archive "s3://test/shared endpoint http://127.0.0.1:$(<"$S3/port") path-style"
 	unset "${!AWS_@}"
 	at c create notes --key id
 	at c backup notes
 	DDB_HOME=$TEMP/b ddb-archive list | grep notes
+	at a put notes '{"id":"1"}'
+	at a recovery notes on
+	at b export notes s3://test/out
+	at c import copy s3://test/out --key id
+	assert_equal "$(at a scan copy | jq -r .id)" 1
+	assert_equal "$(at c export --list | grep -c COMPLETED) $(at b import --list | grep -c COMPLETED)" '1 1'
+	run -0 find a b c -name 'manifest-*'
+	assert_output ''
 	wait_for at b status
 }

@@ -3,6 +3,8 @@
  *
  *   settings.d/document    the catalogue's document (config_msg.h).  It is saved first; all else is made from it
  *   settings.d/NAME        each of its files, unsealed
+ *   archive.key            gets the document's keys of the archive once after each change of them, and loses none.
+ *                          settings.d/archive-keys stays sealed, and says which ones it has got
  *   settings.cluster       its settings, for the daemons
  *   cluster                the lines archive and peer, if the document keeps them
  *   credentials            a link to settings.d/root-keys, if the document keeps the root keys.  What had this name
@@ -18,8 +20,9 @@
 #define CONFIG_COPY_DIR "settings.d/"
 #define CONFIG_COPY_DOCUMENT CONFIG_COPY_DIR "document"
 #define CONFIG_COPY_ROOT_KEYS "root-keys" /* these three are in the format of ~/.aws/credentials */
-#define CONFIG_COPY_ARCHIVE_KEY "key-of-archive"
+#define CONFIG_COPY_BUCKET_KEY "key-of-archive"
 #define CONFIG_COPY_PEER_KEY "key-of-peer." /* the region follows */
+#define CONFIG_COPY_ARCHIVE_KEYS "archive-keys"
 
 /* False, with *out zeroed: the home has no copy, or one that cannot be read. */
 bool config_copy_load(const char *home, struct config_doc *out);

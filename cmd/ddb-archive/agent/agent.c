@@ -150,7 +150,7 @@ static void drain(void *arg)
 static void describe_archive(const struct agent *g, const struct cluster *c, struct buf *out)
 {
 	cluster_print(&(struct cluster){ .archive = c->archive }, out);
-	buf_u8(out, home_has(g->d.home, CONFIG_COPY_DIR CONFIG_COPY_ARCHIVE_KEY));
+	buf_u8(out, home_has(g->d.home, CONFIG_COPY_DIR CONFIG_COPY_BUCKET_KEY));
 }
 
 /* All that the agent knows belongs to one repository.  So it ends, and whoever runs it starts it again. */

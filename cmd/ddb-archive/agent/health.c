@@ -6,6 +6,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "config/config_archive.h"
+#include "config/config_lines.h"
+#include "home/here.h"
 #include "os/diskfree.h"
 #include "base/mem.h"
 #include "calls/trouble.h"
@@ -14,10 +17,11 @@
 #include "run/sentinel.h"
 
 #define PROBE_MS 3000 /* between probes */
+#define SENTINEL_RETRY_MS 30000
 #define ROOM_BYTES_MIN (1u << 20)
 
 struct health {
-	const struct archive *a;
+	struct archive *a;
 	struct jobs *jobs;
 	struct net_peer *autoadmin;
 	uv_timer_t timer;
@@ -34,6 +38,8 @@ struct health {
 	struct health_pipe_message gaps;
 	struct trouble gap;
 	char *gap_source;
+	uint64_t line; /* the fingerprint of the line archive, if hosts must share its directory; else 0 */
+	uint64_t directory, sentinel_at;
 	bool follows;      /* push --follow should run */
 	unsigned still_ms; /* since its last progress; counted in ticks, so a host that hangs as a whole adds nothing */
 };
@@ -128,6 +134,31 @@ static void check_sentinel(struct health *h)
 	free(text);
 }
 
+/* The router passes this on, and autoadmin compares the hosts (common/config/DESIGN). */
+static void note_directory(struct health *h, uint64_t now)
+{
+	char id[JOB_STATE_ID_MAX];
+	uint64_t directory;
+
+	if (h->line == 0)
+		return;
+	if (now >= h->sentinel_at && sentinel_check(h->a, id) && id[0] == '\0') {
+		sentinel_ensure(h->a, id);
+		h->sentinel_at = id[0] == '\0' ? now + SENTINEL_RETRY_MS : 0;
+	}
+	directory = sentinel_fingerprint(h->a);
+	if (directory != h->directory && config_archive_note_directory(h->a->home, h->line, directory))
+		h->directory = directory;
+}
+
+static bool must_share_directory(const struct archive *a)
+{
+	const char *url = a->cluster.archive.url;
+
+	return a->dir != NULL && url != NULL && a->repo_hash == bytes_fnv(BYTES_FNV, bytes_str(url)) &&
+	       here_lacks_some(a->home, &a->cluster);
+}
+
 static void report_gaps(struct health *h)
 {
 	char *text = mem_fmt("%.*s: the times in a gap cannot be restored; `ddb-archive list --gaps` shows them, and "
@@ -159,11 +190,12 @@ static void on_tick(uv_timer_t *t)
 		h->probe_at = now + PROBE_MS;
 	}
 	check_sentinel(h);
+	note_directory(h, now);
 	report_gaps(h);
 	report_trouble(h, now);
 }
 
-struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs *jobs, struct net_peer *autoadmin)
+struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs, struct net_peer *autoadmin)
 {
 	struct health *h = mem_new(sizeof *h);
 
@@ -172,6 +204,7 @@ struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs
 		.jobs = jobs,
 		.autoadmin = autoadmin,
 		.trouble = { .kind = "archive", .home = a->home },
+		.line = must_share_directory(a) ? config_lines_archive_fingerprint(&a->cluster) : 0,
 	};
 	if (!health_pipe_open(&h->pipe)) {
 		free(h);
@@ -181,6 +214,7 @@ struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs
 	h->loss = (struct trouble){ .kind = "archive", .home = h->state };
 	h->gap_source = mem_fmt("%s (gaps)", a->home);
 	h->gap = (struct trouble){ .kind = "archive", .home = h->gap_source };
+	config_archive_note_directory(a->home, 0, 0);
 	uv_timer_init(loop, &h->timer);
 	h->timer.data = h;
 	uv_timer_start(&h->timer, on_tick, TROUBLE_TELL_MS, TROUBLE_TELL_MS);

@@ -6,6 +6,7 @@
  * objects.  It then counts as trouble until there has been no failure for HEALTH_QUIET_MS.
  * An archive that has vanished counts as trouble for as long as its notice exists (sentinel.h).
  * So does a gap (format/gap.h), for as long as push --follow reports it, and a push --follow that makes no progress.
+ * On several hosts it also notes which sentinels a directory has, so that one that is not shared is noticed.
  */
 #ifndef ARCHIVE_AGENT_HEALTH_H
 #define ARCHIVE_AGENT_HEALTH_H
@@ -19,7 +20,7 @@
 #define HEALTH_QUIET_MS 25000 /* more than two rounds of push --follow */
 
 /* Call this before the agent starts any job.  Returns NULL after logging why. */
-struct health *health_open(uv_loop_t *loop, const struct archive *a, struct jobs *jobs, struct net_peer *autoadmin);
+struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs, struct net_peer *autoadmin);
 void health_set_following(struct health *h, bool follows); /* whether push --follow is to run */
 void health_close(struct health *h);                       /* closes the timer; NULL is fine here and below */
 void health_free(struct health *h);                        /* after net_free, and after the loop has run */

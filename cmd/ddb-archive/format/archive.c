@@ -8,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "config/config_archive.h"
 #include "config/config_copy.h"
 #include "home/home.h"
 #include "home/home_memory.h"
@@ -75,7 +76,7 @@ int archive_fence(const struct archive *a)
 
 static int open_repo(struct archive *a, const struct archive_options *o)
 {
-	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" ARCHIVE_KEY, a->home);
+	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, a->home);
 	char *write_lock = is_on_one_host(&a->cluster) ? mem_fmt("%s/" ARCHIVE_WRITE_LOCK, a->home) : mem_str("");
 	struct repo_options r = archive_repo_options(a, o);
 	struct buf why = { 0 };
@@ -109,7 +110,7 @@ static void find_settings_files(struct archive *a)
 {
 	char *cacert = a->cluster.archive.cacert;
 
-	a->bucket_key = config_copy_path(a->home, "", CONFIG_COPY_ARCHIVE_KEY);
+	a->bucket_key = config_copy_path(a->home, "", CONFIG_COPY_BUCKET_KEY);
 	if (cacert != NULL && config_msg_after(cacert, CONFIG_COPY_DIR) != NULL) {
 		a->cluster.archive.cacert = mem_fmt("%s/%s", a->home, cacert);
 		free(cacert);

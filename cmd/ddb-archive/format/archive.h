@@ -34,7 +34,6 @@ struct archive_options {
 	uint64_t retry_ms; /* 0: the repository's default */
 };
 
-#define ARCHIVE_KEY "archive.key"          /* in the home */
 #define ARCHIVE_WRITE_LOCK "archive.turns" /* in the home; see repo/write_lock.h */
 
 /* clang-format off */

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
+#include "config/config_archive.h"
 #include "format/backup.h"
 #include "format/gap.h"
 #include "format/inventory.h"
@@ -134,7 +135,8 @@ static void warn_of_cluster(struct archive *own, struct archive *old, const char
 		         backups, backups == 1 ? "" : "s", old->id, repo, old->id, old->id, repo, old->id);
 	else if (r == REPO_NO_KEY)
 		log_warn("this cluster lacks the key for the backups and earlier times of cluster %s; append the lines "
-		         "of that cluster's " ARCHIVE_KEY " to %s/" ARCHIVE_KEY ", on each host",
+		         "of that cluster's " CONFIG_ARCHIVE_KEY_FILE " to %s/" CONFIG_ARCHIVE_KEY_FILE
+		         ", on each host",
 		         old->id, own->home);
 	buf_fini(&raw);
 	free(first);

@@ -146,6 +146,25 @@ void sentinel_ensure(struct archive *a, char id[JOB_STATE_ID_MAX])
 	free(path);
 }
 
+static bool add_name(void *arg, const char *name, uint64_t bytes)
+{
+	uint64_t *hash = arg;
+
+	(void)bytes;
+	*hash = bytes_fnv(*hash, bytes_str(name));
+	return true;
+}
+
+uint64_t sentinel_fingerprint(const struct archive *a)
+{
+	char *prefix = mem_fmt("%s/" KIND "/", a->id);
+	uint64_t hash = BYTES_FNV;
+	enum repo_result r = repo_list(a->repo, prefix, NULL, add_name, &hash);
+
+	free(prefix);
+	return r == REPO_OK ? hash : 0;
+}
+
 static char *serial_name(const struct archive *a, const char *id, uint64_t serial)
 {
 	return mem_fmt("%s/" SERIAL "/%s/%016" PRIx64, a->id, id, serial);

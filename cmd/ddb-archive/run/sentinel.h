@@ -22,6 +22,11 @@ bool sentinel_check(const struct archive *a, char id[JOB_STATE_ID_MAX]);
 void sentinel_ensure(struct archive *a, char id[JOB_STATE_ID_MAX]);
 /* Raise the serial number, after writes or a backup were archived.  A failure is only logged. */
 void sentinel_advance(struct archive *a);
+/*
+ * A fingerprint of the sentinels of all homes.  Hosts that have made theirs see the same ones only if they share the
+ * repository.  0: the repository fails.
+ */
+uint64_t sentinel_fingerprint(const struct archive *a);
 
 uint64_t sentinel_lost_at(const struct archive *a);               /* the time of the notice; 0: there is none */
 char *sentinel_notice(const struct archive *a, uint64_t lost_at); /* the text for the operator; the caller frees it */

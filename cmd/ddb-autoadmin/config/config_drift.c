@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "catalog/lease.h"
 #include "catalog/state.h"
+#include "config/config_compare.h"
 #include "config/config_row.h"
 #include "env/reply.h"
 #include "events/troubles.h"
@@ -53,6 +54,8 @@ static void remember(struct aa *a, const struct config_report *r, struct bytes r
 	free(key);
 	if (p == NULL)
 		return;
+	if (r->flags != p->report.flags) /* a command may wait for this report, and `ddb status` may follow it */
+		a->config_drift->judge_at = 0;
 	buf_set(&p->raw, raw);
 	config_msg_get_report(buf_view(&p->raw), &p->report);
 	p->heard_ms = a->now;
@@ -81,6 +84,7 @@ void config_drift_hosts_request(struct aa *a, uint64_t conn, uint64_t rid, const
 	struct buf list = { 0 };
 
 	(void)m;
+	buf_u64(&list, a->config_row->doc.stamp);
 	for (const struct config_drift_process *p = a->config_drift->processes; p != NULL; p = p->hh.next)
 		buf_lenbytes(&list, buf_view(&p->raw));
 	reply_ok(a, conn, rid, buf_view(&list));
@@ -115,31 +119,23 @@ static void judge_process(struct aa *a, struct config_drift_process *p)
 }
 
 /* What the catalogue keeps, each host compares by itself. */
-static void judge_part(struct aa *a, enum config_part part)
+static void judge_differences(struct aa *a)
 {
-	static const struct {
-		const char *source, *what, *mend;
-	} parts[CONFIG_PARTS] = {
-		{ "the archive", "archive", "`ddb config set archive URL` gives all hosts the same" },
-		{ "the peers", "peers",
-		  "`ddb region add REGION URL`, on a host with the right ones, gives them to all hosts" },
-		{ "the root keys", "root keys",
-		  "`ddb key adopt`, on a host with the right ones, gives them to all hosts" },
-	};
-	const struct config_report *first = NULL, *other = NULL;
+	struct config_report *reports = NULL;
+	size_t n = 0;
 
-	for (const struct config_drift_process *p = a->config_drift->processes; p != NULL; p = p->hh.next) {
-		if (!(p->report.flags & CONFIG_ROUTER))
-			continue;
-		if (first == NULL)
-			first = &p->report;
-		else if (other == NULL && p->report.fingerprints[part] != first->fingerprints[part])
-			other = &p->report;
+	for (const struct config_drift_process *p = a->config_drift->processes; p != NULL; p = p->hh.next)
+		MEM_PUSH(reports, n, p->report);
+	for (unsigned which = 0; which < CONFIG_FINGERPRINTS; which++) {
+		bool kept = which < CONFIG_PARTS && config_msg_keeps(&a->config_row->doc, (enum config_part)which);
+		char *text = kept ? NULL : config_compare(reports, n, which);
+
+		if (lasts(a, &a->config_drift->differs_ms[which], text != NULL))
+			complain(a, bytes_str(config_compare_subject(which)), text);
+		else
+			free(text);
 	}
-	if (lasts(a, &a->config_drift->differs_ms[part], other != NULL && !config_msg_keeps(&a->config_row->doc, part)))
-		complain(a, bytes_str(parts[part].source),
-		         mem_fmt("hosts %.*s and %.*s differ in their %s; %s", BYTES_ARG(first->host),
-		                 BYTES_ARG(other->host), parts[part].what, parts[part].mend));
+	free(reports);
 }
 
 static bool does_no_host_archive(const struct aa *a)
@@ -154,13 +150,16 @@ static bool does_no_host_archive(const struct aa *a)
 	return any;
 }
 
+/* There is no grace if the archive was unset, because then none is on its way. */
 static void judge_recovery(struct aa *a)
 {
+	const struct config_doc *doc = &a->config_row->doc;
+	bool unset = config_msg_keeps(doc, CONFIG_PART_ARCHIVE) && config_msg_find(doc, CONFIG_ARCHIVE) == NULL;
 	const struct aa_table *t = does_no_host_archive(a) ? a->state->tables : NULL;
 
 	while (t != NULL && (!state_is_archived(t, false) || state_is_hidden(t->t.name)))
 		t = t->hh.next;
-	if (lasts(a, &a->config_drift->unarchived_ms, t != NULL))
+	if (lasts(a, &a->config_drift->unarchived_ms, t != NULL) || (t != NULL && unset))
 		complain(a, BYTES_LIT("point-in-time recovery"),
 		         mem_fmt("table %.*s has point-in-time recovery, but no host has an archive, so its writes "
 		                 "cannot be restored; run `ddb config set archive URL`",
@@ -180,8 +179,7 @@ void config_drift_tick(struct aa *a)
 		else
 			judge_process(a, p);
 	}
-	for (enum config_part part = 0; part < CONFIG_PARTS; part++)
-		judge_part(a, part);
+	judge_differences(a);
 	judge_recovery(a);
 	troubles_end_others(a, TROUBLES_SETTINGS);
 }

@@ -13,7 +13,7 @@
 struct config_drift {
 	struct config_drift_process *processes; /* uthash, in the order of their first reports */
 	/* Since when something is wrong; 0: it is not. */
-	uint64_t differs_ms[CONFIG_PARTS], unarchived_ms;
+	uint64_t differs_ms[CONFIG_FINGERPRINTS], unarchived_ms;
 	uint64_t judge_at;
 };
 

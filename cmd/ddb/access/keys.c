@@ -25,7 +25,7 @@ struct job {
 	struct transfer_opts transfer;
 	const char *out;
 	uint64_t life_ms, grace_ms; /* or VERB_UNSET */
-	bool sh, fish, json, root;
+	bool sh, fish, json, root, archive;
 	struct records records;
 
 	/* of the key that is being made */
@@ -342,7 +342,7 @@ static int adopt(void *job)
 	if (code != 0)
 		return code;
 	config_edit_open(&e, j->records.home, &j->records.cluster);
-	code = config_keys_adopt(&e);
+	code = j->archive ? config_keys_adopt_archive(&e) : config_keys_adopt(&e);
 	config_edit_close(&e);
 	return code;
 }
@@ -394,7 +394,7 @@ static const struct verb verbs[] = {
 	{ "export", "no operands", 0, 0, "out", export },
 	{ "import", "at most one FILE; secrets are never operands", 0, 1, "user section read write policy tag replace",
 	  import },
-	{ "adopt", "no operands", 0, 0, "", adopt },
+	{ "adopt", "no operands", 0, 0, "archive", adopt },
 	{ "new-seal", "no operands", 0, 0, "", new_seal },
 	{ 0 },
 };
@@ -416,6 +416,7 @@ int keys_run(int argc, char **argv)
 		OPT_STR(0, "user", "USER", "import: all keys go to this user", &j.transfer.user),
 		OPT_STR(0, "section", "NAME", "import: only this section of a credentials file", &j.transfer.section),
 		OPT_FLAG(0, "replace", "import: replace the users, roles and keys that differ", &j.transfer.replace),
+		OPT_FLAG(0, "archive", "adopt: the keys that encrypt the archive, not the root keys", &j.archive),
 		HOME_OPTS(j.where),
 		OPT_END,
 	};

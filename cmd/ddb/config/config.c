@@ -20,7 +20,7 @@
 
 struct job {
 	struct home_opts where;
-	bool json;
+	bool json, force;
 	struct verb_line line;
 	char *home;
 	struct cluster loaded;
@@ -322,7 +322,7 @@ static int change(struct job *j, bool sets)
 	}
 	for (size_t i = 0; code == 0 && i < of_cluster->n; i++) {
 		code = config_cluster_change(j->home, j->cluster, of_cluster->v[i].name,
-		                             sets ? of_cluster->v[i].value : NULL);
+		                             sets ? of_cluster->v[i].value : NULL, j->force);
 		if (code != 0 && (has_host || of_cluster->n > 1))
 			log_err("the command has stopped at %s; `ddb config list` shows what is set",
 			        of_cluster->v[i].name);
@@ -358,14 +358,19 @@ int config_run(int argc, char **argv)
 		  .operands = "NAME VALUE",
 		  .operands_min = 1,
 		  .operands_max = SIZE_MAX,
-		  .options = "json" },
-		{ .name = "unset", .operands = "NAME", .operands_min = 1, .operands_max = SIZE_MAX, .options = "json" },
+		  .options = "json force" },
+		{ .name = "unset",
+		  .operands = "NAME",
+		  .operands_min = 1,
+		  .operands_max = SIZE_MAX,
+		  .options = "json force" },
 		{ 0 },
 	};
 	struct job j = { 0 };
 	const struct opt opts[] = {
 		HOME_OPTS(j.where),
 		OPT_FLAG('j', "json", "print one JSON object for each setting", &j.json),
+		OPT_FLAG(0, "force", "set, unset: change the archive although tables need it", &j.force),
 		OPT_END,
 	};
 	const struct opt_usage usage = {

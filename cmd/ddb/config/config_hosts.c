@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "calls/trouble.h"
+#include "config/config_compare.h"
 #include "config/config_copy.h"
 #include "daemon/host_watch.h"
 #include "home/home.h"
@@ -19,6 +20,7 @@
 
 struct reports {
 	struct buf answer;
+	uint64_t stamp;          /* of the catalogue's document; it stays if autoadmin does not answer */
 	struct config_report *v; /* views of answer */
 	size_t n;
 };
@@ -28,11 +30,14 @@ static void ask(struct rpc *l, const struct cluster *c, struct reports *all)
 	const struct rpc_admin q = { .verb = CONFIG_VERB_HOSTS, .patience_ms = ASK_MS };
 	struct config_report r;
 	struct msg_admin_done m;
+	struct cur list;
 
 	all->n = 0;
 	if (rpc_admin_call(l, c, &q, &all->answer, &m) != RESULT_OK)
 		return;
-	for (struct cur list = cur_of(m.body); cur_rest(&list).n > 0;)
+	list = cur_of(m.body);
+	all->stamp = cur_u64(&list);
+	while (!list.bad && cur_rest(&list).n > 0)
 		if (config_msg_get_report(cur_lenbytes(&list), &r))
 			MEM_PUSH(all->v, all->n, r);
 }
@@ -45,40 +50,22 @@ static void free_reports(struct reports *all)
 
 bool config_hosts_differ(struct rpc *l, const struct cluster *c, enum config_part part)
 {
-	const struct config_report *first = NULL;
 	struct reports all = { 0 };
-	bool differ = false;
+	char *text;
+	bool differ;
 
 	ask(l, c, &all);
-	for (const struct config_report *r = all.v; r < all.v + all.n; r++) {
-		if (!(r->flags & CONFIG_ROUTER))
-			continue;
-		first = first != NULL ? first : r;
-		differ |= r->fingerprints[part] != first->fingerprints[part];
-	}
+	text = config_compare(all.v, all.n, part);
+	differ = text != NULL;
+	free(text);
 	free_reports(&all);
 	return differ;
 }
 
 /* --- waiting */
 
-static uint64_t newest_stamp(struct rpc *l, const struct cluster *c, uint64_t known)
-{
-	const struct rpc_admin q = { .verb = CONFIG_VERB_READ };
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
-	struct config_doc doc;
-
-	if (rpc_admin_call(l, c, &q, &answer, &m) == RESULT_OK && config_msg_get_doc(m.body, &doc)) {
-		known = doc.stamp;
-		config_msg_fini(&doc);
-	}
-	buf_fini(&answer);
-	return known;
-}
-
-/* Counts the processes that lack both stamps, and with `say` names each of their hosts once. */
-static size_t count_lacking(const struct reports *all, uint64_t ours, uint64_t newest, bool say)
+/* Counts the processes that have neither our document nor the newest, and with `say` names each of their hosts once. */
+static size_t count_lacking(const struct reports *all, uint64_t ours, bool say)
 {
 	struct bytes named = BYTES_NONE;
 	size_t n = 0;
@@ -86,7 +73,7 @@ static size_t count_lacking(const struct reports *all, uint64_t ours, uint64_t n
 	for (const struct config_report *r = all->v; r < all->v + all->n; r++) {
 		struct bytes why = r->problem.n > 0 ? r->problem : BYTES_LIT("it has not taken the change yet");
 
-		if ((r->stamp == ours || r->stamp == newest) && (r->problem.n == 0 || r->flags & CONFIG_FLAG_WINS))
+		if ((r->stamp == ours || r->stamp == all->stamp) && (r->problem.n == 0 || r->flags & CONFIG_FLAG_WINS))
 			continue;
 		n++;
 		if (say && !bytes_eq(named, r->source))
@@ -134,19 +121,47 @@ static void apply_here(const char *home, const struct reports *all)
 int config_hosts_await(struct rpc *l, const char *home, const struct cluster *c, const struct config_doc *doc)
 {
 	struct wait w = wait_begin(AWAIT_MS, WAIT_PACE(50, 200));
-	uint64_t silent_at = clock_ms() + SILENT_MS, newest;
-	struct reports all = { 0 };
+	uint64_t silent_at = clock_ms() + SILENT_MS;
+	struct reports all = { .stamp = doc->stamp };
 	bool waits;
 
 	do {
 		ask(l, c, &all);
-		newest = newest_stamp(l, c, doc->stamp);
-		waits = count_lacking(&all, doc->stamp, newest, false) > 0 ||
+		waits = count_lacking(&all, doc->stamp, false) > 0 ||
 		        (clock_ms() < silent_at && (all.n == 0 || count_silent(&all, c, false) > 0));
 	} while (waits && rpc_retry(l, &w));
 	apply_here(home, &all);
 	count_silent(&all, c, true);
-	waits = count_lacking(&all, doc->stamp, newest, true) > 0;
+	waits = count_lacking(&all, doc->stamp, true) > 0;
 	free_reports(&all);
 	return waits ? DDB_EXIT_INCOMPLETE : 0;
+}
+
+/* Hosts that share a directory differ, too, until each has seen the sentinels of the others. */
+int config_hosts_await_same(struct rpc *l, const struct cluster *c, unsigned which)
+{
+	struct wait w = wait_begin(AWAIT_MS, WAIT_PACE(50, 200));
+	const struct config_report *due;
+	struct reports all = { 0 };
+	char *text = NULL;
+	int code;
+
+	do {
+		ask(l, c, &all);
+		free(text);
+		text = config_compare(all.v, all.n, which);
+		due = NULL;
+		for (size_t i = 0; i < all.n && which == CONFIG_OF_ARCHIVE_DIRECTORY; i++)
+			due = all.v[i].flags & CONFIG_DIRECTORY_DUE ? &all.v[i] : due;
+	} while ((text != NULL || due != NULL) && rpc_retry(l, &w));
+	if (text != NULL)
+		log_err("the cluster has the change, but %s", text);
+	else if (due != NULL)
+		log_err("the cluster has the change, but host %.*s has not read the archive's directory; run "
+		        "`ddb-archive probe` there",
+		        BYTES_ARG(due->host));
+	code = text != NULL || due != NULL ? DDB_EXIT_INCOMPLETE : 0;
+	free(text);
+	free_reports(&all);
+	return code;
 }

@@ -7,6 +7,8 @@
 
 /* Wait until doc, or a later one, is in force on the hosts that run.  0, or DDB_EXIT_INCOMPLETE after logging why. */
 int config_hosts_await(struct rpc *l, const char *home, const struct cluster *c, const struct config_doc *doc);
+/* After that, wait until they agree in this fingerprint of their reports.  Returns likewise. */
+int config_hosts_await_same(struct rpc *l, const struct cluster *c, unsigned which);
 /* Are two routers known to differ in this part? */
 bool config_hosts_differ(struct rpc *l, const struct cluster *c, enum config_part part);
 

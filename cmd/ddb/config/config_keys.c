@@ -7,9 +7,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "config/config_archive.h"
 #include "config/config_copy.h"
 #include "config/config_hosts.h"
 #include "config/config_travel.h"
+#include "home/home.h"
 #include "home/home_region.h"
 
 #define KEYS_MAX 500
@@ -167,4 +169,25 @@ int config_keys_revoke(struct config_edit *e, const char *id)
 int config_keys_adopt(struct config_edit *e)
 {
 	return run(e, &(struct change){ .adopt = true });
+}
+
+/* --- the keys of the archive */
+
+static int plan_archive(struct config_edit *e, void *arg)
+{
+	(void)arg;
+	buf_str(&e->event, "the archive's keys of one host were given to all");
+	return config_travel_archive_keys(e);
+}
+
+int config_keys_adopt_archive(struct config_edit *e)
+{
+	int code;
+
+	if (!home_has(e->home, CONFIG_ARCHIVE_KEY_FILE)) {
+		log_err("%s has no " CONFIG_ARCHIVE_KEY_FILE "; run this command on a host that has one", e->home);
+		return DDB_EXIT_USAGE;
+	}
+	code = config_edit_run(e, CONFIG_COPY_ARCHIVE_KEYS, plan_archive, NULL);
+	return code != 0 ? code : config_hosts_await_same(e->rpc, e->cluster, CONFIG_OF_ARCHIVE_KEYS);
 }

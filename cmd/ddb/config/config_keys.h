@@ -12,4 +12,6 @@ int config_keys_add(struct config_edit *e, const struct cred_fresh *key);
 int config_keys_revoke(struct config_edit *e, const char *id); /* refuses the last one */
 int config_keys_adopt(struct config_edit *e);                  /* all hosts get those of this host's file */
 
+int config_keys_adopt_archive(struct config_edit *e); /* no root keys: all hosts add those of this host's archive.key */
+
 #endif

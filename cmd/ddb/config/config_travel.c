@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "config/config_archive.h"
 #include "config/config_copy.h"
 #include "config/config_lines.h"
 #include "home/here.h"
@@ -154,13 +155,31 @@ static int take_key(struct config_edit *e, const char *file, const char *profile
 	return code;
 }
 
+int config_travel_archive_keys(struct config_edit *e)
+{
+	struct buf keys = { 0 }, why = { 0 };
+	int code = config_archive_read_keys(e->home, &keys, &why) ? 0 : DDB_EXIT_USAGE;
+
+	if (code != 0)
+		log_err("%.*s", BYTES_ARG(why));
+	config_edit_drop_secret(e, CONFIG_COPY_ARCHIVE_KEYS);
+	if (code == 0 && keys.n > 0)
+		code = config_edit_seal(e, CONFIG_COPY_ARCHIVE_KEYS, buf_view(&keys));
+	text_forget(&keys);
+	buf_fini(&why);
+	return code;
+}
+
 int config_travel_archive(struct config_edit *e, struct cluster *c)
 {
 	int code = take_cacert(e, &c->archive.cacert);
 
-	config_edit_drop_secret(e, CONFIG_COPY_ARCHIVE_KEY);
+	config_edit_drop_secret(e, CONFIG_COPY_BUCKET_KEY);
 	if (code == 0 && cluster_archives_all(c) && c->archive.role == NULL)
-		code = take_key(e, CONFIG_COPY_ARCHIVE_KEY, c->archive.profile, "the bucket");
+		code = take_key(e, CONFIG_COPY_BUCKET_KEY, c->archive.profile, "the bucket");
+	if (code == 0 && c->archive.url != NULL && here_lacks_some(e->home, e->cluster) &&
+	    home_has(e->home, ACCESS_SEAL_FILE))
+		code = config_travel_archive_keys(e);
 	config_lines_store(&e->doc, c, CONFIG_PART_ARCHIVE);
 	drop_unused(e, c);
 	return code;

@@ -1,0 +1,31 @@
+/*
+ * config_archive: the files of a home that show whether its host really shares the archive with the others.
+ *
+ *   archive.key             the keys that encrypt the archive, one a line (cmd/ddb-archive/repo/encrypt.h)
+ *   run/archive-directory   the fingerprint of the line archive, a hyphen, and that of the directory, in hexadecimal.
+ *                           The agent writes it, so that no router looks at a mount that may hang
+ */
+#ifndef COMMON_CONFIG_CONFIG_ARCHIVE_H
+#define COMMON_CONFIG_CONFIG_ARCHIVE_H
+
+#include "base/bytes.h"
+
+#define CONFIG_ARCHIVE_KEY_FILE "archive.key"
+#define CONFIG_ARCHIVE_KEYS_MAX 100
+
+/*
+ * Append the keys of a key file's text to `keys`, unless it has them.  `keys` has only lines that this function has
+ * written.  False: the text is malformed, or there would be too many keys.
+ */
+bool config_archive_add_keys(struct buf *keys, struct bytes text);
+/* The same for the home's file, which may be missing.  On failure why gets the reason. */
+bool config_archive_read_keys(const char *home, struct buf *keys, struct buf *why);
+/* Put these keys first in the home's file, unless it has them all.  The file loses none.  Fails likewise. */
+bool config_archive_take_keys(const char *home, struct bytes text, struct buf *why);
+uint64_t config_archive_keys_fingerprint(const char *home); /* order does not count; 0: it has no usable file */
+
+/* archive: as config_lines_archive_fingerprint.  A directory of 0 is unknown. */
+bool config_archive_note_directory(const char *home, uint64_t archive, uint64_t directory);
+uint64_t config_archive_directory(const char *home, uint64_t archive);
+
+#endif
