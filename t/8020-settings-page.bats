@@ -68,6 +68,7 @@ signed_by() { # HOST FILE
 	done < <(commands)
 	assert_equal "$n" 13
 
+	assert_file_not_exists d/credentials.before
 	rm -r a user-a eu.pem
 	for host in b c d; do
 		at "$host" ddb down
