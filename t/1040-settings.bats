@@ -53,6 +53,8 @@ for r in map(json.loads, sys.stdin):
 	assert_output --partial 'did you mean memory?'
 	run -2 ddb config set lease 2s memory 1
 	assert_output --partial 'memory: "1" is not a size from 64K to'
+	run -2 ddb config set scrub 7
+	assert_output --partial 'scrub: "7" needs a unit'
 	run -2 ddb config set memory
 	assert_output --partial 'the value is missing'
 	for name in any-key open-to-network isolate; do
@@ -106,10 +108,15 @@ for r in map(json.loads, sys.stdin):
 		run -2 ddb $command
 		assert_output --partial 'settings, line 3: unknown setting "leese"'
 	done
-	ddb config unset leese
+	printf '\nlock = 3\n' >>"$DDB_HOME/settings"
+	run -3 ddb config unset leese
+	assert_output --partial 'line 3: lock: "3" needs a unit'
+	ddb config unset lock
 	assert_equal "$(ddb config get memory)" 2G
 	ddb config set memory 1G
 	assert_equal "$(<"$DDB_HOME/settings")" $'# ours\nmemory = 1G # why'
+	run -0 ddb config set vector-memory 10 drain-wait 0
+	assert_output --partial '10 means bytes'
 }
 
 @test "settings: stored values hold for every start, flags for one, and a start names the flags that it lacks" {
@@ -143,6 +150,8 @@ for r in map(json.loads, sys.stdin):
 	up
 	echo 'lease = soon' >>"$DDB_HOME/settings"
 	wait_for grep -q 'settings, line 4: lease' "$DDB_HOME/log/node-a.log"
+	run -1 ddb status
+	assert_output --regexp 'would not start again.*line 4: lease'
 	in_force node-a log-level debug host
 	old=$(pid_of ddb-router)
 	kill -9 "$old"

@@ -7,6 +7,7 @@
 #include "base/opt.h"
 #include "base/text.h"
 #include "settings/settings.h"
+#include "settings/settings_unit.h"
 
 #define VERSION "version"
 
@@ -115,7 +116,7 @@ static bool check_of_host(struct bytes name, struct bytes value, struct buf *can
 		return false;
 	}
 	strip(&value);
-	return settings_check(name, value, canonical, why);
+	return settings_check(name, value, canonical, why) && s != NULL && settings_unit_check(s, value, why);
 }
 
 static bool add_line(struct settings_list *l, struct bytes name, struct bytes value, bool of_host, struct buf *why)

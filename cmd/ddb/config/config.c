@@ -17,6 +17,7 @@
 #include "home/home_region.h"
 #include "settings/settings_file.h"
 #include "settings/settings_opts.h"
+#include "settings/settings_unit.h"
 
 struct job {
 	struct home_opts where;
@@ -228,12 +229,15 @@ static int add_value(struct job *j, const char *name, const char *text)
 {
 	const struct setting_info *s = find(name);
 	struct buf canonical = { 0 }, why = { 0 };
-	bool ok = s != NULL && settings_opts_check(name, text, &canonical, &why);
+	bool ok = s != NULL && settings_opts_check(name, text, &canonical, &why) &&
+	          settings_unit_check(s, bytes_str(text), &why);
 
 	if (ok && settings_list_get(&j->changes[s->scope].set, name) != NULL) {
 		buf_fmt(&why, "%s is given twice", name);
 		ok = false;
 	}
+	if (ok && s->type == SETTING_IS_SIZE && settings_unit_is_missing(bytes_str(text)))
+		log_warn("%s: %s means bytes; for more, add K, M or G", name, text);
 	buf_u8(&canonical, 0);
 	if (ok)
 		settings_list_set(&j->changes[s->scope].set, name, (const char *)canonical.p);

@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "home/home_region.h"
 #include "home/routers.h"
 #include "settings/settings_file.h"
@@ -145,6 +146,26 @@ bool config_home_has_line(const char *home, const char *name)
 	return found;
 }
 
+static bool is_mistake(struct bytes text, const char *name)
+{
+	struct buf lines = { 0 }, unused = { 0 };
+	struct settings_list parsed;
+	bool wrong;
+
+	while (text.n > 0) {
+		struct bytes line = text_line(&text);
+
+		if (settings_list_edit(line, name, NULL, &unused))
+			buf_fmt(&lines, "%.*s\n", BYTES_ARG(line));
+	}
+	wrong = !settings_list_parse_host(buf_view(&lines), &parsed, &unused);
+	settings_list_fini(&parsed);
+	buf_fini(&lines);
+	buf_fini(&unused);
+	return wrong;
+}
+
+/* Mistakes can be removed one by one.  Any other change must leave a file with which the host starts. */
 static int make_text(const char *home, const struct cluster *c, const struct config_home_changes *changes,
                      struct buf *text)
 {
@@ -152,19 +173,23 @@ static int make_text(const char *home, const struct cluster *c, const struct con
 	struct settings_list stored = { 0 };
 	struct buf why = { 0 };
 	int code = read_text(path, text);
+	bool only_mends = changes->set.n == 0, parses;
 
+	for (size_t i = 0; i < changes->unset.n; i++)
+		only_mends = only_mends && is_mistake(buf_view(text), changes->unset.v[i].name);
 	for (size_t i = 0; i < changes->set.n; i++)
 		edit(text, changes->set.v[i].name, changes->set.v[i].value);
 	for (size_t i = 0; i < changes->unset.n; i++)
 		edit(text, changes->unset.v[i].name, NULL);
-	if (code == 0 && !settings_list_parse_host(buf_view(text), &stored, &why)) {
+	parses = settings_list_parse_host(buf_view(text), &stored, &why);
+	if (code == 0 && !parses && !only_mends) {
 		/* The file as it is has the line numbers that the user sees. */
 		if (changes->unset.n == 0 || settings_file_load(home, SETTINGS_FILE_HOST, &stored) >= 0)
 			log_err("%s, %.*s", path, BYTES_ARG(why));
 		log_err("nothing was changed; mend the file first");
 		code = DDB_EXIT_USAGE;
 	}
-	if (code == 0 && !would_start(home, c, changes, &stored, &why)) {
+	if (code == 0 && parses && !would_start(home, c, changes, &stored, &why)) {
 		log_err("nothing was changed, because the next start would fail: %.*s.  One command can set or unset "
 		        "several settings",
 		        BYTES_ARG(why));
@@ -191,6 +216,7 @@ int config_home_change(const char *home, const struct cluster *c, const struct c
 	char *first = home_region_first(home);
 	int code = access(first, F_OK) == 0 ? 0 : home_make(first);
 	int lock = code == 0 ? open(first, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+	struct settings_list left = { 0 };
 	struct buf text = { 0 };
 
 	if (code == 0 && (lock < 0 || flock(lock, LOCK_EX) != 0)) {
@@ -203,6 +229,11 @@ int config_home_change(const char *home, const struct cluster *c, const struct c
 		code = DDB_EXIT_IO;
 	if (lock >= 0)
 		close(lock);
+	if (code == 0 && settings_file_load(home, SETTINGS_FILE_HOST, &left) < 0) {
+		log_err("the change is made, but that mistake remains");
+		code = DDB_EXIT_INCOMPLETE;
+	}
+	settings_list_fini(&left);
 	buf_fini(&text);
 	free(first);
 	return code;

@@ -16,6 +16,7 @@
 #include "calls/trouble.h"
 #include "join/join_link.h"
 #include "join/join_list.h"
+#include "settings/settings_file.h"
 #include "status/status.h"
 
 #define HOSTD_FAILS "ddb-hostd of this host does not answer (%s), so the cluster file may miss changes of hosts; "
@@ -110,8 +111,15 @@ static void find_overrides(struct status *s, const struct status_process *p, con
 
 static void find_settings(struct status *s)
 {
+	struct settings_list of_host;
+	struct buf why = { 0 };
 	struct config_doc doc;
 
+	if (settings_file_read(s->home, SETTINGS_FILE_HOST, &of_host, &why) < 0)
+		status_trouble(s, "settings", "this host would not start again until its settings are mended: %.*s",
+		               BYTES_ARG(why));
+	settings_list_fini(&of_host);
+	buf_fini(&why);
 	config_copy_load(s->home, &doc);
 	for (size_t i = 0; i < s->processes_n; i++)
 		find_overrides(s, &s->processes[i], &doc);
