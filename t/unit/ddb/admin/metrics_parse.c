@@ -1,6 +1,8 @@
 /* cmd/ddb/admin/metrics_parse.c: reads what common/base/metrics.c prints. */
 #include "cmd/ddb/admin/metrics_parse.h"
 
+#include <stdlib.h>
+
 #include "check.h"
 #include "base/metrics.h"
 
