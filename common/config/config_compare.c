@@ -37,8 +37,9 @@ static bool tells(const struct config_report *r, unsigned which)
 /* The directory and the keys count only among hosts that name the same archive. */
 static bool differ(const struct config_report *a, const struct config_report *b, unsigned which)
 {
-	return a->fingerprints[which] != b->fingerprints[which] &&
-	       (which < CONFIG_PARTS || a->fingerprints[CONFIG_PART_ARCHIVE] == b->fingerprints[CONFIG_PART_ARCHIVE]);
+	if (which >= CONFIG_PARTS && a->fingerprints[CONFIG_PART_ARCHIVE] != b->fingerprints[CONFIG_PART_ARCHIVE])
+		return false;
+	return a->fingerprints[which] != b->fingerprints[which];
 }
 
 char *config_compare(const struct config_report *v, size_t n, unsigned which)
