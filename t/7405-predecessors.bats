@@ -246,11 +246,11 @@ first_life() {
 
 # bats test_tags=long
 @test "predecessor: the order of ddb-operate(7) and the other one both give the old backups and exports" {
-	local export
+	local exported
 	new_cluster a "$TEMP/repo"
 	first_life
 	ddb export notes s3://exports/one
-	export=$(ddb call ListExports '{}' | jq -er '.ExportSummaries[0].ExportArn')
+	exported=$(ddb call ListExports '{}' | jq -er '.ExportSummaries[0].ExportArn')
 	mv "$DDB_HOME/buckets" "$TEMP/repo" # where a cluster on several hosts has them
 	lose_cluster
 
@@ -266,9 +266,9 @@ first_life() {
 	new_cluster c
 	run -0 bash -e < <(sed -n '/^\.Ss All nodes/,/^\.Ed/s/^n\$ //p' "$DDB_ROOT/man/ddb-operate.7" | sed "s,/mnt/archive,$TEMP/repo,")
 	assert_output --partial "$ARN"
-	assert_equal "$(ddb call ListExports '{}' | jq -r '.ExportSummaries[].ExportArn')" "$export"
-	assert_equal "$(ddb call DescribeExport "{\"ExportArn\":\"$export\"}" | jq -r .ExportDescription.ExportStatus)" COMPLETED
-	ddb import imported "s3://exports/one/AWSDynamoDB/${export##*/}/data/" --key id --compression gzip
+	assert_equal "$(ddb call ListExports '{}' | jq -r '.ExportSummaries[].ExportArn')" "$exported"
+	assert_equal "$(ddb call DescribeExport "{\"ExportArn\":\"$exported\"}" | jq -r .ExportDescription.ExportStatus)" COMPLETED
+	ddb import imported "s3://exports/one/AWSDynamoDB/${exported##*/}/data/" --key id --compression gzip
 	assert_equal "$(ids imported)" '2 3'
 }
 
