@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "data/attr.h"
 #include "data/catalogue.h"
+#include "data/catalogue_rows.h"
 #include "expr/expr.h"
 #include "nodes/nodes.h"
 
@@ -250,13 +251,8 @@ void catalogue_fence(struct aa *a, struct catalogue_write *w, const char *pk, co
 
 struct item_build *catalogue_row(struct aa *a, const char *pk, struct bytes sk)
 {
-	struct item_build *b = &a->build;
-
-	item_build_reset(b);
-	item_build_item(b);
-	attr_put_str(b, "pk", pk);
-	attr_put_s(b, "sk", sk);
-	return b;
+	catalogue_rows_begin(&a->build, pk, sk);
+	return &a->build;
 }
 
 void catalogue_put(struct aa *a, struct catalogue_write *w, const char *condition)

@@ -6,6 +6,7 @@
 #include "catalog/lease.h"
 #include "data/attr.h"
 #include "data/catalogue.h"
+#include "data/catalogue_rows.h"
 #include "nodes/nodes.h"
 #include "nodes/replicas.h"
 
@@ -44,12 +45,7 @@ void changes_clear(struct aa *a)
 
 static void put_counters(struct aa *a, struct catalogue_write *w, const struct aa_counters *c)
 {
-	struct item_build *b = catalogue_row(a, "meta", BYTES_LIT("counters"));
-
-	attr_put_u64(b, "table", c->table);
-	attr_put_u64(b, "group", c->group);
-	attr_put_u64(b, "incarnation", c->incarnation);
-	attr_put_u64(b, "version", c->version);
+	catalogue_rows_counters(&a->build, c->table, c->group, c->incarnation, c->version);
 	catalogue_put(a, w, NULL);
 }
 

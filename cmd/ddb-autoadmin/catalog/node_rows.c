@@ -4,21 +4,15 @@
 
 #include "catalog/changes.h"
 #include "data/attr.h"
+#include "data/catalogue_rows.h"
 #include "nodes/nodes.h"
 
 void node_rows_put(struct aa *a, struct catalogue_write *w, const struct aa_node *n, bool retired)
 {
-	struct item_build *b;
-	char sk[16];
+	struct item_build *b = &a->build;
 
-	snprintf(sk, sizeof sk, "%010u", n->incarnation);
-	b = catalogue_row(a, "node", bytes_str(sk));
-	attr_put_u64(b, "number", n->number);
-	attr_put_str(b, "name", n->name);
-	attr_put_str(b, "zone", n->zone);
-	attr_put_str(b, "addr", node_row_addr(n));
-	attr_put_u64(b, "attempt", n->attempt);
-	attr_put_bool(b, "retired", retired);
+	catalogue_rows_node(b, &(struct catalogue_rows_node){ n->incarnation, n->number, n->name, n->zone,
+	                                                      node_row_addr(n), n->attempt, retired });
 	if (n->wanted != NODE_ACTIVE)
 		attr_put_str(b, "wanted", nodes_wanted_name(n->wanted));
 	if (n->forced)

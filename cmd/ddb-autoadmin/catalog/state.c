@@ -5,6 +5,7 @@
 
 #include "data/attr.h"
 #include "data/catalogue.h"
+#include "data/catalogue_rows.h"
 #include "data/lineage.h"
 #include "nodes/replicas.h"
 
@@ -342,10 +343,7 @@ void state_split_table(struct aa *a, struct aa_table *t, size_t at, const struct
 void state_put_table(struct aa *a, struct catalogue_write *w, struct bytes name, struct bytes definition,
                      struct bytes partitions, const char *condition)
 {
-	struct item_build *b = catalogue_row(a, "table", name);
-
-	item_build_name(b, BYTES_LIT("definition")), item_build_b(b, definition);
-	item_build_name(b, BYTES_LIT("partitions")), item_build_b(b, partitions);
+	catalogue_rows_table(&a->build, name, definition, partitions);
 	catalogue_put(a, w, condition);
 }
 

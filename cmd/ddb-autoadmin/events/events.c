@@ -261,13 +261,7 @@ bool events_member(const char *line, const char *name, struct buf *out)
 
 static void put_event_row(struct aa *a, struct catalogue_write *w, uint64_t number, struct bytes line)
 {
-	struct item_build *b;
-	char sk[16];
-
-	snprintf(sk, sizeof sk, "%04u", (unsigned)(number % EVENTS_MAX));
-	b = catalogue_row(a, "event", bytes_str(sk));
-	attr_put_u64(b, "number", number);
-	attr_put_s(b, "event", line);
+	catalogue_rows_event(&a->build, number, line);
 	catalogue_put(a, w, NULL);
 }
 

@@ -5,9 +5,10 @@
 #ifndef AUTOADMIN_EVENTS_H
 #define AUTOADMIN_EVENTS_H
 
+#include "data/catalogue_rows.h"
 #include "env/aa.h"
 
-#define EVENTS_MAX 10000
+#define EVENTS_MAX CATALOGUE_EVENTS_MAX
 
 enum events_of { EVENTS_OF_NOTHING, EVENTS_OF_PARTITIONS, EVENTS_OF_TABLES };
 

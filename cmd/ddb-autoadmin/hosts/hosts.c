@@ -12,6 +12,7 @@
 #include "catalog/lease.h"
 #include "catalog/node_rows.h"
 #include "control/push.h"
+#include "data/catalogue_rows.h"
 #include "env/reply.h"
 #include "events/events.h"
 #include "hosts/tokens.h"
@@ -24,12 +25,7 @@
 
 static void put_row(struct aa *a, struct catalogue_write *w, uint32_t number, const uint8_t key[CLUSTER_KEY_BYTES])
 {
-	struct item_build *b;
-	char sk[16];
-
-	snprintf(sk, sizeof sk, "%010u", number);
-	b = catalogue_row(a, "host", bytes_str(sk));
-	item_build_name(b, BYTES_LIT("key")), item_build_b(b, (struct bytes){ key, CLUSTER_KEY_BYTES });
+	catalogue_rows_host(&a->build, number, (struct bytes){ key, CLUSTER_KEY_BYTES });
 	catalogue_put(a, w, NULL);
 }
 

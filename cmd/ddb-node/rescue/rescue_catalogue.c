@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/attr.h"
+#include "data/catalogue_rows.h"
 #include "data/global.h"
 #include "data/index.h"
 #include "data/lineage.h"
@@ -17,7 +18,6 @@
 #include "rescue/rescue_impl.h"
 #include "store/system_row.h"
 
-#define EVENT_ROWS 10000 /* the ring of cmd/ddb-autoadmin/events/events.h */
 #define HIDDEN_NAME_BYTES 48
 
 struct rewrite {
@@ -28,22 +28,6 @@ struct rewrite {
 };
 
 /* --- rows */
-
-static void begin_row(struct rewrite *w, const char *pk, struct bytes sk)
-{
-	item_build_reset(&w->row);
-	item_build_item(&w->row);
-	attr_put_str(&w->row, "pk", pk);
-	attr_put_s(&w->row, "sk", sk);
-}
-
-static void begin_numbered_row(struct rewrite *w, const char *pk, uint32_t number)
-{
-	char sk[16];
-
-	snprintf(sk, sizeof sk, "%010u", number);
-	begin_row(w, pk, bytes_str(sk));
-}
 
 static void put_row(struct rewrite *w)
 {
@@ -89,31 +73,14 @@ static void put_nodes(struct rewrite *w)
 		const struct cluster_host *host = cluster_host(c, n->name);
 
 		w->r->last.incarnation = MAX(w->r->last.incarnation, n->incarnation);
-		begin_numbered_row(w, "node", n->incarnation);
-		attr_put_u64(&w->row, "number", n->number);
-		attr_put_str(&w->row, "name", n->name);
-		attr_put_str(&w->row, "zone", n->zone);
-		attr_put_str(&w->row, "addr", n->addr);
-		attr_put_u64(&w->row, "attempt", 0);
-		attr_put_bool(&w->row, "retired", false);
+		catalogue_rows_node(&w->row, &(struct catalogue_rows_node){ n->incarnation, n->number, n->name, n->zone,
+		                                                            n->addr, 0, false });
 		put_row(w);
 		if (host == NULL)
 			continue;
-		begin_numbered_row(w, "host", n->number);
-		item_build_name(&w->row, BYTES_LIT("key"));
-		item_build_b(&w->row, (struct bytes){ host->key, sizeof host->key });
+		catalogue_rows_host(&w->row, n->number, (struct bytes){ host->key, sizeof host->key });
 		put_row(w);
 	}
-}
-
-static void put_counters(struct rewrite *w)
-{
-	begin_row(w, "meta", BYTES_LIT("counters"));
-	attr_put_u64(&w->row, "table", w->r->last.table);
-	attr_put_u64(&w->row, "group", w->r->last.group);
-	attr_put_u64(&w->row, "incarnation", w->r->last.incarnation);
-	attr_put_u64(&w->row, "version", w->r->last.version);
-	put_row(w);
 }
 
 static uint64_t last_event(const struct rescue_group *c)
@@ -149,7 +116,6 @@ static void put_event(struct rewrite *w)
 	const uint64_t number = last_event(w->r->catalogue) + 1;
 	struct buf line = { 0 }, when = { 0 }, text = { 0 };
 	struct json_write j = { .b = &line };
-	char sk[16];
 
 	timestamp_print(&when, clock_wall_us());
 	describe_rescue(w->r, &text);
@@ -159,10 +125,7 @@ static void put_event(struct rewrite *w)
 	json_put_str(&j, "kind", "rescue");
 	json_put_string(&j, "text", buf_view(&text));
 	json_write_object_end(&j);
-	snprintf(sk, sizeof sk, "%04u", (unsigned)(number % EVENT_ROWS));
-	begin_row(w, "event", bytes_str(sk));
-	attr_put_u64(&w->row, "number", number);
-	attr_put_s(&w->row, "event", buf_view(&line));
+	catalogue_rows_event(&w->row, number, buf_view(&line));
 	put_row(w);
 	buf_fini(&line);
 	buf_fini(&when);
@@ -253,9 +216,7 @@ static void put_table(struct rewrite *w, const struct rescue_table *t, struct by
 		log_err("table %.*s: its definition cannot be rewritten", BYTES_ARG(name));
 		w->ok = false;
 	}
-	begin_row(w, "table", name);
-	item_build_name(&w->row, BYTES_LIT("definition")), item_build_b(&w->row, item_build_view(&w->definition));
-	item_build_name(&w->row, BYTES_LIT("partitions")), item_build_b(&w->row, buf_view(&partitions));
+	catalogue_rows_table(&w->row, name, item_build_view(&w->definition), buf_view(&partitions));
 	put_row(w);
 	buf_fini(&partitions);
 	buf_fini(&members);
@@ -408,7 +369,8 @@ bool rescue_catalogue_rewrite(struct rescue *r)
 				release_child(&w, t->range[i].from);
 	}
 	put_event(&w);
-	put_counters(&w);
+	catalogue_rows_counters(&w.row, r->last.table, r->last.group, r->last.incarnation, r->last.version);
+	put_row(&w);
 	item_build_fini(&w.row);
 	item_build_fini(&w.definition);
 	key_hasher_free(w.hasher);

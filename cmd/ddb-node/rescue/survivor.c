@@ -15,9 +15,9 @@
 #include "base/mem.h"
 #include "base/wait.h"
 #include "home/home.h"
+#include "home/home_store.h"
 #include "os/entropy.h"
 
-#define MANIFEST "0000000000000000.00000000.db" /* with its journals, the only file of a store that changes */
 #define SEGMENT_BYTES (16u << 20)
 #define CHUNK_BYTES (1u << 20)
 #define TURN_US 200
@@ -47,6 +47,7 @@ static bool copy_file(const char *from, const char *to)
 	return ok;
 }
 
+/* The manifest and its journals are the only files of a store that change. */
 static bool copy_dir(const char *from, const char *to, bool links)
 {
 	DIR *d = mkdir(to, 0700) == 0 ? opendir(from) : NULL;
@@ -57,7 +58,7 @@ static bool copy_dir(const char *from, const char *to, bool links)
 		log_err("cannot copy %s to %s: %m", from, to);
 	while (ok && (errno = 0, e = readdir(d)) != NULL) {
 		char *a = mem_fmt("%s/%s", from, e->d_name), *b = mem_fmt("%s/%s", to, e->d_name);
-		bool may_link = links && strncmp(e->d_name, MANIFEST, strlen(MANIFEST)) != 0;
+		bool may_link = links && strncmp(e->d_name, MANIFEST_FILE, strlen(MANIFEST_FILE)) != 0;
 		struct stat st;
 
 		if (stat(a, &st) != 0 || !S_ISDIR(st.st_mode))
@@ -105,7 +106,7 @@ bool survivor_copy(struct survivor *s, const char *wal)
 	}
 	/* A store without a manifest is of an old format, and is converted in place. */
 	return copy_part(s, "wal", wal, false) &&
-	       copy_part(s, "store", "store", home_has(s->id.dir, "store/" MANIFEST));
+	       copy_part(s, "store", "store", home_has(s->id.dir, "store/" MANIFEST_FILE));
 }
 
 /* --- what the core needs */

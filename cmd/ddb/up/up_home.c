@@ -10,6 +10,7 @@
 
 #include "aws/cred.h"
 #include "config/config_copy.h"
+#include "home/home_store.h"
 #include "os/diskfree.h"
 #include "base/exit.h"
 #include "base/file.h"
@@ -179,16 +180,13 @@ void up_home_warn_wiped(const struct up *u, const char *node)
 	free(mark);
 }
 
-/* Since format 5 a store has a file of this name (manifest.h in ddb-node). */
-#define MANIFEST "0000000000000000.00000000.db"
-
 static void warn_of_conversion(const struct up *u)
 {
 	bool old = false;
 
 	for (size_t i = 0; i < u->cluster.nodes_n; i++) {
 		char *store = mem_fmt("node-%s/store", u->cluster.nodes[i].name),
-		     *manifest = mem_fmt("%s/" MANIFEST, store);
+		     *manifest = mem_fmt("%s/" MANIFEST_FILE, store);
 
 		old |= home_has(u->home, store) && !home_has(u->home, manifest);
 		free(store);

@@ -10,13 +10,8 @@
 
 #include "disk/run/blob_uses.h"
 #include "disk/run/share.h"
+#include "home/home_store.h"
 #include "store/store.h"
-
-/*
- * Versions of ddb before format 5 look for a store under this name, and refuse its format.  Without that they would
- * take the whole node for an empty one.
- */
-#define MANIFEST_FILE "0000000000000000.00000000.db"
 
 struct manifest;
 
