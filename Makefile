@@ -408,7 +408,7 @@ $(build)/t/kill/kill: $(call objects,t/kill/*.c) $(obj)/libddb.a $(common)
 $(build)/t/unit/kill/lin: $(call objects,t/kill/lin*.c t/kill/hist.c)
 $(build)/t/unit/kill/ser: $(call objects,t/kill/ser.c t/kill/lin*.c t/kill/hist.c)
 # Nodes without a disk.
-$(filter $(addprefix $(build)/t/unit/,sim/% ddb-node/replica/% ddb-node/service/%),$(units)): \
+$(filter $(addprefix $(build)/t/unit/,sim/% ddb-node/replica/% ddb-node/rescue/% ddb-node/service/%),$(units)): \
 	$(call objects,t/lib/store_mem*.c t/lib/dice.c t/lib/rowtree.c)
 
 # The node's system calls are watched.

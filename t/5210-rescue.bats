@@ -84,9 +84,9 @@ node_of() { # TABLE
 }
 
 # With two nodes in zone a, a survivor's partitions can be cut at different times.  A has a table on node a, and A2 one on node a2.
-two_survivors() {
+two_survivors() { # [OPTION OF THE NODES...]
 	local i
-	daemon_options ddb-node --lock 10m
+	daemon_options ddb-node --lock 10m "$@"
 	daemon_options ddb-autoadmin --one-partition
 	cluster_start --nodes 2
 	ddb node balance off
@@ -142,6 +142,10 @@ ids() { # TABLE
 	run -2 ddb rescue </dev/null
 	assert_line --partial 'music: 59 items, may lack writes after'
 	assert_line --partial 'a rescue needs a confirmation; give --yes'
+	assert_line --partial 'Keys that will be valid; `ddb key revoke ID` revokes one (2)'
+	assert_line "  $AWS_ACCESS_KEY_ID of root"
+	assert_line --regexp '^  [A-Z0-9]+ of user app$'
+	refute_output --partial 'OLD HOSTS'
 	assert_equal "$(ddb rescue --dry-run --json | jq -c '[.nodes, (.tables[] | .name, .items, .whole, .rebuilt), .lost, .transactions]')" \
 		'[["a"],"music",59,true,["by-town","near"],[],[]]'
 	files | diff before -
@@ -456,4 +460,191 @@ has_log_replicas() { # TABLE
 	has_items music earlier --consistent
 	wait_for test ! -e "$DDB_HOME/predecessor"
 	wait_for ddb status
+}
+
+flip() { # FILE [OFFSET]: one bit, by default in the middle
+	local at byte
+	at=${2:-$(($(stat -c %s "$1") / 2))}
+	byte=$(od -An -tu1 -j "$at" -N 1 "$1")
+	printf '%b' "\\x$(printf %02x $((byte ^ 16)))" | dd of="$1" bs=1 seek="$at" conv=notrunc status=none
+}
+
+has_trimmed() { # NODE
+	ddb metrics | grep -E "^ddb_node_log_collected_bytes_total\{.*[\"-]$1\".*\} [1-9]"
+}
+
+has_change() { # TABLE TEXT
+	ddb tail "$1" --state position --once --quiet | grep -c "$2"
+}
+
+put_large() { # TABLE FIRST LAST
+	local i
+	for i in $(seq "$2" "$3"); do
+		printf '{"id":"large%s","n":0,"pad":"%s"}\n' "$i" "$(head -c 225000 /dev/urandom | base64 -w0)"
+	done | ddb put "$1" -
+}
+
+# bats test_tags=long
+@test "rescue: damaged runs and blobs are found and rebuilt from the log, with indexes, stream and split; then backups work" {
+	local file backup damaged
+	daemon_options ddb-autoadmin --one-partition
+	cluster_start
+	ddb upgrade finish
+	ddb create music --key id --sort n:N --local by-year=year --global by-town=town
+	ddb tail music --enable --once
+	put_many music 1 40
+	put_large music 1 3
+	items music --consistent >music
+	items music --index by-town >by-town
+	items music --index by-year --consistent >by-year
+	wait_for stores_have_all
+	changes >changes
+	ddb down
+	lose b c
+	cd "$DDB_HOME/node-a"
+	damaged=(store/*.run store/*.blob)
+	cd "$TEMP"
+	for file in "${damaged[@]}"; do
+		flip "$DDB_HOME/node-a/$file"
+	done
+	files >before
+	run -0 ddb rescue --dry-run
+	assert_line --partial 'DAMAGED files'
+	assert_line "  node-a/${damaged[0]}"
+	files | diff before -
+	ddb rescue --yes --json >report
+	assert_equal "$(jq -r '.damaged[].file' report | sort)" "$(printf '%s\n' "${damaged[@]}" | sort)"
+	jq -e '.lost == [] and .tables[0].items == 43' report
+	ddb-node --check "$DDB_HOME/node-a/store"
+	up
+	has_items music music --consistent
+	has_items by-year music --index by-year --consistent
+	changes | diff changes -
+
+	# A second rescue has all of it at once, and a split.
+	ddb node add b --zone zone-b
+	ddb node add c --zone zone-c
+	wait_for is_whole
+	ddb split music
+	put_large music 4 6
+	items music --consistent >music
+	wait_for applied
+	changes >changes
+	crash
+	lose b c
+	ddb rescue --yes --json | jq -e '.damaged == [] and .lost == []'
+	up
+	has_items music music --consistent
+	changes | diff changes -
+	wait_for has_items by-town music --index by-town
+	backup=$(ddb backup music)
+	ddb restore "$backup" --as again
+	has_items music again --consistent
+	has_items by-year again --index by-year --consistent
+	wait_for has_items by-town again --index by-town
+}
+
+# bats test_tags=long
+@test "rescue: a store larger than memtable and cache has its locks settled; with a damaged catalogue it refuses" {
+	local A=one A2=two sound=240 blob
+	daemon_options ddb-node --lock 10m --collect 1M
+	daemon_options ddb-autoadmin --one-partition
+	cluster_start
+	ddb upgrade finish
+	ddb create one --key id
+	ddb create two --key id
+	ddb create large --key id
+	put_both first
+	ddb down
+	DDB_FAULT=tx.prepared:EIO:1,tx.committed:EIO:1 up
+	put_both undecided | grep InternalServerError
+	put_both decided | grep InternalServerError
+	put_large large 1 240
+	wait_for has_trimmed a
+	wait_for stores_have_all
+	ddb down
+	lose b c
+	cp -a "$DDB_HOME" sound
+	ddb rescue --yes --json >report
+	assert_equal "$(jq -c '[.transactions[] | select(.state == "cancelled") | .token], .damaged' report | xargs)" '[undecided] []'
+	up
+	assert_equal "$(ids one), $(ids two)" 'decided first, decided first'
+	ddb put one '{"id":"undecided"}'
+	assert_equal "$(ddb scan large --count --consistent)" 240
+	ddb down
+
+	# The log is trimmed, and the runs of the large items also have rows of the catalogue.
+	rm -r "$DDB_HOME"
+	mv sound "$DDB_HOME"
+	for blob in "$DDB_HOME"/node-a/store/*.blob; do
+		flip "$blob"
+		sound=$((sound - 1))
+	done
+	files >before
+	run -4 ddb rescue --yes --accept-loss
+	assert_line --partial "$blob is damaged"
+	assert_line --partial "\`ddb-archive recover\`; \`ddb-node --rows $DDB_HOME/node-NAME\`"
+	files | diff before -
+	[ "$({ ddb-node --rows "$DDB_HOME/node-a" || :; } | grep -c '"large[0-9]')" -ge $sound ]
+}
+
+# bats test_tags=long
+@test "rescue: damage that the log cannot mend is a loss, and the cluster works without those rows" {
+	local file lost=0
+	two_survivors --collect 1M --segment 8M
+	ddb tail "$A2" --enable --once
+	put_many "$A" 1 5
+	put_many "$A2" 1 5
+	put_large "$A2" 1 60
+	wait_for has_trimmed a2
+	wait_for stores_have_all
+	ddb down
+	lose b c b2 c2
+	mv "$DDB_HOME" sound
+	for file in sound/node-a2/store/*.run; do
+		rm -rf "$DDB_HOME"
+		cp -a sound "$DDB_HOME"
+		flip "$DDB_HOME/${file#sound/}"
+		run ddb rescue --dry-run
+		assert_line "  ${file#sound/}"
+		if [ "$status" -ne 0 ]; then
+			assert_equal "$status" 3
+			assert_line --partial 'LOST key ranges'
+			lost=$((lost + 1))
+		fi
+		ddb rescue --yes --accept-loss --json >report
+		up
+		wait_for active "$A2"
+		assert_equal "$(ddb scan "$A" --count --consistent)" 5
+		assert_equal "$(ddb scan "$A2" --count --consistent)" "$(jq --arg t "$A2" '.tables[] | select(.name == $t) | .items' report)"
+		rm -f position
+		ddb tail "$A2" --state position --once --quiet
+		ddb put "$A2" '{"id":"afterwards"}'
+		wait_for has_change "$A2" afterwards
+		ddb down
+	done
+	[ $lost -gt 0 ]
+}
+
+# bats test_tags=long
+@test "rescue: the entries from a damaged one on are reported as lost" {
+	local log at
+	daemon_options ddb-autoadmin --one-partition
+	cluster_start
+	ddb create notes --key id
+	ddb put notes '{"id":"early"}'
+	ddb put notes '{"id":"middle","mark":"to-be-damaged"}'
+	ddb put notes '{"id":"late"}'
+	ddb put notes '{"id":"last"}'
+	wait_for applied
+	crash
+	lose b c
+	log=$(grep -l to-be-damaged "$DDB_HOME"/node-a/wal/*.seg)
+	at=$(grep -abo to-be-damaged "$log" | tail -n 1)
+	flip "$log" "${at%%:*}"
+	run -3 ddb rescue --yes
+	assert_line --partial 'or that begin at a damaged one'
+	ddb rescue --yes --accept-loss --json | jq -e '.left_out | length == 1 and .[0].table == "notes" and .[0].entries >= 3'
+	up
+	assert_equal "$(ids notes)" early
 }

@@ -99,7 +99,7 @@ static int print(const struct checking *c, uint64_t size)
 	return code;
 }
 
-static int check_one(const char *path, uint64_t bytes_per_s)
+static int check_one(const char *path, uint64_t bytes_per_s, bool prints)
 {
 	const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
 	bool old = strlen(name) > 3 && strcmp(name + strlen(name) - 3, ".db") == 0;
@@ -130,7 +130,7 @@ static int check_one(const char *path, uint64_t bytes_per_s)
 	end_part(&c);
 	json_write_array_end(&c.part);
 	json_write_array_end(&c.key);
-	code = r == RUN_SUMS_ERROR ? DDB_EXIT_IO : r == RUN_SUMS_GONE ? 0 : print(&c, size);
+	code = r == RUN_SUMS_ERROR ? DDB_EXIT_IO : r == RUN_SUMS_GONE || !prints ? 0 : print(&c, size);
 	buf_fini(&c.parts);
 	buf_fini(&c.keys);
 	return code == 0 && r == RUN_SUMS_DAMAGED ? DDB_EXIT_NEGATIVE : code;
@@ -165,7 +165,7 @@ int check_files(const char *path, uint64_t bytes_per_s)
 		return DDB_EXIT_USAGE;
 	}
 	if (!S_ISDIR(st.st_mode))
-		return check_one(path, bytes_per_s);
+		return check_one(path, bytes_per_s, true);
 	n = scandir(path, &all, is_wanted, alphasort);
 	if (n <= 0 && !has_manifest(path)) {
 		log_err("%s is no store, so nothing was checked; name the directory node-NAME/store of a home", path);
@@ -173,7 +173,7 @@ int check_files(const char *path, uint64_t bytes_per_s)
 	}
 	for (int i = 0; i < n; i++) {
 		char *whole = mem_fmt("%s/%s", path, all[i]->d_name);
-		int one = code == DDB_EXIT_IO ? 0 : check_one(whole, bytes_per_s);
+		int one = code == DDB_EXIT_IO ? 0 : check_one(whole, bytes_per_s, true);
 
 		code = one != 0 ? one : code;
 		free(whole);
@@ -181,4 +181,26 @@ int check_files(const char *path, uint64_t bytes_per_s)
 	}
 	free(all);
 	return code;
+}
+
+bool check_store(const char *dir, void (*damaged)(void *arg, const char *name), void *arg)
+{
+	struct dirent **all = NULL;
+	int n = scandir(dir, &all, is_wanted, alphasort);
+	bool ok = n >= 0;
+
+	if (!ok)
+		log_err("%s: %m", dir);
+	for (int i = 0; i < n; i++) {
+		char *whole = mem_fmt("%s/%s", dir, all[i]->d_name);
+		int code = ok ? check_one(whole, 0, false) : 0;
+
+		if (code == DDB_EXIT_NEGATIVE)
+			damaged(arg, all[i]->d_name);
+		ok &= code != DDB_EXIT_IO;
+		free(whole);
+		free(all[i]);
+	}
+	free(all);
+	return ok;
 }

@@ -5,6 +5,7 @@
 #ifndef NODE_CHECK_H
 #define NODE_CHECK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /*
@@ -12,5 +13,7 @@
  * ddb-node(8) says.  Returns an exit code: 1 if something is damaged.
  */
 int check_files(const char *path, uint64_t bytes_per_s);
+/* Read them all, and call damaged with the name of each damaged one.  False after logging why one cannot be read. */
+bool check_store(const char *dir, void (*damaged)(void *arg, const char *name), void *arg);
 
 #endif

@@ -9,11 +9,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/catalogue.h"
-#include "data/index.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "rescue/rescue_impl.h"
-#include "store/system_row.h"
 
 #define LOG_FOUND "wal.found" /* the logs of a working copy: as the node has left it; */
 #define LOG_ALONE "wal.alone" /* with each replica alone in its group; */
@@ -37,7 +35,9 @@ static int open_survivor(struct rescue *r, const char *home, const struct cluste
 
 	s->name = line->name;
 	s->dir = mem_fmt("%s/" HOME_RESCUE, s->id.dir);
-	if (code == 0 && !lost && !(survivor_copy(s, LOG_FOUND) && survivor_open(s, LOG_FOUND, &r->old, &lost)) &&
+	if (code == 0 && !lost &&
+	    !(survivor_copy(s, LOG_FOUND) && survivor_verify(s, rescue_report_damaged, r) &&
+	      survivor_open(s, LOG_FOUND, &r->old, &lost)) &&
 	    !lost)
 		code = DDB_EXIT_IO;
 	if (code == 0 && !lost) {
@@ -65,29 +65,17 @@ static bool has_quorum(uint64_t group, struct alone_nodes nodes)
 }
 
 /* An entry has whole items, so it can do without earlier ones.  But it has only the changes of their local indexes. */
-static bool has_local_indexes(struct node *n, struct group *g)
-{
-	const struct system_key key = system_row_indexes();
-	struct index_set set = { 0 };
-	struct image im = { 0 };
-	bool has;
-
-	if (image_get(n, g, system_row_view(&key), group_chosen(g), &im) && im.found)
-		index_set_init(&set, im.item);
-	has = set.locals > 0;
-	index_set_fini(&set);
-	buf_fini(&im.row);
-	return has;
-}
-
 static bool write_alone(struct rescue *r, struct survivor *s, const struct alone_log *out, struct group *g,
                         struct alone_nodes nodes)
 {
-	struct alone_gap gap = { .may_skip = !has_local_indexes(s->node, g) };
-	bool ok = alone_write(out, s->node, g, nodes, &gap);
+	struct index_set set;
+	bool ok = survivor_indexes(s, g, &set);
+	struct alone_gap gap = { .may_skip = set.locals == 0 };
 
-	if (gap.entries > 0)
-		MEM_PUSH(r->gap, r->ngaps, (struct rescue_gap){ group_id(g), gap });
+	index_set_fini(&set);
+	ok = ok && alone_write(out, s->node, g, nodes, &gap);
+	if (gap.entries + gap.unread > 0)
+		MEM_PUSH(r->gap, r->ngaps, (struct rescue_gap){ group_id(g), s, gap });
 	return ok;
 }
 
@@ -130,7 +118,8 @@ static struct rescue_group *find_group(const struct rescue *r, uint64_t id)
 static void note_groups(struct rescue *r, struct survivor *s, bool better)
 {
 	for (struct group *g = NULL; (g = replica_next(s->node, g)) != NULL;) {
-		const struct rescue_group ours = { group_id(g), s, NULL, group_chosen(g), group_clock(g), 0, false };
+		const struct rescue_group ours = { group_id(g),    s, NULL,  group_chosen(g),
+			                           group_clock(g), 0, false, false };
 		struct rescue_group *known = find_group(r, ours.id);
 
 		if (known == NULL)
@@ -172,8 +161,11 @@ static bool run_alone(struct rescue *r)
 	for (const struct rescue_gap *p = r->gap; p < r->gap + r->ngaps; p++) {
 		struct rescue_group *g = find_group(r, p->group);
 
-		g->time = p->is.time;
-		g->left_out = p->is.may_skip ? 0 : p->is.entries;
+		if (g == NULL || g->on != p->on)
+			continue;
+		if (p->is.entries > 0)
+			g->time = p->is.time;
+		g->left_out = p->is.unread + (p->is.may_skip ? 0 : p->is.entries);
 	}
 	r->catalogue = find_group(r, CATALOGUE_GROUP);
 	return true;
@@ -257,13 +249,14 @@ static int run(struct rescue *r, const char *home, const char *stage)
 		return DDB_EXIT_IO;
 	if (r->catalogue == NULL) {
 		log_err("no node of %s has an intact replica of the catalogue, which defines the tables; rescue "
-		        "another "
-		        "host, or see `ddb-archive recover`",
-		        home);
+		        "another host, or restore the archive with `ddb-archive recover`; `ddb-node --rows "
+		        "%s/node-NAME` prints the items that can still be read",
+		        home, home);
 		return DDB_EXIT_UNAVAILABLE;
 	}
-	if (!rescue_plan_make(r))
-		return DDB_EXIT_UNAVAILABLE;
+	code = rescue_plan_make(r);
+	if (code != 0)
+		return code;
 	if (quorum && r->report.lost.n == 0) {
 		log_err("the nodes of %s are a quorum of every partition, so nothing needs a rescue; start them with "
 		        "`ddb up`",
@@ -278,7 +271,7 @@ static int run(struct rescue *r, const char *home, const char *stage)
 int rescue_run(const char *home)
 {
 	char *stage = mem_fmt("%s/" HOME_RESCUE, home);
-	struct rescue r = { 0 };
+	struct rescue r = { .home = home };
 	int code = DDB_EXIT_USAGE;
 
 	log_limit(LOG_LEVEL_WARN);

@@ -53,12 +53,12 @@ static void delete_rows(struct rewrite *w)
 	struct row_iter m;
 	struct bytes pk;
 
-	row_iter_open(&m, c->on->node, c->g, BYTES_NONE, BYTES_NONE, false, group_chosen(c->g));
+	survivor_scan_open(c->on, c->g, BYTES_NONE, BYTES_NONE, &m);
 	while (row_iter_next(&m))
 		for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 			if (!key_is_system(m.key) && attr_s(m.item, "pk", &pk) && bytes_is(pk, kinds[i]))
 				buf_lenbytes(&keys, m.key);
-	row_iter_close(&m);
+	w->ok &= survivor_scan_close(c->on, c->g, &m);
 	for (struct cur at = cur_of(buf_view(&keys)); w->ok && !cur_done(&at);)
 		w->ok = survivor_write(c->on, c->g,
 		                       &(struct entry_row){ .flags = ENTRY_ROW_DELETE, .key = cur_lenbytes(&at) });
@@ -83,18 +83,19 @@ static void put_nodes(struct rewrite *w)
 	}
 }
 
-static uint64_t last_event(const struct rescue_group *c)
+static uint64_t last_event(struct rewrite *w)
 {
+	const struct rescue_group *c = w->r->catalogue;
 	uint64_t last = 0, number;
 	struct row_iter m;
 	struct bytes pk;
 
-	row_iter_open(&m, c->on->node, c->g, BYTES_NONE, BYTES_NONE, false, group_chosen(c->g));
+	survivor_scan_open(c->on, c->g, BYTES_NONE, BYTES_NONE, &m);
 	while (row_iter_next(&m))
 		if (!key_is_system(m.key) && attr_s(m.item, "pk", &pk) && bytes_is(pk, "event") &&
 		    attr_u64(m.item, "number", UINT64_MAX, &number))
 			last = MAX(last, number);
-	row_iter_close(&m);
+	w->ok &= survivor_scan_close(c->on, c->g, &m);
 	return last;
 }
 
@@ -113,7 +114,7 @@ static void describe_rescue(const struct rescue *r, struct buf *text)
 /* As a row, the event exists exactly if the rescue does. */
 static void put_event(struct rewrite *w)
 {
-	const uint64_t number = last_event(w->r->catalogue) + 1;
+	const uint64_t number = last_event(w) + 1;
 	struct buf line = { 0 }, when = { 0 }, text = { 0 };
 	struct json_write j = { .b = &line };
 
@@ -336,11 +337,11 @@ static void release_child(struct rewrite *w, const struct rescue_group *g)
 	struct row_iter m;
 	size_t n = 0;
 
-	row_iter_open(&m, g->on->node, g->g, system_row_view(&from), system_row_view(&end), false, group_chosen(g->g));
+	survivor_scan_open(g->on, g->g, system_row_view(&from), system_row_view(&end), &m);
 	while (row_iter_next(&m) && system_row_kind(m.key, &id) == SYSTEM_ROW_PARENT)
 		if (id != g->id && system_row_parent_time(m.item) != 0)
 			MEM_PUSH(parents, n, id);
-	row_iter_close(&m);
+	w->ok &= survivor_scan_close(g->on, g->g, &m);
 	for (size_t i = 0; w->ok && i < n; i++) {
 		const struct system_key key = system_row_parent(parents[i]);
 

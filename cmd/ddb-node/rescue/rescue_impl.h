@@ -12,12 +12,14 @@ struct rescue_group { /* the most advanced replica of a group */
 	struct group *g;   /* NULL until the survivor has settled */
 	uint64_t slot;     /* of the last entry that the survivor had, */
 	uint64_t time;     /* and the time up to which it has all entries */
-	uint64_t left_out; /* entries of a log replica that cannot be applied to it */
+	uint64_t left_out; /* entries that cannot be applied to it: of a log replica, or from a damaged one on */
+	bool emptied;      /* it has dropped its items for a DeleteTable */
 	bool kept;         /* it is a partition of the new cluster */
 };
 
 struct rescue_gap {
 	uint64_t group;
+	const struct survivor *on;
 	struct alone_gap is;
 };
 
@@ -44,11 +46,12 @@ struct rescue_report { /* each list as JSON values with commas between them, and
 	struct rescue_list {
 		struct buf json, text;
 		size_t n;
-	} tables, lost, unlisted, left_out, torn, unproven, cancelled;
+	} tables, lost, unlisted, left_out, torn, unproven, cancelled, damaged, keys;
 	size_t committed; /* open transactions that were finished whole */
 };
 
 struct rescue {
+	const char *home;
 	struct cluster old, new;
 	struct survivor *survivor;
 	size_t nsurvivors;
@@ -67,9 +70,7 @@ struct rescue {
 };
 
 /* --- rescue_plan.c: reads the catalogue, and gives each table its partitions */
-bool rescue_plan_make(struct rescue *r);
-/* The item of a group's row, owned; n = 0: there is none. */
-struct bytes rescue_plan_row(const struct rescue_group *g, struct bytes key);
+int rescue_plan_make(struct rescue *r); /* returns an exit code */
 
 /* --- rescue_tx.c */
 bool rescue_tx_settle(struct rescue *r);
@@ -83,6 +84,10 @@ struct rescue_item {
 	struct bytes key;
 };
 void rescue_report_table(struct rescue *r, const struct rescue_table *t); /* and its lost ranges */
+void rescue_report_left_out(struct rescue *r, struct bytes table, const struct rescue_group *g);
+void rescue_report_damaged(void *rescue, const struct survivor *s, const char *file);
+void rescue_report_root_keys(struct rescue *r);
+void rescue_report_access(struct rescue *r, struct bytes record); /* lists it if it is a valid key */
 void rescue_report_unlisted(struct rescue *r, const struct rescue_group *g);
 void rescue_report_tx(struct rescue_list *l, const char *state, struct bytes ledger_key, uint64_t time,
                       const struct rescue_item *items, size_t n);

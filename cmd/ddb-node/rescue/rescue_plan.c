@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
@@ -9,17 +10,8 @@
 #include "data/index.h"
 #include "data/ledger.h"
 #include "rescue/rescue_impl.h"
+#include "rescue/rescue_verdict.h"
 #include "store/system_row.h"
-
-struct bytes rescue_plan_row(const struct rescue_group *g, struct bytes key)
-{
-	struct image im = { 0 };
-	bool found = image_get(g->on->node, g->g, key, group_chosen(g->g), &im) && im.found;
-	struct bytes item = found ? bytes_copy(im.item) : BYTES_NONE;
-
-	buf_fini(&im.row);
-	return item;
-}
 
 /* --- the catalogue */
 
@@ -36,7 +28,7 @@ static enum rescue_kind kind_of(const struct table *t)
 
 static bool read_row(struct rescue *r, struct bytes row)
 {
-	struct value definition, partitions;
+	struct value definition, partitions, record;
 	struct rescue_table t = { 0 };
 	struct bytes pk;
 
@@ -47,6 +39,8 @@ static bool read_row(struct rescue *r, struct bytes row)
 		       attr_u64(row, "group", UINT64_MAX, &r->last.group) &&
 		       attr_u64(row, "incarnation", UINT64_MAX, &r->last.incarnation) &&
 		       attr_u64(row, "version", UINT64_MAX, &r->last.version);
+	if (bytes_is(pk, "access") && item_get(row, BYTES_LIT("record"), &record))
+		rescue_report_access(r, record.body);
 	if (!bytes_is(pk, "table"))
 		return true;
 	if (!item_get(row, BYTES_LIT("definition"), &definition) ||
@@ -58,42 +52,43 @@ static bool read_row(struct rescue *r, struct bytes row)
 	return true;
 }
 
-static bool read_catalogue(struct rescue *r)
+static int read_catalogue(struct rescue *r)
 {
+	const struct rescue_group *c = r->catalogue;
 	struct row_iter m;
 	bool ok = true;
 
-	row_iter_open(&m, r->catalogue->on->node, r->catalogue->g, BYTES_NONE, BYTES_NONE, false,
-	              group_chosen(r->catalogue->g));
+	survivor_scan_open(c->on, c->g, BYTES_NONE, BYTES_NONE, &m);
 	while (ok && row_iter_next(&m))
 		ok = key_is_system(m.key) || read_row(r, m.item);
-	row_iter_close(&m);
-	if (!ok || m.bad || r->last.incarnation == 0) {
-		log_err("node %s: its replica of the catalogue is malformed or empty", r->catalogue->on->name);
-		return false;
+	if (!survivor_scan_close(c->on, c->g, &m))
+		return DDB_EXIT_IO;
+	if (!ok || r->last.incarnation == 0) {
+		log_err("node %s: its replica of the catalogue is malformed or empty; rescue another host, or restore "
+		        "the archive with `ddb-archive recover`",
+		        c->on->name);
+		return DDB_EXIT_UNAVAILABLE;
 	}
-	return true;
+	return 0;
 }
 
 /* --- partitions */
 
-/* False: the table was deleted after the catalogue's last entry, and the group has dropped its items. */
-static bool read_indexes(struct rescue_table *t, const struct rescue_group *g)
+/* A group has dropped its items if the table was deleted after the catalogue's last entry. */
+static bool read_indexes(struct rescue_table *t, struct rescue_group *g)
 {
-	const struct system_key key = system_row_indexes();
-	struct bytes row = rescue_plan_row(g, system_row_view(&key));
 	struct index_set set;
 	struct value v;
-	bool deleted = row.n > 0 && item_get(row, BYTES_LIT("Deleted"), &v);
 
-	t->has_indexes |= row.n > 0;
-	if (row.n > 0 && index_set_init(&set, row)) {
-		if (set.n > 0)
-			t->index_id = MAX(t->index_id, set.v[set.n - 1].id);
-		index_set_fini(&set);
-	}
-	free((void *)row.p);
-	return !deleted || t->kind == RESCUE_STREAM;
+	if (!survivor_indexes(g->on, g->g, &set))
+		return false;
+	t->has_indexes |= set.definition.n > 0;
+	if (set.n > 0)
+		t->index_id = MAX(t->index_id, set.v[set.n - 1].id);
+	g->emptied = t->kind != RESCUE_STREAM && set.definition.n > 0 &&
+	             item_get(set.definition, BYTES_LIT("Deleted"), &v);
+	index_set_fini(&set);
+	return true;
 }
 
 static void add_empty(struct rescue *r, struct rescue_table *t, struct bytes low, struct bytes high)
@@ -117,27 +112,32 @@ static struct rescue_group *next_group(struct rescue *r, struct rescue_table *t)
 	struct rescue_group *first = NULL;
 
 	for (struct rescue_group *g = r->group; g < r->group + r->ngroups; g++)
-		if (!g->kept && group_table(g->g) == t->t.id &&
-		    (first == NULL || bytes_cmp(group_low(g->g), group_low(first->g)) < 0) && read_indexes(t, g))
+		if (!g->kept && !g->emptied && group_table(g->g) == t->t.id &&
+		    (first == NULL || bytes_cmp(group_low(g->g), group_low(first->g)) < 0))
 			first = g;
 	return first;
 }
 
-static bool plan_table(struct rescue *r, struct rescue_table *t)
+static int plan_table(struct rescue *r, struct rescue_table *t)
 {
 	const struct rescue_group *before = NULL;
 	struct bytes end = BYTES_NONE;
 
+	for (struct rescue_group *g = r->group; g < r->group + r->ngroups; g++)
+		if (group_table(g->g) == t->t.id && !read_indexes(t, g))
+			return DDB_EXIT_IO;
 	for (struct rescue_group *g; (g = next_group(r, t)) != NULL; before = g) {
-		if (before != NULL && (end.n == 0 || bytes_cmp(group_low(g->g), end) < 0)) {
+		enum rescue_verdict_fit fit = rescue_verdict_fit(before != NULL ? &end : NULL, group_low(g->g));
+
+		if (before != NULL && fit == RESCUE_VERDICT_OVERLAP) {
 			log_err("table %.*s: node %s has partition %llu as it was before a split, and node %s has "
 			        "%llu, "
 			        "which has some of its keys; move the directory of one of the two out of the home",
 			        BYTES_ARG(t->t.name), before->on->name, (unsigned long long)before->id, g->on->name,
 			        (unsigned long long)g->id);
-			return false;
+			return DDB_EXIT_UNAVAILABLE;
 		}
-		if (bytes_cmp(group_low(g->g), end) > 0)
+		if (fit == RESCUE_VERDICT_GAP)
 			add_empty(r, t, end, group_low(g->g));
 		end = group_high(g->g);
 		MEM_PUSH(t->range, t->nranges, (struct rescue_range){ g->id, group_low(g->g), end, g });
@@ -145,44 +145,48 @@ static bool plan_table(struct rescue *r, struct rescue_table *t)
 	}
 	if (before == NULL || end.n > 0)
 		add_empty(r, t, end, BYTES_NONE);
-	return true;
+	return 0;
 }
 
-/* Only the group of an index has rows that name sources. */
-static bool is_of_index(const struct rescue_group *g)
+/* Report g unless it belongs to an index.  Only the group of an index has rows that name sources. */
+static bool note_unlisted(struct rescue *r, const struct rescue_group *g)
 {
 	const struct system_key from = system_row_source(0), end = system_row_end(SYSTEM_ROW_SOURCE);
 	struct row_iter m;
 	uint64_t of;
-	bool is;
 
-	row_iter_open(&m, g->on->node, g->g, system_row_view(&from), system_row_view(&end), false, group_chosen(g->g));
-	is = row_iter_next(&m) && system_row_kind(m.key, &of) == SYSTEM_ROW_SOURCE;
-	row_iter_close(&m);
-	return is;
+	survivor_scan_open(g->on, g->g, system_row_view(&from), system_row_view(&end), &m);
+	if (!row_iter_next(&m) || system_row_kind(m.key, &of) != SYSTEM_ROW_SOURCE)
+		rescue_report_unlisted(r, g);
+	return survivor_scan_close(g->on, g->g, &m);
 }
 
-bool rescue_plan_make(struct rescue *r)
+int rescue_plan_make(struct rescue *r)
 {
 	uint64_t last_listed;
+	int code;
 
-	if (!read_catalogue(r))
-		return false;
+	rescue_report_root_keys(r);
+	code = read_catalogue(r);
+	if (code != 0)
+		return code;
 	r->catalogue->kept = true;
+	if (r->catalogue->left_out > 0)
+		rescue_report_left_out(r, BYTES_LIT("#catalogue"), r->catalogue);
 	last_listed = r->last.table;
 	for (const struct rescue_group *g = r->group; g < r->group + r->ngroups; g++) {
-		if (group_table(g->g) > last_listed && group_stored(g->g)->rows > 0 && !is_of_index(g))
-			rescue_report_unlisted(r, g);
+		if (group_table(g->g) > last_listed && group_stored(g->g)->rows > 0 && !note_unlisted(r, g))
+			return DDB_EXIT_IO;
 		r->last.group = MAX(r->last.group, g->id);
 		r->last.table = MAX(r->last.table, group_table(g->g));
 	}
-	for (struct rescue_table *t = r->table; t < r->table + r->ntables; t++) {
+	for (struct rescue_table *t = r->table; code == 0 && t < r->table + r->ntables; t++) {
 		if (t->kind == RESCUE_INDEX)
 			plan_index(r, t);
-		else if (!plan_table(r, t))
-			return false;
+		else
+			code = plan_table(r, t);
 		if (t->kind == RESCUE_TABLE || t->kind == RESCUE_LEDGER)
 			rescue_report_table(r, t);
 	}
-	return true;
+	return code;
 }

@@ -2,15 +2,20 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "access/access_record.h"
+#include "aws/cred.h"
+#include "base/clock.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
 #include "data/index.h"
+#include "home/here.h"
 #include "home/home_rescue.h"
 #include "json/item_json.h"
 #include "rescue/rescue_impl.h"
 
-#define TX_LINES_MAX 20 /* of each kind, for people */
+#define LINES_MAX 20 /* of keys, and of each kind of transaction, for people */
 #define REPORT_BYTES_MAX ((size_t)1 << 40)
 
 static struct json_write begin_entry(struct rescue_list *l)
@@ -20,6 +25,14 @@ static struct json_write begin_entry(struct rescue_list *l)
 	l->json.max = REPORT_BYTES_MAX;
 	json_write_object(&w);
 	return w;
+}
+
+static void put_limited(struct rescue_list *l, const struct buf *line)
+{
+	if (l->n <= LINES_MAX)
+		buf_bytes(&l->text, buf_view(line));
+	else if (l->n == LINES_MAX + 1)
+		buf_str(&l->text, "  and more, which the report in JSON has\n");
 }
 
 static void put_time(struct json_write *w, const char *name, uint64_t us, struct buf *line)
@@ -57,16 +70,17 @@ static void put_lost(struct rescue_list *l, const struct rescue_table *t, const 
 	json_write_object_end(&w);
 }
 
-static void put_left_out(struct rescue_list *l, const struct rescue_table *t, const struct rescue_group *g)
+void rescue_report_left_out(struct rescue *r, struct bytes table, const struct rescue_group *g)
 {
+	struct rescue_list *l = &r->report.left_out;
 	struct json_write w = begin_entry(l);
 
-	json_put_string(&w, "table", t->t.name);
+	json_put_string(&w, "table", table);
 	json_put_u64(&w, "partition", g->id);
 	json_put_u64(&w, "entries", g->left_out);
 	json_write_object_end(&w);
-	buf_fmt(&l->text, "  table %.*s, partition %llu: %llu entries\n", BYTES_ARG(t->t.name),
-	        (unsigned long long)g->id, (unsigned long long)g->left_out);
+	buf_fmt(&l->text, "  table %.*s, partition %llu: %llu entries\n", BYTES_ARG(table), (unsigned long long)g->id,
+	        (unsigned long long)g->left_out);
 }
 
 static void put_indexes(struct json_write *w, const struct rescue_table *t, struct buf *line)
@@ -98,7 +112,7 @@ void rescue_report_table(struct rescue *r, const struct rescue_table *t)
 			continue;
 		}
 		if (p->from->left_out > 0)
-			put_left_out(&r->report.left_out, t, p->from);
+			rescue_report_left_out(r, t->t.name, p->from);
 		items += group_stored(p->from->g)->rows;
 		until = MIN(until, p->from->time);
 	}
@@ -130,6 +144,61 @@ void rescue_report_unlisted(struct rescue *r, const struct rescue_group *g)
 	json_write_object_end(&w);
 	buf_fmt(&l->text, "  partition %llu on node %s: %llu items\n", (unsigned long long)g->id, g->on->name,
 	        (unsigned long long)group_stored(g->g)->rows);
+}
+
+void rescue_report_damaged(void *rescue, const struct survivor *s, const char *file)
+{
+	struct rescue_list *l = &((struct rescue *)rescue)->report.damaged;
+	struct json_write w = begin_entry(l);
+
+	json_put_str(&w, "node", s->name);
+	json_put_str(&w, "file", file);
+	json_write_object_end(&w);
+	buf_fmt(&l->text, "  node-%s/%s\n", s->name, file);
+}
+
+/* user.n = 0: root. */
+static void put_key(struct rescue_list *l, struct bytes id, struct bytes user)
+{
+	struct json_write w = begin_entry(l);
+	struct buf line = { 0 };
+
+	json_put_string(&w, "access_key_id", id);
+	if (user.n > 0)
+		json_put_string(&w, "user", user);
+	else
+		json_put_null(&w, "user");
+	json_write_object_end(&w);
+	buf_fmt(&line, "  %.*s of %s", BYTES_ARG(id), user.n > 0 ? "user " : "root");
+	buf_bytes(&line, user);
+	buf_u8(&line, '\n');
+	put_limited(l, &line);
+	buf_fini(&line);
+}
+
+void rescue_report_root_keys(struct rescue *r)
+{
+	char *path = mem_fmt("%s/credentials", r->home), error[CRED_ERROR_MAX];
+	struct cred *keys = cred_open(path, false, error);
+
+	if (keys == NULL)
+		log_warn("%s; the report lacks the root keys", error);
+	for (size_t i = 0; keys != NULL && i < cred_count(keys); i++)
+		put_key(&r->report.keys, cred_at(keys, i)->id, BYTES_NONE);
+	if (keys != NULL)
+		cred_free(keys);
+	free(path);
+}
+
+/* The routers refuse a record that cannot be decoded. */
+void rescue_report_access(struct rescue *r, struct bytes record)
+{
+	char why[ACCESS_WHY_MAX];
+	struct access_record a;
+
+	if (access_record_decode(record, &a, why) && a.kind == ACCESS_KEY &&
+	    (a.expires_ms == 0 || a.expires_ms > clock_wall_us() / 1000))
+		put_key(&r->report.keys, a.name, a.user);
 }
 
 static void put_item(struct json_write *w, const struct rescue_item *i, struct buf *line)
@@ -169,10 +238,7 @@ void rescue_report_tx(struct rescue_list *l, const char *state, struct bytes led
 		put_item(&w, &items[i], &line);
 	json_write_array_end(&w);
 	json_write_object_end(&w);
-	if (l->n <= TX_LINES_MAX)
-		buf_bytes(&l->text, buf_view(&line));
-	else if (l->n == TX_LINES_MAX + 1)
-		buf_str(&l->text, "  and more, which the report in JSON has\n");
+	put_limited(l, &line);
 	buf_fini(&scratch);
 	buf_fini(&line);
 }
@@ -216,6 +282,31 @@ static void put_head(const struct rescue *r, struct json_write *w, struct buf *t
 	        "connect.\n");
 }
 
+/* The operator confirms this, too: no program can stop a host that it has no link to. */
+static void put_old_hosts(const struct rescue *r, struct json_write *w, struct buf *text)
+{
+	bool by_survivor = r->old.hosts_n > 0, by_archive = r->old.archive.url != NULL;
+
+	if (!here_lacks_some(r->home, &r->old))
+		return;
+	json_put_array(w, "old_hosts_stopped_by");
+	buf_str(text, "\nOLD HOSTS: wipe them, or keep them stopped.  If two of them run, they ACKNOWLEDGE WRITES that "
+	              "the new cluster never gets.\n");
+	if (by_survivor) {
+		json_write_str(w, "survivor");
+		buf_str(text, "  One that reaches this host stops within seconds, for good.\n");
+	}
+	if (by_archive) {
+		json_write_str(w, "archive");
+		buf_fmt(text, "  One that reaches the archive %s stops within seconds, for good.\n",
+		        r->old.archive.url);
+	} else {
+		buf_str(text, "  The cluster has no shared archive that could tell them of the rescue.\n");
+	}
+	buf_fmt(text, "  Nothing can stop %s.\n", by_survivor || by_archive ? "any other one" : "them");
+	json_write_array_end(w);
+}
+
 static bool save(const char *dir, const char *name, const struct buf *text)
 {
 	char *path = mem_fmt("%s/%s", dir, name);
@@ -228,8 +319,8 @@ static bool save(const char *dir, const char *name, const struct buf *text)
 bool rescue_report_save(const struct rescue *r, const char *dir)
 {
 	const struct rescue_report *p = &r->report;
-	const struct rescue_list *const lists[] = { &p->tables, &p->lost,     &p->unlisted, &p->left_out,
-		                                    &p->torn,   &p->unproven, &p->cancelled };
+	const struct rescue_list *const lists[] = { &p->tables,   &p->lost,      &p->unlisted, &p->left_out, &p->torn,
+		                                    &p->unproven, &p->cancelled, &p->damaged,  &p->keys };
 	struct buf json = { .max = REPORT_BYTES_MAX }, text = { .max = REPORT_BYTES_MAX };
 	struct json_write w = { .b = &json };
 	bool ok;
@@ -241,17 +332,30 @@ bool rescue_report_save(const struct rescue *r, const char *dir)
 	put_lists(&w, "unlisted", lists + 2, 1);
 	put_lists(&w, "left_out", lists + 3, 1);
 	put_lists(&w, "transactions", lists + 4, 3);
+	put_lists(&w, "damaged", lists + 7, 1);
+	put_lists(&w, "keys", lists + 8, 1);
 	json_put_u64(&w, "committed", p->committed);
-	json_write_object_end(&w);
-	buf_u8(&json, '\n');
+	put_section(&text, "Keys that will be valid; `ddb key revoke ID` revokes one", &p->keys);
+	put_section(&text,
+	            "DAMAGED files; a partition with rows in one is rebuilt from the log, or else is listed as LOST",
+	            &p->damaged);
 	put_section(&text, "Tables", &p->tables);
 	put_section(&text, "LOST key ranges, of which no surviving node has the items", &p->lost);
 	put_section(&text, "LOST partitions of tables that are newer than the surviving catalogue", &p->unlisted);
-	put_section(&text, "LOST entries that only a log replica has", &p->left_out);
+	put_section(&text, "LOST entries that only a log replica has, or that begin at a damaged one", &p->left_out);
 	put_section(&text, "TORN transactions: only these of their items are written", &p->torn);
 	put_section(&text, "Unproven transactions: these items are written, and others may be missing", &p->unproven);
 	put_section(&text, "Cancelled transactions, which the lost nodes may have committed", &p->cancelled);
 	buf_fmt(&text, "\nOpen transactions that are committed whole: %zu.\n", p->committed);
+	if (p->damaged.n > 0)
+		buf_str(&text,
+		        "Streams LOSE the records that the damaged files had, and all earlier ones of their shards.\n");
+	if (p->lost.n > 0 && p->damaged.n > 0)
+		buf_str(&text,
+		        "`ddb-node --rows` prints the items that the damaged files still have; see ddb-rescue(1).\n");
+	put_old_hosts(r, &w, &text);
+	json_write_object_end(&w);
+	buf_u8(&json, '\n');
 	ok = save(dir, HOME_RESCUE_JSON, &json) && save(dir, HOME_RESCUE_TEXT, &text);
 	buf_fini(&json);
 	buf_fini(&text);
@@ -260,8 +364,8 @@ bool rescue_report_save(const struct rescue *r, const char *dir)
 
 void rescue_report_fini(struct rescue_report *p)
 {
-	struct rescue_list *lists[] = { &p->tables, &p->lost,     &p->unlisted, &p->left_out,
-		                        &p->torn,   &p->unproven, &p->cancelled };
+	struct rescue_list *lists[] = { &p->tables,   &p->lost,      &p->unlisted, &p->left_out, &p->torn,
+		                        &p->unproven, &p->cancelled, &p->damaged,  &p->keys };
 
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
 		buf_fini(&lists[i]->json);

@@ -9,8 +9,7 @@
 #include "data/ledger.h"
 #include "item/item_edit.h"
 #include "rescue/rescue_impl.h"
-
-#define RECENT_US 10000000u /* how far one group of a survivor is taken to lag behind another, at most */
+#include "rescue/rescue_verdict.h"
 
 struct part { /* an item that a transaction has locked */
 	struct rescue_item item;
@@ -24,9 +23,7 @@ struct tx {
 	struct bytes ledger_key; /* owned, as the keys of the parts are */
 	struct part *part;
 	size_t nparts;
-	bool committed;
-	uint64_t commit;   /* its commit timestamp; 0: unknown */
-	uint64_t prepared; /* the timestamp of the latest entry that has locked an item */
+	struct rescue_verdict_tx is;
 };
 
 struct held { /* a lock, at the entry that is being read */
@@ -62,7 +59,7 @@ static struct tx *note_lock(struct settling *s, struct part p, const struct tx_l
 
 	if (t->ledger_key.n == 0)
 		t->ledger_key = bytes_copy(l->ledger_key);
-	t->prepared = MAX(t->prepared, time);
+	t->is.prepared = MAX(t->is.prepared, time);
 	while (i < t->nparts && (t->part[i].item.table != p.item.table || !bytes_eq(t->part[i].item.key, p.item.key)))
 		i++;
 	if (i == t->nparts) {
@@ -91,9 +88,9 @@ static void note_ledger_row(struct settling *s, struct bytes row)
 	if (!is_ledger_row(row, LEDGER_COMMITTED, &id))
 		return;
 	t = tx_of(s, id.body);
-	t->committed = true;
+	t->is.committed = true;
 	if (attr_u64(row, LEDGER_COMMIT, UINT64_MAX, &commit) && commit > 0)
-		t->commit = commit;
+		t->is.commit = commit;
 }
 
 /* --- the logs */
@@ -115,9 +112,9 @@ static void read_item_row(struct settling *s, struct part p, const struct entry 
 	buf_u64(&name, p.item.table->t.id);
 	buf_bytes(&name, row->key);
 	HASH_FIND(hh, s->held, name.p, name.n, h);
-	if (h != NULL && row->lock.n == 0 && e->commit > h->tx->prepared) {
-		h->tx->committed = true;
-		h->tx->commit = e->commit;
+	if (h != NULL && row->lock.n == 0 && e->commit > h->tx->is.prepared) {
+		h->tx->is.committed = true;
+		h->tx->is.commit = e->commit;
 	}
 	if (h != NULL)
 		release(s, h);
@@ -130,16 +127,15 @@ static void read_item_row(struct settling *s, struct part p, const struct entry 
 	HASH_ADD_KEYPTR(hh, s->held, h->name.p, h->name.n, h);
 }
 
-static void read_log(struct settling *s, const struct rescue_table *t, const struct rescue_group *g)
+static bool read_log(struct settling *s, const struct rescue_table *t, const struct rescue_group *g)
 {
-	uint64_t first = group_log_begins(g->g);
+	uint64_t first = group_log_begins(g->g), slot;
 	struct buf scratch = { 0 };
 	struct entry_row row;
 	struct bytes raw;
 	struct entry e;
 
-	for (uint64_t slot = first; group_entry(g->on->node, g->g, slot, &scratch, &raw) && entry_get(raw, &e);
-	     slot++) {
+	for (slot = first; group_entry(g->on->node, g->g, slot, &scratch, &raw) && entry_get(raw, &e); slot++) {
 		if (slot == first && first > 1 && t->kind == RESCUE_TABLE)
 			s->logs_begin = MAX(s->logs_begin, e.timestamp);
 		for (struct bytes rest = e.rows; e.type == ENTRY_WRITE && entry_row_next(&rest, &row);)
@@ -149,31 +145,36 @@ static void read_log(struct settling *s, const struct rescue_table *t, const str
 				read_item_row(s, (struct part){ .item.table = t, .group = g }, &e, &row);
 	}
 	buf_fini(&scratch);
+	return slot > group_chosen(g->g) || survivor_unreadable(g->on, g->g, "an entry of its log");
 }
 
-static void read_locks(struct settling *s, const struct rescue_table *t, const struct rescue_group *g)
+static bool read_locks(struct settling *s, const struct rescue_table *t, const struct rescue_group *g)
 {
-	for (const struct lock_table_key *k = group_locks(g->g)->keys; k != NULL; k = k->hh.next) {
+	bool ok = true;
+
+	for (const struct lock_table_key *k = group_locks(g->g)->keys; ok && k != NULL; k = k->hh.next) {
 		const struct part p = { { t, { k->key, k->n } }, g, true };
 		struct image im = { 0 };
 
-		if (image_get(g->on->node, g->g, p.item.key, group_chosen(g->g), &im) && im.locked)
+		ok = survivor_get(g->on, g->g, p.item.key, &im);
+		if (ok && im.locked)
 			note_lock(s, p, &im.lock, im.time);
 		buf_fini(&im.row);
 	}
+	return ok;
 }
 
 /* In the order of their ids, so the log of a parent is read before that of its child. */
-static void read_groups(struct settling *s)
+static bool read_groups(struct settling *s)
 {
 	const struct rescue *r = s->r;
 
 	for (const struct rescue_group *g = r->group; g < r->group + r->ngroups; g++)
 		for (const struct rescue_table *t = r->table; g->kept && t < r->table + r->ntables; t++)
-			if (t->t.id == group_table(g->g) && t->kind != RESCUE_STREAM) {
-				read_log(s, t, g);
-				read_locks(s, t, g);
-			}
+			if (t->t.id == group_table(g->g) && t->kind != RESCUE_STREAM &&
+			    !(read_log(s, t, g) && read_locks(s, t, g)))
+				return false;
+	return true;
 }
 
 /* --- settling */
@@ -192,13 +193,14 @@ static bool consult_ledger(struct settling *s, struct tx *t)
 {
 	const struct rescue_group *g = ledger_group(s->r, t->ledger_key);
 	const struct item_step step = { .name = BYTES_LIT(LEDGER_STATE) };
-	struct bytes row = g != NULL ? rescue_plan_row(g, t->ledger_key) : BYTES_NONE;
+	struct image im = { 0 };
+	bool ok = g == NULL || survivor_get(g->on, g->g, t->ledger_key, &im);
+	struct bytes row = ok && im.found ? im.item : BYTES_NONE;
 	struct buf state = { 0 }, new = { 0 };
 	struct value id;
-	bool ok = true;
 
 	note_ledger_row(s, row);
-	if (t->committed && is_ledger_row(row, LEDGER_PENDING, &id) && memcmp(id.body.p, t->id, sizeof t->id) == 0) {
+	if (t->is.committed && is_ledger_row(row, LEDGER_PENDING, &id) && memcmp(id.body.p, t->id, sizeof t->id) == 0) {
 		buf_u8(&state, ITEM_S);
 		buf_lenbytes(&state, BYTES_LIT(LEDGER_COMMITTED));
 		item_edit(&new, row, &(struct item_edit){ &step, 1, buf_view(&state) }, 1);
@@ -206,7 +208,7 @@ static bool consult_ledger(struct settling *s, struct tx *t)
 		                    &(struct entry_row){
 					    .flags = ENTRY_ROW_PUT, .key = t->ledger_key, .image = buf_view(&new) });
 	}
-	free((void *)row.p);
+	buf_fini(&im.row);
 	buf_fini(&state);
 	buf_fini(&new);
 	return ok;
@@ -222,9 +224,9 @@ static bool finish(const struct tx *t, const struct part *p)
 	                  &(struct msg_tx_finish){ .group = p->group->id,
 	                                           .table = p->item.table->t.id,
 	                                           .txid = { t->id, sizeof t->id },
-	                                           .commit = t->committed,
+	                                           .commit = t->is.committed,
 	                                           .keys = buf_view(&keys),
-	                                           .time = t->commit },
+	                                           .time = t->is.commit },
 	                  MSG_VERSION);
 	ok = survivor_ask(p->group->on, MSG_tx_finish, buf_view(&request));
 	buf_fini(&keys);
@@ -240,13 +242,12 @@ static bool takes_part(const struct tx *t, const struct rescue_group *g)
 	return false;
 }
 
-/* A group that has an entry as late as the commit has its locks, if there were any. */
 static bool may_lack_part(const struct rescue *r, const struct tx *t)
 {
 	for (const struct rescue_table *x = r->table; x < r->table + r->ntables; x++)
 		for (const struct rescue_range *p = x->range; x->kind == RESCUE_TABLE && p < x->range + x->nranges; p++)
 			if (p->from == NULL ||
-			    ((t->commit == 0 || p->from->time < t->commit) && !takes_part(t, p->from)))
+			    (rescue_verdict_may_lack(&t->is, p->from->time) && !takes_part(t, p->from)))
 				return true;
 	return false;
 }
@@ -257,35 +258,33 @@ static void list(struct rescue_list *l, const char *state, const struct tx *t)
 
 	for (size_t i = 0; i < t->nparts; i++)
 		items[i] = t->part[i].item;
-	rescue_report_tx(l, state, t->ledger_key, t->commit != 0 ? t->commit : t->prepared, items, t->nparts);
+	rescue_report_tx(l, state, t->ledger_key, t->is.commit != 0 ? t->is.commit : t->is.prepared, items, t->nparts);
 	free(items);
 }
 
-/* The commit timestamp is a microsecond after the latest lock.  If no log has that lock, a participant is missing. */
-static void judge(struct settling *s, const struct tx *t, bool open)
+static void judge(struct settling *s, const struct tx *t)
 {
 	struct rescue_report *report = &s->r->report;
-	bool may_be_torn = t->committed && may_lack_part(s->r, t);
+	enum rescue_verdict v = rescue_verdict_judge(&t->is, may_lack_part(s->r, t), s->logs_begin, s->r->time);
 
-	if (may_be_torn && t->commit > t->prepared + 1 && t->commit > s->logs_begin)
+	if (v == RESCUE_VERDICT_TORN)
 		list(&report->torn, "torn", t);
-	else if (may_be_torn && (open || t->prepared + RECENT_US >= s->r->time))
+	else if (v == RESCUE_VERDICT_UNPROVEN)
 		list(&report->unproven, "unproven", t);
-	else if (open && !t->committed)
+	else if (v == RESCUE_VERDICT_CANCELLED)
 		list(&report->cancelled, "cancelled", t);
-	else
-		report->committed += open;
+	report->committed += v == RESCUE_VERDICT_WHOLE;
 }
 
 static bool settle(struct settling *s, struct tx *t)
 {
-	bool ok = consult_ledger(s, t), open = false;
+	bool ok = consult_ledger(s, t);
 
 	for (const struct part *p = t->part; ok && p < t->part + t->nparts; p++) {
-		open |= p->open;
+		t->is.open |= p->open;
 		ok = !p->open || finish(t, p);
 	}
-	judge(s, t, open);
+	judge(s, t);
 	return ok;
 }
 
@@ -293,9 +292,8 @@ bool rescue_tx_settle(struct rescue *r)
 {
 	struct settling s = { .r = r };
 	struct tx *t, *next;
-	bool ok = true;
+	bool ok = read_groups(&s);
 
-	read_groups(&s);
 	while (s.held != NULL)
 		release(&s, s.held);
 	for (t = s.txs; ok && t != NULL; t = t->hh.next)

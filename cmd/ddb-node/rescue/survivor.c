@@ -14,10 +14,13 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "check.h"
 #include "home/home.h"
 #include "home/home_store.h"
 #include "os/entropy.h"
+#include "store/system_row.h"
 
+#define ADVICE "`ddb-node --rows %s` prints the items that can be read, and `ddb-archive recover` restores an archive"
 #define SEGMENT_BYTES (16u << 20)
 #define CHUNK_BYTES (1u << 20)
 #define TURN_US 200
@@ -123,7 +126,11 @@ static void no_progress(void *arg, uint64_t queued_bytes)
 
 static void failed(void *arg)
 {
-	(void)arg;
+	const struct survivor *s = arg;
+
+	log_err("node %s: its working copy cannot be read or written, so the rescue ends, and nothing has "
+	        "changed; " ADVICE,
+	        s->name, s->id.dir);
 	_exit(DDB_EXIT_IO);
 }
 
@@ -185,13 +192,59 @@ static struct wal_options log_options(const struct survivor *s, const uint8_t cl
 	return o;
 }
 
-static struct wal_disk *open_disk(const struct survivor *s, const char *name)
+static struct wal_disk *open_disk(struct survivor *s, const char *name)
 {
 	char *path = mem_fmt("%s/%s", s->dir, name);
-	struct wal_disk *d = wal_disk_open(path, ignore, failed, NULL);
+	struct wal_disk *d = wal_disk_open(path, ignore, failed, s);
 
 	free(path);
 	return d;
+}
+
+static struct lsm *open_store(struct survivor *s)
+{
+	char *dir = mem_fmt("%s/store", s->dir);
+	struct lsm *store = lsm_open(
+		&(struct lsm_options){ .dir = dir, .wake_us = 1000, .notify = ignore, .failed = failed, .arg = s });
+
+	free(dir);
+	return store;
+}
+
+struct verifying {
+	struct survivor *s;
+	void (*damaged)(void *arg, const struct survivor *s, const char *name);
+	void *arg;
+	bool ok;
+};
+
+static void drop_damaged(void *arg, const char *name)
+{
+	struct verifying *v = arg;
+	char *path = mem_fmt("store/%s", name);
+
+	log_warn("%s/%s is damaged, so the rescue does without it", v->s->id.dir, path);
+	v->damaged(v->arg, v->s, path);
+	v->ok &= survivor_remove(v->s, path);
+	free(path);
+}
+
+bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct survivor *s, const char *name),
+                     void *arg)
+{
+	struct verifying v = { s, damaged, arg, true };
+	char *dir = mem_fmt("%s/store", s->dir);
+	bool ok = home_has(dir, MANIFEST_FILE);
+
+	if (!ok) { /* the files of an old format are settled when they are taken over */
+		struct lsm *store = open_store(s);
+
+		ok = store != NULL;
+		lsm_close(store);
+	}
+	ok = ok && check_store(dir, drop_damaged, &v) && v.ok;
+	free(dir);
+	return ok;
 }
 
 bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c, bool *lost)
@@ -200,7 +253,6 @@ bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c,
 		s, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full
 	};
 	const struct wal_options log = log_options(s, c->id);
-	char *dir = mem_fmt("%s/store", s->dir);
 	struct store_events events;
 	struct node_options o;
 	struct store store;
@@ -208,8 +260,7 @@ bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c,
 
 	*lost = false;
 	s->disk = open_disk(s, wal);
-	s->store = lsm_open(&(struct lsm_options){ .dir = dir, .wake_us = 1000, .notify = ignore, .failed = failed });
-	free(dir);
+	s->store = open_store(s);
 	if (s->disk == NULL || s->store == NULL)
 		return false;
 	if (c->level >= FORMAT_LEVEL_LARGE_ROWS)
@@ -242,6 +293,45 @@ void survivor_close(struct survivor *s)
 	s->disk = NULL;
 	s->node = NULL;
 	s->store = NULL;
+}
+
+/* --- reading it */
+
+bool survivor_unreadable(const struct survivor *s, const struct group *g, const char *what)
+{
+	log_err("node %s, partition %llu: %s cannot be read, so the rescue ends, and nothing has changed; " ADVICE,
+	        s->name, (unsigned long long)group_id(g), what, s->id.dir);
+	return false;
+}
+
+bool survivor_get(const struct survivor *s, struct group *g, struct bytes key, struct image *im)
+{
+	return image_get(s->node, g, key, group_chosen(g), im) || survivor_unreadable(s, g, "a row");
+}
+
+bool survivor_indexes(const struct survivor *s, struct group *g, struct index_set *set)
+{
+	const struct system_key key = system_row_indexes();
+	struct image im = { 0 };
+	bool ok;
+
+	*set = (struct index_set){ 0 };
+	ok = survivor_get(s, g, system_row_view(&key), &im) &&
+	     (!im.found || index_set_init(set, im.item) || survivor_unreadable(s, g, "the row of its indexes"));
+	buf_fini(&im.row);
+	return ok;
+}
+
+void survivor_scan_open(const struct survivor *s, struct group *g, struct bytes from, struct bytes until,
+                        struct row_iter *m)
+{
+	row_iter_open(m, s->node, g, from, until, false, group_chosen(g));
+}
+
+bool survivor_scan_close(const struct survivor *s, struct group *g, struct row_iter *m)
+{
+	row_iter_close(m);
+	return !m->bad || survivor_unreadable(s, g, "a row");
 }
 
 /* --- running it */

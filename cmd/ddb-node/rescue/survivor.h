@@ -5,6 +5,7 @@
 #ifndef NODE_RESCUE_SURVIVOR_H
 #define NODE_RESCUE_SURVIVOR_H
 
+#include "data/index.h"
 #include "disk/lsm/lsm.h"
 #include "disk/wal/wal_disk.h"
 #include "home/cluster.h"
@@ -27,10 +28,24 @@ struct survivor {
 
 /* Copy the log to `wal` and the store; runs become hard links.  These functions return false after logging why. */
 bool survivor_copy(struct survivor *s, const char *wal);
+/*
+ * Verify every run and blob file of the copy.  Call damaged for each damaged one, and delete it from the copy.
+ * So the groups that had rows in them are without rows when the copy is opened, unless their logs are complete.
+ */
+bool survivor_verify(struct survivor *s, void (*damaged)(void *arg, const struct survivor *s, const char *name),
+                     void *arg);
 /* Recover from the copy's log of that name.  *lost: the log has lost records, so the node is of no use. */
 bool survivor_open(struct survivor *s, const char *wal, const struct cluster *c, bool *lost);
 void survivor_close(struct survivor *s);
 bool survivor_remove(const struct survivor *s, const char *name); /* a directory of the copy; "": all of it */
+
+/* Reads as of the last chosen entry.  They wait for the disk.  False after logging that a row cannot be read. */
+bool survivor_get(const struct survivor *s, struct group *g, struct bytes key, struct image *im);
+bool survivor_indexes(const struct survivor *s, struct group *g, struct index_set *set); /* all zero: it has none */
+void survivor_scan_open(const struct survivor *s, struct group *g, struct bytes from, struct bytes until,
+                        struct row_iter *m);
+bool survivor_scan_close(const struct survivor *s, struct group *g, struct row_iter *m);
+bool survivor_unreadable(const struct survivor *s, const struct group *g, const char *what); /* logs it; false */
 
 void survivor_turn(struct survivor *s);   /* one turn of the core */
 bool survivor_settle(struct survivor *s); /* turns, until all groups lead and the store has what they have chosen */

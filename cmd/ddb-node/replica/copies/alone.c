@@ -149,6 +149,18 @@ static const struct group *later_log(struct alone_nodes nodes, uint64_t group, u
 	return later;
 }
 
+/* A slot that the replica has never had counts as readable. */
+static bool is_readable(struct node *n, struct group *g, uint64_t slot)
+{
+	struct buf scratch = { 0 };
+	struct bytes raw;
+	struct entry e;
+	bool is = glog_at(&g->log, slot) == NULL || (wire_entry(n, g, slot, &scratch, &raw) && entry_get(raw, &e));
+
+	buf_fini(&scratch);
+	return is;
+}
+
 bool alone_write(const struct alone_log *out, struct node *n, struct group *g, struct alone_nodes nodes,
                  struct alone_gap *gap)
 {
@@ -161,6 +173,8 @@ bool alone_write(const struct alone_log *out, struct node *n, struct group *g, s
 		        (unsigned long long)g->id, (unsigned long long)t.slot + 1);
 		return false;
 	}
+	if (t.slot < glog_top(&g->log) && !is_readable(n, g, t.slot + 1))
+		gap->unread = glog_top(&g->log) - t.slot;
 	later = later_log(nodes, g->id, t.slot);
 	if (later != NULL) {
 		uint64_t from = MAX(later->log.base, t.slot + 1);

@@ -27,6 +27,7 @@ struct alone_gap {        /* between the end of a replica and the entries of a l
 	bool may_skip;    /* in: write those entries, although the ones before them are missing */
 	uint64_t entries; /* out: their number; 0: there is no gap */
 	uint64_t time;    /* out: of the last entry before it */
+	uint64_t unread;  /* out, also without a gap: the replica's own entries from the first unreadable one on */
 };
 
 /* Write g, a replica of n that has rows, and the entries that `nodes` have beyond it.  False after logging why. */
