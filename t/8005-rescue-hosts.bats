@@ -2,6 +2,7 @@
 load bash/helpers
 load bash/bank
 load bash/hosts
+load bash/s3
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5)
 
@@ -20,6 +21,7 @@ teardown() {
 		dies "$host"
 	done
 	hosts_stop
+	s3_stop
 	temp_remove
 }
 
@@ -142,7 +144,7 @@ objects() { # FOLDER
 }
 
 # bats test_tags=long
-@test "rescue: old hosts leave the archive alone, stop when they reach the survivor, and do not start while they can" {
+@test "rescue: old hosts stop when they find the fence or reach the survivor, and leave the archive alone" {
 	local token host old before hostd pids=()
 	token=$(enrol a init)
 	enrol b join "$token"
@@ -163,7 +165,11 @@ objects() { # FOLDER
 
 	run -0 at c rescue --dry-run
 	assert_output --partial 'a key that was revoked since then WORKS AGAIN'
+	assert_output --partial "One that reaches the archive dir:$TEMP/repo stops"
+	refute test -e "$TEMP/repo/$old/fenced"
 	at c rescue --yes --json >"$TEMP/report"
+	[ -e "$TEMP/repo/$old/fenced" ]
+	jq -e '.old_hosts_stopped_by == ["survivor", "archive"]' "$TEMP/report"
 	jq -e --arg before "$before" '.catalogue_until | . > "2020" and .[:19] <= $before[:19]' "$TEMP/report"
 	at c up -d --port 0
 	at c events --json | jq -se --arg old "$old" --slurpfile report "$TEMP/report" '
@@ -172,26 +178,34 @@ objects() { # FOLDER
 	objects "$TEMP/repo/$old" >"$TEMP/objects"
 	grep -x "$TEMP/repo/$old/fenced" "$TEMP/objects"
 
-	# While the survivor's ddb-hostd hangs, the two start, and serve.
+	# While the survivor's ddb-hostd hangs, only the fence tells the two of the rescue.
 	mapfile -t hostd < <(pgrep -f -- "ddb-hostd .*--home $TEMP/c( |\$)")
 	kill -STOP "${hostd[@]}"
+	for host in a b; do
+		run -7 at $host up -d --port 0
+		grep 'has fenced its archive' "$TEMP/$host/log/archive.log"
+		wait_for test ! -s "$TEMP/$host/ddb.pid"
+		rm "$TEMP/$host/removed" "$TEMP/$host"/log/*
+	done
+	run ! ddb-archive probe --home "$TEMP/a"
+	assert_output --partial 'has fenced its archive'
+	diff "$TEMP/objects" <(objects "$TEMP/repo/$old")
+
+	# Without the fence they start, and serve.
+	rm "$TEMP/repo/$old/fenced"
 	for host in a b; do
 		at $host up -d --port 0 &
 		pids+=($!)
 	done
 	wait "${pids[@]}"
 	wait_for at a put notes '{"id":"zombie"}'
-	wait_for status_says 'has fenced its archive' at a
 	wait_for status_says 'host c belongs to another cluster' at a
-	run ! ddb-archive push --home "$TEMP/a" notes
-	assert_output --partial 'has fenced its archive'
 
 	kill -CONT "${hostd[@]}"
 	for host in a b; do
 		wait_for test ! -s "$TEMP/$host/ddb.pid"
 		grep 'a rescue has shut it out, so it serves no more' "$TEMP/$host/log/ddb.log"
 	done
-	diff "$TEMP/objects" <(objects "$TEMP/repo/$old")
 
 	# Without its mark a home is one that has not heard of the rescue.
 	for host in a b; do
@@ -204,8 +218,7 @@ objects() { # FOLDER
 	ddb-archive push --home "$TEMP/c" notes
 }
 
-# bats test_tags=long
-@test "rescue: a host of a hand-written cluster, without memds and autoadmin, is refused while another answers" {
+by_hand() { # [LINE OF THE CLUSTER FILE]
 	local host pids=()
 	hosts_start a b c
 	mkdir -p "$TEMP/a/log"
@@ -221,6 +234,7 @@ objects() { # FOLDER
 		router tls:10.77.0.1:7004
 		router tls:10.77.0.3:7004
 	END
+	[ $# -eq 0 ] || echo "$1" >>"$TEMP/a/cluster"
 	ddb cert host 10.77.0.1 --home "$TEMP/a"
 	ddb cert host 10.77.0.2 --home "$TEMP/a" --out "$TEMP/b"
 	ddb cert host 10.77.0.3 --home "$TEMP/a" --out "$TEMP/c"
@@ -229,6 +243,12 @@ objects() { # FOLDER
 		pids+=($!)
 	done
 	wait "${pids[@]}"
+}
+
+# bats test_tags=long
+@test "rescue: a host of a hand-written cluster, without memds and autoadmin, is refused while another answers" {
+	local host pids=()
+	by_hand
 	on c ddb create notes --key id
 	on c ddb put notes '{"id":"1"}'
 	wait_for on c bash -c "$(declare -f applied); applied"
@@ -237,7 +257,9 @@ objects() { # FOLDER
 	run -1 on c ddb rescue --yes
 	assert_line --partial 'node b answers at tls:10.77.0.2:7001'
 	dies b
-	on c ddb rescue --yes
+	run -0 on c ddb rescue --yes
+	assert_line '  The cluster has no shared archive that could tell them of the rescue.'
+	assert_line '  Nothing can stop them.'
 	on c ddb up -d 3>&-
 	on c ddb get notes 1 --consistent
 
@@ -254,4 +276,59 @@ objects() { # FOLDER
 	run -1 status_says hangs on a ddb
 	on c ddb get notes 1 --consistent
 	wait_for on c ddb status
+}
+
+is_shut_out() { # HOST
+	[ ! -s "$TEMP/$1/ddb.pid" ] && grep 'a rescue has shut it out, so it serves no more' "$TEMP/$1/log/ddb.log"
+}
+
+# bats test_tags=long
+@test "rescue: the fence stops a running host of a hand-written cluster, which has archived nothing" {
+	mkdir "$TEMP/repo"
+	by_hand "archive dir:$TEMP/repo"
+	on c ddb create notes --key id
+	wait_for on c bash -c "$(declare -f applied); applied"
+	dies c
+	on c ip route add prohibit 10.77.0.1/32
+	on c ip route add prohibit 10.77.0.2/32
+	wait_for on a ddb put notes '{"id":"zombie"}'
+	rm -rf "${TEMP:?}"/repo/*
+	run -0 on c ddb rescue --yes
+	assert_line --partial 'ACKNOWLEDGE WRITES that the new cluster never gets'
+	wait_for is_shut_out a
+	run -7 on a ddb up -d 3>&-
+	assert_output --partial 'a rescue has shut it out'
+	on c ddb up -d 3>&-
+	on c ddb put notes '{"id":"1"}'
+	wait_for test ! -e "$TEMP/c/predecessor"
+	wait_for on c ddb status
+}
+
+# bats test_tags=long
+@test "rescue: the fence in a bucket stops the old hosts while the survivor is down" {
+	local token host
+	s3_start
+	token=$(enrol a init)
+	enrol b join "$token"
+	enrol c join "$token"
+	wait_for is_whole c
+	at a config set archive "s3://test/ddb endpoint http://127.0.0.1:$(<"$S3/port") path-style"
+	at a create notes --key id
+	for host in a b c; do
+		wait_for grep -q '^archive s3' "$TEMP/$host/cluster"
+	done
+	wait_for is_whole c
+	dies c
+	dies a
+	dies b
+	run -0 at c rescue --yes
+	refute_output --partial 'not fenced yet'
+	for host in a b; do
+		run -7 at $host up -d --port 0
+		assert_output --partial 'a rescue has shut it out'
+		grep 'has fenced its archive' "$TEMP/$host/log/archive.log"
+	done
+	at c up -d --port 0
+	at c put notes '{"id":"1"}'
+	wait_for test ! -e "$TEMP/c/predecessor"
 }

@@ -7,11 +7,13 @@
 #include "base/exit.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "base/wait.h"
 #include "cmd.h"
 #include "format/archive.h"
 #include "format/health_pipe.h"
 
-#define RETRY_MS 2000 /* the user wants a quick answer */
+#define RETRY_MS 2000    /* the user wants a quick answer */
+#define FENCE_US 2000000 /* between two looks for the fence */
 
 /*
  * Test only that an object can be written, because the archive also works without conditional PUT.  The agent decides
@@ -35,15 +37,27 @@ static int probe_for_agent(const struct archive_options *o)
 	return DDB_EXIT_DONE;
 }
 
+static int watch_fence(const struct archive_options *o)
+{
+	struct archive a;
+	int code = archive_open(&a, o);
+
+	while (code == 0 && !archive_obey_fence(&a))
+		wait_sleep_us(FENCE_US);
+	archive_close(&a);
+	return code == 0 ? DDB_EXIT_DONE : DDB_EXIT_UNAVAILABLE;
+}
+
 int cmd_probe(int argc, char **argv)
 {
 	struct archive_options o = { .retry_ms = RETRY_MS };
-	bool for_agent = false;
+	bool for_agent = false, watches = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_STR(0, "role", "KIND", "use the key of a role: web-identity, container or instance", &o.role),
 		OPT_FLAG(0, "for-agent", "only test a write, and report to the agent that started this process",
 		         &for_agent),
+		OPT_FLAG(0, "watch-fence", NULL, &watches),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -57,6 +71,8 @@ int cmd_probe(int argc, char **argv)
 	int code;
 
 	opt_parse(&usage, argc, argv);
+	if (watches)
+		return watch_fence(&o);
 	if (for_agent)
 		return probe_for_agent(&o);
 	code = archive_open(&a, &o);

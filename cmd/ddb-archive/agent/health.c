@@ -159,6 +159,15 @@ static bool must_share_directory(const struct archive *a)
 	       here_lacks_some(a->home, &a->cluster);
 }
 
+/* A request to a bucket may take long, so a job makes those. */
+static void check_fence(struct health *h)
+{
+	if (h->a->dir != NULL)
+		archive_obey_fence(h->a);
+	else if (archive_may_be_fenced(h->a))
+		job_start(h->jobs, (const char *const[]){ "probe", "--watch-fence", NULL });
+}
+
 static void report_gaps(struct health *h)
 {
 	char *text = mem_fmt("%.*s: the times in a gap cannot be restored; `ddb-archive list --gaps` shows them, and "
@@ -189,6 +198,7 @@ static void on_tick(uv_timer_t *t)
 		job_start(h->jobs, (const char *const[]){ "probe", "--for-agent", NULL });
 		h->probe_at = now + PROBE_MS;
 	}
+	check_fence(h);
 	check_sentinel(h);
 	note_directory(h, now);
 	report_gaps(h);
@@ -218,6 +228,7 @@ struct health *health_open(uv_loop_t *loop, struct archive *a, struct jobs *jobs
 	uv_timer_init(loop, &h->timer);
 	h->timer.data = h;
 	uv_timer_start(&h->timer, on_tick, TROUBLE_TELL_MS, TROUBLE_TELL_MS);
+	check_fence(h);
 	return h;
 }
 

@@ -7,6 +7,7 @@
  * An archive that has vanished counts as trouble for as long as its notice exists (sentinel.h).
  * So does a gap (format/gap.h), for as long as push --follow reports it, and a push --follow that makes no progress.
  * On several hosts it also notes which sentinels a directory has, so that one that is not shared is noticed.
+ * On several hosts the agent also looks for the fence of a rescue, and so stops its host even if nothing is archived.
  */
 #ifndef ARCHIVE_AGENT_HEALTH_H
 #define ARCHIVE_AGENT_HEALTH_H

@@ -15,6 +15,7 @@
 #include "calls/rpc_admin.h"
 #include "format/health_pipe.h"
 #include "format/object.h"
+#include "join/join_file.h"
 
 #define LOCK_NAME_MAX 200 /* a longer table name is truncated in a file name, and its hash appended */
 
@@ -59,10 +60,26 @@ static bool is_on_one_host(const struct cluster *c)
 	return true;
 }
 
-/* Only hosts that share a repository can come back to it after a rescue.  NULL: this archive has no fence. */
+/* Only hosts that share a repository can come back to it after a rescue. */
+bool archive_may_be_fenced(const struct archive *a)
+{
+	return a->repo_hash != 0 && !is_on_one_host(&a->cluster);
+}
+
 static char *fence_name(const struct archive *a)
 {
-	return a->repo_hash != 0 && !is_on_one_host(&a->cluster) ? mem_fmt("%s/fenced", a->id) : NULL;
+	return archive_may_be_fenced(a) ? mem_fmt("%s/fenced", a->id) : NULL;
+}
+
+bool archive_obey_fence(const struct archive *a)
+{
+	if (!repo_is_fenced(a->repo))
+		return false;
+	if (!home_has(a->home, JOIN_FILE_REMOVED))
+		log_err("`ddb rescue` has replaced this cluster by a new one, which has fenced its archive "
+		        "(%s/fenced); this host must serve no more",
+		        a->id);
+	return join_file_mark_shut_out(a->home);
 }
 
 int archive_fence(const struct archive *a)

@@ -99,6 +99,9 @@ int archive_put_marker(const struct archive *a, const char *name);
 int archive_delete(const struct archive *a, const char *name);
 /* Keep the hosts of the cluster a->id from changing the repository.  Returns likewise. */
 int archive_fence(const struct archive *a);
+bool archive_may_be_fenced(const struct archive *a); /* other hosts share the repository */
+/* If this cluster's archive is fenced, mark the home as shut out, which stops the host.  True: it is marked. */
+bool archive_obey_fence(const struct archive *a);
 
 /* Log a warning about what can be restored, and make it an event of the cluster. */
 void archive_event(struct archive *a, struct bytes text);

@@ -173,6 +173,15 @@ static enum repo_result check_fence(struct repo *r)
 	return REPO_OK;
 }
 
+bool repo_is_fenced(struct repo *r)
+{
+	struct buf raw = { 0 };
+	bool is = r->fence != NULL && r->kind->get(r, r->fence, 0, 0, &raw) == REPO_OK;
+
+	buf_fini(&raw);
+	return is;
+}
+
 static enum repo_result decryption_result(struct repo *r, const char *name, enum encrypt_result result,
                                           struct bytes raw)
 {

@@ -94,6 +94,7 @@ enum repo_result repo_get_stored(struct repo *r, const char *name, struct buf *o
 /* The size that repo_list shows for an object of n bytes. */
 uint64_t repo_stored_bytes(const struct repo *r, uint64_t n);
 const char *repo_key(const struct repo *r);                     /* id of the current key; NULL: no encryption */
+bool repo_is_fenced(struct repo *r);                            /* false also if the repository fails */
 enum repo_result repo_announce_key(struct repo *r);             /* mark the archive as encrypted */
 enum repo_result repo_delete(struct repo *r, const char *name); /* also REPO_OK if it does not exist */
 

@@ -25,6 +25,7 @@
 #include "rescue/rescue_home.h"
 
 #define CONNECT_MS 3000
+#define FENCE_MS 30000
 #define REPORT_BYTES_MAX ((size_t)1 << 40)
 
 struct rescue {
@@ -159,6 +160,27 @@ static int confirm(const struct rescue *r, bool has_losses)
 	return DDB_EXIT_NEGATIVE;
 }
 
+/* At once, because old hosts that reach the archive stop when they find its fence.  The agent repeats this. */
+static void fence_archive(const char *home)
+{
+	char *dir = spawn_own_dir(), *program = mem_fmt("%s/ddb-archive", dir != NULL ? dir : ".");
+	struct cluster c = { 0 };
+	char id[2 * sizeof c.id + 2];
+	const char *const args[] = { program,        "adopt",     "--home", home, "--rescued",
+		                     "--only-fence", "--cluster", id,       NULL };
+	int status;
+
+	if (cluster_load(home, &c) == 0 && c.archive.url != NULL &&
+	    home_read_line(home, HOME_RESCUE_PREDECESSOR, id, sizeof id) &&
+	    (spawn_run(&(struct spawn_opts){ .args = args }, FENCE_MS, NULL, &status) != 0 || status != 0))
+		log_warn("the archive %s is not fenced yet, so it stops no old host; the new cluster fences it as soon "
+		         "as it runs and reaches it",
+		         c.archive.url);
+	cluster_fini(&c);
+	free(program);
+	free(dir);
+}
+
 static int finish(const struct rescue *r, bool reports)
 {
 	char *saved = rescue_home_finish(r->home), *option;
@@ -168,6 +190,7 @@ static int finish(const struct rescue *r, bool reports)
 		log_err("the rescue is unfinished; remove the cause, and run `ddb rescue` again");
 		return DDB_EXIT_IO;
 	}
+	fence_archive(r->home);
 	code = reports ? print_report(r, saved) : 0;
 	option = home_option(r->home);
 	log_info("rescued; the report and the old files are in %s, and in the directory of that name of each node",

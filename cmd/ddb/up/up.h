@@ -187,6 +187,8 @@ int up_hosts_find(struct up *u);
 /* False, after logging what to do, if c lists this host at an IP address that the machine does not have. */
 bool up_hosts_check_address(const char *home, const struct cluster *c);
 int up_hosts_check_listed(const struct up *u); /* for a cluster that lists its hosts: may this one start so? */
+/* True after logging that this host was removed or shut out.  The archive's fence shuts out hand-written ones, too. */
+bool up_hosts_say_removed(const struct up *u);
 /* Does one of these addresses belong to this host?  True if there are none. */
 bool up_hosts_here(const struct up *u, const struct cluster_addrs *a);
 /*

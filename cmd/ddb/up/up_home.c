@@ -315,6 +315,8 @@ int up_home_prepare(struct up *u)
 		code = up_hosts_find(u);
 	if (code == 0 && u->cluster.hosts_n > 0)
 		code = up_hosts_check_listed(u);
+	else if (code == 0 && up_hosts_say_removed(u))
+		code = DDB_EXIT_FENCED;
 	if (code == 0)
 		code = add_gac(u);
 	if (code == 0 && u->replicas != 0 && (cluster_replicas(&u->cluster) == 3) != (u->replicas == 3)) {

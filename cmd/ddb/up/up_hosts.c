@@ -72,6 +72,11 @@ int up_hosts_find(struct up *u)
 	return DDB_EXIT_USAGE;
 }
 
+bool up_hosts_say_removed(const struct up *u)
+{
+	return (u->cluster.hosts_n > 0 || join_file_is_shut_out(u->home)) && join_file_say_removed(u->home);
+}
+
 int up_hosts_check_listed(const struct up *u)
 {
 	const char *option = u->new_cluster ? "--new-cluster" : u->routers > 1 ? "--routers" : NULL;

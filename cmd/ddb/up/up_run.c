@@ -357,11 +357,24 @@ static void follow_cluster(struct up *u)
 	}
 }
 
+static void stop_if_removed(struct up *u)
+{
+	if (u->stopping || !up_hosts_say_removed(u))
+		return;
+	up_run_give_up(u, DDB_EXIT_FENCED);
+	if (join_file_is_shut_out(u->home)) /* a write that is acknowledged while the router drains is lost */
+		signal_all(u, UP_ROUTER, UP_PHASES - 1, SIGTERM);
+}
+
 static void on_change(uv_fs_event_t *e, const char *name, int events, int status)
 {
+	struct up *u = e->data;
+
 	(void)events;
 	if (status == 0 && name != NULL && strcmp(name, "cluster") == 0)
-		follow_cluster(e->data);
+		follow_cluster(u);
+	if (status == 0 && name != NULL && strcmp(name, JOIN_FILE_REMOVED) == 0 && join_file_is_shut_out(u->home))
+		stop_if_removed(u);
 }
 
 /* --- events */
@@ -396,12 +409,7 @@ static void on_child(uv_signal_t *s, int number)
 	pid_t pid;
 
 	(void)number;
-	/* ddb-hostd ends when it has learnt that. */
-	if (!u->stopping && u->cluster.hosts_n > 0 && join_file_say_removed(u->home)) {
-		up_run_give_up(u, DDB_EXIT_FENCED);
-		if (join_file_is_shut_out(u->home)) /* a write that is acknowledged while the router drains is lost */
-			signal_all(u, UP_ROUTER, UP_PHASES - 1, SIGTERM);
-	}
+	stop_if_removed(u); /* ddb-hostd ends when it has learnt that */
 	/* Wait for each by its pid, because the process may have other children. */
 	if (u->probe > 0 && waitpid(u->probe, &status, WNOHANG) == u->probe)
 		probe_ended(u, status);
