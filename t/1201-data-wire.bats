@@ -176,7 +176,10 @@ WIDE='{"Table":{"TableName":"t","TableStatus":"ACTIVE","KeySchema":[{"AttributeN
 	run -0 ddb scan t --eventual
 	answers "200 $TABLE" '200 {"Items":[],"Count":0}'
 	run -0 ddb dump t --eventual
-	assert_equal "$(jq -cs 'map(.body | fromjson | .ConsistentRead | select(. != null))' "$TEMP/seen")" '[false,false,false,false,false,false]' # three are for the dump's schema
+	assert_equal "$(jq -cs 'map(.body | fromjson | .ConsistentRead | select(. != null))' "$TEMP/seen")" '[false,false,false]'
+	# Eventual descriptions are asked for in a header, because a strict server refuses unknown members.
+	assert_equal "$(jq -r '.headers | select(."x-ddb-describe" == "eventual") | ."x-amz-target" | sub(".*[.]"; "")' "$TEMP/seen" | xargs)" \
+		'DescribeTable DescribeTable DescribeTimeToLive'
 }
 
 @test "wire: an index that makes no sense is refused before anything is asked" {

@@ -45,7 +45,7 @@ ids() { # HOST TABLE
 }
 
 is_from_map() {
-	at a call DescribeTable '{"TableName":"notes","ConsistentRead":false}' | jq -e .FromRoutingMap
+	at a dump notes --eventual 2>&1 >/dev/null | grep "the schema is the routing map's"
 }
 
 # bats test_tags=long

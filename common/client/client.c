@@ -24,13 +24,14 @@
 #define REFUSED_MS_MAX 3000  /* how long to retry while the connection is refused */
 #define PAUSE_MS 50          /* the longest pause before the second attempt; doubled each time */
 #define PAUSE_MS_MAX 5000
-#define HEADERS 6
+#define HEADERS 7
 #define TARGET_MAX 256
 
 struct client {
 	struct client_place place;
 	uint64_t timeout_ms;
 	bool once; /* no second attempt */
+	bool eventual;
 	struct client_http *http;
 	struct client_curl *curl; /* exactly one of http and curl is not NULL */
 	struct sigv4 *sigv4;
@@ -112,6 +113,11 @@ void client_set_timeout(struct client *c, uint64_t ms)
 	c->timeout_ms = ms;
 }
 
+void client_set_eventual(struct client *c, bool on)
+{
+	c->eventual = on;
+}
+
 void client_answer_fini(struct client_answer *a)
 {
 	buf_fini(&a->body);
@@ -146,6 +152,8 @@ static enum client_http_end attempt(struct client *c, const char *target, struct
 	sigv4_sign(c->sigv4, &sign, key, (struct sigv4_scope){ bytes_str(c->place.region), BYTES_LIT("dynamodb") },
 	           now_s, &c->auth);
 	headers[n++] = (struct httpmsg_header){ BYTES_LIT("Authorization"), buf_view(&c->auth) };
+	if (c->eventual) /* not signed, so a proxy may drop it */
+		headers[n++] = (struct httpmsg_header){ BYTES_LIT("X-Ddb-Describe"), BYTES_LIT("eventual") };
 	r.headers_n = n;
 	*tls = false;
 	return c->curl != NULL ? client_curl_do(c->curl, &r, &c->raw, tls) : client_http_do(c->http, &r, &c->raw);

@@ -74,6 +74,11 @@ const struct cred_key *client_key(const struct client *c); /* valid until the ne
 
 void client_once(struct client *c);                     /* disable retries */
 void client_set_timeout(struct client *c, uint64_t ms); /* of the next calls */
+/*
+ * While this is on, a ddb router whose catalogue does not answer may describe a table from its routing map.  The
+ * request says so in a header, which other servers ignore.
+ */
+void client_set_eventual(struct client *c, bool on);
 
 /* Start with a zeroed answer.  It may be reused for many calls, which reuses its memory. */
 struct client_answer {

@@ -150,7 +150,7 @@ void api_admin_describe(struct api_req *q, struct bytes name,
 		                           .name = name,
 		                           .table = gate_judged_id(q),
 		                           .retry_until_ms = q->deadline_ms };
-	bool eventual = !api_true(q, API_CONSISTENT_READ, true) && name.n > 0;
+	bool eventual = name.n > 0 && bytes_is(httpmsg_header(http_msg(q->http), "x-ddb-describe", NULL), "eventual");
 
 	send_request(&request, (struct admin){ q, done, RESULT_UNAVAILABLE, "", request.verb,
 	                                       eventual ? bytes_copy(name) : BYTES_NONE, from_map });

@@ -15,8 +15,8 @@
 void api_admin(struct api_req *q, const char *verb, struct bytes name, struct bytes body, uint32_t limit,
                void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
 /*
- * The verb "describe".  If the request has "ConsistentRead": false, which is no member in DynamoDB, and autoadmin does
- * not answer within a second, the definition comes from the routing map.  Then from_map is called in place of done.
+ * The verb "describe".  If the request has the header "X-Ddb-Describe: eventual", and autoadmin does not answer within
+ * a second, the definition comes from the routing map.  Then from_map is called in place of done.
  */
 void api_admin_describe(struct api_req *q, struct bytes name,
                         void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m),

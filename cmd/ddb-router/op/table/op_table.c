@@ -18,7 +18,7 @@
 
 #define LIST_MAX 100
 
-const uint16_t op_table_describe_members[] = { API_TABLE_NAME, API_CONSISTENT_READ, API_NO_MEMBER };
+const uint16_t op_table_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 const uint16_t op_table_list_members[] = { API_EXCLUSIVE_START_TABLE_NAME, API_LIMIT, API_NO_MEMBER };
 
 /* --- describe ----------------------------------------------------------------------------------------------------- */

@@ -16,8 +16,7 @@
 const uint16_t op_tag_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_TAGS | API_REQUIRED, API_NO_MEMBER };
 const uint16_t op_tag_remove_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_TAG_KEYS | API_REQUIRED,
 	                                   API_NO_MEMBER };
-const uint16_t op_tag_list_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_NEXT_TOKEN, API_CONSISTENT_READ,
-	                                 API_NO_MEMBER };
+const uint16_t op_tag_list_members[] = { API_RESOURCE_ARN | API_REQUIRED, API_NEXT_TOKEN, API_NO_MEMBER };
 
 /* --- what a tag may be -------------------------------------------------------------------------------------------- */
 

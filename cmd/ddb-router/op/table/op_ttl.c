@@ -12,7 +12,7 @@
 #include "op/table/op_table_settings.h"
 #include "op/table/op_ttl.h"
 
-const uint16_t op_ttl_describe_members[] = { API_TABLE_NAME, API_CONSISTENT_READ, API_NO_MEMBER };
+const uint16_t op_ttl_describe_members[] = { API_TABLE_NAME, API_NO_MEMBER };
 const uint16_t op_ttl_update_members[] = { API_TABLE_NAME, API_TIME_TO_LIVE | API_REQUIRED, API_NO_MEMBER };
 
 struct setting {

@@ -79,6 +79,16 @@ int data_try(struct data *d, const char *op)
 	return status;
 }
 
+int data_try_description(struct data *d, const char *op)
+{
+	int status;
+
+	client_set_eventual(d->client, d->eventual);
+	status = data_try(d, op);
+	client_set_eventual(d->client, false);
+	return status;
+}
+
 int data_call(struct data *d, const char *op)
 {
 	return data_try(d, op) == 200 ? 0 : data_fail(d);
@@ -112,14 +122,6 @@ int data_fail(const struct data *d)
 	return client_exit(&d->answer);
 }
 
-/* The member is ddb's own.  AWS would ignore it. */
-void data_put_eventual(struct data *d)
-{
-	if (!d->eventual || strstr(client_endpoint(d->client), ".amazonaws.com") != NULL)
-		return;
-	json_put_bool(&d->w, "ConsistentRead", false);
-}
-
 int data_fail_with(struct data *d, struct client_answer *a)
 {
 	struct client_answer own = d->answer;
@@ -138,8 +140,7 @@ int data_describe(struct data *d)
 	if (d->schema.key.n > 0)
 		return 0;
 	data_begin(d);
-	data_put_eventual(d);
-	code = data_call(d, "DescribeTable");
+	code = data_try_description(d, "DescribeTable") == 200 ? 0 : data_fail(d);
 	if (code != 0 && strcmp(d->answer.type, "AccessDeniedException") == 0)
 		log_info("note: this command needs dynamodb:DescribeTable; `ddb sql` and `ddb call` do not");
 	if (code != 0)

@@ -56,8 +56,8 @@ int data_close(struct data *d, int code);
 
 /* Fill d->schema, with one DescribeTable; later calls do nothing. */
 int data_describe(struct data *d);
-/* Add to the open body of a request for a description what d->eventual asks for. */
-void data_put_eventual(struct data *d);
+/* As data_try, for an operation that describes the table.  It obeys d->eventual. */
+int data_try_description(struct data *d, const char *op);
 
 /* Begin a request's body: "{", and TableName if d has a table. */
 void data_begin(struct data *d);

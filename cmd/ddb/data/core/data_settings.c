@@ -26,8 +26,7 @@ bool data_settings_try_ttl(struct data *d, char **attribute)
 
 	*attribute = NULL;
 	data_begin(d);
-	data_put_eventual(d);
-	if (data_try(d, "DescribeTimeToLive") != 200 ||
+	if (data_try_description(d, "DescribeTimeToLive") != 200 ||
 	    !json_member(buf_view(&d->answer.body), "TimeToLiveDescription", &ttl))
 		return false;
 	status = data_schema_text(ttl, "TimeToLiveStatus");
@@ -98,12 +97,11 @@ static bool fetch_tags(struct data *d, const char *arn, struct buf *tags)
 	buf_str(tags, "[");
 	do {
 		data_settings_begin(d, arn);
-		data_put_eventual(d);
 		if (next != NULL)
 			json_put_str(&d->w, "NextToken", next);
 		free(next);
 		next = NULL;
-		ok = data_try(d, "ListTagsOfResource") == 200 && read_tags(d, tags);
+		ok = data_try_description(d, "ListTagsOfResource") == 200 && read_tags(d, tags);
 		if (ok && json_member(buf_view(&d->answer.body), "NextToken", &raw))
 			next = json_member_decode(raw);
 	} while (next != NULL);
