@@ -176,6 +176,7 @@ static void fill_answer(struct client *c, enum client_http_end end, bool tls, st
 
 	a->type[0] = a->message[0] = '\0';
 	a->refused_tls = tls;
+	a->connected = end != CLIENT_HTTP_UNSENT;
 	a->unknown = end == CLIENT_HTTP_LOST;
 	a->status = end == CLIENT_HTTP_ANSWERED ? c->raw.status : 0;
 	if (end == CLIENT_HTTP_ANSWERED && c->raw.has_crc && c->raw.crc != crc) {

@@ -88,6 +88,7 @@ struct client_answer {
 	char type[CLIENT_TYPE_MAX];       /* "ValidationException": __type without its namespace; or "" */
 	char message[CLIENT_MESSAGE_MAX]; /* from the API, or what happened to the connection */
 	bool unknown;                     /* a write may have been carried out */
+	bool connected;                   /* the last attempt had a connection, so a server runs */
 	bool refused_tls;                 /* the server's certificate is not trusted */
 	unsigned attempts;
 	bool repeated; /* a write was sent again after an attempt that may have been carried out; also with 200 */

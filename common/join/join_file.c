@@ -12,6 +12,7 @@
 
 #define REMOVED \
 	"this host was removed from the cluster, or another has joined in its place, or a rescue has shut it out"
+#define RESCUED_CODE "rescued: "
 #define SHUT_OUT "another host has become a new cluster while this host was away: a rescue has shut it out"
 
 void join_file_read(const char *home, struct buf *raw, struct msg_host_list *out)
@@ -103,14 +104,15 @@ bool join_file_mark_removed(const char *home)
 
 bool join_file_mark_shut_out(const char *home)
 {
-	return home_has(home, JOIN_FILE_REMOVED) || home_write_line(home, JOIN_FILE_REMOVED, SHUT_OUT) == 0;
+	return home_has(home, JOIN_FILE_REMOVED) ||
+	       home_write_line(home, JOIN_FILE_REMOVED, RESCUED_CODE SHUT_OUT) == 0;
 }
 
 bool join_file_is_shut_out(const char *home)
 {
-	char line[2 * sizeof SHUT_OUT];
+	char code[sizeof RESCUED_CODE];
 
-	return home_read_line(home, JOIN_FILE_REMOVED, line, sizeof line) && strcmp(line, SHUT_OUT) == 0;
+	return home_read_line(home, JOIN_FILE_REMOVED, code, sizeof code) && strcmp(code, RESCUED_CODE) == 0;
 }
 
 bool join_file_say_removed(const char *home)

@@ -3,7 +3,8 @@
  *   hosts     the newest msg_host_list that this host has seen.  It is written before the cluster file, which follows
  *             from it, so a crash between the two is mended by the next join_file_update
  *   addresses new addresses of hosts, which count before those of that list (join_address.h)
- *   removed   one line for people; it exists once this host has learnt that it is no longer listed
+ *   removed   one line for people; it exists once this host has learnt that it is no longer listed.  The line
+ *             begins with the code "rescued: " if a rescue is the cause
  */
 #ifndef COMMON_JOIN_JOIN_FILE_H
 #define COMMON_JOIN_JOIN_FILE_H

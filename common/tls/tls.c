@@ -37,6 +37,7 @@ struct tls {
 	struct buf cipher;
 	uint64_t records; /* the approximate number sent under the current key */
 	char why[160];
+	bool foreign;
 };
 
 static const char *reason(void)
@@ -178,6 +179,7 @@ static int on_verdict(int ok, X509_STORE_CTX *s)
 	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
 	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
 	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+		t->foreign = true;
 		snprintf(t->why, sizeof t->why,
 		         "its certificate is of another cluster: this one's authority has not issued it");
 		break;
@@ -421,6 +423,7 @@ static void record_error(struct tls *t)
 
 	if (t->why[0] != '\0')
 		return;
+	t->foreign = ERR_GET_REASON(e) == SSL_AD_REASON_OFFSET + SSL_AD_UNKNOWN_CA;
 	if (text == NULL)
 		text = e != 0 ? ERR_reason_error_string(e) : NULL;
 	snprintf(t->why, sizeof t->why, "%s%s", error_text(e) != NULL ? "" : "TLS: ", text != NULL ? text : "broken");
@@ -439,6 +442,11 @@ int tls_read(struct tls *t, uint8_t *p, size_t n)
 	if (why == SSL_ERROR_ZERO_RETURN)
 		return TLS_CLOSED;
 	return why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE ? 0 : TLS_BROKEN;
+}
+
+bool tls_is_foreign(const struct tls *t)
+{
+	return t->foreign;
 }
 
 const char *tls_why(const struct tls *t)

@@ -52,6 +52,7 @@ enum { TLS_CLOSED = -1, TLS_BROKEN = -2 };
  */
 int tls_read(struct tls *t, uint8_t *p, size_t n);
 const char *tls_why(const struct tls *t);      /* after TLS_BROKEN: what is wrong, for logs */
+bool tls_is_foreign(const struct tls *t);      /* after TLS_BROKEN: the two sides have different authorities */
 bool tls_is_open(const struct tls *t);         /* the handshake is done, as far as this side knows */
 struct x509_st *tls_peer(const struct tls *t); /* the other side's certificate; valid as long as t; NULL: none yet */
 /* Only when tls_is_open, as it is after tls_read gave something.  0, or -1 if the connection is broken. */

@@ -101,7 +101,7 @@ static bool is_foreign(struct tls_ctx *tls, const char *addr)
 
 	if (strncmp(addr, "tls:", 4) != 0 || !endpoint_parse(addr + 4, &at))
 		return false;
-	is = !join_link_dial_within(&l, tls, &at, CONNECT_MS) && strstr(l.why, "of another cluster") != NULL;
+	is = !join_link_dial_within(&l, tls, &at, CONNECT_MS) && l.foreign;
 	join_link_close(&l);
 	return is;
 }

@@ -61,18 +61,14 @@ static int dump_table(struct dump *o, const char *what)
 /* Say what else can be tried if a ddb cluster runs, but is unavailable.  Returns code. */
 static int advise(const struct dump *o, int code)
 {
-	bool runs = o->d.answer.status != 0 || strstr(o->d.answer.message, "no answer in time") != NULL;
-
-	if (code != DDB_EXIT_UNAVAILABLE || !runs || client_home(o->d.client) == NULL)
+	if (code != DDB_EXIT_UNAVAILABLE || !o->d.answer.connected || client_home(o->d.client) == NULL)
 		return code;
 	if (o->table == NULL || !o->d.eventual)
 		log_info("note: if the cluster has lost its quorum, `ddb dump --eventual TABLE` reads one table from "
-		         "the "
-		         "nodes that are left; do not restart them before that");
+		         "the nodes that are left; do not restart them before that");
 	else
 		log_info("note: without a quorum a restarted host has no routing map, and a partition may have no "
-		         "replica "
-		         "left; see LOST NODES in ddb-up(1)");
+		         "replica left; see LOST NODES in ddb-up(1)");
 	return code;
 }
 
