@@ -20,6 +20,7 @@
 #include "home/host_cert.h"
 #include "daemon/host_watch.h"
 #include "net/net_addr.h"
+#include "os/descriptors.h"
 #include "settings/settings_opts.h"
 
 #define CLOSING_TURNS_MAX 1000
@@ -146,37 +147,23 @@ void daemon_on_hup(struct daemon *d, void (*reload)(void *arg), void *arg)
 	d->hup_arg = arg;
 }
 
-/* A program that rotates logs has renamed the file. */
-static void reopen_log(void)
-{
-	const char *path = getenv(DAEMON_ENV_LOG);
-	int fd = path != NULL ? open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600) : -1;
-
-	if (fd >= 0) {
-		dup2(fd, STDOUT_FILENO);
-		dup2(fd, STDERR_FILENO);
-		close(fd);
-	} else if (path != NULL) {
-		log_err("%s: %m", path);
-	}
-}
-
 /* Has another process that shares the log file made a new one? */
-static bool is_log_replaced(void)
+static bool is_log_replaced(const char *path)
 {
-	const char *path = getenv(DAEMON_ENV_LOG);
 	struct stat named, ours;
 
-	return path != NULL && stat(path, &named) == 0 && fstat(STDERR_FILENO, &ours) == 0 &&
-	       named.st_ino != ours.st_ino && access(path, W_OK) == 0;
+	return stat(path, &named) == 0 && fstat(STDERR_FILENO, &ours) == 0 && named.st_ino != ours.st_ino &&
+	       access(path, W_OK) == 0;
 }
 
 void daemon_reload(struct daemon *d, bool after_hup)
 {
+	const char *log = getenv(DAEMON_ENV_LOG);
+
 	if (d->ended)
 		return;
-	if (after_hup || is_log_replaced())
-		reopen_log();
+	if (log != NULL && (after_hup || is_log_replaced(log))) /* a program that rotates logs has renamed the file */
+		descriptors_log_to(log);
 	if (after_hup)
 		log_info("reloading: SIGHUP");
 	if (settings_state_refresh(&d->settings, after_hup)) {

@@ -90,6 +90,14 @@ bool join_list_is_host(const struct msg_host *h)
 	       h->key.n == CLUSTER_KEY_BYTES;
 }
 
+void join_list_put(struct buf *hosts, const struct cluster_node *n, const struct cluster_host *h)
+{
+	MSG_LIST_PUT(hosts, host,
+	             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name), bytes_str(n->zone),
+	                                  bytes_str(n->addr), (struct bytes){ h->key, sizeof h->key } }),
+	             MSG_VERSION);
+}
+
 bool join_list_has(struct bytes hosts, const uint8_t key[CLUSTER_KEY_BYTES])
 {
 	struct bytes part;

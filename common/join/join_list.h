@@ -34,6 +34,7 @@ char *join_list_addr(const struct endpoint *host, enum join_list_port port); /* 
 /* Are its zone, address and key well-formed, and its name unless that is empty? */
 bool join_list_is_host(const struct msg_host *h);
 bool join_list_has(struct bytes hosts, const uint8_t key[CLUSTER_KEY_BYTES]); /* hosts: a list of msg_host */
+void join_list_put(struct buf *hosts, const struct cluster_node *n, const struct cluster_host *h); /* appends */
 
 /*
  * Replace the lines host, node, memds, autoadmin, router and gac of c with those of hosts.  False, leaving c unchanged,

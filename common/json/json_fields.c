@@ -11,13 +11,12 @@ void json_fields_value(const struct json_read *r, const struct json_field *m)
 		*m->text = mem_copy(r->str.p, r->str.n);
 	} else if (m->flag != NULL) {
 		*m->flag = r->token == JSON_TRUE;
-	} else if (r->token == JSON_NUMBER) {
+	} else if (m->number != NULL && r->token == JSON_NUMBER) {
+		bytes_u64(r->str, UINT64_MAX, m->number);
+	} else if (m->real != NULL && r->token == JSON_NUMBER) {
 		char *digits = mem_copy(r->str.p, r->str.n);
 
-		if (m->number != NULL)
-			*m->number = strtoull(digits, NULL, 10);
-		else if (m->real != NULL)
-			*m->real = strtod(digits, NULL);
+		*m->real = strtod(digits, NULL);
 		free(digits);
 	}
 }

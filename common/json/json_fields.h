@@ -9,8 +9,8 @@
 
 struct json_field { /* exactly one of text, number, real, flag and each is set */
 	const char *name;
-	char **text; /* starts as NULL; the caller frees it */
-	uint64_t *number;
+	char **text;      /* starts as NULL; the caller frees it */
+	uint64_t *number; /* 0 for a number that has a sign, a fraction or an exponent, or is too large */
 	double *real;
 	bool *flag;
 	void (*each)(struct json_read *r, void *arg); /* of a list: as in json_fields_list */

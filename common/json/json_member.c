@@ -1,5 +1,8 @@
 #include "json/json_member.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "base/mem.h"
 
 struct bytes json_member_find(struct bytes object, struct bytes name)
@@ -43,4 +46,13 @@ char *json_member_text(struct bytes object, const char *name)
 	struct bytes raw;
 
 	return json_member(object, name, &raw) ? json_member_decode(raw) : NULL;
+}
+
+bool json_member_is(struct bytes object, const char *name, const char *text)
+{
+	char *own = json_member_text(object, name);
+	bool same = own != NULL && strcmp(own, text) == 0;
+
+	free(own);
+	return same;
 }

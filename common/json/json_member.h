@@ -13,5 +13,6 @@ bool json_member(struct bytes object, const char *name, struct bytes *raw); /* t
 
 char *json_member_decode(struct bytes raw);                    /* a JSON string, to be freed; NULL if raw is not one */
 char *json_member_text(struct bytes object, const char *name); /* both steps */
+bool json_member_is(struct bytes object, const char *name, const char *text); /* is the member that string? */
 
 #endif

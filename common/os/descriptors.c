@@ -1,6 +1,10 @@
 #include "os/descriptors.h"
 
+#include <fcntl.h>
 #include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/log.h"
 
 #define LIMIT_MAX (1u << 24)
 #define OWN_MIN 64 /* for files, and for connections to the cluster */
@@ -27,4 +31,18 @@ struct descriptors descriptors_available(void)
 	struct rlimit files;
 
 	return descriptors_divide(getrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur : LIMIT_MAX);
+}
+
+bool descriptors_log_to(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+
+	if (fd < 0) {
+		log_err("%s: %m", path);
+		return false;
+	}
+	dup2(fd, STDOUT_FILENO);
+	dup2(fd, STDERR_FILENO);
+	close(fd);
+	return true;
 }

@@ -1,10 +1,11 @@
 /*
  * descriptors: divides the limit of open files among the listeners of a process.  Connections that anybody can open
- * must leave descriptors for files, and for connections to the cluster.
+ * must leave descriptors for files, and for connections to the cluster.  It also points the standard streams at a log.
  */
 #ifndef COMMON_OS_DESCRIPTORS_H
 #define COMMON_OS_DESCRIPTORS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct descriptors {
@@ -14,5 +15,7 @@ struct descriptors {
 
 struct descriptors descriptors_divide(uint64_t limit);
 struct descriptors descriptors_available(void); /* by the soft limit of this process */
+
+bool descriptors_log_to(const char *path); /* append stdout and stderr to that file; false after logging why */
 
 #endif

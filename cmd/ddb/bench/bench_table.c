@@ -19,30 +19,22 @@ struct table {
 	bool key_is_string;
 };
 
-static bool says(struct bytes object, const char *name, const char *text)
-{
-	char *own = json_member_text(object, name);
-	bool same = own != NULL && strcmp(own, text) == 0;
-
-	free(own);
-	return same;
-}
-
 static bool read_table(struct bytes body, struct table *t)
 {
 	struct bytes table = json_member_find(body, BYTES_LIT("Table")), x;
 
 	*t = (struct table){ .hash_only = true };
-	t->active = says(table, "TableStatus", "ACTIVE") || says(table, "TableStatus", "UPDATING");
+	t->active = json_member_is(table, "TableStatus", "ACTIVE") || json_member_is(table, "TableStatus", "UPDATING");
 	for (struct json_list l = json_list_in(table, "KeySchema"); json_list_next(&l, &x);)
-		if (!says(x, "KeyType", "HASH"))
+		if (!json_member_is(x, "KeyType", "HASH"))
 			t->hash_only = false;
 		else if (t->key_name == NULL)
 			t->key_name = json_member_text(x, "AttributeName");
 	if (t->key_name == NULL)
 		return false;
 	for (struct json_list l = json_list_in(table, "AttributeDefinitions"); json_list_next(&l, &x);)
-		t->key_is_string |= says(x, "AttributeName", t->key_name) && says(x, "AttributeType", "S");
+		t->key_is_string |= json_member_is(x, "AttributeName", t->key_name) &&
+		                    json_member_is(x, "AttributeType", "S");
 	for (struct json_list l = json_list_in(table, "GlobalSecondaryIndexes"); json_list_next(&l, &x);)
 		t->indexes++;
 	return true;

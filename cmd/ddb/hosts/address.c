@@ -107,11 +107,7 @@ static bool make_list(const char *home, const struct cluster *c)
 		const struct cluster_host *h = cluster_host(c, n->name);
 
 		if (h != NULL)
-			MSG_LIST_PUT(&hosts, host,
-			             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name),
-			                                  bytes_str(n->zone), bytes_str(n->addr),
-			                                  (struct bytes){ h->key, sizeof h->key } }),
-			             MSG_VERSION);
+			join_list_put(&hosts, n, h);
 	}
 	msg_put_host_list(&list, &(struct msg_host_list){ 1, buf_view(&hosts) }, MSG_VERSION);
 	ok = join_file_write(home, buf_view(&list));

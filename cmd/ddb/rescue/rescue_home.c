@@ -63,15 +63,11 @@ bool rescue_home_has_node(const char *home, const struct cluster_node *n)
 static bool prepare_listed(const char *home, const char *stage, struct cluster *c)
 {
 	const struct cluster_host *self = cluster_host(c, c->nodes[0].name);
-	const struct cluster_node *n = &c->nodes[0];
 	struct buf list = { 0 };
 	bool ok = self != NULL;
 
 	if (ok)
-		MSG_LIST_PUT(&list, host,
-		             (&(struct msg_host){ n->number, n->incarnation, bytes_str(n->name), bytes_str(n->zone),
-		                                  bytes_str(n->addr), (struct bytes){ self->key, sizeof self->key } }),
-		             MSG_VERSION);
+		join_list_put(&list, &c->nodes[0], self);
 	ok = ok && join_list_apply(buf_view(&list), c);
 	buf_fini(&list);
 	if (!ok)

@@ -20,6 +20,7 @@
 #include "daemon/daemon.h"
 #include "home/home.h"
 #include "os/compat.h"
+#include "os/descriptors.h"
 #include "up/up.h"
 
 #define READY_FD 3
@@ -139,19 +140,11 @@ void up_child_log(const struct up *u, const char *name)
 {
 	char *path = mem_fmt("%s/log/%s.log", u->home, name), *old = mem_fmt("%s.1", path);
 	struct stat st;
-	int fd;
 
 	if (stat(path, &st) == 0 && st.st_size > UP_LOG_BYTES_MAX)
 		rename(path, old);
-	fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-	if (fd < 0) {
-		log_err("%s: %m", path);
-	} else {
-		dup2(fd, STDOUT_FILENO);
-		dup2(fd, STDERR_FILENO);
-		close(fd);
+	if (descriptors_log_to(path))
 		setenv(DAEMON_ENV_LOG, path, 1);
-	}
 	free(old);
 	free(path);
 }

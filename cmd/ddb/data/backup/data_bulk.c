@@ -104,7 +104,7 @@ static void explain_form(struct bytes description)
 
 	json_member(description, "InputS3Configuration", &input);
 	log_info("note: all were refused.  They were read as %s; `ddb load` reads plain items, dumps and CSV",
-	         data_schema_says(input, "InputFormat", "ION")
+	         json_member_is(input, "InputFormat", "ION")
 	                 ? "Ion, as in {Item:{id:\"a\"}}"
 	                 : "DynamoDB JSON, as in {\"Item\":{\"id\":{\"S\":\"a\"}}}, and Ion needs --format ion");
 }

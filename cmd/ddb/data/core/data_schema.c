@@ -114,15 +114,6 @@ char *data_schema_text(struct bytes object, const char *name)
 	return text != NULL ? text : mem_copy(raw.p, raw.n);
 }
 
-bool data_schema_says(struct bytes object, const char *name, const char *text)
-{
-	char *own = data_schema_text(object, name);
-	bool same = strcmp(own, text) == 0;
-
-	free(own);
-	return same;
-}
-
 uint8_t data_schema_type(const struct data_schema *s, const char *attribute)
 {
 	struct bytes definitions;
@@ -156,7 +147,7 @@ bool data_schema_index(const struct data_schema *s, size_t i, struct bytes *inde
 bool data_schema_find(const struct data_schema *s, const char *name, struct bytes *index, bool *global)
 {
 	for (size_t i = 0; data_schema_index(s, i, index, global); i++)
-		if (data_schema_says(*index, "IndexName", name))
+		if (json_member_is(*index, "IndexName", name))
 			return true;
 	return false;
 }
@@ -191,7 +182,7 @@ char *data_schema_search_attribute(struct bytes index, const char *type, size_t 
 	if (!json_member(index, "SearchSchema", &list))
 		return NULL;
 	for (size_t k = 0; list_at(list, &(size_t){ k }, &element); k++)
-		if (data_schema_says(element, "SearchSchemaElementType", type) && i-- == 0)
+		if (json_member_is(element, "SearchSchemaElementType", type) && i-- == 0)
 			return data_schema_text(element, "AttributeName");
 	return NULL;
 }

@@ -35,7 +35,6 @@ void data_schema_fini(struct data_schema *s);
 bool data_schema_is(const struct data_schema *s, const char *status); /* TableStatus */
 /* The text of a member, without the quotes of a string; "" if there is no such member.  To be freed. */
 char *data_schema_text(struct bytes object, const char *name);
-bool data_schema_says(struct bytes object, const char *name, const char *text); /* is that the member's text? */
 /* The type of an attribute that is in the key of the table or an index: ITEM_S, ITEM_N, ITEM_B; else ITEM_NONE. */
 uint8_t data_schema_type(const struct data_schema *s, const char *attribute);
 

@@ -88,7 +88,7 @@ static int put_index(struct search *s)
 		if (!data_schema_is_vector(index) || !json_member(index, "IndexName", &name))
 			continue;
 		buf_fmt(&names, "%s%.*s", names.n > 0 ? ", " : "", BYTES_ARG(name));
-		if (s->index != NULL && !data_schema_says(index, "IndexName", s->index))
+		if (s->index != NULL && !json_member_is(index, "IndexName", s->index))
 			continue;
 		s->description = index;
 		json_put_raw(&s->r.w, "IndexName", name);

@@ -98,7 +98,7 @@ static void show_progress(const char *name, struct bytes index)
 
 static bool is_active(struct bytes index)
 {
-	return data_schema_says(index, "IndexStatus", "ACTIVE");
+	return json_member_is(index, "IndexStatus", "ACTIVE");
 }
 
 /* Wait until the index is ACTIVE, or, if gone is true, until it no longer exists. */

@@ -81,7 +81,7 @@ void data_links_fetch(struct data_links *l)
 bool data_links_find(const struct data_links *l, const char *from, struct bytes *link)
 {
 	for (struct json_list all = json_list_of(l->list); json_list_next(&all, link);)
-		if (data_schema_says(*link, "table", l->table) && data_schema_says(*link, "from", from))
+		if (json_member_is(*link, "table", l->table) && json_member_is(*link, "from", from))
 			return true;
 	return false;
 }
@@ -98,7 +98,7 @@ char *data_links_event(struct data_links *l, const char *region)
 		struct bytes event = { rest.p, (size_t)(end - rest.p) };
 		char *text = data_schema_text(event, "text");
 
-		if (data_schema_says(event, "kind", "region") && strstr(text, l->table) != NULL &&
+		if (json_member_is(event, "kind", "region") && strstr(text, l->table) != NULL &&
 		    strstr(text, region) != NULL) {
 			free(newest);
 			newest = mem_str(text);
@@ -121,7 +121,7 @@ static bool explain_failing(const struct data *d)
 	for (size_t i = 0; data_schema_replica(&d->schema, i, &replica); i++) {
 		char *region = data_schema_text(replica, "RegionName");
 
-		if (data_links_find(&l, region, &link) && data_schema_says(link, "state", "failing")) {
+		if (data_links_find(&l, region, &link) && json_member_is(link, "state", "failing")) {
 			char *error = data_schema_text(link, "error");
 
 			if (!json_member(link, "silent", &flag))

@@ -27,7 +27,7 @@ static int describe_again(struct data *d)
 static bool find_replica(const struct data_schema *s, const char *region, struct bytes *replica)
 {
 	for (size_t i = 0; data_schema_replica(s, i, replica); i++)
-		if (data_schema_says(*replica, "RegionName", region))
+		if (json_member_is(*replica, "RegionName", region))
 			return true;
 	return false;
 }
@@ -144,9 +144,9 @@ static int wait_for_replica(struct data *d, const char *region, bool gone, bool 
 	while ((code = describe_again(d)) == 0) {
 		bool there = find_replica(&d->schema, region, &replica);
 
-		if (gone ? !there : there && data_schema_says(replica, "ReplicaStatus", "ACTIVE"))
+		if (gone ? !there : there && json_member_is(replica, "ReplicaStatus", "ACTIVE"))
 			break;
-		if (there ? data_schema_says(replica, "ReplicaStatus", "CREATION_FAILED") && !gone : listed) {
+		if (there ? json_member_is(replica, "ReplicaStatus", "CREATION_FAILED") && !gone : listed) {
 			code = fail_vanished(d, region);
 			break;
 		}
@@ -176,7 +176,7 @@ static bool is_creating(struct data *d)
 
 	data_begin(d);
 	return data_try(d, "DescribeTable") == 200 && json_member(buf_view(&d->answer.body), "Table", &table) &&
-	       data_schema_says(table, "TableStatus", "CREATING");
+	       json_member_is(table, "TableStatus", "CREATING");
 }
 
 /* The new replica's routers may hear of it last.  A refusal ends the wait: our key need not be valid there. */

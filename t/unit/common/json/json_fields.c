@@ -36,6 +36,7 @@ TEST(members_are_read_by_name_and_type)
 	CHECK_STR(text, "b\n");
 	CHECK(missing == NULL && number == 7 && mistyped == 9 && real == 0.5 && flag);
 	CHECK(bytes_is(buf_view(&names), "x-"));
+	CHECK(json_fields_parse(BYTES_LIT("{\"n\":-1}"), m, ARRAY_LEN(m)) && number == 0);
 	CHECK(!json_fields_parse(BYTES_LIT("{\"n\":8,\"l\":[{"), m, ARRAY_LEN(m)) && number == 8);
 	CHECK(!json_fields_parse(BYTES_LIT("[]"), m, ARRAY_LEN(m)) && !json_fields_parse(BYTES_NONE, m, ARRAY_LEN(m)));
 	free(text);
