@@ -81,6 +81,27 @@ timed() { # COMMAND...
 }
 
 # bats test_tags=long
+# Prints how many connections come to that port of a host in so many seconds.
+count_connections() { # HOST PORT SECONDS
+	python3 - "$NET.${NUMBER[$1]}" "$2" "$3" <<-'END'
+		import select, socket, sys, time
+		s = socket.create_server((sys.argv[1], int(sys.argv[2])))
+		end, n = time.monotonic() + int(sys.argv[3]), 0
+		while (left := end - time.monotonic()) > 0 and select.select([s], [], [], left)[0]: n += 1; s.accept()[0].close()
+		print(n)
+	END
+}
+
+# bats test_tags=long
+@test "a host is down: the others keep asking it, but back off" {
+	local n
+	three_hosts
+	at c down
+	n=$(count_connections c 7000 12)
+	assert [ "$n" -gt 0 ]
+	assert [ "$n" -le 32 ] # two hosts ask 8 times each; twice a second would be 48
+}
+
 @test "a host joins while another hangs, and all hear of it" {
 	three_hosts
 	TOKEN=$(at b token)

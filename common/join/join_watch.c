@@ -16,14 +16,16 @@
 #include "os/compat.h"
 
 #define ANSWER_MS 1000
-#define QUESTION_S 10  /* a child ends after this time, also if the lookup of a name hangs */
-#define UNKNOWN_MS 500 /* between questions to a host that does not answer: it may be the survivor of a rescue */
-#define LISTED_MS 2500 /* between questions to those that list this host, all taken together */
+#define QUESTION_S 10       /* a child ends after this time, also if the lookup of a name hangs */
+#define UNKNOWN_MS 500      /* between questions to a host that does not answer: it may be the survivor of a rescue */
+#define UNKNOWN_MS_MAX 2000 /* that time doubles up to this, which bounds how long a shut-out host serves */
+#define LISTED_MS 2500      /* between questions to those that list this host, all taken together */
 
 struct join_watch_host {
 	uint8_t key[CLUSTER_KEY_BYTES];
 	pid_t pid; /* of the question; 0: there is none */
 	uint64_t next_ms;
+	uint64_t unanswered; /* questions since it last listed this host */
 };
 
 /* --- one question */
@@ -114,10 +116,12 @@ static size_t take_answers(struct join_watch *w, const char *home, const struct 
 		}
 		h->pid = 0;
 		answer = WIFEXITED(status) ? WEXITSTATUS(status) - EXIT_BASE : -1;
-		if (answer == JOIN_WATCH_LISTED)
+		if (answer == JOIN_WATCH_LISTED) {
 			h->next_ms = clock_ms() + LISTED_MS * (c->hosts_n - 1);
-		else if (answer > 0)
+			h->unanswered = 0;
+		} else if (answer > 0) {
 			join_watch_mark(home, (enum join_watch_answer)answer);
+		}
 	}
 	return open;
 }
@@ -141,7 +145,7 @@ void join_watch_step(struct join_watch *w, const char *home, const struct cluste
 		if (other == self || h->pid != 0 || clock_ms() < h->next_ms)
 			continue;
 		h->pid = begin_question(home, c, other);
-		h->next_ms = clock_ms() + UNKNOWN_MS;
+		h->next_ms = clock_ms() + wait_backoff(UNKNOWN_MS, UNKNOWN_MS_MAX, h->unanswered++);
 	}
 }
 
