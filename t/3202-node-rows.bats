@@ -91,8 +91,12 @@ offset_of() { # RUN ROW
 		echo $(($(stat -c %s "$1") * $2 / 5000))
 }
 
+bytes_read() { # PATH
+	sh -c 'ddb-node --rows "$1" >/dev/null 2>&1; sed -n "s/^rchar: //p" /proc/$$/io' sh "$1"
+}
+
 past_damage() {
-	local store=$DDB_HOME/node-a/store run rows n
+	local store=$DDB_HOME/node-a/store run rows n before row
 	ddb create items --key id:N
 	head -c 300000 /dev/urandom | base64 -w 100 | awk '{ print "{\"id\":" NR ",\"v\":\"" $0 "\"}" }' | ddb load items
 	wait_for is_stored
@@ -110,6 +114,13 @@ past_damage() {
 	assert [ "$n" -lt 4000 ]
 	run -9 --separate-stderr ddb-node --rows "$run"
 	assert_equal "$((rows - ${#lines[@]}))" $((4000 - n))
+	# More damage does not make it search the run again.
+	before=$(bytes_read "$store")
+	for row in 300 1200 1600 2400 2800 3200 3600; do
+		flip "$run" "$(offset_of "$run" "$row")"
+	done
+	assert [ "$(bytes_read "$store")" -lt $((before + 2 * $(stat -c %s "$run"))) ]
+	assert_equal "$(items "$store" | wc -l)" "$(items "$run" | wc -l)"
 	rm "$run"
 	run -9 ddb-node --rows "$store"
 	assert_output --partial 'is missing; its rows are left out'

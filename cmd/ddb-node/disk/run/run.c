@@ -29,7 +29,10 @@ struct run { /* it has either sst or sql */
 	unsigned walks;
 	char *path; /* of sst */
 	bool read_only;
-	struct sst_context *own; /* NULL: the context is the caller's */
+	struct sst_context *own;  /* NULL: the context is the caller's */
+	bool searched;            /* for damage, by run_seek_past_damage */
+	struct bytes *resumption; /* owned: the key after each damaged range, in order */
+	size_t resumptions;
 };
 
 struct run_walk {
@@ -163,6 +166,9 @@ void run_close(struct run *r)
 		cache_free(r->own->cache);
 		fetch_free(r->own->fetcher);
 	}
+	for (size_t i = 0; i < r->resumptions; i++)
+		free((void *)r->resumption[i].p);
+	free(r->resumption);
 	free(r->own);
 	free(r->path);
 	free(r);
@@ -348,26 +354,30 @@ int run_check(struct run *r, void (*each)(void *arg, struct bytes from, struct b
 	                      : run_find_remains(r, &(struct run_remains){ .lost = each, .arg = arg });
 }
 
-struct resumption {
-	struct bytes after;
-	struct buf at; /* empty: not found yet */
-};
-
-static void find_resumption(void *arg, struct bytes from, struct bytes until)
+static void add_resumption(void *arg, struct bytes from, struct bytes until)
 {
-	struct resumption *s = arg;
+	struct run *r = arg;
 
 	(void)from;
-	if (s->at.n == 0 && bytes_cmp(until, s->after) > 0)
-		buf_bytes(&s->at, until);
+	if (until.n > 0)
+		MEM_PUSH(r->resumption, r->resumptions, bytes_copy(until));
 }
 
 struct run_walk *run_seek_past_damage(struct run *r, struct buf *at)
 {
-	struct resumption s = { .after = buf_view(at) };
+	size_t low = 0;
 
-	run_check(r, find_resumption, &s);
-	buf_fini(at);
-	*at = s.at;
+	if (!r->searched)
+		run_check(r, add_resumption, r);
+	r->searched = true;
+	for (size_t high = r->resumptions; low < high;) {
+		size_t middle = low + (high - low) / 2;
+
+		if (bytes_cmp(r->resumption[middle], buf_view(at)) <= 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	buf_set(at, low < r->resumptions ? r->resumption[low] : BYTES_NONE);
 	return at->n > 0 ? run_seek(r, buf_view(at), false) : NULL;
 }

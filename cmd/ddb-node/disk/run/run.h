@@ -99,7 +99,7 @@ int run_check(struct run *r, void (*each)(void *arg, struct bytes from, struct b
 /*
  * After a walk has failed: a walk from the end of the next damaged key range.  at: the last key that was read, or the
  * one that was sought; it becomes the new walk's, and must outlive it.  NULL: nothing more can be read.  Only for a run
- * that was opened read_only.
+ * that was opened read_only.  The first call reads the whole run.
  */
 struct run_walk *run_seek_past_damage(struct run *r, struct buf *at);
 
