@@ -160,6 +160,11 @@ answering() { # ANSWER COMMAND...
 	printf 'id:n\na:1\n' | ddb put "$T" --delimiter :
 	printf 'id:n\nb:2\n' | ddb load "$T" --delimiter :
 	assert_equal "$(ddb scan "$T" | sort)" $'{"id":"a","n":"1"}\n{"id":"b","n":"2"}'
+	printf 'id:n\nc:3\n' | ddb import "$T-new" - --key id --delimiter :
+	assert_equal "$(ddb scan "$T-new")" '{"id":"c","n":"3"}'
+	run -2 ddb import "$T-bad" /dev/null --key id --separator ::
+	assert_output --partial 'one character, or tab'
+	run -1 ddb desc "$T-bad"
 	run -2 ddb import new s3://bucket/prefix --key id --separator x
 	assert_output --partial "'x' at 'inputFormatOptions.csv.delimiter'"
 	ddb put "$T" '[{"id": "c", "v": [1, 0]}, {"id": "d", "v": [0, 1]}]'

@@ -142,7 +142,7 @@ static int dump_locally(int argc, char **argv)
 	}
 	path = mem_fmt("%s/%s.jsonl", operand[1], operand[0]);
 	log_info("without s3://BUCKET this is ddb dump, to %s", path);
-	code = data_job_locally(&d, data_dump_run, operand[0], path);
+	code = data_job_locally(&d, data_dump_run, operand[0], path, NULL);
 	free(path);
 	return code;
 }

@@ -10,6 +10,7 @@
 #include "data/backup/commands.h"
 #include "data/backup/data_job.h"
 #include "data/dump/commands.h"
+#include "data/core/data_input.h"
 #include "data/core/data_spec.h"
 #include "data/table/data_create.h"
 #include "grammar/command.h"
@@ -139,9 +140,11 @@ static int create_and_load(struct data *d, const struct opt_usage *usage, const 
 {
 	int code;
 
-	if (m->format != NULL || m->compression != NULL || m->delimiter != NULL || m->header != NULL)
-		opt_fail(usage, "--format, --compression, --delimiter and --header are for s3://BUCKET; ddb load has "
-		                "options for local files");
+	if (m->format != NULL || m->compression != NULL || m->header != NULL)
+		opt_fail(usage, "--format, --compression and --header are for s3://BUCKET; ddb load has options for "
+		                "local files");
+	if (m->delimiter != NULL && data_input_separator(m->delimiter) == 0)
+		return DDB_EXIT_USAGE;
 	if (strcmp(path, "-") != 0 && access(path, R_OK) != 0)
 		opt_fail(usage, "%s: %s; give a file or s3://BUCKET/PREFIX", path, strerror(errno));
 	log_info("without s3://BUCKET this is ddb create and ddb load");
@@ -154,7 +157,7 @@ static int create_and_load(struct data *d, const struct opt_usage *usage, const 
 	if (code == 0)
 		code = data_create_wait(d, false);
 	if (code == 0)
-		code = data_job_locally(d, data_load_run, table, path);
+		code = data_job_locally(d, data_load_run, table, path, m->delimiter);
 	return data_close(d, code);
 }
 

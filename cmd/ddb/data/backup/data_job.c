@@ -44,14 +44,16 @@ bool data_job_peek(const struct opt_usage *usage, int argc, char **argv, char *o
 	return is;
 }
 
-int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), const char *table, const char *path)
+int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), const char *table, const char *path,
+                     const char *separator)
 {
 	char timeout[32];
 	/* clang-format off */
 	const char *words[][2] = {
 		{ "--home", d->where.home },     { "--endpoint", d->where.endpoint },
 		{ "--region", d->where.region }, { "--profile", d->where.profile },
-		{ "--timeout", timeout },        { "--", table },
+		{ "--timeout", timeout },        { "--separator", separator },
+		{ "--", table },
 	};
 	/* clang-format on */
 	const char *argv[2 * ARRAY_LEN(words) + 3] = { "ddb" };

@@ -34,8 +34,9 @@ bool data_job_is_meant(int argc, char **argv);
  * argv, which stays as it is.
  */
 bool data_job_peek(const struct opt_usage *usage, int argc, char **argv, char *operand[2]);
-/* Run ddb dump or ddb load with these operands, against d's server. */
-int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), const char *table, const char *path);
+/* Run ddb dump or ddb load with these operands, against d's server.  separator: for ddb load, or NULL. */
+int data_job_locally(const struct data *d, int (*run)(int argc, char **argv), const char *table, const char *path,
+                     const char *separator);
 
 /* The API's name of a format, given that name or json, ion or csv.  NULL: unknown. */
 const char *data_job_format(const char *text);

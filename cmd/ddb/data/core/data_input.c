@@ -39,17 +39,22 @@ static bool can_separate(uint8_t c)
 	return c < 0x80 && strchr("\"\r\n", c) == NULL;
 }
 
+uint8_t data_input_separator(const char *s)
+{
+	if (strcmp(s, "tab") == 0 || strcmp(s, "\\t") == 0 || s[0] == '\t')
+		return '\t';
+	if (can_separate((uint8_t)s[0]) && s[1] == '\0')
+		return (uint8_t)s[0];
+	log_err("--separator %s: one character, or tab", s);
+	return 0;
+}
+
 static int read_separator(struct data_input *in)
 {
-	const char *s = in->opts->separator;
-
-	if (s == NULL)
+	if (in->opts->separator == NULL)
 		return 0;
-	in->separator = strcmp(s, "tab") == 0 || strcmp(s, "\\t") == 0 ? '\t' : (uint8_t)s[0];
-	if (in->separator == '\t' || (can_separate(in->separator) && s[1] == '\0'))
-		return 0;
-	log_err("--separator %s: one character, or tab", s);
-	return DDB_EXIT_USAGE;
+	in->separator = data_input_separator(in->opts->separator);
+	return in->separator != 0 ? 0 : DDB_EXIT_USAGE;
 }
 
 int data_input_open(struct data_input *in, const char *path, const struct data_input_opts *opts)

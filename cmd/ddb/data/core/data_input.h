@@ -72,6 +72,8 @@ enum data_input_result {
 	DATA_INPUT_FAILED,  /* after logging why */
 };
 
+uint8_t data_input_separator(const char *option); /* the character that it means; 0 after logging why */
+
 /* path NULL or "-": standard input.  Close in any case.  opts is borrowed. */
 int data_input_open(struct data_input *in, const char *path, const struct data_input_opts *opts);
 /* Read JSON from text instead of a file. */
