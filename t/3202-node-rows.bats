@@ -59,6 +59,11 @@ is_stored() {
 	assert_equal "$(items "$node/lost-1-store")" "$wanted"
 	mv "$node/lost-1-store" "$node/store"
 	run -9 ddb-node --rows "$node"
+	mkdir "$node/wal"
+	run -0 ddb-node --rows "$node/store"
+	assert_output --partial 'has no log beside it'
+	run -9 ddb-node --rows "$node"
+	rmdir "$node/wal"
 	mv "$node/lost-1-wal" "$node/wal"
 	assert_equal "$(find "$node"/{wal,store} -name '*.seg' -o -name '*.run' | sort | xargs cksum)" "$before"
 

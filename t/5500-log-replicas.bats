@@ -139,6 +139,26 @@ dies() { # NODE
 }
 
 # bats test_tags=long
+@test "log replicas: --rows warns of them, and succeeds for the store, which lacks nothing" {
+	local node
+	nodes_start "a a" "b b" "c c" "d a"
+	ddb node balance off
+	ddb create marks --key id:S >/dev/null
+	seq 100 | jq -c '{ id: tostring }' | ddb load marks 9>&- >/dev/null
+	ready
+	supervisor_sleeps
+	dies a
+	seq 101 200 | jq -c '{ id: tostring }' | ddb load marks 9>&- >/dev/null
+	wait_for partitions 'any(.[].replicas[]; .role == "log")'
+	node=$(pid_of ddb-node d)
+	kill -9 "$node"
+	wait_for is_dead "$node"
+	run -0 --separate-stderr ddb-node --rows "$DDB_HOME/node-d/store"
+	assert_regex "$stderr" 'this node is a log replica'
+	run -9 ddb-node --rows "$DDB_HOME/node-d"
+}
+
+# bats test_tags=long
 @test "log replicas: one becomes an ordinary replica when nobody comes back" {
 	expect_faults
 	nodes_start "a a" "b b" "c c" "d a" -- --replace-after 2s

@@ -163,13 +163,16 @@ static char *find_log(const char *store)
 	if (n > suffix && strcmp(real + n - suffix, "store") == 0)
 		log = mem_fmt("%.*swal", (int)(n - suffix), real);
 	free(real);
-	if (log != NULL && access(log, F_OK) == 0)
+	if (log != NULL && show_log_is(log))
 		return log;
 	free(log);
 	return NULL;
 }
 
-/* of_node: the user has named the node's directory, so a missing log is a loss. */
+/*
+ * of_node: the user has named the node's directory, so a missing log and a log replica count as losses.  They are no
+ * fault of a store, for which scripts rely on the exit code 0.
+ */
 static int show_store(const char *dir, bool of_node, uint64_t *losses)
 {
 	struct lsm *runs = lsm_open(&(struct lsm_options){
@@ -185,7 +188,7 @@ static int show_store(const char *dir, bool of_node, uint64_t *losses)
 		show_log_read(log, &s.store, &s.log, losses);
 	else
 		log_warn("%s has no log beside it, so the newest writes may be missing", dir);
-	*losses += log == NULL && of_node;
+	*losses += of_node && (log == NULL || s.log.log_replicas > 0);
 	s.done = mem_new(s.log.rows + 1);
 	s.store.ops->scan_all(s.store.ctx, show_group, &s);
 	for (size_t i = 0; i < s.log.rows; i++) /* of groups that have no store yet */

@@ -137,6 +137,7 @@ struct group {
 	UT_hash_handle hh;
 	uint64_t id, applied, chosen;
 	bool described; /* false: these are old records of a dropped group */
+	bool log_only;  /* its last description is that of a log replica */
 	struct record *record;
 	size_t records;
 };
@@ -180,8 +181,10 @@ static int collect(void *arg, const struct wal_segment_record *r, struct bytes b
 		return 0;
 	if (r->kind == WAL_SEGMENT_GROUP || r->kind == WAL_SEGMENT_STATE || r->kind == WAL_SEGMENT_INSTALLED) {
 		g->described = true;
-		if (msg_get_group_desc(body, &d, 1) || msg_get_group_desc(body, &d, 2))
+		if (msg_get_group_desc(body, &d, 1) || msg_get_group_desc(body, &d, 2)) {
 			chosen = d.committed;
+			g->log_only = d.log_only != 0;
+		}
 	}
 	if (chosen > g->chosen)
 		g->chosen = chosen;
@@ -270,6 +273,11 @@ static bool follows_store(const struct show_log *l, const struct group *g)
 	return g->record[0].slot == (birth != NULL && g->applied == 0 ? birth->slot : g->applied) + 1;
 }
 
+static bool is_log_replica(const struct group *g)
+{
+	return g->log_only && g->applied == 0;
+}
+
 static int by_split_slot(const void *a, const void *b)
 {
 	return order(((const struct show_log_split *)a)->slot, ((const struct show_log_split *)b)->slot);
@@ -325,13 +333,17 @@ void show_log_read(const char *dir, const struct store *store, struct show_log *
 		if (g->records == 0 || (!g->described && *losses == before))
 			forget(&s, g);
 	for (g = s.all; g != NULL; g = g->hh.next)
-		if (!add_entries(out, g)) {
+		if (!add_entries(out, g) && !is_log_replica(g)) {
 			log_err("group %" PRIu64 ": the log lacks entries, so some rows are missing or outdated",
 			        g->id);
 			++*losses;
 		}
 	HASH_ITER(hh, s.all, g, next) {
-		if (!follows_store(out, g)) {
+		if (is_log_replica(g)) {
+			log_warn("group %" PRIu64 ": this node is a log replica, and has only the newest writes",
+			         g->id);
+			out->log_replicas++;
+		} else if (!follows_store(out, g)) {
 			log_err("group %" PRIu64 ": the store ends at slot %" PRIu64 ", and the log begins at %" PRIu64
 			        "; the writes in between are not on this node",
 			        g->id, g->applied, g->record[0].slot);

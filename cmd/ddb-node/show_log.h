@@ -34,9 +34,10 @@ struct show_log {                 /* what the store has not applied; owns everyt
 	size_t rows;
 	struct show_log_split *split; /* ascending by slot */
 	size_t splits;
+	size_t log_replicas; /* groups of which the node has entries, but by design no store */
 };
 
-/* Each damaged place, and each group that lacks entries or rows here, is logged and counted in *losses. */
+/* Each damaged place, and each storage replica that lacks entries or rows, is logged and counted in *losses. */
 void show_log_read(const char *dir, const struct store *store, struct show_log *out, uint64_t *losses);
 void show_log_fini(struct show_log *l);
 /* The group that has a key of the holder's store after the splits in the log. */
