@@ -1,5 +1,5 @@
 /* tx: a node alone in its group: what it prepares, refuses, finishes, shows, and does with what nobody finishes. */
-#include "tx_bench.h"
+#include "tx_fixture.h"
 
 TEST(what_is_prepared_stays_as_it_was_and_belongs_to_its_transaction)
 {

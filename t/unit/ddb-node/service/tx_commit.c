@@ -1,5 +1,5 @@
 /* Transactions in one phase, on a node that is alone in its group. */
-#include "tx_bench.h"
+#include "tx_fixture.h"
 
 #include "cmd/ddb-node/service/service_impl.h"
 #include "cmd/ddb-node/store/system_row.h"

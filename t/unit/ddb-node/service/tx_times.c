@@ -1,5 +1,5 @@
 /* tx, archive: the commit timestamps that a node writes, and up to which time it calls its log complete. */
-#include "tx_bench.h"
+#include "tx_fixture.h"
 
 #include "cmd/ddb-node/service/service_impl.h"
 

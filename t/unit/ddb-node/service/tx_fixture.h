@@ -1,6 +1,6 @@
-/* tx_bench: a node alone in its group, and the requests of a coordinator. */
-#ifndef T_TX_BENCH_H
-#define T_TX_BENCH_H
+/* tx_fixture: a node alone in its group, and the requests of a coordinator. */
+#ifndef T_TX_FIXTURE_H
+#define T_TX_FIXTURE_H
 
 #define LOG_SEGMENT_BYTES (16u << 20)              /* for records of more than a megabyte */
 #include "cmd/ddb-node/replica/replica_impl.h"
