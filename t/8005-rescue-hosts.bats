@@ -213,6 +213,8 @@ objects() { # FOLDER
 		run -7 at $host up -d --port 0
 		assert_output --partial 'a rescue has shut it out, so it serves no more'
 		run ! ls "$TEMP/$host/log/node-$host.log"
+		run ! at $host status
+		assert_output --partial 'no longer belongs to its cluster'
 	done
 	at c put notes '{"id":"2"}'
 	ddb-archive push --home "$TEMP/c" notes

@@ -245,6 +245,10 @@ int home_say_away(const char *home)
 	} else if (home_memory_is(home) && !home_exists(home)) {
 		log_err("the cluster of %s was in memory, and has ended; `ddb up --in-memory` starts a new one", home);
 		code = DDB_EXIT_USAGE;
+	} else if (home_exists(home) && exists(home, "removed")) {
+		log_err("the host of %s is not running, and no longer belongs to its cluster; `ddb up%s` says why, and "
+		        "what to do",
+		        home, option);
 	} else if (home_exists(home)) {
 		log_err("the cluster of %s is not running; `ddb up%s` starts it", home, option);
 	} else {
