@@ -287,6 +287,7 @@ by statement 2 (Write) of policy default of user/erin"
 @test "policy mode: log lets everything through, and status says so" {
 	own_cluster
 	assert_equal "$(ddb policy mode)" enforce
+	assert_equal "$(ddb policy mode -j)$(ddb policy mode enforce --json)" '{"mode":"enforce"}{"mode":"enforce"}'
 	ddb key create nobody >nobody
 	ddb policy mode log
 	assert_equal "$(ddb policy mode)" log

@@ -258,6 +258,15 @@ static int plan_mode(void *job)
 	return records_put(&j->records, &mode);
 }
 
+static int print_mode(const char *name, bool json)
+{
+	char *line = mem_fmt(json ? "{\"mode\":\"%s\"}\n" : "%s\n", name);
+	int code = out_write(bytes_str(line));
+
+	free(line);
+	return code;
+}
+
 static int mode(void *job)
 {
 	struct job *j = job;
@@ -270,9 +279,10 @@ static int mode(void *job)
 	if (code != 0)
 		return code;
 	if (wanted == NULL)
-		return out_write(
-			bytes_str(records_only_log(&j->records) ? ACCESS_MODE_LOG "\n" : ACCESS_MODE_ENFORCE "\n"));
+		return print_mode(records_only_log(&j->records) ? ACCESS_MODE_LOG : ACCESS_MODE_ENFORCE, j->json);
 	code = records_change(&j->records, plan_mode, j);
+	if (code == 0 && j->json)
+		code = print_mode(wanted, true);
 	if (code == 0 && strcmp(wanted, ACCESS_MODE_LOG) == 0)
 		log_info("note: every valid key may now do everything to tables, until `ddb policy mode enforce`");
 	return code;
@@ -302,11 +312,11 @@ static int check(void *job)
 
 static const struct verb verbs[] = {
 	{ "list", "at most one HOLDER", 0, 1, "json", list },
-	{ "show", "HOLDER [NAME]", 1, 2, "", show },
+	{ "show", "HOLDER [NAME]", 1, 2, "json", show },
 	{ "put", "HOLDER [NAME]", 1, 2, "read write policy", put },
 	{ "remove", "HOLDER [NAME]", 1, 2, "", remove_policy },
 	{ "check", "CALLER ACTION [RESOURCE]", 1, 3, "policy index key attribute context json", check },
-	{ "mode", "enforce, log or nothing", 0, 1, "", mode },
+	{ "mode", "enforce, log or nothing", 0, 1, "json", mode },
 	{ 0 },
 };
 
@@ -320,7 +330,7 @@ int policy_run(int argc, char **argv)
 		OPT_LIST(0, "attribute", "NAME", "check: it names this attribute (dynamodb:Attributes)",
 		         &j.check.attributes),
 		OPT_LIST(0, "context", "KEY=VALUE", "check: any other condition key", &j.check.context),
-		OPT_FLAG('j', "json", "list, check: one JSON object a line", &j.json),
+		OPT_FLAG('j', "json", "list, check, mode: one JSON object a line", &j.json),
 		HOME_OPTS(j.where),
 		OPT_END,
 	};
