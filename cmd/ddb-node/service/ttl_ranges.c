@@ -9,7 +9,7 @@
 
 void ttl_ranges_init(struct ttl_ranges *r)
 {
-	*r = (struct ttl_ranges){ .v = mem_new(sizeof *r->v), .n = 1 };
+	*r = (struct ttl_ranges){ .v = mem_new(sizeof *r->v), .n = 1, .room = 1 };
 }
 
 static void remove_ranges(struct ttl_ranges *r, size_t from, size_t to)
@@ -87,7 +87,10 @@ static size_t split_at(struct ttl_ranges *r, struct bytes key)
 
 	if (bytes_eq(r->v[at].low, key))
 		return at;
-	r->v = mem_resize(r->v, (r->n + 1) * sizeof *r->v);
+	if (r->n == r->room) {
+		r->room *= 2;
+		r->v = mem_resize(r->v, r->room * sizeof *r->v);
+	}
 	memmove(r->v + at + 1, r->v + at, (r->n++ - at) * sizeof *r->v);
 	r->v[at + 1].low = bytes_copy(key);
 	return at + 1;

@@ -18,7 +18,7 @@ struct ttl_range {
 
 struct ttl_ranges {
 	struct ttl_range *v; /* by key; the first one begins at the empty key */
-	size_t n;
+	size_t n, room;
 };
 
 struct ttl_span {               /* valid until the ranges change */
