@@ -1,4 +1,4 @@
-# Sessions of roles, as clients get and use them, and keys and sessions in other regions.  t/unit/ddb-router/sts has the rules.
+# Sessions of roles, as clients get and use them, and keys and sessions in other regions.  t/unit/ddb-router/auth/sts has the rules.
 # prepare: t/tools/packages awscli awscli=2
 load bash/helpers
 load bash/peers

@@ -32,28 +32,30 @@ enum setting_type {
 	SETTING_IS_SECRET,
 };
 
-enum setting_program { /* bits */
-	               SETTING_BY_NONE = 0,
-	               SETTING_BY_UP = 1,
-	               SETTING_BY_ROUTER = 2,
-	               SETTING_BY_NODE = 4,
-	               SETTING_BY_AUTOADMIN = 8,
-	               SETTING_BY_RELAY = 16,
-	               SETTING_BY_ARCHIVE = 32,
-	               SETTING_BY_OTHER = 64, /* a daemon that has no setting of its own */
-	               SETTING_BY_ALL = 127,
+/* Bits of a set. */
+enum setting_program {
+	SETTING_BY_NONE = 0,
+	SETTING_BY_UP = 1,
+	SETTING_BY_ROUTER = 2,
+	SETTING_BY_NODE = 4,
+	SETTING_BY_AUTOADMIN = 8,
+	SETTING_BY_RELAY = 16,
+	SETTING_BY_ARCHIVE = 32,
+	SETTING_BY_OTHER = 64, /* a daemon that has no setting of its own */
+	SETTING_BY_ALL = 127,
 };
 
-enum setting_group { /* in the help of `ddb up` */
-	             SETTING_IN_COMMON,
-	             SETTING_IN_CLIENTS,
-	             SETTING_IN_THROUGHPUT,
-	             SETTING_IN_TABLES,
-	             SETTING_IN_SPACE,
-	             SETTING_IN_ARCHIVE,
-	             SETTING_IN_FAILOVER,
-	             SETTING_IN_REGIONS,
-	             SETTING_GROUPS,
+/* The headings in the help of `ddb up`. */
+enum setting_group {
+	SETTING_IN_COMMON,
+	SETTING_IN_CLIENTS,
+	SETTING_IN_THROUGHPUT,
+	SETTING_IN_TABLES,
+	SETTING_IN_SPACE,
+	SETTING_IN_ARCHIVE,
+	SETTING_IN_FAILOVER,
+	SETTING_IN_REGIONS,
+	SETTING_GROUPS,
 };
 
 struct setting_info {

@@ -13,8 +13,8 @@
 
 /* Purge the objects that the table's last prune did not keep, and its outdated floor, reach and pruned objects. */
 int purge_table(struct archive *a, struct cron *cron, const struct inventory *i, uint64_t *left);
-int purge_restorable_times(struct archive *a, struct cron *cron,
-                           uint64_t *left); /* outdated objects CLUSTER/reach/TIME */
+/* The outdated objects CLUSTER/reach/TIME. */
+int purge_restorable_times(struct archive *a, struct cron *cron, uint64_t *left);
 int purge_intents(struct archive *a, struct cron *cron, uint64_t *left);
 
 #endif

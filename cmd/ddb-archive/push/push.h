@@ -33,8 +33,7 @@ int push_begin(struct archive *a, const char *table, struct push *p);
 int push_run(struct archive *a, struct push *p); /* archive all earlier writes, and take due snapshots */
 /* If the table's recovery is off, but on by the archive: archive its log, and then that setting. */
 int push_last_writes(struct archive *a, struct push *p);
-/* Store the restorable time, or the floor, if it has advanced.  The first also resolves the intents within the table.
-*/
+/* Store the restorable time, or the floor, if it has advanced.  The first also resolves intents within the table. */
 int push_publish_restorable_time(struct archive *a, struct push *p);
 int push_publish_floor(struct archive *a, struct push *p, uint64_t time);
 void push_end(struct push *p);

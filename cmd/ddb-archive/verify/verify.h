@@ -32,8 +32,8 @@ struct verify {
 int verify_table(struct verify *c, struct inventory *i);
 int verify_checksums(struct verify *c); /* of all objects, without a key; returns likewise */
 /*
- * How many of the newest slots are missing.  For a continuously archived table only the sum in its restorable time
- * shows that.
+ * How many of the newest slots are missing.  For a continuously archived table only the sum in its struct
+ * restorable_time shows that.
  */
 uint64_t verify_missing_tail(struct archive *a, const struct inventory *i);
 

@@ -46,10 +46,11 @@ enum up_role {
 	UP_LEVEL_ONLY, /* it raises the format level for peers, and stops */
 };
 
-enum up_hangup { /* what SIGHUP does */
-	         UP_HANGUP_RELOADS,
-	         UP_HANGUP_ASKS,  /* it stops the cluster if the terminal has gone, and else reloads */
-	         UP_HANGUP_STOPS, /* a temporary cluster in the foreground must not outlive its session */
+/* What SIGHUP does. */
+enum up_hangup {
+	UP_HANGUP_RELOADS,
+	UP_HANGUP_ASKS,  /* it stops the cluster if the terminal has gone, and else reloads */
+	UP_HANGUP_STOPS, /* a temporary cluster in the foreground must not outlive its session */
 };
 
 struct up_child {

@@ -1,4 +1,4 @@
-/* sts: who the caller is, AssumeRole, and how sessions end.  Covers cmd/ddb-router/sts, cmd/ddb-router/caller and auth/auth.c. */
+/* sts: who the caller is, AssumeRole, and how sessions end.  Covers sts/, caller/ and auth.c of cmd/ddb-router/auth. */
 #include "sts_fixture.h"
 
 #include "check.h"
