@@ -205,6 +205,7 @@ led_without() { # NODE
 	assert_equal "$(ddb status -q 2>&1 && ddb status --json 2>&1 >/dev/null)" ''
 }
 
+# bats test_tags=long
 @test "cluster: metrics are of every process, each family once" {
 	cluster_start
 	run -0 --separate-stderr ddb metrics

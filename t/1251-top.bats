@@ -32,6 +32,7 @@ busy() { # TABLE OPTION...
 			any(.[]; .leads > 0 and .requests > 0 and .pressure > 0))' <<<"$output"
 }
 
+# bats test_tags=long
 @test "top: tables for people, one report after the other" {
 	ddb create words --key k:S
 	run -0 busy words -n 2 --interval 2s

@@ -104,6 +104,7 @@ lasts_a_year() { # HOST
 	assert_equal "$(grep -c 'refused ddb-memds' "$TEMP/a.memds.log")" 1
 }
 
+# bats test_tags=long
 @test "listed hosts: a host that was down when its certificate expired renews it, with the same key" {
 	reserve a.memds
 	write_file a "$(host_line a)" "memds ${AT[a.memds]}"

@@ -76,6 +76,7 @@ status_is() { # JQ-CONDITION
 	assert_output --partial 'Answers are wrong'
 }
 
+# bats test_tags=long
 @test "canary: what was acknowledged is there after a crash of everything, and what is lost is found" {
 	local file
 	expect_faults

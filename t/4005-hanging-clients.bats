@@ -73,6 +73,7 @@ peak_mb() {
 	assert_equal "$(metric ddb_router_full connections) $(metric ddb_router_full answers)" '1 0'
 }
 
+# bats test_tags=long
 @test "hanging: unread answers stay within --answer-memory, while small and then large reads are served" {
 	start --answer-memory 64M
 	hang batch --clients 40

@@ -133,6 +133,7 @@ start_stranger() { # HOME [OPTION...]
 	wait_for is_missing $THERE guarded
 }
 
+# bats test_tags=long
 @test "replicas: Disassociate is protected at first, and remove --keep leaves two plain tables with the items" {
 	global_table parting
 	run -0 post UpdateTable "{\"TableName\":\"parting\",\"ReplicaUpdates\":[{\"Disassociate\":{\"RegionName\":\"$HERE\"}}]}"

@@ -18,6 +18,7 @@ teardown() {
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
 }
 
+# bats test_tags=long
 @test "indexes: whichever way items are written, every index has exactly the rows that follow from them" {
 	local way
 	indexes create "$T"

@@ -60,6 +60,7 @@ replicas_are() { # COUNT: on each node
 	ddb status --json | jq -e "all(.cluster.nodes[]; .groups == $1)"
 }
 
+# bats test_tags=long
 @test "a deleted table: its stream is read to the end, beside that of a new table of the same name" {
 	local old new shard early=()
 	cluster_start

@@ -40,6 +40,7 @@ above() { # METRIC NUMBER
 	wait_for is_zero 'ddb_node_queued[{ ]'
 }
 
+# bats test_tags=long
 @test "backpressure: beside a flood of large items the puts of a quiet table pass, and no write is refused" {
 	local flood quiet writers=128
 	need jq

@@ -64,6 +64,7 @@ serves_while_held_up() { # SECONDS
 	assert_equal "$(elections)" "$before"
 }
 
+# bats test_tags=long
 @test "held reads: a cached table is read and written while no node can read its runs" {
 	serves_while_held_up 1
 }

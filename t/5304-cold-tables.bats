@@ -67,6 +67,7 @@ batch_get() { # TABLE FIRST: a hundred items, of which the last few may not exis
 		jq -c '.Responses[][] | map_values(.S // (.N | tonumber))'
 }
 
+# bats test_tags=long
 @test "cold tables: gets find each item, and none that is missing" {
 	has 'select(.s == 7)' ddb get got p7 7
 	has 'select(.s == 303)' ddb get got p3 303

@@ -1,7 +1,7 @@
 # A node that hangs: it keeps its connections and what it was asked, while another one leads its partitions soon.
 load bash/helpers
 
-# bats test_tags=figure
+# bats test_tags=figure,long
 @test "requests to a leader that hangs are taken back, and all are answered while it still hangs" {
 	local leader node
 	expect_faults

@@ -175,6 +175,7 @@ commit_timestamps() {
 	wait_for grep -qx 'format 6' "$DDB_HOME/cluster"
 }
 
+# bats test_tags=long
 @test "upgrade: it is not finished while a process does not answer" {
 	expect_faults
 	cluster_start

@@ -77,6 +77,7 @@ all_up() {
 	ddb node list --json | jq -se 'map(select(.up)) | length == 3'
 }
 
+# bats test_tags=long
 @test "deploy: all processes go on with other programs under load, also if it is killed in between" {
 	expect_faults
 	up_with one

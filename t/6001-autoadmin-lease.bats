@@ -21,6 +21,7 @@ active() { # autoadmin|second
 	say "$1" 'admin{verb="list"}' | grep -q 'admin_done{result=0 '
 }
 
+# bats test_tags=long
 @test "autoadmin: of two one is active; one that was stopped past its lease changes nothing any more" {
 	expect_faults
 	cluster_start

@@ -206,6 +206,7 @@ groups_are() { # N: on each node, the catalogue's included
 	wait_for groups_are 5
 }
 
+# bats test_tags=long
 @test "indexes: two at once, their leaders die, and both hold what the table does" {
 	expect_faults
 	cluster_start

@@ -150,6 +150,7 @@ is_dead_or_gone() {
 	is_dead "$1"
 }
 
+# bats test_tags=long
 @test "nodes: a node may stop unless another one is away" {
 	local b
 	expect_faults

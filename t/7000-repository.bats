@@ -55,6 +55,7 @@ repo() {
 	done
 }
 
+# bats test_tags=long
 @test "repository: 20 MB come back as they were" {
 	head -c 20M /dev/urandom >"$BATS_TEST_TMPDIR/large"
 	for kind in $KINDS; do

@@ -188,6 +188,7 @@ reach_is_told() { # DIRECTORY
 	with_each flip
 }
 
+# bats test_tags=long
 @test "verify: finds each object that is missing" {
 	with_each rm
 }
@@ -227,6 +228,7 @@ songs() { # RESTORE-OPTION...
 	ddb-archive restore music --print --offline "$@" | jq -r .song.S | sort | tr -d '\n'
 }
 
+# bats test_tags=long
 @test "prune: what is as old as the limit goes, but for what a backup needs" {
 	local before
 	before=$(objects | wc -l)
@@ -265,6 +267,7 @@ names_key() { # TABLE
 	on_cluster wait_for names_key second
 }
 
+# bats test_tags=long
 @test "prune: deletes nothing for a snapshot that is damaged" {
 	local part before
 	part=$(find "$(partition)/snap" -name 00000000 | sort | tail -n 1)

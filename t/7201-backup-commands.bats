@@ -46,6 +46,7 @@ can_restore_after() { # TABLE TIME
 	assert_output --partial 'needs the ARN of a backup'
 }
 
+# bats test_tags=long
 @test "recovery: while it is on, a table is restored to a time in the range that it prints" {
 	table_with_item timed
 	run -0 ddb recovery timed

@@ -63,6 +63,7 @@ sent() {
 		.key = (.authorization | capture("Credential=(?<id>[^/]*)").id) | [.[$ARGS.positional[]]]' --args "${@:3}" <"$FAKE/headers" | sort -u
 }
 
+# bats test_tags=long
 @test "export: goes to the endpoint of the cluster file, signed with the archive's profile, and comes back" {
 	run -0 exported '"S3Bucket":"plain"'
 	jq -e '.ExportStatus == "COMPLETED" and .ExportTime > 0' <<<"$output"

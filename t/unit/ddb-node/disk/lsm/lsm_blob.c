@@ -225,7 +225,7 @@ TEST(overwrites_keep_the_files_within_their_bound)
 
 	begin(&b);
 	fill(&b, G, KEYS);
-	for (unsigned i = 0; i < 2 * KEYS; i++) {
+	for (unsigned i = 0; i < CHECK_ROUNDS(2 * KEYS); i++) {
 		unsigned k = (unsigned)(prng_roll(&dice) % KEYS);
 
 		put(&b, G, key_of(k), large(k + 1));
