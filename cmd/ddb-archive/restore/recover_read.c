@@ -243,8 +243,7 @@ static int check_folder(struct reading *r, const struct reading *older)
 
 	if (code == 0 && first == NULL && r->o->names_n == 0) {
 		log_err("%zu of the tables are left out: only cluster %s has archived them, and this repository lacks "
-		        "its "
-		        "folder; copy that here, or recover them with --repo URL --cluster %s",
+		        "its folder; copy that here, or recover them with --repo URL --cluster %s",
 		        older->needed.n, older->old.id, older->old.id);
 		r->incomplete = true;
 	}
@@ -338,8 +337,7 @@ static int warn_if_missing(void *arg, struct inventory *i)
 
 	if (i->definition.n > 0 && !has_name(x->r, i->name))
 		log_warn("table %s is only in the archive of an earlier cluster, and nothing shows that the lost one "
-		         "had "
-		         "it; to get it, repeat this command with --cluster %s %s",
+		         "had it; to get it, repeat this command with --cluster %s %s",
 		         i->name, x->cluster, i->name);
 	return 0;
 }
