@@ -134,7 +134,7 @@ is_whole() { # HOST
 	assert_output --partial '`ddb join` on a new host'
 
 	# An edit of the lines that follow from the hosts is undone, and other lines stay.
-	sed -i '/^router/d; $a archive s3://bucket' "$TEMP/b/cluster"
+	sed -i '/^router/d; $a archive s3://bucket endpoint http://127.0.0.1:1' "$TEMP/b/cluster"
 	wait_for has_lines b router '1:7004 2:7004'
 	assert_equal "$(lines b archive)" s3://bucket
 	sed -i '/^archive/d' "$TEMP/b/cluster"
