@@ -306,6 +306,32 @@ is_shut_out() { # HOST
 	wait_for on c ddb status
 }
 
+has_new_times() { # FILE with the names of the old ones
+	find "$TEMP"/repo/*/reach -type f | grep -vxFf "$1"
+}
+
+# bats test_tags=long
+@test "rescue: it is refused while hosts that it cannot reach write to the archive, unless they are to be stopped" {
+	mkdir "$TEMP/repo"
+	by_hand "archive dir:$TEMP/repo"
+	on c ddb create notes --key id
+	on c ddb recovery notes on
+	wait_for on c bash -c "$(declare -f applied); applied"
+	dies c
+	on c ip route add prohibit 10.77.0.1/32
+	on c ip route add prohibit 10.77.0.2/32
+	find "$TEMP/repo" >"$TEMP/objects"
+	wait_for has_new_times "$TEMP/objects"
+
+	on c ddb rescue --dry-run
+	run -1 on c ddb rescue --yes
+	assert_output --partial 'still write to its archive'
+	assert_equal "$(find "$TEMP/repo" "$TEMP/c" -name fenced -o -name 'before-rescue-*' -o -name rescue.new)" ''
+	wait_for on a ddb put notes '{"id":"1"}'
+	on c ddb rescue --yes --stop-old-hosts
+	wait_for is_shut_out a
+}
+
 # bats test_tags=long
 @test "rescue: the fence in a bucket stops the old hosts while the survivor is down" {
 	local token host

@@ -5,15 +5,18 @@
 
 #include "base/clock.h"
 #include "base/exit.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/wait.h"
 #include "cmd.h"
 #include "format/archive.h"
 #include "format/health_pipe.h"
+#include "format/predecessor.h"
 
 #define RETRY_MS 2000    /* the user wants a quick answer */
 #define FENCE_US 2000000 /* between two looks for the fence */
+#define SILENCE_MS 25000 /* a cluster that runs stores its restorable times every 10 s */
 
 /*
  * Test only that an object can be written, because the archive also works without conditional PUT.  The agent decides
@@ -48,16 +51,40 @@ static int watch_fence(const struct archive_options *o)
 	return code == 0 ? DDB_EXIT_DONE : DDB_EXIT_UNAVAILABLE;
 }
 
+/* For `ddb rescue`, whose own host is stopped.  Returns DDB_EXIT_BUSY if another host writes to the archive. */
+static int watch_writers(const struct archive_options *o)
+{
+	uint64_t first = 0, last, now_us = clock_wall_us(), silent_ms;
+	struct archive a;
+	struct wait w;
+	int code = archive_open(&a, o);
+
+	if (code == 0 && archive_may_be_fenced(&a))
+		code = predecessor_last_written(&a, &first);
+	silent_ms = now_us > first ? (now_us - first) / 1000 : 0;
+	if (code == 0 && silent_ms < SILENCE_MS) {
+		log_info("the archive was written a moment ago; watching it for up to %" PRIu64 " s",
+		         (SILENCE_MS - silent_ms + 999) / 1000);
+		w = wait_begin(SILENCE_MS - silent_ms, WAIT_EVERY(500));
+		while (code == 0 && wait_more(&w))
+			if ((code = predecessor_last_written(&a, &last)) == 0 && last > first)
+				code = DDB_EXIT_BUSY;
+	}
+	archive_close(&a);
+	return code;
+}
+
 int cmd_probe(int argc, char **argv)
 {
 	struct archive_options o = { .retry_ms = RETRY_MS };
-	bool for_agent = false, watches = false;
+	bool for_agent = false, fence = false, writers = false;
 	const struct opt opts[] = {
 		ARCHIVE_OPTS(o),
 		OPT_STR(0, "role", "KIND", "use the key of a role: web-identity, container or instance", &o.role),
 		OPT_FLAG(0, "for-agent", "only test a write, and report to the agent that started this process",
 		         &for_agent),
-		OPT_FLAG(0, "watch-fence", NULL, &watches),
+		OPT_FLAG(0, "watch-fence", NULL, &fence),
+		OPT_FLAG(0, "watch-writers", NULL, &writers),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
@@ -71,8 +98,10 @@ int cmd_probe(int argc, char **argv)
 	int code;
 
 	opt_parse(&usage, argc, argv);
-	if (watches)
+	if (fence)
 		return watch_fence(&o);
+	if (writers)
+		return watch_writers(&o);
 	if (for_agent)
 		return probe_for_agent(&o);
 	code = archive_open(&a, &o);

@@ -25,15 +25,37 @@
 #include "rescue/rescue_home.h"
 
 #define CONNECT_MS 3000
-#define FENCE_MS 30000
+#define ARCHIVE_MS 60000
 #define REPORT_BYTES_MAX ((size_t)1 << 40)
 
 struct rescue {
 	char *home;
 	struct cluster cluster;
-	bool dry_run, json, yes, accept_loss;
+	bool dry_run, json, yes, accept_loss, stop_old_hosts;
 	int lock;
 };
+
+/* Run ddb-archive with these words, which end with NULL.  Returns its exit code, or -1. */
+static int run_archive(const char *home, const char *const *words)
+{
+	char *dir = spawn_own_dir(), *program = mem_fmt("%s/ddb-archive", dir != NULL ? dir : ".");
+	const char **args = NULL;
+	size_t n = 0;
+	int status;
+	bool exited;
+
+	MEM_PUSH(args, n, program);
+	while (*words != NULL)
+		MEM_PUSH(args, n, *words++);
+	MEM_PUSH(args, n, "--home");
+	MEM_PUSH(args, n, home);
+	MEM_PUSH(args, n, NULL);
+	exited = spawn_run(&(struct spawn_opts){ .args = args }, ARCHIVE_MS, NULL, &status) == 0 && WIFEXITED(status);
+	free(args);
+	free(program);
+	free(dir);
+	return exited ? WEXITSTATUS(status) : -1;
+}
 
 /* --- refusals */
 
@@ -105,6 +127,19 @@ static int check(const struct rescue *r)
 	return 0;
 }
 
+/* This home may be a copy, made for a drill.  Its fence would stop the real cluster. */
+static int check_archive(const struct rescue *r)
+{
+	if (r->dry_run || r->stop_old_hosts || r->cluster.archive.url == NULL ||
+	    run_archive(r->home, (const char *const[]){ "probe", "--watch-writers", NULL }) != DDB_EXIT_BUSY)
+		return 0;
+	log_err("nothing has changed: other hosts of this cluster still write to its archive %s, and a rescue would "
+	        "stop "
+	        "them for good; if that is meant, give --stop-old-hosts",
+	        r->cluster.archive.url);
+	return DDB_EXIT_NEGATIVE;
+}
+
 /* --- steps */
 
 /* ddb-node keeps the home's lock, so no second rescue begins while one that has lost its parent still writes. */
@@ -144,8 +179,7 @@ static int confirm(const struct rescue *r, bool has_losses)
 {
 	if (has_losses && !r->accept_loss) {
 		log_err("this host lacks parts of tables, which the report names; rescue a host that has them, or go "
-		        "on "
-		        "without them by --accept-loss");
+		        "on without them by --accept-loss");
 		return DDB_EXIT_INCOMPLETE;
 	}
 	if (r->yes || r->dry_run)
@@ -163,22 +197,16 @@ static int confirm(const struct rescue *r, bool has_losses)
 /* At once, because old hosts that reach the archive stop when they find its fence.  The agent repeats this. */
 static void fence_archive(const char *home)
 {
-	char *dir = spawn_own_dir(), *program = mem_fmt("%s/ddb-archive", dir != NULL ? dir : ".");
 	struct cluster c = { 0 };
 	char id[2 * sizeof c.id + 2];
-	const char *const args[] = { program,        "adopt",     "--home", home, "--rescued",
-		                     "--only-fence", "--cluster", id,       NULL };
-	int status;
+	const char *const words[] = { "adopt", "--rescued", "--only-fence", "--cluster", id, NULL };
 
 	if (cluster_load(home, &c) == 0 && c.archive.url != NULL &&
-	    home_read_line(home, HOME_RESCUE_PREDECESSOR, id, sizeof id) &&
-	    (spawn_run(&(struct spawn_opts){ .args = args }, FENCE_MS, NULL, &status) != 0 || status != 0))
+	    home_read_line(home, HOME_RESCUE_PREDECESSOR, id, sizeof id) && run_archive(home, words) != 0)
 		log_warn("the archive %s is not fenced yet, so it stops no old host; the new cluster fences it as soon "
 		         "as it runs and reaches it",
 		         c.archive.url);
 	cluster_fini(&c);
-	free(program);
-	free(dir);
 }
 
 static int finish(const struct rescue *r, bool reports)
@@ -235,6 +263,8 @@ static int run(struct rescue *r)
 	if (cluster_load(r->home, &r->cluster) != 0)
 		return DDB_EXIT_USAGE;
 	code = check(r);
+	if (code == 0)
+		code = check_archive(r);
 	if (code != 0)
 		return code;
 	code = prepare(r);
@@ -277,6 +307,8 @@ int rescue_run(int argc, char **argv)
 		OPT_FLAG('y', "yes", "do not ask for a confirmation", &r.yes),
 		OPT_FLAG(0, "accept-loss", "go on although this host lacks key ranges; they become empty",
 		         &r.accept_loss),
+		OPT_FLAG(0, "stop-old-hosts", "go on although other hosts still write to the archive",
+		         &r.stop_old_hosts),
 		OPT_END,
 	};
 	const struct opt_usage usage = {
