@@ -80,7 +80,6 @@ timed() { # COMMAND...
 	done
 }
 
-# bats test_tags=long
 # Prints how many connections come to that port of a host in so many seconds.
 count_connections() { # HOST PORT SECONDS
 	python3 - "$NET.${NUMBER[$1]}" "$2" "$3" <<-'END'
@@ -102,6 +101,7 @@ count_connections() { # HOST PORT SECONDS
 	assert [ "$n" -le 32 ] # two hosts ask 8 times each; twice a second would be 48
 }
 
+# bats test_tags=long
 @test "a host joins while another hangs, and all hear of it" {
 	three_hosts
 	TOKEN=$(at b token)
