@@ -9,6 +9,7 @@
 #include "cmd/ddb-node/disk/lsm/lsm.h"
 #include "cmd/ddb-node/disk/reserve.h"
 #include "cmd/ddb-node/disk/wal/wal_disk.h"
+#include "cmd/ddb-node/rescue/rescue.h"
 #include "cmd/ddb-node/show.h"
 #include "routers.h"
 #include "t/lib/store_mem.h"
@@ -236,5 +237,6 @@ struct lsm_blob_totals lsm_blob_totals(const struct lsm *l) { return (struct lsm
 void reserve_open(struct reserve *r, const char *dir) { r->room = (struct diskfree){ DISK_BYTES, 0, DISK_BYTES }; }
 bool reserve_check(struct reserve *r, uint64_t owed) { return false; }
 int show_rows(const char *path) { abort(); }
+int rescue_run(const char *home) { abort(); }
 int check_files(const char *path, uint64_t bytes_per_s) { abort(); }
 /* clang-format on */
