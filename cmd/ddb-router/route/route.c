@@ -335,6 +335,12 @@ inline bool route_read_answer(struct router *r, unsigned type, struct bytes body
 	return true;
 }
 
+/* An answer about an older version adds no partition to the cache.  Soon this memds has caught up, or was left. */
+static bool is_too_old(const struct lookup *a, const struct route_table *t, const struct msg_route *m)
+{
+	return m->table_version < t->version && route_part(t, a->key) == NULL;
+}
+
 static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct bytes body)
 {
 	struct lookup *a = arg;
@@ -346,7 +352,7 @@ static void on_route(void *arg, enum net_outcome outcome, unsigned type, struct 
 		return;
 	}
 	t = learn_route(a->r, a->name, &m);
-	if (t != NULL) {
+	if (t != NULL && !is_too_old(a, t, &m)) {
 		t->changes = a->changes;
 		finish(a, RESULT_OK, t);
 	} else if (m.result == RESULT_NO_TABLE) {

@@ -153,4 +153,41 @@ TEST(a_memds_that_is_not_ready_or_cut_off_is_left)
 	free(r);
 }
 
-CHECK_MAIN(X(every_node_of_the_largest_cluster_is_reached_until_it_is_removed) X(a_memds_that_is_not_ready_or_cut_off_is_left))
+static void note_result(void *arg, enum result result, struct route_table *t)
+{
+	(void)t;
+	*(enum result *)arg = result;
+}
+
+/* The deadline has passed, so a lookup that would be repeated is UNAVAILABLE. */
+static enum result fetch_from_version(struct router *r, uint64_t version)
+{
+	enum result result = RESULT_INTERNAL;
+	struct buf answer = { 0 };
+
+	msg_put_route(&answer, &(struct msg_route){ .map_version = 1, .table_version = version }, MSG_VERSION);
+	route_fetch_by(r, BYTES_LIT("tab"), BYTES_LIT("k"), 0, note_result, &result);
+	lookup.done(lookup.arg, NET_ANSWERED, MSG_route, buf_view(&answer));
+	buf_fini(&lookup.body);
+	buf_fini(&answer);
+	return result;
+}
+
+TEST(an_older_map_is_no_answer_while_the_cache_lacks_the_partition)
+{
+	struct route_table t = { .refs = 2, .version = 8, .table.name = BYTES_LIT("tab") };
+	struct router *r = mem_new(sizeof *r);
+
+	route_init(r);
+	HASH_ADD_KEYPTR(hh, r->tables, t.table.name.p, t.table.name.n, &t);
+	CHECK_INT(fetch_from_version(r, 8), RESULT_OK);
+	CHECK_INT(fetch_from_version(r, 2), RESULT_UNAVAILABLE);
+	route_list_put(&t.parts, &(struct msg_partition){ .group = 2 });
+	CHECK_INT(fetch_from_version(r, 2), RESULT_OK);
+	route_fini(r);
+	route_list_fini(&t.parts);
+	free(r);
+}
+
+CHECK_MAIN(X(every_node_of_the_largest_cluster_is_reached_until_it_is_removed) X(a_memds_that_is_not_ready_or_cut_off_is_left)
+           X(an_older_map_is_no_answer_while_the_cache_lacks_the_partition))
