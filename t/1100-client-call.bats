@@ -87,11 +87,16 @@ seen() { # JQ-FILTER: over the requests
 @test "call: the end of patience is exit 4 with the last reason" {
 	answers '500 {"__type":"x#InternalServerError","message":"oh"}'
 	run -4 ddb call PutItem --timeout 300ms
-	assert_output --partial "(a write may have happened)"
+	assert_output --partial "InternalServerError: oh (a write may have happened)"
 	[ "$(seen length)" -gt 1 ]
 	[ "$(seen length)" -le 10 ]
-	# On a busy machine the timeout may cut the last attempt short, and is then the last reason.
-	wait_for sh -c 'ddb call PutItem --timeout 300ms 2>&1 | grep -F "InternalServerError: oh (a write may have happened)"'
+}
+
+# bats test_tags=long
+@test "call: an attempt that the timeout cuts short does not hide the server's reason" {
+	answers '400 {"__type":"x#ThrottlingException","message":"slow"}' hang
+	run -4 ddb call PutItem --timeout 5s
+	assert_output --partial "; an earlier attempt got ThrottlingException: slow (a write may have happened)"
 }
 
 @test "call: --once is one attempt" {

@@ -289,9 +289,20 @@ static bool is_read(const char *target)
 	return false;
 }
 
+/* The timeout may cut the last attempt short.  That must not hide the reason that the server gave before. */
+static void keep_reason(struct client_answer *a, struct buf *reason)
+{
+	size_t n = strlen(a->message);
+
+	if (a->status == 0 && reason->n > 0)
+		snprintf(a->message + n, sizeof a->message - n, "; an earlier attempt got %.*s", BYTES_ARG(*reason));
+	buf_fini(reason);
+}
+
 int client_call(struct client *c, const char *op, struct bytes body, struct client_answer *a)
 {
 	char target[TARGET_MAX];
+	struct buf reason = { 0 };
 	bool renewed = false;
 	uint64_t start, end;
 
@@ -320,14 +331,20 @@ int client_call(struct client *c, const char *op, struct bytes body, struct clie
 		if (c->raw.refused && a->status == 0 && is_hopeless(c, now - start))
 			break;
 		wait = wait_jitter(wait_backoff(PAUSE_MS, PAUSE_MS_MAX, a->attempts - 1));
-		/* An attempt that the timeout cuts short would hide the reason that the server has given. */
+		/* An attempt that the timeout cuts short would leave it unknown whether a write has happened. */
 		if (now + wait + (a->status != 0 ? now - began : 0) >= end)
 			break;
 		log_debug("%s: attempt %u: %s %s; again in %u ms", op, a->attempts, a->type, a->message,
 		          (unsigned)wait);
+		if (a->status != 0) {
+			buf_clear(&reason);
+			buf_fmt(&reason, "%s%s%s", a->type, a->type[0] != '\0' && a->message[0] != '\0' ? ": " : "",
+			        a->message);
+		}
 		wait_sleep_ms(wait);
 		a->repeated = a->unknown;
 	}
+	keep_reason(a, &reason);
 	return a->status;
 }
 
