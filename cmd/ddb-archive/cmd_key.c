@@ -35,7 +35,7 @@ static int add_key(const char *home, const char *path)
 /* Returns false if the other hosts should have got the key, and some may lack it. */
 static bool share_key(const struct archive *a, const char *path)
 {
-	char *dir = spawn_own_dir(), *program = mem_fmt("%s/ddb", dir != NULL ? dir : ".");
+	char *program = spawn_sibling("ddb");
 	const char *const args[] = { program, "key", "adopt", "--archive", "--home", a->home, NULL };
 	struct config_doc doc;
 	bool travels = config_copy_load(a->home, &doc) && config_msg_keeps(&doc, CONFIG_PART_ARCHIVE), shared;
@@ -48,7 +48,6 @@ static bool share_key(const struct archive *a, const char *path)
 		log_warn("the other hosts need the keys in %s, too; `ddb key adopt --archive` gives them to all", path);
 	config_msg_fini(&doc);
 	free(program);
-	free(dir);
 	return shared || !travels;
 }
 

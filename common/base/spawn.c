@@ -190,3 +190,11 @@ char *spawn_own_dir(void)
 
 	return realpath(SPAWN_SELF, path) != NULL ? mem_str(dirname(path)) : NULL;
 }
+
+char *spawn_sibling(const char *name)
+{
+	char *dir = spawn_own_dir(), *path = mem_fmt("%s/%s", dir != NULL ? dir : ".", name);
+
+	free(dir);
+	return path;
+}

@@ -53,5 +53,6 @@ int spawn_run(const struct spawn_opts *o, uint64_t limit_ms, struct buf *output,
 
 /* The absolute directory of this program, where the others of its version are.  To be freed; NULL with errno. */
 char *spawn_own_dir(void);
+char *spawn_sibling(const char *name); /* the path of such a program; to be freed, never NULL */
 
 #endif

@@ -38,7 +38,7 @@ struct rescue {
 /* Run ddb-archive with these words, which end with NULL.  Returns its exit code, or -1. */
 static int run_archive(const char *home, const char *const *words)
 {
-	char *dir = spawn_own_dir(), *program = mem_fmt("%s/ddb-archive", dir != NULL ? dir : ".");
+	char *program = spawn_sibling("ddb-archive");
 	const char **args = NULL;
 	size_t n = 0;
 	int status;
@@ -53,7 +53,6 @@ static int run_archive(const char *home, const char *const *words)
 	exited = spawn_run(&(struct spawn_opts){ .args = args }, ARCHIVE_MS, NULL, &status) == 0 && WIFEXITED(status);
 	free(args);
 	free(program);
-	free(dir);
 	return exited ? WEXITSTATUS(status) : -1;
 }
 
@@ -145,7 +144,7 @@ static int check_archive(const struct rescue *r)
 /* ddb-node keeps the home's lock, so no second rescue begins while one that has lost its parent still writes. */
 static int prepare_nodes(const struct rescue *r)
 {
-	char *dir = spawn_own_dir(), *program = mem_fmt("%s/ddb-node", dir != NULL ? dir : ".");
+	char *program = spawn_sibling("ddb-node");
 	const char *const args[] = { program, "--home", r->home, "--rescue", NULL };
 	int status, code = DDB_EXIT_IO;
 
@@ -156,7 +155,6 @@ static int prepare_nodes(const struct rescue *r)
 	else
 		code = WEXITSTATUS(status);
 	free(program);
-	free(dir);
 	return code;
 }
 

@@ -86,7 +86,7 @@ TEST(a_signal_that_is_blocked_here_reaches_the_program)
 
 TEST(own_dir_holds_this_program)
 {
-	char *dir = spawn_own_dir(), *path = mem_fmt("%s/spawn", dir);
+	char *dir = spawn_own_dir(), *path = spawn_sibling("spawn");
 	struct stat found, self;
 
 	CHECK(dir[0] == '/' && stat(path, &found) == 0 && stat(SPAWN_SELF, &self) == 0 && found.st_ino == self.st_ino);
