@@ -67,7 +67,11 @@ bool config_archive_take_keys(const char *home, struct bytes text, struct buf *w
 
 	if (!ok)
 		buf_str(why, "they are malformed");
-	ok = ok && config_archive_read_keys(home, &own, why) && config_archive_read_keys(home, &all, why);
+	ok = ok && config_archive_read_keys(home, &own, why);
+	if (ok && !config_archive_add_keys(&all, buf_view(&own))) {
+		buf_fmt(why, "all hosts together may have at most %d keys", CONFIG_ARCHIVE_KEYS_MAX);
+		ok = false;
+	}
 	if (ok && all.n > own.n && file_replace(path, buf_view(&all), FILE_DURABLE | FILE_SECRET) != 0) {
 		buf_fmt(why, "%s cannot be written: %s", path, strerror(errno));
 		ok = false;

@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "config/config_archive.h"
 #include "os/secret.h"
 
 #define MAGIC "ddb sealed 1\n"
@@ -23,7 +24,6 @@
 #define TAG_BYTES 16
 #define SUM_BYTES 32
 #define KEY_BYTES 32
-#define KEYS_MAX 100
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 
 _Static_assert(MAGIC_BYTES + ID_BYTES + NONCE_BYTES == ENCRYPT_HEAD_BYTES &&
@@ -36,7 +36,7 @@ struct key {
 };
 
 struct encrypt_keys {
-	struct key key[KEYS_MAX];
+	struct key key[CONFIG_ARCHIVE_KEYS_MAX];
 	size_t n;
 	char id[ENCRYPT_ID_DIGITS + 1];
 };
@@ -88,19 +88,14 @@ static bool is_private(const char *path, struct buf *why)
 static bool parse_keys(struct encrypt_keys *s, struct bytes text)
 {
 	uint8_t key[KEY_BYTES];
-	bool ok = true;
+	struct buf lines = { 0 };
+	bool ok = config_archive_add_keys(&lines, text);
 
-	while (text.n > 0 && ok) {
-		struct bytes line = text_trim(text_line(&text));
-
-		if (line.n == 0)
-			continue;
-		ok = s->n < KEYS_MAX && bytes_hex(line, key, sizeof key);
-		if (ok)
-			derive(key, &s->key[s->n++]);
-	}
+	for (struct bytes rest = buf_view(&lines); ok && rest.n > 0 && bytes_hex(text_line(&rest), key, sizeof key);)
+		derive(key, &s->key[s->n++]);
 	OPENSSL_cleanse(key, sizeof key);
-	return ok && s->n > 0;
+	text_forget(&lines);
+	return s->n > 0;
 }
 
 struct encrypt_keys *encrypt_open(const char *path, struct buf *why)
@@ -151,9 +146,9 @@ int encrypt_add_key(const char *path, struct buf *why)
 		buf_fmt(why, "cannot get random numbers: %s", strerror(errno));
 	} else if (access(path, F_OK) == 0 && (before = encrypt_open(path, why)) == NULL) {
 		;
-	} else if (before != NULL && before->n == KEYS_MAX) {
+	} else if (before != NULL && before->n == CONFIG_ARCHIVE_KEYS_MAX) {
 		buf_fmt(why, "%s has %d keys, which is the limit; remove keys that no object uses any more", path,
-		        KEYS_MAX);
+		        CONFIG_ARCHIVE_KEYS_MAX);
 	} else if (before != NULL && file_read_text(path, &old) != 0) {
 		buf_fmt(why, "%s: %s", path, strerror(errno));
 	} else {

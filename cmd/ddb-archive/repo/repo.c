@@ -150,17 +150,24 @@ static enum repo_result bad_name(struct repo *r, const char *name)
 	return repo_fail(r, REPO_FAILED, "%.100s: invalid object name", name);
 }
 
+static enum repo_result get_fence(struct repo *r)
+{
+	struct buf raw = { 0 };
+	enum repo_result result = r->kind->get(r, r->fence, 0, 0, &raw);
+
+	buf_fini(&raw);
+	return result;
+}
+
 /* REPO_OK if the repository may be changed. */
 static enum repo_result check_fence(struct repo *r)
 {
 	uint64_t now_ms = r->fence != NULL ? clock_ms() : 0;
-	struct buf raw = { 0 };
 	enum repo_result result;
 
 	if (r->fence == NULL || now_ms < r->unfenced_until_ms)
 		return REPO_OK;
-	result = r->kind->get(r, r->fence, 0, 0, &raw);
-	buf_fini(&raw);
+	result = get_fence(r);
 	if (result == REPO_OK)
 		return repo_fail(
 			r, REPO_REFUSED,
@@ -175,11 +182,7 @@ static enum repo_result check_fence(struct repo *r)
 
 bool repo_is_fenced(struct repo *r)
 {
-	struct buf raw = { 0 };
-	bool is = r->fence != NULL && r->kind->get(r, r->fence, 0, 0, &raw) == REPO_OK;
-
-	buf_fini(&raw);
-	return is;
+	return r->fence != NULL && get_fence(r) == REPO_OK;
 }
 
 static enum repo_result decryption_result(struct repo *r, const char *name, enum encrypt_result result,
