@@ -243,12 +243,16 @@ void rescue_report_tx(struct rescue_list *l, const char *state, struct bytes led
 	buf_fini(&line);
 }
 
-static void put_lists(struct json_write *w, const char *name, const struct rescue_list *const *lists, size_t n)
+static void put_entries(struct json_write *w, const struct rescue_list *l)
+{
+	if (l->n > 0)
+		json_write_raw(w, buf_view(&l->json));
+}
+
+static void put_list(struct json_write *w, const char *name, const struct rescue_list *l)
 {
 	json_put_array(w, name);
-	for (size_t i = 0; i < n; i++)
-		if (lists[i]->n > 0)
-			json_write_raw(w, buf_view(&lists[i]->json));
+	put_entries(w, l);
 	json_write_array_end(w);
 }
 
@@ -319,21 +323,23 @@ static bool save(const char *dir, const char *name, const struct buf *text)
 bool rescue_report_save(const struct rescue *r, const char *dir)
 {
 	const struct rescue_report *p = &r->report;
-	const struct rescue_list *const lists[] = { &p->tables,   &p->lost,      &p->unlisted, &p->left_out, &p->torn,
-		                                    &p->unproven, &p->cancelled, &p->damaged,  &p->keys };
 	struct buf json = { .max = REPORT_BYTES_MAX }, text = { .max = REPORT_BYTES_MAX };
 	struct json_write w = { .b = &json };
 	bool ok;
 
 	json_write_object(&w);
 	put_head(r, &w, &text);
-	put_lists(&w, "tables", lists, 1);
-	put_lists(&w, "lost", lists + 1, 1);
-	put_lists(&w, "unlisted", lists + 2, 1);
-	put_lists(&w, "left_out", lists + 3, 1);
-	put_lists(&w, "transactions", lists + 4, 3);
-	put_lists(&w, "damaged", lists + 7, 1);
-	put_lists(&w, "keys", lists + 8, 1);
+	put_list(&w, "tables", &p->tables);
+	put_list(&w, "lost", &p->lost);
+	put_list(&w, "unlisted", &p->unlisted);
+	put_list(&w, "left_out", &p->left_out);
+	json_put_array(&w, "transactions");
+	put_entries(&w, &p->torn);
+	put_entries(&w, &p->unproven);
+	put_entries(&w, &p->cancelled);
+	json_write_array_end(&w);
+	put_list(&w, "damaged", &p->damaged);
+	put_list(&w, "keys", &p->keys);
 	json_put_u64(&w, "committed", p->committed);
 	put_section(&text, "Keys that will be valid; `ddb key revoke ID` revokes one", &p->keys);
 	put_section(&text,
