@@ -183,6 +183,8 @@ ids() { # TABLE
 		run -2 up
 		assert_output --partial 'a rescue was interrupted; run `ddb rescue` again'
 		run -2 ddb rescue --dry-run
+		run ! ddb status
+		assert_output --partial 'a rescue was interrupted'
 		DDB_FAULT=rescue.step:kill:2 run ddb rescue </dev/null # one rename each time
 		[ $((++step)) -lt 30 ]
 	done

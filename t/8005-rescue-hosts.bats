@@ -333,6 +333,30 @@ has_new_times() { # FILE with the names of the old ones
 }
 
 # bats test_tags=long
+@test "rescue: it sees a writer of the archive whose clock is far behind" {
+	local reach=$TEMP/repo/5e0c4d1b8a0f4f0c9a51e2a7d3f1b604/reach host i writer
+	mkdir "$TEMP/repo"
+	by_hand "archive dir:$TEMP/repo"
+	on c ddb create notes --key id
+	for host in a b c; do
+		dies $host
+	done
+	rm -rf "$reach"
+	mkdir -p "$reach"
+	touch "$reach/0000000000000001"
+	for ((i = 2; ; i++)); do
+		[ ! -e "$TEMP/stop" ] && touch "$reach/$(printf %016x $i)" || exit 0
+		sleep .2
+	done 3>&- &
+	writer=$!
+
+	run -1 on c ddb rescue --yes
+	assert_output --partial 'still write to its archive'
+	touch "$TEMP/stop"
+	wait $writer
+}
+
+# bats test_tags=long
 @test "rescue: the fence in a bucket stops the old hosts while the survivor is down" {
 	local token host
 	s3_start

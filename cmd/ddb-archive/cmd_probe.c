@@ -51,21 +51,23 @@ static int watch_fence(const struct archive_options *o)
 	return code == 0 ? DDB_EXIT_DONE : DDB_EXIT_UNAVAILABLE;
 }
 
-/* For `ddb rescue`, whose own host is stopped.  Returns DDB_EXIT_BUSY if another host writes to the archive. */
+/*
+ * For `ddb rescue`, whose own host is stopped.  Returns DDB_EXIT_BUSY if another host writes to the archive.  The age of
+ * the last write proves nothing, because its time is by the clock of another host.
+ */
 static int watch_writers(const struct archive_options *o)
 {
-	uint64_t first = 0, last, now_us = clock_wall_us(), silent_ms;
+	uint64_t first = 0, last;
 	struct archive a;
 	struct wait w;
 	int code = archive_open(&a, o);
 
 	if (code == 0 && archive_may_be_fenced(&a))
 		code = predecessor_last_written(&a, &first);
-	silent_ms = now_us > first ? (now_us - first) / 1000 : 0;
-	if (code == 0 && silent_ms < SILENCE_MS) {
-		log_info("the archive was written a moment ago; watching it for up to %" PRIu64 " s",
-		         (SILENCE_MS - silent_ms + 999) / 1000);
-		w = wait_begin(SILENCE_MS - silent_ms, WAIT_EVERY(500));
+	if (code == 0 && first > 0) {
+		log_info("watching the archive for %d s, to see whether other hosts still write to it",
+		         SILENCE_MS / 1000);
+		w = wait_begin(SILENCE_MS, WAIT_EVERY(500));
 		while (code == 0 && wait_more(&w))
 			if ((code = predecessor_last_written(&a, &last)) == 0 && last > first)
 				code = DDB_EXIT_BUSY;

@@ -133,8 +133,7 @@ static int check_archive(const struct rescue *r)
 	    run_archive(r->home, (const char *const[]){ "probe", "--watch-writers", NULL }) != DDB_EXIT_BUSY)
 		return 0;
 	log_err("nothing has changed: other hosts of this cluster still write to its archive %s, and a rescue would "
-	        "stop "
-	        "them for good; if that is meant, give --stop-old-hosts",
+	        "stop them for good; if that is meant, give --stop-old-hosts",
 	        r->cluster.archive.url);
 	return DDB_EXIT_NEGATIVE;
 }
@@ -248,7 +247,9 @@ static int prepare(const struct rescue *r)
 	free(stage);
 	if (code == 0)
 		code = confirm(r, made == DDB_EXIT_INCOMPLETE);
-	/* The operator may have taken long, and a host may have come back meanwhile. */
+	/* These come last, because the operator may have taken long, and a host may have come back meanwhile. */
+	if (code == 0)
+		code = check_archive(r);
 	return code == 0 && !r->dry_run && !r->yes ? check(r) : code;
 }
 
@@ -261,8 +262,6 @@ static int run(struct rescue *r)
 	if (cluster_load(r->home, &r->cluster) != 0)
 		return DDB_EXIT_USAGE;
 	code = check(r);
-	if (code == 0)
-		code = check_archive(r);
 	if (code != 0)
 		return code;
 	code = prepare(r);
