@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # GET /ready at the start, and on hosts with a node of their own.  1704-health.bats has more, as does t/unit/ddb-router/ready.c.
 load bash/helpers
+load bash/homes
 load bash/hosts
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
@@ -20,14 +21,6 @@ teardown() {
 	done
 	hosts_stop
 	temp_remove
-}
-
-at() { # HOST ARG...
-	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
-}
-
-enrol() { # HOST init|join ARG...
-	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
 }
 
 says() { # HOST PATH TEXT

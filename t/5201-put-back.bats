@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Nodes and homes that are put back from older copies, and histories that have diverged.
 load bash/helpers
+load bash/homes
 load bash/versions
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
@@ -17,10 +18,6 @@ teardown() {
 		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
 	done
 	cluster_teardown
-}
-
-at() { # HOST ARG...
-	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
 }
 
 items() { # FIRST LAST

@@ -1,5 +1,6 @@
 # ddb init, join and token.  The hosts are loopback addresses of this machine; 8001-cluster-page.bats has real ones.
 load bash/helpers
+load bash/homes
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5 [old]=3)
 
@@ -19,15 +20,6 @@ teardown() {
 		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
 	done
 	temp_remove
-}
-
-at() { # HOST ARG...
-	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
-}
-
-# In the zone of the host's name, unless an option says otherwise.
-enrol() { # HOST init|join ARG...
-	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
 }
 
 # The same in the foreground, as in a container.

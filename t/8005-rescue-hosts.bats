@@ -1,5 +1,6 @@
 # ddb rescue on the host that is left of three.  The hosts are loopback addresses of this machine, or network namespaces.
 load bash/helpers
+load bash/homes
 load bash/bank
 load bash/hosts
 load bash/s3
@@ -23,14 +24,6 @@ teardown() {
 	hosts_stop
 	s3_stop
 	temp_remove
-}
-
-at() { # HOST ARG...
-	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
-}
-
-enrol() { # HOST init|join ARG...
-	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
 }
 
 dies() { # HOST

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # ddb address.  The hosts are loopback addresses of this machine: OLD.N at first, and NEW.N after a move.
 load bash/helpers
+load bash/homes
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4)
 
@@ -17,10 +18,6 @@ teardown() {
 		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
 	done
 	temp_remove
-}
-
-at() { # HOST ARG...
-	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
 }
 
 up() { # HOST...

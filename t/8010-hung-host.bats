@@ -1,5 +1,6 @@
 # Commands, table operations and the archive while a host or a process hangs.  The hosts are loopback addresses of this machine.
 load bash/helpers
+load bash/homes
 load bash/s3
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4)
@@ -20,14 +21,6 @@ teardown() {
 	[ -z "${PIDS:-}" ] || kill -KILL $PIDS 2>/dev/null || true
 	fake_stop
 	cluster_teardown
-}
-
-at() { # HOST ARG...
-	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
-}
-
-enrol() { # HOST init|join ARG...
-	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
 }
 
 family() { # PID

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Joined hosts, which are loopback addresses: what one has exported or backed up on another, and reads without a quorum.
 load bash/helpers
+load bash/homes
 
 declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
 
@@ -17,14 +18,6 @@ teardown() {
 		[ ! -s "$TEMP/$host/ddb.pid" ] || dies "$host"
 	done
 	temp_remove
-}
-
-at() { # HOST ARG...
-	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
-}
-
-enrol() { # HOST init|join ARG...
-	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
 }
 
 dies() { # HOST

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Hosts that differ in their settings, or miss a change.  The hosts are loopback addresses of this machine.
 load bash/helpers
+load bash/homes
 load bash/s3
 
 setup() {
@@ -23,10 +24,6 @@ teardown() {
 	done
 	s3_stop
 	temp_remove
-}
-
-at() { # HOST ARG...
-	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
 }
 
 fails_with() { # HOST PATTERN

@@ -1,0 +1,15 @@
+# homes.bash: several hosts on the loopback addresses of this machine.  The home of HOST is $TEMP/HOST.
+#
+#	load bash/helpers
+#	load bash/homes
+#
+# enrol gives HOST the address $NET.${NUMBER[HOST]}; the test file sets both variables.
+
+at() { # HOST ARG...
+	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
+}
+
+# In the zone of the host's name, unless an option says otherwise.
+enrol() { # HOST init|join ARG...
+	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
+}
