@@ -4,11 +4,9 @@ load bash/helpers
 load bash/homes
 load bash/hosts
 
-declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
-
 setup() {
 	temp_dir
-	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
+	choose_net
 	unset DDB_TOKEN DDB_SECRET
 }
 

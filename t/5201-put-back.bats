@@ -4,8 +4,6 @@ load bash/helpers
 load bash/homes
 load bash/versions
 
-declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
-
 setup() {
 	expect_faults
 	temp_dir

@@ -10,7 +10,7 @@ declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5)
 setup() {
 	expect_faults
 	temp_dir
-	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
+	choose_net
 	unset DDB_TOKEN DDB_SECRET
 }
 
@@ -327,7 +327,7 @@ has_new_times() { # FILE with the names of the old ones
 
 # bats test_tags=long
 @test "rescue: it sees a writer of the archive whose clock is far behind" {
-	local reach=$TEMP/repo/5e0c4d1b8a0f4f0c9a51e2a7d3f1b604/reach host i writer
+	local reach=$TEMP/repo/5e0c4d1b8a0f4f0c9a51e2a7d3f1b604/reach host rescue code=0
 	mkdir "$TEMP/repo"
 	by_hand "archive dir:$TEMP/repo"
 	on c ddb create notes --key id
@@ -337,16 +337,14 @@ has_new_times() { # FILE with the names of the old ones
 	rm -rf "$reach"
 	mkdir -p "$reach"
 	touch "$reach/0000000000000001"
-	for ((i = 2; ; i++)); do
-		[ ! -e "$TEMP/stop" ] && touch "$reach/$(printf %016x $i)" || exit 0
-		sleep .2
-	done 3>&- &
-	writer=$!
 
-	run -1 on c ddb rescue --yes
-	assert_output --partial 'still write to its archive'
-	touch "$TEMP/stop"
-	wait $writer
+	on c ddb rescue --yes >"$TEMP/said" 2>&1 3>&- &
+	rescue=$!
+	wait_for grep 'watching the archive' "$TEMP/said"
+	touch "$reach/0000000000000002"
+	wait $rescue || code=$?
+	assert_equal "$code" 1
+	grep 'still write to its archive' "$TEMP/said"
 }
 
 # bats test_tags=long

@@ -7,7 +7,7 @@ declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4)
 
 setup() {
 	temp_dir
-	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
+	choose_net
 	unset DDB_TOKEN DDB_SECRET
 }
 

@@ -3,11 +3,9 @@
 load bash/helpers
 load bash/homes
 
-declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
-
 setup() {
 	temp_dir
-	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
+	choose_net
 	unset DDB_TOKEN DDB_SECRET "${!AWS_@}"
 }
 

@@ -8,7 +8,7 @@ setup() {
 	local host n=1
 	temp_dir
 	cd "$TEMP" || return
-	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
+	choose_net
 	at a init --addr "$NET.1" --zone a --port 0 >token
 	for host in b c; do
 		at "$host" join --token-file token --addr "$NET.$((++n))" --zone "$host" --port 0

@@ -52,8 +52,8 @@ static int watch_fence(const struct archive_options *o)
 }
 
 /*
- * For `ddb rescue`, whose own host is stopped.  Returns DDB_EXIT_BUSY if another host writes to the archive.  The age of
- * the last write proves nothing, because its time is by the clock of another host.
+ * For `ddb rescue`, whose own host is stopped.  Returns DDB_EXIT_BUSY if another host writes to the archive.  The age
+ * of the last write proves nothing, because its time is by the clock of another host.
  */
 static int watch_writers(const struct archive_options *o)
 {

@@ -3,7 +3,13 @@
 #	load bash/helpers
 #	load bash/homes
 #
-# enrol gives HOST the address $NET.${NUMBER[HOST]}; the test file sets both variables.
+# After choose_net, enrol gives HOST the address $NET.${NUMBER[HOST]}.  A file with more hosts declares its own NUMBER.
+
+declare -gA NUMBER=([a]=1 [b]=2 [c]=3)
+
+choose_net() {
+	NET=127.$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1))
+}
 
 at() { # HOST ARG...
 	DDB_HOME=$TEMP/$1 ddb "${@:2}" 3>&-
