@@ -130,7 +130,8 @@ static int check(const struct rescue *r)
 static int check_archive(const struct rescue *r)
 {
 	if (r->dry_run || r->stop_old_hosts || r->cluster.archive.url == NULL ||
-	    run_archive(r->home, (const char *const[]){ "probe", "--watch-writers", NULL }) != DDB_EXIT_BUSY)
+	    run_archive(r->home, (const char *const[]){ "probe", "--watch-writers", "--verbose", NULL }) !=
+	            DDB_EXIT_BUSY)
 		return 0;
 	log_err("nothing has changed: other hosts of this cluster still write to its archive %s, and a rescue would "
 	        "stop them for good; if that is meant, give --stop-old-hosts",
