@@ -132,7 +132,9 @@ both_are_full() {
 
 # bats test_tags=long
 @test "hanging: the router's memory is bounded, whatever 1,500 clients leave unread or 200 leave unsent, and gets go on" {
-	local kind clients=1500 most_mb=500
+	# The budget is 256 MB.  Connections and free gaps of the heap add about as much, varying from run to run.
+	# Without the budget the answers would take gigabytes.
+	local kind clients=1500 most_mb=700
 	[ "$(ulimit -Hn)" -ge 4096 ] || skip "too few files may be open"
 	start
 	for kind in batch 'batch --pipeline 16' transaction statements scan 'get --pipeline 16' update upload; do
