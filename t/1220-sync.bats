@@ -408,6 +408,21 @@ edit_state() { # FILTER
 }
 
 # bats test_tags=long
+@test "sync: it waits for a table that is in use, and lists anew when a shard expires in a listing" {
+	source_table
+	aws_start aws --in-use 2 --shard-records 1 --listing-page 1
+	SIDES=(--from-profile aws --to-profile aws)
+	run -0 begin --enable --once
+	ddb del "$FROM" 1
+	ddb del "$FROM" 2
+	aws_do aws 'set?in-use=2&lost-cursors=2'
+	run -0 again --cut-over
+	assert_same_items
+	status_is '.phase == "cut-over" and .changes == 2 and .repaired == 0'
+	aws_counts aws '.hits.in_use == 4 and .hits.lost_cursors == 2'
+}
+
+# bats test_tags=long
 @test "sync: a clock that is far off is refused" {
 	own_clocks
 	own_cluster

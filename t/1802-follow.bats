@@ -70,6 +70,25 @@ trim() { # ID [N]: puts this item, and then so many others that ddb trims it
 }
 
 # bats test_tags=long
+@test "follow: a listing begins anew when the shard at which it stands has expired, but not for ever" {
+	start
+	aws_start aws --shard-records 2 --listing-page 1
+	aws_use aws
+	both 0
+	put 1 2 3 4 5
+	aws_do aws 'set?lost-cursors=2'
+	run -0 --separate-stderr ddb tail "$T" --state position --once
+	assert_equal "$(jq -r .dynamodb.Keys.id.S <<<"$output" | xargs)" '1 2 3 4 5'
+	aws_do aws 'set?lost-cursors=2'
+	run -0 --separate-stderr ddb-trigger "$T" --checkpoint checkpoint --once -- cat
+	assert_equal "$(ids <<<"$output" | tr , ' ')" '1 2 3 4 5'
+	aws_counts aws '.hits.lost_cursors == 4'
+	aws_do aws 'set?lost-cursors=1000'
+	run -4 ddb tail "$T" --from start --once
+	assert_output --partial 'keeps refusing the shards'
+}
+
+# bats test_tags=long
 @test "follow: a trim is noticed in a shard that was never read, and so is a generation of shards that is gone" {
 	start
 	aws_start aws --four-iterators --expired-parents

@@ -62,6 +62,7 @@ struct client_stream_listing { /* zeroed is empty */
 	char *view, *key[2];     /* StreamViewType, and the names of the key's attributes; each may be NULL */
 	char *after;             /* ExclusiveStartShardId of the next request; NULL: the listing is complete */
 	size_t pages;
+	unsigned restarts; /* how often the caller has begun it anew */
 };
 
 /* Add an answer of DescribeStream.  False: it is malformed, or there are more than CLIENT_STREAM_SHARDS_MAX. */

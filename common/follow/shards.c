@@ -357,6 +357,19 @@ uint64_t shards_read_due(const struct shards *s, const struct shard *x)
 	return s->consumer->has_room(x->queue) ? x->read_due_ms : SHARDS_NEVER;
 }
 
+uint64_t shards_first_read_due(const struct shards *s)
+{
+	uint64_t first_ms = SHARDS_NEVER;
+
+	for (size_t i = 0; i < s->n; i++) {
+		uint64_t due_ms = shards_read_due(s, s->v[i]);
+
+		if (due_ms < first_ms)
+			first_ms = due_ms;
+	}
+	return first_ms;
+}
+
 /* The server's clock may be ahead, so a follower that still has a backlog does not trust it at once. */
 static bool has_later_record(const struct shards *s, const struct client_stream_page *p)
 {

@@ -126,6 +126,7 @@ bool shards_reached_goal(const struct shards *s);
 /* --- reading */
 
 uint64_t shards_read_due(const struct shards *s, const struct shard *x); /* SHARDS_NEVER: not as things are */
+uint64_t shards_first_read_due(const struct shards *s);                  /* the earliest of all shards */
 /* A read begins with setting x->reading, and ends with one of these.  Add the page's records to the queue first. */
 void shards_read(const struct shards *s, struct shard *x, const struct client_stream_page *p, uint64_t now_ms);
 void shards_read_failed(struct shard *x, struct shards_position next, uint64_t now_ms);

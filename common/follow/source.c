@@ -185,17 +185,36 @@ static bool describe(struct source *s, const char *arn, const char *after)
 	return ok;
 }
 
+/* The shard at which a listing stands may expire, and the server may refuse its name then. */
+static bool describe_next(struct source *s, const char *arn, struct client_stream_listing *l)
+{
+	unsigned restarts = l->restarts;
+
+	if (describe(s, arn, l->after))
+		return true;
+	if (l->after == NULL || (s->code != DDB_EXIT_USAGE && s->code != DDB_EXIT_NEGATIVE))
+		return false;
+	client_stream_listing_fini(l);
+	if (!describe(s, arn, NULL))
+		return false;
+	if (restarts < SOURCE_RESTARTS_MAX) {
+		l->restarts = restarts + 1;
+		return true;
+	}
+	s->code = DDB_EXIT_UNAVAILABLE;
+	snprintf(s->why, sizeof s->why, "DescribeStream: the server keeps refusing the shards that it has just listed");
+	return false;
+}
+
 bool source_list_page(struct source *s, const char *arn, struct client_stream_listing *l)
 {
-	size_t known = l->n;
+	size_t known;
 	char *after;
 	bool ok;
 
-	if (!describe(s, arn, l->after)) {
-		if (s->code == DDB_EXIT_USAGE || s->code == DDB_EXIT_NEGATIVE) /* that shard may have expired */
-			client_stream_listing_fini(l);
+	if (!describe_next(s, arn, l))
 		return false;
-	}
+	known = l->n;
 	after = mem_str(l->after != NULL ? l->after : "");
 	ok = client_stream_listing_read(l, buf_view(&s->answer.body)) && has_words(l, known) &&
 	     l->pages <= SOURCE_PAGES_MAX && (l->after == NULL || strcmp(l->after, after) != 0);

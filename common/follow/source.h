@@ -17,6 +17,7 @@
 
 #define SOURCE_KEPT_MS 86400000 /* how long a stream keeps a change */
 #define SOURCE_PAGES_MAX 10000  /* of one listing */
+#define SOURCE_RESTARTS_MAX 3   /* of one listing */
 #define SOURCE_LISTINGS_MAX 10  /* requests of DescribeStream in a second, as DynamoDB allows */
 
 struct source {
@@ -42,6 +43,7 @@ bool source_find(struct source *s, const char *table, const char *after, char **
 bool source_describe_table(struct source *s, const char *table, struct bytes *description);
 /*
  * Add the next page to a listing, which is complete if l->after is NULL then.  It sleeps to keep SOURCE_LISTINGS_MAX.
+ * If the server refuses l->after, because that shard has expired, the listing begins anew.
  * After a failure, l->after still names the page to ask for.  DDB_EXIT_NEGATIVE: the stream does not exist.
  */
 bool source_list_page(struct source *s, const char *arn, struct client_stream_listing *l);

@@ -72,14 +72,9 @@ static bool list_job(struct sync_worker *w, size_t i, void *tables)
 
 	t->listing_due_ms = clock_ms();
 	for (size_t pages = 0; pages < LISTING_PAGES && (pages == 0 || t->listing.after != NULL); pages++) {
-		bool goes_on = t->listing.pages > 0;
-
-		while (!source_list_page(&w->stream, t->shards.arn, &t->listing)) {
-			if (goes_on && t->listing.pages == 0 && w->stream.answer.status != 200)
-				goes_on = false; /* the shard at which it stood has expired, so it begins anew */
-			else if (!sync_worker_endure_stream(w, t))
+		while (!source_list_page(&w->stream, t->shards.arn, &t->listing))
+			if (!sync_worker_endure_stream(w, t))
 				return false;
-		}
 		sync_worker_served(w);
 		t->listing_due_ms += 1000 / SOURCE_LISTINGS_MAX;
 	}
@@ -331,12 +326,10 @@ uint64_t sync_stream_due(const struct sync *s)
 	if (sync_stream_has_ended(s))
 		return s->goal_ms != 0 ? 0 : SHARDS_NEVER;
 	SYNC_FOREACH_TABLE(s, t) {
-		uint64_t ms = listing_due(t);
+		uint64_t list_ms = listing_due(t), read_ms = shards_first_read_due(&t->shards);
 
-		due = ms < due ? ms : due;
-		for (size_t i = 0; i < t->shards.n; i++)
-			if ((ms = shards_read_due(&t->shards, t->shards.v[i])) < due)
-				due = ms;
+		due = list_ms < due ? list_ms : due;
+		due = read_ms < due ? read_ms : due;
 	}
 	return due;
 }

@@ -342,15 +342,9 @@ int data_stream_fill(struct data_stream *s)
 
 uint64_t data_stream_due(const struct data_stream *s)
 {
-	uint64_t first_ms = shards_list_due(&s->shards);
+	uint64_t list_ms = shards_list_due(&s->shards), read_ms = shards_first_read_due(&s->shards);
 
-	for (size_t i = 0; i < s->shards.n; i++) {
-		uint64_t due_ms = shards_read_due(&s->shards, s->shards.v[i]);
-
-		if (due_ms < first_ms)
-			first_ms = due_ms;
-	}
-	return first_ms;
+	return list_ms < read_ms ? list_ms : read_ms;
 }
 
 bool data_stream_next(struct data_stream *s, struct client_stream_record *out)
