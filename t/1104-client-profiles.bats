@@ -2,6 +2,7 @@
 # A named profile, where there is also a cluster in ~/.ddb.  t/unit/common/client/client_find has the order of the settings.
 # prepare: t/tools/earlier --all 97854d98
 load bash/helpers
+load bash/versions
 
 teardown() {
 	cluster_teardown
@@ -84,9 +85,8 @@ user() { # [VARIABLE=VALUE...] COMMAND...
 
 # bats test_tags=long
 @test "profiles: a trigger goes on with the default checkpoint of a version that signed with the root key" {
-	local old rc=0 id=0 profile
-	old=$("$DDB_ROOT/t/tools/earlier" --all 97854d98) || rc=$?
-	[ $rc != 3 ] || skip 'this checkout lacks the earlier version'
+	local id=0 profile
+	need_release
 	cluster_start --replicas 1 --any-key
 	as_usual_home
 	printf '[profile near]\nregion = eu-west-1\nendpoint_url = http://localhost:%s\n' "$DDB_PORT" >>"$CONFIG"
@@ -98,11 +98,11 @@ user() { # [VARIABLE=VALUE...] COMMAND...
 		run -0 --separate-stderr user "$1" --profile "$2" trigger music --starting-position TRIM_HORIZON --once -- cat
 		assert_equal "$(jq -r '.Records[].dynamodb.Keys.id.S' <<<"$output")" $id
 	}
-	delivers "$old/ddb" prod
+	delivers "$OLD/ddb" prod
 	for profile in prod near; do
 		delivers ddb $profile
 	done
-	delivers "$old/ddb" near
+	delivers "$OLD/ddb" near
 }
 
 # bats test_tags=long

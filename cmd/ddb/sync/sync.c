@@ -47,9 +47,9 @@ static int tell_comparison(const struct sync *s)
 		items += t->items;
 		milliunits += t->read_milliunits;
 	}
-	log_info("%" PRIu64 " items in the source: %" PRIu64 " different, %" PRIu64 " undecided; %" PRIu64
+	log_info("%" PRIu64 " item%s in the source: %" PRIu64 " different, %" PRIu64 " undecided; %" PRIu64
 	         " read units",
-	         items, s->different, s->undecided, milliunits / 1000);
+	         items, items == 1 ? "" : "s", s->different, s->undecided, milliunits / 1000);
 	return s->different > 0 ? DDB_EXIT_NEGATIVE : s->undecided > 0 ? DDB_EXIT_INCOMPLETE : 0;
 }
 

@@ -109,7 +109,7 @@ static int check_stream(const struct sync *s, const struct sync_table *t)
 static void put_size(struct buf *out, const struct sync *s, const struct sync_table *t, enum sync_side side,
                      struct sync_count *count)
 {
-	uint64_t estimate = sync_tables_number(&t->schema[side], NULL, "ItemCount");
+	uint64_t estimate = data_schema_number(buf_view(&t->schema[side].text), "ItemCount");
 	const char *how = !count->more ? "" : estimate > count->items ? "about " : "at least ";
 
 	if (count->more && estimate > count->items)
@@ -218,15 +218,23 @@ static void check_indexes(const struct sync_table *t)
 	}
 }
 
+static uint64_t provisioned(const struct data_schema *table, const char *name)
+{
+	struct bytes units;
+
+	return json_member(buf_view(&table->text), "ProvisionedThroughput", &units) ? data_schema_number(units, name)
+	                                                                            : 0;
+}
+
 static void tell_plan(const struct sync *s, const struct sync_table *t)
 {
 	const struct data_schema *source = &t->schema[SYNC_SOURCE];
 	const struct data_schema *target = exists(t, SYNC_TARGET) ? &t->schema[SYNC_TARGET] : source;
-	uint64_t reads = sync_tables_number(source, "ProvisionedThroughput", "ReadCapacityUnits");
-	uint64_t writes = sync_tables_number(target, "ProvisionedThroughput", "WriteCapacityUnits");
+	uint64_t reads = provisioned(source, "ReadCapacityUnits");
+	uint64_t writes = provisioned(target, "WriteCapacityUnits");
 	const char *name = t->name[SYNC_SOURCE];
 	char *view = sync_tables_stream_view(source);
-	char *items = t->items > 0 ? mem_fmt("about %" PRIu64, t->items) : mem_str("its"); /* ItemCount may be old */
+	char *items = t->items > 1 ? mem_fmt("about %" PRIu64, t->items) : mem_str("its"); /* ItemCount may be old */
 
 	log_info("%s: %s items go to %s, %s", name, items, t->name[SYNC_TARGET],
 	         exists(t, SYNC_TARGET) ? "which exists" : "which will be created");
@@ -257,7 +265,7 @@ static int check_table(struct sync *s, struct sync_table *t)
 	int code = exists(t, SYNC_TARGET) ? check_target(s, t) : 0;
 	struct sync_count count;
 
-	t->items = sync_tables_number(&t->schema[SYNC_SOURCE], NULL, "ItemCount");
+	t->items = data_schema_number(buf_view(&t->schema[SYNC_SOURCE].text), "ItemCount");
 	if (code == 0)
 		code = check_stream(s, t);
 	/* These show what the keys may not do, which a verify would show only after the copy. */
@@ -351,7 +359,7 @@ int sync_check_known(struct sync *s)
 		if (code == 0 && writes)
 			check_indexes(t);
 		if (t->id[SYNC_SOURCE] == NULL)
-			t->items = sync_tables_number(&t->schema[SYNC_SOURCE], NULL, "ItemCount");
+			t->items = data_schema_number(buf_view(&t->schema[SYNC_SOURCE].text), "ItemCount");
 	}
 	return code;
 }

@@ -113,11 +113,13 @@ void sync_show_phase_done(const struct sync *s)
 {
 	SYNC_FOREACH_TABLE(s, t) {
 		if (s->state.phase == SYNC_COPY)
-			log_info("%s: copied %" PRIu64 " items", t->name[SYNC_SOURCE], t->copied);
+			log_info("%s: copied %" PRIu64 " item%s", t->name[SYNC_SOURCE], t->copied,
+			         t->copied == 1 ? "" : "s");
 		else
-			log_info("%s: verified %" PRIu64 " items; %" PRIu64 " repaired and %" PRIu64
+			log_info("%s: verified %" PRIu64 " item%s; %" PRIu64 " repaired and %" PRIu64
 			         " read units so far",
-			         t->name[SYNC_SOURCE], t->items, t->repaired, t->read_milliunits / 1000);
+			         t->name[SYNC_SOURCE], t->items, t->items == 1 ? "" : "s", t->repaired,
+			         t->read_milliunits / 1000);
 	}
 }
 

@@ -131,16 +131,6 @@ bool sync_tables_keeps_stream(const struct sync_table *t)
 	return same && sync_tables_has_stream(&t->schema[SYNC_SOURCE]);
 }
 
-uint64_t sync_tables_number(const struct data_schema *table, const char *object, const char *name)
-{
-	struct bytes text = buf_view(&table->text);
-	uint64_t n = 0;
-
-	if ((object == NULL || json_member(text, object, &text)) && json_member(text, name, &text))
-		bytes_u64(text, UINT64_MAX, &n);
-	return n;
-}
-
 /* A page may be empty although the table is not. */
 int sync_tables_count(struct sync *s, const struct sync_table *t, enum sync_side side, uint64_t most,
                       struct sync_count *count)

@@ -15,8 +15,6 @@ char *sync_tables_id(struct bytes description);                 /* to be freed *
 char *sync_tables_stream_view(const struct data_schema *table); /* to be freed; NULL: it has no stream */
 bool sync_tables_has_stream(const struct data_schema *table);
 bool sync_tables_keeps_stream(const struct sync_table *t); /* the source still has the one that is followed */
-uint64_t sync_tables_number(const struct data_schema *table, const char *object,
-                            const char *name); /* object may be NULL */
 
 struct sync_count {
 	uint64_t items; /* of the first page that has any */

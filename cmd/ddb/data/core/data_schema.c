@@ -229,7 +229,7 @@ static void copy_pair(struct json_write *w, struct bytes from, const char *name,
 	json_write_object_end(w);
 }
 
-static uint64_t number_of(struct bytes object, const char *name)
+uint64_t data_schema_number(struct bytes object, const char *name)
 {
 	char *text = data_schema_text(object, name);
 	uint64_t n = strtoull(text, NULL, 10);
@@ -246,10 +246,10 @@ static bool is_warmer(struct bytes from, bool provisioned)
 	if (!json_member(from, "WarmThroughput", &warm))
 		return false;
 	json_member(from, "ProvisionedThroughput", &units);
-	return number_of(warm, "ReadUnitsPerSecond") >
-	               (provisioned ? number_of(units, "ReadCapacityUnits") : WARM_READ_DEFAULT) ||
-	       number_of(warm, "WriteUnitsPerSecond") >
-	               (provisioned ? number_of(units, "WriteCapacityUnits") : WARM_WRITE_DEFAULT);
+	return data_schema_number(warm, "ReadUnitsPerSecond") >
+	               (provisioned ? data_schema_number(units, "ReadCapacityUnits") : WARM_READ_DEFAULT) ||
+	       data_schema_number(warm, "WriteUnitsPerSecond") >
+	               (provisioned ? data_schema_number(units, "WriteCapacityUnits") : WARM_WRITE_DEFAULT);
 }
 
 /* Of a table or of a global index. */
@@ -351,7 +351,7 @@ void data_schema_line(const struct data_schema *s, bool typed, struct buf *out)
 	/* Some servers give no BillingModeSummary for an on-demand table, only 0 capacity units. */
 	bool provisioned = strcmp(billing, "PAY_PER_REQUEST") != 0 &&
 	                   json_member(table, "ProvisionedThroughput", &units) &&
-	                   number_of(units, "ReadCapacityUnits") > 0;
+	                   data_schema_number(units, "ReadCapacityUnits") > 0;
 
 	json_write_object(&w);
 	json_put_u64(&w, "DumpVersion", DATA_SCHEMA_DUMP_VERSION);
@@ -514,7 +514,7 @@ void data_schema_index_text(const struct data_schema *s, struct bytes index, str
 		char *name = data_schema_text(vector, "AttributeName"),
 		     *distance = data_schema_text(index, "DistanceFunction");
 
-		buf_fmt(out, "%s (%" PRIu64 ", %s)", name, number_of(index, "Dimensions"), distance);
+		buf_fmt(out, "%s (%" PRIu64 ", %s)", name, data_schema_number(index, "Dimensions"), distance);
 		put_search_attributes(s, index, "HASH", "hash", out);
 		put_search_attributes(s, index, "INLINE_FILTER", "filter", out);
 		free(name);

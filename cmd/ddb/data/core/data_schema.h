@@ -39,6 +39,7 @@ bool data_schema_is(const struct data_schema *s, const char *status); /* TableSt
 bool data_schema_may_segment(const struct data_schema *s);
 /* The text of a member, without the quotes of a string; "" if there is no such member.  To be freed. */
 char *data_schema_text(struct bytes object, const char *name);
+uint64_t data_schema_number(struct bytes object, const char *name); /* 0 if there is no such member */
 /* The type of an attribute that is in the key of the table or an index: ITEM_S, ITEM_N, ITEM_B; else ITEM_NONE. */
 uint8_t data_schema_type(const struct data_schema *s, const char *attribute);
 

@@ -11,8 +11,8 @@
  * used.
  */
 int data_create_from(struct data *d, struct bytes line);
-int data_create_finish(struct data *d,
-                       struct bytes line); /* the rest of that, if it was interrupted after CreateTable */
+/* Do the rest of that, if it was interrupted after CreateTable. */
+int data_create_finish(struct data *d, struct bytes line);
 
 /*
  * Make the member of a request from the argument of --provisioned, READS:WRITES.  *member is to be freed; NULL if text
