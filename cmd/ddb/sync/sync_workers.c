@@ -31,7 +31,8 @@ struct sync_workers {
 	void *arg;
 	size_t next, jobs, running;
 	int code;
-	uint64_t paid_us; /* when the limit has paid for all units that were spent */
+	uint64_t paid_us;    /* when the limit has paid for all units that were spent */
+	double corrected_us; /* the sum of what answers have cost more than was reserved for them, or less */
 	uint64_t warned_ms;
 	_Atomic bool doubted;
 	struct sync_worker v[];
@@ -297,18 +298,35 @@ uint64_t sync_workers_read_due(struct sync_workers *all)
 	return due_ms;
 }
 
-/* Take units from the limit, or give them back.  Returns when the limit has paid for the earlier ones, as clock_ms. */
-static uint64_t charge(struct sync_workers *all, double units)
+/* Take units from the limit, or give them back.  Returns when the limit has paid for the earlier ones.  Under the mutex. */
+static uint64_t charge(struct sync_workers *all, double us)
 {
-	uint64_t now = clock_us(), due_us;
+	uint64_t now = clock_us(), due_us = all->paid_us + BURST_US < now ? now - BURST_US : all->paid_us;
+
+	all->paid_us = (uint64_t)fmax(0, (double)due_us + us);
+	return due_us;
+}
+
+static double cost_us(const struct sync_workers *all, double units)
+{
+	return units * 1e6 / (double)all->o.read_units;
+}
+
+/* Wait until the limit has paid for the earlier requests, whose answers correct their cost meanwhile.  False: stop. */
+static bool reserve(struct sync_workers *all, uint64_t units)
+{
+	double due_us, left_us;
+	bool ok;
 
 	if (all->o.read_units == 0)
-		return 0;
+		return pause_until(all, 0);
 	pthread_mutex_lock(&all->mutex);
-	due_us = all->paid_us + BURST_US < now ? now - BURST_US : all->paid_us;
-	all->paid_us = (uint64_t)fmax(0, (double)due_us + units * 1e6 / (double)all->o.read_units);
+	due_us = (double)charge(all, cost_us(all, (double)units)) - all->corrected_us;
+	while (all->code == 0 && (left_us = due_us + all->corrected_us - (double)clock_us()) >= 1)
+		condvar_wait_us(&all->changed, &all->mutex, (uint64_t)left_us);
+	ok = all->code == 0;
 	pthread_mutex_unlock(&all->mutex);
-	return due_us / 1000;
+	return ok;
 }
 
 bool sync_worker_read(struct sync_worker *w, enum sync_side side, const struct sync_table *t, const char *op,
@@ -319,7 +337,7 @@ bool sync_worker_read(struct sync_worker *w, enum sync_side side, const struct s
 	if (side == SYNC_SOURCE) {
 		json_put_str(&w->w, "ReturnConsumedCapacity", "TOTAL");
 		w->reserved_units = expected_units;
-		if (!pause_until(w->all, charge(w->all, (double)expected_units)))
+		if (!reserve(w->all, expected_units))
 			return false;
 		w->served_ms += clock_ms() - now; /* that was no fault of the server */
 	}
@@ -328,6 +346,16 @@ bool sync_worker_read(struct sync_worker *w, enum sync_side side, const struct s
 
 void sync_worker_spend(struct sync_worker *w, struct sync_table *t, double units)
 {
+	struct sync_workers *all = w->all;
+	double us;
+
 	t->read_milliunits += (uint64_t)(units * 1000);
-	charge(w->all, units - (double)w->reserved_units);
+	if (all->o.read_units == 0)
+		return;
+	us = cost_us(all, units - (double)w->reserved_units);
+	pthread_mutex_lock(&all->mutex);
+	charge(all, us);
+	all->corrected_us += us;
+	pthread_cond_broadcast(&all->changed);
+	pthread_mutex_unlock(&all->mutex);
 }
