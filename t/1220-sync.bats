@@ -81,7 +81,7 @@ edit_state() { # FILTER
 	run -7 ddb sync --state stale
 	assert_output --partial "so it may be in use"
 	run -7 ddb sync "${SIDES[@]}" "$FROM=$TO" --state new --overwrite
-	refute_regex "$(ddb dump "$TO" | head -1)" took-over
+	refute_regex "$(ddb dump "$TO" | head -1)" ddb-sync:
 	run -0 again --cut-over
 	assert_output --partial "complete already"
 }
@@ -405,6 +405,56 @@ edit_state() { # FILTER
 	wait_for is_dead "$BACKGROUND"
 	wait "$BACKGROUND" || assert_equal $? 7
 	grep -q "so it may be in use" background.log
+}
+
+# bats test_tags=long
+@test "sync: one that runs ends when another state cuts over its second table" {
+	source_table
+	ddb create "$FROM-b" --key id
+	begin "$FROM-b=$TO-b" --enable --once
+	in_background
+	wait_for grep -q "in the phase follow" background.log
+	ddb sync "${SIDES[@]}" "$FROM-b=$TO-b" --state other --cut-over --settle 0
+	wait_for is_dead "$BACKGROUND"
+	wait "$BACKGROUND" || assert_equal $? 7
+	grep -q "$TO-b: the target has taken over" background.log
+}
+
+# bats test_tags=long
+@test "sync: the way back does not resume after a new state has returned" {
+	source_table
+	begin --enable --cut-over --settle 0
+	again --back --once
+	ddb del "$TO" 1
+	ddb sync "${SIDES[@]}" "$TO=$FROM" --state new --overwrite --cut-over --settle 0
+	ddb put "$FROM" '{"id":"1"}'
+	run -7 again --once
+	ddb get "$FROM" 1
+}
+
+# bats test_tags=long
+@test "sync --overwrite: a copy does not replace its source, until its tag is removed" {
+	source_table
+	begin --enable --once
+	ddb put "$FROM" '{"id":"newest"}'
+	run -1 ddb sync "${SIDES[@]}" "$TO=$FROM" --state new --overwrite --enable --once
+	assert_output --partial "the source is a copy of the target $FROM, and there has been no cut-over"
+	ddb get "$FROM" newest
+	ddb tag "$TO" --remove ddb-sync:copy-of
+	run -0 ddb sync "${SIDES[@]}" "$TO=$FROM" --state new --overwrite --enable --check
+}
+
+# bats test_tags=long
+@test "sync --check: a state whose stream is disabled fails, and the advice of the next run works" {
+	source_table
+	begin --enable --once
+	again --check
+	set_stream "$FROM"
+	run -8 again --check
+	assert_output --partial "was disabled or replaced"
+	run -8 again --once
+	assert_output --partial '`ddb sync --state state --repair --enable`'
+	again --repair --enable --once
 }
 
 # bats test_tags=long

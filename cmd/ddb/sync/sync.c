@@ -34,6 +34,8 @@ static int check(struct sync *s, bool known)
 
 	if (code == 0)
 		code = known ? sync_check_known(s) : sync_check_new(s);
+	if (code == 0 && known && s->state.phase < SYNC_ENDED && !sync_turns_can_resume(s))
+		code = DDB_EXIT_WINDOW;
 	if (code == 0)
 		log_info("the checks have passed; nothing was changed");
 	return code;

@@ -125,7 +125,8 @@ static int check_items(struct sync *s, const struct sync_table *t)
 	struct buf sizes = { 0 };
 	int code = sync_tables_count(s, t, SYNC_TARGET, COUNT_ITEMS, &target);
 
-	if (code != 0 || target.items == 0 || (code = sync_tables_count(s, t, SYNC_SOURCE, COUNT_ITEMS, &source)) != 0)
+	if (code != 0 || target.items == 0 || (code = sync_fence_check_sides(s, t)) != 0 ||
+	    (code = sync_tables_count(s, t, SYNC_SOURCE, COUNT_ITEMS, &source)) != 0)
 		return code;
 	put_size(&sizes, s, t, SYNC_TARGET, &target);
 	buf_str(&sizes, target.items == 1 ? " item, and " : " items, and ");
@@ -207,8 +208,9 @@ static void check_indexes(const struct sync_table *t)
 		if (data_schema_find(&t->schema[SYNC_TARGET], name, &index, &global))
 			put_index(&target, &t->schema[SYNC_TARGET], index, global);
 		if (target.n == 0)
-			log_warn("%s: the target lacks the index %s (%.*s); add it if the application needs it",
-			         t->name[SYNC_TARGET], name, BYTES_ARG(source));
+			log_warn("%s: the target lacks the index %s (%.*s); if the application needs it, %s",
+			         t->name[SYNC_TARGET], name, BYTES_ARG(source),
+			         global ? "add it" : "create the target anew: a local index cannot be added");
 		else if (!bytes_eq(buf_view(&source), buf_view(&target)))
 			log_warn("%s: the index %s differs: at the source %.*s; at the target %.*s",
 			         t->name[SYNC_TARGET], name, BYTES_ARG(source), BYTES_ARG(target));
@@ -318,6 +320,8 @@ int sync_check_begin(struct sync *s)
 			code = sync_tables_mark(s, t, SYNC_SOURCE, VIEW);
 		for (enum sync_side side = 0; code == 0 && side < SYNC_SIDES; side++)
 			t->id[side] = sync_tables_id(buf_view(&t->schema[side].text));
+		if (code == 0)
+			code = sync_fence_mark_copy(s, t);
 	}
 	return code;
 }

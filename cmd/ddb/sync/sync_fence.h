@@ -1,11 +1,15 @@
 /*
- * sync_fence: the tag with which a cut-over marks the target as being in use (cmd/ddb/sync/DESIGN, Cut-over).
+ * sync_fence: the tags that mark the target as a copy, and later as being in use (cmd/ddb/sync/DESIGN, Tags).
  * If the server has no tags, or the key may not use them, there is a warning, and no fence.
  */
 #ifndef DDB_SYNC_SYNC_FENCE_H
 #define DDB_SYNC_SYNC_FENCE_H
 
 #include "sync/sync.h"
+
+int sync_fence_mark_copy(struct sync *s, const struct sync_table *t);
+/* DDB_EXIT_NEGATIVE: the source is a copy of the target, and has not taken over from it. */
+int sync_fence_check_sides(struct sync *s, const struct sync_table *t);
 
 int sync_fence_set(struct sync *s, const struct sync_table *t);
 int sync_fence_check(struct sync *s, const struct sync_table *t); /* DDB_EXIT_FENCED: a later cut-over has set it */

@@ -101,6 +101,14 @@ static int next_phase(struct sync *s)
 	return sync_files_save(&s->files, &s->state);
 }
 
+static bool lacks_stream(const struct sync *s)
+{
+	SYNC_FOREACH_TABLE(s, t)
+		if (!sync_tables_has_stream(&t->schema[SYNC_SOURCE]))
+			return true;
+	return false;
+}
+
 /* Changes are lost.  A second copy would keep the items that were deleted meanwhile, so a verify repairs. */
 static int mend_gap(struct sync *s)
 {
@@ -113,9 +121,9 @@ static int mend_gap(struct sync *s)
 		return 0;
 	}
 	if (!s->may_repair) {
-		log_err("so the target lacks changes; `ddb sync --state %s --repair` takes a new position in the "
+		log_err("so the target lacks changes; `ddb sync --state %s --repair%s` takes a new position in the "
 		        "stream, and makes the tables equal again",
-		        s->o.state);
+		        s->o.state, lacks_stream(s) ? " --enable" : "");
 		sync_files_note_gap(&s->files);
 		return DDB_EXIT_WINDOW;
 	}
@@ -128,27 +136,41 @@ static int mend_gap(struct sync *s)
 	return s->state.phase == SYNC_COPY ? sync_files_save(&s->files, &s->state) : sync_turns_begin_verify(s);
 }
 
-int sync_turns_resume(struct sync *s)
+/* Returns a table whose source no longer has the stream that was followed, or NULL. */
+static const struct sync_table *without_its_stream(const struct sync *s)
+{
+	SYNC_FOREACH_TABLE(s, t)
+		if (!sync_tables_keeps_stream(t))
+			return t;
+	return NULL;
+}
+
+bool sync_turns_can_resume(const struct sync *s)
 {
 	uint64_t now = sync_wall_ms(), applied_ms = sync_state_applied_ms(&s->state);
-	const struct sync_table *changed = NULL;
+	const struct sync_table *changed = without_its_stream(s);
 
-	if (!s->state.stopped)
-		s->state.doubt_ms = now;
-	s->state.stopped = s->state.gap = false;
-	s->may_repair = s->o.repair;
-	SYNC_FOREACH_TABLE(s, t)
-		changed = sync_tables_keeps_stream(t) ? changed : t;
-	s->state.disabling &= changed != NULL;
 	if (changed != NULL && !(s->state.disabling && s->o.cut_over)) {
 		sync_stream_say_ended(s, changed);
-		return mend_gap(s);
+		return false;
 	}
 	if (applied_ms < now - SOURCE_KEPT_MS) {
 		log_err("the sync has been off for %" PRIu64 " hours, and a stream keeps a change for 24",
 		        (now - applied_ms) / 3600000);
-		return mend_gap(s);
+		return false;
 	}
+	return true;
+}
+
+int sync_turns_resume(struct sync *s)
+{
+	if (!s->state.stopped)
+		s->state.doubt_ms = sync_wall_ms();
+	s->state.stopped = s->state.gap = false;
+	s->may_repair = s->o.repair;
+	s->state.disabling &= without_its_stream(s) != NULL;
+	if (!sync_turns_can_resume(s))
+		return mend_gap(s);
 	if (s->o.repair && s->state.phase == SYNC_FOLLOW)
 		return sync_turns_begin_verify(s);
 	log_info("%sfrom %s to %s, in the phase %s", s->state.cut_overs % 2 == 1 ? "back " : "",

@@ -18,4 +18,7 @@ int sync_turns_catch_up(struct sync *s);         /* copied, verified, and the ch
 int sync_turns_look_back(struct sync *s); /* after a cut-over: the source's streams are read to now; nothing is saved */
 int sync_turns_compare(struct sync *s);   /* with s->read_only: all tables are compared */
 
+/* False, after logging why: a stream has been replaced or disabled, or the sync has been off for too long. */
+bool sync_turns_can_resume(const struct sync *s);
+
 #endif

@@ -321,7 +321,7 @@ static void put_tags(struct json_write *w, struct bytes tags)
 	for (struct json_list l = json_list_of(tags); json_list_next(&l, &tag);) {
 		char *key = data_schema_text(tag, "Key");
 
-		if (strncmp(key, "aws:", 4) != 0 && strcmp(key, DATA_SCHEMA_SYNC_TAG) != 0) {
+		if (strncmp(key, "aws:", 4) != 0 && !bytes_starts(bytes_str(key), BYTES_LIT(DATA_SCHEMA_SYNC_TAGS))) {
 			if (!any)
 				json_put_array(w, "Tags");
 			any = true;

@@ -17,7 +17,7 @@
 
 #define DATA_SCHEMA_DUMP_VERSION 1
 #define DATA_SCHEMA_MESSAGE_MAX 256
-#define DATA_SCHEMA_SYNC_TAG "ddb-sync:took-over" /* it is about one table, so a copy does not get it */
+#define DATA_SCHEMA_SYNC_TAGS "ddb-sync:" /* such a tag is about one table, so a copy does not get it */
 #define DATA_SCHEMA_RECOVERY "PointInTimeRecoverySpecification"
 
 struct data_schema {
