@@ -128,3 +128,12 @@ iterators() { # that were asked for
 	run -9 sh -c 'ddb tail tab --state state >/dev/full'
 	assert_equal "$(<state)" "$(state_of "$shard")"
 }
+
+@test "tail: a change whose line was torn comes again in a line of its own" {
+	state_of '{"ShardId":"a","SequenceNumber":"1"}' >state
+	printf '{"dynamodb":{"Seq' >changes
+	answers "$TABLE" "$(listing DISABLED '{"ShardId":"a"}')" "$ITERATOR" "$(last_page 2)" "$(listing DISABLED '{"ShardId":"a"}')"
+	run -0 sh -c 'ddb tail tab --state state >>changes'
+	assert_output --partial 'ends with an incomplete line'
+	assert_equal "$(sed 1d changes | jq -r .dynamodb.SequenceNumber)" 2
+}

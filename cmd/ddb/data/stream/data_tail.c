@@ -1,5 +1,6 @@
 /* data_tail: ddb tail. */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -169,6 +170,21 @@ static int print_records(struct tail *t, bool *some)
 
 /* --- state -------------------------------------------------------------------------------------------------------- */
 
+/* A full disk or a crash can leave half a line.  It comes again, and must not be appended to that half. */
+static void end_torn_line(struct tail *t, off_t size)
+{
+	int fd = open("/proc/self/fd/1", O_RDONLY | O_CLOEXEC); /* standard output is open only for writing */
+	char last;
+
+	if (fd < 0)
+		return;
+	if (pread(fd, &last, 1, size - 1) == 1 && last != '\n') {
+		log_warn("the output ends with an incomplete line; skip that one, because its change comes again");
+		buf_str(&t->d.out, "\n");
+	}
+	close(fd);
+}
+
 static void look_at_output(struct tail *t)
 {
 	struct stat st;
@@ -176,6 +192,8 @@ static void look_at_output(struct tail *t)
 	if (t->state == NULL || fstat(STDOUT_FILENO, &st) != 0)
 		return;
 	t->to_file = S_ISREG(st.st_mode);
+	if (t->to_file && st.st_size > 0)
+		end_torn_line(t, st.st_size);
 	if ((S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)) && !t->quiet)
 		log_warn("--state with a pipe: if the reader is interrupted or fails, the lines that it has not "
 		         "finished are lost; write to a file, or use ddb sync for a copy and ddb-trigger for "
