@@ -201,6 +201,18 @@ catch_seeder() { # KEY
 }
 
 # bats test_tags=long
+@test "seed for each key: a write whose client has stopped waiting for the seed is not carried out" {
+	expect_faults
+	cluster_start --isolate --seed seed
+	catch_seeder ann
+	run -4 by ann ddb call --timeout 1s PutItem '{"TableName":"orders","Item":{"id":{"S":"ghost"}}}'
+	kill -CONT "$SEEDER"
+	wait "$HELD"
+	by ann ddb put orders '{"id":"later"}'
+	run -1 by ann ddb get orders ghost --consistent
+}
+
+# bats test_tags=long
 @test "seed for each key: a table that was left without its time to live gets it" {
 	cluster_start --isolate --seed seed
 	seed_half ann 2

@@ -402,6 +402,11 @@ bool http_gone(const struct http_req *req)
 	return req->conn == NULL;
 }
 
+bool http_hung_up(const struct http_req *req)
+{
+	return req->conn == NULL || req->conn->eof;
+}
+
 /* --- ending ------------------------------------------------------------------------------------------------------- */
 
 void http_closed(struct http_server *s)

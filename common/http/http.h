@@ -96,6 +96,7 @@ void http_free(struct http_server *s);
 struct httpmsg *http_msg(struct http_req *req);
 const struct http_source *http_source(const struct http_req *req); /* known also after the client has left */
 bool http_gone(const struct http_req *req);                        /* the client left; an answer would be dropped */
+bool http_hung_up(const struct http_req *req); /* it is gone, or sends no more, which is how a close looks at first */
 void http_last(struct http_req *req); /* only in the handler: the connection closes after this request's answer */
 
 /*

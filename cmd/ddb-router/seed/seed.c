@@ -96,7 +96,7 @@ static void release(struct waiter *w, enum result result, struct bytes why)
 		           w->again ? "The reset is incomplete, because the seed was not loaded"
 		                    : "The seed was not loaded for this access key",
 		           BYTES_ARG(why));
-	else if (http_gone(q->http))
+	else if (!w->again && http_hung_up(q->http))
 		api_fail(q, RESULT_UNAVAILABLE, BYTES_NONE);
 	else
 		w->then(q);
