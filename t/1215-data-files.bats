@@ -67,6 +67,36 @@ service() { # DIRECTORY
 }
 
 # bats test_tags=long
+@test "serverless.yml: a seed at the start keeps the file's region, and names a template that gives only a value" {
+	mkdir seed
+	cat >seed/serverless.yml <<-'END'
+		service: shop
+		provider: {region: eu-west-1}
+		resources:
+		  Resources:
+		    T: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: "${file(./shared.yml):custom.prefix}-${aws:region}"}}
+	END
+	printf 'custom: {prefix: orders}\nResources:\n%s\n' "$(table Other '!Ref Unknown')" >seed/shared.yml
+	local_start -inMemory --seed seed
+	assert_equal "$(ddb tables | xargs)" orders-eu-west-1
+	run -0 ddb reset --seed seed
+	assert_line --partial 'shared.yml: it is read only as far as another file'
+}
+
+# bats test_tags=long
+@test "load: all migrations of a table give their seeds, and opt:seed=false loads none of a serverless.yml" {
+	local_start -inMemory -sharedDb
+	mkdir migrations
+	cp "$SAMPLES/migration.json" migrations/1.json
+	jq '.Seeds = [{id: "3"}]' migrations/1.json >migrations/2.json
+	ddb load things migrations
+	assert_equal "$(ids things)" '1 2 3'
+	service app
+	ddb load --all app/serverless.yml -p opt:seed=false
+	assert_equal "$(ids things-dev)" ''
+}
+
+# bats test_tags=long
 @test "serverless.yml: create says that it loads nothing, and load names a seed that it cannot find" {
 	local_start -inMemory -sharedDb
 	service app

@@ -193,7 +193,7 @@ static void read_plugin(struct seeds *s, const struct template_node *plugin)
 	}
 	choice = template_given_find(s->r->given, &s->r->tree, all, BYTES_LIT("opt:seed"));
 	s->asked = choice != NULL;
-	s->chosen = enabled = s->asked || is_for_stage(s, plugin);
+	s->chosen = enabled = s->asked ? strcasecmp(choice->text, "false") != 0 : is_for_stage(s, plugin);
 	if (choice == NULL)
 		choice = template_sls_find(s->sls, plugin, "start.seed");
 	all = template_sls_resolve(s->sls, all);

@@ -214,12 +214,12 @@ static void add_table(struct data_source *s, size_t i, const char *name, bool op
 	s->n++;
 }
 
-/* In a directory: is table i another part of the same dump as table `first`? */
+/* In a directory: is table i another part of the dump, or another migration, of table `first`? */
 static bool is_part_of(const struct data_source *s, size_t i, size_t first)
 {
 	const char *a = s->template.v[i].name, *b = s->template.v[first].name;
 
-	return s->files_n > 0 && a != NULL && b != NULL && strcmp(a, b) == 0;
+	return s->schemas.n > 0 && a != NULL && b != NULL && strcmp(a, b) == 0;
 }
 
 static bool has_required(const struct template *t)

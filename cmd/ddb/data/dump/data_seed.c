@@ -388,8 +388,10 @@ static int add_input(struct data_seed *s, const char *path, struct data_input *i
 
 	if (content == CONTENT_ITEMS || (named != NULL && content == CONTENT_BATCH))
 		return add_items(s, path, own, named != NULL);
-	if (named != NULL && (!named->beside_tables || find_file(path, s->alone, s->alone_n) == NULL))
+	if (named != NULL && (!named->beside_tables || find_file(path, s->alone, s->alone_n) == NULL)) {
+		log_info("%s: it is read only as far as another file of the seed refers to it", path);
 		return 0;
+	}
 	code = add_source(s, path, in, own, named != NULL);
 	/* The items of a dump follow its only schema. */
 	if (code == 0 && content == CONTENT_SCHEMA && s->part[s->parts - 1].source->n == 1)

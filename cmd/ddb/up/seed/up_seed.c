@@ -250,7 +250,8 @@ int up_seed_namespace(const struct up *u, const char *url, const struct home_see
 	                   : mem_fmt("%s/" UNFINISHED, u->home);
 	where.home = u->home;
 	where.endpoint = url;
-	where.region = region = mem_fmt("%.*s", BYTES_ARG(q->region));
+	/* A region that is named here overrides that of a serverless.yml, so only a namespace names one. */
+	where.region = region = q->ns.n > 0 ? mem_fmt("%.*s", BYTES_ARG(q->region)) : NULL;
 	code = q->again ? note_reset(u, note, q) : 0;
 	if (code == 0) {
 		code = data_seed_open(&s, u->seed, &u->seed_opts, &where);
