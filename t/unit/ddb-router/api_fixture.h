@@ -45,6 +45,11 @@ bool http_gone(const struct http_req *req)
 	return false;
 }
 
+bool http_hung_up(const struct http_req *req)
+{
+	return http_gone(req);
+}
+
 void http_last(struct http_req *req)
 {
 	(void)req;
