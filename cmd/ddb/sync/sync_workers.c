@@ -298,7 +298,7 @@ uint64_t sync_workers_read_due(struct sync_workers *all)
 	return due_ms;
 }
 
-/* Take units from the limit, or give them back.  Returns when the limit has paid for the earlier ones.  Under the mutex. */
+/* Take time from the limit, or give it back, under the mutex.  Returns when the limit has paid for earlier units. */
 static uint64_t charge(struct sync_workers *all, double us)
 {
 	uint64_t now = clock_us(), due_us = all->paid_us + BURST_US < now ? now - BURST_US : all->paid_us;
