@@ -131,8 +131,7 @@ int sync_fence_check_sides(struct sync *s, const struct sync_table *t)
 
 	if (is_copy_of(tags, target) && took_over_ms(tags, target) == 0) {
 		log_err("%s: the two may be swapped: the source is a copy of the target %s, and there has been no "
-		        "cut-over; "
-		        "swap them, or else remove the source's tag " COPY_TAG,
+		        "cut-over; swap them, or else remove the source's tag " COPY_TAG,
 		        t->name[SYNC_SOURCE], t->name[SYNC_TARGET]);
 		code = DDB_EXIT_NEGATIVE;
 	}

@@ -136,7 +136,7 @@ static int mend_gap(struct sync *s)
 	return s->state.phase == SYNC_COPY ? sync_files_save(&s->files, &s->state) : sync_turns_begin_verify(s);
 }
 
-/* Returns a table whose source no longer has the stream that was followed, or NULL. */
+/* Returns a table whose source lacks the stream that the state names, or NULL. */
 static const struct sync_table *without_its_stream(const struct sync *s)
 {
 	SYNC_FOREACH_TABLE(s, t)
