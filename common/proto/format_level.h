@@ -34,6 +34,8 @@
 #define FORMAT_LEVEL_SST 9u /* runs in format 2, with compressed blocks */
 /* settings in the catalogue; an earlier router would not learn that a root key is revoked */
 #define FORMAT_LEVEL_SETTINGS 9u
+/* files under a host key; an earlier node would take them for damaged */
+#define FORMAT_LEVEL_ENCRYPTION 9u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

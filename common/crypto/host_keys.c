@@ -1,0 +1,316 @@
+#include "crypto/host_keys.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/mem.h"
+#include "base/spawn.h"
+#include "base/text.h"
+#include "crypto/key_list.h"
+#include "os/secret.h"
+
+#define SOURCE_BYTES_MAX (64u << 10)
+
+/* --- the file `encryption` ---------------------------------------------------------------------------------------- */
+
+static bool take_text(char **to, struct bytes value)
+{
+	if (*to != NULL || value.n == 0 || memchr(value.p, '\0', value.n) != NULL)
+		return false;
+	*to = mem_copy(value.p, value.n);
+	return true;
+}
+
+static bool parse_line(struct bytes line, struct host_keys_source *s)
+{
+	struct bytes name = text_take_until(&line, ' '), value = text_trim(line);
+
+	if (bytes_is(name, "key-file"))
+		return take_text(&s->file, value) && s->file[0] == '/';
+	if (bytes_is(name, "key-command"))
+		return take_text(&s->command, value);
+	if (bytes_is(name, "key"))
+		return s->key == KEYRING_NONE && keyring_parse_id(value, &s->key);
+	return name.n == 0;
+}
+
+static bool parse_source(struct bytes text, struct host_keys_source *s)
+{
+	bool ok = text.n > 0 && bytes_is(text_trim(text_line(&text)), "format 1");
+
+	while (ok && text.n > 0)
+		ok = parse_line(text_trim(text_line(&text)), s);
+	return ok && s->key != KEYRING_NONE && (s->file != NULL) != (s->command != NULL);
+}
+
+/* Whoever can write the file chooses a command that we run. */
+static bool may_run(const char *path, struct buf *why)
+{
+	char reason[SECRET_WHY_MAX];
+	struct stat st;
+
+	if (stat(path, &st) != 0)
+		buf_fmt(why, "%s: %s", path, strerror(errno));
+	else if (!secret_is_trusted(&st, reason))
+		buf_fmt(why, "%s names a command, which is not run: %s", path, reason);
+	else
+		return true;
+	return false;
+}
+
+int host_keys_read_source(const char *home, struct host_keys_source *out, struct buf *why)
+{
+	char *path = mem_fmt("%s/" HOST_KEYS_FILE, home);
+	struct buf text = { .max = SOURCE_BYTES_MAX };
+	int rc = -1;
+
+	*out = (struct host_keys_source){ 0 };
+	if (file_read_text(path, &text) != 0) {
+		if (errno == ENOENT)
+			rc = 0;
+		else
+			buf_fmt(why, "%s: %s", path, strerror(errno));
+	} else if (!parse_source(buf_view(&text), out)) {
+		buf_fmt(why, "%s is malformed, or a newer ddb wrote it; ddb-encryption(7) shows its three lines", path);
+	} else if (out->command == NULL || may_run(path, why)) {
+		rc = 1;
+	}
+	if (rc != 1)
+		host_keys_source_fini(out);
+	buf_fini(&text);
+	free(path);
+	return rc;
+}
+
+int host_keys_save_source(const char *home, const struct host_keys_source *s)
+{
+	char *path = mem_fmt("%s/" HOST_KEYS_FILE, home);
+	char *text = mem_fmt("format 1\n%s %s\nkey " KEYRING_ID "\n", s->file != NULL ? "key-file" : "key-command",
+	                     s->file != NULL ? s->file : s->command, s->key);
+	int rc = file_replace(path, bytes_str(text), FILE_DURABLE | FILE_SECRET);
+
+	free(text);
+	free(path);
+	return rc;
+}
+
+void host_keys_source_fini(struct host_keys_source *s)
+{
+	free(s->file);
+	free(s->command);
+	*s = (struct host_keys_source){ 0 };
+}
+
+/* --- fetching keys ------------------------------------------------------------------------------------------------ */
+
+static void name_source(const struct host_keys_source *s, struct buf *out)
+{
+	if (s->file != NULL)
+		buf_fmt(out, "the key file %s", s->file);
+	else
+		buf_fmt(out, "the key command `%.200s`", s->command);
+}
+
+static bool read_file(const char *path, struct buf *text, struct buf *why)
+{
+	char reason[SECRET_WHY_MAX];
+	struct stat st;
+	bool found = stat(path, &st) == 0;
+
+	if (found && !S_ISREG(st.st_mode))
+		buf_str(why, " is no regular file");
+	else if (found && !secret_is_private(&st, reason))
+		buf_fmt(why, " is not used: %s", reason);
+	else if (!found || file_read_text(path, text) != 0)
+		buf_fmt(why, " cannot be read: %s", strerror(errno));
+	else
+		return true;
+	return false;
+}
+
+static bool run_command(const char *command, struct buf *text, struct buf *why)
+{
+	const struct spawn_opts how = {
+		.args = SPAWN_SHELL(command),
+		.in = SPAWN_NULL,
+		.out = SPAWN_PIPE,
+		.own_group = true,
+	};
+	int status = 0, failure = spawn_run(&how, HOST_KEYS_COMMAND_MS_MAX, text, &status) == 0 ? 0 : errno;
+
+	if (failure == ETIMEDOUT)
+		buf_fmt(why, " did not end within %d s", HOST_KEYS_COMMAND_MS_MAX / 1000);
+	else if (failure == EFBIG)
+		buf_str(why, " prints far more than keys");
+	else if (failure != 0)
+		buf_fmt(why, " cannot be run: %s", strerror(failure));
+	else if (status != 0)
+		buf_fmt(why, " ended with %s %d", WIFEXITED(status) ? "code" : "signal",
+		        WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+	text_decode(text);
+	return failure == 0 && status == 0;
+}
+
+bool host_keys_fetch(const struct host_keys_source *s, struct buf *list, struct buf *why)
+{
+	struct buf text = { .max = KEY_LIST_TEXT_BYTES_MAX };
+	size_t before = why->n;
+	bool ok;
+
+	host_keys_forbid_core();
+	name_source(s, why);
+	ok = s->file != NULL ? read_file(s->file, &text, why) : run_command(s->command, &text, why);
+	if (ok && (!key_list_add(list, buf_view(&text)) || list->n == 0)) {
+		buf_fmt(why, " must give 1 to %d keys, each as a line of 64 hexadecimal digits, and nothing else",
+		        KEY_LIST_KEYS_MAX);
+		ok = false;
+	}
+	if (ok)
+		why->n = before;
+	text_forget(&text);
+	return ok;
+}
+
+uint64_t host_keys_hold(struct bytes list)
+{
+	uint8_t key[CIPHER_KEY_BYTES];
+	uint64_t first = KEYRING_NONE;
+
+	while (key_list_next(&list, key)) {
+		uint64_t id = keyring_add(key);
+
+		first = first != KEYRING_NONE ? first : id;
+	}
+	explicit_bzero(key, sizeof key);
+	return first;
+}
+
+/* The limit does not stop a dump that the kernel pipes to a program.  The filter leaves all memory out of that one. */
+void host_keys_forbid_core(void)
+{
+	int filter = open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC);
+
+	setrlimit(RLIMIT_CORE, &(struct rlimit){ 0 });
+	if (filter < 0)
+		return;
+	file_write_all(filter, BYTES_LIT("0"));
+	close(filter);
+}
+
+/* --- needing one -------------------------------------------------------------------------------------------------- */
+
+static bool load(const struct host_keys_source *s, uint64_t key, struct buf *why)
+{
+	struct buf list = { 0 };
+	bool fetched = host_keys_fetch(s, &list, why);
+
+	if (fetched)
+		host_keys_hold(buf_view(&list));
+	text_forget(&list);
+	if (fetched && !keyring_has(key)) {
+		name_source(s, why);
+		buf_str(why, " lacks that key");
+	}
+	return keyring_has(key);
+}
+
+/* why gets the reason only if `path` stays without its key. */
+static bool load_for(const char *path, const struct host_keys_source *s, uint64_t key, struct buf *why)
+{
+	struct buf reason = { 0 };
+	bool ok = keyring_has(key) || load(s, key, &reason);
+
+	if (!ok)
+		buf_fmt(why, "%s is encrypted with the key " KEYRING_ID ", but %.*s; put the key back, and try again",
+		        path, key, BYTES_ARG(reason));
+	buf_fini(&reason);
+	return ok;
+}
+
+bool host_keys_current(const char *home, uint64_t *key, struct buf *why)
+{
+	struct host_keys_source s;
+	bool ok = host_keys_read_source(home, &s, why) >= 0 && load_for(home, &s, s.key, why);
+
+	*key = s.key;
+	host_keys_source_fini(&s);
+	return ok;
+}
+
+static bool has_file(const char *dir, const char *name)
+{
+	char *path = mem_fmt("%s/%s", dir, name);
+	struct stat st;
+	bool has = stat(path, &st) == 0 && S_ISREG(st.st_mode);
+
+	free(path);
+	return has;
+}
+
+/* To be freed.  NULL: path lies in no home. */
+static char *home_around(const char *path)
+{
+	char *dir = realpath(path, NULL);
+
+	for (char *slash; dir != NULL && (slash = strrchr(dir, '/')) != NULL; *slash = '\0')
+		if (has_file(dir, HOST_KEYS_FILE) || has_file(dir, "cluster"))
+			return dir;
+	free(dir);
+	return NULL;
+}
+
+static bool load_from_home(const char *path, uint64_t key, struct buf *why)
+{
+	struct host_keys_source s = { 0 };
+	char *home = home_around(path);
+	int found = home != NULL ? host_keys_read_source(home, &s, why) : 0;
+	bool ok = found == 1 && load_for(path, &s, key, why);
+
+	if (found == 0 && home != NULL)
+		buf_fmt(why,
+		        "%s is encrypted with the key " KEYRING_ID ", but %s/" HOST_KEYS_FILE " is missing; "
+		        "give `ddb up` the key with --encryption-key",
+		        path, key, home);
+	else if (found == 0)
+		buf_fmt(why,
+		        "%s is encrypted with the key " KEYRING_ID ", and lies in no home; set " HOST_KEYS_ENV
+		        " to the file that has this key",
+		        path, key);
+	host_keys_source_fini(&s);
+	free(home);
+	return ok;
+}
+
+bool host_keys_need(const char *path, uint64_t key, struct buf *why)
+{
+	struct host_keys_source extra = { .file = getenv(HOST_KEYS_ENV) };
+	struct buf reason = { 0 }, from_home = { 0 };
+	bool ok = keyring_has(key) || (extra.file != NULL && extra.file[0] != '\0' && load(&extra, key, &reason)) ||
+	          load_from_home(path, key, &from_home);
+
+	if (!ok)
+		buf_bytes(why, buf_view(&from_home));
+	if (!ok && reason.n > 0)
+		buf_fmt(why, " (" HOST_KEYS_ENV ": %.*s)", BYTES_ARG(reason));
+	buf_fini(&reason);
+	buf_fini(&from_home);
+	return ok;
+}
+
+struct cipher *host_keys_cipher(const char *path, const struct keyring_stamp *s, const char *purpose, struct buf *why)
+{
+	struct cipher *c;
+
+	if (!host_keys_need(path, s->key, why))
+		return NULL;
+	c = keyring_cipher(s, purpose);
+	if (c == NULL)
+		buf_fmt(why, "%s is marked as encrypted, but names no key", path);
+	return c;
+}
