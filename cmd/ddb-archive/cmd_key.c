@@ -1,5 +1,7 @@
 /* ddb-archive key: generates a key that encrypts all objects from now on. */
+#include <libgen.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/exit.h"
@@ -16,13 +18,26 @@
 
 #define SHARE_MS 120000
 
+static bool is_in_home(const char *path, const char *home)
+{
+	char *copy = mem_str(path);
+	struct stat dir, of_home;
+	bool is = stat(dirname(copy), &dir) == 0 && stat(home, &of_home) == 0 && dir.st_dev == of_home.st_dev &&
+	          dir.st_ino == of_home.st_ino;
+
+	free(copy);
+	return is;
+}
+
 /* The router writes the home's key file, too, while it holds this lock. */
 static int add_key(const char *home, const char *path)
 {
 	struct cluster c = { 0 };
 	struct buf why = { 0 };
-	int lock = cluster_lock(home, &c), code = lock >= 0 && encrypt_add_key(path, &why) == 0 ? 0 : DDB_EXIT_IO;
+	int lock = cluster_lock(home, &c), code = DDB_EXIT_IO;
 
+	if (lock >= 0 && encrypt_add_key(is_in_home(path, home) ? home : NULL, path, &why) == 0)
+		code = 0;
 	if (why.n > 0)
 		log_err("%.*s", BYTES_ARG(why));
 	if (lock >= 0)
@@ -86,7 +101,9 @@ static int announce_key(const struct archive_options *o, const char *path)
 		code = r == REPO_OK ? 0 : archive_failed(&a, "key", r);
 	}
 	if (code == 0) {
-		buf_fmt(&line, "key %s is in %s; without this file the archive cannot be read: keep a copy elsewhere\n",
+		buf_fmt(&line,
+		        "key " KEYRING_ID
+		        " is in %s; without this file the archive cannot be read: keep a copy elsewhere\n",
 		        repo_key(a.repo), path);
 		code = o->quiet ? 0 : out_write(buf_view(&line));
 	}

@@ -2,72 +2,55 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-#include <string.h>
 #include <stdlib.h>
-#include <sys/random.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "config/config_archive.h"
+#include "crypto/key_list.h"
+#include "crypto/sealed_file.h"
 #include "os/secret.h"
 
 #define MAGIC "ddb sealed 1\n"
-#define MAGIC_BYTES (sizeof MAGIC - 1)
-#define ID_BYTES (ENCRYPT_ID_DIGITS / 2)
-#define NONCE_BYTES 12
-#define TAG_BYTES 16
-#define SUM_BYTES 32
-#define KEY_BYTES 32
-#define FILE_BYTES_MAX ((size_t)1 << 20)
 
-_Static_assert(MAGIC_BYTES + ID_BYTES + NONCE_BYTES == ENCRYPT_HEAD_BYTES &&
-                       ENCRYPT_HEAD_BYTES + TAG_BYTES + SUM_BYTES == ENCRYPT_BYTES,
+enum { ID_AT = sizeof MAGIC - 1, NONCE_AT = ID_AT + 8, SUM_BYTES = HASH_SHA256_BYTES };
+
+_Static_assert(NONCE_AT + CIPHER_NONCE_BYTES == ENCRYPT_HEAD_BYTES &&
+                       ENCRYPT_HEAD_BYTES + CIPHER_TAG_BYTES + SUM_BYTES == ENCRYPT_BYTES,
                "the format");
 
-/* The three keys that are derived from one line of the key file. */
+/* What is derived from one line of the key file. */
 struct key {
-	uint8_t id[ID_BYTES], cipher[KEY_BYTES], nonce[KEY_BYTES];
+	uint64_t id;
+	struct cipher *cipher;
+	struct hash_hmac nonce;
 };
 
 struct encrypt_keys {
-	struct key key[CONFIG_ARCHIVE_KEYS_MAX];
+	struct key key[KEY_LIST_KEYS_MAX];
 	size_t n;
-	char id[ENCRYPT_ID_DIGITS + 1];
 };
 
 /* --- keys --------------------------------------------------------------------------------------------------------- */
 
-static void hmac(const uint8_t key[KEY_BYTES], struct bytes text, uint8_t *out, size_t n)
+static void derive(struct bytes key, struct key *out)
 {
 	uint8_t sum[SUM_BYTES];
+	struct hash_hmac m;
 
-	if (HMAC(EVP_sha256(), key, KEY_BYTES, text.p, text.n, sum, NULL) == NULL)
-		abort();
-	memcpy(out, sum, n);
-	OPENSSL_cleanse(sum, sizeof sum);
-}
-
-static void derive(const uint8_t key[KEY_BYTES], struct key *out)
-{
-	hmac(key, BYTES_LIT("ddb archive id"), out->id, sizeof out->id);
-	hmac(key, BYTES_LIT("ddb archive cipher"), out->cipher, sizeof out->cipher);
-	hmac(key, BYTES_LIT("ddb archive nonce"), out->nonce, sizeof out->nonce);
-}
-
-static void id_text(const uint8_t id[ID_BYTES], char out[ENCRYPT_ID_DIGITS + 1])
-{
-	struct buf b = { 0 };
-
-	buf_hex(&b, (struct bytes){ id, ID_BYTES });
-	memcpy(out, b.p, ENCRYPT_ID_DIGITS);
-	out[ENCRYPT_ID_DIGITS] = '\0';
-	buf_fini(&b);
+	hash_hmac_init(&m, key);
+	hash_hmac(&m, BYTES_LIT("ddb archive id"), sum);
+	out->id = load_be64(sum);
+	hash_hmac(&m, BYTES_LIT("ddb archive cipher"), sum);
+	out->cipher = cipher_new(sum);
+	hash_hmac(&m, BYTES_LIT("ddb archive nonce"), sum);
+	hash_hmac_init(&out->nonce, (struct bytes){ sum, sizeof sum });
+	explicit_bzero(sum, sizeof sum);
+	explicit_bzero(&m, sizeof m);
 }
 
 /* Anybody who can read the key file can read the archive. */
@@ -85,155 +68,141 @@ static bool is_private(const char *path, struct buf *why)
 	return false;
 }
 
-static bool parse_keys(struct encrypt_keys *s, struct bytes text)
+/* Appends the file's keys to a key_list.  *host_key: the one that the file is encrypted with, or KEYRING_NONE. */
+static bool read_keys(const char *path, struct buf *list, uint64_t *host_key, struct buf *why)
 {
-	uint8_t key[KEY_BYTES];
-	struct buf lines = { 0 };
-	bool ok = config_archive_add_keys(&lines, text);
+	struct buf text = { .max = KEY_LIST_TEXT_BYTES_MAX };
+	bool ok = is_private(path, why);
 
-	for (struct bytes rest = buf_view(&lines); ok && rest.n > 0 && bytes_hex(text_line(&rest), key, sizeof key);)
-		derive(key, &s->key[s->n++]);
-	OPENSSL_cleanse(key, sizeof key);
-	text_forget(&lines);
-	return s->n > 0;
+	if (ok && file_read(path, &text) != 0) {
+		buf_fmt(why, "%s: %s", path, strerror(errno));
+		ok = false;
+	}
+	*host_key = sealed_file_key(buf_view(&text));
+	ok = ok && sealed_file_open(path, &text, why);
+	text_decode(&text);
+	if (ok && (!key_list_add(list, buf_view(&text)) || list->n == 0)) {
+		buf_fmt(why, "%s: a key file must have 64 hexadecimal digits a line, and nothing else", path);
+		ok = false;
+	}
+	text_forget(&text);
+	return ok;
 }
 
 struct encrypt_keys *encrypt_open(const char *path, struct buf *why)
 {
-	struct encrypt_keys *s = mem_new(sizeof *s);
-	struct buf text;
-	bool ok = false;
+	uint8_t key[CIPHER_KEY_BYTES];
+	struct encrypt_keys *s = NULL;
+	struct buf list = { 0 };
+	uint64_t host_key;
 
-	buf_init(&text, FILE_BYTES_MAX);
-	if (!is_private(path, why)) {
-		;
-	} else if (file_read_text(path, &text) != 0) {
-		buf_fmt(why, "%s: %s", path, strerror(errno));
-	} else if (!parse_keys(s, buf_view(&text))) {
-		buf_fmt(why, "%s: a key file must have 64 hexadecimal digits a line, and nothing else", path);
-	} else {
-		id_text(s->key[0].id, s->id);
-		ok = true;
+	if (read_keys(path, &list, &host_key, why)) {
+		s = mem_new(sizeof *s);
+		for (struct bytes rest = buf_view(&list); key_list_next(&rest, key);)
+			derive((struct bytes){ key, sizeof key }, &s->key[s->n++]);
 	}
-	text_forget(&text);
-	if (ok)
-		return s;
-	encrypt_close(s);
-	return NULL;
+	explicit_bzero(key, sizeof key);
+	text_forget(&list);
+	return s;
 }
 
 void encrypt_close(struct encrypt_keys *s)
 {
 	if (s == NULL)
 		return;
-	OPENSSL_cleanse(s, sizeof *s);
+	for (size_t i = 0; i < s->n; i++)
+		cipher_free(s->key[i].cipher);
+	explicit_bzero(s, sizeof *s);
 	free(s);
 }
 
-const char *encrypt_id(const struct encrypt_keys *s)
+uint64_t encrypt_id(const struct encrypt_keys *s)
 {
-	return s->id;
+	return s != NULL ? s->key[0].id : KEYRING_NONE;
 }
 
-int encrypt_add_key(const char *path, struct buf *why)
+static int write_keys(const char *home, const char *path, struct bytes list, uint64_t host_key)
 {
-	uint8_t key[KEY_BYTES];
-	struct buf text = { 0 }, old = { 0 };
-	struct encrypt_keys *before = NULL;
-	int r = -1;
+	struct buf raw = { 0 };
+	int rc;
 
-	if (getrandom(key, sizeof key, 0) != sizeof key) {
-		buf_fmt(why, "cannot get random numbers: %s", strerror(errno));
-	} else if (access(path, F_OK) == 0 && (before = encrypt_open(path, why)) == NULL) {
+	if (home != NULL)
+		return sealed_file_replace(home, path, list, FILE_DURABLE | FILE_SECRET);
+	sealed_file_put(&raw, host_key, list);
+	rc = file_replace(path, buf_view(&raw), FILE_DURABLE | FILE_SECRET);
+	text_forget(&raw);
+	return rc;
+}
+
+int encrypt_add_key(const char *home, const char *path, struct buf *why)
+{
+	struct buf list = { 0 }, old = { 0 };
+	uint64_t host_key = KEYRING_NONE;
+	int rc = -1;
+
+	key_list_generate(&list);
+	if (access(path, F_OK) == 0 && !read_keys(path, &old, &host_key, why))
 		;
-	} else if (before != NULL && before->n == CONFIG_ARCHIVE_KEYS_MAX) {
+	else if (!key_list_add(&list, buf_view(&old)))
 		buf_fmt(why, "%s has %d keys, which is the limit; remove keys that no object uses any more", path,
-		        CONFIG_ARCHIVE_KEYS_MAX);
-	} else if (before != NULL && file_read_text(path, &old) != 0) {
-		buf_fmt(why, "%s: %s", path, strerror(errno));
-	} else {
-		buf_hex(&text, (struct bytes){ key, sizeof key });
-		buf_u8(&text, '\n');
-		buf_bytes(&text, buf_view(&old));
-		r = file_replace(path, buf_view(&text), FILE_DURABLE | FILE_SECRET);
-	}
-	OPENSSL_cleanse(key, sizeof key);
+		        KEY_LIST_KEYS_MAX);
+	else
+		rc = write_keys(home, path, buf_view(&list), host_key);
 	text_forget(&old);
-	text_forget(&text);
-	encrypt_close(before);
-	return r;
+	text_forget(&list);
+	return rc;
 }
 
-static const struct key *find_key(const struct encrypt_keys *s, const uint8_t id[ID_BYTES])
+static const struct key *find_key(const struct encrypt_keys *s, uint64_t id)
 {
 	for (size_t i = 0; s != NULL && i < s->n; i++)
-		if (memcmp(s->key[i].id, id, ID_BYTES) == 0)
+		if (s->key[i].id == id)
 			return &s->key[i];
 	return NULL;
 }
 
 /* --- objects ------------------------------------------------------------------------------------------------------ */
 
-static void sha256(struct bytes a, uint8_t out[SUM_BYTES])
-{
-	if (EVP_Digest(a.p, a.n, out, NULL, EVP_sha256(), NULL) != 1)
-		abort();
-}
-
 /* The nonce is a keyed hash of name and contents.  A collision is expected only after some 2^48 objects. */
-static void make_nonce(const struct key *k, const char *name, struct bytes object, uint8_t out[NONCE_BYTES])
+static struct cipher_nonce make_nonce(const struct key *k, const char *name, struct bytes object)
 {
-	uint8_t both[2 * SUM_BYTES];
+	uint8_t both[2 * SUM_BYTES], sum[SUM_BYTES];
+	struct cipher_nonce nonce;
 
-	sha256(bytes_str(name), both);
-	sha256(object, both + SUM_BYTES);
-	hmac(k->nonce, (struct bytes){ both, sizeof both }, out, NONCE_BYTES);
+	hash_sha256(bytes_str(name), both);
+	hash_sha256(object, both + SUM_BYTES);
+	hash_hmac(&k->nonce, (struct bytes){ both, sizeof both }, sum);
+	memcpy(nonce.v, sum, sizeof nonce.v);
+	return nonce;
 }
 
-/* Encrypt or decrypt `from` into `to`.  tag is written when encrypting and checked when decrypting; NULL skips it. */
-static bool run_cipher(const struct key *k, const uint8_t *nonce, const char *name, struct bytes from, uint8_t *to,
-                       uint8_t *tag, bool encrypt)
+static struct cipher_nonce nonce_of(struct bytes raw)
 {
-	EVP_CIPHER_CTX *c = EVP_CIPHER_CTX_new();
-	uint8_t rest[TAG_BYTES];
-	int n, more;
-	bool ok;
+	struct cipher_nonce nonce;
 
-	assert(from.n <= INT32_MAX);
-	if (c == NULL || EVP_CipherInit_ex(c, EVP_aes_256_gcm(), NULL, k->cipher, nonce, encrypt) != 1 ||
-	    (name != NULL && EVP_CipherUpdate(c, NULL, &n, (const uint8_t *)name, (int)strlen(name)) != 1) ||
-	    (from.n > 0 && EVP_CipherUpdate(c, to, &n, from.p, (int)from.n) != 1))
-		abort();
-	ok = tag == NULL || encrypt || EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_SET_TAG, TAG_BYTES, tag) == 1;
-	if (tag != NULL && ok)
-		ok = EVP_CipherFinal_ex(c, rest, &more) == 1 &&
-		     (!encrypt || EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_GCM_GET_TAG, TAG_BYTES, tag) == 1);
-	EVP_CIPHER_CTX_free(c);
-	return ok;
+	memcpy(nonce.v, raw.p + NONCE_AT, sizeof nonce.v);
+	return nonce;
 }
 
 void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes object, struct buf *out)
 {
 	const struct key *k = &s->key[0];
-	uint8_t nonce[NONCE_BYTES], sum[SUM_BYTES], *room;
-	size_t from = out->n;
+	struct cipher_nonce nonce = make_nonce(k, name, object);
+	size_t n = ENCRYPT_BYTES + object.n;
+	uint8_t *p = buf_room(out, n);
 
-	make_nonce(k, name, object, nonce);
-	buf_str(out, MAGIC);
-	buf_put(out, k->id, sizeof k->id);
-	buf_put(out, nonce, sizeof nonce);
-	room = buf_room(out, object.n + TAG_BYTES);
-	assert(room != NULL);
-	if (!run_cipher(k, nonce, name, object, room, room + object.n, true))
-		abort();
-	out->n += object.n + TAG_BYTES;
-	sha256((struct bytes){ out->p + from, out->n - from }, sum);
-	buf_put(out, sum, sizeof sum);
+	assert(p != NULL);
+	memcpy(p, MAGIC, ID_AT);
+	store_be64(p + ID_AT, k->id);
+	memcpy(p + NONCE_AT, nonce.v, sizeof nonce.v);
+	cipher_seal(k->cipher, nonce, bytes_str(name), object, p + ENCRYPT_HEAD_BYTES);
+	hash_sha256((struct bytes){ p, n - SUM_BYTES }, p + n - SUM_BYTES);
+	out->n += n;
 }
 
 static bool is_encrypted(struct bytes raw)
 {
-	return raw.n >= ENCRYPT_HEAD_BYTES && memcmp(raw.p, MAGIC, MAGIC_BYTES) == 0;
+	return raw.n >= ENCRYPT_HEAD_BYTES && bytes_starts(raw, BYTES_LIT(MAGIC));
 }
 
 enum encrypt_result encrypt_check(struct bytes raw)
@@ -244,52 +213,47 @@ enum encrypt_result encrypt_check(struct bytes raw)
 		return ENCRYPT_NONE;
 	if (raw.n < ENCRYPT_BYTES)
 		return ENCRYPT_DAMAGED;
-	sha256((struct bytes){ raw.p, raw.n - SUM_BYTES }, sum);
+	hash_sha256((struct bytes){ raw.p, raw.n - SUM_BYTES }, sum);
 	return memcmp(sum, raw.p + raw.n - SUM_BYTES, SUM_BYTES) == 0 ? ENCRYPT_OK : ENCRYPT_DAMAGED;
 }
 
-void encrypt_id_of(struct bytes raw, char id[ENCRYPT_ID_DIGITS + 1])
+uint64_t encrypt_id_of(struct bytes begin)
 {
-	assert(is_encrypted(raw));
-	id_text(raw.p + MAGIC_BYTES, id);
+	return is_encrypted(begin) ? load_be64(begin.p + ID_AT) : KEYRING_NONE;
 }
 
 enum encrypt_result encrypt_decrypt(const struct encrypt_keys *s, const char *name, struct bytes raw, struct buf *out)
 {
 	enum encrypt_result r = encrypt_check(raw);
-	const struct key *k = r == ENCRYPT_OK ? find_key(s, raw.p + MAGIC_BYTES) : NULL;
-	uint8_t tag[TAG_BYTES], *room;
-	struct bytes cipher;
+	const struct key *k = find_key(s, encrypt_id_of(raw));
+	struct bytes sealed;
+	uint8_t *room;
 
 	if (r != ENCRYPT_OK || k == NULL)
 		return r != ENCRYPT_OK ? r : ENCRYPT_NO_KEY;
-	cipher = (struct bytes){ raw.p + ENCRYPT_HEAD_BYTES, raw.n - ENCRYPT_BYTES };
-	room = buf_room(out, cipher.n + 1);
-	if (room == NULL)
-		return ENCRYPT_DAMAGED; /* we never write an object that large */
-	memcpy(tag, cipher.p + cipher.n, sizeof tag);
-	if (!run_cipher(k, raw.p + MAGIC_BYTES + ID_BYTES, name, cipher, room, tag, false))
+	sealed = (struct bytes){ raw.p + ENCRYPT_HEAD_BYTES, raw.n - ENCRYPT_HEAD_BYTES - SUM_BYTES };
+	room = buf_room(out, raw.n - ENCRYPT_BYTES + 1); /* NULL: we never write an object that large */
+	if (room == NULL || !cipher_open(k->cipher, nonce_of(raw), bytes_str(name), sealed, room))
 		return ENCRYPT_DAMAGED;
-	out->n += cipher.n;
+	out->n += raw.n - ENCRYPT_BYTES;
 	return ENCRYPT_OK;
 }
 
 enum encrypt_result encrypt_peek(const struct encrypt_keys *s, struct bytes begin, struct buf *out)
 {
-	const struct key *k;
-	struct bytes cipher;
+	const struct key *k = find_key(s, encrypt_id_of(begin));
+	struct bytes sealed;
 	uint8_t *room;
 
 	if (!is_encrypted(begin))
 		return ENCRYPT_NONE;
-	k = find_key(s, begin.p + MAGIC_BYTES);
 	if (k == NULL)
 		return ENCRYPT_NO_KEY;
-	cipher = (struct bytes){ begin.p + ENCRYPT_HEAD_BYTES, begin.n - ENCRYPT_HEAD_BYTES };
-	room = buf_room(out, cipher.n + 1);
+	sealed = (struct bytes){ begin.p + ENCRYPT_HEAD_BYTES, begin.n - ENCRYPT_HEAD_BYTES };
+	room = buf_room(out, sealed.n + 1);
 	if (room == NULL)
 		return ENCRYPT_DAMAGED;
-	run_cipher(k, begin.p + MAGIC_BYTES + ID_BYTES, NULL, cipher, room, NULL, false);
-	out->n += cipher.n;
+	cipher_peek(k->cipher, nonce_of(begin), sealed, room);
+	out->n += sealed.n;
 	return ENCRYPT_OK;
 }

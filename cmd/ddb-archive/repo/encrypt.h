@@ -2,30 +2,29 @@
  * encrypt: encrypts objects with AES-256-GCM, using the object's name as associated data.  Format: ddb-archive(5).
  *
  * Encryption is deterministic: the same object under the same name gives the same bytes.  So a write can be repeated,
- * and two writers of the same object both succeed.  A key file has one key per line, as 64 hexadecimal digits, and only
- * its owner may read it.  The first key encrypts; all keys decrypt.
+ * and two writers of the same object both succeed.  A key file has a key_list, and only its owner may read it.  It may
+ * be encrypted under a host key (sealed_file.h).  The id of a key is printed as KEYRING_ID, and is in no keyring.
  */
 #ifndef ARCHIVE_REPO_ENCRYPT_H
 #define ARCHIVE_REPO_ENCRYPT_H
 
-#include "base/bytes.h"
+#include "crypto/keyring.h"
 
 #define ENCRYPT_HEAD_BYTES 33                   /* header before the ciphertext */
 #define ENCRYPT_BYTES (ENCRYPT_HEAD_BYTES + 48) /* header, tag and checksum */
-#define ENCRYPT_ID_DIGITS 16
 
 struct encrypt_keys;
 
 /* Returns NULL after appending one line to why. */
 struct encrypt_keys *encrypt_open(const char *path, struct buf *why);
-void encrypt_close(struct encrypt_keys *s);           /* NULL is fine */
-const char *encrypt_id(const struct encrypt_keys *s); /* the first key's id, in ENCRYPT_ID_DIGITS digits */
+void encrypt_close(struct encrypt_keys *s);        /* NULL is fine */
+uint64_t encrypt_id(const struct encrypt_keys *s); /* of the first key; KEYRING_NONE if s is NULL */
 
 /*
  * Generate a key and put it first in the key file, which is created if necessary.  Returns 0, or -1 with the reason in
- * why or in the log.
+ * why or in the log.  home: the one whose secret the file is.  With NULL the file keeps its host key, or stays plain.
  */
-int encrypt_add_key(const char *path, struct buf *why);
+int encrypt_add_key(const char *home, const char *path, struct buf *why);
 
 void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes object, struct buf *out);
 
@@ -42,7 +41,7 @@ enum encrypt_result encrypt_decrypt(const struct encrypt_keys *s, const char *na
 enum encrypt_result encrypt_peek(const struct encrypt_keys *s, struct bytes begin, struct buf *out);
 /* Verify the checksum, which needs no key.  Returns ENCRYPT_OK, ENCRYPT_NONE or ENCRYPT_DAMAGED. */
 enum encrypt_result encrypt_check(struct bytes raw);
-/* The id of the key that encrypted the object. */
-void encrypt_id_of(struct bytes raw, char id[ENCRYPT_ID_DIGITS + 1]);
+/* The id of the key of an object, by its first ENCRYPT_HEAD_BYTES.  KEYRING_NONE: it is not encrypted. */
+uint64_t encrypt_id_of(struct bytes begin);
 
 #endif

@@ -188,16 +188,12 @@ bool repo_is_fenced(struct repo *r)
 static enum repo_result decryption_result(struct repo *r, const char *name, enum encrypt_result result,
                                           struct bytes raw)
 {
-	char id[ENCRYPT_ID_DIGITS + 1];
-
 	switch (result) {
 	case ENCRYPT_NO_KEY:
-		encrypt_id_of(raw, id);
-		return repo_fail(r, REPO_NO_KEY,
-		                 r->keys.encryption != NULL
-		                         ? "%s is encrypted with the key %s, which the key file does not have"
-		                         : "%s is encrypted with the key %s, and there is no key file",
-		                 name, id);
+		return repo_fail(r, REPO_NO_KEY, "%s is encrypted with the key " KEYRING_ID ", %s", name,
+		                 encrypt_id_of(raw),
+		                 r->keys.encryption != NULL ? "which the key file does not have"
+		                                            : "and there is no key file");
 	case ENCRYPT_DAMAGED:
 		return repo_fail(r, REPO_DAMAGED, "%s is damaged, or belongs under another name", name);
 	default:
@@ -276,9 +272,9 @@ uint64_t repo_stored_bytes(const struct repo *r, uint64_t n)
 	return n + (r->keys.encryption != NULL ? ENCRYPT_BYTES : 0);
 }
 
-const char *repo_key(const struct repo *r)
+uint64_t repo_key(const struct repo *r)
 {
-	return r->keys.encryption != NULL ? encrypt_id(r->keys.encryption) : NULL;
+	return encrypt_id(r->keys.encryption);
 }
 
 /* Before the first unencrypted write: has somebody announced a key? */
@@ -295,7 +291,7 @@ static enum repo_result check_not_encrypted(struct repo *r)
 
 enum repo_result repo_announce_key(struct repo *r)
 {
-	char *name = mem_fmt(KEYS "%s", repo_key(r));
+	char *name = mem_fmt(KEYS KEYRING_ID, repo_key(r));
 	enum repo_result result = repo_put(r, name, BYTES_LIT("encrypted\n"));
 
 	free(name);

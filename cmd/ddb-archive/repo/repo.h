@@ -20,7 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "crypto/keyring.h"
 
 #define REPO_OBJECT_BYTES_MAX ((size_t)64 << 20)
 #define REPO_NAME_BYTES_MAX 1024
@@ -93,7 +93,7 @@ enum repo_result repo_get_part(struct repo *r, const char *name, uint64_t from, 
 enum repo_result repo_get_stored(struct repo *r, const char *name, struct buf *out);
 /* The size that repo_list shows for an object of n bytes. */
 uint64_t repo_stored_bytes(const struct repo *r, uint64_t n);
-const char *repo_key(const struct repo *r);                     /* id of the current key; NULL: no encryption */
+uint64_t repo_key(const struct repo *r);                        /* id of the current key; KEYRING_NONE: no encryption */
 bool repo_is_fenced(struct repo *r);                            /* false also if the repository fails */
 enum repo_result repo_announce_key(struct repo *r);             /* mark the archive as encrypted */
 enum repo_result repo_delete(struct repo *r, const char *name); /* also REPO_OK if it does not exist */

@@ -135,7 +135,7 @@ void sentinel_ensure(struct archive *a, char id[JOB_STATE_ID_MAX])
 	item_build_item(&empty);
 	item_build_close(&empty);
 	if (job_state_create(a, KIND, made, &empty) == 0) {
-		if (repo_key(a->repo) != NULL)
+		if (repo_key(a->repo) != KEYRING_NONE)
 			repo_announce_key(a->repo); /* a new archive lacks this object too */
 		if (file_replace(path, bytes_str(made), 0) == 0)
 			snprintf(id, JOB_STATE_ID_MAX, "%s", made);

@@ -126,21 +126,19 @@ TEST(the_beginning_can_be_read_alone)
 TEST(a_new_key_is_used_and_the_old_one_still_opens)
 {
 	struct encrypt_keys *s = one_key();
-	char *path = mem_fmt("%s/key", dir), before[ENCRYPT_ID_DIGITS + 1], now[ENCRYPT_ID_DIGITS + 1];
+	char *path = mem_fmt("%s/key", dir);
 	struct buf old = { 0 }, new = { 0 }, why = { 0 }, out = { 0 };
 	struct stat st;
 
 	encrypt_object(s, "a", BYTES_LIT("old"), &old);
 	encrypt_close(s);
-	CHECK_INT(encrypt_add_key(path, &why), 0);
+	CHECK_INT(encrypt_add_key(NULL, path, &why), 0);
 	CHECK(stat(path, &st) == 0 && (st.st_mode & 0777) == 0600);
 	s = encrypt_open(path, &why);
 	CHECK(s != NULL && opens(s, "a", buf_view(&old), "old"));
 	encrypt_object(s, "b", BYTES_LIT("new"), &new);
-	encrypt_id_of(buf_view(&old), before);
-	encrypt_id_of(buf_view(&new), now);
-	CHECK_STR(now, encrypt_id(s));
-	CHECK(strcmp(before, now) != 0);
+	CHECK(encrypt_id_of(buf_view(&new)) == encrypt_id(s));
+	CHECK(encrypt_id_of(buf_view(&old)) != encrypt_id(s));
 	encrypt_close(s);
 	s = open_keys(KEY, 0600, NULL);
 	CHECK_INT(encrypt_decrypt(s, "b", buf_view(&new), &out), ENCRYPT_NO_KEY);
