@@ -124,14 +124,17 @@ static bool is_named(int fd, const char *path)
 }
 
 /* Returns a descriptor that holds the file's lock, or -1. */
-static int open_locked(const char *path, int flags)
+static int open_locked(const char *path, int flags, mode_t mode, bool wait)
 {
 	for (;;) {
-		int fd = open(path, O_WRONLY | O_CLOEXEC | flags, 0666);
+		int fd = open(path, O_WRONLY | O_CLOEXEC | flags, mode), rc;
 
 		if (fd < 0)
 			return -1;
-		if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+		do
+			rc = flock(fd, wait ? LOCK_EX : LOCK_EX | LOCK_NB);
+		while (rc != 0 && errno == EINTR);
+		if (rc != 0) {
 			close_keeping_errno(fd);
 			return -1;
 		}
@@ -144,12 +147,19 @@ static int open_locked(const char *path, int flags)
 static int open_temp(struct file_writer *w)
 {
 	bool secret = (w->flags & FILE_SECRET) != 0;
+	mode_t mode = secret ? 0600 : 0644;
 	struct stat old;
 
-	if ((w->flags & FILE_OUTPUT) == 0) {
-		w->fd = open(w->temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, secret ? 0600 : 0644);
+	if ((w->flags & FILE_TURNS) != 0) {
+		w->fd = open_locked(w->temp, O_CREAT | O_NOFOLLOW, mode, true);
+		if (w->fd < 0 && errno == ELOOP && unlink(w->temp) == 0) /* a link that a crash has left */
+			w->fd = open_locked(w->temp, O_CREAT | O_NOFOLLOW, mode, true);
+		if (w->fd >= 0 && ftruncate(w->fd, 0) != 0)
+			return -1;
+	} else if ((w->flags & FILE_OUTPUT) == 0) {
+		w->fd = open(w->temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
 	} else {
-		w->fd = open_locked(w->temp, O_CREAT);
+		w->fd = open_locked(w->temp, O_CREAT, 0666, false);
 		if (w->fd >= 0 &&
 		    (ftruncate(w->fd, 0) != 0 || (stat(w->path, &old) == 0 && fchmod(w->fd, old.st_mode & 0777) != 0)))
 			return -1;
@@ -214,7 +224,7 @@ void file_abort(struct file_writer *w)
 void file_remove_stale(const char *path)
 {
 	char *temp = mem_fmt(TEMP_NAME, path);
-	int fd = open_locked(temp, 0);
+	int fd = open_locked(temp, 0, 0, false);
 
 	if (fd >= 0) {
 		unlink(temp);

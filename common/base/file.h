@@ -37,6 +37,11 @@ enum file_flag {
 	 * support fsync.
 	 */
 	FILE_OUTPUT = 4,
+	/*
+	 * Writers with this flag take turns: file_begin waits for the lock of PATH.new.  So the file stays as it is
+	 * from file_begin until file_commit or file_abort.
+	 */
+	FILE_TURNS = 8,
 };
 
 int file_replace(const char *path, struct bytes text, unsigned flags); /* logs why it failed */

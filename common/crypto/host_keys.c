@@ -253,16 +253,24 @@ static bool has_file(const char *dir, const char *name)
 	return has;
 }
 
-/* To be freed.  NULL: path lies in no home. */
-static char *home_around(const char *path)
+/* The nearest directory around path that has this file, to be freed; or NULL. */
+static char *dir_around(const char *path, const char *name)
 {
 	char *dir = realpath(path, NULL);
 
 	for (char *slash; dir != NULL && (slash = strrchr(dir, '/')) != NULL; *slash = '\0')
-		if (has_file(dir, HOST_KEYS_FILE) || has_file(dir, "cluster"))
+		if (has_file(dir, name))
 			return dir;
 	free(dir);
 	return NULL;
+}
+
+/* A home has directories with a cluster file of their own, such as what a rescue has put aside. */
+static char *home_around(const char *path)
+{
+	char *home = dir_around(path, HOST_KEYS_FILE);
+
+	return home != NULL ? home : dir_around(path, "cluster");
 }
 
 static bool load_from_home(const char *path, uint64_t key, struct buf *why)

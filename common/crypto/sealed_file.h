@@ -11,7 +11,8 @@
 
 #include "crypto/keyring.h"
 
-#define SEALED_FILE_OVERHEAD (16 + KEYRING_STAMP_BYTES + CIPHER_TAG_BYTES + 4)
+#define SEALED_FILE_HEAD_BYTES (16 + KEYRING_STAMP_BYTES) /* what sealed_file_key needs */
+#define SEALED_FILE_OVERHEAD (SEALED_FILE_HEAD_BYTES + CIPHER_TAG_BYTES + 4)
 
 /* Appends the bytes of a file.  The keyring must have the key; with KEYRING_NONE the file is plain. */
 void sealed_file_put(struct buf *out, uint64_t key, struct bytes contents);
@@ -19,7 +20,20 @@ uint64_t sealed_file_key(struct bytes raw); /* by the beginning of a file; KEYRI
 /* Turns the bytes of the file at path into its contents, in place.  It loads the key if needed. */
 bool sealed_file_open(const char *path, struct buf *raw, struct buf *why);
 
-/* As file_replace, under the current key of this home, if it has one. */
+/* Reads the contents of a file into an empty out.  1: read; 0: there is no such file; -1.  Both of those set why. */
+int sealed_file_read(const char *path, struct buf *out, struct buf *why);
+
+/*
+ * The writers use the current key of the home, if it has one.  They take turns (FILE_TURNS).
+ * sealed_file_replace is as file_replace.  sealed_file_create writes durably with mode 0600, unless the file is there:
+ * 1 created, 0 it was there, -1.
+ */
 int sealed_file_replace(const char *home, const char *path, struct bytes contents, unsigned flags);
+int sealed_file_create(const char *home, const char *path, struct bytes contents, struct buf *why);
+/*
+ * Rewrites a regular file durably, unless it is under the current key.  Its contents, mode and owner stay.  Anything
+ * else at path is left alone.  A PATH.new that no writer holds is removed.
+ */
+bool sealed_file_renew(const char *home, const char *path, struct buf *why);
 
 #endif
