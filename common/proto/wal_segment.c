@@ -6,6 +6,7 @@
 
 static const char header_magic[8] = { 'd', 'd', 'b', 'w', 'a', 'l', '1', '\n' };
 #define RECORD_MAGIC 0x31526c77u /* "wlR1" */
+#define ASSOCIATED_BYTES 25
 
 enum { /* offsets in a segment header */
        H_VERSION = 8,
@@ -18,7 +19,8 @@ enum { /* offsets in a segment header */
        H_SALT = 56,
        H_CHAIN = 64,
        H_CRC = 68,
-       H_END = 72,
+       H_STAMP = 72,
+       H_STAMP_CRC = H_STAMP + KEYRING_STAMP_BYTES,
 };
 
 enum { /* offsets in a record */
@@ -57,6 +59,10 @@ void wal_segment_header_put(uint8_t out[WAL_SEGMENT_HEADER_BYTES], const struct 
 	store_u64(out + H_SALT, h->salt);
 	store_u32(out + H_CHAIN, h->chain);
 	store_u32(out + H_CRC, checksum(0, out, H_CRC));
+	if (h->stamp.key == KEYRING_NONE)
+		return;
+	keyring_stamp_put(out + H_STAMP, &h->stamp);
+	store_u32(out + H_STAMP_CRC, checksum(0, out, H_STAMP_CRC));
 }
 
 enum wal_segment_verdict wal_segment_header_get(struct bytes raw, struct wal_segment_header *out)
@@ -71,6 +77,13 @@ enum wal_segment_verdict wal_segment_header_get(struct bytes raw, struct wal_seg
 	out->reader_version = load_u32(raw.p + H_READER);
 	if (out->reader_version > WAL_SEGMENT_VERSION)
 		return WAL_SEGMENT_NEWER;
+	if (out->reader_version > WAL_SEGMENT_VERSION_PLAIN) {
+		struct keyring_stamp stamp = keyring_stamp_get(raw.p + H_STAMP);
+
+		if (load_u32(raw.p + H_STAMP_CRC) != checksum(0, raw.p, H_STAMP_CRC) || stamp.key == KEYRING_NONE)
+			return WAL_SEGMENT_BAD_HEADER;
+		out->stamp = stamp;
+	}
 	memcpy(out->cluster, raw.p + H_CLUSTER, sizeof out->cluster);
 	out->node = load_u32(raw.p + H_NODE);
 	out->incarnation = load_u32(raw.p + H_INCARNATION);
@@ -142,6 +155,33 @@ enum wal_segment_verdict wal_segment_record_get(struct bytes raw, const uint64_t
 	    load_u16(raw.p + R_ZERO) != 0 || out->body_bytes > WAL_SEGMENT_BODY_BYTES_MAX)
 		return WAL_SEGMENT_BAD_HEADER;
 	return WAL_SEGMENT_OK;
+}
+
+static struct bytes associated(uint8_t out[ASSOCIATED_BYTES], const struct wal_segment_record *r)
+{
+	out[0] = r->kind;
+	store_u64(out + 1, r->group);
+	store_u64(out + 9, r->ballot);
+	store_u64(out + 17, r->slot);
+	return (struct bytes){ out, ASSOCIATED_BYTES };
+}
+
+void wal_segment_seal(struct cipher *c, struct wal_segment_record *r, uint8_t *body)
+{
+	uint8_t data[ASSOCIATED_BYTES];
+
+	assert(r->kind != WAL_SEGMENT_PAD && r->body_bytes >= CIPHER_TAG_BYTES);
+	cipher_seal(c, cipher_nonce_at(r->position), associated(data, r),
+	            (struct bytes){ body, r->body_bytes - CIPHER_TAG_BYTES }, body);
+	r->body_crc = wal_segment_body_crc((struct bytes){ body, r->body_bytes });
+}
+
+bool wal_segment_unseal(struct cipher *c, const struct wal_segment_record *r, const uint8_t *body, uint8_t *out)
+{
+	uint8_t data[ASSOCIATED_BYTES];
+
+	return cipher_open(c, cipher_nonce_at(r->position), associated(data, r), (struct bytes){ body, r->body_bytes },
+	                   out);
 }
 
 void wal_segment_walk_init(struct wal_segment_walk *w, struct bytes image, const struct wal_segment_header *h)

@@ -10,7 +10,7 @@
  * Header, padded with zeros to 4 KiB:
  *   magic "ddbwal1\n", u32 format version, u32 minimum reader version, cluster id (16 bytes), u32 node,
  *   u32 incarnation, u64 sequence, u64 first position, u64 salt, u32 chain (the last value of the previous segment),
- *   u32 checksum of all before it
+ *   u32 checksum of all before it; in an encrypted segment then a stamp (keyring.h) and another such checksum
  * Record, 72 bytes of header and a body, padded with zeros to a multiple of 8:
  *   u32 magic, u8 kind, u8 flags, u16 zero, u32 body length, u32 body checksum, u64 position, u64 group, u64 ballot,
  *   u64 slot, u64 salt, u64 durable (the highest position known to be synced when this was written), u32 chain,
@@ -22,16 +22,21 @@
  * A record is valid if and only if its magic, its salt (that of its segment), its position (where it stands) and its
  * header checksum are right; then its length can be trusted.  It is sound if its body checksum and its chain are right,
  * too.
+ *
+ * In an encrypted segment the body of each record but PAD is sealed, with its position as the nonce.  Body length and
+ * body checksum are those of the sealed text, so it takes no key to tell whether a record is sound.
  */
 #ifndef COMMON_PROTO_WAL_SEGMENT_H
 #define COMMON_PROTO_WAL_SEGMENT_H
 
-#include "base/bytes.h"
+#include "crypto/keyring.h"
 
 #define WAL_SEGMENT_BLOCK 4096u
 #define WAL_SEGMENT_HEADER_BYTES 4096u
 #define WAL_SEGMENT_RECORD_BYTES 72u
-#define WAL_SEGMENT_VERSION 1u
+#define WAL_SEGMENT_VERSION_PLAIN 1u
+#define WAL_SEGMENT_VERSION 2u    /* the newest: that of encrypted segments */
+#define WAL_SEGMENT_PURPOSE "wal" /* for keyring_cipher */
 #define WAL_SEGMENT_BODY_BYTES_MAX (6u << 20)
 
 enum wal_segment_kind {
@@ -60,6 +65,7 @@ struct wal_segment_header {
 	uint32_t node, incarnation;
 	uint64_t sequence, first_position, salt;
 	uint32_t chain;
+	struct keyring_stamp stamp; /* only with reader version 2; otherwise its key is KEYRING_NONE */
 };
 
 struct wal_segment_record {
@@ -96,6 +102,11 @@ uint32_t wal_segment_body_crc(struct bytes body);
 enum wal_segment_verdict wal_segment_record_get(struct bytes raw, const uint64_t *salt, const uint64_t *position,
                                                 struct wal_segment_record *out);
 uint32_t wal_segment_chain(uint32_t before, const uint8_t raw[WAL_SEGMENT_RECORD_BYTES]);
+
+/* Seals a body in place, and sets r->body_crc.  Of its r->body_bytes, the last CIPHER_TAG_BYTES are room for the tag. */
+void wal_segment_seal(struct cipher *c, struct wal_segment_record *r, uint8_t *body);
+/* Writes r->body_bytes - CIPHER_TAG_BYTES bytes; out may be body.  False: the key is wrong, or the record was altered. */
+bool wal_segment_unseal(struct cipher *c, const struct wal_segment_record *r, const uint8_t *body, uint8_t *out);
 
 /*
  * A walk over the image of one segment in memory.

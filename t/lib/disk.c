@@ -96,8 +96,13 @@ static void use_spare(struct disk *d, struct disk_file *f, uint64_t bytes)
 	if (d->spare == NULL && d->ghost.seq != 0 && dice_chance(d->host.dice, 500)) {
 		d->spare = d->ghost.p;
 		d->spare_n = d->ghost.n;
+		d->spare_key = d->ghost.key;
 		d->ghost.p = NULL;
 		remove_file(&d->ghost);
+	}
+	if (d->spare_key != f->key) {
+		free(d->spare);
+		d->spare = NULL;
 	}
 	if (d->spare == NULL || d->spare_n < bytes)
 		return;
@@ -106,15 +111,19 @@ static void use_spare(struct disk *d, struct disk_file *f, uint64_t bytes)
 	d->spare = NULL;
 }
 
-static void prepare(void *ctx, uint64_t seq, uint64_t bytes)
+static void prepare(void *ctx, uint64_t seq, uint64_t bytes, uint64_t key)
 {
 	struct disk *d = ctx;
 	struct disk_file *f = find(d, seq);
 
+	if (f != NULL && f->key != key) {
+		remove_file(f);
+		f = NULL;
+	}
 	if (f == NULL) {
 		f = find(d, 0);
 		assert(f != NULL);
-		*f = (struct disk_file){ .seq = seq, .fresh = true };
+		*f = (struct disk_file){ .seq = seq, .key = key, .fresh = true };
 		use_spare(d, f, bytes);
 	}
 	if (f->n < bytes) {
@@ -155,16 +164,17 @@ static void lay_ghost(struct disk *d)
 	free(d->spare);
 	d->spare = d->ghost.p;
 	d->spare_n = d->ghost.n;
+	d->spare_key = d->ghost.key;
 	d->ghost.p = NULL;
 	remove_file(&d->ghost);
 }
 
-static void recycle(void *ctx, uint64_t seq)
+static void recycle(void *ctx, uint64_t seq, uint64_t key)
 {
 	struct disk *d = ctx;
 	struct disk_file *f = find(d, seq);
 
-	assert(f != NULL);
+	assert(f != NULL && f->key == key);
 	lay_ghost(d);
 	d->ghost = *f;
 	*f = (struct disk_file){ 0 };
@@ -182,9 +192,16 @@ static void shorten(void *ctx, uint64_t seq, uint64_t bytes)
 		f->used = bytes;
 }
 
+/* No simulated fault leaves good checksums on an altered record. */
+static void fail(void *ctx)
+{
+	(void)ctx;
+	abort();
+}
+
 struct wal_io disk_io(struct disk *d)
 {
-	return (struct wal_io){ d, list, read_at, sync_file, prepare, submit, recycle, shorten };
+	return (struct wal_io){ d, list, read_at, sync_file, prepare, submit, recycle, shorten, fail };
 }
 
 /* --- what happens to it ------------------------------------------------------------------------------------------- */
@@ -293,7 +310,8 @@ void disk_copy(struct disk *to, const struct disk *from)
 
 		if (f->seq != 0)
 			to->file[i] = (struct disk_file){
-				.seq = f->seq, .p = mem_copy(f->p, f->n), .n = f->n, .used = f->used, .fresh = f->fresh
+				.seq = f->seq, .p = mem_copy(f->p, f->n), .n = f->n, .key = f->key, .used = f->used,
+				.fresh = f->fresh
 			};
 	}
 	to->tail_seq = from->tail_seq;

@@ -17,6 +17,7 @@ struct disk_file {
 	uint64_t seq; /* 0: free */
 	uint8_t *p;
 	size_t n;
+	uint64_t key;  /* of its records, also of old ones */
 	size_t used;   /* bytes ever submitted to it, from the front */
 	bool fresh;    /* prepared, never submitted to */
 	uint8_t *undo; /* sectors: what the platter has where the page cache is newer */
@@ -37,6 +38,7 @@ struct disk { /* zeroed but for host, it is empty */
 	struct disk_file ghost; /* recycled last: its removal may not have reached the platter */
 	uint8_t *spare;
 	size_t spare_n;
+	uint64_t spare_key;
 	struct {
 		bool there;
 		uint64_t seq, off;

@@ -12,11 +12,11 @@
 
 /*
  * Consecutive records that are written with one sync.  Their file offset is chosen at submission; so are salt, durable,
- * chain and header checksum, which wal_append leaves out.
+ * chain and header checksum, which wal_append leaves out.  Bodies are encrypted then, too, with the segment's cipher.
  */
 struct batch {
 	TAILQ_ENTRY(batch) link;
-	uint64_t first;
+	uint64_t first, key;
 	struct buf bytes;
 	uint64_t records; /* without the padding */
 	bool closed;      /* padded: nothing can be added */
@@ -60,16 +60,50 @@ static struct wal_segment *active(const struct wal *w)
 	return &w->segments[w->n - 1];
 }
 
-static void start_segment(struct wal *w, uint64_t seq, uint64_t bytes, uint64_t first)
+/* A segment is written by one process only, and has a salt of its own.  So a position is a safe nonce. */
+static void stamp_segment(struct wal *w, struct wal_segment *s, uint64_t key)
+{
+	s->stamp.key = key;
+	for (size_t i = 0; i < sizeof s->stamp.salt; i += 8)
+		store_u64(s->stamp.salt + i, w->options.random(w->options.random_arg));
+	s->cipher = keyring_cipher(&s->stamp, WAL_SEGMENT_PURPOSE);
+	assert(s->cipher != NULL);
+}
+
+static void start_segment(struct wal *w, uint64_t seq, uint64_t bytes, uint64_t first, uint64_t key)
 {
 	if (w->n == w->room) {
 		w->room = w->room == 0 ? 16 : 2 * w->room;
 		w->segments = mem_resize(w->segments, w->room * sizeof *w->segments);
 	}
-	w->segments[w->n++] = (struct wal_segment){ seq, first, w->options.random(w->options.random_arg) };
+	w->segments[w->n++] =
+		(struct wal_segment){ .seq = seq, .first = first, .salt = w->options.random(w->options.random_arg) };
+	if (key != KEYRING_NONE)
+		stamp_segment(w, active(w), key);
 	w->bytes = bytes;
 	w->used = WAL_SEGMENT_HEADER_BYTES;
 	w->born = false;
+}
+
+/* The prepared file may have to be made anew while b waits.  So the segment is a small one. */
+static void start_segment_of_key(struct wal *w, const struct batch *b)
+{
+	uint64_t seq = active(w)->seq + 1;
+
+	if (!w->born) {
+		cipher_free(active(w)->cipher);
+		w->n--;
+		seq--;
+	}
+	start_segment(w, seq, w->options.first_bytes, b->first, b->key);
+	w->io.prepare(w->io.ctx, seq, w->bytes, b->key);
+}
+
+static void free_segments(struct wal_segment *segments, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		cipher_free(segments[i].cipher);
+	free(segments);
 }
 
 /*
@@ -98,7 +132,7 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 	wal_recover(io, options, visit, arg, &found);
 	*verdict = found.verdict;
 	if (found.verdict == WAL_FAILED) {
-		free(found.segments);
+		free_segments(found.segments, found.n);
 		return NULL;
 	}
 	w = mem_new(sizeof *w);
@@ -117,8 +151,8 @@ struct wal *wal_open(const struct wal_io *io, const struct wal_options *options,
 		uint64_t bytes = found.next_there ? options->segment_bytes : options->first_bytes;
 
 		shorten_segments(w);
-		start_segment(w, found.next_seq, bytes, found.end);
-		w->io.prepare(w->io.ctx, found.next_seq, bytes);
+		start_segment(w, found.next_seq, bytes, found.end, options->key);
+		w->io.prepare(w->io.ctx, found.next_seq, bytes, options->key);
 	}
 	return w;
 }
@@ -147,24 +181,30 @@ void wal_free(struct wal *w)
 		batch_free(b);
 	}
 	batch_free(w->spare);
-	free(w->segments);
+	free_segments(w->segments, w->n);
 	free(w->header);
 	free(w);
 }
 
+static size_t tag_bytes(uint64_t key, uint8_t kind)
+{
+	return key != KEYRING_NONE && kind != WAL_SEGMENT_PAD ? CIPHER_TAG_BYTES : 0;
+}
+
 static void put_record(struct batch *b, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot, struct bytes body)
 {
+	size_t tag = tag_bytes(b->key, kind);
 	struct wal_segment_record r = {
 		.kind = kind,
 		.flags = b->bytes.n == 0 ? WAL_SEGMENT_FIRST : 0,
-		.body_bytes = (uint32_t)body.n,
-		.body_crc = wal_segment_body_crc(body),
+		.body_bytes = (uint32_t)(body.n + tag),
+		.body_crc = tag == 0 ? wal_segment_body_crc(body) : 0,
 		.position = b->first + b->bytes.n,
 		.group = group,
 		.ballot = ballot,
 		.slot = slot,
 	};
-	size_t n = wal_segment_record_bytes(body.n);
+	size_t n = wal_segment_record_bytes(r.body_bytes);
 	uint8_t *p = buf_room(&b->bytes, n);
 
 	assert(p != NULL);
@@ -213,6 +253,7 @@ static struct batch *open_batch(struct wal *w, size_t need)
 		b = w->spare != NULL ? w->spare : mem_new(sizeof *b);
 		w->spare = NULL;
 		b->first = w->end;
+		b->key = w->options.key;
 		b->records = 0;
 		b->closed = false;
 		buf_clear(&b->bytes);
@@ -224,7 +265,7 @@ static struct batch *open_batch(struct wal *w, size_t need)
 
 uint64_t wal_append(struct wal *w, uint8_t kind, uint64_t group, uint64_t ballot, uint64_t slot, struct bytes body)
 {
-	size_t need = wal_segment_record_bytes(body.n);
+	size_t need = wal_segment_record_bytes(body.n + tag_bytes(w->options.key, kind));
 	struct batch *b;
 	uint64_t position;
 
@@ -239,10 +280,10 @@ uint64_t wal_append(struct wal *w, uint8_t kind, uint64_t group, uint64_t ballot
 	return position;
 }
 
-/* Fill in the parts of the headers that were not known when the records were appended. */
-static void seal(struct wal *w, struct batch *b)
+/* Fill in the parts of the headers that were not known when the records were appended, and seal the bodies. */
+static void finish_batch(struct wal *w, struct batch *b)
 {
-	uint64_t salt = active(w)->salt;
+	const struct wal_segment *s = active(w);
 
 	for (size_t off = 0; off < b->bytes.n;) {
 		uint8_t *p = b->bytes.p + off;
@@ -252,7 +293,9 @@ static void seal(struct wal *w, struct batch *b)
 		                                                    &position, &r);
 
 		assert(v == WAL_SEGMENT_OK);
-		r.salt = salt;
+		if (tag_bytes(b->key, r.kind) > 0)
+			wal_segment_seal(s->cipher, &r, p + WAL_SEGMENT_RECORD_BYTES);
+		r.salt = s->salt;
 		r.durable = w->durable;
 		wal_segment_record_put(p, &r, w->chain);
 		w->chain = r.chain;
@@ -263,15 +306,17 @@ static void seal(struct wal *w, struct batch *b)
 static void submit_header(struct wal *w)
 {
 	const struct wal_segment *s = active(w);
+	uint32_t version = s->cipher != NULL ? WAL_SEGMENT_VERSION : WAL_SEGMENT_VERSION_PLAIN;
 	struct wal_segment_header h = {
-		.version = WAL_SEGMENT_VERSION,
-		.reader_version = WAL_SEGMENT_VERSION,
+		.version = version,
+		.reader_version = version,
 		.node = w->options.node,
 		.incarnation = w->options.incarnation,
 		.sequence = s->seq,
 		.first_position = s->first,
 		.salt = s->salt,
 		.chain = w->chain,
+		.stamp = s->stamp,
 	};
 
 	memcpy(h.cluster, w->options.cluster, sizeof h.cluster);
@@ -288,8 +333,10 @@ static void advance(struct wal *w)
 	w->wanted = false;
 	if (b == NULL)
 		return;
-	if (w->born && padded(b->bytes.n) > w->bytes - w->used)
-		start_segment(w, active(w)->seq + 1, w->options.segment_bytes, b->first);
+	if (b->key != active(w)->stamp.key)
+		start_segment_of_key(w, b);
+	else if (w->born && padded(b->bytes.n) > w->bytes - w->used)
+		start_segment(w, active(w)->seq + 1, w->options.segment_bytes, b->first, b->key);
 	if (!w->born) {
 		/*
 		 * The header gets a sync of its own.  So a bad header that is followed by sound records is corruption,
@@ -301,7 +348,7 @@ static void advance(struct wal *w)
 	}
 	if (!b->closed)
 		close_batch(w, b);
-	seal(w, b);
+	finish_batch(w, b);
 	assert(w->used + b->bytes.n <= w->bytes);
 	w->waiting -= b->bytes.n;
 	w->flight = FLIGHT_BATCH;
@@ -326,7 +373,7 @@ void wal_written(struct wal *w)
 	w->flight = FLIGHT_OVER;
 	if (flight == FLIGHT_HEADER) {
 		w->born = true;
-		w->io.prepare(w->io.ctx, active(w)->seq + 1, w->options.segment_bytes);
+		w->io.prepare(w->io.ctx, active(w)->seq + 1, w->options.segment_bytes, active(w)->stamp.key);
 	} else {
 		b = TAILQ_FIRST(&w->batches);
 		TAILQ_REMOVE(&w->batches, b, link);
@@ -394,12 +441,24 @@ bool wal_idle(const struct wal *w)
 	return TAILQ_EMPTY(&w->batches);
 }
 
+/* The body of r, as segment s has it, stands behind the end of out.  Makes its plain text a part of out. */
+static bool take_body(struct wal *w, const struct wal_segment *s, const struct wal_segment_record *r, struct buf *out)
+{
+	if (s->cipher != NULL && !wal_recover_unseal(s, r, out->p + out->n)) {
+		w->io.fail(w->io.ctx);
+		return false;
+	}
+	out->n += r->body_bytes - tag_bytes(s->stamp.key, r->kind);
+	return true;
+}
+
 static bool read_memory(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, struct buf *out)
 {
 	struct batch *b;
 
 	TAILQ_FOREACH(b, &w->batches, link) {
 		struct wal_segment_record r;
+		uint8_t *p;
 
 		if (position < b->first || position >= b->first + b->bytes.n)
 			continue;
@@ -408,8 +467,14 @@ static bool read_memory(struct wal *w, uint64_t position, uint64_t group, uint64
 		                           NULL, &position, &r) != WAL_SEGMENT_OK ||
 		    r.group != group || r.slot != slot)
 			return false;
-		buf_put(out, b->bytes.p + (position - b->first) + WAL_SEGMENT_RECORD_BYTES, r.body_bytes);
-		return !out->over;
+		p = buf_room(out, r.body_bytes);
+		if (p == NULL)
+			return false;
+		memcpy(p, b->bytes.p + (position - b->first) + WAL_SEGMENT_RECORD_BYTES, r.body_bytes);
+		if (w->flight == FLIGHT_BATCH && b == TAILQ_FIRST(&w->batches))
+			return take_body(w, active(w), &r, out);
+		out->n += r.body_bytes - tag_bytes(b->key, r.kind);
+		return true;
 	}
 	return false;
 }
@@ -446,8 +511,7 @@ bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, s
 	    w->io.read(w->io.ctx, s->seq, off + WAL_SEGMENT_RECORD_BYTES, p, r.body_bytes) != (long)r.body_bytes ||
 	    wal_segment_body_crc((struct bytes){ p, r.body_bytes }) != r.body_crc)
 		return false;
-	out->n += r.body_bytes;
-	return true;
+	return take_body(w, s, &r, out);
 }
 
 uint64_t wal_trim(struct wal *w, uint64_t position)
@@ -458,7 +522,8 @@ uint64_t wal_trim(struct wal *w, uint64_t position)
 		return w->end;
 	/* A segment may be deleted when the header of the next one is on the disk: it says where the log begins. */
 	while (gone + 1 < w->n && w->segments[gone + 1].first <= position && (gone + 2 < w->n || w->born)) {
-		w->io.recycle(w->io.ctx, w->segments[gone].seq);
+		w->io.recycle(w->io.ctx, w->segments[gone].seq, w->segments[gone].stamp.key);
+		cipher_free(w->segments[gone].cipher);
 		gone++;
 	}
 	if (gone > 0) {
@@ -471,4 +536,38 @@ uint64_t wal_trim(struct wal *w, uint64_t position)
 uint64_t wal_bytes(const struct wal *w)
 {
 	return w->n > 0 ? w->end - w->segments[0].first : 0;
+}
+
+void wal_set_key(struct wal *w, uint64_t key)
+{
+	struct batch *b = TAILQ_LAST(&w->batches, batches);
+
+	assert(keyring_has(key));
+	if (b != NULL && !b->closed && b->key != key)
+		close_batch(w, b);
+	w->options.key = key;
+}
+
+bool wal_has_old_keys(const struct wal *w, uint64_t *end)
+{
+	size_t i = w->n;
+
+	while (i > 0 && w->segments[i - 1].stamp.key == w->options.key)
+		i--;
+	*end = i < w->n ? w->segments[i].first : w->end;
+	return i > 0;
+}
+
+void wal_tally_keys(const struct wal *w, struct key_tally *out)
+{
+	const struct batch *b;
+
+	for (size_t i = 0; i < w->n; i++) {
+		const struct wal_segment *s = &w->segments[i];
+		uint64_t end = i + 1 < w->n ? s[1].first : w->durable;
+
+		key_tally_add(out, s->stamp.key, WAL_SEGMENT_HEADER_BYTES + end - s->first);
+	}
+	TAILQ_FOREACH(b, &w->batches, link)
+		key_tally_add(out, b->key, b->bytes.n);
 }

@@ -7,11 +7,15 @@
  * A position is a byte offset in the whole log, never reused; position p is durable once wal_durable() > p.  Batches
  * are padded to WAL_SEGMENT_BLOCK, so that a later write never rewrites an acknowledged block.  One batch is in flight
  * at a time; what is appended meanwhile, and during the pause after it, makes up the next one (group commit).
+ *
+ * A file holds bytes under one host key only, the remains of its earlier uses included.  So a new key begins a new
+ * segment, and an old key is gone with its last file.
  */
 #ifndef NODE_LOG_WAL_H
 #define NODE_LOG_WAL_H
 
 #include "base/bytes.h"
+#include "crypto/key_tally.h"
 #include "proto/wal_segment.h"
 
 #define WAL_BATCH_BYTES_MAX (8u << 20)    /* handed to the disk at once */
@@ -36,9 +40,10 @@ struct wal_io {
 	/*
 	 * In the background, make sure that segment seq exists, with at least `bytes` bytes and its name synced, before
 	 * the first submit to it.  It is zero-filled, or a recycled file whose old records are invalid under the new
-	 * sequence number.
+	 * sequence number.  Spares with records under another key than `key` are removed, and so is such a file seq.
+	 * After a change of key, an unused segment is prepared a second time.
 	 */
-	void (*prepare)(void *ctx, uint64_t seq, uint64_t bytes);
+	void (*prepare)(void *ctx, uint64_t seq, uint64_t bytes, uint64_t key);
 	/*
 	 * Write p at offset off of segment seq, and sync it.  The io later calls wal_written() on the loop; p stays
 	 * valid until then.  Then, perhaps after a pause, it calls wal_ready(), and only then comes the next submit.
@@ -46,11 +51,14 @@ struct wal_io {
 	 */
 	void (*submit)(void *ctx, uint64_t seq, uint64_t off, const void *p, size_t n);
 	/*
-	 * Segment seq is no longer needed: keep it as a spare, or remove it.  Segments must disappear durably in order.
+	 * Segment seq is no longer needed: keep it as a spare if `key` is that of the last prepare, or remove it.
+	 * Segments must disappear durably in order.
 	 */
-	void (*recycle)(void *ctx, uint64_t seq);
+	void (*recycle)(void *ctx, uint64_t seq, uint64_t key);
 	/* At start: segment seq will never be read beyond `bytes`.  Give the rest of its space back, if that works. */
 	void (*shorten)(void *ctx, uint64_t seq, uint64_t bytes);
+	/* A record was altered while the log was open, and that is logged: end the process. */
+	void (*fail)(void *ctx);
 };
 
 struct wal_options {
@@ -59,7 +67,8 @@ struct wal_options {
 	uint64_t segment_bytes; /* size of the others; no record can be larger than it less two WAL_SEGMENT_BLOCK */
 	uint8_t cluster[16];
 	uint32_t node, incarnation;
-	uint64_t (*random)(void *arg);
+	uint64_t key; /* the host key of new records, or KEYRING_NONE.  The keyring has it, and those of old segments */
+	uint64_t (*random)(void *arg); /* for salts: with a key, its values must never repeat */
 	void *random_arg;
 };
 
@@ -76,7 +85,7 @@ enum wal_verdict {
 	WAL_DAMAGED, /* bodies are bad in the synced part: each was given to the visitor as damaged */
 	/* a record of an unknown group is lost: the node must give up its identity; only wal_free may follow */
 	WAL_LOST,
-	WAL_FAILED, /* an I/O error, or a foreign log: already logged */
+	WAL_FAILED, /* an I/O error, a foreign log, a missing key or a bad tag: logged; nothing was written */
 };
 
 struct wal;
@@ -115,5 +124,10 @@ bool wal_read(struct wal *w, uint64_t position, uint64_t group, uint64_t slot, s
  */
 uint64_t wal_trim(struct wal *w, uint64_t position);
 uint64_t wal_bytes(const struct wal *w); /* from the first kept position to the end */
+
+void wal_set_key(struct wal *w, uint64_t key); /* for the records that are appended from now on; the keyring has it */
+/* Has a segment another key than new records get?  Then *end is the position below which wal_trim must delete. */
+bool wal_has_old_keys(const struct wal *w, uint64_t *end);
+void wal_tally_keys(const struct wal *w, struct key_tally *out); /* adds the used part of segments, and the batches */
 
 #endif

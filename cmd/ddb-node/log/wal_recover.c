@@ -49,6 +49,17 @@ static bool foreign(struct recovery *r, uint64_t seq, const struct wal_segment_h
 	return true;
 }
 
+static bool lacks_key(struct recovery *r, const struct wal_segment_header *h)
+{
+	if (keyring_has(h->stamp.key))
+		return false;
+	log_err("log segment %" PRIu64 ": is encrypted with the host key " KEYRING_ID
+	        ", which is not loaded; see ddb-encryption(7)",
+	        h->sequence, h->stamp.key);
+	give_up(r, WAL_FAILED);
+	return true;
+}
+
 static bool find_segments(struct recovery *r)
 {
 	int n;
@@ -93,7 +104,7 @@ static bool read_headers(struct recovery *r)
 			return false;
 		}
 		if (v == WAL_SEGMENT_OK && r->headers[i].sequence == r->seqs[i]) {
-			if (foreign(r, r->seqs[i], &r->headers[i]))
+			if (foreign(r, r->seqs[i], &r->headers[i]) || lacks_key(r, &r->headers[i]))
 				return false;
 		} else if (i + 1 < r->n)
 			return lost(r, r->seqs[i], 0, "the segment's header is bad");
@@ -127,19 +138,40 @@ static bool load_segment(struct recovery *r, uint64_t seq, uint64_t most, struct
 	return true;
 }
 
-static void visit_record(struct recovery *r, const struct wal_segment_record *record, struct bytes body, bool damaged)
+bool wal_recover_unseal(const struct wal_segment *s, const struct wal_segment_record *record, uint8_t *body)
+{
+	if (wal_segment_unseal(s->cipher, record, body, body))
+		return true;
+	log_err("log segment %" PRIu64 ": position %" PRIu64
+	        ": the record has good checksums, but the host key " KEYRING_ID
+	        " does not decrypt it: the file was altered; see ddb-wal(5)",
+	        s->seq, record->position, s->stamp.key);
+	return false;
+}
+
+/* body lies in r->image, and is decrypted there. */
+static bool visit_record(struct recovery *r, const struct wal_segment *s, const struct wal_segment_record *record,
+                         struct bytes body, bool damaged)
 {
 	struct wal_record give = { record->kind,     record->group, record->ballot, record->slot,
 		                   record->position, body,          damaged };
 
 	if (record->kind == WAL_SEGMENT_PAD)
-		return;
+		return true;
+	if (s->cipher != NULL) {
+		if (!damaged && !wal_recover_unseal(s, record, r->image + (body.p - r->image))) {
+			give_up(r, WAL_FAILED);
+			return false;
+		}
+		give.body.n = body.n > CIPHER_TAG_BYTES ? body.n - CIPHER_TAG_BYTES : 0;
+	}
 	if (damaged) {
 		log_err("log record at position %" PRIu64 " (group %" PRIu64 ", slot %" PRIu64 "): the body is damaged",
 		        record->position, record->group, record->slot);
 		r->out->verdict = WAL_DAMAGED;
 	}
 	r->visit(r->arg, &give);
+	return true;
 }
 
 /* Every record has the segment's salt, so this finds a batch even if its first header is bad. */
@@ -192,7 +224,8 @@ static bool read_segment(struct recovery *r, size_t i)
 			break;
 		v = wal_segment_walk_next(&w, &record, &body);
 		if (v == WAL_SEGMENT_OK || (v == WAL_SEGMENT_BAD_BODY && position < proven)) {
-			visit_record(r, &record, body, v == WAL_SEGMENT_BAD_BODY);
+			if (!visit_record(r, &r->out->segments[i], &record, body, v == WAL_SEGMENT_BAD_BODY))
+				return false;
 			continue;
 		}
 		if (position < proven)
@@ -228,8 +261,11 @@ void wal_recover(const struct wal_io *io, const struct wal_options *options,
 		out->segments = mem_new((r.n + 1) * sizeof *out->segments);
 		for (size_t i = 0; good && i < r.born; i++) {
 			const struct wal_segment_header *h = &r.headers[i];
+			struct wal_segment *s = &out->segments[out->n++];
 
-			out->segments[out->n++] = (struct wal_segment){ h->sequence, h->first_position, h->salt };
+			*s = (struct wal_segment){ h->sequence, h->first_position, h->salt, h->stamp, NULL };
+			if (h->stamp.key != KEYRING_NONE)
+				s->cipher = keyring_cipher(&h->stamp, WAL_SEGMENT_PURPOSE);
 			good = read_segment(&r, i);
 		}
 		if (good && r.born < r.n)

@@ -9,11 +9,13 @@
 
 struct wal_segment {
 	uint64_t seq, first, salt;
+	struct keyring_stamp stamp;
+	struct cipher *cipher; /* owned; NULL: the segment is plain */
 };
 
 struct wal_found {
 	enum wal_verdict verdict;
-	struct wal_segment *segments; /* oldest first; the caller frees it */
+	struct wal_segment *segments; /* oldest first; the caller frees it, and the ciphers */
 	size_t n;
 	uint64_t end;      /* position behind the last sound record */
 	uint32_t chain;    /* its chain value */
@@ -24,5 +26,7 @@ struct wal_found {
 
 void wal_recover(const struct wal_io *io, const struct wal_options *options,
                  void (*visit)(void *arg, const struct wal_record *r), void *arg, struct wal_found *out);
+/* wal_segment_unseal for a sound record of s, in place.  It logs a failure. */
+bool wal_recover_unseal(const struct wal_segment *s, const struct wal_segment_record *record, uint8_t *body);
 
 #endif

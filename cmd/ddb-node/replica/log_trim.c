@@ -4,6 +4,7 @@
  * It takes two steps.  log_trim_tick finds the first position that is needed, and appends again the records of state
  * that lie before it.  When these are durable, log_trim_durable deletes the segments.
  * To shrink is to trim a log that is below the limit, in order to give back the space of dropped groups.
+ * A log below the limit is also trimmed after a change of the host key, as soon as all segments of old keys can go.
  */
 #include <sys/param.h>
 
@@ -94,31 +95,39 @@ static uint64_t safe_upto(const struct node *n, const struct group *g)
 	return log_replica_is(n, g) ? g->log_only->released : 0;
 }
 
+/* The lowest position of the group's entries from slot `first` on. */
+static uint64_t lowest_position(const struct group *g, uint64_t first)
+{
+	uint64_t lowest = UINT64_MAX;
+
+	if (log_trim_is_ahead(g))
+		return 0;
+	for (uint64_t slot = first > g->log.base ? first : g->log.base; slot <= glog_top(&g->log); slot++) {
+		const struct glog_slot *s = glog_at(&g->log, slot);
+
+		if (s != NULL && s->position < lowest)
+			lowest = s->position;
+	}
+	return lowest;
+}
+
 /*
  * The lowest position of an entry that the group still needs.  peers: lagging members count.  The group's description
  * holds nothing back, because it can be appended again.
  */
 static uint64_t first_needed(const struct node *n, const struct group *g, bool peers)
 {
-	uint64_t first = safe_upto(n, g) + 1, lagging = group_lagging(g), keep = UINT64_MAX;
+	uint64_t first = safe_upto(n, g) + 1, lagging = group_lagging(g);
 
-	if (log_trim_is_ahead(g))
-		return 0;
 	if (peers && lagging < first)
 		first = lagging;
 	if (peers && g->config.n == 1 && n->now < g->joiner_until && g->joiner_from < first)
 		first = g->joiner_from;
-	first = MIN(first, first_unarchived(n, g));
-	for (uint64_t slot = first > g->log.base ? first : g->log.base; slot <= glog_top(&g->log); slot++) {
-		const struct glog_slot *s = glog_at(&g->log, slot);
-
-		if (s != NULL && s->position < keep)
-			keep = s->position;
-	}
-	return keep;
+	return lowest_position(g, MIN(first, first_unarchived(n, g)));
 }
 
-static uint64_t keep_position(struct node *n)
+/* The first position that is needed.  Asks for checkpoints of the entries below `goal`; UINT64_MAX: of all groups. */
+static uint64_t keep_position(struct node *n, uint64_t goal)
 {
 	bool peers = wal_bytes(n->wal) < n->opt.watermark_bytes;
 	uint64_t keep = wal_end(n->wal);
@@ -128,6 +137,8 @@ static uint64_t keep_position(struct node *n)
 
 		if (k < keep)
 			keep = k;
+		if (goal != UINT64_MAX && lowest_position(g, safe_upto(n, g) + 1) >= goal)
+			continue;
 		log_trim_checkpoint(n, g);
 		if (g->ready && g->log_only != NULL && g->log_only->begun)
 			log_replica_ask(n, g);
@@ -185,15 +196,17 @@ static void checkpoint_ahead(struct node *n)
 void log_trim_tick(struct node *n)
 {
 	struct buf b = { 0 };
-	uint64_t keep;
+	uint64_t keep, goal = UINT64_MAX;
 
 	if (n->now < n->trim_at || n->trim_keep > 0)
 		return;
 	n->trim_at = n->now + TRIM_EVERY_US;
 	checkpoint_ahead(n);
-	if (is_below_limit(n) && !is_shrinking(n))
+	if (is_below_limit(n) && !is_shrinking(n) && !wal_has_old_keys(n->wal, &goal))
 		return;
-	keep = keep_position(n);
+	keep = keep_position(n, goal);
+	if (goal != UINT64_MAX && keep < goal)
+		return;
 	/* Append again the descriptions that lie in the part to be deleted. */
 	for (struct group *g = n->groups; g != NULL; g = g->hh.next) {
 		if (!g->ready || g->state_position >= keep)

@@ -64,6 +64,30 @@ int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name)
 	return fdatasync(fd) == 0 ? 0 : wal_disk_fail(d, name, "fdatasync");
 }
 
+/* A header is synced before any record is written.  So a file that begins with zeros has never had records. */
+struct wal_disk_file wal_disk_examine(struct wal_disk *d, const char *name, uint64_t seq)
+{
+	static const uint8_t zeros[WAL_SEGMENT_HEADER_BYTES + WAL_SEGMENT_BLOCK];
+	struct wal_disk_file f = { seq, KEYRING_NONE, WAL_SEGMENT_HEADER_BYTES };
+	int fd = openat(d->dirfd, name, O_RDONLY | O_CLOEXEC);
+	struct wal_segment_header h;
+	uint8_t raw[sizeof zeros];
+	struct stat st;
+	ssize_t n;
+
+	if (fd < 0)
+		return errno == ENOENT ? (struct wal_disk_file){ 0 } : f;
+	n = pread(fd, raw, sizeof raw, 0);
+	if (fstat(fd, &st) == 0)
+		f.bytes = (uint64_t)st.st_size;
+	close(fd);
+	if (n >= 0 && memcmp(raw, zeros, (size_t)n) == 0)
+		return (struct wal_disk_file){ 0 };
+	if (n >= 0 && wal_segment_header_get((struct bytes){ raw, (size_t)n }, &h) == WAL_SEGMENT_OK)
+		f.key = h.stamp.key;
+	return f;
+}
+
 /* --- the loop's side ---------------------------------------------------------------------------------------------- */
 
 static bool parse_name(const char *name, const char *suffix, uint64_t *out)
@@ -178,15 +202,26 @@ static int disk_sync(void *ctx, uint64_t seq)
 	return errno == 0 ? 0 : wal_disk_fail(d, name, "fadvise");
 }
 
-static void disk_prepare(void *ctx, uint64_t seq, uint64_t bytes)
+/* The thread may remove this file. */
+static void close_reader(struct wal_disk *d, uint64_t seq)
+{
+	if (d->read_fd >= 0 && d->read_seq == seq) {
+		close(d->read_fd);
+		d->read_fd = -1;
+	}
+}
+
+static void disk_prepare(void *ctx, uint64_t seq, uint64_t bytes, uint64_t key)
 {
 	struct wal_disk *d = ctx;
 
-	if (d->never_sync)
+	if (d->never_sync && key == KEYRING_NONE)
 		return;
+	close_reader(d, seq);
 	pthread_mutex_lock(&d->lock);
 	d->prepare_seq = seq;
 	d->prepare_bytes = bytes;
+	d->prepare_key = key;
 	pthread_cond_signal(&d->wake);
 	pthread_mutex_unlock(&d->lock);
 }
@@ -221,19 +256,16 @@ static void disk_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, si
 	pthread_cond_signal(&d->wake); /* after the unlock, or the thread would wake only to wait for the lock */
 }
 
-static void disk_recycle(void *ctx, uint64_t seq)
+static void disk_recycle(void *ctx, uint64_t seq, uint64_t key)
 {
 	struct wal_disk *d = ctx;
 
-	if (d->read_fd >= 0 && d->read_seq == seq) {
-		close(d->read_fd);
-		d->read_fd = -1;
-	}
+	close_reader(d, seq);
 	pthread_mutex_lock(&d->lock);
 	while (d->recycles == WAL_DISK_RECYCLES_MAX && !d->broken)
 		pthread_cond_wait(&d->wake, &d->lock);
 	if (!d->broken)
-		d->recycle[d->recycles++] = seq;
+		d->recycle[d->recycles++] = (struct wal_disk_file){ seq, key, WAL_SEGMENT_HEADER_BYTES };
 	pthread_cond_broadcast(&d->wake);
 	pthread_mutex_unlock(&d->lock);
 }
@@ -254,6 +286,13 @@ static void disk_shorten(void *ctx, uint64_t seq, uint64_t bytes)
 		close(fd);
 }
 
+static void disk_fail(void *ctx)
+{
+	struct wal_disk *d = ctx;
+
+	d->failed(d->arg);
+}
+
 struct wal_io wal_disk_io(struct wal_disk *d)
 {
 	return (struct wal_io){
@@ -265,7 +304,25 @@ struct wal_io wal_disk_io(struct wal_disk *d)
 		.submit = disk_submit,
 		.recycle = disk_recycle,
 		.shorten = disk_shorten,
+		.fail = disk_fail,
 	};
+}
+
+static void tally_files(const struct wal_disk_file *f, size_t n, struct key_tally *out)
+{
+	for (size_t i = 0; i < n; i++)
+		if (f[i].seq != 0)
+			key_tally_add(out, f[i].key, f[i].bytes);
+}
+
+void wal_disk_tally_keys(struct wal_disk *d, const struct wal *w, struct key_tally *out)
+{
+	wal_tally_keys(w, out);
+	pthread_mutex_lock(&d->lock);
+	tally_files(d->recycle, d->recycles, out);
+	tally_files(d->shown.spares, d->shown.nspares, out);
+	tally_files(&d->shown.reused, 1, out);
+	pthread_mutex_unlock(&d->lock);
 }
 
 void wal_disk_shed(struct wal_disk *d)
@@ -364,11 +421,42 @@ static int sync_parent(struct wal_disk *d)
 	return r;
 }
 
-static int open_dir(struct wal_disk *d)
+static int find_spares(struct wal_disk *d)
 {
 	uint64_t found[64];
-	int n;
+	int n = list_files(d, ".spare", found, 64);
 
+	for (int i = 0; i < n; i++) {
+		char name[WAL_DISK_NAME_BYTES];
+		struct wal_disk_file f;
+
+		wal_disk_spare_name(name, found[i]);
+		f = wal_disk_examine(d, name, found[i]);
+		if (f.seq != 0 && d->stock.nspares < WAL_DISK_SPARES_MAX)
+			d->stock.spares[d->stock.nspares++] = f;
+		else if (unlinkat(d->dirfd, name, 0) != 0)
+			return wal_disk_fail(d, name, "unlink");
+	}
+	return n < 0 ? -1 : 0;
+}
+
+/* Only the last segment can be an unused one. */
+static int find_reused(struct wal_disk *d)
+{
+	uint64_t *found = mem_resize(NULL, WAL_SEGMENTS_MAX * sizeof *found);
+	int n = list_files(d, ".seg", found, WAL_SEGMENTS_MAX);
+	char name[WAL_DISK_NAME_BYTES];
+
+	if (n > 0) {
+		wal_disk_segment_name(name, found[n - 1]);
+		d->stock.reused = wal_disk_examine(d, name, found[n - 1]);
+	}
+	free(found);
+	return n < 0 ? -1 : 0;
+}
+
+static int open_dir(struct wal_disk *d)
+{
 	if (mkdir(d->dir, 0700) != 0 && errno != EEXIST)
 		return wal_disk_fail(d, "", "mkdir");
 	d->dirfd = open(d->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -378,18 +466,11 @@ static int open_dir(struct wal_disk *d)
 		return -1;
 	if (unlinkat(d->dirfd, WAL_DISK_TEMPORARY, 0) != 0 && errno != ENOENT)
 		return wal_disk_fail(d, WAL_DISK_TEMPORARY, "unlink");
-	n = list_files(d, ".spare", found, 64);
-	for (int i = 0; i < n; i++) {
-		char name[WAL_DISK_NAME_BYTES];
-
-		wal_disk_spare_name(name, found[i]);
-		if (d->nspares < WAL_DISK_SPARES_MAX)
-			d->spares[d->nspares++] = found[i];
-		else if (unlinkat(d->dirfd, name, 0) != 0)
-			return wal_disk_fail(d, name, "unlink");
-	}
+	if (find_spares(d) != 0 || find_reused(d) != 0)
+		return -1;
+	d->shown = d->stock;
 	/* The last renames of an earlier process may not be durable yet. */
-	return n < 0 ? -1 : wal_disk_sync_dir(d);
+	return wal_disk_sync_dir(d);
 }
 
 struct wal_disk *wal_disk_open(const char *dir, void (*notify)(void *arg), void (*failed)(void *arg), void *arg)

@@ -9,6 +9,7 @@
  * After a batch that many writers share, the thread pauses for as long as the batch took, at most WAL_DISK_REST_US_MAX.
  * Without this group commit, a third of the full load would keep the disk busy with syncs, and leave no time for the
  * store.  A batch needs neither thread nor pause if the loop has time to write it (wal_disk_offer).
+ * A file is used again only under the key of its old records.  Files of other keys are deleted.
  * Any other error is final: it is logged, failed() is called, and nothing more is written.
  * In a process that does not sync (file_is_syncing), a segment grows as it is written, there are no spares, and batches
  * are left to the loop without an offer.
@@ -57,6 +58,9 @@ uint64_t wal_disk_write(struct wal_disk *d, struct wal *w);
 
 /* Deletes the spare segments, including those whose recycling is still queued. */
 void wal_disk_shed(struct wal_disk *d);
+
+/* Adds each key that bytes of the log may still have: in any file, even one whose deletion is not durable, or in w. */
+void wal_disk_tally_keys(struct wal_disk *d, const struct wal *w, struct key_tally *out);
 
 /* Has the thread write and sync a block of a scratch file, so that a hang shows on an idle node, too. */
 void wal_disk_probe(struct wal_disk *d);

@@ -25,6 +25,18 @@ struct wal_disk_job {
 	bool shared; /* pause afterwards */
 };
 
+/* A file with records that the log no longer needs. */
+struct wal_disk_file {
+	uint64_t seq; /* the number in its name; 0: there is no such file */
+	uint64_t key, bytes;
+};
+
+struct wal_disk_stock {
+	struct wal_disk_file spares[WAL_DISK_SPARES_MAX];
+	size_t nspares;
+	struct wal_disk_file reused; /* the segment that was prepared last, unless it has only zeros */
+};
+
 struct wal_disk {
 	char *dir;
 	int dirfd;
@@ -52,17 +64,19 @@ struct wal_disk {
 	struct wal_disk_job job;
 	uint64_t took_us;                    /* by the job that is done */
 	uint64_t prepare_seq, prepare_bytes; /* 0: no order */
-	uint64_t recycle[WAL_DISK_RECYCLES_MAX];
+	uint64_t prepare_key;
+	struct wal_disk_file recycle[WAL_DISK_RECYCLES_MAX]; /* each stays here until it is done */
 	size_t recycles;
 	bool shed, probe;
+	struct wal_disk_stock shown; /* `stock` as of the thread's last piece of work */
 
 	/* The thread's own.  Only a job changes fd and fd_seq, so between jobs the loop may use them. */
 	uint64_t rest_until; /* end of the pause after a batch; 0: no pause */
 	int fd;              /* of the segment written to */
 	uint64_t fd_seq;
-	int probe_fd;                         /* of a file without a name */
-	uint64_t spares[WAL_DISK_SPARES_MAX]; /* old numbers */
-	size_t nspares;
+	int probe_fd; /* of a file without a name */
+	uint64_t key; /* of the last order to prepare */
+	struct wal_disk_stock stock;
 	struct {
 		uint64_t seq, bytes; /* seq 0: nothing being made */
 		int fd;
@@ -80,6 +94,8 @@ int wal_disk_fail(struct wal_disk *d, const char *name, const char *what);
 int wal_disk_fault(struct wal_disk *d, const char *fault, const char *name, const char *what);
 int wal_disk_sync_dir(struct wal_disk *d);
 int wal_disk_sync_file(struct wal_disk *d, int fd, const char *name);
+/* Looks at the file `name`, whose number is seq.  A bad header counts as a plain one. */
+struct wal_disk_file wal_disk_examine(struct wal_disk *d, const char *name, uint64_t seq);
 /* Writes and syncs j, whose segment must be open.  -1 after an error. */
 int wal_disk_put(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *took_us);
 

@@ -86,12 +86,14 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 	if (fstatat(d->dirfd, name, &st, 0) != 0) {
 		if (errno != ENOENT)
 			return wal_disk_fail(d, name, "stat");
-		while (d->nspares > 0) {
-			wal_disk_spare_name(spare, d->spares[--d->nspares]);
-			if (fstatat(d->dirfd, spare, &st, 0) != 0)
-				return wal_disk_fail(d, spare, "stat");
-			if ((uint64_t)st.st_size >= bytes)
+		while (d->stock.nspares > 0) {
+			struct wal_disk_file f = d->stock.spares[--d->stock.nspares];
+
+			wal_disk_spare_name(spare, f.seq);
+			if (f.bytes >= bytes) {
+				d->stock.reused = (struct wal_disk_file){ seq, f.key, f.bytes };
 				return rename_synced(d, spare, name);
+			}
 			if (unlinkat(d->dirfd, spare, 0) != 0)
 				return wal_disk_fail(d, spare, "unlink");
 		}
@@ -117,6 +119,41 @@ static int next_begin(struct wal_disk *d, uint64_t seq, uint64_t bytes)
 		return postpone_next(d, name);
 	d->room_again = 0;
 	return errno == 0 || errno == EOPNOTSUPP ? 0 : wal_disk_fail(d, name, "allocate");
+}
+
+static int remove_synced(struct wal_disk *d, const char *name)
+{
+	return unlinkat(d->dirfd, name, 0) == 0 ? wal_disk_sync_dir(d) : wal_disk_fail(d, name, "unlink");
+}
+
+/* Removes the spares and the unused segment seq, if their records have another key than d->key. */
+static int remove_other_keys(struct wal_disk *d, uint64_t seq)
+{
+	struct wal_disk_stock *s = &d->stock;
+	char name[WAL_DISK_NAME_BYTES];
+
+	for (size_t i = s->nspares; i-- > 0;) {
+		if (s->spares[i].key == d->key)
+			continue;
+		wal_disk_spare_name(name, s->spares[i].seq);
+		if (remove_synced(d, name) != 0)
+			return -1;
+		s->spares[i] = s->spares[--s->nspares];
+	}
+	if (s->reused.seq != seq || s->reused.key == d->key)
+		return 0;
+	s->reused.seq = 0;
+	wal_disk_segment_name(name, seq);
+	return remove_synced(d, name);
+}
+
+static int do_prepare(struct wal_disk *d, uint64_t seq, uint64_t bytes)
+{
+	if (d->stock.reused.seq != seq)
+		d->stock.reused.seq = 0; /* that segment is in use by now */
+	if (remove_other_keys(d, seq) != 0)
+		return -1;
+	return d->never_sync ? 0 : next_begin(d, seq, bytes);
 }
 
 /* Fill so many slices of the next segment, at least one, with a single sync.  When it is full it gets its name. */
@@ -184,18 +221,19 @@ static int do_job(struct wal_disk *d, const struct wal_disk_job *j, uint64_t *to
 	return wal_disk_put(d, j, took_us);
 }
 
-static int do_recycle(struct wal_disk *d, uint64_t seq)
+static int do_recycle(struct wal_disk *d, struct wal_disk_file f)
 {
 	char name[WAL_DISK_NAME_BYTES], spare[WAL_DISK_NAME_BYTES];
+	struct stat st;
 
-	wal_disk_segment_name(name, seq);
-	if (d->nspares == WAL_DISK_SPARES_MAX || d->never_sync) {
-		if (unlinkat(d->dirfd, name, 0) != 0)
-			return wal_disk_fail(d, name, "unlink");
-		return wal_disk_sync_dir(d);
-	}
-	wal_disk_spare_name(spare, seq);
-	d->spares[d->nspares++] = seq;
+	wal_disk_segment_name(name, f.seq);
+	if (d->stock.nspares == WAL_DISK_SPARES_MAX || d->never_sync || f.key != d->key)
+		return remove_synced(d, name);
+	if (fstatat(d->dirfd, name, &st, 0) != 0)
+		return wal_disk_fail(d, name, "stat");
+	f.bytes = (uint64_t)st.st_size;
+	wal_disk_spare_name(spare, f.seq);
+	d->stock.spares[d->stock.nspares++] = f;
 	return rename_synced(d, name, spare);
 }
 
@@ -203,8 +241,8 @@ static int do_shed(struct wal_disk *d)
 {
 	char spare[WAL_DISK_NAME_BYTES];
 
-	while (d->nspares > 0) {
-		wal_disk_spare_name(spare, d->spares[--d->nspares]);
+	while (d->stock.nspares > 0) {
+		wal_disk_spare_name(spare, d->stock.spares[--d->stock.nspares].seq);
 		if (unlinkat(d->dirfd, spare, 0) != 0)
 			return wal_disk_fail(d, spare, "unlink");
 	}
@@ -259,21 +297,21 @@ static int run_job(struct wal_disk *d, const struct wal_disk_job *j)
 /* One piece of work; called and returns with the lock held, working without it.  -1 after an error. */
 static int work(struct wal_disk *d)
 {
+	bool recycles = d->recycles > 0;
 	int r;
 
-	if (d->recycles > 0) {
-		uint64_t seq = d->recycle[0];
+	if (recycles) {
+		struct wal_disk_file f = d->recycle[0];
 
-		d->recycles--;
-		memmove(d->recycle, d->recycle + 1, d->recycles * sizeof d->recycle[0]);
 		pthread_mutex_unlock(&d->lock);
-		r = do_recycle(d, seq);
+		r = do_recycle(d, f);
 	} else if (may_prepare(d)) {
 		uint64_t seq = d->prepare_seq, bytes = d->prepare_bytes;
 
 		d->prepare_seq = 0;
+		d->key = d->prepare_key;
 		pthread_mutex_unlock(&d->lock);
-		r = next_begin(d, seq, bytes);
+		r = do_prepare(d, seq, bytes);
 	} else if (d->shed) {
 		d->shed = false;
 		pthread_mutex_unlock(&d->lock);
@@ -296,7 +334,12 @@ static int work(struct wal_disk *d)
 		r = next_fill(d, slices);
 	}
 	pthread_mutex_lock(&d->lock);
-	return r;
+	if (r != 0)
+		return -1;
+	d->shown = d->stock;
+	if (recycles)
+		memmove(d->recycle, d->recycle + 1, --d->recycles * sizeof d->recycle[0]);
+	return 0;
 }
 
 /* Called and returns with the lock held. */

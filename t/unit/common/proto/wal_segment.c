@@ -94,11 +94,11 @@ TEST(a_newer_header_is_told_from_a_bad_one)
 	h.version = 3;
 	wal_segment_header_put(raw, &h);
 	CHECK_INT(wal_segment_header_get((struct bytes){ raw, sizeof raw }, &h), WAL_SEGMENT_OK);      /* old readers may read it */
-	h.reader_version = 2;
+	h.reader_version = 3;
 	wal_segment_header_put(raw, &h);
 	memset(&h, 0, sizeof h);
 	CHECK_INT(wal_segment_header_get((struct bytes){ raw, sizeof raw }, &h), WAL_SEGMENT_NEWER);
-	CHECK(h.version == 3 && h.reader_version == 2);
+	CHECK(h.version == 3 && h.reader_version == 3);
 }
 
 TEST(every_bit_of_a_record_header_counts)

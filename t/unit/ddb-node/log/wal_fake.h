@@ -15,6 +15,7 @@
 
 struct fake_file {
 	uint64_t seq;                    /* 0: free */
+	uint64_t key;
 	size_t n;
 	uint8_t *p;
 };
@@ -22,11 +23,12 @@ struct fake_file {
 struct fake {
 	struct fake_file file[FAKE_FILES];
 	struct { uint64_t seq, off; const uint8_t *p; size_t n; bool there; } job;
-	int syncs, prepares, recycles;
+	int syncs, prepares, recycles, failures;
 	uint64_t random;
 	bool keep_old;                   /* a new segment takes over the bytes of a recycled one */
 	uint8_t *old;
 	size_t old_n;
+	uint64_t old_key;
 };
 
 static uint64_t fake_random(void *arg)
@@ -86,17 +88,21 @@ static int fake_sync(void *ctx, uint64_t seq)
 	return 0;
 }
 
-static void fake_prepare(void *ctx, uint64_t seq, uint64_t bytes)
+static void fake_prepare(void *ctx, uint64_t seq, uint64_t bytes, uint64_t key)
 {
 	struct fake *f = ctx;
 	struct fake_file *file = fake_find(f, seq);
 
 	f->prepares++;
+	if (file != NULL && file->key != key) {
+		free(file->p);
+		*file = (struct fake_file){ .seq = seq, .key = key };
+	}
 	if (file == NULL) {
 		file = fake_find(f, 0);
 		assert(file != NULL);
-		*file = (struct fake_file){ .seq = seq };
-		if (f->keep_old && f->old_n >= bytes) {
+		*file = (struct fake_file){ .seq = seq, .key = key };
+		if (f->keep_old && f->old_key == key && f->old_n >= bytes) {
 			file->p = f->old;
 			file->n = f->old_n;
 			f->old = NULL;
@@ -126,7 +132,7 @@ static void fake_submit(void *ctx, uint64_t seq, uint64_t off, const void *p, si
 	f->job.there = true;
 }
 
-static void fake_recycle(void *ctx, uint64_t seq)
+static void fake_recycle(void *ctx, uint64_t seq, uint64_t key)
 {
 	struct fake *f = ctx;
 	struct fake_file *file = fake_find(f, seq);
@@ -134,6 +140,7 @@ static void fake_recycle(void *ctx, uint64_t seq)
 	assert(file != NULL);
 	f->recycles++;
 	free(f->old);
+	f->old_key = key;
 	f->old = file->p;
 	f->old_n = file->n;
 	*file = (struct fake_file){ 0 };
@@ -148,9 +155,15 @@ static void fake_shorten(void *ctx, uint64_t seq, uint64_t bytes)
 		file->n = bytes;
 }
 
+static void fake_fail(void *ctx)
+{
+	((struct fake *)ctx)->failures++;
+}
+
 static struct wal_io fake_io(struct fake *f)
 {
-	return (struct wal_io){ f, fake_list, fake_read, fake_sync, fake_prepare, fake_submit, fake_recycle, fake_shorten };
+	return (struct wal_io){ f, fake_list, fake_read, fake_sync, fake_prepare, fake_submit, fake_recycle, fake_shorten,
+		fake_fail };
 }
 
 /* Carry out the job that waits, if any. */
