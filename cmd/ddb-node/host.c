@@ -16,6 +16,7 @@
 #include "disk/lsm/lsm.h"
 #include "disk/reserve.h"
 #include "disk/wal/wal_disk.h"
+#include "encryption.h"
 #include "item/item.h"
 #include "leisure.h"
 #include "map_push.h"
@@ -57,6 +58,8 @@ struct host {
 	} rest;
 	struct batching batching;
 	struct lsm *stores;
+	struct encryption *encryption;
+	uint32_t level; /* that the cluster file is known to have */
 	struct net_server *server;
 	struct others others;
 	struct notices notices;
@@ -339,6 +342,8 @@ static void on_tick(uv_timer_t *t)
 	check_disk_space(h, clock_us());
 	check_stalls(h, clock_us());
 	reclaim_space(h, clock_us());
+	if (h->level >= FORMAT_LEVEL_ENCRYPTION)
+		encryption_tick(h->encryption, clock_us());
 	check_idle_time(h, clock_us());
 	measure_pressure(h, clock_us());
 	node_tick(h->node, clock_us());
@@ -435,6 +440,7 @@ static enum result save_level(struct host *h, uint32_t level)
 /* level is in the cluster file, so no earlier version starts here. */
 static void allow_formats(struct host *h, uint32_t level)
 {
+	h->level = MAX(h->level, level);
 	if (level >= FORMAT_LEVEL_LARGE_ROWS)
 		lsm_blob_allow(h->stores);
 	if (level >= FORMAT_LEVEL_SST)
@@ -549,6 +555,7 @@ static bool open_storage(struct host *h, const char *dir, const struct host_opti
 	                                            .memory_bytes = o->memory_bytes,
 	                                            .open_max = store_files_max(),
 	                                            .flush_bytes = flush_bytes(h->incarnation),
+	                                            .key = o->key,
 	                                            .notify = wake_store,
 	                                            .failed = failed,
 	                                            .arg = h });
@@ -633,6 +640,7 @@ static void print_metrics(void *arg, struct buf *out)
 	struct host *h = arg;
 
 	node_metrics_print(&h->metrics, out);
+	encryption_print(h->encryption, out);
 	host_watch_print(h->d->host_watch, out);
 }
 
@@ -653,6 +661,7 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 		                   .segment_bytes = o->segment_bytes,
 		                   .node = id->number,
 		                   .incarnation = id->incarnation,
+		                   .key = o->key,
 		                   .random = wal_random };
 	struct node_options options = o->node;
 	struct wal_io io;
@@ -689,6 +698,8 @@ static int start(struct host *h, const struct cluster_node *self, struct identit
 	id->used = true;
 	if (first && identity_save(id) != 0)
 		return DDB_EXIT_IO;
+	h->encryption = encryption_new(
+		&(struct encryption_options){ h->d->home, id, replica_wal(h->node), h->disk, h->stores, o->key });
 	net_set_incarnation(h->d->net, id->incarnation);
 	h->metrics.node = h->node;
 	h->metrics.disk = h->disk;
@@ -763,6 +774,7 @@ void host_free(struct host *h)
 	others_fini(&h->others);
 	if (h->stores != NULL)
 		lsm_close(h->stores);
+	encryption_free(h->encryption);
 	wakeup_close(&h->wal_done);
 	wakeup_close(&h->store_done);
 	uv_prepare_stop(&h->turn);

@@ -13,6 +13,7 @@ struct host_options {
 	struct node_options node;
 	uint64_t first_segment_bytes, segment_bytes;
 	uint64_t memory_bytes; /* as in lsm_options */
+	uint64_t key;          /* from encryption_prepare */
 };
 
 struct host;

@@ -14,10 +14,14 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/text.h"
+#include "crypto/host_keys.h"
 
-#define FORMAT 1
-#define FILE_BYTES_MAX 512
+#define FORMAT_PLAIN 1
+#define FORMAT 2 /* with the line `keys` */
+#define FILE_BYTES_MAX 16384
 #define LOST_MAX 1000
+#define LOST_DEPTH 2              /* lost-N-store/left-N */
 #define INCARNATION_MAX 0xffffffu /* a ballot has 24 bits for its replica */
 
 static bool log_exists(const char *dir)
@@ -36,6 +40,18 @@ static bool log_exists(const char *dir)
 	return found;
 }
 
+/* rest: what follows the line `used`. */
+static bool parse_keys(struct bytes rest, struct key_tally *out)
+{
+	struct bytes line = rest.n > 0 ? text_trim(text_line(&rest)) : rest;
+	bool ok = rest.n == 0 && bytes_is(text_take_until(&line, ' '), "keys") && line.n > 0;
+	uint64_t key;
+
+	while (ok && line.n > 0 && (ok = keyring_parse_id(text_take_until(&line, ' '), &key)))
+		key_tally_add(out, key, 0);
+	return ok;
+}
+
 static int parse(struct identity *id, const char *path, const char *text, const uint8_t cluster[16])
 {
 	char hex[33], used[4];
@@ -49,9 +65,10 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 	}
 	if (sscanf(text, "format %u cluster %32s node %10llu incarnation %10llu used %3s %n", &format, hex, &number,
 	           &incarnation, used, &end) != 5 ||
-	    format != FORMAT || strlen(hex) != 32 || !bytes_hex(bytes_str(hex), id->cluster, 16) || number == 0 ||
+	    format < FORMAT_PLAIN || strlen(hex) != 32 || !bytes_hex(bytes_str(hex), id->cluster, 16) || number == 0 ||
 	    number > UINT32_MAX || incarnation == 0 || incarnation > INCARNATION_MAX ||
-	    (strcmp(used, "yes") != 0 && strcmp(used, "no") != 0) || end < 0 || text[end] != '\0') {
+	    (strcmp(used, "yes") != 0 && strcmp(used, "no") != 0) || end < 0 ||
+	    (format == FORMAT_PLAIN ? text[end] != '\0' : !parse_keys(bytes_str(text + end), &id->keys))) {
 		log_err("%s: malformed", path);
 		return DDB_EXIT_USAGE;
 	}
@@ -63,6 +80,19 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 	id->incarnation = (uint32_t)incarnation;
 	id->used = strcmp(used, "yes") == 0;
 	return 0;
+}
+
+static int load_keys(const struct identity *id)
+{
+	struct buf why = { 0 };
+	bool ok = true;
+
+	for (size_t i = 0; i < id->keys.n && ok; i++)
+		ok = host_keys_need(id->dir, id->keys.v[i].key, &why);
+	if (!ok)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return ok ? 0 : DDB_EXIT_USAGE;
 }
 
 static int load(struct identity *id, const uint8_t cluster[16])
@@ -80,6 +110,8 @@ static int load(struct identity *id, const uint8_t cluster[16])
 		log_err("%s: %m", path);
 		code = DDB_EXIT_IO;
 	}
+	if (code == 0)
+		code = load_keys(id);
 	if (code == 0 && id->used && !log_exists(id->dir)) {
 		log_warn("%s: the log of incarnation %u is gone", id->dir, id->incarnation);
 		id->incarnation = 0;
@@ -121,6 +153,7 @@ static int put_all_aside(struct identity *id)
 		return DDB_EXIT_IO;
 	id->incarnation = 0;
 	id->used = false;
+	key_tally_fini(&id->keys);
 	return 0;
 }
 
@@ -164,13 +197,44 @@ int identity_save(const struct identity *id)
 	struct buf text = { 0 };
 	int rc;
 
-	buf_fmt(&text, "format %d\ncluster ", FORMAT);
+	buf_fmt(&text, "format %d\ncluster ", id->keys.n > 0 ? FORMAT : FORMAT_PLAIN);
 	buf_hex(&text, (struct bytes){ id->cluster, sizeof id->cluster });
 	buf_fmt(&text, "\nnode %u\nincarnation %u\nused %s\n", id->number, id->incarnation, id->used ? "yes" : "no");
+	for (size_t i = 0; i < id->keys.n; i++)
+		buf_fmt(&text, "%s" KEYRING_ID "%s", i == 0 ? "keys " : "", id->keys.v[i].key,
+		        i + 1 < id->keys.n ? " " : "\n");
 	rc = file_replace(path, buf_view(&text), FILE_DURABLE);
 	buf_fini(&text);
 	free(path);
 	return rc == 0 ? 0 : DDB_EXIT_IO;
+}
+
+int identity_add_key(struct identity *id, uint64_t key)
+{
+	size_t had = id->keys.n;
+	int code;
+
+	if (key == KEYRING_NONE || key_tally_has(&id->keys, key))
+		return 0;
+	if (had == 0 && id->used)
+		key_tally_add(&id->keys, KEYRING_NONE, 0);
+	key_tally_add(&id->keys, key, 0);
+	code = identity_save(id);
+	if (code != 0)
+		id->keys.n = had;
+	return code;
+}
+
+void identity_keep_keys(struct identity *id, const struct key_tally *used)
+{
+	size_t had = id->keys.n;
+
+	id->keys.n = 0;
+	for (size_t i = 0; i < had; i++)
+		if (key_tally_has(used, id->keys.v[i].key))
+			id->keys.v[id->keys.n++] = id->keys.v[i];
+	if (id->keys.n < had)
+		identity_save(id);
 }
 
 int identity_give_up(struct identity *id, const char *why)
@@ -204,5 +268,67 @@ void identity_close(struct identity *id)
 	if (id->lock >= 0)
 		close(id->lock);
 	free(id->dir);
+	key_tally_fini(&id->keys);
 	*id = (struct identity){ .lock = -1 };
+}
+
+/* --- what former incarnations have left --------------------------------------------------------------------------- */
+
+static uint64_t bytes_below(int parent, const char *name, unsigned depth)
+{
+	const struct dirent *e;
+	uint64_t bytes = 0;
+	struct stat st;
+	DIR *d;
+	int fd;
+
+	if (fstatat(parent, name, &st, 0) == 0 && S_ISREG(st.st_mode))
+		return (uint64_t)st.st_size;
+	fd = depth > 0 ? openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+	d = fd >= 0 ? fdopendir(fd) : NULL;
+	while (d != NULL && (e = readdir(d)) != NULL)
+		if (e->d_name[0] != '.')
+			bytes += bytes_below(fd, e->d_name, depth - 1);
+	if (d != NULL)
+		closedir(d);
+	else if (fd >= 0)
+		close(fd);
+	return bytes;
+}
+
+/* name: lost-N-wal or lost-N-store.  Without its lost-N-identity it counts as not encrypted. */
+static void tally_one(const char *dir, const char *name, uint64_t bytes, struct key_tally *out)
+{
+	char *path = mem_fmt("%s/%.*s-identity", dir, (int)(strrchr(name, '-') - name), name);
+	struct buf text = { .max = FILE_BYTES_MAX };
+	struct key_tally keys = { 0 };
+	struct bytes rest;
+
+	for (rest = file_read(path, &text) == 0 ? buf_view(&text) : BYTES_NONE;
+	     rest.n > 0 && !bytes_starts(rest, BYTES_LIT("keys "));)
+		text_line(&rest);
+	if (!parse_keys(rest, &keys))
+		key_tally_add(&keys, KEYRING_NONE, 0);
+	for (size_t i = 0; i < keys.n; i++)
+		key_tally_add(out, keys.v[i].key, bytes);
+	key_tally_fini(&keys);
+	buf_fini(&text);
+	free(path);
+}
+
+void identity_tally_lost(const struct identity *id, struct key_tally *out)
+{
+	DIR *d = opendir(id->dir);
+	const struct dirent *e;
+
+	while (d != NULL && (e = readdir(d)) != NULL) {
+		uint64_t bytes = strncmp(e->d_name, "lost-", 5) == 0 && strstr(e->d_name, "-identity") == NULL
+		                         ? bytes_below(dirfd(d), e->d_name, LOST_DEPTH)
+		                         : 0;
+
+		if (bytes > 0)
+			tally_one(id->dir, e->d_name, bytes, out);
+	}
+	if (d != NULL)
+		closedir(d);
 }

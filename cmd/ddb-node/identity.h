@@ -6,7 +6,7 @@
 #ifndef NODE_IDENTITY_H
 #define NODE_IDENTITY_H
 
-#include "base/bytes.h"
+#include "crypto/key_tally.h"
 
 #define IDENTITY_LOST_RECORDS "the log has lost records, so the node may have forgotten votes"
 
@@ -16,11 +16,14 @@ struct identity {
 	uint8_t cluster[16];
 	uint32_t number, incarnation; /* incarnation 0: none yet */
 	bool used;                    /* a log was written under it: an empty one means that the disk was wiped */
+	/* the host keys that log and store may need, without sizes; empty: they were never encrypted */
+	struct key_tally keys;
 };
 
 /*
  * Make the directory if need be, lock it, read the file.  An identity whose log has vanished does not count.
- * Returns 0, or an exit code after saying why (in use, of another cluster, of a newer format).
+ * The keyring gets its keys.  Returns 0, or an exit code after saying why (in use, of another cluster, of a newer
+ * format, a key cannot be had).
  */
 int identity_open(struct identity *id, const char *home, const char *name, const uint8_t cluster[16]);
 /*
@@ -29,6 +32,12 @@ int identity_open(struct identity *id, const char *home, const char *name, const
  */
 int identity_expect(struct identity *id, uint32_t number);
 int identity_save(const struct identity *id); /* durably; 0, or an exit code after saying why */
+/* Before the first use of a key: saves the identity with it, unless it is KEYRING_NONE or there.  Returns likewise. */
+int identity_add_key(struct identity *id, uint64_t key);
+/* Saves it without the keys that are not in `used`, which has one of them.  A failure is logged, and harmless. */
+void identity_keep_keys(struct identity *id, const struct key_tally *used);
+/* Adds the size of what former incarnations have left in lost-*, under each key that their identities list. */
+void identity_tally_lost(const struct identity *id, struct key_tally *out);
 /* The files lack what the node has promised: log why, and put everything aside, so that the next start joins anew. */
 int identity_give_up(struct identity *id, const char *why);
 /* `ddb node add` marks the directory of a node that has never joined.  identity_not_new removes the mark. */

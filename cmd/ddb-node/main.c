@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "check.h"
 #include "config/config_follow.h"
+#include "encryption.h"
 #include "home/home_memory.h"
 #include "host.h"
 #include "join.h"
@@ -113,8 +114,10 @@ static int serve(const struct cluster_node *self, struct identity *id)
 	struct host_options o = { .node = node };
 	enum msg_standing retired;
 	struct host *h;
-	int code;
+	int code = encryption_prepare(d.home, d.cluster.level, id, &o.key);
 
+	if (code != 0)
+		return code;
 	choose_log_sizes(&o);
 	read_settings(&o);
 	h = host_new(&d, self, id, &o, &code);

@@ -27,7 +27,7 @@ static void make_file(struct cur *c, struct buf *file)
 	buf_str(file, SST_MAGIC);
 	for (int kind = SST_PART_LAST_BLOCK; kind <= SST_PART_SUMMARY; kind++) {
 		last = file->n;
-		sst_part_put(file, NULL, (struct sst_part_place){ RUN, file->n }, (enum sst_part_kind)kind,
+		sst_part_put(file, NULL, (struct sst_part_place){ RUN, file->n, NULL }, (enum sst_part_kind)kind,
 		             cur_lenbytes(c));
 	}
 	buf_u32(file, (uint32_t)(file->n - last));
@@ -83,7 +83,7 @@ static void read_all(struct bytes file)
 	walk(t, BYTES_LIT("k"), false);
 	walk(t, BYTES_LIT("k"), true);
 	assert(sst_locked(t, &locked) == 0 || locked.n == 0);
-	assert(sst_salvage(t, &(struct sst_salvage){ take_block, ignore, &(uint64_t){ 0 } }) == 0);
+	assert(sst_salvage(t, &(struct sst_salvage){ take_block, ignore, &(uint64_t){ 0 } }) != SST_MISSED);
 	sst_close(t);
 	sst_context_fini(&context);
 	cache_free(context.cache);

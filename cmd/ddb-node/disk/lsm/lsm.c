@@ -535,6 +535,12 @@ static void finish_job(struct lsm *s, struct lsm_job *job)
 	case LSM_JOB_COUNT:
 		lsm_counted(s, job);
 		break;
+	case LSM_JOB_KEY:
+		lsm_keys_changed(s, job);
+		break;
+	case LSM_JOB_TALLY:
+		lsm_keys_counted(s, job);
+		break;
 	case LSM_JOB_WAKE:
 		if (s->checkpoint_wanted)
 			lsm_freeze(s);
@@ -662,6 +668,7 @@ void lsm_close(struct lsm *s)
 		free(k);
 	}
 	lsm_compaction_close(s);
+	lsm_keys_close(s);
 	buf_fini(&s->key);
 	empty_ranges_fini(&s->tombstones.empty);
 	free(s->dir);

@@ -11,6 +11,7 @@
 #ifndef NODE_DISK_LSM_LSM_H
 #define NODE_DISK_LSM_LSM_H
 
+#include "crypto/key_tally.h"
 #include "store/store.h"
 
 #define LSM_FILES 220 /* default for the files that loop and worker have open together */
@@ -22,6 +23,7 @@ struct lsm_options {
 	uint64_t large_bytes;      /* rows of this size go to blob files (lsm_blob_allow); 0 = 16 KiB */
 	uint64_t memory_bytes;     /* for filters, indexes and cached blocks; 0 = 64 MiB */
 	uint64_t wake_us;          /* delay of a requested checkpoint, at most; 0 = 5 s */
+	uint64_t key;              /* as for lsm_set_key.  KEYRING_NONE: an encrypted store keeps its key */
 	/* read-only: the store must exist, and no file in the directory is renamed, removed or taken over */
 	bool look;
 	/* NULL, or with `look`: forward cursors go on past damage, and each loss is logged and counted here */
@@ -38,7 +40,7 @@ struct lsm;
 
 /*
  * Opens the store, and takes over the stores of earlier versions in its directory.  Returns NULL after logging why: a
- * disk error, or a newer format.
+ * disk error, a newer format, or a key that cannot be had.
  */
 struct lsm *lsm_open(const struct lsm_options *o);
 struct store lsm_store(struct lsm *s);
@@ -63,6 +65,17 @@ void lsm_blob_allow(struct lsm *s);
 
 /* From now on runs are written in format 2, which versions below FORMAT_LEVEL_SST cannot read. */
 void lsm_sst_allow(struct lsm *s);
+
+/*
+ * From now on files are encrypted with this key of the keyring, and lsm_reclaim has all others rewritten.  Versions below
+ * FORMAT_LEVEL_ENCRYPTION cannot read them.
+ */
+void lsm_set_key(struct lsm *s, uint64_t key);
+/*
+ * Adds the size of the store's files by key, as last counted, and has them counted again.  No file will ever need a key
+ * that this leaves out, unless it is set again.  False: there is no count since the start or since lsm_set_key.
+ */
+bool lsm_tally_keys(struct lsm *s, struct key_tally *out);
 
 struct lsm_read_totals {                   /* of the loop */
 	uint64_t index_bytes, block_bytes; /* in its cache */

@@ -262,6 +262,15 @@ void lsm_compaction_close(struct lsm *s)
 
 /* --- what comes next ---------------------------------------------------------------------------------------------- */
 
+/* Compaction may always have work, and an old key must go nevertheless.  So the two take turns. */
+static struct lsm_job *next_in_turn(struct lsm *s, bool change_logs_first)
+{
+	struct lsm_job *job = s->keys.had_turn ? next_compaction(s, change_logs_first) : NULL;
+
+	s->keys.had_turn = job == NULL && (job = next_while(s, &s->keys.rewriting, lsm_purge_old_key)) != NULL;
+	return job != NULL ? job : next_compaction(s, change_logs_first);
+}
+
 void lsm_plan(struct lsm *s)
 {
 	struct compaction_plan_pace items, logs;
@@ -284,7 +293,7 @@ void lsm_plan(struct lsm *s)
 		job = next_compaction(s, logs.ratio > items.ratio);
 	job = job != NULL ? job : next_while(s, &s->reclaiming, lsm_purge);
 	job = job != NULL ? job : next_of_range(s);
-	job = job != NULL ? job : next_compaction(s, logs.ratio > items.ratio);
+	job = job != NULL ? job : next_in_turn(s, logs.ratio > items.ratio);
 	job = job != NULL ? job : next_while(s, &s->converting, lsm_purge_old_format);
 	if (job != NULL)
 		submit(s, job);
@@ -292,7 +301,7 @@ void lsm_plan(struct lsm *s)
 
 void lsm_reclaim(struct lsm *s, bool disk_full)
 {
-	s->reclaiming = s->converting = true;
+	s->reclaiming = s->converting = s->keys.rewriting = true;
 	s->settled = false; /* the disk may have more room */
 	s->disk_full = disk_full;
 	pay_for_ranges(s, s->o.flush_bytes / RANGE_SECONDS_PER_UNIT);
@@ -333,7 +342,7 @@ void lsm_compacted(struct lsm *s, struct lsm_job *job)
 
 	s->compacting = false;
 	if (job->no_room) { /* lsm_reclaim tries again */
-		s->reclaiming = false;
+		s->reclaiming = s->keys.rewriting = false;
 		s->settled = true;
 		return;
 	}

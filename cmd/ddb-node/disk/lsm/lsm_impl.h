@@ -5,6 +5,7 @@
  *   lsm_compaction.c  starts and finishes compactions
  *   lsm_purge.c       reclaims the space of dropped groups
  *   lsm_blob.c        collects the garbage of blob files
+ *   lsm_keys.c        changes the key of the files, and counts them by key
  *   lsm_split.c       splits or empties a group
  *   lsm_load.c        opens the store
  *   lsm_salvage.c     keeps and reads the remains of a damaged store
@@ -56,6 +57,17 @@ struct lsm_ranges { /* the requests of lsm_compact_range, the oldest first */
 	uint64_t debt_bytes; /* what they have cost, less what time and writes have paid for */
 };
 
+struct lsm_keys {
+	struct file_keys of_files; /* as in the manifest, less the changes under way */
+	uint64_t wanted;
+	unsigned changes;       /* KEY jobs under way */
+	bool rewriting;         /* since lsm_reclaim, there may be files with an old key */
+	bool had_turn;          /* the last job rewrote one */
+	struct key_tally tally; /* empty: there is no count since the last change */
+	bool counting;
+	uint64_t count_at;
+};
+
 struct lsm {
 	struct lsm_options o;
 	char *dir;
@@ -93,6 +105,7 @@ struct lsm {
 	bool collecting; /* blob files have had too much garbage, and purges reduce it to the target */
 
 	struct lsm_tombstones tombstones;
+	struct lsm_keys keys;
 
 	struct lsm_salvage *salvage; /* NULL: no group has lost its rows, or no remains were saved */
 
@@ -159,6 +172,7 @@ void lsm_compaction_close(struct lsm *s);
 /* the next job that measures or purges a run, without its view; NULL: none is due */
 struct lsm_job *lsm_purge(struct lsm *s);
 struct lsm_job *lsm_purge_old_format(struct lsm *s); /* the same for a run that is to become an SST */
+struct lsm_job *lsm_purge_old_key(struct lsm *s);    /* and for one that has an old key, or uses a blob file that has */
 
 /* --- lsm_blob.c */
 void lsm_blob_count(struct lsm *s, const struct lsm_change *c); /* of the current view */
@@ -169,8 +183,19 @@ void lsm_blob_close(struct lsm *s);
 /* Each choice of victims replaces the last one. */
 void lsm_blob_choose_for_major(struct lsm *s);  /* call it before each major compaction */
 bool lsm_blob_choose_for_purges(struct lsm *s); /* false: none is needed, or the disk has no room */
+/* Makes victims of files with an old key, unless some are left.  Their rows must fit into room_bytes. */
+void lsm_blob_choose_for_key(struct lsm *s, uint64_t room_bytes);
 /* Adds to out what the run uses of victims, and if small_too, of very small files. */
 void lsm_blob_list_victims(const struct lsm *s, const struct lsm_run *f, bool small_too, struct blob_uses *out);
+
+/* --- lsm_keys.c */
+/* Does the keyring have the keys of these runs and their blob files, or can it get them?  Logs it if not. */
+bool lsm_keys_are_at_hand(const char *dir, const struct file_keys *keys, struct lsm_run *const *run, size_t n);
+int lsm_keys_open(struct lsm *s, struct manifest *m, const struct manifest_next *next); /* before the worker starts */
+void lsm_keys_close(struct lsm *s);
+bool lsm_keys_is_old(const struct lsm *s, uint64_t file);        /* new files get another key */
+void lsm_keys_changed(struct lsm *s, const struct lsm_job *job); /* a KEY job is back */
+void lsm_keys_counted(struct lsm *s, struct lsm_job *job);       /* a TALLY job is back */
 
 /* --- lsm_salvage.c */
 /* Saves the store's files in left-N, before groups give up their rows.  run: all runs of the manifest. */

@@ -29,6 +29,7 @@ void lsm_job_free(struct lsm_job *job)
 	manifest_run_fini(&job->run);
 	lsm_view_drop(job->view, NULL, NULL);
 	blob_uses_fini(&job->victims);
+	key_tally_fini(&job->tally);
 	free(job->live);
 	for (size_t i = 0; i < job->nshares; i++)
 		share_drop(job->share[i]);

@@ -10,6 +10,8 @@
 #include "store/compaction_cuts.h"
 
 #define LSM_PURGE_HEADROOM_BYTES (6u << 20) /* free space that a purge leaves to the WAL and to flushes */
+#define LSM_JOB_SAVED_PREFIX "left-"        /* of the directories of lsm_salvage.c */
+#define LSM_JOB_GAPS_FILE "gaps"
 
 enum lsm_job_kind {
 	LSM_JOB_LOOKUP, /* find the rows that a batch replaces */
@@ -24,6 +26,8 @@ enum lsm_job_kind {
 	LSM_JOB_INSTALL_ABORT,
 	LSM_JOB_DROP,   /* remove a group from the manifest */
 	LSM_JOB_REMOVE, /* delete a run or blob file that is in no view any more */
+	LSM_JOB_KEY,    /* change the key of new files */
+	LSM_JOB_TALLY,  /* count the bytes under each key */
 	LSM_JOB_WAKE,   /* a timer: comes back after wake_us */
 	LSM_JOB_ECHO,   /* never reaches the worker: reports a checkpoint that exists already */
 	LSM_JOB_FAILED, /* from the worker only: it has logged an error and ended */
@@ -65,6 +69,9 @@ struct lsm_job {
 	struct manifest_run run;   /* REMOVE: number and file */
 	struct manifest_run *made; /* out: the new runs */
 	size_t nmade;
+	struct file_key key;    /* KEY: in, and out with its first file */
+	struct key_tally tally; /* TALLY: out; empty if it has failed */
+	uint64_t took_us;       /* TALLY: out */
 };
 
 struct lsm_job *lsm_job_new(enum lsm_job_kind kind);

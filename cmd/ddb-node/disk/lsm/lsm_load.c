@@ -18,7 +18,7 @@
 struct load {
 	struct lsm *s;
 	struct manifest *m;
-	struct lsm_run **run; /* in the manifest's order */
+	struct lsm_run **run;
 	size_t n, cap;
 };
 
@@ -408,7 +408,9 @@ static int load(struct load *l, const char *path, struct manifest_next *next)
 		return -1;
 	if (fresh)
 		return manifest_next(l->m, next) == 0 ? adopt_all(l, next) : -1;
-	return read_manifest(l, next) == 0 ? find_lost(l) : -1;
+	if (read_manifest(l, next) != 0 || !lsm_keys_are_at_hand(l->s->dir, manifest_keys(l->m), l->run, l->n))
+		return -1;
+	return find_lost(l);
 }
 
 static void unload(struct load *l)
@@ -446,6 +448,8 @@ int lsm_load(struct lsm *s, struct manifest **m, struct manifest_next *next)
 	}
 	if (r == 0 && !s->o.look)
 		r = remove_orphans(&l);
+	if (r == 0)
+		r = lsm_keys_open(s, l.m, next);
 	if (r == 0) {
 		build_view(&l);
 		*m = l.m;

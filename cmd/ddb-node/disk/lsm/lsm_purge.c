@@ -3,7 +3,8 @@
  * an idle store does not compact.  So after a drop, each run that may have dead rows is measured.  If it has enough of
  * them, it is purged: rewritten by itself, without them.  That needs room only for the live rows of this one run.
  * Purges also empty the blob files that lsm_blob.c has chosen as victims, if major compactions are too slow at that.
- * And they rewrite the runs of earlier formats, which the loop cannot read without waiting for the disk.
+ * And they rewrite the runs of earlier formats, which the loop cannot read without waiting for the disk, and the
+ * files that have an old key.
  */
 #include <sys/param.h>
 
@@ -156,6 +157,50 @@ struct lsm_job *lsm_purge_old_format(struct lsm *s)
 			job->awaited = false;
 			return job;
 		}
+	}
+	return NULL;
+}
+
+/* What the disk can give without refusing writes. */
+static uint64_t spare_bytes(const struct lsm *s)
+{
+	struct diskfree room;
+
+	if (!diskfree_of(s->dir, &room))
+		return UINT64_MAX;
+	return s->disk_full || diskfree_is_full(&room) ? 0 : room.free - room.floor;
+}
+
+static bool has_old_key(const struct lsm *s, const struct lsm_run *f, const struct blob_uses *victims)
+{
+	bool has = lsm_keys_is_old(s, f->info.number);
+
+	for (size_t i = 0; i < victims->n && !has; i++)
+		has = lsm_keys_is_old(s, victims->v[i].file);
+	return has;
+}
+
+struct lsm_job *lsm_purge_old_key(struct lsm *s)
+{
+	uint64_t spare;
+
+	if (s->keys.of_files.n == 0)
+		return NULL;
+	spare = spare_bytes(s);
+	lsm_blob_choose_for_key(s, spare);
+	for (size_t i = 0; i < lsm_view_count(s->view); i++) {
+		const struct lsm_run *f = lsm_view_run(s->view, i);
+		struct blob_uses victims = { 0 };
+
+		lsm_blob_list_victims(s, f, false, &victims);
+		if (has_old_key(s, f, &victims) && 2 * f->shape.file_bytes + victims.bytes < spare) {
+			struct lsm_job *job = purge_new(s, i);
+
+			job->victims = victims;
+			job->awaited = false;
+			return job;
+		}
+		blob_uses_fini(&victims);
 	}
 	return NULL;
 }

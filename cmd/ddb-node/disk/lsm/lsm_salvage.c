@@ -6,7 +6,7 @@
  * hard links to the runs and blob files, and a copy of the manifest.  When a repair asks for the remains, a thread
  * checks these runs and rewrites the damaged ones without their bad blocks.  The file `gaps` lists the key ranges that
  * were lost.  The directory can then be read like any other store.  It is deleted when no group lacks its rows any
- * more.
+ * more.  A rewritten run keeps its key, and `gaps` has that of the manifest.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -23,13 +23,14 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "crypto/sealed_file.h"
 #include "disk/lsm/lsm_impl.h"
 #include "disk/run/blob.h"
 #include "disk/run/run_salvage.h"
 #include "disk/run/run_sums.h"
 
-#define PREFIX "left-"
-#define GAPS "gaps"
+#define PREFIX LSM_JOB_SAVED_PREFIX
+#define GAPS LSM_JOB_GAPS_FILE
 
 struct saved_store { /* one directory left-N */
 	unsigned number;
@@ -111,6 +112,19 @@ static int link_files(const struct lsm *s, const char *to, struct lsm_run *const
 	return r;
 }
 
+static int save_gaps(const char *dir, const struct file_keys *keys, struct bytes gaps)
+{
+	char *path = mem_fmt("%s/" GAPS, dir);
+	struct buf raw = { 0 };
+	int r;
+
+	sealed_file_put(&raw, file_keys_newest(keys), gaps);
+	r = file_replace(path, buf_view(&raw), FILE_DURABLE);
+	buf_fini(&raw);
+	free(path);
+	return r;
+}
+
 void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *const *run, size_t n)
 {
 	struct dirent **all = NULL;
@@ -130,6 +144,8 @@ void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *c
 	copy = mem_fmt("%s/" MANIFEST_FILE, new);
 	remove_dir(new);
 	r = mkdir(new, 0700) == 0 ? link_files(s, new, run, n) : -1;
+	if (r == 0 && manifest_keys(m)->n > 0)
+		r = save_gaps(new, manifest_keys(m), BYTES_NONE); /* it names the key */
 	if (r == 0 && (manifest_copy(m, copy) != 0 || file_sync(copy) != 0 || file_sync(new) != 0 ||
 	               rename(new, dir) != 0 || file_sync(s->dir) != 0))
 		r = -1;
@@ -148,6 +164,7 @@ void lsm_salvage_keep(const struct lsm *s, struct manifest *m, struct lsm_run *c
 struct rewrite {
 	struct lsm_salvage *salvage;
 	struct saved_store *saved;
+	const struct file_keys *keys;
 	const struct manifest_run *run; /* the one being checked */
 	int r;
 };
@@ -187,23 +204,22 @@ static bool is_sound(const char *path, const struct manifest_run *run)
 
 static int rewrite_run(struct rewrite *m, const char *path)
 {
-	char *new = mem_fmt("%s-new", path), *gaps = mem_fmt("%s/" GAPS, m->saved->dir);
+	char *new = mem_fmt("%s-new", path);
 	int r;
 
 	log_warn("%s is damaged; keeping its sound blocks", path);
 	unlink(new);
-	r = run_salvage(m->saved->dir, path, new, m->run, add_gap, m);
+	r = run_salvage(m->saved->dir, path, new, m->run, file_keys_of(m->keys, m->run->number), add_gap, m);
 	if (r == 0)
 		r = file_sync(new);
 	/* The gaps are saved first, because the new run does not show that rows are missing. */
 	if (r == 0)
-		r = file_replace(gaps, buf_view(&m->saved->gaps), FILE_DURABLE);
+		r = save_gaps(m->saved->dir, m->keys, buf_view(&m->saved->gaps));
 	if (r == 0)
 		r = rename(new, path);
 	if (r != 0)
 		log_err("%s: %m", new);
 	free(new);
-	free(gaps);
 	return r;
 }
 
@@ -231,6 +247,23 @@ static void check_run(void *arg, struct manifest_run *run)
 	manifest_run_fini(run);
 }
 
+static bool load_gaps(struct saved_store *k)
+{
+	char *path = mem_fmt("%s/" GAPS, k->dir);
+	struct buf why = { 0 };
+	bool ok = false;
+
+	if (file_read(path, &k->gaps) != 0 && errno != ENOENT)
+		log_err("%s: %m", path);
+	else if (!sealed_file_open(path, &k->gaps, &why))
+		log_err("%.*s", BYTES_ARG(why));
+	else
+		ok = true;
+	buf_fini(&why);
+	free(path);
+	return ok;
+}
+
 static void *check_stores(void *arg)
 {
 	struct lsm_salvage *l = arg;
@@ -238,19 +271,14 @@ static void *check_stores(void *arg)
 	pthread_setname_np(pthread_self(), "ddb-node left");
 	for (size_t i = 0; i < l->n; i++) {
 		struct rewrite m = { .salvage = l, .saved = &l->saved[i] };
-		char *gaps = mem_fmt("%s/" GAPS, m.saved->dir), *path = mem_fmt("%s/" MANIFEST_FILE, m.saved->dir);
-		struct manifest *manifest;
+		char *path = mem_fmt("%s/" MANIFEST_FILE, m.saved->dir);
 		bool fresh = false;
+		struct manifest *manifest = load_gaps(m.saved) ? manifest_open(path, true, &fresh) : NULL;
 
-		if (file_read(gaps, &m.saved->gaps) != 0 && errno != ENOENT) {
-			log_err("%s: %m", gaps);
-			m.r = -1;
-		}
-		manifest = m.r == 0 ? manifest_open(path, true, &fresh) : NULL;
+		m.keys = manifest != NULL ? manifest_keys(manifest) : NULL;
 		if (manifest == NULL || fresh || manifest_runs(manifest, check_run, &m) != 0 || m.r != 0)
 			atomic_store(&l->stop, true); /* the saved stores cannot be used */
 		manifest_close(manifest);
-		free(gaps);
 		free(path);
 	}
 	atomic_store(&l->done, true);

@@ -221,6 +221,10 @@ static int run_short_job(struct worker *w, struct lsm_job *job)
 		return drop_group(w, job);
 	case LSM_JOB_REMOVE:
 		return remove_run(w, job);
+	case LSM_JOB_KEY:
+		return worker_keys_change(w, job);
+	case LSM_JOB_TALLY:
+		return worker_keys_count(w, job);
 	case LSM_JOB_FLUSH:
 	case LSM_JOB_COMPACT:
 	case LSM_JOB_COUNT:
@@ -236,10 +240,10 @@ static int run_short_job(struct worker *w, struct lsm_job *job)
 int worker_run_job(struct worker *w, struct lsm_job *job)
 {
 	/*
-	 * A lookup gives the same result before and after a flush, so it may overtake one.  Other jobs keep their
-	 * order.
+	 * A lookup gives the same result before and after a flush, so it may overtake one, as may a count of keys.
+	 * Other jobs keep their order.
 	 */
-	if (job->kind != LSM_JOB_LOOKUP && worker_flush_finish(w) != 0)
+	if (job->kind != LSM_JOB_LOOKUP && job->kind != LSM_JOB_TALLY && worker_flush_finish(w) != 0)
 		return -1;
 	if (job->kind == LSM_JOB_FLUSH)
 		return worker_flush_begin(w, job);

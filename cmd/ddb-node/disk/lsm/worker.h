@@ -48,6 +48,10 @@ int worker_compact_piece(struct worker *w, size_t *bytes); /* of the one under w
 bool worker_compact_is_awaited(const struct worker *w);    /* lsm_job.awaited */
 void worker_compact_free(struct worker *w);
 
+/* --- keys (worker_keys.c) */
+int worker_keys_change(struct worker *w, struct lsm_job *job);
+int worker_keys_count(struct worker *w, struct lsm_job *job);
+
 /*
  * --- a run that is being written, and its new blob files (worker_output.c): each is named when it is complete and
  * synced

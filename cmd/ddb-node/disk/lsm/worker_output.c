@@ -42,6 +42,11 @@ static void unlink_new(struct worker *w, const char *name)
 	free(new);
 }
 
+static uint64_t key_of(const struct worker *w, uint64_t file)
+{
+	return file_keys_of(manifest_keys(w->manifest), file);
+}
+
 /* --- blob files --------------------------------------------------------------------------------------------------- */
 
 static int begin_blob(struct worker *w, struct worker_output *r)
@@ -50,7 +55,7 @@ static int begin_blob(struct worker *w, struct worker_output *r)
 	char *name = blob_name(file), *new = mem_fmt("%s" SUFFIX_NEW, name);
 
 	MEM_PUSH(r->files, r->nfiles, file);
-	r->blob = blob_create(w->dir, w->fd, new, file);
+	r->blob = blob_create(w->dir, w->fd, new, file, key_of(w, file));
 	free(name);
 	free(new);
 	return r->blob != NULL ? 0 : -1;
@@ -96,16 +101,17 @@ static int separate(struct worker *w, struct worker_output *r, struct bytes key,
 int worker_output_begin(struct worker *w, struct worker_output *r, const struct lsm_job *job, uint64_t bytes,
                         size_t row_bytes)
 {
+	uint64_t number = w->next.run++, key = key_of(w, number);
+	bool sst = job->sst || key != KEYRING_NONE; /* the job may be older than the key */
 	char *name, *path;
 
 	r->large_bytes = job->large_bytes;
 	r->blob_file_bytes = job->blob_file_bytes;
-	r->info = (struct manifest_run){ .number = w->next.run++, .level = job->level, .sst = job->sst };
+	r->info = (struct manifest_run){ .number = number, .level = job->level, .sst = sst };
 	r->info.file = mem_fmt("%016" PRIx64 ".run", r->info.number);
 	name = mem_fmt("%s" SUFFIX_NEW, r->info.file);
 	path = mem_fmt("%s/%s", w->dir, name);
-	r->writer = job->sst ? run_create_sst(w->dir, w->fd, name, r->info.number)
-	                     : run_create(path, r->info.number, bytes, row_bytes);
+	r->writer = sst ? run_create_sst(w->dir, w->fd, name, number, key) : run_create(path, number, bytes, row_bytes);
 	free(name);
 	free(path);
 	return r->writer != NULL ? 0 : -1;

@@ -9,6 +9,7 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "crypto/sealed_value.h"
 #include "data/key.h"
 #include "disk/run/append_file.h"
 #include "disk/run/crc.h"
@@ -16,6 +17,8 @@
 #include "disk/run/run_sums.h"
 
 #define REF_MARK 0xff /* a row begins with the version of its header instead */
+#define REF_MARK_SEALED 0xfe
+#define KEY_PURPOSE "blob"
 #define NUMBER_CHARS 16
 /* Unsynced bytes, at most; sql_vfs.h says why.  Beside large rows the WAL itself syncs about as much at a time. */
 #define PART_BYTES (1u << 20)
@@ -24,7 +27,7 @@
 
 void blob_ref_put(struct buf *out, const struct blob_ref *ref)
 {
-	buf_u8(out, REF_MARK);
+	buf_u8(out, ref->sealed ? REF_MARK_SEALED : REF_MARK);
 	buf_u64(out, ref->file);
 	buf_u64(out, ref->at);
 	buf_u32(out, ref->n);
@@ -34,7 +37,7 @@ void blob_ref_put(struct buf *out, const struct blob_ref *ref)
 
 bool blob_ref_get(struct bytes row, struct blob_ref *out)
 {
-	if (row.n != BLOB_REF_BYTES || row.p[0] != REF_MARK)
+	if (row.n != BLOB_REF_BYTES || row.p[0] < REF_MARK_SEALED)
 		return false;
 	*out = (struct blob_ref){
 		.file = load_u64(row.p + 1),
@@ -42,8 +45,14 @@ bool blob_ref_get(struct bytes row, struct blob_ref *out)
 		.n = load_u32(row.p + 17),
 		.sum = load_u32(row.p + 21),
 		.size = load_u32(row.p + 25),
+		.sealed = row.p[0] == REF_MARK_SEALED,
 	};
 	return true;
+}
+
+static struct sealed_value_place place_of(const struct blob_ref *ref)
+{
+	return (struct sealed_value_place){ KEY_PURPOSE, ref->file << 32 ^ ref->at };
 }
 
 bool blob_may_hold(struct bytes key, struct bytes row)
@@ -115,7 +124,9 @@ int blob_fetch(struct fetch_file *file, const struct blob_ref *ref, bool read_on
 	}
 	if (r == FETCH_SHORT || crc_add(0, (struct bytes){ to, ref->n }) != ref->sum)
 		return run_damaged(fetch_path(file), "a row", read_only);
-	out->n += ref->n;
+	if (ref->sealed && !sealed_value_open(fetch_path(file), place_of(ref), (struct bytes){ to, ref->n }, to))
+		return -1;
+	out->n += ref->n - (ref->sealed ? SEALED_VALUE_OVERHEAD : 0);
 	return 0;
 }
 
@@ -149,14 +160,16 @@ int blob_resolve(const char *dir, struct bytes *row, bool read_only, struct buf 
 
 struct blob_writer {
 	struct append_file out;
-	uint64_t file;
+	uint64_t file, key;
+	struct buf sealed; /* scratch */
 };
 
-struct blob_writer *blob_create(const char *dir, int dir_fd, const char *name, uint64_t file)
+struct blob_writer *blob_create(const char *dir, int dir_fd, const char *name, uint64_t file, uint64_t key)
 {
 	struct blob_writer *w = mem_new(sizeof *w);
 
 	w->file = file;
+	w->key = key;
 	if (append_file_open(&w->out, dir, dir_fd, name) == 0)
 		return w;
 	blob_abort(w);
@@ -168,10 +181,16 @@ int blob_add(struct blob_writer *w, struct bytes key, struct bytes row, struct b
 	*out = (struct blob_ref){
 		.file = w->file,
 		.at = w->out.written,
-		.n = (uint32_t)row.n,
-		.sum = crc_add(0, row),
 		.size = (uint32_t)store_row_worth(key, row).bytes,
+		.sealed = w->key != KEYRING_NONE,
 	};
+	if (out->sealed) {
+		buf_clear(&w->sealed);
+		sealed_value_put(&w->sealed, w->key, place_of(out), row);
+		row = buf_view(&w->sealed);
+	}
+	out->n = (uint32_t)row.n;
+	out->sum = crc_add(0, row);
 	return append_file_add(&w->out, row, PART_BYTES);
 }
 
@@ -193,5 +212,6 @@ void blob_abort(struct blob_writer *w)
 	if (w == NULL)
 		return;
 	append_file_close(&w->out);
+	buf_fini(&w->sealed);
 	free(w);
 }

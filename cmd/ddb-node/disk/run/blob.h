@@ -3,6 +3,7 @@
  * Source: Lu et al., "WiscKey: Separating Keys from Values", FAST 2016.  Format: ddb-store(5).
  *
  * A reference takes the place of its row in the run.  It has the row's checksum, so a wrong file counts as damaged.
+ * In an encrypted file each row is a sealed_value.
  * Errors and read_only are as in run.h.
  * Fault point: store.read.
  */
@@ -18,8 +19,9 @@
 
 struct blob_ref {
 	uint64_t file, at; /* the number of the file, and the row's offset in it */
-	uint32_t n, sum;   /* the row's length and CRC */
+	uint32_t n, sum;   /* the row's length and CRC, as it is stored */
 	uint32_t size;     /* of the item, as the API counts it */
+	bool sealed;
 };
 
 void blob_ref_put(struct buf *out, const struct blob_ref *ref);
@@ -47,8 +49,8 @@ int blob_resolve(const char *dir, struct bytes *row, bool read_only, struct buf 
 
 struct blob_writer;
 
-/* name: of the new file in dir, which is open as dir_fd. */
-struct blob_writer *blob_create(const char *dir, int dir_fd, const char *name, uint64_t file);
+/* name: of the new file in dir, which is open as dir_fd.  key: as for run_create_sst. */
+struct blob_writer *blob_create(const char *dir, int dir_fd, const char *name, uint64_t file, uint64_t key);
 int blob_add(struct blob_writer *w, struct bytes key, struct bytes row, struct blob_ref *out);
 uint64_t blob_written(const struct blob_writer *w); /* bytes of rows so far */
 /* Completes the file and closes it, without a sync.  Frees w, also on failure. */

@@ -8,17 +8,16 @@
 #include "base/fault.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "crypto/sealed_value.h"
 #include "disk/run/crc.h"
+#include "disk/run/manifest_impl.h"
 #include "disk/run/run.h"
 #include "disk/run/sql.h"
 #include "disk/run/sql_meta.h"
 
 #define APPLICATION_ID 0x64646273 /* "ddbs", as of the stores of earlier formats */
-#define FORMAT 5
-#define FORMAT_SHARED 6 /* written only after the first split, so that other nodes can still be downgraded */
-#define FORMAT_BLOBS 7  /* written only with the first blob file; it has the tables of FORMAT_SHARED, too */
-#define FORMAT_SST 8    /* written only with the first SST; it has the tables of FORMAT_BLOBS */
 #define BLOBS_COLUMN 10
+#define HASH_COLUMN 6
 
 enum run_format { RUN_SQL = 0, RUN_OLD_STORE = 1, RUN_SST = 2 }; /* the column old_format */
 
@@ -41,7 +40,7 @@ enum statement {
 
 static const char *const sql[STATEMENTS] = {
 	[NEXT_PUT] = "UPDATE next SET run = ?1, space = ?2",
-	[RUNS] = "SELECT * FROM run ORDER BY level, CASE level WHEN 0 THEN -age END, low",
+	[RUNS] = "SELECT * FROM run",
 	[RUN_PUT] = "INSERT OR REPLACE INTO run VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)",
 	[RUN_PUT_BLOBS] = "INSERT OR REPLACE INTO run VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)",
 	[RUN_REMOVE] = "DELETE FROM run WHERE number = ?1",
@@ -56,16 +55,9 @@ static const char *const sql[STATEMENTS] = {
 	[COMMIT] = "COMMIT",
 };
 
-struct manifest {
-	sqlite3 *db;
-	char *path;
-	bool read_only;
-	bool shares, blobs, ssts; /* the format is at least FORMAT_SHARED; FORMAT_BLOBS; FORMAT_SST */
-	sqlite3_stmt *statement[STATEMENTS];
-};
+_Static_assert(STATEMENTS <= MANIFEST_STATEMENTS_MAX, "room for all of them");
 
-/* Sets the manifest aside; the next start makes a new one. */
-static int damaged(struct manifest *m)
+int manifest_damaged(struct manifest *m)
 {
 	char *wal = mem_fmt("%s-wal", m->path);
 
@@ -75,21 +67,21 @@ static int damaged(struct manifest *m)
 	return run_damaged(m->path, "the manifest", m->read_only);
 }
 
-static int fail(struct manifest *m, const char *what)
+int manifest_fail(struct manifest *m, const char *what)
 {
 	int code = sqlite3_errcode(m->db), err = code == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(m->db);
 
 	/* Our statements are valid, so SQLITE_ERROR means a damaged schema. */
 	if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
-		return damaged(m);
+		return manifest_damaged(m);
 	log_err("%s: %s: %s%s%s", m->path, what, sqlite3_errmsg(m->db), err != 0 ? ": " : "",
 	        err != 0 ? strerror(err) : "");
 	return -1;
 }
 
-static int exec(struct manifest *m, const char *text)
+int manifest_exec(struct manifest *m, const char *text)
 {
-	return sqlite3_exec(m->db, text, NULL, NULL, NULL) == SQLITE_OK ? 0 : fail(m, "open");
+	return sqlite3_exec(m->db, text, NULL, NULL, NULL) == SQLITE_OK ? 0 : manifest_fail(m, "open");
 }
 
 static int query_number(struct manifest *m, const char *query, int64_t *out)
@@ -101,7 +93,7 @@ static int query_number(struct manifest *m, const char *query, int64_t *out)
 		*out = sqlite3_column_int64(s, 0);
 		r = 0;
 	} else {
-		fail(m, query);
+		manifest_fail(m, query);
 	}
 	sqlite3_finalize(s);
 	return r;
@@ -111,45 +103,48 @@ static int create(struct manifest *m)
 {
 	char text[128];
 
-	sqlite3_snprintf(sizeof text, text, "PRAGMA application_id=%d; PRAGMA user_version=%d", APPLICATION_ID, FORMAT);
-	return exec(m, "BEGIN IMMEDIATE;"
-	               "CREATE TABLE next (run INTEGER NOT NULL, space INTEGER NOT NULL);"
-	               "INSERT INTO next VALUES (1, 1);"
-	               "CREATE TABLE run (number INTEGER PRIMARY KEY, age INTEGER NOT NULL, bytes INTEGER NOT NULL, "
-	               "locked INTEGER NOT NULL,"
-	               " level INTEGER NOT NULL, old_format INTEGER NOT NULL, file TEXT NOT NULL, low BLOB NOT NULL, "
-	               "high BLOB NOT NULL,"
-	               " sum INTEGER NOT NULL);"
-	               "CREATE TABLE replica (id INTEGER PRIMARY KEY, space INTEGER NOT NULL, sum INTEGER NOT NULL, "
-	               "applied INTEGER NOT NULL,"
-	               " clock INTEGER NOT NULL, deleted_clock INTEGER NOT NULL, hash BLOB NOT NULL, rows INTEGER NOT "
-	               "NULL,"
-	               " bytes INTEGER NOT NULL, config_slot INTEGER NOT NULL, config BLOB NOT NULL, locals BLOB NOT "
-	               "NULL);") != 0
+	sqlite3_snprintf(sizeof text, text, "PRAGMA application_id=%d; PRAGMA user_version=%d", APPLICATION_ID,
+	                 MANIFEST_FORMAT_FIRST);
+	return manifest_exec(
+		       m,
+		       "BEGIN IMMEDIATE;"
+		       "CREATE TABLE next (run INTEGER NOT NULL, space INTEGER NOT NULL);"
+		       "INSERT INTO next VALUES (1, 1);"
+		       "CREATE TABLE run (number INTEGER PRIMARY KEY, age INTEGER NOT NULL, bytes INTEGER NOT NULL, "
+		       "locked INTEGER NOT NULL,"
+		       " level INTEGER NOT NULL, old_format INTEGER NOT NULL, file TEXT NOT NULL, low BLOB NOT NULL, "
+		       "high BLOB NOT NULL,"
+		       " sum INTEGER NOT NULL);"
+		       "CREATE TABLE replica (id INTEGER PRIMARY KEY, space INTEGER NOT NULL, sum INTEGER NOT NULL, "
+		       "applied INTEGER NOT NULL,"
+		       " clock INTEGER NOT NULL, deleted_clock INTEGER NOT NULL, hash BLOB NOT NULL, rows INTEGER NOT "
+		       "NULL,"
+		       " bytes INTEGER NOT NULL, config_slot INTEGER NOT NULL, config BLOB NOT NULL, locals BLOB NOT "
+		       "NULL);") != 0
 	               ? -1
-	               : exec(m, text);
+	               : manifest_exec(m, text);
 }
 
 static int set_up(struct manifest *m, bool *fresh)
 {
 	int64_t id, version;
 
-	if (exec(m, "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA locking_mode=EXCLUSIVE") != 0 ||
+	if (manifest_exec(m, "PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA locking_mode=EXCLUSIVE") != 0 ||
 	    query_number(m, "PRAGMA application_id", &id) != 0 || query_number(m, "PRAGMA user_version", &version) != 0)
 		return -1;
 	*fresh = id == 0 && version == 0;
+	m->format = MANIFEST_FORMAT_FIRST;
 	if (*fresh)
 		return create(m);
-	m->ssts = version == FORMAT_SST;
-	m->blobs = version == FORMAT_BLOBS || m->ssts;
-	m->shares = version == FORMAT_SHARED || m->blobs;
-	if (id == APPLICATION_ID && (version == FORMAT || m->shares))
-		return 0;
+	if (id == APPLICATION_ID && version >= MANIFEST_FORMAT_FIRST && version <= MANIFEST_FORMAT_KEYS) {
+		m->format = (enum manifest_format)version;
+		return m->format >= MANIFEST_FORMAT_KEYS ? manifest_keys_load(m) : 0;
+	}
 	if (id != APPLICATION_ID)
 		log_err("%s: not a store of ddb (application id %lld)", m->path, (long long)id);
 	else
 		log_err("%s: store format %lld, this program knows %d: it was written by a newer ddb", m->path,
-		        (long long)version, FORMAT_SST);
+		        (long long)version, MANIFEST_FORMAT_KEYS);
 	return -1;
 }
 
@@ -160,7 +155,7 @@ struct manifest *manifest_open(const char *path, bool read_only, bool *fresh)
 	m->path = mem_str(path);
 	m->read_only = read_only;
 	if (sql_open(path, SQL_CREATE, &m->db) != SQLITE_OK)
-		fail(m, "open");
+		manifest_fail(m, "open");
 	else if (set_up(m, fresh) == 0)
 		return m;
 	manifest_close(m);
@@ -174,6 +169,7 @@ void manifest_close(struct manifest *m)
 	for (int i = 0; i < STATEMENTS; i++)
 		sqlite3_finalize(m->statement[i]);
 	sqlite3_close(m->db);
+	free(m->keys.v);
 	free(m->path);
 	free(m);
 }
@@ -183,7 +179,7 @@ static sqlite3_stmt *prepared(struct manifest *m, enum statement which)
 {
 	if (m->statement[which] == NULL && sqlite3_prepare_v3(m->db, sql[which], -1, SQLITE_PREPARE_PERSISTENT,
 	                                                      &m->statement[which], NULL) != SQLITE_OK)
-		fail(m, "prepare");
+		manifest_fail(m, "prepare");
 	return m->statement[which];
 }
 
@@ -192,9 +188,74 @@ static int run_once(struct manifest *m, sqlite3_stmt *s)
 	int rc = sqlite3_step(s);
 
 	if (rc != SQLITE_DONE)
-		fail(m, "write");
+		manifest_fail(m, "write");
 	sqlite3_reset(s);
 	return rc == SQLITE_DONE ? 0 : -1;
+}
+
+static bool has_shares(const struct manifest *m)
+{
+	return m->format >= MANIFEST_FORMAT_SHARED;
+}
+
+static bool has_blobs(const struct manifest *m)
+{
+	return m->format >= MANIFEST_FORMAT_BLOBS;
+}
+
+/* --- sealed columns: a row's checksum covers them as they are stored ---------------------------------------------- */
+
+static bool is_encrypted(const struct manifest *m)
+{
+	return m->keys.n > 0;
+}
+
+static struct sealed_value_place run_place(uint64_t number)
+{
+	return (struct sealed_value_place){ "manifest run", number };
+}
+
+static struct sealed_value_place share_place(uint64_t group)
+{
+	return (struct sealed_value_place){ "manifest share", group };
+}
+
+static struct sealed_value_place hash_place(uint64_t group)
+{
+	return (struct sealed_value_place){ "manifest hash", group };
+}
+
+/* Turns two keys into their columns.  If m is encrypted, *low has both and points into room, and *high is empty. */
+static void seal_bounds(const struct manifest *m, struct sealed_value_place place, struct bytes *low,
+                        struct bytes *high, struct buf *room)
+{
+	struct buf both = { 0 };
+
+	if (!is_encrypted(m))
+		return;
+	buf_lenbytes(&both, *low);
+	buf_bytes(&both, *high);
+	sealed_value_put(room, file_keys_newest(&m->keys), place, buf_view(&both));
+	*low = buf_view(room);
+	*high = BYTES_NONE;
+	buf_fini(&both);
+}
+
+/* The reverse. */
+static bool open_bounds(const struct manifest *m, struct sealed_value_place place, struct bytes *low,
+                        struct bytes *high, struct buf *room)
+{
+	struct cur c;
+
+	if (!is_encrypted(m))
+		return true;
+	buf_set(room, *low);
+	if (!sealed_value_open(m->path, place, buf_view(room), room->p))
+		return false;
+	c = cur_of((struct bytes){ room->p, room->n - SEALED_VALUE_OVERHEAD });
+	*low = cur_lenbytes(&c);
+	*high = cur_rest(&c);
+	return true;
 }
 
 /* --- reading ------------------------------------------------------------------------------------------------------ */
@@ -225,13 +286,14 @@ static uint32_t run_sum(const struct manifest_run *run, struct bytes blobs)
 	return crc_add(crc_add(crc_add(sum, run->low), run->high), blobs);
 }
 
-static uint32_t group_sum(const struct manifest_group *g)
+/* If there is a sealed hash, g->meta has zeros in its place. */
+static uint32_t group_sum(const struct manifest_group *g, struct bytes sealed_hash)
 {
 	uint8_t fixed[16];
 
 	store_u64(fixed, g->group);
 	store_u64(fixed + 8, g->space);
-	return sql_meta_crc(crc_add(0, (struct bytes){ fixed, sizeof fixed }), &g->meta);
+	return crc_add(sql_meta_crc(crc_add(0, (struct bytes){ fixed, sizeof fixed }), &g->meta), sealed_hash);
 }
 
 static uint32_t share_sum(uint64_t group, const struct share *s)
@@ -247,11 +309,11 @@ static uint32_t share_sum(uint64_t group, const struct share *s)
 /* Returns 0 also if the group has no share. */
 static int read_share(struct manifest *m, struct manifest_group *g)
 {
-	sqlite3_stmt *s = m->shares ? prepared(m, SHARE) : NULL;
+	sqlite3_stmt *s = has_shares(m) ? prepared(m, SHARE) : NULL;
 	int rc, r = 0;
 
 	if (s == NULL)
-		return m->shares ? -1 : 0;
+		return has_shares(m) ? -1 : 0;
 	sqlite3_bind_int64(s, 1, (int64_t)g->group);
 	rc = sqlite3_step(s);
 	if (rc == SQLITE_ROW) {
@@ -260,13 +322,17 @@ static int read_share(struct manifest *m, struct manifest_group *g)
 			               .counted = sqlite3_column_int(s, 1) != 0,
 			               .low = sql_column(s, 2),
 			               .high = sql_column(s, 3) };
+		struct buf room = { 0 };
 
-		if (share_sum(g->group, &share) == (uint32_t)sqlite3_column_int64(s, 4))
-			g->share = share_new(&share);
+		if (share_sum(g->group, &share) != (uint32_t)sqlite3_column_int64(s, 4))
+			r = manifest_damaged(m);
+		else if (!open_bounds(m, share_place(g->group), &share.low, &share.high, &room))
+			r = -1;
 		else
-			r = damaged(m);
+			g->share = share_new(&share);
+		buf_fini(&room);
 	} else if (rc != SQLITE_DONE) {
-		r = fail(m, "read");
+		r = manifest_fail(m, "read");
 	}
 	sqlite3_reset(s);
 	return r;
@@ -275,6 +341,7 @@ static int read_share(struct manifest *m, struct manifest_group *g)
 int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_run *run), void *arg)
 {
 	sqlite3_stmt *s = prepared(m, RUNS);
+	struct buf room = { 0 };
 	int rc = SQLITE_ERROR, r = s != NULL ? 0 : -1;
 
 	while (r == 0 && (rc = sqlite3_step(s)) == SQLITE_ROW) {
@@ -286,21 +353,37 @@ int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_ru
 			                    .old_format = sqlite3_column_int(s, 5) == RUN_OLD_STORE,
 			                    .sst = sqlite3_column_int(s, 5) == RUN_SST,
 			                    .file = mem_fmt("%s", (const char *)sqlite3_column_text(s, 6)),
-			                    .low = bytes_copy(sql_column(s, 7)),
-			                    .high = bytes_copy(sql_column(s, 8)) };
-		struct bytes blobs = m->blobs ? sql_column(s, BLOBS_COLUMN) : BYTES_NONE;
+			                    .low = sql_column(s, 7),
+			                    .high = sql_column(s, 8) };
+		struct bytes blobs = has_blobs(m) ? sql_column(s, BLOBS_COLUMN) : BYTES_NONE;
 
-		if (run_sum(&run, blobs) == (uint32_t)sqlite3_column_int64(s, 9) && blob_uses_get(blobs, &run.blobs)) {
+		if (run_sum(&run, blobs) != (uint32_t)sqlite3_column_int64(s, 9) || !blob_uses_get(blobs, &run.blobs))
+			r = manifest_damaged(m);
+		else if (!open_bounds(m, run_place(run.number), &run.low, &run.high, &room))
+			r = -1;
+		run.low = bytes_copy(run.low);
+		run.high = bytes_copy(run.high);
+		if (r == 0)
 			each(arg, &run);
-		} else {
+		else
 			manifest_run_fini(&run);
-			r = damaged(m);
-		}
 	}
+	buf_fini(&room);
 	if (r == 0 && rc != SQLITE_DONE)
-		r = fail(m, "read");
+		r = manifest_fail(m, "read");
 	sqlite3_reset(s);
 	return r;
+}
+
+static int read_meta(struct manifest *m, sqlite3_stmt *s, struct manifest_group *g)
+{
+	struct bytes sealed = is_encrypted(m) ? sql_column(s, HASH_COLUMN) : BYTES_NONE;
+
+	if (!sql_meta_column(s, 3, !is_encrypted(m), &g->meta) ||
+	    (is_encrypted(m) && sealed.n != sizeof g->meta.hash.b + SEALED_VALUE_OVERHEAD) ||
+	    group_sum(g, sealed) != (uint32_t)sqlite3_column_int64(s, 2))
+		return manifest_damaged(m);
+	return !is_encrypted(m) || sealed_value_open(m->path, hash_place(g->group), sealed, g->meta.hash.b) ? 0 : -1;
 }
 
 int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct manifest_group *group), void *arg)
@@ -312,15 +395,12 @@ int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct man
 		struct manifest_group g = { .group = (uint64_t)sqlite3_column_int64(s, 0),
 			                    .space = (uint32_t)sqlite3_column_int64(s, 1) };
 
-		if (!sql_meta_column(s, 3, &g.meta) || group_sum(&g) != (uint32_t)sqlite3_column_int64(s, 2))
-			r = damaged(m);
-		else
-			r = read_share(m, &g);
+		r = read_meta(m, s, &g) == 0 ? read_share(m, &g) : -1;
 		if (r == 0)
 			each(arg, &g);
 	}
 	if (r == 0 && rc != SQLITE_DONE)
-		r = fail(m, "read");
+		r = manifest_fail(m, "read");
 	sqlite3_reset(s);
 	return r;
 }
@@ -347,56 +427,46 @@ int manifest_commit(struct manifest *m)
 }
 
 /* From now on versions that do not know this format refuse the store. */
-static int change_format(struct manifest *m, int format, const char *change)
+int manifest_raise(struct manifest *m, enum manifest_format format)
 {
+	static const char *const change[] = {
+		/* Earlier versions would give all rows of a space to each of its groups. */
+		[MANIFEST_FORMAT_SHARED] =
+			"CREATE TABLE share (id INTEGER PRIMARY KEY, own INTEGER NOT NULL, counted INTEGER NOT NULL,"
+			" low BLOB NOT NULL, high BLOB NOT NULL, sum INTEGER NOT NULL)",
+		/* They would take references for rows, and delete the blob files. */
+		[MANIFEST_FORMAT_BLOBS] = "ALTER TABLE run ADD COLUMN blobs BLOB NOT NULL DEFAULT x''",
+		/* They would take an SST, or an encrypted one, for a damaged run, and delete it. */
+		[MANIFEST_FORMAT_SST] = "",
+		[MANIFEST_FORMAT_KEYS] = "CREATE TABLE key (place INTEGER PRIMARY KEY, first INTEGER NOT NULL,"
+					 " id INTEGER NOT NULL, sum INTEGER NOT NULL, wiped INTEGER NOT NULL)",
+	};
 	char text[64];
 
-	sqlite3_snprintf(sizeof text, text, "PRAGMA user_version=%d", format);
-	return exec(m, change) == 0 ? exec(m, text) : -1;
-}
-
-/* Earlier versions would give all rows of a space to each of its groups. */
-static int begin_sharing(struct manifest *m)
-{
-	m->shares = true;
-	return change_format(
-		m, FORMAT_SHARED,
-		"CREATE TABLE share (id INTEGER PRIMARY KEY, own INTEGER NOT NULL, counted INTEGER NOT NULL,"
-		" low BLOB NOT NULL, high BLOB NOT NULL, sum INTEGER NOT NULL)");
-}
-
-/* Earlier versions would take references for rows, and delete the blob files. */
-static int begin_blobs(struct manifest *m)
-{
-	if (!m->shares && begin_sharing(m) != 0)
-		return -1;
-	m->blobs = true;
-	return change_format(m, FORMAT_BLOBS, "ALTER TABLE run ADD COLUMN blobs BLOB NOT NULL DEFAULT x''");
-}
-
-/* Earlier versions would take an SST for a damaged run, and delete it. */
-static int begin_ssts(struct manifest *m)
-{
-	if (!m->blobs && begin_blobs(m) != 0)
-		return -1;
-	m->ssts = true;
-	return change_format(m, FORMAT_SST, "");
+	while (m->format < format) {
+		m->format++;
+		sqlite3_snprintf(sizeof text, text, "PRAGMA user_version=%d", (int)m->format);
+		if (manifest_exec(m, change[m->format]) != 0 || manifest_exec(m, text) != 0)
+			return -1;
+	}
+	return 0;
 }
 
 int manifest_put_run(struct manifest *m, const struct manifest_run *run)
 {
-	struct buf blobs = { 0 };
+	struct buf blobs = { 0 }, room = { 0 };
+	struct manifest_run stored = *run;
 	sqlite3_stmt *s;
 	int r;
 
-	if (run->blobs.n > 0 && !m->blobs && begin_blobs(m) != 0)
+	if ((run->sst || run->blobs.n > 0) &&
+	    manifest_raise(m, run->sst ? MANIFEST_FORMAT_SST : MANIFEST_FORMAT_BLOBS) != 0)
 		return -1;
-	if (run->sst && !m->ssts && begin_ssts(m) != 0)
-		return -1;
-	s = prepared(m, m->blobs ? RUN_PUT_BLOBS : RUN_PUT);
+	s = prepared(m, has_blobs(m) ? RUN_PUT_BLOBS : RUN_PUT);
 	if (s == NULL)
 		return -1;
 	blob_uses_put(&blobs, &run->blobs);
+	seal_bounds(m, run_place(run->number), &stored.low, &stored.high, &room);
 	sqlite3_bind_int64(s, 1, (int64_t)run->number);
 	sqlite3_bind_int64(s, 2, (int64_t)run->age);
 	sqlite3_bind_int64(s, 3, (int64_t)run->bytes);
@@ -404,13 +474,14 @@ int manifest_put_run(struct manifest *m, const struct manifest_run *run)
 	sqlite3_bind_int(s, 5, (int)run->level);
 	sqlite3_bind_int(s, 6, run->sst ? RUN_SST : run->old_format ? RUN_OLD_STORE : RUN_SQL);
 	sqlite3_bind_text(s, 7, run->file, -1, SQLITE_STATIC);
-	sql_bind(s, 8, run->low);
-	sql_bind(s, 9, run->high);
-	sqlite3_bind_int64(s, 10, run_sum(run, buf_view(&blobs)));
-	if (m->blobs)
+	sql_bind(s, 8, stored.low);
+	sql_bind(s, 9, stored.high);
+	sqlite3_bind_int64(s, 10, run_sum(&stored, buf_view(&blobs)));
+	if (has_blobs(m))
 		sql_bind(s, BLOBS_COLUMN + 1, buf_view(&blobs));
 	r = run_once(m, s);
 	buf_fini(&blobs);
+	buf_fini(&room);
 	return r;
 }
 
@@ -431,7 +502,7 @@ int manifest_remove_run(struct manifest *m, uint64_t run)
 
 static int remove_share(struct manifest *m, uint64_t group)
 {
-	return m->shares ? remove_one(m, SHARE_REMOVE, group) : 0;
+	return has_shares(m) ? remove_one(m, SHARE_REMOVE, group) : 0;
 }
 
 int manifest_remove_group(struct manifest *m, uint64_t group)
@@ -441,36 +512,58 @@ int manifest_remove_group(struct manifest *m, uint64_t group)
 
 static int put_share(struct manifest *m, const struct manifest_group *g)
 {
+	struct buf room = { 0 };
+	struct share stored;
 	sqlite3_stmt *s;
+	int r;
 
 	if (g->share == NULL)
 		return remove_share(m, g->group);
-	if (!m->shares && begin_sharing(m) != 0)
+	if (manifest_raise(m, MANIFEST_FORMAT_SHARED) != 0)
 		return -1;
 	s = prepared(m, SHARE_PUT);
 	if (s == NULL)
 		return -1;
+	stored = (struct share){ .system_space = g->share->system_space,
+		                 .counted = g->share->counted,
+		                 .low = g->share->low,
+		                 .high = g->share->high };
+	seal_bounds(m, share_place(g->group), &stored.low, &stored.high, &room);
 	sqlite3_bind_int64(s, 1, (int64_t)g->group);
-	sqlite3_bind_int64(s, 2, (int64_t)g->share->system_space);
-	sqlite3_bind_int(s, 3, g->share->counted);
-	sql_bind(s, 4, g->share->low);
-	sql_bind(s, 5, g->share->high);
-	sqlite3_bind_int64(s, 6, share_sum(g->group, g->share));
-	return run_once(m, s);
+	sqlite3_bind_int64(s, 2, (int64_t)stored.system_space);
+	sqlite3_bind_int(s, 3, stored.counted);
+	sql_bind(s, 4, stored.low);
+	sql_bind(s, 5, stored.high);
+	sqlite3_bind_int64(s, 6, share_sum(g->group, &stored));
+	r = run_once(m, s);
+	buf_fini(&room);
+	return r;
 }
 
 int manifest_put_group(struct manifest *m, const struct manifest_group *group)
 {
 	uint8_t scratch[SQL_META_LOCALS_BYTES];
 	sqlite3_stmt *s = put_share(m, group) == 0 ? prepared(m, GROUP_PUT) : NULL;
+	struct manifest_group stored = *group;
+	struct buf hash = { 0 };
+	int r;
 
 	if (s == NULL)
 		return -1;
+	if (is_encrypted(m)) {
+		sealed_value_put(&hash, file_keys_newest(&m->keys), hash_place(group->group),
+		                 (struct bytes){ group->meta.hash.b, sizeof group->meta.hash.b });
+		memset(&stored.meta.hash, 0, sizeof stored.meta.hash);
+	}
 	sqlite3_bind_int64(s, 1, (int64_t)group->group);
 	sqlite3_bind_int64(s, 2, (int64_t)group->space);
-	sqlite3_bind_int64(s, 3, group_sum(group));
-	sql_meta_bind(s, 4, &group->meta, scratch);
-	return run_once(m, s);
+	sqlite3_bind_int64(s, 3, group_sum(&stored, buf_view(&hash)));
+	sql_meta_bind(s, 4, &stored.meta, scratch);
+	if (is_encrypted(m))
+		sql_bind(s, HASH_COLUMN + 1, buf_view(&hash));
+	r = run_once(m, s);
+	buf_fini(&hash);
+	return r;
 }
 
 int manifest_put_next(struct manifest *m, const struct manifest_next *next)

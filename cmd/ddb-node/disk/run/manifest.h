@@ -3,12 +3,16 @@
  *
  * All changes between manifest_begin and manifest_commit become durable at once, or not at all.  A run is part of the
  * store from the commit that adds it.  Every -1 has been logged.
+ * An encrypted manifest seals all that derives from items: the keys that bound runs and shares, and the hashes of
+ * groups.  A value that cannot be decrypted is an error, and no damage.
  * Fault point: store.commit.
  */
 #ifndef NODE_DISK_RUN_MANIFEST_H
 #define NODE_DISK_RUN_MANIFEST_H
 
+#include "crypto/key_tally.h"
 #include "disk/run/blob_uses.h"
+#include "disk/run/file_keys.h"
 #include "disk/run/share.h"
 #include "home/home_store.h"
 #include "store/store.h"
@@ -57,7 +61,7 @@ struct manifest_next { /* the lowest numbers that were never used */
 struct manifest *manifest_open(const char *path, bool read_only, bool *fresh);
 void manifest_close(struct manifest *m);
 int manifest_next(struct manifest *m, struct manifest_next *out);
-/* L0 newest first, then L1 by low.  `each` takes ownership of what run points to. */
+/* `each` takes ownership of what run points to. */
 int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_run *run), void *arg);
 /* `each` takes ownership of the group's share. */
 int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct manifest_group *group), void *arg);
@@ -70,6 +74,15 @@ int manifest_remove_group(struct manifest *m, uint64_t group);
 int manifest_put_next(struct manifest *m, const struct manifest_next *next);
 int manifest_commit(struct manifest *m);
 int manifest_copy(struct manifest *m, const char *path); /* all of it, into a new file, which is not synced */
+
+/* --- keys (manifest_keys.c); not within a transaction */
+const struct file_keys *manifest_keys(const struct manifest *m); /* valid until manifest_set_key */
+/* Commits that the files from next->run on have this key of the keyring, and encrypts the manifest's rows with it. */
+int manifest_set_key(struct manifest *m, uint64_t key, const struct manifest_next *next);
+/* Rebuilds the file if its free space may have rows of an earlier key.  A full disk puts that off. */
+int manifest_wipe(struct manifest *m);
+uint64_t manifest_bytes(const struct manifest *m);
+void manifest_tally_keys(const struct manifest *m, struct key_tally *out); /* its size, for each key that it may have */
 
 uint64_t manifest_run_blob_weight(const struct manifest_run *run); /* what its rows in blob files add to run->bytes */
 void manifest_run_fini(struct manifest_run *run);

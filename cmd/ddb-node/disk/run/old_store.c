@@ -169,7 +169,7 @@ int old_store_meta(struct old_store *s, struct store_meta *out)
 		return -1;
 	if (rc != SQLITE_ROW)
 		r = rc == SQLITE_DONE ? damaged(s, "meta") : fail(s, "meta");
-	else if (!sql_meta_column(st, 0, out))
+	else if (!sql_meta_column(st, 0, true, out))
 		r = damaged(s, "meta");
 	sqlite3_finalize(st);
 	return r;

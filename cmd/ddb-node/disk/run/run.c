@@ -83,7 +83,7 @@ static int result_of(const struct run *r, int rc)
 		return run_damaged(r->path, sst_damage(r->sst), r->read_only);
 	if (rc == SST_FAILED)
 		log_err("%s: read: %m", r->path);
-	return rc;
+	return rc == SST_REFUSED ? -1 : rc;
 }
 
 static bool is_struck(const char *fault)
@@ -97,7 +97,8 @@ static bool has_magic(int fd, uint64_t at)
 {
 	char magic[SST_MAGIC_BYTES];
 
-	return pread(fd, magic, sizeof magic, (off_t)at) == sizeof magic && memcmp(magic, SST_MAGIC, sizeof magic) == 0;
+	return pread(fd, magic, sizeof magic, (off_t)at) == sizeof magic &&
+	       (memcmp(magic, SST_MAGIC, sizeof magic) == 0 || memcmp(magic, SST_MAGIC_ENCRYPTED, sizeof magic) == 0);
 }
 
 bool run_is_sst(const char *path)
@@ -345,7 +346,7 @@ int run_find_remains(struct run *r, const struct run_remains *to)
 	if (rc == 0 && s.lost)
 		to->lost(to->arg, buf_view(&s.after), BYTES_NONE);
 	buf_fini(&s.after);
-	return rc;
+	return rc == SST_REFUSED ? -1 : rc;
 }
 
 int run_check(struct run *r, void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)

@@ -6,7 +6,7 @@
  * A row may be a reference to a blob file (blob.h); readers get the reference.
  * Functions that return int return -1 after logging an error, with the file's name; the process must then end.  A run
  * that turns out to be damaged is renamed (run_damaged), so that the next start does without it.  A run that was opened
- * read_only keeps its name.  A reader belongs to one thread.
+ * read_only keeps its name, and so does one that cannot be decrypted.  A reader belongs to one thread.
  * The reads of an SST may also return RUN_MISSED (disk/cache/fetch.h), and can be repeated then.
  * Fault points: store.open, store.read.
  */
@@ -33,8 +33,8 @@ static inline struct bytes run_short_key(struct bytes key) /* without its space 
 
 struct run_writer;
 
-/* name: of the new file in dir, which is open as dir_fd. */
-struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name, uint64_t number);
+/* name: of the new file in dir, which is open as dir_fd.  key: one of the keyring, or KEYRING_NONE. */
+struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name, uint64_t number, uint64_t key);
 /* In format 1.  bytes and row_bytes: the expected size of the run and of one row.  They decide the page size. */
 struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes, size_t row_bytes);
 int run_add(struct run_writer *w, struct bytes key, struct bytes row); /* keys ascend */
@@ -109,7 +109,7 @@ struct run_remains {
 	void *arg;
 };
 
-/* Goes through the sound rows and the lost key ranges of an SST, in order.  Returns 0, or the result of `row`. */
+/* Goes through the sound rows and the lost key ranges of an SST, in order.  Returns 0, -1, or the result of `row`. */
 int run_find_remains(struct run *r, const struct run_remains *to);
 
 /* Calls each with every key that is locked here, in order. */

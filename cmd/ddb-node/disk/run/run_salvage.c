@@ -148,7 +148,7 @@ static int copy_sst(struct copy *c, const char *from, uint64_t run)
 	return rc;
 }
 
-static struct run_writer *create_sst(const char *dir, const char *path, uint64_t number)
+static struct run_writer *create_sst(const char *dir, const char *path, uint64_t number, uint64_t key)
 {
 	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct run_writer *w;
@@ -157,17 +157,17 @@ static struct run_writer *create_sst(const char *dir, const char *path, uint64_t
 		log_err("%s: %m", dir);
 		return NULL;
 	}
-	w = run_create_sst(dir, fd, strrchr(path, '/') + 1, number);
+	w = run_create_sst(dir, fd, strrchr(path, '/') + 1, number, key);
 	close(fd);
 	return w;
 }
 
-int run_salvage(const char *dir, const char *from, const char *to, const struct manifest_run *run,
+int run_salvage(const char *dir, const char *from, const char *to, const struct manifest_run *run, uint64_t key,
                 void (*each)(void *arg, struct bytes from, struct bytes until), void *arg)
 {
 	struct copy c = { .dir = dir, .each = each, .arg = arg };
 
-	c.to = run->sst ? create_sst(dir, to, run->number) : run_create(to, run->number, run->bytes, 0);
+	c.to = run->sst ? create_sst(dir, to, run->number, key) : run_create(to, run->number, run->bytes, 0);
 	if (c.to != NULL && (run->sst ? copy_sst : copy_sql)(&c, from, run->number) == 0)
 		return run_finish(c.to);
 	run_abort(c.to);

@@ -29,11 +29,11 @@ struct run_writer *run_create(const char *path, uint64_t number, uint64_t bytes,
 	return w.sql != NULL ? mem_copy(&w, sizeof w) : NULL;
 }
 
-struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name, uint64_t number)
+struct run_writer *run_create_sst(const char *dir, int dir_fd, const char *name, uint64_t number, uint64_t key)
 {
 	struct run_writer *w = mem_new(sizeof *w);
 
-	w->sst = sst_write_new(number);
+	w->sst = sst_write_new(number, key);
 	w->number = number;
 	if (append_file_open(&w->file, dir, dir_fd, name) == 0)
 		return w;

@@ -47,7 +47,7 @@ void sql_meta_bind(sqlite3_stmt *s, int first, const struct store_meta *m, uint8
 	sql_bind(s, first + 8, put_locals(m, scratch));
 }
 
-bool sql_meta_column(sqlite3_stmt *s, int first, struct store_meta *out)
+bool sql_meta_column(sqlite3_stmt *s, int first, bool with_hash, struct store_meta *out)
 {
 	struct bytes hash = sql_column(s, first + 3), config = sql_column(s, first + 7);
 
@@ -59,9 +59,10 @@ bool sql_meta_column(sqlite3_stmt *s, int first, struct store_meta *out)
 		.bytes = (uint64_t)sqlite3_column_int64(s, first + 5),
 		.config_slot = (uint64_t)sqlite3_column_int64(s, first + 6),
 	};
-	if (hash.n != sizeof out->hash || config.n > sizeof out->config)
+	if ((with_hash && hash.n != sizeof out->hash) || config.n > sizeof out->config)
 		return false;
-	memcpy(&out->hash, hash.p, hash.n);
+	if (with_hash)
+		memcpy(&out->hash, hash.p, hash.n);
 	if (config.n > 0)
 		memcpy(out->config, config.p, config.n);
 	out->config_bytes = (uint32_t)config.n;

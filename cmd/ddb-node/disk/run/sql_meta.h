@@ -13,7 +13,8 @@
 
 /* Binds parameters first .. first + 8; scratch must live until the statement has run. */
 void sql_meta_bind(sqlite3_stmt *s, int first, const struct store_meta *m, uint8_t scratch[SQL_META_LOCALS_BYTES]);
-bool sql_meta_column(sqlite3_stmt *s, int first, struct store_meta *out); /* false: damaged */
-uint32_t sql_meta_crc(uint32_t sum, const struct store_meta *m);          /* continues a CRC-32 over all of m */
+/* False: damaged.  Without with_hash, that column is ignored and the hash is all zeros. */
+bool sql_meta_column(sqlite3_stmt *s, int first, bool with_hash, struct store_meta *out);
+uint32_t sql_meta_crc(uint32_t sum, const struct store_meta *m); /* continues a CRC-32 over all of m */
 
 #endif

@@ -5,7 +5,10 @@
 #include <string.h>
 #include <zstd.h>
 
+#include "base/log.h"
 #include "base/mem.h"
+#include "crypto/host_keys.h"
+#include "crypto/sealed_value.h"
 #include "disk/run/run_sums.h"
 #include "disk/sst/sst_hashed.h"
 #include "disk/sst/sst_impl.h"
@@ -56,6 +59,7 @@ void sst_close(struct sst *t)
 		cache_charge(t->context->cache, -resident_bytes(t));
 	cache_item_release(t->summary);
 	free(t->filter.cached);
+	cipher_free(t->cipher);
 	fetch_close(t->file);
 	free(t);
 }
@@ -65,7 +69,11 @@ void sst_close(struct sst *t)
 int sst_damaged(struct sst *t, const char *what)
 {
 	t->damage = what;
-	return SST_DAMAGED;
+	if (!t->altered)
+		return SST_DAMAGED;
+	t->altered = false;
+	sealed_value_say_altered(fetch_path(t->file));
+	return SST_REFUSED;
 }
 
 const char *sst_damage(const struct sst *t)
@@ -94,7 +102,30 @@ struct cache_item *sst_unpack(struct sst *t, struct bytes stored, uint64_t at, e
 
 	if (c->z == NULL && (c->z = ZSTD_createDCtx()) == NULL)
 		abort(); /* out of memory, which must not look like damage */
-	return sst_part_open(stored, c->z, (struct sst_part_place){ t->run, at }, kind);
+	return sst_part_open(stored, c->z, (struct sst_part_place){ t->run, at, t->cipher }, kind, &t->altered);
+}
+
+int sst_take_stamp(struct sst *t, const uint8_t *stored, uint64_t at)
+{
+	struct keyring_stamp stamp;
+	enum sst_part_kind kind;
+	struct cache_item *part;
+	struct buf why = { 0 };
+
+	if (t->cipher != NULL)
+		return 0;
+	part = sst_unpack(t, (struct bytes){ stored, SST_PART_STAMP_BYTES }, at, &kind);
+	if (part == NULL || kind != SST_PART_STAMP || part->n != KEYRING_STAMP_BYTES) {
+		cache_item_release(part);
+		return sst_damaged(t, "the stamp of its key");
+	}
+	stamp = keyring_stamp_get(part->data);
+	cache_item_release(part);
+	t->cipher = host_keys_cipher(fetch_path(t->file), &stamp, SST_KEY_PURPOSE, &why);
+	if (t->cipher == NULL)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return t->cipher != NULL ? 0 : SST_REFUSED;
 }
 
 /* *out points into the context's buffer. */
@@ -181,11 +212,16 @@ static int find_summary(struct sst *t, struct fetch_range *out)
 	if (rc != 0)
 		return rc;
 	p += tail.n - SST_TRAILER_BYTES;
+	end -= SST_TRAILER_BYTES;
+	if (memcmp(p + 4, SST_MAGIC_ENCRYPTED, SST_MAGIC_BYTES) == 0 && end >= SST_PART_STAMP_BYTES) {
+		end -= SST_PART_STAMP_BYTES;
+		rc = sst_take_stamp(t, p - SST_PART_STAMP_BYTES, end);
+	} else if (memcmp(p + 4, SST_MAGIC, SST_MAGIC_BYTES) != 0) {
+		rc = sst_damaged(t, what);
+	}
 	out->n = load_u32(p);
-	if (memcmp(p + 4, SST_MAGIC, SST_MAGIC_BYTES) != 0 || out->n > end - SST_TRAILER_BYTES)
-		return sst_damaged(t, what);
-	out->at = end - SST_TRAILER_BYTES - out->n;
-	return 0;
+	out->at = end - out->n;
+	return rc == 0 && out->n > end ? sst_damaged(t, what) : rc;
 }
 
 static bool parse_summary(struct sst *t, struct bytes summary)

@@ -3,7 +3,7 @@
  *
  * Only its summary stays in memory.  Pages of the filter, the sizes and the index, and the blocks, go through a cache.
  * Each function that returns int may also return an enum sst_trouble.  After a miss it can be called again.
- * Does not: log, look into keys or rows.  An SST belongs to the thread of its context.
+ * Does not: log other troubles than SST_REFUSED, look into keys or rows.  An SST belongs to the thread of its context.
  */
 #ifndef NODE_DISK_SST_SST_H
 #define NODE_DISK_SST_SST_H
@@ -15,6 +15,7 @@ enum sst_trouble {
 	SST_FAILED = -1, /* see errno */
 	SST_MISSED = -2, /* fetch.h */
 	SST_DAMAGED = -3,
+	SST_REFUSED = -4, /* its key is missing, or a sound part does not decrypt.  That is no damage; it is logged */
 };
 
 struct sst_context { /* what the SSTs of one reader share; the caller sets the first two */
@@ -61,7 +62,7 @@ struct sst_salvage {
 	void *arg;
 };
 
-/* Finds all sound blocks, in order, without the index or the summary.  Returns 0, or the result of `block`. */
+/* Finds all sound blocks, in order, without index or summary.  Returns 0, SST_REFUSED, or the result of `block`. */
 int sst_salvage(struct sst *t, const struct sst_salvage *to);
 
 #endif

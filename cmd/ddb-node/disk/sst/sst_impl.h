@@ -20,12 +20,16 @@ struct sst {
 	struct fetch_file *file;
 	uint64_t run;
 	struct cache_owner owner;
+	struct cipher *cipher; /* NULL: it is not encrypted, or its stamp is not read yet */
+	bool altered;          /* sst_unpack has found a part so; the next sst_damaged reports that */
 	const char *damage;
 };
 
-int sst_damaged(struct sst *t, const char *what);                     /* returns SST_DAMAGED */
+int sst_damaged(struct sst *t, const char *what);                     /* returns SST_DAMAGED or SST_REFUSED */
 int sst_result(struct sst *t, enum fetch_result r, const char *what); /* 0, or an enum sst_trouble */
 int sst_load(struct sst *t);                                          /* reads the summary if needed */
+/* Takes the cipher from the stamp part that is stored at this offset.  0, SST_DAMAGED or SST_REFUSED. */
+int sst_take_stamp(struct sst *t, const uint8_t *stored, uint64_t at);
 /* As sst_part_open. */
 struct cache_item *sst_unpack(struct sst *t, struct bytes stored, uint64_t at, enum sst_part_kind *kind);
 /* The caller holds *item, into which *page points. */

@@ -4,6 +4,7 @@
  */
 #include <sys/param.h>
 
+#include "disk/run/run_sums.h"
 #include "disk/sst/sst_impl.h"
 
 #define WINDOW_BYTES (256u << 10)
@@ -51,21 +52,43 @@ static struct cache_item *part_at(struct search *s, uint64_t at, size_t *n, enum
 	return item;
 }
 
+static int take_stamp_at(struct search *s, uint64_t at)
+{
+	const uint8_t *p = bytes_at(s, (struct fetch_range){ at, SST_PART_STAMP_BYTES });
+
+	return p != NULL ? sst_take_stamp(s->sst, p, at) : SST_DAMAGED;
+}
+
+/* Either stamp will do.  If neither is sound, the SST is not encrypted, or else all its blocks are lost. */
+static int find_stamp(struct search *s)
+{
+	const uint64_t behind = SST_PART_STAMP_BYTES + SST_TRAILER_BYTES, end = run_sums_covered(s->size);
+	int rc = take_stamp_at(s, SST_MAGIC_BYTES);
+
+	if (rc == SST_DAMAGED && end >= behind)
+		rc = take_stamp_at(s, end - behind);
+	return rc == SST_DAMAGED ? 0 : rc;
+}
+
 int sst_salvage(struct sst *t, const struct sst_salvage *to)
 {
 	struct search s = { .sst = t, .window.max = SST_PART_BYTES_MAX };
 	enum sst_part_kind kind = SST_PART_BLOCK;
 	bool lost = false;
-	int rc = 0;
+	uint64_t at;
 	size_t n;
+	int rc;
 
 	if (fetch_size(t->file, &s.size) != FETCH_OK)
 		s.size = 0;
-	for (uint64_t at = SST_MAGIC_BYTES; rc == 0 && kind == SST_PART_BLOCK && at + SST_PART_HEAD_BYTES <= s.size;
-	     at += n) {
+	rc = find_stamp(&s);
+	at = SST_MAGIC_BYTES + (t->cipher != NULL ? SST_PART_STAMP_BYTES : 0);
+	for (; rc == 0 && kind == SST_PART_BLOCK && at + SST_PART_HEAD_BYTES <= s.size; at += n) {
 		struct cache_item *part = part_at(&s, at, &n, &kind);
 
-		if (part == NULL) {
+		if (t->altered) {
+			rc = sst_damaged(t, "a block");
+		} else if (part == NULL) {
 			kind = SST_PART_BLOCK;
 			lost = true;
 		} else if (kind <= SST_PART_LAST_BLOCK) {

@@ -18,6 +18,8 @@
 struct sst_write {
 	uint64_t run, length; /* length: of the file so far */
 	ZSTD_CCtx *z;
+	struct cipher *cipher; /* NULL: the SST is not encrypted */
+	struct keyring_stamp stamp;
 	struct buf out;
 	struct buf block, separator; /* the block under construction, and its separator */
 	struct buf last;             /* the last key */
@@ -29,7 +31,22 @@ struct sst_write {
 	struct buf content; /* scratch */
 };
 
-struct sst_write *sst_write_new(uint64_t run)
+static void put_stamp(struct sst_write *w)
+{
+	uint8_t stamp[KEYRING_STAMP_BYTES];
+
+	keyring_stamp_put(stamp, &w->stamp);
+	sst_part_put(&w->out, NULL, (struct sst_part_place){ w->run, w->length, NULL }, SST_PART_STAMP,
+	             (struct bytes){ stamp, sizeof stamp });
+	w->length += SST_PART_STAMP_BYTES;
+}
+
+static const char *magic_of(const struct sst_write *w)
+{
+	return w->cipher != NULL ? SST_MAGIC_ENCRYPTED : SST_MAGIC;
+}
+
+struct sst_write *sst_write_new(uint64_t run, uint64_t key)
 {
 	struct sst_write *w = mem_new(sizeof *w);
 	struct buf *large[] = { &w->out, &w->pages, &w->hashes, &w->sized, &w->locked, &w->content };
@@ -38,8 +55,15 @@ struct sst_write *sst_write_new(uint64_t run)
 	w->z = ZSTD_createCCtx(); /* NULL: the blocks stay uncompressed */
 	for (size_t i = 0; i < ARRAY_LEN(large); i++)
 		buf_init(large[i], UNBOUNDED);
-	buf_str(&w->out, SST_MAGIC);
+	if (key != KEYRING_NONE) {
+		w->stamp = keyring_stamp_new(key);
+		w->cipher = keyring_cipher(&w->stamp, SST_KEY_PURPOSE);
+		assert(w->cipher != NULL);
+	}
+	buf_str(&w->out, magic_of(w));
 	w->length = w->out.n;
+	if (w->cipher != NULL)
+		put_stamp(w);
 	return w;
 }
 
@@ -48,6 +72,7 @@ void sst_write_free(struct sst_write *w)
 	if (w == NULL)
 		return;
 	ZSTD_freeCCtx(w->z);
+	cipher_free(w->cipher);
 	buf_fini(&w->out);
 	buf_fini(&w->block);
 	buf_fini(&w->separator);
@@ -72,8 +97,8 @@ static struct fetch_range put_part(struct sst_write *w, enum sst_part_kind kind,
 	struct fetch_range part = { .at = w->length };
 	size_t before = w->out.n;
 
-	sst_part_put(&w->out, kind <= SST_PART_LAST_BLOCK ? w->z : NULL, (struct sst_part_place){ w->run, part.at },
-	             kind, content);
+	sst_part_put(&w->out, kind <= SST_PART_LAST_BLOCK ? w->z : NULL,
+	             (struct sst_part_place){ w->run, part.at, w->cipher }, kind, content);
 	part.n = w->out.n - before;
 	w->length += part.n;
 	return part;
@@ -204,8 +229,10 @@ void sst_write_end(struct sst_write *w)
 	add_to_summary(w, &pages, &summary);
 	buf_lenbytes(&summary, buf_view(&w->locked));
 	part = put_part(w, SST_PART_SUMMARY, buf_view(&summary));
+	if (w->cipher != NULL)
+		put_stamp(w);
 	buf_u32(&w->out, (uint32_t)part.n);
-	buf_str(&w->out, SST_MAGIC);
+	buf_str(&w->out, magic_of(w));
 	sst_index_writer_fini(&pages);
 	buf_fini(&summary);
 }

@@ -25,7 +25,7 @@ struct row {
 
 static struct row row[ROWS_MAX];
 static unsigned rows;
-static uint64_t dice;
+static uint64_t dice, file_key;
 static char dir[] = "/tmp/ddb-sst-XXXXXX", *path;
 
 static unsigned roll(unsigned n)
@@ -68,7 +68,7 @@ static void write_rows(void)
 	struct run_writer *w;
 
 	unlink(path);
-	w = run_create_sst(dir, fd, NAME, NUMBER);
+	w = run_create_sst(dir, fd, NAME, NUMBER, file_key);
 	for (unsigned i = 0; i < rows; i++)
 		if (row[i].there)
 			CHECK_INT(run_add(w, buf_view(&row[i].key), buf_view(&row[i].value)), 0);
@@ -256,7 +256,7 @@ static unsigned salvage(void)
 	char *copy = mem_fmt("%s-new", path);
 	unsigned lost = 0;
 
-	CHECK_INT(run_salvage(dir, path, copy, &(struct manifest_run){ .number = NUMBER, .sst = true }, mark_lost,
+	CHECK_INT(run_salvage(dir, path, copy, &(struct manifest_run){ .number = NUMBER, .sst = true }, file_key, mark_lost,
 	                      &lost),
 	          0);
 	CHECK_INT(rename(copy, path), 0);
