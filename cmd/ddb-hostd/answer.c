@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <errno.h>
 
 #include "access/access_seal.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -13,6 +13,7 @@
 #include "calls/rpc_admin.h"
 #include "join/join_file.h"
 #include "join/join_token.h"
+#include "crypto/sealed_file.h"
 
 #define REQUEST_MS 2000
 #define SEND_MS 10000
@@ -42,15 +43,22 @@ static bool refuse(struct admission *d, enum result r, const char *text)
 static bool read_file(struct admission *d, const char *name, struct buf *out)
 {
 	char *path = mem_fmt("%s/%s", d->h->home, name);
+	struct buf why = { 0 };
 	bool ok;
 
 	buf_init(out, FILE_BYTES_MAX);
-	ok = file_read(path, out) == 0;
-	if (!ok) {
+	ok = sealed_file_read(path, out, &why) == 1;
+	if (!ok && errno == ENOKEY) {
+		log_err("%.*s", BYTES_ARG(why)); /* the key command is not for other hosts to see */
+		buf_fmt(&d->text, "the host that was asked cannot decrypt its %s; its log says why", name);
+	} else if (!ok) {
 		buf_fmt(&d->text, "the host that was asked cannot read %s: %m", name);
+	}
+	if (!ok) {
 		d->answer.result = RESULT_UNAVAILABLE;
 		d->answer.text = buf_view(&d->text);
 	}
+	buf_fini(&why);
 	free(path);
 	return ok;
 }

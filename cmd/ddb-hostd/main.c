@@ -66,6 +66,8 @@ int main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
 	code = home_open(d.home_wanted, &h.home, &c);
+	if (code == 0)
+		code = daemon_load_keys(h.home, false);
 	if (code == 0 && !settings_state_open(&d.settings, h.home))
 		code = DDB_EXIT_USAGE;
 	daemon_limit_log(&d);

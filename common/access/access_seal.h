@@ -2,7 +2,7 @@
  * access_seal: the file HOME/access.key, and what is sealed with it.  The catalogue's rows lie in the log of every node
  * and in the archive, so they hold the secrets of access keys only sealed.
  *
- *   access.key   64 hexadecimal digits and a newline: 32 random bytes.  Mode 0600
+ *   access.key   64 hexadecimal digits and a newline: 32 random bytes.  Mode 0600.  The host may encrypt it
  *   derived key  HMAC-SHA-256 of a purpose, under those bytes.  They are used for nothing else
  *   fingerprint  the first 8 bytes of the key for "fingerprint", as 16 hexadecimal digits
  *   sealed       u8 1, nonce (12 random bytes), AES-256-GCM ciphertext, tag (16 bytes)
@@ -28,7 +28,7 @@ struct access_seal {
 
 /* Create HOME/access.key durably, unless it is there.  It appears whole or not at all.  1 created, 0 was there, -1. */
 int access_seal_create(const char *home, char why[ACCESS_WHY_MAX]);
-/* 1 read; 0: there is no such file; -1: it is malformed, or others can read it.  Both of those set why. */
+/* 1 read; 0: there is no such file; -1: it is malformed, open to others, or lacks its host key.  Both set why. */
 int access_seal_read(const char *home, struct access_seal *out, char why[ACCESS_WHY_MAX]);
 int access_seal_read_file(const char *path, struct access_seal *out, char why[ACCESS_WHY_MAX]); /* under any name */
 /* As access_seal_read, but also -1 if the file lacks the catalogue's fingerprint, unless that is empty. */

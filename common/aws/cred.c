@@ -9,12 +9,13 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <libgen.h>
 
-#include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "os/file_watch.h"
 #include "os/secret.h"
+#include "crypto/sealed_file.h"
 
 struct cred {
 	char *path; /* NULL for a set from cred_of */
@@ -210,6 +211,15 @@ out:
 	return rc;
 }
 
+static int decrypt(struct cred *c, char *error)
+{
+	struct buf why = { 0 };
+	int rc = sealed_file_open(c->path, &c->text, &why) ? 0 : fail(error, "%.*s", BYTES_ARG(why));
+
+	buf_fini(&why);
+	return rc;
+}
+
 /* --- sets --------------------------------------------------------------------------------------------------------- */
 
 void cred_free(struct cred *c)
@@ -231,7 +241,7 @@ struct cred *cred_open(const char *path, bool own, char *error)
 	c->own = own;
 	file_watch_has_changed(&c->watch, path);
 	buf_init(&c->text, CRED_FILE_BYTES_MAX + 4096);
-	if (read_file(c, error) != 0 || parse(c, error) != 0) {
+	if (read_file(c, error) != 0 || decrypt(c, error) != 0 || parse(c, error) != 0) {
 		cred_free(c);
 		return NULL;
 	}
@@ -341,50 +351,25 @@ int cred_make(struct cred_fresh *out)
 	                   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789");
 }
 
-static int write_fresh(int fd)
+int cred_create(const char *path, char *error)
 {
+	struct buf text = { 0 }, why = { 0 };
 	struct cred_fresh key;
-	char *text;
-	size_t n;
+	char *home;
 	int rc;
 
 	if (cred_make(&key) != 0)
-		return -1;
-	text = mem_fmt("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", key.id, key.secret);
-	n = strlen(text);
-	rc = file_write_all(fd, bytes_str(text));
+		return fail(error, "%s: %s", path, strerror(errno));
+	home = mem_str(path);
+	buf_room(&text, 256); /* so that no realloc leaves a copy */
+	buf_fmt(&text, "[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", key.id, key.secret);
+	rc = sealed_file_create(dirname(home), path, buf_view(&text), &why);
+	if (rc < 0)
+		fail(error, "%.*s", BYTES_ARG(why));
 	explicit_bzero(&key, sizeof key);
-	explicit_bzero(text, n);
-	free(text);
-	return rc == 0 ? file_sync_fd(fd) : -1;
-}
-
-int cred_create(const char *path, char *error)
-{
-	char *temporary;
-	int fd, rc = -1;
-	bool linked;
-
-	if (access(path, F_OK) == 0)
-		return 0;
-	temporary = mem_fmt("%s.XXXXXX", path);
-	fd = mkostemp(temporary, O_CLOEXEC); /* mode 0600 */
-	if (fd < 0) {
-		fail(error, "%s: %s", temporary, strerror(errno));
-		free(temporary);
-		return -1;
-	}
-	/* Use link, not rename: if another process has created the file meanwhile, its keys are in use. */
-	linked = write_fresh(fd) == 0 && link(temporary, path) == 0;
-	if (!linked && errno != EEXIST)
-		fail(error, "%s: %s", path, strerror(errno));
-	else if (file_sync_parent(path) != 0)
-		fail(error, "%s: directory: %s", path, strerror(errno));
-	else
-		rc = linked;
-	close(fd);
-	unlink(temporary);
-	free(temporary);
+	text_forget(&text);
+	buf_fini(&why);
+	free(home);
 	return rc;
 }
 
@@ -459,17 +444,18 @@ static struct cred *from_text(struct bytes text, const char *path, const char *k
 struct cred *cred_from(enum profile_file file, const char *profile, char *error)
 {
 	char *path = profile_path(file);
-	struct buf text = { 0 };
+	struct buf text = { 0 }, why = { 0 };
 	struct cred *c = NULL;
 
 	if (path == NULL)
 		fail(error, "no credentials: AWS_ACCESS_KEY_ID, AWS_SHARED_CREDENTIALS_FILE and HOME are all unset");
-	else if (profile_read(file, &text) != 0)
-		fail(error, "%s: %s", path, strerror(errno));
+	else if (profile_read_why(file, &text, &why) != 0)
+		fail(error, "%.*s", BYTES_ARG(why));
 	else
 		c = from_text(buf_view(&text), path, file == PROFILE_CONFIG ? "profile" : "", profile_name(profile),
 		              error);
 	text_forget(&text);
+	buf_fini(&why);
 	free(path);
 	return c;
 }

@@ -7,7 +7,7 @@
  *	aws_session_token = ...                optional
  *
  * The lines are read as profile.h says.  Other names in a section are ignored, as AWS's tools do; other lines are
- * refused with their number.
+ * refused with their number.  A file may be encrypted (crypto/sealed_file.h).
  * Does not: log (errors come back as text), print a secret.
  */
 #ifndef COMMON_AWS_CRED_H
@@ -44,7 +44,8 @@ struct cred *cred_parse(struct bytes text, const char *name, char *error); /* th
 
 /*
  * Create path, mode 0600, with one fresh key in [default], unless it is there already.
- * The file appears whole or not at all.  Returns 1 created, 0 was there, -1 with error set.
+ * Its directory is a home, which may encrypt it.  It appears whole or not at all.
+ * Returns 1 created, 0 was there, -1 with error set.
  */
 int cred_create(const char *path, char *error);
 

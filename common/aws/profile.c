@@ -5,9 +5,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "crypto/sealed_file.h"
 
 /* --- the text */
 
@@ -167,17 +167,29 @@ char *profile_path(enum profile_file file)
 	return home != NULL ? mem_fmt("%s/.aws/%s", home, file == PROFILE_CONFIG ? "config" : "credentials") : NULL;
 }
 
-int profile_read(enum profile_file file, struct buf *text)
+int profile_read_why(enum profile_file file, struct buf *text, struct buf *why)
 {
 	char *path = profile_path(file);
-	int rc, error;
+	int found, error;
 
 	buf_init(text, PROFILE_FILE_BYTES_MAX);
-	rc = path != NULL ? file_read_text(path, text) : -1;
+	found = path != NULL ? sealed_file_read(path, text, why) : 0;
 	error = path != NULL ? errno : ENOENT;
 	free(path);
-	if (rc != 0)
+	if (found == 1)
+		text_decode(text);
+	else
 		buf_clear(text);
+	errno = error;
+	return found == 1 ? 0 : -1;
+}
+
+int profile_read(enum profile_file file, struct buf *text)
+{
+	struct buf why = { 0 };
+	int rc = profile_read_why(file, text, &why), error = errno;
+
+	buf_fini(&why);
 	errno = error;
 	return rc;
 }

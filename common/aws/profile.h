@@ -27,8 +27,9 @@ const char *profile_named(void);             /* AWS_PROFILE, else AWS_DEFAULT_PR
 const char *profile_name(const char *given); /* given, else profile_named, else "default" */
 /* AWS_SHARED_CREDENTIALS_FILE or AWS_CONFIG_FILE, else the file in ~/.aws; to be freed.  NULL without HOME. */
 char *profile_path(enum profile_file file);
-/* Read the file into text, which the caller frees with text_forget.  0, or -1 with errno set. */
+/* Read the file, which may be encrypted, into text.  The caller frees that with text_forget.  0, or -1 with errno. */
 int profile_read(enum profile_file file, struct buf *text);
+int profile_read_why(enum profile_file file, struct buf *text, struct buf *why); /* why names the file and the cause */
 
 /*
  * Iterates over the lines of a file, except empty ones and comments: for (l = profile_lines(text); profile_next(&l);)

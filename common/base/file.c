@@ -15,7 +15,7 @@
 #include "base/text.h"
 
 #define PIECE_BYTES 4096
-#define TEMP_NAME "%s.new"
+#define TEMP_NAME "%s" FILE_TEMPORARY
 
 static bool syncing = true; /* written by file_stop_syncing alone */
 

@@ -9,6 +9,8 @@
 
 #include "base/bytes.h"
 
+#define FILE_TEMPORARY ".new"
+
 int file_read(const char *path, struct buf *out); /* appends to out.  EFBIG: the file is larger than out may become */
 int file_read_fd(int fd, struct buf *out);        /* the same, to the end of an open file, a pipe or a socket */
 int file_read_text(const char *path, struct buf *out); /* a file that people edit, into an empty out; see text_decode */
@@ -59,7 +61,7 @@ int file_begin(struct file_writer *w, const char *path, unsigned flags); /* on f
 int file_commit(struct file_writer *w);
 void file_abort(struct file_writer *w); /* removes PATH.new and closes w; harmless if w is closed; keeps errno */
 
-/* Remove the PATH.new that a killed FILE_OUTPUT writer has left, unless another writer has it now. */
+/* Remove the PATH.new that a killed writer has left, unless one with FILE_OUTPUT or FILE_TURNS has it now. */
 void file_remove_stale(const char *path);
 
 #endif

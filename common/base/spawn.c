@@ -12,6 +12,7 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -182,6 +183,29 @@ int spawn_run(const struct spawn_opts *o, uint64_t limit_ms, struct buf *output,
 	*status = p.status;
 	errno = error;
 	return error == 0 ? 0 : -1;
+}
+
+int spawn_key_command(const char *command, uint64_t limit_ms, struct buf *output, struct buf *why)
+{
+	const struct spawn_opts how = {
+		.args = SPAWN_SHELL(command),
+		.in = SPAWN_NULL,
+		.out = SPAWN_PIPE,
+		.own_group = true,
+	};
+	int status, error = spawn_run(&how, limit_ms, output, &status) == 0 ? 0 : errno;
+
+	if (error == ETIMEDOUT)
+		buf_str(why, "timed out");
+	else if (error == EFBIG)
+		buf_str(why, "prints far more than a key");
+	else if (error != 0)
+		buf_fmt(why, "cannot be run: %s", strerror(error));
+	else if (status != 0)
+		buf_fmt(why, "ended with %s %d", WIFEXITED(status) ? "code" : "signal",
+		        WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+	errno = error;
+	return error == 0 && status == 0 ? 0 : -1;
 }
 
 char *spawn_own_dir(void)

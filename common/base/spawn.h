@@ -50,6 +50,11 @@ void spawn_wait(struct spawn *p);                             /* close the pipe,
  * when it prints more than output may hold (EFBIG).  A child of it that keeps the pipe open is not waited for.
  */
 int spawn_run(const struct spawn_opts *o, uint64_t limit_ms, struct buf *output, int *status);
+/*
+ * Run a shell command that prints a key, in a group of its own and with no input.  Unless it ends with code 0, why gets
+ * a predicate such as "ended with code 7", and errno is as after spawn_run, or 0.
+ */
+int spawn_key_command(const char *command, uint64_t limit_ms, struct buf *output, struct buf *why);
 
 /* The absolute directory of this program, where the others of its version are.  To be freed; NULL with errno. */
 char *spawn_own_dir(void);

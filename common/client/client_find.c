@@ -12,6 +12,7 @@
 #include "home/cluster.h"
 #include "home/home_region.h"
 #include "provider/service_config.h"
+#include "home/home_secrets.h"
 
 struct find {
 	struct client_opts o; /* with the global options of ddb */
@@ -425,6 +426,16 @@ static bool has_named_key(const struct find *f)
 	return has;
 }
 
+/* Then the home's key is not missing, and the user must learn why it cannot be read. */
+static bool lacks_host_key(const char *home)
+{
+	struct buf unused = { 0 };
+	bool lacks = home != NULL && !home_secrets_need(home, "credentials", &unused);
+
+	buf_fini(&unused);
+	return lacks;
+}
+
 /* The home whose key is used, or NULL.  To be freed. */
 static char *find_home_of_key(const struct find *f)
 {
@@ -440,7 +451,7 @@ static char *find_home_of_key(const struct find *f)
 	/* A signature does not reveal the key, so it may be used for another server. */
 	home = !is_aws(f) && !has_named_key(f) ? usual_home(f) : NULL;
 	cred = home != NULL && home_exists(home) ? home_cred(home, unused) : NULL;
-	if (cred == NULL) {
+	if (cred == NULL && !lacks_host_key(home)) {
 		free(home);
 		return NULL;
 	}

@@ -11,49 +11,28 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "home/home.h"
+#include "crypto/key_list.h"
+#include "crypto/sealed_file.h"
 
-#define KEY_BYTES 32
-#define LINE_BYTES ((size_t)2 * KEY_BYTES + 1)
-#define FILE_BYTES_MAX ((size_t)1 << 20)
 #define DIRECTORY "run/archive-directory"
 
 /* --- keys */
 
-bool config_archive_add_keys(struct buf *keys, struct bytes text)
-{
-	uint8_t key[KEY_BYTES];
-	bool ok = true;
-
-	while (ok && text.n > 0) {
-		struct bytes line = text_trim(text_line(&text));
-		size_t had = keys->n;
-
-		ok = line.n == 0 || bytes_hex(line, key, sizeof key);
-		if (!ok || line.n == 0)
-			continue;
-		buf_hex(keys, (struct bytes){ key, sizeof key });
-		buf_u8(keys, '\n');
-		if (memmem(keys->p, had, keys->p + had, LINE_BYTES) != NULL)
-			keys->n = had;
-		ok = keys->n <= CONFIG_ARCHIVE_KEYS_MAX * LINE_BYTES;
-	}
-	explicit_bzero(key, sizeof key);
-	return ok;
-}
-
 bool config_archive_read_keys(const char *home, struct buf *keys, struct buf *why)
 {
 	char *path = mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, home);
-	struct buf text = { .max = FILE_BYTES_MAX };
-	bool ok = false;
+	struct buf text = { .max = KEY_LIST_TEXT_BYTES_MAX }, unread = { 0 };
+	bool ok = sealed_file_read(path, &text, &unread) >= 0;
 
-	if (file_read_text(path, &text) != 0 && errno != ENOENT)
-		buf_fmt(why, "%s: %s", path, strerror(errno));
-	else if (!config_archive_add_keys(keys, buf_view(&text)))
+	text_decode(&text);
+	if (!ok) {
+		buf_bytes(why, buf_view(&unread));
+	} else if (!key_list_add(keys, buf_view(&text))) {
 		buf_fmt(why, "%s must have 64 hexadecimal digits a line, and all hosts together at most %d keys", path,
-		        CONFIG_ARCHIVE_KEYS_MAX);
-	else
-		ok = true;
+		        KEY_LIST_KEYS_MAX);
+		ok = false;
+	}
+	buf_fini(&unread);
 	text_forget(&text);
 	free(path);
 	return ok;
@@ -63,16 +42,16 @@ bool config_archive_take_keys(const char *home, struct bytes text, struct buf *w
 {
 	char *path = mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, home);
 	struct buf own = { 0 }, all = { 0 };
-	bool ok = config_archive_add_keys(&all, text);
+	bool ok = key_list_add(&all, text);
 
 	if (!ok)
 		buf_str(why, "they are malformed");
 	ok = ok && config_archive_read_keys(home, &own, why);
-	if (ok && !config_archive_add_keys(&all, buf_view(&own))) {
-		buf_fmt(why, "all hosts together may have at most %d keys", CONFIG_ARCHIVE_KEYS_MAX);
+	if (ok && !key_list_add(&all, buf_view(&own))) {
+		buf_fmt(why, "all hosts together may have at most %d keys", KEY_LIST_KEYS_MAX);
 		ok = false;
 	}
-	if (ok && all.n > own.n && file_replace(path, buf_view(&all), FILE_DURABLE | FILE_SECRET) != 0) {
+	if (ok && all.n > own.n && sealed_file_replace(home, path, buf_view(&all), FILE_DURABLE | FILE_SECRET) != 0) {
 		buf_fmt(why, "%s cannot be written: %s", path, strerror(errno));
 		ok = false;
 	}
@@ -89,8 +68,8 @@ uint64_t config_archive_keys_fingerprint(const char *home)
 	uint8_t hash[HASH_SHA256_BYTES];
 	uint64_t sum = 0;
 
-	for (size_t at = 0; ok && at < keys.n; at += LINE_BYTES) {
-		hash_sha256((struct bytes){ keys.p + at, LINE_BYTES }, hash);
+	for (size_t at = 0; ok && at < keys.n; at += KEY_LIST_LINE_BYTES) {
+		hash_sha256((struct bytes){ keys.p + at, KEY_LIST_LINE_BYTES }, hash);
 		sum += load_u64(hash);
 	}
 	text_forget(&keys);

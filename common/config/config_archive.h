@@ -11,14 +11,8 @@
 #include "base/bytes.h"
 
 #define CONFIG_ARCHIVE_KEY_FILE "archive.key"
-#define CONFIG_ARCHIVE_KEYS_MAX 100
 
-/*
- * Append the keys of a key file's text to `keys`, unless it has them.  `keys` has only lines that this function has
- * written.  False: the text is malformed, or there would be too many keys.
- */
-bool config_archive_add_keys(struct buf *keys, struct bytes text);
-/* The same for the home's file, which may be missing.  On failure why gets the reason. */
+/* Append the keys of the home's file, which may be missing, to a key_list.  On failure why gets the reason. */
 bool config_archive_read_keys(const char *home, struct buf *keys, struct buf *why);
 /* Put these keys first in the home's file, unless it has them all.  The file loses none.  Fails likewise. */
 bool config_archive_take_keys(const char *home, struct bytes text, struct buf *why);

@@ -2,7 +2,7 @@
  * config_copy: a home's copy of the cluster's settings, and the files that follow from it.
  *
  *   settings.d/document    the catalogue's document (config_msg.h).  It is saved first; all else is made from it
- *   settings.d/NAME        each of its files, unsealed
+ *   settings.d/NAME        each of its files, unsealed.  An encrypting host encrypts those that were sealed
  *   archive.key            gets the document's keys of the archive once after each change of them, and loses none.
  *                          settings.d/archive-keys stays sealed, and says which ones it has got
  *   settings.cluster       its settings, for the daemons

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
+#include <pthread.h>
 
 #include "base/file.h"
 #include "base/mem.h"
@@ -14,8 +14,10 @@
 #include "base/text.h"
 #include "crypto/key_list.h"
 #include "os/secret.h"
+#include "base/clock.h"
 
 #define SOURCE_BYTES_MAX (64u << 10)
+#define SLOW_MS 1000 /* of a command that fails */
 
 /* --- the file `encryption` ---------------------------------------------------------------------------------------- */
 
@@ -124,11 +126,11 @@ static bool read_file(const char *path, struct buf *text, struct buf *why)
 	bool found = stat(path, &st) == 0;
 
 	if (found && !S_ISREG(st.st_mode))
-		buf_str(why, " is no regular file");
+		buf_str(why, "is no regular file");
 	else if (found && !secret_is_private(&st, reason))
-		buf_fmt(why, " is not used: %s", reason);
+		buf_fmt(why, "is not used: %s", reason);
 	else if (!found || file_read_text(path, text) != 0)
-		buf_fmt(why, " cannot be read: %s", strerror(errno));
+		buf_fmt(why, "cannot be read: %s", strerror(errno));
 	else
 		return true;
 	return false;
@@ -136,25 +138,10 @@ static bool read_file(const char *path, struct buf *text, struct buf *why)
 
 static bool run_command(const char *command, struct buf *text, struct buf *why)
 {
-	const struct spawn_opts how = {
-		.args = SPAWN_SHELL(command),
-		.in = SPAWN_NULL,
-		.out = SPAWN_PIPE,
-		.own_group = true,
-	};
-	int status = 0, failure = spawn_run(&how, HOST_KEYS_COMMAND_MS_MAX, text, &status) == 0 ? 0 : errno;
+	bool ok = spawn_key_command(command, HOST_KEYS_COMMAND_MS_MAX, text, why) == 0;
 
-	if (failure == ETIMEDOUT)
-		buf_fmt(why, " did not end within %d s", HOST_KEYS_COMMAND_MS_MAX / 1000);
-	else if (failure == EFBIG)
-		buf_str(why, " prints far more than keys");
-	else if (failure != 0)
-		buf_fmt(why, " cannot be run: %s", strerror(failure));
-	else if (status != 0)
-		buf_fmt(why, " ended with %s %d", WIFEXITED(status) ? "code" : "signal",
-		        WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
 	text_decode(text);
-	return failure == 0 && status == 0;
+	return ok;
 }
 
 bool host_keys_fetch(const struct host_keys_source *s, struct buf *list, struct buf *why)
@@ -165,9 +152,10 @@ bool host_keys_fetch(const struct host_keys_source *s, struct buf *list, struct 
 
 	host_keys_forbid_core();
 	name_source(s, why);
+	buf_u8(why, ' ');
 	ok = s->file != NULL ? read_file(s->file, &text, why) : run_command(s->command, &text, why);
 	if (ok && (!key_list_add(list, buf_view(&text)) || list->n == 0)) {
-		buf_fmt(why, " must give 1 to %d keys, each as a line of 64 hexadecimal digits, and nothing else",
+		buf_fmt(why, "must give 1 to %d keys, each as a line of 64 hexadecimal digits, and nothing else",
 		        KEY_LIST_KEYS_MAX);
 		ok = false;
 	}
@@ -191,6 +179,16 @@ uint64_t host_keys_hold(struct bytes list)
 	return first;
 }
 
+static bool has_file(const char *dir, const char *name)
+{
+	char *path = mem_fmt("%s/%s", dir, name);
+	struct stat st;
+	bool has = stat(path, &st) == 0 && S_ISREG(st.st_mode);
+
+	free(path);
+	return has;
+}
+
 /* The limit does not stop a dump that the kernel pipes to a program.  The filter leaves all memory out of that one. */
 void host_keys_forbid_core(void)
 {
@@ -203,22 +201,157 @@ void host_keys_forbid_core(void)
 	close(filter);
 }
 
-/* --- needing one -------------------------------------------------------------------------------------------------- */
-
-static bool load(const struct host_keys_source *s, uint64_t key, struct buf *why)
+void host_keys_guard_core(const char *home)
 {
+	if (has_file(home, HOST_KEYS_FILE))
+		host_keys_forbid_core();
+}
+
+/* --- loading them into the keyring -------------------------------------------------------------------------------- */
+
+static _Thread_local bool hurried;
+
+static struct {
+	pthread_mutex_t lock;
+	bool in_background; /* a thread runs a command for one that is hurried */
+	struct failure {    /* of the last command; zeroed if that gave its key */
+		char *command;
+		uint64_t key; /* that it lacked; KEYRING_NONE: it gave no key at all */
+		uint64_t began_ms, ended_ms;
+		struct buf why;
+	} last;
+} commands = { .lock = PTHREAD_MUTEX_INITIALIZER };
+
+static void note_result(const struct failure *f)
+{
+	pthread_mutex_lock(&commands.lock);
+	free(commands.last.command);
+	buf_fini(&commands.last.why);
+	commands.last = *f;
+	pthread_mutex_unlock(&commands.lock);
+}
+
+static bool load_now(const struct host_keys_source *s, uint64_t key, struct buf *why)
+{
+	struct failure f = { .began_ms = clock_ms() };
 	struct buf list = { 0 };
-	bool fetched = host_keys_fetch(s, &list, why);
+	bool fetched = host_keys_fetch(s, &list, &f.why), ok;
 
 	if (fetched)
 		host_keys_hold(buf_view(&list));
 	text_forget(&list);
-	if (fetched && !keyring_has(key)) {
-		name_source(s, why);
-		buf_str(why, " lacks that key");
+	ok = keyring_has(key);
+	if (fetched && !ok) {
+		f.key = key;
+		name_source(s, &f.why);
+		buf_str(&f.why, " lacks that key");
 	}
-	return keyring_has(key);
+	if (!ok)
+		buf_bytes(why, buf_view(&f.why));
+	if (s->command == NULL) {
+		buf_fini(&f.why);
+		return ok;
+	}
+	f.command = ok ? NULL : mem_str(s->command);
+	f.ended_ms = clock_ms();
+	note_result(&f);
+	return ok;
 }
+
+/* The caller holds the lock. */
+static bool has_failed(const struct host_keys_source *s, uint64_t key)
+{
+	const struct failure *f = &commands.last;
+
+	return f->command != NULL && strcmp(f->command, s->command) == 0 && (f->key == KEYRING_NONE || f->key == key);
+}
+
+/* A process may read dozens of files, and must not wait for a command that hangs at each of them. */
+static bool load_patiently(const struct host_keys_source *s, uint64_t key, struct buf *why)
+{
+	const struct failure *f = &commands.last;
+	bool pauses;
+
+	pthread_mutex_lock(&commands.lock);
+	pauses = has_failed(s, key) && f->ended_ms - f->began_ms >= SLOW_MS &&
+	         clock_ms() < f->ended_ms + HOST_KEYS_PAUSE_MS;
+	if (pauses)
+		buf_bytes(why, buf_view(&f->why));
+	pthread_mutex_unlock(&commands.lock);
+	return !pauses && load_now(s, key, why);
+}
+
+static void *load_in_background(void *arg)
+{
+	struct host_keys_source *s = arg;
+	struct buf why = { 0 };
+
+	load_now(s, s->key, &why);
+	buf_fini(&why);
+	host_keys_source_fini(s);
+	free(s);
+	pthread_mutex_lock(&commands.lock);
+	commands.in_background = false;
+	pthread_mutex_unlock(&commands.lock);
+	return NULL;
+}
+
+/* The caller holds the lock. */
+static void start_background(const char *command, uint64_t key)
+{
+	struct host_keys_source *s = mem_new(sizeof *s);
+	pthread_t thread;
+
+	*s = (struct host_keys_source){ .command = mem_str(command), .key = key };
+	commands.in_background = pthread_create(&thread, NULL, load_in_background, s) == 0;
+	if (commands.in_background) {
+		pthread_detach(thread);
+		return;
+	}
+	host_keys_source_fini(s);
+	free(s);
+}
+
+/* Only the call that starts the command waits, and only if the command has not just failed. */
+static bool load_in_a_hurry(const struct host_keys_source *s, uint64_t key, struct buf *why)
+{
+	uint64_t until_ms = 0;
+	bool ok;
+
+	pthread_mutex_lock(&commands.lock);
+	if (!commands.in_background && !has_failed(s, key))
+		until_ms = clock_ms() + HOST_KEYS_HURRY_MS;
+	if (!commands.in_background && (until_ms > 0 || clock_ms() >= commands.last.ended_ms + HOST_KEYS_PAUSE_MS))
+		start_background(s->command, key);
+	while (commands.in_background && clock_ms() < until_ms) {
+		pthread_mutex_unlock(&commands.lock);
+		wait_sleep_ms(1);
+		pthread_mutex_lock(&commands.lock);
+	}
+	ok = keyring_has(key);
+	if (!ok && has_failed(s, key)) {
+		buf_bytes(why, buf_view(&commands.last.why));
+	} else if (!ok) {
+		name_source(s, why);
+		buf_str(why, " has not ended yet");
+	}
+	pthread_mutex_unlock(&commands.lock);
+	return ok;
+}
+
+void host_keys_hurry(bool on)
+{
+	hurried = on;
+}
+
+static bool load(const struct host_keys_source *s, uint64_t key, struct buf *why)
+{
+	if (s->command == NULL)
+		return load_now(s, key, why);
+	return hurried ? load_in_a_hurry(s, key, why) : load_patiently(s, key, why);
+}
+
+/* --- needing one -------------------------------------------------------------------------------------------------- */
 
 /* why gets the reason only if `path` stays without its key. */
 static bool load_for(const char *path, const struct host_keys_source *s, uint64_t key, struct buf *why)
@@ -241,16 +374,6 @@ bool host_keys_current(const char *home, uint64_t *key, struct buf *why)
 	*key = s.key;
 	host_keys_source_fini(&s);
 	return ok;
-}
-
-static bool has_file(const char *dir, const char *name)
-{
-	char *path = mem_fmt("%s/%s", dir, name);
-	struct stat st;
-	bool has = stat(path, &st) == 0 && S_ISREG(st.st_mode);
-
-	free(path);
-	return has;
 }
 
 /* The nearest directory around path that has this file, to be freed; or NULL. */

@@ -18,6 +18,8 @@
 #define HOST_KEYS_FILE "encryption"
 #define HOST_KEYS_ENV "DDB_ENCRYPTION_KEY" /* a key file with more keys, for files that were taken from another home */
 #define HOST_KEYS_COMMAND_MS_MAX 30000
+#define HOST_KEYS_PAUSE_MS 3000 /* after a command was slow to fail, callers get that failure again for so long */
+#define HOST_KEYS_HURRY_MS 200
 
 struct host_keys_source {     /* owns its strings; zeroed: the host does not encrypt */
 	char *file, *command; /* one of them; neither has a line break.  file is absolute */
@@ -40,6 +42,14 @@ bool host_keys_need(const char *path, uint64_t key, struct buf *why);
 /* host_keys_need, then keyring_cipher.  NULL on failure. */
 struct cipher *host_keys_cipher(const char *path, const struct keyring_stamp *s, const char *purpose, struct buf *why);
 
-void host_keys_forbid_core(void); /* for a process that holds items of an encrypting host, but no key */
+/*
+ * For a thread that runs an event loop.  While it is hurried, another thread runs the key command for it.  A call that
+ * lacks a key waits at most HOST_KEYS_HURRY_MS for that, and else fails; the caller tries again later.  While the
+ * command keeps failing, no call waits, and the command is run at most once in HOST_KEYS_PAUSE_MS.
+ */
+void host_keys_hurry(bool on);
+
+void host_keys_forbid_core(void);            /* for a process that holds items of an encrypting host, but no key */
+void host_keys_guard_core(const char *home); /* the same, if this host encrypts */
 
 #endif

@@ -92,6 +92,7 @@ bool sealed_file_open(const char *path, struct buf *raw, struct buf *why)
 	if (raw->n < SEALED_FILE_OVERHEAD ||
 	    load_u32(raw->p + raw->n - SUM_BYTES) != libdeflate_crc32(0, raw->p, raw->n - SUM_BYTES)) {
 		say_damaged(path, buf_view(raw), why);
+		errno = EBADMSG;
 		return false;
 	}
 	stamp = keyring_stamp_get(raw->p + STAMP_AT);
@@ -105,6 +106,8 @@ bool sealed_file_open(const char *path, struct buf *raw, struct buf *why)
 		buf_fmt(why, "%s has a sound checksum, but its key does not open it; put back a copy of it", path);
 	}
 	cipher_free(c);
+	if (!ok)
+		errno = ENOKEY;
 	return ok;
 }
 
@@ -128,7 +131,6 @@ int sealed_file_read(const char *path, struct buf *out, struct buf *why)
 		say_errno(path, why);
 		rc = errno == ENOENT ? 0 : -1;
 	} else if (!sealed_file_open(path, out, why)) {
-		errno = ENOKEY;
 		rc = -1;
 	}
 	if (rc != 1)

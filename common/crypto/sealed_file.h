@@ -17,10 +17,13 @@
 /* Appends the bytes of a file.  The keyring must have the key; with KEYRING_NONE the file is plain. */
 void sealed_file_put(struct buf *out, uint64_t key, struct bytes contents);
 uint64_t sealed_file_key(struct bytes raw); /* by the beginning of a file; KEYRING_NONE: it is plain */
-/* Turns the bytes of the file at path into its contents, in place.  It loads the key if needed. */
+/*
+ * Turns the bytes of the file at path into its contents, in place.  It loads the key if needed.  On failure errno is
+ * EBADMSG if the file is damaged, and else ENOKEY.
+ */
 bool sealed_file_open(const char *path, struct buf *raw, struct buf *why);
 
-/* Reads the contents of a file into an empty out.  1: read; 0: there is no such file; -1.  Both of those set why. */
+/* Reads the contents of a file into an empty out.  1: read; 0: there is no such file; -1.  Both set why and errno. */
 int sealed_file_read(const char *path, struct buf *out, struct buf *why);
 
 /*

@@ -22,6 +22,8 @@
 #include "net/net_addr.h"
 #include "os/descriptors.h"
 #include "settings/settings_opts.h"
+#include "crypto/host_keys.h"
+#include "home/home_secrets.h"
 
 #define CLOSING_TURNS_MAX 1000
 #define RENEWAL_MS 60000 /* between looks at the certificate; the wall clock may jump */
@@ -162,6 +164,8 @@ void daemon_reload(struct daemon *d, bool after_hup)
 
 	if (d->ended)
 		return;
+	if (d->settings.home != NULL)
+		host_keys_guard_core(d->settings.home);
 	if (log != NULL && (after_hup || is_log_replaced(log))) /* a program that rotates logs has renamed the file */
 		descriptors_log_to(log);
 	if (after_hup)
@@ -316,6 +320,21 @@ static int open_loop(struct daemon *d)
 	return watch(d);
 }
 
+/* Otherwise a certificate that cannot be read would look like that of no host. */
+int daemon_load_keys(const char *home, bool credentials)
+{
+	struct buf why = { 0 };
+	bool ok;
+
+	host_keys_guard_core(home);
+	ok = home_secrets_need(home, HOST_CERT_OWN, &why) &&
+	     (!credentials || home_secrets_need(home, "credentials", &why));
+	if (!ok)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
 int daemon_open_alone(struct daemon *d, const char *program)
 {
 	int code = open_process(d, program);
@@ -334,6 +353,8 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 		log_queue_open();
 	if (code == 0)
 		code = find_home(d);
+	if (code == 0)
+		code = daemon_load_keys(d->home, role == NET_ROUTER || role == NET_TOOL);
 	if (code == 0 && !settings_state_open(&d->settings, d->home))
 		code = DDB_EXIT_USAGE;
 	daemon_limit_log(d);
@@ -364,8 +385,10 @@ int daemon_run(struct daemon *d, void (*drain)(void *arg), void *arg)
 {
 	d->drain = drain;
 	d->arg = arg;
+	host_keys_hurry(true);
 	while (!d->ended)
 		uv_run(&d->loop, UV_RUN_DEFAULT);
+	host_keys_hurry(false);
 	return d->code;
 }
 

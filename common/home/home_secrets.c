@@ -13,8 +13,7 @@
 #include "crypto/host_keys.h"
 #include "crypto/sealed_file.h"
 #include "home/home_rescue.h"
-
-#define TEMPORARY ".new" /* see base/file.h */
+#include "base/file.h"
 
 static const char *const directories[] = {
 	"tls",       "settings.d",       "scrub",           "scrub/findings",      "scrub/resolved",
@@ -30,6 +29,7 @@ static const char *const secrets[] = {
 	"settings.d/root-keys*",
 	"settings.d/key-of-*",
 	"scrub/state*",
+	"scrub/salt*",
 	"scrub/*/*.json*",
 	HOME_RESCUE "/tls/host.pem*",
 	HOME_RESCUE "/tls/ca-key.pem*",
@@ -67,23 +67,28 @@ static void note_errno(struct walk *w, const char *path)
 		buf_fmt(&w->failure, "%s: %s", path, strerror(errno));
 }
 
-/* A file that cannot be read counts as plain, so that nobody takes it for encrypted. */
+/* By the head of the file.  False: it is gone.  One that cannot be read counts as plain, and so as work to do. */
+static bool read_key(const char *path, uint64_t *key)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	uint8_t head[SEALED_FILE_HEAD_BYTES];
+
+	*key = KEYRING_NONE;
+	if (fd < 0)
+		return errno != ENOENT;
+	if (read(fd, head, sizeof head) == sizeof head)
+		*key = sealed_file_key((struct bytes){ head, sizeof head });
+	explicit_bzero(head, sizeof head);
+	close(fd);
+	return true;
+}
+
 static void visit_file(struct walk *w, const char *path, const struct stat *st)
 {
-	struct secret s = { path, fnmatch("*" TEMPORARY, path, 0) == 0, KEYRING_NONE, (uint64_t)st->st_size };
-	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	uint8_t head[SEALED_FILE_HEAD_BYTES];
+	struct secret s = { path, fnmatch("*" FILE_TEMPORARY, path, 0) == 0, KEYRING_NONE, (uint64_t)st->st_size };
 	struct buf why = { 0 };
 
-	if (fd < 0 && (errno == ENOENT || errno == ELOOP))
-		return; /* it was renamed or replaced just now */
-	if (fd >= 0) {
-		if (read(fd, head, sizeof head) == sizeof head)
-			s.key = sealed_file_key((struct bytes){ head, sizeof head });
-		explicit_bzero(head, sizeof head);
-		close(fd);
-	}
-	if (!w->visit(w, &s, &why) && w->failure.n == 0)
+	if (read_key(path, &s.key) && !w->visit(w, &s, &why) && w->failure.n == 0)
 		buf_bytes(&w->failure, buf_view(&why));
 	buf_fini(&why);
 }
@@ -153,7 +158,7 @@ static bool walk(struct walk w, struct buf *why)
 
 static bool encrypt_one(const struct walk *w, const struct secret *s, struct buf *why)
 {
-	char *path = mem_copy(s->path, strlen(s->path) - (s->temporary ? strlen(TEMPORARY) : 0));
+	char *path = mem_copy(s->path, strlen(s->path) - (s->temporary ? strlen(FILE_TEMPORARY) : 0));
 	bool ok = (!s->temporary && s->key == w->current) || sealed_file_renew(w->home, path, why);
 
 	free(path);
@@ -165,6 +170,16 @@ bool home_secrets_encrypt(const char *home, struct buf *why)
 	struct walk w = { .home = home, .visit = encrypt_one };
 
 	return host_keys_current(home, &w.current, why) && (w.current == KEYRING_NONE || walk(w, why));
+}
+
+bool home_secrets_need(const char *home, const char *name, struct buf *why)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	uint64_t key;
+	bool ok = !read_key(path, &key) || host_keys_need(path, key, why);
+
+	free(path);
+	return ok;
 }
 
 /* After a failure a key command would only fail again, and may take long for that. */

@@ -2,7 +2,7 @@
  * home_secrets: the files of a home that an encrypting host keeps as sealed files (crypto/sealed_file.h).
  *
  *   credentials, access.key, archive.key, tls/host.pem, tls/ca-key.pem, and the keys in settings.d
- *   the state and the findings of ddb-scrub, which hold keys of items
+ *   the state and the findings of ddb-scrub, which hold keys of items, and its salt
  *   the same files in the directories of a rescue
  *
  * A file whose name begins with one of these names is a copy, and counts too.  Links are not followed, but the file in
@@ -20,6 +20,8 @@
  * does not encrypt.
  */
 bool home_secrets_encrypt(const char *home, struct buf *why);
+/* Loads the key of one of them, unless it is missing or plain.  This follows links. */
+bool home_secrets_need(const char *home, const char *name, struct buf *why);
 bool home_secrets_check(const char *home, struct buf *why);       /* loads every key that a secret needs */
 void home_secrets_tally(const char *home, struct key_tally *out); /* adds to out; needs no key */
 

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "home/home.h"
 #include "tls/cert.h"
+#include "crypto/sealed_file.h"
 
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 #define ROLE "host"
@@ -25,14 +26,16 @@
 static bool get(const char *home, const char *file, struct buf *out)
 {
 	char *path = mem_fmt("%s/%s", home, file);
+	struct buf why = { 0 };
 	bool ok;
 
 	buf_init(out, FILE_BYTES_MAX);
-	ok = file_read(path, out) == 0;
+	ok = sealed_file_read(path, out, &why) == 1;
 	if (!ok)
-		log_err("%s: %m", path);
+		log_err("%.*s", BYTES_ARG(why));
 	else if (out->n == 0)
 		log_err("%s: the file is empty", path);
+	buf_fini(&why);
 	free(path);
 	return ok && out->n > 0;
 }
@@ -44,7 +47,10 @@ static bool put(const char *home, const char *file, struct bytes text)
 
 	if (!ok)
 		log_err("%s: %m", dir);
-	ok = ok && file_replace(path, text, FILE_DURABLE | FILE_SECRET) == 0;
+	else if (strcmp(file, HOST_CERT_AUTHORITY) == 0) /* it has no secret, and OpenSSL reads it by its name */
+		ok = file_replace(path, text, FILE_DURABLE | FILE_SECRET) == 0;
+	else
+		ok = sealed_file_replace(home, path, text, FILE_DURABLE | FILE_SECRET) == 0;
 	free(dir);
 	free(path);
 	return ok;

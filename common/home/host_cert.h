@@ -5,7 +5,7 @@
  *   host.pem     this host's certificate and private key; only the key until the first certificate is issued
  * A host that the cluster file lists by its key has all three, and issues its own certificate.  The key stays for the
  * life of the host.  The certificate names no role and no node, so a change of those needs no new one.
- * Files get mode 0600.  Functions that return false have logged why.
+ * Files get mode 0600, and an encrypting host encrypts the two with keys.  Functions that return false have logged why.
  */
 #ifndef COMMON_HOME_HOST_CERT_H
 #define COMMON_HOME_HOST_CERT_H

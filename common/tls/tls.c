@@ -12,17 +12,22 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+#include <errno.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "os/file_watch.h"
+#include "crypto/sealed_file.h"
+#include "base/text.h"
 
 #define CIPHER_BYTES_MAX ((size_t)1 << 30) /* more than http.c ever buffers */
 #define CHAIN_BYTES_MAX 16384              /* the largest certificate chain that an unauthenticated peer may send */
+#define OWN_BYTES_MAX ((size_t)1 << 20)    /* of the file with this side's certificate and key */
 #define RECORD_BYTES 16384
 #define KEY_RECORDS_MAX (1u << 23) /* under one key; RFC 8446, 5.5 allows AES-GCM three times as many */
 #define SOON_S (30 * 86400)        /* warn of a certificate that expires within this time */
+#define MAKE_IT "; `ddb cert host` makes it (ddb-cert(1))"
 
 struct tls_ctx {
 	SSL_CTX *ssl;
@@ -189,32 +194,94 @@ static int on_verdict(int ok, X509_STORE_CTX *s)
 	return ok;
 }
 
+/* The host may have encrypted the file, so OpenSSL gets its contents from memory.  False after logging why. */
+static bool read_own(const char *own, struct buf *pem, const char *advice)
+{
+	struct buf why = { 0 };
+	bool ok;
+
+	buf_init(pem, OWN_BYTES_MAX);
+	ok = sealed_file_read(own, pem, &why) == 1;
+	if (!ok)
+		log_err("%.*s%s", BYTES_ARG(why), errno != ENOKEY ? advice : "");
+	buf_fini(&why);
+	return ok;
+}
+
+static BIO *open_text(struct bytes text)
+{
+	return BIO_new_mem_buf(text.n > 0 ? (const void *)text.p : "", (int)text.n);
+}
+
+static bool use_key(SSL_CTX *ssl, struct bytes pem)
+{
+	struct password none = { .n = 0 };
+	BIO *in = open_text(pem);
+	EVP_PKEY *key = in != NULL ? PEM_read_bio_PrivateKey(in, NULL, on_password, &none) : NULL;
+	bool ok = key != NULL && SSL_CTX_use_PrivateKey(ssl, key) == 1;
+
+	EVP_PKEY_free(key);
+	BIO_free(in);
+	return ok;
+}
+
+/* This side's certificate comes first, and its chain may follow. */
+static bool use_certificates(SSL_CTX *ssl, struct bytes pem)
+{
+	struct password none = { .n = 0 };
+	BIO *in = open_text(pem);
+	X509 *x = in != NULL ? PEM_read_bio_X509_AUX(in, NULL, on_password, &none) : NULL;
+	bool ok = x != NULL && SSL_CTX_use_certificate(ssl, x) == 1;
+
+	X509_free(x);
+	while (ok && (x = PEM_read_bio_X509(in, NULL, on_password, &none)) != NULL) {
+		ok = SSL_CTX_add1_chain_cert(ssl, x) == 1;
+		X509_free(x);
+	}
+	BIO_free(in);
+	if (!ok || ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
+		return false;
+	ERR_clear_error(); /* that was the end of the file */
+	return true;
+}
+
+static bool use_authority(SSL_CTX *ssl, const char *authority)
+{
+	if (SSL_CTX_load_verify_locations(ssl, authority, NULL) == 1)
+		return true;
+	if (access(authority, R_OK) != 0)
+		log_err("%s: %m" MAKE_IT, authority);
+	else
+		log_err("%s: %s", authority, reason());
+	ERR_clear_error();
+	return false;
+}
+
+static bool use_own(SSL_CTX *ssl, const char *own)
+{
+	struct buf pem;
+	bool ok = read_own(own, &pem, MAKE_IT);
+
+	if (ok && !(use_certificates(ssl, buf_view(&pem)) && use_key(ssl, buf_view(&pem)) &&
+	            SSL_CTX_check_private_key(ssl) == 1)) {
+		log_err("%s: %s", own, reason());
+		ok = false;
+	}
+	text_forget(&pem);
+	return ok;
+}
+
 static SSL_CTX *load_mutual(const char *authority, const char *own)
 {
 	SSL_CTX *ssl = SSL_CTX_new(TLS_method());
-	struct password none = { .n = 0 };
-	const char *wrong = NULL;
 
 	assert(ssl != NULL);
 	SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION);
 	SSL_CTX_set_num_tickets(ssl, 0);
 	SSL_CTX_set_max_cert_list(ssl, CHAIN_BYTES_MAX);
 	SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, on_verdict);
-	SSL_CTX_set_default_passwd_cb(ssl, on_password);
-	SSL_CTX_set_default_passwd_cb_userdata(ssl, &none);
-	if (SSL_CTX_load_verify_locations(ssl, authority, NULL) != 1)
-		wrong = authority;
-	else if (SSL_CTX_use_certificate_chain_file(ssl, own) != 1 ||
-	         SSL_CTX_use_PrivateKey_file(ssl, own, SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(ssl) != 1)
-		wrong = own;
-	SSL_CTX_set_default_passwd_cb_userdata(ssl, NULL);
-	if (wrong == NULL)
+	if (use_authority(ssl, authority) && use_own(ssl, own))
 		return ssl;
-	if (access(wrong, R_OK) != 0)
-		log_err("%s: %m; `ddb cert host` makes it (ddb-cert(1))", wrong);
-	else
-		log_err("%s: %s", wrong, reason());
-	ERR_clear_error();
 	SSL_CTX_free(ssl);
 	return NULL;
 }
@@ -299,7 +366,7 @@ static bool use_own_signature(SSL_CTX *ssl)
 struct tls_ctx *tls_ctx_by_key(const char *own)
 {
 	struct tls_ctx *c = mem_new(sizeof *c);
-	struct password none = { .n = 0 };
+	struct buf pem;
 	bool ok;
 
 	c->ssl = SSL_CTX_new(TLS_method());
@@ -309,13 +376,14 @@ struct tls_ctx *tls_ctx_by_key(const char *own)
 	SSL_CTX_set_max_cert_list(c->ssl, CHAIN_BYTES_MAX);
 	SSL_CTX_set_verify(c->ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
 	SSL_CTX_set_cert_verify_callback(c->ssl, accept_any, NULL);
-	SSL_CTX_set_default_passwd_cb(c->ssl, on_password);
-	SSL_CTX_set_default_passwd_cb_userdata(c->ssl, &none);
-	ok = SSL_CTX_use_PrivateKey_file(c->ssl, own, SSL_FILETYPE_PEM) == 1 && use_own_signature(c->ssl);
-	SSL_CTX_set_default_passwd_cb_userdata(c->ssl, NULL);
+	ok = read_own(own, &pem, "");
+	if (ok && !(use_key(c->ssl, buf_view(&pem)) && use_own_signature(c->ssl))) {
+		log_err("%s: no private key can be read from it: %s", own, reason());
+		ok = false;
+	}
+	text_forget(&pem);
 	if (ok)
 		return c;
-	log_err("%s: no private key can be read from it: %s", own, reason());
 	tls_ctx_free(c);
 	return NULL;
 }

@@ -24,7 +24,7 @@ struct tls_ctx *tls_ctx_new(const char *cert, const char *key, const char *passw
 /*
  * The same between processes.
  *   authority  file of certificates, one of which has issued that of the other side
- *   own        file with this side's certificate and its key
+ *   own        file with this side's certificate and its key; it may be encrypted (crypto/sealed_file.h)
  */
 struct tls_ctx *tls_ctx_mutual(const char *authority, const char *own);
 /*

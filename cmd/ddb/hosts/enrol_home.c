@@ -15,6 +15,7 @@
 #include "hosts/enrol.h"
 #include "join/join_file.h"
 #include "join/join_link.h"
+#include "crypto/sealed_file.h"
 
 #define NAME_MS 3000 /* for a name to become known */
 
@@ -92,10 +93,10 @@ int enrol_home_check_addr(const struct endpoint *host)
 
 /* --- a new home */
 
-static bool put_file(const struct enrol *e, const char *name, struct bytes text)
+static bool put_secret(const struct enrol *e, const char *name, struct bytes text)
 {
 	char *path = mem_fmt("%s/%s", e->home, name);
-	bool ok = file_replace(path, text, FILE_DURABLE | FILE_SECRET) == 0;
+	bool ok = sealed_file_replace(e->home, path, text, FILE_DURABLE | FILE_SECRET) == 0;
 
 	free(path);
 	return ok;
@@ -156,12 +157,12 @@ int enrol_home_found(struct enrol *e)
 /* Without the mark an empty directory means a wiped disk (home.h). */
 static bool mark_new(const struct enrol *e, const char *node)
 {
-	char *dir = mem_fmt("%s/node-%s", e->home, node), *mark = mem_fmt("node-%s/" HOME_NEW, node);
+	char *dir = mem_fmt("%s/node-%s", e->home, node), *mark = mem_fmt("%s/" HOME_NEW, dir);
 	bool ok = mkdir(dir, 0700) == 0 || errno == EEXIST;
 
 	if (!ok)
 		log_err("%s: %m", dir);
-	ok = ok && put_file(e, mark, BYTES_LIT(""));
+	ok = ok && file_replace(mark, BYTES_LIT(""), FILE_DURABLE | FILE_SECRET) == 0;
 	free(mark);
 	free(dir);
 	return ok;
@@ -171,8 +172,8 @@ static bool store(const struct enrol *e, const struct msg_admitted *m, const str
                   const struct cluster_host *self)
 {
 	return host_cert_put_authority(e->home, m->authority, m->authority_key) &&
-	       host_cert_issue(e->home, c->id, self->addr) && put_file(e, "credentials", m->credentials) &&
-	       put_file(e, ACCESS_SEAL_FILE, m->access_key) && mark_new(e, self->name) &&
+	       host_cert_issue(e->home, c->id, self->addr) && put_secret(e, "credentials", m->credentials) &&
+	       put_secret(e, ACCESS_SEAL_FILE, m->access_key) && mark_new(e, self->name) &&
 	       join_file_write(e->home, m->list) && cluster_save(e->home, c) == 0;
 }
 

@@ -25,6 +25,8 @@
 #include "json/json.h"
 #include "ops/commands.h"
 #include "tls/cert.h"
+#include "crypto/sealed_file.h"
+#include "crypto/host_keys.h"
 
 #define NAMES_MAX 16
 #define ROLES_MAX (CLUSTER_NODES_MAX + 5)
@@ -42,17 +44,20 @@ struct certs {
 
 /* --- files -------------------------------------------------------------------------------------------------------- */
 
-static bool read_home_file(const char *home, const char *name, struct buf *out)
+/* 1: read; 0: there is no such file; -1 after logging why. */
+static int read_home_file(const char *home, const char *name, struct buf *out)
 {
 	char *path = mem_fmt("%s/%s", home, name);
-	bool ok;
+	struct buf why = { 0 };
+	int rc;
 
 	buf_init(out, FILE_BYTES_MAX);
-	ok = file_read(path, out) == 0;
-	if (!ok && errno != ENOENT)
-		log_err("%s: %m", path);
+	rc = sealed_file_read(path, out, &why);
+	if (rc < 0)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
 	free(path);
-	return ok;
+	return rc;
 }
 
 /* The file gets mode 0600 from the umask. */
@@ -60,6 +65,16 @@ static bool write_home_file(const char *home, const char *name, struct bytes tex
 {
 	char *path = mem_fmt("%s/%s", home, name);
 	bool ok = file_replace(path, text, FILE_DURABLE) == 0;
+
+	free(path);
+	return ok;
+}
+
+/* Another host has another host key.  So what goes to --out is plain, unless that home encrypts already. */
+static bool write_secret(const char *home, const char *name, struct bytes text)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	bool ok = sealed_file_replace(home, path, text, FILE_DURABLE | FILE_SECRET) == 0;
 
 	free(path);
 	return ok;
@@ -144,7 +159,7 @@ static size_t find_roles(const struct certs *c, char **names, size_t n, char *ro
 static bool copy_secret(const struct certs *c, const char *name)
 {
 	struct buf text;
-	bool ok = read_home_file(c->home, name, &text) && write_home_file(c->out, name, buf_view(&text));
+	bool ok = read_home_file(c->home, name, &text) == 1 && write_secret(c->out, name, buf_view(&text));
 
 	text_forget(&text);
 	return ok;
@@ -202,7 +217,7 @@ static int issue(struct certs *c, struct bytes authority, struct bytes key, char
 	}
 	if (code == 0 && c->out != NULL)
 		code = prepare_out_dir(c, authority);
-	if (code == 0 && !write_home_file(c->out != NULL ? c->out : c->home, "tls/host.pem", buf_view(&pem)))
+	if (code == 0 && !write_secret(c->out != NULL ? c->out : c->home, "tls/host.pem", buf_view(&pem)))
 		code = DDB_EXIT_IO;
 	/* Keep a copy of the certificate, without its key. */
 	key_at = code == 0 ? memmem(pem.p, pem.n, "-----BEGIN PRIVATE KEY", 22) : NULL;
@@ -218,22 +233,33 @@ static int issue(struct certs *c, struct bytes authority, struct bytes key, char
 	return code;
 }
 
+static int read_authority(const struct certs *c, struct buf *pem, struct buf *key)
+{
+	int found = read_home_file(c->home, HOST_CERT_AUTHORITY, pem);
+
+	if (found == 1)
+		found = read_home_file(c->home, HOST_CERT_AUTHORITY_KEY, key);
+	if (found == 0)
+		log_err("%s/tls: the key of the authority is not here; run this in the home where `ddb cert` created "
+		        "it",
+		        c->home);
+	return found == 1 ? 0 : DDB_EXIT_USAGE;
+}
+
 static int make_host(struct certs *c, char **names, size_t n)
 {
 	struct buf authority = { 0 }, key = { 0 };
 	int code = make_authority(c);
 
-	if (code == 0 &&
-	    (!read_home_file(c->home, "tls/ca.pem", &authority) || !read_home_file(c->home, "tls/ca-key.pem", &key))) {
-		log_err("%s/tls: the key of the authority is not here; run this in the home where `ddb cert` created "
-		        "it",
-		        c->home);
-		code = DDB_EXIT_USAGE;
-	}
+	if (code == 0)
+		code = read_authority(c, &authority, &key);
 	if (code == 0)
 		code = issue(c, buf_view(&authority), buf_view(&key), names, n);
 	if (code == 0 && c->out != NULL)
 		log_info("%s has what %s needs: copy it there, as the home of its processes", c->out, names[0]);
+	if (code == 0 && c->out != NULL && home_has(c->home, HOST_KEYS_FILE) && !home_has(c->out, HOST_KEYS_FILE))
+		log_warn("the keys in %s are not encrypted until that host has a host key; delete this copy afterwards",
+		         c->out);
 	buf_fini(&authority);
 	text_forget(&key);
 	return code;
@@ -245,6 +271,7 @@ struct listing {
 	struct report *table; /* NULL: json is written instead */
 	struct json_write json;
 	bool expired;
+	bool locked; /* a file cannot be decrypted */
 };
 
 static void put_expiry(int64_t until, struct buf *out)
@@ -301,8 +328,10 @@ static void list_one(const char *home, const char *file, struct listing *l)
 {
 	struct buf pem;
 	struct cert x;
+	int found = read_home_file(home, file, &pem);
 
-	if (read_home_file(home, file, &pem) && cert_read(buf_view(&pem), &x)) {
+	l->locked |= found < 0 && (errno == ENOKEY || errno == EBADMSG);
+	if (found == 1 && cert_read(buf_view(&pem), &x)) {
 		l->expired |= x.until < (int64_t)time(NULL);
 		if (l->table != NULL)
 			add_row(l->table, file, &x);
@@ -364,7 +393,7 @@ static int list(const char *home, bool json)
 	}
 	code = json ? out_write(buf_view(&out)) : out_coloured(buf_view(&out));
 	buf_fini(&out);
-	return code != 0 ? code : l.expired ? DDB_EXIT_NEGATIVE : DDB_EXIT_DONE;
+	return code != 0 ? code : l.locked ? DDB_EXIT_USAGE : l.expired ? DDB_EXIT_NEGATIVE : DDB_EXIT_DONE;
 }
 
 /* --- the command -------------------------------------------------------------------------------------------------- */

@@ -19,6 +19,7 @@
 #include "join/join_address.h"
 #include "join/join_file.h"
 #include "os/entropy.h"
+#include "crypto/host_keys.h"
 
 #define NAMES_MAX 16 /* of a host, in its certificate */
 
@@ -167,6 +168,8 @@ bool rescue_home_prepare(const char *home, const struct cluster *old)
 	struct cluster c = { 0 };
 	bool ok = rescue_home_discard(home, old) && make_dir(home, HOME_RESCUE) && cluster_load(home, &c) == 0;
 
+	if (ok && home_has(home, HOST_KEYS_FILE)) /* so that the new keys are encrypted */
+		ok = copy_file(home, stage, HOST_KEYS_FILE);
 	for (size_t i = 0; ok && i < old->nodes_n; i++)
 		if (!rescue_home_has_node(home, &old->nodes[i]))
 			cluster_remove_node(&c, old->nodes[i].name);

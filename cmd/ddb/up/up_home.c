@@ -97,8 +97,9 @@ static int make_cluster(struct up *u, size_t zones)
 /* HOME/credentials becomes a link to the file, so that there is one copy and every process finds it. */
 static int link_credentials(const struct up *u, const char *file)
 {
-	char *path = mem_fmt("%s/credentials", u->home), *temp = mem_fmt("%s/credentials.new", u->home);
+	char *path = mem_fmt("%s/credentials", u->home), *temp = mem_fmt("%s/credentials.link", u->home);
 	char *old = mem_fmt("%s/credentials.generated", u->home), absolute[PATH_MAX], error[CRED_ERROR_MAX];
+	struct file_writer turn = { .fd = -1 };
 	struct cred *c = NULL;
 	struct stat st;
 	int code = DDB_EXIT_USAGE;
@@ -115,14 +116,16 @@ static int link_credentials(const struct up *u, const char *file)
 	code = 0;
 	if (strcmp(absolute, path) == 0)
 		goto out;
-	if (lstat(path, &st) == 0 && S_ISREG(st.st_mode) && rename(path, old) == 0)
+	if (file_begin(&turn, path, FILE_SECRET | FILE_TURNS) == 0 && lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+	    rename(path, old) == 0)
 		log_info("the key of %s is in %s now", path, old);
 	unlink(temp);
-	if (symlink(absolute, temp) != 0 || rename(temp, path) != 0) {
+	if (turn.fd < 0 || symlink(absolute, temp) != 0 || rename(temp, path) != 0) {
 		log_err("%s: %m", path);
 		code = DDB_EXIT_IO;
 	}
 out:
+	file_abort(&turn);
 	cred_free(c);
 	free(old);
 	free(temp);

@@ -15,6 +15,7 @@
 #include "net/net.h"
 #include "settings/settings_file.h"
 #include "up/up.h"
+#include "crypto/host_keys.h"
 
 /* For the program that replaces this process: what the start has settled.  Only the pid that it names uses it. */
 #define ENV_STARTED "DDB_SUPERVISOR_SETTINGS"
@@ -218,6 +219,7 @@ static void refresh(struct up *u, bool in_any_case)
 {
 	uint64_t scrub_ms = u->scrub_ms;
 
+	host_keys_guard_core(u->home);
 	if (settings_state_refresh(&u->settings, in_any_case))
 		up_settings_take_live(u);
 	if (u->scrub_ms != scrub_ms)
