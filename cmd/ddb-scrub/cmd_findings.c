@@ -26,7 +26,7 @@ static void list_one(void *arg, struct bytes item, bool open)
 		pjson_write_item(&w, item);
 	} else {
 		buf_fmt(&l->out, "%.*s  ", BYTES_ARG(id));
-		finding_line(&l->out, item);
+		finding_line(&l->out, item, true);
 		buf_str(&l->out, open ? "" : " (over)");
 	}
 	buf_str(&l->out, "\n");
@@ -115,7 +115,7 @@ static void explain_one(void *arg, struct bytes item, bool open)
 	struct value values, v;
 	struct item_iter it;
 
-	finding_line(out, item);
+	finding_line(out, item, true);
 	buf_str(out, open ? ".\n\nfound  " : ".\nIt is resolved: a later run no longer found it.\n\nfound  ");
 	timestamp_print(out, finding_number(item, "first_us"));
 	buf_str(out, "\nagain  ");

@@ -16,8 +16,14 @@
 #include "base/mem.h"
 #include "item/item.h"
 #include "json/pjson.h"
+#include "crypto/host_keys.h"
+#include "crypto/sealed_file.h"
+#include "base/hash.h"
+#include "home/home.h"
+#include "os/entropy.h"
 
 #define SUFFIX ".json"
+#define SALT_BYTES 32
 
 static const char *const folders[] = { "findings", "resolved" };
 
@@ -52,13 +58,19 @@ static bool parse(struct bytes text, struct item_build *b)
 	return ok;
 }
 
-static bool load(const char *path, struct item_build *b)
+/* 1: loaded; 0: it is missing or damaged; -1 after logging that its key cannot be had. */
+static int load(const char *path, struct item_build *b)
 {
-	struct buf text = { 0 };
-	bool ok = file_read(path, &text) == 0 && parse(buf_view(&text), b);
+	struct buf text = { 0 }, why = { 0 };
+	int rc = sealed_file_read(path, &text, &why);
 
+	if (rc < 0 && errno == ENOKEY)
+		log_err("%.*s", BYTES_ARG(why));
+	else
+		rc = rc == 1 && parse(buf_view(&text), b);
 	buf_fini(&text);
-	return ok;
+	buf_fini(&why);
+	return rc;
 }
 
 struct loaded {
@@ -78,11 +90,12 @@ static int load_folder(struct scrub *s, bool open, const char *id, struct loaded
 {
 	char *dir = mem_fmt("%s/%s", s->dir, folders[!open]);
 	DIR *d = opendir(dir);
+	int rc = d != NULL || errno == ENOENT ? 0 : -1;
 	struct dirent *e;
 
-	if (d == NULL && errno != ENOENT)
+	if (rc < 0)
 		log_err("%s: %m", dir);
-	while (d != NULL && (e = readdir(d)) != NULL) {
+	while (d != NULL && rc >= 0 && (e = readdir(d)) != NULL) {
 		size_t length = strlen(e->d_name);
 		struct loaded *l;
 		char *path;
@@ -93,13 +106,15 @@ static int load_folder(struct scrub *s, bool open, const char *id, struct loaded
 		l = mem_new(sizeof *l);
 		item_build_init(&l->item);
 		path = mem_fmt("%s/%s", dir, e->d_name);
-		if (load(path, &l->item)) {
+		rc = load(path, &l->item);
+		if (rc == 1) {
 			*all = mem_resize(*all, ((size_t)*n + 1) * sizeof **all);
 			(*all)[(*n)++] = l;
 			l->open = open;
 			l->time = finding_number(item_build_view(&l->item), "first_us");
 		} else {
-			log_warn("%s is damaged", path);
+			if (rc == 0)
+				log_warn("%s is damaged", path);
 			item_build_fini(&l->item);
 			free(l);
 		}
@@ -108,7 +123,7 @@ static int load_folder(struct scrub *s, bool open, const char *id, struct loaded
 	if (d != NULL)
 		closedir(d);
 	free(dir);
-	return d != NULL || errno == ENOENT ? 0 : -1;
+	return rc < 0 ? -1 : 0;
 }
 
 int finding_each(struct scrub *s, bool resolved, const char *id, void (*each)(void *arg, struct bytes item, bool open),
@@ -137,8 +152,48 @@ static void hash_more(uint64_t *h, struct bytes v)
 	*h = bytes_fnv(bytes_fnv(*h, v), BYTES_LIT("\xff")); /* a separator, so that "ab","c" differs from "a","bc" */
 }
 
-static void make_id(const struct finding *f, char id[FINDING_ID_MAX])
+static bool encrypts(const struct scrub *s)
 {
+	return home_has(s->home, HOST_KEYS_FILE);
+}
+
+/* A damaged salt is replaced.  Findings then recur under new ids, and the old ones are resolved. */
+static int load_salt(struct scrub *s)
+{
+	char *path = mem_fmt("%s/salt", s->dir);
+	struct buf why = { 0 };
+	int found = sealed_file_read(path, &s->salt, &why), code = 0;
+
+	if (found < 0 && errno != EBADMSG) {
+		code = scrub_file_failure();
+		log_err("%.*s", BYTES_ARG(why));
+	} else if (s->salt.n == 0) {
+		entropy_fill(buf_room(&s->salt, SALT_BYTES), SALT_BYTES);
+		if (sealed_file_replace(s->home, path, (struct bytes){ s->salt.p, SALT_BYTES }, FILE_DURABLE) == 0)
+			s->salt.n = SALT_BYTES;
+		else
+			code = scrub_file_failure();
+	}
+	buf_fini(&why);
+	free(path);
+	return code;
+}
+
+static uint64_t salted(const struct scrub *s, uint64_t h)
+{
+	uint8_t raw[8], hash[HASH_SHA256_BYTES];
+	struct hash_hmac hmac;
+
+	store_u64(raw, h);
+	hash_hmac_init(&hmac, buf_view(&s->salt));
+	hash_hmac(&hmac, (struct bytes){ raw, sizeof raw }, hash);
+	return load_u64(hash);
+}
+
+/* An id is in logs and in the name of a file.  Without a salt it would confirm a guess of the item's key. */
+static int make_id(struct scrub *s, const struct finding *f, char id[FINDING_ID_MAX])
+{
+	int code = s->salt.n == 0 && encrypts(s) ? load_salt(s) : 0;
 	uint64_t h = BYTES_FNV;
 	uint8_t from[8];
 
@@ -151,7 +206,10 @@ static void make_id(const struct finding *f, char id[FINDING_ID_MAX])
 	hash_more(&h, (struct bytes){ from, sizeof from });
 	if (f->region != NULL)
 		hash_more(&h, bytes_str(f->region));
+	if (s->salt.n > 0)
+		h = salted(s, h);
 	snprintf(id, FINDING_ID_MAX, "%08x", (uint32_t)(h ^ h >> 32));
+	return code;
 }
 
 static void put_text(struct json_write *w, const char *name, const char *text)
@@ -220,17 +278,20 @@ int finding_put(struct scrub *s, const struct finding *f)
 	struct buf text = { 0 }, line = { 0 };
 	struct item_build item;
 	char id[FINDING_ID_MAX], *path;
-	int code;
+	int code = make_id(s, f, id), found;
 
-	make_id(f, id);
 	path = path_of(s, true, id);
 	item_build_init(&item);
-	if (load(path, &item))
+	found = load(path, &item);
+	if (found == 1)
 		first = finding_number(item_build_view(&item), "first_us");
 	print(f, id, first, now, &text);
-	code = file_replace(path, buf_view(&text), FILE_DURABLE) == 0 ? 0 : DDB_EXIT_IO;
+	if (found < 0)
+		code = DDB_EXIT_USAGE;
+	if (code == 0 && sealed_file_replace(s->home, path, buf_view(&text), FILE_DURABLE) != 0)
+		code = scrub_file_failure();
 	if (parse(buf_view(&text), &item)) {
-		finding_line(&line, item_build_view(&item));
+		finding_line(&line, item_build_view(&item), !encrypts(s));
 		log_err("%.*s (ddb-scrub explain %s)", BYTES_ARG(line), id);
 	}
 	item_build_fini(&item);
@@ -270,14 +331,17 @@ static bool is_resolved(const struct resolving *r, struct bytes item)
 	return bytes_is(scope, r->scope) && finding_number(item, "last_us") < r->since && is_in_range(r, item);
 }
 
+/* The turn keeps a change of the host key from writing the file back under its old name. */
 static void move_to_resolved(const struct scrub *s, const char *id)
 {
 	char *from = path_of(s, true, id), *to = path_of(s, false, id);
+	struct file_writer turn = { .fd = -1 };
 
-	if (rename(from, to) == 0)
+	if (access(from, F_OK) == 0 && file_begin(&turn, from, FILE_TURNS) == 0 && rename(from, to) == 0)
 		log_info("finding %s is resolved", id);
 	else if (errno != ENOENT)
 		log_err("%s: %m", from);
+	file_abort(&turn);
 	free(from);
 	free(to);
 }
@@ -298,8 +362,8 @@ void finding_close(struct scrub *s, const struct finding *f)
 {
 	char id[FINDING_ID_MAX];
 
-	make_id(f, id);
-	move_to_resolved(s, id);
+	if (make_id(s, f, id) == 0)
+		move_to_resolved(s, id);
 }
 
 void finding_resolve_range(struct scrub *s, const char *scope, struct bytes low, struct bytes high, uint64_t since)
@@ -336,7 +400,7 @@ static const char *region_fault(struct bytes verdict)
 	return "has another item under the same version";
 }
 
-void finding_line(struct buf *out, struct bytes item)
+void finding_line(struct buf *out, struct bytes item, bool with_key)
 {
 	struct bytes verdict = finding_text(item, "verdict"), region = finding_text(item, "region");
 	struct json_write w = { .b = out };
@@ -355,7 +419,7 @@ void finding_line(struct buf *out, struct bytes item)
 	put_name(out, item, "table");
 	if (region.n == 0)
 		buf_fmt(out, ", partition %" PRIu64, finding_number(item, "partition"));
-	if (item_get(item, BYTES_LIT("key"), &key)) {
+	if (with_key && item_get(item, BYTES_LIT("key"), &key)) {
 		buf_str(out, ", ");
 		pjson_write_value(&w, key);
 	}

@@ -1,6 +1,7 @@
 /*
  * finding: damage or divergence that a run has proven.  Each finding is a JSON file, HOME/scrub/findings/ID.json.  When
  * a later run finds it repaired, the file moves to HOME/scrub/resolved.  The same damage has the same id in every run.
+ * An encrypting host encrypts the files, and logs no key of an item.
  */
 #ifndef SCRUB_FINDING_H
 #define SCRUB_FINDING_H
@@ -25,7 +26,7 @@ struct finding {
 	struct bytes keys; /* a JSON list: ranges of keys whose rows are lost in it */
 };
 
-/* Saves and logs the finding.  0, or DDB_EXIT_IO. */
+/* Saves and logs the finding.  0, or an exit code. */
 int finding_put(struct scrub *s, const struct finding *f);
 /*
  * The scope has been verified again from `since` on (microseconds since 1970).  Resolves its findings that did not
@@ -47,6 +48,6 @@ int finding_each(struct scrub *s, bool resolved, const char *id, void (*each)(vo
 
 struct bytes finding_text(struct bytes item, const char *name); /* a string member; empty if it is not there */
 uint64_t finding_number(struct bytes item, const char *name);
-void finding_line(struct buf *out, struct bytes item); /* one sentence */
+void finding_line(struct buf *out, struct bytes item, bool with_key); /* one sentence */
 
 #endif

@@ -19,6 +19,9 @@
 #include "base/spawn.h"
 #include "home/home.h"
 #include "home/home_memory.h"
+#include "crypto/host_keys.h"
+#include "crypto/sealed_file.h"
+#include "base/text.h"
 
 #define PAUSE_FACTOR 9     /* without --limit-rate, pause so many times as long as a request took, */
 #define PAUSE_US_MAX 20000 /* but no longer than this: a request may be slow for other reasons */
@@ -32,25 +35,46 @@ static char *state_path(const struct scrub *s)
 	return mem_fmt("%s/state-%s", s->dir, scrub_levels[s->level]);
 }
 
+int scrub_file_failure(void)
+{
+	return errno == ENOKEY ? DDB_EXIT_USAGE : DDB_EXIT_IO;
+}
+
 static int load_state(struct scrub *s)
 {
 	char *path = state_path(s);
-	struct buf text = { 0 };
-	int code = 0;
+	struct buf text = { 0 }, why = { 0 };
+	int found = sealed_file_read(path, &text, &why), code = 0;
 
-	if (file_read(path, &text) != 0 && errno != ENOENT) {
-		log_err("%s: %m", path);
-		code = DDB_EXIT_IO;
-	} else if (!state_parse(&s->state, buf_view(&text))) {
+	if (found < 0 && errno != EBADMSG) {
+		code = scrub_file_failure();
+		log_err("%.*s", BYTES_ARG(why));
+	} else if (found < 0 || !state_parse(&s->state, buf_view(&text))) {
 		log_warn("%s: the file is damaged; everything is verified again", path);
 	}
+	buf_fini(&why);
 	buf_fini(&text);
 	free(path);
 	return code;
 }
 
+/* Without the key a run could save nothing of what it finds. */
+static int load_key(const struct scrub *s)
+{
+	struct buf why = { 0 };
+	uint64_t key;
+	bool ok = host_keys_current(s->home, &key, &why);
+
+	if (!ok)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
 int scrub_open(struct scrub *s, const struct scrub_options *o)
 {
+	int code;
+
 	*s = (struct scrub){
 		.home = home_region_find(&o->where),
 		.lock = -1,
@@ -79,6 +103,9 @@ int scrub_open(struct scrub *s, const struct scrub_options *o)
 		log_err("%s: %m", s->dir);
 		return DDB_EXIT_IO;
 	}
+	code = load_key(s);
+	if (code != 0)
+		return code;
 	s->link = rpc_open(s->home, &s->cluster);
 	return load_state(s);
 }
@@ -90,6 +117,7 @@ void scrub_close(struct scrub *s)
 	if (s->lock >= 0)
 		close(s->lock);
 	state_fini(&s->state);
+	text_forget(&s->salt);
 	cluster_fini(&s->cluster);
 	free(s->home);
 	free(s->dir);
@@ -139,7 +167,7 @@ int scrub_save(const struct scrub *s)
 	int code;
 
 	state_print(&s->state, &text);
-	code = file_replace(path, buf_view(&text), FILE_DURABLE) == 0 ? 0 : DDB_EXIT_IO;
+	code = sealed_file_replace(s->home, path, buf_view(&text), FILE_DURABLE) == 0 ? 0 : scrub_file_failure();
 	buf_fini(&text);
 	free(path);
 	return code;

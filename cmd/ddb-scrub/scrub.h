@@ -29,6 +29,7 @@ struct scrub {
 	struct rpc *link;
 	struct state state;
 	enum scrub_level level; /* those after SCRUB_DISK have state files of their own */
+	struct buf salt;        /* of the ids of findings, on an encrypting host; read when it is needed */
 	struct signals stop;
 	int lock;             /* -1: not taken */
 	uint64_t end_ms;      /* 0: no limit */
@@ -38,6 +39,7 @@ struct scrub {
 /* 0, or an exit code after saying why.  scrub_close is to be called in either case. */
 int scrub_open(struct scrub *s, const struct scrub_options *o);
 void scrub_close(struct scrub *s);
+int scrub_file_failure(void); /* the exit code for errno, after a function of sealed_file.h has failed */
 
 /* Takes the lock for a run, and begins to watch for signals.  DDB_EXIT_BUSY: another run has the lock. */
 int scrub_lock(struct scrub *s);
