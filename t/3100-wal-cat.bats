@@ -133,12 +133,64 @@ f = open(sys.argv[1], "r+b"); f.seek(int(sys.argv[2])); b = f.read(1)[0]; f.seek
 @test "wal: a log of a newer version is refused" {
 	python3 - "$WAL/000000000001.seg" <<-'END'
 		import struct, sys, zlib
-		f = open(sys.argv[1], "r+b"); h = bytearray(f.read(72)); struct.pack_into("<II", h, 8, 2, 2)
+		f = open(sys.argv[1], "r+b"); h = bytearray(f.read(72)); struct.pack_into("<II", h, 8, 3, 3)
 		struct.pack_into("<I", h, 68, zlib.crc32(h[:68])); f.seek(0); f.write(h)
 	END
 	run -2 ddb-wal verify "$WAL"
-	assert_output --partial "format version 2 needs a reader of version 2; this program reads up to 1"
+	assert_output --partial "format version 3 needs a reader of version 3; this program reads up to 2"
 	run -2 ddb-wal cat --json "$WAL"
+}
+
+encrypted_log() { # the same records as $WAL, in a home
+	mkdir "$TEMP/home"
+	(umask 077 && printf '%064d\n' 7 >"$TEMP/key" && printf '%064d\n' 8 >"$TEMP/other")
+	ID=$(python3 -c 'import hmac; print(hmac.digest(bytes(31) + b"\7", b"id", "sha256")[:8].hex())')
+	printf 'format 1\nkey-file %s\nkey %s\n' "$TEMP/key" "$ID" >"$TEMP/home/encryption"
+	SECRET=$TEMP/home/wal
+	"$DDB_ROOT/build/rel/t/tools/walgen" "$SECRET" 1000 "$TEMP/home"
+}
+
+@test "wal: cat decrypts with the key of the home, or of DDB_ENCRYPTION_KEY" {
+	encrypted_log
+	grep -rq image "$WAL"
+	run -1 grep -rq image "$SECRET"
+	ddb-wal cat --json "$WAL" | jq -c 'del(.position)' >"$TEMP/plain"
+	ddb-wal cat --json "$SECRET" | jq -c 'del(.position)' | cmp - "$TEMP/plain"
+	mv "$SECRET" "$TEMP/moved"
+	run -2 --separate-stderr ddb-wal cat --json "$TEMP/moved"
+	assert_output ""
+	assert_regex "$stderr" "is encrypted with the key $ID, and lies in no home; set DDB_ENCRYPTION_KEY"
+	DDB_ENCRYPTION_KEY=$TEMP/key ddb-wal cat --json "$TEMP/moved" | jq -c 'del(.position)' | cmp - "$TEMP/plain"
+}
+
+@test "wal: without the key verify finds damage, and cat and --rows refuse" {
+	encrypted_log
+	mv "$TEMP/other" "$TEMP/key"
+	run -0 ddb-wal verify "$SECRET"
+	run -2 ddb-wal cat --json "$SECRET"
+	assert_output --partial "$ID"
+	run -2 ddb-node --rows "$SECRET"
+	assert_output --partial "$ID"
+	refute_output --partial damaged
+	flip "$SECRET/000000000003.seg" $((4096 + 72 + 30))
+	run -1 ddb-wal verify "$SECRET"
+	assert_output --partial "the body is damaged"
+}
+
+@test "wal: an encrypted record that was altered with its checksums is an error, not damage" {
+	encrypted_log
+	python3 - "$SECRET/000000000001.seg" <<-'END'
+		import struct, sys, zlib
+		f = open(sys.argv[1], "r+b"); s = bytearray(f.read()); r = memoryview(s)[4096:]
+		r[72] ^= 1
+		struct.pack_into("<I", r, 12, zlib.crc32(r[72:72 + struct.unpack_from("<I", r, 8)[0]]))
+		struct.pack_into("<I", r, 64, zlib.crc32(r[:64]))
+		struct.pack_into("<I", r, 68, zlib.crc32(r[:68])); f.seek(0); f.write(s)
+	END
+	run -9 ddb-wal cat --json "$SECRET"
+	assert_output --partial "position 0: the record has good checksums, but fails authentication"
+	run -9 ddb-node --rows "$SECRET"
+	assert_output --partial "position 0: the record has good checksums, but fails authentication"
 }
 
 @test "wal: what cannot be read is a local error, and bad use is told" {

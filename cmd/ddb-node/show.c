@@ -185,7 +185,7 @@ static int show_store(const char *dir, bool of_node, uint64_t *losses)
 	s.store = lsm_store(runs);
 	log = find_log(dir);
 	if (log != NULL)
-		show_log_read(log, &s.store, &s.log, losses);
+		s.code = show_log_read(log, &s.store, &s.log, losses);
 	else
 		log_warn("%s has no log beside it, so the newest writes may be missing", dir);
 	*losses += of_node && (log == NULL || s.log.log_replicas > 0);

@@ -6,9 +6,11 @@
 #include <string.h>
 #include <uthash.h>
 
+#include "base/exit.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "crypto/host_keys.h"
 #include "proto/msg.h"
 #include "store/system_row.h"
 
@@ -21,6 +23,10 @@ struct reading {
 	uint64_t *losses;
 	uint64_t end;    /* the position after the last segment's records; 0: there was none yet */
 	uint64_t broken; /* of a bad record that may be the torn end of the log; 0: none */
+	/* of the segment that is read */
+	const char *path;
+	struct buf image;
+	struct cipher *cipher; /* NULL: it is plain */
 };
 
 static void report_damage(struct reading *l, uint64_t position)
@@ -30,8 +36,19 @@ static void report_damage(struct reading *l, uint64_t position)
 	l->broken = 0;
 }
 
+/* body lies in l->image, and is decrypted there. */
+static int give_record(struct reading *l, const struct wal_segment_record *r, struct bytes body)
+{
+	if (l->cipher == NULL || r->kind == WAL_SEGMENT_PAD)
+		return l->each(l->arg, r, body);
+	if (wal_segment_unseal(l->cipher, r, l->image.p + (body.p - l->image.p)))
+		return l->each(l->arg, r, (struct bytes){ body.p, body.n - CIPHER_TAG_BYTES });
+	log_err("%s: position %" PRIu64 ": " WAL_SEGMENT_ALTERED, l->path, r->position);
+	return DDB_EXIT_IO;
+}
+
 /* A bad record is damage if a later one proves that it was synced. */
-static int read_records(struct reading *l, struct bytes image, const struct wal_segment_header *h)
+static int read_records(struct reading *l, const struct wal_segment_header *h)
 {
 	uint64_t sound_until = l->broken != 0 ? l->broken : l->end;
 	struct wal_segment_record r;
@@ -42,7 +59,7 @@ static int read_records(struct reading *l, struct bytes image, const struct wal_
 	if (l->end != 0 && h->first_position > sound_until)
 		report_damage(l, sound_until);
 	l->broken = 0; /* a restart has cut off what follows */
-	wal_segment_walk_init(&w, image, h);
+	wal_segment_walk_init(&w, buf_view(&l->image), h);
 	while (code == 0) {
 		enum wal_segment_verdict v;
 
@@ -55,8 +72,24 @@ static int read_records(struct reading *l, struct bytes image, const struct wal_
 		if (v == WAL_SEGMENT_OK && l->broken != 0 && r.durable > l->broken)
 			report_damage(l, l->broken);
 		if (v == WAL_SEGMENT_OK)
-			code = l->each(l->arg, &r, body);
+			code = give_record(l, &r, body);
 	}
+	return code;
+}
+
+static int read_encrypted(struct reading *l, const struct wal_segment_header *h)
+{
+	struct buf why = { 0 };
+	int code = DDB_EXIT_USAGE;
+
+	l->cipher = host_keys_cipher(l->path, &h->stamp, WAL_SEGMENT_PURPOSE, &why);
+	if (l->cipher != NULL)
+		code = read_records(l, h);
+	else
+		log_err("%.*s", BYTES_ARG(why));
+	cipher_free(l->cipher);
+	l->cipher = NULL;
+	buf_fini(&why);
 	return code;
 }
 
@@ -64,19 +97,19 @@ static int read_records(struct reading *l, struct bytes image, const struct wal_
 static int read_segment(struct reading *l, const char *path)
 {
 	struct wal_segment_header h;
-	struct buf image = { 0 };
 	int code = 0;
 
-	if (file_read(path, &image) != 0) {
+	l->path = path;
+	if (file_read(path, &l->image) != 0) {
 		log_err("%s: %m; its records are left out", path);
 		++*l->losses;
-	} else if (wal_segment_header_get(buf_view(&image), &h) == WAL_SEGMENT_OK) {
-		code = read_records(l, buf_view(&image), &h);
-	} else if (wal_segment_any(buf_view(&image), l->end != 0 ? &l->end : NULL)) {
+	} else if (wal_segment_header_get(buf_view(&l->image), &h) == WAL_SEGMENT_OK) {
+		code = h.stamp.key != KEYRING_NONE ? read_encrypted(l, &h) : read_records(l, &h);
+	} else if (wal_segment_any(buf_view(&l->image), l->end != 0 ? &l->end : NULL)) {
 		log_err("%s: its header is damaged, or of a later version; its records are left out", path);
 		++*l->losses;
 	}
-	buf_fini(&image);
+	buf_fini(&l->image);
 	return code;
 }
 
@@ -321,16 +354,16 @@ static void keep_last_versions(struct show_log *l)
 	l->rows = kept;
 }
 
-void show_log_read(const char *dir, const struct store *store, struct show_log *out, uint64_t *losses)
+int show_log_read(const char *dir, const struct store *store, struct show_log *out, uint64_t *losses)
 {
 	struct groups s = { .store = store };
 	uint64_t before = *losses;
+	int code = show_log_each(dir, collect, &s, losses);
 	struct group *g, *next;
 
 	*out = (struct show_log){ .rows = 0 };
-	show_log_each(dir, collect, &s, losses);
 	HASH_ITER(hh, s.all, g, next) /* damage may have taken a description */
-		if (g->records == 0 || (!g->described && *losses == before))
+		if (code != 0 || g->records == 0 || (!g->described && *losses == before))
 			forget(&s, g);
 	for (g = s.all; g != NULL; g = g->hh.next)
 		if (!add_entries(out, g) && !is_log_replica(g)) {
@@ -352,6 +385,7 @@ void show_log_read(const char *dir, const struct store *store, struct show_log *
 		forget(&s, g);
 	}
 	keep_last_versions(out);
+	return code;
 }
 
 void show_log_fini(struct show_log *l)

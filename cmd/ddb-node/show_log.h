@@ -12,7 +12,7 @@
 bool show_log_is(const char *dir); /* does the directory have segments? */
 /*
  * Call each for the sound records, oldest first, until it returns an exit code.  Returns that code, or 0.  Each damaged
- * place is logged, and counted in *losses.
+ * place is logged, and counted in *losses.  A missing key or an altered record is logged, and is an exit code, too.
  */
 int show_log_each(const char *dir, int (*each)(void *arg, const struct wal_segment_record *r, struct bytes body),
                   void *arg, uint64_t *losses);
@@ -37,8 +37,11 @@ struct show_log {                 /* what the store has not applied; owns everyt
 	size_t log_replicas; /* groups of which the node has entries, but by design no store */
 };
 
-/* Each damaged place, and each storage replica that lacks entries or rows, is logged and counted in *losses. */
-void show_log_read(const char *dir, const struct store *store, struct show_log *out, uint64_t *losses);
+/*
+ * Each damaged place, and each storage replica that lacks entries or rows, is logged and counted in *losses.  Returns
+ * as show_log_each; out is empty unless that is 0.
+ */
+int show_log_read(const char *dir, const struct store *store, struct show_log *out, uint64_t *losses);
 void show_log_fini(struct show_log *l);
 /* The group that has a key of the holder's store after the splits in the log. */
 uint64_t show_log_group(const struct show_log *l, uint64_t holder, struct bytes key);

@@ -104,7 +104,7 @@ int cmd_cat(int argc, char **argv)
 		.operands_min = 1,
 		.operands_max = -1,
 	};
-	const struct scan_events events = { &c, record, finding, progress };
+	const struct scan_events events = { &c, record, finding, progress, .decrypts = true };
 	int i = opt_parse(&usage, argc, argv);
 	enum scan_verdict v;
 
@@ -123,7 +123,7 @@ int cmd_cat(int argc, char **argv)
 	buf_fini(&c.out);
 	if (v == SCAN_FAILED || c.failed)
 		return DDB_EXIT_IO;
-	if (v == SCAN_NEWER)
+	if (v == SCAN_REFUSED)
 		return DDB_EXIT_USAGE;
 	return c.findings > 0 ? DDB_EXIT_NEGATIVE : DDB_EXIT_DONE;
 }

@@ -86,7 +86,7 @@ int cmd_verify(int argc, char **argv)
 		.operands_min = 1,
 		.operands_max = -1,
 	};
-	const struct scan_events events = { &v, record, finding, progress };
+	const struct scan_events events = { &v, record, finding, progress, .decrypts = false };
 	int i = opt_parse(&usage, argc, argv);
 	enum scan_verdict verdict;
 
@@ -99,7 +99,7 @@ int cmd_verify(int argc, char **argv)
 		log_err("verify: FAIL code=1 %" PRIu64 " findings, %" PRIu64 " records read", v.findings, v.records);
 		return DDB_EXIT_NEGATIVE;
 	}
-	if (verdict == SCAN_NEWER)
+	if (verdict == SCAN_REFUSED)
 		return DDB_EXIT_USAGE;
 	return verdict == SCAN_DONE ? DDB_EXIT_DONE : DDB_EXIT_IO;
 }

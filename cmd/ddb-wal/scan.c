@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "crypto/host_keys.h"
 
 struct file {
 	char *path;
@@ -18,6 +19,7 @@ struct file {
 	bool there, good; /* header read; header sound, with the number in the file's name */
 	bool recycled;    /* header sound, but from an earlier use of the file */
 	struct wal_segment_header header;
+	struct cipher *cipher; /* NULL: the bodies are taken as they are */
 };
 
 struct scanner {
@@ -161,6 +163,17 @@ static uint64_t sequence_of(const char *path)
 	return strtoull(slash != NULL ? slash + 1 : path, NULL, 10);
 }
 
+static bool load_key(struct file *f)
+{
+	struct buf why = { 0 };
+
+	f->cipher = host_keys_cipher(f->path, &f->header.stamp, WAL_SEGMENT_PURPOSE, &why);
+	if (f->cipher == NULL)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return f->cipher != NULL;
+}
+
 static enum scan_verdict read_headers(struct scanner *s)
 {
 	for (size_t i = 0; i < s->n; i++) {
@@ -180,11 +193,13 @@ static enum scan_verdict read_headers(struct scanner *s)
 			log_err("%s: format version %" PRIu32 " needs a reader of version %" PRIu32
 			        "; this program reads up to %u",
 			        f->path, f->header.version, f->header.reader_version, WAL_SEGMENT_VERSION);
-			return SCAN_NEWER;
+			return SCAN_REFUSED;
 		}
 		f->good = v == WAL_SEGMENT_OK &&
 		          (sequence_of(f->path) == f->header.sequence || sequence_of(f->path) == 0);
 		f->recycled = v == WAL_SEGMENT_OK && !f->good && sequence_of(f->path) != 0;
+		if (s->ev->decrypts && f->good && f->header.stamp.key != KEYRING_NONE && !load_key(f))
+			return SCAN_REFUSED;
 	}
 	return SCAN_DONE;
 }
@@ -204,9 +219,23 @@ static void check_joint(struct scanner *s, const struct file *f)
 		add_finding(s, f, f->header.first_position, "does not follow the segment before", NULL);
 }
 
-/* One record or one finding.  False at the end of the segment, or if the scan is to stop. */
+/* body lies in s->image, and is decrypted there. */
+static enum scan_verdict give_record(struct scanner *s, const struct file *f, const struct wal_segment_record *r,
+                                     struct bytes body, bool damaged)
+{
+	if (f->cipher != NULL && !damaged) {
+		if (!wal_segment_unseal(f->cipher, r, s->image + (body.p - s->image))) {
+			log_err("%s: position %" PRIu64 ": " WAL_SEGMENT_ALTERED, f->path, r->position);
+			return SCAN_FAILED;
+		}
+		body.n -= CIPHER_TAG_BYTES;
+	}
+	return s->ev->record(s->ev->arg, f->path, r, body, damaged) ? SCAN_DONE : SCAN_STOPPED;
+}
+
+/* One record or one finding.  False at the end of the segment, or if *verdict says that the scan ends. */
 static bool step(struct scanner *s, const struct file *f, struct wal_segment_walk *w, uint64_t bound, uint64_t proven,
-                 bool *stop)
+                 enum scan_verdict *verdict)
 {
 	uint64_t position = wal_segment_walk_position(w);
 	struct wal_segment_record r;
@@ -236,15 +265,16 @@ static bool step(struct scanner *s, const struct file *f, struct wal_segment_wal
 	default:
 		break;
 	}
-	if (r.kind != WAL_SEGMENT_PAD && !s->ev->record(s->ev->arg, f->path, &r, body, v == WAL_SEGMENT_BAD_BODY))
-		*stop = true;
-	return !*stop;
+	if (r.kind != WAL_SEGMENT_PAD)
+		*verdict = give_record(s, f, &r, body, v == WAL_SEGMENT_BAD_BODY);
+	return *verdict == SCAN_DONE;
 }
 
 static enum scan_verdict scan_file(struct scanner *s, size_t i)
 {
 	const struct file *f = &s->files[i];
-	bool last = i + 1 == s->n, bounded = !last && follows(f, &s->files[i + 1]), stop = false;
+	bool last = i + 1 == s->n, bounded = !last && follows(f, &s->files[i + 1]);
+	enum scan_verdict verdict = SCAN_DONE;
 	uint64_t bound = bounded ? s->files[i + 1].header.first_position : UINT64_MAX, proven;
 	struct bytes image = { s->image, 0 };
 	struct wal_segment_walk w;
@@ -266,10 +296,10 @@ static enum scan_verdict scan_file(struct scanner *s, size_t i)
 	check_joint(s, f);
 	proven = bounded ? bound : wal_segment_proven(image, &f->header);
 	wal_segment_walk_init(&w, image, &f->header);
-	while (step(s, f, &w, bound, proven, &stop))
+	while (step(s, f, &w, bound, proven, &verdict))
 		;
 	s->sequence = f->header.sequence;
-	return stop ? SCAN_STOPPED : SCAN_DONE;
+	return verdict;
 }
 
 enum scan_verdict scan(char **paths, int n, const struct scan_events *events)
@@ -283,8 +313,10 @@ enum scan_verdict scan(char **paths, int n, const struct scan_events *events)
 		v = scan_file(&s, i);
 		s.done += s.files[i].bytes;
 	}
-	for (size_t i = 0; i < s.n; i++)
+	for (size_t i = 0; i < s.n; i++) {
 		free(s.files[i].path);
+		cipher_free(s.files[i].cipher);
+	}
 	free(s.files);
 	free(s.image);
 	return v;

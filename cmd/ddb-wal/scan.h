@@ -25,9 +25,11 @@ struct scan_events {
 	               bool damaged);
 	void (*finding)(void *arg, const struct scan_finding *f);
 	void (*progress)(void *arg, uint64_t done, uint64_t all); /* bytes; often */
+	bool decrypts; /* record gets the plain text of encrypted bodies.  That takes the host keys of all segments */
 };
 
-enum scan_verdict { SCAN_DONE, SCAN_STOPPED, SCAN_NEWER, SCAN_FAILED }; /* the last two have been logged */
+/* The last two have been logged.  REFUSED: a segment needs a newer program, or a key that is missing. */
+enum scan_verdict { SCAN_DONE, SCAN_STOPPED, SCAN_REFUSED, SCAN_FAILED };
 
 /* paths: directories, whose *.seg files are taken, and single segment files. */
 enum scan_verdict scan(char **paths, int n, const struct scan_events *events);

@@ -176,12 +176,12 @@ void wal_segment_seal(struct cipher *c, struct wal_segment_record *r, uint8_t *b
 	r->body_crc = wal_segment_body_crc((struct bytes){ body, r->body_bytes });
 }
 
-bool wal_segment_unseal(struct cipher *c, const struct wal_segment_record *r, const uint8_t *body, uint8_t *out)
+bool wal_segment_unseal(struct cipher *c, const struct wal_segment_record *r, uint8_t *body)
 {
 	uint8_t data[ASSOCIATED_BYTES];
 
 	return cipher_open(c, cipher_nonce_at(r->position), associated(data, r), (struct bytes){ body, r->body_bytes },
-	                   out);
+	                   body);
 }
 
 void wal_segment_walk_init(struct wal_segment_walk *w, struct bytes image, const struct wal_segment_header *h)

@@ -103,10 +103,12 @@ enum wal_segment_verdict wal_segment_record_get(struct bytes raw, const uint64_t
                                                 struct wal_segment_record *out);
 uint32_t wal_segment_chain(uint32_t before, const uint8_t raw[WAL_SEGMENT_RECORD_BYTES]);
 
-/* Seals a body in place, and sets r->body_crc.  Of its r->body_bytes, the last CIPHER_TAG_BYTES are room for the tag. */
+/* Seals a body in place, and sets r->body_crc.  r->body_bytes includes room for the tag. */
 void wal_segment_seal(struct cipher *c, struct wal_segment_record *r, uint8_t *body);
-/* Writes r->body_bytes - CIPHER_TAG_BYTES bytes; out may be body.  False: the key is wrong, or the record was altered. */
-bool wal_segment_unseal(struct cipher *c, const struct wal_segment_record *r, const uint8_t *body, uint8_t *out);
+/* Opens a body in place; the plain text is shorter by the tag.  False: say WAL_SEGMENT_ALTERED. */
+bool wal_segment_unseal(struct cipher *c, const struct wal_segment_record *r, uint8_t *body);
+#define WAL_SEGMENT_ALTERED \
+	"the record has good checksums, but fails authentication: the file was altered; see ddb-wal(5), ENCRYPTION"
 
 /*
  * A walk over the image of one segment in memory.

@@ -7,6 +7,27 @@
 
 #include "base/mem.h"
 
+/* A header of version 2 is taken only with its stamp, and no made-up body opens under that. */
+static void try_stamp(uint8_t *image, const uint8_t *data, size_t n)
+{
+	struct wal_segment_header h = { .version = 2, .reader_version = 2 }, got;
+	struct wal_segment_record r = { .kind = WAL_SEGMENT_ENTRY, .body_bytes = (uint32_t)n };
+	uint8_t *body = mem_copy(data, n);
+	size_t at = data[2] % 128;
+	struct cipher *c;
+
+	h.stamp.key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ 1 });
+	memcpy(h.stamp.salt, data, n < sizeof h.stamp.salt ? n : sizeof h.stamp.salt);
+	wal_segment_header_put(image, &h);
+	image[at] ^= data[3];
+	if (wal_segment_header_get((struct bytes){ image, WAL_SEGMENT_HEADER_BYTES }, &got) == WAL_SEGMENT_OK)
+		assert((data[3] == 0 || at >= 116) && memcmp(&got.stamp, &h.stamp, sizeof h.stamp) == 0);
+	c = keyring_cipher(&h.stamp, WAL_SEGMENT_PURPOSE);
+	assert(!wal_segment_unseal(c, &r, body));
+	cipher_free(c);
+	free(body);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
@@ -54,6 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	}
 	wal_segment_any(image, NULL);
 	wal_segment_any(image, &h.first_position);
+	try_stamp(p, data, n);
 	free(p);
 	return 0;
 }

@@ -1,4 +1,4 @@
-/* fuzz: a program of appends, flushes, crashes and bit flips over a disk in memory; what was durable is there or its loss is told. */
+/* fuzz: a program of appends, flushes, new keys, crashes and bit flips on a fake disk; what was durable is there or its loss is told. */
 #include "cmd/ddb-node/log/wal.h"
 
 #include <assert.h>
@@ -11,6 +11,7 @@
 struct model {
 	uint64_t at[SLOTS_MAX], slots, durable, kept;    /* slots 1..slots are appended, kept.. are wanted back */
 	uint64_t next, damaged;                          /* while visiting */
+	uint64_t key;
 	bool flipped, wrong;
 };
 
@@ -18,7 +19,8 @@ static void visit(void *arg, const struct wal_record *r)
 {
 	struct model *m = arg;
 
-	if (r->slot != m->next || r->position != m->at[r->slot])
+	if (r->slot != m->next || r->position != m->at[r->slot] ||
+	    (!r->damaged && r->body.n > 0 && (r->body.p[0] | r->body.p[r->body.n - 1]) != 0))
 		m->wrong = true;
 	m->damaged += r->damaged;
 	m->next++;
@@ -28,7 +30,7 @@ static struct wal *reopen(struct fake *f, struct model *m)
 {
 	struct wal_io io = fake_io(f);
 	struct wal_options o = { .first_bytes = 8192, .segment_bytes = 32768, .node = 1, .incarnation = 1, .random = fake_random,
-		.random_arg = f };
+		.random_arg = f, .key = m->key };
 	enum wal_verdict v;
 	struct wal *w;
 
@@ -41,6 +43,7 @@ static struct wal *reopen(struct fake *f, struct model *m)
 		m->slots = m->durable = m->next - 1;
 		return w;
 	}
+	assert(v != WAL_FAILED);
 	/* One flipped bit: told, or in the last batch, or of no consequence. */
 	if (v == WAL_CLEAN)
 		assert(!m->wrong && m->damaged == 0);
@@ -83,6 +86,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 			}
 			break;
 		case 4:
+			if (data[i + 1] > 200) {
+				m.key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ data[i + 1] % 3 });
+				wal_set_key(w, m.key);
+			}
 			wal_flush(w);
 			break;
 		case 5:

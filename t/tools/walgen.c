@@ -1,12 +1,15 @@
 /*
  * walgen: make a log for the tests of ddb-wal.
- * usage: walgen DIR RECORDS     RECORDS entries of group 5 (every tenth of group 6), slots from 1, batches of 7, small segments
+ * usage: walgen DIR RECORDS [HOME]
+ * RECORDS entries of group 5 (every tenth of group 6), slots from 1, batches of 7, small segments.  They are encrypted with the
+ * current key of HOME.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "cmd/ddb-node/disk/wal/wal_disk.h"
+#include "crypto/host_keys.h"
 #include "proto/entry.h"
 #include "base/log.h"
 
@@ -50,7 +53,9 @@ int main(int argc, char **argv)
 	char c = 'n';
 
 	log_open("walgen");
-	if (argc != 3 || pipe(wake) != 0 || (d = wal_disk_open(argv[1], notify, failed, &c)) == NULL)
+	if (argc == 4 && !host_keys_current(argv[3], &o.key, &b))
+		return 2;
+	if (argc < 3 || pipe(wake) != 0 || (d = wal_disk_open(argv[1], notify, failed, &c)) == NULL)
 		return 2;
 	io = wal_disk_io(d);
 	w = wal_open(&io, &o, ignore, NULL, &v);

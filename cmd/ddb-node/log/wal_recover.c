@@ -140,12 +140,9 @@ static bool load_segment(struct recovery *r, uint64_t seq, uint64_t most, struct
 
 bool wal_recover_unseal(const struct wal_segment *s, const struct wal_segment_record *record, uint8_t *body)
 {
-	if (wal_segment_unseal(s->cipher, record, body, body))
+	if (wal_segment_unseal(s->cipher, record, body))
 		return true;
-	log_err("log segment %" PRIu64 ": position %" PRIu64
-	        ": the record has good checksums, but the host key " KEYRING_ID
-	        " does not decrypt it: the file was altered; see ddb-wal(5)",
-	        s->seq, record->position, s->stamp.key);
+	log_err("log segment %" PRIu64 ": position %" PRIu64 ": " WAL_SEGMENT_ALTERED, s->seq, record->position);
 	return false;
 }
 

@@ -208,6 +208,88 @@ TEST(a_cut_image_ends_short)
 	free(p);
 }
 
-CHECK_MAIN(X(bytes_are_golden) X(header_comes_back) X(a_newer_header_is_told_from_a_bad_one)
+static struct wal_segment_header encrypted_header(void)
+{
+	struct wal_segment_header h = header;
+	uint8_t key[CIPHER_KEY_BYTES];
+
+	for (size_t i = 0; i < sizeof key; i++) {
+		key[i] = (uint8_t)i;
+		h.stamp.salt[i] = (uint8_t)(0x80 + i);
+	}
+	h.version = h.reader_version = 2;
+	h.stamp.key = keyring_add(key);
+	return h;
+}
+
+#define SECRET "an item"
+#define SEALED_BYTES (sizeof SECRET - 1 + CIPHER_TAG_BYTES)
+
+static struct wal_segment_record sealed_record(struct cipher *c, uint8_t body[SEALED_BYTES])
+{
+	struct wal_segment_record r = record(header.first_position, BYTES_NONE, WAL_SEGMENT_FIRST);
+
+	memcpy(body, SECRET, sizeof SECRET - 1);
+	r.body_bytes = SEALED_BYTES;
+	wal_segment_seal(c, &r, body);
+	return r;
+}
+
+TEST(encrypted_bytes_are_golden)
+{
+	const struct wal_segment_header h = encrypted_header();
+	struct cipher *c = keyring_cipher(&h.stamp, WAL_SEGMENT_PURPOSE);
+	uint8_t raw[WAL_SEGMENT_HEADER_BYTES];
+	struct wal_segment_record r;
+	struct buf text = { 0 };
+
+	wal_segment_header_put(raw, &h);
+	golden_line(&text, "header", (struct bytes){ raw, 116 });
+	r = sealed_record(c, raw + WAL_SEGMENT_RECORD_BYTES);
+	wal_segment_record_put(raw, &r, h.chain);
+	golden_line(&text, "record", (struct bytes){ raw, WAL_SEGMENT_RECORD_BYTES + SEALED_BYTES });
+	CHECK(golden_same("t/golden/seg-v2.txt", &text));
+	buf_fini(&text);
+	cipher_free(c);
+}
+
+TEST(every_bit_of_a_stamp_counts)
+{
+	struct wal_segment_header put = encrypted_header(), got;
+	uint8_t raw[WAL_SEGMENT_HEADER_BYTES];
+
+	wal_segment_header_put(raw, &put);
+	CHECK_INT(wal_segment_header_get((struct bytes){ raw, sizeof raw }, &got), WAL_SEGMENT_OK);
+	CHECK(memcmp(&got.stamp, &put.stamp, sizeof got.stamp) == 0);
+	for (size_t bit = 0; bit < 116 * 8; bit++) {
+		raw[bit / 8] ^= (uint8_t)(1 << bit % 8);
+		CHECK_INT(wal_segment_header_get((struct bytes){ raw, sizeof raw }, &got), WAL_SEGMENT_BAD_HEADER);
+		raw[bit / 8] ^= (uint8_t)(1 << bit % 8);
+	}
+}
+
+TEST(a_sealed_body_opens_only_in_its_own_record)
+{
+	const struct wal_segment_header h = encrypted_header();
+	struct cipher *c = keyring_cipher(&h.stamp, WAL_SEGMENT_PURPOSE);
+	uint8_t sealed[SEALED_BYTES], body[SEALED_BYTES];
+	const struct wal_segment_record r = sealed_record(c, sealed);
+	struct wal_segment_record other[] = { r, r, r, r, r, r };
+
+	other[0].kind = WAL_SEGMENT_STATE;
+	other[1].group++;
+	other[2].ballot++;
+	other[3].slot++;
+	other[4].position += 8;
+	other[5].body_bytes = CIPHER_TAG_BYTES - 1;
+	for (size_t i = 0; i < ARRAY_LEN(other); i++)
+		CHECK(!wal_segment_unseal(c, &other[i], memcpy(body, sealed, sizeof body)));
+	CHECK(r.body_crc == wal_segment_body_crc((struct bytes){ sealed, sizeof sealed }));
+	CHECK(wal_segment_unseal(c, &r, sealed) && memcmp(sealed, SECRET, sizeof SECRET - 1) == 0);
+	cipher_free(c);
+}
+
+CHECK_MAIN(X(encrypted_bytes_are_golden) X(every_bit_of_a_stamp_counts) X(a_sealed_body_opens_only_in_its_own_record)
+           X(bytes_are_golden) X(header_comes_back) X(a_newer_header_is_told_from_a_bad_one)
            X(every_bit_of_a_record_header_counts) X(a_walk_tells_where_and_what_is_bad) X(a_replaced_record_breaks_the_chain)
            X(a_later_batch_proves_the_earlier_synced) X(records_are_found_without_a_salt) X(a_cut_image_ends_short))

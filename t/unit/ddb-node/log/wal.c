@@ -26,10 +26,17 @@ static void visit(void *arg, const struct wal_record *r)
 	s->n++;
 }
 
+static uint64_t key; /* of the logs that are opened */
+
+static uint64_t key_number(uint8_t i)
+{
+	return keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ i });
+}
+
 static struct wal_options options(struct fake *f)
 {
 	return (struct wal_options){ .first_bytes = 16384, .segment_bytes = 65536, .cluster = "0123456789abcde", .node = 1,
-		.incarnation = 7, .random = fake_random, .random_arg = f };
+		.incarnation = 7, .key = key, .random = fake_random, .random_arg = f };
 }
 
 static struct wal *reopen(struct fake *f, struct seen *s, enum wal_verdict *v)
@@ -231,6 +238,10 @@ static void crashes(uint64_t seed, int rounds)
 			switch (fake_random(&f) % 4) {
 			case 0: wal_flush(w); break;
 			case 1: fake_step(&f, w); break;
+			case 2:
+				if (key != KEYRING_NONE && fake_random(&f) % 8 == 0)
+					wal_set_key(w, key = key_number((uint8_t)(1 + fake_random(&f) % 3)));
+				/* fall through */
 			default: slot++; at[slot] = put(w, slot, fake_random(&f) % (fake_random(&f) % 8 == 0 ? 20000 : 400));
 			}
 			while (durable_slot < slot && at[durable_slot + 1] < wal_durable(w))
@@ -251,7 +262,7 @@ static void crashes(uint64_t seed, int rounds)
 		CHECK(seen.n >= (int)(durable_slot - kept_from + 1));
 		for (int i = 0; i < seen.n; i++)
 			CHECK(seen.r[i].slot == kept_from + (uint64_t)i && seen.r[i].position == at[seen.r[i].slot]
-			      && !seen.r[i].damaged);
+			      && (seen.r[i].n == 0 || seen.r[i].first == (uint8_t)seen.r[i].slot) && !seen.r[i].damaged);
 		slot = kept_from + (uint64_t)seen.n - 1;
 		if (check_failures > 0) {
 			printf("# seed %llu round %d\n", (unsigned long long)seed, round);
@@ -334,6 +345,7 @@ TEST(a_damaged_body_is_told)
 	CHECK_INT(after_flip(6, WAL_SEGMENT_RECORD_BYTES + 100, &n, &damaged), WAL_DAMAGED);
 	CHECK_INT(n, 9);
 	CHECK_INT(damaged, 6);
+	CHECK_INT(seen.r[5].n, 5000);
 }
 
 TEST(a_damaged_header_of_what_was_synced_loses_the_log)
@@ -501,6 +513,190 @@ TEST(no_flipped_bit_goes_unseen)
 	CHECK_INT(flips(10000), 0);
 }
 
+/* These tests hold for an encrypted log as they are.  The keys change during the crashes. */
+TEST(an_encrypted_log_behaves_like_a_plain_one)
+{
+	key = key_number(1);
+	test_appended_comes_back();
+	test_segments_roll_over_and_are_collected();
+	test_records_larger_than_what_is_left_roll_over();
+	test_unflushed_records_can_be_read();
+	test_a_damaged_body_is_told();
+	test_a_damaged_header_of_what_was_synced_loses_the_log();
+	test_damage_in_the_last_batch_cannot_be_told_from_a_torn_tail();
+	test_nothing_is_appended_behind_garbage();
+	test_a_bad_segment_header_with_records_loses_the_log();
+	test_a_bad_header_of_the_last_segment_without_records_is_a_torn_creation();
+	CHECK_INT(flips(1000), 0);
+	for (uint64_t seed = 1; seed < CHECK_ROUNDS(100u) && check_failures == 0; seed++)
+		crashes(seed, 30);
+	key = KEYRING_NONE;
+}
+
+static bool reads_back(struct wal *w, uint64_t position, uint64_t slot, size_t n)
+{
+	struct buf got = { 0 };
+	bool same = wal_read(w, position, 5, slot, &got) && got.n == n;
+
+	for (size_t i = 0; same && i < n; i++)
+		same = got.p[i] == (uint8_t)slot;
+	buf_fini(&got);
+	return same;
+}
+
+static bool has_only_keys(const struct wal *w, const uint64_t *keys, size_t n)
+{
+	struct key_tally t = { 0 };
+	bool same;
+
+	wal_tally_keys(w, &t);
+	same = t.n == n;
+	for (size_t i = 0; i < n; i++)
+		same = same && key_tally_bytes(&t, keys[i]) > 0;
+	key_tally_fini(&t);
+	return same;
+}
+
+TEST(the_key_changes_while_batches_wait)
+{
+	const uint64_t keys[] = { KEYRING_NONE, key_number(1), key_number(2) };
+	struct fake f = { .random = 16 };
+	enum wal_verdict v;
+	struct wal *w = reopen(&f, &seen, &v);
+	uint64_t at[3], end;
+
+	CHECK(!wal_has_old_keys(w, &end));
+	for (size_t i = 0; i < 3; i++) {
+		wal_set_key(w, keys[i]);
+		at[i] = put(w, i + 1, 100);
+		wal_flush(w);
+	}
+	do {
+		CHECK(has_only_keys(w, keys, 3));
+		for (size_t i = 0; i < 3; i++)
+			CHECK(reads_back(w, at[i], i + 1, 100));
+	} while (fake_step(&f, w));
+	CHECK(wal_idle(w) && wal_has_old_keys(w, &end) && end == at[2]);
+	wal_trim(w, at[1]);
+	CHECK(wal_has_old_keys(w, &end) && has_only_keys(w, keys + 1, 2));
+	wal_trim(w, end);
+	CHECK(!wal_has_old_keys(w, &end) && has_only_keys(w, keys + 2, 1) && reads_back(w, at[2], 3, 100));
+	wal_free(w);
+	fake_fini(&f);
+}
+
+TEST(a_segment_that_has_no_header_yet_takes_the_new_key)
+{
+	const uint64_t new = key_number(1);
+	struct fake f = { .random = 17 };
+	enum wal_verdict v;
+	struct wal *w = reopen(&f, &seen, &v);
+	uint64_t end;
+
+	wal_set_key(w, new);
+	CHECK(wal_has_old_keys(w, &end));
+	put(w, 1, 100);
+	settle(&f, w);
+	CHECK(!wal_has_old_keys(w, &end) && has_only_keys(w, &new, 1) && fake_find(&f, 1)->key == new);
+	wal_free(w);
+	fake_fini(&f);
+}
+
+/* The positions of a torn tail are used again. */
+TEST(the_same_body_at_the_same_position_is_never_encrypted_alike)
+{
+	struct fake f = { .random = 18 };
+	uint8_t before[100];
+	enum wal_verdict v;
+	struct wal *w;
+
+	key = key_number(1);
+	w = reopen(&f, &seen, &v);
+	put(w, 1, sizeof before);
+	settle(&f, w);
+	wal_free(w);
+	memcpy(before, place(&f, 0) + WAL_SEGMENT_RECORD_BYTES, sizeof before);
+	place(&f, 0)[30] ^= 1;
+	w = reopen(&f, &seen, &v);
+	CHECK_INT(put(w, 1, sizeof before), 0);
+	settle(&f, w);
+	CHECK(memcmp(before, fake_find(&f, 2)->p + WAL_SEGMENT_HEADER_BYTES + WAL_SEGMENT_RECORD_BYTES, 16) != 0);
+	wal_free(w);
+	fake_fini(&f);
+	key = KEYRING_NONE;
+}
+
+static uint32_t disk_checksum(const struct fake *f)
+{
+	uint32_t sum = (uint32_t)(f->prepares + f->recycles + f->job.there);
+
+	for (int i = 0; i < FAKE_FILES; i++)
+		sum = sum * 31 + wal_segment_body_crc((struct bytes){ f->file[i].p, f->file[i].n });
+	return sum;
+}
+
+static bool is_refused_unchanged(struct fake *f)
+{
+	uint32_t before = disk_checksum(f);
+	enum wal_verdict v;
+
+	return reopen(f, &seen, &v) == NULL && v == WAL_FAILED && disk_checksum(f) == before;
+}
+
+TEST(a_missing_key_is_no_damage_and_changes_nothing)
+{
+	struct fake f = { .random = 19 };
+	enum wal_verdict v;
+	uint64_t at[10];
+	struct wal *w;
+
+	key = key_number(1);
+	wal_free(three(&f, at));
+	keyring_clear();
+	key = key_number(2);
+	CHECK(is_refused_unchanged(&f) && seen.n == 0);
+	key_number(1);
+	w = reopen(&f, &seen, &v);
+	CHECK(v == WAL_CLEAN && seen.n == 9);
+	wal_free(w);
+	fake_fini(&f);
+	key = KEYRING_NONE;
+}
+
+/* Changes a bit of the body, and makes the record's checksums right again.  It must be the first of its segment. */
+static void alter(uint8_t *record)
+{
+	struct wal_segment_header h;
+	struct wal_segment_record r;
+
+	wal_segment_header_get((struct bytes){ record - WAL_SEGMENT_HEADER_BYTES, WAL_SEGMENT_HEADER_BYTES }, &h);
+	wal_segment_record_get((struct bytes){ record, WAL_SEGMENT_RECORD_BYTES }, NULL, NULL, &r);
+	record[WAL_SEGMENT_RECORD_BYTES] ^= 1;
+	r.body_crc = wal_segment_body_crc((struct bytes){ record + WAL_SEGMENT_RECORD_BYTES, r.body_bytes });
+	wal_segment_record_put(record, &r, h.chain);
+}
+
+TEST(a_bad_tag_under_good_checksums_ends_the_process_and_changes_nothing)
+{
+	struct fake f = { .random = 20 };
+	enum wal_verdict v;
+	struct wal *w;
+
+	key = key_number(1);
+	w = reopen(&f, &seen, &v);
+	put(w, 1, 100);
+	settle(&f, w);
+	place(&f, 0)[WAL_SEGMENT_RECORD_BYTES] ^= 1;
+	CHECK(!reads_back(w, 0, 1, 100) && f.failures == 0); /* damage */
+	place(&f, 0)[WAL_SEGMENT_RECORD_BYTES] ^= 1;
+	alter(place(&f, 0));
+	CHECK(!reads_back(w, 0, 1, 100) && f.failures == 1);
+	wal_free(w);
+	CHECK(is_refused_unchanged(&f));
+	fake_fini(&f);
+	key = KEYRING_NONE;
+}
+
 int main(int argc, char **argv)
 {
 	log_open("wal");
@@ -522,5 +718,11 @@ int main(int argc, char **argv)
 	X(a_bad_header_of_the_last_segment_without_records_is_a_torn_creation)
 	X(newer_and_foreign_logs_are_refused)
 	X(no_flipped_bit_goes_unseen)
+	X(an_encrypted_log_behaves_like_a_plain_one)
+	X(the_key_changes_while_batches_wait)
+	X(a_segment_that_has_no_header_yet_takes_the_new_key)
+	X(the_same_body_at_the_same_position_is_never_encrypted_alike)
+	X(a_missing_key_is_no_damage_and_changes_nothing)
+	X(a_bad_tag_under_good_checksums_ends_the_process_and_changes_nothing)
 	return check_failures > 0;
 }

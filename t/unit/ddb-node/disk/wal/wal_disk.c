@@ -44,7 +44,7 @@ static uint64_t dice(void *arg)
 	return prng_roll(&x);
 }
 
-static const struct wal_options options = { .first_bytes = 1 << 20, .segment_bytes = 4 << 20, .node = 1, .incarnation = 1,
+static struct wal_options options = { .first_bytes = 1 << 20, .segment_bytes = 4 << 20, .node = 1, .incarnation = 1,
 	.random = dice };
 
 static uint64_t seen, seen_last;
@@ -444,6 +444,120 @@ TEST(an_error_on_the_loop_is_final)
 	}
 }
 
+static uint64_t key_number(uint8_t i)
+{
+	return keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ i });
+}
+
+static int files_with(const void *p, size_t n)
+{
+	DIR *d = opendir(dir);
+	struct dirent *e;
+	int files = 0;
+
+	while ((e = readdir(d)) != NULL) {
+		char *path = mem_fmt("%s/%s", dir, e->d_name);
+		struct buf all = { 0 };
+
+		files += file_read(path, &all) == 0 && all.n > 0 && memmem(all.p, all.n, p, n) != NULL;
+		buf_fini(&all);
+		free(path);
+	}
+	closedir(d);
+	return files;
+}
+
+static bool is_tallied(struct wal_disk *d, const struct wal *w, uint64_t key)
+{
+	struct key_tally t = { 0 };
+	bool is;
+
+	wal_disk_tally_keys(d, w, &t);
+	is = key_tally_bytes(&t, key) > 0;
+	key_tally_fini(&t);
+	return is;
+}
+
+#define MARKED "a marked body"
+#define TRACE_BYTES 12
+
+/* Leaves spares, and a next segment that is a recycled file.  trace: bytes that each of these files has. */
+static struct wal *begin_with_old_files(struct wal_disk **d, uint8_t trace[TRACE_BYTES])
+{
+	static const uint8_t body[16384] = MARKED;
+	enum wal_verdict v;
+	struct wal *w;
+
+	fresh();
+	w = begin(d, &v);
+	for (uint64_t i = 1; i <= 320; i++) {
+		wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, i, (struct bytes){ body, sizeof body });
+		if (i % 20 == 0)
+			CHECK(settle(*d, w));
+		if (i == 260)
+			wal_trim(w, wal_durable(w));
+	}
+	await_asleep(*d);
+	CHECK((*d)->shown.reused.seq != 0 && (*d)->shown.nspares > 0);
+	memset(trace, 0, TRACE_BYTES);
+	if (options.key == KEYRING_NONE)
+		memcpy(trace, MARKED, TRACE_BYTES);
+	else
+		store_u64(trace, options.key);
+	return w;
+}
+
+/* old: the key of the log so far.  live: it changes while the log is open, and not at a start. */
+static void change_key(uint64_t old, uint64_t new, bool live)
+{
+	size_t trace_n = old == KEYRING_NONE ? TRACE_BYTES : sizeof old;
+	uint8_t trace[TRACE_BYTES];
+	struct buf got = { 0 };
+	struct wal_disk *d;
+	enum wal_verdict v;
+	uint64_t at, upto;
+	struct wal *w;
+
+	options.key = old;
+	w = begin_with_old_files(&d, trace);
+	CHECK(files_with(trace, trace_n) == count(".seg") + count(".spare"));
+	options.key = new;
+	if (live) {
+		wal_set_key(w, new);
+	} else {
+		end(d, w);
+		w = begin(&d, &v);
+	}
+	at = wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, 1, BYTES_LIT(MARKED));
+	CHECK(settle(d, w) && is_tallied(d, w, old) && wal_has_old_keys(w, &upto));
+	CHECK(wal_read(w, at, 1, 1, &got) && bytes_is(buf_view(&got), MARKED));
+	fault_arm("wal.dirsync:delay=20ms");
+	wal_trim(w, upto);
+	while (is_tallied(d, w, old))
+		sched_yield();
+	CHECK_INT(files_with(trace, trace_n), 0);
+	fault_arm(NULL);
+	await_asleep(d);
+	CHECK(is_tallied(d, w, new) && !is_tallied(d, w, KEYRING_NONE) && files_with(MARKED, strlen(MARKED)) == 0);
+	end(d, w);
+	w = begin(&d, &v);
+	CHECK(v == WAL_CLEAN && seen == 1 && !is_tallied(d, w, KEYRING_NONE));
+	end(d, w);
+	buf_fini(&got);
+}
+
+TEST(a_key_is_tallied_until_no_file_has_its_bytes)
+{
+	const struct wal_options before = options;
+
+	options.segment_bytes = options.first_bytes;
+	for (int live = 0; live <= 1; live++) {
+		change_key(KEYRING_NONE, key_number(1), live);
+		change_key(key_number(1), key_number(2), live);
+	}
+	options = before;
+}
+
 /* It must run last: the process never syncs again. */
 TEST(a_log_that_is_never_synced_takes_only_the_space_of_its_batches)
 {
@@ -546,6 +660,7 @@ int main(int argc, char **argv)
 		X(a_disk_that_stalls_holds_up_the_loop_once)
 		X(an_error_on_the_loop_is_final)
 		X(an_unusable_directory_is_refused)
+		X(a_key_is_tallied_until_no_file_has_its_bytes)
 		X(a_log_that_is_never_synced_takes_only_the_space_of_its_batches)
 	}
 	fresh();
