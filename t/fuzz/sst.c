@@ -2,7 +2,7 @@
  * sst: whatever the parts of a run have, reads stay within bounds and end.
  * The input is a list of contents, each with its length.  They become parts with sound checksums, so that the readers
  * get past those: a block, a page each of the filter, the sizes and the index, and the summary.  The rest of the input
- * is searched for parts as it is.
+ * is searched for parts as it is.  An input of odd length makes an encrypted run.
  */
 #include "cmd/ddb-node/disk/sst/sst.h"
 
@@ -19,19 +19,37 @@
 #define RUN 9
 #define ROWS_MAX 1000
 
-static void make_file(struct cur *c, struct buf *file)
+static void put_stamp(struct buf *file, const struct keyring_stamp *stamp)
 {
+	uint8_t raw[KEYRING_STAMP_BYTES];
+
+	keyring_stamp_put(raw, stamp);
+	sst_part_put(file, NULL, (struct sst_part_place){ RUN, file->n, NULL }, SST_PART_STAMP,
+	             (struct bytes){ raw, sizeof raw });
+}
+
+static void make_file(struct cur *c, bool encrypted, struct buf *file)
+{
+	struct keyring_stamp stamp = { .key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ 0 }) };
+	struct cipher *cipher = encrypted ? keyring_cipher(&stamp, SST_KEY_PURPOSE) : NULL;
+	const char *magic = encrypted ? SST_MAGIC_ENCRYPTED : SST_MAGIC;
 	struct run_sums_writer sums = { 0 };
 	size_t last = 0;
 
-	buf_str(file, SST_MAGIC);
+	buf_str(file, magic);
+	if (encrypted)
+		put_stamp(file, &stamp);
 	for (int kind = SST_PART_LAST_BLOCK; kind <= SST_PART_SUMMARY; kind++) {
 		last = file->n;
-		sst_part_put(file, NULL, (struct sst_part_place){ RUN, file->n, NULL }, (enum sst_part_kind)kind,
+		sst_part_put(file, NULL, (struct sst_part_place){ RUN, file->n, cipher }, (enum sst_part_kind)kind,
 		             cur_lenbytes(c));
 	}
-	buf_u32(file, (uint32_t)(file->n - last));
-	buf_str(file, SST_MAGIC);
+	last = file->n - last;
+	if (encrypted)
+		put_stamp(file, &stamp);
+	buf_u32(file, (uint32_t)last);
+	buf_str(file, magic);
+	cipher_free(cipher);
 	run_sums_add(&sums, buf_view(file));
 	buf_bytes(file, run_sums_end(&sums, RUN));
 	buf_fini(&sums.out);
@@ -96,7 +114,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	struct cur c = cur_of((struct bytes){ data, n });
 	struct buf file = { 0 };
 
-	make_file(&c, &file);
+	make_file(&c, n % 2 == 1, &file);
 	read_all(buf_view(&file));
 	if (cur_rest(&c).n > 0)
 		read_all(cur_rest(&c));

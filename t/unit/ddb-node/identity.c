@@ -112,7 +112,7 @@ TEST(a_newer_format_is_refused)
 	struct identity id;
 
 	make_node("e", true, true);
-	write_file("node-e/identity", "format 2\nsomething else altogether\n");
+	write_file("node-e/identity", "format 3\nsomething else altogether\n");
 	CHECK_INT(identity_open(&id, home, "e", cluster), DDB_EXIT_USAGE);
 	identity_close(&id);
 }
@@ -205,6 +205,67 @@ TEST(leftovers_never_stand_in_the_way)
 	CHECK(exists("node-j/lost-0-wal/0001.seg") && exists("node-j/lost-0.2-wal/0001.seg") && exists("node-j/lost-0.3-wal/0001.seg"));
 }
 
+static const char *keys_line(const char *name)
+{
+	static char line[128];
+	char *path = mem_fmt("%s/node-%s/identity", home, name);
+	FILE *f = fopen(path, "r");
+
+	while (fgets(line, sizeof line, f) != NULL)
+		;
+	fclose(f);
+	free(path);
+	return line;
+}
+
+TEST(it_lists_a_key_from_before_its_first_use_until_after_its_last)
+{
+	uint64_t key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ 0 });
+	struct key_tally used = { 0 };
+	struct identity id;
+
+	make_node("k", true, true);
+	CHECK_INT(identity_open(&id, home, "k", cluster), 0);
+	CHECK_INT(identity_add_key(&id, KEYRING_NONE), 0);
+	CHECK_STR(keys_line("k"), "used yes\n");
+	CHECK_INT(identity_add_key(&id, key), 0);
+	CHECK_STR(keys_line("k"), "keys 0000000000000000 34ce0b031abf5f1f\n");
+	identity_close(&id);
+	CHECK_INT(identity_open(&id, home, "k", cluster), 0);
+	key_tally_add(&used, key, 1);
+	identity_keep_keys(&id, &used);
+	CHECK_STR(keys_line("k"), "keys 34ce0b031abf5f1f\n");
+	identity_close(&id);
+	key_tally_fini(&used);
+
+	keyring_clear();
+	CHECK_INT(identity_open(&id, home, "k", cluster), DDB_EXIT_USAGE);
+	identity_close(&id);
+	CHECK(exists("node-k/identity") && exists("node-k/wal/0001.seg"));
+}
+
+TEST(leftovers_count_under_the_keys_of_their_identity)
+{
+	uint64_t key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ 0 });
+	struct key_tally lost = { 0 };
+	struct identity id;
+
+	make_node("l", false, true);
+	CHECK_INT(identity_open(&id, home, "l", cluster), 0);
+	CHECK_INT(identity_add_key(&id, key), 0);
+	CHECK_INT(identity_give_up(&id, IDENTITY_LOST_RECORDS), 0);
+	CHECK_INT(id.keys.n, 0);
+	make_dir("node-l/lost-0-store");
+	make_dir("node-l/lost-0-store/left-1");
+	write_file("node-l/lost-0-store/left-1/gaps", "plain");
+	identity_tally_lost(&id, &lost);
+	CHECK_INT(lost.n, 2);
+	CHECK_INT(key_tally_bytes(&lost, key), 3);
+	CHECK_INT(key_tally_bytes(&lost, KEYRING_NONE), 5);
+	key_tally_fini(&lost);
+	identity_close(&id);
+}
+
 TEST(an_unwritable_home_is_an_io_error)
 {
 	struct identity id;
@@ -216,7 +277,8 @@ TEST(an_unwritable_home_is_an_io_error)
 #define LIST X(what_was_saved_comes_back) X(a_wiped_log_takes_the_identity_with_it) X(before_the_first_use_no_log_is_needed) \
 	X(another_cluster_is_refused) X(a_newer_format_is_refused) X(the_file_is_golden) X(nonsense_is_refused) X(the_directory_is_locked) \
 	X(a_torn_temporary_file_is_nothing) X(given_up_it_leaves_everything_aside) X(leftovers_never_stand_in_the_way) \
-	X(an_unwritable_home_is_an_io_error)
+	X(it_lists_a_key_from_before_its_first_use_until_after_its_last) \
+	X(leftovers_count_under_the_keys_of_their_identity) X(an_unwritable_home_is_an_io_error)
 
 int main(int argc, char **argv)
 {

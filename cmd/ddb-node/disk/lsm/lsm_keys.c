@@ -1,5 +1,5 @@
 /*
- * The key of a store's files, as the loop sees it.  Source: cmd/ddb-node/disk/DESIGN, Encryption.
+ * The key of a store's files, as the loop sees it.  Source: common/crypto/DESIGN.
  * The worker changes the key, because it numbers the files.  Purges then rewrite all that has another one.
  */
 #include <stdlib.h>

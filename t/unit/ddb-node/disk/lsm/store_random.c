@@ -182,7 +182,14 @@ static void restart(struct run *r)
 		lsm_sst_allow(r->b.s);
 }
 
-TEST(a_store_has_what_was_applied_last)
+/* One of three keys, so that an old one may come back. */
+static void change_key(struct run *r)
+{
+	lsm_set_key(r->b.s, keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ (uint8_t)roll(r, 3) }));
+	lsm_reclaim(r->b.s, false);
+}
+
+static void play(bool with_keys)
 {
 	uint64_t seed = seed_get();
 	struct run r = { .dice = seed };
@@ -198,7 +205,8 @@ TEST(a_store_has_what_was_applied_last)
 		case 1: drop(&r, g); break;
 		case 2: restart(&r); break;
 		case 3: case 4: case 5: hold(&r, g); break;
-		case 6: case 7: case 8: lsm_reclaim(r.b.s, true); break;
+		case 6: case 7: case 8: lsm_reclaim(r.b.s, !with_keys); break;
+		case 9: with_keys ? change_key(&r) : change_some(&r, g); break;
 		default: change_some(&r, g);
 		}
 		check(&r, g);
@@ -211,4 +219,14 @@ TEST(a_store_has_what_was_applied_last)
 		printf("# SEED=%llu\n", (unsigned long long)seed);
 }
 
-CHECK_MAIN(X(a_store_has_what_was_applied_last))
+TEST(a_store_has_what_was_applied_last)
+{
+	play(false);
+}
+
+TEST(a_store_has_it_while_its_key_changes)
+{
+	play(true);
+}
+
+CHECK_MAIN(X(a_store_has_what_was_applied_last) X(a_store_has_it_while_its_key_changes))

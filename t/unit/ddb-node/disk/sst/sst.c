@@ -10,6 +10,7 @@
 #include "cmd/ddb-node/disk/run/run.h"
 #include "cmd/ddb-node/disk/run/run_salvage.h"
 #include "cmd/ddb-node/disk/run/run_sums.h"
+#include "cmd/ddb-node/disk/sst/sst_part.h"
 #include "golden.h"
 #include "item/item.h"
 #include "seed.h"
@@ -193,7 +194,7 @@ static long file_bytes(void)
 	return stat(path, &st) == 0 ? (long)st.st_size : 0;
 }
 
-/* Only the first magic and the checksums at the end are of no concern to a read. */
+/* Only the first magic, the first stamp and the checksums at the end are of no concern to a read. */
 TEST(a_changed_bit_is_never_taken_for_data_or_for_a_missing_key)
 {
 	unsigned unnoticed = 0;
@@ -216,7 +217,7 @@ TEST(a_changed_bit_is_never_taken_for_data_or_for_a_missing_key)
 		run_close(r);
 		flip(at);
 	}
-	CHECK_INT(unnoticed, 8 + 24);
+	CHECK_INT(unnoticed, 8 + 24 + (file_key != KEYRING_NONE ? SST_PART_STAMP_BYTES : 0));
 }
 
 TEST(damage_puts_the_run_aside_and_so_does_another_number)
@@ -256,8 +257,8 @@ static unsigned salvage(void)
 	char *copy = mem_fmt("%s-new", path);
 	unsigned lost = 0;
 
-	CHECK_INT(run_salvage(dir, path, copy, &(struct manifest_run){ .number = NUMBER, .sst = true }, file_key, mark_lost,
-	                      &lost),
+	CHECK_INT(run_salvage(dir, path, copy, &(struct manifest_run){ .number = NUMBER, .sst = true }, file_key,
+	                      mark_lost, &lost),
 	          0);
 	CHECK_INT(rename(copy, path), 0);
 	check_all();
@@ -281,6 +282,68 @@ TEST(salvage_loses_only_the_damaged_blocks)
 	CHECK_INT(truncate(path, file_bytes() / 2), 0);
 	lost = salvage();
 	CHECK(lost > 200 && lost < 700);
+}
+
+static void with_key(void (*test)(void))
+{
+	file_key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ 1 });
+	test();
+	file_key = KEYRING_NONE;
+}
+
+TEST(an_encrypted_sst_has_what_was_written)
+{
+	with_key(test_an_sst_has_what_was_written);
+}
+
+TEST(a_changed_bit_of_an_encrypted_sst_is_damage)
+{
+	with_key(test_a_changed_bit_is_never_taken_for_data_or_for_a_missing_key);
+	with_key(test_damage_puts_the_run_aside_and_so_does_another_number);
+}
+
+static void salvage_by_either_stamp(void)
+{
+	make_rows(1500, 0, 900, 26);
+	write_rows();
+	flip(SST_MAGIC_BYTES + SST_PART_HEAD_BYTES);
+	CHECK_INT(salvage(), 0);
+	flip((long)run_sums_covered((uint64_t)file_bytes()) - SST_TRAILER_BYTES - 1);
+	CHECK_INT(salvage(), 0);
+	flip(SST_MAGIC_BYTES + SST_PART_HEAD_BYTES);
+	flip((long)run_sums_covered((uint64_t)file_bytes()) - SST_TRAILER_BYTES - 1);
+	CHECK_INT(salvage(), 1000);
+}
+
+TEST(an_encrypted_sst_is_salvaged_by_either_stamp)
+{
+	with_key(salvage_by_either_stamp);
+}
+
+static void read_without_key(void)
+{
+	char *copy = mem_fmt("%s-new", path);
+	unsigned lost = 0;
+	struct run *r;
+
+	make_rows(12, 0, 80, 26);
+	write_rows();
+	keyring_clear();
+	r = run_open(path, NUMBER, false);
+	CHECK_INT(judge(r, 1), -1);
+	run_close(r);
+	CHECK_INT(access(path, F_OK), 0);
+	CHECK_INT(run_salvage(dir, path, copy, &(struct manifest_run){ .number = NUMBER, .sst = true }, KEYRING_NONE,
+	                      mark_lost, &lost),
+	          -1);
+	CHECK_INT(lost, 0);
+	unlink(copy);
+	free(copy);
+}
+
+TEST(a_missing_key_is_no_damage)
+{
+	with_key(read_without_key);
 }
 
 /* Versions of zstd differ in what they write, so the compressed file is only read. */
@@ -323,6 +386,10 @@ int main(int argc, char **argv)
 	X(a_changed_bit_is_never_taken_for_data_or_for_a_missing_key)
 	X(damage_puts_the_run_aside_and_so_does_another_number)
 	X(salvage_loses_only_the_damaged_blocks)
+	X(an_encrypted_sst_has_what_was_written)
+	X(a_changed_bit_of_an_encrypted_sst_is_damage)
+	X(an_encrypted_sst_is_salvaged_by_either_stamp)
+	X(a_missing_key_is_no_damage)
 	X(the_format_is_golden)
 	unlink(path);
 	rmdir(dir);
