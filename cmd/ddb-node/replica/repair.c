@@ -231,7 +231,6 @@ static void on_rows_lost(const struct node *n, struct group *g, uint32_t from)
 {
 	const struct px_config *c = &g->px.config[0];
 	struct repair *a = g->repair;
-	struct buf key = { 0 };
 	bool others = false;
 
 	for (uint32_t i = 0; i < c->n; i++) {
@@ -244,13 +243,9 @@ static void on_rows_lost(const struct node *n, struct group *g, uint32_t from)
 		return;
 	}
 	a->told = true;
-	buf_hex(&key, buf_view(&a->at));
-	buf_u8(&key, 0);
-	log_err("group %llu of table %llu: the rows from key %s on are damaged on every replica, so no replica can "
-	        "become the leader; "
-	        "see DAMAGED EVERYWHERE in ddb-node(8)",
-	        (unsigned long long)g->id, (unsigned long long)g->table, (const char *)key.p);
-	buf_fini(&key);
+	log_err("group %llu of table %llu: some rows are damaged on every replica, so no replica can become the "
+	        "leader; see DAMAGED EVERYWHERE in ddb-node(8)",
+	        (unsigned long long)g->id, (unsigned long long)g->table);
 }
 
 void repair_on_left(struct node *n, struct bytes body)
