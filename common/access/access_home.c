@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "home/here.h"
 #include "home/home_region.h"
+#include "crypto/host_keys.h"
 
 /* The regions of one home share the file, so that a session of one is valid in the others. */
 static bool share_seal(const char *home)
@@ -48,8 +49,10 @@ static int create_seal(const char *home, const struct cluster *c)
 	}
 	if (created > 0 && here_lacks_some(home, c))
 		log_warn("created %s/" ACCESS_SEAL_FILE ": copy it into the home of each other host (`scp -p`); until "
-		         "then their routers accept only root keys",
-		         home);
+		         "then their routers accept only root keys%s",
+		         home,
+		         home_has(home, HOST_KEYS_FILE) ? ".  It is encrypted, so copy what `ddb encrypt cat` prints"
+		                                        : "");
 	return 0;
 }
 
