@@ -42,7 +42,7 @@ static bool parse_line(struct bytes line, struct host_keys_source *s)
 	return name.n == 0;
 }
 
-static bool parse_source(struct bytes text, struct host_keys_source *s)
+bool host_keys_parse_source(struct bytes text, struct host_keys_source *s)
 {
 	bool ok = text.n > 0 && bytes_is(text_trim(text_line(&text)), "format 1");
 
@@ -78,7 +78,7 @@ int host_keys_read_source(const char *home, struct host_keys_source *out, struct
 			rc = 0;
 		else
 			buf_fmt(why, "%s: %s", path, strerror(errno));
-	} else if (!parse_source(buf_view(&text), out)) {
+	} else if (!host_keys_parse_source(buf_view(&text), out)) {
 		buf_fmt(why, "%s is malformed, or a newer ddb wrote it; ddb-encryption(7) shows its three lines", path);
 	} else if (out->command == NULL || may_run(path, why)) {
 		rc = 1;
@@ -95,7 +95,7 @@ int host_keys_save_source(const char *home, const struct host_keys_source *s)
 	char *path = mem_fmt("%s/" HOST_KEYS_FILE, home);
 	char *text = mem_fmt("format 1\n%s %s\nkey " KEYRING_ID "\n", s->file != NULL ? "key-file" : "key-command",
 	                     s->file != NULL ? s->file : s->command, s->key);
-	int rc = file_replace(path, bytes_str(text), FILE_DURABLE | FILE_SECRET);
+	int rc = file_replace(path, bytes_str(text), FILE_DURABLE | FILE_SECRET | FILE_TURNS);
 
 	free(text);
 	free(path);

@@ -29,6 +29,7 @@ struct host_keys_source {     /* owns its strings; zeroed: the host does not enc
 /* 1: read; 0: the host does not encrypt; -1. */
 int host_keys_read_source(const char *home, struct host_keys_source *out, struct buf *why);
 int host_keys_save_source(const char *home, const struct host_keys_source *s); /* durably; 0, or -1 after logging why */
+bool host_keys_parse_source(struct bytes text, struct host_keys_source *s);    /* s is zeroed; free it in either case */
 void host_keys_source_fini(struct host_keys_source *s);
 
 /* Reads the file or runs the command now, and appends at least one key to an empty key_list.  Ignores s->key. */
