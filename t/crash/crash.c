@@ -1,11 +1,12 @@
 /*
  * crash: power cuts at every kind of moment.
- * usage: crash [--states N] [--seed N] [--dir DIR] [--lie log|store|names] [--keep] | crash --look DIR
+ * usage: crash [--states N] [--seed N] [--dir DIR] [--lie log|store|names] [--encrypt] [--keep] | crash --look DIR
  *
  * In each round a node runs in a directory, under load, and is closed and opened again now and then.  Everything that it does to its
  * files is recorded.  Then the test makes states that a power cut may have left, each in a directory of its own, and opens a node
  * there.  The node must have every acknowledged write, and no refused one, and its streams must tell how all came about.  Its log
  * must have every mark that it has told.  The next round begins with one of these states.
+ * With --encrypt the host key changes now and then, and a state must open with the keys that the node counted at that moment.
  * Prints "ok" and "not ok" lines and the count of states.
  */
 #include <assert.h>
@@ -20,6 +21,7 @@
 
 #include "base/clock.h"
 #include "base/prng.h"
+#include "keys.h"
 #include "requests.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -29,16 +31,19 @@
 
 #define STATES_A_ROUND 80
 #define REQUESTS_A_ROUND 220
+#define TURNS_A_KEY 100        /* on average, while the node has at most two */
+#define OLD_KEYS_MS_MAX 120000 /* guards against hanging */
 
 struct crash {
 	uint64_t states, seed;
 	const char *dir, *look;
-	bool keep;
+	bool keep, encrypt;
 
 	char *work, *home, *state;               /* directories */
 	struct rig rig;
 	struct requests *requests;
 	struct witness witness;
+	struct keys keys;
 	uint64_t random, now;
 	/* of the state in hand */
 	struct disk *disk;
@@ -83,9 +88,21 @@ static void told(void *arg, struct bytes marks)
 		witness_hear(arg, marks, moment(NULL));
 }
 
+static void turned(void *arg)
+{
+	struct crash *c = arg;
+
+	if (!c->encrypt || record.disk == NULL)
+		return;
+	keys_count(&c->keys, &c->rig, moment);
+	if (c->keys.now.last - c->keys.now.first < 2 && dice(c) % TURNS_A_KEY == 0)
+		keys_change(&c->keys, &c->rig, moment(NULL));
+}
+
 static bool start(struct crash *c, const char *dir)
 {
-	c->rig = (struct rig){ .now = c->now, .random = dice(c) | 1, .told = told, .told_arg = &c->witness };
+	c->rig = (struct rig){ .now = c->now, .random = dice(c) | 1, .key = keys_current(&c->keys), .told = told,
+		.told_arg = &c->witness, .turned = turned, .turned_arg = c };
 	c->opened++;
 	return rig_open(&c->rig, dir);
 }
@@ -96,17 +113,39 @@ static void stop(struct crash *c)
 	rig_close(&c->rig);
 }
 
-/* Load under recording.  False if the node would not open. */
+/* An idle node must get rid of old keys by itself. */
+static bool outlast_old_keys(struct crash *c)
+{
+	uint64_t end_ms = clock_ms() + OLD_KEYS_MS_MAX;
+
+	c->rig.turned = NULL;
+	if (c->keys.now.first == c->keys.now.last)
+		keys_change(&c->keys, &c->rig, moment(NULL));
+	while (c->keys.now.first < c->keys.now.last && clock_ms() < end_ms) {
+		rig_turn(&c->rig, true);
+		keys_count(&c->keys, &c->rig, moment);
+	}
+	if (c->keys.now.first < c->keys.now.last)
+		printf("# an old key does not go away\n");
+	return c->keys.now.first == c->keys.now.last;
+}
+
+/* Load under recording.  False if the node would not open, or keeps an old key. */
 static bool round_of_load(struct crash *c)
 {
 	int sessions = 1 + (int)(dice(c) % 3);
 
 	record.disk = disk_new(c->home);
 	record.sync_us_max = dice(c) % 3 == 0 ? 0 : 300;
+	keys_begin_round(&c->keys);
 	for (int i = 0; i < sessions; i++) {
+		if (c->encrypt && dice(c) % 4 == 0)
+			keys_change(&c->keys, NULL, moment(NULL));
 		if (!start(c, c->home))
 			return false;
 		requests_run(c->requests, &c->rig, REQUESTS_A_ROUND / sessions, moment, NULL);
+		if (c->encrypt && (c->keys.dropped == 0 || dice(c) % 2 == 0) && !outlast_old_keys(c))
+			return false;
 		if (dice(c) % 4 == 0) {          /* sometimes in order */
 			node_stop(c->rig.node, c->rig.now);
 			for (int turn = 0; turn < 1000 && !node_stopped(c->rig.node); turn++)
@@ -120,8 +159,12 @@ static bool round_of_load(struct crash *c)
 
 static bool check_state(struct crash *c, size_t at)
 {
-	bool good = start(c, c->state);
+	bool good;
 
+	keys_go_to(&c->keys, at);
+	if (!keys_cover_log(&c->keys, c->state))
+		return false;
+	good = start(c, c->state);
 	if (!good)
 		printf("# the node does not open%s\n", c->rig.lost ? ": it takes its log for lost" : "");
 	else
@@ -232,7 +275,7 @@ static void run(struct crash *c)
 		uint64_t left = c->states - c->done, n = left < STATES_A_ROUND ? left : STATES_A_ROUND;
 
 		if (!round_of_load(c)) {
-			printf("not ok crash: the node did not open again (seed %" PRIu64 ")\n", c->seed);
+			printf("not ok crash: the node did not get through a round of load (seed %" PRIu64 ")\n", c->seed);
 			c->failed++;
 			return;
 		}
@@ -247,6 +290,8 @@ static void run(struct crash *c)
 	       clock_ms() - began);
 	for (int m = 0; m < DISK_MODES; m++)
 		printf("# %s: %" PRIu64 "\n", disk_mode_name[m], c->in_mode[m]);
+	if (c->encrypt)
+		printf("# %u host keys, %" PRIu64 " times one was dropped\n", c->keys.now.last, c->keys.dropped);
 	if (c->failed == 0 && (c->with_unsynced < c->done / 2 || c->witness.shown < c->done / 2 ||
 	                       requests_counts(c->requests).acknowledged < c->done / 2)) {
 		printf("not ok crash: too little happened for this to be a test\n");
@@ -283,6 +328,7 @@ int main(int argc, char **argv)
 		OPT_STR(0, "dir", "DIR", "where to work: on a real file system", &c.dir),
 		OPT_STR(0, "look", "DIR", "print what a node holds that is opened in DIR, and nothing else", &c.look),
 		OPT_CHOICE(0, "lie", "WHAT", "a disk that does not sync this: log, store or names", &lie, lies),
+		OPT_FLAG('e', "encrypt", "begin to encrypt, and change the key, under load", &c.encrypt),
 		OPT_FLAG('k', "keep", "keep the states that fail", &c.keep),
 		OPT_END
 	};
@@ -309,6 +355,7 @@ int main(int argc, char **argv)
 	signal(SIGABRT, aborted);
 	run(&c);
 	witness_fini(&c.witness);
+	keys_fini(&c.keys);
 	requests_free(c.requests);
 	remove_all(c.work);
 	free(c.home);

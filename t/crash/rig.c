@@ -96,7 +96,7 @@ static bool open_store(struct rig *h, const char *dir)
 {
 	char *path = mem_fmt("%s/store", dir);
 	struct lsm_options o = { .dir = path, .flush_bytes = 3 << 10, .wake_us = 20000, .notify = wake, .failed = failed,
-		.arg = h };
+		.arg = h, .key = h->key };
 
 	/* Sometimes rows rest until old log is to be deleted. */
 	if (rig_random(h) % 3 == 0)
@@ -117,7 +117,7 @@ bool rig_open(struct rig *h, const char *dir)
 	struct node_env env = { .ctx = h, .send = env_send, .answer = env_answer, .changed = env_changed, .random = env_random,
 		.wall_us = env_wall_us, .disk_healthy = env_disk_healthy, .disk_full = env_disk_full };
 	struct wal_options log = { .first_bytes = 64 << 10, .segment_bytes = 128 << 10, .cluster = "crash", .node = 1,
-		.incarnation = SELF, .random = env_random, .random_arg = h };
+		.incarnation = SELF, .random = env_random, .random_arg = h, .key = h->key };
 	struct node_options o;
 	struct store_events events;
 	struct store store;
@@ -174,4 +174,6 @@ void rig_turn(struct rig *h, bool wait)
 	lsm_poll(h->store);
 	node_tick(h->node, h->now);
 	node_flush(h->node, h->now);
+	if (h->turned != NULL)
+		h->turned(h->turned_arg);
 }

@@ -17,10 +17,12 @@ struct rig {
 	struct lsm *store;
 	int wake[2];
 	uint64_t now, random;
+	uint64_t key;                            /* of the host, when it is opened */
 	void (*answered)(void *arg, uint64_t rid, unsigned type, struct bytes body);
 	void *arg;
 	void (*told)(void *arg, struct bytes marks); /* may be NULL */
-	void *told_arg;
+	void (*turned)(void *arg);                   /* after each turn; may be NULL */
+	void *told_arg, *turned_arg;
 	bool lost;                               /* what node_new said */
 };
 

@@ -6,6 +6,7 @@
 #include "control.h"
 #include "base/mem.h"
 
+#define ENCRYPTED_SEEDS 100000u
 #define TICK_US 10000u
 
 /* For this process: the next one will not get it. */
@@ -214,7 +215,7 @@ static struct node *boot_node(struct machine *m, bool *lost)
 	struct node_env env = { m, env_send, env_answer, env_changed, env_random, env_wall, env_healthy, env_full };
 	struct wal_options wal = { .first_bytes = s->first_bytes, .segment_bytes = s->segment_bytes,
 				   .cluster = "simulated", .node = m->number, .incarnation = m->incarnation,
-				   .random = env_random, .random_arg = m };
+				   .key = m->key, .random = env_random, .random_arg = m };
 	struct node_options options = s->options;
 	struct wal_io io = disk_io(&m->disk);
 	struct store store = store_mem_store(m->store);
@@ -346,12 +347,37 @@ void machine_wipe(struct machine *m)
 
 /* --- events ------------------------------------------------------------------------------------------------------- */
 
+/*
+ * Half of the seeds from ENCRYPTED_SEEDS on encrypt, and change the key of a machine about every other second of faults.
+ * The seeds before stay as t/mutants/seeds knows them.
+ */
+static void change_key(struct machine *m)
+{
+	struct sim *s = m->s;
+
+	if (s->seed < ENCRYPTED_SEEDS || s->seed % 2 != 0 || (s->phase != PHASE_REPAIRABLE && s->phase != PHASE_UNLIMITED) ||
+	    world_below(s, 2 * SEC) >= TICK_US)
+		return;
+	m->key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ (uint8_t)world_below(s, 4) });
+	world_say(s, "machine %u: encrypts with the key " KEYRING_ID, m->index, m->key);
+	wal_set_key(replica_wal(m->node), m->key);
+	s->count.key_changes++;
+}
+
+bool machine_has_old_keys(const struct machine *m)
+{
+	uint64_t end;
+
+	return m->up && wal_has_old_keys(replica_wal(m->node), &end);
+}
+
 static void on_tick(struct machine *m)
 {
 	struct sim *s = m->s;
 
 	later(m, TICK_US + world_below(s, TICK_US), SIM_TICK);
 	costs_measure(m);
+	change_key(m);
 	node_tick(m->node, machine_clock(m));
 	if (m->stopping && node_stopped(m->node))
 		machine_die(m, CRASH_KILL, world_below(s, 500 * MS));

@@ -86,7 +86,8 @@ static inline struct bytes sim_key_view(const struct sim_key *k)
 	X(ambushes) X(nodes_added) X(nodes_drained) X(nodes_removed) X(nodes_lost) X(grown) X(placed_on_dead) \
 	X(missed) X(disk_refused) \
 	X(queued) X(held_writes) X(background) X(heat_reports) X(heat_transfers) X(heat_moves) X(heat_splits) X(partings)   \
-	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms) X(archived) X(complete_checks)
+	X(space_moves) X(count_steps) X(plans) X(steps_run) X(switched_off) X(convergence_ms) X(archived) X(complete_checks) \
+	X(key_changes)
 
 struct sim_counts {
 #define X(name) uint64_t name;
@@ -174,6 +175,7 @@ struct machine {
 	uint32_t peers;              /* a bit for each machine that its process has heard of */
 	bool gone;                   /* it is destroyed, and does not start any more */
 	bool up, stopping;
+	uint64_t key;                /* of its host; KEYRING_NONE until it encrypts */
 	uint32_t life;
 	struct node *node;
 	struct disk disk;
@@ -509,6 +511,7 @@ struct disk_host machine_disk_host(struct machine *m);
 uint64_t machine_clock(const struct machine *m);
 uint64_t machine_wall_us(const struct machine *m);
 void machine_boot(struct machine *m);                            /* a new clock */
+bool machine_has_old_keys(const struct machine *m);
 void machine_start(struct machine *m);
 void machine_event(struct machine *m, struct sim_event *e);      /* one of those that are for a node */
 void machine_stop(struct machine *m);                            /* as by SIGTERM */

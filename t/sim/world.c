@@ -218,6 +218,15 @@ static void check_leaders(const struct sim *s)
 				   U(s->leaders[i]));
 }
 
+static bool old_keys_are_gone(const struct sim *s, const char **why)
+{
+	*why = "a log still has segments of an old key";
+	for (uint32_t i = 0; i < s->nmachines; i++)
+		if (machine_has_old_keys(&s->machine[i]))
+			return false;
+	return true;
+}
+
 /* From time to time: is this part of the run over? */
 static void look(struct sim *s)
 {
@@ -241,7 +250,7 @@ static void look(struct sim *s)
 		}
 		break;
 	case PHASE_HEAL:
-		if (judge_converged(s, &why)) {
+		if (judge_converged(s, &why) && old_keys_are_gone(s, &why)) {
 			s->count.convergence_ms += us / MS;
 			judge_equal(s);
 			enter(s, PHASE_VERIFY);
