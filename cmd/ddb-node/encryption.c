@@ -46,7 +46,7 @@ struct encryption {
 	bool has_store, has_errand; /* what each of them counts is in bytes, and is not older than the key */
 };
 
-int encryption_prepare(const char *home, uint32_t level, struct identity *id, uint64_t *key)
+int encryption_prepare(const char *home, uint32_t level, const struct identity *id, uint64_t *key)
 {
 	struct buf why = { 0 };
 	int code = DDB_EXIT_USAGE;
@@ -62,7 +62,7 @@ int encryption_prepare(const char *home, uint32_t level, struct identity *id, ui
 		        "has level %u; remove that file, start the cluster, and run `ddb encrypt on`",
 		        home, FORMAT_LEVEL_ENCRYPTION, level);
 	else
-		code = identity_add_key(id, *key);
+		code = 0;
 	buf_fini(&why);
 	return code;
 }

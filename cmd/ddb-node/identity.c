@@ -16,12 +16,13 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "crypto/host_keys.h"
+#include "home/home_rescue.h"
 
 #define FORMAT_PLAIN 1
 #define FORMAT 2 /* with the line `keys` */
 #define FILE_BYTES_MAX 16384
 #define LOST_MAX 1000
-#define LOST_DEPTH 2              /* lost-N-store/left-N */
+#define LOST_DEPTH 3              /* before-rescue-ID/store/left-N */
 #define INCARNATION_MAX 0xffffffu /* a ballot has 24 bits for its replica */
 
 static bool log_exists(const char *dir)
@@ -296,10 +297,19 @@ static uint64_t bytes_below(int parent, const char *name, unsigned depth)
 	return bytes;
 }
 
-/* name: lost-N-wal or lost-N-store.  Without its lost-N-identity it counts as not encrypted. */
-static void tally_one(const char *dir, const char *name, uint64_t bytes, struct key_tally *out)
+/* The path of the identity that belongs to the leftover `name`, to be freed; NULL: it is no leftover. */
+static char *identity_of(const char *dir, const char *name)
 {
-	char *path = mem_fmt("%s/%.*s-identity", dir, (int)(strrchr(name, '-') - name), name);
+	if (bytes_starts(bytes_str(name), BYTES_LIT(HOME_RESCUE_SAVED)) || strcmp(name, HOME_RESCUE) == 0)
+		return mem_fmt("%s/%s/identity", dir, name);
+	if (bytes_starts(bytes_str(name), BYTES_LIT("lost-")) && strstr(name, "-identity") == NULL)
+		return mem_fmt("%s/%.*s-identity", dir, (int)(strrchr(name, '-') - name), name);
+	return NULL;
+}
+
+/* Without the identity at path the bytes count as not encrypted. */
+static void tally_one(const char *path, uint64_t bytes, struct key_tally *out)
+{
 	struct buf text = { .max = FILE_BYTES_MAX };
 	struct key_tally keys = { 0 };
 	struct bytes rest;
@@ -313,7 +323,6 @@ static void tally_one(const char *dir, const char *name, uint64_t bytes, struct 
 		key_tally_add(out, keys.v[i].key, bytes);
 	key_tally_fini(&keys);
 	buf_fini(&text);
-	free(path);
 }
 
 void identity_tally_lost(const struct identity *id, struct key_tally *out)
@@ -322,12 +331,12 @@ void identity_tally_lost(const struct identity *id, struct key_tally *out)
 	const struct dirent *e;
 
 	while (d != NULL && (e = readdir(d)) != NULL) {
-		uint64_t bytes = strncmp(e->d_name, "lost-", 5) == 0 && strstr(e->d_name, "-identity") == NULL
-		                         ? bytes_below(dirfd(d), e->d_name, LOST_DEPTH)
-		                         : 0;
+		char *identity = identity_of(id->dir, e->d_name);
+		uint64_t bytes = identity != NULL ? bytes_below(dirfd(d), e->d_name, LOST_DEPTH) : 0;
 
 		if (bytes > 0)
-			tally_one(id->dir, e->d_name, bytes, out);
+			tally_one(identity, bytes, out);
+		free(identity);
 	}
 	if (d != NULL)
 		closedir(d);

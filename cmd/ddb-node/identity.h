@@ -36,7 +36,7 @@ int identity_save(const struct identity *id); /* durably; 0, or an exit code aft
 int identity_add_key(struct identity *id, uint64_t key);
 /* Saves it without the keys that are not in `used`, which has one of them.  A failure is logged, and harmless. */
 void identity_keep_keys(struct identity *id, const struct key_tally *used);
-/* Adds the size of what former incarnations have left in lost-*, under each key that their identities list. */
+/* Adds the size of what former incarnations (lost-*) and rescues have left, under each key of its own identity. */
 void identity_tally_lost(const struct identity *id, struct key_tally *out);
 /* The files lack what the node has promised: log why, and put everything aside, so that the next start joins anew. */
 int identity_give_up(struct identity *id, const char *why);

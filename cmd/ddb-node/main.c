@@ -116,6 +116,8 @@ static int serve(const struct cluster_node *self, struct identity *id)
 	struct host *h;
 	int code = encryption_prepare(d.home, d.cluster.level, id, &o.key);
 
+	if (code == 0)
+		code = identity_add_key(id, o.key);
 	if (code != 0)
 		return code;
 	choose_log_sizes(&o);

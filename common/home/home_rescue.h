@@ -2,9 +2,10 @@
 #ifndef COMMON_HOME_HOME_RESCUE_H
 #define COMMON_HOME_HOME_RESCUE_H
 
-#define HOME_RESCUE "rescue.new"       /* in the home and in each node-NAME: a directory with the new files */
-#define HOME_RESCUE_TEXT "report.txt"  /* in the home's */
-#define HOME_RESCUE_JSON "report.json" /* likewise */
+#define HOME_RESCUE "rescue.new"           /* in the home and in each node-NAME: a directory with the new files */
+#define HOME_RESCUE_SAVED "before-rescue-" /* and an id: likewise, with the old files */
+#define HOME_RESCUE_TEXT "report.txt"      /* in the home's */
+#define HOME_RESCUE_JSON "report.json"     /* likewise */
 /* The cluster file while the files are exchanged.  No version can parse it, so none starts. */
 #define HOME_RESCUE_UNFINISHED "unfinished-rescue # run `ddb rescue` again\n"
 /* In a rescued home: the old cluster's id, one line, until `ddb-archive adopt` has taken over its backups. */

@@ -33,6 +33,8 @@ static const char *const secrets[] = {
 	"scrub/*/*.json*",
 	HOME_RESCUE "/tls/host.pem*",
 	HOME_RESCUE "/tls/ca-key.pem*",
+	HOME_RESCUE "/report.*",
+	"before-rescue-*/report.*",
 	"before-rescue-*/tls/host.pem*",
 	"before-rescue-*/tls/ca-key.pem*",
 };

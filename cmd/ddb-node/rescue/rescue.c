@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/catalogue.h"
+#include "encryption.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
 #include "rescue/rescue_impl.h"
@@ -35,6 +36,8 @@ static int open_survivor(struct rescue *r, const char *home, const struct cluste
 
 	s->name = line->name;
 	s->dir = mem_fmt("%s/" HOME_RESCUE, s->id.dir);
+	if (code == 0)
+		code = encryption_prepare(home, r->old.level, &s->id, &s->key);
 	if (code == 0 && !lost &&
 	    !(survivor_copy(s, LOG_FOUND) && survivor_verify(s, rescue_report_damaged, r) &&
 	      survivor_open(s, LOG_FOUND, &r->old, &lost)) &&
@@ -206,11 +209,16 @@ static bool write_new_log(struct rescue *r, struct survivor *s)
 static bool finish_copy(struct rescue *r, struct survivor *s)
 {
 	struct identity id = s->id;
+	bool ok;
 
 	survivor_close(s);
 	id.dir = s->dir;
 	memcpy(id.cluster, r->new.id, sizeof id.cluster);
-	return survivor_remove(s, LOG_ALONE) && identity_save(&id) == 0;
+	id.keys = (struct key_tally){ 0 };
+	key_tally_merge(&id.keys, &s->id.keys);
+	ok = survivor_remove(s, LOG_ALONE) && identity_add_key(&id, s->key) == 0 && identity_save(&id) == 0;
+	key_tally_fini(&id.keys);
+	return ok;
 }
 
 static bool write_files(struct rescue *r, const char *stage)

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
+#include "crypto/sealed_file.h"
 #include "data/index.h"
 #include "home/here.h"
 #include "home/home_rescue.h"
@@ -311,10 +312,11 @@ static void put_old_hosts(const struct rescue *r, struct json_write *w, struct b
 	json_write_array_end(w);
 }
 
-static bool save(const char *dir, const char *name, const struct buf *text)
+/* The report has keys of items. */
+static bool save(const char *home, const char *dir, const char *name, const struct buf *text)
 {
 	char *path = mem_fmt("%s/%s", dir, name);
-	bool ok = file_replace(path, buf_view(text), FILE_DURABLE | FILE_SECRET) == 0;
+	bool ok = sealed_file_replace(home, path, buf_view(text), FILE_DURABLE | FILE_SECRET) == 0;
 
 	free(path);
 	return ok;
@@ -362,7 +364,7 @@ bool rescue_report_save(const struct rescue *r, const char *dir)
 	put_old_hosts(r, &w, &text);
 	json_write_object_end(&w);
 	buf_u8(&json, '\n');
-	ok = save(dir, HOME_RESCUE_JSON, &json) && save(dir, HOME_RESCUE_TEXT, &text);
+	ok = save(r->home, dir, HOME_RESCUE_JSON, &json) && save(r->home, dir, HOME_RESCUE_TEXT, &text);
 	buf_fini(&json);
 	buf_fini(&text);
 	return ok;

@@ -186,6 +186,7 @@ static struct wal_options log_options(const struct survivor *s, const uint8_t cl
 		                 .segment_bytes = SEGMENT_BYTES,
 		                 .node = s->id.number,
 		                 .incarnation = s->id.incarnation,
+		                 .key = s->key,
 		                 .random = env_random };
 
 	memcpy(o.cluster, cluster, sizeof o.cluster);
@@ -204,8 +205,8 @@ static struct wal_disk *open_disk(struct survivor *s, const char *name)
 static struct lsm *open_store(struct survivor *s)
 {
 	char *dir = mem_fmt("%s/store", s->dir);
-	struct lsm *store = lsm_open(
-		&(struct lsm_options){ .dir = dir, .wake_us = 1000, .notify = ignore, .failed = failed, .arg = s });
+	struct lsm *store = lsm_open(&(struct lsm_options){
+		.dir = dir, .key = s->key, .wake_us = 1000, .notify = ignore, .failed = failed, .arg = s });
 
 	free(dir);
 	return store;

@@ -16,6 +16,7 @@
 struct survivor {
 	const char *name;
 	struct identity id;
+	uint64_t key;      /* of the host; the copy's new files are encrypted with it */
 	char *dir;         /* of the copy */
 	struct node *node; /* NULL: the copy is not open */
 	/* private */

@@ -16,9 +16,12 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/spawn.h"
+#include "crypto/host_keys.h"
+#include "crypto/sealed_file.h"
 #include "grammar/command.h"
 #include "home/home_region.h"
 #include "home/home_rescue.h"
+#include "home/home_secrets.h"
 #include "join/join_file.h"
 #include "join/join_link.h"
 #include "rescue/commands.h"
@@ -114,6 +117,19 @@ static bool others_answer(const struct rescue *r)
 	return any;
 }
 
+/* The keys of the nodes' files are checked by ddb-node, before it reads them. */
+static bool has_keys(const char *home)
+{
+	struct buf why = { 0 };
+	uint64_t key;
+	bool has = host_keys_current(home, &key, &why) && home_secrets_check(home, &why);
+
+	if (!has)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return has;
+}
+
 static int check(const struct rescue *r)
 {
 	bool has_node = false;
@@ -183,13 +199,14 @@ static int prepare_nodes(const struct rescue *r)
 static int print_report(const struct rescue *r, const char *dir)
 {
 	char *path = mem_fmt("%s/%s", dir, r->json ? HOME_RESCUE_JSON : HOME_RESCUE_TEXT);
-	struct buf text = { .max = REPORT_BYTES_MAX };
+	struct buf text = { .max = REPORT_BYTES_MAX }, why = { 0 };
 	int code = DDB_EXIT_IO;
 
-	if (file_read(path, &text) == 0)
+	if (sealed_file_read(path, &text, &why) == 1)
 		code = out_write(buf_view(&text));
 	else
-		log_err("%s: %m", path);
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
 	buf_fini(&text);
 	free(path);
 	return code;
@@ -280,6 +297,8 @@ static int run(struct rescue *r)
 {
 	int code;
 
+	if (!has_keys(r->home))
+		return DDB_EXIT_USAGE;
 	if (rescue_home_is_committed(r->home))
 		return resume(r);
 	if (cluster_load(r->home, &r->cluster) != 0)

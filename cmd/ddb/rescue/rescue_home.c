@@ -207,7 +207,7 @@ bool rescue_home_discard(const char *home, const struct cluster *old)
 /* The name has the beginning of the new cluster's id. */
 static char *saved_name(const struct cluster *new)
 {
-	return mem_fmt("before-rescue-%02x%02x%02x%02x", new->id[0], new->id[1], new->id[2], new->id[3]);
+	return mem_fmt(HOME_RESCUE_SAVED "%02x%02x%02x%02x", new->id[0], new->id[1], new->id[2], new->id[3]);
 }
 
 /* 0, or -1 after logging why. */
