@@ -12,6 +12,7 @@
 #include "format/inventory.h"
 #include "os/entropy.h"
 #include "pitr/pitr.h"
+#include "os/entropy.h"
 #include "run/cron.h"
 #include "verify/naive_restore.h"
 
@@ -23,6 +24,7 @@ struct drill {
 	size_t tables;                   /* restorable tables seen so far */
 	uint64_t floor, restorable_time; /* of the one that is chosen */
 	uint64_t time;
+	struct hash_hmac secret;
 	struct naive_restore_tally restored;
 };
 
@@ -43,7 +45,7 @@ static int tally_item(void *arg, struct bytes item)
 {
 	struct drill *d = arg;
 
-	naive_restore_tally_item(&d->restored, item);
+	naive_restore_tally_item(&d->restored, &d->secret, item);
 	cron_progress(&d->cron, "drill: %" PRIu64 " items", d->restored.items);
 	return cron_must_stop(&d->cron) ? DDB_EXIT_INCOMPLETE : 0;
 }
@@ -51,13 +53,16 @@ static int tally_item(void *arg, struct bytes item)
 static int compare(struct drill *d, const struct inventory *i, const struct pitr *p)
 {
 	struct naive_restore_tally wanted;
+	uint8_t key[HASH_SHA256_BYTES];
 	struct buf when = { 0 };
 	int code = 0;
 
+	entropy_fill(key, sizeof key);
+	hash_hmac_init(&d->secret, (struct bytes){ key, sizeof key });
 	for (size_t g = 0; g < p->groups && code == 0; g++)
 		code = pitr_items(&d->a, p, g, d->time, tally_item, d);
 	if (code == 0)
-		code = naive_restore_tally(&d->a, i, p, d->time, &wanted);
+		code = naive_restore_tally(&d->a, i, p, d->time, &d->secret, &wanted);
 	timestamp_print(&when, d->time);
 	if (code == 0 && memcmp(&wanted, &d->restored, sizeof wanted) != 0) {
 		log_err("drill: table %s as of %.*s: a restore gives %" PRIu64 " items, the log %" PRIu64

@@ -8,15 +8,18 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/out.h"
+#include "crypto/cipher.h"
 
 #define PARTS 256                      /* with 24 GB of changes a part has 100 MB */
 #define PART_BYTES ((size_t)128 << 10) /* a part spills to its file at this size */
 #define PART_BYTES_MAX ((size_t)4 << 30)
 
 struct part {
-	struct buf rest; /* not yet spilled */
-	int fd;          /* -1: there is none yet */
-	size_t bytes;    /* in the file */
+	struct buf rest;       /* not yet spilled */
+	int fd;                /* -1: there is none yet */
+	struct cipher *cipher; /* of the file */
+	size_t *spill, spills; /* the size of each sealed text in the file */
+	size_t bytes;          /* their sum */
 };
 
 struct changes {
@@ -43,21 +46,32 @@ static struct part *part_of(struct changes *c, struct bytes key)
 	return &c->part[(h ^ h >> 32) % PARTS];
 }
 
+static bool create_file(const char *dir, struct part *p)
+{
+	char *name = mem_fmt("%s/changes.XXXXXX", dir);
+
+	p->fd = mkostemp(name, O_CLOEXEC);
+	if (p->fd < 0) {
+		log_err("%s: %m", name);
+	} else {
+		unlink(name);
+		p->cipher = cipher_new_random();
+	}
+	free(name);
+	return p->fd >= 0;
+}
+
 static int spill(struct changes *c, struct part *p)
 {
-	char *name;
 	int code;
 
-	if (p->fd < 0) {
-		name = mem_fmt("%s/changes.XXXXXX", c->dir);
-		p->fd = mkostemp(name, O_CLOEXEC);
-		if (p->fd < 0)
-			log_err("%s: %m", name);
-		else
-			unlink(name);
-		free(name);
-	}
-	code = p->fd >= 0 ? out_to(p->fd, "a temporary file", buf_view(&p->rest)) : DDB_EXIT_IO;
+	if (p->fd < 0 && !create_file(c->dir, p))
+		return DDB_EXIT_IO;
+	buf_room(&p->rest, CIPHER_TAG_BYTES);
+	cipher_seal(p->cipher, cipher_nonce_at(p->bytes), BYTES_NONE, buf_view(&p->rest), p->rest.p);
+	p->rest.n += CIPHER_TAG_BYTES;
+	code = out_to(p->fd, "a temporary file", buf_view(&p->rest));
+	MEM_PUSH(p->spill, p->spills, p->rest.n);
 	p->bytes += p->rest.n;
 	buf_clear(&p->rest);
 	return code;
@@ -86,30 +100,42 @@ static int add_item(void *arg, struct bytes item)
 	return p->rest.n >= PART_BYTES ? spill(c, p) : 0;
 }
 
-/* Read the part's file, and append what is still in memory. */
-static int load(struct part *p, struct buf *all)
+/* Append what the n bytes at this offset have sealed.  all has room for n bytes. */
+static int load_spill(const struct part *p, size_t at, size_t n, struct buf *all)
 {
-	size_t left = p->bytes;
-	uint8_t *room;
+	uint8_t *room = all->p + all->n;
 
-	buf_init(all, PART_BYTES_MAX);
-	room = buf_room(all, p->bytes + p->rest.n);
-	if (room == NULL) {
-		log_err("too many changes: export a shorter period");
-		return DDB_EXIT_NEGATIVE;
-	}
-	while (left > 0) {
-		ssize_t n = pread(p->fd, room + p->bytes - left, left, (off_t)(p->bytes - left));
+	for (size_t done = 0; done < n;) {
+		ssize_t got = pread(p->fd, room + done, n - done, (off_t)(at + done));
 
-		if (n <= 0) {
+		if (got <= 0) {
 			log_err("a temporary file: %m");
 			return DDB_EXIT_IO;
 		}
-		left -= (size_t)n;
+		done += (size_t)got;
 	}
-	all->n = p->bytes;
-	buf_bytes(all, buf_view(&p->rest));
+	if (!cipher_open(p->cipher, cipher_nonce_at(at), BYTES_NONE, (struct bytes){ room, n }, room)) {
+		log_err("a temporary file does not have what was written to it; check the disk of the home");
+		return DDB_EXIT_IO;
+	}
+	all->n += n - CIPHER_TAG_BYTES;
 	return 0;
+}
+
+/* Read the part's file, and append what is still in memory. */
+static int load(const struct part *p, struct buf *all)
+{
+	int code = 0;
+
+	buf_init(all, PART_BYTES_MAX);
+	if (buf_room(all, p->bytes + p->rest.n) == NULL) {
+		log_err("too many changes: export a shorter period");
+		return DDB_EXIT_NEGATIVE;
+	}
+	for (size_t i = 0, at = 0; i < p->spills && code == 0; at += p->spill[i++])
+		code = load_spill(p, at, p->spill[i], all);
+	buf_bytes(all, buf_view(&p->rest));
+	return code;
 }
 
 static int version_cmp(const void *a, const void *b)
@@ -200,6 +226,8 @@ int export_changes_read(struct archive *a, const struct pitr *p, size_t group, u
 		code = compare_all(c, each, arg);
 	for (size_t i = 0; i < PARTS; i++) {
 		buf_fini(&c->part[i].rest);
+		cipher_free(c->part[i].cipher);
+		free(c->part[i].spill);
 		if (c->part[i].fd >= 0)
 			close(c->part[i].fd);
 	}

@@ -1,7 +1,6 @@
 #include "verify/naive_restore.h"
 
 #include <inttypes.h>
-#include <openssl/evp.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,17 +17,21 @@
 #include "proto/entry.h"
 
 #define LOCKED_US 5000000u /* a snapshot shows no locks, and few locks are held for longer */
+#define BLOBS_MAX 4        /* parameters of a statement */
 
-void naive_restore_tally_item(struct naive_restore_tally *t, struct bytes item)
+static void tally_digest(struct naive_restore_tally *t, const uint8_t digest[HASH_SHA256_BYTES])
 {
-	uint8_t hash[32];
-
-	if (EVP_Digest(item.p, item.n, hash, NULL, EVP_sha256(), NULL) != 1)
-		abort();
 	t->items++;
-	for (size_t i = 0; i < 4; i++)
-		/* XOR would miss duplicates */
-		t->sum[i] += load_u64(hash + 8 * i);
+	for (size_t i = 0; i < ARRAY_LEN(t->sum); i++)
+		t->sum[i] += load_u64(digest + 8 * i); /* XOR would miss duplicates */
+}
+
+void naive_restore_tally_item(struct naive_restore_tally *t, const struct hash_hmac *secret, struct bytes item)
+{
+	uint8_t digest[HASH_SHA256_BYTES];
+
+	hash_hmac(secret, item, digest);
+	tally_digest(t, digest);
 }
 
 /* --- the tables of SQLite ----------------------------------------------------------------------------------------- */
@@ -37,13 +40,14 @@ void naive_restore_tally_item(struct naive_restore_tally *t, struct bytes item)
  * The table `item` has a row for each key that has an item or a lock; missing values are NULL.
  *   txid   the transaction that holds the lock
  *   after  the item if that transaction commits
- *   waits  the lock has not been released yet
+ *   waits  the number of the partition, from 1, while the lock has not been released; else 0
  * The table `committed` has the transactions that installed some item, or have a commit timestamp, by the restore time.
+ * SQLite spills to a temporary file.  So each blob is only the keyed hash of a key, an item or a transaction's id.
  */
 static const char schema[] =
 	"PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;"
 	"CREATE TABLE item (key BLOB PRIMARY KEY, item BLOB, txid BLOB, after BLOB, waits INT) WITHOUT ROWID;"
-	"CREATE INDEX waiting ON item (key) WHERE waits;"
+	"CREATE INDEX waiting ON item (waits) WHERE waits;"
 	"CREATE TABLE committed (txid BLOB PRIMARY KEY) WITHOUT ROWID; BEGIN";
 
 enum { COMMIT, PUT, COMMIT_LATER, END, WAITS, STATEMENTS };
@@ -51,10 +55,10 @@ enum { COMMIT, PUT, COMMIT_LATER, END, WAITS, STATEMENTS };
 static const char *const statements[STATEMENTS] = {
 	[COMMIT] = ("INSERT OR IGNORE INTO committed SELECT txid FROM item "
 	            "WHERE key = ?1 AND txid NOTNULL AND after IS ?2 AND item IS NOT ?2"),
-	[PUT] = "REPLACE INTO item VALUES (?1, ?2, ?3, ?4, ?3 NOTNULL)",
+	[PUT] = "REPLACE INTO item VALUES (?1, ?2, ?3, ?4, (?3 NOTNULL) * ?5)",
 	[COMMIT_LATER] = "INSERT OR IGNORE INTO committed SELECT txid FROM item WHERE key = ?1 AND waits",
 	[END] = "UPDATE item SET waits = 0 WHERE key = ?1",
-	[WAITS] = "SELECT 1 FROM item WHERE waits AND key >= ?1 LIMIT 1",
+	[WAITS] = "SELECT 1 FROM item WHERE waits AND waits = ?1 LIMIT 1",
 };
 
 static const char result[] = "SELECT now FROM (SELECT CASE WHEN txid IN (SELECT txid FROM committed) THEN after ELSE "
@@ -66,6 +70,8 @@ struct replay {
 	const struct inventory *i;
 	const struct inventory_group *g;
 	const struct pitr *p;
+	const struct hash_hmac *secret;
+	int partition;          /* from 1 */
 	struct bytes low, high; /* of the partition; its parent's log has other keys too */
 	uint64_t time, next;    /* next: the next slot to apply */
 	uint64_t split_time;    /* a parent's log counts up to this time; UINT64_MAX: it is our own log */
@@ -94,25 +100,28 @@ static int open_tables(struct replay *r)
 static int execute(struct replay *r, size_t which, const struct bytes *v, int n)
 {
 	sqlite3_stmt *s = r->s[which];
+	uint8_t digest[BLOBS_MAX][HASH_SHA256_BYTES];
 	int rc;
 
-	for (int k = 0; k < n; k++)
+	for (int k = 0; k < n; k++) {
 		if (v[k].n > 0)
-			sqlite3_bind_blob(s, k + 1, v[k].p, (int)v[k].n, SQLITE_STATIC);
-		else
-			sqlite3_bind_null(s, k + 1);
+			hash_hmac(r->secret, v[k], digest[k]);
+		sqlite3_bind_blob(s, k + 1, v[k].n > 0 ? digest[k] : NULL, sizeof digest[k], SQLITE_STATIC);
+	}
+	if (which == PUT)
+		sqlite3_bind_int(s, BLOBS_MAX + 1, r->partition);
 	rc = sqlite3_step(s);
 	sqlite3_reset(s);
 	return rc == SQLITE_DONE ? 0 : sqlite_failed(r);
 }
 
-/* Is an item of this partition locked?  Partitions are replayed in key order. */
+/* Is an item of this partition locked? */
 static bool has_locks(struct replay *r)
 {
 	sqlite3_stmt *s = r->s[WAITS];
 	bool any;
 
-	sqlite3_bind_blob(s, 1, r->low.n > 0 ? r->low.p : (const uint8_t *)"", (int)r->low.n, SQLITE_STATIC);
+	sqlite3_bind_int(s, 1, r->partition);
 	any = sqlite3_step(s) == SQLITE_ROW;
 	sqlite3_reset(s);
 	return any;
@@ -125,8 +134,7 @@ static int tally_result(struct replay *r, struct naive_restore_tally *out)
 
 	if (rc == SQLITE_OK)
 		while ((rc = sqlite3_step(s)) == SQLITE_ROW)
-			naive_restore_tally_item(out, (struct bytes){ sqlite3_column_blob(s, 0),
-			                                              (size_t)sqlite3_column_bytes(s, 0) });
+			tally_digest(out, sqlite3_column_blob(s, 0));
 	sqlite3_finalize(s);
 	return rc == SQLITE_DONE ? 0 : sqlite_failed(r);
 }
@@ -309,12 +317,13 @@ static int replay(struct replay *r)
 }
 
 int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time,
-                        struct naive_restore_tally *out)
+                        const struct hash_hmac *secret, struct naive_restore_tally *out)
 {
 	struct replay r = {
 		.a = a,
 		.i = i,
 		.p = p,
+		.secret = secret,
 		.time = time,
 		.split_time = UINT64_MAX,
 		.hasher = key_hasher_new(),
@@ -324,6 +333,7 @@ int naive_restore_tally(struct archive *a, const struct inventory *i, const stru
 	*out = (struct naive_restore_tally){ .items = 0 };
 	for (size_t g = 0; g < p->groups && code == 0; g++) {
 		r.g = inventory_group(i, p->group[g]);
+		r.partition = (int)g + 1;
 		r.low = p->low[g];
 		r.high = p->high[g];
 		if (r.g != NULL)

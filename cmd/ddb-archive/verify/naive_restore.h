@@ -6,6 +6,7 @@
 #ifndef ARCHIVE_VERIFY_NAIVE_RESTORE_H
 #define ARCHIVE_VERIFY_NAIVE_RESTORE_H
 
+#include "base/hash.h"
 #include "format/inventory.h"
 #include "pitr/pitr.h"
 
@@ -13,13 +14,14 @@ struct naive_restore_tally { /* a digest of a set of items, independent of their
 	uint64_t items, sum[4];
 };
 
-void naive_restore_tally_item(struct naive_restore_tally *t, struct bytes item);
+/* secret: a random key that exists only in memory.  Tallies can be compared if they have the same. */
+void naive_restore_tally_item(struct naive_restore_tally *t, const struct hash_hmac *secret, struct bytes item);
 
 /*
  * Digest the table as of `time`.  i, after inventory_times, and p describe the same table.  Returns 0, or an exit code
  * after logging why: DDB_EXIT_NEGATIVE if an object is damaged or missing.
  */
 int naive_restore_tally(struct archive *a, const struct inventory *i, const struct pitr *p, uint64_t time,
-                        struct naive_restore_tally *out);
+                        const struct hash_hmac *secret, struct naive_restore_tally *out);
 
 #endif
