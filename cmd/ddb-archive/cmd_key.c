@@ -1,4 +1,4 @@
-/* ddb-archive key: generates a key that encrypts all objects from now on. */
+/* ddb-archive key: generates, prints, adds and removes the archive's keys, and counts and rewrites their objects. */
 #include <libgen.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -9,14 +9,29 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "base/spawn.h"
+#include "base/text.h"
+#include "cli/report.h"
 #include "cmd.h"
 #include "config/config_archive.h"
 #include "config/config_copy.h"
-#include "format/archive.h"
+#include "crypto/host_keys.h"
 #include "home/here.h"
+#include "home/home.h"
+#include "keys/key_rewrite.h"
 #include "repo/encrypt.h"
 
 #define SHARE_MS 120000
+
+struct key_command {
+	struct archive_options o;
+	struct archive a;
+	char *path; /* of the key file */
+	bool count, rewrite, print, json;
+	const char *add;
+	uint64_t remove;
+};
+
+/* --- the key file ------------------------------------------------------------------------------------------------- */
 
 static bool is_in_home(const char *path, const char *home)
 {
@@ -30,13 +45,14 @@ static bool is_in_home(const char *path, const char *home)
 }
 
 /* The router writes the home's key file, too, while it holds this lock. */
-static int add_key(const char *home, const char *path)
+static int edit_keys(const struct key_command *k, const struct encrypt_edit *e)
 {
+	const char *home = k->a.home;
 	struct cluster c = { 0 };
 	struct buf why = { 0 };
 	int lock = cluster_lock(home, &c), code = DDB_EXIT_IO;
 
-	if (lock >= 0 && encrypt_add_key(is_in_home(path, home) ? home : NULL, path, &why) == 0)
+	if (lock >= 0 && encrypt_edit_keys(is_in_home(k->path, home) ? home : NULL, k->path, e, &why) == 0)
 		code = 0;
 	if (why.n > 0)
 		log_err("%.*s", BYTES_ARG(why));
@@ -45,6 +61,35 @@ static int add_key(const char *home, const char *path)
 	cluster_fini(&c);
 	buf_fini(&why);
 	return code;
+}
+
+static int read_keys(const char *path, struct buf *list)
+{
+	struct buf why = { 0 };
+	bool ok = encrypt_read_keys(path, list, &why);
+
+	if (!ok)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
+static int print_keys(const struct key_command *k)
+{
+	struct buf list = { 0 };
+	int code = read_keys(k->path, &list);
+
+	if (code == 0)
+		code = out_write(buf_view(&list));
+	text_forget(&list);
+	return code;
+}
+
+/* --- new keys ----------------------------------------------------------------------------------------------------- */
+
+static bool others_need_keys(const struct key_command *k)
+{
+	return k->o.key_file == NULL && k->a.cluster.archive.url != NULL && here_lacks_some(k->a.home, &k->a.cluster);
 }
 
 /* Returns false if the other hosts should have got the key, and some may lack it. */
@@ -66,69 +111,223 @@ static bool share_key(const struct archive *a, const char *path)
 	return shared || !travels;
 }
 
-/* Open the archive first, so that no key is generated for a repository that cannot be used. */
-static int make_key(const struct archive_options *o, char **path, bool *incomplete)
+/* Another cluster may share the repository, so this is no reason to refuse. */
+static void warn_of_other_keys(const struct key_command *k)
 {
-	struct archive_options without = *o;
-	struct archive a;
-	int code;
+	bool announced;
 
-	without.key_file = NULL;
-	code = archive_open(&a, &without);
-	if (code == 0) {
-		*path = o->key_file != NULL ? mem_str(o->key_file) : mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, a.home);
-		code = add_key(a.home, *path);
-	}
-	if (code == 0 && o->key_file == NULL && a.cluster.archive.url != NULL && here_lacks_some(a.home, &a.cluster))
-		*incomplete = !share_key(&a, *path);
-	archive_close(&a);
-	return code;
+	if (repo_is_announced(k->a.repo, &announced) == REPO_OK && announced)
+		log_warn("the repository has encrypted objects already, which the new key does not open; if they are "
+		         "this "
+		         "cluster's, add their keys with `ddb-archive key --add FILE`");
 }
 
 /* Announce the key in the repository, so that processes without it stop writing plaintext. */
-static int announce_key(const struct archive_options *o, const char *path)
+static int announce_key(const struct key_command *k, bool is_first)
 {
-	struct archive_options with = *o;
+	struct archive_options with = k->o;
 	struct buf line = { 0 };
 	enum repo_result r;
 	struct archive a;
 	int code;
 
-	with.key_file = path;
+	if (is_first && k->add == NULL)
+		warn_of_other_keys(k);
+	with.key_file = k->path;
 	code = archive_open(&a, &with);
 	if (code == 0) {
 		r = repo_announce_key(a.repo);
 		code = r == REPO_OK ? 0 : archive_failed(&a, "key", r);
 	}
-	if (code == 0) {
+	if (code == 0 && !k->o.quiet) {
 		buf_fmt(&line,
 		        "key " KEYRING_ID
 		        " is in %s; without this file the archive cannot be read: keep a copy elsewhere\n",
-		        repo_key(a.repo), path);
-		code = o->quiet ? 0 : out_write(buf_view(&line));
+		        repo_key(a.repo), k->path);
+		code = out_write(buf_view(&line));
+		if (home_has(a.home, HOST_KEYS_FILE) && is_in_home(k->path, a.home))
+			log_warn("a copy of that file opens only with the host key; `ddb-archive key --print` makes a "
+			         "plain one");
 	}
 	archive_close(&a);
 	buf_fini(&line);
 	return code;
 }
 
+static int add_keys(const struct key_command *k)
+{
+	bool is_first = access(k->path, F_OK) != 0, shared;
+	struct buf list = { 0 };
+	int code = k->add != NULL ? read_keys(k->add, &list) : 0;
+
+	if (code == 0)
+		code = edit_keys(k, &(struct encrypt_edit){ .generate = k->add == NULL, .append = buf_view(&list) });
+	text_forget(&list);
+	if (code != 0)
+		return code;
+	shared = !others_need_keys(k) || share_key(&k->a, k->path);
+	code = announce_key(k, is_first);
+	return code == 0 && !shared ? DDB_EXIT_INCOMPLETE : code;
+}
+
+/* --- old keys ----------------------------------------------------------------------------------------------------- */
+
+static const char *state_of(const struct repo *r, const struct key_usage *u, uint64_t key)
+{
+	if (key == KEYRING_NONE)
+		return "plain";
+	if (!repo_has_key(r, key))
+		return "missing";
+	if (key == u->key)
+		return "current";
+	if (!key_tally_has(&u->tally, key))
+		return "unused";
+	return key_tally_bytes(&u->tally, key) > 0 ? "old" : "recent";
+}
+
+static int show_usage(const struct key_command *k, const struct key_usage *u)
+{
+	struct key_tally all = { 0 };
+	struct report r;
+
+	for (size_t i = 0; repo_key_at(k->a.repo, i) != KEYRING_NONE; i++)
+		key_tally_add(&all, repo_key_at(k->a.repo, i), 0);
+	key_tally_merge(&all, &u->tally);
+	report_begin(&r, k->json);
+	for (size_t i = 0; i < all.n; i++) {
+		uint64_t key = all.v[i].key;
+
+		REPORT_ROW(&r, { "key", .text = key != KEYRING_NONE ? report_fmt(&r, KEYRING_ID, key) : "none" },
+		           { "state", .text = state_of(k->a.repo, u, key) },
+		           { "size", REPORT_BYTES, .number = all.v[i].bytes });
+	}
+	key_tally_fini(&all);
+	return report_end(&r);
+}
+
+static int check_rewritten(const struct key_command *k, const struct key_usage *u)
+{
+	int code = 0;
+
+	for (size_t i = 0; i < u->tally.n; i++) {
+		const struct key_tally_entry *e = &u->tally.v[i];
+
+		if (!repo_has_key(k->a.repo, e->key)) {
+			log_err("objects are encrypted with the key " KEYRING_ID
+			        ", which %s lacks; add it with --add FILE",
+			        e->key, k->path);
+			return DDB_EXIT_REFUSED;
+		}
+		if (e->key != u->key && e->bytes > 0)
+			code = DDB_EXIT_INCOMPLETE;
+	}
+	if (code != 0)
+		log_err("some objects are still plain or under an old key; if they were written meanwhile, run this "
+		        "again");
+	return code;
+}
+
+static int remove_key(const struct key_command *k, const struct key_usage *u)
+{
+	const char *why = NULL;
+	int code;
+
+	if (!repo_has_key(k->a.repo, k->remove))
+		why = "the key file does not have it";
+	else if (k->remove == u->key)
+		why = "it encrypts new objects; `ddb-archive key` makes another one";
+	else if (key_tally_bytes(&u->tally, k->remove) > 0)
+		why = "objects need it; run `ddb-archive key --rewrite` first";
+	else if (key_tally_has(&u->tally, k->remove))
+		why = "the key file has just changed, so a write may still use it; try again in two minutes";
+	if (why != NULL) {
+		log_err("the key " KEYRING_ID " is not removed: %s", k->remove, why);
+		return DDB_EXIT_NEGATIVE;
+	}
+	code = edit_keys(k, &(struct encrypt_edit){ .remove = k->remove });
+	if (code == 0 && others_need_keys(k))
+		log_warn("remove the key on the other hosts, too, and then run `ddb key adopt --archive`");
+	return code;
+}
+
+static int use_count(const struct key_command *k, const struct key_usage *u)
+{
+	int code;
+
+	if (k->remove != KEYRING_NONE)
+		return remove_key(k, u);
+	code = k->o.quiet ? 0 : show_usage(k, u);
+	return code == 0 && k->rewrite ? check_rewritten(k, u) : code;
+}
+
+static int go_through_objects(struct key_command *k)
+{
+	struct key_usage u = { .began = 0 };
+	struct cron cron;
+	int code;
+
+	if (k->rewrite && repo_key(k->a.repo) == KEYRING_NONE) {
+		log_err("there is no %s; `ddb-archive key` makes it", k->path);
+		return DDB_EXIT_USAGE;
+	}
+	code = cron_begin(&cron, &k->a, "key", k->rewrite ? CRON_REWRITE : 0, &(struct cron_options){ .max_ms = 0 });
+	if (code == 0)
+		code = k->rewrite ? key_rewrite_run(&k->a, &cron, &u) : key_usage_count(&k->a, &cron, &u);
+	code = cron_end(&cron, code);
+	if (code == 0)
+		code = use_count(k, &u);
+	key_usage_fini(&u);
+	return code;
+}
+
+/* --- the command -------------------------------------------------------------------------------------------------- */
+
+/* The archive is opened first, so that no key is generated for a repository that cannot be used. */
+static int run(struct key_command *k)
+{
+	bool scans = k->count || k->rewrite || k->remove != KEYRING_NONE;
+	struct archive_options o = k->o;
+	int code;
+
+	if (!scans)
+		o.key_file = NULL; /* it need not exist yet */
+	code = archive_open(&k->a, &o);
+	if (code == 0) {
+		k->path = k->o.key_file != NULL ? mem_str(k->o.key_file)
+		                                : mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, k->a.home);
+		code = scans ? go_through_objects(k) : k->print ? print_keys(k) : add_keys(k);
+	}
+	archive_close(&k->a);
+	free(k->path);
+	return code;
+}
+
 int cmd_key(int argc, char **argv)
 {
-	struct archive_options o = { .home = NULL };
-	const struct opt opts[] = { ARCHIVE_OPTS(o), OPT_END };
+	struct key_command k = { .path = NULL };
+	const char *id = NULL;
+	const struct opt opts[] = {
+		ARCHIVE_OPTS(k.o),
+		OPT_FLAG(0, "count", "instead, show how many bytes each key has encrypted", &k.count),
+		OPT_FLAG(0, "rewrite", "instead, encrypt all objects anew with the first key", &k.rewrite),
+		OPT_FLAG(0, "print", "instead, print the keys as a plain key file", &k.print),
+		OPT_STR(0, "add", "FILE", "instead, append the keys of another key file", &k.add),
+		OPT_STR(0, "remove", "ID", "instead, remove a key that no object needs", &id),
+		OPT_FLAG('j', "json", "print a count as one JSON object per line", &k.json),
+		OPT_END,
+	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive key",
 		.what = "generate a key that encrypts all new objects",
 		.opts = opts,
 	};
-	bool incomplete = false;
-	char *path = NULL;
-	int code;
 
 	opt_parse(&usage, argc, argv);
-	code = make_key(&o, &path, &incomplete);
-	if (code == 0)
-		code = announce_key(&o, path);
-	free(path);
-	return code == 0 && incomplete ? DDB_EXIT_INCOMPLETE : code;
+	if (k.count + k.rewrite + k.print + (k.add != NULL) + (id != NULL) > 1)
+		opt_fail(&usage, "give only one of --count, --rewrite, --print, --add and --remove");
+	if (k.json && !k.count && !k.rewrite)
+		opt_fail(&usage, "--json needs --count or --rewrite");
+	if (id != NULL && (!keyring_parse_id(bytes_str(id), &k.remove) || k.remove == KEYRING_NONE))
+		opt_fail(&usage, "--remove %s: an id has 16 hexadecimal digits, as --count shows it", id);
+	return run(&k);
 }

@@ -88,7 +88,7 @@ static void warn_unlinked(struct recover *r)
 
 static void link_cluster(struct recover *r)
 {
-	if (!r->dry && (r->own == NULL || predecessor_link(r->own, &r->old) != 0))
+	if (!r->dry && (r->own == NULL || adopt_link(r->own, &r->old) != 0))
 		warn_unlinked(r);
 }
 

@@ -23,7 +23,7 @@ static const struct opt_command commands[] = {
 	{ "export", "export a table to a bucket, in DynamoDB's format", cmd_export },
 	{ "flush", "archive the last writes before the cluster stops", cmd_flush },
 	{ "import", "import files from a bucket into a new table", cmd_import },
-	{ "key", "generate a key that encrypts all new objects", cmd_key },
+	{ "key", "generate a key that encrypts all new objects, or manage the keys", cmd_key },
 	{ "list", "list the archived tables and their restorable times", cmd_list },
 	{ "mend", "repair a damaged archive by taking new snapshots", cmd_mend },
 	{ "probe", "test whether the repository is usable", cmd_probe },

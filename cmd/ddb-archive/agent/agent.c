@@ -110,6 +110,7 @@ static void on_poll(uv_timer_t *t)
 {
 	struct agent *g = t->data;
 
+	agent_keys_count(g);
 	if (!g->has_keys)
 		ask_for_keys(g);
 	rpc_admin_send(&(struct rpc_admin_async){ .peer = g->autoadmin,
@@ -192,6 +193,7 @@ static int serve(struct agent *g, const struct archive_options *o)
 	g->health = health_open(&g->d.loop, &g->a, g->jobs, g->autoadmin);
 	if (g->health == NULL)
 		return DDB_EXIT_IO;
+	net_on_metrics(g->d.net, agent_keys_print_metrics, g);
 	agent_resume_jobs(g);
 	if (!cluster_watch_open(&g->file, &g->d.loop, g->d.home, on_cluster_file, g))
 		return DDB_EXIT_USAGE;

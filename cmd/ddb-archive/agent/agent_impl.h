@@ -3,6 +3,7 @@
  *	agent.c           startup, shutdown and timers
  *	agent_request.c   dispatches requests, and sends answers
  *	agent_queue.c     queues jobs, and limits their number
+ *	agent_keys.c      the bytes under each key
  *	agent_backup.c    backups, restores and the restorable window
  *	agent_transfer.c  exports, imports and bulk puts
  */
@@ -37,6 +38,7 @@ struct agent {
 	char *options[ARCHIVE_ARGS_MAX]; /* passed to every job; owned */
 	uv_timer_t poll, prune, repair;
 	uint64_t repair_ms;
+	uint64_t counted_ms;         /* when it last started a count of the keys; 0: never */
 	uv_prepare_t end;            /* while stopping: waits for the last job */
 	uint64_t at_once;            /* jobs of each queue */
 	size_t creating[JOB_QUEUES]; /* jobs that are not queued yet, because their table is being created */
@@ -114,6 +116,10 @@ struct agent_closed { /* a table that waits to be filled */
 };
 /* Queue a restore for each of these, which are all tables that wait to be filled.  Sorts the array. */
 void agent_queue_restores(struct agent *g, struct agent_closed *table, size_t n);
+
+/* --- agent_keys.c */
+void agent_keys_count(struct agent *g); /* start a count if one is due */
+void agent_keys_print_metrics(void *agent, struct buf *out);
 
 /* --- agent_backup.c */
 void agent_remember_table(struct agent *g, uint64_t table, struct bytes name);

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "config/config_archive.h"
 #include "config/config_copy.h"
+#include "crypto/host_keys.h"
 #include "home/home.h"
 #include "home/home_memory.h"
 #include "calls/rpc_admin.h"
@@ -95,6 +96,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 {
 	char *here = mem_fmt("dir:%s/archive", a->home), *key = mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, a->home);
 	char *write_lock = is_on_one_host(&a->cluster) ? mem_fmt("%s/" ARCHIVE_WRITE_LOCK, a->home) : mem_str("");
+	char *encrypts = mem_fmt("%s/" HOST_KEYS_FILE, a->home);
 	struct repo_options r = archive_repo_options(a, o);
 	struct buf why = { 0 };
 	char *fence;
@@ -106,6 +108,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	r.check_encryption = true;
 	r.key_file = o->key_file != NULL ? o->key_file : key;
 	r.key_optional = o->key_file == NULL;
+	r.plain_unless = encrypts;
 	a->archives_all = strncmp(r.url, "s3:", 3) == 0;
 	r.write_lock = a->archives_all ? write_lock : NULL;
 	a->repo = repo_open(&r, &why);
@@ -118,6 +121,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	buf_fini(&why);
 	free(here);
 	free(key);
+	free(encrypts);
 	free(write_lock);
 	free(fence);
 	return a->repo != NULL ? 0 : DDB_EXIT_USAGE;
@@ -152,6 +156,8 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	default:
 		return DDB_EXIT_USAGE;
 	}
+	if (home_has(a->home, HOST_KEYS_FILE))
+		host_keys_forbid_core();
 	find_settings_files(a);
 	/* A repository elsewhere outlives a home in memory, so it is synced. */
 	if (archive_repo_options(a, o).url == NULL && home_memory_enter(a->home) != 0)

@@ -10,6 +10,7 @@
 #include "data/table.h"
 #include "format/chain.h"
 #include "format/restorable_time.h"
+#include "repo/encrypt.h"
 
 #define NUMBER_DIGITS 16
 #define PART_DIGITS 8
@@ -251,6 +252,13 @@ void inventory_fini(struct inventory *i)
 
 /* --- times -------------------------------------------------------------------------------------------------------- */
 
+bool inventory_has_bytes(const struct inventory_snapshot *s, uint64_t noted)
+{
+	uint64_t apart = s->bytes > noted ? s->bytes - noted : noted - s->bytes;
+
+	return apart % ENCRYPT_BYTES == 0 && apart / ENCRYPT_BYTES <= s->parts;
+}
+
 static int read_end(struct archive *a, const struct inventory *i, uint64_t group, struct inventory_snapshot *s)
 {
 	char *name = inventory_end_name(a, i->table, group, s->slot);
@@ -261,7 +269,7 @@ static int read_end(struct archive *a, const struct inventory *i, uint64_t group
 
 	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL)) {
 		s->read = object_u64(head, "Parts") == s->parts &&
-		          (object_u64(head, "Bytes") == 0 || object_u64(head, "Bytes") == s->bytes);
+		          (object_u64(head, "Bytes") == 0 || inventory_has_bytes(s, object_u64(head, "Bytes")));
 		s->begins = chain_has_gap_before(head);
 		s->time = object_u64(head, "Time");
 		s->items = object_u64(head, "Items");

@@ -89,4 +89,10 @@ char *inventory_segment_name(const struct archive *a, uint64_t table, uint64_t g
 char *inventory_part_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot, uint64_t number);
 char *inventory_end_name(const struct archive *a, uint64_t table, uint64_t group, uint64_t slot);
 
+/*
+ * Have the parts the size that the snapshot's end has noted?  A part may have been encrypted since.  Or it is plain,
+ * because a process without the key was first to write it.
+ */
+bool inventory_has_bytes(const struct inventory_snapshot *s, uint64_t noted);
+
 #endif

@@ -37,20 +37,33 @@ struct encrypt_keys {
 
 /* --- keys --------------------------------------------------------------------------------------------------------- */
 
-static void derive(struct bytes key, struct key *out)
+static void derive(const uint8_t key[CIPHER_KEY_BYTES], const char *text, uint8_t out[SUM_BYTES])
 {
-	uint8_t sum[SUM_BYTES];
 	struct hash_hmac m;
 
-	hash_hmac_init(&m, key);
-	hash_hmac(&m, BYTES_LIT("ddb archive id"), sum);
-	out->id = load_be64(sum);
-	hash_hmac(&m, BYTES_LIT("ddb archive cipher"), sum);
-	out->cipher = cipher_new(sum);
-	hash_hmac(&m, BYTES_LIT("ddb archive nonce"), sum);
-	hash_hmac_init(&out->nonce, (struct bytes){ sum, sizeof sum });
-	explicit_bzero(sum, sizeof sum);
+	hash_hmac_init(&m, (struct bytes){ key, CIPHER_KEY_BYTES });
+	hash_hmac(&m, bytes_str(text), out);
 	explicit_bzero(&m, sizeof m);
+}
+
+static uint64_t derive_id(const uint8_t key[CIPHER_KEY_BYTES])
+{
+	uint8_t sum[SUM_BYTES];
+
+	derive(key, "ddb archive id", sum);
+	return load_be64(sum);
+}
+
+static void key_init(struct key *k, const uint8_t key[CIPHER_KEY_BYTES])
+{
+	uint8_t sum[SUM_BYTES];
+
+	k->id = derive_id(key);
+	derive(key, "ddb archive cipher", sum);
+	k->cipher = cipher_new(sum);
+	derive(key, "ddb archive nonce", sum);
+	hash_hmac_init(&k->nonce, (struct bytes){ sum, sizeof sum });
+	explicit_bzero(sum, sizeof sum);
 }
 
 /* Anybody who can read the key file can read the archive. */
@@ -89,17 +102,23 @@ static bool read_keys(const char *path, struct buf *list, uint64_t *host_key, st
 	return ok;
 }
 
+bool encrypt_read_keys(const char *path, struct buf *list, struct buf *why)
+{
+	uint64_t host_key;
+
+	return read_keys(path, list, &host_key, why);
+}
+
 struct encrypt_keys *encrypt_open(const char *path, struct buf *why)
 {
 	uint8_t key[CIPHER_KEY_BYTES];
 	struct encrypt_keys *s = NULL;
 	struct buf list = { 0 };
-	uint64_t host_key;
 
-	if (read_keys(path, &list, &host_key, why)) {
+	if (encrypt_read_keys(path, &list, why)) {
 		s = mem_new(sizeof *s);
 		for (struct bytes rest = buf_view(&list); key_list_next(&rest, key);)
-			derive((struct bytes){ key, sizeof key }, &s->key[s->n++]);
+			key_init(&s->key[s->n++], key);
 	}
 	explicit_bzero(key, sizeof key);
 	text_forget(&list);
@@ -116,9 +135,9 @@ void encrypt_close(struct encrypt_keys *s)
 	free(s);
 }
 
-uint64_t encrypt_id(const struct encrypt_keys *s)
+uint64_t encrypt_id(const struct encrypt_keys *s, size_t i)
 {
-	return s != NULL ? s->key[0].id : KEYRING_NONE;
+	return s != NULL && i < s->n ? s->key[i].id : KEYRING_NONE;
 }
 
 static int write_keys(const char *home, const char *path, struct bytes list, uint64_t host_key)
@@ -134,17 +153,29 @@ static int write_keys(const char *home, const char *path, struct bytes list, uin
 	return rc;
 }
 
-int encrypt_add_key(const char *home, const char *path, struct buf *why)
+static bool add_all_but(struct buf *list, struct bytes keys, uint64_t id)
+{
+	uint8_t key[CIPHER_KEY_BYTES];
+	bool ok = true;
+
+	for (const uint8_t *line = keys.p; ok && key_list_next(&keys, key); line = keys.p)
+		ok = derive_id(key) == id || key_list_add(list, (struct bytes){ line, KEY_LIST_LINE_BYTES });
+	explicit_bzero(key, sizeof key);
+	return ok;
+}
+
+int encrypt_edit_keys(const char *home, const char *path, const struct encrypt_edit *e, struct buf *why)
 {
 	struct buf list = { 0 }, old = { 0 };
 	uint64_t host_key = KEYRING_NONE;
 	int rc = -1;
 
-	key_list_generate(&list);
-	if (access(path, F_OK) == 0 && !read_keys(path, &old, &host_key, why))
+	if (e->generate)
+		key_list_generate(&list);
+	if ((access(path, F_OK) == 0 || errno != ENOENT) && !read_keys(path, &old, &host_key, why))
 		;
-	else if (!key_list_add(&list, buf_view(&old)))
-		buf_fmt(why, "%s has %d keys, which is the limit; remove keys that no object uses any more", path,
+	else if (!add_all_but(&list, buf_view(&old), e->remove) || !key_list_add(&list, e->append))
+		buf_fmt(why, "%s may have %d keys, which is the limit; remove keys that no object uses any more", path,
 		        KEY_LIST_KEYS_MAX);
 	else
 		rc = write_keys(home, path, buf_view(&list), host_key);

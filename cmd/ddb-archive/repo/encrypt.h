@@ -17,14 +17,23 @@ struct encrypt_keys;
 
 /* Returns NULL after appending one line to why. */
 struct encrypt_keys *encrypt_open(const char *path, struct buf *why);
-void encrypt_close(struct encrypt_keys *s);        /* NULL is fine */
-uint64_t encrypt_id(const struct encrypt_keys *s); /* of the first key; KEYRING_NONE if s is NULL */
+void encrypt_close(struct encrypt_keys *s); /* NULL is fine */
+/* The id of the key in line i, from 0.  KEYRING_NONE: there is none, or s is NULL. */
+uint64_t encrypt_id(const struct encrypt_keys *s, size_t i);
+
+bool encrypt_read_keys(const char *path, struct buf *list, struct buf *why); /* into an empty key_list */
+
+struct encrypt_edit {
+	bool generate;       /* a new key becomes the first */
+	struct bytes append; /* a key_list */
+	uint64_t remove;     /* the id of a key that is not the only one, or KEYRING_NONE */
+};
 
 /*
- * Generate a key and put it first in the key file, which is created if necessary.  Returns 0, or -1 with the reason in
- * why or in the log.  home: the one whose secret the file is.  With NULL the file keeps its host key, or stays plain.
+ * Change the key file, which is created if necessary.  Returns 0, or -1 with the reason in why or in the log.
+ * home: the one whose secret the file is.  With NULL the file keeps its host key, or stays plain.
  */
-int encrypt_add_key(const char *home, const char *path, struct buf *why);
+int encrypt_edit_keys(const char *home, const char *path, const struct encrypt_edit *e, struct buf *why);
 
 void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes object, struct buf *out);
 

@@ -6,11 +6,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "os/entropy.h"
 #include "repo/repo_impl.h"
 
 #define PUT_TRIES_MAX 3
@@ -69,8 +70,7 @@ enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *
 	return result;
 }
 
-/* Read the key file again if it has changed: a long-running process must pick up a new key. */
-static enum repo_result reload_keys(struct repo *r)
+enum repo_result repo_reload_keys(struct repo *r)
 {
 	struct repo_keys *k = &r->keys;
 	struct buf why = { 0 };
@@ -111,9 +111,11 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 			r->fence = o->fence != NULL ? mem_str(o->fence) : NULL;
 			r->write_lock = o->write_lock != NULL ? write_lock_new(o->write_lock) : NULL;
 			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL,
+				                      .plain_unless = o->plain_unless != NULL ? mem_str(o->plain_unless)
+				                                                              : NULL,
 				                      .optional = o->key_optional,
 				                      .check_encryption = o->check_encryption };
-			if (reload_keys(r) == REPO_OK)
+			if (repo_reload_keys(r) == REPO_OK)
 				return r;
 			buf_str(why, r->why);
 			repo_close(r);
@@ -130,6 +132,7 @@ void repo_close(struct repo *r)
 		return;
 	encrypt_close(r->keys.encryption);
 	free(r->keys.path);
+	free(r->keys.plain_unless);
 	free(r->fence);
 	write_lock_free(r->write_lock);
 	r->kind->close(r);
@@ -229,7 +232,7 @@ static enum repo_result get(struct repo *r, const char *name, uint64_t from, siz
 	assert(!out->over);
 	if (!repo_accepts_name(r, name))
 		return bad_name(r, name);
-	result = reload_keys(r);
+	result = repo_reload_keys(r);
 	if (result != REPO_OK)
 		return result;
 	if (r->keys.encryption != NULL) {
@@ -272,20 +275,72 @@ uint64_t repo_stored_bytes(const struct repo *r, uint64_t n)
 	return n + (r->keys.encryption != NULL ? ENCRYPT_BYTES : 0);
 }
 
-uint64_t repo_key(const struct repo *r)
+struct repo_tag repo_last_tag(const struct repo *r)
 {
-	return encrypt_id(r->keys.encryption);
+	return r->tag;
 }
 
-/* Before the first unencrypted write: has somebody announced a key? */
-static enum repo_result check_not_encrypted(struct repo *r)
+uint64_t repo_key(const struct repo *r)
+{
+	return repo_key_at(r, 0);
+}
+
+uint64_t repo_key_at(const struct repo *r, size_t i)
+{
+	return encrypt_id(r->keys.encryption, i);
+}
+
+bool repo_has_key(const struct repo *r, uint64_t key)
+{
+	size_t i = 0;
+
+	while (repo_key_at(r, i) != key && repo_key_at(r, i) != KEYRING_NONE)
+		i++;
+	return repo_key_at(r, i) == key;
+}
+
+uint64_t repo_keys_changed_ns(const struct repo *r)
+{
+	return r->keys.changed_ns;
+}
+
+enum repo_result repo_key_of(struct repo *r, const char *name, uint64_t bytes, uint64_t *key)
+{
+	size_t n = bytes < ENCRYPT_HEAD_BYTES ? (size_t)bytes : ENCRYPT_HEAD_BYTES;
+	struct buf begin = { 0 };
+	enum repo_result result = repo_accepts_name(r, name) ? r->kind->get(r, name, 0, n, &begin) : bad_name(r, name);
+
+	*key = encrypt_id_of(buf_view(&begin));
+	buf_fini(&begin);
+	return result;
+}
+
+enum repo_result repo_is_announced(struct repo *r, bool *is)
 {
 	char *key;
 	enum repo_result result = repo_first(r, KEYS, NULL, &key);
-	bool encrypted = key != NULL;
 
+	*is = key != NULL;
 	free(key);
-	r->keys.check_encryption = result != REPO_OK || encrypted;
+	return result;
+}
+
+/* Before each unencrypted write.  The repository is asked only until it has once shown no key. */
+static enum repo_result allow_plain(struct repo *r)
+{
+	struct repo_keys *k = &r->keys;
+	enum repo_result result = REPO_OK;
+	bool encrypted = false;
+
+	if (k->plain_unless != NULL && access(k->plain_unless, F_OK) == 0)
+		return repo_fail(
+			r, REPO_NO_KEY,
+			"this host encrypts, and %s is missing; put a copy of it back, or run `ddb-archive key` "
+			"if the archive has never had a key",
+			k->path);
+	if (k->check_encryption)
+		result = repo_is_announced(r, &encrypted);
+	k->check_encryption = result != REPO_OK || encrypted;
 	return encrypted ? repo_fail(r, REPO_NO_KEY, "the archive is encrypted, and there is no key file") : result;
 }
 
@@ -312,6 +367,11 @@ static enum repo_result compare_existing(struct repo *r, const char *name, struc
 	return result;
 }
 
+static enum repo_result too_large(struct repo *r, const char *name, struct bytes data)
+{
+	return repo_fail(r, REPO_FAILED, "%s: %zu bytes exceed the size limit of an object", name, data.n);
+}
+
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 {
 	enum repo_result result;
@@ -322,13 +382,13 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 		return bad_name(r, name);
 	result = check_fence(r);
 	if (result == REPO_OK)
-		result = reload_keys(r);
-	if (result == REPO_OK && r->keys.encryption == NULL && r->keys.check_encryption)
-		result = check_not_encrypted(r);
+		result = repo_reload_keys(r);
+	if (result == REPO_OK && r->keys.encryption == NULL)
+		result = allow_plain(r);
 	if (result != REPO_OK)
 		return result;
 	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
-		return repo_fail(r, REPO_FAILED, "%s: %zu bytes exceed the size limit of an object", name, data.n);
+		return too_large(r, name, data);
 	result = REPO_ABSENT;
 	if (r->keys.encryption != NULL) {
 		encrypt_object(r->keys.encryption, name, data, &encrypted);
@@ -345,6 +405,24 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 	return result == REPO_ABSENT
 	               ? repo_fail(r, REPO_FAILED, "%s: the name is taken, but the object cannot be found", name)
 	               : result;
+}
+
+enum repo_result repo_replace(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
+{
+	enum repo_result result = repo_accepts_name(r, name) ? check_fence(r) : bad_name(r, name);
+	struct buf encrypted = { 0 };
+
+	assert(r->keys.encryption != NULL);
+	if (result != REPO_OK)
+		return result;
+	if (tag->text[0] == '\0')
+		return repo_fail(r, REPO_FAILED, "%s: the server tells no ETag", name);
+	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
+		return too_large(r, name, data);
+	encrypt_object(r->keys.encryption, name, data, &encrypted);
+	result = r->kind->replace(r, name, tag, buf_view(&encrypted));
+	buf_fini(&encrypted);
+	return result;
 }
 
 enum repo_result repo_erase(struct repo *r, const char *name)
@@ -482,34 +560,89 @@ static enum repo_result probe_rules(struct repo *r, const char *name, const stru
 	return result;
 }
 
+static char *probe_name(void)
+{
+	uint64_t random;
+
+	entropy_fill(&random, sizeof random);
+	return mem_fmt("probe/%016" PRIx64, random);
+}
+
+/* Delete the probe's object.  Returns the first failure. */
+static enum repo_result end_probe(struct repo *r, const char *name, enum repo_result result)
+{
+	char why[REPO_WHY_BYTES_MAX];
+	enum repo_result deleted;
+
+	memcpy(why, r->why, sizeof why);
+	deleted = repo_delete(r, name);
+	if (result == REPO_OK)
+		return deleted;
+	memcpy(r->why, why, sizeof why);
+	return result;
+}
+
+static enum repo_result get_tag(struct repo *r, const char *name, struct repo_tag *tag)
+{
+	struct buf data = { 0 };
+	enum repo_result result = repo_get(r, name, &data);
+
+	*tag = r->tag;
+	buf_fini(&data);
+	return result;
+}
+
 enum repo_result repo_probe(struct repo *r)
 {
-	uint64_t random = 0;
-	struct buf gone = { 0 };
 	struct write_lock *write_lock = r->write_lock;
-	enum repo_result result, deleted;
-	char *name, why[REPO_WHY_BYTES_MAX];
+	char *name = probe_name();
+	enum repo_result result;
+	struct repo_tag tag;
 
-	if (getrandom(&random, sizeof random, 0) != sizeof random)
-		return repo_fail(r, REPO_FAILED, "cannot get random numbers: %m");
-	name = mem_fmt("probe/%016llx", (unsigned long long)random);
 	r->write_lock = NULL; /* test the server itself, without our lock */
 	result = probe_rules(r, name, write_lock);
 	r->write_lock = write_lock;
-	memcpy(why, r->why, sizeof why);
-	deleted = repo_delete(r, name);
-	if (result != REPO_OK) {
-		memcpy(r->why, why, sizeof why); /* report the first failure */
-	} else if (deleted != REPO_OK) {
-		result = deleted;
-	} else {
-		result = repo_get(r, name, &gone);
+	result = end_probe(r, name, result);
+	if (result == REPO_OK) {
+		result = get_tag(r, name, &tag);
 		if (result == REPO_OK)
 			repo_fail(r, result = REPO_FAILED, "an object that was deleted is still there");
 		else if (result == REPO_ABSENT)
 			result = REPO_OK;
 	}
-	buf_fini(&gone);
+	free(name);
+	return result;
+}
+
+static enum repo_result probe_refusal(struct repo *r, const char *name, const struct repo_tag *tag, const char *since)
+{
+	enum repo_result result = repo_replace(r, name, tag, BYTES_LIT("third"));
+
+	if (result == REPO_OK)
+		return repo_fail(r, REPO_FAILED, "the server ignores If-Match for an object that was %s", since);
+	return result == REPO_EXISTS || result == REPO_ABSENT ? REPO_OK : result;
+}
+
+enum repo_result repo_probe_replace(struct repo *r, bool *versioned)
+{
+	char *name = probe_name();
+	enum repo_result result = repo_put(r, name, BYTES_LIT("first"));
+	struct repo_tag tag;
+
+	if (result == REPO_OK)
+		result = get_tag(r, name, &tag);
+	if (result == REPO_OK)
+		result = repo_replace(r, name, &tag, BYTES_LIT("second"));
+	if (result == REPO_OK)
+		result = probe_refusal(r, name, &tag, "replaced");
+	if (result == REPO_OK)
+		result = get_tag(r, name, &tag);
+	if (result == REPO_OK)
+		result = repo_discard(r, name);
+	*versioned = r->marked;
+	if (result == REPO_OK)
+		result = probe_refusal(r, name, &tag, "deleted");
+	result = end_probe(r, name, result);
 	free(name);
 	return result;
 }

@@ -5,7 +5,8 @@
  *	if (repo_put(r, "t/7/log/2.wz", data) != REPO_OK)
  *		log_err("%s", repo_why(r));
  *
- * Objects are immutable.  A put is atomic and durable: after a power cut the object exists completely or not at all.
+ * Objects are immutable, except that repo_replace encrypts one anew.
+ * A put is atomic and durable: after a power cut the object exists completely or not at all.
  * Names are UTF-8 without control characters.  Each component between slashes has at most REPO_PART_BYTES_MAX bytes and
  * is not empty, ".", ".." or "_tmp".  The objects a and a/b must not both exist, because a directory cannot hold both.
  * Foreign objects with other names are listed only with the option any_name.
@@ -25,6 +26,7 @@
 #define REPO_OBJECT_BYTES_MAX ((size_t)64 << 20)
 #define REPO_NAME_BYTES_MAX 1024
 #define REPO_PART_BYTES_MAX 255
+#define REPO_TAG_BYTES_MAX 128
 #define REPO_FENCE_MS 1000 /* for so long a writer relies on having found no fence */
 
 enum repo_result {
@@ -35,7 +37,7 @@ enum repo_result {
 	REPO_UNAVAILABLE, /* no answer after all retries; a put may have worked */
 	REPO_FAILED,      /* an invalid name or size, a local I/O error, or a malformed response */
 	REPO_NO_BUCKET,   /* s3: the bucket does not exist */
-	/* get: the object's key is unknown.  put: the archive is encrypted, and we have no key. */
+	/* get: the object's key is unknown.  put: it must be encrypted, and we have no key. */
 	REPO_NO_KEY,
 	REPO_DAMAGED, /* get: an encrypted object is damaged, or was written under another name */
 };
@@ -66,6 +68,7 @@ struct repo_options {
 	 */
 	const char *key_file;
 	bool key_optional;
+	const char *plain_unless; /* while a file of this path exists, nothing is put without a key; NULL: none */
 	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: no fence. */
 	const char *fence;
 	bool any_name;         /* the objects are not ours: accept every name that the storage allows */
@@ -98,6 +101,30 @@ bool repo_is_fenced(struct repo *r);                            /* false also if
 enum repo_result repo_announce_key(struct repo *r);             /* mark the archive as encrypted */
 enum repo_result repo_delete(struct repo *r, const char *name); /* also REPO_OK if it does not exist */
 
+/* Read the key file again if it has changed, as each get and put does. */
+enum repo_result repo_reload_keys(struct repo *r);
+uint64_t repo_key_at(const struct repo *r, size_t i);  /* of the file's line i, from 0; KEYRING_NONE: there is none */
+bool repo_has_key(const struct repo *r, uint64_t key); /* true for KEYRING_NONE */
+uint64_t repo_keys_changed_ns(const struct repo *r);   /* the mtime of the file that was read; 0: none */
+enum repo_result repo_is_announced(struct repo *r, bool *is); /* has anybody called repo_announce_key? */
+/* The id of an object's key, or KEYRING_NONE.  This needs no key.  bytes: its size as listed, and not 0. */
+enum repo_result repo_key_of(struct repo *r, const char *name, uint64_t bytes, uint64_t *key);
+
+/* An object has another tag whenever it has other stored bytes, as with HTTP's ETag.  "": the storage tells none. */
+struct repo_tag {
+	char text[REPO_TAG_BYTES_MAX];
+};
+
+/* Of the object that repo_get has just read, or with which repo_list calls `each`. */
+struct repo_tag repo_last_tag(const struct repo *r);
+/*
+ * Store an object anew under the current key, atomically and durably.  data: what repo_get has read with this tag.
+ * Nothing changes if it has been deleted or replaced since: REPO_ABSENT or REPO_EXISTS.  Call repo_probe_replace first.
+ */
+enum repo_result repo_replace(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data);
+/* Test that the storage follows these rules, as repo_probe does.  *versioned: it keeps what is replaced. */
+enum repo_result repo_probe_replace(struct repo *r, bool *versioned);
+
 /*
  * In a versioned bucket repo_delete also deletes the object's versions.  If the bucket refuses that, the delete still
  * succeeds.  repo_kept returns the number of such objects, and the last reason in *why unless why is NULL.
@@ -111,7 +138,7 @@ enum repo_result repo_discard(struct repo *r, const char *name);
  */
 enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),
                                    void *arg);
-enum repo_result repo_purge(struct repo *r, const char *name); /* delete the versions of such an object */
+enum repo_result repo_purge(struct repo *r, const char *name); /* delete all versions but a current one */
 
 /*
  * Call each for the objects whose names begin with prefix and sort after `after` (NULL: all), in bytewise order, until

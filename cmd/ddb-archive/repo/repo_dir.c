@@ -4,6 +4,7 @@
  * A put writes a file in _tmp and syncs it.  It then links the file to its name, which fails if the name exists, and
  * syncs the parent directories.  The writer holds a flock on the file meanwhile.  So an unlocked file in _tmp was left
  * by a killed put, and the first put of another process removes it.  No object's name has a component "_tmp".
+ * A replacement swaps such a file with the object.  Unlike a rename, that cannot bring back a deleted object.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -43,6 +44,22 @@ static enum repo_result fail(struct dir *d, const char *name, const char *what)
 
 	return repo_fail(&d->repo, refused ? REPO_REFUSED : REPO_FAILED, "%s/%s: %s: %s", d->path, name, what,
 	                 strerror(errno));
+}
+
+/* A new file may get the inode of a deleted one, so the time counts too. */
+static uint64_t identity_of(const struct stat *st)
+{
+	const uint64_t v[] = { st->st_ino, (uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec };
+
+	return bytes_fnv(BYTES_FNV, (struct bytes){ (const uint8_t *)v, sizeof v });
+}
+
+static struct repo_tag tag_of(uint64_t identity)
+{
+	struct repo_tag tag;
+
+	snprintf(tag.text, sizeof tag.text, "%" PRIx64, identity);
+	return tag;
 }
 
 /* --- opening */
@@ -255,10 +272,48 @@ static int link_final(struct dir *d, const char *temporary, const char *name)
 	return compat_rename_noreplace(d->fd, temporary, name); /* no hard links here */
 }
 
-static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data)
+static bool is_missing(int error)
+{
+	return error == ENOENT || error == ENOTDIR || error == EISDIR;
+}
+
+static enum repo_result place_new(struct dir *d, const char *temporary, const char *name)
+{
+	if (make_dirs(d, name) != 0)
+		return fail(d, name, "cannot create its directory");
+	if (link_final(d, temporary, name) != 0)
+		return errno == EEXIST ? REPO_EXISTS : fail(d, name, "link");
+	return REPO_OK;
+}
+
+static bool has_other_tag(const struct dir *d, const char *name, const struct repo_tag *tag)
+{
+	struct stat st;
+
+	return fstatat(d->fd, name, &st, 0) == 0 && strcmp(tag_of(identity_of(&st)).text, tag->text) != 0;
+}
+
+/* Somebody may delete the object and put another just before the swap.  So we look again at what we have taken out. */
+static enum repo_result place_instead(struct dir *d, const char *temporary, const char *name,
+                                      const struct repo_tag *tag)
+{
+	if (has_other_tag(d, name, tag))
+		return REPO_EXISTS;
+	if (inject_fault("repo.swap") != 0 || compat_rename_exchange(d->fd, temporary, name) != 0)
+		return is_missing(errno) ? REPO_ABSENT : fail(d, name, "atomic swap of two files");
+	fault_hit("repo.swapped");
+	if (!has_other_tag(d, temporary, tag))
+		return REPO_OK;
+	if (compat_rename_exchange(d->fd, temporary, name) != 0 && !is_missing(errno))
+		return fail(d, name, "atomic swap of two files");
+	return REPO_EXISTS;
+}
+
+/* tag: of the object to replace; NULL: there must be none. */
+static enum repo_result dir_store(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
 {
 	struct dir *d = (struct dir *)r;
-	enum repo_result result = REPO_OK;
+	enum repo_result result;
 	char temporary[TEMPORARY_NAME_MAX];
 	int fd;
 
@@ -269,10 +324,8 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 		return fail(d, TEMPORARY, "cannot create a file");
 	if (file_write_all(fd, data) != 0 || inject_fault("repo.write") != 0 || file_sync_fd(fd) != 0)
 		result = fail(d, temporary, "write");
-	else if (make_dirs(d, name) != 0)
-		result = fail(d, name, "cannot create its directory");
-	else if (link_final(d, temporary, name) != 0)
-		result = errno == EEXIST ? REPO_EXISTS : fail(d, name, "link");
+	else
+		result = tag != NULL ? place_instead(d, temporary, name, tag) : place_new(d, temporary, name);
 	/* An object that existed already may not be durable yet, so sync its directory too. */
 	if ((result == REPO_OK || result == REPO_EXISTS) && sync_dirs(d, name) != 0)
 		result = fail(d, name, "sync of its directory");
@@ -281,12 +334,12 @@ static enum repo_result dir_put(struct repo *r, const char *name, struct bytes d
 	return result;
 }
 
-/* --- get, delete */
-
-static bool is_missing(int error)
+static enum repo_result dir_put(struct repo *r, const char *name, struct bytes data)
 {
-	return error == ENOENT || error == ENOTDIR || error == EISDIR;
+	return dir_store(r, name, NULL, data);
 }
+
+/* --- get, delete */
 
 static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
@@ -319,6 +372,7 @@ static enum repo_result dir_get(struct repo *r, const char *name, uint64_t from,
 			left -= (size_t)got;
 		}
 	}
+	r->tag = tag_of(identity_of(&st));
 	close(fd);
 	return result;
 }
@@ -336,7 +390,7 @@ static enum repo_result dir_delete(struct repo *r, const char *name)
 
 struct entry {
 	char *name; /* a directory's ends with a slash, so that entries sort like full names */
-	uint64_t bytes;
+	uint64_t bytes, identity;
 	bool is_dir;
 };
 
@@ -378,6 +432,7 @@ static int entry_read(const struct list *l, int fd, const char *folder, const ch
 		return 0;
 	e->is_dir = S_ISDIR(st.st_mode);
 	e->bytes = (uint64_t)st.st_size;
+	e->identity = identity_of(&st);
 	e->name = mem_fmt("%s%s%s", folder, name, e->is_dir ? "/" : "");
 	if (is_wanted(l, e))
 		return 1;
@@ -416,6 +471,7 @@ static enum repo_result list_folder(struct list *l, const char *folder)
 		qsort(entries, n, sizeof *entries, entry_cmp);
 	for (size_t i = 0; i < n; i++) {
 		if (result == REPO_OK && !l->over) {
+			l->d->repo.tag = tag_of(entries[i].identity);
 			if (entries[i].is_dir)
 				result = list_folder(l, entries[i].name);
 			else
@@ -449,5 +505,5 @@ static void dir_about(struct repo *r, struct buf *out)
 	buf_fmt(out, "directory %s\n", ((struct dir *)r)->path);
 }
 
-const struct repo_kind repo_dir = { "dir:",     dir_open, dir_close, dir_put, dir_get,
+const struct repo_kind repo_dir = { "dir:",     dir_open, dir_close, dir_put, dir_store, dir_get,
 	                            dir_delete, dir_list, dir_about, NULL,    NULL };

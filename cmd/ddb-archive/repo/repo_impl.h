@@ -12,8 +12,9 @@
 struct repo {
 	const struct repo_kind *kind;
 	char why[REPO_WHY_BYTES_MAX];
-	bool marked;   /* the last delete has created a delete marker */
-	uint64_t kept; /* repo_kept */
+	struct repo_tag tag; /* repo_last_tag; set by get and list */
+	bool marked;         /* the last delete has created a delete marker */
+	uint64_t kept;       /* repo_kept */
 	char kept_why[REPO_WHY_BYTES_MAX];
 	bool any_name; /* repo_options */
 	char *fence;   /* repo_options; private to repo.c */
@@ -22,6 +23,7 @@ struct repo {
 	struct repo_keys {                       /* private to repo.c */
 		struct encrypt_keys *encryption; /* NULL: there is no key */
 		char *path;                      /* of the key file; NULL: never encrypt */
+		char *plain_unless;              /* repo_options */
 		bool optional;
 		uint64_t file, changed_ns; /* inode and mtime of the file that was read */
 		bool check_encryption;     /* the next unencrypted put must look for a key */
@@ -36,6 +38,7 @@ struct repo_kind {
 	void (*close)(struct repo *r);
 	/* Returns REPO_EXISTS without comparing the contents. */
 	enum repo_result (*put)(struct repo *r, const char *name, struct bytes data);
+	enum repo_result (*replace)(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data);
 	/* n = 0: the whole object.  May leave partial data in out if it fails. */
 	enum repo_result (*get)(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out);
 	enum repo_result (*delete)(struct repo *r, const char *name);

@@ -55,30 +55,63 @@ static enum repo_result send_request(struct s3 *s, const struct s3_http_request 
 	return result == REPO_OK ? REPO_OK : repo_fail(&s->repo, result, "%s", s3_http_why(s->http));
 }
 
-static enum repo_result request_object(struct repo *r, const char *method, const char *name, struct bytes body,
-                                       uint64_t from, size_t n, struct buf *out)
+/* request: all but its key and query. */
+static enum repo_result request_object(struct repo *r, const char *name, struct s3_http_request request,
+                                       struct buf *out)
 {
 	struct s3 *s = (struct s3 *)r;
 	char *key = mem_fmt("%s%s", s->prefix, name);
-	enum repo_result result = send_request(s, &(struct s3_http_request){ method, key, "", body, from, n, false },
-	                                       out);
+	enum repo_result result;
 
+	request.key = key;
+	request.query = "";
+	result = send_request(s, &request, out);
 	free(key);
+	return result;
+}
+
+/* Without the quotes, with which Ceph matches no ETag.  One that could not be sent in a header counts as none. */
+static struct repo_tag tag_of(const char *etag)
+{
+	struct repo_tag tag = { "" };
+	size_t n = 0;
+
+	for (; etag != NULL && *etag != '\0'; etag++) {
+		if (*etag <= ' ' || *etag > '~' || n == sizeof tag.text - 1)
+			return (struct repo_tag){ "" };
+		if (*etag != '"')
+			tag.text[n++] = *etag;
+	}
+	return tag;
+}
+
+/* tag: of the object to replace; NULL: there must be none. */
+static enum repo_result s3_store(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
+{
+	const struct s3_http_request put = { .method = "PUT",
+		                             .body = data,
+		                             .if_match = tag != NULL ? tag->text : NULL };
+	struct buf none = { 0 };
+	enum repo_result result = request_object(r, name, put, &none);
+
+	buf_fini(&none);
 	return result;
 }
 
 static enum repo_result s3_put(struct repo *r, const char *name, struct bytes data)
 {
-	struct buf none = { 0 };
-	enum repo_result result = request_object(r, "PUT", name, data, 0, 0, &none);
+	enum repo_result result = s3_store(r, name, NULL, data);
 
-	buf_fini(&none);
 	return result == REPO_ABSENT ? REPO_FAILED : result;
 }
 
 static enum repo_result s3_get(struct repo *r, const char *name, uint64_t from, size_t n, struct buf *out)
 {
-	return request_object(r, "GET", name, BYTES_NONE, from, n, out);
+	enum repo_result result =
+		request_object(r, name, (struct s3_http_request){ .method = "GET", .from = from, .n = n }, out);
+
+	r->tag = tag_of(s3_http_etag(((struct s3 *)r)->http));
+	return result;
 }
 
 /* A refusal is not an error: an operator who withholds the permission, or locks objects, wants the versions kept. */
@@ -101,7 +134,7 @@ static enum repo_result s3_purge(struct repo *r, const char *name)
 static enum repo_result s3_delete(struct repo *r, const char *name)
 {
 	struct buf none = { 0 };
-	enum repo_result result = request_object(r, "DELETE", name, BYTES_NONE, 0, 0, &none);
+	enum repo_result result = request_object(r, name, (struct s3_http_request){ .method = "DELETE" }, &none);
 
 	buf_fini(&none);
 	r->marked = result == REPO_OK && s3_http_made_delete_marker(((struct s3 *)r)->http);
@@ -138,6 +171,7 @@ static enum repo_result s3_list_deleted(struct repo *r, const char *prefix, bool
 struct object {
 	char *name;
 	uint64_t bytes;
+	struct repo_tag tag;
 };
 
 /* One response to ListObjectsV2. */
@@ -147,6 +181,7 @@ struct page {
 	size_t n, cap;
 	char *key, *token;
 	uint64_t bytes;
+	struct repo_tag tag;
 	bool is_list, more, bad, disorder;
 };
 
@@ -186,11 +221,12 @@ static void add_object(struct page *p)
 			p->cap = p->cap > 0 ? 2 * p->cap : 1024;
 			p->objects = mem_resize(p->objects, p->cap * sizeof *p->objects);
 		}
-		p->objects[p->n++] = (struct object){ mem_str(key + n), p->bytes };
+		p->objects[p->n++] = (struct object){ mem_str(key + n), p->bytes, p->tag };
 		p->disorder |= p->n > 1 && strcmp(p->objects[p->n - 2].name, p->objects[p->n - 1].name) >= 0;
 	}
 	free(p->key);
 	p->key = NULL;
+	p->tag.text[0] = '\0';
 }
 
 static void on_value(void *arg, const char *parent, const char *name, const char *text)
@@ -203,6 +239,8 @@ static void on_value(void *arg, const char *parent, const char *name, const char
 			p->key = mem_str(text);
 		} else if (strcmp(name, "Size") == 0) {
 			p->bad |= !opt_u64(text, &p->bytes);
+		} else if (strcmp(name, "ETag") == 0) {
+			p->tag = tag_of(text);
 		}
 	} else if (strcmp(parent, "ListBucketResult") == 0) {
 		if (strcmp(name, "Contents") == 0) {
@@ -302,6 +340,7 @@ static enum repo_result s3_list(struct repo *r, const char *prefix, const char *
 			free(last);
 			last = mem_str(p.objects[i].name);
 			idle = 0;
+			r->tag = p.objects[i].tag;
 			if (!each(arg, last, p.objects[i].bytes)) {
 				more = false;
 				break;
@@ -324,5 +363,5 @@ static void s3_about(struct repo *r, struct buf *out)
 	s3_http_describe(((struct s3 *)r)->http, out);
 }
 
-const struct repo_kind repo_s3 = { "s3://",   s3_open, s3_close, s3_put,          s3_get,
+const struct repo_kind repo_s3 = { "s3://",   s3_open, s3_close, s3_put,          s3_store, s3_get,
 	                           s3_delete, s3_list, s3_about, s3_list_deleted, s3_purge };

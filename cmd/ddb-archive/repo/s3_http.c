@@ -176,7 +176,9 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 	if (put) {
 		md5(r->body, sum);
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("Content-MD5"), bytes_str(sum) };
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("If-None-Match"), BYTES_LIT("*") };
+		headers[n++] = r->if_match != NULL
+		                       ? (struct httpmsg_header){ BYTES_LIT("If-Match"), bytes_str(r->if_match) }
+		                       : (struct httpmsg_header){ BYTES_LIT("If-None-Match"), BYTES_LIT("*") };
 	}
 	if (put && h->encryption != NULL)
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption"),
@@ -230,6 +232,11 @@ bool s3_http_made_delete_marker(struct s3_http *h)
 	const char *marker = client_headers_get(&h->head, "x-amz-delete-marker");
 
 	return marker != NULL && strcmp(marker, "true") == 0;
+}
+
+const char *s3_http_etag(struct s3_http *h)
+{
+	return client_headers_get(&h->head, "ETag");
 }
 
 /* What to do after an attempt. */

@@ -28,10 +28,12 @@ struct s3_http_request {
 	const char *method; /* GET, PUT, DELETE */
 	const char *key;    /* of the object; "" for the bucket itself, which responds in XML */
 	const char *query;  /* percent-encoded by s3_http_param, or "" */
-	struct bytes body;  /* of a PUT, which is conditional: it fails if the object exists */
+	struct bytes body;  /* of a PUT, which is always conditional */
 	uint64_t from;      /* of a GET: the range of n bytes at this offset; n = 0: everything */
 	size_t n;
 	bool optional; /* the permission may be missing, so do not renew credentials after a refusal */
+	const char
+		*if_match; /* of a PUT: it fails unless the object exists with this ETag; NULL: unless it is absent */
 };
 
 /* Append "name=value", after a & if query is not empty. */
@@ -39,7 +41,7 @@ void s3_http_param(struct buf *query, const char *name, const char *value);
 
 /*
  * Send r, and append the body of a 2xx response to out.  After a failure s3_http_why has the reason.
- *   REPO_EXISTS  the object of a PUT exists; an earlier attempt of this request may have written it
+ *   REPO_EXISTS  another object is in the way of a PUT; an earlier attempt of this request may have written it
  *   REPO_ABSENT  there is no such object
  */
 enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, struct buf *out);
@@ -47,6 +49,7 @@ const char *s3_http_why(const struct s3_http *h);
 enum repo_result s3_http_fail(struct s3_http *h, const char *why); /* sets s3_http_why; returns REPO_FAILED */
 /* Did the last request, a DELETE, create a delete marker?  Then the bucket is versioned. */
 bool s3_http_made_delete_marker(struct s3_http *h);
+const char *s3_http_etag(struct s3_http *h);               /* of the last response; NULL: it has none */
 void s3_http_describe(struct s3_http *h, struct buf *out); /* see repo_describe */
 
 #endif

@@ -13,6 +13,7 @@
 #include "format/inventory.h"
 #include "format/object.h"
 #include "format/predecessor.h"
+#include "keys/key_usage.h"
 #include "home/here.h"
 
 /* Returns DDB_EXIT_NEGATIVE, without logging, if this cluster has no such table. */
@@ -88,11 +89,19 @@ static int link_if_continued(void *arg, struct inventory *i)
 	return code == DDB_EXIT_NEGATIVE ? 0 : code;
 }
 
+int adopt_link(struct archive *own, struct archive *old)
+{
+	int code = predecessor_link(own, old);
+
+	key_usage_forget(own);
+	return code;
+}
+
 int adopt_cluster(struct archive *own, struct archive *old, size_t *tables)
 {
 	int code = inventory_each(old, NULL, 0, link_if_continued, &(struct adoption){ own, old, tables });
 
-	return code == 0 ? predecessor_link(own, old) : code;
+	return code == 0 ? adopt_link(own, old) : code;
 }
 
 int adopt_inherited(struct archive *own, struct archive *old)
@@ -134,10 +143,9 @@ static void warn_of_cluster(struct archive *own, struct archive *old, const char
 		         "TABLE",
 		         backups, backups == 1 ? "" : "s", old->id, repo, old->id, old->id, repo, old->id);
 	else if (r == REPO_NO_KEY)
-		log_warn("this cluster lacks the key for the backups and earlier times of cluster %s; append the lines "
-		         "of that cluster's " CONFIG_ARCHIVE_KEY_FILE " to %s/" CONFIG_ARCHIVE_KEY_FILE
-		         ", on each host",
-		         old->id, own->home);
+		log_warn("this cluster lacks the key for the backups and earlier times of cluster %s; give that "
+		         "cluster's " CONFIG_ARCHIVE_KEY_FILE " to `ddb-archive key --add FILE`",
+		         old->id);
 	buf_fini(&raw);
 	free(first);
 	free(prefix);

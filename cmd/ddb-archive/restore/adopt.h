@@ -24,4 +24,6 @@ int adopt_inherited(struct archive *own, struct archive *old);
  */
 void adopt_warn(struct archive *own, struct archive *old, const char *repo);
 
+int adopt_link(struct archive *own, struct archive *old); /* predecessor_link, and have the keys counted anew */
+
 #endif

@@ -15,8 +15,11 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/wait.h"
 #include "cli/jitter.h"
 
+#define COUNT_BYTE 4 /* of the lock file */
+#define COUNT_POLL_MS 50
 #define SHOW_MS 200
 
 char *cron_file(const struct archive *a, const char *name)
@@ -27,6 +30,11 @@ char *cron_file(const struct archive *a, const char *name)
 		log_err("%s: %m", dir);
 	free(dir);
 	return path;
+}
+
+char *cron_repo_path(const struct archive *a, const char *what)
+{
+	return mem_fmt("%s/" CRON_DIR "/%s-%016" PRIx64, a->home, what, a->repo_hash);
 }
 
 /* --- locking ------------------------------------------------------------------------------------------------------ */
@@ -51,6 +59,7 @@ static int take_locks(struct cron *c, const char *path, unsigned use)
 		{ CRON_VERIFY, 1, F_WRLCK, "another verify" },
 		{ CRON_READ, 2, F_RDLCK, "prune" },
 		{ CRON_DELETE, 2, F_WRLCK, "another prune, or a command that reads the archive," },
+		{ CRON_REWRITE, 3, F_WRLCK, "another rewrite" },
 	};
 
 	c->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
@@ -69,6 +78,26 @@ static int take_locks(struct cron *c, const char *path, unsigned use)
 		return DDB_EXIT_BUSY;
 	}
 	return 0;
+}
+
+int cron_begin_count(struct cron *c)
+{
+	while (lock_byte(c->lock, COUNT_BYTE, F_WRLCK) != 0) {
+		if (errno != EAGAIN && errno != EACCES) {
+			log_err("%s/lock: %m", c->dir);
+			return DDB_EXIT_IO;
+		}
+		if (cron_must_stop(c))
+			return DDB_EXIT_INCOMPLETE;
+		cron_progress(c, "%s: waiting for another count", c->command);
+		wait_sleep_ms(COUNT_POLL_MS);
+	}
+	return 0;
+}
+
+void cron_end_count(struct cron *c)
+{
+	lock_byte(c->lock, COUNT_BYTE, F_UNLCK);
 }
 
 /* --- starting and stopping ---------------------------------------------------------------------------------------- */

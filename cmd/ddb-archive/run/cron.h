@@ -30,10 +30,11 @@ struct cron_options {
 
 /* The locks that a run takes.  Two runs conflict if one changes what the other uses. */
 enum cron_use {
-	CRON_PUSH = 1,   /* archives all tables */
-	CRON_VERIFY = 2, /* owns the resume point of verify */
-	CRON_READ = 4,   /* needs all objects to stay */
-	CRON_DELETE = 8, /* deletes objects */
+	CRON_PUSH = 1,     /* archives all tables */
+	CRON_VERIFY = 2,   /* owns the resume point of verify */
+	CRON_READ = 4,     /* needs all objects to stay */
+	CRON_DELETE = 8,   /* deletes objects */
+	CRON_REWRITE = 16, /* encrypts objects anew */
 };
 
 struct cron {
@@ -54,6 +55,9 @@ int cron_begin(struct cron *c, const struct archive *a, const char *command, uns
 bool cron_must_stop(struct cron *c); /* after SIGTERM, or at the time limit */
 /* Show progress on a terminal, at most a few times per second. */
 void cron_progress(struct cron *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Wait until no other run of this home counts the keys of objects.  Returns as cron_begin does. */
+int cron_begin_count(struct cron *c);
+void cron_end_count(struct cron *c);
 int cron_end(struct cron *c, int code); /* records code, unless it is DDB_EXIT_BUSY, and returns it */
 
 struct cron_result {
@@ -65,5 +69,7 @@ bool cron_last(const struct archive *a, const char *command, struct cron_result 
 
 /* The path HOME/archive-state/NAME, which the caller frees.  Creates the directory. */
 char *cron_file(const struct archive *a, const char *name);
+/* HOME/archive-state/WHAT-HASH, for a file that belongs to one repository.  Creates nothing. */
+char *cron_repo_path(const struct archive *a, const char *what);
 
 #endif

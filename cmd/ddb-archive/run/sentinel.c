@@ -21,14 +21,9 @@
 #define NOTICE "vanished"
 #define LISTINGS_MAX 3
 
-static char *path_of(const struct archive *a, const char *what)
-{
-	return mem_fmt("%s/" CRON_DIR "/%s-%016" PRIx64, a->home, what, a->repo_hash);
-}
-
 uint64_t sentinel_lost_at(const struct archive *a)
 {
-	char *path = path_of(a, NOTICE);
+	char *path = cron_repo_path(a, NOTICE);
 	struct stat st;
 	bool there = stat(path, &st) == 0;
 
@@ -38,7 +33,7 @@ uint64_t sentinel_lost_at(const struct archive *a)
 
 char *sentinel_notice(const struct archive *a, uint64_t lost_at)
 {
-	char *path = path_of(a, NOTICE), *text;
+	char *path = cron_repo_path(a, NOTICE), *text;
 	struct buf when = { 0 };
 
 	timestamp_print(&when, lost_at);
@@ -54,7 +49,7 @@ char *sentinel_notice(const struct archive *a, uint64_t lost_at)
 /* A rename works on a full disk.  It fails harmlessly if another process was faster. */
 static void give_notice(const struct archive *a, const char *path)
 {
-	char *notice = path_of(a, NOTICE), *text = sentinel_notice(a, clock_wall_us());
+	char *notice = cron_repo_path(a, NOTICE), *text = sentinel_notice(a, clock_wall_us());
 
 	utimensat(AT_FDCWD, path, NULL, 0);
 	if (rename(path, notice) == 0)
@@ -80,7 +75,7 @@ static enum repo_result archived_serial(const struct archive *a, const char *id,
 /* The home's file has the name of the last object that was stored. */
 static uint64_t kept_serial(const struct archive *a, const char *id)
 {
-	char *path = path_of(a, SERIAL);
+	char *path = cron_repo_path(a, SERIAL);
 	struct buf name = { 0 };
 	uint64_t serial = 0;
 
@@ -106,7 +101,7 @@ static enum repo_result look_up(const struct archive *a, const char *id)
 
 bool sentinel_check(const struct archive *a, char id[JOB_STATE_ID_MAX])
 {
-	char *path = path_of(a, KIND), kept[JOB_STATE_ID_MAX] = "";
+	char *path = cron_repo_path(a, KIND), kept[JOB_STATE_ID_MAX] = "";
 	enum repo_result r = REPO_ABSENT;
 	struct buf text = { 0 };
 
@@ -129,7 +124,7 @@ void sentinel_ensure(struct archive *a, char id[JOB_STATE_ID_MAX])
 	if (!sentinel_check(a, id) || id[0] != '\0')
 		return;
 	free(cron_file(a, KIND)); /* creates the directory */
-	path = path_of(a, KIND);
+	path = cron_repo_path(a, KIND);
 	job_state_id(made);
 	item_build_init(&empty);
 	item_build_item(&empty);
@@ -178,7 +173,7 @@ static void raise_serial(struct archive *a)
 
 	if (!sentinel_check(a, id) || id[0] == '\0' || archived_serial(a, id, &serial) != REPO_OK)
 		return;
-	path = path_of(a, SERIAL);
+	path = cron_repo_path(a, SERIAL);
 	old = serial_name(a, id, serial);
 	name = serial_name(a, id, serial + 1);
 	if (archive_put_marker(a, name) == 0) {

@@ -352,7 +352,7 @@ static int check_snapshot(const struct group *g, const struct inventory_snapshot
 		goto out;
 	if (!belongs_to(g, s, head))
 		report_finding(g->c, "table %s: %s belongs to another snapshot", g->i->name, name);
-	else if (object_u64(head, "Parts") != s->parts || object_u64(head, "Bytes") != s->bytes)
+	else if (object_u64(head, "Parts") != s->parts || !inventory_has_bytes(s, object_u64(head, "Bytes")))
 		report_finding(g->c,
 		               "table %s, partition %" PRIu64 ": the snapshot at slot %" PRIu64
 		               " has %zu parts with %" PRIu64 " bytes instead of %" PRIu64 " with %" PRIu64,

@@ -132,13 +132,13 @@ TEST(a_new_key_is_used_and_the_old_one_still_opens)
 
 	encrypt_object(s, "a", BYTES_LIT("old"), &old);
 	encrypt_close(s);
-	CHECK_INT(encrypt_add_key(NULL, path, &why), 0);
+	CHECK_INT(encrypt_edit_keys(NULL, path, &(struct encrypt_edit){ .generate = true }, &why), 0);
 	CHECK(stat(path, &st) == 0 && (st.st_mode & 0777) == 0600);
 	s = encrypt_open(path, &why);
 	CHECK(s != NULL && opens(s, "a", buf_view(&old), "old"));
 	encrypt_object(s, "b", BYTES_LIT("new"), &new);
-	CHECK(encrypt_id_of(buf_view(&new)) == encrypt_id(s));
-	CHECK(encrypt_id_of(buf_view(&old)) != encrypt_id(s));
+	CHECK(encrypt_id_of(buf_view(&new)) == encrypt_id(s, 0));
+	CHECK(encrypt_id_of(buf_view(&old)) == encrypt_id(s, 1));
 	encrypt_close(s);
 	s = open_keys(KEY, 0600, NULL);
 	CHECK_INT(encrypt_decrypt(s, "b", buf_view(&new), &out), ENCRYPT_NO_KEY);

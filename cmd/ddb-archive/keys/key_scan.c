@@ -1,0 +1,149 @@
+#include "keys/key_scan.h"
+
+#include <libdeflate.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/exit.h"
+#include "base/file.h"
+#include "base/hash.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "format/predecessor.h"
+
+/* The cache is a sorted array of entries, and their CRC-32.  An entry is a hash of name and tag, and a key's id. */
+enum { HASH_BYTES = 8, ENTRY_BYTES = HASH_BYTES + 8, SUM_BYTES = 4 };
+
+#define ENTRIES_BYTES_MAX ((size_t)256 << 20) /* further objects are read at each scan */
+
+struct scan {
+	struct archive *a;
+	struct cron *cron;
+	int (*each)(void *arg, const struct key_scan_object *o);
+	void *arg;
+	struct buf known, seen; /* entries */
+	int code;
+};
+
+/* --- the cache ---------------------------------------------------------------------------------------------------- */
+
+static int by_hash(const void *a, const void *b)
+{
+	return memcmp(a, b, HASH_BYTES);
+}
+
+static void load_cache(const char *path, struct buf *entries)
+{
+	bool ok = file_read(path, entries) == 0 && entries->n % ENTRY_BYTES == SUM_BYTES;
+	size_t n = ok ? entries->n - SUM_BYTES : 0;
+
+	entries->n = ok && load_u32(entries->p + n) == libdeflate_crc32(0, entries->p, n) ? n : 0;
+}
+
+/* A failure is logged, and only costs the next scan time. */
+static void save_cache(const char *path, struct buf *entries)
+{
+	qsort(entries->p, entries->n / ENTRY_BYTES, ENTRY_BYTES, by_hash);
+	buf_u32(entries, libdeflate_crc32(0, entries->p, entries->n));
+	file_replace(path, buf_view(entries), 0);
+}
+
+static void hash_object(const char *name, const struct repo_tag *tag, uint8_t out[HASH_SHA256_BYTES])
+{
+	struct hash_sha256 h;
+
+	hash_sha256_init(&h);
+	hash_sha256_add(&h, (struct bytes){ (const uint8_t *)name, strlen(name) + 1 });
+	hash_sha256_add(&h, bytes_str(tag->text));
+	hash_sha256_end(&h, out);
+}
+
+/* For the object that is being listed. */
+static enum repo_result find_key(struct scan *s, struct key_scan_object *o)
+{
+	struct repo_tag tag = repo_last_tag(s->a->repo);
+	uint8_t hash[HASH_SHA256_BYTES];
+	const uint8_t *entry = NULL;
+	enum repo_result r = REPO_OK;
+
+	hash_object(o->name, &tag, hash);
+	if (s->known.n > 0)
+		entry = bsearch(hash, s->known.p, s->known.n / ENTRY_BYTES, ENTRY_BYTES, by_hash);
+	if (entry != NULL)
+		o->key = load_u64(entry + HASH_BYTES);
+	else
+		r = repo_key_of(s->a->repo, o->name, o->bytes, &o->key);
+	if (r == REPO_OK && tag.text[0] != '\0' && s->seen.n < ENTRIES_BYTES_MAX) {
+		buf_put(&s->seen, hash, HASH_BYTES);
+		buf_u64(&s->seen, o->key);
+	}
+	return r;
+}
+
+/* --- scanning ----------------------------------------------------------------------------------------------------- */
+
+static bool on_object(void *arg, const char *name, uint64_t bytes)
+{
+	struct scan *s = arg;
+	struct key_scan_object o = { .name = name, .bytes = bytes };
+	enum repo_result r = bytes > 0 ? find_key(s, &o) : REPO_ABSENT;
+
+	if (r == REPO_OK)
+		s->code = s->each(s->arg, &o);
+	else if (r != REPO_ABSENT) /* absent: it was deleted meanwhile */
+		s->code = archive_failed(s->a, name, r);
+	if (s->code == 0 && cron_must_stop(s->cron))
+		s->code = DDB_EXIT_INCOMPLETE;
+	return s->code == 0;
+}
+
+static int scan_cluster(struct scan *s, const char *id)
+{
+	char *prefix = mem_fmt("%s/", id);
+	enum repo_result r = repo_list(s->a->repo, prefix, NULL, on_object, s);
+	int code = r == REPO_OK ? s->code : archive_failed(s->a, prefix, r);
+
+	free(prefix);
+	return code;
+}
+
+static int scan_predecessors(struct scan *s, bool ours_only)
+{
+	struct predecessor *v;
+	size_t n;
+	int code = predecessor_list(s->a, &v, &n);
+
+	for (size_t i = 0; i < n && code == 0; i++) {
+		bool alive = false;
+
+		if (ours_only)
+			code = predecessor_is_alive(s->a, &v[i], &alive);
+		if (alive)
+			log_warn("cluster %s still writes to its archive, so its objects are left alone", v[i].id);
+		else if (code == 0)
+			code = scan_cluster(s, v[i].id);
+	}
+	free(v);
+	return code;
+}
+
+int key_scan_run(struct archive *a, struct cron *cron, unsigned flags,
+                 int (*each)(void *arg, const struct key_scan_object *o), void *arg)
+{
+	struct scan s = { .a = a, .cron = cron, .each = each, .arg = arg };
+	char *path = cron_repo_path(a, "key-cache");
+	int code;
+
+	s.known.max = s.seen.max = ENTRIES_BYTES_MAX + ENTRY_BYTES;
+	load_cache(path, &s.known);
+	code = scan_cluster(&s, a->id);
+	if (code == 0)
+		code = scan_predecessors(&s, (flags & KEY_SCAN_OURS_ONLY) != 0);
+	/* An interrupted scan keeps its progress, unless the cache knows more. */
+	if ((flags & KEY_SCAN_REMEMBER) != 0 && s.seen.n > (code == 0 ? 0 : s.known.n))
+		save_cache(path, &s.seen);
+	buf_fini(&s.known);
+	buf_fini(&s.seen);
+	free(path);
+	return code;
+}

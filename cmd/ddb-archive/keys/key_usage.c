@@ -1,0 +1,150 @@
+#include "keys/key_usage.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/exit.h"
+#include "base/file.h"
+#include "data/attr.h"
+#include "format/object.h"
+#include "keys/key_scan.h"
+
+#define KEYS_MAX 10000 /* in a file; damaged objects may name any */
+
+void key_usage_fini(struct key_usage *u)
+{
+	key_tally_fini(&u->tally);
+}
+
+bool key_usage_is_settled(const struct key_usage *u)
+{
+	return u->began / 1000 >= u->changed_ns / 1000000 + KEY_USAGE_SETTLE_MS;
+}
+
+/* --- the file ----------------------------------------------------------------------------------------------------- */
+
+void key_usage_put(struct buf *out, const struct key_usage *u)
+{
+	struct item_build head;
+	struct buf data = { 0 };
+
+	item_build_init(&head);
+	item_build_item(&head);
+	attr_put_u64(&head, "Began", u->began);
+	attr_put_u64(&head, "Changed", u->changed_ns);
+	attr_put_u64(&head, "Key", u->key);
+	item_build_close(&head);
+	for (size_t i = 0; i < u->tally.n; i++) {
+		buf_u64(&data, u->tally.v[i].key);
+		buf_u64(&data, u->tally.v[i].bytes);
+	}
+	object_make(&head, buf_view(&data), out);
+	item_build_fini(&head);
+	buf_fini(&data);
+}
+
+bool key_usage_get(struct bytes raw, struct key_usage *out)
+{
+	const size_t pair = 2 * sizeof(uint64_t);
+	struct buf data = { .max = KEYS_MAX * pair };
+	struct bytes head;
+	bool ok = object_open(raw, &head, &data) && data.n % pair == 0;
+
+	*out = (struct key_usage){ .began = 0 };
+	if (ok) {
+		out->began = object_u64(head, "Began");
+		out->changed_ns = object_u64(head, "Changed");
+		out->key = object_u64(head, "Key");
+		for (size_t at = 0; at < data.n; at += pair)
+			key_tally_add(&out->tally, load_u64(data.p + at), load_u64(data.p + at + pair / 2));
+	}
+	buf_fini(&data);
+	return ok;
+}
+
+static char *path_of(const struct archive *a)
+{
+	return cron_repo_path(a, "key-usage");
+}
+
+bool key_usage_load(struct archive *a, struct key_usage *out)
+{
+	char *path = path_of(a);
+	struct buf raw = { 0 };
+	bool ok;
+
+	file_read(path, &raw);
+	ok = key_usage_get(buf_view(&raw), out) && repo_reload_keys(a->repo) == REPO_OK &&
+	     out->key == repo_key(a->repo) && out->changed_ns == repo_keys_changed_ns(a->repo);
+	buf_fini(&raw);
+	free(path);
+	return ok;
+}
+
+void key_usage_forget(const struct archive *a)
+{
+	char *path = path_of(a);
+
+	unlink(path);
+	free(path);
+}
+
+static int save(const struct archive *a, const struct key_usage *u)
+{
+	char *path = path_of(a);
+	struct buf raw = { 0 };
+	int rc;
+
+	key_usage_put(&raw, u);
+	rc = file_replace(path, buf_view(&raw), 0);
+	buf_fini(&raw);
+	free(path);
+	return rc == 0 ? 0 : DDB_EXIT_IO;
+}
+
+/* --- counting ----------------------------------------------------------------------------------------------------- */
+
+struct counting {
+	struct cron *cron;
+	struct key_tally *tally;
+	uint64_t objects;
+};
+
+static int add_object(void *arg, const struct key_scan_object *o)
+{
+	struct counting *c = arg;
+
+	key_tally_add(c->tally, o->key, o->bytes);
+	cron_progress(c->cron, "key: %" PRIu64 " objects are counted", ++c->objects);
+	return 0;
+}
+
+static int count(struct archive *a, struct cron *cron, struct key_usage *out)
+{
+	enum repo_result r = repo_reload_keys(a->repo);
+	int code;
+
+	if (r != REPO_OK)
+		return archive_failed(a, "key", r);
+	out->began = clock_wall_us();
+	out->key = repo_key(a->repo);
+	out->changed_ns = repo_keys_changed_ns(a->repo);
+	for (size_t i = 0; !key_usage_is_settled(out) && repo_key_at(a->repo, i) != KEYRING_NONE; i++)
+		key_tally_add(&out->tally, repo_key_at(a->repo, i), 0);
+	code = key_scan_run(a, cron, KEY_SCAN_REMEMBER, add_object,
+	                    &(struct counting){ .cron = cron, .tally = &out->tally });
+	return code == 0 ? save(a, out) : code;
+}
+
+/* The counts of a home take turns, so that an earlier one cannot replace the result of a later one. */
+int key_usage_count(struct archive *a, struct cron *cron, struct key_usage *out)
+{
+	int code = cron_begin_count(cron);
+
+	*out = (struct key_usage){ .began = 0 };
+	if (code == 0)
+		code = count(a, cron, out);
+	cron_end_count(cron);
+	return code;
+}
