@@ -1,0 +1,269 @@
+#!/usr/bin/env bats
+# The keys of an archive: a host that encrypts, temporary files, the bytes under each key, rewriting, and recovery.
+load bash/helpers
+load bash/access_feed
+load bash/s3
+
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	[ -z "${CHILD:-}" ] || kill -KILL "$CHILD" 2>/dev/null || :
+	cluster_stop
+	fake_stop
+	s3_stop
+	temp_remove
+}
+
+put_song() { # SONG [OPTION...]: put it, and archive it
+	ddb put music "{\"song\":\"$1\"}"
+	ddb-archive push music "${@:2}"
+}
+
+songs() { # OPTION...
+	ddb-archive restore music --print --offline "$@" | jq -r .song.S | sort | tr -d '\n'
+}
+
+# Three songs: in a plain snapshot, under an old key, and under the current one.  Sets OLD and NEW.
+three_keys() { # OPTION...
+	ddb create music --key song:S
+	put_song 1 "$@"
+	ddb-archive backup music "$@" >/dev/null
+	OLD=$(ddb-archive key "$@" | cut -d' ' -f2)
+	put_song 2 "$@"
+	NEW=$(ddb-archive key "$@" | cut -d' ' -f2)
+	put_song 3 "$@"
+}
+
+states() { # OPTION...
+	ddb-archive key --count --json "$@" | jq -r .state | xargs
+}
+
+age_keys() {
+	touch -d '1 hour ago' "$DDB_HOME/archive.key"
+}
+
+objects() { # [FIND-ARGUMENT...]
+	find "$DDB_HOME"/archive/????????????????????????????????/ -type f "$@"
+}
+
+plain_objects() {
+	grep -rLa '^ddb sealed 1$' "$DDB_HOME/archive" || :
+}
+
+has_metric() { # PATTERN
+	ddb metrics | grep -E "^$1"
+}
+
+is_sound() { # SONGS OPTION...
+	assert_equal "$(songs "${@:2}")" "$1"
+	run -0 ddb-archive verify "${@:2}"
+	assert_output ''
+}
+
+# What a command writes to files without a name.
+scratch_of() { # COMMAND...
+	strace -f -y -s 100000 -e trace=write,pwrite64 -o "$TEMP/trace" "$@" >"$TEMP/out"
+	grep -aE '^[0-9]+ +p?write(64)?\([0-9]+<[^,]*deleted' "$TEMP/trace" || :
+}
+
+@test "archive keys: the temporary files of an incremental export and of a drill hold no items" {
+	local from
+	need strace
+	cluster_start
+	ddb create music --key song:S
+	put_song first
+	# Two versions of an item spill its part twice, and all together exceed SQLite's cache.
+	big() { seq 12 | jq -c --arg v "$1" '{song: "MARKED-KEY-\(.)", v: ($v * 20000)}' | ddb load music; }
+	big MARKED-OLD
+	ddb-archive push music
+	from=$(date +%s.%N)
+	big MARKED-NEW
+	scratch_of ddb-archive export music --bucket out --incremental-from "$from" >"$TEMP/scratch"
+	assert_equal "$(grep -c '/changes\.' "$TEMP/scratch")" 24
+	assert_equal "$(grep -c MARKED "$TEMP/scratch")" 0
+	assert_equal "$(find "$DDB_HOME/buckets/out" -name '*.json.gz' -exec zcat {} + |
+		jq -r '[.OldImage.v.S, .NewImage.v.S | .[:10], length] | @tsv' | uniq -c | xargs)" \
+		'12 MARKED-OLD 200000 MARKED-NEW 200000'
+
+	ddb-archive snapshot music
+	ddb-archive prune --quiet --keep-within 1ms
+	scratch_of ddb-archive drill >"$TEMP/scratch"
+	assert_equal "$(grep -c MARKED "$TEMP/scratch")" 0
+}
+
+@test "archive keys: a count shows the bytes under each key, and a rewrite leaves only the first" {
+	cluster_start
+	run -2 ddb-archive key --rewrite
+	assert_output --partial 'archive.key; `ddb-archive key` makes it'
+	refute has_metric ddb_archive_key
+	three_keys
+	assert_equal "$(states)" 'current old plain'
+	assert_equal "$(ddb-archive key --count --json | jq 'select(.key == "none").size')" \
+		"$(plain_objects | xargs cat | wc -c)"
+	has_metric "ddb_archive_key\{.*key=\"$NEW\".* 1$"
+	has_metric "ddb_archive_key_bytes\{.*key=\"$OLD\".* [1-9]"
+	has_metric 'ddb_archive_key_bytes\{.*key="none".* [1-9]'
+	run -1 ddb-archive key --remove "$OLD"
+	assert_output --partial 'objects need it'
+	run -1 ddb-archive key --remove "$NEW"
+	assert_output --partial 'it encrypts new objects'
+	run -1 ddb-archive key --remove 0123456789abcdef
+	assert_output --partial 'does not have it'
+	run -2 ddb-archive key --remove 12
+	run -2 ddb-archive key --rewrite --print
+
+	ddb-archive key --rewrite --quiet
+	assert_equal "$(plain_objects)" ''
+	assert_equal "$(states)" 'current recent'
+	has_metric "ddb_archive_key_bytes\{.*key=\"$OLD\".* 0$"
+	run -1 ddb-archive key --remove "$OLD"
+	assert_output --partial 'a write may still use it'
+	age_keys
+	assert_equal "$(states)" 'current unused'
+	refute has_metric "ddb_archive_key_bytes\{.*key=\"($OLD|none)\""
+	ddb-archive key --remove "$OLD"
+	assert_equal "$(wc -l <"$DDB_HOME/archive.key")" 1
+	is_sound 123
+	ddb-archive drill
+	run -0 ddb-archive mend --backups
+	assert_output ''
+}
+
+# bats test_tags=long
+@test "archive keys: the agent counts by itself, and shows no count of earlier keys" {
+	local next
+	cluster_start
+	three_keys
+	wait_for has_metric "ddb_archive_key_bytes\{.*key=\"$NEW\".* [1-9]"
+	# While we hold the lock of the count, the agent cannot finish another.
+	python3 -c 'import fcntl, sys, time; f = open(sys.argv[1], "a"); fcntl.lockf(f, fcntl.LOCK_EX, 1, 4); print(flush=True); time.sleep(600)' \
+		"$DDB_HOME/archive-state/lock" >"$TEMP/locked" 3>&- &
+	CHILD=$!
+	wait_for test -s "$TEMP/locked"
+	next=$(ddb-archive key | cut -d' ' -f2)
+	has_metric "ddb_archive_key\{.*key=\"$next\""
+	has_metric ddb_archive_key_counting
+	refute has_metric ddb_archive_key_bytes
+	kill "$CHILD"
+	wait_for has_metric "ddb_archive_key_bytes\{.*key=\"$NEW\".* [1-9]"
+	refute has_metric ddb_archive_key_counting
+	# Damaged files are made anew.
+	echo nonsense | tee "$DDB_HOME"/archive-state/key-{usage,cache}-* >/dev/null
+	wait_for has_metric "ddb_archive_key_bytes\{.*key=\"$OLD\".* [1-9]"
+}
+
+# bats test_tags=long
+@test "archive keys: a rewrite that is killed or fails loses nothing, and the next one goes on" {
+	local fault
+	cluster_start
+	three_keys
+	# The probe's steps come first.
+	for fault in repo.swap:kill:3 repo.swapped:kill:2 repo.write:kill:6 rewrite.replaced:kill:1; do
+		DDB_FAULT=$fault run -137 ddb-archive key --rewrite
+		is_sound 123
+	done
+	DDB_FAULT=repo.write:ENOSPC:5 run -9 ddb-archive key --rewrite
+	DDB_FAULT=repo.swap:EINVAL run -2 ddb-archive key --rewrite
+	assert_output --partial 'cannot replace an object safely'
+	is_sound 123
+	ddb-archive key --rewrite
+	assert_equal "$(plain_objects)" ''
+	is_sound 123
+}
+
+# bats test_tags=long
+@test "archive keys: a rewrite brings back no object that is deleted or put anew meanwhile" {
+	local first
+	pause_at_first() { # of all objects, none of which has the first key; the probe swaps twice before
+		ddb-archive key
+		first=$(objects | LC_ALL=C sort | head -n 1)
+		rm -f "$TEMP/log"
+		DDB_FAULT=repo.swap:delay=3s:3 ddb-archive key --rewrite >"$TEMP/log" 2>&1 3>&- &
+		CHILD=$!
+		wait_for grep -q 'fault repo.swap' "$TEMP/log"
+	}
+	cluster_start
+	three_keys
+	pause_at_first
+	run -6 ddb-archive key --rewrite
+	rm "$first"
+	wait "$CHILD"
+	assert [ ! -e "$first" ]
+
+	pause_at_first
+	rm "$first"
+	echo other >"$first"
+	wait "$CHILD" || [ $? -eq 3 ]
+	assert_equal "$(<"$first")" other
+}
+
+@test "archive keys: without a key nothing is repaired, pruned or rewritten, and damage is not hidden" {
+	local before command segment
+	cluster_start
+	three_keys
+	ddb-archive snapshot music
+	cp "$DDB_HOME/archive.key" "$TEMP/both"
+	sed -i 2d "$DDB_HOME/archive.key"
+	assert_equal "$(states)" 'current plain missing'
+	before=$(objects -exec sha256sum {} + | grep -E '/(log|snap|def|backup)/' | sort)
+	for command in verify 'mend --backups' 'drill --seed 1' 'cat music'; do
+		# shellcheck disable=SC2086
+		run ddb-archive $command
+		refute_output --regexp 'damaged|lost'
+		[ "$command" = 'drill --seed 1' ] || [ "$command" = 'mend --backups' ] || assert_failure 5
+	done
+	assert_equal "$(comm -23 <(echo "$before") <(objects -exec sha256sum {} + | sort))" ''
+	run -5 ddb-archive key --rewrite
+	assert_output --partial "the key $OLD, which $DDB_HOME/archive.key lacks"
+
+	(umask 077 && printf '%064d\n' 7 >"$DDB_HOME/archive.key")
+	before=$(objects -exec sha256sum {} + | sort)
+	for command in verify 'mend --backups' 'prune --keep-within 1ms' drill 'push music' 'backup music'; do
+		# shellcheck disable=SC2086
+		run -5 ddb-archive $command
+		assert_output --partial 'which the key file does not have'
+		refute_output --regexp 'damaged|lost'
+	done
+	assert_equal "$(comm -23 <(echo "$before") <(objects -exec sha256sum {} + | sort))" ''
+
+	ddb-archive key --add "$TEMP/both"
+	is_sound 123
+	segment=$(objects -path '*/log/*' | sort | head -n 1)
+	printf damage >>"$segment"
+	cp "$segment" "$TEMP/damaged"
+	run -3 ddb-archive key --rewrite
+	assert_output --partial "${segment##*/} is damaged, and stays as it is"
+	cmp "$segment" "$TEMP/damaged"
+}
+
+# bats test_tags=long
+@test "archive keys: a bucket is rewritten only if it obeys If-Match, and loses the old versions" {
+	local repo how
+	cluster_start
+	fake_start
+	repo=(--repo s3://test/x --endpoint "http://127.0.0.1:$(<"$FAKE/port")" --path-style)
+	fake_does versions
+	three_keys "${repo[@]}"
+	assert_equal "$(states "${repo[@]}")" 'current old plain'
+	: >"$FAKE/seen"
+	assert_equal "$(states "${repo[@]}")" 'current old plain'
+	refute grep '^GET /test/x/' "$FAKE/seen"
+
+	for how in overwrite revives; do
+		fake_does "$how"
+		run -2 ddb-archive key --rewrite "${repo[@]}"
+		assert_output --partial 'the server ignores If-Match'
+	done
+	refute grep -E '^PUT /test/x/[0-9a-f]{32}/' "$FAKE/seen"
+	fake_does versions
+	DDB_FAULT=rewrite.replaced:kill:2 run -137 ddb-archive key --rewrite "${repo[@]}"
+	ddb-archive key --rewrite "${repo[@]}"
+	assert_equal "$(states "${repo[@]}")" 'current recent'
+	assert_equal "$(sed -En 's|^DELETE (/test/x/[0-9a-f]{32}/[^?]*)\?versionId.*|\1|p' "$FAKE/seen" | sort)" \
+		"$(sed -En 's|^PUT (/test/x/[0-9a-f]{32}/[^ ]*) .*|\1|p' "$FAKE/seen" | sort)"
+	is_sound 123 "${repo[@]}"
+
+	ddb-archive key "${repo[@]}"
+	fake_does 'versions locked'
+	run -3 ddb-archive key --rewrite "${repo[@]}"
+	assert_output --partial 'the bucket refuses to delete old versions'
+}
