@@ -109,7 +109,7 @@ scratch_of() { # COMMAND...
 	run -1 ddb-archive key --remove 0123456789abcdef
 	assert_output --partial 'does not have it'
 	run -2 ddb-archive key --remove 12
-	run -2 ddb-archive key --rewrite --print
+	run -2 ddb-archive key --rewrite --count
 
 	ddb-archive key --rewrite --quiet
 	assert_equal "$(plain_objects)" ''
@@ -165,6 +165,10 @@ scratch_of() { # COMMAND...
 	DDB_FAULT=repo.swap:EINVAL run -2 ddb-archive key --rewrite
 	assert_output --partial 'cannot replace an object safely'
 	is_sound 123
+	ddb down
+	run -2 ddb-archive key --rewrite
+	assert_output --partial 'plain objects need a running cluster at format level 9'
+	ddb up -d --port "$DDB_PORT" 3>&-
 	ddb-archive key --rewrite
 	assert_equal "$(plain_objects)" ''
 	is_sound 123

@@ -1,4 +1,4 @@
-/* ddb-archive key: generates, prints, adds and removes the archive's keys, and counts and rewrites their objects. */
+/* ddb-archive key: generates, adds and removes the archive's keys, and counts and rewrites their objects. */
 #include <libgen.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -26,7 +26,7 @@ struct key_command {
 	struct archive_options o;
 	struct archive a;
 	char *path; /* of the key file */
-	bool count, rewrite, print, json;
+	bool count, rewrite, json;
 	const char *add;
 	uint64_t remove;
 };
@@ -60,28 +60,6 @@ static int edit_keys(const struct key_command *k, const struct encrypt_edit *e)
 		close(lock);
 	cluster_fini(&c);
 	buf_fini(&why);
-	return code;
-}
-
-static int read_keys(const char *path, struct buf *list)
-{
-	struct buf why = { 0 };
-	bool ok = encrypt_read_keys(path, list, &why);
-
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok ? 0 : DDB_EXIT_USAGE;
-}
-
-static int print_keys(const struct key_command *k)
-{
-	struct buf list = { 0 };
-	int code = read_keys(k->path, &list);
-
-	if (code == 0)
-		code = out_write(buf_view(&list));
-	text_forget(&list);
 	return code;
 }
 
@@ -146,12 +124,23 @@ static int announce_key(const struct key_command *k, bool is_first)
 		        repo_key(a.repo), k->path);
 		code = out_write(buf_view(&line));
 		if (home_has(a.home, HOST_KEYS_FILE) && is_in_home(k->path, a.home))
-			log_warn("a copy of that file opens only with the host key; `ddb-archive key --print` makes a "
+			log_warn("a copy of that file opens only with the host key; `ddb encrypt cat` prints a "
 			         "plain one");
 	}
 	archive_close(&a);
 	buf_fini(&line);
 	return code;
+}
+
+static int read_keys(const char *path, struct buf *list)
+{
+	struct buf why = { 0 };
+	bool ok = encrypt_read_keys(path, list, &why);
+
+	if (!ok)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return ok ? 0 : DDB_EXIT_USAGE;
 }
 
 static int add_keys(const struct key_command *k)
@@ -295,7 +284,7 @@ static int run(struct key_command *k)
 	if (code == 0) {
 		k->path = k->o.key_file != NULL ? mem_str(k->o.key_file)
 		                                : mem_fmt("%s/" CONFIG_ARCHIVE_KEY_FILE, k->a.home);
-		code = scans ? go_through_objects(k) : k->print ? print_keys(k) : add_keys(k);
+		code = scans ? go_through_objects(k) : add_keys(k);
 	}
 	archive_close(&k->a);
 	free(k->path);
@@ -310,7 +299,6 @@ int cmd_key(int argc, char **argv)
 		ARCHIVE_OPTS(k.o),
 		OPT_FLAG(0, "count", "instead, show how many bytes each key has encrypted", &k.count),
 		OPT_FLAG(0, "rewrite", "instead, encrypt all objects anew with the first key", &k.rewrite),
-		OPT_FLAG(0, "print", "instead, print the keys as a plain key file", &k.print),
 		OPT_STR(0, "add", "FILE", "instead, append the keys of another key file", &k.add),
 		OPT_STR(0, "remove", "ID", "instead, remove a key that no object needs", &id),
 		OPT_FLAG('j', "json", "print a count as one JSON object per line", &k.json),
@@ -323,8 +311,8 @@ int cmd_key(int argc, char **argv)
 	};
 
 	opt_parse(&usage, argc, argv);
-	if (k.count + k.rewrite + k.print + (k.add != NULL) + (id != NULL) > 1)
-		opt_fail(&usage, "give only one of --count, --rewrite, --print, --add and --remove");
+	if (k.count + k.rewrite + (k.add != NULL) + (id != NULL) > 1)
+		opt_fail(&usage, "give only one of --count, --rewrite, --add and --remove");
 	if (k.json && !k.count && !k.rewrite)
 		opt_fail(&usage, "--json needs --count or --rewrite");
 	if (id != NULL && (!keyring_parse_id(bytes_str(id), &k.remove) || k.remove == KEYRING_NONE))

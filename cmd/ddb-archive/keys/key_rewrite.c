@@ -7,8 +7,11 @@
 #include "base/fault.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "crypto/host_keys.h"
 #include "format/object.h"
+#include "home/home.h"
 #include "keys/key_scan.h"
+#include "run/control_plane.h"
 
 struct rewrite {
 	struct archive *a;
@@ -117,9 +120,12 @@ static int rewrite_all(struct rewrite *w, const struct key_tally *before)
 {
 	int code;
 
-	if (key_tally_has(before, KEYRING_NONE) && w->a->cluster.level < FORMAT_LEVEL_ENCRYPTION) {
-		log_err("nothing is rewritten, because an earlier version would take the snapshots that were plain for "
-		        "damaged; run `ddb upgrade finish` first");
+	if (key_tally_has(before, KEYRING_NONE) && !home_has(w->a->home, HOST_KEYS_FILE) &&
+	    !control_plane_allows_encryption(w->a)) {
+		log_err("nothing is rewritten: plain objects need a running cluster at format level %u, because an "
+		        "earlier "
+		        "version would find their snapshots damaged; run `ddb up` and `ddb upgrade finish`",
+		        FORMAT_LEVEL_ENCRYPTION);
 		return DDB_EXIT_USAGE;
 	}
 	for (size_t i = 0; i < before->n; i++)

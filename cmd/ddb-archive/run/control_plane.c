@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
+#include "config/config_msg.h"
 
 bool control_plane_is_up(struct archive *a)
 {
@@ -16,6 +17,20 @@ bool control_plane_is_up(struct archive *a)
 	up = rpc_admin_is_reached(a->link, &a->cluster);
 	log_mute(false);
 	return up;
+}
+
+/* An empty change of the settings only asks whether the cluster has their level. */
+bool control_plane_allows_encryption(struct archive *a)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	bool allows;
+
+	_Static_assert(FORMAT_LEVEL_SETTINGS >= FORMAT_LEVEL_ENCRYPTION, "one level implies the other");
+	allows = control_plane_is_up(a) && rpc_admin_ask(a->link, &a->cluster, CONFIG_VERB_CHANGE, BYTES_NONE,
+	                                                 BYTES_NONE, &answer, &m) == RESULT_OK;
+	buf_fini(&answer);
+	return allows;
 }
 
 bool control_plane_next_listed(struct cur *list, struct control_plane_listed *out)
