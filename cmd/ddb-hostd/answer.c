@@ -11,6 +11,7 @@
 #include "home/home.h"
 #include "home/host_cert.h"
 #include "calls/rpc_admin.h"
+#include "config/config_msg.h"
 #include "join/join_file.h"
 #include "join/join_token.h"
 #include "crypto/sealed_file.h"
@@ -19,12 +20,14 @@
 #define SEND_MS 10000
 #define PATIENCE_MS 1000 /* for an active autoadmin; the client asks again */
 #define FILE_BYTES_MAX ((size_t)1 << 20)
+#define NO_AUTOADMIN "no autoadmin is active; the cluster needs most of its zones for that"
 
 /* One request to join.  What the answer points to lives here. */
 struct admission {
 	const struct hostd *h;
 	struct join_token_ends ends;
 	struct msg_admit request;
+	bool encrypts; /* the new host has a host key */
 	struct msg_admitted answer;
 	struct cluster cluster;
 	struct rpc *rpc;
@@ -75,7 +78,7 @@ static bool ask_autoadmin(struct admission *d, const char *verb, struct bytes re
 	*body = m.body;
 	if (r == RESULT_OK)
 		return true;
-	refuse(d, r, "no autoadmin is active; the cluster needs most of its zones for that");
+	refuse(d, r, NO_AUTOADMIN);
 	if (m.text.n > 0)
 		d->answer.text = m.text;
 	return false;
@@ -119,6 +122,50 @@ static bool check_level(struct admission *d)
 	return false;
 }
 
+static enum result ask_settings(struct admission *d, const char *verb, struct bytes *body)
+{
+	const struct rpc_admin q = { .verb = verb, .patience_ms = PATIENCE_MS, .retry_unavailable = true };
+	struct msg_admin_done m;
+	enum result r = rpc_admin_call(d->rpc, &d->cluster, &q, &d->said, &m);
+
+	*body = m.body;
+	if (r != RESULT_OK && r != RESULT_NOT_SUPPORTED)
+		refuse(d, RESULT_UNAVAILABLE, NO_AUTOADMIN);
+	return r;
+}
+
+/* An empty change of the settings raises the level, unless that would end the way back to an earlier version. */
+static bool allow_key(struct admission *d)
+{
+	struct bytes unused;
+	enum result r = ask_settings(d, CONFIG_VERB_CHANGE, &unused);
+
+	if (r == RESULT_NOT_SUPPORTED)
+		return refuse(d, r,
+		              "the cluster's format level does not allow encryption; first run `ddb upgrade finish` on "
+		              "one of its hosts");
+	if (r == RESULT_OK && d->cluster.level < FORMAT_LEVEL_ENCRYPTION)
+		d->cluster.level = FORMAT_LEVEL_ENCRYPTION;
+	return r == RESULT_OK;
+}
+
+/* The catalogue is asked, because this host's copy may lag.  An earlier autoadmin has no settings. */
+static bool allow_no_key(struct admission *d)
+{
+	struct config_doc doc = { 0 };
+	struct bytes body;
+	enum result r = ask_settings(d, CONFIG_VERB_READ, &body);
+	bool demands = r == RESULT_OK && config_msg_get_doc(body, &doc) && config_msg_demands_key(&doc);
+
+	config_msg_fini(&doc);
+	if (demands)
+		return refuse(
+			d, RESULT_NOT_SUPPORTED,
+			"the cluster demands encryption; make a key with `ddb encrypt new-key FILE`, and join with "
+			"--encryption-key FILE; the token is not used up");
+	return r == RESULT_OK || r == RESULT_NOT_SUPPORTED;
+}
+
 /* The files are read first, so that no host is admitted that could not get them. */
 static bool admit(struct admission *d)
 {
@@ -157,6 +204,16 @@ static void free_admission(struct admission *d)
 	cluster_fini(&d->cluster);
 }
 
+static bool read_request(struct admission *d, unsigned type, struct bytes body)
+{
+	struct msg_admit_encrypting wrapped;
+
+	d->encrypts = type == MSG_admit_encrypting && msg_get_admit_encrypting(body, &wrapped, MSG_VERSION);
+	return (d->encrypts || type == MSG_admit) &&
+	       msg_get_admit(d->encrypts ? wrapped.admit : body, &d->request, MSG_VERSION) &&
+	       join_token_is_id(d->request.token);
+}
+
 static void answer_admit(const struct hostd *h, const struct join_link *l, unsigned type, struct bytes body,
                          const char *from, struct buf *out)
 {
@@ -164,10 +221,10 @@ static void answer_admit(const struct hostd *h, const struct join_link *l, unsig
 
 	memcpy(d.ends.server, h->key, sizeof d.ends.server);
 	memcpy(d.ends.client, l->peer, sizeof d.ends.client);
-	if (type != MSG_admit || !msg_get_admit(body, &d.request, MSG_VERSION) || !join_token_is_id(d.request.token))
+	if (!read_request(&d, type, body))
 		refuse(&d, RESULT_NOT_SUPPORTED, "that host does not understand the request; use its version of ddb");
 	else if (read_file(&d, HOST_CERT_AUTHORITY, &d.authority) && reach_cluster(&d) && check_token(&d) &&
-	         check_level(&d) && admit(&d))
+	         check_level(&d) && (d.encrypts ? allow_key(&d) : allow_no_key(&d)) && admit(&d))
 		log_info("%s was admitted with token %.*s", from, BYTES_ARG(d.request.token));
 	metrics_add(d.answer.result == RESULT_OK ? &h->stats->admitted : &h->stats->refused, 1);
 	/* Whoever has no token must not be able to fill the log. */

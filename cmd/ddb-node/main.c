@@ -14,6 +14,7 @@
 #include "notices.h"
 #include "os/resources.h"
 #include "rescue/rescue.h"
+#include "settings/settings_file.h"
 #include "show.h"
 
 #define SEGMENT_BYTES_MIN (8u << 20)
@@ -165,6 +166,10 @@ int main(int argc, char **argv)
 	self = code == 0 ? cluster_node(&d.cluster, name) : NULL;
 	if (code == 0 && self == NULL) {
 		log_err("the cluster file has no node %s", name);
+		code = DDB_EXIT_USAGE;
+	}
+	if (code == 0 && settings_file_lacks_host_key(d.home)) {
+		log_err("%s: " SETTINGS_FILE_NO_HOST_KEY, d.home);
 		code = DDB_EXIT_USAGE;
 	}
 	if (code == 0)

@@ -25,6 +25,7 @@
 #include "data/stream/data_tail.h"
 #include "data/table/commands.h"
 #include "deploy/commands.h"
+#include "encrypt/commands.h"
 #include "hosts/commands.h"
 #include "ops/commands.h"
 #include "os/reaper.h"

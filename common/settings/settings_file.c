@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "crypto/host_keys.h"
 #include "home/home_region.h"
 
 static bool is_of_host(const char *file)
@@ -56,6 +57,24 @@ int settings_file_load(const char *home, const char *file, struct settings_list 
 		log_err("%.*s", BYTES_ARG(why));
 	buf_fini(&why);
 	return rc;
+}
+
+bool settings_file_is_on(const char *home, enum setting id)
+{
+	const struct setting_info *s = settings_info(id);
+	struct settings_list list;
+	struct buf unused = { 0 };
+	bool on = settings_file_read(home, SETTINGS_FILE_CLUSTER, &list, &unused) == 0 &&
+	          settings_number(s, settings_list_get(&list, s->name)) != 0;
+
+	settings_list_fini(&list);
+	buf_fini(&unused);
+	return on;
+}
+
+bool settings_file_lacks_host_key(const char *home)
+{
+	return !home_has(home, HOST_KEYS_FILE) && settings_file_is_on(home, SETTING_ENCRYPTION);
 }
 
 /* After `sudo ddb config set` the daemons must still be able to read the file. */

@@ -20,6 +20,13 @@ int settings_file_load(const char *home, const char *file, struct settings_list 
 /* The same, but appends the reason to why instead of logging it. */
 int settings_file_read(const char *home, const char *file, struct settings_list *out, struct buf *why);
 
+/* Does the home's copy of the cluster's settings have this switch on?  Logs nothing. */
+bool settings_file_is_on(const char *home, enum setting id);
+bool settings_file_lacks_host_key(const char *home); /* that copy demands encryption, and the host has no key */
+#define SETTINGS_FILE_NO_HOST_KEY                                                                                     \
+	"the cluster demands encryption, but this host has no key; give it one with `ddb up --encryption-key FILE`, " \
+	"or while it runs with `ddb encrypt on --key-file FILE`"
+
 /* Durable, with mode 0600.  If root writes it, the owner of the home gets it.  0, or -1 after logging why. */
 int settings_file_save(const char *home, const char *file, const struct settings_list *l);
 int settings_file_write(const char *home, const char *file, struct bytes text);

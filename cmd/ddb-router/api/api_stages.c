@@ -46,7 +46,7 @@ static const struct service {
 	  "run `ddb limits` from cron; see ddb-scaling(7)" },
 	{ "TrentService.", "kms",
 	  "ddb is no key service: of KMS it answers only DescribeKey for alias/aws/dynamodb. A table's KMSMasterKeyId "
-	  "may be any text, and encrypts nothing. To protect the data, put the home on an encrypted volume" },
+	  "may be any text, and encrypts nothing. `ddb encrypt on` encrypts all tables; see ddb-encryption(7)" },
 };
 
 static const struct service *service_of(struct bytes target)

@@ -130,7 +130,7 @@ int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct 
 /* --- raising the level */
 
 /* Nodes write the level into the cluster files of their hosts, but this host may have no node. */
-static int save_level(const char *home, struct cluster *c, unsigned level)
+int levels_note(const char *home, struct cluster *c, unsigned level)
 {
 	int lock = cluster_lock(home, c), code = 0;
 
@@ -169,7 +169,7 @@ int levels_finish(struct rpc *l, const char *home, struct cluster *c)
 {
 	int code = raise_level(l, c, FORMAT_LEVEL_LAST, false);
 
-	return code != 0 ? code : save_level(home, c, FORMAT_LEVEL_LAST);
+	return code != 0 ? code : levels_note(home, c, FORMAT_LEVEL_LAST);
 }
 
 static bool are_nodes_up(const struct cluster_state *s)
@@ -199,5 +199,5 @@ int levels_allow_peers(struct rpc *l, const char *home, struct cluster *c)
 		free(option);
 	}
 	cluster_state_fini(&s);
-	return code != 0 ? code : save_level(home, c, FORMAT_LEVEL_GLOBAL_TABLES);
+	return code != 0 ? code : levels_note(home, c, FORMAT_LEVEL_GLOBAL_TABLES);
 }

@@ -27,6 +27,8 @@ int levels_ask(struct rpc *l, const char *home, const struct cluster *c, struct 
 bool levels_all_support(const struct levels *v, unsigned level); /* does every process support it? */
 void levels_fini(struct levels *v);
 
+/* Raise only the cluster file of home, which is read into c.  Returns 0, or an exit code after logging why. */
+int levels_note(const char *home, struct cluster *c, unsigned level);
 /*
  * Raise the cluster to FORMAT_LEVEL_LAST, and note that in the cluster file of home, which is read into c again.
  * Returns 0, or an exit code after logging why.

@@ -13,6 +13,7 @@
 #include "config/config_archive.h"
 #include "config/config_copy.h"
 #include "config/config_lines.h"
+#include "crypto/key_list.h"
 #include "home/here.h"
 #include "home/home.h"
 
@@ -164,7 +165,10 @@ int config_travel_archive_keys(struct config_edit *e)
 
 	if (code != 0)
 		log_err("%.*s", BYTES_ARG(why));
-	config_edit_drop_secret(e, CONFIG_COPY_ARCHIVE_KEYS);
+	if (!config_msg_demands_key(&e->doc))
+		config_edit_drop_secret(e, CONFIG_COPY_ARCHIVE_KEYS);
+	else if (keys.n == 0 && config_msg_find(&e->doc, CONFIG_SEALED CONFIG_COPY_ARCHIVE_KEYS) == NULL)
+		key_list_generate(&keys);
 	if (code == 0 && keys.n > 0)
 		code = config_edit_seal(e, CONFIG_COPY_ARCHIVE_KEYS, buf_view(&keys));
 	text_forget(&keys);
@@ -180,7 +184,8 @@ int config_travel_archive(struct config_edit *e, struct cluster *c)
 	if (code == 0 && cluster_archives_all(c) && c->archive.role == NULL)
 		code = take_key(e, CONFIG_COPY_BUCKET_KEY, c->archive.profile, "the bucket");
 	if (code == 0 && c->archive.url != NULL && here_lacks_some(e->home, e->cluster) &&
-	    home_has(e->home, ACCESS_SEAL_FILE))
+	    (home_has(e->home, ACCESS_SEAL_FILE) ||
+	     (config_msg_demands_key(&e->doc) && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE))))
 		code = config_travel_archive_keys(e);
 	config_lines_store(&e->doc, c, CONFIG_PART_ARCHIVE);
 	drop_unused(e, c);

@@ -20,6 +20,7 @@
 #include "base/out.h"
 #include "base/spawn.h"
 #include "cli/quote.h"
+#include "crypto/host_keys.h"
 #include "home/here.h"
 #include "home/home_region.h"
 #include "home/routers.h"
@@ -94,24 +95,37 @@ static bool can_run(const struct job *j)
 	return status != -1;
 }
 
+/* Does the new program args[0] take this command line? */
+static bool accepts(const struct job *j, const char *const *args)
+{
+	char *program = mem_fmt("%s/%s", j->dir, args[0]);
+	const struct spawn_opts o = { .program = program, .args = args, .out = SPAWN_NULL, .err = SPAWN_NULL };
+	int status;
+	bool ok = spawn_run(&o, WAIT_FOREVER, NULL, &status) == 0 && status == 0;
+
+	free(program);
+	return ok;
+}
+
 /* The routers of earlier versions listen by themselves, so only one of them can have the port. */
 static bool can_share_port(const struct job *j)
 {
-	char *program = mem_fmt("%s/ddb-router", j->dir);
-	const struct spawn_opts o = { .program = program,
-		                      .args = (const char *const[]){ "ddb-router", "--number", "1", "--version", NULL },
-		                      .out = SPAWN_NULL,
-		                      .err = SPAWN_NULL };
-	int status = 0;
+	if (routers_noted(j->home) <= 1 ||
+	    accepts(j, (const char *const[]){ "ddb-router", "--number", "1", "--version", NULL }))
+		return true;
+	log_err("%s/ddb-router cannot share a port with other routers, so nothing was changed; first start `ddb up` "
+	        "again without --routers",
+	        j->dir);
+	return false;
+}
 
-	if (routers_noted(j->home) > 1 && (spawn_run(&o, WAIT_FOREVER, NULL, &status) != 0 || status != 0)) {
-		log_err("%s cannot share a port with other routers, so nothing was changed; first start `ddb up` "
-		        "again without --routers",
-		        program);
-		status = -1;
-	}
-	free(program);
-	return status == 0;
+static bool can_decrypt(const struct job *j)
+{
+	if (!home_has(j->home, HOST_KEYS_FILE) || accepts(j, (const char *const[]){ "ddb", "encrypt", "--help", NULL }))
+		return true;
+	log_err("%s is encrypted, and the programs in %s cannot read encrypted files, so nothing was changed", j->home,
+	        j->dir);
+	return false;
 }
 
 /* Without this check the other processes would be replaced, and rolled back when the node's turn has timed out. */
@@ -424,7 +438,8 @@ static int run(struct job *j)
 		        j->dir);
 		return DDB_EXIT_USAGE;
 	}
-	if (!can_run(j) || !can_share_port(j) || (!j->force && !deploy_supervisor_check(j->home, j->dir)))
+	if (!can_decrypt(j) || !can_run(j) || !can_share_port(j) ||
+	    (!j->force && !deploy_supervisor_check(j->home, j->dir)))
 		return DDB_EXIT_USAGE;
 	if (!may_stop_nodes(j))
 		return DDB_EXIT_NEGATIVE;

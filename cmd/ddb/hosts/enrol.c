@@ -84,6 +84,8 @@ static int make_home(struct enrol *e)
 		return DDB_EXIT_USAGE;
 	}
 	code = e->addr.port != 0 ? enrol_home_await_addr(e, &e->addr, true) : 0;
+	if (code == 0)
+		code = up_encryption_begin(&e->up, e->home);
 	if (code != 0)
 		return code;
 	if (!host_cert_make_key(e->home, e->key))
@@ -118,7 +120,9 @@ static int run(struct enrol *e)
 
 	umask(077);
 	e->home = home_find(e->home_wanted);
-	code = e->home != NULL ? signals_open(&e->signals, stops) : DDB_EXIT_USAGE;
+	code = e->home != NULL ? up_encryption_check(&e->up, e->home) : DDB_EXIT_USAGE;
+	if (code == 0)
+		code = signals_open(&e->signals, stops);
 	if (code == 0) {
 		code = prepare_home(e);
 		if (signals_asked(&e->signals))

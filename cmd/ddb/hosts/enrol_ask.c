@@ -113,6 +113,19 @@ static void judge(struct attempt *a, const struct endpoint *host, const struct j
 		note(a, host, code == DDB_EXIT_UNAVAILABLE ? BUSY : proven ? ENDED : UNPROVEN, code, m->text);
 }
 
+static bool send_request(struct join_link *l, struct bytes admit, bool encrypts)
+{
+	struct buf wrapped = { 0 };
+	bool sent;
+
+	if (!encrypts)
+		return join_link_send(l, MSG_admit, admit, ANSWER_MS);
+	msg_put_admit_encrypting(&wrapped, &(struct msg_admit_encrypting){ admit }, MSG_VERSION);
+	sent = join_link_send(l, MSG_admit_encrypting, buf_view(&wrapped), ANSWER_MS);
+	buf_fini(&wrapped);
+	return sent;
+}
+
 static void exchange(struct attempt *a, struct join_link *l, const struct endpoint *host, const struct endpoint *self)
 {
 	const struct enrol *e = a->e;
@@ -135,7 +148,7 @@ static void exchange(struct attempt *a, struct join_link *l, const struct endpoi
 	                                   .zone = bytes_str(e->zone),
 	                                   .addr = bytes_str(addr) },
 	              MSG_VERSION);
-	if (!join_link_send(l, MSG_admit, buf_view(&request), ANSWER_MS) ||
+	if (!send_request(l, buf_view(&request), e->up.encryption.source.keys.n > 0) ||
 	    !join_link_receive(l, JOIN_LINK_ANSWER_BYTES_MAX, ANSWER_MS, &type, &body))
 		note(a, host, BUSY, 0, bytes_str(l->why));
 	else if (type != MSG_admitted || !msg_get_admitted(body, &m, MSG_VERSION))

@@ -144,7 +144,7 @@ int enrol_home_found(struct enrol *e)
 		log_warn(
 			"--addr %s: here that name is a loopback address, so no other machine can join; see /etc/hosts",
 			e->addr.host);
-	c->level = FORMAT_LEVEL_HOSTS;
+	c->level = e->up.encryption.source.keys.n > 0 ? FORMAT_LEVEL_ENCRYPTION : FORMAT_LEVEL_HOSTS;
 	MSG_LIST_PUT(&hosts, host, &first, MSG_VERSION);
 	if (code == 0 && !(join_list_apply(buf_view(&hosts), c) && make_keys(e, c) && cluster_save(e->home, c) == 0))
 		code = DDB_EXIT_IO;

@@ -207,6 +207,7 @@ static bool ask_all(struct status *s, bool hasty)
 	set_apart(s, "hostd", &s->hostd);
 	set_apart(s, "supervisor", &s->supervising);
 	read_autoadmins(s, asks + n, admins);
+	status_encryption_read(s, asks, n);
 	rpc_fanout_free(asks, n + admins);
 	return asking.cut_short;
 }
@@ -229,6 +230,7 @@ static void forget_answers(struct status *s)
 	free_process(&s->hostd);
 	free_process(&s->supervising);
 	link_faults_fini(&s->links);
+	encrypt_census_fini(&s->census);
 	cluster_state_fini(&s->state);
 	buf_clear(&s->why);
 }
@@ -464,6 +466,7 @@ static void free_status(struct status *s)
 	free(s->gone);
 	free(s->regions);
 	status_free_troubles(s);
+	encrypt_source_fini(&s->source);
 	free(s->endpoint);
 	buf_fini(&s->why);
 	cluster_fini(&s->cluster);

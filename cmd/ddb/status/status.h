@@ -13,6 +13,8 @@
 #include "admin/link_faults.h"
 #include "base/bytes.h"
 #include "calls/rpc_fanout.h"
+#include "encrypt/core/encrypt_census.h"
+#include "encrypt/core/encrypt_source.h"
 
 #define STATUS_UNHEARD "autoadmin does not hear from node %s; see `ddb events`"
 
@@ -75,6 +77,8 @@ struct status {
 	size_t troubles_n;
 	struct status_region *regions;
 	size_t regions_n;
+	struct encrypt_census census; /* empty if there is no sign of encryption */
+	struct encrypt_source source; /* of this host, if it has one */
 };
 
 /*
@@ -101,6 +105,9 @@ void status_links_find(struct status *s); /* adds the troubles that follow from 
 bool status_links_are_doubtful(const struct status *s);
 /* Has the host of each process that seems to hang long been silent to others?  Else it may just have started. */
 bool status_links_confirm_hangs(const struct status *s);
+
+void status_encryption_read(struct status *s, const struct rpc_fanout *asks, size_t n); /* when s->state is set */
+void status_encryption_find(struct status *s); /* sets s->source, and adds the troubles */
 
 bool status_verdict_all_answer(const struct status *s); /* every process does, and autoadmin hears every node */
 bool status_verdict_is_healthy(const struct status *s); /* and there is no trouble */

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/out.h"
 #include "cli/report.h"
+#include "encrypt/core/encrypt_show.h"
 #include "json/json.h"
 #include "status/status.h"
 
@@ -107,6 +108,10 @@ void status_show_json(const struct status *s, struct buf *out)
 		json_write_null(&w);
 	if (s->regions_n > 0)
 		write_regions(s, &w);
+	if (s->census.regions > 0) {
+		json_write_name(&w, "encryption");
+		encrypt_show_json(&s->census, &s->source.keys, &w);
+	}
 	if (!status_verdict_is_healthy(s))
 		write_verdict(s, &w);
 	json_write_object_end(&w);
@@ -375,4 +380,8 @@ void status_show_text(const struct status *s, double now_s, struct buf *out)
 		buf_str(out, "\ntables: unknown until an autoadmin is active\n");
 	if (s->regions_n > 0)
 		show_regions(s, out);
+	if (s->census.regions > 0) {
+		buf_str(out, "\n");
+		encrypt_show_text(&s->census, &s->source.keys, out);
+	}
 }

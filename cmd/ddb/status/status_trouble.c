@@ -263,6 +263,7 @@ void status_find_troubles(struct status *s)
 	find_stale_keys(s);
 	find_access(s);
 	find_settings(s);
+	status_encryption_find(s);
 	find_hostd(s);
 	find_supervisor(s);
 	find_old_supervisors(s);

@@ -154,6 +154,7 @@ static void describe_service(const struct up *u, const char *home, const struct 
 		buf_fmt(out, "  tables   each access key and region has its own%s\n",
 		        u->seed != NULL ? ", and begins with the seed" : "");
 	buf_fmt(out, "  home     %s%s\n", u->home, u->ephemeral ? " (removed at the end)" : "");
+	up_encryption_describe(u, out);
 	buf_fmt(out, "  use it   eval \"$(%s env%s)\"\n", me, option);
 	buf_fmt(out, "  then     %s tables    aws dynamodb list-tables\n", me);
 	if (u->suggests && hosts == 0)
@@ -524,7 +525,9 @@ int up_start(struct up *u, const char *home, const char *region)
 	if (u->bin == NULL || (!u->ephemeral && !find_home(u, home, region)))
 		return DDB_EXIT_USAGE;
 	unsetenv(HOME_REGION_OPTION); /* our children are told their homes */
-	code = u->ephemeral ? -1 : up_regions_request(u);
+	code = up_encryption_check(u, u->home);
+	if (code == 0)
+		code = u->ephemeral ? -1 : up_regions_request(u);
 	if (code < 0 && !u->ephemeral && home_memory_is(u->home)) {
 		log_err("%s belongs to a run of `ddb up --in-memory`, and cannot be started again; choose another home "
 		        "with --home or DDB_HOME",
@@ -542,6 +545,7 @@ int up_start(struct up *u, const char *home, const char *region)
 	}
 	cluster_fini(&u->cluster);
 	up_handover_forget(u);
+	encrypt_source_fini(&u->encryption.source);
 	settings_state_fini(&u->settings);
 	free(u->only);
 	free(u->home);

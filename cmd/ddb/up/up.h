@@ -8,6 +8,7 @@
 #include <uv.h>
 
 #include "data/dump/data_seed.h"
+#include "encrypt/core/encrypt_source.h"
 #include "handover/handover.h"
 #include "home/cluster.h"
 #include "home/home_seed.h"
@@ -119,6 +120,11 @@ struct up {
 	struct {
 		const char *listen, *cert, *key, *password; /* listen is NULL: the router has no port for HTTPS */
 	} tls;
+	struct {
+		struct encrypt_source_opts given;
+		struct encrypt_source source; /* as of the check; zeroed: the host had no key then */
+		bool checked;
+	} encryption;
 	/* state */
 	enum up_role role;
 	int lock;        /* descriptor; -1: not locked */
@@ -184,6 +190,16 @@ bool up_home_is_region(const char *name); /* may a new cluster have this region?
 int up_home_started(struct up *u); /* records that the cluster has served: from now on a node without files was wiped */
 int up_home_ephemeral(struct up *u);                           /* makes a temporary directory, and sets home */
 void up_home_warn_wiped(const struct up *u, const char *node); /* warns if the disk of that node, "node-a", was wiped */
+
+/* --- up_encryption.c: those that return a code return 0, or an exit code after saying why. */
+
+/* Before anything is written: has the host all keys that this home needs?  NULL: a temporary one.  Only checks once. */
+int up_encryption_check(struct up *u, const char *home);
+/* In the locked home, before any secret is written or any daemon runs. */
+int up_encryption_begin(const struct up *u, const char *home);
+bool up_encryption_is_unfinished(const struct up *u);             /* do steps remain that need the catalogue? */
+_Noreturn void up_encryption_finish(const struct up *u);          /* in the probe, which exits with their code */
+void up_encryption_describe(const struct up *u, struct buf *out); /* a line of the greeting, if the host encrypts */
 
 /* --- up_memory.c */
 

@@ -10,6 +10,7 @@
 
 #include "aws/cred.h"
 #include "config/config_copy.h"
+#include "encrypt/core/encrypt_home.h"
 #include "home/home_store.h"
 #include "os/diskfree.h"
 #include "base/exit.h"
@@ -19,6 +20,7 @@
 #include "home/home.h"
 #include "join/join_address.h"
 #include "os/secret.h"
+#include "settings/settings_file.h"
 #include "up/up.h"
 
 #define JOIN_MS 3000 /* how long a new host waits for the cluster's settings */
@@ -74,6 +76,8 @@ int up_home_identify(struct up *u)
 	u->cluster.isolated = u->isolate;
 	if (u->isolate)
 		u->cluster.level = FORMAT_LEVEL_NAMESPACES;
+	if (u->encryption.source.keys.n > 0)
+		u->cluster.level = FORMAT_LEVEL_ENCRYPTION;
 	return 0;
 }
 
@@ -307,7 +311,9 @@ int up_home_prepare(struct up *u)
 		}
 		/* A key that is refused must leave no cluster file, which would fix the options of this start. */
 		is_new = true;
-		code = check_credentials(u, u->credentials);
+		code = up_encryption_begin(u, u->home);
+		if (code == 0)
+			code = check_credentials(u, u->credentials);
 		if (code == 0)
 			code = make_cluster(u, u->replicas != 0 ? u->replicas : 3);
 		break;
@@ -341,6 +347,8 @@ int up_home_prepare(struct up *u)
 	if (code == 0)
 		code = check_isolation(u);
 	if (code == 0 && !is_new)
+		code = up_encryption_begin(u, u->home);
+	if (code == 0 && !is_new)
 		code = check_credentials(u, u->credentials);
 	if (code == 0)
 		code = up_hosts_first_life(u, u->new_cluster);
@@ -348,6 +356,13 @@ int up_home_prepare(struct up *u)
 		code = DDB_EXIT_UNAVAILABLE;
 	if (code == 0)
 		code = fetch_settings(u);
+	if (code == 0 && settings_file_lacks_host_key(u->home)) { /* the host has learnt of the switch just now */
+		code = u->encryption.source.keys.n > 0 ? up_encryption_begin(u, u->home) : DDB_EXIT_USAGE;
+		if (u->encryption.source.keys.n == 0)
+			log_err("%s: " SETTINGS_FILE_NO_HOST_KEY, u->home);
+	}
+	if (code == 0)
+		code = encrypt_home_make_archive_key(u->home);
 	if (code == 0) {
 		warn_of_conversion(u);
 		warn_of_region(u);

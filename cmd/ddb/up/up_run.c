@@ -84,7 +84,7 @@ static int allow_peers(struct up *u)
 }
 
 /* Runs in a child process, because it blocks, and because signing takes memory that the supervisor would keep. */
-static void probe(struct up *u)
+static int probe(struct up *u)
 {
 	const char *host = u->seed_router != NULL ? "127.0.0.1" : endpoint_local(u->at.host);
 	int number = u->seed_router != NULL ? up_seed_port(u) : u->at.port;
@@ -100,29 +100,34 @@ static void probe(struct up *u)
 		wait_more(&w);
 	code = client_open(&o, &c);
 	if (code != 0)
-		_exit(code);
+		return code;
 	client_once(c);
 	/* ListTables is answered from the catalogue, so an answer means that the catalogue works. */
 	while (client_call(c, "ListTables", BYTES_LIT("{\"Limit\":1}"), &a) != 200) {
 		if (client_exit(&a) != DDB_EXIT_UNAVAILABLE)
-			_exit(client_fail(c, &a));
+			return client_fail(c, &a);
 		wait_more(&w);
 	}
 	if (!u->hosts && u->cluster.nodes_n > 1 && home_has(u->home, "run/autoadmin.sock"))
 		await_nodes(u);
 	if (u->seed_router != NULL)
-		_exit(up_seed_apply(u, c));
+		return up_seed_apply(u, c);
 	if (u->finish != NULL)
-		_exit(u->finish(u, u->greet_arg));
-	_exit(u->role != UP_ALONE ? allow_peers(u) : 0);
+		return u->finish(u, u->greet_arg);
+	return u->role != UP_ALONE ? allow_peers(u) : 0;
 }
 
 static void start_probe(struct up *u)
 {
 	u->probe = up_child_fork();
 	if (u->probe == 0) {
+		int code;
+
 		signal(SIGPIPE, SIG_IGN);
-		probe(u);
+		code = u->router ? probe(u) : 0;
+		if (code == 0 && up_encryption_is_unfinished(u))
+			up_encryption_finish(u);
+		_exit(code);
 	}
 	if (u->probe < 0) {
 		log_err("fork: %m");
@@ -166,7 +171,7 @@ void up_run_child_ready(struct up_child *c)
 	for (enum up_phase p = UP_ROUTER; p < UP_PHASES; p++)
 		if (!are_ready(u, p))
 			return;
-	if (u->router)
+	if (u->router || up_encryption_is_unfinished(u))
 		start_probe(u);
 	else
 		on_serving(u);

@@ -20,7 +20,8 @@ static void write_key(struct api_req *q, const char *arn)
 	json_put_str(w, "AWSAccountId", q->r->account);
 	json_put_str(w, "KeyId", OP_TABLE_SETTINGS_KEY);
 	json_put_str(w, "Arn", arn);
-	json_put_str(w, "Description", "The name that DescribeTable shows for the default key. It encrypts nothing");
+	json_put_str(w, "Description",
+	             "The name that DescribeTable shows for the default key. It encrypts nothing; `ddb encrypt` does");
 	json_put_bool(w, "Enabled", true);
 	json_put_str(w, "KeyState", "Enabled");
 	json_put_str(w, "KeyManager", "AWS");

@@ -1,0 +1,16 @@
+/*
+ * encrypt_show: a census as tables and as JSON, for `ddb status` and `ddb encrypt status`.  ddb-encrypt(1) describes
+ * both.  source has the keys that this host's key file or command gives, and is empty if those are unknown.
+ */
+#ifndef DDB_ENCRYPT_CORE_ENCRYPT_SHOW_H
+#define DDB_ENCRYPT_CORE_ENCRYPT_SHOW_H
+
+#include "encrypt/core/encrypt_census.h"
+#include "json/json.h"
+
+void encrypt_show_text(const struct encrypt_census *c, const struct key_tally *source, struct buf *out);
+void encrypt_show_keys(const struct encrypt_census *c, const struct key_tally *source,
+                       struct buf *out); /* not current */
+void encrypt_show_json(const struct encrypt_census *c, const struct key_tally *source, struct json_write *w);
+
+#endif

@@ -1,0 +1,127 @@
+#include "encrypt/encrypt_switch.h"
+
+#include <stdlib.h>
+
+#include "admin/levels.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "calls/rpc_admin.h"
+#include "config/config_archive.h"
+#include "config/config_copy.h"
+#include "config/config_edit.h"
+#include "config/config_travel.h"
+#include "encrypt/core/encrypt_census.h"
+#include "encrypt/core/encrypt_home.h"
+#include "home/here.h"
+#include "settings/settings_file.h"
+
+/* --- the format level */
+
+/* An empty change of the settings raises the level, unless that would end the way back to an earlier version. */
+static int raise_level(const char *home, struct cluster *c)
+{
+	struct rpc *l = rpc_open(home, c);
+	char *option = home_option(home);
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	enum result r = rpc_admin_ask(l, c, CONFIG_VERB_CHANGE, BYTES_NONE, BYTES_NONE, &answer, &m);
+
+	if (r == RESULT_NOT_SUPPORTED)
+		log_err("encryption needs format level %u; when every host runs this version, run `ddb upgrade "
+		        "finish%s`, and then turn encryption on",
+		        FORMAT_LEVEL_ENCRYPTION, option);
+	else if (r != RESULT_OK)
+		log_err("no autoadmin is active, so the cluster cannot get format level %u; see `ddb status%s`",
+		        FORMAT_LEVEL_ENCRYPTION, option);
+	buf_fini(&answer);
+	free(option);
+	rpc_close(l);
+	return r == RESULT_OK              ? levels_note(home, c, FORMAT_LEVEL_ENCRYPTION)
+	       : r == RESULT_NOT_SUPPORTED ? DDB_EXIT_NEGATIVE
+	                                   : DDB_EXIT_UNAVAILABLE;
+}
+
+int encrypt_switch_reach_level(const char *home)
+{
+	struct cluster c = { 0 };
+	int code = cluster_load(home, &c) == 0 ? 0 : DDB_EXIT_USAGE;
+
+	if (code == 0 && c.level < FORMAT_LEVEL_ENCRYPTION)
+		code = raise_level(home, &c);
+	cluster_fini(&c);
+	return code;
+}
+
+/* --- the setting */
+
+static bool have_all_keys(const struct home_region *region)
+{
+	struct encrypt_census c = { 0 };
+	struct buf names = { 0 };
+	bool all;
+
+	encrypt_census_ask(&c, region);
+	for (const struct encrypt_census_host *h = c.hosts; h < c.hosts + c.hosts_n; h++)
+		if (h->home != NULL ? h->key == KEYRING_NONE : !h->keyed || h->plain)
+			buf_fmt(&names, "%s%s%s", names.n > 0 ? ", " : "", h->name,
+			        h->plain ? "" : " (it does not answer)");
+	all = names.n == 0;
+	if (!all)
+		log_warn("the cluster is not fully encrypted until `ddb encrypt on` has run on these hosts, too: %.*s",
+		         BYTES_ARG(names));
+	buf_fini(&names);
+	encrypt_census_fini(&c);
+	return all;
+}
+
+/* Hosts that people have set up may share no access.key, and then hand out the archive's keys only if they must. */
+static bool needs_archive_keys(const struct config_edit *e)
+{
+	if (!here_lacks_some(e->home, e->cluster) ||
+	    config_msg_find(&e->doc, CONFIG_SEALED CONFIG_COPY_ARCHIVE_KEYS) != NULL)
+		return false;
+	return home_has(e->home, ACCESS_SEAL_FILE) ||
+	       (e->cluster->archive.url != NULL && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE));
+}
+
+/* The archive's key comes with the switch.  So the catalogue has it before any object does, and no host stores it plain. */
+static int plan(struct config_edit *e, void *arg)
+{
+	const char *name = settings_info(SETTING_ENCRYPTION)->name;
+	bool *made_key = arg, shares = needs_archive_keys(e);
+
+	config_msg_set(&e->doc, name, BYTES_LIT("on"));
+	buf_fmt(&e->event, "%s = on", name);
+	*made_key = shares && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE);
+	return shares ? config_travel_archive_keys(e) : 0;
+}
+
+static int set(const struct home_region *region, struct config_edit *e)
+{
+	int code = config_edit_read(e);
+	bool made_key = false;
+
+	if (code != 0 || config_msg_demands_key(&e->doc) || !have_all_keys(region))
+		return code;
+	code = config_edit_run(e, settings_info(SETTING_ENCRYPTION)->name, plan, &made_key);
+	if (e->changed && made_key)
+		encrypt_home_tell_archive_key(e->home);
+	return code;
+}
+
+int encrypt_switch_set(const struct home_region *region)
+{
+	struct cluster c = { 0 };
+	struct config_edit e;
+	int code;
+
+	if (settings_file_is_on(region->home, SETTING_ENCRYPTION))
+		return 0;
+	if (cluster_load(region->home, &c) != 0)
+		return DDB_EXIT_USAGE;
+	config_edit_open(&e, region->home, &c);
+	code = set(region, &e);
+	config_edit_close(&e);
+	cluster_fini(&c);
+	return code;
+}
