@@ -27,12 +27,15 @@ promtool_get() {
 # In $TEMP/there, a name a line.
 metrics_are_there() {
 	curl -fsS "http://$page/metrics" | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' | sort -u >"$TEMP/there"
-	grep -q '^ddb_node_requests_total' "$TEMP/there" && grep -q '^ddb_replication_failing' "$TEMP/there"
+	grep -q '^ddb_node_requests_total' "$TEMP/there" && grep -q '^ddb_replication_failing' "$TEMP/there" &&
+		grep -q '^ddb_encrypted_bytes' "$TEMP/there"
 }
 
 @test "monitoring: every metric that a rule or the dashboard names exists" {
 	local page canary
-	regions_start us-east-1,eu-west-1 --replicas 1
+	temp_dir
+	ddb encrypt new-key "$TEMP/key"
+	regions_start us-east-1,eu-west-1 --replicas 1 --encryption-key "$TEMP/key"
 	ddb create notes --key id
 	ddb replica notes add eu-west-1
 	page=127.0.0.1:$(held_port)

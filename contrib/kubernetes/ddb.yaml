@@ -2,6 +2,8 @@
 #
 #   openssl rand -hex 32 | tr -d '\n' | kubectl create secret generic ddb --from-file=secret=/dev/stdin
 #   kubectl apply -f ddb.yaml
+#
+# ddb-encryption(7) has the lines to add for encryption at rest.
 
 # For clients: http://ddb:8000
 apiVersion: v1

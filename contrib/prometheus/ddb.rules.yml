@@ -294,6 +294,15 @@ groups:
           summary: "{{ $labels.instance }} has lost lines of the audit log"
           action: "The disk of the home's log/ is full, slow or not writable.  See ddb-audit(5)."
 
+      # Only hosts that encrypt have these metrics.
+      - alert: DdbEncryptionIncomplete
+        expr: sum by (instance) (ddb_encrypted_bytes unless on (instance, key) ddb_encryption_key) > 0
+        for: 1d
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} has had files with an old host key, or with none, for a day"
+          action: "`ddb encrypt status` says which.  A full disk pauses the rewrite, and only you delete leftovers."
+
   # Each region shows the links that lead to it, so every region needs these rules.
   - name: ddb-regions
     rules:

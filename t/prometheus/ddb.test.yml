@@ -237,6 +237,23 @@ tests:
           - { labels: '{alertname="DdbReplicationFails",from="ap-south-1"}', value: 1 }
           - { labels: '{alertname="DdbRegionTrouble"}', value: 1 }
 
+  - name: one node has finished a rotation, one has not, and one has leftovers that are not encrypted
+    interval: 1m
+    input_series:
+      - { series: 'ddb_encryption_key{instance="node-a",key="02"}', values: '1x1500' }
+      - { series: 'ddb_encryption_key{instance="node-b",key="02"}', values: '1x1500' }
+      - { series: 'ddb_encryption_key{instance="node-c",key="02"}', values: '1x1500' }
+      - { series: 'ddb_encrypted_bytes{instance="node-a",key="02",kind="store"}', values: '9000x1500' }
+      - { series: 'ddb_encrypted_bytes{instance="node-a",key="01",kind="store"}', values: '9000x60' }
+      - { series: 'ddb_encrypted_bytes{instance="node-b",key="01",kind="store"}', values: '9000x1500' }
+      - { series: 'ddb_encrypted_bytes{instance="node-c",key="none",kind="leftovers"}', values: '9000x1500' }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing",alertname="DdbEncryptionIncomplete"})
+        eval_time: 1490m
+        exp_samples:
+          - { labels: '{instance="node-b"}', value: 1 }
+          - { labels: '{instance="node-c"}', value: 1 }
+
   - name: the relay runs, but has no lease
     interval: 1m
     input_series:

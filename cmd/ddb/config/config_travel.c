@@ -13,6 +13,7 @@
 #include "config/config_archive.h"
 #include "config/config_copy.h"
 #include "config/config_lines.h"
+#include "crypto/host_keys.h"
 #include "crypto/key_list.h"
 #include "home/here.h"
 #include "home/home.h"
@@ -158,6 +159,11 @@ static int take_key(struct config_edit *e, const char *file, const char *profile
 	return code;
 }
 
+static bool must_encrypt(const struct config_edit *e)
+{
+	return config_msg_demands_key(&e->doc) || home_has(e->home, HOST_KEYS_FILE);
+}
+
 int config_travel_archive_keys(struct config_edit *e)
 {
 	struct buf keys = { 0 }, why = { 0 };
@@ -165,7 +171,7 @@ int config_travel_archive_keys(struct config_edit *e)
 
 	if (code != 0)
 		log_err("%.*s", BYTES_ARG(why));
-	if (!config_msg_demands_key(&e->doc))
+	if (!must_encrypt(e))
 		config_edit_drop_secret(e, CONFIG_COPY_ARCHIVE_KEYS);
 	else if (keys.n == 0 && config_msg_find(&e->doc, CONFIG_SEALED CONFIG_COPY_ARCHIVE_KEYS) == NULL)
 		key_list_generate(&keys);
@@ -184,8 +190,7 @@ int config_travel_archive(struct config_edit *e, struct cluster *c)
 	if (code == 0 && cluster_archives_all(c) && c->archive.role == NULL)
 		code = take_key(e, CONFIG_COPY_BUCKET_KEY, c->archive.profile, "the bucket");
 	if (code == 0 && c->archive.url != NULL && here_lacks_some(e->home, e->cluster) &&
-	    (home_has(e->home, ACCESS_SEAL_FILE) ||
-	     (config_msg_demands_key(&e->doc) && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE))))
+	    (home_has(e->home, ACCESS_SEAL_FILE) || (must_encrypt(e) && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE))))
 		code = config_travel_archive_keys(e);
 	config_lines_store(&e->doc, c, CONFIG_PART_ARCHIVE);
 	drop_unused(e, c);

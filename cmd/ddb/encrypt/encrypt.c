@@ -117,13 +117,11 @@ static int take_key(struct job *j)
 		code = encrypt_switch_reach_level(j->running.v[i].home);
 	if (code == 0)
 		code = encrypt_home_adopt(j->home, &j->source);
-	if (code == 0)
-		code = encrypt_wait_for_key(&j->running);
-	if (code == 0)
-		code = encrypt_home_rewrite_secrets(j->home);
 	for (size_t i = 0; code == 0 && i < j->running.n; i++)
 		code = encrypt_home_make_archive_key(j->running.v[i].home);
-	return code;
+	if (code == 0)
+		code = encrypt_wait_for_key(&j->running);
+	return code != 0 ? code : encrypt_home_rewrite_secrets(j->home);
 }
 
 static int tell_done(const struct job *j)
@@ -132,7 +130,8 @@ static int tell_done(const struct job *j)
 	struct buf out = { 0 }, unused = { 0 };
 
 	encrypt_census_take(&c, j->home);
-	buf_fmt(&out, "All files of this host are encrypted with the key " KEYRING_ID ".\n", j->source.at.key);
+	buf_fmt(&out, "The logs, stores and secrets of this host are encrypted with the key " KEYRING_ID ".\n",
+	        j->source.at.key);
 	encrypt_show_keys(&c, &j->source.keys, &out);
 	for (const struct key_tally_entry *e = j->source.keys.v; e < j->source.keys.v + j->source.keys.n; e++)
 		if (j->source.at.file != NULL &&
@@ -140,9 +139,7 @@ static int tell_done(const struct job *j)
 			buf_fmt(&out, "`ddb encrypt drop-key " KEYRING_ID "` removes that key from the key file.\n",
 			        e->key);
 	if (key_tally_has(&c.archive, KEYRING_NONE))
-		log_warn("what the archive had before its key stays unencrypted until it is pruned; `ddb encrypt "
-		         "status` "
-		         "shows how much");
+		log_warn("the archive's older objects are not encrypted yet; " ENCRYPT_VERDICT_REWRITE_ARCHIVE);
 	encrypt_census_fini(&c);
 	buf_fini(&unused);
 	return print(&out);

@@ -54,24 +54,17 @@ int encrypt_switch_reach_level(const char *home)
 
 /* --- the setting */
 
-static bool have_all_keys(const struct home_region *region)
+/* Appends the names of the hosts that are not known to have a key. */
+static void list_keyless(const struct home_region *region, struct buf *names)
 {
 	struct encrypt_census c = { 0 };
-	struct buf names = { 0 };
-	bool all;
 
 	encrypt_census_ask(&c, region);
 	for (const struct encrypt_census_host *h = c.hosts; h < c.hosts + c.hosts_n; h++)
 		if (h->home != NULL ? h->key == KEYRING_NONE : !h->keyed || h->plain)
-			buf_fmt(&names, "%s%s%s", names.n > 0 ? ", " : "", h->name,
+			buf_fmt(names, "%s%s%s", names->n > 0 ? ", " : "", h->name,
 			        h->plain ? "" : " (it does not answer)");
-	all = names.n == 0;
-	if (!all)
-		log_warn("the cluster is not fully encrypted until `ddb encrypt on` has run on these hosts, too: %.*s",
-		         BYTES_ARG(names));
-	buf_fini(&names);
 	encrypt_census_fini(&c);
-	return all;
 }
 
 /* Hosts that people have set up may share no access.key, and then hand out the archive's keys only if they must. */
@@ -84,28 +77,48 @@ static bool needs_archive_keys(const struct config_edit *e)
 	       (e->cluster->archive.url != NULL && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE));
 }
 
-/* The archive's key comes with the switch.  So the catalogue has it before any object does, and no host stores it plain. */
+struct change {
+	bool switches, made_key;
+};
+
+/* The catalogue has a new key of the archive before any host does, so no object is left without it. */
 static int plan(struct config_edit *e, void *arg)
 {
 	const char *name = settings_info(SETTING_ENCRYPTION)->name;
-	bool *made_key = arg, shares = needs_archive_keys(e);
+	bool shares = needs_archive_keys(e);
+	struct change *c = arg;
 
-	config_msg_set(&e->doc, name, BYTES_LIT("on"));
-	buf_fmt(&e->event, "%s = on", name);
-	*made_key = shares && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE);
+	if (c->switches) {
+		config_msg_set(&e->doc, name, BYTES_LIT("on"));
+		buf_fmt(&e->event, "%s = on", name);
+	} else {
+		buf_str(&e->event, "the archive's keys were given to all hosts");
+	}
+	c->made_key = shares && !home_has(e->home, CONFIG_ARCHIVE_KEY_FILE);
 	return shares ? config_travel_archive_keys(e) : 0;
 }
 
+/* The archive's key cannot wait for the other hosts: this one archives nothing without it. */
 static int set(const struct home_region *region, struct config_edit *e)
 {
 	int code = config_edit_read(e);
-	bool made_key = false;
+	struct buf keyless = { 0 };
+	struct change c;
 
-	if (code != 0 || config_msg_demands_key(&e->doc) || !have_all_keys(region))
+	if (code != 0 || config_msg_demands_key(&e->doc))
 		return code;
-	code = config_edit_run(e, settings_info(SETTING_ENCRYPTION)->name, plan, &made_key);
-	if (e->changed && made_key)
+	list_keyless(region, &keyless);
+	c = (struct change){ .switches = keyless.n == 0 };
+	if (c.switches || needs_archive_keys(e))
+		code = config_edit_run(e,
+		                       c.switches ? settings_info(SETTING_ENCRYPTION)->name : CONFIG_COPY_ARCHIVE_KEYS,
+		                       plan, &c);
+	if (e->changed && c.made_key)
 		encrypt_home_tell_archive_key(e->home);
+	if (!c.switches)
+		log_warn("the cluster is not fully encrypted until `ddb encrypt on` has run on these hosts, too: %.*s",
+		         BYTES_ARG(keyless));
+	buf_fini(&keyless);
 	return code;
 }
 

@@ -88,11 +88,14 @@ static void read_process(struct encrypt_census_host *h, const char *name, struct
 		note_unknown(h, mem_fmt("%s is still counting its files", name));
 }
 
-static void read_archive(struct encrypt_census *c, struct bytes text)
+static void read_archive(struct encrypt_census *c, const struct rpc_fanout *ask)
 {
 	struct metrics_parse_sample s;
+	struct bytes text;
 	uint64_t key;
 
+	c->archive_away |= !get_metrics(ask, &text);
+	c->archive_counts |= metrics_parse_value(text, "ddb_archive_key_counting") != 0;
 	while (metrics_parse_next(&text, &s))
 		if (get_key(&s, "ddb_archive_key_bytes", &key))
 			key_tally_add(&c->archive, key, (uint64_t)s.value);
@@ -233,7 +236,6 @@ void encrypt_census_add(struct encrypt_census *c, const struct home_region *regi
                         const struct cluster_state *state, const struct rpc_fanout *asks, size_t n)
 {
 	struct adding a = { c, region, cluster, c->hosts_n };
-	struct bytes text;
 
 	c->regions++;
 	c->switches += settings_file_is_on(region->home, SETTING_ENCRYPTION);
@@ -243,8 +245,8 @@ void encrypt_census_add(struct encrypt_census *c, const struct home_region *regi
 	for (const struct rpc_fanout *ask = asks; ask < asks + n; ask++)
 		if (is_kind(ask, "router"))
 			add_answer(host_at(&a, ask->addr, true), ask);
-		else if (is_kind(ask, "archive") && get_metrics(ask, &text))
-			read_archive(c, text);
+		else if (is_kind(ask, "archive"))
+			read_archive(c, ask);
 	add_unlisted(&a, state);
 }
 
@@ -314,7 +316,7 @@ static bool is_counting(const struct encrypt_census *c)
 	for (size_t i = 0; i < c->hosts_n; i++)
 		if (c->hosts[i].unknown != NULL && !c->hosts[i].away)
 			return true;
-	return false;
+	return c->archive_counts;
 }
 
 void encrypt_census_take(struct encrypt_census *c, const char *home)

@@ -35,6 +35,7 @@ struct encrypt_census { /* zeroed: empty.  Owns everything */
 	size_t hosts_n;
 	size_t regions, switches; /* how many regions were added, and how many of them have the switch on */
 	struct key_tally archive, archive_writing; /* these are keys of the archive, not host keys */
+	bool archive_counts, archive_away;         /* of an agent of this host: its bytes are unknown */
 };
 
 const char *encrypt_census_kind_name(enum encrypt_census_kind kind);
@@ -46,7 +47,7 @@ void encrypt_census_add(struct encrypt_census *c, const struct home_region *regi
                         const struct cluster_state *state, const struct rpc_fanout *asks, size_t n);
 void encrypt_census_ask(struct encrypt_census *c, const struct home_region *region);      /* asks, and adds it */
 void encrypt_census_ask_here(struct encrypt_census *c, const struct home_region *region); /* only this host */
-/* Replaces c by a census of all regions.  Waits a few seconds for nodes that are counting. */
+/* Replaces c by a census of all regions.  Waits a few seconds for processes that are counting. */
 void encrypt_census_take(struct encrypt_census *c, const char *home);
 void encrypt_census_fini(struct encrypt_census *c);
 

@@ -82,7 +82,7 @@ static void show_archive(const struct encrypt_census *c, struct buf *out)
 
 		REPORT_ROW(&r, { "archive_key", .text = id.text, .colour = e->key == KEYRING_NONE ? "yellow" : NULL },
 		           { "current", REPORT_BOOL, .number = key_tally_has(&c->archive_writing, e->key) },
-		           { "objects", REPORT_BYTES, .number = e->bytes });
+		           { "objects", REPORT_BYTES, .number = e->bytes, .shown = c->archive_counts ? "?" : NULL });
 	}
 	report_end_in(&r, out);
 	key_tally_fini(&keys);
@@ -189,7 +189,10 @@ static void write_archive(struct json_write *w, const struct encrypt_census *c)
 		json_write_object(w);
 		put_key(w, e->key);
 		json_put_bool(w, "current", key_tally_has(&c->archive_writing, e->key));
-		json_put_u64(w, "bytes", e->bytes);
+		if (c->archive_counts)
+			json_put_null(w, "bytes");
+		else
+			json_put_u64(w, "bytes", e->bytes);
 		json_write_object_end(w);
 	}
 	json_write_array_end(w);

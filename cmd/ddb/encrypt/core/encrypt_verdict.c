@@ -73,7 +73,7 @@ static bool put_incomplete(const struct encrypt_census *c, struct buf *why)
 		encrypt_verdict_put_leftovers(h, why);
 	} else if (key_tally_has(&c->archive, KEYRING_NONE)) {
 		report_bytes(why, key_tally_bytes(&c->archive, KEYRING_NONE));
-		buf_str(why, " of the archive are older than its key, and stay unencrypted until they are pruned");
+		buf_str(why, " of the archive are not encrypted; " ENCRYPT_VERDICT_REWRITE_ARCHIVE);
 	} else {
 		return false;
 	}
@@ -102,6 +102,11 @@ enum encrypt_verdict_state encrypt_verdict_of_cluster(const struct encrypt_censu
 	}
 	if (put_incomplete(c, why))
 		return ENCRYPT_VERDICT_INCOMPLETE;
+	if (c->archive_counts || c->archive_away) {
+		buf_fmt(why, "the archive's agent %s",
+		        c->archive_away ? "does not answer" : "is still counting its objects");
+		return ENCRYPT_VERDICT_UNKNOWN;
+	}
 	buf_str(why, "all files are encrypted with the current key of their host");
 	return ENCRYPT_VERDICT_COMPLETE;
 }

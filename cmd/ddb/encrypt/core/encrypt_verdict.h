@@ -4,10 +4,12 @@
 
 #include "encrypt/core/encrypt_census.h"
 
+#define ENCRYPT_VERDICT_REWRITE_ARCHIVE "keep a copy of the archive's key, and then run `ddb-archive key --rewrite`"
+
 enum encrypt_verdict_state {
 	ENCRYPT_VERDICT_OFF,        /* no host encrypts */
 	ENCRYPT_VERDICT_PARTIAL,    /* a host does not, or the switch is not on */
-	ENCRYPT_VERDICT_UNKNOWN,    /* a node has not said */
+	ENCRYPT_VERDICT_UNKNOWN,    /* a node or the archive's agent has not said */
 	ENCRYPT_VERDICT_INCOMPLETE, /* files have an old key, or none */
 	ENCRYPT_VERDICT_COMPLETE,
 };
