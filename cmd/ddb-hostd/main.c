@@ -11,6 +11,7 @@
 #include "home/host_cert.h"
 #include "join/join_file.h"
 #include "serve.h"
+#include "crypto/host_keys.h"
 
 static struct daemon d = DAEMON_INIT; /* only its options: this program forks */
 static const struct opt opts[] = { DAEMON_OPTS(d), OPT_END };
@@ -67,7 +68,7 @@ int main(int argc, char **argv)
 	signal(SIGHUP, SIG_IGN);
 	code = home_open(d.home_wanted, &h.home, &c);
 	if (code == 0)
-		code = daemon_load_keys(h.home, false);
+		host_keys_guard_core(h.home);
 	if (code == 0 && !settings_state_open(&d.settings, h.home))
 		code = DDB_EXIT_USAGE;
 	daemon_limit_log(&d);

@@ -23,7 +23,7 @@
 #include "os/descriptors.h"
 #include "settings/settings_opts.h"
 #include "crypto/host_keys.h"
-#include "home/home_secrets.h"
+#include "home/home.h"
 
 #define CLOSING_TURNS_MAX 1000
 #define RENEWAL_MS 60000 /* between looks at the certificate; the wall clock may jump */
@@ -320,19 +320,12 @@ static int open_loop(struct daemon *d)
 	return watch(d);
 }
 
-/* Otherwise a certificate that cannot be read would look like that of no host. */
-int daemon_load_keys(const char *home, bool credentials)
+static int load_keys(const char *home, enum net_role role)
 {
-	struct buf why = { 0 };
-	bool ok;
+	int code = home_need_secret(home, HOST_CERT_OWN);
 
 	host_keys_guard_core(home);
-	ok = home_secrets_need(home, HOST_CERT_OWN, &why) &&
-	     (!credentials || home_secrets_need(home, "credentials", &why));
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok ? 0 : DDB_EXIT_USAGE;
+	return code == 0 && (role == NET_ROUTER || role == NET_TOOL) ? home_need_secret(home, "credentials") : code;
 }
 
 int daemon_open_alone(struct daemon *d, const char *program)
@@ -354,7 +347,7 @@ int daemon_open(struct daemon *d, const char *program, enum net_role role, const
 	if (code == 0)
 		code = find_home(d);
 	if (code == 0)
-		code = daemon_load_keys(d->home, role == NET_ROUTER || role == NET_TOOL);
+		code = load_keys(d->home, role);
 	if (code == 0 && !settings_state_open(&d->settings, d->home))
 		code = DDB_EXIT_USAGE;
 	daemon_limit_log(d);

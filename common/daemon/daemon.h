@@ -88,8 +88,6 @@ int daemon_parse(struct daemon *d, enum setting_program program, const struct op
 int daemon_open(struct daemon *d, const char *program, enum net_role role, const char *name);
 /* The same for a program that belongs to no cluster: it has no home and no net, and keeps its umask. */
 int daemon_open_alone(struct daemon *d, const char *program);
-/* What daemon_open does on an encrypting host: forbid cores, and load the keys of host.pem and of the credentials. */
-int daemon_load_keys(const char *home, bool credentials);
 void daemon_limit_log(const struct daemon *d); /* apply --log-level to what is logged before the daemon is open */
 /* Call changed now, and from the loop whenever a live setting of the program has changed, until daemon_end. */
 void daemon_on_settings(struct daemon *d, void (*changed)(void *arg), void *arg);

@@ -23,6 +23,8 @@
 #include "cli/quote.h"
 #include "home/here.h"
 #include "home/home_memory.h"
+#include "home/home_secrets.h"
+#include "home/host_cert.h"
 
 #define PID_FILE "ddb.pid"
 #define OPEN_DIRS_MAX 16
@@ -264,6 +266,17 @@ int home_say_away(const char *home)
 	return code;
 }
 
+int home_need_secret(const char *home, const char *name)
+{
+	struct buf why = { 0 };
+	bool ok = home_secrets_need(home, name, &why);
+
+	if (!ok)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
 int home_open(const char *wanted, char **home, struct cluster *c)
 {
 	int code;
@@ -273,7 +286,7 @@ int home_open(const char *wanted, char **home, struct cluster *c)
 	if (*home == NULL)
 		return DDB_EXIT_USAGE;
 	code = cluster_load(*home, c);
-	return code == 1 ? home_say_away(*home) : code != 0 ? DDB_EXIT_USAGE : 0;
+	return code == 1 ? home_say_away(*home) : code != 0 ? DDB_EXIT_USAGE : home_need_secret(*home, HOST_CERT_OWN);
 }
 
 bool home_read_line(const char *home, const char *name, char *line, size_t size)

@@ -62,9 +62,12 @@ bool home_has_regions(const char *home); /* it is the home of the first of sever
 /* is there such a file or directory?  true if that cannot be found out */
 bool home_has(const char *home, const char *name);
 
+/* Load the host key that this file of the home needs, if any.  0, or an exit code after logging why. */
+int home_need_secret(const char *home, const char *name);
+
 /*
  * Find the home as home_find does, and read its cluster file.  0, or an exit code after logging why; the caller frees
- * *home and *c in either case.
+ * *home and *c in either case.  It fails if the host's certificate lacks its key, or all hosts would seem to be down.
  */
 int home_open(const char *wanted, char **home, struct cluster *c);
 

@@ -23,6 +23,7 @@
 #include "grammar/command.h"
 #include "proto/result.h"
 #include "status/commands.h"
+#include "home/host_cert.h"
 
 #define WAIT_MS 3000
 #define REDIAL_MS 1500   /* a process takes up to a second to reach one that has come back */
@@ -497,7 +498,9 @@ int status_run(int argc, char **argv)
 	if (s.home == NULL)
 		return DDB_EXIT_USAGE;
 	code = cluster_load(s.home, &s.cluster);
-	if (code == 0 && quiet) {
+	if (code == 0 && home_need_secret(s.home, HOST_CERT_OWN) != 0) {
+		code = DDB_EXIT_USAGE;
+	} else if (code == 0 && quiet) {
 		collect(&s);
 		if (s.up == s.processes_n && !status_verdict_is_healthy(&s))
 			log_problems(&s);
