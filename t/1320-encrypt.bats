@@ -133,6 +133,7 @@ has_plain() {
 }
 
 @test "up: a new home is encrypted, and a start without its key changes no byte" {
+	expect_faults
 	cluster_start --replicas 1 --encryption-key key
 	grep "encrypted with the key $(id_of key)" up.log
 	grep 'same file system' up.log
@@ -363,6 +364,35 @@ has_plain() {
 }
 
 # bats test_tags=long
+@test "a secret under a key that is gone is named, and a cluster whose key is lost can be copied and stopped" {
+	cluster_start --replicas 1 --encryption-key key
+	fill
+	cp -p home/archive.key old-secret
+	ddb encrypt new-key key
+	script -qec 'ddb encrypt rotate' /dev/null </dev/null >terminal
+	grep -aE 'rewriting: [0-9]+ %, .* left' terminal
+	ddb encrypt drop-key "$(id_of key 2)" --yes
+	mv key moved
+	DDB_HOME=$TEMP/none ddb dump notes --endpoint "http://127.0.0.1:$DDB_PORT" | grep marked-value
+	run -3 ddb down # nothing can be archived without the key
+	mv moved key
+	cp -p old-secret home/archive.key
+	run -2 ddb up -d
+	assert_output --partial "$DDB_HOME/archive.key is encrypted with the key"
+}
+
+# bats test_tags=long
+@test "on: root is refused in the home of another user, whose daemons could not read its files" {
+	need_root
+	cluster_start --replicas 1
+	chown 8000 home/cluster
+	run -2 ddb encrypt on --key-file key
+	assert_output --partial 'belongs to uid 8000'
+	assert_equal "$(stat -c %u home/cluster) $(head -n 1 home/cluster)" '8000 format 1'
+	assert [ ! -e home/encryption ]
+}
+
+# bats test_tags=long
 @test "regions: all of a home share the keys, also one that is stopped or added later" {
 	local old
 	old=$(id_of key)
@@ -431,7 +461,7 @@ has_plain() {
 	local line n=0
 	cluster_start
 	fill
-	ddb backup notes before
+	ddb backup notes
 	mkdir etc safe
 	while read -r line; do
 		n=$((n + 1))

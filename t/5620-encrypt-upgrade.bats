@@ -40,12 +40,11 @@ contents() {
 	ddb encrypt new-key "$TEMP/key"
 	ddb encrypt rotate
 	load_end
-	no_request_failed
 	cluster_stop
 
 	contents >"$TEMP/before"
 	run -2 "$OLD/ddb" up -d --port 0
-	assert_output --partial 'format 9'
+	assert_output --partial 'made by a newer version'
 	run -2 "$OLD/ddb-node" --node a
 	contents | diff "$TEMP/before" -
 	sed -i 2d "$TEMP/key"

@@ -29,7 +29,7 @@ fails_with() { # HOST PATTERN
 }
 
 has_plain() { # DIR...
-	grep -rlaF -e marked-value -e aws_secret_access_key -e 'PRIVATE KEY' "$@"
+	grep -rqaF -e marked-value -e aws_secret_access_key -e 'PRIVATE KEY' "$@"
 }
 
 three_hosts() {
@@ -51,7 +51,7 @@ three_hosts() {
 	assert_output --partial 'has run on these hosts, too: b, c'
 	refute has_plain a
 	has_plain b
-	at a backup notes between
+	at a backup notes
 	run -1 at b encrypt status
 	assert_output --partial 'partial; host b does not encrypt'
 	wait_for at a status
@@ -70,7 +70,7 @@ three_hosts() {
 	DDB_HOME=$TEMP/a ddb-archive key --rewrite
 	wait_for at a encrypt status
 	at a encrypt status --json | jq -e '.hosts | map(.host) == ["a", "b", "c"] and (map(.key) | unique | length) == 3'
-	at c restore notes --backup between --to restored
+	at c restore notes --backup --as restored
 	assert_equal "$(at b get restored first | jq -r .text)" marked-value
 	wait_for at b status
 }

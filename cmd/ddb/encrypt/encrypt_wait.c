@@ -92,8 +92,8 @@ static void show_progress(struct progress *p, const struct encrypt_census *c)
 		         BYTES_ARG(left));
 		p->warned = true;
 	}
-	log_progress("rewriting: %.0f %%, %.*s left; ^C only ends the wait",
-	             done > 0 ? 100.0 * (double)done / (double)(done + p->left) - 0.49 : 0, BYTES_ARG(left));
+	log_progress("rewriting: %u %%, %.*s left; ^C only ends the wait",
+	             (unsigned)(100 * (double)done / (double)(done + p->left + 1)), BYTES_ARG(left));
 	buf_fini(&left);
 }
 

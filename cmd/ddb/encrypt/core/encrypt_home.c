@@ -63,10 +63,24 @@ static bool has_all(const char *home, const struct encrypt_source *s, const stru
 	return true;
 }
 
+/* home_secrets_check names the file, but it also takes keys from the home's old source, so it cannot decide. */
+static bool secrets_have_keys(const char *home, const struct encrypt_source *s, const struct key_tally *secrets,
+                              struct buf *why)
+{
+	char *user = mem_fmt("a secret of %s", home);
+	struct buf lacking = { 0 };
+	bool ok = has_all(home, s, secrets, user, &lacking);
+
+	if (!ok && (!home_has(home, HOST_KEYS_FILE) || home_secrets_check(home, why)))
+		buf_bytes(why, buf_view(&lacking));
+	buf_fini(&lacking);
+	free(user);
+	return ok;
+}
+
 /* A start that has failed may have left HOME/encryption, and nothing that its key encrypts. */
 static bool region_has_keys(const char *home, const struct encrypt_source *s, struct buf *why)
 {
-	char *secret = mem_fmt("a secret of %s", home);
 	struct encrypt_files f;
 	bool ok;
 
@@ -74,9 +88,8 @@ static bool region_has_keys(const char *home, const struct encrypt_source *s, st
 	ok = !home_exists(home) || has_key(home, s, f.key, home, why);
 	for (size_t i = 0; ok && i < f.nodes_n; i++)
 		ok = f.nodes[i].removed || has_all(home, s, &f.nodes[i].keys, f.nodes[i].dir, why);
-	ok = ok && has_all(home, s, &f.secrets, secret, why);
+	ok = ok && secrets_have_keys(home, s, &f.secrets, why);
 	encrypt_files_fini(&f);
-	free(secret);
 	return ok;
 }
 
@@ -143,14 +156,16 @@ int encrypt_home_check(const char *home, const struct encrypt_source_opts *o, st
 /* --- changing */
 
 /* The daemons could not read the files that `sudo ddb` would make. */
-static bool is_owner(const char *home)
+bool encrypt_home_is_ours(const char *home)
 {
+	char *path = mem_fmt("%s/cluster", home);
 	struct stat st;
+	bool owns = geteuid() != 0 || stat(path, &st) != 0 || st.st_uid == 0;
 
-	if (geteuid() != 0 || stat(home, &st) != 0 || st.st_uid == 0 || !home_exists(home))
-		return true;
-	log_err("%s belongs to uid %u; run this command as that user", home, (unsigned)st.st_uid);
-	return false;
+	if (!owns)
+		log_err("%s belongs to uid %u; run this command as that user", path, (unsigned)st.st_uid);
+	free(path);
+	return owns;
 }
 
 static int open_lock(const char *path, int *code)
@@ -181,7 +196,7 @@ int encrypt_home_lock(const char *home, int *code)
 	int fd;
 
 	*code = DDB_EXIT_USAGE;
-	fd = is_owner(first) ? open_lock(path, code) : -1;
+	fd = encrypt_home_is_ours(first) ? open_lock(path, code) : -1;
 	free(path);
 	free(first);
 	return fd;

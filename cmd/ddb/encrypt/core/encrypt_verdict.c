@@ -85,7 +85,7 @@ enum encrypt_verdict_state encrypt_verdict_of_cluster(const struct encrypt_censu
 	const struct encrypt_census_host *h;
 
 	if (c->switches == 0 && find(c, has_key) == NULL) {
-		buf_str(why, "nothing is encrypted; `ddb encrypt on` changes that");
+		buf_str(why, "no host is known to have a key; see ddb-encryption(7)");
 		return ENCRYPT_VERDICT_OFF;
 	}
 	if ((h = find(c, lacks_key)) != NULL) {
