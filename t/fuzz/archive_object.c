@@ -9,6 +9,7 @@
 #include "cmd/ddb-archive/format/intent.h"
 #include "cmd/ddb-archive/format/object.h"
 #include "cmd/ddb-archive/format/predecessor.h"
+#include "cmd/ddb-archive/keys/key_usage.h"
 
 /* The name of a gap's record, or of an intent, is its content. */
 static void try_as_name(const uint8_t *data, size_t n)
@@ -30,6 +31,20 @@ static void try_as_name(const uint8_t *data, size_t n)
 	free(name);
 }
 
+static void try_as_count(struct bytes raw)
+{
+	struct key_usage u, again;
+	struct buf made = { 0 };
+
+	if (!key_usage_get(raw, &u))
+		return;
+	key_usage_put(&made, &u);
+	assert(key_usage_get(buf_view(&made), &again) && again.key == u.key && again.tally.n == u.tally.n);
+	key_usage_fini(&again);
+	key_usage_fini(&u);
+	buf_fini(&made);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	struct buf raw = { 0 }, inside = { 0 }, again = { 0 }, back = { 0 };
@@ -42,6 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	buf_put(&raw, data, n);
 	assert(EVP_Digest(data, n, sum, NULL, EVP_sha256(), NULL) == 1);
 	buf_put(&raw, sum, OBJECT_SUM_BYTES);
+	try_as_count(buf_view(&raw));
 	if (object_open(buf_view(&raw), &head, &inside)) {
 		struct item_iter it = item_iter(head);
 		struct bytes name;
