@@ -81,12 +81,22 @@ server_dies() {
 	assert_equal "$(ddb-archive restore things --print | wc -l)" "$(ddb scan things | wc -l)"
 }
 
+# A server that ignores If-Match is refused.
+rewrite() { # EXIT-CODE...
+	ddb-archive key
+	run ddb-archive key --rewrite
+	assert_regex " $* " " $status "
+	quiet ddb-archive verify things
+	assert_equal "$(ddb-archive restore things --print | wc -l)" "$(ddb scan things | wc -l)"
+}
+
 @test "archive: in MinIO" {
 	up_over minio
 	run -0 ddb-archive probe
 	archive_restore_export
 	refusals
 	server_dies
+	rewrite 0 2
 }
 
 @test "archive: in SeaweedFS" {
@@ -96,6 +106,7 @@ server_dies() {
 	run -0 ddb-archive probe
 	archive_restore_export
 	refusals
+	rewrite 0
 	# It needs 20 s to come back.
 	[ -z "${SOAK:-}" ] || server_dies
 }

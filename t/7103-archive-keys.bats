@@ -2,14 +2,18 @@
 # The keys of an archive: a host that encrypts, temporary files, the bytes under each key, rewriting, and recovery.
 load bash/helpers
 load bash/access_feed
+load bash/homes
 load bash/s3
 
 teardown() {
+	local host
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
 	[ -z "${CHILD:-}" ] || kill -KILL "$CHILD" 2>/dev/null || :
+	for host in a b c; do
+		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || :
+	done
 	cluster_stop
 	fake_stop
-	s3_stop
 	temp_remove
 }
 
@@ -200,6 +204,7 @@ scratch_of() { # COMMAND...
 	assert_equal "$(<"$first")" other
 }
 
+# bats test_tags=long
 @test "archive keys: without a key nothing is repaired, pruned or rewritten, and damage is not hidden" {
 	local before command segment
 	cluster_start
@@ -237,6 +242,160 @@ scratch_of() { # COMMAND...
 	run -3 ddb-archive key --rewrite
 	assert_output --partial "${segment##*/} is damaged, and stays as it is"
 	cmp "$segment" "$TEMP/damaged"
+}
+
+encrypting_cluster() { # NAME: with the host key $TEMP/NAME.key
+	temp_dir
+	ddb encrypt new-key "$TEMP/$1.key"
+	cluster_start --encryption-key "$TEMP/$1.key"
+}
+
+encryption_is() { # STATE [HOST]
+	[ "$(DDB_HOME=$TEMP/${2:-home} ddb encrypt status --json | jq -r .state)" = "$1" ]
+}
+
+has_archived() { # SONGS
+	[ "$(songs)" = "$1" ]
+}
+
+status_says() { # TEXT
+	{ ddb status 2>&1 || :; } | grep -F "$1"
+}
+
+# bats test_tags=long
+@test "archive keys: a host that encrypts writes nothing without archive.key, and the agent goes on once it is there" {
+	local command
+	encrypting_cluster host
+	wait_for test -s "$DDB_HOME/archive.key"
+	ddb create music --key song:S
+	ddb recovery music on
+	ddb down
+	rm -rf "$DDB_HOME"/archive{,.key,-state}
+	ddb up -d --port "$DDB_PORT" 3>&-
+	ddb put music '{"song":"MARKED"}'
+	run -5 ddb-archive push music
+	assert_output --partial "this host encrypts, and $DDB_HOME/archive.key is missing"
+	run -5 ddb-archive backup music
+	run -5 ddb-archive probe
+	wait_for status_says 'cannot be written from'
+	assert_equal "$(find "$DDB_HOME" -path '*/archive/*' -type f)" ''
+
+	ddb-archive key
+	assert_equal "$(head -n 1 "$DDB_HOME/archive.key")" 'ddb encrypted 1'
+	wait_for has_archived MARKED
+	assert_equal "$(plain_objects)" ''
+	refute grep -rl MARKED "$DDB_HOME"
+	assert_equal "$(find "$DDB_HOME" -name '*MARKED*')" ''
+	wait_for ddb status
+
+	mv "$TEMP/host.key" "$TEMP/away.key"
+	for command in verify mend prune key; do
+		run -2 ddb-archive "$command"
+		assert_output --partial 'put the key back'
+	done
+	mv "$TEMP/away.key" "$TEMP/host.key"
+}
+
+# bats test_tags=long
+@test "archive keys: a cluster that is encrypted later is complete only after a rewrite" {
+	cluster_start
+	ddb create music --key song:S
+	ddb put music '{"song":"1"}'
+	ddb recovery music on
+	wait_for has_archived 1
+	ddb encrypt new-key "$TEMP/host.key"
+	ddb encrypt on --key-file "$TEMP/host.key"
+	refute encryption_is complete
+	wait_for status_says 'of the archive are not encrypted'
+	ddb status | grep -E '^none +no +[0-9.]+K? +20[0-9-]+T'
+	wait_for test -d "$DDB_HOME/archive/key"
+	ddb put music '{"song":"2"}'
+	ddb-archive key --rewrite
+	encryption_is complete
+	wait_for has_archived 12
+	assert_equal "$(plain_objects)" ''
+	is_sound 12
+}
+
+# bats test_tags=long
+@test "archive keys: recover takes plain or encrypted copies of the lost keys, under another host key" {
+	local key backup lost
+	encrypting_cluster lost
+	wait_for test -s "$DDB_HOME/archive.key"
+	ddb create music --key id
+	ddb put music '{"id":"1"}'
+	key=$(new_key app --read music)
+	backup=$(ddb backup music)
+	ddb-archive push
+	(umask 077 && ddb encrypt cat "$DDB_HOME/archive.key" >"$TEMP/plain.key")
+	cluster_stop
+	mkdir "$TEMP/safe"
+	mv "$DDB_HOME"/{archive,archive.key,access.key} "$TEMP/safe"
+	rm -r "$DDB_HOME"
+	ddb encrypt new-key "$TEMP/new.key"
+	cluster_start --encryption-key "$TEMP/new.key"
+	wait_for test -s "$DDB_HOME/archive.key"
+	lost=(recover --repo "dir:$TEMP/safe/archive")
+
+	run -5 ddb-archive "${lost[@]}"
+	assert_output --partial 'which the key file does not have'
+	refute_output --partial damaged
+	run -2 ddb-archive "${lost[@]}" --key-file "$TEMP/safe/archive.key"
+	assert_output --partial 'set DDB_ENCRYPTION_KEY'
+	DDB_ENCRYPTION_KEY=$TEMP/new.key run -2 ddb-archive "${lost[@]}" --key-file "$TEMP/safe/archive.key"
+	assert_output --partial 'lacks that key'
+	run -2 ddb-archive "${lost[@]}" --key-file "$TEMP/plain.key" --access-key "$TEMP/safe/access.key"
+	assert_output --partial 'set DDB_ENCRYPTION_KEY'
+	run -3 ddb-archive "${lost[@]}" --key-file "$TEMP/plain.key" --dry-run
+	assert_line --regexp '^music .* planned'
+	assert_equal "$(ddb tables)" ''
+
+	DDB_ENCRYPTION_KEY=$TEMP/lost.key ddb-archive "${lost[@]}" --key-file "$TEMP/safe/archive.key" \
+		--access-key "$TEMP/safe/access.key"
+	assert_equal "$(ddb scan music)" '{"id":"1"}'
+	wait_for gets OK "$key"
+
+	# The lost cluster's objects count, and are rewritten, as this one's.
+	cp -a "$TEMP"/safe/archive/????????????????????????????????/ "$DDB_HOME/archive"
+	assert_equal "$(states)" 'current missing'
+	DDB_ENCRYPTION_KEY=$TEMP/lost.key ddb-archive key --add "$TEMP/safe/archive.key"
+	ddb-archive key --rewrite
+	age_keys
+	ddb-archive key --remove "$(ddb-archive key --count --json | jq -r 'select(.state == "unused").key')"
+	ddb restore "$backup" --as old
+	assert_equal "$(ddb scan old)" '{"id":"1"}'
+}
+
+# bats test_tags=long
+@test "archive keys: hosts with different host keys get an archive, a new key, and a rewrite under it" {
+	local host backup new
+	temp_dir
+	choose_net
+	for host in a b c; do
+		ddb encrypt new-key "$TEMP/$host.key"
+	done
+	enrol a init --encryption-key "$TEMP/a.key" >"$TEMP/token"
+	for host in b c; do
+		enrol "$host" join --token-file "$TEMP/token" --encryption-key "$TEMP/$host.key"
+	done
+	wait_for at a status
+	mkdir "$TEMP/repo"
+	at b config set archive "dir:$TEMP/repo"
+	at a create music --key song:S
+	at a put music '{"song":"1"}'
+	backup=$(at c backup music)
+
+	new=$(DDB_HOME=$TEMP/b ddb-archive key | cut -d' ' -f2)
+	for host in a b c; do
+		assert_equal "$(head -n 1 "$TEMP/$host/archive.key")" 'ddb encrypted 1'
+		DDB_HOME=$TEMP/$host has_metric "ddb_archive_key\{.*key=\"$new\""
+	done
+	DDB_HOME=$TEMP/a ddb-archive key --rewrite
+	assert_equal "$(DDB_HOME=$TEMP/c states)" 'current recent'
+	at c restore "$backup" --as copy
+	assert_equal "$(at a scan copy)" '{"song":"1"}'
+	assert_equal "$(grep -rLa '^ddb sealed 1$' "$TEMP/repo")" ''
+	wait_for encryption_is complete c
 }
 
 # bats test_tags=long

@@ -239,10 +239,24 @@ static int remove_key(const struct key_command *k, const struct key_usage *u)
 	return code;
 }
 
+/* A key that `ddb encrypt` has made is not announced yet.  An archive that is still empty gets it with its sentinel. */
+static void announce_counted_key(const struct key_command *k, const struct key_usage *u)
+{
+	bool announced, has_objects = false;
+
+	for (size_t i = 0; i < u->tally.n; i++)
+		has_objects |= u->tally.v[i].bytes > 0;
+	if (has_objects && u->key != KEYRING_NONE && k->o.key_file == NULL && home_has(k->a.home, HOST_KEYS_FILE) &&
+	    repo_is_announced(k->a.repo, &announced) == REPO_OK && !announced &&
+	    repo_announce_key(k->a.repo) != REPO_OK)
+		log_warn("key: %s", repo_why(k->a.repo));
+}
+
 static int use_count(const struct key_command *k, const struct key_usage *u)
 {
 	int code;
 
+	announce_counted_key(k, u);
 	if (k->remove != KEYRING_NONE)
 		return remove_key(k, u);
 	code = k->o.quiet ? 0 : show_usage(k, u);

@@ -110,6 +110,7 @@ int cmd_probe(int argc, char **argv)
 		return watch_writers(&o);
 	if (for_agent)
 		return probe_for_agent(&o);
+	o.only_probes = o.repo != NULL; /* `ddb config set archive` tests a repository before there is a key */
 	code = archive_open(&a, &o);
 	if (code == 0) {
 		r = repo_probe(a.repo);

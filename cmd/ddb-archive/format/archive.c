@@ -108,7 +108,7 @@ static int open_repo(struct archive *a, const struct archive_options *o)
 	r.check_encryption = true;
 	r.key_file = o->key_file != NULL ? o->key_file : key;
 	r.key_optional = o->key_file == NULL;
-	r.plain_unless = encrypts;
+	r.plain_unless = o->only_probes ? NULL : encrypts;
 	a->archives_all = strncmp(r.url, "s3:", 3) == 0;
 	r.write_lock = a->archives_all ? write_lock : NULL;
 	a->repo = repo_open(&r, &why);

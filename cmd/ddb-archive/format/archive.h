@@ -30,6 +30,7 @@ struct item_build;
 struct archive_options {
 	const char *home, *repo, *endpoint, *region, *profile, *cacert, *key_file, *role;
 	bool path_style, quiet, verbose;
+	bool only_probes; /* it puts only fixed bytes, so it needs no key on a host that encrypts */
 	uint64_t bytes_per_s;
 	uint64_t retry_ms; /* 0: the repository's default */
 };

@@ -92,10 +92,13 @@ static void read_archive(struct encrypt_census *c, const struct rpc_fanout *ask)
 {
 	struct metrics_parse_sample s;
 	struct bytes text;
-	uint64_t key;
+	uint64_t key, counted_s;
 
 	c->archive_away |= !get_metrics(ask, &text);
 	c->archive_counts |= metrics_parse_value(text, "ddb_archive_key_counting") != 0;
+	counted_s = (uint64_t)metrics_parse_value(text, "ddb_archive_key_counted_seconds");
+	if (counted_s > 0 && (c->archive_counted_s == 0 || counted_s < c->archive_counted_s))
+		c->archive_counted_s = counted_s;
 	while (metrics_parse_next(&text, &s))
 		if (get_key(&s, "ddb_archive_key_bytes", &key))
 			key_tally_add(&c->archive, key, (uint64_t)s.value);

@@ -82,7 +82,8 @@ static void show_archive(const struct encrypt_census *c, struct buf *out)
 
 		REPORT_ROW(&r, { "archive_key", .text = id.text, .colour = e->key == KEYRING_NONE ? "yellow" : NULL },
 		           { "current", REPORT_BOOL, .number = key_tally_has(&c->archive_writing, e->key) },
-		           { "objects", REPORT_BYTES, .number = e->bytes, .shown = c->archive_counts ? "?" : NULL });
+		           { "objects", REPORT_BYTES, .number = e->bytes, .shown = c->archive_counts ? "?" : NULL },
+		           { "counted", REPORT_TIME, .number = c->archive_counted_s * 1000000 });
 	}
 	report_end_in(&r, out);
 	key_tally_fini(&keys);
