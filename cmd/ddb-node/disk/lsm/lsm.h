@@ -67,8 +67,8 @@ void lsm_blob_allow(struct lsm *s);
 void lsm_sst_allow(struct lsm *s);
 
 /*
- * From now on files are encrypted with this key of the keyring, and lsm_reclaim has all others rewritten.  Versions below
- * FORMAT_LEVEL_ENCRYPTION cannot read them.
+ * From now on files are encrypted with this key of the keyring, and lsm_reclaim has all others rewritten.
+ * Versions below FORMAT_LEVEL_ENCRYPTION cannot read them.
  */
 void lsm_set_key(struct lsm *s, uint64_t key);
 /*
