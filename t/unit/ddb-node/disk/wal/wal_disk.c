@@ -558,7 +558,32 @@ TEST(a_key_is_tallied_until_no_file_has_its_bytes)
 	options = before;
 }
 
-/* It must run last: the process never syncs again. */
+/* It must run after the others but the next: the process never syncs again. */
+TEST(a_log_that_is_never_synced_removes_the_files_of_other_keys)
+{
+	const struct wal_options before = options;
+	uint8_t trace[TRACE_BYTES];
+	struct wal_disk *d;
+	enum wal_verdict v;
+	struct wal *w;
+
+	options.segment_bytes = options.first_bytes;
+	w = begin_with_old_files(&d, trace);
+	end(d, w);
+	file_stop_syncing();
+	w = begin(&d, &v);
+	wal_set_key(w, key_number(1));
+	wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, 1, BYTES_LIT(MARKED));
+	CHECK(settle(d, w));
+	wal_trim(w, wal_durable(w));
+	while (is_tallied(d, w, KEYRING_NONE))
+		sched_yield();
+	CHECK_INT(files_with(trace, sizeof trace), 0);
+	end(d, w);
+	options = before;
+}
+
+/* It must run last, for the same reason. */
 TEST(a_log_that_is_never_synced_takes_only_the_space_of_its_batches)
 {
 	struct wal_disk *d;
@@ -661,6 +686,7 @@ int main(int argc, char **argv)
 		X(an_error_on_the_loop_is_final)
 		X(an_unusable_directory_is_refused)
 		X(a_key_is_tallied_until_no_file_has_its_bytes)
+		X(a_log_that_is_never_synced_removes_the_files_of_other_keys)
 		X(a_log_that_is_never_synced_takes_only_the_space_of_its_batches)
 	}
 	fresh();
