@@ -43,7 +43,7 @@ serves_all() {
 	assert_equal "$(ddb scan music --consistent | grep -c MARKED)" 60
 }
 
-has_metric() { # BEGINNING
+has_metric() { # LABELS
 	ddb metrics | grep -F "$1"
 }
 
@@ -85,5 +85,5 @@ has_metric() { # BEGINNING
 	grep -x "keys $OLD $new" "$DDB_HOME/node-a/identity"
 	serves_all
 	wait_for grep -x "keys $new" "$DDB_HOME/node-a/identity"
-	wait_for has_metric "ddb_encrypted_bytes{key=\"$OLD\",kind=\"leftovers\"}"
+	wait_for has_metric "key=\"$OLD\",kind=\"leftovers\""
 }

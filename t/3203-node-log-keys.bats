@@ -1,0 +1,43 @@
+#!/usr/bin/env bats
+# When a node deletes the segments of its log that have an old host key.
+load bash/helpers
+
+has_plain_log() { # NODE...
+	local node
+	for node; do
+		grep -rq MARKED "$DDB_HOME/node-$node/wal" && return
+	done
+	return 1
+}
+
+lacks_plain_log() { # NODE...
+	! has_plain_log "$@"
+}
+
+# bats test_tags=long
+@test "log: an idle node deletes its unencrypted segments, but a leader keeps them for a member that lags" {
+	local leader others stopped
+	expect_faults
+	daemon_options ddb-autoadmin --one-partition
+	cluster_start
+	ddb upgrade finish
+	ddb node balance off
+	ddb create music --key id
+	leader=$(ddb status --json |
+		jq -er '.cluster.tables[] | select(.name == "music") | .partitions[0].replicas[] | select(.role == "leader").node')
+	mapfile -t others < <(printf '%s\n' a b c | grep -vx "$leader")
+	stopped=$(pid_of ddb-node "${others[0]}")
+	kill -STOP "$stopped"
+	seq 50 | jq -c '{ id: "MARKED-\(.)" }' | ddb put music -
+	has_plain_log "${others[1]}"
+	ddb encrypt new-key "$TEMP/key"
+	ddb encrypt on --key-file "$TEMP/key" --no-wait
+
+	wait_for grep -q 'encrypts with the key' "$DDB_HOME/log/node-$leader.log"
+	wait_for lacks_plain_log "${others[1]}"
+	has_plain_log "$leader"
+	kill -CONT "$stopped"
+	wait_for applied
+	wait_for lacks_plain_log a b c
+	run -1 grep -i snapshot "$DDB_HOME/log/node-${others[0]}.log"
+}
