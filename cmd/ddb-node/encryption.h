@@ -12,9 +12,8 @@
 #include "identity.h"
 
 /*
- * Before log and store are opened: loads the host's key.  The caller notes it in the identity.
- * *key: KEYRING_NONE if the host does not encrypt.  level: that of the cluster file.  Returns 0, or an exit code after
- * saying why.
+ * Before log and store are opened: loads the host's key.  The caller notes it in the identity. *key: KEYRING_NONE if
+ * the host does not encrypt.  level: that of the cluster file.  Returns 0, or an exit code after saying why.
  */
 int encryption_prepare(const char *home, uint32_t level, const struct identity *id, uint64_t *key);
 
