@@ -3,6 +3,26 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+struct bytes attr_body(struct bytes item, const char *name, uint8_t tag)
+{
+	struct value v;
+
+	return item_get(item, bytes_str(name), &v) && v.tag == tag ? v.body : BYTES_NONE;
+}
+
+bool attr_has(struct bytes item, const char *name)
+{
+	return !attr_is(item, name, ITEM_NONE);
+}
+
+bool attr_is(struct bytes item, const char *name, uint8_t tag)
+{
+	struct value v;
+
+	item_get(item, bytes_str(name), &v);
+	return v.tag == tag;
+}
+
 bool attr_s(struct bytes item, const char *name, struct bytes *out)
 {
 	struct value v;
@@ -159,4 +179,12 @@ void attr_put_open(struct item_build *b, const char *name, uint8_t tag)
 {
 	item_build_name(b, bytes_str(name));
 	item_build_open(b, tag);
+}
+
+void attr_copy(struct item_build *b, struct bytes item, const char *name)
+{
+	struct value v;
+
+	if (item_get(item, bytes_str(name), &v))
+		attr_put_raw(b, name, v.raw);
 }

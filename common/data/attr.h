@@ -10,6 +10,10 @@
 
 #define ATTR_NAME_MAX 255 /* bytes in the name of a key attribute */
 
+bool attr_has(struct bytes item, const char *name);
+bool attr_is(struct bytes item, const char *name, uint8_t tag);           /* ITEM_TRUE: is it true? */
+struct bytes attr_body(struct bytes item, const char *name, uint8_t tag); /* empty unless it has this tag */
+
 /* Each of these returns false if the attribute has the wrong type or value.  If it is absent, *out is empty or 0. */
 bool attr_s(struct bytes item, const char *name, struct bytes *out);
 bool attr_u64(struct bytes item, const char *name, uint64_t max, uint64_t *out);
@@ -36,5 +40,6 @@ void attr_put_bool(struct item_build *b, const char *name, bool v);
 void attr_put_null(struct item_build *b, const char *name);
 void attr_put_raw(struct item_build *b, const char *name, struct bytes raw); /* a valid encoded value */
 void attr_put_open(struct item_build *b, const char *name, uint8_t tag);     /* item_build_close ends it */
+void attr_copy(struct item_build *b, struct bytes item, const char *name);   /* if item has it */
 
 #endif

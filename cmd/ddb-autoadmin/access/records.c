@@ -52,7 +52,7 @@ static void add_record(struct aa *a, struct bytes key, struct bytes item)
 	memcpy(r->key, key.p, key.n);
 	r->item = (struct bytes){ memcpy(r->key + key.n + 1, item.p, item.n), item.n };
 	access_record_identify(r->item, &r->kind, &r->name);
-	r->user = attrs_body(r->item, "User", ITEM_S);
+	r->user = attr_body(r->item, "User", ITEM_S);
 	r->version = attrs_number(r->item, "Version");
 	r->number = news_number(&a->records->news);
 	HASH_ADD_KEYPTR(hh, a->records->all, r->key, key.n, r);
@@ -113,7 +113,7 @@ void records_write_state(struct aa *a, struct catalogue_write *w, const struct r
 
 static bool load_state(struct records_state *state, struct bytes row)
 {
-	struct cur tokens = cur_of(attrs_body(row, "tokens", ITEM_B));
+	struct cur tokens = cur_of(attr_body(row, "tokens", ITEM_B));
 	struct bytes fingerprint;
 
 	if (!catalogue_u64(row, "version", &state->version) ||
@@ -128,10 +128,10 @@ static bool load_state(struct records_state *state, struct bytes row)
 /* A record that has a name is kept whatever else it has, so that routers refuse its principal and say why. */
 bool records_load(struct aa *a, struct bytes row)
 {
-	struct bytes item = attrs_body(row, "record", ITEM_B), name;
+	struct bytes item = attr_body(row, "record", ITEM_B), name;
 	enum access_kind kind;
 
-	if (bytes_is(attrs_body(row, "sk", ITEM_S), STATE_SK))
+	if (bytes_is(attr_body(row, "sk", ITEM_S), STATE_SK))
 		return load_state(&a->records->state, row);
 	if (!access_record_identify(item, &kind, &name))
 		return false;

@@ -1,34 +1,12 @@
 #include "catalog/attrs.h"
 
-#include "data/attr.h"
-
 /* --- reading ------------------------------------------------------------------------------------------------------ */
-
-struct bytes attrs_body(struct bytes item, const char *name, uint8_t tag)
-{
-	struct value v;
-
-	return item_get(item, bytes_str(name), &v) && v.tag == tag ? v.body : BYTES_NONE;
-}
 
 uint64_t attrs_number(struct bytes item, const char *name)
 {
 	uint64_t u;
 
 	return attr_u64(item, name, UINT64_MAX, &u) ? u : 0;
-}
-
-bool attrs_has(struct bytes item, const char *name)
-{
-	return !attrs_is(item, name, ITEM_NONE);
-}
-
-bool attrs_is(struct bytes item, const char *name, uint8_t tag)
-{
-	struct value v;
-
-	item_get(item, bytes_str(name), &v);
-	return v.tag == tag;
 }
 
 bool attrs_same(struct bytes a, struct bytes b, const char *name)
@@ -72,14 +50,6 @@ void attrs_put_types(struct item_build *b, const struct key_part *attributes, si
 		item_build_close(b);
 	}
 	item_build_close(b);
-}
-
-void attrs_copy(struct item_build *b, struct bytes item, const char *name)
-{
-	struct value v;
-
-	if (item_get(item, bytes_str(name), &v))
-		attr_put_raw(b, name, v.raw);
 }
 
 void attrs_copy_all_but(struct item_build *b, struct bytes item, const char *const *but, size_t n)

@@ -2,21 +2,15 @@
 #ifndef AUTOADMIN_ATTRS_H
 #define AUTOADMIN_ATTRS_H
 
-#include "data/key.h"
-#include "item/item_build.h"
+#include "data/attr.h"
 
-/* The body of an attribute with this tag, and a number.  Empty, or 0, if it is missing or has another type. */
-struct bytes attrs_body(struct bytes item, const char *name, uint8_t tag);
-uint64_t attrs_number(struct bytes item, const char *name);
-bool attrs_has(struct bytes item, const char *name);
-bool attrs_is(struct bytes item, const char *name, uint8_t tag);   /* ITEM_TRUE: is it true? */
+uint64_t attrs_number(struct bytes item, const char *name);        /* 0 if it is missing or has another type */
 bool attrs_same(struct bytes a, struct bytes b, const char *name); /* have two items the same value, or both none? */
 bool attrs_is_among(struct bytes name, const char *const *names, size_t n);
 
 void attrs_put_schema(struct item_build *b, const struct key_schema *key);               /* KeySchema */
 void attrs_put_types(struct item_build *b, const struct key_part *attributes, size_t n); /* AttributeDefinitions */
 
-void attrs_copy(struct item_build *b, struct bytes item, const char *name); /* if item has it */
 void attrs_copy_all_but(struct item_build *b, struct bytes item, const char *const *but, size_t n);
 /* The attributes of change, and the others of old.  One that is NULL in change is left out. */
 void attrs_merge(struct item_build *b, struct bytes old, struct bytes change);

@@ -159,7 +159,7 @@ char *events_by(const struct msg_admin *m)
 
 char *events_restored_by(struct bytes definition)
 {
-	return copy_by(attrs_body(attrs_body(definition, "Restore", ITEM_M), "By", ITEM_B));
+	return copy_by(attr_body(attr_body(definition, "Restore", ITEM_M), "By", ITEM_B));
 }
 
 void events_changed(struct aa *a, struct bytes table, const char *by)

@@ -11,8 +11,8 @@ static bool has_valid_list(struct bytes definition, const char *list)
 	struct shape shape;
 	struct value v;
 
-	for (struct item_iter it = item_iter(attrs_body(definition, list, ITEM_L)); item_next_value(&it, &v);)
-		if (!table_name_ok(attrs_body(v.body, "IndexName", ITEM_S)) ||
+	for (struct item_iter it = item_iter(attr_body(definition, list, ITEM_L)); item_next_value(&it, &v);)
+		if (!table_name_ok(attr_body(v.body, "IndexName", ITEM_S)) ||
 		    !shape_of_entry(&shape, v.body, definition))
 			return false;
 	return true;
@@ -32,9 +32,9 @@ static bool has_valid_indexes(struct bytes definition)
 static bool read_view(struct offer *o)
 {
 	static const char *const views[] = { "NEW_AND_OLD_IMAGES", "NEW_IMAGE", "OLD_IMAGE", "KEYS_ONLY" };
-	struct bytes stream = attrs_body(o->t.definition, "StreamSpecification", ITEM_M);
+	struct bytes stream = attr_body(o->t.definition, "StreamSpecification", ITEM_M);
 
-	o->view = stream.n > 0 ? attrs_body(stream, "StreamViewType", ITEM_S) : bytes_str(views[0]);
+	o->view = stream.n > 0 ? attr_body(stream, "StreamViewType", ITEM_S) : bytes_str(views[0]);
 	return attrs_is_among(o->view, views, ARRAY_LEN(views));
 }
 
@@ -93,5 +93,5 @@ void offer_define(const struct offer *o, struct bytes region, uint64_t wall_ms, 
 
 size_t offer_splits(const struct offer *o)
 {
-	return item_count(attrs_body(o->t.definition, "Splits", ITEM_L));
+	return item_count(attr_body(o->t.definition, "Splits", ITEM_L));
 }

@@ -22,11 +22,11 @@ static void override(const struct overriding *o, enum shared_kind kind, struct b
 /* The part of an action that is about this index, or about the table. */
 static struct bytes part_of(struct bytes action, struct bytes index)
 {
-	struct item_iter it = item_iter(attrs_body(action, "GlobalSecondaryIndexes", ITEM_L));
+	struct item_iter it = item_iter(attr_body(action, "GlobalSecondaryIndexes", ITEM_L));
 	struct value v;
 
 	while (index.n > 0 && item_next_value(&it, &v))
-		if (v.tag == ITEM_M && bytes_eq(attrs_body(v.body, "IndexName", ITEM_S), index))
+		if (v.tag == ITEM_M && bytes_eq(attr_body(v.body, "IndexName", ITEM_S), index))
 			return v.body;
 	return index.n > 0 ? BYTES_NONE : action;
 }
@@ -36,11 +36,11 @@ static void override_reads(const struct overriding *o, struct bytes asked, const
 {
 	enum shared_kind kind = on_demand ? SHARED_MAX_READ : SHARED_READ;
 	const char *name = on_demand ? "MaxReadRequestUnits" : "ReadCapacityUnits";
-	struct bytes map = attrs_body(asked, on_demand ? "OnDemandThroughputOverride" : "ProvisionedThroughputOverride",
-	                              ITEM_M);
+	struct bytes map = attr_body(asked, on_demand ? "OnDemandThroughputOverride" : "ProvisionedThroughputOverride",
+	                             ITEM_M);
 	struct shared_value value = p->value[kind];
 
-	if (attrs_has(map, name))
+	if (attr_has(map, name))
 		value.number = attrs_number(map, name); /* -1, which ends a limit, gives 0 */
 	override(o, kind, p->index, value);
 }
@@ -50,8 +50,8 @@ void overrides_enter(struct shared *shared, struct bytes action, struct bytes re
 {
 	const struct overriding o = { shared, region, version };
 	const struct shared_value *table = otherwise->part[0].value;
-	struct bytes class = attrs_body(action, "TableClassOverride", ITEM_S);
-	struct bytes key = attrs_body(action, "KMSMasterKeyId", ITEM_S);
+	struct bytes class = attr_body(action, "TableClassOverride", ITEM_S);
+	struct bytes key = attr_body(action, "KMSMasterKeyId", ITEM_S);
 	struct buf arn = { 0 };
 
 	for (const struct settings_part *p = otherwise->part; p < otherwise->part + otherwise->n; p++)
@@ -134,7 +134,7 @@ void overrides_describe(struct item_build *b, struct bytes definition, const str
 	settings_of_shared(&ours, &shared, definition, g->region);
 	attr_put_str(b, "GlobalTableVersion", "2019.11.21");
 	attr_put_str(b, "GlobalTableSettingsReplicationMode", "ENABLED_WITH_OVERRIDES");
-	if (!attrs_has(definition, "DisassociationProtectionEnabled"))
+	if (!attr_has(definition, "DisassociationProtectionEnabled"))
 		attr_put_bool(b, "DisassociationProtectionEnabled", true);
 	attr_put_open(b, "Replicas", ITEM_L);
 	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {

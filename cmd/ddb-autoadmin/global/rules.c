@@ -76,7 +76,7 @@ static enum result put_shared(struct rules_verdict *v)
 
 static void delete_unless_protected(const struct rules_case *c, struct rules_verdict *v)
 {
-	if (!attrs_is(c->t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE))
+	if (!attr_is(c->t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE))
 		v->effect = RULES_DELETE;
 }
 
@@ -107,7 +107,7 @@ static enum result conclude(const struct rules_case *c, struct rules_verdict *v)
 		end_membership(c, v);
 	else if (v->shared.n > 0)
 		r = put_shared(v);
-	if (t->global == NULL && !attrs_has(t->t.definition, "StreamSpecification"))
+	if (t->global == NULL && !attr_has(t->t.definition, "StreamSpecification"))
 		settings_change_stream(&v->item, t->t.definition, BYTES_LIT("NEW_AND_OLD_IMAGES"), c->wall_us / 1000);
 	global_put(&v->item, &v->global);
 	item_build_close(&v->item);
@@ -176,7 +176,7 @@ static enum result add_replica(const struct rules_case *c, const struct msg_glob
 	else
 		shared_init(&v->shared, c->t->t.definition);
 	settings_of_shared(&ours, &v->shared, c->t->t.definition, c->region);
-	if (settings_has_own_key(&ours) != attrs_has(e->body, "KMSMasterKeyId"))
+	if (settings_has_own_key(&ours) != attr_has(e->body, "KMSMasterKeyId"))
 		return refuse(v, RESULT_INVALID,
 		              settings_has_own_key(&ours)
 		                      ? INVALID "KMSMasterKeyId must be specified for each replica."
@@ -233,7 +233,7 @@ static enum result detach(const struct rules_case *c, struct rules_verdict *v)
 		return refuse_stranger(c, c->region, v);
 	if (is_in_use(c->t))
 		return refuse(v, RESULT_IN_USE, RULES_IN_USE);
-	if (!attrs_is(c->t->t.definition, RULES_PROTECTION, ITEM_FALSE))
+	if (!attr_is(c->t->t.definition, RULES_PROTECTION, ITEM_FALSE))
 		return refuse(v, RESULT_INVALID,
 		              "The replica cannot be disassociated because it has disassociation protection enabled. "
 		              "Set " RULES_PROTECTION " to false first.");
@@ -251,7 +251,7 @@ enum result rules_delete(const struct rules_case *c, struct rules_verdict *v)
 		return RESULT_OK;
 	if (is_in_use(c->t))
 		return refuse(v, RESULT_IN_USE, RULES_IN_USE);
-	if (attrs_is(c->t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE))
+	if (attr_is(c->t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE))
 		return refuse(v, RESULT_INVALID, STATE_PROTECTED);
 	return advance(c, v, c->region, GLOBAL_DROPPED);
 }
@@ -268,7 +268,7 @@ static enum result refuse_while_busy(const struct rules_case *c, struct bytes ch
 {
 	const struct global_member *new = members_creating(c->t->global);
 
-	if (new == NULL || !attrs_has(change, "TimeToLive"))
+	if (new == NULL || !attr_has(change, "TimeToLive"))
 		return refuse(v, RESULT_IN_USE, RULES_IN_USE);
 	buf_fmt(&v->why,
 	        "Create/Update/Delete of replica is not allowed while the replica is being added to table with name: "
@@ -280,12 +280,12 @@ static enum result refuse_while_busy(const struct rules_case *c, struct bytes ch
 enum result rules_update(const struct rules_case *c, struct bytes change, struct bytes new, struct rules_verdict *v)
 {
 	enum table_status status = rules_status(c->t->global);
-	bool protects = attrs_has(change, "DeletionProtectionEnabled") || attrs_has(change, RULES_PROTECTION), shares;
+	bool protects = attr_has(change, "DeletionProtectionEnabled") || attr_has(change, RULES_PROTECTION), shares;
 	struct settings was, now;
 	enum result r;
 
 	begin_verdict(c, v);
-	if (attrs_has(change, "StreamSpecification") || attrs_has(change, "LatestStreamLabel"))
+	if (attr_has(change, "StreamSpecification") || attr_has(change, "LatestStreamLabel"))
 		return refuse(v, RESULT_INVALID, INVALID "Disabling Stream is not allowed for a Global Table replica.");
 	settings_of_definition(&was, c->t->t.definition);
 	settings_of_definition(&now, new);
@@ -400,8 +400,8 @@ static void merge_settings(const struct rules_case *c, struct rules_verdict *v)
 static enum result merge_definition(const struct rules_case *c, struct bytes definition, const struct global *theirs,
                                     struct rules_verdict *v)
 {
-	struct bytes shared = attrs_body(definition, SHARED_ATTRIBUTE, ITEM_M);
-	bool news = global_is(theirs) && !bytes_eq(shared, attrs_body(c->t->t.definition, SHARED_ATTRIBUTE, ITEM_M));
+	struct bytes shared = attr_body(definition, SHARED_ATTRIBUTE, ITEM_M);
+	bool news = global_is(theirs) && !bytes_eq(shared, attr_body(c->t->t.definition, SHARED_ATTRIBUTE, ITEM_M));
 
 	/* Nearly every merge ends here. */
 	if (!members_merge(&v->global, theirs) || (!news && members_eq(&v->global, c->t->global)))

@@ -42,7 +42,7 @@ bool settings_eq(const struct settings *a, const struct settings *b)
 /* A table's ARN is arn:aws:dynamodb:REGION:ACCOUNT:table/NAME. */
 static struct bytes account_of(struct bytes definition)
 {
-	const struct bytes none = BYTES_LIT(CLUSTER_ACCOUNT), arn = attrs_body(definition, "TableArn", ITEM_S);
+	const struct bytes none = BYTES_LIT(CLUSTER_ACCOUNT), arn = attr_body(definition, "TableArn", ITEM_S);
 	const uint8_t *end = arn.n > none.n ? memmem(arn.p + none.n, arn.n - none.n, ":table/", 7) : NULL;
 
 	return end != NULL ? (struct bytes){ end - none.n, none.n } : none;
@@ -95,8 +95,8 @@ static void apply_billing(struct shared_value *v, bool on_demand)
 
 static void read_capacity(struct shared_value *v, struct bytes map, bool on_demand)
 {
-	struct bytes units = attrs_body(map, "ProvisionedThroughput", ITEM_M);
-	struct bytes limits = attrs_body(map, "OnDemandThroughput", ITEM_M);
+	struct bytes units = attr_body(map, "ProvisionedThroughput", ITEM_M);
+	struct bytes limits = attr_body(map, "OnDemandThroughput", ITEM_M);
 	struct warm warm = warm_of(map, on_demand);
 
 	v[SHARED_READ].number = attrs_number(units, "ReadCapacityUnits");
@@ -110,8 +110,8 @@ static void read_capacity(struct shared_value *v, struct bytes map, bool on_dema
 
 struct settings_entries settings_entries(struct bytes definition)
 {
-	return (struct settings_entries){ item_iter(attrs_body(definition, "GlobalSecondaryIndexes", ITEM_L)),
-		                          item_iter(attrs_body(definition, "VectorIndexes", ITEM_L)) };
+	return (struct settings_entries){ item_iter(attr_body(definition, "GlobalSecondaryIndexes", ITEM_L)),
+		                          item_iter(attr_body(definition, "VectorIndexes", ITEM_L)) };
 }
 
 bool settings_next_entry(struct settings_entries *it, struct value *entry)
@@ -122,9 +122,9 @@ bool settings_next_entry(struct settings_entries *it, struct value *entry)
 void settings_of_definition(struct settings *s, struct bytes definition)
 {
 	struct settings_entries it = settings_entries(definition);
-	struct bytes ttl = attrs_body(definition, "TimeToLive", ITEM_M);
-	struct bytes sse = attrs_body(definition, "SSEDescription", ITEM_M);
-	bool on_demand = bytes_is(attrs_body(definition, "BillingMode", ITEM_S), "PAY_PER_REQUEST");
+	struct bytes ttl = attr_body(definition, "TimeToLive", ITEM_M);
+	struct bytes sse = attr_body(definition, "SSEDescription", ITEM_M);
+	bool on_demand = bytes_is(attr_body(definition, "BillingMode", ITEM_S), "PAY_PER_REQUEST");
 	struct shared_value *v;
 	struct value entry;
 
@@ -132,17 +132,16 @@ void settings_of_definition(struct settings *s, struct bytes definition)
 	v = s->part[0].value;
 	read_capacity(v, definition, on_demand);
 	v[SHARED_ON_DEMAND].number = on_demand;
-	v[SHARED_TTL].text = attrs_is(ttl, "Enabled", ITEM_TRUE) ? attrs_body(ttl, "AttributeName", ITEM_S)
-	                                                         : BYTES_NONE;
-	v[SHARED_CLASS].text = attrs_body(definition, "TableClass", ITEM_S);
+	v[SHARED_TTL].text = attr_is(ttl, "Enabled", ITEM_TRUE) ? attr_body(ttl, "AttributeName", ITEM_S) : BYTES_NONE;
+	v[SHARED_CLASS].text = attr_body(definition, "TableClass", ITEM_S);
 	v[SHARED_ENCRYPTED].number = sse.n > 0;
-	v[SHARED_KEY].text = own_key(attrs_body(sse, "KMSMasterKeyArn", ITEM_S));
+	v[SHARED_KEY].text = own_key(attr_body(sse, "KMSMasterKeyArn", ITEM_S));
 	while (s->n < ARRAY_LEN(s->part) && settings_next_entry(&it, &entry)) {
 		struct settings_part *p = &s->part[s->n];
 
-		if (bytes_is(attrs_body(entry.body, "IndexStatus", ITEM_S), "DELETING"))
+		if (bytes_is(attr_body(entry.body, "IndexStatus", ITEM_S), "DELETING"))
 			continue;
-		p->index = attrs_body(entry.body, "IndexName", ITEM_S);
+		p->index = attr_body(entry.body, "IndexName", ITEM_S);
 		shape_of_entry(&p->shape, entry.body, definition);
 		if (p->shape.dimensions == 0)
 			read_capacity(p->value, entry.body, on_demand);
@@ -175,11 +174,11 @@ static struct shared_setting *list_indexes(const struct shared *shared, size_t *
 
 static bool is_local_index(struct bytes definition, struct bytes name)
 {
-	struct item_iter it = item_iter(attrs_body(definition, "LocalSecondaryIndexes", ITEM_L));
+	struct item_iter it = item_iter(attr_body(definition, "LocalSecondaryIndexes", ITEM_L));
 	struct value v;
 
 	while (item_next_value(&it, &v))
-		if (bytes_eq(attrs_body(v.body, "IndexName", ITEM_S), name))
+		if (bytes_eq(attr_body(v.body, "IndexName", ITEM_S), name))
 			return true;
 	return false;
 }

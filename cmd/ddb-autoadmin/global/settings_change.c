@@ -25,7 +25,7 @@ static bool differs(const struct changing *c, enum shared_kind kind)
 /* In a change, NULL removes an attribute. */
 static void put_absent(const struct changing *c, const char *name)
 {
-	if (attrs_has(c->old, name))
+	if (attr_has(c->old, name))
 		attr_put_null(c->b, name);
 }
 
@@ -58,13 +58,13 @@ static void put_capacity(const struct changing *c, struct bytes old, const struc
 	if (c->wanted->part[0].value[SHARED_ON_DEMAND].number)
 		unasked = (struct warm){ WARM_READ_DEFAULT, WARM_WRITE_DEFAULT };
 	attr_put_open(c->b, "ProvisionedThroughput", ITEM_M);
-	attrs_copy_all_but(c->b, attrs_body(old, "ProvisionedThroughput", ITEM_M), units, ARRAY_LEN(units));
+	attrs_copy_all_but(c->b, attr_body(old, "ProvisionedThroughput", ITEM_M), units, ARRAY_LEN(units));
 	attr_put_u64(c->b, units[0], v[SHARED_READ].number);
 	attr_put_u64(c->b, units[1], v[SHARED_WRITE].number);
 	item_build_close(c->b);
 	if (has_limits(v))
 		put_figures(c->b, "OnDemandThroughput", limits, &v[SHARED_MAX_READ]);
-	if (attrs_has(old, "WarmThroughput") ||
+	if (attr_has(old, "WarmThroughput") ||
 	    warm_exceeds((struct warm){ v[SHARED_WARM_READ].number, v[SHARED_WARM_WRITE].number }, unasked))
 		put_figures(c->b, "WarmThroughput", warm, &v[SHARED_WARM_READ]);
 }
@@ -81,7 +81,7 @@ static void put_billing(const struct changing *c, bool on_demand)
 		return;
 	if (on_demand)
 		attr_put_time(c->b, since, c->wall_ms);
-	else if (!attrs_has(c->old, since))
+	else if (!attr_has(c->old, since))
 		attr_put_raw(c->b, since, created.raw);
 }
 
@@ -160,7 +160,7 @@ static bool is_changing_indexes(struct bytes definition)
 	struct value entry;
 
 	for (struct settings_entries it = settings_entries(definition); settings_next_entry(&it, &entry);)
-		if (!bytes_is(attrs_body(entry.body, "IndexStatus", ITEM_S), "ACTIVE"))
+		if (!bytes_is(attr_body(entry.body, "IndexStatus", ITEM_S), "ACTIVE"))
 			return true;
 	return false;
 }
@@ -188,8 +188,8 @@ static void put_old_index(const struct changing *c, struct bytes entry)
 {
 	static const char *const capacity[] = { "ProvisionedThroughput", "OnDemandThroughput", "WarmThroughput" };
 	static const char *const status[] = { "IndexStatus" };
-	const struct settings_part *wanted =
-		counterpart(settings_part(&c->have, attrs_body(entry, "IndexName", ITEM_S)), c->wanted);
+	const struct settings_part *wanted = counterpart(settings_part(&c->have, attr_body(entry, "IndexName", ITEM_S)),
+	                                                 c->wanted);
 
 	item_build_open(c->b, ITEM_M);
 	if (wanted != NULL) {
@@ -206,7 +206,7 @@ static void put_old_index(const struct changing *c, struct bytes entry)
 static void put_list(const struct changing *c, bool vectors, const struct settings_part *new, size_t n)
 {
 	const char *name = vectors ? "VectorIndexes" : "GlobalSecondaryIndexes";
-	struct item_iter it = item_iter(attrs_body(c->old, name, ITEM_L));
+	struct item_iter it = item_iter(attr_body(c->old, name, ITEM_L));
 	bool any = it.left > 0;
 	struct value entry;
 
@@ -290,7 +290,7 @@ void settings_change_no_growth(struct settings *wanted, struct bytes definition)
 
 static void put_local_indexes(struct item_build *b, struct bytes source)
 {
-	struct item_iter it = item_iter(attrs_body(source, "LocalSecondaryIndexes", ITEM_L));
+	struct item_iter it = item_iter(attr_body(source, "LocalSecondaryIndexes", ITEM_L));
 	struct shape shape;
 	struct value entry;
 
@@ -300,7 +300,7 @@ static void put_local_indexes(struct item_build *b, struct bytes source)
 	while (item_next_value(&it, &entry)) {
 		shape_of_entry(&shape, entry.body, source);
 		item_build_open(b, ITEM_M);
-		shape_put_entry(b, attrs_body(entry.body, "IndexName", ITEM_S), &shape);
+		shape_put_entry(b, attr_body(entry.body, "IndexName", ITEM_S), &shape);
 		item_build_close(b);
 	}
 	item_build_close(b);
@@ -312,7 +312,7 @@ void settings_change_first(struct item_build *b, struct bytes source, const stru
 	const struct changing c = { .b = b, .wanted = wanted, .region = region, .wall_ms = wall_ms };
 	struct key_schema key;
 
-	attr_key(source, attrs_body(source, "AttributeDefinitions", ITEM_L), &key);
+	attr_key(source, attr_body(source, "AttributeDefinitions", ITEM_L), &key);
 	attrs_put_schema(b, &key);
 	put_types(&c, source);
 	put_local_indexes(b, source);
@@ -322,7 +322,7 @@ void settings_change_first(struct item_build *b, struct bytes source, const stru
 
 void settings_change_stream(struct item_build *b, struct bytes definition, struct bytes view, uint64_t wall_ms)
 {
-	struct bytes last = attrs_body(definition, "LatestStreamLabel", ITEM_S);
+	struct bytes last = attr_body(definition, "LatestStreamLabel", ITEM_S);
 	struct buf label = { 0 };
 	char text[64];
 	uint64_t us;

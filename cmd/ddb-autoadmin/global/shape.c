@@ -32,12 +32,12 @@ static struct parts parts_of(const struct shape *s)
 
 static struct bytes projected_of(const struct shape *s)
 {
-	return attrs_body(s->projection, "NonKeyAttributes", ITEM_L);
+	return attr_body(s->projection, "NonKeyAttributes", ITEM_L);
 }
 
 static bool is_valid_projection(const struct shape *s)
 {
-	struct bytes type = attrs_body(s->projection, "ProjectionType", ITEM_S), names = projected_of(s);
+	struct bytes type = attr_body(s->projection, "ProjectionType", ITEM_S), names = projected_of(s);
 	struct value v[PROJECTED_MAX];
 	size_t n = item_count(names);
 
@@ -71,11 +71,11 @@ static bool read_vector(struct shape *s, struct bytes entry, struct bytes defini
 
 bool shape_of_entry(struct shape *s, struct bytes entry, struct bytes definition)
 {
-	struct bytes definitions = attrs_body(definition, "AttributeDefinitions", ITEM_L);
+	struct bytes definitions = attr_body(definition, "AttributeDefinitions", ITEM_L);
 	struct key_schema *key = &s->key;
 
-	*s = (struct shape){ .projection = attrs_body(entry, "Projection", ITEM_M) };
-	if (!attrs_has(entry, "KeySchema"))
+	*s = (struct shape){ .projection = attr_body(entry, "Projection", ITEM_M) };
+	if (!attr_has(entry, "KeySchema"))
 		return read_vector(s, entry, definitions) && is_valid_projection(s);
 	if (!attr_key(entry, definitions, key) || key->hash_n > INDEX_KEY_PARTS_MAX ||
 	    key->n - key->hash_n > INDEX_KEY_PARTS_MAX)
@@ -96,7 +96,7 @@ static void put_shape(struct item_build *b, const struct shape *s)
 	if (s->dimensions == 0)
 		attrs_put_schema(b, &s->key);
 	for (size_t i = 0; i < ARRAY_LEN(vector_members); i++)
-		attrs_copy(b, s->entry, vector_members[i]);
+		attr_copy(b, s->entry, vector_members[i]);
 	attr_put_open(b, "Projection", ITEM_M);
 	attrs_copy_all_but(b, s->projection, NULL, 0);
 	item_build_close(b);
@@ -168,12 +168,12 @@ static void occupy(struct shape_room *r, const struct shape *s)
 
 void shape_room_init(struct shape_room *r, struct bytes definition)
 {
-	struct item_iter it = item_iter(attrs_body(definition, "LocalSecondaryIndexes", ITEM_L));
+	struct item_iter it = item_iter(attr_body(definition, "LocalSecondaryIndexes", ITEM_L));
 	struct shape s = { 0 };
 	struct value v;
 
 	r->nattributes = r->projected = r->indexes = r->vectors = 0;
-	attr_key(definition, attrs_body(definition, "AttributeDefinitions", ITEM_L), &s.key);
+	attr_key(definition, attr_body(definition, "AttributeDefinitions", ITEM_L), &s.key);
 	occupy(r, &s);
 	while (item_next_value(&it, &v)) {
 		shape_of_entry(&s, v.body, definition);

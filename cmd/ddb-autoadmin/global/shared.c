@@ -262,8 +262,8 @@ static bool read_setting(struct value list, struct shared_setting *x)
 
 bool shared_init(struct shared *s, struct bytes definition)
 {
-	struct bytes map = attrs_body(definition, SHARED_ATTRIBUTE, ITEM_M), name;
-	bool ok = map.n > 0 ? map.n <= SHARED_BYTES_MAX : !attrs_has(definition, SHARED_ATTRIBUTE);
+	struct bytes map = attr_body(definition, SHARED_ATTRIBUTE, ITEM_M), name;
+	bool ok = map.n > 0 ? map.n <= SHARED_BYTES_MAX : !attr_has(definition, SHARED_ATTRIBUTE);
 	struct value v;
 
 	*s = (struct shared){ 0 };
@@ -283,7 +283,7 @@ bool shared_init(struct shared *s, struct bytes definition)
 
 static void put_setting(struct item_build *b, const struct shared_setting *x)
 {
-	bool vector = x->name.kind == SHARED_INDEX && attrs_has(x->value.text, "Dimensions");
+	bool vector = x->name.kind == SHARED_INDEX && attr_has(x->value.text, "Dimensions");
 	struct buf name = { 0 };
 
 	buf_str(&name, vector ? VECTOR_KIND : kinds[x->name.kind].name);

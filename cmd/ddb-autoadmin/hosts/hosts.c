@@ -59,7 +59,7 @@ void hosts_first(struct aa *a, struct catalogue_write *w)
 
 bool hosts_load(struct aa *a, struct bytes row)
 {
-	struct bytes key = attrs_body(row, "key", ITEM_B);
+	struct bytes key = attr_body(row, "key", ITEM_B);
 	uint64_t number;
 
 	if (!catalogue_sort_number(row, &number) || number > UINT32_MAX || key.n != CLUSTER_KEY_BYTES)

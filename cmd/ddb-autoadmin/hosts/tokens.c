@@ -17,13 +17,13 @@
 
 bool tokens_load(struct aa *a, struct bytes row)
 {
-	struct bytes id = attrs_body(row, "sk", ITEM_S), verifier = attrs_body(row, "verifier", ITEM_B);
+	struct bytes id = attr_body(row, "sk", ITEM_S), verifier = attr_body(row, "verifier", ITEM_B);
 	struct token t = {
 		.uses = (uint32_t)attrs_number(row, "uses"),
 		.used = (uint32_t)attrs_number(row, "used"),
 		.removals = (uint32_t)attrs_number(row, "removals"),
 		.expires_ms = attrs_number(row, "expires_ms"),
-		.revoked = attrs_is(row, "revoked", ITEM_TRUE),
+		.revoked = attr_is(row, "revoked", ITEM_TRUE),
 	};
 
 	if (!join_token_is_id(id) || verifier.n != sizeof t.verifier || a->tokens->n == TOKENS_MAX)

@@ -140,7 +140,7 @@ static void record_member(struct aa *a, const struct edit *e, const struct globa
                           struct bytes reason)
 {
 	bool is_loss = e->m.action == MSG_GLOBAL_LOST && bytes_eq(m->region, e->m.region) &&
-	               attrs_is(e->m.body, "Loss", ITEM_TRUE);
+	               attr_is(e->m.body, "Loss", ITEM_TRUE);
 	char *text = mem_fmt("table %.*s: the replica in %.*s %s%s%.*s", BYTES_ARG(e->name), BYTES_ARG(m->region), news,
 	                     reason.n > 0 ? ": " : "", BYTES_ARG(reason));
 
@@ -177,7 +177,7 @@ static void record_put_back(struct aa *a, const struct edit *e, const struct glo
 static void record_events(struct aa *a, const struct edit *e, const struct global *old)
 {
 	const struct global *g = &e->verdict.global;
-	struct bytes why = e->m.action == MSG_GLOBAL_LOST ? links_text(attrs_body(e->m.body, "Why", ITEM_S))
+	struct bytes why = e->m.action == MSG_GLOBAL_LOST ? links_text(attr_body(e->m.body, "Why", ITEM_S))
 	                                                  : BYTES_NONE;
 
 	for (const struct global_member *m = g->member; m < g->member + g->n; m++) {

@@ -249,9 +249,9 @@ static void free_changing(struct changing *c)
 static bool enter_entry(struct aa *a, struct shared *shared, const struct aa_table *t, struct bytes entry,
                         struct buf *why)
 {
-	const struct scalable_key k = { t->t.name, attrs_body(entry, "IndexName", ITEM_S),
-		                        attrs_is(entry, "Write", ITEM_TRUE) };
-	struct bytes region = attrs_body(entry, "RegionName", ITEM_S);
+	const struct scalable_key k = { t->t.name, attr_body(entry, "IndexName", ITEM_S),
+		                        attr_is(entry, "Write", ITEM_TRUE) };
+	struct bytes region = attr_body(entry, "RegionName", ITEM_S);
 	const struct global_member *member = global_member(t->global, region);
 	bool disables = have_same_settings(entry, BYTES_NONE);
 	struct scalable_settings s;
@@ -277,7 +277,7 @@ static bool enter_entry(struct aa *a, struct shared *shared, const struct aa_tab
 static enum result write_change(struct aa *a, struct catalogue_write *w, struct changing *c, struct buf *why)
 {
 	const struct aa_table *t = state_table(a, c->name);
-	struct item_iter it = item_iter(attrs_body(c->body, "Scaling", ITEM_L));
+	struct item_iter it = item_iter(attr_body(c->body, "Scaling", ITEM_L));
 	enum result r = RESULT_OK;
 	struct item_build change;
 	struct shared shared;

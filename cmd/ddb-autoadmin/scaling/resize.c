@@ -42,7 +42,7 @@ static void put_capacity(const struct resizing *r)
 static void put_indexes(const struct resizing *r)
 {
 	static const char *const changed[] = { "ProvisionedThroughput", "WarmThroughput" };
-	struct item_iter it = item_iter(attrs_body(r->c->t->t.definition, "GlobalSecondaryIndexes", ITEM_L));
+	struct item_iter it = item_iter(attr_body(r->c->t->t.definition, "GlobalSecondaryIndexes", ITEM_L));
 	struct value v;
 
 	attr_put_open(r->b, "GlobalSecondaryIndexes", ITEM_L);
@@ -98,7 +98,7 @@ bool resize_change(struct item_build *b, const struct targets_capacity *c, bool 
 {
 	struct bytes definition = c->t->t.definition;
 	struct bytes owner = c->index != NULL ? tables_index_entry(definition, c->index->id) : definition;
-	const struct resizing r = { b,     c,     owner,  attrs_body(owner, "ProvisionedThroughput", ITEM_M),
+	const struct resizing r = { b,     c,     owner,  attr_body(owner, "ProvisionedThroughput", ITEM_M),
 		                    write, units, wall_us };
 	uint64_t wall_ms = wall_us / 1000;
 

@@ -87,7 +87,7 @@ static uint64_t sample_ms(const struct aa *a)
 
 static struct item_iter activities_of(struct bytes record)
 {
-	return item_iter(attrs_body(record, "Activities", ITEM_L));
+	return item_iter(attr_body(record, "Activities", ITEM_L));
 }
 
 static bool is_up(struct bytes activity)
@@ -104,7 +104,7 @@ static void find_last_steps(const struct aa *a, struct bytes record, struct trac
 	for (struct item_iter it = activities_of(record); item_next_value(&it, &v);) {
 		uint64_t *since = is_up(v.body) ? &c->since_out_ms : &c->since_in_ms, at = attr_time(v.body, "Time");
 
-		if (*since != TRACKING_NEVER || attrs_has(v.body, "FailureMessage") || at > aa_wall_ms(a))
+		if (*since != TRACKING_NEVER || attr_has(v.body, "FailureMessage") || at > aa_wall_ms(a))
 			continue;
 		*since = aa_wall_ms(a) - at;
 		if (is_up(v.body))
@@ -114,16 +114,16 @@ static void find_last_steps(const struct aa *a, struct bytes record, struct trac
 
 static bool needs_adjusting(const struct aa_target *x)
 {
-	return attrs_is(x->record, "Adjust", ITEM_TRUE);
+	return attr_is(x->record, "Adjust", ITEM_TRUE);
 }
 
 static uint64_t wanted_units(const struct aa *a, const struct aa_target *x, uint64_t units)
 {
-	struct bytes suspended = attrs_body(x->record, "SuspendedState", ITEM_M);
+	struct bytes suspended = attr_body(x->record, "SuspendedState", ITEM_M);
 	struct tracking_case c = { .settings = &x->settings,
 		                   .units = units,
-		                   .out_suspended = attrs_is(suspended, "DynamicScalingOutSuspended", ITEM_TRUE),
-		                   .in_suspended = attrs_is(suspended, "DynamicScalingInSuspended", ITEM_TRUE) };
+		                   .out_suspended = attr_is(suspended, "DynamicScalingOutSuspended", ITEM_TRUE),
+		                   .in_suspended = attr_is(suspended, "DynamicScalingInSuspended", ITEM_TRUE) };
 
 	if (needs_adjusting(x))
 		return tracking_bound(&x->settings, units);
@@ -210,7 +210,7 @@ static bool has_failed_before(const struct aa_target *x, bool up)
 {
 	struct bytes last = newest_activity(x->record);
 
-	return attrs_has(last, "FailureMessage") && is_up(last) == up;
+	return attr_has(last, "FailureMessage") && is_up(last) == up;
 }
 
 static bool build_step(struct aa *a, struct catalogue_write *w, struct targets_draft *d, const struct scalable_key *k)
@@ -244,8 +244,8 @@ static bool build_step(struct aa *a, struct catalogue_write *w, struct targets_d
 
 static void on_step(struct aa *a, const struct targets_draft *d, struct bytes before)
 {
-	struct bytes step = newest_activity(d->record), cause = attrs_body(step, "Cause", ITEM_S);
-	struct bytes failure = attrs_body(step, "FailureMessage", ITEM_S);
+	struct bytes step = newest_activity(d->record), cause = attr_body(step, "Cause", ITEM_S);
+	struct bytes failure = attr_body(step, "FailureMessage", ITEM_S);
 	struct buf text = { 0 };
 	struct scalable_key k;
 

@@ -33,7 +33,7 @@ struct aa_target *targets_find(const struct aa *a, const char *name)
 
 struct aa_table *targets_table(const struct aa *a, struct bytes record)
 {
-	struct aa_table *t = record.n > 0 ? state_table(a, attrs_body(record, "TableName", ITEM_S)) : NULL;
+	struct aa_table *t = record.n > 0 ? state_table(a, attr_body(record, "TableName", ITEM_S)) : NULL;
 
 	return t != NULL && t->t.id == attrs_number(record, "TableId") ? t : NULL;
 }
@@ -85,7 +85,7 @@ struct bytes targets_settings(struct bytes item, struct bytes change)
 	item_build_init(&b);
 	item_build_item(&b);
 	for (size_t i = 0; i < ARRAY_LEN(setting_names); i++)
-		attrs_copy(&b, attrs_has(change, setting_names[i]) ? change : item, setting_names[i]);
+		attr_copy(&b, attr_has(change, setting_names[i]) ? change : item, setting_names[i]);
 	return finish_item(&b);
 }
 
@@ -198,8 +198,8 @@ enum result targets_set(struct aa *a, struct targets_draft *d, const struct scal
 	item_build_item(b);
 	put_registration(b, k, c.t);
 	for (size_t i = 0; i < ARRAY_LEN(setting_names); i++)
-		if (attrs_has(settings, setting_names[i]))
-			attrs_copy(b, settings, setting_names[i]);
+		if (attr_has(settings, setting_names[i]))
+			attr_copy(b, settings, setting_names[i]);
 		else
 			attr_put_null(b, setting_names[i]);
 	if (d->record.n == 0)

@@ -34,10 +34,10 @@ struct action {
 /* The request's map changes some entries of the record's. */
 static void merge_map(struct changing *c, const char *name)
 {
-	if (!attrs_is(c->body, name, ITEM_M))
+	if (!attr_is(c->body, name, ITEM_M))
 		return;
 	attr_put_open(&c->edit, name, ITEM_M);
-	attrs_merge(&c->edit, attrs_body(c->draft.record, name, ITEM_M), attrs_body(c->body, name, ITEM_M));
+	attrs_merge(&c->edit, attr_body(c->draft.record, name, ITEM_M), attr_body(c->body, name, ITEM_M));
 	item_build_close(&c->edit);
 }
 
@@ -74,7 +74,7 @@ static enum result set_all(struct changing *c)
 {
 	struct targets_capacity found;
 
-	if (attrs_has(c->body, "MinCapacity"))
+	if (attr_has(c->body, "MinCapacity"))
 		return set(c, BYTES_NONE);
 	if (c->draft.record.n > 0)
 		return deregister(c);
@@ -86,10 +86,10 @@ static enum result set_all(struct changing *c)
 
 static enum result put_policy(struct changing *c)
 {
-	if (!attrs_has(c->draft.record, "PolicyName")) {
+	if (!attr_has(c->draft.record, "PolicyName")) {
 		attr_put_time(&c->edit, "PolicyTime", aa_wall_ms(c->a));
 	} else if (!attrs_same(c->draft.record, c->body, "PolicyName")) {
-		struct bytes name = attrs_body(c->draft.record, "PolicyName", ITEM_S);
+		struct bytes name = attr_body(c->draft.record, "PolicyName", ITEM_S);
 
 		buf_fmt(&c->why,
 		        "Only one TargetTrackingScaling policy for a given metric specification is allowed. "
@@ -97,17 +97,17 @@ static enum result put_policy(struct changing *c)
 		        BYTES_ARG(name));
 		return RESULT_INVALID;
 	}
-	attrs_copy(&c->edit, c->body, "PolicyName");
-	attrs_copy(&c->edit, c->body, "Policy");
+	attr_copy(&c->edit, c->body, "PolicyName");
+	attr_copy(&c->edit, c->body, "Policy");
 	return RESULT_OK;
 }
 
 static enum result refuse_missing(struct changing *c, const char *what)
 {
 	buf_fmt(&c->why, "%s for service namespace: dynamodb, resource ID: ", what);
-	buf_bytes(&c->why, attrs_body(c->body, "ResourceId", ITEM_S));
+	buf_bytes(&c->why, attr_body(c->body, "ResourceId", ITEM_S));
 	buf_str(&c->why, ", scalable dimension: ");
-	buf_bytes(&c->why, attrs_body(c->body, "ScalableDimension", ITEM_S));
+	buf_bytes(&c->why, attr_body(c->body, "ScalableDimension", ITEM_S));
 	return RESULT_NO_TABLE;
 }
 
@@ -116,7 +116,7 @@ static enum result delete_policy(struct changing *c)
 	if (!attrs_same(c->draft.record, c->body, "PolicyName")) {
 		refuse_missing(c, "No scaling policy found");
 		buf_str(&c->why, ", policy name: ");
-		buf_bytes(&c->why, attrs_body(c->body, "PolicyName", ITEM_S));
+		buf_bytes(&c->why, attr_body(c->body, "PolicyName", ITEM_S));
 		return RESULT_NO_TABLE;
 	}
 	attr_put_null(&c->edit, "PolicyName");
@@ -153,7 +153,7 @@ static enum result check_record(struct changing *c)
 {
 	struct scalable_settings ignored;
 
-	if (item_iter(attrs_body(c->draft.record, "Tags", ITEM_M)).left > SCALABLE_TAGS_MAX) {
+	if (item_iter(attr_body(c->draft.record, "Tags", ITEM_M)).left > SCALABLE_TAGS_MAX) {
 		buf_fmt(&c->why, "A scalable target has at most %d tags", SCALABLE_TAGS_MAX);
 		return RESULT_LIMIT;
 	}
@@ -230,7 +230,7 @@ static bool build_change(struct aa *a, void *arg, struct catalogue_write *w)
 static bool find_key(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m, struct namespace_name *room,
                      struct scalable_key *k)
 {
-	struct bytes ns = namespace_of(m->name), id = attrs_body(m->body, "Id", ITEM_S);
+	struct bytes ns = namespace_of(m->name), id = attr_body(m->body, "Id", ITEM_S);
 	const struct aa_target *x;
 	struct buf name = { 0 };
 
@@ -257,7 +257,7 @@ static bool find_key(struct aa *a, uint64_t conn, uint64_t rid, const struct msg
 void targets_change_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	bool is_item = m->body.n <= TABLE_DEFINITION_MAX && item_check(m->body);
-	const struct action *action = is_item ? find_action(attrs_body(m->body, "Action", ITEM_S)) : NULL;
+	const struct action *action = is_item ? find_action(attr_body(m->body, "Action", ITEM_S)) : NULL;
 	struct namespace_name room;
 	struct scalable_key k;
 	struct changing *c;

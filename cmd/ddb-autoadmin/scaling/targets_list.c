@@ -43,12 +43,12 @@ static void offer(struct page *p, struct entry e)
 /* An empty list, like a missing one, lets all pass. */
 static bool is_listed(struct bytes filter, const char *list, struct bytes record, const char *name)
 {
-	struct item_iter it = item_iter(attrs_body(filter, list, ITEM_L));
+	struct item_iter it = item_iter(attr_body(filter, list, ITEM_L));
 	bool found = it.left == 0;
 	struct value v;
 
 	while (!found && item_next_value(&it, &v))
-		found = attrs_has(record, name) && bytes_eq(v.body, attrs_body(record, name, ITEM_S));
+		found = attr_has(record, name) && bytes_eq(v.body, attr_body(record, name, ITEM_S));
 	return found;
 }
 
@@ -57,7 +57,7 @@ static bool passes(struct bytes filter, struct bytes record)
 	static const char *const exact[] = { "Id", "ScalableDimension" };
 
 	for (size_t i = 0; i < ARRAY_LEN(exact); i++)
-		if (attrs_has(filter, exact[i]) && !attrs_same(filter, record, exact[i]))
+		if (attr_has(filter, exact[i]) && !attrs_same(filter, record, exact[i]))
 			return false;
 	return is_listed(filter, "ResourceIds", record, "ResourceId") &&
 	       is_listed(filter, "PolicyNames", record, "PolicyName");
@@ -66,12 +66,12 @@ static bool passes(struct bytes filter, struct bytes record)
 /* Targets are in the order of their resources, and activities newest first. */
 static void offer_target(struct page *p, const struct aa_target *x, struct bytes ns, struct bytes of)
 {
-	struct bytes resource = attrs_body(x->record, "ResourceId", ITEM_S);
+	struct bytes resource = attr_body(x->record, "ResourceId", ITEM_S);
 	const char *id = x->name + ns.n;
 	struct value v;
 
 	if (bytes_is(of, "activities")) {
-		for (struct item_iter it = item_iter(attrs_body(x->record, "Activities", ITEM_L));
+		for (struct item_iter it = item_iter(attr_body(x->record, "Activities", ITEM_L));
 		     item_next_value(&it, &v);) {
 			char *position = mem_fmt("%020" PRIu64 " %s", UINT64_MAX - attr_time(v.body, "Time"), id);
 
@@ -92,7 +92,7 @@ static void put_entry(struct item_build *b, const struct entry *e)
 	attr_put_str(b, "Position", e->position);
 	if (e->activity.n > 0) {
 		attrs_copy_all_but(b, e->activity, NULL, 0);
-		attrs_copy(b, record, "Id");
+		attr_copy(b, record, "Id");
 		scalable_key_put(b, &e->target->key);
 	} else {
 		attrs_copy_all_but(b, record, left_out, ARRAY_LEN(left_out));
@@ -110,10 +110,10 @@ void targets_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struc
 		reply_result(a, conn, rid, RESULT_INVALID, "malformed");
 		return;
 	}
-	p.after = attrs_body(m->body, "After", ITEM_S);
+	p.after = attr_body(m->body, "After", ITEM_S);
 	for (const struct aa_target *x = a->targets->all; x != NULL; x = x->hh.next)
 		if (namespace_has(ns, x->key.table) && passes(m->body, x->record))
-			offer_target(&p, x, ns, attrs_body(m->body, "Of", ITEM_S));
+			offer_target(&p, x, ns, attr_body(m->body, "Of", ITEM_S));
 	for (size_t i = 0; i < p.n; i++) {
 		put_entry(&a->build, &p.v[i]);
 		if (i < p.limit)

@@ -65,7 +65,7 @@ enum result tables_create_build(struct aa *a, struct catalogue_write *w, struct 
 		buf_str(why, "Subscriber limit exceeded: There is a limit of 10000 tables per subscriber");
 		return RESULT_LIMIT;
 	}
-	if (!is_reachable(a, attrs_body(asked, "TableName", ITEM_S), why))
+	if (!is_reachable(a, attr_body(asked, "TableName", ITEM_S), why))
 		return RESULT_INVALID;
 	r = tables_policy_check(a, asked, why);
 	if (r != RESULT_OK)
@@ -125,7 +125,7 @@ static void on_table_created(struct aa *a, void *arg, enum result r)
 	struct aa_table *t = NULL;
 
 	if (r == RESULT_OK && a->lease->loaded)
-		t = tables_create_done(a, attrs_body(c->asked, "TableName", ITEM_S), &c->new, c->by);
+		t = tables_create_done(a, attr_body(c->asked, "TableName", ITEM_S), &c->new, c->by);
 	if (t == NULL) {
 		reply_result(a, c->conn, c->rid, r == RESULT_OK ? RESULT_UNKNOWN : r, NULL);
 	} else {
@@ -161,7 +161,7 @@ void tables_create_request(struct aa *a, uint64_t conn, uint64_t rid, const stru
 	}
 	c = mem_new(sizeof *c);
 	*c = (struct creating){ .conn = conn, .rid = rid, .asked = copy_as_plain(&a->build, m->body) };
-	c->by = attrs_has(c->asked, "Restore") ? events_restored_by(c->asked) : events_by(m);
+	c->by = attr_has(c->asked, "Restore") ? events_restored_by(c->asked) : events_by(m);
 	item_get(c->asked, BYTES_LIT("TableName"), &name);
 	tables_policy_prepare(a, c->asked);
 	tables_index_prepare(a, c->asked);

@@ -114,7 +114,7 @@ static bool build_delete(struct aa *a, void *arg, struct catalogue_write *w)
 		tables_not_found(a, d->conn, d->rid, d->name);
 	} else if (t->global != NULL) { /* a replica was added meanwhile */
 		reply_result(a, d->conn, d->rid, RESULT_IN_USE, RULES_IN_USE);
-	} else if (!d->failed && attrs_is(t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE)) {
+	} else if (!d->failed && attr_is(t->t.definition, "DeletionProtectionEnabled", ITEM_TRUE)) {
 		reply_result(a, d->conn, d->rid, RESULT_INVALID, STATE_PROTECTED);
 	} else {
 		tables_delete_build(a, w, t, &d->built);

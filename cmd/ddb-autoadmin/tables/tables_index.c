@@ -188,10 +188,10 @@ void tables_index_define(struct item_build *b, const struct table *t, const stru
 	item_build_item(b);
 	attr_put_s(b, "TableName", x->table);
 	attrs_put_schema(b, &x->key);
-	attrs_copy(b, t->definition, "AttributeDefinitions");
-	attrs_copy(b, t->definition, "BillingMode");
-	attrs_copy(b, map, "ProvisionedThroughput");
-	attrs_copy(b, map, "WarmThroughput");
+	attr_copy(b, t->definition, "AttributeDefinitions");
+	attr_copy(b, t->definition, "BillingMode");
+	attr_copy(b, map, "ProvisionedThroughput");
+	attr_copy(b, map, "WarmThroughput");
 	item_build_close(b);
 }
 
@@ -202,9 +202,9 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 	int last = tables_index_any_vector(t->t.definition) ? VECTOR : GLOBAL; /* that list needs a format level */
 
 	item_build_item(b);
-	attrs_copy(b, t->t.definition, "KeySchema");
-	attrs_copy(b, t->t.definition, "AttributeDefinitions");
-	attrs_copy(b, t->t.definition, "IndexVersion");
+	attr_copy(b, t->t.definition, "KeySchema");
+	attr_copy(b, t->t.definition, "AttributeDefinitions");
+	attr_copy(b, t->t.definition, "IndexVersion");
 	tables_stream_for_groups(t->t.definition, b);
 	if (t->global != NULL)
 		attr_put_u64(b, "Region", global_region_id(t->global->region));
@@ -224,8 +224,8 @@ void tables_index_for_groups(struct aa *a, const struct aa_table *t, struct item
 				continue;
 			item_build_open(b, ITEM_M);
 			for (size_t k = 0; k < ARRAY_LEN(fixed); k++)
-				attrs_copy(b, map, fixed[k]);
-			attrs_copy(b, map, "IndexStatus");
+				attr_copy(b, map, fixed[k]);
+			attr_copy(b, map, "IndexStatus");
 			if (rows != NULL) {
 				state_partitions(rows, &partitions);
 				item_build_name(b, BYTES_LIT("Partitions")), item_build_b(b, buf_view(&partitions));
@@ -342,7 +342,7 @@ void tables_index_step(const struct aa_table *t, const struct index *x, struct i
 	struct value v;
 
 	item_build_item(b);
-	attrs_copy(b, t->t.definition, "Version");
+	attr_copy(b, t->t.definition, "Version");
 	list_of(t->t.definition, kind_of(x), &list);
 	attr_put_open(b, lists[kind_of(x)], ITEM_L);
 	for (it = item_iter(list); item_next_value(&it, &v);) {

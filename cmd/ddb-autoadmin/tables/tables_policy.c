@@ -6,7 +6,7 @@
 
 static bool sets_policy(struct bytes asked)
 {
-	return attrs_is(asked, TABLE_POLICY_ATTRIBUTE, ITEM_L);
+	return attr_is(asked, TABLE_POLICY_ATTRIBUTE, ITEM_L);
 }
 
 void tables_policy_prepare(struct aa *a, struct bytes asked)

@@ -243,7 +243,7 @@ static enum result stamp_change(struct aa *a, const struct aa_table *t, struct u
 static enum result check_update(struct aa *a, const struct aa_table *t, struct updating *u, struct buf *why)
 {
 	/* Only ddb-archive changes a table that is being restored, and only to end the restore. */
-	if (!t->serving || (t->t.restoring && !attrs_is(u->change, "Restore", ITEM_NULL))) {
+	if (!t->serving || (t->t.restoring && !attr_is(u->change, "Restore", ITEM_NULL))) {
 		buf_fmt(why, "Attempt to change a resource which is still in use: Table is being created: %.*s",
 		        BYTES_ARG(u->name));
 		return RESULT_IN_USE;
@@ -252,7 +252,7 @@ static enum result check_update(struct aa *a, const struct aa_table *t, struct u
 		buf_str(why, NOT_ALLOWED);
 		return RESULT_INVALID;
 	}
-	if (t->global == NULL && attrs_has(u->change, RULES_PROTECTION)) {
+	if (t->global == NULL && attr_has(u->change, RULES_PROTECTION)) {
 		buf_str(why, "One or more parameter values were invalid: " RULES_PROTECTION
 		             " can only be specified for a replica of a global table");
 		return RESULT_INVALID;

@@ -69,7 +69,7 @@ static inline void region_apply(struct region *r, const struct msg_op *op)
 		}
 	if (op->kind == MSG_OP_PUT)
 		MEM_PUSH(r->rows, r->nrows, (struct row){ bytes_copy(op->key), bytes_copy(op->item) });
-	r->writes += bytes_is(attrs_body(op->item, "pk", ITEM_S), "meta");
+	r->writes += bytes_is(attr_body(op->item, "pk", ITEM_S), "meta");
 }
 
 static inline void region_answer(struct region *r, const struct fake_call *c)

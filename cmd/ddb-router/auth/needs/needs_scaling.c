@@ -11,7 +11,7 @@ static void tag_values(struct gate_values *v, enum iam_key key, void *arg)
 
 	if (key != IAM_KEY_REQUEST_TAG && key != IAM_KEY_TAG_KEYS)
 		return;
-	for (struct item_iter it = item_iter(op_scaling_map(request, "Tags")); item_next_pair(&it, &name, &value);) {
+	for (struct item_iter it = item_iter(attr_body(request, "Tags", ITEM_M)); item_next_pair(&it, &name, &value);) {
 		gate_values_add(v, name);
 		if (key == IAM_KEY_REQUEST_TAG)
 			gate_values_add(v, value.body);
@@ -33,7 +33,7 @@ void needs_scalable(struct api_req *q)
 	gate_need(q, &n);
 	if (n.action == IAM_REGISTER_SCALABLE_TARGET) {
 		n.action = IAM_TAG_SCALABLE_TARGET;
-		if (item_iter(op_scaling_map(item_build_view(&q->item), "Tags")).left > 0)
+		if (item_iter(attr_body(item_build_view(&q->item), "Tags", ITEM_M)).left > 0)
 			gate_need(q, &n);
 		gate_need(q, &(struct gate_need){ .action = IAM_UPDATE_TABLE, .table = target.key.table });
 	}

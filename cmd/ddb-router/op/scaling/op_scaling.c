@@ -18,35 +18,13 @@
 
 /* --- items -------------------------------------------------------------------------------------------------------- */
 
-static bool has(struct bytes item, const char *name)
-{
-	struct value v;
-
-	return item_get(item, bytes_str(name), &v);
-}
-
-struct bytes op_scaling_map(struct bytes item, const char *name)
-{
-	struct value v;
-
-	return item_get(item, bytes_str(name), &v) && v.tag == ITEM_M ? v.body : BYTES_NONE;
-}
-
-void op_scaling_copy(struct item_build *b, struct bytes item, const char *name, const char *as)
-{
-	struct value v;
-
-	if (item_get(item, bytes_str(name), &v))
-		attr_put_raw(b, as, v.raw);
-}
-
 void op_scaling_copy_policy(struct item_build *b, struct bytes configuration)
 {
 	static const char *const names[] = { "TargetValue", "ScaleInCooldown", "ScaleOutCooldown", "DisableScaleIn" };
 
 	attr_put_open(b, "Policy", ITEM_M);
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		op_scaling_copy(b, configuration, names[i], names[i]);
+		attr_copy(b, configuration, names[i]);
 	item_build_close(b);
 }
 
@@ -99,7 +77,8 @@ void op_scaling_write_role(struct json_write *w, const struct api_req *q, const 
 {
 	char *role = mem_fmt("arn:aws:iam::%s:" SERVICE_ROLE, q->r->account);
 
-	json_put_string(w, name, has(settings, "RoleARN") ? api_admin_string(settings, "RoleARN") : bytes_str(role));
+	json_put_string(w, name,
+	                attr_has(settings, "RoleARN") ? api_admin_string(settings, "RoleARN") : bytes_str(role));
 	free(role);
 }
 
@@ -146,7 +125,7 @@ bool op_scaling_target(struct api_req *q, struct op_scaling_target *out)
 
 void op_scaling_fail(struct api_req *q, enum result result, struct bytes text)
 {
-	bool of_tags = has(item_build_view(&q->item), "ResourceARN");
+	bool of_tags = attr_has(item_build_view(&q->item), "ResourceARN");
 	const char *type = NULL;
 
 	if (result == RESULT_NO_TABLE)
@@ -218,9 +197,9 @@ static void send_change(struct api_req *q, const struct op_scaling_target *targe
 	else
 		attr_put_str(b, "Id", target->id);
 	for (size_t i = 0; i < ARRAY_LEN(same); i++)
-		op_scaling_copy(b, request, same[i], same[i]);
-	if (has(request, OP_SCALING_TRACKING))
-		op_scaling_copy_policy(b, op_scaling_map(request, OP_SCALING_TRACKING));
+		attr_copy(b, request, same[i]);
+	if (attr_has(request, OP_SCALING_TRACKING))
+		op_scaling_copy_policy(b, attr_body(request, OP_SCALING_TRACKING, ITEM_M));
 	if (attr_list(request, "TagKeys", &keys) && keys.n > 0)
 		put_removals(b, keys);
 	item_build_close(b);
@@ -262,19 +241,21 @@ void op_scaling_untag(struct api_req *q)
 
 void op_scaling_put_policy(struct api_req *q)
 {
-	struct bytes request = item_build_view(&q->item), configuration = op_scaling_map(request, OP_SCALING_TRACKING);
-	struct bytes metric = op_scaling_map(configuration, "PredefinedMetricSpecification");
+	struct bytes request = item_build_view(&q->item),
+		     configuration = attr_body(request, OP_SCALING_TRACKING, ITEM_M);
+	struct bytes metric = attr_body(configuration, "PredefinedMetricSpecification", ITEM_M);
 	struct op_scaling_target target;
 
 	if (!op_scaling_target(q, &target))
 		return;
 	if (!bytes_is(api_admin_string(request, "PolicyType"), "TargetTrackingScaling") || configuration.n == 0 ||
-	    has(request, "StepScalingPolicyConfiguration") || has(request, "PredictiveScalingPolicyConfiguration"))
+	    attr_has(request, "StepScalingPolicyConfiguration") ||
+	    attr_has(request, "PredictiveScalingPolicyConfiguration"))
 		api_refuse(q, RESULT_INVALID,
 		           "A policy for DynamoDB needs the PolicyType TargetTrackingScaling, and only "
 		           "a " OP_SCALING_TRACKING);
 	else if (!bytes_is(api_admin_string(metric, "PredefinedMetricType"), scalable_metric(&target.key)) ||
-	         has(metric, "ResourceLabel") || has(configuration, "CustomizedMetricSpecification"))
+	         attr_has(metric, "ResourceLabel") || attr_has(configuration, "CustomizedMetricSpecification"))
 		api_refuse(q, RESULT_INVALID,
 		           "This scalable dimension needs the PredefinedMetricType %s, and no other metric",
 		           scalable_metric(&target.key));

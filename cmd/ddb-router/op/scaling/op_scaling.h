@@ -40,8 +40,6 @@ bool op_scaling_target(struct api_req *q, struct op_scaling_target *out);
 
 #define OP_SCALING_TRACKING "TargetTrackingScalingPolicyConfiguration"
 
-struct bytes op_scaling_map(struct bytes item, const char *name); /* the body of a map; empty if there is none */
-void op_scaling_copy(struct item_build *b, struct bytes item, const char *name, const char *as); /* if item has it */
 void op_scaling_copy_policy(struct item_build *b, struct bytes configuration); /* adds the attribute Policy */
 void op_scaling_fail(struct api_req *q, enum result result, struct bytes text);
 void op_scaling_write_arn(struct json_write *w, const struct api_req *q, struct bytes record);

@@ -21,7 +21,7 @@ static void write_target(struct json_write *w, const struct api_req *q, struct b
 {
 	static const char *const flags[] = { "DynamicScalingInSuspended", "DynamicScalingOutSuspended",
 		                             "ScheduledScalingSuspended" };
-	struct value v;
+	struct bytes suspended = attr_body(record, "SuspendedState", ITEM_M);
 
 	write_same(w, record, "MinCapacity");
 	write_same(w, record, "MaxCapacity");
@@ -30,9 +30,7 @@ static void write_target(struct json_write *w, const struct api_req *q, struct b
 	op_scaling_write_arn(w, q, record);
 	json_put_object(w, "SuspendedState");
 	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
-		json_put_bool(w, flags[i],
-		              item_get(op_scaling_map(record, "SuspendedState"), bytes_str(flags[i]), &v) &&
-		                      v.tag == ITEM_TRUE);
+		json_put_bool(w, flags[i], attr_is(suspended, flags[i], ITEM_TRUE));
 	json_write_object_end(w);
 }
 
@@ -49,7 +47,7 @@ static void write_policy(struct json_write *w, const struct api_req *q, struct b
 	pjson_write_member(w, record, "PolicyTime", "CreationTime");
 	json_put_raw(w, "Alarms", BYTES_LIT("[]"));
 	json_put_object(w, OP_SCALING_TRACKING);
-	for (struct item_iter it = item_iter(op_scaling_map(record, "Policy")); item_next_pair(&it, &name, &v);) {
+	for (struct item_iter it = item_iter(attr_body(record, "Policy", ITEM_M)); item_next_pair(&it, &name, &v);) {
 		json_write_key(w, name);
 		pjson_write_value(w, v);
 	}
@@ -161,7 +159,7 @@ static void ask_page(struct api_req *q, const char *of,
 	if (token.n > 0)
 		attr_put_s(b, "After", (struct bytes){ token.p + start.n, token.n - start.n });
 	for (size_t i = 0; i < ARRAY_LEN(same); i++)
-		op_scaling_copy(b, request, same[i], same[i]);
+		attr_copy(b, request, same[i]);
 	if (resource.n > 0) {
 		attr_put_open(b, "ResourceIds", ITEM_L);
 		item_build_s(b, resource);
@@ -208,7 +206,7 @@ static void answer_tags(struct api_req *q, enum result result, const struct msg_
 		op_scaling_fail(q, RESULT_NO_TABLE, BYTES_LIT("No scalable target has this ARN"));
 		return;
 	}
-	tags = op_scaling_map(record, "Tags");
+	tags = attr_body(record, "Tags", ITEM_M);
 	w = api_begin(q);
 	json_write_name(w, "Tags");
 	pjson_write_item(w, tags.n > 0 ? tags : ITEM_EMPTY);

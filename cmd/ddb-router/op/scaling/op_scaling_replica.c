@@ -11,16 +11,7 @@ const uint16_t op_scaling_replicas_members[] = { API_TABLE_NAME, API_NO_MEMBER }
 
 static struct item_iter list_of(struct bytes item, const char *name)
 {
-	struct bytes list;
-
-	return item_iter(attr_list(item, name, &list) ? list : BYTES_NONE);
-}
-
-static bool is_true(struct bytes item, const char *name)
-{
-	struct value v;
-
-	return item_get(item, bytes_str(name), &v) && v.tag == ITEM_TRUE;
+	return item_iter(attr_body(item, name, ITEM_L));
 }
 
 /* --- descriptions ------------------------------------------------------------------------------------------------- */
@@ -37,7 +28,8 @@ static struct bytes find_settings(const struct describing *d, struct bytes index
 	struct value v;
 
 	for (struct item_iter it = list_of(d->table, "Scaling"); item_next_value(&it, &v);)
-		if (is_true(v.body, "Write") == write && bytes_eq(api_admin_string(v.body, "IndexName"), index) &&
+		if (attr_is(v.body, "Write", ITEM_TRUE) == write &&
+		    bytes_eq(api_admin_string(v.body, "IndexName"), index) &&
 		    (write || bytes_eq(api_admin_string(v.body, "RegionName"), d->region)))
 			return v.body;
 	return BYTES_NONE;
@@ -46,7 +38,7 @@ static struct bytes find_settings(const struct describing *d, struct bytes index
 static void write_settings(const struct describing *d, const char *name, struct bytes index, bool write)
 {
 	struct bytes settings = find_settings(d, index, write);
-	bool has_policy = op_scaling_map(settings, "Policy").n > 0;
+	bool has_policy = attr_body(settings, "Policy", ITEM_M).n > 0;
 
 	json_put_object(d->w, name);
 	if (settings.n > 0) {
@@ -145,10 +137,10 @@ void op_scaling_replicas(struct api_req *q)
 /* NULL if the update is complete. */
 static const char *fault_of(struct bytes update)
 {
-	if (is_true(update, "AutoScalingDisabled"))
+	if (attr_is(update, "AutoScalingDisabled", ITEM_TRUE))
 		return item_count(update) > 1 ? "No other parameter can be given when auto scaling is being disabled."
 		                              : NULL;
-	if (op_scaling_map(update, "ScalingPolicyUpdate").n == 0)
+	if (attr_body(update, "ScalingPolicyUpdate", ITEM_M).n == 0)
 		return "Parameters 'ScalingPolicyUpdate' are required unless auto scaling is being disabled.";
 	if (api_admin_u64(update, "MinimumUnits") == 0 || api_admin_u64(update, "MaximumUnits") == 0)
 		return "Parameters 'MinimumUnits' and 'MaximumUnits' are required unless auto scaling is being "
@@ -156,11 +148,19 @@ static const char *fault_of(struct bytes update)
 	return NULL;
 }
 
+static void copy_as(struct item_build *b, struct bytes item, const char *name, const char *as)
+{
+	struct value v;
+
+	if (item_get(item, bytes_str(name), &v))
+		attr_put_raw(b, as, v.raw);
+}
+
 /* Adds an entry to the list in q->value, if owner has such an update.  region is empty for writes. */
 static void put_update(struct api_req *q, struct bytes owner, const char *name, struct bytes region)
 {
 	const struct scalable_key key = { q->m[API_TABLE_NAME].s, api_admin_string(owner, "IndexName"), region.n == 0 };
-	struct bytes update = op_scaling_map(owner, name), policy = op_scaling_map(update, "ScalingPolicyUpdate");
+	struct bytes update = attr_body(owner, name, ITEM_M), policy = attr_body(update, "ScalingPolicyUpdate", ITEM_M);
 	const char *fault = update.n > 0 ? fault_of(update) : NULL;
 	struct item_build *b = &q->value;
 
@@ -171,17 +171,17 @@ static void put_update(struct api_req *q, struct bytes owner, const char *name, 
 		return;
 	item_build_open(b, ITEM_M);
 	attr_put_bool(b, "Write", key.write);
-	op_scaling_copy(b, owner, "IndexName", "IndexName");
+	attr_copy(b, owner, "IndexName");
 	if (!key.write)
 		attr_put_s(b, "RegionName", region);
-	op_scaling_copy(b, update, "MinimumUnits", "MinCapacity");
-	op_scaling_copy(b, update, "MaximumUnits", "MaxCapacity");
-	op_scaling_copy(b, update, "AutoScalingRoleArn", "RoleARN");
-	op_scaling_copy(b, policy, "PolicyName", "PolicyName");
+	copy_as(b, update, "MinimumUnits", "MinCapacity");
+	copy_as(b, update, "MaximumUnits", "MaxCapacity");
+	copy_as(b, update, "AutoScalingRoleArn", "RoleARN");
+	attr_copy(b, policy, "PolicyName");
 	if (policy.n > 0 && api_admin_string(policy, "PolicyName").n == 0)
 		scalable_put_policy_name(b, &key);
 	if (policy.n > 0)
-		op_scaling_copy_policy(b, op_scaling_map(policy, OP_SCALING_TRACKING));
+		op_scaling_copy_policy(b, attr_body(policy, OP_SCALING_TRACKING, ITEM_M));
 	item_build_close(b);
 }
 

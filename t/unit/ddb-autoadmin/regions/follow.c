@@ -40,8 +40,8 @@ static enum result update_indexes(struct region *r, const char *table, const cha
 	item_build_item(&b);
 	put_json(&b, item_of(table));
 	attr_put_open(&b, "GlobalSecondaryIndexes", ITEM_L);
-	for (struct item_iter it = item_iter(attrs_body(old, "GlobalSecondaryIndexes", ITEM_L)); item_next_value(&it, &v);) {
-		bool meant = name == NULL || bytes_is(attrs_body(v.body, "IndexName", ITEM_S), name);
+	for (struct item_iter it = item_iter(attr_body(old, "GlobalSecondaryIndexes", ITEM_L)); item_next_value(&it, &v);) {
+		bool meant = name == NULL || bytes_is(attr_body(v.body, "IndexName", ITEM_S), name);
 
 		item_build_open(&b, ITEM_M);
 		for (struct item_iter m = item_iter(v.body); item_next_pair(&m, &key, &member);)
@@ -54,7 +54,7 @@ static enum result update_indexes(struct region *r, const char *table, const cha
 		item_build_open(&b, ITEM_M), put_json(&b, item_of(new)), item_build_close(&b);
 	item_build_close(&b);
 	attr_put_open(&b, "AttributeDefinitions", ITEM_L);
-	for (struct item_iter it = item_iter(attrs_body(old, "AttributeDefinitions", ITEM_L)); item_next_value(&it, &v);)
+	for (struct item_iter it = item_iter(attr_body(old, "AttributeDefinitions", ITEM_L)); item_next_value(&it, &v);)
 		item_build_raw(&b, v.raw);
 	if (type != NULL)
 		item_build_open(&b, ITEM_M), put_json(&b, item_of(type)), item_build_close(&b);
@@ -307,9 +307,9 @@ TEST(a_region_gets_a_vector_index_when_it_has_the_format_level)
 	b->h.a->level->born = c->h.a->level->born = FORMAT_LEVEL_VECTOR_INDEXES - 1;
 	CHECK(create_vector_index(b, "near", "v", 3) == RESULT_NOT_SUPPORTED && region_said(b, "ddb upgrade finish"));
 	CHECK_INT(create_vector_index(a, "near", "v", 3), RESULT_OK);
-	golden_line(&text, "Shared", attrs_body(region_table(a)->t.definition, SHARED_ATTRIBUTE, ITEM_M));
+	golden_line(&text, "Shared", attr_body(region_table(a)->t.definition, SHARED_ATTRIBUTE, ITEM_M));
 	CHECK(golden_same("t/golden/global-v8.txt", &text));
-	CHECK(attrs_has(attrs_body(region_table(a)->t.definition, SHARED_ATTRIBUTE, ITEM_M), "Vector/near"));
+	CHECK(attr_has(attr_body(region_table(a)->t.definition, SHARED_ATTRIBUTE, ITEM_M), "Vector/near"));
 	region_ask_json(a, "update", TTL("until"));
 	exchange(r, 2);
 	region_run(b, 6000);
@@ -443,7 +443,7 @@ static void change_at_random(struct region *r, uint64_t *dice)
 
 static struct bytes shared_of(const struct region *r)
 {
-	return attrs_body(region_table(r)->t.definition, SHARED_ATTRIBUTE, ITEM_M);
+	return attr_body(region_table(r)->t.definition, SHARED_ATTRIBUTE, ITEM_M);
 }
 
 /* The merge of the regions that `order` lists.  Owned. */
@@ -534,7 +534,7 @@ TEST(the_format_of_members_and_settings_stays)
 	create_index(&r[0], "by-x", "x", "S");
 	region_settle(&r[0]);
 	region_join(&r[0], &r[1], "{'ProvisionedThroughputOverride':{'ReadCapacityUnits':9}}");
-	golden_line(&text, "Global", attrs_body(region_table(&r[1])->t.definition, "Global", ITEM_M));
+	golden_line(&text, "Global", attr_body(region_table(&r[1])->t.definition, "Global", ITEM_M));
 	golden_line(&text, "Shared", shared_of(&r[1]));
 	CHECK(golden_same("t/golden/global-v1.txt", &text));
 	buf_fini(&text);

@@ -49,7 +49,7 @@ static size_t count_progress_rows(const struct region *r)
 	size_t n = 0;
 
 	for (size_t i = 0; i < r->nrows; i++)
-		n += bytes_is(attrs_body(r->rows[i].item, "pk", ITEM_S), "progress");
+		n += bytes_is(attr_body(r->rows[i].item, "pk", ITEM_S), "progress");
 	return n;
 }
 

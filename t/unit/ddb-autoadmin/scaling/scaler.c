@@ -49,7 +49,7 @@ static const struct aa_target *target_of(const struct region *r, bool write)
 
 static size_t activities(const struct region *r, bool write)
 {
-	return item_iter(attrs_body(target_of(r, write)->record, "Activities", ITEM_L)).left;
+	return item_iter(attr_body(target_of(r, write)->record, "Activities", ITEM_L)).left;
 }
 
 static uint64_t writes(const struct region *r)
@@ -204,12 +204,12 @@ TEST(the_golden_record_is_read)
 	CHECK(f != NULL && fclose(f) == 0);
 	record = item_of(text);
 	start(&r);
-	b = catalogue_row(r.h.a, "scaling", attrs_body(record, "Id", ITEM_S));
+	b = catalogue_row(r.h.a, "scaling", attr_body(record, "Id", ITEM_S));
 	item_build_name(b, BYTES_LIT("record")), item_build_b(b, record);
 	item_build_close(b);
 	CHECK(targets_load(r.h.a, item_build_view(b)));
 	x = target_of(&r, true);
-	CHECK(bytes_is(attrs_body(record, "Id", ITEM_S), x->name));
+	CHECK(bytes_is(attr_body(record, "Id", ITEM_S), x->name));
 	CHECK(x->settings.percent == 62.5 && x->settings.never_in && x->settings.in_cooldown_s == 60 && x->settings.out_cooldown_s == 30);
 	region_run(&r, 300);
 	CHECK(writes(&r) == 30 && activities(&r, true) == 2);

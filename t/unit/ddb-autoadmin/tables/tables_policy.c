@@ -6,7 +6,7 @@
 
 static bool has_policy(const struct region *r)
 {
-	return attrs_has(region_table(r)->t.definition, "ResourcePolicies");
+	return attr_has(region_table(r)->t.definition, "ResourcePolicies");
 }
 
 TEST(an_upgraded_cluster_refuses_until_the_upgrade_is_finished)
