@@ -21,8 +21,9 @@
 #include "item/item.h"
 #include "item/item_build.h"
 
-#define TABLE_INSIGHTS "ContributorInsights" /* an attribute of a definition, or of a global index in it */
-#define TABLE_NAME_MIN 3                     /* for users' tables; hidden names such as "#ledger" are longer anyway */
+#define TABLE_INSIGHTS "ContributorInsights"   /* an attribute of a definition, or of a global index in it */
+#define TABLE_DEFAULT_KEY "alias/aws/dynamodb" /* of KMS, if a request names none */
+#define TABLE_NAME_MIN 3                       /* for users' tables; hidden names such as "#ledger" are longer anyway */
 #define TABLE_NAME_MAX 255
 #define TABLE_ARN_MAX 1024
 #define TABLE_UNITS_MAX ((uint64_t)1 << 53)      /* of any throughput */

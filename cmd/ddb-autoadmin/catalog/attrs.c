@@ -62,15 +62,15 @@ void attrs_copy_all_but(struct item_build *b, struct bytes item, const char *con
 			item_build_name(b, name), item_build_raw(b, v.raw);
 }
 
-void attrs_merge(struct item_build *b, struct bytes old, struct bytes change)
+void attrs_merge(struct item_build *b, struct bytes old, struct bytes change, const char *const *but, size_t n)
 {
 	struct value v, ignored;
 	struct bytes name;
 
 	for (struct item_iter it = item_iter(change); item_next_pair(&it, &name, &v);)
-		if (v.tag != ITEM_NULL)
+		if (v.tag != ITEM_NULL && !attrs_is_among(name, but, n))
 			item_build_name(b, name), item_build_raw(b, v.raw);
 	for (struct item_iter it = item_iter(old); item_next_pair(&it, &name, &v);)
-		if (!item_get(change, name, &ignored))
+		if (!item_get(change, name, &ignored) && !attrs_is_among(name, but, n))
 			item_build_name(b, name), item_build_raw(b, v.raw);
 }

@@ -12,7 +12,7 @@ void attrs_put_schema(struct item_build *b, const struct key_schema *key);      
 void attrs_put_types(struct item_build *b, const struct key_part *attributes, size_t n); /* AttributeDefinitions */
 
 void attrs_copy_all_but(struct item_build *b, struct bytes item, const char *const *but, size_t n);
-/* The attributes of change, and the others of old.  One that is NULL in change is left out. */
-void attrs_merge(struct item_build *b, struct bytes old, struct bytes change);
+/* The attributes of change, and the others of old.  One that is NULL in change, or among `but`, is left out. */
+void attrs_merge(struct item_build *b, struct bytes old, struct bytes change, const char *const *but, size_t n);
 
 #endif

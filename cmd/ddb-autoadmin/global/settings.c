@@ -6,9 +6,8 @@
 #include "base/mem.h"
 #include "catalog/attrs.h"
 #include "home/cluster.h"
+#include "data/table.h"
 #include "data/warm.h"
-
-#define SERVICE_KEY "alias/aws/dynamodb"
 
 const struct settings_part *settings_part(const struct settings *s, struct bytes index)
 {
@@ -51,7 +50,7 @@ static struct bytes account_of(struct bytes definition)
 void settings_key_arn(const struct settings *s, struct buf *out, struct bytes key, struct bytes region)
 {
 	if (key.n == 0)
-		key = BYTES_LIT(SERVICE_KEY);
+		key = BYTES_LIT(TABLE_DEFAULT_KEY);
 	if (!bytes_starts(key, BYTES_LIT("arn:")))
 		buf_fmt(out, "arn:aws:kms:%.*s:%.*s:%s", BYTES_ARG(region), BYTES_ARG(s->account),
 		        bytes_starts(key, BYTES_LIT("alias/")) ? "" : "key/");
@@ -66,7 +65,7 @@ bool settings_has_own_key(const struct settings *s)
 /* The service's key counts as none, because each region has it under another ARN. */
 static struct bytes own_key(struct bytes arn)
 {
-	struct bytes end = BYTES_LIT(":" SERVICE_KEY);
+	struct bytes end = BYTES_LIT(":" TABLE_DEFAULT_KEY);
 
 	return arn.n >= end.n && memcmp(arn.p + arn.n - end.n, end.p, end.n) == 0 ? BYTES_NONE : arn;
 }
@@ -263,14 +262,11 @@ static void stamp_index(const struct stamping *x, struct bytes index, const stru
 static void stamp_value(const struct stamping *x, const struct settings_part *p, enum shared_kind kind)
 {
 	struct shared_setting setting = { { kind, p->index, BYTES_NONE }, x->version, p->value[kind] };
-	const struct shared_setting *index;
 
 	if (kind <= SHARED_WRITE && setting.value.number == 0)
 		return; /* the units stay, in case that another region's later change makes the table provisioned */
-	if (kind == SHARED_WARM_READ || kind == SHARED_WARM_WRITE) {
-		index = shared_find(x->shared, (struct shared_name){ SHARED_INDEX, p->index, BYTES_NONE });
-		setting.version = index != NULL ? index->version : (struct shared_version){ 0 };
-	}
+	if (kind == SHARED_WARM_READ || kind == SHARED_WARM_WRITE)
+		setting.version = shared_lowest_version(x->shared, p->index);
 	if (kind == SHARED_KEY)
 		setting.name.region = x->region;
 	shared_enter(x->shared, &setting);

@@ -127,6 +127,13 @@ struct shared_version shared_next_version(const struct shared *s, uint64_t wall_
 	return next;
 }
 
+struct shared_version shared_lowest_version(const struct shared *s, struct bytes index)
+{
+	const struct shared_setting *x = shared_find(s, (struct shared_name){ SHARED_INDEX, index, BYTES_NONE });
+
+	return x != NULL ? x->version : (struct shared_version){ 0 };
+}
+
 /* --- changing ----------------------------------------------------------------------------------------------------- */
 
 static void remove_setting(struct shared *s, size_t at)

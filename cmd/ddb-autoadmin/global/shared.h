@@ -78,6 +78,8 @@ struct shared_value shared_value_of(const struct shared *s, struct shared_name n
 bool shared_value_eq(struct shared_value a, struct shared_value b);
 int shared_version_cmp(struct shared_version a, struct shared_version b);
 struct shared_version shared_next_version(const struct shared *s, uint64_t wall_us, struct bytes region);
+/* The lowest version with which a setting of this index, or of the table, is not dropped. */
+struct shared_version shared_lowest_version(const struct shared *s, struct bytes index);
 
 /*
  * Enter a setting, unless s has a higher one.  Of equal versions the higher number wins, then the lower text.  s

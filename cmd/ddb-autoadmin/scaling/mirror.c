@@ -25,14 +25,6 @@ static struct shared_version next_version(const struct aa *a, const struct share
 	return shared_next_version(shared, a->env.wall_us(a->env.ctx), t->global->region);
 }
 
-/* A setting of an index is dropped if it is older than the index. */
-static struct shared_version lowest_version(const struct shared *shared, struct bytes index)
-{
-	const struct shared_setting *x = shared_find(shared, (struct shared_name){ SHARED_INDEX, index, BYTES_NONE });
-
-	return x != NULL ? x->version : (struct shared_version){ 0 };
-}
-
 /* item: has settings, or none. */
 static void enter(struct shared *shared, struct shared_name name, struct shared_version version, struct bytes item)
 {
@@ -78,7 +70,7 @@ static enum result share(struct aa *a, struct catalogue_write *w, struct targets
 	item_build_init(&change);
 	shared_init(&shared, t->t.definition);
 	if (!have_same_settings(shared_value_of(&shared, name).text, d->record)) {
-		enter(&shared, name, is_new ? next_version(a, &shared, t) : lowest_version(&shared, k->index),
+		enter(&shared, name, is_new ? next_version(a, &shared, t) : shared_lowest_version(&shared, k->index),
 		      d->record);
 		r = put_change(&change, &shared, why);
 		if (r == RESULT_OK)

@@ -164,7 +164,7 @@ void targets_edit(struct targets_draft *d, struct bytes change)
 
 	item_build_init(&b);
 	item_build_item(&b);
-	attrs_merge(&b, d->record, change);
+	attrs_merge(&b, d->record, change, NULL, 0);
 	targets_remove(d);
 	d->record = finish_item(&b);
 }

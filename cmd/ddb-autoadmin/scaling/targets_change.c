@@ -37,7 +37,7 @@ static void merge_map(struct changing *c, const char *name)
 	if (!attr_is(c->body, name, ITEM_M))
 		return;
 	attr_put_open(&c->edit, name, ITEM_M);
-	attrs_merge(&c->edit, attr_body(c->draft.record, name, ITEM_M), attr_body(c->body, name, ITEM_M));
+	attrs_merge(&c->edit, attr_body(c->draft.record, name, ITEM_M), attr_body(c->body, name, ITEM_M), NULL, 0);
 	item_build_close(&c->edit);
 }
 

@@ -72,32 +72,20 @@ static bool is_version(struct bytes old, struct value wanted)
 enum result tables_update_apply(struct item_build *b, struct bytes old, struct bytes change, uint64_t version,
                                 struct table *out)
 {
-	struct item_iter it = item_iter(change);
+	static const char *const own[] = { "Version" };
 	struct bytes name;
-	struct value v, ignored;
+	struct value v;
 
+	for (struct item_iter it = item_iter(change); item_next_pair(&it, &name, &v);) {
+		if (bytes_is(name, "Version") && !is_version(old, v))
+			return RESULT_STALE_SCHEMA;
+		if (is_fixed(name))
+			return RESULT_INVALID;
+	}
 	item_build_reset(b);
 	item_build_item(b);
 	attr_put_u64(b, "Version", version);
-	while (item_next_pair(&it, &name, &v)) {
-		if (bytes_is(name, "Version")) {
-			if (!is_version(old, v))
-				return RESULT_STALE_SCHEMA;
-			continue;
-		}
-		if (is_fixed(name))
-			return RESULT_INVALID;
-		if (v.tag == ITEM_NULL)
-			continue;
-		item_build_name(b, name);
-		item_build_raw(b, v.raw);
-	}
-	for (it = item_iter(old); item_next_pair(&it, &name, &v);) {
-		if (bytes_is(name, "Version") || item_get(change, name, &ignored))
-			continue;
-		item_build_name(b, name);
-		item_build_raw(b, v.raw);
-	}
+	attrs_merge(b, old, change, own, ARRAY_LEN(own));
 	return item_build_close(b) && item_build_ok(b) && table_init(out, item_build_view(b)) ? RESULT_OK
 	                                                                                      : RESULT_INVALID;
 }

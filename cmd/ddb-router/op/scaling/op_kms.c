@@ -18,7 +18,7 @@ static void write_key(struct api_req *q, const char *arn)
 
 	json_put_object(w, "KeyMetadata");
 	json_put_str(w, "AWSAccountId", q->r->account);
-	json_put_str(w, "KeyId", OP_TABLE_SETTINGS_KEY);
+	json_put_str(w, "KeyId", TABLE_DEFAULT_KEY);
 	json_put_str(w, "Arn", arn);
 	json_put_str(w, "Description",
 	             "The name that DescribeTable shows for the default key. It encrypts nothing; `ddb encrypt` does");
@@ -32,13 +32,13 @@ static void write_key(struct api_req *q, const char *arn)
 void op_kms_describe(struct api_req *q)
 {
 	struct bytes key = api_admin_string(item_build_view(&q->item), "KeyId");
-	char *arn = mem_fmt("arn:aws:kms:%s:%s:" OP_TABLE_SETTINGS_KEY, q->region, q->r->account);
+	char *arn = mem_fmt("arn:aws:kms:%s:%s:" TABLE_DEFAULT_KEY, q->region, q->r->account);
 
-	if (bytes_is(key, OP_TABLE_SETTINGS_KEY) || bytes_is(key, arn)) {
+	if (bytes_is(key, TABLE_DEFAULT_KEY) || bytes_is(key, arn)) {
 		write_key(q, arn);
 	} else {
 		api_begin_error(q, "NotFoundException",
-		                BYTES_LIT("ddb has no keys of KMS, and describes only " OP_TABLE_SETTINGS_KEY));
+		                BYTES_LIT("ddb has no keys of KMS, and describes only " TABLE_DEFAULT_KEY));
 		api_end_error(q);
 	}
 	free(arn);

@@ -130,7 +130,7 @@ void op_table_settings_put_stream(struct item_build *b, const struct op_table_sp
 /* The key's ARN, as far as it can be derived without KMS. */
 static void key_arn(const struct op_table_spec *s, struct api_arn_scope scope, struct buf *out)
 {
-	struct bytes key = s->sse_key.n > 0 ? s->sse_key : BYTES_LIT(OP_TABLE_SETTINGS_KEY);
+	struct bytes key = s->sse_key.n > 0 ? s->sse_key : BYTES_LIT(TABLE_DEFAULT_KEY);
 
 	if (!bytes_starts(key, BYTES_LIT("arn:")))
 		buf_fmt(out, "arn:aws:kms:%s:%s:%s", scope.region, scope.account,

@@ -18,8 +18,6 @@
 #include "data/warm.h"
 #include "op/table/op_table_spec.h"
 
-#define OP_TABLE_SETTINGS_KEY "alias/aws/dynamodb" /* of KMS, if a request names none */
-
 struct op_table_settings {
 	bool on_demand;
 	uint64_t read, write, warm_read, warm_write;
