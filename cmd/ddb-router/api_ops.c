@@ -34,19 +34,24 @@
  * CHECKS  also validates them
  * NONE    answers with an empty list of this name
  * SHAPED  has a list op_OP_shape of further members (api/shape/api_shape.h)
+ * FOREIGN is of another service, and has only such members; it is sorted by SERVICE:NAME
  * TESTING is no operation of the API (op/testing/op_testing.h); it is sorted by its whole name
  */
 /* clang-format off */
-#define CHECKS(name, needs, kind, op, read, validate) \
-	{ name, API_OP_##kind, op_##op, needs_##needs, op_##op##_members, read, validate, NULL, NULL }
+#define ROW(name_, needs_, kind_, op) .name = name_, .kind = API_OP_##kind_, .run = op_##op, .needs = needs_
+#define CHECKS(name, needs, kind, op, read_, validate_) \
+	{ ROW(name, needs_##needs, kind, op), .members = op_##op##_members, .read = read_, .validate = validate_ }
 #define READS(name, needs, kind, op, read) CHECKS(name, needs, kind, op, read, NULL)
 #define BUILT(name, needs, kind, op)       CHECKS(name, needs, kind, op, NULL, NULL)
-#define NONE(name, needs, list) \
-	{ name, API_OP_CONTROL, op_info_none, needs_##needs, op_info_none_members, NULL, NULL, list, NULL }
-#define TESTING(name, op) { "ddb_Testing." name, API_OP_TESTING, op_##op, NULL, NULL, NULL, NULL, NULL, NULL }
-#define SHAPED(name, needs, op, members) \
-	{ name, API_OP_CONTROL, op_##op, needs_##needs, members, NULL, NULL, NULL, op_##op##_shape }
-#define SCALING "application-autoscaling:"
+#define NONE(name, needs, list_) \
+	{ ROW(name, needs_##needs, CONTROL, info_none), .members = op_info_none_members, .list = list_ }
+#define TESTING(name, op) { ROW("ddb_Testing." name, NULL, TESTING, op) }
+#define SHAPED(name, needs, op, members_) \
+	{ ROW(name, needs_##needs, CONTROL, op), .members = members_, .shape = op_##op##_shape }
+#define FOREIGN(service_, name, needs, op) \
+	{ ROW(service_ ":" name, needs_##needs, CONTROL, op), .members = no_members, .shape = op_##op##_shape, \
+	  .service = service_ }
+#define SCALING "application-autoscaling"
 /* clang-format on */
 
 static const uint16_t no_members[] = { API_NO_MEMBER };
@@ -118,22 +123,22 @@ static const struct api_op rows[] = {
 	CHECKS("UpdateTable", update, CONTROL, table_update, op_table_spec_read, op_table_spec_validate),
 	SHAPED("UpdateTableReplicaAutoScaling", replica_scaling, scaling_update, op_scaling_replicas_members),
 	CHECKS("UpdateTimeToLive", table, CONTROL, ttl_update, op_table_spec_read, op_ttl_validate),
-	SHAPED(SCALING "DeleteScalingPolicy", scalable, scaling_delete_policy, no_members),
-	SHAPED(SCALING "DeregisterScalableTarget", scalable, scaling_deregister, no_members),
-	SHAPED(SCALING "DescribeScalableTargets", account, scaling_targets, no_members),
-	SHAPED(SCALING "DescribeScalingActivities", account, scaling_activities, no_members),
-	SHAPED(SCALING "DescribeScalingPolicies", account, scaling_policies, no_members),
-	SHAPED(SCALING "DescribeScheduledActions", account, scaling_schedules, no_members),
-	SHAPED(SCALING "ListTagsForResource", scalable, scaling_tags, no_members),
-	SHAPED(SCALING "PutScalingPolicy", scalable, scaling_put_policy, no_members),
-	SHAPED(SCALING "RegisterScalableTarget", scalable, scaling_register, no_members),
-	SHAPED(SCALING "TagResource", scalable, scaling_tag, no_members),
-	SHAPED(SCALING "UntagResource", scalable, scaling_untag, no_members),
+	FOREIGN(SCALING, "DeleteScalingPolicy", scalable, scaling_delete_policy),
+	FOREIGN(SCALING, "DeregisterScalableTarget", scalable, scaling_deregister),
+	FOREIGN(SCALING, "DescribeScalableTargets", account, scaling_targets),
+	FOREIGN(SCALING, "DescribeScalingActivities", account, scaling_activities),
+	FOREIGN(SCALING, "DescribeScalingPolicies", account, scaling_policies),
+	FOREIGN(SCALING, "DescribeScheduledActions", account, scaling_schedules),
+	FOREIGN(SCALING, "ListTagsForResource", scalable, scaling_tags),
+	FOREIGN(SCALING, "PutScalingPolicy", scalable, scaling_put_policy),
+	FOREIGN(SCALING, "RegisterScalableTarget", scalable, scaling_register),
+	FOREIGN(SCALING, "TagResource", scalable, scaling_tag),
+	FOREIGN(SCALING, "UntagResource", scalable, scaling_untag),
 	TESTING("AddFault", fault_add),
 	TESTING("ClearFaults", fault_clear),
 	TESTING("ListFaults", fault_list),
 	TESTING("Reset", reset),
-	SHAPED("kms:DescribeKey", nothing, kms_describe, no_members),
+	FOREIGN("kms", "DescribeKey", nothing, kms_describe),
 };
 
 const struct api_op_table api_ops = { rows, ARRAY_LEN(rows) };

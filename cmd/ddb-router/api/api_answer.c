@@ -277,8 +277,7 @@ struct json_write *api_begin_error(struct api_req *q, const char *type, struct b
 	buf_clear(b);
 	buf_put(b, message.p, message.n < MESSAGE_MAX ? message.n : MESSAGE_MAX);
 	buf_u8(b, 0);
-	write_error(q->api, api_op_verb(q->op) == q->op->name ? API_SPACE_DYNAMODB : "", type, "Message",
-	            (const char *)b->p);
+	write_error(q->api, q->op->service == NULL ? API_SPACE_DYNAMODB : "", type, "Message", (const char *)b->p);
 	return &q->api->w;
 }
 

@@ -15,9 +15,7 @@ const struct api_op *api_op_find(const struct api_op_table *t, struct bytes name
 
 const char *api_op_verb(const struct api_op *op)
 {
-	const char *colon = strchr(op->name, ':');
-
-	return colon != NULL ? colon + 1 : op->name;
+	return op->service != NULL ? op->name + strlen(op->service) + 1 : op->name;
 }
 
 bool api_op_takes(const struct api_op *op, enum api_member m)

@@ -44,6 +44,7 @@ struct api_op {
 	void (*validate)(struct api_req *q);
 	const char *list;              /* for op_info_none: the name of the empty list in the answer */
 	const struct api_shape *shape; /* or NULL: further members, which api_shape_read reads */
+	const char *service;           /* with which the name begins, as "kms"; NULL: DynamoDB */
 };
 
 /* All operations that a router knows, sorted by name. */

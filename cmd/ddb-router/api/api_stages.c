@@ -85,8 +85,7 @@ static const struct api_op *op_of_target(const struct api *a, struct bytes v)
 	if (!bytes_starts(v, bytes_str(start)))
 		return NULL;
 	op = api_op_find(&a->ops, (struct bytes){ v.p + n, v.n - n });
-	/* The names of operations for tests, and of other services, begin in lower case. */
-	return op != NULL && op->name[0] <= 'Z' ? op : NULL;
+	return op != NULL && op->service == NULL && op->kind != API_OP_TESTING ? op : NULL;
 }
 
 static void refuse_unknown_op(struct api *a, struct http_req *http, const struct api_op *op, int status)
