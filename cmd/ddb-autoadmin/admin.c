@@ -22,7 +22,7 @@
 #include "regions/edits.h"
 #include "regions/relays.h"
 #include "report.h"
-#include "scaling/mirror.h"
+#include "scaling/mirror_admin.h"
 #include "scaling/targets_change.h"
 #include "scaling/targets_list.h"
 #include "tables/deleted.h"
@@ -74,9 +74,9 @@ static const struct verb verbs[] = {
 	{ "restore-event",    failures_request,             0 },
 	{ "restored-from",    tables_restored_from_request, 0 },
 	{ "scaling-change",   targets_change_request,       0 },
-	{ "scaling-describe", mirror_describe_request,      OF_TABLES },
+	{ "scaling-describe", mirror_admin_describe_request, OF_TABLES },
 	{ "scaling-list",     targets_list_request,         0 },
-	{ "scaling-replicas", mirror_change_request,        OF_TABLES },
+	{ "scaling-replicas", mirror_admin_change_request,  OF_TABLES },
 	{ "settings",         config_drift_read_request,    0 },
 	{ "settings-change",  config_row_change_request,    0 },
 	{ "settings-hosts",   config_drift_hosts_request,   0 },

@@ -24,6 +24,7 @@
 #include "catalog/state.h"
 #include "config/config_drift.h"
 #include "config/config_row.h"
+#include "consumption.h"
 #include "control/await.h"
 #include "control/discovery.h"
 #include "control/groups.h"
@@ -61,6 +62,7 @@ struct core {
 	struct state state;
 	struct split_rows split_rows;
 	struct events_watch events_watch;
+	struct consumption consumption;
 	struct events_limits events_limits;
 	struct troubles troubles;
 	struct failures failures;
@@ -180,7 +182,7 @@ static void add_first_nodes(struct aa *a, const struct cluster *c)
 void core_follow(struct aa *a, const struct cluster *c, uint64_t now)
 {
 	a->now = now;
-	events_limits_follow(a, &c->gac);
+	consumption_follow(a, &c->gac);
 	if (!a->lease->held)
 		add_first_nodes(a, c);
 	addresses_follow(a, c);
@@ -204,6 +206,7 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.state = &c->state,
 		.split_rows = &c->split_rows,
 		.events_watch = &c->events_watch,
+		.consumption = &c->consumption,
 		.events_limits = &c->events_limits,
 		.troubles = &c->troubles,
 		.failures = &c->failures,
@@ -349,7 +352,7 @@ void core_tick(struct aa *a, uint64_t now)
 	config_drift_tick(a);
 	troubles_tick(a);
 	events_watch_tick(a);
-	events_limits_tick(a);
+	consumption_tick(a);
 	events_tick(a);
 }
 

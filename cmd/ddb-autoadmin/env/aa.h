@@ -27,6 +27,7 @@ struct aa {
 	struct split_rows *split_rows;
 	struct events *events;
 	struct events_watch *events_watch;
+	struct consumption *consumption;
 	struct events_limits *events_limits;
 	struct troubles *troubles;
 	struct failures *failures;

@@ -3,11 +3,9 @@
 #include <stdlib.h>
 #include <uthash.h>
 
-#include "catalog/lease.h"
+#include "base/mem.h"
 #include "events/events.h"
 
-#define EVERY_MS 5000
-#define ASK_MS 2000
 #define QUIET_MS 600000u /* between two events for a limit that keeps throttling */
 
 struct events_limit { /* one that has throttled requests */
@@ -18,12 +16,6 @@ struct events_limit { /* one that has throttled requests */
 	uint64_t refused, said_ms;
 	bool there; /* it was in the last answer */
 };
-
-void events_limits_follow(struct aa *a, const struct cluster_addrs *gac)
-{
-	peer_hangup(a->events_limits->gac);
-	a->events_limits->gac = gac->n > 0 ? peer_dial(a, CORE_GAC, gac->v, gac->n, NULL, NULL) : NULL;
-}
 
 static void check_limit(struct aa *a, const struct msg_limit *m)
 {
@@ -49,17 +41,13 @@ static void check_limit(struct aa *a, const struct msg_limit *m)
 		           m->write ? "writes" : "reads", (unsigned long long)m->units, m->units == 1 ? "" : "s");
 }
 
-static void on_limits(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
+void events_limits_check(struct aa *a, struct bytes limits)
 {
-	struct aa *a = arg;
 	struct events_limit *l, *next;
-	struct msg_limits all;
 	struct msg_limit m;
 	struct bytes part;
 
-	if (outcome != CORE_ANSWERED || type != MSG_limits || !msg_get_limits(body, &all, MSG_VERSION))
-		return;
-	while (msg_list_next(&all.limits, &part))
+	while (msg_list_next(&limits, &part))
 		if (msg_get_limit(part, &m, MSG_VERSION))
 			check_limit(a, &m);
 	a->events_limits->known = true;
@@ -71,14 +59,6 @@ static void on_limits(void *arg, enum core_outcome outcome, unsigned type, struc
 			l->there = false;
 		}
 	}
-}
-
-void events_limits_tick(struct aa *a)
-{
-	if (!lease_active(a) || a->now < a->events_limits->ask_at || !peer_is_up(a->events_limits->gac))
-		return;
-	a->events_limits->ask_at = a->now + EVERY_MS;
-	peer_call(a->events_limits->gac, MSG_limits_ask, BYTES_NONE, ASK_MS, on_limits, a);
 }
 
 void events_limits_free(struct aa *a)

@@ -9,13 +9,11 @@
 #include "data/attr.h"
 #include "data/token_bucket.h"
 #include "events/events.h"
-#include "events/events_limits.h"
 #include "global/rules.h"
 #include "regions/links.h"
 #include "scaling/resize.h"
 
 #define SAMPLE_MS 1000 /* ddb-gac averages over about this long */
-#define ASK_MS 2000
 #define PASS_MS 250
 #define RETRY_MS 5000
 #define ACTIVITIES_MAX 25 /* of one target */
@@ -68,17 +66,7 @@ void scaler_sample(struct aa *a, struct bytes limits)
 	free(v);
 }
 
-static void on_limits(void *arg, enum core_outcome outcome, unsigned type, struct bytes body)
-{
-	struct aa *a = arg;
-	struct msg_limits m;
-
-	a->scaler->asking = false;
-	if (outcome == CORE_ANSWERED && type == MSG_limits && msg_get_limits(body, &m, MSG_VERSION))
-		scaler_sample(a, m.limits);
-}
-
-static uint64_t sample_ms(const struct aa *a)
+uint64_t scaler_sample_ms(const struct aa *a)
 {
 	return a->options.minute_ms / 4 < SAMPLE_MS ? a->options.minute_ms / 4 : SAMPLE_MS;
 }
@@ -149,7 +137,7 @@ static void end_minute(struct aa *a)
 		if (acts && interrupts_lull(a, x, &c) && x->minutes.n >= TRACKING_OUT_MINUTES)
 			x->minutes.n = TRACKING_OUT_MINUTES - 1;
 		x->units = c.units;
-		if (x->samples > 0 && 2 * x->samples >= a->options.minute_ms / sample_ms(a))
+		if (x->samples > 0 && 2 * x->samples >= a->options.minute_ms / scaler_sample_ms(a))
 			tracking_add(&x->minutes, x->sum / x->samples);
 		else
 			x->minutes.n = 0;
@@ -276,17 +264,12 @@ static void queue_steps(struct aa *a)
 void scaler_tick(struct aa *a)
 {
 	struct scaler *s = a->scaler;
-	struct peer *gac = a->events_limits->gac;
 
 	if (!lease_active(a) || a->targets->all == NULL)
 		return;
 	if (a->now >= s->minute_at || s->minute_at > a->now + a->options.minute_ms) {
 		s->minute_at = a->now + a->options.minute_ms;
 		end_minute(a);
-	}
-	if (a->now >= s->sample_at && !s->asking && peer_is_up(gac)) {
-		s->sample_at = a->now + sample_ms(a);
-		s->asking = peer_call(gac, MSG_limits_ask, BYTES_NONE, ASK_MS, on_limits, a);
 	}
 	if (a->now >= s->pass_at) {
 		s->pass_at = a->now + PASS_MS;

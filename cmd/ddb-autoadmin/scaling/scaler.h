@@ -6,12 +6,12 @@
 #include "env/aa.h"
 
 struct scaler {
-	uint64_t sample_at, minute_at, pass_at; /* the next of each */
-	bool asking;
+	uint64_t minute_at, pass_at; /* the next of each */
 	struct metrics_count steps, failures;
 };
 
 void scaler_tick(struct aa *a);
+uint64_t scaler_sample_ms(const struct aa *a);         /* how often it needs a sample */
 void scaler_sample(struct aa *a, struct bytes limits); /* takes an answer of ddb-gac: a list of `limit` */
 
 #endif

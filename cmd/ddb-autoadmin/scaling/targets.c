@@ -89,6 +89,14 @@ struct bytes targets_settings(struct bytes item, struct bytes change)
 	return finish_item(&b);
 }
 
+bool targets_same_settings(struct bytes x, struct bytes y)
+{
+	for (size_t i = 0; i < ARRAY_LEN(setting_names); i++)
+		if (!attrs_same(x, y, setting_names[i]))
+			return false;
+	return true;
+}
+
 /* --- the copy in memory ------------------------------------------------------------------------------------------- */
 
 static void forget(struct aa *a, struct aa_target *x)

@@ -43,6 +43,7 @@ struct aa_table *targets_table(const struct aa *a, struct bytes record);
 bool targets_capacity(const struct aa *a, const struct scalable_key *k, struct targets_capacity *out, struct buf *why);
 /* The settings in item, with those of `change` in their place.  Owned; empty if there are none. */
 struct bytes targets_settings(struct bytes item, struct bytes change);
+bool targets_same_settings(struct bytes x, struct bytes y);
 
 /* --- a change of one target.  In `build`: targets_begin, edits, targets_put.  In `done`: targets_done */
 

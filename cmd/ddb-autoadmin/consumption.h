@@ -1,0 +1,16 @@
+/* consumption: asks ddb-gac what the limits consume and refuse, for events and auto scaling.  No request waits for it. */
+#ifndef AUTOADMIN_CONSUMPTION_H
+#define AUTOADMIN_CONSUMPTION_H
+
+#include "env/peer.h"
+
+struct consumption {
+	struct peer *gac; /* NULL: the cluster has none */
+	uint64_t asked_at;
+	bool asking;
+};
+
+void consumption_follow(struct aa *a, const struct cluster_addrs *gac); /* at the start, and after a change */
+void consumption_tick(struct aa *a);
+
+#endif

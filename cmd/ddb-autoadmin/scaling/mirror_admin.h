@@ -1,0 +1,11 @@
+/* mirror_admin: the verbs that show and change the auto scaling of all replicas of a table (data/scalable.h). */
+#ifndef AUTOADMIN_MIRROR_ADMIN_H
+#define AUTOADMIN_MIRROR_ADMIN_H
+
+#include "env/aa.h"
+#include "proto/msg.h"
+
+void mirror_admin_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void mirror_admin_change_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+
+#endif
