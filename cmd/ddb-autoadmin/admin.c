@@ -23,6 +23,7 @@
 #include "regions/relays.h"
 #include "report.h"
 #include "scaling/mirror_admin.h"
+#include "scaling/scaler.h"
 #include "scaling/targets_change.h"
 #include "scaling/targets_list.h"
 #include "tables/deleted.h"
@@ -74,7 +75,7 @@ static const struct verb verbs[] = {
 	{ "restore-event",    failures_request,             0 },
 	{ "restored-from",    tables_restored_from_request, 0 },
 	{ "scaling-change",   targets_change_request,       0 },
-	{ "scaling-describe", mirror_admin_describe_request, OF_TABLES },
+	{ "scaling-describe", mirror_admin_show_request,    OF_TABLES },
 	{ "scaling-list",     targets_list_request,         0 },
 	{ "scaling-replicas", mirror_admin_change_request,  OF_TABLES },
 	{ "settings",         config_drift_read_request,    0 },
@@ -88,6 +89,7 @@ static const struct verb verbs[] = {
 	{ "token-revoke",     tokens_revoke_request,        0 },
 	{ "tokens",           tokens_list_request,          0 },
 	{ "trouble",          troubles_request,             0 },
+	{ "unmeasured",       scaler_unmeasured_request,    0 },
 	{ "update",           tables_update_request,        OF_TABLES },
 };
 /* clang-format on */

@@ -33,6 +33,7 @@
 #include "share.h"
 #include "auth/sts/sts.h"
 #include "throttle/throttle.h"
+#include "throttle/unmeasured.h"
 #include "trace/trace.h"
 #include "trace/trace_ring.h"
 
@@ -46,6 +47,7 @@ static const char *tls_where, *tls_cert, *tls_key, *tls_password;
 static uint64_t number = 1, share_fd = DAEMON_FD_NONE;
 static struct config_follow *config;
 static bool spans_hosts;
+static struct unmeasured unmeasured;
 static bool no_throttle, shared_db, seeded;
 
 static const struct opt opts[] = {
@@ -181,6 +183,7 @@ static void stop_serving(uv_timer_t *t)
 	uv_timer_start(t, give_up_peers, FORWARD_DRAIN_MS, 0);
 	uv_close((uv_handle_t *)&tick, NULL);
 	throttle_stop(router.throttle);
+	unmeasured_stop(&unmeasured);
 	inject_stop(router.inject);
 	seed_stop(router.seed);
 	share_stop(&share);
@@ -360,6 +363,8 @@ static int serve(void)
 	follow_config();
 	if (d.cluster.gac.n > 0 && !no_throttle && !router.origin_check.any_key)
 		throttle_open(&router, daemon_dial_gac(&d));
+	else if (d.cluster.gac.n > 0)
+		unmeasured_start(&unmeasured, &d.loop, router.autoadmin);
 	net_on_metrics(d.net, print_metrics, NULL);
 	router.queue = api_queue_open(&d.loop);
 	uv_check_init(&d.loop, &input_read);

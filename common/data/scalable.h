@@ -14,7 +14,7 @@
  *   Adjust BOOL    the capacity has yet to be moved between the bounds
  *   Activities L   the latest steps, newest first: Time N, From N, To N, Cause S, and FailureMessage S if it failed
  *
- * autoadmin's verbs take items.  A request's name is the namespace, or for the last two the table.
+ * autoadmin's verbs take items.  A request's name is the namespace, or for scaling-describe and -replicas the table.
  *   scaling-change    Action S, and ResourceId with ScalableDimension, or Id.  The answer is the record, if any
  *                       Register      may have the bounds, RoleARN, SuspendedState and Tags; others stay as they are
  *                       Set           has all settings, or none to remove the target if there is one
@@ -27,6 +27,7 @@
  *   scaling-describe  the description of a global table, with Scaling L: settings, each with Write BOOL, IndexName of
  *                     an index, and RegionName for reads
  *   scaling-replicas  Scaling L to change; an entry without settings removes a target.  The answer is that description
+ *   unmeasured        no name or body.  A router that reports nothing to ddb-gac sends it every SCALABLE_NOTICE_MS
  */
 #ifndef COMMON_DATA_SCALABLE_H
 #define COMMON_DATA_SCALABLE_H
@@ -42,6 +43,7 @@
 #define SCALABLE_ROLE_MAX 1600
 #define SCALABLE_TAGS_MAX 50
 #define SCALABLE_PAGE_MAX 50
+#define SCALABLE_NOTICE_MS 2000
 #define SCALABLE_UNSUPPORTED "Unsupported service namespace, resource type or scalable dimension"
 
 struct scalable_key {

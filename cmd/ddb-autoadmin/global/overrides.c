@@ -66,6 +66,13 @@ void overrides_enter(struct shared *shared, struct bytes action, struct bytes re
 	buf_fini(&arn);
 }
 
+void overrides_end_scaling(struct shared *shared, struct bytes region, struct shared_version version)
+{
+	for (size_t i = 0; i < shared->n; i++)
+		if (shared->v[i].name.kind == SHARED_READ_SCALING && bytes_eq(shared->v[i].name.region, region))
+			shared_enter(shared, &(struct shared_setting){ .name = shared->v[i].name, .version = version });
+}
+
 /* --- descriptions ------------------------------------------------------------------------------------------------- */
 
 static void describe_reads(struct item_build *b, const struct settings_part *theirs, const struct settings_part *ours)

@@ -11,6 +11,8 @@
  */
 void overrides_enter(struct shared *shared, struct bytes action, struct bytes region, const struct settings *otherwise,
                      struct shared_version version);
+/* Remove the scalable targets for the reads of `region`, which an earlier replica there may have left. */
+void overrides_end_scaling(struct shared *shared, struct bytes region, struct shared_version version);
 /* Add what DescribeTable says of a global table: Replicas, and the three attributes beside it. */
 void overrides_describe(struct item_build *b, struct bytes definition, const struct global *g);
 

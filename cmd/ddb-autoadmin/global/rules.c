@@ -165,6 +165,7 @@ static void make_global(const struct rules_case *c, struct rules_verdict *v)
 static enum result add_replica(const struct rules_case *c, const struct msg_global_edit *e, struct rules_verdict *v)
 {
 	const struct global_member *m = find_peer(c, e->region);
+	struct shared_version version;
 	struct settings ours;
 
 	if (is_in_use(c->t) || (m != NULL && m->state != GLOBAL_ACTIVE))
@@ -192,7 +193,9 @@ static enum result add_replica(const struct rules_case *c, const struct msg_glob
 		        GLOBAL_MEMBERS_MAX);
 		return RESULT_LIMIT;
 	}
-	overrides_enter(&v->shared, e->body, e->region, &ours, shared_next_version(&v->shared, c->wall_us, c->region));
+	version = shared_next_version(&v->shared, c->wall_us, c->region);
+	overrides_enter(&v->shared, e->body, e->region, &ours, version);
+	overrides_end_scaling(&v->shared, e->region, version);
 	return conclude(c, v);
 }
 

@@ -49,7 +49,7 @@ static void reply_description(struct aa *a, uint64_t conn, uint64_t rid, const s
 	shared_fini(&shared);
 }
 
-void mirror_admin_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+void mirror_admin_show_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
 {
 	const struct aa_table *t = state_table(a, m->name);
 

@@ -5,7 +5,7 @@
 #include "env/aa.h"
 #include "proto/msg.h"
 
-void mirror_admin_describe_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
+void mirror_admin_show_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 void mirror_admin_change_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

@@ -8,6 +8,7 @@
 #include "catalog/lease.h"
 #include "data/attr.h"
 #include "data/token_bucket.h"
+#include "env/reply.h"
 #include "events/events.h"
 #include "global/rules.h"
 #include "regions/links.h"
@@ -16,6 +17,7 @@
 #define SAMPLE_MS 1000 /* ddb-gac averages over about this long */
 #define PASS_MS 250
 #define RETRY_MS 5000
+#define NOTICES_MISSED_MAX 3
 #define ACTIVITIES_MAX 25 /* of one target */
 
 /* False: the target's table is gone, is on demand, or cannot be changed now. */
@@ -71,6 +73,22 @@ uint64_t scaler_sample_ms(const struct aa *a)
 	return a->options.minute_ms / 4 < SAMPLE_MS ? a->options.minute_ms / 4 : SAMPLE_MS;
 }
 
+/* The notice must outlast this minute, and the time until the next notice. */
+void scaler_unmeasured_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m)
+{
+	struct scaler *s = a->scaler;
+
+	(void)m;
+	if (a->targets->all != NULL) {
+		if (a->now >= s->unmeasured_until)
+			events_say(a, "scaling", NULL,
+			           "no capacity is scaled down while a router runs with --no-throttle or --any-key, "
+			           "because its requests are not measured");
+		s->unmeasured_until = a->now + a->options.minute_ms + NOTICES_MISSED_MAX * SCALABLE_NOTICE_MS;
+	}
+	reply_ok(a, conn, rid, BYTES_NONE);
+}
+
 /* --- deciding ----------------------------------------------------------------------------------------------------- */
 
 static struct item_iter activities_of(struct bytes record)
@@ -83,21 +101,31 @@ static bool is_up(struct bytes activity)
 	return attrs_number(activity, "To") > attrs_number(activity, "From");
 }
 
-/* Cooldowns are read from the activities, so they outlast a failover.  A clock that was set back ends them. */
-static void find_last_steps(const struct aa *a, struct bytes record, struct tracking_case *c)
+static void note_step(const struct aa *a, struct aa_target *x, struct bytes activity, uint64_t age_ms)
 {
+	uint64_t from = attrs_number(activity, "From"), to = attrs_number(activity, "To");
+
+	*(to > from ? &x->up : &x->down) = (struct targets_step){ to > from ? to - from : from - to, a->now, age_ms };
+}
+
+/* Only here do cooldowns depend on the wall clock.  A step that seems to lie in the future has just been made. */
+static void recall_steps(const struct aa *a, struct aa_target *x)
+{
+	uint64_t wall_ms = aa_wall_ms(a);
 	struct value v;
 
-	c->since_out_ms = c->since_in_ms = TRACKING_NEVER;
-	for (struct item_iter it = activities_of(record); item_next_value(&it, &v);) {
-		uint64_t *since = is_up(v.body) ? &c->since_out_ms : &c->since_in_ms, at = attr_time(v.body, "Time");
+	for (struct item_iter it = activities_of(x->record); item_next_value(&it, &v);) {
+		uint64_t at = attr_time(v.body, "Time");
 
-		if (*since != TRACKING_NEVER || attr_has(v.body, "FailureMessage") || at > aa_wall_ms(a))
-			continue;
-		*since = aa_wall_ms(a) - at;
-		if (is_up(v.body))
-			c->out_units = attrs_number(v.body, "To") - attrs_number(v.body, "From");
+		if ((is_up(v.body) ? x->up : x->down).units == 0 && !attr_has(v.body, "FailureMessage"))
+			note_step(a, x, v.body, wall_ms > at ? wall_ms - at : 0);
 	}
+	x->recalled = true;
+}
+
+static uint64_t age_of(const struct aa *a, const struct targets_step *s)
+{
+	return s->units > 0 ? s->age_ms + (a->now - s->noted_at) : TRACKING_NEVER;
 }
 
 static bool needs_adjusting(const struct aa_target *x)
@@ -110,6 +138,9 @@ static uint64_t wanted_units(const struct aa *a, const struct aa_target *x, uint
 	struct bytes suspended = attr_body(x->record, "SuspendedState", ITEM_M);
 	struct tracking_case c = { .settings = &x->settings,
 		                   .units = units,
+		                   .since_out_ms = age_of(a, &x->up),
+		                   .since_in_ms = age_of(a, &x->down),
+		                   .out_units = x->up.units,
 		                   .out_suspended = attr_is(suspended, "DynamicScalingOutSuspended", ITEM_TRUE),
 		                   .in_suspended = attr_is(suspended, "DynamicScalingInSuspended", ITEM_TRUE) };
 
@@ -117,14 +148,17 @@ static uint64_t wanted_units(const struct aa *a, const struct aa_target *x, uint
 		return tracking_bound(&x->settings, units);
 	if (x->settings.policy.n == 0)
 		return units;
-	find_last_steps(a, x->record, &c);
 	return tracking_next(&x->minutes, &c);
 }
 
-/* The minutes before a rise were not below its target.  A region that misses writes of others only seems idle. */
+/*
+ * The minutes before a rise were not below its target.  A table only seems idle while some of its requests are not
+ * measured, or while this region misses writes of others.
+ */
 static bool interrupts_lull(const struct aa *a, const struct aa_target *x, const struct targets_capacity *c)
 {
-	return c->units > x->units || (x->key.write && c->t->global != NULL && !links_are_current(a, c->t));
+	return c->units > x->units || a->now < a->scaler->unmeasured_until ||
+	       (x->key.write && c->t->global != NULL && !links_are_current(a, c->t));
 }
 
 /* A minute that lacks half of its samples is unknown, not idle, and interrupts the count of minutes. */
@@ -134,6 +168,8 @@ static void end_minute(struct aa *a)
 		struct targets_capacity c = { 0 };
 		bool acts = can_act(a, x, &c);
 
+		if (!x->recalled)
+			recall_steps(a, x);
 		if (acts && interrupts_lull(a, x, &c) && x->minutes.n >= TRACKING_OUT_MINUTES)
 			x->minutes.n = TRACKING_OUT_MINUTES - 1;
 		x->units = c.units;
@@ -239,6 +275,8 @@ static void on_step(struct aa *a, const struct targets_draft *d, struct bytes be
 
 	if (attrs_same(before, d->record, "Activities") || !scalable_key_read(&k, d->record))
 		return;
+	if (failure.n == 0)
+		note_step(a, targets_find(a, d->name), step, 0);
 	metrics_add(failure.n > 0 ? &a->scaler->failures : &a->scaler->steps, 1);
 	buf_fmt(&text, "table %.*s%s", BYTES_ARG(d->table), k.index.n > 0 ? ", index " : "");
 	buf_bytes(&text, k.index);

@@ -4,14 +4,17 @@
 
 #include "base/metrics.h"
 #include "env/aa.h"
+#include "proto/msg.h"
 
 struct scaler {
 	uint64_t minute_at, pass_at; /* the next of each */
+	uint64_t unmeasured_until;   /* a router has said that it reports nothing to ddb-gac */
 	struct metrics_count steps, failures;
 };
 
 void scaler_tick(struct aa *a);
 uint64_t scaler_sample_ms(const struct aa *a);         /* how often it needs a sample */
 void scaler_sample(struct aa *a, struct bytes limits); /* takes an answer of ddb-gac: a list of `limit` */
+void scaler_unmeasured_request(struct aa *a, uint64_t conn, uint64_t rid, const struct msg_admin *m);
 
 #endif

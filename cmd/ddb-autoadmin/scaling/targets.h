@@ -7,6 +7,11 @@
 
 #define TARGETS_MAX 5000 /* the quota of an AWS account */
 
+struct targets_step {              /* the last one in a direction */
+	uint64_t units;            /* by how many; 0: there was none */
+	uint64_t noted_at, age_ms; /* it was so old at that time of the monotonic clock */
+};
+
 struct aa_target {
 	UT_hash_handle hh;
 	char *name;              /* of its row: the namespace and the id */
@@ -19,6 +24,8 @@ struct aa_target {
 	uint64_t units; /* provisioned at the end of the last one */
 	double sum;     /* of this minute's samples */
 	unsigned samples;
+	struct targets_step up, down;
+	bool recalled;     /* these two have been read from the activities */
 	bool due;          /* a minute has ended with a step to make */
 	uint64_t retry_at; /* the earliest time of the next step */
 };

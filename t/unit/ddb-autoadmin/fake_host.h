@@ -27,6 +27,7 @@ struct fake_call {
 struct fake_host {
 	struct aa *a;
 	uint64_t now;
+	int64_t skew_ms; /* of the wall clock */
 	struct cluster cluster;
 	struct cluster_node nodes[FAKE_NODES_MAX];
 	char text[FAKE_NODES_MAX][3][16];
@@ -79,7 +80,9 @@ static inline void fake_keep_reply(void *ctx, uint64_t conn, uint64_t rid, unsig
 
 static inline uint64_t fake_wall_us(void *ctx)
 {
-	return 1798041600000000u + ((const struct fake_host *)ctx)->now * 1000;
+	const struct fake_host *h = ctx;
+
+	return 1798041600000000u + (h->now + (uint64_t)h->skew_ms) * 1000;
 }
 
 static inline uint64_t fake_cpu_ms(void *ctx)

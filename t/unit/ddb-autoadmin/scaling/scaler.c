@@ -150,6 +150,69 @@ TEST(a_target_outlives_its_table_and_leaves_the_next_one_alone)
 	region_stop(&r);
 }
 
+#define COOLING BOUNDS(1, 100) ",'PolicyName':'p','Policy':{'TargetValue':50,'ScaleOutCooldown':30,'ScaleInCooldown':40}"
+#define DAY_MS 86400000
+
+TEST(a_step_of_the_wall_clock_neither_ends_nor_prolongs_a_cooldown)
+{
+	for (int64_t step_ms = -DAY_MS; step_ms <= DAY_MS; step_ms += DAY_MS) {
+		struct region r;
+
+		start(&r);
+		CHECK_INT(change(&r, "{'Action':'Set'," OF("Write") "," COOLING "}"), RESULT_OK);
+		consume(&r, 4, true, 30);
+		r.h.skew_ms += step_ms;
+		consume(&r, 20, true, 35);
+		CHECK_INT(writes(&r), 60);
+		consume(&r, 12, true, 35);
+		CHECK_INT(writes(&r), 70);
+		consume(&r, 17, true, 10);
+		CHECK_INT(writes(&r), 20);
+		r.h.skew_ms += step_ms;
+		consume(&r, 30, true, 0);
+		CHECK_INT(writes(&r), 20);
+		consume(&r, 12, true, 0);
+		CHECK_INT(writes(&r), 1);
+		region_stop(&r);
+	}
+}
+
+TEST(a_cooldown_outlasts_a_failover_to_a_clock_that_is_behind)
+{
+	struct region r;
+
+	start(&r);
+	r.h.skew_ms = DAY_MS;
+	CHECK_INT(change(&r, "{'Action':'Set'," OF("Write") "," COOLING "}"), RESULT_OK);
+	consume(&r, 4, true, 30);
+	region_restart(&r);
+	r.h.a->options.minute_ms = MINUTE_MS;
+	CHECK_INT(r.h.skew_ms, 0);
+	consume(&r, 20, true, 35);
+	CHECK_INT(writes(&r), 60);
+	consume(&r, 12, true, 35);
+	CHECK_INT(writes(&r), 70);
+	region_stop(&r);
+}
+
+TEST(a_router_that_measures_nothing_stops_only_the_steps_down)
+{
+	struct region r;
+
+	start(&r);
+	CHECK_INT(change(&r, "{'Action':'Set'," OF("Write") "," TRACKED "}"), RESULT_OK);
+	for (int i = 0; i < 15; i++) {
+		CHECK_INT(region_ask(&r, "unmeasured", BYTES_NONE), RESULT_OK);
+		consume(&r, SCALABLE_NOTICE_MS / MINUTE_MS, true, i < 2 ? 30 : 0);
+	}
+	CHECK_INT(writes(&r), 60);
+	consume(&r, 15, true, 0);
+	CHECK_INT(writes(&r), 60);
+	consume(&r, 6, true, 0);
+	CHECK(writes(&r) == 1 && region_recorded(&r, "no capacity is scaled down while a router"));
+	region_stop(&r);
+}
+
 static void exchange(struct region *r)
 {
 	CHECK_INT(region_tell(&r[0], &r[1]), RESULT_OK);
@@ -191,6 +254,28 @@ TEST(regions_share_the_targets_and_steps_of_writes_only)
 	regions_stop(r, 2);
 }
 
+TEST(a_region_that_is_added_again_has_no_targets_for_reads)
+{
+	struct region r[3];
+
+	regions_start(r, 3, PROVISIONED);
+	CHECK_INT(region_ask_json(&r[0], "scaling-replicas", "{'Scaling':[{'RegionName':'b'," BOUNDS(9, 9) "},{'RegionName':'c'," BOUNDS(8, 8) "},"
+	                          "{'Write':true," BOUNDS(1, 9) "}]}"), RESULT_OK);
+	exchange(r);
+	CHECK(target_of(&r[1], false) != NULL && region_tell(&r[0], &r[2]) == RESULT_OK);
+	CHECK_INT(region_edit(&r[0], MSG_GLOBAL_LOST, "b", "{}"), RESULT_OK);
+	region_stop(&r[1]);
+	region_start(&r[1], "b");
+	region_join(&r[0], &r[1], "{}");
+	CHECK_INT(region_tell(&r[2], &r[0]), RESULT_OK); /* c still has the old setting */
+	exchange(r);
+	CHECK(target_of(&r[1], false) == NULL && target_of(&r[1], true) != NULL && region_table(&r[1])->t.read_units == 5);
+	CHECK_INT(region_tell(&r[0], &r[2]), RESULT_OK);
+	region_run(&r[2], 1500);
+	CHECK(target_of(&r[2], false) != NULL);
+	regions_stop(r, 3);
+}
+
 TEST(the_golden_record_is_read)
 {
 	FILE *f = fopen("t/golden/scalable-target.json", "r");
@@ -219,6 +304,8 @@ TEST(the_golden_record_is_read)
 
 #define TESTS(X) X(bounds_move_the_capacity_once) X(traffic_raises_and_lowers_it_but_silence_of_gac_does_not) \
 	X(capacity_that_was_raised_by_hand_stays_for_fifteen_minutes) X(a_refused_step_is_recorded_once_and_made_later) X(a_target_outlives_its_table_and_leaves_the_next_one_alone) \
-	X(regions_share_the_targets_and_steps_of_writes_only) X(the_golden_record_is_read)
+	X(regions_share_the_targets_and_steps_of_writes_only) X(the_golden_record_is_read) \
+	X(a_step_of_the_wall_clock_neither_ends_nor_prolongs_a_cooldown) X(a_cooldown_outlasts_a_failover_to_a_clock_that_is_behind) \
+	X(a_router_that_measures_nothing_stops_only_the_steps_down) X(a_region_that_is_added_again_has_no_targets_for_reads)
 
 CHECK_MAIN(TESTS(CHECK_ONE))
