@@ -59,6 +59,10 @@ static bool may_be_present(const struct iam_domain_scope *s, enum iam_key key)
 		return sets_tags || a == IAM_UNTAG_RESOURCE || a == IAM_UNTAG_SCALABLE_TARGET;
 	case IAM_KEY_BUCKET_PREFIX:
 		return a == IAM_LIST_BUCKET;
+	case IAM_KEY_SERVICE_NAMESPACE:
+	case IAM_KEY_SCALABLE_DIMENSION:
+		return a == IAM_REGISTER_SCALABLE_TARGET || a == IAM_DEREGISTER_SCALABLE_TARGET ||
+		       a == IAM_PUT_SCALING_POLICY || a == IAM_DELETE_SCALING_POLICY;
 	case IAM_KEY_EXTERNAL_ID:
 	case IAM_KEY_ROLE_SESSION_NAME:
 		return target == IAM_ON_ROLE;
@@ -129,6 +133,8 @@ static void describe_request(struct iam_domain *d, const struct iam_domain_scope
 		d->only = is_partiql(a)       ? "ExecuteTransaction"
 		          : a == IAM_GET_ITEM ? "TransactGetItems"
 		                              : "TransactWriteItems";
+	} else if (key == IAM_KEY_SERVICE_NAMESPACE) {
+		d->only = "dynamodb";
 	} else if (key == IAM_KEY_SOURCE_IP) {
 		d->only = IAM_SHAPE_ADDRESS;
 		d->type = IAM_DOMAIN_ADDRESS;

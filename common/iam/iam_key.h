@@ -41,9 +41,11 @@ enum iam_key {
 	IAM_KEY_USER_AGENT,
 	IAM_KEY_REFERER,
 	IAM_KEY_RESOURCE_ACCOUNT,
-	IAM_KEY_BUCKET_PREFIX,     /* of s3:ListBucket */
-	IAM_KEY_EXTERNAL_ID,       /* of AssumeRole */
-	IAM_KEY_ROLE_SESSION_NAME, /* of AssumeRole */
+	IAM_KEY_BUCKET_PREFIX,      /* of s3:ListBucket */
+	IAM_KEY_SERVICE_NAMESPACE,  /* of a change of a scalable target or its policy */
+	IAM_KEY_SCALABLE_DIMENSION, /* the same */
+	IAM_KEY_EXTERNAL_ID,        /* of AssumeRole */
+	IAM_KEY_ROLE_SESSION_NAME,  /* of AssumeRole */
 
 	/* of the request, with any number of values */
 	IAM_KEY_LEADING_KEYS, /* also called dynamodb:FirstPartitionKeyValues */

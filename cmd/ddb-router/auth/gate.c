@@ -473,19 +473,21 @@ static enum iam_outcome judge_as(struct api_req *q, const struct caller *c, cons
 	return verdict.outcome;
 }
 
-enum iam_outcome gate_judge_replica(struct api_req *q, enum iam_action action, const struct gate_replica *there)
+enum iam_outcome gate_judge_replica(struct api_req *q, enum iam_action action, bool only_deny,
+                                    const struct gate_replica *there)
 {
 	struct gate_need n = { .action = action,
 		               .table = q->m[API_TABLE_NAME].s,
 		               .region = there->region,
-		               .stands_alone = there->table == NULL };
+		               .stands_alone = there->table == NULL,
+		               .only_deny = only_deny };
 	struct iam_tag tags[SESSION_TOKEN_TAGS_MAX + ACCESS_TAGS_MAX];
 	struct caller remote = caller_there(q->caller, there, tags);
 	enum iam_outcome first = judge_as(q, q->caller, &n, there), second;
 
 	if (q->gate->refusal.n > 0)
 		return first;
-	n.only_deny = there->principal == NULL;
+	n.only_deny |= there->principal == NULL;
 	second = judge_as(q, &remote, &n, there);
 	return second != IAM_ALLOWED ? second : first;
 }

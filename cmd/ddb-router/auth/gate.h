@@ -24,7 +24,7 @@ struct gate_need {
 	const char *kind;   /* "index", "stream", "backup", "export" or "import"; NULL: the table itself */
 	struct bytes id;
 	struct bytes bucket;   /* in place of all these: the last field of an ARN of S3 */
-	struct bytes scalable; /* or the id of a scalable target, whose tags are undetermined */
+	struct bytes scalable; /* or the id of a scalable target, whose tags come from `values` */
 	struct bytes region;   /* empty: that of the request */
 	uint64_t label_ms;     /* of a stream, whose own policy counts instead of the table's */
 	/* No table's tags and policy count, as for a backup, or a table that is to be created. */
@@ -82,9 +82,10 @@ struct gate_replica {
 
 /*
  * Judge an action on that table, by the policies of both regions.  Returns the reason of a refusal, or IAM_ALLOWED.  If
- * the refusal takes effect, gate_refusal has its message.
+ * the refusal takes effect, gate_refusal has its message.  only_deny: as in a need.
  */
-enum iam_outcome gate_judge_replica(struct api_req *q, enum iam_action action, const struct gate_replica *there);
+enum iam_outcome gate_judge_replica(struct api_req *q, enum iam_action action, bool only_deny,
+                                    const struct gate_replica *there);
 
 /*
  * Would the caller be allowed this action, if the resource had this policy?  Nothing is logged or counted.

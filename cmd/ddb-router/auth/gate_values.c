@@ -172,7 +172,9 @@ static void add_resource_tags(struct gate_values *v)
 	struct bytes list, key, value;
 	struct value tag;
 
-	if (v->need->stands_alone && v->need->scalable.n == 0)
+	if (v->need->scalable.n > 0)
+		v->need->values(v, IAM_KEY_RESOURCE_TAG, v->need->arg);
+	if (v->need->stands_alone)
 		return;
 	if (v->table == NULL || !attr_list(v->table->table.definition, "Tags", &list)) {
 		gate_values_undetermined(v);

@@ -40,8 +40,9 @@ void gate_values_fini(struct gate_values *v);
 
 /*
  * --- for need->values ---
- * It is asked for the partition key values, Attributes, FullTableScan, s3:prefix, TagKeys and RequestTag.  For
- * RequestTag it adds key and value of each tag in turn.
+ * It is asked for the partition key values, Attributes, FullTableScan, s3:prefix, TagKeys and RequestTag; for a
+ * scalable target also for ResourceTag and the keys of Application Auto Scaling.  For RequestTag and ResourceTag it
+ * adds key and value of each tag in turn.
  */
 
 void gate_values_add(struct gate_values *v, struct bytes text); /* copies it */

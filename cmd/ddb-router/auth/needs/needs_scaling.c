@@ -1,30 +1,77 @@
 /* Source: AWS Service Authorization Reference, on Application Auto Scaling. */
+#include <stdlib.h>
+
+#include "api/api_admin.h"
 #include "auth/gate_values.h"
 #include "auth/needs/needs.h"
+#include "base/mem.h"
 #include "data/attr.h"
 #include "op/scaling/op_scaling.h"
 
-static void tag_values(struct gate_values *v, enum iam_key key, void *arg)
+static void add_tags(struct gate_values *v, struct bytes owner, bool with_values)
 {
-	struct bytes request = item_build_view(&((struct api_req *)arg)->item), name, keys;
+	struct bytes name;
 	struct value value;
 
-	if (key != IAM_KEY_REQUEST_TAG && key != IAM_KEY_TAG_KEYS)
-		return;
-	for (struct item_iter it = item_iter(attr_body(request, "Tags", ITEM_M)); item_next_pair(&it, &name, &value);) {
+	for (struct item_iter it = item_iter(attr_body(owner, "Tags", ITEM_M)); item_next_pair(&it, &name, &value);) {
 		gate_values_add(v, name);
-		if (key == IAM_KEY_REQUEST_TAG)
+		if (with_values)
 			gate_values_add(v, value.body);
 	}
-	if (key == IAM_KEY_TAG_KEYS && attr_list(request, "TagKeys", &keys))
-		for (struct item_iter it = item_iter(keys); item_next_value(&it, &value);)
+}
+
+/* q->own is the target's record, if there is one. */
+static void scalable_values(struct gate_values *v, enum iam_key key, void *arg)
+{
+	struct api_req *q = arg;
+	const struct bytes *record = q->own;
+	struct bytes request = item_build_view(&q->item);
+	bool names_key = v->need->action != IAM_TAG_SCALABLE_TARGET && attr_has(request, "ScalableDimension");
+	struct value value;
+
+	if (key == IAM_KEY_RESOURCE_TAG && record != NULL) {
+		add_tags(v, *record, true);
+	} else if (key == IAM_KEY_REQUEST_TAG) {
+		add_tags(v, request, true);
+	} else if (key == IAM_KEY_TAG_KEYS) {
+		add_tags(v, request, false);
+		for (struct item_iter it = item_iter(attr_body(request, "TagKeys", ITEM_L));
+		     item_next_value(&it, &value);)
 			gate_values_add(v, value.body);
+	} else if (key == IAM_KEY_SERVICE_NAMESPACE && names_key) {
+		gate_values_add(v, attr_body(request, "ServiceNamespace", ITEM_S));
+	} else if (key == IAM_KEY_SCALABLE_DIMENSION && names_key) {
+		gate_values_add(v, attr_body(request, "ScalableDimension", ITEM_S));
+	}
+}
+
+static void free_record(void *own)
+{
+	free((void *)((struct bytes *)own)->p);
+	free(own);
+}
+
+static void on_target(struct api_req *q, enum result result, const struct msg_admin_done *m)
+{
+	struct bytes rest = m->body, record;
+	bool exists = result == RESULT_OK && msg_list_next(&rest, &record);
+
+	if (result != RESULT_OK || (exists && !item_check(record))) {
+		op_scaling_fail(q, result == RESULT_OK ? RESULT_INTERNAL : result, m->text);
+		return;
+	}
+	if (exists) {
+		record = bytes_copy(record);
+		q->own = mem_copy(&record, sizeof record);
+		q->own_free = free_record;
+	}
+	gate_judge(q);
 }
 
 /* A target changes the table's capacity, so it must not be a way around the right to do that. */
 void needs_scalable(struct api_req *q)
 {
-	struct gate_need n = { .action = api_action(q), .values = tag_values, .arg = q };
+	struct gate_need n = { .action = api_action(q), .values = scalable_values, .arg = q };
 	struct op_scaling_target target;
 
 	if (!op_scaling_target(q, &target))
@@ -37,7 +84,7 @@ void needs_scalable(struct api_req *q)
 			gate_need(q, &n);
 		gate_need(q, &(struct gate_need){ .action = IAM_UPDATE_TABLE, .table = target.key.table });
 	}
-	gate_judge(q);
+	op_scaling_find(q, &target, on_target);
 }
 
 /* Nor must this be a way around a Deny of UpdateTable, here or in a region whose reads it sets. */

@@ -35,13 +35,16 @@ struct op_scaling_target {
 
 /* The target that the request names, by its key or by ResourceARN.  False after refusing. */
 bool op_scaling_target(struct api_req *q, struct op_scaling_target *out);
+/* Ask autoadmin for its record.  With RESULT_OK, m->body is a list that has it, or is empty. */
+void op_scaling_find(struct api_req *q, const struct op_scaling_target *target,
+                     void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m));
+void op_scaling_fail(struct api_req *q, enum result result, struct bytes text); /* with the errors of this service */
 
 /* --- for this folder */
 
 #define OP_SCALING_TRACKING "TargetTrackingScalingPolicyConfiguration"
 
 void op_scaling_copy_policy(struct item_build *b, struct bytes configuration); /* adds the attribute Policy */
-void op_scaling_fail(struct api_req *q, enum result result, struct bytes text);
 void op_scaling_write_arn(struct json_write *w, const struct api_req *q, struct bytes record);
 void op_scaling_write_policy_arn(struct json_write *w, const struct api_req *q, struct bytes record);
 void op_scaling_write_role(struct json_write *w, const struct api_req *q, const char *name, struct bytes settings);

@@ -213,16 +213,22 @@ static void answer_tags(struct api_req *q, enum result result, const struct msg_
 	api_end(q);
 }
 
-void op_scaling_tags(struct api_req *q)
+void op_scaling_find(struct api_req *q, const struct op_scaling_target *target,
+                     void (*done)(struct api_req *q, enum result result, const struct msg_admin_done *m))
 {
 	struct item_build *b = &q->value;
-	struct op_scaling_target target;
 
-	if (!op_scaling_target(q, &target))
-		return;
 	item_build_reset(b);
 	item_build_item(b);
-	attr_put_str(b, "Id", target.id);
+	attr_put_str(b, "Id", target->id);
 	item_build_close(b);
-	api_admin(q, "scaling-list", BYTES_NONE, item_build_view(b), 1, answer_tags);
+	api_admin(q, "scaling-list", BYTES_NONE, item_build_view(b), 1, done);
+}
+
+void op_scaling_tags(struct api_req *q)
+{
+	struct op_scaling_target target;
+
+	if (op_scaling_target(q, &target))
+		op_scaling_find(q, &target, answer_tags);
 }

@@ -1,10 +1,12 @@
 /* DescribeTableReplicaAutoScaling and UpdateTableReplicaAutoScaling. */
 #include "api/api_admin.h"
 #include "api/api_answer.h"
+#include "auth/gate.h"
 #include "data/attr.h"
 #include "json/pjson.h"
 #include "op/scaling/op_scaling.h"
 #include "op/table/op_global.h"
+#include "op/table/op_replica_access.h"
 #include "op/table/op_table.h"
 
 const uint16_t op_scaling_replicas_members[] = { API_TABLE_NAME, API_NO_MEMBER };
@@ -197,10 +199,30 @@ static void put_reads(struct api_req *q, struct bytes replica)
 
 static void on_updated(struct api_req *q, enum result result, const struct msg_admin_done *m)
 {
+	if (result == RESULT_OK && item_check(m->body))
+		op_replica_access_audit(q, m->body, true);
+	else if (result == RESULT_UNKNOWN)
+		op_replica_access_audit(q, gate_judged_definition(q), false);
 	if (result == RESULT_NOT_SUPPORTED)
 		op_scaling_fail(q, result, m->text);
 	else
 		answer_description(q, result, m);
+}
+
+/* All regions share the targets for writes. */
+static bool scales(const struct api_req *q, struct bytes region)
+{
+	struct value v;
+
+	for (struct item_iter it = list_of(item_build_view(&q->value), "Scaling"); item_next_value(&it, &v);)
+		if (attr_is(v.body, "Write", ITEM_TRUE) || bytes_eq(api_admin_string(v.body, "RegionName"), region))
+			return true;
+	return false;
+}
+
+static void send_update(struct api_req *q)
+{
+	api_admin(q, "scaling-replicas", q->m[API_TABLE_NAME].s, item_build_view(&q->value), 0, on_updated);
 }
 
 void op_scaling_update(struct api_req *q)
@@ -223,5 +245,5 @@ void op_scaling_update(struct api_req *q)
 	if (q->failed.n > 0)
 		api_fail(q, RESULT_INVALID, buf_view(&q->failed));
 	else
-		api_admin(q, "scaling-replicas", q->m[API_TABLE_NAME].s, item_build_view(b), 0, on_updated);
+		op_replica_access_check_scaling(q, scales, send_update);
 }

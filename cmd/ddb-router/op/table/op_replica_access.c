@@ -14,26 +14,33 @@
 struct change {
 	const char *detail;                     /* for the audit log */
 	enum iam_action needs[ACTIONS_MAX + 1]; /* in the other region; ends with IAM_NO_ACTION */
+	enum iam_action unless_denied;          /* there too, but it needs no Allow; or IAM_NO_ACTION */
 };
 
-static const struct change of_ttl = { "changed time to live", { IAM_UPDATE_TIME_TO_LIVE } };
+static const struct change of_ttl = { "changed time to live", .needs = { IAM_UPDATE_TIME_TO_LIVE } };
+static const struct change of_scaling = { "changed auto scaling",
+	                                  { IAM_UPDATE_TABLE_REPLICA_AUTO_SCALING },
+	                                  IAM_UPDATE_TABLE };
 static const struct change of_replica[] = {
-	[OP_REPLICA_CREATE] = { "created a replica",
-	                        { IAM_CREATE_TABLE_REPLICA, IAM_CREATE_TABLE, IAM_SCAN, IAM_QUERY, IAM_GET_ITEM,
-	                          IAM_PUT_ITEM, IAM_UPDATE_ITEM, IAM_DELETE_ITEM, IAM_BATCH_WRITE_ITEM } },
-	[OP_REPLICA_UPDATE] = { "updated a replica", { IAM_UPDATE_TABLE } },
-	[OP_REPLICA_DELETE] = { "deleted a replica", { IAM_DELETE_TABLE_REPLICA, IAM_DELETE_TABLE } },
-	[OP_REPLICA_DISASSOCIATE] = { "disassociated a replica", { IAM_NO_ACTION } },
+	[OP_REPLICA_CREATE] = { "created a replica", .needs = { IAM_CREATE_TABLE_REPLICA, IAM_CREATE_TABLE, IAM_SCAN,
+	                                                        IAM_QUERY, IAM_GET_ITEM, IAM_PUT_ITEM, IAM_UPDATE_ITEM,
+	                                                        IAM_DELETE_ITEM, IAM_BATCH_WRITE_ITEM } },
+	[OP_REPLICA_UPDATE] = { "updated a replica", .needs = { IAM_UPDATE_TABLE } },
+	[OP_REPLICA_DELETE] = { "deleted a replica", .needs = { IAM_DELETE_TABLE_REPLICA, IAM_DELETE_TABLE } },
+	[OP_REPLICA_DISASSOCIATE] = { "disassociated a replica", .needs = { IAM_NO_ACTION } },
 };
 
 static const struct change *change_of(struct api_req *q)
 {
+	if (op_table_spec_of(q)->access.scales != NULL)
+		return &of_scaling;
 	return q->m[API_REPLICA_UPDATES].given ? &of_replica[op_table_spec_of(q)->replicas.v[0].action] : &of_ttl;
 }
 
 /* Empty if the request touches no more than n regions. */
 static struct bytes touched_region(struct api_req *q, struct bytes definition, size_t n)
 {
+	const struct op_replica_access *a = &op_table_spec_of(q)->access;
 	struct global g;
 
 	if (q->m[API_REPLICA_UPDATES].given)
@@ -41,7 +48,8 @@ static struct bytes touched_region(struct api_req *q, struct bytes definition, s
 	if (definition.n == 0 || !global_init(&g, definition) || !global_is(&g))
 		return BYTES_NONE;
 	for (size_t i = 0; i < g.n; i++)
-		if (global_is_peer(&g, &g.member[i]) && n-- == 0)
+		if (global_is_peer(&g, &g.member[i]) && (a->scales == NULL || a->scales(q, g.member[i].region)) &&
+		    n-- == 0)
 			return g.member[i].region;
 	return BYTES_NONE;
 }
@@ -55,9 +63,9 @@ static struct bytes current_region(struct api_req *q)
 
 static void check_next_region(struct api_req *q);
 
-static void judge_action(struct api_req *q, enum iam_action action, const struct gate_replica *there)
+static void judge_action(struct api_req *q, enum iam_action action, bool only_deny, const struct gate_replica *there)
 {
-	enum iam_outcome outcome = gate_judge_replica(q, action, there);
+	enum iam_outcome outcome = gate_judge_replica(q, action, only_deny, there);
 	struct audit_line line = { .action = bytes_str(iam_action_name(action)) };
 	struct buf reason = { 0 };
 
@@ -94,7 +102,9 @@ static void judge_region(struct api_req *q, struct bytes answer)
 		readable = false;
 	for (const enum iam_action *need = change_of(q)->needs; readable && *need != IAM_NO_ACTION; need++)
 		if (gate_refusal(q).n == 0)
-			judge_action(q, *need, &there);
+			judge_action(q, *need, false, &there);
+	if (readable && change_of(q)->unless_denied != IAM_NO_ACTION && gate_refusal(q).n == 0)
+		judge_action(q, change_of(q)->unless_denied, true, &there);
 	route_release(there.table);
 	principals_release(there.principal);
 	if (!readable) {
@@ -125,13 +135,16 @@ static void on_principal(struct api_req *q, const struct op_replica_told *told)
 static void on_definition(struct api_req *q, const struct op_replica_told *told)
 {
 	struct msg_global_edit edit = { .action = MSG_GLOBAL_DESCRIBE };
+	struct item_build question;
 
 	if (!is_answered(q, told))
 		return;
 	buf_bytes(&op_table_spec_of(q)->access.definition, told->definition);
-	gate_peer_question(&q->item, q->caller);
-	edit.body = item_build_view(&q->item);
+	item_build_init(&question);
+	gate_peer_question(&question, q->caller);
+	edit.body = item_build_view(&question);
 	op_replica_ask_peer(q, current_region(q), &edit, on_principal);
+	item_build_fini(&question);
 }
 
 static void check_next_region(struct api_req *q)
@@ -156,6 +169,13 @@ void op_replica_access_check(struct api_req *q, void (*allowed)(struct api_req *
 		check_next_region(q);
 	else
 		allowed(q);
+}
+
+void op_replica_access_check_scaling(struct api_req *q, bool (*scales)(const struct api_req *q, struct bytes region),
+                                     void (*allowed)(struct api_req *q))
+{
+	op_table_spec_of(q)->access.scales = scales;
+	op_replica_access_check(q, allowed);
 }
 
 /* --- the audit log ------------------------------------------------------------------------------------------------ */
