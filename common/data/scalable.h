@@ -22,8 +22,9 @@
  *                       Tag           Tags, in which NULL removes one
  *                     RESULT_NO_TABLE: there is no such target or policy
  *   scaling-list      Of S (targets, policies, activities), and the filters ResourceIds L, PolicyNames L,
- *                     ScalableDimension, Id and After S.  The answer is a list of items, each with its Position S for
- *                     After.  An activity has the Id, ResourceId and ScalableDimension of its target
+ *                     ScalableDimension, Id, TableName and After S.  The answer is a list of items, each with its
+ *                     Position S for After.  A target that has no provisioned capacity says why in Rests S.  An
+ *                     activity has the Id, ResourceId and ScalableDimension of its target
  *   scaling-describe  the description of a global table, with Scaling L: settings, each with Write BOOL, IndexName of
  *                     an index, and RegionName for reads
  *   scaling-replicas  Scaling L to change; an entry without settings removes a target.  The answer is that description

@@ -54,7 +54,7 @@ static bool is_listed(struct bytes filter, const char *list, struct bytes record
 
 static bool passes(struct bytes filter, struct bytes record)
 {
-	static const char *const exact[] = { "Id", "ScalableDimension" };
+	static const char *const exact[] = { "Id", "ScalableDimension", "TableName" };
 
 	for (size_t i = 0; i < ARRAY_LEN(exact); i++)
 		if (attr_has(filter, exact[i]) && !attrs_same(filter, record, exact[i]))
@@ -82,9 +82,23 @@ static void offer_target(struct page *p, const struct aa_target *x, struct bytes
 	}
 }
 
-static void put_entry(struct item_build *b, const struct entry *e)
+/* NULL if the target has a provisioned capacity to act on. */
+static const char *why_resting(const struct aa *a, const struct aa_target *x)
+{
+	const struct aa_table *t = targets_table(a, x->record);
+	struct targets_capacity ignored;
+
+	if (t == NULL)
+		return "table deleted";
+	if (t->t.billing != TABLE_PROVISIONED)
+		return "on demand";
+	return targets_capacity(a, &x->key, &ignored, NULL) ? NULL : "index deleted";
+}
+
+static void put_entry(struct item_build *b, const struct aa *a, const struct entry *e)
 {
 	static const char *const left_out[] = { "Activities" };
+	const char *rests = why_resting(a, e->target);
 	struct bytes record = e->target->record;
 
 	item_build_reset(b);
@@ -96,6 +110,8 @@ static void put_entry(struct item_build *b, const struct entry *e)
 		scalable_key_put(b, &e->target->key);
 	} else {
 		attrs_copy_all_but(b, record, left_out, ARRAY_LEN(left_out));
+		if (rests != NULL)
+			attr_put_str(b, "Rests", rests);
 	}
 	item_build_close(b);
 }
@@ -115,7 +131,7 @@ void targets_list_request(struct aa *a, uint64_t conn, uint64_t rid, const struc
 		if (namespace_has(ns, x->key.table) && passes(m->body, x->record))
 			offer_target(&p, x, ns, attr_body(m->body, "Of", ITEM_S));
 	for (size_t i = 0; i < p.n; i++) {
-		put_entry(&a->build, &p.v[i]);
+		put_entry(&a->build, a, &p.v[i]);
 		if (i < p.limit)
 			buf_lenbytes(&list, item_build_view(&a->build));
 		free(p.v[i].position);

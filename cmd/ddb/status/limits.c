@@ -28,7 +28,6 @@ struct job {
 	struct limits_scaling scaling;
 	struct report report;
 	bool known; /* ddb-gac has answered */
-	bool scaling_asked;
 	size_t lines;
 };
 
@@ -81,12 +80,17 @@ static struct scalable_settings find_scaling(const struct job *j, const struct t
 	const struct scalable_key key = { t->name, x != NULL ? x->name : BYTES_NONE, write };
 	struct bytes record = limits_scaling_find(&j->scaling, &key);
 	struct scalable_settings s = { 0 };
-	uint64_t id;
 
-	if (record.n > 0 && t->billing == TABLE_PROVISIONED && attr_u64(record, "TableId", UINT64_MAX, &id) &&
-	    id == t->id)
+	if (record.n > 0 && !attr_has(record, "Rests"))
 		scalable_settings_read(&s, record, NULL);
 	return s;
+}
+
+static struct report_value target_value(struct report *r, const struct scalable_settings *s)
+{
+	return (struct report_value){ "target", REPORT_DIGITS, .text = report_fmt(r, "%g", s->percent),
+		                      .shown = s->policy.n > 0 ? report_fmt(r, "%g%%", s->percent) : NULL,
+		                      .none = s->policy.n == 0 };
 }
 
 /* units is 0 if the definition has no limit; the routers may still have a default one for on-demand tables. */
@@ -113,8 +117,7 @@ static void add_limit(struct job *j, const struct table *t, const struct index *
 		{ "refused", REPORT_NUMBER, .number = m.refused, .absent = !j->known, .shown = unknown },
 		{ "min", REPORT_NUMBER, .number = s.min },
 		{ "max", REPORT_NUMBER, .number = s.max },
-		{ "target", REPORT_DIGITS, .text = report_fmt(r, "%g", s.percent),
-		  .shown = s.policy.n > 0 ? report_fmt(r, "%g%%", s.percent) : NULL, .none = s.policy.n == 0 },
+		target_value(r, &s),
 	};
 
 	report_row(r, row, ARRAY_LEN(row) - (s.min > 0 ? 0 : 3));
@@ -134,6 +137,26 @@ static void add_index_limits(struct job *j, const struct table *t)
 	index_set_fini(&s);
 }
 
+/* The targets that have no provisioned capacity to act on. */
+static void add_resting(struct job *j)
+{
+	struct report *r = &j->report;
+
+	for (size_t i = 0; i < j->scaling.n; i++) {
+		const struct limits_scaling_target *x = &j->scaling.v[i];
+		struct bytes why = attr_body(x->record, "Rests", ITEM_S);
+		struct scalable_settings s;
+
+		if (why.n == 0 || !scalable_settings_read(&s, x->record, NULL))
+			continue;
+		REPORT_ROW(r, { "table", .text = report_keep(r, text_of(x->key.table)) },
+		           { "index", .text = report_keep(r, text_of(x->key.index)), .absent = x->key.index.n == 0 },
+		           { "kind", .text = x->key.write ? "write" : "read" },
+		           { "min", REPORT_NUMBER, .number = s.min }, { "max", REPORT_NUMBER, .number = s.max },
+		           target_value(r, &s), { "rests", .text = report_keep(r, text_of(why)) });
+	}
+}
+
 static int show(struct job *j, const char *name, bool wanted)
 {
 	bool provisioned;
@@ -148,10 +171,6 @@ static int show(struct job *j, const char *name, bool wanted)
 		return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
 	}
 	provisioned = location.table.billing == TABLE_PROVISIONED;
-	if (provisioned && !j->scaling_asked) { /* without patience: the other figures need no control plane */
-		j->scaling_asked = true;
-		limits_scaling_read(&j->scaling, wanted ? name : NULL, 0);
-	}
 	add_limit(j, &location.table, NULL, false, provisioned ? location.table.read_units : location.table.max_read);
 	add_limit(j, &location.table, NULL, true, provisioned ? location.table.write_units : location.table.max_write);
 	add_index_limits(j, &location.table);
@@ -192,8 +211,13 @@ static int run(struct job *j, const char *table, bool json)
 	ask_gac(j);
 	report_begin(&j->report, json);
 	code = table != NULL ? show(j, table, true) : show_all(j);
-	if (code == 0)
-		code = report_end(&j->report);
+	if (code == 0 || code == DDB_EXIT_NEGATIVE) { /* a table that is gone may have left targets */
+		int printed;
+
+		add_resting(j);
+		printed = report_end(&j->report);
+		code = printed != 0 ? printed : code;
+	}
 	report_fini(&j->report);
 	buf_fini(&j->answer);
 	return code;
@@ -228,15 +252,20 @@ static bool only_turns_off(const struct wishes *w)
 	return (w->text[0] != NULL || w->text[1] != NULL) && w->v[0].min == 0 && w->v[1].min == 0;
 }
 
-static int set_scaling(struct job *j, const char *table, const struct wishes *w)
+static int read_and_set_scaling(struct job *j, const char *table, const struct wishes *w)
 {
-	int code = 0;
+	int code;
 
+	if (w->text[0] == NULL && w->text[1] == NULL) { /* without patience: the other figures need no control plane */
+		limits_scaling_read(&j->scaling, table, 0);
+		return 0;
+	}
+	code = limits_scaling_read(&j->scaling, table, RPC_ADMIN_PATIENCE_MS);
 	for (size_t i = 0; i < 2 && code == 0; i++) {
-		const struct scalable_key key = { bytes_str(table != NULL ? table : ""),
-			                          bytes_str(w->index != NULL ? w->index : ""), i == 1 };
+		const struct scalable_key key = { bytes_str(table), bytes_str(w->index != NULL ? w->index : ""),
+			                          i == 1 };
 
-		if (w->text[i] != NULL && (code = limits_scaling_read(&j->scaling, table, RPC_ADMIN_PATIENCE_MS)) == 0)
+		if (w->text[i] != NULL)
 			code = limits_scaling_set(&j->scaling, &key, &w->v[i]);
 	}
 	return code;
@@ -273,7 +302,8 @@ int limits_run(int argc, char **argv)
 	if (code == 0) {
 		j.rpc = rpc_open(j.home, &j.cluster);
 		j.scaling = (struct limits_scaling){ .rpc = j.rpc, .cluster = &j.cluster };
-		code = locate_is_reached(j.rpc, &j.cluster) ? set_scaling(&j, table, &wishes) : home_say_away(j.home);
+		code = locate_is_reached(j.rpc, &j.cluster) ? read_and_set_scaling(&j, table, &wishes)
+		                                            : home_say_away(j.home);
 		if (code == 0 && !only_turns_off(&wishes))
 			code = run(&j, table, json);
 		limits_scaling_fini(&j.scaling);

@@ -14,11 +14,6 @@
 #define PERCENT_DEFAULT 70
 #define ANSWER_MS 2000
 
-struct limits_scaling_target {
-	struct scalable_key key; /* first, so that a key can stand for a target in a search */
-	struct bytes record;     /* owned */
-};
-
 bool limits_scaling_parse(struct limits_scaling_wish *out, const char *text)
 {
 	struct bytes rest = bytes_str(text);
@@ -54,6 +49,31 @@ static void keep_target(struct limits_scaling *s, struct bytes record)
 	MEM_PUSH(s->v, s->n, x);
 }
 
+static void sort_targets(struct limits_scaling *s)
+{
+	if (s->n > 0)
+		qsort(s->v, s->n, sizeof *s->v, compare_keys);
+}
+
+static struct limits_scaling_target *find_target(const struct limits_scaling *s, const struct scalable_key *k)
+{
+	return s->n > 0 ? bsearch(k, s->v, s->n, sizeof *s->v, compare_keys) : NULL;
+}
+
+/* record is empty if the target was removed. */
+static void replace_target(struct limits_scaling *s, const struct scalable_key *k, struct bytes record)
+{
+	struct limits_scaling_target *old = find_target(s, k);
+
+	if (old != NULL) {
+		free((void *)old->record.p);
+		*old = s->v[--s->n];
+	}
+	if (record.n > 0 && item_check(record))
+		keep_target(s, record);
+	sort_targets(s);
+}
+
 void limits_scaling_fini(struct limits_scaling *s)
 {
 	while (s->n > 0)
@@ -72,12 +92,13 @@ int limits_scaling_read(struct limits_scaling *s, const char *table, uint64_t pa
 	struct item_build b;
 
 	q.name = table != NULL ? namespace_of(bytes_str(table)) : BYTES_NONE;
-	limits_scaling_fini(s);
 	item_build_init(&b);
 	while (r == RESULT_OK && m.more) {
 		item_build_reset(&b);
 		item_build_item(&b);
 		attr_put_s(&b, "After", after);
+		if (table != NULL)
+			attr_put_str(&b, "TableName", table);
 		item_build_close(&b);
 		q.body = item_build_view(&b);
 		r = rpc_admin_call(s->rpc, s->cluster, &q, &answer, &m);
@@ -88,8 +109,7 @@ int limits_scaling_read(struct limits_scaling *s, const char *table, uint64_t pa
 	}
 	item_build_fini(&b);
 	buf_fini(&answer);
-	if (s->n > 0)
-		qsort(s->v, s->n, sizeof *s->v, compare_keys);
+	sort_targets(s);
 	if (r == RESULT_OK || r == RESULT_NOT_SUPPORTED) /* an earlier version has no targets */
 		return 0;
 	log_warn("the control plane does not answer, so the settings of auto scaling are unknown");
@@ -98,7 +118,7 @@ int limits_scaling_read(struct limits_scaling *s, const char *table, uint64_t pa
 
 struct bytes limits_scaling_find(const struct limits_scaling *s, const struct scalable_key *k)
 {
-	const struct limits_scaling_target *x = s->n > 0 ? bsearch(k, s->v, s->n, sizeof *s->v, compare_keys) : NULL;
+	const struct limits_scaling_target *x = find_target(s, k);
 
 	return x != NULL ? x->record : BYTES_NONE;
 }
@@ -112,11 +132,9 @@ static void put_settings(struct item_build *b, const struct scalable_key *k, con
 
 	attr_put_u64(b, "MinCapacity", wish->min);
 	attr_put_u64(b, "MaxCapacity", wish->max);
-	if (item_get(old, BYTES_LIT("RoleARN"), &v))
-		attr_put_raw(b, "RoleARN", v.raw);
-	if (item_get(old, BYTES_LIT("PolicyName"), &v))
-		attr_put_raw(b, "PolicyName", v.raw);
-	else
+	attr_copy(b, old, "RoleARN");
+	attr_copy(b, old, "PolicyName");
+	if (!attr_has(old, "PolicyName"))
 		scalable_put_policy_name(b, k);
 	attr_put_open(b, "Policy", ITEM_M);
 	if (!item_get(old, BYTES_LIT("Policy"), &policy) || wish->percent > 0)
@@ -143,9 +161,11 @@ int limits_scaling_set(struct limits_scaling *s, const struct scalable_key *k, c
 	item_build_close(&b);
 	r = rpc_admin_ask(s->rpc, s->cluster, "scaling-change", namespace_of(k->table), item_build_view(&b), &answer,
 	                  &m);
-	if (r == RESULT_NOT_SUPPORTED)
+	if (r == RESULT_OK)
+		replace_target(s, k, m.body);
+	else if (r == RESULT_NOT_SUPPORTED)
 		log_err("the active autoadmin is of a version without auto scaling; upgrade all hosts");
-	else if (r != RESULT_OK)
+	else
 		log_err("the auto scaling of %s is not set: %.*s", k->write ? "writes" : "reads",
 		        BYTES_ARG(m.text.n > 0 ? m.text : BYTES_LIT("the control plane does not answer")));
 	item_build_fini(&b);
