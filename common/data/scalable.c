@@ -10,7 +10,7 @@
 
 /* --- keys --------------------------------------------------------------------------------------------------------- */
 
-static const char *dimension_of(bool of_index, bool write)
+const char *scalable_dimension(bool of_index, bool write)
 {
 	static const char *const names[2][2] = {
 		{ "dynamodb:table:ReadCapacityUnits", "dynamodb:table:WriteCapacityUnits" },
@@ -20,7 +20,7 @@ static const char *dimension_of(bool of_index, bool write)
 	return names[of_index][write];
 }
 
-static void append_resource(struct buf *out, const struct scalable_key *k)
+void scalable_resource(struct buf *out, const struct scalable_key *k)
 {
 	buf_str(out, "table/");
 	buf_bytes(out, namespace_strip(k->table));
@@ -42,11 +42,11 @@ bool scalable_key_read(struct scalable_key *k, struct bytes item)
 	k->table = text_take_until(&rest, '/');
 	text_take_until(&rest, '/');
 	k->index = rest;
-	k->write = bytes_is(dimension, dimension_of(k->index.n > 0, true));
-	append_resource(&again, k);
+	k->write = bytes_is(dimension, scalable_dimension(k->index.n > 0, true));
+	scalable_resource(&again, k);
 	ok = bytes_eq(buf_view(&again), resource) && table_name_ok(k->table) &&
 	     (k->index.n == 0 || table_name_ok(k->index)) &&
-	     bytes_is(dimension, dimension_of(k->index.n > 0, k->write));
+	     bytes_is(dimension, scalable_dimension(k->index.n > 0, k->write));
 	buf_fini(&again);
 	return ok;
 }
@@ -55,9 +55,9 @@ void scalable_key_put(struct item_build *b, const struct scalable_key *k)
 {
 	struct buf resource = { 0 };
 
-	append_resource(&resource, k);
+	scalable_resource(&resource, k);
 	attr_put_s(b, "ResourceId", buf_view(&resource));
-	attr_put_str(b, "ScalableDimension", dimension_of(k->index.n > 0, k->write));
+	attr_put_str(b, "ScalableDimension", scalable_dimension(k->index.n > 0, k->write));
 	buf_fini(&resource);
 }
 
@@ -66,8 +66,8 @@ void scalable_id(char out[SCALABLE_ID_BYTES], const struct scalable_key *k)
 	uint8_t hash[HASH_SHA256_BYTES];
 	struct buf text = { 0 };
 
-	append_resource(&text, k);
-	buf_fmt(&text, " %s", dimension_of(k->index.n > 0, k->write));
+	scalable_resource(&text, k);
+	buf_fmt(&text, " %s", scalable_dimension(k->index.n > 0, k->write));
 	hash_sha256(buf_view(&text), hash);
 	buf_clear(&text);
 	buf_hex(&text, (struct bytes){ hash, SCALABLE_ID_BYTES / 2 });
@@ -80,14 +80,21 @@ const char *scalable_metric(const struct scalable_key *k)
 	return k->write ? "DynamoDBWriteCapacityUtilization" : "DynamoDBReadCapacityUtilization";
 }
 
+void scalable_policy_name(struct buf *out, const struct scalable_key *k)
+{
+	size_t end = out->n + SCALABLE_POLICY_NAME_MAX;
+
+	buf_fmt(out, "%s:", scalable_metric(k));
+	scalable_resource(out, k);
+	if (out->n > end)
+		out->n = end;
+}
+
 void scalable_put_policy_name(struct item_build *b, const struct scalable_key *k)
 {
 	struct buf name = { 0 };
 
-	buf_fmt(&name, "%s:", scalable_metric(k));
-	append_resource(&name, k);
-	if (name.n > SCALABLE_POLICY_NAME_MAX)
-		name.n = SCALABLE_POLICY_NAME_MAX;
+	scalable_policy_name(&name, k);
 	attr_put_s(b, "PolicyName", buf_view(&name));
 	buf_fini(&name);
 }

@@ -65,8 +65,11 @@ bool scalable_key_read(struct scalable_key *k, struct bytes item);
 void scalable_key_put(struct item_build *b, const struct scalable_key *k); /* these two, without a namespace */
 /* The id follows from the key, so a router can judge a request by its ARN before it asks anybody. */
 void scalable_id(char out[SCALABLE_ID_BYTES], const struct scalable_key *k);
+const char *scalable_dimension(bool of_index, bool write);
 const char *scalable_metric(const struct scalable_key *k);                         /* PredefinedMetricType */
-void scalable_put_policy_name(struct item_build *b, const struct scalable_key *k); /* the usual PolicyName */
+void scalable_resource(struct buf *out, const struct scalable_key *k);             /* appends ResourceId */
+void scalable_policy_name(struct buf *out, const struct scalable_key *k);          /* appends the usual PolicyName */
+void scalable_put_policy_name(struct item_build *b, const struct scalable_key *k); /* that as an attribute */
 
 /* item has passed item_check, and *s points into it.  False: a message is appended to why, unless that is NULL. */
 bool scalable_settings_read(struct scalable_settings *s, struct bytes item, struct buf *why);

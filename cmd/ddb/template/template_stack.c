@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "data/scalable.h"
 #include "template/template_resource.h"
 #include "template/template_scaling.h"
 #include "template/template_table.h"
@@ -295,10 +296,6 @@ static struct template_table *find_marked(struct stack *s, const struct template
 static bool find_capacity(struct stack *s, const struct template_node *id, const struct template_node *p,
                           struct capacity *c)
 {
-	static const char *const dimensions[2][2] = {
-		{ "dynamodb:table:ReadCapacityUnits", "dynamodb:table:WriteCapacityUnits" },
-		{ "dynamodb:index:ReadCapacityUnits", "dynamodb:index:WriteCapacityUnits" },
-	};
 	const struct template_node *resource = resolve_aside(s, template_node_get(p, "ResourceId"), true),
 				   *dimension = property(s, p, "ScalableDimension");
 	const struct template_node *doubts = template_node_doubts(&s->r->tree, resource, dimension);
@@ -308,11 +305,11 @@ static bool find_capacity(struct stack *s, const struct template_node *id, const
 	bool of_index = bytes_is(part, "index") && rest.n > 0;
 	const char *why = NULL;
 
-	*c = (struct capacity){ .write = template_node_says(dimension, dimensions[of_index][true]) };
+	*c = (struct capacity){ .write = template_node_says(dimension, scalable_dimension(of_index, true)) };
 	if (doubts != NULL)
 		why = "what it scales is not known";
 	else if (!bytes_is(kind, "table") || (!of_index && part.n + rest.n > 0) ||
-	         !template_node_says(dimension, dimensions[of_index][c->write]))
+	         !template_node_says(dimension, scalable_dimension(of_index, c->write)))
 		why = "its ResourceId and ScalableDimension name no capacity of a table or an index";
 	else if ((c->table = find_marked(s, id, name)) == NULL)
 		why = "it scales a table that the file does not create";

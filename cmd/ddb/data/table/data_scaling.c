@@ -1,34 +1,28 @@
 #include "data/table/data_scaling.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/scalable.h"
-#include "data/table/data_create.h"
 #include "json/json_member.h"
 
 #define SERVICE "AnyScaleFrontendService."
 
-/* To be freed. */
-static char *resource_of(const struct data *d, const struct template_target *x)
+static struct scalable_key key_of(const struct data *d, const struct template_target *x)
 {
-	return x->index != NULL ? mem_fmt("table/%s/index/%s", d->table, x->index) : mem_fmt("table/%s", d->table);
+	return (struct scalable_key){ bytes_str(d->table), bytes_str(x->index != NULL ? x->index : ""), x->write };
 }
 
 static void begin(struct data *d, const struct template_target *x)
 {
-	char *resource = resource_of(d, x);
-	char *dimension = mem_fmt("dynamodb:%s:%sCapacityUnits", x->index != NULL ? "index" : "table",
-	                          x->write ? "Write" : "Read");
+	const struct scalable_key key = key_of(d, x);
+	struct buf resource = { 0 };
 
+	scalable_resource(&resource, &key);
 	data_begin_bare(d);
 	json_put_str(&d->w, "ServiceNamespace", "dynamodb");
-	json_put_str(&d->w, "ResourceId", resource);
-	json_put_str(&d->w, "ScalableDimension", dimension);
-	free(dimension);
-	free(resource);
+	json_put_string(&d->w, "ResourceId", buf_view(&resource));
+	json_put_str(&d->w, "ScalableDimension", scalable_dimension(x->index != NULL, x->write));
+	buf_fini(&resource);
 }
 
 static bool send_request(struct data *d, const char *op, struct client_answer *a)
@@ -51,17 +45,18 @@ static bool register_target(struct data *d, const struct template_target *x, str
 
 static bool put_policy(struct data *d, const struct template_target *x, struct client_answer *a)
 {
-	char *resource = resource_of(d, x);
-	char *usual = mem_fmt("%s:%s", scalable_metric(&(struct scalable_key){ .write = x->write }), resource);
+	const struct scalable_key key = key_of(d, x);
+	struct buf name = { 0 };
 
-	if (strlen(usual) > SCALABLE_POLICY_NAME_MAX) /* the target is registered, so its names are ASCII */
-		usual[SCALABLE_POLICY_NAME_MAX] = '\0';
+	if (x->policy_name != NULL)
+		buf_str(&name, x->policy_name);
+	else
+		scalable_policy_name(&name, &key);
 	begin(d, x);
-	json_put_str(&d->w, "PolicyName", x->policy_name != NULL ? x->policy_name : usual);
+	json_put_string(&d->w, "PolicyName", buf_view(&name));
 	json_put_str(&d->w, "PolicyType", "TargetTrackingScaling");
 	json_put_raw(&d->w, "TargetTrackingScalingPolicyConfiguration", bytes_str(x->policy));
-	free(usual);
-	free(resource);
+	buf_fini(&name);
 	return send_request(d, SERVICE "PutScalingPolicy", a);
 }
 
@@ -70,10 +65,8 @@ void data_scaling_create(struct data *d, const struct template_table *of)
 	struct client_answer a = { 0 };
 	const char *hopeless = NULL; /* why no more is sent */
 
-	if (of->targets_n > 0 && client_is_aws(d->client))
+	if (client_is_aws(d->client))
 		hopeless = "ddb sets no auto scaling at AWS";
-	else if (of->targets_n > 0 && data_create_wait(d, false) != 0)
-		hopeless = "the table is not ready";
 	for (size_t i = 0; i < of->targets_n; i++) {
 		const struct template_target *x = &of->targets[i];
 		bool registered;

@@ -7,7 +7,7 @@
 
 /*
  * Register the targets and policies of `of` for the new table of d, whatever its name is.  A warning names each that
- * is left out: the table serves without them.  If d->answer describes the table, it does so afterwards, too.
+ * is left out: the table serves without them.  The table may still be CREATING.  d->answer stays as it is.
  */
 void data_scaling_create(struct data *d, const struct template_table *of);
 
