@@ -52,6 +52,7 @@
 	{ ROW(service_ ":" name, needs_##needs, CONTROL, op), .members = no_members, .shape = op_##op##_shape, \
 	  .service = service_ }
 #define SCALING "application-autoscaling"
+#define KMS     "kms"
 /* clang-format on */
 
 static const uint16_t no_members[] = { API_NO_MEMBER };
@@ -138,7 +139,7 @@ static const struct api_op rows[] = {
 	TESTING("ClearFaults", fault_clear),
 	TESTING("ListFaults", fault_list),
 	TESTING("Reset", reset),
-	FOREIGN("kms", "DescribeKey", nothing, kms_describe),
+	FOREIGN(KMS, "DescribeKey", nothing, kms_describe),
 };
 
 const struct api_op_table api_ops = { rows, ARRAY_LEN(rows) };
