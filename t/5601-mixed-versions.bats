@@ -267,3 +267,30 @@ replicas_come_and_go() {
 	peer_start "$OLD"
 	replicas_come_and_go
 }
+
+# bats test_tags=long
+@test "mixed with 97854d98: its router and autoadmin, and a rollback, keep the targets of auto scaling" {
+	writes() { # FILTER
+		"$NEW/ddb" limits notes --json 2>/dev/null | jq -se "any(.[]; .kind == \"write\" and $1)"
+	}
+	expect_faults
+	start "$NEW" "$OLD" ddb-router
+	ddb create notes --key id --provisioned 5:5
+	ddb limits notes --scale-writes 8:50:60
+	wait_for writes '.provisioned == 8'
+	write beside-router
+	replace "$OLD" ddb-autoadmin
+	wait_for eval 'ddb limits notes --scale-writes 9:50 2>&1 | grep "a version without auto scaling"'
+	write beside-autoadmin
+	cluster_stop
+	with "$OLD" cluster_start
+	post UpdateTable '{"TableName":"notes","ProvisionedThroughput":{"ReadCapacityUnits":6,"WriteCapacityUnits":9}}' | jq -e .TableDescription
+	write rolled-back
+	wait_for "$OLD/ddb" status
+	cluster_stop
+	with "$NEW" cluster_start
+	wait_for writes '.provisioned == 9 and [.min, .max, .target, .rests] == [8, 50, 60, null]'
+	ddb limits notes --scale-writes 20:50
+	wait_for writes '.provisioned == 20 and .target == 60'
+	has_all notes
+}

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Auto scaling from outside.  t/unit/ddb-autoadmin/scaling has the rules, and t/4910-terraform.bats Terraform.
 load bash/helpers
+load bash/keys
 shared_cluster
 
 setup() {
@@ -107,8 +108,45 @@ shows() { # FILTER [OPTION...]
 	run -1 ddb limits "$T" --index other --scale-reads off
 	ddb limits "$T" --scale-reads off
 	ddb drop "$T" -y
+	run -1 --separate-stderr ddb limits "$T" --json
+	assert_equal "$(jq -sc 'map([.index, .kind, .max, .rests])' <<<"$output")" '[["by-n","read",9,"table deleted"],["by-n","write",3,"table deleted"]]'
+	ddb limits | grep -E "^$T +by-n +read .* 70% +table deleted$"
 	ddb limits "$T" --index by-n --scale-reads off
 	run -1 ddb limits "$T" --index by-n --scale-reads off
+}
+
+# bats test_tags=long
+@test "scaling: ddb limits lists the targets of a deleted index, a table on demand and an earlier table" {
+	rests() {
+		[ "$(ddb limits "$T" --json | jq -sc 'map(select(.max != null) | .rests)')" = "$1" ]
+	}
+	ddb create "$T" --key id --provisioned 5:5
+	ddb index "$T" add by-n=n:N --provisioned 5:5
+	ddb limits "$T" --index by-n --scale-reads 1:9
+	assert_equal "$(ddb limits "$T" --scale-reads 1:7 --scale-writes 1:8 --json | jq -sc 'map(.max)')" '[7,8,9,null]'
+	post UpdateTable "{\"TableName\":\"$T\",\"GlobalSecondaryIndexUpdates\":[{\"Delete\":{\"IndexName\":\"by-n\"}}]}" | jq -e .TableDescription
+	rests '[null,null,"index deleted"]'
+	wait_for eval "post UpdateTable '{\"TableName\":\"$T\",\"BillingMode\":\"PAY_PER_REQUEST\"}' | jq -e .TableDescription"
+	wait_for rests '["on demand","on demand","on demand"]'
+	ddb drop "$T" -y
+	ddb create "$T" --key id --provisioned 5:5
+	ddb limits "$T" --scale-reads 1:7
+	rests '[null,"table deleted","table deleted"]'
+}
+
+# bats test_tags=long
+@test "scaling: a split keeps the targets acting, and a restored table has none" {
+	ddb create "$T" --key id --provisioned 5:5
+	jq -nc 'range(50) | {id: tostring}' | ddb load "$T"
+	ddb limits "$T" --scale-writes 6:50
+	ddb split "$T" --at 25
+	shows '.kind == "write" and .max == 50 and .rests == null'
+	ddb limits "$T" --scale-writes 30:50
+	wait_for shows '.kind == "write" and .provisioned == 30'
+	ddb restore "$(ddb backup "$T")" --as "$T-copy"
+	assert_equal "$(ddb limits "$T-copy" --json | jq -sc 'map([.provisioned, .max])')" '[[5,null],[30,null]]'
+	scaling DescribeScalableTargets '.ResourceIds = [.ResourceId + "-copy"]' | jq -e '.ScalableTargets == []'
+	assert_equal "$(ddb scan "$T" --consistent | wc -l) $(ddb scan "$T-copy" --consistent | wc -l)" '50 50'
 }
 
 # bats test_tags=long
@@ -150,6 +188,34 @@ shows() { # FILTER [OPTION...]
 }
 
 # bats test_tags=long
+@test "scaling: policies see a target's own tags, its namespace and its dimension" {
+	local arn reads='.ScalableDimension |= sub("Write"; "Read")'
+	ddb create "$T" --key id --provisioned 5:5
+	arn=$(scaling RegisterScalableTarget 'bounds(1; 9) + {Tags: {team: "red"}}' | jq -er .ScalableTargetARN)
+	key() { # NAME STATEMENTS
+		jq -n "def on(e; k; v): {Effect: e, Action: \"application-autoscaling:*\", Resource: \"*\", Condition: {StringEquals: {(k): v}}};
+			def all(a): {Effect: \"Allow\", Action: a, Resource: \"*\"}; {Statement: [$2]}" >"$1.json"
+		ddb key create "$1" --policy "$1.json" --sh >"$1"
+	}
+	key red 'on("Allow"; "aws:ResourceTag/team"; "red")'
+	key not-red 'all("*"), on("Deny"; "aws:ResourceTag/team"; "red")'
+	key reader 'all("dynamodb:*"), on("Allow"; "application-autoscaling:scalable-dimension"; "dynamodb:table:ReadCapacityUnits")'
+	key tables 'on("Allow"; "application-autoscaling:service-namespace"; "dynamodb")'
+	as red scaling PutScalingPolicy 'policy("p"; 70)' | jq -e .PolicyARN
+	as not-red fails AccessDenied 'explicit deny' DeregisterScalableTarget
+	as not-red fails AccessDenied 'explicit deny' UntagResource "{ResourceARN: \"$arn\", TagKeys: [\"team\"]}"
+	as not-red scaling RegisterScalableTarget "bounds(1; 9) | $reads" | jq -e .ScalableTargetARN
+	as red fails AccessDenied DeregisterScalableTarget DeregisterScalableTarget "$reads"
+	as reader scaling RegisterScalableTarget "bounds(2; 9) | $reads" | jq -e .ScalableTargetARN
+	as reader fails AccessDenied RegisterScalableTarget RegisterScalableTarget
+	as tables fails AccessDenied ListTagsForResource ListTagsForResource "{ResourceARN: \"$arn\"}"
+	assert_equal "$(as tables scaling DeleteScalingPolicy '.PolicyName = "p"')" '{}'
+	assert_equal "$(as red scaling TagResource "{ResourceARN: \"$arn\", Tags: {team: \"blue\"}}")" '{}'
+	as red fails AccessDenied DeregisterScalableTarget DeregisterScalableTarget
+	assert_equal "$(as not-red scaling DeregisterScalableTarget)" '{}'
+}
+
+# bats test_tags=long
 @test "scaling: with --isolate each key has its own targets" {
 	own_cluster --isolate --replicas 1
 	for key in ann bob; do
@@ -160,6 +226,8 @@ shows() { # FILTER [OPTION...]
 	AWS_ACCESS_KEY_ID=bob fails ObjectNotFound "table/$T," DeregisterScalableTarget
 	AWS_ACCESS_KEY_ID=bob fails Validation 'exist: table/absent"' RegisterScalableTarget 'bounds(8; 9) | .ResourceId = "table/absent"'
 	T=ann@us-east-1:$T wait_for shows '.provisioned == 8 and .max == 9'
+	AWS_ACCESS_KEY_ID=ann ddb drop "$T" -y
+	ddb limits --json | jq -se --arg t "ann@us-east-1:$T" 'map(select(.rests) | .table) == [$t]'
 }
 
 # bats test_tags=long
@@ -175,6 +243,57 @@ shows() { # FILTER [OPTION...]
 	kill "$LOAD"
 	wait_for shows '.kind == "write" and .provisioned == 1'
 	wait_for eval 'ddb events | grep "write capacity goes from .* to 1: utilization was 20 points"'
+}
+
+# bats test_tags=long
+@test "scaling: a router that does not throttle keeps tables from being scaled down" {
+	unset TEMP
+	OWN_CLUSTER=yes PATH=$DDB_ROOT/bin:$PATH
+	daemon_options ddb-router --no-throttle
+	THROTTLE=1 FAULTS=1 cluster_start --replicas 1 --scaling-minute 1s
+	ddb create "$T" --key id --provisioned 20:20
+	ddb limits "$T" --scale-writes 1:40
+	shows '.used == 0'
+	wait_for eval 'ddb events | grep "no capacity is scaled down while a router"'
+	run -1 wait_for -t 20 shows '.kind == "write" and .provisioned < 20'
+	daemon_options ddb-router
+	kill "$(pid_of ddb-router)"
+	wait_for -t 90 shows '.kind == "write" and .provisioned == 1'
+}
+
+# bats test_tags=long
+@test "scaling: UpdateTableReplicaAutoScaling asks the policies of the regions whose targets it sets" {
+	local on='{MinimumUnits: 8, MaximumUnits: 20, ScalingPolicyUpdate: {TargetTrackingScalingPolicyConfiguration: {TargetValue: 70}}}'
+	local writes="{ProvisionedWriteCapacityAutoScalingUpdate: $on}" user
+	reads() { # REGION
+		echo "{ReplicaUpdates: [{RegionName: \"$1\", ReplicaProvisionedReadCapacityAutoScalingUpdate: $on}]}"
+	}
+	update() { # USER MEMBERS
+		as "$1" post UpdateTableReplicaAutoScaling "$(jq -nc --arg t "$T" "{TableName: \$t} + $2")"
+	}
+	own_cluster --regions us-east-1,eu-west-1 --replicas 1
+	ddb create "$T" --key id --provisioned 5:5
+	ddb replica "$T" add eu-west-1
+	wait_for active "$T"
+	policy Allow UpdateTableReplicaAutoScaling '"*"' >scale.json
+	policy Deny UpdateTable '"*"' | jq -s '.[0].Statement += .[1].Statement | .[0]' scale.json - >deny.json
+	for user in both here denied; do
+		ddb key create $user --policy scale.json --sh >$user
+	done
+	ddb --region eu-west-1 key create both --policy scale.json
+	ddb --region eu-west-1 key create here --read "$T"
+	ddb --region eu-west-1 key create denied --policy deny.json
+	update here "$writes" | grep 'dynamodb:UpdateTableReplicaAutoScaling on resource: arn:aws:dynamodb:eu-west-1'
+	update here "$(reads eu-west-1)" | grep AccessDenied
+	update denied "$(reads eu-west-1)" | grep 'dynamodb:UpdateTable on resource: arn:aws:dynamodb:eu-west-1.*explicit deny'
+	post DescribeTableReplicaAutoScaling "{\"TableName\":\"$T\"}" | jq -e '[.. | .MinimumUnits? | numbers] == []'
+	update here "$(reads us-east-1)" | jq -e .TableAutoScalingDescription
+	update both "$writes + $(reads eu-west-1)" | jq -e .TableAutoScalingDescription
+	wait_for shows '.kind == "read" and .provisioned == 8' --region eu-west-1
+	wait_for eval "grep 'changed auto scaling; requested in us-east-1' '$(region_home eu-west-1)/log/audit.jsonl' | grep user/both"
+	ddb down --region eu-west-1
+	update both "$writes" | grep 'Cannot check the policies of region eu-west-1'
+	update both "$(reads us-east-1)" | jq -e .TableAutoScalingDescription
 }
 
 # bats test_tags=long

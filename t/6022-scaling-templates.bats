@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # The auto scaling of templates.  t/unit/ddb/template/template.c has what is left out.
 load bash/helpers
+load bash/aws
+load bash/keys
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return 1
@@ -36,13 +38,15 @@ setup() {
 	END
 }
 
-targets() { # TABLE
-	ddb limits "$1" --json | jq -sc 'map(select(.max != null) | [.kind, .min, .max, .target]) | sort'
+teardown() {
+	aws_stop
+	[ -z "${ENDPOINT_PID:-}" ] || endpoint_stop
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
+	cluster_teardown
 }
 
-# bats test_tags=long
-@test "scaling: a table from a template gets its targets, under any name, or a warning" {
-	cat >global.yaml <<-'END'
+global_table() {
+	cat <<-'END'
 		Resources:
 		  Users:
 		    Type: AWS::DynamoDB::GlobalTable
@@ -61,6 +65,15 @@ targets() { # TABLE
 		          ReadProvisionedThroughputSettings: {ReadCapacityAutoScalingSettings: *scaling}
 		          GlobalSecondaryIndexes: [{IndexName: all, ReadProvisionedThroughputSettings: {ReadCapacityUnits: 1}}]
 	END
+}
+
+targets() { # TABLE [OPTION...]
+	ddb "${@:2}" limits "$1" --json | jq -sc 'map(select(.max != null) | [.kind, .min, .max, .target]) | sort'
+}
+
+# bats test_tags=long
+@test "scaling: a table from a template gets its targets, under any name, or a warning" {
+	global_table >global.yaml
 	cat >model.json <<-'END'
 		{"ModelName": "zoo", "DataModel": [{"TableName": "animals", "TableData": [{"id": {"S": "owl"}}],
 		 "KeyAttributes": {"PartitionKey": {"AttributeName": "id", "AttributeType": "S"}}, "BillingMode": "PROVISIONED",
@@ -84,4 +97,49 @@ targets() { # TABLE
 @test "scaling: a table of a seed gets its targets" {
 	cluster_start --any-key --seed "$PWD/seed"
 	assert_equal "$(targets Orders)" '[["write",5,50,60]]'
+}
+
+# bats test_tags=long
+@test "scaling: without the rights a table is made, and a warning names what it lacks" {
+	cluster_start --replicas 1
+	policy Allow '*' '"*"' >tables.json
+	jq '.Statement[0].Action |= [., "application-autoscaling:RegisterScalableTarget"]' tables.json >register.json
+	ddb key create tables --policy tables.json --sh >tables
+	ddb key create register --policy register.json --sh >register
+	run -0 as tables ddb create first seed/t.yaml
+	assert_output --regexp 'line 10: Writes is left out: AccessDenied.*application-autoscaling:RegisterScalableTarget'
+	assert_equal "$(targets first)" '[]'
+	run -0 as register ddb create second seed/t.yaml
+	assert_output --regexp 'line 10: Writes gets no policy: AccessDenied.*application-autoscaling:PutScalingPolicy'
+	assert_equal "$(targets second)" '[["write",5,50,null]]'
+}
+
+# bats test_tags=long
+@test "scaling: the replicas of a template share its targets for writes, and a warning names those for their reads" {
+	{
+		global_table
+		echo '        - {Region: eu-west-1, ReadProvisionedThroughputSettings: {ReadCapacityAutoScalingSettings: *scaling}}'
+	} >global.yaml
+	regions_start us-east-1,eu-west-1 --replicas 1
+	run -0 ddb create users global.yaml
+	assert_output --partial 'the replica in eu-west-1 was made without its own ReadProvisionedThroughputSettings'
+	assert_equal "$(targets users)" '[["read",2,9,70],["write",2,9,70],["write",2,9,70]]'
+	wait_for eval '[ "$(targets users --region eu-west-1)" = "[[\"write\",2,9,70],[\"write\",2,9,70]]" ]'
+}
+
+# bats test_tags=long
+@test "scaling: a table is made behind an endpoint that has only DynamoDB" {
+	cluster_start --replicas 1
+	aws_start aws --documented
+	aws_use aws
+	run -0 ddb create orders seed/t.yaml
+	assert_output --partial 'line 10: Writes is left out: UnknownOperationException'
+	assert_equal "$(targets orders)" '[]'
+}
+
+@test "scaling: create --no-wait registers the targets of a table that is still being created" {
+	endpoint_start
+	answers '200 {"TableDescription":{"TableStatus":"CREATING"}}' '200 {}'
+	ddb create orders seed/t.yaml --no-wait
+	assert_equal "$(grep -oE '(20120810|Service)\.[A-Za-z]+' "$TEMP/seen" | cut -d. -f2 | xargs)" 'CreateTable RegisterScalableTarget PutScalingPolicy'
 }
