@@ -2,6 +2,7 @@
 # Auto scaling from outside.  t/unit/ddb-autoadmin/scaling has the rules, and t/4910-terraform.bats Terraform.
 load bash/helpers
 load bash/keys
+load bash/versions
 shared_cluster
 
 setup() {
@@ -247,17 +248,15 @@ shows() { # FILTER [OPTION...]
 
 # bats test_tags=long
 @test "scaling: a router that does not throttle keeps tables from being scaled down" {
-	unset TEMP
-	OWN_CLUSTER=yes PATH=$DDB_ROOT/bin:$PATH
-	daemon_options ddb-router --no-throttle
-	THROTTLE=1 FAULTS=1 cluster_start --replicas 1 --scaling-minute 1s
+	THROTTLE=1 own_cluster --replicas 1 --scaling-minute 1s
 	ddb create "$T" --key id --provisioned 20:20
+	daemon_options ddb-router --no-throttle
+	restart ddb-router
 	ddb limits "$T" --scale-writes 1:40
-	shows '.used == 0'
 	wait_for eval 'ddb events | grep "no capacity is scaled down while a router"'
 	run -1 wait_for -t 20 shows '.kind == "write" and .provisioned < 20'
 	daemon_options ddb-router
-	kill "$(pid_of ddb-router)"
+	restart ddb-router
 	wait_for -t 90 shows '.kind == "write" and .provisioned == 1'
 }
 

@@ -1,4 +1,4 @@
-/* consumption: asks ddb-gac what the limits consume and refuse, for events and auto scaling.  No request waits for it. */
+/* consumption: asks ddb-gac what the limits consume and refuse, for events and auto scaling. */
 #ifndef AUTOADMIN_CONSUMPTION_H
 #define AUTOADMIN_CONSUMPTION_H
 
