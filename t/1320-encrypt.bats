@@ -382,6 +382,19 @@ has_plain() {
 }
 
 # bats test_tags=long
+@test "autoadmin refuses settings that drop the switch" {
+	local change
+	cluster_start --replicas 1 --encryption-key key
+	# The stamp that is replaced, no event, and the next version of the document, without any setting.
+	change=$(python3 -c 'import struct, sys
+version, stamp = struct.unpack("<QQ", sys.stdin.buffer.read(16))
+print(struct.pack("<QBQQ", stamp, 0, version + 1, 1).hex())' <home/settings.d/document)
+	run -0 "$DDB_ROOT/build/rel/t/tools/say" "$DDB_HOME" tool unix:run/autoadmin.sock "admin{verb=\"settings-change\" body=$change}"
+	assert_output --partial 'encryption cannot be turned off'
+	assert_equal "$(ddb config get encryption)" on
+}
+
+# bats test_tags=long
 @test "on: root is refused in the home of another user, whose daemons could not read its files" {
 	need_root
 	cluster_start --replicas 1

@@ -27,8 +27,7 @@ promtool_get() {
 # In $TEMP/there, a name a line.
 metrics_are_there() {
 	curl -fsS "http://$page/metrics" | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' | sort -u >"$TEMP/there"
-	grep -q '^ddb_node_requests_total' "$TEMP/there" && grep -q '^ddb_replication_failing' "$TEMP/there" &&
-		grep -q '^ddb_encrypted_bytes' "$TEMP/there"
+	[ "$(grep -cxE 'ddb_(node_requests_total|replication_failing|encrypted_bytes)' "$TEMP/there")" -eq 3 ]
 }
 
 @test "monitoring: every metric that a rule or the dashboard names exists" {

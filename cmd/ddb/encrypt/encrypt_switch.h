@@ -1,6 +1,7 @@
 /*
  * encrypt_switch: what encryption needs in the catalogue of one region: the format level, the setting that demands a
- * key of every host, and with several hosts a key for the archive.  The functions return 0, or an exit code after logging why.
+ * key of every host, and with several hosts a key for the archive.
+ * The functions return 0, or an exit code after logging why.
  */
 #ifndef DDB_ENCRYPT_ENCRYPT_SWITCH_H
 #define DDB_ENCRYPT_ENCRYPT_SWITCH_H

@@ -1,69 +1,78 @@
-/* encrypt_verdict: what the metrics of two hosts mean for the cluster and for an old key. */
+/* encrypt_verdict: what the second of two hosts means for the cluster, and for an old key. */
 #include "cmd/ddb/encrypt/core/encrypt_verdict.h"
 
+#include "base/mem.h"
 #include "check.h"
 
-#define OLD 1
-#define KEY "ddb_encryption_key{key=\"0000000000000002\"} 1\n"
-#define BYTES(key, kind) "ddb_encrypted_bytes{key=\"" key "\",kind=\"" kind "\"} 2048\n"
-#define DONE KEY BYTES("0000000000000002", "log")
-#define NOWHERE "/nonexistent"
+enum { OLD = 1, NEW };
 
-/* Both hosts are others than ours: their addresses are reserved for examples.  NULL: that node does not answer. */
-static const char *judge(const char *a, const char *b)
+/* Both hosts have rewritten all their files.  Returns the second. */
+static struct encrypt_census_host *begin(struct encrypt_census *c)
+{
+	*c = (struct encrypt_census){ .regions = 1, .switches = 1 };
+	for (const char *name = "ab"; *name != '\0'; name++) {
+		struct encrypt_census_host h = { .name = mem_copy(name, 1), .keyed = true, .key = NEW };
+
+		key_tally_add(&h.writing, NEW, 0);
+		key_tally_add(&h.bytes[ENCRYPT_CENSUS_LOG], NEW, 100);
+		MEM_PUSH(c->hosts, c->hosts_n, h);
+	}
+	return &c->hosts[1];
+}
+
+/* Frees c. */
+static const char *judge(struct encrypt_census *c)
 {
 	static char out[256];
-	const char *metrics[] = { a, b };
-	struct cluster_node nodes[] = { { 1, 1, "a", "a", "tls:192.0.2.1:7001" }, { 2, 2, "b", "b", "tls:192.0.2.2:7001" } };
-	struct rpc_fanout asks[] = { { .name = "node-a" }, { .name = "node-b" } };
-	struct encrypt_census c = { .switches = 1 };
 	struct buf why = { 0 }, unused = { 0 };
-	enum encrypt_verdict_state state;
+	enum encrypt_verdict_state state = encrypt_verdict_of_cluster(c, &unused);
 
-	for (size_t i = 0; i < ARRAY_LEN(asks); i++) {
-		asks[i].kind = "node";
-		asks[i].node = &nodes[i];
-		asks[i].addr = nodes[i].addr;
-		asks[i].answered = metrics[i] != NULL;
-		asks[i].answer_type = MSG_metrics_text;
-		if (metrics[i] != NULL)
-			msg_put_metrics_text(&asks[i].answer, &(struct msg_metrics_text){ bytes_str(metrics[i]) }, MSG_VERSION);
-	}
-	encrypt_census_add(&c, &(struct home_region){ NULL, NOWHERE }, &(struct cluster){ .nodes = nodes, .nodes_n = 2 },
-	                   &(struct cluster_state){ 0 }, asks, ARRAY_LEN(asks));
-	state = encrypt_verdict_of_cluster(&c, &unused);
-	encrypt_verdict_of_key(&c, &(struct key_tally){ 0 }, OLD, &why);
+	encrypt_verdict_of_key(c, &(struct key_tally){ 0 }, OLD, &why);
 	snprintf(out, sizeof out, "%s, %.*s", encrypt_verdict_state_name(state), BYTES_ARG(why));
-	encrypt_census_fini(&c);
-	buf_fini(&asks[0].answer);
-	buf_fini(&asks[1].answer);
+	encrypt_census_fini(c);
 	buf_fini(&why);
 	buf_fini(&unused);
 	return out;
 }
 
-TEST(a_key_may_go_when_every_node_has_counted_none_of_it)
+#define MAY_GO "may go: no file of this cluster needs it"
+
+TEST(the_state_is_complete_only_without_plain_bytes_and_with_the_switch)
 {
-	CHECK_STR(judge(DONE, DONE), "complete, may go: no file of this cluster needs it");
-	CHECK_STR(judge(DONE, DONE BYTES("none", "store")), "incomplete, may go: no file of this cluster needs it");
-	CHECK_STR(judge(DONE, "other_metric 1\n"), "partial, may go: no file of this cluster needs it");
+	struct encrypt_census c;
+
+	begin(&c);
+	CHECK_STR(judge(&c), "complete, " MAY_GO);
+	key_tally_add(&begin(&c)->bytes[ENCRYPT_CENSUS_STORE], KEYRING_NONE, 1);
+	CHECK_STR(judge(&c), "incomplete, " MAY_GO);
+	begin(&c);
+	key_tally_add(&c.archive, KEYRING_NONE, 1);
+	CHECK_STR(judge(&c), "incomplete, " MAY_GO);
+	begin(&c);
+	c.archive_counts = true;
+	CHECK_STR(judge(&c), "unknown, " MAY_GO);
+	begin(&c)->plain = true;
+	CHECK_STR(judge(&c), "partial, " MAY_GO);
+	begin(&c);
+	c.switches = 0;
+	CHECK_STR(judge(&c), "partial, " MAY_GO);
 }
 
-TEST(a_node_that_is_away_or_counts_keeps_every_key)
+TEST(a_key_stays_while_anything_may_need_it)
 {
-	CHECK_STR(judge(DONE, NULL), "unknown, must stay for now: node-b does not answer");
-	CHECK_STR(judge("ddb_encryption_counting 1\n", DONE), "unknown, must stay for now: node-a is still counting its files");
+	struct encrypt_census c;
+
+	begin(&c)->unknown = mem_str("node-b is still counting its files");
+	CHECK_STR(judge(&c), "unknown, must stay for now: node-b is still counting its files");
+	key_tally_add(&begin(&c)->bytes[ENCRYPT_CENSUS_LEFTOVERS], OLD, 2048);
+	CHECK_STR(judge(&c), "incomplete, is still needed by 2.0K of the leftovers on host b");
+	key_tally_add(&begin(&c)->listed, OLD, 0);
+	CHECK_STR(judge(&c), "incomplete, is still needed by a node of host b");
+	key_tally_add(&begin(&c)->writing, OLD, 0);
+	CHECK_STR(judge(&c), "incomplete, is still needed by a node of host b");
+	begin(&c)->key = OLD;
+	CHECK_STR(judge(&c), "incomplete, encrypts the new files of host b");
 }
 
-TEST(any_file_keeps_its_key)
-{
-	CHECK_STR(judge(DONE, DONE BYTES("0000000000000001", "leftovers")),
-	          "incomplete, is still needed by 2K of the leftovers on host 192.0.2.2");
-	CHECK_STR(judge(DONE BYTES("0000000000000001", "of-a-later-version"), NULL),
-	          "unknown, is still needed by 2K of the store on host 192.0.2.1");
-	CHECK_STR(judge(DONE, "ddb_encryption_key{key=\"0000000000000001\"} 1\n"),
-	          "complete, encrypts the new files of host 192.0.2.2");
-}
-
-CHECK_MAIN(X(a_key_may_go_when_every_node_has_counted_none_of_it) X(a_node_that_is_away_or_counts_keeps_every_key)
-           X(any_file_keeps_its_key))
+CHECK_MAIN(X(the_state_is_complete_only_without_plain_bytes_and_with_the_switch)
+                   X(a_key_stays_while_anything_may_need_it))
