@@ -1,6 +1,7 @@
 /* These take the place of a node's modules wal_disk, lsm and reserve, which have threads and files. */
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <uv.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -215,7 +216,7 @@ void storage_crash(struct host *h, enum crash how)
 	store_mem_crash(s->store, how == CRASH_POWER ? survivors : NULL, NULL);
 }
 
-/* --- what is not simulated: the loop never syncs, nothing is compacted or probed, and the disk has room */
+/* --- what is not simulated: the loop never syncs, nothing is compacted, probed or encrypted, and the disk has room */
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 /* clang-format off */
@@ -233,6 +234,10 @@ void lsm_reclaim(struct lsm *l, bool disk_full) {}
 void lsm_blob_allow(struct lsm *l) {}
 struct lsm_tombstone_totals lsm_tombstones_totals(const struct lsm *l) { return (struct lsm_tombstone_totals){ 0 }; }
 void lsm_sst_allow(struct lsm *l) {}
+void lsm_set_key(struct lsm *l, uint64_t key) { abort(); }
+bool lsm_tally_keys(struct lsm *l, struct key_tally *out) { abort(); }
+int uv_thread_create(uv_thread_t *thread, uv_thread_cb run, void *arg) { abort(); }
+int uv_thread_join(uv_thread_t *thread) { abort(); }
 struct lsm_read_totals lsm_read_totals(const struct lsm *l) { return (struct lsm_read_totals){ 0 }; }
 struct lsm_blob_totals lsm_blob_totals(const struct lsm *l) { return (struct lsm_blob_totals){ 0 }; }
 void reserve_open(struct reserve *r, const char *dir) { r->room = (struct diskfree){ DISK_BYTES, 0, DISK_BYTES }; }
