@@ -58,7 +58,8 @@ void encrypt_verdict_put_leftovers(const struct encrypt_census_host *h, struct b
 	buf_fmt(why, " of leftovers on host %s have an old key or none; delete ", h->name);
 	if (h->removed != NULL)
 		buf_fmt(why, "%s, whose node was removed, and any ", h->removed);
-	buf_fmt(why, "%s/node-*/lost-* once you no longer need them", h->home != NULL ? h->home : "HOME");
+	buf_fmt(why, "%s/node-*/lost-* and what a rescue has left beside them, once you no longer need them",
+	        h->home != NULL ? h->home : "HOME");
 }
 
 static bool put_incomplete(const struct encrypt_census *c, struct buf *why)
