@@ -382,6 +382,21 @@ has_plain() {
 }
 
 # bats test_tags=long
+@test "deploy: the supervisor hands over, although the key file of its command line has moved" {
+	expect_faults
+	cluster_start --encryption-key key
+	fill
+	mv key moved
+	ddb encrypt on --key-file moved
+	mkdir next
+	cp "$DDB_ROOT"/bin/ddb* next
+	ddb deploy --watch 0 "$TEMP/next"
+	assert_equal "$(readlink "/proc/$(<home/ddb.pid)/exe")" "$TEMP/next/ddb"
+	has_item
+	wait_for ddb encrypt status
+}
+
+# bats test_tags=long
 @test "autoadmin refuses settings that drop the switch" {
 	local change
 	cluster_start --replicas 1 --encryption-key key
