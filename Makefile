@@ -162,7 +162,7 @@ test_objects := $(patsubst $(build)/%,$(obj)/%.o,$(units) $(fuzz))
 all: $(addprefix $(bin)/,$(programs))
 unit: $(units)
 fuzz: $(fuzz)
-tools: $(tools) $(build)/t/kill/kill $(build)/t/tools/clock.so
+tools: $(tools) $(build)/t/kill/kill $(build)/t/tools/clock.so $(build)/t/tools/witness.so
 
 # The goals for which this make compiles.  The others call another make for that, or need none.
 compiling := $(filter-out clean run check check-all coverage soak lint format compile_commands.json deb image dist,$(or $(MAKECMDGOALS),all))
@@ -327,8 +327,8 @@ $(foreach p,$(folders),$(eval $(call uses,$(p))))
 $(units) $(tools): $(build)/%: $(obj)/%.o $(common)
 	$(link)
 
-# Programs of any kind load it, so it has no sanitizers.
-$(build)/t/tools/clock.so: t/tools/preload/clock.c $(obj)/flags
+# Programs of any kind load these, so they have no sanitizers.
+$(build)/t/tools/%.so: t/tools/preload/%.c $(obj)/flags
 	$(call quiet,cc)$(folder) $(CC) $(werror) $(filter-out $(san),$(cflags)) -shared -fPIC -o $@.$$$$ $< -ldl && mv $@.$$$$ $@
 
 # These programs spend their time in common/ and in libraries, so the quick build does not optimize them.
