@@ -15,8 +15,8 @@ together() { # OPTION...
 }
 
 # bats test_tags=long
-@test "together: so they have at many seconds of a longer run" {
-	together --rounds 2 --phase 2000 --seconds 20
+@test "together: so they have at many seconds of a longer run, while the host key is rotated" {
+	together --encryption --rounds 2 --phase 2000 --seconds 20
 }
 
 # bats test_tags=long,soak

@@ -23,6 +23,9 @@
 #define FINAL_MS 120000                                  /* only against hanging, like the next two */
 #define CONVERGED_S 120
 #define INDEXED_S 120
+#define ROTATE "t/kill/rotate"
+#define NONCES "t/tools/nonces"
+#define WITNESS "build/rel/t/tools/witness.so"
 #define LOCK_MS 5000                                     /* no lock outlives its coordinator by more */
 #define STALE_MS 5000                                    /* no eventually consistent read lacks an item of this age */
 #define LEASE_MS 1000                                    /* as ddb-node's own default */
@@ -31,7 +34,7 @@
 struct run {
 	const char *dir, *bin, *say, *converged, *compare, *check, *attach, *history;
 	uint64_t seed, kills, connections, rate, floor, patience_ms, slack_ms, fill;
-	bool keep, verbose, transactions, indexes;
+	bool keep, verbose, transactions, indexes, encryption;
 	char *home;
 	int port;
 	struct cred *cred;
@@ -41,7 +44,7 @@ struct run {
 	struct work *work;
 	double seconds, good_a_second;
 	struct load_view last;                           /* as the load ended */
-	bool survived, read_all, converge, filled, derived;
+	bool survived, read_all, converge, filled, derived, rotated;
 	int failed;
 };
 
@@ -147,6 +150,19 @@ static bool create_table(struct run *r, const char *table)
 	return ok && (!r->indexes || note_groups(r, table, ".global_indexes[0]"));
 }
 
+/* From now on all programs record their encryptions in HOME.nonces. */
+static bool watch_nonces(const struct run *r)
+{
+	char *library = realpath(WITNESS, NULL), *file = mem_fmt("%s.nonces", r->home);
+	bool ok = library != NULL && setenv("LD_PRELOAD", library, 1) == 0 && setenv("TEST_NONCES", file, 1) == 0;
+
+	if (!ok)
+		log_err(WITNESS ": %m; `make tools` builds it");
+	free(library);
+	free(file);
+	return ok;
+}
+
 static bool start(struct run *r)
 {
 	char error[CRED_ERROR_MAX], *path, *port;
@@ -161,7 +177,7 @@ static bool start(struct run *r)
 		}
 		r->home = mem_fmt("%s/home", path);
 		free(path);
-		if (!command("up -d --port 0", r->bin, r->home))
+		if ((r->encryption && !watch_nonces(r)) || !command("up -d --port 0", r->bin, r->home))
 			return false;
 	}
 	if ((r->attach == NULL && !fill(r)) || !create_table(r, TABLE) || (r->transactions && !create_table(r, TABLE_TWO)))
@@ -228,6 +244,28 @@ static bool converged(struct run *r)
 	return ok;
 }
 
+/* The rotations go on until pclose. */
+static FILE *begin_rotations(const struct run *r)
+{
+	char *line = mem_fmt("PATH=%s:$PATH " ROTATE " %s %s.keys %" PRIu64, r->bin, r->home, r->home, r->seed);
+	FILE *f = popen(line, "we");
+
+	free(line);
+	return f;
+}
+
+static bool nonces_are_unique(const struct run *r)
+{
+	char *line = mem_fmt(NONCES " %s.nonces 1000", r->home), *text = output(line);
+	bool ok = text != NULL;
+
+	if (ok)
+		printf("# %s\n", text);
+	free(text);
+	free(line);
+	return ok;
+}
+
 /* --- the run */
 
 static void await_end_of_input(void)
@@ -244,6 +282,7 @@ static void go(struct run *r)
 	struct load_opts o = { r->port, "us-east-1", cred_first(r->cred), (unsigned)r->connections, r->rate, NULL };
 	int64_t began, ended;
 	struct load *l;
+	FILE *rotations;
 
 	o.work = r->work = work_new(r->seed, TABLE, r->transactions ? WORK_TRANSACTIONS : r->indexes ? WORK_INDEXES : WORK_MIXED);
 	r->nemesis.home = r->home;
@@ -254,6 +293,7 @@ static void go(struct run *r)
 	r->nemesis.patience_ms = r->patience_ms;
 	began = load_now_ns();
 	l = load_start(&o);
+	rotations = r->encryption ? begin_rotations(r) : NULL;
 	if (r->attach != NULL)
 		await_end_of_input();
 	else
@@ -262,6 +302,7 @@ static void go(struct run *r)
 	r->seconds = (double)(ended - began) / 1e9;
 	r->last = load_view(l);
 	r->good_a_second = (double)r->last.good / r->seconds;
+	r->rotated = rotations != NULL && pclose(rotations) == 0;
 	r->read_all = load_stop(l, FINAL_MS);
 	r->derived = !r->indexes || derived(r);
 	r->converge = converged(r);
@@ -453,6 +494,10 @@ static void judge(struct run *r)
 	if (r->indexes)
 		verdict(r, r->derived, "every index is what the items say");
 	verdict(r, r->converge, "all replicas have applied the same slot and have the same state");
+	if (r->encryption) {
+		verdict(r, r->rotated, "the key was rotated meanwhile, and the cluster starts with the last one alone");
+		verdict(r, nonces_are_unique(r), "no key was used twice with one nonce");
+	}
 	/* A run that could not have found anything is no pass. */
 	snprintf(text, sizeof text, "%.0f good operations a second on average, outages included, of at least %" PRIu64,
 	         r->good_a_second, r->floor);
@@ -494,6 +539,7 @@ int main(int argc, char **argv)
 		OPT_STR(0, "check", "FILE", "judge this history, and nothing else", &r.check),
 		OPT_FLAG('t', "transactions", "the load is transactions on lists, and more of the dead are routers", &r.transactions),
 		OPT_FLAG('i', "indexes", "the table has indexes", &r.indexes),
+		OPT_FLAG('e', "encryption", "encryption is turned on meanwhile, and the key is rotated", &r.encryption),
 		OPT_FLAG('k', "keep", "keep the home of a failure, and the history in any case", &r.keep),
 		OPT_FLAG('v', "verbose", "say each step", &r.verbose),
 		OPT_END
@@ -502,6 +548,8 @@ int main(int argc, char **argv)
 
 	log_open("kill");
 	opt_parse(&usage, argc, argv);
+	if (r.encryption && r.attach != NULL)
+		opt_fail(&usage, "--encryption cannot be combined with --attach");
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	if (r.check != NULL)
 		return check_file(&r);

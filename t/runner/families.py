@@ -194,7 +194,7 @@ FAMILIES = [
            "power cuts (t/crash/run-check): CRASH_STATES (150)", "1,000 states, disks that lie, and planted bugs",
            "CRASH_STATES (100,000), and 1,000 flipped bits"),
     Family("kill", Depth.QUICK, partial(script, "kill", False, PROGRAMS), "kill -9 under load (t/kill/run-check): 8 kills",
-           "20 kills, 8 under transactions, 8 with indexes, and a planted bug", "KILLS (1,000)"),
+           "20 kills, 8 under transactions, 8 with indexes, 20 during rotations of the host key, and a planted bug", "KILLS (1,000)"),
     Family("gameday", Depth.ALL, partial(script, "gameday", False, PROGRAMS),
            "hosts, links and disks fail while clients use a cluster (t/gameday/run-check): a minute", soak="GAMEDAY_SECONDS (1,800)"),
     Family("matrix", Depth.QUICK, matrix, "three joined hosts (t/matrix/run-check): a link breaks",

@@ -1,5 +1,5 @@
 // A cluster as `ddb up` runs it, each process with its own clock, and what the test does to it.
-import { execFile, spawn } from "node:child_process";
+import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -48,13 +48,17 @@ export class Cluster {
   port = 0;
   replaced = 0;
 
-  //   options  for each `ddb up`
-  //   clock    the name of one clock for all processes
-  constructor(bin, home, clocks, { region = "us-east-1", replicas = 3, options = [], clock } = {}) {
+  //   options    for each `ddb up`
+  //   clock      the name of one clock for all processes
+  //   encrypted  with the key file HOME.keys
+  constructor(bin, home, clocks, { region = "us-east-1", replicas = 3, options = [], clock, encrypted } = {}) {
     Object.assign(this, { bin, home, clocks, region, clock, options: ["--region", region, "--replicas", replicas, ...options] });
     this.nodes = ["a", "b", "c"].slice(0, replicas);                       // the oldest first
     const own = Object.entries(process.env).filter(([name]) => !/^(AWS_|DDB_|TEST_CLOCK)/.test(name));
     this.env = { ...Object.fromEntries(own), DDB_HOME: home, LD_PRELOAD: LIBRARY, TEST_CLOCKS: clocks.dir, TEST_CLOCK: clock };
+    if (!encrypted) return;
+    execFileSync(`${bin}/ddb`, ["encrypt", "new-key", `${home}.keys`], { env: this.env });
+    this.options.push("--encryption-key", `${home}.keys`);
   }
 
   // Resolves to what the program prints; rejects with its message.
@@ -179,6 +183,16 @@ export class Cluster {
     this.closed = true;
     await this.starting?.catch(() => {});
     await this.killAll();
+  }
+
+  // Ends when the old key has left the key file.  `on` also goes on with a rotation that a kill has interrupted.
+  async rotateKey() {
+    const keys = async () => JSON.parse(await this.ddb("encrypt", "status", "--json")).keys;
+    await this.ddb("encrypt", "new-key", `${this.home}.keys`);
+    await this.insist(() => this.ddb("encrypt", "on"));
+    await this.insist(async () => {
+      for (const { key } of (await keys()).filter(({ state }) => state !== "current")) await this.ddb("encrypt", "drop-key", "--yes", key);
+    });
   }
 
   async nodeList() {

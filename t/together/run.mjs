@@ -6,6 +6,7 @@
 //	--rounds N      each has all settings of the clocks and all faults (1)
 //	--minutes N     go on with more rounds for so long (0)
 //	--regions       run two more regions, in which replicas come and go
+//	--encryption    all homes are encrypted, and the first region rotates its host key again and again
 //	--drains N      nodes that each round replaces, one after the other (1)
 //	--pause MS      longest pause of a writer (20)
 //	--phase MS      least time that a setting of the clocks lasts (400)
@@ -38,12 +39,12 @@ const APART_MS = 2000;
 const text = (value) => ({ type: "string", default: String(value) });
 const { values: options } = parseArgs({ options: {
   bin: text(new URL("../../bin", import.meta.url).pathname), seed: text(1), rounds: text(1), phase: text(400), seconds: text(4), steps: text("yes"),
-  minutes: text(0), drains: text(1), pause: text(20), regions: { type: "boolean" }, keep: { type: "boolean" },
+  minutes: text(0), drains: text(1), pause: text(20), regions: { type: "boolean" }, encryption: { type: "boolean" }, keep: { type: "boolean" },
 } });
 const [seed, rounds, phaseMs, seconds, minutes, drains, pauseMs] = ["seed", "rounds", "phase", "seconds", "minutes", "drains", "pause"].map((name) => Number(options[name]));
 
 const dir = mkdtempSync(`${process.env.DDB_TEST_TMP ?? "/var/tmp"}/ddb-t.`), clocks = new Clocks(`${dir}/clocks`), dice = new Dice(seed);
-const newCluster = (name, settings) => new Cluster(resolve(options.bin), `${dir}/${name}`, clocks, settings);
+const newCluster = (name, settings) => new Cluster(resolve(options.bin), `${dir}/${name}`, clocks, { ...settings, encrypted: options.encryption });
 const cluster = newCluster("home"), peers = Object.keys(options.regions ? PEERS : {}).map((region) =>
   newCluster(region, { region, replicas: 1, clock: region, options: ["--credentials", `${cluster.home}/credentials`] }));
 const regions = [cluster, ...peers], clusters = [...regions], verdicts = new Verdicts(), check = verdicts.check.bind(verdicts);
@@ -191,6 +192,14 @@ async function round(number) {
   await Promise.all(going);
 }
 
+async function rotateKeys() {
+  while (options.encryption && !bank.stopped) {
+    await cluster.rotateKey();
+    verdicts.did("rotations of the host key");
+    await pause(phaseMs);
+  }
+}
+
 const checkWindows = () => forEach(windows, (window) => check("recovery windows", window.table, () => window.look()));
 
 // Meanwhile the tables are archived, each at another moment, and restored to the latest time that is announced.  That time must be final.
@@ -284,7 +293,9 @@ async function checkRecoveries() {
       const fresh = newCluster(`new-${i}`, { replicas: 1 }), had = bank.asOf(time);
       clusters.push(fresh);
       await fresh.up();
-      const tables = await views.recovered(fresh, archive).finally(() => fresh.close());
+      fresh.env.DDB_ENCRYPTION_KEY = options.encryption && `${cluster.home}.keys`;               // which opens the lost home's archive.key
+      const keys = options.encryption ? ["--key-file", `${cluster.home}/archive.key`] : [];
+      const tables = await views.recovered(fresh, archive, ...keys).finally(() => fresh.close());
       if (!options.keep) rmSync(fresh.home, { recursive: true });
       return bank.judge(tables, (write) => had(write) || undefined);
     });
@@ -297,6 +308,7 @@ function least() {
   const once = ["transfers", "puts", "puts of large items", "puts of items that expire", "records read under load", "restores into tables",
     ...Object.keys({ ...faults, ...regionFaults })];
   if (options.steps !== "no") once.push("restores to a time after a step back");
+  if (options.encryption) once.push("rotations of the host key");
   if (options.regions) once.push("new replicas", "replicas removed by a peer", "replicas dropped by their region", "replicas that removed each other",
     "replicas after a removal", "writes to replicas", "writes to a replica during its removal", "writes that a removed replica refused",
     "writes to the tables of peers", "restores in peers");
@@ -338,7 +350,7 @@ async function openRegions() {
 async function runLoad(globals) {
   let isOver = false;
   const ticker = setInterval(() => shown.add(Math.floor(clocks.now() / 1000) * 1e6), 250);
-  const load = Promise.all([bank.work(), look(), ...branches.map((b) => bank.visit(b)), ...readers.map((reader) => reader.follow(() => bank.stopped))]).catch(fail);
+  const load = Promise.all([bank.work(), look(), rotateKeys(), ...branches.map((b) => bank.visit(b)), ...readers.map((reader) => reader.follow(() => bank.stopped))]).catch(fail);
   const changes = Promise.all(globals.map((replicas) => replicas.work(2 * phaseMs, () => isOver))).catch(fail);
   for (let i = 1; i <= rounds || Date.now() - begun < minutes * 60000; i++) await round(i);
   isOver = true;

@@ -100,7 +100,7 @@ export function exportedSince(cluster, tables, from, time) {
 }
 
 // What `ddb-archive recover` makes of the archive in a directory, in an empty cluster.
-export async function recovered(cluster, dir) {
-  await cluster.archive("recover", "--repo", `dir:${dir}`, "--plain", ...TABLES);
+export async function recovered(cluster, dir, ...options) {
+  await cluster.archive("recover", "--repo", `dir:${dir}`, "--plain", ...options, ...TABLES);
   return eachTable((table) => withIndexes(cluster, table));
 }
