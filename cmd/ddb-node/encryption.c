@@ -10,12 +10,15 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "crypto/host_keys.h"
+#include "crypto/key_metrics.h"
+#include "home/home_leftovers.h"
 #include "home/home_secrets.h"
 #include "os/file_watch.h"
 #include "proto/format_level.h"
 
 #define LOOK_EVERY_US 500000u
 #define COUNT_PAUSE_FACTOR 200 /* the thread counts again after so many times as long as it took */
+#define COUNT_PAUSE_US_MAX 30000000u
 
 enum kind { KIND_LOG, KIND_STORE, KIND_LEFTOVERS, KIND_SECRETS, KINDS };
 
@@ -28,6 +31,7 @@ struct errand { /* what the thread does once; while it runs, the loop reads only
 	struct key_tally used; /* if not empty, the identity needs no other keys than these */
 	uint64_t key;          /* out, with follow; KEYRING_NONE: see why */
 	struct buf why;
+	struct key_tally listed;             /* out: the identity's keys */
 	struct key_tally leftovers, secrets; /* out */
 	uint64_t took_us;                    /* out: to count those */
 	atomic_bool done;
@@ -42,7 +46,7 @@ struct encryption {
 	uint64_t look_at, errand_at;
 	uv_thread_t thread;
 	struct errand *errand; /* NULL: no thread runs */
-	struct key_tally bytes[KINDS];
+	struct key_tally bytes[KINDS], listed;
 	bool has_store, has_errand; /* what each of them counts is in bytes, and is not older than the key */
 };
 
@@ -93,7 +97,8 @@ static void run_errand(void *arg)
 	if (r->follow)
 		r->key = load_key(r);
 	began = clock_us();
-	identity_tally_lost(r->id, &r->leftovers);
+	key_tally_merge(&r->listed, &r->id->keys);
+	home_leftovers_tally(r->id->dir, false, &r->leftovers);
 	home_secrets_tally(r->home, &r->secrets);
 	r->took_us = clock_us() - began;
 	atomic_store(&r->done, true);
@@ -102,6 +107,7 @@ static void run_errand(void *arg)
 static void errand_free(struct errand *r)
 {
 	key_tally_fini(&r->used);
+	key_tally_fini(&r->listed);
 	key_tally_fini(&r->leftovers);
 	key_tally_fini(&r->secrets);
 	buf_fini(&r->why);
@@ -129,6 +135,7 @@ void encryption_free(struct encryption *e)
 	}
 	for (size_t i = 0; i < KINDS; i++)
 		key_tally_fini(&e->bytes[i]);
+	key_tally_fini(&e->listed);
 	buf_fini(&e->said);
 	free(e->path);
 	free(e);
@@ -192,10 +199,11 @@ static void end_errand(struct encryption *e, uint64_t now_us)
 		         BYTES_ARG(r->why));
 	if (r->follow)
 		buf_set(&e->said, buf_view(&r->why));
+	move_tally(&e->listed, &r->listed);
 	move_tally(&e->bytes[KIND_LEFTOVERS], &r->leftovers);
 	move_tally(&e->bytes[KIND_SECRETS], &r->secrets);
 	e->has_errand = true;
-	e->errand_at = now_us + COUNT_PAUSE_FACTOR * r->took_us;
+	e->errand_at = now_us + MIN(COUNT_PAUSE_FACTOR * r->took_us, COUNT_PAUSE_US_MAX);
 	e->errand = NULL;
 	errand_free(r);
 }
@@ -216,38 +224,25 @@ void encryption_tick(struct encryption *e, uint64_t now_us)
 
 /* --- metrics ------------------------------------------------------------------------------------------------------ */
 
-static void print_gauge(struct buf *out, const char *name, const char *help, bool first, const char *labels, uint64_t v)
-{
-	if (first)
-		buf_fmt(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
-	buf_fmt(out, "%s%s %" PRIu64 "\n", name, labels, v);
-}
-
+/* The node would not start without a key of its identity.  So that counts as a byte of the store. */
 void encryption_print(const struct encryption *e, struct buf *out)
 {
-	bool first = true;
-	char *labels;
+	struct key_tally store = { 0 };
 
 	if (e->o.key == KEYRING_NONE)
 		return;
 	if (!e->has_store || !e->has_errand) {
-		print_gauge(out, "ddb_encryption_counting", "1 until the node has counted its bytes by key", true, "",
-		            1);
+		key_metrics_begin_gauge(out, "ddb_encryption_counting",
+		                        "1 until the node has counted its bytes by key");
+		buf_str(out, "ddb_encryption_counting 1\n");
 		return;
 	}
-	labels = mem_fmt("{key=\"" KEYRING_ID "\"}", e->o.key);
-	print_gauge(out, "ddb_encryption_key", "1 for the host key that encrypts new files", true, labels, 1);
-	free(labels);
-	for (size_t kind = 0; kind < KINDS; kind++) {
-		for (size_t i = 0; i < e->bytes[kind].n; i++, first = false) {
-			const struct key_tally_entry *t = &e->bytes[kind].v[i];
-
-			labels = t->key != KEYRING_NONE
-			                 ? mem_fmt("{key=\"" KEYRING_ID "\",kind=\"%s\"}", t->key, kind_names[kind])
-			                 : mem_fmt("{key=\"none\",kind=\"%s\"}", kind_names[kind]);
-			print_gauge(out, "ddb_encrypted_bytes", "size of the node's files, by their host key", first,
-			            labels, MAX(t->bytes, 1));
-			free(labels);
-		}
-	}
+	key_tally_merge(&store, &e->bytes[KIND_STORE]);
+	for (size_t i = 0; i < e->listed.n; i++)
+		if (!key_tally_has(&e->bytes[KIND_LOG], e->listed.v[i].key))
+			key_tally_add(&store, e->listed.v[i].key, 0);
+	key_metrics_begin_host(out, e->o.key);
+	for (size_t kind = 0; kind < KINDS; kind++)
+		key_metrics_put_host_bytes(out, kind_names[kind], kind == KIND_STORE ? &store : &e->bytes[kind]);
+	key_tally_fini(&store);
 }

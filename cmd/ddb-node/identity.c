@@ -14,15 +14,13 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/text.h"
 #include "crypto/host_keys.h"
-#include "home/home_rescue.h"
+#include "home/home_leftovers.h"
 
 #define FORMAT_PLAIN 1
 #define FORMAT 2 /* with the line `keys` */
 #define FILE_BYTES_MAX 16384
 #define LOST_MAX 1000
-#define LOST_DEPTH 3              /* before-rescue-ID/store/left-N */
 #define INCARNATION_MAX 0xffffffu /* a ballot has 24 bits for its replica */
 
 static bool log_exists(const char *dir)
@@ -41,18 +39,6 @@ static bool log_exists(const char *dir)
 	return found;
 }
 
-/* rest: what follows the line `used`. */
-static bool parse_keys(struct bytes rest, struct key_tally *out)
-{
-	struct bytes line = rest.n > 0 ? text_trim(text_line(&rest)) : rest;
-	bool ok = rest.n == 0 && bytes_is(text_take_until(&line, ' '), "keys") && line.n > 0;
-	uint64_t key;
-
-	while (ok && line.n > 0 && (ok = keyring_parse_id(text_take_until(&line, ' '), &key)))
-		key_tally_add(out, key, 0);
-	return ok;
-}
-
 static int parse(struct identity *id, const char *path, const char *text, const uint8_t cluster[16])
 {
 	char hex[33], used[4];
@@ -69,7 +55,8 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 	    format < FORMAT_PLAIN || strlen(hex) != 32 || !bytes_hex(bytes_str(hex), id->cluster, 16) || number == 0 ||
 	    number > UINT32_MAX || incarnation == 0 || incarnation > INCARNATION_MAX ||
 	    (strcmp(used, "yes") != 0 && strcmp(used, "no") != 0) || end < 0 ||
-	    (format == FORMAT_PLAIN ? text[end] != '\0' : !parse_keys(bytes_str(text + end), &id->keys))) {
+	    (format == FORMAT_PLAIN ? text[end] != '\0'
+	                            : !home_leftovers_parse_keys(bytes_str(text + end), &id->keys))) {
 		log_err("%s: malformed", path);
 		return DDB_EXIT_USAGE;
 	}
@@ -212,30 +199,33 @@ int identity_save(const struct identity *id)
 
 int identity_add_key(struct identity *id, uint64_t key)
 {
-	size_t had = id->keys.n;
 	int code;
 
-	if (key == KEYRING_NONE || key_tally_has(&id->keys, key))
+	if (key == KEYRING_NONE || (key_tally_has(&id->keys, key) && !id->unsure))
 		return 0;
-	if (had == 0 && id->used)
+	if (id->keys.n == 0 && id->used)
 		key_tally_add(&id->keys, KEYRING_NONE, 0);
 	key_tally_add(&id->keys, key, 0);
 	code = identity_save(id);
-	if (code != 0)
-		id->keys.n = had;
+	id->unsure = code != 0;
 	return code;
 }
 
 void identity_keep_keys(struct identity *id, const struct key_tally *used)
 {
-	size_t had = id->keys.n;
+	struct identity next = *id;
+	bool shrinks;
 
-	id->keys.n = 0;
-	for (size_t i = 0; i < had; i++)
+	next.keys = (struct key_tally){ 0 };
+	for (size_t i = 0; i < id->keys.n; i++)
 		if (key_tally_has(used, id->keys.v[i].key))
-			id->keys.v[id->keys.n++] = id->keys.v[i];
-	if (id->keys.n < had)
-		identity_save(id);
+			key_tally_add(&next.keys, id->keys.v[i].key, 0);
+	shrinks = next.keys.n < id->keys.n;
+	if (shrinks)
+		id->unsure = identity_save(&next) != 0;
+	key_tally_fini(shrinks && !id->unsure ? &id->keys : &next.keys);
+	if (shrinks && !id->unsure)
+		id->keys = next.keys;
 }
 
 int identity_give_up(struct identity *id, const char *why)
@@ -271,73 +261,4 @@ void identity_close(struct identity *id)
 	free(id->dir);
 	key_tally_fini(&id->keys);
 	*id = (struct identity){ .lock = -1 };
-}
-
-/* --- what former incarnations have left --------------------------------------------------------------------------- */
-
-static uint64_t bytes_below(int parent, const char *name, unsigned depth)
-{
-	const struct dirent *e;
-	uint64_t bytes = 0;
-	struct stat st;
-	DIR *d;
-	int fd;
-
-	if (fstatat(parent, name, &st, 0) == 0 && S_ISREG(st.st_mode))
-		return (uint64_t)st.st_size;
-	fd = depth > 0 ? openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-	d = fd >= 0 ? fdopendir(fd) : NULL;
-	while (d != NULL && (e = readdir(d)) != NULL)
-		if (e->d_name[0] != '.')
-			bytes += bytes_below(fd, e->d_name, depth - 1);
-	if (d != NULL)
-		closedir(d);
-	else if (fd >= 0)
-		close(fd);
-	return bytes;
-}
-
-/* The path of the identity that belongs to the leftover `name`, to be freed; NULL: it is no leftover. */
-static char *identity_of(const char *dir, const char *name)
-{
-	if (bytes_starts(bytes_str(name), BYTES_LIT(HOME_RESCUE_SAVED)) || strcmp(name, HOME_RESCUE) == 0)
-		return mem_fmt("%s/%s/identity", dir, name);
-	if (bytes_starts(bytes_str(name), BYTES_LIT("lost-")) && strstr(name, "-identity") == NULL)
-		return mem_fmt("%s/%.*s-identity", dir, (int)(strrchr(name, '-') - name), name);
-	return NULL;
-}
-
-/* Without the identity at path the bytes count as not encrypted. */
-static void tally_one(const char *path, uint64_t bytes, struct key_tally *out)
-{
-	struct buf text = { .max = FILE_BYTES_MAX };
-	struct key_tally keys = { 0 };
-	struct bytes rest;
-
-	for (rest = file_read(path, &text) == 0 ? buf_view(&text) : BYTES_NONE;
-	     rest.n > 0 && !bytes_starts(rest, BYTES_LIT("keys "));)
-		text_line(&rest);
-	if (!parse_keys(rest, &keys))
-		key_tally_add(&keys, KEYRING_NONE, 0);
-	for (size_t i = 0; i < keys.n; i++)
-		key_tally_add(out, keys.v[i].key, bytes);
-	key_tally_fini(&keys);
-	buf_fini(&text);
-}
-
-void identity_tally_lost(const struct identity *id, struct key_tally *out)
-{
-	DIR *d = opendir(id->dir);
-	const struct dirent *e;
-
-	while (d != NULL && (e = readdir(d)) != NULL) {
-		char *identity = identity_of(id->dir, e->d_name);
-		uint64_t bytes = identity != NULL ? bytes_below(dirfd(d), e->d_name, LOST_DEPTH) : 0;
-
-		if (bytes > 0)
-			tally_one(identity, bytes, out);
-		free(identity);
-	}
-	if (d != NULL)
-		closedir(d);
 }

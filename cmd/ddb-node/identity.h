@@ -18,6 +18,7 @@ struct identity {
 	bool used;                    /* a log was written under it: an empty one means that the disk was wiped */
 	/* the host keys that log and store may need, without sizes; empty: they were never encrypted */
 	struct key_tally keys;
+	bool unsure; /* a save has failed, so the file may lack some of them */
 };
 
 /*
@@ -34,10 +35,8 @@ int identity_expect(struct identity *id, uint32_t number);
 int identity_save(const struct identity *id); /* durably; 0, or an exit code after saying why */
 /* Before the first use of a key: saves the identity with it, unless it is KEYRING_NONE or there.  Returns likewise. */
 int identity_add_key(struct identity *id, uint64_t key);
-/* Saves it without the keys that are not in `used`, which has one of them.  A failure is logged, and harmless. */
+/* Saves it without the keys that are not in `used`, which has one of them.  After a failure id keeps all. */
 void identity_keep_keys(struct identity *id, const struct key_tally *used);
-/* Adds the size of what former incarnations (lost-*) and rescues have left, under each key of its own identity. */
-void identity_tally_lost(const struct identity *id, struct key_tally *out);
 /* The files lack what the node has promised: log why, and put everything aside, so that the next start joins anew. */
 int identity_give_up(struct identity *id, const char *why);
 /* `ddb node add` marks the directory of a node that has never joined.  identity_not_new removes the mark. */

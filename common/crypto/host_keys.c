@@ -376,16 +376,25 @@ bool host_keys_current(const char *home, uint64_t *key, struct buf *why)
 	return ok;
 }
 
-/* The nearest directory around path that has this file, to be freed; or NULL. */
-static char *dir_around(const char *path, const char *name)
+/* The nearest directory around dir that has this file, or NULL.  Takes ownership of dir; the result is to be freed. */
+static char *nearest_with(char *dir, const char *name)
 {
-	char *dir = realpath(path, NULL);
-
 	for (char *slash; dir != NULL && (slash = strrchr(dir, '/')) != NULL; *slash = '\0')
 		if (has_file(dir, name))
 			return dir;
 	free(dir);
 	return NULL;
+}
+
+/* A node, its log or its store may be a link to another disk.  Then only the path as it is given leads to the home. */
+static char *dir_around(const char *path, const char *name)
+{
+	char *dir = nearest_with(realpath(path, NULL), name), *here = getcwd(NULL, 0);
+
+	if (dir == NULL && (path[0] == '/' || here != NULL))
+		dir = nearest_with(path[0] == '/' ? mem_str(path) : mem_fmt("%s/%s", here, path), name);
+	free(here);
+	return dir;
 }
 
 /* A home has directories with a cluster file of their own, such as what a rescue has put aside. */

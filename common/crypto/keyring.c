@@ -1,6 +1,7 @@
 #include "crypto/keyring.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +36,7 @@ uint64_t keyring_id(const uint8_t key[CIPHER_KEY_BYTES])
 	hash_hmac_init(&hmac, (struct bytes){ key, CIPHER_KEY_BYTES });
 	hash_hmac(&hmac, BYTES_LIT("id"), hash);
 	explicit_bzero(&hmac, sizeof hmac);
-	return load_be64(hash) != KEYRING_NONE ? load_be64(hash) : 1;
+	return load_be64(hash) != KEYRING_NONE && load_be64(hash) != KEYRING_UNKNOWN ? load_be64(hash) : 1;
 }
 
 bool keyring_parse_id(struct bytes text, uint64_t *id)
@@ -46,6 +47,23 @@ bool keyring_parse_id(struct bytes text, uint64_t *id)
 		return false;
 	*id = load_be64(raw);
 	return true;
+}
+
+struct keyring_name keyring_name(uint64_t id)
+{
+	struct keyring_name name;
+
+	if (id == KEYRING_NONE || id == KEYRING_UNKNOWN)
+		snprintf(name.text, sizeof name.text, "%s", id == KEYRING_NONE ? "none" : "unknown");
+	else
+		snprintf(name.text, sizeof name.text, KEYRING_ID, id);
+	return name;
+}
+
+bool keyring_parse_name(struct bytes text, uint64_t *id)
+{
+	*id = bytes_is(text, "none") ? KEYRING_NONE : KEYRING_UNKNOWN;
+	return bytes_is(text, keyring_name(*id).text) || keyring_parse_id(text, id);
 }
 
 uint64_t keyring_add(const uint8_t key[CIPHER_KEY_BYTES])

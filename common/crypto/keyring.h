@@ -2,7 +2,7 @@
  * keyring: the host keys that this process holds, and the keys of files that derive from them.  See ddb-encryption(7).
  *
  *   id         of a host key: the first 8 bytes of HMAC-SHA-256 of "id" under it, as a big-endian number.  It is never
- *              KEYRING_NONE, which stands for "not encrypted"
+ *              KEYRING_NONE, which stands for "not encrypted", nor KEYRING_UNKNOWN
  *   stamp      what a file says about its key: the id of a host key as u64, and a random salt of 32 bytes
  *   file key   HMAC-SHA-256 of the purpose, a zero byte and the salt, under the host key
  *
@@ -18,7 +18,8 @@
 #include "crypto/cipher.h"
 
 #define KEYRING_NONE 0u
-#define KEYRING_ID "%016" PRIx64 /* how an id is printed */
+#define KEYRING_UNKNOWN UINT64_MAX /* in a count: files that may need any key */
+#define KEYRING_ID "%016" PRIx64   /* how an id is printed */
 #define KEYRING_SALT_BYTES 32
 #define KEYRING_STAMP_BYTES (8 + KEYRING_SALT_BYTES)
 
@@ -27,6 +28,13 @@ bool keyring_parse_id(struct bytes text, uint64_t *id);    /* as KEYRING_ID prin
 uint64_t keyring_add(const uint8_t key[CIPHER_KEY_BYTES]); /* returns its id */
 bool keyring_has(uint64_t id);                             /* true for KEYRING_NONE */
 void keyring_clear(void);                                  /* wipes all keys; ciphers that exist stay usable */
+
+struct keyring_name {
+	char text[17];
+};
+
+struct keyring_name keyring_name(uint64_t id); /* its digits, "none" or "unknown" */
+bool keyring_parse_name(struct bytes text, uint64_t *id);
 
 struct keyring_stamp {
 	uint64_t key;

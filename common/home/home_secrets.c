@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/mem.h"
 #include "crypto/host_keys.h"
 #include "crypto/sealed_file.h"
 #include "home/home_rescue.h"
-#include "base/file.h"
 
 static const char *const directories[] = {
 	"tls",       "settings.d",       "scrub",           "scrub/findings",      "scrub/resolved",
@@ -52,6 +52,7 @@ struct walk {
 	bool (*visit)(const struct walk *w, const struct secret *s, struct buf *why);
 	uint64_t current;        /* for encrypt_one */
 	struct key_tally *tally; /* for count_one */
+	bool outside;            /* it is in a directory that a link leads to */
 	struct buf failure;      /* the first */
 };
 
@@ -69,17 +70,19 @@ static void note_errno(struct walk *w, const char *path)
 		buf_fmt(&w->failure, "%s: %s", path, strerror(errno));
 }
 
-/* By the head of the file.  False: it is gone.  One that cannot be read counts as plain, and so as work to do. */
+/* By the head of the file.  False: it is gone.  */
 static bool read_key(const char *path, uint64_t *key)
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	uint8_t head[SEALED_FILE_HEAD_BYTES];
+	ssize_t n;
 
-	*key = KEYRING_NONE;
+	*key = KEYRING_UNKNOWN;
 	if (fd < 0)
 		return errno != ENOENT;
-	if (read(fd, head, sizeof head) == sizeof head)
-		*key = sealed_file_key((struct bytes){ head, sizeof head });
+	n = read(fd, head, sizeof head);
+	if (n >= 0)
+		*key = sealed_file_key((struct bytes){ head, (size_t)n });
 	explicit_bzero(head, sizeof head);
 	close(fd);
 	return true;
@@ -90,7 +93,8 @@ static void visit_file(struct walk *w, const char *path, const struct stat *st)
 	struct secret s = { path, fnmatch("*" FILE_TEMPORARY, path, 0) == 0, KEYRING_NONE, (uint64_t)st->st_size };
 	struct buf why = { 0 };
 
-	if (read_key(path, &s.key) && !w->visit(w, &s, &why) && w->failure.n == 0)
+	if (read_key(path, &s.key) && (!w->outside || s.key != KEYRING_NONE) && !w->visit(w, &s, &why) &&
+	    w->failure.n == 0)
 		buf_bytes(&w->failure, buf_view(&why));
 	buf_fini(&why);
 }
@@ -112,11 +116,14 @@ static void visit_directory(struct walk *w, const char *prefix)
 				note_errno(w, path);
 			else if (S_ISREG(st.st_mode))
 				visit_file(w, path, &st);
-		} else if (matches(name, directories, ARRAY_LEN(directories)) && lstat(path, &st) == 0 &&
+		} else if (matches(name, directories, ARRAY_LEN(directories)) && stat(path, &st) == 0 &&
 		           S_ISDIR(st.st_mode)) {
 			char *below = mem_fmt("%s/", name);
+			bool outside = w->outside;
 
+			w->outside |= lstat(path, &st) == 0 && S_ISLNK(st.st_mode);
 			visit_directory(w, below);
+			w->outside = outside;
 			free(below);
 		}
 		free(path);
@@ -178,7 +185,7 @@ bool home_secrets_need(const char *home, const char *name, struct buf *why)
 {
 	char *path = mem_fmt("%s/%s", home, name);
 	uint64_t key;
-	bool ok = !read_key(path, &key) || host_keys_need(path, key, why);
+	bool ok = !read_key(path, &key) || key == KEYRING_UNKNOWN || host_keys_need(path, key, why);
 
 	free(path);
 	return ok;
@@ -187,7 +194,7 @@ bool home_secrets_need(const char *home, const char *name, struct buf *why)
 /* After a failure a key command would only fail again, and may take long for that. */
 static bool check_one(const struct walk *w, const struct secret *s, struct buf *why)
 {
-	return s->temporary || w->failure.n > 0 || host_keys_need(s->path, s->key, why);
+	return s->temporary || s->key == KEYRING_UNKNOWN || w->failure.n > 0 || host_keys_need(s->path, s->key, why);
 }
 
 bool home_secrets_check(const char *home, struct buf *why)
@@ -205,5 +212,6 @@ static bool count_one(const struct walk *w, const struct secret *s, struct buf *
 
 void home_secrets_tally(const char *home, struct key_tally *out)
 {
-	walk((struct walk){ .home = home, .visit = count_one, .tally = out }, NULL);
+	if (!walk((struct walk){ .home = home, .visit = count_one, .tally = out }, NULL))
+		key_tally_add(out, KEYRING_UNKNOWN, 1);
 }

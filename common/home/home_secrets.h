@@ -6,7 +6,8 @@
  *   the same files in the directories of a rescue, and its reports
  *
  * A file whose name begins with one of these names is a copy, and counts too.  Links are not followed, but the file in
- * the home to which `credentials` leads is a secret.  Each region has a home of its own, which needs its own call.
+ * the home to which `credentials` leads is a secret, and so are the encrypted files of a linked directory.
+ * Each region has a home of its own, which needs its own call.
  * Any thread may call these functions.  They do not log; `why` gets one line about the first failure.
  */
 #ifndef COMMON_HOME_HOME_SECRETS_H
@@ -22,7 +23,8 @@
 bool home_secrets_encrypt(const char *home, struct buf *why);
 /* Loads the key of one of them, unless it is missing or plain.  This follows links. */
 bool home_secrets_need(const char *home, const char *name, struct buf *why);
-bool home_secrets_check(const char *home, struct buf *why);       /* loads every key that a secret needs */
-void home_secrets_tally(const char *home, struct key_tally *out); /* adds to out; needs no key */
+bool home_secrets_check(const char *home, struct buf *why); /* loads every key that a secret needs */
+/* Adds to out, and needs no key.  What cannot be read counts under KEYRING_UNKNOWN. */
+void home_secrets_tally(const char *home, struct key_tally *out);
 
 #endif

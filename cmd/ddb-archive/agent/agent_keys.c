@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "crypto/host_keys.h"
+#include "crypto/key_metrics.h"
 #include "home/home.h"
 #include "keys/key_usage.h"
 
@@ -30,17 +31,6 @@ void agent_keys_count(struct agent *g)
 	key_usage_fini(&u);
 }
 
-/* help: NULL for a further sample of the metric. */
-static void print_key(struct buf *out, const char *name, const char *help, uint64_t key, uint64_t value)
-{
-	if (help != NULL)
-		buf_fmt(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
-	if (key == KEYRING_NONE)
-		buf_fmt(out, "%s{key=\"none\"} %" PRIu64 "\n", name, value);
-	else
-		buf_fmt(out, "%s{key=\"" KEYRING_ID "\"} %" PRIu64 "\n", name, key, value);
-}
-
 void agent_keys_print_metrics(void *agent, struct buf *out)
 {
 	struct metrics_gauge one = { 1 }, began_s = { 0 };
@@ -57,10 +47,13 @@ void agent_keys_print_metrics(void *agent, struct buf *out)
 	known = key_usage_load(&g->a, &u);
 	metrics_set(&began_s, (int64_t)(u.began / 1000000));
 	metrics_print(known ? &counted : &counting, 1, out);
+	if (known && u.tally.n > 0)
+		key_metrics_begin_gauge(out, "ddb_archive_key_bytes", "bytes of the archive under each key");
 	for (size_t i = 0; known && i < u.tally.n; i++)
-		print_key(out, "ddb_archive_key_bytes", i == 0 ? "bytes of the archive under each key" : NULL,
-		          u.tally.v[i].key, u.tally.v[i].bytes);
-	if (repo_key(g->a.repo) != KEYRING_NONE)
-		print_key(out, "ddb_archive_key", "the key of new objects", repo_key(g->a.repo), 1);
+		key_metrics_put(out, "ddb_archive_key_bytes", u.tally.v[i].key, NULL, u.tally.v[i].bytes);
+	if (repo_key(g->a.repo) != KEYRING_NONE) {
+		key_metrics_begin_gauge(out, "ddb_archive_key", "the key of new objects");
+		key_metrics_put(out, "ddb_archive_key", repo_key(g->a.repo), NULL, 1);
+	}
 	key_usage_fini(&u);
 }

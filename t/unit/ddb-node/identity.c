@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "check.h"
+#include "home/home_leftovers.h"
 #include "cmd/ddb-node/identity.h"
 #include "base/exit.h"
 #include "golden.h"
@@ -221,6 +222,7 @@ static const char *keys_line(const char *name)
 TEST(it_lists_a_key_from_before_its_first_use_until_after_its_last)
 {
 	uint64_t key = keyring_add((const uint8_t[CIPHER_KEY_BYTES]){ 0 });
+	char *blocker = mem_fmt("%s/node-k/identity.new", home);
 	struct key_tally used = { 0 };
 	struct identity id;
 
@@ -233,10 +235,15 @@ TEST(it_lists_a_key_from_before_its_first_use_until_after_its_last)
 	identity_close(&id);
 	CHECK_INT(identity_open(&id, home, "k", cluster), 0);
 	key_tally_add(&used, key, 1);
+	make_dir("node-k/identity.new"); /* so the save fails */
+	identity_keep_keys(&id, &used);
+	CHECK_INT(id.keys.n, 2);
+	CHECK_INT(rmdir(blocker), 0);
 	identity_keep_keys(&id, &used);
 	CHECK_STR(keys_line("k"), "keys 34ce0b031abf5f1f\n");
 	identity_close(&id);
 	key_tally_fini(&used);
+	free(blocker);
 
 	keyring_clear();
 	CHECK_INT(identity_open(&id, home, "k", cluster), DDB_EXIT_USAGE);
@@ -258,10 +265,10 @@ TEST(leftovers_count_under_the_keys_of_their_identity)
 	make_dir("node-l/lost-0-store");
 	make_dir("node-l/lost-0-store/left-1");
 	write_file("node-l/lost-0-store/left-1/gaps", "plain");
-	identity_tally_lost(&id, &lost);
+	home_leftovers_tally(id.dir, false, &lost);
 	CHECK_INT(lost.n, 2);
 	CHECK_INT(key_tally_bytes(&lost, key), 3);
-	CHECK_INT(key_tally_bytes(&lost, KEYRING_NONE), 5);
+	CHECK_INT(key_tally_bytes(&lost, KEYRING_UNKNOWN), 5);
 	key_tally_fini(&lost);
 	identity_close(&id);
 }

@@ -26,7 +26,7 @@ struct lsm_blob {
 	uint64_t dropped; /* the part of its garbage that belonged to dropped groups, since the start */
 	unsigned runs;    /* that use it, in any view */
 	bool victim;
-	bool due; /* a victim because of its key; it stays one */
+	bool due; /* it is to be emptied because of its key */
 };
 
 static struct lsm_blob *find(const struct lsm *s, uint64_t file)
@@ -227,22 +227,6 @@ bool lsm_blob_choose_for_purges(struct lsm *s)
 	return (s->collecting || is_any_awaited(s)) && choose(s, s->collecting ? excess_of(&t) : 0);
 }
 
-/* Victims that came one by one would have a run rewritten for each of them. */
-void lsm_blob_choose_for_key(struct lsm *s, uint64_t room_bytes)
-{
-	uint64_t copied = 0;
-
-	for (const struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next)
-		if (b->due && b->used > 0 && room_bytes > 0)
-			return;
-	for (struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next) {
-		uint64_t needed = copied == 0 ? b->used : (copied + b->used) * ROOM_DIVISOR;
-
-		b->due = b->used > 0 && needed < room_bytes && lsm_keys_is_old(s, b->file);
-		copied += b->due ? b->used : 0;
-	}
-}
-
 void lsm_blob_list_victims(const struct lsm *s, const struct lsm_run *f, bool small_too, struct blob_uses *out)
 {
 	const struct blob_uses *u = &f->info.blobs;
@@ -250,7 +234,40 @@ void lsm_blob_list_victims(const struct lsm *s, const struct lsm_run *f, bool sm
 	for (size_t i = 0; i < u->n; i++) {
 		const struct lsm_blob *b = find(s, u->v[i].file);
 
-		if (b->victim || b->due || (small_too && b->bytes < s->o.flush_bytes / SMALL_DIVISOR))
+		if (b->victim || (small_too && b->bytes < s->o.flush_bytes / SMALL_DIVISOR))
 			blob_uses_add(out, b->file, u->v[i].bytes);
 	}
+}
+
+/* --- files with an old key ---------------------------------------------------------------------------------------- */
+
+static bool is_due(const struct lsm *s, const struct lsm_blob *b)
+{
+	return b->due && b->used > 0 && lsm_keys_is_old(s, b->file);
+}
+
+/* Files that came due one by one would have a run rewritten for each of them. */
+bool lsm_blob_choose_due(struct lsm *s, uint64_t room_bytes)
+{
+	uint64_t copied = 0;
+
+	for (const struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next)
+		if (is_due(s, b))
+			return true;
+	for (struct lsm_blob *b = s->blobs; b != NULL; b = b->hh.next) {
+		uint64_t needed = copied == 0 ? b->used : (copied + b->used) * ROOM_DIVISOR;
+
+		b->due = b->used > 0 && needed < room_bytes && lsm_keys_is_old(s, b->file);
+		copied += b->due ? b->used : 0;
+	}
+	return copied > 0;
+}
+
+void lsm_blob_list_due(const struct lsm *s, const struct lsm_run *f, struct blob_uses *out)
+{
+	const struct blob_uses *u = &f->info.blobs;
+
+	for (size_t i = 0; i < u->n; i++)
+		if (is_due(s, find(s, u->v[i].file)))
+			blob_uses_add(out, u->v[i].file, u->v[i].bytes);
 }

@@ -346,7 +346,7 @@ void lsm_compacted(struct lsm *s, struct lsm_job *job)
 		s->settled = true;
 		return;
 	}
-	for (size_t i = 0; i < job->ninput && (job->purge || job->kind == LSM_JOB_FORGET); i++)
+	for (size_t i = 0; i < job->ninput && ((job->purge && !job->for_key) || job->kind == LSM_JOB_FORGET); i++)
 		lsm_blob_dropped(s, &job->input[i]->info.blobs, job->nmade > 0 ? &job->made->blobs : &none);
 	lsm_replace(s, job);
 }

@@ -63,6 +63,7 @@ struct lsm_keys {
 	unsigned changes;       /* KEY jobs under way */
 	bool rewriting;         /* since lsm_reclaim, there may be files with an old key */
 	bool had_turn;          /* the last job rewrote one */
+	size_t next_run;        /* of the view: where the search for such files goes on */
 	struct key_tally tally; /* empty: there is no count since the last change */
 	bool counting;
 	uint64_t count_at;
@@ -183,10 +184,11 @@ void lsm_blob_close(struct lsm *s);
 /* Each choice of victims replaces the last one. */
 void lsm_blob_choose_for_major(struct lsm *s);  /* call it before each major compaction */
 bool lsm_blob_choose_for_purges(struct lsm *s); /* false: none is needed, or the disk has no room */
-/* Makes victims of files with an old key, unless some are left.  Their rows must fit into room_bytes. */
-void lsm_blob_choose_for_key(struct lsm *s, uint64_t room_bytes);
 /* Adds to out what the run uses of victims, and if small_too, of very small files. */
 void lsm_blob_list_victims(const struct lsm *s, const struct lsm_run *f, bool small_too, struct blob_uses *out);
+/* Chooses files with an old key whose rows fit into room_bytes, unless earlier ones are left.  False: there is none. */
+bool lsm_blob_choose_due(struct lsm *s, uint64_t room_bytes);
+void lsm_blob_list_due(const struct lsm *s, const struct lsm_run *f, struct blob_uses *out); /* as for victims */
 
 /* --- lsm_keys.c */
 /* Does the keyring have the keys of these runs and their blob files, or can it get them?  Logs it if not. */

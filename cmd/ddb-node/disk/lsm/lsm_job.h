@@ -54,6 +54,7 @@ struct lsm_job {
 	uint64_t age;                /* and its age */
 	struct compaction_cuts cuts; /* COMPACT, INSTALL_ROWS: where a run of the output ends */
 	bool purge;                  /* COMPACT: rewrites one run to reclaim space */
+	bool for_key;                /* such a purge is for an old key instead: the rows that it copies are not dead */
 	bool awaited;                /* somebody waits for it, so it pauses less */
 	bool no_room;                /* out: it was aborted because the disk filled up; nothing has changed */
 	struct lsm_dead dead;        /* MEASURE: out */

@@ -3,6 +3,7 @@
  * The worker changes the key, because it numbers the files.  Purges then rewrite all that has another one.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -11,6 +12,7 @@
 #include "disk/lsm/lsm_impl.h"
 
 #define TALLY_PAUSE_FACTOR 200 /* a count looks at every file, so the next waits so many times as long as it took */
+#define TALLY_PAUSE_US_MAX 30000000u
 
 static bool has_keys(const char *dir, const struct key_tally *needed)
 {
@@ -104,5 +106,5 @@ void lsm_keys_counted(struct lsm *s, struct lsm_job *job)
 		return;
 	key_tally_fini(&s->keys.tally);
 	key_tally_merge(&s->keys.tally, &job->tally);
-	s->keys.count_at = clock_us() + TALLY_PAUSE_FACTOR * job->took_us;
+	s->keys.count_at = clock_us() + MIN(TALLY_PAUSE_FACTOR * job->took_us, TALLY_PAUSE_US_MAX);
 }

@@ -12,6 +12,8 @@
 #include "os/diskfree.h"
 #include "disk/lsm/lsm_impl.h"
 
+#define SEARCH_USES_MAX 50000 /* uses of blob files that one search for an old key looks at; that takes milliseconds */
+
 static struct lsm_job *job_new(const struct lsm *s, enum lsm_job_kind kind)
 {
 	struct lsm_job *job = lsm_job_new(kind);
@@ -171,36 +173,32 @@ static uint64_t spare_bytes(const struct lsm *s)
 	return s->disk_full || diskfree_is_full(&room) ? 0 : room.free - room.floor;
 }
 
-static bool has_old_key(const struct lsm *s, const struct lsm_run *f, const struct blob_uses *victims)
-{
-	bool has = lsm_keys_is_old(s, f->info.number);
-
-	for (size_t i = 0; i < victims->n && !has; i++)
-		has = lsm_keys_is_old(s, victims->v[i].file);
-	return has;
-}
-
+/* Each of thousands of runs may use thousands of blob files.  So a search goes on where the last one has ended. */
 struct lsm_job *lsm_purge_old_key(struct lsm *s)
 {
-	uint64_t spare;
+	uint64_t spare = s->keys.of_files.n > 0 ? spare_bytes(s) : 0;
+	bool blobs = spare > 0 && lsm_blob_choose_due(s, spare);
+	size_t runs = lsm_view_count(s->view), uses = 0;
 
-	if (s->keys.of_files.n == 0)
-		return NULL;
-	spare = spare_bytes(s);
-	lsm_blob_choose_for_key(s, spare);
-	for (size_t i = 0; i < lsm_view_count(s->view); i++) {
+	for (size_t seen = 0; seen < runs && spare > 0 && uses < SEARCH_USES_MAX; seen++) {
+		size_t i = s->keys.next_run % runs;
 		const struct lsm_run *f = lsm_view_run(s->view, i);
-		struct blob_uses victims = { 0 };
+		struct blob_uses due = { 0 };
 
-		lsm_blob_list_victims(s, f, false, &victims);
-		if (has_old_key(s, f, &victims) && 2 * f->shape.file_bytes + victims.bytes < spare) {
+		s->keys.next_run = i + 1;
+		if (blobs) {
+			lsm_blob_list_due(s, f, &due);
+			uses += f->info.blobs.n;
+		}
+		if ((due.n > 0 || lsm_keys_is_old(s, f->info.number)) && 2 * f->shape.file_bytes + due.bytes < spare) {
 			struct lsm_job *job = purge_new(s, i);
 
-			job->victims = victims;
+			job->victims = due;
+			job->for_key = true;
 			job->awaited = false;
 			return job;
 		}
-		blob_uses_fini(&victims);
+		blob_uses_fini(&due);
 	}
 	return NULL;
 }

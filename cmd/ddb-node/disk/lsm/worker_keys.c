@@ -20,15 +20,16 @@
 #define WIPE_COPIES 3 /* room for so many copies of the manifest */
 
 /* The manifest and `gaps` of a saved store have one key, which the beginning of `gaps` names (lsm_salvage.c). */
-static uint64_t key_of_saved(int dir)
+static bool read_key_of_saved(int dir, uint64_t *key)
 {
 	uint8_t head[SEALED_FILE_OVERHEAD];
 	int fd = openat(dir, LSM_JOB_GAPS_FILE, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd >= 0 ? read(fd, head, sizeof head) : 0;
+	ssize_t n = fd >= 0 ? read(fd, head, sizeof head) : errno == ENOENT ? 0 : -1;
 
 	if (fd >= 0)
 		close(fd);
-	return sealed_file_key((struct bytes){ head, n > 0 ? (size_t)n : 0 });
+	*key = sealed_file_key((struct bytes){ head, n > 0 ? (size_t)n : 0 });
+	return n >= 0;
 }
 
 /* A run or a blob file, also one that is being written or was set aside. */
@@ -38,12 +39,12 @@ static bool is_numbered(const char *name)
 	       (strncmp(name + NUMBER_CHARS, ".run", 4) == 0 || strncmp(name + NUMBER_CHARS, ".blob", 5) == 0);
 }
 
-/* saved: it is a directory left-N.  The loop may delete that meanwhile.  Returns 0, or -1 with errno. */
+/* saved: it is a directory left-N.  The loop may delete that meanwhile.  Returns 0, or -1. */
 static int count_directory(const struct worker *w, const char *name, bool saved, struct key_tally *out)
 {
-	int fd = openat(w->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC), r = 0;
+	int fd = openat(w->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC), r;
 	DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
-	uint64_t others = saved && d != NULL ? key_of_saved(fd) : KEYRING_NONE;
+	uint64_t others = KEYRING_NONE;
 	const struct dirent *e;
 	struct stat st;
 
@@ -53,6 +54,7 @@ static int count_directory(const struct worker *w, const char *name, bool saved,
 			close(fd);
 		return r;
 	}
+	r = !saved || read_key_of_saved(fd, &others) ? 0 : -1;
 	while (r == 0 && (errno = 0, e = readdir(d)) != NULL) {
 		const char *file = e->d_name;
 

@@ -1,20 +1,18 @@
 #include "encrypt/core/encrypt_census.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "admin/metrics_parse.h"
 #include "base/mem.h"
 #include "base/wait.h"
 #include "daemon/host_watch.h"
 #include "home/here.h"
+#include "home/home_leftovers.h"
 #include "settings/settings_file.h"
 
 #define ANSWER_MS 3000
 #define COUNT_MS 5000 /* for nodes that have just started */
-#define DEPTH_MAX 8   /* of a node's directory */
 #define KEY "ddb_encryption_key"
 #define COUNTING "ddb_encryption_counting"
 
@@ -39,13 +37,8 @@ static bool get_metrics(const struct rpc_fanout *ask, struct bytes *text)
 
 static bool get_key(const struct metrics_parse_sample *s, const char *name, uint64_t *key)
 {
-	struct bytes label;
-
-	if (!bytes_is(s->name, name) || !(s->value > 0 && s->value < (double)UINT64_MAX))
-		return false;
-	label = metrics_parse_label(s, "key");
-	*key = KEYRING_NONE;
-	return bytes_is(label, "none") || keyring_parse_id(label, key);
+	return bytes_is(s->name, name) && s->value > 0 && s->value < (double)UINT64_MAX &&
+	       keyring_parse_name(metrics_parse_label(s, "key"), key);
 }
 
 /* Takes ownership of why. */
@@ -120,34 +113,16 @@ bool encrypt_census_is_needed(const char *home, const struct rpc_fanout *asks, s
 
 /* --- the files of this home */
 
-static uint64_t size_of(const char *dir, unsigned depth)
-{
-	DIR *d = depth < DEPTH_MAX ? opendir(dir) : NULL;
-	uint64_t bytes = 0;
-
-	for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
-		char *path = mem_fmt("%s/%s", dir, e->d_name);
-		struct stat st;
-
-		if (e->d_name[0] != '.' && lstat(path, &st) == 0)
-			bytes += S_ISDIR(st.st_mode) ? size_of(path, depth + 1) : (uint64_t)st.st_size;
-		free(path);
-	}
-	if (d != NULL)
-		closedir(d);
-	return bytes;
-}
-
-/* No process counts these files, so all of them count for each key that the node had. */
+/* No process counts these files. */
 static void add_removed(struct encrypt_census_host *h, const struct encrypt_files_node *n)
 {
-	uint64_t bytes = size_of(n->dir, 0);
+	struct key_tally left = { 0 };
 
-	for (size_t i = 0; i < n->keys.n; i++) {
-		key_tally_add(&h->bytes[ENCRYPT_CENSUS_LEFTOVERS], n->keys.v[i].key, bytes);
-		if (n->keys.v[i].key != h->key && h->removed == NULL)
-			h->removed = mem_str(n->dir);
-	}
+	home_leftovers_tally(n->dir, true, &left);
+	key_tally_merge(&h->bytes[ENCRYPT_CENSUS_LEFTOVERS], &left);
+	if (left.n > (size_t)key_tally_has(&left, h->key) && h->removed == NULL)
+		h->removed = mem_str(n->dir);
+	key_tally_fini(&left);
 }
 
 static void read_files(struct encrypt_census_host *h)

@@ -6,11 +6,10 @@
 
 #include "base/file.h"
 #include "base/mem.h"
-#include "base/text.h"
+#include "home/home_leftovers.h"
 #include "home/home_secrets.h"
 
 #define NODE "node-"
-#define IDENTITY_BYTES_MAX ((size_t)64 << 10)
 
 void encrypt_files_regions(const char *home, struct home_regions *out)
 {
@@ -42,27 +41,6 @@ bool encrypt_files_have_source(const char *home)
 	return found;
 }
 
-/* The format is in ddb-node(8).  An identity without the line `keys` stands for files that are not encrypted. */
-static void read_identity(struct encrypt_files_node *n)
-{
-	char *path = mem_fmt("%s/identity", n->dir);
-	struct buf text = { .max = IDENTITY_BYTES_MAX };
-	bool found = file_read(path, &text) == 0;
-	uint64_t key;
-
-	for (struct bytes rest = buf_view(&text); found && rest.n > 0;) {
-		struct bytes line = text_line(&rest);
-
-		if (bytes_is(text_take_until(&line, ' '), "keys"))
-			while (line.n > 0 && keyring_parse_id(text_take_until(&line, ' '), &key))
-				key_tally_add(&n->keys, key, 0);
-	}
-	if (found && n->keys.n == 0)
-		key_tally_add(&n->keys, KEYRING_NONE, 0);
-	buf_fini(&text);
-	free(path);
-}
-
 static bool read_cluster(const char *home, struct cluster *c)
 {
 	char *path = mem_fmt("%s/cluster", home);
@@ -87,9 +65,11 @@ static void read_nodes(const char *home, struct encrypt_files *f)
 
 		if (strncmp(name, NODE, strlen(NODE)) == 0) {
 			struct encrypt_files_node node = { .dir = mem_fmt("%s/%s", home, name) };
+			char *identity = mem_fmt("%s/identity", node.dir);
 
 			node.removed = listed && cluster_node(&c, name + strlen(NODE)) == NULL;
-			read_identity(&node);
+			home_leftovers_read_keys(identity, &node.keys);
+			free(identity);
 			MEM_PUSH(f->nodes, f->nodes_n, node);
 		}
 		free(entries[i]);

@@ -38,7 +38,7 @@ static bool has_key(const char *home, const struct encrypt_source *s, uint64_t k
 {
 	char *name;
 
-	if (key == KEYRING_NONE || key_tally_has(&s->keys, key))
+	if (key == KEYRING_NONE || key == KEYRING_UNKNOWN || key_tally_has(&s->keys, key))
 		return true;
 	buf_fmt(why, "%s is encrypted with the key " KEYRING_ID ", but ", user, key);
 	if (s->keys.n == 0) {

@@ -6,19 +6,6 @@
 #include "cli/report.h"
 #include "encrypt/core/encrypt_verdict.h"
 
-struct id {
-	char text[sizeof "0123456789abcdef"];
-};
-
-static struct id id_of(uint64_t key)
-{
-	struct id id = { "none" };
-
-	if (key != KEYRING_NONE)
-		snprintf(id.text, sizeof id.text, KEYRING_ID, key);
-	return id;
-}
-
 static void list_archive_keys(const struct encrypt_census *c, struct key_tally *out)
 {
 	key_tally_merge(out, &c->archive_writing);
@@ -57,7 +44,7 @@ static void show_host(struct report *r, const struct encrypt_census_host *h)
 		           cell(h, ENCRYPT_CENSUS_SECRETS, 0), cell(h, ENCRYPT_CENSUS_LEFTOVERS, 0));
 	for (size_t i = 0; i < keys.n; i++) {
 		uint64_t key = keys.v[i].key;
-		struct id id = id_of(key);
+		struct keyring_name id = keyring_name(key);
 
 		REPORT_ROW(r, { "host", .text = h->name, .colour = key == KEYRING_NONE ? "yellow" : NULL },
 		           { "key", .text = id.text }, { "current", REPORT_BOOL, .number = key == h->key },
@@ -78,7 +65,7 @@ static void show_archive(const struct encrypt_census *c, struct buf *out)
 	buf_u8(out, '\n');
 	report_begin(&r, false);
 	for (const struct key_tally_entry *e = keys.v; e < keys.v + keys.n; e++) {
-		struct id id = id_of(e->key);
+		struct keyring_name id = keyring_name(e->key);
 
 		REPORT_ROW(&r, { "archive_key", .text = id.text, .colour = e->key == KEYRING_NONE ? "yellow" : NULL },
 		           { "current", REPORT_BOOL, .number = key_tally_has(&c->archive_writing, e->key) },
@@ -130,7 +117,7 @@ void encrypt_show_text(const struct encrypt_census *c, const struct key_tally *s
 
 static void put_key(struct json_write *w, uint64_t key)
 {
-	struct id id = id_of(key);
+	struct keyring_name id = keyring_name(key);
 
 	json_put_str(w, "key", id.text);
 }

@@ -38,6 +38,12 @@ static bool has_leftovers(const struct encrypt_census_host *h)
 	return encrypt_census_left(h, ENCRYPT_CENSUS_LEFTOVERS) > 0;
 }
 
+static bool has_unknown_key(const struct encrypt_census_host *h)
+{
+	return key_tally_has(&h->bytes[ENCRYPT_CENSUS_LEFTOVERS], KEYRING_UNKNOWN) ||
+	       key_tally_has(&h->bytes[ENCRYPT_CENSUS_SECRETS], KEYRING_UNKNOWN);
+}
+
 static bool has_key(const struct encrypt_census_host *h)
 {
 	return h->keyed || h->key != KEYRING_NONE;
@@ -158,6 +164,13 @@ enum encrypt_verdict_use encrypt_verdict_of_key(const struct encrypt_census *c, 
 		buf_fmt(why, "must stay for now: %s", h->unknown);
 		return ENCRYPT_VERDICT_UNSURE;
 	}
+	if ((h = find(c, has_unknown_key)) != NULL) {
+		buf_fmt(why,
+		        "must stay for now: host %s has leftovers without their identity, or secrets that cannot be "
+		        "read, so their key is unknown",
+		        h->name);
+		return ENCRYPT_VERDICT_UNSURE;
+	}
 	buf_str(why, "may go: no file of this cluster needs it");
 	return ENCRYPT_VERDICT_UNUSED;
 }
@@ -170,7 +183,7 @@ void encrypt_verdict_keys(const struct encrypt_census *c, const struct key_tally
 	for (size_t i = 0; i < c->hosts_n; i++)
 		encrypt_census_keys_of(&c->hosts[i], &all);
 	for (size_t i = 0; i < all.n; i++)
-		if (all.v[i].key != KEYRING_NONE)
+		if (all.v[i].key != KEYRING_NONE && all.v[i].key != KEYRING_UNKNOWN)
 			key_tally_add(out, all.v[i].key, all.v[i].bytes);
 	key_tally_fini(&all);
 }

@@ -128,6 +128,22 @@ TEST(mode_and_owner_stay)
 	host_end();
 }
 
+TEST(what_was_encrypted_through_a_linked_directory_follows_the_key)
+{
+	struct key_tally t = { 0 };
+
+	host_begin();
+	use_key(ID_A);
+	CHECK(mkdir(in_home("../elsewhere"), 0700) == 0 && symlink("../elsewhere", in_home("scrub")) == 0);
+	CHECK_INT(sealed_file_replace(home, in_home("scrub/salt"), BYTES_LIT("salt"), 0), 0);
+	use_key(ID_B);
+	home_secrets_tally(home, &t);
+	CHECK(t.n == 1 && key_tally_has(&t, ID_A));
+	CHECK(home_secrets_encrypt(home, &why) && holds(in_home("scrub/salt"), ID_B, "salt"));
+	key_tally_fini(&t);
+	host_end();
+}
+
 TEST(links_stay_and_nothing_outside_the_home_is_touched)
 {
 	struct key_tally t = { 0 };
@@ -172,5 +188,6 @@ TEST(a_secret_whose_key_is_missing_stays_as_it_is)
 }
 
 CHECK_MAIN(X(all_secrets_and_no_other_files_follow_the_key) X(what_a_crash_has_left_is_counted_and_removed)
-                   X(mode_and_owner_stay) X(links_stay_and_nothing_outside_the_home_is_touched)
-                           X(a_secret_whose_key_is_missing_stays_as_it_is))
+                   X(mode_and_owner_stay) X(what_was_encrypted_through_a_linked_directory_follows_the_key)
+                           X(links_stay_and_nothing_outside_the_home_is_touched)
+                                   X(a_secret_whose_key_is_missing_stays_as_it_is))

@@ -156,7 +156,8 @@ static const char *settle(struct bench *b, bool disk_full)
 
 static void fingerprint(const struct bench *b, char out[80])
 {
-	char *command = mem_fmt("cd %s && find . -type f -size +0 ! -name '*-shm' | sort | xargs sha256sum | sha256sum", b->dir);
+	char *command = mem_fmt("cd %s && find . -type f -size +0 ! -name '*-shm' | sort | xargs sha256sum | sha256sum",
+	                        b->dir);
 	FILE *p = popen(command, "r");
 
 	CHECK(p != NULL && fgets(out, 80, p) != NULL && pclose(p) == 0);
@@ -208,6 +209,24 @@ TEST(after_a_rotation_the_old_key_is_not_needed)
 	keyring_clear();
 	add_key(2);
 	CHECK(restart(&b, two));
+	check_rows(&b);
+	stop(&b);
+}
+
+TEST(a_rotation_can_be_taken_back_halfway)
+{
+	struct bench b;
+
+	begin(&b, add_key(1));
+	fill(&b);
+	CHECK_STR(settle(&b, false), "1");
+	lsm_set_key(b.s, two);
+	WAIT(&b, b.s->keys.changes == 0);
+	lsm_reclaim(b.s, false);
+	lsm_reclaim(b.s, true); /* so only the first purge runs */
+	CHECK_STR(settle(&b, true), "12");
+	lsm_set_key(b.s, one);
+	CHECK_STR(settle(&b, false), "1");
 	check_rows(&b);
 	stop(&b);
 }
@@ -414,8 +433,9 @@ TEST(the_golden_store_opens)
 }
 
 CHECK_MAIN(X(no_file_of_an_encrypted_store_shows_a_key_a_value_or_a_hash) X(a_store_is_encrypted_while_it_is_open)
-                   X(after_a_rotation_the_old_key_is_not_needed) X(a_store_without_a_key_in_its_options_stays_encrypted)
-                           X(a_full_disk_only_pauses_the_rewrite) X(a_key_counts_as_long_as_a_cursor_keeps_its_files)
+                   X(after_a_rotation_the_old_key_is_not_needed) X(a_rotation_can_be_taken_back_halfway) X(
+			   a_store_without_a_key_in_its_options_stays_encrypted) X(a_full_disk_only_pauses_the_rewrite)
+                           X(a_key_counts_as_long_as_a_cursor_keeps_its_files)
                                    X(a_key_counts_as_long_as_a_snapshot_that_is_being_received_has_it) X(
 					   a_missing_key_is_refused_and_changes_no_byte)
                                            X(a_wrong_tag_under_a_sound_checksum_ends_the_process_and_changes_no_byte)
