@@ -133,6 +133,20 @@ scratch_of() { # COMMAND...
 }
 
 # bats test_tags=long
+@test "archive keys: no key is removed while the archive is away" {
+	cluster_start
+	three_keys
+	ddb down
+	age_keys
+	mv "$DDB_HOME/archive" "$TEMP/unmounted"
+	mkdir "$DDB_HOME/archive"
+	assert_equal "$(states)" 'current unsure'
+	run -1 ddb-archive key --remove "$OLD"
+	assert_output --partial 'the archive has vanished or was replaced'
+	assert_equal "$(wc -l <"$DDB_HOME/archive.key")" 2
+}
+
+# bats test_tags=long
 @test "archive keys: the agent counts by itself, and shows no count of earlier keys" {
 	local next
 	cluster_start

@@ -161,17 +161,17 @@ static int add_keys(const struct key_command *k)
 
 /* --- old keys ----------------------------------------------------------------------------------------------------- */
 
-static const char *state_of(const struct repo *r, const struct key_usage *u, uint64_t key)
+static const char *state_of(const struct archive *a, const struct key_usage *u, uint64_t key)
 {
 	if (key == KEYRING_NONE)
 		return "plain";
-	if (!repo_has_key(r, key))
+	if (!repo_has_key(a->repo, key))
 		return "missing";
 	if (key == u->key)
 		return "current";
 	if (!key_tally_has(&u->tally, key))
 		return "unused";
-	return key_tally_bytes(&u->tally, key) > 0 ? "old" : "recent";
+	return key_tally_bytes(&u->tally, key) > 0 ? "old" : key_usage_is_in_doubt(a) ? "unsure" : "recent";
 }
 
 static int show_usage(const struct key_command *k, const struct key_usage *u)
@@ -185,9 +185,9 @@ static int show_usage(const struct key_command *k, const struct key_usage *u)
 	report_begin(&r, k->json);
 	for (size_t i = 0; i < all.n; i++) {
 		uint64_t key = all.v[i].key;
+		struct keyring_name name = keyring_name(key);
 
-		REPORT_ROW(&r, { "key", .text = key != KEYRING_NONE ? report_fmt(&r, KEYRING_ID, key) : "none" },
-		           { "state", .text = state_of(k->a.repo, u, key) },
+		REPORT_ROW(&r, { "key", .text = name.text }, { "state", .text = state_of(&k->a, u, key) },
 		           { "size", REPORT_BYTES, .number = all.v[i].bytes });
 	}
 	key_tally_fini(&all);
@@ -227,6 +227,9 @@ static int remove_key(const struct key_command *k, const struct key_usage *u)
 		why = "it encrypts new objects; `ddb-archive key` makes another one";
 	else if (key_tally_bytes(&u->tally, k->remove) > 0)
 		why = "objects need it; run `ddb-archive key --rewrite` first";
+	else if (key_usage_is_in_doubt(&k->a))
+		why = "the archive has vanished or was replaced, and may need the key when it is put back; see `ddb "
+		      "status`";
 	else if (key_tally_has(&u->tally, k->remove))
 		why = "the key file has just changed, so a write may still use it; try again in two minutes";
 	if (why != NULL) {

@@ -9,12 +9,20 @@
 #include "data/attr.h"
 #include "format/object.h"
 #include "keys/key_scan.h"
+#include "run/sentinel.h"
 
 #define KEYS_MAX 10000 /* in a file; damaged objects may name any */
 
 void key_usage_fini(struct key_usage *u)
 {
 	key_tally_fini(&u->tally);
+}
+
+bool key_usage_is_in_doubt(const struct archive *a)
+{
+	char id[JOB_STATE_ID_MAX];
+
+	return !sentinel_check(a, id) || sentinel_lost_at(a) != 0;
 }
 
 bool key_usage_is_settled(const struct key_usage *u)
@@ -123,6 +131,7 @@ static int add_object(void *arg, const struct key_scan_object *o)
 static int count(struct archive *a, struct cron *cron, struct key_usage *out)
 {
 	enum repo_result r = repo_reload_keys(a->repo);
+	bool all_stay;
 	int code;
 
 	if (r != REPO_OK)
@@ -130,10 +139,12 @@ static int count(struct archive *a, struct cron *cron, struct key_usage *out)
 	out->began = clock_wall_us();
 	out->key = repo_key(a->repo);
 	out->changed_ns = repo_keys_changed_ns(a->repo);
-	for (size_t i = 0; !key_usage_is_settled(out) && repo_key_at(a->repo, i) != KEYRING_NONE; i++)
-		key_tally_add(&out->tally, repo_key_at(a->repo, i), 0);
+	all_stay = !key_usage_is_settled(out) || key_usage_is_in_doubt(a);
 	code = key_scan_run(a, cron, KEY_SCAN_REMEMBER, add_object,
 	                    &(struct counting){ .cron = cron, .tally = &out->tally });
+	all_stay = all_stay || (code == 0 && key_usage_is_in_doubt(a));
+	for (size_t i = 0; all_stay && repo_key_at(a->repo, i) != KEYRING_NONE; i++)
+		key_tally_add(&out->tally, repo_key_at(a->repo, i), 0);
 	return code == 0 ? save(a, out) : code;
 }
 

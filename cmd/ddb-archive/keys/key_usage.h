@@ -23,6 +23,8 @@ struct key_usage {
 
 void key_usage_fini(struct key_usage *u);
 bool key_usage_is_settled(const struct key_usage *u);
+/* The archive has vanished or was replaced, as far as this home knows.  If it returns, it may need any key. */
+bool key_usage_is_in_doubt(const struct archive *a);
 
 void key_usage_put(struct buf *out, const struct key_usage *u);
 bool key_usage_get(struct bytes raw, struct key_usage *out); /* on failure out is empty */
