@@ -343,7 +343,7 @@ has_plain() {
 
 # bats test_tags=long
 @test "rotate: a new node encrypts, and the directory of a removed one is a leftover" {
-	local old
+	local old part
 	old=$(id_of key)
 	expect_faults
 	cluster_start --encryption-key key
@@ -358,9 +358,65 @@ has_plain() {
 	run -3 ddb encrypt status
 	assert_output --regexp "The key $old is still needed by .* of the leftovers"
 	run -1 ddb encrypt drop-key "$old" --yes
+	for part in identity wal store; do # as if it had given up its incarnation
+		mv "home/node-a/$part" "home/node-a/lost-1-$part"
+	done
+	run -1 ddb encrypt drop-key "$old" --yes
+	rm home/node-a/lost-1-identity
+	run -4 ddb encrypt drop-key "$old" --yes
+	assert_output --partial 'their key is unknown'
 	rm -r home/node-a
 	ddb encrypt drop-key "$old" --yes
 	refute has_plain
+}
+
+# bats test_tags=long
+@test "a node whose directory is a link to another disk finds its keys" {
+	cluster_start --encryption-key key
+	fill
+	ddb down
+	mv home/node-a disk
+	ln -s "$TEMP/disk" home/node-a
+	ddb-node --rows home/node-a/store | grep marked-value
+	cluster_start
+	has_item
+}
+
+# The second block of 4 KB begins with the first record of a segment.
+alter_log() { # SEGMENT
+	python3 - "$1" <<-'END'
+		import struct, sys, zlib
+		with open(sys.argv[1], 'r+b') as f:
+		    raw = bytearray(f.read(1 << 20))
+		    chain, at, first = struct.unpack_from('<I', raw, 64)[0], 4096, True
+		    while raw[at:at + 4] == b'wlR1':
+		        n = struct.unpack_from('<I', raw, at + 8)[0]
+		        if first:
+		            raw[at + 72] ^= 1
+		            struct.pack_into('<I', raw, at + 12, zlib.crc32(raw[at + 72:at + 72 + n]))
+		        chain = zlib.crc32(raw[at:at + 64], chain)
+		        struct.pack_into('<I', raw, at + 64, chain)
+		        struct.pack_into('<I', raw, at + 68, zlib.crc32(raw[at:at + 68]))
+		        at, first = at + 72 + (n + 7) // 8 * 8, False
+		    f.seek(0)
+		    f.write(raw)
+	END
+}
+
+# bats test_tags=long
+@test "a file that does not decrypt stops its node, which the advice of ddb-encryption(7) brings back" {
+	expect_faults
+	cluster_start --encryption-key key
+	fill
+	ddb down
+	alter_log "$(find home/node-a/wal -name '*.seg' | sort | head -1)"
+	run -9 ddb-node --node a
+	assert_output --partial 'ddb-encryption(7)'
+	refute compgen -G 'home/node-a/lost-*'
+	mv home/node-a altered
+	cluster_start
+	wait_for ddb status
+	has_item
 }
 
 # bats test_tags=long

@@ -188,9 +188,9 @@ encrypted_log() { # the same records as $WAL, in a home
 		struct.pack_into("<I", r, 68, zlib.crc32(r[:68])); f.seek(0); f.write(s)
 	END
 	run -9 ddb-wal cat --json "$SECRET"
-	assert_output --partial "position 0: the record has good checksums, but fails authentication"
+	assert_output --partial "position 0: the record has sound checksums, but does not decrypt"
 	run -9 ddb-node --rows "$SECRET"
-	assert_output --partial "position 0: the record has good checksums, but fails authentication"
+	assert_output --partial "position 0: the record has sound checksums, but does not decrypt"
 }
 
 @test "wal: what cannot be read is a local error, and bad use is told" {
