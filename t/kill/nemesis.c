@@ -440,16 +440,22 @@ static bool kill_cluster(struct nemesis *m, bool everyone)
 	return ok && start_again(m);
 }
 
-/* Only one disk may be missing at a time: whoever was wiped before must have caught up. */
+/*
+ * Only one disk may be missing at a time: whoever was wiped before must have caught up.
+ * The directory goes at once, by a rename: a node that rewrites its files makes new ones while they are deleted.
+ */
 static bool wipe(struct nemesis *m, const char *name)
 {
-	char *command = mem_fmt("rm -rf '%s/%s'", m->o->home, name);
+	char *dir = mem_fmt("%s/%s", m->o->home, name), *away = mem_fmt("%s.wiped", m->o->home);
+	char *command = mem_fmt("rm -rf '%s'", away);
 	bool ok = settle(m);
 
 	log_info("%s is wiped", name);
 	/* The process may notice, and end by itself; it is killed in any case. */
-	ok = ok && system(command) == 0 && kill_name(m, name);
+	ok = ok && rename(dir, away) == 0 && kill_name(m, name) && system(command) == 0;
 	free(command);
+	free(away);
+	free(dir);
 	return ok;
 }
 
