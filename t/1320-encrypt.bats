@@ -184,7 +184,7 @@ has_plain() {
 	ddb encrypt rotate --no-wait
 	(umask 077 && head -n 1 key >only-new)
 	cp -p home/credentials copy
-	DDB_ENCRYPTION_KEY=only-new ddb encrypt cat copy | grep aws_secret_access_key
+	DDB_ENCRYPTION_KEY=only-new ddb encrypt cat ./copy | grep aws_secret_access_key
 }
 
 # bats test_tags=long
@@ -371,6 +371,53 @@ has_plain() {
 }
 
 # bats test_tags=long
+@test "the steps of a backup and a rotation cannot replace a good copy of a key by a bad one" {
+	cluster_start --replicas 1 --encryption-key key
+	mkdir safe
+	(cd safe && ddb encrypt cat archive.key >archive.key)
+	grep -xE '[0-9a-f]{64}' safe/archive.key
+	mv key unmounted
+	run -2 ddb encrypt new-key key
+	assert_output --partial 'put your copy of the file back first'
+	[ ! -e key ]
+	ddb encrypt new-key - | install -m 600 /dev/stdin key
+	run -2 ddb encrypt new-key key
+	mv unmounted key
+}
+
+# bats test_tags=long
+@test "on: a key command that makes up its keys, or has a relative path, is refused at once" {
+	cluster_start --replicas 1
+	run -2 ddb encrypt on --key-command "$(command -v ddb) encrypt new-key -"
+	assert_output --partial 'prints another key each time'
+	run -2 ddb encrypt on --key-command keys/print
+	assert_output --partial 'its path must be absolute'
+	[ ! -e home/encryption ]
+}
+
+# bats test_tags=long
+@test "status: is not complete while the home has an earlier plain archive, or the archive lacks its key" {
+	cluster_start --replicas 1
+	fill
+	ddb backup notes
+	mkdir repo
+	ddb config set archive "dir:$TEMP/repo"
+	ddb encrypt on --key-file key
+	ddb-archive key --rewrite
+	wait_for state '.state == "incomplete" and (.reason | contains("/archive is an earlier archive"))'
+	rm -r home/archive
+	wait_for state '.state == "complete"'
+
+	ddb backup notes
+	mv home/archive.key old.key
+	wait_for state '.state == "incomplete" and (.reason | contains("archive.key is missing"))'
+	ddb-archive key
+	wait_for state '.state == "incomplete" and (.reason | contains("ddb-archive key --add"))'
+	DDB_ENCRYPTION_KEY=key ddb-archive key --add old.key
+	wait_for state '.state == "complete"'
+}
+
+# bats test_tags=long
 @test "a node whose directory is a link to another disk finds its keys" {
 	cluster_start --encryption-key key
 	fill
@@ -484,9 +531,13 @@ print(struct.pack("<QBQQ", stamp, 0, version + 1, 1).hex())' <home/settings.d/do
 	regions_start us-east-1,eu-west-1 --replicas 1
 	ddb --region eu-west-1 create notes --key id
 	ddb --region eu-west-1 put notes '{"id":"first","text":"marked-value"}'
+	ddb --region eu-west-1 backup notes
 	ddb encrypt on --key-file key
-	refute has_plain
 	assert_equal "$(ddb --region eu-west-1 config get encryption)" on
+	ddb-archive key --rewrite
+	wait_for state ".reason | contains(\"--rewrite --home $DDB_HOME/regions/eu-west-1\")"
+	ddb-archive key --rewrite --home home/regions/eu-west-1
+	refute has_plain
 
 	ddb down --region eu-west-1
 	ddb encrypt new-key key

@@ -10,9 +10,9 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "home/home.h"
 #include "crypto/key_list.h"
 #include "crypto/sealed_file.h"
+#include "home/home.h"
 
 #define DIRECTORY "run/archive-directory"
 

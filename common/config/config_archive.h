@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 
 #define CONFIG_ARCHIVE_KEY_FILE "archive.key"
+#define CONFIG_ARCHIVE_ENCRYPTED "ddb sealed 1\n" /* how an encrypted object begins */
 
 /* Append the keys of the home's file, which may be missing, to a key_list.  On failure why gets the reason. */
 bool config_archive_read_keys(const char *home, struct buf *keys, struct buf *why);

@@ -31,6 +31,21 @@ void agent_keys_count(struct agent *g)
 	key_usage_fini(&u);
 }
 
+static void print_missing(const struct repo *r, const struct key_tally *used, struct buf *out)
+{
+	bool first = true;
+
+	for (const struct key_tally_entry *e = used->v; e < used->v + used->n; e++) {
+		if (e->key == KEYRING_NONE || repo_has_key(r, e->key))
+			continue;
+		if (first)
+			key_metrics_begin_gauge(out, "ddb_archive_key_missing",
+			                        "a key that objects need, and the key file lacks");
+		key_metrics_put(out, "ddb_archive_key_missing", e->key, NULL, 1);
+		first = false;
+	}
+}
+
 void agent_keys_print_metrics(void *agent, struct buf *out)
 {
 	struct metrics_gauge one = { 1 }, began_s = { 0 };
@@ -51,6 +66,8 @@ void agent_keys_print_metrics(void *agent, struct buf *out)
 		key_metrics_begin_gauge(out, "ddb_archive_key_bytes", "bytes of the archive under each key");
 	for (size_t i = 0; known && i < u.tally.n; i++)
 		key_metrics_put(out, "ddb_archive_key_bytes", u.tally.v[i].key, NULL, u.tally.v[i].bytes);
+	if (known && u.tally.n > 0)
+		print_missing(g->a.repo, &u.tally, out);
 	if (repo_key(g->a.repo) != KEYRING_NONE) {
 		key_metrics_begin_gauge(out, "ddb_archive_key", "the key of new objects");
 		key_metrics_put(out, "ddb_archive_key", repo_key(g->a.repo), NULL, 1);

@@ -41,10 +41,14 @@ void agent_answer_built(const struct agent_caller *q)
 void agent_fail(const struct agent_caller *q, int code)
 {
 	bool away = code == DDB_EXIT_UNAVAILABLE;
-	char *text = mem_fmt("The archive cannot be used: %s. %s; run ddb-archive probe for details", log_last_error(),
-	                     away ? "Its server does not answer"
-	                          : "Give ddb-archive permission and space to write there, or name another archive in "
-	                            "the cluster file");
+	char *text =
+		mem_fmt("The archive cannot be used: %s. %s; run ddb-archive probe for details", log_last_error(),
+	                away ? "Its server does not answer"
+	                : code == DDB_EXIT_REFUSED
+	                        ? "Give ddb-archive permission to write there, and all keys of the archive "
+	                          "(ddb-archive key --add)"
+	                        : "Give ddb-archive permission and space to write there, or name another archive in "
+	                          "the cluster file");
 
 	agent_answer(q, away ? RESULT_UNAVAILABLE : RESULT_NO_BACKUPS, bytes_str(text), BYTES_NONE, false);
 	free(text);

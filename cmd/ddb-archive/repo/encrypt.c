@@ -11,11 +11,12 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "config/config_archive.h"
 #include "crypto/key_list.h"
 #include "crypto/sealed_file.h"
 #include "os/secret.h"
 
-#define MAGIC "ddb sealed 1\n"
+#define MAGIC CONFIG_ARCHIVE_ENCRYPTED
 
 enum { ID_AT = sizeof MAGIC - 1, NONCE_AT = ID_AT + 8, SUM_BYTES = HASH_SHA256_BYTES };
 

@@ -138,8 +138,8 @@ static int tell_done(const struct job *j)
 		    encrypt_verdict_of_key(&c, &j->source.keys, e->key, &unused) == ENCRYPT_VERDICT_UNUSED)
 			buf_fmt(&out, "`ddb encrypt drop-key " KEYRING_ID "` removes that key from the key file.\n",
 			        e->key);
-	if (key_tally_has(&c.archive, KEYRING_NONE))
-		log_warn("the archive's older objects are not encrypted yet; " ENCRYPT_VERDICT_REWRITE_ARCHIVE);
+	if (c.archive_trouble != NULL)
+		log_warn("%s", c.archive_trouble);
 	encrypt_census_fini(&c);
 	buf_fini(&unused);
 	return print(&out);
@@ -318,7 +318,7 @@ static int new_key(void *job)
 
 	if (strcmp(file, "-") == 0)
 		return print_key();
-	if (j->where.home != NULL || getenv("DDB_HOME") != NULL)
+	if (j->where.home != NULL || getenv("DDB_HOME") != NULL || getenv("HOME") != NULL)
 		j->home = home_find(j->where.home);
 	code = encrypt_key_file_add(file, j->home, &key, &kept);
 	if (code != 0)
@@ -372,7 +372,9 @@ static int check_droppable(const struct job *j, uint64_t key)
 	while (place < keys->n && keys->v[place].key != key)
 		place++;
 	if (place == keys->n) {
-		log_err("this host has no key " KEYRING_ID "; `ddb encrypt status` lists the old ones", key);
+		log_err("this host has no host key " KEYRING_ID "; `ddb encrypt status` lists the old ones, and "
+		                                                "`ddb-archive key --remove` removes one of the archive",
+		        key);
 		return DDB_EXIT_NEGATIVE;
 	}
 	code = check_unused(j, key);
@@ -414,10 +416,10 @@ static int drop_key(void *job)
 
 /* --- cat */
 
-/* A name that is no file here is one in the home. */
+/* A bare name is never looked for here: `cat archive.key >archive.key` in a backup directory would find its output. */
 static char *path_of(struct job *j, const char *file)
 {
-	if (file[0] == '/' || access(file, F_OK) == 0)
+	if (strchr(file, '/') != NULL)
 		return mem_str(file);
 	j->home = home_region_find(&j->where);
 	return j->home != NULL ? mem_fmt("%s/%s", j->home, file) : NULL;

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "crypto/key_list.h"
+#include "encrypt/core/encrypt_files.h"
 #include "encrypt/core/encrypt_source.h"
 
 struct edit {
@@ -107,11 +108,32 @@ static int add_at(const char *path, uint64_t *key, size_t *kept)
 	return end(&e, path, code);
 }
 
+/* The next step of a rotation is to copy the file over the last copy, which may be the only one that has the key. */
+static int check_has_current(const char *path, const char *home)
+{
+	struct encrypt_source s = { 0 };
+	struct buf unused = { 0 };
+	bool ours = home != NULL && home_exists(home) && encrypt_files_source(home, &s.at, &unused) == 1 &&
+	            s.at.file != NULL && strcmp(s.at.file, path) == 0;
+	uint64_t current = s.at.key;
+	bool ok = !ours || (encrypt_source_fetch(&s, &unused) && key_tally_has(&s.keys, current));
+
+	if (!ok)
+		log_err("%s is encrypted with the key " KEYRING_ID
+		        ", which its key file %s does not give; no key was made; put your copy of the file back first",
+		        home, current, path);
+	encrypt_source_fini(&s);
+	buf_fini(&unused);
+	return ok ? 0 : DDB_EXIT_USAGE;
+}
+
 int encrypt_key_file_add(const char *file, const char *home, uint64_t *key, size_t *kept)
 {
 	char *path = resolve(file);
 	int code = path != NULL ? encrypt_source_check_place(path, home) : DDB_EXIT_USAGE;
 
+	if (code == 0)
+		code = check_has_current(path, home);
 	if (code == 0)
 		code = add_at(path, key, kept);
 	free(path);

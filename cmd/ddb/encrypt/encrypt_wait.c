@@ -37,8 +37,8 @@ static int say_not_taken(const struct encrypt_census_host *h)
 {
 	if (h->plain || h->writing.n > 0)
 		log_err("the nodes have not taken the key " KEYRING_ID ", and %s/log/node-*.log says why; they must be "
-		        "able to read the key file, or to run the key command in their own environment; mend that, and "
-		        "run `ddb encrypt on` again",
+		        "able to read the key file, or to run the key command in their own environment; until then the "
+		        "archive may get nothing; mend that, and run `ddb encrypt on` again",
 		        h->key, h->home);
 	else
 		log_err("%s; see `ddb status`, and then run `ddb encrypt on` again",

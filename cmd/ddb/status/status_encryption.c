@@ -2,9 +2,8 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "config/config_archive.h"
+#include "encrypt/core/encrypt_archive.h"
 #include "encrypt/core/encrypt_home.h"
-#include "home/here.h"
 #include "settings/settings_file.h"
 #include "status/status.h"
 
@@ -47,10 +46,6 @@ void status_encryption_find(struct status *s)
 	if (!settings_file_is_on(s->home, SETTING_ENCRYPTION))
 		return;
 	find_plain_hosts(s);
-	if (!home_has(s->home, CONFIG_ARCHIVE_KEY_FILE) &&
-	    (s->cluster.archive.url != NULL || !here_lacks_some(s->home, &s->cluster)))
-		status_trouble(s, "encryption",
-		               "the cluster demands an encrypted archive, but %s/" CONFIG_ARCHIVE_KEY_FILE
-		               " is missing; put your copy there, or if there is none, run `ddb-archive key`",
-		               s->home);
+	if (encrypt_archive_lacks_key(s->home, &s->cluster))
+		status_trouble(s, "encryption", ENCRYPT_ARCHIVE_NO_KEY, s->home);
 }

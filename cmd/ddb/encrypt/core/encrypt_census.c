@@ -6,7 +6,9 @@
 #include "admin/metrics_parse.h"
 #include "base/mem.h"
 #include "base/wait.h"
+#include "cli/report.h"
 #include "daemon/host_watch.h"
+#include "encrypt/core/encrypt_archive.h"
 #include "home/here.h"
 #include "home/home_leftovers.h"
 #include "settings/settings_file.h"
@@ -81,8 +83,43 @@ static void read_process(struct encrypt_census_host *h, const char *name, struct
 		note_unknown(h, mem_fmt("%s is still counting its files", name));
 }
 
-static void read_archive(struct encrypt_census *c, const struct rpc_fanout *ask)
+/* plain_bytes, lacked: as the agent has counted them.  To be freed; NULL: there is none. */
+static char *find_archive_trouble(const char *home, const struct cluster *cluster, uint64_t plain_bytes,
+                                  uint64_t lacked)
 {
+	char *option = home_option(home);
+	struct buf why = { 0 };
+	char *text;
+
+	if (encrypt_archive_lacks_key(home, cluster)) {
+		buf_fmt(&why, ENCRYPT_ARCHIVE_NO_KEY, home);
+	} else if (lacked != KEYRING_NONE) {
+		buf_fmt(&why,
+		        "objects of the archive need its key " KEYRING_ID
+		        ", which is missing; add it with `ddb-archive key --add FILE%s`",
+		        lacked, option);
+	} else if (plain_bytes > 0) {
+		report_bytes(&why, plain_bytes);
+		buf_fmt(&why,
+		        " of the archive are not encrypted; keep a copy of the archive's key, and then run "
+		        "`ddb-archive key --rewrite%s`; if another host has done that, --count is enough",
+		        option);
+	} else if (encrypt_archive_has_left_plain(home, cluster)) {
+		buf_fmt(&why,
+		        "%s/archive is an earlier archive, and is not encrypted; delete it once you no longer need its "
+		        "backups",
+		        home);
+	}
+	text = why.n > 0 ? mem_copy(why.p, why.n) : NULL;
+	buf_fini(&why);
+	free(option);
+	return text;
+}
+
+static void read_archive(struct encrypt_census *c, const char *home, const struct cluster *cluster,
+                         const struct rpc_fanout *ask)
+{
+	uint64_t plain_bytes = 0, lacked = KEYRING_NONE;
 	struct metrics_parse_sample s;
 	struct bytes text;
 	uint64_t key, counted_s;
@@ -93,10 +130,16 @@ static void read_archive(struct encrypt_census *c, const struct rpc_fanout *ask)
 	if (counted_s > 0 && (c->archive_counted_s == 0 || counted_s < c->archive_counted_s))
 		c->archive_counted_s = counted_s;
 	while (metrics_parse_next(&text, &s))
-		if (get_key(&s, "ddb_archive_key_bytes", &key))
+		if (get_key(&s, "ddb_archive_key_bytes", &key)) {
 			key_tally_add(&c->archive, key, (uint64_t)s.value);
-		else if (get_key(&s, "ddb_archive_key", &key))
+			plain_bytes += key == KEYRING_NONE ? (uint64_t)s.value : 0;
+		} else if (get_key(&s, "ddb_archive_key", &key)) {
 			key_tally_add(&c->archive_writing, key, 0);
+		} else if (get_key(&s, "ddb_archive_key_missing", &key)) {
+			lacked = key;
+		}
+	if (c->archive_trouble == NULL)
+		c->archive_trouble = find_archive_trouble(home, cluster, plain_bytes, lacked);
 }
 
 bool encrypt_census_is_needed(const char *home, const struct rpc_fanout *asks, size_t n)
@@ -224,7 +267,7 @@ void encrypt_census_add(struct encrypt_census *c, const struct home_region *regi
 		if (is_kind(ask, "router"))
 			add_answer(host_at(&a, ask->addr, true), ask);
 		else if (is_kind(ask, "archive"))
-			read_archive(c, ask);
+			read_archive(c, region->home, cluster, ask);
 	add_unlisted(&a, state);
 }
 
@@ -324,6 +367,7 @@ void encrypt_census_fini(struct encrypt_census *c)
 		free(h->removed);
 	}
 	free(c->hosts);
+	free(c->archive_trouble);
 	key_tally_fini(&c->archive);
 	key_tally_fini(&c->archive_writing);
 	*c = (struct encrypt_census){ 0 };

@@ -36,7 +36,8 @@ struct encrypt_census { /* zeroed: empty.  Owns everything */
 	size_t regions, switches; /* how many regions were added, and how many of them have the switch on */
 	struct key_tally archive, archive_writing; /* these are keys of the archive, not host keys */
 	bool archive_counts, archive_away;         /* of an agent of this host: its bytes are unknown */
-	uint64_t archive_counted_s;                /* when the oldest of their counts began; 0: there is none */
+	char *archive_trouble;      /* the first that its files or its agent show, with what to do; or NULL */
+	uint64_t archive_counted_s; /* when the oldest of their counts began; 0: there is none */
 };
 
 const char *encrypt_census_kind_name(enum encrypt_census_kind kind);

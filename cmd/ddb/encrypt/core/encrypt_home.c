@@ -116,7 +116,7 @@ static bool fetch(const char *home, struct encrypt_source *s, struct buf *why)
 		return true;
 	if (!given)
 		buf_fmt(why,
-		        "; %s is encrypted with the key " KEYRING_ID ", so put that back, or name its new place with "
+		        "; %s is encrypted with the key " KEYRING_ID ", so mend that, or name the key's new place with "
 		        "`ddb up --encryption-key` or `ddb encrypt on --key-file`",
 		        home, s->at.key);
 	return false;
@@ -145,12 +145,12 @@ int encrypt_home_check(const char *home, const struct encrypt_source_opts *o, st
 	bool given = encrypt_source_is_given(o);
 	int code = given ? encrypt_source_choose(out, o, home) : 0;
 	struct buf why = { 0 };
+	bool ok;
 
 	if (code != 0)
 		return code;
-	return report(is_usable(home) ? encrypt_home_would_start(home, out, &why)
-	                              : !given || encrypt_source_fetch(out, &why),
-	              &why, DDB_EXIT_USAGE);
+	ok = is_usable(home) ? encrypt_home_would_start(home, out, &why) : !given || encrypt_source_fetch(out, &why);
+	return report(ok && (!given || encrypt_source_is_repeatable(out, &why)), &why, DDB_EXIT_USAGE);
 }
 
 /* --- changing */

@@ -133,10 +133,30 @@ static bool fetch_from_root(const struct host_keys_source *at, struct buf *list,
 	int cwd = at->command != NULL ? open(".", O_PATH | O_CLOEXEC) : -1;
 	bool moved = cwd >= 0 && chdir("/") == 0, ok = host_keys_fetch(at, list, why);
 
+	if (!ok && at->command != NULL && at->command[0] != '/' &&
+	    strcspn(at->command, "/") < strcspn(at->command, " \t"))
+		buf_str(why, " (it runs in /, so its path must be absolute)");
 	if (moved && fchdir(cwd) != 0)
 		log_warn("the current directory: %m");
 	if (cwd >= 0)
 		close(cwd);
+	return ok;
+}
+
+/* Each daemon runs the command by itself.  One that makes up its keys would leave the home with one that nobody has. */
+bool encrypt_source_is_repeatable(const struct encrypt_source *s, struct buf *why)
+{
+	struct buf list = { 0 };
+	bool ok = s->at.command == NULL || fetch_from_root(&s->at, &list, why);
+
+	if (ok && s->at.command != NULL && host_keys_hold(buf_view(&list)) != s->at.key) {
+		buf_fmt(why,
+		        "the key command `%.200s` prints another key each time; it must print keys that are kept "
+		        "somewhere",
+		        s->at.command);
+		ok = false;
+	}
+	text_forget(&list);
 	return ok;
 }
 

@@ -22,6 +22,7 @@ bool encrypt_source_is_given(const struct encrypt_source_opts *o);
 int encrypt_source_choose(struct encrypt_source *s, const struct encrypt_source_opts *o, const char *home);
 /* Reads the keys, and puts them into the keyring.  On failure why gets one line. */
 bool encrypt_source_fetch(struct encrypt_source *s, struct buf *why);
+bool encrypt_source_is_repeatable(const struct encrypt_source *s, struct buf *why); /* after a fetch; fails likewise */
 void encrypt_source_fini(struct encrypt_source *s);
 
 char *encrypt_source_name(const struct host_keys_source *at); /* "the key file /etc/ddb/host.key"; to be freed */

@@ -78,9 +78,8 @@ static bool put_incomplete(const struct encrypt_census *c, struct buf *why)
 		        h->name);
 	} else if ((h = find(c, has_leftovers)) != NULL) {
 		encrypt_verdict_put_leftovers(h, why);
-	} else if (key_tally_has(&c->archive, KEYRING_NONE)) {
-		report_bytes(why, key_tally_bytes(&c->archive, KEYRING_NONE));
-		buf_str(why, " of the archive are not encrypted; " ENCRYPT_VERDICT_REWRITE_ARCHIVE);
+	} else if (c->archive_trouble != NULL) {
+		buf_str(why, c->archive_trouble);
 	} else {
 		return false;
 	}

@@ -4,8 +4,6 @@
 
 #include "encrypt/core/encrypt_census.h"
 
-#define ENCRYPT_VERDICT_REWRITE_ARCHIVE "keep a copy of the archive's key, and then run `ddb-archive key --rewrite`"
-
 enum encrypt_verdict_state {
 	ENCRYPT_VERDICT_OFF,        /* no host encrypts */
 	ENCRYPT_VERDICT_PARTIAL,    /* a host does not, or the switch is not on */

@@ -46,7 +46,7 @@ TEST(the_state_is_complete_only_without_plain_bytes_and_with_the_switch)
 	key_tally_add(&begin(&c)->bytes[ENCRYPT_CENSUS_STORE], KEYRING_NONE, 1);
 	CHECK_STR(judge(&c), "incomplete, " MAY_GO);
 	begin(&c);
-	key_tally_add(&c.archive, KEYRING_NONE, 1);
+	c.archive_trouble = mem_str("1 of the archive are not encrypted");
 	CHECK_STR(judge(&c), "incomplete, " MAY_GO);
 	begin(&c);
 	c.archive_counts = true;
