@@ -18,6 +18,7 @@
 #define APPLICATION_ID 0x64646273 /* "ddbs", as of the stores of earlier formats */
 #define BLOBS_COLUMN 10
 #define HASH_COLUMN 6
+#define HAS_SHARE 0x73686172u /* from MANIFEST_FORMAT_SST on, XORed into the checksum of a group that has a share */
 
 enum run_format { RUN_SQL = 0, RUN_OLD_STORE = 1, RUN_SST = 2 }; /* the column old_format */
 
@@ -375,15 +376,23 @@ int manifest_runs(struct manifest *m, void (*each)(void *arg, struct manifest_ru
 	return r;
 }
 
-static int read_meta(struct manifest *m, sqlite3_stmt *s, struct manifest_group *g)
+static int read_group(struct manifest *m, sqlite3_stmt *s, struct manifest_group *g)
 {
 	struct bytes sealed = is_encrypted(m) ? sql_column(s, HASH_COLUMN) : BYTES_NONE;
+	uint32_t mark;
 
 	if (!sql_meta_column(s, 3, !is_encrypted(m), &g->meta) ||
-	    (is_encrypted(m) && sealed.n != sizeof g->meta.hash.b + SEALED_VALUE_OVERHEAD) ||
-	    group_sum(g, sealed) != (uint32_t)sqlite3_column_int64(s, 2))
+	    (is_encrypted(m) && sealed.n != sizeof g->meta.hash.b + SEALED_VALUE_OVERHEAD))
 		return manifest_damaged(m);
-	return !is_encrypted(m) || sealed_value_open(m->path, hash_place(g->group), sealed, g->meta.hash.b) ? 0 : -1;
+	mark = group_sum(g, sealed) ^ (uint32_t)sqlite3_column_int64(s, 2);
+	if (mark != 0 && mark != HAS_SHARE)
+		return manifest_damaged(m);
+	if (is_encrypted(m) && !sealed_value_open(m->path, hash_place(g->group), sealed, g->meta.hash.b))
+		return -1;
+	if (read_share(m, g) != 0)
+		return -1;
+	/* Without its share the group would have the rows of its whole space. */
+	return mark == HAS_SHARE && g->share == NULL ? manifest_damaged(m) : 0;
 }
 
 int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct manifest_group *group), void *arg)
@@ -395,7 +404,7 @@ int manifest_groups(struct manifest *m, void (*each)(void *arg, const struct man
 		struct manifest_group g = { .group = (uint64_t)sqlite3_column_int64(s, 0),
 			                    .space = (uint32_t)sqlite3_column_int64(s, 1) };
 
-		r = read_meta(m, s, &g) == 0 ? read_share(m, &g) : -1;
+		r = read_group(m, s, &g);
 		if (r == 0)
 			each(arg, &g);
 	}
@@ -557,7 +566,9 @@ int manifest_put_group(struct manifest *m, const struct manifest_group *group)
 	}
 	sqlite3_bind_int64(s, 1, (int64_t)group->group);
 	sqlite3_bind_int64(s, 2, (int64_t)group->space);
-	sqlite3_bind_int64(s, 3, group_sum(&stored, buf_view(&hash)));
+	sqlite3_bind_int64(s, 3,
+	                   group_sum(&stored, buf_view(&hash)) ^
+	                           (group->share != NULL && m->format >= MANIFEST_FORMAT_SST ? HAS_SHARE : 0));
 	sql_meta_bind(s, 4, &stored.meta, scratch);
 	if (is_encrypted(m))
 		sql_bind(s, HASH_COLUMN + 1, buf_view(&hash));

@@ -2,6 +2,7 @@
 #include "cmd/ddb-node/disk/lsm/lsm_impl.h"
 
 #include <sched.h>
+#include <sqlite3.h>
 #include <sys/wait.h>
 
 #include "base/file.h"
@@ -408,6 +409,24 @@ TEST(damage_is_salvaged_under_the_key_that_the_remains_keep_in_use)
 	stop(&b);
 }
 
+TEST(a_manifest_that_has_lost_a_share_is_damaged)
+{
+	struct bench b;
+	char path[512];
+	sqlite3 *db;
+
+	begin(&b, add_key(1));
+	fill(&b);
+	shut(&b);
+	file_name(&b, MANIFEST_FILE, path, sizeof path);
+	CHECK_INT(sqlite3_open(path, &db), SQLITE_OK);
+	CHECK_INT(sqlite3_exec(db, "DELETE FROM share WHERE id = 7", NULL, NULL, NULL), SQLITE_OK);
+	sqlite3_close(db);
+	CHECK(restart(&b, one));
+	CHECK_INT(meta_of(&b, G).applied, 0);
+	stop(&b);
+}
+
 /* --- the format --------------------------------------------------------------------------------------------------- */
 
 /* Salts are random, so the golden store is only read.  Its manifest has the key of twos, its other files that of ones. */
@@ -440,4 +459,5 @@ CHECK_MAIN(X(no_file_of_an_encrypted_store_shows_a_key_a_value_or_a_hash) X(a_st
 					   a_missing_key_is_refused_and_changes_no_byte)
                                            X(a_wrong_tag_under_a_sound_checksum_ends_the_process_and_changes_no_byte)
                                                    X(damage_is_salvaged_under_the_key_that_the_remains_keep_in_use)
-                                                           X(the_golden_store_opens))
+                                                           X(a_manifest_that_has_lost_a_share_is_damaged)
+                                                                   X(the_golden_store_opens))
