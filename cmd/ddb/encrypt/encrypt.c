@@ -373,7 +373,7 @@ static int check_droppable(const struct job *j, uint64_t key)
 		place++;
 	if (place == keys->n) {
 		log_err("this host has no host key " KEYRING_ID "; `ddb encrypt status` lists the old ones, and "
-		                                                "`ddb-archive key --remove` removes one of the archive",
+		        "`ddb-archive key --remove` removes one of the archive",
 		        key);
 		return DDB_EXIT_NEGATIVE;
 	}
