@@ -106,14 +106,15 @@ static struct bytes make_item(void)
 	return item;
 }
 
-/* A request without rights may look tables up, and nothing else. */
+/* A request without rights may look tables and scalable targets up, and nothing else. */
 static void check_only_lookups(void)
 {
 	struct msg_admin m;
 
 	for (const struct sent *s = cluster.sent; s < cluster.sent + cluster.n; s++)
 		if (s->type != MSG_lookup && !(s->type == MSG_admin && msg_get_admin(buf_view(&s->body), &m, MSG_VERSION) &&
-		                               (bytes_is(m.verb, "describe") || bytes_is(m.verb, "stream"))))
+		                               (bytes_is(m.verb, "describe") || bytes_is(m.verb, "stream") ||
+		                                bytes_is(m.verb, "scaling-list"))))
 			abort();
 }
 

@@ -685,7 +685,7 @@ TEST(other_formats_are_refused)
 	start(&b);
 	apply_one(&b, G, 1, "a", "b");
 	WAIT(&b, b.applied == 1);
-	change(&b, MANIFEST_FILE, "PRAGMA user_version=9");
+	change(&b, MANIFEST_FILE, "PRAGMA user_version=10");
 	CHECK(!reopen(&b));
 	change(&b, MANIFEST_FILE, "PRAGMA user_version = 5");
 	CHECK(reopen(&b));
