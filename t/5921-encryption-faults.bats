@@ -69,7 +69,7 @@ starts_are_refused() { # NODE MESSAGE
 	kill_everything
 	mv "$KEYS" "$KEYS.right"
 	starts_are_refused a "$KEYS"
-	ddb encrypt new-key "$KEYS"
+	ddb encrypt new-key - | install -m 600 /dev/stdin "$KEYS"
 	starts_are_refused a "$KEYS"
 	mv "$KEYS.right" "$KEYS"
 	up_again
