@@ -94,6 +94,7 @@ scratch_of() { # COMMAND...
 	assert_equal "$(grep -c MARKED "$TEMP/scratch")" 0
 }
 
+# bats test_tags=long
 @test "archive keys: a count shows the bytes under each key, and a rewrite leaves only the first" {
 	cluster_start
 	run -2 ddb-archive key --rewrite
