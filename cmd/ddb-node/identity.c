@@ -70,19 +70,6 @@ static int parse(struct identity *id, const char *path, const char *text, const 
 	return 0;
 }
 
-static int load_keys(const struct identity *id)
-{
-	struct buf why = { 0 };
-	bool ok = true;
-
-	for (size_t i = 0; i < id->keys.n && ok; i++)
-		ok = host_keys_need(id->dir, id->keys.v[i].key, &why);
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok ? 0 : DDB_EXIT_USAGE;
-}
-
 static int load(struct identity *id, const uint8_t cluster[16])
 {
 	char *path = mem_fmt("%s/identity", id->dir);
@@ -98,8 +85,8 @@ static int load(struct identity *id, const uint8_t cluster[16])
 		log_err("%s: %m", path);
 		code = DDB_EXIT_IO;
 	}
-	if (code == 0)
-		code = load_keys(id);
+	if (code == 0 && !host_keys_need_all(id->dir, &id->keys))
+		code = DDB_EXIT_USAGE;
 	if (code == 0 && id->used && !log_exists(id->dir)) {
 		log_warn("%s: the log of incarnation %u is gone", id->dir, id->incarnation);
 		id->incarnation = 0;

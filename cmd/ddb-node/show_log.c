@@ -79,17 +79,12 @@ static int read_records(struct reading *l, const struct wal_segment_header *h)
 
 static int read_encrypted(struct reading *l, const struct wal_segment_header *h)
 {
-	struct buf why = { 0 };
-	int code = DDB_EXIT_USAGE;
+	int code;
 
-	l->cipher = host_keys_cipher(l->path, &h->stamp, WAL_SEGMENT_PURPOSE, &why);
-	if (l->cipher != NULL)
-		code = read_records(l, h);
-	else
-		log_err("%.*s", BYTES_ARG(why));
+	l->cipher = host_keys_cipher(l->path, &h->stamp, WAL_SEGMENT_PURPOSE);
+	code = l->cipher != NULL ? read_records(l, h) : DDB_EXIT_USAGE;
 	cipher_free(l->cipher);
 	l->cipher = NULL;
-	buf_fini(&why);
 	return code;
 }
 

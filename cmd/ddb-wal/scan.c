@@ -163,17 +163,6 @@ static uint64_t sequence_of(const char *path)
 	return strtoull(slash != NULL ? slash + 1 : path, NULL, 10);
 }
 
-static bool load_key(struct file *f)
-{
-	struct buf why = { 0 };
-
-	f->cipher = host_keys_cipher(f->path, &f->header.stamp, WAL_SEGMENT_PURPOSE, &why);
-	if (f->cipher == NULL)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return f->cipher != NULL;
-}
-
 static enum scan_verdict read_headers(struct scanner *s)
 {
 	for (size_t i = 0; i < s->n; i++) {
@@ -198,7 +187,10 @@ static enum scan_verdict read_headers(struct scanner *s)
 		f->good = v == WAL_SEGMENT_OK &&
 		          (sequence_of(f->path) == f->header.sequence || sequence_of(f->path) == 0);
 		f->recycled = v == WAL_SEGMENT_OK && !f->good && sequence_of(f->path) != 0;
-		if (s->ev->decrypts && f->good && f->header.stamp.key != KEYRING_NONE && !load_key(f))
+		if (!s->ev->decrypts || !f->good || f->header.stamp.key == KEYRING_NONE)
+			continue;
+		f->cipher = host_keys_cipher(f->path, &f->header.stamp, WAL_SEGMENT_PURPOSE);
+		if (f->cipher == NULL)
 			return SCAN_REFUSED;
 	}
 	return SCAN_DONE;

@@ -15,6 +15,7 @@
 #include "crypto/key_list.h"
 #include "os/secret.h"
 #include "base/clock.h"
+#include "base/log.h"
 
 #define SOURCE_BYTES_MAX (64u << 10)
 #define SLOW_MS 1000 /* of a command that fails */
@@ -111,7 +112,7 @@ void host_keys_source_fini(struct host_keys_source *s)
 
 /* --- fetching keys ------------------------------------------------------------------------------------------------ */
 
-static void name_source(const struct host_keys_source *s, struct buf *out)
+void host_keys_name_source(const struct host_keys_source *s, struct buf *out)
 {
 	if (s->file != NULL)
 		buf_fmt(out, "the key file %s", s->file);
@@ -151,7 +152,7 @@ bool host_keys_fetch(const struct host_keys_source *s, struct buf *list, struct 
 	bool ok;
 
 	host_keys_forbid_core();
-	name_source(s, why);
+	host_keys_name_source(s, why);
 	buf_u8(why, ' ');
 	ok = s->file != NULL ? read_file(s->file, &text, why) : run_command(s->command, &text, why);
 	if (ok && (!key_list_add(list, buf_view(&text)) || list->n == 0)) {
@@ -243,7 +244,7 @@ static bool load_now(const struct host_keys_source *s, uint64_t key, struct buf 
 	ok = keyring_has(key);
 	if (fetched && !ok) {
 		f.key = key;
-		name_source(s, &f.why);
+		host_keys_name_source(s, &f.why);
 		buf_str(&f.why, " lacks that key");
 	}
 	if (!ok)
@@ -332,7 +333,7 @@ static bool load_in_a_hurry(const struct host_keys_source *s, uint64_t key, stru
 	if (!ok && has_failed(s, key)) {
 		buf_bytes(why, buf_view(&commands.last.why));
 	} else if (!ok) {
-		name_source(s, why);
+		host_keys_name_source(s, why);
 		buf_str(why, " has not ended yet");
 	}
 	pthread_mutex_unlock(&commands.lock);
@@ -443,7 +444,21 @@ bool host_keys_need(const char *path, uint64_t key, struct buf *why)
 	return ok;
 }
 
-struct cipher *host_keys_cipher(const char *path, const struct keyring_stamp *s, const char *purpose, struct buf *why)
+bool host_keys_need_all(const char *path, const struct key_tally *keys)
+{
+	struct buf why = { 0 };
+	bool ok = true;
+
+	for (size_t i = 0; i < keys->n && ok; i++)
+		ok = host_keys_need(path, keys->v[i].key, &why);
+	if (!ok)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
+	return ok;
+}
+
+struct cipher *host_keys_cipher_why(const char *path, const struct keyring_stamp *s, const char *purpose,
+                                    struct buf *why)
 {
 	struct cipher *c;
 
@@ -452,5 +467,16 @@ struct cipher *host_keys_cipher(const char *path, const struct keyring_stamp *s,
 	c = keyring_cipher(s, purpose);
 	if (c == NULL)
 		buf_fmt(why, "%s is marked as encrypted, but names no key", path);
+	return c;
+}
+
+struct cipher *host_keys_cipher(const char *path, const struct keyring_stamp *s, const char *purpose)
+{
+	struct buf why = { 0 };
+	struct cipher *c = host_keys_cipher_why(path, s, purpose, &why);
+
+	if (c == NULL)
+		log_err("%.*s", BYTES_ARG(why));
+	buf_fini(&why);
 	return c;
 }

@@ -13,7 +13,7 @@
 #ifndef COMMON_CRYPTO_HOST_KEYS_H
 #define COMMON_CRYPTO_HOST_KEYS_H
 
-#include "crypto/keyring.h"
+#include "crypto/key_tally.h"
 
 #define HOST_KEYS_FILE "encryption"
 #define HOST_KEYS_ENV "DDB_ENCRYPTION_KEY" /* a key file with more keys, for files that were taken from another home */
@@ -31,6 +31,7 @@ int host_keys_read_source(const char *home, struct host_keys_source *out, struct
 int host_keys_save_source(const char *home, const struct host_keys_source *s); /* durably; 0, or -1 after logging why */
 bool host_keys_parse_source(struct bytes text, struct host_keys_source *s);    /* s is zeroed; free it in either case */
 void host_keys_source_fini(struct host_keys_source *s);
+void host_keys_name_source(const struct host_keys_source *s, struct buf *out); /* appends "the key file /etc/keys" */
 
 /* Reads the file or runs the command now, and appends at least one key to an empty key_list.  Ignores s->key. */
 bool host_keys_fetch(const struct host_keys_source *s, struct buf *list, struct buf *why);
@@ -40,8 +41,11 @@ uint64_t host_keys_hold(struct bytes list); /* puts a key_list into the keyring;
 bool host_keys_current(const char *home, uint64_t *key, struct buf *why);
 /* Gets this key into the keyring, for the file or directory at path.  The nearest home around path says from where. */
 bool host_keys_need(const char *path, uint64_t key, struct buf *why);
-/* host_keys_need, then keyring_cipher.  NULL on failure. */
-struct cipher *host_keys_cipher(const char *path, const struct keyring_stamp *s, const char *purpose, struct buf *why);
+bool host_keys_need_all(const char *path, const struct key_tally *keys); /* false after logging why */
+/* host_keys_need, then keyring_cipher.  NULL on failure, which the first of the two logs. */
+struct cipher *host_keys_cipher(const char *path, const struct keyring_stamp *s, const char *purpose);
+struct cipher *host_keys_cipher_why(const char *path, const struct keyring_stamp *s, const char *purpose,
+                                    struct buf *why);
 
 /*
  * For a thread that runs an event loop.  While it is hurried, another thread runs the key command for it.  A call that

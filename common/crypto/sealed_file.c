@@ -96,7 +96,7 @@ bool sealed_file_open(const char *path, struct buf *raw, struct buf *why)
 		return false;
 	}
 	stamp = keyring_stamp_get(raw->p + STAMP_AT);
-	c = host_keys_cipher(path, &stamp, PURPOSE, why);
+	c = host_keys_cipher_why(path, &stamp, PURPOSE, why);
 	sealed = (struct bytes){ raw->p + TEXT_AT, raw->n - TEXT_AT - SUM_BYTES };
 	ok = c != NULL && cipher_open(c, cipher_nonce_at(0), BYTES_NONE, sealed, raw->p + TEXT_AT);
 	if (ok) {

@@ -31,7 +31,6 @@ void sealed_value_say_altered(const char *path)
 bool sealed_value_open(const char *path, struct sealed_value_place place, struct bytes value, uint8_t *out)
 {
 	struct keyring_stamp stamp;
-	struct buf why = { 0 };
 	uint8_t number[8];
 	struct cipher *c;
 	bool ok;
@@ -43,13 +42,10 @@ bool sealed_value_open(const char *path, struct sealed_value_place place, struct
 	value.n -= KEYRING_STAMP_BYTES;
 	stamp = keyring_stamp_get(value.p + value.n);
 	store_u64(number, place.number);
-	c = host_keys_cipher(path, &stamp, place.purpose, &why);
+	c = host_keys_cipher(path, &stamp, place.purpose);
 	ok = c != NULL && cipher_open(c, cipher_nonce_at(0), (struct bytes){ number, sizeof number }, value, out);
-	if (c == NULL)
-		log_err("%.*s", BYTES_ARG(why));
-	else if (!ok)
+	if (c != NULL && !ok)
 		sealed_value_say_altered(path);
 	cipher_free(c);
-	buf_fini(&why);
 	return ok;
 }

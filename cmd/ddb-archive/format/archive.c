@@ -156,8 +156,7 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	default:
 		return DDB_EXIT_USAGE;
 	}
-	if (home_has(a->home, HOST_KEYS_FILE))
-		host_keys_forbid_core();
+	host_keys_guard_core(a->home);
 	find_settings_files(a);
 	/* A repository elsewhere outlives a home in memory, so it is synced. */
 	if (archive_repo_options(a, o).url == NULL && home_memory_enter(a->home) != 0)

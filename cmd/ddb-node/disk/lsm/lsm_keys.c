@@ -6,26 +6,12 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "crypto/host_keys.h"
 #include "disk/lsm/lsm_impl.h"
 
 #define TALLY_PAUSE_FACTOR 200 /* a count looks at every file, so the next waits so many times as long as it took */
 #define TALLY_PAUSE_US_MAX 30000000u
-
-static bool has_keys(const char *dir, const struct key_tally *needed)
-{
-	struct buf why = { 0 };
-	bool ok = true;
-
-	for (size_t i = 0; i < needed->n && ok; i++)
-		ok = host_keys_need(dir, needed->v[i].key, &why);
-	if (!ok)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
-	return ok;
-}
 
 bool lsm_keys_are_at_hand(const char *dir, const struct file_keys *keys, struct lsm_run *const *run, size_t n)
 {
@@ -38,7 +24,7 @@ bool lsm_keys_are_at_hand(const char *dir, const struct file_keys *keys, struct 
 			key_tally_add(&needed, file_keys_of(keys, run[i]->info.blobs.v[k].file), 0);
 	}
 	key_tally_add(&needed, file_keys_newest(keys), 0);
-	ok = has_keys(dir, &needed);
+	ok = host_keys_need_all(dir, &needed);
 	key_tally_fini(&needed);
 	return ok;
 }

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <zstd.h>
 
-#include "base/log.h"
 #include "base/mem.h"
 #include "crypto/host_keys.h"
 #include "crypto/sealed_value.h"
@@ -110,7 +109,6 @@ int sst_take_stamp(struct sst *t, const uint8_t *stored, uint64_t at)
 	struct keyring_stamp stamp;
 	enum sst_part_kind kind;
 	struct cache_item *part;
-	struct buf why = { 0 };
 
 	if (t->cipher != NULL)
 		return 0;
@@ -121,10 +119,7 @@ int sst_take_stamp(struct sst *t, const uint8_t *stored, uint64_t at)
 	}
 	stamp = keyring_stamp_get(part->data);
 	cache_item_release(part);
-	t->cipher = host_keys_cipher(fetch_path(t->file), &stamp, SST_KEY_PURPOSE, &why);
-	if (t->cipher == NULL)
-		log_err("%.*s", BYTES_ARG(why));
-	buf_fini(&why);
+	t->cipher = host_keys_cipher(fetch_path(t->file), &stamp, SST_KEY_PURPOSE);
 	return t->cipher != NULL ? 0 : SST_REFUSED;
 }
 

@@ -36,8 +36,6 @@ static int report(bool ok, struct buf *why, int code)
 
 static bool has_key(const char *home, const struct encrypt_source *s, uint64_t key, const char *user, struct buf *why)
 {
-	char *name;
-
 	if (key == KEYRING_NONE || key == KEYRING_UNKNOWN || key_tally_has(&s->keys, key))
 		return true;
 	buf_fmt(why, "%s is encrypted with the key " KEYRING_ID ", but ", user, key);
@@ -48,9 +46,8 @@ static bool has_key(const char *home, const struct encrypt_source *s, uint64_t k
 		        home);
 		return false;
 	}
-	name = encrypt_source_name(&s->at);
-	buf_fmt(why, "%s lacks that key; add its line there, or name the right key file or command", name);
-	free(name);
+	host_keys_name_source(&s->at, why);
+	buf_str(why, " lacks that key; add its line there, or name the right key file or command");
 	return false;
 }
 

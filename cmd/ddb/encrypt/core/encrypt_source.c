@@ -181,12 +181,6 @@ void encrypt_source_fini(struct encrypt_source *s)
 	key_tally_fini(&s->keys);
 }
 
-char *encrypt_source_name(const struct host_keys_source *at)
-{
-	return at->file != NULL ? mem_fmt("the key file %s", at->file)
-	                        : mem_fmt("the key command `%.200s`", at->command);
-}
-
 bool encrypt_source_is_same(const struct host_keys_source *a, const struct host_keys_source *b)
 {
 	if (a->file != NULL && b->file != NULL)

@@ -25,7 +25,6 @@ bool encrypt_source_fetch(struct encrypt_source *s, struct buf *why);
 bool encrypt_source_is_repeatable(const struct encrypt_source *s, struct buf *why); /* after a fetch; fails likewise */
 void encrypt_source_fini(struct encrypt_source *s);
 
-char *encrypt_source_name(const struct host_keys_source *at); /* "the key file /etc/ddb/host.key"; to be freed */
 bool encrypt_source_is_same(const struct host_keys_source *a, const struct host_keys_source *b); /* but for the key */
 
 /* Refuses a key file in this home, which may be NULL, or in any other.  path has no links, and need not exist. */

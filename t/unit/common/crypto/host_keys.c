@@ -257,7 +257,7 @@ TEST(a_file_gets_its_key_from_the_home_around_it_or_from_the_environment)
 	CHECK(!host_keys_need(in_home("cluster"), ID_A, &why) && said("/keys lacks that key; put the key back"));
 	put_text(key_file, BOTH);
 	CHECK(host_keys_need(in_home("aside/cluster"), ID_A, &why) && why.n == 0);
-	CHECK(host_keys_cipher(home, &(struct keyring_stamp){ 0 }, "file", &why) == NULL && said("names no key"));
+	CHECK(host_keys_cipher_why(home, &(struct keyring_stamp){ 0 }, "file", &why) == NULL && said("names no key"));
 	host_end();
 }
 
