@@ -5,6 +5,7 @@
 #include <libdeflate.h>
 #include <string.h>
 #include <unistd.h>
+#include <fcntl.h>
 
 #include "base/file.h"
 #include "base/log.h"
@@ -121,6 +122,23 @@ static bool say_errno(const char *path, struct buf *why)
 	buf_fmt(why, "%s: %s", path, strerror(error));
 	errno = error;
 	return false;
+}
+
+int sealed_file_key_at(int dir, const char *path, uint64_t *key)
+{
+	int fd = openat(dir, path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	uint8_t head[SEALED_FILE_HEAD_BYTES];
+	ssize_t n;
+
+	if (fd < 0) {
+		*key = errno == ENOENT ? KEYRING_NONE : KEYRING_UNKNOWN;
+		return errno == ENOENT ? 0 : -1;
+	}
+	n = read(fd, head, sizeof head);
+	*key = n >= 0 ? sealed_file_key((struct bytes){ head, (size_t)n }) : KEYRING_UNKNOWN;
+	explicit_bzero(head, sizeof head);
+	close(fd);
+	return n >= 0 ? 1 : -1;
 }
 
 int sealed_file_read(const char *path, struct buf *out, struct buf *why)

@@ -23,6 +23,8 @@ uint64_t sealed_file_key(struct bytes raw); /* by the beginning of a file; KEYRI
  */
 bool sealed_file_open(const char *path, struct buf *raw, struct buf *why);
 
+/* The key of a file, found as by openat.  1: read; 0: there is no such file, and no key; -1: KEYRING_UNKNOWN. */
+int sealed_file_key_at(int dir, const char *path, uint64_t *key);
 /* Reads the contents of a file into an empty out.  1: read; 0: there is no such file; -1.  Both set why and errno. */
 int sealed_file_read(const char *path, struct buf *out, struct buf *why);
 

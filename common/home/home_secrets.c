@@ -70,31 +70,13 @@ static void note_errno(struct walk *w, const char *path)
 		buf_fmt(&w->failure, "%s: %s", path, strerror(errno));
 }
 
-/* By the head of the file.  False: it is gone.  */
-static bool read_key(const char *path, uint64_t *key)
-{
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	uint8_t head[SEALED_FILE_HEAD_BYTES];
-	ssize_t n;
-
-	*key = KEYRING_UNKNOWN;
-	if (fd < 0)
-		return errno != ENOENT;
-	n = read(fd, head, sizeof head);
-	if (n >= 0)
-		*key = sealed_file_key((struct bytes){ head, (size_t)n });
-	explicit_bzero(head, sizeof head);
-	close(fd);
-	return true;
-}
-
 static void visit_file(struct walk *w, const char *path, const struct stat *st)
 {
 	struct secret s = { path, fnmatch("*" FILE_TEMPORARY, path, 0) == 0, KEYRING_NONE, (uint64_t)st->st_size };
 	struct buf why = { 0 };
 
-	if (read_key(path, &s.key) && (!w->outside || s.key != KEYRING_NONE) && !w->visit(w, &s, &why) &&
-	    w->failure.n == 0)
+	if (sealed_file_key_at(AT_FDCWD, path, &s.key) != 0 && (!w->outside || s.key != KEYRING_NONE) &&
+	    !w->visit(w, &s, &why) && w->failure.n == 0)
 		buf_bytes(&w->failure, buf_view(&why));
 	buf_fini(&why);
 }
@@ -165,6 +147,15 @@ static bool walk(struct walk w, struct buf *why)
 
 /* --- what is done with them */
 
+bool home_secrets_put(const char *home, const char *name, struct bytes contents)
+{
+	char *path = mem_fmt("%s/%s", home, name);
+	bool ok = sealed_file_replace(home, path, contents, FILE_DURABLE | FILE_SECRET) == 0;
+
+	free(path);
+	return ok;
+}
+
 static bool encrypt_one(const struct walk *w, const struct secret *s, struct buf *why)
 {
 	char *path = mem_copy(s->path, strlen(s->path) - (s->temporary ? strlen(FILE_TEMPORARY) : 0));
@@ -185,7 +176,8 @@ bool home_secrets_need(const char *home, const char *name, struct buf *why)
 {
 	char *path = mem_fmt("%s/%s", home, name);
 	uint64_t key;
-	bool ok = !read_key(path, &key) || key == KEYRING_UNKNOWN || host_keys_need(path, key, why);
+	bool ok = sealed_file_key_at(AT_FDCWD, path, &key) == 0 || key == KEYRING_UNKNOWN ||
+	          host_keys_need(path, key, why);
 
 	free(path);
 	return ok;

@@ -8,13 +8,15 @@
  * A file whose name begins with one of these names is a copy, and counts too.  Links are not followed, but the file in
  * the home to which `credentials` leads is a secret, and so are the encrypted files of a linked directory.
  * Each region has a home of its own, which needs its own call.
- * Any thread may call these functions.  They do not log; `why` gets one line about the first failure.
+ * Any thread may call these functions.  Those with `why` do not log; it gets one line about the first failure.
  */
 #ifndef COMMON_HOME_HOME_SECRETS_H
 #define COMMON_HOME_HOME_SECRETS_H
 
 #include "crypto/key_tally.h"
 
+/* Writes one durably, with mode 0600, and under the current key if the host has one.  False after logging why. */
+bool home_secrets_put(const char *home, const char *name, struct bytes contents);
 /*
  * Rewrites each secret that is not under the current key, and removes what writers have left in a crash.  Other
  * processes may write secrets meanwhile.  After a failure the other files are still done.  Does nothing on a host that

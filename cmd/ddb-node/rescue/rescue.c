@@ -229,7 +229,7 @@ static bool write_files(struct rescue *r, const char *stage)
 		ok = write_new_log(r, &r->survivor[i]);
 	for (size_t i = 0; ok && i < r->nsurvivors; i++)
 		ok = finish_copy(r, &r->survivor[i]);
-	return ok && cluster_save(stage, &r->new) == 0 && rescue_report_save(r, stage);
+	return ok && cluster_save(stage, &r->new) == 0 && rescue_report_save(r);
 }
 
 static int open_survivors(struct rescue *r, const char *home)

@@ -91,7 +91,7 @@ void rescue_report_access(struct rescue *r, struct bytes record); /* lists it if
 void rescue_report_unlisted(struct rescue *r, const struct rescue_group *g);
 void rescue_report_tx(struct rescue_list *l, const char *state, struct bytes ledger_key, uint64_t time,
                       const struct rescue_item *items, size_t n);
-bool rescue_report_save(const struct rescue *r, const char *dir);
+bool rescue_report_save(const struct rescue *r);
 void rescue_report_fini(struct rescue_report *p);
 
 #endif

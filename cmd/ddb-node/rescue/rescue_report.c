@@ -5,16 +5,15 @@
 #include "access/access_record.h"
 #include "aws/cred.h"
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/timestamp.h"
-#include "crypto/sealed_file.h"
 #include "data/index.h"
 #include "home/here.h"
 #include "home/home_rescue.h"
 #include "json/item_json.h"
 #include "rescue/rescue_impl.h"
+#include "home/home_secrets.h"
 
 #define LINES_MAX 20 /* of keys, and of each kind of transaction, for people */
 #define REPORT_BYTES_MAX ((size_t)1 << 40)
@@ -312,17 +311,7 @@ static void put_old_hosts(const struct rescue *r, struct json_write *w, struct b
 	json_write_array_end(w);
 }
 
-/* The report has keys of items. */
-static bool save(const char *home, const char *dir, const char *name, const struct buf *text)
-{
-	char *path = mem_fmt("%s/%s", dir, name);
-	bool ok = sealed_file_replace(home, path, buf_view(text), FILE_DURABLE | FILE_SECRET) == 0;
-
-	free(path);
-	return ok;
-}
-
-bool rescue_report_save(const struct rescue *r, const char *dir)
+bool rescue_report_save(const struct rescue *r)
 {
 	const struct rescue_report *p = &r->report;
 	struct buf json = { .max = REPORT_BYTES_MAX }, text = { .max = REPORT_BYTES_MAX };
@@ -364,7 +353,9 @@ bool rescue_report_save(const struct rescue *r, const char *dir)
 	put_old_hosts(r, &w, &text);
 	json_write_object_end(&w);
 	buf_u8(&json, '\n');
-	ok = save(r->home, dir, HOME_RESCUE_JSON, &json) && save(r->home, dir, HOME_RESCUE_TEXT, &text);
+	/* The report has keys of items. */
+	ok = home_secrets_put(r->home, HOME_RESCUE "/" HOME_RESCUE_JSON, buf_view(&json)) &&
+	     home_secrets_put(r->home, HOME_RESCUE "/" HOME_RESCUE_TEXT, buf_view(&text));
 	buf_fini(&json);
 	buf_fini(&text);
 	return ok;

@@ -15,7 +15,7 @@
 #include "hosts/enrol.h"
 #include "join/join_file.h"
 #include "join/join_link.h"
-#include "crypto/sealed_file.h"
+#include "home/home_secrets.h"
 
 #define NAME_MS 3000 /* for a name to become known */
 
@@ -93,15 +93,6 @@ int enrol_home_check_addr(const struct endpoint *host)
 
 /* --- a new home */
 
-static bool put_secret(const struct enrol *e, const char *name, struct bytes text)
-{
-	char *path = mem_fmt("%s/%s", e->home, name);
-	bool ok = sealed_file_replace(e->home, path, text, FILE_DURABLE | FILE_SECRET) == 0;
-
-	free(path);
-	return ok;
-}
-
 /* An attempt to join may have left files of another cluster. */
 static void forget_attempt(const struct enrol *e)
 {
@@ -172,8 +163,9 @@ static bool store(const struct enrol *e, const struct msg_admitted *m, const str
                   const struct cluster_host *self)
 {
 	return host_cert_put_authority(e->home, m->authority, m->authority_key) &&
-	       host_cert_issue(e->home, c->id, self->addr) && put_secret(e, "credentials", m->credentials) &&
-	       put_secret(e, ACCESS_SEAL_FILE, m->access_key) && mark_new(e, self->name) &&
+	       host_cert_issue(e->home, c->id, self->addr) &&
+	       home_secrets_put(e->home, "credentials", m->credentials) &&
+	       home_secrets_put(e->home, ACCESS_SEAL_FILE, m->access_key) && mark_new(e, self->name) &&
 	       join_file_write(e->home, m->list) && cluster_save(e->home, c) == 0;
 }
 

@@ -27,6 +27,7 @@
 #include "tls/cert.h"
 #include "crypto/sealed_file.h"
 #include "crypto/host_keys.h"
+#include "home/home_secrets.h"
 
 #define NAMES_MAX 16
 #define ROLES_MAX (CLUSTER_NODES_MAX + 5)
@@ -65,16 +66,6 @@ static bool write_home_file(const char *home, const char *name, struct bytes tex
 {
 	char *path = mem_fmt("%s/%s", home, name);
 	bool ok = file_replace(path, text, FILE_DURABLE) == 0;
-
-	free(path);
-	return ok;
-}
-
-/* Another host has another host key.  So what goes to --out is plain, unless that home encrypts already. */
-static bool write_secret(const char *home, const char *name, struct bytes text)
-{
-	char *path = mem_fmt("%s/%s", home, name);
-	bool ok = sealed_file_replace(home, path, text, FILE_DURABLE | FILE_SECRET) == 0;
 
 	free(path);
 	return ok;
@@ -156,10 +147,11 @@ static size_t find_roles(const struct certs *c, char **names, size_t n, char *ro
 	return k;
 }
 
+/* Another host has another host key.  So what goes to --out is plain, unless that home encrypts already. */
 static bool copy_secret(const struct certs *c, const char *name)
 {
 	struct buf text;
-	bool ok = read_home_file(c->home, name, &text) == 1 && write_secret(c->out, name, buf_view(&text));
+	bool ok = read_home_file(c->home, name, &text) == 1 && home_secrets_put(c->out, name, buf_view(&text));
 
 	text_forget(&text);
 	return ok;
@@ -217,7 +209,7 @@ static int issue(struct certs *c, struct bytes authority, struct bytes key, char
 	}
 	if (code == 0 && c->out != NULL)
 		code = prepare_out_dir(c, authority);
-	if (code == 0 && !write_secret(c->out != NULL ? c->out : c->home, "tls/host.pem", buf_view(&pem)))
+	if (code == 0 && !home_secrets_put(c->out != NULL ? c->out : c->home, "tls/host.pem", buf_view(&pem)))
 		code = DDB_EXIT_IO;
 	/* Keep a copy of the certificate, without its key. */
 	key_at = code == 0 ? memmem(pem.p, pem.n, "-----BEGIN PRIVATE KEY", 22) : NULL;

@@ -251,14 +251,10 @@ static bool load_gaps(struct saved_store *k)
 {
 	char *path = mem_fmt("%s/" GAPS, k->dir);
 	struct buf why = { 0 };
-	bool ok = false;
+	bool ok = sealed_file_read(path, &k->gaps, &why) >= 0;
 
-	if (file_read(path, &k->gaps) != 0 && errno != ENOENT)
-		log_err("%s: %m", path);
-	else if (!sealed_file_open(path, &k->gaps, &why))
+	if (!ok)
 		log_err("%.*s", BYTES_ARG(why));
-	else
-		ok = true;
 	buf_fini(&why);
 	free(path);
 	return ok;

@@ -19,19 +19,6 @@
 #define NUMBER_CHARS 16
 #define WIPE_COPIES 3 /* room for so many copies of the manifest */
 
-/* The manifest and `gaps` of a saved store have one key, which the beginning of `gaps` names (lsm_salvage.c). */
-static bool read_key_of_saved(int dir, uint64_t *key)
-{
-	uint8_t head[SEALED_FILE_OVERHEAD];
-	int fd = openat(dir, LSM_JOB_GAPS_FILE, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd >= 0 ? read(fd, head, sizeof head) : errno == ENOENT ? 0 : -1;
-
-	if (fd >= 0)
-		close(fd);
-	*key = sealed_file_key((struct bytes){ head, n > 0 ? (size_t)n : 0 });
-	return n >= 0;
-}
-
 /* A run or a blob file, also one that is being written or was set aside. */
 static bool is_numbered(const char *name)
 {
@@ -54,7 +41,8 @@ static int count_directory(const struct worker *w, const char *name, bool saved,
 			close(fd);
 		return r;
 	}
-	r = !saved || read_key_of_saved(fd, &others) ? 0 : -1;
+	/* The manifest and `gaps` of a saved store have one key (lsm_salvage.c). */
+	r = saved && sealed_file_key_at(fd, LSM_JOB_GAPS_FILE, &others) < 0 ? -1 : 0;
 	while (r == 0 && (errno = 0, e = readdir(d)) != NULL) {
 		const char *file = e->d_name;
 
