@@ -2,7 +2,6 @@
 
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <sys/param.h>
 #include <uv.h>
 
 #include "base/clock.h"
@@ -17,8 +16,6 @@
 #include "proto/format_level.h"
 
 #define LOOK_EVERY_US 500000u
-#define COUNT_PAUSE_FACTOR 200 /* the thread counts again after so many times as long as it took */
-#define COUNT_PAUSE_US_MAX 30000000u
 
 enum kind { KIND_LOG, KIND_STORE, KIND_LEFTOVERS, KIND_SECRETS, KINDS };
 
@@ -203,7 +200,7 @@ static void end_errand(struct encryption *e, uint64_t now_us)
 	move_tally(&e->bytes[KIND_LEFTOVERS], &r->leftovers);
 	move_tally(&e->bytes[KIND_SECRETS], &r->secrets);
 	e->has_errand = true;
-	e->errand_at = now_us + MIN(COUNT_PAUSE_FACTOR * r->took_us, COUNT_PAUSE_US_MAX);
+	e->errand_at = now_us + key_tally_pause_us(r->took_us);
 	e->errand = NULL;
 	errand_free(r);
 }

@@ -1,8 +1,12 @@
 #include "crypto/key_tally.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/mem.h"
+
+#define PAUSE_FACTOR 200
+#define PAUSE_US_MAX 30000000u
 
 static struct key_tally_entry *find(const struct key_tally *t, uint64_t key)
 {
@@ -44,4 +48,9 @@ void key_tally_fini(struct key_tally *t)
 {
 	free(t->v);
 	*t = (struct key_tally){ 0 };
+}
+
+uint64_t key_tally_pause_us(uint64_t took_us)
+{
+	return MIN(PAUSE_FACTOR * took_us, PAUSE_US_MAX);
 }

@@ -17,4 +17,6 @@ bool key_tally_has(const struct key_tally *t, uint64_t key);
 uint64_t key_tally_bytes(const struct key_tally *t, uint64_t key);
 void key_tally_fini(struct key_tally *t); /* leaves it empty */
 
+uint64_t key_tally_pause_us(uint64_t took_us); /* between a count of all files that took so long, and the next one */
+
 #endif

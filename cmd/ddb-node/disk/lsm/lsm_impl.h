@@ -196,6 +196,7 @@ bool lsm_keys_are_at_hand(const char *dir, const struct file_keys *keys, struct 
 int lsm_keys_open(struct lsm *s, struct manifest *m, const struct manifest_next *next); /* before the worker starts */
 void lsm_keys_close(struct lsm *s);
 bool lsm_keys_is_old(const struct lsm *s, uint64_t file);        /* new files get another key */
+bool lsm_keys_may_have_old(const struct lsm *s);                 /* false: no file is such a one */
 void lsm_keys_changed(struct lsm *s, const struct lsm_job *job); /* a KEY job is back */
 void lsm_keys_counted(struct lsm *s, struct lsm_job *job);       /* a TALLY job is back */
 

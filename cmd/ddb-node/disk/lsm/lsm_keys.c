@@ -3,15 +3,11 @@
  * The worker changes the key, because it numbers the files.  Purges then rewrite all that has another one.
  */
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
 #include "crypto/host_keys.h"
 #include "disk/lsm/lsm_impl.h"
-
-#define TALLY_PAUSE_FACTOR 200 /* a count looks at every file, so the next waits so many times as long as it took */
-#define TALLY_PAUSE_US_MAX 30000000u
 
 bool lsm_keys_are_at_hand(const char *dir, const struct file_keys *keys, struct lsm_run *const *run, size_t n)
 {
@@ -50,6 +46,12 @@ void lsm_keys_close(struct lsm *s)
 bool lsm_keys_is_old(const struct lsm *s, uint64_t file)
 {
 	return file_keys_of(&s->keys.of_files, file) != file_keys_newest(&s->keys.of_files);
+}
+
+/* Every count has the key of new files. */
+bool lsm_keys_may_have_old(const struct lsm *s)
+{
+	return s->keys.of_files.n > 0 && s->keys.tally.n != 1;
 }
 
 void lsm_set_key(struct lsm *s, uint64_t key)
@@ -92,5 +94,5 @@ void lsm_keys_counted(struct lsm *s, struct lsm_job *job)
 		return;
 	key_tally_fini(&s->keys.tally);
 	key_tally_merge(&s->keys.tally, &job->tally);
-	s->keys.count_at = clock_us() + MIN(TALLY_PAUSE_FACTOR * job->took_us, TALLY_PAUSE_US_MAX);
+	s->keys.count_at = clock_us() + key_tally_pause_us(job->took_us);
 }

@@ -176,7 +176,7 @@ static uint64_t spare_bytes(const struct lsm *s)
 /* Each of thousands of runs may use thousands of blob files.  So a search goes on where the last one has ended. */
 struct lsm_job *lsm_purge_old_key(struct lsm *s)
 {
-	uint64_t spare = s->keys.of_files.n > 0 ? spare_bytes(s) : 0;
+	uint64_t spare = lsm_keys_may_have_old(s) ? spare_bytes(s) : 0;
 	bool blobs = spare > 0 && lsm_blob_choose_due(s, spare);
 	size_t runs = lsm_view_count(s->view), uses = 0;
 
