@@ -18,7 +18,7 @@ void key_usage_fini(struct key_usage *u)
 	key_tally_fini(&u->tally);
 }
 
-bool key_usage_is_in_doubt(const struct archive *a)
+static bool is_in_doubt(const struct archive *a)
 {
 	char id[JOB_STATE_ID_MAX];
 
@@ -139,10 +139,12 @@ static int count(struct archive *a, struct cron *cron, struct key_usage *out)
 	out->began = clock_wall_us();
 	out->key = repo_key(a->repo);
 	out->changed_ns = repo_keys_changed_ns(a->repo);
-	all_stay = !key_usage_is_settled(out) || key_usage_is_in_doubt(a);
+	out->in_doubt = is_in_doubt(a);
 	code = key_scan_run(a, cron, KEY_SCAN_REMEMBER, add_object,
 	                    &(struct counting){ .cron = cron, .tally = &out->tally });
-	all_stay = all_stay || (code == 0 && key_usage_is_in_doubt(a));
+	if (code == 0 && !out->in_doubt) /* it may have vanished during the scan */
+		out->in_doubt = is_in_doubt(a);
+	all_stay = out->in_doubt || !key_usage_is_settled(out);
 	for (size_t i = 0; all_stay && repo_key_at(a->repo, i) != KEYRING_NONE; i++)
 		key_tally_add(&out->tally, repo_key_at(a->repo, i), 0);
 	return code == 0 ? save(a, out) : code;

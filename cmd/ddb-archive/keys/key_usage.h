@@ -4,7 +4,7 @@
  *
  * A count holds only for the key file with which it began.  A put that has taken the old key, here or on another host,
  * may end after the key has changed.  So a count that begins within KEY_USAGE_SETTLE_MS of a change is not settled: it
- * lists all keys of the file, also those with 0 bytes.  No other count lists a key with 0 bytes.
+ * lists all keys of the file, also those with 0 bytes.  So does a count in doubt, and no other.
  * Functions that return int return 0, or an exit code after logging why.
  */
 #ifndef ARCHIVE_KEYS_KEY_USAGE_H
@@ -19,12 +19,12 @@ struct key_usage {
 	uint64_t began;           /* microseconds since 1970 */
 	uint64_t key, changed_ns; /* the first key of the key file, and its mtime */
 	struct key_tally tally;
+	/* Not in the file: the archive has vanished or was replaced.  If it returns, it may need any key. */
+	bool in_doubt;
 };
 
 void key_usage_fini(struct key_usage *u);
 bool key_usage_is_settled(const struct key_usage *u);
-/* The archive has vanished or was replaced, as far as this home knows.  If it returns, it may need any key. */
-bool key_usage_is_in_doubt(const struct archive *a);
 
 void key_usage_put(struct buf *out, const struct key_usage *u);
 bool key_usage_get(struct bytes raw, struct key_usage *out); /* on failure out is empty */
