@@ -15,6 +15,7 @@
 #include "join/join_file.h"
 #include "join/join_token.h"
 #include "crypto/sealed_file.h"
+#include "config/config_level.h"
 
 #define REQUEST_MS 2000
 #define SEND_MS 10000
@@ -122,40 +123,29 @@ static bool check_level(struct admission *d)
 	return false;
 }
 
-static enum result ask_settings(struct admission *d, const char *verb, struct bytes *body)
-{
-	const struct rpc_admin q = { .verb = verb, .patience_ms = PATIENCE_MS, .retry_unavailable = true };
-	struct msg_admin_done m;
-	enum result r = rpc_admin_call(d->rpc, &d->cluster, &q, &d->said, &m);
-
-	*body = m.body;
-	if (r != RESULT_OK && r != RESULT_NOT_SUPPORTED)
-		refuse(d, RESULT_UNAVAILABLE, NO_AUTOADMIN);
-	return r;
-}
-
-/* An empty change of the settings raises the level, unless that would end the way back to an earlier version. */
 static bool allow_key(struct admission *d)
 {
-	struct bytes unused;
-	enum result r = ask_settings(d, CONFIG_VERB_CHANGE, &unused);
+	enum result r = config_level_reach(d->rpc, &d->cluster, PATIENCE_MS);
 
 	if (r == RESULT_NOT_SUPPORTED)
 		return refuse(d, r,
 		              "the cluster's format level does not allow encryption; first run `ddb upgrade finish` on "
 		              "one of its hosts");
-	if (r == RESULT_OK && d->cluster.level < FORMAT_LEVEL_ENCRYPTION)
+	if (r != RESULT_OK)
+		return refuse(d, RESULT_UNAVAILABLE, NO_AUTOADMIN);
+	if (d->cluster.level < FORMAT_LEVEL_ENCRYPTION)
 		d->cluster.level = FORMAT_LEVEL_ENCRYPTION;
-	return r == RESULT_OK;
+	return true;
 }
 
 /* The catalogue is asked, because this host's copy may lag.  An earlier autoadmin has no settings. */
 static bool allow_no_key(struct admission *d)
 {
+	const struct rpc_admin q = { .verb = CONFIG_VERB_READ, .patience_ms = PATIENCE_MS, .retry_unavailable = true };
 	struct config_doc doc = { 0 };
-	struct bytes body;
-	enum result r = ask_settings(d, CONFIG_VERB_READ, &body);
-	bool demands = r == RESULT_OK && config_msg_get_doc(body, &doc) && config_msg_demands_key(&doc);
+	struct msg_admin_done m;
+	enum result r = rpc_admin_call(d->rpc, &d->cluster, &q, &d->said, &m);
+	bool demands = r == RESULT_OK && config_msg_get_doc(m.body, &doc) && config_msg_demands_key(&doc);
 
 	config_msg_fini(&doc);
 	if (demands)
@@ -163,7 +153,7 @@ static bool allow_no_key(struct admission *d)
 			d, RESULT_NOT_SUPPORTED,
 			"the cluster demands encryption; make a key with `ddb encrypt new-key FILE`, and join with "
 			"--encryption-key FILE; the token is not used up");
-	return r == RESULT_OK || r == RESULT_NOT_SUPPORTED;
+	return r == RESULT_OK || r == RESULT_NOT_SUPPORTED || refuse(d, RESULT_UNAVAILABLE, NO_AUTOADMIN);
 }
 
 /* The files are read first, so that no host is admitted that could not get them. */

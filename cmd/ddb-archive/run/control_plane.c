@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "calls/locate.h"
 #include "calls/rpc_admin.h"
-#include "config/config_msg.h"
+#include "config/config_level.h"
 
 bool control_plane_is_up(struct archive *a)
 {
@@ -19,18 +19,9 @@ bool control_plane_is_up(struct archive *a)
 	return up;
 }
 
-/* An empty change of the settings only asks whether the cluster has their level. */
 bool control_plane_allows_encryption(struct archive *a)
 {
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
-	bool allows;
-
-	_Static_assert(FORMAT_LEVEL_SETTINGS >= FORMAT_LEVEL_ENCRYPTION, "one level implies the other");
-	allows = control_plane_is_up(a) && rpc_admin_ask(a->link, &a->cluster, CONFIG_VERB_CHANGE, BYTES_NONE,
-	                                                 BYTES_NONE, &answer, &m) == RESULT_OK;
-	buf_fini(&answer);
-	return allows;
+	return control_plane_is_up(a) && config_level_reach(a->link, &a->cluster, RPC_ADMIN_PATIENCE_MS) == RESULT_OK;
 }
 
 bool control_plane_next_listed(struct cur *list, struct control_plane_listed *out)

@@ -6,8 +6,8 @@
 
 /* Does any autoadmin answer?  Waits up to a second for each. */
 bool control_plane_is_up(struct archive *a);
-bool control_plane_allows_encryption(
-	struct archive *a); /* does it answer, and has the cluster FORMAT_LEVEL_ENCRYPTION? */
+/* Does it answer, and has the cluster FORMAT_LEVEL_ENCRYPTION?  This raises the level if it may. */
+bool control_plane_allows_encryption(struct archive *a);
 
 /*
  * Call each for every table with point-in-time recovery.  each returns 0, or an exit code that ends the loop.  Returns

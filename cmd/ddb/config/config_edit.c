@@ -13,6 +13,7 @@
 #include "config/config_hosts.h"
 #include "home/home.h"
 #include "os/entropy.h"
+#include "config/config_level.h"
 
 #define CONFLICTS_MS 10000
 #define TRIES_MAX 5
@@ -65,12 +66,7 @@ int config_edit_read(struct config_edit *e)
 
 bool config_edit_reach_level(struct config_edit *e)
 {
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
-	enum result r = rpc_admin_ask(e->rpc, e->cluster, CONFIG_VERB_CHANGE, BYTES_NONE, BYTES_NONE, &answer, &m);
-
-	buf_fini(&answer);
-	return r != RESULT_NOT_SUPPORTED;
+	return config_level_reach(e->rpc, e->cluster, RPC_ADMIN_PATIENCE_MS) != RESULT_NOT_SUPPORTED;
 }
 
 /* --- secrets */

@@ -5,7 +5,6 @@
 #include "admin/levels.h"
 #include "base/exit.h"
 #include "base/log.h"
-#include "calls/rpc_admin.h"
 #include "config/config_archive.h"
 #include "config/config_copy.h"
 #include "config/config_edit.h"
@@ -14,17 +13,15 @@
 #include "encrypt/core/encrypt_home.h"
 #include "home/here.h"
 #include "settings/settings_file.h"
+#include "config/config_level.h"
 
 /* --- the format level */
 
-/* An empty change of the settings raises the level, unless that would end the way back to an earlier version. */
 static int raise_level(const char *home, struct cluster *c)
 {
 	struct rpc *l = rpc_open(home, c);
 	char *option = home_option(home);
-	struct buf answer = { 0 };
-	struct msg_admin_done m;
-	enum result r = rpc_admin_ask(l, c, CONFIG_VERB_CHANGE, BYTES_NONE, BYTES_NONE, &answer, &m);
+	enum result r = config_level_reach(l, c, RPC_ADMIN_PATIENCE_MS);
 
 	if (r == RESULT_NOT_SUPPORTED)
 		log_err("encryption needs format level %u; when every host runs this version, run `ddb upgrade "
@@ -33,7 +30,6 @@ static int raise_level(const char *home, struct cluster *c)
 	else if (r != RESULT_OK)
 		log_err("no autoadmin is active, so the cluster cannot get format level %u; see `ddb status%s`",
 		        FORMAT_LEVEL_ENCRYPTION, option);
-	buf_fini(&answer);
 	free(option);
 	rpc_close(l);
 	return r == RESULT_OK              ? levels_note(home, c, FORMAT_LEVEL_ENCRYPTION)
