@@ -57,6 +57,9 @@ three_hosts() {
 	wait_for at a status
 
 	at c down
+	run -4 at c encrypt on --key-file c.key
+	assert_output --partial 'is not running on this host'
+	assert [ ! -e c/encryption ]
 	run -0 at b encrypt on --key-file b.key
 	assert_output --partial 'too: c (it does not answer)'
 	assert_equal "$(at a config get encryption)" off

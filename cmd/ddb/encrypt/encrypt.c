@@ -65,6 +65,23 @@ static bool is_stopped(const char *home)
 
 /* --- on and rotate */
 
+/* The other hosts may serve meanwhile.  Daemons can also run without a supervisor. */
+static bool is_stopped_here(const struct home_region *r)
+{
+	struct encrypt_census c = { 0 };
+	bool silent;
+	pid_t pid;
+
+	if (home_running(r->home, &pid))
+		return false;
+	if (is_stopped(r->home))
+		return true;
+	encrypt_census_ask_here(&c, r);
+	silent = c.hosts_n > 0 && !c.hosts[0].keyed && !c.hosts[0].plain;
+	encrypt_census_fini(&c);
+	return silent;
+}
+
 static int find_running(struct job *j)
 {
 	const char *only = home_region_wanted(j->where.region);
@@ -75,7 +92,7 @@ static int find_running(struct job *j)
 	for (struct home_region *r = all.v; r < all.v + all.n; r++) {
 		if (only != NULL && r->name != NULL && strcmp(only, r->name) != 0)
 			continue;
-		if (!is_stopped(r->home))
+		if (!is_stopped_here(r))
 			MEM_PUSH(j->running.v, j->running.n,
 			         (struct home_region){ r->name != NULL ? mem_str(r->name) : NULL, mem_str(r->home) });
 		else if (j->stopped == NULL && r->name != NULL)
@@ -85,8 +102,9 @@ static int find_running(struct job *j)
 	if (j->running.n > 0)
 		return 0;
 	option = home_option(j->home);
-	log_err("the cluster of %s is not running; `ddb up%s%s` starts it, and makes the first key current", j->home,
-	        option,
+	log_err("the cluster of %s is not running on this host; `ddb up%s%s` starts it, and makes the first key "
+	        "current",
+	        j->home, option,
 	        j->given.file != NULL      ? " --encryption-key FILE"
 	        : j->given.command != NULL ? " --encryption-key-command COMMAND"
 	                                   : "");
