@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "cmd.h"
 #include "format/inventory.h"
-#include "push/push_keyring.h"
+#include "push/push_access.h"
 #include "push/repair.h"
 #include "run/control_plane.h"
 
@@ -64,7 +64,7 @@ int cmd_mend(int argc, char **argv)
 	else if (code == 0)
 		code = inventory_each(&m.a, argv + i, (size_t)(argc - i), repair_one, &m);
 	if (code == 0 && i == argc && m.code != DDB_EXIT_UNAVAILABLE)
-		code = push_keyring_once(&m.a);
+		code = push_access_once(&m.a);
 	archive_close(&m.a);
 	return code != 0 ? code : m.code;
 }

@@ -6,7 +6,7 @@
 #include "cmd.h"
 #include "push/follow.h"
 #include "push/push.h"
-#include "push/push_keyring.h"
+#include "push/push_access.h"
 #include "push/resolve.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
@@ -68,7 +68,7 @@ static int push_all(struct archive *a, const struct cron_options *when)
 	if (code == 0)
 		code = control_plane_pitr_tables(a, push_next, &all);
 	if (code == 0)
-		code = push_keyring_once(a);
+		code = push_access_once(a);
 	return cron_end(&all.cron, code != 0 ? code : all.code);
 }
 

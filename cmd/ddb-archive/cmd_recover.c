@@ -15,7 +15,7 @@
 #include "format/gap.h"
 #include "format/predecessor.h"
 #include "restore/adopt.h"
-#include "restore/recover_keyring.h"
+#include "restore/recover_access.h"
 #include "restore/recover_plan.h"
 #include "restore/recover_read.h"
 #include "restore/rejoin.h"
@@ -29,7 +29,7 @@ struct recover {
 	size_t tables;
 	char **names; /* of the tables to recover; none: all */
 	size_t names_n;
-	struct keyring keyring;
+	struct access_object access;
 	const char *access_key;
 	bool dry, no_tables, merge, inexact, incomplete;
 };
@@ -40,8 +40,8 @@ static int read_archive(struct recover *r)
 	int code = r->no_tables ? 0 : recover_read(&r->old, &o, &r->table, &r->tables, &r->incomplete);
 
 	if (code == 0 && r->names_n == 0)
-		code = keyring_get(&r->old, &r->keyring);
-	if (code == 0 && r->tables == 0 && r->keyring.version == 0) {
+		code = access_object_get(&r->old, &r->access);
+	if (code == 0 && r->tables == 0 && r->access.version == 0) {
 		log_err("the repository has no %s of cluster %s", r->no_tables ? "users, roles or keys" : "table",
 		        r->old.id);
 		code = DDB_EXIT_NEGATIVE;
@@ -160,17 +160,17 @@ static int show_table(struct report *report, const struct recover_plan *s, const
 }
 
 /* The tables matter more, so only a wrong --access-key keeps them from being restored. */
-static int recover_access(struct recover *r)
+static int bring_back_access(struct recover *r)
 {
 	int code = DDB_EXIT_NEGATIVE;
 
-	if (r->keyring.version == 0)
+	if (r->access.version == 0)
 		return 0;
-	if (r->keyring.damaged)
-		log_err("%s is damaged, so the users, roles and keys are left out", r->keyring.name);
+	if (r->access.damaged)
+		log_err("%s is damaged, so the users, roles and keys are left out", r->access.name);
 	else
-		code = recover_keyring(&r->old, &r->keyring,
-		                       &(struct recover_keyring_options){ r->access_key, r->merge, r->dry });
+		code = recover_access(&r->old, &r->access,
+		                      &(struct recover_access_options){ r->access_key, r->merge, r->dry });
 	r->incomplete |= code != 0;
 	return code == DDB_EXIT_USAGE || r->tables == 0 ? code : 0;
 }
@@ -230,7 +230,7 @@ static int recover_all(struct recover *r, const struct recover_plan_options *opt
 	for (size_t i = 0; i < r->tables && code == 0; i++)
 		code = choose_period(r, &r->table[i], time, options->time > 0);
 	if (code == 0)
-		code = recover_access(r);
+		code = bring_back_access(r);
 	if (code != 0 || r->tables == 0)
 		return code;
 	recover_plan_make(r->table, r->tables, options);
@@ -346,7 +346,7 @@ int cmd_recover(int argc, char **argv)
 	r.old = predecessor_view(&a, id);
 	if (code == 0)
 		code = recover_cluster(&r, &a, &o, &options, json);
-	keyring_fini(&r.keyring);
+	access_object_fini(&r.access);
 	recover_plan_free(r.table, r.tables);
 	archive_close(&a);
 	return code;

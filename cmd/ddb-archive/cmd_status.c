@@ -12,7 +12,7 @@
 #include "cmd.h"
 #include "data/table.h"
 #include "format/inventory.h"
-#include "format/keyring.h"
+#include "format/access_object.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
 
@@ -100,13 +100,13 @@ static int show_rows(struct status *s, bool json)
 }
 
 /* They are no table, so they get a note instead of a row. */
-static int mention_keyring(struct archive *a)
+static int mention_access(struct archive *a)
 {
 	size_t n[ACCESS_SETTING + 1] = { 0 };
 	enum access_kind kind;
 	struct bytes name;
-	struct keyring k;
-	int code = keyring_get(a, &k);
+	struct access_object k;
+	int code = access_object_get(a, &k);
 
 	for (struct cur c = cur_of(buf_view(&k.records)); !k.damaged && cur_rest(&c).n > 0;)
 		if (access_record_identify(cur_lenbytes(&c), &kind, &name))
@@ -117,7 +117,7 @@ static int mention_keyring(struct archive *a)
 	else if (code == 0 && k.version > 0)
 		log_warn("the archive also has the users (%zu) and roles (%zu) with their policies, and the keys (%zu)",
 		         n[ACCESS_USER], n[ACCESS_ROLE], n[ACCESS_KEY]);
-	keyring_fini(&k);
+	access_object_fini(&k);
 	return code;
 }
 
@@ -229,7 +229,7 @@ int cmd_status(int argc, char **argv)
 	if (code == 0 && !o.quiet)
 		code = show_rows(&s, json);
 	if (code == 0 && !o.quiet)
-		code = mention_keyring(&s.a);
+		code = mention_access(&s.a);
 	if (code == 0 && metrics != NULL)
 		code = write_metrics(&s, metrics);
 	if (code == 0)

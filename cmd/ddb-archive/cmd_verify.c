@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "cmd.h"
 #include "format/clusters.h"
-#include "format/keyring.h"
+#include "format/access_object.h"
 #include "run/cron.h"
 #include "run/sentinel.h"
 #include "verify/verify.h"
@@ -61,8 +61,8 @@ static int verify_unless_done(void *arg, struct inventory *i)
 
 static int verify_keys(struct verify *c)
 {
-	struct keyring k;
-	int code = keyring_get(c->a, &k);
+	struct access_object k;
+	int code = access_object_get(c->a, &k);
 
 	c->objects += k.version != 0;
 	c->bytes += k.raw.n;
@@ -71,7 +71,7 @@ static int verify_keys(struct verify *c)
 		log_err("verify: %s is damaged, so the users, roles and keys cannot be recovered; `ddb-archive mend` "
 		        "writes it again",
 		        k.name);
-	keyring_fini(&k);
+	access_object_fini(&k);
 	return code;
 }
 

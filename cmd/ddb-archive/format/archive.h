@@ -11,7 +11,7 @@
  *	CLUSTER/t/TABLE/pruned/TIME               what the last prune has kept (retention.h)
  *	CLUSTER/gap/TABLE-FLOOR-FROM              the restorable period before a gap (gap.h)
  *	CLUSTER/mark/ID/asked                     a home's sentinel (sentinel.h)
- *	CLUSTER/access/VERSION                    the users, roles and keys (keyring.h)
+ *	CLUSTER/access/VERSION                    the users, roles and keys (access_object.h)
  *	CLUSTER/fenced                            a rescue has replaced the cluster, which may change nothing more
  *	key/KEY                                   new objects are encrypted with that key
  *

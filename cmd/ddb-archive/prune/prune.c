@@ -15,7 +15,7 @@
 #include "format/backup.h"
 #include "format/gap.h"
 #include "format/inventory.h"
-#include "format/keyring.h"
+#include "format/access_object.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 #include "format/retention.h"
@@ -406,12 +406,12 @@ static void leave_out_leap(struct prune *p, uint64_t steady)
 /* A writer that was killed, or was slower than another, leaves an older object. */
 static int prune_keys(struct archive *a)
 {
-	struct keyring k;
-	int code = keyring_get(a, &k);
+	struct access_object k;
+	int code = access_object_get(a, &k);
 
 	if (code == 0 && k.version != 0 && !k.damaged)
-		code = keyring_delete_older(a, k.version);
-	keyring_fini(&k);
+		code = access_object_delete_older(a, k.version);
+	access_object_fini(&k);
 	return code;
 }
 

@@ -11,7 +11,7 @@
 #include "format/restorable_time.h"
 #include "pitr/pitr.h"
 #include "push/capture.h"
-#include "push/push_keyring.h"
+#include "push/push_access.h"
 #include "push/resolve.h"
 #include "run/control_plane.h"
 #include "run/sentinel.h"
@@ -199,7 +199,7 @@ int flush_run(struct archive *a)
 	/* A cluster without a quorum stops at once, unless it has something to archive. */
 	if (!autoadmin_answers(a) && !has_followed_table(a))
 		return 0;
-	keys = push_keyring_once(a);
+	keys = push_access_once(a);
 	code = control_plane_followed_tables(a, add_table, &f);
 	if (f.n > 0)
 		code = flush_tables(&f);

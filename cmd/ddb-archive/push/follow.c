@@ -19,7 +19,7 @@
 #include "format/health_pipe.h"
 #include "format/restorable_time.h"
 #include "push/push.h"
-#include "push/push_keyring.h"
+#include "push/push_access.h"
 #include "push/resolve.h"
 #include "run/control_plane.h"
 #include "run/job.h"
@@ -194,7 +194,7 @@ static bool check_sentinel(struct archive *a, struct followed *tables, struct re
 /* --- users, roles and keys ---------------------------------------------------------------------------------------- */
 
 struct followed_keys {
-	struct push_keyring keyring;
+	struct push_access access;
 	char sentinel[JOB_STATE_ID_MAX]; /* of the archive that has them */
 	unsigned failures;               /* consecutive failed rounds */
 };
@@ -202,9 +202,9 @@ struct followed_keys {
 static void follow_keys(struct archive *a, struct followed_keys *k, const char *sentinel)
 {
 	if (strcmp(k->sentinel, sentinel) != 0)
-		k->keyring.archived = 0;
+		k->access.archived = 0;
 	strcpy(k->sentinel, sentinel);
-	k->failures = push_keyring_run(a, &k->keyring) != 0 ? k->failures + 1 : 0;
+	k->failures = push_access_run(a, &k->access) != 0 ? k->failures + 1 : 0;
 }
 
 /* --- pushing ------------------------------------------------------------------------------------------------------ */
@@ -462,7 +462,7 @@ int follow_run(struct archive *a, char *const *options)
 		spawn_kill(&f->snapshot, SIGTERM);
 		remove_table(&all, f);
 	}
-	push_keyring_fini(&keys.keyring);
+	push_access_fini(&keys.access);
 	free(restorable_times.v);
 	signals_close(&stop);
 	return DDB_EXIT_DONE;

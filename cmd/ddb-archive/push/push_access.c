@@ -1,4 +1,4 @@
-#include "push/push_keyring.h"
+#include "push/push_access.h"
 
 #include "access/access_client.h"
 #include "base/exit.h"
@@ -15,7 +15,7 @@ static int read_catalogue(struct archive *a, struct access_set *set)
 }
 
 /* The catalogue was read after `there`, so it is at least as new, unless the cluster was reset. */
-static int replace(struct archive *a, const struct keyring *there, struct access_set *set)
+static int replace(struct archive *a, const struct access_object *there, struct access_set *set)
 {
 	uint64_t version = access_set_version(set);
 	enum repo_result r;
@@ -33,13 +33,13 @@ static int replace(struct archive *a, const struct keyring *there, struct access
 		code = r == REPO_OK ? 0 : archive_failed(a, there->name, r);
 	}
 	if (code == 0 && (there->version < version || there->damaged))
-		code = keyring_put(a, set);
-	return code != 0 ? code : keyring_delete_older(a, version);
+		code = access_object_put(a, set);
+	return code != 0 ? code : access_object_delete_older(a, version);
 }
 
-int push_keyring_run(struct archive *a, struct push_keyring *k)
+int push_access_run(struct archive *a, struct push_access *k)
 {
-	struct keyring there;
+	struct access_object there;
 	int code;
 
 	if (k->set == NULL)
@@ -47,27 +47,27 @@ int push_keyring_run(struct archive *a, struct push_keyring *k)
 	code = read_catalogue(a, k->set);
 	if (code != 0 || access_set_version(k->set) == k->archived)
 		return code;
-	code = keyring_get(a, &there);
+	code = access_object_get(a, &there);
 	if (code == 0)
 		code = read_catalogue(a, k->set);
 	if (code == 0)
 		code = replace(a, &there, k->set);
 	if (code == 0)
 		k->archived = access_set_version(k->set);
-	keyring_fini(&there);
+	access_object_fini(&there);
 	return code;
 }
 
-void push_keyring_fini(struct push_keyring *k)
+void push_access_fini(struct push_access *k)
 {
 	access_set_free(k->set);
 }
 
-int push_keyring_once(struct archive *a)
+int push_access_once(struct archive *a)
 {
-	struct push_keyring k = { 0 };
-	int code = push_keyring_run(a, &k);
+	struct push_access k = { 0 };
+	int code = push_access_run(a, &k);
 
-	push_keyring_fini(&k);
+	push_access_fini(&k);
 	return code;
 }

@@ -1,4 +1,4 @@
-#include "format/keyring.h"
+#include "format/access_object.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@ static char *prefix_of(const struct archive *a)
 	return mem_fmt("%s/access/", a->id);
 }
 
-static bool open_keyring(struct keyring *k)
+static bool open_object(struct access_object *k)
 {
 	char why[ACCESS_WHY_MAX];
 	struct access_record r;
@@ -36,7 +36,7 @@ static bool open_keyring(struct keyring *k)
 
 static bool note_newest(void *arg, const char *name, uint64_t bytes)
 {
-	struct keyring *k = arg;
+	struct access_object *k = arg;
 
 	(void)bytes;
 	if (archive_number(name, &k->version)) {
@@ -46,15 +46,15 @@ static bool note_newest(void *arg, const char *name, uint64_t bytes)
 	return true;
 }
 
-int keyring_get(struct archive *a, struct keyring *out)
+int access_object_get(struct archive *a, struct access_object *out)
 {
 	char *prefix = prefix_of(a);
 	enum repo_result r = REPO_ABSENT;
 	int code = 0;
 
-	*out = (struct keyring){ 0 };
+	*out = (struct access_object){ 0 };
 	for (unsigned gets = 0; gets < GETS_MAX && r == REPO_ABSENT; gets++) {
-		keyring_fini(out);
+		access_object_fini(out);
 		r = repo_list(a->repo, prefix, NULL, note_newest, out);
 		if (r == REPO_OK && out->name != NULL)
 			r = repo_get(a->repo, out->name, &out->raw);
@@ -62,17 +62,17 @@ int keyring_get(struct archive *a, struct keyring *out)
 	if (r != REPO_OK && r != REPO_DAMAGED)
 		code = archive_failed(a, out->name != NULL ? out->name : prefix, r);
 	else if (out->name != NULL)
-		out->damaged = r == REPO_DAMAGED || !open_keyring(out);
+		out->damaged = r == REPO_DAMAGED || !open_object(out);
 	free(prefix);
 	return code;
 }
 
-void keyring_fini(struct keyring *k)
+void access_object_fini(struct access_object *k)
 {
 	free(k->name);
 	buf_fini(&k->raw);
 	buf_fini(&k->records);
-	*k = (struct keyring){ 0 };
+	*k = (struct access_object){ 0 };
 }
 
 static void make_object(const struct archive *a, struct access_set *set, struct buf *raw)
@@ -96,7 +96,7 @@ static void make_object(const struct archive *a, struct access_set *set, struct 
 	buf_fini(&records);
 }
 
-int keyring_put(struct archive *a, struct access_set *set)
+int access_object_put(struct archive *a, struct access_set *set)
 {
 	char *name = mem_fmt("%s/access/%016" PRIx64, a->id, access_set_version(set));
 	struct buf raw = { 0 };
@@ -131,7 +131,7 @@ static bool delete_if_older(void *arg, const char *name, uint64_t bytes)
 	return d->code == 0;
 }
 
-int keyring_delete_older(struct archive *a, uint64_t version)
+int access_object_delete_older(struct archive *a, uint64_t version)
 {
 	struct deleting d = { a, version, 0 };
 	char *prefix = prefix_of(a);

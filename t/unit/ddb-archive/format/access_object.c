@@ -1,5 +1,5 @@
-/* keyring: the archive's object with the users, roles and keys. */
-#include "cmd/ddb-archive/format/keyring.h"
+/* access_object: the archive's object with the users, roles and keys. */
+#include "cmd/ddb-archive/format/access_object.h"
 
 #include "t/unit/common/access/access_fixture.h"
 #include "t/unit/ddb-archive/archive_bench.h"
@@ -14,25 +14,25 @@ static void put_version(uint64_t version, const struct bytes *items)
 
 	bench.cluster.region = region;
 	give_page(set, (struct access_page){ .whole = true, .version = version, .fingerprint = BYTES_LIT("00112233aabbccdd") }, false, NULL, items);
-	CHECK_INT(keyring_put(&bench, set), 0);
+	CHECK_INT(access_object_put(&bench, set), 0);
 	access_set_free(set);
 }
 
 TEST(the_newest_counts_even_if_a_slow_writer_comes_later_or_it_is_damaged)
 {
-	struct keyring k;
+	struct access_object k;
 	char *first;
 
 	bench_open();
-	CHECK(keyring_get(&bench, &k) == 0 && k.version == 0);
+	CHECK(access_object_get(&bench, &k) == 0 && k.version == 0);
 	put_version(5, ITEMS(user_item("app", ALLOW_ALL)));
 	put_version(4, ITEMS(user_item("app", ALLOW_ALL), key_item("AKIA1", "app", 0)));
-	CHECK(keyring_get(&bench, &k) == 0 && k.version == 5 && !k.damaged);
+	CHECK(access_object_get(&bench, &k) == 0 && k.version == 5 && !k.damaged);
 	CHECK_INT(repo_put(bench.repo, NAME(6), buf_view(&k.raw)), REPO_OK); /* under a wrong name */
-	keyring_fini(&k);
-	CHECK(keyring_get(&bench, &k) == 0 && k.version == 6 && k.damaged);
-	keyring_fini(&k);
-	CHECK(keyring_delete_older(&bench, 5) == 0 && repo_first(bench.repo, bench.id, NULL, &first) == REPO_OK);
+	access_object_fini(&k);
+	CHECK(access_object_get(&bench, &k) == 0 && k.version == 6 && k.damaged);
+	access_object_fini(&k);
+	CHECK(access_object_delete_older(&bench, 5) == 0 && repo_first(bench.repo, bench.id, NULL, &first) == REPO_OK);
 	CHECK_STR(first, NAME(5));
 	free(first);
 	bench_close();
@@ -43,18 +43,18 @@ TEST(the_object_of_level_7_is_read)
 	char why[ACCESS_WHY_MAX];
 	struct buf raw = { 0 }, secret = { 0 };
 	struct access_record key;
-	struct keyring k;
+	struct access_object k;
 	struct cur c;
 
 	bench_open();
 	CHECK(file_read(GOLDEN, &raw) == 0 && repo_put(bench.repo, NAME(7), buf_view(&raw)) == REPO_OK);
-	CHECK(keyring_get(&bench, &k) == 0 && !k.damaged);
+	CHECK(access_object_get(&bench, &k) == 0 && !k.damaged);
 	CHECK(bytes_is(k.fingerprint, "00112233aabbccdd") && bytes_is(k.account, "000000000000") && bytes_is(k.region, "here"));
 	c = cur_of(buf_view(&k.records));
 	CHECK(bytes_eq(cur_lenbytes(&c), user_item("app", ALLOW_ALL)) && bytes_eq(cur_lenbytes(&c), role_item("deploy", TRUST_ALL)));
 	CHECK(access_record_decode(cur_lenbytes(&c), &key, why) && access_seal_get_secret(&fixture_seal, key.name, key.sealed, &secret));
 	CHECK(bytes_is(buf_view(&secret), SECRET) && bytes_eq(cur_lenbytes(&c), mode_item("log")) && cur_done(&c));
-	keyring_fini(&k);
+	access_object_fini(&k);
 	buf_fini(&raw);
 	buf_fini(&secret);
 	bench_close();

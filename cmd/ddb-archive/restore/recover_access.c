@@ -1,4 +1,4 @@
-#include "restore/recover_keyring.h"
+#include "restore/recover_access.h"
 
 #include <stdlib.h>
 
@@ -16,8 +16,8 @@ _Static_assert(2 * ACCESS_RECORD_BYTES_MAX <= BATCH_BYTES, "the last record and 
 
 struct recovering {
 	struct archive *a;
-	const struct keyring *k;
-	const struct recover_keyring_options *o;
+	const struct access_object *k;
+	const struct recover_access_options *o;
 	struct access_set *here;     /* what this cluster had */
 	struct access_seal old, own; /* the lost cluster's access.key, and this one's */
 	bool has_old;
@@ -254,7 +254,7 @@ static int recover_all(struct recovering *r)
 	return r->incomplete || r->unsealable > 0 || r->withheld > 0 ? DDB_EXIT_INCOMPLETE : 0;
 }
 
-int recover_keyring(struct archive *a, const struct keyring *k, const struct recover_keyring_options *o)
+int recover_access(struct archive *a, const struct access_object *k, const struct recover_access_options *o)
 {
 	struct recovering r = { .a = a, .k = k, .o = o, .here = access_set_new(NULL) };
 	int code = recover_all(&r);
