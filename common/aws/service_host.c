@@ -44,6 +44,13 @@ enum service service_host_of_target(const char *target)
 	return strcmp(target, "DynamoDB_20120810.SearchVectors") == 0 ? SERVICE_SEARCH : SERVICE_DYNAMODB;
 }
 
+struct service_protocol service_host_protocol(const char *target)
+{
+	if (bytes_starts(bytes_str(target), BYTES_LIT(SERVICE_HOST_SCALING_TARGET)))
+		return (struct service_protocol){ "application-autoscaling", "application/x-amz-json-1.1" };
+	return (struct service_protocol){ "dynamodb", "application/x-amz-json-1.0" };
+}
+
 char *service_host_url(enum service service, const char *region, struct service_variant v)
 {
 	static const char *const names[] = { [SERVICE_DYNAMODB] = "dynamodb",

@@ -1,5 +1,5 @@
 /*
- * service_host: the host names of AWS's own services.
+ * service_host: the host names and protocols of AWS's own services.
  * Source: the partitions and the endpoint rules of AWS's SDKs.
  * Does not: do I/O, read a setting, or make the hosts that name an account, which are optional.
  */
@@ -17,6 +17,14 @@ struct service_variant {
 
 /* Which of the first three serves this X-Amz-Target? */
 enum service service_host_of_target(const char *target);
+
+#define SERVICE_HOST_SCALING_TARGET "AnyScaleFrontendService." /* how those of Application Auto Scaling begin */
+
+struct service_protocol {
+	const char *signing_name, *content_type;
+};
+
+struct service_protocol service_host_protocol(const char *target);
 
 /* "https://HOST", to be freed.  An unknown region counts as one of the commercial partition. */
 char *service_host_url(enum service service, const char *region, struct service_variant variant);

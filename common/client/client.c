@@ -161,14 +161,12 @@ static enum client_http_end attempt(struct client *c, const char *target, struct
 	const struct service_url *at = &c->place.at[c->service];
 	const struct connection *to = &c->to[c->service];
 	int64_t now_s = (int64_t)(server_us(c) / 1000000);
-	bool scaling = bytes_starts(bytes_str(target), BYTES_LIT("AnyScaleFrontendService."));
-	struct sigv4_scope scope = { bytes_str(c->place.region),
-		                     bytes_str(scaling ? "application-autoscaling" : "dynamodb") };
+	struct service_protocol protocol = service_host_protocol(target);
+	struct sigv4_scope scope = { bytes_str(c->place.region), bytes_str(protocol.signing_name) };
 	char date[SIGV4_DATE_BYTES], hash[SIGV4_HASH_BYTES];
 	struct httpmsg_header headers[HEADERS] = {
 		{ BYTES_LIT("Host"), bytes_str(at->authority) },
-		{ BYTES_LIT("Content-Type"),
-		  bytes_str(scaling ? "application/x-amz-json-1.1" : "application/x-amz-json-1.0") },
+		{ BYTES_LIT("Content-Type"), bytes_str(protocol.content_type) },
 		{ BYTES_LIT("X-Amz-Date"), { (const uint8_t *)date, sizeof date - 1 } },
 		{ BYTES_LIT("X-Amz-Target"), bytes_str(target) },
 	};

@@ -31,17 +31,18 @@
 #include "inject/inject.h"
 #include "seed/seed.h"
 #include "trace/trace.h"
+#include "aws/service_host.h"
 
 #define TARGET "DynamoDB_20120810."
 #define TARGET_STREAMS "DynamoDBStreams_20120810."
 #define TARGET_REGIONS "ddb_Regions.Call"
 
 /* The services beside DynamoDB of which the router has some operations. */
-static const struct service {
+static const struct foreign_service {
 	const char *target, *name;
 	const char *advice; /* for its other operations */
 } services[] = {
-	{ "AnyScaleFrontendService.", "application-autoscaling",
+	{ SERVICE_HOST_SCALING_TARGET, "application-autoscaling",
 	  "ddb has target tracking, but no scheduled actions and no forecasts. To change the bounds at certain times, "
 	  "run `ddb limits` from cron; see ddb-scaling(7)" },
 	{ "TrentService.", "kms",
@@ -49,7 +50,7 @@ static const struct service {
 	  "may be any text, and encrypts nothing. `ddb encrypt on` encrypts all tables; see ddb-encryption(7)" },
 };
 
-static const struct service *service_of(struct bytes target)
+static const struct foreign_service *service_of(struct bytes target)
 {
 	for (size_t i = 0; i < ARRAY_LEN(services); i++)
 		if (bytes_starts(target, bytes_str(services[i].target)))
@@ -58,7 +59,7 @@ static const struct service *service_of(struct bytes target)
 }
 
 /* NULL after refusing. */
-static const struct api_op *op_of_service(struct api *a, struct http_req *http, const struct service *s,
+static const struct api_op *op_of_service(struct api *a, struct http_req *http, const struct foreign_service *s,
                                           struct bytes target)
 {
 	size_t n = strlen(s->target);
@@ -206,7 +207,7 @@ static void meet_faults(struct api_req *q)
 static void handle(struct http_req *http, void *arg)
 {
 	struct httpmsg *m = http_msg(http);
-	const struct service *service;
+	const struct foreign_service *service;
 	const struct api_op *op;
 	uint64_t start_us = clock_us();
 	struct api *a = arg;

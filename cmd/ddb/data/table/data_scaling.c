@@ -4,8 +4,7 @@
 #include "base/mem.h"
 #include "data/scalable.h"
 #include "json/json_member.h"
-
-#define SERVICE "AnyScaleFrontendService."
+#include "aws/service_host.h"
 
 static struct scalable_key key_of(const struct data *d, const struct template_target *x)
 {
@@ -40,7 +39,7 @@ static bool register_target(struct data *d, const struct template_target *x, str
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (json_member(bytes_str(x->settings), names[i], &raw))
 			json_put_raw(&d->w, names[i], raw);
-	return send_request(d, SERVICE "RegisterScalableTarget", a);
+	return send_request(d, SERVICE_HOST_SCALING_TARGET "RegisterScalableTarget", a);
 }
 
 static bool put_policy(struct data *d, const struct template_target *x, struct client_answer *a)
@@ -57,7 +56,7 @@ static bool put_policy(struct data *d, const struct template_target *x, struct c
 	json_put_str(&d->w, "PolicyType", "TargetTrackingScaling");
 	json_put_raw(&d->w, "TargetTrackingScalingPolicyConfiguration", bytes_str(x->policy));
 	buf_fini(&name);
-	return send_request(d, SERVICE "PutScalingPolicy", a);
+	return send_request(d, SERVICE_HOST_SCALING_TARGET "PutScalingPolicy", a);
 }
 
 void data_scaling_create(struct data *d, const struct template_table *of)
