@@ -12,7 +12,6 @@
 #include "format/inventory.h"
 #include "os/entropy.h"
 #include "pitr/pitr.h"
-#include "os/entropy.h"
 #include "run/cron.h"
 #include "verify/naive_restore.h"
 

@@ -96,8 +96,7 @@ static void warn_of_other_keys(const struct key_command *k)
 
 	if (repo_is_announced(k->a.repo, &announced) == REPO_OK && announced)
 		log_warn("the repository has encrypted objects already, which the new key does not open; if they are "
-		         "this "
-		         "cluster's, add their keys with `ddb-archive key --add FILE`");
+		         "this cluster's, add their keys with `ddb-archive key --add FILE`");
 }
 
 /* Announce the key in the repository, so that processes without it stop writing plaintext. */

@@ -11,8 +11,8 @@
 #include "cli/report.h"
 #include "cmd.h"
 #include "data/table.h"
-#include "format/inventory.h"
 #include "format/access_object.h"
+#include "format/inventory.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
 

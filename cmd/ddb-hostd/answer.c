@@ -1,21 +1,21 @@
 #include "answer.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <errno.h>
 
 #include "access/access_seal.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "calls/rpc_admin.h"
+#include "config/config_level.h"
+#include "config/config_msg.h"
+#include "crypto/sealed_file.h"
 #include "home/home.h"
 #include "home/host_cert.h"
-#include "calls/rpc_admin.h"
-#include "config/config_msg.h"
 #include "join/join_file.h"
 #include "join/join_token.h"
-#include "crypto/sealed_file.h"
-#include "config/config_level.h"
 
 #define REQUEST_MS 2000
 #define SEND_MS 10000

@@ -6,12 +6,12 @@
 
 #include "base/exit.h"
 #include "base/log.h"
+#include "crypto/host_keys.h"
 #include "daemon/daemon.h"
 #include "home/home.h"
 #include "home/host_cert.h"
 #include "join/join_file.h"
 #include "serve.h"
-#include "crypto/host_keys.h"
 
 static struct daemon d = DAEMON_INIT; /* only its options: this program forks */
 static const struct opt opts[] = { DAEMON_OPTS(d), OPT_END };

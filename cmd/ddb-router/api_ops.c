@@ -1,7 +1,7 @@
 #include "api_ops.h"
 
-#include "base/mem.h"
 #include "auth/needs/needs.h"
+#include "base/mem.h"
 #include "op/backup/op_backup.h"
 #include "op/backup/op_bulk.h"
 #include "op/backup/op_export.h"

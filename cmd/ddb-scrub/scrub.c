@@ -17,11 +17,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/spawn.h"
-#include "home/home.h"
-#include "home/home_memory.h"
+#include "base/text.h"
 #include "crypto/host_keys.h"
 #include "crypto/sealed_file.h"
-#include "base/text.h"
+#include "home/home.h"
+#include "home/home_memory.h"
 
 #define PAUSE_FACTOR 9     /* without --limit-rate, pause so many times as long as a request took, */
 #define PAUSE_US_MAX 20000 /* but no longer than this: a request may be slow for other reasons */

@@ -8,9 +8,9 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "crypto/host_keys.h"
 #include "home/here.h"
 #include "home/home_region.h"
-#include "crypto/host_keys.h"
 
 /* The regions of one home share the file, so that a session of one is valid in the others. */
 static bool share_seal(const char *home)

@@ -9,10 +9,10 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "os/secret.h"
 #include "crypto/cipher.h"
 #include "crypto/key_list.h"
 #include "crypto/sealed_file.h"
+#include "os/secret.h"
 
 #define FORMAT 1
 #define FILE_BYTES_MAX 8192 /* file_read needs room for a further piece of 4 KB */

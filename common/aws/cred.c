@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,13 +10,12 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <libgen.h>
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "crypto/sealed_file.h"
 #include "os/file_watch.h"
 #include "os/secret.h"
-#include "crypto/sealed_file.h"
 
 struct cred {
 	char *path; /* NULL for a set from cred_of */

@@ -9,10 +9,10 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/file.h"

@@ -11,8 +11,8 @@
 #include "client/client_doubt.h"
 #include "home/cluster.h"
 #include "home/home_region.h"
-#include "provider/service_config.h"
 #include "home/home_secrets.h"
+#include "provider/service_config.h"
 
 struct find {
 	struct client_opts o; /* with the global options of ddb */

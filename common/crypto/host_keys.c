@@ -2,20 +2,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
-#include <pthread.h>
 
+#include "base/clock.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "base/text.h"
 #include "crypto/key_list.h"
 #include "os/secret.h"
-#include "base/clock.h"
-#include "base/log.h"
 
 #define SOURCE_BYTES_MAX (64u << 10)
 #define SLOW_MS 1000 /* of a command that fails */

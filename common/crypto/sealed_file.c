@@ -2,10 +2,10 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <libdeflate.h>
 #include <string.h>
 #include <unistd.h>
-#include <fcntl.h>
 
 #include "base/file.h"
 #include "base/log.h"

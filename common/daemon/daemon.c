@@ -16,14 +16,14 @@
 #include "base/log.h"
 #include "base/log_queue.h"
 #include "base/mem.h"
-#include "home/here.h"
-#include "home/host_cert.h"
+#include "crypto/host_keys.h"
 #include "daemon/host_watch.h"
+#include "home/here.h"
+#include "home/home.h"
+#include "home/host_cert.h"
 #include "net/net_addr.h"
 #include "os/descriptors.h"
 #include "settings/settings_opts.h"
-#include "crypto/host_keys.h"
-#include "home/home.h"
 
 #define CLOSING_TURNS_MAX 1000
 #define RENEWAL_MS 60000 /* between looks at the certificate; the wall clock may jump */

@@ -12,7 +12,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "os/diskfree.h"
 #include "base/endpoint.h"
 #include "base/exit.h"
 #include "base/file.h"
@@ -25,6 +24,7 @@
 #include "home/home_memory.h"
 #include "home/home_secrets.h"
 #include "home/host_cert.h"
+#include "os/diskfree.h"
 
 #define PID_FILE "ddb.pid"
 #define OPEN_DIRS_MAX 16

@@ -13,9 +13,9 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "crypto/sealed_file.h"
 #include "home/home.h"
 #include "tls/cert.h"
-#include "crypto/sealed_file.h"
 
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 #define ROLE "host"

@@ -1,6 +1,7 @@
 #include "tls/tls.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <openssl/bio.h>
 #include <openssl/crypto.h>
 #include <openssl/err.h>
@@ -12,14 +13,13 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include <errno.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "os/file_watch.h"
-#include "crypto/sealed_file.h"
 #include "base/text.h"
+#include "crypto/sealed_file.h"
+#include "os/file_watch.h"
 
 #define CIPHER_BYTES_MAX ((size_t)1 << 30) /* more than http.c ever buffers */
 #define CHAIN_BYTES_MAX 16384              /* the largest certificate chain that an unauthenticated peer may send */

@@ -8,14 +8,14 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "calls/rpc_admin.h"
 #include "config/config_archive.h"
 #include "config/config_copy.h"
 #include "crypto/host_keys.h"
-#include "home/home.h"
-#include "home/home_memory.h"
-#include "calls/rpc_admin.h"
 #include "format/health_pipe.h"
 #include "format/object.h"
+#include "home/home.h"
+#include "home/home_memory.h"
 #include "join/join_file.h"
 
 #define LOCK_NAME_MAX 200 /* a longer table name is truncated in a file name, and its hash appended */

@@ -123,8 +123,7 @@ static int rewrite_all(struct rewrite *w, const struct key_tally *before)
 	if (key_tally_has(before, KEYRING_NONE) && !home_has(w->a->home, HOST_KEYS_FILE) &&
 	    !control_plane_allows_encryption(w->a)) {
 		log_err("nothing is rewritten: plain objects need a running cluster at format level %u, because an "
-		        "earlier "
-		        "version would find their snapshots damaged; run `ddb up` and `ddb upgrade finish`",
+		        "earlier version would find their snapshots damaged; run `ddb up` and `ddb upgrade finish`",
 		        FORMAT_LEVEL_ENCRYPTION);
 		return DDB_EXIT_USAGE;
 	}

@@ -32,8 +32,8 @@ struct s3_http_request {
 	uint64_t from;      /* of a GET: the range of n bytes at this offset; n = 0: everything */
 	size_t n;
 	bool optional; /* the permission may be missing, so do not renew credentials after a refusal */
-	const char
-		*if_match; /* of a PUT: it fails unless the object exists with this ETag; NULL: unless it is absent */
+	/* A PUT fails unless the object exists with this ETag; with NULL, unless it is absent. */
+	const char *if_match;
 };
 
 /* Append "name=value", after a & if query is not empty. */

@@ -13,8 +13,8 @@
 #include "format/inventory.h"
 #include "format/object.h"
 #include "format/predecessor.h"
-#include "keys/key_usage.h"
 #include "home/here.h"
+#include "keys/key_usage.h"
 
 /* Returns DDB_EXIT_NEGATIVE, without logging, if this cluster has no such table. */
 static int describe(struct archive *own, const char *name, struct buf *answer, struct table *out)

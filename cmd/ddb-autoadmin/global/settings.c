@@ -5,9 +5,9 @@
 
 #include "base/mem.h"
 #include "catalog/attrs.h"
-#include "home/cluster.h"
 #include "data/table.h"
 #include "data/warm.h"
+#include "home/cluster.h"
 
 const struct settings_part *settings_part(const struct settings *s, struct bytes index)
 {

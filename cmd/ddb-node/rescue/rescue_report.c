@@ -11,9 +11,9 @@
 #include "data/index.h"
 #include "home/here.h"
 #include "home/home_rescue.h"
+#include "home/home_secrets.h"
 #include "json/item_json.h"
 #include "rescue/rescue_impl.h"
-#include "home/home_secrets.h"
 
 #define LINES_MAX 20 /* of keys, and of each kind of transaction, for people */
 #define REPORT_BYTES_MAX ((size_t)1 << 40)

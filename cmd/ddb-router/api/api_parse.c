@@ -6,10 +6,10 @@
 #include "api/api_expr.h"
 #include "api/api_parse.h"
 #include "api/api_read.h"
-#include "api/shape/api_shape.h"
 #include "api/api_validate.h"
 #include "api/api_words.h"
 #include "api/legacy.h"
+#include "api/shape/api_shape.h"
 #include "base/mem.h"
 
 static enum djson_result read_strings(struct api_req *q, struct json_read *r, struct djson_error *e)

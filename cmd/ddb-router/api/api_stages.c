@@ -24,6 +24,7 @@
 #include "api/api_queue.h"
 #include "auth/auth.h"
 #include "auth/gate.h"
+#include "aws/service_host.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "budget/budget.h"
@@ -31,7 +32,6 @@
 #include "inject/inject.h"
 #include "seed/seed.h"
 #include "trace/trace.h"
-#include "aws/service_host.h"
 
 #define TARGET "DynamoDB_20120810."
 #define TARGET_STREAMS "DynamoDBStreams_20120810."

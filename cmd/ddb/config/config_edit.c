@@ -11,9 +11,9 @@
 #include "calls/rpc_admin.h"
 #include "config/config_copy.h"
 #include "config/config_hosts.h"
+#include "config/config_level.h"
 #include "home/home.h"
 #include "os/entropy.h"
-#include "config/config_level.h"
 
 #define CONFLICTS_MS 10000
 #define TRIES_MAX 5

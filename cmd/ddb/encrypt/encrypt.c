@@ -118,8 +118,7 @@ static int fetch_keys(struct job *j)
 
 	if (code == 0 && !encrypt_source_is_given(&j->given) && !encrypt_files_have_source(j->home)) {
 		log_err("%s has no host key; `ddb encrypt new-key FILE` makes one, and `ddb encrypt on --key-file "
-		        "FILE` "
-		        "uses it",
+		        "FILE` uses it",
 		        j->home);
 		return DDB_EXIT_USAGE;
 	}

@@ -8,12 +8,12 @@
 #include "config/config_archive.h"
 #include "config/config_copy.h"
 #include "config/config_edit.h"
+#include "config/config_level.h"
 #include "config/config_travel.h"
 #include "encrypt/core/encrypt_census.h"
 #include "encrypt/core/encrypt_home.h"
 #include "home/here.h"
 #include "settings/settings_file.h"
-#include "config/config_level.h"
 
 /* --- the format level */
 

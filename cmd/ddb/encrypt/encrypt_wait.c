@@ -87,8 +87,7 @@ static void show_progress(struct progress *p, const struct encrypt_census *c)
 	report_bytes(&left, p->left);
 	if (!p->warned && clock_ms() - p->moved_ms > STALL_MS) {
 		log_warn("%.*s have been left for a minute; a large file takes long, and a full disk pauses the "
-		         "rewrite; "
-		         "see `ddb status`",
+		         "rewrite; see `ddb status`",
 		         BYTES_ARG(left));
 		p->warned = true;
 	}

@@ -11,11 +11,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "home/home.h"
+#include "home/home_secrets.h"
 #include "home/host_cert.h"
 #include "hosts/enrol.h"
 #include "join/join_file.h"
 #include "join/join_link.h"
-#include "home/home_secrets.h"
 
 #define NAME_MS 3000 /* for a name to become known */
 

@@ -19,15 +19,15 @@
 #include "base/out.h"
 #include "base/text.h"
 #include "cli/report.h"
+#include "crypto/host_keys.h"
+#include "crypto/sealed_file.h"
 #include "grammar/verb.h"
 #include "home/home_region.h"
+#include "home/home_secrets.h"
 #include "home/host_cert.h"
 #include "json/json.h"
 #include "ops/commands.h"
 #include "tls/cert.h"
-#include "crypto/sealed_file.h"
-#include "crypto/host_keys.h"
-#include "home/home_secrets.h"
 
 #define NAMES_MAX 16
 #define ROLES_MAX (CLUSTER_NODES_MAX + 5)

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/spawn.h"
 #include "base/text.h"
+#include "crypto/host_keys.h"
 #include "home/here.h"
 #include "home/home.h"
 #include "home/home_rescue.h"
@@ -19,7 +20,6 @@
 #include "join/join_address.h"
 #include "join/join_file.h"
 #include "os/entropy.h"
-#include "crypto/host_keys.h"
 
 #define NAMES_MAX 16 /* of a host, in its certificate */
 

@@ -8,22 +8,22 @@
 
 #include "admin/metrics_parse.h"
 #include "base/clock.h"
-#include "os/diskfree.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/opt.h"
 #include "base/out.h"
 #include "base/wait.h"
-#include "home/here.h"
-#include "home/home_memory.h"
-#include "home/home_region.h"
 #include "daemon/host_watch.h"
 #include "data/ledger.h"
 #include "grammar/command.h"
+#include "home/here.h"
+#include "home/home_memory.h"
+#include "home/home_region.h"
+#include "home/host_cert.h"
+#include "os/diskfree.h"
 #include "proto/result.h"
 #include "status/commands.h"
-#include "home/host_cert.h"
 
 #define WAIT_MS 3000
 #define REDIAL_MS 1500   /* a process takes up to a second to reach one that has come back */

@@ -12,8 +12,8 @@
 #include "handover/handover.h"
 #include "home/cluster.h"
 #include "home/home_seed.h"
-#include "net/port_share.h"
 #include "http/origin_check.h"
+#include "net/port_share.h"
 #include "settings/settings_state.h"
 
 #define UP_PORT 8000 /* by default */

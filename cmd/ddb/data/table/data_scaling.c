@@ -1,10 +1,10 @@
 #include "data/table/data_scaling.h"
 
+#include "aws/service_host.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/scalable.h"
 #include "json/json_member.h"
-#include "aws/service_host.h"
 
 static struct scalable_key key_of(const struct data *d, const struct template_target *x)
 {

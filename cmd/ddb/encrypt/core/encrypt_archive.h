@@ -6,8 +6,7 @@
 
 #define ENCRYPT_ARCHIVE_NO_KEY /* of a home */                                                                       \
 	"the cluster demands an encrypted archive, but %s/archive.key is missing; put your copy there, or if there " \
-	"is "                                                                                                        \
-	"none, run `ddb-archive key`; then run `ddb encrypt on`"
+	"is none, run `ddb-archive key`; then run `ddb encrypt on`"
 
 bool encrypt_archive_lacks_key(const char *home, const struct cluster *c);
 /* Has the archive moved out of the home, and left plain objects there?  No agent counts those. */

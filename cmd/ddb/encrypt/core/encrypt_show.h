@@ -9,8 +9,8 @@
 #include "json/json.h"
 
 void encrypt_show_text(const struct encrypt_census *c, const struct key_tally *source, struct buf *out);
-void encrypt_show_keys(const struct encrypt_census *c, const struct key_tally *source,
-                       struct buf *out); /* not current */
+/* Only the lines about the keys that are not current. */
+void encrypt_show_keys(const struct encrypt_census *c, const struct key_tally *source, struct buf *out);
 void encrypt_show_json(const struct encrypt_census *c, const struct key_tally *source, struct json_write *w);
 
 #endif

@@ -11,11 +11,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "cli/quote.h"
+#include "crypto/host_keys.h"
 #include "home/home.h"
 #include "net/net.h"
 #include "settings/settings_file.h"
 #include "up/up.h"
-#include "crypto/host_keys.h"
 
 /* For the program that replaces this process: what the start has settled.  Only the pid that it names uses it. */
 #define ENV_STARTED "DDB_SUPERVISOR_SETTINGS"
