@@ -519,6 +519,7 @@ static void change_key(uint64_t old, uint64_t new, bool live)
 	struct wal *w;
 
 	options.key = old;
+	fault_arm("wal.dirsync:delay=20ms");
 	w = begin_with_old_files(&d, trace);
 	CHECK(files_with(trace, trace_n) == count(".seg") + count(".spare"));
 	options.key = new;
@@ -531,18 +532,17 @@ static void change_key(uint64_t old, uint64_t new, bool live)
 	at = wal_append(w, WAL_SEGMENT_ENTRY, 1, 1, 1, BYTES_LIT(MARKED));
 	CHECK(settle(d, w) && is_tallied(d, w, old) && wal_has_old_keys(w, &upto));
 	CHECK(wal_read(w, at, 1, 1, &got) && bytes_is(buf_view(&got), MARKED));
-	fault_arm("wal.dirsync:delay=20ms");
 	wal_trim(w, upto);
 	while (is_tallied(d, w, old))
 		sched_yield();
 	CHECK_INT(files_with(trace, trace_n), 0);
-	fault_arm(NULL);
 	await_asleep(d);
 	CHECK(is_tallied(d, w, new) && !is_tallied(d, w, KEYRING_NONE) && files_with(MARKED, strlen(MARKED)) == 0);
 	end(d, w);
 	w = begin(&d, &v);
 	CHECK(v == WAL_CLEAN && seen == 1 && !is_tallied(d, w, KEYRING_NONE));
 	end(d, w);
+	fault_arm(NULL);
 	buf_fini(&got);
 }
 
