@@ -305,6 +305,8 @@ has_plain() {
 	fill
 	PAUSED=$(pid_of ddb-node c)
 	kill -STOP "$PAUSED"
+	run -1 ddb encrypt rotate
+	assert_output --partial 'is current already'
 	ddb encrypt new-key key
 	run -3 ddb encrypt rotate --wait 1s
 	assert_output --partial 'node-c does not answer'

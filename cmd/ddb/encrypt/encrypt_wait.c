@@ -156,7 +156,7 @@ int encrypt_wait_for_rewrite(const struct home_regions *regions, uint64_t limit_
 bool encrypt_wait_is_over(const struct home_regions *regions)
 {
 	struct encrypt_census c = { 0 };
-	bool over = find_behind(&c, regions, encrypt_census_is_rewritten) == NULL;
+	bool over = find_behind(&c, regions, encrypt_census_shows_one_key) == NULL;
 
 	encrypt_census_fini(&c);
 	return over;

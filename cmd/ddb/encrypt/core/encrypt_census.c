@@ -404,9 +404,14 @@ bool encrypt_census_has_switched(const struct encrypt_census_host *h)
 	return h->key != KEYRING_NONE && h->unknown == NULL && !h->plain && has_only(&h->writing, h->key);
 }
 
-bool encrypt_census_is_rewritten(const struct encrypt_census_host *h)
+bool encrypt_census_shows_one_key(const struct encrypt_census_host *h)
 {
-	return encrypt_census_has_switched(h) && has_only(&h->listed, h->key) &&
+	return !h->plain && has_only(&h->writing, h->key) && has_only(&h->listed, h->key) &&
 	       has_only(&h->bytes[ENCRYPT_CENSUS_LOG], h->key) && has_only(&h->bytes[ENCRYPT_CENSUS_STORE], h->key) &&
 	       has_only(&h->bytes[ENCRYPT_CENSUS_SECRETS], h->key);
+}
+
+bool encrypt_census_is_rewritten(const struct encrypt_census_host *h)
+{
+	return h->key != KEYRING_NONE && h->unknown == NULL && encrypt_census_shows_one_key(h);
 }
