@@ -86,4 +86,8 @@ has_metric() { # LABELS
 	serves_all
 	wait_for grep -x "keys $new" "$DDB_HOME/node-a/identity"
 	wait_for has_metric "key=\"$OLD\",kind=\"leftovers\""
+	run -3 ddb encrypt on
+	assert_output --partial "delete $DDB_HOME/node-*/{lost-*,before-rescue-*,rescue.new},"
+	rm -r "$DDB_HOME"/node-*/before-rescue-*
+	ddb encrypt on
 }

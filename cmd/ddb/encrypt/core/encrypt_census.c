@@ -61,11 +61,14 @@ static enum encrypt_census_kind kind_of(const struct metrics_parse_sample *s)
 	return ENCRYPT_CENSUS_STORE;
 }
 
-/* All nodes of a host report the same secrets. */
+/* All nodes of a host report the same secrets.  This host's leftovers are counted afresh from its files. */
 static void read_process(struct encrypt_census_host *h, const char *name, struct bytes text)
 {
-	bool has_secrets = h->bytes[ENCRYPT_CENSUS_SECRETS].n > 0, keyed = false;
-	bool counting = metrics_parse_value(text, COUNTING) != 0;
+	const bool counted[ENCRYPT_CENSUS_KINDS] = {
+		[ENCRYPT_CENSUS_SECRETS] = h->bytes[ENCRYPT_CENSUS_SECRETS].n > 0,
+		[ENCRYPT_CENSUS_LEFTOVERS] = h->home != NULL,
+	};
+	bool counting = metrics_parse_value(text, COUNTING) != 0, keyed = false;
 	struct metrics_parse_sample s;
 	uint64_t key;
 
@@ -73,8 +76,7 @@ static void read_process(struct encrypt_census_host *h, const char *name, struct
 		if (get_key(&s, KEY, &key) && key != KEYRING_NONE) {
 			key_tally_add(&h->writing, key, 0);
 			keyed = true;
-		} else if (get_key(&s, "ddb_encrypted_bytes", &key) &&
-		           (kind_of(&s) != ENCRYPT_CENSUS_SECRETS || !has_secrets)) {
+		} else if (get_key(&s, "ddb_encrypted_bytes", &key) && !counted[kind_of(&s)]) {
 			key_tally_add(&h->bytes[kind_of(&s)], key, (uint64_t)s.value);
 		}
 	h->keyed |= keyed || counting;
@@ -156,14 +158,13 @@ bool encrypt_census_is_needed(const char *home, const struct rpc_fanout *asks, s
 
 /* --- the files of this home */
 
-/* No process counts these files. */
-static void add_removed(struct encrypt_census_host *h, const struct encrypt_files_node *n)
+static void add_leftovers(struct encrypt_census_host *h, const struct encrypt_files_node *n)
 {
 	struct key_tally left = { 0 };
 
-	home_leftovers_tally(n->dir, true, &left);
+	home_leftovers_tally(n->dir, n->removed, &left);
 	key_tally_merge(&h->bytes[ENCRYPT_CENSUS_LEFTOVERS], &left);
-	if (left.n > (size_t)key_tally_has(&left, h->key) && h->removed == NULL)
+	if (n->removed && left.n > (size_t)key_tally_has(&left, h->key) && h->removed == NULL)
 		h->removed = mem_str(n->dir);
 	key_tally_fini(&left);
 }
@@ -175,11 +176,11 @@ static void read_files(struct encrypt_census_host *h)
 	encrypt_files_read(h->home, &f);
 	h->key = f.key;
 	key_tally_merge(&h->bytes[ENCRYPT_CENSUS_SECRETS], &f.secrets);
-	for (const struct encrypt_files_node *n = f.nodes; n < f.nodes + f.nodes_n; n++)
-		if (n->removed)
-			add_removed(h, n);
-		else
+	for (const struct encrypt_files_node *n = f.nodes; n < f.nodes + f.nodes_n; n++) {
+		add_leftovers(h, n);
+		if (!n->removed)
 			key_tally_merge(&h->listed, &n->keys);
+	}
 	encrypt_files_fini(&f);
 }
 

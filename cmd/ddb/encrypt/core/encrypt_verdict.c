@@ -1,6 +1,7 @@
 #include "encrypt/core/encrypt_verdict.h"
 
 #include "cli/report.h"
+#include "home/home_rescue.h"
 
 const char *encrypt_verdict_state_name(enum encrypt_verdict_state state)
 {
@@ -64,7 +65,7 @@ void encrypt_verdict_put_leftovers(const struct encrypt_census_host *h, struct b
 	buf_fmt(why, " of leftovers on host %s have an old key or none; delete ", h->name);
 	if (h->removed != NULL)
 		buf_fmt(why, "%s, whose node was removed, and any ", h->removed);
-	buf_fmt(why, "%s/node-*/lost-* and what a rescue has left beside them, once you no longer need them",
+	buf_fmt(why, "%s/node-*/{lost-*," HOME_RESCUE_SAVED "*," HOME_RESCUE "}, once you no longer need them",
 	        h->home != NULL ? h->home : "HOME");
 }
 
