@@ -155,3 +155,37 @@ three_hosts() {
 	DDB_HOME=$TEMP/a run -2 ddb-node --node a
 	assert_output --partial 'the cluster demands encryption'
 }
+
+# bats test_tags=long
+@test "rescue: the last host keeps its items, its scaling targets, and the key of its old backups" {
+	local old
+	enrol a init --encryption-key a.key >token
+	enrol b join --token-file token --encryption-key b.key
+	enrol c join --token-file token --encryption-key c.key
+	mkdir repo
+	at c config set archive "dir:$TEMP/repo"
+	at c create notes --key id --provisioned 5:5
+	at c limits notes --scale-writes 5:200:50
+	at c put notes '{"id":"first","text":"marked-value"}'
+	at c backup notes
+	old=$(at c archive key --count | grep -oEm1 '[0-9a-f]{16}')
+	at c config set archive-wait 1s
+	DDB_HOME=$TEMP/c wait_for applied
+	at a down
+	at b down
+	at c down
+	at c rescue --yes
+
+	run -6 at c archive key --remove "$old"
+	assert_output --partial 'has not adopted its old archive'
+	at c up -d --port 0
+	wait_for at c encrypt status
+	run -1 at c archive key --remove "$old"
+	assert_output --partial 'objects need it'
+	at c get notes first | grep marked-value
+	at c limits notes --json | jq -se 'any(.kind == "write" and .max == 200 and .target == 50)'
+	at c token create >token
+	run -2 enrol d join --token-file token
+	enrol d join --token-file token --encryption-key d.key
+	refute has_plain c d repo
+}

@@ -21,7 +21,7 @@ void agent_keys_count(struct agent *g)
 	struct key_usage u;
 	uint64_t pause_ms;
 
-	if (!uses_keys(g))
+	if (!uses_keys(g) || key_usage_awaits_adoption(&g->a))
 		return;
 	pause_ms = !key_usage_load(&g->a, &u) ? AGAIN_MS : key_usage_is_settled(&u) ? COUNT_MS : KEY_USAGE_SETTLE_MS;
 	if (g->counted_ms == 0 || clock_ms() >= g->counted_ms + pause_ms) {

@@ -6,8 +6,11 @@
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "data/attr.h"
 #include "format/object.h"
+#include "home/home.h"
+#include "home/home_rescue.h"
 #include "keys/key_scan.h"
 #include "run/sentinel.h"
 
@@ -150,12 +153,23 @@ static int count(struct archive *a, struct cron *cron, struct key_usage *out)
 	return code == 0 ? save(a, out) : code;
 }
 
+bool key_usage_awaits_adoption(const struct archive *a)
+{
+	return home_has(a->home, HOME_RESCUE_PREDECESSOR);
+}
+
 /* The counts of a home take turns, so that an earlier one cannot replace the result of a later one. */
 int key_usage_count(struct archive *a, struct cron *cron, struct key_usage *out)
 {
-	int code = cron_begin_count(cron);
+	int code;
 
 	*out = (struct key_usage){ .began = 0 };
+	if (key_usage_awaits_adoption(a)) {
+		log_err("the objects cannot be counted yet: the rescued cluster has not adopted its old archive; that "
+		        "happens once it runs, so see `ddb status`, and try again");
+		return DDB_EXIT_BUSY;
+	}
+	code = cron_begin_count(cron);
 	if (code == 0)
 		code = count(a, cron, out);
 	cron_end_count(cron);
