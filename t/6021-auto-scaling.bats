@@ -54,6 +54,10 @@ shows() { # FILTER [OPTION...]
 	scaling TagResource "{ResourceARN: \"$arn\", Tags: {c: \"3\"}}"
 	scaling UntagResource "{ResourceARN: \"$arn\", TagKeys: [\"a\", \"a\"]}"
 	assert_equal "$(scaling ListTagsForResource "{ResourceARN: \"$arn\"}")" '{"Tags":{"b":"2","c":"3"}}'
+	scaling TagResource "{ResourceARN: \"$arn\", Tags: {(\"語\" * 128): (\"é\" * 256)}}"
+	scaling ListTagsForResource "{ResourceARN: \"$arn\"}" | jq -e '.Tags["語" * 128] == "é" * 256'
+	scaling UntagResource "{ResourceARN: \"$arn\", TagKeys: [\"語\" * 128]}"
+	fails Validation 'equal to 128' TagResource "{ResourceARN: \"$arn\", Tags: {(\"é\" * 129): \"\"}}"
 	fails TooManyTags 'at most 50' TagResource "{ResourceARN: \"$arn\", Tags: ([range(49) | {key: \"k\(.)\", value: \"\"}] | from_entries)}"
 	assert_equal "$(scaling DeleteScalingPolicy '.PolicyName = "p"') $(scaling DeregisterScalableTarget)" '{} {}'
 	fails ObjectNotFound "No scalable target registered for service namespace: dynamodb, resource ID: table/$T," DeregisterScalableTarget

@@ -142,7 +142,7 @@ static const char *read_policy(struct scalable_settings *s, struct bytes item)
 		return NULL;
 	if (policy.tag != ITEM_M || !attr_s(item, "PolicyName", &s->policy) || s->policy.n == 0 ||
 	    s->policy.n > SCALABLE_POLICY_NAME_MAX || !is_printable(s->policy))
-		return "A policy needs a name of 1 to 256 printable characters";
+		return "A policy needs a printable name of 1 to 256 bytes";
 	s->percent = percent_of(policy.body);
 	if (s->percent < SCALABLE_PERCENT_MIN || s->percent > SCALABLE_PERCENT_MAX)
 		return "The target value of a policy for DynamoDB must be from 20 to 90 per cent";

@@ -5,6 +5,7 @@
 
 #include "api/api_read.h"
 #include "api/api_validate.h"
+#include "api/api_words.h"
 
 #define PATH_BYTES 512
 
@@ -27,6 +28,11 @@ static bool is_in_range(struct reading *x, const struct api_shape *s, const char
 	         n < s->min ? s->min : s->max);
 	api_constraint(x->q, path, shown.n > 0 ? shown : BYTES_LIT(""), text);
 	return false;
+}
+
+static bool has_length(struct reading *x, const struct api_shape *s, const char *path, struct bytes text)
+{
+	return is_in_range(x, s, path, (int64_t)api_words_length(text, API_LENGTH_CHARACTERS), text);
 }
 
 static bool expect(struct reading *x, enum json_token token, enum json_token called)
@@ -100,8 +106,7 @@ static bool read_elements(struct reading *x, const struct api_shape *s, const ch
 			json_read_next(&x->r);
 		if (x->r.token == JSON_NULL)
 			api_constraint(x->q, inner, BYTES_NONE, "Member must not be null");
-		if (x->r.token == JSON_NULL || n > s->max ||
-		    (is_map && !is_in_range(x, s->of, inner, (int64_t)key.n, key))) {
+		if (x->r.token == JSON_NULL || n > s->max || (is_map && !has_length(x, s->of, inner, key))) {
 			json_read_skip(&x->r);
 			continue;
 		}
@@ -123,8 +128,7 @@ static bool read_value(struct reading *x, const struct api_shape *s, const char 
 	case API_SHAPE_STRING:
 		if (!expect(x, JSON_STRING, JSON_STRING))
 			return false;
-		item_build_s(&x->q->item,
-		             is_in_range(x, s, path, (int64_t)x->r.str.n, x->r.str) ? x->r.str : BYTES_NONE);
+		item_build_s(&x->q->item, has_length(x, s, path, x->r.str) ? x->r.str : BYTES_NONE);
 		return true;
 	case API_SHAPE_INTEGER:
 	case API_SHAPE_DOUBLE:

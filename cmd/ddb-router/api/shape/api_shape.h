@@ -17,7 +17,7 @@ enum api_shape_type {
 struct api_shape {
 	const char *name;
 	enum api_shape_type type;
-	int64_t min, max; /* of an integer, or of a length; min >= 0 */
+	int64_t min, max; /* of an integer, or of a length in characters or elements; min >= 0 */
 	const struct api_shape *of;
 	bool required;
 };

@@ -4,6 +4,7 @@
 
 #include "api/api_read.h"
 #include "api/api_validate.h"
+#include "api/api_words.h"
 #include "base/mem.h"
 #include "op/partiql/op_partiql.h"
 
@@ -151,15 +152,6 @@ enum djson_result op_partiql_read(struct api_req *q, enum api_member m, struct j
 
 /* --- constraints -------------------------------------------------------------------------------------------------- */
 
-static size_t count_characters(struct bytes text)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < text.n; i++)
-		n += (text.p[i] & 0xc0) != 0x80;
-	return n;
-}
-
 static void validate_length(struct api_req *q, const char *where, struct bytes text, size_t max)
 {
 	char what[80];
@@ -167,7 +159,7 @@ static void validate_length(struct api_req *q, const char *where, struct bytes t
 	snprintf(what, sizeof what, "Member must have length less than or equal to %zu", max);
 	if (text.n == 0)
 		api_constraint(q, where, BYTES_LIT(""), "Member must have length greater than or equal to 1");
-	else if (count_characters(text) > max)
+	else if (api_words_length(text, API_LENGTH_CHARACTERS) > max)
 		api_constraint(q, where, text, what);
 }
 
