@@ -227,6 +227,8 @@ in_shell() { # SHELL TEXT
 	assert_output recover
 	run -0 complete_line ddb key rot
 	assert_output rotate
+	run -0 complete_line ddb encrypt --home x ro
+	assert_output rotate
 	run -0 complete_line ddb policy mode enf
 	assert_output enforce
 	run -0 complete_line ddb node balance of
