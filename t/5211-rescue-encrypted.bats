@@ -90,4 +90,5 @@ has_metric() { # LABELS
 	assert_output --partial "delete $DDB_HOME/node-*/{lost-*,before-rescue-*,rescue.new},"
 	rm -r "$DDB_HOME"/node-*/before-rescue-*
 	ddb encrypt on
+	wait_for ddb encrypt status
 }

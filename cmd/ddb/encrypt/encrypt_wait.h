@@ -10,6 +10,6 @@
 int encrypt_wait_for_key(const struct home_regions *regions); /* until those that run write with the current key */
 /* Until every file has that key.  Shows the progress.  limit_ms may be WAIT_FOREVER. */
 int encrypt_wait_for_rewrite(const struct home_regions *regions, uint64_t limit_ms);
-bool encrypt_wait_is_over(const struct home_regions *regions); /* is there nothing to rewrite? */
+bool encrypt_wait_is_over(const struct home_regions *regions); /* is nothing known to need a rewrite? */
 
 #endif

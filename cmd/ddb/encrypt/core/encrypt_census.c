@@ -400,11 +400,6 @@ static bool has_only(const struct key_tally *t, uint64_t key)
 	return t->n == (size_t)key_tally_has(t, key);
 }
 
-bool encrypt_census_has_switched(const struct encrypt_census_host *h)
-{
-	return h->key != KEYRING_NONE && h->unknown == NULL && !h->plain && has_only(&h->writing, h->key);
-}
-
 bool encrypt_census_shows_one_key(const struct encrypt_census_host *h)
 {
 	return !h->plain && has_only(&h->writing, h->key) && has_only(&h->listed, h->key) &&

@@ -56,8 +56,7 @@ void encrypt_census_fini(struct encrypt_census *c);
 /* Every key that the host's files have or its processes use, with the bytes of all kinds.  Adds to out. */
 void encrypt_census_keys_of(const struct encrypt_census_host *h, struct key_tally *out);
 uint64_t encrypt_census_left(const struct encrypt_census_host *h, enum encrypt_census_kind kind); /* under other keys */
-bool encrypt_census_has_switched(const struct encrypt_census_host *h); /* all its processes write with its key */
-bool encrypt_census_is_rewritten(const struct encrypt_census_host *h); /* and only leftovers have another */
+bool encrypt_census_is_rewritten(const struct encrypt_census_host *h); /* only leftovers have another key */
 /* The same, as far as it is known.  On this host, the identity of a node that does not answer shows its old keys. */
 bool encrypt_census_shows_one_key(const struct encrypt_census_host *h);
 
