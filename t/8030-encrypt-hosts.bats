@@ -169,6 +169,7 @@ three_hosts() {
 	at c put notes '{"id":"first","text":"marked-value"}'
 	at c backup notes
 	old=$(at c archive key --count | grep -oEm1 '[0-9a-f]{16}')
+	at c archive key
 	at c config set archive-wait 1s
 	DDB_HOME=$TEMP/c wait_for applied
 	at a down
