@@ -19,8 +19,8 @@ struct access_object {
 	struct buf records; /* for cur_lenbytes; by kind, then by name.  Each one decodes */
 };
 
-int access_object_get(struct archive *a,
-                      struct access_object *out); /* the newest.  Call access_object_fini in any case */
+/* The newest.  Call access_object_fini in any case. */
+int access_object_get(struct archive *a, struct access_object *out);
 void access_object_fini(struct access_object *k);
 
 int access_object_put(struct archive *a, struct access_set *set); /* sorts set */
