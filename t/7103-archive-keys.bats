@@ -424,7 +424,7 @@ status_says() { # TEXT
 	assert_equal "$(states "${repo[@]}")" 'current old plain'
 	: >"$FAKE/seen"
 	assert_equal "$(states "${repo[@]}")" 'current old plain'
-	refute grep -P '^GET /test/x/(?!\w+/mark/)' "$FAKE/seen" # every count reads the sentinel
+	refute grep '^GET /test/x/' "$FAKE/seen"
 
 	for how in overwrite revives; do
 		fake_does "$how"

@@ -170,7 +170,7 @@ static const char *state_of(const struct archive *a, const struct key_usage *u, 
 		return "current";
 	if (!key_tally_has(&u->tally, key))
 		return "unused";
-	return key_tally_bytes(&u->tally, key) > 0 ? "old" : u->in_doubt ? "unsure" : "recent";
+	return key_tally_bytes(&u->tally, key) > 0 ? "old" : key_usage_is_in_doubt(a) ? "unsure" : "recent";
 }
 
 static int show_usage(const struct key_command *k, const struct key_usage *u)
@@ -226,7 +226,7 @@ static int remove_key(const struct key_command *k, const struct key_usage *u)
 		why = "it encrypts new objects; `ddb-archive key` makes another one";
 	else if (key_tally_bytes(&u->tally, k->remove) > 0)
 		why = "objects need it; run `ddb-archive key --rewrite` first";
-	else if (u->in_doubt)
+	else if (key_usage_is_in_doubt(&k->a))
 		why = "the archive has vanished or was replaced, and may need the key when it is put back; see `ddb "
 		      "status`";
 	else if (key_tally_has(&u->tally, k->remove))

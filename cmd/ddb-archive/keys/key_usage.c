@@ -21,7 +21,7 @@ void key_usage_fini(struct key_usage *u)
 	key_tally_fini(&u->tally);
 }
 
-static bool is_in_doubt(const struct archive *a)
+bool key_usage_is_in_doubt(const struct archive *a)
 {
 	char id[JOB_STATE_ID_MAX];
 
@@ -142,12 +142,10 @@ static int count(struct archive *a, struct cron *cron, struct key_usage *out)
 	out->began = clock_wall_us();
 	out->key = repo_key(a->repo);
 	out->changed_ns = repo_keys_changed_ns(a->repo);
-	out->in_doubt = is_in_doubt(a);
+	all_stay = !key_usage_is_settled(out) || key_usage_is_in_doubt(a);
 	code = key_scan_run(a, cron, KEY_SCAN_REMEMBER, add_object,
 	                    &(struct counting){ .cron = cron, .tally = &out->tally });
-	if (code == 0 && !out->in_doubt) /* it may have vanished during the scan */
-		out->in_doubt = is_in_doubt(a);
-	all_stay = out->in_doubt || !key_usage_is_settled(out);
+	all_stay = all_stay || (code == 0 && key_usage_is_in_doubt(a)); /* the archive may have vanished meanwhile */
 	for (size_t i = 0; all_stay && repo_key_at(a->repo, i) != KEYRING_NONE; i++)
 		key_tally_add(&out->tally, repo_key_at(a->repo, i), 0);
 	return code == 0 ? save(a, out) : code;

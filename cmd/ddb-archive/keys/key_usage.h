@@ -19,12 +19,12 @@ struct key_usage {
 	uint64_t began;           /* microseconds since 1970 */
 	uint64_t key, changed_ns; /* the first key of the key file, and its mtime */
 	struct key_tally tally;
-	/* Not in the file: the archive has vanished or was replaced.  If it returns, it may need any key. */
-	bool in_doubt;
 };
 
 void key_usage_fini(struct key_usage *u);
 bool key_usage_is_settled(const struct key_usage *u);
+/* The archive has vanished or was replaced, as far as this home knows.  If it returns, it may need any key. */
+bool key_usage_is_in_doubt(const struct archive *a);
 
 void key_usage_put(struct buf *out, const struct key_usage *u);
 bool key_usage_get(struct bytes raw, struct key_usage *out); /* on failure out is empty */
