@@ -77,6 +77,19 @@ PARTITIONS='[partition{group=10 high="m"} partition{group=11 low="m"}]'
 	assert_output --partial 'route{result=3 '
 }
 
+@test "memds: an autoadmin that returns to its older connection loses it, and a late update changes nothing" {
+	memds_start
+	use_newer_connection() {
+		wait_for grep -q map_ack "$TEMP/older" >&2
+		say autoadmin 'map_complete{epoch=1}' >&2
+		echo
+	}
+	use_newer_connection | say autoadmin 'map_complete{epoch=1}' - 'map_table{epoch=1 version=1 name="t" definition="d"}' >"$TEMP/older" || true
+	assert_equal "$(<"$TEMP/older")" $'map_ack{result=0 complete=1 epoch=1}\nlost'
+	run -0 say router 'lookup{table="t"}'
+	assert_output --partial 'route{result=3 '
+}
+
 @test "memds: metrics count lookups by answer" {
 	memds_start
 	say router 'lookup{table="a"}' 'lookup{table="b"}'

@@ -110,7 +110,9 @@ static void on_push(struct memds *m, struct net_conn *c, struct bytes body)
 		net_conn_drop(c, "malformed map_push");
 }
 
-static enum map_result apply_update(struct memds *m, struct net_conn *c, unsigned type, struct bytes body)
+/* *epoch: the sender's, unless the result is MAP_BAD. */
+static enum map_result apply_update(struct memds *m, struct net_conn *c, unsigned type, struct bytes body,
+                                    uint64_t *epoch)
 {
 	unsigned version = net_conn_version(c);
 	uint64_t source = net_conn_id(c);
@@ -118,12 +120,18 @@ static enum map_result apply_update(struct memds *m, struct net_conn *c, unsigne
 	struct msg_map_nodes n;
 	struct msg_map_complete e;
 
-	if (type == MSG_map_table && msg_get_map_table(body, &t, version))
+	if (type == MSG_map_table && msg_get_map_table(body, &t, version)) {
+		*epoch = t.epoch;
 		return map_table(m->map, source, &t, version);
-	if (type == MSG_map_nodes && msg_get_map_nodes(body, &n, version))
+	}
+	if (type == MSG_map_nodes && msg_get_map_nodes(body, &n, version)) {
+		*epoch = n.epoch;
 		return map_nodes(m->map, source, &n, version);
-	if (type == MSG_map_complete && msg_get_map_complete(body, &e, version))
+	}
+	if (type == MSG_map_complete && msg_get_map_complete(body, &e, version)) {
+		*epoch = e.epoch;
 		return map_complete(m->map, source, &e);
+	}
 	return MAP_BAD;
 }
 
@@ -133,6 +141,7 @@ static void on_update(struct memds *m, struct net_conn *c, uint64_t rid, unsigne
 	enum map_result r;
 	struct map_state s;
 	struct msg_map_ack ack;
+	uint64_t epoch = 0;
 	struct buf *b;
 
 	metrics_add(&m->said, 1);
@@ -140,10 +149,15 @@ static void on_update(struct memds *m, struct net_conn *c, uint64_t rid, unsigne
 		net_conn_drop(c, "only autoadmin may update the map");
 		return;
 	}
-	r = apply_update(m, c, type, body);
+	r = apply_update(m, c, type, body, &epoch);
 	s = map_state(m->map);
 	if (r == MAP_BAD) {
 		net_conn_drop(c, "the map is malformed or too large");
+		return;
+	}
+	if (r == MAP_FENCED && epoch == s.epoch) {
+		/* If autoadmin has returned to this connection, it now takes another one, and sends a round there. */
+		net_conn_drop(c, "autoadmin has sent the map on a newer connection");
 		return;
 	}
 	if (r == MAP_FENCED) {

@@ -5,6 +5,7 @@
  *   ROLE     node, router, memds, autoadmin or tool
  *   MESSAGE  as DDB_TRACE=net prints them, fields of value 0 left out: 'lookup{table="orders" limit=1}'.  Bytes are
  *            "text", hexadecimal digits, or a list [part{...} part{...}].  A ! in front: one way, no answer is awaited
+ *            A - in place of a message waits for a byte on standard input, and keeps the connection
  * Sends each message when the one before was answered, and prints the answers, a line each (metrics: their text; behind
  * a node_state, which shows few of its groups, each of them, a line each); "lost" if there is none.
  * Exits 0 if all were answered, 1 if not, 2 for a message that cannot be read, 4 if nobody listens.
@@ -278,7 +279,10 @@ int main(int argc, char **argv)
 	if (p == NULL || !net_is_up(p))
 		return 4;
 	for (int i = 4; i < argc; i++)
-		say(&loop, p, argv[i]);
+		if (strcmp(argv[i], "-") != 0)
+			say(&loop, p, argv[i]);
+		else if (fflush(stdout) != 0 || getchar() == EOF)
+			break;
 	net_free(n);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	return status;
