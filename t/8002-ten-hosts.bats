@@ -2,7 +2,7 @@
 # Ten hosts, and partitions by the hundred, while clients write: a host comes, another one is lost for good, and what was acknowledged stays.
 #
 #	TABLES=1500 bats t/8002-ten-hosts.bats
-# bats file_tags=long
+# bats file_tags=long,alone
 load bash/helpers
 load bash/hosts
 

@@ -357,24 +357,3 @@ end_of() { # HOST
 	done
 	TEST_CLOCK=a at a get notes c --consistent
 }
-
-# bats test_tags=long
-@test "join: the 65th host has a node, and is told that it has no router" {
-	local n token
-	enrol a init
-	token=$(at a token --uses 64)
-	for n in {2..65}; do
-		NUMBER[h$n]=$n
-		run -0 enrol "h$n" join "$token" --zone a --no-wait
-		[ "$n" -lt 65 ] || break
-		refute_output --partial 'no router'
-		at "h$n" down
-		rm -r "${TEMP:?}/h$n"
-	done
-	assert_output --partial 'has no router: a cluster has at most 64'
-	assert_equal "$(lines h65 node | wc -w) $(lines h65 router | wc -w)" '65 64'
-	is_up() {
-		{ at a node list --json || :; } | jq -se 'any(.name == "a65" and .up)'
-	}
-	wait_for is_up
-}

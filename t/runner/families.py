@@ -119,10 +119,11 @@ def bats(family: str, paths: list[Path], tags: str = "", env: dict[str, str] | N
     env = {"BATS_DEBUG_EXCLUDE_PATHS": "/usr/lib/bats", **(env or {})}
     for path in paths:
         text = path.read_text()
-        if tags == "!long" and re.search(r"^# bats file_tags=.*\blong\b", text, re.MULTILINE):
+        file_tags = re.findall(r"\w+", " ".join(re.findall(r"^# bats file_tags=(.*)", text, re.MULTILINE)))
+        if tags == "!long" and "long" in file_tags:
             continue
         command = ["bats", "--tap", "--print-output-on-failure", *(["--filter-tags", tags] if tags else []), str(path)]
-        plan.jobs.append(Job(family, prefix + path.stem, command, computes=False, env=env))
+        plan.jobs.append(Job(family, prefix + path.stem, command, computes=False, env=env, alone=tags == "figure" or "alone" in file_tags))
         for line in re.findall(r"^# prepare: (.*)", text, re.MULTILINE) if tags != "!long" else []:
             plan.jobs.append(Job(family, f"prepare/{path.stem}", ["sh", "-c", f"{line}; echo 1..0"], computes=True))
     return plan

@@ -32,6 +32,7 @@ class Job:
     computes: bool  # keeps a core busy; the other jobs start daemons, and wait for them much of the time
     env: dict[str, str] = field(default_factory=dict)
     silence_seconds: float | None = 600  # a job that prints nothing for so long hangs
+    alone: bool = False  # no other job runs beside it
     # What it did.
     output: list[str] = field(default_factory=list)
     tests: list[Test] = field(default_factory=list)
