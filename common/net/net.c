@@ -263,7 +263,7 @@ void net_metrics(struct net *n, struct buf *out)
 		METRICS_COUNT("ddb_net_late_total", NULL, "answers that came after their deadline", &late),
 		METRICS_COUNT("ddb_net_silences_total", NULL, "times that a peer did not answer a ping", &silences),
 		METRICS_COUNT("ddb_net_refused_total", NULL, "greetings refused", &refused),
-		METRICS_COUNT("ddb_net_dropped_total", NULL, "connections dropped for protocol violations", &bad),
+		METRICS_COUNT("ddb_net_dropped_total", NULL, "connections dropped as invalid or superseded", &bad),
 		METRICS_COUNT("ddb_net_overflows_total", NULL, "answers dropped, because their queue was full",
 		              &overflows),
 		METRICS_COUNT("ddb_net_oversized_total", NULL, "frames too large to be sent", &oversized),
