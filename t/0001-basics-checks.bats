@@ -124,10 +124,12 @@ plant() { # FAMILY, script on stdin
 	empty_tree
 	printf '%s\n' '@test "short" { true; }' '# bats test_tags=figure,long' '@test "long" { true; }' >t/1000-some.bats
 	printf '%s\n' '# bats file_tags=long' '@test "also long" { true; }' >t/1001-all.bats
+	printf '%s\n' '# bats test_tags=long' '@test "the only one" { true; }' >t/1002-each.bats
 	run -0 env -i PATH=/usr/bin:/bin t/run-checks bats-1
+	assert_output --partial 'Jobs that start daemons: 1,'
 	assert_equal "${lines[-1]}" "1 passed, 0 failed, 0 skipped"
 	run -0 env -i PATH=/usr/bin:/bin CHECK_ALL=1 t/run-checks bats-1
-	assert_equal "${lines[-1]}" "3 passed, 0 failed, 0 skipped"
+	assert_equal "${lines[-1]}" "4 passed, 0 failed, 0 skipped"
 }
 
 # Three jobs, which note their names in build/order.  The first passes, the second fails once, and the third sends SIGNAL to the runner once.

@@ -112,6 +112,11 @@ def script(name: str, computes: bool, targets: list[str], _: Depth) -> Plan:
     return Plan([Job(name, name, [f"t/{name}/run-check"], computes, silence_seconds=1800)], targets)
 
 
+def has_only_long_tests(text: str) -> bool:
+    tags = re.findall(r"^(?:# bats test_tags=(.*)\n)?@test ", text, re.MULTILINE)
+    return bool(tags) and all("long" in of_test.split(",") for of_test in tags)
+
+
 def bats(family: str, paths: list[Path], tags: str = "", env: dict[str, str] | None = None, prefix: str = "") -> Plan:
     """A job for each file: its tests run one after the other.  What a line "# prepare: COMMAND" names runs before, among jobs that compute."""
     plan = Plan([], PROGRAMS, needs_npm=True)
@@ -120,7 +125,7 @@ def bats(family: str, paths: list[Path], tags: str = "", env: dict[str, str] | N
     for path in paths:
         text = path.read_text()
         file_tags = re.findall(r"\w+", " ".join(re.findall(r"^# bats file_tags=(.*)", text, re.MULTILINE)))
-        if tags == "!long" and "long" in file_tags:
+        if tags == "!long" and ("long" in file_tags or has_only_long_tests(text)):
             continue
         command = ["bats", "--tap", "--print-output-on-failure", *(["--filter-tags", tags] if tags else []), str(path)]
         plan.jobs.append(Job(family, prefix + path.stem, command, computes=False, env=env, alone=tags == "figure" or "alone" in file_tags))
