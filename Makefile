@@ -271,7 +271,7 @@ clean:
 
 # The compiler's warnings are kept beside the object.  WERROR compiles those sources again that had some, and no others.
 $(obj)/%.o: %.c $(obj)/flags
-	$(call quiet,cc)$(folder) $(CC) $(werror) $(cflags) $(call lto,$<) $(call see,$<) -MMD -MP -c -o $@ $< 2>$@.warnings; \
+	$(call quiet,cc)$(folder) $(CC) $(werror) $(cflags) $(call lto,$<) $(call see,$<) -pipe -MMD -MP -c -o $@ $< 2>$@.warnings; \
 		status=$$?; [ ! -s $@.warnings ] || cat $@.warnings >&2; exit $$status
 ifdef WERROR
 warned := $(basename $(shell find $(obj) -name '*.o.warnings' -size +0 2>/dev/null))
