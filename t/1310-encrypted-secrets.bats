@@ -10,10 +10,7 @@ setup() {
 }
 
 teardown() {
-	local host
-	for host in a b c; do
-		[ ! -s "$TEMP/$host/ddb.pid" ] || at $host down >/dev/null 2>&1 || true
-	done
+	homes_down
 	cluster_teardown
 }
 

@@ -11,12 +11,9 @@ setup() {
 }
 
 teardown() {
-	local host
 	[ -z "${PID:-}" ] || { kill "$PID" && wait "$PID"; } 2>/dev/null || true
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 8 "$TEMP"/*/log/{router,autoadmin}.log || true
-	for host in a b c; do
-		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
-	done
+	homes_down
 	hosts_stop
 	temp_remove
 }

@@ -10,11 +10,8 @@ setup() {
 }
 
 teardown() {
-	local host
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 15 "$TEMP"/*/log/{node-*,ddb}.log "$TEMP"/*.up || true
-	for host in a b c; do
-		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
-	done
+	homes_down
 	cluster_teardown
 }
 

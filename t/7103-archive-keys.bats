@@ -6,12 +6,9 @@ load bash/homes
 load bash/s3
 
 teardown() {
-	local host
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cluster_logs
 	[ -z "${CHILD:-}" ] || kill -KILL "$CHILD" 2>/dev/null || :
-	for host in a b c; do
-		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || :
-	done
+	homes_down
 	cluster_stop
 	fake_stop
 	temp_remove

@@ -11,14 +11,12 @@ setup() {
 }
 
 teardown() {
-	local host pid
+	local pid
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/*/log/{ddb,hostd,autoadmin}.log "$TEMP"/*.out || true
 	for pid in ${PIDS:-}; do
 		kill "$pid" 2>/dev/null || true
 	done
-	for host in "${!NUMBER[@]}"; do
-		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
-	done
+	homes_down
 	temp_remove
 }
 

@@ -12,11 +12,8 @@ setup() {
 }
 
 teardown() {
-	local host
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 8 "$TEMP"/*/log/{ddb,hostd,autoadmin}.log || true
-	for host in "${!NUMBER[@]}"; do
-		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
-	done
+	homes_down
 	temp_remove
 }
 

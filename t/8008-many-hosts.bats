@@ -3,8 +3,6 @@
 load bash/helpers
 load bash/homes
 
-declare -gA NUMBER=([a]=1)
-
 setup() {
 	temp_dir
 	choose_net
@@ -12,11 +10,8 @@ setup() {
 }
 
 teardown() {
-	local host
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/*/log/{ddb,hostd,autoadmin}.log || true
-	for host in "${!NUMBER[@]}"; do
-		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
-	done
+	homes_down
 	temp_remove
 }
 
@@ -25,6 +20,7 @@ teardown() {
 	enrol a init
 	token=$(at a token --uses 64)
 	for n in {2..65}; do
+		# shellcheck disable=SC2034 # homes.bash reads it
 		NUMBER[h$n]=$n
 		run -0 enrol "h$n" join "$token" --zone a --no-wait
 		[ "$n" -lt 65 ] || break

@@ -16,11 +16,8 @@ setup() {
 }
 
 teardown() {
-	local host
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/?/log/{ddb,hostd,archive}.log "$TEMP/said" || true
-	for host in "${!NUMBER[@]}"; do
-		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
-	done
+	homes_down
 	temp_remove
 }
 

@@ -19,3 +19,11 @@ at() { # HOST ARG...
 enrol() { # HOST init|join ARG...
 	at "$1" "$2" --addr "$NET.${NUMBER[$1]}" --zone "$1" --port 0 "${@:3}"
 }
+
+# For a teardown: stops the hosts that run.
+homes_down() {
+	local host
+	for host in "${!NUMBER[@]}"; do
+		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
+	done
+}
