@@ -4,24 +4,23 @@ load bash/helpers
 load bash/homes
 load bash/s3
 
+declare -gA NUMBER=([a]=1 [b]=2 [c]=3 [d]=4)
+
 setup() {
-	local host n=1
+	local host
 	temp_dir
 	cd "$TEMP" || return
 	choose_net
 	at a init --addr "$NET.1" --zone a --port 0 >token
 	for host in b c; do
-		at "$host" join --token-file token --addr "$NET.$((++n))" --zone "$host" --port 0
+		at "$host" join --token-file token --addr "$NET.${NUMBER[$host]}" --zone "$host" --port 0
 	done
 	wait_for at a status
 }
 
 teardown() {
-	local host
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TEMP"/?/log/{ddb,router,archive}.log "$TEMP/said" || true
-	for host in a b c d; do
-		[ ! -s "$TEMP/$host/ddb.pid" ] || at "$host" down >/dev/null 2>&1 || true
-	done
+	homes_down
 	s3_stop
 	temp_remove
 }
