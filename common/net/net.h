@@ -109,7 +109,7 @@ uint32_t net_conn_incarnation(const struct net_conn *c); /* of a node that diall
 /* of a node that dialled us over tls:, as its certificate says; else 0 */
 uint32_t net_conn_number(const struct net_conn *c);
 unsigned net_conn_version(const struct net_conn *c);     /* protocol version agreed on, for msg_get and msg_put */
-void net_conn_drop(struct net_conn *c, const char *why); /* it is invalid or superseded: count, log, close */
+void net_conn_drop(struct net_conn *c, const char *why); /* c is invalid or superseded: count, log, close */
 /* Begin a frame to a connection; write the body into the buffer; finish.  NULL if it is gone or its queue is full. */
 struct buf *net_answer(struct net *n, uint64_t conn, uint64_t rid, unsigned type);
 unsigned net_answer_version(struct net *n, uint64_t conn); /* for the body of that frame */
