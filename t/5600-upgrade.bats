@@ -106,9 +106,9 @@ administer() { # OLD-NODE NEW-NODE ZONE
 
 	cluster_start
 	ddb upgrade finish
-	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 9'
+	assert_equal "$(head -1 "$DDB_HOME/cluster")" 'format 10'
 	run -0 ddb upgrade check
-	assert_output --partial 'The cluster is at format level 9'
+	assert_output --partial 'The cluster is at format level 10'
 	refute_output --partial 0.1.0
 	ddb down
 	run -2 "$OLD/ddb" up -d --port 0

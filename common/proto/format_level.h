@@ -36,6 +36,8 @@
 #define FORMAT_LEVEL_SETTINGS 9u
 /* files under a host key; an earlier node would take them for damaged */
 #define FORMAT_LEVEL_ENCRYPTION 9u
+/* timelines, zstd and merged segments in the archive; an earlier agent would use the wrong folder, or see damage */
+#define FORMAT_LEVEL_ARCHIVE 10u
 
 #define FORMAT_LEVEL_LAST MSG_VERSION /* the highest that this program supports */
 

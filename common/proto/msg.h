@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 
-#define MSG_VERSION 9u         /* the highest protocol version we speak */
+#define MSG_VERSION 10u        /* the highest protocol version we speak */
 #define MSG_PARTITIONS_MAX 128 /* in one answer to a lookup */
 #define MSG_VERSION_MIN 1u
 
