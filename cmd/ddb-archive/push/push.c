@@ -384,7 +384,11 @@ static int run_once(struct archive *a, struct push *p)
 	/* Publish the restorable time before the floor, so that an archive with a floor always has both. */
 	if (code == 0 && (!p->log_only || p->published == 0))
 		code = push_publish_restorable_time(a, p);
-	return code == 0 ? publish_floor(a, p) : code;
+	if (code == 0)
+		code = publish_floor(a, p);
+	if (code == 0)
+		push_ahead_correct_since(a, &p->ahead, &p->location.table, p->floor);
+	return code;
 }
 
 int push_run(struct archive *a, struct push *p)

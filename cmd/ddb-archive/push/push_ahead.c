@@ -3,8 +3,13 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/mem.h"
+#include "calls/rpc_admin.h"
+#include "data/attr.h"
+#include "format/gap.h"
 #include "format/inventory.h"
+#include "format/object.h"
 #include "proto/wall_note.h"
 
 void push_ahead_told(struct push_ahead *k, uint64_t group, uint64_t time, uint64_t wall, bool advanced)
@@ -92,4 +97,32 @@ int push_ahead_record(struct archive *a, struct push_ahead *k, const struct push
 	k->found = NULL;
 	k->founds = k->behind = k->left = 0;
 	return code;
+}
+
+void push_ahead_correct_since(struct archive *a, const struct push_ahead *k, const struct table *t, uint64_t floor)
+{
+	uint64_t since = gap_matters_since(t);
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	struct item_build b;
+
+	if (!t->recovery || !wall_note_is_ahead(since, k->wall) || !wall_note_is_ahead(since, floor))
+		return;
+	item_build_init(&b);
+	item_build_item(&b);
+	attr_put_u64(&b, "Version", t->version);
+	attr_put_open(&b, "Recovery", ITEM_M);
+	attr_put_bool(&b, "Enabled", true);
+	attr_put_u64(&b, "Days", object_u64(object_map(t->definition, "Recovery"), "Days"));
+	attr_put_u64(&b, "Since", floor / 1000);
+	item_build_close(&b);
+	item_build_close(&b);
+	if (rpc_admin_call(a->link, &a->cluster,
+	                   &(struct rpc_admin){ .verb = "update", .name = t->name, .body = item_build_view(&b) },
+	                   &answer, &m) == RESULT_OK)
+		log_warn("table %.*s: recovery was turned on by a clock that was ahead; it now counts from the "
+		         "beginning of the table's archive",
+		         BYTES_ARG(t->name));
+	item_build_fini(&b);
+	buf_fini(&answer);
 }

@@ -6,6 +6,7 @@
 #ifndef ARCHIVE_PUSH_PUSH_AHEAD_H
 #define ARCHIVE_PUSH_PUSH_AHEAD_H
 
+#include "data/table.h"
 #include "format/ahead_range.h"
 
 struct push_ahead {               /* zeroed at first */
@@ -33,5 +34,11 @@ struct push_ahead_pass {
  * 0, or an exit code after logging why.
  */
 int push_ahead_record(struct archive *a, struct push_ahead *k, const struct push_ahead_pass *pass);
+
+/*
+ * The API offers no time before recovery was turned on, by a router's clock.  If that time is still to come, have the
+ * catalogue replace it by the table's floor.  After a failure the next push tries again.
+ */
+void push_ahead_correct_since(struct archive *a, const struct push_ahead *k, const struct table *t, uint64_t floor);
 
 #endif
