@@ -1,5 +1,6 @@
 /* ddb-archive prune: deletes what no restore and no backup needs any more. */
 #include "cmd.h"
+#include "keys/key_rewrite.h"
 #include "prune/prune.h"
 
 int cmd_prune(int argc, char **argv)
@@ -36,6 +37,8 @@ int cmd_prune(int argc, char **argv)
 		code = cron_begin(&cron, &a, "prune", CRON_DELETE, &when);
 	if (code == 0)
 		code = prune_run(&a, &cron, &prune, argv + i, (size_t)(argc - i));
+	if (code == 0 && !prune.dry_run && i == argc)
+		code = key_rewrite_small(&a, &cron);
 	code = cron_end(&cron, code);
 	archive_close(&a);
 	return code;

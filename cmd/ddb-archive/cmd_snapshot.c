@@ -1,29 +1,97 @@
 /* ddb-archive snapshot: copies all items of a table into the archive now. */
+#include <stdlib.h>
+
 #include "cmd.h"
+#include "keys/key_outdated.h"
 #include "push/push.h"
+#include "run/control_plane.h"
+
+struct outdated {
+	struct archive *a;
+	struct key_outdated *v;
+	size_t n;
+	int code; /* of the first table that failed; the others still get their snapshots */
+};
+
+/* Another host may have taken the snapshot since the objects were listed. */
+static int push_outdated(const struct outdated *all, struct push *p)
+{
+	for (struct chain *c = p->chain; c < p->chain + p->location.parts; c++)
+		for (size_t i = 0; i < all->n; i++)
+			c->due |= all->v[i].group == c->group && all->v[i].slot >= c->snapshot;
+	return push_run(all->a, p);
+}
+
+static int snapshot_table(struct outdated *all, const char *name)
+{
+	struct push p = { .snapshot = true };
+	int code = push_begin(all->a, name, &p);
+
+	if (code == 0)
+		code = key_outdated_find(all->a, p.location.table.id, &all->v, &all->n);
+	if (code == 0)
+		code = push_outdated(all, &p);
+	push_end(&p);
+	return code;
+}
+
+static int snapshot_if_outdated(void *arg, const char *name, uint64_t id)
+{
+	struct outdated *all = arg;
+	struct push p = { .snapshot = false };
+	size_t i = 0;
+	int lock, code;
+
+	while (i < all->n && all->v[i].table != id)
+		i++;
+	if (i == all->n)
+		return 0;
+	lock = push_lock(all->a, name);
+	code = push_begin(all->a, name, &p);
+	if (code == 0)
+		code = push_outdated(all, &p);
+	push_end(&p);
+	push_unlock(lock);
+	all->code = all->code == 0 ? code : all->code;
+	return 0;
+}
+
+static int snapshot_outdated(struct outdated *all)
+{
+	int code = key_outdated_find(all->a, 0, &all->v, &all->n);
+
+	if (code == 0 && all->n > 0)
+		code = control_plane_all_tables(all->a, snapshot_if_outdated, all);
+	return code != 0 ? code : all->code;
+}
 
 int cmd_snapshot(int argc, char **argv)
 {
 	struct archive_options o = { .home = NULL };
-	const struct opt opts[] = { ARCHIVE_OPTS(o), OPT_END };
+	bool old_keys = false;
+	const struct opt opts[] = {
+		ARCHIVE_OPTS(o),
+		OPT_FLAG(0, "old-keys", "instead, of all tables whose snapshots are plain or under an old key",
+		         &old_keys),
+		OPT_END,
+	};
 	const struct opt_usage usage = {
 		.program = "ddb-archive snapshot",
-		.operands = "TABLE",
+		.operands = "[TABLE]",
 		.what = "take a snapshot of a table now",
 		.opts = opts,
-		.operands_min = 1,
 		.operands_max = 1,
 	};
 	int i = opt_parse(&usage, argc, argv), code;
-	struct push p = { .snapshot = true };
 	struct archive a;
+	struct outdated all = { .a = &a };
 
+	if (old_keys == (i < argc))
+		opt_fail(&usage, "give either a table or --old-keys");
 	code = archive_open(&a, &o);
 	if (code == 0)
-		code = push_begin(&a, argv[i], &p);
-	if (code == 0)
-		code = push_run(&a, &p);
-	push_end(&p);
+		code = old_keys ? snapshot_outdated(&all) : snapshot_table(&all, argv[i]);
+	free(all.v);
 	archive_close(&a);
 	return code;
 }

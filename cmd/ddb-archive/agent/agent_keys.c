@@ -1,4 +1,4 @@
-/* agent_keys: has the bytes under each key of the archive counted, and prints the count as metrics. */
+/* agent_keys: has the bytes under each key of the archive counted and old keys replaced, and prints metrics. */
 #include "agent/agent_impl.h"
 #include "base/clock.h"
 #include "base/metrics.h"
@@ -26,6 +26,8 @@ void agent_keys_count(struct agent *g)
 	pause_ms = !key_usage_load(&g->a, &u) ? AGAIN_MS : key_usage_is_settled(&u) ? COUNT_MS : KEY_USAGE_SETTLE_MS;
 	if (g->counted_ms == 0 || clock_ms() >= g->counted_ms + pause_ms) {
 		job_start(g->jobs, (const char *const[]){ "key", "--count", "--quiet", NULL });
+		if (pause_ms == COUNT_MS && key_usage_has_old(&u))
+			job_start(g->jobs, (const char *const[]){ "snapshot", "--old-keys", NULL });
 		g->counted_ms = clock_ms();
 	}
 	key_usage_fini(&u);

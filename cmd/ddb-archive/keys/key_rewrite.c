@@ -1,23 +1,29 @@
 #include "keys/key_rewrite.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/fault.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "crypto/host_keys.h"
 #include "format/object.h"
 #include "home/home.h"
 #include "keys/key_scan.h"
 #include "run/control_plane.h"
 
+#define BULK_MS (60 * 86400000ull) /* well before prune deletes the record of a bulk put */
+
 struct rewrite {
 	struct archive *a;
 	struct cron *cron;
 	char *note; /* a file that names the object whose old version is to be deleted; NULL: there are no versions */
 	uint64_t objects, bytes, total;
+	bool probed, overwrites; /* overwrites: the storage has no conditional replace */
 };
 
 /* --- versioned buckets -------------------------------------------------------------------------------------------- */
@@ -67,11 +73,16 @@ static int replace(struct rewrite *w, const char *name, struct bytes object)
 
 	if (w->note != NULL && file_replace(w->note, bytes_str(name), FILE_DURABLE) != 0)
 		return DDB_EXIT_IO;
-	r = repo_replace(w->a->repo, name, &tag, object);
+	r = repo_replace(w->a->repo, name, w->overwrites ? NULL : &tag, object);
 	if (r != REPO_OK && r != REPO_ABSENT && r != REPO_EXISTS) /* those two: another process was faster */
 		return archive_failed(w->a, name, r);
 	fault_hit("rewrite.replaced");
 	return w->note != NULL ? purge(w, name) : 0;
+}
+
+static bool is_old(const struct rewrite *w, const struct key_scan_object *o)
+{
+	return o->key != repo_key(w->a->repo) && repo_has_key(w->a->repo, o->key);
 }
 
 /* A new checksum must not hide damage, so a damaged object stays as it is. */
@@ -82,7 +93,7 @@ static int rewrite_object(void *arg, const struct key_scan_object *o)
 	enum repo_result r;
 	int code = 0;
 
-	if (o->key == repo_key(w->a->repo) || !repo_has_key(w->a->repo, o->key))
+	if (!is_old(w, o))
 		return 0;
 	r = repo_get(w->a->repo, o->name, &object);
 	if (r == REPO_OK && object_is_whole(buf_view(&object)))
@@ -99,12 +110,17 @@ static int rewrite_object(void *arg, const struct key_scan_object *o)
 	return code;
 }
 
+static bool is_unable(enum repo_result probed)
+{
+	return probed == REPO_FAILED || probed == REPO_EXISTS || probed == REPO_ABSENT;
+}
+
 static int prepare(struct rewrite *w)
 {
 	bool versioned;
 	enum repo_result r = repo_probe_replace(w->a->repo, &versioned);
 
-	if (r == REPO_FAILED || r == REPO_EXISTS || r == REPO_ABSENT) {
+	if (is_unable(r)) {
 		log_err("nothing is rewritten, because this repository cannot replace an object safely: %s; "
 		        "ddb-archive(8), ENCRYPTION, says what to do instead",
 		        repo_why(w->a->repo));
@@ -146,4 +162,57 @@ int key_rewrite_run(struct archive *a, struct cron *cron, struct key_usage *afte
 	}
 	free(w.note);
 	return code == 0 ? report_versions(a) : code;
+}
+
+/* --- small objects ------------------------------------------------------------------------------------------------ */
+
+/*
+ * Of these kinds either nothing is deleted, or only the newest object counts, or the next prune or round deletes an
+ * object again.  But a record of a backup or a bulk put that came back would start its job anew.
+ */
+static bool may_come_back(const char *name)
+{
+	static const char *const kinds[] = { "access", "ahead",       "chains", "export", "fenced",
+		                             "gap",    "import",      "intent", "loss",   "mark",
+		                             "origin", "predecessor", "reach",  "serial", "t" };
+	const char *begin = strchr(name, '/') + 1;
+	struct bytes kind = { (const uint8_t *)begin, strcspn(begin, "/") };
+
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		if (bytes_is(kind, kinds[i]))
+			return true;
+	return bytes_is(kind, "bulk") && begin[kind.n] == '/' &&
+	       strtoull(begin + kind.n + 1, NULL, 10) + BULK_MS > clock_wall_us() / 1000;
+}
+
+static int rewrite_small_object(void *arg, const struct key_scan_object *o)
+{
+	struct rewrite *w = arg;
+
+	if (!is_old(w, o) || !may_come_back(o->name))
+		return 0;
+	if (!w->probed) {
+		enum repo_result r = repo_probe_replace(w->a->repo, &(bool){ false });
+
+		if (r != REPO_OK && !is_unable(r))
+			return archive_failed(w->a, "probe", r);
+		w->overwrites = is_unable(r);
+		w->probed = true;
+	}
+	return rewrite_object(w, o);
+}
+
+/* A probe that fails does not tell whether a bucket has versions, so every bucket is taken to have them. */
+int key_rewrite_small(struct archive *a, struct cron *cron)
+{
+	struct rewrite w = { .a = a, .cron = cron, .note = a->dir == NULL ? cron_repo_path(a, "key-prune") : NULL };
+	struct key_usage u;
+	bool none = key_usage_load(a, &u) && key_usage_is_settled(&u) && !key_usage_has_old(&u);
+	int code = w.note != NULL ? purge_noted(&w) : 0;
+
+	if (code == 0 && !none && repo_key(a->repo) != KEYRING_NONE)
+		code = key_scan_run(a, cron, KEY_SCAN_OURS_ONLY | KEY_SCAN_SMALL, rewrite_small_object, &w);
+	key_usage_fini(&u);
+	free(w.note);
+	return code;
 }

@@ -15,5 +15,10 @@
  * either case.  The repository must have a key, and cron must hold CRON_REWRITE.
  */
 int key_rewrite_run(struct archive *a, struct cron *cron, struct key_usage *after);
+/*
+ * Rewrite the small objects that no snapshot replaces, on any storage.  It may bring back an object that another host
+ * deletes at that moment, so it takes only those for which that is harmless.  cron must hold CRON_DELETE.
+ */
+int key_rewrite_small(struct archive *a, struct cron *cron);
 
 #endif

@@ -18,7 +18,8 @@ enum { HASH_BYTES = 8, ENTRY_BYTES = HASH_BYTES + 8, SUM_BYTES = 4 };
 
 struct scan {
 	struct archive *a;
-	struct cron *cron;
+	struct cron *cron; /* or NULL */
+	unsigned flags;
 	int (*each)(void *arg, const struct key_scan_object *o);
 	void *arg;
 	struct buf known, seen; /* entries */
@@ -86,20 +87,21 @@ static bool on_object(void *arg, const char *name, uint64_t bytes)
 {
 	struct scan *s = arg;
 	struct key_scan_object o = { .name = name, .bytes = bytes };
-	enum repo_result r = bytes > 0 ? find_key(s, &o) : REPO_ABSENT;
+	bool wanted = bytes > 0 && !((s->flags & KEY_SCAN_SMALL) != 0 && strstr(name, "/g/") != NULL);
+	enum repo_result r = wanted ? find_key(s, &o) : REPO_ABSENT;
 
 	if (r == REPO_OK)
 		s->code = s->each(s->arg, &o);
 	else if (r != REPO_ABSENT) /* absent: it was deleted meanwhile */
 		s->code = archive_failed(s->a, name, r);
-	if (s->code == 0 && cron_must_stop(s->cron))
+	if (s->code == 0 && s->cron != NULL && cron_must_stop(s->cron))
 		s->code = DDB_EXIT_INCOMPLETE;
 	return s->code == 0;
 }
 
-static int scan_cluster(struct scan *s, const char *id)
+static int scan_folder(struct scan *s, const char *folder)
 {
-	char *prefix = mem_fmt("%s/", id);
+	char *prefix = mem_fmt("%s/", folder);
 	enum repo_result r = repo_list(s->a->repo, prefix, NULL, on_object, s);
 	int code = r == REPO_OK ? s->code : archive_failed(s->a, prefix, r);
 
@@ -121,7 +123,7 @@ static int scan_predecessors(struct scan *s, bool ours_only)
 		if (alive)
 			log_warn("cluster %s still writes to its archive, so its objects are left alone", v[i].id);
 		else if (code == 0)
-			code = scan_cluster(s, v[i].id);
+			code = scan_folder(s, v[i].id);
 	}
 	free(v);
 	return code;
@@ -130,13 +132,13 @@ static int scan_predecessors(struct scan *s, bool ours_only)
 int key_scan_run(struct archive *a, struct cron *cron, unsigned flags,
                  int (*each)(void *arg, const struct key_scan_object *o), void *arg)
 {
-	struct scan s = { .a = a, .cron = cron, .each = each, .arg = arg };
+	struct scan s = { .a = a, .cron = cron, .flags = flags, .each = each, .arg = arg };
 	char *path = cron_repo_path(a, "key-cache");
 	int code;
 
 	s.known.max = s.seen.max = ENTRIES_BYTES_MAX + ENTRY_BYTES;
 	load_cache(path, &s.known);
-	code = scan_cluster(&s, a->id);
+	code = scan_folder(&s, a->id);
 	if (code == 0)
 		code = scan_predecessors(&s, (flags & KEY_SCAN_OURS_ONLY) != 0);
 	/* An interrupted scan keeps its progress, unless the cache knows more. */
@@ -144,6 +146,24 @@ int key_scan_run(struct archive *a, struct cron *cron, unsigned flags,
 		save_cache(path, &s.seen);
 	buf_fini(&s.known);
 	buf_fini(&s.seen);
+	free(path);
+	return code;
+}
+
+int key_scan_tables(struct archive *a, uint64_t table, int (*each)(void *arg, const struct key_scan_object *o),
+                    void *arg)
+{
+	struct scan s = { .a = a, .each = each, .arg = arg };
+	char *path = cron_repo_path(a, "key-cache");
+	char *folder = table > 0 ? archive_table(a, table) : mem_fmt("%s/t", a->id);
+	int code;
+
+	s.known.max = s.seen.max = ENTRIES_BYTES_MAX + ENTRY_BYTES;
+	load_cache(path, &s.known);
+	code = scan_folder(&s, folder);
+	buf_fini(&s.known);
+	buf_fini(&s.seen);
+	free(folder);
 	free(path);
 	return code;
 }

@@ -16,6 +16,7 @@ struct key_scan_object {
 enum key_scan_flag {
 	KEY_SCAN_REMEMBER = 1,  /* write the cache; only one process of a home may at a time */
 	KEY_SCAN_OURS_ONLY = 2, /* leave out a predecessor that still writes */
+	KEY_SCAN_SMALL = 4,     /* leave out snapshots and segments */
 };
 
 /*
@@ -24,5 +25,8 @@ enum key_scan_flag {
  */
 int key_scan_run(struct archive *a, struct cron *cron, unsigned flags,
                  int (*each)(void *arg, const struct key_scan_object *o), void *arg);
+/* The same for one table of the cluster itself, or for all its tables with 0. */
+int key_scan_tables(struct archive *a, uint64_t table, int (*each)(void *arg, const struct key_scan_object *o),
+                    void *arg);
 
 #endif

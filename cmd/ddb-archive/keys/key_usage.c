@@ -33,6 +33,14 @@ bool key_usage_is_settled(const struct key_usage *u)
 	return u->began / 1000 >= u->changed_ns / 1000000 + KEY_USAGE_SETTLE_MS;
 }
 
+bool key_usage_has_old(const struct key_usage *u)
+{
+	for (size_t i = 0; i < u->tally.n; i++)
+		if (u->tally.v[i].key != u->key && u->tally.v[i].bytes > 0)
+			return true;
+	return false;
+}
+
 /* --- the file ----------------------------------------------------------------------------------------------------- */
 
 void key_usage_put(struct buf *out, const struct key_usage *u)

@@ -23,6 +23,7 @@ struct key_usage {
 
 void key_usage_fini(struct key_usage *u);
 bool key_usage_is_settled(const struct key_usage *u);
+bool key_usage_has_old(const struct key_usage *u); /* are any objects plain, or under another key than the first? */
 /* The archive has vanished or was replaced, as far as this home knows.  If it returns, it may need any key. */
 bool key_usage_is_in_doubt(const struct archive *a);
 

@@ -38,6 +38,15 @@ static int no_follower_answer(const struct push_part *o, uint64_t from)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
+/* The partition's log does not continue the archive.  Several threads may find that at once. */
+static int has_diverged(const struct push_part *o, const char *which)
+{
+	log_err("partition %" PRIu64 ": the archive has %s writes than the cluster, so the cluster was reset to an "
+	        "older copy; give it another --repo",
+	        o->at->group, which);
+	return DDB_EXIT_NEGATIVE;
+}
+
 /* --- the log ------------------------------------------------------------------------------------------------------ */
 
 static enum result read_log(const struct push_part *o, uint64_t from, uint32_t bytes, struct buf *answer,
@@ -159,10 +168,7 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 			break;
 		}
 		if (m.chosen + 1 < from) {
-			log_err("partition %" PRIu64 ": the archive has later writes than the cluster, so the cluster "
-			        "was reset to an older copy; give it another --repo",
-			        o->at->group);
-			code = DDB_EXIT_NEGATIVE;
+			code = has_diverged(o, "later");
 			break;
 		}
 		leap_note(&o->p->leap, wall_note_get(m.text), asked, clock_us());
@@ -334,12 +340,8 @@ int push_part_check(const struct push_part *o)
 		struct cur list = cur_of(m.entries);
 
 		if (!entry_get(cur_lenbytes(&list), &e) ||
-		    (at_snapshot ? e.timestamp > o->c->snapshot_time : e.timestamp != o->c->time)) {
-			log_err("partition %" PRIu64 ": the archive has other writes than the cluster, so the cluster "
-			        "was reset to an older copy; give it another --repo",
-			        o->at->group);
-			code = DDB_EXIT_NEGATIVE;
-		}
+		    (at_snapshot ? e.timestamp > o->c->snapshot_time : e.timestamp != o->c->time))
+			code = has_diverged(o, "other");
 	}
 	buf_fini(&answer);
 	return code;
@@ -354,11 +356,10 @@ static bool is_behind(const struct push_part *o, uint64_t restorable_time)
 	return o->c->time < o->p->wanted && (o->p->final || restorable_time < o->p->wanted);
 }
 
-static int advance(const struct push_part *o, uint64_t *restorable_time)
+static int advance(const struct push_part *o, uint64_t time, uint64_t *restorable_time)
 {
 	uint64_t newest;
-	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->location.table.id, o->at }, o->p->wanted,
-	                               &newest);
+	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->location.table.id, o->at }, time, &newest);
 
 	return r == RESULT_OK ? push_log(o, true, restorable_time) : no_answer(o, r);
 }
@@ -437,7 +438,10 @@ int push_part_run(const struct push_part *o, uint64_t *restorable_time)
 	if (code == 0 && !fresh)
 		code = push_log(o, false, restorable_time);
 	if (code == 0 && !fresh && is_behind(o, *restorable_time))
-		code = advance(o, restorable_time);
+		code = advance(o, o->p->wanted, restorable_time);
+	/* A snapshot is named by its slot, so a new one needs an entry. */
+	if (code == 0 && !fresh && o->c->due && o->c->next == o->c->snapshot)
+		code = advance(o, o->c->snapshot_time + 1, restorable_time);
 	if (code == 0 && is_due(o, *restorable_time) && o->p->log_only) {
 		o->p->due = true;
 	} else if (code == 0 && is_due(o, *restorable_time)) {

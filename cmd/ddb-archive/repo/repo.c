@@ -415,12 +415,12 @@ enum repo_result repo_replace(struct repo *r, const char *name, const struct rep
 	assert(r->keys.encryption != NULL);
 	if (result != REPO_OK)
 		return result;
-	if (tag->text[0] == '\0')
+	if (tag != NULL && tag->text[0] == '\0')
 		return repo_fail(r, REPO_FAILED, "%s: the server tells no ETag", name);
 	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
 		return too_large(r, name, data);
 	encrypt_object(r->keys.encryption, name, data, &encrypted);
-	result = r->kind->replace(r, name, tag, buf_view(&encrypted));
+	result = r->kind->replace(r, name, tag != NULL ? tag : &(struct repo_tag){ "" }, buf_view(&encrypted));
 	buf_fini(&encrypted);
 	return result;
 }

@@ -120,6 +120,7 @@ struct repo_tag repo_last_tag(const struct repo *r);
 /*
  * Store an object anew under the current key, atomically and durably.  data: what repo_get has read with this tag.
  * Nothing changes if it has been deleted or replaced since: REPO_ABSENT or REPO_EXISTS.  Call repo_probe_replace first.
+ * With a NULL tag the object is stored in any case, which every storage can do.
  */
 enum repo_result repo_replace(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data);
 /* Test that the storage follows these rules, as repo_probe does.  *versioned: it keeps what is replaced. */

@@ -297,6 +297,8 @@ static bool has_other_tag(const struct dir *d, const char *name, const struct re
 static enum repo_result place_instead(struct dir *d, const char *temporary, const char *name,
                                       const struct repo_tag *tag)
 {
+	if (tag->text[0] == '\0')
+		return renameat(d->fd, temporary, d->fd, name) == 0 ? REPO_OK : fail(d, name, "rename");
 	if (has_other_tag(d, name, tag))
 		return REPO_EXISTS;
 	if (inject_fault("repo.swap") != 0 || compat_rename_exchange(d->fd, temporary, name) != 0)
@@ -309,7 +311,7 @@ static enum repo_result place_instead(struct dir *d, const char *temporary, cons
 	return REPO_EXISTS;
 }
 
-/* tag: of the object to replace; NULL: there must be none. */
+/* tag: of the object to replace, or empty for any; NULL: there must be none. */
 static enum repo_result dir_store(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
 {
 	struct dir *d = (struct dir *)r;

@@ -85,7 +85,7 @@ static struct repo_tag tag_of(const char *etag)
 	return tag;
 }
 
-/* tag: of the object to replace; NULL: there must be none. */
+/* tag: of the object to replace, or empty for any; NULL: there must be none. */
 static enum repo_result s3_store(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
 {
 	const struct s3_http_request put = { .method = "PUT",

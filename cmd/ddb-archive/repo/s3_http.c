@@ -176,9 +176,10 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 	if (put) {
 		md5(r->body, sum);
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("Content-MD5"), bytes_str(sum) };
-		headers[n++] = r->if_match != NULL
-		                       ? (struct httpmsg_header){ BYTES_LIT("If-Match"), bytes_str(r->if_match) }
-		                       : (struct httpmsg_header){ BYTES_LIT("If-None-Match"), BYTES_LIT("*") };
+		if (r->if_match == NULL)
+			headers[n++] = (struct httpmsg_header){ BYTES_LIT("If-None-Match"), BYTES_LIT("*") };
+		else if (r->if_match[0] != '\0')
+			headers[n++] = (struct httpmsg_header){ BYTES_LIT("If-Match"), bytes_str(r->if_match) };
 	}
 	if (put && h->encryption != NULL)
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption"),

@@ -33,7 +33,7 @@ struct s3_http_request {
 	size_t n;
 	bool optional; /* the permission may be missing, so do not renew credentials after a refusal */
 	/* A PUT fails unless the object exists with this ETag; with NULL, unless it is absent. */
-	const char *if_match;
+	const char *if_match; /* "": no condition at all */
 };
 
 /* Append "name=value", after a & if query is not empty. */

@@ -63,6 +63,11 @@ int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const ch
 	return each_table(a, BYTES_NONE, each, arg);
 }
 
+int control_plane_all_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
+{
+	return each_table(a, BYTES_LIT("all"), each, arg);
+}
+
 int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
 {
 	return each_table(a, a->archives_all ? BYTES_LIT("all") : BYTES_NONE, each, arg);

@@ -14,6 +14,8 @@ bool control_plane_allows_encryption(struct archive *a);
  * 0, or an exit code after logging why.
  */
 int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
+/* The same for all tables. */
+int control_plane_all_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
 /* The same for the tables that are archived continuously: with a bucket, all. */
 int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
 
