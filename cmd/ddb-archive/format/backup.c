@@ -1,12 +1,21 @@
 #include "format/backup.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "base/clock.h"
+#include "base/exit.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "data/attr.h"
+#include "format/index_file.h"
+#include "format/job_notice.h"
 #include "format/object.h"
 #include "format/predecessor.h"
 
 #define LOST_KIND "lost"
+#define CLOCK_SKEW_MS 5000 /* a date may be so far ahead without being wrong */
 
 static void copy_attribute(struct item_build *b, struct bytes from, const char *name, const char *as)
 {
@@ -101,13 +110,20 @@ int backup_mark_lost(struct archive *a, const char *id, const char *why)
 	item_build_close(&b);
 	log_warn("backup %s cannot be restored: %s", id, why);
 	code = job_state_exists(a, LOST_KIND, id) ? 0 : job_state_create(a, LOST_KIND, id, &b);
+	job_notice_changed(a, BACKUP_KIND, id);
 	item_build_fini(&b);
 	return code;
 }
 
 int backup_unmark_lost(struct archive *a, const char *id)
 {
-	return job_state_delete(a, LOST_KIND, id);
+	int code;
+
+	if (job_state_lookup(a, LOST_KIND, id) == REPO_ABSENT)
+		return 0;
+	code = job_state_delete(a, LOST_KIND, id);
+	job_notice_changed(a, BACKUP_KIND, id);
+	return code;
 }
 
 int backup_delete(struct archive *a, const char *id)
@@ -142,7 +158,21 @@ static void describe(struct item_build *out, struct bytes record, struct bytes l
 	item_build_close(out);
 }
 
-int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out)
+/* A mark that cannot be fetched may exist, and one that is damaged does. */
+static int read_mark(struct archive *a, const char *id, struct item_build *mark, struct bytes *lost)
+{
+	int code = job_state_get(a, LOST_KIND, id, mark);
+
+	if (code == 0)
+		*lost = backup_why_lost(item_build_view(mark));
+	else if (code == DDB_EXIT_IO && job_state_exists(a, LOST_KIND, id))
+		*lost = BYTES_LIT("the archive is damaged");
+	else if (code != DDB_EXIT_NEGATIVE)
+		return code;
+	return 0;
+}
+
+static int read_backup(struct archive *a, const char *id, bool may_be_lost, bool deleted, struct item_build *out)
 {
 	struct item_build b, mark;
 	struct bytes lost = BYTES_NONE;
@@ -151,13 +181,129 @@ int backup_get(struct archive *a, const char *id, bool deleted, struct item_buil
 	item_build_init(&b);
 	item_build_init(&mark);
 	code = job_state_get(a, BACKUP_KIND, id, &b);
-	if (code == 0 && job_state_get(a, LOST_KIND, id, &mark) == 0)
-		lost = backup_why_lost(item_build_view(&mark));
-	else if (code == 0 && object_u64(item_build_view(&b), "Time") == 0 && predecessor_is_view(a))
+	if (code == 0 && may_be_lost)
+		code = read_mark(a, id, &mark, &lost);
+	if (code == 0 && lost.n == 0 && object_u64(item_build_view(&b), "Time") == 0 && predecessor_is_view(a))
 		lost = BYTES_LIT("its cluster was lost before it was finished");
 	if (code == 0)
 		describe(out, item_build_view(&b), lost, deleted);
 	item_build_fini(&b);
 	item_build_fini(&mark);
+	return code;
+}
+
+int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out)
+{
+	return read_backup(a, id, true, deleted, out);
+}
+
+/* --- all backups -------------------------------------------------------------------------------------------------- */
+
+static int read_listed(struct archive *a, const char *id, bool marked, struct item_build *out)
+{
+	return read_backup(a, id, marked, false, out);
+}
+
+struct records_query backup_query(void)
+{
+	return (struct records_query){ .kind = BACKUP_KIND, .marks = LOST_KIND, .get = read_listed };
+}
+
+int backup_list(struct archive *a, struct records *out)
+{
+	struct records_query q = backup_query();
+	struct index_file index;
+	int code;
+
+	*out = (struct records){ 0 };
+	index_file_load(a, BACKUP_KIND, &index);
+	q.known = &index.records;
+	code = records_read(a, &q, out);
+	records_fini(&index.records);
+	return code;
+}
+
+static uint64_t requested_ms(struct bytes backup)
+{
+	return object_u64(backup, "Created");
+}
+
+static uint64_t made_ms(struct bytes backup)
+{
+	uint64_t written_ms = object_u64(backup, "Time") / 1000;
+
+	return written_ms > requested_ms(backup) ? written_ms : requested_ms(backup);
+}
+
+static uint64_t possible_date(const struct records *all, size_t i, uint64_t now_ms, uint64_t (*date_of)(struct bytes))
+{
+	for (size_t k = i; k < all->n; k++)
+		if (all->v[k].code == 0 && date_of(all->v[k].item) <= now_ms + CLOCK_SKEW_MS)
+			return date_of(all->v[k].item);
+	return date_of(all->v[i].item);
+}
+
+uint64_t backup_created_ms(const struct records *all, size_t i, uint64_t now_ms)
+{
+	return possible_date(all, i, now_ms, requested_ms);
+}
+
+uint64_t backup_made_ms(const struct records *all, size_t i, uint64_t now_ms)
+{
+	return possible_date(all, i, now_ms, made_ms);
+}
+
+/* --- hiding ------------------------------------------------------------------------------------------------------- */
+
+int backup_hide(struct archive *own, const char *folder, const char *id)
+{
+	char *name = mem_fmt("%s/hidden/%s-%s", own->id, folder, id);
+	int code = archive_put_marker(own, name);
+
+	job_notice_changed(own, BACKUP_KIND, id);
+	free(name);
+	return code;
+}
+
+static bool add_hidden(void *arg, const char *name, uint64_t bytes)
+{
+	const char *folder = strrchr(name, '/') + 1, *hyphen = strchr(folder, '-');
+	struct record r = { 0 };
+
+	(void)bytes;
+	if (hyphen != NULL && hyphen - folder == RECORDS_FOLDER_DIGITS && job_state_is_id(hyphen + 1)) {
+		memcpy(r.folder, folder, RECORDS_FOLDER_DIGITS);
+		snprintf(r.id, sizeof r.id, "%s", hyphen + 1);
+		records_add(arg, &r);
+	}
+	return true;
+}
+
+/* prefix: taken over. */
+static int list_markers(struct archive *own, char *prefix, struct records *out)
+{
+	enum repo_result r;
+	int code;
+
+	*out = (struct records){ 0 };
+	r = repo_list(own->repo, prefix, NULL, add_hidden, out);
+	code = r == REPO_OK ? 0 : archive_failed(own, prefix, r);
+	records_sort(out);
+	free(prefix);
+	return code;
+}
+
+int backup_list_hidden(struct archive *own, struct records *out)
+{
+	return list_markers(own, mem_fmt("%s/hidden/", own->id), out);
+}
+
+int backup_is_hidden(struct archive *own, const char *folder, const char *id, bool *hidden)
+{
+	struct records found;
+	int code = list_markers(own, mem_fmt("%s/hidden/%s-%s", own->id, folder, id), &found);
+
+	*hidden = records_find(&found, folder, id) != NULL;
+	records_fini(&found);
 	return code;
 }

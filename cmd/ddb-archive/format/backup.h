@@ -5,7 +5,7 @@
 #ifndef ARCHIVE_FORMAT_BACKUP_H
 #define ARCHIVE_FORMAT_BACKUP_H
 
-#include "format/job_state.h"
+#include "format/records.h"
 
 #define BACKUP_KIND "backup"
 
@@ -32,5 +32,25 @@ int backup_delete(struct archive *a, const char *id);
 /* Build the item that agent.h describes.  Returns DDB_EXIT_NEGATIVE, without logging, if there is no such backup. */
 int backup_get(struct archive *a, const char *id, bool deleted, struct item_build *out);
 struct bytes backup_why_lost(struct bytes backup); /* from such an item; empty: it is not lost */
+
+/*
+ * All backups of the folder a->id, oldest first, as backup_get builds them.  Hidden ones are included.  This lists the
+ * repository, and reads only what the agent's index lacks.  Call records_fini in either case.
+ */
+int backup_list(struct archive *a, struct records *out);
+struct records_query backup_query(void); /* for records_read */
+/*
+ * When all->v[i] was requested.  A date in the future stems from a wrong clock; the date of the next backup that has a
+ * possible one stands in for it.
+ */
+uint64_t backup_created_ms(const struct records *all, size_t i, uint64_t now_ms);
+/* The same for its expiry, which a clock that was behind must not hasten: no earlier than its own last write. */
+uint64_t backup_made_ms(const struct records *all, size_t i, uint64_t now_ms);
+
+/* From now on this cluster neither lists, describes nor restores that backup.  Its objects stay. */
+int backup_hide(struct archive *own, const char *folder, const char *id);
+/* The markers in the folder own->id; only id and folder are set.  Call records_fini in either case. */
+int backup_list_hidden(struct archive *own, struct records *out);
+int backup_is_hidden(struct archive *own, const char *folder, const char *id, bool *hidden);
 
 #endif

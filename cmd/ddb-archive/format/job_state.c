@@ -16,21 +16,25 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "format/job_notice.h"
 #include "format/object.h"
 #include "os/entropy.h"
 
-#define ASKED "asked"
 #define CANCEL "cancel"
-#define DONE "done"
 #define STEP "step/"
 #define WHY_BYTES_MAX 1024
 
-void job_state_id(char id[JOB_STATE_ID_MAX])
+void job_state_id_at(char id[JOB_STATE_ID_MAX], uint64_t ms)
 {
 	uint32_t prng;
 
 	entropy_fill(&prng, sizeof prng);
-	snprintf(id, JOB_STATE_ID_MAX, "%014" PRIu64 "-%08" PRIx32, clock_wall_us() / 1000, prng);
+	snprintf(id, JOB_STATE_ID_MAX, "%014" PRIu64 "-%08" PRIx32, ms, prng);
+}
+
+void job_state_id(char id[JOB_STATE_ID_MAX])
+{
+	job_state_id_at(id, clock_wall_us() / 1000);
 }
 
 bool job_state_is_id(const char *id)
@@ -52,7 +56,7 @@ static int put_head(struct archive *a, const char *dir, const char *which, const
 	object_make(head, BYTES_NONE, &raw);
 	object_sanitize_text(&raw);
 	r = repo_put(a->repo, name, buf_view(&raw));
-	if (r == REPO_EXISTS && bytes_starts(bytes_str(which), BYTES_LIT(STEP))) {
+	if (r == REPO_EXISTS && strcmp(which, JOB_STATE_ASKED) != 0) {
 		log_err("%s: another process has written it", name);
 		code = DDB_EXIT_BUSY;
 	} else {
@@ -70,6 +74,8 @@ static int get_head(struct archive *a, const char *dir, const char *which, struc
 	enum repo_result r = repo_get(a->repo, name, raw);
 	int code = r == REPO_OK ? 0 : r == REPO_ABSENT ? DDB_EXIT_NEGATIVE : archive_failed(a, name, r);
 
+	if (r == REPO_DAMAGED) /* must not pass for a missing object */
+		code = DDB_EXIT_IO;
 	if (code == 0)
 		object_sanitize_text(raw); /* earlier versions wrote messages that are not UTF-8 */
 	if (code == 0 && !object_open(buf_view(raw), head, NULL)) {
@@ -85,11 +91,22 @@ static char *dir_of(const struct archive *a, const char *kind, const char *id)
 	return mem_fmt("%s/%s/%s", a->id, kind, id);
 }
 
+/* A write that has failed may have been carried out, so it is announced too. */
+static void announce(const struct archive *a, const char *kind, const char *id)
+{
+	static const char *const jobs[] = { "backup", "export", "import", JOB_STATE_BULK };
+
+	for (size_t i = 0; i < ARRAY_LEN(jobs); i++)
+		if (strcmp(kind, jobs[i]) == 0)
+			job_notice_changed(a, kind, id);
+}
+
 int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked)
 {
 	char *dir = dir_of(a, kind, id);
-	int code = put_head(a, dir, ASKED, asked);
+	int code = put_head(a, dir, JOB_STATE_ASKED, asked);
 
+	announce(a, kind, id);
 	free(dir);
 	return code;
 }
@@ -108,7 +125,7 @@ static enum repo_result look_up(const struct archive *a, const char *kind, const
 
 enum repo_result job_state_lookup(const struct archive *a, const char *kind, const char *id)
 {
-	return look_up(a, kind, id, ASKED);
+	return look_up(a, kind, id, JOB_STATE_ASKED);
 }
 
 bool job_state_exists(struct archive *a, const char *kind, const char *id)
@@ -126,6 +143,7 @@ int job_state_cancel(struct archive *a, const char *kind, const char *id)
 	item_build_item(&empty);
 	item_build_close(&empty);
 	code = put_head(a, dir, CANCEL, &empty);
+	announce(a, kind, id);
 	item_build_fini(&empty);
 	free(dir);
 	return code;
@@ -180,7 +198,8 @@ int job_state_get(struct archive *a, const char *kind, const char *id, struct it
 	struct buf asked = { 0 }, done = { 0 };
 	struct bytes head, end = ITEM_EMPTY;
 	struct item_build progress;
-	int code = get_head(a, dir, ASKED, &asked, &head), ended = code == 0 ? get_head(a, dir, DONE, &done, &end) : 0;
+	int code = get_head(a, dir, JOB_STATE_ASKED, &asked, &head),
+	    ended = code == 0 ? get_head(a, dir, JOB_STATE_DONE, &done, &end) : 0;
 
 	item_build_init(&progress);
 	if (ended == DDB_EXIT_NEGATIVE) {
@@ -215,7 +234,7 @@ static bool on_request(void *arg, const char *name, uint64_t bytes)
 	size_t n = strcspn(name + l->skip, "/");
 
 	(void)bytes;
-	if (n >= sizeof id || strcmp(name + l->skip + n, "/" ASKED) != 0)
+	if (n >= sizeof id || strcmp(name + l->skip + n, "/" JOB_STATE_ASKED) != 0)
 		return true;
 	snprintf(id, sizeof id, "%.*s", (int)n, name + l->skip);
 	return l->each(l->arg, id);
@@ -234,7 +253,8 @@ int job_state_list(struct archive *a, const char *kind, bool (*each)(void *arg, 
 
 int job_state_delete(struct archive *a, const char *kind, const char *id)
 {
-	static const char *const parts[] = { ASKED, DONE }; /* deleting the first removes the record */
+	static const char *const parts[] = { JOB_STATE_ASKED,
+		                             JOB_STATE_DONE }; /* deleting the first removes the record */
 	char *dir = dir_of(a, kind, id);
 	int code = 0;
 
@@ -244,6 +264,7 @@ int job_state_delete(struct archive *a, const char *kind, const char *id)
 		code = archive_delete(a, name);
 		free(name);
 	}
+	announce(a, kind, id);
 	free(dir);
 	return code;
 }
@@ -260,7 +281,7 @@ static bool purge_object(void *arg, const char *name, uint64_t bytes)
 	enum repo_result r = REPO_OK;
 
 	(void)bytes;
-	if (strcmp(which, ASKED) != 0 && strcmp(which, DONE) != 0)
+	if (strcmp(which, JOB_STATE_ASKED) != 0 && strcmp(which, JOB_STATE_DONE) != 0)
 		r = repo_delete(p->a->repo, name);
 	p->code = r == REPO_OK ? 0 : archive_failed(p->a, name, r);
 	return p->code == 0;
@@ -312,16 +333,16 @@ int job_state_open(struct archive *a, const char *kind, const char *id, struct j
 	enum repo_result listed;
 	int code;
 
-	*r = (struct job_state){ .a = a, .dir = dir_of(a, kind, id), .lock = -1 };
+	*r = (struct job_state){ .a = a, .kind = kind, .dir = dir_of(a, kind, id), .lock = -1 };
 	code = lock(r, kind, id);
 	if (code != 0)
 		return code;
-	code = get_head(a, r->dir, ASKED, &r->raw, &r->asked);
+	code = get_head(a, r->dir, JOB_STATE_ASKED, &r->raw, &r->asked);
 	if (code == DDB_EXIT_NEGATIVE)
 		log_err("there is no %s %s", kind, id);
 	if (code != 0)
 		return code;
-	code = get_head(a, r->dir, DONE, &done, &head);
+	code = get_head(a, r->dir, JOB_STATE_DONE, &done, &head);
 	r->is_done = code == 0;
 	if (code == 0)
 		buf_bytes(&r->why, object_bytes(head, "FailureMessage"));
@@ -446,7 +467,8 @@ int job_state_done(struct job_state *r, int exit, struct item_build *more)
 		                                                      : "unknown"));
 	}
 	item_build_close(more);
-	code = put_head(r->a, r->dir, DONE, more);
+	code = put_head(r->a, r->dir, JOB_STATE_DONE, more);
+	announce(r->a, r->kind, strrchr(r->dir, '/') + 1);
 	return code != 0 ? code : exit;
 }
 

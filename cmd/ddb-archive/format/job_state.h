@@ -8,6 +8,7 @@
  *
  * ID is the last component of the ARN: milliseconds since 1970 and a random suffix.  So records sort by age.  Other
  * modules store small facts as records that have only a request (lost_range.h, sentinel.h).
+ * Each change of a job's status is announced to the agents (job_notice_changed).
  * Functions that return int return 0, or an exit code after logging why.
  * Does not: interpret steps.
  */
@@ -18,11 +19,14 @@
 #include "item/item_build.h"
 
 #define JOB_STATE_ID_MAX 32
+#define JOB_STATE_ASKED "asked"
+#define JOB_STATE_DONE "done"
 #define JOB_STATE_BULK "bulk" /* the one kind that can be cancelled */
 
 /* --- creating and reading records --------------------------------------------------------------------------------- */
 
 void job_state_id(char id[JOB_STATE_ID_MAX]); /* generate a new id */
+void job_state_id_at(char id[JOB_STATE_ID_MAX], uint64_t ms);
 bool job_state_is_id(const char *id);
 int job_state_create(struct archive *a, const char *kind, const char *id, const struct item_build *asked);
 /* Returns REPO_OK, REPO_ABSENT, or the failure of the repository.  Logs nothing, and needs no encryption key. */
@@ -49,6 +53,7 @@ bool job_state_is_cancelled(struct archive *a, const char *kind, const char *id)
 /* A record that is locked by the process that runs its job. */
 struct job_state {
 	struct archive *a;
+	const char *kind;
 	char *dir; /* CLUSTER/KIND/ID */
 	char *lock_path;
 	int lock;

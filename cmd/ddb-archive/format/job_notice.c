@@ -1,0 +1,120 @@
+#include "format/job_notice.h"
+
+#include <stdlib.h>
+
+#include "base/escape.h"
+#include "base/exit.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "calls/job_verbs.h"
+#include "calls/rpc_admin.h"
+#include "data/attr.h"
+
+#define PATIENCE_MS 10000 /* longer than a failover of autoadmin */
+
+static void put_failure(struct item_build *b, const char *failure)
+{
+	struct buf text = { 0 };
+
+	escape_put(&text, bytes_str(failure[0] != '\0' ? failure : "the reason is unknown"), "");
+	while (text.n > JOB_VERBS_FAILURE_MAX || !bytes_utf8(buf_view(&text)))
+		text.n--;
+	attr_put_s(b, "Failure", buf_view(&text));
+	buf_fini(&text);
+}
+
+void job_notice_build(struct item_build *b, const struct job_notice *n)
+{
+	char *job = mem_fmt("%s/%s", n->kind, n->id);
+
+	item_build_reset(b);
+	item_build_item(b);
+	attr_put_str(b, "Job", job);
+	attr_put_u64(b, "Table", n->table_id);
+	attr_put_bool(b, "Holds", n->holds);
+	attr_put_bool(b, "Made", n->made);
+	if (n->failure != NULL)
+		put_failure(b, n->failure);
+	item_build_close(b);
+	free(job);
+}
+
+/* count: the number in the answer is added to it; or NULL. */
+static enum result call(const struct archive *a, struct rpc_admin q, uint64_t *count)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	enum result r;
+
+	q.retry_unavailable = true;
+	r = rpc_admin_call(a->link, &a->cluster, &q, &answer, &m);
+	if (r == RESULT_OK && count != NULL && m.body.n == sizeof *count)
+		*count += load_u64(m.body.p);
+	buf_fini(&answer);
+	return r == RESULT_NOT_SUPPORTED ? RESULT_OK : r;
+}
+
+static enum result send_notice(const struct archive *a, const char *verb, const struct job_notice *n)
+{
+	struct rpc_admin q = { .verb = verb, .name = n->table, .patience_ms = PATIENCE_MS };
+	struct item_build b;
+	enum result r;
+
+	item_build_init(&b);
+	job_notice_build(&b, n);
+	q.body = item_build_view(&b);
+	r = call(a, q, NULL);
+	item_build_fini(&b);
+	return r;
+}
+
+static int exit_code_of(enum result r)
+{
+	if (r == RESULT_OK)
+		return 0;
+	log_err("the catalogue cannot be written (%s); see `ddb status`", result_info(r)->name);
+	return DDB_EXIT_UNAVAILABLE;
+}
+
+int job_notice_begin(const struct archive *a, const struct job_notice *n)
+{
+	enum result r = send_notice(a, "job-begin", n);
+
+	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : exit_code_of(r);
+}
+
+void job_notice_end(const struct archive *a, const struct job_notice *n)
+{
+	enum result r = send_notice(a, "job-end", n);
+
+	if (r != RESULT_OK)
+		log_info("%s %s: the catalogue has not noted its end yet (%s)", n->kind, n->id, result_info(r)->name);
+}
+
+static int change_jobs_of(const struct archive *a, const char *verb, const char *table, uint64_t *n)
+{
+	const struct rpc_admin q = { .verb = verb, .name = bytes_str(table), .patience_ms = PATIENCE_MS };
+
+	return exit_code_of(call(a, q, n));
+}
+
+int job_notice_abandon(const struct archive *a, const char *table, uint64_t *n)
+{
+	return change_jobs_of(a, "job-abandon", table, n);
+}
+
+int job_notice_acknowledge(const struct archive *a, const char *table, uint64_t *n)
+{
+	return change_jobs_of(a, "job-acknowledge", table, n);
+}
+
+void job_notice_changed(const struct archive *a, const char *kind, const char *id)
+{
+	char *job = kind != NULL ? mem_fmt("%s/%s", kind, id) : mem_str("");
+
+	log_mute(true); /* a stopped cluster is not an error here */
+	if (a->link != NULL)
+		call(a, (struct rpc_admin){ .verb = "journal-add", .name = bytes_str(job) }, NULL);
+	log_mute(false);
+	free(job);
+}

@@ -1,0 +1,36 @@
+/*
+ * job_notice: tells the catalogue about jobs and their records (calls/job_verbs.h).
+ * Functions that return int return 0, or an exit code after logging why.  An autoadmin of an earlier version keeps no
+ * account of jobs, which is no failure.
+ */
+#ifndef ARCHIVE_FORMAT_JOB_NOTICE_H
+#define ARCHIVE_FORMAT_JOB_NOTICE_H
+
+#include "format/archive.h"
+
+struct job_notice {
+	const char *kind, *id;
+	struct bytes table;
+	uint64_t table_id;   /* 0: whichever table has the name */
+	bool holds;          /* the table must not be deleted before the job ends */
+	bool made;           /* at the end: a backup has become AVAILABLE */
+	const char *failure; /* at the end: why a backup has failed, which raises an alarm; else NULL */
+};
+
+void job_notice_build(struct item_build *b, const struct job_notice *n); /* the body of a request; replaces b's item */
+/* Call this before the record is written.  DDB_EXIT_NEGATIVE, without logging: the table is gone. */
+int job_notice_begin(const struct archive *a, const struct job_notice *n);
+/* If autoadmin misses this, an agent takes the job over, and says it again. */
+void job_notice_end(const struct archive *a, const struct job_notice *n);
+
+/* Both add the number of jobs to *n.  An empty table acknowledges all. */
+int job_notice_abandon(const struct archive *a, const char *table, uint64_t *n);
+int job_notice_acknowledge(const struct archive *a, const char *table, uint64_t *n);
+
+/*
+ * Have all agents read this record again.  With kind NULL they read all, as is needed when the predecessors have
+ * changed.  This tries only once: agents also read all records when an autoadmin becomes active.
+ */
+void job_notice_changed(const struct archive *a, const char *kind, const char *id);
+
+#endif
