@@ -75,6 +75,11 @@ void log_mute(bool muted)
 	log_muted = muted;
 }
 
+bool log_is_muted(void)
+{
+	return log_muted;
+}
+
 bool log_wants(enum log_level level)
 {
 	if (log_muted)
@@ -191,6 +196,11 @@ void log_err(const char *fmt, ...)
 const char *log_last_error(void)
 {
 	return log_error;
+}
+
+void log_set_last_error(const char *text)
+{
+	snprintf(log_error, sizeof log_error, "%s", text);
 }
 
 void log_warn(const char *fmt, ...)

@@ -21,6 +21,7 @@ void log_open(const char *program);      /* first in main; program is kept, not 
 void log_open_tool(const char *program); /* the same for commands: they always print "program: text" */
 void log_limit(enum log_level most);     /* drop messages less severe than `most`; the default is INFO */
 void log_mute(bool muted);               /* meanwhile this thread logs only errors; others go on */
+bool log_is_muted(void);
 bool log_wants(enum log_level level);
 
 void log_err(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
@@ -30,6 +31,7 @@ void log_debug(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* The text of this thread's last log_err, for a caller that passes the reason on; empty if there was none. */
 const char *log_last_error(void);
+void log_set_last_error(const char *text); /* to what another thread has logged */
 
 /*
  * Show the progress of a long command, if stderr is a terminal: one line, which the next output replaces.  An empty

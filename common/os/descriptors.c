@@ -33,6 +33,18 @@ struct descriptors descriptors_available(void)
 	return descriptors_divide(getrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur : LIMIT_MAX);
 }
 
+uint64_t descriptors_raise_limit(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+		return 0;
+	if (files.rlim_cur < files.rlim_max &&
+	    setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max }) == 0)
+		return files.rlim_max;
+	return files.rlim_cur;
+}
+
 bool descriptors_log_to(const char *path)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);

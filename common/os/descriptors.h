@@ -15,6 +15,7 @@ struct descriptors {
 
 struct descriptors descriptors_divide(uint64_t limit);
 struct descriptors descriptors_available(void); /* by the soft limit of this process */
+uint64_t descriptors_raise_limit(void);         /* to the hard limit; returns the limit, or 0 if it is unknown */
 
 bool descriptors_log_to(const char *path); /* append stdout and stderr to that file; false after logging why */
 

@@ -2,9 +2,11 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -12,13 +14,26 @@
 #include "config/config_archive.h"
 #include "config/config_copy.h"
 #include "crypto/host_keys.h"
+#include "data/attr.h"
 #include "format/health_pipe.h"
 #include "format/object.h"
 #include "home/home.h"
 #include "home/home_memory.h"
 #include "join/join_file.h"
+#include "proto/format_level.h"
 
 #define LOCK_NAME_MAX 200 /* a longer table name is truncated in a file name, and its hash appended */
+#define LEVEL_ASK_MS 5000
+
+struct archive_shared {
+	pthread_mutex_t links_lock;
+	struct rpc **idle_links;
+	size_t idle_links_n;
+
+	pthread_mutex_t level_lock;
+	bool has_level;
+	uint64_t level_due_ms; /* when to ask again */
+};
 
 static char *find_home(const char *wanted)
 {
@@ -169,11 +184,27 @@ int archive_open(struct archive *a, const struct archive_options *o)
 	if (a->router == NULL && getenv(CLUSTER_ROUTER) != NULL)
 		a->router = mem_str(getenv(CLUSTER_ROUTER));
 	a->link = rpc_open(a->home, &a->cluster);
+	a->shared = mem_new(sizeof *a->shared);
+	pthread_mutex_init(&a->shared->links_lock, NULL);
+	pthread_mutex_init(&a->shared->level_lock, NULL);
 	return open_repo(a, o);
+}
+
+static void shared_free(struct archive_shared *s)
+{
+	if (s == NULL)
+		return;
+	for (size_t i = 0; i < s->idle_links_n; i++)
+		rpc_close(s->idle_links[i]);
+	free(s->idle_links);
+	pthread_mutex_destroy(&s->links_lock);
+	pthread_mutex_destroy(&s->level_lock);
+	free(s);
 }
 
 void archive_close(struct archive *a)
 {
+	shared_free(a->shared);
 	rpc_close(a->link);
 	repo_close(a->repo);
 	cluster_fini(&a->cluster);
@@ -181,6 +212,81 @@ void archive_close(struct archive *a)
 	free(a->dir);
 	free(a->router);
 	free(a->home);
+}
+
+struct archive archive_borrow(const struct archive *a)
+{
+	struct archive_shared *s = a->shared;
+	struct archive b = *a;
+
+	b.repo = repo_borrow(a->repo);
+	if (s == NULL) /* a repository without a cluster */
+		return b;
+	pthread_mutex_lock(&s->links_lock);
+	b.link = s->idle_links_n > 0 ? s->idle_links[--s->idle_links_n] : rpc_open(a->home, &a->cluster);
+	pthread_mutex_unlock(&s->links_lock);
+	return b;
+}
+
+void archive_give_back(struct archive *borrowed)
+{
+	struct archive_shared *s = borrowed->shared;
+
+	repo_give_back(borrowed->repo);
+	if (s == NULL)
+		return;
+	pthread_mutex_lock(&s->links_lock);
+	MEM_PUSH(s->idle_links, s->idle_links_n, borrowed->link);
+	pthread_mutex_unlock(&s->links_lock);
+}
+
+/* Nodes write the level into the cluster file.  It tells also while a node is down, when autoadmin refuses. */
+static bool is_level_noted(const struct archive *a)
+{
+	struct cluster now = { 0 };
+	bool noted = cluster_load(a->home, &now) == 0 && now.level >= FORMAT_LEVEL_ARCHIVE;
+
+	cluster_fini(&now);
+	return noted;
+}
+
+static bool raise_level(const struct archive *a)
+{
+	struct buf answer = { 0 };
+	struct msg_admin_done m;
+	struct item_build b;
+	bool muted = log_is_muted();
+	enum result r;
+
+	item_build_init(&b);
+	item_build_item(&b);
+	attr_put_u64(&b, "Automatic", 1);
+	attr_put_u64(&b, "Level", FORMAT_LEVEL_ARCHIVE);
+	item_build_close(&b);
+	log_mute(true); /* a stopped cluster is not an error here */
+	r = rpc_admin_call(a->link, &a->cluster, &(struct rpc_admin){ "level", .body = item_build_view(&b) }, &answer,
+	                   &m);
+	log_mute(muted);
+	item_build_fini(&b);
+	buf_fini(&answer);
+	return r == RESULT_OK;
+}
+
+bool archive_has_level(const struct archive *a)
+{
+	struct archive_shared *s = a->shared;
+	bool has = a->cluster.level >= FORMAT_LEVEL_ARCHIVE;
+
+	if (has || s == NULL)
+		return has;
+	pthread_mutex_lock(&s->level_lock);
+	if (!s->has_level && clock_ms() >= s->level_due_ms) {
+		s->has_level = is_level_noted(a) || raise_level(a);
+		s->level_due_ms = clock_ms() + LEVEL_ASK_MS;
+	}
+	has = s->has_level;
+	pthread_mutex_unlock(&s->level_lock);
+	return has;
 }
 
 static void add_arg(char **args, const char *option, const char *value)

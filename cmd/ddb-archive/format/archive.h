@@ -67,11 +67,25 @@ struct archive {
 	bool archives_all;  /* archive every table continuously, not only those with PITR */
 	char id[33];        /* of the cluster, as in object names */
 	bool verbose;
+	struct archive_shared *shared; /* private; common to all views and threads */
 };
 
 /* Returns 0, or an exit code after logging why.  Call archive_close in either case. */
 int archive_open(struct archive *a, const struct archive_options *o);
 void archive_close(struct archive *a);
+
+/*
+ * A view of a for another thread, with a repo and a link of its own.  Call archive_borrow on a's thread.  Give all views
+ * back before archive_close; their connections serve the next borrower.
+ */
+struct archive archive_borrow(const struct archive *a);
+void archive_give_back(struct archive *borrowed);
+
+/*
+ * May formats of FORMAT_LEVEL_ARCHIVE be written?  Until they may, this asks autoadmin every few seconds, which raises the
+ * level of a cluster that this version has made.  False also if nobody can tell.
+ */
+bool archive_has_level(const struct archive *a);
 
 /*
  * The repository's options; url is NULL for the default directory in the home.  The cluster file supplies what the

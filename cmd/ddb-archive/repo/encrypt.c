@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -27,13 +28,14 @@ _Static_assert(NONCE_AT + CIPHER_NONCE_BYTES == ENCRYPT_HEAD_BYTES &&
 /* What is derived from one line of the key file. */
 struct key {
 	uint64_t id;
-	struct cipher *cipher;
+	uint8_t secret[CIPHER_KEY_BYTES]; /* each use makes a cipher of it, since threads cannot share one */
 	struct hash_hmac nonce;
 };
 
 struct encrypt_keys {
 	struct key key[KEY_LIST_KEYS_MAX];
 	size_t n;
+	atomic_uint sharers;
 };
 
 /* --- keys --------------------------------------------------------------------------------------------------------- */
@@ -61,7 +63,7 @@ static void key_init(struct key *k, const uint8_t key[CIPHER_KEY_BYTES])
 
 	k->id = derive_id(key);
 	derive(key, "ddb archive cipher", sum);
-	k->cipher = cipher_new(sum);
+	memcpy(k->secret, sum, sizeof k->secret);
 	derive(key, "ddb archive nonce", sum);
 	hash_hmac_init(&k->nonce, (struct bytes){ sum, sizeof sum });
 	explicit_bzero(sum, sizeof sum);
@@ -126,12 +128,17 @@ struct encrypt_keys *encrypt_open(const char *path, struct buf *why)
 	return s;
 }
 
+struct encrypt_keys *encrypt_share(struct encrypt_keys *s)
+{
+	if (s != NULL)
+		atomic_fetch_add(&s->sharers, 1);
+	return s;
+}
+
 void encrypt_close(struct encrypt_keys *s)
 {
-	if (s == NULL)
+	if (s == NULL || atomic_fetch_sub(&s->sharers, 1) > 0)
 		return;
-	for (size_t i = 0; i < s->n; i++)
-		cipher_free(s->key[i].cipher);
 	explicit_bzero(s, sizeof *s);
 	free(s);
 }
@@ -220,6 +227,7 @@ void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes
 {
 	const struct key *k = &s->key[0];
 	struct cipher_nonce nonce = make_nonce(k, name, object);
+	struct cipher *cipher = cipher_new(k->secret);
 	size_t n = ENCRYPT_BYTES + object.n;
 	uint8_t *p = buf_room(out, n);
 
@@ -227,7 +235,8 @@ void encrypt_object(const struct encrypt_keys *s, const char *name, struct bytes
 	memcpy(p, MAGIC, ID_AT);
 	store_be64(p + ID_AT, k->id);
 	memcpy(p + NONCE_AT, nonce.v, sizeof nonce.v);
-	cipher_seal(k->cipher, nonce, bytes_str(name), object, p + ENCRYPT_HEAD_BYTES);
+	cipher_seal(cipher, nonce, bytes_str(name), object, p + ENCRYPT_HEAD_BYTES);
+	cipher_free(cipher);
 	hash_sha256((struct bytes){ p, n - SUM_BYTES }, p + n - SUM_BYTES);
 	out->n += n;
 }
@@ -259,13 +268,18 @@ enum encrypt_result encrypt_decrypt(const struct encrypt_keys *s, const char *na
 	enum encrypt_result r = encrypt_check(raw);
 	const struct key *k = find_key(s, encrypt_id_of(raw));
 	struct bytes sealed;
+	struct cipher *cipher;
 	uint8_t *room;
+	bool opened;
 
 	if (r != ENCRYPT_OK || k == NULL)
 		return r != ENCRYPT_OK ? r : ENCRYPT_NO_KEY;
 	sealed = (struct bytes){ raw.p + ENCRYPT_HEAD_BYTES, raw.n - ENCRYPT_HEAD_BYTES - SUM_BYTES };
 	room = buf_room(out, raw.n - ENCRYPT_BYTES + 1); /* NULL: we never write an object that large */
-	if (room == NULL || !cipher_open(k->cipher, nonce_of(raw), bytes_str(name), sealed, room))
+	cipher = cipher_new(k->secret);
+	opened = room != NULL && cipher_open(cipher, nonce_of(raw), bytes_str(name), sealed, room);
+	cipher_free(cipher);
+	if (!opened)
 		return ENCRYPT_DAMAGED;
 	out->n += raw.n - ENCRYPT_BYTES;
 	return ENCRYPT_OK;
@@ -276,6 +290,7 @@ enum encrypt_result encrypt_peek(const struct encrypt_keys *s, struct bytes begi
 	const struct key *k = find_key(s, encrypt_id_of(begin));
 	struct bytes sealed;
 	uint8_t *room;
+	struct cipher *cipher;
 
 	if (!is_encrypted(begin))
 		return ENCRYPT_NONE;
@@ -285,7 +300,9 @@ enum encrypt_result encrypt_peek(const struct encrypt_keys *s, struct bytes begi
 	room = buf_room(out, sealed.n + 1);
 	if (room == NULL)
 		return ENCRYPT_DAMAGED;
-	cipher_peek(k->cipher, nonce_of(begin), sealed, room);
+	cipher = cipher_new(k->secret);
+	cipher_peek(cipher, nonce_of(begin), sealed, room);
+	cipher_free(cipher);
 	out->n += sealed.n;
 	return ENCRYPT_OK;
 }

@@ -17,6 +17,8 @@ struct encrypt_keys;
 
 /* Returns NULL after appending one line to why. */
 struct encrypt_keys *encrypt_open(const char *path, struct buf *why);
+/* Returns s, which may be NULL, and needs one more encrypt_close.  Any thread may use it. */
+struct encrypt_keys *encrypt_share(struct encrypt_keys *s);
 void encrypt_close(struct encrypt_keys *s); /* NULL is fine */
 /* The id of the key in line i, from 0.  KEYRING_NONE: there is none, or s is NULL. */
 uint64_t encrypt_id(const struct encrypt_keys *s, size_t i);

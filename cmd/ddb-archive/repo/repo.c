@@ -15,6 +15,7 @@
 #include "repo/repo_impl.h"
 
 #define PUT_TRIES_MAX 3
+#define FOR_GOOD_MS (UINT64_MAX / 2)
 #define KEYS "key/"
 
 static const struct repo_kind *const kinds[] = { &repo_dir, &repo_s3 };
@@ -96,6 +97,22 @@ enum repo_result repo_reload_keys(struct repo *r)
 	return REPO_OK;
 }
 
+static struct repo_shared *shared_new(const struct repo_options *o)
+{
+	struct repo_shared *s = mem_new(sizeof *s);
+
+	*s = (struct repo_shared){
+		.fence = o->fence != NULL ? mem_str(o->fence) : NULL,
+		.guard = o->guard,
+		.guard_arg = o->guard_arg,
+		.unfenced = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->fence != NULL ? 0 : FOR_GOOD_MS },
+		.unencrypted = { PTHREAD_MUTEX_INITIALIZER, .until_ms = o->check_encryption ? 0 : FOR_GOOD_MS },
+		.server_tested = { PTHREAD_MUTEX_INITIALIZER, .until_ms = 0 },
+		.lock = PTHREAD_MUTEX_INITIALIZER,
+	};
+	return s;
+}
+
 struct repo *repo_open(const struct repo_options *o, struct buf *why)
 {
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
@@ -108,13 +125,12 @@ struct repo *repo_open(const struct repo_options *o, struct buf *why)
 				return NULL;
 			r->kind = kinds[i];
 			r->any_name = o->any_name;
-			r->fence = o->fence != NULL ? mem_str(o->fence) : NULL;
+			r->shared = shared_new(o);
 			r->write_lock = o->write_lock != NULL ? write_lock_new(o->write_lock) : NULL;
 			r->keys = (struct repo_keys){ .path = o->key_file != NULL ? mem_str(o->key_file) : NULL,
 				                      .plain_unless = o->plain_unless != NULL ? mem_str(o->plain_unless)
 				                                                              : NULL,
-				                      .optional = o->key_optional,
-				                      .check_encryption = o->check_encryption };
+				                      .optional = o->key_optional };
 			if (repo_reload_keys(r) == REPO_OK)
 				return r;
 			buf_str(why, r->why);
@@ -130,12 +146,45 @@ void repo_close(struct repo *r)
 {
 	if (r == NULL)
 		return;
+	for (struct repo *idle = r->shared->idle, *next; idle != NULL; idle = next) {
+		next = idle->next_idle;
+		r->kind->close(idle);
+	}
 	encrypt_close(r->keys.encryption);
 	free(r->keys.path);
 	free(r->keys.plain_unless);
-	free(r->fence);
+	free(r->shared->fence);
+	free(r->shared);
 	write_lock_free(r->write_lock);
 	r->kind->close(r);
+}
+
+struct repo *repo_borrow(const struct repo *r)
+{
+	struct repo_shared *s = r->shared;
+	struct repo *b;
+
+	pthread_mutex_lock(&s->lock);
+	b = s->idle;
+	if (b != NULL)
+		s->idle = b->next_idle;
+	pthread_mutex_unlock(&s->lock);
+	if (b == NULL)
+		b = r->kind->copy(r);
+	*b = *r;
+	encrypt_share(b->keys.encryption);
+	return b;
+}
+
+void repo_give_back(struct repo *borrowed)
+{
+	struct repo_shared *s = borrowed->shared;
+
+	encrypt_close(borrowed->keys.encryption);
+	pthread_mutex_lock(&s->lock);
+	borrowed->next_idle = s->idle;
+	s->idle = borrowed;
+	pthread_mutex_unlock(&s->lock);
 }
 
 void repo_describe(struct repo *r, struct buf *out)
@@ -153,39 +202,65 @@ static enum repo_result bad_name(struct repo *r, const char *name)
 	return repo_fail(r, REPO_FAILED, "%.100s: invalid object name", name);
 }
 
+/*
+ * Call ask, unless it has returned REPO_OK within valid_ms.  Threads that have waited for another's request share its
+ * failure, or they would time out one after the other.
+ */
+static enum repo_result find_out(struct repo *r, struct repo_finding *f, uint64_t valid_ms,
+                                 enum repo_result (*ask)(struct repo *r))
+{
+	uint64_t now_ms = clock_ms(), answers = f->answers;
+	enum repo_result result;
+
+	pthread_mutex_lock(&f->asking);
+	if (now_ms >= f->until_ms && (f->answers == answers || f->result == REPO_OK)) {
+		now_ms = clock_ms();
+		f->result = ask(r);
+		f->until_ms = f->result == REPO_OK ? now_ms + valid_ms : 0;
+		memcpy(f->why, r->why, sizeof f->why);
+		f->answers++;
+	}
+	result = f->result == REPO_OK ? REPO_OK : repo_fail(r, f->result, "%s", f->why);
+	pthread_mutex_unlock(&f->asking);
+	return result;
+}
+
 static enum repo_result get_fence(struct repo *r)
 {
 	struct buf raw = { 0 };
-	enum repo_result result = r->kind->get(r, r->fence, 0, 0, &raw);
+	enum repo_result result = r->kind->get(r, r->shared->fence, 0, 0, &raw);
 
 	buf_fini(&raw);
 	return result;
 }
 
-/* REPO_OK if the repository may be changed. */
 static enum repo_result check_fence(struct repo *r)
 {
-	uint64_t now_ms = r->fence != NULL ? clock_ms() : 0;
-	enum repo_result result;
+	enum repo_result result = get_fence(r);
 
-	if (r->fence == NULL || now_ms < r->unfenced_until_ms)
-		return REPO_OK;
-	result = get_fence(r);
 	if (result == REPO_OK)
 		return repo_fail(
 			r, REPO_REFUSED,
 			"`ddb rescue` has replaced this cluster by a new one, which has fenced its archive (%s); "
 			"stop this host, because the new cluster gets none of its writes",
-			r->fence);
-	if (result != REPO_ABSENT)
-		return result;
-	r->unfenced_until_ms = now_ms + REPO_FENCE_MS;
-	return REPO_OK;
+			r->shared->fence);
+	return result == REPO_ABSENT ? REPO_OK : result;
+}
+
+static enum repo_result allow_change(struct repo *r, const char *name, bool deletes)
+{
+	struct repo_shared *s = r->shared;
+	enum repo_result result;
+
+	if (!repo_accepts_name(r, name))
+		return bad_name(r, name);
+	result = find_out(r, &s->unfenced, REPO_FENCE_MS, check_fence);
+	return result == REPO_OK && s->guard != NULL ? s->guard(s->guard_arg, r, name, deletes) : result;
 }
 
 bool repo_is_fenced(struct repo *r)
 {
-	return r->fence != NULL && get_fence(r) == REPO_OK;
+	return r->shared->fence != NULL && get_fence(r) == REPO_OK;
 }
 
 static enum repo_result decryption_result(struct repo *r, const char *name, enum encrypt_result result,
@@ -325,12 +400,18 @@ enum repo_result repo_is_announced(struct repo *r, bool *is)
 	return result;
 }
 
+static enum repo_result check_unencrypted(struct repo *r)
+{
+	bool encrypted;
+	enum repo_result result = repo_is_announced(r, &encrypted);
+
+	return encrypted ? repo_fail(r, REPO_NO_KEY, "the archive is encrypted, and there is no key file") : result;
+}
+
 /* Before each unencrypted write.  The repository is asked only until it has once shown no key. */
 static enum repo_result allow_plain(struct repo *r)
 {
 	struct repo_keys *k = &r->keys;
-	enum repo_result result = REPO_OK;
-	bool encrypted = false;
 
 	if (k->plain_unless != NULL && access(k->plain_unless, F_OK) == 0)
 		return repo_fail(
@@ -338,10 +419,7 @@ static enum repo_result allow_plain(struct repo *r)
 			"this host encrypts, and %s is missing; put a copy of it back, or run `ddb-archive key` "
 			"if the archive has never had a key",
 			k->path);
-	if (k->check_encryption)
-		result = repo_is_announced(r, &encrypted);
-	k->check_encryption = result != REPO_OK || encrypted;
-	return encrypted ? repo_fail(r, REPO_NO_KEY, "the archive is encrypted, and there is no key file") : result;
+	return find_out(r, &r->shared->unencrypted, FOR_GOOD_MS, check_unencrypted);
 }
 
 enum repo_result repo_announce_key(struct repo *r)
@@ -372,19 +450,24 @@ static enum repo_result too_large(struct repo *r, const char *name, struct bytes
 	return repo_fail(r, REPO_FAILED, "%s: %zu bytes exceed the size limit of an object", name, data.n);
 }
 
+static enum repo_result test_server(struct repo *r)
+{
+	return write_lock_test_server(r->write_lock, r);
+}
+
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 {
 	enum repo_result result;
 	struct buf encrypted = { 0 };
 	struct bytes stored = data;
 
-	if (!repo_accepts_name(r, name))
-		return bad_name(r, name);
-	result = check_fence(r);
+	result = allow_change(r, name, false);
 	if (result == REPO_OK)
 		result = repo_reload_keys(r);
 	if (result == REPO_OK && r->keys.encryption == NULL)
 		result = allow_plain(r);
+	if (result == REPO_OK && r->write_lock != NULL)
+		result = find_out(r, &r->shared->server_tested, FOR_GOOD_MS, test_server);
 	if (result != REPO_OK)
 		return result;
 	if (repo_stored_bytes(r, data.n) > REPO_OBJECT_BYTES_MAX)
@@ -409,7 +492,7 @@ enum repo_result repo_put(struct repo *r, const char *name, struct bytes data)
 
 enum repo_result repo_replace(struct repo *r, const char *name, const struct repo_tag *tag, struct bytes data)
 {
-	enum repo_result result = repo_accepts_name(r, name) ? check_fence(r) : bad_name(r, name);
+	enum repo_result result = allow_change(r, name, false);
 	struct buf encrypted = { 0 };
 
 	assert(r->keys.encryption != NULL);
@@ -434,14 +517,14 @@ enum repo_result repo_erase(struct repo *r, const char *name)
 
 enum repo_result repo_delete(struct repo *r, const char *name)
 {
-	enum repo_result result = repo_accepts_name(r, name) ? check_fence(r) : bad_name(r, name);
+	enum repo_result result = allow_change(r, name, true);
 
 	return result == REPO_OK ? repo_erase(r, name) : result;
 }
 
 enum repo_result repo_discard(struct repo *r, const char *name)
 {
-	enum repo_result result = repo_accepts_name(r, name) ? check_fence(r) : bad_name(r, name);
+	enum repo_result result = allow_change(r, name, true);
 
 	return result == REPO_OK ? r->kind->delete(r, name) : result;
 }
@@ -496,11 +579,25 @@ enum repo_result repo_last(struct repo *r, const char *prefix, char **name)
 
 /* --- versions */
 
-uint64_t repo_kept(const struct repo *r, const char **why)
+void repo_note_kept(struct repo *r, const char *why)
 {
+	pthread_mutex_lock(&r->shared->lock);
+	r->shared->kept++;
+	snprintf(r->shared->kept_why, sizeof r->shared->kept_why, "%s", why);
+	pthread_mutex_unlock(&r->shared->lock);
+}
+
+uint64_t repo_kept(struct repo *r, const char **why)
+{
+	uint64_t kept;
+
+	pthread_mutex_lock(&r->shared->lock);
+	kept = r->shared->kept;
+	memcpy(r->kept_why, r->shared->kept_why, sizeof r->kept_why);
+	pthread_mutex_unlock(&r->shared->lock);
 	if (why != NULL)
 		*why = r->kept_why;
-	return r->kept;
+	return kept;
 }
 
 enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*each)(void *arg, const char *name),
@@ -511,7 +608,7 @@ enum repo_result repo_list_deleted(struct repo *r, const char *prefix, bool (*ea
 
 enum repo_result repo_purge(struct repo *r, const char *name)
 {
-	enum repo_result result = repo_accepts_name(r, name) ? check_fence(r) : bad_name(r, name);
+	enum repo_result result = allow_change(r, name, true);
 
 	return result == REPO_OK && r->kind->purge != NULL ? r->kind->purge(r, name) : result;
 }

@@ -11,7 +11,7 @@
  * is not empty, ".", ".." or "_tmp".  The objects a and a/b must not both exist, because a directory cannot hold both.
  * Foreign objects with other names are listed only with the option any_name.
  * With a key file, new objects are encrypted (encrypt.h).  Unencrypted objects remain readable.
- * A struct repo is not thread-safe.
+ * A struct repo serves one thread at a time; repo_borrow gives one for another.
  * Does not: interpret objects, log.
  */
 #ifndef ARCHIVE_REPO_REPO_H
@@ -42,6 +42,8 @@ enum repo_result {
 	REPO_DAMAGED, /* get: an encrypted object is damaged, or was written under another name */
 };
 
+struct repo;
+
 struct repo_options {
 	const char *url; /* dir:PATH or s3://BUCKET[/PREFIX] */
 	/*
@@ -71,11 +73,15 @@ struct repo_options {
 	const char *plain_unless; /* while a file of this path exists, nothing is put without a key; NULL: none */
 	/* Nothing is put or deleted while an object of this name exists; see REPO_FENCE_MS.  NULL: no fence. */
 	const char *fence;
+	/*
+	 * Asked before each put, replace, delete, discard and purge, on the thread and with the repo of that call.  Any
+	 * result but REPO_OK becomes the call's; see repo_fail.  Its own changes come to it, too.  NULL: no guard.
+	 */
+	enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes);
+	void *guard_arg;
 	bool any_name;         /* the objects are not ours: accept every name that the storage allows */
 	bool check_encryption; /* refuse to write plaintext into an encrypted archive (repo_announce_key) */
 };
-
-struct repo;
 
 /*
  * Returns NULL, after appending one line to why, if the options are invalid or the directory is unusable.  Contacts no
@@ -83,6 +89,13 @@ struct repo;
  */
 struct repo *repo_open(const struct repo_options *o, struct buf *why);
 void repo_close(struct repo *r); /* NULL is fine */
+
+/*
+ * The same repository for another thread, with a connection of its own.  Credentials, the rate limit, repo_kept and what
+ * is known about the server are shared.  Call repo_borrow on r's thread.  Give all back before repo_close.
+ */
+struct repo *repo_borrow(const struct repo *r);
+void repo_give_back(struct repo *borrowed);
 
 /* The object is durable on return.  Putting the same bytes again returns REPO_OK. */
 enum repo_result repo_put(struct repo *r, const char *name, struct bytes data);
@@ -130,7 +143,7 @@ enum repo_result repo_probe_replace(struct repo *r, bool *versioned);
  * In a versioned bucket repo_delete also deletes the object's versions.  If the bucket refuses that, the delete still
  * succeeds.  repo_kept returns the number of such objects, and the last reason in *why unless why is NULL.
  */
-uint64_t repo_kept(const struct repo *r, const char **why);
+uint64_t repo_kept(struct repo *r, const char **why);
 /* Delete a damaged object but keep its versions, because an earlier one may be intact. */
 enum repo_result repo_discard(struct repo *r, const char *name);
 /*
@@ -165,5 +178,8 @@ enum repo_result repo_probe(struct repo *r);
 void repo_describe(struct repo *r, struct buf *out);
 
 const char *repo_why(const struct repo *r); /* one line about the last failure */
+/* Set that line.  Returns result. */
+enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
 
 #endif

@@ -125,6 +125,15 @@ static struct repo *dir_open(const struct repo_options *o, const char *path, str
 	return NULL;
 }
 
+static struct repo *dir_copy(const struct repo *r)
+{
+	struct dir *d = mem_new(sizeof *d);
+
+	d->path = mem_str(((const struct dir *)r)->path);
+	d->fd = -1;
+	return &d->repo;
+}
+
 /* --- put */
 
 /* Is this the name of one of our temporary files?  In a foreign directory, _tmp may hold other files too. */
@@ -507,5 +516,5 @@ static void dir_about(struct repo *r, struct buf *out)
 	buf_fmt(out, "directory %s\n", ((struct dir *)r)->path);
 }
 
-const struct repo_kind repo_dir = { "dir:",     dir_open, dir_close, dir_put, dir_store, dir_get,
-	                            dir_delete, dir_list, dir_about, NULL,    NULL };
+const struct repo_kind repo_dir = { "dir:",  dir_open,   dir_copy, dir_close, dir_put, dir_store,
+	                            dir_get, dir_delete, dir_list, dir_about, NULL,    NULL };

@@ -2,11 +2,34 @@
 #ifndef ARCHIVE_REPO_REPO_IMPL_H
 #define ARCHIVE_REPO_REPO_IMPL_H
 
+#include <pthread.h>
+
 #include "repo/encrypt.h"
 #include "repo/repo.h"
 #include "repo/write_lock.h"
 
 #define REPO_WHY_BYTES_MAX 1024
+
+/* What a request has found out for all threads. */
+struct repo_finding {
+	pthread_mutex_t asking; /* held during the request; guards the next three */
+	uint64_t until_ms;      /* REPO_OK holds until then */
+	enum repo_result result;
+	char why[REPO_WHY_BYTES_MAX];
+	_Atomic uint64_t answers;
+};
+
+/* Common to a repo and those borrowed from it.  These also use its write lock and the paths in its keys. */
+struct repo_shared {
+	char *fence;
+	enum repo_result (*guard)(void *arg, struct repo *r, const char *name, bool deletes);
+	void *guard_arg;
+	struct repo_finding unfenced, unencrypted, server_tested;
+	pthread_mutex_t lock; /* guards what follows */
+	struct repo *idle;
+	uint64_t kept;
+	char kept_why[REPO_WHY_BYTES_MAX];
+};
 
 /* The first member of each driver's struct. */
 struct repo {
@@ -14,20 +37,20 @@ struct repo {
 	char why[REPO_WHY_BYTES_MAX];
 	struct repo_tag tag; /* repo_last_tag; set by get and list */
 	bool marked;         /* the last delete has created a delete marker */
-	uint64_t kept;       /* repo_kept */
-	char kept_why[REPO_WHY_BYTES_MAX];
-	bool any_name; /* repo_options */
-	char *fence;   /* repo_options; private to repo.c */
-	uint64_t unfenced_until_ms;
-	struct write_lock *write_lock;           /* private to repo.c; NULL: not needed */
-	struct repo_keys {                       /* private to repo.c */
+	bool any_name;       /* repo_options */
+
+	/* private to repo.c */
+	struct repo_shared *shared;
+	struct repo *next_idle;
+	struct write_lock *write_lock; /* NULL: not needed */
+	struct repo_keys {
 		struct encrypt_keys *encryption; /* NULL: there is no key */
 		char *path;                      /* of the key file; NULL: never encrypt */
 		char *plain_unless;              /* repo_options */
 		bool optional;
 		uint64_t file, changed_ns; /* inode and mtime of the file that was read */
-		bool check_encryption;     /* the next unencrypted put must look for a key */
 	} keys;
+	char kept_why[REPO_WHY_BYTES_MAX]; /* what repo_kept has returned */
 };
 
 /* A driver.  repo.c passes only valid names, and data of at most REPO_OBJECT_BYTES_MAX. */
@@ -35,6 +58,7 @@ struct repo_kind {
 	const char *scheme; /* the prefix of its URLs */
 	/* path: the URL without the scheme. */
 	struct repo *(*open)(const struct repo_options *o, const char *path, struct buf *why);
+	struct repo *(*copy)(const struct repo *r); /* for another thread */
 	void (*close)(struct repo *r);
 	/* Returns REPO_EXISTS without comparing the contents. */
 	enum repo_result (*put)(struct repo *r, const char *name, struct bytes data);
@@ -56,7 +80,6 @@ extern const struct repo_kind repo_dir, repo_s3;
 bool repo_is_name(const char *name);                            /* valid for an object of an archive? */
 bool repo_accepts_name(const struct repo *r, const char *name); /* valid in this repository? */
 enum repo_result repo_erase(struct repo *r, const char *name);  /* repo_delete without checking the name */
-enum repo_result repo_fail(struct repo *r, enum repo_result result, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
+void repo_note_kept(struct repo *r, const char *why);           /* counts for repo_kept */
 
 #endif

@@ -1,5 +1,4 @@
 /* repo_s3: a repository in an S3 bucket.  An object has the key PREFIX/NAME. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -46,6 +45,16 @@ static struct repo *s3_open(const struct repo_options *o, const char *path, stru
 		return &s->repo;
 	s3_close(&s->repo);
 	return NULL;
+}
+
+static struct repo *s3_copy(const struct repo *r)
+{
+	const struct s3 *from = (const struct s3 *)r;
+	struct s3 *s = mem_new(sizeof *s);
+
+	s->prefix = mem_str(from->prefix);
+	s->http = s3_http_copy(from->http);
+	return &s->repo;
 }
 
 static enum repo_result send_request(struct s3 *s, const struct s3_http_request *r, struct buf *out)
@@ -124,10 +133,8 @@ static enum repo_result s3_purge(struct repo *r, const char *name)
 	free(key);
 	if (result == REPO_UNAVAILABLE)
 		return repo_fail(r, result, "%s", s3_http_why(s->http));
-	if (result != REPO_OK) {
-		r->kept++;
-		snprintf(r->kept_why, sizeof r->kept_why, "%s", s3_http_why(s->http));
-	}
+	if (result != REPO_OK)
+		repo_note_kept(r, s3_http_why(s->http));
 	return REPO_OK;
 }
 
@@ -363,5 +370,5 @@ static void s3_about(struct repo *r, struct buf *out)
 	s3_http_describe(((struct s3 *)r)->http, out);
 }
 
-const struct repo_kind repo_s3 = { "s3://",   s3_open, s3_close, s3_put,          s3_store, s3_get,
-	                           s3_delete, s3_list, s3_about, s3_list_deleted, s3_purge };
+const struct repo_kind repo_s3 = { "s3://", s3_open,   s3_copy, s3_close, s3_put,          s3_store,
+	                           s3_get,  s3_delete, s3_list, s3_about, s3_list_deleted, s3_purge };

@@ -86,6 +86,16 @@ bool s3_endpoint_init(struct s3_endpoint *p, const struct repo_options *o, const
 	return false;
 }
 
+void s3_endpoint_copy(struct s3_endpoint *p, const struct s3_endpoint *from)
+{
+	char **texts[] = { &p->server, &p->host, &p->root, &p->region, &p->bucket, &p->endpoint };
+
+	*p = *from;
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		if (*texts[i] != NULL)
+			*texts[i] = mem_str(*texts[i]);
+}
+
 void s3_endpoint_fini(struct s3_endpoint *p)
 {
 	free_server(p);

@@ -26,6 +26,7 @@ bool s3_endpoint_is_bucket_name(const char *name); /* is it a valid name? */
  * either case.
  */
 bool s3_endpoint_init(struct s3_endpoint *p, const struct repo_options *o, const char *bucket, struct buf *why);
+void s3_endpoint_copy(struct s3_endpoint *p, const struct s3_endpoint *from);
 void s3_endpoint_fini(struct s3_endpoint *p);
 
 /*

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <openssl/evp.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,18 +29,28 @@
 #define WHY_BYTES_MAX 1000
 #define HEADERS_MAX 12
 
+/* Common to a client and its copies. */
+struct shared {
+	atomic_uint sharers;
+	struct provider *provider;
+	char *cacert;
+	char *owner, *encryption, *kms_key; /* NULL: the header is not sent */
+	uint64_t retry_ms, bytes_per_s;
+	_Atomic uint64_t free_us; /* when the rate limit allows the next bytes */
+};
+
 struct s3_http {
+	struct shared *shared;
 	struct client_libcurl lib;
 	CURL *curl;
 	struct sigv4 *sigv4;
 	struct s3_endpoint endpoint;
-	struct provider *key;
-	char *cacert;
-	char *owner, *encryption, *kms_key;      /* NULL: the header is not sent */
-	uint64_t retry_ms, bytes_per_s, free_ms; /* free_ms: when the rate limit allows the next request */
-	int64_t ahead_s;                         /* the server's clock minus ours */
-	struct client_headers head;              /* of the last response */
-	struct buf error;                        /* the body of a response that is not 2xx */
+	struct cred *key;                /* NULL: none was found so far */
+	enum provider_result key_result; /* of the last search */
+	char key_why[CRED_ERROR_MAX];
+	int64_t ahead_s;            /* the server's clock minus ours */
+	struct client_headers head; /* of the last response */
+	struct buf error;           /* the body of a response that is not 2xx */
 	char curl_error[CURL_ERROR_SIZE], why[WHY_BYTES_MAX];
 };
 
@@ -68,35 +79,62 @@ struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, st
 		free(h);
 		return NULL;
 	}
+	h->shared = mem_new(sizeof *h->shared);
 	if (!s3_endpoint_init(&h->endpoint, o, bucket, why))
 		goto bad;
 	if (!is_header_value(o->owner) || !is_header_value(o->kms_key)) {
 		buf_str(why, "the bucket's owner and the id of the KMS key must be printable ASCII without blanks");
 		goto bad;
 	}
-	h->cacert = o->cacert != NULL ? mem_str(o->cacert)
-	                              : service_config_cacert(&(struct service_config){ .profile = o->profile });
-	h->owner = copy_or_null(o->owner);
-	h->encryption = copy_or_null(o->encryption);
-	h->kms_key = copy_or_null(o->kms_key);
+	h->shared->cacert = o->cacert != NULL
+	                            ? mem_str(o->cacert)
+	                            : service_config_cacert(&(struct service_config){ .profile = o->profile });
+	h->shared->owner = copy_or_null(o->owner);
+	h->shared->encryption = copy_or_null(o->encryption);
+	h->shared->kms_key = copy_or_null(o->kms_key);
 	h->sigv4 = sigv4_new();
-	h->key = provider_new(&(struct provider_opts){
+	h->shared->provider = provider_new(&(struct provider_opts){
 		.profile = o->profile,
 		.role = o->role,
 		.credentials = o->credentials,
 		.region = h->endpoint.region,
-		.cacert = h->cacert,
+		.cacert = h->shared->cacert,
 		.router = o->router,
 		.session = "ddb-archive",
 		.opt_in = "the archive line of the cluster file says: role",
 	});
-	h->retry_ms = o->retry_ms != 0 ? o->retry_ms : RETRY_MS;
-	h->bytes_per_s = o->bytes_per_s;
+	h->shared->retry_ms = o->retry_ms != 0 ? o->retry_ms : RETRY_MS;
+	h->shared->bytes_per_s = o->bytes_per_s;
 	buf_init(&h->error, ERROR_BYTES_MAX);
 	return h;
 bad:
 	s3_http_free(h);
 	return NULL;
+}
+
+struct s3_http *s3_http_copy(const struct s3_http *h)
+{
+	struct s3_http *copy = mem_new(sizeof *copy);
+
+	*copy = (struct s3_http){ .shared = h->shared, .lib = h->lib, .sigv4 = sigv4_new(), .ahead_s = h->ahead_s };
+	atomic_fetch_add(&h->shared->sharers, 1);
+	copy->curl = h->lib.init();
+	assert(copy->curl != NULL); /* after the first, only a lack of memory makes it fail */
+	s3_endpoint_copy(&copy->endpoint, &h->endpoint);
+	buf_init(&copy->error, ERROR_BYTES_MAX);
+	return copy;
+}
+
+static void release_shared(struct shared *s)
+{
+	if (atomic_fetch_sub(&s->sharers, 1) > 0)
+		return;
+	provider_free(s->provider);
+	free(s->cacert);
+	free(s->owner);
+	free(s->encryption);
+	free(s->kms_key);
+	free(s);
 }
 
 void s3_http_free(struct s3_http *h)
@@ -105,14 +143,11 @@ void s3_http_free(struct s3_http *h)
 		return;
 	h->lib.cleanup(h->curl);
 	sigv4_free(h->sigv4);
-	provider_free(h->key);
+	cred_free(h->key);
 	client_headers_fini(&h->head);
 	buf_fini(&h->error);
 	s3_endpoint_fini(&h->endpoint);
-	free(h->cacert);
-	free(h->owner);
-	free(h->encryption);
-	free(h->kms_key);
+	release_shared(h->shared);
 	free(h);
 }
 
@@ -153,6 +188,31 @@ static uint64_t server_us(const struct s3_http *h)
 	return clock_wall_us() + (uint64_t)(h->ahead_s * 1000000);
 }
 
+/* refused: the server has refused h->key.  Returns true if the key has changed. */
+static bool update_key(struct s3_http *h, bool refused)
+{
+	bool changed;
+
+	h->key_result = provider_update(h->shared->provider, server_us(h), &h->key, refused, &changed, h->key_why);
+	return changed;
+}
+
+/* libcurl enforces the rate limit within one long transfer; this enforces it across transfers and threads. */
+static void limit_rate(struct shared *s, uint64_t bytes)
+{
+	uint64_t now_us, free_us;
+
+	if (s->bytes_per_s == 0)
+		return;
+	now_us = clock_us();
+	free_us = s->free_us;
+	while (!atomic_compare_exchange_weak(&s->free_us, &free_us,
+	                                     MAX(free_us, now_us) + bytes * 1000000 / s->bytes_per_s))
+		;
+	if (free_us > now_us)
+		wait_sleep_us(free_us - now_us);
+}
+
 /* The headers of r for libcurl, signed with the current time. */
 static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *r, const struct cred_key *key,
                                const char *path, bool put)
@@ -181,14 +241,15 @@ static struct curl_slist *sign(struct s3_http *h, const struct s3_http_request *
 		else if (r->if_match[0] != '\0')
 			headers[n++] = (struct httpmsg_header){ BYTES_LIT("If-Match"), bytes_str(r->if_match) };
 	}
-	if (put && h->encryption != NULL)
+	if (put && h->shared->encryption != NULL)
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption"),
-			                                bytes_str(h->encryption) };
-	if (put && h->kms_key != NULL)
+			                                bytes_str(h->shared->encryption) };
+	if (put && h->shared->kms_key != NULL)
 		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-server-side-encryption-aws-kms-key-id"),
-			                                bytes_str(h->kms_key) };
-	if (h->owner != NULL)
-		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-expected-bucket-owner"), bytes_str(h->owner) };
+			                                bytes_str(h->shared->kms_key) };
+	if (h->shared->owner != NULL)
+		headers[n++] = (struct httpmsg_header){ BYTES_LIT("x-amz-expected-bucket-owner"),
+			                                bytes_str(h->shared->owner) };
 	if (r->n > 0) {
 		snprintf(range, sizeof range, "bytes=%llu-%llu", (unsigned long long)r->from,
 		         (unsigned long long)(r->from + r->n - 1));
@@ -224,6 +285,7 @@ static size_t on_body(char *at, size_t one, size_t n, void *arg)
 		buf_put(&a->h->error, at, one * n); /* a longer body is truncated */
 		return one * n;
 	}
+	limit_rate(a->h->shared, one * n);
 	buf_put(a->out, at, one * n);
 	return a->out->over ? 0 : one * n;
 }
@@ -282,14 +344,14 @@ static int64_t clock_skew_s(struct s3_http *h)
 
 void s3_http_describe(struct s3_http *h, struct buf *out)
 {
-	const struct cred_key *key = provider_get(h->key, server_us(h));
-	const char *why;
+	const struct cred_key *key;
 	int64_t ahead_s = client_headers_get(&h->head, "Date") != NULL ? clock_skew_s(h) + h->ahead_s : 0;
 
 	buf_fmt(out, "server %s%s, region %s\n", h->endpoint.server, h->endpoint.root, h->endpoint.region);
-	provider_error(h->key, &why);
+	update_key(h, false);
+	key = h->key != NULL ? cred_first(h->key) : NULL;
 	if (key == NULL)
-		buf_fmt(out, "no key: %s\n", why);
+		buf_fmt(out, "no key: %s\n", h->key_why);
 	else
 		buf_fmt(out, "key %.*s (%.*s)\n", BYTES_ARG(key->id), BYTES_ARG(key->profile));
 	if (client_headers_get(&h->head, "Date") == NULL)
@@ -381,24 +443,25 @@ static enum next classify_listing(struct s3_http *h, const struct s3_http_reques
 static void configure_curl(struct s3_http *h, const struct s3_http_request *r, struct answer *a, const char *url,
                            struct curl_slist *headers, bool put)
 {
-	uint64_t silence_s = h->retry_ms / 1000 + 1;
+	uint64_t silence_s = h->shared->retry_ms / 1000 + 1;
 	CURL *c = h->curl;
 
 	h->lib.reset(c);
 	h->lib.setopt(c, CURLOPT_PATH_AS_IS, 1L);
-	client_libcurl_prepare(&h->lib, c, url, h->cacert);
+	client_libcurl_prepare(&h->lib, c, url, h->shared->cacert);
 	h->lib.setopt(c, CURLOPT_HTTPHEADER, headers);
 	h->lib.setopt(c, CURLOPT_ERRORBUFFER, h->curl_error);
 	h->lib.setopt(c, CURLOPT_HEADERFUNCTION, client_headers_add);
 	h->lib.setopt(c, CURLOPT_HEADERDATA, &h->head);
 	h->lib.setopt(c, CURLOPT_WRITEFUNCTION, on_body);
 	h->lib.setopt(c, CURLOPT_WRITEDATA, a);
-	h->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)MIN(MAX(h->retry_ms, CONNECT_MS_MIN), CONNECT_MS_MAX));
+	h->lib.setopt(c, CURLOPT_CONNECTTIMEOUT_MS,
+	              (long)MIN(MAX(h->shared->retry_ms, CONNECT_MS_MIN), CONNECT_MS_MAX));
 	h->lib.setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	h->lib.setopt(c, CURLOPT_LOW_SPEED_TIME, (long)(silence_s < SILENCE_S_MAX ? silence_s : SILENCE_S_MAX));
-	if (h->bytes_per_s > 0) {
-		h->lib.setopt(c, CURLOPT_MAX_SEND_SPEED_LARGE, (curl_off_t)h->bytes_per_s);
-		h->lib.setopt(c, CURLOPT_MAX_RECV_SPEED_LARGE, (curl_off_t)h->bytes_per_s);
+	if (h->shared->bytes_per_s > 0) {
+		h->lib.setopt(c, CURLOPT_MAX_SEND_SPEED_LARGE, (curl_off_t)h->shared->bytes_per_s);
+		h->lib.setopt(c, CURLOPT_MAX_RECV_SPEED_LARGE, (curl_off_t)h->shared->bytes_per_s);
 	}
 	if (put) {
 		h->lib.setopt(c, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.n);
@@ -459,23 +522,15 @@ static enum next attempt(struct s3_http *h, const struct s3_http_request *r, con
 
 /* --- attempts */
 
-/* libcurl enforces the rate limit within one long transfer; this enforces it across short ones. */
-static void count_bytes(struct s3_http *h, uint64_t start_ms, uint64_t bytes)
-{
-	if (h->bytes_per_s > 0)
-		h->free_ms = start_ms + bytes * 1000 / h->bytes_per_s;
-}
-
 /* There are no credentials, or none to replace those that were refused.  Report why. */
 static enum next fail_without_credentials(struct s3_http *h, bool refused, enum repo_result *result)
 {
 	size_t n = refused ? strlen(h->why) : 0;
-	const char *why;
-	enum provider_result trouble = provider_error(h->key, &why);
+	enum provider_result trouble = h->key_result;
 
 	if (trouble == PROVIDER_OK)
 		return DONE;
-	snprintf(h->why + n, sizeof h->why - n, "%s%s", refused ? "; there is no new key: " : "", why);
+	snprintf(h->why + n, sizeof h->why - n, "%s%s", refused ? "; there is no new key: " : "", h->key_why);
 	*result = trouble == PROVIDER_UNAVAILABLE ? REPO_UNAVAILABLE : REPO_REFUSED;
 	return trouble == PROVIDER_UNAVAILABLE ? AGAIN : DONE;
 }
@@ -488,19 +543,19 @@ static enum next attempt_with_remedies(struct s3_http *h, const struct s3_http_r
 	size_t n = out->n;
 
 	for (;;) {
-		const struct cred_key *key = provider_get(h->key, server_us(h));
 		enum next next;
 
-		if (key == NULL)
+		update_key(h, false);
+		if (h->key == NULL)
 			return fail_without_credentials(h, false, result);
 		out->n = n;
-		next = attempt(h, r, key, out, result);
+		next = attempt(h, r, cred_first(h->key), out, result);
 		if (next == DONE || next == AGAIN)
 			return next;
 		if (tried & 1u << next)
 			return DONE;
 		tried |= 1u << next;
-		if (next == AGAIN_WITH_A_NEW_KEY && !provider_renew(h->key, server_us(h)))
+		if (next == AGAIN_WITH_A_NEW_KEY && !update_key(h, true))
 			return fail_without_credentials(h, true, result);
 	}
 }
@@ -512,21 +567,17 @@ enum repo_result s3_http_do(struct s3_http *h, const struct s3_http_request *r, 
 	size_t n = out->n;
 
 	for (uint64_t retries = 0;; retries++) {
-		uint64_t now = clock_ms(), most_ms = wait_backoff(PAUSE_MS, PAUSE_MS_MAX, retries);
+		uint64_t now, most_ms = wait_backoff(PAUSE_MS, PAUSE_MS_MAX, retries);
 		enum next next;
 
-		if (h->free_ms > now) {
-			wait_sleep_ms(h->free_ms - now);
-			now = clock_ms();
-		}
+		limit_rate(h->shared, r->body.n);
 		out->n = n;
 		next = attempt_with_remedies(h, r, out, &result);
-		count_bytes(h, now, r->body.n + out->n - n);
 		if (next == DONE)
 			break;
 		now = clock_ms();
 		if (end_ms == 0)
-			end_ms = now + h->retry_ms;
+			end_ms = now + h->shared->retry_ms;
 		if (now >= end_ms)
 			break;
 		wait_sleep_ms(wait_jitter(most_ms < end_ms - now ? most_ms : end_ms - now));

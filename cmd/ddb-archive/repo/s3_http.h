@@ -22,6 +22,8 @@ struct s3_http;
  * one line to why, if the bucket or the options are invalid.
  */
 struct s3_http *s3_http_new(const struct repo_options *o, const char *bucket, struct buf *why);
+/* A client for another thread, which shares the credentials and the rate limit. */
+struct s3_http *s3_http_copy(const struct s3_http *h);
 void s3_http_free(struct s3_http *h); /* NULL is fine */
 
 struct s3_http_request {

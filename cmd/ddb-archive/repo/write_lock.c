@@ -37,7 +37,7 @@ bool write_lock_is_shared(const struct write_lock *t)
 }
 
 /* The first put may create the probe object.  The second one fails if the server has conditional PUT. */
-static enum repo_result detect_conditional_put(struct write_lock *t, struct repo *r)
+enum repo_result write_lock_test_server(struct write_lock *t, struct repo *r)
 {
 	enum repo_result result = REPO_OK;
 
@@ -75,30 +75,33 @@ static enum repo_result put_if_absent(struct repo *r, const char *name, struct b
 	return result;
 }
 
+static bool lock_name(int fd, const char *name)
+{
+	struct flock byte = { .l_type = F_WRLCK,
+		              .l_start = (off_t)(bytes_fnv(BYTES_FNV, bytes_str(name)) % INT32_MAX),
+		              .l_len = 1 };
+
+	while (flock(fd, LOCK_SH) != 0 || fcntl(fd, F_OFD_SETLKW, &byte) != 0)
+		if (errno != EINTR)
+			return false;
+	return true;
+}
+
 /* Open the file for each put: a descriptor that a child has inherited would share the lock. */
 static enum repo_result put_locked(const struct write_lock *t, struct repo *r, const char *name, struct bytes data)
 {
-	int fd = open(t->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600), locked = -1;
+	int fd = open(t->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	enum repo_result result;
 
-	if (fd >= 0) {
-		do
-			locked = flock(fd, LOCK_EX);
-		while (locked != 0 && errno == EINTR);
-	}
-	result = locked == 0 ? put_if_absent(r, name, data)
-	                     : repo_fail(r, REPO_FAILED, "%s: %s", t->path, strerror(errno));
+	result = fd >= 0 && lock_name(fd, name) ? put_if_absent(r, name, data)
+	                                        : repo_fail(r, REPO_FAILED, "%s: %s", t->path, strerror(errno));
 	if (fd >= 0)
 		close(fd);
 	return result;
 }
 
-enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char *name, struct bytes data)
+enum repo_result write_lock_put(const struct write_lock *t, struct repo *r, const char *name, struct bytes data)
 {
-	enum repo_result result = t->server == UNKNOWN ? detect_conditional_put(t, r) : REPO_OK;
-
-	if (result != REPO_OK)
-		return result;
 	if (t->server == SERVER_REFUSES)
 		return r->kind->put(r, name, data);
 	if (!write_lock_is_shared(t))

@@ -6,6 +6,9 @@
  * several hosts, write nothing.  A writer that dies may leave a request in flight.  The server dates that request by
  * its start, so the next writer's object is newer and wins.
  *
+ * The lock covers one byte of the file, which the name selects, so other names are put meanwhile.  Earlier versions take
+ * an exclusive flock(2) on the whole file, and a shared one keeps them out.
+ *
  * To learn whether the server has conditional PUT, we write a fixed probe object twice.
  */
 #ifndef ARCHIVE_REPO_WRITE_LOCK_H
@@ -22,7 +25,9 @@ struct write_lock *write_lock_new(const char *path);
 void write_lock_free(struct write_lock *t);            /* NULL is fine */
 bool write_lock_is_shared(const struct write_lock *t); /* do the writers share a lock file? */
 
+/* Find out whether the server has conditional PUT.  This must succeed before the first put. */
+enum repo_result write_lock_test_server(struct write_lock *t, struct repo *r);
 /* The put of struct repo_kind, on top of a driver whose put may overwrite. */
-enum repo_result write_lock_put(struct write_lock *t, struct repo *r, const char *name, struct bytes data);
+enum repo_result write_lock_put(const struct write_lock *t, struct repo *r, const char *name, struct bytes data);
 
 #endif

@@ -426,7 +426,7 @@ static void test_a_fence_ends_all_changes(void)
 
 	CHECK_INT(repo_put(old, "c/a", BYTES_LIT("a")), REPO_OK);
 	CHECK_INT(repo_put(successor, "c/fenced", BYTES_LIT("x")), REPO_OK);
-	old->unfenced_until_ms -= REPO_FENCE_MS; /* so much time passes */
+	old->shared->unfenced.until_ms -= REPO_FENCE_MS; /* so much time passes */
 	CHECK_INT(repo_put(old, "c/b", BYTES_LIT("b")), REPO_REFUSED);
 	CHECK(strstr(repo_why(old), "ddb rescue") != NULL);
 	CHECK_INT(repo_delete(old, "c/a"), REPO_REFUSED);

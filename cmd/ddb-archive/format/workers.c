@@ -1,0 +1,120 @@
+#include "format/workers.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "os/descriptors.h"
+
+#define FILES_OF_THREAD 32 /* besides a connection to each node */
+
+static atomic_size_t threads_running; /* global, because the bound is the process's */
+
+struct loop {
+	size_t n;
+	int (*each)(struct archive *own, size_t i, void *arg);
+	void *arg;
+	bool muted;
+	atomic_size_t next;
+	atomic_int code;
+	char *why; /* written by the thread that has set code */
+	struct worker *workers;
+	size_t workers_n;
+};
+
+struct worker {
+	struct worker *next;
+	struct loop *loop;
+	struct archive own;
+	pthread_t thread;
+};
+
+bool workers_start_thread(pthread_t *thread, void *(*run)(void *arg), void *arg)
+{
+	sigset_t all, before;
+	int error;
+
+	sigfillset(&all);
+	sigdelset(&all, SIGPIPE); /* it goes to the thread that writes; see base/out.h */
+	pthread_sigmask(SIG_BLOCK, &all, &before);
+	error = pthread_create(thread, NULL, run, arg);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	errno = error;
+	return error == 0;
+}
+
+static bool take_next(struct loop *l, size_t *i)
+{
+	return l->code == 0 && (*i = l->next++) < l->n;
+}
+
+static void call(struct loop *l, struct archive *own, size_t i)
+{
+	int none = 0, code = l->each(own, i, l->arg);
+
+	if (code != 0 && atomic_compare_exchange_strong(&l->code, &none, code))
+		l->why = mem_str(log_last_error());
+}
+
+static void *run_worker(void *arg)
+{
+	struct worker *w = arg;
+
+	log_mute(w->loop->muted);
+	for (size_t i; take_next(w->loop, &i);)
+		call(w->loop, &w->own, i);
+	archive_give_back(&w->own);
+	threads_running--;
+	return NULL;
+}
+
+static bool start_worker(struct loop *l, const struct archive *a)
+{
+	struct worker *w = mem_new(sizeof *w);
+
+	*w = (struct worker){ .next = l->workers, .loop = l, .own = archive_borrow(a) };
+	if (!workers_start_thread(&w->thread, run_worker, w)) {
+		archive_give_back(&w->own);
+		free(w);
+		return false;
+	}
+	l->workers = w;
+	l->workers_n++;
+	return true;
+}
+
+static bool add_worker(struct loop *l, const struct archive *a)
+{
+	uint64_t by_files = descriptors_raise_limit() / (FILES_OF_THREAD + a->cluster.nodes_n);
+
+	if (threads_running++ < MIN(by_files, WORKERS_MAX) && start_worker(l, a))
+		return true;
+	threads_running--;
+	return false;
+}
+
+int workers_run(struct archive *a, size_t n, size_t at_once, int (*each)(struct archive *own, size_t i, void *arg),
+                void *arg)
+{
+	struct loop l = { .n = n, .each = each, .arg = arg, .muted = log_is_muted() };
+
+	/* Other loops may end meanwhile, so each turn looks for threads again. */
+	for (size_t i; take_next(&l, &i);) {
+		while (l.workers_n + 1 < MIN(at_once, n - i) && l.next < n && add_worker(&l, a))
+			;
+		call(&l, a, i);
+	}
+	for (struct worker *w = l.workers, *next; w != NULL; w = next) {
+		next = w->next;
+		pthread_join(w->thread, NULL);
+		free(w);
+	}
+	if (l.why != NULL)
+		log_set_last_error(l.why);
+	free(l.why);
+	return l.code;
+}

@@ -1,0 +1,29 @@
+/*
+ * workers: runs a loop on several threads, because a bucket takes tens of milliseconds for each request.
+ * Only a process's first thread gets signals.  No other may call fork or setenv, or start a job: a job ends with the
+ * thread that has started it.
+ * Does not: bound memory, which the caller does with at_once.
+ */
+#ifndef ARCHIVE_FORMAT_WORKERS_H
+#define ARCHIVE_FORMAT_WORKERS_H
+
+#include <pthread.h>
+
+#include "format/archive.h"
+
+#define WORKERS_MAX 64 /* threads of all loops of a process; fewer if it may open few files */
+
+/*
+ * Call each for i = 0 .. n-1.  The calls begin in this order, and at most at_once run at a time.  own is a, or a view of it
+ * that belongs to the calling thread.  each returns 0, or an exit code after logging why.  After a failure no further
+ * call begins.  Returns the first failure when all calls have ended, with its log_last_error.
+ * The caller's thread takes part, and works alone if no other is to be had.  So loops may be nested, and a call must
+ * never wait for a later one.
+ */
+int workers_run(struct archive *a, size_t n, size_t at_once, int (*each)(struct archive *own, size_t i, void *arg),
+                void *arg);
+
+/* Start a thread that gets no signals, and does not count for WORKERS_MAX.  Returns false with errno. */
+bool workers_start_thread(pthread_t *thread, void *(*run)(void *arg), void *arg);
+
+#endif
