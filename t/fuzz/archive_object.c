@@ -68,7 +68,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		while (item_next_pair(&it, &name, &v))
 			item_build_name(&b, name), item_build_raw(&b, v.raw);
 		item_build_close(&b);
-		object_make(&b, buf_view(&inside), &again);
+		object_make_as(n % 2 ? OBJECT_ZSTD : OBJECT_ZLIB, &b, buf_view(&inside), &again);
 		assert(object_open(buf_view(&again), &head_again, &back));
 		assert(bytes_eq(head, head_again) && bytes_eq(buf_view(&inside), buf_view(&back)));
 		item_build_fini(&b);

@@ -4,12 +4,75 @@
 #include <libdeflate.h>
 #include <openssl/evp.h>
 #include <string.h>
+#include <zstd.h>
 
+#include "base/mem.h"
 #include "data/attr.h"
 
-#define MAGIC "ddb archive 1\n"
-#define MAGIC_BYTES (sizeof MAGIC - 1)
-#define LEVEL 4 /* of compression: 100 MB a second on one core */
+#define MAGIC_BYTES 14
+#define ZLIB_LEVEL 1
+#define ZSTD_LEVEL 1
+#define ZLIB_OF_NOTHING "\x78\x5e\x01\x00\x00\xff\xff\x00\x00\x00\x01" /* as earlier versions write it */
+
+/* --- compression */
+
+static void compress_zlib(struct bytes data, struct buf *out)
+{
+	struct libdeflate_compressor *c = libdeflate_alloc_compressor(ZLIB_LEVEL);
+	size_t max = libdeflate_zlib_compress_bound(c, data.n), n;
+	uint8_t *room = buf_room(out, max);
+
+	assert(c != NULL && room != NULL);
+	n = libdeflate_zlib_compress(c, data.p, data.n, room, max);
+	assert(n > 0);
+	out->n += n;
+	libdeflate_free_compressor(c);
+}
+
+static bool expand_zlib(struct bytes from, uint8_t *to, size_t n)
+{
+	struct libdeflate_decompressor *d = libdeflate_alloc_decompressor();
+	bool ok = libdeflate_zlib_decompress(d, from.p, from.n, to, n, NULL) == LIBDEFLATE_SUCCESS;
+
+	libdeflate_free_decompressor(d);
+	return ok;
+}
+
+static void compress_zstd(struct bytes data, struct buf *out)
+{
+	size_t max = ZSTD_compressBound(data.n), n;
+	uint8_t *room = buf_room(out, max);
+
+	assert(room != NULL);
+	n = ZSTD_compress(room, max, data.p, data.n, ZSTD_LEVEL);
+	assert(!ZSTD_isError(n));
+	out->n += n;
+}
+
+static bool expand_zstd(struct bytes from, uint8_t *to, size_t n)
+{
+	return ZSTD_decompress(to, n, from.p, from.n) == n;
+}
+
+static const struct codec {
+	char magic[MAGIC_BYTES + 1];
+	void (*compress)(struct bytes data, struct buf *out);
+	bool (*expand)(struct bytes from, uint8_t *to, size_t n); /* to exactly n bytes */
+} codecs[] = {
+	[OBJECT_ZLIB] = { "ddb archive 1\n", compress_zlib, expand_zlib },
+	[OBJECT_ZSTD] = { "ddb archive 2\n", compress_zstd, expand_zstd },
+};
+
+/* NULL: these bytes begin no object of a known format. */
+static const struct codec *codec_of(struct bytes begin)
+{
+	for (size_t i = 0; i < ARRAY_LEN(codecs); i++)
+		if (bytes_starts(begin, bytes_str(codecs[i].magic)))
+			return &codecs[i];
+	return NULL;
+}
+
+/* --- objects */
 
 static void put_sum(struct buf *b, size_t from)
 {
@@ -20,32 +83,32 @@ static void put_sum(struct buf *b, size_t from)
 	buf_put(b, sum, sizeof sum);
 }
 
-void object_make(const struct item_build *head, struct bytes data, struct buf *out)
+void object_make_as(enum object_format format, const struct item_build *head, struct bytes data, struct buf *out)
 {
-	struct libdeflate_compressor *c = libdeflate_alloc_compressor(LEVEL);
-	size_t from = out->n, max = libdeflate_zlib_compress_bound(c, data.n), n;
-	uint8_t *room;
+	const struct codec *codec = &codecs[data.n > 0 ? format : OBJECT_ZLIB];
+	size_t from = out->n;
 
-	assert(c != NULL && item_build_ok(head) && data.n <= OBJECT_DATA_BYTES_MAX);
-	buf_str(out, MAGIC);
+	assert(item_build_ok(head) && data.n <= OBJECT_DATA_BYTES_MAX);
+	buf_str(out, codec->magic);
 	buf_lenbytes(out, item_build_view(head));
 	buf_u64(out, data.n);
-	room = buf_room(out, max);
-	assert(room != NULL);
-	n = libdeflate_zlib_compress(c, data.p, data.n, room, max);
-	assert(n > 0);
-	out->n += n;
-	libdeflate_free_compressor(c);
+	if (data.n > 0)
+		codec->compress(data, out);
+	else
+		buf_bytes(out, BYTES_LIT(ZLIB_OF_NOTHING));
 	put_sum(out, from);
 }
 
-static bool inflate_all(struct bytes from, uint64_t n, struct buf *out)
+void object_make(const struct item_build *head, struct bytes data, struct buf *out)
 {
-	struct libdeflate_decompressor *d = libdeflate_alloc_decompressor();
-	uint8_t *room = buf_room(out, n);
-	bool ok = room != NULL && libdeflate_zlib_decompress(d, from.p, from.n, room, n, NULL) == LIBDEFLATE_SUCCESS;
+	object_make_as(OBJECT_ZLIB, head, data, out);
+}
 
-	libdeflate_free_decompressor(d);
+static bool expand(const struct codec *codec, struct bytes from, uint64_t n, struct buf *out)
+{
+	uint8_t *room = buf_room(out, n);
+	bool ok = room != NULL && codec->expand(from, room, n);
+
 	if (ok)
 		out->n += n;
 	return ok;
@@ -56,7 +119,7 @@ static bool unwrap(struct bytes raw, struct bytes *head, struct cur *rest)
 {
 	uint8_t sum[OBJECT_SUM_BYTES];
 
-	if (raw.n < MAGIC_BYTES + OBJECT_SUM_BYTES || memcmp(raw.p, MAGIC, MAGIC_BYTES) != 0)
+	if (raw.n < MAGIC_BYTES + OBJECT_SUM_BYTES || codec_of(raw) == NULL)
 		return false;
 	raw.n -= OBJECT_SUM_BYTES;
 	if (EVP_Digest(raw.p, raw.n, sum, NULL, EVP_sha256(), NULL) != 1 || memcmp(sum, raw.p + raw.n, sizeof sum) != 0)
@@ -84,7 +147,7 @@ bool object_open(struct bytes raw, struct bytes *head, struct buf *data)
 	n = cur_u64(&c);
 	if (c.bad || !item_check(*head) || n > OBJECT_DATA_BYTES_MAX)
 		return false;
-	return data == NULL || inflate_all(cur_rest(&c), n, data);
+	return data == NULL || expand(codec_of(raw), cur_rest(&c), n, data);
 }
 
 static void sanitize_text(uint8_t *text, size_t n)
@@ -117,7 +180,7 @@ bool object_peek(struct bytes begin, struct bytes *head)
 {
 	struct cur c = cur_of(begin);
 
-	if (!bytes_is(cur_bytes(&c, MAGIC_BYTES), MAGIC))
+	if (codec_of(cur_bytes(&c, MAGIC_BYTES)) == NULL)
 		return false;
 	*head = cur_lenbytes(&c);
 	return !c.bad && item_check(*head);

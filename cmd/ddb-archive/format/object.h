@@ -12,8 +12,17 @@
 #define OBJECT_DATA_BYTES (16u << 20)     /* writers start a new object at this size */
 #define OBJECT_DATA_BYTES_MAX (48u << 20) /* hard limit */
 
-/* Append the encoded object to out.  head: a closed item. */
-void object_make(const struct item_build *head, struct bytes data, struct buf *out);
+enum object_format {
+	OBJECT_ZLIB,
+	OBJECT_ZSTD, /* needs FORMAT_LEVEL_ARCHIVE */
+};
+
+/*
+ * Append the encoded object to out.  head: a closed item.  Two writers make the same bytes only of an object without data,
+ * which always has OBJECT_ZLIB.
+ */
+void object_make_as(enum object_format format, const struct item_build *head, struct bytes data, struct buf *out);
+void object_make(const struct item_build *head, struct bytes data, struct buf *out); /* as OBJECT_ZLIB */
 /*
  * Returns false if the object is damaged or of a later format.  *head points into raw.  data may be NULL to read only
  * the head.

@@ -3,10 +3,13 @@
 
 #include "check.h"
 #include "cmd/ddb-archive/format/object.h"
+#include "base/file.h"
 #include "base/mem.h"
 #include "data/attr.h"
 
-static void make(struct buf *out, struct bytes data)
+#define GOLDEN_ZSTD "t/golden/archive-object-v10.bin"
+
+static void make_as(enum object_format format, struct buf *out, struct bytes data)
 {
 	struct item_build head;
 
@@ -16,16 +19,16 @@ static void make(struct buf *out, struct bytes data)
 	attr_put_str(&head, "Name", "x");
 	item_build_name(&head, BYTES_LIT("Bytes")), item_build_b(&head, BYTES_LIT("\1\2"));
 	item_build_close(&head);
-	object_make(&head, data, out);
+	object_make_as(format, &head, data, out);
 	item_build_fini(&head);
 }
 
-static void check_back(struct bytes data)
+static void check_back(enum object_format format, struct bytes data)
 {
 	struct buf raw = { 0 }, back = { 0 };
 	struct bytes head;
 
-	make(&raw, data);
+	make_as(format, &raw, data);
 	CHECK(object_open(buf_view(&raw), &head, NULL));
 	CHECK(object_u64(head, "Most") == UINT64_MAX);
 	CHECK_INT(object_u64(head, "Name"), 0);
@@ -45,10 +48,12 @@ TEST(an_object_comes_back)
 
 	for (size_t i = 0; i < n; i++)
 		p[i] = (uint8_t)((i * 2654435761u) >> 24);
-	check_back(BYTES_NONE);
-	check_back(BYTES_LIT("x"));
-	check_back((struct bytes){ p, 100000 });
-	check_back((struct bytes){ p, n });
+	for (enum object_format f = OBJECT_ZLIB; f <= OBJECT_ZSTD; f++) {
+		check_back(f, BYTES_NONE);
+		check_back(f, BYTES_LIT("x"));
+		check_back(f, (struct bytes){ p, 100000 });
+		check_back(f, (struct bytes){ p, n });
+	}
 	free(p);
 }
 
@@ -57,7 +62,7 @@ TEST(damage_is_noticed_at_every_byte)
 	struct buf raw = { 0 }, back = { 0 };
 	struct bytes head;
 
-	make(&raw, BYTES_LIT("some data, some data, some data"));
+	make_as(OBJECT_ZLIB, &raw, BYTES_LIT("some data, some data, some data"));
 	for (size_t n = 0; n < raw.n; n++)
 		CHECK(!object_open((struct bytes){ raw.p, n }, &head, &back));
 	for (size_t i = 0; i < raw.n; i++)
@@ -97,4 +102,30 @@ TEST(a_string_that_is_not_utf8_is_mended_but_damage_is_not)
 	buf_fini(&raw);
 }
 
-CHECK_MAIN(X(a_string_that_is_not_utf8_is_mended_but_damage_is_not) X(an_object_comes_back) X(damage_is_noticed_at_every_byte))
+TEST(the_golden_object_with_zstd_is_read)
+{
+	struct buf raw = { 0 }, data = { 0 };
+	struct bytes head;
+
+	CHECK_INT(file_read(GOLDEN_ZSTD, &raw), 0);
+	CHECK(object_peek(buf_view(&raw), &head) && object_open(buf_view(&raw), &head, &data));
+	CHECK(bytes_is(buf_view(&data), "some data, some data, some data, some data"));
+	buf_fini(&raw);
+	buf_fini(&data);
+}
+
+/* Every writer stores a table's definition, and fails if it finds other bytes. */
+TEST(an_object_without_data_has_the_bytes_of_earlier_versions)
+{
+	for (enum object_format f = OBJECT_ZLIB; f <= OBJECT_ZSTD; f++) {
+		struct buf raw = { 0 };
+
+		make_as(f, &raw, BYTES_NONE);
+		CHECK(bytes_starts(buf_view(&raw), BYTES_LIT("ddb archive 1\n")));
+		CHECK(memcmp(raw.p + raw.n - OBJECT_SUM_BYTES - 11, "\x78\x5e\1\0\0\xff\xff\0\0\0\1", 11) == 0);
+		buf_fini(&raw);
+	}
+}
+
+CHECK_MAIN(X(the_golden_object_with_zstd_is_read) X(an_object_without_data_has_the_bytes_of_earlier_versions)
+           X(a_string_that_is_not_utf8_is_mended_but_damage_is_not) X(an_object_comes_back) X(damage_is_noticed_at_every_byte))
