@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A clock that was wrong leaves no mark on the restorable times.
 load bash/helpers
+load bash/bucket
 
 begin() {
 	own_clocks
@@ -24,4 +25,31 @@ begin() {
 		assert_equal "$(ddb scan "copy${offset#+}" --consistent | jq -r .v)" old
 		ddb recovery music off
 	done
+}
+
+restorable_until() { # TABLE
+	ddb-archive list "$1" --json | jq -r .to
+}
+
+is_flushed_after() { # TABLE TIME
+	ddb-archive flush
+	[[ $(restorable_until "$1") > $2 ]]
+}
+
+@test "wrong clocks: a flush that is a year ahead costs a dropped table no time, and leaves no name behind" {
+	local time name
+	bucket_start
+	begin
+	bucket_use
+	ddb create dropped --key id
+	ddb-archive flush
+	wait_for is_flushed_after dropped "$(restorable_until dropped)"
+	time=$(restorable_until dropped)
+	ddb drop dropped --yes
+	clock_set cron +8760h
+	TEST_CLOCK=cron ddb-archive flush
+	refute [ "$(restorable_until dropped)" \< "$time" ]
+	ddb down
+	name=$(bucket_repo list | sed -En 's|.*[0-9a-f]{32}/reach/([0-9a-f]{16}).*|\1|p')
+	[ $((0x$name / 1000000)) -lt $((EPOCHSECONDS + 60)) ]
 }

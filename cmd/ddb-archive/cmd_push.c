@@ -1,13 +1,16 @@
 /* ddb-archive push: brings the archive of tables up to date, once or continuously. */
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 
 #include "base/exit.h"
+#include "base/mem.h"
 #include "cmd.h"
+#include "format/workers.h"
 #include "push/follow.h"
 #include "push/push.h"
 #include "push/push_access.h"
-#include "push/resolve.h"
+#include "push/round.h"
 #include "run/control_plane.h"
 #include "run/cron.h"
 #include "run/job.h"
@@ -41,34 +44,61 @@ static int push_continuously(struct archive *a, const struct archive_options *o)
 }
 
 struct all {
-	struct archive *a;
 	struct cron cron;
+	pthread_mutex_t lock; /* for cron and code */
+	char **name;
+	size_t names;
 	int code; /* of the first table that failed; the others are still archived */
 };
 
-static int push_next(void *arg, const char *name, uint64_t id)
+static int add_name(void *arg, const char *name, uint64_t id)
+{
+	struct all *all = arg;
+
+	(void)id;
+	MEM_PUSH(all->name, all->names, mem_str(name));
+	return 0;
+}
+
+static int push_next(struct archive *own, size_t i, void *arg)
 {
 	struct all *all = arg;
 	int code;
 
-	(void)id;
-	if (cron_must_stop(&all->cron))
-		return DDB_EXIT_INCOMPLETE;
-	code = push_one(all->a, name);
+	pthread_mutex_lock(&all->lock);
+	code = cron_must_stop(&all->cron) ? DDB_EXIT_INCOMPLETE : 0;
+	pthread_mutex_unlock(&all->lock);
+	if (code != 0)
+		return code;
+	code = push_one(own, all->name[i]);
+	pthread_mutex_lock(&all->lock);
 	all->code = all->code == 0 ? code : all->code;
+	pthread_mutex_unlock(&all->lock);
 	return 0;
+}
+
+static int push_named(struct archive *own, size_t i, void *arg)
+{
+	char **names = arg;
+
+	return push_one(own, names[i]);
 }
 
 /* Push the keys, and each table with point-in-time recovery, once.  This is for cron, where no agent runs. */
 static int push_all(struct archive *a, const struct cron_options *when)
 {
-	struct all all = { .a = a };
+	struct all all = { .lock = PTHREAD_MUTEX_INITIALIZER };
 	int code = cron_begin(&all.cron, a, "push", CRON_PUSH, when);
 
 	if (code == 0)
-		code = control_plane_pitr_tables(a, push_next, &all);
+		code = control_plane_pitr_tables(a, add_name, &all);
+	if (code == 0)
+		code = workers_run(a, all.names, PUSH_LARGE_AT_ONCE, push_next, &all);
 	if (code == 0)
 		code = push_access_once(a);
+	for (size_t i = 0; i < all.names; i++)
+		free(all.name[i]);
+	free(all.name);
 	return cron_end(&all.cron, code != 0 ? code : all.code);
 }
 
@@ -101,10 +131,10 @@ int cmd_push(int argc, char **argv)
 		code = push_continuously(&a, &o);
 	else if (code == 0 && i == argc)
 		code = push_all(&a, &when);
-	for (; i < argc && code == 0; i++)
-		code = push_one(&a, argv[i]);
+	else if (code == 0)
+		code = workers_run(&a, (size_t)(argc - i), PUSH_LARGE_AT_ONCE, push_named, argv + i);
 	if (code == 0 && !follow && !job_is_child()) /* the agent leaves that to its next round */
-		code = resolve_cluster(&a);
+		code = round_resolve_once(&a);
 	archive_close(&a);
 	return code;
 }

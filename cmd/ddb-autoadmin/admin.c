@@ -10,6 +10,7 @@
 #include "catalog/state.h"
 #include "config/config_drift.h"
 #include "config/config_row.h"
+#include "control/archive_lease.h"
 #include "control/level.h"
 #include "data/namespace.h"
 #include "env/reply.h"
@@ -48,6 +49,7 @@ struct verb {
 static const struct verb verbs[] = {
 	{ "access-change",    records_change_request,       0 },
 	{ "access-read",      readers_request,              0 },
+	{ "archive-lease",    archive_lease_request,        0 },
 	{ "archived",         tables_archived_request,      OF_TABLES },
 	{ "balance",          balance_admin_request,        0 },
 	{ "bulk-event",       events_record_request,        0 },

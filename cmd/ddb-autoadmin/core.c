@@ -25,6 +25,7 @@
 #include "config/config_drift.h"
 #include "config/config_row.h"
 #include "consumption.h"
+#include "control/archive_lease.h"
 #include "control/await.h"
 #include "control/discovery.h"
 #include "control/groups.h"
@@ -67,6 +68,7 @@ struct core {
 	struct troubles troubles;
 	struct failures failures;
 	struct level level;
+	struct archive_lease archive_lease;
 	struct records records;
 	struct readers readers;
 	struct push push;
@@ -211,6 +213,7 @@ struct aa *core_new(const struct core_env *env, const struct core_options *optio
 		.troubles = &c->troubles,
 		.failures = &c->failures,
 		.level = &c->level,
+		.archive_lease = &c->archive_lease,
 		.records = &c->records,
 		.readers = &c->readers,
 		.push = &c->push,

@@ -32,6 +32,8 @@ struct chain {
 	/* These two are not stored, so they survive when another process appends a segment.  A snapshot clears them. */
 	bool due;    /* a new snapshot is needed */
 	bool broken; /* and the log before it counts as a gap */
+
+	bool assumed; /* it is from a checkpoint (push/checkpoint.h), and the archive may have more */
 };
 
 /* Load the chain from the repository.  Returns 0, or an exit code after logging why. */

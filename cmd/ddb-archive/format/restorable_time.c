@@ -6,10 +6,10 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "data/attr.h"
+#include "format/latest.h"
 #include "format/object.h"
 
-#define NAME "%s/reach/%016" PRIx64
-#define NAME_TRIES_MAX 16 /* other writers may choose the same name */
+#define KIND "reach"
 
 struct restorable_time *restorable_time_entry(struct restorable_time **v, size_t *n, uint64_t table)
 {
@@ -20,51 +20,10 @@ struct restorable_time *restorable_time_entry(struct restorable_time **v, size_t
 	return &(*v)[*n - 1];
 }
 
-struct times { /* ascending */
-	uint64_t *v;
-	size_t n;
-};
-
-static bool collect_time(void *arg, const char *name, uint64_t bytes)
+/* The name tells when the cluster last wrote, so a clock that is behind must not make it earlier than the times. */
+int restorable_time_replace(struct archive *a, const struct restorable_time *r, size_t n, uint64_t *last)
 {
-	struct times *all = arg;
-	uint64_t time;
-
-	(void)bytes;
-	if (archive_number(name, &time))
-		MEM_PUSH(all->v, all->n, time);
-	return true;
-}
-
-/* The new name is the highest whatever the clock says, or an object of a clock that was ahead would hide it. */
-static int replace_shared(struct archive *a, struct bytes raw)
-{
-	char *name = mem_fmt("%s/reach/", a->id);
-	uint64_t time = clock_wall_us();
-	struct times old = { .n = 0 };
-	enum repo_result r = repo_list(a->repo, name, NULL, collect_time, &old);
-	int code;
-
-	if (old.n > 0 && old.v[old.n - 1] >= time)
-		time = old.v[old.n - 1] + 1;
-	for (unsigned i = 0; i < NAME_TRIES_MAX && r == (i == 0 ? REPO_OK : REPO_EXISTS); i++) {
-		free(name);
-		name = mem_fmt(NAME, a->id, time + i);
-		r = repo_put(a->repo, name, raw);
-	}
-	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
-	for (size_t i = 0; i < old.n && code == 0; i++) {
-		free(name);
-		name = mem_fmt(NAME, a->id, old.v[i]);
-		code = archive_delete(a, name);
-	}
-	free(old.v);
-	free(name);
-	return code;
-}
-
-int restorable_time_put(struct archive *a, const struct restorable_time *r, size_t n)
-{
+	uint64_t now = clock_wall_us();
 	struct item_build head;
 	struct buf raw = { 0 };
 	int code;
@@ -79,36 +38,35 @@ int restorable_time_put(struct archive *a, const struct restorable_time *r, size
 		attr_put_u64(&head, "Slots", r[i].slots);
 		attr_put_bool(&head, "Followed", r[i].followed);
 		item_build_close(&head);
+		if (r[i].followed && r[i].time > now)
+			now = r[i].time;
 	}
 	item_build_close(&head);
 	item_build_close(&head);
 	object_make(&head, BYTES_NONE, &raw);
-	code = replace_shared(a, buf_view(&raw));
+	code = latest_put(a, KIND, now, buf_view(&raw), last);
 	item_build_fini(&head);
 	buf_fini(&raw);
 	return code;
 }
 
+int restorable_time_put(struct archive *a, const struct restorable_time *r, size_t n)
+{
+	return restorable_time_replace(a, r, n, &(uint64_t){ 0 });
+}
+
 int restorable_time_get(struct archive *a, struct restorable_time **out, size_t *n)
 {
-	char *prefix = mem_fmt("%s/reach/", a->id), *last = NULL;
-	enum repo_result r = repo_last(a->repo, prefix, &last);
 	struct buf raw = { 0 };
 	struct item_iter it;
 	struct value list, v;
 	struct bytes head;
-	int code = 0;
+	int code = latest_get(a, KIND, &raw);
 
 	*out = NULL;
 	*n = 0;
-	if (r == REPO_OK && last != NULL)
-		r = repo_get(a->repo, last, &raw);
-	if (r == REPO_ABSENT)
-		code = restorable_time_get(a, out, n); /* it was replaced meanwhile */
-	else if (r != REPO_OK)
-		code = archive_failed(a, last != NULL ? last : prefix, r);
-	else if (last != NULL && object_open(buf_view(&raw), &head, NULL) &&
-	         item_get(head, BYTES_LIT("Tables"), &list) && list.tag == ITEM_L) {
+	if (code == 0 && object_open(buf_view(&raw), &head, NULL) && item_get(head, BYTES_LIT("Tables"), &list) &&
+	    list.tag == ITEM_L) {
 		*out = mem_new(item_count(list.body) * sizeof **out + 1);
 		for (it = item_iter(list.body); item_next_value(&it, &v);)
 			if (v.tag == ITEM_M) {
@@ -119,8 +77,6 @@ int restorable_time_get(struct archive *a, struct restorable_time **out, size_t 
 					                                   object_u64(v.body, "Slots") };
 			}
 	}
-	free(last);
-	free(prefix);
 	buf_fini(&raw);
 	return code;
 }
@@ -182,13 +138,15 @@ int restorable_time_next(struct archive *a, uint64_t table, uint64_t group, uint
 	int code = newest_time(a, table, "reach", &time);
 	char *dir = archive_table(a, table), *name = mem_fmt("%s/reach/%016" PRIx64, dir, time);
 	struct buf raw = { 0 };
+	enum repo_result r = code == 0 && time > 0 ? repo_get(a->repo, name, &raw) : REPO_ABSENT;
 	struct value parts, one;
 	struct bytes head;
 
 	*slot = 0;
-	if (code == 0 && time > 0 && repo_get(a->repo, name, &raw) == REPO_OK &&
-	    object_open(buf_view(&raw), &head, NULL) && item_get(head, BYTES_LIT("Partitions"), &parts) &&
-	    parts.tag == ITEM_L)
+	if (r != REPO_OK && r != REPO_ABSENT && r != REPO_DAMAGED)
+		code = archive_failed(a, name, r);
+	if (r == REPO_OK && object_open(buf_view(&raw), &head, NULL) &&
+	    item_get(head, BYTES_LIT("Partitions"), &parts) && parts.tag == ITEM_L)
 		for (struct item_iter it = item_iter(parts.body); item_next_value(&it, &one);)
 			if (one.tag == ITEM_M && object_u64(one.body, "Group") == group)
 				*slot = object_u64(one.body, "Next");

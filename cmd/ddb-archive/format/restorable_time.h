@@ -22,6 +22,8 @@ struct restorable_time *restorable_time_entry(struct restorable_time **v, size_t
 
 /* Replace the shared object. */
 int restorable_time_put(struct archive *a, const struct restorable_time *r, size_t n);
+/* The same for a process that does it again and again.  last: as for latest_put. */
+int restorable_time_replace(struct archive *a, const struct restorable_time *r, size_t n, uint64_t *last);
 /* Rewrite it, so that the table's time is no later than `time`. */
 int restorable_time_lower(struct archive *a, uint64_t table, uint64_t time);
 /* Read the newest shared object; *n = 0 if there is none.  The caller frees *out. */

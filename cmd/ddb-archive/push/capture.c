@@ -21,7 +21,7 @@ static int begin(struct archive *a, const char *table, uint64_t id, struct push 
 	return DDB_EXIT_NEGATIVE;
 }
 
-int capture_log(struct archive *a, const char *table, uint64_t id, struct push *p)
+static int capture_log(struct archive *a, const char *table, uint64_t id, struct push *p)
 {
 	int code = begin(a, table, id, p);
 
@@ -66,7 +66,7 @@ int capture_snapshots(struct archive *a, const char *table, struct push *p)
 	return code;
 }
 
-int capture_finalize(struct archive *a, struct push *p, uint64_t *time)
+static int capture_finalize(struct archive *a, struct push *p, uint64_t *time)
 {
 	int code = push_finalize(a, p, time);
 

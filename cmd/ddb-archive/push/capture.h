@@ -8,14 +8,12 @@
 
 #include "push/push.h"
 
-/* Begin p, and archive the log.  id: the table's, or 0 for any.  DDB_EXIT_NEGATIVE also if the table is gone. */
-int capture_log(struct archive *a, const char *table, uint64_t id, struct push *p);
-/* Then take the first snapshots, or those after a gap, or wait for the process that takes them. */
+/* After the log: take the first snapshots, or those after a gap, or wait for the process that takes them. */
 int capture_snapshots(struct archive *a, const char *table, struct push *p);
-/* Then make *time final as push_finalize does, and publish it. */
-int capture_finalize(struct archive *a, struct push *p, uint64_t *time);
-
-/* All three.  Sets *time, which is after all acknowledged writes. */
+/*
+ * Begin p, archive the log and those snapshots, and publish a final *time after all acknowledged writes.  id: the
+ * table's, or 0 for any.  DDB_EXIT_NEGATIVE also if the table is gone.
+ */
 int capture_table(struct archive *a, const char *table, uint64_t id, struct push *p, uint64_t *time);
 
 #endif

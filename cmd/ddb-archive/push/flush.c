@@ -8,29 +8,14 @@
 #include "base/mem.h"
 #include "calls/rpc_admin.h"
 #include "format/inventory.h"
-#include "format/restorable_time.h"
 #include "pitr/pitr.h"
 #include "push/capture.h"
 #include "push/push_access.h"
-#include "push/resolve.h"
+#include "push/round.h"
 #include "run/control_plane.h"
 #include "run/sentinel.h"
 
 #define ANSWER_MS 1000
-
-struct flushed {
-	char *name;
-	uint64_t id;
-	struct push p;
-	int code;
-	bool gone; /* it was deleted meanwhile, and needs nothing */
-};
-
-struct flush {
-	struct archive *a;
-	struct flushed *v;
-	size_t n;
-};
 
 static bool autoadmin_answers(struct archive *a)
 {
@@ -53,107 +38,89 @@ static bool has_followed_table(struct archive *a)
 	for (size_t i = 0; i < n && !has; i++) {
 		struct pitr p;
 
-		has = pitr_table(a, table[i], &p) != 0 || p.table.recovery || a->archives_all;
+		has = pitr_table(a, table[i], &p) != 0 || p.table.recovery;
 		pitr_fini(&p);
 	}
 	free(table);
 	return has;
 }
 
-static int add_table(void *arg, const char *name, uint64_t id)
+static bool is_untouched(const struct push *p)
 {
-	struct flush *f = arg;
+	for (size_t i = 0; i < p->location.parts; i++)
+		if (!p->chain[i].assumed)
+			return false;
+	return true;
+}
 
-	MEM_PUSH(f->v, f->n, (struct flushed){ .name = mem_str(name), .id = id });
-	return 0;
+/* The table's own restorable time keeps this work if the process is killed before all tables are done. */
+static void archive_log(struct archive *own, struct round_table *t, void *round)
+{
+	round_push(round, own, t, 0);
+	if (t->code == 0 && !is_untouched(&t->p))
+		round_note(t, push_publish_restorable_time(own, &t->p));
+}
+
+static void take_snapshots(struct archive *own, struct round_table *t, void *arg)
+{
+	(void)arg;
+	if (t->code == 0 && !t->confirmed)
+		round_note(t, capture_snapshots(own, t->name, &t->p));
+}
+
+static void reach_common_time(struct archive *own, struct round_table *t, void *arg)
+{
+	const uint64_t *common = arg;
+
+	if (t->code == 0 && (!t->confirmed || t->p.confirmed < *common))
+		round_note(t, push_reach(own, &t->p, *common));
+	if (t->code == DDB_EXIT_NEGATIVE && control_plane_table(own, t->name, t->id) == CONTROL_PLANE_GONE)
+		t->listed = false;
+}
+
+static bool needs_snapshots(const struct round *r)
+{
+	for (const struct round_table *t = r->tables; t != NULL; t = t->hh.next)
+		if (t->code == 0 && !t->confirmed)
+			return true;
+	return false;
 }
 
 /* The logs of all tables come first, because a snapshot may take more time than there is. */
-static void archive_tables(struct flush *f)
+static void archive_tables(struct round *r)
 {
-	struct flushed *t, *end = f->v + f->n;
-	uint64_t common = 0;
+	uint64_t common;
 
-	for (t = f->v; t < end; t++) {
-		t->code = capture_log(f->a, t->name, t->id, &t->p);
-		if (t->code == 0)
-			t->code = push_publish_restorable_time(f->a, &t->p);
+	round_each(r, PUSH_AT_ONCE, archive_log, r);
+	if (needs_snapshots(r)) {
+		round_publish(r, ROUND_BEHIND);
+		round_each(r, PUSH_LARGE_AT_ONCE, take_snapshots, NULL);
 	}
-	for (t = f->v; t < end; t++) {
+	common = round_newest(r);
+	for (const struct round_table *t = r->tables; t != NULL; t = t->hh.next)
 		if (t->code == 0)
-			t->code = capture_snapshots(f->a, t->name, &t->p);
-		if (t->code == 0)
-			common = MAX(common, MAX(push_newest(&t->p), t->p.floor));
-	}
-	for (t = f->v; t < end; t++)
-		if (t->code == 0)
-			t->code = capture_finalize(f->a, &t->p, &(uint64_t){ common });
-	for (t = f->v; t < end; t++)
-		t->gone = t->code == DDB_EXIT_NEGATIVE &&
-		          control_plane_table(f->a, t->name, t->id) == CONTROL_PLANE_GONE;
+			common = MAX(common, t->p.floor);
+	round_each(r, PUSH_AT_ONCE, reach_common_time, &common);
 }
 
-static int resolve_intents(const struct flush *f)
-{
-	struct resolve_table *v = mem_new(f->n * sizeof *v);
-	size_t n = 0;
-	int code;
-
-	for (struct flushed *t = f->v; t < f->v + f->n; t++)
-		if (!t->gone)
-			v[n++] = (struct resolve_table){ t->id, t->code == 0 ? &t->p : NULL };
-	code = resolve_across(f->a, v, n);
-	free(v);
-	return code;
-}
-
-/* A table that has just been dropped, or has lost its recovery, must not hold the common time of the others back. */
-static int publish_restorable_times(const struct flush *f)
-{
-	struct restorable_time *all;
-	size_t n;
-	int code = restorable_time_get(f->a, &all, &n);
-
-	for (size_t i = 0; i < n; i++)
-		all[i].followed = false;
-	for (const struct flushed *t = f->v; t < f->v + f->n; t++) {
-		if (t->code == 0)
-			*restorable_time_entry(&all, &n, t->id) = (struct restorable_time){ t->id, t->p.restorable_time,
-				                                                            true, push_slots(&t->p) };
-		for (size_t i = 0; i < n; i++)
-			all[i].followed |= all[i].table == t->id && !t->gone;
-	}
-	if (code == 0)
-		code = restorable_time_put(f->a, all, n);
-	free(all);
-	return code;
-}
-
-static int flush_tables(struct flush *f)
+static int flush_tables(struct round *r)
 {
 	char sentinel[JOB_STATE_ID_MAX] = "";
 	int code;
 
-	sentinel_ensure(f->a, sentinel);
+	sentinel_ensure(r->a, sentinel);
 	fault_hit("flush.tables");
-	archive_tables(f);
-	code = resolve_intents(f);
+	code = round_load(r);
+	if (code != 0)
+		return code;
+	archive_tables(r);
+	code = round_resolve(r, NULL);
 	if (code == 0)
-		code = publish_restorable_times(f);
-	if (code == 0)
-		sentinel_advance(f->a);
-	for (const struct flushed *t = f->v; t < f->v + f->n && code == 0; t++)
-		if (!t->gone)
+		code = round_publish(r, ROUND_BEHIND);
+	for (const struct round_table *t = r->tables; t != NULL && code == 0; t = t->hh.next)
+		if (t->listed)
 			code = t->code;
 	return code;
-}
-
-static bool is_followed(const struct flush *f, uint64_t id)
-{
-	for (size_t i = 0; i < f->n; i++)
-		if (f->v[i].id == id)
-			return true;
-	return false;
 }
 
 /* A table that cannot be read in the archive, or does not continue it, would fail every later shutdown. */
@@ -176,39 +143,37 @@ static int flush_former_table(struct archive *a, uint64_t id)
 }
 
 /* The agent may have been stopped before the last push of a table whose recovery was turned off. */
-static int flush_former_tables(const struct flush *f)
+static int flush_former_tables(const struct round *r)
 {
 	uint64_t *table = NULL;
 	size_t n = 0;
 	int code = 0;
 
-	if (!f->a->archives_all)
-		inventory_tables(f->a, &table, &n);
+	if (!r->a->archives_all)
+		code = inventory_tables(r->a, &table, &n);
 	for (size_t i = 0; i < n && code == 0; i++)
-		if (!is_followed(f, table[i]))
-			code = flush_former_table(f->a, table[i]);
+		if (round_find(r, table[i]) == NULL)
+			code = flush_former_table(r->a, table[i]);
 	free(table);
 	return code;
 }
 
 int flush_run(struct archive *a)
 {
-	struct flush f = { .a = a };
+	struct round r;
 	int code, keys;
 
-	/* A cluster without a quorum stops at once, unless it has something to archive. */
-	if (!autoadmin_answers(a) && !has_followed_table(a))
+	/* A cluster without a quorum stops at once, unless it may have something to archive. */
+	if (!autoadmin_answers(a) && !a->archives_all && !has_followed_table(a))
 		return 0;
 	keys = push_access_once(a);
-	code = control_plane_followed_tables(a, add_table, &f);
-	if (f.n > 0)
-		code = flush_tables(&f);
+	round_init(&r, a);
+	r.leaves_no_ops = true;
+	code = round_list(&r);
+	if (r.tables != NULL)
+		code = flush_tables(&r);
 	if (code == 0)
-		code = flush_former_tables(&f);
-	for (size_t i = 0; i < f.n; i++) {
-		push_end(&f.v[i].p);
-		free(f.v[i].name);
-	}
-	free(f.v);
+		code = flush_former_tables(&r);
+	round_fini(&r);
 	return code != 0 ? code : keys;
 }

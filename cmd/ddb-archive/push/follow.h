@@ -1,6 +1,7 @@
 /*
  * follow: continuous archiving (`push --follow`) of all tables with point-in-time recovery, until SIGTERM or SIGINT.
  * It archives the logs every 10 s.  Snapshots take long, so child processes take them while the rounds continue.
+ * Source: push/DESIGN.
  */
 #ifndef ARCHIVE_PUSH_FOLLOW_H
 #define ARCHIVE_PUSH_FOLLOW_H

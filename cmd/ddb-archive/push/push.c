@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/exit.h"
@@ -14,6 +15,7 @@
 #include "data/attr.h"
 #include "data/lineage.h"
 #include "format/restorable_time.h"
+#include "format/workers.h"
 #include "pitr/pitr.h"
 #include "proto/wall_note.h"
 #include "push/leader.h"
@@ -166,79 +168,97 @@ static int newest_time(struct archive *a, const struct push *p, const char *what
 	return code;
 }
 
-/* Is the partition restorable as of that time, from its own snapshots or from those of an ancestor? */
-static int is_restorable(struct archive *a, const struct table *t, uint64_t group, uint64_t time, bool *has)
-{
-	char *dir = archive_group(a, t->id, group);
-	struct buf end = { 0 };
-	struct lineage l;
-	uint64_t slot;
-	int code = chain_snapshot(a, dir, time, &slot, &end);
+/* --- loading ------------------------------------------------------------------------------------------------------ */
 
-	*has = code == 0 && slot > 0;
-	if (code == 0 && !*has && lineage_of(t->definition, group, &l))
-		code = is_restorable(a, t, l.parent, l.time, has);
-	buf_fini(&end);
-	free(dir);
-	return code;
+struct loading {
+	struct push *p;
+	size_t *part; /* those that are new to this process */
+	size_t parts;
+};
+
+static size_t parts_at_once(const struct push *p)
+{
+	return p->large != NULL ? PUSH_AT_ONCE : PUSH_LARGE_AT_ONCE;
 }
 
-static int load_chain(struct archive *a, const struct table *t, uint64_t group, struct chain *out)
+static int load_part(struct archive *a, size_t k, void *arg)
 {
-	int code = chain_load(a, t->id, group, out);
-	struct lineage l;
-	bool has = false;
+	const struct loading *l = arg;
+	const struct push_part o = { a, l->p, &l->p->location.part[l->part[k]], &l->p->chain[l->part[k]], NULL };
 
-	if (code == 0 && out->snapshot == 0 && lineage_of(t->definition, group, &l))
-		code = is_restorable(a, t, l.parent, l.time, &has);
-	return has ? chain_load_split(a, t->id, group, l.slot + 1, out) : code;
+	return o.c->assumed ? push_part_check(&o) : push_part_load(&o);
 }
 
-/* Load the chains of all partitions of p->location, reusing those in old. */
-static int load_chains(struct archive *a, struct push *p, const struct chain *old, size_t n)
+/* Load the chains of all partitions of p->location, reusing those in old.  checked: against the leaders' logs. */
+static int load_chains(struct archive *a, struct push *p, const struct chain *old, size_t n, bool checked)
 {
-	int code = 0;
+	struct loading l = { .p = p };
+	int code;
 
 	p->chain = mem_new(p->location.parts * sizeof *p->chain);
-	for (size_t i = 0; i < p->location.parts && code == 0; i++) {
+	for (size_t i = 0; i < p->location.parts; i++) {
 		size_t k = 0;
 
 		while (k < n && old[k].group != p->location.part[i].group)
 			k++;
-		if (k < n) {
+		if (k < n)
 			p->chain[i] = old[k];
-			continue;
-		}
-		push_progress_note(p->progress);
-		code = load_chain(a, &p->location.table, p->location.part[i].group, &p->chain[i]);
-		if (code == 0)
-			code = push_part_check(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i] });
+		if (k == n || !checked)
+			MEM_PUSH(l.part, l.parts, i);
 	}
+	code = workers_run(a, l.parts, parts_at_once(p), load_part, &l);
+	free(l.part);
 	return code;
+}
+
+static bool is_in_round(const struct push *p)
+{
+	return p->large != NULL;
 }
 
 /* p->location must be set. */
 static int load_state(struct archive *a, struct push *p)
 {
-	int code = restorable_time_of(a, p->location.table.id, &p->announced);
+	int code = is_in_round(p) ? 0 : restorable_time_of(a, p->location.table.id, &p->announced);
 
 	if (code == 0)
-		code = load_chains(a, p, NULL, 0);
+		code = load_chains(a, p, NULL, 0, false);
 	if (code == 0)
 		code = newest_time(a, p, "reach", &p->published);
 	return code == 0 ? newest_time(a, p, "floor", &p->floor) : code;
 }
 
-int push_begin(struct archive *a, const char *table, struct push *p)
+static int locate(struct archive *a, const char *table, struct push *p)
 {
 	enum result r = locate_table(a->link, &a->cluster, table, &p->location);
 
 	p->chain = NULL;
-	p->version = p->restorable_time = p->confirmed = p->published = p->floor = 0;
+	p->version = p->restorable_time = p->confirmed = p->published = p->floor = p->announced = 0;
 	if (r == RESULT_OK)
-		return load_state(a, p);
+		return 0;
 	log_err("table %s: %s", table, r == RESULT_NO_TABLE ? "no such table" : "the cluster does not answer");
 	return r == RESULT_NO_TABLE ? DDB_EXIT_NEGATIVE : DDB_EXIT_UNAVAILABLE;
+}
+
+int push_begin(struct archive *a, const char *table, struct push *p)
+{
+	int code = locate(a, table, p);
+
+	return code == 0 ? load_state(a, p) : code;
+}
+
+int push_resume(struct archive *a, const char *table, const struct checkpoint *k, struct push *p)
+{
+	int code = locate(a, table, p);
+
+	if (code != 0)
+		return code;
+	if (p->location.table.id != k->table)
+		return load_state(a, p);
+	p->version = k->version;
+	p->published = k->published;
+	p->floor = k->floor;
+	return load_chains(a, p, k->chain, k->chains, false);
 }
 
 /* Locate the table again: its definition may have changed, replicas may have moved, and partitions may have split. */
@@ -258,7 +278,7 @@ static int relocate(struct archive *a, struct push *p)
 	if (code == 0) {
 		locate_fini(&p->location);
 		p->location = now;
-		code = load_chains(a, p, old, n);
+		code = load_chains(a, p, old, n, true);
 		free(old);
 	} else {
 		log_err("table %s: %s", name,
@@ -268,13 +288,19 @@ static int relocate(struct archive *a, struct push *p)
 	return code;
 }
 
+/* --- pushing ------------------------------------------------------------------------------------------------------ */
+
+static bool relies_on_parent(const struct chain *c)
+{
+	return c->snapshot == 0 && chain_continues_parent(c);
+}
+
 /* A child cannot rely on a parent that has had a gap since its snapshot from before the split.  Parents come first. */
 static void inherit_gap(struct push *p, struct chain *child)
 {
 	struct lineage l;
 
-	if (child->snapshot > 0 || !chain_continues_parent(child) ||
-	    !lineage_of(p->location.table.definition, child->group, &l))
+	if (!lineage_of(p->location.table.definition, child->group, &l))
 		return;
 	for (const struct chain *c = p->chain; c < child; c++)
 		if (c->group == l.parent)
@@ -282,20 +308,50 @@ static void inherit_gap(struct push *p, struct chain *child)
 			                 (c->whole > c->snapshot && !chain_continues_parent(c));
 }
 
+struct pushing {
+	struct push *p;
+	bool *waits; /* for each partition: it relies on its parent, which is pushed first */
+	pthread_mutex_t lock;
+	uint64_t restorable_time;
+};
+
+static int push_one(struct archive *a, struct pushing *all, size_t i)
+{
+	struct push *p = all->p;
+	uint64_t time = 0;
+	int code = push_part_run(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i], &all->lock }, &time);
+
+	pthread_mutex_lock(&all->lock);
+	all->restorable_time = MIN(all->restorable_time, time);
+	pthread_mutex_unlock(&all->lock);
+	return code;
+}
+
+static int push_unless_waiting(struct archive *a, size_t i, void *arg)
+{
+	struct pushing *all = arg;
+
+	return all->waits[i] ? 0 : push_one(a, all, i);
+}
+
 /* Push every partition once.  *restorable_time is the earliest of their times. */
 static int push_parts(struct archive *a, struct push *p, uint64_t *restorable_time)
 {
 	struct push_ahead_pass pass = { .table = p->location.table.id, .floor = p->floor, .announced = p->announced };
-	int code = 0, recorded;
+	struct pushing all = { p, mem_new(p->location.parts * sizeof *all.waits), PTHREAD_MUTEX_INITIALIZER,
+		               UINT64_MAX };
+	int code, recorded;
 
-	*restorable_time = UINT64_MAX;
-	for (size_t i = 0; i < p->location.parts && code == 0; i++) {
-		uint64_t one = 0;
-
-		inherit_gap(p, &p->chain[i]);
-		code = push_part_run(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i] }, &one);
-		*restorable_time = one < *restorable_time ? one : *restorable_time;
-	}
+	for (size_t i = 0; i < p->location.parts; i++)
+		all.waits[i] = relies_on_parent(&p->chain[i]);
+	code = workers_run(a, p->location.parts, parts_at_once(p), push_unless_waiting, &all);
+	for (size_t i = 0; i < p->location.parts && code == 0; i++)
+		if (all.waits[i]) {
+			inherit_gap(p, &p->chain[i]);
+			code = push_one(a, &all, i);
+		}
+	free(all.waits);
+	*restorable_time = all.restorable_time;
 	pass.newest = push_newest(p);
 	recorded = push_ahead_record(a, &p->ahead, &pass);
 	if (code == 0 && leap_is_wrong(&p->leap, pass.newest))
@@ -345,7 +401,7 @@ static int retract(struct archive *a, struct push *p, uint64_t time)
 	p->restorable_time = time < p->restorable_time ? time : p->restorable_time;
 	if (code == 0 && p->published > time)
 		code = put_time(a, p, "reach", time, &p->published);
-	if (code == 0)
+	if (code == 0 && !is_in_round(p))
 		code = restorable_time_lower(a, p->location.table.id, time);
 	if (code == 0)
 		p->announced = time;
@@ -448,6 +504,14 @@ int push_publish_floor(struct archive *a, struct push *p, uint64_t time)
 	return time > p->floor ? put_time(a, p, "floor", time, &p->floor) : 0;
 }
 
+int push_retire(struct archive *a, uint64_t table, uint64_t time)
+{
+	struct push p = { .location.table.id = table };
+	int code = newest_time(a, &p, "reach", &p.published);
+
+	return code == 0 && p.published > 0 && time > p.published ? put_time(a, &p, "reach", time, &p.published) : code;
+}
+
 uint64_t push_slots(const struct push *p)
 {
 	uint64_t slots = 0;
@@ -492,15 +556,15 @@ uint64_t push_newest(const struct push *p)
 	return time;
 }
 
-/* Push until all leaders have confirmed p->wanted, or any time at all if `any`.  Locks and splits delay that. */
-static int run_until(struct archive *a, struct push *p, bool any)
+/* Push until all leaders have confirmed a time that is at least as late. */
+static int run_until(struct archive *a, struct push *p, uint64_t time)
 {
 	struct wait w = { 0 };
 
 	for (;;) {
 		int code = push_run(a, p);
 
-		if (code != 0 || (p->confirmed > 0 && (any || p->confirmed >= p->wanted)))
+		if (code != 0 || (p->confirmed > 0 && p->confirmed >= time))
 			return code;
 		if (w.end_ms == 0) /* the first push may have taken snapshots, which is no waiting */
 			w = wait_begin(LEADER_LOCK_MS, LOCK_PACE);
@@ -517,13 +581,19 @@ static int run_until(struct archive *a, struct push *p, bool any)
  */
 int push_present(struct archive *a, struct push *p, uint64_t *time)
 {
-	int code = run_until(a, p, true);
+	int code = run_until(a, p, 0);
 
 	if (code == 0)
 		code = restorable_time_of(a, p->location.table.id, time);
 	*time = p->restorable_time > *time ? p->restorable_time : *time;
 	*time = push_newest(p) > *time ? push_newest(p) : *time;
 	return code;
+}
+
+int push_reach(struct archive *a, struct push *p, uint64_t time)
+{
+	p->wanted = time;
+	return run_until(a, p, time);
 }
 
 int push_finalize(struct archive *a, struct push *p, uint64_t *time)
@@ -534,10 +604,9 @@ int push_finalize(struct archive *a, struct push *p, uint64_t *time)
 	do {
 		p->final = false;
 		code = choose ? push_present(a, p, time) : 0;
-		p->wanted = *time;
 		p->final = true;
 		if (code == 0)
-			code = run_until(a, p, false);
+			code = push_reach(a, p, *time);
 	} while (code == 0 && choose && *time < p->floor); /* a gap has moved the floor */
 	return code;
 }

@@ -2,11 +2,17 @@
 #ifndef ARCHIVE_PUSH_PUSH_H
 #define ARCHIVE_PUSH_PUSH_H
 
+#include <semaphore.h>
+
 #include "calls/locate.h"
 #include "format/chain.h"
+#include "push/checkpoint.h"
 #include "push/leap.h"
 #include "push/push_progress.h"
 #include "push/push_ahead.h"
+
+#define PUSH_AT_ONCE 32      /* tables, or partitions with little to archive */
+#define PUSH_LARGE_AT_ONCE 4 /* partitions that may each hold a full object in memory */
 
 struct push { /* may be run repeatedly */
 	struct location location;
@@ -26,10 +32,15 @@ struct push { /* may be run repeatedly */
 	struct push_ahead ahead;  /* push_begin keeps it */
 	struct leap leap;         /* and this */
 	struct push_progress *progress; /* set by a caller that reports to the agent; else NULL */
+	/* Set by a round (round.h), which also reads and writes the shared restorable times; else NULL. */
+	sem_t *large;       /* counts down from PUSH_LARGE_AT_ONCE */
+	bool leaves_no_ops; /* set by the caller: an assumed chain gets no segment for the entries of elections alone */
 };
 
 /* Each function returns 0, or an exit code after logging why. */
 int push_begin(struct archive *a, const char *table, struct push *p);
+/* The same without a request to the repository, except for partitions that the checkpoint lacks. */
+int push_resume(struct archive *a, const char *table, const struct checkpoint *k, struct push *p);
 int push_run(struct archive *a, struct push *p); /* archive all earlier writes, and take due snapshots */
 /* If the table's recovery is off, but on by the archive: archive its log, and then that setting. */
 int push_last_writes(struct archive *a, struct push *p);
@@ -37,6 +48,8 @@ int push_last_writes(struct archive *a, struct push *p);
 int push_publish_restorable_time(struct archive *a, struct push *p);
 int push_publish_floor(struct archive *a, struct push *p, uint64_t time);
 void push_end(struct push *p);
+/* Store a restorable time in the own object of a table that is no longer followed, unless the table is pruned. */
+int push_retire(struct archive *a, uint64_t table, uint64_t time);
 
 uint64_t push_newest(const struct push *p); /* no archived entry or snapshot is later */
 uint64_t push_slots(const struct push *p);  /* as in struct restorable_time */
@@ -51,6 +64,8 @@ void push_unlock(int lock);
 
 /* Archive all acknowledged writes, and set *time to a time after them.  No log is moved up to the clocks. */
 int push_present(struct archive *a, struct push *p, uint64_t *time);
+/* Push until all leaders have confirmed this time, which is not final.  Locks and splits delay that. */
+int push_reach(struct archive *a, struct push *p, uint64_t time);
 /*
  * Make the archive final up to *time: it has all writes and transactions up to then, and no later write can get such a
  * timestamp, whatever the clocks do.  If *time is 0, choose a time after all acknowledged writes.

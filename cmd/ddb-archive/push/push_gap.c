@@ -36,8 +36,10 @@ int push_gap_in_log(const struct push_part *o, uint64_t slot)
 	if (code != 0 || adopted)
 		return code;
 	restorable_time = MAX(restorable_time, o->p->restorable_time);
+	pthread_mutex_lock(o->lock);
 	if (wall_note_is_ahead(restorable_time, o->p->ahead.wall)) /* that promise has lapsed */
 		restorable_time = MIN(restorable_time, o->c->time);
+	pthread_mutex_unlock(o->lock);
 	g.from = MAX(restorable_time, g.floor);
 	news = g.floor > 0 && g.from >= gap_matters_since(&o->p->location.table);
 	if (news)

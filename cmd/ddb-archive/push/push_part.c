@@ -1,12 +1,14 @@
 #include "push/push_part.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/exit.h"
 #include "base/log.h"
 #include "base/wait.h"
+#include "data/lineage.h"
 #include "format/intent.h"
 #include "proto/entry.h"
 #include "proto/wall_note.h"
@@ -20,6 +22,7 @@
 #define PROOF_PAUSE_MS 3
 #define SNAPSHOT_AFTER_US 86400000000u    /* daily, so that a restore replays at most a day of log */
 #define SNAPSHOT_AFTER_BYTES (256u << 20) /* of segments, or half the last snapshot if that is more */
+#define SKEW_US 2000000u                  /* a leader whose clock is less far behind is waited for */
 #define SNAPSHOT_TRIES 5
 #define FOLLOWER_MS 20000 /* long enough for a killed node to restart */
 
@@ -45,6 +48,57 @@ static int has_diverged(const struct push_part *o, const char *which)
 	        "older copy; give it another --repo",
 	        o->at->group, which);
 	return DDB_EXIT_NEGATIVE;
+}
+
+/* --- the chain ---------------------------------------------------------------------------------------------------- */
+
+/* Is the partition restorable as of that time, from its own snapshots or from those of an ancestor? */
+static int is_restorable(struct archive *a, const struct table *t, uint64_t group, uint64_t time, bool *has)
+{
+	char *dir = archive_group(a, t->id, group);
+	struct buf end = { 0 };
+	struct lineage l;
+	uint64_t slot;
+	int code = chain_snapshot(a, dir, time, &slot, &end);
+
+	*has = code == 0 && slot > 0;
+	if (code == 0 && !*has && lineage_of(t->definition, group, &l))
+		code = is_restorable(a, t, l.parent, l.time, has);
+	buf_fini(&end);
+	free(dir);
+	return code;
+}
+
+static int load_chain(struct archive *a, const struct table *t, uint64_t group, struct chain *out)
+{
+	int code = chain_load(a, t->id, group, out);
+	struct lineage l;
+	bool has = false;
+
+	if (code == 0 && out->snapshot == 0 && lineage_of(t->definition, group, &l))
+		code = is_restorable(a, t, l.parent, l.time, &has);
+	return has ? chain_load_split(a, t->id, group, l.slot + 1, out) : code;
+}
+
+int push_part_load(const struct push_part *o)
+{
+	int code;
+
+	push_progress_note(o->p->progress);
+	code = load_chain(o->a, &o->p->location.table, o->at->group, o->c);
+	return code == 0 ? push_part_check(o) : code;
+}
+
+/* Nothing is added to a chain that is only assumed. */
+static int confirm_chain(const struct push_part *o)
+{
+	bool broken = o->c->broken;
+	int code = checkpoint_confirm(o->a, o->c);
+
+	if (code == 0 && o->c->assumed)
+		code = push_part_load(o);
+	o->c->broken = broken && o->c->snapshot == 0;
+	return code;
 }
 
 /* --- the log ------------------------------------------------------------------------------------------------------ */
@@ -138,6 +192,7 @@ struct reading {
 	uint64_t lost; /* the entries after these are lost, up to this slot; 0: no loss */
 	bool advanced; /* set by the caller, who has just requested a no-op */
 	bool split;    /* some keys now belong to a partition that we do not know yet */
+	bool large;    /* it holds one count of p->large */
 };
 
 static uint64_t count_entries(struct bytes entries)
@@ -148,6 +203,14 @@ static uint64_t count_entries(struct bytes entries)
 	for (; !c.bad && !cur_done(&c); n++)
 		cur_lenbytes(&c);
 	return n;
+}
+
+static void note_clock(const struct push_part *o, const struct msg_log_part *m, uint64_t asked, bool advanced)
+{
+	pthread_mutex_lock(o->lock);
+	leap_note(&o->p->leap, wall_note_get(m->text), asked, clock_us());
+	push_ahead_told(&o->p->ahead, o->at->group, m->time, wall_note_get(m->text), advanced);
+	pthread_mutex_unlock(o->lock);
 }
 
 /* Read the entries from a slot on, as many as fit in one object. */
@@ -171,16 +234,15 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 			code = has_diverged(o, "later");
 			break;
 		}
-		leap_note(&o->p->leap, wall_note_get(m.text), asked, clock_us());
-		push_ahead_told(&o->p->ahead, o->at->group, m.time, wall_note_get(m.text), to->advanced);
+		note_clock(o, &m, asked, to->advanced);
 		to->split |= leader_is_split(o->at, m.partition);
 		to->upto = to->upto == 0 ? m.chosen : to->upto;
 		to->time = m.chosen == to->upto ? m.time : to->time;
 		if (from <= m.chosen && (m.first > from || m.entries.n == 0)) {
 			uint64_t begins = m.first > from ? m.first : m.chosen + 1;
-			bool lost;
+			bool lost = true;
 
-			if (!read_from_followers(o, from, &answer, &m, &lost)) {
+			if (o->c->assumed || !read_from_followers(o, from, &answer, &m, &lost)) {
 				code = lost ? 0 : no_follower_answer(o, from);
 				to->lost = lost ? begins : 0;
 				break;
@@ -188,6 +250,8 @@ static int read_entries(const struct push_part *o, uint64_t from, struct reading
 		}
 		buf_bytes(&to->entries, m.entries);
 		from += count_entries(m.entries);
+		while (from <= to->upto && o->p->large != NULL && !to->large)
+			to->large = sem_wait(o->p->large) == 0;
 	} while (m.entries.n > 0 && from <= to->upto && to->entries.n < OBJECT_DATA_BYTES);
 	buf_fini(&answer);
 	return code;
@@ -299,21 +363,47 @@ static int gap_is_uncertain(const struct push_part *o)
 	return DDB_EXIT_UNAVAILABLE;
 }
 
+/* Is the partition restorable up to r->time without a new segment? */
+static bool needs_nothing(const struct push_part *o, const struct reading *r)
+{
+	struct cur c = cur_of(buf_view(&r->entries));
+	uint64_t slot = o->c->next;
+	struct entry e;
+
+	if (o->p->leaves_no_ops && !r->advanced)
+		while (!cur_done(&c) && entry_get(cur_lenbytes(&c), &e) && e.type == ENTRY_NOOP)
+			slot++;
+	return slot > r->upto;
+}
+
+static int store_log(const struct push_part *o, struct reading *r)
+{
+	int code;
+
+	do {
+		code = read_entries(o, o->c->next, r);
+		if (code == 0 && r->entries.n > 0)
+			code = append(o, buf_view(&r->entries));
+		else if (code == 0 && r->lost > 0)
+			code = push_progress_note(o->p->progress) ? push_gap_in_log(o, r->lost) : gap_is_uncertain(o);
+	} while (code == 0 && o->c->next <= r->upto);
+	return code;
+}
+
 /* Archive all chosen entries.  The log is then complete up to *restorable_time, which is 0 (unknown) after a split. */
 static int push_log(const struct push_part *o, bool advanced, uint64_t *restorable_time)
 {
 	struct reading r = { .advanced = advanced };
-	int code;
+	int code = o->c->assumed ? read_entries(o, o->c->next, &r) : 0;
 
-	do {
-		code = read_entries(o, o->c->next, &r);
-		if (code == 0 && r.entries.n > 0)
-			code = append(o, buf_view(&r.entries));
-		else if (code == 0 && r.lost > 0)
-			code = push_progress_note(o->p->progress) ? push_gap_in_log(o, r.lost) : gap_is_uncertain(o);
-	} while (code == 0 && o->c->next <= r.upto);
-	*restorable_time = r.split ? 0 : r.time;
+	if (code == 0 && o->c->assumed && !needs_nothing(o, &r))
+		code = confirm_chain(o);
+	if (code == 0 && !o->c->assumed && o->c->next > 0) /* a chain that was assumed may be gone */
+		code = store_log(o, &r);
+	*restorable_time = r.split || o->c->next == 0 ? 0 : r.time;
 	buf_fini(&r.entries);
+	if (r.large)
+		sem_post(o->p->large);
 	return code;
 }
 
@@ -353,7 +443,7 @@ int push_part_check(const struct push_part *o)
  */
 static bool is_behind(const struct push_part *o, uint64_t restorable_time)
 {
-	return o->c->time < o->p->wanted && (o->p->final || restorable_time < o->p->wanted);
+	return o->c->next > 0 && o->c->time < o->p->wanted && (o->p->final || restorable_time < o->p->wanted);
 }
 
 static int advance(const struct push_part *o, uint64_t time, uint64_t *restorable_time)
@@ -362,6 +452,18 @@ static int advance(const struct push_part *o, uint64_t time, uint64_t *restorabl
 	enum result r = leader_advance(&(struct leader){ o->a->link, o->p->location.table.id, o->at }, time, &newest);
 
 	return r == RESULT_OK ? push_log(o, true, restorable_time) : no_answer(o, r);
+}
+
+/* A no-op would cost an idle partition a segment.  So a round first lets the leader's clock reach the time. */
+static int catch_up(const struct push_part *o, uint64_t *restorable_time)
+{
+	int code = 0;
+
+	if (o->p->large != NULL && o->p->wanted - *restorable_time < SKEW_US) {
+		rpc_rest(o->a->link, (o->p->wanted - *restorable_time) / 1000 + 1);
+		code = push_log(o, false, restorable_time);
+	}
+	return code == 0 && is_behind(o, *restorable_time) ? advance(o, o->p->wanted, restorable_time) : code;
 }
 
 /* --- snapshots ---------------------------------------------------------------------------------------------------- */
@@ -438,12 +540,14 @@ int push_part_run(const struct push_part *o, uint64_t *restorable_time)
 	if (code == 0 && !fresh)
 		code = push_log(o, false, restorable_time);
 	if (code == 0 && !fresh && is_behind(o, *restorable_time))
-		code = advance(o, o->p->wanted, restorable_time);
+		code = catch_up(o, restorable_time);
 	/* A snapshot is named by its slot, so a new one needs an entry. */
 	if (code == 0 && !fresh && o->c->due && o->c->next == o->c->snapshot)
 		code = advance(o, o->c->snapshot_time + 1, restorable_time);
 	if (code == 0 && is_due(o, *restorable_time) && o->p->log_only) {
+		pthread_mutex_lock(o->lock);
 		o->p->due = true;
+		pthread_mutex_unlock(o->lock);
 	} else if (code == 0 && is_due(o, *restorable_time)) {
 		code = take_snapshot(o, fresh);
 		if (code == 0)

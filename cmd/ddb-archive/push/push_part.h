@@ -2,6 +2,8 @@
 #ifndef ARCHIVE_PUSH_PUSH_PART_H
 #define ARCHIVE_PUSH_PUSH_PART_H
 
+#include <pthread.h>
+
 #include "push/push.h"
 
 struct push_part {
@@ -9,6 +11,7 @@ struct push_part {
 	struct push *p; /* its table */
 	struct location_part *at;
 	struct chain *c;
+	pthread_mutex_t *lock; /* for what push_part_run changes in *p; the other functions need none */
 };
 
 /* Functions that return int return 0, or an exit code after logging why. */
@@ -17,6 +20,7 @@ struct push_part {
  * Check that the archive continues the cluster's log, and not another history.  Call this once, before the first push.
  */
 int push_part_check(const struct push_part *o);
+int push_part_load(const struct push_part *o); /* read the chain from the archive, and check it */
 /*
  * Archive all chosen entries, and take a snapshot if one is due.  The partition is then complete up to
  * *restorable_time.  SNAPSHOT_SPLIT: try again when the new partitions are known.

@@ -9,12 +9,15 @@
 
 bool push_progress_note(struct push_progress *p)
 {
-	uint64_t now = clock_ms();
+	uint64_t noted, now;
 
 	if (p == NULL)
 		return true;
-	if (now - p->noted_ms >= BEAT_MS) {
-		p->stood_still |= now - p->noted_ms >= HEALTH_PIPE_STILL_MS;
+	noted = p->noted_ms;
+	now = clock_ms();
+	if (now - noted >= BEAT_MS) {
+		if (now - noted >= HEALTH_PIPE_STILL_MS)
+			p->stood_still = true;
 		p->noted_ms = now;
 		health_pipe_send(HEALTH_PIPE_PROGRESS, "");
 	}

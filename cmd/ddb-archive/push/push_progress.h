@@ -5,15 +5,16 @@
 #ifndef ARCHIVE_PUSH_PUSH_PROGRESS_H
 #define ARCHIVE_PUSH_PUSH_PROGRESS_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 struct push_progress {
-	uint64_t noted_ms;
-	bool stood_still; /* for HEALTH_PIPE_STILL_MS between two notes; the owner clears it */
+	_Atomic uint64_t noted_ms;
+	atomic_bool stood_still; /* for HEALTH_PIPE_STILL_MS between two notes; the owner clears it */
 };
 
-/* False if the process has stood still.  p may be NULL; the result is then true. */
+/* False if the process has stood still.  p may be NULL; the result is then true.  Any thread may call this. */
 bool push_progress_note(struct push_progress *p);
 
 #endif

@@ -7,8 +7,8 @@
 #include "format/gap.h"
 #include "format/intent.h"
 #include "format/restorable_time.h"
+#include "format/workers.h"
 #include "push/push_part.h"
-#include "run/control_plane.h"
 
 struct resolve {
 	struct archive *a;
@@ -24,7 +24,7 @@ static uint64_t prove(struct archive *a, struct push *p, uint64_t wanted)
 	uint64_t time = p != NULL ? wanted : 0;
 
 	for (size_t i = 0; time > 0 && i < p->location.parts; i++)
-		time = push_part_prove(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i] }, time);
+		time = push_part_prove(&(struct push_part){ a, p, &p->location.part[i], &p->chain[i], NULL }, time);
 	return time;
 }
 
@@ -119,37 +119,64 @@ static size_t index_of(const struct resolve_table *v, size_t n, uint64_t id)
 }
 
 /* A table that still waits for its first snapshots is in no recovery. */
-static bool is_restorable(struct archive *a, uint64_t table)
+static bool is_restorable(struct archive *a, const struct resolve_table *t)
 {
 	uint64_t floor;
 
-	return restorable_time_floor(a, table, &floor) != 0 || floor > 0;
+	return (t->p != NULL && t->p->floor > 0) || restorable_time_floor(a, t->id, &floor) != 0 || floor > 0;
+}
+
+struct proof {
+	const struct resolve *r;
+	const struct resolve_table *followed;
+	size_t n;
+	uint64_t wanted, common;
+	uint64_t *own;   /* for each table; own[n] is for all that are not followed */
+	uint64_t *limit; /* that each table sets to `common` */
+};
+
+static int prove_table(struct archive *a, size_t i, void *arg)
+{
+	const struct proof *f = arg;
+
+	f->own[i] = prove(a, f->followed[i].p, f->wanted);
+	f->limit[i] = f->own[i] < f->wanted && is_restorable(a, &f->followed[i]) ? f->own[i] : f->wanted;
+	return 0;
+}
+
+/* The first intent of a table stands for all. */
+static int shorten_table(struct archive *a, size_t i, void *arg)
+{
+	const struct proof *f = arg;
+	struct resolve r = *f->r;
+	uint64_t table = r.intent[i].table;
+	size_t k = index_of(f->followed, f->n, table);
+
+	r.a = a;
+	return i == 0 || table != r.intent[i - 1].table ? shorten(&r, table, f->own[k], f->common, k < f->n) : 0;
 }
 
 static int prove_and_shorten(struct resolve *r, const struct resolve_table *followed, size_t n, uint64_t wanted)
 {
-	uint64_t *own = mem_new((n + 1) * sizeof *own), common = wanted; /* own[n] is for all other tables */
+	struct proof f = {
+		r, followed, n, wanted, wanted, mem_new((n + 1) * sizeof *f.own), mem_new((n + 1) * sizeof *f.limit)
+	};
 	int code = gap_list(r->a, GAP_ALL_TABLES, &r->gap, &r->gaps);
 
-	for (size_t i = 0; i < n && code == 0; i++) {
-		own[i] = prove(r->a, followed[i].p, wanted);
-		if (own[i] < common && is_restorable(r->a, followed[i].id))
-			common = own[i];
-	}
+	if (code == 0)
+		code = workers_run(r->a, n, PUSH_AT_ONCE, prove_table, &f);
+	for (size_t i = 0; i < n; i++)
+		f.common = MIN(f.common, f.limit[i]);
 	if (code == 0)
 		code = forget_resolved(r);
-	for (size_t i = 0; i < r->intents && code == 0; i++) {
-		uint64_t table = r->intent[i].table;
-		size_t k = index_of(followed, n, table);
-
-		if (i == 0 || table != r->intent[i - 1].table)
-			code = shorten(r, table, own[k], common, k < n);
-	}
-	free(own);
+	if (code == 0)
+		code = workers_run(r->a, r->intents, PUSH_AT_ONCE, shorten_table, &f);
+	free(f.own);
+	free(f.limit);
 	return code;
 }
 
-int resolve_across(struct archive *a, const struct resolve_table *followed, size_t n)
+int resolve_across(struct archive *a, const struct resolve_table *followed, size_t n, bool *found)
 {
 	struct resolve r = { .a = a };
 	int code = intent_list(a, &r.intent, &r.intents);
@@ -158,53 +185,11 @@ int resolve_across(struct archive *a, const struct resolve_table *followed, size
 	for (size_t i = 0; i < r.intents; i++)
 		if (r.intent[i].common < r.intent[i].own || index_of(followed, n, r.intent[i].table) < n)
 			wanted = MAX(wanted, r.intent[i].last);
+	if (found != NULL)
+		*found = wanted > 0;
 	if (code == 0 && wanted > 0)
 		code = prove_and_shorten(&r, followed, n, wanted);
 	free(r.intent);
 	free(r.gap);
-	return code;
-}
-
-/* --- for a process that has not read all tables ------------------------------------------------------------------- */
-
-struct tables {
-	struct archive *a;
-	struct resolve_table *v;
-	size_t n;
-};
-
-static void free_push(struct push **p)
-{
-	if (*p != NULL)
-		push_end(*p);
-	free(*p);
-	*p = NULL;
-}
-
-static int begin_table(void *arg, const char *name, uint64_t id)
-{
-	struct push *p = mem_new(sizeof *p);
-	struct tables *all = arg;
-
-	if (push_begin(all->a, name, p) != 0 || p->location.table.id != id)
-		free_push(&p);
-	MEM_PUSH(all->v, all->n, (struct resolve_table){ id, p });
-	return 0;
-}
-
-int resolve_cluster(struct archive *a)
-{
-	struct tables all = { .a = a };
-	struct intent *intent;
-	size_t intents;
-	int code = intent_list(a, &intent, &intents);
-
-	free(intent);
-	if (code == 0 && intents > 0 && control_plane_is_up(a) &&
-	    control_plane_followed_tables(a, begin_table, &all) == 0)
-		code = resolve_across(a, all.v, all.n);
-	for (size_t i = 0; i < all.n; i++)
-		free_push(&all.v[i].p);
-	free(all.v);
 	return code;
 }

@@ -14,8 +14,7 @@ struct resolve_table {
 };
 
 int resolve_within(struct archive *a, struct push *p); /* for restores of this table alone */
-/* Also across tables.  `followed` has all that are archived continuously. */
-int resolve_across(struct archive *a, const struct resolve_table *followed, size_t n);
-int resolve_cluster(struct archive *a); /* the same, with the tables that autoadmin names */
+/* Also across tables.  `followed` has all that are archived continuously.  *found, unless NULL: there were intents. */
+int resolve_across(struct archive *a, const struct resolve_table *followed, size_t n, bool *found);
 
 #endif

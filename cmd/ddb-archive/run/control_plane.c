@@ -73,6 +73,11 @@ int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, cons
 	return each_table(a, a->archives_all ? BYTES_LIT("all") : BYTES_NONE, each, arg);
 }
 
+int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg)
+{
+	return each_table(a, a->archives_all ? BYTES_LIT(MSG_FOLLOWS_ALL) : BYTES_NONE, each, arg);
+}
+
 enum control_plane_presence control_plane_table(struct archive *a, const char *name, uint64_t id)
 {
 	enum control_plane_presence there = CONTROL_PLANE_UNKNOWN;

@@ -18,6 +18,8 @@ int control_plane_pitr_tables(struct archive *a, int (*each)(void *arg, const ch
 int control_plane_all_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
 /* The same for the tables that are archived continuously: with a bucket, all. */
 int control_plane_followed_tables(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
+/* The same for the process that follows them; autoadmin then has the nodes keep their logs. */
+int control_plane_follow(struct archive *a, int (*each)(void *arg, const char *name, uint64_t id), void *arg);
 
 struct control_plane_listed {
 	uint64_t id;

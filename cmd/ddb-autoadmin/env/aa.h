@@ -32,6 +32,7 @@ struct aa {
 	struct troubles *troubles;
 	struct failures *failures;
 	struct level *level;
+	struct archive_lease *archive_lease;
 	struct records *records;
 	struct readers *readers;
 	struct push *push;

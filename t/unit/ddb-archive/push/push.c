@@ -9,6 +9,7 @@
 #include "cmd/ddb-archive/format/intent.h"
 #include "cmd/ddb-archive/format/inventory.h"
 #include "cmd/ddb-archive/format/restorable_time.h"
+#include "cmd/ddb-archive/format/workers.h"
 #include "proto/wall_note.h"
 
 #define NOW 1800000000000000u
@@ -168,6 +169,23 @@ bool locate_is_reached(struct rpc *l, const struct cluster *c)
 {
 	(void)l, (void)c;
 	return true;
+}
+
+/* The tests choose the order of events, so there are no threads. */
+int workers_run(struct archive *a, size_t n, size_t at_once, int (*each)(struct archive *own, size_t i, void *arg), void *arg)
+{
+	int code = 0;
+
+	(void)at_once;
+	for (size_t i = 0; i < n && code == 0; i++)
+		code = each(a, i, arg);
+	return code;
+}
+
+bool workers_start_thread(pthread_t *thread, void *(*run)(void *arg), void *arg)
+{
+	(void)thread, (void)run, (void)arg;
+	return false;
 }
 
 /* Both partitions have one entry. */
@@ -573,7 +591,7 @@ TEST(a_slow_process_brings_no_resolved_intent_back)
 		set_clocks(NOW + 9000);
 		CHECK_INT(push_begin(&bench, "t", &fast), 0);
 		overtakes = &fast;
-		CHECK_INT(across ? resolve_across(&bench, &(struct resolve_table){ TABLE, &slow }, 1) : resolve_within(&bench, &slow), 0);
+		CHECK_INT(across ? resolve_across(&bench, &(struct resolve_table){ TABLE, &slow }, 1, NULL) : resolve_within(&bench, &slow), 0);
 		overtakes = NULL;
 		CHECK_INT(restorable(), NOW + 9000);
 		push_end(&fast);
@@ -594,7 +612,7 @@ TEST(a_transaction_from_before_a_gap_that_turns_up_after_it_is_refused_for_good)
 	commit = commit_half();
 	commit_rest(commit);
 	push_at(&p, NOW + 9900);
-	CHECK_INT(resolve_across(&bench, &(struct resolve_table){ TABLE, &p }, 1), 0);
+	CHECK_INT(resolve_across(&bench, &(struct resolve_table){ TABLE, &p }, 1, NULL), 0);
 	CHECK(!is_refused(commit - 1) && is_refused(commit) && is_refused(NOW + 8000) && !is_refused(NOW + 8001));
 	CHECK_INT(ahead_range_find(&bench, AHEAD_RANGE_COMMON, NOW + 9000, &r), 0);
 	CHECK_INT(r.from, commit - 1);
@@ -715,7 +733,77 @@ TEST(a_leap_forward_that_corrects_no_known_one_is_told_once)
 	stop(&p);
 }
 
-CHECK_MAIN(X(a_push_that_many_others_have_overtaken_reads_each_entry_once)
+/* Begin again from a checkpoint of p. */
+static int resume(struct push *p)
+{
+	struct buf raw = { 0 };
+	struct checkpoint k;
+	int code;
+
+	checkpoint_encode(&raw, &(struct checkpoint){ TABLE, p->version, p->published, p->floor, p->chain, 2 });
+	CHECK(checkpoint_decode(buf_view(&raw), &k));
+	push_end(p);
+	*p = (struct push){ .log_only = true, .leaves_no_ops = true };
+	code = push_resume(&bench, "t", &k, p);
+	free(k.chain);
+	buf_fini(&raw);
+	return code == 0 ? push_run(&bench, p) : code;
+}
+
+TEST(a_checkpoint_is_confirmed_only_for_a_partition_with_writes)
+{
+	struct push p;
+
+	start(&p);
+	append(&fake[0], 0);
+	append(&fake[1], 0);
+	fake[0].noop[2] = fake[1].noop[2] = true;
+	append(&fake[0], 0);
+	CHECK_INT(resume(&p), 0);
+	CHECK(!p.chain[0].assumed && p.chain[1].assumed && p.confirmed == NOW + 1000);
+	check_unbroken(4);
+	stop(&p);
+}
+
+TEST(an_outdated_checkpoint_causes_no_gap_where_others_have_archived_and_pruned)
+{
+	struct push p, other = { .snapshot = true };
+	char *segment;
+
+	start(&p);
+	append(&fake[0], 0);
+	CHECK_INT(push_begin(&bench, "t", &other), 0);
+	CHECK_INT(push_run(&bench, &other), 0);
+	segment = mem_fmt("%s/t/%016x/g/%016x/log/%016x", bench.id, TABLE, 7, 2);
+	CHECK_INT(archive_delete(&bench, segment), 0);
+	fake[0].trimmed = 2;
+	CHECK_INT(resume(&p), 0);
+	CHECK(p.chain[0].snapshot == 3 && !p.due && p.confirmed > 0);
+	free(segment);
+	push_end(&other);
+	stop(&p);
+}
+
+TEST(a_checkpoint_hides_no_reset_of_an_idle_table)
+{
+	for (int shorter = 0; shorter < 2; shorter++) {
+		struct push p;
+
+		start(&p);
+		append(&fake[0], 0);
+		CHECK_INT(push_run(&bench, &p), 0);
+		if (shorter)
+			fake[0].chosen--;
+		else
+			fake[0].time[2]++;
+		CHECK_INT(resume(&p), DDB_EXIT_NEGATIVE);
+		stop(&p);
+	}
+}
+
+CHECK_MAIN(X(a_checkpoint_is_confirmed_only_for_a_partition_with_writes) X(a_checkpoint_hides_no_reset_of_an_idle_table)
+	   X(an_outdated_checkpoint_causes_no_gap_where_others_have_archived_and_pruned)
+	   X(a_push_that_many_others_have_overtaken_reads_each_entry_once)
 	   X(a_leap_forward_that_corrects_no_known_one_is_told_once) X(times_after_a_write_by_clocks_that_were_behind_are_refused)
 	   X(the_restorable_time_of_an_idle_table_comes_back_with_the_clocks) X(an_entry_from_before_the_restorable_time_costs_no_restorable_time)
 	   X(a_slow_process_that_publishes_a_broken_promise_tears_no_transaction) X(a_slow_process_brings_no_resolved_intent_back)

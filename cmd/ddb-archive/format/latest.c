@@ -1,0 +1,76 @@
+#include "format/latest.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "proto/wall_note.h"
+
+#define NAME "%s/%s/%016" PRIx64
+#define TRIES_MAX 16 /* other writers may choose the same name, or replace the object that is to be read */
+
+struct times { /* ascending */
+	uint64_t *v;
+	size_t n;
+};
+
+static bool collect_time(void *arg, const char *name, uint64_t bytes)
+{
+	struct times *all = arg;
+	uint64_t time;
+
+	(void)bytes;
+	if (archive_number(name, &time))
+		MEM_PUSH(all->v, all->n, time);
+	return true;
+}
+
+/* The name of a clock that was far ahead is not outbid.  It hides the new object only until it is deleted below. */
+int latest_put(struct archive *a, const char *kind, uint64_t time, struct bytes raw, uint64_t *last)
+{
+	char *name = mem_fmt("%s/%s/", a->id, kind);
+	struct times old = { .n = 0 };
+	enum repo_result r = REPO_OK;
+	int code;
+
+	if (*last > 0)
+		MEM_PUSH(old.v, old.n, *last);
+	else
+		r = repo_list(a->repo, name, NULL, collect_time, &old);
+	for (size_t i = 0; i < old.n; i++)
+		if (old.v[i] > time && !wall_note_is_ahead(old.v[i], time))
+			time = old.v[i];
+	for (unsigned i = 0; i < TRIES_MAX && r == (i == 0 ? REPO_OK : REPO_EXISTS); i++) {
+		free(name);
+		name = mem_fmt(NAME, a->id, kind, ++time);
+		r = repo_put(a->repo, name, raw);
+	}
+	code = r == REPO_OK ? 0 : archive_failed(a, name, r);
+	for (size_t i = 0; i < old.n && code == 0; i++) {
+		free(name);
+		name = mem_fmt(NAME, a->id, kind, old.v[i]);
+		code = archive_delete(a, name);
+	}
+	*last = code == 0 ? time : 0;
+	free(old.v);
+	free(name);
+	return code;
+}
+
+int latest_get(struct archive *a, const char *kind, struct buf *raw)
+{
+	char *prefix = mem_fmt("%s/%s/", a->id, kind), *last = NULL;
+	enum repo_result r = REPO_ABSENT;
+	int code;
+
+	for (unsigned i = 0; i < TRIES_MAX && r == REPO_ABSENT; i++) {
+		free(last);
+		r = repo_last(a->repo, prefix, &last);
+		if (r == REPO_OK && last != NULL)
+			r = repo_get(a->repo, last, raw);
+	}
+	code = r == REPO_OK ? 0 : archive_failed(a, last != NULL ? last : prefix, r);
+	free(last);
+	free(prefix);
+	return code;
+}

@@ -1,0 +1,18 @@
+/*
+ * latest: an object that changes, as a series CLUSTER/KIND/TIME of which only the highest name counts.
+ * Functions return 0, or an exit code after logging why.
+ */
+#ifndef ARCHIVE_FORMAT_LATEST_H
+#define ARCHIVE_FORMAT_LATEST_H
+
+#include "format/archive.h"
+
+/*
+ * Store an object under this time or a slightly later one, and delete the others.
+ *   last  is set to the new name's time.  Unless it was 0, that object is taken for the only other, which saves a listing
+ */
+int latest_put(struct archive *a, const char *kind, uint64_t time, struct bytes raw, uint64_t *last);
+/* Append the object, if there is one. */
+int latest_get(struct archive *a, const char *kind, struct buf *raw);
+
+#endif

@@ -1,0 +1,61 @@
+#include "push/follow_lease.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "calls/rpc_admin.h"
+#include "calls/trouble.h"
+#include "run/job.h"
+
+#define TERM_MS 15000 /* longer than the pause between two rounds */
+#define ANSWER_MS 1000
+
+/* The lease is the home's, so a process that follows a killed one need not wait. */
+void follow_lease_init(struct follow_lease *l, const struct archive *a)
+{
+	char *source = trouble_source(a->home);
+
+	l->host = a->dir == NULL && job_is_child() ? bytes_fnv(BYTES_FNV, bytes_str(source)) | 1 : 0;
+	l->held = l->host == 0;
+	l->asked_ms = 0;
+	free(source);
+}
+
+static void ask(struct follow_lease *l, struct archive *a, uint32_t term_ms)
+{
+	struct rpc_admin q = { .verb = "archive-lease", .answer_ms = ANSWER_MS };
+	struct buf body = { 0 }, answer = { 0 };
+	struct msg_admin_done m;
+	enum result r;
+
+	if (l->host == 0)
+		return;
+	l->asked_ms = clock_ms();
+	buf_u64(&body, bytes_fnv(a->repo_hash, bytes_str(a->id)));
+	buf_u64(&body, l->host);
+	buf_u32(&body, term_ms);
+	q.body = buf_view(&body);
+	r = rpc_admin_call(a->link, &a->cluster, &q, &answer, &m);
+	if (r != RESULT_UNAVAILABLE && r != RESULT_NOT_READY) /* an earlier version refuses the verb: all archive */
+		l->held = term_ms > 0 && r != RESULT_CONFLICT;
+	buf_fini(&body);
+	buf_fini(&answer);
+}
+
+bool follow_lease_take(struct follow_lease *l, struct archive *a)
+{
+	ask(l, a, TERM_MS);
+	return l->held;
+}
+
+void follow_lease_extend(struct follow_lease *l, struct archive *a)
+{
+	if (l->held && clock_ms() >= l->asked_ms + FOLLOW_LEASE_ASK_MS)
+		ask(l, a, TERM_MS);
+}
+
+void follow_lease_release(struct follow_lease *l, struct archive *a)
+{
+	if (l->held)
+		ask(l, a, 0);
+}

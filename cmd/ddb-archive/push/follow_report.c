@@ -1,0 +1,99 @@
+#include "push/follow_report.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "base/timestamp.h"
+#include "format/gap.h"
+#include "format/health_pipe.h"
+
+#define FAILURES_MAX 3 /* consecutive rounds; a split or an election costs one */
+
+static void report_ahead(const struct round_table *t)
+{
+	struct buf text = { 0 };
+
+	while (t != NULL && t->p.ahead.range.to == 0)
+		t = t->hh.next;
+	if (t != NULL)
+		ahead_range_explain(&text, bytes_str(t->name), t->p.ahead.range);
+	buf_u8(&text, 0);
+	health_pipe_send(HEALTH_PIPE_AHEAD, (const char *)text.p);
+	buf_fini(&text);
+}
+
+/* Nothing tells whether the clocks were wrong before a leap, or are now.  So no time is refused for it. */
+void follow_report_leap(struct archive *a, struct round_table *all)
+{
+	struct buf text = { 0 };
+
+	for (struct round_table *t = all; t != NULL; t = t->hh.next) {
+		uint64_t us = leap_take_forward(&t->p.leap);
+
+		if (us > 0 && text.n == 0)
+			buf_fmt(&text,
+			        "the nodes' clocks have leapt %" PRIu64
+			        " s ahead; if they were behind, a restore to an "
+			        "earlier time has writes from up to that much later; see CLOCKS in ddb-archive(8)",
+			        (us + 500000) / 1000000);
+	}
+	if (text.n > 0)
+		archive_loss_event(a, buf_view(&text));
+	buf_fini(&text);
+}
+
+/* An attempt that waits for a partition without a leader takes as long as three rounds. */
+static bool is_stalled(const struct round_table *t)
+{
+	return t->failures >= FAILURES_MAX || (t->failures > 0 && clock_ms() - t->failing_ms >= HEALTH_PIPE_STILL_MS);
+}
+
+void follow_report_health(const struct round_table *t, unsigned key_failures)
+{
+	char *why = NULL;
+
+	report_ahead(t);
+	while (t != NULL && !is_stalled(t))
+		t = t->hh.next;
+	if (t != NULL && t->failures < FAILURES_MAX)
+		why = mem_fmt("table %s could not be archived for %u s, and the agent's log says why", t->name,
+		              HEALTH_PIPE_STILL_MS / 1000);
+	else if (t != NULL)
+		why = mem_fmt("table %s could not be archived %u times in a row, and the agent's log says why", t->name,
+		              t->failures);
+	else if (key_failures >= FAILURES_MAX)
+		why = mem_fmt("the users, roles and keys could not be archived %u times in a row, and the agent's log "
+		              "says why",
+		              key_failures);
+	health_pipe_send(why != NULL ? HEALTH_PIPE_STALLED : HEALTH_PIPE_FOLLOWS, why != NULL ? why : "");
+	free(why);
+}
+
+bool follow_report_gaps(struct archive *a, const struct round_table *all)
+{
+	struct buf text = { 0 };
+	size_t n, open = 0;
+	struct gap *v;
+	int code = gap_list(a, GAP_ALL_TABLES, &v, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct round_table *t = all;
+
+		while (t != NULL && t->id != v[i].table)
+			t = t->hh.next;
+		if (t == NULL || v[i].acknowledged || v[i].from < t->since || open++ > 0)
+			continue;
+		buf_fmt(&text, "the archive of table %s has a gap after ", t->name);
+		timestamp_print_seconds(&text, v[i].from);
+	}
+	if (open > 1)
+		buf_fmt(&text, " (1 of %zu gaps)", open);
+	buf_u8(&text, 0);
+	if (code == 0)
+		health_pipe_send(HEALTH_PIPE_GAPS, (const char *)text.p);
+	buf_fini(&text);
+	free(v);
+	return code != 0 || open > 0;
+}
